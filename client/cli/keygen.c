@@ -32,7 +32,8 @@ int command_keygen(struct cli *cli, int argc, char **argv)
 
 static bool load(const char *path, struct config *config)
 {
-	return config_load(path, &config_errors_check, config) == RFS_ERR_OK;
+	return config_load_any(path, &config_errors_check, config) ==
+	       RFS_ERR_OK;
 }
 
 struct differences {
@@ -89,6 +90,9 @@ int command_config(struct cli *cli, int argc, char **argv)
 
 	if (good && argv[0][0] == 's')
 		config_print(config, stdout);
+	else if (good && config->is_client)
+		printf("%s: good: client \"%s\" of cluster \"%s\"\n", path,
+		       config->self, config->cluster_id);
 	else if (good)
 		printf("%s: good: node \"%s\" of %u in cluster \"%s\"\n", path,
 		       config->self, config->node_count, config->cluster_id);

@@ -23,6 +23,7 @@
 #define CONFIG_PATH_MAX  256
 #define CONFIG_KEY_BYTES 32
 #define CONFIG_SERVERS_MAX 4
+#define CONFIG_CLIENTS_MAX 128
 
 /* node "n1" { id = 1  address = "127.0.0.1"  raft_port = 7101 ... key = "..." } */
 struct config_node {
@@ -33,6 +34,35 @@ struct config_node {
 	uint16_t storage_port; /* TCP */
 	uint16_t time_port;    /* UDP */
 	uint8_t key[CONFIG_KEY_BYTES]; /* Ed25519 public key */
+};
+
+/* The users of a remote client that count as its anonymous user. */
+enum config_squash {
+	CONFIG_SQUASH_ROOT, /* uid 0 and gid 0 */
+	CONFIG_SQUASH_ALL,
+	CONFIG_SQUASH_NONE,
+};
+
+/* allow = "rw:/ci" */
+struct config_allow {
+	bool writes;
+	char path[CONFIG_PATH_MAX]; /* absolute, without "." and ".." */
+};
+
+/* client "build7" { key = "..."  allow = "rw:/ci" }: a machine that is no node.
+ */
+struct config_client {
+	char name[CONFIG_NAME_MAX];
+	uint8_t key[CONFIG_KEY_BYTES];
+	struct config_allow allow;
+	enum config_squash squash;
+	uint32_t anon_uid;
+	uint32_t anon_gid;
+	/* Limits; 0: the limit of one user in the storage section. */
+	uint64_t connections;
+	uint64_t flight;
+	uint64_t sessions;
+	uint64_t open_files;
 };
 
 /* The clock that cluster time follows. */
@@ -73,6 +103,10 @@ struct config {
 	char cluster_id[CONFIG_NAME_MAX];
 	struct config_node nodes[CONFIG_NODES_MAX];
 	uint32_t node_count;
+
+	struct config_client clients[CONFIG_CLIENTS_MAX];
+	uint32_t client_count;
+	bool is_client; /* `self` is one of them: config_load_any() only */
 
 	struct {
 		int64_t sync_interval_ns;
@@ -171,7 +205,19 @@ RFS_MUST_USE enum rfs_err config_load_fd(int fd, const char *path,
 					 const struct config_errors *errors,
 					 struct config *config);
 
-/* This node's own section. Never NULL for a loaded config. */
+/* Like config_load(), but `self` may also name a client section. */
+RFS_MUST_USE enum rfs_err config_load_any(const char *path,
+					  const struct config_errors *errors,
+					  struct config *config);
+
+/* NULL when there is none. */
+const struct config_client *config_client_named(const struct config *config,
+						const char *name);
+const struct config_client *
+config_client_by_key(const struct config *config,
+		     const uint8_t key[CONFIG_KEY_BYTES]);
+
+/* This node's own section. Never NULL; not for a client. */
 const struct config_node *config_self(const struct config *config);
 
 /* By id; NULL when there is none. */

@@ -58,6 +58,7 @@ struct load {
 	struct config_source source;
 	char *texts[CONFIG_FILES_MAX];
 	bool unreadable;
+	bool may_be_client;
 	int file; /* the one that libconfuse reads */
 	struct config config;
 };
@@ -75,6 +76,17 @@ static void confuse_error(cfg_t *cfg, const char *format, va_list args)
 		     "syntax", "%s", reason);
 }
 
+/* The struct in which an option has its place. */
+static void *base_of(struct config *config, const struct option *option,
+		     int instance)
+{
+	if (instance < 0)
+		return config;
+	if (strcmp(option->section, CONFIG_NODE_SECTION) == 0)
+		return &config->nodes[instance];
+	return &config->clients[instance];
+}
+
 /* One option of the file, as text: a callback of libconfuse. Its error would
  * end the reading, so a fault is only told. */
 static int take_value(cfg_t *cfg, cfg_opt_t *opt, const char *text,
@@ -82,11 +94,15 @@ static int take_value(cfg_t *cfg, cfg_opt_t *opt, const char *text,
 {
 	struct config_source *source = &loading->source;
 	const struct config_place here = {loading->file, (int)cfg->line};
-	int node = cfg->title != NULL ? config_source_node(source, cfg->title)
-				      : -1;
+	int instance = cfg->title != NULL
+			       ? config_titled_find(config_source_titled(
+							    source, cfg->name),
+						    cfg->title)
+			       : -1;
 	const struct option *option = option_find(
 		strcmp(cfg->name, "root") == 0 ? "" : cfg->name, opt->name);
-	struct config_place *set = config_source_option(source, option, node);
+	struct config_place *set =
+		config_source_option(source, option, instance);
 	char reason[OPTION_REASON_MAX];
 
 	*(const char **)result = text;
@@ -94,21 +110,19 @@ static int take_value(cfg_t *cfg, cfg_opt_t *opt, const char *text,
 		const struct config_place before = *set;
 
 		*set = here;
-		config_option_fault(source, option, node,
+		config_option_fault(source, option, instance,
 				    "already set at %s:%d",
 				    source->files[before.file], before.line);
 		return 0;
 	}
 	*set = here;
 	if (!option_parse(option, text,
-			  node >= 0 ? (void *)&loading->config.nodes[node]
-				    : &loading->config,
-			  reason))
-		config_option_fault(source, option, node, "%s", reason);
+			  base_of(&loading->config, option, instance), reason))
+		config_option_fault(source, option, instance, "%s", reason);
 	else if (option->kind == OPTION_DURATION &&
 		 !(option->flags & OPTION_SECONDS) && strtod(text, NULL) > 0 &&
 		 strpbrk(text, "smhd") == NULL)
-		config_option_warning(source, option, node,
+		config_option_warning(source, option, instance,
 				      "%s means %ss; write the unit", text,
 				      text);
 	return 0;
@@ -124,7 +138,7 @@ static void fill_schema(cfg_opt_t *root, cfg_opt_t *options)
 		const struct option *option = &config_options[i];
 		const cfg_opt_t value =
 			CFG_STR_CB(option->name, NULL, CFGF_NONE, take_value);
-		bool node = strcmp(option->section, CONFIG_NODE_SECTION) == 0;
+		bool titled = option_section_is_titled(option->section);
 
 		if (option->section[0] == '\0') {
 			*root++ = value;
@@ -133,7 +147,7 @@ static void fill_schema(cfg_opt_t *root, cfg_opt_t *options)
 		if (strcmp(option->section, section) != 0)
 			*root++ = (cfg_opt_t)CFG_SEC(
 				option->section, ++options,
-				node ? CFGF_MULTI | CFGF_TITLE : CFGF_NONE);
+				titled ? CFGF_MULTI | CFGF_TITLE : CFGF_NONE);
 		section = option->section;
 		*options++ = value;
 	}
@@ -163,16 +177,21 @@ static void read_values(struct load *load)
 	}
 }
 
-static void set_defaults(struct config *config)
+static void set_defaults(struct config_source *source, struct config *config)
 {
 	char reason[OPTION_REASON_MAX];
 
 	for (size_t i = 0; i < config_option_count; i++) {
 		const struct option *option = &config_options[i];
+		const struct config_titled *titled =
+			config_source_titled(source, option->section);
 
-		if (option->fallback != NULL)
-			CHECK(option_parse(option, option->fallback, config,
-					   reason));
+		if (option->fallback == NULL)
+			continue;
+		for (int n = titled ? 0 : -1; n < (titled ? titled->count : 0);
+		     n++)
+			CHECK(option_parse(option, option->fallback,
+					   base_of(config, option, n), reason));
 	}
 }
 
@@ -182,27 +201,28 @@ static void check_presence(struct config_source *source, bool nodes_only)
 {
 	for (size_t i = 0; i < config_option_count; i++) {
 		const struct option *option = &config_options[i];
-		bool per_node =
-			strcmp(option->section, CONFIG_NODE_SECTION) == 0;
-		int from = per_node ? 0 : -1;
-		int to = per_node ? source->node_count : 0;
-		bool stray = nodes_only && !per_node;
+		const struct config_titled *titled =
+			config_source_titled(source, option->section);
+		int from = titled ? 0 : -1;
+		int to = titled ? titled->count : 0;
+		bool stray = nodes_only && titled != &source->nodes;
 
-		for (int node = from; node < to; node++) {
-			bool set = config_source_option(source, option, node)
-					   ->line != 0;
+		for (int instance = from; instance < to; instance++) {
+			bool set =
+				config_source_option(source, option, instance)
+					->line != 0;
 
 			if (stray && set)
-				config_option_fault(source, option, node,
+				config_option_fault(source, option, instance,
 						    "only node sections are "
 						    "allowed in this file");
 			else if (!stray && !set &&
 				 (option->flags & OPTION_REQUIRED))
-				config_option_fault(source, option, node,
+				config_option_fault(source, option, instance,
 						    "required, but not set");
 		}
 	}
-	if (source->node_count == 0)
+	if (source->nodes.count == 0)
 		config_fault(source, (struct config_place){0, 1}, "node",
 			     "required: one section per node");
 }
@@ -230,7 +250,7 @@ static void check_nodes(struct config_source *source,
 	static const char *const unique[] = {"id", "key", "raft_port",
 					     "storage_port", "time_port"};
 
-	for (uint32_t b = 0; b < (uint32_t)source->node_count; b++) {
+	for (uint32_t b = 0; b < (uint32_t)source->nodes.count; b++) {
 		for (uint32_t a = 0; a <= b; a++) {
 			for (size_t i = 0; i < sizeof(unique) / sizeof(*unique);
 			     i++) {
@@ -241,6 +261,38 @@ static void check_nodes(struct config_source *source,
 			}
 		}
 	}
+}
+
+/* A key or a name stands for one machine. */
+static void check_client(struct config_source *source,
+			 const struct config *config, int instance)
+{
+	const struct config_client *client = &config->clients[instance];
+	const struct config_client *first =
+		config_client_by_key(config, client->key);
+	const struct option *key = option_find(CONFIG_CLIENT_SECTION, "key");
+
+	if (first != client)
+		config_option_fault(source, key, instance,
+				    "already the key of client \"%s\"",
+				    first->name);
+	for (uint32_t i = 0; i < config->node_count; i++)
+		if (memcmp(config->nodes[i].key, client->key,
+			   CONFIG_KEY_BYTES) == 0)
+			config_option_fault(source, key, instance,
+					    "already the key of node \"%s\"",
+					    config->nodes[i].name);
+	if (config_titled_find(&source->nodes, client->name) >= 0)
+		config_fault(source, source->clients.list[instance].place,
+			     CONFIG_CLIENT_SECTION,
+			     "\"%s\" is already the name of a node",
+			     client->name);
+	if (client->flight != 0 && client->flight < 8 * MIB)
+		config_option_fault(
+			source, option_find(CONFIG_CLIENT_SECTION, "flight"),
+			instance,
+			"must be 0, or at least 8 MiB: the largest request "
+			"must fit");
 }
 
 static void demand(struct config_source *source, bool fact, const char *section,
@@ -338,6 +390,8 @@ static void check_together(struct config_source *source,
 	demand(source, !config->join || config->node_count > 1, "", "join",
 	       "needs the node section of an existing member as well");
 	check_limits(source, config);
+	for (int i = 0; i < source->clients.count; i++)
+		check_client(source, config, i);
 }
 
 static int node_order(const void *a, const void *b)
@@ -348,7 +402,8 @@ static int node_order(const void *a, const void *b)
 	return (x->id > y->id) - (x->id < y->id);
 }
 
-static void find_self(struct config_source *source, struct config *config)
+static void find_self(struct config_source *source, struct config *config,
+		      bool may_be_client)
 {
 	for (uint32_t i = 0; i < config->node_count; i++) {
 		if (strcmp(config->nodes[i].name, config->self) == 0) {
@@ -356,8 +411,11 @@ static void find_self(struct config_source *source, struct config *config)
 			return;
 		}
 	}
-	config_option_fault(source, option_find("", "self"), -1,
-			    "there is no node section of this name");
+	config->is_client = config_client_named(config, config->self) != NULL;
+	demand(source, config->is_client, "", "self",
+	       "there is no node section of this name");
+	demand(source, !config->is_client || may_be_client, "", "self",
+	       "names a remote client, but this works only on a node");
 }
 
 static void digest_text(crypto_hash_sha256_state *hash, const char *name,
@@ -515,11 +573,15 @@ static bool evaluate(struct load *load, bool nodes_only)
 	struct config_source *source = &load->source;
 	struct config *config = &load->config;
 
-	set_defaults(config);
-	config->node_count = (uint32_t)source->node_count;
-	for (int i = 0; i < source->node_count; i++)
+	set_defaults(source, config);
+	config->node_count = (uint32_t)source->nodes.count;
+	for (int i = 0; i < source->nodes.count; i++)
 		snprintf(config->nodes[i].name, CONFIG_NAME_MAX, "%s",
-			 source->nodes[i].name);
+			 source->nodes.list[i].name);
+	config->client_count = (uint32_t)source->clients.count;
+	for (int i = 0; i < source->clients.count; i++)
+		memcpy(config->clients[i].name, source->clients.list[i].name,
+		       CONFIG_NAME_MAX);
 	read_values(load);
 	check_presence(source, nodes_only);
 	if (source->bad)
@@ -530,7 +592,7 @@ static bool evaluate(struct load *load, bool nodes_only)
 	qsort(config->nodes, config->node_count, sizeof(config->nodes[0]),
 	      node_order);
 	if (!nodes_only && !source->bad)
-		find_self(source, config);
+		find_self(source, config, load->may_be_client);
 	if (source->bad)
 		return false;
 	make_digest(config);
@@ -567,13 +629,15 @@ static struct load *load_new(const struct config_errors *errors)
 	return load;
 }
 
-enum rfs_err config_load(const char *path, const struct config_errors *errors,
-			 struct config *config)
+static enum rfs_err load_files(const char *path, bool may_be_client,
+			       const struct config_errors *errors,
+			       struct config *config)
 {
 	struct load *load = load_new(errors);
 
 	if (load == NULL)
 		return RFS_ERR_NOMEM;
+	load->may_be_client = may_be_client;
 	if (strlen(path) >= CONFIG_PATH_MAX) {
 		config_source_add(&load->source, path);
 		config_fault(&load->source, (struct config_place){0}, "",
@@ -584,6 +648,19 @@ enum rfs_err config_load(const char *path, const struct config_errors *errors,
 		load_conf_d(load, path);
 	}
 	return complete(load, false, path, config);
+}
+
+enum rfs_err config_load(const char *path, const struct config_errors *errors,
+			 struct config *config)
+{
+	return load_files(path, false, errors, config);
+}
+
+enum rfs_err config_load_any(const char *path,
+			     const struct config_errors *errors,
+			     struct config *config)
+{
+	return load_files(path, true, errors, config);
 }
 
 enum rfs_err config_load_fd(int fd, const char *path,

@@ -30,6 +30,11 @@
 		CONFIG_NODE_SECTION, #name, kind, OPTION_REQUIRED,             \
 			MEMBER(config_node, name), min, max, NULL              \
 	}
+#define CLIENT(name, kind, flags, min, max, def)                               \
+	{                                                                      \
+		CONFIG_CLIENT_SECTION, #name, kind, flags,                     \
+			MEMBER(config_client, name), min, max, def             \
+	}
 #define OPT(section, name, field, kind, flags, min, max, def)                  \
 	{                                                                      \
 #section, name, kind, flags, MEMBER(config, section.field),    \
@@ -59,6 +64,16 @@ const struct option config_options[] = {
 	NODE(storage_port, OPTION_PORT, 1, 65535),
 	NODE(time_port, OPTION_PORT, 1, 65535),
 	NODE(key, OPTION_KEY, 0, 0),
+
+	CLIENT(key, OPTION_KEY, OPTION_REQUIRED, 0, 0, NULL),
+	CLIENT(allow, OPTION_ALLOW, OPTION_REQUIRED, 0, 0, NULL),
+	CLIENT(squash, OPTION_SQUASH, 0, 0, 0, "root"),
+	CLIENT(anon_uid, OPTION_U32, 0, 1, UINT32_MAX - 1, "65534"),
+	CLIENT(anon_gid, OPTION_U32, 0, 1, UINT32_MAX - 1, "65534"),
+	CLIENT(connections, OPTION_U64, 0, 0, 1e6, "0"),
+	CLIENT(flight, S, 0, 0, 0x1p40, "0"),
+	CLIENT(sessions, OPTION_U64, 0, 0, 1e6, "0"),
+	CLIENT(open_files, OPTION_U64, 0, 0, 1e9, "0"),
 
 	OPT(time_sync, "sync_interval", sync_interval_ns, D, OPTION_SECONDS,
 	    10 * MS, DAY, "60"),
@@ -166,6 +181,12 @@ const struct option *option_find(const char *section, const char *name)
 			return &config_options[i];
 	}
 	return NULL;
+}
+
+bool option_section_is_titled(const char *section)
+{
+	return strcmp(section, CONFIG_NODE_SECTION) == 0 ||
+	       strcmp(section, CONFIG_CLIENT_SECTION) == 0;
 }
 
 bool option_section_exists(const char *section)
@@ -461,6 +482,49 @@ static void format_servers(const struct config_servers *servers, char *text)
 	snprintf(text + used, OPTION_VALUE_MAX - used, "\"");
 }
 
+static bool parse_allow(const char *text, struct config_allow *place,
+			char *reason)
+{
+	static const struct option path = {.kind = OPTION_TEXT,
+					   .bytes = sizeof(place->path)};
+	const bool writes = strncmp(text, "rw:/", 4) == 0;
+	char ended[OPTION_VALUE_MAX];
+
+	if (!writes && strncmp(text, "ro:/", 4) != 0)
+		return fail(reason, "must be ro:/DIRECTORY or rw:/DIRECTORY");
+	snprintf(ended, sizeof(ended), "%s/", text);
+	if (strstr(ended, "/./") != NULL || strstr(ended, "/../") != NULL)
+		return fail(reason, "the path must not contain . or ..");
+	if (!parse_string(&path, text + 3, place->path, reason))
+		return false;
+	place->writes = writes;
+	return true;
+}
+
+static void format_allow(const struct config_allow *allow, char *text)
+{
+	snprintf(text, OPTION_VALUE_MAX, "\"%s:%s\"",
+		 allow->writes ? "rw" : "ro", allow->path);
+}
+
+static const char *const squash_names[] = {
+	[CONFIG_SQUASH_ROOT] = "root",
+	[CONFIG_SQUASH_ALL] = "all",
+	[CONFIG_SQUASH_NONE] = "none",
+};
+
+static bool parse_squash(const char *text, enum config_squash *place,
+			 char *reason)
+{
+	for (enum config_squash i = 0; i <= CONFIG_SQUASH_NONE; i++) {
+		if (strcmp(text, squash_names[i]) == 0) {
+			*place = i;
+			return true;
+		}
+	}
+	return fail(reason, "must be root, all or none");
+}
+
 bool option_parse(const struct option *option, const char *text, void *base,
 		  char reason[OPTION_REASON_MAX])
 {
@@ -496,6 +560,10 @@ bool option_parse(const struct option *option, const char *text, void *base,
 		return parse_reference(text, place, reason);
 	case OPTION_SERVERS:
 		return parse_servers(text, place, reason);
+	case OPTION_ALLOW:
+		return parse_allow(text, place, reason);
+	case OPTION_SQUASH:
+		return parse_squash(text, place, reason);
 	}
 	return fail(reason, "unknown kind");
 }
@@ -556,6 +624,13 @@ void option_format(const struct option *option, const void *base,
 		break;
 	case OPTION_SERVERS:
 		format_servers(place, text);
+		break;
+	case OPTION_ALLOW:
+		format_allow(place, text);
+		break;
+	case OPTION_SQUASH:
+		snprintf(text, OPTION_VALUE_MAX, "\"%s\"",
+			 squash_names[*(const enum config_squash *)place]);
 		break;
 	}
 }

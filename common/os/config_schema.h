@@ -13,21 +13,23 @@
 #include "common/os/config.h"
 
 enum option_kind {
-	OPTION_TEXT,	 /* char[], printable */
-	OPTION_NAME,	 /* char[], letters, digits and . _ - */
-	OPTION_PATH,	 /* char[], absolute; or empty where min is 0 */
-	OPTION_ADDRESS,	 /* char[], numeric IPv4 or IPv6, kept canonical */
-	OPTION_KEY,	 /* uint8_t[32], base64 in the file */
-	OPTION_U32,	 /* uint32_t */
-	OPTION_U64,	 /* uint64_t, a count */
-	OPTION_PORT,	 /* uint16_t */
-	OPTION_DURATION, /* int64_t nanoseconds */
-	OPTION_SIZE,	 /* uint64_t bytes */
-	OPTION_DOUBLE,	 /* double */
-	OPTION_BOOL,	 /* bool */
-	OPTION_LEVEL,	 /* enum log_level */
+	OPTION_TEXT,	  /* char[], printable */
+	OPTION_NAME,	  /* char[], letters, digits and . _ - */
+	OPTION_PATH,	  /* char[], absolute; or empty where min is 0 */
+	OPTION_ADDRESS,	  /* char[], numeric IPv4 or IPv6, kept canonical */
+	OPTION_KEY,	  /* uint8_t[32], base64 in the file */
+	OPTION_U32,	  /* uint32_t */
+	OPTION_U64,	  /* uint64_t, a count */
+	OPTION_PORT,	  /* uint16_t */
+	OPTION_DURATION,  /* int64_t nanoseconds */
+	OPTION_SIZE,	  /* uint64_t bytes */
+	OPTION_DOUBLE,	  /* double */
+	OPTION_BOOL,	  /* bool */
+	OPTION_LEVEL,	  /* enum log_level */
 	OPTION_REFERENCE, /* enum config_reference */
-	OPTION_SERVERS,	 /* struct config_servers */
+	OPTION_SERVERS,	  /* struct config_servers */
+	OPTION_ALLOW,	  /* struct config_allow */
+	OPTION_SQUASH,	  /* enum config_squash */
 };
 
 enum option_flags {
@@ -42,7 +44,7 @@ struct option {
 	const char *name;
 	enum option_kind kind;
 	unsigned int flags;
-	size_t offset; /* in struct config; in struct config_node for "node" */
+	size_t offset; /* in struct config, config_node or config_client */
 	size_t bytes;
 	double min; /* ns, bytes or plain, as the kind says */
 	double max;
@@ -53,8 +55,10 @@ struct option {
 extern const struct option config_options[];
 extern const size_t config_option_count;
 
-/* The one section with a title, and one instance per node. */
-#define CONFIG_NODE_SECTION "node"
+/* The sections with a title: one instance for each node, or client. */
+#define CONFIG_NODE_SECTION   "node"
+#define CONFIG_CLIENT_SECTION "client"
+bool option_section_is_titled(const char *section);
 
 /* NULL when there is none. */
 const struct option *option_find(const char *section, const char *name);

@@ -9,6 +9,7 @@
 
 const struct config_node *config_self(const struct config *config)
 {
+	CHECK(!config->is_client);
 	CHECK(config->self_index < config->node_count);
 	return &config->nodes[config->self_index];
 }
@@ -19,6 +20,25 @@ const struct config_node *config_node(const struct config *config, uint32_t id)
 		if (config->nodes[i].id == id)
 			return &config->nodes[i];
 	}
+	return NULL;
+}
+
+const struct config_client *config_client_named(const struct config *config,
+						const char *name)
+{
+	for (uint32_t i = 0; i < config->client_count; i++)
+		if (strcmp(config->clients[i].name, name) == 0)
+			return &config->clients[i];
+	return NULL;
+}
+
+const struct config_client *
+config_client_by_key(const struct config *config,
+		     const uint8_t key[CONFIG_KEY_BYTES])
+{
+	for (uint32_t i = 0; i < config->client_count; i++)
+		if (memcmp(config->clients[i].key, key, CONFIG_KEY_BYTES) == 0)
+			return &config->clients[i];
 	return NULL;
 }
 
@@ -52,8 +72,8 @@ const char *config_reload_blocker(const struct config *a,
 	return NULL;
 }
 
-/* title: a node's, or NULL. One of the bases is NULL where a file has no such
- * node. */
+/* title: of a node or client, or NULL. One of the bases is NULL where a file
+ * has no such section. */
 static void diff_section(const char *section, const char *title, const void *a,
 			 const void *b, const struct config_diff *diff)
 {
@@ -70,8 +90,8 @@ static void diff_section(const char *section, const char *title, const void *a,
 		if (b != NULL)
 			option_show(option, b, y);
 		if (title != NULL)
-			snprintf(name, sizeof(name), "node \"%s\".%s", title,
-				 option->name);
+			snprintf(name, sizeof(name), "%s \"%s\".%s", section,
+				 title, option->name);
 		else
 			snprintf(name, sizeof(name), "%s%s%s", section,
 				 section[0] != '\0' ? "." : "", option->name);
@@ -89,13 +109,26 @@ static const struct config_node *node_named(const struct config *config,
 	return NULL;
 }
 
+static void diff_clients(const struct config *a, const struct config *b,
+			 const struct config_diff *diff)
+{
+	for (uint32_t i = 0; i < a->client_count; i++)
+		diff_section(CONFIG_CLIENT_SECTION, a->clients[i].name,
+			     &a->clients[i],
+			     config_client_named(b, a->clients[i].name), diff);
+	for (uint32_t i = 0; i < b->client_count; i++)
+		if (config_client_named(a, b->clients[i].name) == NULL)
+			diff_section(CONFIG_CLIENT_SECTION, b->clients[i].name,
+				     NULL, &b->clients[i], diff);
+}
+
 void config_compare(const struct config *a, const struct config *b,
 		    const struct config_diff *diff)
 {
 	for (size_t i = 0; i < config_option_count; i++) {
 		const char *section = config_options[i].section;
 
-		if (strcmp(section, CONFIG_NODE_SECTION) != 0 &&
+		if (!option_section_is_titled(section) &&
 		    (i == 0 ||
 		     strcmp(section, config_options[i - 1].section) != 0))
 			diff_section(section, NULL, a, b, diff);
@@ -108,9 +141,10 @@ void config_compare(const struct config *a, const struct config *b,
 		if (node_named(a, b->nodes[i].name) == NULL)
 			diff_section(CONFIG_NODE_SECTION, b->nodes[i].name,
 				     NULL, &b->nodes[i], diff);
+	diff_clients(a, b, diff);
 }
 
-/* base: a struct config, or with a title one struct config_node. */
+/* base: a struct config, or with a title that of a node or client. */
 static void print_section(const char *section, const char *title,
 			  const void *base, FILE *out)
 {
@@ -144,13 +178,15 @@ void config_print(const struct config *config, void *out_file)
 		if (last != NULL && strcmp(section, last) == 0)
 			continue;
 		last = section;
-		if (strcmp(section, CONFIG_NODE_SECTION) != 0) {
+		if (!option_section_is_titled(section))
 			print_section(section, NULL, config, out_file);
-			continue;
-		}
-		config_print_members(config->nodes, config->node_count,
-				     out_file);
+		else if (strcmp(section, CONFIG_NODE_SECTION) == 0)
+			config_print_members(config->nodes, config->node_count,
+					     out_file);
 	}
+	for (uint32_t i = 0; i < config->client_count; i++)
+		print_section(CONFIG_CLIENT_SECTION, config->clients[i].name,
+			      &config->clients[i], out_file);
 }
 
 void config_print_members(const struct config_node *nodes, uint32_t count,

@@ -66,33 +66,45 @@ static struct config_section *find_section(struct config_section *sections,
 	return NULL;
 }
 
-int config_source_node(const struct config_source *source, const char *name)
+struct config_titled *config_source_titled(struct config_source *source,
+					   const char *section)
 {
-	for (int i = 0; i < source->node_count; i++)
-		if (strcmp(source->nodes[i].name, name) == 0)
+	if (!option_section_is_titled(section))
+		return NULL;
+	return strcmp(section, CONFIG_NODE_SECTION) == 0 ? &source->nodes
+							 : &source->clients;
+}
+
+int config_titled_find(const struct config_titled *titled, const char *title)
+{
+	for (int i = 0; i < titled->count; i++)
+		if (strcmp(titled->list[i].name, title) == 0)
 			return i;
 	return -1;
 }
 
 struct config_place *config_source_option(struct config_source *source,
-					  const struct option *option, int node)
+					  const struct option *option,
+					  int instance)
 {
 	size_t index = (size_t)(option - config_options);
 
-	CHECK(index < CONFIG_OPTIONS_MAX && node < CONFIG_NODES_MAX);
-	return &source->set[index][node < 0 ? 0 : node];
+	CHECK(index < CONFIG_OPTIONS_MAX && instance < CONFIG_CLIENTS_MAX);
+	return &source->set[instance < 0 ? 0 : instance][index];
 }
 
 /* "raft.lease", "self", or: node "n1".key */
 static void tell_option(struct config_source *source,
-			const struct option *option, int node,
+			const struct option *option, int instance,
 			const char *format, va_list args,
 			void (*line)(void *ctx, const char *text))
 {
-	struct config_place place = *config_source_option(source, option, node);
+	struct config_place place =
+		*config_source_option(source, option, instance);
 	const struct config_section *section =
-		node >= 0
-			? &source->nodes[node]
+		instance >= 0
+			? &config_source_titled(source, option->section)
+				   ->list[instance]
 			: find_section(source->sections, source->section_count,
 				       option->section);
 	char reason[REASON_BYTES];
@@ -102,9 +114,9 @@ static void tell_option(struct config_source *source,
 	if (place.line == 0)
 		place = section != NULL ? section->place
 					: (struct config_place){0, 1};
-	if (node >= 0)
-		snprintf(label, sizeof(label), "node \"%s\".%s", section->name,
-			 option->name);
+	if (instance >= 0)
+		snprintf(label, sizeof(label), "%s \"%s\".%s", option->section,
+			 section->name, option->name);
 	else
 		snprintf(label, sizeof(label), "%s%s%s", option->section,
 			 option->section[0] != '\0' ? "." : "", option->name);
@@ -112,26 +124,26 @@ static void tell_option(struct config_source *source,
 }
 
 void config_option_fault(struct config_source *source,
-			 const struct option *option, int node,
+			 const struct option *option, int instance,
 			 const char *format, ...)
 {
 	va_list args;
 
 	va_start(args, format);
 	source->bad = true;
-	tell_option(source, option, node, format, args,
+	tell_option(source, option, instance, format, args,
 		    source->errors != NULL ? source->errors->line : NULL);
 	va_end(args);
 }
 
 void config_option_warning(struct config_source *source,
-			   const struct option *option, int node,
+			   const struct option *option, int instance,
 			   const char *format, ...)
 {
 	va_list args;
 
 	va_start(args, format);
-	tell_option(source, option, node, format, args,
+	tell_option(source, option, instance, format, args,
 		    source->errors != NULL ? source->errors->warning : NULL);
 	va_end(args);
 }
@@ -335,7 +347,7 @@ static enum token_kind next(struct reader *r, struct token *token)
 /* The token after this place, unread and without complaints. */
 static struct token peek(struct reader ahead, char **end)
 {
-	struct config_source nobody = {.errors = NULL};
+	static struct config_source nobody; /* large */
 	struct token token;
 
 	ahead.source = &nobody;
@@ -402,46 +414,50 @@ static void check_option(struct reader *r, const struct token *name)
 }
 
 /* The fault in a section's title; NULL: none. */
-static const char *title_fault(const struct config_source *source,
-			       const struct token *title, bool node)
+static const char *title_fault(const struct config_titled *titled,
+			       const char *section, const struct token *title)
 {
+	const bool node = strcmp(section, CONFIG_NODE_SECTION) == 0;
+	const int max = node ? CONFIG_NODES_MAX : CONFIG_CLIENTS_MAX;
 	static char reason[96];
 
-	if (!node)
+	if (titled == NULL)
 		return title->length > 0 ? "takes no title" : NULL;
 	if (title->length == 0)
-		return "needs a name: node \"n1\" { ... }";
+		return node ? "needs a name: node \"n1\" { ... }"
+			    : "needs a name: client \"c1\" { ... }";
 	if (title->length >= CONFIG_NAME_MAX || !option_is_title(title->text))
 		snprintf(reason, sizeof(reason),
 			 "a name is at most %d letters, digits, '.', '_' and "
 			 "'-'",
 			 CONFIG_NAME_MAX - 1);
-	else if (source->node_count == CONFIG_NODES_MAX)
-		snprintf(reason, sizeof(reason), "more than %d nodes",
-			 CONFIG_NODES_MAX);
+	else if (titled->count == max)
+		snprintf(reason, sizeof(reason), "more than %d %ss", max,
+			 section);
 	else
 		return NULL;
 	return reason;
 }
 
-static void add_node(struct reader *r, const char *name)
+static void add_titled(struct reader *r, struct config_titled *titled,
+		       const char *name)
 {
 	struct config_source *source = r->source;
-	int known = config_source_node(source, name);
-	struct config_section *node = &source->nodes[source->node_count];
+	int known = config_titled_find(titled, name);
+	struct config_section *added = &titled->list[titled->count];
 
 	if (known >= 0) {
-		const struct config_place *before = &source->nodes[known].place;
+		const struct config_place *before = &titled->list[known].place;
 
-		config_fault(source, r->place, CONFIG_NODE_SECTION,
+		config_fault(source, r->place, r->section,
 			     "\"%s\" already described at %s:%d", name,
 			     source->files[before->file], before->line);
 		r->skip = true;
 		return;
 	}
-	source->node_count++;
-	snprintf(node->name, CONFIG_NAME_MAX, "%.31s", name);
-	node->place = r->place;
+	titled->count++;
+	snprintf(added->name, CONFIG_NAME_MAX, "%.31s", name);
+	added->place = r->place;
 }
 
 /* Another file may open an untitled section again, but not the same file:
@@ -467,8 +483,9 @@ static void add_section(struct reader *r, const char *name)
 static void open_section(struct reader *r, const struct token *name,
 			 const struct token *title)
 {
-	bool node = strcmp(name->text, CONFIG_NODE_SECTION) == 0;
-	const char *fault = title_fault(r->source, title, node);
+	struct config_titled *titled =
+		config_source_titled(r->source, name->text);
+	const char *fault = title_fault(titled, name->text, title);
 	char text[CONFIG_NAME_MAX + 16];
 
 	snprintf(r->section, sizeof(r->section), "%.31s", name->text);
@@ -480,8 +497,8 @@ static void open_section(struct reader *r, const struct token *name,
 			     hint(option_nearest("", name->text, true), text));
 	else if (fault != NULL)
 		config_fault(r->source, r->place, name->text, "%s", fault);
-	else if (node)
-		add_node(r, title->text);
+	else if (titled != NULL)
+		add_titled(r, titled, title->text);
 	else
 		add_section(r, name->text);
 }

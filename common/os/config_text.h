@@ -18,7 +18,7 @@
 #include "common/os/config_schema.h"
 
 #define CONFIG_FILES_MAX    64
-#define CONFIG_OPTIONS_MAX  80
+#define CONFIG_OPTIONS_MAX  96
 #define CONFIG_SECTIONS_MAX 16
 
 struct config_place {
@@ -27,8 +27,14 @@ struct config_place {
 };
 
 struct config_section {
-	char name[CONFIG_NAME_MAX]; /* or of a node its title */
+	char name[CONFIG_NAME_MAX]; /* or its title, if it has one */
 	struct config_place place;  /* of several: the latest */
+};
+
+/* The instances of one section with a title. */
+struct config_titled {
+	struct config_section list[CONFIG_CLIENTS_MAX];
+	int count;
 };
 
 /* All files of one configuration, and where they say what. */
@@ -38,13 +44,13 @@ struct config_source {
 
 	char files[CONFIG_FILES_MAX][CONFIG_PATH_MAX];
 	int file_count;
-	struct config_section nodes[CONFIG_NODES_MAX];
-	int node_count;
+	struct config_titled nodes;
+	struct config_titled clients;
 	struct config_section sections[CONFIG_SECTIONS_MAX]; /* the others */
 	int section_count;
-	/* The places of all options: by index in the schema and, of nodes,
-	 * by that in nodes[]. */
-	struct config_place set[CONFIG_OPTIONS_MAX][CONFIG_NODES_MAX];
+	/* The places of all options: by instance, and by index in the schema.
+	 */
+	struct config_place set[CONFIG_CLIENTS_MAX][CONFIG_OPTIONS_MAX];
 };
 
 /* The new file's index; -1 and bad when there are too many. */
@@ -53,14 +59,18 @@ int config_source_add(struct config_source *source, const char *path);
 /* Check one file's text, NUL-terminated, and make it fit for libconfuse. */
 void config_text_check(struct config_source *source, int file, char *text);
 
-/* The index in nodes[]; -1: there is none of that name. */
-int config_source_node(const struct config_source *source, const char *name);
+/* NULL: that section has no title. */
+struct config_titled *config_source_titled(struct config_source *source,
+					   const char *section);
 
-/* The place where an option was set; line 0: nowhere. node: -1 outside of
- * nodes. */
+/* The index of an instance; -1: none has that title. */
+int config_titled_find(const struct config_titled *titled, const char *title);
+
+/* The place where an option was set; line 0: nowhere. instance: -1 outside of
+ * sections with a title. */
 struct config_place *config_source_option(struct config_source *source,
 					  const struct option *option,
-					  int node);
+					  int instance);
 
 /* Give "file:line: where: reason" to errors and set bad. */
 void config_fault(struct config_source *source, struct config_place place,
@@ -70,13 +80,13 @@ void config_fault(struct config_source *source, struct config_place place,
 /* The same of an option: at its line, or where its section begins when it was
  * not set. */
 void config_option_fault(struct config_source *source,
-			 const struct option *option, int node,
+			 const struct option *option, int instance,
 			 const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 
 /* The same for a value that is taken, but may not be what was meant. */
 void config_option_warning(struct config_source *source,
-			   const struct option *option, int node,
+			   const struct option *option, int instance,
 			   const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 
