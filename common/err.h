@@ -61,7 +61,8 @@ extern "C" {
 	X(NO_LOCKS, 42, ENOLCK, "too many locks on this file")                 \
 	X(HOLD_LOST, 50, EIO,                                                  \
 	  "the cluster has taken back what this client held")                  \
-	X(HELD, 51, EAGAIN, "held by another client, which is asked for it")
+	X(HELD, 51, EAGAIN, "held by another client, which is asked for it")   \
+	X(ROFS, 100, EROFS, "read-only file system")
 
 enum rfs_err {
 #define X(name, code, eno, text) RFS_ERR_##name = (code),

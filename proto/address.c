@@ -4,8 +4,12 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <string.h>
 #include <unistd.h>
+
+#define SILENCE_MAX_MS 5000
+#define IDLE_SEC       2 /* then TCP probes the peer */
 
 bool address_parse(const char *text, uint16_t port,
 		   struct sockaddr_storage *where, socklen_t *bytes)
@@ -55,4 +59,18 @@ int address_connect(const char *path)
 	close(fd);
 	errno = saved;
 	return -1;
+}
+
+void address_notice_silence(int fd)
+{
+	const int options[][3] = {
+		{IPPROTO_TCP, TCP_USER_TIMEOUT, SILENCE_MAX_MS},
+		{IPPROTO_TCP, TCP_KEEPIDLE, IDLE_SEC},
+		{IPPROTO_TCP, TCP_KEEPINTVL, 1},
+		{SOL_SOCKET, SO_KEEPALIVE, 1},
+	};
+
+	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++)
+		setsockopt(fd, options[i][0], options[i][1], &options[i][2],
+			   sizeof(int));
 }

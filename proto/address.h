@@ -18,4 +18,8 @@ bool address_unix(const char *path, struct sockaddr_un *where);
  * nobody listens there, or too many wait to be accepted. */
 int address_connect(const char *path);
 
+/* Make a TCP connection fail 5 s after its peer vanished, also when nothing is
+ * being sent. */
+void address_notice_silence(int fd);
+
 #endif

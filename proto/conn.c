@@ -755,6 +755,15 @@ struct conn *conn_accept_tls(struct ev_loop *loop, struct tls *tls, int fd,
 	return conn;
 }
 
+void conn_hand_over(struct conn *conn, size_t queue_max_bytes,
+		    const struct conn_events *events, void *ctx)
+{
+	CHECK(!conn->events->held);
+	conn->queue_max_bytes = queue_max_bytes;
+	conn->events = events;
+	conn->ctx = ctx;
+}
+
 const uint8_t *conn_peer_key(const struct conn *conn)
 {
 	return conn->ssl ? conn->peer_key : NULL;

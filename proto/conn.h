@@ -83,6 +83,11 @@ struct conn *conn_accept_tls(struct ev_loop *loop, struct tls *tls, int fd,
 			     size_t queue_max_bytes,
 			     const struct conn_events *events, void *ctx);
 
+/* Give the connection to another owner; also from inside `frame`. The former
+ * owner must have no `held`. */
+void conn_hand_over(struct conn *conn, size_t queue_max_bytes,
+		    const struct conn_events *events, void *ctx);
+
 /* Valid once opened, TLS only. */
 const uint8_t *conn_peer_key(const struct conn *conn);
 

@@ -62,6 +62,8 @@ enum frame_type {
 	/* files.proto: clients to storaged */
 	FRAME_FILES_REQUEST = 400,
 	FRAME_FILES_REPLY,
+	FRAME_FILES_HELLO = 420, /* of a remote client; no body */
+	FRAME_FILES_WELCOME,
 	/* control.proto: raftfs(1) to any daemon */
 	FRAME_CONTROL_REQUEST = 500,
 	FRAME_CONTROL_REPLY,

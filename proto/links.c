@@ -1,8 +1,6 @@
 /* Dialling, accepting, and the list of peers. */
 #include "proto/links.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,14 +10,13 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "proto/address.h"
 #include "proto/tls.h"
 
 #define REDIAL_MIN_SEC	0.05
 #define REDIAL_MAX_SEC	1.0
 #define HELLO_BYTES_MAX 4096
 #define HELLO_SEC	3.0
-#define SILENCE_MAX_MS	5000
-#define IDLE_SEC	2 /* then TCP probes the peer */
 #define OTHER_VERSION	"it speaks another version of the protocol"
 
 struct links {
@@ -49,22 +46,6 @@ static uint16_t port_of(const struct links *links,
 
 	memcpy(&port, (const char *)node + links->kind->port_at, sizeof(port));
 	return port;
-}
-
-/* A peer that vanished without a word is noticed after SILENCE_MAX_MS, also
- * when nothing is being sent. */
-static void notice_silence(int fd)
-{
-	const int options[][3] = {
-		{IPPROTO_TCP, TCP_USER_TIMEOUT, SILENCE_MAX_MS},
-		{IPPROTO_TCP, TCP_KEEPIDLE, IDLE_SEC},
-		{IPPROTO_TCP, TCP_KEEPINTVL, 1},
-		{SOL_SOCKET, SO_KEEPALIVE, 1},
-	};
-
-	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++)
-		setsockopt(fd, options[i][0], options[i][1], &options[i][2],
-			   sizeof(int));
 }
 
 void link_note_refusal(struct link *link, const char *why)
@@ -120,7 +101,7 @@ static void on_opened(struct conn *conn, void *ctx)
 {
 	struct link *link = ctx;
 
-	notice_silence(conn_fd(conn));
+	address_notice_silence(conn_fd(conn));
 	link->links->kind->greet(link);
 }
 
@@ -273,9 +254,12 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	const struct links_kind *kind = in->links->kind;
 	struct link *link;
 
-	(void)conn;
 	if (in->link != NULL) {
 		kind->frame(in, frame);
+		return;
+	}
+	if (kind->guest != NULL && kind->guest(in->ctx, conn, frame)) {
+		forget_inbound(in);
 		return;
 	}
 	link = kind->hello(in, frame);
@@ -325,7 +309,7 @@ static void on_accepted(void *ctx, int fd)
 		close(fd);
 		return;
 	}
-	notice_silence(fd);
+	address_notice_silence(fd);
 	in->links = links;
 	in->ctx = links->ctx;
 	in->conn =

@@ -85,6 +85,9 @@ struct links_kind {
 	/* The first frame on an accepted connection. Answer it, and return its
 	 * peer; NULL: close the connection. */
 	struct link *(*hello)(struct inbound *in, const struct frame *frame);
+	/* Asked before `hello`. True: it is no node, and the owner has taken
+	 * the connection (conn_hand_over()). May be NULL. */
+	bool (*guest)(void *ctx, struct conn *conn, const struct frame *frame);
 	/* A later one, from in->link. */
 	void (*frame)(struct inbound *in, const struct frame *frame);
 };

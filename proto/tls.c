@@ -143,14 +143,12 @@ static SSL_CTX *context(const SSL_METHOD *method, EVP_PKEY *pkey, X509 *cert)
 	return ctx;
 }
 
-struct tls *tls_new(const struct node_key *key)
+struct tls *tls_new_in_library(const struct node_key *key)
 {
 	struct tls *tls = calloc(1, sizeof(*tls));
 	EVP_PKEY *pkey;
 	X509 *cert;
 
-	/* Refused, and no matter, once it has allocated anything. */
-	(void)CRYPTO_set_mem_functions(take_memory, grow_memory, give_memory);
 	pkey = EVP_PKEY_new_raw_private_key(
 		EVP_PKEY_ED25519, NULL, key->seed, sizeof(key->seed));
 	cert = pkey ? self_signed(pkey) : NULL;
@@ -168,6 +166,13 @@ struct tls *tls_new(const struct node_key *key)
 	tls_log_errors("set up");
 	tls_free(tls);
 	return NULL;
+}
+
+struct tls *tls_new(const struct node_key *key)
+{
+	/* Refused, and no matter, once it has allocated anything. */
+	(void)CRYPTO_set_mem_functions(take_memory, grow_memory, give_memory);
+	return tls_new_in_library(key);
 }
 
 void tls_free(struct tls *tls)

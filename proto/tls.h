@@ -15,6 +15,8 @@
 /* TLS for this node: certificate around its key, made in memory. One per
  * process; NULL when OpenSSL refuses (logged). */
 struct tls *tls_new(const struct node_key *key);
+/* The same for a library: OpenSSL keeps the program's memory functions. */
+struct tls *tls_new_in_library(const struct node_key *key);
 void tls_free(struct tls *tls);
 
 /* A session on socket fd (borrowed); NULL: out of memory. */

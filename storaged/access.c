@@ -98,6 +98,10 @@ enum rfs_err access_read(struct kv *kv, const struct command_user *who,
 	switch (request->op) {
 	case DISTRIBUTED_FS__FILE_OP__OP_LOOKUP:
 		return need(kv, who, request, RIGHTS_SEARCH);
+	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:
+		return request->wanted
+			       ? need(kv, who, request, request->wanted & 07)
+			       : RFS_ERR_OK;
 	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
 	case DISTRIBUTED_FS__FILE_OP__OP_READ:
 	case DISTRIBUTED_FS__FILE_OP__OP_MAP:
@@ -117,16 +121,14 @@ void access_label(const struct command_user *who,
 }
 
 /* A session has one owner for as long as it lives. */
-static enum rfs_err owns_session(struct kv *kv, const struct command_user *who,
+enum rfs_err access_owns_session(struct kv *kv, const char *label,
 				 uint64_t session)
 {
 	struct query_session found;
-	char label[ACCESS_LABEL_BYTES];
 	enum rfs_err err = query_session(kv, session, &found);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	access_label(who, label);
 	if (found.label.bytes != strlen(label) ||
 	    memcmp(found.label.data, label, found.label.bytes) != 0)
 		return RFS_ERR_DENIED;
@@ -134,11 +136,11 @@ static enum rfs_err owns_session(struct kv *kv, const struct command_user *who,
 }
 
 enum rfs_err access_change(struct kv *kv, const struct command_user *who,
-			   const struct command *command)
+			   const char *label, const struct command *command)
 {
 	if (who->uid == 0 || command_opens_session(command->op))
 		return RFS_ERR_OK;
-	enum rfs_err err = owns_session(kv, who, command->session);
+	enum rfs_err err = access_owns_session(kv, label, command->session);
 
 	return err == RFS_ERR_OK && command_has_seq(command->op)
 		       ? store_foresee(kv, command)

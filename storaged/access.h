@@ -34,14 +34,19 @@ access_read(struct kv *kv, const struct command_user *who,
  * NO_SESSION; ACCESS, PERM: as store_foresee(). */
 RFS_MUST_USE enum rfs_err access_change(struct kv *kv,
 					const struct command_user *who,
+					const char *label,
 					const struct command *command);
+
+/* OK; NO_SESSION; DENIED: the session has another label. */
+RFS_MUST_USE enum rfs_err access_owns_session(struct kv *kv, const char *label,
+					      uint64_t session);
 
 /* May an inode of its type have the attribute that command sets? For root, too,
  * and true for an inode that this state does not know. */
 bool access_type_fits(struct kv *kv, const struct command *command);
 
 /* The label of a session that who opens; access_change() reads it back. */
-#define ACCESS_LABEL_BYTES 32
+#define ACCESS_LABEL_BYTES COMMAND_LABEL_MAX
 void access_label(const struct command_user *who,
 		  char label[ACCESS_LABEL_BYTES]);
 

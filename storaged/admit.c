@@ -48,15 +48,22 @@ static void tell_refused(int fd, const char *reason)
 		    MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-bool admit_client(struct share *share, int fd)
+bool admit_connection(struct share *share, char reason[SHARE_REASON_BYTES])
 {
-	char reason[SHARE_REASON_BYTES];
-
 	if (share_allows(share, SHARE_CLIENTS, 1)) {
 		share_add(share, SHARE_CLIENTS, 1);
 		return true;
 	}
 	share_refuse(share, SHARE_CLIENTS, 1, reason);
+	return false;
+}
+
+bool admit_client(struct share *share, int fd)
+{
+	char reason[SHARE_REASON_BYTES];
+
+	if (admit_connection(share, reason))
+		return true;
 	tell_refused(fd, reason);
 	return false;
 }
@@ -123,7 +130,8 @@ static void count_again(struct storaged *s, struct share *share,
 	if (state_begin_read(s->state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = usage_count(
-		&kv, label, label.data ? files->per_user : files->total,
+		&kv, label,
+		label.data ? share_limit(share, SHARE_FILES) : files->total,
 		&usage);
 
 	state_end_read(s->state, &kv);
@@ -135,9 +143,8 @@ static void count_again(struct storaged *s, struct share *share,
 
 static void count_user(struct request *request, int64_t now_ns)
 {
-	char text[ACCESS_LABEL_BYTES];
+	char *text = request->client->label;
 
-	access_label(&request->client->who, text);
 	count_again(request->s, request->client->share,
 		    (struct bytes){(uint8_t *)text, strlen(text)}, now_ns);
 }

@@ -22,6 +22,8 @@ uint64_t admit_clients_max(void);
 /* Count a new connection. False: it is one too many; the peer was told so in a
  * notice, and the descriptor is still the caller's. */
 bool admit_client(struct share *share, int fd);
+/* The same, but the caller tells the peer. */
+bool admit_connection(struct share *share, char reason[SHARE_REASON_BYTES]);
 
 /* As conn_events.begun. The refused request is answered. */
 bool admit_frame(struct client *client, const struct frame *frame,

@@ -12,6 +12,7 @@
 #include "storaged/grants.h"
 #include "storaged/recalls.h"
 #include "storaged/receipts.h"
+#include "storaged/remote.h"
 #include "storaged/request.h"
 #include "storaged/room.h"
 #include "storaged/submit.h"
@@ -66,9 +67,9 @@ static void reply_result(struct request *request,
 	if (result->err == RFS_ERR_OK && !result->existed &&
 	    (result->op == COMMAND_CREATE || result->op == COMMAND_MKNOD ||
 	     result->op == COMMAND_PUT || result->op == COMMAND_MAKE_UNNAMED))
-		reply.writer_ticket = reach_writer(
-			request->s->reach, &request->client->who,
-			result->attr.ino, result->session);
+		reply.writer_ticket =
+			reach_writer(request->s->reach, &request->who,
+				     result->attr.ino, result->session);
 	/* A name that is too long is refused before it is logged. */
 	if (result->op == COMMAND_RENAME && result->err == RFS_ERR_NAMETOOLONG)
 		reply.reason = "the directory would be too many levels deep";
@@ -187,14 +188,20 @@ static void on_stored(void *ctx, enum rfs_err err,
 	request_reply(request, &reply);
 }
 
-/* Only root may name chunks: nobody else is believed that they are stored. An
- * empty one asks whether this node can do it. */
+/* Root is believed that they are stored; remote clients have signed receipts.
+ */
+static bool may_name_chunks(const struct request *request)
+{
+	return request->who.uid == 0 || request->client->remote;
+}
+
+/* An empty one asks whether this node can do it. */
 static void store(struct request *request)
 {
 	const ProtobufCBinaryData *data = &request->message->data;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 
-	if (request->client->who.uid != 0)
+	if (!may_name_chunks(request))
 		fail(request, RFS_ERR_PERM, NULL);
 	else if (data->len > COMMAND_CHUNK_MAX_BYTES)
 		fail(request, RFS_ERR_FBIG, NULL);
@@ -208,11 +215,10 @@ static void store(struct request *request)
 static void name_stored(struct request *request)
 {
 	const ProtobufCBinaryData *data = &request->message->data;
-	enum rfs_err err =
-		request->client->who.uid != 0
-			? RFS_ERR_PERM
-			: receipts_decode(data->data, data->len,
-					  request->command);
+	enum rfs_err err = !may_name_chunks(request)
+				   ? RFS_ERR_PERM
+				   : receipts_decode(data->data, data->len,
+						     request->command);
 
 	if (err != RFS_ERR_OK)
 		fail(request, err, NULL);
@@ -246,8 +252,11 @@ static void on_fresh(void *ctx, enum rfs_err err)
 
 		err = recalls_in_way(request->s->recalls, &kv, &ask)
 			      ? RFS_ERR_BUSY
-			      : access_change(&kv, &request->client->who,
-					      request->command);
+			      : remote_check(request, &kv);
+		if (err == RFS_ERR_OK)
+			err = access_change(&kv, &request->who,
+					    request->client->label,
+					    request->command);
 		state_end_read(request->s->state, &kv);
 	}
 	/* A node of an earlier version would stop at a command with a user. Until
@@ -288,7 +297,7 @@ static bool drops_privileges(const struct request *request)
 	bool truncates = command->op == COMMAND_SETATTR &&
 			 command->set_mask & COMMAND_SET_SIZE;
 
-	if (request->client->who.uid == 0)
+	if (request->who.uid == 0)
 		return truncates && request->message->uid != 0;
 	return truncates || command->op == COMMAND_WRITE ||
 	       command->op == COMMAND_COPY;
@@ -297,7 +306,7 @@ static bool drops_privileges(const struct request *request)
 /* While there is room, what is sent under a hold fits into the reserve. */
 static enum rfs_err may_hold(const struct request *request)
 {
-	if (request->client->who.uid != 0 ||
+	if (request->who.uid != 0 ||
 	    !cluster_all_apply(request->s->cluster, COMMAND_VERSION_HOLDS))
 		return RFS_ERR_NOTSUP;
 	return request->s->disk_full && request->command->op != COMMAND_BATCH
@@ -310,7 +319,7 @@ static enum rfs_err make_command(struct request *request)
 	const DistributedFs__FileRequest *asked = request->message;
 	struct storaged *s = request->s;
 	struct command *command = request->command;
-	static char label[ACCESS_LABEL_BYTES]; /* encoded before the next */
+	const char *label = request->client->label;
 
 	if (asked->op != DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION) {
 		DistributedFs__FileRequest plain = *asked;
@@ -341,19 +350,18 @@ static enum rfs_err make_command(struct request *request)
 			command->op == COMMAND_RENAME &&
 			cluster_all_apply(s->cluster, COMMAND_VERSION_DEPTH);
 		if (command_has_seq(command->op)) {
-			command->user = request->client->who;
+			command->user = request->who;
 			command->user.writes = reach_is_writer(
 				s->reach, &command->user, asked);
 		}
 		/* For other users both changes are checked one by one. */
 		if (command->op == COMMAND_WRITE_SET &&
-		    (request->client->who.uid != 0 ||
+		    (request->who.uid != 0 ||
 		     !cluster_all_apply(s->cluster, COMMAND_VERSION_WRITE_SET)))
 			return RFS_ERR_INVALID;
 		return err;
 	}
 	memset(command, 0, sizeof(*command));
-	access_label(&request->client->who, label);
 	command->op = COMMAND_OPEN_SESSION;
 	if ((asked->flags &
 	     DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES) &&
@@ -387,15 +395,14 @@ void change_start(struct request *request)
 		return;
 	}
 	/* It names inodes without a ticket. */
-	if (request->command->op == COMMAND_ACCESSED &&
-	    request->client->who.uid != 0) {
+	if (request->command->op == COMMAND_ACCESSED && request->who.uid != 0) {
 		fail(request, RFS_ERR_PERM, NULL);
 		return;
 	}
 	/* Opening a session needs no state. */
 	if (command_opens_session(request->command->op))
 		perform(request);
-	else if (request->client->who.uid == 0 &&
+	else if (request->who.uid == 0 && !request->client->remote &&
 		 request->command->op != COMMAND_FALLOCATE)
 		perform_as_root(request);
 	else

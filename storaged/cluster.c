@@ -220,6 +220,7 @@ struct cluster *cluster_new(struct storaged *s,
 		.greet = send_hello,
 		.answer = on_answer,
 		.lost = on_lost,
+		.guest = events->guest,
 		.hello = events->hello,
 		.frame = events->asked,
 	};

@@ -6,6 +6,7 @@
 #include "common/os/log.h"
 #include "proto/reports.h"
 #include "storaged/consensus.h"
+#include "storaged/serve.h"
 
 /* True: the descriptor is kept in *kept, for mounts. */
 static bool take_page(int fd, uint32_t magic, uint32_t version,
@@ -54,6 +55,7 @@ static void reload(void *ctx, const struct config *fresh)
 	struct storaged *s = ctx;
 
 	s->config = *fresh;
+	serve_reloaded(s->serve);
 	log_notice("configuration reloaded");
 }
 

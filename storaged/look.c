@@ -14,6 +14,7 @@
 #include "storaged/readfile.h"
 #include "storaged/recalls.h"
 #include "storaged/lockwatch.h"
+#include "storaged/remote.h"
 #include "storaged/request.h"
 #include "storaged/room.h"
 #include "storaged/store/disk.h"
@@ -119,7 +120,7 @@ uint32_t look_entries_max(const DistributedFs__FileRequest *asked)
  * numbers. */
 static bool may_search(const struct request *request, struct kv *kv)
 {
-	const struct command_user *who = &request->client->who;
+	const struct command_user *who = &request->who;
 	struct inode dir;
 
 	return who->uid == 0 ||
@@ -131,10 +132,15 @@ static void give_tickets(struct request *request, struct listing *listing)
 {
 	struct client *client = request->client;
 
-	for (uint32_t i = 0; client->who.uid != 0 && i < listing->count; i++)
-		listing->listed[i].entry.ticket =
-			reach_list(request->s->reach, &client->who,
-				   &client->reached, listing->listed[i].entry.ino);
+	for (uint32_t i = 0; client->who.uid != 0 && i < listing->count; i++) {
+		DistributedFs__DirEntry *entry = &listing->listed[i].entry;
+
+		entry->ticket =
+			client->remote
+				? remote_ticket(request, entry->ino)
+				: reach_list(request->s->reach, &client->who,
+					     &client->reached, entry->ino);
+	}
 }
 
 static bool is_in_way(struct request *request, struct kv *kv, uint64_t ino,
@@ -267,7 +273,7 @@ static enum rfs_err look_xattrs(struct request *request, struct kv *kv,
 				uint64_t index)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	struct naming naming = { .who = &request->client->who };
+	struct naming naming = {.who = &request->who};
 	enum rfs_err err = query_listxattr(kv, request->message->ino, add_name,
 					   &naming);
 
@@ -522,9 +528,10 @@ static void look(struct request *request)
 	}
 	uint64_t index = view_index(s, view);
 
-	err = !view && asks_of_held(request, &kv)
-		      ? RFS_ERR_BUSY
-		      : access_read(&kv, &request->client->who, asked);
+	err = !view && asks_of_held(request, &kv) ? RFS_ERR_BUSY
+						  : remote_check(request, &kv);
+	if (err == RFS_ERR_OK && !request->is_open)
+		err = access_read(&kv, &request->who, asked);
 	if (err == RFS_ERR_OK && !reads)
 		err = answer(request, &kv, index);
 	view_end_read(s, view, &kv);
@@ -533,8 +540,7 @@ static void look(struct request *request)
 	else if (reads)
 		/* A chunk may hold more than its reader may see. */
 		start_read(request, view,
-			   asked->lend && !view &&
-				   request->client->who.uid == 0);
+			   asked->lend && !view && request->who.uid == 0);
 }
 
 static void on_fresh(void *ctx, enum rfs_err err)

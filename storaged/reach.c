@@ -83,6 +83,25 @@ static void learn_secret(struct reach *reach)
 		make_secret(reach);
 }
 
+bool reach_can_sign(struct reach *reach)
+{
+	learn_secret(reach);
+	return reach->known;
+}
+
+uint64_t reach_sign(const struct reach *reach, const uint8_t *text,
+		    size_t bytes)
+{
+	uint8_t hash[crypto_shorthash_BYTES];
+	struct reader r;
+
+	crypto_shorthash(hash, text, bytes, reach->secret);
+	reader_init(&r, hash, sizeof(hash));
+	uint64_t ticket = reader_u64le(&r);
+
+	return ticket ? ticket : 1;
+}
+
 /* --- tickets --- */
 
 /* session 0: to address the inode; else to write to it. Never 0. */
@@ -90,19 +109,13 @@ static uint64_t sign(const struct reach *reach, const struct command_user *who,
 		     uint64_t ino, uint64_t session)
 {
 	uint8_t text[20];
-	uint8_t hash[crypto_shorthash_BYTES];
 	struct writer w;
-	struct reader r;
 
 	writer_init(&w, text, sizeof(text));
 	writer_u32le(&w, who->uid);
 	writer_u64le(&w, ino);
 	writer_u64le(&w, session);
-	crypto_shorthash(hash, text, sizeof(text), reach->secret);
-	reader_init(&r, hash, sizeof(hash));
-	uint64_t ticket = reader_u64le(&r);
-
-	return ticket ? ticket : 1;
+	return reach_sign(reach, text, sizeof(text));
 }
 
 static bool was_reached(const struct reached *reached, uint64_t ino)

@@ -35,6 +35,12 @@ struct reach;
 struct reach *reach_new(struct storaged *s);
 void reach_free(struct reach *reach);
 
+/* Does this node know the secret? If there is none, it has one made. */
+bool reach_can_sign(struct reach *reach);
+/* Never 0. Only once the secret is known. */
+uint64_t reach_sign(const struct reach *reach, const uint8_t *text,
+		    size_t bytes);
+
 /* The inodes that one connection reached; made by the first reach_show(),
  * free() it. */
 struct reached {

@@ -15,6 +15,8 @@ struct client {
 	struct client *next;
 	struct conn *conn; /* NULL: gone */
 	struct command_user who;
+	char label[ACCESS_LABEL_BYTES]; /* of its sessions */
+	struct remote *remote;		/* NULL: on the unix socket */
 	struct reached *reached; /* or NULL */
 	uint64_t session; /* that it named last; 0: none */
 	uint32_t refs; /* the connection, and its requests */
@@ -31,6 +33,9 @@ struct request {
 	struct storaged *s;
 	struct client *client;
 	DistributedFs__FileRequest *message; /* owned */
+	struct command_user who; /* the client, or a user of a remote one */
+	uint64_t root;		 /* remote: of the export */
+	bool is_open; /* remote: the file is open, its mode does not count */
 	size_t bytes;
 	uint64_t held_bytes; /* counted in the user's share: admit.h */
 	struct command *command; /* owned; changes only */

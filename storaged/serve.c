@@ -17,6 +17,7 @@
 #include "storaged/core/query.h"
 #include "storaged/mountpages.h"
 #include "storaged/quotas.h"
+#include "storaged/remote.h"
 #include "storaged/request.h"
 #include "storaged/view.h"
 
@@ -38,6 +39,7 @@ static void unref(struct client *client)
 		return;
 	access_forget(&client->who);
 	free(client->reached);
+	free(client->remote);
 	free(client);
 }
 
@@ -59,7 +61,9 @@ static enum rfs_err send_reply(struct request *request,
 	struct client *client = request->client;
 
 	reply->id = request->message->id;
-	if (reply->attr && client->who.uid != 0)
+	if (client->remote)
+		remote_show(request, reply);
+	else if (reply->attr && client->who.uid != 0)
 		reach_show(request->s->reach, &client->who, &client->reached,
 			   reply->attr);
 	return client->conn ? conn_send(client->conn, FRAME_FILES_REPLY,
@@ -100,20 +104,27 @@ void request_fail(struct request *request, enum rfs_err err,
 	request_reply(request, &reply);
 }
 
-static void start(struct request *request)
+/* False: it is refused, and answered. */
+static bool admit_local(struct request *request)
 {
 	struct client *client = request->client;
 	enum rfs_err err = reach_check(request->s->reach, &client->who,
 				       client->reached, request->message);
 
-	if (err != RFS_ERR_OK) {
+	if (err != RFS_ERR_OK)
 		request_fail(request, err,
 			     err == RFS_ERR_STALE
 				     ? "only root names inodes by number: look "
 				       "it up by its path"
 				     : NULL);
+	return err == RFS_ERR_OK;
+}
+
+static void start(struct request *request)
+{
+	if (request->client->remote ? !remote_admit(request)
+				    : !admit_local(request))
 		return;
-	}
 	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_OPEN_VIEW) {
 		view_open(request);
 		return;
@@ -175,6 +186,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	CHECK(request != NULL);
 	request->s = client->serve->s;
 	request->client = client;
+	request->who = client->who;
 	request->message = message;
 	request->bytes = frame->body_bytes;
 	if (message->session != 0)
@@ -237,14 +249,30 @@ static const struct conn_events client_events = {
 	.closed = on_closed,
 };
 
-static void on_accepted(void *ctx, int fd)
+static struct client *new_client(struct serve *serve)
 {
-	struct serve *serve = ctx;
 	struct client *client = calloc(1, sizeof(*client));
 
 	CHECK(client != NULL);
 	client->serve = serve;
 	client->refs = 1;
+	return client;
+}
+
+static void add_client(struct serve *serve, struct client *client)
+{
+	conn_refuse_fds(client->conn);
+	client->moved_raw_ns = clock_raw_ns();
+	client->next = serve->first;
+	serve->first = client;
+	serve->count++;
+}
+
+static void on_accepted(void *ctx, int fd)
+{
+	struct serve *serve = ctx;
+	struct client *client = new_client(serve);
+
 	if (access_identify(fd, &client->who) != RFS_ERR_OK) {
 		close(fd);
 		free(client);
@@ -263,11 +291,67 @@ static void on_accepted(void *ctx, int fd)
 		unref(client);
 		return;
 	}
-	conn_refuse_fds(client->conn);
-	client->moved_raw_ns = clock_raw_ns();
-	client->next = serve->first;
-	serve->first = client;
-	serve->count++;
+	access_label(&client->who, client->label);
+	add_client(serve, client);
+}
+
+/* --- remote clients --- */
+
+static void refuse_stranger(struct storaged *s, struct conn *conn)
+{
+	char key[KEY_TEXT_BYTES];
+	char reason[KEY_TEXT_BYTES + 64];
+
+	keys_public_text(conn_peer_key(conn), key);
+	snprintf(reason, sizeof(reason), "no client section has the key %s",
+		 key);
+	log_notice("remote client refused: %s", reason);
+	remote_welcome(s, conn, NULL, RFS_ERR_DENIED, reason);
+}
+
+bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame)
+{
+	struct storaged *s = ctx;
+	const struct config_client *config =
+		config_client_by_key(&s->config, conn_peer_key(conn));
+	char reason[SHARE_REASON_BYTES];
+
+	if (frame->type != FRAME_FILES_HELLO)
+		return false;
+	if (!config) {
+		refuse_stranger(s, conn);
+		return false;
+	}
+	struct client *client = new_client(s->serve);
+
+	remote_identify(s, client, config);
+	if (!admit_connection(client->share, reason)) {
+		remote_welcome(s, conn, NULL, RFS_ERR_LIMIT, reason);
+		unref(client);
+		return false;
+	}
+	client->conn = conn;
+	conn_hand_over(conn, SIZE_MAX, &client_events, client);
+	conn_limit_frames(conn, FRAME_BODY_BYTES_MAX);
+	add_client(s->serve, client);
+	remote_welcome(s, conn, client->remote, RFS_ERR_OK, "");
+	log_info("client %s: connected", config->name);
+	return true;
+}
+
+void serve_reloaded(struct serve *serve)
+{
+	for (struct client *client = serve->first, *next; client;
+	     client = next) {
+		next = client->next;
+		if (!client->remote ||
+		    remote_is_current(client->remote, &serve->s->config))
+			continue;
+		log_notice("client %s: removed or changed; disconnected",
+			   client->remote->config.name);
+		conn_close(client->conn);
+		forget(client);
+	}
 }
 
 /* --- clients that do nothing --- */
@@ -297,9 +381,8 @@ static void drop_stuck(struct serve *serve)
 		next = client->next;
 		if (!is_stuck(client, now_ns, limit_ns))
 			continue;
-		log_notice("client of uid %u neither sends nor reads: "
-			   "disconnected",
-			   client->who.uid);
+		log_notice("%s%s neither sends nor reads: disconnected",
+			   client->remote ? "" : "client of ", client->label);
 		conn_close(client->conn);
 		forget(client);
 	}

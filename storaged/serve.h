@@ -1,11 +1,13 @@
 /* Clients: the mount, the command, any program with libraftfs, on the unix
  * socket <run_dir>/files.sock. Anyone may connect; SO_PEERCRED says who it is.
+ * Remote clients come by the storage port, and their key says who they are.
  */
 #ifndef RAFTFS_STORAGED_SERVE_H
 #define RAFTFS_STORAGED_SERVE_H
 
 #include <stdint.h>
 
+#include "proto/conn.h"
 #include "storaged/storaged.h"
 
 struct serve;
@@ -19,6 +21,12 @@ void serve_free(struct serve *serve);
  * Their library asks another node at once if it knows one, else this one
  * again, under the same ids. Not from inside a client's request. */
 void serve_hang_up(struct serve *serve);
+
+/* As links_kind.guest, with the struct storaged as ctx. */
+bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame);
+
+/* Disconnect the remote clients whose rights have changed. */
+void serve_reloaded(struct serve *serve);
 
 /* For turns_new(): carry out the request whose turn it is. */
 void serve_turn(struct turn *turn);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/check.h"
 #include "common/units.h"
@@ -17,6 +18,7 @@ struct share {
 	struct shares *shares;
 	struct share *next;
 	uint32_t uid;
+	char client[CONFIG_NAME_MAX]; /* a remote one; else empty */
 	uint64_t count[SHARE_KINDS];
 	int64_t counted_raw_ns[SHARE_KINDS]; /* 0: never */
 };
@@ -72,12 +74,13 @@ void shares_free(struct shares *shares)
 	free(shares);
 }
 
-struct share *share_of(struct shares *shares, uint32_t uid)
+static struct share *find_or_add(struct shares *shares, uint32_t uid,
+				 const char *client)
 {
 	struct share **bucket = &shares->buckets[uid % BUCKETS];
 
 	for (struct share *share = *bucket; share; share = share->next)
-		if (share->uid == uid)
+		if (share->uid == uid && strcmp(share->client, client) == 0)
 			return share;
 
 	struct share *made = calloc(1, sizeof(*made));
@@ -85,9 +88,20 @@ struct share *share_of(struct shares *shares, uint32_t uid)
 	CHECK(made != NULL);
 	made->shares = shares;
 	made->uid = uid;
+	snprintf(made->client, sizeof(made->client), "%s", client);
 	made->next = *bucket;
 	*bucket = made;
 	return made;
+}
+
+struct share *share_of(struct shares *shares, uint32_t uid)
+{
+	return find_or_add(shares, uid, "");
+}
+
+struct share *share_of_client(struct shares *shares, const char *name)
+{
+	return find_or_add(shares, UINT32_MAX, name);
 }
 
 struct share *share_of_all(struct shares *shares)
@@ -120,11 +134,34 @@ static bool exceeds(uint64_t count, uint64_t more, uint64_t limit)
 	return limit > 0 && (count > limit || more > limit - count);
 }
 
+/* From the section of a remote client; 0: none is set there. */
+static uint64_t client_limit(const struct share *share, enum share_kind kind)
+{
+	const struct config_client *client =
+		share->client[0] ? config_client_named(share->shares->config,
+						       share->client)
+				 : NULL;
+
+	if (!client)
+		return 0;
+	const uint64_t limits[SHARE_KINDS] = {
+		[SHARE_CLIENTS] = client->connections,
+		[SHARE_FLIGHT] = client->flight,
+		[SHARE_SESSIONS] = client->sessions,
+		[SHARE_FILES] = client->open_files,
+	};
+
+	return limits[kind];
+}
+
 /* One user alone never brings all others to their limit. */
-static uint64_t own_limit(const struct share *share, enum share_kind kind)
+uint64_t share_limit(const struct share *share, enum share_kind kind)
 {
 	struct config_limit limit = limit_of(share->shares, kind);
+	uint64_t own = client_limit(share, kind);
 
+	if (own > 0)
+		limit.per_user = own;
 	if (limit.total > 0 &&
 	    (limit.per_user == 0 || limit.per_user > limit.total / 2))
 		return limit.total / 2;
@@ -135,7 +172,7 @@ static bool exceeds_own(const struct share *share, enum share_kind kind,
 			uint64_t more)
 {
 	return share->uid != 0 &&
-	       exceeds(share->count[kind], more, own_limit(share, kind));
+	       exceeds(share->count[kind], more, share_limit(share, kind));
 }
 
 /* Up to where this user may bring the total. */
@@ -202,7 +239,8 @@ void share_refuse(struct share *share, enum share_kind kind, uint64_t more,
 		  char reason[SHARE_REASON_BYTES])
 {
 	bool own = exceeds_own(share, kind, more);
-	uint64_t limit = own ? own_limit(share, kind) : total_for(share, kind);
+	uint64_t limit =
+		own ? share_limit(share, kind) : total_for(share, kind);
 	char amount[24], whose[32] = "all users together";
 
 	if (kind == SHARE_FLIGHT)
@@ -211,10 +249,19 @@ void share_refuse(struct share *share, enum share_kind kind, uint64_t more,
 		snprintf(amount, sizeof(amount), "%" PRIu64, limit);
 	if (own)
 		snprintf(whose, sizeof(whose), "uid %" PRIu32, share->uid);
-	snprintf(reason, SHARE_REASON_BYTES,
-		 "%s may have %s %s (storage.%s_%s): %s", whose, amount,
-		 words[kind].what, words[kind].option, own ? "per_user" : "max",
-		 own ? words[kind].advice : "try again later");
+	if (own && share->client[0])
+		snprintf(reason, SHARE_REASON_BYTES,
+			 "client %s may have %s %s (client.%s): %s",
+			 share->client, amount, words[kind].what,
+			 kind == SHARE_CLIENTS ? "connections"
+					       : words[kind].option,
+			 words[kind].advice);
+	else
+		snprintf(reason, SHARE_REASON_BYTES,
+			 "%s may have %s %s (storage.%s_%s): %s", whose, amount,
+			 words[kind].what, words[kind].option,
+			 own ? "per_user" : "max",
+			 own ? words[kind].advice : "try again later");
 	share->shares->refused[kind]++;
 }
 

@@ -35,6 +35,12 @@ void shares_free(struct shares *shares); /* NULL is fine */
  * the counts that it left behind. */
 struct share *share_of(struct shares *shares, uint32_t uid);
 
+/* The same for a remote client, which counts as one user who is not root. */
+struct share *share_of_client(struct shares *shares, const char *name);
+
+/* The most that this user may have, unless it is root; 0: no limit. */
+uint64_t share_limit(const struct share *share, enum share_kind kind);
+
 /* The usage of all users together. Only for reading, and for share_set(). */
 struct share *share_of_all(struct shares *shares);
 

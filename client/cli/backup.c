@@ -12,6 +12,7 @@
 #include "client/cli/content_hash.h"
 #include "client/cli/tar_in.h"
 #include "client/cli/tar_out.h"
+#include "client/lib/endpoints.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 
@@ -339,6 +340,8 @@ int command_backup(struct cli *cli, int argc, char **argv)
 					   "backup verify: FILE is missing");
 	if (argc != 1)
 		return cli_usage("backup", "backup: FILE is missing");
+	if (endpoints_are_remote(cli->where))
+		return cli_usage("backup", "backup: this works only on a node");
 	struct backup_set before = {.count = 0};
 
 	if (since != NULL && !backup_set_open(&before, &since, 1))

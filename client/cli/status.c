@@ -10,6 +10,7 @@
 #include "client/cli/json_message.h"
 #include "client/cli/judge.h"
 #include "client/cli/status.h"
+#include "client/lib/session.h"
 #include "common/units.h"
 
 /* --- common --- */
@@ -189,7 +190,8 @@ int status_if_no_quorum(struct cli *cli, int status)
 	struct judge_verdict verdict;
 	struct ask_nodes nodes;
 
-	if (ask_find(cli, &nodes) != CLI_OK || !ask_all(&nodes))
+	if (endpoints_are_remote(cli->where) ||
+	    ask_find(cli, &nodes) != CLI_OK || !ask_all(&nodes))
 		return status;
 	judge(&nodes, "", &verdict);
 	ask_nodes_free(&nodes);
@@ -266,6 +268,24 @@ static int status_raft(struct cli *cli)
 	return CLI_OK;
 }
 
+/* A remote client learns only whether it is served. */
+static int status_remote(struct cli *cli)
+{
+	struct raftfs_attr root;
+	int status = cli_open(cli);
+
+	if (status != CLI_OK)
+		return status;
+	enum rfs_err err = raftfs_getattr(cli->fs, RAFTFS_ROOT_INO, &root);
+	const struct config_allow *allow = &cli->fs->channel.export.allow;
+
+	if (err != RFS_ERR_OK)
+		return cli_fail("/", err);
+	printf("remote client: %s serves %s, %s\n", raftfs_endpoint(cli->fs),
+	       allow->path, allow->writes ? "read-write" : "read-only");
+	return CLI_OK;
+}
+
 int command_status(struct cli *cli, int argc, char **argv)
 {
 	int status = cli_options(cli, &argc, &argv, "", NULL, NULL);
@@ -277,5 +297,7 @@ int command_status(struct cli *cli, int argc, char **argv)
 	if (argc != 0)
 		return cli_usage("status", "status: no such view \"%s\"",
 				 argv[0]);
+	if (!cli->json && endpoints_are_remote(cli->where))
+		return status_remote(cli);
 	return status_show(cli);
 }

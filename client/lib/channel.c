@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -19,6 +20,8 @@
 #define PATIENCE_MIN_NS (3 * NS_PER_SEC)
 #define PATIENCE_MAX_NS (15 * NS_PER_SEC)
 #define NODES_IN_TIME	3 /* so many are asked within a call's time limit */
+#define DIAL_MIN_NS	NS_PER_SEC
+#define DIAL_MAX_NS	(10 * NS_PER_SEC)
 #define AVOID_NS	(10 * NS_PER_SEC)
 
 enum rfs_err channel_init(struct channel *channel,
@@ -61,6 +64,8 @@ void call_fini(struct call *call)
 	if (call->reply != NULL)
 		distributed_fs__file_reply__free_unpacked(call->reply, NULL);
 	call->reply = NULL;
+	free(call->request.caller_groups.data);
+	call->request.caller_groups.data = NULL;
 	if (call->fd >= 0)
 		close(call->fd);
 	call->fd = -1;
@@ -163,9 +168,8 @@ static void expire(struct channel *channel, struct call *call)
 	const char *where = channel->endpoints.path[channel->endpoint_index];
 
 	if (call->reason[0] == '\0' && channel->link.fd < 0)
-		snprintf(call->reason, sizeof(call->reason),
-			 "cannot connect to %s: %s", where,
-			 strerror(channel->connect_errno));
+		memcpy(call->reason, channel->connect_reason,
+		       sizeof(call->reason));
 	else if (call->reason[0] == '\0')
 		snprintf(call->reason, sizeof(call->reason),
 			 "no answer from %s in time", where);
@@ -179,6 +183,21 @@ static void expire(struct channel *channel, struct call *call)
 		end_call(channel, call, RFS_ERR_TIMEDOUT);
 	else
 		end_call(channel, call, call->err);
+}
+
+/* The node does not serve this connection. To ask it, or another one, again at
+ * once would not help: a limit is reached, or the key is not accepted. */
+static void refuse_all(struct channel *channel, enum rfs_err err,
+		       const char *reason)
+{
+	struct call *next;
+
+	for (struct call *c = channel->first; c != NULL; c = next) {
+		next = c->next;
+		snprintf(c->reason, sizeof(c->reason), "%s", reason);
+		end_call(channel, c,
+			 c->mutation && c->maybe_done ? RFS_ERR_UNKNOWN : err);
+	}
 }
 
 /* --- the link --- */
@@ -222,20 +241,6 @@ static void overdue(struct channel *channel, int64_t now_ns)
 		link_lost(channel, now_ns);
 }
 
-static enum rfs_err try_connect(struct channel *channel)
-{
-	enum rfs_err err =
-		link_connect(&channel->link,
-			     channel->endpoints.path[channel->endpoint_index]);
-
-	if (err == RFS_ERR_OK) {
-		channel->connect_backoff_ns = 0;
-		return err;
-	}
-	channel->connect_errno = errno;
-	return err;
-}
-
 /* The next endpoint, in order, that was silent lately, or was not. */
 static enum rfs_err connect_one(struct channel *channel, bool was_silent,
 				int64_t now_ns)
@@ -249,35 +254,92 @@ static enum rfs_err connect_one(struct channel *channel, bool was_silent,
 		if ((channel->avoid_ns[index] > now_ns) != was_silent)
 			continue;
 		channel->endpoint_index = index;
-		if (try_connect(channel) == RFS_ERR_OK)
+		if (link_connect(&channel->link,
+				 channel->endpoints.path[index]) == RFS_ERR_OK)
 			return RFS_ERR_OK;
 	}
 	channel->endpoint_index = first;
 	return RFS_ERR_CLOSED;
 }
 
-/* Each endpoint once, then a pause that doubles. */
-static enum rfs_err connect_any(struct channel *channel, int64_t now_ns)
+static enum rfs_err connect_local(struct channel *channel, int64_t now_ns)
 {
 	if (connect_one(channel, false, now_ns) == RFS_ERR_OK ||
 	    connect_one(channel, true, now_ns) == RFS_ERR_OK)
 		return RFS_ERR_OK;
+	snprintf(channel->connect_reason, sizeof(channel->connect_reason),
+		 "cannot connect to %.107s: %.32s",
+		 channel->endpoints.path[channel->endpoint_index],
+		 strerror(errno));
+	return RFS_ERR_CLOSED;
+}
+
+/* The lock is given up meanwhile. */
+static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
+				   int64_t until_ns)
+{
+	struct dial dial = {.endpoints = &channel->endpoints,
+			    .until_raw_ns = until_ns,
+			    .index = channel->endpoint_index};
+
+	if (until_ns < now_ns + DIAL_MIN_NS)
+		dial.until_raw_ns = now_ns + DIAL_MIN_NS;
+	if (until_ns > now_ns + DIAL_MAX_NS)
+		dial.until_raw_ns = now_ns + DIAL_MAX_NS;
+	for (size_t i = 0; i < channel->endpoints.count; i++)
+		dial.avoid[i] = channel->avoid_ns[i] > now_ns;
+	link_init(&dial.link);
+	pthread_mutex_unlock(&channel->lock);
+	enum rfs_err err = dial_nodes(&dial);
+
+	pthread_mutex_lock(&channel->lock);
+	if (channel->link.fd >= 0) { /* another thread was faster */
+		link_fini(&dial.link);
+		return RFS_ERR_OK;
+	}
+	link_fini(&channel->link);
+	channel->link = dial.link;
+	channel->endpoint_index = dial.index;
+	snprintf(channel->connect_reason, sizeof(channel->connect_reason), "%s",
+		 dial.reason);
+	if (err == RFS_ERR_OK)
+		channel->export = dial.export;
+	else if (err != RFS_ERR_CLOSED)
+		refuse_all(channel, err, dial.reason);
+	wake(channel);
+	return err;
+}
+
+/* Each endpoint once, then a pause that doubles. */
+static enum rfs_err connect_any(struct channel *channel, int64_t now_ns,
+				int64_t until_ns)
+{
+	enum rfs_err err = channel->endpoints.tls != NULL
+				   ? connect_remote(channel, now_ns, until_ns)
+				   : connect_local(channel, now_ns);
+
+	if (err == RFS_ERR_OK) {
+		channel->connect_backoff_ns = 0;
+		return err;
+	}
 	channel->connect_backoff_ns = channel->connect_backoff_ns == 0
 					      ? BACKOFF_MIN_NS
 					      : 2 * channel->connect_backoff_ns;
 	if (channel->connect_backoff_ns > BACKOFF_MAX_NS)
 		channel->connect_backoff_ns = BACKOFF_MAX_NS;
-	channel->connect_ns = now_ns + channel->connect_backoff_ns;
-	return RFS_ERR_CLOSED;
+	channel->connect_ns = clock_raw_ns() + channel->connect_backoff_ns;
+	return err;
 }
 
-enum rfs_err channel_connect(struct channel *channel)
+enum rfs_err channel_connect(struct channel *channel, int64_t until_ns,
+			     char reason[CHANNEL_REASON_MAX])
 {
 	enum rfs_err err = RFS_ERR_OK;
 
 	pthread_mutex_lock(&channel->lock);
 	if (channel->link.fd < 0)
-		err = connect_any(channel, clock_raw_ns());
+		err = connect_any(channel, clock_raw_ns(), until_ns);
+	memcpy(reason, channel->connect_reason, CHANNEL_REASON_MAX);
 	pthread_mutex_unlock(&channel->lock);
 	return err;
 }
@@ -370,23 +432,6 @@ static void answered(struct channel *channel, struct call *call, int64_t now_ns)
 	again_later(call, err, now_ns);
 }
 
-/* The node does not serve this connection. To ask it, or another one, again at
- * once would not help: it is a limit of the user that is reached. */
-static void refuse_all(struct channel *channel,
-		       const DistributedFs__FileReply *notice)
-{
-	struct call *next;
-
-	for (struct call *c = channel->first; c != NULL; c = next) {
-		next = c->next;
-		snprintf(c->reason, sizeof(c->reason), "%s", notice->reason);
-		end_call(channel, c,
-		       c->mutation && c->maybe_done
-			       ? RFS_ERR_UNKNOWN
-			       : (enum rfs_err)notice->err);
-	}
-}
-
 /* Notices, which no request asked for, have no id. false: the node ends the
  * connection. */
 static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
@@ -401,7 +446,7 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 	if (notice->orphans_index > 0)
 		channel->orphans_index = notice->orphans_index;
 	if (!stays)
-		refuse_all(channel, notice);
+		refuse_all(channel, (enum rfs_err)notice->err, notice->reason);
 	distributed_fs__file_reply__free_unpacked(notice, NULL);
 	return stays;
 }
@@ -516,8 +561,12 @@ static void rotate_if_useless(struct channel *channel, int64_t now_ns)
 	receive(channel, now_ns);
 	if (now_ns < leave_ns(channel))
 		return;
-	if (now_ns >= leave_silent_ns(channel)) {
+	const bool silent = now_ns >= leave_silent_ns(channel);
+
+	/* Remote nodes are not asked in turn: the same one might win again. */
+	if (silent || channel->endpoints.tls != NULL)
 		channel->avoid_ns[channel->endpoint_index] = now_ns + AVOID_NS;
+	if (silent) {
 		channel->patience_ns *= 2;
 		if (channel->patience_ns > PATIENCE_MAX_NS)
 			channel->patience_ns = PATIENCE_MAX_NS;
@@ -554,8 +603,10 @@ static void pump(struct channel *channel, int64_t until_ns)
 	CHECK(!channel->pumping);
 	channel->pumping = true;
 	rotate_if_useless(channel, now_ns);
-	if (channel->link.fd < 0 && now_ns >= channel->connect_ns)
-		(void)connect_any(channel, now_ns);
+	if (channel->link.fd < 0 && now_ns >= channel->connect_ns) {
+		(void)connect_any(channel, now_ns, until_ns);
+		now_ns = clock_raw_ns();
+	}
 	send_due(channel, now_ns);
 
 	int64_t due_ns = next_due_ns(channel, until_ns);

@@ -28,6 +28,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/lib/dial.h"
 #include "client/lib/endpoints.h"
 #include "client/lib/link.h"
 #include "client/lib/wire.h"
@@ -94,7 +95,8 @@ struct channel {
 	int64_t silent_ns;   /* since when this node owes an answer; 0: none */
 	int64_t patience_ns; /* with a silent node, while there are others */
 	int64_t avoid_ns[CONFIG_NODES_MAX]; /* it was silent: not before */
-	int connect_errno;
+	char connect_reason[CHANNEL_REASON_MAX]; /* of the last failure */
+	struct dial_export export; /* remote: as of the last connection */
 
 	uint64_t session; /* 0: none */
 	uint64_t next_seq;
@@ -110,8 +112,11 @@ void channel_fini(struct channel *channel);
 void call_init(struct call *call, DistributedFs__FileOp op);
 void call_fini(struct call *call);
 
-/* Try each endpoint once, now. CLOSED: none answers. */
-RFS_MUST_USE enum rfs_err channel_connect(struct channel *channel);
+/* Try each endpoint once, now. CLOSED: none answers; DENIED, LIMIT: a remote
+ * client is refused. */
+RFS_MUST_USE enum rfs_err channel_connect(struct channel *channel,
+					  int64_t until_ns,
+					  char reason[CHANNEL_REASON_MAX]);
 
 /* Put a call in flight; waits while the channel is full. A mutation takes the
  * next seq. NO_SESSION: it is a mutation and there is no session (nothing was

@@ -1,4 +1,4 @@
-/* Finds the sockets of the nodes on this host. */
+/* Finds the sockets of the nodes on this host, or remote nodes. */
 #include "client/lib/endpoints.h"
 
 #include <stdarg.h>
@@ -11,6 +11,7 @@
 #include "client/lib/raftfs.h"
 #include "client/lib/relocate.h"
 #include "proto/sockets.h"
+#include "proto/tls.h"
 
 struct sentence {
 	char *text;
@@ -129,6 +130,34 @@ static enum rfs_err from_dir(const char *dir, struct endpoints *endpoints,
 	return RFS_ERR_NOENT;
 }
 
+static enum rfs_err add_remote(struct endpoints *endpoints,
+			       const struct config *config,
+			       const struct sentence *reason)
+{
+	struct node_key key;
+
+	keys_init();
+	if (keys_load_own(config->key_file,
+			  config_client_named(config, config->self)->key,
+			  &key) != RFS_ERR_OK) {
+		say(reason, "cannot use %s as the key of client \"%s\"",
+		    config->key_file, config->self);
+		return RFS_ERR_INVALID;
+	}
+	endpoints->tls = tls_new_in_library(&key);
+	keys_wipe(&key);
+	endpoints->count = config->node_count;
+	for (size_t i = 0; i < endpoints->count; i++) {
+		const struct config_node *node = &config->nodes[i];
+
+		endpoints->nodes[i] = *node;
+		snprintf(endpoints->path[i], ENDPOINTS_PATH_MAX,
+			 "%.31s (%.46s port %u)", node->name, node->address,
+			 node->storage_port);
+	}
+	return endpoints->tls != NULL ? RFS_ERR_OK : RFS_ERR_NOMEM;
+}
+
 static enum rfs_err from_config(const char *path, struct endpoints *endpoints,
 				const struct sentence *reason)
 {
@@ -138,10 +167,14 @@ static enum rfs_err from_config(const char *path, struct endpoints *endpoints,
 
 	if (config == NULL)
 		return RFS_ERR_NOMEM;
-	enum rfs_err err = endpoints_node_config(path, &errors, config);
+	enum rfs_err err = config_load_any(path, &errors, config);
 
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK && config->is_client) {
+		err = add_remote(endpoints, config, reason);
+	} else if (err == RFS_ERR_OK) {
+		relocate(config);
 		err = add_config(endpoints, config, reason);
+	}
 	free(config);
 	return err;
 }
@@ -166,6 +199,25 @@ static enum rfs_err from_list(const char *list, struct endpoints *endpoints,
 	}
 }
 
+static const char *or_default(const char *where)
+{
+	if (where == NULL)
+		where = getenv("RAFTFS_SOCKET");
+	return where != NULL ? where : RAFTFS_CONF;
+}
+
+bool endpoints_are_remote(const char *where)
+{
+	struct config *config = malloc(sizeof(*config));
+	bool remote = config != NULL &&
+		      config_load_any(or_default(where), NULL, config) ==
+			      RFS_ERR_OK &&
+		      config->is_client;
+
+	free(config);
+	return remote;
+}
+
 enum rfs_err endpoints_find(const char *where, struct endpoints *endpoints,
 			    char *reason, size_t reason_bytes)
 {
@@ -174,10 +226,8 @@ enum rfs_err endpoints_find(const char *where, struct endpoints *endpoints,
 
 	reason[0] = '\0';
 	endpoints->count = 0;
-	if (where == NULL)
-		where = getenv("RAFTFS_SOCKET");
-	if (where == NULL)
-		where = RAFTFS_CONF;
+	endpoints->tls = NULL;
+	where = or_default(where);
 	if (strchr(where, ',') != NULL)
 		return from_list(where, endpoints, &sentence);
 	if (stat(where, &st) != 0) {

@@ -1,5 +1,5 @@
 /* From what a person names (sockets, a configuration, a cluster directory) to
- * the sockets of the nodes that can be reached on this host. */
+ * the sockets of the nodes on this host, or the addresses of remote ones. */
 #ifndef RAFTFS_CLIENT_LIB_ENDPOINTS_H
 #define RAFTFS_CLIENT_LIB_ENDPOINTS_H
 
@@ -14,6 +14,10 @@
 struct endpoints {
 	char path[CONFIG_NODES_MAX][ENDPOINTS_PATH_MAX];
 	size_t count; /* at least 1 */
+	/* Of a remote client, whose `path` is only for messages. The caller of
+	 * endpoints_find() frees it with tls_free(). NULL: unix sockets. */
+	struct tls *tls;
+	struct config_node nodes[CONFIG_NODES_MAX];
 };
 
 /* As raftfs_open() takes it. NOENT, INVALID (a fault of the text or of a
@@ -22,6 +26,9 @@ struct endpoints {
 RFS_MUST_USE enum rfs_err endpoints_find(const char *where,
 					 struct endpoints *endpoints,
 					 char *reason, size_t reason_bytes);
+
+/* Does `where` name the configuration of a remote client? */
+bool endpoints_are_remote(const char *where);
 
 /* config_load() for who wants to reach that node: when its cluster directory
  * was copied or moved, its paths are in the new place (relocate.h). */

@@ -1,4 +1,4 @@
-/* A non-blocking unix stream with a receive buffer. */
+/* A non-blocking stream with a receive buffer. */
 #include "client/lib/link.h"
 
 #include <errno.h>
@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "client/lib/tlslink.h"
 #include "common/check.h"
 #include "common/units.h"
 #include "proto/address.h"
@@ -62,6 +63,8 @@ static void close_fds(struct link *link)
 void link_close(struct link *link)
 {
 	close_fds(link);
+	SSL_free(link->ssl);
+	link->ssl = NULL;
 	if (link->fd >= 0)
 		close(link->fd);
 	link->fd = -1;
@@ -91,8 +94,12 @@ enum rfs_err link_send(struct link *link, const struct iovec *parts,
 
 		const struct msghdr message = {.msg_iov = left,
 					       .msg_iovlen = used};
-		ssize_t sent = sendmsg(link->fd, &message,
-				       MSG_DONTWAIT | MSG_NOSIGNAL);
+		ssize_t sent =
+			link->ssl ? tlslink_send(link->ssl, left[0].iov_base,
+						 left[0].iov_len,
+						 &link->key_records)
+				  : sendmsg(link->fd, &message,
+					    MSG_DONTWAIT | MSG_NOSIGNAL);
 
 		if (sent >= 0)
 			*offset += (size_t)sent;
@@ -120,7 +127,7 @@ static size_t wanted(const struct link *link)
 
 static enum rfs_err make_room(struct link *link)
 {
-	size_t want = wanted(link);
+	size_t want = wanted(link) + (link->ssl ? TLSLINK_RECORD_BYTES : 0);
 	size_t have = link->end - link->start;
 
 	if (link->start > 0 && have > 0 && link->capacity - link->end < want)
@@ -184,7 +191,11 @@ enum rfs_err link_receive(struct link *link)
 	if (err != RFS_ERR_OK)
 		return err;
 	for (;;) {
-		ssize_t got = receive_part(link);
+		ssize_t got =
+			link->ssl ? tlslink_receive(link->ssl,
+						    link->buffer + link->end,
+						    link->capacity - link->end)
+				  : receive_part(link);
 
 		if (got > 0) {
 			link->end += (size_t)got;

@@ -1,4 +1,4 @@
-/* One unix stream to one node: connect, send, receive, without ever waiting.
+/* One stream to one node: connect, send, receive, without ever waiting.
  *
  * Not thread-safe but for link_wait(), which touches only the descriptor: the
  * channel holds its lock around everything else.
@@ -17,6 +17,8 @@
 
 struct link {
 	int fd;		       /* -1: not connected */
+	struct ssl_st *ssl;    /* NULL: a unix socket */
+	uint32_t key_records;  /* sent with the present TLS key */
 	int fds[LINK_FDS_MAX]; /* received, of frames not yet taken */
 	size_t fd_count;
 	int frame_fd;	 /* of the frame taken last; -1: none */

@@ -11,6 +11,7 @@
 
 #include "client/lib/session.h"
 #include "common/units.h"
+#include "proto/tls.h"
 
 static enum rfs_err open_at(const struct endpoints *endpoints,
 			    struct raftfs **out)
@@ -52,7 +53,10 @@ enum rfs_err raftfs_open(const char *where, struct raftfs **fs)
 	session_set_reason(reason);
 	if (err != RFS_ERR_OK)
 		return err;
-	return open_at(&endpoints, fs);
+	err = open_at(&endpoints, fs);
+	if (err != RFS_ERR_OK)
+		tls_free(endpoints.tls);
+	return err;
 }
 
 void raftfs_close(struct raftfs *fs)
@@ -61,6 +65,7 @@ void raftfs_close(struct raftfs *fs)
 		return;
 	session_close(fs);
 	channel_fini(&fs->channel);
+	tls_free(fs->channel.endpoints.tls);
 	free(fs->keep);
 	close(fs->stop_fd);
 	pthread_mutex_destroy(&fs->opening);
@@ -84,15 +89,12 @@ void raftfs_set_staleness(struct raftfs *fs, int64_t stale_ns)
 
 enum rfs_err raftfs_connect(struct raftfs *fs)
 {
-	char reason[CHANNEL_REASON_MAX + ENDPOINTS_PATH_MAX];
-	enum rfs_err err = channel_connect(&fs->channel);
+	char reason[CHANNEL_REASON_MAX];
+	enum rfs_err err =
+		channel_connect(&fs->channel, session_deadline_ns(fs), reason);
 
-	if (err != RFS_ERR_OK) {
-		snprintf(reason, sizeof(reason), "cannot connect to %s: %s",
-			 raftfs_endpoint(fs),
-			 strerror(fs->channel.connect_errno));
+	if (err != RFS_ERR_OK)
 		session_set_reason(reason);
-	}
 	return err;
 }
 

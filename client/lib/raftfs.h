@@ -51,6 +51,8 @@ struct raftfs;
  *   where  "SOCKET[,SOCKET...]", a configuration file, a directory made by
  *	    `raftfs cluster up`, or NULL: $RAFTFS_SOCKET if set, else
  *	    RAFTFS_CONF. With several sockets any of them may be used.
+ *	    If `self` of the configuration is a client, its nodes are used
+ *	    over TLS, and inode 1 is the directory that they allow it.
  *
  * NOENT: `where` does not exist; INVALID: not a valid configuration (errors are
  * logged); NOMEM. raftfs_reason() has details. */
@@ -68,8 +70,9 @@ void raftfs_set_timeout(struct raftfs *fs, int64_t timeout_ns);
  * may return older data than an earlier one. */
 void raftfs_set_staleness(struct raftfs *fs, int64_t stale_ns);
 
-/* Connect now, trying each node once; CLOSED if none answers. Optional: every
- * function connects if necessary, and tries until its time limit. */
+/* Connect now, trying each node once; CLOSED if none answers; DENIED or LIMIT
+ * if they refuse a remote client. Optional: every function connects if
+ * necessary, and tries until its time limit. */
 RFS_MUST_USE enum rfs_err raftfs_connect(struct raftfs *fs);
 
 /* The socket in use or tried last. Valid until the next call of any thread. */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "client/lib/answer.h"
+#include "client/lib/asker.h"
 #include "client/lib/control.h"
 #include "common/os/clock.h"
 #include "common/units.h"
@@ -72,7 +73,7 @@ void session_prefer_leader(struct raftfs *fs)
 {
 	const struct endpoints *endpoints = &fs->channel.endpoints;
 
-	if (endpoints->count > 1)
+	if (endpoints->count > 1 && !session_is_remote(fs))
 		channel_prefer(&fs->channel, control_leader(endpoints));
 }
 
@@ -258,6 +259,11 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 	if (!call->mutation)
 		call->request.view = fs->view;
 	tickets_show(&fs->tickets, &call->request);
+	if (session_is_remote(fs)) {
+		call->request.mounted = fs->mounted;
+		call->request.kernel_checked = fs->kernel_checked;
+		asker_name(&call->request);
+	}
 	enum rfs_err err = passed != RFS_ERR_OK ? passed : submit(fs, call);
 
 	if (err != RFS_ERR_OK) {
@@ -283,6 +289,15 @@ static void start_over(struct call *call)
 	call->request.seq = 0;
 }
 
+/* These refusals come before the node looks for the answer to an earlier
+ * attempt. The export of a remote client may have changed since then. */
+static bool hides_first_answer(const struct raftfs *fs, enum rfs_err err)
+{
+	return err == RFS_ERR_NO_SESSION ||
+	       (session_is_remote(fs) &&
+		(err == RFS_ERR_ROFS || err == RFS_ERR_STALE));
+}
+
 enum rfs_err session_end(struct raftfs *fs, struct call *call)
 {
 	enum rfs_err err = channel_wait(&fs->channel, call);
@@ -297,7 +312,7 @@ enum rfs_err session_end(struct raftfs *fs, struct call *call)
 		err = channel_wait(&fs->channel, call);
 	}
 	answer_take(call->reply);
-	if (err == RFS_ERR_NO_SESSION && call->mutation && call->maybe_done)
+	if (hides_first_answer(fs, err) && call->mutation && call->maybe_done)
 		err = RFS_ERR_UNKNOWN;
 	if (err != RFS_ERR_OK)
 		session_set_reason(call->reason);

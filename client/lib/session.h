@@ -38,7 +38,15 @@ struct raftfs {
 	 * earlier changes to send (holds.h). Set before any call. May be NULL. */
 	enum rfs_err (*before_change)(void *ctx);
 	void *before_ctx;
+	/* As in FileRequest; set before any call. */
+	bool mounted;
+	bool kernel_checked;
 };
+
+static inline bool session_is_remote(const struct raftfs *fs)
+{
+	return fs->channel.endpoints.tls != NULL;
+}
 
 /* Set this thread's raftfs_reason(). */
 void session_set_reason(const char *reason);

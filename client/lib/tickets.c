@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #define CAPACITY_MIN 64u
 
@@ -15,8 +16,10 @@ void tickets_init(struct tickets *tickets)
 
 void tickets_fini(struct tickets *tickets)
 {
-	free(tickets->recent.slots);
-	free(tickets->older.slots);
+	free(tickets->files.recent.slots);
+	free(tickets->files.older.slots);
+	free(tickets->dirs.recent.slots);
+	free(tickets->dirs.older.slots);
 	pthread_mutex_destroy(&tickets->lock);
 }
 
@@ -60,26 +63,30 @@ static bool grow(struct tickets_table *table)
 }
 
 /* A ticket to write stays when the inode is looked up again. */
-static void keep(struct tickets *tickets, struct ticket ticket)
+static void keep(struct tickets_set *set, struct ticket ticket)
 {
-	const struct ticket *before = find(&tickets->recent, ticket.ino);
+	const struct ticket *before = find(&set->recent, ticket.ino);
 
 	if (before == NULL)
-		before = find(&tickets->older, ticket.ino);
+		before = find(&set->older, ticket.ino);
 	if (before != NULL && ticket.writer == 0)
 		ticket.writer = before->writer;
-	if (tickets->recent.count == TICKETS_KEPT) {
-		free(tickets->older.slots);
-		tickets->older = tickets->recent;
-		tickets->recent = (struct tickets_table){.count = 0};
+	if (set->recent.count == TICKETS_KEPT) {
+		free(set->older.slots);
+		set->older = set->recent;
+		set->recent = (struct tickets_table){.count = 0};
 	}
-	if (!grow(&tickets->recent))
+	if (!grow(&set->recent))
 		return;
-	struct ticket *slot = slot_of(&tickets->recent, ticket.ino);
+	struct ticket *slot = slot_of(&set->recent, ticket.ino);
 
-	tickets->recent.count += slot->ino == 0;
+	set->recent.count += slot->ino == 0;
 	*slot = ticket;
-	tickets->known = 1;
+}
+
+static struct tickets_set *set_of(struct tickets *tickets, uint32_t mode)
+{
+	return S_ISDIR(mode) ? &tickets->dirs : &tickets->files;
 }
 
 static bool has_ticket(const DistributedFs__FileReply *reply)
@@ -95,29 +102,38 @@ void tickets_learn(struct tickets *tickets,
 	if (!has_ticket(reply))
 		return;
 	pthread_mutex_lock(&tickets->lock);
+	tickets->known = 1;
 	if (reply->attr != NULL)
-		keep(tickets,
+		keep(set_of(tickets, reply->attr->mode),
 		     (struct ticket){reply->attr->ino, reply->attr->ticket,
 				     reply->writer_ticket});
 	for (size_t i = 0; i < reply->n_entries; i++)
-		keep(tickets, (struct ticket){reply->entries[i]->ino,
-					      reply->entries[i]->ticket, 0});
+		keep(set_of(tickets, reply->entries[i]->mode),
+		     (struct ticket){reply->entries[i]->ino,
+				     reply->entries[i]->ticket, 0});
 	pthread_mutex_unlock(&tickets->lock);
 }
 
-static struct ticket look_up(struct tickets *tickets, uint64_t ino)
+static struct ticket look_in(struct tickets_set *set, uint64_t ino)
 {
-	const struct ticket *found = find(&tickets->recent, ino);
+	const struct ticket *found = find(&set->recent, ino);
 
 	if (found != NULL)
 		return *found;
-	found = find(&tickets->older, ino);
+	found = find(&set->older, ino);
 	if (found == NULL)
 		return (struct ticket){.ino = 0};
 	struct ticket copy = *found; /* keep() may free it */
 
-	keep(tickets, copy);
+	keep(set, copy);
 	return copy;
+}
+
+static struct ticket look_up(struct tickets *tickets, uint64_t ino)
+{
+	const struct ticket ticket = look_in(&tickets->dirs, ino);
+
+	return ticket.ino != 0 ? ticket : look_in(&tickets->files, ino);
 }
 
 void tickets_show(struct tickets *tickets, DistributedFs__FileRequest *request)

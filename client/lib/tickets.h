@@ -2,9 +2,10 @@
  * request that names an inode by number (storaged/reach.h). They come with
  * attributes and directory entries.
  *
- * Root gets none, and then nothing here costs anything. Of more than
- * TICKETS_KEPT inodes those used last are remembered; the node answers STALE
- * for a forgotten one, which has to be looked up again. Safe from any thread.
+ * Root on a node gets none, and then nothing here costs anything. Of more than
+ * TICKETS_KEPT files, or directories, those used last are remembered; the node
+ * answers STALE for a forgotten one, which has to be looked up again. Safe from
+ * any thread.
  */
 #ifndef RAFTFS_CLIENT_LIB_TICKETS_H
 #define RAFTFS_CLIENT_LIB_TICKETS_H
@@ -30,11 +31,18 @@ struct tickets_table {
 	size_t count;
 };
 
-struct tickets {
-	pthread_mutex_t lock;
+struct tickets_set {
 	struct tickets_table recent;
 	struct tickets_table older; /* what was used goes to `recent` */
-	_Atomic size_t known;	    /* 0: never saw one */
+};
+
+struct tickets {
+	pthread_mutex_t lock;
+	/* Apart, because a walk returns to a directory after all files below.
+	 */
+	struct tickets_set files;
+	struct tickets_set dirs;
+	_Atomic size_t known; /* 0: never saw one */
 };
 
 void tickets_init(struct tickets *tickets);

@@ -11,8 +11,9 @@
 #include "proto/files.pb-c.h"
 #include "proto/frame.h"
 
-/* Everything of a request but its data: two names and numbers. */
-#define WIRE_HEAD_BYTES_MAX 1280u
+/* Everything of a request but its data: two names, numbers and groups. */
+#define WIRE_GROUPS_MAX	    1024u
+#define WIRE_HEAD_BYTES_MAX (1344u + 4u * WIRE_GROUPS_MAX)
 
 /* Encode into head; parts[0] is then the head, parts[1] the request's own data
  * (borrowed; maybe 0 bytes). Names must not be longer than 255 bytes. */

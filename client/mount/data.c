@@ -8,6 +8,7 @@
 #include "client/lib/answer.h"
 #include "client/mount/changes.h"
 #include "client/mount/mount.h"
+#include "client/mount/remotemount.h"
 #include "client/mount/requests.h"
 #include "common/check.h"
 
@@ -158,13 +159,18 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
 	enum rfs_err err = RFS_ERR_OK;
+	uint64_t version = 0;
 	bool wrote;
 
 	readahead_raise(&mount->readahead);
 	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
-	if (fi->flags & O_TRUNC)
+	if (mount->remote)
+		err = remotemount_open(mount, ino, fi->flags, &version);
+	if (err == RFS_ERR_OK && (fi->flags & O_TRUNC))
 		err = empty(mount, mount_who(req), ino);
-	const uint64_t seen_index = nodepages_complete(&mount->cache.pages);
+	const uint64_t seen_index =
+		mount->remote ? version
+			      : nodepages_complete(&mount->cache.pages);
 	struct handle *handle =
 		err == RFS_ERR_OK
 			? files_open(&mount->files, mount->fs, ino, seen_index)
@@ -329,7 +335,8 @@ static void note_access(struct mount *mount, struct handle *handle,
 {
 	struct raftfs_attr attr;
 
-	if (part->version == handle->read_version)
+	if (mount->accessed.rule == ACCESSED_NEVER ||
+	    part->version == handle->read_version)
 		return;
 	handle->read_version = part->version;
 	if (cache_getattr(&mount->cache, part->ino, &attr) == RFS_ERR_OK)

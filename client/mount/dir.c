@@ -368,7 +368,8 @@ static void note_access(struct mount *mount, uint64_t ino)
 {
 	struct raftfs_attr attr;
 
-	if (cache_getattr(&mount->cache, ino, &attr) == RFS_ERR_OK)
+	if (mount->accessed.rule != ACCESSED_NEVER &&
+	    cache_getattr(&mount->cache, ino, &attr) == RFS_ERR_OK)
 		accessed_note(&mount->accessed, &attr);
 }
 

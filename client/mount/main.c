@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "client/mount/mount.h"
+#include "client/mount/remotemount.h"
 #include "client/mount/requests.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -121,7 +122,8 @@ static void usage(FILE *out)
 }
 
 /* Mount options that come with every mount; a person's come after. */
-static int add_defaults(struct fuse_args *args, const char *where)
+static int add_defaults(struct fuse_args *args, const char *where,
+			bool anonymous)
 {
 	char source[512];
 	char options[128];
@@ -130,9 +132,9 @@ static int add_defaults(struct fuse_args *args, const char *where)
 	/* A comma would start the next option. */
 	for (char *c = strchr(source, ','); c != NULL; c = strchr(c, ','))
 		*c = ';';
-	snprintf(options, sizeof(options),
-		 "-osubtype=raftfs,default_permissions,max_read=%u%s",
-		 RAFTFS_WINDOW_BYTES, geteuid() == 0 ? ",allow_other" : "");
+	snprintf(options, sizeof(options), "-osubtype=raftfs%s,max_read=%u%s",
+		 anonymous ? "" : ",default_permissions", RAFTFS_WINDOW_BYTES,
+		 geteuid() == 0 ? ",allow_other" : "");
 	if (fuse_opt_insert_arg(args, 1, source) != 0)
 		return -1;
 	return fuse_opt_insert_arg(args, 2, options);
@@ -157,7 +159,7 @@ static enum rfs_err connect_within(struct raftfs *fs, int64_t wait_ns)
 	const int64_t end_raw_ns = clock_raw_ns() + wait_ns;
 	enum rfs_err err = raftfs_connect(fs);
 
-	while (err != RFS_ERR_OK && clock_raw_ns() < end_raw_ns) {
+	while (err == RFS_ERR_CLOSED && clock_raw_ns() < end_raw_ns) {
 		usleep(WAIT_STEP_US);
 		err = raftfs_connect(fs);
 	}
@@ -183,6 +185,18 @@ static int connect_cluster(const struct options *options, struct raftfs **fs)
 		return EXIT_SUCCESS;
 	fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
 	return EXIT_UNREACHABLE;
+}
+
+static int check_remote(struct mount *mount, int64_t commit_ns)
+{
+	if (remotemount_init(mount) != RFS_ERR_OK) {
+		fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
+		return EXIT_UNREACHABLE;
+	}
+	if (!mount->remote || commit_ns == 0)
+		return EXIT_SUCCESS;
+	fprintf(stderr, "raftfs-mount: commit= works only on a node\n");
+	return EXIT_USAGE;
 }
 
 static int read_cache_size(const struct options *options, uint64_t *bytes)
@@ -312,18 +326,23 @@ int main(int argc, char **argv)
 	loans_init(&mount.loans);
 	mount.attr_timeout_s = options.attr_timeout_s;
 	status = connect_cluster(&options, &mount.fs);
-	cache_init(&mount.cache, mount.fs, cache_bytes);
+	if (status == EXIT_SUCCESS)
+		status = check_remote(&mount, commit_ns);
+	cache_init(&mount.cache, mount.fs, mount.remote ? 0 : cache_bytes);
 	if (status == EXIT_SUCCESS)
 		holding_init(&mount.hold, mount.fs, &mount.cache.pages,
 			     commit_ns);
-	if (status == EXIT_SUCCESS && add_defaults(&args, options.where) != 0)
+	if (status == EXIT_SUCCESS &&
+	    add_defaults(&args, options.where, mount.anonymous) != 0)
 		status = EXIT_FAILURE;
 	locks_init(&mount.locks, mount.fs);
 	mount.orphans.locks = &mount.locks;
 	mount.orphans.is_known = attr_is_known;
 	mount.orphans.known_ctx = &mount;
 	accessed_init(&mount.accessed, mount.fs);
-	mount.accessed.rule = (enum accessed_rule)options.access_times;
+	mount.accessed.rule =
+		mount.remote ? ACCESSED_NEVER
+			     : (enum accessed_rule)options.access_times;
 	if (status == EXIT_SUCCESS)
 		status = mount_and_serve(&args, &options, &mount);
 	loans_fini(&mount.loans);

@@ -103,7 +103,11 @@ static void mount_init(void *userdata, struct fuse_conn_info *conn)
 	 * applied here. */
 	conn->want |= conn->capable &
 		      (unsigned int)(FUSE_CAP_POSIX_ACL | FUSE_CAP_DONT_MASK);
+	/* With ACLs the kernel would check all permissions. */
+	if (mount->anonymous)
+		conn->want &= ~(unsigned int)FUSE_CAP_POSIX_ACL;
 	cache_start(&mount->cache);
+	mount->watch.polls = mount->remote;
 	mount->watch.hold = &mount->hold;
 	watch_start(&mount->watch, &mount->cache, &mount->files);
 	/* Here nothing is open yet, and the process is in the background. */
@@ -128,6 +132,7 @@ const struct fuse_lowlevel_ops mount_ops = {
 	.init = mount_init,
 	.destroy = mount_destroy,
 	.lookup = names_lookup,
+	.access = remotemount_access,
 	.getattr = attr_getattr,
 	.setattr = attr_setattr,
 	.readlink = names_readlink,

@@ -17,6 +17,7 @@
 
 #include <fuse3/fuse_lowlevel.h>
 
+#include "client/lib/asker.h"
 #include "client/lib/change.h"
 #include "client/lib/raftfs.h"
 #include "client/mount/accessed.h"
@@ -44,6 +45,8 @@ struct mount {
 	struct readahead readahead;
 	struct accessed accessed;
 	double attr_timeout_s; /* 0: ask every time */
+	bool remote;	       /* remotemount.h */
+	bool anonymous; /* all users are squashed: the kernel checks nothing */
 };
 
 /* Every operation; the mount is fuse_req_userdata(). */
@@ -51,8 +54,13 @@ extern const struct fuse_lowlevel_ops mount_ops;
 
 static inline struct mount *mount_of(fuse_req_t req)
 {
-	behind_thread_asks(fuse_req_ctx(req)->pid);
-	return fuse_req_userdata(req);
+	const struct fuse_ctx *ctx = fuse_req_ctx(req);
+	struct mount *mount = fuse_req_userdata(req);
+
+	behind_thread_asks(ctx->pid);
+	if (mount->remote)
+		asker_set(ctx->uid, ctx->gid, ctx->pid);
+	return mount;
 }
 
 /* For whom the request is. */
@@ -141,6 +149,9 @@ void dir_readplus(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 void dir_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void dir_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	       struct fuse_file_info *fi);
+
+/* access(2) and chdir(2); the kernel asks only an anonymous mount. */
+void remotemount_access(fuse_req_t req, fuse_ino_t ino, int mask);
 
 void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 	       const char *value, size_t bytes, int flags);

@@ -9,8 +9,10 @@
 #include "common/treehash.h"
 #include "common/units.h"
 
-#define LOOK_US 20000u /* between two looks */
-#define WAIT_NS (500 * NS_PER_MS)
+#define LOOK_US	     20000u /* between two looks */
+#define POLL_STEPS   10u    /* of a pause between two rounds */
+#define POLL_STEP_US 100000u
+#define WAIT_NS	     (500 * NS_PER_MS)
 
 /* The mark says that the file, or something that shares the mark, has changed.
  */
@@ -35,8 +37,9 @@ void watch_look(struct watch *watch)
 	struct files_seen *seen;
 	size_t count = files_seen(watch->files, &seen);
 
-	for (size_t i = 0; i < count; i++)
-		if (nodepages_is_marked(&watch->cache->pages,
+	for (size_t i = 0; i < count && !watch->stopping; i++)
+		if (watch->polls ||
+		    nodepages_is_marked(&watch->cache->pages,
 					treehash_inode(seen[i].ino),
 					seen[i].index))
 			look_at(watch, &seen[i]);
@@ -58,13 +61,27 @@ static void *run(void *arg)
 	return NULL;
 }
 
+static void *run_polling(void *arg)
+{
+	struct watch *watch = arg;
+
+	for (uint32_t step = 1; !watch->stopping; step++) {
+		usleep(POLL_STEP_US);
+		if (step % POLL_STEPS == 0)
+			watch_look(watch);
+	}
+	return NULL;
+}
+
 void watch_start(struct watch *watch, struct cache *cache, struct files *files)
 {
 	watch->cache = cache;
 	watch->files = files;
-	if (cache->store == NULL)
+	if (cache->store == NULL && !watch->polls)
 		return;
-	watch->started = pthread_create(&watch->thread, NULL, run, watch) == 0;
+	watch->started =
+		pthread_create(&watch->thread, NULL,
+			       watch->polls ? run_polling : run, watch) == 0;
 	if (!watch->started)
 		log_warn("cannot start a thread: mapped files show changes of "
 			 "other nodes only when they are opened again");

@@ -21,12 +21,13 @@ struct watch {
 	struct cache *cache;
 	struct files *files;
 	struct hold *hold; /* NULL: there is none */
+	bool polls; /* there is no page: ask about each file, once a second */
 	pthread_t thread;
 	bool started;
 	_Atomic bool stopping;
 };
 
-/* Not before fork(2). Does nothing for a cache of size 0. */
+/* Not before fork(2). Does nothing for a cache of size 0, unless it polls. */
 void watch_start(struct watch *watch, struct cache *cache, struct files *files);
 void watch_stop(struct watch *watch);
 

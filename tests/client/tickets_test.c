@@ -5,6 +5,8 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <sys/stat.h>
+
 #include "client/lib/tickets.h"
 
 static int set_up(void **state)
@@ -75,7 +77,7 @@ static void root_gets_none_and_keeps_none(void **state)
 
 	learn(tickets, 7, 0, 0);
 	assert_int_equal(tickets->known, 0);
-	assert_null(tickets->recent.slots);
+	assert_null(tickets->files.recent.slots);
 }
 
 static void what_is_in_use_outlives_any_number_of_others(void **state)
@@ -91,7 +93,18 @@ static void what_is_in_use_outlives_any_number_of_others(void **state)
 	}
 	assert_int_equal(request_of(tickets, 7, 0).writer_ticket, 71);
 	assert_int_equal(request_of(tickets, 8, 0).ticket, 0);
-	assert_true(tickets->recent.count <= TICKETS_KEPT);
+	assert_true(tickets->files.recent.count <= TICKETS_KEPT);
+}
+
+static void files_do_not_push_out_a_directory(void **state)
+{
+	DistributedFs__FileAttr dir = {.ino = 7, .mode = S_IFDIR, .ticket = 70};
+	const DistributedFs__FileReply reply = {.attr = &dir};
+
+	tickets_learn(*state, &reply);
+	for (uint64_t ino = 100; ino < 100 + 3 * TICKETS_KEPT; ino++)
+		learn(*state, ino, 1, 0);
+	assert_int_equal(request_of(*state, 7, 0).ticket, 70);
 }
 
 int main(void)
@@ -102,6 +115,7 @@ int main(void)
 		TICKETS_TEST(a_request_carries_the_tickets_of_what_it_names),
 		TICKETS_TEST(
 			a_ticket_to_write_stays_when_the_file_is_looked_up),
+		TICKETS_TEST(files_do_not_push_out_a_directory),
 		TICKETS_TEST(root_gets_none_and_keeps_none),
 		TICKETS_TEST(what_is_in_use_outlives_any_number_of_others),
 	};

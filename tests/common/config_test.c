@@ -105,6 +105,38 @@ static void a_minimal_file_gets_the_defaults(void **state)
 	assert_int_equal(c.log_level, LOG_LEVEL_NOTICE);
 }
 
+#define K4 "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAQ="
+#define CLIENT(name, key, allow)                                               \
+	"client " name " { key = '" key "' allow = '" allow "' }\n"
+
+static void clients_are_read_and_checked(void **state)
+{
+	static struct config c;
+
+	(void)state;
+	assert_int_equal(load(CLIENT("c", K4, "rw:/ci") HEAD NODES, &c),
+			 RFS_ERR_OK);
+	assert_int_equal(c.client_count, 1);
+	assert_string_equal(c.clients[0].allow.path, "/ci");
+	assert_int_equal(c.clients[0].squash, CONFIG_SQUASH_ROOT);
+	assert_int_equal(c.clients[0].anon_uid, 65534);
+	refuses(CLIENT("c", K4, "/ci") HEAD NODES,
+		"a.conf:1: client \"c\".allow: must be ro:/DIRECTORY or "
+		"rw:/DIRECTORY");
+	refuses(CLIENT("c", K4, "ro:/ci/..") HEAD NODES,
+		"a.conf:1: client \"c\".allow: the path must not contain . or "
+		"..");
+	refuses(CLIENT("c", K1, "ro:/") HEAD NODES,
+		"a.conf:1: client \"c\".key: already the key of node \"n1\"");
+	refuses(CLIENT("c", K4, "ro:/") CLIENT("d", K4, "rw:/") HEAD NODES,
+		"a.conf:2: client \"d\".key: already the key of client \"c\"");
+	refuses(CLIENT("n1", K4, "ro:/") HEAD NODES,
+		"a.conf:1: client: \"n1\" is already the name of a node");
+	refuses("self = c cluster { id = x }\n" CLIENT("c", K4, "ro:/") NODES,
+		"a.conf:1: self: names a remote client, but this works only on "
+		"a node");
+}
+
 static void units_and_quotes_are_understood(void **state)
 {
 	static struct config c;
@@ -906,6 +938,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_minimal_file_gets_the_defaults),
 		cmocka_unit_test(limits_of_users_fit_together),
+		cmocka_unit_test(clients_are_read_and_checked),
 		cmocka_unit_test(units_and_quotes_are_understood),
 		cmocka_unit_test(a_path_may_have_any_letters),
 		cmocka_unit_test(nodes_are_ordered_by_id),

@@ -47,7 +47,10 @@ static enum rfs_err change(struct statedir *d, const struct command_user *who,
 	command.session = d->session;
 	command.user = *who;
 	assert_int_equal(state_begin_read(d->state, &kv), RFS_ERR_OK);
-	enum rfs_err err = access_change(&kv, who, &command);
+	char label[ACCESS_LABEL_BYTES];
+
+	access_label(who, label);
+	enum rfs_err err = access_change(&kv, who, label, &command);
 	state_end_read(d->state, &kv);
 	return err;
 }

@@ -1,0 +1,109 @@
+/* Ids of this process, or of another one from /proc. */
+#include "client/lib/asker.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/lib/wire.h"
+#include "common/bytes.h"
+
+#define GROUPS_LINE "Groups:"
+
+static _Thread_local struct {
+	bool is_set;
+	uid_t uid;
+	gid_t gid;
+	pid_t pid;
+} other;
+
+void asker_set(uid_t uid, gid_t gid, pid_t pid)
+{
+	other.is_set = true;
+	other.uid = uid;
+	other.gid = gid;
+	other.pid = pid;
+}
+
+static void write_own_groups(struct writer *w)
+{
+	int count = getgroups(0, NULL);
+	gid_t *groups =
+		count > 0 ? calloc((size_t)count, sizeof(*groups)) : NULL;
+
+	count = groups != NULL ? getgroups(count, groups) : 0;
+	for (int i = 0; i < count && i < (int)WIRE_GROUPS_MAX; i++)
+		writer_u32le(w, groups[i]);
+	free(groups);
+}
+
+static void write_numbers(struct writer *w, const char *text)
+{
+	for (uint32_t i = 0; i < WIRE_GROUPS_MAX; i++) {
+		char *end;
+		const unsigned long number = strtoul(text, &end, 10);
+
+		if (end == text)
+			return;
+		writer_u32le(w, (uint32_t)number);
+		text = end;
+	}
+}
+
+/* FUSE does not pass them. A process that cannot be seen has none. */
+static void write_groups_of(struct writer *w, pid_t pid)
+{
+	char path[32];
+	char *line = NULL;
+	size_t bytes = 0;
+
+	snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
+	FILE *status = fopen(path, "re");
+
+	if (status == NULL)
+		return;
+	while (getline(&line, &bytes, status) > 0) {
+		if (strncmp(line, GROUPS_LINE, strlen(GROUPS_LINE)) == 0) {
+			write_numbers(w, line + strlen(GROUPS_LINE));
+			break;
+		}
+	}
+	free(line);
+	fclose(status);
+}
+
+static bool needs_groups(const DistributedFs__FileRequest *request)
+{
+	switch (request->op) {
+	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:
+		return request->wanted != 0;
+	case DISTRIBUTED_FS__FILE_OP__OP_READ:
+	case DISTRIBUTED_FS__FILE_OP__OP_WRITE:
+		return !request->mounted;
+	default:
+		return true;
+	}
+}
+
+void asker_name(DistributedFs__FileRequest *request)
+{
+	ProtobufCBinaryData *groups = &request->caller_groups;
+	const size_t bytes = WIRE_GROUPS_MAX * sizeof(uint32_t);
+	struct writer w;
+
+	request->caller_uid = other.is_set ? other.uid : geteuid();
+	request->caller_gid = other.is_set ? other.gid : getegid();
+	if (groups->data != NULL || !needs_groups(request))
+		return;
+	groups->data = malloc(bytes);
+	if (groups->data == NULL)
+		return;
+	writer_init(&w, groups->data, bytes);
+	if (other.is_set)
+		write_groups_of(&w, other.pid);
+	else
+		write_own_groups(&w);
+	groups->len = writer_bytes(&w);
+}

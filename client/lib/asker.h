@@ -1,0 +1,17 @@
+/* The user for whom a remote client asks. A node learns a local user from its
+ * kernel; a remote client names the user in each request. That is the user of
+ * the process, or in a mount the program that the thread serves. */
+#ifndef RAFTFS_CLIENT_LIB_ASKER_H
+#define RAFTFS_CLIENT_LIB_ASKER_H
+
+#include <sys/types.h>
+
+#include "proto/files.pb-c.h"
+
+/* From now on this thread asks for that process. */
+void asker_set(uid_t uid, gid_t gid, pid_t pid);
+
+/* Fill in the caller. Its groups are allocated; call_fini() frees them. */
+void asker_name(DistributedFs__FileRequest *request);
+
+#endif

@@ -1,0 +1,36 @@
+/* Connects a remote client to one of the nodes.
+ *
+ * All nodes are dialled at once, so a dead one costs no time limit. The leader
+ * is taken as soon as it welcomes the client, because it answers without asking
+ * another node. After any other welcome the rest have a moment to follow.
+ */
+#ifndef RAFTFS_CLIENT_LIB_DIAL_H
+#define RAFTFS_CLIENT_LIB_DIAL_H
+
+#include "client/lib/endpoints.h"
+#include "client/lib/link.h"
+
+#define DIAL_REASON_MAX 160
+
+/* What the node allows this client. */
+struct dial_export {
+	struct config_allow allow;
+	bool squashes_all;
+};
+
+struct dial {
+	/* The question. */
+	const struct endpoints *endpoints;
+	bool avoid[CONFIG_NODES_MAX]; /* taken only if no other answers */
+	int64_t until_raw_ns;
+	size_t index; /* the endpoint that wins among equals; then the chosen */
+	/* The answer. */
+	struct link link; /* the caller's after OK */
+	struct dial_export export;
+	char reason[DIAL_REASON_MAX]; /* of an error */
+};
+
+/* Blocks. CLOSED: no node answers; DENIED, LIMIT: those that answer refuse. */
+RFS_MUST_USE enum rfs_err dial_nodes(struct dial *dial);
+
+#endif

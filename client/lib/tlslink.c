@@ -1,0 +1,157 @@
+/* OpenSSL on a non-blocking TCP socket. */
+#include "client/lib/tlslink.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <pthread.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "proto/address.h"
+
+/* OpenSSL sends by write(2), whose SIGPIPE would end the program. */
+static BIO_METHOD *sender_method;
+
+static int sender_write(BIO *bio, const char *data, int bytes)
+{
+	ssize_t sent = send(SSL_get_rfd(BIO_get_data(bio)), data, (size_t)bytes,
+			    MSG_NOSIGNAL);
+
+	BIO_clear_retry_flags(bio);
+	if (sent < 0 && (errno == EAGAIN || errno == EINTR))
+		BIO_set_retry_write(bio);
+	return (int)sent;
+}
+
+static long sender_control(BIO *bio, int command, long number, void *pointer)
+{
+	(void)bio;
+	(void)number;
+	(void)pointer;
+	return command == BIO_CTRL_FLUSH;
+}
+
+static void make_sender_method(void)
+{
+	sender_method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK,
+				     "raftfs");
+	if (sender_method == NULL)
+		return;
+	BIO_meth_set_write(sender_method, sender_write);
+	BIO_meth_set_ctrl(sender_method, sender_control);
+}
+
+static SSL *new_session(struct tls *tls, int fd)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, make_sender_method);
+	SSL *ssl = tls_client_session(tls, fd);
+	BIO *sender = ssl && sender_method ? BIO_new(sender_method) : NULL;
+
+	if (sender == NULL) {
+		SSL_free(ssl);
+		errno = ENOMEM;
+		return NULL;
+	}
+	BIO_set_data(sender, ssl);
+	BIO_set_init(sender, 1);
+	SSL_set0_wbio(ssl, sender);
+	SSL_set_read_ahead(ssl, 0);
+	return ssl;
+}
+
+SSL *tlslink_open(struct tls *tls, const struct config_node *node)
+{
+	struct sockaddr_storage where;
+	socklen_t bytes;
+	const int on = 1;
+	SSL *ssl = NULL;
+
+	errno = EINVAL;
+	if (!address_parse(node->address, node->storage_port, &where, &bytes))
+		return NULL;
+	int fd = socket(where.ss_family,
+			SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return NULL;
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+	address_notice_silence(fd);
+	if (connect(fd, (struct sockaddr *)&where, bytes) == 0 ||
+	    errno == EINPROGRESS)
+		ssl = new_session(tls, fd);
+	if (ssl == NULL)
+		close(fd);
+	return ssl;
+}
+
+/* SSL_get_error() reads both, and the program may have left anything there. */
+static void clear_errors(void)
+{
+	ERR_clear_error();
+	errno = 0;
+}
+
+/* Returns -1 and sets errno. */
+static int failure(SSL *ssl, int result)
+{
+	const int saved = errno;
+	const int error = SSL_get_error(ssl, result);
+
+	ERR_clear_error();
+	if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE)
+		errno = EAGAIN;
+	else
+		errno = error == SSL_ERROR_SYSCALL && saved ? saved
+							    : ECONNRESET;
+	return -1;
+}
+
+enum rfs_err tlslink_shake_hands(SSL *ssl, const uint8_t key[KEY_PUBLIC_BYTES])
+{
+	uint8_t found[KEY_PUBLIC_BYTES];
+
+	clear_errors();
+	int result = SSL_do_handshake(ssl);
+
+	if (result != 1) {
+		failure(ssl, result);
+		return errno == EAGAIN ? RFS_ERR_BUSY : RFS_ERR_CLOSED;
+	}
+	if (tls_peer_key(ssl, found) != RFS_ERR_OK ||
+	    memcmp(found, key, sizeof(found)) != 0)
+		return RFS_ERR_DENIED;
+	return RFS_ERR_OK;
+}
+
+ssize_t tlslink_send(SSL *ssl, const void *data, size_t bytes,
+		     uint32_t *key_records)
+{
+	size_t sent;
+
+	clear_errors();
+	if (!SSL_write_ex(ssl, data, bytes, &sent))
+		return failure(ssl, 0);
+	tls_record_written(ssl, key_records, TLS_RECORDS_PER_KEY);
+	return (ssize_t)sent;
+}
+
+ssize_t tlslink_receive(SSL *ssl, uint8_t *room, size_t bytes)
+{
+	size_t total = 0;
+	size_t got;
+
+	clear_errors();
+	do {
+		if (!SSL_read_ex(ssl, room + total, bytes - total, &got)) {
+			failure(ssl, 0);
+			return total > 0 ? (ssize_t)total : -1;
+		}
+		total += got;
+	} while (got == TLSLINK_RECORD_BYTES &&
+		 bytes - total >= TLSLINK_RECORD_BYTES);
+	return (ssize_t)total;
+}

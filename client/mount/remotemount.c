@@ -1,0 +1,58 @@
+/* Asks the node for permissions. */
+#include "client/mount/remotemount.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "client/lib/session.h"
+
+#define OPEN_FOR_EXEC 0x20 /* the kernel's flag for execve(2) */
+
+static enum rfs_err ask(struct mount *mount, uint64_t ino, int wanted,
+			uint64_t *version)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETATTR);
+	call.request.ino = ino;
+	call.request.wanted = (uint32_t)wanted;
+	enum rfs_err err = session_run(mount->fs, &call);
+
+	if (err == RFS_ERR_OK && call.reply->attr != NULL)
+		*version = call.reply->attr->version;
+	call_fini(&call);
+	return orphans_look_again(err);
+}
+
+enum rfs_err remotemount_init(struct mount *mount)
+{
+	uint64_t version;
+
+	mount->remote = session_is_remote(mount->fs);
+	if (!mount->remote)
+		return RFS_ERR_OK;
+	mount->fs->mounted = true;
+	mount->anonymous = mount->fs->channel.export.squashes_all;
+	mount->fs->kernel_checked = !mount->anonymous;
+	return ask(mount, RAFTFS_ROOT_INO, F_OK, &version);
+}
+
+enum rfs_err remotemount_open(struct mount *mount, uint64_t ino, int flags,
+			      uint64_t *version)
+{
+	int wanted = 0;
+
+	if ((flags & O_ACCMODE) != O_WRONLY)
+		wanted |= R_OK;
+	if ((flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC))
+		wanted |= W_OK;
+	return ask(mount, ino, flags & OPEN_FOR_EXEC ? X_OK : wanted, version);
+}
+
+void remotemount_access(fuse_req_t req, fuse_ino_t ino, int mask)
+{
+	uint64_t version;
+
+	mount_reply(req, "access", ino,
+		    ask(mount_of(req), ino, mask, &version));
+}

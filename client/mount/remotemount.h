@@ -1,0 +1,20 @@
+/* What differs in a mount on a remote client.
+ *
+ * It has no pages of a node, so it keeps no answers and holds no directories.
+ * The node checks permissions too, because it may count the caller as another
+ * user than this kernel does.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_REMOTEMOUNT_H
+#define RAFTFS_CLIENT_MOUNT_REMOTEMOUNT_H
+
+#include "client/mount/mount.h"
+
+/* Once connected; sets mount->remote and mount->anonymous. An error means that
+ * the client's directory cannot be used: see raftfs_reason(). */
+RFS_MUST_USE enum rfs_err remotemount_init(struct mount *mount);
+
+/* May the caller open the file with these flags? *version: of the file. */
+RFS_MUST_USE enum rfs_err remotemount_open(struct mount *mount, uint64_t ino,
+					   int flags, uint64_t *version);
+
+#endif
