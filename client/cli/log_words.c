@@ -244,6 +244,16 @@ static void say_command(struct words *words, const struct command *command)
 		    name, command->length, command->size_bytes, command->target,
 		    command->ino, command->offset);
 		return;
+	case COMMAND_SNAPSHOT:
+	case COMMAND_REMOVE_SNAPSHOT:
+		say(words, "%s ", name);
+		say_name(words, command->name);
+		return;
+	case COMMAND_SET_WINDOW:
+		say(words, "%s %.10g s, step %.10g s", name,
+		    (double)command->length / 1e9,
+		    (double)command->offset / 1e9);
+		return;
 	case COMMAND_ACCESSED:
 		say(words, "%s: %zu inodes", name,
 		    command->data.bytes / COMMAND_ACCESSED_BYTES);

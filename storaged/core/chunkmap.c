@@ -13,6 +13,7 @@
 
 #define EXTENT_IMAGE_BYTES 16u
 #define CHUNK_IMAGE_BYTES  (8u + COMMAND_HASH_BYTES)
+#define KEPT_BYTES	   4u /* after the image, while undo records name it */
 
 /* ---- chunk records --------------------------------------------------- */
 
@@ -21,13 +22,16 @@ enum rfs_err chunkmap_chunk_decode(struct kv *kv, struct bytes value,
 {
 	struct reader r;
 
-	if (value.bytes != CHUNK_IMAGE_BYTES)
+	if (value.bytes != CHUNK_IMAGE_BYTES &&
+	    value.bytes != CHUNK_IMAGE_BYTES + KEPT_BYTES)
 		return kv_corrupt(kv);
 	reader_init(&r, value.data, value.bytes);
 	record->state = QUERY_CHUNK_USED;
 	record->refs = reader_u32le(&r);
 	record->bytes = reader_u32le(&r);
 	memcpy(record->sha256, r.at, COMMAND_HASH_BYTES);
+	(void)reader_take(&r, COMMAND_HASH_BYTES);
+	record->kept = reader_left(&r) > 0 ? reader_u32le(&r) : 0;
 	return RFS_ERR_OK;
 }
 
@@ -45,7 +49,7 @@ enum rfs_err chunkmap_chunk(struct kv *kv, uint64_t chunk,
 static void chunk_save(struct kv *kv, uint64_t chunk,
 		       const struct query_chunk *record)
 {
-	uint8_t image[CHUNK_IMAGE_BYTES];
+	uint8_t image[CHUNK_IMAGE_BYTES + KEPT_BYTES];
 	struct key key;
 	struct writer w;
 
@@ -53,8 +57,10 @@ static void chunk_save(struct kv *kv, uint64_t chunk,
 	writer_u32le(&w, record->refs);
 	writer_u32le(&w, record->bytes);
 	writer_put(&w, record->sha256, COMMAND_HASH_BYTES);
+	if (record->kept)
+		writer_u32le(&w, record->kept);
 	kv_put(kv, key_number(&key, KEY_CHUNK, chunk),
-	       (struct bytes){ image, sizeof(image) });
+	       (struct bytes){ image, writer_bytes(&w) });
 }
 
 /* A chunk named for the first time. */
@@ -78,28 +84,38 @@ static void chunk_ref(struct apply *a, uint64_t chunk)
 		kv_corrupt(a->kv);
 		return;
 	}
-	record.refs++;
+	if (record.refs++ == 0)
+		a->meta.history.kept_bytes -= record.bytes;
 	chunk_save(a->kv, chunk, &record);
+}
+
+static void chunk_save_or_free(struct apply *a, uint64_t chunk,
+			       const struct query_chunk *record)
+{
+	struct key key;
+
+	if (record->refs > 0 || record->kept > 0) {
+		chunk_save(a->kv, chunk, record);
+		return;
+	}
+	kv_del(a->kv, key_number(&key, KEY_CHUNK, chunk));
+	a->meta.chunk_count--;
+	a->meta.chunk_bytes -= record->bytes;
+	apply_freed(a, chunk);
 }
 
 static void chunk_unref(struct apply *a, uint64_t chunk)
 {
 	struct query_chunk record;
-	struct key key;
 
 	if (chunkmap_chunk(a->kv, chunk, &record) != RFS_ERR_OK ||
 	    record.refs == 0) {
 		kv_corrupt(a->kv);
 		return;
 	}
-	if (--record.refs > 0) {
-		chunk_save(a->kv, chunk, &record);
-		return;
-	}
-	kv_del(a->kv, key_number(&key, KEY_CHUNK, chunk));
-	a->meta.chunk_count--;
-	a->meta.chunk_bytes -= record.bytes;
-	apply_freed(a, chunk);
+	if (--record.refs == 0 && record.kept > 0)
+		a->meta.history.kept_bytes += record.bytes;
+	chunk_save_or_free(a, chunk, &record);
 }
 
 /* ---- extents --------------------------------------------------------- */
@@ -244,6 +260,45 @@ void chunkmap_punch(struct apply *a, struct inode *inode, uint64_t from,
 		map_cut(a, inode->map, from, to, UINT32_MAX, &done);
 }
 
+/* ---- extents in undo records ------------------------------------------ */
+
+/* The chunk that the value of an extent names; 0: the state is corrupt. */
+static uint64_t chunk_of(struct kv *kv, struct bytes value,
+			 struct query_chunk *record)
+{
+	struct chunkmap_extent extent = {.chunk = 0};
+
+	if (extent_decode(kv, UINT64_MAX, value, &extent) == RFS_ERR_OK &&
+	    chunkmap_chunk(kv, extent.chunk, record) == RFS_ERR_OK)
+		return extent.chunk;
+	kv_corrupt(kv);
+	return 0;
+}
+
+void chunkmap_keep(struct kv *kv, struct bytes extent)
+{
+	struct query_chunk record = {.kept = 0};
+	const uint64_t chunk = chunk_of(kv, extent, &record);
+
+	record.kept++;
+	if (chunk)
+		chunk_save(kv, chunk, &record);
+}
+
+void chunkmap_release(struct apply *a, struct bytes extent)
+{
+	struct query_chunk record = {.kept = 0};
+	const uint64_t chunk = chunk_of(a->kv, extent, &record);
+
+	if (record.kept == 0) {
+		kv_corrupt(a->kv);
+		return;
+	}
+	if (--record.kept == 0 && record.refs == 0)
+		a->meta.history.kept_bytes -= record.bytes;
+	chunk_save_or_free(a, chunk, &record);
+}
+
 /* ---- content --------------------------------------------------------- */
 
 static enum rfs_err piece_check(struct apply *a,
@@ -363,13 +418,13 @@ void chunkmap_replace(struct apply *a, struct inode *inode)
 
 /* ---- copying and moving ---------------------------------------------- */
 
-uint64_t chunkmap_copyable(struct apply *a, const struct inode *inode,
+uint64_t chunkmap_copyable(struct kv *kv, const struct inode *inode,
 			   uint64_t from, uint64_t length, uint64_t *data_bytes)
 {
 	struct chunkmap_extent extent = {.start = 0};
 	const uint64_t end = from + length;
 	uint64_t at = from;
-	enum rfs_err err = chunkmap_seek(a->kv, inode->map, from, &extent);
+	enum rfs_err err = chunkmap_seek(kv, inode->map, from, &extent);
 
 	*data_bytes = 0;
 	for (uint32_t i = 0; err == RFS_ERR_OK && extent.start < end; i++) {
@@ -379,7 +434,7 @@ uint64_t chunkmap_copyable(struct apply *a, const struct inode *inode,
 
 		at = extent.end < end ? extent.end : end;
 		*data_bytes += at - start;
-		err = chunkmap_next(a->kv, inode->map, &extent);
+		err = chunkmap_next(kv, inode->map, &extent);
 	}
 	return length;
 }
@@ -396,18 +451,19 @@ static void extent_clip(struct chunkmap_extent *extent, uint64_t from,
 		extent->end = to;
 }
 
-void chunkmap_copy(struct apply *a, const struct inode *source, uint64_t from,
-		   uint64_t length, struct inode *inode, uint64_t offset)
+void chunkmap_copy(struct apply *a, struct chunkmap_source source,
+		   uint64_t from, uint64_t length, struct inode *inode,
+		   uint64_t offset)
 {
 	struct chunkmap_extent found[CHUNKMAP_COPY_MAX];
 	uint32_t count = 0;
-	enum rfs_err err = chunkmap_seek(a->kv, source->map, from, &found[0]);
+	enum rfs_err err = chunkmap_seek(source.kv, source.map, from, &found[0]);
 
 	while (err == RFS_ERR_OK && found[count].start < from + length) {
 		extent_clip(&found[count], from, from + length);
 		if (++count == CHUNKMAP_COPY_MAX)
 			break;
-		err = chunkmap_next(a->kv, source->map, &found[count]);
+		err = chunkmap_next(source.kv, source.map, &found[count]);
 	}
 	for (uint32_t i = 0; i < count; i++)
 		chunk_ref(a, found[i].chunk);

@@ -51,15 +51,22 @@ void chunkmap_empty(struct apply *a, struct inode *inode);
 
 /* Of the range, as much as one entry may copy: CHUNKMAP_COPY_MAX extents.
  * *data_bytes: not in holes. */
-uint64_t chunkmap_copyable(struct apply *a, const struct inode *inode,
+uint64_t chunkmap_copyable(struct kv *kv, const struct inode *inode,
 			   uint64_t from, uint64_t length,
 			   uint64_t *data_bytes);
+
+/* A map of the present, or of the past (past.h). */
+struct chunkmap_source {
+	struct kv *kv;
+	uint64_t map;
+};
 
 /* Let `inode` show at offset what `source` has in such a range, over whatever
  * was there: they share the chunks. They may be one inode, if the ranges do not
  * overlap. Updates allocated_bytes, and does not save the inode. */
-void chunkmap_copy(struct apply *a, const struct inode *source, uint64_t from,
-		   uint64_t length, struct inode *inode, uint64_t offset);
+void chunkmap_copy(struct apply *a, struct chunkmap_source source,
+		   uint64_t from, uint64_t length, struct inode *inode,
+		   uint64_t offset);
 
 /* Move all content from `from` on to `to`, and remove the content between them.
  * FBIG: more than CHUNKMAP_MOVE_MAX extents, nothing is changed. Updates
@@ -72,6 +79,11 @@ void chunkmap_discard(struct apply *a, const struct inode *inode);
 
 /* Once per entry: take apart at most that many extents of the trash. */
 void chunkmap_reap(struct apply *a, uint32_t limit);
+
+/* An undo record with this value of an extent was made, or is removed. In
+ * between, its chunk stays even if no file names it. */
+void chunkmap_keep(struct kv *kv, struct bytes extent);
+void chunkmap_release(struct apply *a, struct bytes extent);
 
 /* One extent as stored. */
 struct chunkmap_extent {

@@ -149,6 +149,10 @@ static const struct shape shapes[] = {
 				   F_OFFSET | F_LENGTH,
 			   COMMAND_KILLPRIV, 0 },
 	[COMMAND_ACCESSED] = { "accessed", F_ONCE | F_DATA, 0, 0 },
+	[COMMAND_SNAPSHOT] = { "snapshot", F_ONCE | F_NAME | F_OFFSET, 0, 0 },
+	[COMMAND_REMOVE_SNAPSHOT] = { "remove-snapshot", F_ONCE | F_NAME, 0, 0 },
+	[COMMAND_SET_WINDOW] = { "set-window", F_ONCE | F_OFFSET | F_LENGTH, 0,
+				 0 },
 };
 
 static const struct shape *shape_of(enum command_op op)
@@ -195,6 +199,10 @@ static uint8_t version_of(enum command_op op)
 	case COMMAND_COPY:
 	case COMMAND_ACCESSED:
 		return COMMAND_VERSION_ACL;
+	case COMMAND_SNAPSHOT:
+	case COMMAND_REMOVE_SNAPSHOT:
+	case COMMAND_SET_WINDOW:
+		return COMMAND_VERSION_HISTORY;
 	default:
 		return COMMAND_VERSION_FIRST;
 	}

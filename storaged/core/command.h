@@ -30,7 +30,7 @@
 #define COMMAND_NUMBERS_MAX	 65536u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 10u
+#define COMMAND_VERSION 11u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -45,6 +45,7 @@
 #define COMMAND_VERSION_QUOTA	8u
 #define COMMAND_VERSION_HOLDS	9u
 #define COMMAND_VERSION_ACL	10u
+#define COMMAND_VERSION_HISTORY 11u /* snapshots and the window */
 
 /* Inodes in one ACCESSED; bytes for each. */
 #define COMMAND_ACCESSED_MAX   60u
@@ -180,6 +181,14 @@ enum command_op {
 	COMMAND_COPY = 82,
 	/* [data: inode u64 and version u64 of each] they were read */
 	COMMAND_ACCESSED = 83,
+
+	/* Snapshots and the window: history.h. PERM: not root. */
+	/* [name, offset: holds that began up to this log index end first]
+	 * EXIST FULL */
+	COMMAND_SNAPSHOT = 100,
+	COMMAND_REMOVE_SNAPSHOT = 101, /* [name] NOENT */
+	/* [length: the window in ns, 0: none; offset: its step] RANGE */
+	COMMAND_SET_WINDOW = 102,
 };
 
 /* Flags; which op takes which: see above. Values are for ever. */

@@ -1,7 +1,9 @@
 /* Attributes, size, data, holes. */
 #include "storaged/core/content.h"
 
+#include "common/pastino.h"
 #include "storaged/core/chunkmap.h"
+#include "storaged/core/past.h"
 #include "storaged/core/privileges.h"
 #include "storaged/core/quota.h"
 #include "storaged/core/rights.h"
@@ -246,15 +248,16 @@ enum rfs_err content_fallocate(struct apply *a)
 
 /* ---- copy ------------------------------------------------------------ */
 
-static enum rfs_err load_source(struct apply *a, struct inode *source)
+static enum rfs_err load_source(struct apply *a, struct kv *kv,
+				struct inode *source)
 {
-	enum rfs_err err = inode_load(a->kv, a->command->target, source);
+	enum rfs_err err =
+		inode_load(kv, pastino_own(a->command->target), source);
 
 	if (!err)
 		err = check_regular(source);
 	return err ? err
-		   : rights_allow(a->kv, &a->command->user, source,
-				  RIGHTS_READ);
+		   : rights_allow(kv, &a->command->user, source, RIGHTS_READ);
 }
 
 static bool overlaps(const struct command *command, uint64_t bytes)
@@ -265,7 +268,8 @@ static bool overlaps(const struct command *command, uint64_t bytes)
 	       to < from + bytes;
 }
 
-enum rfs_err content_copy(struct apply *a)
+/* kv: where the source is; NULL: nowhere. */
+static enum rfs_err copy_from(struct apply *a, struct kv *kv)
 {
 	const struct command *command = a->command;
 	const uint64_t from = command->size_bytes, to = command->offset;
@@ -274,7 +278,7 @@ enum rfs_err content_copy(struct apply *a)
 	enum rfs_err err = load_regular(a, &inode);
 
 	if (!err)
-		err = load_source(a, &source);
+		err = kv ? load_source(a, kv, &source) : RFS_ERR_NOENT;
 	if (err)
 		return err;
 	if (from >= source.size_bytes)
@@ -284,11 +288,13 @@ enum rfs_err content_copy(struct apply *a)
 	if (overlaps(command, bytes))
 		return RFS_ERR_INVALID;
 	if (bytes) {
-		bytes = chunkmap_copyable(a, &source, from, bytes, &data_bytes);
+		bytes = chunkmap_copyable(kv, &source, from, bytes,
+					  &data_bytes);
 		err = quota_may_add(a, &inode, to, bytes, data_bytes);
 		if (err)
 			return err;
-		chunkmap_copy(a, &source, from, bytes, &inode, to);
+		chunkmap_copy(a, (struct chunkmap_source){kv, source.map}, from,
+			      bytes, &inode, to);
 		if (to + bytes > inode.size_bytes)
 			inode.size_bytes = to + bytes;
 		if (command->flags & COMMAND_KILLPRIV)
@@ -298,6 +304,19 @@ enum rfs_err content_copy(struct apply *a)
 	a->result->value = bytes;
 	apply_answer(a, &inode);
 	return RFS_ERR_OK;
+}
+
+/* A source without its moment is NOENT, as on nodes that know no moments. */
+enum rfs_err content_copy(struct apply *a)
+{
+	struct past past;
+	struct kv *kv;
+	enum rfs_err err = past_open(&past, a->kv, a->command->target, &kv);
+
+	err = copy_from(a, err ? NULL : kv);
+	if (kv->failed)
+		a->kv->failed = kv->failed;
+	return err;
 }
 
 /* ---- access times ---------------------------------------------------- */

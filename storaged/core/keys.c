@@ -53,6 +53,11 @@ struct bytes key_named(struct key *key, enum key_kind kind, uint64_t number,
 	return (struct bytes){ key->data, 9 + name.bytes };
 }
 
+uint64_t key_first_number(const uint8_t *key)
+{
+	return get_be(key + 1);
+}
+
 bool key_is_number(struct bytes key, enum key_kind kind, uint64_t *number)
 {
 	if (key.bytes != 9 || key.data[0] != kind)

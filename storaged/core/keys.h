@@ -11,6 +11,14 @@
 
 /* The letters are for ever. */
 enum key_kind {
+	KEY_ENDED = 'E',   /* time of a moment: moment.h */
+	KEY_MOMENT = 'M',  /* time, inverted */
+	KEY_NAMED = 'N',   /* time */
+	KEY_SNAPSHOT = 'S', /* 0, name */
+	KEY_TAG = 'T',	   /* tag of a moment */
+	KEY_UNDO = 'U',	   /* key, time: undo.c */
+	KEY_UNDO_OF = 'V', /* time, key */
+	KEY_WINDOW = 'W',  /* time */
 	KEY_XATTR = 'a',   /* inode, name */
 	KEY_HELD = 'b',	   /* hold, last inode of a range: holds.h */
 	KEY_COOKIE = 'c',  /* directory, cookie */
@@ -37,6 +45,7 @@ enum key_kind {
 	KEY_ANSWER = 'x',  /* session, seq */
 };
 
+#define KEYS_HEAD_BYTES 9u /* letter, number */
 #define KEYS_MAX_BYTES 264 /* letter, number, name of 255 */
 
 struct key {
@@ -51,6 +60,9 @@ struct bytes key_pair(struct key *key, enum key_kind kind, uint64_t first,
 /* name is at most 255 bytes. */
 struct bytes key_named(struct key *key, enum key_kind kind, uint64_t number,
 		       struct bytes name);
+
+/* Of a key of KEYS_HEAD_BYTES or more. */
+uint64_t key_first_number(const uint8_t *key);
 
 /* Is it a key of that kind and that exact form?  Then its parts. */
 bool key_is_number(struct bytes key, enum key_kind kind, uint64_t *number);

@@ -262,6 +262,10 @@ static void touch_all_of(struct limbo *limbo, struct kv *kv)
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_HOLD_RECALL:
 		return; /* no query here shows sessions, grants, pins or locks */
+	case COMMAND_SNAPSHOT:
+	case COMMAND_REMOVE_SNAPSHOT:
+	case COMMAND_SET_WINDOW:
+		return; /* reads of the past wait for all commands */
 	case COMMAND_HOLD:
 		/* Once it is committed, changes there need no entry. */
 		limbo->everything = true;

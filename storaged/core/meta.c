@@ -6,11 +6,42 @@
 #include "storaged/core/inode.h"
 #include "storaged/core/keys.h"
 
-#define META_VERSION	    5u
+#define META_VERSION	    6u /* only once there was a moment */
 #define META_VERSION_QUOTAS 3u /* only while there are quotas */
 #define META_VERSION_HOLDS  4u /* only while there are holds */
 #define META_VERSION_TRAITS 5u /* only once there were ACLs, or the like */
-#define META_IMAGE_BYTES    (4 + 15 * 8)
+#define META_IMAGE_BYTES    (4 + 23 * 8)
+
+/* Each version before the last added one field. */
+static size_t image_bytes(uint32_t version)
+{
+	return version == META_VERSION ? META_IMAGE_BYTES
+				       : 4 + (10 + (size_t)version) * 8;
+}
+
+static void read_history(struct reader *r, struct meta_history *history)
+{
+	history->last_tag = reader_u64le(r);
+	history->moment_count = reader_u64le(r);
+	history->snapshot_count = reader_u64le(r);
+	history->kept_bytes = reader_u64le(r);
+	history->window_ns = (int64_t)reader_u64le(r);
+	history->step_ns = (int64_t)reader_u64le(r);
+	history->since_ns = (int64_t)reader_u64le(r);
+	history->due_ns = (int64_t)reader_u64le(r);
+}
+
+static void write_history(struct writer *w, const struct meta_history *history)
+{
+	writer_u64le(w, history->last_tag);
+	writer_u64le(w, history->moment_count);
+	writer_u64le(w, history->snapshot_count);
+	writer_u64le(w, history->kept_bytes);
+	writer_u64le(w, (uint64_t)history->window_ns);
+	writer_u64le(w, (uint64_t)history->step_ns);
+	writer_u64le(w, (uint64_t)history->since_ns);
+	writer_u64le(w, (uint64_t)history->due_ns);
+}
 
 enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 {
@@ -30,9 +61,7 @@ enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 	version = reader_u32le(&r);
 	if (version > META_VERSION)
 		return RFS_ERR_VERSION;
-	/* Each version added a field. */
-	if (version == 0 ||
-	    value.bytes != META_IMAGE_BYTES - (META_VERSION - version) * 8)
+	if (version == 0 || value.bytes != image_bytes(version))
 		return kv_corrupt(kv);
 	meta->applied_index = reader_u64le(&r);
 	meta->term = reader_u64le(&r);
@@ -53,6 +82,8 @@ enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 		meta->hold_count = reader_u64le(&r);
 	if (version >= META_VERSION_TRAITS)
 		meta->traits = reader_u64le(&r);
+	if (version >= META_VERSION)
+		read_history(&r, &meta->history);
 	if (meta->traits & ~(uint64_t)INODE_TRAITS_ALL)
 		return RFS_ERR_VERSION;
 	return RFS_ERR_OK;
@@ -61,6 +92,8 @@ enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 /* A node of an earlier release can read a state without what it does not know. */
 static uint32_t version_for(const struct meta *meta)
 {
+	if (meta->history.last_tag)
+		return META_VERSION;
 	if (meta->traits)
 		return META_VERSION_TRAITS;
 	if (meta->hold_count)
@@ -97,6 +130,8 @@ void meta_save(struct kv *kv, const struct meta *meta)
 		writer_u64le(&w, meta->hold_count);
 	if (version >= META_VERSION_TRAITS)
 		writer_u64le(&w, meta->traits);
+	if (version >= META_VERSION)
+		write_history(&w, &meta->history);
 	kv_put(kv, key_alone(&key, KEY_META),
 	       (struct bytes){ image, writer_bytes(&w) });
 }

@@ -8,6 +8,18 @@
 #include "common/err.h"
 #include "storaged/core/kv.h"
 
+/* Snapshots and the window: history.h. */
+struct meta_history {
+	uint64_t last_tag;     /* 0: there never was a moment */
+	uint64_t moment_count; /* also ended ones with undo records */
+	uint64_t snapshot_count;
+	uint64_t kept_bytes; /* of chunks that only moments need */
+	int64_t window_ns;   /* 0: there is no window */
+	int64_t step_ns;
+	int64_t since_ns; /* when the window was turned on */
+	int64_t due_ns;	  /* time of its next moment; 0: nothing has changed */
+};
+
 struct meta {
 	uint64_t applied_index; /* 0: an empty state */
 	uint64_t term;
@@ -26,6 +38,7 @@ struct meta {
 	uint64_t quota_count;
 	uint64_t hold_count; /* also ended ones, until nothing is left of them */
 	uint64_t traits; /* that inodes may have (inode.h) */
+	struct meta_history history;
 };
 
 /* An empty state gives zeros. VERSION: a newer format; CORRUPT; the engine's

@@ -7,6 +7,7 @@
 #include "storaged/core/chunkmap.h"
 #include "storaged/core/dirent.h"
 #include "storaged/core/grants.h"
+#include "storaged/core/history.h"
 #include "storaged/core/keepers.h"
 #include "storaged/core/keys.h"
 #include "storaged/core/meta.h"
@@ -36,6 +37,7 @@ enum rfs_err query_state(struct kv *kv, struct query_state *state)
 		.chunk_bytes = meta.chunk_bytes,
 		.session_count = meta.session_count,
 		.trash_count = meta.trash_count + orphans_can_reap(kv),
+		.history_work_ns = history_work_ns(kv, &meta),
 	};
 	return kv->failed;
 }

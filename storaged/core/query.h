@@ -35,6 +35,8 @@ struct query_state {
 	 * COMMAND_NOOP while this is not 0. Orphans that wait for the same
 	 * count as one. */
 	uint64_t trash_count;
+	/* The same after this time, for moments that end; 0: none will. */
+	int64_t history_work_ns;
 };
 RFS_MUST_USE enum rfs_err query_state(struct kv *kv,
 				      struct query_state *state);
@@ -110,6 +112,7 @@ enum query_chunk_state {
 struct query_chunk {
 	enum query_chunk_state state;
 	uint32_t refs; /* the rest: of a USED one */
+	uint32_t kept; /* extents in undo records (undo.h) that name it */
 	uint32_t bytes;
 	uint8_t sha256[COMMAND_HASH_BYTES];
 };

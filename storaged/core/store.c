@@ -8,6 +8,7 @@
 #include "storaged/core/batch.h"
 #include "storaged/core/content.h"
 #include "storaged/core/grants.h"
+#include "storaged/core/history.h"
 #include "storaged/core/holds.h"
 #include "storaged/core/keepers.h"
 #include "storaged/core/locks.h"
@@ -25,6 +26,7 @@ struct store {
 	struct command command; /* the one being applied */
 	struct command part;	/* and the part of it, if it is a batch */
 	struct freed freed;
+	struct undo_writer undo;
 };
 
 enum rfs_err store_new(struct store **store)
@@ -94,6 +96,9 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,
 	[COMMAND_COPY] = content_copy,
 	[COMMAND_ACCESSED] = content_accessed,
+	[COMMAND_SNAPSHOT] = history_snapshot,
+	[COMMAND_REMOVE_SNAPSHOT] = history_remove_snapshot,
+	[COMMAND_SET_WINDOW] = history_set_window,
 };
 
 static enum rfs_err run_as_is(struct apply *a)
@@ -161,9 +166,10 @@ static enum rfs_err check_next(const struct meta *meta,
 }
 
 static void apply_entry(struct apply *a, const struct store_entry *entry,
-			enum rfs_err decoded)
+			enum rfs_err decoded, struct undo_writer *undo)
 {
 	bool idle = a->command->op == COMMAND_NOOP;
+	const bool has_history = history_is_needed(a);
 
 	if (a->meta.applied_index == 0)
 		namespace_make_root(a);
@@ -172,6 +178,8 @@ static void apply_entry(struct apply *a, const struct store_entry *entry,
 	a->result->seq = a->command->seq;
 	if (entry->members)
 		a->meta.stale_below = a->meta.next_chunk;
+	if (has_history)
+		history_begin(a, undo);
 	if (decoded)
 		a->result->err = decoded;
 	else
@@ -180,6 +188,8 @@ static void apply_entry(struct apply *a, const struct store_entry *entry,
 	reap_some(a, idle);
 	locks_reap(a, 1);
 	holds_reap(a);
+	if (has_history)
+		history_end(a, undo, idle);
 
 	if (a->effects->next_part == 0) {
 		a->meta.applied_index = entry->index;
@@ -322,7 +332,7 @@ enum rfs_err store_apply(struct store *store, struct kv *kv,
 	result->raft_index = entry->index;
 	result->ts_ns = entry->ts_ns;
 	effects->command = entry->command;
-	apply_entry(&a, entry, err);
+	apply_entry(&a, entry, err, &store->undo);
 	effects->freed = store->freed.chunks;
 	effects->freed_count = store->freed.count;
 	return kv->failed;

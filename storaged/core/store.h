@@ -32,6 +32,7 @@
 #define STORE_NAMES_MAX	   2u
 #define STORE_DIRS_MAX	   2u
 #define STORE_PART_SHIFT   48 /* of the part in a cookie */
+#define STORE_INDEX_MASK   ((UINT64_C(1) << STORE_PART_SHIFT) - 1)
 
 /* A sequence number may run at most this far ahead of acked_below. */
 #define STORE_SESSION_WINDOW 4096u

@@ -90,7 +90,8 @@ static void another_length_or_version_is_not_believed(void **state)
 	assert_int_equal(load_image(0, 12, &meta), RFS_ERR_CORRUPT);
 	assert_int_equal(load_image(3, 12, &meta), RFS_ERR_CORRUPT);
 	assert_int_equal(load_image(4, 13, &meta), RFS_ERR_CORRUPT);
-	assert_int_equal(load_image(6, 16, &meta), RFS_ERR_VERSION);
+	assert_int_equal(load_image(6, 16, &meta), RFS_ERR_CORRUPT);
+	assert_int_equal(load_image(7, 16, &meta), RFS_ERR_VERSION);
 	/* The last field names the traits that inodes may have; this one is
 	 * of a later release. */
 	assert_int_equal(load_image(5, 15, &meta), RFS_ERR_VERSION);
