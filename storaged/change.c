@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/pastino.h"
 #include "common/units.h"
 #include "storaged/admit.h"
 #include "storaged/cluster.h"
@@ -343,6 +344,9 @@ static enum rfs_err make_command(struct request *request)
 			    command_version(command) >= COMMAND_VERSION_ACL)
 				return RFS_ERR_NOTSUP;
 		}
+		if (err == RFS_ERR_OK && command->op >= COMMAND_SNAPSHOT &&
+		    !cluster_all_apply(s->cluster, COMMAND_VERSION_HISTORY))
+			return RFS_ERR_NOTSUP;
 		if (command->op == COMMAND_CLOSE_SESSION &&
 		    cluster_all_apply(s->cluster, COMMAND_VERSION_QUOTA))
 			command->op = COMMAND_END_SESSION;
@@ -374,8 +378,19 @@ static enum rfs_err make_command(struct request *request)
 	return command_check(command);
 }
 
+static bool would_change_past(const DistributedFs__FileRequest *asked)
+{
+	return pastino_is(asked->ino) ||
+	       (pastino_is(asked->target_ino) &&
+		asked->op != DISTRIBUTED_FS__FILE_OP__OP_COPY);
+}
+
 void change_start(struct request *request)
 {
+	if (would_change_past(request->message)) {
+		fail(request, RFS_ERR_ROFS, NULL);
+		return;
+	}
 	if (has_flag(request, STORE)) {
 		store(request);
 		return;

@@ -39,6 +39,9 @@ SAME(BATCH);
 SAME(MAKE_UNNAMED);
 SAME(COPY);
 SAME(ACCESSED);
+SAME(SNAPSHOT);
+SAME(REMOVE_SNAPSHOT);
+SAME(SET_WINDOW);
 
 /* The same for traits. */
 #define SAME_TRAIT(trait)                                                      \
@@ -80,6 +83,12 @@ enum convert_class convert_class_of(DistributedFs__FileOp op)
 	if (op >= DISTRIBUTED_FS__FILE_OP__OP_CREATE &&
 	    op <= DISTRIBUTED_FS__FILE_OP__OP_SETTLE)
 		return CONVERT_CHANGE;
+	if (op >= DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOT &&
+	    op <= DISTRIBUTED_FS__FILE_OP__OP_SET_WINDOW)
+		return CONVERT_CHANGE;
+	if (op == DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS ||
+	    op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT)
+		return CONVERT_READ;
 	return CONVERT_BAD;
 }
 
@@ -296,6 +305,13 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		command->offset = request->offset;
 		command->length = request->length;
 		command->flags = request->flags;
+		return RFS_ERR_OK;
+	case COMMAND_SNAPSHOT:
+	case COMMAND_REMOVE_SNAPSHOT:
+	case COMMAND_SET_WINDOW:
+		command->name = view(request->name);
+		command->offset = request->offset;
+		command->length = request->length;
 		return RFS_ERR_OK;
 	case COMMAND_ACCESSED:
 		command->ino = 0;

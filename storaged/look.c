@@ -4,12 +4,15 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/pastino.h"
 #include "common/units.h"
 #include "storaged/cluster.h"
 #include "storaged/convert.h"
+#include "storaged/core/past.h"
 #include "storaged/core/query.h"
 #include "storaged/core/rights.h"
 #include "storaged/gate.h"
+#include "storaged/pastdirs.h"
 #include "storaged/quotas.h"
 #include "storaged/readfile.h"
 #include "storaged/recalls.h"
@@ -24,6 +27,7 @@
 #define ENTRIES_MAX	2048u
 #define STALE_MAX_MS	60000u
 #define MAP_EXTENTS_MAX 4096u
+#define PASSES_MAX	4096u /* names of other times, for one listing */
 
 static struct bytes view(ProtobufCBinaryData field)
 {
@@ -42,9 +46,15 @@ static enum rfs_err look_attr(struct request *request, struct kv *kv,
 		err = query_lookup(kv, asked->ino, view(asked->name), &inode);
 	else
 		err = query_getattr(kv, asked->ino, &inode);
+	/* Exports are checked only in the present, so remote clients get no
+	 * ticket for the past. */
+	if (err == RFS_ERR_NOENT && !request->moment_bits &&
+	    !request->client->remote && pastdirs_is_entrance(asked))
+		err = pastdirs_enter(kv, &inode);
 	if (err != RFS_ERR_OK)
 		return err;
 	convert_attr(&inode, attr);
+	attr->ino |= request->moment_bits;
 	reply->attr = attr;
 	return RFS_ERR_OK;
 }
@@ -69,6 +79,7 @@ static enum rfs_err look_value(struct request *request, struct kv *kv,
 
 struct listing {
 	struct kv *kv;
+	uint64_t moment_bits;
 	bool with_attr;
 	uint32_t max;
 	uint32_t count;
@@ -91,13 +102,14 @@ static bool list_name(void *ctx, const struct query_name *name)
 	memcpy(to->name, name->name.data, name->name.bytes);
 	to->name[name->name.bytes] = '\0';
 	to->entry.name = to->name;
-	to->entry.ino = name->ino;
+	to->entry.ino = name->ino | listing->moment_bits;
 	to->entry.mode = name->mode;
 	to->entry.cookie = name->cookie;
 	if (listing->with_attr &&
 	    query_getattr(listing->kv, name->ino, &inode) == RFS_ERR_OK) {
 		distributed_fs__file_attr__init(&to->attr);
 		convert_attr(&inode, &to->attr);
+		to->attr.ino = to->entry.ino;
 		to->entry.attr = &to->attr;
 	}
 	listing->count++;
@@ -163,14 +175,16 @@ static bool lists_held(struct request *request, struct kv *kv,
 	return false;
 }
 
+/* past: what kv belongs to, or NULL. */
 static enum rfs_err look_dir(struct request *request, struct kv *kv,
-			     uint64_t index)
+			     uint64_t index, const struct past *past)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	const bool searches = may_search(request, kv);
 	struct listing listing = {
 		.kv = kv,
+		.moment_bits = request->moment_bits,
 		.with_attr = wants_attr(asked) && searches,
 		.max = look_entries_max(asked),
 	};
@@ -182,7 +196,7 @@ static enum rfs_err look_dir(struct request *request, struct kv *kv,
 	CHECK(reply.entries != NULL);
 	enum rfs_err err = query_readdir(kv, asked->ino, asked->cookie,
 					 list_name, &listing, &end);
-	if (err == RFS_ERR_OK && request->message->view == 0 &&
+	if (err == RFS_ERR_OK && request->message->view == 0 && !past &&
 	    lists_held(request, kv, &listing))
 		err = RFS_ERR_BUSY;
 	if (err == RFS_ERR_OK) {
@@ -191,7 +205,8 @@ static enum rfs_err look_dir(struct request *request, struct kv *kv,
 		for (uint32_t i = 0; i < listing.count; i++)
 			reply.entries[i] = &listing.listed[i].entry;
 		reply.n_entries = listing.count;
-		reply.end = end;
+		reply.value = past ? past->resume_cookie : 0;
+		reply.end = end && reply.value == 0;
 		reply.raft_index = index;
 		request_reply(request, &reply);
 	}
@@ -407,6 +422,7 @@ static void read_done(void *ctx, enum rfs_err err,
 		return;
 	}
 	convert_attr(&answer->inode, &attr);
+	attr.ino |= request->moment_bits;
 	reply.attr = &attr;
 	if (answer->loan) {
 		if (!reply_loan(request, &reply, answer->loan))
@@ -422,7 +438,7 @@ static void start_read(struct request *request, struct view *view, bool lend)
 {
 	const struct readfile_question question = {
 		.view = view,
-		.ino = request->message->ino,
+		.ino = request->message->ino | request->moment_bits,
 		.offset = request->message->offset,
 		.length = request->message->length,
 		.lend = lend,
@@ -450,7 +466,7 @@ static enum rfs_err answer(struct request *request, struct kv *kv,
 		err = look_value(request, kv, &reply);
 		break;
 	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
-		return look_dir(request, kv, index);
+		return look_dir(request, kv, index, NULL);
 	case DISTRIBUTED_FS__FILE_OP__OP_LISTXATTR:
 		return look_xattrs(request, kv, index);
 	case DISTRIBUTED_FS__FILE_OP__OP_ORPHANS:
@@ -487,15 +503,10 @@ static void answer_error(struct request *request, enum rfs_err err,
 	request_reply(request, &reply);
 }
 
-static bool asks_of_held(struct request *request, struct kv *kv)
+static bool reads_inode(const DistributedFs__FileRequest *asked)
 {
-	const DistributedFs__FileRequest *asked = request->message;
-	struct bytes name = { 0 };
-
 	switch (asked->op) {
 	case DISTRIBUTED_FS__FILE_OP__OP_LOOKUP:
-		name = view(asked->name);
-		break;
 	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:
 	case DISTRIBUTED_FS__FILE_OP__OP_READLINK:
 	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
@@ -503,11 +514,70 @@ static bool asks_of_held(struct request *request, struct kv *kv)
 	case DISTRIBUTED_FS__FILE_OP__OP_MAP:
 	case DISTRIBUTED_FS__FILE_OP__OP_GETXATTR:
 	case DISTRIBUTED_FS__FILE_OP__OP_LISTXATTR:
-		break;
+		return true;
 	default: /* says nothing of a file, or of its locks alone */
 		return false;
 	}
-	return is_in_way(request, kv, asked->ino, name);
+}
+
+static bool asks_of_held(struct request *request, struct kv *kv)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	struct bytes name = { 0 };
+
+	if (asked->op == DISTRIBUTED_FS__FILE_OP__OP_LOOKUP)
+		name = view(asked->name);
+	return reads_inode(asked) && is_in_way(request, kv, asked->ino, name);
+}
+
+/* Both leave a READ that is permitted to the caller. */
+static enum rfs_err look_present(struct request *request, struct kv *kv,
+				 uint64_t index)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	enum rfs_err err = asked->view == 0 && asks_of_held(request, kv)
+				   ? RFS_ERR_BUSY
+				   : remote_check(request, kv);
+
+	if (err == RFS_ERR_OK && !request->is_open)
+		err = access_read(kv, &request->who, asked);
+	if (err != RFS_ERR_OK || asked->op == DISTRIBUTED_FS__FILE_OP__OP_READ)
+		return err;
+	return answer(request, kv, index);
+}
+
+static enum rfs_err look_past(struct request *request, struct kv *present)
+{
+	DistributedFs__FileRequest *asked = request->message;
+	struct past past;
+	struct kv *kv;
+	enum rfs_err err = past_open(&past, present, asked->ino, &kv);
+
+	request->moment_bits = asked->ino & ~PASTINO_OWN_MAX;
+	asked->ino = pastino_own(asked->ino);
+	if (err == RFS_ERR_OK)
+		err = access_read(kv, &request->who, asked);
+	if (err != RFS_ERR_OK || asked->op == DISTRIBUTED_FS__FILE_OP__OP_READ)
+		return err;
+	if (asked->op != DISTRIBUTED_FS__FILE_OP__OP_READDIR)
+		return answer(request, kv, 0);
+	if (asked->flags & DISTRIBUTED_FS__READDIR_FLAG__READDIR_RESUMES)
+		past.passes_left = PASSES_MAX;
+	return look_dir(request, kv, 0, &past);
+}
+
+/* No mark tells when a moment begins or ends. So such a read waits for all
+ * commands, and its answer has no log index: then mounts do not keep it. */
+static bool depends_on_moments(const DistributedFs__FileRequest *asked)
+{
+	return pastino_is(asked->ino) || pastdirs_is_entrance(asked);
+}
+
+static bool is_for_pastdirs(const DistributedFs__FileRequest *asked)
+{
+	return asked->op == DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS ||
+	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT ||
+	       (pastdirs_have(asked->ino) && reads_inode(asked));
 }
 
 static void look(struct request *request)
@@ -526,14 +596,11 @@ static void look(struct request *request)
 		request_fail(request, err, reason);
 		return;
 	}
-	uint64_t index = view_index(s, view);
+	uint64_t index = depends_on_moments(asked) ? 0 : view_index(s, view);
 
-	err = !view && asks_of_held(request, &kv) ? RFS_ERR_BUSY
-						  : remote_check(request, &kv);
-	if (err == RFS_ERR_OK && !request->is_open)
-		err = access_read(&kv, &request->who, asked);
-	if (err == RFS_ERR_OK && !reads)
-		err = answer(request, &kv, index);
+	err = pastino_is(asked->ino) && reads_inode(asked)
+		      ? look_past(request, &kv)
+		      : look_present(request, &kv, index);
 	view_end_read(s, view, &kv);
 	if (err != RFS_ERR_OK)
 		answer_error(request, err, index);
@@ -549,6 +616,8 @@ static void on_fresh(void *ctx, enum rfs_err err)
 
 	if (err != RFS_ERR_OK)
 		request_fail(request, err, NULL);
+	else if (is_for_pastdirs(request->message))
+		pastdirs_answer(request);
 	else
 		look(request);
 }
@@ -607,10 +676,11 @@ void look_start(struct request *request)
 		lockwatch_start(request->s->lockwatch, request);
 		return;
 	}
-	bool known = limbo_query_of(request->message, &query);
+	bool known = limbo_query_of(request->message, &query) &&
+		     !depends_on_moments(request->message);
 
 	/* A view does not get staler: no gate. */
-	if (request->message->view != 0) {
+	if (request->message->view != 0 && !is_for_pastdirs(request->message)) {
 		look(request);
 		return;
 	}

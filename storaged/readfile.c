@@ -10,8 +10,10 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/pastino.h"
 #include "common/units.h"
 #include "storaged/core/chunkmap.h"
+#include "storaged/core/past.h"
 #include "storaged/core/query.h"
 #include "storaged/fetch.h"
 #include "storaged/view.h"
@@ -151,20 +153,26 @@ static bool lend(struct read_job *job)
 
 static enum rfs_err map(struct read_job *job)
 {
-	struct kv kv;
-	enum rfs_err err = view_begin_read(job->s, job->view, &kv);
+	const uint64_t ino = pastino_own(job->ino);
+	struct kv state, *kv;
+	struct past past;
+	enum rfs_err err = view_begin_read(job->s, job->view, &state);
 
 	if (err != RFS_ERR_OK)
 		return err;
 	job->bytes = 0;
 	job->count = 0;
-	err = query_getattr(&kv, job->ino, &job->inode);
+	err = past_open(&past, &state, job->ino, &kv);
+	if (job->offset + job->length < past.offset_max)
+		past.offset_max = job->offset + job->length;
 	if (err == RFS_ERR_OK)
-		err = query_map(&kv, job->ino, job->offset, job->length,
-				add_stretch, job);
+		err = query_getattr(kv, ino, &job->inode);
 	if (err == RFS_ERR_OK)
-		prepare_loan(job, &kv);
-	view_end_read(job->s, job->view, &kv);
+		err = query_map(kv, ino, job->offset, job->length, add_stretch,
+				job);
+	if (err == RFS_ERR_OK)
+		prepare_loan(job, kv);
+	view_end_read(job->s, job->view, &state);
 	return err;
 }
 

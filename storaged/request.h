@@ -40,6 +40,9 @@ struct request {
 	uint64_t held_bytes; /* counted in the user's share: admit.h */
 	struct command *command; /* owned; changes only */
 	uint32_t tries;
+	/* A read of the past: the bits that name its moment (common/pastino.h).
+	 * They are taken from message->ino, and added to inodes in the answer. */
+	uint64_t moment_bits;
 };
 
 /* Answer and end a request; both free it. reason may be NULL, and like all the

@@ -253,6 +253,13 @@ static void on_trash_done(void *ctx, enum rfs_err err,
 		take_trash_out(upkeep);
 }
 
+static bool has_trash(const struct storaged *s, const struct query_state *state)
+{
+	return state->trash_count > 0 ||
+	       (state->history_work_ns != 0 &&
+		state->history_work_ns < log_now_ns(s, state->ts_ns));
+}
+
 /* Each entry takes a little of what was deleted apart; while there are no
  * others, one without a purpose of its own does. */
 static void take_trash_out(struct upkeep *upkeep)
@@ -267,7 +274,7 @@ static void take_trash_out(struct upkeep *upkeep)
 		return;
 	enum rfs_err err = query_state(&kv, &state);
 	state_end_read(s->state, &kv);
-	if (err != RFS_ERR_OK || state.trash_count == 0)
+	if (err != RFS_ERR_OK || !has_trash(s, &state))
 		return;
 	upkeep->taking_trash_out = true;
 	submit_command(s->submit, &command, on_trash_done, upkeep);

@@ -157,6 +157,8 @@ int cli_long_options(struct cli *cli, const char *command, int *argc,
 		}
 		if (letter == 'j')
 			cli->json = true;
+		else if (letter == '@')
+			cli->at = optarg;
 		else if (letter == '?' || take == NULL ||
 			 !take(ctx, letter, optarg))
 			return wrong_option(command, (*argv)[optind - 1],
@@ -180,6 +182,7 @@ int cli_options(struct cli *cli, int *argc, char ***argv, const char *letters,
 		{"recursive", no_argument, NULL, 'r'},
 		{"since", required_argument, NULL, 'S'},
 		{"into", required_argument, NULL, 'I'},
+		{"at", required_argument, NULL, '@'},
 	};
 	struct option longs[sizeof(known) / sizeof(known[0]) + 1] = {0};
 	char all[64];

@@ -22,6 +22,7 @@ enum cli_exit {
 
 struct cli {
 	const char *where; /* -s, -d or -c; NULL: the default */
+	const char *at;	   /* --at, for commands with the letter '@'; or NULL */
 	bool json;
 	int64_t timeout_ns;
 	struct raftfs *fs; /* after cli_open() */

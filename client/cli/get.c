@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cli/at.h"
 #include "client/cli/place.h"
 #include "client/cli/transfer.h"
 
@@ -300,7 +301,8 @@ static int get_all(struct cli *cli, char **remotes, int count,
 int command_get(struct cli *cli, int argc, char **argv)
 {
 	bool recursive = false;
-	int status = cli_options(cli, &argc, &argv, "r", cli_flag, &recursive);
+	int status =
+		cli_options(cli, &argc, &argv, "r@:", cli_flag, &recursive);
 
 	if (status != CLI_OK)
 		return status;
@@ -311,7 +313,7 @@ int command_get(struct cli *cli, int argc, char **argv)
 	if (argc > 2 && strcmp(local, "-") != 0)
 		status = must_be_local_dir(local);
 	if (status == CLI_OK)
-		status = cli_open(cli);
+		status = at_open(cli);
 	if (status != CLI_OK)
 		return status;
 	return get_all(cli, argv, argc - 1, local, recursive, "get");
@@ -319,13 +321,13 @@ int command_get(struct cli *cli, int argc, char **argv)
 
 int command_cat(struct cli *cli, int argc, char **argv)
 {
-	int status = cli_options(cli, &argc, &argv, "", NULL, NULL);
+	int status = cli_options(cli, &argc, &argv, "@:", NULL, NULL);
 
 	if (status != CLI_OK)
 		return status;
 	if (argc == 0)
 		return cli_usage("cat", "cat: PATH is missing");
-	status = cli_open(cli);
+	status = at_open(cli);
 	if (status != CLI_OK)
 		return status;
 	return get_all(cli, argv, argc, "-", false, "cat");

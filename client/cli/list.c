@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/at.h"
 #include "client/cli/cli.h"
 #include "client/cli/json.h"
 #include "client/cli/listing.h"
@@ -126,10 +127,11 @@ int command_ls(struct cli *cli, int argc, char **argv)
 	static char *root[] = {(char *)"/"};
 	struct ls_options options = {.all = false};
 	struct json json;
-	int status = cli_options(cli, &argc, &argv, "al0", ls_option, &options);
+	int status =
+		cli_options(cli, &argc, &argv, "al0@:", ls_option, &options);
 
 	if (status == CLI_OK)
-		status = cli_open(cli);
+		status = at_open(cli);
 	if (status != CLI_OK)
 		return status;
 	if (argc == 0) {

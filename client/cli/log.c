@@ -17,7 +17,7 @@
 #include "client/cli/json.h"
 #include "client/cli/log_words.h"
 #include "client/cli/show.h"
-#include "client/cli/when.h"
+#include "client/lib/when.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/sockets.h"

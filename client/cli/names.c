@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/cli/at.h"
 #include "client/cli/cli.h"
 #include "client/cli/json.h"
 #include "client/cli/place.h"
@@ -35,13 +36,13 @@ static void stat_text(const char *path, const struct raftfs_attr *attr)
 int command_stat(struct cli *cli, int argc, char **argv)
 {
 	struct json json;
-	int status = cli_options(cli, &argc, &argv, "", NULL, NULL);
+	int status = cli_options(cli, &argc, &argv, "@:", NULL, NULL);
 
 	if (status != CLI_OK)
 		return status;
 	if (argc == 0)
 		return cli_usage("stat", "stat: PATH is missing");
-	status = cli_open(cli);
+	status = at_open(cli);
 	if (status != CLI_OK)
 		return status;
 	json_init(&json, stdout);
@@ -243,9 +244,22 @@ int command_ln(struct cli *cli, int argc, char **argv)
 
 /* --- df --- */
 
+static void print_kept(const struct raftfs_history *history)
+{
+	char kept[24];
+
+	if (history->snapshots || history->window_ns || history->kept_bytes)
+		printf("%s of data is kept only for %" PRIu64 " snapshot%s%s\n",
+		       units_format_size(history->kept_bytes, kept,
+					 sizeof(kept)),
+		       history->snapshots, history->snapshots == 1 ? "" : "s",
+		       history->window_ns ? " and the window" : "");
+}
+
 int command_df(struct cli *cli, int argc, char **argv)
 {
 	struct raftfs_attr attr = {.ino = 0};
+	struct raftfs_history history = {.snapshots = 0};
 	struct raftfs_space space;
 	uint64_t free_files;
 	char total[24], free_text[24], used[24];
@@ -266,6 +280,10 @@ int command_df(struct cli *cli, int argc, char **argv)
 		err = raftfs_statfs_at(cli->fs, attr.ino, &space, &free_files);
 	if (err != RFS_ERR_OK)
 		return cli_fail(argc == 1 ? argv[0] : "df", err);
+	err = raftfs_history(cli->fs, &history);
+	/* Older nodes do not know it, and remote clients are not told. */
+	if (err != RFS_ERR_OK && err != RFS_ERR_NOTSUP && err != RFS_ERR_PERM)
+		return cli_fail("df", err);
 	uint64_t used_bytes = space.total_bytes > space.free_bytes
 				      ? space.total_bytes - space.free_bytes
 				      : 0;
@@ -278,6 +296,7 @@ int command_df(struct cli *cli, int argc, char **argv)
 		json_uint(&json, "total_bytes", space.total_bytes);
 		json_uint(&json, "free_bytes", space.free_bytes);
 		json_uint(&json, "files", space.files);
+		json_uint(&json, "snapshot_bytes", history.kept_bytes);
 		json_close(&json, '}');
 		return CLI_OK;
 	}
@@ -287,5 +306,6 @@ int command_df(struct cli *cli, int argc, char **argv)
 	       units_format_size(space.free_bytes, free_text,
 				 sizeof(free_text)),
 	       space.files);
+	print_kept(&history);
 	return CLI_OK;
 }

@@ -8,11 +8,12 @@
 static const struct usage_command commands[] = {
 	{"put", command_put, "[-r] LOCAL... PATH",
 	 "copy files into the cluster; - is stdin"},
-	{"get", command_get, "[-r] PATH... LOCAL",
+	{"get", command_get, "[-r] [--at WHEN] PATH... LOCAL",
 	 "copy files out of the cluster; - is stdout"},
-	{"cat", command_cat, "PATH...", "write files to stdout"},
-	{"ls", command_ls, "[-al0] [PATH...]", "list directories"},
-	{"stat", command_stat, "PATH...", "show the attributes of files"},
+	{"cat", command_cat, "[--at WHEN] PATH...", "write files to stdout"},
+	{"ls", command_ls, "[-al0] [--at WHEN] [PATH...]", "list directories"},
+	{"stat", command_stat, "[--at WHEN] PATH...",
+	 "show the attributes of files"},
 	{"mkdir", command_mkdir, "[-p] [-m MODE] PATH...", "make directories"},
 	{"rm", command_rm, "[-fr] PATH...", "remove names"},
 	{"mv", command_mv, "[-n] PATH... PATH", "rename, atomically"},
@@ -27,6 +28,12 @@ static const struct usage_command commands[] = {
 	 "limit the space and files of a directory or a user"},
 	{"lock", command_lock, "[-ns] [-w TIME] PATH COMMAND [ARG...]",
 	 "run a command under a lock that holds in the whole cluster"},
+	{"snapshot", command_snapshot,
+	 "[list] | create NAME | remove NAME...\n"
+	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"
+	 "	       window [LENGTH [--step LENGTH] | off]\n"
+	 "	       WHEN: a NAME, or a time in the window",
+	 "keep earlier states of the tree, and bring files back"},
 	{"backup", command_backup,
 	 "[--since EARLIER] FILE\n"
 	 "	       verify FILE...",

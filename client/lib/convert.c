@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "client/lib/when.h"
+
 #include "client/lib/session.h"
 
 void convert_attr(const DistributedFs__FileAttr *from, struct raftfs_attr *attr)
@@ -36,4 +38,15 @@ enum rfs_err convert_name(const char *name, ProtobufCBinaryData *field)
 	field->data = (uint8_t *)name;
 	field->len = bytes;
 	return RFS_ERR_OK;
+}
+
+bool convert_time(const char *text, DistributedFs__FileRequest *request)
+{
+	struct when when;
+
+	if (when_parse(text, &when) != RFS_ERR_OK)
+		return false;
+	request->at_ns = when.ns;
+	request->at_relative = when.relative;
+	return true;
 }

@@ -5,6 +5,7 @@
 #include "client/lib/convert.h"
 #include "client/lib/raftfs.h"
 #include "client/lib/session.h"
+#include "common/pastino.h"
 
 #define PAGE_ENTRIES 1024u
 
@@ -34,6 +35,8 @@ enum rfs_err raftfs_lookup(struct raftfs *fs, uint64_t parent, const char *name,
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_LOOKUP);
 	call.request.ino = parent;
 	call.request.name = field;
+	if (parent == PASTINO_AT)
+		(void)convert_time(name, &call.request);
 	return run_for_attr(fs, &call, attr);
 }
 
@@ -89,19 +92,33 @@ static enum rfs_err fill_page(DistributedFs__FileReply *reply,
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err ask_page(struct raftfs *fs, struct call *call, uint64_t ino,
+			     uint64_t cookie, bool plus)
+{
+	call_init(call, DISTRIBUTED_FS__FILE_OP__OP_READDIR);
+	call->request.ino = ino;
+	call->request.cookie = cookie;
+	call->request.count = PAGE_ENTRIES;
+	if (plus)
+		call->request.flags =
+			DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
+	if (pastino_is(ino))
+		call->request.flags |=
+			DISTRIBUTED_FS__READDIR_FLAG__READDIR_RESUMES;
+	return session_run(fs, call);
+}
+
 enum rfs_err raftfs_readdir(struct raftfs *fs, uint64_t ino, uint64_t cookie,
 			    bool plus, struct raftfs_page *page)
 {
 	struct call call;
+	enum rfs_err err;
 
-	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_READDIR);
-	call.request.ino = ino;
-	call.request.cookie = cookie;
-	call.request.count = PAGE_ENTRIES;
-	if (plus)
-		call.request.flags = DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
-	enum rfs_err err = session_run(fs, &call);
-
+	while ((err = ask_page(fs, &call, ino, cookie, plus)) == RFS_ERR_OK &&
+	       call.reply->n_entries == 0 && call.reply->value > cookie) {
+		cookie = call.reply->value;
+		call_fini(&call);
+	}
 	if (err == RFS_ERR_OK)
 		err = fill_page(call.reply, page);
 	if (err == RFS_ERR_OK)

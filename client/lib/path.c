@@ -23,6 +23,11 @@ struct walk {
 	char rest[PATH_BYTES_MAX]; /* still to walk */
 };
 
+void raftfs_set_root(struct raftfs *fs, uint64_t ino)
+{
+	fs->root = ino;
+}
+
 static enum rfs_err put_rest(struct walk *walk, const char *first,
 			     const char *then)
 {
@@ -49,7 +54,7 @@ static enum rfs_err walk_start(struct walk *walk, struct raftfs *fs,
 	if (bytes >= sizeof(walk->rest))
 		return RFS_ERR_NAMETOOLONG;
 	walk->fs = fs;
-	walk->way[0] = RAFTFS_ROOT_INO;
+	walk->way[0] = fs->root != 0 ? fs->root : RAFTFS_ROOT_INO;
 	walk->depth = 0;
 	walk->attr = (struct raftfs_attr){.ino = 0};
 	walk->links = 0;

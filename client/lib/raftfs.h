@@ -424,7 +424,66 @@ RFS_MUST_USE enum rfs_err raftfs_next_data(struct raftfs *fs, uint64_t ino,
  * been read with attributes. */
 uint32_t raftfs_page_xattr_bytes(const struct raftfs_page *page, size_t index);
 
+/* --- snapshots and earlier times ---
+ *
+ * An earlier tree has inode numbers of its own. All functions that read take
+ * them, and raftfs_copy_range() as its source, with the permissions of that
+ * time. Changes fail with ROFS, and reads with STALE once the snapshot is
+ * removed or the time has left the window. NOTSUP: a node runs an earlier
+ * version. */
+
+struct raftfs_snapshot {
+	uint64_t root;	/* inode of its top directory */
+	uint64_t index; /* it shows the log up to here */
+	int64_t ts_ns;	/* and up to this cluster time */
+	/* If it was found by a time; else 0, 0 and -1. */
+	int64_t at_ns;	   /* that time */
+	int64_t behind_ns; /* it lacks the changes of so long before at_ns */
+	/* How far cluster time may be from the node's system clock now; -1: not
+	 * known. */
+	int64_t clock_error_ns;
+	char name[RAFTFS_NAME_MAX + 1]; /* "": it only belongs to the window */
+};
+
+struct raftfs_history {
+	int64_t window_ns; /* 0: there is no window */
+	int64_t step_ns;
+	int64_t oldest_ns; /* the earliest time in it */
+	uint64_t snapshots;
+	uint64_t kept_bytes; /* data that only snapshots and the window need */
+};
+
+/* Keep the whole tree, with all that was acknowledged before the call. PERM: not
+ * root; EXIST; FULL: there are 65536; INVALID: the name is a time, or begins
+ * with '.' or '-'. */
+RFS_MUST_USE enum rfs_err raftfs_snapshot_create(struct raftfs *fs,
+						 const char *name);
+RFS_MUST_USE enum rfs_err raftfs_snapshot_remove(struct raftfs *fs,
+						 const char *name);
+
+/* All snapshots, oldest first. The caller frees *list. Users other than root
+ * need raftfs_snapshot_find() before they can read one. */
+RFS_MUST_USE enum rfs_err raftfs_snapshots(struct raftfs *fs,
+					   struct raftfs_snapshot **list,
+					   size_t *count);
+
+/* A snapshot by its name, or the tree at a time in the window: RFC 3339, local
+ * time without a zone, or "-5min". NOENT: raftfs_reason() says why. */
+RFS_MUST_USE enum rfs_err
+raftfs_snapshot_find(struct raftfs *fs, const char *name_or_time,
+		     struct raftfs_snapshot *snapshot);
+
+/* From now on keep the tree of every step for so long; 0: not at all. PERM: not
+ * root; RANGE: a step under 100 ms, or not 1 to 3000000 steps. */
+RFS_MUST_USE enum rfs_err raftfs_set_window(struct raftfs *fs,
+					    int64_t window_ns, int64_t step_ns);
+RFS_MUST_USE enum rfs_err raftfs_history(struct raftfs *fs,
+					 struct raftfs_history *history);
+
 /* --- by path --- */
+
+/* The directory that later walks take as the root, such as a snapshot's. */
+void raftfs_set_root(struct raftfs *fs, uint64_t ino);
 
 /* Walk from the root; symbolic links inside the tree are followed, absolute
  * ones from the tree's root, the last one only if follow. */

@@ -23,6 +23,7 @@ struct raftfs {
 	_Atomic int64_t timeout_ns;
 	_Atomic uint32_t stale_ms; /* of reads; 0: linearizable */
 	_Atomic uint64_t view;	   /* reads are of it; 0: of now */
+	_Atomic uint64_t root;	   /* of paths; 0: RAFTFS_ROOT_INO */
 	pthread_mutex_t opening; /* one OPEN_SESSION at a time */
 	bool keeper_started;	 /* under opening */
 	pthread_t keeper;

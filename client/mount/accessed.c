@@ -7,6 +7,7 @@
 #include "client/lib/change.h"
 #include "common/bytes.h"
 #include "common/os/clock.h"
+#include "common/pastino.h"
 #include "common/units.h"
 
 #define DELAY_NS   NS_PER_SEC
@@ -98,7 +99,7 @@ void accessed_note(struct accessed *accessed, const struct raftfs_attr *attr)
 
 	if (accessed->rule == ACCESSED_NEVER || attr->version == 0 ||
 	    (accessed->rule == ACCESSED_FILES && S_ISDIR(attr->mode)) ||
-	    !is_due(accessed, attr))
+	    pastino_is(attr->ino) || !is_due(accessed, attr))
 		return;
 	const int64_t now_ns = clock_raw_ns();
 

@@ -11,6 +11,7 @@
 #include "client/mount/remotemount.h"
 #include "client/mount/requests.h"
 #include "common/check.h"
+#include "common/pastino.h"
 
 static struct handle *handle_of(const struct fuse_file_info *fi)
 {
@@ -162,6 +163,10 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	uint64_t version = 0;
 	bool wrote;
 
+	if (pastino_is(ino) && (fi->flags & O_ACCMODE) != O_RDONLY) {
+		fuse_reply_err(req, EROFS);
+		return;
+	}
 	readahead_raise(&mount->readahead);
 	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
 	if (mount->remote)

@@ -2,9 +2,11 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/mount/changes.h"
 #include "client/mount/mount.h"
+#include "common/pastino.h"
 
 static void answer_entry(fuse_req_t req, const char *what, uint64_t ino,
 			 enum rfs_err err, const struct raftfs_attr *attr)
@@ -35,6 +37,18 @@ static enum rfs_err make(fuse_req_t req, enum command_op op, uint64_t parent,
 	return changes_make(mount_of(req), op, parent, name, masked, &as, attr);
 }
 
+/* A held directory knows only its stored names, and /.raftfs is not one. */
+static enum rfs_err lookup_unlisted(struct mount *mount, uint64_t parent,
+				    const char *name, struct raftfs_attr *attr)
+{
+	if (parent != RAFTFS_ROOT_INO || strcmp(name, PASTINO_TOP_NAME) != 0)
+		return RFS_ERR_NOENT;
+	enum rfs_err err = holding_sync(&mount->hold);
+
+	return err != RFS_ERR_OK ? err
+				 : raftfs_lookup(mount->fs, parent, name, attr);
+}
+
 void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	struct mount *mount = mount_of(req);
@@ -43,6 +57,8 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 	if (!holding_lookup(&mount->hold, parent, name, &attr, &err))
 		err = cache_lookup(&mount->cache, parent, name, &attr);
+	else if (err == RFS_ERR_NOENT)
+		err = lookup_unlisted(mount, parent, name, &attr);
 	if (err == RFS_ERR_OK)
 		err = mount_fresh(mount, &attr);
 	answer_entry(req, "lookup", parent, err, &attr);

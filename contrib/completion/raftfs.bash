@@ -37,15 +37,26 @@ _raftfs_paths() {
 	compopt -o nospace 2>/dev/null
 }
 
+_raftfs_snapshots() {
+	local name
+	while IFS= read -r name; do
+		[[ $name != "$cur"* ]] || COMPREPLY+=("$name")
+	done < <(raftfs -t 1 "${target[@]}" ls /.raftfs/snapshots 2>/dev/null)
+}
+
 _raftfs() {
 	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
 	local command='' verb='' target=()
 	local commands='put get cat ls stat mkdir rm mv cp ln df lock backup restore
-		status clock members leader log metrics keygen cluster config'
+		status clock members leader log metrics keygen cluster config snapshot'
 
 	COMPREPLY=()
 	_raftfs_target
 	case $prev in
+	--at)
+		_raftfs_snapshots
+		return
+		;;
 	-s | -c | -d | --dir | --svg | --config | --since)
 		# Of log, --since is a time.
 		[[ $prev != --since || $command == backup ]] || return
@@ -85,6 +96,13 @@ _raftfs() {
 	config)
 		mapfile -t COMPREPLY < <(compgen -W 'check show' -- "$cur")
 		[[ -z $verb ]] || mapfile -t COMPREPLY < <(compgen -f -- "$cur")
+		;;
+	snapshot)
+		local words='create list remove restore window'
+		[[ -z $verb ]] || words='--keep --to --step --json off'
+		mapfile -t COMPREPLY < <(compgen -W "$words" -- "$cur")
+		[[ $verb != re* ]] || _raftfs_snapshots
+		[[ $cur != /* ]] || _raftfs_paths
 		;;
 	quota)
 		mapfile -t COMPREPLY < <(compgen -W 'list set clear bytes=

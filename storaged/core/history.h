@@ -6,8 +6,8 @@
  *	named, in the window, or both --> ended --> gone
  *
  * A moment leaves the window once the next one is old enough to cover its
- * start. It ends when it has neither name nor place in the window. Later entries
- * then hand its undo records down, a few each. Only stamps decide (F4).
+ * start. It ends when it has neither name nor place in the window. Later
+ * entries then hand its undo records down, a few each. Only stamps decide (F4).
  */
 #ifndef RAFTFS_STORAGED_CORE_HISTORY_H
 #define RAFTFS_STORAGED_CORE_HISTORY_H

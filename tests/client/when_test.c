@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "client/cli/when.h"
+#include "client/lib/when.h"
 #include "common/units.h"
 
 static void assert_is(const char *text, int64_t ns)

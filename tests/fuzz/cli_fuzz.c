@@ -10,7 +10,7 @@
 
 #include "client/cli/cli.h"
 #include "client/cli/usage.h"
-#include "client/cli/when.h"
+#include "client/lib/when.h"
 #include "common/os/keys.h"
 #include "common/units.h"
 #include "tests/fuzz/scratch.h"

@@ -1,5 +1,5 @@
 /* RFC 3339, a little relaxed, and times ago. */
-#include "client/cli/when.h"
+#include "client/lib/when.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -59,7 +59,7 @@ static const char *parse_clock(const char *at, struct tm *tm,
 
 static enum rfs_err parse_absolute(const char *text, int64_t *ns)
 {
-	struct tm tm = { .tm_isdst = -1 };
+	struct tm tm = {.tm_isdst = -1};
 	int64_t fraction_ns, east_s;
 	bool local;
 	const char *at = strptime(text, "%Y-%m-%d", &tm);
@@ -88,6 +88,6 @@ enum rfs_err when_parse(const char *text, struct when *when)
 	if (text[0] == '-' &&
 	    units_parse_duration(text + 1, &ago_ns) != RFS_ERR_OK)
 		return RFS_ERR_INVALID;
-	*when = (struct when){ .relative = true, .ns = -ago_ns };
+	*when = (struct when){.relative = true, .ns = -ago_ns};
 	return RFS_ERR_OK;
 }

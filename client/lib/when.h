@@ -1,6 +1,6 @@
 /* Points in time as people write them. */
-#ifndef RAFTFS_CLIENT_CLI_WHEN_H
-#define RAFTFS_CLIENT_CLI_WHEN_H
+#ifndef RAFTFS_CLIENT_LIB_WHEN_H
+#define RAFTFS_CLIENT_LIB_WHEN_H
 
 #include <stdbool.h>
 #include <stdint.h>

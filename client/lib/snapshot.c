@@ -1,0 +1,180 @@
+/* Snapshots, the window, and the roots of earlier trees. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "client/lib/answer.h"
+#include "client/lib/convert.h"
+#include "client/lib/session.h"
+#include "client/lib/when.h"
+
+/* These requests are checked before they leave, so INVALID is from a node that
+ * does not know them. */
+static enum rfs_err run(struct raftfs *fs, struct call *call)
+{
+	enum rfs_err err = session_run(fs, call);
+
+	if (err != RFS_ERR_INVALID)
+		return err;
+	session_set_reason("this node runs a release without snapshots");
+	return RFS_ERR_NOTSUP;
+}
+
+static void take(const DistributedFs__Snapshot *from,
+		 struct raftfs_snapshot *to)
+{
+	*to = (struct raftfs_snapshot){
+		.root = from->root,
+		.index = from->index,
+		.ts_ns = from->ts_ns,
+		.at_ns = from->at_ns,
+		.behind_ns = from->behind_ns,
+		.clock_error_ns = from->clock_error_ns,
+	};
+	snprintf(to->name, sizeof(to->name), "%s", from->name);
+}
+
+/* --- reading --- */
+
+enum rfs_err raftfs_history(struct raftfs *fs, struct raftfs_history *history)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS);
+	call.request.cookie = INT64_MAX;
+	enum rfs_err err = run(fs, &call);
+
+	if (err == RFS_ERR_OK && call.reply->history == NULL)
+		err = RFS_ERR_CORRUPT;
+	if (err == RFS_ERR_OK)
+		*history = (struct raftfs_history){
+			.window_ns = call.reply->history->window_ns,
+			.step_ns = call.reply->history->step_ns,
+			.oldest_ns = call.reply->history->oldest_ns,
+			.snapshots = call.reply->history->snapshots,
+			.kept_bytes = call.reply->history->kept_bytes,
+		};
+	call_fini(&call);
+	return err;
+}
+
+static enum rfs_err add_page(const DistributedFs__FileReply *reply,
+			     struct raftfs_snapshot **list, size_t *count)
+{
+	struct raftfs_snapshot *grown = realloc(
+		*list, (*count + reply->n_snapshots + 1) * sizeof(*grown));
+
+	if (grown == NULL)
+		return RFS_ERR_NOMEM;
+	*list = grown;
+	for (size_t i = 0; i < reply->n_snapshots; i++)
+		take(reply->snapshots[i], &grown[(*count)++]);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err raftfs_snapshots(struct raftfs *fs, struct raftfs_snapshot **list,
+			      size_t *count)
+{
+	struct raftfs_snapshot *all = NULL;
+	enum rfs_err err = RFS_ERR_OK;
+	size_t known = 0;
+
+	for (bool end = false; !end;) {
+		struct call call;
+
+		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS);
+		if (known > 0)
+			call.request.cookie = (uint64_t)all[known - 1].ts_ns;
+		err = run(fs, &call);
+		if (err == RFS_ERR_OK)
+			err = add_page(call.reply, &all, &known);
+		end = err != RFS_ERR_OK || call.reply->end ||
+		      call.reply->n_snapshots == 0;
+		call_fini(&call);
+	}
+	if (err != RFS_ERR_OK) {
+		free(all);
+		return err;
+	}
+	*list = all;
+	*count = known;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err raftfs_snapshot_find(struct raftfs *fs, const char *name_or_time,
+				  struct raftfs_snapshot *snapshot)
+{
+	enum rfs_err err = RFS_ERR_OK;
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT);
+	if (!convert_time(name_or_time, &call.request))
+		err = convert_name(name_or_time, &call.request.name);
+	if (err == RFS_ERR_OK)
+		err = run(fs, &call);
+	if (err == RFS_ERR_OK && call.reply->n_snapshots != 1)
+		err = RFS_ERR_CORRUPT;
+	if (err == RFS_ERR_OK)
+		take(call.reply->snapshots[0], snapshot);
+	call_fini(&call);
+	return err;
+}
+
+/* --- changing --- */
+
+static enum rfs_err change(struct raftfs *fs, DistributedFs__FileOp op,
+			   const char *name, uint64_t index)
+{
+	struct when when;
+	struct call call;
+
+	if (name[0] == '.' || name[0] == '-' ||
+	    when_parse(name, &when) == RFS_ERR_OK) {
+		session_set_reason("the name of a snapshot cannot be a time, "
+				   "or begin with . or -");
+		return RFS_ERR_INVALID;
+	}
+	call_init(&call, op);
+	call.mutation = true;
+	call.request.offset = index;
+	enum rfs_err err = convert_name(name, &call.request.name);
+
+	if (err == RFS_ERR_OK)
+		err = run(fs, &call);
+	if (err == RFS_ERR_NOENT)
+		session_set_reason("there is no such snapshot");
+	call_fini(&call);
+	return err;
+}
+
+enum rfs_err raftfs_snapshot_create(struct raftfs *fs, const char *name)
+{
+	enum rfs_err err = raftfs_sync_point(fs);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	return change(fs, DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOT, name,
+		      answer_last()->index);
+}
+
+enum rfs_err raftfs_snapshot_remove(struct raftfs *fs, const char *name)
+{
+	return change(fs, DISTRIBUTED_FS__FILE_OP__OP_REMOVE_SNAPSHOT, name, 0);
+}
+
+enum rfs_err raftfs_set_window(struct raftfs *fs, int64_t window_ns,
+			       int64_t step_ns)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SET_WINDOW);
+	call.mutation = true;
+	call.request.length = (uint64_t)window_ns;
+	call.request.offset = (uint64_t)step_ns;
+	enum rfs_err err = run(fs, &call);
+
+	if (err == RFS_ERR_RANGE)
+		session_set_reason("a window has 1 to 3000000 steps, each of "
+				   "100ms or more");
+	call_fini(&call);
+	return err;
+}
