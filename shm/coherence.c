@@ -58,6 +58,33 @@ void coherence_begin(struct coherence_page *page, uint64_t index)
 	SEQLOCK_PUT(page->begin, index);
 }
 
+void coherence_set_time(struct coherence_page *page, struct filetime time,
+			int64_t asof_ts_ns)
+{
+	uint32_t odd = seqlock_write_begin(&page->time_seq);
+
+	SEQLOCK_PUT(page->time_asof_ts_ns, asof_ts_ns);
+	SEQLOCK_PUT(page->time_shift_ns, time.shift_ns);
+	SEQLOCK_PUT(page->time_target_ns, time.target_ns);
+	seqlock_write_end(&page->time_seq, odd);
+}
+
+int64_t coherence_file_ns(const struct coherence_page *page, int64_t cluster_ns)
+{
+	struct filetime time;
+	int64_t asof_ts_ns;
+	uint32_t before;
+
+	if (!seqlock_read_begin(&page->time_seq, &before))
+		return 0;
+	asof_ts_ns = SEQLOCK_GET(page->time_asof_ts_ns);
+	time.shift_ns = SEQLOCK_GET(page->time_shift_ns);
+	time.target_ns = SEQLOCK_GET(page->time_target_ns);
+	if (!seqlock_read_end(&page->time_seq, before))
+		return 0;
+	return filetime_at(time, asof_ts_ns, cluster_ns);
+}
+
 enum rfs_err coherence_map(int fd, const struct coherence_page **page)
 {
 	const void *map;

@@ -33,6 +33,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/filetime.h"
 #include "shm/page.h"
 
 #define COHERENCE_MAGIC	  0x52464343u /* "RFCC" */
@@ -46,7 +47,13 @@ struct coherence_page {
 	_Atomic uint64_t begin;	   /* but for those up to here */
 	_Atomic uint64_t term;	   /* whose log they belong to */
 	_Atomic uint32_t turns;	   /* a futex: moves after `complete` */
-	uint8_t reserved[4096 - 92];
+	/* File time as of a stamp, under a seqlock. All 0: it is cluster time.
+	 */
+	_Atomic uint32_t time_seq;
+	_Atomic int64_t time_asof_ts_ns;
+	_Atomic int64_t time_shift_ns;
+	_Atomic int64_t time_target_ns;
+	uint8_t reserved[4096 - 120];
 	_Atomic uint64_t marks[COHERENCE_MARKS];
 };
 
@@ -73,6 +80,10 @@ void coherence_complete(struct coherence_page *page, uint64_t term,
  * cannot be given again. */
 void coherence_begin(struct coherence_page *page, uint64_t index);
 
+/* File time is `time` as of this stamp. */
+void coherence_set_time(struct coherence_page *page, struct filetime time,
+			int64_t asof_ts_ns);
+
 /* --- readers; any thread --- */
 
 /* Map read-only; fd is borrowed. VERSION: not such a page; IO. */
@@ -88,6 +99,10 @@ bool coherence_covers(const struct coherence_page *page, uint64_t term,
  * After coherence_covers(). */
 bool coherence_same(const struct coherence_page *page, uint64_t hash,
 		    uint64_t since);
+
+/* File time at this cluster time; 0: the writer is changing it. */
+int64_t coherence_file_ns(const struct coherence_page *page,
+			  int64_t cluster_ns);
 
 /* Wait until `turns` is not this number any more, or for timeout_ns. */
 void coherence_wait(const struct coherence_page *page, uint32_t turns,

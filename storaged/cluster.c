@@ -16,9 +16,10 @@
 #define QUEUE_BYTES (64 * MIB)
 
 struct question {
-	consensus_proposed *proposed; /* one of the three */
+	consensus_proposed *proposed; /* one of the four */
 	cluster_put_done *put_done;
 	cluster_get_done *get_done;
+	cluster_report_done *report_done;
 	void *ctx;
 };
 
@@ -53,6 +54,8 @@ static void fail_question(struct question *question)
 		question->proposed(question->ctx, RFS_ERR_CLOSED, 0, 0);
 	else if (question->put_done)
 		question->put_done(question->ctx, RFS_ERR_CLOSED, NULL);
+	else if (question->report_done)
+		question->report_done(question->ctx, NULL);
 	else
 		question->get_done(question->ctx, RFS_ERR_CLOSED, NULL, 0);
 	free(question);
@@ -144,8 +147,16 @@ static void on_control_done(void *ctx, void *message)
 {
 	struct peer *peer = ctx;
 	const struct storaged *s = peer->link.ctx;
+	const DistributedFs__PeerControlDone *done = message;
 
-	reports_take(s->reports, peer->link.node.id, message);
+	if (reports_take(s->reports, peer->link.node.id, done))
+		return;
+	struct question *question = pending_take(&peer->questions, done->id);
+
+	if (question && question->report_done)
+		question->report_done(question->ctx,
+				      done->reply ? done->reply->storage : NULL);
+	free(question);
 }
 
 static const struct dispatch handlers[] = {
@@ -361,4 +372,14 @@ enum rfs_err cluster_get(struct cluster *cluster, uint32_t node, uint64_t chunk,
 	get.chunk = chunk;
 	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
 		   &question);
+}
+
+enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
+			    cluster_report_done *done, void *ctx)
+{
+	DistributedFs__PeerControl control = DISTRIBUTED_FS__PEER_CONTROL__INIT;
+	const struct question question = { .report_done = done, .ctx = ctx };
+
+	return ask(cluster, node, FRAME_STORE_CONTROL, &control.base,
+		   &control.id, &question);
 }

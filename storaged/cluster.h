@@ -63,7 +63,7 @@ enum rfs_err cluster_ask_status(struct link *link,
 void cluster_tell_silent(const struct cluster *cluster, char *text,
 			 size_t size);
 
-/* In all three: OK means the question was sent and the callback will be
+/* In all four: OK means the question was sent and the callback will be
  * called, once, from the loop; err CLOSED there: no answer came. CLOSED, FULL:
  * nothing was sent and nothing will be called. */
 
@@ -89,5 +89,11 @@ typedef void cluster_get_done(void *ctx, enum rfs_err err, const void *data,
 RFS_MUST_USE enum rfs_err cluster_get(struct cluster *cluster, uint32_t node,
 				      uint64_t chunk, cluster_get_done *done,
 				      void *ctx);
+
+/* Have it send its status, which is borrowed for the call; NULL: none came. */
+typedef void cluster_report_done(void *ctx,
+				 const DistributedFs__StorageStatus *status);
+RFS_MUST_USE enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
+					 cluster_report_done *done, void *ctx);
 
 #endif

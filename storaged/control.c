@@ -19,6 +19,7 @@
 #include "storaged/storaged.h"
 #include "storaged/store/disk.h"
 #include "storaged/verify.h"
+#include "storaged/wallclocks.h"
 
 /* The reply points to these until the next one. */
 static DistributedFs__StorageStatus status;
@@ -102,6 +103,7 @@ static void fill(struct storaged *s, const struct query_state *state)
 	status.loop_stall_max_ns = s->stall.max_ns;
 	status.loop_stalls_long = s->stall.long_count;
 	fill_state(state);
+	wallclocks_report(s->wallclocks, state, &status);
 	fill_disk(s);
 	fill_peers(s);
 	fill_links(s);

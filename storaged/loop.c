@@ -43,6 +43,7 @@
 #include "storaged/upkeep.h"
 #include "storaged/verify.h"
 #include "storaged/view.h"
+#include "storaged/wallclocks.h"
 
 #define WORKERS	   4u
 #define PACK_BYTES (64 * MIB)
@@ -276,6 +277,7 @@ static bool make_parts(struct storaged *s)
 	       (s->backfill = backfill_new(s)) &&
 	       (s->reports = reports_new(s->loop, cluster_ask_status)) &&
 	       (s->cluster = cluster_new(s, &cluster_events)) &&
+	       (s->wallclocks = wallclocks_new(s)) &&
 	       (s->upkeep = upkeep_new(s)) && (s->views = views_new(s)) &&
 	       (s->mountpages = mountpages_new(s)) &&
 	       (s->shares = shares_new(&s->config, admit_clients_max())) &&
@@ -339,6 +341,7 @@ void loop_close(struct storaged *s, bool clean)
 	reach_free(s->reach);
 	grants_free(s->grants);
 	upkeep_free(s->upkeep);
+	wallclocks_free(s->wallclocks);
 	checkpoint_free(s->checkpoint);
 	verify_free(s->verify);
 	putqueue_free(s->putqueue);

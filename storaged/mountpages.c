@@ -6,6 +6,7 @@
 
 #include "shm/coherence.h"
 #include "storaged/core/marks.h"
+#include "storaged/core/query.h"
 #include "storaged/received.h"
 #include "storaged/request.h"
 
@@ -17,6 +18,7 @@ struct mountpages {
 	struct marks marks;
 	uint64_t term; /* as the page says, like the next */
 	uint64_t complete_index;
+	bool time_shifted; /* since file time was last put on the page */
 };
 
 static void mark(void *ctx, uint64_t hash, uint64_t index)
@@ -64,6 +66,7 @@ void mountpages_changes(struct mountpages *pages,
 	if (!pages->used)
 		return;
 	marks_applied(&pages->marks, effects, index);
+	pages->time_shifted |= effects->time_shifted;
 	if (effects->changed_all)
 		coherence_begin(pages->page, pages->marks.index);
 }
@@ -98,6 +101,22 @@ static void mark_received(struct mountpages *pages, uint64_t last)
 	marks->index = last;
 }
 
+/* With an external reference the clock page shows UTC, which needs no shift. */
+static void publish_time(struct mountpages *pages)
+{
+	struct storaged *s = pages->s;
+	struct query_state state;
+	struct kv kv;
+
+	pages->time_shifted = false;
+	if (s->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER ||
+	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+		return;
+	if (query_state(&kv, &state) == RFS_ERR_OK)
+		coherence_set_time(pages->page, state.filetime, state.ts_ns);
+	state_end_read(s->state, &kv);
+}
+
 /* Inside a batch, the state that can be read is behind the marks. */
 void mountpages_follow(struct mountpages *pages)
 {
@@ -107,6 +126,8 @@ void mountpages_follow(struct mountpages *pages)
 
 	if (!pages->used || state_batch_count(pages->s->state) > 0)
 		return;
+	if (pages->time_shifted)
+		publish_time(pages);
 	if (last < applied)
 		last = applied;
 	if (term == pages->term && last == pages->complete_index)
@@ -129,6 +150,7 @@ static void begin(struct mountpages *pages)
 	uint64_t applied = state_applied(pages->s->state);
 
 	pages->used = true;
+	pages->time_shifted = true;
 	pages->marks.index = last > applied ? last : applied;
 	coherence_begin(pages->page, pages->marks.index);
 	mountpages_follow(pages);

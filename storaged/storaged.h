@@ -67,6 +67,7 @@ struct storaged {
 	struct checkpoint *checkpoint;
 	struct verify *verify;
 	struct upkeep *upkeep;
+	struct wallclocks *wallclocks;
 	struct views *views;
 	struct mountpages *mountpages;
 	struct shares *shares;

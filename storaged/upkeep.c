@@ -25,6 +25,7 @@
 #include "storaged/store/disk.h"
 #include "storaged/submit.h"
 #include "storaged/verify.h"
+#include "storaged/wallclocks.h"
 
 #define SECOND		    1.0
 #define GRANTS_EVERY	    60u /* seconds */
@@ -91,6 +92,7 @@ static void on_caught_up(void *ctx, enum rfs_err err)
 	reclaim_sweep(s->reclaim);
 	backfill_walk(s->backfill);
 	grants_prepare(s->grants);
+	wallclocks_tick(s->wallclocks);
 }
 
 static void catch_up(struct upkeep *upkeep)
@@ -342,6 +344,7 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 	tell_status(upkeep);
 	watch_disk(s);
 	catch_up(upkeep);
+	wallclocks_tick(s->wallclocks);
 	/* Clients renew every third of the timeout. */
 	if (grace_is_over(&upkeep->grace, leads, clock_raw_ns(),
 			  s->config.storage.session_timeout_ns / 2))

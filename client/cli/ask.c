@@ -191,6 +191,7 @@ bool ask_all(struct ask_nodes *nodes)
 	struct question questions[CONFIG_NODES_MAX][4];
 	bool any = false;
 
+	nodes->wall_ns = clock_wall_ns();
 	for (size_t i = 0; i < nodes->count; i++) {
 		const char *dir = nodes->node[i].run_dir;
 

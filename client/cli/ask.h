@@ -43,6 +43,7 @@ struct ask_nodes {
 	size_t count;
 	uint32_t cluster_size; /* by the configuration; 0: not known */
 	struct config_node members[CONFIG_NODES_MAX];
+	int64_t wall_ns; /* this host's clock when they were asked */
 };
 
 /* From -s, -d, -c or the default. CLI_OK, or said. */

@@ -17,6 +17,7 @@
 #include "client/cli/cluster_process.h"
 #include "client/cli/members.h"
 #include "client/cli/status.h"
+#include "common/filetime.h"
 #include "common/os/clock.h"
 #include "common/os/ports.h"
 #include "common/units.h"
@@ -106,6 +107,19 @@ static bool clock_synced(const struct ask_node *node)
 	       strcmp(node->timesync->timesync->quality, "SYNCED") == 0;
 }
 
+/* After a restart the leader needs a moment to correct file time. */
+static bool time_settled(const struct ask_node *node)
+{
+	if (!clock_synced(node) || !node_serves(node))
+		return false;
+	if (strcmp(node->raft->raft->role, "leader") != 0)
+		return true;
+	const DistributedFs__StorageStatus *storage = node->storage->storage;
+
+	return storage->wall_ns == 0 ||
+	       llabs(storage->file_time_ns - storage->wall_ns) < NS_PER_SEC;
+}
+
 /* The first node that is not; -1: all are. only: this one alone, or -1. */
 static int first_not(const struct cluster *cluster, int only,
 		     bool (*is)(const struct ask_node *node))
@@ -166,7 +180,7 @@ static void wait_until_synced(const struct cluster *cluster)
 	int64_t until_ns = clock_raw_ns() + SYNC_LIMIT_NS;
 
 	while (clock_raw_ns() < until_ns &&
-	       first_not(cluster, -1, clock_synced) >= 0)
+	       first_not(cluster, -1, time_settled) >= 0)
 		nap_ms(50);
 }
 

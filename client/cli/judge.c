@@ -4,8 +4,10 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/filetime.h"
 #include "common/units.h"
 
 #define LAG_ENTRIES 1000u
@@ -485,6 +487,46 @@ static void look_at_clock(struct bench *bench, const struct ask_node *node)
 	SAY(fault->next, "raftfs %s clock", bench->target);
 }
 
+/* Only the leader's storaged reports file time. NULL: it did not answer. */
+static const DistributedFs__StorageStatus *
+with_file_time(const struct bench *bench)
+{
+	for (size_t i = 0; i < bench->nodes->count; i++) {
+		const DistributedFs__ControlReply *reply =
+			bench->nodes->node[i].storage;
+
+		if (reply != NULL && reply->storage != NULL &&
+		    reply->storage->file_time_ns != 0)
+			return reply->storage;
+	}
+	return NULL;
+}
+
+static void look_at_file_time(struct bench *bench)
+{
+	const DistributedFs__StorageStatus *storage = with_file_time(bench);
+	struct judge_fault *fault;
+	char distance[24];
+
+	if (storage == NULL)
+		return;
+	int64_t ahead_ns = storage->file_time_ns - bench->nodes->wall_ns;
+
+	/* Answers take a moment, which makes file time look later. */
+	if (llabs(ahead_ns) <= FILETIME_WRONG_NS + NS_PER_SEC)
+		return;
+	fault = add_fault(bench, "programs such as make misjudge the age of "
+				 "files; data and leases are not affected");
+	if (fault == NULL)
+		return;
+	SAY(fault->fault, "file times are %s %s this host's clock",
+	    units_format_duration(llabs(ahead_ns), distance, sizeof(distance)),
+	    ahead_ns > 0 ? "ahead of" : "behind");
+	SAY(fault->next,
+	    "set the clocks of all nodes%s; see FILE TIMES in raftfs(7)",
+	    ahead_ns > 0 ? ", then restart one node after the other" : "");
+}
+
 static void look_at_disk(struct bench *bench, const struct ask_node *node)
 {
 	const DistributedFs__RaftStatus *raft = raft_of(node);
@@ -581,13 +623,24 @@ static void clock_summary(const struct bench *bench, char text[64])
 		snprintf(text, 64, "clock %s", worst->quality);
 }
 
+/* The distance to the leader's wall clock. */
+static void file_time_summary(const struct bench *bench, char text[64])
+{
+	const DistributedFs__StorageStatus *storage = with_file_time(bench);
+
+	text[0] = '\0';
+	if (storage != NULL)
+		snprintf(text, 64, ", file time %+.3f s",
+			 (double)storage->file_time_ahead_ns / 1e9);
+}
+
 /* A lease lapses when nobody reads or writes, and the next read renews it: an
  * idle one is no fault. */
 static void summarize(struct bench *bench)
 {
 	struct judge_verdict *verdict = bench->verdict;
 	const DistributedFs__RaftStatus *leader = bench->leader;
-	char clock[64];
+	char clock[64], file_time[64];
 
 	if (verdict->exit == CLI_NO_QUORUM) {
 		SAY(verdict->line, "no quorum: %u of %u nodes, no leader",
@@ -601,15 +654,16 @@ static void summarize(struct bench *bench)
 	if (differ)
 		SAY(verdict->versions, "%s", versions);
 	clock_summary(bench, clock);
+	file_time_summary(bench, file_time);
 	SAY(verdict->line,
 	    "%s: %u of %u nodes, leader %s of term %" PRIu64
-	    ", %scommit %" PRIu64 ", %s%s%s",
+	    ", %scommit %" PRIu64 ", %s%s%s%s",
 	    verdict->exit == CLI_OK ? "healthy" : "degraded", bench->alive,
 	    bench->size, bench->leader_name, leader->term,
 	    !itself		  ? ""
 	    : leader->lease_valid ? "lease valid, "
 				  : "lease idle, ",
-	    leader->commit_index, clock,
+	    leader->commit_index, clock, file_time,
 	    differ || versions[0] == '\0' ? "" : ", version ",
 	    differ ? "" : versions);
 }
@@ -691,6 +745,7 @@ void judge(const struct ask_nodes *nodes, const char *target,
 	}
 	for (size_t i = 0; i < nodes->count; i++)
 		look_at_clock(&bench, &nodes->node[i]);
+	look_at_file_time(&bench);
 	if (bench.leader == NULL)
 		verdict->exit = CLI_NO_QUORUM;
 	else if (verdict->fault_count > 0)

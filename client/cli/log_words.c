@@ -146,6 +146,10 @@ static void say_command(struct words *words, const struct command *command)
 	case COMMAND_END_OVERDUE:
 		say(words, "%s", name);
 		return;
+	case COMMAND_SHIFT_TIME:
+		say(words, "move file time to the stamp %+.3f s",
+		    (double)(int64_t)command->offset / 1e9);
+		return;
 	case COMMAND_SECRET:
 		say(words, "make the secret that signs tickets");
 		return;

@@ -210,6 +210,8 @@ const struct metrics_row metrics_rows[] = {
 		"Times the state was rebuilt from a snapshot and the log."),
 	STORAGE("failed_syncs", "storage_failed_syncs_total",
 		"Syncs of small data that the disk refused."),
+	STORAGE("file_time_ahead_ns", "storage_file_time_ahead_seconds",
+		"File time minus the wall clock; 0 except on the leader."),
 	STORAGE("free_bytes", "storage_free_bytes", "Free space on this disk."),
 	STORAGE("disk_full", "storage_disk_full",
 		"1: this node stores no more file data."),

@@ -99,7 +99,7 @@ struct raftfs_attr {
 	uint64_t blocks;  /* of 512 bytes */
 	int64_t atime_ns; /* since the epoch */
 	int64_t mtime_ns;
-	int64_t ctime_ns; /* cluster time: its order is commit order */
+	int64_t ctime_ns; /* its order is commit order: raftfs(7) */
 	uint64_t version; /* Raft index of the last change */
 };
 

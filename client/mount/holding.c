@@ -5,6 +5,7 @@
 #include "client/lib/session.h"
 #include "client/mount/sending.h"
 #include "client/mount/taking.h"
+#include "common/filetime.h"
 #include "common/os/clock.h"
 
 #define WAITING_BYTES_MAX (16u * 1024 * 1024)
@@ -46,10 +47,12 @@ void holding_stop(struct hold *hold)
 /* Never the same twice, so that the order of changes shows. */
 static int64_t next_ts_ns(struct hold *hold)
 {
-	int64_t ts_ns = nodepages_cluster_ns(hold->pages);
+	int64_t ts_ns = nodepages_file_ns(hold->pages);
 
 	if (ts_ns == 0)
 		ts_ns = clock_wall_ns();
+	else if (ts_ns < hold->ts_ns - FILETIME_WRONG_NS)
+		hold->ts_ns = 0; /* file time was stepped back */
 	if (ts_ns <= hold->ts_ns)
 		ts_ns = hold->ts_ns + 1;
 	hold->ts_ns = ts_ns;

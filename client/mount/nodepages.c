@@ -168,18 +168,21 @@ uint64_t nodepages_complete(struct nodepages *pages)
 	return index;
 }
 
-int64_t nodepages_cluster_ns(struct nodepages *pages)
+int64_t nodepages_file_ns(struct nodepages *pages)
 {
 	struct nodepages_stripe *mine = stripe_of_thread(pages);
 	struct interval now = {.low_ns = 1, .high_ns = 0};
 	struct clock_sample sample;
+	int64_t file_ns = 0;
 
 	pthread_mutex_lock(&mine->lock);
 	if (mine->set.clock != NULL &&
 	    clockpage_read(mine->set.clock, &sample) == RFS_ERR_OK)
 		now = clock_sample_at(&sample, clock_raw_ns());
+	if (!interval_is_empty(now) && mine->set.coherence != NULL)
+		file_ns = coherence_file_ns(mine->set.coherence, now.high_ns);
 	pthread_mutex_unlock(&mine->lock);
-	return interval_is_empty(now) ? 0 : now.high_ns;
+	return file_ns;
 }
 
 /* --- replacing them --- */

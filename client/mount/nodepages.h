@@ -83,8 +83,8 @@ bool nodepages_wait(struct nodepages *pages, uint32_t *turns,
 /* All entries up to here are marked; 0: no pages. */
 uint64_t nodepages_complete(struct nodepages *pages);
 
-/* Cluster time, surely not earlier; 0: not known. */
-int64_t nodepages_cluster_ns(struct nodepages *pages);
+/* File time, surely not earlier; 0: not known. */
+int64_t nodepages_file_ns(struct nodepages *pages);
 
 void nodepages_end(struct nodepages_stripe *stripe, bool given);
 

@@ -127,6 +127,7 @@ struct config {
 		struct config_servers servers;
 		uint16_t serve_ntp; /* UDP port; 0: off */
 		bool discipline_system_clock;
+		bool follow_wall_clock;
 	} time_sync;
 
 	struct {

@@ -107,6 +107,8 @@ const struct option config_options[] = {
 	    65535, "0"),
 	OPT(time_sync, "discipline_system_clock", discipline_system_clock,
 	    OPTION_BOOL, OPTION_FIXED, 0, 0, "false"),
+	OPT(time_sync, "follow_wall_clock", follow_wall_clock, OPTION_BOOL, 0, 0,
+	    0, "true"),
 
 	OPT(raft, "election_timeout_min", election_timeout_min_ns, D, 0,
 	    10 * MS, MIN, "50ms"),

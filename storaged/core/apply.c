@@ -18,7 +18,7 @@ void apply_save(struct apply *a, struct inode *inode)
 	if (a->command->op == COMMAND_WRITE ||
 	    a->command->op == COMMAND_WRITE_SET)
 		a->result->previous_version = inode->version;
-	inode->ctime_ns = a->ts_ns;
+	inode->ctime_ns = a->file_ns;
 	inode->version = a->index;
 	if (a->meta.quota_count)
 		ledger_book_change(a->kv, inode);

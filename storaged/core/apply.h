@@ -23,7 +23,8 @@ struct apply {
 	struct meta meta; /* loaded before, saved after the command */
 	const struct command *command;
 	uint64_t index;
-	int64_t ts_ns;
+	int64_t ts_ns;	 /* the stamp: for ages and timeouts */
+	int64_t file_ns; /* for the times of inodes */
 	struct store_result *result;
 	struct store_effects *effects;
 	struct freed *freed;

@@ -101,7 +101,7 @@ static enum rfs_err check(struct apply *a, uint64_t hold,
 static enum rfs_err run_part(struct apply *a, const struct batch_part *part)
 {
 	const struct command *batch = a->command;
-	const int64_t ts_ns = a->ts_ns;
+	const int64_t file_ns = a->file_ns;
 	enum rfs_err err = command_decode(part->image.data, part->image.bytes,
 					  a->part_command);
 
@@ -111,12 +111,12 @@ static enum rfs_err run_part(struct apply *a, const struct batch_part *part)
 	if (err != RFS_ERR_OK)
 		return err == RFS_ERR_VERSION ? RFS_ERR_INVALID : err;
 	a->command = a->part_command;
-	a->ts_ns = part->ts_ns;
+	a->file_ns = part->ts_ns;
 	a->new_ino = part->new_ino;
 	a->effects->command = part->image;
 	err = a->run(a);
 	a->command = batch;
-	a->ts_ns = ts_ns;
+	a->file_ns = file_ns;
 	a->new_ino = 0;
 	a->result->has_attr = false;
 	return err;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/filetime.h"
 #include "storaged/core/inode.h"
 
 /* Most ops are still written in the first format. A newer op has a newer one: a
@@ -118,6 +119,8 @@ static const struct shape shapes[] = {
 	[COMMAND_END_SESSION] = { "end-session", F_SESSION, 0, 0 },
 	[COMMAND_END_OVERDUE] = { "end-overdue", 0, 0, 0 },
 	[COMMAND_SECRET] = { "secret", F_DATA, 0, 0 },
+	[COMMAND_SHIFT_TIME] = { "shift-time", F_TARGET | F_FLAGS | F_OFFSET,
+				 COMMAND_STEP_BACK, 0 },
 	[COMMAND_WRITE_SET] = { "write-set",
 				F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
 					F_TIMES | F_OFFSET | F_CONTENT,
@@ -183,6 +186,8 @@ static uint8_t version_of(enum command_op op)
 		return COMMAND_VERSION_QUOTA;
 	case COMMAND_SECRET:
 		return COMMAND_VERSION_SECRET;
+	case COMMAND_SHIFT_TIME:
+		return COMMAND_VERSION_FILETIME;
 	case COMMAND_WRITE_SET:
 		return COMMAND_VERSION_WRITE_SET;
 	case COMMAND_LOCK:
@@ -499,6 +504,10 @@ static enum rfs_err check_op(const struct command *command)
 			       RFS_ERR_INVALID;
 	case COMMAND_SYMLINK:
 		return check_symlink(command->data);
+	case COMMAND_SHIFT_TIME:
+		return filetime_is_shift((int64_t)command->offset)
+			       ? RFS_ERR_OK
+			       : RFS_ERR_INVALID;
 	case COMMAND_SECRET:
 		return command->data.bytes == COMMAND_SECRET_BYTES
 			       ? RFS_ERR_OK

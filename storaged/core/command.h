@@ -30,7 +30,7 @@
 #define COMMAND_NUMBERS_MAX	 65536u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 11u
+#define COMMAND_VERSION 12u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -46,6 +46,7 @@
 #define COMMAND_VERSION_HOLDS	9u
 #define COMMAND_VERSION_ACL	10u
 #define COMMAND_VERSION_HISTORY 11u /* snapshots and the window */
+#define COMMAND_VERSION_FILETIME 12u /* SHIFT_TIME */
 
 /* Inodes in one ACCESSED; bytes for each. */
 #define COMMAND_ACCESSED_MAX   60u
@@ -129,6 +130,10 @@ enum command_op {
 	COMMAND_END_OVERDUE = 50,
 	/* [data: random bytes] secret.h. No session, no seq. */
 	COMMAND_SECRET = 52,
+	/* [target: the epoch it was measured in, offset: the wanted shift, signed,
+	 * flags: STEP_BACK] common/filetime.h. STALE in another epoch. No session,
+	 * no seq. */
+	COMMAND_SHIFT_TIME = 53,
 
 	/* [ino offset content set_mask mode uid gid atime_ns mtime_ns flags:
 	 * KILLPRIV] WRITE, then SETATTR of anything but the size, in one step:
@@ -212,6 +217,7 @@ enum command_op {
 #define COMMAND_LOCK_CANCEL  (1u << 1)
 #define COMMAND_LOCK_WAIT    (1u << 2)
 #define COMMAND_HOLD_END    (1u << 0) /* BATCH: then the hold ends */
+#define COMMAND_STEP_BACK   (1u << 0)
 #define COMMAND_QUOTA_USER  (1u << 0)
 #define COMMAND_QUOTA_CLEAR (1u << 1)
 

@@ -35,7 +35,7 @@ static void resize(struct apply *a, struct inode *inode, uint64_t size_bytes)
 	else if (size_bytes < inode->size_bytes)
 		chunkmap_punch(a, inode, size_bytes, inode->size_bytes);
 	inode->size_bytes = size_bytes;
-	inode->mtime_ns = a->ts_ns;
+	inode->mtime_ns = a->file_ns;
 }
 
 static void set_owner_and_mode(struct apply *a, struct inode *inode)
@@ -68,11 +68,11 @@ static void set_times(const struct apply *a, struct inode *inode)
 	if (mask & COMMAND_SET_ATIME)
 		inode->atime_ns = command->atime_ns;
 	if (mask & COMMAND_SET_ATIME_NOW)
-		inode->atime_ns = a->ts_ns;
+		inode->atime_ns = a->file_ns;
 	if (mask & COMMAND_SET_MTIME)
 		inode->mtime_ns = command->mtime_ns;
 	if (mask & COMMAND_SET_MTIME_NOW)
-		inode->mtime_ns = a->ts_ns;
+		inode->mtime_ns = a->file_ns;
 }
 
 enum rfs_err content_setattr(struct apply *a)
@@ -140,7 +140,7 @@ static enum rfs_err put_content(struct apply *a, struct inode *inode)
 		chunkmap_write(a, inode, offset);
 		if (offset + bytes > inode->size_bytes)
 			inode->size_bytes = offset + bytes;
-		inode->mtime_ns = a->ts_ns;
+		inode->mtime_ns = a->file_ns;
 		privileges_drop_caps(a, inode);
 		if (command->flags & COMMAND_KILLPRIV)
 			inode_drop_privileges(inode);
@@ -222,7 +222,7 @@ static void make_room(struct apply *a, struct inode *inode)
 /* The content has changed: it is new, and a program has no privileges. */
 static void save_changed(struct apply *a, struct inode *inode)
 {
-	inode->mtime_ns = a->ts_ns;
+	inode->mtime_ns = a->file_ns;
 	privileges_drop_caps(a, inode);
 	rights_drop_privileges(&a->command->user, inode);
 	apply_save(a, inode);
@@ -327,10 +327,10 @@ static void note_access(struct apply *a, uint64_t ino, uint64_t version)
 	struct inode inode;
 
 	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK ||
-	    inode.version != version || inode.atime_ns >= a->ts_ns ||
+	    inode.version != version || inode.atime_ns >= a->file_ns ||
 	    rights_allow(a->kv, &a->command->user, &inode, RIGHTS_READ))
 		return;
-	inode.atime_ns = a->ts_ns;
+	inode.atime_ns = a->file_ns;
 	inode_save(a->kv, &inode);
 	apply_changed(a, ino);
 }

@@ -43,6 +43,11 @@ static void write_history(struct writer *w, const struct meta_history *history)
 	writer_u64le(w, (uint64_t)history->due_ns);
 }
 
+/* A flag beside the version: shift and target of file time come first. Earlier
+ * releases take it for a newer version. */
+#define META_SHIFTED	   (1u << 16)
+#define META_SHIFTED_BYTES 16u
+
 enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 {
 	struct key key;
@@ -59,6 +64,12 @@ enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 		return err;
 	reader_init(&r, value.data, value.bytes);
 	version = reader_u32le(&r);
+	if (version & META_SHIFTED) {
+		version &= ~META_SHIFTED;
+		value.bytes -= META_SHIFTED_BYTES;
+		meta->filetime.shift_ns = (int64_t)reader_u64le(&r);
+		meta->filetime.target_ns = (int64_t)reader_u64le(&r);
+	}
 	if (version > META_VERSION)
 		return RFS_ERR_VERSION;
 	if (version == 0 || value.bytes != image_bytes(version))
@@ -104,14 +115,19 @@ static uint32_t version_for(const struct meta *meta)
 
 void meta_save(struct kv *kv, const struct meta *meta)
 {
-	uint8_t image[META_IMAGE_BYTES];
+	uint8_t image[META_IMAGE_BYTES + META_SHIFTED_BYTES];
 	struct key key;
 	struct writer w;
 
 	const uint32_t version = version_for(meta);
+	const bool shifted = meta->filetime.shift_ns || meta->filetime.target_ns;
 
 	writer_init(&w, image, sizeof(image));
-	writer_u32le(&w, version);
+	writer_u32le(&w, shifted ? version | META_SHIFTED : version);
+	if (shifted) {
+		writer_u64le(&w, (uint64_t)meta->filetime.shift_ns);
+		writer_u64le(&w, (uint64_t)meta->filetime.target_ns);
+	}
 	writer_u64le(&w, meta->applied_index);
 	writer_u64le(&w, meta->term);
 	writer_u64le(&w, meta->epoch);

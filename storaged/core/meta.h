@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/filetime.h"
 #include "storaged/core/kv.h"
 
 /* Snapshots and the window: history.h. */
@@ -25,6 +26,7 @@ struct meta {
 	uint64_t term;
 	uint64_t epoch;
 	int64_t ts_ns;
+	struct filetime filetime; /* as of ts_ns */
 	uint64_t next_ino; /* inode and map numbers; never reused */
 	uint64_t next_chunk; /* for grants; never reused */
 	uint64_t inode_count;

@@ -18,8 +18,8 @@ void namespace_make_root(struct apply *a)
 		.ino = INODE_ROOT,
 		.mode = ROOT_MODE,
 		.nlink = 2,
-		.atime_ns = a->ts_ns,
-		.mtime_ns = a->ts_ns,
+		.atime_ns = a->file_ns,
+		.mtime_ns = a->file_ns,
 		.parent = INODE_ROOT,
 	};
 
@@ -44,7 +44,7 @@ void namespace_touch_dir(struct apply *a, struct inode *dir)
 {
 	struct store_result *result = a->result;
 
-	dir->mtime_ns = a->ts_ns;
+	dir->mtime_ns = a->file_ns;
 	apply_save(a, dir);
 	CHECK(result->dir_count < STORE_DIRS_MAX);
 	result->dirs[result->dir_count++] = *dir;
@@ -53,7 +53,7 @@ void namespace_touch_dir(struct apply *a, struct inode *dir)
 void namespace_lose_name(struct apply *a, struct inode *inode)
 {
 	inode->nlink = inode_is(inode, INODE_TYPE_DIR) ? 0 : inode->nlink - 1;
-	inode->ctime_ns = a->ts_ns;
+	inode->ctime_ns = a->file_ns;
 	inode->version = a->index;
 	if (inode->nlink == 0)
 		orphans_drop(a, inode);
@@ -94,8 +94,8 @@ static void inode_make(struct apply *a, const struct inode *parent,
 		.nlink = 1,
 		.uid = command->uid,
 		.gid = command->gid,
-		.atime_ns = a->ts_ns,
-		.mtime_ns = a->ts_ns,
+		.atime_ns = a->file_ns,
+		.mtime_ns = a->file_ns,
 	};
 	if (command->set_mask & COMMAND_SET_ATIME)
 		inode->atime_ns = command->atime_ns;
@@ -263,7 +263,7 @@ static enum rfs_err put_found(struct apply *a, const struct dirent_place *place)
 
 	chunkmap_replace(a, &inode);
 	inode.size_bytes = command_content_bytes(command);
-	inode.mtime_ns = a->ts_ns;
+	inode.mtime_ns = a->file_ns;
 	privileges_drop_caps(a, &inode);
 	inode_drop_privileges(&inode);
 	rights_drop_privileges(&command->user, &inode);

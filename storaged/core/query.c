@@ -32,6 +32,7 @@ enum rfs_err query_state(struct kv *kv, struct query_state *state)
 		.term = meta.term,
 		.epoch = meta.epoch,
 		.ts_ns = meta.ts_ns,
+		.filetime = meta.filetime,
 		.inode_count = meta.inode_count,
 		.chunk_count = meta.chunk_count,
 		.chunk_bytes = meta.chunk_bytes,

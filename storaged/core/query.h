@@ -18,6 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/filetime.h"
 #include "storaged/core/store.h"
 
 /* Where the state stands, and its totals. An empty state: all zero. */
@@ -26,6 +27,7 @@ struct query_state {
 	uint64_t term; /* of that entry */
 	uint64_t epoch;
 	int64_t ts_ns;
+	struct filetime filetime; /* as of ts_ns */
 	uint64_t inode_count; /* orphans included */
 	uint64_t chunk_count;
 	uint64_t chunk_bytes; /* whole chunks, as stored on each node */

@@ -239,8 +239,8 @@ static void leave_whiteout(struct apply *a, struct rename *r)
 		.ino = a->meta.next_ino++,
 		.mode = INODE_TYPE_CHAR,
 		.nlink = 1,
-		.atime_ns = a->ts_ns,
-		.mtime_ns = a->ts_ns,
+		.atime_ns = a->file_ns,
+		.mtime_ns = a->file_ns,
 		.quota = quota_inherit(a, r->from.parent),
 	};
 

@@ -53,6 +53,16 @@ static enum rfs_err run_noop(struct apply *a)
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err run_shift_time(struct apply *a)
+{
+	if (a->command->target != a->meta.epoch)
+		return RFS_ERR_STALE;
+	filetime_aim(&a->meta.filetime, (int64_t)a->command->offset,
+		     a->command->flags & COMMAND_STEP_BACK);
+	a->effects->time_shifted = true;
+	return RFS_ERR_OK;
+}
+
 /* Who carries out what. */
 static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_NOOP] = run_noop,
@@ -84,6 +94,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_END_SESSION] = sessions_end,
 	[COMMAND_END_OVERDUE] = sessions_end_overdue,
 	[COMMAND_SECRET] = secret_set,
+	[COMMAND_SHIFT_TIME] = run_shift_time,
 	[COMMAND_WRITE_SET] = content_write_set,
 	[COMMAND_LOCK] = locks_change,
 	[COMMAND_LOCK_BORROW] = locks_borrow,
@@ -165,12 +176,28 @@ static enum rfs_err check_next(const struct meta *meta,
 	return RFS_ERR_OK;
 }
 
+static void advance_file_time(struct apply *a, const struct store_entry *entry)
+{
+	const int64_t elapsed_ns = entry->ts_ns - a->meta.ts_ns;
+	struct filetime *time = &a->meta.filetime;
+
+	if (entry->epoch == a->meta.epoch) {
+		*time = filetime_advance(*time, elapsed_ns);
+	} else {
+		*time = filetime_enter_epoch(*time, elapsed_ns);
+		a->effects->time_shifted = true;
+	}
+}
+
 static void apply_entry(struct apply *a, const struct store_entry *entry,
 			enum rfs_err decoded, struct undo_writer *undo)
 {
 	bool idle = a->command->op == COMMAND_NOOP;
 	const bool has_history = history_is_needed(a);
 
+	if (entry->part == 0)
+		advance_file_time(a, entry);
+	a->file_ns = units_add_sat(entry->ts_ns, a->meta.filetime.shift_ns);
 	if (a->meta.applied_index == 0)
 		namespace_make_root(a);
 	a->result->op = a->command->op;
@@ -276,6 +303,7 @@ enum rfs_err store_foresee(struct kv *kv, const struct command *command)
 		return err;
 	a.index = a.meta.applied_index + 1;
 	a.ts_ns = a.meta.ts_ns + 1;
+	a.file_ns = filetime_at(a.meta.filetime, a.meta.ts_ns, a.ts_ns);
 	if (command_has_seq(command->op) &&
 	    sessions_begin(&a, &session, &answered) != RFS_ERR_OK)
 		return kv->failed;

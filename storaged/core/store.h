@@ -99,6 +99,9 @@ struct store_effects {
 	/* Holds were recalled: tell those who have them. */
 	bool holds_recalled;
 
+	/* File time changed its course: tell mounts. */
+	bool time_shifted;
+
 	bool has_stored;
 	struct store_chunk stored;
 

@@ -60,9 +60,9 @@ PRIVILEGES = {
                     'inode->mode = rights_mode(&command->user, inode->mode, '
                     'inode->gid);', ''),
     'caps-write': ('storaged/core/content.c',
-                   'inode->mtime_ns = a->ts_ns; '
+                   'inode->mtime_ns = a->file_ns; '
                    'privileges_drop_caps(a, inode);',
-                   'inode->mtime_ns = a->ts_ns;'),
+                   'inode->mtime_ns = a->file_ns;'),
     'caps-chown': ('storaged/core/content.c',
                    'privileges_drop_caps(a, inode); '
                    'inode_drop_privileges(inode); rights',

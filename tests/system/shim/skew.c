@@ -4,19 +4,32 @@
  *	SKEW_RAW_PPM	rate of CLOCK_MONOTONIC_RAW, from process start on
  *	SKEW_RAW_NS	its offset
  *	SKEW_WALL_NS	offset of CLOCK_REALTIME
+ *	SKEW_WALL_UNTIL	a path: the offset ends once this file exists
  *
  * The rate starts at boot, not at process start, so that all processes of the
  * node, and restarted ones, share one clock.
  */
 #include <dlfcn.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 static long long setting(const char *name)
 {
 	const char *text = getenv(name);
 
 	return text ? atoll(text) : 0;
+}
+
+static int is_corrected(void)
+{
+	const char *path = getenv("SKEW_WALL_UNTIL");
+	int saved = errno;
+	int exists = path && access(path, F_OK) == 0;
+
+	errno = saved;
+	return exists;
 }
 
 static void shift(struct timespec *t, long long by_ns)
@@ -49,7 +62,7 @@ int clock_gettime(clockid_t id, struct timespec *now)
 
 		shift(now, setting("SKEW_RAW_NS") +
 				   ns / 1000000 * setting("SKEW_RAW_PPM"));
-	} else if (id == CLOCK_REALTIME) {
+	} else if (id == CLOCK_REALTIME && !is_corrected()) {
 		shift(now, setting("SKEW_WALL_NS"));
 	}
 	return 0;

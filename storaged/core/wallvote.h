@@ -1,0 +1,34 @@
+/* Decides from the voters' wall clocks where file time should go
+ * (common/filetime.h).
+ *
+ * File time moves only as far as a majority of the voters asks, so a minority
+ * of wrong clocks moves nothing. A step back breaks the order of ctimes (F6).
+ * It needs all voters, and each must have been started with its present time.
+ */
+#ifndef RAFTFS_STORAGED_CORE_WALLVOTE_H
+#define RAFTFS_STORAGED_CORE_WALLVOTE_H
+
+#include "common/filetime.h"
+#include "common/interval.h"
+
+/* A smaller error is not worth a log entry. */
+#define WALLVOTE_TOLERANCE_NS (10 * NS_PER_MS)
+
+struct wallvote {
+	struct interval shift; /* contains its wall clock minus the stamps */
+	bool set_back;	       /* while its storaged was running */
+};
+
+enum wallvote_verdict {
+	WALLVOTE_STAY,
+	WALLVOTE_AIM,
+	WALLVOTE_STEP_BACK,
+};
+
+/* `count` of the voter_count voters have told their time. *target_ns is written
+ * unless the verdict is STAY. */
+enum wallvote_verdict wallvote_decide(const struct wallvote *votes,
+				      uint32_t count, uint32_t voter_count,
+				      struct filetime time, int64_t *target_ns);
+
+#endif
