@@ -14,6 +14,7 @@
 static void read_tsc(const struct clockpage *page, struct clock_tsc *tsc)
 {
 	tsc->error_ns = SEQLOCK_GET(page->tsc_error_ns);
+	tsc->shift = SEQLOCK_GET(page->tsc_shift) % 64;
 	tsc->base = SEQLOCK_GET(page->tsc_base);
 	tsc->life = SEQLOCK_GET(page->tsc_life);
 	tsc->cluster_ns = SEQLOCK_GET(page->tsc_cluster_ns);
@@ -75,6 +76,7 @@ static int64_t in_two_to_64(int64_t ppb)
 static void write_tsc(struct clockpage *page, const struct clock_tsc *tsc)
 {
 	SEQLOCK_PUT(page->tsc_error_ns, tsc->error_ns);
+	SEQLOCK_PUT(page->tsc_shift, (uint32_t)tsc->shift);
 	SEQLOCK_PUT(page->tsc_base, tsc->base);
 	SEQLOCK_PUT(page->tsc_life, tsc->life);
 	SEQLOCK_PUT(page->tsc_cluster_ns, tsc->cluster_ns);

@@ -60,6 +60,7 @@ struct clock_tsc {
 	int64_t raw_ns;
 	uint64_t raw_mult;
 	int64_t error_ns; /* at the end of life; part of half_ns and growth */
+	uint64_t shift;	  /* c is the counter << shift; 0 from 1.25 GHz on */
 };
 
 /* A copy of the published clock, for readers. */
@@ -98,7 +99,7 @@ struct clockpage {
 	_Atomic uint32_t growth_ppb;
 	_Atomic int64_t void_after_ns;
 	_Atomic uint32_t disruptions;
-	_Atomic uint32_t reserved0;
+	_Atomic uint32_t tsc_shift;
 	/* offset 128: the ends of the interval, for readers that do not divide:
 	 * offset_ns -+ (bound_ns + 2), and in 2^-64 drift_ppb -+ growth_ppb,
 	 * rounded outwards */

@@ -266,7 +266,7 @@ static int64_t apart_ns(const struct clock_tsc *tsc)
 
 	for (int i = 0; i < CHECK_TRIES && least_ns > 0; i++) {
 		int64_t low_ns = clock_raw_ns() - tsc->error_ns;
-		uint64_t age = tsc_read() - tsc->base;
+		uint64_t age = (tsc_read() << tsc->shift) - tsc->base;
 		int64_t high_ns = clock_raw_ns() + tsc->error_ns;
 		int64_t at_ns = tsc->raw_ns + scaled(age, tsc->raw_mult);
 		int64_t miss_ns = at_ns < low_ns  ? low_ns - at_ns :
@@ -451,6 +451,21 @@ static int now_by_raw(struct rfsclock *clock, struct rfsclock_interval *now)
 	return now_slowly(clock, now);
 }
 
+/* Unshifted, a slow counter lies before the base of its line and comes here. So
+ * the usual counters do not pay for the shift. */
+static __attribute__((noinline)) int
+now_by_slow_tsc(struct rfsclock *clock, uint64_t cycles,
+		struct rfsclock_interval *now)
+{
+	const struct clockpage *page = SEQLOCK_GET(clock->page);
+	uint64_t seq = SEQLOCK_GET(clock->line_seq);
+
+	cycles <<= SEQLOCK_GET(page->tsc_shift) % 64;
+	if (read_line(page, seq, cycles, now) && still(clock, page))
+		return 0;
+	return now_by_raw(clock, now);
+}
+
 static inline __attribute__((always_inline)) int
 now_at_once(struct rfsclock *clock, struct rfsclock_interval *now)
 {
@@ -463,7 +478,7 @@ now_at_once(struct rfsclock *clock, struct rfsclock_interval *now)
 
 	if (read_line(page, seq, cycles, now) && still(clock, page))
 		return 0;
-	return now_by_raw(clock, now);
+	return now_by_slow_tsc(clock, cycles, now);
 }
 
 int rfsclock_now(struct rfsclock *clock, struct rfsclock_interval *now)
@@ -534,7 +549,7 @@ int rfsclock_wait_until_past(struct rfsclock *clock, int64_t ts_ns,
 static bool reads_tsc(struct rfsclock *clock, const struct clock_tsc *tsc)
 {
 	return atomic_load(&clock->line_seq) != NO_SEQ &&
-	       tsc_read() - tsc->base < tsc->life;
+	       (tsc_read() << tsc->shift) - tsc->base < tsc->life;
 }
 
 int rfsclock_status(struct rfsclock *clock, struct rfsclock_status *status)

@@ -14,11 +14,13 @@
 		"getsockopt", "sendto", "getrandom", "ioctl",                  \
 		"rt_sigprocmask", "getpid", "gettid", "tgkill"
 
-void calls_confine(bool steers)
+void calls_confine(const struct config *config)
 {
 	static const char *const all[] = {CALLS, NULL};
-	static const char *const steering[] = {CALLS, "adjtimex",
+	static const char *const adjtimex[] = {CALLS, "adjtimex",
 					       "clock_adjtime", NULL};
+	bool needed = config->time_sync.discipline_system_clock ||
+		      config->time_sync.reference == CONFIG_REFERENCE_SYSTEM;
 
-	confine_calls(steers ? steering : all);
+	confine_calls(needed ? adjtimex : all);
 }

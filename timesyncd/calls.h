@@ -2,9 +2,9 @@
 #ifndef RAFTFS_TIMESYNCD_CALLS_H
 #define RAFTFS_TIMESYNCD_CALLS_H
 
-#include <stdbool.h>
+#include "common/os/config.h"
 
-/* Have all others refused. steers: it turns the host's clock, too. */
-void calls_confine(bool steers);
+/* Have all others refused. adjtimex(2) stays if the configuration needs it. */
+void calls_confine(const struct config *config);
 
 #endif

@@ -101,6 +101,7 @@ void fastline_project(const struct tscline_point *point,
 	 * it, under the doubling. */
 	*tsc = (struct clock_tsc){
 		.base = point->base,
+		.shift = point->shift,
 		.life = (uint64_t)(((unsigned __int128)(uint64_t)left_ns
 				    << 64) /
 				   fastest),

@@ -56,6 +56,7 @@ static void reload(void *ctx, const struct config *config)
 		return; /* logged */
 	daemon->config = *config;
 	daemon_settings(&daemon->settings, &daemon->config);
+	references_gaps(daemon->references, &daemon->settings);
 	memset(daemon->settings.peer_drift_ppb, 0,
 	       sizeof(daemon->settings.peer_drift_ppb));
 	timesync_configure(daemon->timesync, &daemon->settings);

@@ -174,6 +174,8 @@ static void look_at_clocks(struct daemon *daemon)
 	finding = stamps_compare(&daemon->last, &now);
 	if (finding == STAMPS_WALL_STEPPED)
 		note_wall_step(daemon, &now);
+	if (finding == STAMPS_WALL_SLEWED)
+		stamps_note_slew(&now);
 	/* The first reading stands until the next suspend: many that are each
 	 * too short to be seen add up. */
 	if (finding != STAMPS_RAW_DISRUPTED)
@@ -245,6 +247,14 @@ static void host_timed_out(void *ctx, uint32_t peer)
 					.peer = peer };
 
 	step(daemon, &event);
+}
+
+static void host_slowed(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	references_gaps(daemon->references, &daemon->settings);
+	timesync_configure(daemon->timesync, &daemon->settings);
 }
 
 static void host_identify(void *ctx, struct ntp_identity *identity)
@@ -439,6 +449,7 @@ static enum rfs_err open_outside(struct daemon *daemon)
 		.ctx = daemon,
 		.replied = host_replied,
 		.timed_out = host_timed_out,
+		.slowed = host_slowed,
 	};
 	const struct ntpserve_host ntpserve = {
 		.ctx = daemon,
@@ -550,9 +561,7 @@ int loop_run(struct daemon *daemon, const struct node_key *key)
 			      daemon->last.slept_ns);
 		/* Alone it may run anywhere, even in a simulator. */
 		if (!daemon->alone)
-			calls_confine(
-				daemon->config.time_sync
-					.discipline_system_clock);
+			calls_confine(&daemon->config);
 		process_notify("READY=1\nSTATUS=unsynced, just started");
 		daemon->ready = true;
 		ev_run(daemon->loop, 0);

@@ -1,7 +1,9 @@
 /* NTP client and reader of the host's clock. */
 #include "timesyncd/references.h"
 
+#include <errno.h>
 #include <netinet/in.h>
+#include <openssl/evp.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,8 +20,8 @@
 #include "timesyncd/stamps.h"
 #include "timesyncd/udp.h"
 
-/* After a kiss of death: the gap doubles up to this, or is this at once. */
-#define GAP_MAX_NS (1024 * NS_PER_SEC)
+/* Half the round trip to an NTP server on another continent, and its own error. */
+#define UNSTATED_ERROR_NS (200 * NS_PER_MS)
 #define DATAGRAMS_PER_WAKEUP 16
 
 struct server {
@@ -37,7 +39,9 @@ struct server {
 	int64_t base_ns;
 	uint64_t nonce; /* 0: none awaited */
 	int64_t t1_ns;
-	int64_t gap_ns, not_before_ns; /* as the server wishes */
+	int64_t gap_ns;	 /* as the server wishes */
+	bool denied;	 /* it is never asked again */
+	bool complained; /* of it, in the log */
 	ev_timer timeout;
 	uint8_t stratum; /* 0: never heard */
 	uint32_t refid;
@@ -48,6 +52,7 @@ struct references {
 	struct references_host host;
 	struct server servers[CONFIG_SERVERS_MAX + 1];
 	uint32_t count;
+	uint32_t own_refid; /* 0: this node serves no NTP */
 };
 
 static void add_setting(struct timesync_config *settings, uint32_t id,
@@ -101,27 +106,63 @@ static void report(struct server *server,
 	references->host.replied(references->host.ctx, exchange);
 }
 
-static void back_off(struct server *server, int64_t gap_ns)
+/* RFC 5905, section 7.4. */
+static void slow_down(struct server *server, const struct ntp_packet *kiss)
 {
-	server->gap_ns = gap_ns < GAP_MAX_NS ? gap_ns : GAP_MAX_NS;
-	server->not_before_ns = clock_raw_ns() + server->gap_ns;
-	log_warn("NTP server %s asks for fewer requests: none for %lld s",
+	const struct references_host *host = &server->references->host;
+
+	end_exchange(server);
+	server->gap_ns = ntp_slower_gap_ns(kiss, server->gap_ns);
+	log_warn("NTP server %s asks for fewer requests: at most one in %lld s "
+		 "from now on",
 		 server->name, (long long)(server->gap_ns / NS_PER_SEC));
+	host->slowed(host->ctx);
+	host->timed_out(host->ctx, server->id);
 }
 
+static void give_up(struct server *server)
+{
+	server->nonce = 0;
+	server->denied = true;
+	log_warn("NTP server %s denies access: it is not asked until the next "
+		 "start; replace it in time_sync.servers",
+		 server->name);
+}
+
+static bool is_first_complaint(struct server *server)
+{
+	bool first = !server->complained;
+
+	server->complained = true;
+	return first;
+}
+
+/* RFC 5905, section 7.3. 0: OpenSSL offers no MD5. */
 static uint32_t refid_of(const struct sockaddr_storage *address)
 {
 	const struct sockaddr_in *in = (const void *)address;
 	const struct sockaddr_in6 *in6 = (const void *)address;
-	uint8_t hash[crypto_generichash_BYTES_MIN];
+	uint8_t hash[EVP_MAX_MD_SIZE];
 	uint32_t refid;
 
 	if (address->ss_family == AF_INET)
 		return ntohl(in->sin_addr.s_addr);
-	crypto_generichash(hash, sizeof(hash), (const uint8_t *)&in6->sin6_addr,
-			   sizeof(in6->sin6_addr), NULL, 0);
+	if (EVP_Digest(&in6->sin6_addr, sizeof(in6->sin6_addr), hash, NULL,
+		       EVP_md5(), NULL) != 1)
+		return 0;
 	memcpy(&refid, hash, sizeof(refid));
-	return refid;
+	return ntohl(refid);
+}
+
+static bool follows_us(struct server *server, const struct ntp_packet *answer)
+{
+	if (!ntp_is_loop(answer, server->references->own_refid))
+		return false;
+	if (is_first_complaint(server))
+		log_warn("NTP server %s takes its time from this node: its "
+			 "answers are ignored while it does",
+			 server->name);
+	return true;
 }
 
 static void take(struct server *server, const struct udp_datagram *datagram)
@@ -145,16 +186,17 @@ static void take(struct server *server, const struct udp_datagram *datagram)
 	switch (ntp_take(&answer, server->nonce, server->base_ns, now.wall_ns,
 			 &exchange)) {
 	case NTP_TAKEN:
+		if (follows_us(server, &answer))
+			break;
 		server->has_base = true;
 		server->stratum = answer.stratum;
-		server->refid = refid_of(&server->address);
 		report(server, &exchange);
 		break;
 	case NTP_TOO_OFTEN:
-		back_off(server, 2 * server->gap_ns);
+		slow_down(server, &answer);
 		break;
 	case NTP_UNWELCOME:
-		back_off(server, GAP_MAX_NS);
+		give_up(server);
 		break;
 	case NTP_UNUSABLE: /* as good as no answer: wait for the timeout */
 	case NTP_FOREIGN:
@@ -179,6 +221,24 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 
 /* -- the host's clock ------------------------------------------------------ */
 
+/* systemd-timesyncd sets maxerror and esterror to 0 whatever its error is. The
+ * kernel then adds 500 us to maxerror each second. */
+static int64_t system_error_ns(struct server *server, const struct timex *kernel)
+{
+	/* in us, and as of the kernel's last second */
+	int64_t error_ns = (int64_t)kernel->maxerror * NS_PER_US + 1500;
+	int64_t unslewed_ns = llabs(kernel->offset) *
+			      (kernel->status & STA_NANO ? 1 : NS_PER_US);
+
+	if (kernel->esterror != 0 || kernel->maxerror % 500 != 0)
+		return error_ns;
+	if (is_first_complaint(server))
+		log_notice("this host's time daemon states no error: assuming "
+			   "%d ms; chronyd or reference = ntp give a real bound",
+			   (int)(UNSTATED_ERROR_NS / NS_PER_MS));
+	return error_ns + unslewed_ns + UNSTATED_ERROR_NS;
+}
+
 /* The kernel's clock against raw, as one exchange without a network. False:
  * whoever keeps it says that it is not synchronised. */
 static bool read_system(struct server *server,
@@ -188,6 +248,9 @@ static bool read_system(struct server *server,
 	struct stamps now;
 	int state = adjtimex(&kernel);
 
+	if (state < 0 && is_first_complaint(server))
+		log_warn("reference = system: adjtimex: %s; following the other "
+			 "nodes", strerror(errno));
 	stamps_read(&now);
 	if (state < 0 || state == TIME_ERROR ||
 	    (kernel.status & STA_UNSYNC) != 0 || kernel.maxerror < 0 ||
@@ -207,8 +270,7 @@ static bool read_system(struct server *server,
 			.epoch = REFERENCE_EPOCH,
 			.asof_ns = now.wall_ns - server->base_ns,
 			.offset_ns = server->base_ns,
-			/* in us, and as of the kernel's last second */
-			.bound_ns = (int64_t)kernel.maxerror * 1000 + 1500,
+			.bound_ns = system_error_ns(server, &kernel),
 			.void_after_ns = INT64_MAX,
 			.stratum = 1,
 		},
@@ -224,8 +286,8 @@ static void ask_server(struct server *server)
 	struct ntp_packet question;
 	uint8_t data[NTP_BYTES];
 
-	if (clock_raw_ns() < server->not_before_ns)
-		return; /* kept waiting: the timeout says so */
+	if (server->denied)
+		return; /* the timeout ends the exchange */
 	do
 		randombytes_buf(&server->nonce, sizeof(server->nonce));
 	while (server->nonce == 0);
@@ -259,6 +321,18 @@ static struct server *server_by_id(struct references *references, uint32_t id)
 		if (references->servers[i].id == id)
 			return &references->servers[i];
 	return NULL;
+}
+
+void references_gaps(struct references *references,
+		     struct timesync_config *settings)
+{
+	for (uint32_t i = 0; i < settings->peer_count; i++) {
+		const struct server *server =
+			server_by_id(references, settings->peers[i]);
+
+		if (server != NULL && server->fd >= 0)
+			settings->peer_gap_ns[i] = server->gap_ns;
+	}
 }
 
 void references_ask(struct references *references, uint32_t id,
@@ -320,6 +394,7 @@ static enum rfs_err add_server(struct references *references, uint32_t id,
 		log_error("NTP server: %s is not an address", address);
 		return RFS_ERR_INVALID;
 	}
+	server->refid = refid_of(&server->address);
 	/* Any port: the kernel's choice is one thing more to guess. */
 	server->fd = udp_open(server->address.ss_family == AF_INET6 ?
 				      "::" :
@@ -331,6 +406,18 @@ static enum rfs_err add_server(struct references *references, uint32_t id,
 	server->readable.data = server;
 	ev_io_start(references->loop, &server->readable);
 	return RFS_ERR_OK;
+}
+
+static uint32_t own_refid(const struct config *config)
+{
+	uint16_t port = config->time_sync.serve_ntp;
+	struct sockaddr_storage address;
+	socklen_t bytes;
+
+	if (port == 0 ||
+	    !address_parse(config_self(config)->address, port, &address, &bytes))
+		return 0;
+	return refid_of(&address);
 }
 
 struct references *references_new(struct ev_loop *loop,
@@ -350,6 +437,7 @@ struct references *references_new(struct ev_loop *loop,
 		add(references, REFERENCE_SYSTEM_ID)->name = "system";
 	if (config->time_sync.reference != CONFIG_REFERENCE_NTP)
 		return references;
+	references->own_refid = own_refid(config);
 	for (uint32_t i = 0; i < servers->count; i++) {
 		if (add_server(references, REFERENCE_SERVER_ID(i + 1),
 			       servers->list[i].address,

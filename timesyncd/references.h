@@ -22,6 +22,8 @@ struct references_host {
 	/* As of struct peers_host. Never called from within references_ask(). */
 	void (*replied)(void *ctx, const struct timesync_exchange *exchange);
 	void (*timed_out)(void *ctx, uint32_t id);
+	/* A server wants fewer requests: see references_gaps(). */
+	void (*slowed)(void *ctx);
 };
 
 /* Append the references of a configuration to the core's peers. */
@@ -36,6 +38,10 @@ struct references *references_new(struct ev_loop *loop,
 				  const struct config *config,
 				  const struct references_host *host);
 void references_free(struct references *references); /* may be NULL */
+
+/* Put the gaps that servers have asked for into the settings. */
+void references_gaps(struct references *references,
+		     struct timesync_config *settings);
 
 /* Begin one exchange; exactly one of replied and timed_out follows. */
 void references_ask(struct references *references, uint32_t id,

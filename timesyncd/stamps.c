@@ -4,8 +4,12 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 
-/* NTP daemons slew by up to 500 ppm; twice that is nobody's. */
+/* Kernel stamps are used up to this slew: twice the limit of ntpd. */
 #define SLEW_MAX_PPB 1000000
+/* The most that adjtimex(2) allows: 10 % by the tick, and the frequency. */
+#define SLEW_FAST_PPB 101000000
+/* Close readings cannot show a fast slew, so one is remembered this long. */
+#define SLEW_MEMORY_NS NS_PER_SEC
 /* Two cross-readings may each have been interrupted for this long. */
 #define READING_SLACK_NS (200 * NS_PER_US)
 /* Boot time and raw differ by slewing only; a raw clock that jumps, as after a
@@ -15,6 +19,12 @@
 
 /* Of the process, as the clock is. */
 static bool disbelieved;
+static int64_t slewed_until_raw_ns;
+
+void stamps_note_slew(const struct stamps *now)
+{
+	slewed_until_raw_ns = now->raw_ns + SLEW_MEMORY_NS;
+}
 
 void stamps_believe(bool believed)
 {
@@ -62,19 +72,25 @@ enum stamps_finding stamps_compare(const struct stamps *last,
 				   const struct stamps *now)
 {
 	int64_t raw_ns = now->raw_ns - last->raw_ns;
+	int64_t boot_ns = now->boot_ns - last->boot_ns;
+	int64_t wall_ns = now->wall_ns - last->wall_ns;
+	int64_t jump_ns = JUMP_MIN_NS;
 	int64_t slack_ns = READING_SLACK_NS +
 			   (now->raw_after_ns - now->raw_ns) +
 			   (last->raw_after_ns - last->raw_ns);
 
 	if (now->slept_ns - last->slept_ns > CLOCK_SLEEP_UNSEEN_NS)
 		return STAMPS_RAW_DISRUPTED;
-	if (raw_ns < 0 || came_apart_ns(now->boot_ns - last->boot_ns, raw_ns,
-					slack_ns + JUMP_MIN_NS) > 0)
+	/* Without the time slept, a fast slew cannot be told from a suspend. */
+	if (now->slept_ns != 0)
+		jump_ns += units_scale_ppb(raw_ns, SLEW_FAST_PPB);
+	if (raw_ns < 0 || came_apart_ns(boot_ns, raw_ns, slack_ns + jump_ns) > 0)
 		return STAMPS_RAW_DISRUPTED;
-	if (!disbelieved &&
-	    came_apart_ns(now->wall_ns - last->wall_ns, raw_ns, slack_ns) > 0)
-		return STAMPS_WALL_STEPPED;
-	return STAMPS_FINE;
+	if (disbelieved || came_apart_ns(wall_ns, raw_ns, slack_ns) == 0)
+		return STAMPS_FINE;
+	/* A slew moves boot time too, a step does not. */
+	return magnitude(wall_ns - boot_ns) > slack_ns ? STAMPS_WALL_STEPPED
+						       : STAMPS_WALL_SLEWED;
 }
 
 /* How long ago by the wall clock; negative: not to be believed. */
@@ -84,6 +100,7 @@ static int64_t believed_age_ns(const struct stamps *last,
 	int64_t age_ns = now->wall_ns - wall_stamp_ns;
 
 	if (disbelieved || wall_stamp_ns == 0 || age_ns > STAMP_AGE_MAX_NS ||
+	    now->raw_ns < slewed_until_raw_ns ||
 	    stamps_compare(last, now) != STAMPS_FINE)
 		return -1;
 	return age_ns;

@@ -42,10 +42,14 @@ void stamps_believe(bool believed);
 enum stamps_finding {
 	STAMPS_FINE,
 	STAMPS_WALL_STEPPED,  /* somebody set the wall clock; raw is as it was */
+	STAMPS_WALL_SLEWED,   /* too fast for kernel stamps; raw is as it was */
 	STAMPS_RAW_DISRUPTED, /* raw and boot time came apart: suspend or worse */
 };
 enum stamps_finding stamps_compare(const struct stamps *last,
 				   const struct stamps *now);
+
+/* After STAMPS_WALL_SLEWED: use no kernel stamps for a second. */
+void stamps_note_slew(const struct stamps *now);
 
 /* How finely raw can be read here: what one reading costs, at least 1. */
 int64_t stamps_precision_ns(void);

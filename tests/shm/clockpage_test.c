@@ -267,7 +267,7 @@ static void the_layout_is_what_the_manual_says(void **state)
 		HEAD(revoked), BODY(seq), BODY(quality), BODY(epoch),
 		BODY(asof_ns), BODY(offset_ns), BODY(bound_ns),
 		BODY(drift_ppb), BODY(growth_ppb), BODY(void_after_ns),
-		BODY(disruptions), BODY(low_ns), BODY(high_ns),
+		BODY(disruptions), BODY(tsc_shift), BODY(low_ns), BODY(high_ns),
 		BODY(low_mult), BODY(high_mult), BODY(part_delay_ns),
 		BODY(part_dispersion_ns), BODY(part_drift_ns),
 		BODY(part_unslewed_ns), BODY(tsc_base), BODY(tsc_life),

@@ -379,6 +379,29 @@ static void a_line_over_the_tsc_is_read_once_it_agrees(void **state)
 	assert_true(by_tsc(f));
 }
 
+static void the_line_of_a_slow_counter_is_read(void **state)
+{
+	struct fixture *f = *state;
+	struct clock_sample sample = synced_sample();
+	struct rfsclock_interval now;
+
+	sample.tsc = measured_line(&sample);
+	if (sample.tsc.life == 0)
+		skip();
+	sample.tsc.shift = 2;
+	sample.tsc.base *= 4;
+	sample.tsc.life *= 4;
+	sample.tsc.mult /= 4;
+	sample.tsc.raw_mult /= 4;
+	sample.tsc.half_ns = NS_PER_SEC; /* tells it from a reading by raw */
+	clockpage_write(f->page, &sample);
+	assert_right(f);
+	assert_int_equal(rfsclock_now(f->clock, &now), 0);
+	/* On a busy host the line may be too old to be used. */
+	if (by_tsc(f))
+		assert_true(now.latest_ns - now.earliest_ns >= 2 * NS_PER_SEC);
+}
+
 static void a_line_that_disagrees_with_raw_is_not_read(void **state)
 {
 	struct fixture *f = *state;
@@ -554,6 +577,7 @@ int main(void)
 		ON_PAGE(a_line_over_the_tsc_is_read_once_it_agrees),
 		ON_PAGE(a_line_that_disagrees_with_raw_is_not_read),
 		ON_PAGE(a_line_is_not_read_beyond_its_life),
+		ON_PAGE(the_line_of_a_slow_counter_is_read),
 		ON_PAGE(a_counter_that_went_back_is_not_read),
 		ON_PAGE(a_page_of_another_raw_clock_says_nothing),
 		ON_PAGE(a_sample_that_lost_its_bound_is_not_read_by_its_number),

@@ -7,6 +7,9 @@
     ntp.py mode HOST MODE      whether a packet of that mode is answered
     ntp.py serve ADDRESS PORT OFFSET
                                serve the wall clock plus OFFSET, stratum 3
+    ntp.py odd ADDRESS PORT RATE|DENY|RSTR|LOOP
+                               answer the first question with that kiss of death,
+                               or all as a client of the asker; print a line for each
 """
 import socket
 import struct
@@ -75,6 +78,22 @@ def serve(address, port, offset):
                            now, origin, now, stamp(time.time() + offset)), who)
 
 
+def serve_oddly(address, port, kind):
+    s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    s.bind((address, port))
+    stratum, refid = 0, kind.encode()
+    while True:
+        data, who = s.recvfrom(512)
+        print(who, flush=True)
+        if kind == "LOOP":
+            stratum, refid = 3, socket.inet_aton(who[0])
+        now = stamp(time.time())
+        s.sendto(HEAD.pack(4 << 3 | 4, stratum, 0, -20, 1, 1,
+                           int.from_bytes(refid, "big"), now,
+                           HEAD.unpack(data[:48])[10], now, now), who)
+        stratum = 3
+
+
 if sys.argv[1] == "query":
     print(*query(sys.argv[2]))
 elif sys.argv[1] == "flood":
@@ -83,3 +102,5 @@ elif sys.argv[1] == "mode":
     print("answered" if ask(sys.argv[2], int(sys.argv[3])) else "silence")
 elif sys.argv[1] == "serve":
     serve(sys.argv[2], int(sys.argv[3]), float(sys.argv[4]))
+elif sys.argv[1] == "odd":
+    serve_oddly(sys.argv[2], int(sys.argv[3]), sys.argv[4])

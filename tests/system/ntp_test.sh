@@ -149,6 +149,32 @@ for n in 1 2; do
 done
 stop_pids
 
+# -- kisses of death, and a server that follows its client ---------------------
+port=2000
+listens() { in_node 3 ss -Hlun "sport = $port" | grep -q .; }
+for kind in RATE DENY RSTR LOOP; do
+	port=$((port + 1))
+	(exec nsenter --net="/run/netns/$NS-n3" python3 "$NTP" odd \
+		10.77.7.3 $port $kind) >"$W/$kind" &
+	pids+=($!)
+	wait_until 10 listens
+done
+configure 1 "reference = ntp
+	servers = \"$(echo 10.77.7.3:200{1..4})\"
+	timeout = 10s
+	serve_ntp = 123"
+began=$SECONDS
+start_alone 1
+asked() { [ "$(wc -l <"$W/$1")" -ge "$2" ]; } # kind count
+wait_until 30 asked RATE 4 && [ $((SECONDS - began)) -ge 12 ] &&
+	grep -q 'at most one in 4 s' "$W/n1/log"
+ok "after RATE all further requests are slower" $?
+! asked DENY 2 && ! asked RSTR 2 && grep -q 'denies access' "$W/n1/log"
+ok "after DENY and RSTR there are none" $?
+grep -q 'takes its time from this node' "$W/n1/log"
+ok "a loop is named" $?
+stop_pids
+
 # -- the host's clock: what the kernel says of it decides ----------------------
 configure 1 'reference = "system"
 	serve_ntp = 123'

@@ -66,6 +66,14 @@ echo 2000 >"$W/n2.kernel"
 wait_until 40 clock 2 'p["system"]["truechimer"]'
 ok "and it is one again when something keeps it" $?
 
+# What systemd-timesyncd tells the kernel.
+stop 3
+echo 0 >"$W/n3.kernel"
+start 3
+wait_until 40 grep -q 'states no error' "$W/n3/log" &&
+	wait_until 40 clock 3 'c["quality"] == "SYNCED" and c["bound_ns"] > 300000'
+ok "a maxerror of 0 is not believed" $?
+
 # n3 comes back with a clock that is 50 ms off and says 0.1 ms. Behind, so that
 # the kernel's real stamps are in its future and not used.
 stop 3

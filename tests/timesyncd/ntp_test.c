@@ -204,6 +204,18 @@ static void wrong_answers_are_not_taken(void **state)
 			 NTP_UNWELCOME);
 }
 
+static void a_kiss_lengthens_the_gap_within_limits(void **state)
+{
+	struct ntp_packet kiss = { .poll = -128 };
+
+	(void)state;
+	assert_int_equal(ntp_slower_gap_ns(&kiss, 2 * NS_PER_SEC), 4 * NS_PER_SEC);
+	kiss.poll = 6;
+	assert_int_equal(ntp_slower_gap_ns(&kiss, NS_PER_SEC), 64 * NS_PER_SEC);
+	kiss.poll = 127;
+	assert_int_equal(ntp_slower_gap_ns(&kiss, NS_PER_SEC), 1024 * NS_PER_SEC);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -216,6 +228,7 @@ int main(void)
 		cmocka_unit_test(only_clients_are_answered),
 		cmocka_unit_test(an_answer_is_an_exchange_with_utc),
 		cmocka_unit_test(wrong_answers_are_not_taken),
+		cmocka_unit_test(a_kiss_lengthens_the_gap_within_limits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

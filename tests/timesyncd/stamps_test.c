@@ -152,6 +152,27 @@ static void real_clocks_agree_with_themselves(void **state)
 	assert_true(stamps_precision_ns() >= 1);
 }
 
+static void a_fast_slew_is_no_suspend_and_no_step(void **state)
+{
+	static const int64_t ppms[] = { 50000, -50000, 83333, -83333 };
+	struct stamps last = reading(NS_PER_SEC, 0, 0), now;
+	int64_t raw_ns;
+
+	(void)state;
+	last.slept_ns = 1;
+	for (size_t i = 0; i < 4; i++) {
+		now = reading(2 * NS_PER_SEC, ppms[i] * 1000, ppms[i] * 1000);
+		now.slept_ns = 1;
+		assert_int_equal(stamps_compare(&last, &now), STAMPS_WALL_SLEWED);
+		now.slept_ns += NS_PER_MS;
+		assert_int_equal(stamps_compare(&last, &now),
+				 STAMPS_RAW_DISRUPTED);
+	}
+	stamps_note_slew(&last);
+	assert_false(stamps_arrival(&last, &last, last.wall_ns - 9, &raw_ns));
+	assert_true(stamps_arrival(&now, &now, now.wall_ns - 9, &raw_ns));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -165,6 +186,7 @@ int main(void)
 		cmocka_unit_test(setting_the_date_is_not_a_disruption),
 		cmocka_unit_test(slewing_is_fine),
 		cmocka_unit_test(real_clocks_agree_with_themselves),
+		cmocka_unit_test(a_fast_slew_is_no_suspend_and_no_step),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -33,7 +33,7 @@ static struct tscline_reading read_at(struct prng *prng, uint64_t cycles,
 static void assert_contains(const struct tscline_point *point, uint64_t cycles,
 			    uint64_t mult)
 {
-	uint64_t age = cycles - point->base;
+	uint64_t age = (cycles << point->shift) - point->base;
 	__int128 truth = (__int128)raw_at(cycles, mult) - point->raw_ns;
 	__int128 low = ((unsigned __int128)age *
 			(point->rate - point->rate_error) >> 64) -
@@ -172,6 +172,27 @@ static void an_interrupted_reading_is_left_out(void **state)
 	assert_int_equal(tscline_at(&line, &reading, &point), RFS_ERR_BUSY);
 }
 
+static void a_counter_below_1_ghz_has_a_line(void **state)
+{
+	(void)state;
+	for (uint64_t mhz = 100; mhz <= 1300; mhz += 50) {
+		const uint64_t mult = (UINT64_C(1000) << SHIFT) / mhz;
+		struct tscline line = { 0 };
+		struct tscline_reading reading;
+		struct tscline_point point;
+		struct prng prng;
+		uint64_t cycles = 1000000;
+
+		prng_seed(&prng, mhz);
+		for (int i = 0; i < 10; i++, cycles += mhz * 1000000) {
+			reading = read_at(&prng, cycles, mult);
+			assert_true(tscline_add(&line, &reading));
+		}
+		assert_int_equal(tscline_at(&line, &reading, &point), RFS_ERR_OK);
+		assert_contains(&point, cycles, mult);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -180,6 +201,7 @@ int main(void)
 		cmocka_unit_test(another_rate_breaks_the_line),
 		cmocka_unit_test(a_counter_that_went_back_breaks_the_line),
 		cmocka_unit_test(an_interrupted_reading_is_left_out),
+		cmocka_unit_test(a_counter_below_1_ghz_has_a_line),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,6 +12,8 @@
 	((uint32_t)(a) << 24 | (uint32_t)(b) << 16 | (uint32_t)(c) << 8 | (d))
 /* Worse servers are as good as none (MAXDIST of the RFC is 1.5 s). */
 #define ROOT_DISTANCE_MAX_NS NS_PER_SEC
+/* log2 seconds; a forged kiss cannot silence a server for longer. */
+#define POLL_MAX 10
 
 /* -- the wire: big-endian -------------------------------------------------- */
 
@@ -182,6 +184,23 @@ void ntp_question(uint64_t nonce, struct ntp_packet *question)
 		.mode = NTP_MODE_CLIENT,
 		.transmit = nonce,
 	};
+}
+
+int64_t ntp_slower_gap_ns(const struct ntp_packet *kiss, int64_t gap_ns)
+{
+	int poll = 0;
+
+	while (poll < POLL_MAX &&
+	       (poll < kiss->poll || NS_PER_SEC << poll < 2 * gap_ns))
+		poll++;
+	return NS_PER_SEC << poll;
+}
+
+/* At stratum 1 the id names a kind of clock, not a host. */
+bool ntp_is_loop(const struct ntp_packet *answer, uint32_t own_refid)
+{
+	return own_refid != 0 && answer->stratum > 1 &&
+	       answer->refid == own_refid;
 }
 
 static enum ntp_verdict kiss(uint32_t code)

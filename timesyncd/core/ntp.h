@@ -81,4 +81,11 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 			  int64_t base_ns, int64_t near_ns,
 			  struct timesync_exchange *exchange);
 
+/* The least time between requests after a kiss of death RATE: twice gap_ns, or
+ * the poll interval in the kiss if that is longer; 1024 s at most. */
+int64_t ntp_slower_gap_ns(const struct ntp_packet *kiss, int64_t gap_ns);
+
+/* Does the server follow the host with this reference id? False for id 0. */
+bool ntp_is_loop(const struct ntp_packet *answer, uint32_t own_refid);
+
 #endif

@@ -7,6 +7,8 @@
 #define BASELINE_MIN_NS NS_PER_SEC
 /* A reading interrupted for longer than this tells too little. */
 #define WIDTH_MAX_CYCLES 20000u
+/* For counters from 80 MHz on. */
+#define SHIFT_MAX 4u
 
 void tscline_reset(struct tscline *line)
 {
@@ -25,6 +27,16 @@ static bool breaks(struct tscline *line, const struct tscline_reading *reading)
 static uint64_t rate_of(int64_t ns, uint64_t cycles)
 {
 	return (uint64_t)(((unsigned __int128)(uint64_t)ns << 64) / cycles);
+}
+
+/* Leaves a quarter for the drift that is added to the rate later. */
+static uint32_t shift_for(int64_t ns, uint64_t cycles)
+{
+	uint32_t shift = 0;
+
+	while (shift < SHIFT_MAX && cycles << shift < (uint64_t)(ns + ns / 4))
+		shift++;
+	return shift;
 }
 
 bool tscline_add(struct tscline *line, const struct tscline_reading *reading)
@@ -47,11 +59,15 @@ bool tscline_add(struct tscline *line, const struct tscline_reading *reading)
 	uint64_t least = reading->before - first->after;
 	uint64_t most = reading->after - first->before;
 
-	/* raw is cut to whole nanoseconds, both times. A counter slower than
-	 * 1 GHz does not fit, and is none of today's. */
-	if ((uint64_t)elapsed_ns + 1 >= least)
-		return breaks(line, reading);
+	if (!line->known)
+		line->shift = shift_for(elapsed_ns, least);
+	least <<= line->shift;
+	most <<= line->shift;
+	/* A counter that was always too slow has no line that could break. */
+	if (shift_for(elapsed_ns - elapsed_ns / 8, least) > 0)
+		return !line->known || breaks(line, reading);
 
+	/* raw is cut to whole nanoseconds, both times. */
 	uint64_t low = rate_of(elapsed_ns - 1, most);
 	uint64_t high = rate_of(elapsed_ns + 1, least) + 1;
 
@@ -75,6 +91,7 @@ enum rfs_err tscline_at(const struct tscline *line,
 
 	if (!line->known || width > WIDTH_MAX_CYCLES)
 		return RFS_ERR_BUSY;
+	width <<= line->shift;
 
 	/* raw was read up to `width` after base, and then cut. */
 	int64_t width_ns = 1 + (int64_t)((unsigned __int128)width *
@@ -82,7 +99,8 @@ enum rfs_err tscline_at(const struct tscline *line,
 					 64);
 
 	*point = (struct tscline_point){
-		.base = reading->before,
+		.base = reading->before << line->shift,
+		.shift = line->shift,
 		.raw_ns = reading->raw_ns - width_ns / 2,
 		.error_ns = width_ns / 2 + 2,
 		.rate = line->rate_low +

@@ -23,12 +23,14 @@ struct tscline_reading {
 	int64_t raw_ns;
 };
 
-/* Rates are nanoseconds a cycle, in 2^-64. */
+/* Rates are nanoseconds a cycle, in 2^-64. That needs more than one cycle in a
+ * nanosecond, so the cycles of a slow counter are multiplied by 2^shift. */
 struct tscline {
 	bool has_first;
 	struct tscline_reading first;
 	bool known; /* the rates below */
 	uint64_t rate_low, rate_high;
+	uint32_t shift;
 	uint32_t breaks; /* of the line, so far */
 };
 
@@ -39,6 +41,7 @@ struct tscline_point {
 	int64_t raw_ns;
 	int64_t error_ns;
 	uint64_t rate, rate_error;
+	uint32_t shift; /* base and rates count readings << shift */
 };
 
 /* Forget everything but the count of breaks. */
