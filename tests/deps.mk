@@ -9,9 +9,11 @@ BPF_DEPS   := clang llvm libbpf-dev linux-libc-dev bpftool
 RUN_DEPS   := $(filter-out libcmocka-dev,$(BUILD_DEPS)) fuse3 procps
 CHECK_DEPS := git clang clang-format clang-tidy mypy pyflakes3 cppcheck shellcheck mandoc python3 iproute2 \
 	nftables util-linux libc6-dev e2fsprogs xz-utils openssl acl libcap2-bin rsync \
-	python3-grpcio python3-protobuf protobuf-compiler
+	python3-grpcio python3-protobuf protobuf-compiler strace
 # besides, for `make package`
 PACKAGE_DEPS := debhelper dpkg-dev fakeroot lintian
 # besides, for `make fuzz` and `make check-full`
 FUZZ_DEPS  := clang libclang-rt-14-dev
+# besides, for `make check-arm64`
+ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio
 ALL_DEPS   := $(sort $(BUILD_DEPS) $(BPF_DEPS) $(RUN_DEPS) $(CHECK_DEPS))

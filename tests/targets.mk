@@ -6,6 +6,7 @@ help:
 	@echo '                files, with a tour; stays up (ONCE=1: tour, exit)'
 	@echo 'make check      all tests of a commit; last line counts them'
 	@echo 'make check-full check, and ThreadSanitizer, more seeds, fuzzing'
+	@echo 'make check-arm64  a cross build, tested under emulation'
 	@echo 'make unit sim system pure tidy lint    parts of check'
 	@echo 'make format                             for new C files'
 	@echo 'make sim SEEDS=N                       more of the simulator'
@@ -38,6 +39,11 @@ check: deps
 
 check-full: deps
 	@B=$B SEEDS='$(SEEDS)' FULL=1 bash tests/check.sh
+
+.PHONY: check-arm64
+check-arm64:
+	@sh tests/deps.sh $(BUILD_DEPS) $(ARM64_DEPS)
+	@B=$B bash tests/arm64/run.sh $(filter %-dev,$(BUILD_DEPS))
 
 tidy:
 	@python3 tests/tidy.py

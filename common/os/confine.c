@@ -126,6 +126,11 @@ void confine_files(const char *const *dirs)
 		log_notice("files are not confined: %s", foreign_code());
 		return;
 	}
+	if (version == 1) {
+		log_notice("files are not confined: Landlock before Linux 5.19 "
+			   "forbids renames between directories");
+		return;
+	}
 	if (version > 0) {
 		rules.handled_access_fs = handled_rights(version);
 		ruleset = (int)syscall(SYS_landlock_create_ruleset, &rules,
@@ -185,12 +190,39 @@ static int allow_call(scmp_filter_ctx filter, int call)
 	return seccomp_rule_add(filter, SCMP_ACT_ALLOW, call, 0);
 }
 
+/* arm64 and later architectures lack the old calls; the C library uses these.
+ * Each may be replaced again by a later row. */
+static const struct {
+	const char *old;
+	const char *successor;
+} successors[] = {
+	{"access", "faccessat"},
+	{"chmod", "fchmodat"},
+	{"epoll_wait", "epoll_pwait"},
+	{"mkdir", "mkdirat"},
+	{"poll", "ppoll"},
+	{"rename", "renameat"},
+	{"renameat", "renameat2"},
+	{"symlink", "symlinkat"},
+	{"unlink", "unlinkat"},
+};
+
+const char *confine_call_on(uint32_t arch, const char *name)
+{
+	for (size_t i = 0; i < sizeof(successors) / sizeof(*successors); i++)
+		if (strcmp(name, successors[i].old) == 0 &&
+		    seccomp_syscall_resolve_name_arch(arch, name) < 0)
+			name = successors[i].successor;
+	return name;
+}
+
 /* 0, or a negative errno. */
 static int add_rules(scmp_filter_ctx filter, const char *const *calls,
 		     unsigned int *count)
 {
 	for (; *calls != NULL; calls++) {
-		int call = seccomp_syscall_resolve_name(*calls);
+		int call = seccomp_syscall_resolve_name(
+			confine_call_on(SCMP_ARCH_NATIVE, *calls));
 		int result;
 
 		if (call == __NR_SCMP_ERROR) {

@@ -10,6 +10,7 @@
 #define RAFTFS_COMMON_OS_CONFINE_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 /* From now on only what lies below these directories can be made, changed and
  * opened, and what lies below /dev, /etc, /proc and /sys be read; descriptors
@@ -26,11 +27,14 @@ void confine_files(const char *const *dirs);
  * socket(2) is limited to unix, IPv4 and IPv6, and no memory can be made
  * executable.
  *
- *   calls  names as the kernel has them, ended by NULL; one that this
- *	    architecture has not is passed over
+ *   calls  names as on x86-64, ended by NULL; see confine_call_on()
  *
  * By seccomp. Needs no_new_privs. */
 void confine_calls(const char *const *calls);
+
+/* The call that does the work of `name` on an architecture (SCMP_ARCH_*):
+ * "mkdirat" for "mkdir" on arm64. */
+const char *confine_call_on(uint32_t arch, const char *name);
 
 /* The limits in force, for the status: "35 system calls; files by landlock 7".
  * It also names parts that are off. Never NULL. */

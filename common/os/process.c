@@ -29,8 +29,8 @@
 #define READY_WAIT_MS 1000
 #define SLICE_NS      100000 /* the shortest there is */
 
-/* A READY=1 lost to a full queue would never be said again: wait for room. */
-static void deliver(int fd, const char *state)
+/* Only READY=1 waits for room in a full queue. */
+static bool deliver(int fd, const char *state)
 {
 	struct pollfd room = { .fd = fd, .events = POLLOUT };
 	size_t length = strlen(state);
@@ -42,9 +42,24 @@ static void deliver(int fd, const char *state)
 		if (errno != EAGAIN || !patient ||
 		    poll(&room, 1, READY_WAIT_MS) <= 0) {
 			log_debug("notify: not delivered: %s", state);
-			return;
+			return false;
 		}
 	}
+	return true;
+}
+
+/* If the wait was in vain, READY=1 follows the next message that gets through. */
+static void deliver_with_ready(int fd, const char *state)
+{
+	static _Atomic bool ready_owed;
+	bool delivered = deliver(fd, state);
+
+	if (strstr(state, "READY=1") != NULL)
+		ready_owed = !delivered;
+	else if (strstr(state, "STOPPING=1") != NULL)
+		ready_owed = false;
+	else if (delivered && ready_owed)
+		ready_owed = !deliver(fd, "READY=1");
 }
 
 void process_notify(const char *state)
@@ -68,7 +83,7 @@ void process_notify(const char *state)
 	if (connect(fd, (struct sockaddr *)&to,
 		    (socklen_t)(offsetof(struct sockaddr_un, sun_path) +
 				length)) == 0)
-		deliver(fd, state);
+		deliver_with_ready(fd, state);
 	else
 		log_debug("notify %s: %s", path, strerror(errno));
 	close(fd);

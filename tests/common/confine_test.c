@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <seccomp.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -218,6 +219,19 @@ static void the_text_says_what_is_off(void **state)
 	assert_string_equal(confine_text(), "system calls: off; files: off");
 }
 
+static void old_calls_are_replaced_only_where_they_are_missing(void **state)
+{
+	(void)state;
+	assert_string_equal(confine_call_on(SCMP_ARCH_X86_64, "mkdir"),
+			    "mkdir");
+	assert_string_equal(confine_call_on(SCMP_ARCH_AARCH64, "epoll_wait"),
+			    "epoll_pwait");
+	assert_string_equal(confine_call_on(SCMP_ARCH_AARCH64, "rename"),
+			    "renameat");
+	assert_string_equal(confine_call_on(SCMP_ARCH_RISCV64, "rename"),
+			    "renameat2");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -231,6 +245,8 @@ int main(void)
 		cmocka_unit_test(
 			nothing_is_confined_beside_a_preloaded_library),
 		cmocka_unit_test(only_what_lies_below_is_opened_and_changed),
+		cmocka_unit_test(
+			old_calls_are_replaced_only_where_they_are_missing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

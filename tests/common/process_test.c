@@ -111,6 +111,17 @@ static void a_full_queue_does_not_block(void **state)
 	setenv("NOTIFY_SOCKET", un.sun_path, 1);
 	for (int i = 0; i < 10000; i++)
 		process_notify("WATCHDOG=1");
+
+	/* Not for ever even with READY=1, which is sent later instead. */
+	char text[16];
+
+	process_notify("READY=1");
+	while (recv(fd, text, sizeof(text), MSG_DONTWAIT) > 0)
+		continue;
+	process_notify("WATCHDOG=1");
+	assert_int_equal(recv(fd, text, sizeof(text), MSG_DONTWAIT), 10);
+	assert_int_equal(recv(fd, text, sizeof(text), MSG_DONTWAIT), 7);
+	assert_memory_equal(text, "READY=1", 7);
 	close(fd);
 }
 
