@@ -176,7 +176,11 @@ enum rfs_err page_create_file(const char *path, uint32_t magic,
 	}
 	/* fchmod, not the mode of open(): the umask of a daemon is 077. The
 	 * owner keeps w so that the next generation can mark this one. */
-	if (ftruncate(fd, PAGE_BYTES) != 0 || fchmod(fd, 0644) != 0)
+	if (fchmod(fd, 0644) != 0)
+		goto discard;
+	/* On a full file system, a store into a hole would raise SIGBUS. */
+	errno = posix_fallocate(fd, 0, PAGE_BYTES);
+	if (errno != 0)
 		goto discard;
 	mapped = map_shared(fd, PROT_READ | PROT_WRITE, PAGE_BYTES);
 	if (mapped == NULL)

@@ -91,6 +91,7 @@ static bool load(const char *path, struct config *config)
 static enum rfs_err give_to_user(const struct config *config, const char *path)
 {
 	const struct passwd *user;
+	struct stat st;
 
 	if (geteuid() != 0 || config->supervisor.user[0] == '\0')
 		return RFS_ERR_OK;
@@ -100,12 +101,20 @@ static enum rfs_err give_to_user(const struct config *config, const char *path)
 			  config->supervisor.user);
 		return RFS_ERR_NOENT;
 	}
-	if (chown(path, user->pw_uid, user->pw_gid) != 0) {
-		log_errno("%s: cannot change its owner to %s", path,
-			  user->pw_name);
-		return RFS_ERR_IO;
-	}
-	return RFS_ERR_OK;
+	if (chown(path, user->pw_uid, user->pw_gid) == 0)
+		return RFS_ERR_OK;
+	int why = errno;
+
+	/* A key on a read-only file system may have its owner already. */
+	if (stat(path, &st) == 0 && st.st_uid == user->pw_uid && why != EINVAL)
+		return RFS_ERR_OK;
+	log_error("%s: cannot change its owner to %s: %s; %s, or set "
+		  "supervisor.user = \"\"",
+		  path, user->pw_name,
+		  why == EINVAL ? "this user namespace does not map that user"
+				: strerror(why),
+		  why == EINVAL ? "map it" : "change it beforehand");
+	return RFS_ERR_IO;
 }
 
 static enum rfs_err prepare_dir(const struct config *config, const char *path,
@@ -163,6 +172,8 @@ static int run(const struct config *config, bool background)
 	int lock_fd; /* of the data directory: held until the process ends */
 	int status = EXIT_FAILURE;
 
+	if (!precheck_dirs(config))
+		return EXIT_FAILURE;
 	if (keys_load_own(config->key_file, config_self(config)->key,
 			  &key) != RFS_ERR_OK)
 		return EXIT_FAILURE;

@@ -1,8 +1,11 @@
 /* Faults that a start would find. */
 #include "supervisor/precheck.h"
 
+#include <errno.h>
+#include <libgen.h>
 #include <pwd.h>
 #include <stdio.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "common/os/clock.h"
@@ -79,12 +82,53 @@ static bool has_ports(const struct config *config)
 			      print_port);
 }
 
+/* Of a directory that does not exist yet, its nearest parent counts. NULL: no
+ * fault was found. */
+static const char *fault_of_dir(const char *path)
+{
+	char copy[CONFIG_PATH_MAX + 2];
+	char *dir = copy;
+	struct statvfs fs;
+
+	snprintf(copy, sizeof(copy), "%s/", path);
+	while (statvfs(dir, &fs) != 0) {
+		if (errno == ENOTDIR)
+			return "is not a directory";
+		if (errno != ENOENT || dir[1] == '\0')
+			return NULL;
+		dir = dirname(dir);
+	}
+	if (fs.f_flag & ST_RDONLY)
+		return "is on a read-only file system; mount a writable one "
+		       "there";
+	return NULL;
+}
+
+static bool has_dir(const struct config *config, const char *option,
+		    const char *path)
+{
+	const char *fault = fault_of_dir(path);
+
+	if (fault != NULL)
+		fprintf(stderr, "%s: %s: %s %s\n", config->path, option, path,
+			fault);
+	return fault == NULL;
+}
+
+bool precheck_dirs(const struct config *config)
+{
+	bool data = has_dir(config, "data_dir", config->data_dir);
+
+	return has_dir(config, "run_dir", config->run_dir) && data;
+}
+
 bool precheck(const struct config *config)
 {
 	bool real = has_real_keys(config);
 	/* Next to a sample key the key file cannot fit. */
 	bool own = !real || has_own_key(config);
 	bool user = has_user(config);
+	bool dirs = precheck_dirs(config);
 
-	return has_ports(config) && real && own && user;
+	return has_ports(config) && real && own && user && dirs;
 }

@@ -11,4 +11,7 @@
  * looked at while the node runs. Every fault is printed on stderr. */
 bool precheck(const struct config *config);
 
+/* A part of it: data_dir and run_dir can be written. */
+bool precheck_dirs(const struct config *config);
+
 #endif

@@ -27,10 +27,13 @@ help:
 deps:
 	@sh tests/deps.sh $(ALL_DEPS)
 
+.PHONY: deps-run
+deps-run:
+	@sh tests/deps.sh $(RUN_DEPS)
+
 # Sub-makes, because a package installed by deps may change what the Makefile
 # finds.
-run:
-	@sh tests/deps.sh $(RUN_DEPS)
+run: deps-run
 	@$(MAKE) --no-print-directory -j2 installable $B/tests/system/writer
 	@B=$B ONCE='$(ONCE)' bash contrib/tour.sh
 
@@ -88,7 +91,7 @@ lint-py:
 		$(wildcard contrib/*/*.py tests/*.py tests/*/*.py)
 
 lint-sh:
-	@shellcheck -x .ci/run $(wildcard tests/*.sh tests/*/*.sh contrib/*.sh)
+	@shellcheck -x .ci/run $(wildcard tests/*.sh tests/*/*.sh contrib/*.sh contrib/*/*.sh)
 
 lint-man:
 	@sh tests/lint-man.sh $(wildcard man/*.[0-9])

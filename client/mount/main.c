@@ -247,6 +247,17 @@ static int serve(struct fuse_session *session, const struct options *options)
 	return result < 0 ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
+/* libfuse would advise modprobe, which does not help in a container. */
+static bool has_device(void)
+{
+	if (access("/dev/fuse", F_OK) == 0)
+		return true;
+	fprintf(stderr,
+		"raftfs-mount: there is no /dev/fuse; run \"modprobe fuse\", or "
+		"start the container with --device /dev/fuse --cap-add SYS_ADMIN\n");
+	return false;
+}
+
 static int mount_and_serve(struct fuse_args *args,
 			   const struct options *options, struct mount *mount)
 {
@@ -263,7 +274,8 @@ static int mount_and_serve(struct fuse_args *args,
 	mount->hold.lost_ctx = mount;
 	if (fuse_set_signal_handlers(session) != 0)
 		goto destroy;
-	if (fuse_session_mount(session, options->mountpoint) != 0)
+	if (!has_device() ||
+	    fuse_session_mount(session, options->mountpoint) != 0)
 		goto handlers;
 	if (!requests_translate(session))
 		log_warn("out of memory: programs cannot use O_TMPFILE");
