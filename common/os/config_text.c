@@ -222,6 +222,17 @@ syntax(struct reader *r, const char *format, ...)
 	return TOKEN_BAD;
 }
 
+/* libconfuse counts too many lines for each comment, so it sees none. */
+static void erase_comment(struct reader *r, const char *end)
+{
+	for (; r->at < end; r->at++) {
+		if (*r->at == '\n')
+			r->place.line++;
+		else
+			*r->at = ' ';
+	}
+}
+
 /* Past blanks and comments; false when a comment never ends. */
 static bool skip_blanks(struct reader *r)
 {
@@ -229,7 +240,7 @@ static bool skip_blanks(struct reader *r)
 		const struct substitute *blank = find_substitute(r->at);
 
 		if (*r->at == '#' || (r->at[0] == '/' && r->at[1] == '/')) {
-			r->at += strcspn(r->at, "\n");
+			erase_comment(r, r->at + strcspn(r->at, "\n"));
 		} else if (r->at[0] == '/' && r->at[1] == '*') {
 			char *end = strstr(r->at + 2, "*/");
 
@@ -237,9 +248,8 @@ static bool skip_blanks(struct reader *r)
 				syntax(r, "comment is never closed");
 				return false;
 			}
-			for (; r->at < end + 1; r->at++)
-				r->place.line += *r->at == '\n';
-			continue;
+			erase_comment(r, end + 2);
+			r->at--; /* its last blank */
 		} else if (blank != NULL && blank->meant == ' ') {
 			replace(r->at, blank, false);
 		}

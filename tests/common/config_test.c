@@ -933,6 +933,14 @@ static void limits_of_users_fit_together(void **state)
 	assert_int_equal(c.storage.clients.total, 4096);
 }
 
+static void comments_do_not_shift_line_numbers(void **state)
+{
+	(void)state;
+	refuses(HEAD "# a\n// b\n/* c\n*/node n1 { # d\n address = 0.0.0.0\n}",
+		"a.conf:7: node \"n1\".address: must be an address peers can "
+		"reach");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -981,6 +989,7 @@ int main(void)
 		cmocka_unit_test(servers_that_cannot_be_are_refused),
 		cmocka_unit_test(the_sample_shows_the_defaults),
 		cmocka_unit_test(a_missing_file_is_an_io_error),
+		cmocka_unit_test(comments_do_not_shift_line_numbers),
 	};
 
 	keys_init();
