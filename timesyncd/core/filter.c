@@ -37,6 +37,7 @@ void filter_estimate_anew(struct filter *filter)
 	corridor_init(&filter->corridor, filter_drift_ppb(filter),
 		      filter->drift_known ? MEASURED_SPREAD_PPB :
 					    UNKNOWN_SPREAD_PPB);
+	filter->tracker.on = false;
 }
 
 /* i = 0 is the newest. */
@@ -91,6 +92,7 @@ static void measure(struct filter *filter, const struct exchange_sample *sample)
 			  sample->offset_ns + half_ns,
 			  sample->offset_ns - half_ns, FILTER_BURST_NS))
 		filter->surprised = true;
+	tracker_follow(&filter->tracker, &filter->corridor);
 }
 
 /* Both are proven, so their intersection is; the faster one estimates. */
@@ -149,10 +151,14 @@ bool filter_add(struct filter *filter, const struct exchange_sample *sample,
 
 int64_t filter_offset_at(const struct filter *filter, int64_t raw_ns)
 {
+	if (filter->tracker.on)
+		return tracker_offset_at(&filter->tracker, raw_ns);
 	return corridor_offset_at(&filter->corridor, raw_ns);
 }
 
 double filter_drift_ppb(const struct filter *filter)
 {
+	if (filter->tracker.on)
+		return tracker_drift_ppb(&filter->tracker);
 	return filter->corridor.drift_ppb;
 }

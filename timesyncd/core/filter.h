@@ -17,6 +17,7 @@
 #include "common/interval.h"
 #include "timesyncd/core/corridor.h"
 #include "timesyncd/core/exchange.h"
+#include "timesyncd/core/tracker.h"
 
 #define FILTER_HISTORY_MAX 64
 /* Samples closer than this to the one before belong to one burst. */
@@ -28,6 +29,7 @@ struct filter {
 	uint32_t count;
 	uint32_t next_index;
 	struct corridor corridor;
+	struct tracker tracker; /* refines the corridor on long queues */
 	bool drift_known; /* to a ppm or so: no longer a guess */
 	bool surprised;	  /* an exchange did not fit; the reader's to clear */
 };

@@ -1,0 +1,206 @@
+/* A bank of Kalman filters for one-sided noise. */
+#include "timesyncd/core/tracker.h"
+
+#include <math.h>
+
+/* With shorter queues the noise of the stamps matters, which is two-sided. */
+#define QUEUE_LEAST_NS 100000.0
+#define TRIPS_LEAST    48u
+/* Added to each weight, so that a model can return when the wander changes. */
+#define WEIGHT_FLOOR 0.0002
+/* The least delay may walk by this part of a queue between two points. */
+#define DELAY_WALK 0.002
+/* A packet that is so much earlier than possible refutes a model. */
+#define REFUTED_SIGMAS 8.0
+/* A least delay this far from the corridor's is that of a former route. */
+#define ASTRAY_QUEUES 0.5
+/* A round trip this close to the least has met no queue. */
+#define CLEAR_NS   (QUEUE_LEAST_NS / 4)
+#define CLEAR_MOST 8u
+
+/* Per square root of a second. */
+static const double wanders_ppb[TRACKER_MODELS] = {1, 3, 10, 30, 100};
+
+static double square(double x)
+{
+	return x * x;
+}
+
+/* The corridor's fit, with wide errors. */
+static struct tracker_model model_from(const struct corridor *corridor,
+				       int64_t base_ns)
+{
+	return (struct tracker_model){
+		.mean = {(double)(corridor->offset_ns - base_ns),
+			 corridor->drift_ppb, corridor->least_trip_ns / 2},
+		.covariance = {{square(corridor->queue_ns / 2), 0, 0},
+			       {0, square(3 * corridor->drift_sigma_ppb), 0},
+			       {0, 0, square(corridor->queue_ns / 4)}},
+	};
+}
+
+static void start(struct tracker *tracker, const struct corridor *corridor)
+{
+	tracker->on = true;
+	tracker->base_ns = corridor->offset_ns;
+	tracker->now.at_ns = corridor->at_ns;
+	for (int i = 0; i < TRACKER_MODELS; i++) {
+		tracker->now.models[i] = model_from(corridor, tracker->base_ns);
+		tracker->now.models[i].weight = 1.0 / TRACKER_MODELS;
+	}
+	tracker->before = tracker->now;
+}
+
+static void predict(struct tracker_model *model, double age_s,
+		    double wander_ppb, double queue_ns)
+{
+	double(*p)[TRACKER_STATES] = model->covariance;
+	const double walk = square(wander_ppb) * age_s;
+
+	model->mean[TRACKER_OFFSET] += model->mean[TRACKER_DRIFT] * age_s;
+	for (int i = 0; i < TRACKER_STATES; i++)
+		p[TRACKER_OFFSET][i] += age_s * p[TRACKER_DRIFT][i];
+	for (int i = 0; i < TRACKER_STATES; i++)
+		p[i][TRACKER_OFFSET] += age_s * p[i][TRACKER_DRIFT];
+	p[TRACKER_OFFSET][TRACKER_OFFSET] += walk * square(age_s) / 3;
+	p[TRACKER_OFFSET][TRACKER_DRIFT] += walk * age_s / 2;
+	p[TRACKER_DRIFT][TRACKER_OFFSET] += walk * age_s / 2;
+	p[TRACKER_DRIFT][TRACKER_DRIFT] += walk;
+	p[TRACKER_DELAY][TRACKER_DELAY] += square(DELAY_WALK * queue_ns);
+}
+
+/* Takes the newest point of a wall; turn is 1 for the upper, -1 for the lower.
+ * False: it refutes the model. */
+static bool observe(struct tracker_model *model,
+		    const struct corridor_wall *wall, double turn,
+		    int64_t base_ns, double queue_ns)
+{
+	const double y_ns =
+		(double)(wall->points[wall->count - 1].y_ns - base_ns);
+	const double excess_ns = turn * (y_ns - model->mean[TRACKER_OFFSET]) -
+				 model->mean[TRACKER_DELAY];
+	double cross[TRACKER_STATES]; /* covariance of each state with the wall
+				       */
+
+	for (int i = 0; i < TRACKER_STATES; i++)
+		cross[i] = turn * model->covariance[i][TRACKER_OFFSET] +
+			   model->covariance[i][TRACKER_DELAY];
+
+	const double variance =
+		turn * cross[TRACKER_OFFSET] + cross[TRACKER_DELAY];
+	const double sigma_ns = sqrt(variance);
+	/* The exponential moves the normal distribution; the point cuts it at
+	 * z. */
+	const double z = (excess_ns - variance / queue_ns) / sigma_ns;
+
+	if (!(z > -REFUTED_SIGMAS))
+		return false;
+
+	const double kept = erfc(-z / M_SQRT2) / 2;
+	const double mills = exp(-square(z) / 2) / sqrt(2 * M_PI) / kept;
+
+	for (int i = 0; i < TRACKER_STATES; i++) {
+		model->mean[i] += cross[i] * (1 / queue_ns - mills / sigma_ns);
+		for (int k = 0; k < TRACKER_STATES; k++)
+			model->covariance[i][k] -= cross[i] * cross[k] /
+						   variance * mills *
+						   (mills + z);
+	}
+	model->weight *= kept * exp(square(sigma_ns / queue_ns) / 2 -
+				    excess_ns / queue_ns);
+	return true;
+}
+
+/* False: no model explains the point. */
+static bool add_point(struct tracker *tracker, const struct corridor *corridor)
+{
+	struct tracker_bank *bank = &tracker->now;
+	const double age_s = (double)(corridor->at_ns - bank->at_ns) / 1e9;
+	const int64_t base_ns = tracker->base_ns;
+	double sum = 0;
+
+	bank->at_ns = corridor->at_ns;
+	for (int i = 0; i < TRACKER_MODELS; i++) {
+		struct tracker_model *model = &bank->models[i];
+
+		model->weight += WEIGHT_FLOOR;
+		predict(model, age_s, wanders_ppb[i], corridor->queue_ns);
+		if (!observe(model, &corridor->upper, 1, base_ns,
+			     corridor->queue_ns) ||
+		    !observe(model, &corridor->lower, -1, base_ns,
+			     corridor->queue_ns))
+			*model = model_from(corridor, base_ns);
+		sum += model->weight;
+	}
+	for (int i = 0; sum > 0 && i < TRACKER_MODELS; i++)
+		bank->models[i].weight /= sum;
+	return sum > 0;
+}
+
+static double mean_of(const struct tracker *tracker, int state)
+{
+	double sum = 0;
+
+	for (int i = 0; i < TRACKER_MODELS; i++)
+		sum += tracker->now.models[i].weight *
+		       tracker->now.models[i].mean[state];
+	return sum;
+}
+
+static bool is_astray(const struct tracker *tracker,
+		      const struct corridor *corridor)
+{
+	return fabs(mean_of(tracker, TRACKER_DELAY) -
+		    corridor->least_trip_ns / 2) >
+		       ASTRAY_QUEUES * corridor->queue_ns ||
+	       fabs((double)(tracker_offset_at(tracker, corridor->at_ns) -
+			     corridor->offset_ns)) > corridor->queue_ns;
+}
+
+/* Where queues come and go, the clear round trips serve the corridor better. */
+static bool is_always_queued(const struct corridor *corridor)
+{
+	const uint32_t count = corridor->trip_count < CORRIDOR_TRIPS
+				       ? corridor->trip_count
+				       : CORRIDOR_TRIPS;
+	int64_t least_ns = INT64_MAX;
+	uint32_t clear = 0;
+
+	if (count < TRIPS_LEAST || corridor->queue_ns < QUEUE_LEAST_NS)
+		return false;
+	for (uint32_t i = 0; i < count; i++)
+		if (corridor->trips_ns[i] < least_ns)
+			least_ns = corridor->trips_ns[i];
+	for (uint32_t i = 0; i < count; i++)
+		clear += (double)(corridor->trips_ns[i] - least_ns) < CLEAR_NS;
+	return clear <= CLEAR_MOST;
+}
+
+void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
+{
+	if (!is_always_queued(corridor)) {
+		tracker->on = false;
+		return;
+	}
+	/* A burst or a refined stamp replaces the newest point. */
+	if (corridor->at_ns == tracker->now.at_ns)
+		tracker->now = tracker->before;
+	else
+		tracker->before = tracker->now;
+	if (!tracker->on || !add_point(tracker, corridor) ||
+	    is_astray(tracker, corridor))
+		start(tracker, corridor);
+}
+
+double tracker_drift_ppb(const struct tracker *tracker)
+{
+	return mean_of(tracker, TRACKER_DRIFT);
+}
+
+int64_t tracker_offset_at(const struct tracker *tracker, int64_t raw_ns)
+{
+	const double age_s = (double)(raw_ns - tracker->now.at_ns) / 1e9;
+
+	return tracker->base_ns + llround(mean_of(tracker, TRACKER_OFFSET) +
+					  age_s * tracker_drift_ppb(tracker));
+}
