@@ -56,18 +56,23 @@ static int parse_options(struct cli *cli, int argc, char **argv)
 	return -1;
 }
 
-/* mount(8) calls the type "fuse.raftfs", which /proc/mounts shows for our mounts,
- * as: raftfs SOURCE MOUNTPOINT -o OPTIONS. */
-static int mount_for_fstab(char **argv)
+/* mount(8) calls the type "fuse.raftfs", which /proc/mounts shows for our
+ * mounts, as: raftfs SOURCE MOUNTPOINT -o OPTIONS. On the way _netdev is
+ * dropped, so the mount always waits for its node. */
+static int mount_for_fstab(int argc, char **argv)
 {
 	char path[512];
 	ssize_t length = readlink("/proc/self/exe", path, sizeof(path) - 8);
+	char **args = calloc((size_t)argc + 3, sizeof(*args));
 
-	if (length > 0) {
+	if (length > 0 && args != NULL) {
 		strcpy(path + length, "-mount");
-		argv[-1] = path;
-		execv(path, argv - 1);
+		args[0] = path;
+		args[1] = "-o_netdev";
+		memcpy(args + 2, argv, (size_t)argc * sizeof(*args));
+		execv(path, args);
 	}
+	free(args);
 	return cli_fail_errno("raftfs-mount");
 }
 
@@ -98,7 +103,7 @@ int main(int argc, char **argv)
 	const struct usage_command *command = usage_find(argv[0]);
 
 	if (command == NULL && argc >= 2 && strchr(argv[0], '/') != NULL)
-		return mount_for_fstab(argv);
+		return mount_for_fstab(argc, argv);
 	if (command == NULL)
 		return cli_usage(NULL, "there is no command \"%s\"", argv[0]);
 	status = command->run(&cli, argc, argv);

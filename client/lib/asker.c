@@ -1,12 +1,14 @@
 /* Ids of this process, or of another one from /proc. */
 #include "client/lib/asker.h"
 
+#include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "client/lib/raftfs.h"
 #include "client/lib/wire.h"
 #include "common/bytes.h"
 
@@ -106,4 +108,23 @@ void asker_name(DistributedFs__FileRequest *request)
 	else
 		write_own_groups(&w);
 	groups->len = writer_bytes(&w);
+}
+
+bool asker_is_unmounting(const DistributedFs__FileRequest *request)
+{
+	char path[32];
+	char name[16] = "";
+
+	if (request->ino != RAFTFS_ROOT_INO || !other.is_set ||
+	    (request->op != DISTRIBUTED_FS__FILE_OP__OP_GETATTR &&
+	     request->op != DISTRIBUTED_FS__FILE_OP__OP_STATFS))
+		return false;
+	snprintf(path, sizeof(path), "/proc/%d/comm", (int)other.pid);
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+	(void)!read(fd, name, sizeof(name) - 1);
+	close(fd);
+	return strcmp(name, "umount\n") == 0;
 }

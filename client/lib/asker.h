@@ -4,6 +4,7 @@
 #ifndef RAFTFS_CLIENT_LIB_ASKER_H
 #define RAFTFS_CLIENT_LIB_ASKER_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 #include "proto/files.pb-c.h"
@@ -13,5 +14,9 @@ void asker_set(uid_t uid, gid_t gid, pid_t pid);
 
 /* Fill in the caller. Its groups are allocated; call_fini() frees them. */
 void asker_name(DistributedFs__FileRequest *request);
+
+/* Is this the look that umount(8) takes at the mount point? It unmounts also
+ * when that fails, so the request need not wait long for a node. */
+bool asker_is_unmounting(const DistributedFs__FileRequest *request);
 
 #endif

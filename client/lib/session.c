@@ -17,6 +17,7 @@
 #define LIFE_MIN_NS	NS_PER_SEC
 #define RENEW_LIMIT_NS	(2 * NS_PER_SEC) /* raftfs_close() may wait for it */
 #define CLOSE_LIMIT_NS	NS_PER_SEC
+#define UMOUNT_LIMIT_NS NS_PER_SEC
 #define LEADER_LOOK_NS	(5 * NS_PER_SEC)
 #define KEEPER_TURN_NS	(500 * NS_PER_MS)
 
@@ -253,7 +254,9 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 {
 	enum rfs_err passed = let_pass(fs, call);
 
-	call->deadline_ns = session_deadline_ns(fs);
+	call->deadline_ns = asker_is_unmounting(&call->request)
+				    ? clock_raw_ns() + UMOUNT_LIMIT_NS
+				    : session_deadline_ns(fs);
 	if (may_be_stale(call))
 		call->request.stale_ms = fs->stale_ms;
 	if (!call->mutation)

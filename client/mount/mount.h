@@ -55,12 +55,10 @@ extern const struct fuse_lowlevel_ops mount_ops;
 static inline struct mount *mount_of(fuse_req_t req)
 {
 	const struct fuse_ctx *ctx = fuse_req_ctx(req);
-	struct mount *mount = fuse_req_userdata(req);
 
 	behind_thread_asks(ctx->pid);
-	if (mount->remote)
-		asker_set(ctx->uid, ctx->gid, ctx->pid);
-	return mount;
+	asker_set(ctx->uid, ctx->gid, ctx->pid);
+	return fuse_req_userdata(req);
 }
 
 /* For whom the request is. */

@@ -55,10 +55,19 @@ stop 1
 "$B/raftfs-mount" "$conf" "$W/m" 2>"$W/errors"
 [ $? -eq 4 ]
 ok "a node that does not run is reported at once" $?
-"$B/raftfs-mount" -o _netdev "$conf" "$W/m" &
+mkdir "$W/late"
+mounts+=("$W/late")
+"$B/raftfs-mount" -o _netdev,timeout=120s "$conf" "$W/late" &
 pid=$!
+by_fstab "$conf" fuse.raftfs _netdev,timeout=120s &
+fstab_pid=$!
 sleep 1
 start 1
-wait "$pid" && ls "$W/m" >/dev/null && mountpoint -q "$W/m"
+wait "$pid" && ls "$W/late" >/dev/null && mountpoint -q "$W/late"
 ok "with _netdev, as at boot, the mount waits for its node" $?
-umount "$W/m"
+wait "$fstab_pid"
+ok "also by fstab" $?
+
+stop 1
+timeout -s KILL 60 umount "$W/late"
+ok "umount does not wait for a node" $?
