@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/capability.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -589,6 +590,15 @@ static void watch(struct supervisor *supervisor)
 	start_alive(supervisor);
 }
 
+/* The group of the daemons may ask them for their status; so it may here. */
+static void share_with_group(const char *path, const char *user)
+{
+	const struct passwd *entry = user[0] != '\0' ? getpwnam(user) : NULL;
+
+	if (entry != NULL && lchown(path, (uid_t)-1, entry->pw_gid) != 0)
+		log_errno("%s: cannot give it to the group of %s", path, user);
+}
+
 /* The parts that must exist before the first child starts. */
 static enum rfs_err open_all(struct supervisor *supervisor)
 {
@@ -615,6 +625,7 @@ static enum rfs_err open_all(struct supervisor *supervisor)
 						 supervisor_answer, supervisor);
 	if (supervisor->control == NULL)
 		return RFS_ERR_IO;
+	share_with_group(path, config->supervisor.user);
 	if (config->supervisor.cgroups)
 		cgroups_open(&supervisor->cgroups, config->self,
 			     supervisor_names);
