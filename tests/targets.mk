@@ -91,7 +91,8 @@ lint-py:
 		$(wildcard contrib/*/*.py tests/*.py tests/*/*.py)
 
 lint-sh:
-	@shellcheck -x .ci/run $(wildcard tests/*.sh tests/*/*.sh contrib/*.sh contrib/*/*.sh)
+	@shellcheck -x .ci/run contrib/mount.raftfs \
+		$(wildcard tests/*.sh tests/*/*.sh contrib/*.sh contrib/*/*.sh)
 
 lint-man:
 	@sh tests/lint-man.sh $(wildcard man/*.[0-9])
@@ -140,6 +141,8 @@ D_SHARE    = $(DESTDIR)$(PREFIX)/share/raftfs
 D_DOC      = $(DESTDIR)$(PREFIX)/share/doc/raftfs
 D_INCLUDE  = $(DESTDIR)$(PREFIX)/include/raftfs
 D_COMPLETE = $(DESTDIR)$(PREFIX)/share/bash-completion/completions
+# mount(8) looks for its helpers there, whatever the prefix.
+D_HELPERS  = $(DESTDIR)/usr/sbin
 # systemd reads units, and ld.so libraries, from some prefixes only.
 IN_USR    := $(filter /usr /usr/local,$(PREFIX))
 D_SYSTEMD  = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib/systemd/system,/etc/systemd/system)
@@ -174,6 +177,9 @@ install-bin: $(PROGRAMS) $(DAEMON_BINS) $(SHARED) $$(if $$(HAVE_BPF),$B/raftfs-b
 	$(INSTALL) -m 755 $(PROGRAMS) $(DESTDIR)$(PREFIX)/bin
 	$(INSTALL) -m 755 $(DAEMON_BINS) $(filter %/raftfs-bpf,$^) \
 		$(DESTDIR)$(PREFIX)/sbin
+	$(INSTALL) -d $(D_HELPERS)
+	$(in_place) contrib/mount.raftfs >$(D_HELPERS)/mount.raftfs
+	chmod 755 $(D_HELPERS)/mount.raftfs
 	for lib in $(notdir $(SHARED)); do \
 		$(INSTALL) -m 644 $B/$$lib \
 			$(DESTDIR)$(LIBDIR)/$$lib.$(VERSION) && \
@@ -197,6 +203,7 @@ install-man:
 		$(INSTALL) -D -m 644 $$page \
 			$(D_MAN)/man$${page##*.}/$${page#man/} || exit 1; \
 	done
+	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.raftfs.8
 
 # The unit goes where systemd looks; those of other inits are for copying.
 install-doc:

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # The Debian packages: clean by lintian, installed into a bare root, used there
-# without this tree, upgraded, removed and purged.
+# without this tree, deployed on four hosts, upgraded, removed and purged.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/system/deploy.sh
+. tests/system/deploy.sh
 
-rm -rf "$W"
-mkdir -p "$W"
+world 4
 if ! sh tests/deps.sh debhelper dpkg-dev fakeroot lintian debootstrap >"$W/deps" 2>&1; then
 	echo "off: $TEST needs packages from Debian"
 	exit 0
@@ -45,6 +46,28 @@ alone_in_root() {
 		mount -t proc proc \"\$0/proc\"
 		$enter" "$root" "$@"
 }
+
+# --- three nodes and a remote client, by the book
+mkdir "$root/packages"
+cp "$B"/package/*.deb "$root/packages/"
+echo 'APT::Get::Assume-Yes "true"; APT::Install-Recommends "false";' \
+	>"$root/etc/apt/apt.conf.d/unattended"
+{
+	in_root sh -c "apt-get update && cd /packages && $(install_line raftfs-client)" &&
+		make_host 4 "$root" &&
+		in_root sh -c "cd /packages && $(install_line raftfs) && apt-get install logrotate" &&
+		make_host 1 "$root" --link && make_host 2 "$root" --link &&
+		make_host 3 "$root" --link
+} >"$W/install.log" 2>&1
+status=$?
+ok "the packages are installed on four hosts" $status
+[ $status -eq 0 ] || { tail -n 10 "$W/install.log"; exit 1; }
+if [ -c /dev/fuse ]; then
+	follow_deploy
+	use_deployment
+fi
+for n in 4 3 2 1; do crash $n; done
+[ "$failed" -gt 0 ] || rm -rf "$W"/host?
 
 install_packages() { # directory of packages
 	rm -rf "$root/packages"
@@ -105,7 +128,7 @@ in_root apt-get remove -y -qq raftfs raftfs-client libraftfs0 >"$W/remove.log" 2
 [ -f "$conf" ] && [ -d "$root/var/lib/raftfs" ] && [ ! -e "$root/usr/sbin/raftfs-raftd" ]
 ok "remove leaves configuration and files" $?
 in_root dpkg --purge raftfs >>"$W/remove.log" 2>&1
-left=$(find "$root" -xdev -name '*raftfs*' -not -path '*/packages/*' -not -path '*/var/log/*' \
+left=$(find "$root" -xdev -name '*raftfs*' -not -path '*/packages/*' \
 	-not -path '*/proc/*' -not -path '*/dev/*')
 echo "${left:-nothing}"
 [ -z "$left" ]
