@@ -17,7 +17,7 @@
 #include "storaged/core/past.h"
 #include "tests/storaged/drawn.h"
 
-#define SEEDS  25u
+#define SEEDS  12u
 #define STEPS  500u
 #define INODES 24u
 

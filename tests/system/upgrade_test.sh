@@ -55,6 +55,9 @@ ok "status tells which node has which version" $?
 rfs 1 quota set user=1000 bytes=1GiB >"$W/quota" 2>&1
 grep -q "earlier release" "$W/quota"
 ok "a new feature waits for the last node" $? || cat "$W/quota"
+rfs 1 snapshot create one 2>&1 | grep -q "earlier release" &&
+	rfs 3 snapshot list 2>&1 | grep -q "release without" && rfs 3 df
+ok "so do snapshots, and df works without them" $?
 use 2 "$earlier/build"
 ok "a node can go back to the earlier version" $?
 for n in 2 3; do
