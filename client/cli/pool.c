@@ -93,7 +93,8 @@ void pool_drain(struct pool *pool, void (*tick)(void *ctx))
 		}
 		pthread_cond_timedwait(&pool->idle, &pool->lock, &until);
 		pthread_mutex_unlock(&pool->lock);
-		tick(pool->ctx);
+		if (tick != NULL)
+			tick(pool->ctx);
 		pthread_mutex_lock(&pool->lock);
 	}
 	pthread_mutex_unlock(&pool->lock);

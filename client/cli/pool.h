@@ -26,7 +26,8 @@ struct pool *pool_new(unsigned int threads,
 /* Any thread, also from inside run(). */
 void pool_add(struct pool *pool, struct pool_task *task);
 
-/* Wait until no task is left or running; tick(ctx) about every 200 ms. */
+/* Wait until no task is left or running; tick(ctx) about every 200 ms, unless
+ * it is NULL. */
 void pool_drain(struct pool *pool, void (*tick)(void *ctx));
 
 /* Only after pool_drain(). NULL is allowed. */

@@ -9,21 +9,22 @@
 #include <string.h>
 
 #include "client/cli/listing.h"
+#include "client/cli/pool.h"
 #include "common/os/clock.h"
 #include "common/pastino.h"
 
 #define DEPTH_MAX 2048u
+#define THREADS	  32u /* their changes share commits */
 
 struct rollback {
 	struct raftfs *fs;
 	struct raftfs_who who;
 	bool keeps_new;
 	void *twins; /* a tree of tsearch(3) */
-	uint64_t restored, removed, unchanged;
-	int status;
-	bool gave_up;
-	char xattr_names[2 * XATTR_LIST_MAX];
-	char xattr_value[XATTR_SIZE_MAX];
+	struct pool *pool;
+	_Atomic uint64_t restored, removed, unchanged;
+	_Atomic int status;
+	_Atomic bool gave_up;
 };
 
 /* A name in the present tree. */
@@ -34,6 +35,12 @@ struct spot {
 	uint32_t depth;
 	const struct raftfs_attr *then; /* NULL: it did not exist */
 	const struct raftfs_attr *now;	/* NULL: it does not exist */
+};
+
+struct task {
+	struct pool_task head;
+	struct spot spot;
+	char path[];
 };
 
 /* The present inode for an earlier one that had several names. */
@@ -51,8 +58,8 @@ static void report(struct rollback *r, const struct spot *spot,
 	const int status = cli_fail(spot->path, err);
 
 	r->status = cli_worst(r->status, status);
-	r->gave_up |= status != CLI_FAILED || err == RFS_ERR_STALE ||
-		      cli_has_timed_out();
+	if (status != CLI_FAILED || err == RFS_ERR_STALE || cli_has_timed_out())
+		r->gave_up = true;
 }
 
 static bool is_unchanged(const struct raftfs_attr *then,
@@ -69,22 +76,29 @@ static bool is_unchanged(const struct raftfs_attr *then,
 static enum rfs_err match_xattrs(struct rollback *r, uint64_t listed,
 				 uint64_t from, uint64_t to)
 {
+	struct {
+		char names[2 * XATTR_LIST_MAX];
+		char value[XATTR_SIZE_MAX];
+	} *room = malloc(sizeof(*room));
 	size_t list_bytes = 0, bytes;
-	enum rfs_err err =
-		raftfs_listxattr(r->fs, listed, r->xattr_names,
-				 sizeof(r->xattr_names), &list_bytes);
 
-	for (const char *name = r->xattr_names;
-	     err == RFS_ERR_OK && name < r->xattr_names + list_bytes;
+	if (room == NULL)
+		return RFS_ERR_NOMEM;
+	enum rfs_err err = raftfs_listxattr(r->fs, listed, room->names,
+					    sizeof(room->names), &list_bytes);
+
+	for (const char *name = room->names;
+	     err == RFS_ERR_OK && name < room->names + list_bytes;
 	     name += strlen(name) + 1) {
-		err = raftfs_getxattr(r->fs, from, name, r->xattr_value,
-				      sizeof(r->xattr_value), &bytes);
+		err = raftfs_getxattr(r->fs, from, name, room->value,
+				      sizeof(room->value), &bytes);
 		if (err == RFS_ERR_NODATA)
 			err = raftfs_removexattr(r->fs, r->who, to, name);
 		else if (err == RFS_ERR_OK && listed == from)
 			err = raftfs_setxattr(r->fs, r->who, to, name,
-					      r->xattr_value, bytes, 0);
+					      room->value, bytes, 0);
 	}
+	free(room);
 	return err;
 }
 
@@ -144,28 +158,46 @@ static const struct raftfs_attr *find_name(const struct listing *listing,
 	return entry != NULL ? &entry->attr : NULL;
 }
 
+static void run_task(void *ctx, struct pool_task *task)
+{
+	visit(ctx, &((struct task *)task)->spot);
+	free(task);
+}
+
+/* Directories and hard links depend on other names: one thread does them. */
+static bool stands_alone(const struct spot *spot)
+{
+	return (spot->now == NULL || !S_ISDIR(spot->now->mode)) &&
+	       (spot->then == NULL ||
+		(!S_ISDIR(spot->then->mode) && spot->then->nlink < 2));
+}
+
+/* The listings are in use until the pool is drained. */
 static void visit_name(struct rollback *r, const struct spot *parent,
 		       const char *name, const struct listing *then,
 		       const struct listing *now)
 {
-	char *path;
+	const char *dir = strcmp(parent->path, "/") != 0 ? parent->path : "";
+	const size_t path_bytes = strlen(dir) + strlen(name) + 2;
+	struct task *task = malloc(sizeof(*task) + path_bytes);
 
-	if (asprintf(&path, "%s/%s",
-		     strcmp(parent->path, "/") ? parent->path : "", name) < 0) {
-		r->status = cli_fail(parent->path, RFS_ERR_NOMEM);
+	if (task == NULL) {
+		report(r, parent, RFS_ERR_NOMEM);
 		return;
 	}
-	const struct spot spot = {
+	snprintf(task->path, path_bytes, "%s/%s", dir, name);
+	task->spot = (struct spot){
 		.dir = parent->now->ino,
 		.name = name,
-		.path = path,
+		.path = task->path,
 		.depth = parent->depth + 1,
 		.then = find_name(then, name),
 		.now = find_name(now, name),
 	};
-
-	visit(r, &spot);
-	free(path);
+	if (stands_alone(&task->spot))
+		pool_add(r->pool, &task->head);
+	else
+		run_task(r, &task->head);
 }
 
 /* The owner of a read-only directory must be able to change its names. */
@@ -196,8 +228,10 @@ static enum rfs_err visit_names(struct rollback *r, const struct spot *dir)
 	for (size_t i = 0; i < now.count && !r->keeps_new; i++)
 		if (find_name(&then, now.entries[i].name) == NULL)
 			visit_name(r, dir, now.entries[i].name, &then, &now);
+	pool_drain(r->pool, NULL);
 	for (size_t i = 0; i < then.count && err == RFS_ERR_OK; i++)
 		visit_name(r, dir, then.entries[i].name, &then, &now);
+	pool_drain(r->pool, NULL);
 	listing_free(&then);
 	listing_free(&now);
 	return err;
@@ -257,6 +291,8 @@ static int by_number(const void *a, const void *b)
 /* 0: none yet. */
 static uint64_t find_twin(struct rollback *r, const struct raftfs_attr *then)
 {
+	if (then->nlink < 2)
+		return 0;
 	struct twin **found =
 		tfind(&(struct twin){.then = then->ino}, &r->twins, by_number);
 
@@ -329,15 +365,15 @@ static enum rfs_err restore_file(struct rollback *r, const struct spot *spot)
 	const uint64_t twin = find_twin(r, spot->then);
 	const struct raftfs_attr *now = spot->now;
 	struct raftfs_attr made;
-	char name[48];
+	char name[64];
 
 	if (now != NULL &&
 	    (twin ? now->ino == twin : is_unchanged(spot->then, now))) {
 		r->unchanged++;
 		return note_twin(r, spot->then, now->ino);
 	}
-	snprintf(name, sizeof(name), ".raftfs-restore-%" PRIx64,
-		 (uint64_t)clock_wall_ns());
+	snprintf(name, sizeof(name), ".raftfs-restore-%" PRIx64 "-%" PRIx64,
+		 spot->then->ino, (uint64_t)clock_wall_ns());
 	enum rfs_err err =
 		twin ? raftfs_link(r->fs, r->who, twin, spot->dir, name, &made)
 		     : make_copy(r, spot, name, &made);
@@ -413,7 +449,11 @@ int rollback_run(struct cli *cli, const struct rollback_order *order)
 					"first\n");
 		return r.status;
 	}
+	r.pool = pool_new(THREADS, run_task, &r);
+	if (r.pool == NULL)
+		return cli_fail(order->path, RFS_ERR_NOMEM);
 	visit(&r, &spot);
+	pool_free(r.pool);
 	tdestroy(r.twins, free);
 	printf("%" PRIu64 " restored, %" PRIu64 " removed, %" PRIu64
 	       " unchanged\n",
