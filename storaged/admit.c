@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "common/os/clock.h"
+#include "storaged/changelist.h"
 #include "storaged/core/usage.h"
 #include "storaged/readfile.h"
 
@@ -112,6 +113,8 @@ static uint64_t answer_bytes(const DistributedFs__FileRequest *asked)
 							  : READFILE_MAX_BYTES;
 	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
 		return (uint64_t)look_entries_max(asked) * ENTRY_BYTES;
+	case DISTRIBUTED_FS__FILE_OP__OP_WATCH:
+		return CHANGELIST_BYTES;
 	default:
 		return 0;
 	}

@@ -44,6 +44,7 @@
 #include "storaged/verify.h"
 #include "storaged/view.h"
 #include "storaged/wallclocks.h"
+#include "storaged/watches.h"
 
 #define WORKERS	   4u
 #define PACK_BYTES (64 * MIB)
@@ -130,6 +131,7 @@ static void on_applied(void *ctx, uint64_t index)
 	submit_applied(s->submit, index);
 	gate_look_again(s->gate);
 	consensus_tell_applied(s->consensus);
+	watches_wake(s->watches);
 }
 
 static void on_undone(void *ctx)
@@ -243,8 +245,11 @@ static enum rfs_err open_disk(struct storaged *s)
 	err = snapshots_open(path, &s->snapshots);
 	if (err != RFS_ERR_OK)
 		return err;
-	return state_open(base, s->config.storage.map_bytes, s->packs,
-			  s->snapshots, &state_events, s, &s->state);
+	err = state_open(base, s->config.storage.map_bytes, s->packs,
+			 s->snapshots, &state_events, s, &s->state);
+	if (err != RFS_ERR_OK)
+		return err;
+	return state_keep_journal(s->state, s->config.storage.journal_bytes);
 }
 
 static void close_disk(struct storaged *s, bool clean)
@@ -283,6 +288,7 @@ static bool make_parts(struct storaged *s)
 	       (s->shares = shares_new(&s->config, admit_clients_max())) &&
 	       (s->turns = turns_new(serve_turn)) &&
 	       (s->lockwatch = lockwatch_new(s)) &&
+	       (s->watches = watches_new(s)) &&
 	       (s->recalls = recalls_new(s)) && (s->serve = serve_new(s));
 }
 
@@ -336,6 +342,7 @@ void loop_close(struct storaged *s, bool clean)
 	submit_free(s->submit);
 	recalls_free(s->recalls);
 	gate_free(s->gate);
+	watches_free(s->watches);
 	received_free(s->received);
 	backfill_free(s->backfill);
 	reach_free(s->reach);

@@ -20,6 +20,7 @@
 #include "storaged/remote.h"
 #include "storaged/request.h"
 #include "storaged/view.h"
+#include "storaged/watches.h"
 
 #define REQUESTS_MAX 1024u /* of one client at a time */
 #define SOCKET_MODE  0666
@@ -127,6 +128,10 @@ static void start(struct request *request)
 		return;
 	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_OPEN_VIEW) {
 		view_open(request);
+		return;
+	}
+	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_WATCH) {
+		watches_start(request);
 		return;
 	}
 	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_PAGE) {

@@ -73,6 +73,7 @@ struct storaged {
 	struct shares *shares;
 	struct turns *turns;
 	struct lockwatch *lockwatch;
+	struct watches *watches;
 	struct recalls *recalls;
 	struct serve *serve;
 

@@ -354,6 +354,76 @@ RFS_MUST_USE enum rfs_err raftfs_statfs_at(struct raftfs *fs, uint64_t ino,
 					   struct raftfs_space *space,
 					   uint64_t *free_files);
 
+/* --- change notification --- */
+
+/* A point in the history of the cluster, valid on all its nodes. */
+struct raftfs_position {
+	uint64_t index; /* of the log */
+	uint32_t part;	/* 1, 2, ... within that entry; 0: all of it */
+};
+
+enum raftfs_change_kind {
+	RAFTFS_CHANGE_NONE = 0,
+	RAFTFS_CHANGE_CREATE = 1, /* a new name; the file may have content */
+	RAFTFS_CHANGE_REMOVE = 2,
+	RAFTFS_CHANGE_MOVE = 3,
+	RAFTFS_CHANGE_EXCHANGE = 4,
+	RAFTFS_CHANGE_MODIFY = 5, /* content or size, perhaps attributes too */
+	RAFTFS_CHANGE_ATTRIB = 6, /* also extended attributes and ACLs */
+};
+
+/* Where a file was at the time of a change. */
+struct raftfs_place {
+	/* Relative to the watched directory; "": that directory itself. NULL:
+	 * outside of it, or hidden from this user. */
+	const char *path;
+	const uint64_t *dirs; /* for each name in path, its directory */
+	size_t depth;
+};
+
+struct raftfs_change {
+	struct raftfs_position position;
+	int64_t ts_ns;	  /* cluster time */
+	uint64_t session; /* raftfs_session() of its author */
+	enum raftfs_change_kind kind;
+	uint32_t mode;
+	uint64_t ino;
+	struct raftfs_place at;
+	/* MOVE, EXCHANGE: the new place, and the inode that was there, or 0. */
+	struct raftfs_place to;
+	uint64_t other_ino;
+	uint32_t other_mode;
+};
+
+/* For one thread at a time. Close it before its struct raftfs. */
+struct raftfs_watch;
+
+/* Watch the tree below dir; with a name, only that name in dir, which need not
+ * exist. The watch gives each change after `since` (NULL: now) once, in the
+ * order of the log, also if nodes fail. Users get the changes of the names
+ * that they could list at the time. To mirror a tree, watch it before reading it.
+ *
+ * FORGOTTEN: since is too old; RANGE: it is in the future; ACCESS; NOTDIR;
+ * NOTSUP: the node runs an earlier version. */
+RFS_MUST_USE enum rfs_err raftfs_watch_open(struct raftfs *fs, uint64_t dir,
+					    const char *name,
+					    const struct raftfs_position *since,
+					    struct raftfs_watch **watch);
+void raftfs_watch_close(struct raftfs_watch *watch); /* NULL is allowed */
+
+/* The next change; its places are valid until the next call. Its kind is NONE
+ * if the node has none after wait_ns (0 or more).
+ *
+ * FORGOTTEN: the caller was too slow, and changes are lost; NOENT: dir is
+ * removed, and all changes were given; LIMIT: the tree has too many names. After
+ * other errors, call it again: nothing is lost. */
+RFS_MUST_USE enum rfs_err raftfs_watch_next(struct raftfs_watch *watch,
+					    int64_t wait_ns,
+					    struct raftfs_change *change);
+
+/* The `since` with which another watch would continue this one. */
+struct raftfs_position raftfs_watch_position(const struct raftfs_watch *watch);
+
 /* --- quotas --- */
 
 struct raftfs_quota {

@@ -33,6 +33,8 @@ struct options {
 	int help;
 	int version;
 	int debug;
+	int inotify;
+	int read_only;
 	int wait; /* for a node that is still starting */
 	int access_times; /* enum accessed_rule */
 };
@@ -50,6 +52,7 @@ static const struct fuse_opt option_table[] = {
 	{"timeout=%s", offsetof(struct options, timeout), 0},
 	{"cache=%s", offsetof(struct options, cache), 0},
 	{"commit=%s", offsetof(struct options, commit), 0},
+	{"inotify", offsetof(struct options, inotify), 1},
 	{"_netdev", offsetof(struct options, wait), 1},
 	FUSE_OPT_KEY("nofail", FUSE_OPT_KEY_DISCARD),
 	ACCESS("relatime", ACCESSED_RELATIVE),
@@ -61,6 +64,7 @@ static const struct fuse_opt option_table[] = {
 	FUSE_OPT_KEY("nodiratime", FUSE_OPT_KEY_KEEP),
 	ACCESS("noatime", ACCESSED_NEVER),
 	FUSE_OPT_KEY("noatime", FUSE_OPT_KEY_KEEP),
+	{"ro", offsetof(struct options, read_only), 1},
 	ACCESS("ro", ACCESSED_NEVER),
 	FUSE_OPT_KEY("ro", FUSE_OPT_KEY_KEEP),
 	FUSE_OPT_END,
@@ -118,6 +122,8 @@ static void usage(FILE *out)
 		"majority of disks,\n"
 		"                      which they are after so long or fsync "
 		"(0: at once)\n"
+		"  -o inotify          raise inotify events for changes made "
+		"elsewhere\n"
 		"  -o ...              any other mount option\n");
 }
 
@@ -230,7 +236,20 @@ static int read_commit(const struct options *options, int64_t *commit_ns)
 	return EXIT_USAGE;
 }
 
-static int serve(struct fuse_session *session, const struct options *options)
+static int open_notify(const struct options *options, struct notify *notify)
+{
+	if (options->read_only || options->attr_timeout_s > 0) {
+		fprintf(stderr, "raftfs-mount: inotify cannot be combined with "
+				"ro or attr_timeout\n");
+		return EXIT_USAGE;
+	}
+	if (notify_open(notify, options->where) == RFS_ERR_OK)
+		return EXIT_SUCCESS;
+	fprintf(stderr, "raftfs-mount: inotify: %s\n", raftfs_reason());
+	return EXIT_FAILURE;
+}
+
+static int serve(struct mount *mount, const struct options *options)
 {
 	struct fuse_loop_config *config = fuse_loop_cfg_create();
 
@@ -240,7 +259,8 @@ static int serve(struct fuse_session *session, const struct options *options)
 	fuse_loop_cfg_set_clone_fd(config, 1);
 	fuse_loop_cfg_set_max_threads(config, THREADS_MAX);
 	fuse_loop_cfg_set_idle_threads(config, THREADS_MAX);
-	int result = fuse_session_loop_mt(session, config);
+	notify_start(mount, options->mountpoint);
+	int result = fuse_session_loop_mt(mount->session, config);
 
 	fuse_loop_cfg_destroy(config);
 	/* A positive result is the signal that asked us to end. */
@@ -262,8 +282,12 @@ static int mount_and_serve(struct fuse_args *args,
 			   const struct options *options, struct mount *mount)
 {
 	int status = EXIT_FAILURE;
+	struct fuse_lowlevel_ops ops = mount_ops;
+
+	if (options->inotify)
+		echo_ops(&ops);
 	struct fuse_session *session =
-		fuse_session_new(args, &mount_ops, sizeof(mount_ops), mount);
+		fuse_session_new(args, &ops, sizeof(ops), mount);
 
 	if (session == NULL)
 		return EXIT_USAGE;
@@ -280,8 +304,9 @@ static int mount_and_serve(struct fuse_args *args,
 	if (!requests_translate(session))
 		log_warn("out of memory: programs cannot use O_TMPFILE");
 	readahead_init(&mount->readahead, options->mountpoint);
-	status = serve(session, options);
+	status = serve(mount, options);
 	fuse_session_unmount(session);
+	notify_stop(&mount->notify);
 handlers:
 	fuse_remove_signal_handlers(session);
 destroy:
@@ -355,8 +380,11 @@ int main(int argc, char **argv)
 	mount.accessed.rule =
 		mount.remote ? ACCESSED_NEVER
 			     : (enum accessed_rule)options.access_times;
+	if (status == EXIT_SUCCESS && options.inotify)
+		status = open_notify(&options, &mount.notify);
 	if (status == EXIT_SUCCESS)
 		status = mount_and_serve(&args, &options, &mount);
+	notify_close(&mount.notify);
 	loans_fini(&mount.loans);
 	cache_fini(&mount.cache);
 	raftfs_close(mount.fs);

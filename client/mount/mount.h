@@ -27,6 +27,7 @@
 #include "client/mount/locks.h"
 #include "client/mount/kept.h"
 #include "client/mount/loans.h"
+#include "client/mount/notify.h"
 #include "client/mount/orphans.h"
 #include "client/mount/readahead.h"
 #include "client/mount/watch.h"
@@ -35,6 +36,7 @@ struct mount {
 	struct raftfs *fs;
 	struct cache cache;
 	struct watch watch;
+	struct notify notify;
 	struct files files;
 	struct hold hold;
 	struct locks locks;

@@ -148,6 +148,8 @@ struct config {
 		uint64_t inline_max_bytes; /* <= 256 KiB ride in the log */
 		uint64_t chunk_bytes;	   /* 1 MiB windows */
 		uint64_t map_bytes;	   /* LMDB address space */
+		uint64_t journal_bytes;	   /* of the latest changes */
+		uint64_t watch_bytes;	   /* of names in watched trees */
 		uint64_t reserve_bytes;	   /* free disk below this: NOSPC */
 		int64_t session_timeout_ns;
 		struct config_limit clients;	/* of a node */

@@ -47,7 +47,7 @@ _raftfs_snapshots() {
 _raftfs() {
 	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
 	local command='' verb='' target=()
-	local commands='put get cat ls stat mkdir rm mv cp ln df lock backup restore
+	local commands='put get cat ls stat mkdir rm mv cp ln df watch lock backup restore
 		status clock members leader log metrics keygen cluster config snapshot'
 
 	COMPREPLY=()
@@ -74,6 +74,10 @@ _raftfs() {
 		_raftfs_paths
 		;;
 	cat | ls | stat | mkdir | rm | mv | cp | ln)
+		_raftfs_paths
+		;;
+	watch)
+		mapfile -t COMPREPLY < <(compgen -W '--since --no-wait --json' -- "$cur")
 		_raftfs_paths
 		;;
 	backup)

@@ -28,6 +28,7 @@ struct apply {
 	struct store_result *result;
 	struct store_effects *effects;
 	struct freed *freed;
+	struct journal *journal; /* or NULL */
 
 	/* Of a part of a BATCH (batch.h); otherwise 0. */
 	uint32_t part;	  /* its number, from 0 */

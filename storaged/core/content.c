@@ -4,6 +4,7 @@
 #include "common/pastino.h"
 #include "storaged/core/chunkmap.h"
 #include "storaged/core/past.h"
+#include "storaged/core/notes.h"
 #include "storaged/core/privileges.h"
 #include "storaged/core/quota.h"
 #include "storaged/core/rights.h"
@@ -43,6 +44,8 @@ static void set_owner_and_mode(struct apply *a, struct inode *inode)
 	const struct command *command = a->command;
 	uint32_t mask = command->set_mask;
 
+	if (mask & (COMMAND_SET_MODE | COMMAND_SET_UID | COMMAND_SET_GID))
+		notes_rights(a, inode);
 	if (mask & (COMMAND_SET_UID | COMMAND_SET_GID)) {
 		privileges_drop_caps(a, inode);
 		inode_drop_privileges(inode);

@@ -4,6 +4,7 @@
 #include "common/check.h"
 #include "storaged/core/chunkmap.h"
 #include "storaged/core/keys.h"
+#include "storaged/core/notes.h"
 #include "storaged/core/orphans.h"
 #include "storaged/core/privileges.h"
 #include "storaged/core/quota.h"
@@ -52,6 +53,7 @@ void namespace_touch_dir(struct apply *a, struct inode *dir)
 
 void namespace_lose_name(struct apply *a, struct inode *inode)
 {
+	notes_rights(a, inode);
 	inode->nlink = inode_is(inode, INODE_TYPE_DIR) ? 0 : inode->nlink - 1;
 	inode->ctime_ns = a->file_ns;
 	inode->version = a->index;

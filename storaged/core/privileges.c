@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "storaged/core/acl.h"
+#include "storaged/core/notes.h"
 #include "storaged/core/rights.h"
 #include "storaged/core/xattr.h"
 
@@ -93,6 +94,7 @@ static enum rfs_err set_acl(struct apply *a, struct inode *inode,
 
 	if (err)
 		return err;
+	notes_rights(a, inode);
 	keep = acl.count > 0;
 	if (keep && trait == INODE_HAS_ACL)
 		keep = set_mode(a->command, &acl, inode);

@@ -6,6 +6,7 @@
 
 #include "storaged/core/dirent.h"
 #include "storaged/core/namespace.h"
+#include "storaged/core/notes.h"
 #include "storaged/core/quota.h"
 #include "storaged/core/rights.h"
 
@@ -295,6 +296,8 @@ enum rfs_err rename_apply(struct apply *a)
 			rename_exchange(a, &r);
 		else
 			rename_move(a, &r);
+		notes_rename(a, &r.from.inode,
+			     r.to.exists ? &r.to.inode : NULL);
 	}
 	apply_answer(a, &r.from.inode);
 	return RFS_ERR_OK;

@@ -20,32 +20,33 @@ static bool owns(const struct command_user *user, const struct inode *inode)
 
 /* As in the kernel, an ACL does not count while the mode gives the group, or
  * the mask, nothing. */
-static enum rfs_err ask_acl(struct kv *kv, const struct command_user *user,
-			    const struct inode *inode, uint32_t wanted)
+bool rights_allow_by(const struct acl *acl, const struct command_user *user,
+		     const struct inode *inode, uint32_t wanted)
 {
-	struct acl acl;
-	enum rfs_err err = acl_load(kv, inode, INODE_HAS_ACL, &acl);
+	uint32_t bits = inode->mode;
 
-	if (err)
-		return err;
-	return acl_allows(&acl, user, inode->gid, wanted) ? RFS_ERR_OK
-							  : RFS_ERR_ACCESS;
+	if (inode->uid == user->uid)
+		bits >>= 6;
+	else if (acl->count > 0 && (bits & GROUP_PERMS))
+		return acl_allows(acl, user, inode->gid, wanted);
+	else if (command_user_is_in(user, inode->gid))
+		bits >>= 3;
+	return (bits & wanted) == wanted;
 }
 
 enum rfs_err rights_allow(struct kv *kv, const struct command_user *user,
 			  const struct inode *inode, uint32_t wanted)
 {
-	uint32_t bits = inode->mode;
+	struct acl acl;
 
 	if (is_root(user))
 		return RFS_ERR_OK;
-	if (inode->uid == user->uid)
-		bits >>= 6;
-	else if ((inode->traits & INODE_HAS_ACL) && (bits & GROUP_PERMS))
-		return ask_acl(kv, user, inode, wanted);
-	else if (command_user_is_in(user, inode->gid))
-		bits >>= 3;
-	return (bits & wanted) == wanted ? RFS_ERR_OK : RFS_ERR_ACCESS;
+	enum rfs_err err = acl_load(kv, inode, INODE_HAS_ACL, &acl);
+
+	if (err)
+		return err;
+	return rights_allow_by(&acl, user, inode, wanted) ? RFS_ERR_OK
+							  : RFS_ERR_ACCESS;
 }
 
 /* ---- names ----------------------------------------------------------- */

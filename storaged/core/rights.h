@@ -31,6 +31,11 @@ RFS_MUST_USE enum rfs_err rights_allow(struct kv *kv,
 				       const struct inode *inode,
 				       uint32_t wanted);
 
+/* The same with the access ACL at hand, for a user who is not root. */
+struct acl;
+bool rights_allow_by(const struct acl *acl, const struct command_user *user,
+		     const struct inode *inode, uint32_t wanted);
+
 /* Names. First the parent must be searchable; then a new name needs rights_add,
  * a name that goes or means something else rights_remove. */
 RFS_MUST_USE enum rfs_err rights_add(struct kv *kv,

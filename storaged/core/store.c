@@ -13,6 +13,7 @@
 #include "storaged/core/keepers.h"
 #include "storaged/core/locks.h"
 #include "storaged/core/namespace.h"
+#include "storaged/core/notes.h"
 #include "storaged/core/orphans.h"
 #include "storaged/core/privileges.h"
 #include "storaged/core/quota.h"
@@ -27,6 +28,7 @@ struct store {
 	struct command part;	/* and the part of it, if it is a batch */
 	struct freed freed;
 	struct undo_writer undo;
+	struct journal *journal;
 };
 
 enum rfs_err store_new(struct store **store)
@@ -45,6 +47,11 @@ void store_free(struct store *store)
 		return;
 	free(store->freed.chunks);
 	free(store);
+}
+
+void store_set_journal(struct store *store, struct journal *journal)
+{
+	store->journal = journal;
 }
 
 static enum rfs_err run_noop(struct apply *a)
@@ -114,7 +121,11 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 
 static enum rfs_err run_as_is(struct apply *a)
 {
-	return runners[a->command->op](a);
+	enum rfs_err err = runners[a->command->op](a);
+
+	if (!err)
+		notes_command(a);
+	return err;
 }
 
 /* Holds of other sessions are recalled first. */
@@ -198,6 +209,8 @@ static void apply_entry(struct apply *a, const struct store_entry *entry,
 	if (entry->part == 0)
 		advance_file_time(a, entry);
 	a->file_ns = units_add_sat(entry->ts_ns, a->meta.filetime.shift_ns);
+	if (a->journal && entry->part == 0)
+		journal_begin(a->journal, entry->index - 1, entry->index);
 	if (a->meta.applied_index == 0)
 		namespace_make_root(a);
 	a->result->op = a->command->op;
@@ -333,6 +346,7 @@ enum rfs_err store_apply(struct store *store, struct kv *kv,
 		.result = result,
 		.effects = effects,
 		.freed = &store->freed,
+		.journal = store->journal,
 		.part = entry->part,
 		.part_at = entry->part_at,
 		.part_command = &store->part,

@@ -25,6 +25,7 @@
 #include "common/err.h"
 #include "storaged/core/command.h"
 #include "storaged/core/inode.h"
+#include "storaged/core/journal.h"
 #include "storaged/core/kv.h"
 
 #define STORE_CHUNK_INLINE (UINT64_C(1) << 63)
@@ -138,6 +139,9 @@ struct store;
 /* NOMEM. Owned by the caller. */
 RFS_MUST_USE enum rfs_err store_new(struct store **store);
 void store_free(struct store *store); /* NULL may be given */
+
+/* From now on store_apply() records changes in this journal; it is borrowed. */
+void store_set_journal(struct store *store, struct journal *journal);
 
 /* Apply the entry inside a write transaction that nobody else uses.
  *

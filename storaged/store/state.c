@@ -16,6 +16,7 @@
 #include "storaged/store/disk.h"
 #include "storaged/store/format.h"
 #include "storaged/store/hash.h"
+#include "storaged/store/journalfile.h"
 #include "storaged/store/lmdbscan.h"
 
 #define MARK_BYTES	 96
@@ -59,6 +60,8 @@ struct state {
 
 	struct lmdbkv *env;
 	struct store *store;
+	struct journal *journal; /* both NULL: none is kept */
+	struct journalfile *journalfile;
 	uint64_t applied;
 	uint32_t format; /* of commands: format.h */
 	unsigned int rebuilds;
@@ -289,6 +292,24 @@ enum rfs_err state_open(const char *dir, uint64_t map_bytes,
 	return RFS_ERR_OK;
 }
 
+enum rfs_err state_keep_journal(struct state *state, uint64_t bytes)
+{
+	state->journal = journal_new(bytes);
+	if (state->journal)
+		state->journalfile = journalfile_open(
+			state->dir_fd, bytes, state->journal, state->applied);
+	store_set_journal(state->store, state->journal);
+	return state->journalfile ? RFS_ERR_OK : RFS_ERR_NOMEM;
+}
+
+const struct journal *state_journal(struct state *state)
+{
+	/* The state may have been restored, or a transaction dropped. */
+	journal_align(state->journal,
+		      state->txn_open ? state->batch_applied : state->applied);
+	return state->journal;
+}
+
 static void drop_txn(struct state *state)
 {
 	if (state->txn_open)
@@ -338,6 +359,8 @@ void state_close(struct state *state, bool clean)
 			 rfs_err_text(err));
 	lmdbkv_close(state->env);
 	store_free(state->store);
+	journalfile_close(state->journalfile);
+	journal_free(state->journal);
 	if (state->dir_fd >= 0)
 		close(state->dir_fd);
 	free(state->reports);
@@ -581,6 +604,8 @@ enum rfs_err state_commit(struct state *state)
 {
 	if (!state->txn_open)
 		return RFS_ERR_OK;
+	if (state->journalfile)
+		journalfile_save(state->journalfile, state->batch_applied);
 	write_data(state);
 	state->txn_open = false;
 	enum rfs_err err = lmdbkv_commit(state->env, &state->txn);

@@ -72,6 +72,13 @@ RFS_MUST_USE enum rfs_err state_open(const char *dir, uint64_t map_bytes,
 				     const struct state_events *events,
 				     void *ctx, struct state **state);
 
+/* Keep a journal of this size (journalfile.h); before any entry. NOMEM. */
+RFS_MUST_USE enum rfs_err state_keep_journal(struct state *state,
+					     uint64_t bytes);
+
+/* That journal. It ends where state_begin_read() reads. */
+const struct journal *state_journal(struct state *state);
+
 /* clean: sync it and the packs, so that the next start may go on from here.
  * When a sync fails the next start begins from the newest snapshot. A batch
  * not committed is dropped. */

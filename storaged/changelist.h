@@ -1,0 +1,32 @@
+/* The answer to one OP_WATCH: changes as messages. */
+#ifndef RAFTFS_STORAGED_CHANGELIST_H
+#define RAFTFS_STORAGED_CHANGELIST_H
+
+#include "storaged/core/sight.h"
+#include "storaged/request.h"
+
+#define CHANGELIST_MAX	 1024u
+#define CHANGELIST_BYTES (128u * 1024u) /* the last change may exceed it */
+
+/* All zero: empty. */
+struct changelist {
+	DistributedFs__FileChange *changes[CHANGELIST_MAX];
+	size_t count;
+	size_t bytes;
+	bool complete; /* no later change is known */
+};
+
+void changelist_fini(struct changelist *list);
+
+bool changelist_is_full(const struct changelist *list);
+
+/* The list must not be full. Everything is copied. */
+void changelist_add(struct changelist *list,
+		    const struct journal_record *record,
+		    const struct sight_path *path, const struct sight_path *to);
+
+/* Ends the request. position: where the client continues. */
+void changelist_reply(struct changelist *list, struct request *request,
+		      uint64_t position);
+
+#endif
