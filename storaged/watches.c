@@ -43,7 +43,7 @@ static struct sight sight_of(const struct request *request, struct kv *kv)
 
 	return (struct sight){.kv = kv,
 			      .index = request->s->watches->index,
-			      .user = &request->client->who,
+			      .user = &request->who,
 			      .dir = asked->ino,
 			      .name = {asked->name.data, asked->name.len}};
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -67,6 +68,30 @@ static int exit_code(int status)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
+static volatile sig_atomic_t pending_signal;
+
+/* A signal from the terminal has reached the command already. */
+static void on_signal(int number, siginfo_t *info, void *context)
+{
+	(void)context;
+	if (info->si_code != SI_KERNEL)
+		pending_signal = number;
+}
+
+/* The lock is held until the command has ended, so signals are for it. */
+static void catch_signals(void)
+{
+	static const int numbers[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+	const struct sigaction action = {.sa_sigaction = on_signal,
+					 .sa_flags = SA_SIGINFO};
+	struct sigaction old;
+
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
+		if (sigaction(numbers[i], NULL, &old) == 0 &&
+		    old.sa_handler != SIG_IGN)
+			sigaction(numbers[i], &action, NULL);
+}
+
 /* Without its session the lock is free for others: the command must end. */
 static int watch(struct cli *cli, const char *path, uint64_t session, pid_t pid)
 {
@@ -83,6 +108,10 @@ static int watch(struct cli *cli, const char *path, uint64_t session, pid_t pid)
 			kill(pid, SIGTERM);
 			lost = true;
 		}
+		if (pending_signal != 0) {
+			kill(pid, pending_signal);
+			pending_signal = 0;
+		}
 		usleep(LOOK_US);
 	}
 	return lost ? CLI_NO_QUORUM : exit_code(status);
@@ -91,11 +120,14 @@ static int watch(struct cli *cli, const char *path, uint64_t session, pid_t pid)
 static int run(struct cli *cli, const char *path, char **command)
 {
 	uint64_t session = raftfs_session(cli->fs);
+
+	catch_signals();
 	pid_t pid = fork();
 
 	if (pid < 0)
 		return cli_fail_errno("fork");
 	if (pid == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGTERM);
 		signal(SIGPIPE, SIG_DFL);
 		execvp(command[0], command);
 		fprintf(stderr, "raftfs: %s: %s\n", command[0],

@@ -38,7 +38,7 @@ int64_t session_deadline_ns(const struct raftfs *fs)
 	return units_add_sat(clock_raw_ns(), fs->timeout_ns);
 }
 
-static uint64_t current_session(struct raftfs *fs)
+uint64_t session_in_use(struct raftfs *fs)
 {
 	pthread_mutex_lock(&fs->channel.lock);
 	uint64_t session = fs->channel.session;
@@ -62,7 +62,7 @@ static enum rfs_err renew(struct raftfs *fs)
 	struct call call;
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_RENEW_SESSION);
-	call.request.session = current_session(fs);
+	call.request.session = session_in_use(fs);
 	call.deadline_ns = units_add_sat(clock_raw_ns(), RENEW_LIMIT_NS);
 	if (call.request.session != 0)
 		err = session_run_plain(fs, &call);
@@ -92,7 +92,26 @@ uint64_t raftfs_session(struct raftfs *fs)
 {
 	if (clock_boot_ns() - fs->renewed_boot_ns >= life_ns(fs))
 		return 0;
-	return current_session(fs);
+	return session_in_use(fs);
+}
+
+enum rfs_err session_confirm(struct raftfs *fs, uint64_t session)
+{
+	struct call call;
+
+	if (session == 0)
+		return RFS_ERR_NO_SESSION;
+	if (raftfs_session(fs) == session)
+		return RFS_ERR_OK;
+	if (session_in_use(fs) != session)
+		return RFS_ERR_NO_SESSION;
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_RENEW_SESSION);
+	call.request.session = session;
+	call.deadline_ns = session_deadline_ns(fs);
+	enum rfs_err err = session_run_plain(fs, &call);
+
+	call_fini(&call);
+	return err;
 }
 
 static void *keeper(void *arg)
@@ -159,7 +178,7 @@ static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 	enum rfs_err err = RFS_ERR_OK;
 
 	pthread_mutex_lock(&fs->opening);
-	if (current_session(fs) != 0)
+	if (session_in_use(fs) != 0)
 		goto out;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION);
 	call.request.uid = wanting->request.uid;
@@ -217,7 +236,7 @@ uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns)
 	pthread_mutex_lock(&fs->opening);
 	start_keeper(fs);
 	pthread_mutex_unlock(&fs->opening);
-	return current_session(fs);
+	return session_in_use(fs);
 }
 
 static enum rfs_err submit(struct raftfs *fs, struct call *call)
@@ -225,7 +244,7 @@ static enum rfs_err submit(struct raftfs *fs, struct call *call)
 	for (;;) {
 		enum rfs_err err = RFS_ERR_OK;
 
-		if (call->mutation && current_session(fs) == 0)
+		if (call->mutation && session_in_use(fs) == 0)
 			err = ensure_session(fs, call);
 		if (err != RFS_ERR_OK)
 			return err;
@@ -341,6 +360,6 @@ void session_close(struct raftfs *fs)
 		(void)!write(fs->stop_fd, &one, sizeof(one));
 		pthread_join(fs->keeper, NULL);
 	}
-	if (current_session(fs) != 0)
-		close_session(fs, current_session(fs));
+	if (session_in_use(fs) != 0)
+		close_session(fs, session_in_use(fs));
 }

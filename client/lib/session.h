@@ -56,6 +56,13 @@ void session_set_reason(const char *reason);
  * keeper thread in any case. 0: it could not be opened. */
 uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns);
 
+/* 0: none. It may have expired unnoticed. */
+uint64_t session_in_use(struct raftfs *fs);
+
+/* Is this still the session in use? It asks the cluster only if the session was
+ * not renewed in time. NO_SESSION: it has ended. Other errors: nobody knows. */
+RFS_MUST_USE enum rfs_err session_confirm(struct raftfs *fs, uint64_t session);
+
 /* The session in use does not keep files open: go on with one that does, if the
  * cluster gives one. What the old one holds is let go when it expires. */
 void session_upgrade(struct raftfs *fs, int64_t deadline_ns);

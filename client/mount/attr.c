@@ -193,7 +193,7 @@ void attr_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		return;
 	if (lock->l_type != F_WRLCK)
 		show_written(mount, ino);
-	locks_set(&mount->locks, req, ino, fi->lock_owner, lock, sleep != 0);
+	locks_set(&mount->locks, req, ino, fi, lock, sleep != 0);
 }
 
 void attr_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
@@ -205,7 +205,7 @@ void attr_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		return;
 	if (!(operation & LOCK_EX))
 		show_written(mount, ino);
-	locks_flock(&mount->locks, req, ino, fi->lock_owner, operation);
+	locks_flock(&mount->locks, req, ino, fi, operation);
 }
 
 void attr_statfs(fuse_req_t req, fuse_ino_t ino)

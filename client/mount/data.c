@@ -206,9 +206,12 @@ void data_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
 
+	/* Before the handle is freed, because its address names it. The next
+	 * owner of a lock must see what a mapping has written. */
+	if (mount->locks.count > 0 && (fi->flags & O_ACCMODE) != O_RDONLY)
+		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
+	locks_close(&mount->locks, ino, fi, true);
 	files_close(&mount->files, mount->fs, handle_of(fi));
-	if (fi->flock_release)
-		locks_close(&mount->locks, ino, fi->lock_owner, true);
 	fuse_reply_err(req, 0);
 }
 
@@ -432,7 +435,7 @@ void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 	if (err == RFS_ERR_OK)
 		err = holding_report(&mount->hold, &handle->told_held, false);
-	locks_close(&mount->locks, ino, fi->lock_owner, false);
+	locks_close(&mount->locks, ino, fi, false);
 	mount_reply(req, "flush", ino, of_handle(err));
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "client/lib/locks.h"
+#include "client/lib/session.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -19,13 +20,26 @@
 
 enum mode { UNASKED, BORROWED, SHARED, ALONE };
 
+/* An owner that has asked for locks of a file, and through which open file. The
+ * kernel does not say whether an owner is a process or an open file
+ * description. A process flushes before the file is released; other owners end
+ * with it. */
+struct locker {
+	struct locker *next;
+	uint64_t owner;
+	uint64_t handle;
+	enum lock_kind kind;
+};
+
 struct lockfile {
 	struct lockfile *next;
 	uint64_t ino;
 	unsigned int users;   /* under locks->lock */
 	pthread_mutex_t lock; /* what follows; held in calls to the cluster */
 	enum mode mode;
-	struct locktable table; /* SHARED: what this mount has, no waits */
+	_Atomic uint64_t session; /* that has the locks; 0 if ALONE */
+	struct locker *lockers;	  /* changed under both mutexes */
+	struct locktable table;	  /* SHARED: what this mount has, no waits */
 	bool lost;
 	int64_t used_raw_ns;
 };
@@ -36,10 +50,12 @@ struct lock_wait {
 	struct lockfile *file; /* in use */
 	struct lock lock;      /* ticket: of the table, or the cluster's */
 	bool interrupted;
+	uint64_t session; /* of the file when it began to wait */
 };
 
 static void start(struct locks *locks);
 static void look_soon(struct locks *locks);
+static bool give_back(struct locks *locks, struct lockfile *file);
 
 /* --- files --- */
 
@@ -89,9 +105,54 @@ static void leave(struct locks *locks, struct lockfile *file)
 	pthread_mutex_unlock(&locks->lock);
 	if (!unused)
 		return;
+	for (struct locker *next; file->lockers; file->lockers = next) {
+		next = file->lockers->next;
+		free(file->lockers);
+	}
 	locktable_fini(&file->table);
 	pthread_mutex_destroy(&file->lock);
 	free(file);
+}
+
+/* --- owners, under file->lock --- */
+
+static struct locker **find_locker(struct lockfile *file,
+				   const struct lock *lock)
+{
+	struct locker **at = &file->lockers;
+
+	while (*at &&
+	       ((*at)->owner != lock->owner || (*at)->kind != lock->kind))
+		at = &(*at)->next;
+	return at;
+}
+
+/* The latest handle counts: the kernel reuses the id of an owner before the
+ * release of its former file has arrived. */
+static void note_locker(struct locks *locks, struct lockfile *file,
+			const struct lock *lock, uint64_t handle)
+{
+	struct locker **at = find_locker(file, lock);
+
+	pthread_mutex_lock(&locks->lock);
+	if (*at == NULL)
+		*at = calloc(1, sizeof(**at));
+	CHECK(*at != NULL);
+	**at = (struct locker){(*at)->next, lock->owner, handle, lock->kind};
+	pthread_mutex_unlock(&locks->lock);
+}
+
+static bool locks_other_files(struct locks *locks, const struct lockfile *file,
+			      const struct lock *lock)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&locks->lock);
+	for (size_t b = 0; b < LOCKS_BUCKETS && !found; b++)
+		for (struct lockfile *f = locks->bucket[b]; f; f = f->next)
+			found |= f != file && *find_locker(f, lock) != NULL;
+	pthread_mutex_unlock(&locks->lock);
+	return found;
 }
 
 /* --- answers --- */
@@ -122,6 +183,7 @@ static void add_wait(struct locks *locks, fuse_req_t req, struct lockfile *file,
 
 	CHECK(wait != NULL);
 	*wait = (struct lock_wait){.req = req, .file = file, .lock = *lock};
+	wait->session = file->session;
 	pthread_mutex_lock(&locks->lock);
 	wait->next = locks->waits;
 	locks->waits = wait;
@@ -159,13 +221,24 @@ static bool is_old_cluster(enum rfs_err err)
 	return err == RFS_ERR_INVALID || err == RFS_ERR_NOTSUP;
 }
 
+static enum rfs_err confirm(struct locks *locks, uint64_t session)
+{
+	return session ? session_confirm(locks->fs, session) : RFS_ERR_OK;
+}
+
 /* Find out whether this mount decides about the locks of the file. */
 static enum rfs_err find_mode(struct locks *locks, struct lockfile *file)
 {
-	if (file->mode != UNASKED)
-		return RFS_ERR_OK;
-	enum rfs_err err = locks_decide(locks->fs, file->ino);
+	enum rfs_err err = confirm(locks, file->session);
 
+	if (err == RFS_ERR_NO_SESSION && file->table.count > 0)
+		return RFS_ERR_IO;
+	if (err == RFS_ERR_NO_SESSION)
+		file->mode = UNASKED;
+	if (file->mode != UNASKED)
+		return err;
+	err = locks_decide(locks->fs, file->ino);
+	file->session = is_old_cluster(err) ? 0 : session_in_use(locks->fs);
 	if (err == RFS_ERR_OK)
 		file->mode = BORROWED;
 	else if (err == RFS_ERR_LOCKED || err == RFS_ERR_TIMEDOUT)
@@ -173,17 +246,6 @@ static enum rfs_err find_mode(struct locks *locks, struct lockfile *file)
 	else if (is_old_cluster(err))
 		file->mode = ALONE;
 	return file->mode == UNASKED ? err : RFS_ERR_OK;
-}
-
-static enum rfs_err take(struct locks *locks, struct lockfile *file,
-			 struct lock *lock, bool *waits)
-{
-	enum rfs_err err = file->lost ? RFS_ERR_IO : find_mode(locks, file);
-
-	if (err != RFS_ERR_OK)
-		return err;
-	return file->mode == SHARED ? take_there(locks, file, lock, waits)
-				    : take_here(file, lock, waits);
 }
 
 static bool has_any(const struct lockfile *file, const struct lock *lock)
@@ -199,6 +261,43 @@ static bool has_any(const struct lockfile *file, const struct lock *lock)
 	return false;
 }
 
+/* Only an owner that has ranges and waits for another can be part of a circle.
+ */
+static bool may_deadlock(struct locks *locks, const struct lockfile *file,
+			 const struct lock *lock)
+{
+	const struct lock all = {.owner = lock->owner, .last = LOCKTABLE_END};
+
+	return lock->ticket != 0 && lock->kind == LOCK_RANGE &&
+	       locktable_conflict(&file->table, lock) != NULL &&
+	       (has_any(file, &all) || locks_other_files(locks, file, lock));
+}
+
+static enum rfs_err take(struct locks *locks, struct lockfile *file,
+			 struct lock *lock, bool *waits)
+{
+	enum rfs_err err = file->lost ? RFS_ERR_IO : find_mode(locks, file);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	/* The cluster finds circles, because it sees the waits of all mounts.
+	 */
+	if (file->mode == BORROWED && may_deadlock(locks, file, lock))
+		(void)give_back(locks, file);
+	return file->mode == SHARED ? take_there(locks, file, lock, waits)
+				    : take_here(file, lock, waits);
+}
+
+/* After a lock or a request has left the table. */
+static void reset_if_empty(struct lockfile *file)
+{
+	if (file->table.count > 0)
+		return;
+	if (file->mode == SHARED || file->lost)
+		file->mode = UNASKED;
+	file->lost = false;
+}
+
 static enum rfs_err release(struct locks *locks, struct lockfile *file,
 			    const struct lock *lock)
 {
@@ -212,11 +311,7 @@ static enum rfs_err release(struct locks *locks, struct lockfile *file,
 		err = locktable_release(&file->table, lock);
 	if (file->mode != SHARED && locktable_settle(&file->table) > 0)
 		look_soon(locks);
-	if (file->table.count == 0) {
-		file->lost = false;
-		if (file->mode == SHARED)
-			file->mode = UNASKED;
-	}
+	reset_if_empty(file);
 	file->used_raw_ns = clock_raw_ns();
 	return err;
 }
@@ -224,7 +319,7 @@ static enum rfs_err release(struct locks *locks, struct lockfile *file,
 /* --- requests --- */
 
 static void change(struct locks *locks, fuse_req_t req, uint64_t ino,
-		   struct lock lock, int type, bool wait)
+		   uint64_t handle, struct lock lock, int type, bool wait)
 {
 	struct lockfile *file = enter(locks, ino, type != F_UNLCK);
 	enum rfs_err err = RFS_ERR_OK;
@@ -244,6 +339,8 @@ static void change(struct locks *locks, fuse_req_t req, uint64_t ino,
 		err = release(locks, file, &lock);
 	else
 		err = take(locks, file, &lock, &waits);
+	if (type != F_UNLCK && err == RFS_ERR_OK)
+		note_locker(locks, file, &lock, handle);
 	/* Before the file can change: the thread looks for the request. */
 	if (waits)
 		add_wait(locks, req, file, &lock);
@@ -269,20 +366,21 @@ static struct lock range_of(uint64_t owner, const struct flock *flock)
 }
 
 void locks_set(struct locks *locks, fuse_req_t req, uint64_t ino,
-	       uint64_t owner, const struct flock *flock, bool wait)
+	       const struct fuse_file_info *fi, const struct flock *flock,
+	       bool wait)
 {
-	struct lock lock = range_of(owner, flock);
+	struct lock lock = range_of(fi->lock_owner, flock);
 
 	lock.pid = (uint32_t)fuse_req_ctx(req)->pid;
-	change(locks, req, ino, lock, flock->l_type,
+	change(locks, req, ino, fi->fh, lock, flock->l_type,
 	       wait && flock->l_type != F_UNLCK);
 }
 
 void locks_flock(struct locks *locks, fuse_req_t req, uint64_t ino,
-		 uint64_t owner, int operation)
+		 const struct fuse_file_info *fi, int operation)
 {
 	const struct lock lock = {
-		.owner = owner,
+		.owner = fi->lock_owner,
 		.last = LOCKTABLE_END,
 		.pid = (uint32_t)fuse_req_ctx(req)->pid,
 		.kind = LOCK_FILE,
@@ -290,7 +388,7 @@ void locks_flock(struct locks *locks, fuse_req_t req, uint64_t ino,
 	};
 	const bool releases = (operation & LOCK_UN) != 0;
 
-	change(locks, req, ino, lock, releases ? F_UNLCK : F_WRLCK,
+	change(locks, req, ino, fi->fh, lock, releases ? F_UNLCK : F_WRLCK,
 	       !releases && !(operation & LOCK_NB));
 }
 
@@ -346,47 +444,64 @@ void locks_get(struct locks *locks, fuse_req_t req, uint64_t ino,
 	fuse_reply_lock(req, &reply);
 }
 
-void locks_close(struct locks *locks, uint64_t ino, uint64_t owner,
-		 bool is_file)
+static void end_owner(struct locks *locks, struct lockfile *file,
+		      uint64_t owner, enum lock_kind kind)
 {
 	const struct lock all = {
-		.owner = owner,
-		.last = LOCKTABLE_END,
-		.kind = is_file ? LOCK_FILE : LOCK_RANGE,
-	};
+		.owner = owner, .last = LOCKTABLE_END, .kind = kind};
+	struct locker **at = find_locker(file, &all), *locker = *at;
+	enum rfs_err err = release(locks, file, &all);
+
+	if (err != RFS_ERR_OK)
+		log_warn(
+			"inode %llu: its locks stay until the session ends: %s",
+			(unsigned long long)file->ino, rfs_err_text(err));
+	if (locker == NULL)
+		return;
+	pthread_mutex_lock(&locks->lock);
+	*at = locker->next;
+	pthread_mutex_unlock(&locks->lock);
+	free(locker);
+}
+
+void locks_close(struct locks *locks, uint64_t ino,
+		 const struct fuse_file_info *fi, bool is_last)
+{
 	struct lockfile *file =
 		locks->count > 0 ? enter(locks, ino, false) : NULL;
 
 	if (file == NULL)
 		return;
 	pthread_mutex_lock(&file->lock);
-	enum rfs_err err = release(locks, file, &all);
-
+	if (!is_last)
+		end_owner(locks, file, fi->lock_owner, LOCK_RANGE);
+	for (struct locker *l = file->lockers, *next; is_last && l; l = next) {
+		next = l->next;
+		if (l->handle == fi->fh)
+			end_owner(locks, file, l->owner, l->kind);
+	}
 	pthread_mutex_unlock(&file->lock);
 	leave(locks, file);
-	if (err != RFS_ERR_OK)
-		log_warn(
-			"inode %llu: its locks stay until the session ends: %s",
-			(unsigned long long)ino, rfs_err_text(err));
 }
 
 /* --- the end of a session --- */
 
 void locks_lose(struct locks *locks)
 {
+	const uint64_t session = session_in_use(locks->fs);
 	unsigned int lost = 0;
 
 	pthread_mutex_lock(&locks->lock);
 	for (size_t b = 0; b < LOCKS_BUCKETS; b++)
 		for (struct lockfile *f = locks->bucket[b]; f; f = f->next)
-			if (f->mode != ALONE && f->table.count > 0) {
+			if (f->mode == ALONE || f->session == session) {
+				continue;
+			} else if (f->table.count > 0) {
 				f->lost = true;
 				lost++;
-			} else if (f->mode != ALONE) {
+			} else {
 				f->mode = UNASKED;
 			}
-	if (lost > 0)
-		locks->lost = true;
 	locks->look = true;
 	pthread_cond_broadcast(&locks->changed);
 	pthread_mutex_unlock(&locks->lock);
@@ -398,16 +513,17 @@ void locks_lose(struct locks *locks)
 			lost);
 }
 
+/* After a pause, requests of programs come before locks_lose(). */
 bool locks_are_lost(struct locks *locks, uint64_t ino)
 {
-	if (!locks->lost)
+	if (locks->count == 0)
 		return false;
 	pthread_mutex_lock(&locks->lock);
 	const struct lockfile *file = *place_of(locks, ino);
-	bool lost = file != NULL && file->lost;
+	uint64_t session = file && file->table.count > 0 ? file->session : 0;
 
 	pthread_mutex_unlock(&locks->lock);
-	return lost;
+	return confirm(locks, session) != RFS_ERR_OK;
 }
 
 /* --- the thread --- */
@@ -474,7 +590,11 @@ static bool settle_there(struct locks *locks, struct lock_wait *wait,
 		err = locks_wait_is_over(locks->fs, ino, wait->lock.ticket,
 					 &over);
 	}
+	/* The end of its session takes a request out of the queue as well. */
+	if (err == RFS_ERR_OK && confirm(locks, wait->session) != RFS_ERR_OK)
+		err = RFS_ERR_IO;
 	if (err == RFS_ERR_OK && over && !waited) {
+		wait->file->mode = SHARED;
 		wait->lock.ticket = 0;
 		err = locktable_take(&wait->file->table, &wait->lock);
 	}
@@ -501,12 +621,15 @@ static bool settle(struct locks *locks, struct lock_wait *wait, int *answer)
 	bool over = true;
 
 	pthread_mutex_lock(&file->lock);
-	if (file->lost)
+	if (file->lost || confirm(locks, wait->session) == RFS_ERR_NO_SESSION) {
+		(void)locktable_cancel(&file->table, wait->lock.ticket);
+		reset_if_empty(file);
 		*answer = EIO;
-	else if (file->mode == SHARED || file->mode == UNASKED)
+	} else if (file->mode == SHARED || file->mode == UNASKED) {
 		over = settle_there(locks, wait, answer);
-	else
+	} else {
 		over = settle_here(wait, answer);
+	}
 	pthread_mutex_unlock(&file->lock);
 	return over;
 }

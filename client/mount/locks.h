@@ -40,7 +40,6 @@ struct locks {
 	pthread_mutex_t lock; /* the table and the counts; not held in calls */
 	struct lockfile *bucket[LOCKS_BUCKETS];
 	_Atomic size_t count; /* files with an entry */
-	_Atomic bool lost;    /* any of them has lost its locks */
 	pthread_cond_t changed;
 	struct lock_wait *waits; /* requests without an answer */
 	uint64_t next_ticket;
@@ -63,16 +62,17 @@ void locks_lose(struct locks *locks);
 bool locks_are_lost(struct locks *locks, uint64_t ino);
 
 /* A program closes its descriptor: its ranges are free, as POSIX says. With
- * is_file: the last descriptor of the open file, and its flock(2). */
-void locks_close(struct locks *locks, uint64_t ino, uint64_t owner,
-		 bool is_file);
+ * is_last: the open file ends, and its locks by flock(2) and F_OFD_SETLK. */
+void locks_close(struct locks *locks, uint64_t ino,
+		 const struct fuse_file_info *fi, bool is_last);
 
 /* FUSE requests. */
 void locks_get(struct locks *locks, fuse_req_t req, uint64_t ino,
 	       uint64_t owner, struct flock *flock);
 void locks_set(struct locks *locks, fuse_req_t req, uint64_t ino,
-	       uint64_t owner, const struct flock *flock, bool wait);
+	       const struct fuse_file_info *fi, const struct flock *flock,
+	       bool wait);
 void locks_flock(struct locks *locks, fuse_req_t req, uint64_t ino,
-		 uint64_t owner, int operation);
+		 const struct fuse_file_info *fi, int operation);
 
 #endif

@@ -136,21 +136,21 @@ def insert(path, times):
         rows.execute("commit")
 
 
-def sqlite(here, there):
+def sqlite(here, *others):
     rows = sqlite3.connect(here, isolation_level=None)
     rows.execute("create table rows (text)")
     writers = [multiprocessing.Process(target=insert, args=(path, 30))
-               for path in (here, there)]
+               for path in (here, *others)]
     for writer in writers:
         writer.start()
     for writer in writers:
         writer.join()
-    verdict("SQLite reports no error to writers on two nodes",
+    verdict("SQLite reports no error to writers on three nodes",
             all(writer.exitcode == 0 for writer in writers))
     found = rows.execute("select count(*) from rows").fetchone()[0]
     sound = rows.execute("pragma integrity_check").fetchone()[0]
     verdict(f"and the file is whole: {found} rows, {sound}",
-            (found, sound) == (60, "ok"))
+            (found, sound) == (90, "ok"))
 
 
 if __name__ == "__main__":

@@ -35,6 +35,10 @@ done
 python3 "$python" rules "$W/m1/rules" "$W/m2/rules" >"$W/rules"
 count_results "$W/rules"
 
+# --- SQLite, written from three nodes
+python3 "$python" sqlite "$W"/m{1,2,3}/rows.db >"$W/sqlite"
+count_results "$W/sqlite"
+
 # --- ends
 hold() { # node file; prints "held"
 	exec python3 "$python" hold "$W/m$1/$2"
@@ -57,14 +61,15 @@ kill_daemon "$leader" raftd
 wait_until 60 serving
 ! taken 1 two
 ok "a lock outlives the leader" $?
+stop 1 2 3
+start 1 2 3
+wait_until 60 serving
+! taken 1 two
+ok "and a restart of all nodes" $?
 crash 3
 wait_until 120 taken 1 two
 ok "and ends with its host, after session_timeout" $?
 kill -9 "$holder" 2>/dev/null
-
-# --- SQLite, written from two nodes
-python3 "$python" sqlite "$W/m1/rows.db" "$W/m2/rows.db" >"$W/sqlite"
-count_results "$W/sqlite"
 
 # --- one instance of a command in the cluster
 rfs 1 lock /jobs sh -c 'echo first; sleep 3' >"$W/first" &
