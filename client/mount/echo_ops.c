@@ -15,9 +15,9 @@ static struct echo *echo_of(fuse_req_t req)
 	struct mount *mount = fuse_req_userdata(req);
 	const pid_t caller = fuse_req_ctx(req)->pid;
 
-	if (caller == 0 || caller != mount->notify.echo.thread_id)
+	if (caller == 0 || caller != mount->echo.thread_id)
 		return NULL;
-	return &mount->notify.echo;
+	return &mount->echo;
 }
 
 static const struct raftfs_change *shown_to(fuse_req_t req)

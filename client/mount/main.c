@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "client/mount/mount.h"
+#include "client/mount/notify.h"
 #include "client/mount/remotemount.h"
 #include "client/mount/requests.h"
 #include "common/os/clock.h"
@@ -249,7 +250,8 @@ static int open_notify(const struct options *options, struct notify *notify)
 	return EXIT_FAILURE;
 }
 
-static int serve(struct mount *mount, const struct options *options)
+static int serve(struct mount *mount, struct notify *notify,
+		 const struct options *options)
 {
 	struct fuse_loop_config *config = fuse_loop_cfg_create();
 
@@ -259,7 +261,7 @@ static int serve(struct mount *mount, const struct options *options)
 	fuse_loop_cfg_set_clone_fd(config, 1);
 	fuse_loop_cfg_set_max_threads(config, THREADS_MAX);
 	fuse_loop_cfg_set_idle_threads(config, THREADS_MAX);
-	notify_start(mount, options->mountpoint);
+	notify_start(notify, mount, options->mountpoint);
 	int result = fuse_session_loop_mt(mount->session, config);
 
 	fuse_loop_cfg_destroy(config);
@@ -279,7 +281,8 @@ static bool has_device(void)
 }
 
 static int mount_and_serve(struct fuse_args *args,
-			   const struct options *options, struct mount *mount)
+			   const struct options *options, struct mount *mount,
+			   struct notify *notify)
 {
 	int status = EXIT_FAILURE;
 	struct fuse_lowlevel_ops ops = mount_ops;
@@ -304,9 +307,9 @@ static int mount_and_serve(struct fuse_args *args,
 	if (!requests_translate(session))
 		log_warn("out of memory: programs cannot use O_TMPFILE");
 	readahead_init(&mount->readahead, options->mountpoint);
-	status = serve(mount, options);
+	status = serve(mount, notify, options);
 	fuse_session_unmount(session);
-	notify_stop(&mount->notify);
+	notify_stop(notify);
 handlers:
 	fuse_remove_signal_handlers(session);
 destroy:
@@ -342,6 +345,7 @@ int main(int argc, char **argv)
 	struct fuse_args args = FUSE_ARGS_INIT(argc, argv);
 	struct options options = {.where = NULL};
 	static struct mount mount; /* large */
+	struct notify notify = {.fs = NULL};
 	int parsed =
 		fuse_opt_parse(&args, &options, option_table, take_operand);
 	int status = check(&options, parsed);
@@ -381,10 +385,10 @@ int main(int argc, char **argv)
 		mount.remote ? ACCESSED_NEVER
 			     : (enum accessed_rule)options.access_times;
 	if (status == EXIT_SUCCESS && options.inotify)
-		status = open_notify(&options, &mount.notify);
+		status = open_notify(&options, &notify);
 	if (status == EXIT_SUCCESS)
-		status = mount_and_serve(&args, &options, &mount);
-	notify_close(&mount.notify);
+		status = mount_and_serve(&args, &options, &mount, &notify);
+	notify_close(&notify);
 	loans_fini(&mount.loans);
 	cache_fini(&mount.cache);
 	raftfs_close(mount.fs);

@@ -22,12 +22,12 @@
 #include "client/lib/raftfs.h"
 #include "client/mount/accessed.h"
 #include "client/mount/cache.h"
+#include "client/mount/echo.h"
 #include "client/mount/files.h"
 #include "client/mount/holding.h"
 #include "client/mount/locks.h"
 #include "client/mount/kept.h"
 #include "client/mount/loans.h"
-#include "client/mount/notify.h"
 #include "client/mount/orphans.h"
 #include "client/mount/readahead.h"
 #include "client/mount/watch.h"
@@ -36,7 +36,7 @@ struct mount {
 	struct raftfs *fs;
 	struct cache cache;
 	struct watch watch;
-	struct notify notify;
+	struct echo echo;
 	struct files files;
 	struct hold hold;
 	struct locks locks;

@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "client/mount/mount.h"
 #include "common/os/log.h"
 #include "common/units.h"
 
@@ -27,9 +26,9 @@ static bool may_be_watched(struct mount *mount,
 	       (change->other_ino && attr_is_known(mount, change->other_ino));
 }
 
-static enum rfs_err follow(struct mount *mount)
+static enum rfs_err follow(struct notify *notify)
 {
-	struct notify *notify = &mount->notify;
+	struct mount *mount = notify->mount;
 	struct raftfs_change change;
 
 	if (notify->watch == NULL)
@@ -43,7 +42,7 @@ static enum rfs_err follow(struct mount *mount)
 	const bool is_own = change.session == raftfs_session(mount->fs);
 
 	if (is_own ? S_ISDIR(change.mode) : may_be_watched(mount, &change))
-		echo_change(&notify->echo, &change, is_own);
+		echo_change(&notify->mount->echo, &change, is_own);
 	return RFS_ERR_OK;
 }
 
@@ -62,13 +61,13 @@ static void recover(struct notify *notify, enum rfs_err err)
 
 static void *run(void *arg)
 {
-	struct mount *mount = arg;
+	struct notify *notify = arg;
 
-	while (!mount->notify.stopping) {
-		enum rfs_err err = follow(mount);
+	while (!notify->stopping) {
+		enum rfs_err err = follow(notify);
 
 		if (err != RFS_ERR_OK)
-			recover(&mount->notify, err);
+			recover(notify, err);
 	}
 	return NULL;
 }
@@ -92,20 +91,21 @@ void notify_close(struct notify *notify)
 }
 
 /* Signals must reach the main thread: it ends the mount. */
-void notify_start(struct mount *mount, const char *mountpoint)
+void notify_start(struct notify *notify, struct mount *mount,
+		  const char *mountpoint)
 {
-	struct notify *notify = &mount->notify;
 	sigset_t all, before;
 
 	if (notify->watch == NULL)
 		return;
+	notify->mount = mount;
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, &before);
-	if (echo_start(&notify->echo, mountpoint)) {
+	if (echo_start(&notify->mount->echo, mountpoint)) {
 		notify->started =
-			pthread_create(&notify->thread, NULL, run, mount) == 0;
+			pthread_create(&notify->thread, NULL, run, notify) == 0;
 		if (!notify->started)
-			echo_stop(&notify->echo);
+			echo_stop(&notify->mount->echo);
 	}
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (!notify->started)
@@ -119,5 +119,5 @@ void notify_stop(struct notify *notify)
 	if (!notify->started)
 		return;
 	pthread_join(notify->thread, NULL);
-	echo_stop(&notify->echo);
+	echo_stop(&notify->mount->echo);
 }

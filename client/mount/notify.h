@@ -5,13 +5,13 @@
 #ifndef RAFTFS_CLIENT_MOUNT_NOTIFY_H
 #define RAFTFS_CLIENT_MOUNT_NOTIFY_H
 
-#include "client/mount/echo.h"
+#include "client/mount/mount.h"
 
 /* All zero: the option is off. */
 struct notify {
 	struct raftfs *fs;
 	struct raftfs_watch *watch;
-	struct echo echo;
+	struct mount *mount;
 	pthread_t thread;
 	bool started;
 	_Atomic bool stopping;
@@ -22,8 +22,8 @@ RFS_MUST_USE enum rfs_err notify_open(struct notify *notify, const char *where);
 void notify_close(struct notify *notify);
 
 /* Not before fork(2). Does nothing without notify_open(). */
-struct mount;
-void notify_start(struct mount *mount, const char *mountpoint);
+void notify_start(struct notify *notify, struct mount *mount,
+		  const char *mountpoint);
 
 /* After the unmount, which ends an echo that waits for an answer. */
 void notify_stop(struct notify *notify);
