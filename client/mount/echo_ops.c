@@ -6,8 +6,8 @@
 
 /* What an echo creates; the next look at the name replaces it. The true inode
  * will not do: the kernel would take its size although a write may be newer. */
-#define STAND_IN_FILE (UINT64_MAX - 1)
-#define STAND_IN_DIR  (UINT64_MAX - 2)
+#define STAND_IN_FILE ((uint64_t)INT64_MAX - 1)
+#define STAND_IN_DIR  ((uint64_t)INT64_MAX - 2)
 
 /* NULL: the request is a program's. */
 static struct echo *echo_of(fuse_req_t req)
