@@ -539,6 +539,11 @@ static bool give_back(struct locks *locks, struct lockfile *file)
 	enum rfs_err err =
 		locks_give_back(locks->fs, file->ino, &file->table, &index);
 
+	/* The loan has ended with the file. */
+	if (err == RFS_ERR_INVALID && file->table.count == 0) {
+		file->mode = UNASKED;
+		return true;
+	}
 	if (err != RFS_ERR_OK) {
 		log_warn("inode %llu: cannot return its locks: %s",
 			 (unsigned long long)file->ino, rfs_err_text(err));

@@ -19,10 +19,13 @@ for n in 1 2 3; do
 	wait_until 60 rfs $n lock /met true
 done
 
+flock "$W/m2/removed" rm "$W/m2/removed"
 timeout 600 python3 tests/system/lock_owners.py "$W"/m{1,2,3} "${mounters[3]}" >"$W/out"
 ok "lock_owners.py came to its end" $?
 kill -CONT "${mounters[3]}"
 count_results "$W/out"
+! grep "cannot return its locks: invalid" "$W/mount2.log"
+ok "a mount forgets the lock table of a removed file" $?
 
 has_ended() { ! grep -qs '^State:.[^Z]' "/proc/$1/status"; }
 for signal in TERM KILL; do
