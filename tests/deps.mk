@@ -16,4 +16,7 @@ PACKAGE_DEPS := debhelper dpkg-dev fakeroot lintian
 FUZZ_DEPS  := clang libclang-rt-14-dev
 # besides, for `make check-arm64`
 ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio
+# besides, for `make conform`; Debian's npm would replace a Node.js from elsewhere
+CONFORM_DEPS := fio stress-ng git postgresql perl iproute2 nftables \
+	$(if $(shell command -v npm),,npm)
 ALL_DEPS   := $(sort $(BUILD_DEPS) $(BPF_DEPS) $(RUN_DEPS) $(CHECK_DEPS))

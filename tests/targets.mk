@@ -14,6 +14,7 @@ help:
 	@echo 'make sim-speed                          simulated time per time of one core'
 	@echo 'make mutants                            each rule deleted must be noticed'
 	@echo 'make replay                            its traces, judged by a second model'
+	@echo 'make conform SUITES=NAMES               public suites on two mounts'
 	@echo 'make fuzz SECONDS=N                     each fuzz target that long'
 	@echo 'make bench-clock bench-raft bench-fs   figures, beside their peers; bench-stack'
 	@echo '                                       (part of bench-raft), bench-wal,'
@@ -102,6 +103,13 @@ lint-symbols: $B/libraftfs.so $B/libraftfs-clock.so
 
 system: all
 	@B=$B bash tests/system/run.sh
+
+# Public suites and real programs on two mounts: docs/CONFORMANCE.md.
+.PHONY: conform
+conform:
+	@sh tests/deps.sh $(RUN_DEPS) $(CONFORM_DEPS)
+	@$(MAKE) --no-print-directory installable
+	@B=$B bash tests/conform/run.sh $(SUITES)
 
 # Fuzzing: each tests/fuzz/X_fuzz.c for SECONDS, built with clang's libFuzzer
 # in a build directory of its own. What breaks is kept under $B/fuzz/found.
