@@ -24,14 +24,13 @@ kill_leader() {
 	wait_until 60 serving
 }
 
-# A suite runs in namespaces of its own: it reaches no network, and all its
-# processes end with it.
+# A suite runs in a namespace without a network. It gets no mount namespace,
+# which would keep all mounts of the host busy.
 run_suite() { # name
 	local began=$SECONDS next=$((SECONDS + 2)) before=$kills status
 	mkdir -m 755 "$top/m1/$1"
 	HERE=$top/m1/$1 THERE=$top/m2/$1 SCRATCH=$top/scratch SOURCE=$PWD \
-		timeout -s KILL "$LIMIT_S" \
-		unshare --net --ipc --pid --mount-proc --kill-child \
+		timeout -k 30 "$LIMIT_S" unshare --net --ipc \
 		bash -ec ". tests/conform/suites.sh; cd \"\$HERE\"; suite_$1" \
 		>"$W/$1.log" 2>&1 &
 	suite_pid=$!
@@ -56,7 +55,7 @@ $((kills - before)))" $status
 
 end_run() {
 	local status=$?
-	[ -z "$suite_pid" ] || kill -KILL -- "-$suite_pid"
+	[ -z "$suite_pid" ] || finish "$suite_pid"
 	umount -l "$top"/m{1,2}
 	rm -rf --one-file-system "$top"
 	(exit $status)

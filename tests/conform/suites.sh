@@ -93,6 +93,7 @@ pg() { # program arguments...
 suite_postgres() {
 	local start=(start -t 600 -o "-k $SCRATCH -c listen_addresses=")
 	chown postgres .
+	trap 'pg pg_ctl -D db stop -m immediate &>/dev/null || true' EXIT
 	pg initdb --data-checksums db
 	pg pg_ctl -D db "${start[@]}"
 	pg pgbench -i -s 2
