@@ -401,23 +401,26 @@ uint64_t wal_bytes(const struct wal *wal)
 	return bytes;
 }
 
+/* The kernel makes a folio of the page cache as large as the write that first
+ * fills it, and visits all its blocks at each later write and sync. So the
+ * zeros are written in small pieces. */
 static enum rfs_err write_zeros(int fd, uint64_t bytes)
 {
-	const size_t step_bytes = 1024 * 1024;
-	uint8_t *zeros = calloc(1, step_bytes);
-	enum rfs_err err = zeros == NULL ? RFS_ERR_NOMEM : RFS_ERR_OK;
+	static const uint8_t zeros[4 * WAL_PAGE_BYTES];
+	/* One long sync would hold up those of the log. */
+	const uint64_t sync_bytes = 64 * sizeof(zeros);
+	enum rfs_err err = RFS_ERR_OK;
 
-	/* A sync per step: one long one would hold up the log's own. */
-	for (uint64_t at = 0; at < bytes && err == RFS_ERR_OK;
-	     at += step_bytes) {
-		uint64_t left = bytes - at;
+	for (uint64_t at = 0; at < bytes && err == RFS_ERR_OK;) {
+		size_t piece =
+			bytes - at < sizeof(zeros) ? bytes - at : sizeof(zeros);
 
-		err = wal_pwrite(fd, zeros,
-				 left < step_bytes ? left : step_bytes, at);
-		if (err == RFS_ERR_OK && fdatasync(fd) != 0)
+		err = wal_pwrite(fd, zeros, piece, at);
+		at += piece;
+		if (err == RFS_ERR_OK && at % sync_bytes == 0 &&
+		    fdatasync(fd) != 0)
 			err = rfs_err_from_errno(errno);
 	}
-	free(zeros);
 	return err;
 }
 
