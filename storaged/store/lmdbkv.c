@@ -16,6 +16,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 #include "storaged/store/disk.h"
+#include "storaged/store/lmdbcopy.h"
 #include "storaged/store/totals.h"
 #include "storaged/store/writeback.h"
 
@@ -62,7 +63,7 @@ static enum rfs_err lmdb_err(int code)
 	case MDB_CORRUPTED:
 	case MDB_PAGE_NOTFOUND:
 	case MDB_INVALID:
-	case MDB_INCOMPATIBLE: /* said by a copy whose pages do not add up */
+	case MDB_INCOMPATIBLE:
 		return RFS_ERR_CORRUPT;
 	case MDB_VERSION_MISMATCH:
 		return RFS_ERR_VERSION;
@@ -600,14 +601,15 @@ enum rfs_err lmdbkv_begin_write(struct lmdbkv *env, struct kv *kv)
 }
 
 /* LMDB says EIO where the disk took only a part of a write. */
-static enum rfs_err write_failed(struct lmdbkv *env, int code)
+static enum rfs_err write_failed(struct lmdbkv *env, int code,
+				 const char *doing)
 {
 	mdb_filehandle_t fd;
 
 	if (code == EIO && mdb_env_get_fd(env->env, &fd) == MDB_SUCCESS &&
 	    disk_free_bytes(fd) < FULL_BYTES)
 		code = ENOSPC;
-	return failed(code, "commit");
+	return failed(code, doing);
 }
 
 /* Not through op_put(): the totals do not count themselves. */
@@ -647,7 +649,7 @@ enum rfs_err lmdbkv_commit(struct lmdbkv *env, struct kv *kv)
 	t->txn = NULL;
 	if (code != MDB_SUCCESS) {
 		writeback_forget(env->memory);
-		return write_failed(env, code);
+		return write_failed(env, code, "commit");
 	}
 	env->totals = t->totals;
 	return RFS_ERR_OK;
@@ -683,11 +685,9 @@ enum rfs_err lmdbkv_make_room(struct lmdbkv *env, uint64_t spare_bytes)
 
 enum rfs_err lmdbkv_copy(struct lmdbkv *env, const char *path)
 {
-	int code = mdb_env_copy2(env->env, path, MDB_CP_COMPACT);
+	int code = lmdbcopy_packed(env->env, env->dbi, path);
 
-	if (code != MDB_SUCCESS)
-		log_error("lmdb: copy to %s: %s", path, mdb_strerror(code));
-	return lmdb_err(code);
+	return code == MDB_SUCCESS ? RFS_ERR_OK : write_failed(env, code, path);
 }
 
 enum rfs_err lmdbkv_sync(struct lmdbkv *env)

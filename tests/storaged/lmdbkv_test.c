@@ -238,6 +238,32 @@ static void a_copy_is_a_state_of_its_own(void **state)
 	lmdbkv_close(copy);
 }
 
+/* Keys rise in front of another one, as those of inodes do. */
+static void a_copy_is_hardly_larger_than_its_records(void **state)
+{
+	enum { RECORDS = 50000, VALUE_BYTES = 96, RECORD_BYTES = 120 };
+	static const uint8_t value[VALUE_BYTES];
+	struct fixture *f = *state;
+	char path[160];
+	char key[16];
+	struct stat st;
+	struct kv kv;
+
+	put_one(f, "m", "behind");
+	assert_int_equal(lmdbkv_begin_write(f->env, &kv), RFS_ERR_OK);
+	for (int i = 0; i < RECORDS; i++) {
+		snprintf(key, sizeof(key), "i%08d", i);
+		kv_put(&kv, text(key), (struct bytes){ value, sizeof(value) });
+	}
+	assert_int_equal(lmdbkv_commit(f->env, &kv), RFS_ERR_OK);
+	snprintf(path, sizeof(path), "%s/copy", f->dir);
+	assert_int_equal(lmdbkv_copy(f->env, path), RFS_ERR_OK);
+	assert_int_equal(lmdbscan_file(path), RFS_ERR_OK);
+	assert_int_equal(stat(path, &st), 0);
+	assert_in_range(st.st_size, RECORDS * VALUE_BYTES,
+			RECORDS * RECORD_BYTES * 12 / 10);
+}
+
 static void the_map_grows_before_it_is_full(void **state)
 {
 	struct fixture *f = *state;
@@ -285,6 +311,7 @@ int main(void)
 		ENV_TEST(deleting_what_is_not_there_is_remembered_as_corrupt),
 		ENV_TEST(what_was_committed_is_there_after_reopening),
 		ENV_TEST(a_copy_is_a_state_of_its_own),
+		ENV_TEST(a_copy_is_hardly_larger_than_its_records),
 		ENV_TEST(the_map_grows_before_it_is_full),
 		ENV_TEST(a_file_that_is_no_environment_is_refused),
 	};

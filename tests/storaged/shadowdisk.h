@@ -6,7 +6,7 @@
  * was synced. A failed sync leaves its pages readable and, as on Linux, clean:
  * the next sync does not write them.
  *
- * One thread at a time, but for the writer of mdb_env_copy(). Files outside the directory are not noted.
+ * One thread at a time. Files outside the directory are not noted.
  */
 #ifndef RAFTFS_TESTS_STORAGED_SHADOWDISK_H
 #define RAFTFS_TESTS_STORAGED_SHADOWDISK_H
