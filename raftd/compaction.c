@@ -10,6 +10,10 @@ bool compaction_is_due(struct compaction *compaction,
 		       const struct config *config, const struct raft *raft,
 		       uint64_t commit_index, int64_t now_raw_ns)
 {
+	uint64_t entries_max = config->raft.snapshot_after_entries;
+
+	if (compaction->snapshot_bytes > config->raft.snapshot_after_bytes)
+		entries_max *= COMPACTION_STRETCH;
 	while (compaction->counted_index < commit_index) {
 		const struct raft_entry *entry =
 			raft_log_at(raft, ++compaction->counted_index);
@@ -19,8 +23,7 @@ bool compaction_is_due(struct compaction *compaction,
 				entry->bytes + ENTRY_HEAD_BYTES;
 	}
 	if (compaction->log_bytes < config->raft.snapshot_after_bytes &&
-	    commit_index - compaction->snapshot_index <
-		    config->raft.snapshot_after_entries)
+	    commit_index - compaction->snapshot_index < entries_max)
 		return false;
 	return compaction->wanted_raw_ns == 0 ||
 	       now_raw_ns - compaction->wanted_raw_ns >= WANT_AGAIN_NS;
@@ -33,7 +36,9 @@ bool compaction_take_offer(struct compaction *compaction, uint64_t commit_index,
 	    compaction->offered.index > commit_index)
 		return false;
 	*meta = compaction->offered;
-	*compaction = (struct compaction){.snapshot_index = meta->index,
+	*compaction = (struct compaction){.snapshot_bytes =
+						  compaction->snapshot_bytes,
+					  .snapshot_index = meta->index,
 					  .counted_index = meta->index};
 	return true;
 }

@@ -6,7 +6,12 @@
 #include "common/os/config.h"
 #include "raftd/core/raft.h"
 
+/* A snapshot copies the whole state. If that is larger than the log may become,
+ * the log may have so many times raft.snapshot_after_entries. */
+#define COMPACTION_STRETCH 4u
+
 struct compaction {
+	uint64_t snapshot_bytes; /* of storaged's newest; 0: not known */
 	uint64_t snapshot_index; /* the log stands on this snapshot */
 	uint64_t log_bytes;	 /* committed since then */
 	uint64_t counted_index;	 /* log_bytes counts entries up to here */

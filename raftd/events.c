@@ -218,6 +218,7 @@ static void on_snapshot_taken(void *ctx,
 {
 	struct loop *loop = ctx;
 
+	loop->compaction.snapshot_bytes = meta->bytes;
 	transfer_taken(loop->transfer, meta, fd);
 }
 

@@ -13,6 +13,7 @@
 #include "common/os/log.h"
 #include "common/os/process.h"
 #include "common/units.h"
+#include "raftd/compaction.h"
 #include "raftd/loop_state.h"
 #include "raftd/step.h"
 #include "raftd/store/mend.h"
@@ -184,7 +185,8 @@ static void fill_config(const struct loop *loop, struct raft_config *raft)
 	raft->inflight_entries_max = INFLIGHT_ENTRIES_MAX;
 	raft->inflight_bytes_max = INFLIGHT_BYTES_MAX;
 	raft->log_entries_max =
-		2 * config->raft.snapshot_after_entries + LOG_ENTRIES_SLACK;
+		2 * config->raft.snapshot_after_entries * COMPACTION_STRETCH +
+		LOG_ENTRIES_SLACK;
 	raft->log_bytes_max = config->raft.log_bytes_max;
 	randombytes_buf(&raft->seed, sizeof(raft->seed));
 	/* Each line costs its formatting, heard or not. */

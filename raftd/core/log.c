@@ -1,8 +1,9 @@
 /* The log in memory: one sliding array of entries over one ring of bytes.
  *
  * The array is twice as long as what it may hold. Compaction moves first_slot
- * up; when an append reaches the end, what is held moves back to the start:
- * at most one copy per append, spread over time.
+ * up. Once more slots are free in front than are in use, the entries move back
+ * to the start: at most one copy per append, spread over time. So a short log
+ * never touches the memory at the end of the array.
  */
 #include "raftd/core/log.h"
 
@@ -164,7 +165,7 @@ enum rfs_err log_append(struct log *log, const struct raft_entry *entry,
 	if (log->count == log->capacity ||
 	    !log_ring_place(log, entry->bytes, &start))
 		return RFS_ERR_FULL;
-	if (log->first_slot + log->count == log->slot_count)
+	if (log->first_slot > log->count)
 		log_slide(log);
 
 	uint64_t slot = log->first_slot + log->count;

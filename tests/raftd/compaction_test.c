@@ -65,6 +65,21 @@ static void a_log_is_due_by_its_bytes_or_its_entries(void **state)
 	raft_free(raft);
 }
 
+static void a_large_state_is_copied_less_often(void **state)
+{
+	struct raft *raft = raft_with_log();
+	struct compaction large = {.snapshot_bytes = GIB,
+				   .offered = {.index = 1}};
+	struct raft_snapshot_meta meta;
+
+	(void)state;
+	assert_true(compaction_take_offer(&large, 1, &meta));
+	assert_false(compaction_is_due(&large, &by_entries, raft, 16, 1));
+	assert_true(compaction_is_due(&large, &by_entries, raft, 17, 1));
+	assert_true(compaction_is_due(&large, &by_bytes, raft, 17, 1));
+	raft_free(raft);
+}
+
 static void storaged_is_asked_again_after_a_while(void **state)
 {
 	struct raft *raft = raft_with_log();
@@ -109,6 +124,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_log_is_due_by_its_bytes_or_its_entries),
+		cmocka_unit_test(a_large_state_is_copied_less_often),
 		cmocka_unit_test(storaged_is_asked_again_after_a_while),
 		cmocka_unit_test(a_snapshot_counts_once_it_is_committed),
 		cmocka_unit_test(an_older_snapshot_changes_nothing),
