@@ -16,6 +16,7 @@ enum kind {
 	KIND_XATTR,    /* inode, name -> value */
 	KIND_XATTRS,   /* inode -> names, each ended by NUL */
 	KIND_LISTING,  /* directory -> the caller's */
+	KIND_EMPTY,    /* directory -> 0: all its names were absent */
 };
 
 struct known_attr {
@@ -117,6 +118,16 @@ static struct known_attr known_of(const DistributedFs__FileAttr *from)
 	return known;
 }
 
+/* A directory that was empty once has no name whose mark is not later. So a
+ * program that fills a new directory asks nothing before each create. */
+static void keep_empty(struct cache *cache, uint64_t index, uint64_t dir)
+{
+	const struct cachestore_key key = key_of_inode(KIND_EMPTY, dir);
+	const uint64_t absent = 0;
+
+	cachestore_put(cache->store, &key, index, &absent, sizeof(absent));
+}
+
 /* An inode without a name may end without a mark. */
 static void keep_attr(struct cache *cache, uint64_t index,
 		      const DistributedFs__FileAttr *from)
@@ -127,6 +138,8 @@ static void keep_attr(struct cache *cache, uint64_t index,
 	if (keeps(cache, index) && from->nlink > 0)
 		cachestore_put(cache->store, &key, index, &known,
 			       sizeof(known));
+	if (keeps(cache, index) && S_ISDIR(from->mode) && from->size == 0)
+		keep_empty(cache, index, from->ino);
 }
 
 static void keep_name(struct cache *cache, uint64_t index, uint64_t dir,
@@ -149,6 +162,20 @@ static bool find_attr(struct cache *cache, uint64_t ino,
 			      sizeof(*known));
 }
 
+static bool find_name(struct cache *cache, const struct cachestore_key *key,
+		      uint64_t *ino, uint64_t *index)
+{
+	const struct cachestore_key empty = key_of_inode(KIND_EMPTY, key->ino);
+	const char *name = key->name;
+
+	if (cachestore_get(cache->store, key, index, ino, sizeof(*ino)))
+		return true;
+	/* The node has other answers for names that no entry can have. */
+	return key->name_bytes <= RAFTFS_NAME_MAX && strcmp(name, ".") != 0 &&
+	       strcmp(name, "..") != 0 &&
+	       cachestore_get(cache->store, &empty, index, ino, sizeof(*ino));
+}
+
 /* --- names and attributes --- */
 
 static bool lookup_known(struct cache *cache, uint64_t parent, const char *name,
@@ -159,8 +186,7 @@ static bool lookup_known(struct cache *cache, uint64_t parent, const char *name,
 	struct known_attr known;
 	uint64_t ino;
 
-	if (!cachestore_get(cache->store, &key, &rests[0].index, &ino,
-			    sizeof(ino)) ||
+	if (!find_name(cache, &key, &ino, &rests[0].index) ||
 	    (ino != 0 && !find_attr(cache, ino, &known, &rests[1]))) {
 		nodepages_missed(&cache->pages);
 		return false;
@@ -449,4 +475,13 @@ void cache_unnamed(struct cache *cache, uint64_t dir, const char *name)
 {
 	keep_name(cache, answer_last()->index, dir, name, 0);
 	cache_changed(cache);
+}
+
+/* If both names were links to one file, rename(2) has left both. */
+void cache_moved_from(struct cache *cache, uint64_t dir, const char *name)
+{
+	const struct answer *answer = answer_last();
+
+	if (answer->has_attr && answer->attr.nlink == 1)
+		keep_name(cache, answer->index, dir, name, 0);
 }

@@ -77,5 +77,8 @@ void cache_changed(struct cache *cache);
 /* The same, and the name means that inode now; or it is gone. */
 void cache_named(struct cache *cache, uint64_t dir, const char *name);
 void cache_unnamed(struct cache *cache, uint64_t dir, const char *name);
+/* The last call was a rename of this name to another one, and put nothing in
+ * its place. */
+void cache_moved_from(struct cache *cache, uint64_t dir, const char *name);
 
 #endif

@@ -427,11 +427,24 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		mount_reply(req, "write", ino, of_handle(err));
 }
 
+/* As files_report(). The answer to the last write has the attributes that the
+ * kernel asks for next. */
+static enum rfs_err commit_written(struct mount *mount, struct handle *handle,
+				   bool take)
+{
+	answer_take(NULL);
+	enum rfs_err err = files_report(&mount->files, handle, take);
+
+	if (err == RFS_ERR_OK)
+		cache_changed(&mount->cache);
+	return err;
+}
+
 void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
 	struct handle *handle = handle_of(fi);
-	enum rfs_err err = files_report(&mount->files, handle, false);
+	enum rfs_err err = commit_written(mount, handle, false);
 
 	if (err == RFS_ERR_OK)
 		err = holding_report(&mount->hold, &handle->told_held, false);
@@ -447,7 +460,7 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 
 	/* Committed is durable on a majority: there is nothing beyond. */
 	(void)datasync;
-	enum rfs_err err = files_report(&mount->files, handle, true);
+	enum rfs_err err = commit_written(mount, handle, true);
 
 	if (err == RFS_ERR_OK)
 		err = holding_sync(&mount->hold);

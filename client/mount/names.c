@@ -178,7 +178,9 @@ void names_rename(fuse_req_t req, fuse_ino_t parent, const char *name,
 					 flags},
 		mount_who(req));
 
-	/* The old name may still be there: it was a link to the same file. */
+	if (err == RFS_ERR_OK && !(flags & ~(unsigned int)RENAME_NOREPLACE) &&
+	    (parent != new_parent || strcmp(name, new_name) != 0))
+		cache_moved_from(&mount->cache, parent, name);
 	if (err == RFS_ERR_OK)
 		cache_named(&mount->cache, new_parent, new_name);
 	mount_reply(req, "rename", parent, err);

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "client/lib/answer.h"
 #include "client/mount/cache.h"
 #include "common/os/clock.h"
 #include "common/treehash.h"
@@ -465,6 +466,53 @@ static void of_size_0_it_keeps_nothing(void **state)
 	assert_int_equal(scene->questions, 3);
 }
 
+/* As if a change through this mount had been answered so. */
+static void take_answer(struct scene *scene, DistributedFs__FileAttr attr)
+{
+	answer_take(&(DistributedFs__FileReply){.raft_index = scene->index,
+						.attr = &attr});
+	cache_changed(&scene->cache);
+}
+
+static enum rfs_err look_up(struct scene *scene, const char *name)
+{
+	struct raftfs_attr attr;
+
+	return cache_lookup(&scene->cache, DIR, name, &attr);
+}
+
+static void a_directory_that_was_empty_has_only_marked_names(void **state)
+{
+	struct scene *scene = *state;
+	DistributedFs__FileAttr dir = {
+		.ino = DIR, .mode = S_IFDIR, .nlink = 2, .size = 1};
+	char too_long[RAFTFS_NAME_MAX + 2] = "";
+
+	take_answer(scene, dir);
+	assert_int_equal(look_up(scene, "some"), RFS_ERR_OK);
+	dir.size = 0;
+	take_answer(scene, dir);
+	commit_change(scene, treehash_inode(DIR));
+	commit_change(scene, treehash_name(DIR, "file", 4));
+	assert_int_equal(look_up(scene, "next"), RFS_ERR_NOENT);
+	assert_int_equal(scene->questions, 1);
+	assert_int_equal(look_up(scene, "file"), RFS_ERR_OK);
+	memset(too_long, 'x', RAFTFS_NAME_MAX + 1);
+	assert_int_equal(look_up(scene, too_long), RFS_ERR_NAMETOOLONG);
+}
+
+static void a_renamed_file_has_left_its_only_name(void **state)
+{
+	struct scene *scene = *state;
+
+	take_answer(scene, (DistributedFs__FileAttr){.ino = FILE1, .nlink = 1});
+	cache_moved_from(&scene->cache, DIR, "only");
+	assert_int_equal(look_up(scene, "only"), RFS_ERR_NOENT);
+	take_answer(scene, (DistributedFs__FileAttr){.ino = FILE1, .nlink = 2});
+	cache_moved_from(&scene->cache, DIR, "link");
+	assert_int_equal(look_up(scene, "link"), RFS_ERR_OK);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -485,6 +533,8 @@ int main(void)
 		TEST(what_has_no_name_is_not_kept),
 		TEST(without_extended_attributes_nobody_is_asked_for_them),
 		TEST(values_and_link_targets_are_kept),
+		TEST(a_directory_that_was_empty_has_only_marked_names),
+		TEST(a_renamed_file_has_left_its_only_name),
 		TEST(a_listing_goes_with_its_directory),
 		cmocka_unit_test_setup_teardown(of_size_0_it_keeps_nothing,
 						set_up_off, tear_down),

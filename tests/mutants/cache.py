@@ -25,6 +25,8 @@ MUTANTS = {
                    'struct rest rests[2] = {{.hash = 0}}; struct known_attr '
                    'known; uint64_t ino;'),
     'cache-unnamed': ('client/mount/cache.c', '&& from->nlink > 0', ''),
+    'cache-empty': ('client/mount/cache.c', '&& from->size == 0', ''),
+    'cache-moved': ('client/mount/cache.c', '&& answer->attr.nlink == 1', ''),
     # Which marks there are.
     'cache-mark-inode': ('storaged/core/marks.c',
                          'marks->mark(marks->ctx, treehash_inode('
