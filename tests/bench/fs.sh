@@ -48,7 +48,7 @@ load=$B/tests/bench/fsload
 finish() {
 	local status=$?
 	"$B/raftfs" cluster down --dir "$D/cluster" >/dev/null 2>&1
-	umount -l "$D"/mnt/* "$D/default" 2>/dev/null
+	umount -l "$D"/mnt/* "$D/default" 2>/dev/null || true
 	rm -rf "$D"
 	exit $status
 }
@@ -178,5 +178,6 @@ for work in $WORKS; do
 			echo "$round $system $(once "$work" "$D/mnt/$system/bench")"
 		done
 	done >"$D/values"
-	figures "$work" <"$D/values"
+	figures "$work" <"$D/values" | awk -v options="${OPTIONS:-}" \
+		-f tests/bench/targets.awk tests/bench/targets.txt -
 done

@@ -100,4 +100,4 @@ sort -s -k1,1 "$D/values" | awk '
 			printf "figure %s.ratio_etcd %.2f\n", name,
 				median(list, rounds)
 		}
-	}'
+	}' | awk -f tests/bench/targets.awk tests/bench/targets.txt -

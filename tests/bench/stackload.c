@@ -210,7 +210,7 @@ int main(int argc, char **argv)
 	client_count = argc == 7 ? (uint32_t)atoi(argv[3]) : 0;
 	value_bytes = argc == 7 ? (size_t)atol(argv[6]) : 0;
 	if (client_count < 1 || client_count > CLIENTS_MAX || shared < 1 ||
-	    shared > CONNECTIONS_MAX || seconds <= 0 || value_bytes < 1 ||
+	    shared > CONNECTIONS_MAX || seconds <= 0 ||
 	    value_bytes > VALUE_BYTES_MAX) {
 		fprintf(stderr, "usage: stackload SOCKET put|create|lread "
 				"CLIENTS CONNECTIONS SECONDS BYTES\n");

@@ -1,0 +1,88 @@
+#!/usr/bin/env bash
+# make bench-scale: one node with very many files, many open files, and one very
+# large file. The default sizes need 75 GiB of disk space.
+#
+#	FILES=10000000	empty files in one directory, made by 256 clients
+#	GIB=64		size of the file that is written and read through a mount
+#
+# 0 leaves a part out. Names: scale.Nm.* is measured while the Nth million of
+# files is made. *_mib is memory without mapped files, which the kernel can drop.
+set -eu
+# shellcheck source=tests/bench/alone.sh
+. "$(dirname "$0")/alone.sh"
+FILES=${FILES:-10000000}
+GIB=${GIB:-64}
+socket=$D/n1/run/files.sock
+
+figure() { echo "figure scale.$1 $2"; }
+now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
+bytes_of() { du -scB1 "$@" | tail -n 1 | cut -f 1; }
+
+load() { # op clients connections seconds field
+	"$B/tests/bench/stackload" "$socket" "$1" "$2" "$3" "$4" 0 |
+		sed -E "s/.*\"$5\":([0-9]+).*/\1/"
+}
+
+memory() { # prefix program...
+	local program
+	for program in "${@:2}"; do
+		figure "$1.${program}_mib" "$(awk '/^RssAnon/ { print int($2 / 1024) }' \
+			"/proc/$(pgrep -nx "raftfs-$program")/status")"
+	done
+}
+
+timed() { # name command...
+	local start
+	start=$(now_ms)
+	"${@:2}" >/dev/null
+	figure "$1_ms" $(($(now_ms) - start))
+}
+
+many_files() {
+	local files=0 million=0 before start
+	cluster up --nodes 1
+	while [ $files -lt "$FILES" ]; do
+		before=$files
+		start=$(now_ms)
+		million=$((million + 1))
+		while [ $files -lt $((million * 1000000)) ]; do
+			files=$((files + $(load create 256 32 2 ops)))
+		done
+		figure "${million}m.creates_s" \
+			$(((files - before) * 1000 / ($(now_ms) - start)))
+		figure "${million}m.read_us" "$(load lread 1 1 0.3 p50_us)"
+		memory "${million}m" raftd storaged
+	done
+	figure files $files
+	timed ls rfs ls /
+	cluster down
+	figure file.state_bytes $(($(bytes_of "$D/n1/data/storaged/state.mdb") / files))
+	figure file.disk_bytes $(($(bytes_of "$D/n1/data") / files))
+	timed restart cluster up --nodes 1
+	timed new_node cluster add n2
+	remove_cluster
+}
+
+open_files() {
+	local i fd
+	ulimit -n 10100
+	for i in $(seq 10000); do exec {fd}>"$D/mnt/$i"; done
+	echo last >&"$fd"
+	memory open mount storaged
+}
+
+large_file() {
+	local work
+	cluster up --nodes 1
+	mkdir "$D/mnt"
+	"$B/raftfs-mount" "$socket" "$D/mnt"
+	(open_files)
+	for work in write first; do
+		figure "large.${work}_mib_s" \
+			"$("$B/tests/bench/fsload" "$D/mnt" $work $((GIB * 1024)))"
+	done
+	memory large mount raftd storaged
+}
+
+[ "$FILES" = 0 ] || many_files
+[ "$GIB" = 0 ] || large_file

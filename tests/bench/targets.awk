@@ -1,0 +1,18 @@
+# Passes lines "figure NAME VALUE" on, and says after each whether it reaches its
+# target. The first pattern of targets.txt that matches NAME counts.
+#
+#	awk -v options=MOUNT_OPTIONS -f targets.awk targets.txt -
+NR == FNR {
+	if (!/^#/) {
+		pattern[++count] = "^" $1 "$"
+		least[count] = options ~ /commit=[1-9]/ ? $3 : $2
+	}
+	next
+}
+{
+	print
+	for (i = 1; i <= count && $2 !~ pattern[i]; i++)
+		continue
+	if (i <= count && least[i] != "-")
+		print "target", $2, least[i], ($3 >= least[i] ? "reached" : "missed")
+}
