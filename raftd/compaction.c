@@ -1,10 +1,36 @@
 /* Counts the log since its snapshot. */
 #include "raftd/compaction.h"
 
+#include <sys/param.h>
+
 #include "common/units.h"
 
 #define ENTRY_HEAD_BYTES 48
 #define WANT_AGAIN_NS	 (30 * NS_PER_SEC)
+#define SLACK_ENTRIES	 65536
+
+/* A snapshot copies the whole state. If that is larger than the log may become,
+ * the log may have so many times raft.snapshot_after_entries. */
+#define STRETCH 4u
+
+uint64_t compaction_entries_max(const struct config *config)
+{
+	return 2 * config->raft.snapshot_after_entries * STRETCH +
+	       SLACK_ENTRIES;
+}
+
+uint64_t compaction_full_index(const struct compaction *compaction,
+			       const struct config *config)
+{
+	const uint64_t counted =
+		compaction->counted_index - compaction->snapshot_index;
+	const uint64_t entry_bytes =
+		MAX(compaction->log_bytes / MAX(counted, 1), ENTRY_HEAD_BYTES);
+
+	return compaction->snapshot_index +
+	       MIN(compaction_entries_max(config),
+		   config->raft.log_bytes_max / entry_bytes);
+}
 
 bool compaction_is_due(struct compaction *compaction,
 		       const struct config *config, const struct raft *raft,
@@ -13,7 +39,7 @@ bool compaction_is_due(struct compaction *compaction,
 	uint64_t entries_max = config->raft.snapshot_after_entries;
 
 	if (compaction->snapshot_bytes > config->raft.snapshot_after_bytes)
-		entries_max *= COMPACTION_STRETCH;
+		entries_max *= STRETCH;
 	while (compaction->counted_index < commit_index) {
 		const struct raft_entry *entry =
 			raft_log_at(raft, ++compaction->counted_index);

@@ -6,10 +6,6 @@
 #include "common/os/config.h"
 #include "raftd/core/raft.h"
 
-/* A snapshot copies the whole state. If that is larger than the log may become,
- * the log may have so many times raft.snapshot_after_entries. */
-#define COMPACTION_STRETCH 4u
-
 struct compaction {
 	uint64_t snapshot_bytes; /* of storaged's newest; 0: not known */
 	uint64_t snapshot_index; /* the log stands on this snapshot */
@@ -26,6 +22,13 @@ struct compaction {
 bool compaction_is_due(struct compaction *compaction,
 		       const struct config *config, const struct raft *raft,
 		       uint64_t commit_index, int64_t now_raw_ns);
+
+/* The most entries that the log in memory must hold. */
+uint64_t compaction_entries_max(const struct config *config);
+
+/* The index at which that log is full, if entries keep their average size. */
+uint64_t compaction_full_index(const struct compaction *compaction,
+			       const struct config *config);
 
 /* True: the raft may cut the log to the offered snapshot, now in *meta. */
 bool compaction_take_offer(struct compaction *compaction, uint64_t commit_index,

@@ -334,8 +334,8 @@ static void on_want_snapshot(void *ctx)
 	struct loop *loop = ctx;
 
 	if (storage_attached(loop->storage))
-		storage_want_snapshot(loop->storage,
-				      loop->compaction.log_bytes);
+		storage_want_snapshot(loop->storage, loop->compaction.log_bytes,
+				      0);
 }
 
 const struct scrub_events events_of_scrub = {

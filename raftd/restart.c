@@ -20,7 +20,6 @@
 
 #define INFLIGHT_ENTRIES_MAX 2048
 #define INFLIGHT_BYTES_MAX   (8 * MIB)
-#define LOG_ENTRIES_SLACK    65536
 
 struct restart {
 	char dir[CONFIG_PATH_MAX + 16];
@@ -184,9 +183,7 @@ static void fill_config(const struct loop *loop, struct raft_config *raft)
 	raft->max_rate_ppb = (uint32_t)(config->time_sync.max_rate_ppm * 1000);
 	raft->inflight_entries_max = INFLIGHT_ENTRIES_MAX;
 	raft->inflight_bytes_max = INFLIGHT_BYTES_MAX;
-	raft->log_entries_max =
-		2 * config->raft.snapshot_after_entries * COMPACTION_STRETCH +
-		LOG_ENTRIES_SLACK;
+	raft->log_entries_max = compaction_entries_max(config);
 	raft->log_bytes_max = config->raft.log_bytes_max;
 	randombytes_buf(&raft->seed, sizeof(raft->seed));
 	/* Each line costs its formatting, heard or not. */

@@ -167,7 +167,9 @@ static void want_snapshot(struct loop *loop)
 	    !storage_attached(loop->storage))
 		return;
 	loop->compaction.wanted_raw_ns = now_ns;
-	storage_want_snapshot(loop->storage, loop->compaction.log_bytes);
+	storage_want_snapshot(
+		loop->storage, loop->compaction.log_bytes,
+		compaction_full_index(&loop->compaction, loop->config));
 }
 
 void step_offer_snapshot(struct loop *loop)

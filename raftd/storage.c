@@ -360,12 +360,14 @@ void storage_members(struct storage *storage,
 
 /* ---- snapshots ---- */
 
-void storage_want_snapshot(struct storage *storage, uint64_t log_bytes)
+void storage_want_snapshot(struct storage *storage, uint64_t log_bytes,
+			   uint64_t full_index)
 {
 	DistributedFs__LocalSnapshotWanted wanted =
 		DISTRIBUTED_FS__LOCAL_SNAPSHOT_WANTED__INIT;
 
 	wanted.log_bytes = log_bytes;
+	wanted.full_index = full_index;
 	if (storage->attached)
 		send(storage, FRAME_LOCAL_SNAPSHOT_WANTED, &wanted.base, -1);
 }

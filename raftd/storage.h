@@ -79,7 +79,9 @@ void storage_stream(struct storage *storage, const struct raft *raft,
 /* False: storaged is not attached, or its queue is full. */
 bool storage_relay(struct storage *storage, const DistributedFs__Relay *relay);
 
-void storage_want_snapshot(struct storage *storage, uint64_t log_bytes);
+/* The two numbers: as in LocalSnapshotWanted. */
+void storage_want_snapshot(struct storage *storage, uint64_t log_bytes,
+			   uint64_t full_index);
 
 /* Have storaged replace its state; streaming stands still until restore_done
  * and then goes on behind meta->index. fd is borrowed. CLOSED: not attached. */

@@ -168,7 +168,7 @@ void transfer_send(struct transfer *transfer, uint32_t node,
 	/* Without the file at hand we wait for storaged to offer it again; it
 	 * makes another once there are entries that are not in this one. */
 	if (transfer->newest_bad)
-		storage_want_snapshot(transfer->storage, 0);
+		storage_want_snapshot(transfer->storage, 0, 0);
 	if (transfer->newest.at.index >= meta->index)
 		start_sending(transfer, node, true);
 }
@@ -181,7 +181,7 @@ static void answer_asker(struct transfer *transfer, uint32_t node,
 	if (transfer->newest_fd >= 0 && transfer->newest.at.index >= min_index)
 		start_sending(transfer, node, false);
 	else
-		storage_want_snapshot(transfer->storage, 0);
+		storage_want_snapshot(transfer->storage, 0, 0);
 }
 
 /* The peer received all of it, and the hash does not match: our file is
@@ -196,7 +196,7 @@ static void drop_newest(struct transfer *transfer, uint32_t node)
 	close(transfer->newest_fd);
 	transfer->newest_fd = -1;
 	transfer->newest_bad = true;
-	storage_want_snapshot(transfer->storage, 0);
+	storage_want_snapshot(transfer->storage, 0, 0);
 }
 
 void transfer_ack(struct transfer *transfer, uint32_t node,

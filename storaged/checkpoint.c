@@ -28,6 +28,7 @@ static void start_copy(struct checkpoint *cp);
 static void end_checkpoint(struct checkpoint *cp)
 {
 	cp->running = false;
+	pace_end(&cp->s->pace);
 	cp->last_raw_ns = clock_raw_ns();
 	if (cp->err == RFS_ERR_OK && cp->meta.index > 0) {
 		cp->newest = cp->meta;

@@ -195,9 +195,9 @@ static void on_read_done(void *ctx, void *message)
 static void on_snapshot_wanted(void *ctx, void *message)
 {
 	struct consensus *c = ctx;
+	const DistributedFs__LocalSnapshotWanted *wanted = message;
 
-	(void)message;
-	c->events->snapshot_wanted(c->s);
+	c->events->snapshot_wanted(c->s, wanted->full_index);
 }
 
 static void on_restore(void *ctx, void *message)

@@ -27,7 +27,7 @@ struct consensus_events {
 	/* These nodes are the cluster from here on. */
 	void (*members)(struct storaged *s, const struct members *members);
 	/* The log has grown past its limit: make a checkpoint. */
-	void (*snapshot_wanted)(struct storaged *s);
+	void (*snapshot_wanted)(struct storaged *s, uint64_t full_index);
 	/* Replace the state by the snapshot in the file fd, which the callee
 	 * owns. Answer with consensus_restored(). */
 	void (*restore)(struct storaged *s, const struct snapshot_meta *meta,

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
 #include "common/units.h"
@@ -183,9 +184,11 @@ static void on_members(struct storaged *s, const struct members *members)
 	cluster_set_members(s->cluster, members);
 }
 
-static void on_snapshot_wanted(struct storaged *s)
+static void on_snapshot_wanted(struct storaged *s, uint64_t full_index)
 {
 	checkpoint_want(s->checkpoint);
+	if (checkpoint_is_running(s->checkpoint))
+		pace_begin(&s->pace, full_index, clock_raw_ns());
 }
 
 static void on_relay(struct storaged *s, const DistributedFs__Relay *message)

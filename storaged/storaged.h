@@ -18,6 +18,7 @@
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
 #include "storaged/members.h"
+#include "storaged/pace.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/snapshot.h"
@@ -79,6 +80,7 @@ struct storaged {
 
 	struct control_server *control;
 	struct stall stall;
+	struct pace pace;
 	uint32_t relayed; /* questions being answered: see serve_relay.c */
 
 	bool disk_full; /* free space below the reserve: see upkeep.h */

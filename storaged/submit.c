@@ -310,6 +310,15 @@ static struct submission *encode(const struct command *command)
 	return sub;
 }
 
+/* Commands without a seq keep sessions alive, and are few. */
+static int64_t first_wait_ns(struct submit *submit, const struct submission *sub)
+{
+	if (sub->seq == 0)
+		return 0;
+	return pace_delay_ns(&submit->s->pace, state_applied(submit->s->state),
+			     sub->since_raw_ns);
+}
+
 void submit_command(struct submit *submit, const struct command *command,
 		    submit_done *done, void *ctx)
 {
@@ -337,8 +346,11 @@ void submit_command(struct submit *submit, const struct command *command,
 		leader_changed(submit);
 		ev_timer_again(submit->s->loop, &submit->turn);
 	}
-	go_idle(sub, 0);
-	try_one(submit, sub);
+	const int64_t wait_ns = first_wait_ns(submit, sub);
+
+	go_idle(sub, wait_ns);
+	if (wait_ns == 0)
+		try_one(submit, sub);
 }
 
 static void result_by_seq(struct submit *submit,

@@ -7,7 +7,7 @@
 #
 # 0 leaves a part out. Names: scale.Nm.* is measured while the Nth million of
 # files is made. *_mib is memory without mapped files, which the kernel can drop.
-set -eu
+set -euo pipefail
 # shellcheck source=tests/bench/alone.sh
 . "$(dirname "$0")/alone.sh"
 FILES=${FILES:-10000000}
@@ -39,14 +39,15 @@ timed() { # name command...
 }
 
 many_files() {
-	local files=0 million=0 before start
+	local files=0 million=0 made before start
 	cluster up --nodes 1
 	while [ $files -lt "$FILES" ]; do
 		before=$files
 		start=$(now_ms)
 		million=$((million + 1))
 		while [ $files -lt $((million * 1000000)) ]; do
-			files=$((files + $(load create 256 32 2 ops)))
+			made=$(load create 256 32 2 ops)
+			files=$((files + made))
 		done
 		figure "${million}m.creates_s" \
 			$(((files - before) * 1000 / ($(now_ms) - start)))

@@ -80,6 +80,22 @@ static void a_large_state_is_copied_less_often(void **state)
 	raft_free(raft);
 }
 
+static void the_log_is_full_by_its_bytes_or_its_entries(void **state)
+{
+	const struct compaction compaction = {.snapshot_index = 50,
+					      .counted_index = 60,
+					      .log_bytes = 10 * KIB};
+	struct config config = by_entries;
+
+	(void)state;
+	config.raft.log_bytes_max = MIB;
+	assert_int_equal(compaction_full_index(&compaction, &config),
+			 50 + 1024);
+	config.raft.log_bytes_max = GIB;
+	assert_int_equal(compaction_full_index(&compaction, &config),
+			 50 + compaction_entries_max(&config));
+}
+
 static void storaged_is_asked_again_after_a_while(void **state)
 {
 	struct raft *raft = raft_with_log();
@@ -125,6 +141,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_log_is_due_by_its_bytes_or_its_entries),
 		cmocka_unit_test(a_large_state_is_copied_less_often),
+		cmocka_unit_test(the_log_is_full_by_its_bytes_or_its_entries),
 		cmocka_unit_test(storaged_is_asked_again_after_a_while),
 		cmocka_unit_test(a_snapshot_counts_once_it_is_committed),
 		cmocka_unit_test(an_older_snapshot_changes_nothing),
