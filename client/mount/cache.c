@@ -7,6 +7,7 @@
 #include "client/lib/answer.h"
 #include "client/lib/convert.h"
 #include "common/os/log.h"
+#include "common/pastino.h"
 #include "common/treehash.h"
 
 enum kind {
@@ -170,9 +171,9 @@ static bool find_name(struct cache *cache, const struct cachestore_key *key,
 
 	if (cachestore_get(cache->store, key, index, ino, sizeof(*ino)))
 		return true;
-	/* The node has other answers for names that no entry can have. */
+	/* The node has other answers for these names, which are not stored. */
 	return key->name_bytes <= RAFTFS_NAME_MAX && strcmp(name, ".") != 0 &&
-	       strcmp(name, "..") != 0 &&
+	       strcmp(name, "..") != 0 && strcmp(name, PASTINO_TOP_NAME) != 0 &&
 	       cachestore_get(cache->store, &empty, index, ino, sizeof(*ino));
 }
 

@@ -497,6 +497,8 @@ static void a_directory_that_was_empty_has_only_marked_names(void **state)
 	assert_int_equal(look_up(scene, "next"), RFS_ERR_NOENT);
 	assert_int_equal(scene->questions, 1);
 	assert_int_equal(look_up(scene, "file"), RFS_ERR_OK);
+	(void)look_up(scene, ".raftfs");
+	assert_int_equal(scene->questions, 3);
 	memset(too_long, 'x', RAFTFS_NAME_MAX + 1);
 	assert_int_equal(look_up(scene, too_long), RFS_ERR_NAMETOOLONG);
 }
