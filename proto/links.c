@@ -258,7 +258,8 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 		kind->frame(in, frame);
 		return;
 	}
-	if (kind->guest != NULL && kind->guest(in->ctx, conn, frame)) {
+	if (kind->take_client != NULL &&
+	    kind->take_client(in->ctx, conn, frame)) {
 		forget_inbound(in);
 		return;
 	}

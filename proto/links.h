@@ -87,7 +87,8 @@ struct links_kind {
 	struct link *(*hello)(struct inbound *in, const struct frame *frame);
 	/* Asked before `hello`. True: it is no node, and the owner has taken
 	 * the connection (conn_hand_over()). May be NULL. */
-	bool (*guest)(void *ctx, struct conn *conn, const struct frame *frame);
+	bool (*take_client)(void *ctx, struct conn *conn,
+			    const struct frame *frame);
 	/* A later one, from in->link. */
 	void (*frame)(struct inbound *in, const struct frame *frame);
 };

@@ -231,7 +231,7 @@ struct cluster *cluster_new(struct storaged *s,
 		.greet = send_hello,
 		.answer = on_answer,
 		.lost = on_lost,
-		.guest = events->guest,
+		.take_client = events->take_client,
 		.hello = events->hello,
 		.frame = events->asked,
 	};

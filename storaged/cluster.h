@@ -23,7 +23,8 @@ struct cluster_events {
 	void (*connected)(struct storaged *s);
 	/* Frames from peers, as in struct links_kind; in->ctx is the storaged.
 	 */
-	bool (*guest)(void *ctx, struct conn *conn, const struct frame *frame);
+	bool (*take_client)(void *ctx, struct conn *conn,
+			    const struct frame *frame);
 	struct link *(*hello)(struct inbound *in, const struct frame *frame);
 	void (*asked)(struct inbound *in, const struct frame *frame);
 };

@@ -220,7 +220,7 @@ static void on_peer_connected(struct storaged *s)
 
 static const struct cluster_events cluster_events = {
 	.connected = on_peer_connected,
-	.guest = serve_remote,
+	.take_client = serve_remote,
 	.hello = serve_peers_hello,
 	.asked = serve_peers_frame,
 };

@@ -22,7 +22,7 @@ void serve_free(struct serve *serve);
  * again, under the same ids. Not from inside a client's request. */
 void serve_hang_up(struct serve *serve);
 
-/* As links_kind.guest, with the struct storaged as ctx. */
+/* As links_kind.take_client, with the struct storaged as ctx. */
 bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame);
 
 /* Disconnect the remote clients whose rights have changed. */
