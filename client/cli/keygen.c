@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/cli/cli.h"
 #include "common/os/config.h"
@@ -69,7 +70,8 @@ static int diff_files(const char *a_path, const char *b_path)
 
 int command_config(struct cli *cli, int argc, char **argv)
 {
-	int status = cli_options(cli, &argc, &argv, "", NULL, NULL);
+	bool units = false;
+	int status = cli_options(cli, &argc, &argv, "u", cli_flag, &units);
 
 	if (status != CLI_OK)
 		return status;
@@ -88,8 +90,10 @@ int command_config(struct cli *cli, int argc, char **argv)
 		return cli_fail(path, RFS_ERR_NOMEM);
 	bool good = load(path, config);
 
-	if (good && argv[0][0] == 's')
+	if (good && argv[0][0] == 's' && (units || isatty(STDOUT_FILENO)))
 		config_print(config, stdout);
+	else if (good && argv[0][0] == 's')
+		config_print_plain(config, stdout);
 	else if (good && config->is_client)
 		printf("%s: good: client \"%s\" of cluster \"%s\"\n", path,
 		       config->self, config->cluster_id);

@@ -75,7 +75,7 @@ static const struct usage_command commands[] = {
 	 "[--dir D]\n"
 	 "	       add [NODE] | remove NODE [--dir D]",
 	 "run a cluster on this machine for trials and development"},
-	{"config", command_config, "check|show [FILE] | diff FILE FILE",
+	{"config", command_config, "check [FILE] | show [-u] [FILE] | diff FILE FILE",
 	 "check a configuration, show it with all defaults, compare two"},
 };
 

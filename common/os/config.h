@@ -236,6 +236,8 @@ const char *config_reload_blocker(const struct config *a,
 /* The effective configuration as text, parsable again; into stream `out`
  * (a FILE *). Secrets are not in it. */
 void config_print(const struct config *config, void *out_file);
+/* The same for scripts: durations in nanoseconds, sizes in bytes. */
+void config_print_plain(const struct config *config, void *out_file);
 
 /* Told for each option that differs, with both values as text. shared: all
  * nodes must have the same. */

@@ -77,7 +77,7 @@ void option_format(const struct option *option, const void *base,
 		   char text[OPTION_VALUE_MAX]);
 
 /* The same for people: in the largest unit that is exact, "60s", and with the
- * fewest digits, "0.1". Only the digests need option_format(). */
+ * fewest digits, "0.1". Digests and scripts need option_format(). */
 void option_show(const struct option *option, const void *base,
 		 char text[OPTION_VALUE_MAX]);
 

@@ -144,9 +144,12 @@ void config_compare(const struct config *a, const struct config *b,
 	diff_clients(a, b, diff);
 }
 
+typedef void formatter(const struct option *option, const void *base,
+		       char text[OPTION_VALUE_MAX]);
+
 /* base: a struct config, or with a title that of a node or client. */
 static void print_section(const char *section, const char *title,
-			  const void *base, FILE *out)
+			  const void *base, formatter *format, FILE *out)
 {
 	char value[OPTION_VALUE_MAX];
 	bool top = section[0] == '\0';
@@ -160,7 +163,7 @@ static void print_section(const char *section, const char *title,
 
 		if (strcmp(option->section, section) != 0)
 			continue;
-		option_show(option, base, value);
+		format(option, base, value);
 		fprintf(out, "%s%s = %s\n", top ? "" : "\t", option->name,
 			value);
 	}
@@ -168,7 +171,8 @@ static void print_section(const char *section, const char *title,
 		fprintf(out, "}\n");
 }
 
-void config_print(const struct config *config, void *out_file)
+static void print_all(const struct config *config, formatter *format,
+		      FILE *out_file)
 {
 	const char *last = NULL;
 
@@ -179,14 +183,24 @@ void config_print(const struct config *config, void *out_file)
 			continue;
 		last = section;
 		if (!option_section_is_titled(section))
-			print_section(section, NULL, config, out_file);
+			print_section(section, NULL, config, format, out_file);
 		else if (strcmp(section, CONFIG_NODE_SECTION) == 0)
 			config_print_members(config->nodes, config->node_count,
 					     out_file);
 	}
 	for (uint32_t i = 0; i < config->client_count; i++)
 		print_section(CONFIG_CLIENT_SECTION, config->clients[i].name,
-			      &config->clients[i], out_file);
+			      &config->clients[i], format, out_file);
+}
+
+void config_print(const struct config *config, void *out_file)
+{
+	print_all(config, option_show, out_file);
+}
+
+void config_print_plain(const struct config *config, void *out_file)
+{
+	print_all(config, option_format, out_file);
 }
 
 void config_print_members(const struct config_node *nodes, uint32_t count,
@@ -194,5 +208,5 @@ void config_print_members(const struct config_node *nodes, uint32_t count,
 {
 	for (uint32_t n = 0; n < count; n++)
 		print_section(CONFIG_NODE_SECTION, nodes[n].name, &nodes[n],
-			      out_file);
+			      option_show, out_file);
 }

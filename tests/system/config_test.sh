@@ -32,3 +32,10 @@ echo 'storage { chunk = 512KiB }' >>"$W/other.conf"
 ! raftfs config diff "$conf" "$W/other.conf" >"$W/out" &&
 	grep -q '^storage.chunk  *1MiB  *512KiB  *must be the same' "$W/out"
 ok "but not in what all must agree on" $?
+
+raftfs config show contrib/raftfs.conf >"$W/out" &&
+	grep -q 'sync_interval = 60000000000ns$' "$W/out" && grep -q 'chunk = 1048576$' "$W/out"
+ok "a script is shown nanoseconds and bytes" $?
+raftfs config show -u contrib/raftfs.conf >"$W/out" &&
+	grep -q 'sync_interval = 60s$' "$W/out" && grep -q 'drift_threshold = 0.1$' "$W/out"
+ok "and convenient units if it asks for them" $?
