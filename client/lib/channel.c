@@ -701,6 +701,12 @@ enum rfs_err channel_submit(struct channel *channel, struct call *call)
 	pthread_mutex_lock(&channel->lock);
 	enum rfs_err err = wait_for_room(channel, call);
 
+	if (err == RFS_ERR_OK && call->fence != 0 &&
+	    call->fence != channel->session) {
+		snprintf(call->reason, sizeof(call->reason),
+			 "the locks of the file ended with their session");
+		err = RFS_ERR_IO;
+	}
 	if (err == RFS_ERR_OK && call->mutation && channel->session == 0)
 		err = RFS_ERR_NO_SESSION;
 	if (err == RFS_ERR_OK)

@@ -22,6 +22,12 @@
 #define KEEPER_TURN_NS	(500 * NS_PER_MS)
 
 static _Thread_local char last_reason[CHANNEL_REASON_MAX];
+static _Thread_local uint64_t fence;
+
+void session_fence(uint64_t session)
+{
+	fence = session;
+}
 
 void session_set_reason(const char *reason)
 {
@@ -278,7 +284,9 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 				    : session_deadline_ns(fs);
 	if (may_be_stale(call))
 		call->request.stale_ms = fs->stale_ms;
-	if (!call->mutation)
+	if (call->mutation)
+		call->fence = fence;
+	else
 		call->request.view = fs->view;
 	tickets_show(&fs->tickets, &call->request);
 	if (session_is_remote(fs)) {

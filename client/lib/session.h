@@ -59,6 +59,10 @@ uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns);
 /* 0: none. It may have expired unnoticed. */
 uint64_t session_in_use(struct raftfs *fs);
 
+/* Changes that this thread begins from now on happen in this session, or fail
+ * with IO: they rely on its locks. 0: a lost session is replaced, as usual. */
+void session_fence(uint64_t session);
+
 /* Is this still the session in use? It asks the cluster only if the session was
  * not renewed in time. NO_SESSION: it has ended. Other errors: nobody knows. */
 RFS_MUST_USE enum rfs_err session_confirm(struct raftfs *fs, uint64_t session);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "client/lib/answer.h"
+#include "client/lib/session.h"
 #include "client/mount/thread.h"
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -55,6 +56,18 @@ static void failed(struct behind *behind, enum rfs_err err)
 
 /* --- waiting for answers: the lock is released meanwhile --- */
 
+static void unlock_to_send(struct behind *behind)
+{
+	session_fence(behind->session);
+	pthread_mutex_unlock(&behind->lock);
+}
+
+static void lock_after_sending(struct behind *behind)
+{
+	session_fence(0);
+	pthread_mutex_lock(&behind->lock);
+}
+
 /* After an answer. If nobody else has changed the file since what the kernel
  * has seen, it has now seen this write as well. */
 static void note_own_change(struct behind *behind)
@@ -70,14 +83,14 @@ static void note_own_change(struct behind *behind)
 static void fetch(struct behind *behind, struct behind_sent *sent)
 {
 	sent->state = BEHIND_FETCHING;
-	pthread_mutex_unlock(&behind->lock);
+	unlock_to_send(behind);
 	enum rfs_err err = sent->large != NULL
 				   ? append_commit(sent->large)
 				   : raftfs_write_end(sent->pending);
 
 	append_free(sent->large);
 	free(sent->data);
-	pthread_mutex_lock(&behind->lock);
+	lock_after_sending(behind);
 	if (err != RFS_ERR_OK)
 		failed(behind, err);
 	else
@@ -171,10 +184,10 @@ static void send_next(struct behind *behind, struct behind_sent next,
 	settle_conflicts(behind, &next);
 	CHECK(sent->state == BEHIND_FREE);
 	*sent = next;
-	pthread_mutex_unlock(&behind->lock);
+	unlock_to_send(behind);
 	enum rfs_err err = hand_over(behind, &next, who);
 
-	pthread_mutex_lock(&behind->lock);
+	lock_after_sending(behind);
 	*sent = next;
 	sent->state = BEHIND_SENT;
 	if (err != RFS_ERR_OK) {
@@ -490,6 +503,7 @@ enum rfs_err behind_write(struct behind *behind, struct behind_told *told,
 	told->by_write = behind->failures.count;
 	if (err == RFS_ERR_OK) {
 		told->wrote = true;
+		behind->session = write->session;
 		err = write->append ? take_append(behind, write)
 				    : take_at(behind, *write);
 	}
@@ -577,7 +591,7 @@ static enum rfs_err send_with_attributes(struct behind *behind,
 	behind->data = NULL;
 	behind->bytes = 0;
 	behind->record.at = 0;
-	pthread_mutex_unlock(&behind->lock);
+	unlock_to_send(behind);
 	enum rfs_err err =
 		change_write_set(behind->fs, behind->ino, next.offset,
 				 next.data, next.bytes, set, attr);
@@ -586,7 +600,7 @@ static enum rfs_err send_with_attributes(struct behind *behind,
 	if (!*done)
 		err = write_alone(behind, &next, who);
 	free(next.data);
-	pthread_mutex_lock(&behind->lock);
+	lock_after_sending(behind);
 	if (err != RFS_ERR_OK)
 		failed(behind, err);
 	else

@@ -89,6 +89,7 @@ struct behind {
 	uint64_t number;		       /* of the latest request */
 	struct behind_sent sent[BEHIND_WIDTH]; /* a ring, by number */
 	struct failures failures;
+	uint64_t session; /* of the latest write */
 
 	/* Changes of the file up to this log index are in the kernel's pages,
 	 * or came before it read any. */
@@ -109,6 +110,9 @@ struct behind_write {
 	bool append;
 	const void *data;
 	size_t bytes; /* append: at most RAFTFS_WINDOW_BYTES */
+	/* Of the file's locks, or 0. The write fails if it is not committed in
+	 * this session, because another node may have the locks by then. */
+	uint64_t session;
 };
 
 void behind_init(struct behind *behind, struct raftfs *fs, uint64_t ino);

@@ -411,6 +411,7 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 	const struct behind_write write = {
 		.who = mount_who(req),
 		.thread = fuse_req_ctx(req)->pid,
+		.session = locks_session(&mount->locks, ino),
 		.offset = (uint64_t)offset,
 		.append = (fi->flags & O_APPEND) != 0,
 		.data = data,

@@ -513,17 +513,22 @@ void locks_lose(struct locks *locks)
 			lost);
 }
 
-/* After a pause, requests of programs come before locks_lose(). */
-bool locks_are_lost(struct locks *locks, uint64_t ino)
+uint64_t locks_session(struct locks *locks, uint64_t ino)
 {
 	if (locks->count == 0)
-		return false;
+		return 0;
 	pthread_mutex_lock(&locks->lock);
 	const struct lockfile *file = *place_of(locks, ino);
 	uint64_t session = file && file->table.count > 0 ? file->session : 0;
 
 	pthread_mutex_unlock(&locks->lock);
-	return confirm(locks, session) != RFS_ERR_OK;
+	return session;
+}
+
+/* After a pause, requests of programs come before locks_lose(). */
+bool locks_are_lost(struct locks *locks, uint64_t ino)
+{
+	return confirm(locks, locks_session(locks, ino)) != RFS_ERR_OK;
 }
 
 /* --- the thread --- */

@@ -58,6 +58,9 @@ void locks_stop(struct locks *locks);
 /* The session has ended, and with it all locks. */
 void locks_lose(struct locks *locks);
 
+/* The session of the locks that programs here have on this file; 0: none. */
+uint64_t locks_session(struct locks *locks, uint64_t ino);
+
 /* Has a lock of this file been lost? Then its data must not be used. */
 bool locks_are_lost(struct locks *locks, uint64_t ino);
 

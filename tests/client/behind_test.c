@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "client/lib/session.h"
 #include "client/mount/behind.h"
 #include "storaged/core/inode.h"
 #include "tests/client/fake_tree.h"
@@ -413,12 +414,37 @@ static void a_write_beyond_the_largest_file_is_refused_at_once(void **state)
 			 RFS_ERR_OK);
 }
 
+static void a_write_under_a_lock_ends_with_its_session(void **state)
+{
+	struct scene *scene = *state;
+	struct behind_write write = {.data = "old",
+				     .bytes = 3,
+				     .session = session_in_use(scene->fs)};
+
+	assert_int_equal(behind_write(&scene->behind, &scene->told, &write),
+			 RFS_ERR_OK);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	write.data = "new";
+	assert_int_equal(behind_write(&scene->behind, &scene->told, &write),
+			 RFS_ERR_OK);
+	/* As after a long pause: the library has opened another session. */
+	pthread_mutex_lock(&scene->fs->channel.lock);
+	scene->fs->channel.session++;
+	pthread_mutex_unlock(&scene->fs->channel.lock);
+	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
+			 RFS_ERR_IO);
+	assert_memory_equal(scene->tree.inode[scene->ino].data, "old", 3);
+	assert_int_equal(put(scene, 0, "any"), RFS_ERR_OK);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+}
+
 int main(void)
 {
 #define IN_SCENE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		IN_SCENE(small_sequential_writes_travel_as_one),
 		IN_SCENE(nothing_is_sent_before_it_must_be),
+		IN_SCENE(a_write_under_a_lock_ends_with_its_session),
 		IN_SCENE(a_gap_starts_another_write),
 		IN_SCENE(the_later_of_two_overlapping_writes_wins),
 		IN_SCENE(writes_are_cut_at_windows),

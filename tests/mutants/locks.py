@@ -15,6 +15,9 @@ MUTANTS = {
     'lock-return-of-another': ('storaged/core/locks.c',
                                'record.borrower != session)',
                                'record.borrower == 0)'),
+    'lock-fence': ('client/mount/behind.c',
+                   'session_fence(behind->session);', ''),
 }
 
 ASKED = {name: 'storaged/locks_test' for name in MUTANTS}
+ASKED['lock-fence'] = 'client/behind_test'
