@@ -1,4 +1,4 @@
-/* What remote clients may ask, and the translation of inodes and users. */
+/* Checks requests of remote clients, and translates inodes and users. */
 #include "storaged/remote.h"
 
 #include <inttypes.h>

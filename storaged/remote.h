@@ -46,7 +46,7 @@ RFS_MUST_USE enum rfs_err remote_check(struct request *request, struct kv *kv);
 /* For an inode that is listed. */
 uint64_t remote_ticket(const struct request *request, uint64_t ino);
 
-/* What it adds to the reply is valid until the next call. */
+/* Data that it adds to the reply is valid until the next call. */
 void remote_show(const struct request *request,
 		 DistributedFs__FileReply *reply);
 

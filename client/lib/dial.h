@@ -12,7 +12,7 @@
 
 #define DIAL_REASON_MAX 160
 
-/* What the node allows this client. */
+/* The rights that the node gives this client. */
 struct dial_export {
 	struct config_allow allow;
 	bool squashes_all;

@@ -372,7 +372,7 @@ enum raftfs_change_kind {
 	RAFTFS_CHANGE_ATTRIB = 6, /* also extended attributes and ACLs */
 };
 
-/* Where a file was at the time of a change. */
+/* The place of a file at the time of a change. */
 struct raftfs_place {
 	/* Relative to the watched directory; "": that directory itself. NULL:
 	 * outside of it, or hidden from this user. */

@@ -4,7 +4,7 @@
 
 #include "client/mount/mount.h"
 
-/* What an echo creates; the next look at the name replaces it. The true inode
+/* The inode of an echo; the next look at the name replaces it. The true inode
  * will not do: the kernel would take its size although a write may be newer. */
 #define STAND_IN_FILE ((uint64_t)INT64_MAX - 1)
 #define STAND_IN_DIR  ((uint64_t)INT64_MAX - 2)

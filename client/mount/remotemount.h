@@ -1,4 +1,4 @@
-/* What differs in a mount on a remote client.
+/* The special rules of a mount on a remote client.
  *
  * It has no pages of a node, so it keeps no answers and holds no directories.
  * The node checks permissions too, because it may count the caller as another

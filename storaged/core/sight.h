@@ -1,4 +1,4 @@
-/* What one watcher sees of the journal: the changes in a tree, with the paths
+/* One watcher's view of the journal: the changes in a tree, with the paths
  * that they had at the time.
  *
  * A user sees a name only if find(1) would have shown it just before the change

@@ -10,7 +10,7 @@ OUT=$B/arm64
 ROOT=$OUT/root
 LIBS=$ROOT/usr/lib/aarch64-linux-gnu:$ROOT/lib/aarch64-linux-gnu
 PROGRAMS=("$OUT"/raftfs{,-mount,-supervisor,-timesyncd,-raftd,-storaged})
-# What depends on the processor: byte layouts, checksums, atomics, arithmetic.
+# Tests that depend on the processor: byte layouts, checksums, atomics, arithmetic.
 UNITS=${UNITS:-tests/(common|shm)/}
 
 # apt with a state of its own: the host gets no second architecture.

@@ -43,7 +43,7 @@ on() { # N shell-commands
 		PATH=/usr/local/bin:/usr/sbin:/usr/bin sh -ec "$2" </dev/null
 }
 
-# What a person does with an editor: fill in the keys and `self`.
+# Like a person with an editor, fill in the keys and `self`.
 write_conf() {
 	local n key
 	for n in 1 2 3 4; do

@@ -66,7 +66,7 @@ echo 2000 >"$W/n2.kernel"
 wait_until 40 clock 2 'p["system"]["truechimer"]'
 ok "and it is one again when something keeps it" $?
 
-# What systemd-timesyncd tells the kernel.
+# systemd-timesyncd gives the kernel these values.
 stop 3
 echo 0 >"$W/n3.kernel"
 start 3
