@@ -12,6 +12,12 @@ echo "only the log has this" >"$W/file"
 rfs 1 put "$W/file" /file >/dev/null
 ok "a small file goes in" $?
 
+# The answer comes before the pack is written. The state is committed in the
+# same step as the pack, so any later answer comes after both.
+wait_until 10 grep -rq 'only the log' "$W/n1/data/storaged/packs" &&
+	rfs 1 ls / >/dev/null
+ok "its data reaches a pack" $?
+
 crash 1
 pack=$(find "$W/n1/data/storaged/packs" -name '*.pack' | sort | tail -n 1)
 python3 - "$pack" <<-'EOF'
