@@ -120,6 +120,7 @@ static enum rfs_err set_attributes(struct mount *mount, uint64_t ino,
 	if (changes_set(mount, ino, change, attr, &err))
 		return err;
 	err = set_outside(mount, ino, change, attr);
+	holding_disown(&mount->hold, ino);
 	holding_leave(&mount->hold);
 	return err;
 }

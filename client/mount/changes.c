@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "client/lib/answer.h"
+
 static struct bytes text(const char *name)
 {
 	return (struct bytes){(const uint8_t *)name, strlen(name)};
@@ -63,6 +65,17 @@ enum rfs_err changes_symlink(struct mount *mount, uint64_t parent,
 	return err;
 }
 
+/* The hold knows neither size nor times of a file that is away. */
+static enum rfs_err complete_attr(struct mount *mount, struct raftfs_attr *attr)
+{
+	if (holding_getattr(&mount->hold, attr->ino, attr))
+		return RFS_ERR_OK;
+	enum rfs_err err = cache_getattr(&mount->cache, attr->ino, attr);
+
+	answer_take(NULL); /* that answer says nothing about the new name */
+	return err;
+}
+
 enum rfs_err changes_link(struct mount *mount, struct raftfs_who who,
 			  uint64_t ino, uint64_t parent, const char *name,
 			  struct raftfs_attr *attr)
@@ -76,7 +89,7 @@ enum rfs_err changes_link(struct mount *mount, struct raftfs_who who,
 	enum rfs_err err;
 
 	if (holding_change(&mount->hold, &command, attr, &err))
-		return err;
+		return err == RFS_ERR_OK ? complete_attr(mount, attr) : err;
 	err = raftfs_link(mount->fs, who, ino, parent, name, attr);
 	holding_leave(&mount->hold);
 	return err;

@@ -38,6 +38,7 @@ static enum rfs_err empty(struct mount *mount, struct raftfs_who who,
 		return err;
 	err = raftfs_setattr(mount->fs, who, ino, &nothing.want, nothing.set,
 			     &attr);
+	holding_disown(&mount->hold, ino);
 	holding_leave(&mount->hold);
 	return err;
 }
@@ -126,6 +127,7 @@ void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : err);
 		return;
 	}
+	holding_disown(&mount->hold, attr.ino);
 	handle->told_held = holding_tell_from_now(&mount->hold);
 	fi->fh = (uintptr_t)handle;
 	keep_appends_in_order(fi);
@@ -186,6 +188,7 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : of_handle(err));
 		return;
 	}
+	holding_disown(&mount->hold, ino);
 	handle->told_held = holding_tell_from_now(&mount->hold);
 	err = holding_has(&mount->hold, ino)
 		      ? RFS_ERR_OK

@@ -174,6 +174,15 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 		destroy(fs, file);
 }
 
+bool files_is_open(struct files *files, uint64_t ino)
+{
+	pthread_mutex_lock(&files->lock);
+	const bool found = *slot_of(files, ino) != NULL;
+
+	pthread_mutex_unlock(&files->lock);
+	return found;
+}
+
 static struct file *use(struct files *files, uint64_t ino)
 {
 	if (files->count == 0)

@@ -98,6 +98,9 @@ RFS_MUST_USE enum rfs_err files_report(struct files *files,
 enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
 			 bool *wrote);
 
+/* False: all that was written to ino through this mount is in the cluster. */
+bool files_is_open(struct files *files, uint64_t ino);
+
 /* Does data wait in ino? */
 bool files_wait(struct files *files, uint64_t ino);
 

@@ -1,4 +1,4 @@
-/* Records of storaged/core, and two kinds of our own. */
+/* Records of storaged/core, and three kinds of our own. */
 #include "client/mount/heldtree.h"
 
 #include <stdlib.h>
@@ -11,8 +11,9 @@
 #include "storaged/core/rehearse.h"
 
 /* Of the host: KV_HOST_PREFIX. */
-#define KEY_AWAY ((enum key_kind)0xf1) /* inode -> the last change of it */
-#define KEY_DATA ((enum key_kind)0xf2) /* chunk -> inode, data */
+#define KEY_AWAY    ((enum key_kind)0xf1) /* inode -> the last change of it */
+#define KEY_DATA    ((enum key_kind)0xf2) /* chunk -> inode, data */
+#define KEY_ADOPTED ((enum key_kind)0xf3) /* inode -> struct adopted */
 
 #define GONE_MAX 4096u
 #define ANY	 ((struct bytes){(const uint8_t *)"?", 1})
@@ -24,6 +25,12 @@ struct heldtree {
 	uint64_t changes;
 	size_t data_bytes;
 	size_t gone; /* records of inodes that exist no more */
+};
+
+/* Not in the inode's record, which must agree with the data that is here. */
+struct adopted {
+	uint64_t size_bytes;
+	uint64_t block_count;
 };
 
 struct heldtree *heldtree_new(uint64_t changes)
@@ -91,6 +98,7 @@ static void put_away(struct heldtree *tree, uint64_t ino, uint64_t change)
 
 void heldtree_send_away(struct heldtree *tree, uint64_t ino)
 {
+	heldtree_disown(tree, ino);
 	put_away(tree, ino, tree->changes);
 }
 
@@ -119,6 +127,8 @@ static void note_changed(struct heldtree *tree, uint64_t ino)
 
 	if (away || gone)
 		put_away(tree, ino, tree->changes);
+	if (away && gone)
+		heldtree_disown(tree, ino);
 	tree->gone += gone && !away;
 }
 
@@ -137,6 +147,57 @@ void heldtree_settled(struct heldtree *tree)
 		if (away_since(tree, ino, &since) && !exists(tree, ino))
 			kv_del(&tree->kv, key_number(&key, KEY_AWAY, ino));
 	tree->gone = 0;
+}
+
+/* --- adopting --- */
+
+void heldtree_adopt(struct heldtree *tree, const struct raftfs_attr *attr)
+{
+	const struct adopted adopted = {attr->size, attr->blocks};
+	struct inode inode;
+	struct key key;
+
+	if (inode_load(&tree->kv, attr->ino, &inode) != RFS_ERR_OK ||
+	    inode.nlink != 1 || attr->nlink != 1)
+		return;
+	inode.mode = attr->mode;
+	inode.uid = attr->uid;
+	inode.gid = attr->gid;
+	inode.rdev = attr->rdev;
+	inode.atime_ns = attr->atime_ns;
+	inode.mtime_ns = attr->mtime_ns;
+	inode.ctime_ns = attr->ctime_ns;
+	inode_save(&tree->kv, &inode);
+	kv_put(&tree->kv, key_number(&key, KEY_ADOPTED, attr->ino),
+	       (struct bytes){(const uint8_t *)&adopted, sizeof(adopted)});
+}
+
+static bool find_adopted(struct heldtree *tree, uint64_t ino,
+			 struct adopted *adopted)
+{
+	struct bytes value;
+	struct key key;
+
+	if (kv_get(&tree->kv, key_number(&key, KEY_ADOPTED, ino), &value) !=
+	    RFS_ERR_OK)
+		return false;
+	memcpy(adopted, value.data, sizeof(*adopted));
+	return true;
+}
+
+bool heldtree_is_adopted(struct heldtree *tree, uint64_t ino)
+{
+	struct adopted adopted;
+
+	return find_adopted(tree, ino, &adopted);
+}
+
+void heldtree_disown(struct heldtree *tree, uint64_t ino)
+{
+	struct key key;
+
+	if (heldtree_is_adopted(tree, ino))
+		kv_del(&tree->kv, key_number(&key, KEY_ADOPTED, ino));
 }
 
 /* --- loading --- */
@@ -275,6 +336,10 @@ enum heldtree_verdict heldtree_judge(struct heldtree *tree,
 	uint64_t change;
 
 	*dir = 0;
+	if (command->op == COMMAND_SETATTR &&
+	    !(command->set_mask & COMMAND_SET_SIZE) &&
+	    heldtree_is_adopted(tree, command->ino))
+		return HELDTREE_DO;
 	if (command->op == COMMAND_SETATTR || command->op == COMMAND_WRITE)
 		return heldtree_place(tree, command->ino, &change) ==
 				       HELDTREE_HERE
@@ -292,8 +357,13 @@ enum heldtree_verdict heldtree_judge(struct heldtree *tree,
 
 /* --- changing --- */
 
-static void attr_of(const struct inode *inode, struct raftfs_attr *attr)
+static void attr_of(struct heldtree *tree, const struct inode *inode,
+		    struct raftfs_attr *attr)
 {
+	struct adopted data = {inode->size_bytes,
+			       (inode->allocated_bytes + 511) / 512};
+
+	(void)find_adopted(tree, inode->ino, &data);
 	*attr = (struct raftfs_attr){
 		.ino = inode->ino,
 		.mode = inode->mode,
@@ -301,8 +371,8 @@ static void attr_of(const struct inode *inode, struct raftfs_attr *attr)
 		.uid = inode->uid,
 		.gid = inode->gid,
 		.rdev = inode->rdev,
-		.size = inode->size_bytes,
-		.blocks = (inode->allocated_bytes + 511) / 512,
+		.size = data.size_bytes,
+		.blocks = data.block_count,
 		.atime_ns = inode->atime_ns,
 		.mtime_ns = inode->mtime_ns,
 		.ctime_ns = inode->ctime_ns,
@@ -387,7 +457,7 @@ enum rfs_err heldtree_do(struct heldtree *tree,
 	if (effects.has_stored)
 		keep_data(tree, what->command->ino, &effects.stored);
 	if (attr != NULL)
-		attr_of(&result.attr, attr);
+		attr_of(tree, &result.attr, attr);
 	return tree->kv.failed;
 }
 
@@ -413,7 +483,7 @@ void heldtree_getattr(struct heldtree *tree, uint64_t ino,
 	struct inode inode = {.ino = ino};
 
 	(void)!inode_load(&tree->kv, ino, &inode);
-	attr_of(&inode, attr);
+	attr_of(tree, &inode, attr);
 }
 
 enum rfs_err heldtree_readlink(struct heldtree *tree, uint64_t ino,

@@ -6,7 +6,8 @@
  * will apply later (storaged/core/rehearse.h). One thread at a time.
  *
  * Files that were there before, and large ones, have their attributes and
- * content in the cluster alone; here are their type and number of names.
+ * content in the cluster alone: they are away. Here are their type and number
+ * of names. The attributes of such a file can be adopted, and then change here.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_HELDTREE_H
 #define RAFTFS_CLIENT_MOUNT_HELDTREE_H
@@ -49,6 +50,13 @@ enum heldtree_place heldtree_place(struct heldtree *tree, uint64_t ino,
  */
 void heldtree_send_away(struct heldtree *tree, uint64_t ino);
 
+/* The inode is AWAY, and these are its attributes in the cluster after all its
+ * changes. A file with several names is not adopted: one may be outside. */
+void heldtree_adopt(struct heldtree *tree, const struct raftfs_attr *attr);
+bool heldtree_is_adopted(struct heldtree *tree, uint64_t ino);
+/* The cluster may change them otherwise. */
+void heldtree_disown(struct heldtree *tree, uint64_t ino);
+
 /* The decision about a command. */
 enum heldtree_verdict {
 	HELDTREE_LEAVE =
@@ -85,10 +93,10 @@ void heldtree_settled(struct heldtree *tree);
 RFS_MUST_USE enum rfs_err heldtree_lookup(struct heldtree *tree, uint64_t dir,
 					  const char *name, uint64_t *ino);
 
-/* The rest is for inodes that are HERE. */
+/* The inode is HERE or adopted. */
 void heldtree_getattr(struct heldtree *tree, uint64_t ino,
 		      struct raftfs_attr *attr);
-/* As raftfs_readlink(), raftfs_read(). */
+/* The rest is for inodes that are HERE. As raftfs_readlink(), raftfs_read(). */
 RFS_MUST_USE enum rfs_err heldtree_readlink(struct heldtree *tree, uint64_t ino,
 					    char **target);
 RFS_MUST_USE enum rfs_err heldtree_read(struct heldtree *tree, uint64_t ino,

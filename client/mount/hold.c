@@ -8,13 +8,18 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
-void hold_init(struct hold *hold, struct raftfs *fs, struct nodepages *pages,
+void hold_init(struct hold *hold, struct cache *cache, struct files *files,
 	       int64_t commit_ns)
 {
 	pthread_rwlockattr_t fair;
 	pthread_condattr_t by_uptime;
 
-	*hold = (struct hold){.fs = fs, .pages = pages, .commit_ns = commit_ns};
+	*hold = (struct hold){
+		.fs = cache->fs,
+		.cache = cache,
+		.files = files,
+		.commit_ns = commit_ns,
+	};
 	pthread_mutex_init(&hold->lock, NULL);
 	pthread_condattr_init(&by_uptime);
 	pthread_condattr_setclock(&by_uptime, CLOCK_MONOTONIC);

@@ -4,9 +4,8 @@
  *
  *	         second change in a directory
  *	NONE ------------------------------------> ACTIVE
- *	  ^                                          | somebody wants it, it is
- * idle, |   all changes are in the cluster         v or a change that needs its
- * end
+ *	  ^                                          | wanted by others, idle,
+ *	  |   all changes are in the cluster         v or in a change's way
  *	  +--------------------------------------- ENDING
  */
 #ifndef RAFTFS_CLIENT_MOUNT_HOLD_H
@@ -16,9 +15,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/mount/cache.h"
 #include "client/mount/failures.h"
+#include "client/mount/files.h"
 #include "client/mount/heldtree.h"
-#include "client/mount/nodepages.h"
 #include "client/mount/outbox.h"
 
 #define HOLD_RECENT  64u
@@ -34,10 +34,18 @@ struct hold_recent {
 	int64_t not_before_ns; /* it could not be held */
 };
 
+/* A file that was looked up lately. The kernel names no directory when it sets
+ * attributes. */
+struct hold_found {
+	uint64_t ino;
+	uint64_t dir;
+};
+
 struct hold {
 	struct raftfs *fs;
-	struct nodepages *pages; /* for the time */
-	int64_t commit_ns;	 /* 0: commits are synchronous */
+	struct cache *cache;
+	struct files *files;
+	int64_t commit_ns; /* 0: commits are synchronous */
 	/* Changes that programs had the answer to are lost. May be NULL. */
 	void (*lost)(void *ctx);
 	void *lost_ctx;
@@ -59,8 +67,10 @@ struct hold {
 	int64_t taken_raw_ns;
 	int64_t used_raw_ns;
 	struct failures failures;
+	uint64_t disowned_count; /* calls of holding_disown() */
 
 	struct hold_recent recent[HOLD_RECENT];
+	struct hold_found found[HOLD_RECENT];
 	int64_t pause_ns; /* after a recall; doubles */
 	int64_t not_before_ns;
 
@@ -71,7 +81,7 @@ struct hold {
 	pthread_t listener;
 };
 
-void hold_init(struct hold *hold, struct raftfs *fs, struct nodepages *pages,
+void hold_init(struct hold *hold, struct cache *cache, struct files *files,
 	       int64_t commit_ns);
 
 /* The rest is under the lock. */

@@ -26,14 +26,14 @@ static enum rfs_err before_change(void *ctx)
 	return holding_sync(ctx);
 }
 
-void holding_init(struct hold *hold, struct raftfs *fs, struct nodepages *pages,
+void holding_init(struct hold *hold, struct cache *cache, struct files *files,
 		  int64_t commit_ns)
 {
-	hold_init(hold, fs, pages, commit_ns);
+	hold_init(hold, cache, files, commit_ns);
 	if (commit_ns == 0)
 		return;
-	fs->before_ctx = hold;
-	fs->before_change = before_change;
+	hold->fs->before_ctx = hold;
+	hold->fs->before_change = before_change;
 }
 
 void holding_stop(struct hold *hold)
@@ -47,7 +47,7 @@ void holding_stop(struct hold *hold)
 /* Never the same twice, so that the order of changes shows. */
 static int64_t next_ts_ns(struct hold *hold)
 {
-	int64_t ts_ns = nodepages_file_ns(hold->pages);
+	int64_t ts_ns = nodepages_file_ns(&hold->cache->pages);
 
 	if (ts_ns == 0)
 		ts_ns = clock_wall_ns();
@@ -133,11 +133,8 @@ static enum step try(struct hold *hold, const struct command *command,
 		return leave_after_end(hold);
 	if (verdict == HELDTREE_WANTS)
 		return TAKE;
-	*dir = command->ino;
-	return refused == 0 && command->op <= COMMAND_RENAME &&
-			       taking_is_worth(hold, command->ino)
-		       ? TAKE
-		       : LEAVE;
+	*dir = refused == 0 ? taking_choose(hold, command) : 0;
+	return *dir != 0 ? TAKE : LEAVE;
 }
 
 static enum rfs_err check(const struct command *command)
@@ -247,7 +244,35 @@ void holding_send_away(struct hold *hold, uint64_t ino)
 	pthread_mutex_unlock(&hold->lock);
 }
 
+void holding_enter(struct hold *hold, uint64_t ino)
+{
+	if (hold->commit_ns == 0)
+		return;
+	pthread_rwlock_rdlock(&hold->outside);
+	holding_send_away(hold, ino);
+}
+
+void holding_disown(struct hold *hold, uint64_t ino)
+{
+	if (hold->commit_ns == 0)
+		return;
+	pthread_mutex_lock(&hold->lock);
+	hold->disowned_count++;
+	if (hold->tree != NULL)
+		heldtree_disown(hold->tree, ino);
+	pthread_mutex_unlock(&hold->lock);
+}
+
 /* --- looks --- */
+
+void holding_found(struct hold *hold, uint64_t dir, uint64_t ino)
+{
+	if (hold->commit_ns == 0)
+		return;
+	pthread_mutex_lock(&hold->lock);
+	hold->found[ino % HOLD_RECENT] = (struct hold_found){ino, dir};
+	pthread_mutex_unlock(&hold->lock);
+}
 
 /* Under the lock. True: it is here. False: the cluster knows it. */
 static bool is_here(struct hold *hold, uint64_t ino)
@@ -260,16 +285,37 @@ static bool is_here(struct hold *hold, uint64_t ino)
 	return place == HELDTREE_HERE;
 }
 
+/* The same for its attributes alone. */
+static bool has_attributes(struct hold *hold, uint64_t ino)
+{
+	return (hold->state == HOLD_ACTIVE &&
+		heldtree_is_adopted(hold->tree, ino)) ||
+	       is_here(hold, ino);
+}
+
 /* The name is known here, the inode is in the cluster. What both said counts if
- * the hold lasted meanwhile. */
+ * the hold lasted meanwhile. The attributes are adopted if nothing can have
+ * changed them since the cluster answered (H4). */
 static bool look_away(struct hold *hold, uint64_t number, uint64_t ino,
 		      struct raftfs_attr *attr, enum rfs_err *err)
 {
+	const uint64_t committed = hold->committed;
+	const uint64_t disowned_count = hold->disowned_count;
+	uint64_t change;
+
 	pthread_mutex_unlock(&hold->lock);
-	*err = raftfs_getattr(hold->fs, ino, attr);
+	const bool is_open = files_is_open(hold->files, ino);
+
+	*err = cache_getattr(hold->cache, ino, attr);
 	pthread_mutex_lock(&hold->lock);
-	return hold->state == HOLD_ACTIVE && hold->number == number &&
-	       *err != RFS_ERR_NOENT;
+	if (hold->state != HOLD_ACTIVE || hold->number != number)
+		return false;
+	if (*err == RFS_ERR_OK && !is_open &&
+	    hold->disowned_count == disowned_count &&
+	    heldtree_place(hold->tree, ino, &change) == HELDTREE_AWAY &&
+	    change <= committed)
+		heldtree_adopt(hold->tree, attr);
+	return *err != RFS_ERR_NOENT;
 }
 
 static bool lookup(struct hold *hold, uint64_t dir, const char *name,
@@ -284,7 +330,7 @@ static bool lookup(struct hold *hold, uint64_t dir, const char *name,
 	*err = heldtree_lookup(hold->tree, dir, name, &ino);
 	if (*err != RFS_ERR_OK)
 		return true;
-	if (!is_here(hold, ino))
+	if (!has_attributes(hold, ino))
 		return look_away(hold, number, ino, attr, err);
 	heldtree_getattr(hold->tree, ino, attr);
 	return true;
@@ -307,10 +353,22 @@ bool holding_getattr(struct hold *hold, uint64_t ino, struct raftfs_attr *attr)
 	if (hold->commit_ns == 0)
 		return false;
 	pthread_mutex_lock(&hold->lock);
-	bool here = is_here(hold, ino);
+	bool here = has_attributes(hold, ino);
 
 	if (here)
 		heldtree_getattr(hold->tree, ino, attr);
+	pthread_mutex_unlock(&hold->lock);
+	return here;
+}
+
+/* An inode that gets an extended attribute is sent away. */
+bool holding_lacks_xattrs(struct hold *hold, uint64_t ino)
+{
+	if (hold->commit_ns == 0)
+		return false;
+	pthread_mutex_lock(&hold->lock);
+	bool here = is_here(hold, ino);
+
 	pthread_mutex_unlock(&hold->lock);
 	return here;
 }

@@ -1,6 +1,6 @@
 /* Asynchronous commits, -o commit=SECONDS: while this mount holds directories,
  * programs get their answers from here, and the cluster gets the changes later,
- * in order (rules H1 to H3, docs/SAFETY.md).
+ * in order (rules H1 to H4, docs/SAFETY.md).
  *
  * There are two ways for a change:
  *	held	 carried out in the heldtree, answered, put into the outbox
@@ -19,8 +19,8 @@
 
 #include "client/mount/hold.h"
 
-/* fs has had no call yet. */
-void holding_init(struct hold *hold, struct raftfs *fs, struct nodepages *pages,
+/* cache->fs has had no call yet. */
+void holding_init(struct hold *hold, struct cache *cache, struct files *files,
 		  int64_t commit_ns);
 
 /* Send everything, and end the hold. */
@@ -46,10 +46,21 @@ bool holding_write(struct hold *hold, const struct holding_write *write,
 /* Something that only the cluster can do is going to happen to the inode. */
 void holding_send_away(struct hold *hold, uint64_t ino);
 
+/* The same, and no directory is taken until holding_leave(). */
+void holding_enter(struct hold *hold, uint64_t ino);
+
+/* The file was opened, or changed outside while it may not have been open. Call
+ * before the program gets its answer: adopted attributes count no longer. */
+void holding_disown(struct hold *hold, uint64_t ino);
+
+/* A lookup has found this file. */
+void holding_found(struct hold *hold, uint64_t dir, uint64_t ino);
+
 /* Answers from here. False: ask the cluster, which knows by now. */
 bool holding_lookup(struct hold *hold, uint64_t dir, const char *name,
 		    struct raftfs_attr *attr, enum rfs_err *err);
 bool holding_getattr(struct hold *hold, uint64_t ino, struct raftfs_attr *attr);
+bool holding_lacks_xattrs(struct hold *hold, uint64_t ino);
 bool holding_readlink(struct hold *hold, uint64_t ino, char **target,
 		      enum rfs_err *err);
 bool holding_read(struct hold *hold, uint64_t ino, uint64_t offset, void *data,
@@ -58,7 +69,7 @@ bool holding_list(struct hold *hold, uint64_t dir,
 		  void (*each)(void *ctx, const struct raftfs_entry *entry),
 		  void *ctx);
 
-/* Is the inode held, with its attributes here? */
+/* Is the inode held, with its content here? */
 bool holding_has(struct hold *hold, uint64_t ino);
 
 /* Wait until everything done so far is in the cluster. TIMEDOUT. */

@@ -371,8 +371,7 @@ int main(int argc, char **argv)
 		status = check_remote(&mount, commit_ns);
 	cache_init(&mount.cache, mount.fs, mount.remote ? 0 : cache_bytes);
 	if (status == EXIT_SUCCESS)
-		holding_init(&mount.hold, mount.fs, &mount.cache.pages,
-			     commit_ns);
+		holding_init(&mount.hold, &mount.cache, &mount.files, commit_ns);
 	if (status == EXIT_SUCCESS &&
 	    add_defaults(&args, options.where, mount.anonymous) != 0)
 		status = EXIT_FAILURE;

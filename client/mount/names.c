@@ -61,6 +61,8 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 		err = lookup_unlisted(mount, parent, name, &attr);
 	if (err == RFS_ERR_OK)
 		err = mount_fresh(mount, &attr);
+	if (err == RFS_ERR_OK && !S_ISDIR(attr.mode))
+		holding_found(&mount->hold, parent, attr.ino);
 	answer_entry(req, "lookup", parent, err, &attr);
 }
 

@@ -23,7 +23,7 @@ static struct hold_recent *recent_of(struct hold *hold, uint64_t dir)
 	return recent;
 }
 
-bool taking_is_worth(struct hold *hold, uint64_t dir)
+static bool is_worth(struct hold *hold, uint64_t dir)
 {
 	struct hold_recent *recent = recent_of(hold, dir);
 	const int64_t now_ns = clock_raw_ns();
@@ -37,6 +37,36 @@ bool taking_is_worth(struct hold *hold, uint64_t dir)
 	       now_ns >= recent->not_before_ns &&
 	       now_ns >= hold->not_before_ns && !hold->stopping &&
 	       raftfs_keeps_files(hold->fs);
+}
+
+static bool is_held(struct hold *hold, uint64_t dir)
+{
+	uint64_t change;
+
+	return hold->state == HOLD_ACTIVE &&
+	       heldtree_place(hold->tree, dir, &change) == HELDTREE_HERE;
+}
+
+/* The directory whose hold would make such changes local; 0: none. */
+static uint64_t dir_of(struct hold *hold, const struct command *command)
+{
+	const struct hold_found *found =
+		&hold->found[command->ino % HOLD_RECENT];
+
+	if (command->op <= COMMAND_RENAME)
+		return command->ino;
+	if (found->ino != command->ino ||
+	    (command->set_mask & COMMAND_SET_SIZE) ||
+	    files_is_open(hold->files, command->ino))
+		return 0;
+	return found->dir;
+}
+
+uint64_t taking_choose(struct hold *hold, const struct command *command)
+{
+	const uint64_t dir = dir_of(hold, command);
+
+	return dir != 0 && !is_held(hold, dir) && is_worth(hold, dir) ? dir : 0;
 }
 
 static void refuse(struct hold *hold, uint64_t dir)
@@ -72,6 +102,7 @@ static enum rfs_err read_names(struct hold *hold, struct taking *taking)
 
 		if (err != RFS_ERR_OK)
 			return err;
+		cache_keep_page(hold->cache, taking->dir.ino, page);
 		taking->count++;
 		end = page->end;
 		if (page->count > 0)
@@ -141,8 +172,11 @@ static bool take(struct hold *hold, uint64_t dir)
 	pthread_mutex_lock(&hold->lock);
 	taking.number = hold->state == HOLD_ACTIVE ? hold->number : 0;
 	const bool is_new = taking.number == 0;
+	const bool taken_meanwhile = is_held(hold, dir);
 
 	pthread_mutex_unlock(&hold->lock);
+	if (taken_meanwhile)
+		return true;
 	enum rfs_err err = ask(hold, dir, &taking);
 
 	pthread_mutex_lock(&hold->lock);

@@ -4,9 +4,9 @@
 
 #include "client/mount/hold.h"
 
-/* Under the lock: a change in this directory goes outside. Had it better be
- * held from now on? */
-bool taking_is_worth(struct hold *hold, uint64_t dir);
+/* Under the lock: this change is about to go outside. Returns the directory
+ * that should be held first; 0: none. */
+uint64_t taking_choose(struct hold *hold, const struct command *command);
 
 /* Without locks. False: it is not held. Waits for changes under way outside,
  * and for the cluster; for no other client. */

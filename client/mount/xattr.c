@@ -61,6 +61,7 @@ static bool drops_set_gid(fuse_req_t req, uint64_t ino, const char *name)
 	struct raftfs_attr attr;
 
 	return fuse_req_ctx(req)->uid != 0 && strcmp(name, ACL) == 0 &&
+	       holding_sync(&mount_of(req)->hold) == RFS_ERR_OK &&
 	       cache_getattr(&mount_of(req)->cache, ino, &attr) == RFS_ERR_OK &&
 	       (attr.mode & S_ISGID) && !is_in_group(req, attr.gid);
 }
@@ -76,7 +77,7 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
-	holding_send_away(&mount->hold, ino);
+	holding_enter(&mount->hold, ino);
 	if (drops_set_gid(req, ino, name))
 		how |= DISTRIBUTED_FS__XATTR_FLAG__XATTR_DROP_SGID;
 	/* Data that arrived later would remove the capability. */
@@ -85,6 +86,8 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 	enum rfs_err err = raftfs_setxattr(mount->fs, mount_who(req), ino, name,
 					   value, bytes, how);
 
+	holding_disown(&mount->hold, ino);
+	holding_leave(&mount->hold);
 	/* The kernel has found it sound: the node is of an earlier version. */
 	if (err == RFS_ERR_INVALID && is_privilege(name))
 		err = RFS_ERR_NOTSUP;
@@ -120,7 +123,6 @@ void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
 {
 	/* This comes at the start of each write, too. */
 	struct mount *mount = mount_of(req);
-	struct raftfs_attr attr;
 	char *value = NULL;
 	size_t got;
 
@@ -136,8 +138,8 @@ void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
 		fuse_reply_err(req, ENODATA);
 		return;
 	}
-	if (holding_getattr(&mount->hold, ino, &attr)) {
-		fuse_reply_err(req, ENODATA); /* such inodes have none */
+	if (holding_lacks_xattrs(&mount->hold, ino)) {
+		fuse_reply_err(req, ENODATA);
 		return;
 	}
 	if (bytes > 0 && (value = malloc(bytes)) == NULL) {
@@ -180,7 +182,6 @@ void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 {
 	struct mount *mount = mount_of(req);
 	char *names = malloc(XATTR_LIST_MAX);
-	struct raftfs_attr attr;
 	size_t got = 0;
 
 	if (names == NULL) {
@@ -188,8 +189,8 @@ void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 		return;
 	}
 	enum rfs_err err =
-		holding_getattr(&mount->hold, ino, &attr)
-			? RFS_ERR_OK /* such inodes have none */
+		holding_lacks_xattrs(&mount->hold, ino)
+			? RFS_ERR_OK
 			: cache_listxattr(&mount->cache, ino, names,
 					  XATTR_LIST_MAX, &got);
 
@@ -212,13 +213,17 @@ void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 
 void xattr_remove(fuse_req_t req, fuse_ino_t ino, const char *name)
 {
+	struct mount *mount = mount_of(req);
+
 	if (is_unsupported(name)) {
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
-	holding_send_away(&mount_of(req)->hold, ino);
-	enum rfs_err err = raftfs_removexattr(mount_of(req)->fs, mount_who(req),
-					      ino, name);
+	holding_enter(&mount->hold, ino);
+	enum rfs_err err =
+		raftfs_removexattr(mount->fs, mount_who(req), ino, name);
 
+	holding_disown(&mount->hold, ino);
+	holding_leave(&mount->hold);
 	mount_reply(req, "removexattr", ino, orphans_look_again(err));
 }

@@ -44,10 +44,18 @@ MUTANTS = {
                     'a->result->value = a->part; '
                     'holds_end(a, a->command->target);',
                     'a->result->value = a->part;'),
+    # H4: adopted attributes are those of the cluster.
+    'hold-adopt-names': ('client/mount/heldtree.c',
+                         'inode.nlink != 1 || attr->nlink != 1)', 'false)'),
+    'hold-adopt-size': ('client/mount/heldtree.c',
+                        '!(command->set_mask & COMMAND_SET_SIZE) &&', ''),
+    'hold-adopt-gone': ('client/mount/heldtree.c',
+                        'if (away && gone)', 'if (false)'),
 }
 
 ASKED = {name: 'storaged/holds_test' for name in MUTANTS}
 ASKED.update({name: 'storaged/heldtree_test' for name in
-              ('hold-subdirectory', 'hold-loop', 'hold-merge')})
+              ('hold-subdirectory', 'hold-loop', 'hold-merge',
+               'hold-adopt-names', 'hold-adopt-size', 'hold-adopt-gone')})
 ASKED.update({name: 'storaged/limbo_test' for name in
               ('hold-limbo', 'hold-limbo-parts')})

@@ -184,6 +184,25 @@ static void leave(struct mounted *m, struct command command)
 	send(m, true);
 	if (command.op == COMMAND_SETATTR || command.op == COMMAND_WRITE)
 		(void)testfs_apply(m->fs, &command);
+	heldtree_disown(m->tree, command.ino);
+}
+
+/* As a lookup of a file that is away. */
+static void adopt(struct mounted *m, uint64_t ino)
+{
+	struct inode inode;
+	uint64_t since;
+
+	if (heldtree_place(m->tree, ino, &since) != HELDTREE_AWAY ||
+	    heldtree_is_adopted(m->tree, ino))
+		return;
+	send(m, true);
+	if (testfs_getattr(m->fs, ino, &inode) != RFS_ERR_OK)
+		return;
+	const struct raftfs_attr attr = attr_of(&inode);
+
+	heldtree_adopt(m->tree, &attr);
+	assert_true(attr.nlink == 1 || !heldtree_is_adopted(m->tree, ino));
 }
 
 static void change(struct mounted *m, const struct command *command)
@@ -295,8 +314,10 @@ static size_t compare(struct mounted *m)
 
 	for (size_t i = 0; i < m->count; i++) {
 		const uint64_t ino = m->inos[i];
+		const bool adopted = heldtree_is_adopted(m->tree, ino);
 
-		if (heldtree_place(m->tree, ino, &since) != HELDTREE_HERE)
+		if (heldtree_place(m->tree, ino, &since) != HELDTREE_HERE &&
+		    !adopted)
 			continue;
 		here++;
 		heldtree_getattr(m->tree, ino, &attr);
@@ -305,7 +326,7 @@ static size_t compare(struct mounted *m)
 		same_attr(&attr, &inode);
 		if (inode_is(&inode, INODE_TYPE_DIR))
 			same_names(m, ino);
-		if (inode_is(&inode, INODE_TYPE_REGULAR))
+		if (inode_is(&inode, INODE_TYPE_REGULAR) && !adopted)
 			same_content(m, ino);
 	}
 	return here;
@@ -370,6 +391,8 @@ static void what_was_answered_happens(void **state)
 		for (int i = 0; i < STEPS && m->count < INOS; i++) {
 			const struct command command = draw(m, data);
 
+			if (i % 2 == 0)
+				adopt(m, command.ino);
 			change(m, &command);
 			if (below(m, 30) == 0) {
 				send(m, true);

@@ -29,6 +29,29 @@ mount_node 1 commit=1 && mount_node 2 commit=5 && mount_node 3 commit=0
 ok "nodes 1 and 2 have a mount with -o commit" $?
 mkdir "$W/m1/seen" "$W/m1/"{killed,stopped,led,left}
 
+# --- files that existed before the hold
+mkdir "$W/m3/"{modes,old} "$W/old"
+touch "$W/m3/modes/"{1..300}
+chmod 600 "$W/m2/modes/"{1..300}
+[ "$(find "$W/m3/modes" -perm 600 | wc -l)" = 300 ]
+ok "another node sees each chmod" $?
+batches 1
+ok "they were made under a hold" $?
+python3 tests/system/old_files.py "$W/m1/old" "$W/m3/old" "$W/old"
+ok "old files change as on a local disk" $?
+rm -r "$W/m3/old"
+
+mkdir "$W/keeping" "$W/m3/links"
+"$B/raftfs-mount" -o commit=5,attr_timeout=60 "$W/n1/run/files.sock" "$W/keeping"
+mounts+=("$W/keeping")
+echo data >"$W/m3/links/old"
+ln "$W/m3/links/"{old,second}
+touch "$W/keeping/links/"{a,b,c}
+ln "$W/keeping/links/"{old,third}
+[ "$(cat "$W/keeping/links/third")" = data ]
+ok "an old file keeps its size when it gets another name" $?
+umount "$W/keeping"
+
 "$B/tests/system/visible" 2 "$W"/m{1,2,3}/seen >"$W/visible" 2>&1
 status=$?
 ok "three mounts agree after each change: $(tail -n 1 "$W/visible")" $status
