@@ -26,6 +26,7 @@ static uint64_t upper_edge(unsigned int bucket)
 static void forget_half(struct latency *latency)
 {
 	latency->count = 0;
+	latency->sum_ns /= 2;
 	for (unsigned int i = 0; i < LATENCY_BUCKETS; i++) {
 		latency->in_bucket[i] /= 2;
 		latency->count += latency->in_bucket[i];
@@ -38,8 +39,26 @@ void latency_add(struct latency *latency, int64_t duration_ns)
 
 	latency->in_bucket[bucket_of(ns)]++;
 	latency->count++;
+	latency->sum_ns += ns;
 	if (latency->window > 0 && latency->count >= 2 * latency->window)
 		forget_half(latency);
+}
+
+uint64_t latency_count_below(const struct latency *latency, uint64_t limit_ns)
+{
+	uint64_t count = 0;
+
+	for (unsigned int i = 0; i < bucket_of(limit_ns); i++)
+		count += latency->in_bucket[i];
+	return count;
+}
+
+void latency_subtract(struct latency *latency, const struct latency *earlier)
+{
+	latency->count -= earlier->count;
+	latency->sum_ns -= earlier->sum_ns;
+	for (unsigned int i = 0; i < LATENCY_BUCKETS; i++)
+		latency->in_bucket[i] -= earlier->in_bucket[i];
 }
 
 /* 0: there is none. */

@@ -5,12 +5,14 @@
 
 #include <stdint.h>
 
+/* Nodes send the numbers of buckets to each other: the edges must stay. */
 #define LATENCY_BUCKETS 256
 
 struct latency {
 	uint64_t window; /* forget: when twice as many were added, all counts
 			  * are halved. 0: never */
 	uint64_t count;
+	uint64_t sum_ns;
 	uint64_t in_bucket[LATENCY_BUCKETS];
 };
 
@@ -25,5 +27,12 @@ int64_t latency_percentile_ns(const struct latency *latency,
 /* The same, but never for the single longest: one accident shows nothing. 0
  * when fewer than two were added. */
 int64_t latency_high_ns(const struct latency *latency, unsigned int permille);
+
+/* How many were shorter than limit_ns; exact for a power of two. */
+uint64_t latency_count_below(const struct latency *latency, uint64_t limit_ns);
+
+/* Leave what was added since `earlier`, a copy of a histogram without window.
+ */
+void latency_subtract(struct latency *latency, const struct latency *earlier);
 
 #endif

@@ -896,6 +896,13 @@ uint64_t conn_moved_bytes(const struct conn *conn)
 	return conn->sent_total + conn->received_total;
 }
 
+void conn_add_traffic(const struct conn *conn, uint64_t *sent_bytes,
+		      uint64_t *received_bytes)
+{
+	*sent_bytes += conn->sent_total;
+	*received_bytes += conn->received_total;
+}
+
 int conn_take_fd(struct conn *conn)
 {
 	int fd = conn->frame_fd;

@@ -130,6 +130,9 @@ size_t conn_queued_bytes(const struct conn *conn);
 /* Bytes sent and received so far: a count that stands still while there is
  * something to send or to receive means that the peer does nothing. */
 uint64_t conn_moved_bytes(const struct conn *conn);
+/* Add the same, by direction, to two sums. */
+void conn_add_traffic(const struct conn *conn, uint64_t *sent_bytes,
+		      uint64_t *received_bytes);
 
 /* The descriptor that came with the frame being delivered; owned by the
  * caller then; -1 when none came. Untaken ones are closed. */

@@ -79,6 +79,9 @@ static void set_ready(struct link *link, bool ready)
 
 static void dial_later(struct link *link)
 {
+	if (link->out != NULL)
+		conn_add_traffic(link->out, &link->sent_bytes,
+				 &link->received_bytes);
 	link->out = NULL;
 	set_ready(link, false);
 	redial_after(link, link->redial_sec);
@@ -211,6 +214,9 @@ static void forget_inbound(struct inbound *in)
 		at = &(*at)->next;
 	*at = in->next;
 	links->inbound_count--;
+	if (in->link != NULL)
+		conn_add_traffic(in->conn, &in->link->sent_bytes,
+				 &in->link->received_bytes);
 	if (in->link != NULL && in->link->in == in)
 		in->link->in = NULL;
 	in->link = NULL;
@@ -380,6 +386,19 @@ static const char *why_not_ready(const struct link *link)
 	}
 }
 
+static void report_traffic(const struct link *link,
+			   DistributedFs__LinkStatus *status)
+{
+	status->sent_bytes = link->sent_bytes;
+	status->received_bytes = link->received_bytes;
+	if (link->out != NULL)
+		conn_add_traffic(link->out, &status->sent_bytes,
+				 &status->received_bytes);
+	if (link->in != NULL)
+		conn_add_traffic(link->in->conn, &status->sent_bytes,
+				 &status->received_bytes);
+}
+
 void link_status(const struct link *link, DistributedFs__LinkStatus *status)
 {
 	distributed_fs__link_status__init(status);
@@ -391,6 +410,7 @@ void link_status(const struct link *link, DistributedFs__LinkStatus *status)
 	status->in = link->in != NULL;
 	status->out_ns = clock_raw_ns() - link->ready_raw_ns;
 	status->why = (char *)why_not_ready(link);
+	report_traffic(link, status);
 }
 
 static void add_link(struct links *links, const struct config_node *node)

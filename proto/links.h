@@ -48,6 +48,8 @@ struct link {
 	int64_t ready_raw_ns;		/* when `ready` last changed */
 	double redial_sec;
 	ev_timer redial;
+	uint64_t sent_bytes; /* on connections that have ended */
+	uint64_t received_bytes;
 };
 
 /* An accepted connection. */

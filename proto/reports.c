@@ -94,7 +94,8 @@ void reports_free(struct reports *reports)
 	free(reports);
 }
 
-static void ask_peer(struct gathering *gathering, struct link *link)
+static void ask_peer(struct gathering *gathering, struct link *link,
+		     bool detailed)
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
@@ -104,6 +105,7 @@ static void ask_peer(struct gathering *gathering, struct link *link)
 	DistributedFs__NodeReport *report = &gathering->peers[at].report;
 	enum rfs_err err = RFS_ERR_CLOSED;
 
+	request.detailed = detailed;
 	question.id = gathering->id;
 	question.request = &request;
 	if (link->ready)
@@ -119,7 +121,7 @@ static void ask_peer(struct gathering *gathering, struct link *link)
 }
 
 enum rfs_err reports_gather(struct reports *reports, const struct links *links,
-			    struct control_server *server)
+			    struct control_server *server, bool detailed)
 {
 	struct gathering *gathering = reports->gatherings;
 	struct link *link;
@@ -135,7 +137,7 @@ enum rfs_err reports_gather(struct reports *reports, const struct links *links,
 	gathering->id = ++reports->last_id;
 	gathering->awaited = 0;
 	for (uint32_t i = 0; (link = links_at(links, i)) != NULL; i++)
-		ask_peer(gathering, link);
+		ask_peer(gathering, link, detailed);
 	/* The question is still being received: answer it from the loop. */
 	ev_timer_set(&gathering->limit,
 		     gathering->awaited > 0 ? (double)REPORTS_LIMIT_NS / 1e9

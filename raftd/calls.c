@@ -27,6 +27,8 @@ void calls_confine(void)
 		"mmap", "munmap", "mprotect", "madvise", "brk",
 		"set_robust_list", "rseq", "setpriority", "rt_sigaction",
 		"rt_sigprocmask", "exit",
+		/* processor time of the other daemons */
+		"clock_getres",
 		/* abort() */
 		"getpid", "gettid", "tgkill",
 		/* is there room for a new TLS key */

@@ -6,6 +6,7 @@
 #include "common/os/clock.h"
 #include "common/os/confine.h"
 #include "common/version.h"
+#include "proto/activity.h"
 #include "raftd/configure.h"
 #include "raftd/explain.h"
 #include "raftd/loop_state.h"
@@ -199,6 +200,20 @@ static DistributedFs__RaftStatus *own_status(const struct loop *loop)
 	return &status.raft;
 }
 
+/* Valid until the next call. */
+static DistributedFs__Activity *own_activity(struct loop *loop, bool detailed)
+{
+	static struct disk_status disk;
+	DistributedFs__Activity *activity = activity_begin();
+
+	disk_get_status(loop->disk, &disk);
+	activity->fsync = activity_durations(&disk.syncs);
+	activity->commit = activity_durations(&loop->committime.latency);
+	if (detailed)
+		activity_add_processes(reports_supervisor(loop->reports));
+	return activity;
+}
+
 static uint32_t condition_of(const struct loop *loop, uint32_t node)
 {
 	struct raft_view view;
@@ -293,6 +308,8 @@ void control_asked(void *ctx, struct peers_question *question,
 	if (control->request->kind ==
 	    DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS) {
 		reply.raft = own_status(loop);
+		if (control->request->detailed)
+			reply.activity = own_activity(loop, true);
 		reply.supervisor = reports_supervisor(loop->reports);
 	} else {
 		control_reply_settle(
@@ -349,10 +366,11 @@ enum rfs_err control_request(void *ctx,
 	switch (request->kind) {
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS:
 		reply->raft = own_status(loop);
+		reply->activity = own_activity(loop, request->detailed);
 		return RFS_ERR_OK;
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CLUSTER:
 		return reports_gather(loop->reports, peers_links(loop->peers),
-				      loop->control);
+				      loop->control, request->detailed);
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_TRANSFER:
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_MEMBERS:
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CONFIGURE:

@@ -10,6 +10,7 @@
 #include "proto/reports.h"
 #include "raftd/changes.h"
 #include "raftd/storage.h"
+#include "raftd/committime.h"
 #include "raftd/compaction.h"
 #include "raftd/condition.h"
 #include "raftd/core/raft.h"
@@ -65,6 +66,7 @@ struct loop {
 	struct raft_event posted[LOOP_POSTED_MAX];
 	uint32_t posted_count;
 
+	struct committime committime;
 	struct compaction compaction;
 	int64_t majority_linked_raw_ns; /* when it was last (rescue.h) */
 	struct condition condition;

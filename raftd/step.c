@@ -221,6 +221,8 @@ static void step(struct loop *loop, const struct raft_event *event)
 	raft_step(loop->raft, &now, &effects);
 	raft_view(loop->raft, &loop->view);
 	pages_withdraw(loop->pages, &loop->view);
+	committime_step(&loop->committime, &loop->view_before, &loop->view,
+			now.now.raw_ns);
 	if (effects.hard_state_changed)
 		write_hard_state(loop, &effects);
 	else

@@ -44,6 +44,7 @@ struct batches {
 	struct ev_timer stall;	/* active: the disk is full, wait */
 	struct ev_timer commit; /* active: applied entries are not committed */
 	uint64_t kept_bytes;	/* in frames */
+	struct latency latency;
 };
 
 static void drop_arrived(struct batches *b, const struct arrived *until)
@@ -154,10 +155,10 @@ static void skip_finished(struct batches *b)
 	}
 }
 
-static bool batch_is_full(const struct batches *b)
+static bool batch_is_full(const struct batches *b, int64_t now_ns)
 {
 	return state_batch_count(b->s->state) >= BATCH_ENTRIES ||
-	       clock_raw_ns() - b->batch_raw_ns >= BATCH_NS;
+	       now_ns - b->batch_raw_ns >= BATCH_NS;
 }
 
 /* After a full batch the loop handles its other events first. Otherwise many
@@ -166,10 +167,14 @@ static bool batch_is_full(const struct batches *b)
  * Time decides only where a batch ends, not what entries do. */
 static void apply_arrived(struct batches *b)
 {
+	int64_t now_ns = clock_raw_ns();
+
 	skip_finished(b);
 	while (may_apply(b)) {
+		const int64_t began_ns = now_ns;
+
 		if (state_batch_count(b->s->state) == 0)
-			b->batch_raw_ns = clock_raw_ns();
+			b->batch_raw_ns = began_ns;
 		enum rfs_err err = apply_one(
 			b, b->next->committed->entries[b->next_entry]);
 		if (err != RFS_ERR_OK) {
@@ -178,7 +183,9 @@ static void apply_arrived(struct batches *b)
 		}
 		b->next_entry++;
 		skip_finished(b);
-		if (batch_is_full(b)) {
+		now_ns = clock_raw_ns();
+		latency_add(&b->latency, now_ns - began_ns);
+		if (batch_is_full(b, now_ns)) {
 			end_batch(b);
 			ev_idle_start(b->s->loop, &b->more);
 		}
@@ -298,6 +305,11 @@ void batches_forget(struct batches *b)
 uint64_t batches_commit_index(const struct batches *b)
 {
 	return b->commit_index;
+}
+
+const struct latency *batches_latency(const struct batches *b)
+{
+	return &b->latency;
 }
 
 struct batches *batches_new(struct storaged *s)

@@ -7,6 +7,7 @@
 #ifndef RAFTFS_STORAGED_BATCHES_H
 #define RAFTFS_STORAGED_BATCHES_H
 
+#include "common/latency.h"
 #include "proto/local.pb-c.h"
 #include "storaged/storaged.h"
 
@@ -30,5 +31,8 @@ void batches_forget(struct batches *batches);
 
 /* raftd last said the log is committed up to here. */
 uint64_t batches_commit_index(const struct batches *batches);
+
+/* How long it took to apply each entry. */
+const struct latency *batches_latency(const struct batches *b);
 
 #endif

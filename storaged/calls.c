@@ -11,7 +11,8 @@ void calls_confine(void)
 	static const char *const all[] = {
 		/* the loop, and what wakes it */
 		"epoll_wait", "epoll_ctl", "futex", "rt_sigreturn",
-		"restart_syscall", "clock_gettime", "clock_nanosleep", "exit_group",
+		"restart_syscall", "clock_gettime", "clock_nanosleep",
+		"exit_group",
 		/* chunks, packs, snapshots; LMDB, which a snapshot opens anew
 		 */
 		"openat", "close", "read", "write", "writev", "pread64",
@@ -26,8 +27,10 @@ void calls_confine(void)
 		"getrandom", "geteuid", "dup", "ioctl",
 		/* memory, and threads that come as they are needed */
 		"mmap", "munmap", "mprotect", "mremap", "madvise", "brk",
-		"clone3", "clone", "set_robust_list", "rseq", "sched_getaffinity",
-		"rt_sigaction", "rt_sigprocmask", "exit",
+		"clone3", "clone", "set_robust_list", "rseq",
+		"sched_getaffinity", "rt_sigaction", "rt_sigprocmask", "exit",
+		/* processor time of the other daemons */
+		"clock_getres",
 		/* abort() */
 		"getpid", "gettid", "tgkill",
 		/* is there room for a new TLS key */

@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/os/confine.h"
+#include "proto/activity.h"
 #include "proto/reports.h"
 #include "storaged/backfill.h"
 #include "storaged/batches.h"
@@ -12,6 +13,7 @@
 #include "storaged/cluster.h"
 #include "storaged/consensus.h"
 #include "storaged/core/query.h"
+#include "storaged/meters.h"
 #include "storaged/pagestatus.h"
 #include "storaged/reclaim.h"
 #include "storaged/serve.h"
@@ -109,6 +111,17 @@ static void fill(struct storaged *s, const struct query_state *state)
 	fill_links(s);
 }
 
+static DistributedFs__Activity *own_activity(struct storaged *s, bool detailed)
+{
+	DistributedFs__Activity *activity = activity_begin();
+
+	activity->apply = activity_durations(batches_latency(s->batches));
+	meters_report(s->meters, detailed, activity);
+	if (detailed)
+		activity_add_processes(reports_supervisor(s->reports));
+	return activity;
+}
+
 static void feed(void *ctx, const void *data, size_t bytes)
 {
 	CHECK(EVP_DigestUpdate(ctx, data, bytes) == 1);
@@ -141,7 +154,7 @@ enum rfs_err control_reply(void *ctx,
 
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CLUSTER)
 		return reports_gather(s->reports, cluster_links(s->cluster),
-				      s->control);
+				      s->control, request->detailed);
 	err = state_begin_read(s->state, &kv);
 	if (err != RFS_ERR_OK)
 		return err;
@@ -149,6 +162,7 @@ enum rfs_err control_reply(void *ctx,
 	if (err == RFS_ERR_OK) {
 		fill(s, &state);
 		reply->storage = &status;
+		reply->activity = own_activity(s, request->detailed);
 	}
 	if (err == RFS_ERR_OK &&
 	    request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DIGEST)
@@ -166,12 +180,16 @@ enum rfs_err control_reply(void *ctx,
 	}
 }
 
-void control_report(struct storaged *s, DistributedFs__ControlReply *reply)
+void control_report(struct storaged *s, bool detailed,
+		    DistributedFs__ControlReply *reply)
 {
-	const DistributedFs__ControlRequest request =
+	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
 
+	request.detailed = detailed;
 	control_reply_settle(reply, control_reply(s, &request, reply));
+	if (!detailed)
+		reply->activity = NULL;
 	reply->supervisor = reports_supervisor(s->reports);
 	reply->raft = pagestatus_raft(s);
 	reply->timesync = pagestatus_clock(s);

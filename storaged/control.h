@@ -12,6 +12,7 @@ enum rfs_err control_reply(void *ctx,
 
 /* For another node: this storaged's status, and what the supervisor and the
  * pages say of the other daemons here. Valid until the next call of either. */
-void control_report(struct storaged *s, DistributedFs__ControlReply *reply);
+void control_report(struct storaged *s, bool detailed,
+		    DistributedFs__ControlReply *reply);
 
 #endif

@@ -28,6 +28,7 @@
 #include "storaged/grants.h"
 #include "storaged/handouts.h"
 #include "storaged/lockwatch.h"
+#include "storaged/meters.h"
 #include "storaged/recalls.h"
 #include "storaged/mountpages.h"
 #include "storaged/putqueue.h"
@@ -274,25 +275,23 @@ static bool make_parts(struct storaged *s)
 	       (s->reclaim = reclaim_new(s)) &&
 	       (s->putqueue = putqueue_new(s)) &&
 	       (s->checkpoint = checkpoint_new(s)) &&
-	       (s->verify = verify_new(s)) &&
-	       (s->batches = batches_new(s)) &&
+	       (s->verify = verify_new(s)) && (s->batches = batches_new(s)) &&
 	       (s->consensus = consensus_new(s, &consensus_events)) &&
-	       (s->submit = submit_new(s)) &&
-	       (s->received = received_new(s)) && (s->gate = gate_new(s)) &&
-	       (s->grants = grants_new(s)) && (s->reach = reach_new(s)) &&
-	       (s->fetch = fetch_new(s)) &&
-	       (s->relay = relay_new(s)) &&
-	       (s->backfill = backfill_new(s)) &&
+	       (s->submit = submit_new(s)) && (s->received = received_new(s)) &&
+	       (s->gate = gate_new(s)) && (s->grants = grants_new(s)) &&
+	       (s->reach = reach_new(s)) && (s->fetch = fetch_new(s)) &&
+	       (s->relay = relay_new(s)) && (s->backfill = backfill_new(s)) &&
 	       (s->reports = reports_new(s->loop, cluster_ask_status)) &&
 	       (s->cluster = cluster_new(s, &cluster_events)) &&
 	       (s->wallclocks = wallclocks_new(s)) &&
 	       (s->upkeep = upkeep_new(s)) && (s->views = views_new(s)) &&
 	       (s->mountpages = mountpages_new(s)) &&
 	       (s->shares = shares_new(&s->config, admit_clients_max())) &&
+	       (s->meters = meters_new()) &&
 	       (s->turns = turns_new(serve_turn)) &&
 	       (s->lockwatch = lockwatch_new(s)) &&
-	       (s->watches = watches_new(s)) &&
-	       (s->recalls = recalls_new(s)) && (s->serve = serve_new(s));
+	       (s->watches = watches_new(s)) && (s->recalls = recalls_new(s)) &&
+	       (s->serve = serve_new(s));
 }
 
 /* A state that has to be restored needs room. To exit would change nothing,
@@ -361,6 +360,7 @@ void loop_close(struct storaged *s, bool clean)
 	work_pool_free(s->pool);
 	turns_free(s->turns);
 	shares_free(s->shares);
+	meters_free(s->meters);
 	close_disk(s, clean);
 }
 

@@ -5,6 +5,7 @@
 #include "proto/files.pb-c.h"
 #include "storaged/access.h"
 #include "storaged/core/command.h"
+#include "storaged/meters.h"
 #include "storaged/reach.h"
 #include "storaged/shares.h"
 #include "storaged/storaged.h"
@@ -21,6 +22,7 @@ struct client {
 	uint64_t session; /* that it named last; 0: none */
 	uint32_t refs; /* the connection, and its requests */
 	uint32_t requests;
+	struct meter *meter;
 	struct share *share; /* its user's */
 	uint64_t held_bytes; /* as conn_events.held counts them */
 	uint64_t moved_bytes; /* when it was last seen to send or to read */
@@ -40,6 +42,7 @@ struct request {
 	uint64_t held_bytes; /* counted in the user's share: admit.h */
 	struct command *command; /* owned; changes only */
 	uint32_t tries;
+	struct metered metered;
 	/* A read of the past: the bits that name its moment (common/pastino.h).
 	 * They are taken from message->ino, and added to inodes in the answer. */
 	uint64_t moment_bits;

@@ -39,6 +39,7 @@ static void unref(struct client *client)
 	if (--client->refs > 0)
 		return;
 	access_forget(&client->who);
+	meter_close(client->meter);
 	free(client->reached);
 	free(client->remote);
 	free(client);
@@ -47,10 +48,12 @@ static void unref(struct client *client)
 static void end_request(struct request *request)
 {
 	struct client *client = request->client;
+	int64_t now_ns = clock_raw_ns();
 
 	client->requests--;
 	admit_end(request);
-	turns_end(request->s->turns, &request->turn, clock_raw_ns());
+	meter_end(&request->metered, now_ns);
+	turns_end(request->s->turns, &request->turn, now_ns);
 	unref(client);
 	frame_free(request->message);
 	free(request);
@@ -62,6 +65,7 @@ static enum rfs_err send_reply(struct request *request,
 	struct client *client = request->client;
 
 	reply->id = request->message->id;
+	meter_reply(&request->metered, reply);
 	if (client->remote)
 		remote_show(request, reply);
 	else if (reply->attr && client->who.uid != 0)
@@ -177,6 +181,7 @@ static bool takes_turn(DistributedFs__FileOp op)
 static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 {
 	struct client *client = ctx;
+	int64_t now_ns = clock_raw_ns();
 	struct request *request;
 
 	(void)conn;
@@ -194,6 +199,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	request->who = client->who;
 	request->message = message;
 	request->bytes = frame->body_bytes;
+	meter_begin(&request->metered, client->meter, message, now_ns);
 	if (message->session != 0)
 		client->session = message->session;
 	client->refs++;
@@ -205,7 +211,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 		return;
 	else if (takes_turn(message->op))
 		turns_take(request->s->turns, &request->turn, client->who.uid,
-			   clock_raw_ns());
+			   now_ns);
 	else
 		start(request);
 }
@@ -297,6 +303,7 @@ static void on_accepted(void *ctx, int fd)
 		return;
 	}
 	access_label(&client->who, client->label);
+	client->meter = meter_open_local(serve->s->meters, fd);
 	add_client(serve, client);
 }
 
@@ -336,6 +343,7 @@ bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame)
 		return false;
 	}
 	client->conn = conn;
+	client->meter = meter_open_remote(s->meters, config->name);
 	conn_hand_over(conn, SIZE_MAX, &client_events, client);
 	conn_limit_frames(conn, FRAME_BODY_BYTES_MAX);
 	add_client(s->serve, client);

@@ -258,7 +258,8 @@ static void on_control(void *ctx, void *message)
 	DistributedFs__ControlReply answer =
 		DISTRIBUTED_FS__CONTROL_REPLY__INIT;
 
-	control_report(in->ctx, &answer);
+	control_report(in->ctx, asked->request && asked->request->detailed,
+		       &answer);
 	done.id = asked->id;
 	done.reply = &answer;
 	reply(in, FRAME_STORE_CONTROL_DONE, &done.base);

@@ -71,6 +71,7 @@ struct storaged {
 	struct wallclocks *wallclocks;
 	struct views *views;
 	struct mountpages *mountpages;
+	struct meters *meters;
 	struct shares *shares;
 	struct turns *turns;
 	struct lockwatch *lockwatch;

@@ -6,6 +6,7 @@
 #include "common/os/clock.h"
 #include "common/os/confine.h"
 #include "common/units.h"
+#include "proto/activity.h"
 #include "timesyncd/daemon.h"
 
 static const char *const quality_names[] = {
@@ -221,5 +222,8 @@ enum rfs_err control_answer_status(void *ctx,
 	answer.status.n_peers = count;
 	answer.status.peers = answer.row_pointers;
 	reply->timesync = &answer.status;
+	reply->activity = activity_begin();
+	reply->activity->exchange_rtt =
+		activity_durations(&daemon->exchange_rtt);
 	return RFS_ERR_OK;
 }

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/latency.h"
 #include "common/os/config.h"
 #include "common/os/keys.h"
 #include "proto/control_server.h"
@@ -40,6 +41,7 @@ struct daemon {
 	struct timesync_clock after_suspend; /* host_clock() */
 	struct control_server *control;
 	struct history history; /* of what was published */
+	struct latency exchange_rtt;
 	char drift_path[CONFIG_PATH_MAX + 32];
 	char epoch_path[CONFIG_PATH_MAX + 32];
 	int64_t started_ns; /* raw */

@@ -206,12 +206,27 @@ static uint32_t host_hears(void *ctx)
 	return daemon->meshed ? carrier_hears(&daemon->carrier) : 0;
 }
 
+/* The round trip without the time that the peer took to answer. The peer's
+ * stamps are not checked yet, and may be any numbers. */
+static void count_round_trip(struct daemon *daemon,
+			     const struct timesync_exchange *exchange)
+{
+	uint64_t whole_ns = (uint64_t)(exchange->t4_ns - exchange->t1_ns);
+	uint64_t held_ns =
+		(uint64_t)exchange->t3_ns - (uint64_t)exchange->t2_ns;
+
+	if (exchange->peer != REFERENCE_SYSTEM_ID && held_ns <= whole_ns)
+		latency_add(&daemon->exchange_rtt,
+			    (int64_t)(whole_ns - held_ns));
+}
+
 static void host_replied(void *ctx, const struct timesync_exchange *exchange)
 {
 	struct daemon *daemon = ctx;
 	struct timesync_event event = { .type = TIMESYNC_EV_REPLY,
 					.reply = *exchange };
 
+	count_round_trip(daemon, exchange);
 	paths_least(&daemon->paths, exchange->peer, &event.reply.tcp_rtt_ns,
 		    &event.reply.tcp_age_ns);
 	look_at_clocks(daemon);

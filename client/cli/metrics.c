@@ -3,14 +3,15 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "client/cli/metrics_list.h"
+#include "client/cli/metrics_text.h"
 #include "client/cli/status.h"
+#include "common/os/procinfo.h"
 #include "common/units.h"
+#include "proto/activity.h"
 
-#define PREFIX	     "raftfs_"
-#define LABELS_BYTES 160
+#define PEER_BYTES 96
 
 static bool ends_with(const char *text, const char *end)
 {
@@ -18,12 +19,6 @@ static bool ends_with(const char *text, const char *end)
 	size_t b = strlen(end);
 
 	return a >= b && strcmp(text + a - b, end) == 0;
-}
-
-static void print_head(FILE *out, const char *name, const char *help)
-{
-	fprintf(out, "# HELP " PREFIX "%s %s\n# TYPE " PREFIX "%s %s\n", name,
-		help, name, ends_with(name, "_total") ? "counter" : "gauge");
 }
 
 /* --- values out of messages --- */
@@ -56,19 +51,6 @@ static void print_value(FILE *out, const ProtobufCFieldDescriptor *field,
 		fprintf(out, "%" PRId64 "\n", value);
 }
 
-static void print_sample(FILE *out, const struct metrics_row *row,
-			 const ProtobufCMessage *message, const char *labels)
-{
-	const ProtobufCFieldDescriptor *field =
-		protobuf_c_message_descriptor_get_field_by_name(
-			message->descriptor, row->field);
-
-	fprintf(out, PREFIX "%s{%s%s%s} ", row->name, labels,
-		row->label != NULL ? "," : "",
-		row->label != NULL ? row->label : "");
-	print_value(out, field, (const uint8_t *)message + field->offset);
-}
-
 /* --- whose message --- */
 
 struct sheet {
@@ -77,18 +59,36 @@ struct sheet {
 	const struct ask_node *node;
 };
 
+static void show_histogram(const struct sheet *sheet,
+			   const DistributedFs__Durations *durations)
+{
+	struct latency latency;
+
+	activity_read_durations(durations, &latency);
+	metrics_text_histogram(sheet->out, sheet->row->name,
+			       ask_name(sheet->node), &latency);
+}
+
 static void show(const struct sheet *sheet, const ProtobufCMessage *message,
 		 const char *key, const char *value)
 {
-	char labels[LABELS_BYTES];
-	const char *name = ask_name(sheet->node);
+	const struct metrics_row *row = sheet->row;
+	const ProtobufCFieldDescriptor *field =
+		protobuf_c_message_descriptor_get_field_by_name(
+			message->descriptor, row->field);
+	const void *at = (const uint8_t *)message + field->offset;
 
-	if (key == NULL)
-		snprintf(labels, sizeof(labels), "node=\"%s\"", name);
-	else
-		snprintf(labels, sizeof(labels), "node=\"%s\",%s=\"%s\"", name,
-			 key, value);
-	print_sample(sheet->out, sheet->row, message, labels);
+	if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
+		show_histogram(sheet, *(DistributedFs__Durations *const *)at);
+		return;
+	}
+	metrics_text_begin(sheet->out, row->name, ask_name(sheet->node));
+	if (key != NULL)
+		metrics_text_label(sheet->out, key, value);
+	if (row->label != NULL)
+		fprintf(sheet->out, ",%s", row->label);
+	fputs("} ", sheet->out);
+	print_value(sheet->out, field, at);
 }
 
 static void show_supervisor(const struct sheet *sheet,
@@ -103,6 +103,22 @@ static void show_supervisor(const struct sheet *sheet,
 		     status->children[i]->name);
 }
 
+/* NTP servers on one address have one name, but labels must be unique: the
+ * second one is "NAME#2". */
+static void show_clock_peer(const struct sheet *sheet,
+			    DistributedFs__TimesyncPeer *const *peers,
+			    size_t at)
+{
+	char numbered[PEER_BYTES];
+	unsigned int number = 1;
+
+	for (size_t i = 0; i < at; i++)
+		number += strcmp(peers[i]->name, peers[at]->name) == 0;
+	snprintf(numbered, sizeof(numbered), "%s#%u", peers[at]->name, number);
+	show(sheet, &peers[at]->base, "peer",
+	     number > 1 ? numbered : peers[at]->name);
+}
+
 static void show_clock(const struct sheet *sheet,
 		       const DistributedFs__TimesyncStatus *status)
 {
@@ -111,8 +127,7 @@ static void show_clock(const struct sheet *sheet,
 		return;
 	}
 	for (size_t i = 0; i < status->n_peers; i++)
-		show(sheet, &status->peers[i]->base, "peer",
-		     status->peers[i]->name);
+		show_clock_peer(sheet, status->peers, i);
 }
 
 static void show_raft(const struct sheet *sheet,
@@ -125,6 +140,26 @@ static void show_raft(const struct sheet *sheet,
 	for (size_t i = 0; i < status->n_peers; i++)
 		show(sheet, &status->peers[i]->base, "peer",
 		     status->peers[i]->name);
+}
+
+/* Daemons of earlier versions report none, and no bytes of their links. */
+static bool has_activity(const DistributedFs__ControlReply *reply)
+{
+	return reply != NULL && reply->activity != NULL;
+}
+
+static void show_activity(const struct sheet *sheet,
+			  const DistributedFs__ControlReply *reply)
+{
+	if (has_activity(reply))
+		show(sheet, &reply->activity->base, NULL, NULL);
+}
+
+static void show_links(const struct sheet *sheet,
+		       DistributedFs__LinkStatus *const *links, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		show(sheet, &links[i]->base, "peer", links[i]->name);
 }
 
 static void show_node(const struct sheet *sheet)
@@ -151,10 +186,37 @@ static void show_node(const struct sheet *sheet)
 		if (node->storage != NULL && node->storage->storage)
 			show(sheet, &node->storage->storage->base, NULL, NULL);
 		break;
+	case METRICS_CLOCK_ACTIVITY:
+		show_activity(sheet, node->timesync);
+		break;
+	case METRICS_RAFT_ACTIVITY:
+		show_activity(sheet, node->raft);
+		break;
+	case METRICS_STORAGE_ACTIVITY:
+		show_activity(sheet, node->storage);
+		break;
+	case METRICS_RAFT_LINK:
+		if (has_activity(node->raft) && node->raft->raft)
+			show_links(sheet, node->raft->raft->links,
+				   node->raft->raft->n_links);
+		break;
+	case METRICS_STORAGE_LINK:
+		if (has_activity(node->storage) && node->storage->storage)
+			show_links(sheet, node->storage->storage->links,
+				   node->storage->storage->n_links);
+		break;
 	}
 }
 
 /* --- what no field says --- */
+
+static void print_flag(FILE *out, const char *name, const char *node,
+		       const char *key, const char *value, bool flag)
+{
+	metrics_text_begin(out, name, node);
+	metrics_text_label(out, key, value);
+	fprintf(out, "} %d\n", flag);
+}
 
 static void print_up(FILE *out, const struct ask_node *node)
 {
@@ -171,8 +233,8 @@ static void print_up(FILE *out, const struct ask_node *node)
 	};
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
-		fprintf(out, PREFIX "up{node=\"%s\",daemon=\"%s\"} %d\n",
-			ask_name(node), all[i].daemon, all[i].up);
+		print_flag(out, "up", ask_name(node), "daemon", all[i].daemon,
+			   all[i].up);
 }
 
 /* One sample for each state, 1 for the one it is in. */
@@ -181,8 +243,8 @@ static void print_states(FILE *out, const char *name, const char *node,
 			 const char *is)
 {
 	for (; *states != NULL; states++)
-		fprintf(out, PREFIX "%s{node=\"%s\",%s=\"%s\"} %d\n", name,
-			node, key, *states, strcmp(*states, is) == 0);
+		print_flag(out, name, node, key, *states,
+			   strcmp(*states, is) == 0);
 }
 
 static void print_quality(FILE *out, const struct ask_node *node)
@@ -205,91 +267,117 @@ static void print_role(FILE *out, const struct ask_node *node)
 			     node->raft->raft->role);
 }
 
-/* Read a daemon's processor time and memory from /proc: it runs on this host.
- */
-static bool read_process(int32_t pid, double *cpu_s, uint64_t *resident_bytes)
+static void print_build(FILE *out, const struct ask_node *node)
 {
-	unsigned long user, system, pages;
-	char path[64];
-	FILE *file;
-	int got;
+	const DistributedFs__ControlReply *replies[] = {
+		node->raft, node->storage, node->timesync};
+	const char *version = "";
 
-	snprintf(path, sizeof(path), "/proc/%" PRId32 "/stat", pid);
-	file = fopen(path, "re");
-	if (file == NULL)
-		return false;
-	got = fscanf(file,
-		     "%*d (%*[^)]) %*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u "
-		     "%lu %lu %*d %*d %*d %*d %*d %*d %*u %*u %lu",
-		     &user, &system, &pages);
-	fclose(file);
-	*cpu_s = (double)(user + system) / (double)sysconf(_SC_CLK_TCK);
-	*resident_bytes = (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE);
-	return got == 3;
+	if (node->raft != NULL && node->raft->raft)
+		version = node->raft->raft->release;
+	for (size_t i = 0; i < sizeof(replies) / sizeof(replies[0]); i++)
+		if (version[0] == '\0' && has_activity(replies[i]))
+			version = replies[i]->activity->release;
+	if (version[0] != '\0')
+		print_flag(out, "build_info", ask_name(node), "version",
+			   version, true);
 }
 
-static void print_processes(FILE *out, const struct ask_node *node, bool cpu)
+/* --- the supervisor's children: they run on this host --- */
+
+/* Below 0: it has no such value. */
+typedef double child_value(const DistributedFs__ChildStatus *child);
+
+static double child_cpu_sec(const DistributedFs__ChildStatus *child)
+{
+	return (double)procinfo_cpu_ns(child->pid) / NS_PER_SEC;
+}
+
+static double child_resident_bytes(const DistributedFs__ChildStatus *child)
+{
+	uint64_t bytes = procinfo_resident_bytes(child->pid);
+
+	return bytes > 0 ? (double)bytes : -1;
+}
+
+static double child_held(const DistributedFs__ChildStatus *child)
+{
+	return strcmp(child->state, "held") == 0;
+}
+
+static void print_children(FILE *out, const struct ask_node *node,
+			   const char *name, child_value *value_of)
 {
 	const DistributedFs__SupervisorStatus *status;
-	uint64_t resident_bytes;
-	double cpu_s;
 
 	if (node->supervisor == NULL || node->supervisor->supervisor == NULL)
 		return;
 	status = node->supervisor->supervisor;
 	for (size_t i = 0; i < status->n_children; i++) {
-		const DistributedFs__ChildStatus *child = status->children[i];
+		double value = value_of(status->children[i]);
 
-		if (!read_process(child->pid, &cpu_s, &resident_bytes))
+		if (value < 0)
 			continue;
-		fprintf(out, PREFIX "%s{node=\"%s\",daemon=\"%s\"} ",
-			cpu ? "daemon_cpu_seconds_total"
-			    : "daemon_resident_memory_bytes",
-			ask_name(node), child->name);
-		if (cpu)
-			fprintf(out, "%.2f\n", cpu_s);
-		else
-			fprintf(out, "%" PRIu64 "\n", resident_bytes);
+		metrics_text_begin(out, name, ask_name(node));
+		metrics_text_label(out, "daemon", status->children[i]->name);
+		fprintf(out, "} %.15g\n", value);
 	}
 }
+
+/* --- all of it --- */
 
 /* As the node that was asked knows it. */
 static void print_peers_up(const struct ask_nodes *nodes, FILE *out)
 {
 	static const char *const daemons[] = {"timesyncd", "raftd", "storaged"};
 
-	print_head(out, "peer_up",
-		   "1: the daemon of another node works, as this node knows.");
+	metrics_text_head(
+		out, "peer_up",
+		"1: the daemon of another node works, as this node knows.");
 	for (size_t i = 1; i < nodes->count; i++)
 		for (size_t d = 0; d < sizeof(daemons) / sizeof(daemons[0]);
-		     d++)
-			fprintf(out,
-				PREFIX "peer_up{node=\"%s\",peer=\"%s\","
-				       "daemon=\"%s\"} %d\n",
-				ask_name(&nodes->node[0]),
-				ask_name(&nodes->node[i]), daemons[d],
+		     d++) {
+			metrics_text_begin(out, "peer_up",
+					   ask_name(&nodes->node[0]));
+			metrics_text_label(out, "peer",
+					   ask_name(&nodes->node[i]));
+			metrics_text_label(out, "daemon", daemons[d]);
+			fprintf(out, "} %d\n",
 				ask_works(&nodes->node[i], daemons[d]));
+		}
 }
 
 static void print_states_of_all(const struct ask_nodes *nodes, size_t asked,
 				FILE *out)
 {
-	print_head(out, "up", "1: the daemon answered.");
+	metrics_text_head(out, "up", "1: the daemon answered.");
 	for (size_t i = 0; i < asked; i++)
 		print_up(out, &nodes->node[i]);
-	print_head(out, "clock_quality",
-		   "1 for the present quality of the clock.");
+	metrics_text_head(out, "clock_quality",
+			  "1 for the present quality of the clock.");
 	for (size_t i = 0; i < asked; i++)
 		print_quality(out, &nodes->node[i]);
-	print_head(out, "raft_role", "1 for the present role of raftd.");
+	metrics_text_head(out, "raft_role", "1 for the present role of raftd.");
 	for (size_t i = 0; i < asked; i++)
 		print_role(out, &nodes->node[i]);
-	print_head(out, "daemon_cpu_seconds_total", "Processor time used.");
+	metrics_text_head(out, "daemon_cpu_seconds_total",
+			  "Processor time used.");
 	for (size_t i = 0; i < asked; i++)
-		print_processes(out, &nodes->node[i], true);
-	print_head(out, "daemon_resident_memory_bytes", "Memory in use.");
+		print_children(out, &nodes->node[i], "daemon_cpu_seconds_total",
+			       child_cpu_sec);
+	metrics_text_head(out, "daemon_resident_memory_bytes",
+			  "Memory in use.");
 	for (size_t i = 0; i < asked; i++)
-		print_processes(out, &nodes->node[i], false);
+		print_children(out, &nodes->node[i],
+			       "daemon_resident_memory_bytes",
+			       child_resident_bytes);
+	metrics_text_head(out, "daemon_held",
+			  "1: it died too often and is not restarted.");
+	for (size_t i = 0; i < asked; i++)
+		print_children(out, &nodes->node[i], "daemon_held", child_held);
+	metrics_text_head(out, "build_info", "1 for the version that runs.");
+	for (size_t i = 0; i < asked; i++)
+		print_build(out, &nodes->node[i]);
 }
 
 void metrics_print(const struct ask_nodes *nodes, FILE *out)
@@ -305,7 +393,7 @@ void metrics_print(const struct ask_nodes *nodes, FILE *out)
 		const struct metrics_row *row = &metrics_rows[r];
 
 		if (strcmp(row->name, last) != 0)
-			print_head(out, row->name, row->help);
+			metrics_text_head(out, row->name, row->help);
 		last = row->name;
 		for (size_t i = 0; i < asked; i++) {
 			const struct sheet sheet = {out, row, &nodes->node[i]};

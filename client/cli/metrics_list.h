@@ -15,11 +15,16 @@ enum metrics_source {
 	METRICS_RAFT,
 	METRICS_RAFT_PEER, /* peer= */
 	METRICS_STORAGE,
+	METRICS_CLOCK_ACTIVITY,
+	METRICS_RAFT_ACTIVITY,
+	METRICS_STORAGE_ACTIVITY,
+	METRICS_RAFT_LINK,    /* peer= */
+	METRICS_STORAGE_LINK, /* peer= */
 };
 
 /* A field in nanoseconds (_ns) is shown in seconds, one in parts per billion
- * (_ppb) as a ratio; the rest as it is. A name that ends in _total is a
- * counter, any other a gauge. */
+ * (_ppb) as a ratio; the rest as it is. The name gives the type: see
+ * metrics_text_head(). */
 struct metrics_row {
 	enum metrics_source source;
 	const char *field; /* of the message in control.proto */

@@ -557,6 +557,7 @@ void disk_get_status(struct disk *disk, struct disk_status *status)
 		.full = disk->full || disk->no_room,
 		.sync_p50_ns = latency_percentile_ns(&disk->latency, 500),
 		.sync_p99_ns = latency_percentile_ns(&disk->latency, 990),
+		.syncs = disk->latency,
 	};
 	pthread_mutex_unlock(&disk->mutex);
 }

@@ -19,6 +19,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/latency.h"
 #include "common/os/work.h"
 #include "raftd/core/raft.h"
 #include "raftd/store/wal.h"
@@ -33,6 +34,7 @@ struct disk_status {
 	bool full;
 	int64_t sync_p50_ns; /* a batch: write and sync */
 	int64_t sync_p99_ns;
+	struct latency syncs;
 };
 
 /* Durable up to and including the entry (index, term), never one that was

@@ -10,6 +10,7 @@
 
 #include "client/cli/metrics.h"
 #include "client/cli/metrics_list.h"
+#include "proto/activity.h"
 
 static const ProtobufCMessageDescriptor *message_of(enum metrics_source source)
 {
@@ -28,6 +29,13 @@ static const ProtobufCMessageDescriptor *message_of(enum metrics_source source)
 		return &distributed_fs__raft_peer__descriptor;
 	case METRICS_STORAGE:
 		return &distributed_fs__storage_status__descriptor;
+	case METRICS_CLOCK_ACTIVITY:
+	case METRICS_RAFT_ACTIVITY:
+	case METRICS_STORAGE_ACTIVITY:
+		return &distributed_fs__activity__descriptor;
+	case METRICS_RAFT_LINK:
+	case METRICS_STORAGE_LINK:
+		return &distributed_fs__link_status__descriptor;
 	}
 	return NULL;
 }
@@ -50,8 +58,12 @@ static void every_row_shows_a_number_of_its_message(void **state)
 		assert_non_null(field);
 		assert_int_not_equal(field->label, PROTOBUF_C_LABEL_REPEATED);
 		assert_true(field->type != PROTOBUF_C_TYPE_STRING &&
-			    field->type != PROTOBUF_C_TYPE_BYTES &&
-			    field->type != PROTOBUF_C_TYPE_MESSAGE);
+			    field->type != PROTOBUF_C_TYPE_BYTES);
+		assert_ptr_equal(
+			field->descriptor,
+			ends_with(row->name, "_duration_seconds")
+				? &distributed_fs__durations__descriptor
+				: NULL);
 	}
 }
 
@@ -66,7 +78,8 @@ static void names_tell_the_unit(void **state)
 		if (ends_with(row->field, "_ppb"))
 			assert_true(ends_with(row->name, "_ratio"));
 		if (ends_with(row->field, "bytes"))
-			assert_true(ends_with(row->name, "bytes"));
+			assert_true(ends_with(row->name, "bytes") ||
+				    ends_with(row->name, "bytes_total"));
 		assert_null(strstr(row->name, "_ns"));
 	}
 }
@@ -99,24 +112,32 @@ static char *text_of_scene(void)
 	DistributedFs__TimesyncStatus clock =
 		DISTRIBUTED_FS__TIMESYNC_STATUS__INIT;
 	DistributedFs__TimesyncPeer peer = DISTRIBUTED_FS__TIMESYNC_PEER__INIT;
-	DistributedFs__TimesyncPeer *peers[] = {&peer};
+	DistributedFs__TimesyncPeer *peers[] = {&peer, &peer};
+	struct latency syncs = {0};
 	char *text = NULL;
 	size_t bytes;
 	FILE *out = open_memstream(&text, &bytes);
 
 	strcpy(nodes.node[0].name, "n1");
-	nodes.count = 1;
+	strcpy(nodes.node[1].run_dir, "/a\"b\\c\n");
+	nodes.count = 2;
 	status.role = (char *)"leader";
 	status.commit_index = UINT64_MAX;
 	status.lease_valid = true;
+	status.release = (char *)"1.2.3";
 	raft.raft = &status;
+	latency_add(&syncs, 2047);
+	latency_add(&syncs, 2049);
+	latency_add(&syncs, INT64_C(20000000000));
+	raft.activity = activity_begin();
+	raft.activity->fsync = activity_durations(&syncs);
 	nodes.node[0].raft = &raft;
 	peer.name = (char *)"n2";
 	peer.offset_ns = -1500;
 	peer.drift_ppb = 20;
 	clock.quality = (char *)"SYNCED";
 	clock.peers = peers;
-	clock.n_peers = 1;
+	clock.n_peers = 2;
 	time.timesync = &clock;
 	nodes.node[0].timesync = &time;
 	metrics_print(&nodes, out);
@@ -164,11 +185,42 @@ static void who_does_not_answer_is_down_and_missing(void **state)
 	free(text);
 }
 
+static void buckets_are_cumulative_and_exact(void **state)
+{
+	char *text = text_of_scene();
+
+	(void)state;
+	assert_line(text, "# TYPE raftfs_fsync_duration_seconds histogram");
+	assert_line(text, "le=\"1.024e-06\"} 0");
+	assert_line(text, "le=\"2.048e-06\"} 1");
+	assert_line(text, "le=\"4.096e-06\"} 2");
+	assert_line(text, "le=\"17.179869184\"} 2");
+	assert_line(text, "_bucket{node=\"n1\",le=\"+Inf\"} 3");
+	assert_line(text, "_sum{node=\"n1\"} 20.000004096");
+	assert_line(text, "fsync_duration_seconds_count{node=\"n1\"} 3");
+	assert_null(strstr(text, "exchange_rtt_duration_seconds_count"));
+	free(text);
+}
+
+static void labels_are_unique_and_escaped(void **state)
+{
+	char *text = text_of_scene();
+
+	(void)state;
+	assert_line(text, "peer_reach{node=\"n1\",peer=\"n2\"} 0");
+	assert_line(text, "peer_reach{node=\"n1\",peer=\"n2#2\"} 0");
+	assert_line(text, "up{node=\"/a\\\"b\\\\c\\n\",daemon=\"raftd\"} 0");
+	assert_line(text, "build_info{node=\"n1\",version=\"1.2.3\"} 1");
+	free(text);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_row_shows_a_number_of_its_message),
 		cmocka_unit_test(names_tell_the_unit),
+		cmocka_unit_test(buckets_are_cumulative_and_exact),
+		cmocka_unit_test(labels_are_unique_and_escaped),
 		cmocka_unit_test(rows_of_one_name_lie_together_and_differ),
 		cmocka_unit_test(values_come_in_seconds_with_node_and_peer),
 		cmocka_unit_test(who_does_not_answer_is_down_and_missing),

@@ -1,0 +1,19 @@
+/* What the kernel tells about another process. Nothing here allocates memory.
+ * Name and memory come from /proc, which may hide a process (hidepid). */
+#ifndef RAFTFS_COMMON_OS_PROCINFO_H
+#define RAFTFS_COMMON_OS_PROCINFO_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+/* Processor time of all its threads; -1: there is no such process. */
+int64_t procinfo_cpu_ns(pid_t pid);
+
+/* 0: not known. */
+uint64_t procinfo_resident_bytes(pid_t pid);
+
+/* The name that the process gives itself: any bytes. "": not known. */
+void procinfo_name(pid_t pid, char *name, size_t size);
+
+#endif

@@ -1,0 +1,24 @@
+/* The Activity message of control.proto: daemons fill it, raftfs(1) reads it.
+ * Nothing here allocates memory. */
+#ifndef RAFTFS_PROTO_ACTIVITY_H
+#define RAFTFS_PROTO_ACTIVITY_H
+
+#include "common/latency.h"
+#include "proto/control.pb-c.h"
+
+/* An empty message of this process. It is valid, with all that the next two
+ * functions add, until the next call. One thread only. */
+DistributedFs__Activity *activity_begin(void);
+
+/* A value for one of its histogram fields; it borrows `latency`. */
+DistributedFs__Durations *activity_durations(const struct latency *latency);
+
+/* Add processor time and memory of the supervisor (NULL: not known) and of its
+ * children. */
+void activity_add_processes(const DistributedFs__SupervisorStatus *supervisor);
+
+/* The reverse of activity_durations(). NULL gives an empty histogram. */
+void activity_read_durations(const DistributedFs__Durations *durations,
+			     struct latency *latency);
+
+#endif
