@@ -25,14 +25,18 @@
 struct options {
 	const char *config;
 	bool check_only;
+	bool grpc_optional;
 	bool daemon;
 };
 
 static void usage(FILE *out)
 {
-	fprintf(out, "usage: raftfs-supervisor [-dhtV] [-c file]\n"
+	fprintf(out, "usage: raftfs-supervisor [-dhtV] [-T] [-c file]\n"
 		     "  -c file  configuration, " DEFAULT_CONFIG " by default\n"
-		     "  -t       check the configuration, the key and the ports, then exit\n"
+		     "  -t       check the configuration, keys, ports and "
+		     "certificates; exit\n"
+		     "  -T       the same, but faults of gRPC certificates "
+		     "only warn\n"
 		     "  -d       go to the background once started\n"
 		     "  -h, -V   this text; the version\n");
 }
@@ -45,7 +49,7 @@ static bool parse_options(int argc, char **argv, struct options *options,
 
 	*options = (struct options){ .config = DEFAULT_CONFIG };
 	*status = EXIT_SUCCESS;
-	while ((option = getopt(argc, argv, "c:dhtV")) != -1) {
+	while ((option = getopt(argc, argv, "c:dhtTV")) != -1) {
 		switch (option) {
 		case 'c':
 			options->config = optarg;
@@ -54,6 +58,8 @@ static bool parse_options(int argc, char **argv, struct options *options,
 			options->daemon = true;
 			break;
 		case 't':
+		case 'T':
+			options->grpc_optional = option == 'T';
 			options->check_only = true;
 			break;
 		case 'h':
@@ -210,7 +216,9 @@ int main(int argc, char **argv)
 	if (!load(options.config, &config))
 		return EXIT_FAILURE;
 	if (options.check_only) {
-		if (!precheck(&config))
+		bool grpc = precheck_grpc(&config) || options.grpc_optional;
+
+		if (!precheck(&config) || !grpc)
 			return EXIT_FAILURE;
 		printf("%s: ok\n", options.config);
 		return EXIT_SUCCESS;

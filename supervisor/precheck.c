@@ -6,6 +6,7 @@
 #include <pwd.h>
 #include <stdio.h>
 #include <sys/statvfs.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/os/clock.h"
@@ -14,6 +15,7 @@
 #include "common/units.h"
 #include "proto/sockets.h"
 #include "supervisor/pidfile.h"
+#include "supervisor/spawn.h"
 
 /* Daemons that were just stopped give their ports back a moment later. */
 #define PORTS_WAIT_NS (2 * NS_PER_SEC)
@@ -120,6 +122,33 @@ bool precheck_dirs(const struct config *config)
 	bool data = has_dir(config, "data_dir", config->data_dir);
 
 	return has_dir(config, "run_dir", config->run_dir) && data;
+}
+
+bool precheck_grpc(const struct config *config)
+{
+	const char *argv[] = {"raftfs-grpc", "-t", "-c", config->path, NULL};
+	char path[600];
+	const struct spawn spawn = {
+		.path = path,
+		.argv = argv,
+		.user = "",
+		.channel_fd = -1,
+		.cgroup_fd = -1,
+	};
+	int pidfd, status;
+	pid_t pid;
+
+	if (config->grpc.port == 0)
+		return true;
+	if (spawn_find(argv[0], path, sizeof(path)) != RFS_ERR_OK) {
+		fprintf(stderr, "%s: grpc.port: %s is not installed\n",
+			config->path, path);
+		return false;
+	}
+	if (spawn_child(&spawn, &pid, &pidfd) != RFS_ERR_OK)
+		return false;
+	close(pidfd);
+	return waitpid(pid, &status, 0) == pid && status == 0;
 }
 
 bool precheck(const struct config *config)

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/grpc/expiry.h"
 #include "client/grpc/selfcert.h"
 #include "common/os/log.h"
 
@@ -31,7 +32,10 @@ static int select_alpn(SSL *ssl, const unsigned char **out,
 /* OpenSSL's first reason, which is the cause; the rest is forgotten. */
 static enum rfs_err refuse(const char *option, const char *path)
 {
-	const char *reason = ERR_reason_error_string(ERR_peek_error());
+	unsigned long code = ERR_peek_error();
+	const char *reason = ERR_SYSTEM_ERROR(code)
+				     ? strerror(ERR_GET_REASON(code))
+				     : ERR_reason_error_string(code);
 
 	log_error("%s: %s: %s", option, path,
 		  reason != NULL ? reason : "not usable");
@@ -55,6 +59,35 @@ static enum rfs_err check_private(const char *path)
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err use_key(SSL_CTX *context, const char *path,
+			    const char *certificate)
+{
+	BIO *file = BIO_new_file(path, "r");
+	enum rfs_err err = RFS_ERR_INVALID;
+	EVP_PKEY *key;
+
+	if (file == NULL)
+		return refuse("grpc.key", path);
+	/* With an empty passphrase OpenSSL does not ask on the terminal. */
+	key = PEM_read_bio_PrivateKey(file, NULL, NULL, (char *)"");
+	BIO_free(file);
+	if (key == NULL)
+		log_error("grpc.key: %s: not a PEM key, or it has a passphrase",
+			  path);
+	else if (X509_check_private_key(SSL_CTX_get0_certificate(context),
+					key) != 1)
+		log_error("grpc.key: %s: not the key of the first certificate "
+			  "in %s",
+			  path, certificate);
+	else if (SSL_CTX_use_PrivateKey(context, key) != 1)
+		err = refuse("grpc.key", path);
+	else
+		err = RFS_ERR_OK;
+	ERR_clear_error();
+	EVP_PKEY_free(key);
+	return err;
+}
+
 static enum rfs_err use_files(SSL_CTX *context, const char *certificate,
 			      const char *key)
 {
@@ -64,10 +97,7 @@ static enum rfs_err use_files(SSL_CTX *context, const char *certificate,
 		return err;
 	if (SSL_CTX_use_certificate_chain_file(context, certificate) != 1)
 		return refuse("grpc.certificate", certificate);
-	if (SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) != 1 ||
-	    SSL_CTX_check_private_key(context) != 1)
-		return refuse("grpc.key", key);
-	return RFS_ERR_OK;
+	return use_key(context, key, certificate);
 }
 
 static enum rfs_err use_client_ca(SSL_CTX *context, const char *path)
@@ -146,6 +176,23 @@ enum rfs_err credentials_load(const struct config *config, SSL_CTX **context)
 	}
 	*context = made;
 	return RFS_ERR_OK;
+}
+
+bool credentials_check(const struct config *config)
+{
+	SSL_CTX *context = bare_context();
+	bool usable;
+
+	if (context == NULL) {
+		log_error("grpc: OpenSSL refused to set up TLS 1.3");
+		return false;
+	}
+	usable = config->grpc.certificate[0] == '\0' ||
+		 fill(context, config) == RFS_ERR_OK;
+	usable &= use_client_ca(context, config->grpc.client_ca) == RFS_ERR_OK;
+	usable = usable && expiry_check(context, config);
+	SSL_CTX_free(context);
+	return usable;
 }
 
 enum rfs_err credentials_print(const struct config *config)

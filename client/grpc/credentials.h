@@ -16,6 +16,10 @@
 RFS_MUST_USE enum rfs_err credentials_load(const struct config *config,
 					   SSL_CTX **context);
 
+/* Whether the configured files can be loaded and are valid now (expiry.h).
+ * Faults are logged. It makes no certificate of the node's own. */
+bool credentials_check(const struct config *config);
+
 /* The certificates in force, PEM, onto stdout. Errors as above. */
 RFS_MUST_USE enum rfs_err credentials_print(const struct config *config);
 

@@ -18,16 +18,19 @@ static const char usage[] =
 	"usage: raftfs-grpc\n"
 	"       raftfs-grpc --config FILE\n"
 	"       raftfs-grpc --config FILE --certificate\n"
+	"       raftfs-grpc --config FILE -t\n"
 	"Tells cluster time and the state of consensus to gRPC clients. In "
 	"the\n"
 	"first form raftfs-supervisor(8) starts it, in the second it runs by "
 	"hand\n"
 	"beside a node; the third prints what clients may trust, and exits.\n"
+	"-t checks the configured certificates, and exits.\n"
 	"See raftfs-grpc(8).\n";
 
 struct options {
 	const char *config;
 	bool certificate;
+	bool check;
 };
 
 /* False: wrong usage, or help was asked for (*code 0). */
@@ -42,10 +45,13 @@ static bool parse(int argc, char **argv, struct options *options, int *code)
 	int letter;
 
 	*code = EXIT_USAGE;
-	while ((letter = getopt_long(argc, argv, "c:h", longs, NULL)) >= 0) {
+	while ((letter = getopt_long(argc, argv, "c:th", longs, NULL)) >= 0) {
 		switch (letter) {
 		case 'c':
 			options->config = optarg;
+			break;
+		case 't':
+			options->check = true;
 			break;
 		case 'p':
 			options->certificate = true;
@@ -57,8 +63,8 @@ static bool parse(int argc, char **argv, struct options *options, int *code)
 			return false;
 		}
 	}
-	return optind == argc &&
-	       (!options->certificate || options->config != NULL);
+	return optind == argc && (!(options->certificate || options->check) ||
+				  options->config != NULL);
 }
 
 /* A relative path would mean the same file at SIGHUP, but not in messages. */
@@ -79,6 +85,16 @@ static int print_certificate(const struct config *config)
 		return EXIT_FAILURE;
 	return credentials_print(config) == RFS_ERR_OK ? EXIT_SUCCESS
 						       : EXIT_FAILURE;
+}
+
+/* As the user of the server, who may be unable to read what root can. */
+static int check_certificates(const struct config *config)
+{
+	log_set_level(LOG_LEVEL_WARN);
+	if (geteuid() == 0 &&
+	    process_become(config->supervisor.user) != RFS_ERR_OK)
+		return EXIT_FAILURE;
+	return credentials_check(config) ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 int main(int argc, char **argv)
@@ -103,6 +119,8 @@ int main(int argc, char **argv)
 		return EXIT_FAILURE;
 	log_set_node(config.self);
 	log_set_level(config.log_level);
+	if (options.check)
+		return check_certificates(&config);
 	if (options.certificate)
 		return print_certificate(&config);
 	if (config.grpc.port == 0) {

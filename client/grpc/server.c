@@ -11,12 +11,14 @@
 
 #include "client/grpc/credentials.h"
 #include "client/grpc/callers.h"
+#include "client/grpc/expiry.h"
 #include "client/grpc/services.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
 
 /* Connections that are still open by then are closed. */
 #define LEAVE_S 4.0
+#define DAY_S	(24 * 60 * 60.)
 
 struct server {
 	struct ev_loop *loop;
@@ -24,6 +26,9 @@ struct server {
 	struct supervised *supervised; /* NULL: alone */
 	struct services services;
 	struct callers *callers;
+	SSL_CTX *context;	      /* in force */
+	struct config context_config; /* that it was loaded by */
+	ev_timer daily;
 	char status[160]; /* as last told to the supervisor */
 	ev_timer second;
 	ev_timer leave_by;
@@ -31,6 +36,34 @@ struct server {
 	ev_signal interrupted;
 	ev_signal hung_up;
 };
+
+/* ---- certificates ---- */
+
+/* Wrong dates are only logged: this host's clock may be the one at fault. */
+static enum rfs_err load_certificates(struct server *server,
+				      const struct config *config)
+{
+	SSL_CTX *context;
+	enum rfs_err err = credentials_load(config, &context);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	callers_set_context(server->callers, context);
+	SSL_CTX_free(server->context);
+	server->context = context;
+	server->context_config = *config;
+	expiry_check(context, config);
+	return RFS_ERR_OK;
+}
+
+static void on_day(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct server *server = timer->data;
+
+	(void)loop;
+	(void)events;
+	expiry_check(server->context, &server->context_config);
+}
 
 /* ---- reloads ---- */
 
@@ -40,13 +73,10 @@ static enum rfs_err apply(struct server *server, const struct config *fresh)
 	bool moved =
 		strcmp(fresh->grpc.address, server->config.grpc.address) != 0 ||
 		fresh->grpc.port != server->config.grpc.port;
-	SSL_CTX *context;
-	enum rfs_err err = credentials_load(fresh, &context);
+	enum rfs_err err = load_certificates(server, fresh);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	callers_set_context(server->callers, context);
-	SSL_CTX_free(context);
 	if (moved && fresh->grpc.port != 0)
 		err = callers_listen(server->callers, fresh->grpc.address,
 				     fresh->grpc.port);
@@ -185,6 +215,9 @@ static void watch(struct server *server)
 	ev_timer_init(&server->second, on_second, 1., 1.);
 	server->second.data = server;
 	ev_timer_start(server->loop, &server->second);
+	ev_timer_init(&server->daily, on_day, DAY_S, DAY_S);
+	server->daily.data = server;
+	ev_timer_start(server->loop, &server->daily);
 	ev_timer_init(&server->leave_by, on_leave_by, LEAVE_S, 0.);
 	if (server->supervised == NULL)
 		return;
@@ -194,7 +227,6 @@ static void watch(struct server *server)
 
 static enum rfs_err open_all(struct server *server)
 {
-	SSL_CTX *context;
 	enum rfs_err err =
 		services_init(&server->services, server->loop, &server->config);
 
@@ -203,11 +235,9 @@ static enum rfs_err open_all(struct server *server)
 	server->callers = callers_new(server->loop, &server->services.service);
 	if (server->callers == NULL)
 		return RFS_ERR_NOMEM;
-	err = credentials_load(&server->config, &context);
+	err = load_certificates(server, &server->config);
 	if (err != RFS_ERR_OK)
 		return err;
-	callers_set_context(server->callers, context);
-	SSL_CTX_free(context);
 	return callers_listen(server->callers, server->config.grpc.address,
 			      server->config.grpc.port);
 }
@@ -233,6 +263,7 @@ int server_run(const struct config *config, struct supervised *supervised)
 		status = EXIT_SUCCESS;
 	}
 	callers_free(server.callers);
+	SSL_CTX_free(server.context);
 	services_fini(&server.services);
 	ev_loop_destroy(server.loop);
 	return status;
