@@ -110,6 +110,7 @@ int ask_find(const struct cli *cli, struct ask_nodes *nodes)
 
 	nodes->count = 0;
 	nodes->cluster_size = 0;
+	nodes->detailed = false;
 	if (where == NULL)
 		where = getenv("RAFTFS_SOCKET");
 	if (where == NULL)
@@ -143,6 +144,7 @@ struct question {
 	const char *run_dir;
 	const char *socket;
 	DistributedFs__ControlKind kind;
+	bool detailed;
 	DistributedFs__ControlReply *reply;
 	enum rfs_err err;
 	int64_t wall_ns;
@@ -156,6 +158,7 @@ static void *ask_one(void *arg)
 	int64_t before_ns = clock_wall_ns();
 
 	request.kind = question->kind;
+	request.detailed = question->detailed;
 	question->err = ask(question->run_dir, question->socket, &request,
 			    &question->reply);
 	question->wall_ns = before_ns + (clock_wall_ns() - before_ns) / 2;
@@ -166,11 +169,16 @@ static void *ask_one(void *arg)
 	return NULL;
 }
 
-static void ask_begin(struct question *question, const char *run_dir,
-		      const char *socket, DistributedFs__ControlKind kind)
+static void ask_begin(struct question *question, const struct ask_nodes *nodes,
+		      size_t at, const char *socket,
+		      DistributedFs__ControlKind kind)
 {
 	*question = (struct question){
-		.run_dir = run_dir, .socket = socket, .kind = kind};
+		.run_dir = nodes->node[at].run_dir,
+		.socket = socket,
+		.kind = kind,
+		.detailed = nodes->detailed,
+	};
 	question->asked =
 		pthread_create(&question->thread, NULL, ask_one, question) == 0;
 	if (!question->asked)
@@ -193,12 +201,12 @@ bool ask_all(struct ask_nodes *nodes)
 
 	nodes->wall_ns = clock_wall_ns();
 	for (size_t i = 0; i < nodes->count; i++) {
-		const char *dir = nodes->node[i].run_dir;
-
-		ask_begin(&questions[i][0], dir, SOCKETS_SUPERVISOR, STATUS);
-		ask_begin(&questions[i][1], dir, SOCKETS_TIMESYNCD, STATUS);
-		ask_begin(&questions[i][2], dir, SOCKETS_RAFTD, STATUS);
-		ask_begin(&questions[i][3], dir, SOCKETS_STORAGED, STATUS);
+		ask_begin(&questions[i][0], nodes, i, SOCKETS_SUPERVISOR,
+			  STATUS);
+		ask_begin(&questions[i][1], nodes, i, SOCKETS_TIMESYNCD,
+			  STATUS);
+		ask_begin(&questions[i][2], nodes, i, SOCKETS_RAFTD, STATUS);
+		ask_begin(&questions[i][3], nodes, i, SOCKETS_STORAGED, STATUS);
 	}
 	for (size_t i = 0; i < nodes->count; i++) {
 		struct ask_node *node = &nodes->node[i];
@@ -328,8 +336,8 @@ bool ask_cluster(struct ask_nodes *nodes)
 
 	if (nodes->count != 1)
 		return ask_all(nodes);
-	ask_begin(&raftd, nodes->node[0].run_dir, SOCKETS_RAFTD, CLUSTER);
-	ask_begin(&storaged, nodes->node[0].run_dir, SOCKETS_STORAGED, CLUSTER);
+	ask_begin(&raftd, nodes, 0, SOCKETS_RAFTD, CLUSTER);
+	ask_begin(&storaged, nodes, 0, SOCKETS_STORAGED, CLUSTER);
 	any = ask_all(nodes);
 	by_raftd = ask_end(&raftd, &any);
 	by_storaged = ask_end(&storaged, &any);

@@ -44,6 +44,7 @@ struct ask_nodes {
 	uint32_t cluster_size; /* by the configuration; 0: not known */
 	struct config_node members[CONFIG_NODES_MAX];
 	int64_t wall_ns; /* this host's clock when they were asked */
+	bool detailed;	 /* ask for clients and processes too */
 };
 
 /* From -s, -d, -c or the default. CLI_OK, or said. */

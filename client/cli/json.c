@@ -2,6 +2,7 @@
 #include "client/cli/json.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stddef.h>
 
 #include "common/check.h"
@@ -109,6 +110,15 @@ void json_uint(struct json *json, const char *key, uint64_t value)
 {
 	begin(json, key);
 	fprintf(json->out, "%" PRIu64, value);
+}
+
+void json_real(struct json *json, const char *key, double value, int decimals)
+{
+	begin(json, key);
+	if (isfinite(value))
+		fprintf(json->out, "%.*f", decimals, value);
+	else
+		fputs("null", json->out);
 }
 
 void json_bool(struct json *json, const char *key, bool value)

@@ -24,6 +24,8 @@ void json_close(struct json *json, char bracket); /* '}' or ']' */
 void json_text(struct json *json, const char *key, const char *text);
 void json_int(struct json *json, const char *key, int64_t value);
 void json_uint(struct json *json, const char *key, uint64_t value);
+/* null if the value is not finite. */
+void json_real(struct json *json, const char *key, double value, int decimals);
 void json_bool(struct json *json, const char *key, bool value);
 
 #endif

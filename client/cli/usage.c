@@ -64,6 +64,9 @@ static const struct usage_command commands[] = {
 	 "show the leader, or transfer leadership"},
 	{"log", command_log, "[--since TIME] [--until TIME] [--follow]",
 	 "show committed changes with their time and client"},
+	{"top", command_top,
+	 "[--batch] [--count N] [--interval TIME] [--sort COLUMN] [--json]",
+	 "show live rates and latencies of nodes, daemons and clients"},
 	{"metrics", command_metrics, "",
 	 "print metrics of this node's daemons for Prometheus"},
 	{"keygen", command_keygen, "FILE",
@@ -75,7 +78,8 @@ static const struct usage_command commands[] = {
 	 "[--dir D]\n"
 	 "	       add [NODE] | remove NODE [--dir D]",
 	 "run a cluster on this machine for trials and development"},
-	{"config", command_config, "check [FILE] | show [-u] [FILE] | diff FILE FILE",
+	{"config", command_config,
+	 "check [FILE] | show [-u] [FILE] | diff FILE FILE",
 	 "check a configuration, show it with all defaults, compare two"},
 };
 
@@ -101,7 +105,8 @@ void usage_print(const char *name, FILE *out)
 		"  -d DIR      a cluster made by \"raftfs cluster up\"\n"
 		"  -c CONF     a configuration; " RAFTFS_CONF " by default\n"
 		"  -t SECONDS  time limit of each request (30)\n"
-		"  --json      for status clock members leader log stat ls df\n\n");
+		"  --json      for status clock members leader log stat ls df "
+		"top\n\n");
 	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
 		fprintf(out, "  %-8s %s\n", commands[i].name,
 			commands[i].purpose);

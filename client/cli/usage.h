@@ -13,8 +13,8 @@ cli_command command_put, command_get, command_cat, command_ls, command_stat,
 	command_mkdir, command_rm, command_mv, command_cp, command_ln,
 	command_df, command_lock, command_watch, command_status, command_clock,
 	command_members, command_leader, command_log, command_metrics,
-	command_keygen, command_cluster, command_config, command_backup,
-	command_restore, command_quota, command_snapshot;
+	command_top, command_keygen, command_cluster, command_config,
+	command_backup, command_restore, command_quota, command_snapshot;
 
 struct usage_command {
 	const char *name;

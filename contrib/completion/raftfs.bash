@@ -47,7 +47,7 @@ _raftfs_snapshots() {
 _raftfs() {
 	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
 	local command='' verb='' target=()
-	local commands='put get cat ls stat mkdir rm mv cp ln df watch lock backup restore
+	local commands='put get cat ls stat mkdir rm mv cp ln df watch lock backup restore top
 		status clock members leader log metrics keygen cluster config snapshot'
 
 	COMPREPLY=()
@@ -128,6 +128,10 @@ _raftfs() {
 		mapfile -t COMPREPLY < <(compgen -W 'tracking sources
 			sourcestats selectdata wait history plot --json --watch
 			--bound --timeout --svg' -- "$cur")
+		;;
+	top)
+		mapfile -t COMPREPLY < <(compgen -W '--batch --count --interval
+			--sort --json' -- "$cur")
 		;;
 	log)
 		mapfile -t COMPREPLY < <(compgen -W '--since --until --follow
