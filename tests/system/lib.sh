@@ -214,10 +214,22 @@ stop() { # N...
 	done
 }
 
+has_ended() { # pid: all its threads
+	! grep -qsE '^State:\s+[^ZX[:space:]]' "/proc/$1/task/"*/status
+}
+
+# Children first: one that sees its supervisor end would stop in good order. A
+# killed daemon keeps its files, ports and locks until its system call returns.
 crash() { # N
-	# shellcheck disable=SC2046 # a list of pids
-	kill -KILL $(node_pids "$1") 2>/dev/null
-	wait "${supervisor_pid[$1]}" 2>/dev/null
+	local pid children
+	kill -STOP "${supervisor_pid[$1]}" 2>/dev/null
+	read -r pid children <<<"$(node_pids "$1")"
+	# shellcheck disable=SC2086 # a list of pids
+	kill -KILL $children "$pid" 2>/dev/null
+	wait "$pid" 2>/dev/null
+	for pid in $children; do
+		wait_until 5 has_ended "$pid"
+	done
 	unset "supervisor_pid[$1]"
 }
 
