@@ -14,6 +14,7 @@
 #include "storaged/fetch.h"
 
 #define TURN_SEC       0.05
+#define IDLE_SEC       1.0 /* less than NAMED_WAIT_NS */
 #define STEP_CHUNKS    512 /* looked at in one turn of the walk, */
 #define STEP_NS	       (5 * NS_PER_MS) /* or so long: a look may need the disk */
 #define FETCHES_MAX    16
@@ -256,6 +257,14 @@ static void begin_walk(struct backfill *b)
 	b->failed = 0;
 }
 
+static void pace_turns(struct backfill *b)
+{
+	const bool has_work = b->walking || b->again || b->count > 0;
+
+	b->turn.repeat = has_work ? TURN_SEC : IDLE_SEC;
+	ev_timer_again(b->s->loop, &b->turn);
+}
+
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct backfill *b = timer->data;
@@ -269,6 +278,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 		begin_walk(b);
 	if (b->walking)
 		walk(b);
+	pace_turns(b);
 }
 
 void backfill_walk(struct backfill *b)
@@ -278,6 +288,7 @@ void backfill_walk(struct backfill *b)
 		begin_walk(b);
 	else
 		b->again = true;
+	pace_turns(b);
 }
 
 void backfill_restart(struct backfill *b)
