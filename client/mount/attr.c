@@ -21,17 +21,13 @@ _Static_assert(FUSE_SET_ATTR_MTIME_NOW == (int)RAFTFS_SET_MTIME_NOW, "mask");
 	 RAFTFS_SET_ATIME | RAFTFS_SET_MTIME | RAFTFS_SET_ATIME_NOW |          \
 	 RAFTFS_SET_MTIME_NOW)
 
-static void answer_attr(fuse_req_t req, const char *what, uint64_t ino,
-			enum rfs_err err, const struct raftfs_attr *attr)
+static void reply_attr(fuse_req_t req, const struct raftfs_attr *attr,
+		       double timeout_s)
 {
 	struct stat st;
 
-	if (err != RFS_ERR_OK) {
-		mount_reply(req, what, ino, err);
-		return;
-	}
 	raftfs_attr_stat(attr, &st);
-	fuse_reply_attr(req, &st, mount_of(req)->attr_timeout_s);
+	fuse_reply_attr(req, &st, timeout_s);
 }
 
 void attr_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -46,12 +42,17 @@ void attr_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 				   : cache_getattr(&mount->cache, ino, &attr);
 
 	orphans_excuse(&mount->orphans, ino, &err, &attr);
-	answer_attr(req, "getattr", ino, orphans_look_again(err), &attr);
+	if (err != RFS_ERR_OK) {
+		mount_reply(req, "getattr", ino, orphans_look_again(err));
+		return;
+	}
+	reply_attr(req, &attr, mount_attr_timeout_s(mount, false, &attr));
 }
 
 static void forget(struct mount *mount, uint64_t ino)
 {
 	removed_forget(&mount->orphans.removed, ino);
+	holding_forget(&mount->hold, ino);
 }
 
 void attr_forget(fuse_req_t req, fuse_ino_t ino, uint64_t lookups)
@@ -76,6 +77,11 @@ bool attr_is_known(void *ctx, uint64_t ino)
 	/* Before the first byte: it drops attributes, and no pages. */
 	return fuse_lowlevel_notify_inval_inode(mount->session, ino, -1, 0) ==
 	       0;
+}
+
+void attr_drop(void *ctx, uint64_t ino)
+{
+	(void)attr_is_known(ctx, ino);
 }
 
 /* The kernel asks for "now" as a time and a bit that makes it now; the
@@ -151,9 +157,12 @@ void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
 	}
 	enum rfs_err err = set_attributes(mount, ino, &change, &attr);
 
-	if (err == RFS_ERR_OK)
-		cache_changed(&mount->cache);
-	answer_attr(req, "setattr", ino, orphans_look_again(err), &attr);
+	if (err != RFS_ERR_OK) {
+		mount_reply(req, "setattr", ino, orphans_look_again(err));
+		return;
+	}
+	cache_changed(&mount->cache);
+	reply_attr(req, &attr, mount->attr_timeout_s);
 }
 
 /* --- locks --- */

@@ -450,8 +450,11 @@ enum rfs_err heldtree_do(struct heldtree *tree,
 	if (err != RFS_ERR_OK || result.err != RFS_ERR_OK)
 		return err != RFS_ERR_OK ? err : result.err;
 	*change = ++tree->changes;
-	for (size_t i = 0; i < effects.changed_count; i++)
+	for (size_t i = 0; i < effects.changed_count; i++) {
 		note_changed(tree, effects.changed[i]);
+		if (what->changed != NULL)
+			what->changed(what->ctx, effects.changed[i]);
+	}
 	for (size_t i = 0; i < effects.freed_count; i++)
 		drop_data(tree, effects.freed[i]);
 	if (effects.has_stored)

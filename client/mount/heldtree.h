@@ -75,6 +75,9 @@ struct heldtree_change {
 	const struct command *command;
 	uint64_t new_ino; /* if it makes an inode */
 	int64_t ts_ns;
+	/* For each inode that it changes. May be NULL. */
+	void (*changed)(void *ctx, uint64_t ino);
+	void *ctx;
 };
 RFS_MUST_USE enum rfs_err heldtree_do(struct heldtree *tree,
 				      const struct heldtree_change *what,

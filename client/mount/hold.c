@@ -92,6 +92,9 @@ void hold_begin_end(struct hold *hold)
 	if (hold->state != HOLD_ACTIVE)
 		return;
 	hold->state = HOLD_ENDING;
+	/* A mount that stops has no kernel to tell. */
+	if (!hold->stopping)
+		lentdirs_take_back(&hold->lent);
 	pthread_cond_broadcast(&hold->changed);
 }
 
@@ -124,5 +127,6 @@ void hold_lose(struct hold *hold, enum rfs_err err)
 			  "%s",
 			  rfs_err_text(err));
 	}
+	hold_begin_end(hold);
 	hold_end(hold);
 }

@@ -19,6 +19,7 @@
 #include "client/mount/failures.h"
 #include "client/mount/files.h"
 #include "client/mount/heldtree.h"
+#include "client/mount/lentdirs.h"
 #include "client/mount/outbox.h"
 
 #define HOLD_RECENT  64u
@@ -57,6 +58,7 @@ struct hold {
 	uint64_t number; /* of the hold */
 	struct heldtree *tree;
 	struct outbox outbox;
+	struct lentdirs lent;
 	uint64_t done;	    /* parts that the cluster has had */
 	uint64_t change;    /* the last one made here */
 	uint64_t committed; /* the last one that is in the cluster */

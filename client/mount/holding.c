@@ -59,6 +59,11 @@ static int64_t next_ts_ns(struct hold *hold)
 	return ts_ns;
 }
 
+static void on_changed(void *lent, uint64_t ino)
+{
+	lentdirs_changed(lent, ino);
+}
+
 /* Carry it out. What fails here did not happen, but the copy may be wrong. */
 static enum rfs_err perform(struct hold *hold, const struct command *command,
 			    struct raftfs_attr *attr)
@@ -69,6 +74,8 @@ static enum rfs_err perform(struct hold *hold, const struct command *command,
 		.command = command,
 		.new_ino = makes ? hold->next_ino : 0,
 		.ts_ns = next_ts_ns(hold),
+		.changed = on_changed,
+		.ctx = &hold->lent,
 	};
 	struct outchange change = {
 		.command = command,
@@ -426,6 +433,36 @@ bool holding_list(struct hold *hold, uint64_t dir,
 
 	pthread_mutex_unlock(&hold->lock);
 	return here;
+}
+
+/* --- attributes in the kernel --- */
+
+bool holding_lend(struct hold *hold, bool renew_only, struct raftfs_attr *attr)
+{
+	uint64_t change;
+
+	if (hold->commit_ns == 0 || !S_ISDIR(attr->mode))
+		return false;
+	pthread_mutex_lock(&hold->lock);
+	const bool lends =
+		place_of(hold, attr->ino, &change) == HELDTREE_HERE &&
+		(!renew_only || lentdirs_may_renew(&hold->lent, attr->ino));
+
+	if (lends) {
+		lentdirs_lend(&hold->lent, attr->ino);
+		heldtree_getattr(hold->tree, attr->ino, attr);
+	}
+	pthread_mutex_unlock(&hold->lock);
+	return lends;
+}
+
+void holding_forget(struct hold *hold, uint64_t ino)
+{
+	if (hold->commit_ns == 0)
+		return;
+	pthread_mutex_lock(&hold->lock);
+	lentdirs_forget(&hold->lent, ino);
+	pthread_mutex_unlock(&hold->lock);
 }
 
 /* --- what was lost --- */

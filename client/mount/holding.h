@@ -1,6 +1,6 @@
 /* Asynchronous commits, -o commit=SECONDS: while this mount holds directories,
  * programs get their answers from here, and the cluster gets the changes later,
- * in order (rules H1 to H4, docs/SAFETY.md).
+ * in order (rules H1 to H5, docs/SAFETY.md).
  *
  * There are two ways for a change:
  *	held	 carried out in the heldtree, answered, put into the outbox
@@ -71,6 +71,12 @@ bool holding_list(struct hold *hold, uint64_t dir,
 
 /* Is the inode held, with its content here? */
 bool holding_has(struct hold *hold, uint64_t ino);
+
+/* True: the kernel may keep *attr for LENTDIRS_SEC; it was brought up to date.
+ * renew_only: for a LOOKUP (lentdirs.h). */
+bool holding_lend(struct hold *hold, bool renew_only, struct raftfs_attr *attr);
+/* The kernel has forgotten the inode. */
+void holding_forget(struct hold *hold, uint64_t ino);
 
 /* Wait until everything done so far is in the cluster. TIMEDOUT. */
 RFS_MUST_USE enum rfs_err holding_sync(struct hold *hold);

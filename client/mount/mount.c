@@ -67,6 +67,15 @@ enum rfs_err mount_fresh(struct mount *mount, struct raftfs_attr *attr)
 		cache_getattr(&mount->cache, attr->ino, attr));
 }
 
+double mount_attr_timeout_s(struct mount *mount, bool renew_only,
+			    struct raftfs_attr *attr)
+{
+	return mount->attr_timeout_s < LENTDIRS_SEC &&
+			       holding_lend(&mount->hold, renew_only, attr)
+		       ? LENTDIRS_SEC
+		       : mount->attr_timeout_s;
+}
+
 void mount_entry(const struct mount *mount, const struct raftfs_attr *attr,
 		 struct fuse_entry_param *entry)
 {
@@ -80,9 +89,13 @@ void mount_entry(const struct mount *mount, const struct raftfs_attr *attr,
 
 void mount_reply_entry(fuse_req_t req, const struct raftfs_attr *attr)
 {
+	struct mount *mount = mount_of(req);
+	struct raftfs_attr latest = *attr;
+	const double timeout_s = mount_attr_timeout_s(mount, true, &latest);
 	struct fuse_entry_param entry;
 
-	mount_entry(mount_of(req), attr, &entry);
+	mount_entry(mount, &latest, &entry);
+	entry.attr_timeout = timeout_s;
 	fuse_reply_entry(req, &entry);
 }
 

@@ -80,6 +80,10 @@ void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 RFS_MUST_USE enum rfs_err mount_fresh(struct mount *mount,
 				      struct raftfs_attr *attr);
 
+/* How long the kernel may keep *attr. Arguments as for holding_lend(). */
+double mount_attr_timeout_s(struct mount *mount, bool renew_only,
+			    struct raftfs_attr *attr);
+
 void mount_reply_entry(fuse_req_t req, const struct raftfs_attr *attr);
 void mount_entry(const struct mount *mount, const struct raftfs_attr *attr,
 		 struct fuse_entry_param *entry);
@@ -109,6 +113,8 @@ void attr_forget_multi(fuse_req_t req, size_t count,
 		       struct fuse_forget_data *forgotten);
 /* orphans.is_known, with the mount as ctx. */
 bool attr_is_known(void *ctx, uint64_t ino);
+/* lentdirs.drop, with the mount as ctx. */
+void attr_drop(void *ctx, uint64_t ino);
 void attr_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		struct flock *lock);
 void attr_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,

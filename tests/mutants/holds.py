@@ -51,6 +51,11 @@ MUTANTS = {
                         '!(command->set_mask & COMMAND_SET_SIZE) &&', ''),
     'hold-adopt-gone': ('client/mount/heldtree.c',
                         'if (away && gone)', 'if (false)'),
+    # H5: the kernel keeps no attributes that the mount has lost track of.
+    'hold-lent-place': ('client/mount/lentdirs.c',
+                        'if (place->ino != ino)', 'if (false)'),
+    'hold-lent-forgotten': ('client/mount/lentdirs.c',
+                            '&& place->in_kernel;', ';'),
 }
 
 ASKED = {name: 'storaged/holds_test' for name in MUTANTS}
@@ -59,3 +64,5 @@ ASKED.update({name: 'storaged/heldtree_test' for name in
                'hold-adopt-names', 'hold-adopt-size', 'hold-adopt-gone')})
 ASKED.update({name: 'storaged/limbo_test' for name in
               ('hold-limbo', 'hold-limbo-parts')})
+ASKED.update({name: 'client/lentdirs_test' for name in
+              ('hold-lent-place', 'hold-lent-forgotten')})

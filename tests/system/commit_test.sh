@@ -52,6 +52,19 @@ ln "$W/keeping/links/"{old,third}
 ok "an old file keeps its size when it gets another name" $?
 umount "$W/keeping"
 
+python3 - "$W"/m{2,3}/modes <<-'EOF'
+	import os, sys, time
+	fd = os.open(sys.argv[1], os.O_PATH)
+	for mode in 0o700, 0o710, 0o750:
+	    time.sleep(0.5)  # no hold is taken soon after a recall
+	    for name in 'abc':
+	        os.mkdir(f'{name}{mode}', dir_fd=fd)
+	    os.fstat(fd)
+	    os.chmod(sys.argv[2], mode)
+	    assert os.fstat(fd).st_mode & 0o777 == mode
+EOF
+ok "the kernel keeps no attributes of a directory after its hold" $?
+
 "$B/tests/system/visible" 2 "$W"/m{1,2,3}/seen >"$W/visible" 2>&1
 status=$?
 ok "three mounts agree after each change: $(tail -n 1 "$W/visible")" $status

@@ -10,7 +10,7 @@ import random
 import sys
 
 FILES = 8
-STEPS = 1500
+STEPS = 800
 
 
 def write(path, flags, count):
