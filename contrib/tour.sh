@@ -124,7 +124,7 @@ for _ in 1 2 3 4 5 6 7 8 9 10; do
 	sleep 0.5
 done
 cat "$DIR/status.out"
-"$raftfs" -d "$DIR" status >/dev/null
+grep -q ^healthy "$DIR/status.out"
 held "healthy again" $?
 say "raftfs clock"
 "$raftfs" -d "$DIR" clock

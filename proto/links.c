@@ -11,13 +11,13 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "proto/address.h"
+#include "proto/refusals.h"
 #include "proto/tls.h"
 
 #define REDIAL_MIN_SEC	0.05
 #define REDIAL_MAX_SEC	1.0
 #define HELLO_BYTES_MAX 4096
 #define HELLO_SEC	3.0
-#define OTHER_VERSION	"it speaks another version of the protocol"
 
 struct links {
 	struct ev_loop *ev;
@@ -128,7 +128,7 @@ static void on_dialled_closed(struct conn *conn, void *ctx, enum rfs_err why)
 				  "not have the key configured for it, or does "
 				  "not accept ours");
 	if (why == RFS_ERR_VERSION)
-		link_note_refusal(link, OTHER_VERSION);
+		link_note_refusal(link, REFUSALS_OTHER_VERSION);
 	link->failed = why;
 	dial_later(link);
 	if (!was_ready)
@@ -282,7 +282,8 @@ static void note_other_version(struct links *links, const struct conn *conn)
 	for (uint32_t i = 0; i < links->count; i++)
 		if (memcmp(links->list[i]->node.key, conn_peer_key(conn),
 			   sizeof(links->list[i]->node.key)) == 0)
-			link_note_refusal(links->list[i], OTHER_VERSION);
+			link_note_refusal(links->list[i],
+					  REFUSALS_OTHER_VERSION);
 }
 
 static void on_inbound_closed(struct conn *conn, void *ctx, enum rfs_err why)

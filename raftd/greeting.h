@@ -4,13 +4,14 @@
 #define RAFTFS_RAFTD_GREETING_H
 
 #include "peer.pb-c.h"
+#include "proto/refusals.h"
 #include "raftd/roster.h"
 
 #define GREETING_WHY_MAX 256
 /* Message to a node without its log, and to its operator; %s is its name. */
 #define GREETING_LOST                                                          \
-	"%s was a voter and has lost its log: mount its disk and restart it, " \
-	"or give it a new id (raftfs members replace)"
+	"%s was a voter and " REFUSALS_LOST_LOG ": mount its disk and "        \
+	"restart it, or give it a new id (raftfs members replace)"
 
 struct greeting {
 	enum rfs_err err; /* OK: welcome */

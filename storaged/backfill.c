@@ -47,6 +47,7 @@ struct backfill {
 	uint32_t on_their_way;
 	int64_t walk_not_before_ns;
 	bool again;
+	bool incomplete; /* a chunk was missing, and no walk found all since */
 	bool caught_up; /* a walk sees all that was named before it */
 	bool whole;
 	bool peer_came; /* since the walk began */
@@ -84,6 +85,7 @@ void backfill_named(struct backfill *b, const struct command_piece *piece)
 /* A new walk finds the chunks that could not be fetched. */
 static void walk_again(struct backfill *b)
 {
+	b->incomplete = true;
 	if (b->again)
 		return;
 	b->again = true;
@@ -151,6 +153,7 @@ static bool walk_one(void *ctx, uint64_t chunk, const struct query_chunk *known)
 	if (is_here(b->s, chunk))
 		return true;
 	b->missing++;
+	b->incomplete = true;
 	b->on_their_way++;
 	fetch_chunk(b->s->fetch, chunk, known->sha256, known->bytes,
 		    walk_fetched, b);
@@ -185,6 +188,7 @@ static bool enough_were_asked(const struct backfill *b)
 static void end_walk(struct backfill *b)
 {
 	b->walking = false;
+	b->incomplete = b->again;
 	if (b->missing > 0)
 		log_notice("backfill: %" PRIu64 " chunks were missing, %" PRIu64
 			   " still are",
@@ -311,6 +315,31 @@ void backfill_peer_came(struct backfill *b)
 uint64_t backfill_missing(const struct backfill *b)
 {
 	return b->missing - b->fetched;
+}
+
+bool backfill_has_work(const struct backfill *b)
+{
+	return b->incomplete || b->again || b->s->disk_full ||
+	       state_unkept_count(b->s->state) > 0 ||
+	       fetch_active(b->s->fetch) > 0;
+}
+
+bool backfill_lacks(const struct backfill *b, uint64_t chunk)
+{
+	int64_t now_ns = clock_raw_ns();
+
+	if (is_here(b->s, chunk))
+		return false;
+	for (size_t i = b->count; i-- > 0;) {
+		const struct named *named =
+			&b->ring[(b->first + i) & (b->capacity - 1)];
+
+		if (named->due_raw_ns <= now_ns)
+			break;
+		if (named->piece.chunk == chunk)
+			return false;
+	}
+	return true;
 }
 
 struct backfill *backfill_new(struct storaged *s)

@@ -39,4 +39,10 @@ void backfill_peer_came(struct backfill *backfill);
 /* Found missing by the walk under way, or the last one, and not here yet. */
 uint64_t backfill_missing(const struct backfill *backfill);
 
+/* False: there is no sign that a chunk is missing. */
+bool backfill_has_work(const struct backfill *backfill);
+
+/* This chunk in use is not here, and has had its time to arrive by itself. */
+bool backfill_lacks(const struct backfill *backfill, uint64_t chunk);
+
 #endif

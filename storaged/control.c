@@ -13,7 +13,9 @@
 #include "storaged/cluster.h"
 #include "storaged/consensus.h"
 #include "storaged/core/query.h"
+#include "storaged/lacking.h"
 #include "storaged/meters.h"
+#include "storaged/mutestatus.h"
 #include "storaged/pagestatus.h"
 #include "storaged/reclaim.h"
 #include "storaged/serve.h"
@@ -161,6 +163,8 @@ enum rfs_err control_reply(void *ctx,
 	err = query_state(&kv, &state);
 	if (err == RFS_ERR_OK) {
 		fill(s, &state);
+		status.files_lacking = lacking_files(s->lacking, &kv);
+		mutestatus_fill(&kv, &status);
 		reply->storage = &status;
 		reply->activity = own_activity(s, request->detailed);
 	}

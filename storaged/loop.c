@@ -27,6 +27,7 @@
 #include "storaged/gate.h"
 #include "storaged/grants.h"
 #include "storaged/handouts.h"
+#include "storaged/lacking.h"
 #include "storaged/lockwatch.h"
 #include "storaged/meters.h"
 #include "storaged/recalls.h"
@@ -281,6 +282,7 @@ static bool make_parts(struct storaged *s)
 	       (s->gate = gate_new(s)) && (s->grants = grants_new(s)) &&
 	       (s->reach = reach_new(s)) && (s->fetch = fetch_new(s)) &&
 	       (s->relay = relay_new(s)) && (s->backfill = backfill_new(s)) &&
+	       (s->lacking = lacking_new(s)) &&
 	       (s->reports = reports_new(s->loop, cluster_ask_status)) &&
 	       (s->cluster = cluster_new(s, &cluster_events)) &&
 	       (s->wallclocks = wallclocks_new(s)) &&
@@ -346,6 +348,7 @@ void loop_close(struct storaged *s, bool clean)
 	gate_free(s->gate);
 	watches_free(s->watches);
 	received_free(s->received);
+	lacking_free(s->lacking);
 	backfill_free(s->backfill);
 	reach_free(s->reach);
 	grants_free(s->grants);

@@ -64,6 +64,7 @@ struct storaged {
 	struct fetch *fetch;
 	struct relay *relay;
 	struct backfill *backfill;
+	struct lacking *lacking;
 	struct reclaim *reclaim;
 	struct checkpoint *checkpoint;
 	struct verify *verify;

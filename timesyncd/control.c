@@ -36,7 +36,13 @@ static void fill_row(DistributedFs__TimesyncPeer *row,
 		     const struct timesync_peer_view *view,
 		     const struct config *config, int64_t raw_ns)
 {
+	const struct config_node *node = config_node(config, view->id);
+
 	distributed_fs__timesync_peer__init(row);
+	if (node != NULL) {
+		row->time_address = (char *)node->address;
+		row->time_port = node->time_port;
+	}
 	row->node = view->id;
 	row->name = (char *)name_of(config, view->id);
 	row->reach = view->reach;

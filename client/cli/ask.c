@@ -1,6 +1,7 @@
 /* Finds the daemons to ask, and asks all of them at once. */
 #include "client/cli/ask.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +17,10 @@
 #define LIMIT_NS (2 * NS_PER_SEC)
 #define STATUS	 DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS
 #define CLUSTER	 DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CLUSTER
+
+/* Longer than daemons wait for their peers; a daemon that hangs is still named
+ * within two seconds. */
+#define STATUS_LIMIT_NS (1800 * NS_PER_MS)
 
 enum rfs_err ask(const char *run_dir, const char *socket,
 		 const DistributedFs__ControlRequest *request,
@@ -79,7 +84,8 @@ static int from_dir(const char *dir, struct ask_nodes *nodes)
 
 	if (configs == NULL)
 		return cli_fail(dir, RFS_ERR_NOMEM);
-	size_t count = endpoints_cluster_configs(dir, &config_errors_print, configs);
+	size_t count =
+		endpoints_cluster_configs(dir, &config_errors_print, configs);
 
 	for (size_t i = 0; i < count; i++)
 		add_config(nodes, &configs[i]);
@@ -95,7 +101,8 @@ static int from_config(const char *path, struct ask_nodes *nodes)
 
 	if (config == NULL)
 		return cli_fail(path, RFS_ERR_NOMEM);
-	enum rfs_err err = endpoints_node_config(path, &config_errors_print, config);
+	enum rfs_err err =
+		endpoints_node_config(path, &config_errors_print, config);
 
 	if (err == RFS_ERR_OK)
 		add_config(nodes, config);
@@ -122,10 +129,10 @@ int ask_find(const struct cli *cli, struct ask_nodes *nodes)
 
 		if (bytes > 5 && strcmp(where + bytes - 5, ".sock") == 0)
 			return from_sockets(where, nodes);
-		fprintf(stderr,
-			"raftfs: %s: no socket, configuration or cluster "
-			"there\n",
-			where);
+		fprintf(stderr, "raftfs: %s: %s\n", where,
+			errno == EACCES
+				? "permission denied"
+				: "no socket, configuration or cluster there");
 		return CLI_UNREACHABLE;
 	}
 	if (S_ISDIR(st.st_mode))
@@ -159,8 +166,9 @@ static void *ask_one(void *arg)
 
 	request.kind = question->kind;
 	request.detailed = question->detailed;
-	question->err = ask(question->run_dir, question->socket, &request,
-			    &question->reply);
+	question->err =
+		control_ask(question->run_dir, question->socket, &request,
+			    STATUS_LIMIT_NS, &question->reply);
 	question->wall_ns = before_ns + (clock_wall_ns() - before_ns) / 2;
 	if (question->err != RFS_ERR_OK) {
 		ask_free(question->reply);
@@ -240,13 +248,9 @@ const struct ask_node *ask_named(const struct ask_nodes *nodes,
 
 static bool is_ready(const struct ask_node *node, const char *daemon)
 {
-	const DistributedFs__SupervisorStatus *status =
-		node->supervisor == NULL ? NULL : node->supervisor->supervisor;
+	const DistributedFs__ChildStatus *child = ask_child(node, daemon);
 
-	for (size_t i = 0; status != NULL && i < status->n_children; i++)
-		if (strcmp(status->children[i]->name, daemon) == 0)
-			return strcmp(status->children[i]->state, "ready") == 0;
-	return false;
+	return child != NULL && strcmp(child->state, "ready") == 0;
 }
 
 bool ask_works(const struct ask_node *node, const char *daemon)
@@ -357,6 +361,78 @@ void ask_nodes_free(struct ask_nodes *nodes)
 		ask_free(nodes->node[i].storage);
 	}
 	nodes->count = 0;
+}
+
+/* --- parts of the answers --- */
+
+const DistributedFs__SupervisorStatus *
+ask_supervisor(const struct ask_node *node)
+{
+	return node->supervisor == NULL ? NULL : node->supervisor->supervisor;
+}
+
+const DistributedFs__TimesyncStatus *ask_clock(const struct ask_node *node)
+{
+	return node->timesync == NULL ? NULL : node->timesync->timesync;
+}
+
+const DistributedFs__RaftStatus *ask_raft(const struct ask_node *node)
+{
+	return node->raft == NULL ? NULL : node->raft->raft;
+}
+
+const DistributedFs__StorageStatus *ask_storage(const struct ask_node *node)
+{
+	return node->storage == NULL ? NULL : node->storage->storage;
+}
+
+const DistributedFs__ChildStatus *ask_child(const struct ask_node *node,
+					    const char *daemon)
+{
+	const DistributedFs__SupervisorStatus *status = ask_supervisor(node);
+
+	for (size_t i = 0; status != NULL && i < status->n_children; i++)
+		if (strcmp(status->children[i]->name, daemon) == 0)
+			return status->children[i];
+	return NULL;
+}
+
+static const DistributedFs__LinkStatus *
+find_link(DistributedFs__LinkStatus *const *links, size_t count,
+	  const char *peer)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(links[i]->name, peer) == 0)
+			return links[i];
+	return NULL;
+}
+
+const DistributedFs__LinkStatus *ask_link(const struct ask_node *node,
+					  const char *daemon, const char *peer)
+{
+	const DistributedFs__RaftStatus *raft = ask_raft(node);
+	const DistributedFs__StorageStatus *storage = ask_storage(node);
+
+	if (raft != NULL && strcmp(daemon, "raftd") == 0)
+		return find_link(raft->links, raft->n_links, peer);
+	if (storage != NULL && strcmp(daemon, "storaged") == 0)
+		return find_link(storage->links, storage->n_links, peer);
+	return NULL;
+}
+
+bool ask_has_answered(const struct ask_node *node)
+{
+	return node->supervisor != NULL || node->timesync != NULL ||
+	       node->raft != NULL || node->storage != NULL;
+}
+
+bool ask_disk_is_full(const struct ask_node *node)
+{
+	const DistributedFs__RaftStatus *raft = ask_raft(node);
+	const DistributedFs__StorageStatus *storage = ask_storage(node);
+
+	return (raft != NULL && raft->disk_full) ||
+	       (storage != NULL && storage->disk_full);
 }
 
 const char *ask_name(const struct ask_node *node)

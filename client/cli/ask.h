@@ -11,9 +11,9 @@
 #include "proto/control.pb-c.h"
 
 /* One request, one reply; waits at most two seconds. CLOSED: nobody listens;
- * TIMEDOUT: no answer; INVALID: not our protocol; or what the daemon answered
- * (reply is set then too, for its reason). *reply is owned by the caller,
- * NULL without an answer. */
+ * DENIED: this user may not connect; TIMEDOUT: no answer; INVALID: not our
+ * protocol; or what the daemon answered (reply is set then too, for its
+ * reason). *reply is owned by the caller, NULL without an answer. */
 RFS_MUST_USE enum rfs_err ask(const char *run_dir, const char *socket,
 			      const DistributedFs__ControlRequest *request,
 			      DistributedFs__ControlReply **reply);
@@ -64,6 +64,22 @@ const struct ask_node *ask_named(const struct ask_nodes *nodes,
 /* A reported node's daemon is ready, and answers if it can be asked. */
 bool ask_works(const struct ask_node *node, const char *daemon);
 void ask_nodes_free(struct ask_nodes *nodes);
+
+/* The status of each daemon of a node. NULL: not known. */
+const DistributedFs__SupervisorStatus *
+ask_supervisor(const struct ask_node *node);
+const DistributedFs__TimesyncStatus *ask_clock(const struct ask_node *node);
+const DistributedFs__RaftStatus *ask_raft(const struct ask_node *node);
+const DistributedFs__StorageStatus *ask_storage(const struct ask_node *node);
+/* A daemon as its supervisor sees it. NULL: not known. */
+const DistributedFs__ChildStatus *ask_child(const struct ask_node *node,
+					    const char *daemon);
+/* The link of "raftd" or "storaged" to another node. NULL: not known. */
+const DistributedFs__LinkStatus *ask_link(const struct ask_node *node,
+					  const char *daemon, const char *peer);
+/* By any daemon of the node. */
+bool ask_has_answered(const struct ask_node *node);
+bool ask_disk_is_full(const struct ask_node *node);
 
 /* The name of a node: from its answer, else its configuration, else its
  * directory. Never NULL. */

@@ -24,6 +24,7 @@ struct cli {
 	const char *where; /* -s, -d or -c; NULL: the default */
 	const char *at;	   /* --at, for commands with the letter '@'; or NULL */
 	bool json;
+	bool watch; /* the output is repeated */
 	int64_t timeout_ns;
 	struct raftfs *fs; /* after cli_open() */
 	struct raftfs_who who;

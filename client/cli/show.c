@@ -5,6 +5,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/units.h"
+
 const char *show_type(uint32_t mode)
 {
 	switch (mode & S_IFMT) {
@@ -43,6 +45,22 @@ const char *show_time(int64_t ns, char text[SHOW_TIME_BYTES])
 	strftime(zone, sizeof(zone), "%z", &tm);
 	snprintf(text, SHOW_TIME_BYTES, "%s.%09ld %s", day, st.st_mtim.tv_nsec,
 		 zone);
+	return text;
+}
+
+const char *show_span(int64_t ns, char text[SHOW_SPAN_BYTES])
+{
+	static const struct {
+		const char *name;
+		long long seconds;
+	} units[] = {{"d", 86400}, {"h", 3600}, {"min", 60}, {"s", 1}};
+	long long seconds = ns / NS_PER_SEC;
+	size_t i = 0;
+
+	while (units[i].seconds > 1 && seconds < 2 * units[i].seconds)
+		i++;
+	snprintf(text, SHOW_SPAN_BYTES, "%lld %s", seconds / units[i].seconds,
+		 units[i].name);
 	return text;
 }
 

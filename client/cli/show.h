@@ -9,12 +9,18 @@
 
 #define SHOW_TIME_BYTES 48
 #define SHOW_MODE_BYTES 11
+#define SHOW_SPAN_BYTES 32
+/* The part of show_time() up to the seconds. */
+#define SHOW_SECONDS_LENGTH 19
 
 /* "regular file", "directory", ... */
 const char *show_type(uint32_t mode);
 
 /* "2026-01-02 03:04:05.678901234 +0100" into text, returned. */
 const char *show_time(int64_t ns, char text[SHOW_TIME_BYTES]);
+
+/* An age or uptime, rounded down: "45 s", "12 min", "3 h", "20 d". */
+const char *show_span(int64_t ns, char text[SHOW_SPAN_BYTES]);
 
 /* "drwxr-xr-x" into text, returned. */
 const char *show_mode(uint32_t mode, char text[SHOW_MODE_BYTES]);

@@ -7,26 +7,35 @@
 
 #include "client/cli/ask.h"
 #include "client/cli/cli.h"
-#include "client/cli/json_message.h"
 #include "client/cli/judge.h"
 #include "client/cli/status.h"
+#include "client/cli/status_history.h"
+#include "client/cli/status_nodes.h"
 #include "client/lib/session.h"
 #include "common/units.h"
 
 /* --- common --- */
 
+static void print_unreachable(const struct judge_verdict *verdict)
+{
+	const struct judge_fault *fault = &verdict->faults[0];
+
+	fprintf(stderr, "raftfs: %s\n  next:   %s\n  code:   %s (%s)\n", verdict->line,
+		fault->next, faults_kind(fault->code)->name, faults_severity_name(fault->code));
+}
+
 static int gather(struct cli *cli, struct ask_nodes *nodes,
 		  bool (*ask_them)(struct ask_nodes *))
 {
+	struct judge_verdict verdict;
 	int status = ask_find(cli, nodes);
 
 	if (status != CLI_OK)
 		return status;
 	if (ask_them(nodes))
 		return CLI_OK;
-	fprintf(stderr, "raftfs: cannot connect: no daemon answers in %s%s\n",
-		nodes->node[0].run_dir,
-		nodes->count > 1 ? " or its peers" : "");
+	judge(nodes, "", &verdict);
+	print_unreachable(&verdict);
 	ask_nodes_free(nodes);
 	return CLI_UNREACHABLE;
 }
@@ -58,131 +67,95 @@ static void target_text(const struct cli *cli, char *text, size_t bytes)
 
 /* --- status --- */
 
-static bool is_coloured(void)
+/* With --json there is a document at every exit code, also when no daemon was
+ * asked. state: as an exit code. */
+static void json_without_nodes(const struct cli *cli, enum cli_exit state, const char *line)
 {
-	return isatty(STDOUT_FILENO) && getenv("NO_COLOR") == NULL;
+	const struct ask_nodes none = {.count = 0};
+	struct judge_verdict verdict = {.exit = state};
+
+	snprintf(verdict.line, sizeof(verdict.line), "%s", line);
+	if (cli->json)
+		verdict_json(stdout, &verdict, &none);
 }
 
-static void print_verdict(const struct judge_verdict *verdict)
+static int find_nodes(const struct cli *cli, struct ask_nodes *nodes)
 {
-	const char *colour = "";
-	const char *plain = "";
+	int status = ask_find(cli, nodes);
 
-	if (is_coloured()) {
-		colour = verdict->exit == CLI_OK       ? "\033[32m"
-			 : verdict->exit == CLI_FAILED ? "\033[33m"
-						       : "\033[31m";
-		plain = "\033[0m";
-	}
-	printf("%s%s%s\n", colour, verdict->line, plain);
-	for (size_t i = 0; i < verdict->fault_count; i++) {
-		const struct judge_fault *fault = &verdict->faults[i];
-
-		printf("  fault:  %s\n  effect: %s\n  next:   ", fault->fault,
-		       fault->effect);
-		cli_print_hint(fault->next);
-		putchar('\n');
-	}
-	if (verdict->versions[0] != '\0')
-		printf("  upgrade: version %s; new features wait until all "
-		       "nodes run the newest\n",
-		       verdict->versions);
-	if (verdict->faults_dropped > 0)
-		printf("  and %zu more\n", verdict->faults_dropped);
+	if (status != CLI_OK)
+		json_without_nodes(cli, status == CLI_UNREACHABLE ? CLI_UNREACHABLE : CLI_USAGE,
+				   "no usable socket, configuration or cluster");
+	return status;
 }
 
-static void node_json(struct json *json, const struct ask_node *node)
+/* --watch clears a terminal once the answers are there, so that it does not stay
+ * empty while a node is silent. */
+static void begin_screen(const struct cli *cli)
 {
-	json_open(json, NULL, '{');
-	json_text(json, "name", ask_name(node));
-	json_text(json, "run_dir", node->run_dir);
-	json_message(
-		json, "supervisor",
-		node->supervisor == NULL
-			? NULL
-			: (ProtobufCMessage *)node->supervisor->supervisor);
-	json_message(json, "timesync",
-		     node->timesync == NULL
-			     ? NULL
-			     : (ProtobufCMessage *)node->timesync->timesync);
-	json_message(json, "raft",
-		     node->raft == NULL ? NULL
-					: (ProtobufCMessage *)node->raft->raft);
-	json_message(json, "storage",
-		     node->storage == NULL
-			     ? NULL
-			     : (ProtobufCMessage *)node->storage->storage);
-	json_close(json, '}');
+	if (!cli->watch || cli->json || !isatty(STDOUT_FILENO))
+		return;
+	printf("\033[H\033[J");
+	fflush(stdout);
 }
 
-static void reported_json(struct json *json, const struct ask_node *node)
-{
-	static const char *const daemons[] = {"timesyncd", "raftd", "storaged"};
-
-	json_open(json, NULL, '{');
-	json_text(json, "peer", ask_name(node));
-	for (size_t i = 0; i < sizeof(daemons) / sizeof(daemons[0]); i++)
-		json_bool(json, daemons[i], ask_works(node, daemons[i]));
-	json_close(json, '}');
-}
-
-static const char *state_name(enum cli_exit exit)
-{
-	return exit == CLI_OK	    ? "healthy"
-	       : exit == CLI_FAILED ? "degraded"
-				    : "no quorum";
-}
-
-static void verdict_json(const struct judge_verdict *verdict,
-			 const struct ask_nodes *nodes)
+static void tables_json(const struct judge_verdict *verdict, const struct ask_nodes *nodes)
 {
 	struct json json;
 
 	json_init(&json, stdout);
-	json_open(&json, NULL, '{');
-	json_int(&json, "version", 1);
-	json_text(&json, "state", state_name(verdict->exit));
-	json_text(&json, "line", verdict->line);
-	json_text(&json, "upgrade", verdict->versions);
-	json_open(&json, "faults", '[');
-	for (size_t i = 0; i < verdict->fault_count; i++) {
-		json_open(&json, NULL, '{');
-		json_text(&json, "fault", verdict->faults[i].fault);
-		json_text(&json, "effect", verdict->faults[i].effect);
-		json_text(&json, "next", verdict->faults[i].next);
-		json_close(&json, '}');
-	}
-	json_close(&json, ']');
-	json_open(&json, "nodes", '[');
-	for (size_t i = 0; i < nodes->count; i++)
-		if (!nodes->node[i].reported)
-			node_json(&json, &nodes->node[i]);
-	json_close(&json, ']');
-	json_open(&json, "peers_up", '[');
-	for (size_t i = 0; i < nodes->count; i++)
-		if (nodes->node[i].reported)
-			reported_json(&json, &nodes->node[i]);
-	json_close(&json, ']');
+	verdict_json_open(&json, verdict);
+	status_nodes_json(&json, nodes);
 	json_close(&json, '}');
 }
 
-int status_show(struct cli *cli)
+static int show_verdict(struct cli *cli, bool with_tables)
 {
 	struct judge_verdict verdict;
 	struct ask_nodes nodes;
 	char target[CONFIG_PATH_MAX + 8];
-	int status = status_gather_cluster(cli, &nodes);
+	int status = find_nodes(cli, &nodes);
 
 	if (status != CLI_OK)
 		return status;
+	(void)ask_cluster(&nodes);
 	target_text(cli, target, sizeof(target));
 	judge(&nodes, target, &verdict);
-	if (cli->json)
-		verdict_json(&verdict, &nodes);
-	else
-		print_verdict(&verdict);
+	begin_screen(cli);
+	if (verdict.exit == CLI_UNREACHABLE)
+		print_unreachable(&verdict);
+	if (cli->json && with_tables) {
+		tables_json(&verdict, &nodes);
+	} else if (cli->json) {
+		verdict_json(stdout, &verdict, &nodes);
+	} else if (verdict.exit != CLI_UNREACHABLE) {
+		verdict_print(&verdict);
+		if (with_tables)
+			status_nodes_print(&nodes);
+	}
 	ask_nodes_free(&nodes);
 	return (int)verdict.exit;
+}
+
+int status_show(struct cli *cli)
+{
+	return show_verdict(cli, false);
+}
+
+static int status_nodes(struct cli *cli)
+{
+	return show_verdict(cli, true);
+}
+
+static int status_history(struct cli *cli)
+{
+	struct ask_nodes nodes;
+	int status = find_nodes(cli, &nodes);
+
+	if (status != CLI_OK)
+		return status;
+	begin_screen(cli);
+	return status_history_show(&nodes, cli->json);
 }
 
 int status_if_no_quorum(struct cli *cli, int status)
@@ -191,7 +164,7 @@ int status_if_no_quorum(struct cli *cli, int status)
 	struct ask_nodes nodes;
 
 	if (endpoints_are_remote(cli->where) ||
-	    ask_find(cli, &nodes) != CLI_OK || !ask_all(&nodes))
+	    ask_find(cli, &nodes) != CLI_OK || !ask_cluster(&nodes))
 		return status;
 	judge(&nodes, "", &verdict);
 	ask_nodes_free(&nodes);
@@ -262,6 +235,7 @@ static int status_raft(struct cli *cli)
 	status = status_gather(cli, &nodes);
 	if (status != CLI_OK)
 		return status;
+	begin_screen(cli);
 	for (size_t i = 0; i < nodes.count; i++)
 		print_raft(&nodes.node[i]);
 	ask_nodes_free(&nodes);
@@ -269,7 +243,7 @@ static int status_raft(struct cli *cli)
 }
 
 /* A remote client learns only whether it is served. */
-static int status_remote(struct cli *cli)
+static int ask_as_remote(struct cli *cli, char *line, size_t bytes)
 {
 	struct raftfs_attr root;
 	int status = cli_open(cli);
@@ -281,23 +255,74 @@ static int status_remote(struct cli *cli)
 
 	if (err != RFS_ERR_OK)
 		return cli_fail("/", err);
-	printf("remote client: %s serves %s, %s\n", raftfs_endpoint(cli->fs),
+	snprintf(line, bytes, "remote client: %s serves %s, %s", raftfs_endpoint(cli->fs),
 	       allow->path, allow->writes ? "read-write" : "read-only");
 	return CLI_OK;
 }
 
+static int status_remote(struct cli *cli)
+{
+	char line[JUDGE_TEXT_MAX] = "remote client: no node serves it";
+	int status = ask_as_remote(cli, line, sizeof(line));
+
+	json_without_nodes(cli, (enum cli_exit)status, line);
+	if (!cli->json && status == CLI_OK)
+		puts(line);
+	raftfs_close(cli->fs);
+	cli->fs = NULL;
+	return status;
+}
+
+/* --- the command --- */
+
+typedef int status_view(struct cli *cli);
+
+static status_view *find_view(const struct cli *cli, int argc, char **argv)
+{
+	if (argc == 0)
+		return endpoints_are_remote(cli->where) ? status_remote : status_show;
+	if (argc > 1)
+		return NULL;
+	if (strcmp(argv[0], "nodes") == 0)
+		return status_nodes;
+	if (strcmp(argv[0], "history") == 0)
+		return status_history;
+	return strcmp(argv[0], "raft") == 0 ? status_raft : NULL;
+}
+
+/* Until interrupted, also while the node is down. */
+static int watch(struct cli *cli, status_view *view)
+{
+	for (;;) {
+		(void)view(cli);
+		if (fflush(stdout) != 0 || ferror(stdout))
+			return CLI_FAILED;
+		sleep(1);
+	}
+}
+
 int command_status(struct cli *cli, int argc, char **argv)
 {
-	int status = cli_options(cli, &argc, &argv, "", NULL, NULL);
+	static const struct option longs[] = {
+		{"watch", no_argument, NULL, 'w'},
+		{"json", no_argument, NULL, 'j'},
+		{"help", no_argument, NULL, 'h'},
+		{NULL, 0, NULL, 0},
+	};
+	int status;
 
-	if (status != CLI_OK)
-		return status;
-	if (argc == 1 && strcmp(argv[0], "raft") == 0)
-		return status_raft(cli);
-	if (argc != 0)
-		return cli_usage("status", "status: no such view \"%s\"",
-				 argv[0]);
-	if (!cli->json && endpoints_are_remote(cli->where))
-		return status_remote(cli);
-	return status_show(cli);
+	/* It also counts behind a wrong option. */
+	for (int i = 1; i < argc; i++)
+		cli->json |= strcmp(argv[i], "--json") == 0;
+	status = cli_long_options(cli, "status", &argc, &argv, "h", longs, cli_flag, &cli->watch);
+	if (status == CLI_OK) {
+		status_view *view = find_view(cli, argc, argv);
+
+		if (view != NULL)
+			return cli->watch ? watch(cli, view) : view(cli);
+		status = cli_usage("status", "status: no such view \"%s\"", argv[argc - 1]);
+	}
+	if (status == CLI_USAGE)
+		json_without_nodes(cli, CLI_USAGE, "wrong usage");
+	return status;
 }

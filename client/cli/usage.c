@@ -42,8 +42,12 @@ static const struct usage_command commands[] = {
 	 "write all files of one instant to a tar archive; - is stdout"},
 	{"restore", command_restore, "[--into DIR] FILE...",
 	 "restore a backup and its increments into a new cluster"},
-	{"status", command_status, "[raft]",
+	{"status", command_status, "[raft] [--json] [--watch]\n"
+	 "	       nodes | history",
 	 "show health, and the next command when something is wrong"},
+	{"mute", command_mute, "[[--for TIME] CODE [NODE]]",
+	 "let a known fault not count in status; list such mutes"},
+	{"unmute", command_unmute, "CODE [NODE]", "let a fault count again"},
 	{"clock", command_clock,
 	 "[--json] [--watch]\n"
 	 "	       [tracking|sources|sourcestats|selectdata]\n"

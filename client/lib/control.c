@@ -1,6 +1,7 @@
 /* Control sockets from the asking side. */
 #include "client/lib/control.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -88,6 +89,8 @@ enum rfs_err control_ask(const char *run_dir, const char *socket,
 	link_init(&link);
 	enum rfs_err err = link_connect(&link, path);
 
+	if (err != RFS_ERR_OK && errno == EACCES)
+		err = RFS_ERR_DENIED;
 	if (err == RFS_ERR_OK)
 		err = send_request(&link, request, until_ns);
 	if (err == RFS_ERR_OK)

@@ -48,6 +48,7 @@ _raftfs() {
 	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
 	local command='' verb='' target=()
 	local commands='put get cat ls stat mkdir rm mv cp ln df watch lock backup restore top
+		mute unmute
 		status clock members leader log metrics keygen cluster config snapshot'
 
 	COMPREPLY=()
@@ -113,7 +114,16 @@ _raftfs() {
 			files= user= --json' -- "$cur")
 		;;
 	status)
-		mapfile -t COMPREPLY < <(compgen -W 'raft --json' -- "$cur")
+		mapfile -t COMPREPLY < <(compgen -W 'nodes history raft --json --watch' -- "$cur")
+		;;
+	mute | unmute)
+		mapfile -t COMPREPLY < <(compgen -W '--for --json
+			FOUNDER_MISSING LOG_MISSING NODE_DOWN NODE_SILENT
+			DAEMON_DOWN DAEMON_HELD DAEMON_SILENT LINK_DOWN
+			LINK_REFUSED PROTOCOL_MISMATCH DISK_FULL DISK_SLOW
+			LOG_DAMAGED STORAGE_DETACHED NODE_BEHIND COPIES_MISSING
+			CLOCK_HOLDOVER CLOCK_UNSYNCED FILE_TIME_WRONG
+			SERVICE_DOWN TIME_LINK_DOWN DISK_ERRORS DAEMON_RESTARTED' -- "$cur")
 		;;
 	leader)
 		mapfile -t COMPREPLY < <(compgen -W 'transfer --force --json' -- "$cur")

@@ -14,6 +14,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "raftd/store/synctime.h"
 #include "raftd/store/wal_state.h"
 
 #define IDLE_BEFORE_MARK_NS (50 * NS_PER_MS)
@@ -80,6 +81,7 @@ struct disk {
 	uint64_t sync_count;
 	uint64_t wal_total_bytes;
 	struct latency latency;
+	struct synctime synctime;
 	uint64_t *removable; /* segments to unlink */
 	size_t removable_count;
 	struct wal_extent *extents; /* what is durable, by segment */
@@ -274,6 +276,7 @@ static void *run(void *ctx)
 
 	while (!stop) {
 		pthread_mutex_lock(&disk->mutex);
+		synctime_end(&disk->synctime, clock_raw_ns());
 		bool work = wait_for_work(disk, marked);
 		struct batch empty = { .data = batch.data,
 				       .capacity = batch.capacity };
@@ -283,6 +286,8 @@ static void *run(void *ctx)
 		stop = disk->stop && batch.bytes == 0;
 		bool remark = disk->remark;
 		disk->remark = false;
+		if (batch.bytes > 0 || !work)
+			synctime_begin(&disk->synctime, clock_raw_ns());
 		pthread_mutex_unlock(&disk->mutex);
 
 		if (remark && wal_remark(disk->wal) == RFS_ERR_IO)
@@ -552,6 +557,7 @@ void disk_get_status(struct disk *disk, struct disk_status *status)
 	pthread_mutex_lock(&disk->mutex);
 	*status = (struct disk_status){
 		.sync_count = disk->sync_count,
+		.sync_now_ns = synctime_now_ns(&disk->synctime, clock_raw_ns()),
 		.wal_bytes = disk->wal_total_bytes,
 		.queued_bytes = disk->writing_bytes + disk->filling.bytes,
 		.full = disk->full || disk->no_room,

@@ -29,6 +29,7 @@ struct wal_extent; /* raftd/store/wal_state.h */
 
 struct disk_status {
 	uint64_t sync_count;
+	int64_t sync_now_ns; /* synctime.h */
 	uint64_t wal_bytes;
 	uint64_t queued_bytes; /* not durable yet */
 	bool full;

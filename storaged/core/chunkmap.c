@@ -163,6 +163,22 @@ enum rfs_err chunkmap_seek(struct kv *kv, uint64_t map, uint64_t offset,
 	return err ? err : extent_found(kv, map, found, value, extent);
 }
 
+enum rfs_err chunkmap_seek_any(struct kv *kv, uint64_t *map, uint64_t offset,
+			       struct chunkmap_extent *extent)
+{
+	struct key key;
+	struct bytes from = key_pair(&key, KEY_EXTENT, *map, offset + 1);
+	struct bytes found, value;
+	enum rfs_err err = kv_seek(kv, from, &found, &value);
+
+	if (err)
+		return err;
+	if (found.bytes < KEYS_HEAD_BYTES || found.data[0] != KEY_EXTENT)
+		return RFS_ERR_NOENT;
+	*map = key_first_number(found.data);
+	return extent_found(kv, *map, found, value, extent);
+}
+
 enum rfs_err chunkmap_next(struct kv *kv, uint64_t map,
 			   struct chunkmap_extent *extent)
 {

@@ -101,6 +101,12 @@ RFS_MUST_USE enum rfs_err chunkmap_seek(struct kv *kv, uint64_t map,
 RFS_MUST_USE enum rfs_err chunkmap_next(struct kv *kv, uint64_t map,
 					struct chunkmap_extent *extent);
 
+/* As chunkmap_seek(), but after the end of *map it finds the first extent of
+ * the next map, and sets *map to that. */
+RFS_MUST_USE enum rfs_err chunkmap_seek_any(struct kv *kv, uint64_t *map,
+					    uint64_t offset,
+					    struct chunkmap_extent *extent);
+
 /* The record of a chunk in use. NOENT: it is not. */
 RFS_MUST_USE enum rfs_err chunkmap_chunk(struct kv *kv, uint64_t chunk,
 					 struct query_chunk *record);

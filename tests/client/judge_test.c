@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "client/cli/judge.h"
+#include "common/units.h"
 
 /* Three nodes as they answer when all is well; n2 leads term 4. */
 struct scene {
@@ -555,6 +556,120 @@ static void one_node_knows_the_versions_of_those_it_hears(void **state)
 	assert_string_equal(verdict.versions, "0.4.0 on n1, 0.3.1 on n2");
 }
 
+static void expect_none(const struct scene *s)
+{
+	struct judge_verdict verdict;
+
+	judge(&s->nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 0);
+}
+
+static void expect_only(const struct scene *s, enum fault_code code,
+			const char *node, enum cli_exit exit)
+{
+	struct judge_verdict verdict;
+
+	judge(&s->nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_int_equal(verdict.faults[0].code, code);
+	assert_string_equal(verdict.faults[0].node, node);
+	assert_int_equal(verdict.exit, exit);
+}
+
+static DistributedFs__Mute *draw_mute(struct scene *s, char *code, char *node)
+{
+	static DistributedFs__Mute mute, *mutes[] = {&mute};
+
+	distributed_fs__mute__init(&mute);
+	mute.fault_code = code;
+	mute.only_node = node;
+	s->stores[0].tells_mutes = true;
+	s->stores[0].mutes = mutes;
+	s->stores[0].n_mutes = 1;
+	return &mute;
+}
+
+static DistributedFs__LinkStatus *draw_link_from_n2_to_n3(struct scene *s)
+{
+	static DistributedFs__LinkStatus link, *links[] = {&link};
+
+	distributed_fs__link_status__init(&link);
+	link.name = (char *)"n3";
+	s->rafts[1].links = links;
+	s->rafts[1].n_links = 1;
+	return &link;
+}
+
+static void a_restart_is_a_notice_for_ten_minutes(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	s.child[2][1].restarts = 1;
+	s.child[2][1].uptime_ns = 599 * NS_PER_SEC;
+	expect_only(&s, FAULT_DAEMON_RESTARTED, "n3", CLI_OK);
+	s.child[2][1].uptime_ns = 601 * NS_PER_SEC;
+	expect_none(&s);
+}
+
+static void a_mute_covers_its_node_until_it_ends(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	s.rafts[2].disk_full = true;
+	draw_mute(&s, "DISK_FULL", "n2");
+	expect_only(&s, FAULT_DISK_FULL, "n3", CLI_FAILED);
+	draw_mute(&s, "DISK_FULL", "n3")->until_wall_ns = 100;
+	s.nodes.wall_ns = 99;
+	expect_only(&s, FAULT_DISK_FULL, "n3", CLI_OK);
+	s.nodes.wall_ns = 100;
+	expect_only(&s, FAULT_DISK_FULL, "n3", CLI_FAILED);
+}
+
+static void the_newest_state_decides_on_mutes(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	s.rafts[2].sync_now_ns = 2 * NS_PER_SEC;
+	draw_mute(&s, "DISK_SLOW", "");
+	s.stores[1].applied_index++;
+	expect_only(&s, FAULT_DISK_SLOW, "n3", CLI_OK);
+	s.stores[1].tells_mutes = true;
+	expect_only(&s, FAULT_DISK_SLOW, "n3", CLI_FAILED);
+}
+
+static void a_node_that_others_reach_is_not_down(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.peer[0][1].connected = false;
+	expect_only(&s, FAULT_NODE_DOWN, "n3", CLI_FAILED);
+	draw_link_from_n2_to_n3(&s)->out = true;
+	expect_only(&s, FAULT_LINK_DOWN, "n3", CLI_FAILED);
+}
+
+static void other_nodes_get_the_time_to_dial(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	draw_link_from_n2_to_n3(&s)->out_ns = 9 * NS_PER_SEC;
+	expect_none(&s);
+	s.child[2][1].uptime_ns = 9 * NS_PER_SEC;
+	expect_only(&s, FAULT_LINK_DOWN, "n3", CLI_FAILED);
+	draw_link_from_n2_to_n3(&s)->out_ns = NS_PER_MS;
+	expect_none(&s);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -584,6 +699,11 @@ int main(void)
 		cmocka_unit_test(a_node_shut_out_elsewhere_is_not_counted),
 		cmocka_unit_test(an_upgrade_under_way_is_told_and_is_no_fault),
 		cmocka_unit_test(one_node_knows_the_versions_of_those_it_hears),
+		cmocka_unit_test(a_restart_is_a_notice_for_ten_minutes),
+		cmocka_unit_test(a_mute_covers_its_node_until_it_ends),
+		cmocka_unit_test(the_newest_state_decides_on_mutes),
+		cmocka_unit_test(a_node_that_others_reach_is_not_down),
+		cmocka_unit_test(other_nodes_get_the_time_to_dial),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
