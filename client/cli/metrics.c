@@ -276,7 +276,7 @@ static void print_build(FILE *out, const struct ask_node *node)
 	if (node->raft != NULL && node->raft->raft)
 		version = node->raft->raft->release;
 	for (size_t i = 0; i < sizeof(replies) / sizeof(replies[0]); i++)
-		if (version[0] == '\0' && has_activity(replies[i]))
+		if (version[0] == '\0' && replies[i] && replies[i]->activity)
 			version = replies[i]->activity->release;
 	if (version[0] != '\0')
 		print_flag(out, "build_info", ask_name(node), "version",

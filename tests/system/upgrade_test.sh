@@ -52,6 +52,9 @@ for n in 1 2; do
 done
 wait_until 30 says 1 "earlier on n3"
 ok "status tells which node has which version" $?
+in_top() { rfs "$1" top -n 1 -i 100ms | grep "^$2" >/dev/null; } # N row
+wait_until 30 in_top 1 'n3 ' && wait_until 30 in_top 3 'n3  *storaged'
+ok "top shows a node of the earlier version, and works there" $?
 rfs 1 quota set user=1000 bytes=1GiB >"$W/quota" 2>&1
 grep -q "earlier release" "$W/quota"
 ok "a new feature waits for the last node" $? || cat "$W/quota"
