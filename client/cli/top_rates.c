@@ -91,22 +91,17 @@ static struct summary summarize(const DistributedFs__Durations *before,
 
 static const char *state_of(const struct ask_node *node)
 {
-	if (node->raft != NULL && node->raft->raft != NULL)
-		return node->raft->raft->role;
-	if (node->supervisor != NULL || node->storage != NULL)
-		return "no-raftd";
-	return "no-answer";
+	if (ask_raft(node) != NULL)
+		return ask_raft(node)->role;
+	return ask_has_answered(node) ? "no-raftd" : "no-answer";
 }
 
 /* A storaged of an earlier version only counts its reads and writes. */
 static void fill_older_node(struct top_row *row, const struct spans *spans)
 {
-	const DistributedFs__StorageStatus *before, *now;
+	const DistributedFs__StorageStatus *before = ask_storage(spans->before);
+	const DistributedFs__StorageStatus *now = ask_storage(spans->now);
 
-	if (spans->before->storage == NULL || spans->now->storage == NULL)
-		return;
-	before = spans->before->storage->storage;
-	now = spans->now->storage->storage;
 	if (before == NULL || now == NULL)
 		return;
 	row->number[TOP_READS] =
@@ -136,7 +131,7 @@ static void fill_requests(struct top_row *row, const struct span *span)
 
 static void add_node(struct top_table *table, const struct spans *spans)
 {
-	const DistributedFs__ControlReply *clock = spans->now->timesync;
+	const DistributedFs__TimesyncStatus *clock = ask_clock(spans->now);
 	struct top_row *row = top_table_add(table, spans->name);
 
 	top_row_set(row, TOP_STATE, state_of(spans->now));
@@ -145,22 +140,20 @@ static void add_node(struct top_table *table, const struct spans *spans)
 	else
 		fill_older_node(row, spans);
 	row->number[TOP_COMMIT_P99] = SUMMARY(&spans->raftd, commit).p99_ns;
-	if (clock != NULL && clock->timesync != NULL &&
-	    clock->timesync->bound_ns > 0)
-		row->number[TOP_CLOCK_BOUND] =
-			(double)clock->timesync->bound_ns;
+	if (clock != NULL && clock->bound_ns > 0)
+		row->number[TOP_CLOCK_BOUND] = (double)clock->bound_ns;
 }
 
 /* Members that the first node knows, but has no report of. */
 static void add_unreported(struct top_table *table,
 			   const struct ask_nodes *nodes)
 {
-	const DistributedFs__ControlReply *reply = nodes->node[0].raft;
+	const DistributedFs__RaftStatus *raft = ask_raft(&nodes->node[0]);
 
-	if (reply == NULL || reply->raft == NULL)
+	if (raft == NULL)
 		return;
-	for (size_t i = 0; i < reply->raft->n_peers; i++) {
-		const char *name = reply->raft->peers[i]->name;
+	for (size_t i = 0; i < raft->n_peers; i++) {
+		const char *name = raft->peers[i]->name;
 
 		if (ask_named(nodes, name) == NULL)
 			top_row_set(top_table_add(table, name), TOP_STATE,
@@ -286,16 +279,17 @@ static void add_child(struct top_table *table, const struct spans *spans,
 
 static void add_daemons(struct top_table *table, const struct spans *spans)
 {
-	const DistributedFs__ControlReply *reply = spans->now->supervisor;
+	const DistributedFs__SupervisorStatus *status =
+		ask_supervisor(spans->now);
 	struct top_row *row;
 
-	if (reply == NULL || reply->supervisor == NULL)
+	if (status == NULL)
 		return;
 	row = top_table_add(table, spans->name);
 	top_row_set(row, TOP_NAME, "supervisor");
-	fill_process(row, spans, reply->supervisor->pid);
-	for (size_t i = 0; i < reply->supervisor->n_children; i++)
-		add_child(table, spans, reply->supervisor->children[i]);
+	fill_process(row, spans, status->pid);
+	for (size_t i = 0; i < status->n_children; i++)
+		add_child(table, spans, status->children[i]);
 }
 
 /* --- clients --- */
