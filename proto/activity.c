@@ -1,6 +1,8 @@
 /* One Activity message for each process, in static memory. */
 #include "proto/activity.h"
 
+#include <unistd.h>
+
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/procinfo.h"
@@ -15,6 +17,21 @@ static size_t histogram_count;
 static DistributedFs__ProcessActivity processes[PROCESSES_MAX];
 static DistributedFs__ProcessActivity *process_pointers[PROCESSES_MAX];
 
+static void add_process(pid_t pid)
+{
+	DistributedFs__ProcessActivity *process;
+	int64_t cpu_ns = procinfo_cpu_ns(pid);
+
+	if (cpu_ns < 0 || activity.n_processes == PROCESSES_MAX)
+		return;
+	process = &processes[activity.n_processes];
+	distributed_fs__process_activity__init(process);
+	process->pid = pid;
+	process->cpu_ns = (uint64_t)cpu_ns;
+	process->resident_bytes = procinfo_resident_bytes(pid);
+	process_pointers[activity.n_processes++] = process;
+}
+
 DistributedFs__Activity *activity_begin(void)
 {
 	static uint64_t instance;
@@ -27,6 +44,7 @@ DistributedFs__Activity *activity_begin(void)
 	activity.release = (char *)RAFTFS_VERSION;
 	activity.processes = process_pointers;
 	histogram_count = 0;
+	add_process(getpid());
 	return &activity;
 }
 
@@ -50,28 +68,25 @@ DistributedFs__Durations *activity_durations(const struct latency *latency)
 	return durations;
 }
 
-static void add_process(pid_t pid)
-{
-	DistributedFs__ProcessActivity *process;
-	int64_t cpu_ns = procinfo_cpu_ns(pid);
-
-	if (cpu_ns < 0 || activity.n_processes == PROCESSES_MAX)
-		return;
-	process = &processes[activity.n_processes];
-	distributed_fs__process_activity__init(process);
-	process->pid = pid;
-	process->cpu_ns = (uint64_t)cpu_ns;
-	process->resident_bytes = procinfo_resident_bytes(pid);
-	process_pointers[activity.n_processes++] = process;
-}
-
 void activity_add_processes(const DistributedFs__SupervisorStatus *supervisor)
 {
 	if (supervisor == NULL)
 		return;
 	add_process(supervisor->pid);
 	for (size_t i = 0; i < supervisor->n_children; i++)
-		add_process(supervisor->children[i]->pid);
+		if (supervisor->children[i]->pid != getpid())
+			add_process(supervisor->children[i]->pid);
+}
+
+const DistributedFs__ProcessActivity *
+activity_process(const DistributedFs__ControlReply *reply, int32_t pid)
+{
+	if (reply == NULL || reply->activity == NULL)
+		return NULL;
+	for (size_t i = 0; i < reply->activity->n_processes; i++)
+		if (reply->activity->processes[i]->pid == pid)
+			return reply->activity->processes[i];
+	return NULL;
 }
 
 void activity_read_durations(const DistributedFs__Durations *durations,

@@ -6,7 +6,7 @@
 #include "common/latency.h"
 #include "proto/control.pb-c.h"
 
-/* An empty message of this process. It is valid, with all that the next two
+/* A message with only this process. It is valid, with all that the next two
  * functions add, until the next call. One thread only. */
 DistributedFs__Activity *activity_begin(void);
 
@@ -16,6 +16,10 @@ DistributedFs__Durations *activity_durations(const struct latency *latency);
 /* Add processor time and memory of the supervisor (NULL: not known) and of its
  * children. */
 void activity_add_processes(const DistributedFs__SupervisorStatus *supervisor);
+
+/* NULL: the reply, which may be NULL, does not have it. */
+const DistributedFs__ProcessActivity *
+activity_process(const DistributedFs__ControlReply *reply, int32_t pid);
 
 /* The reverse of activity_durations(). NULL gives an empty histogram. */
 void activity_read_durations(const DistributedFs__Durations *durations,

@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -44,6 +46,29 @@ bool address_unix(const char *path, struct sockaddr_un *where)
 	return true;
 }
 
+/* The abstract address "raftfs/PID.FD/PROGRAM". A socket works without it. */
+static void bind_to_program(int fd)
+{
+	struct sockaddr_un own = {.sun_family = AF_UNIX};
+	int bytes = snprintf(own.sun_path + 1, sizeof(own.sun_path) - 1,
+			     "raftfs/%d.%d/%.15s", (int)getpid(), fd,
+			     program_invocation_short_name);
+
+	(void)bind(fd, (struct sockaddr *)&own,
+		   offsetof(struct sockaddr_un, sun_path) + 1 + bytes);
+}
+
+void address_peer_program(int fd, char *name, size_t size)
+{
+	struct sockaddr_un peer = {0};
+	socklen_t bytes = sizeof(peer) - 1; /* a NUL stays at the end */
+	const char *slash = NULL;
+
+	if (getpeername(fd, (struct sockaddr *)&peer, &bytes) == 0)
+		slash = strrchr(peer.sun_path + 1, '/');
+	snprintf(name, size, "%s", slash != NULL ? slash + 1 : "");
+}
+
 int address_connect(const char *path)
 {
 	struct sockaddr_un where;
@@ -52,8 +77,10 @@ int address_connect(const char *path)
 	if (!address_unix(path, &where))
 		return -1;
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (fd < 0 ||
-	    connect(fd, (const struct sockaddr *)&where, sizeof(where)) == 0)
+	if (fd < 0)
+		return -1;
+	bind_to_program(fd);
+	if (connect(fd, (const struct sockaddr *)&where, sizeof(where)) == 0)
 		return fd;
 	saved = errno;
 	close(fd);

@@ -18,6 +18,10 @@ bool address_unix(const char *path, struct sockaddr_un *where);
  * nobody listens there, or too many wait to be accepted. */
 int address_connect(const char *path);
 
+/* The program that has connected by address_connect(), as it calls itself; ""
+ * for others. This works also where /proc hides the process. */
+void address_peer_program(int fd, char *name, size_t size);
+
 /* Make a TCP connection fail 5 s after its peer vanished, also when nothing is
  * being sent. */
 void address_notice_silence(int fd);

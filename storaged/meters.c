@@ -9,6 +9,7 @@
 #include "common/os/config.h"
 #include "common/os/procinfo.h"
 #include "proto/activity.h"
+#include "proto/address.h"
 #include "storaged/convert.h"
 
 struct meter {
@@ -117,7 +118,9 @@ struct meter *meter_open_local(struct meters *meters, int fd)
 	socklen_t bytes = sizeof(peer);
 
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) == 0) {
-		procinfo_name(peer.pid, name, sizeof(name));
+		address_peer_program(fd, name, sizeof(name));
+		if (name[0] == '\0') /* a library of an earlier version */
+			procinfo_name(peer.pid, name, sizeof(name));
 		who.name = name;
 		who.pid = peer.pid;
 		who.uid = peer.uid;

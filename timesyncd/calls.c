@@ -12,7 +12,7 @@
 		"rename", "unlink", "close", "mmap", "munmap", "brk", "futex", \
 		"socket", "connect", "bind", "accept4", "setsockopt",          \
 		"getsockopt", "sendto", "getrandom", "ioctl",                  \
-		"rt_sigprocmask", "getpid", "gettid", "tgkill"
+		"rt_sigprocmask", "getpid", "gettid", "tgkill", "clock_getres"
 
 void calls_confine(const struct config *config)
 {

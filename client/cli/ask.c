@@ -12,6 +12,7 @@
 #include "client/lib/endpoints.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "proto/activity.h"
 #include "proto/sockets.h"
 
 #define LIMIT_NS (2 * NS_PER_SEC)
@@ -418,6 +419,21 @@ const DistributedFs__LinkStatus *ask_link(const struct ask_node *node,
 	if (storage != NULL && strcmp(daemon, "storaged") == 0)
 		return find_link(storage->links, storage->n_links, peer);
 	return NULL;
+}
+
+uint64_t ask_resident_bytes(const struct ask_node *node, int32_t pid)
+{
+	const DistributedFs__ControlReply *replies[] = {
+		node->raft, node->storage, node->timesync};
+
+	for (size_t i = 0; i < sizeof(replies) / sizeof(replies[0]); i++) {
+		const DistributedFs__ProcessActivity *process =
+			activity_process(replies[i], pid);
+
+		if (process != NULL && process->resident_bytes > 0)
+			return process->resident_bytes;
+	}
+	return 0;
 }
 
 bool ask_has_answered(const struct ask_node *node)

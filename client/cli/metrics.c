@@ -286,22 +286,30 @@ static void print_build(FILE *out, const struct ask_node *node)
 /* --- the supervisor's children: they run on this host --- */
 
 /* Below 0: it has no such value. */
-typedef double child_value(const DistributedFs__ChildStatus *child);
+typedef double child_value(const struct ask_node *node,
+			   const DistributedFs__ChildStatus *child);
 
-static double child_cpu_sec(const DistributedFs__ChildStatus *child)
+static double child_cpu_sec(const struct ask_node *node,
+			    const DistributedFs__ChildStatus *child)
 {
+	(void)node;
 	return (double)procinfo_cpu_ns(child->pid) / NS_PER_SEC;
 }
 
-static double child_resident_bytes(const DistributedFs__ChildStatus *child)
+static double child_resident_bytes(const struct ask_node *node,
+				   const DistributedFs__ChildStatus *child)
 {
 	uint64_t bytes = procinfo_resident_bytes(child->pid);
 
+	if (bytes == 0) /* hidden in /proc */
+		bytes = ask_resident_bytes(node, child->pid);
 	return bytes > 0 ? (double)bytes : -1;
 }
 
-static double child_held(const DistributedFs__ChildStatus *child)
+static double child_held(const struct ask_node *node,
+			 const DistributedFs__ChildStatus *child)
 {
+	(void)node;
 	return strcmp(child->state, "held") == 0;
 }
 
@@ -314,7 +322,7 @@ static void print_children(FILE *out, const struct ask_node *node,
 		return;
 	status = node->supervisor->supervisor;
 	for (size_t i = 0; i < status->n_children; i++) {
-		double value = value_of(status->children[i]);
+		double value = value_of(node, status->children[i]);
 
 		if (value < 0)
 			continue;

@@ -163,25 +163,14 @@ static void add_unreported(struct top_table *table,
 
 /* --- daemons --- */
 
-static const DistributedFs__ProcessActivity *
-find_process(const DistributedFs__ControlReply *reply, int32_t pid)
-{
-	if (reply == NULL || reply->activity == NULL)
-		return NULL;
-	for (size_t i = 0; i < reply->activity->n_processes; i++)
-		if (reply->activity->processes[i]->pid == pid)
-			return reply->activity->processes[i];
-	return NULL;
-}
-
 /* raftd and storaged both report all processes. NULL: neither did. */
 static const DistributedFs__ProcessActivity *
 process_of(const struct ask_node *node, int32_t pid, int64_t *raw_ns)
 {
 	const DistributedFs__ControlReply *reply =
-		find_process(node->raft, pid) ? node->raft : node->storage;
+		activity_process(node->raft, pid) ? node->raft : node->storage;
 	const DistributedFs__ProcessActivity *process =
-		find_process(reply, pid);
+		activity_process(reply, pid);
 
 	if (process != NULL)
 		*raw_ns = reply->activity->raw_ns;
@@ -192,6 +181,7 @@ static void fill_process(struct top_row *row, const struct spans *spans,
 			 int32_t pid)
 {
 	const DistributedFs__ProcessActivity *before, *now;
+	const uint64_t resident_bytes = ask_resident_bytes(spans->now, pid);
 	int64_t before_ns = 0, now_ns = 0;
 
 	if (pid == 0)
@@ -199,8 +189,8 @@ static void fill_process(struct top_row *row, const struct spans *spans,
 	row->number[TOP_PID] = pid;
 	before = process_of(spans->before, pid, &before_ns);
 	now = process_of(spans->now, pid, &now_ns);
-	if (now != NULL && now->resident_bytes > 0)
-		row->number[TOP_MEMORY] = (double)now->resident_bytes;
+	if (resident_bytes > 0)
+		row->number[TOP_MEMORY] = (double)resident_bytes;
 	if (now != NULL && before != NULL && now_ns > before_ns)
 		row->number[TOP_CPU] = 100 * rate(before->cpu_ns, now->cpu_ns,
 						  (double)(now_ns - before_ns));

@@ -32,9 +32,11 @@ wait_until 60 serving || exit 1
 
 timeout 900 "$B/raftfs" -c "$W/n1/raftfs.conf" top --json -i 200ms >"$W/top" &
 top=$!
-"$B/tests/system/writer" "$W/n2/run/files.sock" /log write 900 "$W/acked" >/dev/null &
+# Under a name that /proc/PID/comm does not have: storaged may not see that file.
+(exec -a scribe "$B/tests/system/writer" "$W/n2/run/files.sock" /log write 900 \
+	"$W/acked") >/dev/null &
 writer=$!
-wait_until 20 shows clients "(node, name, pid, user) == ('n2', 'writer', $writer, 'root')
+wait_until 20 shows clients "(node, name, pid, user) == ('n2', 'scribe', $writer, 'root')
 	and writes_per_sec and write_bytes_per_sec and write_mean_ns"
 ok "n1 shows the writer on n2" $?
 wait_until 20 shows nodes 'node == "n2" and writes_per_sec and write_p99_ns' &&
