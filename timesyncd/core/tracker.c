@@ -157,7 +157,7 @@ static bool is_astray(const struct tracker *tracker,
 			     corridor->offset_ns)) > corridor->queue_ns;
 }
 
-/* Where queues come and go, the clear round trips serve the corridor better. */
+/* The corridor is more accurate as long as some round trips meet no queue. */
 static bool is_always_queued(const struct corridor *corridor)
 {
 	const uint32_t count = corridor->trip_count < CORRIDOR_TRIPS
