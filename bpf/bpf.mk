@@ -22,7 +22,7 @@ $B/bpf/%.skel.h: $B/bpf/%.bpf.o
 ifneq ($(HAVE_BPF),)
 all: $B/raftfs-bpf
 endif
-$B/bpf/loader.o: $(BPF_SKEL)
+$B/bpf/loader.o $B/bpf/tracer.o: $(BPF_SKEL)
 $B/raftfs-bpf: $(filter-out %.bpf.o,$(call objs,bpf)) $(BASE_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group -lbpf $(LIBS)

@@ -35,7 +35,12 @@ static int keep_last(enum libbpf_print_level level, const char *format,
 	return 0;
 }
 
-static enum rfs_err off(const char *probe, const char *doing)
+void loader_init(void)
+{
+	libbpf_set_print(keep_last);
+}
+
+enum rfs_err loader_off(const char *probe, const char *doing)
 {
 	int saved = errno;
 
@@ -47,7 +52,7 @@ static enum rfs_err off(const char *probe, const char *doing)
 
 static struct peer_key peer_key(enum probe_daemon daemon, const char *name)
 {
-	struct peer_key key = { .daemon = daemon };
+	struct peer_key key = {.daemon = daemon};
 
 	memcpy(key.peer, name, strnlen(name, sizeof(key.peer) - 1));
 	return key;
@@ -70,10 +75,10 @@ static int add_tcp_peer(struct rtt_tcp_bpf *skel, enum probe_daemon daemon,
 			const struct config_node *node, uint16_t port,
 			uint32_t row)
 {
-	const struct rtt_stats zero = { 0 };
-	const struct path_rtt path = { .node = node->id };
-	const struct endpoint whose = { .peer = peer_key(daemon, node->name),
-					.path_row = row };
+	const struct rtt_stats zero = {0};
+	const struct path_rtt path = {.node = node->id};
+	const struct endpoint whose = {.peer = peer_key(daemon, node->name),
+				       .path_row = row};
 	struct endpoint_key where;
 	int error;
 
@@ -114,9 +119,9 @@ static int fill_tcp_peers(struct rtt_tcp_bpf *skel, const struct config *config)
 
 /* Attach to one child's cgroup and pin the link under `pin`. */
 static int attach(struct bpf_program *program, const char *cgroup,
-		  const char *child, const char *node, const char *pin)
+		  const char *child, const struct pins *pins, const char *pin)
 {
-	char path[512];
+	char path[PINS_PATH_MAX];
 	struct bpf_link *link;
 	int fd, error;
 
@@ -129,7 +134,7 @@ static int attach(struct bpf_program *program, const char *cgroup,
 	close(fd);
 	if (error)
 		return error;
-	pins_path(node, pin, path, sizeof(path));
+	pins_path(pins, pin, path);
 	error = bpf_link__pin(link, path);
 	bpf_link__destroy(link); /* the pin keeps it */
 	return error;
@@ -141,33 +146,39 @@ static int freeze(struct bpf_map *map)
 	return bpf_map_freeze(bpf_map__fd(map));
 }
 
-static int pin_map(struct bpf_map *map, const char *node)
+int loader_pin(struct bpf_map *map, const struct pins *pins)
 {
-	char path[512];
+	char path[PINS_PATH_MAX];
 
-	pins_path(node, bpf_map__name(map), path, sizeof(path));
+	pins_path(pins, bpf_map__name(map), path);
+	unlink(path);
 	return bpf_map__pin(map, path);
 }
 
-static enum rfs_err rtt_tcp_up(const struct config *config, const char *cgroup)
+static enum rfs_err rtt_tcp_up(const struct config *config, const char *cgroup,
+			       const struct pins *pins)
 {
-	const char *self = pins_node(cgroup);
-	struct rtt_tcp_bpf *skel = rtt_tcp_bpf__open_and_load();
+	const uint32_t rows = 2 * (config->node_count - 1);
+	struct rtt_tcp_bpf *skel = rtt_tcp_bpf__open();
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (!skel)
-		return off("rtt_tcp", "load it");
-	if (fill_tcp_peers(skel, config) != 0 ||
-	    freeze(skel->maps.path_rtt) != 0)
-		err = off("rtt_tcp", "tell it the peers");
-	else if (attach(skel->progs.watch_rtt, cgroup, "raftd", self,
+		return loader_off("rtt_tcp", "open it");
+	/* bpftool prints every row of an array, used or not. */
+	bpf_map__set_max_entries(skel->maps.path_rtt, rows > 0 ? rows : 1);
+	if (rtt_tcp_bpf__load(skel) != 0)
+		err = loader_off("rtt_tcp", "load it");
+	else if (fill_tcp_peers(skel, config) != 0 ||
+		 freeze(skel->maps.path_rtt) != 0)
+		err = loader_off("rtt_tcp", "tell it the peers");
+	else if (attach(skel->progs.watch_rtt, cgroup, "raftd", pins,
 			"rtt_tcp_raftd") != 0 ||
-		 attach(skel->progs.watch_rtt, cgroup, "storaged", self,
+		 attach(skel->progs.watch_rtt, cgroup, "storaged", pins,
 			"rtt_tcp_storaged") != 0)
-		err = off("rtt_tcp", "attach it to the cgroups");
-	else if (pin_map(skel->maps.rtt_tcp, self) != 0 ||
-		 pin_map(skel->maps.path_rtt, self) != 0)
-		err = off("rtt_tcp", "pin its maps");
+		err = loader_off("rtt_tcp", "attach it to the cgroups");
+	else if (loader_pin(skel->maps.rtt_tcp, pins) != 0 ||
+		 loader_pin(skel->maps.path_rtt, pins) != 0)
+		err = loader_off("rtt_tcp", "pin its maps");
 	rtt_tcp_bpf__destroy(skel);
 	return err;
 }
@@ -175,7 +186,7 @@ static enum rfs_err rtt_tcp_up(const struct config *config, const char *cgroup)
 static int fill_sync_peers(struct rtt_sync_bpf *skel,
 			   const struct config *config)
 {
-	const struct sync_stats zero = { 0 };
+	const struct sync_stats zero = {0};
 	int error = 0;
 
 	for (uint32_t i = 0; i < config->node_count && error == 0; i++) {
@@ -195,53 +206,48 @@ static int fill_sync_peers(struct rtt_sync_bpf *skel,
 	return error;
 }
 
-static enum rfs_err rtt_sync_up(const struct config *config, const char *cgroup)
+static enum rfs_err rtt_sync_up(const struct config *config, const char *cgroup,
+				const struct pins *pins)
 {
-	const char *self = pins_node(cgroup);
 	struct rtt_sync_bpf *skel = rtt_sync_bpf__open();
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (!skel)
-		return off("rtt_sync", "open it");
+		return loader_off("rtt_sync", "open it");
 	skel->rodata->self_id = config_self(config)->id;
 	if (rtt_sync_bpf__load(skel) != 0)
-		err = off("rtt_sync", "load it");
+		err = loader_off("rtt_sync", "load it");
 	else if (fill_sync_peers(skel, config) != 0)
-		err = off("rtt_sync", "tell it the peers");
-	else if (attach(skel->progs.watch_out, cgroup, "timesyncd", self,
+		err = loader_off("rtt_sync", "tell it the peers");
+	else if (attach(skel->progs.watch_out, cgroup, "timesyncd", pins,
 			"rtt_sync_out") != 0 ||
-		 attach(skel->progs.watch_in, cgroup, "timesyncd", self,
+		 attach(skel->progs.watch_in, cgroup, "timesyncd", pins,
 			"rtt_sync_in") != 0)
-		err = off("rtt_sync", "attach it to the cgroup");
-	else if (pin_map(skel->maps.rtt_sync, self) != 0)
-		err = off("rtt_sync", "pin its map");
+		err = loader_off("rtt_sync", "attach it to the cgroup");
+	else if (loader_pin(skel->maps.rtt_sync, pins) != 0)
+		err = loader_off("rtt_sync", "pin its map");
 	rtt_sync_bpf__destroy(skel);
 	return err;
 }
 
 enum rfs_err loader_up(const struct config *config, const char *cgroup)
 {
-	static enum rfs_err (*const probes[])(const struct config *,
-					      const char *) = {
+	static enum rfs_err (*const probes[])(
+		const struct config *, const char *, const struct pins *) = {
 		rtt_tcp_up,
 		rtt_sync_up,
 	};
-	enum rfs_err result = pins_create(pins_node(cgroup));
+	struct pins pins;
+	enum rfs_err result =
+		pins_create(cgroup, config->cluster_id, config->self, &pins);
 
 	if (result != RFS_ERR_OK)
 		return result;
-	pins_sweep(cgroup);
-	libbpf_set_print(keep_last);
 	for (size_t i = 0; i < sizeof(probes) / sizeof(*probes); i++) {
-		enum rfs_err err = probes[i](config, cgroup);
+		enum rfs_err err = probes[i](config, cgroup, &pins);
 
 		if (err != RFS_ERR_OK)
 			result = err;
 	}
 	return result;
-}
-
-void loader_down(const char *cgroup)
-{
-	pins_remove(pins_node(cgroup));
 }

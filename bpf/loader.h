@@ -8,10 +8,16 @@
 #ifndef RAFTFS_BPF_LOADER_H
 #define RAFTFS_BPF_LOADER_H
 
+#include "bpf/pins.h"
 #include "common/err.h"
 #include "common/os/config.h"
 
-/* Load every probe and attach it below the node's cgroup directory. Pins of an
+struct bpf_map;
+
+/* Call first: keeps libbpf's messages for loader_off(). */
+void loader_init(void);
+
+/* Load the probes that are always on, below the node's cgroup. Pins of an
  * earlier start are replaced.
  *
  * OK: all of them count. Otherwise one line per probe that is off was logged,
@@ -19,7 +25,11 @@
 RFS_MUST_USE enum rfs_err loader_up(const struct config *config,
 				    const char *cgroup);
 
-/* Take all pins of the node with that cgroup directory away; without its links a probe is gone. */
-void loader_down(const char *cgroup);
+/* Pin a map under its name, in place of an earlier one. 0, or -errno. */
+int loader_pin(struct bpf_map *map, const struct pins *pins);
+
+/* Log "probe PROBE is off: cannot DOING" with errno, which is returned, and
+ * with libbpf's reason. */
+enum rfs_err loader_off(const char *probe, const char *doing);
 
 #endif

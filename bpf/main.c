@@ -1,7 +1,7 @@
 /* raftfs-bpf: load the probes of one node, pin them, exit.
  *
  * A program of its own so that no daemon keeps the right to load BPF. The
- * supervisor starts it; by hand it does the same.
+ * supervisor starts it; by hand it does the same. With -t it is the tracer.
  */
 #include <getopt.h>
 #include <stdio.h>
@@ -9,41 +9,67 @@
 #include <string.h>
 
 #include "bpf/loader.h"
+#include "bpf/tracer.h"
+#include "common/os/about.h"
 #include "common/os/log.h"
+#include "common/os/process.h"
 
-static int usage(void)
+static const char usage[] =
+	"usage: raftfs-bpf -c CONFIG -g CGROUP   load and pin\n"
+	"       raftfs-bpf -g CGROUP -t PID      trace until that process "
+	"ends\n"
+	"       raftfs-bpf -g CGROUP -u          unload\n";
+
+static int wrong_usage(void)
 {
-	fprintf(stderr, "usage: raftfs-bpf -c CONFIG -g CGROUP   load and pin\n"
-			"       raftfs-bpf -g CGROUP -u             unload\n");
+	fputs(usage, stderr);
 	return 2;
+}
+
+static enum rfs_err load(const char *path, const char *cgroup)
+{
+	static struct config config;
+	enum config_standing standing;
+	enum rfs_err err = config_load(path, &config_errors_print, &config);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	log_set_node(config.self);
+	if (config_overlay(&config, NULL, &standing) != RFS_ERR_OK)
+		log_warn("probes know only the nodes of %s", path);
+	return loader_up(&config, cgroup);
 }
 
 int main(int argc, char **argv)
 {
-	static struct config config;
 	const char *path = NULL, *cgroup = NULL;
+	pid_t supervisor = 0;
 	bool unload = false;
 	int option;
 
-	while ((option = getopt(argc, argv, "c:g:uh")) != -1) {
+	if (about_print(argc, argv, "raftfs-bpf", usage))
+		return 0;
+	while ((option = getopt(argc, argv, "c:g:t:u")) != -1) {
 		if (option == 'c')
 			path = optarg;
 		else if (option == 'g')
 			cgroup = optarg;
 		else if (option == 'u')
 			unload = true;
-		else
-			return usage();
+		else if (option != 't' ||
+			 !process_parse_pid(optarg, &supervisor))
+			return wrong_usage();
 	}
-	if (!cgroup || optind != argc || unload == (path != NULL))
-		return usage();
+	if (!cgroup || optind != argc ||
+	    unload + (path != NULL) + (supervisor != 0) != 1)
+		return wrong_usage();
 	log_init("raftfs-bpf", NULL);
+	loader_init();
 	if (unload) {
-		loader_down(cgroup);
+		pins_remove(cgroup);
 		return 0;
 	}
-	if (config_load(path, &config_errors_print, &config) != RFS_ERR_OK)
-		return 1;
-	log_set_node(config.self);
-	return loader_up(&config, cgroup) == RFS_ERR_OK ? 0 : 1;
+	if (supervisor != 0)
+		return tracer_run(cgroup, supervisor) == RFS_ERR_OK ? 0 : 1;
+	return load(path, cgroup) == RFS_ERR_OK ? 0 : 1;
 }

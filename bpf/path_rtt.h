@@ -19,5 +19,7 @@ struct path_rtt {
 };
 
 _Static_assert(sizeof(struct path_rtt) == 24, "rows of a mapped array");
+/* The map has only the rows in use. The rest of its page reads as zero. */
+_Static_assert(PATH_RTT_ROWS * sizeof(struct path_rtt) <= 4096, "one page");
 
 #endif

@@ -1,105 +1,284 @@
-/* mount, mkdir, unlink. */
+/* Directories of pins are made and removed under a lock of their parent. */
 #include "bpf/pins.h"
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <linux/bpf.h>
 #include <linux/magic.h>
-#include <signal.h>
-#include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
 #include "common/os/log.h"
 
-const char *pins_node(const char *cgroup)
-{
-	const char *slash = strrchr(cgroup, '/');
+#define OWNER	     "cgroup"
+#define DIRECTORY    (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define LOCK_WAIT_MS 1000
 
-	return slash ? slash + 1 : cgroup;
+/* Only root may enter /sys/fs/bpf. Another user needs a bind mount. */
+static const char *root_path(void)
+{
+	const char *path = getenv("RAFTFS_PINS");
+
+	return path != NULL ? path : PINS_ROOT;
 }
 
-void pins_path(const char *node, const char *name, char *path, size_t size)
+const char *pins_path(const struct pins *pins, const char *name,
+		      char path[PINS_PATH_MAX])
 {
-	snprintf(path, size, PINS_ROOT "/%s%s%s", node, *name ? "/" : "", name);
+	snprintf(path, PINS_PATH_MAX, "%s/%s%s%s", root_path(), pins->name,
+		 *name ? "/" : "", name);
+	return path;
 }
 
-static enum rfs_err mount_bpffs(void)
+int pins_open(const struct pins *pins)
+{
+	char path[PINS_PATH_MAX];
+
+	return open(pins_path(pins, "", path), DIRECTORY);
+}
+
+int pins_get(const struct pins *pins, const char *name)
+{
+	char path[PINS_PATH_MAX];
+	union bpf_attr attr;
+
+	memset(&attr, 0, sizeof(attr));
+	attr.pathname = (uintptr_t)pins_path(pins, name, path);
+	return (int)syscall(SYS_bpf, BPF_OBJ_GET, &attr, sizeof(attr));
+}
+
+bool pins_describe(int fd, void *info, size_t bytes)
+{
+	union bpf_attr attr;
+
+	memset(info, 0, bytes);
+	memset(&attr, 0, sizeof(attr));
+	attr.info.bpf_fd = (__u32)fd;
+	attr.info.info_len = (__u32)bytes;
+	attr.info.info = (uintptr_t)info;
+	return syscall(SYS_bpf, BPF_OBJ_GET_INFO_BY_FD, &attr, sizeof(attr)) ==
+	       0;
+}
+
+bool pins_are_traced(const struct pins *pins)
+{
+	int fd = pins_open(pins);
+	bool locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
+
+	if (fd >= 0)
+		close(fd);
+	return locked;
+}
+
+bool pins_cgroup(const struct pins *pins, char cgroup[PINS_PATH_MAX])
+{
+	char path[PINS_PATH_MAX];
+	ssize_t length = readlink(pins_path(pins, OWNER, path), cgroup,
+				  PINS_PATH_MAX - 1);
+
+	if (length < 0)
+		return false;
+	cgroup[length] = '\0';
+	return true;
+}
+
+static bool next_directory(DIR *root, struct pins *pins)
+{
+	const struct dirent *entry = readdir(root);
+
+	if (entry != NULL)
+		snprintf(pins->name, sizeof(pins->name), "%s", entry->d_name);
+	return entry != NULL;
+}
+
+bool pins_find(const char *cgroup, struct pins *pins)
+{
+	char owner[PINS_PATH_MAX];
+	DIR *root = opendir(root_path());
+	bool found = false;
+
+	if (root == NULL)
+		return false;
+	while (!found && next_directory(root, pins))
+		found = pins_cgroup(pins, owner) && strcmp(owner, cgroup) == 0;
+	closedir(root);
+	return found;
+}
+
+static bool is_bpffs(const char *path)
 {
 	struct statfs fs;
 
-	if (statfs(PINS_BPFFS, &fs) == 0 && fs.f_type == BPF_FS_MAGIC)
-		return RFS_ERR_OK;
-	if (mount("bpf", PINS_BPFFS, "bpf", 0, "mode=0700") == 0)
-		return RFS_ERR_OK;
-	log_warn("probes: no BPF file system at " PINS_BPFFS
-		 ", and it cannot be mounted");
-	return RFS_ERR_NOTSUP;
+	return statfs(path, &fs) == 0 && fs.f_type == BPF_FS_MAGIC;
 }
 
-enum rfs_err pins_create(const char *node)
+static enum rfs_err cannot_make(const char *path)
 {
-	char path[256];
-	enum rfs_err err = mount_bpffs();
+	log_errno("probes: make %s", path);
+	return rfs_err_from_errno(errno);
+}
 
-	if (err != RFS_ERR_OK)
-		return err;
-	pins_remove(node);
-	pins_path(node, "", path, sizeof(path));
-	if ((mkdir(PINS_ROOT, 0700) != 0 && errno != EEXIST) ||
-	    mkdir(path, 0700) != 0) {
-		err = rfs_err_from_errno(errno);
-		log_errno("probes: make %s", path);
-		return err;
+enum rfs_err pins_make_root(void)
+{
+	if (!is_bpffs(PINS_BPFFS) &&
+	    mount("bpf", PINS_BPFFS, "bpf", 0, "mode=0700") != 0) {
+		log_warn("probes: no BPF file system at " PINS_BPFFS
+			 ", and it cannot be mounted");
+		return RFS_ERR_NOTSUP;
 	}
+	if (mkdir(PINS_ROOT, 0700) != 0 && errno != EEXIST)
+		return cannot_make(PINS_ROOT);
 	return RFS_ERR_OK;
 }
 
-static bool is_left_behind(const char *node, const char *cgroup)
+/* Goes on without the lock if a stopped process of another node holds it. */
+static DIR *lock_root(void)
 {
-	const char *dash = strrchr(node, '-');
-	int beside = (int)(pins_node(cgroup) - cgroup);
-	char path[512];
-	long pid = dash ? strtol(dash + 1, NULL, 10) : 0;
+	DIR *root = opendir(root_path());
 
-	if (pid <= 0 || kill((pid_t)pid, 0) == 0 || errno != ESRCH)
-		return false;
-	snprintf(path, sizeof(path), "%.*s%s", beside, cgroup, node);
-	return access(path, F_OK) != 0;
+	for (int ms = 0; root != NULL && ms < LOCK_WAIT_MS; ms++) {
+		if (flock(dirfd(root), LOCK_EX | LOCK_NB) == 0)
+			break;
+		usleep(1000);
+	}
+	return root;
 }
 
-void pins_sweep(const char *cgroup)
+/* Remove all entries, or only dangling links; then the directory, if empty. */
+static void clear(DIR *root, const struct pins *pins, bool all)
 {
-	struct dirent *entry;
-	DIR *dir = opendir(PINS_ROOT);
+	int fd = pins_open(pins);
+	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+	const struct dirent *entry;
 
-	if (!dir)
+	if (dir == NULL)
 		return;
 	while ((entry = readdir(dir)) != NULL)
-		if (is_left_behind(entry->d_name, cgroup))
-			pins_remove(entry->d_name);
+		if (all || faccessat(fd, entry->d_name, F_OK, 0) != 0)
+			unlinkat(fd, entry->d_name, 0);
 	closedir(dir);
+	unlinkat(dirfd(root), pins->name, AT_REMOVEDIR);
 }
 
-void pins_remove(const char *node)
+/* The cgroup of a node in another container may be invisible here. But the
+ * kernel detaches a link only when its cgroup is removed. */
+static bool is_gone(const struct pins *pins, const char *cgroup)
 {
-	char path[512], file[1024];
-	struct dirent *entry;
-	DIR *dir;
+	struct bpf_link_info info;
+	bool attached;
+	int link;
 
-	pins_path(node, "", path, sizeof(path));
-	dir = opendir(path);
-	if (!dir)
-		return;
-	while ((entry = readdir(dir)) != NULL) {
-		snprintf(file, sizeof(file), "%s/%s", path, entry->d_name);
-		if (entry->d_name[0] != '.')
-			unlink(file);
+	if (access(cgroup, F_OK) == 0 || errno != ENOENT)
+		return false;
+	link = pins_get(pins, "rtt_sync_in");
+	if (link < 0)
+		return true;
+	attached = pins_describe(link, &info, sizeof(info)) &&
+		   info.cgroup.cgroup_id != 0;
+	close(link);
+	return !attached;
+}
+
+/* Remove the pins of this cgroup and of those that are gone. */
+static void sweep(DIR *root, const char *cgroup)
+{
+	char owner[PINS_PATH_MAX];
+	struct pins pins;
+
+	while (next_directory(root, &pins))
+		if (pins_cgroup(&pins, owner) &&
+		    (strcmp(owner, cgroup) == 0 || is_gone(&pins, owner)))
+			clear(root, &pins, true);
+	rewinddir(root);
+	while (next_directory(root, &pins))
+		if (pins.name[0] == '@')
+			clear(root, &pins, false);
+}
+
+static void replace_dots(char *name)
+{
+	while ((name = strchr(name, '.')) != NULL)
+		*name = ':';
+}
+
+static enum rfs_err claim(DIR *root, const char *cgroup, struct pins *pins)
+{
+	char path[PINS_PATH_MAX];
+	int length = snprintf(pins->name, sizeof(pins->name), "%.200s",
+			      basename(cgroup));
+
+	replace_dots(pins->name);
+	if (!pins_cgroup(pins, path))
+		clear(root, pins, true); /* an earlier version left it */
+	for (int number = 2; mkdirat(dirfd(root), pins->name, 0700) != 0;
+	     number++) {
+		if (errno != EEXIST)
+			return cannot_make(pins_path(pins, "", path));
+		snprintf(pins->name + length,
+			 sizeof(pins->name) - (size_t)length, "+%d", number);
 	}
-	closedir(dir);
-	rmdir(path);
+	if (symlink(cgroup, pins_path(pins, OWNER, path)) != 0)
+		return cannot_make(path);
+	return RFS_ERR_OK;
+}
+
+static void link_by_cluster(DIR *root, const struct pins *pins,
+			    const char *cluster, const char *node)
+{
+	char target[PINS_PATH_MAX];
+	char link[PINS_PATH_MAX];
+
+	snprintf(link, sizeof(link), "@%s", cluster);
+	replace_dots(link);
+	mkdirat(dirfd(root), link, 0700);
+	snprintf(link, sizeof(link), "@%s/%s", cluster, node);
+	replace_dots(link);
+	snprintf(target, sizeof(target), "../%s", pins->name);
+	if (symlinkat(target, dirfd(root), link) != 0)
+		log_notice("probes: pinned in " PINS_ROOT
+			   "/%s without the link %s: %s",
+			   pins->name, link, strerror(errno));
+}
+
+enum rfs_err pins_create(const char *cgroup, const char *cluster,
+			 const char *node, struct pins *pins)
+{
+	enum rfs_err err =
+		is_bpffs(root_path()) ? RFS_ERR_OK : pins_make_root();
+	DIR *root;
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (!is_bpffs(root_path())) {
+		log_warn("probes: %s is not in a BPF file system", root_path());
+		return RFS_ERR_NOTSUP;
+	}
+	root = lock_root();
+	if (root == NULL)
+		return cannot_make(root_path());
+	sweep(root, cgroup);
+	err = claim(root, cgroup, pins);
+	if (err == RFS_ERR_OK)
+		link_by_cluster(root, pins, cluster, node);
+	closedir(root);
+	return err;
+}
+
+void pins_remove(const char *cgroup)
+{
+	DIR *root = is_bpffs(root_path()) ? lock_root() : NULL;
+
+	if (root == NULL)
+		return;
+	sweep(root, cgroup);
+	closedir(root);
 }

@@ -10,6 +10,7 @@
 /* The head of a datagram as proto/timepacket.h lays it out, on a little-endian
  * machine; tests/bpf/rtt_sync_test.c compares the two. */
 #define SYNC_PACKET_BYTES   256
+#define SYNC_PACKET_BODY_AT 72
 #define SYNC_PACKET_MAGIC   0x52465354u
 #define SYNC_PACKET_VERSION 1
 #define SYNC_PACKET_REQUEST 3
@@ -31,7 +32,7 @@ struct sync_packet {
  * and how long this host kept them (interrupt, scheduling and daemon). */
 struct sync_stats {
 	__u64 requests;
-	__u64 replies;
+	__u64 replies; /* each is counted when the next one arrives */
 	__u64 rtt_sum_ns;
 	__u64 rtt_min_ns;
 	__u64 rtt_max_ns;

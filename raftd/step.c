@@ -127,7 +127,8 @@ static void write_log(struct loop *loop, const struct raft_effects *effects)
 		disk_truncate(loop->disk, effects->truncate_from);
 	}
 	if (effects->append_count > 0)
-		PROBE2(append, effects->append[0].index, effects->append_count);
+		PROBE3(append, effects->append[0].index, effects->append_count,
+		       loop->view.role == RAFT_LEADER ? loop->view.term : 0);
 	disk_append(loop->disk, effects->append, effects->append_count);
 	/* With messages to send, peers' disks start first (peers.c). */
 	if (effects->send_count == 0)
@@ -209,11 +210,21 @@ static void carry_out(struct loop *loop, const struct raft_effects *effects)
 		ev_break(loop->ev, EVBREAK_ALL);
 }
 
+static void probe_message(const struct raft_message *message)
+{
+	if (message->type == RAFT_MSG_APPEND_REPLY &&
+	    message->append_reply.accepted)
+		PROBE3(replicated, message->append_reply.match_index,
+		       message->from, message->term);
+}
+
 static void step(struct loop *loop, const struct raft_event *event)
 {
 	struct raft_event now = *event;
 	struct raft_effects effects;
 
+	if (event->type == RAFT_EV_RECEIVE)
+		probe_message(event->message);
 	loop->stepping = true;
 	loop->configuring = event->type == RAFT_EV_CONFIGURE;
 	loop->view_before = loop->view;

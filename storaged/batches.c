@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/probe.h"
 #include "common/units.h"
 #include "storaged/received.h"
 
@@ -113,6 +114,7 @@ static void on_commit(struct ev_loop *loop, struct ev_timer *timer, int events)
 /* Answer the requests that wait for these entries; the transaction goes on. */
 static void end_batch(struct batches *b)
 {
+	PROBE1(apply_done, state_batch_count(b->s->state));
 	if (state_uncommitted(b->s->state) >= COMMIT_ENTRIES ||
 	    b->kept_bytes >= COMMIT_BYTES) {
 		batches_commit(b);
@@ -135,6 +137,8 @@ static enum rfs_err apply_one(struct batches *b,
 	if (from->kind == KIND_COMMAND)
 		entry.command = (struct bytes){.data = from->data.data,
 					       .bytes = from->data.len};
+	if (state_batch_count(b->s->state) == 0)
+		PROBE1(apply_start, entry.index);
 	return state_apply(b->s->state, &entry);
 }
 

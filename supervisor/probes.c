@@ -2,12 +2,10 @@
  * to load BPF. */
 #include "supervisor/probes.h"
 
-#include <linux/bpf.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/pidfd.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -37,22 +35,33 @@ static void forget(struct supervisor *supervisor)
 /* A reader of what the probes count needs no right but the descriptor, and the
  * loader has frozen the map: nobody writes it but the probe. Without the map it
  * does without: the loader's own line says why. */
-static void take_paths(struct supervisor *supervisor)
+static void take_paths(struct supervisor *supervisor, const struct pins *pins)
 {
-	char path[512];
-	union bpf_attr attr = { .pathname = (uintptr_t)path };
-
-	pins_path(pins_node(supervisor->cgroups.path), PATH_RTT_MAP, path,
-		  sizeof(path));
-	supervisor->paths_fd =
-		(int)syscall(SYS_bpf, BPF_OBJ_GET, &attr, sizeof(attr));
+	supervisor->paths_fd = pins_get(pins, PATH_RTT_MAP);
 	handouts_paths(supervisor);
+}
+
+/* Let the link in run_dir point to the pins; with NULL, remove it. */
+static void set_link(const struct supervisor *supervisor,
+		     const struct pins *pins)
+{
+	char link[CONFIG_PATH_MAX + 16];
+	char target[PINS_PATH_MAX];
+
+	snprintf(link, sizeof(link), "%s/" PINS_LINK, supervisor->config.run_dir);
+	(void)unlink(link);
+	if (pins == NULL)
+		return;
+	snprintf(target, sizeof(target), PINS_ROOT "/%s", pins->name);
+	if (symlink(target, link) != 0)
+		log_errno("probes: make %s", link);
 }
 
 static void on_exit_of_loader(struct ev_loop *loop, ev_io *watcher, int events)
 {
 	struct supervisor *supervisor = watcher->data;
 	siginfo_t info = { 0 };
+	struct pins pins;
 
 	(void)loop;
 	(void)events;
@@ -61,7 +70,10 @@ static void on_exit_of_loader(struct ev_loop *loop, ev_io *watcher, int events)
 	    info.si_pid == 0)
 		return;
 	forget(supervisor);
-	take_paths(supervisor);
+	if (pins_find(supervisor->cgroups.path, &pins)) {
+		take_paths(supervisor, &pins);
+		set_link(supervisor, &pins);
+	}
 	if (info.si_code != CLD_EXITED || info.si_status != 0)
 		off(supervisor, LOADER " failed; its own log line says why");
 }
@@ -75,6 +87,7 @@ static enum rfs_err run_loader(struct supervisor *supervisor,
 		.path = path,
 		.argv = argv,
 		.user = "",
+		.capabilities = UINT64_MAX, /* all of ours */
 		.channel_fd = -1,
 		.cgroup_fd = -1,
 	};
@@ -101,6 +114,7 @@ void probes_start(struct supervisor *supervisor)
 				     supervisor->cgroups.path,
 				     NULL };
 
+	set_link(supervisor, NULL);
 	if (!supervisor->config.supervisor.bpf)
 		return;
 	if (supervisor->cgroups.path[0] == '\0') {
@@ -139,4 +153,5 @@ void probes_stop(struct supervisor *supervisor)
 	    run_loader(supervisor, argv) == RFS_ERR_OK)
 		await_loader(supervisor);
 	supervisor->probes_asked = false;
+	set_link(supervisor, NULL);
 }

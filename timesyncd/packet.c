@@ -27,11 +27,14 @@ static void fill(uint8_t packet[TIMEPACKET_BYTES], struct timepacket_head *head,
 }
 
 void packet_request(uint8_t packet[TIMEPACKET_BYTES],
-		    struct timepacket_head *head, int64_t cluster_ns)
+		    struct timepacket_head *head, int64_t cluster_ns,
+		    uint64_t last_nonce, int64_t last_elapsed_ns)
 {
 	DistributedFs__TimeRequest request = DISTRIBUTED_FS__TIME_REQUEST__INIT;
 
 	request.client_time = cluster_ns;
+	request.last_nonce = last_nonce;
+	request.last_elapsed_ns = last_elapsed_ns;
 	fill(packet, head, &request.base);
 }
 

@@ -13,7 +13,8 @@
 
 /* Write header and request into packet; padded, not sealed. */
 void packet_request(uint8_t packet[TIMEPACKET_BYTES],
-		    struct timepacket_head *head, int64_t cluster_ns);
+		    struct timepacket_head *head, int64_t cluster_ns,
+		    uint64_t last_nonce, int64_t last_elapsed_ns);
 
 /* Likewise a HELLO or WELCOME: no body. */
 void packet_bare(uint8_t packet[TIMEPACKET_BYTES],

@@ -210,7 +210,8 @@ static void send_request(struct peer_link *link)
 	head = head_for(link, TIMEPACKET_REQUEST, link->boot,
 			link->request_nonce);
 	packet_request(packet, &head,
-		       cluster_now_ns(host->clock(host->ctx), clock_raw_ns()));
+		       cluster_now_ns(host->clock(host->ctx), clock_raw_ns()),
+		       link->last_nonce, link->last.t4_ns - link->last.t1_ns);
 	auth_seal(&link->auth, &head, packet);
 	/* Last: T1 is not in the packet, so its making costs no accuracy. */
 	link->departed_wall_ns = 0;

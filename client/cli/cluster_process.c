@@ -134,26 +134,28 @@ int cluster_process_signal_all(pid_t supervisor, int signal)
 
 /* --- starting and stopping --- */
 
-/* Look in a build directory, an installation and PATH, relative to this
- * program.
- */
+void cluster_process_program(const char *name, char *path, size_t size)
+{
+	static const char *const places[] = {"", "../sbin/"};
+	char self[PATH_MAX] = "";
+
+	if (readlink("/proc/self/exe", self, sizeof(self) - 1) > 0) {
+		*strrchr(self, '/') = '\0';
+		for (size_t i = 0; i < 2; i++)
+			if (snprintf(path, size, "%s/%s%s", self, places[i],
+				     name) < (int)size &&
+			    access(path, X_OK) == 0)
+				return;
+	}
+	snprintf(path, size, "%s", name);
+}
+
 static void become_supervisor(const char *config_path)
 {
-	static const char *const places[] = {SUPERVISOR, "../sbin/" SUPERVISOR};
-	char self[4096];
-	ssize_t bytes = readlink("/proc/self/exe", self, sizeof(self) - 64);
-	char *name;
+	char path[PATH_MAX];
 
-	if (bytes > 0) {
-		self[bytes] = '\0';
-		name = strrchr(self, '/') + 1;
-		for (size_t i = 0; i < 2; i++) {
-			strcpy(name, places[i]);
-			execl(self, SUPERVISOR, "-c", config_path,
-			      (char *)NULL);
-		}
-	}
-	execlp(SUPERVISOR, SUPERVISOR, "-c", config_path, (char *)NULL);
+	cluster_process_program(SUPERVISOR, path, sizeof(path));
+	execlp(path, SUPERVISOR, "-c", config_path, (char *)NULL);
 	fprintf(stderr, "raftfs: cannot run " SUPERVISOR ": %s\n",
 		strerror(errno));
 	_exit(127);

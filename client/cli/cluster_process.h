@@ -24,6 +24,10 @@ bool cluster_process_stop(const struct config *config, int64_t limit_ns);
  * supervisor first; SIGCONT: last). Returns how many processes got it. */
 int cluster_process_signal_all(pid_t supervisor, int signal);
 
+/* The path of a daemon's program in this build directory or installation. If it
+ * is in neither, the name alone, for a search in PATH. */
+void cluster_process_program(const char *name, char *path, size_t size);
+
 /* The path of DIR/nX/log. Static buffer, one thread. */
 const char *cluster_process_log(const struct config *config);
 

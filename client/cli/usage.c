@@ -82,8 +82,9 @@ static const struct usage_command commands[] = {
 	 "[--dir D]\n"
 	 "	       add [NODE] | remove NODE [--dir D]",
 	 "run a cluster on this machine for trials and development"},
-	{"config", command_config,
-	 "check [FILE] | show [-u] [FILE] | diff FILE FILE",
+	{"probes", command_probes, "[show|on|off]",
+	 "draw what the eBPF probes measure, or switch the costly ones"},
+	{"config", command_config, "check [FILE] | show [-u] [FILE] | diff FILE FILE",
 	 "check a configuration, show it with all defaults, compare two"},
 };
 

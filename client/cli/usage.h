@@ -9,7 +9,7 @@ struct cli;
 /* One command: its own arguments from argv[0] (its name) on. */
 typedef int cli_command(struct cli *cli, int argc, char **argv);
 
-cli_command command_mute, command_unmute;
+cli_command command_mute, command_unmute, command_probes;
 cli_command command_put, command_get, command_cat, command_ls, command_stat,
 	command_mkdir, command_rm, command_mv, command_cp, command_ln,
 	command_df, command_lock, command_watch, command_status, command_clock,

@@ -15,6 +15,12 @@ int64_t clock_wall_ns(void);
 /* CLOCK_BOOTTIME: goes on through suspend. Raw, where there is no such clock. */
 int64_t clock_boot_ns(void);
 
+/* CLOCK_MONOTONIC: only for protocols that prescribe it. */
+int64_t clock_monotonic_ns(void);
+
+/* The CPU time that this process has used. */
+int64_t clock_process_ns(void);
+
 /* Suspends shorter than this, all together, may be missed by the functions
  * below: the clocks are read one after another. */
 #define CLOCK_SLEEP_UNSEEN_NS 200000

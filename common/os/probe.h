@@ -7,6 +7,8 @@
 #define RAFTFS_COMMON_OS_PROBE_H
 
 #if __has_include(<sys/sdt.h>)
+/* Constants and registers only: libbpf cannot read every memory operand. */
+#define STAP_SDT_ARG_CONSTRAINT nr
 #include <sys/sdt.h>
 #define PROBE1(name, a)	      DTRACE_PROBE1(raftfs, name, a)
 #define PROBE2(name, a, b)    DTRACE_PROBE2(raftfs, name, a, b)

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <limits.h>
 #include <linux/capability.h>
 #include <poll.h>
 #include <pwd.h>
@@ -135,6 +136,24 @@ static void keep_capabilities(uint64_t wanted)
 		    prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, bit, 0, 0) != 0)
 			log_errno("capability %u", bit);
 	prctl(PR_SET_KEEPCAPS, 0, 0, 0, 0);
+}
+
+void process_hand_down(uint64_t capabilities)
+{
+	for (uint32_t bit = 0; bit < 64; bit++)
+		if ((capabilities >> bit & 1) == 0)
+			prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, bit, 0, 0);
+}
+
+bool process_parse_pid(const char *text, pid_t *pid)
+{
+	char *end;
+	long number = strtol(text, &end, 10);
+
+	if (*end != '\0' || number <= 0 || number > INT_MAX)
+		return false;
+	*pid = (pid_t)number;
+	return true;
 }
 
 /* linux/sched/types.h, which glibc's sched.h clashes with. */

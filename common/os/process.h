@@ -28,6 +28,12 @@ RFS_MUST_USE enum rfs_err process_become(const char *user);
 RFS_MUST_USE enum rfs_err process_become_with(const char *user,
 					      uint64_t capabilities);
 
+/* Of our ambient capabilities, the next program gets only these. */
+void process_hand_down(uint64_t capabilities);
+
+/* False: text is not a number that a process can have. */
+bool process_parse_pid(const char *text, pid_t *pid);
+
 /* This thread is woken for little work that cannot wait: ask the scheduler for
  * short slices, which is no more of the CPU but sooner (Linux 6.12; older ones
  * ignore it). Needs no privilege; never fails. */

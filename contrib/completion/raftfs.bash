@@ -47,7 +47,7 @@ _raftfs_snapshots() {
 _raftfs() {
 	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
 	local command='' verb='' target=()
-	local commands='put get cat ls stat mkdir rm mv cp ln df watch lock backup restore top
+	local commands='put get cat ls stat mkdir rm mv cp ln df watch lock backup restore probes top
 		mute unmute
 		status clock members leader log metrics keygen cluster config snapshot'
 
@@ -124,6 +124,9 @@ _raftfs() {
 			LOG_DAMAGED STORAGE_DETACHED NODE_BEHIND COPIES_MISSING
 			CLOCK_HOLDOVER CLOCK_UNSYNCED FILE_TIME_WRONG
 			SERVICE_DOWN TIME_LINK_DOWN DISK_ERRORS DAEMON_RESTARTED' -- "$cur")
+		;;
+	probes)
+		mapfile -t COMPREPLY < <(compgen -W 'show on off --json' -- "$cur")
 		;;
 	leader)
 		mapfile -t COMPREPLY < <(compgen -W 'transfer --force --json' -- "$cur")

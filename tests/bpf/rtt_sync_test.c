@@ -7,8 +7,10 @@
 
 #include <string.h>
 
+#include "bpf/sync_stamps.h"
 #include "bpf/rtt_sync.h"
 #include "proto/timepacket.h"
+#include "timesyncd/packet.h"
 
 static void the_probe_finds_every_field_of_the_header(void **state)
 {
@@ -36,6 +38,61 @@ static void the_probe_finds_every_field_of_the_header(void **state)
 	assert_int_equal(seen.nonce, head.nonce);
 }
 
+static struct sync_stamps stamps_of(const uint8_t *packet, uint32_t body_bytes)
+{
+	struct sync_stamps stamps = { 0 };
+	struct sync_field field;
+
+	for (uint32_t i = 0, at = 0; i < SYNC_FIELDS && at < body_bytes; i++) {
+		memcpy(&field, packet + SYNC_PACKET_BODY_AT + at, sizeof(field));
+		at += sync_stamps_take(&stamps, &field);
+	}
+	return stamps;
+}
+
+static void the_probe_finds_the_stamps_of_a_request(void **state)
+{
+	struct timepacket_head head = { .kind = TIMEPACKET_REQUEST };
+	uint8_t packet[TIMEPACKET_BYTES];
+	struct sync_stamps stamps;
+
+	(void)state;
+	packet_request(packet, &head, -1, 77, 35000);
+	stamps = stamps_of(packet, head.body_bytes);
+	assert_int_equal(stamps.last_nonce, 77);
+	assert_int_equal(stamps.last_elapsed_ns, 35000);
+	assert_int_equal(stamps.received_ns, 0);
+}
+
+static void the_probe_finds_the_stamps_of_a_reply(void **state)
+{
+	/* A varint that is absent, shortest, usual and longest. */
+	static const int64_t times[] = { 0, 1, INT64_C(1) << 60, -1 };
+
+	(void)state;
+	for (size_t t = 0; t < sizeof(times) / sizeof(*times); t++) {
+		const struct packet_answer answer = {
+			.cluster_ns = times[t],
+			.rtt_ns = 30000,
+			.clock = { .offset_ns = -5, .drift_ppb = 7, .stratum = 2 },
+			.t2_ns = 0x8182838485,
+			.t3_ns = 0x8182838486,
+			.previous_nonce = UINT64_MAX,
+			.previous_t3_ns = 99,
+		};
+		struct timepacket_head head = { .kind = TIMEPACKET_REPLY };
+		uint8_t packet[TIMEPACKET_BYTES];
+		struct sync_stamps stamps;
+
+		packet_reply(packet, &head, &answer);
+		stamps = stamps_of(packet, head.body_bytes);
+		assert_int_equal(stamps.received_ns, answer.t2_ns);
+		assert_int_equal(stamps.sealed_ns, answer.t3_ns);
+		assert_int_equal(stamps.previous_nonce, answer.previous_nonce);
+		assert_int_equal(stamps.previous_sent_ns, answer.previous_t3_ns);
+	}
+}
+
 static void constants_agree(void **state)
 {
 	(void)state;
@@ -52,6 +109,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_probe_finds_every_field_of_the_header),
+		cmocka_unit_test(the_probe_finds_the_stamps_of_a_reply),
+		cmocka_unit_test(the_probe_finds_the_stamps_of_a_request),
 		cmocka_unit_test(constants_agree),
 	};
 

@@ -47,7 +47,7 @@ reason() { # command
 		;;
 	*--foreground*) echo "it would run for ever, on the example's addresses" ;;
 	*/sys/fs/bpf/*)
-		[ -d "/sys/fs/bpf/raftfs-v1/n1" ] || echo "no probes are loaded"
+		[ -e "$W/main/n1/run/probes/rtt_sync" ] || echo "no probes are loaded"
 		;;
 	esac
 }
@@ -70,6 +70,7 @@ run_command() { # page, command
 	here=${here//\/etc\/raftfs\/raftfs.conf/$W/main/n1/raftfs.conf}
 	here=${here//\/usr\/share\/raftfs/$TOP/proto}
 	here=${here//\/usr\/share\/doc\/raftfs/$TOP/contrib}
+	here=${here//\/sys\/fs\/bpf\/raftfs-v1\/n1/$W/main/n1/run/probes}
 	here=${here//cluster up/cluster up --base-port $((PORT + 100))}
 	(cd "$W" && timeout 60 bash -c "$here") >"$W/out" 2>&1
 	local status=$?

@@ -1,0 +1,31 @@
+/* Rows of the maps of bpf/traced.h, from inside the kernel. */
+#ifndef RAFTFS_BPF_TRACED_BPF_H
+#define RAFTFS_BPF_TRACED_BPF_H
+
+#include <linux/bpf.h>
+
+#include <bpf/bpf_helpers.h>
+
+#include "bpf/traced.h"
+
+#define MAP(name, kind, rows, key_type, value_type)                            \
+	struct {                                                               \
+		__uint(type, BPF_MAP_TYPE_##kind);                             \
+		__uint(max_entries, rows);                                     \
+		__type(key, key_type);                                         \
+		__type(value, value_type);                                     \
+	} name SEC(".maps")
+
+/* The row of that key; a missing one starts as *zero. NULL: the map is full. */
+static __always_inline void *row_of(void *map, const void *key,
+				    const void *zero)
+{
+	void *row = bpf_map_lookup_elem(map, key);
+
+	if (row)
+		return row;
+	bpf_map_update_elem(map, key, zero, BPF_NOEXIST);
+	return bpf_map_lookup_elem(map, key);
+}
+
+#endif

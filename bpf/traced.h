@@ -1,0 +1,68 @@
+/* The maps of the probes that are off until `raftfs probes on`. Their rows
+ * appear with the first event, and bpftool shows every number with a name. */
+#ifndef RAFTFS_BPF_TRACED_H
+#define RAFTFS_BPF_TRACED_H
+
+#include "bpf/probe.h"
+
+#define TRACED_ROWS_MAX 16
+/* An entry among the pins. The tracer ends when it is removed. */
+#define TRACED_SWITCH "tracing"
+
+/* The key of all three maps: a daemon, a phase or a probe. */
+struct traced_key {
+	char name[16];
+};
+
+/* Map sync_cost: all threads of a daemon. Bytes include IP headers. */
+struct daemon_cost {
+	__u64 cpu_ns;
+	__u64 cpu_wait_ns; /* runnable, but not running */
+	__u64 wakeups;
+	__u64 sent_packets;
+	__u64 sent_bytes;
+	__u64 received_packets;
+	__u64 received_bytes;
+};
+
+/* Each bucket begins where the one before it ends. */
+struct phase_buckets {
+	__u64 under_2us, under_5us, under_10us;
+	__u64 under_20us, under_50us, under_100us;
+	__u64 under_200us, under_500us, under_1ms;
+	__u64 under_2ms, under_5ms, under_10ms;
+	__u64 under_20ms, under_50ms, under_100ms;
+	__u64 under_200ms, under_500ms, under_1s;
+	__u64 longer;
+};
+
+#define PHASE_BUCKETS (sizeof(struct phase_buckets) / sizeof(__u64))
+
+static inline __u64 phase_bucket_end_ns(__u32 bucket)
+{
+	__u64 end_ns = 2000;
+
+	for (__u32 i = 0; i < bucket; i++)
+		end_ns = i % 3 == 0 ? end_ns * 5 / 2 : end_ns * 2;
+	return end_ns;
+}
+
+/* Map raft_phases. */
+struct phase_stats {
+	__u64 count;
+	__u64 sum_ns;
+	__u64 min_ns;
+	__u64 max_ns;
+	struct phase_buckets histogram;
+};
+
+/* Map probe_cost, written by the tracer. */
+struct probe_cost {
+	__u64 elapsed_ns; /* since the probes were switched on */
+	__u64 events;
+	__u64 run_ns;  /* in the probe's programs, by the kernel's count */
+	__u64 trap_ns; /* in the traps of USDT points: an estimate */
+	__u64 missing_daemons; /* that the probe is not attached to now */
+};
+
+#endif

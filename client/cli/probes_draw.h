@@ -1,0 +1,16 @@
+/* What the probes of one node have counted, for people and for programs. */
+#ifndef RAFTFS_CLIENT_CLI_PROBES_DRAW_H
+#define RAFTFS_CLIENT_CLI_PROBES_DRAW_H
+
+#include "client/cli/json.h"
+#include "client/cli/probes_read.h"
+
+/* Histograms, and tables of rates. */
+void probes_draw(FILE *out, const char *node,
+		 const struct probes_reading *reading);
+
+/* One object with totals, as an element of an array. */
+void probes_draw_json(struct json *json, const char *node,
+		      const struct probes_reading *reading);
+
+#endif

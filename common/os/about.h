@@ -1,0 +1,11 @@
+/* --help and --version, the same in every daemon. */
+#ifndef RAFTFS_COMMON_OS_ABOUT_H
+#define RAFTFS_COMMON_OS_ABOUT_H
+
+#include <stdbool.h>
+
+/* Print the usage for -h or --help, or the version for -V or --version, to
+ * standard output. True: one of them was an argument; exit with 0. */
+bool about_print(int argc, char **argv, const char *program, const char *usage);
+
+#endif
