@@ -35,6 +35,7 @@ enum handout_kind {
 	HANDOUT_STATUS = 20,	/* [raftd, storaged; when a daemon's state changes]
 				 * the supervisor's status for other nodes:
 				 * SupervisorStatus of control.proto, read-only */
+	HANDOUT_LOG = 210,	/* [all, after a rotation] the new log file */
 };
 
 /* The datagram. Native byte order: both ends are on one host. */

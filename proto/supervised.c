@@ -8,6 +8,7 @@
 #include "common/os/confine.h"
 #include "common/os/dirlock.h"
 #include "common/os/log.h"
+#include "common/os/logfile.h"
 #include "common/os/process.h"
 #include "common/units.h"
 
@@ -125,6 +126,8 @@ static void give(struct supervised *supervised, const struct handout *handout,
 
 	if (handout->kind == HANDOUT_CONFIG)
 		reload(supervised, fd);
+	else if (handout->kind == HANDOUT_LOG)
+		logfile_adopt(fd);
 	else if (events->handed != NULL &&
 		 events->handed(supervised->ctx, handout, fd))
 		return;

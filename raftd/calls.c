@@ -22,7 +22,7 @@ void calls_confine(void)
 		/* peers, storaged, the supervisor */
 		"socket", "connect", "accept4", "sendmsg", "recvmsg", "sendto",
 		"recvfrom", "setsockopt", "getsockopt", "getrandom", "dup",
-		"ioctl",
+		"dup3", "ioctl",
 		/* memory; threads that have just been started */
 		"mmap", "munmap", "mprotect", "madvise", "brk",
 		"set_robust_list", "rseq", "setpriority", "rt_sigaction",

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/os/about.h"
 #include "common/os/config.h"
 #include "common/os/keys.h"
 #include "common/os/log.h"
@@ -62,6 +63,11 @@ static int serve(const struct config *config, const struct node_key *key,
 	return EXIT_SUCCESS;
 }
 
+static const char usage[] =
+	"usage: raftfs-raftd\n"
+	"Keeps the replicated log of a node. It cannot run alone: it is\n"
+	"started by raftfs-supervisor(8). See raftfs-raftd(8).\n";
+
 int main(int argc, char **argv)
 {
 	static struct config config;
@@ -69,10 +75,11 @@ int main(int argc, char **argv)
 	struct node_key key;
 	int status;
 
-	(void)argv;
+	if (about_print(argc, argv, "raftfs-raftd", usage))
+		return 0;
 	log_init("raftfs-raftd", NULL);
 	if (argc > 1 || !supervised_is()) {
-		fprintf(stderr, "usage: started by raftfs-supervisor(8)\n");
+		fputs(usage, stderr);
 		return EXIT_USAGE;
 	}
 	if (supervised_start(&supervised, "raftd", &config, &key) != RFS_ERR_OK)

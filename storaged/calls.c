@@ -24,7 +24,7 @@ void calls_confine(void)
 		/* clients, peers, raftd, the supervisor */
 		"socket", "connect", "bind", "listen", "accept4", "sendmsg",
 		"recvmsg", "sendto", "recvfrom", "setsockopt", "getsockopt",
-		"getrandom", "geteuid", "dup", "ioctl", "getpeername",
+		"getrandom", "geteuid", "dup", "dup3", "ioctl", "getpeername",
 		/* memory, and threads that come as they are needed */
 		"mmap", "munmap", "mprotect", "mremap", "madvise", "brk",
 		"clone3", "clone", "set_robust_list", "rseq",

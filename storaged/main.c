@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/os/about.h"
 #include "common/os/log.h"
 #include "proto/supervised.h"
 #include "storaged/loop.h"
@@ -20,15 +21,10 @@ int main(int argc, char **argv)
 	static struct storaged s;
 	static struct supervised supervised;
 
+	if (about_print(argc, argv, "raftfs-storaged", usage))
+		return 0;
 	log_init("raftfs-storaged", NULL);
-	if (argc > 1) {
-		bool help = strcmp(argv[1], "--help") == 0 ||
-			    strcmp(argv[1], "-h") == 0;
-
-		fputs(usage, help ? stdout : stderr);
-		return help ? 0 : EXIT_USAGE;
-	}
-	if (!supervised_is()) {
+	if (argc > 1 || !supervised_is()) {
 		fputs(usage, stderr);
 		return EXIT_USAGE;
 	}

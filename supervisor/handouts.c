@@ -175,6 +175,12 @@ void handouts_config(struct supervisor *supervisor)
 		     supervisor->config_generation, supervisor->config_fd);
 }
 
+void handouts_log(struct supervisor *supervisor)
+{
+	for (int i = 0; i < ORDER_CHILDREN; i++)
+		hand(&supervisor->children[i], HANDOUT_LOG, 0, STDERR_FILENO);
+}
+
 int handouts_make_config(const struct config *config)
 {
 	int fd = memfd_create("raftfs.conf", MFD_CLOEXEC | MFD_ALLOW_SEALING);

@@ -20,6 +20,9 @@ void handouts_status(struct supervisor *supervisor);
 /* The configuration again, to all who run. */
 void handouts_config(struct supervisor *supervisor);
 
+/* Our standard error, to all who run. */
+void handouts_log(struct supervisor *supervisor);
+
 /* Put the effective configuration into a new sealed memfd. -1: logged. */
 int handouts_make_config(const struct config *config);
 

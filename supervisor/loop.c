@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/pidfd.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -24,11 +25,13 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/logfile.h"
 #include "common/os/process.h"
 #include "common/units.h"
 #include "proto/sockets.h"
 #include "supervisor/deaths.h"
 #include "supervisor/handouts.h"
+#include "supervisor/hangup.h"
 #include "supervisor/members.h"
 #include "supervisor/pidfile.h"
 #include "supervisor/probes.h"
@@ -90,6 +93,16 @@ bool supervisor_wants(const struct supervisor *supervisor,
 	return which != ORDER_GRPC || supervisor->config.grpc.port != 0;
 }
 
+static void tell_status(const struct supervisor *supervisor, const char *status)
+{
+	const char *warning = supervisor->reload_warning;
+	char text[1024];
+
+	snprintf(text, sizeof(text), "%s%s%s", status,
+		 warning[0] != '\0' ? "; " : "", warning);
+	process_notify(text);
+}
+
 /* To the init system, whenever the picture changed. */
 static void tell_health(struct supervisor *supervisor)
 {
@@ -108,7 +121,7 @@ static void tell_health(struct supervisor *supervisor)
 		 supervisor_wants(supervisor, ORDER_GRPC) ?
 			 supervise_state_name(states[ORDER_GRPC]) :
 			 "");
-	process_notify(text);
+	tell_status(supervisor, text);
 	if (health == supervisor->health)
 		return;
 	supervisor->health = health;
@@ -260,11 +273,19 @@ static uint64_t capabilities_of(const struct child *child)
 	return wanted;
 }
 
+static bool may_hurry(void)
+{
+	struct rlimit limit;
+
+	return geteuid() == 0 || (getrlimit(RLIMIT_NICE, &limit) == 0 &&
+				  limit.rlim_cur >= 20 - RAFTD_NICE);
+}
+
 static int nice_of(const struct child *child)
 {
 	if (child->which == ORDER_GRPC)
 		return GRPC_NICE;
-	return child->which == ORDER_RAFTD && geteuid() == 0 ? RAFTD_NICE : 0;
+	return child->which == ORDER_RAFTD && may_hurry() ? RAFTD_NICE : 0;
 }
 
 static enum rfs_err start_process(struct child *child)
@@ -465,26 +486,58 @@ enum rfs_err supervisor_install(struct supervisor *supervisor,
 	return RFS_ERR_OK;
 }
 
+/* All reasons are logged; the first is also kept for the status. */
+static void note_refusal(void *ctx, const char *reason)
+{
+	struct supervisor *supervisor = ctx;
+	char *warning = supervisor->reload_warning;
+
+	log_error("%s", reason);
+	if (warning[0] != '\0')
+		return;
+	snprintf(warning, sizeof(supervisor->reload_warning),
+		 "reload refused: %.480s", reason);
+	warning[strcspn(warning, "\n")] = '\0';
+}
+
+static bool refuse(struct supervisor *supervisor, const char *what,
+		   const char *why)
+{
+	char reason[CONFIG_PATH_MAX + 192];
+
+	snprintf(reason, sizeof(reason), "%s: %s: %s", supervisor->config.path,
+		 what, why);
+	note_refusal(supervisor, reason);
+	return false;
+}
+
 /* Read, check, compare; all or nothing. */
-static enum rfs_err reload(struct supervisor *supervisor)
+static bool reload(struct supervisor *supervisor)
 {
 	static struct config fresh;
+	const struct config_errors errors = {
+		.line = note_refusal,
+		.ctx = supervisor,
+		.warning = config_errors_log.warning,
+	};
 	const char *blocker;
-	enum rfs_err err =
-		config_load(supervisor->config.path, &config_errors_log, &fresh);
 
-	if (err != RFS_ERR_OK)
-		return err;
+	supervisor->reload_warning[0] = '\0';
+	if (config_load(supervisor->config.path, &errors, &fresh) != RFS_ERR_OK)
+		return false;
 	blocker = config_reload_blocker(&supervisor->config, &fresh);
-	if (blocker != NULL) {
-		log_error("%s: %s: cannot change without a restart", fresh.path,
-			  blocker);
-		return RFS_ERR_NOTSUP;
-	}
+	if (blocker != NULL)
+		return refuse(supervisor, blocker,
+			      "cannot change without a restart");
 	if (!members_may_reload(supervisor, &fresh))
-		return RFS_ERR_NOTSUP;
+		return refuse(supervisor, "node",
+			      "the cluster has been started; change its members "
+			      "with \"raftfs members\"");
 	members_overlay(supervisor, &fresh);
-	return supervisor_install(supervisor, &fresh);
+	if (supervisor_install(supervisor, &fresh) != RFS_ERR_OK)
+		return refuse(supervisor, "not passed to the daemons",
+			      "out of memory or descriptors");
+	return true;
 }
 
 /* Wanted children that do not run are started, held ones too; a child that is
@@ -504,21 +557,52 @@ static void follow_config(struct supervisor *supervisor)
 	}
 }
 
-static void on_reload(struct ev_loop *loop, ev_signal *watcher, int events)
+/* systemd compares the time with that of its signal. */
+static void tell_reloading(void)
+{
+	char text[64];
+
+	snprintf(text, sizeof(text), "RELOADING=1\nMONOTONIC_USEC=%" PRId64,
+		 clock_monotonic_ns() / NS_PER_US);
+	process_notify(text);
+}
+
+static bool reload_and_tell(struct supervisor *supervisor)
+{
+	/* The READY=1 that ends a reload must not end the start. */
+	const bool started = supervisor->said_ready;
+	bool accepted;
+
+	if (started)
+		tell_reloading();
+	accepted = reload(supervisor);
+	if (accepted) {
+		log_notice("configuration reloaded");
+		follow_config(supervisor);
+	} else {
+		log_error(
+			"reload refused: the old configuration stays in force");
+	}
+	tell_health(supervisor);
+	handouts_status(supervisor);
+	if (started)
+		process_notify("READY=1");
+	return accepted;
+}
+
+static void on_reload(struct ev_loop *loop, ev_io *watcher, int events)
 {
 	struct supervisor *supervisor = watcher->data;
+	pid_t asker;
 
 	(void)loop;
 	(void)events;
-	if (supervisor->stopping)
+	if (!hangup_receive(supervisor->hangup_fd, &asker))
 		return;
-	if (reload(supervisor) != RFS_ERR_OK) {
-		log_error(
-			"reload refused: the old configuration stays in force");
-		return;
-	}
-	log_notice("configuration reloaded");
-	follow_config(supervisor);
+	if (logfile_reopen())
+		handouts_log(supervisor);
+	hangup_answer(asker,
+		      !supervisor->stopping && reload_and_tell(supervisor));
 }
 
 /* As process 1 orphans of our children become ours: reap them, and leave the
@@ -573,7 +657,10 @@ static void watch(struct supervisor *supervisor)
 {
 	watch_signal(supervisor, &supervisor->terminated, on_stop, SIGTERM);
 	watch_signal(supervisor, &supervisor->interrupted, on_stop, SIGINT);
-	watch_signal(supervisor, &supervisor->reload, on_reload, SIGHUP);
+	ev_io_init(&supervisor->reload, on_reload, supervisor->hangup_fd,
+		   EV_READ);
+	supervisor->reload.data = supervisor;
+	ev_io_start(supervisor->loop, &supervisor->reload);
 	if (getpid() == 1)
 		watch_signal(supervisor, &supervisor->child_died, on_child_died,
 			     SIGCHLD);
@@ -605,6 +692,9 @@ static enum rfs_err open_all(struct supervisor *supervisor)
 	const struct config *config = &supervisor->config;
 	char path[CONFIG_PATH_MAX + 32];
 
+	supervisor->hangup_fd = hangup_open();
+	if (supervisor->hangup_fd < 0)
+		return RFS_ERR_IO;
 	supervisor->config_fd = handouts_make_config(config);
 	if (supervisor->config_fd < 0)
 		return RFS_ERR_IO;
@@ -641,6 +731,8 @@ static void close_all(struct supervisor *supervisor)
 	}
 	if (supervisor->config_fd >= 0)
 		close(supervisor->config_fd);
+	if (supervisor->hangup_fd >= 0)
+		close(supervisor->hangup_fd);
 	if (supervisor->paths_fd >= 0)
 		close(supervisor->paths_fd);
 	cgroups_close(&supervisor->cgroups, supervisor_names);

@@ -1,22 +1,24 @@
 /* raftfs-supervisor: keeps the three daemons of a node in step. */
 #include <errno.h>
 #include <fcntl.h>
-#include <pwd.h>
+#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/os/config.h"
 #include "common/os/dirlock.h"
 #include "common/os/keys.h"
 #include "common/os/log.h"
+#include "common/os/logfile.h"
 #include "common/os/process.h"
 #include "common/version.h"
 #include "proto/sockets.h"
+#include "supervisor/hangup.h"
 #include "supervisor/pidfile.h"
 #include "supervisor/precheck.h"
+#include "supervisor/prepare.h"
 #include "supervisor/supervisor.h"
 
 #define DEFAULT_CONFIG "/etc/raftfs/raftfs.conf"
@@ -27,29 +29,45 @@ struct options {
 	bool check_only;
 	bool grpc_optional;
 	bool daemon;
+	const char *prepare_for; /* a user, or NULL */
+	pid_t reload; /* the supervisor to be asked; 0: none */
 };
 
 static void usage(FILE *out)
 {
 	fprintf(out, "usage: raftfs-supervisor [-dhtV] [-T] [-c file]\n"
+		     "       raftfs-supervisor [-c file] --prepare user\n"
+		     "       raftfs-supervisor --reload pid\n"
 		     "  -c file  configuration, " DEFAULT_CONFIG " by default\n"
 		     "  -t       check the configuration, keys, ports and "
 		     "certificates; exit\n"
 		     "  -T       the same, but faults of gRPC certificates "
 		     "only warn\n"
 		     "  -d       go to the background once started\n"
-		     "  -h, -V   this text; the version\n");
+		     "  -p, --prepare user  like -T; then give the key and the directories\n"
+		     "                      to the user who will run the supervisor\n"
+		     "  -r, --reload pid    send that supervisor SIGHUP; fail if it refuses\n"
+		     "                      the configuration\n"
+		     "  -h, --help          this text\n"
+		     "  -V, --version       the version\n");
 }
 
 /* True: go on; otherwise *status is the exit status. */
 static bool parse_options(int argc, char **argv, struct options *options,
 			  int *status)
 {
+	static const struct option longs[] = {
+		{ "prepare", required_argument, NULL, 'p' },
+		{ "reload", required_argument, NULL, 'r' },
+		{ "help", no_argument, NULL, 'h' },
+		{ "version", no_argument, NULL, 'V' },
+		{ NULL, 0, NULL, 0 },
+	};
 	int option;
 
 	*options = (struct options){ .config = DEFAULT_CONFIG };
 	*status = EXIT_SUCCESS;
-	while ((option = getopt(argc, argv, "c:dhtTV")) != -1) {
+	while ((option = getopt_long(argc, argv, "c:dhp:r:tTV", longs, NULL)) >= 0) {
 		switch (option) {
 		case 'c':
 			options->config = optarg;
@@ -57,6 +75,17 @@ static bool parse_options(int argc, char **argv, struct options *options,
 		case 'd':
 			options->daemon = true;
 			break;
+		case 'p':
+			options->prepare_for = optarg;
+			break;
+		case 'r':
+			if (process_parse_pid(optarg, &options->reload))
+				break;
+			fprintf(stderr,
+				"raftfs-supervisor: not a process id: \"%s\"\n",
+				optarg);
+			*status = EXIT_USAGE;
+			return false;
 		case 't':
 		case 'T':
 			options->grpc_optional = option == 'T';
@@ -91,46 +120,6 @@ static bool load(const char *path, struct config *config)
 	if (realpath(path, absolute) == NULL)
 		snprintf(absolute, sizeof(absolute), "%s", path);
 	return config_load(absolute, &config_errors_check, config) == RFS_ERR_OK;
-}
-
-/* The daemons run as supervisor.user and open these by path. */
-static enum rfs_err give_to_user(const struct config *config, const char *path)
-{
-	const struct passwd *user;
-	struct stat st;
-
-	if (geteuid() != 0 || config->supervisor.user[0] == '\0')
-		return RFS_ERR_OK;
-	user = getpwnam(config->supervisor.user);
-	if (user == NULL) {
-		log_error("supervisor.user: there is no user \"%s\"",
-			  config->supervisor.user);
-		return RFS_ERR_NOENT;
-	}
-	if (chown(path, user->pw_uid, user->pw_gid) == 0)
-		return RFS_ERR_OK;
-	int why = errno;
-
-	/* A key on a read-only file system may have its owner already. */
-	if (stat(path, &st) == 0 && st.st_uid == user->pw_uid && why != EINVAL)
-		return RFS_ERR_OK;
-	log_error("%s: cannot change its owner to %s: %s; %s, or set "
-		  "supervisor.user = \"\"",
-		  path, user->pw_name,
-		  why == EINVAL ? "this user namespace does not map that user"
-				: strerror(why),
-		  why == EINVAL ? "map it" : "change it beforehand");
-	return RFS_ERR_IO;
-}
-
-static enum rfs_err prepare_dir(const struct config *config, const char *path,
-				mode_t mode)
-{
-	if (process_make_dir(path) != RFS_ERR_OK)
-		return RFS_ERR_IO;
-	if (chmod(path, mode) != 0)
-		log_warn("%s: cannot set its mode: %s", path, strerror(errno));
-	return give_to_user(config, path);
 }
 
 /* The parent waits until the child has started the node, or died. Returns in
@@ -183,10 +172,7 @@ static int run(const struct config *config, bool background)
 	if (keys_load_own(config->key_file, config_self(config)->key,
 			  &key) != RFS_ERR_OK)
 		return EXIT_FAILURE;
-	/* Others reach the sockets in run_dir, each with its own mode. */
-	if (give_to_user(config, config->key_file) != RFS_ERR_OK ||
-	    prepare_dir(config, config->run_dir, 0755) != RFS_ERR_OK ||
-	    prepare_dir(config, config->data_dir, 0700) != RFS_ERR_OK)
+	if (!prepare_files(config))
 		return EXIT_FAILURE;
 	if (background)
 		go_to_background(&ready_fd);
@@ -211,10 +197,16 @@ int main(int argc, char **argv)
 
 	if (!parse_options(argc, argv, &options, &status))
 		return status;
+	if (options.reload != 0)
+		return hangup_ask(options.reload) ? EXIT_SUCCESS : EXIT_FAILURE;
 	log_init("raftfs-supervisor", NULL);
+	logfile_remember();
 	keys_init();
 	if (!load(options.config, &config))
 		return EXIT_FAILURE;
+	if (options.prepare_for != NULL)
+		return prepare_for(&config, options.prepare_for) ? EXIT_SUCCESS :
+								   EXIT_FAILURE;
 	if (options.check_only) {
 		bool grpc = precheck_grpc(&config) || options.grpc_optional;
 

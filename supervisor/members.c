@@ -59,12 +59,7 @@ bool members_may_reload(const struct supervisor *supervisor,
 {
 	const struct config *config = &supervisor->config;
 
-	if (supervisor->standing != CONFIG_STANDING_NONE || fresh->join ||
-	    memcmp(config->nodes_digest, fresh->nodes_digest,
-		   sizeof(fresh->nodes_digest)) == 0)
-		return true;
-	log_error("%s: node: the cluster has been started; change its members "
-		  "with \"raftfs members\"",
-		  fresh->path);
-	return false;
+	return supervisor->standing != CONFIG_STANDING_NONE || fresh->join ||
+	       memcmp(config->nodes_digest, fresh->nodes_digest,
+		      sizeof(fresh->nodes_digest)) == 0;
 }

@@ -102,7 +102,7 @@ static const char *fault_of_dir(const char *path)
 	}
 	if (fs.f_flag & ST_RDONLY)
 		return "is on a read-only file system; mount a writable one "
-		       "there";
+		       "there, or add it to ReadWritePaths of the systemd unit";
 	return NULL;
 }
 

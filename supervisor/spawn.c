@@ -42,8 +42,18 @@ static pid_t clone_into(int cgroup_fd, int *pidfd)
 	return (pid_t)syscall(SYS_clone3, &args, sizeof(args));
 }
 
-/* Filters of containers do not know clone3(2), and answer ENOSYS. The child then
- * stays in our cgroup. */
+static void enter_cgroup(int cgroup_fd)
+{
+	int fd = openat(cgroup_fd, "cgroup.procs", O_WRONLY | O_CLOEXEC);
+
+	if (fd < 0 || write(fd, "0", 1) != 1)
+		log_warn("a daemon cannot enter its cgroup: %s", strerror(errno));
+	if (fd >= 0)
+		close(fd);
+}
+
+/* Filters of containers and systemd's RestrictNamespaces answer clone3(2) with
+ * ENOSYS. The child then moves to its cgroup, which is slower. */
 static pid_t start_process(int cgroup_fd, int *pidfd)
 {
 	pid_t child = clone_into(cgroup_fd, pidfd);
@@ -51,6 +61,8 @@ static pid_t start_process(int cgroup_fd, int *pidfd)
 	if (child >= 0 || errno != ENOSYS)
 		return child;
 	child = fork();
+	if (child == 0 && cgroup_fd >= 0)
+		enter_cgroup(cgroup_fd);
 	if (child <= 0)
 		return child;
 	*pidfd = (int)syscall(SYS_pidfd_open, child, 0);
@@ -149,6 +161,7 @@ static void run_child(const struct spawn *spawn, pid_t parent)
 		let_hurry(spawn);
 	if (process_become_with(spawn->user, spawn->capabilities) != RFS_ERR_OK)
 		_exit(EXEC_FAILED);
+	process_hand_down(spawn->capabilities);
 	/* After the change of user, which clears it. The parent may be gone
 	 * already: then nobody is left to send the signal. */
 	if (prctl(PR_SET_PDEATHSIG, SIGTERM, 0, 0, 0) != 0 ||

@@ -14,7 +14,7 @@ struct spawn {
 	/* 0: ours; below it root's to give, and with it the right to real-time
 	 * priority 1. Its threads inherit it */
 	int nice;
-	uint64_t capabilities;	 /* kept by it as another user: 1 << CAP_... */
+	uint64_t capabilities;	 /* all it keeps, unless root: 1 << CAP_... */
 	const char *notify_path; /* its NOTIFY_SOCKET; NULL: none */
 	int64_t watchdog_ns;	 /* its WATCHDOG_USEC; 0: none */
 	int channel_fd; /* becomes descriptor 3 (HANDOUT_FD); -1: none */

@@ -40,6 +40,7 @@ struct supervisor {
 	enum config_standing standing; /* what members.conf says of us */
 	uint64_t members_index;	       /* of the one in force; 0: not known */
 	char members_warning[160];
+	char reload_warning[512]; /* why the last reload was refused; "" */
 	struct supervise_policy policy;
 	struct child children[ORDER_CHILDREN];
 	struct page_slot clock;
@@ -61,7 +62,8 @@ struct supervisor {
 	ev_timer alive; /* WATCHDOG=1 to the init system */
 	ev_signal terminated;
 	ev_signal interrupted;
-	ev_signal reload;
+	int hangup_fd;
+	ev_io reload; /* on hangup_fd */
 	ev_signal child_died; /* as process 1 only: strangers to reap */
 
 	/* The short-lived probe loader. */

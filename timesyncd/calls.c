@@ -11,7 +11,7 @@
 		"write", "pread64", "openat", "newfstatat", "fcntl", "fsync",  \
 		"rename", "unlink", "close", "mmap", "munmap", "brk", "futex", \
 		"socket", "connect", "bind", "accept4", "setsockopt",          \
-		"getsockopt", "sendto", "getrandom", "ioctl",                  \
+		"getsockopt", "sendto", "getrandom", "ioctl", "dup3",          \
 		"rt_sigprocmask", "getpid", "gettid", "tgkill", "clock_getres"
 
 void calls_confine(const struct config *config)

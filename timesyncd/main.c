@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/os/about.h"
 #include "common/os/confine.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
@@ -111,6 +112,8 @@ int main(int argc, char **argv)
 	struct node_key key;
 	int code;
 
+	if (about_print(argc, argv, "raftfs-timesyncd", usage))
+		return 0;
 	log_init("raftfs-timesyncd", NULL);
 	if (!parse(argc, argv, &options, &code) ||
 	    (!options.foreground && !supervised_is())) {

@@ -8,6 +8,7 @@
 
 #include "client/grpc/credentials.h"
 #include "client/grpc/server.h"
+#include "common/os/about.h"
 #include "common/os/keys.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
@@ -105,6 +106,8 @@ int main(int argc, char **argv)
 	enum rfs_err err;
 	int code;
 
+	if (about_print(argc, argv, "raftfs-grpc", usage))
+		return 0;
 	log_init("raftfs-grpc", NULL);
 	if (!parse(argc, argv, &options, &code) ||
 	    (options.config == NULL && !supervised_is())) {

@@ -49,6 +49,7 @@ static const struct fuse_opt option_table[] = {
 	{"-h", offsetof(struct options, help), 1},
 	{"--help", offsetof(struct options, help), 1},
 	{"-V", offsetof(struct options, version), 1},
+	{"--version", offsetof(struct options, version), 1},
 	{"attr_timeout=%lf", offsetof(struct options, attr_timeout_s), 0},
 	{"timeout=%s", offsetof(struct options, timeout), 0},
 	{"cache=%s", offsetof(struct options, cache), 0},

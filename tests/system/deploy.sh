@@ -101,7 +101,7 @@ use_deployment() {
 		$ann sh -ec 'mount /home/ann; grep -q hello /home/ann/ci/greeting
 			grep -q \"fuse.raftfs ro,\" /proc/mounts; umount /home/ann'"
 	ok "a user mounts and unmounts what fstab allows" $?
-	on 1 'logrotate -f /etc/logrotate.d/raftfs; test -s /var/log/raftfs.log.1.gz
+	on 1 'logrotate -f /etc/logrotate.d/raftfs; test -s /var/log/raftfs.log.1
 		systemctl reload raftfs' && wait_until 10 grep -q reload "$W/n1/log"
 	ok "the log is rotated, and goes on" $?
 }

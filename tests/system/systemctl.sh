@@ -2,10 +2,10 @@
 # Stands in for systemctl in a root that was not booted: runs the commands of
 # the installed unit. Its other settings have no effect.
 set -eu
-setting() { sed -n "s/^$1=//p" /usr/lib/systemd/system/raftfs.service; }
+setting() { sed -n "s/^$1=+*//p" /usr/lib/systemd/system/raftfs.service; }
 case $* in
 'enable --now raftfs')
-	sh -c "$(setting ExecStartPre)"
+	USER=$(setting User) sh -c "$(setting ExecStartPre)"
 	sh -c "exec $(setting ExecStart)" >>/var/log/raftfs.log 2>&1 &
 	echo $! >/run/main.pid
 	;;

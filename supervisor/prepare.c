@@ -1,0 +1,121 @@
+/* The steps of a start that need root. */
+#include "supervisor/prepare.h"
+
+#include <errno.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bpf/pins.h"
+#include "common/os/log.h"
+#include "common/os/process.h"
+#include "proto/sockets.h"
+#include "supervisor/precheck.h"
+
+/* The daemons run as supervisor.user and open these by path. */
+static enum rfs_err give_to_user(const struct config *config, const char *path)
+{
+	const struct passwd *user;
+	struct stat st;
+
+	if (geteuid() != 0 || config->supervisor.user[0] == '\0')
+		return RFS_ERR_OK;
+	user = getpwnam(config->supervisor.user);
+	if (user == NULL) {
+		log_error("supervisor.user: there is no user \"%s\"",
+			  config->supervisor.user);
+		return RFS_ERR_NOENT;
+	}
+	if (chown(path, user->pw_uid, user->pw_gid) == 0)
+		return RFS_ERR_OK;
+	int why = errno;
+
+	/* A key on a read-only file system may have its owner already. */
+	if (stat(path, &st) == 0 && st.st_uid == user->pw_uid && why != EINVAL)
+		return RFS_ERR_OK;
+	log_error("%s: cannot change its owner to %s: %s; %s, or set "
+		  "supervisor.user = \"\"",
+		  path, user->pw_name,
+		  why == EINVAL ? "this user namespace does not map that user"
+				: strerror(why),
+		  why == EINVAL ? "map it" : "change it beforehand");
+	return RFS_ERR_IO;
+}
+
+static enum rfs_err prepare_dir(const struct config *config, const char *path,
+				mode_t mode)
+{
+	if (process_make_dir(path) != RFS_ERR_OK)
+		return RFS_ERR_IO;
+	if (chmod(path, mode) != 0)
+		log_warn("%s: cannot set its mode: %s", path, strerror(errno));
+	return give_to_user(config, path);
+}
+
+bool prepare_files(const struct config *config)
+{
+	/* Others reach the sockets in run_dir, each with its own mode. */
+	return give_to_user(config, config->key_file) == RFS_ERR_OK &&
+	       prepare_dir(config, config->run_dir, 0755) == RFS_ERR_OK &&
+	       prepare_dir(config, config->data_dir, 0700) == RFS_ERR_OK;
+}
+
+static bool owns_data(const struct config *config, const char *user, uid_t uid)
+{
+	char path[CONFIG_PATH_MAX + 32];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s/raftd", config->data_dir);
+	if (stat(path, &st) != 0 || st.st_uid == uid)
+		return true;
+	log_error("the data belongs to another user; run: chown -R %s: %s",
+		  user, config->data_dir);
+	return false;
+}
+
+/* A supervisor that ran as root may have left this file. The directory is the
+ * user's, so links are left alone. */
+static void give_leftover(const char *dir, const char *name, uid_t uid)
+{
+	char path[CONFIG_PATH_MAX + 32];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s/%s", dir, name);
+	if (lstat(path, &st) == 0 && st.st_nlink == 1 &&
+	    lchown(path, uid, (gid_t)-1) != 0)
+		log_errno("%s: cannot change its owner", path);
+}
+
+bool prepare_for(struct config *config, const char *user)
+{
+	char *configured = config->supervisor.user;
+	const struct passwd *entry = getpwnam(user);
+	uid_t uid;
+
+	if (geteuid() != 0 || entry == NULL) {
+		log_error("cannot prepare for \"%s\": %s", user,
+			  entry == NULL ? "there is no such user"
+					: "that needs root");
+		return false;
+	}
+	uid = entry->pw_uid;
+	if (configured[0] != '\0' && strcmp(configured, user) != 0) {
+		log_error("%s: supervisor.user is %s, but the service runs as "
+			  "%s; set User=%s with \"systemctl edit raftfs\"",
+			  config->path, configured, user, configured);
+		return false;
+	}
+	snprintf(configured, sizeof(config->supervisor.user), "%s", user);
+	if (!precheck(config) || !owns_data(config, user, uid) ||
+	    !prepare_files(config))
+		return false;
+	(void)precheck_grpc(config); /* for its warnings */
+	give_leftover(config->data_dir, "supervisor.lock", uid);
+	give_leftover(config->run_dir, SOCKETS_PID_FILE, uid);
+	/* The node works without probes. */
+	if (config->supervisor.bpf && pins_make_root() == RFS_ERR_OK)
+		(void)give_to_user(config, PINS_ROOT);
+	return true;
+}

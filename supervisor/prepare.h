@@ -1,0 +1,17 @@
+/* Gives the node's key and directories to the user of the daemons. */
+#ifndef RAFTFS_SUPERVISOR_PREPARE_H
+#define RAFTFS_SUPERVISOR_PREPARE_H
+
+#include <stdbool.h>
+
+#include "common/os/config.h"
+
+/* Make run_dir and data_dir. As root, give them and the key to supervisor.user.
+ * False: logged. */
+bool prepare_files(const struct config *config);
+
+/* As root, check the node and do all that a supervisor cannot do which runs as
+ * `user`. Sets supervisor.user. False: logged. */
+bool prepare_for(struct config *config, const char *user);
+
+#endif
