@@ -167,6 +167,14 @@ struct config {
 		char client_ca[CONFIG_PATH_MAX]; /* empty: everybody */
 	} grpc;
 
+	/* raftfs-monitor: fault history, and HTTP. */
+	struct {
+		bool enabled;
+		char address[64];
+		uint16_t port;	     /* see config_metrics_port() */
+		int64_t interval_ns; /* between surveys while nobody asks */
+	} metrics;
+
 	struct {
 		char user[CONFIG_NAME_MAX]; /* children's; empty: as started */
 		bool cgroups;
@@ -222,6 +230,10 @@ config_client_by_key(const struct config *config,
 
 /* This node's own section. Never NULL; not for a client. */
 const struct config_node *config_self(const struct config *config);
+
+/* metrics.port; if that is 0, the number of this node's time_port, which
+ * timesyncd uses only for UDP. Not for a client. */
+uint16_t config_metrics_port(const struct config *config);
 
 /* By id; NULL when there is none. */
 const struct config_node *config_node(const struct config *config,

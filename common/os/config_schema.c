@@ -162,6 +162,12 @@ const struct option config_options[] = {
 	OPT(grpc, "key", key, OPTION_PATH, 0, 0, 255, ""),
 	OPT(grpc, "client_ca", client_ca, OPTION_PATH, 0, 0, 255, ""),
 
+	OPT(metrics, "enabled", enabled, OPTION_BOOL, 0, 0, 0, "true"),
+	OPT(metrics, "address", address, OPTION_ADDRESS, OPTION_ANY, 0, 0,
+	    "127.0.0.1"),
+	OPT(metrics, "port", port, OPTION_PORT, 0, 0, 65535, "0"),
+	OPT(metrics, "interval", interval_ns, D, 0, SEC, 10 * MIN, "10s"),
+
 	OPT(supervisor, "user", user, OPTION_NAME, OPTION_FIXED, 0, 0, ""),
 	OPT(supervisor, "cgroups", cgroups, OPTION_BOOL, OPTION_FIXED, 0, 0,
 	    "true"),
@@ -305,7 +311,8 @@ static bool parse_address(const struct option *option, const char *text,
 
 	if (inet_pton(family, text, raw) != 1)
 		return fail(reason, "must be a numeric IPv4 or IPv6 address");
-	if (memcmp(raw, zero, family == AF_INET6 ? 16 : 4) == 0)
+	if (!(option->flags & OPTION_ANY) &&
+	    memcmp(raw, zero, family == AF_INET6 ? 16 : 4) == 0)
 		return fail(reason, "must be an address peers can reach");
 	memset(place, 0, option->bytes);
 	CHECK(inet_ntop(family, raw, place, (socklen_t)option->bytes) != NULL);

@@ -37,6 +37,7 @@ enum option_flags {
 	OPTION_AGREED = 2,  /* part of the digest: the same on all nodes */
 	OPTION_FIXED = 4,   /* a reload may not change it; AGREED implies it */
 	OPTION_SECONDS = 8, /* a duration that needs no unit */
+	OPTION_ANY = 16,    /* an address that may be 0.0.0.0 or :: */
 };
 
 struct option {

@@ -14,6 +14,12 @@ const struct config_node *config_self(const struct config *config)
 	return &config->nodes[config->self_index];
 }
 
+uint16_t config_metrics_port(const struct config *config)
+{
+	return config->metrics.port != 0 ? config->metrics.port
+					 : config_self(config)->time_port;
+}
+
 const struct config_node *config_node(const struct config *config, uint32_t id)
 {
 	for (uint32_t i = 0; i < config->node_count; i++) {
