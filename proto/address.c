@@ -88,6 +88,29 @@ int address_connect(const char *path)
 	return -1;
 }
 
+int address_listen(const char *text, uint16_t port)
+{
+	struct sockaddr_storage where;
+	socklen_t bytes;
+	int fd, saved, on = 1;
+
+	if (!address_parse(text, port, &where, &bytes)) {
+		errno = EINVAL;
+		return -1;
+	}
+	fd = socket(where.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC,
+		    0);
+	if (fd < 0 ||
+	    (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
+	     bind(fd, (struct sockaddr *)&where, bytes) == 0 &&
+	     listen(fd, ADDRESS_BACKLOG) == 0))
+		return fd;
+	saved = errno;
+	close(fd);
+	errno = saved;
+	return -1;
+}
+
 void address_notice_silence(int fd)
 {
 	const int options[][3] = {

@@ -7,6 +7,8 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#define ADDRESS_BACKLOG 128
+
 /* IPv4 or IPv6; false when text is neither. */
 bool address_parse(const char *text, uint16_t port,
 		   struct sockaddr_storage *where, socklen_t *bytes);
@@ -21,6 +23,9 @@ int address_connect(const char *path);
 /* The program that has connected by address_connect(), as it calls itself; ""
  * for others. This works also where /proc hides the process. */
 void address_peer_program(int fd, char *name, size_t size);
+
+/* A non-blocking TCP socket that listens there. -1 with errno. */
+int address_listen(const char *text, uint16_t port);
 
 /* Make a TCP connection fail 5 s after its peer vanished, also when nothing is
  * being sent. */

@@ -44,7 +44,7 @@ static struct listener *listen_on(struct ev_loop *loop, int fd,
 {
 	struct listener *listener = calloc(1, sizeof(*listener));
 
-	if (!listener || listen(fd, 128) != 0) {
+	if (!listener) {
 		free(listener);
 		close(fd);
 		return NULL;
@@ -62,23 +62,10 @@ struct listener *listener_tcp(struct ev_loop *loop, const char *address,
 			      uint16_t port,
 			      void (*accepted)(void *ctx, int fd), void *ctx)
 {
-	struct sockaddr_storage where;
-	socklen_t bytes;
-	int on = 1;
+	int fd = address_listen(address, port);
 
-	if (!address_parse(address, port, &where, &bytes)) {
-		log_error("listen: %s is not a numeric address", address);
-		return NULL;
-	}
-	int fd = socket(where.ss_family,
-			SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-
-	if (fd < 0 ||
-	    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 ||
-	    bind(fd, (struct sockaddr *)&where, bytes) != 0) {
+	if (fd < 0) {
 		log_errno("listen on %s port %u", address, port);
-		if (fd >= 0)
-			close(fd);
 		return NULL;
 	}
 	return listen_on(loop, fd, accepted, ctx);
@@ -111,7 +98,7 @@ struct listener *listener_unix(struct ev_loop *loop, const char *path,
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0 ||
 	    bind(fd, (struct sockaddr *)&where, sizeof(where)) != 0 ||
-	    chmod(path, mode) != 0)
+	    chmod(path, mode) != 0 || listen(fd, ADDRESS_BACKLOG) != 0)
 		goto refused;
 	listener = listen_on(loop, fd, accepted, ctx);
 	if (listener)
