@@ -53,11 +53,12 @@ mkdir -p "$DIR"
 trap finish INT TERM
 
 say "a cluster; each node is a supervisor with timesyncd, raftd and storaged"
-if ! "$raftfs" cluster up --dir "$DIR" --base-port "$PORT"; then
+if ! "$raftfs" cluster up --dir "$DIR" --base-port "$PORT" >"$DIR/up.out"; then
 	echo "the cluster did not come up; logs are in $DIR/n*/log"
 	"$raftfs" cluster down --dir "$DIR"
 	exit 1
 fi
+cat "$DIR/up.out"
 # Nodes may have been added and removed since the last time.
 nodes=("$DIR"/n[1-9])
 s1=${nodes[0]}/run/files.sock
@@ -143,4 +144,5 @@ cat <<EOF
   echo hello | $raftfs -d $DIR put - /hello && $raftfs -d $DIR cat /hello
 EOF
 [ -z "$mounted" ] || echo "  ls $DIR/mnt"
+sed -n '/http:/ { s/.*http:/and open the status page: http:/p; q }' "$DIR/up.out"
 while :; do sleep 3600 & wait $!; done

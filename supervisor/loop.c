@@ -46,14 +46,16 @@
 #define RAFTD_NICE	 (-10) /* heartbeats are little work, and urgent */
 #define GRPC_NICE	 5     /* strangers are served after the node itself */
 
-const char *const supervisor_names[ORDER_CHILDREN] = { "timesyncd", "raftd",
-						       "storaged", "grpc" };
+const char *const supervisor_names[ORDER_CHILDREN] = {
+	"timesyncd", "raftd", "storaged", "grpc", "monitor",
+};
 
 static const char *const programs[ORDER_CHILDREN] = {
 	"raftfs-timesyncd",
 	"raftfs-raftd",
 	"raftfs-storaged",
 	"raftfs-grpc",
+	"raftfs-monitor",
 };
 
 static void step(struct child *child, enum supervise_event event);
@@ -90,6 +92,8 @@ static void get_states(const struct supervisor *supervisor,
 bool supervisor_wants(const struct supervisor *supervisor,
 		      enum order_child which)
 {
+	if (which == ORDER_MONITOR)
+		return supervisor->config.metrics.enabled;
 	return which != ORDER_GRPC || supervisor->config.grpc.port != 0;
 }
 
@@ -252,19 +256,30 @@ static void on_exited(struct ev_loop *loop, ev_io *watcher, int events)
 		step(child, SUPERVISE_EV_START); /* again, since its STOP */
 }
 
+/* The port on which a child serves others than the nodes; 0: none. */
+static uint16_t public_port(const struct config *config, enum order_child which)
+{
+	switch (which) {
+	case ORDER_TIMESYNCD:
+		return config->time_sync.serve_ntp;
+	case ORDER_GRPC:
+		return config->grpc.port;
+	case ORDER_MONITOR:
+		return config_metrics_port(config);
+	default:
+		return 0;
+	}
+}
+
 /* The capabilities of a child that is no longer root: none, but for timesyncd
  * where it sets this host's clock, and for who serves strangers on a port of
  * the privileged. */
 static uint64_t capabilities_of(const struct child *child)
 {
 	const struct config *config = &child->supervisor->config;
-	uint16_t port = child->which == ORDER_GRPC ?
-				config->grpc.port :
-				config->time_sync.serve_ntp;
+	uint16_t port = public_port(config, child->which);
 	uint64_t wanted = 0;
 
-	if (child->which != ORDER_TIMESYNCD && child->which != ORDER_GRPC)
-		return 0;
 	if (child->which == ORDER_TIMESYNCD &&
 	    config->time_sync.discipline_system_clock)
 		wanted |= UINT64_C(1) << CAP_SYS_TIME;

@@ -4,12 +4,12 @@
 BUILD_DEPS := gcc make pkg-config protobuf-c-compiler libprotobuf-c-dev \
 	libconfuse-dev libev-dev libsodium-dev libssl-dev liblmdb-dev \
 	libisal-dev libseccomp-dev libfuse3-dev libcmocka-dev systemtap-sdt-dev libnghttp2-dev \
-	libarchive-dev
+	libarchive-dev libmicrohttpd-dev
 BPF_DEPS   := clang llvm libbpf-dev linux-libc-dev bpftool
 RUN_DEPS   := $(filter-out libcmocka-dev,$(BUILD_DEPS)) fuse3 procps
 CHECK_DEPS := logrotate systemd git clang clang-format clang-tidy mypy pyflakes3 cppcheck shellcheck mandoc python3 iproute2 \
 	nftables util-linux libc6-dev e2fsprogs xz-utils openssl acl libcap2-bin rsync \
-	python3-grpcio python3-protobuf protobuf-compiler strace
+	python3-grpcio python3-protobuf protobuf-compiler strace curl chromium
 # besides, for `make package`
 PACKAGE_DEPS := debhelper dpkg-dev fakeroot lintian
 # besides, for `make fuzz` and `make check-full`

@@ -24,6 +24,7 @@ help:
 	@echo 'make install DESTDIR=D PREFIX=/usr     by the FHS'
 	@echo 'make uninstall DESTDIR=D PREFIX=/usr   the same files away again'
 	@echo 'make package dist                      Debian packages, or a source tarball'
+	@echo 'make picture                           of the status page, for README.md'
 	@echo 'make deps clean'
 
 deps:
@@ -159,7 +160,8 @@ D_SYSTEMD  = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib/systemd/system,/etc/systemd/
 EXTRA_CFLAGS += -DRAFTFS_VERSION='"$(VERSION)"' \
 	-DRAFTFS_SBINDIR='"$(PREFIX)/sbin"'
 PROGRAMS    := $(addprefix $B/,raftfs raftfs-mount raftfs-bench)
-DAEMON_BINS := $(DAEMONS:%=$B/raftfs-%) $(if $(HAVE_GRPC),$B/raftfs-grpc)
+DAEMON_BINS := $(DAEMONS:%=$B/raftfs-%) $B/raftfs-monitor \
+	$(if $(HAVE_GRPC),$B/raftfs-grpc)
 PUBLIC_PROTO := $(addprefix proto/,time_sync.proto raft_status.proto health.proto)
 SHARED      := $(addprefix $B/,libraftfs.so libraftfs-clock.so)
 comma       := ,
@@ -220,6 +222,7 @@ install-doc:
 	$(INSTALL) -m 644 README.md NEWS LICENSE docs/*.md $(D_DOC)
 	$(INSTALL) -m 644 contrib/raftfs.conf contrib/examples/*.c \
 		contrib/examples/*.py $(D_DOC)/examples
+	$(INSTALL) -m 644 contrib/monitoring/* $(D_DOC)/examples
 	for kind in openrc/raftfs s6/run sysv/raftfs; do \
 		$(in_place) contrib/$$kind \
 			>$(D_DOC)/init/$$(echo $$kind | tr / -) || exit 1; \

@@ -48,7 +48,7 @@ static void add_node(struct ask_nodes *nodes, const char *name,
 	snprintf(node->run_dir, sizeof(node->run_dir), "%s", run_dir);
 }
 
-static void add_config(struct ask_nodes *nodes, const struct config *config)
+void ask_add_config(struct ask_nodes *nodes, const struct config *config)
 {
 	add_node(nodes, config->self, config->run_dir);
 	nodes->cluster_size = config->node_count;
@@ -89,7 +89,7 @@ static int from_dir(const char *dir, struct ask_nodes *nodes)
 		endpoints_cluster_configs(dir, &config_errors_print, configs);
 
 	for (size_t i = 0; i < count; i++)
-		add_config(nodes, &configs[i]);
+		ask_add_config(nodes, &configs[i]);
 	free(configs);
 	if (count == 0)
 		add_node(nodes, "", dir); /* a run directory, then */
@@ -106,7 +106,7 @@ static int from_config(const char *path, struct ask_nodes *nodes)
 		endpoints_node_config(path, &config_errors_print, config);
 
 	if (err == RFS_ERR_OK)
-		add_config(nodes, config);
+		ask_add_config(nodes, config);
 	free(config);
 	return err == RFS_ERR_OK ? CLI_OK : CLI_FAILED;
 }

@@ -47,6 +47,9 @@ struct ask_nodes {
 	bool detailed;	 /* ask for clients and processes too */
 };
 
+/* Add the node that this configuration is for; `nodes` must have room. */
+void ask_add_config(struct ask_nodes *nodes, const struct config *config);
+
 /* From -s, -d, -c or the default. CLI_OK, or said. */
 RFS_MUST_USE int ask_find(const struct cli *cli, struct ask_nodes *nodes);
 

@@ -77,7 +77,8 @@ static bool children_ready(const struct ask_node *node)
 	if (status == NULL || status->n_children == 0)
 		return false;
 	for (size_t i = 0; i < status->n_children; i++)
-		if (strcmp(status->children[i]->state, "ready") != 0)
+		if (status->children[i] != ask_child(node, "monitor") &&
+		    strcmp(status->children[i]->state, "ready") != 0)
 			return false;
 	return true;
 }
@@ -216,6 +217,29 @@ static int check_ports(const struct cluster *cluster)
 	return status;
 }
 
+/* A monitor's status line is its URL, or the reason why it has none. */
+static void show_pages(const struct cluster *cluster)
+{
+	const char *heading = "status page, with /metrics below it:\n";
+	struct ask_nodes nodes;
+
+	if (ask_find(cluster->cli, &nodes) != CLI_OK)
+		return;
+	(void)ask_all(&nodes);
+	for (size_t i = 0; i < nodes.count; i++) {
+		const DistributedFs__ChildStatus *monitor =
+			ask_child(&nodes.node[i], "monitor");
+
+		if (monitor == NULL)
+			continue;
+		printf("%s  %s  %s\n", heading, ask_name(&nodes.node[i]),
+		       monitor->status[0] != '\0' ? monitor->status
+						  : monitor->state);
+		heading = "";
+	}
+	ask_nodes_free(&nodes);
+}
+
 static void show_use(const struct cluster *cluster)
 {
 	const char *dir = cluster->as_given;
@@ -226,6 +250,7 @@ static void show_use(const struct cluster *cluster)
 		printf("  %s  %s/%s, log %s\n", cluster->configs[i].self,
 		       cluster->configs[i].run_dir, SOCKETS_FILES,
 		       cluster_process_log(&cluster->configs[i]));
+	show_pages(cluster);
 	snprintf(try, sizeof(try),
 		 "try:\n"
 		 "  raftfs -d %s status\n"

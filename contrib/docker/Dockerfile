@@ -6,7 +6,7 @@ RUN make -C /src deps-run && make -C /src -j"$(nproc)" DESTDIR=/out install-bin
 
 FROM debian:12-slim
 RUN apt-get update && apt-get install -y --no-install-recommends \
-	fuse3 libarchive13 libconfuse2 libev4 libisal2 liblmdb0 libnghttp2-14 \
+	fuse3 libarchive13 libconfuse2 libev4 libisal2 liblmdb0 libmicrohttpd12 libnghttp2-14 \
 	libprotobuf-c1 libseccomp2 libsodium23 libssl3 && rm -rf /var/lib/apt/lists/*
 COPY --from=build /out/usr /usr
 COPY contrib/docker/configure.sh /usr/bin/raftfs-configure

@@ -15,11 +15,12 @@ static const enum order_role roles[ORDER_CHILDREN][ORDER_THINGS] = {
 	[ORDER_STORAGED] = { ORDER_READER, ORDER_READER, ORDER_END },
 	/* It reads the file view of the clock, as any program may. */
 	[ORDER_GRPC] = { ORDER_NONE, ORDER_NONE, ORDER_NONE },
+	[ORDER_MONITOR] = { ORDER_NONE, ORDER_NONE, ORDER_NONE },
 };
 
 bool order_is_optional(enum order_child child)
 {
-	return child == ORDER_GRPC;
+	return child == ORDER_GRPC || child == ORDER_MONITOR;
 }
 
 enum order_role order_role(enum order_child child, enum order_thing thing)

@@ -9,7 +9,7 @@
 OUT=$B/arm64
 ROOT=$OUT/root
 LIBS=$ROOT/usr/lib/aarch64-linux-gnu:$ROOT/lib/aarch64-linux-gnu
-PROGRAMS=("$OUT"/raftfs{,-mount,-supervisor,-timesyncd,-raftd,-storaged})
+PROGRAMS=("$OUT"/raftfs{,-mount,-supervisor,-timesyncd,-raftd,-storaged,-monitor})
 # Tests that depend on the processor: byte layouts, checksums, atomics, arithmetic.
 UNITS=${UNITS:-tests/(common|shm)/}
 

@@ -291,6 +291,7 @@ static void write_config(const struct world *w, const char *more)
 
 	used = snprintf(text, sizeof(text),
 			"self = n1\ncluster { id = test }\n"
+			"metrics { enabled = no } "
 			"data_dir = \"%s/data\"\nrun_dir = \"%s/run\"\n"
 			"key_file = \"%s/node.key\"\n%s\n",
 			w->dir, w->dir, w->dir, more);

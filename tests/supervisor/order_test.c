@@ -94,6 +94,7 @@ static void what_is_optional_is_no_matter_of_health(void **state)
 	(void)state;
 	for (int i = 0; i < SUPERVISE_STATES; i++) {
 		states[ORDER_GRPC] = (enum supervise_state)i;
+		states[ORDER_MONITOR] = (enum supervise_state)i;
 		assert_int_equal(order_health(states), ORDER_ALL_READY);
 	}
 	assert_true(order_is_optional(ORDER_GRPC));

@@ -42,7 +42,7 @@ mkdir -p "$W"/root/{usr,opt,proc,mnt,dev/shm,{etc,run,var/lib}/raftfs}
 for dir in bin sbin lib lib64; do ln -s "usr/$dir" "$W/root/$dir"; done
 touch "$W/root/dev/null"
 echo 'nobody:x:65534:65534::/:/bin/false' >"$W/root/etc/passwd"
-cp "$B"/raftfs{,-mount,-supervisor,-timesyncd,-raftd,-storaged} "$W/root/opt"
+cp "$B"/raftfs{,-mount,-supervisor,-timesyncd,-raftd,-storaged,-monitor} "$W/root/opt"
 chmod -R a+rX "$W/root"
 
 configure() { # USER

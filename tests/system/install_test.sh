@@ -23,7 +23,7 @@ ok "make install DESTDIR=" $? || cat "$W/install.log"
 ok "raftfs-supervisor -V" $?
 "$D/usr/bin/raftfs" --help | grep -q '^usage: raftfs'
 ok "raftfs --help" $?
-for program in supervisor timesyncd raftd storaged; do
+for program in supervisor timesyncd raftd storaged monitor; do
 	[ -x "$D/usr/sbin/raftfs-$program" ]
 	ok "raftfs-$program is there" $?
 done

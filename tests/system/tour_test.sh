@@ -23,6 +23,13 @@ ok "the tour" $?
 raftfs cluster up --dir "$W/run" >"$W/out" 2>"$W/err"
 grep -q '^  raftfs -d' "$W/out"
 ok "hints name the program that is in PATH" $?
+for _ in $(seq 100); do # a monitor may start after the cluster is up
+	[ "$(grep -c http: "$W/out")" != 3 ] || break
+	raftfs cluster up --dir "$W/run" >"$W/out" 2>"$W/err"
+done
+curl -fsS --noproxy '*' "$(awk '/n2 +http:/ { print $2 }' "$W/out")metrics" 2>"$W/err" |
+	grep -q '^raftfs_up{node="n2"'
+ok "each node has a page of its own, at the printed address" $?
 raftfs cluster remove n1 --dir "$W/run" >"$W/out" 2>"$W/err"
 ok "its first node is removed" $?
 tour

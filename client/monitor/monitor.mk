@@ -1,0 +1,16 @@
+# raftfs-monitor, with the files of its page compiled in.
+
+all: $B/raftfs-monitor
+$B/client/monitor/assets.o: $(wildcard client/monitor/page/*)
+$B/monitor-shell.a: $(filter-out %/main.o,$(call objs,client/monitor))
+$B/raftfs-monitor: $B/client/monitor/main.o $B/monitor-shell.a $B/client-cli.a \
+		$B/client-lib.a $B/storaged-core.a $(BASE_LIBS)
+	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
+		$(filter %.a,$^) -Wl,--end-group $(LIBS) -lmicrohttpd -larchive
+
+$(filter $B/tests/monitor/%,$(TEST_BIN)): $B/monitor-shell.a
+
+.PHONY: picture
+picture: installable
+	@sh tests/deps.sh chromium iproute2 nftables pngquant
+	@B=$B bash tests/system/picture.sh

@@ -1,0 +1,16 @@
+/* The JSON that the status page draws. It has only the fields that overview.c
+ * names, so new fields of the daemons' answers are never exposed by accident.
+ */
+#ifndef RAFTFS_CLIENT_MONITOR_OVERVIEW_H
+#define RAFTFS_CLIENT_MONITOR_OVERVIEW_H
+
+#include "client/cli/fault_history.h"
+#include "client/monitor/survey.h"
+#include "client/monitor/trend.h"
+
+/* history may be NULL: the page keeps the one it has. */
+void overview_print(const struct config *config, const struct survey *survey,
+		    const struct trend *trend,
+		    const struct fault_history *history, FILE *out);
+
+#endif

@@ -1,0 +1,28 @@
+/* Where the monitor listens, and by which names clients may call it. No I/O. */
+#ifndef RAFTFS_CLIENT_MONITOR_SITE_H
+#define RAFTFS_CLIENT_MONITOR_SITE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/os/config.h"
+
+struct site {
+	char address[64]; /* numeric, canonical */
+	uint16_t port;
+	char url[96]; /* "http://[::1]:7103/" */
+};
+
+struct site site_of(const struct config *config);
+
+/* Which daemon of this cluster needs the port, in words: "raftd needs it".
+ * NULL: none does. */
+const char *site_conflict(const struct site *site, const struct config *config);
+
+/* Whether to answer a request with this Host header (NULL: it has none). On
+ * loopback only "localhost" and numeric addresses pass: the owner of any other
+ * name can point it at 127.0.0.1 and read the answers through a local browser
+ * (DNS rebinding). */
+bool site_accepts_host(const struct site *site, const char *host);
+
+#endif

@@ -1,0 +1,87 @@
+"""What a visitor of n1's status page sees; run by page_test.sh.
+
+    page.py PID_OF_N1 PID_OF_N3 COMMAND_THAT_WRITES...
+"""
+import os
+import signal
+import subprocess
+import sys
+
+import browser
+
+URL = "http://127.0.0.1:7103/"
+# Draws the page again, with markup and a very long word in every text.
+WITH_MARKUP = """(async () => {
+    const text = await (await fetch("page.json")).text();
+    const data = JSON.parse(text, (key, value) =>
+        typeof value === "string" && key !== "self" ? "<b>" + "w".repeat(200) : value);
+    (await import("./page.js")).show(data);
+    return !document.querySelector("b") && document.body.innerText.includes("<b>") &&
+        document.documentElement.scrollWidth <= 360;
+})()"""
+
+
+def ok(what, held):
+    print("ok:" if held else "not ok:", what, flush=True)
+
+
+def count(selector, pattern="^"):
+    return f"[...document.querySelectorAll('{selector}')].filter(e => /{pattern}/s.test(e.textContent)).length"
+
+
+def check_healthy(tab, write):
+    ok("the cluster is healthy", tab.becomes(count("#verdict .good", "healthy")))
+    ok("one of three nodes leads, and shows the state of its lease", tab.becomes(
+        f"{count('#nodes .badge', 'follower')} == 2 && {count('#nodes .card', 'leader.*Lease(valid|none)')} == 1"))
+    ok("each clock has an offset and a band for its bound", tab.becomes(
+        f"{count('figure .key', ' ± [0-9]')} == 3 && {count('.band')} >= 3"))
+    ok("both peers have a round trip", tab.becomes(count("figure", "Round trip.*n2: [0-9].*n3: [0-9]")))
+    with subprocess.Popen(["sh", "-c", 'while sleep 0.1; do "$@"; done >&2', "-", *write]) as writer:
+        try:
+            ok("writes appear as throughput", tab.becomes(
+                f"{count('figure', 'Writes.*n1: [0.]*[1-9]')} && {count('figure', 'written: [1-9]')}"))
+        finally:
+            writer.terminate()
+
+
+def check_fault(tab):
+    ok("a stopped node is a fault with code, effect and next step",
+       tab.becomes(count("#faults article", "NODE_(DOWN|SILENT).*n3.*Effect.+Next.")))
+    ok("its card says so", tab.becomes(count("#nodes .card", "^n3no answer")))
+    ok("the history has it", tab.becomes(count("#history li", "NODE_(DOWN|SILENT).*n3.*continues")))
+
+
+def check_phone(tab):
+    background = "getComputedStyle(document.body).backgroundColor"
+    light = tab.value(background)
+    tab.emulate(360, "dark")
+    ok("the colours follow the system", tab.becomes(f"{background} != '{light}'"))
+    ok("the page fits a phone", tab.becomes("document.documentElement.scrollWidth == 360"))
+    ok("markup in texts stays text, and long words wrap", tab.becomes(WITH_MARKUP))
+
+
+def check_contained(tab):
+    urls = [event["request"]["url"] for event in tab.seen("Network.requestWillBeSent")]
+    ok("it loads nothing from elsewhere", urls and all(url.startswith((URL, "data:")) for url in urls))
+    errors = tab.seen("Runtime.exceptionThrown") + [
+        event for event in tab.seen("Log.entryAdded") if event["entry"]["source"] in ("security", "rendering")
+        and event["entry"]["level"] == "error"]
+    ok(f"the browser reports no error {errors or ''}", not errors)
+
+
+def main(n1, n3, *write):
+    with browser.new_tab() as tab:
+        tab.emulate(1200, "light")
+        tab.open(URL)
+        check_healthy(tab, write)
+        os.kill(int(n3), signal.SIGTERM)
+        check_fault(tab)
+        check_phone(tab)
+        check_contained(tab)
+        os.kill(int(n1), signal.SIGTERM)
+        ok("when its node stops, the page marks its values as old",
+           tab.becomes(f"{count('#verdict', 'no answer')} && {count('main.stale')}"))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
