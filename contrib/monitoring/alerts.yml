@@ -1,0 +1,122 @@
+# Alert rules for raftfs. raftfs(7) explains the fault codes.
+#
+# Every node reports the faults of the whole cluster; max() makes one alert of
+# these reports. The alert keeps the labels code, node and severity. A muted
+# fault has the value 0 and raises none.
+groups:
+  - name: raftfs
+    rules:
+      - record: job_code_node_severity:raftfs_fault:max
+        expr: max by (job, code, node, severity) (raftfs_fault) == 1
+
+      - alert: RaftfsNoQuorum
+        expr: job_code_node_severity:raftfs_fault:max{code="NO_QUORUM"}
+        for: 30s
+        annotations:
+          summary: "A node reaches no majority; its clients wait."
+          description: &next Run "raftfs status" for the effect of {{ $labels.code }} and the next step.
+
+      - alert: RaftfsNodeIsolated
+        expr: job_code_node_severity:raftfs_fault:max{code=~"CLUSTER_UNKNOWN|NO_DAEMON|NO_ACCESS"}
+        for: 1m
+        annotations:
+          summary: "A node knows nothing about its cluster."
+          description: *next
+
+      - alert: RaftfsNodeDown
+        expr: job_code_node_severity:raftfs_fault:max{code=~"NODE_DOWN|NODE_SILENT"}
+        for: 2m
+        annotations:
+          summary: "{{ $labels.node }} is down or does not answer."
+          description: *next
+
+      - alert: RaftfsNodeNotVoting
+        expr: job_code_node_severity:raftfs_fault:max{code=~"NOT_MEMBER|FOUNDER_MISSING|LOG_MISSING"}
+        for: 5m
+        annotations:
+          summary: "{{ $labels.node }} cannot vote."
+          description: *next
+
+      - alert: RaftfsDaemonHeld
+        expr: job_code_node_severity:raftfs_fault:max{code="DAEMON_HELD"}
+        annotations:
+          summary: "A daemon of {{ $labels.node }} died too often and is not restarted."
+          description: *next
+
+      - alert: RaftfsDaemonDown
+        expr: job_code_node_severity:raftfs_fault:max{code=~"DAEMON_DOWN|DAEMON_SILENT|STORAGE_DETACHED|SERVICE_DOWN"}
+        for: 2m
+        annotations:
+          summary: "A daemon of {{ $labels.node }} does not work."
+          description: *next
+
+      - alert: RaftfsDaemonRestarted
+        expr: job_code_node_severity:raftfs_fault:max{code="DAEMON_RESTARTED"}
+        annotations:
+          summary: "A daemon of {{ $labels.node }} was restarted."
+          description: *next
+
+      - alert: RaftfsLinkDown
+        expr: job_code_node_severity:raftfs_fault:max{code=~"LINK_DOWN|LINK_REFUSED|PROTOCOL_MISMATCH|TIME_LINK_DOWN"}
+        for: 2m
+        annotations:
+          summary: "A connection to {{ $labels.node }} fails."
+          description: *next
+
+      - alert: RaftfsDiskFull
+        expr: job_code_node_severity:raftfs_fault:max{code="DISK_FULL"}
+        annotations:
+          summary: "The disk of {{ $labels.node }} is full."
+          description: *next
+
+      - alert: RaftfsDiskSlow
+        expr: job_code_node_severity:raftfs_fault:max{code="DISK_SLOW"}
+        for: 5m
+        annotations:
+          summary: "The disk of {{ $labels.node }} syncs slowly."
+          description: *next
+
+      - alert: RaftfsDiskDamaged
+        expr: job_code_node_severity:raftfs_fault:max{code=~"DISK_ERRORS|LOG_DAMAGED"}
+        annotations:
+          summary: "The disk of {{ $labels.node }} has lost or damaged data."
+          description: *next
+
+      - alert: RaftfsNodeBehind
+        expr: job_code_node_severity:raftfs_fault:max{code=~"NODE_BEHIND|COPIES_MISSING"}
+        for: 15m
+        annotations:
+          summary: "{{ $labels.node }} lacks changes or file data."
+          description: *next
+
+      - alert: RaftfsClockWrong
+        expr: job_code_node_severity:raftfs_fault:max{code=~"CLOCK_HOLDOVER|CLOCK_UNSYNCED|FILE_TIME_WRONG"}
+        for: 10m
+        annotations:
+          summary: "The cluster clock is not synchronized, or file times are wrong."
+          description: *next
+
+      - alert: RaftfsNotScraped
+        expr: up{job=~"raftfs.*"} == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} gives no metrics."
+
+      # No node is left to report a fault.
+      - alert: RaftfsClusterNotScraped
+        expr: max by (job) (up{job=~"raftfs.*"}) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No node of {{ $labels.job }} gives metrics."
+
+      - alert: RaftfsDiskFillsUp
+        expr: predict_linear(raftfs_storage_free_bytes[3h], 12 * 3600) < 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "At this rate the disk of {{ $labels.node }} is full within 12 hours."

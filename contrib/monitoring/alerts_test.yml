@@ -1,0 +1,95 @@
+# promtool test rules alerts_test.yml
+rule_files:
+  - alerts.yml
+
+tests:
+  - name: two reports of a fault are one alert, from its delay to its end
+    interval: 1m
+    input_series:
+      - series: raftfs_fault{job="raftfs",instance="a",code="NODE_DOWN",node="n3",severity="warning"}
+        values: 1 1 1 stale
+      - series: raftfs_fault{job="raftfs",instance="b",code="NODE_DOWN",node="n3",severity="warning"}
+        values: 1 1 1 stale
+    alert_rule_test:
+      - {alertname: RaftfsNodeDown, eval_time: 1m, exp_alerts: []}
+      - alertname: RaftfsNodeDown
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job: raftfs, code: NODE_DOWN, node: n3, severity: warning}
+            exp_annotations:
+              summary: n3 is down or does not answer.
+              description: Run "raftfs status" for the effect of NODE_DOWN and the next step.
+      - {alertname: RaftfsNodeDown, eval_time: 3m, exp_alerts: []}
+
+  - name: a muted fault and an election raise no alert
+    interval: 1m
+    input_series:
+      - {series: 'raftfs_fault{code="DISK_FULL"}', values: 0 0 0}
+      - {series: 'raftfs_fault{code="NO_QUORUM"}', values: _ 1 stale}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[5m])', eval_time: 3m, exp_samples: []}
+
+  - name: each rule fires for a lasting fault
+    interval: 1m
+    input_series:
+      - {series: 'raftfs_fault{code="NO_QUORUM"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="CLUSTER_UNKNOWN"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="NODE_DOWN"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="NOT_MEMBER"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="DAEMON_HELD"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="DAEMON_DOWN"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="DAEMON_RESTARTED"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="LINK_DOWN"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="DISK_FULL"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="DISK_SLOW"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="DISK_ERRORS"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="NODE_BEHIND"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="CLOCK_HOLDOVER"}', values: 1+0x15}
+    promql_expr_test:
+      - expr: count by (alertname, code) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="RaftfsNoQuorum",code="NO_QUORUM"}', value: 1}
+          - {labels: '{alertname="RaftfsNodeIsolated",code="CLUSTER_UNKNOWN"}', value: 1}
+          - {labels: '{alertname="RaftfsNodeDown",code="NODE_DOWN"}', value: 1}
+          - {labels: '{alertname="RaftfsNodeNotVoting",code="NOT_MEMBER"}', value: 1}
+          - {labels: '{alertname="RaftfsDaemonHeld",code="DAEMON_HELD"}', value: 1}
+          - {labels: '{alertname="RaftfsDaemonDown",code="DAEMON_DOWN"}', value: 1}
+          - {labels: '{alertname="RaftfsDaemonRestarted",code="DAEMON_RESTARTED"}', value: 1}
+          - {labels: '{alertname="RaftfsLinkDown",code="LINK_DOWN"}', value: 1}
+          - {labels: '{alertname="RaftfsDiskFull",code="DISK_FULL"}', value: 1}
+          - {labels: '{alertname="RaftfsDiskSlow",code="DISK_SLOW"}', value: 1}
+          - {labels: '{alertname="RaftfsDiskDamaged",code="DISK_ERRORS"}', value: 1}
+          - {labels: '{alertname="RaftfsNodeBehind",code="NODE_BEHIND"}', value: 1}
+          - {labels: '{alertname="RaftfsClockWrong",code="CLOCK_HOLDOVER"}', value: 1}
+
+  - name: one silent node is a warning, a silent cluster is critical
+    interval: 1m
+    input_series:
+      - {series: 'up{job="raftfs",instance="a"}', values: 0 0 0 0 0}
+      - {series: 'up{job="raftfs",instance="b"}', values: 1 1 1 0 0}
+      - {series: 'up{job="other",instance="c"}', values: 0 0 0 0 0}
+    alert_rule_test:
+      - alertname: RaftfsNotScraped
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job: raftfs, instance: a, severity: warning}
+            exp_annotations: {summary: a gives no metrics.}
+      - {alertname: RaftfsClusterNotScraped, eval_time: 2m, exp_alerts: []}
+      - alertname: RaftfsClusterNotScraped
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {job: raftfs, severity: critical}
+            exp_annotations: {summary: No node of raftfs gives metrics.}
+
+  - name: only a disk that fills fast raises an alert
+    interval: 1m
+    input_series:
+      - {series: 'raftfs_storage_free_bytes{node="n1"}', values: 5000-10x70}
+      - {series: 'raftfs_storage_free_bytes{node="n2"}', values: 5000-1x70}
+    alert_rule_test:
+      - alertname: RaftfsDiskFillsUp
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {node: n1, severity: warning}
+            exp_annotations: {summary: At this rate the disk of n1 is full within 12 hours.}
