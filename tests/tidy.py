@@ -6,10 +6,12 @@
 Checked: who may include whom (the table in ARCHITECTURE.md is the rule), no
 include cycles between folders or between the modules of a folder, every file
 says in its first lines what it is for, headers carry contracts, quantities carry
-their unit, links, files and tests that the documentation names exist.  Prints
-file:line: reason; exit 1 if any.
+their unit, links, files and tests that the documentation names exist, fault codes
+are documented and tested.  Prints file:line: reason; exit 1 if any.
 """
+import fnmatch
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -255,6 +257,29 @@ def check_documentation(files):
                         finding(path, number, f"there is no {name}")
 
 
+FAULTS = "client/cli/faults.c"
+
+
+def check_fault_codes(files):
+    """Each code is documented and injected; the shell completes it for mute."""
+    def text_of(pattern):
+        return "".join(pathlib.Path(path).read_text(encoding="utf-8")
+                       for path in fnmatch.filter(files, pattern))
+
+    manual = re.findall(r"^\.It Dv (\w+)$", text_of("man/raftfs.7"), re.M)
+    injected = re.findall(r"^\s*expect_fault (\w+)",
+                          text_of("tests/system/*_test.sh"), re.M)
+    completed = re.findall(r"\w+", text_of("contrib/completion/raftfs.bash"))
+    for code, severity in re.findall(r"\bKIND\(([A-Z_]+),\s+(\w+)",
+                                     text_of(FAULTS)):
+        if code not in manual:
+            finding(FAULTS, 1, f"{code} is not in raftfs(7)")
+        if code not in injected:
+            finding(FAULTS, 1, f"{code} is injected by no system test")
+        if code not in completed and severity != "CRITICAL":
+            finding(FAULTS, 1, f"{code} is not in the bash completion")
+
+
 def main():
     files = tracked()
     check_cycles(check_includes(files, permissions()))
@@ -264,6 +289,7 @@ def main():
     check_statuses(files)
     check_units(files)
     check_documentation(files)
+    check_fault_codes(files)
     for text in findings:
         print(text)
     return 1 if findings else 0

@@ -83,5 +83,17 @@ class Documentation(unittest.TestCase):
              ("docs/A.md", "there is no b_test")])
 
 
+class FaultCodes(unittest.TestCase):
+    def test_a_code_needs_its_entry_and_its_injection(self):
+        found = tidy({
+            "client/cli/faults.c": "KIND(X_A, CRITICAL,\nKIND(X_B, NOTICE,\n",
+            "man/raftfs.7": ".It Dv X_A\n",
+            "tests/system/a_test.sh": "expect_fault X_A\n# expect_fault X_B\n",
+        })
+        self.assertEqual([why for _, why in found if why.startswith("X_")], [
+            "X_B is not in raftfs(7)", "X_B is injected by no system test",
+            "X_B is not in the bash completion"])
+
+
 if __name__ == "__main__":
     unittest.main()

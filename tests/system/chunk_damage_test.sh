@@ -3,6 +3,8 @@
 # node's copies are whole again afterwards.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/system/faults.sh
+. tests/system/faults.sh
 
 world 3
 start 1 2 3
@@ -53,6 +55,7 @@ ok "readers get every byte right" $?
 found=$(bad)
 [ "${found:-0}" -ge 9 ]
 ok "the node noticed: ${found:-0} bad chunks" $?
+expect_fault DISK_ERRORS "n$victim"
 read_all && [ "$(bad)" = "$found" ]
 ok "they were repaired: reading again finds no more" $?
 

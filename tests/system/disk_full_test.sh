@@ -3,6 +3,8 @@
 # recovers by itself when there is room again.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/system/faults.sh
+. tests/system/faults.sh
 
 extra_conf='raft {
 	segment = 8MiB
@@ -20,7 +22,20 @@ ok "a leader is elected" $?
 rfs 1 put "$SELF" /file
 ok "a file goes in" $?
 
-head -c 100000000 /dev/zero >"$W/n3/data/ballast" 2>/dev/null
+# Below the reserve it still applies entries, but takes no file data.
+wait_until 20 rfs 3 cat /file && wait_until 20 test -e "$W/n3/data/raftd/wal/spare"
+fallocate -l $(($(df --output=avail -B1 "$W/n3/data" | tail -n 1) - 6000000)) "$W/n3/data/ballast"
+expect_fault DISK_FULL n3
+wait_until 10 all_say 'reads on this node may wait'
+ok "with its effect on reads" $?
+wait_until 10 grep -q 'storaged.*disk full' "$W/n3/log"
+put_large() { head -c 1500000 /dev/urandom | rfs 1 put - "$1"; }
+wait_until 20 put_large /large1 && wait_until 20 put_large /large2
+expect_fault COPIES_MISSING n3
+wait_until 10 all_say 'n3: lacks its copy of 2 files'
+ok "files are counted, not chunks" $?
+
+head -c 100000000 /dev/zero >>"$W/n3/data/ballast" 2>/dev/null
 [ "$(df --output=avail -B1 "$W/n3/data" | tail -n 1)" -lt 8388608 ]
 ok "n3's disk is full" $?
 mkdir -p "$W/src"
@@ -33,6 +48,10 @@ ok "and gives them back" $?
 says() { status_of 3 | grep -qE '"disk_full": *true'; }
 wait_until 10 says
 ok "n3's status says that its disk is full" $?
+quiet() { ! grep 'not kept' "$W/n3/log"; }
+keeps_for 4 quiet
+ok "it does not fetch and drop the same data again and again" $?
+echo "# n3 has logged $(wc -l <"$W/n3/log") lines in $SECONDS s"
 
 rm -f "$W/n3/data/ballast"
 gone() { status_of 3 | grep -qE '"disk_full": *true' && return 1; return 0; }
@@ -46,3 +65,5 @@ has_all() {
 }
 wait_until 40 has_all
 ok "and has every byte" $?
+wait_until 40 all_say ^healthy
+ok "no node misses a copy any more" $?

@@ -3,6 +3,8 @@
 # times come back to the present, and the stamps of the log keep rising.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/system/faults.sh
+. tests/system/faults.sh
 
 needs_fuse
 YEAR_NS=$((365 * 86400 * 10 ** 9))
@@ -42,6 +44,7 @@ ok "a cold start of two nodes does not add that step again" $?
 
 stop 1 2
 start_wrong $((10 * YEAR_NS))
+expect_fault FILE_TIME_WRONG ''
 wait_until 10 says "file times are .* ahead"
 ok "status reports file times in the future" $?
 for n in 1 2 3; do number "$n" wall_ns >/dev/null; done

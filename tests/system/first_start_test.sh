@@ -3,6 +3,8 @@
 # of their configuration, begin without it, and add it later.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/system/faults.sh
+. tests/system/faults.sh
 
 says() { # N text: in its status
 	timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" status | grep -q "$2"
@@ -21,6 +23,7 @@ start 1 2
 wait_until 60 serving && rfs 1 put "$SELF" /file
 ok "left out of the configuration, it is not waited for" $?
 start 3
+expect_fault NOT_MEMBER n3 3
 timeout 60 "$B/raftfs" -c "$W/n1/raftfs.conf" members add n3 \
 	--config "$W/n3/raftfs.conf" >/dev/null
 ok "it is added later" $?

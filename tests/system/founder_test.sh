@@ -4,6 +4,8 @@
 # node says so, and names what helps.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/system/faults.sh
+. tests/system/faults.sh
 
 says() { # N text: in its status
 	timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" status | grep -q "$2"
@@ -19,6 +21,7 @@ world 3
 # The first start needs all founders: nobody could tell a new one from one that
 # lost its log.
 start 1 2
+expect_fault FOUNDER_MISSING ''
 wait_until 30 says 1 "waits for n3"
 ok "a founder says which one it waits for" $?
 ! leader_by 2 >/dev/null
@@ -35,6 +38,7 @@ ok "two nodes acknowledge a file without the first" $?
 stop 2 3
 unmount_disk 3
 start 1 3
+expect_fault LOG_MISSING n3
 wait_until 30 says 3 "n3 was a voter and has lost its log: mount its disk"
 ok "the node without its disk says so, and what to do" $?
 says 1 "n3 was a voter and has lost its log: mount its disk"
@@ -50,6 +54,7 @@ says 2 "degraded: 2 of 3 nodes" && says 1 "degraded: 2 of 3 nodes"
 ok "no node counts the one that is shut out" $?
 says 2 "n3 was a voter and has lost its log: mount its disk"
 ok "every node says why" $?
+expect_fault LOG_MISSING n3
 
 stop 3
 mount_disk 3

@@ -4,6 +4,8 @@
 # a node that is well without all this.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/system/faults.sh
+. tests/system/faults.sh
 
 if [ ! -x "$B/raftfs-grpc" ]; then
 	echo "off: $TEST: raftfs-grpc was not built"
@@ -229,6 +231,7 @@ configure 1
 reload 1
 wait_until 20 child_state 1 grpc held
 ok "what cannot listen is held in the end" $?
+expect_fault SERVICE_DOWN n1
 timeout 10 "$B/raftfs" -c "$W/n1/raftfs.conf" status >"$W/status"
 ok "the node is healthy all the same" $?
 grep -q 'grpc is held' "$W/status"

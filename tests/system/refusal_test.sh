@@ -3,6 +3,8 @@
 # says why; the others do not notice but for a log line.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/system/faults.sh
+. tests/system/faults.sh
 
 world 3
 # A cluster begins with all its founders; then n3 comes with a key nobody listed.
@@ -28,6 +30,7 @@ cp "$W/n3/raftfs.conf" "$W/n3/right.conf"
 printf 'time_sync {\n\tmax_rate_ppm = 50\n}\n' >>"$W/n3/raftfs.conf"
 : >"$W/n3/log"
 start 3
+expect_fault LINK_REFUSED 'n.'
 wait_until 10 grep -qi 'config' "$W/n3/log"
 ! timeout 5 "$B/raftfs" -s "$W/n3/run/files.sock" cat /file >/dev/null 2>&1
 ok "a node whose configuration differs where all must agree is refused" $?

@@ -4,6 +4,8 @@
 # is back at the latest when the disk is.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/system/faults.sh
+. tests/system/faults.sh
 
 world 3
 for n in 1 2 3; do
@@ -28,6 +30,8 @@ measured() { # N
 
 slow=$(($(await_leader 1) % 3 + 1))
 echo $SLOW_MS >"$W/n$slow/slow"
+rfs $((slow % 3 + 1)) mkdir /first
+expect_fault DISK_SLOW "n$slow"
 # Another one may lead by now: hand-overs go to a quick disk, which this is not.
 done_=$(pace $((slow % 3 + 1)) 4)
 [ "${done_:-0}" -ge 10 ]

@@ -4,6 +4,8 @@
 # help. The node never wins by having forgotten.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/system/faults.sh
+. tests/system/faults.sh
 
 world 3
 start 1 2 3
@@ -150,6 +152,7 @@ for n in 1 2 3; do
 done
 wal=$W/n$victim/data/raftd/wal
 start 1 2 3
+expect_fault LOG_DAMAGED "n$victim"
 all_lost() {
 	local n
 	for n in 1 2 3; do
