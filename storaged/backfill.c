@@ -104,6 +104,17 @@ static void named_done(void *ctx, enum rfs_err err, const uint8_t *data,
 		walk_again(b);
 }
 
+/* A full disk could not keep it: a walk finds it once there is room. */
+static void fetch_named(struct backfill *b, const struct command_piece *piece)
+{
+	if (b->s->disk_full) {
+		b->incomplete = b->again = true;
+		return;
+	}
+	fetch_chunk(b->s->fetch, piece->chunk, piece->sha256, piece->bytes,
+		    named_done, b);
+}
+
 static void look_at_named(struct backfill *b)
 {
 	int64_t now_ns = clock_raw_ns();
@@ -114,9 +125,7 @@ static void look_at_named(struct backfill *b)
 		if (named->due_raw_ns > now_ns)
 			return;
 		if (!is_here(b->s, named->piece.chunk))
-			fetch_chunk(b->s->fetch, named->piece.chunk,
-				    named->piece.sha256, named->piece.bytes,
-				    named_done, b);
+			fetch_named(b, &named->piece);
 		b->first = (b->first + 1) & (b->capacity - 1);
 		b->count--;
 	}

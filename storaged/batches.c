@@ -43,6 +43,7 @@ struct batches {
 	int64_t batch_raw_ns;	/* when the open batch began */
 	struct ev_idle more;	/* active: the loop's next turn goes on */
 	struct ev_timer stall;	/* active: the disk is full, wait */
+	bool stalled;		/* since the last commit that worked */
 	struct ev_timer commit; /* active: applied entries are not committed */
 	uint64_t kept_bytes;	/* in frames */
 	struct latency latency;
@@ -87,7 +88,10 @@ static void stall(struct batches *b, enum rfs_err err)
 	}
 	state_abort(b->s->state);
 	rewind_arrived(b);
-	log_warn("no free space to apply entries; trying again later");
+	if (!b->stalled)
+		log_warn("no free space to apply entries; reads here wait "
+			 "until there is room");
+	b->stalled = true;
 	ev_timer_again(b->s->loop, &b->stall);
 }
 
@@ -98,10 +102,12 @@ void batches_commit(struct batches *b)
 		return;
 	enum rfs_err err = state_commit(b->s->state);
 
-	if (err == RFS_ERR_OK)
-		drop_arrived(b, b->next);
-	else
+	if (err != RFS_ERR_OK) {
 		stall(b, err);
+		return;
+	}
+	b->stalled = false;
+	drop_arrived(b, b->next);
 }
 
 static void on_commit(struct ev_loop *loop, struct ev_timer *timer, int events)

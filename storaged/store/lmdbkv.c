@@ -41,6 +41,7 @@ struct lmdbkv {
 	struct totals totals;
 	bool summed; /* false: read-only, of a version without checksums */
 	bool damaged;
+	bool said_full; /* since the last commit that worked */
 	void (*busy)(void *ctx);
 	void *busy_ctx;
 	uint32_t write_lookups; /* since busy, or since the transaction began */
@@ -609,6 +610,9 @@ static enum rfs_err write_failed(struct lmdbkv *env, int code,
 	if (code == EIO && mdb_env_get_fd(env->env, &fd) == MDB_SUCCESS &&
 	    disk_free_bytes(fd) < FULL_BYTES)
 		code = ENOSPC;
+	if (code == ENOSPC && env->said_full)
+		return RFS_ERR_NOSPC;
+	env->said_full = code == ENOSPC;
 	return failed(code, doing);
 }
 
@@ -651,6 +655,7 @@ enum rfs_err lmdbkv_commit(struct lmdbkv *env, struct kv *kv)
 		writeback_forget(env->memory);
 		return write_failed(env, code, "commit");
 	}
+	env->said_full = false;
 	env->totals = t->totals;
 	return RFS_ERR_OK;
 }
