@@ -124,3 +124,12 @@ void address_notice_silence(int fd)
 		setsockopt(fd, options[i][0], options[i][1], &options[i][2],
 			   sizeof(int));
 }
+
+bool address_loses_packets(int fd)
+{
+	struct tcp_info info;
+	socklen_t bytes = sizeof(info);
+
+	return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &bytes) == 0 &&
+	       info.tcpi_retransmits >= 2;
+}

@@ -31,4 +31,8 @@ int address_listen(const char *text, uint16_t port);
  * being sent. */
 void address_notice_silence(int fd);
 
+/* TCP has sent the same data three times without an acknowledgement. The kernel
+ * of a peer whose process merely hangs does acknowledge. */
+bool address_loses_packets(int fd);
+
 #endif

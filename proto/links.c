@@ -373,8 +373,16 @@ struct link *links_find(const struct links *links, uint32_t node)
 	return NULL;
 }
 
+bool link_loses_packets(const struct link *link)
+{
+	return link->ready && link->out != NULL &&
+	       address_loses_packets(conn_fd(link->out));
+}
+
 static const char *why_not_ready(const struct link *link)
 {
+	if (link_loses_packets(link))
+		return "packets are lost";
 	if (link->refused[0] != '\0' || link->ready)
 		return link->refused;
 	switch (link->failed) {

@@ -116,6 +116,9 @@ void links_greet_again(struct links *links);
 struct link *links_at(const struct links *links, uint32_t i);
 struct link *links_find(const struct links *links, uint32_t node);
 
+/* It is ready, but its packets do not arrive. Its status then has a `why`. */
+bool link_loses_packets(const struct link *link);
+
 /* For the status; what *status points to is valid until the next event. */
 void link_status(const struct link *link, DistributedFs__LinkStatus *status);
 

@@ -15,6 +15,7 @@ struct gathering {
 	struct reports *reports;
 	uint64_t id; /* 0: free */
 	struct control_question *held;
+	const struct links *links;
 	ev_timer limit;
 	uint32_t count;
 	uint32_t awaited;
@@ -58,9 +59,21 @@ static void answer(struct gathering *gathering)
 
 static void on_limit(struct ev_loop *ev, ev_timer *timer, int revents)
 {
+	struct gathering *gathering = timer->data;
+
 	(void)ev;
 	(void)revents;
-	answer(timer->data);
+	/* A question that did not arrive says nothing about the peer. */
+	for (uint32_t i = 0; i < gathering->count; i++) {
+		DistributedFs__NodeReport *report = &gathering->peers[i].report;
+		const struct link *link =
+			links_find(gathering->links, report->node);
+
+		if (gathering->peers[i].awaited && link != NULL &&
+		    link_loses_packets(link))
+			report->err = RFS_ERR_CLOSED;
+	}
+	answer(gathering);
 }
 
 struct reports *reports_new(struct ev_loop *ev, reports_ask *ask)
@@ -136,6 +149,7 @@ enum rfs_err reports_gather(struct reports *reports, const struct links *links,
 		return RFS_ERR_NOMEM;
 	gathering->id = ++reports->last_id;
 	gathering->awaited = 0;
+	gathering->links = links;
 	for (uint32_t i = 0; (link = links_at(links, i)) != NULL; i++)
 		ask_peer(gathering, link, detailed);
 	/* The question is still being received: answer it from the loop. */

@@ -436,6 +436,11 @@ uint64_t ask_resident_bytes(const struct ask_node *node, int32_t pid)
 	return 0;
 }
 
+bool ask_link_works(const DistributedFs__LinkStatus *link)
+{
+	return link->out && link->why[0] == '\0';
+}
+
 bool ask_has_answered(const struct ask_node *node)
 {
 	return node->supervisor != NULL || node->timesync != NULL ||

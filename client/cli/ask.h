@@ -82,6 +82,8 @@ const DistributedFs__LinkStatus *ask_link(const struct ask_node *node,
 					  const char *daemon, const char *peer);
 /* Memory of a process, by a daemon that can see it. 0: not known. */
 uint64_t ask_resident_bytes(const struct ask_node *node, int32_t pid);
+/* In the direction away from the node that tells of it. */
+bool ask_link_works(const DistributedFs__LinkStatus *link);
 /* By any daemon of the node. */
 bool ask_has_answered(const struct ask_node *node);
 bool ask_disk_is_full(const struct ask_node *node);

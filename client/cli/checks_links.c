@@ -89,13 +89,17 @@ static void add_unreachable(struct findings *found, const struct ask_node *node,
 	const DistributedFs__LinkStatus *raft = ask_link(node, "raftd", peer);
 	const DistributedFs__LinkStatus *data =
 		ask_link(node, "storaged", peer);
+	const struct ask_node *other = ask_named(found->nodes, peer);
 	enum fault_code code = FAULT_NODE_DOWN;
 	struct judge_fault *fault;
 	char ports[128] = "";
 
-	if (reaches(node, peer))
+	/* While our own links have not timed out, those of others prove
+	 * nothing. */
+	if (other != NULL && (other->raft_err == RFS_ERR_TIMEDOUT ||
+			      other->storage_err == RFS_ERR_TIMEDOUT))
 		code = FAULT_NODE_SILENT;
-	else if (any_reaches(found->nodes, peer))
+	else if (!reaches(node, peer) && any_reaches(found->nodes, peer))
 		code = FAULT_LINK_DOWN;
 	fault = findings_add(found, code, peer);
 	if (raft != NULL && data != NULL)
@@ -159,6 +163,13 @@ static void add_port(struct findings *found, const struct ask_node *node,
 	    found->raftfs);
 }
 
+static bool report_was_lost(const struct ask_node *node, const char *daemon)
+{
+	return (strcmp(daemon, "raftd") == 0
+			? node->raft_err
+			: node->storage_err) == RFS_ERR_CLOSED;
+}
+
 static void check_link(struct findings *found, const struct ask_node *from,
 		       const struct ask_node *to, const char *daemon)
 {
@@ -167,7 +178,10 @@ static void check_link(struct findings *found, const struct ask_node *from,
 	const char *refused = refusal(from, ask_name(to));
 	bool only_asked = is_only_asked(found, from);
 
-	if (link == NULL || link->out || !ask_works(to, daemon))
+	if (link == NULL || !ask_works(to, daemon))
+		return;
+	if (ask_link_works(link) &&
+	    !(only_asked && report_was_lost(to, daemon)))
 		return;
 	/* A link that should have carried a report counts at once. Others get
 	 * the time to dial. */

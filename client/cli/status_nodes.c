@@ -94,7 +94,7 @@ static struct link_row link_row(const struct ask_nodes *nodes,
 		row.state = link->in ? "up" : "down";
 	link = ask_link(ask_named(nodes, from), daemon, to);
 	if (link != NULL) {
-		row.state = link->out ? "up" : "down";
+		row.state = ask_link_works(link) ? "up" : "down";
 		row.why = link->why;
 	}
 	return row;

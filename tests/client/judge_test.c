@@ -426,6 +426,11 @@ static void a_port_that_is_blocked_is_named(void **state)
 	assert_string_equal(verdict.faults[0].fault,
 			    "n1: no connection to storaged of n3 (10.0.0.3 "
 			    "port 7102)");
+	/* Dropped packets: the report fails before TCP gives up. */
+	link.out = true;
+	judge(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_int_equal(verdict.faults[0].code, FAULT_LINK_DOWN);
 }
 
 static void a_node_that_no_daemon_reaches_is_one_fault(void **state)

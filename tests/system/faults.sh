@@ -1,5 +1,5 @@
 # Fault codes of raftfs status, for scripts that have read lib.sh.
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # variables of lib.sh
 #
 # `make tidy` demands a line that begins with "expect_fault CODE" for each code.
 
