@@ -18,11 +18,15 @@ static void advise(const struct findings *found, struct judge_fault *fault,
 		SAY(fault->next, "%s raftfs-supervisor on %s", elsewhere, name);
 }
 
-static void advise_log(struct judge_fault *fault)
+static void advise_log(const struct findings *found, struct judge_fault *fault)
 {
-	SAY(fault->next,
-	    "read the log of %s; with systemd: journalctl -u raftfs",
-	    fault->node);
+	if (strncmp(found->target, "-d ", 3) == 0)
+		SAY(fault->next, "tail %s/%s/log", found->target + 3,
+		    fault->node);
+	else
+		SAY(fault->next,
+		    "read the log of %s; with systemd: journalctl -u raftfs",
+		    fault->node);
 }
 
 void checks_supervisor(struct findings *found, const struct ask_node *node)
@@ -82,7 +86,7 @@ static struct judge_fault *add(struct findings *found, enum fault_code code,
 	struct judge_fault *fault = findings_add(found, code, ask_name(node));
 
 	SAY(fault->part, "%s", child->name);
-	advise_log(fault);
+	advise_log(found, fault);
 	return fault;
 }
 
