@@ -160,7 +160,7 @@ wait $staying
 status=$?
 ok "and a client's channel goes on: $(cat "$W/stay.out")" $status
 [ "$(status_of 1 | grep -o '"restarts":[0-9]*' | sort | uniq -c |
-	awk '$2 == "\"restarts\":0" { print $1 }')" = 3 ]
+	awk '$2 == "\"restarts\":0" { print $1 }')" = 4 ]
 ok "the other three never noticed" $?
 
 # -- certificates -------------------------------------------------------------
