@@ -111,7 +111,7 @@ unpacks_consistent() { # backup
 describe() { # cluster
 	local mnt=$W/mnt.$1
 	mkdir -p "$mnt"
-	raftfs-mount "$W/$1" "$mnt" || return 1
+	raftfs-mount -o noatime "$W/$1" "$mnt" || return 1
 	(
 		cd "$mnt" || exit 1
 		find . ! -type d -printf '%P %y %m %U:%G %n %s %T@ %A@ %l\0' |
@@ -228,7 +228,7 @@ await a backup --since "$W/full.tar" "$W/inc1.tar" 2>"$W/err"
 ok "an incremental backup is taken while clients write" $?
 stop_writers
 m=$W/mnt.a
-raftfs-mount "$W/a" "$m"
+raftfs-mount -o noatime "$W/a" "$m"
 mv "$m/many" "$m/moved"
 rm "$m/moved/"1*
 mv "$m/zoo/large" "$m/zoo/larger"

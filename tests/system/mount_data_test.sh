@@ -53,7 +53,9 @@ python3 - "$W/m1/few" <<-'EOF'
 	os.utime(fd, (5, 5))
 	os.close(fd)
 EOF
-entries=$(rfs 1 log | sed -n '/create "few"/,$p' | grep -c 'by session')
+# Access times and renewals of sessions enter the log at any time.
+ino=$(stat -c %i "$W/m1/few")
+entries=$(rfs 1 log | grep -cE "create \"few\"|(write|setattr) $ino:")
 [ "$entries" = 3 ] && [ "$(stat -c '%a %s %Y' "$W/m2/few")" = "644 4 5" ]
 ok "create, write, chmod, utimens and close take three entries ($entries)" $?
 

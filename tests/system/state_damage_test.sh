@@ -61,6 +61,12 @@ everywhere "300 bits flipped in the stopped n$victim"
 [ "$(rebuilds)" -gt "$before" ]
 ok "it rebuilt its state at the start" $?
 
+# Applied entries reach the file later.
+has_all_names() {
+	[ "$(grep -aoE 'file-number-[0-9]+' "$state" | sort -u | wc -l)" -ge 300 ]
+}
+wait_until 10 has_all_names
+ok "the rebuilt state is in its file" $?
 before=$(rebuilds)
 flip 300
 everywhere "300 bits flipped in the running n$victim"
