@@ -8,7 +8,7 @@ BUILD_DEPS := gcc make pkg-config protobuf-c-compiler libprotobuf-c-dev \
 BPF_DEPS   := clang llvm libbpf-dev linux-libc-dev bpftool
 RUN_DEPS   := $(filter-out libcmocka-dev,$(BUILD_DEPS)) fuse3 procps
 CHECK_DEPS := logrotate systemd git clang clang-format clang-tidy mypy pyflakes3 cppcheck shellcheck mandoc python3 iproute2 \
-	nftables util-linux libc6-dev e2fsprogs xz-utils openssl acl libcap2-bin rsync \
+	nftables util-linux libc6-dev e2fsprogs xz-utils openssl acl attr libcap2-bin rsync \
 	python3-grpcio python3-protobuf protobuf-compiler strace curl chromium
 # besides, for `make package`
 PACKAGE_DEPS := debhelper dpkg-dev fakeroot lintian

@@ -41,7 +41,7 @@ start 1 3
 expect_fault LOG_MISSING n3
 wait_until 30 says 3 "n3 was a voter and has lost its log: mount its disk"
 ok "the node without its disk says so, and what to do" $?
-says 1 "n3 was a voter and has lost its log: mount its disk"
+wait_until 10 says 1 "n3 was a voter and has lost its log: mount its disk"
 ok "the node beside it says the same" $?
 ! leader_by 1 >/dev/null
 ok "the two elect nobody" $?
@@ -50,9 +50,10 @@ start 2
 wait_until 60 serving 1 2
 holds 1 /precious
 ok "the file is there once its other holder is" $?
-says 2 "degraded: 2 of 3 nodes" && says 1 "degraded: 2 of 3 nodes"
+wait_until 10 says 2 "degraded: 2 of 3 nodes" &&
+	wait_until 10 says 1 "degraded: 2 of 3 nodes"
 ok "no node counts the one that is shut out" $?
-says 2 "n3 was a voter and has lost its log: mount its disk"
+wait_until 10 says 2 "n3 was a voter and has lost its log: mount its disk"
 ok "every node says why" $?
 expect_fault LOG_MISSING n3
 
@@ -67,7 +68,8 @@ stop 1 2 3
 unmount_disk 2
 unmount_disk 3
 start 2 3
-wait_until 30 says 2 "waits for n1" && says 3 "mount its disk"
+wait_until 30 says 2 "waits for n1" &&
+	wait_until 10 says 3 "mount its disk"
 ok "two empty nodes begin no new cluster" $?
 start 1
 wait_until 30 says 2 "has lost its log" && wait_until 30 says 3 "has lost its log"

@@ -33,7 +33,8 @@ rm "$W/n$full/full"
 has() { rfs "$full" -t 5 cat "$1" | cmp - "$SELF"; }
 wait_until 40 has /while-full
 ok "with room again it has every file" $?
-[ "$(child_pid "$full" raftd)" = "$pid" ] && ! says
+has_room() { ! says; }
+wait_until 10 has_room && [ "$(child_pid "$full" raftd)" = "$pid" ]
 ok "without a restart" $?
 
 touch "$W/n$full/full"

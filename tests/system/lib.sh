@@ -214,7 +214,7 @@ stop() { # N...
 	done
 }
 
-has_ended() { # pid: all its threads
+process_ended() { # pid: all its threads
 	! grep -qsE '^State:\s+[^ZX[:space:]]' "/proc/$1/task/"*/status
 }
 
@@ -228,7 +228,7 @@ crash() { # N
 	kill -KILL $children "$pid" 2>/dev/null
 	wait "$pid" 2>/dev/null
 	for pid in $children; do
-		wait_until 5 has_ended "$pid"
+		wait_until 5 process_ended "$pid"
 	done
 	unset "supervisor_pid[$1]"
 }

@@ -27,7 +27,6 @@ count_results "$W/out"
 ! grep "cannot return its locks: invalid" "$W/mount2.log"
 ok "a mount forgets the lock table of a removed file" $?
 
-has_ended() { ! grep -qs '^State:.[^Z]' "/proc/$1/status"; }
 for signal in TERM KILL; do
 	# shellcheck disable=SC2016 # the pid of that shell
 	"$B/raftfs" -s "$W/n1/run/files.sock" lock /job -- \
@@ -35,7 +34,7 @@ for signal in TERM KILL; do
 	locker=$!
 	wait_until 30 test -s "$W/$signal"
 	{ kill -$signal $locker && wait $locker; } 2>/dev/null
-	wait_until 5 has_ended "$(cat "$W/$signal")" &&
+	wait_until 5 process_ended "$(cat "$W/$signal")" &&
 		{ [ $signal = KILL ] || rfs 2 lock -n /job true; }
 	ok "SIG$signal to raftfs lock ends its command" $?
 done

@@ -72,13 +72,15 @@ ok "and ends with its host, after session_timeout" $?
 kill -9 "$holder" 2>/dev/null
 
 # --- one instance of a command in the cluster
-rfs 1 lock /jobs sh -c 'echo first; sleep 3' >"$W/first" &
+rfs 1 lock /jobs sh -c "echo first; until [ -e '$W/tried' ]; do sleep 0.1; done
+	sleep 0.5; echo last" >"$W/first" &
 job=$!
 wait_until 30 grep -q first "$W/first"
 rfs 2 lock -n /jobs true 2>"$W/errors"
 [ $? -eq 1 ] && grep -q "/jobs" "$W/errors"
 ok "raftfs lock -n does not start a second instance" $?
-rfs 2 lock /jobs test -s "$W/first" && wait "$job"
+touch "$W/tried"
+rfs 2 lock /jobs -- grep -q last "$W/first" && wait "$job"
 ok "raftfs lock waits for the first" $?
 
 # --- the cluster is gone

@@ -38,7 +38,7 @@ grep -q "committed .*log entry" "$W/report" &&
 	grep -q "acknowledged after the last entry" "$W/report" &&
 	grep -q "Given up: n2, n3" "$W/report"
 ok "what may be missing, and whom it gives up" $?
-says 1 "no quorum"
+wait_until 10 says 1 "no quorum"
 ok "without a confirmation nothing changes" $?
 ! members 1 rescue --give-up n2 >/dev/null 2>&1
 ok "the confirmation names all others" $?
@@ -74,5 +74,6 @@ wait_until 60 serving 2 3
 ok "with the other one it is the old cluster, as it was" $?
 stop 1
 wait_until 60 serving 4 5
-holds 4 /after "$SELF" && says 4 "degraded: 2 of 3 nodes"
+holds 4 /after "$SELF" &&
+	wait_until 10 says 4 "degraded: 2 of 3 nodes"
 ok "the new cluster needs none of them" $?
