@@ -52,9 +52,19 @@ class Tab:
         return [event["params"] for event in self.events if event["method"] == method]
 
     def open(self, url):
-        loader = self.call("Page.navigate", url=url)["loaderId"]
-        while all(event["frame"]["loaderId"] != loader for event in self.seen("Page.frameNavigated")):
+        """Chromium cancels requests when an interface changes, as it does in a new namespace."""
+        for _ in range(10):
+            self.events.clear()
+            self.load(url)
+            if not self.seen("Network.loadingFailed"):
+                return
+        raise RuntimeError(f"{url}: {self.seen('Network.loadingFailed')}")
+
+    def load(self, url):
+        self.call("Page.navigate", url=url)
+        while all(event["frame"]["url"] == "about:blank" for event in self.seen("Page.frameNavigated")):
             self.events.append(self.receive())
+        self.becomes("document.readyState == 'complete'")
 
     def value(self, expression):
         """None if the expression throws."""

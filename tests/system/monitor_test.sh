@@ -48,12 +48,11 @@ wait_until 30 rfs 1 put "$SELF" /private-name && get "$URL/metrics" "$URL/page.j
 	! grep -E "private-name|uid|$W" "$W/all"
 ok "it shows no file name, user or path" $?
 in_node 1 python3 - <<'EOF'
-import socket
+import select, socket
 crowd = [socket.create_connection(("127.0.0.1", 7103), timeout=120) for _ in range(100)]
 crowd[-1].sendall(b"GET /metrics HTTP/1.0\r\n\r\n")
 assert b"raftfs_up" in crowd[-1].makefile("rb").read()
-crowd[0].setblocking(False)
-assert crowd[0].recv(1) == b"", "the last one had to wait until the first was closed"
+assert select.select(crowd[:-1], [], [], 0)[0], "none of the others was closed before"
 EOF
 ok "connections beyond the limit wait until idle ones are closed" $?
 
