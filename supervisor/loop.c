@@ -170,6 +170,7 @@ static void stop_next(struct supervisor *supervisor)
 	enum supervise_state states[ORDER_CHILDREN];
 	enum order_child which;
 
+	step(&supervisor->children[ORDER_MONITOR], SUPERVISE_EV_STOP);
 	get_states(supervisor, states);
 	which = order_stop_next(states);
 	if (which == ORDER_CHILDREN)

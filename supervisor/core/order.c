@@ -41,10 +41,13 @@ enum order_child
 order_stop_next(const enum supervise_state states[ORDER_CHILDREN])
 {
 	for (int i = ORDER_CHILDREN - 1; i >= 0; i--) {
+		if (i == ORDER_MONITOR && states[i] == SUPERVISE_STOPPING)
+			continue;
 		if (states[i] != SUPERVISE_DOWN)
 			return (enum order_child)i;
 	}
-	return ORDER_CHILDREN;
+	return states[ORDER_MONITOR] == SUPERVISE_DOWN ? ORDER_CHILDREN
+						       : ORDER_MONITOR;
 }
 
 enum order_health

@@ -44,7 +44,8 @@ enum order_role order_role(enum order_child child, enum order_thing thing);
 bool order_renews(enum order_child child, enum order_thing thing);
 
 /* The child to stop now: the last in the order of starting that is not down,
- * and only that one; ORDER_CHILDREN when all are down. */
+ * and only that one; ORDER_CHILDREN when all are down. No other child waits for
+ * the monitor to end. */
 enum order_child
 order_stop_next(const enum supervise_state states[ORDER_CHILDREN]);
 

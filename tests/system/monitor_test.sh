@@ -8,7 +8,8 @@ get() { in_node 1 curl -s --noproxy '*' -m 120 "$@"; }
 answers() { [ "$(get -o /dev/null -w '%{http_code}' "${@:2}")" = "$1" ]; } # status, curl's arguments
 is_up() { get "$URL/metrics" | grep -qx "raftfs_up{node=\"n1\",daemon=\"$1\"} $2"; }
 configure() { # options of the section metrics
-	extra_conf="supervisor { watchdog = 0s restarts = 1 } metrics { interval = 1s $1 }"
+	extra_conf="supervisor { watchdog = 0s restarts = 1 stop_timeout = 300s }
+		metrics { interval = 1s $1 }"
 	node_conf 1 >"$W/n1/new.conf" && mv "$W/n1/new.conf" "$W/n1/raftfs.conf"
 }
 reload() { configure "$1" && kill -HUP "${supervisor_pid[1]}"; }
@@ -78,8 +79,13 @@ reload 'enabled = false'
 wait_until 10 grep 'monitor stopped: exit 0' "$W/n1/log" && ! grep 'monitor died' "$W/n1/log"
 ok "a reload stops it, and it never died" $?
 
+# --- the node without its monitor
+reload ''
+wait_until 10 is_up timesyncd 1 && pause 1 monitor && kill -TERM "${supervisor_pid[1]}" &&
+	wait_until 20 grep 'timesyncd stopped' "$W/n1/log"
+ok "the daemons stop while the monitor hangs" $?
+resume 1
 stop 1
-configure ''
 start 1
 wait_until 30 hold monitor && wait_until 30 rfs 1 status
 ok "a node whose monitor is held is healthy" $?
