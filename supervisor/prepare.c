@@ -70,8 +70,8 @@ static bool owns_data(const struct config *config, const char *user, uid_t uid)
 	snprintf(path, sizeof(path), "%s/raftd", config->data_dir);
 	if (stat(path, &st) != 0 || st.st_uid == uid)
 		return true;
-	log_error("the data belongs to another user; run: chown -R %s: %s",
-		  user, config->data_dir);
+	log_error("the data belongs to another user; run: chown -R %s: %s %s",
+		  user, config->data_dir, config->run_dir);
 	return false;
 }
 

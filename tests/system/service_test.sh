@@ -11,7 +11,7 @@ mount -t tmpfs -o mode=755 run /run
 extra_conf='time_sync { serve_ntp = 123 }'
 world 1
 mkdir -m 755 /run/sbin /run/disk
-install "$B"/raftfs-{supervisor,timesyncd,raftd,storaged,bpf} /run/sbin
+install "$B"/raftfs-{supervisor,timesyncd,raftd,storaged,bpf,monitor} /run/sbin
 mount --bind "$W/n1" /run/disk
 conf=/run/disk/raftfs.conf
 sed -i "s|$W/n1|/run/disk|" $conf
@@ -43,9 +43,9 @@ if grep -m 1 'probe.* off' "$W/n1/log"; then
 	rmdir "$cgroup"
 	exit
 fi
-run ExecStartPre 2>&1 | grep -q 'run: chown -R nobody: /run/disk/data'
+run ExecStartPre 2>&1 | grep -q 'run: chown -R nobody: /run/disk/data /run/disk/run'
 ok "data of another user is refused, with the remedy" $?
-chown -R nobody: /run/disk/data
+chown -R nobody: /run/disk/data /run/disk/run
 chown root: /run/disk/data/supervisor.lock
 run ExecStartPre
 ok "a node whose supervisor ran as root is prepared" $?
@@ -59,15 +59,24 @@ has_capabilities() { # daemon mask
 }
 serves_ntp() { in_node 1 ss -Hlun 'sport = 123' | grep -q .; }
 has_capabilities raftd 0 && has_capabilities storaged 0 &&
-	has_capabilities timesyncd 400 && wait_until 10 serves_ntp
+	wait_until 10 has_capabilities monitor 0 &&
+	wait_until 10 serves_ntp && has_capabilities timesyncd 400
 ok "only timesyncd has a capability, and serves port 123 with it" $?
 grep -qx "$(child_pid 1 raftd)" "$cgroup/raftfs/n1/raftd/cgroup.procs"
 ok "daemons enter their cgroups without clone3" $?
 wait_until 20 grep -q bpf-map "/proc/$(child_pid 1 timesyncd)/maps" &&
 	wait_until 10 rfs 1 probes && ! grep 'probe.* off' "$W/n1/log"
 ok "the probes are loaded, and timesyncd reads them" $?
-run ExecReload
-ok "a reload succeeds" $?
+has_metrics() {
+	in_node 1 python3 -c 'import http.client
+server = http.client.HTTPConnection("127.0.0.1", 7190)
+server.request("GET", "/metrics")
+print(server.getresponse().read().decode())' >"$W/metrics" &&
+		grep -q '^raftfs_.*resident.*{.*raftd' "$W/metrics"
+}
+echo 'metrics { port = 7190 }' >>$conf
+run ExecReload && wait_until 20 has_metrics
+ok "a reload succeeds, and the monitor serves the daemons' metrics" $?
 ! grep -E 'not permitted|Permission denied|Read-only|not supported by' "$W/n1/log" |
 	grep -v priority # LimitNICE and LimitRTPRIO are not imitated
 ok "nothing else was refused" $?
