@@ -103,7 +103,8 @@ bool prepare_for(struct config *config, const char *user)
 	uid = entry->pw_uid;
 	if (configured[0] != '\0' && strcmp(configured, user) != 0) {
 		log_error("%s: supervisor.user is %s, but the service runs as "
-			  "%s; set User=%s with \"systemctl edit raftfs\"",
+			  "%s; run \"systemctl daemon-reload\", or set "
+			  "User=%s with \"systemctl edit raftfs\"",
 			  config->path, configured, user, configured);
 		return false;
 	}

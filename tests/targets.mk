@@ -94,7 +94,7 @@ lint-py:
 		$(wildcard contrib/*/*.py tests/*.py tests/*/*.py)
 
 lint-sh:
-	@shellcheck -x .ci/run contrib/mount.raftfs \
+	@shellcheck -x .ci/run contrib/mount.raftfs contrib/systemd/raftfs-generator \
 		$(wildcard tests/*.sh tests/*/*.sh contrib/*.sh contrib/*/*.sh)
 
 lint-man:
@@ -228,6 +228,9 @@ install-doc:
 			>$(D_DOC)/init/$$(echo $$kind | tr / -) || exit 1; \
 	done
 	$(in_place) contrib/systemd/raftfs.service >$(D_SYSTEMD)/raftfs.service
+	$(INSTALL) -d $(D_SYSTEMD)-generators
+	$(in_place) contrib/systemd/raftfs-generator >$(D_SYSTEMD)-generators/raftfs-generator
+	chmod 755 $(D_SYSTEMD)-generators/raftfs-generator
 	$(INSTALL) -m 644 contrib/completion/raftfs.bash $(D_COMPLETE)/raftfs
 
 # A tarball of what git knows, and Debian packages built from it.

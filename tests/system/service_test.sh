@@ -26,6 +26,19 @@ tail -n 1 "$W/score"
 systemd-analyze verify --man=no "$unit" >"$W/verify" 2>&1 && ! grep raftfs.service "$W/verify"
 ok "systemd knows every setting" $?
 
+generate() { # configuration
+	sed "s|@PREFIX@/bin|$B|" contrib/systemd/raftfs-generator | RAFTFS_CONF=$1 sh -s "$W/generated"
+}
+generated() { grep -qxF "$1" "$W/generated/raftfs.service.d/10-config.conf"; } # line
+generate "$SELF" && [ ! -e "$W/generated" ]
+ok "a bad configuration leaves the unit as it is" $?
+generate $conf && generated User=root &&
+	generated 'ReadWritePaths="-/run/disk/data" "-/run/disk/run"'
+ok "a node without supervisor.user runs as root, with its own directories" $?
+sed 's|/run/disk/data|/tank/5% more|; $a supervisor { user = nobody }' $conf >"$W/other.conf"
+generate "$W/other.conf" && generated User=nobody && generated 'RequiresMountsFor="/tank/5%% more"'
+ok "the unit follows another user, and waits for another disk" $?
+
 cgroup=$(findmnt -rnf -t cgroup2 -o TARGET)/$NS
 if [ "$cgroup" = "/$NS" ] || ! mount -t bpf -o mode=700 bpf /sys/fs/bpf || ! mkdir "$cgroup"; then
 	echo "off here: no cgroup2 or no BPF file system"
