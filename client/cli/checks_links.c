@@ -92,7 +92,7 @@ static void add_unreachable(struct findings *found, const struct ask_node *node,
 	const struct ask_node *other = ask_named(found->nodes, peer);
 	enum fault_code code = FAULT_NODE_DOWN;
 	struct judge_fault *fault;
-	char ports[128] = "";
+	char ports[256] = "";
 
 	/* While our own links have not timed out, those of others prove
 	 * nothing. */
@@ -103,8 +103,9 @@ static void add_unreachable(struct findings *found, const struct ask_node *node,
 		code = FAULT_LINK_DOWN;
 	fault = findings_add(found, code, peer);
 	if (raft != NULL && data != NULL)
-		SAY(ports, " (%s ports %u and %u)", raft->address, raft->port,
-		    data->port);
+		SAY(ports, " (%s ports %u and %u)%s%s", raft->address,
+		    raft->port, data->port, raft->why[0] != '\0' ? ": " : "",
+		    raft->why);
 	if (code == FAULT_NODE_SILENT)
 		SAY(fault->fault,
 		    "%s: connected but does not answer; it may be paused",
@@ -119,6 +120,8 @@ static void add_unreachable(struct findings *found, const struct ask_node *node,
 		    peer);
 	else
 		SAY(fault->next, "on %s: raftfs status", peer);
+	if (found->leader == NULL)
+		fault->effect = "it does not count for a majority here";
 }
 
 void checks_peers(struct findings *found, const struct ask_node *node)

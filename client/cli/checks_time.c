@@ -7,9 +7,31 @@
 #include "common/filetime.h"
 #include "common/units.h"
 
+/* A fault that was found before, and can take a source from the clocks. */
+static const struct judge_fault *find_cause(const struct judge_verdict *verdict)
+{
+	for (size_t i = 0; i < verdict->fault_count; i++) {
+		switch (verdict->faults[i].code) {
+		case FAULT_NODE_DOWN:
+		case FAULT_NODE_SILENT:
+		case FAULT_DAEMON_DOWN:
+		case FAULT_DAEMON_HELD:
+		case FAULT_DAEMON_SILENT:
+		case FAULT_LOG_MISSING:
+		case FAULT_TIME_LINK_DOWN:
+			return &verdict->faults[i];
+		default:
+			break;
+		}
+	}
+	return NULL;
+}
+
 void checks_clock(struct findings *found, const struct ask_node *node)
 {
 	const DistributedFs__TimesyncStatus *clock = ask_clock(node);
+	const struct judge_fault *cause = find_cause(found->verdict);
+	char first[160] = "";
 	struct judge_fault *fault;
 
 	/* A node without a log has no leader whose time it could follow. */
@@ -23,10 +45,14 @@ void checks_clock(struct findings *found, const struct ask_node *node)
 			     ask_name(node));
 	SAY(fault->fault, "%s: clock %s%s%s", ask_name(node), clock->quality,
 	    clock->why[0] != '\0' ? ": " : "", clock->why);
+	if (cause != NULL)
+		SAY(first, "fix %s of %s first, which can cause this; then ",
+		    faults_kind(cause->code)->name, cause->node);
 	if (node->reported)
-		SAY(fault->next, "on %s: raftfs clock", ask_name(node));
+		SAY(fault->next, "%son %s: raftfs clock", first,
+		    ask_name(node));
 	else
-		SAY(fault->next, "%s clock", found->raftfs);
+		SAY(fault->next, "%s%s clock", first, found->raftfs);
 }
 
 void checks_file_time(struct findings *found, const struct ask_node *node)

@@ -25,7 +25,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(NODE_DOWN, WARNING, "the cluster survives one failure less"),
 	KIND(NODE_SILENT, WARNING, "the cluster survives one failure less"),
 	KIND(DAEMON_DOWN, WARNING, "this node serves nothing until it is back"),
-	KIND(DAEMON_HELD, WARNING, "this node serves nothing until it is back"),
+	KIND(DAEMON_HELD, WARNING,
+	     "it failed too often and is not restarted; "
+	     "its node serves no files"),
 	KIND(DAEMON_SILENT, WARNING,
 	     "it may be stopped or hanging; its watchdog will replace it"),
 	KIND(LINK_DOWN, WARNING,
@@ -50,7 +52,8 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "these files survive one failure less; this node reads them from "
 	     "the others"),
 	KIND(CLOCK_HOLDOVER, WARNING,
-	     "the clock's error bound grows; reads are still correct"),
+	     "the clock has too few sources, so its error bound grows; "
+	     "reads are still correct"),
 	KIND(CLOCK_UNSYNCED, WARNING, "reads there need a quorum round"),
 	KIND(FILE_TIME_WRONG, WARNING,
 	     "programs such as make misjudge the age of files; data and leases "

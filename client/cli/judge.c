@@ -133,7 +133,8 @@ static void look_for_leader(struct findings *found)
 		    "wait a second for the election, then: %s members",
 		    found->raftfs);
 	else
-		SAY(fault->next, "start nodes until %u run",
+		SAY(fault->next,
+		    "start nodes until %u run; if they do, check the network",
 		    found->size / 2 + 1);
 }
 
@@ -351,12 +352,11 @@ static bool judge_outsider(struct findings *found)
 
 /* --- all together --- */
 
-/* Causes come before their consequences, and notices last. */
+/* Causes come before their consequences, and other notices last. */
 static checks_of_node *const checks[] = {
-	checks_lost_log, checks_supervisor, checks_daemons,
-	checks_peers,	 checks_links,	    checks_disk,
-	checks_storage,	 checks_clock,	    checks_file_time,
-	checks_services, checks_time_links, checks_disk_errors,
+	checks_lost_log, checks_supervisor, checks_daemons,  checks_peers,
+	checks_links,	 checks_disk,	    checks_storage,  checks_time_links,
+	checks_clock,	 checks_file_time,  checks_services, checks_disk_errors,
 	checks_restarts,
 };
 

@@ -33,7 +33,7 @@ struct judge_verdict {
 	char line[JUDGE_TEXT_MAX]; /* the one line */
 	/* An upgrade is under way: which node runs which version. Else "". */
 	char versions[RELEASES_TEXT_MAX];
-	struct judge_fault faults[JUDGE_FAULTS_MAX]; /* worst first */
+	struct judge_fault faults[JUDGE_FAULTS_MAX]; /* causes first */
 	size_t fault_count;
 	size_t faults_dropped;
 };

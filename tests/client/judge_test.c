@@ -295,6 +295,21 @@ static void a_minority_is_no_quorum_whatever_it_says(void **state)
 	assert_non_null(strstr(verdict.faults[0].next, "until 2 run"));
 }
 
+static void a_clock_in_holdover_names_the_likely_cause(void **state)
+{
+	(void)state;
+	struct judge_verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.clocks[0].quality = (char *)"HOLDOVER";
+	judge(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.faults[1].code, FAULT_CLOCK_HOLDOVER);
+	assert_non_null(
+		strstr(verdict.faults[1].next, "NODE_DOWN of n3 first"));
+}
+
 static void an_election_is_no_quorum_for_now(void **state)
 {
 	(void)state;
@@ -689,6 +704,7 @@ int main(void)
 		cmocka_unit_test(a_silent_node_is_told_from_a_dead_one),
 		cmocka_unit_test(a_log_with_holes_is_told_with_what_helps),
 		cmocka_unit_test(a_minority_is_no_quorum_whatever_it_says),
+		cmocka_unit_test(a_clock_in_holdover_names_the_likely_cause),
 		cmocka_unit_test(an_election_is_no_quorum_for_now),
 		cmocka_unit_test(
 			a_held_child_a_bad_clock_and_a_full_disk_are_faults),
