@@ -14,3 +14,5 @@ $(filter $B/tests/monitor/%,$(TEST_BIN)): $B/monitor-shell.a
 picture: installable
 	@sh tests/deps.sh chromium iproute2 nftables pngquant
 	@B=$B bash tests/system/picture.sh
+# Link-time optimisation does not see the symbols that assembly defines.
+$B/client/monitor/assets.o: ALL_CFLAGS += -fno-lto
