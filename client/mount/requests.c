@@ -5,6 +5,7 @@
 #define FUSE_USE_VERSION 312
 #endif
 
+#include <errno.h>
 #include <fuse3/fuse_lowlevel.h>
 #include <linux/fuse.h>
 #include <string.h>
@@ -32,6 +33,10 @@ static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 	(void)userdata;
 	if (bytes > 0)
 		translate(buffer, (size_t)bytes);
+	/* The unmount came while the kernel copied a request. libfuse takes
+	 * only ENODEV for a normal end. */
+	if (bytes < 0 && errno == ECONNABORTED)
+		errno = ENODEV;
 	return bytes;
 }
 
