@@ -53,7 +53,7 @@ static void print_link(struct json *json, const struct ask_node *node,
 	json_text(json, "daemon", daemon);
 	json_text(json, "peer", peer);
 	json_uint(json, "port", link->port);
-	json_bool(json, "out", link->out);
+	json_bool(json, "out", ask_link_works(link));
 	json_bool(json, "in", link->in);
 	json_close(json, '}');
 }

@@ -19,6 +19,13 @@ WITH_MARKUP = """(async () => {
     return !document.querySelector("b") && document.body.innerText.includes("<b>") &&
         document.documentElement.scrollWidth <= 360;
 })()"""
+# Draws it with a notice before a warning, both of n1.
+NOTICE_FIRST = """(async () => {
+    const data = await (await fetch("page.json")).json();
+    data.faults = ["notice", "warning"].map((severity) => ({node: "n1", severity}));
+    (await import("./page.js")).show(data);
+    return document.querySelector("#nodes .card").classList.contains("warning");
+})()"""
 
 
 def ok(what, held):
@@ -48,6 +55,7 @@ def check_fault(tab):
     ok("a stopped node is a fault with code, effect and next step",
        tab.becomes(count("#faults article", "NODE_(DOWN|SILENT).*n3.*Effect.+Next.")))
     ok("its card says so", tab.becomes(count("#nodes .card", "^n3no answer")))
+    ok("a notice does not hide a warning on a card", tab.becomes(NOTICE_FIRST))
     ok("the history has it", tab.becomes(count("#history li", "NODE_(DOWN|SILENT).*n3.*continues")))
 
 

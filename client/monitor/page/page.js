@@ -115,7 +115,7 @@ function roleBadge({ asked, raft }) {
 
 function nodeCard(node, faults) {
   const { raft, storage, clock } = node;
-  const worst = faults.find((fault) => fault.node === node.name && !fault.muted);
+  const worst = faults.find((fault) => fault.node === node.name && toneOf(fault) !== "quiet");
   return html(`article.card.${worst ? toneOf(worst) : "quiet"}`,
     html("div.row", html(`h3.key.${node.series}`, node.name), roleBadge(node),
       html("small", commas([node.address, raft?.release]))),
