@@ -61,7 +61,6 @@ static bool drops_set_gid(fuse_req_t req, uint64_t ino, const char *name)
 	struct raftfs_attr attr;
 
 	return fuse_req_ctx(req)->uid != 0 && strcmp(name, ACL) == 0 &&
-	       holding_sync(&mount_of(req)->hold) == RFS_ERR_OK &&
 	       cache_getattr(&mount_of(req)->cache, ino, &attr) == RFS_ERR_OK &&
 	       (attr.mode & S_ISGID) && !is_in_group(req, attr.gid);
 }
@@ -78,12 +77,16 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 		return;
 	}
 	holding_enter(&mount->hold, ino);
-	if (drops_set_gid(req, ino, name))
+	/* drops_set_gid() must see a chmod that was made under the hold. */
+	enum rfs_err err = holding_sync(&mount->hold);
+
+	if (err == RFS_ERR_OK && drops_set_gid(req, ino, name))
 		how |= DISTRIBUTED_FS__XATTR_FLAG__XATTR_DROP_SGID;
 	/* Data that arrived later would remove the capability. */
 	if (strcmp(name, CAPABILITY) == 0)
 		(void)files_drain(&mount->files, mount->fs, ino, &wrote);
-	enum rfs_err err = raftfs_setxattr(mount->fs, mount_who(req), ino, name,
+	if (err == RFS_ERR_OK)
+		err = raftfs_setxattr(mount->fs, mount_who(req), ino, name,
 					   value, bytes, how);
 
 	holding_disown(&mount->hold, ino);
