@@ -50,6 +50,9 @@ umount "$W/m"
 "$B/raftfs-mount" "$conf" "$SELF" 2>"$W/errors"
 grep -q "not a directory" "$W/errors"
 ok "a file is no mount point" $?
+timeout 120 strace -f -o /dev/null -P /dev/fuse -e inject=read:error=ECONNABORTED \
+	"$B/raftfs-mount" -f "$conf" "$W/m"
+ok "an unmount during the read of a request is a normal end" $?
 
 stop 1
 "$B/raftfs-mount" "$conf" "$W/m" 2>"$W/errors"
