@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/os/log.h"
+#include "common/os/procinfo.h"
 
 #define WANTS_ANSWER 0x52465352 /* "RFSR", the value sent with SIGHUP */
 /* Ignored by default, so harmless if the asker's pid has a new owner. */
@@ -62,19 +63,10 @@ void hangup_answer(pid_t asker, bool accepted)
 /* SIGHUP would end most other programs. The kernel keeps 15 bytes of a name. */
 static bool is_supervisor(pid_t pid)
 {
-	char path[32];
 	char name[32];
-	FILE *file;
-	bool found;
 
-	snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);
-	file = fopen(path, "re");
-	if (file == NULL)
-		return false;
-	found = fgets(name, sizeof(name), file) != NULL &&
-		strcmp(name, "raftfs-supervis\n") == 0;
-	fclose(file);
-	return found;
+	procinfo_name(pid, name, sizeof(name));
+	return strcmp(name, "raftfs-supervis") == 0;
 }
 
 /* A supervisor that is not root may signal a root process only if that has the
