@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: (GPL-2.0-only OR BSD-2-Clause)
-/* What each daemon of one node costs, as the kernel sees it.
+/* The cost of each daemon of one node, as the kernel sees it.
  *
  * Hook    sched_switch and sched_wakeup; cgroup_skb on the node's cgroup.
  * Maps    sync_cost (pinned).

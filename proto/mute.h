@@ -1,7 +1,8 @@
 /* How mutes of faults are stored: as extended attributes of the root directory.
  *
- * So they are replicated and durable, and only root can change them. storaged
- * reports them from its own state (StorageStatus.mutes), also without a quorum.
+ * So they are replicated and durable, and ordinary users cannot change them.
+ * storaged reports them from its own state (StorageStatus.mutes), also without
+ * a quorum.
  *
  *	name	MUTE_PREFIX, the code, and for one node only: "." and its name
  *	value	the end in wall time, ns, 64 bits little-endian; 0: no end

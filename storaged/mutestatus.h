@@ -5,7 +5,7 @@
 #include "proto/control.pb-c.h"
 #include "storaged/core/kv.h"
 
-/* What *status points to is valid until the next call. Attributes of another
+/* The mutes in *status are valid until the next call. Attributes of another
  * form are ignored. */
 void mutestatus_fill(struct kv *kv, DistributedFs__StorageStatus *status);
 

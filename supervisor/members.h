@@ -16,8 +16,8 @@ void members_overlay(struct supervisor *supervisor, struct config *config);
  * follows from it, unless it is no news. */
 void members_changed(struct supervisor *supervisor, uint64_t index);
 
-/* A reload may not change whom a cluster starts with, once it was started.
- * Who joins may be told of others to ask. */
+/* A reload may not change the founders once the cluster has started. A joining
+ * node may get other nodes to contact. */
 bool members_may_reload(const struct supervisor *supervisor,
 			const struct config *fresh);
 

@@ -14,8 +14,8 @@ bool precheck(const struct config *config);
 /* A part of it: data_dir and run_dir can be written. */
 bool precheck_dirs(const struct config *config);
 
-/* No part of it, because a node works without gRPC: whether raftfs-grpc, if it
- * is on, accepts its certificates. */
+/* Whether raftfs-grpc, if it is on, accepts its certificates. Separate from
+ * precheck(), because a node works without gRPC. */
 bool precheck_grpc(const struct config *config);
 
 #endif

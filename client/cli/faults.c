@@ -18,7 +18,7 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(CLUSTER_UNKNOWN, CRITICAL,
 	     "this node serves nothing; the other nodes may work"),
 	KIND(NOT_MEMBER, CRITICAL, "it serves nothing; what it holds is kept"),
-	KIND(FOUNDER_MISSING, WARNING, "it does not vote until then"),
+	KIND(FOUNDER_MISSING, WARNING, "no node votes until all founders run"),
 	KIND(LOG_MISSING, WARNING,
 	     "it does not vote or serve; the cluster survives one failure "
 	     "less"),
@@ -45,7 +45,7 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(LOG_DAMAGED, WARNING,
 	     "it does not stand for election, and votes only for nodes that "
 	     "have them"),
-	KIND(STORAGE_DETACHED, WARNING, "this node serves nothing until then"),
+	KIND(STORAGE_DETACHED, WARNING, "this node serves no files"),
 	KIND(NODE_BEHIND, WARNING,
 	     "reads on this node wait until it has caught up"),
 	KIND(COPIES_MISSING, WARNING,

@@ -1,5 +1,5 @@
-/* What the checks of judge.c share: the answers of the daemons, what is known
- * of the quorum, and the faults found so far. Pure. */
+/* The state that the checks of judge.c share: the answers of the daemons, the
+ * quorum, and the faults found so far. Pure. */
 #ifndef RAFTFS_CLIENT_CLI_FINDINGS_H
 #define RAFTFS_CLIENT_CLI_FINDINGS_H
 

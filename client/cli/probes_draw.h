@@ -1,4 +1,4 @@
-/* What the probes of one node have counted, for people and for programs. */
+/* Prints the counts of one node's probes, as text or JSON. */
 #ifndef RAFTFS_CLIENT_CLI_PROBES_DRAW_H
 #define RAFTFS_CLIENT_CLI_PROBES_DRAW_H
 

@@ -9,7 +9,7 @@
 
 #define WARN_SEC ((time_t)EXPIRY_WARN_DAYS * 24 * 60 * 60)
 
-/* Where a certificate comes from. */
+/* The option and file of a certificate, for messages. */
 struct source {
 	const char *option;
 	const char *path;

@@ -1,4 +1,4 @@
-/* Where the monitor listens, and by which names clients may call it. No I/O. */
+/* The monitor's address, and the host names that it accepts. No I/O. */
 #ifndef RAFTFS_CLIENT_MONITOR_SITE_H
 #define RAFTFS_CLIENT_MONITOR_SITE_H
 

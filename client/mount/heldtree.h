@@ -54,7 +54,7 @@ void heldtree_send_away(struct heldtree *tree, uint64_t ino);
  * changes. A file with several names is not adopted: one may be outside. */
 void heldtree_adopt(struct heldtree *tree, const struct raftfs_attr *attr);
 bool heldtree_is_adopted(struct heldtree *tree, uint64_t ino);
-/* The cluster may change them otherwise. */
+/* End the adoption: the attributes may change outside the hold. */
 void heldtree_disown(struct heldtree *tree, uint64_t ino);
 
 /* The decision about a command. */

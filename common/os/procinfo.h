@@ -1,4 +1,4 @@
-/* What the kernel tells about another process. Nothing here allocates memory.
+/* Processor time, memory and name of another process, without allocation.
  * Name and memory come from /proc, which may hide a process (hidepid). */
 #ifndef RAFTFS_COMMON_OS_PROCINFO_H
 #define RAFTFS_COMMON_OS_PROCINFO_H

@@ -57,7 +57,7 @@ static void record(const char *nodes, int64_t wall_ns)
 	fault_history_record(history, &verdict, wall_ns);
 }
 
-/* What a reader finds at the beginning of the history. */
+/* Check the length and the beginning of the history, as a reader sees it. */
 static void expect(size_t count, const char *begins)
 {
 	struct fault_history *copy = fault_history_read(run.dir);

@@ -1,4 +1,4 @@
-/* What the status says about the speed of the disk. */
+/* The duration of a sync, as the status reports it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
