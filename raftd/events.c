@@ -165,6 +165,11 @@ static void on_filling(void *ctx, bool filling)
 	step_post(ctx, &event);
 }
 
+static void on_needed(void *ctx)
+{
+	step_post(ctx, &(struct raft_event){.type = RAFT_EV_NEEDED});
+}
+
 static void refuse_proposals(struct loop *loop,
 			     const struct raft_proposal *proposals,
 			     uint32_t count, enum rfs_err err)
@@ -252,6 +257,7 @@ const struct storage_events events_of_storage = {
 	.restore_done = on_restore_done,
 	.behind = on_behind,
 	.filling = on_filling,
+	.needed = on_needed,
 	.relay = on_storage_relay,
 };
 

@@ -506,11 +506,17 @@ enum rfs_err peers_send_frame(struct peers *peers, uint32_t node,
 
 static void send_whole(struct peers *peers, const struct raft_message *message)
 {
-	convert_message(message, &peers->scratch);
+	const struct link *link = links_find(peers->links, message->to);
+	const ProtobufCMessage *wire = &peers->scratch.message.base;
+
 	/* Raft treats a message that is not sent as lost. */
-	if (peers_send_frame(peers, message->to, FRAME_PEER_RAFT,
-			     &peers->scratch.message.base) != RFS_ERR_OK)
+	if (link == NULL || !link->ready)
 		return;
+	convert_message(message, &peers->scratch);
+	if (message->lazy)
+		(void)!conn_send_lazily(link->out, FRAME_PEER_RAFT, wire);
+	else
+		(void)!conn_send(link->out, FRAME_PEER_RAFT, wire, -1);
 }
 
 /* How many of the entries fit into one frame; at least one. */

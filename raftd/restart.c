@@ -177,6 +177,7 @@ static void fill_config(const struct loop *loop, struct raft_config *raft)
 		roster_about(&config->nodes[i], &raft->members[i]);
 	raft->election_timeout_min_ns = config->raft.election_timeout_min_ns;
 	raft->election_timeout_max_ns = config->raft.election_timeout_max_ns;
+	raft->heartbeat_idle_ns = config->raft.heartbeat_idle_ns;
 	raft->heartbeat_min_ns = config->raft.heartbeat_min_ns;
 	raft->lease_ns = config->raft.lease_ns;
 	fill_readers(config, raft);

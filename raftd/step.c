@@ -46,7 +46,8 @@ static void arm(struct loop *loop, int64_t deadline_raw_ns)
  * next heartbeat, which no deadline of its own announces. */
 static void expect_wake_up(struct loop *loop, int64_t deadline_raw_ns)
 {
-	int64_t soon_ns = clock_raw_ns() + 3 * loop->view.heartbeat_ns / 2;
+	int64_t soon_ns = clock_raw_ns() + loop->view.rest_ns +
+			  3 * loop->view.heartbeat_ns / 2;
 
 	guard_expect(loop->guard,
 		     deadline_raw_ns < soon_ns ? deadline_raw_ns : soon_ns);
@@ -260,6 +261,7 @@ static bool may_be_lost(const struct loop *loop, enum raft_event_type type)
 	switch (type) {
 	case RAFT_EV_TICK:
 	case RAFT_EV_RTT:
+	case RAFT_EV_NEEDED:
 	case RAFT_EV_RECEIVE:
 	case RAFT_EV_CONFIGURE:
 		return true;

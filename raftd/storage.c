@@ -46,6 +46,7 @@ struct storage {
 	uint64_t term;
 	uint32_t leader;
 	uint64_t commit_index;
+	bool idle;	      /* no client waits for entries here */
 	uint64_t early_index; /* not below that */
 	uint64_t told_term;
 	uint64_t told_commit; /* the next frame of another term voids what
@@ -108,6 +109,14 @@ static void send(struct storage *storage, enum frame_type type,
 		give_up(storage, "it does not read");
 }
 
+static void send_lazily(struct storage *storage, enum frame_type type,
+			const ProtobufCMessage *message)
+{
+	if (storage->conn != NULL &&
+	    conn_send_lazily(storage->conn, type, message) == RFS_ERR_FULL)
+		give_up(storage, "it does not read");
+}
+
 /* ---- proposals and reads ---- */
 
 static void hand_over_proposals(struct storage *storage)
@@ -167,10 +176,8 @@ void storage_proposed(struct storage *storage,
 	 */
 	if (done->err != RFS_ERR_OK)
 		send(storage, FRAME_LOCAL_PROPOSE_DONE, &reply.base, -1);
-	else if (storage->conn != NULL &&
-		 conn_send_lazily(storage->conn, FRAME_LOCAL_PROPOSE_DONE,
-				  &reply.base) == RFS_ERR_FULL)
-		give_up(storage, "it does not read");
+	else
+		send_lazily(storage, FRAME_LOCAL_PROPOSE_DONE, &reply.base);
 }
 
 static void answer_read(struct storage *storage, uint64_t id, enum rfs_err err,
@@ -260,7 +267,10 @@ static void send_entries(struct storage *storage, uint32_t count,
 	frame->bytes = bytes;
 	storage->sent_count++;
 	storage->in_flight_bytes += bytes;
-	send(storage, FRAME_LOCAL_COMMITTED, &committed.base, -1);
+	if (storage->idle && storage->next_index > storage->early_index)
+		send_lazily(storage, FRAME_LOCAL_COMMITTED, &committed.base);
+	else
+		send(storage, FRAME_LOCAL_COMMITTED, &committed.base, -1);
 }
 
 /* Another leader may have put others in their place. */
@@ -323,6 +333,7 @@ void storage_stream(struct storage *storage, const struct raft *raft,
 	storage->raft = raft;
 	storage->term = view->term;
 	storage->leader = view->leader;
+	storage->idle = view->idle && view->role == RAFT_FOLLOWER;
 	storage->commit_index = view->commit_index;
 	storage->early_index = view->commit_index;
 	if (storage->early && view->early_index > view->commit_index)
@@ -347,6 +358,8 @@ static void on_applied(void *ctx, void *message)
 		storage->sent_count--;
 	}
 	stream(storage);
+	if (applied->needed)
+		storage->events->needed(storage->ctx);
 }
 
 /* ---- members ---- */

@@ -38,6 +38,8 @@ struct storage_events {
 	void (*restore_done)(void *ctx, uint64_t index, enum rfs_err err);
 	/* It still fetches data that commands name, or has it. */
 	void (*filling)(void *ctx, bool filling);
+	/* A client waits for a command that went to the leader. */
+	void (*needed)(void *ctx);
 	/* A message to another node's storaged, for relay_out(). */
 	void (*relay)(void *ctx, DistributedFs__Relay *relay);
 	/* It needs entry `index`, which the log no longer holds. */

@@ -16,6 +16,7 @@
 #include "storaged/pending.h"
 
 #define QUEUE_BYTES (64 * MIB)
+#define NEEDED_AGAIN_NS (100 * NS_PER_MS) /* less than RAFT_IDLE_AFTER_NS */
 
 struct question {
 	consensus_proposed *proposed; /* one of the two */
@@ -31,6 +32,7 @@ struct consensus {
 	bool filling;
 	struct pending questions;
 	uint64_t told_applied;
+	int64_t needed_raw_ns;
 };
 
 static void answer(struct question *question, enum rfs_err err, uint64_t index,
@@ -162,6 +164,18 @@ void consensus_tell_applied(struct consensus *c)
 	if (conn_send_lazily(c->link, FRAME_LOCAL_APPLIED, &applied.base) ==
 	    RFS_ERR_FULL)
 		log_warn("raftd link: full");
+}
+
+void consensus_tell_needed(struct consensus *c, int64_t now_raw_ns)
+{
+	DistributedFs__LocalApplied applied =
+		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
+
+	if (!c->attached || now_raw_ns - c->needed_raw_ns < NEEDED_AGAIN_NS)
+		return;
+	c->needed_raw_ns = now_raw_ns;
+	applied.needed = true;
+	send_frame(c, FRAME_LOCAL_APPLIED, &applied.base, -1);
 }
 
 static void on_committed(void *ctx, void *message)

@@ -80,6 +80,9 @@ void consensus_tell_snapshot(struct consensus *consensus,
 /* More entries are applied: raftd may send more. */
 void consensus_tell_applied(struct consensus *consensus);
 
+/* A command went to the leader by another way, and its client waits here. */
+void consensus_tell_needed(struct consensus *consensus, int64_t now_raw_ns);
+
 /* The end of what events.restore began. */
 void consensus_restored(struct consensus *consensus, uint64_t index,
 			enum rfs_err err);

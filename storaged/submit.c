@@ -188,6 +188,7 @@ static enum rfs_err send_to_leader(struct submit *submit,
 		return consensus_propose(s->consensus, image, on_proposed,
 					 attempt);
 
+	consensus_tell_needed(s->consensus, clock_raw_ns());
 	enum rfs_err err = cluster_forward(s->cluster, leader, image,
 					   on_proposed, attempt);
 	/* Nothing was sent: the leader's storage port, or ours, is blocked. */

@@ -134,6 +134,7 @@ struct config {
 		int64_t election_timeout_min_ns;
 		int64_t election_timeout_max_ns;
 		int64_t heartbeat_min_ns;
+		int64_t heartbeat_idle_ns;
 		int64_t lease_ns; /* what this node sets D to when it
 				   * leads; 0: off */
 		char readers[256]; /* see config_readers() */

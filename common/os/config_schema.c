@@ -115,6 +115,8 @@ const struct option config_options[] = {
 	OPT(raft, "election_timeout_max", election_timeout_max_ns, D, 0,
 	    20 * MS, 10 * MIN, "3s"),
 	OPT(raft, "heartbeat_min", heartbeat_min_ns, D, 0, 1 * MS, MIN, "20ms"),
+	OPT(raft, "heartbeat_idle", heartbeat_idle_ns, D, OPTION_FIXED, 0,
+	    1000 * MS, "400ms"),
 	OPT(raft, "lease", lease_ns, D, 0, 0, MIN, "50ms"),
 	OPT(raft, "readers", readers, OPTION_TEXT, OPTION_FIXED, 0, 0, "all"),
 	OPT(raft, "segment", segment_bytes, S, OPTION_FIXED, 0x1p23, 0x1p30,

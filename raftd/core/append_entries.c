@@ -36,12 +36,13 @@ struct raft_message *append_answer(struct raft *raft, bool accepted)
 	if (raft->membership.count > 0)
 		reply->append_reply.round = raft->leader_round;
 	reply->append_reply.condition = fitness_condition(raft);
+	reply->append_reply.idle = raft->idle.told = idle_is(raft);
 	readers_tell(raft, reply);
 	repair_tell(raft, reply);
 	return reply;
 }
 
-static void append_accept(struct raft *raft)
+void append_accept(struct raft *raft)
 {
 	raft->answered_match = append_match(raft);
 	append_answer(raft, true)->append_reply.match_index =
@@ -207,6 +208,7 @@ static void append_follow(struct raft *raft, const struct raft_message *m)
 	raft->campaigns = 0;
 	raft->leader_heard_raw_ns = raft->now.raw_ns;
 	election_timer_reset(raft);
+	idle_follow(raft, m->append.rest_ns);
 }
 
 void append_receive(struct raft *raft, const struct raft_message *m)
@@ -341,6 +343,7 @@ void append_reply_receive(struct raft *raft, const struct raft_message *m)
 	readers_note_silence(raft, peer);
 	readers_hear_answer(raft, peer, m);
 	peer->heard_raw_ns = raft->now.raw_ns;
+	p->excused_ns = 0;
 	peer->lost = false;
 	peer->filling = m->append_reply.filling;
 	if (m->append_reply.accepted &&

@@ -32,12 +32,19 @@ void detector_heard(struct detector *detector, uint64_t term, int64_t raw_ns)
 		detector->most_ns = 0;
 		return;
 	}
+	if (silence_ns < 0) /* a rest has ended early */
+		return;
 	if (silence_ns > detector->most_ns)
 		detector->most_ns = silence_ns;
 	if (silence_ns > detector->block_longest_ns)
 		detector->block_longest_ns = silence_ns;
 	if (raw_ns - detector->block_from_raw_ns >= DETECTOR_BLOCK_NS)
 		end_block(detector, raw_ns);
+}
+
+void detector_excuse(struct detector *detector, int64_t rest_ns)
+{
+	detector->heard_raw_ns += rest_ns;
 }
 
 int64_t detector_limit_ns(const struct detector *detector)

@@ -31,6 +31,9 @@ struct detector {
  * comes after it was given up does. */
 void detector_heard(struct detector *detector, uint64_t term, int64_t raw_ns);
 
+/* That message announced a rest, which is not part of the next silence. */
+void detector_excuse(struct detector *detector, int64_t rest_ns);
+
 /* Longer than this it is not silent while it lives; 0: not known yet. */
 int64_t detector_limit_ns(const struct detector *detector);
 

@@ -22,6 +22,7 @@
 #include "raftd/core/detector.h"
 #include "raftd/core/fitness.h"
 #include "raftd/core/founding.h"
+#include "raftd/core/idle.h"
 #include "raftd/core/lease.h"
 #include "raftd/core/log.h"
 #include "raftd/core/members.h"
@@ -76,6 +77,8 @@ struct progress {
 	uint64_t acked_round;
 	uint32_t rank; /* its place in line, as of the last heartbeat */
 	bool absent;   /* as our newest record says (absent.c) */
+	bool idle;     /* as its last message says (idle.h) */
+	int64_t excused_ns; /* rests have moved heard_raw_ns by so much */
 	uint64_t snapshot_index;
 	int64_t snapshot_again_raw_ns;
 };
@@ -167,9 +170,10 @@ struct raft {
 
 	/* Elections. */
 	int64_t election_deadline_raw_ns;
-	int64_t leader_heard_raw_ns;
+	int64_t leader_heard_raw_ns; /* or the end of its rest (idle.h) */
 	struct detector detector;
 	struct fitness fitness;
+	struct idle idle;
 	struct rtt disk; /* our own, from append to durable */
 	uint32_t campaigns; /* since a leader was met */
 	uint32_t votes; /* bits by member position */
@@ -351,7 +355,8 @@ void vote_reply_receive(struct raft *raft, const struct raft_message *message);
 void append_receive(struct raft *raft, const struct raft_message *message);
 void append_reply_receive(struct raft *raft,
 			  const struct raft_message *message);
-/* Tell the leader what became durable, if that is news to it. */
+/* Tell the leader what is durable: in any case, or if that is news to it. */
+void append_accept(struct raft *raft);
 void append_answer_durable(struct raft *raft);
 
 /* An answer to the leader, to be completed. */

@@ -107,6 +107,7 @@ struct raft *raft_new(const struct raft_config *config,
 	prng_seed(&raft->reader_prng, ~config->seed);
 	readers_begin_session(raft);
 	repair_start(raft, &restart->floor);
+	raft->idle.needed_raw_ns = now->raw_ns;
 	founding_start(raft);
 	election_timer_start(raft);
 	return raft;
@@ -284,6 +285,7 @@ static void raft_receive(struct raft *raft, const struct raft_message *m)
 	readers_met(raft, m);
 	if (raft_refuse_old_leader(raft, m))
 		return;
+	idle_hear(raft, m);
 	switch (m->type) {
 	case RAFT_MSG_VOTE:
 		vote_receive(raft, m);
@@ -348,10 +350,15 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
 			       event->persisted.term);
 		break;
 	case RAFT_EV_PROPOSE:
+		idle_end(raft);
 		raft_propose(raft, event);
 		break;
 	case RAFT_EV_READ:
+		idle_end(raft);
 		reads_ask(raft, raft->config.self, event->read.id);
+		break;
+	case RAFT_EV_NEEDED:
+		idle_end(raft);
 		break;
 	case RAFT_EV_RTT:
 		raft_rtt(raft, event);
@@ -465,6 +472,7 @@ static void raft_lead(struct raft *raft)
 	if (raft->role != RAFT_LEADER)
 		return;
 	reads_advance(raft);
+	idle_advance(raft);
 	replicate_flush(raft);
 }
 
@@ -509,6 +517,7 @@ void raft_step(struct raft *raft, const struct raft_event *event,
 
 	raft_begin(raft);
 	raft_take_now(raft, &event->now);
+	idle_excuse_peers(raft);
 	raft_dispatch(raft, event);
 	founding_advance(raft);
 	raft_look_at_deadlines(raft, event->type == RAFT_EV_TICK);
@@ -538,7 +547,8 @@ int64_t raft_deadline_ns(const struct raft *raft)
 		return earlier(earlier(due_ns, founding_deadline_ns(raft)),
 			       raft->election_deadline_raw_ns);
 	due_ns = earlier(due_ns, raft->heartbeat_deadline_raw_ns);
-	due_ns = earlier(due_ns, election_quorum_deadline_ns(raft));
+	if (raft->idle.phase != IDLE_RESTING)
+		due_ns = earlier(due_ns, election_quorum_deadline_ns(raft));
 	due_ns = earlier(due_ns, raft->c1_deadline_raw_ns);
 	due_ns = earlier(due_ns, raft->readers_deadline_raw_ns);
 	return earlier(due_ns, raft->transfer_deadline_raw_ns);
@@ -573,7 +583,8 @@ static struct raft_peer_view raft_view_peer(const struct raft *raft,
 						  peer->tcp_rtt_ns,
 		.rtt_from = rtt_from(raft, peer),
 		.tcp_rtt_ns = peer->tcp_rtt_ns,
-		.last_heard_raw_ns = peer->heard_raw_ns,
+		.last_heard_raw_ns =
+			peer->heard_raw_ns - peer->progress.excused_ns,
 		.disk_ns = peer->disk.smoothed_ns,
 		.reads = peer->progress.reader.until_raw_ns >= raft->now.raw_ns,
 		.condition = peer->condition,
@@ -642,6 +653,8 @@ void raft_view(const struct raft *raft, struct raft_view *view)
 		.leader_silence_max_ns = raft->detector.most_ns,
 		.slots_why = slots_why_not(raft, rtt_election_timeout_ns(raft)),
 		.heartbeat_ns = rtt_heartbeat_ns(raft),
+		.idle = idle_is(raft),
+		.rest_ns = idle_rest_ns(raft),
 		.disk_ns = raft->disk.smoothed_ns,
 		.condition = raft->role == RAFT_LEADER ?
 				     raft->fitness.reasons :

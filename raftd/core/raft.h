@@ -272,6 +272,7 @@ struct raft_message {
 	uint64_t term;
 	uint64_t lineage; /* the sender's cluster; messages of another are
 			   * dropped */
+	bool lazy; /* the host may keep it for the next one, up to 2 ms */
 	union {
 		struct {
 			bool pre; /* pre-vote: term is the one it would use */
@@ -296,6 +297,7 @@ struct raft_message {
 			uint32_t count;
 			uint32_t rank; /* the receiver's place in line if the
 					* leader is lost, from 1; 0: none */
+			int64_t rest_ns; /* the next one may be so much late */
 		} append;
 		struct {
 			bool accepted;
@@ -309,6 +311,7 @@ struct raft_message {
 			uint64_t lost_after; /* this one: match goes back */
 			uint32_t condition; /* RAFT_UNFIT_*, RAFT_CONTRADICTS */
 			bool filling; /* see RAFT_EV_FILLING */
+			bool idle; /* no client needs the log there (idle.h) */
 			bool reads; /* the sender knows reader leases */
 			uint64_t session; /* of its reader lease (readers.c) */
 			uint64_t received_index; /* its log agrees up to here,
@@ -343,6 +346,9 @@ struct raft_message {
 	};
 };
 
+#define RAFT_IDLE_AFTER_NS INT64_C(300000000) /* without a client: idle.h */
+#define RAFT_REST_MAX_NS   INT64_C(1000000000)
+
 enum raft_event_type {
 	RAFT_EV_TICK,		/* effects.deadline_raw_ns has passed, and all
 				 * that came in before was handed over */
@@ -367,6 +373,8 @@ enum raft_event_type {
 				 * commands only name, or has it now: until it
 				 * has, a learner is not promoted. Nothing was
 				 * said yet: it has. Voters are not affected */
+	RAFT_EV_NEEDED,		/* a client waits for a command that went to the
+				 * leader; repeat within RAFT_IDLE_AFTER_NS */
 };
 
 /* Where a round trip is known from, the best first. */
@@ -548,6 +556,7 @@ struct raft_config {
 	int64_t election_timeout_min_ns; /* floor; actual follows measured RTT */
 	int64_t election_timeout_max_ns; /* ceiling */
 	int64_t heartbeat_min_ns;
+	int64_t heartbeat_idle_ns; /* up to RAFT_REST_MAX_NS; 0: never idle */
 	/* Nodes that may read by a lease of the leader; all if not listed. */
 	bool readers_listed;
 	uint32_t readers[RAFT_NODES_MAX];
@@ -689,6 +698,8 @@ struct raft_view {
 	const char *slots_why; /* elections are randomised because; "" when
 				* this node waits for its slot */
 	int64_t heartbeat_ns;
+	int64_t rest_ns; /* the next one may be so much late (idle.h) */
+	bool idle;	 /* no client of this node needs the log */
 	int64_t disk_ns;    /* until an entry is durable here; 0: not known */
 	uint32_t condition; /* RAFT_UNFIT_* of this node */
 	uint32_t rank;	    /* its place in line, from 1; 0: not told */

@@ -28,6 +28,7 @@ void replicate_start(struct raft *raft)
 			.next_index = raft->term_first_index,
 		};
 	raft->round = 0;
+	raft->idle.phase = IDLE_AWAKE;
 	configure_lead(raft);
 }
 
@@ -49,6 +50,7 @@ void replicate_heartbeat(struct raft *raft)
 {
 	raft->heartbeat_deadline_raw_ns =
 		raft->now.raw_ns + rtt_heartbeat_ns(raft);
+	idle_heartbeat(raft);
 	if (raft->round == 0 ||
 	    ++raft->heartbeats >= REPLICATE_HEARTBEATS_ROUND)
 		replicate_round(raft);
@@ -211,6 +213,15 @@ static uint64_t window_left(const struct raft *raft, const struct progress *p)
 	return raft->config.inflight_entries_max - flying;
 }
 
+/* No client of that node waits for the commit index. */
+static bool commit_may_wait(const struct raft *raft, const struct progress *p)
+{
+	const struct raft_entry *entry = log_at(&raft->log, raft->commit_index);
+
+	return p->idle && !p->round_due && entry &&
+	       entry->kind == RAFT_ENTRY_COMMAND;
+}
+
 static void send_append(struct raft *raft, uint32_t to, struct progress *p,
 			uint64_t previous, uint32_t count)
 {
@@ -221,6 +232,8 @@ static void send_append(struct raft *raft, uint32_t to, struct progress *p,
 	m->append.commit_index = raft->commit_index;
 	m->append.round = raft->round;
 	m->append.rank = p->rank;
+	m->append.rest_ns = idle_rest_ns(raft);
+	m->lazy = count == 0 && commit_may_wait(raft, p);
 	m->append.entries = log_at(&raft->log, previous + 1);
 	m->append.count = count;
 	if (count == 0)

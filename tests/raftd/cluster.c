@@ -69,6 +69,7 @@ struct cluster {
 	bool down[RAFT_NODES_MAX + 1][RAFT_NODES_MAX + 1];
 	uint64_t next_id;
 	uint64_t message_count;
+	uint64_t lazy_count;
 	uint64_t entry_count;
 	uint32_t lossy_percent;
 	int64_t exchange_ns;
@@ -321,6 +322,7 @@ static void node_send(struct node *node, const struct raft_message *message)
 	struct coming *one;
 
 	cluster->message_count++;
+	cluster->lazy_count += message->lazy;
 	if (message->type == RAFT_MSG_SNAPSHOT) /* I9 */
 		CHECK(message->snapshot.stamp.ts_ns ==
 		      cluster->committed[message->snapshot.index].ts_ns);
@@ -546,6 +548,7 @@ static struct node *node_make(struct cluster *cluster, uint32_t id)
 		.election_timeout_min_ns = election_timeout_ns,
 		.election_timeout_max_ns = election_timeout_ns,
 		.heartbeat_min_ns = 20 * NS_PER_MS,
+		.heartbeat_idle_ns = options->heartbeat_idle_ns,
 		.lease_ns = options->lease_ns,
 		.max_rate_ppb = options->max_rate_ppb,
 		.inflight_entries_max = options->inflight_entries_max,
@@ -824,6 +827,12 @@ void cluster_force_transfer(struct cluster *cluster, uint32_t node, uint32_t to)
 					.force = true });
 }
 
+void cluster_needed(struct cluster *cluster, uint32_t node)
+{
+	node_step(node_at(cluster, node),
+		  &(struct raft_event){ .type = RAFT_EV_NEEDED });
+}
+
 void cluster_rescue(struct cluster *cluster, uint32_t node)
 {
 	node_step(node_at(cluster, node),
@@ -1026,6 +1035,11 @@ uint64_t cluster_committed(const struct cluster *cluster)
 uint64_t cluster_messages(const struct cluster *cluster)
 {
 	return cluster->message_count;
+}
+
+uint64_t cluster_lazy_messages(const struct cluster *cluster)
+{
+	return cluster->lazy_count;
 }
 
 uint64_t cluster_entries_sent(const struct cluster *cluster)

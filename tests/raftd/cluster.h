@@ -28,6 +28,7 @@ struct cluster;
 struct cluster_options {
 	uint32_t node_count;
 	int64_t election_timeout_ns; /* 0: 100 ms; heartbeats take 20 */
+	int64_t heartbeat_idle_ns;
 	int64_t lease_ns; /* as all their configurations say at first */
 	uint64_t log_entries_max;
 	uint32_t inflight_entries_max;
@@ -46,6 +47,7 @@ void cluster_settle(struct cluster *cluster);
 
 void cluster_propose(struct cluster *cluster, uint32_t node, const char *text);
 void cluster_read(struct cluster *cluster, uint32_t node);
+void cluster_needed(struct cluster *cluster, uint32_t node);
 /* A line about what storaged sees on its consensus page. */
 void cluster_page(struct cluster *cluster, uint32_t node);
 void cluster_peer_lost(struct cluster *cluster, uint32_t node, uint32_t peer);
@@ -113,6 +115,7 @@ struct raft_proposal_done cluster_last_proposal(const struct cluster *cluster,
 						uint32_t node);
 /* Messages sent so far, by all. */
 uint64_t cluster_messages(const struct cluster *cluster);
+uint64_t cluster_lazy_messages(const struct cluster *cluster);
 uint64_t cluster_entries_sent(const struct cluster *cluster);
 
 /* All lines told since the last call; owned by the caller (free()). */

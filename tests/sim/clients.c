@@ -44,6 +44,16 @@ static void wake(struct world *world, uint32_t slot, int64_t after_ns)
 		   (struct event){.kind = EVENT_CLIENT_NEXT, .node = slot});
 }
 
+/* All clients pause at the same times, so that faults meet a resting cluster. */
+static int64_t think_ns(struct world *world)
+{
+	const int64_t period_ns = 30 * NS_PER_SEC;
+	const int64_t left_ns = period_ns - world->now_ns % period_ns;
+
+	return world_exponential(world, world->profile.think_ns) +
+	       (world->faults_on && left_ns < period_ns / 10 ? left_ns : 0);
+}
+
 void clients_init(struct world *world)
 {
 	struct clients *clients = calloc(1, sizeof(*clients));
@@ -161,8 +171,7 @@ void clients_reply(struct world *world, struct event *event)
 		return;
 	if (event->c == ANSWER_OK) {
 		finish(world, client, event->b);
-		wake(world, event->node,
-		     world_exponential(world, world->profile.think_ns));
+		wake(world, event->node, think_ns(world));
 		return;
 	}
 	if (client->pinned < 0)

@@ -101,6 +101,8 @@ static void cover_message(struct world *world, const struct raft_message *m)
 		world_cover(world, COVER_LOGS_PARTED);
 	else if (m->type == RAFT_MSG_VOTE && m->vote.transfer)
 		world_cover(world, COVER_TOOK_OVER);
+	else if (m->type == RAFT_MSG_APPEND && m->append.rest_ns > 0)
+		world_cover(world, COVER_RESTS);
 }
 
 /* Asked of a leader that may not answer yet: because of a command that its

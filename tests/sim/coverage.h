@@ -53,6 +53,7 @@ struct node;
 	X(TIMEOUTS_TCP, "steps that went by round trips of TCP", true)          \
 	X(TIMEOUTS_EXCHANGE, "steps that went by that of the exchange", true)   \
 	X(QUORUM_LOST, "leaders that lost their quorum", true)                 \
+	X(RESTS, "heartbeats that announced a rest", true)                     \
 	X(PREVOTES_REFUSED, "pre-votes refused", true)                         \
 	X(VOTES_REFUSED, "votes refused", true)                                \
 	X(LOGS_PARTED, "entries refused: logs part", true)                     \

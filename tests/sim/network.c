@@ -125,6 +125,8 @@ void network_send_raft(struct world *world, uint32_t from, uint32_t to,
 	struct event event = {.kind = EVENT_RAFT_MESSAGE, .node = to};
 	int64_t after = delay(world, from, to);
 
+	if (message->lazy)
+		after += 2 * NS_PER_MS;
 	if (!world->nodes[to].procs[PROC_RAFTD].alive ||
 	    world->now_ns < stream->broken_until_ns)
 		return;

@@ -57,6 +57,7 @@ static struct raft_config config_of(struct world *world, struct node *node)
 		.election_timeout_min_ns = profile->election_min_ns,
 		.election_timeout_max_ns = profile->election_max_ns,
 		.heartbeat_min_ns = profile->heartbeat_ns,
+		.heartbeat_idle_ns = 400 * NS_PER_MS,
 		.lease_ns = node->lease_file_ns,
 		.max_rate_ppb = profile->rho_ppb,
 		.inflight_entries_max = profile->inflight_entries,

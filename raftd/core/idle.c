@@ -1,0 +1,144 @@
+/* Moves the instants from which silence is counted. */
+#include "raftd/core/internal.h"
+
+#include <sys/param.h>
+
+/* A follower first learns how regularly its leader is heard (detector.h). */
+bool idle_is(const struct raft *raft)
+{
+	return raft->config.heartbeat_idle_ns > 0 &&
+	       raft->now.raw_ns - raft->idle.needed_raw_ns >=
+		       RAFT_IDLE_AFTER_NS &&
+	       !readers_is_attentive(raft) &&
+	       (raft->role == RAFT_LEADER ||
+		detector_limit_ns(&raft->detector) > 0);
+}
+
+static int64_t full_rest_ns(const struct raft *raft)
+{
+	return MAX(raft->config.heartbeat_idle_ns - rtt_heartbeat_ns(raft), 0);
+}
+
+int64_t idle_rest_ns(const struct raft *raft)
+{
+	if (raft->role != RAFT_LEADER)
+		return MAX(raft->leader_heard_raw_ns - raft->now.raw_ns, 0);
+	return raft->idle.phase == IDLE_AWAKE ? 0 : full_rest_ns(raft);
+}
+
+/* ---- the follower ---- */
+
+void idle_follow(struct raft *raft, int64_t rest_ns)
+{
+	rest_ns = MIN(MAX(rest_ns, 0), RAFT_REST_MAX_NS);
+	detector_excuse(&raft->detector, rest_ns);
+	if (!idle_is(raft))
+		return;
+	raft->leader_heard_raw_ns += rest_ns;
+	raft->election_deadline_raw_ns += rest_ns;
+}
+
+/* The others grant a pre-vote only after their own timeout. They get an answer
+ * that accepts and confirms nothing. */
+static void end_rest(struct raft *raft)
+{
+	raft->leader_heard_raw_ns = raft->now.raw_ns;
+	election_timer_reset(raft);
+	for (uint32_t i = 0; i < raft->members.count; i++)
+		if (i != raft->self_position &&
+		    raft->members.ids[i] != raft->leader)
+			raft_send(raft, RAFT_MSG_APPEND_REPLY,
+				  raft->members.ids[i]);
+}
+
+void idle_end(struct raft *raft)
+{
+	raft->idle.needed_raw_ns = raft->now.raw_ns;
+	if (raft->role != RAFT_FOLLOWER || raft->leader == RAFT_NOBODY)
+		return;
+	if (raft->idle.told)
+		append_accept(raft);
+	if (idle_rest_ns(raft) > 0)
+		end_rest(raft);
+}
+
+void idle_hear(struct raft *raft, const struct raft_message *message)
+{
+	if (raft->role == RAFT_LEADER)
+		peer_meet(raft, message->from)->progress.idle =
+			message->type == RAFT_MSG_APPEND_REPLY &&
+			message->append_reply.idle;
+	else if (message->from != raft->leader)
+		idle_end(raft);
+}
+
+/* ---- the leader ---- */
+
+static bool may_rest(const struct raft *raft)
+{
+	const uint64_t last = log_last_index(&raft->log);
+
+	if (!idle_is(raft) || raft->commit_index != last ||
+	    raft->transfer_to != RAFT_NOBODY || raft->fitness.reasons != 0)
+		return false;
+	for (uint32_t i = 0; i < raft->peer_count; i++) {
+		const struct peer *peer = &raft->peers[i];
+
+		if (peer_is_served(raft, i) &&
+		    (peer->lost || !peer->progress.idle ||
+		     peer->progress.match_index != last))
+			return false;
+	}
+	return full_rest_ns(raft) > 0;
+}
+
+static bool all_have_answered(const struct raft *raft)
+{
+	for (uint32_t i = 0; i < raft->peer_count; i++)
+		if (peer_is_served(raft, i) &&
+		    raft->peers[i].progress.acked_round != raft->round)
+			return false;
+	return true;
+}
+
+void idle_excuse_peers(struct raft *raft)
+{
+	const int64_t until_ns = MIN(raft->now.raw_ns, raft->idle.until_raw_ns);
+
+	if (raft->role != RAFT_LEADER || raft->idle.phase != IDLE_RESTING)
+		return;
+	for (uint32_t i = 0; i < raft->peer_count; i++) {
+		struct peer *peer = &raft->peers[i];
+
+		if (!peer_is_served(raft, i) || peer->heard_raw_ns >= until_ns)
+			continue;
+		peer->progress.excused_ns += until_ns - peer->heard_raw_ns;
+		peer->heard_raw_ns = until_ns;
+	}
+}
+
+void idle_heartbeat(struct raft *raft)
+{
+	const bool may = may_rest(raft) && all_have_answered(raft);
+
+	if (may || raft->idle.phase != IDLE_AWAKE)
+		replicate_round(raft);
+	raft->idle.phase = may ? IDLE_DOZING : IDLE_AWAKE;
+	raft->idle.round = raft->round;
+	raft->idle.until_raw_ns = raft->now.raw_ns + idle_rest_ns(raft);
+}
+
+void idle_advance(struct raft *raft)
+{
+	struct idle *idle = &raft->idle;
+
+	if (idle->phase == IDLE_AWAKE)
+		return;
+	if (!may_rest(raft) || idle->round != raft->round) {
+		replicate_heartbeat(raft);
+	} else if (idle->phase == IDLE_DOZING && all_have_answered(raft)) {
+		idle->phase = IDLE_RESTING;
+		raft->heartbeat_deadline_raw_ns =
+			idle->until_raw_ns + rtt_heartbeat_ns(raft);
+	}
+}
