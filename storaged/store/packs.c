@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -21,8 +22,9 @@
 
 #define RECORD_HEAD_BYTES PACKRECORD_HEAD_BYTES
 #define OPEN_FILES_MAX	  128u
-#define LOOK_BYTES	  256u /* what looking at a record counts */
-#define AHEAD_BYTES	  (1024u * 1024)
+#define LOOK_BYTES	  256u /* what looking at a record counts at most */
+#define LOOK_SHARE	  16u  /* or this part of its size */
+#define AHEAD_BYTES	  (4u * 1024 * 1024)
 #define TAIL_BYTES	  (256u * 1024) /* wait to be written together */
 #define RECENT_SLOTS	  1024u
 #define RECENT_BYTES	  1000u
@@ -801,24 +803,24 @@ static struct pack *pick_victim(struct packs *packs)
 	return victim;
 }
 
-/* Copy the record at *offset out if it is the live one of its id; move on. */
-static enum rfs_err move_record(struct packs *packs, uint32_t number,
-				uint64_t *offset, uint64_t *copied)
+/* Copy the next record out if it is the live one of its id; move on. */
+static enum rfs_err move_record(struct packs *packs,
+				struct packrecord_reader *reader,
+				uint64_t *copied)
 {
-	uint8_t image[RECORD_HEAD_BYTES];
+	const uint32_t number = packs->compacting;
+	uint64_t *offset = &packs->compact_offset;
 	struct packrecord_head head;
 	struct pack *pack = find_pack(packs, number);
-
-	*copied += LOOK_BYTES;
 	enum rfs_err err = pack_open(packs, pack, false);
-	if (err == RFS_ERR_OK)
-		err = disk_read(pack->fd, image, sizeof(image), *offset);
+
 	if (err != RFS_ERR_OK)
 		return err;
-	if (!packrecord_head(image, &head)) {
-		*offset += PACKRECORD_ALIGN;
-		return RFS_ERR_OK;
-	}
+	reader->fd = pack->fd;
+	err = packrecord_find(reader, offset, pack->file_bytes, &head);
+	if (err != RFS_ERR_OK)
+		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+	*copied += MIN(packrecord_bytes(head.bytes) / LOOK_SHARE, LOOK_BYTES);
 	const struct pack_place *found = packindex_find(&packs->index, head.id);
 	if (found && found->pack == number && found->offset == *offset) {
 		uint8_t *whole = malloc(RECORD_HEAD_BYTES + head.bytes);
@@ -834,9 +836,11 @@ static enum rfs_err move_record(struct packs *packs, uint32_t number,
 			err = RFS_ERR_OK;
 		}
 		free(whole);
-		*copied += head.bytes;
+		*copied += LOOK_BYTES + head.bytes;
 	}
-	*offset += packrecord_bytes(head.bytes);
+	/* After an error the record is still live here. */
+	if (err == RFS_ERR_OK)
+		*offset += packrecord_bytes(head.bytes);
 	return err;
 }
 
@@ -854,37 +858,44 @@ static void drop_rest(struct packs *packs, uint32_t number)
 	}
 }
 
+static bool is_compacted(struct packs *packs)
+{
+	const struct pack *pack = find_pack(packs, packs->compacting);
+
+	return pack->live_bytes == 0 ||
+	       packs->compact_offset + RECORD_HEAD_BYTES > pack->file_bytes;
+}
+
 bool packs_compact(struct packs *packs, uint64_t bytes_max)
 {
 	struct pack *pack = packs->compacting
 				    ? find_pack(packs, packs->compacting)
 				    : pick_victim(packs);
+	struct packrecord_reader reader = { 0 };
 	uint64_t copied = 0;
 
 	if (!pack)
 		return false;
 	write_tail(packs);
-	uint32_t number = pack->number;
-	uint64_t end = pack->file_bytes;
 	if (packs->compacting == 0)
 		packs->compact_offset = 0;
-	packs->compacting = number;
-	while (copied < bytes_max &&
-	       packs->compact_offset + RECORD_HEAD_BYTES <= end) {
-		if (have_room(packs) != RFS_ERR_OK)
+	packs->compacting = pack->number;
+	while (copied < bytes_max && !is_compacted(packs))
+		if (have_room(packs) != RFS_ERR_OK ||
+		    move_record(packs, &reader, &copied) != RFS_ERR_OK) {
+			/* On a full disk, a dead pack may go first. */
+			packs->compacting = 0;
 			return false;
-		if (move_record(packs, number, &packs->compact_offset,
-				&copied) != RFS_ERR_OK)
-			return false;
-	}
-	pack = find_pack(packs, number);
-	if (pack_open(packs, pack, false) == RFS_ERR_OK)
-		posix_fadvise(pack->fd, (off_t)packs->compact_offset,
-			      AHEAD_BYTES, POSIX_FADV_WILLNEED);
-	if (packs->compact_offset + RECORD_HEAD_BYTES > end) {
-		drop_rest(packs, number);
+		}
+	pack = find_pack(packs, packs->compacting);
+	if (is_compacted(packs)) {
+		if (pack->live_bytes > 0)
+			drop_rest(packs, pack->number);
 		pack->fate = PACK_EMPTIED;
 		packs->compacting = 0;
+	} else if (pack_open(packs, pack, false) == RFS_ERR_OK) {
+		posix_fadvise(pack->fd, (off_t)packs->compact_offset,
+			      (off_t)AHEAD_BYTES, POSIX_FADV_WILLNEED);
 	}
 	return true;
 }

@@ -3,6 +3,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <signal.h>
+#include <sys/resource.h>
 #include <cmocka.h>
 
 #include <string.h>
@@ -284,6 +286,56 @@ static void a_walk_in_slices_meets_every_record_once(void **state)
 		assert_int_equal(packs_has(f->packs, id), id % 3 != 0);
 }
 
+/* Two packs. Of the first one, only the record `survivor` is live. */
+static void replace_small_records(struct fixture *f, uint64_t survivor)
+{
+	for (uint64_t id = 1; id <= 400; id++)
+		put(f, id, 256);
+	for (uint64_t id = 1; id < 400; id++)
+		if (id != survivor)
+			packs_delete(f->packs, id);
+}
+
+static void a_dead_pack_goes_in_one_step(void **state)
+{
+	struct fixture *f = *state;
+
+	replace_small_records(f, 0);
+	assert_true(packs_compact(f->packs, 1));
+	assert_false(packs_compact(f->packs, 1));
+}
+
+static void small_dead_records_are_passed_quickly(void **state)
+{
+	struct fixture *f = *state;
+
+	replace_small_records(f, 200);
+	assert_true(packs_compact(f->packs, 8 * KIB));
+	assert_false(packs_compact(f->packs, 8 * KIB));
+	sync_now(f);
+	reopen(f);
+	assert_holds(f, 200, 256);
+}
+
+static void a_record_is_moved_again_after_a_failed_write(void **state)
+{
+	struct fixture *f = *state;
+	struct rlimit usual;
+
+	replace_small_records(f, 200);
+	signal(SIGXFSZ, SIG_IGN);
+	getrlimit(RLIMIT_FSIZE, &usual);
+	setrlimit(RLIMIT_FSIZE, &(struct rlimit){ 0, usual.rlim_max });
+	const bool moved = packs_compact(f->packs, MIB);
+
+	setrlimit(RLIMIT_FSIZE, &usual);
+	assert_false(moved);
+	assert_true(packs_compact(f->packs, MIB));
+	sync_now(f);
+	assert_int_equal(packs_lost(f->packs), 0);
+	assert_holds(f, 200, 256);
+}
+
 int main(void)
 {
 #define STORE_TEST(name) \
@@ -299,6 +351,9 @@ int main(void)
 		STORE_TEST(putting_the_same_again_writes_nothing),
 		STORE_TEST(compaction_keeps_the_living_and_gives_space_back),
 		STORE_TEST(a_compacted_pack_stays_until_a_later_sync),
+		STORE_TEST(a_dead_pack_goes_in_one_step),
+		STORE_TEST(small_dead_records_are_passed_quickly),
+		STORE_TEST(a_record_is_moved_again_after_a_failed_write),
 		STORE_TEST(a_walk_in_slices_meets_every_record_once),
 	};
 
