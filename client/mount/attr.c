@@ -30,12 +30,31 @@ static void reply_attr(fuse_req_t req, const struct raftfs_attr *attr,
 	fuse_reply_attr(req, &st, timeout_s);
 }
 
+/* As behind_set_late(). A new mode would also change an ACL, so the file must
+ * have no extended attributes. */
+static bool set_late(struct mount *mount, uint64_t ino,
+		     const struct change_set *change, struct raftfs_attr *attr)
+{
+	size_t xattr_bytes;
+
+	return mount->attr_writeback && files_wait(&mount->files, ino) &&
+	       cache_getattr(&mount->cache, ino, attr) == RFS_ERR_OK &&
+	       cache_listxattr(&mount->cache, ino, NULL, 0, &xattr_bytes) ==
+		       RFS_ERR_OK &&
+	       xattr_bytes == 0 &&
+	       files_set_late(&mount->files, ino, change, attr);
+}
+
 void attr_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
 	struct raftfs_attr attr;
 
 	(void)fi;
+	if (set_late(mount, ino, NULL, &attr)) {
+		reply_attr(req, &attr, 0);
+		return;
+	}
 	files_show(&mount->files, ino);
 	enum rfs_err err = holding_getattr(&mount->hold, ino, &attr)
 				   ? RFS_ERR_OK
@@ -153,6 +172,10 @@ void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
 	    ((change.set & RAFTFS_SET_MTIME) &&
 	     !units_hold_timespec(st->st_mtim))) {
 		fuse_reply_err(req, EOVERFLOW);
+		return;
+	}
+	if (set_late(mount, ino, &change, &attr)) {
+		reply_attr(req, &attr, 0);
 		return;
 	}
 	enum rfs_err err = set_attributes(mount, ino, &change, &attr);

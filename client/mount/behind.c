@@ -3,10 +3,12 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "client/lib/answer.h"
 #include "client/lib/session.h"
+#include "client/mount/lateattr.h"
 #include "client/mount/thread.h"
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -309,10 +311,14 @@ static void await_turn(struct behind *behind)
 	}
 }
 
+static void send_with_late(struct behind *behind);
+
 static void send_buffer(struct behind *behind)
 {
 	await_turn(behind);
-	if (holds_data(behind))
+	if (behind->late.set != 0)
+		send_with_late(behind);
+	else if (holds_data(behind))
 		send_all(behind);
 }
 
@@ -337,7 +343,7 @@ static size_t room(const struct behind *behind)
 /* May it join what is in the buffer? */
 static bool joins(const struct behind *behind, const struct behind_write *write)
 {
-	if (behind->append != write->append ||
+	if (behind->late.set != 0 || behind->append != write->append ||
 	    behind->who.uid != write->who.uid ||
 	    behind->who.gid != write->who.gid)
 		return false;
@@ -610,6 +616,50 @@ static enum rfs_err send_with_attributes(struct behind *behind,
 	return err;
 }
 
+/* Later writes wait for it: they must set the modification time again. */
+static void send_with_late(struct behind *behind)
+{
+	const struct change_set late = behind->late;
+	struct raftfs_attr attr;
+	bool done;
+
+	behind->late = (struct change_set){.set = 0};
+	behind->sending = true;
+	behind->sending_since_raw_ns = behind->since_raw_ns;
+	(void)send_with_attributes(behind, &late, &attr, &done);
+	if (!done) {
+		unlock_to_send(behind);
+		enum rfs_err err =
+			raftfs_setattr(behind->fs, late.who, behind->ino,
+				       &late.want, late.set, &attr);
+
+		lock_after_sending(behind);
+		if (err != RFS_ERR_OK)
+			failed(behind, err);
+	}
+	behind->sending = false;
+	pthread_cond_broadcast(&behind->changed);
+}
+
+bool behind_set_late(struct behind *behind, const struct change_set *set,
+		     struct raftfs_attr *attr)
+{
+	pthread_mutex_lock(&behind->lock);
+	const uint64_t end = behind->offset + behind->bytes;
+	const bool waits = behind->number == 0 && behind->bytes > 0 &&
+			   !behind->append &&
+			   (set != NULL ? lateattr_add(&behind->late, set, attr)
+					: behind->late.set != 0);
+
+	if (waits) {
+		lateattr_apply(&behind->late, attr);
+		attr->size = MAX(attr->size, end);
+		attr->blocks = MAX(attr->blocks, howmany(behind->bytes, 512));
+	}
+	pthread_mutex_unlock(&behind->lock);
+	return waits;
+}
+
 static bool is_in_flight(const struct behind *behind)
 {
 	for (size_t i = 0; i < BEHIND_WIDTH; i++)
@@ -628,7 +678,7 @@ enum rfs_err behind_set(struct behind *behind, const struct change_set *set,
 	settle_until(behind, behind->number);
 	await_turn(behind);
 	if (behind->bytes > 0 && !behind->append && behind->large == NULL &&
-	    !is_in_flight(behind))
+	    behind->late.set == 0 && !is_in_flight(behind))
 		err = send_with_attributes(behind, set, attr, done);
 	pthread_mutex_unlock(&behind->lock);
 	return err;

@@ -79,7 +79,8 @@ struct behind {
 	size_t bytes;
 	bool append;
 	struct raftfs_who who;
-	int64_t since_raw_ns; /* when its first byte was written */
+	int64_t since_raw_ns;	/* when its first byte was written */
+	struct change_set late; /* follows the buffer (lateattr.h) */
 	struct behind_record record;
 	struct append *large; /* the record's beginning, if the buffer is too
 			       * small for all of it; the buffer is the end */
@@ -136,7 +137,8 @@ RFS_MUST_USE enum rfs_err behind_write(struct behind *behind,
 /* When the oldest byte was written that is not committed; 0: there is none. */
 int64_t behind_since(struct behind *behind);
 
-/* Send what waits in the buffer, without waiting for the answer. */
+/* Send what waits in the buffer, without waiting for the answer unless
+ * attributes go with it. */
 void behind_push(struct behind *behind);
 
 /* Commit what waits in the buffer together with attributes that are set now, in
@@ -144,6 +146,12 @@ void behind_push(struct behind *behind);
 RFS_MUST_USE enum rfs_err behind_set(struct behind *behind,
 				     const struct change_set *set,
 				     struct raftfs_attr *attr, bool *done);
+
+/* Let a change of attributes wait with the data; NULL: only look. *attr comes
+ * from the cluster, and gets all that waits. False: no attributes wait, or this
+ * change cannot. It can while all written data is in the buffer. */
+bool behind_set_late(struct behind *behind, const struct change_set *set,
+		     struct raftfs_attr *attr);
 
 /* Wait until everything written before the call is committed or has failed.
  * Returns the first failure that came to light meanwhile. */

@@ -372,6 +372,19 @@ enum rfs_err files_set(struct files *files, uint64_t ino,
 	return err;
 }
 
+bool files_set_late(struct files *files, uint64_t ino,
+		    const struct change_set *set, struct raftfs_attr *attr)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return false;
+	const bool waits = behind_set_late(&file->behind, set, attr);
+
+	unuse(files, file);
+	return waits;
+}
+
 void files_show(struct files *files, uint64_t ino)
 {
 	struct file *file = use(files, ino);

@@ -110,9 +110,14 @@ enum rfs_err files_set(struct files *files, uint64_t ino,
 		       const struct change_set *set, struct raftfs_attr *attr,
 		       bool *done);
 
-/* The same for getattr, which the kernel sends before a read from its pages:
- * it has dropped what could not be written. Not for a request during which the
- * kernel holds back its own writes (truncation): it would wait for them. */
+/* behind_set_late(), if ino is open. */
+bool files_set_late(struct files *files, uint64_t ino,
+		    const struct change_set *set, struct raftfs_attr *attr);
+
+/* files_drain() for getattr, which the kernel sends before a read from its
+ * pages: it has dropped what could not be written. Not for a request during
+ * which the kernel holds back its own writes (truncation): it would wait for
+ * them. */
 void files_show(struct files *files, uint64_t ino);
 
 /* If ino is open here, keep it alive without a name. */

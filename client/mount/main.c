@@ -35,6 +35,7 @@ struct options {
 	int version;
 	int debug;
 	int inotify;
+	int attr_writeback;
 	int read_only;
 	int wait; /* for a node that is still starting */
 	int access_times; /* enum accessed_rule */
@@ -54,6 +55,7 @@ static const struct fuse_opt option_table[] = {
 	{"timeout=%s", offsetof(struct options, timeout), 0},
 	{"cache=%s", offsetof(struct options, cache), 0},
 	{"commit=%s", offsetof(struct options, commit), 0},
+	{"attr_writeback", offsetof(struct options, attr_writeback), 1},
 	{"inotify", offsetof(struct options, inotify), 1},
 	{"_netdev", offsetof(struct options, wait), 1},
 	FUSE_OPT_KEY("nofail", FUSE_OPT_KEY_DISCARD),
@@ -124,6 +126,8 @@ static void usage(FILE *out)
 		"majority of disks,\n"
 		"                      which they are after so long or fsync "
 		"(0: at once)\n"
+		"  -o attr_writeback   commit fchmod, fchown and futimens with "
+		"the file's data\n"
 		"  -o inotify          raise inotify events for changes made "
 		"elsewhere\n"
 		"  -o ...              any other mount option\n");
@@ -369,6 +373,8 @@ int main(int argc, char **argv)
 	kept_init(&mount.kept);
 	loans_init(&mount.loans);
 	mount.attr_timeout_s = options.attr_timeout_s;
+	/* A hold combines these changes itself. */
+	mount.attr_writeback = options.attr_writeback && commit_ns == 0;
 	status = connect_cluster(&options, &mount.fs);
 	if (status == EXIT_SUCCESS)
 		status = check_remote(&mount, commit_ns);

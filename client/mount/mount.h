@@ -47,6 +47,7 @@ struct mount {
 	struct readahead readahead;
 	struct accessed accessed;
 	double attr_timeout_s; /* 0: ask every time */
+	bool attr_writeback;   /* lateattr.h */
 	bool remote;	       /* remotemount.h */
 	bool anonymous; /* all users are squashed: the kernel checks nothing */
 };

@@ -82,8 +82,9 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 
 	if (err == RFS_ERR_OK && drops_set_gid(req, ino, name))
 		how |= DISTRIBUTED_FS__XATTR_FLAG__XATTR_DROP_SGID;
-	/* Data that arrived later would remove the capability. */
-	if (strcmp(name, CAPABILITY) == 0)
+	/* Data that arrived later would remove the capability, and a mode would
+	 * change the ACL. */
+	if (strcmp(name, CAPABILITY) == 0 || mount->attr_writeback)
 		(void)files_drain(&mount->files, mount->fs, ino, &wrote);
 	if (err == RFS_ERR_OK)
 		err = raftfs_setxattr(mount->fs, mount_who(req), ino, name,
