@@ -9,17 +9,16 @@ _Static_assert(KEYS_MAX_BYTES == 1 + 8 + 255, "letter, number, name");
 
 static void put_be(uint8_t *at, uint64_t number)
 {
-	for (int i = 0; i < 8; i++)
-		at[i] = (uint8_t)(number >> (56 - 8 * i));
+	number = htobe64(number);
+	memcpy(at, &number, sizeof(number));
 }
 
 static uint64_t get_be(const uint8_t *at)
 {
-	uint64_t number = 0;
+	uint64_t number;
 
-	for (int i = 0; i < 8; i++)
-		number = number << 8 | at[i];
-	return number;
+	memcpy(&number, at, sizeof(number));
+	return be64toh(number);
 }
 
 struct bytes key_alone(struct key *key, enum key_kind kind)

@@ -6,12 +6,17 @@
 #include "common/check.h"
 
 #define SLOTS_MIN 1024u
+#define NEIGHBOURS 8u
 
+/* An id has the log index above its lowest byte. Those of NEIGHBOURS entries in
+ * a row get slots in a row, which saves most cache misses in a large table. */
 static size_t home(const struct packindex *index, uint64_t id)
 {
-	uint64_t mixed = id * UINT64_C(0x9e3779b97f4a7c15);
+	const uint64_t within = (id >> 8) % NEIGHBOURS;
+	const uint64_t mixed =
+		(id - (within << 8)) * UINT64_C(0x9e3779b97f4a7c15);
 
-	return (size_t)(mixed >> 20) & (index->slot_count - 1);
+	return (size_t)((mixed >> 32) + within) & (index->slot_count - 1);
 }
 
 /* The slot of id, or the empty one where it belongs. */

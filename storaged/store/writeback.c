@@ -65,21 +65,37 @@ static uint64_t mix(uint64_t hash, uint64_t word)
 	return hash ^ hash >> 32;
 }
 
+static uint64_t word_at(struct bytes key, size_t at)
+{
+	uint64_t word = 0;
+
+	if (at + sizeof(word) <= key.bytes) {
+		memcpy(&word, key.data + at, sizeof(word));
+		return be64toh(word);
+	}
+	for (int shift = 56; at < key.bytes; shift -= 8)
+		word |= (uint64_t)key.data[at++] << shift;
+	return word;
+}
+
+/* Numbers follow a key's first byte. They are read as they were just written:
+ * a load that spans two stores stalls the processor. */
 static void probe_init(struct probe *probe, uint64_t seed, struct bytes key)
 {
-	uint64_t words[WORDS] = {0};
-	size_t begin = key.bytes < sizeof(words) ? key.bytes : sizeof(words);
+	uint64_t carry = key.bytes > 0 ? key.data[0] : 0;
+	uint64_t hash = mix(seed, key.bytes);
 
-	probe->key = key;
-	probe->hash = mix(seed, key.bytes);
-	if (begin > 0)
-		memcpy(words, key.data, begin);
-	for (int i = 0; i < WORDS; i++) {
-		probe->words[i] = be64toh(words[i]);
-		probe->hash = mix(probe->hash, words[i]);
+	for (size_t i = 0; i < WORDS; i++) {
+		const uint64_t word = word_at(key, 1 + 8 * i);
+
+		probe->words[i] = carry << 56 | word >> 8;
+		hash = mix(hash, be64toh(probe->words[i]));
+		carry = word;
 	}
-	for (size_t i = begin; i < key.bytes; i++)
-		probe->hash = mix(probe->hash, key.data[i]);
+	for (size_t at = sizeof(probe->words); at < key.bytes; at++)
+		hash = mix(hash, key.data[at]);
+	probe->key = key;
+	probe->hash = hash;
 }
 
 /* As memcmp() does, a shorter key before those that begin with it. */
