@@ -1,6 +1,7 @@
 /* Appends the records of one read transaction to a new environment. */
 #include "storaged/store/lmdbcopy.h"
 
+#include <fcntl.h>
 #include <stdbool.h>
 
 #include "common/units.h"
@@ -51,6 +52,15 @@ static int commit_some(MDB_cursor *from, MDB_env *to, bool *done)
 	return code;
 }
 
+/* The disk works while the copy goes on. Errors are left for the fsync. */
+static void start_writing(MDB_env *env)
+{
+	mdb_filehandle_t fd;
+
+	if (mdb_env_get_fd(env, &fd) == MDB_SUCCESS)
+		(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+}
+
 static int write_file(MDB_cursor *from, size_t map_bytes, const char *path)
 {
 	MDB_env *to;
@@ -63,8 +73,10 @@ static int write_file(MDB_cursor *from, size_t map_bytes, const char *path)
 	if (code == MDB_SUCCESS)
 		code = mdb_env_open(
 			to, path, MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC, 0600);
-	while (code == MDB_SUCCESS && !done)
+	while (code == MDB_SUCCESS && !done) {
 		code = commit_some(from, to, &done);
+		start_writing(to);
+	}
 	mdb_env_close(to);
 	return code;
 }

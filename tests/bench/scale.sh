@@ -52,6 +52,7 @@ many_files() {
 		figure "${million}m.creates_s" \
 			$(((files - before) * 1000 / ($(now_ms) - start)))
 		figure "${million}m.read_us" "$(load lread 1 1 0.3 p50_us)"
+		figure "${million}m.write_us" "$(load put 1 1 0.3 p50_us)"
 		memory "${million}m" raftd storaged
 	done
 	figure files $files
