@@ -118,8 +118,12 @@ static void on_submitted(void *ctx, enum rfs_err err,
 
 static void submit(struct request *request)
 {
-	submit_command(request->s->submit, request->command, on_submitted,
-		       request);
+	struct command *command = request->command;
+
+	command->prunes =
+		command->seq > 0 &&
+		cluster_all_apply(request->s->cluster, COMMAND_VERSION_PRUNES);
+	submit_command(request->s->submit, command, on_submitted, request);
 }
 
 static void fail_upload(struct request *request, enum rfs_err err)

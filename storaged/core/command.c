@@ -697,6 +697,8 @@ enum rfs_err command_encode(const struct command *command, void *image,
 	CHECK(command->op != COMMAND_RENAME || command->depth_limited ||
 	      !(command->flags & COMMAND_WHITEOUT));
 	writer_init(&w, image, size);
+	if (command->prunes)
+		writer_u8(&w, COMMAND_VERSION_PRUNES);
 	if (command->user.uid != 0)
 		write_user(&w, &command->user);
 	writer_u8(&w, command_version(command));
@@ -844,6 +846,9 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 	command_clear(command);
 	reader_init(&r, image, bytes);
 	version = reader_u8(&r);
+	command->prunes = version == COMMAND_VERSION_PRUNES;
+	if (command->prunes)
+		version = reader_u8(&r);
 	if (version == COMMAND_VERSION_USER) {
 		read_user(&r, &command->user);
 		version = reader_u8(&r);
@@ -874,13 +879,14 @@ uint8_t command_format(struct bytes image)
 {
 	struct command_user user;
 	struct reader r;
-	uint8_t inner;
 
 	reader_init(&r, image.data, image.bytes);
-	uint8_t outer = reader_u8(&r);
-	if (outer != COMMAND_VERSION_USER)
-		return outer;
-	read_user(&r, &user);
-	inner = reader_u8(&r);
+	const uint8_t outer = reader_u8(&r);
+	uint8_t inner = outer == COMMAND_VERSION_PRUNES ? reader_u8(&r) : outer;
+
+	if (inner == COMMAND_VERSION_USER) {
+		read_user(&r, &user);
+		inner = reader_u8(&r);
+	}
 	return inner > outer ? inner : outer;
 }

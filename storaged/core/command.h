@@ -30,7 +30,7 @@
 #define COMMAND_NUMBERS_MAX	 65536u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 12u
+#define COMMAND_VERSION 13u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -47,6 +47,7 @@
 #define COMMAND_VERSION_ACL	10u
 #define COMMAND_VERSION_HISTORY 11u /* snapshots and the window */
 #define COMMAND_VERSION_FILETIME 12u /* SHIFT_TIME */
+#define COMMAND_VERSION_PRUNES 13u /* command.prunes: this byte, then an image */
 
 /* Inodes in one ACCESSED; bytes for each. */
 #define COMMAND_ACCESSED_MAX   60u
@@ -261,6 +262,7 @@ struct command {
 	uint64_t session;
 	uint64_t seq; /* 1, 2, ... */
 	uint64_t acked_below; /* <= seq */
+	bool prunes; /* answers below acked_below go at once: sessions.h */
 	struct command_user user; /* only if the op has a seq */
 
 	uint64_t ino;

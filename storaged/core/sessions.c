@@ -176,7 +176,7 @@ void sessions_record(struct apply *a, struct session *session)
 
 	answer_save(a);
 	if (below > session->floor &&
-	    below - session->floor >= SESSIONS_PRUNE) {
+	    (a->command->prunes || below - session->floor >= SESSIONS_PRUNE)) {
 		answers_forget(a, session->session, below - 1);
 		session->floor = below;
 		dirty = true;

@@ -1,8 +1,9 @@
 /* Sessions: who asked what; a retry gets the first answer; expiry by log time.
  *
  * A session record keeps its floor: answers to lower seqs were acknowledged
- * and are gone.  The floor moves in steps of SESSIONS_PRUNE, so that most
- * commands write their answer and nothing else here.
+ * and are gone.  A command that prunes moves the floor at once, so most answers
+ * come and go within one transaction and never reach LMDB.  Commands of older
+ * formats move it in steps of SESSIONS_PRUNE.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSIONS_H
 #define RAFTFS_STORAGED_CORE_SESSIONS_H

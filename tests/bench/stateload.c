@@ -121,6 +121,7 @@ static void apply_of(struct disk *disk, uint64_t session,
 		     struct command *command)
 {
 	command->session = session;
+	command->prunes = true;
 	command->seq = command->acked_below = ++disk->seqs[session - 1];
 	apply(disk, command);
 }

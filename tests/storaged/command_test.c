@@ -457,6 +457,12 @@ static void the_format_of_an_image_is_the_newest_it_needs(void **state)
 	bytes = encode(&in);
 	assert_int_equal(command_format((struct bytes){image, bytes}),
 			 COMMAND_VERSION_USER);
+	in.prunes = true;
+	bytes = encode(&in);
+	assert_int_equal(command_format((struct bytes){image, bytes}),
+			 COMMAND_VERSION_PRUNES);
+	assert_int_equal(command_decode(image, bytes, &in), RFS_ERR_OK);
+	assert_true(in.prunes && in.user.uid == 1000);
 	assert_int_equal(command_format((struct bytes){image, 0}), 0);
 }
 

@@ -180,6 +180,23 @@ static void acknowledged_answers_are_forgotten_but_never_run_again(void **state)
 	assert_int_equal(testfs_lookup(fs, ROOT, "d5", &attr), RFS_ERR_NOENT);
 }
 
+static void only_the_newer_format_prunes_at_once(void **state)
+{
+	struct testfs *fs = *state;
+	struct command first = mkdir_as(1, 1, "a");
+	struct command second = mkdir_as(2, 2, "b");
+	struct command third = mkdir_as(3, 2, "c");
+
+	assert_int_equal(testfs_apply(fs, &first), RFS_ERR_OK);
+	assert_int_equal(testfs_apply(fs, &second), RFS_ERR_OK);
+	assert_int_equal(answers_kept(fs), 2);
+	third.prunes = true;
+	assert_int_equal(testfs_apply(fs, &third), RFS_ERR_OK);
+	assert_int_equal(answers_kept(fs), 2);
+	assert_int_equal(testfs_apply(fs, &first), RFS_ERR_STALE);
+	assert_int_equal(testfs_apply(fs, &second), RFS_ERR_OK);
+}
+
 static void unacknowledged_answers_are_kept(void **state)
 {
 	struct testfs *fs = *state;
@@ -383,6 +400,7 @@ int main(void)
 		TEST(an_unknown_session_may_do_nothing),
 		TEST(acknowledged_answers_are_forgotten_but_never_run_again),
 		TEST(unacknowledged_answers_are_kept),
+		TEST(only_the_newer_format_prunes_at_once),
 		TEST(a_seq_too_far_ahead_is_refused_and_not_recorded),
 		TEST(leases_end_by_log_time_and_only_by_an_entry),
 		TEST(a_sweep_ends_what_is_over_and_nothing_else),
