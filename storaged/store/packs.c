@@ -826,11 +826,11 @@ static enum rfs_err move_record(struct packs *packs,
 		uint8_t *whole = malloc(RECORD_HEAD_BYTES + head.bytes);
 
 		err = whole ? read_record(packs, found, false, whole) : RFS_ERR_NOMEM;
-		if (err == RFS_ERR_OK)
+		if (err == RFS_ERR_OK) {
 			err = append(packs, head.id, whole + RECORD_HEAD_BYTES,
 				     head.bytes);
-		/* Damaged: gone from here, to be had from a peer. */
-		if (err == RFS_ERR_CORRUPT) {
+		} else if (err == RFS_ERR_CORRUPT || err == RFS_ERR_IO) {
+			/* Damaged: gone from here, to be had from a peer. */
 			packs_delete(packs, head.id);
 			packs->lost++;
 			err = RFS_ERR_OK;
