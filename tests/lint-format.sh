@@ -14,7 +14,9 @@ for path in $old; do
 		echo "note: no $path any more: take it out of tests/unformatted.txt"
 done
 files() {
-	find . -path "./$build" -prune -o -path './.*' -prune -o -name '*.[ch]' -print |
+	# make run leaves users' files in run/.
+	find . -xdev \( -path "./$build" -o -path ./build -o -path ./run -o -path './.*' \) \
+		-prune -o -name '*.[ch]' -print |
 		sed 's|^\./||' | grep -vxF "$old"
 }
 # shellcheck disable=SC2086 # two options

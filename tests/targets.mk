@@ -89,7 +89,7 @@ format:
 
 # Types are checked where they are annotated.
 lint-py:
-	@pyflakes3 $(wildcard *.py */*.py */*/*.py)
+	@pyflakes3 $(filter-out run/%,$(wildcard *.py */*.py */*/*.py))
 	@mypy --no-error-summary --ignore-missing-imports --scripts-are-modules \
 		$(wildcard contrib/*/*.py tests/*.py tests/*/*.py)
 

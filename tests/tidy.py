@@ -34,8 +34,9 @@ def tracked():
             capture_output=True, text=True).stdout
         return sorted(p for p in out.splitlines() if os.path.isfile(p))
     except (OSError, subprocess.CalledProcessError):
-        return sorted(os.path.relpath(os.path.join(d, f))
-                      for d, _, fs in os.walk(".") for f in fs)
+        paths = (os.path.relpath(os.path.join(d, f))
+                 for d, _, fs in os.walk(".") for f in fs)
+        return sorted(p for p in paths if not p.startswith(("build/", "run/")))
 
 
 def permissions():

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """tidy.py, run over small trees made for it: what it reports, and what not."""
 import os
+import pathlib
 import subprocess
 import sys
 import tempfile
@@ -93,6 +94,23 @@ class FaultCodes(unittest.TestCase):
         self.assertEqual([why for _, why in found if why.startswith("X_")], [
             "X_B is not in raftfs(7)", "X_B is injected by no system test",
             "X_B is not in the bash completion"])
+
+
+class LeftByMakeRun(unittest.TestCase):
+    def test_tidy_ignores_it(self):
+        self.assertEqual(tidy({"run/readback/a.h": ""}), [])
+
+    def test_the_format_check_ignores_it(self):
+        script = pathlib.Path(TIDY).with_name("lint-format.sh")
+        for folder, status in ("run", 0), ("low", 1):
+            with tempfile.TemporaryDirectory() as top:
+                for path, text in (("tests/unformatted.txt", ""),
+                                   (f"{folder}/a.h", "int   a ;\n")):
+                    pathlib.Path(top, path).parent.mkdir()
+                    pathlib.Path(top, path).write_text(text, encoding="utf-8")
+                run = subprocess.run(["sh", script, "build"], cwd=top,
+                                     capture_output=True, check=False)
+                self.assertEqual(run.returncode, status)
 
 
 if __name__ == "__main__":
