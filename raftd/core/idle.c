@@ -74,12 +74,22 @@ void idle_hear(struct raft *raft, const struct raft_message *message)
 
 /* ---- the leader ---- */
 
+/* A learner is promoted after a round that is quick enough. */
+static bool members_change(const struct raft *raft)
+{
+	for (uint32_t i = 0; i < raft->membership.count; i++)
+		if (raft->membership.members[i].promote)
+			return true;
+	return raft->membership.joint;
+}
+
 static bool may_rest(const struct raft *raft)
 {
 	const uint64_t last = log_last_index(&raft->log);
 
 	if (!idle_is(raft) || raft->commit_index != last ||
-	    raft->transfer_to != RAFT_NOBODY || raft->fitness.reasons != 0)
+	    raft->transfer_to != RAFT_NOBODY || raft->fitness.reasons != 0 ||
+	    members_change(raft))
 		return false;
 	for (uint32_t i = 0; i < raft->peer_count; i++) {
 		const struct peer *peer = &raft->peers[i];

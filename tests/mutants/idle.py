@@ -14,6 +14,7 @@ MUTANTS = {
     'idle-peers-are-silent': (IDLE, 'peer->heard_raw_ns = until_ns;', ''),
     'idle-rest-unanswered': (IDLE, 'IDLE_DOZING && all_have_answered(raft)',
                              'IDLE_DOZING'),
+    'idle-learner-waits': (IDLE, '|| members_change(raft)', ''),
     'idle-all-lazy': ('raftd/core/replicate.c', 'return p->idle && ',
                       'return '),
 }

@@ -133,6 +133,26 @@ static void a_leader_that_is_cut_off_steps_down(void **state)
 	assert_int_not_equal(cluster_view(*state, 1).role, RAFT_LEADER);
 }
 
+static void a_slow_learner_is_promoted_without_a_client(void **state)
+{
+	cluster_join(*state);
+	cluster_filling(*state, 4, true);
+	cluster_configure(*state, 1, RAFT_CHANGE_ADD, 4, RAFT_NOBODY);
+	cluster_run(*state, 5 * REST_NS);
+	assert_false(cluster_view(*state, 1).peers[3].voter);
+	cluster_filling(*state, 4, false);
+	cluster_run(*state, 2 * TIMEOUT_NS);
+	assert_true(cluster_view(*state, 1).peers[3].voter);
+}
+
+static void an_unfit_leader_hands_over_without_a_client(void **state)
+{
+	cluster_run(*state, 10 * REST_NS + REST_NS / 2);
+	cluster_host(*state, 1, RAFT_UNFIT_DISK_FULL);
+	cluster_run(*state, REST_NS);
+	assert_in_range(cluster_leader(*state), 2, 3);
+}
+
 static uint64_t lazy_messages_of_a_write(struct cluster *cluster)
 {
 	const uint64_t before = cluster_lazy_messages(cluster);
@@ -164,6 +184,8 @@ int main(void)
 		TEST(a_node_that_misses_the_leader_does_not_depose_it),
 		TEST(a_heartbeat_without_an_answer_is_repeated),
 		TEST(a_leader_that_is_cut_off_steps_down),
+		TEST(a_slow_learner_is_promoted_without_a_client),
+		TEST(an_unfit_leader_hands_over_without_a_client),
 		TEST(only_idle_nodes_get_the_commit_index_lazily),
 	};
 
