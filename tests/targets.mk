@@ -21,6 +21,7 @@ help:
 	@echo '                                       bench-grpc, bench-put, bench-profile'
 	@echo 'make bench-scale FILES=N GIB=N          very many files, and a very large one'
 	@echo 'make bench-storm MINUTES=N              elections while the host is too busy'
+	@echo 'make bench-idle                        cost and fail-over of an idle cluster'
 	@echo 'make install DESTDIR=D PREFIX=/usr     by the FHS'
 	@echo 'make uninstall DESTDIR=D PREFIX=/usr   the same files away again'
 	@echo 'make package dist                      Debian packages, or a source tarball'

@@ -61,6 +61,7 @@ struct daemon {
 	struct supervised supervised;
 	ev_timer tick;	 /* the core's deadline */
 	ev_timer look;	 /* at the consensus page */
+	ev_io breaks;	 /* stamps_open_breaks() */
 	ev_timer second; /* disruptions, heartbeat, drift file */
 	ev_check wake; /* has a signal asked to stop? */
 };

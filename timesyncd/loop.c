@@ -22,6 +22,8 @@
 #include "timesyncd/identity.h"
 
 #define LOOK_S		   0.020
+/* While nothing is committed, and the kernel reports suspends. */
+#define LOOK_CALM_S	   0.100
 /* Alone there is no consensus page to watch; breaks show on each answer. */
 #define LOOK_ALONE_S	   0.250
 #define DRIFT_SAVE_EVERY_NS (300 * NS_PER_SEC)
@@ -325,16 +327,31 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
 
 static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
 {
-	(void)loop;
-	(void)events;
 	struct daemon *daemon = timer->data;
 
+	(void)events;
 	look_at_clocks(daemon);
 	look_at_consensus(daemon);
 	if (daemon->meshed)
 		look_at_mesh(daemon);
 	if (daemon->steer.sysclock.hurry)
 		steer_now(daemon);
+	if (!ev_is_active(&daemon->breaks))
+		return;
+	timer->repeat = watch_is_calm(&daemon->watch) && !daemon->steer.on
+				? LOOK_CALM_S
+				: LOOK_S;
+	ev_timer_again(loop, timer);
+}
+
+static void on_break(struct ev_loop *loop, ev_io *io, int events)
+{
+	uint64_t count;
+
+	(void)loop;
+	(void)events;
+	(void)!read(io->fd, &count, sizeof(count));
+	look_at_clocks(io->data);
 }
 
 /* Said once: what would have come, has come by then. */
@@ -421,8 +438,13 @@ static void start_watchers(struct daemon *daemon)
 	ev_check_init(&daemon->wake, on_wake);
 	ev_check_start(loop, &daemon->wake);
 	catch_signals();
-	if (!daemon->alone)
-		supervised_watch(&daemon->supervised, loop);
+	if (daemon->alone)
+		return;
+	supervised_watch(&daemon->supervised, loop);
+	ev_io_init(&daemon->breaks, on_break, stamps_open_breaks(), EV_READ);
+	daemon->breaks.data = daemon;
+	if (daemon->breaks.fd >= 0)
+		ev_io_start(loop, &daemon->breaks);
 }
 
 static void open_drift_file(struct daemon *daemon)
@@ -532,6 +554,8 @@ static void close_all(struct daemon *daemon)
 		steer_leave(&daemon->steer, timesync_clock(daemon->timesync));
 		save_drifts(daemon);
 	}
+	if (ev_is_active(&daemon->breaks))
+		close(daemon->breaks.fd);
 	control_server_free(daemon->control);
 	ntpserve_free(daemon->ntpserve);
 	references_free(daemon->references);

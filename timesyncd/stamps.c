@@ -1,6 +1,9 @@
 /* Cross-readings of the three clocks, and what they show. */
 #include "timesyncd/stamps.h"
 
+#include <sys/timerfd.h>
+#include <unistd.h>
+
 #include "common/os/clock.h"
 #include "common/units.h"
 
@@ -147,4 +150,17 @@ int64_t stamps_precision_ns(void)
 			least_ns = cost_ns;
 	}
 	return least_ns < NS_PER_MS ? least_ns : NS_PER_MS;
+}
+
+int stamps_open_breaks(void)
+{
+	const struct itimerspec never = {.it_value.tv_sec = INT64_MAX};
+	int fd = timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK | TFD_CLOEXEC);
+
+	if (fd < 0 ||
+	    timerfd_settime(fd, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET,
+			    &never, NULL) == 0)
+		return fd;
+	close(fd);
+	return -1;
 }

@@ -51,6 +51,10 @@ enum stamps_finding stamps_compare(const struct stamps *last,
 /* After STAMPS_WALL_SLEWED: use no kernel stamps for a second. */
 void stamps_note_slew(const struct stamps *now);
 
+/* A descriptor that becomes readable after a suspend or a step of the wall clock,
+ * until the next read(2) of 8 bytes. -1: the kernel gives none. */
+int stamps_open_breaks(void);
+
 /* How finely raw can be read here: what one reading costs, at least 1. */
 int64_t stamps_precision_ns(void);
 

@@ -1,6 +1,8 @@
 /* The consensus page, turned into epoch events. */
 #include "timesyncd/watch.h"
 
+#define CALM_POLLS 10u
+
 enum rfs_err watch_page(struct watch *watch, int fd)
 {
 	const void *map;
@@ -42,10 +44,15 @@ bool watch_poll(struct watch *watch, uint32_t disruptions,
 	else if (err != RFS_ERR_OK)
 		return false; /* busy: the next look will do */
 
+	watch->same_count = watch->commit_index == sample.commit_index
+				    ? watch->same_count + 1
+				    : 0;
+	watch->commit_index = sample.commit_index;
 	self = is_reference(&sample, disruptions);
 	if (watch->told && watch->leader == sample.leader &&
 	    watch->epoch == sample.epoch && watch->self == self)
 		return false;
+	watch->same_count = 0;
 	watch->told = true;
 	watch->leader = sample.leader;
 	watch->epoch = sample.epoch;
@@ -59,4 +66,9 @@ bool watch_poll(struct watch *watch, uint32_t disruptions,
 			   .anchor_ts_ns = sample.epoch_ts_ns },
 	};
 	return true;
+}
+
+bool watch_is_calm(const struct watch *watch)
+{
+	return watch->leader != 0 && watch->same_count >= CALM_POLLS;
 }

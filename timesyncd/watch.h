@@ -14,6 +14,8 @@ struct watch {
 	uint32_t leader;
 	uint64_t epoch;
 	bool self;
+	uint64_t commit_index;
+	uint32_t same_count; /* polls in a row that found no change */
 };
 
 /* Look at another page from now on; fd is borrowed. VERSION, IO. */
@@ -28,5 +30,8 @@ void watch_fini(struct watch *watch);
  * A page that is revoked or superseded means: nobody here leads. */
 bool watch_poll(struct watch *watch, uint32_t disruptions,
 		struct timesync_event *event);
+
+/* A leader is known, and nothing was committed during the last polls. */
+bool watch_is_calm(const struct watch *watch);
 
 #endif

@@ -156,6 +156,28 @@ static void without_a_page_there_is_nothing_to_tell(void **state)
 	assert_false(watch_poll(&watch, 0, &event));
 }
 
+static bool is_calm_after(struct fixture *f, const struct cons_sample *sample,
+			  int polls)
+{
+	struct timesync_event event;
+
+	conspage_write(f->page, sample);
+	while (polls-- > 0)
+		(void)watch_poll(&f->watch, 4096, &event);
+	return watch_is_calm(&f->watch);
+}
+
+static void commits_and_elections_are_watched_closely(void **state)
+{
+	struct cons_sample sample = leading;
+
+	assert_true(is_calm_after(*state, &sample, 100));
+	sample.commit_index++;
+	assert_false(is_calm_after(*state, &sample, 1));
+	sample.leader = 0;
+	assert_false(is_calm_after(*state, &sample, 100));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -164,6 +186,7 @@ int main(void)
 		ON_PAGE(the_leader_is_told_its_anchor),
 		ON_PAGE(an_anchor_set_on_a_clock_that_broke_is_not_used),
 		ON_PAGE(a_leader_of_a_term_without_a_timeline_is_no_reference),
+		ON_PAGE(commits_and_elections_are_watched_closely),
 		ON_PAGE(a_reaped_raftd_leads_no_more),
 		ON_PAGE(the_next_generation_is_looked_at),
 		cmocka_unit_test(without_a_page_there_is_nothing_to_tell),
