@@ -138,10 +138,11 @@ static void renames_have_a_depth_limit_once_all_nodes_are_known_to_apply_it(
 {
 	struct trio *trio = *state;
 
-	assert_int_equal(trio_put(trio, 1, "a", "", 0), RFS_ERR_OK);
+	/* A change before this would prove that all know the newest one. */
 	trio_stop(trio, 3);
 	trio_stop(trio, 1);
 	trio_start(trio, 1);
+	assert_int_equal(trio_put(trio, 1, "a", "", 0), RFS_ERR_OK);
 	assert_false(rename_is_limited(trio, "a", "b"));
 	trio_start(trio, 3);
 	trio_until(trio, trio_all_connected);
