@@ -97,7 +97,6 @@ struct link *serve_peers_hello(struct inbound *in, const struct frame *frame)
 struct forward {
 	struct inbound *in;
 	uint64_t id;
-	bool has_seq; /* the peer recognises its entry without our answer */
 };
 
 static void forward_done(void *ctx, enum rfs_err err, uint64_t index,
@@ -111,21 +110,9 @@ static void forward_done(void *ctx, enum rfs_err err, uint64_t index,
 	done.err = err;
 	done.index = index;
 	done.term = term;
-	if (err == RFS_ERR_OK && forward->has_seq && forward->in->conn)
-		(void)!conn_send_lazily(forward->in->conn,
-					FRAME_STORE_FORWARD_DONE, &done.base);
-	else
-		reply(forward->in, FRAME_STORE_FORWARD_DONE, &done.base);
+	reply(forward->in, FRAME_STORE_FORWARD_DONE, &done.base);
 	inbound_release(forward->in, 0);
 	free(forward);
-}
-
-static bool has_seq(ProtobufCBinaryData image)
-{
-	struct command command;
-
-	return command_decode(image.data, image.len, &command) == RFS_ERR_OK &&
-	       command.seq > 0;
 }
 
 static void on_forward(void *ctx, void *message)
@@ -135,9 +122,7 @@ static void on_forward(void *ctx, void *message)
 	struct forward *forward = malloc(sizeof(*forward));
 
 	CHECK(forward != NULL);
-	*forward = (struct forward){ .in = in,
-				     .id = asked->id,
-				     .has_seq = has_seq(asked->command) };
+	*forward = (struct forward){ .in = in, .id = asked->id };
 	inbound_hold(in, 0);
 	const struct bytes image = { .data = asked->command.data,
 				     .bytes = asked->command.len };

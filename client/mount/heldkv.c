@@ -5,11 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/crc32c.h"
 #include "common/prng.h"
 
 #define LEVELS 12u
-#define RECENT 1024u
 
 struct record {
 	uint8_t *value;
@@ -21,7 +19,6 @@ struct record {
 
 struct heldkv {
 	struct record *first[LEVELS];
-	struct record *recent[RECENT]; /* by the hash of the key, or NULL */
 	struct record *cursor;
 	struct prng prng;
 	size_t bytes;
@@ -65,28 +62,6 @@ static bool is_found(struct record *record, struct bytes key)
 	return record != NULL && compare(record, key) == 0;
 }
 
-static struct record **recent_of(struct heldkv *store, struct bytes key)
-{
-	return &store->recent[crc32c(0, key.data, key.bytes) % RECENT];
-}
-
-/* The record of this key. NULL: there is none, and links are as from find().
- * One system call of a program asks for the same few records many times. */
-static struct record *find_exact(struct heldkv *store, struct bytes key,
-				 struct record **links[LEVELS])
-{
-	struct record **recent = recent_of(store, key);
-
-	if (is_found(*recent, key))
-		return *recent;
-	struct record *record = find(store, key, links);
-
-	if (!is_found(record, key))
-		return NULL;
-	*recent = record;
-	return record;
-}
-
 static struct bytes value_of(const struct record *record)
 {
 	return (struct bytes){record->value, record->value_bytes};
@@ -94,9 +69,9 @@ static struct bytes value_of(const struct record *record)
 
 static enum rfs_err get(void *txn, struct bytes key, struct bytes *value)
 {
-	struct record *record = find_exact(txn, key, NULL);
+	struct record *record = find(txn, key, NULL);
 
-	if (record == NULL)
+	if (!is_found(record, key))
 		return RFS_ERR_NOENT;
 	*value = value_of(record);
 	return RFS_ERR_OK;
@@ -131,10 +106,10 @@ static enum rfs_err put(void *txn, struct bytes key, struct bytes value)
 {
 	struct heldkv *store = txn;
 	struct record **links[LEVELS];
-	struct record *record = find_exact(store, key, links);
+	struct record *record = find(store, key, links);
 	uint8_t *copy = malloc(value.bytes + 1);
 
-	if (copy != NULL && record == NULL)
+	if (copy != NULL && !is_found(record, key))
 		record = add(store, key, links);
 	if (copy == NULL || record == NULL) {
 		free(copy);
@@ -164,7 +139,6 @@ static enum rfs_err del(void *txn, struct bytes key)
 
 	if (!is_found(record, key))
 		return RFS_ERR_NOENT;
-	*recent_of(store, key) = NULL;
 	for (size_t level = 0; level < record->levels; level++)
 		*links[level] = record->next[level];
 	store->bytes -= sizeof(*record) +
