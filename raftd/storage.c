@@ -46,8 +46,8 @@ struct storage {
 	uint64_t term;
 	uint32_t leader;
 	uint64_t commit_index;
-	bool idle;	      /* no client waits for entries here */
 	uint64_t early_index; /* not below that */
+	bool idle;	      /* no client waits for entries here */
 	uint64_t told_term;
 	uint64_t told_commit; /* the next frame of another term voids what
 			       * was sent after it */

@@ -38,8 +38,7 @@ void idle_follow(struct raft *raft, int64_t rest_ns)
 	raft->election_deadline_raw_ns += rest_ns;
 }
 
-/* The others grant a pre-vote only after their own timeout. They get an answer
- * that accepts and confirms nothing. */
+/* Resting followers would refuse our pre-vote. An empty reply wakes them. */
 static void end_rest(struct raft *raft)
 {
 	raft->leader_heard_raw_ns = raft->now.raw_ns;
@@ -74,7 +73,7 @@ void idle_hear(struct raft *raft, const struct raft_message *message)
 
 /* ---- the leader ---- */
 
-/* A learner is promoted after a round that is quick enough. */
+/* Promotion of a learner needs a quick round, which a rest would prevent. */
 static bool members_change(const struct raft *raft)
 {
 	for (uint32_t i = 0; i < raft->membership.count; i++)

@@ -1,4 +1,4 @@
-/* A cluster without clients rests, and its next client loses nothing by it. */
+/* A cluster without clients rests, and its next client ends the rest. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
