@@ -15,6 +15,7 @@ struct checkpoint {
 	struct storaged *s;
 	bool running;
 	bool wanted;
+	bool lacks_data; /* the copy may name data that only the log has */
 	struct lmdbkv *env;
 	struct packs_sync *sync;
 	struct snapshot_meta meta; /* of the one being made */
@@ -48,8 +49,12 @@ static void publish_run(struct work *work)
 	struct checkpoint *cp = (struct checkpoint *)work;
 
 	cp->err = packs_sync_run(cp->sync);
+	if (cp->err == RFS_ERR_OK && cp->lacks_data)
+		cp->err = RFS_ERR_BUSY;
 	if (cp->err == RFS_ERR_OK)
 		cp->err = snapshots_publish(cp->s->snapshots, &cp->meta);
+	if (cp->err != RFS_ERR_OK)
+		snapshots_discard_copy(cp->s->snapshots);
 }
 
 static void publish_done(struct work *work)
@@ -88,6 +93,8 @@ static void copy_done(struct work *work)
 		end_checkpoint(cp);
 		return;
 	}
+	/* The copy includes entries that were applied after start_copy(). */
+	cp->lacks_data = state_unkept_count(cp->s->state) > 0;
 	cp->work = (struct work){ .run = publish_run, .done = publish_done };
 	work_submit(cp->s->pool, &cp->work);
 }

@@ -39,7 +39,7 @@ static void receive_snapshot(struct work *work)
 	restore->err =
 		snapshots_receive(s->snapshots, restore->fd, &restore->meta);
 	if (restore->err == RFS_ERR_OK)
-		restore->err = state_stage(s->state);
+		restore->err = state_stage(s->state, restore->meta.index);
 }
 
 /* Requests that waited for entries which the snapshot replaced must ask again.

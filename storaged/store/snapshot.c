@@ -111,7 +111,7 @@ enum rfs_err snapshots_open(const char *dir, struct snapshots **out)
 		free(snapshots);
 		return err;
 	}
-	unlinkat(snapshots->dir_fd, COPY_NAME, 0);
+	snapshots_discard_copy(snapshots);
 	unlinkat(snapshots->dir_fd, COME_NAME, 0);
 	/* An earlier process may have died between naming one and this. */
 	if (fsync(snapshots->dir_fd) != 0) {
@@ -180,7 +180,7 @@ enum rfs_err snapshots_copy(struct snapshots *snapshots, struct lmdbkv *env,
 	char path[600];
 
 	snprintf(path, sizeof(path), "%s/%s", snapshots->dir, COPY_NAME);
-	unlinkat(snapshots->dir_fd, COPY_NAME, 0);
+	snapshots_discard_copy(snapshots);
 	enum rfs_err err = lmdbkv_copy(env, path);
 	/* Damage must not go from here into snapshots, to peers, or over a later
 	 * start. */
@@ -191,8 +191,13 @@ enum rfs_err snapshots_copy(struct snapshots *snapshots, struct lmdbkv *env,
 	if (err == RFS_ERR_OK)
 		err = read_meta(path, meta);
 	if (err != RFS_ERR_OK)
-		unlinkat(snapshots->dir_fd, COPY_NAME, 0);
+		snapshots_discard_copy(snapshots);
 	return err;
+}
+
+void snapshots_discard_copy(struct snapshots *snapshots)
+{
+	unlinkat(snapshots->dir_fd, COPY_NAME, 0);
 }
 
 static enum rfs_err publish(struct snapshots *snapshots, const char *from,
@@ -202,14 +207,16 @@ static enum rfs_err publish(struct snapshots *snapshots, const char *from,
 	char name[NAME_BYTES];
 
 	name_make(meta, name);
+	bool is_new = faccessat(snapshots->dir_fd, name, F_OK, 0) != 0;
 	if (renameat(snapshots->dir_fd, from, snapshots->dir_fd, name) != 0 ||
 	    fsync(snapshots->dir_fd) != 0) {
 		enum rfs_err err = rfs_err_from_errno(errno);
 
 		log_errno("snapshot: publish %s", name);
 		/* Nobody may find a name that a power cut can take away: the log
-		 * would be given up for it. */
-		unlinkat(snapshots->dir_fd, name, 0);
+		 * would be given up for it. An older name is durable. */
+		if (is_new)
+			unlinkat(snapshots->dir_fd, name, 0);
 		return err;
 	}
 	size_t count = list(snapshots, names);
@@ -383,6 +390,19 @@ static enum rfs_err restore_one(struct snapshots *snapshots,
 	return err;
 }
 
+/* Tells whether a failed copy is the fault of its source. */
+static bool is_unreadable(struct snapshots *snapshots, const struct name *name)
+{
+	struct snapshot_meta got;
+	int fd = -1;
+
+	if (snapshots_open_file(snapshots, &name->meta, &fd) != RFS_ERR_OK)
+		return true;
+	enum rfs_err err = hash_file(fd, &got.bytes, got.sha256);
+	close(fd);
+	return err == RFS_ERR_IO;
+}
+
 enum rfs_err snapshots_restore(struct snapshots *snapshots, const char *path,
 			       struct snapshot_meta *meta)
 {
@@ -393,7 +413,11 @@ enum rfs_err snapshots_restore(struct snapshots *snapshots, const char *path,
 		enum rfs_err err =
 			restore_one(snapshots, &names[i], path, meta);
 
-		if (err == RFS_ERR_OK || err == RFS_ERR_NOSPC)
+		if (err == RFS_ERR_OK)
+			return err;
+		/* The log may not reach back to an older one. */
+		if (err != RFS_ERR_CORRUPT &&
+		    !is_unreadable(snapshots, &names[i]))
 			return err;
 	}
 	*meta = (struct snapshot_meta){ 0 };

@@ -45,6 +45,9 @@ RFS_MUST_USE enum rfs_err snapshots_copy(struct snapshots *snapshots,
 RFS_MUST_USE enum rfs_err snapshots_publish(struct snapshots *snapshots,
 					    const struct snapshot_meta *meta);
 
+/* Remove the last copy instead. */
+void snapshots_discard_copy(struct snapshots *snapshots);
+
 /* Take in a file that came from elsewhere: copied, verified against meta,
  * published. CORRUPT: not what meta says. fd is borrowed. */
 RFS_MUST_USE enum rfs_err snapshots_receive(struct snapshots *snapshots, int fd,
@@ -67,7 +70,8 @@ snapshots_open_env(struct snapshots *snapshots,
 		   const struct snapshot_meta *meta, struct lmdbkv **env);
 
 /* Copy the newest snapshot whose content proves sound to path (replacing it),
- * passing over damaged ones. NOENT: there is none; IO, NOSPC. Logged. */
+ * passing over damaged ones. NOENT: there is none. IO, NOSPC, NOMEM: a sound one
+ * could not be copied. Logged. */
 RFS_MUST_USE enum rfs_err snapshots_restore(struct snapshots *snapshots,
 					    const char *path,
 					    struct snapshot_meta *meta);

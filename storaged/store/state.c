@@ -228,6 +228,19 @@ static enum rfs_err start_over(struct state *state)
 	return open_env(state);
 }
 
+/* An earlier start may have been unable to read the newest snapshot. */
+static enum rfs_err reach_newest_snapshot(struct state *state)
+{
+	struct snapshot_meta newest;
+
+	if (snapshots_newest(state->snapshots, &newest) != RFS_ERR_OK ||
+	    newest.index <= state->applied ||
+	    state_stage(state, state->applied + 1) != RFS_ERR_OK)
+		return RFS_ERR_OK;
+	log_notice("state: it is older than a snapshot; restoring that");
+	return state_restore(state);
+}
+
 static enum rfs_err open_or_start_over(struct state *state)
 {
 	bool exists = faccessat(state->dir_fd, "state.mdb", F_OK, 0) == 0;
@@ -238,6 +251,8 @@ static enum rfs_err open_or_start_over(struct state *state)
 		err = lmdbscan_file(state->path);
 		if (err == RFS_ERR_OK)
 			err = open_env(state);
+		if (err == RFS_ERR_OK)
+			err = reach_newest_snapshot(state);
 		if (err == RFS_ERR_VERSION)
 			log_notice("state: %s is of an older version",
 				   state->path);
@@ -646,11 +661,16 @@ void state_end_read(struct state *state, struct kv *kv)
 		state->events->damaged(state->ctx);
 }
 
-enum rfs_err state_stage(const struct state *state)
+enum rfs_err state_stage(const struct state *state, uint64_t least_index)
 {
 	struct snapshot_meta meta;
+	enum rfs_err err =
+		snapshots_restore(state->snapshots, state->staged_path, &meta);
 
-	return snapshots_restore(state->snapshots, state->staged_path, &meta);
+	if (err != RFS_ERR_OK || meta.index >= least_index)
+		return err;
+	unlink(state->staged_path);
+	return RFS_ERR_NOENT;
 }
 
 enum rfs_err state_restore(struct state *state)

@@ -118,9 +118,10 @@ RFS_MUST_USE enum rfs_err state_begin_read(struct state *state,
 void state_end_read(struct state *state, struct kv *kv);
 
 /* Lay the newest sound snapshot beside the state. Blocks as long as copying and
- * hashing it takes: for a worker, one at a time. NOENT: there is none; IO,
- * NOSPC. Logged. */
-RFS_MUST_USE enum rfs_err state_stage(const struct state *state);
+ * hashing it takes: for a worker, one at a time. NOENT: there is none at or
+ * after least_index; IO, NOSPC. Logged. */
+RFS_MUST_USE enum rfs_err state_stage(const struct state *state,
+				      uint64_t least_index);
 
 /* Replace everything by what was staged: a rename. No batch, read or copy may
  * be under way. A death on either side of it leaves one of the two, whole. */

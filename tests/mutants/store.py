@@ -24,6 +24,12 @@ MUTANTS = {
     'unkept-data-is-forgotten': (
         'storaged/store/state.c', 'state->unkept > 0 ? "lacking" : "running"',
         '"running"'),
+    'checkpoint-covers-unkept-data': (
+        'storaged/checkpoint.c', 'cp->err == RFS_ERR_OK && cp->lacks_data', 'false'),
+    'sound-snapshot-is-passed-over': (
+        'storaged/store/snapshot.c', '!is_unreadable(snapshots, &names[i])', 'false'),
+    'durable-snapshot-is-taken-back': (
+        'storaged/store/snapshot.c', 'if (is_new)', ''),
     'state-value-is-not-verified': (
         'storaged/store/totals.c', 'return *crc == totals_crc(key, *value);',
         'return true;'),

@@ -397,7 +397,10 @@ static void step(void)
 {
 	uint64_t what = draw(100);
 
-	if (what < 50) {
+	if (what < 48) {
+		write_some();
+	} else if (what < 50) {
+		shadowdisk_fail_write(ENOSPC);
 		write_some();
 	} else if (what < 62) {
 		checkpoint_want(w.s.checkpoint);
@@ -627,6 +630,73 @@ static void data_that_found_no_room_comes_again_from_the_log(void **state)
 	end_world();
 }
 
+/* The worker may begin its copy after further entries were applied. */
+static void a_checkpoint_does_not_cover_data_that_found_no_room(void **state)
+{
+	(void)state;
+	begin_world(1);
+	write_some();
+	checkpoint_want(w.s.checkpoint);
+	shadowdisk_fail_write(ENOSPC);
+	write_some();
+	finish_checkpoint();
+	stop(false);
+	start();
+	assert_int_equal(state_unkept_count(w.s.state), 0);
+	end_world();
+}
+
+static void begin_with_two_checkpoints(uint64_t seed)
+{
+	begin_world(seed);
+	for (int i = 0; i < 2; i++) {
+		write_some();
+		finish_checkpoint();
+	}
+}
+
+static void any_sync_may_fail_while_the_state_is_rebuilt(void **state)
+{
+	bool failed = true;
+
+	(void)state;
+	for (unsigned int i = 0; failed; i++) {
+		begin_with_two_checkpoints(i);
+		stop(false);
+		cut_power();
+		shadowdisk_fail_sync(i, EIO);
+		start();
+		failed = shadowdisk_has_failed();
+		end_world();
+	}
+}
+
+static void any_sync_may_fail_while_a_snapshot_arrives_again(void **state)
+{
+	bool failed = true;
+
+	(void)state;
+	for (unsigned int i = 0; failed; i++) {
+		int fd;
+
+		begin_with_two_checkpoints(i);
+		const struct snapshot_meta *meta =
+			checkpoint_newest(w.s.checkpoint);
+		assert_int_equal(snapshots_open_file(w.s.snapshots, meta, &fd),
+				 RFS_ERR_OK);
+		shadowdisk_fail_sync(i, EIO);
+		failed = snapshots_receive(w.s.snapshots, fd, meta) !=
+			 RFS_ERR_OK;
+		close(fd);
+		stop(false);
+		start();
+		stop(false);
+		cut_power();
+		start();
+		end_world();
+	}
+}
+
 /* A process that died before it synced them may have left directories. */
 static void a_stored_chunk_is_durable_with_all_directories_above_it(
 	void **state)
@@ -700,6 +770,11 @@ int main(void)
 			a_kill_before_any_sync_is_made_up_for_by_the_next_start),
 		cmocka_unit_test(
 			data_that_found_no_room_comes_again_from_the_log),
+		cmocka_unit_test(
+			a_checkpoint_does_not_cover_data_that_found_no_room),
+		cmocka_unit_test(any_sync_may_fail_while_the_state_is_rebuilt),
+		cmocka_unit_test(
+			any_sync_may_fail_while_a_snapshot_arrives_again),
 		cmocka_unit_test(
 			a_stored_chunk_is_durable_with_all_directories_above_it),
 		cmocka_unit_test(

@@ -91,6 +91,27 @@ static void a_damaged_one_is_passed_over_for_an_older(void **state)
 	assert_int_equal(restored.index, older.index);
 }
 
+static void one_that_is_readable_again_is_used_at_the_next_start(void **state)
+{
+	struct statedir *d = *state;
+	struct snapshot_meta meta;
+	char path[512];
+
+	statedir_mkdir(d, "a");
+	take(d, &meta);
+	path_of(d, meta.index, path);
+	scratch_flip(path, 9000);
+	state_condemn(d->state);
+	statedir_close(d, false);
+	statedir_open(d);
+	assert_int_equal(state_applied(d->state), 0);
+	statedir_close(d, true);
+
+	scratch_flip(path, 9000);
+	statedir_open(d);
+	assert_true(statedir_has(d, "a"));
+}
+
 static void none_sound_means_none(void **state)
 {
 	struct statedir *d = *state;
@@ -168,6 +189,7 @@ int main(void)
 		SNAP_TEST(it_says_where_in_the_log_it_stands),
 		SNAP_TEST(the_newest_two_are_kept),
 		SNAP_TEST(a_damaged_one_is_passed_over_for_an_older),
+		SNAP_TEST(one_that_is_readable_again_is_used_at_the_next_start),
 		SNAP_TEST(none_sound_means_none),
 		SNAP_TEST(one_from_elsewhere_is_taken_in_only_if_it_proves_sound),
 		SNAP_TEST(what_was_never_finished_is_gone_after_reopening),
