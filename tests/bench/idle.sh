@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# make bench-idle: three nodes without clients.
+# make bench-idle: three nodes and a mount of n1, which nobody uses.
 #
 # Names: idle.NODE.percent is the share of one core that all processes of the node
-# take, over EACH seconds. idle.failover_ms is the median time of a raftfs mkdir
-# on a follower that starts when the resting leader's processes are stopped.
+# take, over EACH seconds; the mount has the name "mount". idle.failover_ms is the
+# median time of a raftfs mkdir on a follower that starts when the resting
+# leader's processes are stopped.
 set -euo pipefail
 # shellcheck source=tests/bench/alone.sh
 . "$(dirname "$0")/alone.sh"
@@ -11,6 +12,10 @@ EACH=${EACH:-30}
 
 pids_of() { # node
 	local supervisor
+	if [ "$1" = mount ]; then
+		pgrep -x raftfs-mount
+		return
+	fi
 	supervisor=$(pgrep -f "^raftfs-supervisor .*/$1/")
 	echo "$supervisor"
 	pgrep -P "$supervisor"
@@ -38,11 +43,14 @@ failover_ms() { # name
 }
 
 cluster up --nodes 3
+mkdir "$D/mnt"
+"$B/raftfs-mount" "$D/n1/run/files.sock" "$D/mnt"
+echo used >"$D/mnt/file"
 sleep 20 # clocks exchange more packets at first
 declare -A before
-for node in n1 n2 n3; do before[$node]=$(used_ns $node); done
+for node in n1 n2 n3 mount; do before[$node]=$(used_ns $node); done
 sleep "$EACH"
-for node in n1 n2 n3; do
+for node in n1 n2 n3 mount; do
 	echo $node $(($(used_ns $node) - before[$node]))
 done | awk -v s="$EACH" '{ printf "figure idle.%s.percent %.2f\n", $1, $2 / s / 1e7 }'
 echo "# $(leader) leads"

@@ -4,14 +4,18 @@
 . "$(dirname "$0")/lib.sh"
 
 needs_fuse
-world 3
+world 4 3
+extra_conf="client far { $(cat "$W/n4/key.line") allow = rw:/ squash = none }"
+for n in 1 2 3; do node_conf $n >"$W/n$n/raftfs.conf"; done
+node_conf 1 | sed 's/^self.*/self = far/; s|/n1/node.key|/n4/node.key|' >"$W/far.conf"
 start 1 2 3
 wait_until 60 serving
-mkdir "$W/local" "$W/m1" "$W/m2"
-mounts+=("$W/m1" "$W/m2")
+mkdir "$W/local" "$W/m1" "$W/m2" "$W/remote"
+mounts+=("$W/m1" "$W/m2" "$W/remote")
 "$B/raftfs-mount" -o attr_writeback "$W/n1/run/files.sock" "$W/m1" &&
+	in_node 4 "$B/raftfs-mount" -o attr_writeback "$W/far.conf" "$W/remote" &&
 	"$B/raftfs-mount" "$W/n2/run/files.sock" "$W/m2"
-ok "the tree is mounted twice" $?
+ok "the tree is mounted three times" $?
 
 with_new_file() { # NAME PYTHON: fd has waiting data
 	python3 -c "import os, time
@@ -52,5 +56,10 @@ refused() {
 wait_until 5 refused
 ok "the program learns of a chown that the cluster refuses" $?
 
-python3 tests/system/attr_writeback.py "$W/local" "$W/m1" "$W/m2"
-ok "random calls have the same result as on a local disk" $?
+for mount in m1 remote; do
+	for uid in 0 1; do
+		mkdir -m 777 "$W"/{local,m2}/$mount-$uid
+		python3 tests/system/attr_writeback.py "$W"/{local,$mount,m2}/$mount-$uid $uid
+		ok "random calls of user $uid on $mount give the results of a local disk" $?
+	done
+done
