@@ -276,10 +276,31 @@ static void an_answer_without_a_later_mark_is_still_right(void **state)
 	free(w);
 }
 
+/* An entry may be applied without having been marked as received. */
+static void a_removed_name_is_marked_when_it_is_applied(void **state)
+{
+	static struct world w;
+	struct testfs *fs = *state;
+	uint64_t ino;
+
+	w.marks = (struct marks){.mark = mark, .ctx = &w};
+	assert_int_equal(
+		testfs_make(fs, COMMAND_CREATE, INODE_ROOT, "a", 0644, &ino),
+		RFS_ERR_OK);
+	assert_int_equal(testfs_remove(fs, COMMAND_UNLINK, INODE_ROOT, "a"),
+			 RFS_ERR_OK);
+	marks_applied(&w.marks, &fs->effects, fs->index);
+	assert_int_equal(*slot_of(&w, treehash_name(INODE_ROOT, "a", 1)),
+			 fs->index);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_answer_without_a_later_mark_is_still_right),
+		cmocka_unit_test_setup_teardown(
+			a_removed_name_is_marked_when_it_is_applied,
+			testfs_setup, testfs_teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

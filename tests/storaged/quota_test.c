@@ -16,6 +16,7 @@
 	cmocka_unit_test_setup_teardown(name, testfs_setup, testfs_teardown)
 #define ROOT INODE_ROOT
 #define USER 1000u
+#define MANY 1500
 
 static const uint8_t data[4096];
 
@@ -265,6 +266,46 @@ static void an_existing_tree_is_counted_in_steps(void **state)
 	assert_true(most < 2 * 6 * 256);
 }
 
+/* More files than one entry counts. Returns the last. */
+static uint64_t make_many(struct testfs *fs, uint64_t dir)
+{
+	uint64_t file = 0;
+	char name[16];
+
+	for (int i = 0; i < MANY; i++) {
+		snprintf(name, sizeof(name), "%d", i);
+		file = make(fs, COMMAND_CREATE, dir, name);
+	}
+	return file;
+}
+
+static void a_large_directory_is_counted_in_steps(void **state)
+{
+	struct testfs *fs = *state;
+	struct command noop = {.op = COMMAND_NOOP};
+	uint64_t dir = make(fs, COMMAND_MKDIR, ROOT, "d");
+
+	make_many(fs, dir);
+	assert_int_equal(set(fs, 0, dir, 0, 10000), RFS_ERR_OK);
+	testfs_apply(fs, &noop);
+	assert_in_range(quota_at(fs, dir).files, 2, MANY - 1);
+	settle(fs);
+	assert_int_equal(quota_at(fs, dir).files, MANY + 1);
+}
+
+static void a_file_that_changes_during_the_count_counts_once(void **state)
+{
+	struct testfs *fs = *state;
+	uint64_t last = make_many(fs, ROOT);
+
+	assert_int_equal(set(fs, COMMAND_QUOTA_USER, USER, 2000, 2),
+			 RFS_ERR_OK);
+	assert_int_equal(own(fs, last, USER), RFS_ERR_OK);
+	assert_true(testfs_state(fs).trash_count > 0);
+	settle(fs);
+	check_sums(fs);
+}
+
 /* ---- against a model ------------------------------------------------- */
 
 /* The tree as the file system shows it: count what lies below a directory, but
@@ -451,6 +492,8 @@ int main(void)
 		TEST(names_stay_on_their_side_of_a_border),
 		TEST(an_inner_quota_counts_alone_until_it_is_cleared),
 		TEST(an_existing_tree_is_counted_in_steps),
+		TEST(a_large_directory_is_counted_in_steps),
+		TEST(a_file_that_changes_during_the_count_counts_once),
 		cmocka_unit_test(sums_are_exact_whatever_happens),
 	};
 

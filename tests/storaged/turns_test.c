@@ -19,9 +19,14 @@ static bool ends_at_once;
 
 static void on_start(struct turn *of)
 {
+	static bool inside;
+
+	assert_false(inside);
+	inside = true;
 	started++;
 	if (ends_at_once)
 		turns_end(turns, of, 0);
+	inside = false;
 }
 
 static int begin(void **state)
