@@ -2,6 +2,7 @@
 #include "proto/buffer.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "proto/block.h"
@@ -22,7 +23,8 @@ uint8_t *buffer_reserve(struct buffer *b, size_t bytes)
 	} else {
 		size_t capacity = b->capacity ? b->capacity : BUFFER_BYTES_MIN;
 
-		while (capacity - used < bytes)
+		/* Else a long queue would be copied for each addition. */
+		while (capacity - used < MAX(bytes, used))
 			capacity *= 2;
 		uint8_t *data = block_take(capacity, &capacity);
 

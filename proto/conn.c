@@ -254,10 +254,19 @@ static enum rfs_err write_some(struct conn *conn, size_t bytes, size_t *sent)
 	return RFS_ERR_OK;
 }
 
+/* TLS writes 16 KiB at a time. With a cork TCP sends them in larger pieces. */
+static void set_cork(const struct conn *conn, int on)
+{
+	(void)setsockopt(conn->fd, IPPROTO_TCP, TCP_CORK, &on, sizeof(on));
+}
+
 static void flush_out(struct conn *conn, size_t bytes_max)
 {
+	const bool corked = conn->ssl && buffer_bytes(&conn->out) >= READ_BYTES;
 	enum rfs_err err = RFS_ERR_OK;
 
+	if (corked)
+		set_cork(conn, 1);
 	while (err == RFS_ERR_OK && buffer_bytes(&conn->out) > 0) {
 		size_t bytes = buffer_bytes(&conn->out);
 		size_t sent = 0;
@@ -274,6 +283,8 @@ static void flush_out(struct conn *conn, size_t bytes_max)
 		buffer_consume(&conn->out, sent);
 		conn->sent_total += sent;
 	}
+	if (corked)
+		set_cork(conn, 0);
 	tell_held(conn);
 	if (err == RFS_ERR_BUSY) {
 		watch(conn, EV_READ | EV_WRITE);
@@ -370,15 +381,27 @@ static void accept_fds(struct conn *conn, struct msghdr *msg)
 	}
 }
 
+/* A large frame gets all its room at once and is read to its end only. Then
+ * neither it nor the next one has to be moved. 0: none is arriving. */
+static size_t rest_of_large_frame(const struct conn *conn)
+{
+	const size_t here = buffer_bytes(&conn->in);
+
+	if (conn->begun_bytes <= READ_BYTES || conn->begun_bytes <= here)
+		return 0;
+	return conn->begun_bytes - here;
+}
+
 /* OK: *got bytes were added to `in`; BUSY: nothing there now. */
 static enum rfs_err read_some(struct conn *conn, size_t *got)
 {
-	uint8_t *room = buffer_reserve(&conn->in, READ_BYTES);
+	const size_t rest = rest_of_large_frame(conn);
+	uint8_t *room = buffer_reserve(&conn->in, rest ? rest : READ_BYTES);
 	size_t room_bytes;
 
 	if (!room)
 		return RFS_ERR_NOMEM;
-	room_bytes = conn->in.capacity - conn->in.end;
+	room_bytes = rest ? rest : conn->in.capacity - conn->in.end;
 	if (conn->ssl) {
 		int result = SSL_read_ex(conn->ssl, room, room_bytes, got);
 

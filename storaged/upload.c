@@ -302,10 +302,11 @@ static void cut(struct upload *upload, uint64_t offset, size_t bytes)
 void upload_start(struct storaged *s, uint64_t offset, const void *data,
 		  size_t bytes, upload_done *done, void *ctx)
 {
-	struct upload *upload = calloc(1, sizeof(*upload) + bytes);
+	struct upload *upload = malloc(sizeof(*upload) + bytes);
 
 	CHECK(upload != NULL);
 	CHECK(bytes > 0);
+	memset(upload, 0, sizeof(*upload));
 	upload->s = s;
 	upload->done = done;
 	upload->ctx = ctx;
