@@ -123,6 +123,16 @@ static size_t etcd_request(char *to, enum driver_op op, uint64_t key,
 				strlen(body), body);
 }
 
+/* Errors come in chunks: JSON, an empty chunk, trailers, an empty line.
+ * Returns the length of the response; 0 if it is not complete. */
+static size_t chunked_bytes(const char *text)
+{
+	const char *last = strstr(text, "\r\n0\r\n");
+	const char *end = last ? strstr(last, "\r\n\r\n") : NULL;
+
+	return end ? (size_t)(end + 4 - text) : 0;
+}
+
 static size_t etcd_response(const char *from, size_t bytes, bool *ok)
 {
 	char text[DRIVER_BUFFER_BYTES];
@@ -138,9 +148,10 @@ static size_t etcd_response(const char *from, size_t bytes, bool *ok)
 		return 0;
 	head_bytes = (size_t)(body + 4 - text);
 	length = strcasestr(text, "content-length:");
-	CHECK(length != NULL && length < body);
-	body_bytes = strtoul(length + 15, NULL, 10);
 	*ok = strncmp(text, "HTTP/1.1 200", 12) == 0;
+	if (length == NULL || length > body)
+		return chunked_bytes(text);
+	body_bytes = strtoul(length + 15, NULL, 10);
 	return bytes >= head_bytes + body_bytes ? head_bytes + body_bytes : 0;
 }
 

@@ -41,7 +41,14 @@ static void run_one(const char *prefix, const struct driver_protocol *protocol,
 
 	driver_run(protocol, port, clients, op, SECONDS_EACH, &result);
 	cpu_ns = figure_cpu_ns(pids, pid_count) - cpu_ns;
-	CHECK(result.failed == 0 && result.done > 0);
+	/* With short timeouts, etcd can lose its leader under this load. */
+	CHECK(protocol == &driver_etcd ||
+	      (result.failed == 0 && result.done > 0));
+	if (result.failed > 0)
+		figure(prefix, (double)result.failed, "%s.%u.failed", name,
+		       clients);
+	if (result.done == 0)
+		return;
 	figure(prefix, (double)result.done / result.seconds, "%s.%u.ops_s",
 	       name, clients);
 	figure(prefix, (double)result.p50_ns / NS_PER_US, "%s.%u.p50_us", name,
