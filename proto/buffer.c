@@ -23,7 +23,8 @@ uint8_t *buffer_reserve(struct buffer *b, size_t bytes)
 	} else {
 		size_t capacity = b->capacity ? b->capacity : BUFFER_BYTES_MIN;
 
-		/* Else a long queue would be copied for each addition. */
+		/* Leave at least as much room as is copied, so that a long
+		 * queue is not copied again for each addition. */
 		while (capacity - used < MAX(bytes, used))
 			capacity *= 2;
 		uint8_t *data = block_take(capacity, &capacity);

@@ -254,7 +254,7 @@ static enum rfs_err write_some(struct conn *conn, size_t bytes, size_t *sent)
 	return RFS_ERR_OK;
 }
 
-/* TLS writes 16 KiB at a time. With a cork TCP sends them in larger pieces. */
+/* TLS writes 16 KiB at a time. TCP_CORK joins these into larger segments. */
 static void set_cork(const struct conn *conn, int on)
 {
 	(void)setsockopt(conn->fd, IPPROTO_TCP, TCP_CORK, &on, sizeof(on));
@@ -381,8 +381,8 @@ static void accept_fds(struct conn *conn, struct msghdr *msg)
 	}
 }
 
-/* A large frame gets all its room at once and is read to its end only. Then
- * neither it nor the next one has to be moved. 0: none is arriving. */
+/* The missing bytes of a large frame that has begun to arrive; 0 if there is
+ * none. Reserving and reading exactly these avoids copies in the buffer. */
 static size_t rest_of_large_frame(const struct conn *conn)
 {
 	const size_t here = buffer_bytes(&conn->in);

@@ -93,7 +93,7 @@ static void copy_done(struct work *work)
 		end_checkpoint(cp);
 		return;
 	}
-	/* The copy includes entries that were applied after start_copy(). */
+	/* The copy may include entries applied after start_copy(). */
 	cp->lacks_data = state_unkept_count(cp->s->state) > 0;
 	cp->work = (struct work){ .run = publish_run, .done = publish_done };
 	work_submit(cp->s->pool, &cp->work);

@@ -214,7 +214,8 @@ static enum rfs_err publish(struct snapshots *snapshots, const char *from,
 
 		log_errno("snapshot: publish %s", name);
 		/* Nobody may find a name that a power cut can take away: the log
-		 * would be given up for it. An older name is durable. */
+		 * would be given up for it. A name that existed before is
+		 * already durable and must stay. */
 		if (is_new)
 			unlinkat(snapshots->dir_fd, name, 0);
 		return err;
@@ -415,7 +416,8 @@ enum rfs_err snapshots_restore(struct snapshots *snapshots, const char *path,
 
 		if (err == RFS_ERR_OK)
 			return err;
-		/* The log may not reach back to an older one. */
+		/* Try an older snapshot only if this one is damaged: the log
+		 * may not reach back that far. */
 		if (err != RFS_ERR_CORRUPT &&
 		    !is_unreadable(snapshots, &names[i]))
 			return err;

@@ -45,7 +45,7 @@ RFS_MUST_USE enum rfs_err snapshots_copy(struct snapshots *snapshots,
 RFS_MUST_USE enum rfs_err snapshots_publish(struct snapshots *snapshots,
 					    const struct snapshot_meta *meta);
 
-/* Remove the last copy instead. */
+/* Remove the file of snapshots_copy() without publishing it. */
 void snapshots_discard_copy(struct snapshots *snapshots);
 
 /* Take in a file that came from elsewhere: copied, verified against meta,

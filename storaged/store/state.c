@@ -237,7 +237,7 @@ static enum rfs_err reach_newest_snapshot(struct state *state)
 	    newest.index <= state->applied ||
 	    state_stage(state, state->applied + 1) != RFS_ERR_OK)
 		return RFS_ERR_OK;
-	log_notice("state: it is older than a snapshot; restoring that");
+	log_notice("state: found a newer snapshot; restoring from it");
 	return state_restore(state);
 }
 

@@ -41,7 +41,7 @@ static void run_one(const char *prefix, const struct driver_protocol *protocol,
 
 	driver_run(protocol, port, clients, op, SECONDS_EACH, &result);
 	cpu_ns = figure_cpu_ns(pids, pid_count) - cpu_ns;
-	/* With short timeouts, etcd can lose its leader under this load. */
+	/* Errors of etcd are reported; errors of raftd end the run. */
 	CHECK(protocol == &driver_etcd ||
 	      (result.failed == 0 && result.done > 0));
 	if (result.failed > 0)
