@@ -185,6 +185,7 @@ mutants: $B/raftfs-sim $(filter $(MUTANT_DIRS:%=$B/tests/%/%),$(TEST_BIN)) \
 clean:
 	rm -rf $B
 
--include tests/targets.mk bpf/bpf.mk client/grpc/grpc.mk client/monitor/monitor.mk
+-include tests/targets.mk contrib/install.mk bpf/bpf.mk client/grpc/grpc.mk \
+	client/monitor/monitor.mk
 -include $(shell find $B \( -path $B/package -o -path $B/system \) -prune \
 	-o -name '*.d' -type f -print 2>/dev/null)

@@ -1,0 +1,117 @@
+# Installing, by the FHS. What is installed is what was built: nothing is
+# looked for in this tree afterwards.
+VERSION    := 0.2.0
+INSTALL    := install
+LIBDIR     ?= $(PREFIX)/lib
+D_MAN      = $(DESTDIR)$(PREFIX)/share/man
+D_SHARE    = $(DESTDIR)$(PREFIX)/share/raftfs
+D_DOC      = $(DESTDIR)$(PREFIX)/share/doc/raftfs
+D_INCLUDE  = $(DESTDIR)$(PREFIX)/include/raftfs
+D_COMPLETE = $(DESTDIR)$(PREFIX)/share/bash-completion/completions
+# mount(8) looks for its helpers there, whatever the prefix.
+D_HELPERS  = $(DESTDIR)/usr/sbin
+# systemd reads units, and ld.so libraries, from some prefixes only.
+IN_USR    := $(filter /usr /usr/local,$(PREFIX))
+D_SYSTEMD  = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib/systemd/system,/etc/systemd/system)
+
+EXTRA_CFLAGS += -DRAFTFS_VERSION='"$(VERSION)"' \
+	-DRAFTFS_SBINDIR='"$(PREFIX)/sbin"'
+PROGRAMS    := $(addprefix $B/,raftfs raftfs-mount raftfs-bench)
+DAEMON_BINS := $(DAEMONS:%=$B/raftfs-%) $B/raftfs-monitor \
+	$(if $(HAVE_GRPC),$B/raftfs-grpc)
+PUBLIC_PROTO := $(addprefix proto/,time_sync.proto raft_status.proto health.proto)
+SHARED      := $(addprefix $B/,libraftfs.so libraftfs-clock.so)
+comma       := ,
+in_place     = sed 's|@PREFIX@|$(PREFIX)|; s|@LIBDIR@|$(LIBDIR)|; \
+	s|@VERSION@|$(VERSION)|; s|/usr/sbin|$(PREFIX)/sbin|; \
+	s| @RPATH@|$(if $(IN_USR),, -Wl$(comma)-rpath$(comma)$(LIBDIR))|'
+
+# Only what the headers declare can be linked with.
+$B/libraftfs.so: client/lib/libraftfs.map
+$B/libraftfs.so: ALL_LDFLAGS += -Wl,--version-script=client/lib/libraftfs.map
+$B/libraftfs-clock.so: shm/libraftfs-clock.map
+$B/libraftfs-clock.so: ALL_LDFLAGS += -Wl,--version-script=shm/libraftfs-clock.map
+
+.PHONY: install install-bin install-dev install-man install-doc help
+install: install-bin install-dev install-man install-doc
+
+# What is installed, and no test programs. HAVE_BPF is known only after bpf/bpf.mk.
+.PHONY: installable
+installable: $(PROGRAMS) $(DAEMON_BINS) $(SHARED) $$(if $$(HAVE_BPF),$B/raftfs-bpf)
+
+install-bin: $(PROGRAMS) $(DAEMON_BINS) $(SHARED) $$(if $$(HAVE_BPF),$B/raftfs-bpf)
+	$(INSTALL) -d $(DESTDIR)$(PREFIX)/bin $(DESTDIR)$(PREFIX)/sbin \
+		$(DESTDIR)$(LIBDIR) $(DESTDIR)/etc/raftfs
+	$(INSTALL) -m 755 $(PROGRAMS) $(DESTDIR)$(PREFIX)/bin
+	$(INSTALL) -m 755 $(DAEMON_BINS) $(filter %/raftfs-bpf,$^) \
+		$(DESTDIR)$(PREFIX)/sbin
+	$(INSTALL) -d $(D_HELPERS)
+	$(in_place) contrib/mount.raftfs >$(D_HELPERS)/mount.raftfs
+	chmod 755 $(D_HELPERS)/mount.raftfs
+	for lib in $(notdir $(SHARED)); do \
+		$(INSTALL) -m 644 $B/$$lib \
+			$(DESTDIR)$(LIBDIR)/$$lib.$(VERSION) && \
+		ln -sf $$lib.$(VERSION) $(DESTDIR)$(LIBDIR)/$$lib.0 || exit 1; \
+	done
+
+install-dev: $(SHARED)
+	$(INSTALL) -d $(DESTDIR)$(LIBDIR)/pkgconfig $(D_INCLUDE)/common
+	$(INSTALL) -m 644 client/lib/raftfs.h shm/rfsclock.h $(D_INCLUDE)
+	$(INSTALL) -m 644 common/err.h $(D_INCLUDE)/common
+	$(INSTALL) -d $(D_SHARE)
+	$(INSTALL) -m 644 $(PUBLIC_PROTO) $(D_SHARE)
+	for lib in raftfs raftfs-clock; do \
+		ln -sf lib$$lib.so.0 $(DESTDIR)$(LIBDIR)/lib$$lib.so && \
+		$(in_place) contrib/$$lib.pc.in \
+			>$(DESTDIR)$(LIBDIR)/pkgconfig/$$lib.pc || exit 1; \
+	done
+
+install-man:
+	for page in man/*.[0-9]; do \
+		$(INSTALL) -D -m 644 $$page \
+			$(D_MAN)/man$${page##*.}/$${page#man/} || exit 1; \
+	done
+	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.raftfs.8
+
+# The unit goes where systemd looks; those of other inits are for copying.
+install-doc:
+	$(INSTALL) -d $(D_DOC)/examples $(D_DOC)/init $(D_COMPLETE) $(D_SYSTEMD)
+	$(INSTALL) -m 644 README.md NEWS LICENSE docs/*.md $(D_DOC)
+	$(INSTALL) -m 644 contrib/raftfs.conf contrib/examples/*.c \
+		contrib/examples/*.py $(D_DOC)/examples
+	$(INSTALL) -m 644 contrib/monitoring/* $(D_DOC)/examples
+	for kind in openrc/raftfs s6/run sysv/raftfs; do \
+		$(in_place) contrib/$$kind \
+			>$(D_DOC)/init/$$(echo $$kind | tr / -) || exit 1; \
+	done
+	$(in_place) contrib/systemd/raftfs.service >$(D_SYSTEMD)/raftfs.service
+	$(INSTALL) -d $(D_SYSTEMD)-generators
+	$(in_place) contrib/systemd/raftfs-generator >$(D_SYSTEMD)-generators/raftfs-generator
+	chmod 755 $(D_SYSTEMD)-generators/raftfs-generator
+	$(INSTALL) -m 644 contrib/completion/raftfs.bash $(D_COMPLETE)/raftfs
+
+# A tarball of what git knows, and Debian packages built from it.
+DIST := raftfs-$(VERSION)
+.PHONY: dist package uninstall
+dist:
+	@mkdir -p $B
+	git ls-files -z | tar --null -T - --owner=0 --group=0 --sort=name \
+		--transform='s|^|$(DIST)/|' -cJf $B/$(DIST).tar.xz
+
+package: dist
+	@sh tests/deps.sh $(BUILD_DEPS) $(BPF_DEPS) $(PACKAGE_DEPS)
+	rm -rf $B/package
+	mkdir -p $B/package
+	cp $B/$(DIST).tar.xz $B/package/raftfs_$(VERSION).orig.tar.xz
+	tar -C $B/package -xf $B/$(DIST).tar.xz
+	cd $B/package/$(DIST) && env -u CC -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage -us -uc -b -j2
+	@ls $B/package/*.deb
+
+# The files that install would write; directories only if they are empty then.
+uninstall:
+	rm -rf $B/installed
+	$(MAKE) --no-print-directory DESTDIR=$B/installed install >/dev/null
+	cd $B/installed && find . ! -type d -exec rm -f $(DESTDIR)/{} \;
+	cd $B/installed && find . -depth -mindepth 2 -type d -path '*raftfs*' \
+		-exec rmdir --ignore-fail-on-non-empty $(DESTDIR)/{} \; 2>/dev/null || true
+	rm -rf $B/installed
