@@ -1,5 +1,4 @@
-/* One list; by strace, with room for what C library and kernel may do instead.
- */
+/* Single calls, and families of common/os/syscalls.c. */
 #include "raftd/calls.h"
 
 #include <stddef.h>
@@ -10,29 +9,16 @@ void calls_confine(void)
 {
 	static const char *const all[] = {
 		/* the loop, and what wakes it */
-		"epoll_wait", "epoll_ctl", "timerfd_settime", "futex",
-		"rt_sigreturn", "restart_syscall", "clock_gettime",
-		"exit_group", "sched_setattr", "sched_setscheduler",
-		"getpriority",
+		"@epoll", "@timerfd", "@scheduler", "@priority",
 		/* the log, and what lies beside it */
-		"openat", "close", "read", "write", "pread64", "pwrite64",
-		"fdatasync", "fsync", "fadvise64", "ftruncate", "newfstatat",
-		"getdents64", "mkdir", "rename", "renameat", "unlink",
-		"unlinkat", "fcntl",
+		"@open", "@close", "@read", "@write", "@seek", "@sync",
+		"@fadvise", "@ftruncate", "@stat", "@readdir", "@mkdir",
+		"@rename", "@unlink", "@fcntl",
 		/* peers, storaged, the supervisor */
-		"socket", "connect", "accept4", "sendmsg", "recvmsg", "sendto",
-		"recvfrom", "setsockopt", "getsockopt", "getrandom", "dup",
-		"dup3", "ioctl",
-		/* memory; threads that have just been started */
-		"mmap", "munmap", "mprotect", "madvise", "brk",
-		"set_robust_list", "rseq", "setpriority", "rt_sigaction",
-		"rt_sigprocmask", "exit",
-		/* processor time of the other daemons */
-		"clock_getres",
-		/* abort() */
-		"getpid", "gettid", "tgkill",
+		"socket", "connect", "@accept", "@send", "@receive", "@sockopt",
+		"@dup", "ioctl",
 		/* is there room for a new TLS key */
-		"poll", "ppoll", NULL};
+		"@poll", NULL};
 
 	confine_calls(all);
 }

@@ -15,8 +15,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/check.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/os/syscalls.h"
 
 /* Instrumented programs make calls of their own at any time. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
@@ -148,6 +150,9 @@ void confine_files(const char *const *dirs)
 
 /* --- system calls --- */
 
+#define NEW_CALL_FIRST 424
+#define NEW_CALL_LAST  511
+
 /* Nothing that goes wrong in a daemon ends in one of these by mistake. */
 static const char *const deadly[] = {
 	"execve",
@@ -183,57 +188,66 @@ static int allow_call(scmp_filter_ctx filter, int call)
 {
 	if (call == SCMP_SYS(socket))
 		return allow_sockets(filter, call);
-	if (call == SCMP_SYS(mmap) || call == SCMP_SYS(mprotect))
+	if (call == SCMP_SYS(mmap) || call == SCMP_SYS(mmap2) ||
+	    call == SCMP_SYS(mprotect))
 		return seccomp_rule_add(
 			filter, SCMP_ACT_ALLOW, call, 1,
 			SCMP_A2(SCMP_CMP_MASKED_EQ, PROT_EXEC, 0));
 	return seccomp_rule_add(filter, SCMP_ACT_ALLOW, call, 0);
 }
 
-/* arm64 and later architectures lack the old calls; the C library uses these.
- * Each may be replaced again by a later row. */
-static const struct {
-	const char *old;
-	const char *successor;
-} successors[] = {
-	{"access", "faccessat"},
-	{"chmod", "fchmodat"},
-	{"epoll_wait", "epoll_pwait"},
-	{"mkdir", "mkdirat"},
-	{"poll", "ppoll"},
-	{"rename", "renameat"},
-	{"renameat", "renameat2"},
-	{"symlink", "symlinkat"},
-	{"unlink", "unlinkat"},
-};
-
-const char *confine_call_on(uint32_t arch, const char *name)
+/* Calls and families, ended by NULL. Returns 0, or a negative errno. */
+static int allow_list(scmp_filter_ctx filter, const char *const *names,
+		      unsigned int *count)
 {
-	for (size_t i = 0; i < sizeof(successors) / sizeof(*successors); i++)
-		if (strcmp(name, successors[i].old) == 0 &&
-		    seccomp_syscall_resolve_name_arch(arch, name) < 0)
-			name = successors[i].successor;
-	return name;
+	int result = 0;
+
+	for (; *names != NULL && result == 0; names++) {
+		const char *const alone[] = {*names, NULL};
+		const char *const *name =
+			**names == '@' ? syscalls_family(*names) : alone;
+
+		CHECK(name != NULL);
+		for (; *name != NULL && result == 0; name++) {
+			int call = seccomp_syscall_resolve_name(*name);
+
+			if (call == __NR_SCMP_ERROR)
+				continue; /* newer than libseccomp */
+			result = allow_call(filter, call);
+			if (call >= 0) /* else of another architecture */
+				(*count)++;
+		}
+	}
+	return result;
+}
+
+/* Calls that are newer than libseccomp fail as on an older kernel, so that the
+ * C library uses their predecessors. From Linux 5.1 on, a new call has the same
+ * number on all architectures. */
+static void hide_new_calls(scmp_filter_ctx filter)
+{
+	for (int call = NEW_CALL_FIRST; call <= NEW_CALL_LAST; call++) {
+		char *name = seccomp_syscall_resolve_num_arch(SCMP_ARCH_NATIVE,
+							      call);
+
+		if (name == NULL)
+			(void)seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS),
+					       call, 0);
+		free(name);
+	}
 }
 
 /* 0, or a negative errno. */
 static int add_rules(scmp_filter_ctx filter, const char *const *calls,
 		     unsigned int *count)
 {
-	for (; *calls != NULL; calls++) {
-		int call = seccomp_syscall_resolve_name(
-			confine_call_on(SCMP_ARCH_NATIVE, *calls));
-		int result;
+	int result = allow_list(filter, syscalls_basic, count);
 
-		if (call == __NR_SCMP_ERROR) {
-			log_debug("confine: no system call \"%s\"", *calls);
-			continue;
-		}
-		result = allow_call(filter, call);
-		if (result != 0)
-			return result;
-		(*count)++;
-	}
+	if (result == 0)
+		result = allow_list(filter, calls, count);
+	if (result != 0)
+		return result;
+	hide_new_calls(filter);
 	for (const char *const *name = deadly; *name != NULL; name++) {
 		int call = seccomp_syscall_resolve_name(*name);
 

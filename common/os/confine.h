@@ -25,16 +25,13 @@ void confine_files(const char *const *dirs);
 /* From now on, in every thread, only these system calls; any other fails with
  * EPERM. execve(2), ptrace(2) and others that no daemon needs end the process.
  * socket(2) is limited to unix, IPv4 and IPv6, and no memory can be made
- * executable.
+ * executable. A call that is newer than libseccomp fails with ENOSYS.
  *
- *   calls  names as on x86-64, ended by NULL; see confine_call_on()
+ *   calls  families of syscalls.h ("@stat") and single calls, ended by NULL;
+ *          those of syscalls_basic are added
  *
  * By seccomp. Needs no_new_privs. */
 void confine_calls(const char *const *calls);
-
-/* The call that does the work of `name` on an architecture (SCMP_ARCH_*):
- * "mkdirat" for "mkdir" on arm64. */
-const char *confine_call_on(uint32_t arch, const char *name);
 
 /* The limits in force, for the status: "35 system calls; files by landlock 7".
  * It also names parts that are off. Never NULL. */

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <seccomp.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -17,6 +16,7 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -25,11 +25,7 @@
 
 /* What a child of this test needs to go on and to tell how it went. */
 static const char *const few[] = {
-	"read",	    "write",  "exit_group",	 "mmap",
-	"munmap",   "socket", "close",		 "rt_sigprocmask",
-	"futex",    "clone3", "set_robust_list", "rseq",
-	"mprotect", "exit",   "madvise",	 "no_such_call",
-	NULL,
+	"@read", "@write", "socket", "@close", "@clone", "no_such_call", NULL,
 };
 
 #define OFF_HERE 77 /* no seccomp, or a sanitizer's build */
@@ -219,17 +215,34 @@ static void the_text_says_what_is_off(void **state)
 	assert_string_equal(confine_text(), "system calls: off; files: off");
 }
 
-static void old_calls_are_replaced_only_where_they_are_missing(void **state)
+static int all_of_a_family(void)
+{
+	static const char *const calls[] = {"@stat", NULL};
+	struct statx extended;
+	struct stat status;
+
+	confine_calls(calls);
+	return syscall(SYS_fstat, 0, &status) != 0 ||
+	       syscall(SYS_newfstatat, AT_FDCWD, "/", &status, 0) != 0 ||
+	       syscall(SYS_statx, AT_FDCWD, "/", 0, 0, &extended) != 0;
+}
+
+static void a_family_allows_each_of_its_calls(void **state)
 {
 	(void)state;
-	assert_string_equal(confine_call_on(SCMP_ARCH_X86_64, "mkdir"),
-			    "mkdir");
-	assert_string_equal(confine_call_on(SCMP_ARCH_AARCH64, "epoll_wait"),
-			    "epoll_pwait");
-	assert_string_equal(confine_call_on(SCMP_ARCH_AARCH64, "rename"),
-			    "renameat");
-	assert_string_equal(confine_call_on(SCMP_ARCH_RISCV64, "rename"),
-			    "renameat2");
+	assert_true(went_well(all_of_a_family));
+}
+
+static int call_of_the_future(void)
+{
+	confine_calls(few);
+	return syscall(511) != -1 || errno != ENOSYS;
+}
+
+static void an_unknown_call_fails_as_on_an_older_kernel(void **state)
+{
+	(void)state;
+	assert_true(went_well(call_of_the_future));
 }
 
 int main(void)
@@ -245,8 +258,8 @@ int main(void)
 		cmocka_unit_test(
 			nothing_is_confined_beside_a_preloaded_library),
 		cmocka_unit_test(only_what_lies_below_is_opened_and_changed),
-		cmocka_unit_test(
-			old_calls_are_replaced_only_where_they_are_missing),
+		cmocka_unit_test(a_family_allows_each_of_its_calls),
+		cmocka_unit_test(an_unknown_call_fails_as_on_an_older_kernel),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -54,7 +54,7 @@ confined() { # daemon, most calls, its place among them
 		grep -q 'NoNewPrivs:.*1' "/proc/$(child_pid 1 "$1")/status"
 }
 if grep -q Seccomp /proc/self/status; then
-	confined timesyncd 37 1 && confined raftd 60 2 && confined storaged 78 3
+	confined timesyncd 95 1 && confined raftd 110 2 && confined storaged 125 3
 	ok "each daemon has given up what it does not need" $?
 fi
 

@@ -1,0 +1,15 @@
+/* Families of system calls: the calls that do the same work. The C library
+ * chooses among them by its version and by the architecture, so the list of a
+ * process (its calls.c) names the family, not the call that strace showed. */
+#ifndef RAFTFS_COMMON_OS_SYSCALLS_H
+#define RAFTFS_COMMON_OS_SYSCALLS_H
+
+/* The calls of a family such as "@stat", on all architectures, ended by NULL.
+ * NULL: there is no such family. */
+const char *const *syscalls_family(const char *name);
+
+/* The families that every process has, ended by NULL. The C library uses them
+ * by itself: for malloc(), locks, clocks, abort() and the life of a thread. */
+extern const char *const syscalls_basic[];
+
+#endif
