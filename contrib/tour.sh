@@ -13,6 +13,7 @@ DIR=${RAFTFS_RUN:-run}
 TREE=${TREE:-/usr/include}
 PORT=${PORT:-7100}
 raftfs=$B/raftfs
+bpftool=$(PATH=$PATH:/usr/sbin:/sbin command -v bpftool)
 mounted=
 broken=0
 
@@ -49,6 +50,74 @@ compare() { # what, folder
 	fi
 }
 
+# The first complaint about probes that the first node logged since it started.
+probe_complaint() {
+	sed -En '/ raftfs-supervisor[^ ]* notice: stopped$/ { s/.*//; h; }
+		/ (warn|error): (no cgroups|probes?[ :])/H; $ { g; p; }' "${nodes[0]}/log" |
+		sed -En 's/^[^ ]+ [^ ]+ (warn|error): (probes: )?//p' | head -n 1
+}
+
+# Wait for the loader, which runs beside the daemons. Prints why there are no
+# probes, or nothing.
+why_no_probes() {
+	local why
+	if [ "$(id -u)" != 0 ]; then
+		echo 'eBPF needs root; try "sudo make run"'
+		return
+	elif [ ! -x "$B/raftfs-bpf" ]; then
+		echo "$B/raftfs-bpf is not built; it needs clang, libbpf-dev and bpftool"
+		return
+	fi
+	for _ in $(seq 200); do
+		why=$(probe_complaint)
+		if [ -n "$why" ] || [ -L "${nodes[0]}/run/probes" ]; then
+			printf %s "$why"
+			return
+		fi
+		sleep 0.1
+	done
+	echo "none were loaded; see supervisor.bpf and ${nodes[0]}/log"
+}
+
+probes() { "$raftfs" -c "${nodes[0]}/raftfs.conf" probes "$@"; }
+
+# Some fields of a map as bpftool prints them, joined to one line for each row.
+dump_map() { # map, fields
+	local map
+	map=$(readlink "${nodes[0]}/run/probes")/$1
+	echo "\$ $bpftool map dump pinned $map"
+	"$bpftool" map dump pinned "$map" | awk -v fields="^\"($2)\":" '
+		$1 == "\"key\":" && row != "" { print row; row = "" }
+		$1 ~ fields { sub(/,$/, ""); row = row (row == "" ? "  " : ", ") $1 " " $2 }
+		END { print row }' | grep '": [1-9]'
+	held "bpftool shows $1" $?
+}
+
+show_probes() {
+	say "eBPF probes of ${nodes[0]##*/}: round trips (RTT) and the overhead of synchronisation"
+	if [ -n "$no_probes" ]; then
+		echo "no probes: $no_probes"
+		return
+	fi
+	echo "\$ $raftfs -c ${nodes[0]}/raftfs.conf probes"
+	probes >"$DIR/probes.out"
+	held "raftfs probes" $?
+	grep -v '#$' "$DIR/probes.out" # without the bars of the histograms
+	echo
+	[ -z "$no_cost" ] || echo "no sync overhead: $no_cost"
+	if [ -z "$bpftool" ]; then
+		echo "no bpftool: install the package of that name"
+	else
+		if [ ${#nodes[@]} -gt 1 ]; then
+			dump_map rtt_sync 'peer|replies|rtt_(min|max|last)_ns'
+			dump_map rtt_tcp 'daemon|peer|count|(min|max|last)_us'
+		fi
+		[ -n "$no_cost" ] || dump_map sync_cost 'name|cpu_ns|wakeups|sent_(packets|bytes)'
+	fi
+	# sync_cost slows down every context switch of this machine.
+	[ -n "$no_cost" ] || probes off
+}
+
 mkdir -p "$DIR"
 trap finish INT TERM
 
@@ -64,6 +133,13 @@ nodes=("$DIR"/n[1-9])
 s1=${nodes[0]}/run/files.sock
 s2=${nodes[1]:-${nodes[0]}}/run/files.sock
 s3=${nodes[-1]}/run/files.sock
+
+no_probes=$(why_no_probes)
+no_cost=
+if [ -z "$no_probes" ] && ! probes on >"$DIR/probes.out" 2>&1; then
+	no_cost=$(sed -E 's/^.* (warn|error): //; q' "$DIR/probes.out")
+	[ -e /sys/kernel/btf/vmlinux ] || no_cost="this kernel has no BTF (CONFIG_DEBUG_INFO_BTF)"
+fi
 
 if "$raftfs" -s "$s1" stat /tree >/dev/null 2>&1; then
 	say "an earlier run left its data; reading it back through another node"
@@ -130,6 +206,7 @@ held "healthy again" $?
 say "raftfs clock"
 "$raftfs" -d "$DIR" clock
 held "clock table" $?
+show_probes
 
 if [ -n "${ONCE:-}" ]; then
 	finish
@@ -143,6 +220,7 @@ cat <<EOF
   $raftfs cluster kill ${nodes[0]##*/} --dir $DIR
   echo hello | $raftfs -d $DIR put - /hello && $raftfs -d $DIR cat /hello
 EOF
+[ -n "$no_probes" ] || echo "  $raftfs -d $DIR probes on && $raftfs -d $DIR probes"
 [ -z "$mounted" ] || echo "  ls $DIR/mnt"
 sed -n '/http:/ { s/.*http:/and open the status page: http:/p; q }' "$DIR/up.out"
 while :; do sleep 3600 & wait $!; done

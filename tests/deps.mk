@@ -6,7 +6,7 @@ BUILD_DEPS := gcc make pkg-config protobuf-c-compiler libprotobuf-c-dev \
 	libisal-dev libseccomp-dev libfuse3-dev libcmocka-dev systemtap-sdt-dev libnghttp2-dev \
 	libarchive-dev libmicrohttpd-dev
 BPF_DEPS   := clang llvm libbpf-dev linux-libc-dev bpftool
-RUN_DEPS   := $(filter-out libcmocka-dev,$(BUILD_DEPS)) fuse3 procps
+RUN_DEPS   := $(filter-out libcmocka-dev llvm,$(BUILD_DEPS) $(BPF_DEPS)) fuse3 procps
 CHECK_DEPS := logrotate systemd git clang clang-format clang-tidy mypy pyflakes3 cppcheck shellcheck mandoc python3 iproute2 \
 	nftables util-linux libc6-dev e2fsprogs xz-utils openssl acl attr libcap2-bin rsync \
 	python3-grpcio python3-protobuf protobuf-compiler strace curl chromium

@@ -12,14 +12,30 @@ ok "make names what is missing, and the command that installs it" $?
 sh tests/deps-found.sh 2>"$W/err"
 ok "and nothing when all is there" $?
 
+# shellcheck disable=SC2016 # a variable of make
+printf 'show:\n\t@echo $(RUN_DEPS)\n' | env -u MAKEFLAGS make -s -f tests/deps.mk -f - show |
+	grep -w clang | grep -w libbpf-dev | grep -qw bpftool
+ok "make run installs what the probes need" $?
+
 mkdir "$W/tree"
 echo '#define A 1' >"$W/tree/a.h"
-tour() {
+tour() { # a program that runs it
 	B=$B ONCE=1 RAFTFS_RUN="$W/run" TREE="$W/tree" PORT=$PORT \
-		bash contrib/tour.sh >"$W/err" 2>&1
+		"$@" bash contrib/tour.sh >"$W/err" 2>&1
 }
-tour
+tour env PATH=/usr/bin:/bin
 ok "the tour" $?
+if [ "$(id -u)" = 0 ] && [ -w /sys/fs/cgroup ] && [ -e /sys/kernel/btf/vmlinux ] &&
+	! grep -q '^no probes: .*\(not permitted\|denied\|cannot be mounted\)' "$W/err"; then
+	grep -q '^  timesyncd to n2: count' "$W/err" && grep -q '^  raftd to n2: count' "$W/err" &&
+		grep -q '^  timesyncd .*%' "$W/err"
+	ok "it shows round trips and the overhead by raftfs probes" $?
+	grep -q '"peer": "n2", "replies": [1-9]' "$W/err" &&
+		grep -q '"name": "timesyncd", "cpu_ns": [1-9]' "$W/err"
+	ok "and by bpftool, which is not in PATH" $?
+else
+	skip "the tour shows the probes" "$(grep -m 1 '^no \(probes\|sync\)' "$W/err")"
+fi
 raftfs cluster up --dir "$W/run" >"$W/out" 2>"$W/err"
 grep -q '^  raftfs -d' "$W/out"
 ok "hints name the program that is in PATH" $?
@@ -32,8 +48,17 @@ curl -fsS --noproxy '*' "$(awk '/n2 +http:/ { print $2 }' "$W/out")metrics" 2>"$
 ok "each node has a page of its own, at the printed address" $?
 raftfs cluster remove n1 --dir "$W/run" >"$W/out" 2>"$W/err"
 ok "its first node is removed" $?
-tour
+raftfs cluster down --dir "$W/run" >"$W/out" 2>"$W/err"
+if unshare -m true 2>/dev/null; then
+	why='no cgroups (cgroup2 is not mounted)'
+	tour unshare -m sh -c 'umount -a -l -t cgroup2; exec "$@"' -
+else
+	why=
+	tour
+fi
 ok "the tour again, on the other nodes" $?
+[ "$(grep -c "^no probes: $why" "$W/err")" = 1 ]
+ok "one line says why it has no probes" $?
 grep -q FAILED "$W/err"
 ok "with all its data" $((! $?))
 PATH=/usr/bin:/bin "$B/raftfs" cluster up --dir "$W/run" >"$W/out" 2>"$W/err"
