@@ -29,8 +29,7 @@ enum rfs_err chunkmap_chunk_decode(struct kv *kv, struct bytes value,
 	record->state = QUERY_CHUNK_USED;
 	record->refs = reader_u32le(&r);
 	record->bytes = reader_u32le(&r);
-	memcpy(record->sha256, r.at, COMMAND_HASH_BYTES);
-	(void)reader_take(&r, COMMAND_HASH_BYTES);
+	reader_copy(&r, record->sha256, COMMAND_HASH_BYTES);
 	record->kept = reader_left(&r) > 0 ? reader_u32le(&r) : 0;
 	return RFS_ERR_OK;
 }
