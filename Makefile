@@ -96,7 +96,7 @@ $B/deps-found:
 
 $B/proto/%.pb-c.c $B/proto/%.pb-c.h: proto/%.proto | $B/deps-found
 	@mkdir -p $(@D)
-	$(call say,PROTO)protoc-c --proto_path=proto --c_out=$B/proto $<
+	$(call say,PROTO)protoc --proto_path=proto --c_out=$B/proto $<
 
 $B/%.a:
 	@mkdir -p $(@D)

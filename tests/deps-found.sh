@@ -5,7 +5,7 @@ set -eu
 CC=${CC:-gcc}
 missing=
 
-for tool in ${CC%% *} protoc-c pkg-config; do
+for tool in ${CC%% *} protoc protoc-gen-c pkg-config; do
 	command -v "$tool" >/dev/null || missing="$missing $tool"
 done
 for header in protobuf-c/protobuf-c.h confuse.h ev.h sodium.h openssl/ssl.h \

@@ -1,7 +1,7 @@
-# What raftfs needs from Debian 12, in one place.
+# What raftfs needs from Debian, in one place. Each name must exist in Debian 12 and 13.
 #   build   to compile everything           run   for `make run`, nothing else
 #   check   besides, for `make check`
-BUILD_DEPS := gcc make pkg-config protobuf-c-compiler libprotobuf-c-dev \
+BUILD_DEPS := gcc make pkgconf protobuf-compiler protobuf-c-compiler libprotobuf-c-dev \
 	libconfuse-dev libev-dev libsodium-dev libssl-dev liblmdb-dev \
 	libisal-dev libseccomp-dev libfuse3-dev libcmocka-dev systemtap-sdt-dev libnghttp2-dev \
 	libarchive-dev libmicrohttpd-dev
@@ -9,11 +9,11 @@ BPF_DEPS   := clang llvm libbpf-dev linux-libc-dev bpftool
 RUN_DEPS   := $(filter-out libcmocka-dev llvm,$(BUILD_DEPS) $(BPF_DEPS)) fuse3 procps
 CHECK_DEPS := logrotate systemd git clang clang-format clang-tidy mypy pyflakes3 cppcheck shellcheck mandoc python3 iproute2 \
 	nftables util-linux libc6-dev e2fsprogs xz-utils openssl acl attr libcap2-bin rsync \
-	python3-grpcio python3-protobuf protobuf-compiler strace curl chromium
+	python3-grpcio python3-protobuf strace curl chromium
 # besides, for `make package`
 PACKAGE_DEPS := debhelper dpkg-dev fakeroot lintian
 # besides, for `make fuzz` and `make check-full`
-FUZZ_DEPS  := clang libclang-rt-14-dev
+FUZZ_DEPS  := clang libclang-rt-dev
 # besides, for `make check-arm64`
 ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio
 # besides, for `make conform`; Debian's npm would replace a Node.js from elsewhere
