@@ -12,6 +12,8 @@ CC      ?= gcc
 CLANG   ?= clang
 CFLAGS  ?= -O2 -g
 SAN     ?=
+# `make check` passes -Werror. A new compiler's warning must not stop a user's build.
+WERROR  ?=
 SEEDS   ?= 200
 PREFIX  ?= /usr
 DESTDIR ?=
@@ -31,7 +33,7 @@ include tests/deps.mk
 SAN_FLAGS  = $(if $(SAN),-fsanitize=$(SAN) -fno-omit-frame-pointer \
 	-fno-sanitize-recover=all,)
 WARN       = -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
-	-Wpointer-arith -Wundef -Wvla -Werror
+	-Wpointer-arith -Wundef -Wvla $(WERROR)
 ALL_CFLAGS = -std=gnu11 -D_GNU_SOURCE $(WARN) -I. -I$B -I$B/proto -pthread -fPIC \
 	-MMD -MP $(SAN_FLAGS) $(CFLAGS) $(EXTRA_CFLAGS)
 ALL_LDFLAGS = -pthread $(SAN_FLAGS) $(LDFLAGS)
@@ -157,7 +159,7 @@ SHIMS := $(patsubst tests/system/shim/%.c,$B/%.so,$(wildcard tests/system/shim/*
 all: $(SHIMS)
 $(SHIMS): $B/%.so: tests/system/shim/%.c
 	@mkdir -p $(@D)
-	$(call say,CC)$(CC) -std=gnu11 -D_GNU_SOURCE -O2 -fPIC -shared -Wall -Wextra -Werror \
+	$(call say,CC)$(CC) -std=gnu11 -D_GNU_SOURCE -O2 -fPIC -shared -Wall -Wextra $(WERROR) \
 		-o $@ $< -ldl
 
 # The simulator: whole clusters of the same cores from one seed. Its parts are
@@ -187,5 +189,6 @@ clean:
 
 -include tests/targets.mk contrib/install.mk bpf/bpf.mk client/grpc/grpc.mk \
 	client/monitor/monitor.mk
--include $(shell find $B \( -path $B/package -o -path $B/system \) -prune \
-	-o -name '*.d' -type f -print 2>/dev/null)
+# Only below the folders that mirror the sources: $B also holds other builds, which
+# may be running.
+-include $(shell find $(addprefix $B/,$(wildcard */)) -name '*.d' -type f 2>/dev/null)

@@ -11,7 +11,7 @@ MULTIARCH := $(shell gcc -print-multiarch 2>/dev/null)
 
 $B/bpf/%.bpf.o: bpf/%.bpf.c $(wildcard bpf/*.h)
 	@mkdir -p $(@D)
-	$(call say,BPF)$(CLANG) -target bpf -D__TARGET_ARCH_$(BPF_ARCH) -O2 -g -Wall -Werror \
+	$(call say,BPF)$(CLANG) -target bpf -D__TARGET_ARCH_$(BPF_ARCH) -O2 -g -Wall $(WERROR) \
 		-Wno-pass-failed -I. -I/usr/include/$(MULTIARCH) -c -o $@.tmp $<
 	@$(BPFTOOL) gen object $@ $@.tmp && rm $@.tmp
 

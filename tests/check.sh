@@ -1,120 +1,118 @@
 #!/usr/bin/env bash
-# Every test of a commit, each counted; the last line is the verdict.
+# The tests of a commit, each counted; the last line is the verdict.
 #
-#   B=build SEEDS=200 FULL= bash tests/check.sh
+#   B=build SEEDS=200 bash tests/check.sh [short] [long] [full]
 #
-# Long output goes to $B/check/NAME.log and is shown only when something fails.
+# The build comes first. Then two lanes run side by side: tests that mostly wait, and
+# jobs that only compute. The latter have the lowest priority, so they use idle time and
+# do not delay the former. In each lane the longest jobs come first.
 set -u
 cd "$(dirname "$0")/.." || exit 2
-B=${B:-build}
-logs=$B/check
-passed=0
-failed=0
-started=$SECONDS
-failures=()
-mkdir -p "$logs"
+# shellcheck source=tests/jobs.sh
+. tests/jobs.sh
+SEEDS=${SEEDS:-200}
+PARTS=("${@:-short}")
+for part in "${PARTS[@]}"; do
+	[[ $part =~ ^(short|long|full)$ ]] && continue
+	echo "check.sh: unknown part $part; use short, long or full" >&2
+	exit 2
+done
+MAKE=(make --no-print-directory WERROR=-Werror B="$B")
+IDLE=(nice -n 19)
 
-count() { # name, passed, failed
-	passed=$((passed + $2))
-	failed=$((failed + $3))
-	printf '%-28s %5d passed %3d failed   %4ds\n' "$1" "$2" "$3" \
-		$((SECONDS - started))
+# A plain `make` lets warnings pass. Remove what was compiled since the last build
+# that did not, so that the compiler sees it again.
+remove_unchecked() { # build directory
+	local dir
+	[ -e "$1/checked" ] || touch -d @0 "$1/checked"
+	for dir in */; do
+		[ ! -d "$1/$dir" ] || find "$1/$dir" \( -name '*.o' -o -name '*.skel.h' \) \
+			-newer "$1/checked" -delete
+	done
+	find "$1" -maxdepth 1 -name '*.so' -newer "$1/checked" -delete
 }
 
-# What failed, said once more at the end where nobody has to look for it.
-blame() { # name; lines on stdin
-	while read -r line; do
-		failures+=("$1: $line")
+# Returns when the build has ended; fails if it failed.
+build() { # name, build directory, make's arguments...
+	mkdir -p "$2" && remove_unchecked "$2"
+	step "$1" "${priority[@]}" "${MAKE[@]}" -j"$CORES" B="$2" "${@:3}"
+	wait $!
+	! has_failed "$1" && touch "$2/checked"
+}
+
+# One job for each folder. The sources name the programs: the build directory may
+# still hold some that were removed.
+unit() { # name, build directory
+	local dir source programs
+	for dir in tests/*/; do
+		programs=()
+		for source in "$dir"*_test.c; do
+			[ ! -x "$2/${source%.c}" ] || programs+=("$2/${source%.c}")
+		done
+		[ ${#programs[@]} -eq 0 ] ||
+			tally "$1-$(basename "$dir")" bash tests/unit.sh "${programs[@]}"
 	done
 }
 
-# One command that either works or does not.
-step() { # name, command...
-	local name=$1
-	shift
-	if "$@" >"$logs/$name.log" 2>&1; then
-		count "$name" 1 0
-	else
-		count "$name" 0 1
-		tail -n 40 "$logs/$name.log"
-		blame "$name" <<<"exit status of: $*"
+system() { # short|long
+	local names
+	mapfile -t names < <(system_tests "$1")
+	start_system_tests "${names[@]}"
+}
+
+compute() { # step|tally, name, command...
+	"$1" "$2" "${IDLE[@]}" "${@:3}"
+}
+
+short_waits() {
+	system short
+	unit unit "$B"
+}
+
+short_computes() {
+	local linter
+	compute step lint-c "${MAKE[@]}" lint-c
+	compute tally sim "$B/raftfs-sim" --seeds "$SEEDS"
+	for linter in $("${MAKE[@]}" linters); do
+		[ "$linter" = lint-c ] || compute step "$linter" "${MAKE[@]}" "$linter"
+	done
+	compute tally clocksim "$B/raftfs-clocksim" --check --seeds 1
+	compute tally replay "${MAKE[@]}" replay
+	compute step pure "${MAKE[@]}" pure
+	compute step tidy "${MAKE[@]}" tidy
+	compute step tidy-test python3 tests/tidy_test.py
+	compute step runner-test python3 tests/runner_test.py
+	compute step mutants-apply python3 tests/sim/mutants.py --find
+}
+
+long_waits() { system long; }
+
+long_computes() {
+	if build build-asan "$B/asan" SAN=address,undefined CFLAGS='-O1 -g' \
+		unit "$B/asan/raftfs-sim"; then
+		unit unit-asan "$B/asan"
+		compute tally sim-asan "$B/asan/raftfs-sim" --seeds 12
 	fi
+	build build-clang "$B/clang" CC=clang all
 }
 
-# A command whose last line is "N passed, N failed".
-tally() { # name, command...
-	local name=$1 last p f
-	shift
-	"$@" >"$logs/$name.log" 2>&1
-	local status=$?
-	last=$(grep -E '^[0-9]+ passed, [0-9]+ failed' "$logs/$name.log" |
-		tail -n 1)
-	p=$(expr "$last" : '\([0-9]*\) passed') || p=0
-	f=$(expr "$last" : '.*passed, \([0-9]*\) failed') || true
-	[ -n "$f" ] || f=1
-	[ "$status" -eq 0 ] || [ "$f" -gt 0 ] || f=1
-	count "$name" "${p:-0}" "$f"
-	[ "$f" -eq 0 ] && return
-	tail -n 60 "$logs/$name.log"
-	blame "$name" < <(grep -hE '^(==|not ok)|without a verdict' \
-		"$logs/$name.log" | grep -B 1 -vE '^(==|--)')
+full_waits() { :; }
+
+full_computes() {
+	compute step lint-deep "${MAKE[@]}" LINT_DEPTH=deep lint-c
+	export TSAN_OPTIONS="suppressions=$PWD/tests/tsan.txt"
+	build build-tsan "$B/tsan" SAN=thread CFLAGS='-O1 -g' unit && unit unit-tsan "$B/tsan"
+	compute tally fuzz "${MAKE[@]}" SECONDS=20 fuzz
+	compute tally sim-long "$B/raftfs-sim" --seed 100000 --seeds 2000
 }
 
-# All cmocka programs below a build directory.
-unit() { # name, build directory
-	local name=$1 dir=$2 p=0 f=0 ok bad out
-	: >"$logs/$name.log"
-	while read -r program; do
-		out=$(CMOCKA_MESSAGE_OUTPUT=TAP timeout 900 "$program" 2>&1)
-		local status=$?
-		ok=$(grep -c '^ok ' <<<"$out")
-		bad=$(grep '^not ok ' <<<"$out" | grep -vc '# SKIP ')
-		sed -n 's/^not ok [0-9]* # SKIP /off here: /p' <<<"$out"
-		[ "$status" -eq 0 ] || [ "$bad" -gt 0 ] || bad=1
-		[ "$ok" -gt 0 ] || [ "$bad" -gt 0 ] || bad=1
-		printf '== %s: exit %d\n%s\n' "$program" "$status" "$out" \
-			>>"$logs/$name.log"
-		if [ "$bad" -gt 0 ]; then
-			echo "-- $program: exit $status"
-			grep -vE '^ok ' <<<"$out" | tail -n 30
-			blame "$name" <<<"$program"
-		fi
-		p=$((p + ok))
-		f=$((f + bad))
-	done < <(find "$dir/tests" -name '*_test' -type f -perm -u+x | sort)
-	[ "$p" -gt 0 ] || f=$((f + 1))
-	count "$name" "$p" "$f"
-}
-
-step build make -j2 B="$B" all unit
-if [ "$failed" -gt 0 ]; then
-	echo "$passed passed, $failed failed"
-	exit 1
+priority=()
+if build build "$B" all unit; then
+	priority=("${IDLE[@]}")
+	for part in "${PARTS[@]}"; do
+		lane "$JOBS" "${part}_waits"
+		lane "$CORES" "${part}_computes"
+		wait
+	done
 fi
-step pure make B="$B" pure
-step tidy make B="$B" tidy
-step tidy-test python3 tests/tidy_test.py
-step lint make -j2 B="$B" lint
-unit unit "$B"
-tally sim "$B/raftfs-sim" --seeds "${SEEDS:-200}"
-tally rules-found python3 tests/sim/mutants.py --find
-tally replay make --no-print-directory B="$B" replay
-tally clocksim "$B/raftfs-clocksim" --check --seeds 1
-tally system bash tests/system/run.sh
-step build-asan make -j2 B="$B/asan" SAN=address,undefined CFLAGS='-O1 -g' \
-	unit "$B/asan/raftfs-sim"
-unit unit-asan "$B/asan"
-tally sim-asan "$B/asan/raftfs-sim" --seeds 12
-step build-clang make -j2 B="$B/clang" CC=clang all
-if [ -n "${FULL:-}" ]; then
-	step lint-deep make -j2 B="$B" LINT_DEPTH=deep lint-c
-	step build-tsan make -j2 B="$B/tsan" SAN=thread CFLAGS='-O1 -g' unit
-	TSAN_OPTIONS="suppressions=$PWD/tests/tsan.txt" \
-		unit unit-tsan "$B/tsan"
-	tally fuzz make B="$B" SECONDS=20 fuzz
-	tally sim-long "$B/raftfs-sim" --seed 100000 --seeds 2000
-fi
-
-[ "$failed" -eq 0 ] || printf 'FAILED %s\n' "${failures[@]}"
-echo "$passed passed, $failed failed"
-[ "$failed" -eq 0 ]
+verdict

@@ -4,8 +4,9 @@ help:
 	@echo 'make            build everything under $B/'
 	@echo 'make run        a three-node cluster on loopback that holds real'
 	@echo '                files, with a tour; stays up (ONCE=1: tour, exit)'
-	@echo 'make check      all tests of a commit; last line counts them'
-	@echo 'make check-full check, and ThreadSanitizer, more seeds, fuzzing'
+	@echo 'make check      linters and most tests; last line counts them'
+	@echo 'make check-long the other tests: AddressSanitizer, clang, long runs'
+	@echo 'make check-full both, and ThreadSanitizer, more seeds, fuzzing'
 	@echo 'make check-arm64  a cross build, tested under emulation'
 	@echo 'make unit sim system pure tidy lint    parts of check'
 	@echo 'make format                             for new C files'
@@ -42,10 +43,14 @@ run: deps-run
 	@B=$B ONCE='$(ONCE)' bash contrib/tour.sh
 
 check: deps
-	@B=$B SEEDS='$(SEEDS)' bash tests/check.sh
+	@B=$B SEEDS='$(SEEDS)' bash tests/check.sh short
+
+.PHONY: check-long
+check-long: deps
+	@B=$B SEEDS='$(SEEDS)' bash tests/check.sh long
 
 check-full: deps
-	@B=$B SEEDS='$(SEEDS)' FULL=1 bash tests/check.sh
+	@B=$B SEEDS='$(SEEDS)' bash tests/check.sh short long full
 
 .PHONY: check-arm64
 check-arm64:
@@ -55,8 +60,13 @@ check-arm64:
 tidy:
 	@python3 tests/tidy.py
 
-.PHONY: lint lint-c lint-format lint-sh lint-man lint-py lint-symbols
-lint: lint-c lint-format lint-sh lint-man lint-py lint-symbols
+# `make check` asks for this list, and runs each as a job.
+LINTERS := lint-c lint-sh lint-py lint-format lint-man lint-symbols
+.PHONY: lint linters $(LINTERS)
+lint: $(LINTERS)
+linters:
+	@echo $(LINTERS)
+
 # Tests that are older than their linting.
 LINT_OLD := $(wildcard tests/bench/wal/*.c) $(addprefix tests/, \
 	bench/raft/faults.c bench/raft/figures.c bench/raft/lone.c \
@@ -94,9 +104,18 @@ lint-py:
 	@mypy --no-error-summary --ignore-missing-imports --scripts-are-modules \
 		$(wildcard contrib/*/*.py tests/*.py tests/*/*.py)
 
+# Shell scripts are known by their name or their first line. OpenRC reads the variables
+# of its script, so they look unused.
+first_line = $(shell find contrib -type f -exec \
+	awk 'FNR == 1 && /^.!.*[\/ ]($(1))( |$$)/ { print FILENAME }' {} +)
+LINT_SH = $(sort .ci/run $(call first_line,(ba|da)?sh) $(wildcard tests/*.sh tests/*/*.sh \
+	tests/*/*/*.sh contrib/*.sh contrib/*/*.sh contrib/*/*.bash \
+	$(addprefix debian/*.,preinst postinst prerm postrm config)))
 lint-sh:
-	@shellcheck -x .ci/run contrib/mount.raftfs contrib/systemd/raftfs-generator \
-		$(wildcard tests/*.sh tests/*/*.sh contrib/*.sh contrib/*/*.sh)
+	@shellcheck -x $(filter-out %.bash,$(LINT_SH))
+	@shellcheck -s bash $(filter %.bash,$(LINT_SH))
+	@shellcheck -s sh -e SC2034 $(call first_line,openrc-run)
+	@python3 tests/verdicts.py $(filter tests/%,$(LINT_SH))
 
 lint-man:
 	@sh tests/lint-man.sh $(wildcard man/*.[0-9])

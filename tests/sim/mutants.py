@@ -501,7 +501,9 @@ def main():
     add_tables()
     if sys.argv[1:] == ['--find']:
         missing = [name for name in MUTANTS if without(name) is None]
-        print(f'{len(MUTANTS) - len(missing)} passed, {len(missing)} failed')
+        for name in missing:
+            print(f'not ok: the source lacks the pattern of mutant {name}')
+        print(f'{len(MUTANTS) - len(missing)} of {len(MUTANTS)} patterns are in the source')
         return 1 if missing else 0
     names = sys.argv[1:] or list(MUTANTS)
     if not sound(names):

@@ -15,7 +15,9 @@
 #	make_leader N       hand leadership to N, whatever its disk is like
 #	wait_until S CMD... poll until CMD works; S seconds is ample on a quiet
 #	                    host, and a busy one gets many times that
+#	skip WHAT WHY       a result that this machine cannot give
 #	keeps_for S CMD...  CMD works all the time, for S seconds
+#	for_each CMD WORD...  CMD works with each word; a loop would hide failures
 #	finish PID          tell a writer or a history to end; its status
 #	pause N [NAME]      SIGSTOP one daemon, or the whole node
 #	resume N            SIGCONT all of it
@@ -31,7 +33,7 @@
 # with what the product recorded, or measure it in a benchmark.
 #
 # Everything made is taken away by the EXIT trap: processes by pid, namespaces
-# by name, mounts by path.
+# by name, mounts by path. A test may define before_end, which runs first.
 
 set -u
 # shellcheck disable=SC2034 # for the scripts
@@ -45,6 +47,7 @@ NODES=0
 FOUNDERS=0 # the nodes that start the cluster; the others join
 passed=0
 failed=0
+skipped=0
 declare -A supervisor_pid=()
 declare -A prefix=() # of a node's supervisor: "env LD_PRELOAD=..."
 declare -A programs=() # directory of a node's programs; $B by default
@@ -68,9 +71,15 @@ ok() { # what, status
 	fi
 }
 
+skip() { # what, why
+	skipped=$((skipped + 1))
+	echo "off: $1: $2"
+}
+
 # Count the results of a test program, printed as "ok: ..." and "not ok: ...".
 count_results() { # FILE
 	local line
+	grep -qE '^(not )?ok:' "$1" || ok "${1##*/} has results" 1
 	while IFS= read -r line; do
 		case $line in
 		ok:*) ok "${line#ok: }" 0 ;;
@@ -100,6 +109,7 @@ child_pid() { # N daemon
 clean_up() {
 	local n status=$?
 	trap - EXIT
+	! declare -F before_end >/dev/null || before_end
 	for n in "${!supervisor_pid[@]}"; do
 		crash "$n" 2>/dev/null
 	done
@@ -117,7 +127,7 @@ clean_up() {
 		done
 		[ "$failed" -gt 0 ] || failed=1
 	fi
-	echo "$passed passed, $failed failed"
+	echo "$passed passed, $failed failed, $skipped skipped"
 	exit $((failed > 0))
 }
 trap clean_up EXIT
@@ -273,6 +283,12 @@ reads_by_lease() { # N: how many its daemons have answered
 		awk -F: '{ sum += $2 } END { print sum + 0 }'
 }
 
+has_room() { # N: it answers, and no daemon says that its disk is full
+	local said
+	said=$(status_of "$1")
+	[[ $said == *'"disk_full":false'* && $said != *'"disk_full":true'* ]]
+}
+
 number() { # N field: the first of that name
 	local end=$((SECONDS + 40))
 	until status_of "$1" | grep -o "\"$2\": *[0-9]*" | head -n 1 |
@@ -294,9 +310,17 @@ wait_until() { # seconds command...
 keeps_for() { # seconds command...
 	local end=$((SECONDS + $1))
 	shift
-	while [ $SECONDS -lt $end ]; do
-		"$@" >/dev/null 2>&1 || return 1
+	while "$@" >/dev/null 2>&1; do
+		[ $SECONDS -lt $end ] || return 0
 		sleep 0.1
+	done
+	return 1
+}
+
+for_each() { # command word...
+	local word
+	for word in "${@:2}"; do
+		"$1" "$word" || return 1
 	done
 }
 
@@ -352,7 +376,7 @@ cut() { # A B [oneway]
 
 lossy() { # N percent
 	in_node "$1" nft add rule inet cut loss \
-		numgen random mod 100 "<" "$2" drop
+		numgen random mod 100 "<" "$2" counter drop
 }
 
 heal() {
@@ -396,12 +420,10 @@ prove_load() {
 	done
 }
 
-# For tests that mount: where that is impossible, nothing is counted.
+# For tests that mount: where that is impossible, the rest of the test is skipped.
 needs_fuse() {
 	[ ! -c /dev/fuse ] || return 0
-	echo "off: no /dev/fuse"
-	echo "0 passed, 0 failed, 1 skipped"
-	trap - EXIT
+	skip "$TEST" "no /dev/fuse"
 	exit 0
 }
 

@@ -34,7 +34,7 @@ skip() { # what, why
 }
 
 clean_up() {
-	local conf
+	local conf status=$?
 	trap - EXIT
 	! declare -F before_end >/dev/null || before_end
 	for conf in "$W"/*/n[0-9]*/raftfs.conf; do
@@ -42,6 +42,7 @@ clean_up() {
 			--dir "${conf%/n[0-9]*/*}" >/dev/null 2>&1
 	done
 	cd "$TOP" && rm -rf "$W"
+	[ "$status" -eq 0 ] || [ "$failed" -gt 0 ] || ok "the script ends with status $status" 1
 	echo "$passed passed, $failed failed, $skipped skipped"
 	exit $((failed > 0))
 }

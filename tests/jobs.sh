@@ -1,0 +1,128 @@
+# Runs tests side by side and adds up their results; for check.sh and system/run.sh.
+# shellcheck shell=bash
+#
+#	step NAME COMMAND...    start a job that counts as one test, by its exit status
+#	tally NAME COMMAND...   start a job that prints "N passed, N failed[, N skipped]"
+#	lane WIDTH COMMAND...   run COMMAND in the background; it gets WIDTH jobs at a time
+#	system_tests PART       list the system tests of "short", "long" or "all"
+#	verdict                 wait for all jobs and print the sum; fails if one failed
+#
+# Each line "off: ..." or "off here: ..." of a job counts as a skipped test. The
+# output of a job is in $B/check/NAME.log. It is shown if the job fails or $verbose is set.
+
+export B=${B:-build}
+CORES=$(nproc)
+# System tests wait more than they compute, but their limits need a free core soon.
+JOBS=${JOBS:-$((CORES < 4 ? 2 * CORES + 1 : 8))}
+LIMIT_S=1200 # a job that takes so long will not end
+VERDICT='^([0-9]+) passed, ([0-9]+) failed(, ([0-9]+) skipped)?'
+logs=$B/check
+width=1
+verbose=
+mkdir -p "$logs" && results=$(mktemp -d "$logs/results.XXXXXX") || exit 2
+trap 'rm -rf "$results"' EXIT
+
+# Background processes do not get the terminal's SIGINT: each shell tells its children.
+pass_signals_on() {
+	trap 'kill $(jobs -p) 2>/dev/null; wait; exit 130' INT TERM HUP
+}
+pass_signals_on
+
+# Prints "passed failed skipped". A job that fails, is killed or tests nothing has
+# failed, whatever it printed.
+count_log() { # step|tally, log, exit status
+	local passed=0 failed=0 skipped
+	skipped=$(grep -acE '^off( here)?: ' "$2")
+	if [ "$1" = step ]; then
+		passed=$(($3 == 0))
+	elif [[ $(grep -aE "$VERDICT" "$2" | tail -n 1) =~ $VERDICT ]]; then
+		passed=${BASH_REMATCH[1]}
+		failed=${BASH_REMATCH[2]}
+		((skipped >= ${BASH_REMATCH[4]:-0})) || skipped=${BASH_REMATCH[4]}
+	else
+		failed=1
+	fi
+	((failed > 0 || ($3 == 0 && passed + skipped > 0))) || failed=1
+	echo "$passed $failed $skipped"
+}
+
+run_job() { # step|tally, name, command...
+	local name=$2 log=$logs/$2.log TIMEFORMAT='%0R %0U %0S'
+	local status passed failed skipped wall_s user_s system_s report
+	pass_signals_on
+	{ time {
+		timeout -k 60 "$LIMIT_S" "${@:3}" </dev/null >"$log" 2>&1 &
+		wait $!
+	}; } 2>"$results/$name.time"
+	status=$?
+	read -r wall_s user_s system_s < <(tail -n 1 "$results/$name.time")
+	read -r passed failed skipped < <(count_log "$1" "$log" $status)
+	echo "$passed $failed $skipped" >"$results/$name.count"
+	report=$(
+		printf '%-24s %5d passed %3d failed %3d skipped %4d s %4d s CPU, ends at %4d s\n' \
+			"$name" "$passed" "$failed" "$skipped" "$wall_s" \
+			$((user_s + system_s)) $SECONDS
+		if [ -n "$verbose" ]; then
+			cat "$log"
+		elif ((failed > 0)); then
+			tail -n 120 "$log"
+		else
+			grep -aE '^off( here)?: ' "$log"
+		fi
+	)
+	((failed == 0)) || {
+		echo "exit status $status, see $log"
+		grep -a '^not ok' "$log"
+	} | sed "s|^|FAILED $name: |" >"$results/$name.blame"
+	flock "$results" cat <<<"$report"
+}
+
+start_job() { # step|tally, name, command...
+	while [ "$(jobs -rp | wc -l)" -ge "$width" ]; do wait -n; done
+	echo "0 1 0" >"$results/$2.count" # stays if the job's shell is killed
+	run_job "$@" &
+}
+
+step() { start_job step "$@"; }
+tally() { start_job tally "$@"; }
+
+lane() { # width, command...
+	(
+		pass_signals_on
+		width=$1
+		echo "0 1 0" >"$results/lane$BASHPID.count" # stays if this shell aborts
+		"${@:2}"
+		wait
+		rm "$results/lane$BASHPID.count"
+	) &
+}
+
+# The longest come first, so that no long test runs alone at the end.
+system_tests() { # short|long|all
+	printf '%s\n' tests/system/*_test.sh | awk -v part="$1" '
+		NR == FNR { seconds[$1] = $2; parts[$1] = $3; next }
+		{ gsub(/.*\/|_test\.sh$/, "") }
+		part == "all" || (part == "long") == (parts[$0] == "long") {
+			print seconds[$0] + 0, $0
+		}' tests/system/times.txt - | sort -s -k 1,1nr | awk '{ print $2 }'
+}
+
+start_system_tests() { # names
+	local name
+	for name in "$@"; do
+		tally "${name}_test" bash "tests/system/${name}_test.sh"
+	done
+}
+
+has_failed() { compgen -G "$results/$1.blame" >/dev/null; } # name or pattern
+
+verdict() {
+	wait
+	! has_failed '*' || cat "$results"/*.blame
+	awk '{ passed += $1; failed += $2; skipped += $3 }
+		END {
+			printf "%d passed, %d failed", passed, failed
+			print skipped ? ", " skipped " skipped" : ""
+			exit failed > 0
+		}' "$results"/*.count
+}
