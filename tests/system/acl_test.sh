@@ -86,7 +86,7 @@ ok "a backup is restored into a directory with a default ACL" $?
 setfacl -k "$W/m1/t"
 diff <(acls "$W/m1/t/team") <(acls "$W/m1/t/again/t/team") &&
 	getcap "$W/m1/t/again/t/kept" | grep -q cap_dac_read_search=ep &&
-	! getfacl -cp "$W/m1/t/again/reader" | grep -q "user:$C"
+	getfacl -cp "$W/m1/t/again/reader" >"$W/acl" && ! grep -q "user:$C" "$W/acl"
 ok "with the ACLs and capabilities of the backup, and no others" $?
 
 acls "$W/m1" >"$W/before"

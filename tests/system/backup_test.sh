@@ -257,7 +257,7 @@ refused 'continues the one' b restore "$W/inc1.tar"
 ok "an increment without its full backup is refused" $?
 refused 'continues the one' b restore "$W/full.tar" "$W/inc2.tar" "$W/inc1.tar"
 ok "increments in the wrong order are refused" $?
-[ -z "$(b ls -a /)" ]
+names=$(b ls -a /) && [ -z "$names" ]
 ok "and nothing was restored of them" $?
 b restore "$W/full.tar" "$W"/inc?.tar 2>"$W/err"
 ok "a full backup and its increments are restored into a new cluster" $?

@@ -56,8 +56,8 @@ exec 5>&-
 read -r write_ns read_ns <<<"$(tail -n 1 "$W/times")"
 [ "$write_ns" -gt "$resumed" ] && [ "$read_ns" -gt "$resumed" ]
 ok "nothing succeeds before the nodes are back" $?
-! timeout 5 "$B/raftfs-bench" put --endpoints "$W/nobody" >/dev/null 2>&1
+timeout 60 "$B/raftfs-bench" put --endpoints "$W/nobody" >/dev/null 2>&1
+[ $? = 1 ]
 ok "without a cluster it fails" $?
-left() { [ "$(rfs 1 ls / | grep -c raftfs-bench)" = "$1" ]; }
-left 0
+rfs 1 ls / >"$W/left" && ! grep raftfs-bench "$W/left"
 ok "nothing is left behind" $?

@@ -68,5 +68,5 @@ ok "$flips more while it is down; it starts" $?
 read_all
 ok "readers get every byte right" $?
 found=$(bad)
-read_all && [ "$(bad)" = "$found" ]
+[ -n "$found" ] && read_all && [ "$(bad)" = "$found" ]
 ok "and its copies are whole again" $?

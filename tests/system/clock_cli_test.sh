@@ -64,10 +64,9 @@ ok "selectdata shows intervals with this node's time inside" $?
 for wrong in "tracking --bound 1ms" "wait --watch" "sources --svg x" \
 	"plot --json" "history --timeout 1s"; do
 	# shellcheck disable=SC2086 # words
-	answers 2 "$B/raftfs" -d "$D" clock $wrong || break
-	[ "$wrong" = "history --timeout 1s" ]
+	answers 2 "$B/raftfs" -d "$D" clock $wrong
+	ok "an option where it means nothing is wrong usage: $wrong" $?
 done
-ok "an option where it means nothing is wrong usage" $?
 clock wait --timeout 200s --json | python3 -c 'import json, sys
 sys.exit(len(json.load(sys.stdin)["nodes"]) != 3)'
 ok "wait --json prints the status in the end" $?

@@ -23,7 +23,7 @@ down copy
 
 up old
 ok "the original starts again" $?
-! raftfs -d "$W/old" cat /after >/dev/null 2>&1
+has old /before 1 && ! raftfs -d "$W/old" cat /after >/dev/null 2>&1
 ok "and knows nothing of what was written to the copy" $?
 
 up copy

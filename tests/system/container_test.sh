@@ -60,6 +60,8 @@ if unshare -r true; then
 	fails_with 'user namespace' 'mount -o remount,bind,rw etc/raftfs' \
 		unshare -r raftfs-supervisor
 	ok "a user that the namespace does not map is named" $?
+else
+	skip "a user that the namespace does not map" "no user namespaces"
 fi
 
 configure nobody

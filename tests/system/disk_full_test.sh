@@ -54,8 +54,7 @@ ok "it does not fetch and drop the same data again and again" $?
 echo "# n3 has logged $(wc -l <"$W/n3/log") lines in $SECONDS s"
 
 rm -f "$W/n3/data/ballast"
-gone() { status_of 3 | grep -qE '"disk_full": *true' && return 1; return 0; }
-wait_until 20 gone
+wait_until 20 has_room 3
 ok "with room again it recovers by itself" $?
 rm -rf "$W/dst"
 has_all() {

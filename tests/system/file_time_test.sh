@@ -27,7 +27,7 @@ dates_now() { # PATH command...: the command gives the file the present time
 	ns=$(rfs 1 stat --json "$1" | grep -oP '"mtime_ns": *\K[0-9]+') &&
 		((ns / 10 ** 9 >= before - 5 && ns / 10 ** 9 <= EPOCHSECONDS + 5))
 }
-stays_wrong() { ! dates_now /f put; }
+stays_wrong() { put && rfs 1 stat /f && ! dates_now /f true; }
 
 world 3
 start_wrong $((-20 * YEAR_NS))

@@ -20,7 +20,7 @@ touch "$W/n$full/full"
 put() { rfs "$other" put "$SELF" /while-full; }
 wait_until 40 put
 ok "the cluster takes files while its leader's disk is full" $?
-moved() { [ "$(leader_by "$other")" != "$full" ]; }
+moved() { now=$(leader_by "$other") && [ "$now" != "$full" ]; }
 wait_until 20 moved
 ok "another node leads" $?
 says() { status_of "$full" | grep -qE '"disk_full": *true'; }
@@ -33,8 +33,7 @@ rm "$W/n$full/full"
 has() { rfs "$full" -t 5 cat "$1" | cmp - "$SELF"; }
 wait_until 40 has /while-full
 ok "with room again it has every file" $?
-has_room() { ! says; }
-wait_until 10 has_room && [ "$(child_pid "$full" raftd)" = "$pid" ]
+wait_until 10 has_room "$full" && [ "$(child_pid "$full" raftd)" = "$pid" ]
 ok "without a restart" $?
 
 touch "$W/n$full/full"

@@ -16,6 +16,7 @@ ok "a leader is elected" $?
 clients=$!
 any_leader() { leader_by 1 || leader_by 2 || leader_by 3; }
 settle() { wait_until 5 any_leader; }
+cut_from_old() { [ "$1" = "$old" ] || cut "$1" "$old"; }
 for round in 1 2 3; do
 	sleep 1
 	settle && kill_daemon "$(any_leader)" raftd
@@ -31,8 +32,7 @@ for round in 1 2 3; do
 	sleep 1
 	resume "$old"
 	sleep 1
-	settle && old=$(any_leader)
-	for n in 1 2 3; do [ "$n" = "$old" ] || cut "$n" "$old"; done
+	settle && old=$(any_leader) && for_each cut_from_old 1 2 3
 	ok "the leader's node cut off" $?
 	sleep 1
 	heal

@@ -124,8 +124,8 @@ def try_lock(path):
     with open(path, "a") as file:
         try:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except OSError:
-            sys.exit(1)
+        except BlockingIOError:
+            sys.exit(3)  # 1 is any other error
 
 
 def insert(path, times):

@@ -33,10 +33,12 @@ done
 
 # --- what fcntl(2) promises, between two mounts
 python3 "$python" rules "$W/m1/rules" "$W/m2/rules" >"$W/rules"
+ok "the rules came to their end" $?
 count_results "$W/rules"
 
 # --- SQLite, written from three nodes
 python3 "$python" sqlite "$W"/m{1,2,3}/rows.db >"$W/sqlite"
+ok "SQLite came to its end" $?
 count_results "$W/sqlite"
 
 # --- ends
@@ -44,10 +46,14 @@ hold() { # node file; prints "held"
 	exec python3 "$python" hold "$W/m$1/$2"
 }
 taken() { python3 "$python" try "$W/m$1/$2"; }
+is_kept_out() { # node file
+	taken "$@"
+	[ $? = 3 ]
+}
 hold 1 one >"$W/held" &
 holder=$!
 wait_until 30 grep -q held "$W/held"
-! taken 2 one
+is_kept_out 2 one
 ok "a lock of node 1 keeps node 2 out" $?
 kill -9 "$holder"
 wait_until 30 taken 2 one
@@ -59,12 +65,12 @@ wait_until 30 grep -q held "$W/held3"
 leader=$(await_leader 1)
 kill_daemon "$leader" raftd
 wait_until 60 serving
-! taken 1 two
+is_kept_out 1 two
 ok "a lock outlives the leader" $?
 stop 1 2 3
 start 1 2 3
 wait_until 60 serving
-! taken 1 two
+is_kept_out 1 two
 ok "and a restart of all nodes" $?
 crash 3
 wait_until 120 taken 1 two

@@ -74,7 +74,7 @@ told_apart() {
 wait_until 20 told_apart
 ok "a new leader's timeline: what is older has an error now, $error ns" $?
 same_log() {
-	rfs "$other" log | grep -v lease >"$W/here"
+	rfs "$other" log | grep -v lease >"$W/here" || return 1
 	rfs "$((other % 3 + 1))" log | grep -v lease | cmp -s "$W/here"
 }
 wait_until 10 same_log
@@ -95,8 +95,8 @@ find_compacted() {
 wait_until 40 find_compacted
 ok "what was compacted is said to be" $?
 sleep 1
-rfs "$compacted" log --since now >"$W/recent" 2>&1
-! grep -q "no longer in the log" "$W/recent"
+rfs "$compacted" log --since now >"$W/recent" 2>&1 &&
+	! grep -q "no longer in the log" "$W/recent"
 ok "but not to who asks for nothing of it" $?
 
 third=$((6 - leader - other))

@@ -23,6 +23,6 @@ rfs 3 cat /big | cmp - "$W/big"
 ok "and comes out elsewhere" $?
 prove_load
 ok "nothing acknowledged is lost, on any node" $?
-dropped=$(in_node 1 nft list chain inet cut input | grep -c 'jump loss')
-[ "$dropped" = 1 ] && in_node 1 nft list chain inet cut loss | grep -q numgen
+has_lost() { in_node "$1" nft list chain inet cut loss | grep -q 'counter packets [1-9]'; }
+for_each has_lost 1 2 3
 ok "packets were lost all the while" $?

@@ -72,7 +72,7 @@ run_command() { # page, command
 	here=${here//\/usr\/share\/doc\/raftfs/$TOP/contrib}
 	here=${here//\/sys\/fs\/bpf\/raftfs-v1\/n1/$W/main/n1/run/probes}
 	here=${here//cluster up/cluster up --base-port $((PORT + 100))}
-	(cd "$W" && timeout 60 bash -c "$here") >"$W/out" 2>&1
+	(cd "$W" && timeout 60 bash -c "$here") </dev/null >"$W/out" 2>&1
 	local status=$?
 	ok "$1: $2" $status
 	[ $status -eq 0 ] || sed 's/^/    /' "$W/out"
@@ -126,8 +126,9 @@ ln -s "$B" "$W/build"
 cp -r docs "$W"
 echo 'int main;' >"$W/linux/main.c"
 tar -C "$W" -cJf "$W/linux.tar.xz" linux
-raftfs cluster up --nodes 3 --dir "$W/main" --base-port "$PORT" >"$W/out" 2>&1
-ok "a cluster to try the examples on" $? || cat "$W/out"
+raftfs cluster up --nodes 3 --dir "$W/main" --base-port "$PORT" >"$W/err" 2>&1
+ok "a cluster to try the examples on" $?
+: >"$W/err"
 
 # The README's steps work again with the cluster that they left.
 for page in man/*.[0-9] README.md README.md; do

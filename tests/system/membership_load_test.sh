@@ -22,9 +22,8 @@ for i in $(seq 1 150); do
 	head -c $((i * 400)) /dev/urandom >"$W/src/f$i"
 done
 head -c 3500000 /dev/urandom >"$W/src/big"
-for i in 1 2 3; do
-	rfs 1 put -r "$W/src" "/tree$i" >/dev/null 2>&1 || break
-done
+put_tree() { rfs 1 put -r "$W/src" "/tree$1" >/dev/null; }
+for_each put_tree 1 2 3
 ok "trees go in" $?
 
 leader=$(await_leader 1)

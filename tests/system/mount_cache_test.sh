@@ -71,6 +71,7 @@ busy() {
 	load 4
 	find "$W"/m{1,2,3} -ls >/dev/null
 	prove_load
+	ok "nothing acknowledged is lost, on any node" $?
 }
 all_visible 5 "also beside other writers" busy
 

@@ -77,8 +77,7 @@ wait_until 60 says_full 2 && wait_until 60 says_full 3
 ok "two of three disks are full" $?
 check written without-room full
 rm -f "$W"/n[23]/data/ballast
-roomy() { ! says_full 2 && ! says_full 3; }
-wait_until 60 roomy
+wait_until 60 for_each has_room 2 3
 ok "they have room again" $?
 
 # A program holds a file open with a line in it that no cluster can take.

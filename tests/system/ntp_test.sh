@@ -7,7 +7,7 @@
 
 # Installing chrony would replace whatever keeps a real machine's clock.
 if ! command -v chronyd >/dev/null && [ -d /run/systemd/system ]; then
-	echo "off: $TEST needs chrony, and will not replace this machine's time"
+	skip "$TEST" "needs chrony, and will not replace this machine's time"
 	exit 0
 fi
 sh tests/deps.sh chrony ntpsec-ntpdate || exit 1
@@ -63,9 +63,9 @@ query() { # FROM SERVER
 }
 # leap, stratum, |offset| and root distance of an answer, as awk sees them
 answers() { # FROM SERVER awk-condition
-	query "$1" "$2" | awk "{ leap = \$1; stratum = \$2
+	query "$1" "$2" | awk "NF >= 4 { leap = \$1; stratum = \$2
 		offset = \$3 < 0 ? -\$3 : \$3; distance = \$4
-		exit !($3) }"
+		good = ($3) } END { exit !good }"
 }
 
 world 4
@@ -96,7 +96,8 @@ both() { [ "$(chrony 4 sources | grep -c '^^,[*+],')" -eq 2 ]; }
 wait_until 20 both
 ok "chronyd finds both nodes good" $?
 tracks() {
-	chrony 4 tracking | awk -F, '{ o = $5 < 0 ? -$5 : $5; exit !(o < 0.05) }'
+	chrony 4 tracking |
+		awk -F, 'NF >= 5 { good = -0.05 < $5 && $5 < 0.05 } END { exit !good }'
 }
 wait_until 10 tracks
 ok "chronyd is within 50 ms of its host, which is the nodes'" $?

@@ -8,7 +8,7 @@
 needs_fuse
 
 declare -A mount_pid=()
-trap 'kill -CONT "${mount_pid[@]}" 2>/dev/null; clean_up' EXIT
+before_end() { kill -CONT "${mount_pid[@]}" 2>/dev/null; }
 mount_node() { # N: all nodes are known, N comes first
 	local where
 	where=$(sockets_from "$1")
@@ -57,8 +57,7 @@ asked() { # folder: what it says now
 	local before
 	before=$(wc -l <"$W/$1.said")
 	echo >&7
-	wait_until 60 said "$1" "$before"
-	tail -n 1 "$W/$1.said"
+	wait_until 60 said "$1" "$before" && tail -n 1 "$W/$1.said"
 }
 
 # Daemons that were started meanwhile have the fifo open as well.

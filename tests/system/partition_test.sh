@@ -39,7 +39,7 @@ ok "and what was there before" $?
 # between two writes.
 cut_short() {
 	local n
-	old=$(leader_by 1) || return
+	old=$(await_leader 1) || return
 	"$B/tests/system/writer" "$W/n$old/run/files.sock" "/cut_short$1" \
 		write 900 "$W/acked" >/dev/null 2>&1 &
 	writer=$!
@@ -64,7 +64,8 @@ settled() {
 }
 lost=0
 for round in $(seq 15); do
-	settled || cut_short "$round"
+	cut_short "$round"
+	! settled || break
 done
 settled
 ok "what gives way is logged with both stamps" $?

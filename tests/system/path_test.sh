@@ -5,11 +5,11 @@
 . "$(dirname "$0")/lib.sh"
 
 if [ ! -e /dev/net/tun ]; then
-	echo "off: no /dev/net/tun to delay packets by"
+	skip "$TEST" "no /dev/net/tun to delay packets by"
 	exit
 fi
 ways=()
-trap 'kill "${ways[@]}" 2>/dev/null; clean_up' EXIT
+before_end() { kill "${ways[@]}" 2>/dev/null; }
 
 delay() { # N FROM MS: what FROM's timesyncd sends N
 	(exec nsenter --net="/run/netns/$NS-n$1" "$B/tests/system/delay" \
@@ -53,7 +53,7 @@ wait_until 60 serving
 ok "a leader is elected" $?
 wait_until 20 grep -q 'all children are ready' "$W/n2/log"
 if grep -q 'probes are off\|probe .* is off' "$W/n2/log"; then
-	echo "off here: $(grep -m 1 'probes\? .*off' "$W/n2/log")"
+	skip "$TEST" "$(grep -m 1 'probes\? .*off' "$W/n2/log")"
 	exit
 fi
 for n in 1 2 3; do

@@ -6,7 +6,7 @@
 
 # Installing chrony would replace whatever keeps a real machine's clock.
 if ! command -v chronyd >/dev/null && [ -d /run/systemd/system ]; then
-	echo "off: $TEST needs chrony, and will not replace this machine's time"
+	skip "$TEST" "needs chrony, and will not replace this machine's time"
 	exit 0
 fi
 sh tests/deps.sh chrony || exit 1

@@ -33,7 +33,8 @@ damage_log() {
 world 1
 start 1
 wait_until 60 serving 1
-for i in 1 2 3 4 5 6 7 8; do echo "$i" | rfs 1 put - "/f$i" || break; done
+put_number() { echo "$1" | rfs 1 put - "/f$1"; }
+for_each put_number {1..8}
 ok "a cluster of one takes files" $?
 stop 1
 damage_log

@@ -61,8 +61,7 @@ for n in 1 2 3; do
 done
 digests() {
 	for n in 1 2 3; do
-		timeout 10 "$B/raftfs" -c "$W/n$n/raftfs.conf" status --json |
-			grep -o '"applied_index": *[0-9]*'
+		status_of "$n" | grep -o '"applied_index": *[0-9]*' || echo "n$n is silent"
 	done | sort -u | wc -l
 }
 same() { [ "$(digests)" = 1 ]; }

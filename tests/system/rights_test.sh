@@ -40,7 +40,7 @@ ok "the user came to its end" "$status"
 start 2
 
 # A file system of the host to compare with; not tmpfs, which differs.
-[ -c /dev/fuse ] || exit 0
+needs_fuse
 mkdir "$W/local" "$W/m1"
 "$B/raftfs-mount" "$(sockets_from 1)" "$W/m1" && mounts+=("$W/m1") &&
 	mkdir "$W/m1/rights"

@@ -12,7 +12,8 @@ prefix[1]="env LD_PRELOAD=$B/badsector.so BADSECTOR_FILE=$W/bad"
 start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
-for i in 1 2 3 4 5 6 7 8; do echo $i | rfs 1 put - "/f$i" || break; done
+put_number() { echo "$1" | rfs 1 put - "/f$1"; }
+for_each put_number {1..8}
 ok "writes go in" $?
 segment=$W/n1/data/raftd/wal/0000000000000001.wal
 

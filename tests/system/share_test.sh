@@ -122,6 +122,8 @@ if [ -c /dev/fuse ]; then
 	waits=$(p50_us "$W/many")
 	[ "$status" = 0 ] && [ $((beside * 2)) -lt "$waits" ]
 	ok "others wait $beside us beside 500 clients who wait $waits us (alone: $alone us)" $?
+else
+	skip "others beside 500 clients" "no /dev/fuse"
 fi
 same_daemon
 ok "storaged was never restarted" $?

@@ -44,8 +44,9 @@ slow=$(await_leader 1)
 echo $SLOW_MS >"$W/n$slow/slow"
 done_=$(pace $((slow % 3 + 1)) 8)
 [ "${done_:-0}" -ge 2 ]
+status=$?
 ok "where n$slow leads, writes go on: ${done_:-0} in 8 s; then n$(await_leader \
-	$((slow % 3 + 1))) leads" $?
+	$((slow % 3 + 1))) leads" $status
 rm "$W/n$slow/slow"
 recovered() { [ "$(pace $((slow % 3 + 1)) 2)" -ge 10 ]; }
 wait_until 20 recovered

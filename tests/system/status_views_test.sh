@@ -58,7 +58,7 @@ ok "JSON when degraded" $?
 exits 2 at 1 mute NO_SUCH && exits 2 at 1 mute NO_QUORUM && exits 2 at 1 mute NODE_DOWN n7 &&
 	exits 2 at 1 mute --for soon NODE_DOWN && exits 2 at 1 unmute &&
 	exits 1 at 1 unmute NODE_DOWN && ! as_nobody 1 mute NODE_DOWN 2>/dev/null &&
-	[ -z "$(at 1 mute)" ]
+	at 1 mute >"$W/mutes" && [ ! -s "$W/mutes" ]
 ok "wrong mutes are refused" $?
 at 1 mute NODE_DOWN n2 && wait_until 10 status_says 1 'code: *NODE_DOWN'
 ok "a mute of another node hides nothing" $?
@@ -80,7 +80,7 @@ ok "a mute outlives a reboot" $?
 wait_until 10 at 2 unmute NODE_DOWN && wait_until 10 all_say 'code: *NODE_DOWN'
 ok "unmute ends it on every node" $?
 at 1 mute --for 300ms NODE_DOWN && wait_until 10 all_say 'code: *NODE_DOWN' &&
-	! at 1 mute | grep NODE_DOWN
+	at 1 mute >"$W/mutes" && ! grep NODE_DOWN "$W/mutes"
 ok "a mute expires" $?
 
 start 3

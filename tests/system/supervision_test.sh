@@ -45,7 +45,8 @@ mv "$log" "$log.2"
 mkdir "$log"
 reload && grep -q 'the log stays in this file' "$log.2" && wait_until 10 all_log_to "$log.2"
 ok "if the new file cannot be opened, the old one stays" $?
-! status_of 1 | grep -q 'reload refused'
+status_of 1 >"$W/status"
+grep -q '"nodes"' "$W/status" && ! grep -q 'reload refused' "$W/status"
 ok "an accepted reload clears the warning" $?
 rmdir "$log"
 kill -HUP "${supervisor_pid[1]}"

@@ -18,8 +18,10 @@ died() { # N, how often
 }
 follows() { [ "$(status_of "$1" | grep -c '"leader_name": *"n')" -ge 1 ]; }
 fails() { # which, N
+	local before
+	before=$(grep -c 'raftd died: exit 74' "$W/n$2/log")
 	touch "$W/n$2/fail"
-	wait_until 10 died "$2" 1
+	wait_until 10 died "$2" $((before + 1))
 	ok "$1: a failed sync ends raftd" $?
 	! [ -e "$W/n$2/fail.retried" ]
 	ok "$1: and is not tried again" $?

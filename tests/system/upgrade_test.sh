@@ -9,14 +9,14 @@ EARLIER=4508195 # the last one without quotas
 earlier=$B/earlier/$EARLIER
 
 if ! git rev-parse --quiet --verify "$EARLIER^{commit}" >/dev/null 2>&1; then
-	echo "off: $TEST needs the commit $EARLIER from the history of this tree"
+	skip "$TEST" "needs the commit $EARLIER from the history of this tree"
 	exit 0
 fi
 if [ ! -x "$earlier/build/raftfs-mount" ]; then
 	rm -rf "$earlier"
 	mkdir -p "$earlier"
 	git archive "$EARLIER" | tar -C "$earlier" -xf -
-	env -u B -u MAKEFLAGS make -C "$earlier" -j2 CFLAGS=-O0 \
+	env -u B -u MAKEFLAGS make -C "$earlier" -j2 CFLAGS='-O0 -w' \
 		build/raftfs-{supervisor,timesyncd,raftd,storaged} \
 		build/raftfs build/raftfs-mount >"$earlier/log" 2>&1
 fi
@@ -36,6 +36,8 @@ if [ -c /dev/fuse ]; then
 	mounts+=("$W/m")
 	"$earlier/build/raftfs-mount" "$(sockets_from 1)" "$W/m"
 	ok "so does its mount" $?
+else
+	skip "the mount of the earlier version" "no /dev/fuse"
 fi
 load 1
 
@@ -56,8 +58,8 @@ in_top() { rfs "$1" top -n 1 -i 100ms | grep "^$2" >/dev/null; } # N row
 wait_until 30 in_top 1 'n3 ' && wait_until 30 in_top 3 'n3  *storaged'
 ok "top shows a node of the earlier version, and works there" $?
 rfs 1 quota set user=1000 bytes=1GiB >"$W/quota" 2>&1
-grep -q "earlier release" "$W/quota"
-ok "a new feature waits for the last node" $? || cat "$W/quota"
+grep -q "earlier release" "$W/quota" || { cat "$W/quota"; false; }
+ok "a new feature waits for the last node" $?
 rfs 1 snapshot create one 2>&1 | grep -q "earlier release" &&
 	rfs 3 snapshot list 2>&1 | grep -q "release without" && rfs 3 df
 ok "so do snapshots, and df works without them" $?

@@ -11,7 +11,8 @@ world 3
 start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
-for i in 1 2 3 4 5 6 7 8; do echo $i | rfs 1 put - "/f$i" || break; done
+put_number() { echo "$1" | rfs 1 put - "/f$1"; }
+for_each put_number {1..8}
 ok "writes go in" $?
 victim=$(($(await_leader 1) % 3 + 1))
 other=$((victim % 3 + 1))

@@ -13,6 +13,7 @@ for n in 1 2; do
 	mkdir "$W/m$n"
 	"$B/raftfs-mount" "$(sockets_from $n)" "$W/m$n" && mounts+=("$W/m$n")
 done
+[ "${#mounts[@]}" = 2 ]
 ok "the tree is mounted twice" $?
 makes_unnamed() { # once all nodes have met
 	rm -f "$W/m1/a" "$W/m1/b"
