@@ -72,10 +72,10 @@ short_waits() {
 short_computes() {
 	local linter
 	compute step lint-c "${MAKE[@]}" lint-c
-	compute tally sim "$B/raftfs-sim" --seeds "$SEEDS"
 	for linter in $("${MAKE[@]}" linters); do
 		[ "$linter" = lint-c ] || compute step "$linter" "${MAKE[@]}" "$linter"
 	done
+	compute tally sim "$B/raftfs-sim" --seeds 40
 	compute tally clocksim "$B/raftfs-clocksim" --check --seeds 1
 	compute tally replay "${MAKE[@]}" replay
 	compute step pure "${MAKE[@]}" pure
@@ -87,7 +87,9 @@ short_computes() {
 
 long_waits() { system long; }
 
+# From 50 seeds on, the simulator also demands that each rule was exercised.
 long_computes() {
+	compute tally sim-seeds "$B/raftfs-sim" --seeds "$SEEDS"
 	if build build-asan "$B/asan" SAN=address,undefined CFLAGS='-O1 -g' \
 		unit "$B/asan/raftfs-sim"; then
 		unit unit-asan "$B/asan"

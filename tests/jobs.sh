@@ -22,6 +22,11 @@ verbose=
 mkdir -p "$logs" && results=$(mktemp -d "$logs/results.XXXXXX") || exit 2
 trap 'rm -rf "$results"' EXIT
 
+# A version manager's wrapper adds a tenth of a second to each start, and tests poll
+# with Python. Call the interpreter itself.
+python=$(python3 -c 'import sys; print(sys.executable)')
+[ "$python" -ef "$(command -v python3)" ] || PATH=${python%/*}:$PATH
+
 # Background processes do not get the terminal's SIGINT: each shell tells its children.
 pass_signals_on() {
 	trap 'kill $(jobs -p) 2>/dev/null; wait; exit 130' INT TERM HUP
