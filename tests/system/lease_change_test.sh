@@ -61,7 +61,6 @@ ok "which sets what the files say, and every node says so" $?
 "$history" run "$W/history" 900 12 "$W"/n{1,2,3}/run/files.sock \
 	2>"$W/history.log" &
 clients=$!
-sleep 1
 wait_until 10 grows_in 0.5
 ok "reads are answered by lease" $?
 rolling 200ms "200.00 ms"

@@ -10,6 +10,8 @@
 #	rfs N ARGS...       raftfs(1) against node N
 #	reads_by_lease N    how many reads it has answered so
 #	number N FIELD      a number out of its status; waits for an answer
+#	has_data N PATH     the file is not empty: its writer has begun
+#	has_room N          its status does not say that the disk is full
 #	serving [N...]      there is a leader, and files at these nodes (all)
 #	await_leader N      the leader, by node N; waits for one
 #	make_leader N       hand leadership to N, whatever its disk is like
@@ -282,6 +284,8 @@ reads_by_lease() { # N: how many its daemons have answered
 	status_of "$1" | grep -o '"reads_by_lease": *[0-9]*' |
 		awk -F: '{ sum += $2 } END { print sum + 0 }'
 }
+
+has_data() { rfs "$1" stat --json "$2" | grep -q '"size": *[1-9]'; } # N path
 
 has_room() { # N: it answers, and no daemon says that its disk is full
 	local said

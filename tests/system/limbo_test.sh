@@ -24,8 +24,7 @@ echo still | rfs "$old" put - /other/still
 "$B/tests/system/writer" "$W/n$old/run/files.sock" /moving write 900 \
 	"$W/acked" >"$W/writer" 2>&1 &
 writer=$!
-wait_until 10 rfs "$new" stat /moving
-sleep 0.5
+wait_until 10 has_data "$new" /moving
 
 # A write reaches the next leader and nobody else; what that says does not come
 # back.

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 
 needs_fuse
+extra_conf='storage { session_timeout = "20s" }'
 world 3
 start 1 2 3
 wait_until 60 serving

@@ -197,7 +197,12 @@ ok "a dead voter is removed" $?
 crash "${left[1]}"
 wait_until 20 rfs "${left[2]}" put "$SELF" /two-of-three
 ok "two of three voters go on" $?
-refused "${left[2]}" "not enough voters" remove m7
+# The command asks again until its timeout ends.
+keeps_m7() {
+	! timeout 60 "$B/raftfs" -c "$W/n${left[2]}/raftfs.conf" -t 2s members remove m7 \
+		>"$W/refused" 2>&1 && grep -q "not enough voters" "$W/refused"
+}
+wait_until 10 keeps_m7
 ok "no living one can be removed then" $?
 start "${left[1]}"
 

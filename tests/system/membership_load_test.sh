@@ -46,7 +46,7 @@ clients=$!
 	>"$W/writer" 2>&1 &
 writer=$!
 
-sleep 2
+wait_until 10 has_data "$stays" /records
 crash "$lost"
 members replace "n$lost" n4 --config "$W/n4/raftfs.conf"
 ok "n$lost is killed, and n4 takes its place" $?

@@ -52,7 +52,8 @@ ok "git commits, clones through the other node, and finds nothing amiss" $?
 leader=$(await_leader 1)
 cp -r "$W/src" "$W/m$((leader % 2 + 1))/during" 2>"$W/cp.err" &
 copy=$!
-sleep 0.3
+has_begun() { rfs 3 ls /during | grep -q .; }
+wait_until 10 has_begun
 kill_daemon "$leader" raftd
 wait "$copy"
 status=$?

@@ -22,9 +22,11 @@ ok "the majority elects another leader" $?
 echo during | rfs "$a" put - /during
 ok "the majority goes on writing" $?
 alone() { timeout 8 "$B/raftfs" -s "$W/n$old/run/files.sock" "$@"; }
+alone mkdir /minority >/dev/null 2>&1 &
+writer=$!
 ! alone cat /during >"$W/stale" 2>&1 && ! grep -q during "$W/stale"
 ok "the old leader, alone, answers no read" $?
-! alone mkdir /minority >/dev/null 2>&1
+! wait $writer
 ok "and takes no write" $?
 
 heal
@@ -43,7 +45,7 @@ cut_short() {
 	"$B/tests/system/writer" "$W/n$old/run/files.sock" "/cut_short$1" \
 		write 900 "$W/acked" >/dev/null 2>&1 &
 	writer=$!
-	sleep 1
+	wait_until 10 has_data "$old" "/cut_short$1"
 	for n in 1 2 3; do
 		[ "$n" = "$old" ] || cut "$n" "$old" oneway
 	done

@@ -29,6 +29,10 @@ block() { # N
 leader=$(await_leader 1)
 blocked=$((leader % 3 + 1))
 other=$((blocked % 3 + 1))
+has_no_connection() {
+	timeout 10 "$B/raftfs" -c "$W/n$other/raftfs.conf" status |
+		grep -q "no connection to storaged of n$blocked"
+}
 
 # Right after the cut its connections still look alive, later they are gone.
 block "$blocked"
@@ -41,7 +45,8 @@ for when in "at once" "later"; do
 	echo "$when" | rfs "$blocked" put - /small
 	[ "$(rfs "$other" cat /small)" = "$when" ]
 	ok "$when: n$blocked takes a small file in" $?
-	sleep 8
+	wait_until 20 has_no_connection
+	ok "$when: n$other has no connection to it" $?
 done
 in_node "$blocked" nft delete table inet storage
 wait_until 30 rfs "$blocked" put "$W/data" /again

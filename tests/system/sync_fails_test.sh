@@ -29,7 +29,7 @@ fails() { # which, N
 	ok "$1: started anew it is back" $?
 }
 load 14
-sleep 1
+wait_until 10 has_data 1 /records1
 leader=$(await_leader 1)
 fails "a follower" $((leader % 3 + 1))
 wait_until 10 leader_by 1
