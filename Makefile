@@ -3,7 +3,7 @@
 #
 #   make            build everything under $B (default build/)
 #   make run        a three-node cluster on loopback that holds real files
-#   make check      every test that fits in a coffee break; last line counts
+#   make check      linters and most tests; last line counts
 #   make help       all targets
 
 DAEMONS := supervisor timesyncd raftd storaged

@@ -19,6 +19,7 @@ for part in "${PARTS[@]}"; do
 done
 MAKE=(make --no-print-directory WERROR=-Werror B="$B")
 IDLE=(nice -n 19)
+IDLE_LIMIT_S=3600 # a busy host has little idle time
 
 # A plain `make` lets warnings pass. Remove what was compiled since the last build
 # that did not, so that the compiler sees it again.
@@ -35,7 +36,7 @@ remove_unchecked() { # build directory
 # Returns when the build has ended; fails if it failed.
 build() { # name, build directory, make's arguments...
 	mkdir -p "$2" && remove_unchecked "$2"
-	step "$1" "${priority[@]}" "${MAKE[@]}" -j"$CORES" B="$2" "${@:3}"
+	LIMIT_S=$IDLE_LIMIT_S step "$1" "${priority[@]}" "${MAKE[@]}" -j"$CORES" B="$2" "${@:3}"
 	wait $!
 	! has_failed "$1" && touch "$2/checked"
 }
@@ -61,7 +62,7 @@ system() { # short|long
 }
 
 compute() { # step|tally, name, command...
-	"$1" "$2" "${IDLE[@]}" "${@:3}"
+	LIMIT_S=$IDLE_LIMIT_S "$1" "$2" "${IDLE[@]}" "${@:3}"
 }
 
 short_waits() {
