@@ -4,8 +4,8 @@
 #   B=build SEEDS=200 bash tests/check.sh [short] [long] [full]
 #
 # The build comes first. Then two lanes run side by side: tests that mostly wait, and
-# jobs that only compute. The latter have the lowest priority, so they use idle time and
-# do not delay the former. In each lane the longest jobs come first.
+# jobs that only compute. The latter have a low priority, so they use idle time and
+# hardly delay the former. In each lane the longest jobs come first.
 set -u
 cd "$(dirname "$0")/.." || exit 2
 # shellcheck source=tests/jobs.sh
@@ -18,7 +18,7 @@ for part in "${PARTS[@]}"; do
 	exit 2
 done
 MAKE=(make --no-print-directory WERROR=-Werror B="$B")
-IDLE=(nice -n 19)
+IDLE=(nice -n 10)
 IDLE_LIMIT_S=3600 # a busy host has little idle time
 
 # A plain `make` lets warnings pass. Remove what was compiled since the last build
