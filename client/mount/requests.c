@@ -1,14 +1,15 @@
 /* Reading for libfuse, with one request translated. */
 #include "client/mount/requests.h"
 
-#ifndef FUSE_USE_VERSION
-#define FUSE_USE_VERSION 312
-#endif
+/* For clone_fd in struct fuse_custom_io, where libfuse has it. */
+#define FUSE_USE_VERSION 317
 
 #include <errno.h>
+#include <fcntl.h>
 #include <fuse3/fuse_lowlevel.h>
 #include <linux/fuse.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -47,13 +48,33 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 	return writev(fd, parts, count);
 }
 
+#if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 17)
+/* Each thread gets a descriptor, and so a queue of unanswered requests, of its
+ * own. With custom I/O, libfuse 3.17 leaves that to the program. */
+static int clone_device(int session_fd)
+{
+	uint32_t original = (uint32_t)session_fd;
+	const int fd = open("/dev/fuse", O_RDWR | O_CLOEXEC);
+
+	if (fd < 0 || ioctl(fd, FUSE_DEV_IOC_CLONE, &original) == 0)
+		return fd;
+	close(fd);
+	return -1;
+}
+#endif
+
 bool requests_translate(struct fuse_session *session)
 {
-	static const struct fuse_custom_io io = {
+	const int fd = fuse_session_fd(session);
+	struct fuse_custom_io io = {
 		.read = read_request,
 		.writev = write_answer,
 	};
 
-	return fuse_session_custom_io(session, &io, fuse_session_fd(session)) ==
-	       0;
+#if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 17)
+	io.clone_fd = clone_device;
+	return fuse_session_custom_io(session, &io, sizeof(io), fd) == 0;
+#else
+	return fuse_session_custom_io(session, &io, fd) == 0;
+#endif
 }

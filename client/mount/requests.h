@@ -6,8 +6,8 @@
 
 struct fuse_session;
 
-/* The libfuse of Debian 12 knows no request for a file without a name
- * (O_TMPFILE). This hands it over as one to create REQUESTS_UNNAMED, which no
+/* libfuse before 3.17 knows no request for a file without a name (O_TMPFILE).
+ * This hands it to every version as one to create REQUESTS_UNNAMED, which no
  * file can be called. For a session that is mounted; false: out of memory. */
 #define REQUESTS_UNNAMED "/"
 bool requests_translate(struct fuse_session *session);
