@@ -27,21 +27,15 @@ struct dispatch {
 
 /* message: the name of the protobuf message in lower case. */
 #define DISPATCH(frame, message, function)                                     \
-	{                                                                      \
-		.type = (frame),                                               \
-		.descriptor = &distributed_fs__##message##__descriptor,        \
-		.take = (function)                                             \
-	}
+	{.type = (frame),                                                      \
+	 .descriptor = &distributed_fs__##message##__descriptor,               \
+	 .take = (function)}
 #define DISPATCH_KEEP(frame, message, function)                                \
-	{                                                                      \
-		.type = (frame),                                               \
-		.descriptor = &distributed_fs__##message##__descriptor,        \
-		.take = (function), .keeps = true                              \
-	}
-#define DISPATCH_END                                                           \
-	{                                                                      \
-		.take = NULL                                                   \
-	}
+	{.type = (frame),                                                      \
+	 .descriptor = &distributed_fs__##message##__descriptor,               \
+	 .take = (function),                                                   \
+	 .keeps = true}
+#define DISPATCH_END {.take = NULL}
 
 /* Unpack the frame and call the function for its type. NOENT: the table has no
  * such type; INVALID: the body is not such a message, or memory is out. */

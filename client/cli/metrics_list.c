@@ -2,45 +2,21 @@
 #include "client/cli/metrics_list.h"
 
 #define SUPERVISOR(field, name, help)                                          \
-	{                                                                      \
-		METRICS_SUPERVISOR, field, name, NULL, help                    \
-	}
-#define CHILD(field, name, help)                                               \
-	{                                                                      \
-		METRICS_CHILD, field, name, NULL, help                         \
-	}
-#define CLOCK(field, name, help)                                               \
-	{                                                                      \
-		METRICS_CLOCK, field, name, NULL, help                         \
-	}
+	{METRICS_SUPERVISOR, field, name, NULL, help}
+#define CHILD(field, name, help) {METRICS_CHILD, field, name, NULL, help}
+#define CLOCK(field, name, help) {METRICS_CLOCK, field, name, NULL, help}
 #define CLOCK_BY(field, name, label, help)                                     \
-	{                                                                      \
-		METRICS_CLOCK, field, name, label, help                        \
-	}
+	{METRICS_CLOCK, field, name, label, help}
 #define CLOCK_PEER(field, name, help)                                          \
-	{                                                                      \
-		METRICS_CLOCK_PEER, field, name, NULL, help                    \
-	}
-#define RAFT(field, name, help)                                                \
-	{                                                                      \
-		METRICS_RAFT, field, name, NULL, help                          \
-	}
+	{METRICS_CLOCK_PEER, field, name, NULL, help}
+#define RAFT(field, name, help) {METRICS_RAFT, field, name, NULL, help}
 #define RAFT_BY(field, name, label, help)                                      \
-	{                                                                      \
-		METRICS_RAFT, field, name, label, help                         \
-	}
+	{METRICS_RAFT, field, name, label, help}
 #define RAFT_PEER(field, name, help)                                           \
-	{                                                                      \
-		METRICS_RAFT_PEER, field, name, NULL, help                     \
-	}
-#define STORAGE(field, name, help)                                             \
-	{                                                                      \
-		METRICS_STORAGE, field, name, NULL, help                       \
-	}
+	{METRICS_RAFT_PEER, field, name, NULL, help}
+#define STORAGE(field, name, help) {METRICS_STORAGE, field, name, NULL, help}
 #define STORAGE_BY(field, name, label, help)                                   \
-	{                                                                      \
-		METRICS_STORAGE, field, name, label, help                      \
-	}
+	{METRICS_STORAGE, field, name, label, help}
 
 const struct metrics_row metrics_rows[] = {
 	SUPERVISOR("uptime_ns", "supervisor_uptime_seconds",

@@ -126,10 +126,8 @@ static ssize_t read_request(nghttp2_session *session, int32_t stream,
 }
 
 #define HEADER(name, value)                                                    \
-	{                                                                      \
-		(uint8_t *)(name), (uint8_t *)(value), sizeof(name) - 1,       \
-			sizeof(value) - 1, NGHTTP2_NV_FLAG_NONE                \
-	}
+	{(uint8_t *)(name), (uint8_t *)(value), sizeof(name) - 1,              \
+	 sizeof(value) - 1, NGHTTP2_NV_FLAG_NONE}
 
 static void call(struct client *client, bool get)
 {

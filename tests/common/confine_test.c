@@ -124,7 +124,7 @@ static void *try_elsewhere(void *unused)
 	(void)unused;
 	if (read(pipe_fds[0], &go, 1) != 1)
 		return (void *)1;
-	return (void *)(intptr_t) !(mkdir("x", 0700) != 0 && errno == EPERM);
+	return (void *)(intptr_t)!(mkdir("x", 0700) != 0 && errno == EPERM);
 }
 
 static int threads(void)

@@ -38,10 +38,8 @@ static void an_image_comes_back_as_it_was(void **state)
 }
 
 #define BAD(what, err, ...)                                                    \
-	{                                                                      \
-		what, err, (const uint8_t[]){__VA_ARGS__},                     \
-			sizeof((const uint8_t[]){__VA_ARGS__})                 \
-	}
+	{what, err, (const uint8_t[]){__VA_ARGS__},                            \
+	 sizeof((const uint8_t[]){__VA_ARGS__})}
 
 static const struct {
 	const char *what;

@@ -274,8 +274,8 @@ struct text {
 	size_t left;
 };
 
-static void __attribute__((format(printf, 2, 3)))
-say(struct text *text, const char *format, ...)
+static void __attribute__((format(printf, 2, 3))) say(struct text *text,
+						      const char *format, ...)
 {
 	va_list arguments;
 	int bytes;

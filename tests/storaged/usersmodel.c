@@ -835,7 +835,7 @@ static void compare(struct model *m)
 
 void usersmodel_run(const uint8_t *data, size_t bytes)
 {
-	static void (*const all[])(struct model * m) = {
+	static void (*const all[])(struct model *m) = {
 		do_make,    do_make,   do_make,	 do_link,  do_link,  do_remove,
 		do_rename,  do_rename, do_put,	 do_chmod, do_chmod, do_chown,
 		do_content, do_utimes, do_xattr, do_acl,   do_acl,   do_caps,

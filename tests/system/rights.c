@@ -206,7 +206,7 @@ static int program_fd;
 #define CAPABILITIES "security.capability"
 
 #define ENTRY(tag, perm, id)                                                   \
-	tag, 0, perm, 0, (id)&0xff, (id) >> 8 & 0xff, (id) >> 16 & 0xff,       \
+	tag, 0, perm, 0, (id) & 0xff, (id) >> 8 & 0xff, (id) >> 16 & 0xff,     \
 		(id) >> 24 & 0xff
 #define NO_ID 0xffffffffu
 

@@ -8,7 +8,7 @@
 #include "common/units.h"
 #include "timesyncd/core/relapse.h"
 
-#define AT(s) ((s)*NS_PER_SEC)
+#define AT(s) ((s) * NS_PER_SEC)
 
 static void three_breaks_are_pardoned(void **state)
 {
