@@ -2,16 +2,27 @@
 #include "client/monitor/http.h"
 
 #include <errno.h>
+#include <math.h>
 #include <microhttpd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
+#include "common/os/clock.h"
 #include "proto/address.h"
 
 #define POLICY                                                                 \
 	"default-src 'none'; script-src 'self'; style-src 'self'; "            \
 	"connect-src 'self'; img-src data:; base-uri 'none'; "                 \
 	"form-action 'none'; frame-ancestors 'none'"
+
+struct client {
+	struct MHD_Connection *connection; /* NULL: a free slot */
+	int64_t accepted_raw_ns;
+	int64_t began_raw_ns; /* its present request */
+	bool waiting;	      /* suspended until http_refreshed() */
+	bool cut;	      /* the library is about to close it */
+};
 
 struct http {
 	struct ev_loop *loop;
@@ -20,8 +31,7 @@ struct http {
 	struct MHD_Daemon *daemon;
 	ev_io ready;
 	ev_timer due;
-	struct MHD_Connection *waiting[HTTP_CONNECTIONS_MAX];
-	size_t waiting_count;
+	struct client clients[HTTP_CONNECTIONS_MAX];
 	struct MHD_Response *kept[]; /* of each document; NULL: not made yet */
 };
 
@@ -74,6 +84,95 @@ document_response(const struct http_document *document)
 	return response;
 }
 
+/* --- connections and their deadlines --- */
+
+/* With NULL: a free slot. NULL: there is none. */
+static struct client *client_of(struct http *http,
+				const struct MHD_Connection *connection)
+{
+	for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++)
+		if (http->clients[i].connection == connection)
+			return &http->clients[i];
+	return NULL;
+}
+
+static void on_connection(void *ctx, struct MHD_Connection *connection,
+			  void **unused,
+			  enum MHD_ConnectionNotificationCode code)
+{
+	bool started = code == MHD_CONNECTION_NOTIFY_STARTED;
+	struct client *client = client_of(ctx, started ? NULL : connection);
+	int64_t now_raw_ns = clock_raw_ns();
+
+	(void)unused;
+	if (client != NULL)
+		*client = (struct client){
+			.connection = started ? connection : NULL,
+			.accepted_raw_ns = now_raw_ns,
+			.began_raw_ns = now_raw_ns,
+		};
+}
+
+static void on_completed(void *ctx, struct MHD_Connection *connection,
+			 void **seen, enum MHD_RequestTerminationCode code)
+{
+	struct client *client = client_of(ctx, connection);
+
+	(void)seen;
+	(void)code;
+	if (client != NULL)
+		client->began_raw_ns = clock_raw_ns();
+}
+
+/* The library has no call for this; it closes a socket that was shut down. */
+static void cut(struct client *client)
+{
+	const union MHD_ConnectionInfo *info = MHD_get_connection_info(
+		client->connection, MHD_CONNECTION_INFO_CONNECTION_FD);
+
+	(void)shutdown(info->connect_fd, SHUT_RDWR);
+	client->cut = true;
+}
+
+/* Cut the client if due_raw_ns has passed; else *next_raw_ns is at most that.
+ */
+static void cut_at(struct client *client, int64_t due_raw_ns,
+		   int64_t *next_raw_ns)
+{
+	if (due_raw_ns <= clock_raw_ns())
+		cut(client);
+	else if (due_raw_ns < *next_raw_ns)
+		*next_raw_ns = due_raw_ns;
+}
+
+/* The library's own timeout starts again with every byte. Returns when this is
+ * due again; INT64_MAX: never. */
+static int64_t cut_slow_clients(struct http *http)
+{
+	int64_t next_raw_ns = INT64_MAX;
+	struct client *oldest = NULL;
+	bool full = true;
+
+	for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++) {
+		struct client *client = &http->clients[i];
+
+		if (client->waiting)
+			continue;
+		if (client->connection != NULL && !client->cut)
+			cut_at(client, client->began_raw_ns + HTTP_DEADLINE_NS,
+			       &next_raw_ns);
+		if (client->connection == NULL || client->cut)
+			full = false;
+		else if (oldest == NULL ||
+			 client->accepted_raw_ns < oldest->accepted_raw_ns)
+			oldest = client;
+	}
+	if (full && oldest != NULL)
+		cut_at(oldest, oldest->accepted_raw_ns + HTTP_CROWDED_NS,
+		       &next_raw_ns);
+	return next_raw_ns;
+}
+
 /* --- requests; MHD_NO closes the connection --- */
 
 static enum MHD_Result refuse(struct MHD_Connection *connection,
@@ -96,9 +195,11 @@ static enum MHD_Result serve(struct http *http,
 	const struct http_document *document = &http->content->documents[index];
 
 	if (document->text == NULL && !http->content->prepare()) {
-		if (http->waiting_count == HTTP_CONNECTIONS_MAX)
+		struct client *client = client_of(http, connection);
+
+		if (client == NULL)
 			return MHD_NO;
-		http->waiting[http->waiting_count++] = connection;
+		client->waiting = true;
 		MHD_suspend_connection(connection);
 		return MHD_YES;
 	}
@@ -152,10 +253,15 @@ static void run(struct http *http)
 	 * run after the one that closed a connection. */
 	MHD_run(http->daemon);
 	MHD_run(http->daemon);
+	int64_t next_raw_ns = cut_slow_clients(http);
+	double wait_s = (double)(next_raw_ns - clock_raw_ns()) / 1e9;
+
 	ev_timer_stop(http->loop, &http->due);
-	if (MHD_get_timeout(http->daemon, &wait_ms) == MHD_NO)
+	if (MHD_get_timeout(http->daemon, &wait_ms) == MHD_YES)
+		wait_s = fmin(wait_s, (double)wait_ms / 1e3);
+	else if (next_raw_ns == INT64_MAX)
 		return;
-	ev_timer_set(&http->due, (double)wait_ms / 1e3, 0.);
+	ev_timer_set(&http->due, wait_s, 0.);
 	ev_timer_start(http->loop, &http->due);
 }
 
@@ -180,8 +286,15 @@ static void drop_kept_and_resume(struct http *http)
 			MHD_destroy_response(http->kept[i]);
 		http->kept[i] = NULL;
 	}
-	while (http->waiting_count > 0)
-		MHD_resume_connection(http->waiting[--http->waiting_count]);
+	for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++) {
+		struct client *client = &http->clients[i];
+
+		if (!client->waiting)
+			continue;
+		client->waiting = false;
+		client->began_raw_ns = clock_raw_ns(); /* the delay was ours */
+		MHD_resume_connection(client->connection);
+	}
 }
 
 void http_refreshed(struct http *http)
@@ -204,6 +317,8 @@ static struct MHD_Daemon *start_daemon(struct http *http)
 		MHD_OPTION_CONNECTION_LIMIT, HTTP_CONNECTIONS_MAX,
 		MHD_OPTION_CONNECTION_TIMEOUT, HTTP_IDLE_S,
 		MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HTTP_REQUEST_BYTES,
+		MHD_OPTION_NOTIFY_CONNECTION, on_connection, http,
+		MHD_OPTION_NOTIFY_COMPLETED, on_completed, http,
 		MHD_OPTION_END);
 	/* clang-format on */
 }

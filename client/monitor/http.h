@@ -11,10 +11,15 @@
 #include <stdio.h>
 
 #include "client/monitor/site.h"
+#include "common/units.h"
 
 #define HTTP_CONNECTIONS_MAX 64u /* further ones wait to be accepted */
 #define HTTP_IDLE_S	     5u
 #define HTTP_REQUEST_BYTES   32768u
+/* For a request and its answer together, however the bytes trickle. */
+#define HTTP_DEADLINE_NS (10 * NS_PER_SEC)
+/* While all connections are in use, the oldest is closed at this age. */
+#define HTTP_CROWDED_NS NS_PER_SEC
 
 struct http_document {
 	const char *path;

@@ -56,6 +56,28 @@ assert b"raftfs_up" in crowd[-1].makefile("rb").read()
 assert select.select(crowd[:-1], [], [], 0)[0], "none of the others was closed before"
 EOF
 ok "connections beyond the limit wait until idle ones are closed" $?
+in_node 1 python3 - <<'EOF'
+import contextlib, select, socket, time
+def ask(text: bytes) -> socket.socket:
+    client = socket.create_connection(("127.0.0.1", 7103), timeout=120)
+    client.sendall(b"GET /metrics HTTP/1.0\r\n" + text)
+    return client
+def trickle_until_readable(awaited: list[socket.socket]) -> None:
+    end = time.monotonic() + 120
+    while awaited:
+        assert time.monotonic() < end, f"{len(awaited)} are neither answered nor closed"
+        for done in select.select(awaited, [], [], 0.5)[0]:
+            awaited.remove(done)
+        for client in slow:
+            with contextlib.suppress(OSError):
+                client.send(b"x")
+slow = [ask(b"Slow: ") for _ in range(64)]
+scraper = ask(b"\r\n")
+trickle_until_readable([scraper])
+assert b"raftfs_up" in scraper.makefile("rb").read()
+trickle_until_readable(list(slow))
+EOF
+ok "clients that send slowly make room for others, and are closed at their deadline" $?
 
 # --- daemons that hang, or are down
 pause 1 raftd
