@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/os/confine.h"
 #include "common/os/dirlock.h"
 #include "common/os/log.h"
 #include "common/os/logfile.h"
@@ -98,10 +97,6 @@ enum rfs_err supervised_start(struct supervised *supervised, const char *role,
 		err = keys_load(config->key_file, key);
 	if (err != RFS_ERR_OK)
 		return err;
-
-	const char *const dirs[] = {config->data_dir, config->run_dir, NULL};
-
-	confine_files(dirs);
 	return dirlock_take(config->data_dir, role, LOCK_WAIT_NS, &lock_fd);
 }
 

@@ -48,8 +48,8 @@ struct supervised {
 bool supervised_is(void);
 
 /* All that raftd and storaged do before they open their data: harden the
- * process, supervised_begin(), load the key, give up other files, and lock
- * data_dir for this role until the process ends. Errors are logged. */
+ * process, supervised_begin(), load the key, and lock data_dir for this role
+ * until the process ends. Errors are logged. */
 RFS_MUST_USE enum rfs_err supervised_start(struct supervised *supervised,
 					   const char *role,
 					   struct config *config,

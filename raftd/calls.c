@@ -5,6 +5,18 @@
 
 #include "common/os/confine.h"
 
+void calls_confine_files(const struct config *config)
+{
+	/* All of data_dir: it replaces members.conf there. */
+	const struct confine_path paths[] = {
+		{config->data_dir, CONFINE_ALL},
+		{config->run_dir, CONFINE_SOCKETS},
+		{NULL},
+	};
+
+	confine_files(paths);
+}
+
 void calls_confine(void)
 {
 	static const char *const all[] = {

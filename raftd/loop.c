@@ -11,6 +11,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/os/refusals.h"
 #include "proto/sockets.h"
 #include "raftd/calls.h"
 #include "raftd/control.h"
@@ -89,6 +90,7 @@ static void on_heartbeat(struct ev_loop *ev, ev_timer *timer, int revents)
 	used += snprintf(state + used, sizeof(state) - (size_t)used, "STATUS=");
 	report_status(loop, state + used, sizeof(state) - (size_t)used);
 	process_notify(state);
+	refusals_tell();
 	step_arm(loop);
 }
 

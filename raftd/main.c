@@ -9,6 +9,7 @@
 #include "common/os/keys.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "raftd/calls.h"
 #include "raftd/loop.h"
 
 #define EXIT_USAGE  2
@@ -84,6 +85,7 @@ int main(int argc, char **argv)
 	}
 	if (supervised_start(&supervised, "raftd", &config, &key) != RFS_ERR_OK)
 		return EXIT_FAILURE;
+	calls_confine_files(&config);
 	status = serve(&config, &key, &supervised);
 	keys_wipe(&key);
 	return status;

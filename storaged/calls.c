@@ -1,9 +1,26 @@
 /* Single calls, and families of common/os/syscalls.c. */
 #include "storaged/calls.h"
 
-#include <stddef.h>
+#include <stdio.h>
 
 #include "common/os/confine.h"
+#include "common/os/process.h"
+
+void calls_confine_files(const struct config *config)
+{
+	char own[CONFIG_PATH_MAX + 16];
+
+	snprintf(own, sizeof(own), "%s/storaged", config->data_dir);
+	/* On a full disk it makes its directory later, when there is room. */
+	const bool made = process_make_dir(own) == RFS_ERR_OK;
+	const struct confine_path paths[] = {
+		{made ? own : config->data_dir, CONFINE_ALL},
+		{config->run_dir, CONFINE_SOCKETS},
+		{NULL},
+	};
+
+	confine_files(paths);
+}
 
 void calls_confine(void)
 {

@@ -6,6 +6,7 @@
 #include "common/os/about.h"
 #include "common/os/log.h"
 #include "proto/supervised.h"
+#include "storaged/calls.h"
 #include "storaged/loop.h"
 
 #define EXIT_USAGE 2
@@ -31,6 +32,7 @@ int main(int argc, char **argv)
 	if (supervised_start(&supervised, "storaged", &s.config, &s.key) !=
 	    RFS_ERR_OK)
 		return 1;
+	calls_confine_files(&s.config);
 	int code = loop_run(&s, &supervised);
 
 	keys_wipe(&s.key);

@@ -10,6 +10,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/os/refusals.h"
 #include "common/units.h"
 #include "storaged/backfill.h"
 #include "storaged/checkpoint.h"
@@ -323,6 +324,7 @@ static void tell_status(struct upkeep *upkeep)
 	char status[128];
 
 	process_notify("WATCHDOG=1");
+	refusals_tell();
 	/* Applied index left out: it would be another line each second. */
 	snprintf(status, sizeof(status), "STATUS=%s%s%s",
 		 consensus_is_attached(s->consensus) ? "attached to raftd"

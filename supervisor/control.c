@@ -23,6 +23,7 @@ static void fill_child(const struct child *child, int64_t now_ns,
 	reply->restarts = child->life.restart_count;
 	reply->last_exit = (char *)child->last_exit;
 	reply->status = (char *)child->status;
+	reply->refused_calls = (char *)child->refused;
 	if (child->pid != 0)
 		reply->uptime_ns = now_ns - child->started_raw_ns;
 }

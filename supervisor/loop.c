@@ -240,6 +240,7 @@ static void on_exited(struct ev_loop *loop, ev_io *watcher, int events)
 		pages_revoke(&child->supervisor->cons);
 	describe_exit(&info, child->last_exit, sizeof(child->last_exit));
 	forget_process(child);
+	child->refused[0] = '\0';
 	if (child->which == ORDER_RAFTD)
 		tell_peers(child->supervisor);
 	step(child, SUPERVISE_EV_EXIT);
@@ -432,6 +433,14 @@ static void take_ready(struct child *child)
 	step(child, SUPERVISE_EV_SAID_READY);
 }
 
+static void take_refused(struct child *child, const char *calls)
+{
+	if (calls[0] == '\0' || strcmp(calls, child->refused) == 0)
+		return;
+	snprintf(child->refused, sizeof(child->refused), "%s", calls);
+	handouts_status(child->supervisor);
+}
+
 static void on_notified(struct ev_loop *loop, ev_io *watcher, int events)
 {
 	struct supervisor *supervisor = watcher->data;
@@ -453,6 +462,7 @@ static void on_notified(struct ev_loop *loop, ev_io *watcher, int events)
 		if (notify.has_status)
 			memcpy(child->status, notify.status,
 			       sizeof(child->status));
+		take_refused(child, notify.refused);
 		if (notify.ready)
 			take_ready(child);
 		if (notify.watchdog)
@@ -738,12 +748,22 @@ static enum rfs_err open_all(struct supervisor *supervisor)
 	return RFS_ERR_OK;
 }
 
+/* Its sandbox lets it remove nothing in run_dir. */
+static void remove_socket_of_timesyncd(const struct config *config)
+{
+	char path[CONFIG_PATH_MAX + sizeof(SOCKETS_TIMESYNCD) + 1];
+
+	snprintf(path, sizeof(path), "%s/" SOCKETS_TIMESYNCD, config->run_dir);
+	(void)unlink(path);
+}
+
 static void close_all(struct supervisor *supervisor)
 {
 	control_server_free(supervisor->control);
 	if (supervisor->notify_fd >= 0) {
 		close(supervisor->notify_fd);
 		(void)unlink(supervisor->notify_path);
+		remove_socket_of_timesyncd(&supervisor->config);
 	}
 	if (supervisor->config_fd >= 0)
 		close(supervisor->config_fd);

@@ -64,6 +64,15 @@ static uint64_t number(const char *text)
 	return *text == '\0' ? value : 0;
 }
 
+static void copy_printable(char to[NOTIFY_STATUS_MAX], const char *from)
+{
+	snprintf(to, NOTIFY_STATUS_MAX, "%s", from);
+	for (char *at = to; *at != '\0'; at++) {
+		if ((unsigned char)*at < ' ' || *at == 0x7f)
+			*at = '?';
+	}
+}
+
 void notify_parse(char *text, struct notify *notify)
 {
 	char *rest = text;
@@ -78,15 +87,12 @@ void notify_parse(char *text, struct notify *notify)
 			notify->watchdog = true;
 		else if (strncmp(line, "X_MEMBERS=", 10) == 0)
 			notify->members_index = number(line + 10);
+		else if (strncmp(line, "X_REFUSED=", 10) == 0)
+			copy_printable(notify->refused, line + 10);
 		if (strncmp(line, "STATUS=", 7) != 0)
 			continue;
 		notify->has_status = true;
-		snprintf(notify->status, sizeof(notify->status), "%s",
-			 line + 7);
-		for (char *at = notify->status; *at != '\0'; at++) {
-			if ((unsigned char)*at < ' ' || *at == 0x7f)
-				*at = '?';
-		}
+		copy_printable(notify->status, line + 7);
 	}
 }
 

@@ -23,7 +23,9 @@ struct notify {
 	uint64_t members_index; /* "X_MEMBERS=7": raftd wrote members.conf as
 				 * of this log entry; 0: nothing said */
 	bool has_status;
-	char status[NOTIFY_STATUS_MAX]; /* printable, one line */
+	char status[NOTIFY_STATUS_MAX];	 /* printable, one line */
+	char refused[NOTIFY_STATUS_MAX]; /* "X_REFUSED=": system calls that its
+					  * sandbox refused; "": nothing said */
 };
 
 /* A non-blocking socket bound to path, for user (may be ""). -1: logged. */

@@ -27,6 +27,7 @@ struct child {
 	int channel_fd;			/* our end of the handout channel; -1 */
 	ev_io exited;			/* on pidfd */
 	char status[NOTIFY_STATUS_MAX]; /* its own STATUS= line */
+	char refused[NOTIFY_STATUS_MAX]; /* system calls, of this process */
 	char last_exit[64];		/* "signal 9 (Killed)", "exit 1", "" */
 	int64_t started_raw_ns;		/* of this process */
 };

@@ -4,7 +4,9 @@
 
 #include "common/os/config.h"
 
-/* Have all others refused. adjtimex(2) stays if the configuration needs it. */
+/* Have all others refused, and all files outside data_dir/timesyncd. Call it
+ * when the page and the control socket in run_dir are made. adjtimex(2) stays
+ * if the configuration needs it. */
 void calls_confine(const struct config *config);
 
 #endif

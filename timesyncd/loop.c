@@ -11,6 +11,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/os/refusals.h"
 #include "common/units.h"
 #include "proto/handout.h"
 #include "proto/sockets.h"
@@ -373,6 +374,7 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	process_notify("WATCHDOG=1");
+	refusals_tell();
 	history_add(&daemon->history, clock_raw_ns(), clock_wall_ns(),
 		    daemon->timesync);
 	look_for_paths(daemon);

@@ -1,4 +1,5 @@
-/* Finds processes that do not run, do not answer, or were restarted. */
+/* Finds processes that do not run, do not answer, were restarted, or lack a
+ * system call. */
 #include <string.h>
 
 #include "client/cli/checks.h"
@@ -174,5 +175,24 @@ void checks_restarts(struct findings *found, const struct ask_node *node)
 		    ask_name(node), child->name,
 		    show_span(child->uptime_ns, age), child->restarts,
 		    child->last_exit);
+	}
+}
+
+void checks_sandboxes(struct findings *found, const struct ask_node *node)
+{
+	const DistributedFs__ChildStatus *child;
+
+	for (size_t i = 0; (child = child_at(node, i)) != NULL; i++) {
+		struct judge_fault *fault;
+
+		if (child->refused_calls[0] == '\0')
+			continue;
+		fault = add(found, FAULT_CALL_REFUSED, node, child);
+		SAY(fault->fault,
+		    "%s: the sandbox of %s refused system calls: %s",
+		    ask_name(node), child->name, child->refused_calls);
+		SAY(fault->next,
+		    "report it; until it is fixed, see RAFTFS_ALLOW in "
+		    "raftfs-supervisor(8)");
 	}
 }

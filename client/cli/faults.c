@@ -67,6 +67,8 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "failing"),
 	KIND(DAEMON_RESTARTED, NOTICE,
 	     "it works again; clients of this node may have waited"),
+	KIND(CALL_REFUSED, NOTICE,
+	     "the process continues, but the work that needs the call fails"),
 };
 
 const struct fault_kind *faults_kind(enum fault_code code)

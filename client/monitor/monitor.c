@@ -18,6 +18,7 @@
 #include "common/os/confine.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/os/refusals.h"
 #include "common/os/work.h"
 #include "common/units.h"
 #include "proto/supervised.h"
@@ -209,6 +210,7 @@ static void on_heartbeat(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)timer;
 	(void)events;
 	notify("WATCHDOG=1");
+	refusals_tell();
 }
 
 static void on_interval(struct ev_loop *loop, ev_timer *timer, int events)
@@ -271,7 +273,7 @@ int monitor_run(void)
 	umask(027); /* the daemons' group may read the history */
 	monitor.history = fault_history_open(monitor.config.run_dir,
 					     monitor.config.data_dir);
-	confine_files((const char *const[]){NULL});
+	confine_files((const struct confine_path[]){{NULL}});
 	monitor.loop = ev_loop_new(EVFLAG_NOENV);
 	if (monitor.history == NULL || monitor.loop == NULL) {
 		log_error("cannot start: out of memory or descriptors");

@@ -12,12 +12,13 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/check.h"
 #include "common/os/log.h"
-#include "common/os/process.h"
+#include "common/os/refusals.h"
 #include "common/os/syscalls.h"
 
 /* Instrumented programs make calls of their own at any time. */
@@ -33,18 +34,27 @@
 #define INSTRUMENTED 0
 #endif
 
-/* A call that is not in the list fails, and the program handles that like any
- * error. -DCONFINE_REFUSAL=SCMP_ACT_KILL_PROCESS finds missing calls. */
-#ifndef CONFINE_REFUSAL
-#define CONFINE_REFUSAL SCMP_ACT_ERRNO(EPERM)
-#endif
+#define MORE_MAX 32
 
-/* Nor does anybody know what a preloaded library does. */
-static const char *foreign_code(void)
+/* The entries of RAFTFS_ALLOW that are paths, or those that are not. Ended by
+ * NULL; valid until the next call. */
+static const char *const *allowed_by_user(bool paths)
 {
-	if (INSTRUMENTED)
-		return "an instrumented build";
-	return getenv("LD_PRELOAD") != NULL ? "a library is preloaded" : NULL;
+	static const char *entries[MORE_MAX + 1];
+	static char text[4096];
+	const char *value = getenv("RAFTFS_ALLOW");
+	char *rest = text;
+	size_t count = 0;
+
+	snprintf(text, sizeof(text), "%s", value != NULL ? value : "");
+	while (rest != NULL && count < MORE_MAX) {
+		const char *entry = strsep(&rest, ":");
+
+		if (entry[0] != '\0' && (entry[0] == '/') == paths)
+			entries[count++] = entry;
+	}
+	entries[count] = NULL;
+	return entries;
 }
 
 static struct {
@@ -71,7 +81,27 @@ const char *confine_text(void)
 
 /* --- files --- */
 
-#define FILES_READ (LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR)
+#ifndef LANDLOCK_ACCESS_FS_TRUNCATE /* headers before Linux 6.2 */
+#define LANDLOCK_ACCESS_FS_TRUNCATE (1ULL << 14)
+#endif
+
+/* The only rights that a rule for a single file may have. */
+#define FILE_RIGHTS                                                            \
+	(LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_WRITE_FILE |        \
+	 LANDLOCK_ACCESS_FS_TRUNCATE)
+
+/* Not all of /etc, which has the node's key, nor /dev, which has the disks. */
+static const struct confine_path for_all[] = {
+	{"/proc", CONFINE_READ},
+	{"/sys", CONFINE_READ},
+	{"/dev/null", CONFINE_READ},
+	{"/dev/random", CONFINE_READ},
+	{"/dev/urandom", CONFINE_READ},
+	{"/etc/localtime", CONFINE_READ},
+	{"/etc/ssl/openssl.cnf", CONFINE_READ},
+	{"/etc/crypto-policies", CONFINE_READ},
+	{NULL},
+};
 
 /* Each version of Landlock took rights away that were free before. */
 static uint64_t handled_rights(int version)
@@ -80,52 +110,70 @@ static uint64_t handled_rights(int version)
 
 	if (version >= 2)
 		rights |= LANDLOCK_ACCESS_FS_REFER;
-#ifdef LANDLOCK_ACCESS_FS_TRUNCATE
 	if (version >= 3)
 		rights |= LANDLOCK_ACCESS_FS_TRUNCATE;
-#endif
 	return rights;
 }
 
-static bool allow_below(int ruleset, const char *path, uint64_t rights)
+/* False: errno says why. */
+static bool allow_path(int ruleset, uint64_t handled,
+		       const struct confine_path *allowed)
 {
-	struct landlock_path_beneath_attr below = {.allowed_access = rights};
+	static const uint64_t rights[] = {
+		[CONFINE_READ] = LANDLOCK_ACCESS_FS_READ_FILE |
+				 LANDLOCK_ACCESS_FS_READ_DIR,
+		[CONFINE_SOCKETS] = LANDLOCK_ACCESS_FS_MAKE_SOCK |
+				    LANDLOCK_ACCESS_FS_REMOVE_FILE,
+		[CONFINE_ALL] = ~(LANDLOCK_ACCESS_FS_EXECUTE |
+				  LANDLOCK_ACCESS_FS_MAKE_BLOCK |
+				  LANDLOCK_ACCESS_FS_MAKE_CHAR),
+	};
+	struct landlock_path_beneath_attr below = {
+		.allowed_access = rights[allowed->access] & handled,
+		.parent_fd = open(allowed->path, O_PATH | O_CLOEXEC),
+	};
+	struct stat status;
 	long result;
 
-	below.parent_fd = open(path, O_PATH | O_CLOEXEC);
 	if (below.parent_fd < 0)
-		return false;
+		return true; /* it stays out of reach */
+	if (fstat(below.parent_fd, &status) == 0 && !S_ISDIR(status.st_mode))
+		below.allowed_access &= FILE_RIGHTS;
 	result = syscall(SYS_landlock_add_rule, ruleset,
 			 LANDLOCK_RULE_PATH_BENEATH, &below, 0);
 	close(below.parent_fd);
 	return result == 0;
 }
 
-static bool allow_all(int ruleset, const char *const *dirs, uint64_t rights)
+static bool allow_paths(int ruleset, uint64_t handled,
+			const struct confine_path *paths)
 {
-	static const char *const to_read[] = {"/dev", "/etc", "/proc", "/sys",
-					      NULL};
-
-	for (; *dirs != NULL; dirs++)
-		if (process_make_dir(*dirs) != RFS_ERR_OK ||
-		    !allow_below(ruleset, *dirs,
-				 rights & ~LANDLOCK_ACCESS_FS_EXECUTE))
+	for (; paths->path != NULL; paths++)
+		if (!allow_path(ruleset, handled, paths))
 			return false;
-	/* A host may lack one of these. */
-	for (const char *const *dir = to_read; *dir != NULL; dir++)
-		(void)allow_below(ruleset, *dir, FILES_READ);
+	for (paths = for_all; paths->path != NULL; paths++)
+		(void)allow_path(ruleset, handled, paths);
+	for (const char *const *path = allowed_by_user(true); *path != NULL;
+	     path++) {
+		const struct confine_path more = {*path, CONFINE_ALL};
+
+		if (access(*path, F_OK) != 0 ||
+		    !allow_path(ruleset, handled, &more))
+			log_warn("RAFTFS_ALLOW: %s: %s; ignored", *path,
+				 strerror(errno));
+	}
 	return true;
 }
 
-void confine_files(const char *const *dirs)
+void confine_files(const struct confine_path *paths)
 {
 	struct landlock_ruleset_attr rules = {0};
 	int version = (int)syscall(SYS_landlock_create_ruleset, NULL, 0,
 				   LANDLOCK_CREATE_RULESET_VERSION);
 	int ruleset = -1;
 
-	if (foreign_code() != NULL) {
-		log_notice("files are not confined: %s", foreign_code());
+	if (INSTRUMENTED) {
+		log_notice("files are not confined: an instrumented build");
 		return;
 	}
 	if (version == 1) {
@@ -138,7 +186,8 @@ void confine_files(const char *const *dirs)
 		ruleset = (int)syscall(SYS_landlock_create_ruleset, &rules,
 				       sizeof(rules.handled_access_fs), 0);
 	}
-	if (ruleset >= 0 && allow_all(ruleset, dirs, rules.handled_access_fs) &&
+	if (ruleset >= 0 &&
+	    allow_paths(ruleset, rules.handled_access_fs, paths) &&
 	    syscall(SYS_landlock_restrict_self, ruleset, 0) == 0)
 		state.landlock = version;
 	else
@@ -151,7 +200,6 @@ void confine_files(const char *const *dirs)
 /* --- system calls --- */
 
 #define NEW_CALL_FIRST 424
-#define NEW_CALL_LAST  511
 
 /* Nothing that goes wrong in a daemon ends in one of these by mistake. */
 static const char *const deadly[] = {
@@ -173,50 +221,127 @@ static const char *const deadly[] = {
 	NULL,
 };
 
-static int allow_sockets(scmp_filter_ctx filter, int call)
+/* The C library makes these while it blocks all signals, and libraries in the
+ * threads that they start so. SIGSYS would end the process there, so they fail
+ * without a report. */
+static const char *const unreported[] = {
+	"clone",
+	"clone3",
+	"fork",
+	"vfork",
+	"prctl",
+	"sched_setaffinity",
+	"sched_setscheduler",
+	NULL,
+};
+
+struct filter {
+	scmp_filter_ctx rules;
+	uint32_t refusal; /* the action for calls without a rule */
+	bool ruled[REFUSALS_CALLS];
+	unsigned int allowed_count;
+};
+
+/* The number of a call that has no rule yet and gets one now. -1: it has one,
+ * or libseccomp lacks it. Below -1: libseccomp's number for a call that this
+ * architecture lacks or reaches through socketcall(2). */
+static int claim(struct filter *filter, const char *name)
+{
+	int call = seccomp_syscall_resolve_name(name);
+
+	if (call < 0)
+		return call == __NR_SCMP_ERROR ? -1 : call;
+	if (call >= REFUSALS_CALLS || filter->ruled[call])
+		return -1;
+	filter->ruled[call] = true;
+	return call;
+}
+
+/* All of the following return 0, or a negative errno. */
+
+static int allow_sockets(struct filter *filter, int call, bool only_datagrams)
 {
 	static const unsigned int families[] = {AF_UNIX, AF_INET, AF_INET6};
+	const unsigned int type_bits = 0xf; /* the others are flags */
 	int result = 0;
 
-	for (size_t i = 0; i < 3 && result == 0; i++)
-		result = seccomp_rule_add(filter, SCMP_ACT_ALLOW, call, 1,
-					  SCMP_A0(SCMP_CMP_EQ, families[i], 0));
+	for (size_t i = 0; i < 3 && result == 0; i++) {
+		const struct scmp_arg_cmp arguments[] = {
+			SCMP_A0(SCMP_CMP_EQ, families[i], 0),
+			SCMP_A1(SCMP_CMP_MASKED_EQ, type_bits, SOCK_DGRAM),
+		};
+
+		result = seccomp_rule_add_array(filter->rules, SCMP_ACT_ALLOW,
+						call, only_datagrams ? 2 : 1,
+						arguments);
+	}
 	return result;
 }
 
-static int allow_call(scmp_filter_ctx filter, int call)
+static int allow_call(struct filter *filter, const char *name)
 {
+	bool only_datagrams = strcmp(name, CONFINE_DATAGRAMS) == 0;
+	int call = claim(filter, only_datagrams ? "socket" : name);
+
+	if (call == -1)
+		return 0;
+	filter->allowed_count += call >= 0;
 	if (call == SCMP_SYS(socket))
-		return allow_sockets(filter, call);
+		return allow_sockets(filter, call, only_datagrams);
 	if (call == SCMP_SYS(mmap) || call == SCMP_SYS(mmap2) ||
 	    call == SCMP_SYS(mprotect))
 		return seccomp_rule_add(
-			filter, SCMP_ACT_ALLOW, call, 1,
+			filter->rules, SCMP_ACT_ALLOW, call, 1,
 			SCMP_A2(SCMP_CMP_MASKED_EQ, PROT_EXEC, 0));
-	return seccomp_rule_add(filter, SCMP_ACT_ALLOW, call, 0);
+	return seccomp_rule_add(filter->rules, SCMP_ACT_ALLOW, call, 0);
 }
 
-/* Calls and families, ended by NULL. Returns 0, or a negative errno. */
-static int allow_list(scmp_filter_ctx filter, const char *const *names,
-		      unsigned int *count)
+static int allow_list(struct filter *filter, const char *const *names)
 {
 	int result = 0;
 
 	for (; *names != NULL && result == 0; names++) {
-		const char *const alone[] = {*names, NULL};
-		const char *const *name =
-			**names == '@' ? syscalls_family(*names) : alone;
+		const char *const *call = syscalls_family(*names);
 
-		CHECK(name != NULL);
-		for (; *name != NULL && result == 0; name++) {
-			int call = seccomp_syscall_resolve_name(*name);
+		CHECK(call != NULL || **names != '@');
+		if (call == NULL)
+			result = allow_call(filter, *names);
+		for (; call != NULL && *call != NULL && result == 0; call++)
+			result = allow_call(filter, *call);
+	}
+	return result;
+}
 
-			if (call == __NR_SCMP_ERROR)
-				continue; /* newer than libseccomp */
-			result = allow_call(filter, call);
-			if (call >= 0) /* else of another architecture */
-				(*count)++;
-		}
+static int allow_users_list(struct filter *filter)
+{
+	const char *const *name = allowed_by_user(false);
+	int result = 0;
+
+	for (; *name != NULL && result == 0; name++) {
+		if (syscalls_family(*name) != NULL ||
+		    seccomp_syscall_resolve_name(*name) != __NR_SCMP_ERROR)
+			result = allow_list(filter,
+					    (const char *const[]){*name, NULL});
+		else
+			log_warn(
+				"RAFTFS_ALLOW: \"%s\" is neither a system call "
+				"nor an absolute path; ignored",
+				*name);
+	}
+	return result;
+}
+
+static int refuse_list(struct filter *filter, const char *const *names,
+		       uint32_t action)
+{
+	int result = 0;
+
+	for (; *names != NULL && result == 0; names++) {
+		int call = claim(filter, *names);
+
+		if (call >= 0 && action != filter->refusal)
+			result = seccomp_rule_add(filter->rules, action, call,
+						  0);
 	}
 	return result;
 }
@@ -224,62 +349,60 @@ static int allow_list(scmp_filter_ctx filter, const char *const *names,
 /* Calls that are newer than libseccomp fail as on an older kernel, so that the
  * C library uses their predecessors. From Linux 5.1 on, a new call has the same
  * number on all architectures. */
-static void hide_new_calls(scmp_filter_ctx filter)
+static void hide_new_calls(struct filter *filter)
 {
-	for (int call = NEW_CALL_FIRST; call <= NEW_CALL_LAST; call++) {
+	for (int call = NEW_CALL_FIRST; call < REFUSALS_CALLS; call++) {
 		char *name = seccomp_syscall_resolve_num_arch(SCMP_ARCH_NATIVE,
 							      call);
 
 		if (name == NULL)
-			(void)seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS),
-					       call, 0);
+			(void)seccomp_rule_add(filter->rules,
+					       SCMP_ACT_ERRNO(ENOSYS), call, 0);
 		free(name);
 	}
 }
 
-/* 0, or a negative errno. */
-static int add_rules(scmp_filter_ctx filter, const char *const *calls,
-		     unsigned int *count)
+/* The first list that names a call decides. */
+static int load(struct filter *filter, const char *const *calls)
 {
-	int result = allow_list(filter, syscalls_basic, count);
+	int result = seccomp_attr_set(filter->rules, SCMP_FLTATR_CTL_TSYNC, 1);
 
 	if (result == 0)
-		result = allow_list(filter, calls, count);
+		result = refuse_list(filter, deadly, SCMP_ACT_KILL_PROCESS);
+	if (result == 0)
+		result = allow_list(filter, syscalls_basic);
+	if (result == 0)
+		result = allow_list(filter, calls);
+	if (result == 0)
+		result = allow_users_list(filter);
+	if (result == 0)
+		result = refuse_list(filter, unreported, SCMP_ACT_ERRNO(EPERM));
 	if (result != 0)
 		return result;
 	hide_new_calls(filter);
-	for (const char *const *name = deadly; *name != NULL; name++) {
-		int call = seccomp_syscall_resolve_name(*name);
-
-		if (call != __NR_SCMP_ERROR)
-			(void)seccomp_rule_add(filter, SCMP_ACT_KILL_PROCESS,
-					       call, 0);
-	}
-	return 0;
+	return seccomp_load(filter->rules);
 }
 
 void confine_calls(const char *const *calls)
 {
-	scmp_filter_ctx filter;
-	unsigned int count = 0;
+	struct filter filter = {0};
 	int result = -ENOMEM;
 
-	if (foreign_code() != NULL) {
-		log_notice("system calls are not confined: %s", foreign_code());
+	if (INSTRUMENTED) {
+		log_notice("system calls are not confined: an instrumented "
+			   "build");
 		return;
 	}
-	filter = seccomp_init(CONFINE_REFUSAL);
-	if (filter != NULL)
-		result = seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1);
+	filter.refusal =
+		refusals_catch() ? SCMP_ACT_TRAP : SCMP_ACT_ERRNO(EPERM);
+	filter.rules = seccomp_init(filter.refusal);
+	if (filter.rules != NULL) {
+		result = load(&filter, calls);
+		seccomp_release(filter.rules);
+	}
 	if (result == 0)
-		result = add_rules(filter, calls, &count);
-	if (result == 0)
-		result = seccomp_load(filter);
-	if (result == 0)
-		state.call_count = count;
+		state.call_count = filter.allowed_count;
 	else
 		log_notice("system calls are not confined: seccomp: %s",
 			   strerror(-result));
-	if (filter != NULL)
-		seccomp_release(filter);
 }

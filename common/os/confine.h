@@ -1,31 +1,42 @@
 /* A running daemon gives up files that it never opens and system calls that it
  * never makes. An attacker who controls it can use only the rest.
  *
- * Both are promises to the kernel that cannot be taken back. Where the kernel
- * knows one of them not, one line says so and the daemon goes on; the same
- * where there is code in the process that nobody made a list for: sanitizers,
- * or a library of LD_PRELOAD.
+ * Neither can be taken back. If the kernel lacks Landlock or seccomp, or in a
+ * sanitizer's build, one line says so and the daemon continues. RAFTFS_ALLOW
+ * adds paths and calls: see raftfs-supervisor(8).
  */
 #ifndef RAFTFS_COMMON_OS_CONFINE_H
 #define RAFTFS_COMMON_OS_CONFINE_H
 
-#include <stddef.h>
-#include <stdint.h>
+enum confine_access {
+	CONFINE_READ,
+	CONFINE_SOCKETS, /* bind unix sockets and remove names; open nothing */
+	CONFINE_ALL,	 /* all but executing files and making devices */
+};
 
-/* From now on only what lies below these directories can be made, changed and
- * opened, and what lies below /dev, /etc, /proc and /sys be read; descriptors
- * that are open stay. A directory that is not there is made.
+struct confine_path {
+	const char *path; /* a file, or a directory with all below it */
+	enum confine_access access;
+};
+
+/* From now on only these paths can be used; /proc, /sys and a few files of the
+ * C library and OpenSSL can be read. Descriptors that are open stay. A path
+ * that does not exist yet stays out of reach.
  *
- *   dirs  ended by NULL
+ *   paths  ended by a NULL path
  *
  * By Landlock, hence for this thread and those it starts later: call it before
  * there are others. Needs no_new_privs (process_harden()). */
-void confine_files(const char *const *dirs);
+void confine_files(const struct confine_path *paths);
 
-/* From now on, in every thread, only these system calls; any other fails with
- * EPERM. execve(2), ptrace(2) and others that no daemon needs end the process.
- * socket(2) is limited to unix, IPv4 and IPv6, and no memory can be made
- * executable. A call that is newer than libseccomp fails with ENOSYS.
+/* In a list of calls, instead of "socket": no stream sockets. */
+#define CONFINE_DATAGRAMS "socket for datagrams"
+
+/* From now on, in every thread, only these system calls. Any other fails with
+ * EPERM and is reported (refusals.h); one that is newer than libseccomp fails
+ * with ENOSYS. execve(2), ptrace(2) and others that no daemon needs end the
+ * process. socket(2) is limited to unix, IPv4 and IPv6, and no memory can be
+ * made executable.
  *
  *   calls  families of syscalls.h ("@stat") and single calls, ended by NULL;
  *          those of syscalls_basic are added

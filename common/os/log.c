@@ -153,6 +153,18 @@ void log_line(enum log_level level, const char *format, ...)
 	errno = saved;
 }
 
+void log_unlimited(enum log_level level, const char *format, ...)
+{
+	va_list args;
+	int saved = errno;
+
+	va_start(args, format);
+	if (level <= log_level)
+		emit(level, "", format, args);
+	va_end(args);
+	errno = saved;
+}
+
 void log_errno(const char *format, ...)
 {
 	va_list args;

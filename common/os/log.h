@@ -30,6 +30,10 @@ bool log_level_parse(const char *text, enum log_level *level);
 void log_line(enum log_level level, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
+/* The same without the rate limit and its lock: for the handler of SIGSYS. */
+void log_unlimited(enum log_level level, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
 #define log_error(...)  log_line(LOG_LEVEL_ERROR, __VA_ARGS__)
 #define log_warn(...)   log_line(LOG_LEVEL_WARN, __VA_ARGS__)
 #define log_notice(...) log_line(LOG_LEVEL_NOTICE, __VA_ARGS__)

@@ -241,7 +241,9 @@ static bool is_empty(const char *path)
  * all that was synced below. A parent without read permission cannot be synced. */
 static enum rfs_err make_durably(const char *path)
 {
-	if (mkdir(path, 0700) != 0) {
+	const bool made = mkdir(path, 0700) == 0;
+
+	if (!made) {
 		if (errno != EEXIST) {
 			log_errno("create directory %s", path);
 			return diskerr();
@@ -257,8 +259,9 @@ static enum rfs_err make_durably(const char *path)
 		log_errno("sync the parent of new directory %s", path);
 		return RFS_ERR_IO;
 	}
-	log_warn("the parent of new directory %s cannot be synced: %s", path,
-		 strerror(errno));
+	if (made)
+		log_warn("the parent of new directory %s cannot be synced: %s",
+			 path, strerror(errno));
 	return RFS_ERR_OK;
 }
 

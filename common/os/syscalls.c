@@ -52,6 +52,7 @@ static const struct {
 	{"@ftruncate", {"ftruncate", "ftruncate64"}},
 	{"@mkdir", {"mkdir", "mkdirat"}},
 	{"@open", {"open", "openat", "openat2"}},
+	{"@readlink", {"readlink", "readlinkat"}},
 	{"@readdir", {"getdents", "getdents64"}},
 	{"@rename", {"rename", "renameat", "renameat2"}},
 	{"@stat",

@@ -101,13 +101,15 @@ static void on_wake(struct ev_loop *loop, struct ev_async *wake, int events)
 	deliver(wake->data);
 }
 
-/* Signals are the loop's: workers are born with all of them blocked. */
+/* Signals are the loop's: workers are born with them blocked. SIGSYS belongs to
+ * the thread that made the call (refusals.h). */
 static void start_threads(struct work_pool *pool, unsigned int threads)
 {
 	sigset_t all;
 	sigset_t before;
 
 	sigfillset(&all);
+	sigdelset(&all, SIGSYS);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	while (pool->thread_count < threads &&
 	       pthread_create(&pool->threads[pool->thread_count], NULL, worker,

@@ -56,6 +56,12 @@ groups:
           summary: "A daemon of {{ $labels.node }} was restarted."
           description: *next
 
+      - alert: RaftfsCallRefused
+        expr: job_code_node_severity:raftfs_fault:max{code="CALL_REFUSED"}
+        annotations:
+          summary: "The sandbox of a daemon of {{ $labels.node }} refused a system call."
+          description: *next
+
       - alert: RaftfsLinkDown
         expr: job_code_node_severity:raftfs_fault:max{code=~"LINK_DOWN|LINK_REFUSED|PROTOCOL_MISMATCH|TIME_LINK_DOWN"}
         for: 2m

@@ -633,6 +633,16 @@ static void a_restart_is_a_notice_for_ten_minutes(void **state)
 	expect_none(&s);
 }
 
+static void a_refused_call_is_a_notice(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	s.child[2][1].refused_calls = (char *)"fstat";
+	expect_only(&s, FAULT_CALL_REFUSED, "n3", CLI_OK);
+}
+
 static void a_mute_covers_its_node_until_it_ends(void **state)
 {
 	struct scene s;
@@ -721,6 +731,7 @@ int main(void)
 		cmocka_unit_test(an_upgrade_under_way_is_told_and_is_no_fault),
 		cmocka_unit_test(one_node_knows_the_versions_of_those_it_hears),
 		cmocka_unit_test(a_restart_is_a_notice_for_ten_minutes),
+		cmocka_unit_test(a_refused_call_is_a_notice),
 		cmocka_unit_test(a_mute_covers_its_node_until_it_ends),
 		cmocka_unit_test(the_newest_state_decides_on_mutes),
 		cmocka_unit_test(a_node_that_others_reach_is_not_down),

@@ -22,6 +22,7 @@
 
 #include "common/os/confine.h"
 #include "common/os/process.h"
+#include "common/os/refusals.h"
 
 /* What a child of this test needs to go on and to tell how it went. */
 static const char *const few[] = {
@@ -81,15 +82,20 @@ static int executes(void)
 	return 1;
 }
 
-static void executing_a_program_is_the_end(void **state)
+static void expect_sigsys(int (*run)(void))
 {
-	int status = in_child(executes);
+	int status = in_child(run);
 
-	(void)state;
 	if (WIFEXITED(status) && WEXITSTATUS(status) == OFF_HERE)
 		skip();
 	assert_true(WIFSIGNALED(status));
 	assert_int_equal(WTERMSIG(status), SIGSYS);
+}
+
+static void executing_a_program_is_the_end(void **state)
+{
+	(void)state;
+	expect_sigsys(executes);
 }
 
 static int sockets_and_memory(void)
@@ -161,9 +167,13 @@ static bool opens(const char *path, int flags)
 
 static int files(void)
 {
-	static const char *const dirs[] = {"a", "b", NULL};
+	static const struct confine_path dirs[] = {{"a", CONFINE_ALL},
+						   {"b", CONFINE_ALL},
+						   {"absent", CONFINE_ALL},
+						   {NULL}};
 
-	if (!opens("outside", O_CREAT | O_WRONLY))
+	if (!opens("outside", O_CREAT | O_WRONLY) || mkdir("a", 0700) != 0 ||
+	    mkdir("b", 0700) != 0)
 		return 1;
 	confine_files(dirs);
 	if (has("files: off"))
@@ -175,6 +185,8 @@ static int files(void)
 		return 3;
 	if (opens("new", O_CREAT | O_WRONLY) || unlink("outside") == 0)
 		return 4;
+	if (opens("/etc/passwd", O_RDONLY) || opens("/dev/zero", O_RDONLY))
+		return 5;
 	return !opens("/proc/self/status", O_RDONLY) ||
 	       opens("/proc/self/comm", O_WRONLY);
 }
@@ -193,20 +205,83 @@ static void only_what_lies_below_is_opened_and_changed(void **state)
 	assert_int_equal(rmdir(folder), 0);
 }
 
-static int with_foreign_code(void)
+static int executes_though_allowed(void)
 {
-	static const char *const dirs[] = {"/tmp", NULL};
-
-	setenv("LD_PRELOAD", "", 1);
-	confine_files(dirs);
-	confine_calls(few);
-	return !has("system calls: off; files: off");
+	setenv("RAFTFS_ALLOW", "execve", 1);
+	return executes();
 }
 
-static void nothing_is_confined_beside_a_preloaded_library(void **state)
+static void the_user_cannot_allow_a_deadly_call(void **state)
 {
 	(void)state;
-	assert_true(went_well(with_foreign_code));
+	expect_sigsys(executes_though_allowed);
+}
+
+static int receives_sigsys(void)
+{
+	confine_calls(few);
+	raise(SIGSYS);
+	return 1;
+}
+
+static void sigsys_of_another_origin_ends_the_process(void **state)
+{
+	(void)state;
+	expect_sigsys(receives_sigsys);
+}
+
+static int records_a_refusal(void)
+{
+	struct refusals set;
+
+	if (refused() != 0)
+		return 1;
+	(void)syscall(SYS_getppid);
+	refusals_get(&set);
+	return !has("calls: off") &&
+	       (!set.call[SYS_getppid] || set.call[SYS_getpid]);
+}
+
+static void a_refused_call_is_recorded(void **state)
+{
+	(void)state;
+	assert_true(went_well(records_a_refusal));
+}
+
+static int threads_that_block_all(void)
+{
+	sigset_t all;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, NULL);
+	return threads();
+}
+
+static void a_thread_that_blocks_sigsys_survives_a_refusal(void **state)
+{
+	(void)state;
+	assert_true(went_well(threads_that_block_all));
+}
+
+static void *do_nothing(void *unused)
+{
+	return unused;
+}
+
+/* The C library blocks all signals around clone(2). */
+static int starts_a_thread(void)
+{
+	pthread_t thread;
+
+	confine_calls((const char *const[]){NULL});
+	return !has("calls: off") &&
+	       pthread_create(&thread, NULL, do_nothing, NULL) == 0;
+}
+
+static void a_refused_thread_does_not_end_the_process(void **state)
+{
+	(void)state;
+	assert_true(went_well(starts_a_thread));
 }
 
 static void the_text_says_what_is_off(void **state)
@@ -255,8 +330,12 @@ int main(void)
 			sockets_are_of_three_families_and_memory_is_data),
 		cmocka_unit_test(
 			calls_are_refused_in_threads_that_were_there_before),
+		cmocka_unit_test(the_user_cannot_allow_a_deadly_call),
+		cmocka_unit_test(sigsys_of_another_origin_ends_the_process),
+		cmocka_unit_test(a_refused_call_is_recorded),
 		cmocka_unit_test(
-			nothing_is_confined_beside_a_preloaded_library),
+			a_thread_that_blocks_sigsys_survives_a_refusal),
+		cmocka_unit_test(a_refused_thread_does_not_end_the_process),
 		cmocka_unit_test(only_what_lies_below_is_opened_and_changed),
 		cmocka_unit_test(a_family_allows_each_of_its_calls),
 		cmocka_unit_test(an_unknown_call_fails_as_on_an_older_kernel),

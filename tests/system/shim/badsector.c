@@ -11,6 +11,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "allow.h"
+
+__attribute__((constructor)) static void widen_sandbox(void)
+{
+	allow("@readlink");
+	allow_beside("BADSECTOR_FILE");
+}
+
 #define SECTOR_BYTES 512
 
 typedef ssize_t (*pread_t)(int, void *, size_t, off_t);

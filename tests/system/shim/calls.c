@@ -16,6 +16,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "allow.h"
+
+__attribute__((constructor)) static void widen_sandbox(void)
+{
+	allow("@ftruncate");
+	allow(getenv("CALLS_DIR"));
+}
+
 #define LINE_BYTES 40
 #define LINES	   400000
 #define SMALL	   8

@@ -14,6 +14,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "allow.h"
+
+__attribute__((constructor)) static void widen_sandbox(void)
+{
+	allow("@access:@readlink");
+	allow_beside("FAILSYNC_FILE");
+}
+
 static struct {
 	int fd;
 	off_t at;

@@ -10,6 +10,13 @@
 #include <sys/timex.h>
 #include <unistd.h>
 
+#include "allow.h"
+
+__attribute__((constructor)) static void widen_sandbox(void)
+{
+	allow_beside("KERNELTIME_FILE");
+}
+
 static long maxerror_us(void)
 {
 	const char *path = getenv("KERNELTIME_FILE");

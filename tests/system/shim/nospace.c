@@ -9,6 +9,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "allow.h"
+
+__attribute__((constructor)) static void widen_sandbox(void)
+{
+	allow("@access:@readlink");
+}
+
 static bool is_full(int fd)
 {
 	const char *trigger = getenv("NOSPACE_FILE");

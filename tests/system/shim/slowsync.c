@@ -8,6 +8,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "allow.h"
+
+__attribute__((constructor)) static void widen_sandbox(void)
+{
+	allow_beside("SLOWSYNC_FILE");
+}
+
 static void wait_for_the_disk(void)
 {
 	const char *path = getenv("SLOWSYNC_FILE");

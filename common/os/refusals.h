@@ -1,0 +1,30 @@
+/* System calls that the filter of confine.h refuses: each is logged once by
+ * name, and reported to the supervisor for `raftfs status`.
+ *
+ * The filter raises SIGSYS, and the handler lets the call fail with EPERM. The
+ * kernel ends a process whose thread blocks SIGSYS at such a call, so threads
+ * of a confined process leave that signal unblocked.
+ */
+#ifndef RAFTFS_COMMON_OS_REFUSALS_H
+#define RAFTFS_COMMON_OS_REFUSALS_H
+
+#include <stdbool.h>
+
+#define REFUSALS_CALLS 512 /* calls are numbered below this */
+
+/* Install the handler. False (logged): the filter must not raise SIGSYS. */
+bool refusals_catch(void);
+
+/* If calls were refused, send their names to the supervisor as "X_REFUSED=a b".
+ * Call it with each heartbeat, because a message may be lost. */
+void refusals_tell(void);
+
+/* For a helper process that the supervisor does not know: it gets its refused
+ * calls, and its parent adds them to its own. */
+struct refusals {
+	bool call[REFUSALS_CALLS + 1];
+};
+void refusals_get(struct refusals *set);
+void refusals_add(const struct refusals *set);
+
+#endif

@@ -1,0 +1,34 @@
+/* Lets a shim open its files and make its calls in the sandbox of a daemon. For
+ * constructors: they run before the daemon reads RAFTFS_ALLOW. */
+#ifndef RAFTFS_TESTS_SYSTEM_SHIM_ALLOW_H
+#define RAFTFS_TESTS_SYSTEM_SHIM_ALLOW_H
+
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* more: as in RAFTFS_ALLOW; may be NULL. */
+static inline void allow(const char *more)
+{
+	const char *before = getenv("RAFTFS_ALLOW");
+	char all[4096];
+
+	if (more == NULL)
+		return;
+	snprintf(all, sizeof(all), "%s:%s", before != NULL ? before : "", more);
+	setenv("RAFTFS_ALLOW", all, 1);
+}
+
+/* The directory of the file that this variable names, if it is set. */
+static inline void allow_beside(const char *variable)
+{
+	const char *file = getenv(variable);
+	char path[1024];
+
+	if (file == NULL)
+		return;
+	snprintf(path, sizeof(path), "%s", file);
+	allow(dirname(path));
+}
+
+#endif
