@@ -100,6 +100,13 @@ static enum rfs_err use_files(SSL_CTX *context, const char *certificate,
 	return use_key(context, key, certificate);
 }
 
+static void demand_client_certificates(SSL_CTX *context)
+{
+	SSL_CTX_set_verify(context,
+			   SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+			   NULL);
+}
+
 static enum rfs_err use_client_ca(SSL_CTX *context, const char *path)
 {
 	STACK_OF(X509_NAME) * names;
@@ -112,9 +119,7 @@ static enum rfs_err use_client_ca(SSL_CTX *context, const char *path)
 	if (names == NULL)
 		return refuse("grpc.client_ca", path);
 	SSL_CTX_set_client_CA_list(context, names);
-	SSL_CTX_set_verify(context,
-			   SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
-			   NULL);
+	demand_client_certificates(context);
 	return RFS_ERR_OK;
 }
 
@@ -177,6 +182,106 @@ enum rfs_err credentials_load(const struct config *config, SSL_CTX **context)
 	*context = made;
 	return RFS_ERR_OK;
 }
+
+/* ---- from one process to another ---- */
+
+/* PEM follows: the key, the certificate, its chain, then the authorities. */
+struct packed_counts {
+	int chain;
+	int authorities;
+};
+
+static bool pack_all(BIO *out, const STACK_OF(X509) * certificates)
+{
+	for (int i = 0; i < sk_X509_num(certificates); i++)
+		if (PEM_write_bio_X509_AUX(out,
+					   sk_X509_value(certificates, i)) != 1)
+			return false;
+	return true;
+}
+
+enum rfs_err credentials_pack(const struct config *config, BIO *out)
+{
+	STACK_OF(X509) *chain = NULL;
+	SSL_CTX *context;
+	enum rfs_err err = credentials_load(config, &context);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	STACK_OF(X509) *authorities =
+		X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
+
+	SSL_CTX_get0_chain_certs(context, &chain);
+	const struct packed_counts counts = {sk_X509_num(chain),
+					     sk_X509_num(authorities)};
+
+	if (authorities == NULL ||
+	    BIO_write(out, &counts, sizeof(counts)) != sizeof(counts) ||
+	    PEM_write_bio_PrivateKey(out, SSL_CTX_get0_privatekey(context),
+				     NULL, NULL, 0, NULL, NULL) != 1 ||
+	    PEM_write_bio_X509(out, SSL_CTX_get0_certificate(context)) != 1 ||
+	    !pack_all(out, chain) || !pack_all(out, authorities))
+		err = refuse("grpc", "copying the certificates");
+	sk_X509_pop_free(authorities, X509_free);
+	SSL_CTX_free(context);
+	return err;
+}
+
+static int add_to_chain(SSL_CTX *context, X509 *certificate)
+{
+	return (int)SSL_CTX_add1_chain_cert(context, certificate);
+}
+
+static int add_authority(SSL_CTX *context, X509 *certificate)
+{
+	demand_client_certificates(context);
+	return X509_STORE_add_cert(SSL_CTX_get_cert_store(context),
+				   certificate) == 1 &&
+	       SSL_CTX_add_client_CA(context, certificate) == 1;
+}
+
+static bool unpack_some(BIO *in, int count, SSL_CTX *context,
+			int (*use)(SSL_CTX *context, X509 *certificate))
+{
+	bool good = true;
+
+	for (int i = 0; i < count && good; i++) {
+		X509 *certificate = PEM_read_bio_X509_AUX(in, NULL, NULL, NULL);
+
+		good = certificate != NULL && use(context, certificate) == 1;
+		X509_free(certificate);
+	}
+	return good;
+}
+
+enum rfs_err credentials_unpack(const void *packed, size_t bytes,
+				SSL_CTX **context)
+{
+	BIO *in = BIO_new_mem_buf(packed, (int)bytes);
+	SSL_CTX *made = bare_context();
+	struct packed_counts counts = {0};
+	EVP_PKEY *key = NULL;
+
+	if (in != NULL && made != NULL &&
+	    BIO_read(in, &counts, sizeof(counts)) == sizeof(counts))
+		key = PEM_read_bio_PrivateKey(in, NULL, NULL, (char *)"");
+	bool good = key != NULL &&
+		    unpack_some(in, 1, made, SSL_CTX_use_certificate) &&
+		    SSL_CTX_use_PrivateKey(made, key) == 1 &&
+		    unpack_some(in, counts.chain, made, add_to_chain) &&
+		    unpack_some(in, counts.authorities, made, add_authority);
+
+	EVP_PKEY_free(key);
+	BIO_free(in);
+	if (!good) {
+		SSL_CTX_free(made);
+		return refuse("grpc", "copying the certificates");
+	}
+	*context = made;
+	return RFS_ERR_OK;
+}
+
+/* ---- for the command line ---- */
 
 bool credentials_check(const struct config *config)
 {

@@ -23,4 +23,11 @@ bool credentials_check(const struct config *config);
 /* The certificates in force, PEM, onto stdout. Errors as above. */
 RFS_MUST_USE enum rfs_err credentials_print(const struct config *config);
 
+/* credentials_load() in two steps, for two processes: the first reads the files
+ * and appends the result to `out`; the second makes the context from that. */
+RFS_MUST_USE enum rfs_err credentials_pack(const struct config *config,
+					   BIO *out);
+RFS_MUST_USE enum rfs_err credentials_unpack(const void *packed, size_t bytes,
+					     SSL_CTX **context);
+
 #endif

@@ -9,12 +9,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/grpc/credentials.h"
 #include "client/grpc/callers.h"
+#include "client/grpc/calls.h"
 #include "client/grpc/expiry.h"
+#include "client/grpc/keeper.h"
 #include "client/grpc/services.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/os/refusals.h"
 
 /* Connections that are still open by then are closed. */
 #define LEAVE_S 4.0
@@ -44,7 +46,7 @@ static enum rfs_err load_certificates(struct server *server,
 				      const struct config *config)
 {
 	SSL_CTX *context;
-	enum rfs_err err = credentials_load(config, &context);
+	enum rfs_err err = keeper_load_credentials(config, &context);
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -109,8 +111,7 @@ static void on_hung_up(struct ev_loop *loop, ev_signal *watcher, int events)
 	(void)events;
 	fresh = server->config;
 	if (server->supervised == NULL &&
-	    config_load(server->config.path, &config_errors_log, &fresh) !=
-		    RFS_ERR_OK)
+	    keeper_load_config(&fresh) != RFS_ERR_OK)
 		log_error("reload refused: continuing with the old "
 			  "configuration");
 	else
@@ -193,6 +194,7 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	process_notify("WATCHDOG=1");
+	refusals_tell();
 	tell_status(timer->data, "");
 }
 
@@ -249,6 +251,8 @@ int server_run(const struct config *config, struct supervised *supervised)
 
 	server.config = *config;
 	server.supervised = supervised;
+	if (keeper_start(config) != RFS_ERR_OK)
+		return EXIT_FAILURE;
 	server.loop = ev_loop_new(EVFLAG_AUTO);
 	if (server.loop == NULL) {
 		log_error("cannot create an event loop");
@@ -256,6 +260,7 @@ int server_run(const struct config *config, struct supervised *supervised)
 	}
 	if (open_all(&server) == RFS_ERR_OK) {
 		watch(&server);
+		calls_confine_server(config, supervised == NULL);
 		log_notice("serving gRPC on %s port %u", config->grpc.address,
 			   config->grpc.port);
 		tell_status(&server, "READY=1");

@@ -160,7 +160,7 @@ struct config {
 	} storage;
 
 	/* The gRPC server. PEM files; client_ca: who may connect. */
-	struct {
+	struct config_grpc {
 		char address[64];
 		uint16_t port; /* TCP; 0: off */
 		char certificate[CONFIG_PATH_MAX]; /* empty: one of its own */

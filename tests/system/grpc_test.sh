@@ -251,8 +251,15 @@ wait_until 10 grep -q 'serving gRPC' "$W/alone.log"
 expect "by hand it serves beside a node" \
 	client -a "$W/n1/run/grpc.pem" 10.77.7.1:7449 time \
 	"$W/n1/run/clock.page"
+sed -i 's/port = 7449/port = 7450/' "$W/alone.conf"
+kill -HUP $alone
+wait_until 10 client -a "$W/n1/run/grpc.pem" 10.77.7.1:7450 time \
+	"$W/n1/run/clock.page"
+ok "in its sandbox it reloads a configuration file that was replaced" $?
 kill -TERM $alone
 wait $alone
 ok "and ends on TERM" $?
 stop 1
 ok "the node stops, with it" $((!$(grep -c 'grpc stopped: exit 0' "$W/n1/log")))
+! grep 'sandbox refused' "$W/n1/log" "$W/alone.log"
+ok "nothing of this needed a system call that is refused" $?
