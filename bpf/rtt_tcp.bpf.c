@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: (GPL-2.0-only OR BSD-2-Clause)
 /* Round-trip time to each peer, as TCP measures it, one row a daemon and peer.
  *
- * Hook    sockops on the node's raftd and storaged cgroups; RTT_CB is enabled
- *         per connection once its peer is recognised, so others cost nothing.
+ * Hook    cgroup_skb ingress on the node's raftd and storaged cgroups. sockops
+ *         would miss connections that are older than the probe: its RTT
+ *         callback can only be enabled from another callback.
+ * Sample  the smoothed RTT, whenever TCP has had more data acknowledged. The
+ *         hook runs before TCP, so it sees an acknowledgement one packet later;
+ *         on an idle link that is the next keepalive.
  * Maps    rtt_tcp (pinned): `bpftool map dump pinned .../rtt_tcp`
  *         endpoints: where peers listen; the loader fills it.
  *         path_rtt (pinned): the least of each connection, for timesyncd,
  *         which compares it with its own packets' (bpf/path_rtt.h).
  * Scope   connections this node dialled, IPv4 and IPv6.
- * Cost    per RTT sample three lookups, five adds and a bucket scan.
+ * Cost    per packet two lookups; per sample two more, three adds and a bucket
+ *         scan.
  * Loss    rows are made by the loader: none can be missing. Adds of one row
  *         from several CPUs are atomic; min, max and last may lose a race.
  */
@@ -45,69 +50,91 @@ struct {
 	__type(value, struct rtt_stats);
 } rtt_tcp SEC(".maps");
 
-static __always_inline struct endpoint *peer_of(struct bpf_sock_ops *ops)
+/* tcp_sock.delivered at the last sample of a connection. */
+struct {
+	__uint(type, BPF_MAP_TYPE_SK_STORAGE);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__type(key, int);
+	__type(value, __u32);
+} sampled SEC(".maps");
+
+static __always_inline struct endpoint *peer_of(const struct bpf_sock *sk)
 {
 	struct endpoint_key key = {};
 
-	if (ops->family == FAMILY_IPV4) {
-		__u32 address = ops->remote_ip4;
+	if (sk->family == FAMILY_IPV4) {
+		__u32 address = sk->dst_ip4;
 
 		key.address[10] = key.address[11] = 0xff;
 		__builtin_memcpy(key.address + 12, &address, sizeof(address));
-	} else if (ops->family == FAMILY_IPV6) {
+	} else if (sk->family == FAMILY_IPV6) {
 		__u32 word;
 
-		word = ops->remote_ip6[0];
+		word = sk->dst_ip6[0];
 		__builtin_memcpy(key.address, &word, 4);
-		word = ops->remote_ip6[1];
+		word = sk->dst_ip6[1];
 		__builtin_memcpy(key.address + 4, &word, 4);
-		word = ops->remote_ip6[2];
+		word = sk->dst_ip6[2];
 		__builtin_memcpy(key.address + 8, &word, 4);
-		word = ops->remote_ip6[3];
+		word = sk->dst_ip6[3];
 		__builtin_memcpy(key.address + 12, &word, 4);
 	} else {
 		return NULL;
 	}
-	key.port = (__u16)bpf_ntohl(ops->remote_port);
+	key.port = bpf_ntohs(sk->dst_port);
 	return bpf_map_lookup_elem(&endpoints, &key);
 }
 
 /* rtt_min is all ones until the first sample of the window. */
-static __always_inline void note_path(struct bpf_sock_ops *ops, __u32 row)
+static __always_inline void note_path(const struct bpf_tcp_sock *tcp, __u32 row)
 {
-	struct bpf_sock *sk = ops->sk;
-	struct bpf_tcp_sock *tcp = sk ? bpf_tcp_sock(sk) : NULL;
 	struct path_rtt *path = bpf_map_lookup_elem(&path_rtt, &row);
+	__u32 least_us = tcp->rtt_min;
 
-	if (!tcp || !path || tcp->rtt_min == ~0u)
+	if (!path || least_us == ~0u)
 		return;
-	*(volatile __u64 *)&path->least_us = tcp->rtt_min;
+	*(volatile __u64 *)&path->least_us = least_us;
 	*(volatile __u64 *)&path->at_ns = bpf_ktime_get_boot_ns();
 }
 
-SEC("sockops")
-int watch_rtt(struct bpf_sock_ops *ops)
+static __always_inline void sample(struct bpf_sock *sk,
+				   const struct bpf_tcp_sock *tcp)
 {
-	struct endpoint *endpoint;
+	struct endpoint *endpoint = peer_of(sk);
+	__u32 delivered = tcp->delivered;
+	__u32 srtt_us = tcp->srtt_us >> 3;
 	struct rtt_stats *stats;
+	__u32 *last;
 
-	if (ops->op != BPF_SOCK_OPS_ACTIVE_ESTABLISHED_CB &&
-	    ops->op != BPF_SOCK_OPS_RTT_CB)
-		return 1;
-	endpoint = peer_of(ops);
-	if (!endpoint)
-		return 1;
-	if (ops->op == BPF_SOCK_OPS_ACTIVE_ESTABLISHED_CB) {
-		bpf_sock_ops_cb_flags_set(ops,
-					  ops->bpf_sock_ops_cb_flags |
-						  BPF_SOCK_OPS_RTT_CB_FLAG);
-		return 1;
-	}
+	if (!endpoint || srtt_us == 0)
+		return;
+	last = bpf_sk_storage_get(&sampled, sk, NULL,
+				  BPF_SK_STORAGE_GET_F_CREATE);
+	if (!last || *last == delivered)
+		return;
+	/* The first sample may be old, and timesyncd trusts at_ns. */
+	if (*last != 0)
+		note_path(tcp, endpoint->path_row);
+	*last = delivered;
 	stats = bpf_map_lookup_elem(&rtt_tcp, &endpoint->peer);
 	if (stats)
-		stats_add(stats, ops->srtt_us >> 3);
-	note_path(ops, endpoint->path_row);
-	return 1;
+		stats_add(stats, srtt_us);
+}
+
+SEC("cgroup_skb/ingress")
+int watch_rtt(struct __sk_buff *skb)
+{
+	struct bpf_sock *sk = skb->sk;
+	struct bpf_tcp_sock *tcp;
+
+	if (sk)
+		sk = bpf_sk_fullsock(sk);
+	if (!sk)
+		return 1;
+	tcp = bpf_tcp_sock(sk);
+	if (tcp)
+		sample(sk, tcp);
+	return 1; /* every packet passes */
 }
 
 char LICENSE[] SEC("license") = "Dual BSD/GPL";

@@ -9,11 +9,25 @@ bpftool=$(command -v bpftool || echo /usr/sbin/bpftool)
 extra_conf='time_sync { sync_interval = 250ms timeout = 250ms }'
 world 3
 sed -i "s/system-test/probes.$$/" "$W"/n?/raftfs.conf
+# The loader of n1 waits until all links are up.
+mkdir "$W/late"
+cp "$B"/raftfs-{supervisor,timesyncd,raftd,storaged,monitor} "$W/late"
+mkfifo "$W/late/go"
+cat >"$W/late/raftfs-bpf" <<-EOF
+	#!/bin/sh
+	[ ! -p "$W/late/go" ] || { read -r _ <"$W/late/go"; /bin/rm "$W/late/go"; }
+	exec "$B/raftfs-bpf" "\$@"
+EOF
+chmod +x "$W/late/raftfs-bpf"
+programs[1]=$W/late
 start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
 rfs 1 put "$SELF" /file
 ok "a file goes in" $?
+
+wait_until 20 "$B/raftfs" -c "$W/n1/raftfs.conf" status
+grep -q 'probes are off' "$W/n1/log" || echo | timeout 60 tee "$W/late/go" >/dev/null
 
 loader_is_done() { [ -L "$W/n1/run/probes" ] || grep -q 'probes are off' "$W/n1/log"; }
 wait_until 20 loader_is_done
@@ -37,6 +51,12 @@ for n in 1 2 3; do
 	wait_until 20 positive "$n" rtt_tcp count
 	ok "n$n: and round trips of its connections" $?
 done
+all_links_count() { [ "$(rfs 1 probes | grep -cE '^  (raftd|storaged) to n[23]: count')" = 4 ]; }
+wait_until 20 all_links_count
+ok "links that are older than the probes are measured, of raftd and storaged" $?
+"$B/raftfs-bpf" -c "$W/n1/raftfs.conf" -g "$(readlink "$(pins_of 1)/cgroup")" &&
+	wait_until 20 all_links_count
+ok "also after the probes were loaded again" $?
 rows=$("$bpftool" -j map dump pinned "$(pins_of 1)/rtt_sync" | python3 -c "
 import json, sys
 print(' '.join(sorted(r['formatted']['key']['peer']
@@ -64,19 +84,7 @@ agree() {
 			    assert 0 < ns <= 1000 * (rows[name]["min_us"] + 1), (name, ns)
 		EOF
 }
-# The loader runs beside the daemons: links that were there first are not counted.
-agree_on_new_links() {
-	local try
-	for try in 1 2 3 4 5 6 7 8; do
-		agree && return
-		sleep 0.5
-	done
-	echo "# not after try $try; raftd dials again"
-	kill_daemon 1 raftd
-	wait_until 20 leader_by 1
-	return 1
-}
-wait_until 20 agree_on_new_links
+wait_until 20 agree
 ok "raftd and the probe agree about its links" $?
 
 dump() { "$bpftool" map dump pinned "$(pins_of "$1")/$2"; } # node map
