@@ -23,12 +23,29 @@ struct target {
 	pid_t supervisor;
 	struct pins pins;
 	char cgroup[PINS_PATH_MAX];
+	char why_off[256]; /* the supervisor's warning, or "" */
 };
 
 static int fail(const struct target *target, const char *why)
 {
 	fprintf(stderr, "raftfs: probes: %s: %s\n", target->name, why);
 	return CLI_FAILED;
+}
+
+/* The first warning about probes names the cause. */
+static void note_why_off(const DistributedFs__SupervisorStatus *supervisor,
+			 struct target *target)
+{
+	for (size_t i = 0; i < supervisor->n_warnings; i++) {
+		const char *warning = supervisor->warnings[i];
+
+		if (strstr(warning, "network probes") == NULL &&
+		    strstr(warning, "probes are off") == NULL)
+			continue;
+		snprintf(target->why_off, sizeof(target->why_off), "%s",
+			 warning);
+		return;
+	}
 }
 
 static int find_supervisor(const struct cli *cli, const char *run_dir,
@@ -45,6 +62,7 @@ static int find_supervisor(const struct cli *cli, const char *run_dir,
 		snprintf(target->name, sizeof(target->name), "%s",
 			 reply->supervisor->node);
 		target->supervisor = reply->supervisor->pid;
+		note_why_off(reply->supervisor, target);
 	} else {
 		fprintf(stderr, "raftfs: probes: no supervisor answers in %s\n",
 			run_dir);
@@ -60,8 +78,11 @@ static int find_pins(const char *run_dir, struct target *target)
 
 	snprintf(link, sizeof(link), "%s/" PINS_LINK, run_dir);
 	if (readlink(link, path, sizeof(path) - 1) < 0)
-		return fail(target, "none are loaded; see supervisor.bpf and "
-				    "the node's log");
+		return fail(target,
+			    target->why_off[0] != '\0'
+				    ? target->why_off
+				    : "none are loaded; see "
+				      "supervisor.bpf and the node's log");
 	snprintf(target->pins.name, sizeof(target->pins.name), "%s",
 		 basename(path));
 	if (!pins_cgroup(&target->pins, target->cgroup))

@@ -61,6 +61,12 @@ ok "the tour again, on the other nodes" $?
 ok "one line says why it has no probes" $?
 grep -q FAILED "$W/err"
 ok "with all its data" $((! $?))
+if [ -n "$why" ]; then
+	unshare -m sh -c 'umount -a -l -t cgroup2; exec "$@"' - \
+		raftfs cluster up --dir "$W/run" >"$W/out" 2>"$W/err"
+	! raftfs -d "$W/run" probes >"$W/err" 2>&1 && grep -qF "n2: $why" "$W/err"
+	ok "raftfs probes gives the reason too" $?
+fi
 PATH=/usr/bin:/bin "$B/raftfs" cluster up --dir "$W/run" >"$W/out" 2>"$W/err"
 grep -q "^  $B/raftfs -d" "$W/out"
 ok "hints name a program that is not in PATH by its path" $?
