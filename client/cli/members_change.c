@@ -119,7 +119,8 @@ static bool take_field(struct change *change, int letter, const char *value)
 		node->id = (uint32_t)id;
 		return *end == '\0' && id > 0 && id <= UINT32_MAX;
 	case 'a':
-		return snprintf(node->address, sizeof(node->address), "%s",
+		return *value != '\0' &&
+		       snprintf(node->address, sizeof(node->address), "%s",
 				value) < (int)sizeof(node->address);
 	case 'r':
 		return parse_port(value, &node->raft_port);
@@ -222,6 +223,8 @@ static int take_operands(struct change *change, int argc, char **argv)
 				 "members %s: --config FILE already describes "
 				 "the node; leave out the other options",
 				 change->verb);
+	if (change->kind == KIND(ABOUT) && change->described)
+		return CLI_OK; /* complete_description() checks it */
 	return change->config_file != NULL ? read_description(change) :
 					     check_description(change);
 }
@@ -417,6 +420,29 @@ static int no_such(const struct change *change, const char *name)
 	return CLI_FAILED;
 }
 
+/* An update keeps what its options leave out. */
+static int complete_description(struct change *change,
+				const DistributedFs__MemberStatus *member)
+{
+	static const uint8_t no_key[CONFIG_KEY_BYTES];
+	struct config_node *node = &change->node;
+	struct config_node present;
+
+	if (!members_describe(member, &present))
+		return check_description(change);
+	if (node->address[0] == '\0')
+		memcpy(node->address, present.address, sizeof(node->address));
+	if (node->raft_port == 0)
+		node->raft_port = present.raft_port;
+	if (node->storage_port == 0)
+		node->storage_port = present.storage_port;
+	if (node->time_port == 0)
+		node->time_port = present.time_port;
+	if (memcmp(node->key, no_key, sizeof(no_key)) == 0)
+		memcpy(node->key, present.key, sizeof(node->key));
+	return check_description(change);
+}
+
 /* Names to ids, by the members there are. */
 static int resolve(struct change *change,
 		   const DistributedFs__MembersStatus *members)
@@ -440,7 +466,7 @@ static int resolve(struct change *change,
 	if (member == NULL)
 		return no_such(change, change->name);
 	change->id = member->node;
-	return CLI_OK;
+	return change->described ? complete_description(change, member) : CLI_OK;
 }
 
 static int request(struct change *change)

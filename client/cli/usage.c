@@ -62,7 +62,8 @@ static const struct usage_command commands[] = {
 	 "	       [--no-wait] [--timeout TIME]\n"
 	 "	       rescue [--give-up NAME,...]\n"
 	 "	       DESCRIPTION: --config FILE, or [--id N] --address A\n"
-	 "	       --raft-port P --storage-port P --time-port P --key KEY",
+	 "	       --raft-port P --storage-port P --time-port P --key KEY\n"
+	 "	       (update: only those that change)",
 	 "show the members and their progress; add, remove, replace"},
 	{"leader", command_leader, "[transfer [--force] NODE]",
 	 "show the leader, or transfer leadership"},
