@@ -32,6 +32,8 @@ enum handout_kind {
 	HANDOUT_PATHS,		/* [timesyncd, when the probes count, and each
 				 * start then] TCP's round trips, read-only:
 				 * bpf/path_rtt.h */
+	HANDOUT_WRITTEN,	/* [raftd, start] like CONFIG, but with the node
+				 * sections of raftfs.conf, not of members.conf */
 	HANDOUT_STATUS = 20,	/* [raftd, storaged; when a daemon's state changes]
 				 * the supervisor's status for other nodes:
 				 * SupervisorStatus of control.proto, read-only */

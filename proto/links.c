@@ -10,6 +10,7 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/ports.h"
 #include "proto/address.h"
 #include "proto/refusals.h"
 #include "proto/tls.h"
@@ -18,15 +19,19 @@
 #define REDIAL_MAX_SEC	1.0
 #define HELLO_BYTES_MAX 4096
 #define HELLO_SEC	3.0
+/* A fallback may be long out of date. It must not keep the link waiting. */
+#define FALLBACK_SEC 1.0
 
 struct links {
 	struct ev_loop *ev;
 	const struct links_kind *kind;
 	void *ctx;
-	uint32_t self;
+	struct config_node self;
 	struct tls *tls;
 	struct listener *listener;
-	struct link *list[LINKS_MAX]; /* each on the heap: watched */
+	struct config_members fallbacks;
+	struct listener *fallback_listener; /* NULL: none */
+	struct link *list[LINKS_MAX];	    /* each on the heap: watched */
 	uint32_t count;
 	struct inbound *inbound;
 	unsigned int inbound_count;
@@ -46,6 +51,26 @@ static uint16_t port_of(const struct links *links,
 
 	memcpy(&port, (const char *)node + links->kind->port_at, sizeof(port));
 	return port;
+}
+
+static bool same_place(const struct links *links, const struct config_node *a,
+		       const struct config_node *b)
+{
+	return strcmp(a->address, b->address) == 0 &&
+	       port_of(links, a) == port_of(links, b);
+}
+
+/* NULL: the node has no other address. */
+static const struct config_node *fallback_of(const struct links *links,
+					     const struct config_node *node)
+{
+	for (uint32_t i = 0; i < links->fallbacks.count; i++) {
+		const struct config_node *other = &links->fallbacks.nodes[i];
+
+		if (other->id == node->id && !same_place(links, other, node))
+			return other;
+	}
+	return NULL;
 }
 
 void link_note_refusal(struct link *link, const char *why)
@@ -83,6 +108,10 @@ static void dial_later(struct link *link)
 		conn_add_traffic(link->out, &link->sent_bytes,
 				 &link->received_bytes);
 	link->out = NULL;
+	if (!link->ready)
+		link->on_fallback =
+			!link->on_fallback && !link->proven &&
+			fallback_of(link->links, &link->node) != NULL;
 	set_ready(link, false);
 	redial_after(link, link->redial_sec);
 	link->redial_sec *= 2;
@@ -104,6 +133,7 @@ static void on_opened(struct conn *conn, void *ctx)
 {
 	struct link *link = ctx;
 
+	ev_timer_stop(link->links->ev, &link->redial);
 	address_notice_silence(conn_fd(conn));
 	link->links->kind->greet(link);
 }
@@ -122,6 +152,10 @@ static void on_dialled_closed(struct conn *conn, void *ctx, enum rfs_err why)
 	bool was_ready = link->ready;
 
 	(void)conn;
+	if (link->on_fallback && !was_ready) {
+		dial_later(link); /* the status tells of the first address */
+		return;
+	}
 	if (why == RFS_ERR_DENIED)
 		link_note_refusal(link,
 				  "TLS failed: the process at its address does "
@@ -144,24 +178,38 @@ static const struct conn_events dialled_events = {
 	.closed = on_dialled_closed,
 };
 
+static const struct config_node *place_of(const struct link *link)
+{
+	return link->on_fallback ? fallback_of(link->links, &link->node)
+				 : &link->node;
+}
+
 static void dial(struct link *link)
 {
 	struct links *links = link->links;
+	const struct config_node *to = place_of(link);
 
 	ev_timer_stop(links->ev, &link->redial);
 	link->out =
-		conn_dial_tls(links->ev, links->tls, link->node.address,
-			      port_of(links, &link->node), link->node.key,
+		conn_dial_tls(links->ev, links->tls, to->address,
+			      port_of(links, to), link->node.key,
 			      links->kind->queue_bytes, &dialled_events, link);
 	if (link->out == NULL)
 		dial_later(link);
+	else if (link->on_fallback)
+		redial_after(link, FALLBACK_SEC);
 }
 
 static void on_redial(struct ev_loop *ev, ev_timer *timer, int revents)
 {
+	struct link *link = timer->data;
+
 	(void)ev;
 	(void)revents;
-	dial(timer->data);
+	if (link->out != NULL)
+		close_dialled(link); /* FALLBACK_SEC has passed */
+	else
+		dial(link);
 }
 
 /* The peer is up, or may have heard of the same change as this node. */
@@ -176,6 +224,17 @@ void link_accepted(struct link *link)
 {
 	link_note_refusal(link, "");
 	log_info("%s %s: connected", link->links->kind->name, link->node.name);
+	if (link->on_fallback)
+		log_warn("%s %s: answers on %s port %u, not on %s port %u; run "
+			 "\"raftfs members update %s\": see MOVING NODES in "
+			 "raftfs(7)",
+			 link->links->kind->name, link->node.name,
+			 place_of(link)->address,
+			 port_of(link->links, place_of(link)),
+			 link->node.address, port_of(link->links, &link->node),
+			 link->node.name);
+	else
+		link->proven = true;
 	set_ready(link, true);
 	link->redial_sec = REDIAL_MIN_SEC;
 }
@@ -410,11 +469,14 @@ static void report_traffic(const struct link *link,
 
 void link_status(const struct link *link, DistributedFs__LinkStatus *status)
 {
+	const struct config_node *at =
+		link->ready ? place_of(link) : &link->node;
+
 	distributed_fs__link_status__init(status);
 	status->node = link->node.id;
 	status->name = (char *)link->node.name;
-	status->address = (char *)link->node.address;
-	status->port = port_of(link->links, &link->node);
+	status->address = (char *)at->address;
+	status->port = port_of(link->links, at);
 	status->out = link->ready;
 	status->in = link->in != NULL;
 	status->out_ns = clock_raw_ns() - link->ready_raw_ns;
@@ -465,8 +527,7 @@ static bool is_wanted(const struct links *links, const struct config_node *node)
 
 		if (wanted->id == node->id)
 			return strcmp(wanted->name, node->name) == 0 &&
-			       strcmp(wanted->address, node->address) == 0 &&
-			       port_of(links, wanted) == port_of(links, node) &&
+			       same_place(links, wanted, node) &&
 			       memcmp(wanted->key, node->key,
 				      sizeof(node->key)) == 0;
 	}
@@ -514,10 +575,45 @@ void links_set(struct links *links, const struct config_node *nodes,
 	links->wanted_count = 0;
 	for (uint32_t i = 0; i < count; i++) {
 		CHECK(links->wanted_count < LINKS_MAX);
-		if (nodes[i].id != links->self)
+		if (nodes[i].id != links->self.id)
 			links->wanted[links->wanted_count++] = nodes[i];
 	}
 	ev_prepare_start(links->ev, &links->update);
+}
+
+/* Nodes may share a host: a port that this node once had may be a peer's now.
+ */
+static bool is_of_a_peer(const struct links *links,
+			 const struct config_node *place)
+{
+	const uint16_t port = port_of(links, place);
+
+	for (uint32_t i = 0; i < links->wanted_count; i++) {
+		const struct config_node *peer = &links->wanted[i];
+
+		if (strcmp(peer->address, place->address) == 0 &&
+		    (peer->raft_port == port || peer->storage_port == port))
+			return true;
+	}
+	return false;
+}
+
+void links_set_fallbacks(struct links *links,
+			 const struct config_members *nodes)
+{
+	const struct config_node *own;
+
+	CHECK(links->fallbacks.count == 0);
+	links->fallbacks = *nodes;
+	own = fallback_of(links, &links->self);
+	if (own == NULL || !ports_address_is_local(own->address) ||
+	    is_of_a_peer(links, own) ||
+	    (strcmp(own->address, links->self.address) == 0 &&
+	     port_of(links, own) == links->self.storage_port))
+		return;
+	links->fallback_listener =
+		listener_tcp(links->ev, own->address, port_of(links, own),
+			     on_accepted, links);
 }
 
 void links_greet_again(struct links *links)
@@ -539,7 +635,7 @@ struct links *links_new(struct ev_loop *ev, const struct links_kind *kind,
 	links->ev = ev;
 	links->kind = kind;
 	links->ctx = ctx;
-	links->self = self->id;
+	links->self = *self;
 	ev_prepare_init(&links->update, on_update);
 	links->update.data = links;
 	links->tls = tls_new(key);
@@ -564,6 +660,7 @@ void links_free(struct links *links)
 	while (links->inbound != NULL)
 		close_inbound(links->inbound);
 	listener_free(links->listener);
+	listener_free(links->fallback_listener);
 	tls_free(links->tls);
 	free(links);
 }

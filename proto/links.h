@@ -46,6 +46,8 @@ struct link {
 	char refused[LINK_REFUSED_MAX]; /* why the hello failed, or "" */
 	enum rfs_err failed;		/* how the last attempt to dial ended */
 	int64_t ready_raw_ns;		/* when `ready` last changed */
+	bool on_fallback;		/* `out` goes to the fallback address */
+	bool proven;			/* it was ready at node.address once */
 	double redial_sec;
 	ev_timer redial;
 	uint64_t sent_bytes; /* on connections that have ended */
@@ -107,6 +109,14 @@ void links_free(struct links *links); /* may be NULL */
  * address, port or key, is closed. Links that wait to dial do so at once. */
 void links_set(struct links *links, const struct config_node *nodes,
 	       uint32_t count);
+
+/* Second addresses of nodes (copied), for when the ones of links_set() are out
+ * of date. A link dials both in turn, until the peer has answered at the first.
+ * This node also listens at its own second address, if it can bind it and no
+ * peer has it. Keys identify the nodes as ever. Call it once at most, while the
+ * process may still bind. */
+void links_set_fallbacks(struct links *links,
+			 const struct config_members *nodes);
 
 /* Close all connections and dial anew: the next hellos say something else. No
  * link counts as lost. */

@@ -14,11 +14,9 @@
 /* A daemon that lost its supervisor is about to stop. */
 #define LOCK_WAIT_NS (10 * NS_PER_SEC)
 
-/* The supervisor has told warnings already. */
 static enum rfs_err load(int fd, struct config *config)
 {
-	const struct config_errors errors = {.line = config_errors_log.line};
-	enum rfs_err err = config_load_fd(fd, "raftfs.conf", &errors, config);
+	enum rfs_err err = config_load_handed(fd, config);
 
 	if (err != RFS_ERR_OK)
 		return err;

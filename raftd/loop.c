@@ -54,6 +54,9 @@ static bool take_handout(void *ctx, const struct handout *handout, int fd)
 	case HANDOUT_LINK:
 		storage_link(loop->storage, fd);
 		return true;
+	case HANDOUT_WRITTEN:
+		peers_take_fallbacks(loop->peers, fd);
+		return false;
 	case HANDOUT_STATUS:
 		reports_set_supervisor(loop->reports, fd);
 		return false;

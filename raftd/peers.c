@@ -472,6 +472,18 @@ void peers_refresh(struct peers *peers, bool alone)
 		  alone ? 0 : peers->roster->count);
 }
 
+void peers_take_fallbacks(struct peers *peers, int fd)
+{
+	static struct config written;
+	struct config_members nodes;
+
+	if (config_load_handed(fd, &written) != RFS_ERR_OK)
+		return;
+	memcpy(nodes.nodes, written.nodes, sizeof(nodes.nodes));
+	nodes.count = written.node_count;
+	links_set_fallbacks(peers->links, &nodes);
+}
+
 void peers_greet_again(struct peers *peers)
 {
 	links_greet_again(peers->links);

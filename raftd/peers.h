@@ -75,6 +75,11 @@ struct peers *peers_new(struct ev_loop *ev, const struct config *config,
  * was removed and needs no links. */
 void peers_refresh(struct peers *peers, bool alone);
 
+/* The node sections of raftfs.conf are the fallbacks of the links
+ * (links_set_fallbacks()). With them nodes find each other when no majority is
+ * left at the addresses in the log. fd is a HANDOUT_WRITTEN, and borrowed. */
+void peers_take_fallbacks(struct peers *peers, int fd);
+
 /* Close all links and dial again, because the hello of this node has changed. */
 void peers_greet_again(struct peers *peers);
 

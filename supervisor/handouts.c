@@ -102,6 +102,16 @@ void handouts_paths(struct supervisor *supervisor)
 		     supervisor->paths_fd);
 }
 
+static void hand_written(struct child *child)
+{
+	int fd = handouts_make_config(&child->supervisor->written);
+
+	if (fd < 0)
+		return;
+	hand(child, HANDOUT_WRITTEN, 0, fd);
+	close(fd);
+}
+
 enum rfs_err handouts_start(struct supervisor *supervisor,
 			    enum order_child which)
 {
@@ -116,6 +126,8 @@ enum rfs_err handouts_start(struct supervisor *supervisor,
 	hand_page(child, ORDER_CONS_PAGE);
 	if (which == ORDER_TIMESYNCD)
 		handouts_paths(supervisor);
+	if (which == ORDER_RAFTD)
+		hand_written(child);
 	if (order_renews(which, ORDER_LINK))
 		hand_link(supervisor);
 	hand(child, HANDOUT_START, 0, -1);

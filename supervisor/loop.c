@@ -41,6 +41,7 @@
 #define SETTLED_NS	 (10 * NS_PER_SEC)
 #define BACKOFF_FIRST_NS (10 * NS_PER_MS)
 #define BACKOFF_MAX_NS	 (10 * NS_PER_SEC)
+#define ENDPOINT_CHECK_SEC 2.0
 /* Ports below are for the privileged. */
 #define FIRST_OPEN_PORT	 1024
 #define RAFTD_NICE	 (-10) /* heartbeats are little work, and urgent */
@@ -253,8 +254,7 @@ static void on_exited(struct ev_loop *loop, ev_io *watcher, int events)
 			 supervise_state_name(child->life.state));
 	if (child->supervisor->stopping)
 		stop_next(child->supervisor);
-	else if (order_is_optional(child->which) &&
-		 supervisor_wants(child->supervisor, child->which))
+	else if (supervisor_wants(child->supervisor, child->which))
 		step(child, SUPERVISE_EV_START); /* again, since its STOP */
 }
 
@@ -402,6 +402,13 @@ static void on_pulse(struct ev_loop *loop, ev_timer *timer, int events)
 	running_ns(timer->data);
 }
 
+static void on_endpoint_check(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	members_check_endpoint(timer->data);
+}
+
 static void on_deadline(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	struct supervisor *supervisor = timer->data;
@@ -495,9 +502,31 @@ static void on_stop(struct ev_loop *loop, ev_signal *watcher, int events)
 	stop_next(supervisor);
 }
 
+/* Daemons bind their ports at their start. One that runs is started again when
+ * it has exited. */
+static void restart_at_new_endpoint(struct supervisor *supervisor)
+{
+	char text[ENDPOINT_TEXT_BYTES];
+
+	log_notice("this node moves to %s: restarting its daemons",
+		   endpoint_text(config_self(&supervisor->config), text));
+	for (int i = ORDER_CHILDREN; i-- > 0;) {
+		struct child *child = &supervisor->children[i];
+
+		step(child, SUPERVISE_EV_STOP);
+		if (supervisor_wants(supervisor, child->which))
+			step(child, SUPERVISE_EV_START);
+	}
+}
+
 enum rfs_err supervisor_install(struct supervisor *supervisor,
 				const struct config *fresh)
 {
+	const bool moves = !config_same_endpoint(
+		config_self(fresh), config_self(&supervisor->config));
+	const bool other_nodes =
+		memcmp(fresh->nodes_digest, supervisor->config.nodes_digest,
+		       sizeof(fresh->nodes_digest)) != 0;
 	int fd = handouts_make_config(fresh);
 
 	if (fd < 0)
@@ -508,7 +537,12 @@ enum rfs_err supervisor_install(struct supervisor *supervisor,
 	supervisor->config_generation++;
 	set_policy(supervisor);
 	log_set_level(fresh->log_level);
-	handouts_config(supervisor);
+	if (moves && !supervisor->stopping)
+		restart_at_new_endpoint(supervisor);
+	else
+		handouts_config(supervisor);
+	if (other_nodes && !supervisor->stopping)
+		probes_follow_peers(supervisor);
 	return RFS_ERR_OK;
 }
 
@@ -559,7 +593,8 @@ static bool reload(struct supervisor *supervisor)
 		return refuse(supervisor, "node",
 			      "the cluster has been started; change its members "
 			      "with \"raftfs members\"");
-	members_overlay(supervisor, &fresh);
+	supervisor->written = fresh;
+	members_overlay(supervisor, &fresh, config_self(&supervisor->config));
 	if (supervisor_install(supervisor, &fresh) != RFS_ERR_OK)
 		return refuse(supervisor, "not passed to the daemons",
 			      "out of memory or descriptors");
@@ -700,6 +735,10 @@ static void watch(struct supervisor *supervisor)
 		      (double)RUNNING_PULSE_NS / 1e9);
 	supervisor->pulse.data = supervisor;
 	ev_timer_again(supervisor->loop, &supervisor->pulse);
+	ev_timer_init(&supervisor->endpoint_check, on_endpoint_check, 0.,
+		      ENDPOINT_CHECK_SEC);
+	supervisor->endpoint_check.data = supervisor;
+	ev_timer_again(supervisor->loop, &supervisor->endpoint_check);
 	start_alive(supervisor);
 }
 
@@ -786,6 +825,7 @@ static void init(struct supervisor *supervisor, const struct config *config,
 
 	memset(supervisor, 0, sizeof(*supervisor));
 	supervisor->config = *config;
+	supervisor->written = *config;
 	supervisor->key = *key;
 	supervisor->config_fd = -1;
 	supervisor->config_generation = 1;
@@ -817,7 +857,7 @@ int supervisor_run(const struct config *config, const struct node_key *key,
 	static struct supervisor supervisor;
 
 	init(&supervisor, config, key);
-	members_overlay(&supervisor, &supervisor.config);
+	members_overlay(&supervisor, &supervisor.config, NULL);
 	if (open_all(&supervisor) != RFS_ERR_OK) {
 		close_all(&supervisor);
 		return EXIT_FAILURE;

@@ -27,7 +27,7 @@
 struct options {
 	const char *config;
 	bool check_only;
-	bool grpc_optional;
+	bool for_init; /* -T */
 	bool daemon;
 	const char *prepare_for; /* a user, or NULL */
 	pid_t reload; /* the supervisor to be asked; 0: none */
@@ -39,10 +39,10 @@ static void usage(FILE *out)
 		     "       raftfs-supervisor [-c file] --prepare user\n"
 		     "       raftfs-supervisor --reload pid\n"
 		     "  -c file  configuration, " DEFAULT_CONFIG " by default\n"
-		     "  -t       check the configuration, keys, ports and "
-		     "certificates; exit\n"
-		     "  -T       the same, but faults of gRPC certificates "
-		     "only warn\n"
+		     "  -t       check the configuration, keys, address, ports "
+		     "and certificates; exit\n"
+		     "  -T       the same, but a missing address and faults of "
+		     "gRPC only warn\n"
 		     "  -d       go to the background once started\n"
 		     "  -p, --prepare user  like -T; then give the key and the directories\n"
 		     "                      to the user who will run the supervisor\n"
@@ -88,7 +88,7 @@ static bool parse_options(int argc, char **argv, struct options *options,
 			return false;
 		case 't':
 		case 'T':
-			options->grpc_optional = option == 'T';
+			options->for_init = option == 'T';
 			options->check_only = true;
 			break;
 		case 'h':
@@ -208,9 +208,9 @@ int main(int argc, char **argv)
 		return prepare_for(&config, options.prepare_for) ? EXIT_SUCCESS :
 								   EXIT_FAILURE;
 	if (options.check_only) {
-		bool grpc = precheck_grpc(&config) || options.grpc_optional;
+		bool grpc = precheck_grpc(&config) || options.for_init;
 
-		if (!precheck(&config) || !grpc)
+		if (!precheck(&config, options.for_init) || !grpc)
 			return EXIT_FAILURE;
 		printf("%s: ok\n", options.config);
 		return EXIT_SUCCESS;

@@ -21,37 +21,91 @@ static void warn_if_removed(struct supervisor *supervisor)
 	log_warn("%s", warning);
 }
 
-void members_overlay(struct supervisor *supervisor, struct config *config)
+static struct endpoint_choices choices_of(const struct supervisor *supervisor,
+					  const struct config_node *in_use)
+{
+	return (struct endpoint_choices){
+		.logged = &supervisor->logged,
+		.in_use = in_use,
+		.written = config_self(&supervisor->written),
+	};
+}
+
+static void settle_endpoint(struct supervisor *supervisor,
+			    struct config *config,
+			    const struct config_node *in_use)
+{
+	const struct endpoint_choices choices = choices_of(supervisor, in_use);
+	char advice[ENDPOINT_ADVICE_BYTES];
+
+	supervisor->logged = *config_self(config);
+	if (endpoint_apply(config, endpoint_choose(&choices),
+			   &supervisor->written))
+		endpoint_advise(&choices, config_self(config), advice);
+	else
+		snprintf(advice, sizeof(advice), ENDPOINT_CLASH, config->path);
+	if (advice[0] != '\0' &&
+	    strcmp(advice, supervisor->endpoint_advice) != 0)
+		log_warn("%s", advice);
+	strcpy(supervisor->endpoint_advice, advice);
+}
+
+void members_overlay(struct supervisor *supervisor, struct config *config,
+		     const struct config_node *in_use)
 {
 	enum config_standing standing = CONFIG_STANDING_NONE;
 
 	if (config_overlay(config, &config_errors_log, &standing) != RFS_ERR_OK)
 		log_warn("%s/" CONFIG_MEMBERS_FILE " is not used",
 			 config->data_dir);
+	settle_endpoint(supervisor, config, in_use);
 	if (standing == supervisor->standing)
 		return;
 	supervisor->standing = standing;
 	warn_if_removed(supervisor);
 }
 
-void members_changed(struct supervisor *supervisor, uint64_t index)
+/* The nodes that follow from members.conf now; NULL: those in force. */
+static const struct config *read_again(struct supervisor *supervisor)
 {
 	static struct config fresh;
 
+	fresh = supervisor->config;
+	members_overlay(supervisor, &fresh, config_self(&supervisor->config));
+	if (memcmp(fresh.nodes_digest, supervisor->config.nodes_digest,
+		   sizeof(fresh.nodes_digest)) == 0)
+		return NULL;
+	return &fresh;
+}
+
+void members_changed(struct supervisor *supervisor, uint64_t index)
+{
+	const struct config *fresh;
+
 	if (supervisor->members_index == index)
 		return;
-	fresh = supervisor->config;
-	members_overlay(supervisor, &fresh);
-	if (memcmp(fresh.nodes_digest, supervisor->config.nodes_digest,
-		   sizeof(fresh.nodes_digest)) == 0) {
-		supervisor->members_index = index;
-		return;
-	}
-	if (supervisor_install(supervisor, &fresh) != RFS_ERR_OK)
+	fresh = read_again(supervisor);
+	if (fresh != NULL &&
+	    supervisor_install(supervisor, fresh) != RFS_ERR_OK)
 		return; /* told; raftd says it again */
 	supervisor->members_index = index;
-	log_notice("members as of log entry %" PRIu64 ": %u nodes", index,
-		   fresh.node_count);
+	if (fresh != NULL)
+		log_notice("members as of log entry %" PRIu64 ": %u nodes",
+			   index, fresh->node_count);
+}
+
+void members_check_endpoint(struct supervisor *supervisor)
+{
+	const struct config_node *in_use = config_self(&supervisor->config);
+	const struct endpoint_choices choices = choices_of(supervisor, in_use);
+	const struct config *fresh;
+
+	if (config_same_endpoint(endpoint_choose(&choices), in_use))
+		return;
+	fresh = read_again(supervisor);
+	if (fresh != NULL &&
+	    supervisor_install(supervisor, fresh) != RFS_ERR_OK)
+		log_warn("this node stays at its address for now");
 }
 
 bool members_may_reload(const struct supervisor *supervisor,

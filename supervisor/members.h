@@ -9,8 +9,13 @@
 
 /* Lay members.conf over config and note what it says of this node. A file that
  * cannot be used is told and left alone: raftd goes by its log, and writes a
- * new one. */
-void members_overlay(struct supervisor *supervisor, struct config *config);
+ * new one. This node gets the endpoint that endpoint_choose() finds; in_use is
+ * the present one, NULL before the daemons start. */
+void members_overlay(struct supervisor *supervisor, struct config *config,
+		     const struct config_node *in_use);
+
+/* Call it regularly: the host may have got or lost an address. */
+void members_check_endpoint(struct supervisor *supervisor);
 
 /* raftd wrote members.conf as of this log entry. Children are handed what
  * follows from it, unless it is no news. */

@@ -5,6 +5,7 @@
 #include <libgen.h>
 #include <pwd.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -12,13 +13,10 @@
 #include "common/os/clock.h"
 #include "common/os/keys.h"
 #include "common/os/ports.h"
-#include "common/units.h"
 #include "proto/sockets.h"
+#include "supervisor/endpoint.h"
 #include "supervisor/pidfile.h"
 #include "supervisor/spawn.h"
-
-/* Daemons that were just stopped give their ports back a moment later. */
-#define PORTS_WAIT_NS (2 * NS_PER_SEC)
 
 /* Those of contrib/raftfs.conf are numbers below 256. */
 static bool is_sample(const uint8_t key[CONFIG_KEY_BYTES])
@@ -73,15 +71,81 @@ static void print_port(const char *text)
 	fprintf(stderr, "%s\n", text);
 }
 
-static bool has_ports(const struct config *config)
+static bool is_running(const struct config *config)
 {
 	char path[CONFIG_PATH_MAX + 32];
 
 	snprintf(path, sizeof(path), "%s/%s", config->run_dir,
 		 SOCKETS_PID_FILE);
-	return pidfile_is_held(path) ||
-	       ports_are_free(config, clock_raw_ns() + PORTS_WAIT_NS,
-			      print_port);
+	return pidfile_is_held(path);
+}
+
+static bool has_address(const struct config *config, const char *option,
+			const char *address)
+{
+	if (ports_address_is_local(address))
+		return true;
+	fprintf(stderr,
+		"%s: %s: this host does not have the address %s; add it, or "
+		"see MOVING NODES in raftfs(7)\n",
+		config->path, option, address);
+	return false;
+}
+
+/* Turn config into what a start would give the daemons. */
+static bool overlay(struct config *config, const struct config *written)
+{
+	struct config_node logged;
+	struct endpoint_choices choices = {.logged = &logged,
+					   .written = config_self(written)};
+	const struct config_node *chosen;
+	enum config_standing standing;
+	char advice[ENDPOINT_ADVICE_BYTES];
+
+	if (config_overlay(config, &config_errors_print, &standing) !=
+	    RFS_ERR_OK)
+		fprintf(stderr, "%s/" CONFIG_MEMBERS_FILE " is not used\n",
+			config->data_dir);
+	logged = *config_self(config);
+	if (is_running(config))
+		choices.in_use =
+			&logged; /* the node holds these ports itself */
+	chosen = endpoint_choose(&choices);
+	if (!endpoint_apply(config, chosen, written)) {
+		fprintf(stderr, ENDPOINT_CLASH "\n", config->path);
+		return false;
+	}
+	endpoint_advise(&choices, chosen, advice);
+	if (advice[0] != '\0')
+		fprintf(stderr, "%s: %s\n", config->path, advice);
+	return true;
+}
+
+static bool can_listen(const struct config *written, bool address_may_come)
+{
+	static struct config config;
+	const struct config_node *own = config_self(written);
+	const struct config_node *self;
+	char option[CONFIG_NAME_MAX + 48];
+
+	config = *written;
+	if (!overlay(&config, written))
+		return false;
+	self = config_self(&config);
+	if (!ports_address_is_local(self->address)) {
+		/* Then neither endpoint can be bound; say why of both. */
+		if (strcmp(self->address, own->address) != 0)
+			has_address(&config, CONFIG_MEMBERS_FILE,
+				    self->address);
+		snprintf(option, sizeof(option), "node \"%s\".address",
+			 own->name);
+		if (!has_address(&config, option, own->address))
+			return address_may_come;
+		self = own;
+	}
+	return is_running(&config) ||
+	       ports_of_node_are_free(self, clock_raw_ns() + PORTS_WAIT_NS,
+				      print_port);
 }
 
 /* Of a directory that does not exist yet, its nearest parent counts. NULL: no
@@ -140,6 +204,8 @@ bool precheck_grpc(const struct config *config)
 
 	if (config->grpc.port == 0)
 		return true;
+	if (!has_address(config, "grpc.address", config->grpc.address))
+		return false;
 	if (spawn_find(argv[0], path, sizeof(path)) != RFS_ERR_OK) {
 		fprintf(stderr, "%s: grpc.port: %s is not installed\n",
 			config->path, path);
@@ -151,7 +217,7 @@ bool precheck_grpc(const struct config *config)
 	return waitpid(pid, &status, 0) == pid && status == 0;
 }
 
-bool precheck(const struct config *config)
+bool precheck(const struct config *config, bool address_may_come)
 {
 	bool real = has_real_keys(config);
 	/* Next to a sample key the key file cannot fit. */
@@ -159,5 +225,6 @@ bool precheck(const struct config *config)
 	bool user = has_user(config);
 	bool dirs = precheck_dirs(config);
 
-	return has_ports(config) && real && own && user && dirs;
+	return can_listen(config, address_may_come) && real && own && user &&
+	       dirs;
 }

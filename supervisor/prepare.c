@@ -109,7 +109,7 @@ bool prepare_for(struct config *config, const char *user)
 		return false;
 	}
 	snprintf(configured, sizeof(config->supervisor.user), "%s", user);
-	if (!precheck(config) || !owns_data(config, user, uid) ||
+	if (!precheck(config, true) || !owns_data(config, user, uid) ||
 	    !prepare_files(config))
 		return false;
 	(void)precheck_grpc(config); /* for its warnings */

@@ -37,6 +37,8 @@ static void forget(struct supervisor *supervisor)
  * does without: the loader's own line says why. */
 static void take_paths(struct supervisor *supervisor, const struct pins *pins)
 {
+	if (supervisor->paths_fd >= 0)
+		close(supervisor->paths_fd);
 	supervisor->paths_fd = pins_get(pins, PATH_RTT_MAP);
 	handouts_paths(supervisor);
 }
@@ -70,6 +72,10 @@ static void on_exit_of_loader(struct ev_loop *loop, ev_io *watcher, int events)
 	    info.si_pid == 0)
 		return;
 	forget(supervisor);
+	if (supervisor->probes_stale) {
+		probes_start(supervisor);
+		return;
+	}
 	if (pins_find(supervisor->cgroups.path, &pins)) {
 		take_paths(supervisor, &pins);
 		set_link(supervisor, &pins);
@@ -114,6 +120,8 @@ void probes_start(struct supervisor *supervisor)
 				     supervisor->cgroups.path,
 				     NULL };
 
+	supervisor->probes_stale = false;
+	supervisor->probes_warning[0] = '\0';
 	set_link(supervisor, NULL);
 	if (!supervisor->config.supervisor.bpf)
 		return;
@@ -128,6 +136,14 @@ void probes_start(struct supervisor *supervisor)
 		   supervisor->probes_pidfd, EV_READ);
 	supervisor->probes_exited.data = supervisor;
 	ev_io_start(supervisor->loop, &supervisor->probes_exited);
+}
+
+void probes_follow_peers(struct supervisor *supervisor)
+{
+	if (supervisor->probes_pid != 0)
+		supervisor->probes_stale = true;
+	else if (supervisor->paths_fd >= 0) /* else they do not work here */
+		probes_start(supervisor);
 }
 
 /* Wait for the loader; kill it when it takes too long. */

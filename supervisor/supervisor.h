@@ -15,6 +15,7 @@
 #include "supervisor/core/order.h"
 #include "supervisor/core/running.h"
 #include "supervisor/core/supervise.h"
+#include "supervisor/endpoint.h"
 #include "supervisor/notify.h"
 #include "supervisor/pages.h"
 
@@ -34,13 +35,17 @@ struct child {
 
 struct supervisor {
 	struct ev_loop *loop;
-	struct config config;
+	struct config config;  /* in force */
+	struct config written; /* raftfs.conf alone, without members.conf */
 	struct node_key key; /* signs death notices */
 	int config_fd;	     /* sealed memfd of the effective configuration */
 	uint64_t config_generation;
 	enum config_standing standing; /* what members.conf says of us */
 	uint64_t members_index;	       /* of the one in force; 0: not known */
 	char members_warning[160];
+	struct config_node logged; /* this node as members.conf has it */
+	char endpoint_advice[ENDPOINT_ADVICE_BYTES]; /* as last logged */
+	ev_timer endpoint_check;
 	char reload_warning[512]; /* why the last reload was refused; "" */
 	struct supervise_policy policy;
 	struct child children[ORDER_CHILDREN];
@@ -70,6 +75,7 @@ struct supervisor {
 	/* The short-lived probe loader. */
 	ev_io probes_exited;
 	bool probes_asked; /* it was started: there may be pins */
+	bool probes_stale; /* the peers changed while it ran */
 	pid_t probes_pid;  /* 0: not running */
 	int probes_pidfd;
 	char probes_warning[160];
@@ -88,8 +94,8 @@ extern const char *const supervisor_names[ORDER_CHILDREN]; /* "raftd" */
 int supervisor_run(const struct config *config, const struct node_key *key,
 		   void (*started)(void *ctx), void *ctx);
 
-/* Make this the configuration in force and hand it to the children. IO: told,
- * nothing changed. */
+/* Make this the configuration in force and hand it to the children. If it moves
+ * this node, they are restarted instead. IO: told, nothing changed. */
 RFS_MUST_USE enum rfs_err supervisor_install(struct supervisor *supervisor,
 					     const struct config *fresh);
 

@@ -6,7 +6,8 @@
  *
  * Its node sections are the members a cluster starts with, and whom a node that
  * joins one may ask. Once the members were changed, members.conf in data_dir,
- * which raftd writes, stands for them: config_overlay().
+ * which raftd writes, stands for them: config_overlay(). Their addresses remain
+ * the second choice: supervisor/endpoint.h, links_set_fallbacks().
  */
 #ifndef RAFTFS_COMMON_OS_CONFIG_H
 #define RAFTFS_COMMON_OS_CONFIG_H
@@ -217,6 +218,11 @@ RFS_MUST_USE enum rfs_err config_load_fd(int fd, const char *path,
 					 const struct config_errors *errors,
 					 struct config *config);
 
+/* Like config_load_fd(), for what the supervisor hands to a daemon. Its nodes
+ * may be those of members.conf, so `join` and raft.readers may refer to nodes
+ * that have left. Errors are logged; the supervisor has told the warnings. */
+RFS_MUST_USE enum rfs_err config_load_handed(int fd, struct config *config);
+
 /* Like config_load(), but `self` may also name a client section. */
 RFS_MUST_USE enum rfs_err config_load_any(const char *path,
 					  const struct config_errors *errors,
@@ -312,6 +318,12 @@ void config_print_members(const struct config_node *nodes, uint32_t count,
 /* The fault in one node's description: "address: must be ...";
  * NULL: nothing. Static storage. */
 const char *config_node_fault(const struct config_node *node);
+
+/* A node's endpoint is its address and its three ports. */
+bool config_same_endpoint(const struct config_node *a,
+			  const struct config_node *b);
+void config_copy_endpoint(struct config_node *to,
+			  const struct config_node *from);
 
 /* The reason why two nodes cannot be in one cluster: "id", "name", "key" or the
  * port of b that a has already; NULL: nothing. Static. */

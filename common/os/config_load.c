@@ -59,7 +59,8 @@ struct load {
 	char *texts[CONFIG_FILES_MAX];
 	bool unreadable;
 	bool may_be_client;
-	int file; /* the one that libconfuse reads */
+	bool handed; /* its nodes may be those of members.conf */
+	int file;    /* the one that libconfuse reads */
 	struct config config;
 };
 
@@ -328,15 +329,23 @@ static void check_limits(struct config_source *source,
 	       "must be 0, or at least 16 MiB: a user has half of it");
 }
 
-/* Options that limit one another. */
-static void check_together(struct config_source *source,
-			   const struct config *config)
+/* Options that refer to other nodes. Those may leave the cluster later. */
+static void check_references(struct config_source *source,
+			     const struct config *config)
 {
 	struct config_readers readers;
 
 	demand(source, config_readers(config, &readers), "raft", "readers",
 	       "must be all, none, or nodes by their names in this file or "
 	       "by id");
+	demand(source, !config->join || config->node_count > 1, "", "join",
+	       "needs the node section of an existing member as well");
+}
+
+/* Options that limit one another. */
+static void check_together(struct config_source *source,
+			   const struct config *config)
+{
 	demand(source,
 	       config->time_sync.min_peers <= config->time_sync.max_peers,
 	       "time_sync", "min_peers", "must not exceed time_sync.max_peers");
@@ -387,8 +396,6 @@ static void check_together(struct config_source *source,
 		       (config->grpc.key[0] == '\0'),
 	       "grpc", config->grpc.key[0] == '\0' ? "certificate" : "key",
 	       "grpc.certificate and grpc.key go together");
-	demand(source, !config->join || config->node_count > 1, "", "join",
-	       "needs the node section of an existing member as well");
 	check_limits(source, config);
 	for (int i = 0; i < source->clients.count; i++)
 		check_client(source, config, i);
@@ -586,6 +593,8 @@ static bool evaluate(struct load *load, bool nodes_only)
 	check_presence(source, nodes_only);
 	if (source->bad)
 		return false;
+	if (!nodes_only && !load->handed)
+		check_references(source, config);
 	if (!nodes_only)
 		check_together(source, config);
 	check_nodes(source, config->nodes);
@@ -663,16 +672,31 @@ enum rfs_err config_load_any(const char *path,
 	return load_files(path, true, errors, config);
 }
 
-enum rfs_err config_load_fd(int fd, const char *path,
-			    const struct config_errors *errors,
-			    struct config *config)
+static enum rfs_err load_open(int fd, const char *path, bool handed,
+			      const struct config_errors *errors,
+			      struct config *config)
 {
 	struct load *load = load_new(errors);
 
 	if (load == NULL)
 		return RFS_ERR_NOMEM;
+	load->handed = handed;
 	load_fd(load, fd, path);
 	return complete(load, false, path, config);
+}
+
+enum rfs_err config_load_fd(int fd, const char *path,
+			    const struct config_errors *errors,
+			    struct config *config)
+{
+	return load_open(fd, path, false, errors, config);
+}
+
+enum rfs_err config_load_handed(int fd, struct config *config)
+{
+	const struct config_errors errors = {.line = config_errors_log.line};
+
+	return load_open(fd, "raftfs.conf", true, &errors, config);
 }
 
 enum rfs_err config_load_members(const char *path,

@@ -95,3 +95,21 @@ const char *config_node_fault(const struct config_node *node)
 		return "raft_port: this port is also set for another service";
 	return NULL;
 }
+
+bool config_same_endpoint(const struct config_node *a,
+			  const struct config_node *b)
+{
+	return strcmp(a->address, b->address) == 0 &&
+	       a->raft_port == b->raft_port &&
+	       a->storage_port == b->storage_port &&
+	       a->time_port == b->time_port;
+}
+
+void config_copy_endpoint(struct config_node *to,
+			  const struct config_node *from)
+{
+	memmove(to->address, from->address, sizeof(to->address));
+	to->raft_port = from->raft_port;
+	to->storage_port = from->storage_port;
+	to->time_port = from->time_port;
+}

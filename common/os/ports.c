@@ -19,9 +19,8 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 
-/* False: bind(2) says that it is taken. Other faults are the daemon's to tell,
- * which knows more about them. */
-static bool is_free(const char *address, uint16_t port, int type)
+/* The errno of socket(2) or bind(2); 0: it can be bound. */
+static int try_bind(const char *address, uint16_t port, int type)
 {
 	const struct addrinfo hints = {.ai_flags =
 					       AI_NUMERICHOST | AI_NUMERICSERV,
@@ -29,22 +28,29 @@ static bool is_free(const char *address, uint16_t port, int type)
 	const int on = 1;
 	struct addrinfo *to;
 	char service[8];
-	bool taken;
+	int error = 0;
 
 	snprintf(service, sizeof(service), "%u", port);
 	if (getaddrinfo(address, service, &hints, &to) != 0)
-		return true;
+		return 0;
 	int fd = socket(to->ai_family, type | SOCK_CLOEXEC, 0);
 
 	/* Of TCP only a listener counts, no connection that has ended. */
 	if (fd >= 0 && type == SOCK_STREAM)
 		(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-	taken = fd >= 0 && bind(fd, to->ai_addr, to->ai_addrlen) != 0 &&
-		errno == EADDRINUSE;
+	if (fd < 0 || bind(fd, to->ai_addr, to->ai_addrlen) != 0)
+		error = errno;
 	freeaddrinfo(to);
 	if (fd >= 0)
 		close(fd);
-	return !taken;
+	return error;
+}
+
+bool ports_address_is_local(const char *address)
+{
+	int error = try_bind(address, 0, SOCK_DGRAM);
+
+	return error != EADDRNOTAVAIL && error != EAFNOSUPPORT;
 }
 
 /* The daemons of a supervisor that was killed let go of their ports a moment
@@ -54,7 +60,9 @@ static bool becomes_free(const char *address, uint16_t port, int type,
 {
 	const struct timespec nap = {.tv_nsec = 50 * NS_PER_MS};
 
-	while (!is_free(address, port, type)) {
+	/* Other faults are the daemon's to tell, which knows more about them.
+	 */
+	while (try_bind(address, port, type) == EADDRINUSE) {
 		if (clock_raw_ns() >= until_ns)
 			return false;
 		nanosleep(&nap, NULL);
@@ -150,10 +158,9 @@ static void find_holder(uint16_t port, int type, char *text, size_t bytes)
 		closedir(proc);
 }
 
-bool ports_are_free(const struct config *config, int64_t until_ns,
-		    void (*tell)(const char *text))
+bool ports_of_node_are_free(const struct config_node *self, int64_t until_ns,
+			    void (*tell)(const char *text))
 {
-	const struct config_node *self = config_self(config);
 	const struct {
 		const char *option;
 		uint16_t port;
@@ -171,6 +178,8 @@ bool ports_are_free(const struct config *config, int64_t until_ns,
 		if (becomes_free(self->address, ports[i].port, ports[i].type,
 				 until_ns))
 			continue;
+		if (tell == NULL)
+			return false;
 		find_holder(ports[i].port, ports[i].type, holder,
 			    sizeof(holder));
 		snprintf(text, sizeof(text),
@@ -182,4 +191,10 @@ bool ports_are_free(const struct config *config, int64_t until_ns,
 		all_free = false;
 	}
 	return all_free;
+}
+
+bool ports_are_free(const struct config *config, int64_t until_ns,
+		    void (*tell)(const char *text))
+{
+	return ports_of_node_are_free(config_self(config), until_ns, tell);
 }

@@ -6,11 +6,22 @@
 #include <stdint.h>
 
 #include "common/os/config.h"
+#include "common/units.h"
+
+/* Daemons that were just stopped give their ports back a moment later. */
+#define PORTS_WAIT_NS (2 * NS_PER_SEC)
 
 /* Look at the ports that a node which does not run will bind; wait for them
  * until until_ns of the raw clock. False: some are taken, and tell() got a line
  * for each: node, option, port and, when this user may see it, the process. */
 bool ports_are_free(const struct config *config, int64_t until_ns,
 		    void (*tell)(const char *text));
+
+/* The same for any description of this node. tell may be NULL. */
+bool ports_of_node_are_free(const struct config_node *self, int64_t until_ns,
+			    void (*tell)(const char *text));
+
+/* False: this host does not have that numeric address at present. */
+bool ports_address_is_local(const char *address);
 
 #endif

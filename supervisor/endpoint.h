@@ -1,0 +1,53 @@
+/* The endpoint (address and ports) at which the daemons of this node listen.
+ *
+ * The first of these that this host can bind is used:
+ *
+ *	1. the one in members.conf, because the peers dial it
+ *	2. the one in use, if the node runs
+ *	3. the one in raftfs.conf: the host has moved, and the log is behind
+ *
+ * No choice is unsafe: peers know a node by its id and key.
+ */
+#ifndef RAFTFS_SUPERVISOR_ENDPOINT_H
+#define RAFTFS_SUPERVISOR_ENDPOINT_H
+
+#include <stdbool.h>
+
+#include "common/os/config.h"
+
+struct endpoint_choices {
+	const struct config_node *logged;
+	const struct config_node *in_use; /* NULL: the daemons do not run */
+	const struct config_node *written;
+};
+
+/* One of the choices. If none can be bound: in_use, or else logged. Without
+ * in_use it may block for 2 s, until killed daemons have closed their ports. */
+const struct config_node *
+endpoint_choose(const struct endpoint_choices *choices);
+
+/* Give this node that endpoint in config. If a peer has it there, the peers
+ * have moved too, and get their endpoints from `written`, which is raftfs.conf.
+ * False: two nodes would still share a port; config is unchanged. */
+bool endpoint_apply(struct config *config, const struct config_node *endpoint,
+		    const struct config *written);
+
+/* What to say then; %s is the path of raftfs.conf. */
+#define ENDPOINT_CLASH                                                         \
+	"%s: " CONFIG_MEMBERS_FILE " has another node at the new address of "  \
+	"this one; add that node's section with its present address"
+
+#define ENDPOINT_TEXT_BYTES 96
+
+/* "10.0.0.1 ports 7101, 7102, 7103". Returns text. */
+const char *endpoint_text(const struct config_node *node,
+			  char text[ENDPOINT_TEXT_BYTES]);
+
+#define ENDPOINT_ADVICE_BYTES 512
+
+/* Tell the operator how the choices differ and what to do; "" if they agree. */
+void endpoint_advise(const struct endpoint_choices *choices,
+		     const struct config_node *chosen,
+		     char text[ENDPOINT_ADVICE_BYTES]);
+
+#endif
