@@ -46,8 +46,10 @@ install-bin: $(PROGRAMS) $(DAEMON_BINS) $(SHARED) $$(if $$(HAVE_BPF),$B/raftfs-b
 	$(INSTALL) -m 755 $(DAEMON_BINS) $(filter %/raftfs-bpf,$^) \
 		$(DESTDIR)$(PREFIX)/sbin
 	$(INSTALL) -d $(D_HELPERS)
-	$(in_place) contrib/mount.raftfs >$(D_HELPERS)/mount.raftfs
-	chmod 755 $(D_HELPERS)/mount.raftfs
+	for helper in mount.raftfs umount.fuse.raftfs; do \
+		$(in_place) contrib/$$helper >$(D_HELPERS)/$$helper && \
+		chmod 755 $(D_HELPERS)/$$helper || exit 1; \
+	done
 	for lib in $(notdir $(SHARED)); do \
 		$(INSTALL) -m 644 $B/$$lib \
 			$(DESTDIR)$(LIBDIR)/$$lib.$(VERSION) && \
@@ -72,6 +74,7 @@ install-man:
 			$(D_MAN)/man$${page##*.}/$${page#man/} || exit 1; \
 	done
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.raftfs.8
+	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuse.raftfs.8
 
 # The unit goes where systemd looks; those of other inits are for copying.
 install-doc:

@@ -110,14 +110,12 @@ void asker_name(DistributedFs__FileRequest *request)
 	groups->len = writer_bytes(&w);
 }
 
-bool asker_is_unmounting(const DistributedFs__FileRequest *request)
+bool asker_is_umount(void)
 {
 	char path[32];
 	char name[16] = "";
 
-	if (request->ino != RAFTFS_ROOT_INO || !other.is_set ||
-	    (request->op != DISTRIBUTED_FS__FILE_OP__OP_GETATTR &&
-	     request->op != DISTRIBUTED_FS__FILE_OP__OP_STATFS))
+	if (!other.is_set)
 		return false;
 	snprintf(path, sizeof(path), "/proc/%d/comm", (int)other.pid);
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -127,4 +125,11 @@ bool asker_is_unmounting(const DistributedFs__FileRequest *request)
 	(void)!read(fd, name, sizeof(name) - 1);
 	close(fd);
 	return strcmp(name, "umount\n") == 0;
+}
+
+bool asker_is_unmounting(const DistributedFs__FileRequest *request)
+{
+	return request->ino == RAFTFS_ROOT_INO &&
+	       request->op == DISTRIBUTED_FS__FILE_OP__OP_GETATTR &&
+	       asker_is_umount();
 }

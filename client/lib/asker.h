@@ -15,6 +15,9 @@ void asker_set(uid_t uid, gid_t gid, pid_t pid);
 /* Fill in the caller. Its groups are allocated; call_fini() frees them. */
 void asker_name(DistributedFs__FileRequest *request);
 
+/* Is the program for which this thread asks named umount? */
+bool asker_is_umount(void);
+
 /* Is this the look that umount(8) takes at the mount point? It unmounts also
  * when that fails, so the request need not wait long for a node. */
 bool asker_is_unmounting(const DistributedFs__FileRequest *request);

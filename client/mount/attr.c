@@ -243,10 +243,17 @@ void attr_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 
 void attr_statfs(fuse_req_t req, fuse_ino_t ino)
 {
+	struct mount *mount = mount_of(req);
 	struct raftfs_space space;
 	uint64_t free_files;
-	enum rfs_err err =
-		raftfs_statfs_at(mount_of(req)->fs, ino, &space, &free_files);
+
+	/* From statfs(2), umount(8) would learn only the type "fuse" and miss
+	 * our helper. If the call fails, it reads the type from mountinfo. */
+	if (asker_is_umount()) {
+		fuse_reply_err(req, EOPNOTSUPP);
+		return;
+	}
+	enum rfs_err err = raftfs_statfs_at(mount->fs, ino, &space, &free_files);
 
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "statfs", ino, err);

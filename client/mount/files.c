@@ -1,6 +1,7 @@
 /* The table of open inodes. */
 #include "client/mount/files.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "common/check.h"
@@ -57,6 +58,7 @@ static void take_over_untold(struct files *files, struct file *file)
 			continue;
 		failures_add(&file->behind.failures, files->untold[i].err);
 		file->forgotten = file->behind.failures.count;
+		file->reported = file->behind.failures.count;
 		files->untold[i] = (struct files_untold){.ino = 0};
 	}
 }
@@ -122,6 +124,14 @@ static void leave_waiting(struct file *file)
 	file->waits = false;
 }
 
+/* True: the file had a failure that is reported only now. */
+static bool take_unreported(struct file *file)
+{
+	const uint64_t failures = behind_failures(&file->behind);
+
+	return atomic_exchange(&file->reported, failures) != failures;
+}
+
 /* Under files->lock: out of the table when nobody has it any more. */
 static bool take_out_if_unused(struct files *files, struct file *file)
 {
@@ -134,6 +144,7 @@ static bool take_out_if_unused(struct files *files, struct file *file)
 	files->count--;
 	leave_waiting(file);
 	keep_untold(files, file);
+	files->unreported += take_unreported(file);
 	return true;
 }
 
@@ -319,6 +330,8 @@ enum rfs_err files_report(struct files *files, struct handle *handle, bool take)
 	struct file *file = handle->file;
 	enum rfs_err err = behind_report(&file->behind, &handle->told, take);
 
+	if (err != RFS_ERR_OK)
+		(void)take_unreported(file);
 	forget_unwritten(files, file);
 	return err;
 }
@@ -403,18 +416,46 @@ static bool is_no_answer(enum rfs_err err)
 	       err == RFS_ERR_CLOSED || err == RFS_ERR_NO_QUORUM;
 }
 
+/* ending: try every file, also after one had no answer. */
+static bool drain_each(struct files *files, bool ending, unsigned int *lost)
+{
+	uint64_t *inos;
+	const size_t count = files_list(files, &inos);
+	bool answered = inos != NULL;
+
+	*lost = 0;
+	for (size_t i = 0; i < count && (answered || ending); i++) {
+		struct file *file = use(files, inos[i]);
+
+		if (file == NULL)
+			continue;
+		if (is_no_answer(behind_drain(&file->behind)))
+			answered = false;
+		if (!answered && ending)
+			raftfs_set_timeout(file->behind.fs, LAST_TRY_NS);
+		if (take_unreported(file)) {
+			++*lost;
+			call_writer(files, file, true);
+		}
+		unuse(files, file);
+	}
+	free(inos);
+	*lost += atomic_exchange(&files->unreported, 0);
+	return answered;
+}
+
+bool files_commit(struct files *files, unsigned int *lost)
+{
+	return drain_each(files, false, lost);
+}
+
 unsigned int files_drain_all(struct files *files, struct raftfs *fs)
 {
-	unsigned int lost = 0;
+	unsigned int lost;
 
+	(void)fs;
 	writeback_stop(&files->writeback);
-	for (size_t b = 0; b < FILES_BUCKETS; b++) {
-		for (struct file *f = files->bucket[b]; f; f = f->next) {
-			if (is_no_answer(behind_drain(&f->behind)))
-				raftfs_set_timeout(fs, LAST_TRY_NS);
-			lost += has_untold(f);
-		}
-	}
+	(void)drain_each(files, true, &lost);
 	if (lost > 0)
 		log_warn("the mount ends; in %u open files the latest writes "
 			 "may be lost, and no program was told",

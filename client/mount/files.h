@@ -29,6 +29,7 @@ struct file {
 	struct file *due_next; /* the write-back thread's */
 	struct behind behind;
 	_Atomic uint64_t forgotten; /* failures whose pages are dropped */
+	_Atomic uint64_t reported;  /* those that a program or unmount heard */
 	pthread_mutex_t lock;	    /* the rest */
 	bool pinned;		    /* it has no name any more */
 };
@@ -60,6 +61,8 @@ struct files {
 	_Atomic bool writer_sleeps; /* until it is woken */
 	struct files_untold untold[FILES_UNTOLD_MAX]; /* a ring */
 	size_t untold_next;
+	/* Closed files with a failure after their last flush, as of a mapping. */
+	_Atomic unsigned int unreported;
 	struct writeback writeback;
 
 	/* Make the kernel drop the pages it holds of an inode: they show data
@@ -145,6 +148,11 @@ size_t files_seen(struct files *files, struct files_seen **seen);
 /* The latest change of an open inode is at this index. True: the kernel has not
  * seen it; from here on it counts as seen. */
 bool files_saw(struct files *files, uint64_t ino, uint64_t index);
+
+/* Write everything that waits anywhere; the mount continues. *lost: in how many
+ * files data is lost that neither a program nor this call has reported. False:
+ * the cluster does not answer, and data may still wait. */
+bool files_commit(struct files *files, unsigned int *lost);
 
 /* The mount ends: write everything that waits anywhere. When the cluster does
  * not answer, only the first file waits for the whole time limit. Returns in

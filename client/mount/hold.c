@@ -122,10 +122,12 @@ void hold_lose(struct hold *hold, enum rfs_err err)
 		return;
 	if (!outbox_is_empty(&hold->outbox)) {
 		failures_add(&hold->failures, RFS_ERR_HOLD_LOST);
+		hold->lost_changes += outbox_count(&hold->outbox);
 		log_error("the cluster does not take changes that programs "
 			  "made here within the last seconds: they are lost: "
-			  "%s",
-			  rfs_err_text(err));
+			  "%s (%llu changes)",
+			  rfs_err_text(err),
+			  (unsigned long long)outbox_count(&hold->outbox));
 	}
 	hold_begin_end(hold);
 	hold_end(hold);

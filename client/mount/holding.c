@@ -36,6 +36,21 @@ void holding_init(struct hold *hold, struct cache *cache, struct files *files,
 	hold->fs->before_change = before_change;
 }
 
+bool holding_finish(struct hold *hold)
+{
+	pthread_mutex_lock(&hold->lock);
+	const uint64_t failures = hold->failures.count;
+
+	hold->stopping = true;
+	pthread_cond_broadcast(&hold->changed);
+	while (!outbox_is_empty(&hold->outbox))
+		pthread_cond_wait(&hold->changed, &hold->lock);
+	const bool sent = hold->failures.count == failures;
+
+	pthread_mutex_unlock(&hold->lock);
+	return sent;
+}
+
 void holding_stop(struct hold *hold)
 {
 	if (hold->commit_ns != 0)
@@ -486,6 +501,18 @@ enum rfs_err holding_report(struct hold *hold, uint64_t *told, bool take)
 	enum rfs_err err = take ? failures_take(&hold->failures, told)
 				: failures_look(&hold->failures, *told);
 
+	if (take && err != RFS_ERR_OK)
+		hold->lost_changes = 0;
 	pthread_mutex_unlock(&hold->lock);
 	return err;
+}
+
+uint64_t holding_take_lost(struct hold *hold)
+{
+	pthread_mutex_lock(&hold->lock);
+	const uint64_t lost = hold->lost_changes;
+
+	hold->lost_changes = 0;
+	pthread_mutex_unlock(&hold->lock);
+	return lost;
 }

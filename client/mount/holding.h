@@ -23,6 +23,9 @@
 void holding_init(struct hold *hold, struct cache *cache, struct files *files,
 		  int64_t commit_ns);
 
+/* No more changes come: wait until all are sent. False: they were lost now. */
+bool holding_finish(struct hold *hold);
+
 /* Send everything, and end the hold. */
 void holding_stop(struct hold *hold);
 
@@ -85,5 +88,7 @@ RFS_MUST_USE enum rfs_err holding_sync(struct hold *hold);
 uint64_t holding_tell_from_now(struct hold *hold);
 RFS_MUST_USE enum rfs_err holding_report(struct hold *hold, uint64_t *told,
 					 bool take);
+/* How many changes were lost that neither fsync nor this call has reported. */
+uint64_t holding_take_lost(struct hold *hold);
 
 #endif

@@ -8,10 +8,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/lib/session.h"
+#include "client/mount/commit.h"
 #include "client/mount/mount.h"
+#include "client/mount/mountctl.h"
 #include "client/mount/notify.h"
 #include "client/mount/remotemount.h"
 #include "client/mount/requests.h"
+#include "client/mount/unmount.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
@@ -22,6 +26,7 @@
 #define THREADS_MAX	 32u
 #define COMMIT_SECONDS_MAX 300
 #define WAIT_STEP_US	 100000
+#define CLEAN_UP_SEC	 5u
 
 struct options {
 	char *where;
@@ -114,6 +119,9 @@ static void usage(FILE *out)
 	fprintf(out,
 		"usage: raftfs-mount [-dfhV] [-o option[,option]] "
 		"SOCKET|CLUSTERDIR|CONF MOUNTPOINT\n"
+		"       raftfs-mount -u [-flnrv] MOUNTPOINT\n"
+		"  -u                  unmount, and wait until everything is "
+		"committed\n"
 		"  -f                  stay in the foreground\n"
 		"  -d                  foreground, and show every request\n"
 		"  -o attr_timeout=S   let the kernel keep attributes and "
@@ -255,23 +263,103 @@ static int open_notify(const struct options *options, struct notify *notify)
 	return EXIT_FAILURE;
 }
 
+static void answer_caller(void *ctx, const char *request,
+			  char reply[MOUNTCTL_TEXT_BYTES])
+{
+	struct mount *mount = ctx;
+
+	if (strcmp(request, MOUNTCTL_COMMIT) == 0)
+		commit_now(mount, reply);
+	else
+		snprintf(reply, MOUNTCTL_TEXT_BYTES,
+			 MOUNTCTL_FAILED "the mount's process is too old for "
+					 "this; unmount and mount again");
+}
+
+/* libfuse's priorities are those of syslog. */
+__attribute__((format(printf, 2, 0))) static void
+log_for_libfuse(enum fuse_log_level priority, const char *format, va_list args)
+{
+	const int level = (int)priority - FUSE_LOG_ERR;
+	char text[512];
+
+	vsnprintf(text, sizeof(text), format, args);
+	text[strcspn(text, "\n")] = '\0';
+	log_line(level < 0 ? LOG_LEVEL_ERROR : (enum log_level)level, "%s",
+		 text);
+}
+
+/* Standard error is /dev/null afterwards. */
+static bool go_to_background(const struct options *options)
+{
+	const bool stays = options->foreground || options->debug;
+
+	if (fuse_daemonize(stays) != 0)
+		return false;
+	if (stays)
+		return true;
+	log_set_node(options->mountpoint);
+	log_use_syslog();
+	fuse_set_log_func(log_for_libfuse);
+	return true;
+}
+
+/* New threads inherit the mask. Only the main thread may take the signals that
+ * end the mount, and only while it serves: later they would cut the commit
+ * short. */
+static void mask_ending_signals(int how)
+{
+	sigset_t ending;
+
+	sigemptyset(&ending);
+	sigaddset(&ending, SIGHUP);
+	sigaddset(&ending, SIGINT);
+	sigaddset(&ending, SIGTERM);
+	pthread_sigmask(how, &ending, NULL);
+}
+
 static int serve(struct mount *mount, struct notify *notify,
-		 const struct options *options)
+		 struct mountctl *ctl, const struct options *options)
 {
 	struct fuse_loop_config *config = fuse_loop_cfg_create();
 
-	if (config == NULL ||
-	    fuse_daemonize(options->foreground || options->debug) != 0)
+	if (config == NULL || !go_to_background(options))
 		return EXIT_FAILURE;
 	fuse_loop_cfg_set_clone_fd(config, 1);
 	fuse_loop_cfg_set_max_threads(config, THREADS_MAX);
 	fuse_loop_cfg_set_idle_threads(config, THREADS_MAX);
+	mask_ending_signals(SIG_BLOCK);
 	notify_start(notify, mount, options->mountpoint);
+	mountctl_start(ctl);
+	mask_ending_signals(SIG_UNBLOCK);
 	int result = fuse_session_loop_mt(mount->session, config);
 
+	mask_ending_signals(SIG_BLOCK);
 	fuse_loop_cfg_destroy(config);
 	/* A positive result is the signal that asked us to end. */
 	return result < 0 ? EXIT_FAILURE : EXIT_SUCCESS;
+}
+
+static volatile sig_atomic_t final_status;
+
+static void exit_now(int number)
+{
+	(void)number;
+	_exit(final_status);
+}
+
+/* Commit first. What follows only gives hold, locks and session back, and must
+ * not wait long for a node: the cluster ends them by itself. */
+static void finish(struct mount *mount, struct mountctl *ctl, int status)
+{
+	char last_words[MOUNTCTL_TEXT_BYTES];
+
+	mountctl_stop(ctl);
+	commit_last(mount, last_words);
+	mountctl_tell_all(ctl, last_words);
+	final_status = status;
+	signal(SIGALRM, exit_now);
+	alarm(CLEAN_UP_SEC);
 }
 
 /* libfuse would advise modprobe, which does not help in a container. */
@@ -291,6 +379,7 @@ static int mount_and_serve(struct fuse_args *args,
 {
 	int status = EXIT_FAILURE;
 	struct fuse_lowlevel_ops ops = mount_ops;
+	struct mountctl ctl = {.answer = answer_caller, .ctx = mount};
 
 	if (options->inotify)
 		echo_ops(&ops);
@@ -314,8 +403,13 @@ static int mount_and_serve(struct fuse_args *args,
 	if (!requests_translate(session))
 		log_warn("out of memory: programs cannot use O_TMPFILE");
 	readahead_init(&mount->readahead, options->mountpoint);
-	status = serve(mount, notify, options);
+	snprintf(ctl.settings, sizeof(ctl.settings), "commit=%lld,timeout=%lldms",
+		 (long long)(mount->hold.commit_ns / NS_PER_SEC),
+		 (long long)(mount->fs->timeout_ns / NS_PER_MS));
+	mountctl_open(&ctl, options->mountpoint, fuse_session_fd(session));
+	status = serve(mount, notify, &ctl, options);
 	fuse_session_unmount(session);
+	finish(mount, &ctl, status);
 	notify_stop(notify);
 handlers:
 	fuse_remove_signal_handlers(session);
@@ -347,7 +441,7 @@ static int check(const struct options *options, int parsed)
 	return -1;
 }
 
-int main(int argc, char **argv)
+static int mount_main(int argc, char **argv)
 {
 	struct fuse_args args = FUSE_ARGS_INIT(argc, argv);
 	struct options options = {.where = NULL};
@@ -404,8 +498,16 @@ out:
 	free(options.where);
 	free(options.cache);
 	free(options.commit);
+	log_set_node(NULL);
 	free(options.mountpoint);
 	free(options.timeout);
 	fuse_opt_free_args(&args);
 	return status;
+}
+
+int main(int argc, char **argv)
+{
+	if (argc > 1 && strcmp(argv[1], "-u") == 0)
+		return unmount_main(argc - 1, argv + 1);
+	return mount_main(argc, argv);
 }

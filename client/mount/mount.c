@@ -130,6 +130,7 @@ static void mount_init(void *userdata, struct fuse_conn_info *conn)
 			  "will not stay for programs that have them open");
 }
 
+/* commit_last() has run before. */
 static void mount_destroy(void *userdata)
 {
 	struct mount *mount = userdata;
@@ -138,7 +139,6 @@ static void mount_destroy(void *userdata)
 	accessed_stop(&mount->accessed);
 	locks_stop(&mount->locks);
 	holding_stop(&mount->hold);
-	files_drain_all(&mount->files, mount->fs);
 }
 
 const struct fuse_lowlevel_ops mount_ops = {

@@ -182,6 +182,15 @@ bool outbox_is_empty(const struct outbox *outbox)
 	return outbox->first == NULL && outbox->write.bytes == 0;
 }
 
+uint64_t outbox_count(const struct outbox *outbox)
+{
+	uint64_t count = outbox->write.bytes > 0;
+
+	for (const struct outbatch *b = outbox->first; b != NULL; b = b->next)
+		count += b->parts;
+	return count;
+}
+
 bool outbox_has_full(const struct outbox *outbox)
 {
 	return outbox->first != NULL && outbox->first->next != NULL;

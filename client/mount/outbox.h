@@ -61,6 +61,9 @@ RFS_MUST_USE enum rfs_err outbox_add(struct outbox *outbox,
 
 bool outbox_is_empty(const struct outbox *outbox);
 
+/* How many changes wait; writes that became one count once. */
+uint64_t outbox_count(const struct outbox *outbox);
+
 /* Is there a batch that takes no more? */
 bool outbox_has_full(const struct outbox *outbox);
 

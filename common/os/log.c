@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <syslog.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -17,6 +18,7 @@
 static const char *log_program = "raftfs";
 static const char *log_node;
 static enum log_level log_level = LOG_LEVEL_NOTICE;
+static bool log_to_syslog;
 
 static const char *const level_names[] = { "error", "warn", "notice", "info",
 					   "debug" };
@@ -41,6 +43,12 @@ void log_set_node(const char *node)
 void log_set_level(enum log_level level)
 {
 	log_level = level;
+}
+
+void log_use_syslog(void)
+{
+	openlog(log_program, LOG_PID, LOG_DAEMON);
+	log_to_syslog = true;
 }
 
 bool log_level_parse(const char *text, enum log_level *level)
@@ -81,6 +89,18 @@ static bool passes(enum log_level level, const char *format, uint64_t *left_out)
 	return pass;
 }
 
+static void emit_to_syslog(enum log_level level, const char *suffix,
+			   const char *format, va_list args)
+{
+	static const int priorities[] = { LOG_ERR, LOG_WARNING, LOG_NOTICE,
+					  LOG_INFO, LOG_DEBUG };
+	char text[1024];
+
+	vsnprintf(text, sizeof(text), format, args);
+	syslog(priorities[level], "%s%s%s%s", log_node ? log_node : "",
+	       log_node ? ": " : "", text, suffix);
+}
+
 static void emit(enum log_level level, const char *suffix, const char *format,
 		 va_list args)
 {
@@ -89,6 +109,10 @@ static void emit(enum log_level level, const char *suffix, const char *format,
 	struct tm utc;
 	int used;
 
+	if (log_to_syslog) {
+		emit_to_syslog(level, suffix, format, args);
+		return;
+	}
 	clock_gettime(CLOCK_REALTIME, &now);
 	gmtime_r(&now.tv_sec, &utc);
 	used = (int)strftime(line, sizeof(line), "%Y-%m-%dT%H:%M:%S", &utc);

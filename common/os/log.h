@@ -1,9 +1,9 @@
 /* Log lines: "2026-01-02T03:04:05.678Z raftfs-raftd[n1] warn: text".
  *
  * To stderr, one write(2) a line, so that lines of several processes do not
- * mix. Never call from a hot path: a full pipe blocks. A place in the code that
- * repeats itself is limited (common/ratelimit.h), and the lines that were left
- * out are counted in the log; LOG_LEVEL_DEBUG is not limited.
+ * mix; or to syslog. Never call from a hot path: a full pipe blocks. A place in
+ * the code that repeats itself is limited (common/ratelimit.h), and the lines
+ * that were left out are counted in the log; LOG_LEVEL_DEBUG is not limited.
  */
 #ifndef RAFTFS_COMMON_OS_LOG_H
 #define RAFTFS_COMMON_OS_LOG_H
@@ -23,6 +23,10 @@ enum log_level {
 void log_init(const char *program, const char *node);
 void log_set_node(const char *node);
 void log_set_level(enum log_level level);
+
+/* From now on lines go to syslog(3) instead, as "raftfs-mount[PID]: node: text"
+ * with the facility daemon. Before other threads start. */
+void log_use_syslog(void);
 
 /* "error" .. "debug"; false when it is none of them. */
 bool log_level_parse(const char *text, enum log_level *level);

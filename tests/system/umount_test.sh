@@ -1,0 +1,113 @@
+#!/usr/bin/env bash
+# umount(8) returns when everything is committed, or says what is not.
+# shellcheck source=tests/system/helpers.sh
+. "$(dirname "$0")/helpers.sh"
+
+world 1
+install_helpers
+start 1
+wait_until 60 serving
+conf=$W/n1/raftfs.conf
+M="$P/the mount"
+mkdir "$M" "$P/bound"
+mounts+=("$M" "$P/bound")
+
+# In the foreground, for its pid. With commit=300 only the unmount commits.
+attach() { # options [command to run it with...]
+	"${@:2}" "$B/raftfs-mount" -f -o "$1" "$conf" "$M" 2>>"$W/mount.log" &
+	pid=$!
+	wait_until 30 is_mounted "$M" && ls "$M" >/dev/null
+}
+
+fill() { # name
+	local i
+	mkdir "$M/$1" || return 1
+	for i in $(seq 50); do echo "$i" >"$M/$1/$i" || return 1; done
+}
+
+kill_mount() {
+	kill -KILL "$pid"
+	wait "$pid"
+} 2>/dev/null
+
+# A reader would recall the hold, so the mount's process must be dead by then.
+has_all() { # name
+	kill_mount
+	[ "$(rfs 1 ls "/$1" | wc -l)" = 50 ] && [ "$(rfs 1 cat "/$1/50")" = 50 ]
+}
+
+# The node is paused, so the commit cannot be done by chance.
+waits() { # command...
+	local waiting early=0
+	pause 1 raftd
+	"$@" 2>"$W/errors" &
+	waiting=$!
+	keeps_for 2 kill -0 "$waiting" || early=1
+	resume 1
+	wait "$waiting" && [ $early = 0 ]
+}
+
+attach commit=300 && fill plain && waits umount "$M" && has_all plain
+ok "umount waits for the commit" $?
+for flag in -c -l -f; do
+	attach commit=300 && fill "flag$flag" && umount "$flag" "$M" &&
+		! is_mounted "$M" && has_all "flag$flag"
+	ok "umount $flag commits" $?
+done
+
+attach commit=300 && fill busy && exec 5<"$M/busy"
+! umount "$M" 2>"$W/errors" && grep -q busy "$W/errors" && is_mounted "$M" &&
+	exec 5<&- && has_all busy
+ok "a busy mount stays, and commits" $?
+umount "$M" 2>"$W/errors" && ! is_mounted "$M" && grep -q "had died" "$W/errors"
+ok "a dead mount is removed, with a warning" $?
+
+attach commit=300 && fill bound && mount --bind "$M" "$P/bound" &&
+	umount "$M" && ls "$P/bound" >/dev/null && has_all bound
+ok "a mount that is bound elsewhere commits, and continues there" $?
+umount "$P/bound" 2>/dev/null
+
+# Closing any descriptor of the file would commit, so one program does it all.
+attach attr_writeback && python3 - "$M" "$pid" <<'P'
+import os, signal, subprocess, sys
+fd = os.open(sys.argv[1] + "/open", os.O_WRONLY | os.O_CREAT)
+go = subprocess.Popen(["sh", "-c", 'read -r _; umount -l "$0"', sys.argv[1]], stdin=subprocess.PIPE)
+os.write(fd, b"data\n")
+os.fchmod(fd, 0o604)
+go.communicate(b"\n")
+os.kill(int(sys.argv[2]), signal.SIGKILL)
+sys.exit(go.returncode)
+P
+status=$?
+kill_mount
+[ $status = 0 ] && [ "$(rfs 1 cat /open)" = data ] && rfs 1 stat /open | grep -qE '604|rw----r--'
+ok "umount -l commits data and attributes of open files" $?
+
+# From here its socket is as invisible as that of a version without one.
+attach commit=300 unshare --net && fill hidden && waits umount "$M" && has_all hidden
+ok "without the control socket, the commit goes through the mount" $?
+
+terminate_twice() {
+	kill -TERM "$pid"
+	while is_mounted "$M"; do sleep 0.05; done
+	kill -TERM "$pid"
+	until process_ended "$pid"; do sleep 0.05; done
+}
+attach commit=300 && fill signal && waits terminate_twice && has_all signal
+ok "SIGTERM commits, and a second one does not cut that short" $?
+
+attach commit=300,timeout=2s && fill lost && crash 1
+! umount "$M" 2>"$W/errors" && ! is_mounted "$M" &&
+	grep -qE "$M: not everything is committed: the last [0-9]+ changes" "$W/errors"
+ok "without a node, umount fails and says what is lost" $?
+logged "^<27>.*raftfs-mount\[[0-9]+\]: $M: not everything is committed"
+ok "also to syslog" $?
+kill_mount
+
+start 1
+wait_until 60 serving
+attach commit=300,timeout=10min && fill idle && sync "$M/idle" && crash 1
+timeout 60 umount "$M" && ! is_mounted "$M"
+ok "with nothing to commit, umount does not wait for a node" $?
+wait_until 10 process_ended "$pid"
+ok "nor does the mount's process" $?
