@@ -52,6 +52,7 @@
 #define WORKERS	   4u
 #define PACK_BYTES (64 * MIB)
 #define ROOM_WAIT_SEC 5u
+#define STOP_LOOK_SEC 0.01
 
 /* --- what all parts may ask --- */
 
@@ -374,19 +375,49 @@ struct running {
 	struct supervised *supervised;
 	struct ev_signal term;
 	struct ev_signal interrupt;
+	struct ev_timer stopping;
+	int64_t stop_raw_ns; /* at the latest */
 };
 
+static void on_stopping(struct ev_loop *loop, struct ev_timer *timer,
+			int events)
+{
+	struct running *running = timer->data;
+	const uint32_t mounts = serve_announce_stop(running->s->serve);
+
+	(void)events;
+	if (mounts > 0 && clock_raw_ns() < running->stop_raw_ns)
+		return;
+	if (mounts > 0)
+		log_warn("stopping, although %" PRIu32 " mounts have not "
+			 "committed all their changes; see "
+			 "supervisor.stop_timeout",
+			 mounts);
+	ev_break(loop, EVBREAK_ALL);
+}
+
+/* Mounts first commit what they keep back. They get half of the time until the
+ * supervisor kills this process; the rest is for closing the state. */
 static void on_stop(struct ev_loop *loop, struct ev_signal *watcher, int events)
 {
-	(void)watcher;
+	struct running *running = watcher->data;
+
 	(void)events;
-	ev_break(loop, EVBREAK_ALL);
+	if (ev_is_active(&running->stopping))
+		return;
+	running->stop_raw_ns = clock_raw_ns() +
+			       running->s->config.supervisor.stop_timeout_ns / 2;
+	ev_timer_start(loop, &running->stopping);
 }
 
 static void start_watchers(struct running *running)
 {
 	struct ev_loop *loop = running->s->loop;
 
+	ev_timer_init(&running->stopping, on_stopping, 0, STOP_LOOK_SEC);
+	running->stopping.data = running;
+	running->term.data = running;
+	running->interrupt.data = running;
 	ev_signal_init(&running->term, on_stop, SIGTERM);
 	ev_signal_start(loop, &running->term);
 	ev_signal_init(&running->interrupt, on_stop, SIGINT);
@@ -399,6 +430,7 @@ static void stop_watchers(struct running *running)
 {
 	struct ev_loop *loop = running->s->loop;
 
+	ev_timer_stop(loop, &running->stopping);
 	ev_signal_stop(loop, &running->term);
 	ev_signal_stop(loop, &running->interrupt);
 	supervised_unwatch(running->supervised, loop);

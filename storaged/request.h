@@ -20,6 +20,8 @@ struct client {
 	struct remote *remote;		/* NULL: on the unix socket */
 	struct reached *reached; /* or NULL */
 	uint64_t session; /* that it named last; 0: none */
+	bool buffers;	  /* as its last request said */
+	bool knows_of_stop;
 	uint32_t refs; /* the connection, and its requests */
 	uint32_t requests;
 	struct meter *meter;

@@ -202,6 +202,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	meter_begin(&request->metered, client->meter, message, now_ns);
 	if (message->session != 0)
 		client->session = message->session;
+	client->buffers = message->buffers && !client->remote;
 	client->refs++;
 	client->requests++;
 	if (client->requests > REQUESTS_MAX)
@@ -510,6 +511,23 @@ void serve_hang_up(struct serve *serve)
 		conn_close(client->conn);
 		forget(client);
 	}
+}
+
+uint32_t serve_announce_stop(struct serve *serve)
+{
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	uint32_t awaited = 0;
+
+	notice.node_stops = true;
+	for (struct client *client = serve->first; client;
+	     client = client->next) {
+		if (client->buffers && !client->knows_of_stop)
+			client->knows_of_stop =
+				conn_send(client->conn, FRAME_FILES_REPLY,
+					  &notice.base, -1) == RFS_ERR_OK;
+		awaited += client->buffers;
+	}
+	return awaited;
 }
 
 uint32_t serve_clients(const struct serve *serve)

@@ -22,6 +22,11 @@ void serve_free(struct serve *serve);
  * again, under the same ids. Not from inside a client's request. */
 void serve_hang_up(struct serve *serve);
 
+/* The node is going to stop. Mounts on this machine are told to send what they
+ * keep back; all clients are served as before. Call it repeatedly. Returns how
+ * many mounts are not done yet. */
+uint32_t serve_announce_stop(struct serve *serve);
+
 /* As links_kind.take_client, with the struct storaged as ctx. */
 bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame);
 

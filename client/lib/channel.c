@@ -206,6 +206,8 @@ static void link_lost(struct channel *channel, int64_t now_ns)
 {
 	link_close(&channel->link);
 	channel->sending = NULL;
+	channel->node_stops = false;
+	channel->flushed = false;
 	channel->refused_ns = 0;
 	channel->silent_ns = 0;
 	for (struct call *c = channel->first; c != NULL; c = c->next) {
@@ -381,6 +383,8 @@ static void send_due(struct channel *channel, int64_t now_ns)
 			continue;
 		c->request.acked_below =
 			acked_below(channel, c->request.session);
+		c->request.buffers =
+			channel->on_node_stops != NULL && !channel->flushed;
 		wire_encode(&c->request, channel->head, channel->parts);
 		channel->sent_bytes = 0;
 		channel->sending = c;
@@ -445,6 +449,10 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 
 	if (notice->orphans_index > 0)
 		channel->orphans_index = notice->orphans_index;
+	if (notice->node_stops && channel->on_node_stops != NULL) {
+		channel->node_stops = true;
+		channel->on_node_stops(channel->node_stops_ctx);
+	}
 	if (!stays)
 		refuse_all(channel, (enum rfs_err)notice->err, notice->reason);
 	distributed_fs__file_reply__free_unpacked(notice, NULL);
@@ -733,6 +741,25 @@ enum rfs_err channel_wait(struct channel *channel, struct call *call)
 	pass_on(channel);
 	pthread_mutex_unlock(&channel->lock);
 	return call->err;
+}
+
+void channel_buffers(struct channel *channel, void (*on_node_stops)(void *ctx),
+		     void *ctx)
+{
+	pthread_mutex_lock(&channel->lock);
+	channel->on_node_stops = on_node_stops;
+	channel->node_stops_ctx = ctx;
+	pthread_mutex_unlock(&channel->lock);
+}
+
+bool channel_flushed(struct channel *channel)
+{
+	pthread_mutex_lock(&channel->lock);
+	const bool awaited = channel->node_stops;
+
+	channel->flushed = awaited;
+	pthread_mutex_unlock(&channel->lock);
+	return awaited;
 }
 
 void channel_prefer(struct channel *channel, size_t endpoint_index)

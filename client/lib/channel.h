@@ -103,6 +103,12 @@ struct channel {
 	uint64_t next_seq;
 	/* The node's last notice of orphans; 0: none since somebody took it. */
 	_Atomic uint64_t orphans_index;
+
+	/* As channel_buffers() has set them; NULL: the program sends at once. */
+	void (*on_node_stops)(void *ctx);
+	void *node_stops_ctx;
+	_Atomic bool node_stops; /* it has said so on this link */
+	bool flushed;		 /* since then */
 };
 
 RFS_MUST_USE enum rfs_err channel_init(struct channel *channel,
@@ -133,6 +139,16 @@ void channel_flush(struct channel *channel, struct call *call);
  * not. Returns call->err. */
 RFS_MUST_USE enum rfs_err channel_wait(struct channel *channel,
 				       struct call *call);
+
+/* The program keeps changes back. A node on this machine that is about to stop
+ * then waits for channel_flushed(), for a limited time. on_node_stops() is
+ * called under the channel's lock, by the thread that pumps. */
+void channel_buffers(struct channel *channel, void (*on_node_stops)(void *ctx),
+		     void *ctx);
+
+/* Nothing is kept back any more; the next request tells the node. False: this
+ * node does not wait for that. */
+bool channel_flushed(struct channel *channel);
 
 /* Use another endpoint from now on, unless something is in flight. */
 void channel_prefer(struct channel *channel, size_t endpoint_index);

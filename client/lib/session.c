@@ -76,6 +76,19 @@ static enum rfs_err renew(struct raftfs *fs)
 	return err;
 }
 
+void session_flushed(struct raftfs *fs)
+{
+	struct call call;
+
+	if (!channel_flushed(&fs->channel))
+		return;
+	/* Any request will do, and its answer does not matter. */
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
+	call.deadline_ns = units_add_sat(clock_raw_ns(), CLOSE_LIMIT_NS);
+	(void)!session_run_plain(fs, &call);
+	call_fini(&call);
+}
+
 void session_prefer_leader(struct raftfs *fs)
 {
 	const struct endpoints *endpoints = &fs->channel.endpoints;

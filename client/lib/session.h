@@ -76,6 +76,9 @@ void session_upgrade(struct raftfs *fs, int64_t deadline_ns);
 RFS_MUST_USE enum rfs_err session_run_plain(struct raftfs *fs,
 					    struct call *call);
 
+/* channel_flushed(), and a request that tells the node at once. */
+void session_flushed(struct raftfs *fs);
+
 /* With several nodes known, talk to the one that leads. */
 void session_prefer_leader(struct raftfs *fs);
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/lib/session.h"
 #include "common/os/log.h"
 #include "common/units.h"
 
@@ -44,11 +45,38 @@ static bool describe(const struct missing *missing, const char *success,
 	return all[0] == '\0';
 }
 
+/* The hold must end as well: without the node, programs would go on filling it
+ * with changes that nobody takes. Losses are left for fsync and unmount to
+ * report. */
+static int64_t commit_for_node(void *ctx)
+{
+	struct mount *mount = ctx;
+
+	if (mount->fs->channel.node_stops && holding_give_up(&mount->hold) &&
+	    files_commit(&mount->files, NULL))
+		session_flushed(mount->fs);
+	return -1;
+}
+
+static void wake_committer(void *ctx)
+{
+	struct mount *mount = ctx;
+
+	writeback_wake(&mount->committer);
+}
+
+void commit_when_node_stops(struct mount *mount)
+{
+	writeback_init(&mount->committer, commit_for_node, mount);
+	if (!mount->remote)
+		channel_buffers(&mount->fs->channel, wake_committer, mount);
+}
+
 void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 {
 	struct missing missing = {.lost_files = 0};
 
-	missing.waiting = holding_sync(&mount->hold) != RFS_ERR_OK ||
+	missing.waiting = !holding_give_up(&mount->hold) ||
 			  !files_commit(&mount->files, &missing.lost_files);
 	missing.lost_changes = holding_take_lost(&mount->hold);
 	(void)describe(&missing, MOUNTCTL_COMMITTED, reply);
@@ -61,7 +89,7 @@ void commit_last(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 	if (!holding_finish(&mount->hold))
 		raftfs_set_timeout(mount->fs, LAST_TRY_NS);
 	missing.lost_changes = holding_take_lost(&mount->hold);
-	missing.lost_files = files_drain_all(&mount->files, mount->fs);
+	missing.lost_files = files_drain_all(&mount->files);
 	if (!describe(&missing, MOUNTCTL_ENDED, reply))
 		log_error("the mount ends, and %s",
 			  reply + strlen(MOUNTCTL_FAILED));

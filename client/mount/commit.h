@@ -6,9 +6,13 @@
 #include "client/mount/mount.h"
 #include "client/mount/mountctl.h"
 
-/* Commit what programs have done so far; the mount continues. The reply is that
- * of the control socket. It also names earlier losses that no program has
- * heard of, once. */
+/* From now on, commit everything when the node says that it stops. Not before
+ * fork(2). */
+void commit_when_node_stops(struct mount *mount);
+
+/* Commit what programs have done so far, and end the hold; the mount continues.
+ * The reply is that of the control socket. It also names earlier losses that no
+ * program has heard of, once. */
 void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES]);
 
 /* The same when no more requests come. What cannot be committed is lost, and

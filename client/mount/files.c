@@ -422,25 +422,27 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 	uint64_t *inos;
 	const size_t count = files_list(files, &inos);
 	bool answered = inos != NULL;
+	unsigned int found = 0;
 
-	*lost = 0;
 	for (size_t i = 0; i < count && (answered || ending); i++) {
 		struct file *file = use(files, inos[i]);
 
 		if (file == NULL)
 			continue;
-		if (is_no_answer(behind_drain(&file->behind)))
+		const enum rfs_err err = behind_drain(&file->behind);
+
+		if (err != RFS_ERR_OK)
+			call_writer(files, file, true);
+		if (is_no_answer(err))
 			answered = false;
 		if (!answered && ending)
 			raftfs_set_timeout(file->behind.fs, LAST_TRY_NS);
-		if (take_unreported(file)) {
-			++*lost;
-			call_writer(files, file, true);
-		}
+		found += lost != NULL && take_unreported(file);
 		unuse(files, file);
 	}
 	free(inos);
-	*lost += atomic_exchange(&files->unreported, 0);
+	if (lost != NULL)
+		*lost = found + atomic_exchange(&files->unreported, 0);
 	return answered;
 }
 
@@ -449,11 +451,10 @@ bool files_commit(struct files *files, unsigned int *lost)
 	return drain_each(files, false, lost);
 }
 
-unsigned int files_drain_all(struct files *files, struct raftfs *fs)
+unsigned int files_drain_all(struct files *files)
 {
 	unsigned int lost;
 
-	(void)fs;
 	writeback_stop(&files->writeback);
 	(void)drain_each(files, true, &lost);
 	if (lost > 0)

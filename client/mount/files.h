@@ -150,13 +150,14 @@ size_t files_seen(struct files *files, struct files_seen **seen);
 bool files_saw(struct files *files, uint64_t ino, uint64_t index);
 
 /* Write everything that waits anywhere; the mount continues. *lost: in how many
- * files data is lost that neither a program nor this call has reported. False:
- * the cluster does not answer, and data may still wait. */
+ * files data is lost that neither a program nor this call has reported; NULL
+ * leaves that for later. False: the cluster does not answer, and data may still
+ * wait. */
 bool files_commit(struct files *files, unsigned int *lost);
 
 /* The mount ends: write everything that waits anywhere. When the cluster does
  * not answer, only the first file waits for the whole time limit. Returns in
  * how many files data is lost that no program was told of (logged). */
-unsigned int files_drain_all(struct files *files, struct raftfs *fs);
+unsigned int files_drain_all(struct files *files);
 
 #endif

@@ -7,8 +7,10 @@
 #include "client/mount/taking.h"
 #include "common/filetime.h"
 #include "common/os/clock.h"
+#include "common/units.h"
 
 #define WAITING_BYTES_MAX (16u * 1024 * 1024)
+#define GIVE_UP_NS	  (500 * NS_PER_MS) /* for the end of an empty hold */
 
 enum rfs_err holding_sync(struct hold *hold)
 {
@@ -34,6 +36,19 @@ void holding_init(struct hold *hold, struct cache *cache, struct files *files,
 		return;
 	hold->fs->before_ctx = hold;
 	hold->fs->before_change = before_change;
+}
+
+bool holding_give_up(struct hold *hold)
+{
+	pthread_mutex_lock(&hold->lock);
+	hold_begin_end(hold);
+	const bool sent = hold_settle(hold, hold->change) == RFS_ERR_OK;
+	const int64_t end_raw_ns = clock_raw_ns() + GIVE_UP_NS;
+
+	while (hold->state == HOLD_ENDING && hold_wait(hold, end_raw_ns))
+		;
+	pthread_mutex_unlock(&hold->lock);
+	return sent;
 }
 
 bool holding_finish(struct hold *hold)

@@ -23,6 +23,9 @@
 void holding_init(struct hold *hold, struct cache *cache, struct files *files,
 		  int64_t commit_ns);
 
+/* End the present hold, and wait for that. False: changes still wait. */
+bool holding_give_up(struct hold *hold);
+
 /* No more changes come: wait until all are sent. False: they were lost now. */
 bool holding_finish(struct hold *hold);
 

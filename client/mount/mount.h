@@ -46,6 +46,7 @@ struct mount {
 	struct loans loans;
 	struct readahead readahead;
 	struct accessed accessed;
+	struct writeback committer; /* for a node that stops: commit.h */
 	double attr_timeout_s; /* 0: ask every time */
 	bool attr_writeback;   /* lateattr.h */
 	bool remote;	       /* remotemount.h */

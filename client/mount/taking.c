@@ -2,6 +2,7 @@
 #include "client/mount/taking.h"
 
 #include "client/lib/holdcalls.h"
+#include "client/lib/session.h"
 #include "client/mount/sending.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -36,7 +37,7 @@ static bool is_worth(struct hold *hold, uint64_t dir)
 	return recent->changes >= CHANGES_ENOUGH &&
 	       now_ns >= recent->not_before_ns &&
 	       now_ns >= hold->not_before_ns && !hold->stopping &&
-	       raftfs_keeps_files(hold->fs);
+	       !hold->fs->channel.node_stops && raftfs_keeps_files(hold->fs);
 }
 
 static bool is_held(struct hold *hold, uint64_t dir)
@@ -139,7 +140,8 @@ static bool begin(struct hold *hold, const struct taking *taking)
 
 	if (tree == NULL)
 		return false;
-	if (session == 0 || !outbox_init(&hold->outbox, session)) {
+	if (session == 0 || hold->fs->channel.node_stops ||
+	    !outbox_init(&hold->outbox, session)) {
 		heldtree_free(tree);
 		return false;
 	}

@@ -52,7 +52,7 @@ static int tear_down(void **state)
 	struct scene *scene = *state;
 
 	/* The write-back thread may have been at a file when it was closed. */
-	(void)files_drain_all(&scene->files, scene->fs);
+	(void)files_drain_all(&scene->files);
 	assert_int_equal(scene->files.count, 0);
 	raftfs_close(scene->fs);
 	fake_stop(&scene->fake);
@@ -227,7 +227,7 @@ static void the_end_of_the_mount_writes_everything(void **state)
 	struct handle *file = open_file(s);
 
 	put(s, file, "abc");
-	assert_int_equal(files_drain_all(&s->files, s->fs), 0);
+	assert_int_equal(files_drain_all(&s->files), 0);
 	assert_int_equal(s->tree.writes, 1);
 	files_close(&s->files, s->fs, file);
 }
@@ -251,7 +251,7 @@ static void the_end_of_the_mount_does_not_wait_for_ever(void **state)
 	}
 	raftfs_set_timeout(s->fs, 100 * 1000 * 1000);
 	s->tree.hold_writes = true;
-	assert_int_equal(files_drain_all(&s->files, s->fs), 3);
+	assert_int_equal(files_drain_all(&s->files), 3);
 	s->tree.hold_writes = false;
 	for (int i = 0; i < 3; i++)
 		files_close(&s->files, s->fs, handles[i]);

@@ -3,6 +3,7 @@
 # shellcheck source=tests/system/helpers.sh
 . "$(dirname "$0")/helpers.sh"
 
+extra_conf='supervisor { stop_timeout = "2min" }'
 world 1
 install_helpers
 start 1
@@ -27,8 +28,15 @@ fill() { # name
 
 kill_mount() {
 	kill -KILL "$pid"
-	wait "$pid"
+	wait "$pid" || true
 } 2>/dev/null
+
+# Others would have to wait for the hold of a dead mount.
+start_empty() {
+	find "$W/n1/data" -mindepth 1 -delete
+	start 1
+	wait_until 60 serving
+}
 
 # A reader would recall the hold, so the mount's process must be dead by then.
 has_all() { # name
@@ -68,10 +76,10 @@ ok "a mount that is bound elsewhere commits, and continues there" $?
 umount "$P/bound" 2>/dev/null
 
 # Closing any descriptor of the file would commit, so one program does it all.
-attach attr_writeback && python3 - "$M" "$pid" <<'P'
+attach attr_writeback && disown "$pid" && python3 - "$M" "$pid" <<'P'
 import os, signal, subprocess, sys
-fd = os.open(sys.argv[1] + "/open", os.O_WRONLY | os.O_CREAT)
 go = subprocess.Popen(["sh", "-c", 'read -r _; umount -l "$0"', sys.argv[1]], stdin=subprocess.PIPE)
+fd = os.open(sys.argv[1] + "/open", os.O_WRONLY | os.O_CREAT)
 os.write(fd, b"data\n")
 os.fchmod(fd, 0o604)
 go.communicate(b"\n")
@@ -79,7 +87,6 @@ os.kill(int(sys.argv[2]), signal.SIGKILL)
 sys.exit(go.returncode)
 P
 status=$?
-kill_mount
 [ $status = 0 ] && [ "$(rfs 1 cat /open)" = data ] && rfs 1 stat /open | grep -qE '604|rw----r--'
 ok "umount -l commits data and attributes of open files" $?
 
@@ -104,10 +111,37 @@ logged "^<27>.*raftfs-mount\[[0-9]+\]: $M: not everything is committed"
 ok "also to syslog" $?
 kill_mount
 
-start 1
-wait_until 60 serving
+start_empty
 attach commit=300,timeout=10min && fill idle && sync "$M/idle" && crash 1
 timeout 60 umount "$M" && ! is_mounted "$M"
 ok "with nothing to commit, umount does not wait for a node" $?
 wait_until 10 process_ended "$pid"
 ok "nor does the mount's process" $?
+
+# Without the helper, the node waits for its mounts.
+start_empty
+stop_with_host() {
+	stop 1
+	kill_mount
+	start 1
+	wait_until 60 serving
+}
+attach commit=300 && fill mounted && stop_with_host && has_all mounted
+ok "a node that stops lets its mount commit first" $?
+umount -i "$M"
+attach commit=300 && fill late && kill -STOP "$pid" && umount -ic "$M" &&
+	kill -TERM "${supervisor_pid[1]}" &&
+	keeps_for 1 child_pid 1 storaged && kill -CONT "$pid" && stop_with_host &&
+	has_all late
+ok "also one that is unmounted, and slow" $?
+! grep -q "have not committed" "$W/n1/log"
+ok "it waits no longer than they need" $?
+
+sed -i 's/stop_timeout = "2min"/stop_timeout = "4s"/' "$conf"
+stop 1
+start 1
+wait_until 60 serving
+attach commit=300 && fill stuck && kill -STOP "$pid" && stop 1 &&
+	grep -q "1 mounts have not committed" "$W/n1/log"
+ok "a mount that hangs does not keep the node from stopping" $?
+kill_mount
