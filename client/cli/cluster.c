@@ -268,6 +268,32 @@ static int load(struct cluster *cluster)
 				  &cluster->count);
 }
 
+/* The top directory of a new tree is root's, and the kernel would not let the
+ * user write to a mount of it. The nodes allow the change because they run as
+ * that user. */
+static int give_top_to_user(const struct cluster *cluster)
+{
+	struct cli *cli = cluster->cli;
+	const struct raftfs_attr want = {.uid = cli->who.uid,
+					 .gid = cli->who.gid};
+	struct raftfs_attr top;
+
+	if (cli->who.uid == 0)
+		return CLI_OK;
+	int status = cli_open(cli);
+
+	if (status != CLI_OK)
+		return status;
+	enum rfs_err err = raftfs_getattr(cli->fs, RAFTFS_ROOT_INO, &top);
+
+	if (err == RFS_ERR_OK && top.uid == 0)
+		err = raftfs_setattr(cli->fs, cli->who, RAFTFS_ROOT_INO, &want,
+				     RAFTFS_SET_UID | RAFTFS_SET_GID, &top);
+	/* PERM: the nodes were running already, as another user. */
+	return err == RFS_ERR_OK || err == RFS_ERR_PERM ? CLI_OK
+							: cli_fail("/", err);
+}
+
 static int cluster_up(struct cluster *cluster)
 {
 	int status = cluster_files_make(cluster->dir, cluster->nodes,
@@ -283,8 +309,10 @@ static int cluster_up(struct cluster *cluster)
 		status = wait_until_ready(cluster, -1);
 	if (status == CLI_OK) {
 		wait_until_synced(cluster);
-		show_use(cluster);
+		status = give_top_to_user(cluster);
 	}
+	if (status == CLI_OK)
+		show_use(cluster);
 	return status;
 }
 
