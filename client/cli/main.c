@@ -102,7 +102,10 @@ int main(int argc, char **argv)
 	}
 	const struct usage_command *command = usage_find(argv[0]);
 
-	if (command == NULL && argc >= 2 && strchr(argv[0], '/') != NULL)
+	/* At a remount the source is what the option fsname said. */
+	if (command == NULL && argc >= 2 &&
+	    (strchr(argv[0], '/') != NULL ||
+	     (argc == 4 && strcmp(argv[2], "-o") == 0)))
 		return mount_for_fstab(argc, argv);
 	if (command == NULL)
 		return cli_usage(NULL, "there is no command \"%s\"", argv[0]);

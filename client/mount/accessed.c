@@ -85,6 +85,7 @@ static bool is_due(const struct accessed *accessed,
 	struct timespec now;
 
 	if (accessed->rule == ACCESSED_ALWAYS ||
+	    accessed->rule == ACCESSED_FILES_ALWAYS ||
 	    attr->atime_ns <= attr->mtime_ns ||
 	    attr->atime_ns <= attr->ctime_ns)
 		return true;
@@ -96,9 +97,11 @@ void accessed_note(struct accessed *accessed, const struct raftfs_attr *attr)
 {
 	struct accessed_inode *place =
 		&accessed->places[attr->ino % ACCESSED_PLACES];
+	const bool files_only = accessed->rule == ACCESSED_FILES ||
+				accessed->rule == ACCESSED_FILES_ALWAYS;
 
 	if (accessed->rule == ACCESSED_NEVER || attr->version == 0 ||
-	    (accessed->rule == ACCESSED_FILES && S_ISDIR(attr->mode)) ||
+	    (files_only && S_ISDIR(attr->mode)) ||
 	    pastino_is(attr->ino) || !is_due(accessed, attr))
 		return;
 	const int64_t now_ns = clock_raw_ns();

@@ -21,6 +21,7 @@ enum accessed_rule {
 	ACCESSED_RELATIVE = 0, /* relatime */
 	ACCESSED_FILES,	 /* the same, but not of directories: nodiratime */
 	ACCESSED_ALWAYS, /* strictatime: at the first read after each open */
+	ACCESSED_FILES_ALWAYS, /* strictatime,nodiratime */
 	ACCESSED_NEVER,	 /* noatime */
 };
 
@@ -31,7 +32,7 @@ struct accessed_inode {
 
 struct accessed {
 	struct raftfs *fs;
-	enum accessed_rule rule;
+	_Atomic enum accessed_rule rule; /* a remount changes it */
 	pthread_mutex_t lock; /* the next three */
 	struct accessed_inode places[ACCESSED_PLACES];
 	uint32_t count;

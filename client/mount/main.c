@@ -1,5 +1,6 @@
 /* raftfs-mount: mount a cluster's file tree. */
 #include <errno.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -8,12 +9,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/lib/session.h"
+#include "client/mount/background.h"
 #include "client/mount/commit.h"
 #include "client/mount/mount.h"
 #include "client/mount/mountctl.h"
+#include "client/mount/mountflags.h"
 #include "client/mount/notify.h"
 #include "client/mount/remotemount.h"
+#include "client/mount/remount.h"
 #include "client/mount/requests.h"
 #include "client/mount/unmount.h"
 #include "common/os/clock.h"
@@ -26,11 +29,11 @@
 #define THREADS_MAX	 32u
 #define COMMIT_SECONDS_MAX 300
 #define WAIT_STEP_US	 100000
-#define CLEAN_UP_SEC	 5u
+#define CLEAN_UP_SEC	 10u
 
 struct options {
 	char *where;
-	char *mountpoint;
+	char *mountpoint; /* canonical after find_mountpoint() */
 	char *timeout;
 	char *cache;
 	char *commit;
@@ -41,13 +44,16 @@ struct options {
 	int debug;
 	int inotify;
 	int attr_writeback;
-	int read_only;
+	int has_attr_timeout;
 	int wait; /* for a node that is still starting */
-	int access_times; /* enum accessed_rule */
-};
+	unsigned long flags; /* of mount(2) */
+	char *others;	     /* options for libfuse, with commas between */
 
-#define ACCESS(option, rule)                                                   \
-	{option, offsetof(struct options, access_times), rule}
+	/* Of the texts above, after read_values(). */
+	int64_t timeout_ns;
+	uint64_t cache_bytes;
+	int64_t commit_ns;
+};
 
 static const struct fuse_opt option_table[] = {
 	{"-f", offsetof(struct options, foreground), 1},
@@ -57,32 +63,22 @@ static const struct fuse_opt option_table[] = {
 	{"-V", offsetof(struct options, version), 1},
 	{"--version", offsetof(struct options, version), 1},
 	{"attr_timeout=%lf", offsetof(struct options, attr_timeout_s), 0},
+	{"attr_timeout=", offsetof(struct options, has_attr_timeout), 1},
 	{"timeout=%s", offsetof(struct options, timeout), 0},
 	{"cache=%s", offsetof(struct options, cache), 0},
 	{"commit=%s", offsetof(struct options, commit), 0},
 	{"attr_writeback", offsetof(struct options, attr_writeback), 1},
 	{"inotify", offsetof(struct options, inotify), 1},
 	{"_netdev", offsetof(struct options, wait), 1},
-	FUSE_OPT_KEY("nofail", FUSE_OPT_KEY_DISCARD),
-	ACCESS("relatime", ACCESSED_RELATIVE),
-	ACCESS("strictatime", ACCESSED_ALWAYS),
-	FUSE_OPT_KEY("norelatime", FUSE_OPT_KEY_DISCARD),
-	FUSE_OPT_KEY("lazytime", FUSE_OPT_KEY_DISCARD),
-	/* The kernel is told of these as well. */
-	ACCESS("nodiratime", ACCESSED_FILES),
-	FUSE_OPT_KEY("nodiratime", FUSE_OPT_KEY_KEEP),
-	ACCESS("noatime", ACCESSED_NEVER),
-	FUSE_OPT_KEY("noatime", FUSE_OPT_KEY_KEEP),
-	{"ro", offsetof(struct options, read_only), 1},
-	ACCESS("ro", ACCESSED_NEVER),
-	FUSE_OPT_KEY("ro", FUSE_OPT_KEY_KEEP),
 	FUSE_OPT_END,
 };
 
-static int take_mountpoint(struct options *options, const char *arg)
+static int find_mountpoint(struct options *options)
 {
+	char *arg = options->mountpoint;
 	struct stat st;
 
+	options->mountpoint = NULL;
 	if (stat(arg, &st) != 0 && errno == ENOTCONN)
 		fprintf(stderr,
 			"raftfs-mount: %s: the process of an earlier mount has "
@@ -93,25 +89,41 @@ static int take_mountpoint(struct options *options, const char *arg)
 	else if ((options->mountpoint = realpath(arg, NULL)) == NULL)
 		fprintf(stderr, "raftfs-mount: %s: %s\n", arg,
 			strerror(errno));
-	return options->mountpoint == NULL ? -1 : 0;
+	free(arg);
+	return options->mountpoint == NULL ? EXIT_USAGE : EXIT_SUCCESS;
 }
 
-/* The two operands; every other option is the kernel's or libfuse's. */
-static int take_operand(void *data, const char *arg, int key,
-			struct fuse_args *args)
+/* Returns 1 to keep the option for libfuse, 0 to drop it, -1 for an error. */
+static int take_option(struct options *options, const char *option)
+{
+	if (mountflags_take(&options->flags, option))
+		return 0;
+	if (strcmp(option, "noacl") == 0 ||
+	    strcmp(option, "nouser_xattr") == 0) {
+		fprintf(stderr,
+			"raftfs-mount: %s: ACLs and extended attributes "
+			"cannot be turned off\n",
+			option);
+		return -1;
+	}
+	return fuse_opt_add_opt(&options->others, option) == 0 ? 1 : -1;
+}
+
+/* The two operands, and every option that is not in the table. */
+static int take_argument(void *data, const char *arg, int key,
+			 struct fuse_args *args)
 {
 	struct options *options = data;
+	char **operand =
+		options->where == NULL ? &options->where : &options->mountpoint;
 
 	(void)args;
 	if (key != FUSE_OPT_KEY_NONOPT)
-		return 1;
-	if (options->where == NULL)
-		options->where = strdup(arg);
-	else if (options->mountpoint == NULL)
-		return take_mountpoint(options, arg);
-	else
+		return take_option(options, arg);
+	if (*operand != NULL)
 		return -1;
-	return options->where == NULL ? -1 : 0;
+	*operand = strdup(arg);
+	return *operand == NULL ? -1 : 0;
 }
 
 static void usage(FILE *out)
@@ -138,14 +150,17 @@ static void usage(FILE *out)
 		"the file's data\n"
 		"  -o inotify          raise inotify events for changes made "
 		"elsewhere\n"
+		"  -o remount          change ro, noatime and the like while "
+		"mounted\n"
 		"  -o ...              any other mount option\n");
 }
 
 /* Mount options that come with every mount; a person's come after. */
 static int add_defaults(struct fuse_args *args, const char *where,
-			bool anonymous)
+			unsigned long flags, bool anonymous)
 {
 	char source[512];
+	char generic[MOUNTFLAGS_TEXT_BYTES];
 	char options[128];
 
 	snprintf(source, sizeof(source), "-ofsname=%s", where);
@@ -155,7 +170,9 @@ static int add_defaults(struct fuse_args *args, const char *where,
 	snprintf(options, sizeof(options), "-osubtype=raftfs%s,max_read=%u%s",
 		 anonymous ? "" : ",default_permissions", RAFTFS_WINDOW_BYTES,
 		 geteuid() == 0 ? ",allow_other" : "");
-	if (fuse_opt_insert_arg(args, 1, source) != 0)
+	mountflags_for_libfuse(flags, generic);
+	if (fuse_opt_insert_arg(args, 1, generic) != 0 ||
+	    fuse_opt_insert_arg(args, 1, source) != 0)
 		return -1;
 	return fuse_opt_insert_arg(args, 2, options);
 }
@@ -188,14 +205,8 @@ static enum rfs_err connect_within(struct raftfs *fs, int64_t wait_ns)
 
 static int connect_cluster(const struct options *options, struct raftfs **fs)
 {
-	int64_t timeout_ns = RAFTFS_TIMEOUT_NS;
+	const int64_t timeout_ns = options->timeout_ns;
 
-	if (options->timeout != NULL &&
-	    units_parse_duration(options->timeout, &timeout_ns) != RFS_ERR_OK) {
-		fprintf(stderr, "raftfs-mount: timeout=%s: not a time\n",
-			options->timeout);
-		return EXIT_USAGE;
-	}
 	if (raftfs_open(options->where, fs) != RFS_ERR_OK) {
 		fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
 		return EXIT_UNREACHABLE;
@@ -250,9 +261,60 @@ static int read_commit(const struct options *options, int64_t *commit_ns)
 	return EXIT_USAGE;
 }
 
+static int read_timeout(const struct options *options, int64_t *timeout_ns)
+{
+	*timeout_ns = RAFTFS_TIMEOUT_NS;
+	if (options->timeout == NULL ||
+	    units_parse_duration(options->timeout, timeout_ns) == RFS_ERR_OK)
+		return EXIT_SUCCESS;
+	fprintf(stderr, "raftfs-mount: timeout=%s: not a time\n",
+		options->timeout);
+	return EXIT_USAGE;
+}
+
+static int read_values(struct options *options)
+{
+	int status = read_cache_size(options, &options->cache_bytes);
+
+	if (status == EXIT_SUCCESS)
+		status = read_commit(options, &options->commit_ns);
+	if (status == EXIT_SUCCESS)
+		status = read_timeout(options, &options->timeout_ns);
+	return status;
+}
+
+/* The options that a remount cannot change, each in one spelling. all: also
+ * those that were not given. */
+static void list_settings(const struct options *options, bool all,
+			  char text[MOUNTCTL_TEXT_BYTES])
+{
+	char commit[40] = "";
+	char timeout[40] = "";
+	char cache[40] = "";
+	char attr_timeout[40] = "";
+
+	if (all || options->commit != NULL)
+		snprintf(commit, sizeof(commit), "commit=%" PRId64 ",",
+			 options->commit_ns / NS_PER_SEC);
+	if (all || options->timeout != NULL)
+		snprintf(timeout, sizeof(timeout), "timeout=%" PRId64 "ms,",
+			 options->timeout_ns / NS_PER_MS);
+	if (all || options->cache != NULL)
+		snprintf(cache, sizeof(cache), "cache=%" PRIu64 ",",
+			 options->cache_bytes);
+	if (all || options->has_attr_timeout)
+		snprintf(attr_timeout, sizeof(attr_timeout), "attr_timeout=%g,",
+			 options->attr_timeout_s);
+	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s", commit, timeout,
+		 cache, attr_timeout,
+		 options->attr_writeback ? "attr_writeback," : "",
+		 options->inotify ? "inotify," : "",
+		 options->others != NULL ? options->others : "");
+}
+
 static int open_notify(const struct options *options, struct notify *notify)
 {
-	if (options->read_only || options->attr_timeout_s > 0) {
+	if ((options->flags & MS_RDONLY) || options->attr_timeout_s > 0) {
 		fprintf(stderr, "raftfs-mount: inotify cannot be combined with "
 				"ro or attr_timeout\n");
 		return EXIT_USAGE;
@@ -263,45 +325,28 @@ static int open_notify(const struct options *options, struct notify *notify)
 	return EXIT_FAILURE;
 }
 
+static void follow_flags(struct mount *mount, unsigned long flags)
+{
+	mount->accessed.rule =
+		mount->remote ? ACCESSED_NEVER : mountflags_access_rule(flags);
+}
+
 static void answer_caller(void *ctx, const char *request,
 			  char reply[MOUNTCTL_TEXT_BYTES])
 {
 	struct mount *mount = ctx;
+	const size_t word = strlen(MOUNTCTL_FLAGS);
 
-	if (strcmp(request, MOUNTCTL_COMMIT) == 0)
+	if (strcmp(request, MOUNTCTL_COMMIT) == 0) {
 		commit_now(mount, reply);
-	else
+	} else if (strncmp(request, MOUNTCTL_FLAGS, word) == 0) {
+		follow_flags(mount, strtoul(request + word, NULL, 10));
+		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_DONE);
+	} else {
 		snprintf(reply, MOUNTCTL_TEXT_BYTES,
 			 MOUNTCTL_FAILED "the mount's process is too old for "
 					 "this; unmount and mount again");
-}
-
-/* libfuse's priorities are those of syslog. */
-__attribute__((format(printf, 2, 0))) static void
-log_for_libfuse(enum fuse_log_level priority, const char *format, va_list args)
-{
-	const int level = (int)priority - FUSE_LOG_ERR;
-	char text[512];
-
-	vsnprintf(text, sizeof(text), format, args);
-	text[strcspn(text, "\n")] = '\0';
-	log_line(level < 0 ? LOG_LEVEL_ERROR : (enum log_level)level, "%s",
-		 text);
-}
-
-/* Standard error is /dev/null afterwards. */
-static bool go_to_background(const struct options *options)
-{
-	const bool stays = options->foreground || options->debug;
-
-	if (fuse_daemonize(stays) != 0)
-		return false;
-	if (stays)
-		return true;
-	log_set_node(options->mountpoint);
-	log_use_syslog();
-	fuse_set_log_func(log_for_libfuse);
-	return true;
+	}
 }
 
 /* New threads inherit the mask. Only the main thread may take the signals that
@@ -323,7 +368,11 @@ static int serve(struct mount *mount, struct notify *notify,
 {
 	struct fuse_loop_config *config = fuse_loop_cfg_create();
 
-	if (config == NULL || !go_to_background(options))
+	if (config == NULL)
+		return EXIT_FAILURE;
+	if (options->foreground || options->debug
+		    ? fuse_daemonize(true) != 0
+		    : !background_enter(options->mountpoint))
 		return EXIT_FAILURE;
 	fuse_loop_cfg_set_clone_fd(config, 1);
 	fuse_loop_cfg_set_max_threads(config, THREADS_MAX);
@@ -365,8 +414,14 @@ static void finish(struct mount *mount, struct mountctl *ctl, int status)
 /* libfuse would advise modprobe, which does not help in a container. */
 static bool has_device(void)
 {
-	if (access("/dev/fuse", F_OK) == 0)
+	if (access("/dev/fuse", F_OK) == 0) {
+		/* fusermount3 may still succeed; it says so if not. */
+		if (access("/dev/fuse", R_OK | W_OK) != 0)
+			fprintf(stderr,
+				"raftfs-mount: this user may not open /dev/fuse; "
+				"as root, run \"chmod 666 /dev/fuse\"\n");
 		return true;
+	}
 	fprintf(stderr,
 		"raftfs-mount: there is no /dev/fuse; run \"modprobe fuse\", or "
 		"start the container with --device /dev/fuse --cap-add SYS_ADMIN\n");
@@ -400,12 +455,17 @@ static int mount_and_serve(struct fuse_args *args,
 	if (!has_device() ||
 	    fuse_session_mount(session, options->mountpoint) != 0)
 		goto handlers;
+	if (!mountflags_complete(options->flags, options->mountpoint)) {
+		fprintf(stderr,
+			"raftfs-mount: nosymfollow: %s; it needs root\n",
+			strerror(errno));
+		fuse_session_unmount(session);
+		goto handlers;
+	}
 	if (!requests_translate(session))
 		log_warn("out of memory: programs cannot use O_TMPFILE");
 	readahead_init(&mount->readahead, options->mountpoint);
-	snprintf(ctl.settings, sizeof(ctl.settings), "commit=%lld,timeout=%lldms",
-		 (long long)(mount->hold.commit_ns / NS_PER_SEC),
-		 (long long)(mount->fs->timeout_ns / NS_PER_MS));
+	list_settings(options, true, ctl.settings);
 	mountctl_open(&ctl, options->mountpoint, fuse_session_fd(session));
 	status = serve(mount, notify, &ctl, options);
 	fuse_session_unmount(session);
@@ -441,65 +501,82 @@ static int check(const struct options *options, int parsed)
 	return -1;
 }
 
-static int mount_main(int argc, char **argv)
+static int remount(const struct options *options)
 {
-	struct fuse_args args = FUSE_ARGS_INIT(argc, argv);
-	struct options options = {.where = NULL};
+	char settings[MOUNTCTL_TEXT_BYTES];
+
+	list_settings(options, false, settings);
+	return remount_run(options->mountpoint, options->flags, settings);
+}
+
+static int mount_anew(struct fuse_args *args, struct options *options)
+{
 	static struct mount mount; /* large */
 	struct notify notify = {.fs = NULL};
-	int parsed =
-		fuse_opt_parse(&args, &options, option_table, take_operand);
-	int status = check(&options, parsed);
-	uint64_t cache_bytes;
-	int64_t commit_ns;
+	const int64_t commit_ns = options->commit_ns;
+	int status = find_mountpoint(options);
 
-	if (status >= 0)
-		goto out;
-	status = read_cache_size(&options, &cache_bytes);
-	if (status == EXIT_SUCCESS)
-		status = read_commit(&options, &commit_ns);
 	if (status != EXIT_SUCCESS)
-		goto out;
+		return status;
 	log_init("raftfs-mount", NULL);
 	signal(SIGPIPE, SIG_IGN);
-	make_absolute(&options);
+	make_absolute(options);
 	files_init(&mount.files);
 	kept_init(&mount.kept);
 	loans_init(&mount.loans);
-	mount.attr_timeout_s = options.attr_timeout_s;
+	mount.attr_timeout_s = options->attr_timeout_s;
 	/* A hold combines these changes itself. */
-	mount.attr_writeback = options.attr_writeback && commit_ns == 0;
-	status = connect_cluster(&options, &mount.fs);
+	mount.attr_writeback = options->attr_writeback && commit_ns == 0;
+	status = connect_cluster(options, &mount.fs);
 	if (status == EXIT_SUCCESS)
 		status = check_remote(&mount, commit_ns);
-	cache_init(&mount.cache, mount.fs, mount.remote ? 0 : cache_bytes);
+	cache_init(&mount.cache, mount.fs,
+		   mount.remote ? 0 : options->cache_bytes);
 	if (status == EXIT_SUCCESS)
 		holding_init(&mount.hold, &mount.cache, &mount.files, commit_ns);
 	if (status == EXIT_SUCCESS &&
-	    add_defaults(&args, options.where, mount.anonymous) != 0)
+	    add_defaults(args, options->where, options->flags,
+			 mount.anonymous) != 0)
 		status = EXIT_FAILURE;
 	locks_init(&mount.locks, mount.fs);
 	mount.orphans.locks = &mount.locks;
 	mount.orphans.is_known = attr_is_known;
 	mount.orphans.known_ctx = &mount;
 	accessed_init(&mount.accessed, mount.fs);
-	mount.accessed.rule =
-		mount.remote ? ACCESSED_NEVER
-			     : (enum accessed_rule)options.access_times;
-	if (status == EXIT_SUCCESS && options.inotify)
-		status = open_notify(&options, &notify);
+	follow_flags(&mount, options->flags);
+	if (status == EXIT_SUCCESS && options->inotify)
+		status = open_notify(options, &notify);
 	if (status == EXIT_SUCCESS)
-		status = mount_and_serve(&args, &options, &mount, &notify);
+		status = mount_and_serve(args, options, &mount, &notify);
 	notify_close(&notify);
 	loans_fini(&mount.loans);
 	cache_fini(&mount.cache);
 	raftfs_close(mount.fs);
+	return status;
+}
+
+static int mount_main(int argc, char **argv)
+{
+	struct fuse_args args = FUSE_ARGS_INIT(argc, argv);
+	struct options options = {.flags = MOUNTFLAGS_DEFAULT};
+	int parsed =
+		fuse_opt_parse(&args, &options, option_table, take_argument);
+	int status = check(&options, parsed);
+
+	if (status >= 0)
+		goto out;
+	status = read_values(&options);
+	if (status == EXIT_SUCCESS)
+		status = options.flags & MS_REMOUNT
+				 ? remount(&options)
+				 : mount_anew(&args, &options);
 out:
 	free(options.where);
 	free(options.cache);
 	free(options.commit);
 	log_set_node(NULL);
 	free(options.mountpoint);
+	free(options.others);
 	free(options.timeout);
 	fuse_opt_free_args(&args);
 	return status;

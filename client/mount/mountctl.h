@@ -11,6 +11,8 @@
  *	process: the settings of the mount, "commit=5,timeout=30000ms,..."
  *	caller:  "commit"
  *	process: "committed", or "failed " and what is not committed
+ *	caller:  "flags " and those of mount(2) after a remount, in decimal
+ *	process: "done"
  *
  * When the file system is gone, the process sends every caller its last words
  * instead: "ended", or "failed " as above. The connection closes when the
@@ -25,11 +27,13 @@
 
 #include "client/mount/mountinfo.h"
 
-#define MOUNTCTL_TEXT_BYTES  512u
+#define MOUNTCTL_TEXT_BYTES  2048u
 #define MOUNTCTL_CALLERS_MAX 16u
 
 #define MOUNTCTL_COMMIT	   "commit"
 #define MOUNTCTL_COMMITTED "committed"
+#define MOUNTCTL_FLAGS	   "flags "
+#define MOUNTCTL_DONE	   "done"
 #define MOUNTCTL_ENDED	   "ended"
 #define MOUNTCTL_FAILED	   "failed "
 

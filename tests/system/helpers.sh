@@ -7,7 +7,6 @@
 #	                  are lines in $W/syslog
 #	logged PATTERN    wait for such a line
 #	is_mounted DIR    by the kernel's table, without a look at the mount
-#	as_user CMD...    as nobody
 #
 # $P is a directory that nobody can reach, with the programs in $P/bin.
 if [ "$(id -u)" = 0 ] && [ -z "${OWN_MOUNTS:-}" ]; then
@@ -59,5 +58,3 @@ install_helpers() {
 logged() { wait_until 10 grep -qE "$1" "$W/syslog"; }
 
 is_mounted() { grep -qF " ${1// /\\040} " /proc/self/mountinfo; }
-
-as_user() { setpriv --reuid=65534 --regid=65534 --clear-groups "$@"; }

@@ -28,6 +28,12 @@ for program in supervisor timesyncd raftd storaged monitor; do
 	ok "raftfs-$program is there" $?
 done
 
+for helper in mount.raftfs umount.fuse.raftfs; do
+	"$D/usr/sbin/$helper" -V | grep -q "^$helper [0-9]" &&
+		grep -q '"/usr/bin/raftfs-mount"' "$D/usr/sbin/$helper"
+	ok "$helper is where util-linux looks, and knows its program" $?
+done
+
 # --- the gRPC server, where it was built, and what its clients compile
 if [ -x "$B/raftfs-grpc" ]; then
 	"$D/usr/sbin/raftfs-grpc" --help | grep -q '^usage: raftfs-grpc'
