@@ -101,8 +101,8 @@ void accessed_note(struct accessed *accessed, const struct raftfs_attr *attr)
 				accessed->rule == ACCESSED_FILES_ALWAYS;
 
 	if (accessed->rule == ACCESSED_NEVER || attr->version == 0 ||
-	    (files_only && S_ISDIR(attr->mode)) ||
-	    pastino_is(attr->ino) || !is_due(accessed, attr))
+	    (files_only && S_ISDIR(attr->mode)) || pastino_is(attr->ino) ||
+	    !is_due(accessed, attr))
 		return;
 	const int64_t now_ns = clock_raw_ns();
 

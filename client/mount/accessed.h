@@ -22,7 +22,7 @@ enum accessed_rule {
 	ACCESSED_FILES,	 /* the same, but not of directories: nodiratime */
 	ACCESSED_ALWAYS, /* strictatime: at the first read after each open */
 	ACCESSED_FILES_ALWAYS, /* strictatime,nodiratime */
-	ACCESSED_NEVER,	 /* noatime */
+	ACCESSED_NEVER,	       /* noatime */
 };
 
 struct accessed_inode {
@@ -33,7 +33,7 @@ struct accessed_inode {
 struct accessed {
 	struct raftfs *fs;
 	_Atomic enum accessed_rule rule; /* a remount changes it */
-	pthread_mutex_t lock; /* the next three */
+	pthread_mutex_t lock;		 /* the next three */
 	struct accessed_inode places[ACCESSED_PLACES];
 	uint32_t count;
 	int64_t since_raw_ns;	/* when the first of them was read */

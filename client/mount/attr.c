@@ -253,7 +253,8 @@ void attr_statfs(fuse_req_t req, fuse_ino_t ino)
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
-	enum rfs_err err = raftfs_statfs_at(mount->fs, ino, &space, &free_files);
+	enum rfs_err err =
+		raftfs_statfs_at(mount->fs, ino, &space, &free_files);
 
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "statfs", ino, err);

@@ -421,9 +421,14 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 {
 	uint64_t *inos;
 	const size_t count = files_list(files, &inos);
-	bool answered = inos != NULL;
+	bool answered = true;
 	unsigned int found = 0;
 
+	if (inos == NULL) {
+		if (lost != NULL)
+			*lost = files->count;
+		return false;
+	}
 	for (size_t i = 0; i < count && (answered || ending); i++) {
 		struct file *file = use(files, inos[i]);
 

@@ -61,7 +61,7 @@ struct files {
 	_Atomic bool writer_sleeps; /* until it is woken */
 	struct files_untold untold[FILES_UNTOLD_MAX]; /* a ring */
 	size_t untold_next;
-	/* Closed files with a failure after their last flush, as of a mapping. */
+	/* Closed files in which a write failed after the last flush. */
 	_Atomic unsigned int unreported;
 	struct writeback writeback;
 

@@ -69,7 +69,7 @@ struct hold {
 	int64_t taken_raw_ns;
 	int64_t used_raw_ns;
 	struct failures failures;
-	uint64_t lost_changes; /* that no fsync or unmount has reported */
+	uint64_t lost_changes;	 /* that no fsync or unmount has reported */
 	uint64_t disowned_count; /* calls of holding_disown() */
 
 	struct hold_recent recent[HOLD_RECENT];

@@ -378,6 +378,7 @@ static int serve(struct mount *mount, struct notify *notify,
 	fuse_loop_cfg_set_max_threads(config, THREADS_MAX);
 	fuse_loop_cfg_set_idle_threads(config, THREADS_MAX);
 	mask_ending_signals(SIG_BLOCK);
+	commit_when_node_stops(mount);
 	notify_start(notify, mount, options->mountpoint);
 	mountctl_start(ctl);
 	mask_ending_signals(SIG_UNBLOCK);

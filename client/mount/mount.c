@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "client/mount/commit.h"
 #include "common/os/log.h"
 
 #define BACKGROUND_MAX 64u /* requests of read-ahead on their way */
@@ -120,7 +119,6 @@ static void mount_init(void *userdata, struct fuse_conn_info *conn)
 	/* With ACLs the kernel would check all permissions. */
 	if (mount->anonymous)
 		conn->want &= ~(unsigned int)FUSE_CAP_POSIX_ACL;
-	commit_when_node_stops(mount);
 	cache_start(&mount->cache);
 	mount->watch.polls = mount->remote;
 	mount->watch.hold = &mount->hold;

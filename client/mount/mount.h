@@ -47,9 +47,9 @@ struct mount {
 	struct readahead readahead;
 	struct accessed accessed;
 	struct writeback committer; /* for a node that stops: commit.h */
-	double attr_timeout_s; /* 0: ask every time */
-	bool attr_writeback;   /* lateattr.h */
-	bool remote;	       /* remotemount.h */
+	double attr_timeout_s;	    /* 0: ask every time */
+	bool attr_writeback;	    /* lateattr.h */
+	bool remote;		    /* remotemount.h */
 	bool anonymous; /* all users are squashed: the kernel checks nothing */
 };
 
