@@ -4,7 +4,10 @@
 . "$(dirname "$0")/helpers.sh"
 
 extra_conf='supervisor { stop_timeout = "2min" }'
-world 1
+world 2 1
+extra_conf+=" client far { $(cat "$W/n2/key.line") allow = rw:/ squash = none }"
+node_conf 1 >"$W/n1/raftfs.conf"
+node_conf 1 | sed 's/^self.*/self = far/; s|/n1/node.key|/n2/node.key|' >"$W/far.conf"
 install_helpers
 start 1
 wait_until 60 serving
@@ -75,20 +78,37 @@ attach commit=300 && fill bound && mount --bind "$M" "$P/bound" &&
 ok "a mount that is bound elsewhere commits, and continues there" $?
 umount "$P/bound" 2>/dev/null
 
+attach commit=300 && fill copied
+unshare --mount --propagation private sleep 600 &
+copy=$!
+wait_until 10 grep -qx sleep "/proc/$copy/comm" && umount "$M" && has_all copied &&
+	umount -N "$copy" "$M" 2>"$W/errors" && grep -q "had died" "$W/errors"
+ok "so does one with a copy in another namespace, which -N removes" $?
+kill "$copy"
+
 # Closing any descriptor of the file would commit, so one program does it all.
-attach attr_writeback && disown "$pid" && python3 - "$M" "$pid" <<'P'
-import os, signal, subprocess, sys
-go = subprocess.Popen(["sh", "-c", 'read -r _; umount -l "$0"', sys.argv[1]], stdin=subprocess.PIPE)
-fd = os.open(sys.argv[1] + "/open", os.O_WRONLY | os.O_CREAT)
-os.write(fd, b"data\n")
-os.fchmod(fd, 0o604)
-go.communicate(b"\n")
-os.kill(int(sys.argv[2]), signal.SIGKILL)
-sys.exit(go.returncode)
-P
-status=$?
-[ $status = 0 ] && [ "$(rfs 1 cat /open)" = data ] && rfs 1 stat /open | grep -qE '604|rw----r--'
+lazily_while_open() { # name [command to run it with...]
+	disown "$pid"
+	"${@:2}" python3 - "$M" "$1" "$pid" <<-'P' || return 1
+		import os, signal, subprocess, sys
+		mount, name, pid = sys.argv[1:]
+		go = subprocess.Popen(["sh", "-c", 'read -r _; umount -l "$0"', mount], stdin=subprocess.PIPE)
+		fd = os.open(f"{mount}/{name}", os.O_WRONLY | os.O_CREAT)
+		os.write(fd, b"data")
+		os.fchmod(fd, 0o604)
+		go.communicate(b"\n")
+		os.kill(int(pid), signal.SIGKILL)
+		sys.exit(go.returncode)
+	P
+	[ "$(rfs 1 cat "/$1")" = data ] && rfs 1 stat "/$1" | grep -qE '604|rw----r--'
+}
+attach attr_writeback && lazily_while_open open
 ok "umount -l commits data and attributes of open files" $?
+
+# The helper must be in the client's network namespace, too.
+conf=$W/far.conf attach attr_writeback nsenter --net="/run/netns/$NS-n2" &&
+	lazily_while_open far in_node 2
+ok "also on a remote client" $?
 
 # From here its socket is as invisible as that of a version without one.
 attach commit=300 unshare --net && fill hidden && waits umount "$M" && has_all hidden
