@@ -4,6 +4,9 @@
 # shellcheck source=tests/system/small.sh
 . "$(dirname "$0")/small.sh"
 PORT=$((19000 + $$ % 60 * 30))
+# The daemons are not dumpable, so only root can see which ports they hold.
+holder='another process'
+[ "$(id -u)" != 0 ] || holder='raftfs-raftd, pid [0-9]'
 
 raftfs() { timeout 240 "$B/raftfs" "$@"; }
 up() { raftfs cluster up --nodes 3 --dir "$W/$1" --base-port $PORT >"$W/err" 2>&1; }
@@ -29,7 +32,7 @@ ok "and knows nothing of what was written to the copy" $?
 up copy
 [ $? = 1 ]
 ok "while it runs the copy does not start" $?
-grep -q "n2: port $((PORT + 11)) of 127.0.0.1 (raft_port) is in use by raftfs-raftd, pid [0-9]" \
+grep -q "n2: port $((PORT + 11)) of 127.0.0.1 (raft_port) is in use by $holder" \
 	"$W/err"
 ok "and says of each node which port is taken, and by what" $?
 down copy

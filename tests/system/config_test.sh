@@ -5,6 +5,9 @@
 . "$(dirname "$0")/small.sh"
 PORT=$((17000 + $$ % 60 * 30))
 conf=$W/c/n1/raftfs.conf
+# The daemons are not dumpable, so only root can see which ports they hold.
+holder='another process'
+[ "$(id -u)" != 0 ] || holder='raftfs-raftd'
 
 check() { raftfs-supervisor -t -c "$1" >"$W/out" 2>"$W/err"; }
 
@@ -16,7 +19,7 @@ check "$conf" && grep -q ': ok$' "$W/out"
 ok "a node that runs finds no fault in its own ports" $?
 mkdir "$W/other"
 sed "s|^run_dir.*|run_dir = \"$W/other\"|" "$conf" >"$W/other.conf"
-! check "$W/other.conf" && grep -q "port $((PORT + 1)) .*raft_port.* in use by raftfs-raftd" "$W/err"
+! check "$W/other.conf" && grep -q "port $((PORT + 1)) .*raft_port.* in use by $holder" "$W/err"
 ok "another one is told which port is taken, and by what" $?
 raftfs cluster down --dir "$W/c" >"$W/out"
 check "$W/other.conf"
