@@ -111,10 +111,13 @@ child_pid() { # N daemon
 clean_up() {
 	local n status=$?
 	trap - EXIT
+	trap '' TERM # timeout(1) sends it twice
 	! declare -F before_end >/dev/null || before_end
 	for n in "${!supervisor_pid[@]}"; do
 		crash "$n" 2>/dev/null
 	done
+	# shellcheck disable=SC2046 # a list of pids: writers and the like
+	kill -KILL $(jobs -rp) 2>/dev/null
 	for m in "${mounts[@]}"; do
 		umount -l "$m" 2>/dev/null
 	done

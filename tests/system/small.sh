@@ -36,6 +36,7 @@ skip() { # what, why
 clean_up() {
 	local conf status=$?
 	trap - EXIT
+	trap '' TERM # timeout(1) sends it twice
 	! declare -F before_end >/dev/null || before_end
 	for conf in "$W"/*/n[0-9]*/raftfs.conf; do
 		[ ! -f "$conf" ] || "$B/raftfs" cluster down \
