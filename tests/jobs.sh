@@ -73,7 +73,7 @@ run_job() { # step|tally, name, command...
 			tail -n 120 "$log"
 		else
 			grep -aE '^off( here)?: ' "$log"
-		fi
+		fi | tr -d '\0'
 	)
 	((failed == 0)) || {
 		echo "exit status $status, see $log"

@@ -45,11 +45,13 @@ mkdir "$W/m1/seen"
 
 # A name that is known is found without a question, on the leader at least.
 echo x >"$W/m1/known"
-leader=$(any_leader)
+leader=1
 known_by_heart() {
 	local before
+	leader=$(any_leader) || return 1
 	before=$(counts "$leader" hits)
-	for _ in 1 2 3 4 5 6 7 8 9 10; do stat "$W/m$leader/known"; done
+	# In one process: on a busy host a lease ends before the next one has started.
+	yes "$W/m$leader/known" | head -n 11 | xargs -d '\n' stat
 	[ "$(counts "$leader" hits)" -ge $((before + 20)) ]
 }
 wait_until 20 known_by_heart
