@@ -10,7 +10,7 @@ mount -t sysfs sys /sys
 mount -t devtmpfs dev /dev
 mount -t tmpfs -o size=8G tmp /tmp
 ip link set lo up
-insmod /fuse.ko
+[ ! -e /fuse.ko ] || insmod /fuse.ko
 cd /tmp
 trap 'tail -n 30 c/n1/log; poweroff -f' EXIT
 

@@ -22,19 +22,24 @@ apt_arm64() { # get|cache arguments...
 
 unpack_packages() { # package...
 	local deb kernel
+	rm -rf "$ROOT"
 	mkdir -p "$W"/apt/{lists,archives}/partial "$ROOT"
 	apt_arm64 get -qq update &&
 		apt_arm64 get -qq install --download-only --no-install-recommends "$@" &&
 		kernel=$(apt_arm64 cache depends linux-image-cloud-arm64 |
 			awk '/Depends/ { print $2; exit }') &&
 		(cd "$W/apt/archives" && apt_arm64 get -qq download "$kernel") || return 1
+	# Debian 12 ships files in /bin and /lib that Debian 13 ships below /usr.
+	mkdir -p "$ROOT"/usr/{bin,lib} && ln -sfn usr/bin "$ROOT/bin" &&
+		ln -sfn usr/lib "$ROOT/lib" || return 1
 	for deb in "$W"/apt/archives/*.deb; do
-		dpkg -x "$deb" "$ROOT" || return 1
+		dpkg --fsys-tarfile "$deb" | tar -x --keep-directory-symlink -C "$ROOT" ||
+			return 1
 	done
 	find "$ROOT" -lname '/lib/*' | while read -r link; do
 		ln -sfr "$ROOT$(readlink "$link")" "$link"
 	done
-	touch "$ROOT/complete"
+	touch "$ROOT/unpacked"
 }
 
 build() { # target...
@@ -43,12 +48,20 @@ build() { # target...
 		LDFLAGS="-L${LIBS/:/ -L} -Wl,-rpath-link,$LIBS" "$@"
 }
 
+# A kernel has FUSE built in, or as a module that may be compressed.
+copy_fuse_module() {
+	local module
+	grep -qx CONFIG_FUSE_FS=y "$ROOT"/boot/config-* && return
+	module=$(find "$ROOT/lib/modules/" -name 'fuse.ko*')
+	xz -dcf "$module" >"$W/guest/fuse.ko"
+}
+
 # By -icount the guest's clock counts instructions: a slow host causes no timeout.
 boot() {
 	mkdir -p "$W"/guest/{bin,lib} &&
 		cp "${PROGRAMS[@]}" "$ROOT/bin/busybox" "$W/guest/bin" &&
-		cp -a "$ROOT"/{,usr/}lib/aarch64-linux-gnu/*.so.* "$W/guest/lib" &&
-		cp "$ROOT"/lib/modules/*/kernel/fs/fuse/fuse.ko "$W/guest" &&
+		cp -a "$ROOT"/usr/lib/aarch64-linux-gnu/*.so.* "$W/guest/lib" &&
+		copy_fuse_module &&
 		install tests/arm64/init.sh "$W/guest/init" &&
 		(cd "$W/guest" && find . | cpio --quiet -o -H newc -R 0:0) >"$W/initrd" &&
 		timeout 900 qemu-system-aarch64 -M virt -cpu cortex-a72 -m 2048 \
@@ -59,7 +72,7 @@ boot() {
 
 mapfile -t units < <(printf '%s\n' tests/*/*_test.c | sed 's/\.c$//' |
 	grep -E "$UNITS")
-{ [ -e "$ROOT/complete" ] || unpack_packages libc6-dev busybox "$@"; } >"$W/err" 2>&1 &&
+{ [ -e "$ROOT/unpacked" ] || unpack_packages libc6-dev busybox "$@"; } >"$W/err" 2>&1 &&
 	build "${PROGRAMS[@]}" "${units[@]/#/$OUT/}" >"$W/err" 2>&1
 ok "raftfs builds for arm64" $?
 [ "$failed" = 0 ] || exit
