@@ -15,7 +15,7 @@ PACKAGE_DEPS := debhelper dpkg-dev fakeroot lintian
 # besides, for `make fuzz` and `make check-full`
 FUZZ_DEPS  := clang libclang-rt-dev
 # besides, for `make check-arm64`
-ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio
+ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio xz-utils
 # besides, for `make conform`; Debian's npm would replace a Node.js from elsewhere
 CONFORM_DEPS := fio stress-ng git postgresql perl iproute2 nftables \
 	$(if $(shell command -v npm),,npm)
