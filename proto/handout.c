@@ -37,7 +37,8 @@ enum rfs_err handout_send(int channel_fd, const struct handout *handout, int fd)
 	while (sent < 0 && errno == EINTR);
 	if (sent == (ssize_t)sizeof(copy))
 		return RFS_ERR_OK;
-	if (errno == EAGAIN || errno == ENOBUFS || errno == ETOOMANYREFS)
+	if (sent < 0 &&
+	    (errno == EAGAIN || errno == ENOBUFS || errno == ETOOMANYREFS))
 		return RFS_ERR_BUSY;
 	return RFS_ERR_CLOSED;
 }
