@@ -26,5 +26,5 @@ cmp large /mnt/large
 rm /mnt/large
 umount /mnt
 raftfs cluster down --dir c
-if grep 'not permitted' c/n*/log; then exit 1; fi
+if grep -E 'not permitted|sandbox refused' c/n*/log; then exit 1; fi
 echo "guest: all is well"

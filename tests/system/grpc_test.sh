@@ -176,6 +176,7 @@ issue() { # name
 }
 { issue time.example && issue alice; } 2>/dev/null
 ok "an authority, a server's certificate, a client's" $?
+cat "$W/ca.pem" >>"$W/time.example.pem" # a chain
 by_ca() {
 	client -a "$W/ca.pem" -n time.example "$@"
 }
@@ -196,6 +197,8 @@ reload 1
 wait_until 10 logged 1 'raftfs-grpc.*reloaded'
 expect "a reload takes certificate and key" \
 	by_ca "10.77.7.1:$PORT" time "$W/n1/run/clock.page"
+[ "$(tls -alpn h2 -showcerts | grep -c 'BEGIN CERTIFICATE')" = 2 ]
+ok "with its chain" $?
 expect "the node's own counts no more" call refused time UNAVAILABLE
 [ "$(child_pid 1 grpc)" = "$pid" ]
 ok "and that by the same process" $?
