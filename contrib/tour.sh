@@ -50,6 +50,11 @@ compare() { # what, folder
 	fi
 }
 
+# Root in a container usually lacks CAP_SYS_ADMIN, which is bit 21.
+may_mount() {
+	[ "$(id -u)" = 0 ] && (("0x$(sed -n 's/^CapEff:\s*//p' /proc/$$/status)" >> 21 & 1))
+}
+
 # The first complaint about probes that the first node logged since it started.
 probe_complaint() {
 	sed -En '/ raftfs-supervisor[^ ]* notice: stopped$/ { s/.*//; h; }
@@ -161,7 +166,7 @@ rm -rf "$DIR/readback"
 held "get -r /tree" $?
 compare "the copy of $TREE" "$DIR/readback"
 
-if [ "$(id -u)" = 0 ] && [ -c /dev/fuse ]; then
+if may_mount && [ -c /dev/fuse ]; then
 	say "mounting it, and building a C program on the mount"
 	mkdir -p "$DIR/mnt"
 	if "$B/raftfs-mount" "$DIR" "$DIR/mnt"; then
@@ -177,7 +182,7 @@ if [ "$(id -u)" = 0 ] && [ -c /dev/fuse ]; then
 		held "mount $DIR/mnt" 1
 	fi
 else
-	echo "no mount: it needs root and /dev/fuse; everything else works"
+	echo "no mount: it needs root with CAP_SYS_ADMIN, and /dev/fuse; everything else works"
 fi
 
 say "kill -9 of the leader's raftd while a client writes"

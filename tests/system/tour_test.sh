@@ -51,7 +51,9 @@ ok "its first node is removed" $?
 raftfs cluster down --dir "$W/run" >"$W/out" 2>"$W/err"
 if unshare -m true 2>/dev/null; then
 	why='no cgroups (cgroup2 is not mounted)'
-	tour unshare -m sh -c 'umount -a -l -t cgroup2; exec "$@"' -
+	# As in a container, root may not mount either.
+	tour unshare -m sh -c 'umount -a -l -t cgroup2; exec "$@"' - \
+		setpriv --bounding-set -sys_admin
 else
 	why=
 	tour
