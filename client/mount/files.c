@@ -442,7 +442,9 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 			answered = false;
 		if (!answered && ending)
 			raftfs_set_timeout(file->behind.fs, LAST_TRY_NS);
-		found += lost != NULL && take_unreported(file);
+		/* A flush may have come from a child that knows no writes. */
+		found += lost != NULL && (take_unreported(file) ||
+					  (ending && has_untold(file)));
 		unuse(files, file);
 	}
 	free(inos);

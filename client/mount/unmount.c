@@ -24,6 +24,7 @@
 #define FORCED_NS     (5 * NS_PER_SEC)	 /* -f waits no longer */
 #define FSYNC_NS      (60 * NS_PER_SEC)	 /* systemd gives an unmount 90 s */
 #define EXIT_LIMIT_NS (1500 * NS_PER_MS) /* to give locks and hold back */
+#define OPEN_TRIES    20
 #define LOOK_US	      2000
 
 struct order {
@@ -94,6 +95,21 @@ static bool take_verdict(const struct order *order, struct mountctl_link *link)
 	return true;
 }
 
+/* For a program named umount, open(2) waits only a second for a node:
+ * asker_is_unmounting(). A node that runs but is slow gets more tries. */
+static int open_root(const char *path)
+{
+	int fd;
+	int tries = OPEN_TRIES;
+
+	prctl(PR_SET_NAME, "umount");
+	do {
+		fd = open(path, O_RDONLY | O_DIRECTORY);
+	} while (fd < 0 && errno != ECONNRESET && errno != ENOTCONN &&
+		 --tries > 0);
+	return fd;
+}
+
 /* Every version commits its hold at fsync(2) of a directory. Returns an errno.
  * A child does it, because the call may hang. */
 static int fsync_root(const struct order *order)
@@ -101,10 +117,7 @@ static int fsync_root(const struct order *order)
 	const pid_t child = fork();
 
 	if (child == 0) {
-		/* For a program of this name, open(2) waits only a second for
-		 * a node: asker_is_unmounting(). */
-		prctl(PR_SET_NAME, "umount");
-		const int fd = open(order->path, O_RDONLY | O_DIRECTORY);
+		const int fd = open_root(order->path);
 
 		_exit(fd >= 0 && fsync(fd) == 0 ? 0 : errno);
 	}

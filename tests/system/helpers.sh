@@ -9,14 +9,17 @@
 #	is_mounted DIR    by the kernel's table, without a look at the mount
 #
 # $P is a directory that nobody can reach, with the programs in $P/bin.
-if [ "$(id -u)" = 0 ] && [ -z "${OWN_MOUNTS:-}" ]; then
-	OWN_MOUNTS=1 exec unshare --mount --propagation private bash "$0" "$@"
+if [ "$(id -u)" = 0 ] && [ "${OWN_MOUNTS:-}" != $$ ]; then
+	OWN_MOUNTS=$$ exec unshare --mount --propagation private bash "$0" "$@"
 fi
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 needs_fuse
 P=/run/test
+
+# The copies here would keep the mounts of other tests from ending.
+findmnt -lno TARGET -t fuse.raftfs | tac | xargs -rd '\n' umount -icln 2>/dev/null
 
 own_devices() {
 	local name
