@@ -310,17 +310,23 @@ static void check_refusal(void)
 	       "with the right one it is let in");
 }
 
-/* Until so many are done, more than the log keeps; none may fail. */
-static bool writes_on(uint32_t leader, uint64_t count)
+/* Until so many are done, more than the log keeps. A write may fail only if the
+ * leader changes, as it does when a busy host holds up its player. */
+static bool writes_on(uint32_t *leader, uint64_t count)
 {
 	struct driver_result result;
 	uint64_t done = 0;
 
 	for (int tries = 0; tries < TRIES && done < count; tries++) {
-		driver_run(&driver_player, port_of(leader), 32, DRIVER_PUT, 3.0,
+		const uint32_t asked = *leader;
+
+		driver_run(&driver_player, port_of(asked), 32, DRIVER_PUT, 3.0,
 			   &result);
-		if (result.failed > 0)
+		const uint32_t now = cluster_leader(&cluster, LEADER_MS);
+
+		if (now == CLUSTER_NONE || (result.failed > 0 && now == asked))
 			return false;
+		*leader = now;
 		done += result.done;
 	}
 	return done >= count;
@@ -332,7 +338,7 @@ static void check_snapshot(void)
 	uint32_t away = (leader + 1) % cluster.count;
 
 	cluster_kill_raftd(&cluster, away);
-	expect(writes_on(leader, 4000), "two of three nodes carry a load");
+	expect(writes_on(&leader, 4000), "two of three nodes carry a load");
 	cluster_start_raftd(&cluster, away);
 	expect(cluster_caught_up(&cluster, LEADER_MS),
 	       "a node that was away longer than the log catches up");
