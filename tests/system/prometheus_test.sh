@@ -4,7 +4,9 @@
 . "$(dirname "$0")/lib.sh"
 
 sh tests/unpack.sh prometheus "$B/prometheus" || exit 1
-PATH=$B/prometheus/usr/bin:$PATH
+# Since Debian 13, promtool is a package of its own.
+[ -x "$B/prometheus/usr/bin/promtool" ] || sh tests/unpack.sh promtool "$B/promtool" || exit 1
+PATH=$B/prometheus/usr/bin:$B/promtool/usr/bin:$PATH
 FILES=contrib/monitoring
 
 get() { in_node 1 curl -fsS --noproxy '*' -m 60 "$@"; }
