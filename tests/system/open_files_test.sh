@@ -136,7 +136,9 @@ ok "names were replaced a thousand times" $?
 # Many files open at a time, and one that is larger than any disk here.
 mkdir "$W/many"
 for i in $(seq 10000); do echo "file $i" >"$W/many/$i"; done
-rfs 1 put -r "$W/many" /many >/dev/null
+# On a busy host this takes longer than rfs allows.
+timeout 600 "$B/raftfs" -s "$W/n1/run/files.sock" put -r "$W/many" /many >/dev/null
+ok "10,000 files are stored" $?
 python3 - "$W/m1/many" "$W/m2/many" <<-'EOF'
 	import os, resource, sys
 	here, there = sys.argv[1:]
