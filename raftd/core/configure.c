@@ -271,8 +271,9 @@ static enum rfs_err make(struct raft *raft, struct raft_membership *next)
 
 	CHECK(raft->role == RAFT_LEADER);
 	next->index = log_last_index(&raft->log) + 1;
-	return raft_append_own(raft, RAFT_ENTRY_CONFIG, image,
-			       raft_membership_encode(next, image));
+	const size_t bytes = raft_membership_encode(next, image);
+
+	return raft_append_own(raft, RAFT_ENTRY_CONFIG, image, bytes);
 }
 
 /* Everybody votes as before, and next to that as the caller says from here. */
