@@ -52,12 +52,13 @@ raftfs cluster down --dir "$W/run" >"$W/out" 2>"$W/err"
 if unshare -m true 2>/dev/null; then
 	why='no cgroups (cgroup2 is not mounted)'
 	# As in a container, root may not mount either.
-	tour unshare -m sh -c 'umount -a -l -t cgroup2; exec "$@"' - \
-		setpriv --bounding-set -sys_admin
+	container=(unshare -m sh -c 'umount -a -l -t cgroup2; exec "$@"' -
+		setpriv --bounding-set -sys_admin)
 else
 	why=
-	tour
+	container=()
 fi
+tour "${container[@]}"
 ok "the tour again, on the other nodes" $?
 [ "$(grep -c "^no probes: $why" "$W/err")" = 1 ]
 ok "one line says why it has no probes" $?
