@@ -58,6 +58,7 @@ struct options {
 static const struct fuse_opt option_table[] = {
 	{"-f", offsetof(struct options, foreground), 1},
 	{"-d", offsetof(struct options, debug), 1},
+	FUSE_OPT_KEY("-d", FUSE_OPT_KEY_KEEP), /* libfuse shows the requests */
 	{"-h", offsetof(struct options, help), 1},
 	{"--help", offsetof(struct options, help), 1},
 	{"-V", offsetof(struct options, version), 1},

@@ -53,6 +53,11 @@ ok "a file is no mount point" $?
 timeout 120 strace -f -o /dev/null -P /dev/fuse -e inject=read:error=ECONNABORTED \
 	"$B/raftfs-mount" -f "$conf" "$W/m"
 ok "an unmount during the read of a request is a normal end" $?
+"$B/raftfs-mount" -d "$conf" "$W/m" 2>"$W/errors" &
+pid=$!
+wait_until 30 mountpoint -q "$W/m" && ls "$W/m" && umount "$W/m" && wait "$pid" &&
+	grep -q 'opcode: READDIR' "$W/errors"
+ok "-d shows the requests" $?
 
 stop 1
 "$B/raftfs-mount" "$conf" "$W/m" 2>"$W/errors"
