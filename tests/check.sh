@@ -8,6 +8,9 @@
 # hardly delay the former. In each lane the longest jobs come first.
 set -u
 cd "$(dirname "$0")/.." || exit 2
+# shellcheck source=tests/reachable.sh
+. tests/reachable.sh
+run_where_reachable tests/check.sh "$@"
 # shellcheck source=tests/jobs.sh
 . tests/jobs.sh
 SEEDS=${SEEDS:-200}

@@ -7,6 +7,9 @@
 # own. What a test says is printed when it has ended.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
+# shellcheck source=tests/reachable.sh
+. tests/reachable.sh
+run_where_reachable tests/system/run.sh "$@"
 # shellcheck source=tests/jobs.sh
 . tests/jobs.sh
 
