@@ -56,6 +56,8 @@ confined() { # daemon, most calls, its place among them
 if grep -q Seccomp /proc/self/status; then
 	confined timesyncd 95 1 && confined raftd 110 2 && confined storaged 125 3
 	ok "each daemon has given up what it does not need" $?
+else
+	skip "the sandboxes" "this kernel has no seccomp"
 fi
 
 rfs 1 rm /file && ! rfs 2 cat /file 2>"$W/err"

@@ -15,7 +15,7 @@ before_end() {
 }
 
 make B="$B" DESTDIR="$D" PREFIX=/usr install >"$W/install.log" 2>&1
-ok "make install DESTDIR=" $? || cat "$W/install.log"
+ok "make install DESTDIR=" $?
 [ "$failed" -eq 0 ] || { tail -n 20 "$W/install.log"; exit 1; }
 
 # --- programs
