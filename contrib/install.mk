@@ -1,9 +1,10 @@
 # Installing, by the FHS. What is installed is what was built: nothing is
 # looked for in this tree afterwards.
-VERSION    := 0.2.0
+VERSION    := 0.2.1
 INSTALL    := install
 LIBDIR     ?= $(PREFIX)/lib
 D_MAN      = $(DESTDIR)$(PREFIX)/share/man
+D_LIBEXEC  = $(DESTDIR)$(PREFIX)/libexec/raftfs
 D_SHARE    = $(DESTDIR)$(PREFIX)/share/raftfs
 D_DOC      = $(DESTDIR)$(PREFIX)/share/doc/raftfs
 D_INCLUDE  = $(DESTDIR)$(PREFIX)/include/raftfs
@@ -76,9 +77,9 @@ install-man:
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.raftfs.8
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuse.raftfs.8
 
-# The unit goes where systemd looks; those of other inits are for copying.
+# The scripts for other inits than systemd are for copying.
 install-doc:
-	$(INSTALL) -d $(D_DOC)/examples $(D_DOC)/init $(D_COMPLETE) $(D_SYSTEMD)
+	$(INSTALL) -d $(D_DOC)/examples $(D_DOC)/init $(D_COMPLETE)
 	$(INSTALL) -m 644 README.md NEWS LICENSE docs/*.md $(D_DOC)
 	$(INSTALL) -m 644 contrib/raftfs.conf contrib/examples/*.c \
 		contrib/examples/*.py $(D_DOC)/examples
@@ -87,18 +88,31 @@ install-doc:
 		$(in_place) contrib/$$kind \
 			>$(D_DOC)/init/$$(echo $$kind | tr / -) || exit 1; \
 	done
-	$(in_place) contrib/systemd/raftfs.service >$(D_SYSTEMD)/raftfs.service
-	$(INSTALL) -d $(D_SYSTEMD)-generators
-	$(in_place) contrib/systemd/raftfs-generator >$(D_SYSTEMD)-generators/raftfs-generator
-	chmod 755 $(D_SYSTEMD)-generators/raftfs-generator
 	$(INSTALL) -m 644 contrib/completion/raftfs.bash $(D_COMPLETE)/raftfs
 
-# A tarball of what git knows, and Debian packages built from it.
+.PHONY: install-systemd
+install-doc: install-systemd
+install-systemd:
+	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC)
+	for unit in raftfs.service raftfs-mounts.service; do \
+		$(in_place) contrib/systemd/$$unit >$(D_SYSTEMD)/$$unit || exit 1; \
+	done
+	for script in raftfs-generator raftfs-fstab-generator; do \
+		$(in_place) contrib/systemd/$$script >$(D_SYSTEMD)-generators/$$script && \
+		chmod 755 $(D_SYSTEMD)-generators/$$script || exit 1; \
+	done
+	$(INSTALL) -m 755 contrib/systemd/unmount-at-shutdown $(D_LIBEXEC)
+
+# A tarball of what git knows, and Debian packages built from it. An unpacked
+# release has no git.
+LIST_SOURCES = $(if $(wildcard .git),git ls-files -z,find . \( -path ./$B -o -path ./build \
+	-o -path ./run \) -prune -o -type f -printf '%P\0')
 DIST := raftfs-$(VERSION)
 .PHONY: dist package uninstall
 dist:
+	@sh tests/deps.sh xz-utils
 	@mkdir -p $B
-	git ls-files -z | tar --null -T - --owner=0 --group=0 --sort=name \
+	$(LIST_SOURCES) | tar --null -T - --owner=0 --group=0 --sort=name \
 		--transform='s|^|$(DIST)/|' -cJf $B/$(DIST).tar.xz
 
 package: dist
