@@ -11,9 +11,12 @@ CHECK_DEPS := logrotate systemd git clang clang-format-19 clang-tidy mypy pyflak
 	nftables util-linux libc6-dev e2fsprogs xz-utils openssl acl attr libcap2-bin rsync \
 	python3-grpcio python3-protobuf strace curl chromium
 # besides, for `make package`
-PACKAGE_DEPS := debhelper dpkg-dev fakeroot lintian
+PACKAGE_DEPS := build-essential debhelper dpkg-dev fakeroot lintian
 # besides, for `make fuzz` and `make check-full`
 FUZZ_DEPS  := clang libclang-rt-dev
+# for `make check-hosts`, and for its part "kernel"
+HOSTS_DEPS := debootstrap systemd-container git iproute2 nftables
+KERNEL_DEPS := qemu-system-x86 e2fsprogs
 # besides, for `make check-arm64`
 ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio xz-utils
 # besides, for `make conform`; Debian's npm would replace a Node.js from elsewhere

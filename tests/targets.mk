@@ -7,6 +7,7 @@ help:
 	@echo 'make check      linters and most tests; last line counts them'
 	@echo 'make check-long the other tests: AddressSanitizer, clang, long runs'
 	@echo 'make check-full both, and ThreadSanitizer, more seeds, fuzzing'
+	@echo 'make check-hosts  packages on Debian 12 and 13 under systemd; Linux 6.1'
 	@echo 'make check-arm64  a cross build, tested under emulation'
 	@echo 'make unit sim system pure tidy lint    parts of check'
 	@echo 'make format                             for new C files'
@@ -51,6 +52,14 @@ check-long: deps
 
 check-full: deps
 	@B=$B SEEDS='$(SEEDS)' bash tests/check.sh short long full
+
+# Bare Debian roots under real systemd. The tests make keys with this build's raftfs.
+.PHONY: check-hosts
+check-hosts:
+	@sh tests/deps.sh $(BUILD_DEPS) $(HOSTS_DEPS) \
+		$(if $(filter kernel,$(or $(PARTS),kernel)),$(KERNEL_DEPS))
+	@$(MAKE) --no-print-directory -j2 $B/raftfs
+	@B=$B bash tests/hosts/run.sh
 
 .PHONY: check-arm64
 check-arm64:

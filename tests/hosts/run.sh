@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Runs the host tests: the releases side by side, the parts of each in order.
+#
+#   B=build RELEASES='bookworm trixie' PARTS='build deploy' bash tests/hosts/run.sh
+#
+# Each later part needs what "build" left, from this run or an earlier one.
+set -u
+cd "$(dirname "$0")/../.." || exit 2
+# shellcheck source=tests/jobs.sh
+. tests/jobs.sh
+LIMIT_S=3600 # the virtual machine may be emulated
+
+run_parts() { # release
+	local part
+	for part in ${PARTS:-build deploy upgrade sysv kernel}; do
+		# Debian 12 has the oldest kernel that is supported.
+		[ "$part" != kernel ] || [ "$1" = bookworm ] || continue
+		tally "$1-$part" env RELEASE="$1" bash "tests/hosts/${part}_test.sh"
+	done
+}
+
+for release in ${RELEASES:-bookworm trixie}; do
+	lane 1 run_parts "$release"
+done
+verdict

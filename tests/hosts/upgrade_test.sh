@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# Hosts that were set up with the previous release are upgraded while they serve.
+# shellcheck source=tests/hosts/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/hosts/book.sh
+. tests/hosts/book.sh
+# shellcheck source=tests/hosts/writers.sh
+. tests/hosts/writers.sh
+
+if [ ! -d "$HOSTS/old" ]; then
+	skip "an upgrade" "this clone lacks the commit of the previous release"
+	exit
+fi
+
+# On Debian 13 the previous release serves files, but its clock does not work.
+is_healthy() {
+	if [ "$RELEASE" != bookworm ] && [ -z "${upgraded:-}" ]; then
+		on "$1" 'raftfs -t 5 ls /'
+	else
+		on "$1" 'raftfs status'
+	fi
+}
+
+must "four bare hosts boot" make_hosts old
+follow Install Configure Start Mount
+must "n2 mounts at boot" restart_host 2
+wait_until 10 is_mounted 2 && on 2 'cp -a /usr/share/perl5 /mnt/tree' && start_writers 2 upgrade
+ok "it stores a tree, and services write to it" $?
+
+for n in 1 2 3; do offer_packages $n new; done
+follow Upgrade
+upgraded=1
+version=$(sed -n '1s/.*(\(.*\)-.*/\1/p' debian/changelog)
+for n in 1 2 3; do
+	# shellcheck disable=SC2016 # for the host's shell
+	on $n 'for pid in $(pgrep -u raftfs); do readlink /proc/$pid/exe; done' >"$W/programs" &&
+		grep -q raftfs-raftd "$W/programs" && ! grep deleted "$W/programs" &&
+		on $n 'raftfs-supervisor -V' | grep -qF "$version"
+	ok "n$n runs the new programs" $?
+done
+wait_until 15 is_healthy 1
+ok "the cluster is healthy" $?
+
+# The mount still runs the old program, by the fstab line of the old installation.
+restart_host 2 && wait_until 15 is_healthy 1 && all_is_kept 2 upgrade 1 ""
+ok "the upgrade and the reboot after it lose no write" $?
+is_mounted 2 && on 2 'diff -r /usr/share/perl5 /mnt/tree'
+ok "the tree is the same" $?
+reboot_during_writes 2 new "the same fstab line with the new mount"
