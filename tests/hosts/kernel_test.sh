@@ -13,7 +13,7 @@ tests=${KERNEL_TESTS:-probes $(grep -lE '^needs_fuse|/helpers\.sh"' tests/system
 root=$W/host0
 options="root=/dev/vda rw console=ttyS0 quiet panic=-1 mitigations=off tsc=reliable"
 # A plain processor is emulated much faster.
-machine=(-accel tcg -cpu Nehalem)
+machine=(-accel tcg -cpu Westmere)
 ! grep -qwE "vmx|svm" /proc/cpuinfo || machine=(-accel kvm "${machine[@]}")
 
 run_guest() { # name of the boot
