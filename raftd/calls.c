@@ -11,7 +11,7 @@ void calls_confine_files(const struct config *config)
 	const struct confine_path paths[] = {
 		{config->data_dir, CONFINE_ALL},
 		{config->run_dir, CONFINE_SOCKETS},
-		{NULL},
+		{.path = NULL},
 	};
 
 	confine_files(paths);

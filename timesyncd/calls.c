@@ -23,7 +23,7 @@ void calls_confine(const struct config *config)
 	char own[CONFIG_PATH_MAX + 16];
 
 	snprintf(own, sizeof(own), "%s/timesyncd", config->data_dir);
-	confine_files(
-		(const struct confine_path[]){{own, CONFINE_ALL}, {NULL}});
+	confine_files((const struct confine_path[]){{own, CONFINE_ALL},
+						    {.path = NULL}});
 	confine_calls(needed ? adjtimex : all);
 }

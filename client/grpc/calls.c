@@ -49,7 +49,7 @@ void calls_confine_server(const struct config *config, bool alone)
 	const struct confine_path paths[] = {
 		{alone ? around_run_dir(config, above) : config->run_dir,
 		 CONFINE_READ},
-		{NULL},
+		{.path = NULL},
 	};
 
 	confine_files(paths);

@@ -273,7 +273,7 @@ int monitor_run(void)
 	umask(027); /* the daemons' group may read the history */
 	monitor.history = fault_history_open(monitor.config.run_dir,
 					     monitor.config.data_dir);
-	confine_files((const struct confine_path[]){{NULL}});
+	confine_files((const struct confine_path[]){{.path = NULL}});
 	monitor.loop = ev_loop_new(EVFLAG_NOENV);
 	if (monitor.history == NULL || monitor.loop == NULL) {
 		log_error("cannot start: out of memory or descriptors");

@@ -100,7 +100,7 @@ static const struct confine_path for_all[] = {
 	{"/etc/localtime", CONFINE_READ},
 	{"/etc/ssl/openssl.cnf", CONFINE_READ},
 	{"/etc/crypto-policies", CONFINE_READ},
-	{NULL},
+	{.path = NULL},
 };
 
 /* Each version of Landlock took rights away that were free before. */

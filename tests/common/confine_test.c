@@ -170,7 +170,7 @@ static int files(void)
 	static const struct confine_path dirs[] = {{"a", CONFINE_ALL},
 						   {"b", CONFINE_ALL},
 						   {"absent", CONFINE_ALL},
-						   {NULL}};
+						   {.path = NULL}};
 
 	if (!opens("outside", O_CREAT | O_WRONLY) || mkdir("a", 0700) != 0 ||
 	    mkdir("b", 0700) != 0)
@@ -220,6 +220,8 @@ static void the_user_cannot_allow_a_deadly_call(void **state)
 static int receives_sigsys(void)
 {
 	confine_calls(few);
+	if (has("calls: off"))
+		return OFF_HERE;
 	raise(SIGSYS);
 	return 1;
 }
