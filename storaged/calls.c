@@ -26,7 +26,7 @@ void calls_confine(void)
 {
 	static const char *const all[] = {
 		/* the loop; threads that come as they are needed */
-		"@epoll", "@clone",
+		"@epoll", "@clone", "@priority",
 		/* chunks, packs, snapshots; LMDB, which a snapshot opens anew
 		 */
 		"@open", "@close", "@read", "@write", "@seek", "@sync",

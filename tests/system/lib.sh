@@ -125,6 +125,9 @@ clean_up() {
 		ip netns del "$NS-n$n" 2>/dev/null
 	done
 	ip netns del "$NS-hub" 2>/dev/null
+	if [ "$TEST" != sandbox_test ] && grep -s 'the sandbox refused' "$W"/n[0-9]/log; then
+		ok "the sandboxes allow what the daemons do" 1
+	fi
 	if [ "$failed" -gt 0 ] || [ "$status" -ne 0 ]; then
 		for n in $(seq 1 "$NODES"); do
 			echo "--- last lines of node $n"
