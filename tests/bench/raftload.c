@@ -248,8 +248,10 @@ static void check_damage(void)
 	expect(same_everywhere(), "and all hold the same");
 }
 
-static bool transfers(void)
+static bool transfers(uint32_t unused_i, uint32_t unused_j)
 {
+	(void)unused_i;
+	(void)unused_j;
 	uint32_t leader = cluster_leader(&cluster, LEADER_MS);
 	uint32_t next = (leader + 2) % cluster.count;
 	DistributedFs__ControlReply *reply = cluster_control(
@@ -262,14 +264,12 @@ static bool transfers(void)
 	return done;
 }
 
-/* On a busy host the leader may be another one when it is asked. */
+/* The leader may be another one when it is asked, and it refuses at once while
+ * the target is still starting. */
 static void check_transfer(void)
 {
-	bool done = false;
-
-	for (int tries = 0; tries < TRIES && !done; tries++)
-		done = transfers();
-	expect(done, "leadership goes where the operator wants it");
+	expect(comes_true(transfers, 0, 0),
+	       "leadership goes where the operator wants it");
 }
 
 /* What node i says about why node j's raftd is not let in. */
