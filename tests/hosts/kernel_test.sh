@@ -8,13 +8,8 @@ if [ "$(uname -m)" != x86_64 ]; then
 	skip "the kernel of Debian $RELEASE" "the virtual machine is x86-64"
 	exit
 fi
-
-# The long ones would exceed their limits on an emulated processor.
-mount_tests() {
-	grep -lE '^needs_fuse|/helpers\.sh"' tests/system/*_test.sh | xargs basename -s _test.sh |
-		grep -vxF "$(awk '$3 == "long" { print $1 }' tests/system/times.txt)" | xargs
-}
-tests=${KERNEL_TESTS:-$(mount_tests) probes}
+# Tests that move more data exceed the time limits of requests on an emulated processor.
+tests=${KERNEL_TESTS:-mount_data probes umount mount_options file_time mount_cache lock_owners fstab}
 root=$W/host0
 options="root=/dev/vda rw console=ttyS0 quiet panic=-1 mitigations=off tsc=reliable"
 # A plain processor is emulated much faster.
