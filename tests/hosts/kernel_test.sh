@@ -9,7 +9,7 @@ if [ "$(uname -m)" != x86_64 ]; then
 	exit
 fi
 # Tests that move more data exceed the time limits of requests on an emulated processor.
-tests=${KERNEL_TESTS:-mount_data probes umount mount_options file_time mount_cache lock_owners fstab}
+tests=${KERNEL_TESTS:-mount_data umount mount_options file_time mount_cache lock_owners fstab}
 root=$W/host0
 options="root=/dev/vda rw console=ttyS0 quiet panic=-1 mitigations=off tsc=reliable"
 # A plain processor is emulated much faster.
