@@ -28,11 +28,12 @@ on 4 'umount /mnt; mount -a 2>/dev/null; mount -a; grep -q hello /mnt/greeting' 
 	[ "$(on 4 'grep -c fuse.raftfs /proc/mounts')" = 1 ]
 ok "the fourth host mounts by fstab, and only once" $?
 
-# --- the node restarts below its mounts
+# --- the node restarts below its mounts; reset-failed clears the limit of five starts in 10 s
 for place in /mnt /home /srv /opt; do
 	[ $place = /mnt ] || on 1 "mount -t raftfs /etc/raftfs/raftfs.conf $place"
 	must "the node restarts while it is mounted on $place" \
-		on 1 "timeout 25 systemctl restart raftfs; echo $place >$place/after-restart"
+		on 1 "systemctl reset-failed raftfs; timeout 25 systemctl restart raftfs
+			echo $place >$place/after-restart"
 	[ $place = /mnt ] || on 1 "umount $place"
 done
 on 1 'systemctl stop raftfs; timeout 25 systemctl start raftfs; grep -q opt /mnt/after-restart'

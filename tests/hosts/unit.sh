@@ -28,7 +28,8 @@ check_unit() { # N
 		journal "$n" -u raftfs | grep -q 'run: chown -R raftfs: /srv/data'
 	ok "data of another user is refused, with the remedy" $?
 	on "$n" "chown -R raftfs: /srv/data; chown root: /srv/data/supervisor.lock; \
-		echo 'time_sync { serve_ntp = 123 }' >>$conf; systemctl restart raftfs" &&
+		echo 'time_sync { serve_ntp = 123 }' >>$conf; \
+		systemctl reset-failed; systemctl restart raftfs" &&
 		wait_until 15 is_healthy "$n"
 	ok "a node with its data in another place starts" $?
 
@@ -53,5 +54,5 @@ check_unit() { # N
 
 	must "the node is as before" on "$n" "systemctl stop raftfs; cp conf $conf
 		rm -rf /var/lib/raftfs; mv /srv/data /var/lib/raftfs
-		systemctl daemon-reload; systemctl start raftfs"
+		systemctl daemon-reload; systemctl reset-failed; systemctl start raftfs"
 }
