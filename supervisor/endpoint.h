@@ -32,7 +32,7 @@ endpoint_choose(const struct endpoint_choices *choices);
 bool endpoint_apply(struct config *config, const struct config_node *endpoint,
 		    const struct config *written);
 
-/* What to say then; %s is the path of raftfs.conf. */
+/* The message for that case; %s is the path of raftfs.conf. */
 #define ENDPOINT_CLASH                                                         \
 	"%s: " CONFIG_MEMBERS_FILE " has another node at the new address of "  \
 	"this one; add that node's section with its present address"

@@ -1,4 +1,4 @@
-/* What the kernel knows of a mount, from /proc/self/mountinfo (proc(5)).
+/* The kernel's record of a mount, from /proc/self/mountinfo (proc(5)).
  * Nothing here sends a request to the mount, whose process may not answer. */
 #ifndef RAFTFS_CLIENT_MOUNT_MOUNTINFO_H
 #define RAFTFS_CLIENT_MOUNT_MOUNTINFO_H

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What the running daemons can reach, and how a refused system call is reported.
+# The reach of the running daemons, and the report of a refused system call.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/system/faults.sh
