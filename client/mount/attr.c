@@ -1,11 +1,9 @@
 /* Attributes of inodes and of the whole. */
 #include <errno.h>
-#include <sys/file.h>
 #include <sys/statvfs.h>
 
 #include "client/mount/changes.h"
 #include "client/mount/mount.h"
-#include "common/pastino.h"
 #include "common/units.h"
 
 #define BLOCK_BYTES 4096u
@@ -186,59 +184,6 @@ void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
 	}
 	cache_changed(&mount->cache);
 	reply_attr(req, &attr, mount->attr_timeout_s);
-}
-
-/* --- locks --- */
-
-void attr_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
-		struct flock *lock)
-{
-	if (pastino_is(ino)) {
-		lock->l_type = F_UNLCK;
-		fuse_reply_lock(req, lock);
-		return;
-	}
-	locks_get(&mount_of(req)->locks, req, ino, fi->lock_owner, lock);
-}
-
-/* The next owner of the lock, on any node, sees the data written under it. */
-static void show_written(struct mount *mount, uint64_t ino)
-{
-	bool wrote;
-
-	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
-}
-
-/* Nobody can write to a file of the past, so its locks need no record. */
-static bool grant_if_past(fuse_req_t req, uint64_t ino)
-{
-	if (pastino_is(ino))
-		fuse_reply_err(req, 0);
-	return pastino_is(ino);
-}
-
-void attr_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
-		struct flock *lock, int sleep)
-{
-	struct mount *mount = mount_of(req);
-
-	if (grant_if_past(req, ino))
-		return;
-	if (lock->l_type != F_WRLCK)
-		show_written(mount, ino);
-	locks_set(&mount->locks, req, ino, fi, lock, sleep != 0);
-}
-
-void attr_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
-		int operation)
-{
-	struct mount *mount = mount_of(req);
-
-	if (grant_if_past(req, ino))
-		return;
-	if (!(operation & LOCK_EX))
-		show_written(mount, ino);
-	locks_flock(&mount->locks, req, ino, fi, operation);
 }
 
 void attr_statfs(fuse_req_t req, fuse_ino_t ino)

@@ -179,7 +179,7 @@ const struct fuse_lowlevel_ops mount_ops = {
 	.copy_file_range = ranges_copy,
 	.forget = attr_forget,
 	.forget_multi = attr_forget_multi,
-	.getlk = attr_getlk,
-	.setlk = attr_setlk,
-	.flock = attr_flock,
+	.getlk = lockops_getlk,
+	.setlk = lockops_setlk,
+	.flock = lockops_flock,
 };

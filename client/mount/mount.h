@@ -90,7 +90,8 @@ void mount_reply_entry(fuse_req_t req, const struct raftfs_attr *attr);
 void mount_entry(const struct mount *mount, const struct raftfs_attr *attr,
 		 struct fuse_entry_param *entry);
 
-/* Operations by file: names.c, attr.c, data.c, ranges.c, dir.c, xattr.c. */
+/* Operations by file: names.c, attr.c, lockops.c, data.c, ranges.c, dir.c,
+ * xattr.c. */
 void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);
 void names_mknod(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, dev_t rdev);
@@ -117,13 +118,14 @@ void attr_forget_multi(fuse_req_t req, size_t count,
 bool attr_is_known(void *ctx, uint64_t ino);
 /* lentdirs.drop, with the mount as ctx. */
 void attr_drop(void *ctx, uint64_t ino);
-void attr_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
-		struct flock *lock);
-void attr_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
-		struct flock *lock, int sleep);
-void attr_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
-		int operation);
 void attr_statfs(fuse_req_t req, fuse_ino_t ino);
+
+void lockops_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
+		   struct flock *lock);
+void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
+		   struct flock *lock, int sleep);
+void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
+		   int operation);
 
 /* files.forget_pages, with the mount as ctx. */
 void data_forget_pages(void *ctx, uint64_t ino);
