@@ -7,6 +7,7 @@ help:
 	@echo 'make check      linters and most tests; last line counts them'
 	@echo 'make check-long the other tests: AddressSanitizer, clang, long runs'
 	@echo 'make check-full both, and ThreadSanitizer, more seeds, fuzzing'
+	@echo 'make check-mount  tests of the mount in each mode and sanitizer (MODES, TESTS)'
 	@echo 'make check-hosts  packages on Debian 12 and 13 under systemd; Linux 6.1'
 	@echo 'make check-arm64  a cross build, tested under emulation'
 	@echo 'make unit sim system pure tidy lint    parts of check'
@@ -134,6 +135,18 @@ lint-symbols: $B/libraftfs.so $B/libraftfs-clock.so
 
 system: all
 	@B=$B bash tests/system/run.sh
+
+# The mount's tests in the modes of tests/system/modes.sh.
+MOUNT_MODES := default commit attr_writeback attr_timeout remote asan tsan asan-commit tsan-commit
+modes = $(or $(MODES),$(MOUNT_MODES))
+.PHONY: check-mount mount-asan mount-tsan
+check-mount: all $(addprefix mount-,$(filter asan tsan,$(subst -, ,$(modes))))
+	@B=$B MODES='$(modes)' bash tests/system/run.sh $(TESTS)
+
+mount-asan mount-tsan: mount-%:
+	@$(MAKE) --no-print-directory B=$B/$* CFLAGS='-O1 -g' \
+		SAN=$(if $(filter asan,$*),address$(comma)undefined,thread) $B/$*/raftfs-mount
+comma := ,
 
 # Public suites and real programs on two mounts: docs/CONFORMANCE.md.
 .PHONY: conform

@@ -38,8 +38,7 @@ start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
 mkdir "$W/local" "$W/m1" "$W/m2" && chmod 755 "$W" "$W"/m?
-"$B/raftfs-mount" -o suid "$(sockets_from 1)" "$W/m1" && mounts+=("$W/m1") &&
-	"$B/raftfs-mount" -o suid "$(sockets_from 2)" "$W/m2" && mounts+=("$W/m2")
+mount_tree "$(sockets_from 1)" "$W/m1" suid && mount_tree "$(sockets_from 2)" "$W/m2" suid
 ok "the tree is mounted on two nodes" $?
 wait_until 60 setfacl -m u:$A:rx "$W/m1" && setfacl -b "$W/m1"
 ok "ACLs can be set once all nodes have met" $?

@@ -28,6 +28,7 @@
 #	heal                undo all cuts and losses
 #	load S              writers on all nodes, for S seconds at least and
 #	prove_load          until this: "nothing acknowledged is lost, anywhere"
+#	mount_tree WHERE DIR [OPTIONS]  mount in the mode of this run: see modes.sh
 #
 # Other work on the host may hold any process up, a node too, for seconds. So a
 # test waits for a state and takes none for granted: another node may lead by
@@ -56,6 +57,8 @@ declare -A programs=() # directory of a node's programs; $B by default
 extra_conf=
 mounts=()
 SLACK=8 # limits are stretched by this, for a busy host
+# shellcheck source=tests/system/modes.sh
+. tests/system/modes.sh
 
 if [ "$(id -u)" != 0 ]; then
 	echo "off: $TEST needs root for network namespaces"
@@ -67,7 +70,7 @@ ok() { # what, status
 	if [ "$2" -eq 0 ]; then
 		passed=$((passed + 1))
 		echo "ok: $1"
-	else
+	elif ! is_unpromised "$1"; then
 		failed=$((failed + 1))
 		echo "not ok: $1"
 	fi
@@ -113,6 +116,7 @@ clean_up() {
 	trap - EXIT
 	trap '' TERM # timeout(1) sends it twice
 	! declare -F before_end >/dev/null || before_end
+	check_sanitizers
 	for n in "${!supervisor_pid[@]}"; do
 		crash "$n" 2>/dev/null
 	done
@@ -165,6 +169,7 @@ node_conf() { # N
 			}
 		EOF
 	done
+	mode_conf
 	printf '%s\n' "$extra_conf"
 }
 

@@ -7,18 +7,11 @@
 
 needs_fuse
 
-mount_node() { # N: all nodes are known, N comes first
-	local where
-	where=$(sockets_from "$1")
-	mkdir -p "$W/m$1"
-	"$B/raftfs-mount" "$where" "$W/m$1" && mounts+=("$W/m$1")
-}
-
 world 3
 start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
-mount_node 1 && mount_node 2
+mount_tree "$(sockets_from 1)" "$W/m1" && mount_tree "$(sockets_from 2)" "$W/m2"
 ok "the tree is mounted twice" $?
 [ "${#mounts[@]}" = 2 ] || exit 1
 
@@ -33,7 +26,7 @@ for program in names content; do
 done
 
 # libfuse goes on with one shared descriptor if it cannot clone it.
-pid=$(pgrep -f "^$B/raftfs-mount .* $W/m1\$")
+pid=$(pgrep -f "^$B/.*raftfs-mount .* $W/m1\$")
 [ "$(find "/proc/$pid/fd" -lname /dev/fuse | wc -l)" -gt 1 ]
 ok "the mount's threads have their own descriptors of /dev/fuse" $?
 

@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# $MOUNT of modes.sh: becomes raftfs-mount in the mode $MOUNT_MODE, with the same pid.
+#
+#	mount-in-mode.sh [ARGS...] WHERE DIRECTORY
+set -eu
+W=$MODE_DIR
+given=("${@:1:$#-2}")
+where=${*: -2:1}
+directory=${*: -1}
+program=$B/raftfs-mount
+options=()
+enter=()
+
+has_option() { [[ " ${given[*]}" =~ [\ ,]($1) ]]; } # pattern
+
+# A client that knows the nodes of $where, and shares the network of the first one.
+become_remote() {
+	local nodes conf
+	nodes=$(grep -oP '/n\K[0-9](?=/(run/files\.sock|raftfs\.conf)(,|$))' <<<"$where" | tr -d '\n')
+	conf=$W/mode$$.conf
+	{
+		printf '%s\n' 'self = mode' "key_file = \"$W/mode.key\""
+		sed -n "/^cluster {/,/^}/p; /^node \"n[$nodes]\"/,/^}/p; /^client mode /p" \
+			"$W/n${nodes::1}/raftfs.conf"
+	} >"$conf"
+	where=$conf
+	enter=(nsenter --net="/run/netns/$MODE_NS-n${nodes::1}")
+}
+
+for mode in ${MOUNT_MODE//-/ }; do
+	case $mode in
+	commit) has_option 'commit=|attr_writeback' || options+=(-o commit=5) ;;
+	attr_writeback) options+=(-o attr_writeback) ;;
+	attr_timeout)
+		[ -e "$W/mode.first" ] || echo "$directory" >"$W/mode.first"
+		[ "$(<"$W/mode.first")" != "$directory" ] || has_option 'attr_timeout=|inotify' ||
+			options+=(-o attr_timeout=1)
+		;;
+	# These options work only on a node.
+	remote) has_option 'commit=[1-9]|inotify' || [[ $where != "$W"/n[0-9]/* ]] || become_remote ;;
+	asan | tsan) program=$B/$mode/raftfs-mount ;;
+	esac
+done
+
+# GCC's UBSan ignores log_path beside ASan. It aborts, and ASan reports that.
+export ASAN_OPTIONS=log_path=$W/sanitizer:handle_abort=1 UBSAN_OPTIONS=abort_on_error=1
+TSAN_OPTIONS=log_path=$W/sanitizer:suppressions=$(dirname "$0")/../tsan.txt
+export TSAN_OPTIONS
+exec "${enter[@]}" "$program" "${options[@]}" "${given[@]}" "$where" "$directory" \
+	200>>"$W/mode.mark"
