@@ -30,7 +30,7 @@
 #define COMMAND_NUMBERS_MAX	 65536u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 13u
+#define COMMAND_VERSION 14u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
