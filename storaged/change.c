@@ -293,19 +293,18 @@ static void perform_as_root(struct request *request)
 		     "only files and directories have user attributes");
 }
 
-/* A file loses its set-id bits when a user other than root writes to it. The
- * mount names the user of a truncation; for writes the kernel removes the bits
- * itself. */
+/* A file loses its set-id bits when a user other than root changes its content.
+ * A mount runs as root and names the user in the request. */
 static bool drops_privileges(const struct request *request)
 {
 	const struct command *command = request->command;
-	bool truncates = command->op == COMMAND_SETATTR &&
-			 command->set_mask & COMMAND_SET_SIZE;
+	const bool changes_content = command->op == COMMAND_WRITE ||
+				     command->op == COMMAND_COPY ||
+				     (command->op == COMMAND_SETATTR &&
+				      command->set_mask & COMMAND_SET_SIZE);
 
-	if (request->who.uid == 0)
-		return truncates && request->message->uid != 0;
-	return truncates || command->op == COMMAND_WRITE ||
-	       command->op == COMMAND_COPY;
+	return changes_content &&
+	       (request->who.uid != 0 || request->message->uid != 0);
 }
 
 /* While there is room, what is sent under a hold fits into the reserve. */

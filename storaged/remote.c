@@ -37,6 +37,7 @@ static const uint8_t rules[] = {
 	[OP(GETXATTR)] = ALLOWED,
 	[OP(LISTXATTR)] = ALLOWED,
 	[OP(STATFS)] = ALLOWED,
+	[OP(ROOM)] = ALLOWED,
 	[OP(SYNC_POINT)] = ALLOWED,
 	[OP(ORPHANS)] = ALLOWED,
 	[OP(SETTLE)] = ALLOWED,

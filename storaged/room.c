@@ -1,5 +1,7 @@
-/* Free bytes, and what a fallocate(2) needs of them. */
+/* Free bytes, and whether a file has room in them. */
 #include "storaged/room.h"
+
+#include <sys/param.h>
 
 #include "storaged/core/chunkmap.h"
 #include "storaged/core/ledger.h"
@@ -65,4 +67,44 @@ enum rfs_err room_for(const struct storaged *s, const struct command *command)
 	err = find_room(s, &kv, command);
 	state_end_read(s->state, &kv);
 	return err;
+}
+
+/* While a quota is being counted, its room is not known. */
+static uint64_t quota_left_bytes(struct kv *kv, enum ledger_kind kind,
+				 uint64_t number)
+{
+	struct ledger ledger;
+
+	if (number == 0 ||
+	    ledger_load(kv, kind, number, &ledger) != RFS_ERR_OK ||
+	    ledger.bytes_max == 0)
+		return UINT64_MAX;
+	if (ledger_is_counting(&ledger) || ledger.bytes >= ledger.bytes_max)
+		return 0;
+	return ledger.bytes_max - ledger.bytes;
+}
+
+void room_answer(struct request *request)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct storaged *s = request->s;
+	struct inode inode;
+	struct kv kv;
+	const enum rfs_err err = state_begin_read(s->state, &kv);
+
+	if (err != RFS_ERR_OK) {
+		request_fail(request, err, NULL);
+		return;
+	}
+	reply.free_bytes = s->disk_full ? 0 : room_free_bytes(s);
+	if (inode_load(&kv, request->message->ino, &inode) == RFS_ERR_OK) {
+		const uint64_t of_dir =
+			quota_left_bytes(&kv, LEDGER_DIR, inode.quota);
+		const uint64_t of_user =
+			quota_left_bytes(&kv, LEDGER_USER, inode.uid);
+
+		reply.free_bytes = MIN(reply.free_bytes, MIN(of_dir, of_user));
+	}
+	state_end_read(s->state, &kv);
+	request_reply(request, &reply);
 }

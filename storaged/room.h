@@ -6,6 +6,7 @@
 
 #include "common/err.h"
 #include "storaged/core/command.h"
+#include "storaged/request.h"
 #include "storaged/storaged.h"
 
 /* The bytes that this node's disk can take before it counts as full. */
@@ -16,5 +17,8 @@ uint64_t room_free_bytes(const struct storaged *s);
  * DQUOT; NOSPC. Other commands, and other errors: OK. */
 RFS_MUST_USE enum rfs_err room_for(const struct storaged *s,
 				   const struct command *command);
+
+/* Answer OP_ROOM at once, from the state that this node has. */
+void room_answer(struct request *request);
 
 #endif

@@ -19,6 +19,7 @@
 #include "storaged/quotas.h"
 #include "storaged/remote.h"
 #include "storaged/request.h"
+#include "storaged/room.h"
 #include "storaged/view.h"
 #include "storaged/watches.h"
 
@@ -144,6 +145,10 @@ static void start(struct request *request)
 	}
 	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_SET_QUOTA) {
 		quotas_set(request);
+		return;
+	}
+	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_ROOM) {
+		room_answer(request);
 		return;
 	}
 	switch (convert_class_of(request->message->op)) {

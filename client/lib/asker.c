@@ -29,6 +29,11 @@ void asker_set(uid_t uid, gid_t gid, pid_t pid)
 	other.pid = pid;
 }
 
+pid_t asker_thread(void)
+{
+	return other.pid;
+}
+
 static void write_own_groups(struct writer *w)
 {
 	int count = getgroups(0, NULL);

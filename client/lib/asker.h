@@ -12,6 +12,10 @@
 /* From now on this thread asks for that process. */
 void asker_set(uid_t uid, gid_t gid, pid_t pid);
 
+/* The id of the thread that this one asks for. 0: none, or it cannot be seen.
+ */
+pid_t asker_thread(void);
+
 /* Fill in the caller. Its groups are allocated; call_fini() frees them. */
 void asker_name(DistributedFs__FileRequest *request);
 

@@ -4,23 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <unistd.h>
+#include <time.h>
 
 #include "client/lib/answer.h"
+#include "client/lib/asker.h"
 #include "client/lib/session.h"
 #include "client/mount/lateattr.h"
-#include "client/mount/thread.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
-
-#define PAGE_BYTES 4096u
-#define THREADS	   4096u /* told apart */
-#define RECORD_GAP_NS                                                          \
-	(100 * NS_PER_MS) /* between two parts of one write(2)                 \
-			   */
-#define RECORD_LOOK_US 1000
 
 void behind_init(struct behind *behind, struct raftfs *fs, uint64_t ino)
 {
@@ -222,14 +215,14 @@ static void send_all(struct behind *behind)
 	behind->large = NULL;
 	behind->data = NULL;
 	behind->bytes = 0;
-	behind->record.at = 0;
+	behind->record_at = 0;
 	send_next(behind, next, behind->who);
 }
 
 /* Bytes in the buffer before the latest record. */
 static void send_before_record(struct behind *behind)
 {
-	const size_t first = behind->record.at;
+	const size_t first = behind->record_at;
 	uint8_t *rest = malloc(RAFTFS_WINDOW_BYTES);
 	const struct behind_sent next = {
 		.large = behind->large,
@@ -249,83 +242,113 @@ static void send_before_record(struct behind *behind)
 	behind->data = rest;
 	behind->bytes -= first;
 	behind->offset += first;
-	behind->record.at = 0;
+	behind->record_at = 0;
 	send_next(behind, next, behind->who);
 }
 
 /* --- appended records --- */
 
-/* By thread id; that two share a place is rare, and at worst a record is
- * thought complete too early. */
-static _Atomic uint32_t requests_of[THREADS];
-
-void behind_thread_asks(pid_t thread)
+static bool has_open_record(const struct behind *behind)
 {
-	requests_of[(uint32_t)thread % THREADS]++;
+	return behind->taking ||
+	       record_is_open(&behind->record, clock_raw_ns());
 }
 
-static uint32_t requests_by(pid_t thread)
+static void await_change(struct behind *behind)
 {
-	return requests_of[(uint32_t)thread % THREADS];
+	const int64_t left_ns =
+		behind->record.open_until_raw_ns - clock_raw_ns();
+	struct timespec until;
+
+	if (behind->sending || behind->taking) {
+		pthread_cond_wait(&behind->changed, &behind->lock);
+		return;
+	}
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	const int64_t until_ns = units_from_timespec(until) + MAX(left_ns, 0);
+
+	until.tv_sec = until_ns / NS_PER_SEC;
+	until.tv_nsec = until_ns % NS_PER_SEC;
+	pthread_cond_clockwait(&behind->changed, &behind->lock, CLOCK_MONOTONIC,
+			       &until);
 }
 
-/* May the kernel have more of the same write(2)? With O_DIRECT it divides by
- * the pages of the program's memory: up to one page less than the most. */
-static bool may_go_on(const struct behind_write *write)
-{
-	return (write->offset + write->bytes) % PAGE_BYTES == 0 ||
-	       write->bytes > RAFTFS_WINDOW_BYTES - PAGE_BYTES;
-}
-
-static bool goes_on(const struct behind_record *record,
-		    const struct behind_write *write)
-{
-	return record->open && record->thread == write->thread &&
-	       record->end == write->offset &&
-	       record->requests == requests_by(write->thread);
-}
-
-/* More of the record may come. If its thread computes, only time tells: on a
- * busy host it may also wait for a processor between two parts. */
-static bool is_unfinished(struct behind_record *record)
-{
-	if (record->open && !record->taking &&
-	    (record->requests != requests_by(record->thread) ||
-	     clock_raw_ns() - record->raw_ns > RECORD_GAP_NS ||
-	     thread_has_left_write(record->thread)))
-		record->open = false;
-	return record->open;
-}
-
-/* Wait until the buffer may be sent as it is, and nobody else sends. */
+/* Wait until the record that is open now has ended, and nobody else sends. */
 static void await_turn(struct behind *behind)
 {
-	while (behind->sending || is_unfinished(&behind->record)) {
-		if (behind->sending) {
-			pthread_cond_wait(&behind->changed, &behind->lock);
-			continue;
-		}
-		pthread_mutex_unlock(&behind->lock);
-		usleep(RECORD_LOOK_US);
-		pthread_mutex_lock(&behind->lock);
-	}
+	const uint64_t number = behind->record.number;
+
+	if (!behind->taking)
+		record_look(&behind->record, asker_thread());
+	while (behind->sending ||
+	       (behind->record.number == number && has_open_record(behind)))
+		await_change(behind);
 }
 
 static void send_with_late(struct behind *behind);
 
+/* All but an open record. Nobody else sends. */
+static void send_complete(struct behind *behind)
+{
+	if (has_open_record(behind)) {
+		if (behind->record_at > 0)
+			send_before_record(behind);
+	} else if (behind->late.set != 0) {
+		send_with_late(behind);
+	} else if (holds_data(behind)) {
+		send_all(behind);
+	}
+}
+
 static void send_buffer(struct behind *behind)
 {
 	await_turn(behind);
-	if (behind->late.set != 0)
-		send_with_late(behind);
-	else if (holds_data(behind))
-		send_all(behind);
+	send_complete(behind);
 }
 
 void behind_push(struct behind *behind)
 {
 	pthread_mutex_lock(&behind->lock);
+	while (behind->sending)
+		await_change(behind);
+	send_complete(behind);
+	pthread_mutex_unlock(&behind->lock);
+}
+
+void behind_settle(struct behind *behind)
+{
+	pthread_mutex_lock(&behind->lock);
+	settle_until(behind, behind->number);
+	pthread_mutex_unlock(&behind->lock);
+}
+
+static enum rfs_err drain(struct behind *behind)
+{
+	const uint64_t failures = behind->failures.count;
+
 	send_buffer(behind);
+	settle_until(behind, behind->number);
+	return failures_look(&behind->failures, failures);
+}
+
+void behind_announce(struct behind *behind, pid_t thread)
+{
+	pthread_mutex_lock(&behind->lock);
+	record_announce(&behind->record, thread);
+	pthread_cond_broadcast(&behind->changed);
+	pthread_mutex_unlock(&behind->lock);
+}
+
+static void end_record(struct behind *behind)
+{
+	record_end(&behind->record);
+	pthread_cond_broadcast(&behind->changed);
+}
+
+void behind_end_record(struct behind *behind)
+{
+	pthread_mutex_lock(&behind->lock);
+	end_record(behind);
 	pthread_mutex_unlock(&behind->lock);
 }
 
@@ -382,7 +405,7 @@ static enum rfs_err take_at(struct behind *behind, struct behind_write write)
 {
 	while (write.bytes > 0) {
 		/* A record that is being taken comes first, too. */
-		if ((holds_data(behind) || behind->record.taking) &&
+		if ((holds_data(behind) || behind->taking) &&
 		    !joins(behind, &write)) {
 			send_buffer(behind);
 			continue;
@@ -437,7 +460,9 @@ static void make_room(struct behind *behind)
 {
 	while (behind->sending)
 		pthread_cond_wait(&behind->changed, &behind->lock);
-	if (behind->record.at > 0)
+	if (behind->bytes < RAFTFS_WINDOW_BYTES)
+		return; /* a look has sent the earlier records */
+	if (behind->record_at > 0)
 		send_before_record(behind);
 	else if (behind->large != NULL && append_left(behind->large) == 1)
 		send_all(behind);
@@ -470,29 +495,111 @@ static enum rfs_err take_record(struct behind *behind,
 		send_buffer(behind);
 	if (behind->bytes == 0 && start_buffer(behind, write) != RFS_ERR_OK)
 		return RFS_ERR_NOMEM;
-	behind->record.at = behind->bytes;
+	behind->record_at = behind->bytes;
 	(void)copy(behind, write);
 	return RFS_ERR_OK;
+}
+
+static struct record_part part_of(const struct behind_write *write)
+{
+	return (struct record_part){
+		.thread = write->thread,
+		.offset = write->offset,
+		.bytes = write->bytes,
+		.direct = write->direct,
+	};
+}
+
+bool behind_may_go_on(const struct behind_write *write)
+{
+	const struct record_part part = part_of(write);
+
+	return write->append && record_may_go_on(&part);
+}
+
+/* False also if the beginning of the record has been sent already. */
+static bool goes_on(const struct behind *behind,
+		    const struct behind_write *write)
+{
+	const struct record_part part = part_of(write);
+
+	return write->append && behind->append && holds_data(behind) &&
+	       record_goes_on(&behind->record, &part);
 }
 
 static enum rfs_err take_append(struct behind *behind,
 				const struct behind_write *write)
 {
-	struct behind_record *record = &behind->record;
-	const bool more = goes_on(record, write);
+	const struct record_part part = part_of(write);
+	const bool more = goes_on(behind, write);
 
-	record->open = more;
-	record->taking = more;
+	if (!more)
+		end_record(behind);
+	behind->taking = more;
 	enum rfs_err err =
 		more ? take_more(behind, *write) : take_record(behind, write);
 
-	record->taking = false;
-	record->open = err == RFS_ERR_OK && may_go_on(write);
-	record->end = write->offset + write->bytes;
-	record->thread = write->thread;
-	record->requests = requests_by(write->thread);
-	record->raw_ns = clock_raw_ns();
+	behind->taking = false;
+	record_add(&behind->record, &part, more, clock_raw_ns());
+	if (err != RFS_ERR_OK)
+		record_end(&behind->record);
+	pthread_cond_broadcast(&behind->changed);
 	return err;
+}
+
+/* --- writing through --- */
+
+/* The program hears the result, so a failure is nobody else's concern. */
+static enum rfs_err write_now(struct behind *behind,
+			      const struct behind_write *write)
+{
+	if (write->append)
+		end_record(behind);
+	enum rfs_err err = drain(behind);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	unlock_to_send(behind);
+	err = write->append
+		      ? raftfs_append(behind->fs, write->who, behind->ino,
+				      write->data, write->bytes)
+		      : raftfs_write(behind->fs, write->who, behind->ino,
+				     write->offset, write->data, write->bytes);
+	lock_after_sending(behind);
+	if (err == RFS_ERR_OK)
+		note_own_change(behind);
+	return err;
+}
+
+/* If a record of several parts fails, the kernel counts the earlier parts as
+ * written. The failure is then remembered, so the write of the rest fails too.
+ */
+static enum rfs_err write_through(struct behind *behind,
+				  const struct behind_write *write)
+{
+	const struct record *record = &behind->record;
+	const bool begins =
+		behind_may_go_on(write) && write->bytes <= write->room_bytes;
+
+	if (!begins && !goes_on(behind, write))
+		return write_now(behind, write);
+	const enum rfs_err err = take_append(behind, write);
+
+	if (err != RFS_ERR_OK ||
+	    (has_open_record(behind) &&
+	     record->end - record->start <= write->room_bytes))
+		return err;
+	end_record(behind);
+	return drain(behind);
+}
+
+static enum rfs_err take(struct behind *behind,
+			 const struct behind_write *write)
+{
+	if (write->through)
+		return write_through(behind, write);
+	return write->append ? take_append(behind, write)
+			     : take_at(behind, *write);
 }
 
 enum rfs_err behind_write(struct behind *behind, struct behind_told *told,
@@ -510,8 +617,7 @@ enum rfs_err behind_write(struct behind *behind, struct behind_told *told,
 	if (err == RFS_ERR_OK) {
 		told->wrote = true;
 		behind->session = write->session;
-		err = write->append ? take_append(behind, write)
-				    : take_at(behind, *write);
+		err = take(behind, write);
 	}
 	pthread_mutex_unlock(&behind->lock);
 	return err;
@@ -525,29 +631,44 @@ static void keep_older(int64_t *oldest_ns, int64_t since_ns)
 		*oldest_ns = since_ns;
 }
 
-int64_t behind_since(struct behind *behind)
+static int64_t sent_since_raw_ns(const struct behind *behind)
 {
 	int64_t oldest_ns = 0;
 
-	pthread_mutex_lock(&behind->lock);
-	if (holds_data(behind))
-		keep_older(&oldest_ns, behind->since_raw_ns);
 	if (behind->sending)
 		keep_older(&oldest_ns, behind->sending_since_raw_ns);
 	for (size_t i = 0; i < BEHIND_WIDTH; i++)
 		if (behind->sent[i].state != BEHIND_FREE)
 			keep_older(&oldest_ns, behind->sent[i].since_raw_ns);
+	return oldest_ns;
+}
+
+int64_t behind_since(struct behind *behind)
+{
+	pthread_mutex_lock(&behind->lock);
+	int64_t oldest_ns = sent_since_raw_ns(behind);
+
+	if (holds_data(behind))
+		keep_older(&oldest_ns, behind->since_raw_ns);
 	pthread_mutex_unlock(&behind->lock);
 	return oldest_ns;
 }
 
-static enum rfs_err drain(struct behind *behind)
+int64_t behind_due_raw_ns(struct behind *behind, int64_t delay_ns)
 {
-	const uint64_t failures = behind->failures.count;
+	pthread_mutex_lock(&behind->lock);
+	int64_t due_ns = sent_since_raw_ns(behind);
 
-	send_buffer(behind);
-	settle_until(behind, behind->number);
-	return failures_look(&behind->failures, failures);
+	if (due_ns != 0)
+		due_ns += delay_ns;
+	if (behind->taking && behind->record_at == 0)
+		keep_older(&due_ns, clock_raw_ns() + delay_ns);
+	else if (has_open_record(behind) && behind->record_at == 0)
+		keep_older(&due_ns, behind->record.open_until_raw_ns);
+	else if (holds_data(behind))
+		keep_older(&due_ns, behind->since_raw_ns + delay_ns);
+	pthread_mutex_unlock(&behind->lock);
+	return due_ns;
 }
 
 enum rfs_err behind_drain(struct behind *behind)
@@ -596,7 +717,7 @@ static enum rfs_err send_with_attributes(struct behind *behind,
 	*sent = next;
 	behind->data = NULL;
 	behind->bytes = 0;
-	behind->record.at = 0;
+	behind->record_at = 0;
 	unlock_to_send(behind);
 	enum rfs_err err =
 		change_write_set(behind->fs, behind->ino, next.offset,
@@ -689,6 +810,7 @@ void behind_tell_from_now(struct behind *behind, struct behind_told *told)
 	pthread_mutex_lock(&behind->lock);
 	*told = (struct behind_told){
 		.by_fsync = failures_begin(&behind->failures),
+		.by_close = behind->failures.count,
 		.by_write = behind->failures.count,
 	};
 	pthread_mutex_unlock(&behind->lock);
@@ -703,9 +825,10 @@ enum rfs_err behind_report(struct behind *behind, struct behind_told *told,
 	(void)drain(behind);
 	if (take) {
 		err = failures_take(&behind->failures, &told->by_fsync);
+		told->by_close = told->by_fsync;
 		told->by_write = told->by_fsync;
 	} else {
-		err = failures_look(&behind->failures, told->by_fsync);
+		err = failures_look(&behind->failures, told->by_close);
 	}
 	pthread_mutex_unlock(&behind->lock);
 	return err;

@@ -9,13 +9,8 @@
  * first, and so do appends.
  *
  * The data that one write(2) appends (a record) stays together, so that
- * nothing of another node comes between. The kernel divides it: at the first
- * page boundary if that page is not in its cache, then every 1 MiB, one
- * request after the other. So a request that ends at a page boundary may go on
- * in the next one of the same thread. It does not when the thread asks for
- * anything else first, and the kernel asks for security.capability at the
- * start of each write(2). A record larger than the buffer is gathered by
- * client/lib/append.h.
+ * nothing of another node comes between; record.h finds its end. A record
+ * larger than the buffer is gathered by client/lib/append.h.
  *
  * A write that fails after its program went on is remembered in `failures`, and
  * each open file description keeps in a struct behind_told what it has heard.
@@ -33,6 +28,7 @@
 #include "client/lib/change.h"
 #include "client/lib/raftfs.h"
 #include "client/mount/failures.h"
+#include "client/mount/record.h"
 
 #define BEHIND_WIDTH 8u
 
@@ -56,23 +52,13 @@ struct behind_sent {
 	int64_t since_raw_ns; /* when its first byte was written */
 };
 
-/* The latest append. */
-struct behind_record {
-	bool open;	   /* more of it may come */
-	bool taking;	   /* the next part is being taken */
-	size_t at;	   /* where it begins in the buffer */
-	uint64_t end;	   /* offset in the file where it would go on */
-	pid_t thread;	   /* that writes it */
-	uint32_t requests; /* other requests of the thread until then */
-	int64_t raw_ns;	   /* when its latest part came */
-};
-
 /* Thread-safe. */
 struct behind {
 	struct raftfs *fs;
 	uint64_t ino;
 	pthread_mutex_t lock;	/* the rest */
-	pthread_cond_t changed; /* a request ended, or is in flight now */
+	pthread_cond_t changed; /* a request or a record ended, or a request is
+				 * in flight now */
 
 	uint8_t *data; /* the buffer, NULL until needed */
 	uint64_t offset;
@@ -81,7 +67,9 @@ struct behind {
 	struct raftfs_who who;
 	int64_t since_raw_ns;	/* when its first byte was written */
 	struct change_set late; /* follows the buffer (lateattr.h) */
-	struct behind_record record;
+	struct record record;
+	size_t record_at;     /* where it begins in the buffer */
+	bool taking;	      /* its next part is being taken */
 	struct append *large; /* the record's beginning, if the buffer is too
 			       * small for all of it; the buffer is the end */
 
@@ -100,6 +88,7 @@ struct behind {
 /* The failures that one open file description has been told of. */
 struct behind_told {
 	uint64_t by_fsync;
+	uint64_t by_close;
 	uint64_t by_write;
 	bool wrote; /* only who wrote is told by write(2) */
 };
@@ -109,6 +98,11 @@ struct behind_write {
 	pid_t thread;	 /* that calls write(2) */
 	uint64_t offset; /* append: where the kernel expects it */
 	bool append;
+	bool direct; /* as in struct record_part */
+	/* Answer with the cluster's result. Only the beginning of a record
+	 * waits for its rest, and only while it fits into room_bytes. */
+	bool through;
+	uint64_t room_bytes;
 	const void *data;
 	size_t bytes; /* append: at most RAFTFS_WINDOW_BYTES */
 	/* Of the file's locks, or 0. The write fails if it is not committed in
@@ -120,9 +114,14 @@ void behind_init(struct behind *behind, struct raftfs *fs, uint64_t ino);
 /* Nothing may be left in it. */
 void behind_fini(struct behind *behind);
 
-/* A thread of a program has made a request that is not a write: the write(2)
- * that it made before has ended. */
-void behind_thread_asks(pid_t thread);
+/* It is an append, and the kernel may have more of the same write(2). */
+bool behind_may_go_on(const struct behind_write *write);
+
+/* As record_announce(). */
+void behind_announce(struct behind *behind, pid_t thread);
+
+/* For a request during which the kernel holds the inode's lock. */
+void behind_end_record(struct behind *behind);
 
 /* For a new description. */
 void behind_tell_from_now(struct behind *behind, struct behind_told *told);
@@ -137,9 +136,16 @@ RFS_MUST_USE enum rfs_err behind_write(struct behind *behind,
 /* When the oldest byte was written that is not committed; 0: there is none. */
 int64_t behind_since(struct behind *behind);
 
-/* Send what waits in the buffer, without waiting for the answer unless
- * attributes go with it. */
+/* When the write-back is due: delay_ns after behind_since(), but not before the
+ * end of a record that waits alone. 0: nothing waits. */
+int64_t behind_due_raw_ns(struct behind *behind, int64_t delay_ns);
+
+/* Send what waits in the buffer, except an open record. It does not wait for
+ * the answer unless attributes go with the data. */
 void behind_push(struct behind *behind);
+
+/* Wait for the answers to all that was sent. */
+void behind_settle(struct behind *behind);
 
 /* Commit what waits in the buffer together with attributes that are set now, in
  * one step. *done false: they still have to be set, after behind_drain(). */
@@ -159,7 +165,8 @@ enum rfs_err behind_drain(struct behind *behind);
 
 /* Drain, and say what this description has not heard yet. take: it has heard
  * it now (fsync); otherwise it will hear it again (the flush that comes with
- * each close(2), also by a child that ends and knows nothing of the writes). */
+ * each close(2), also by a child that ends and knows nothing of the writes).
+ * Only fsync tells of a failure that is older than the description. */
 RFS_MUST_USE enum rfs_err behind_report(struct behind *behind,
 					struct behind_told *told, bool take);
 

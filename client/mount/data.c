@@ -24,6 +24,16 @@ static enum rfs_err of_handle(enum rfs_err err)
 	return err == RFS_ERR_NOENT ? RFS_ERR_STALE : err;
 }
 
+/* As mount_of(), for a request that the kernel may send in the background. Its
+ * thread may be in the middle of a later write(2) by now: record.h. */
+static struct mount *mount_of_background(fuse_req_t req)
+{
+	const struct fuse_ctx *ctx = fuse_req_ctx(req);
+
+	asker_set(ctx->uid, ctx->gid, 0);
+	return fuse_req_userdata(req);
+}
+
 /* --- opening --- */
 
 /* An empty file too: its times must move. */
@@ -51,10 +61,13 @@ static enum rfs_err made_since(enum rfs_err err, int flags)
 }
 
 /* The kernel sends the parts of a large O_DIRECT write all at once: appends
- * would land in any order. With this flag it sends one after the other. */
-static void keep_appends_in_order(struct fuse_file_info *fi)
+ * would land in any order. With direct_io it sends one after the other. */
+static void give_handle(struct fuse_file_info *fi, struct handle *handle)
 {
-	fi->direct_io = (fi->flags & O_APPEND) && (fi->flags & O_DIRECT);
+	handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
+	handle->direct = (fi->flags & O_APPEND) && (fi->flags & O_DIRECT);
+	fi->direct_io = handle->direct;
+	fi->fh = (uintptr_t)handle;
 }
 
 static enum rfs_err make_named(struct mount *mount, uint64_t parent,
@@ -129,8 +142,7 @@ void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 	}
 	holding_disown(&mount->hold, attr.ino);
 	handle->told_held = holding_tell_from_now(&mount->hold);
-	fi->fh = (uintptr_t)handle;
-	keep_appends_in_order(fi);
+	give_handle(fi, handle);
 	mount_entry(mount, &attr, &entry);
 	if (fuse_reply_create(req, &entry, fi) == -ENOENT)
 		files_close(&mount->files, mount->fs, handle);
@@ -198,8 +210,7 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		mount_reply(req, "open", ino, of_handle(err));
 		return;
 	}
-	fi->fh = (uintptr_t)handle;
-	keep_appends_in_order(fi);
+	give_handle(fi, handle);
 	decide_about_pages(mount, ino, handle, fi);
 	if (fuse_reply_open(req, fi) == -ENOENT)
 		files_close(&mount->files, mount->fs, handle);
@@ -207,7 +218,7 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 void data_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-	struct mount *mount = mount_of(req);
+	struct mount *mount = mount_of_background(req);
 
 	/* Before the handle is freed, because its address names it. The next
 	 * owner of a lock must see what a mapping has written. */
@@ -357,7 +368,7 @@ static void note_access(struct mount *mount, struct handle *handle,
 void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 	       struct fuse_file_info *fi)
 {
-	struct mount *mount = mount_of(req);
+	struct mount *mount = mount_of_background(req);
 	struct part part = {
 		.ino = ino,
 		.offset = (uint64_t)offset,
@@ -392,31 +403,79 @@ void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 	fuse_reply_buf(req, part.data, part.bytes);
 }
 
+/* The kernel removes the bits itself, except with direct_io. */
+static bool drops_set_id(const struct behind_write *write)
+{
+	return write->direct && write->who.uid != 0;
+}
+
 static bool write_held(struct mount *mount, uint64_t ino,
 		       const struct behind_write *write, enum rfs_err *err)
 {
 	const struct holding_write held = {
 		.ino = ino,
+		.drops_set_id = drops_set_id(write),
 		.offset = write->offset,
 		.append = write->append,
 		.data = write->data,
 		.bytes = write->bytes,
 	};
 
+	/* The hold could end between two parts of the record. */
+	if (behind_may_go_on(write))
+		holding_send_away(&mount->hold, ino);
 	return holding_write(&mount->hold, &held, err);
+}
+
+/* The kernel follows a buffered write with FSYNC if its flags ask for that. It
+ * does not after direct_io or an asynchronous O_DIRECT write. O_SYNC includes
+ * the bit of O_DSYNC. */
+static bool must_be_durable(const struct fuse_file_info *fi)
+{
+	return (fi->flags & O_DSYNC) &&
+	       ((fi->flags & O_DIRECT) || handle_of(fi)->direct);
+}
+
+static enum rfs_err write_open(struct mount *mount, struct handle *handle,
+			       struct behind_write *write)
+{
+	struct file *file = handle->file;
+	const uint64_t failures = behind_failures(&file->behind);
+
+	if (!write->through)
+		write->through = !headroom_lets_wait(
+			&file->headroom, mount->fs, file->ino, write->bytes,
+			failures, &write->room_bytes);
+	const enum rfs_err err = files_write(&mount->files, handle, write);
+
+	if (err == RFS_ERR_OK && write->through &&
+	    behind_since(&file->behind) == 0)
+		headroom_succeeded(&file->headroom, failures);
+	return err;
+}
+
+static enum rfs_err commit_held(struct mount *mount, struct handle *handle)
+{
+	const enum rfs_err err = holding_sync(&mount->hold);
+
+	return err != RFS_ERR_OK
+		       ? err
+		       : holding_report(&mount->hold, &handle->told_held, true);
 }
 
 void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		off_t offset, struct fuse_file_info *fi)
 {
-	/* Not by mount_of(): a write does not end the thread's last one. */
-	struct mount *mount = fuse_req_userdata(req);
-	const struct behind_write write = {
+	struct mount *mount = mount_of(req);
+	struct handle *handle = handle_of(fi);
+	struct behind_write write = {
 		.who = mount_who(req),
 		.thread = fuse_req_ctx(req)->pid,
 		.session = locks_session(&mount->locks, ino),
 		.offset = (uint64_t)offset,
 		.append = (fi->flags & O_APPEND) != 0,
+		.direct = handle->direct,
+		.through = must_be_durable(fi),
 		.data = data,
 		.bytes = bytes,
 	};
@@ -424,7 +483,11 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 
 	if (!locks_are_lost(&mount->locks, ino) &&
 	    !write_held(mount, ino, &write, &err))
-		err = files_write(&mount->files, handle_of(fi), &write);
+		err = write_open(mount, handle, &write);
+	if (err == RFS_ERR_OK && must_be_durable(fi))
+		err = commit_held(mount, handle);
+	if (drops_set_id(&write))
+		attr_drop(mount, ino);
 	if (err == RFS_ERR_OK)
 		fuse_reply_write(req, bytes);
 	else
@@ -448,8 +511,12 @@ void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
 	struct handle *handle = handle_of(fi);
-	enum rfs_err err = commit_written(mount, handle, false);
+	enum rfs_err err = RFS_ERR_OK;
 
+	if (handle->writable)
+		err = commit_written(mount, handle, false);
+	else /* The next owner of a lock must see what was written under it. */
+		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
 	if (err == RFS_ERR_OK)
 		err = holding_report(&mount->hold, &handle->told_held, false);
 	locks_close(&mount->locks, ino, fi, false);
@@ -464,12 +531,11 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 
 	/* Committed is durable on a majority: there is nothing beyond. */
 	(void)datasync;
+	behind_end_record(&handle->file->behind);
 	enum rfs_err err = commit_written(mount, handle, true);
 
 	if (err == RFS_ERR_OK)
-		err = holding_sync(&mount->hold);
-	if (err == RFS_ERR_OK)
-		err = holding_report(&mount->hold, &handle->told_held, true);
+		err = commit_held(mount, handle);
 	mount_reply(req, "fsync", ino, of_handle(err));
 }
 

@@ -250,15 +250,13 @@ static void call_writer(struct files *files, struct file *file, bool at_once)
 /* How long until this file is due; 0: it is; -1: nothing waits. */
 static int64_t due_in_ns(struct file *file, int64_t now_ns)
 {
-	int64_t since_ns = behind_since(&file->behind);
+	const int64_t due_ns = behind_due_raw_ns(&file->behind, FILES_DELAY_NS);
 
 	if (behind_failures(&file->behind) != file->forgotten)
 		return 0;
-	if (since_ns == 0)
+	if (due_ns == 0)
 		return -1;
-	int64_t left_ns = since_ns + FILES_DELAY_NS - now_ns;
-
-	return left_ns > 0 ? left_ns : 0;
+	return due_ns > now_ns ? due_ns - now_ns : 0;
 }
 
 /* Every file that is due, in use until unuse(). *wait_ns: when the next one is,
@@ -306,8 +304,10 @@ static int64_t write_back(void *ctx)
 			behind_push(&file->behind);
 		for (struct file *file = due; file != NULL; file = next) {
 			next = file->due_next;
-			(void)behind_drain(&file->behind);
+			behind_settle(&file->behind);
 			forget_unwritten(files, file);
+			if (behind_since(&file->behind) != 0)
+				call_writer(files, file, false);
 			unuse(files, file);
 		}
 	}
@@ -353,6 +353,16 @@ enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
 		call_writer(files, file, true);
 	unuse(files, file);
 	return err;
+}
+
+void files_announce(struct files *files, uint64_t ino, pid_t thread)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return;
+	behind_announce(&file->behind, thread);
+	unuse(files, file);
 }
 
 bool files_wait(struct files *files, uint64_t ino)

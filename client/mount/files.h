@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "client/mount/behind.h"
+#include "client/mount/headroom.h"
 #include "client/mount/writeback.h"
 
 #define FILES_BUCKETS	 1024u
@@ -28,6 +29,7 @@ struct file {
 	_Atomic bool waits;    /* it is in the list files.waiting */
 	struct file *due_next; /* the write-back thread's */
 	struct behind behind;
+	struct headroom headroom;
 	_Atomic uint64_t forgotten; /* failures whose pages are dropped */
 	_Atomic uint64_t reported;  /* those that a program or unmount heard */
 	pthread_mutex_t lock;	    /* the rest */
@@ -40,6 +42,8 @@ struct handle {
 	uint64_t number; /* 1, 2, ... in this mount */
 	/* Of the file when this description read it; for access times. */
 	_Atomic uint64_t read_version;
+	bool direct;   /* opened with direct_io */
+	bool writable; /* only then close(2) tells of failed writes */
 	struct behind_told told;
 	uint64_t told_held; /* as holding_report() has it */
 };
@@ -103,6 +107,9 @@ enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
 
 /* False: all that was written to ino through this mount is in the cluster. */
 bool files_is_open(struct files *files, uint64_t ino);
+
+/* behind_announce(), if ino is open. */
+void files_announce(struct files *files, uint64_t ino, pid_t thread);
 
 /* Does data wait in ino? */
 bool files_wait(struct files *files, uint64_t ino);

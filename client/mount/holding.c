@@ -235,6 +235,7 @@ bool holding_write(struct hold *hold, const struct holding_write *write,
 	struct command command = {
 		.op = COMMAND_WRITE,
 		.ino = write->ino,
+		.flags = write->drops_set_id ? COMMAND_KILLPRIV : 0,
 		.offset = write->offset,
 		.data = {write->data, write->bytes},
 	};

@@ -41,6 +41,7 @@ void holding_leave(struct hold *hold);
 /* A write. False: it goes outside; there is nothing to leave. */
 struct holding_write {
 	uint64_t ino;
+	bool drops_set_id;
 	uint64_t offset; /* append: does not count */
 	bool append;
 	const void *data;

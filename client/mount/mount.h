@@ -60,7 +60,6 @@ static inline struct mount *mount_of(fuse_req_t req)
 {
 	const struct fuse_ctx *ctx = fuse_req_ctx(req);
 
-	behind_thread_asks(ctx->pid);
 	asker_set(ctx->uid, ctx->gid, ctx->pid);
 	return fuse_req_userdata(req);
 }

@@ -125,7 +125,6 @@ static bool is_removed_dir(struct mount *mount, uint64_t ino)
 
 void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
 {
-	/* This comes at the start of each write, too. */
 	struct mount *mount = mount_of(req);
 	char *value = NULL;
 	size_t got;
@@ -138,6 +137,8 @@ void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
+	if (strcmp(name, CAPABILITY) == 0 && bytes == 0)
+		files_announce(&mount->files, ino, fuse_req_ctx(req)->pid);
 	if (strcmp(name, CAPABILITY) == 0 && files_wait(&mount->files, ino)) {
 		fuse_reply_err(req, ENODATA);
 		return;

@@ -177,7 +177,7 @@ static void append_in_parts(struct scene *scene, uint64_t offset,
 {
 	size_t part = 4096 - offset % 4096;
 
-	behind_thread_asks(0);
+	behind_announce(&scene->behind, 0);
 	while (bytes > 0) {
 		if (part > bytes)
 			part = bytes;
@@ -370,6 +370,7 @@ static void a_later_description_hears_only_what_nobody_was_told(void **state)
 	assert_int_equal(behind_report(behind, &scene->told, false),
 			 RFS_ERR_NOSPC);
 	behind_tell_from_now(behind, &later);
+	assert_int_equal(behind_report(behind, &later, false), RFS_ERR_OK);
 	assert_int_equal(behind_report(behind, &later, true), RFS_ERR_NOSPC);
 	behind_tell_from_now(behind, &later);
 	assert_int_equal(behind_report(behind, &later, true), RFS_ERR_OK);
@@ -397,6 +398,77 @@ static void a_writer_is_told_by_its_next_write_and_can_go_on(void **state)
 	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
 			 RFS_ERR_NOSPC);
 	assert_memory_equal(scene->tree.inode[scene->ino].data, "ghijkl", 6);
+}
+
+static enum rfs_err append_through(struct scene *scene, uint64_t offset,
+				   size_t bytes, uint64_t room_bytes)
+{
+	static const char data[8192];
+	const struct behind_write write = {
+		.offset = offset,
+		.append = true,
+		.through = true,
+		.room_bytes = room_bytes,
+		.data = data,
+		.bytes = bytes,
+	};
+
+	return behind_write(&scene->behind, &scene->told, &write);
+}
+
+static void a_write_through_fails_itself_and_only_once(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(append_through(scene, 0, 100, 0), RFS_ERR_OK);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 100);
+	scene->tree.refuse_writes = RFS_ERR_DQUOT;
+	assert_int_equal(append_through(scene, 100, 100, 0), RFS_ERR_DQUOT);
+	/* This one ends at a page boundary, as if more of it came. */
+	assert_int_equal(append_through(scene, 100, 3996, 0), RFS_ERR_DQUOT);
+	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
+			 RFS_ERR_OK);
+}
+
+static void a_record_stays_whole_when_it_is_written_through(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(append_through(scene, 100, 3996, 9000), RFS_ERR_OK);
+	assert_int_equal(scene->tree.writes, 0);
+	assert_int_equal(append_through(scene, 4096, 10, 9000), RFS_ERR_OK);
+	assert_int_equal(scene->tree.writes, 1);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 4006);
+}
+
+/* The program has got a short count, and writes the rest again. */
+static void the_rest_of_a_record_that_failed_is_refused(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->tree.refuse_writes = RFS_ERR_DQUOT;
+	assert_int_equal(append_through(scene, 100, 3996, 4000), RFS_ERR_OK);
+	assert_int_equal(append_through(scene, 4096, 10, 4000), RFS_ERR_DQUOT);
+	scene->tree.refuse_writes = 0;
+	assert_int_equal(append_through(scene, 4096, 10, 4000), RFS_ERR_DQUOT);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 0);
+}
+
+static void the_write_back_leaves_an_open_record(void **state)
+{
+	struct scene *scene = *state;
+	static const char data[4096];
+
+	assert_int_equal(put_bytes(scene, 0, true, data, 100), RFS_ERR_OK);
+	assert_int_equal(put_bytes(scene, 100, true, data, 3996), RFS_ERR_OK);
+	scene->behind.record.open_until_raw_ns = INT64_MAX;
+	behind_push(&scene->behind);
+	behind_settle(&scene->behind);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 100);
+	assert_int_equal(behind_due_raw_ns(&scene->behind, 1), INT64_MAX);
+	behind_end_record(&scene->behind);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 4096);
 }
 
 static void a_write_beyond_the_largest_file_is_refused_at_once(void **state)
@@ -461,6 +533,10 @@ int main(void)
 		IN_SCENE(every_description_is_told_of_a_failure_once),
 		IN_SCENE(a_later_description_hears_only_what_nobody_was_told),
 		IN_SCENE(a_writer_is_told_by_its_next_write_and_can_go_on),
+		IN_SCENE(a_write_through_fails_itself_and_only_once),
+		IN_SCENE(a_record_stays_whole_when_it_is_written_through),
+		IN_SCENE(the_rest_of_a_record_that_failed_is_refused),
+		IN_SCENE(the_write_back_leaves_an_open_record),
 		IN_SCENE(a_write_beyond_the_largest_file_is_refused_at_once),
 	};
 

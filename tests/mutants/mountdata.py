@@ -1,4 +1,4 @@
-"""Data stored beforehand for an append: storaged/change.c."""
+"""Appends through a mount: where they end, and data stored beforehand."""
 
 MUTANTS = {
     'stored-grants-kept': ('storaged/change.c',
@@ -10,9 +10,25 @@ MUTANTS = {
     'stored-unchecked': ('storaged/receipts.c',
                          'return command_check(command);',
                          'return RFS_ERR_OK;'),
+    'record-ended-by-anybody': ('client/mount/record.c',
+                                'if (thread != 0 && thread == record->thread)',
+                                'if (thread == record->thread)'),
+    'record-first-page': ('client/mount/record.c',
+                          'return !part->direct && part->offset',
+                          'return part->direct && part->offset'),
+    'record-sent-while-open': ('client/mount/behind.c',
+                               'if (has_open_record(behind)) { if (behind->record_at',
+                               'if (behind->taking) { if (behind->record_at'),
+    'write-through-waits': ('client/mount/behind.c',
+                            'if (write->through) return',
+                            'if (write->through && write->bytes == 0) return'),
 }
 
 ASKED = {
     'stored-grants-kept': 'storaged/change_test',
     'stored-unchecked': 'storaged/change_test',
+    'record-ended-by-anybody': 'client/record_test',
+    'record-first-page': 'client/record_test',
+    'record-sent-while-open': 'client/behind_test',
+    'write-through-waits': 'client/behind_test',
 }

@@ -9,10 +9,10 @@
 
 needs_fuse
 
-check() { # written|reread FOLDER [full]
+check() { # written|reread FOLDER [records|full]; $here: another mount than m1
 	local status
-	mkdir "$W/m1/$2"
-	timeout 200 "$B/tests/system/$1" "$W/m1/$2" "$W/m2/$2" \
+	mkdir "${here:-$W/m1}/$2"
+	timeout 200 "$B/tests/system/$1" "${here:-$W/m1}/$2" "$W/m2/$2" \
 		"${@:3}" >"$W/$2.out" 2>&1
 	status=$?
 	count_results "$W/$2.out"
@@ -36,14 +36,43 @@ start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
 for n in 1 2; do
-	mkdir "$W/m$n"
-	"$B/raftfs-mount" "$W/n$n/run/files.sock" "$W/m$n" &&
-		mounts+=("$W/m$n")
+	mount_tree "$W/n$n/run/files.sock" "$W/m$n"
 done
 [ "${#mounts[@]}" = 4 ]
 ok "the tree is mounted twice" $?
 check reread again
 check written plain
+check written records records
+
+# For a mount in a pid namespace of its own, all callers have the thread id 0.
+mkdir "$W/apart"
+unshare --pid --fork --kill-child "$B/raftfs-mount" -f "$W/n1/run/files.sock" "$W/apart" &
+apart=$!
+wait_until 60 mountpoint -q "$W/apart"
+here=$W/apart check written "records without thread ids" records
+umount "$W/apart"
+wait "$apart"
+
+# Lines cross page boundaries, where the kernel divides them.
+fill() { # FILE: prints the lines whose write succeeded
+	local i count=0
+	for ((i = 0; i < 20; i++)); do
+		printf '%0999d\n' "$i" 2>/dev/null >>"$1" && count=$((count + 1))
+	done
+	echo "$count"
+}
+mkdir "$W/m1/limited" && touch "$W/m1/limited/log" "$W/m1/owned" &&
+	chown 4242 "$W/m1/owned" && sync "$W/m1/owned" &&
+	rfs 1 quota set /limited bytes=8500 && rfs 1 quota set user=4242 bytes=8500
+ok "a directory and a user get small quotas" $?
+for file in limited/log owned; do
+	count=$(fill "$W/m1/$file")
+	[ "$count" -ge 8 ] && [ "$count" -lt 20 ] && [ "$(wc -c <"$W/m2/$file")" = "${count}000" ]
+	ok "near the limit, a write that succeeds is in the file: $file, $count lines" $?
+done
+rfs 1 quota clear /limited && rfs 1 quota clear user=4242 &&
+	[ "$(fill "$W/m1/owned")" = 20 ] && cat "$W/m1/owned" >/dev/null
+ok "without the quota, writes and reads succeed again" $?
 
 python3 - "$W/m1/few" <<-'EOF'
 	import os, sys
@@ -82,7 +111,7 @@ ok "they have room again" $?
 
 # A program holds a file open with a line in it that no cluster can take.
 mkdir "$W/m3"
-"$B/raftfs-mount" -f -o timeout=2s "$W/n1/run/files.sock" "$W/m3" \
+"$MOUNT" -f -o timeout=2s "$W/n1/run/files.sock" "$W/m3" \
 	2>"$W/mount.log" &
 mount=$!
 wait_until 60 mountpoint -q "$W/m3"

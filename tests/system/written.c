@@ -3,15 +3,21 @@
  *
  *	written HERE THERE		HERE is a folder of a mount, THERE the
  *					same one through another node
+ *	written HERE THERE records	only those about appends
  *	written HERE THERE full		while most disks are full
  *
  * Prints one line a promise; exit 0 if all held.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/aio_abi.h>
 #include <signal.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
 
 #include "tests/system/promise.h"
 
@@ -64,18 +70,35 @@ static bool seen_while_writing(const char *there)
 
 /* --- appended as a whole --- */
 
+#define SEGMENTS 1000
+
+/* Records are written by writev(2), to a file that got O_APPEND by fcntl(2). */
+static bool scattered;
+
+static ssize_t write_record(int fd, char *record, size_t bytes)
+{
+	struct iovec segments[SEGMENTS];
+
+	if (!scattered)
+		return write(fd, record, bytes);
+	for (size_t i = 0; i < SEGMENTS; i++)
+		segments[i] = (struct iovec){record + i * (bytes / SEGMENTS),
+					     bytes / SEGMENTS};
+	return writev(fd, segments, SEGMENTS);
+}
+
 /* Records of one writer, each of its letter and ended by a newline. */
 static void append_records(const char *folder, char letter, size_t bytes,
 			   int count)
 {
-	int fd = at(folder, "log", O_WRONLY | O_CREAT | O_APPEND);
+	int fd = at(folder, "log", scattered ? O_RDWR : O_WRONLY | O_APPEND);
 	char *record = malloc(bytes);
-	bool well = true;
+	bool well = fcntl(fd, F_SETFL, O_APPEND) == 0;
 
 	memset(record, letter, bytes - 1);
 	record[bytes - 1] = '\n';
 	for (int i = 0; i < count; i++)
-		well = write(fd, record, bytes) == (ssize_t)bytes && well;
+		well &= write_record(fd, record, bytes) == (ssize_t)bytes;
 	_exit(!well || close(fd) != 0);
 }
 
@@ -127,6 +150,15 @@ static bool large_records(const char *there)
 	return appends_stay_whole(there, 2500001, RECORDS);
 }
 
+static bool scattered_records(const char *there)
+{
+	scattered = true;
+	const bool whole = appends_stay_whole(there, 30 * SEGMENTS, 100);
+
+	scattered = false;
+	return whole;
+}
+
 /* The kernel sends the parts of such a write all at once if it may. */
 static bool unbuffered_append(const char *there)
 {
@@ -148,6 +180,70 @@ static bool unbuffered_append(const char *there)
 		    got != (char)('a' + i))
 			return false;
 	return close(fd) == 0;
+}
+
+/* --- durable when the write completes --- */
+
+static _Alignas(4096) char page[4096];
+
+static bool write_asynchronously(int fd)
+{
+	struct iocb request = {.aio_fildes = (uint32_t)fd,
+			       .aio_lio_opcode = IOCB_CMD_PWRITE,
+			       .aio_buf = (uintptr_t)page,
+			       .aio_nbytes = sizeof(page)};
+	struct iocb *requests[] = {&request};
+	struct io_event event;
+	aio_context_t context = 0;
+
+	return syscall(SYS_io_setup, 1, &context) == 0 &&
+	       syscall(SYS_io_submit, context, 1, requests) == 1 &&
+	       syscall(SYS_io_getevents, context, 1, 1, &event, NULL) == 1 &&
+	       event.res == sizeof(page);
+}
+
+/* Another node can see only what is committed. */
+static bool page_is_seen(const char *there, off_t offset)
+{
+	int fd = at(there, "f", O_RDONLY);
+	char got = 0;
+	const bool seen = pread(fd, &got, 1, offset) == 1 && got == page[0];
+
+	return close(fd) == 0 && seen;
+}
+
+static bool synchronous_writes(const char *there)
+{
+	const int how = O_WRONLY | O_CREAT | O_DIRECT;
+	int fd = at(".", "f", how | O_DSYNC);
+	int appending = at(".", "f", how | O_APPEND);
+	const struct iovec one = {page, sizeof(page)};
+
+	page[0] = 'a';
+	if (ftruncate(fd, sizeof(page)) != 0 || fsync(fd) != 0 ||
+	    !write_asynchronously(fd) || !page_is_seen(there, 0))
+		return false;
+	page[0] = 'b';
+	return pwritev2(appending, &one, 1, -1, RWF_DSYNC) == sizeof(page) &&
+	       page_is_seen(there, sizeof(page)) && close(fd) == 0 &&
+	       close(appending) == 0;
+}
+
+static bool direct_append_drops_set_id(const char *there)
+{
+	int fd = at(".", "f", O_WRONLY | O_CREAT | O_DIRECT | O_APPEND);
+	struct stat here, other;
+
+	if (fchmod(fd, 06777) != 0)
+		return false;
+	if (fork() == 0)
+		_exit(setuid(65534) != 0 ||
+		      write(fd, page, sizeof(page)) != sizeof(page));
+	if (!promises_all_well(1) || fstat(fd, &here) != 0 || close(fd) != 0)
+		return false;
+	fd = at(there, "f", O_RDONLY);
+	return fstat(fd, &other) == 0 && (here.st_mode & 07777) == 0777 &&
+	       other.st_mode == here.st_mode && close(fd) == 0;
 }
 
 /* --- failures --- */
@@ -200,12 +296,35 @@ static bool close_tells(const char *there)
 	       close(fd) == -1 && errno == ENOSPC;
 }
 
+/* As a shell does it, which ignores the result of close(2). */
+static bool next_write_fails_itself(const char *there)
+{
+	static char block[100000];
+
+	memset(block, 'n', sizeof(block));
+	if (!close_tells(there))
+		return false;
+	int fd = at(".", "f", O_WRONLY | O_APPEND);
+	int reader = at(".", "f", O_RDONLY);
+
+	return write(fd, block, sizeof(block)) == -1 && errno == ENOSPC &&
+	       close(fd) == 0 && close(reader) == 0;
+}
+
+static const struct promise promises_of_records[] = {
+	{"small records that two nodes append stay whole", small_records},
+	{"so do records of several MiB", large_records},
+	{"and records of many segments", scattered_records},
+};
+
 static const struct promise promises[] = {
 	{"a line is seen on another node while its file stays open",
 	 seen_while_open},
 	{"also while its program goes on writing", seen_while_writing},
-	{"small records that two nodes append stay whole", small_records},
-	{"so do records of several MiB", large_records},
+	{"an O_DIRECT write with O_DSYNC is committed when it completes",
+	 synchronous_writes},
+	{"another user's O_DIRECT append removes set-id bits",
+	 direct_append_drops_set_id},
 	{"a large append with O_DIRECT keeps its order", unbuffered_append},
 	{"a write beyond the largest file is refused at once", too_large},
 };
@@ -213,6 +332,7 @@ static const struct promise promises[] = {
 static const struct promise promises_when_full[] = {
 	{"each descriptor is told once that data was lost", each_is_told},
 	{"close tells who does not sync", close_tells},
+	{"after that, write itself fails", next_write_fails_itself},
 };
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
@@ -221,6 +341,10 @@ int main(int argc, char **argv)
 {
 	if (argc == 3)
 		return promises_keep(promises, COUNT(promises), argv[1],
+				     argv[2]);
+	if (argc == 4 && strcmp(argv[3], "records") == 0)
+		return promises_keep(promises_of_records,
+				     COUNT(promises_of_records), argv[1],
 				     argv[2]);
 	if (argc == 4 && strcmp(argv[3], "full") == 0)
 		return promises_keep(promises_when_full,
