@@ -64,7 +64,7 @@ static bool start(struct writeback *writeback)
 	return false;
 }
 
-void writeback_wake(struct writeback *writeback)
+bool writeback_wake(struct writeback *writeback)
 {
 	const uint64_t one = 1;
 
@@ -73,7 +73,10 @@ void writeback_wake(struct writeback *writeback)
 		writeback->started = start(writeback);
 	if (writeback->started)
 		(void)!write(writeback->wake_fd, &one, sizeof(one));
+	const bool comes = writeback->started && !writeback->stopping;
+
 	pthread_mutex_unlock(&writeback->lock);
+	return comes;
 }
 
 void writeback_stop(struct writeback *writeback)

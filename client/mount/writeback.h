@@ -27,8 +27,8 @@ struct writeback {
 void writeback_init(struct writeback *writeback, writeback_turn *turn,
 		    void *ctx);
 
-/* Have a turn soon. Any thread. */
-void writeback_wake(struct writeback *writeback);
+/* Have a turn soon. Any thread. False: the thread cannot start, or stops. */
+bool writeback_wake(struct writeback *writeback);
 
 /* Wait for the end of the turn it is in; there will be no other. */
 void writeback_stop(struct writeback *writeback);
