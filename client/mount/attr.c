@@ -3,7 +3,7 @@
 #include <sys/statvfs.h>
 
 #include "client/mount/changes.h"
-#include "client/mount/mount.h"
+#include "client/mount/reply.h"
 #include "common/units.h"
 
 #define BLOCK_BYTES 4096u
@@ -18,15 +18,6 @@ _Static_assert(FUSE_SET_ATTR_MTIME_NOW == (int)RAFTFS_SET_MTIME_NOW, "mask");
 	(RAFTFS_SET_MODE | RAFTFS_SET_UID | RAFTFS_SET_GID | RAFTFS_SET_SIZE | \
 	 RAFTFS_SET_ATIME | RAFTFS_SET_MTIME | RAFTFS_SET_ATIME_NOW |          \
 	 RAFTFS_SET_MTIME_NOW)
-
-static void reply_attr(fuse_req_t req, const struct raftfs_attr *attr,
-		       double timeout_s)
-{
-	struct stat st;
-
-	raftfs_attr_stat(attr, &st);
-	fuse_reply_attr(req, &st, timeout_s);
-}
 
 /* As behind_set_late(). A new mode would also change an ACL, so the file must
  * have no extended attributes. */
@@ -48,57 +39,47 @@ void attr_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	struct mount *mount = mount_of(req);
 	struct raftfs_attr attr;
 
-	(void)fi;
 	if (set_late(mount, ino, NULL, &attr)) {
-		reply_attr(req, &attr, 0);
+		reply_getattr(req, &attr, 0, fi);
 		return;
 	}
 	files_show(&mount->files, ino);
-	enum rfs_err err = holding_getattr(&mount->hold, ino, &attr)
-				   ? RFS_ERR_OK
-				   : cache_getattr(&mount->cache, ino, &attr);
+	enum rfs_err err = mount_getattr(mount, ino, &attr);
 
-	orphans_excuse(&mount->orphans, ino, &err, &attr);
 	if (err != RFS_ERR_OK) {
-		mount_reply(req, "getattr", ino, orphans_look_again(err));
+		mount_reply(req, "getattr", ino, err);
 		return;
 	}
-	reply_attr(req, &attr, mount_attr_timeout_s(mount, false, &attr));
-}
+	const double timeout_s = mount_attr_timeout_s(mount, false, &attr);
 
-static void forget(struct mount *mount, uint64_t ino)
-{
-	removed_forget(&mount->orphans.removed, ino);
-	holding_forget(&mount->hold, ino);
+	reply_getattr(req, &attr, timeout_s, fi);
 }
 
 void attr_forget(fuse_req_t req, fuse_ino_t ino, uint64_t lookups)
 {
-	(void)lookups;
-	forget(fuse_req_userdata(req), ino);
+	struct mount *mount = fuse_req_userdata(req);
+
+	inodes_forget(&mount->inodes, ino, lookups);
 	fuse_reply_none(req);
 }
 
 void attr_forget_multi(fuse_req_t req, size_t count,
 		       struct fuse_forget_data *forgotten)
 {
+	struct mount *mount = fuse_req_userdata(req);
+
 	for (size_t i = 0; i < count; i++)
-		forget(fuse_req_userdata(req), forgotten[i].ino);
+		inodes_forget(&mount->inodes, forgotten[i].ino,
+			      forgotten[i].nlookup);
 	fuse_reply_none(req);
-}
-
-bool attr_is_known(void *ctx, uint64_t ino)
-{
-	struct mount *mount = ctx;
-
-	/* Before the first byte: it drops attributes, and no pages. */
-	return fuse_lowlevel_notify_inval_inode(mount->session, ino, -1, 0) ==
-	       0;
 }
 
 void attr_drop(void *ctx, uint64_t ino)
 {
-	(void)attr_is_known(ctx, ino);
+	struct mount *mount = ctx;
+
+	/* Before the first byte: it drops attributes, and no pages. */
+	(void)fuse_lowlevel_notify_inval_inode(mount->session, ino, -1, 0);
 }
 
 /* The kernel asks for "now" as a time and a bit that makes it now; the
@@ -173,7 +154,7 @@ void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
 		return;
 	}
 	if (set_late(mount, ino, &change, &attr)) {
-		reply_attr(req, &attr, 0);
+		reply_setattr(req, &attr, 0);
 		return;
 	}
 	enum rfs_err err = set_attributes(mount, ino, &change, &attr);
@@ -183,7 +164,7 @@ void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
 		return;
 	}
 	cache_changed(&mount->cache);
-	reply_attr(req, &attr, mount->attr_timeout_s);
+	reply_setattr(req, &attr, mount->attr_timeout_s);
 }
 
 void attr_statfs(fuse_req_t req, fuse_ino_t ino)

@@ -261,14 +261,14 @@ enum rfs_err cache_getattr(struct cache *cache, uint64_t ino,
 	return err;
 }
 
-bool cache_known(struct cache *cache, uint64_t ino, struct raftfs_attr *attr)
+bool cache_known(struct cache *cache, uint64_t parent, const char *name,
+		 struct raftfs_attr *attr)
 {
-	struct known_attr known;
+	enum rfs_err err;
 
-	if (!attr_known(cache, ino, &known))
-		return false;
-	*attr = known.attr;
-	return true;
+	return cache->store != NULL &&
+	       lookup_known(cache, parent, name, attr, &err) &&
+	       err == RFS_ERR_OK;
 }
 
 /* --- values --- */
@@ -457,6 +457,7 @@ void cache_changed(struct cache *cache)
 {
 	const struct answer *answer = answer_last();
 
+	cache_count_change(cache);
 	if (answer->has_attr)
 		keep_attr(cache, answer->index, &answer->attr);
 	for (size_t i = 0; i < answer->dir_count; i++)

@@ -27,6 +27,7 @@ struct cache {
 	struct cachestore *store; /* NULL: nothing is kept */
 	size_t bytes_max;
 	struct nodepages pages;
+	_Atomic uint64_t changes; /* made through this mount */
 };
 
 /* bytes_max 0: every call asks. So does each when memory is short. */
@@ -48,9 +49,9 @@ RFS_MUST_USE enum rfs_err cache_lookup(struct cache *cache, uint64_t parent,
 				       struct raftfs_attr *attr);
 RFS_MUST_USE enum rfs_err cache_getattr(struct cache *cache, uint64_t ino,
 					struct raftfs_attr *attr);
-/* The same without a question: false if one would be needed. */
-RFS_MUST_USE bool cache_known(struct cache *cache, uint64_t ino,
-			      struct raftfs_attr *attr);
+/* cache_lookup() without a question. False: absent, or not known. */
+RFS_MUST_USE bool cache_known(struct cache *cache, uint64_t parent,
+			      const char *name, struct raftfs_attr *attr);
 RFS_MUST_USE enum rfs_err cache_readlink(struct cache *cache, uint64_t ino,
 					 char **target);
 RFS_MUST_USE enum rfs_err cache_getxattr(struct cache *cache, uint64_t ino,
@@ -70,6 +71,12 @@ void cache_keep_listing(struct cache *cache, uint64_t dir, uint64_t index,
  * after that call. */
 void cache_keep_page(struct cache *cache, uint64_t dir,
 		     const struct raftfs_page *page);
+
+/* Something was changed through this mount; cache_changed() includes this. */
+static inline void cache_count_change(struct cache *cache)
+{
+	cache->changes++;
+}
 
 /* The last call of this thread changed something through this mount: keep the
  * attributes that it answered with. */

@@ -9,6 +9,7 @@
 #include "client/mount/changes.h"
 #include "client/mount/mount.h"
 #include "client/mount/remotemount.h"
+#include "client/mount/reply.h"
 #include "client/mount/requests.h"
 #include "common/check.h"
 #include "common/pastino.h"
@@ -118,7 +119,6 @@ void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 	const struct raftfs_new asked = {.mode = mode};
 	uint32_t masked;
 	const struct raftfs_new as = mount_new(req, &asked, &masked);
-	struct fuse_entry_param entry;
 	struct raftfs_attr attr;
 	const bool unnamed = strcmp(name, REQUESTS_UNNAMED) == 0;
 	enum rfs_err err =
@@ -143,37 +143,26 @@ void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 	holding_disown(&mount->hold, attr.ino);
 	handle->told_held = holding_tell_from_now(&mount->hold);
 	give_handle(fi, handle);
-	mount_entry(mount, &attr, &entry);
-	if (fuse_reply_create(req, &entry, fi) == -ENOENT)
+	if (!reply_create(req, parent, &attr, fi))
 		files_close(&mount->files, mount->fs, handle);
 }
 
 /* Tell the kernel to keep the pages that it read earlier, if they are still the
  * file's content, or else to drop them. */
-static void decide_about_pages(struct mount *mount, uint64_t ino,
+static void decide_about_pages(struct mount *mount,
+			       const struct raftfs_attr *attr,
 			       struct handle *handle, struct fuse_file_info *fi)
 {
-	const uint64_t version = kept_version(&mount->kept, ino);
-	struct raftfs_attr attr;
-
-	/* Nobody else has written to it since it was made here. */
-	if (holding_has(&mount->hold, ino)) {
-		fi->keep_cache = true;
-		return;
-	}
-	fi->keep_cache =
-		version != 0 && !(fi->flags & O_TRUNC) &&
-		!files_show_unwritten(handle) &&
-		cache_getattr(&mount->cache, ino, &attr) == RFS_ERR_OK &&
-		attr.version == version;
-	if (!fi->keep_cache)
-		kept_drop(&mount->kept, ino, handle->number);
+	fi->keep_cache = pages_open(&mount->pages, attr->ino, attr->version,
+				    handle->number) &&
+			 !files_show_unwritten(handle);
 }
 
 void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
 	enum rfs_err err = RFS_ERR_OK;
+	struct raftfs_attr attr;
 	uint64_t version = 0;
 	bool wrote;
 
@@ -202,16 +191,16 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	}
 	holding_disown(&mount->hold, ino);
 	handle->told_held = holding_tell_from_now(&mount->hold);
-	err = holding_has(&mount->hold, ino)
-		      ? RFS_ERR_OK
-		      : orphans_check(&mount->orphans, ino);
+	err = mount_getattr(mount, ino, &attr);
+	if (err == RFS_ERR_OK)
+		err = orphans_keep(&mount->orphans, &attr);
 	if (err != RFS_ERR_OK) {
 		files_close(&mount->files, mount->fs, handle);
 		mount_reply(req, "open", ino, of_handle(err));
 		return;
 	}
 	give_handle(fi, handle);
-	decide_about_pages(mount, ino, handle, fi);
+	decide_about_pages(mount, &attr, handle, fi);
 	if (fuse_reply_open(req, fi) == -ENOENT)
 		files_close(&mount->files, mount->fs, handle);
 }
@@ -398,7 +387,7 @@ void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 		mount_reply(req, "read", ino, of_handle(err));
 		return;
 	}
-	kept_read(&mount->kept, ino, part.version, handle_of(fi)->number);
+	pages_use(&mount->pages, ino, handle_of(fi)->number);
 	note_access(mount, handle_of(fi), &part);
 	fuse_reply_buf(req, part.data, part.bytes);
 }

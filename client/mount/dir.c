@@ -6,13 +6,19 @@
  *
  * The kernel asks for names alone, then for each name's attributes. Reading
  * them from the cluster together answers those questions beforehand.
+ *
+ * With attr_timeout the kernel sends READDIR or READDIRPLUS, in any order
+ * within one listing. It keeps the entries of READDIRPLUS as if it had looked
+ * them up, so only a name that is known to be current gets attributes.
  */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/answer.h"
-#include "client/mount/mount.h"
+#include "client/mount/reply.h"
+#include "common/os/clock.h"
+#include "common/units.h"
 
 #define DOTS 2u /* "." and ".." come first */
 
@@ -25,13 +31,22 @@ struct dir_entry {
 	uint32_t name; /* where it begins in names */
 };
 
+/* The attributes that came with the latest page, for READDIRPLUS. */
+struct dir_attrs {
+	struct raftfs_attr *attrs;
+	size_t first; /* the entry that attrs[0] belongs to */
+	size_t count;
+	int64_t asked_raw_ns;
+	uint64_t changes; /* cache.changes at that time */
+};
+
 struct dir {
 	pthread_mutex_t lock;
 	struct dir_entry *entries;
 	size_t count;
 	char *names; /* each ended by NUL */
 	size_t name_bytes;
-	struct raftfs_attr *attrs; /* of each entry; for readdirplus alone */
+	struct dir_attrs latest;
 	uint64_t cookie;
 	uint64_t index; /* of the answer that began the list; 0: unknown */
 	bool end;
@@ -47,10 +62,10 @@ static void forget(struct dir *dir)
 {
 	free(dir->entries);
 	free(dir->names);
-	free(dir->attrs);
+	free(dir->latest.attrs);
 	dir->entries = NULL;
 	dir->names = NULL;
-	dir->attrs = NULL;
+	dir->latest = (struct dir_attrs){.attrs = NULL};
 	dir->count = 0;
 	dir->name_bytes = 0;
 	dir->cookie = 0;
@@ -61,12 +76,8 @@ static void forget(struct dir *dir)
 void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
-	enum rfs_err err = holding_has(&mount->hold, ino)
-				   ? RFS_ERR_OK
-				   : orphans_exists(&mount->orphans, ino);
 	struct raftfs_attr attr;
-
-	orphans_excuse(&mount->orphans, ino, &err, &attr);
+	enum rfs_err err = mount_getattr(mount, ino, &attr);
 	struct dir *dir = err == RFS_ERR_OK ? calloc(1, sizeof(*dir)) : NULL;
 
 	if (dir == NULL) {
@@ -108,8 +119,7 @@ void dir_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	mount_reply(req, "fsyncdir", ino, err);
 }
 
-static bool make_room(struct dir *dir, size_t entries, size_t name_bytes,
-		      bool plus)
+static bool make_room(struct dir *dir, size_t entries, size_t name_bytes)
 {
 	void *more = realloc(dir->entries,
 			     (dir->count + entries) * sizeof(*dir->entries));
@@ -121,24 +131,13 @@ static bool make_room(struct dir *dir, size_t entries, size_t name_bytes,
 	if (more == NULL)
 		return false;
 	dir->names = more;
-	if (!plus)
-		return true;
-	more = realloc(dir->attrs,
-		       (dir->count + entries) * sizeof(*dir->attrs));
-	if (more == NULL)
-		return false;
-	dir->attrs = more;
 	return true;
 }
 
-static void add(struct dir *dir, const struct raftfs_entry *from, bool plus)
+static void add(struct dir *dir, const struct raftfs_entry *from)
 {
 	size_t bytes = strlen(from->name) + 1;
 
-	if (plus) {
-		dir->attrs[dir->count] = from->attr;
-		dir->attrs[dir->count].ino = from->ino;
-	}
 	dir->entries[dir->count++] = (struct dir_entry){
 		.ino = from->ino,
 		.mode = from->mode,
@@ -148,8 +147,7 @@ static void add(struct dir *dir, const struct raftfs_entry *from, bool plus)
 	dir->name_bytes += bytes;
 }
 
-static enum rfs_err keep_page(struct dir *dir, const struct raftfs_page *page,
-			      bool plus)
+static enum rfs_err keep_page(struct dir *dir, const struct raftfs_page *page)
 {
 	size_t name_bytes = 1;
 
@@ -157,10 +155,10 @@ static enum rfs_err keep_page(struct dir *dir, const struct raftfs_page *page,
 		name_bytes += strlen(page->entries[i].name) + 1;
 	if (dir->name_bytes + name_bytes > UINT32_MAX)
 		return RFS_ERR_FULL;
-	if (!make_room(dir, page->count + 1, name_bytes, plus))
+	if (!make_room(dir, page->count + 1, name_bytes))
 		return RFS_ERR_NOMEM;
 	for (size_t i = 0; i < page->count; i++)
-		add(dir, &page->entries[i], plus);
+		add(dir, &page->entries[i]);
 	if (page->count > 0)
 		dir->cookie = page->entries[page->count - 1].cookie;
 	dir->end = page->end;
@@ -195,7 +193,7 @@ static bool take_listing(struct mount *mount, uint64_t ino, struct dir *dir)
 		return false;
 	const size_t entry_bytes = listing[0] * sizeof(*dir->entries);
 	const size_t name_bytes = bytes - sizeof(uint64_t) - entry_bytes;
-	bool taken = make_room(dir, listing[0] + 1, name_bytes + 1, false);
+	bool taken = make_room(dir, listing[0] + 1, name_bytes + 1);
 
 	if (taken) {
 		memcpy(dir->entries, listing + 1, entry_bytes);
@@ -221,10 +219,10 @@ static void add_held(void *ctx, const struct raftfs_entry *entry)
 	struct gathering *gathering = ctx;
 
 	if (gathering->failed ||
-	    !make_room(gathering->dir, 1, strlen(entry->name) + 1, false))
+	    !make_room(gathering->dir, 1, strlen(entry->name) + 1))
 		gathering->failed = true;
 	else
-		add(gathering->dir, entry, false);
+		add(gathering->dir, entry);
 }
 
 static bool take_held(struct mount *mount, uint64_t ino, struct dir *dir)
@@ -247,10 +245,27 @@ static bool is_worth_attributes(const struct mount *mount,
 	       dir->count < mount->cache.bytes_max / KNOWN_BYTES / 2;
 }
 
+/* Without memory, the entries of the page have no attributes. */
+static void keep_attrs(struct dir *dir, const struct raftfs_page *page,
+		       const struct dir_attrs *asked)
+{
+	free(dir->latest.attrs);
+	dir->latest = *asked;
+	dir->latest.attrs = calloc(page->count + 1, sizeof(*dir->latest.attrs));
+	if (dir->latest.attrs == NULL)
+		return;
+	dir->latest.count = page->count;
+	for (size_t i = 0; i < page->count; i++)
+		dir->latest.attrs[i] = page->entries[i].attr;
+}
+
 static enum rfs_err read_page(struct mount *mount, uint64_t ino,
 			      struct dir *dir, bool plus)
 {
-	bool with_attr = plus || is_worth_attributes(mount, dir);
+	const bool with_attr = plus || is_worth_attributes(mount, dir);
+	const struct dir_attrs asked = {.first = dir->count,
+					.asked_raw_ns = clock_raw_ns(),
+					.changes = mount->cache.changes};
 	struct raftfs_page page;
 	enum rfs_err err =
 		raftfs_readdir(mount->fs, ino, dir->cookie, with_attr, &page);
@@ -261,7 +276,9 @@ static enum rfs_err read_page(struct mount *mount, uint64_t ino,
 		dir->index = answer_last()->index;
 	if (with_attr)
 		cache_keep_page(&mount->cache, ino, &page);
-	err = keep_page(dir, &page, plus);
+	err = keep_page(dir, &page);
+	if (err == RFS_ERR_OK && with_attr && mount->attr_timeout_s > 0)
+		keep_attrs(dir, &page, &asked);
 	raftfs_page_free(&page);
 	if (err == RFS_ERR_OK && dir->end)
 		keep_listing(mount, ino, dir);
@@ -288,71 +305,118 @@ static enum rfs_err read_up_to(struct mount *mount, uint64_t ino,
 struct fill {
 	fuse_req_t req;
 	struct mount *mount;
+	uint64_t ino; /* of the directory */
 	char *buffer;
 	size_t bytes;
 	size_t used;
 	bool plus;
+	uint64_t *counted; /* plus: the inodes that went with attributes */
+	size_t counted_count;
 };
 
-/* False: it does not fit any more. An entry of readdirplus counts as looked
- * up, but "." and ".." do not: they go without attributes (ino 0). */
-static bool put(struct fill *fill, const char *name,
-		const struct raftfs_attr *attr, bool dot, size_t next)
+static size_t bytes_for(const struct fill *fill, const char *name)
 {
-	size_t left = fill->bytes - fill->used;
-	struct fuse_entry_param entry;
-	size_t need;
+	if (fill->plus)
+		return fuse_add_direntry_plus(fill->req, NULL, 0, name, NULL,
+					      0);
+	return fuse_add_direntry(fill->req, NULL, 0, name, NULL, 0);
+}
 
-	if (!fill->plus) {
-		const struct stat st = {.st_ino = attr->ino,
-					.st_mode = attr->mode};
+static bool fits(const struct fill *fill, const char *name)
+{
+	return bytes_for(fill, name) <= fill->bytes - fill->used;
+}
 
-		need = fuse_add_direntry(fill->req, fill->buffer + fill->used,
-					 left, name, &st, (off_t)next);
-	} else {
-		mount_entry(fill->mount, attr, &entry);
-		if (dot || attr->version == 0)
-			entry.ino = 0;
-		need = fuse_add_direntry_plus(fill->req,
-					      fill->buffer + fill->used, left,
-					      name, &entry, (off_t)next);
-	}
-	if (need > left)
+/* It fits. entry->ino 0: the kernel takes only number and type. */
+static void put(struct fill *fill, const char *name,
+		const struct fuse_entry_param *entry, size_t next)
+{
+	char *to = fill->buffer + fill->used;
+	const size_t left = fill->bytes - fill->used;
+
+	if (fill->plus)
+		fill->used += fuse_add_direntry_plus(fill->req, to, left, name,
+						     entry, (off_t)next);
+	else
+		fill->used += fuse_add_direntry(fill->req, to, left, name,
+						&entry->attr, (off_t)next);
+}
+
+/* From the latest page. Changes of others may show late by attr_timeout, but
+ * not those made here. Returns the time that is left for the kernel. */
+static double find_in_page(const struct mount *mount,
+			   const struct dir_attrs *latest, size_t index,
+			   struct raftfs_attr *attr)
+{
+	if (index < latest->first || index - latest->first >= latest->count ||
+	    latest->changes != mount->cache.changes)
+		return 0;
+	*attr = latest->attrs[index - latest->first];
+	return mount->attr_timeout_s -
+	       (double)(clock_raw_ns() - latest->asked_raw_ns) /
+		       (double)NS_PER_SEC;
+}
+
+/* Returns how long the kernel may keep name and *attr. Not above 0: they are
+ * not known, and the kernel asks when it needs them. */
+static double find_attr(const struct fill *fill, const struct dir *dir,
+			size_t index, struct raftfs_attr *attr)
+{
+	struct mount *mount = fill->mount;
+	const struct dir_entry *listed = &dir->entries[index];
+	const char *name = dir->names + listed->name;
+	enum rfs_err err;
+
+	/* Its size may be ahead of the cluster's. */
+	if (files_is_open(&mount->files, listed->ino))
+		return 0;
+	if (holding_lookup(&mount->hold, fill->ino, name, attr, &err))
+		return err == RFS_ERR_OK ? mount->attr_timeout_s : 0;
+	/* An inode can be held without this directory. */
+	if (holding_getattr(&mount->hold, listed->ino, attr))
+		return 0;
+	if (cache_known(&mount->cache, fill->ino, name, attr))
+		return mount->attr_timeout_s;
+	return find_in_page(mount, &dir->latest, index, attr);
+}
+
+/* False: it does not fit any more. */
+static bool put_entry(struct fill *fill, const struct dir *dir, size_t index)
+{
+	const struct dir_entry *listed = &dir->entries[index];
+	const char *name = dir->names + listed->name;
+	struct fuse_entry_param entry = {
+		.attr = {.st_ino = listed->ino, .st_mode = listed->mode}};
+	struct raftfs_attr attr = {.ino = 0};
+
+	if (!fits(fill, name))
 		return false;
-	fill->used += need;
+	const double timeout_s =
+		fill->plus ? find_attr(fill, dir, index, &attr) : 0;
+
+	if (timeout_s > 0 && attr.ino == listed->ino && attr.mode != 0 &&
+	    reply_prepare_entry(fill->mount, fill->ino, &attr, timeout_s,
+				&entry))
+		fill->counted[fill->counted_count++] = attr.ino;
+	put(fill, name, &entry, index + DOTS + 1);
 	return true;
 }
 
-static bool put_entry(struct fill *fill, const struct dir *dir, size_t index)
+static enum rfs_err fill_from(struct fill *fill, struct dir *dir, size_t at)
 {
-	const struct dir_entry *entry = &dir->entries[index];
-	struct raftfs_attr attr = {.ino = entry->ino, .mode = entry->mode};
+	const struct fuse_entry_param self = {
+		.attr = {.st_ino = fill->ino, .st_mode = S_IFDIR}};
 
-	/* Without attributes, the kernel asks for them when it needs them. */
-	if (fill->plus && dir->attrs != NULL)
-		attr = dir->attrs[index];
-	else if (fill->plus)
-		(void)!cache_known(&fill->mount->cache, entry->ino, &attr);
-	if (fill->plus)
-		(void)holding_getattr(&fill->mount->hold, entry->ino, &attr);
-	return put(fill, dir->names + entry->name, &attr, false,
-		   index + DOTS + 1);
-}
+	for (; at < DOTS; at++) {
+		const char *name = at == 0 ? "." : "..";
 
-static enum rfs_err fill_from(struct fill *fill, uint64_t ino, struct dir *dir,
-			      size_t at)
-{
-	const struct raftfs_attr self = {.ino = ino, .mode = S_IFDIR};
-
+		if (!fits(fill, name))
+			return RFS_ERR_OK;
+		put(fill, name, &self, at + 1);
+	}
 	for (;; at++) {
-		if (at < DOTS) {
-			if (!put(fill, at == 0 ? "." : "..", &self, true,
-				 at + 1))
-				return RFS_ERR_OK;
-			continue;
-		}
-		enum rfs_err err = read_up_to(fill->mount, ino, dir, at - DOTS,
-					      fill->plus);
+		enum rfs_err err = read_up_to(fill->mount, fill->ino, dir,
+					      at - DOTS, fill->plus);
 
 		/* What is there already is an answer. */
 		if (err != RFS_ERR_OK)
@@ -373,39 +437,53 @@ static void note_access(struct mount *mount, uint64_t ino)
 		accessed_note(&mount->accessed, &attr);
 }
 
-static void read_any(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
-		     struct fuse_file_info *fi, bool plus)
+static void send_filled(const struct fill *fill)
 {
-	struct dir *dir = dir_of(fi);
-	struct fill fill = {.req = req,
-			    .mount = mount_of(req),
-			    .buffer = malloc(bytes),
-			    .bytes = bytes,
-			    .plus = plus};
+	if (fuse_reply_buf(fill->req, fill->buffer, fill->used) == 0)
+		return;
+	for (size_t i = 0; i < fill->counted_count; i++)
+		inodes_forget(&fill->mount->inodes, fill->counted[i], 1);
+}
+
+static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
+{
 	struct raftfs_attr gone;
 
 	/* A local file system shows not even "." there. */
-	if (removed_find(&fill.mount->orphans.removed, ino, &gone)) {
-		fuse_reply_err(req, ENOENT);
-		free(fill.buffer);
-		return;
-	}
-	if (fill.buffer == NULL) {
-		fuse_reply_err(req, ENOMEM);
-		return;
-	}
+	if (orphans_is_removed_dir(&fill->mount->orphans, fill->ino, &gone))
+		return RFS_ERR_NOENT;
+	fill->buffer = malloc(fill->bytes);
+	if (fill->plus)
+		fill->counted = calloc(fill->bytes / bytes_for(fill, "") + 1,
+				       sizeof(*fill->counted));
+	if (fill->buffer == NULL || (fill->plus && fill->counted == NULL))
+		return RFS_ERR_NOMEM;
 	pthread_mutex_lock(&dir->lock);
 	if (offset == 0) {
 		forget(dir);
-		note_access(fill.mount, ino);
+		note_access(fill->mount, fill->ino);
 	}
-	enum rfs_err err = fill_from(&fill, ino, dir, (size_t)offset);
+	enum rfs_err err = fill_from(fill, dir, (size_t)offset);
 
 	pthread_mutex_unlock(&dir->lock);
+	return err;
+}
+
+static void read_any(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
+		     struct fuse_file_info *fi, bool plus)
+{
+	struct fill fill = {.req = req,
+			    .mount = mount_of(req),
+			    .ino = ino,
+			    .bytes = bytes,
+			    .plus = plus};
+	enum rfs_err err = list(&fill, dir_of(fi), offset);
+
 	if (err == RFS_ERR_OK)
-		fuse_reply_buf(req, fill.buffer, fill.used);
+		send_filled(&fill);
 	else
 		mount_reply(req, "readdir", ino, err);
+	free(fill.counted);
 	free(fill.buffer);
 }
 

@@ -2,7 +2,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/mount/mount.h"
+#include "client/mount/reply.h"
 
 /* The inode of an echo; the next look at the name replaces it. The true inode
  * will not do: the kernel would take its size although a write may be newer. */
@@ -87,18 +87,17 @@ static enum rfs_err attr_for(fuse_req_t req, uint64_t ino,
 	return RFS_ERR_OK;
 }
 
-static void reply_attr(fuse_req_t req, uint64_t ino)
+static void reply_attr(fuse_req_t req, uint64_t ino, bool sets)
 {
 	struct raftfs_attr attr;
-	struct stat st;
 	enum rfs_err err = attr_for(req, ino, &attr);
 
-	if (err != RFS_ERR_OK) {
+	if (err != RFS_ERR_OK)
 		mount_reply(req, "inotify", ino, err);
-		return;
-	}
-	raftfs_attr_stat(&attr, &st);
-	fuse_reply_attr(req, &st, 0);
+	else if (sets)
+		reply_setattr(req, &attr, 0);
+	else
+		reply_getattr(req, &attr, 0, NULL);
 }
 
 static void reply_old_name(fuse_req_t req, uint64_t dir, const char *name)
@@ -114,7 +113,7 @@ static void reply_old_name(fuse_req_t req, uint64_t dir, const char *name)
 	enum rfs_err err = ino ? attr_for(req, ino, &attr) : RFS_ERR_NOENT;
 
 	if (err == RFS_ERR_OK)
-		mount_reply_entry(req, &attr);
+		reply_entry(req, dir, &attr);
 	else
 		mount_reply(req, "inotify", dir, err);
 }
@@ -123,7 +122,7 @@ static void reply_stand_in(fuse_req_t req, uint64_t ino, uint32_t mode)
 {
 	const struct raftfs_attr attr = made_up(ino, mode);
 
-	mount_reply_entry(req, &attr);
+	reply_entry(req, 0, &attr);
 }
 
 static void on_lookup(fuse_req_t req, fuse_ino_t dir, const char *name)
@@ -142,7 +141,7 @@ static void on_getattr(fuse_req_t req, fuse_ino_t ino,
 	if (echo)
 		echo->recognized = true;
 	if (shown_to(req))
-		reply_attr(req, ino);
+		reply_attr(req, ino, false);
 	else
 		mount_ops.getattr(req, ino, fi);
 }
@@ -151,7 +150,7 @@ static void on_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
 		       struct fuse_file_info *fi)
 {
 	if (shown_to(req))
-		reply_attr(req, ino);
+		reply_attr(req, ino, true);
 	else
 		mount_ops.setattr(req, ino, st, set, fi);
 }

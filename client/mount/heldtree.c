@@ -376,7 +376,7 @@ static void attr_of(struct heldtree *tree, const struct inode *inode,
 		.atime_ns = inode->atime_ns,
 		.mtime_ns = inode->mtime_ns,
 		.ctime_ns = inode->ctime_ns,
-		.version = inode->version,
+		.version = 0, /* numbers of changes are no log indexes */
 	};
 }
 

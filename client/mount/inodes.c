@@ -106,7 +106,8 @@ static struct inodes_entry *add(struct inodes_part *part, uint64_t ino,
 	return entry;
 }
 
-bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir)
+bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
+		  uint64_t parent)
 {
 	struct inodes_part *part = part_of(inodes, ino);
 
@@ -117,8 +118,10 @@ bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir)
 
 	if (entry == NULL)
 		entry = add(part, ino, is_dir);
-	if (entry != NULL)
+	if (entry != NULL) {
 		entry->lookups++;
+		entry->parent = parent;
+	}
 	pthread_mutex_unlock(&part->lock);
 	return entry != NULL;
 }
@@ -140,6 +143,8 @@ void inodes_forget(struct inodes *inodes, uint64_t ino, uint64_t lookups)
 	pthread_mutex_lock(&part->lock);
 	struct inodes_entry *entry = find(part, ino);
 
+	if (entry != NULL && entry->is_dir)
+		entry->dir.may_renew = false;
 	if (entry != NULL && entry->lookups > lookups)
 		entry->lookups -= lookups;
 	else if (entry != NULL)

@@ -38,20 +38,20 @@ struct inodes_dir {
 	int64_t since_raw_ns;	     /* these three: taking.c */
 	int64_t not_before_ns;
 	uint32_t changes;
-	bool lent; /* these two: lentdirs.h */
-	bool may_renew;
+	bool lent;	/* these two: lentdirs.h */
+	bool may_renew; /* ends with any FORGET */
 };
 
-/* A new entry is zero, but for the first four members. */
+/* A new entry is zero, but for the first five members. */
 struct inodes_entry {
 	struct inodes_entry *next;
 	uint64_t ino;
 	uint64_t lookups;
+	uint64_t parent; /* the directory in which it was found last */
 	bool is_dir;
 	uint32_t read_place; /* these three: accessed.h */
 	uint64_t read_version;
 	int64_t read_ns;
-	uint64_t parent; /* the directory in which it was found last */
 	union {
 		struct inodes_pages pages; /* unless is_dir */
 		struct inodes_dir dir;
@@ -71,10 +71,10 @@ struct inodes {
 void inodes_init(struct inodes *inodes);
 void inodes_fini(struct inodes *inodes);
 
-/* Call before a reply that gives the kernel this inode. False: out of memory.
- */
-RFS_MUST_USE bool inodes_count(struct inodes *inodes, uint64_t ino,
-			       bool is_dir);
+/* Call before a reply that gives the kernel this inode, by a name in `parent`.
+ * False: out of memory. */
+RFS_MUST_USE bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
+			       uint64_t parent);
 /* For a FORGET, and with 1 for a reply that the kernel did not take. */
 void inodes_forget(struct inodes *inodes, uint64_t ino, uint64_t lookups);
 

@@ -524,7 +524,8 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	signal(SIGPIPE, SIG_IGN);
 	make_absolute(options);
 	files_init(&mount.files);
-	kept_init(&mount.kept);
+	inodes_init(&mount.inodes);
+	pages_init(&mount.pages, &mount.inodes, data_forget_pages, &mount);
 	loans_init(&mount.loans);
 	mount.attr_timeout_s = options->attr_timeout_s;
 	/* A hold combines these changes itself. */
@@ -542,9 +543,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 		status = EXIT_FAILURE;
 	locks_init(&mount.locks, mount.fs);
 	mount.orphans.locks = &mount.locks;
-	mount.orphans.is_known = attr_is_known;
-	mount.orphans.known_ctx = &mount;
-	accessed_init(&mount.accessed, mount.fs);
+	accessed_init(&mount.accessed, &mount.cache, &mount.inodes);
 	follow_flags(&mount, options->flags);
 	if (status == EXIT_SUCCESS && options->inotify)
 		status = open_notify(options, &notify);
@@ -554,6 +553,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	loans_fini(&mount.loans);
 	cache_fini(&mount.cache);
 	raftfs_close(mount.fs);
+	inodes_fini(&mount.inodes);
 	return status;
 }
 

@@ -53,6 +53,17 @@ void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 	fuse_reply_err(req, rfs_err_errno(err));
 }
 
+enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,
+			   struct raftfs_attr *attr)
+{
+	enum rfs_err err = holding_getattr(&mount->hold, ino, attr)
+				   ? RFS_ERR_OK
+				   : cache_getattr(&mount->cache, ino, attr);
+
+	orphans_excuse(&mount->orphans, ino, &err, attr);
+	return orphans_look_again(err);
+}
+
 enum rfs_err mount_fresh(struct mount *mount, struct raftfs_attr *attr)
 {
 	bool wrote;
@@ -74,29 +85,6 @@ double mount_attr_timeout_s(struct mount *mount, bool renew_only,
 			       holding_lend(&mount->hold, renew_only, attr)
 		       ? LENTDIRS_SEC
 		       : mount->attr_timeout_s;
-}
-
-void mount_entry(const struct mount *mount, const struct raftfs_attr *attr,
-		 struct fuse_entry_param *entry)
-{
-	*entry = (struct fuse_entry_param){
-		.ino = attr->ino,
-		.attr_timeout = mount->attr_timeout_s,
-		.entry_timeout = mount->attr_timeout_s,
-	};
-	raftfs_attr_stat(attr, &entry->attr);
-}
-
-void mount_reply_entry(fuse_req_t req, const struct raftfs_attr *attr)
-{
-	struct mount *mount = mount_of(req);
-	struct raftfs_attr latest = *attr;
-	const double timeout_s = mount_attr_timeout_s(mount, true, &latest);
-	struct fuse_entry_param entry;
-
-	mount_entry(mount, &latest, &entry);
-	entry.attr_timeout = timeout_s;
-	fuse_reply_entry(req, &entry);
 }
 
 static void mount_init(void *userdata, struct fuse_conn_info *conn)
@@ -124,8 +112,8 @@ static void mount_init(void *userdata, struct fuse_conn_info *conn)
 	mount->watch.hold = &mount->hold;
 	watch_start(&mount->watch, &mount->cache, &mount->files);
 	/* Here nothing is open yet, and the process is in the background. */
-	if (orphans_start(&mount->orphans, &mount->files, mount->fs,
-			  mount->attr_timeout_s) != RFS_ERR_OK)
+	if (orphans_start(&mount->orphans, &mount->files, &mount->inodes,
+			  mount->fs) != RFS_ERR_OK)
 		log_error("out of memory: files removed through other nodes "
 			  "will not stay for programs that have them open");
 }
@@ -137,6 +125,7 @@ static void mount_destroy(void *userdata)
 
 	writeback_stop(&mount->committer);
 	watch_stop(&mount->watch);
+	pages_stop(&mount->pages);
 	accessed_stop(&mount->accessed);
 	locks_stop(&mount->locks);
 	holding_stop(&mount->hold);

@@ -4,8 +4,8 @@
  * attributes at every look, and gets them from the cache (cache.h) or from the
  * cluster. The pages of files are cached by the kernel alone, and that is
  * checked at every read: the kernel asks for the attributes and drops its pages
- * when mtime or size moved. When a file is opened again, its version decides
- * (kept.h). Writes may wait in an open file (behind.h) until anything looks at
+ * when mtime or size moved; where that is not enough, the version decides
+ * (pages.h). Writes may wait in an open file (behind.h) until anything looks at
  * it.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_MOUNT_H
@@ -26,13 +26,14 @@
 #include "client/mount/files.h"
 #include "client/mount/holding.h"
 #include "client/mount/locks.h"
-#include "client/mount/kept.h"
 #include "client/mount/loans.h"
 #include "client/mount/orphans.h"
+#include "client/mount/pages.h"
 #include "client/mount/readahead.h"
 #include "client/mount/watch.h"
 
 struct mount {
+	struct inodes inodes;
 	struct raftfs *fs;
 	struct cache cache;
 	struct watch watch;
@@ -42,7 +43,7 @@ struct mount {
 	struct locks locks;
 	struct fuse_session *session; /* for what the kernel is told unasked */
 	struct orphans orphans;
-	struct kept kept;
+	struct pages pages;
 	struct loans loans;
 	struct readahead readahead;
 	struct accessed accessed;
@@ -76,6 +77,11 @@ struct raftfs_new mount_new(fuse_req_t req, const struct raftfs_new *asked,
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 		 enum rfs_err err);
 
+/* From the hold, the cache or the cluster; data that waits in an open file does
+ * not count. STALE: the inode is gone. */
+RFS_MUST_USE enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,
+					struct raftfs_attr *attr);
+
 /* Attributes as they are once what waits in an open file is written: drains
  * and asks again when there is something. *attr is replaced on RFS_ERR_OK. */
 RFS_MUST_USE enum rfs_err mount_fresh(struct mount *mount,
@@ -84,10 +90,6 @@ RFS_MUST_USE enum rfs_err mount_fresh(struct mount *mount,
 /* How long the kernel may keep *attr. Arguments as for holding_lend(). */
 double mount_attr_timeout_s(struct mount *mount, bool renew_only,
 			    struct raftfs_attr *attr);
-
-void mount_reply_entry(fuse_req_t req, const struct raftfs_attr *attr);
-void mount_entry(const struct mount *mount, const struct raftfs_attr *attr,
-		 struct fuse_entry_param *entry);
 
 /* Operations by file: names.c, attr.c, lockops.c, data.c, ranges.c, dir.c,
  * xattr.c. */
@@ -113,8 +115,6 @@ void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
 void attr_forget(fuse_req_t req, fuse_ino_t ino, uint64_t lookups);
 void attr_forget_multi(fuse_req_t req, size_t count,
 		       struct fuse_forget_data *forgotten);
-/* orphans.is_known, with the mount as ctx. */
-bool attr_is_known(void *ctx, uint64_t ino);
 /* lentdirs.drop, with the mount as ctx. */
 void attr_drop(void *ctx, uint64_t ino);
 void attr_statfs(fuse_req_t req, fuse_ino_t ino);
@@ -126,7 +126,7 @@ void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		   int operation);
 
-/* files.forget_pages, with the mount as ctx. */
+/* files.forget_pages and pages.drop, with the mount as ctx. */
 void data_forget_pages(void *ctx, uint64_t ino);
 /* hold.lost: the same for all open files. */
 void data_forget_open(void *ctx);

@@ -5,16 +5,16 @@
 #include <string.h>
 
 #include "client/mount/changes.h"
-#include "client/mount/mount.h"
+#include "client/mount/reply.h"
 #include "common/pastino.h"
 
-static void answer_entry(fuse_req_t req, const char *what, uint64_t ino,
+static void answer_entry(fuse_req_t req, const char *what, uint64_t parent,
 			 enum rfs_err err, const struct raftfs_attr *attr)
 {
 	if (err == RFS_ERR_OK)
-		mount_reply_entry(req, attr);
+		reply_entry(req, parent, attr);
 	else
-		mount_reply(req, what, ino, err);
+		mount_reply(req, what, parent, err);
 }
 
 /* The answer to a change that gave inode and name to one another. */
@@ -61,8 +61,6 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 		err = lookup_unlisted(mount, parent, name, &attr);
 	if (err == RFS_ERR_OK)
 		err = mount_fresh(mount, &attr);
-	if (err == RFS_ERR_OK && !S_ISDIR(attr.mode))
-		holding_found(&mount->hold, parent, attr.ino);
 	answer_entry(req, "lookup", parent, err, &attr);
 }
 
@@ -121,7 +119,7 @@ void names_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent,
 		cache_named(&mount->cache, parent, name);
 	if (err == RFS_ERR_NOENT && is_gone(mount, ino))
 		err = RFS_ERR_STALE;
-	answer_entry(req, "link", ino, err, &attr);
+	answer_entry(req, "link", parent, err, &attr);
 }
 
 /* A cluster with nodes of an earlier version does not ask this mount before it

@@ -13,7 +13,7 @@
 static bool knows_parent(struct mount *mount, const struct raftfs_place *place)
 {
 	return place->depth > 0 &&
-	       attr_is_known(mount, place->dirs[place->depth - 1]);
+	       inodes_has(&mount->inodes, place->dirs[place->depth - 1]);
 }
 
 /* The kernel keeps every inode that has a watch. */
@@ -22,8 +22,9 @@ static bool may_be_watched(struct mount *mount,
 {
 	return knows_parent(mount, &change->at) ||
 	       knows_parent(mount, &change->to) ||
-	       attr_is_known(mount, change->ino) ||
-	       (change->other_ino && attr_is_known(mount, change->other_ino));
+	       inodes_has(&mount->inodes, change->ino) ||
+	       (change->other_ino &&
+		inodes_has(&mount->inodes, change->other_ino));
 }
 
 static enum rfs_err follow(struct notify *notify)

@@ -4,36 +4,51 @@
 #include <stdlib.h>
 
 #include "client/mount/locks.h"
-#include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/units.h"
 
-#define LOOKUP_TO_OPEN_NS (10 * NS_PER_SEC)
-#define LOST_LINES_MAX	  20u
+#define LOST_LINES_MAX 20u
 
-static _Atomic int64_t *mark_of(struct orphans *orphans, uint64_t ino)
+static bool kernel_has_dir(struct orphans *orphans, uint64_t ino)
 {
-	return &orphans->marked_raw_ns[ino % ORPHANS_MARKS];
+	struct inodes_entry *entry = inodes_lock_dir(orphans->inodes, ino);
+
+	if (entry != NULL)
+		inodes_unlock(orphans->inodes, entry);
+	return entry != NULL;
 }
 
-/* A program may be in the directory. */
-static void keep_directory(struct orphans *orphans, uint64_t ino)
+static void remember_removed(struct orphans *orphans,
+			     const struct raftfs_attr *attr)
+{
+	struct inodes_entry *entry =
+		inodes_lock_dir(orphans->inodes, attr->ino);
+
+	if (entry == NULL)
+		return;
+	if (entry->dir.removed == NULL)
+		entry->dir.removed = malloc(sizeof(*attr));
+	if (entry->dir.removed != NULL)
+		*entry->dir.removed = *attr;
+	inodes_unlock(orphans->inodes, entry);
+}
+
+/* A program may be in the directory. After an error the cluster asks again. */
+static enum rfs_err keep_directory(struct orphans *orphans, uint64_t ino)
 {
 	struct raftfs_attr attr;
+	enum rfs_err err = raftfs_getattr(orphans->fs, ino, &attr);
 
-	if (orphans->is_known != NULL &&
-	    orphans->is_known(orphans->known_ctx, ino) &&
-	    raftfs_getattr(orphans->fs, ino, &attr) == RFS_ERR_OK &&
-	    S_ISDIR(attr.mode) && attr.nlink == 0)
-		removed_keep(&orphans->removed, &attr);
+	if (err == RFS_ERR_OK && attr.nlink == 0)
+		remember_removed(orphans, &attr);
+	return err == RFS_ERR_TIMEDOUT ? err : RFS_ERR_OK;
 }
 
 static enum rfs_err removed(void *ctx, uint64_t ino)
 {
 	struct orphans *orphans = ctx;
 
-	*mark_of(orphans, ino) = clock_raw_ns();
-	keep_directory(orphans, ino);
+	if (kernel_has_dir(orphans, ino))
+		return keep_directory(orphans, ino);
 	enum rfs_err err = files_pin(orphans->files, orphans->fs, ino);
 
 	/* Gone with a session of ours that ended meanwhile. */
@@ -70,8 +85,6 @@ static void reopened(void *ctx)
 
 	if (orphans->locks != NULL)
 		locks_lose(orphans->locks);
-	/* An inode that a lookup found earlier may be gone by now. */
-	orphans->all_marked_raw_ns = clock_raw_ns();
 	size_t count = files_list(orphans->files, &inos);
 
 	for (size_t i = 0; i < count; i++)
@@ -89,7 +102,7 @@ static void reopened(void *ctx)
 }
 
 enum rfs_err orphans_start(struct orphans *orphans, struct files *files,
-			   struct raftfs *fs, double attr_timeout_s)
+			   struct inodes *inodes, struct raftfs *fs)
 {
 	const struct raftfs_keeper keeper = {
 		.removed = removed,
@@ -99,53 +112,39 @@ enum rfs_err orphans_start(struct orphans *orphans, struct files *files,
 
 	orphans->files = files;
 	orphans->fs = fs;
-	removed_init(&orphans->removed);
-	orphans->lately_ns = LOOKUP_TO_OPEN_NS +
-			     (int64_t)(attr_timeout_s * (double)NS_PER_SEC);
+	orphans->inodes = inodes;
 	return raftfs_keep_files(fs, &keeper);
 }
 
-static bool is_lately(const struct orphans *orphans, int64_t raw_ns)
+enum rfs_err orphans_keep(struct orphans *orphans,
+			  const struct raftfs_attr *attr)
 {
-	return raw_ns != 0 && clock_raw_ns() - raw_ns < orphans->lately_ns;
-}
-
-/* *unnamed: it has no name any more. */
-static enum rfs_err look(struct orphans *orphans, uint64_t ino, bool *unnamed)
-{
-	struct raftfs_attr attr;
-
-	*unnamed = false;
-	if (!is_lately(orphans, *mark_of(orphans, ino)) &&
-	    !is_lately(orphans, orphans->all_marked_raw_ns))
+	/* Version 0: the file is held, and the cluster may not know it yet. */
+	if (attr->nlink > 0 || attr->version == 0)
 		return RFS_ERR_OK;
-	enum rfs_err err = raftfs_getattr(orphans->fs, ino, &attr);
-
-	*unnamed = err == RFS_ERR_OK && attr.nlink == 0;
-	return orphans_look_again(err);
+	return orphans_look_again(
+		files_pin(orphans->files, orphans->fs, attr->ino));
 }
 
-enum rfs_err orphans_check(struct orphans *orphans, uint64_t ino)
+bool orphans_is_removed_dir(struct orphans *orphans, uint64_t ino,
+			    struct raftfs_attr *attr)
 {
-	bool unnamed;
-	enum rfs_err err = look(orphans, ino, &unnamed);
+	struct inodes_entry *entry = inodes_lock_dir(orphans->inodes, ino);
 
-	if (unnamed)
-		err = files_pin(orphans->files, orphans->fs, ino);
-	return orphans_look_again(err);
+	if (entry == NULL)
+		return false;
+	const bool is_removed = entry->dir.removed != NULL;
+
+	if (is_removed)
+		*attr = *entry->dir.removed;
+	inodes_unlock(orphans->inodes, entry);
+	return is_removed;
 }
 
 void orphans_excuse(struct orphans *orphans, uint64_t ino, enum rfs_err *err,
 		    struct raftfs_attr *attr)
 {
 	if ((*err == RFS_ERR_NOENT || *err == RFS_ERR_STALE) &&
-	    removed_find(&orphans->removed, ino, attr))
+	    orphans_is_removed_dir(orphans, ino, attr))
 		*err = RFS_ERR_OK;
-}
-
-enum rfs_err orphans_exists(struct orphans *orphans, uint64_t ino)
-{
-	bool unnamed;
-
-	return look(orphans, ino, &unnamed);
 }

@@ -4,10 +4,14 @@
  * No open is told to the cluster. It asks this mount about each inode without a
  * name, a second after the name went, and takes it apart unless it is pinned:
  *
- *	orphans_removed: mark the inode, then pin it if it is open
- *	open:		 enter it as open, then look for the mark
+ *	removal: the name goes, then the inode is pinned if it is open
+ *	open:	 enter it as open, then look whether it has a name
  *
  * Whichever comes second sees the other.
+ *
+ * No request tells that a directory is a program's working directory. So the
+ * inode table keeps the attributes of a removed directory until the kernel
+ * forgets it. That is all a removed directory needs: it stays empty.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_ORPHANS_H
 #define RAFTFS_CLIENT_MOUNT_ORPHANS_H
@@ -17,37 +21,29 @@
 
 #include "client/lib/raftfs.h"
 #include "client/mount/files.h"
-#include "client/mount/removed.h"
+#include "client/mount/inodes.h"
 
-#define ORPHANS_MARKS 16384u
-
-/* An inode shares its mark with others: a mark says only that it may be gone. */
 struct orphans {
 	struct locks *locks; /* lost with the session, as pins are; or NULL */
 	struct files *files;
+	struct inodes *inodes;
 	struct raftfs *fs;
-	struct removed removed;
-	/* Does the kernel know this inode? NULL: there is no kernel (tests). */
-	bool (*is_known)(void *ctx, uint64_t ino);
-	void *known_ctx;
-	/* How long the kernel may take from a lookup to the next request, and
-	 * keep an answer (attr_timeout). */
-	int64_t lately_ns;
-	_Atomic int64_t marked_raw_ns[ORPHANS_MARKS]; /* 0: never */
-	_Atomic int64_t all_marked_raw_ns;
 };
 
 /* From now on removed files that are open stay. Starts a thread. */
 RFS_MUST_USE enum rfs_err orphans_start(struct orphans *orphans,
-					struct files *files, struct raftfs *fs,
-					double attr_timeout_s);
+					struct files *files,
+					struct inodes *inodes,
+					struct raftfs *fs);
 
-/* ino is in the table of open files: see to it that it exists and stays.
- * STALE: it was replaced or removed since the kernel looked it up. */
-RFS_MUST_USE enum rfs_err orphans_check(struct orphans *orphans, uint64_t ino);
+/* The inode is in the table of open files, and *attr was read after it was
+ * entered there: see to it that it stays. STALE: it is gone. */
+RFS_MUST_USE enum rfs_err orphans_keep(struct orphans *orphans,
+				       const struct raftfs_attr *attr);
 
-/* The same for what is opened without being in that table: it need not stay. */
-RFS_MUST_USE enum rfs_err orphans_exists(struct orphans *orphans, uint64_t ino);
+/* True: it is a removed directory, and *attr has its last attributes. */
+RFS_MUST_USE bool orphans_is_removed_dir(struct orphans *orphans, uint64_t ino,
+					 struct raftfs_attr *attr);
 
 /* A directory that was removed, which the kernel asks about all the same: a
  * program is in it. *err becomes OK, with the last attributes. */

@@ -92,6 +92,7 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 
 	holding_disown(&mount->hold, ino);
 	holding_leave(&mount->hold);
+	cache_count_change(&mount->cache);
 	/* The kernel has found it sound: the node is of an earlier version. */
 	if (err == RFS_ERR_INVALID && is_privilege(name))
 		err = RFS_ERR_NOTSUP;
@@ -105,8 +106,10 @@ static void answer_counts(fuse_req_t req, size_t bytes)
 	char text[160];
 	int length = snprintf(
 		text, sizeof(text),
-		"hits=%" PRIu64 " misses=%" PRIu64 " bytes=%zu bytes_max=%zu\n",
-		counts.hits, counts.misses, counts.bytes, counts.bytes_max);
+		"hits=%" PRIu64 " misses=%" PRIu64 " bytes=%zu bytes_max=%zu"
+		" inodes=%zu\n",
+		counts.hits, counts.misses, counts.bytes, counts.bytes_max,
+		inodes_total(&mount_of(req)->inodes));
 
 	if (bytes == 0)
 		fuse_reply_xattr(req, (size_t)length);
@@ -120,7 +123,7 @@ static bool is_removed_dir(struct mount *mount, uint64_t ino)
 {
 	struct raftfs_attr attr;
 
-	return removed_find(&mount->orphans.removed, ino, &attr);
+	return orphans_is_removed_dir(&mount->orphans, ino, &attr);
 }
 
 void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
@@ -230,5 +233,6 @@ void xattr_remove(fuse_req_t req, fuse_ino_t ino, const char *name)
 
 	holding_disown(&mount->hold, ino);
 	holding_leave(&mount->hold);
+	cache_count_change(&mount->cache);
 	mount_reply(req, "removexattr", ino, orphans_look_again(err));
 }

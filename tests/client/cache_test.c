@@ -231,8 +231,8 @@ static void what_is_known_is_answered_without_a_question(void **state)
 		assert_int_equal(size_of(scene), 100);
 	}
 	assert_int_equal(scene->questions, 1);
-	assert_false(cache_known(&scene->cache, FILE1 + 1, &attr));
-	assert_true(cache_known(&scene->cache, FILE1, &attr));
+	assert_false(cache_known(&scene->cache, DIR, "other", &attr));
+	assert_true(cache_known(&scene->cache, DIR, "file", &attr));
 	assert_int_equal(scene->questions, 1);
 	for (int i = 0; i < 3; i++)
 		assert_int_equal(

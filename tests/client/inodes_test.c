@@ -55,21 +55,21 @@ static void an_entry_ends_when_every_reply_is_forgotten(void **state)
 	(void)state;
 	assert_false(inodes_has(&inodes, 7));
 	for (int i = 0; i < 3; i++)
-		assert_true(inodes_count(&inodes, 7, false));
+		assert_true(inodes_count(&inodes, 7, false, 0));
 	set_parent(7, 5);
 	inodes_forget(&inodes, 7, 2);
 	assert_int_equal(parent_of(7), 5);
 	inodes_forget(&inodes, 7, 1);
 	assert_false(inodes_has(&inodes, 7));
 	inodes_forget(&inodes, 7, 1);
-	assert_true(inodes_count(&inodes, 7, false));
+	assert_true(inodes_count(&inodes, 7, false, 0));
 	assert_int_equal(parent_of(7), 0);
 }
 
 static void the_root_is_never_forgotten(void **state)
 {
 	(void)state;
-	assert_true(inodes_count(&inodes, RAFTFS_ROOT_INO, true));
+	assert_true(inodes_count(&inodes, RAFTFS_ROOT_INO, true, 0));
 	inodes_forget(&inodes, RAFTFS_ROOT_INO, 2);
 	assert_true(inodes_has(&inodes, RAFTFS_ROOT_INO));
 	assert_int_equal(inodes_total(&inodes), 0);
@@ -78,8 +78,8 @@ static void the_root_is_never_forgotten(void **state)
 static void files_and_directories_are_not_mistaken(void **state)
 {
 	(void)state;
-	assert_true(inodes_count(&inodes, 7, true));
-	assert_true(inodes_count(&inodes, 8, false));
+	assert_true(inodes_count(&inodes, 7, true, 0));
+	assert_true(inodes_count(&inodes, 8, false, 0));
 	assert_null(inodes_lock_file(&inodes, 7));
 	assert_null(inodes_lock_dir(&inodes, 8));
 	struct inodes_entry *entry = inodes_lock_dir(&inodes, 7);
@@ -95,7 +95,7 @@ static void no_entry_takes_the_place_of_another(void **state)
 {
 	(void)state;
 	for (uint64_t i = 1; i <= MANY; i++) {
-		assert_true(inodes_count(&inodes, i << 16, false));
+		assert_true(inodes_count(&inodes, i << 16, false, 0));
 		set_parent(i << 16, i);
 	}
 	assert_int_equal(inodes_total(&inodes), MANY);
@@ -111,7 +111,7 @@ static void no_entry_takes_the_place_of_another(void **state)
 static void *count_and_forget(void *lost)
 {
 	for (uint64_t ino = 2; ino < MANY; ino++)
-		*(size_t *)lost += !inodes_count(&inodes, ino, false);
+		*(size_t *)lost += !inodes_count(&inodes, ino, false, 0);
 	for (uint64_t ino = 2; ino < MANY; ino++) {
 		*(size_t *)lost += !inodes_has(&inodes, ino);
 		inodes_forget(&inodes, ino, 1);

@@ -73,7 +73,7 @@ static int set_up(void **state)
 	sem_init(&finished, 0, 0);
 	inodes_init(&inodes);
 	pages_init(&pages, &inodes, drop, NULL);
-	assert_true(inodes_count(&inodes, INO, false));
+	assert_true(inodes_count(&inodes, INO, false, 0));
 	assert_int_equal(getattr(10, 1000), PAGES_RIGHT);
 	return 0;
 }

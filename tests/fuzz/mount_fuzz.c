@@ -20,6 +20,12 @@
 #define HANDLES	      8
 #define ENTRIES	      4
 
+static void drop_nothing(void *ctx, uint64_t ino)
+{
+	(void)ctx;
+	(void)ino;
+}
+
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 
@@ -360,6 +366,11 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	log_set_level((enum log_level)-1);
 	fake_start(&fake, answer, NULL);
 	files_init(&mount.files);
+	inodes_init(&mount.inodes);
+	pages_init(&mount.pages, &mount.inodes, drop_nothing, NULL);
+	pages_stop(&mount.pages); /* no answer comes from another thread */
+	accessed_init(&mount.accessed, &mount.cache, &mount.inodes);
+	mount.accessed.rule = ACCESSED_NEVER;
 	session = fuse_session_new(&args, &mount_ops, sizeof(mount_ops),
 				   &mount);
 	fuse_opt_free_args(&args);
