@@ -22,30 +22,15 @@
 #include "client/mount/lentdirs.h"
 #include "client/mount/outbox.h"
 
-#define HOLD_RECENT  64u
 #define HOLD_NUMBERS 4096u /* inode numbers asked for at a time */
 
 enum hold_state { HOLD_NONE = 0, HOLD_ACTIVE, HOLD_ENDING };
-
-/* A directory that was changed lately. */
-struct hold_recent {
-	uint64_t dir;
-	uint32_t changes;
-	int64_t since_raw_ns;
-	int64_t not_before_ns; /* it could not be held */
-};
-
-/* A file that was looked up lately. The kernel names no directory when it sets
- * attributes. */
-struct hold_found {
-	uint64_t ino;
-	uint64_t dir;
-};
 
 struct hold {
 	struct raftfs *fs;
 	struct cache *cache;
 	struct files *files;
+	struct inodes *inodes;
 	int64_t commit_ns; /* 0: commits are synchronous */
 	/* Changes that programs had the answer to are lost. May be NULL. */
 	void (*lost)(void *ctx);
@@ -72,8 +57,6 @@ struct hold {
 	uint64_t lost_changes;	 /* that no fsync or unmount has reported */
 	uint64_t disowned_count; /* calls of holding_disown() */
 
-	struct hold_recent recent[HOLD_RECENT];
-	struct hold_found found[HOLD_RECENT];
 	int64_t pause_ns; /* after a recall; doubles */
 	int64_t not_before_ns;
 

@@ -303,15 +303,6 @@ void holding_disown(struct hold *hold, uint64_t ino)
 
 /* --- looks --- */
 
-void holding_found(struct hold *hold, uint64_t dir, uint64_t ino)
-{
-	if (hold->commit_ns == 0)
-		return;
-	pthread_mutex_lock(&hold->lock);
-	hold->found[ino % HOLD_RECENT] = (struct hold_found){ino, dir};
-	pthread_mutex_unlock(&hold->lock);
-}
-
 /* Under the lock. True: it is here. False: the cluster knows it. */
 static bool is_here(struct hold *hold, uint64_t ino)
 {
@@ -485,15 +476,6 @@ bool holding_lend(struct hold *hold, bool renew_only, struct raftfs_attr *attr)
 	}
 	pthread_mutex_unlock(&hold->lock);
 	return lends;
-}
-
-void holding_forget(struct hold *hold, uint64_t ino)
-{
-	if (hold->commit_ns == 0)
-		return;
-	pthread_mutex_lock(&hold->lock);
-	lentdirs_forget(&hold->lent, ino);
-	pthread_mutex_unlock(&hold->lock);
 }
 
 /* --- what was lost --- */

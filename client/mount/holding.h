@@ -60,9 +60,6 @@ void holding_enter(struct hold *hold, uint64_t ino);
  * before the program gets its answer: adopted attributes count no longer. */
 void holding_disown(struct hold *hold, uint64_t ino);
 
-/* A lookup has found this file. */
-void holding_found(struct hold *hold, uint64_t dir, uint64_t ino);
-
 /* Answers from here. False: ask the cluster, which knows by now. */
 bool holding_lookup(struct hold *hold, uint64_t dir, const char *name,
 		    struct raftfs_attr *attr, enum rfs_err *err);
@@ -82,8 +79,6 @@ bool holding_has(struct hold *hold, uint64_t ino);
 /* True: the kernel may keep *attr for LENTDIRS_SEC; it was brought up to date.
  * renew_only: for a LOOKUP (lentdirs.h). */
 bool holding_lend(struct hold *hold, bool renew_only, struct raftfs_attr *attr);
-/* The kernel has forgotten the inode. */
-void holding_forget(struct hold *hold, uint64_t ino);
 
 /* Wait until everything done so far is in the cluster. TIMEDOUT. */
 RFS_MUST_USE enum rfs_err holding_sync(struct hold *hold);

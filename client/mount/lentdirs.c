@@ -1,48 +1,60 @@
-/* A table with one place for each inode number modulo its size. */
+/* Marks in the inode table, and the list of those that were set. */
 #include "client/mount/lentdirs.h"
 
-#include <stddef.h>
-
-static void free_place(const struct lentdirs *lent,
-		       struct lentdirs_place *place)
+/* Returns whether it was lent before. */
+static bool mark(const struct lentdirs *lent, uint64_t ino, bool is_lent)
 {
-	if (place->ino != 0)
-		lent->drop(lent->ctx, place->ino);
-	*place = (struct lentdirs_place){.ino = 0};
+	struct inodes_entry *entry = inodes_lock_dir(lent->inodes, ino);
+
+	if (entry == NULL)
+		return false;
+	const bool was_lent = entry->dir.lent;
+
+	entry->dir.lent = is_lent;
+	entry->dir.may_renew = is_lent;
+	inodes_unlock(lent->inodes, entry);
+	return was_lent;
+}
+
+static struct inodes_dir look(const struct lentdirs *lent, uint64_t ino)
+{
+	struct inodes_entry *entry = inodes_lock_dir(lent->inodes, ino);
+	struct inodes_dir dir = {.lent = false};
+
+	if (entry != NULL) {
+		dir = entry->dir;
+		inodes_unlock(lent->inodes, entry);
+	}
+	return dir;
+}
+
+static void take_back(const struct lentdirs *lent, uint64_t ino)
+{
+	if (mark(lent, ino, false))
+		lent->drop(lent->ctx, ino);
 }
 
 void lentdirs_lend(struct lentdirs *lent, uint64_t ino)
 {
-	struct lentdirs_place *place = &lent->places[ino % LENTDIRS_PLACES];
-
-	if (place->ino != ino)
-		free_place(lent, place);
-	*place = (struct lentdirs_place){.ino = ino, .in_kernel = true};
+	if (lent->count == LENTDIRS_MAX && !look(lent, ino).lent)
+		lentdirs_take_back(lent);
+	if (!mark(lent, ino, true))
+		lent->inos[lent->count++] = ino;
 }
 
 bool lentdirs_may_renew(const struct lentdirs *lent, uint64_t ino)
 {
-	const struct lentdirs_place *place =
-		&lent->places[ino % LENTDIRS_PLACES];
-
-	return place->ino == ino && place->in_kernel;
-}
-
-/* The place stays taken: a LOOKUP may have overtaken the FORGET. */
-void lentdirs_forget(struct lentdirs *lent, uint64_t ino)
-{
-	if (lentdirs_may_renew(lent, ino))
-		lent->places[ino % LENTDIRS_PLACES].in_kernel = false;
+	return look(lent, ino).may_renew;
 }
 
 void lentdirs_changed(const struct lentdirs *lent, uint64_t ino)
 {
-	if (lent->places[ino % LENTDIRS_PLACES].ino == ino)
+	if (look(lent, ino).lent)
 		lent->drop(lent->ctx, ino);
 }
 
 void lentdirs_take_back(struct lentdirs *lent)
 {
-	for (size_t i = 0; i < LENTDIRS_PLACES; i++)
-		free_place(lent, &lent->places[i]);
+	while (lent->count > 0)
+		take_back(lent, lent->inos[--lent->count]);
 }

@@ -16,25 +16,24 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define LENTDIRS_PLACES 256u
-#define LENTDIRS_SEC	0.05 /* the timeout for the kernel */
+#include "client/mount/inodes.h"
+
+#define LENTDIRS_MAX 256u /* then all are taken back */
+#define LENTDIRS_SEC 0.05 /* the timeout for the kernel */
 
 struct lentdirs {
-	struct lentdirs_place {
-		uint64_t ino; /* 0: free */
-		bool in_kernel;
-	} places[LENTDIRS_PLACES];
+	struct inodes *inodes;
+	uint64_t inos[LENTDIRS_MAX]; /* all that may be lent */
+	size_t count;
 	/* Make the kernel drop an inode's attributes. Waits for no request. */
 	void (*drop)(void *ctx, uint64_t ino);
 	void *ctx;
 };
 
-/* For a GETATTR. May take those of another directory back. */
+/* For a GETATTR. May take those of other directories back. */
 void lentdirs_lend(struct lentdirs *lent, uint64_t ino);
 /* For a LOOKUP. */
 bool lentdirs_may_renew(const struct lentdirs *lent, uint64_t ino);
-/* For a FORGET. */
-void lentdirs_forget(struct lentdirs *lent, uint64_t ino);
 
 /* Call before the change is answered. Any inode. */
 void lentdirs_changed(const struct lentdirs *lent, uint64_t ino);

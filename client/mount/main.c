@@ -450,6 +450,8 @@ static int mount_and_serve(struct fuse_args *args,
 	mount->files.forget_ctx = mount;
 	mount->hold.lost = data_forget_open;
 	mount->hold.lost_ctx = mount;
+	mount->hold.inodes = &mount->inodes;
+	mount->hold.lent.inodes = &mount->inodes;
 	mount->hold.lent.drop = attr_drop;
 	mount->hold.lent.ctx = mount;
 	if (fuse_set_signal_handlers(session) != 0)

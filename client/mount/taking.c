@@ -15,18 +15,13 @@
 
 /* --- is it worth it? --- */
 
-static struct hold_recent *recent_of(struct hold *hold, uint64_t dir)
-{
-	struct hold_recent *recent = &hold->recent[dir % HOLD_RECENT];
-
-	if (recent->dir != dir)
-		*recent = (struct hold_recent){.dir = dir};
-	return recent;
-}
-
 static bool is_worth(struct hold *hold, uint64_t dir)
 {
-	struct hold_recent *recent = recent_of(hold, dir);
+	struct inodes_entry *entry = inodes_lock_dir(hold->inodes, dir);
+
+	if (entry == NULL)
+		return false;
+	struct inodes_dir *recent = &entry->dir;
 	const int64_t now_ns = clock_raw_ns();
 
 	if (now_ns - recent->since_raw_ns > RECENT_NS) {
@@ -34,9 +29,11 @@ static bool is_worth(struct hold *hold, uint64_t dir)
 		recent->changes = 0;
 	}
 	recent->changes++;
-	return recent->changes >= CHANGES_ENOUGH &&
-	       now_ns >= recent->not_before_ns &&
-	       now_ns >= hold->not_before_ns && !hold->stopping &&
+	const bool is_busy = recent->changes >= CHANGES_ENOUGH &&
+			     now_ns >= recent->not_before_ns;
+
+	inodes_unlock(hold->inodes, entry);
+	return is_busy && now_ns >= hold->not_before_ns && !hold->stopping &&
 	       !hold->fs->channel.node_stops && raftfs_keeps_files(hold->fs);
 }
 
@@ -51,16 +48,21 @@ static bool is_held(struct hold *hold, uint64_t dir)
 /* The directory whose hold would make such changes local; 0: none. */
 static uint64_t dir_of(struct hold *hold, const struct command *command)
 {
-	const struct hold_found *found =
-		&hold->found[command->ino % HOLD_RECENT];
-
 	if (command->op <= COMMAND_RENAME)
 		return command->ino;
-	if (found->ino != command->ino ||
-	    (command->set_mask & COMMAND_SET_SIZE) ||
+	if ((command->set_mask & COMMAND_SET_SIZE) ||
 	    files_is_open(hold->files, command->ino))
 		return 0;
-	return found->dir;
+	/* The kernel names no directory when it sets attributes. */
+	struct inodes_entry *entry =
+		inodes_lock_file(hold->inodes, command->ino);
+
+	if (entry == NULL)
+		return 0;
+	const uint64_t dir = entry->parent;
+
+	inodes_unlock(hold->inodes, entry);
+	return dir;
 }
 
 uint64_t taking_choose(struct hold *hold, const struct command *command)
@@ -72,9 +74,12 @@ uint64_t taking_choose(struct hold *hold, const struct command *command)
 
 static void refuse(struct hold *hold, uint64_t dir)
 {
-	pthread_mutex_lock(&hold->lock);
-	recent_of(hold, dir)->not_before_ns = clock_raw_ns() + REFUSED_NS;
-	pthread_mutex_unlock(&hold->lock);
+	struct inodes_entry *entry = inodes_lock_dir(hold->inodes, dir);
+
+	if (entry == NULL)
+		return;
+	entry->dir.not_before_ns = clock_raw_ns() + REFUSED_NS;
+	inodes_unlock(hold->inodes, entry);
 }
 
 /* --- taking --- */

@@ -53,9 +53,10 @@ MUTANTS = {
                         'if (away && gone)', 'if (false)'),
     # H5: the kernel keeps no attributes that the mount has lost track of.
     'hold-lent-place': ('client/mount/lentdirs.c',
-                        'if (place->ino != ino)', 'if (false)'),
-    'hold-lent-forgotten': ('client/mount/lentdirs.c',
-                            '&& place->in_kernel;', ';'),
+                        'if (mark(lent, ino, false))',
+                        'if (mark(lent, ino, false) && false)'),
+    'hold-lent-forgotten': ('client/mount/inodes.c',
+                            'entry->dir.may_renew = false;', '(void)0;'),
 }
 
 ASKED = {name: 'storaged/holds_test' for name in MUTANTS}
