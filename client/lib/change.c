@@ -161,7 +161,9 @@ static enum rfs_err remove_name(struct raftfs *fs, DistributedFs__FileOp op,
 {
 	ProtobufCBinaryData field;
 	struct call call;
-	enum rfs_err err = convert_name(name, &field);
+	enum rfs_err err = op == DISTRIBUTED_FS__FILE_OP__OP_REMOVEXATTR
+				   ? convert_xattr_name(name, &field)
+				   : convert_name(name, &field);
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -269,7 +271,7 @@ enum rfs_err raftfs_setxattr(struct raftfs *fs, struct raftfs_who who,
 {
 	ProtobufCBinaryData field;
 	struct call call;
-	enum rfs_err err = convert_name(name, &field);
+	enum rfs_err err = convert_xattr_name(name, &field);
 
 	if (err != RFS_ERR_OK)
 		return err;

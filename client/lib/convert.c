@@ -26,18 +26,26 @@ void convert_attr(const DistributedFs__FileAttr *from, struct raftfs_attr *attr)
 	attr->version = from->version;
 }
 
-enum rfs_err convert_name(const char *name, ProtobufCBinaryData *field)
+enum rfs_err convert_xattr_name(const char *name, ProtobufCBinaryData *field)
 {
 	size_t bytes = strlen(name);
 
 	session_set_reason("");
 	if (bytes > RAFTFS_NAME_MAX)
 		return RFS_ERR_NAMETOOLONG;
-	if (bytes == 0 || memchr(name, '/', bytes) != NULL)
+	if (bytes == 0)
 		return RFS_ERR_INVALID;
 	field->data = (uint8_t *)name;
 	field->len = bytes;
 	return RFS_ERR_OK;
+}
+
+enum rfs_err convert_name(const char *name, ProtobufCBinaryData *field)
+{
+	const enum rfs_err err = convert_xattr_name(name, field);
+
+	return err == RFS_ERR_OK && strchr(name, '/') != NULL ? RFS_ERR_INVALID
+							      : err;
 }
 
 bool convert_time(const char *text, DistributedFs__FileRequest *request)

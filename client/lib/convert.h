@@ -14,6 +14,10 @@ void convert_attr(const DistributedFs__FileAttr *from,
 RFS_MUST_USE enum rfs_err convert_name(const char *name,
 				       ProtobufCBinaryData *field);
 
+/* The same for an extended attribute, whose name may contain '/'. */
+RFS_MUST_USE enum rfs_err convert_xattr_name(const char *name,
+					     ProtobufCBinaryData *field);
+
 /* Set at_ns and at_relative. False: the text is not a time (when.h). */
 bool convert_time(const char *text, DistributedFs__FileRequest *request);
 

@@ -139,7 +139,7 @@ enum rfs_err raftfs_getxattr(struct raftfs *fs, uint64_t ino, const char *name,
 {
 	ProtobufCBinaryData field;
 	struct call call;
-	enum rfs_err err = convert_name(name, &field);
+	enum rfs_err err = convert_xattr_name(name, &field);
 
 	if (err != RFS_ERR_OK)
 		return err;

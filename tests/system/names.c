@@ -255,6 +255,9 @@ static bool xattr_rules(const char *there)
 	       listxattr("f", value, sizeof(value)) == 7 &&
 	       fails(setxattr("f", "nospace", "1", 1, 0), EOPNOTSUPP) &&
 	       fails(setxattr("f", "system.x", "1", 1, 0), EOPNOTSUPP) &&
+	       setxattr("f", "user.a/b", "3", 1, 0) == 0 &&
+	       getxattr("f", "user.a/b", NULL, 0) == 1 &&
+	       removexattr("f", "user.a/b") == 0 &&
 	       removexattr("f", "user.a") == 0 &&
 	       fails(removexattr("f", "user.a"), ENODATA);
 }
