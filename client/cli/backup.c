@@ -95,12 +95,9 @@ static bool put_piece(struct backup *backup, struct backup_piece *piece)
 	}
 	if (!piece->last)
 		return true;
-	/* A hole at the end. */
 	if (backup->hashing) {
 		content_hash_end(&backup->hash, backup->entry.sha256);
 		backup->hashing = false;
-		if (!tar_out_data(backup->tar, backup->entry.attr.size, "", 0))
-			return false;
 	}
 	manifest_write(backup->manifest, &backup->entry);
 	manifest_entry_free(&backup->entry);

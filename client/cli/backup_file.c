@@ -16,6 +16,7 @@
 
 #include "client/cli/cli.h"
 #include "client/cli/quote.h"
+#include "client/cli/tar_head.h"
 
 #define BUFFER_BYTES (1024u * 1024)
 #define END_FORMAT                                                             \
@@ -312,22 +313,6 @@ static bool read_at(int fd, void *data, size_t bytes, uint64_t offset)
 	return pread(fd, data, bytes, (off_t)offset) == (ssize_t)bytes;
 }
 
-/* A member's head is right to the last bit: libarchive passes over some of the
- * checksum field. */
-static bool is_sound_head(const char head[512])
-{
-	enum { FIELD = 148, FIELD_BYTES = 8 };
-	char field[FIELD_BYTES];
-	unsigned int sum = FIELD_BYTES * ' ';
-
-	for (int i = 0; i < 512; i++)
-		if (i < FIELD || i >= FIELD + FIELD_BYTES)
-			sum += (uint8_t)head[i];
-	snprintf(field, sizeof(field), "%06o", sum);
-	field[FIELD_BYTES - 1] = ' ';
-	return memcmp(field, head + FIELD, sizeof(field)) == 0;
-}
-
 /* The tail says what a backup is; without it the file was cut off, or never
  * was one. */
 static bool take_tail(struct backup_in *in)
@@ -347,7 +332,7 @@ static bool take_tail(struct backup_in *in)
 	if (in->size < sizeof(tail) ||
 	    !read_at(in->fd, tail, sizeof(tail), in->size - sizeof(tail)))
 		return false;
-	return strncmp(tail, BACKUP_END_NAME, 100) == 0 && is_sound_head(tail) &&
+	return strncmp(tail, BACKUP_END_NAME, 100) == 0 && tar_head_is_sound(tail) &&
 	       backup_end_parse(tail + 512, &in->end) &&
 	       memcmp(tail + 1024, zeros, sizeof(zeros)) == 0 &&
 	       in->end.bytes == in->size - sizeof(tail) &&

@@ -10,17 +10,19 @@
 #include "client/cli/backup_file.h"
 #include "client/cli/content_hash.h"
 #include "client/cli/inorder.h"
+#include "client/cli/tar_out.h"
 #include "common/check.h"
+#include "storaged/core/inode.h"
 
 #define THREADS	    16u
 #define ROOM	    96u /* pieces, each at most one window */
 #define HASH_BYTES  (8u * RAFTFS_WINDOW_BYTES)
-#define NAMES_BYTES (64u * 1024) /* of extended attributes */
 
 struct dir {
 	struct dir *next;
 	char *path;
-	uint64_t ino;
+	struct raftfs_attr attr;
+	uint32_t xattr_bytes;
 };
 
 struct backup_read {
@@ -146,7 +148,7 @@ static bool take_unchanged(struct backup_read *read, struct backup_piece *piece)
 static enum rfs_err read_xattr(struct raftfs *fs, uint64_t ino,
 			       const char *name, struct manifest_xattr *xattr)
 {
-	uint8_t value[NAMES_BYTES];
+	uint8_t value[INODE_XATTR_VALUE_MAX];
 	enum rfs_err err = raftfs_getxattr(fs, ino, name, value, sizeof(value),
 					   &xattr->bytes);
 
@@ -161,7 +163,8 @@ static enum rfs_err read_xattr(struct raftfs *fs, uint64_t ino,
 static enum rfs_err read_xattrs(struct raftfs *fs, struct backup_piece *piece)
 {
 	struct manifest_entry *entry = &piece->entry;
-	size_t bytes = 2 * NAMES_BYTES + 1;
+	/* The limit does not count the NUL after each name. */
+	size_t bytes = 2 * INODE_XATTRS_MAX_BYTES;
 	char *names = must(malloc(bytes));
 	enum rfs_err err =
 		raftfs_listxattr(fs, piece->ino, names, bytes, &bytes);
@@ -248,6 +251,7 @@ static struct raftfs_stretch *stretches_of(struct backup_read *read,
 
 		if (err != RFS_ERR_OK)
 			fail(read, piece->entry.path, err);
+		*count = tar_out_align(stretches, *count, attr->size);
 		return stretches;
 	}
 	stretches = must(malloc(sizeof(*stretches)));
@@ -385,16 +389,6 @@ static bool is_further_name(struct backup_read *read,
 	return false;
 }
 
-static void later(struct backup_read *read, const struct backup_piece *piece)
-{
-	struct dir *dir = must(malloc(sizeof(*dir)));
-
-	dir->path = must(strdup(piece->entry.path));
-	dir->ino = piece->ino;
-	dir->next = read->dirs;
-	read->dirs = dir;
-}
-
 static bool plan(struct backup_read *read, char *path,
 		 const struct raftfs_attr *attr, uint32_t xattr_bytes)
 {
@@ -406,9 +400,8 @@ static bool plan(struct backup_read *read, char *path,
 	piece->ino = attr->ino;
 	entry->path = path;
 	entry->attr = *attr;
-	if (S_ISDIR(attr->mode))
-		later(read, piece);
-	else if (attr->nlink > 1 && is_further_name(read, piece)) {
+	if (!S_ISDIR(attr->mode) && attr->nlink > 1 &&
+	    is_further_name(read, piece)) {
 		entry->again = true;
 		return give(read, piece);
 	}
@@ -444,6 +437,20 @@ static char *joined(const char *dir, const char *name)
 	return asprintf(&path, "%s/%s", dir, name) < 0 ? must(NULL) : path;
 }
 
+/* A directory is planned when its turn comes, so that all below it follows it
+ * at once. GNU tar sets its mode, time and default ACL at the next other name. */
+static void later(struct backup_read *read, char *path,
+		  const struct raftfs_attr *attr, uint32_t xattr_bytes)
+{
+	struct dir *dir = must(malloc(sizeof(*dir)));
+
+	dir->path = path;
+	dir->attr = *attr;
+	dir->xattr_bytes = xattr_bytes;
+	dir->next = read->dirs;
+	read->dirs = dir;
+}
+
 static bool walk_page(struct backup_read *read, const struct dir *dir,
 		      const struct raftfs_page *page)
 {
@@ -454,8 +461,12 @@ static bool walk_page(struct backup_read *read, const struct dir *dir,
 			fail(read, dir->path, RFS_ERR_CORRUPT);
 			return false;
 		}
-		if (!plan(read, joined(dir->path, entry->name), &entry->attr,
-			  raftfs_page_xattr_bytes(page, i)))
+		char *path = joined(dir->path, entry->name);
+		const uint32_t xattr_bytes = raftfs_page_xattr_bytes(page, i);
+
+		if (S_ISDIR(entry->attr.mode))
+			later(read, path, &entry->attr, xattr_bytes);
+		else if (!plan(read, path, &entry->attr, xattr_bytes))
 			return false;
 	}
 	return true;
@@ -465,12 +476,13 @@ static bool walk_dir(struct backup_read *read, const struct dir *dir)
 {
 	uint64_t cookie = 0;
 	bool end = false;
-	bool ok = true;
+	bool ok = plan(read, must(strdup(dir->path)), &dir->attr,
+		       dir->xattr_bytes);
 
 	while (ok && !end) {
 		struct raftfs_page page;
-		enum rfs_err err = raftfs_readdir(read->fs, dir->ino, cookie,
-						  true, &page);
+		enum rfs_err err = raftfs_readdir(read->fs, dir->attr.ino,
+						  cookie, true, &page);
 
 		if (err != RFS_ERR_OK) {
 			fail(read, dir->path, err);
@@ -495,7 +507,7 @@ static void *walk(void *arg)
 		fail(read, "/", err);
 	else
 		/* Nobody says whether the root has extended attributes. */
-		(void)!plan(read, must(strdup(".")), &root, 1);
+		later(read, must(strdup(".")), &root, 1);
 	while (read->dirs != NULL) {
 		struct dir *dir = read->dirs;
 

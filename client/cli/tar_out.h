@@ -1,5 +1,4 @@
-/* Members of a backup's tar archive, by libarchive, in the pax format: any
- * tar(1) unpacks them.
+/* Members of a backup's tar archive, in the pax format (tar_head.h).
  *
  *	raftfs-backup	first: what this is, as the manifest's head
  *	tree/...	files, directories, links and devices
@@ -31,14 +30,22 @@ bool tar_out_text(struct tar_out *tar, const char *name, const void *text,
 /* The offset of the next member. */
 uint64_t tar_out_at(struct tar_out *tar);
 
-/* The head of a member of the tree. With stretches the file has holes, and only
- * those are stored. link: the first name of the same inode, or NULL. Sockets
- * are passed over: tar has none. */
+/* Widen the stretches of a file to whole blocks, in place; returns how many
+ * remain. GNU tar reads each stretch from the start of a block of the archive,
+ * and bsdtar from the end of the one before: they agree only on whole blocks.
+ */
+size_t tar_out_align(struct raftfs_stretch *stretches, size_t count,
+		     uint64_t size);
+
+/* The head of a member of the tree. With stretches (aligned) the file has
+ * holes, and only those are stored. link: the first name of the same inode, or
+ * NULL. Sockets are passed over: tar has none. */
 bool tar_out_entry(struct tar_out *tar, const struct manifest_entry *entry,
 		   const struct raftfs_stretch *stretches, size_t count,
 		   const char *link);
 
-/* The next bytes of the file; the holes before `offset` are passed over. */
+/* The next bytes of the file, or of its stretches. All of them must follow the
+ * head, in order. */
 bool tar_out_data(struct tar_out *tar, uint64_t offset, const void *data,
 		  size_t bytes);
 
