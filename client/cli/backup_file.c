@@ -301,11 +301,13 @@ struct backup_in {
 	int fd;
 	const char *path;
 	struct backup_end end;
-	uint64_t size;
-	uint64_t offset;
-	uint64_t crc64; /* of [0, offset), as far as it counts */
-	bool from_start;
+	bool end_is_sound; /* the header of the last member, and the zeros */
+	uint64_t summed_bytes; /* from the start */
+	uint64_t crc64;	       /* of those */
+	bool has_gap;	       /* the bytes after them cannot be read */
 	uint8_t *buffer;
+	uint64_t buffer_at;
+	size_t buffer_bytes;
 };
 
 static bool read_at(int fd, void *data, size_t bytes, uint64_t offset)
@@ -327,15 +329,17 @@ static bool take_tail(struct backup_in *in)
 		errno = ESPIPE;
 		return false;
 	}
-	in->size = (uint64_t)st.st_size;
+	const uint64_t size = (uint64_t)st.st_size;
+
 	errno = 0;
-	if (in->size < sizeof(tail) ||
-	    !read_at(in->fd, tail, sizeof(tail), in->size - sizeof(tail)))
+	if (size < sizeof(tail) ||
+	    !read_at(in->fd, tail, sizeof(tail), size - sizeof(tail)))
 		return false;
-	return strncmp(tail, BACKUP_END_NAME, 100) == 0 && tar_head_is_sound(tail) &&
-	       backup_end_parse(tail + 512, &in->end) &&
-	       memcmp(tail + 1024, zeros, sizeof(zeros)) == 0 &&
-	       in->end.bytes == in->size - sizeof(tail) &&
+	in->end_is_sound = strncmp(tail, BACKUP_END_NAME, 100) == 0 &&
+			   tar_head_is_sound(tail) &&
+			   memcmp(tail + 1024, zeros, sizeof(zeros)) == 0;
+	return backup_end_parse(tail + 512, &in->end) &&
+	       in->end.bytes == size - sizeof(tail) &&
 	       in->end.manifest_at < in->end.bytes;
 }
 
@@ -350,10 +354,8 @@ struct backup_in *backup_in_open(const char *path)
 	in->path = path;
 	in->buffer = malloc(BUFFER_BYTES);
 	in->fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (in->buffer != NULL && in->fd >= 0 && take_tail(in)) {
-		backup_in_seek(in, 0);
+	if (in->buffer != NULL && in->fd >= 0 && take_tail(in))
 		return in;
-	}
 	if (in->fd < 0 || errno != 0)
 		cli_fail_errno(path);
 	else
@@ -385,39 +387,53 @@ const char *backup_in_path(const struct backup_in *in)
 	return in->path;
 }
 
-void backup_in_seek(struct backup_in *in, uint64_t offset)
-{
-	in->offset = offset;
-	in->crc64 = 0;
-	in->from_start = offset == 0;
-}
-
-ssize_t backup_in_read(struct backup_in *in, const void **data)
+static ssize_t fill(struct backup_in *in, uint64_t offset)
 {
 	ssize_t got;
 
 	do
-		got = pread(in->fd, in->buffer, BUFFER_BYTES,
-			    (off_t)in->offset);
+		got = pread(in->fd, in->buffer, BUFFER_BYTES, (off_t)offset);
 	while (got < 0 && errno == EINTR);
 	if (got < 0)
 		cli_fail_errno(in->path);
-	if (got <= 0)
-		return got;
-	if (in->offset < in->end.bytes) {
-		uint64_t left = in->end.bytes - in->offset;
-
-		in->crc64 = backup_crc64(
-			in->crc64, in->buffer,
-			(uint64_t)got < left ? (uint64_t)got : left);
-	}
-	in->offset += (uint64_t)got;
-	*data = in->buffer;
+	in->buffer_at = offset;
+	in->buffer_bytes = got > 0 ? (size_t)got : 0;
 	return got;
 }
 
-bool backup_in_is_sound(const struct backup_in *in)
+/* Extend the CRC at least to this offset. */
+static void sum_up_to(struct backup_in *in, uint64_t offset)
 {
-	return in->from_start && in->offset == in->size &&
-	       in->crc64 == in->end.crc64;
+	while (in->summed_bytes < offset && !in->has_gap) {
+		const uint64_t left = in->end.bytes - in->summed_bytes;
+
+		in->has_gap = fill(in, in->summed_bytes) <= 0;
+		const size_t part =
+			in->buffer_bytes < left ? in->buffer_bytes : left;
+
+		in->crc64 = backup_crc64(in->crc64, in->buffer, part);
+		in->summed_bytes += part;
+	}
+}
+
+ssize_t backup_in_read(struct backup_in *in, uint64_t offset, const void **data)
+{
+	/* A reader of the manifest alone must not wait for the whole file. */
+	if (offset < in->end.manifest_at)
+		sum_up_to(in, offset + 1);
+	if (offset < in->buffer_at ||
+	    offset - in->buffer_at >= in->buffer_bytes) {
+		ssize_t got = fill(in, offset);
+
+		if (got <= 0)
+			return got;
+	}
+	*data = in->buffer + (offset - in->buffer_at);
+	return (ssize_t)(in->buffer_bytes - (offset - in->buffer_at));
+}
+
+bool backup_in_is_sound(struct backup_in *in)
+{
+	sum_up_to(in, in->end.bytes);
+	return !in->has_gap && in->crc64 == in->end.crc64 && in->end_is_sound;
 }

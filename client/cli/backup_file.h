@@ -71,13 +71,12 @@ void backup_in_close(struct backup_in *in);
 const struct backup_end *backup_in_end(const struct backup_in *in);
 const char *backup_in_path(const struct backup_in *in);
 
-/* Go to an offset. backup_in_is_sound() needs all from 0 on. */
-void backup_in_seek(struct backup_in *in, uint64_t offset);
+/* Some bytes from this offset on, valid until the next call; 0 at the end, -1
+ * after a fault (said). */
+ssize_t backup_in_read(struct backup_in *in, uint64_t offset,
+		       const void **data);
 
-/* The next bytes, valid until the next call; 0 at the end, -1 after a fault. */
-ssize_t backup_in_read(struct backup_in *in, const void **data);
-
-/* Everything was read, and nothing of it was changed since it was written. */
-bool backup_in_is_sound(const struct backup_in *in);
+/* Is every byte as it was written? Reads what has not been read in order. */
+bool backup_in_is_sound(struct backup_in *in);
 
 #endif

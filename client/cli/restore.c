@@ -5,9 +5,9 @@
 
 #include "client/cli/backup.h"
 #include "client/cli/cli.h"
-#include "client/cli/content_hash.h"
 #include "client/cli/restore_make.h"
 #include "client/cli/restore_tree.h"
+#include "client/cli/tar_head.h"
 #include "client/cli/tar_in.h"
 #include "common/check.h"
 
@@ -79,157 +79,146 @@ static void finish_dirs(struct restore *restore)
 
 /* --- contents --- */
 
-static void say_damaged(struct restore *restore, const struct backup_in *in,
-			const struct restore_node *node)
-{
-	atomic_store(&restore->transfer.status, CLI_FAILED);
-	backup_say(backup_in_path(in), node->entry->path,
-		   "content damaged; not restored");
-}
-
-static bool is_same(const struct restore_node *node, struct content_hash *hash)
-{
-	uint8_t sha256[MANIFEST_HASH_BYTES];
-
-	content_hash_end(hash, sha256);
-	return memcmp(sha256, node->entry->sha256, sizeof(sha256)) == 0;
-}
-
-static void take_small(struct restore *restore, const struct backup_in *in,
-		       struct tar_in *tar, struct restore_node *node)
-{
-	size_t size = node->entry->attr.size;
-	uint8_t *data = calloc(1, size);
-	struct content_hash hash;
-	const void *from;
-	uint64_t offset;
-	ssize_t got;
-
-	CHECK(data != NULL);
-	content_hash_begin(&hash);
-	while ((got = tar_in_data(tar, &from, &offset)) > 0) {
-		if (offset > size || (uint64_t)got > size - offset)
-			break;
-		memcpy(data + offset, from, (size_t)got);
-		content_hash_add(&hash, offset, from, (size_t)got);
-	}
-	if (is_same(node, &hash) && got == 0) {
-		maker_small(restore->maker, node, data, size);
-		return;
-	}
-	free(data);
-	say_damaged(restore, in, node);
-}
-
-/* Bytes on their way into one window of a file. */
-struct window {
-	struct maker_file *file;
+/* A content on its way into a file, one window at a time. */
+struct content {
+	struct maker *maker;
+	struct restore_node *node;
+	struct maker_file *file; /* NULL: no window was sent yet */
+	bool failed;		 /* the file could not be begun */
+	uint64_t next;		 /* where data would follow without a hole */
 	uint8_t *data;
 	uint64_t offset;
 	size_t bytes;
 };
 
-static void window_send(struct window *window)
+static void send_window(struct content *content)
 {
-	if (window->bytes > 0)
-		maker_file_piece(window->file, window->offset, window->data,
-				 window->bytes);
+	if (content->file == NULL && !content->failed)
+		content->file = maker_file_begin(content->maker, content->node);
+	content->failed = content->file == NULL;
+	if (content->bytes > 0 && !content->failed)
+		maker_file_piece(content->file, content->offset, content->data,
+				 content->bytes);
 	else
-		free(window->data);
-	window->data = NULL;
-	window->bytes = 0;
+		free(content->data);
+	content->data = NULL;
+	content->bytes = 0;
 }
 
-static void window_add(struct window *window, uint64_t offset,
-		       const uint8_t *data, size_t bytes)
+/* A backup widens data to whole blocks. The zeros beside a hole are left out
+ * again, because they would count for quotas. */
+static void end_at_hole(struct content *content)
 {
+	for (size_t i = 1; i < TAR_BLOCK_BYTES && content->bytes > 0 &&
+			   content->data[content->bytes - 1] == 0;
+	     i++)
+		content->bytes--;
+	send_window(content);
+}
+
+static void add_to_windows(struct content *content, uint64_t offset,
+			   const uint8_t *data, size_t bytes)
+{
+	const uint64_t size = content->node->entry->attr.size;
+
 	while (bytes > 0) {
 		uint64_t room = RAFTFS_WINDOW_BYTES -
 				offset % RAFTFS_WINDOW_BYTES;
 		size_t part = bytes < room ? bytes : (size_t)room;
 
-		if (window->bytes > 0 &&
-		    (window->offset + window->bytes != offset ||
-		     offset % RAFTFS_WINDOW_BYTES == 0))
-			window_send(window);
-		if (window->data == NULL) {
-			window->data = malloc(RAFTFS_WINDOW_BYTES);
-			CHECK(window->data != NULL);
-			window->offset = offset;
+		if (content->bytes > 0 && room == RAFTFS_WINDOW_BYTES)
+			send_window(content);
+		if (content->data == NULL) {
+			content->data = malloc(size < room ? size : room);
+			CHECK(content->data != NULL);
+			content->offset = offset;
 		}
-		memcpy(window->data + window->bytes, data, part);
-		window->bytes += part;
+		memcpy(content->data + content->bytes, data, part);
+		content->bytes += part;
 		offset += part;
 		data += part;
 		bytes -= part;
 	}
 }
 
-static void take_large(struct restore *restore, const struct backup_in *in,
-		       struct tar_in *tar, struct restore_node *node)
+static bool take_data(void *ctx, uint64_t offset, const void *from,
+		      size_t bytes)
 {
-	struct window window = {
-		.file = maker_file_begin(restore->maker, node)};
-	struct content_hash hash;
-	const void *from;
-	uint64_t offset;
-	ssize_t got;
+	struct content *content = ctx;
+	const uint8_t *data = from;
+	size_t zeros = 0;
 
-	if (window.file == NULL)
-		return;
-	content_hash_begin(&hash);
-	while ((got = tar_in_data(tar, &from, &offset)) > 0) {
-		content_hash_add(&hash, offset, from, (size_t)got);
-		window_add(&window, offset, from, (size_t)got);
-		if (maker_has_stopped(restore->maker))
-			break;
+	if (offset != content->next) {
+		end_at_hole(content);
+		while (zeros < bytes && zeros < TAR_BLOCK_BYTES - 1 &&
+		       data[zeros] == 0)
+			zeros++;
 	}
-	window_send(&window);
-	bool sound = is_same(node, &hash) && got == 0;
+	add_to_windows(content, offset + zeros, data + zeros, bytes - zeros);
+	content->next = offset + bytes;
+	return !content->failed && !maker_has_stopped(content->maker);
+}
 
-	maker_file_end(window.file, sound);
-	if (!sound && !maker_has_stopped(restore->maker))
-		say_damaged(restore, in, node);
+/* False: it is damaged (said). */
+static bool take_content(struct restore *restore, struct backup_in *in,
+			 struct restore_node *node)
+{
+	const uint64_t size = node->entry->attr.size;
+	struct content content = {.maker = restore->maker, .node = node};
+	const char *fault =
+		tar_in_content(in, node->entry, take_data, &content);
+	char text[64];
+
+	if (fault != NULL)
+		free(content.data);
+	else if (content.bytes == size)
+		maker_small(restore->maker, node, content.data, size);
+	else if (content.next < size)
+		end_at_hole(&content);
+	else
+		send_window(&content);
+	if (content.file != NULL)
+		maker_file_end(content.file, fault == NULL);
+	if (fault == NULL || content.failed ||
+	    maker_has_stopped(restore->maker))
+		return true;
+	snprintf(text, sizeof(text), "%s; not restored", fault);
+	backup_say(backup_in_path(in), node->entry->path, text);
+	atomic_store(&restore->transfer.status, CLI_FAILED);
+	return false;
 }
 
 static void take_contents(struct restore *restore, struct backup_in *in,
-			  uint64_t index)
+			  const struct manifest_head *head)
 {
-	struct tar_in *tar = tar_in_new(in, 0, true);
+	const struct restore_tree *tree = &restore->tree;
+	bool whole = true;
 
-	while (tar != NULL && !maker_has_stopped(restore->maker) &&
-	       tar_in_next(tar) != NULL) {
-		struct restore_node *node = restore_tree_content(
-			&restore->tree, index, tar_in_at(tar));
+	for (size_t i = 0; i < tree->content_count; i++) {
+		struct restore_node *node = tree->contents[i];
 
-		if (node == NULL || node->seen)
+		if (maker_has_stopped(restore->maker))
+			return;
+		if (node->entry->from != head->index || node->seen)
 			continue;
 		node->seen = true;
-		if (node->entry->attr.size <= RAFTFS_WINDOW_BYTES)
-			take_small(restore, in, tar, node);
-		else
-			take_large(restore, in, tar, node);
+		if (!take_content(restore, in, node))
+			whole = false;
 	}
-	if (tar == NULL || tar_in_is_damaged(tar))
-		atomic_store(&restore->transfer.status, CLI_FAILED);
-	tar_in_free(tar);
+	if (whole && !backup_in_is_sound(in))
+		backup_say("restore", backup_in_path(in),
+			   "damaged, but only in parts that are not needed");
 }
 
-static void say_missing(struct restore *restore, const struct backup_set *set)
+static void say_missing(struct restore *restore)
 {
-	const struct backup_in *in = NULL;
-
 	for (size_t i = 0; i < restore->tree.content_count; i++) {
 		const struct restore_node *node = restore->tree.contents[i];
 
 		if (node->seen || maker_has_stopped(restore->maker))
 			continue;
 		atomic_store(&restore->transfer.status, CLI_FAILED);
-		for (size_t j = 0; j < set->count; j++)
-			if (set->manifests[j].head.index == node->entry->from)
-				in = set->files[j];
-		backup_say(in != NULL ? backup_in_path(in) : "backup",
-			   node->entry->path,
+		backup_say("restore", node->entry->path,
 			   "content missing; not restored");
 	}
 }
@@ -292,10 +281,8 @@ static void restore_all(struct restore *restore, const struct backup_set *set)
 	make_dirs(restore);
 	make_plain(restore);
 	for (size_t i = 0; i < set->count; i++)
-		if (!manifest_is_unchanged(&set->manifests[i].head))
-			take_contents(restore, set->files[i],
-				      set->manifests[i].head.index);
-	say_missing(restore, set);
+		take_contents(restore, set->files[i], &set->manifests[i].head);
+	say_missing(restore);
 	make_links(restore);
 	finish_dirs(restore);
 }

@@ -218,20 +218,9 @@ static void run_small(struct maker *maker, struct task *task)
 	struct restore_node *node = task->node;
 	const struct raftfs_new as = new_of(node->entry);
 	struct raftfs_attr attr;
-	enum rfs_err err;
+	enum rfs_err err = raftfs_put(maker->fs, node->parent->ino, node->name,
+				      task->data, task->bytes, &as, &attr);
 
-	if (transfer_is_hole(task->data, task->bytes)) {
-		const struct raftfs_attr size = {.size = task->bytes};
-
-		err = raftfs_create(maker->fs, node->parent->ino, node->name,
-				    &as, &attr);
-		if (err == RFS_ERR_OK)
-			err = raftfs_setattr(maker->fs, as.who, attr.ino, &size,
-					     RAFTFS_SET_SIZE, &attr);
-	} else {
-		err = raftfs_put(maker->fs, node->parent->ino, node->name,
-				 task->data, task->bytes, &as, &attr);
-	}
 	if (err == RFS_ERR_OK)
 		maker->transfer->done_bytes += task->bytes;
 	complete_entry(maker, node, err, &attr);

@@ -163,11 +163,3 @@ void restore_tree_free(struct restore_tree *tree)
 	free(tree->contents);
 	*tree = (struct restore_tree){.count = 0};
 }
-
-struct restore_node *restore_tree_content(const struct restore_tree *tree,
-					  uint64_t index, uint64_t at)
-{
-	const struct manifest_entry key = {.from = index, .at = at};
-
-	return find(tree->contents, tree->content_count, &key, by_content);
-}

@@ -29,9 +29,4 @@ RFS_MUST_USE enum rfs_err restore_tree_new(const struct manifest *manifest,
 					   struct restore_tree *tree);
 void restore_tree_free(struct restore_tree *tree);
 
-/* The file whose content is the member that begins there in the backup at index;
- * NULL: none has it any more. */
-struct restore_node *restore_tree_content(const struct restore_tree *tree,
-					  uint64_t index, uint64_t at);
-
 #endif

@@ -1,196 +1,158 @@
-/* libarchive over the bytes of backup_file.h. */
+/* libarchive over the bytes of backup_file.h, anew for each member. */
 #include "client/cli/tar_in.h"
 
 #include <archive.h>
 #include <archive_entry.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/tar_out.h"
+#include "client/cli/content_hash.h"
+#include "client/cli/tar_head.h"
+#include "common/check.h"
 
-struct tar_in {
+/* --- contents --- */
+
+struct cursor {
 	struct backup_in *in;
-	struct archive *archive;
-	struct archive_entry *entry;
-	uint64_t start;
-	uint64_t at; /* offset of the next read */
-	bool damaged;
+	uint64_t at;
 };
 
 static la_ssize_t on_read(struct archive *archive, void *ctx, const void **data)
 {
-	struct tar_in *tar = ctx;
-	ssize_t got = backup_in_read(tar->in, data);
+	struct cursor *cursor = ctx;
+	ssize_t got = backup_in_read(cursor->in, cursor->at, data);
 
 	(void)archive;
 	if (got > 0)
-		tar->at += (uint64_t)got;
+		cursor->at += (uint64_t)got;
 	return got;
 }
 
-static la_int64_t on_skip(struct archive *archive, void *ctx, la_int64_t bytes)
+static bool read_head(struct archive *archive, struct cursor *cursor,
+		      uint64_t size)
 {
-	struct tar_in *tar = ctx;
+	struct archive_entry *head;
 
-	(void)archive;
-	tar->at += (uint64_t)bytes;
-	backup_in_seek(tar->in, tar->at);
-	return bytes;
+	if (archive_read_support_format_tar(archive) != ARCHIVE_OK ||
+	    archive_read_open(archive, cursor, NULL, on_read, NULL) !=
+		    ARCHIVE_OK)
+		return false;
+	const int result = archive_read_next_header(archive, &head);
+
+	/* A warning: the locale cannot show the name, which is not used. */
+	return (result == ARCHIVE_OK || result == ARCHIVE_WARN) &&
+	       (uint64_t)archive_entry_size(head) == size;
 }
 
-struct tar_in *tar_in_new(struct backup_in *in, uint64_t at, bool skip)
+static bool read_data(struct archive *archive,
+		      const struct manifest_entry *entry, tar_in_take *take,
+		      void *ctx)
 {
-	struct tar_in *tar = calloc(1, sizeof(*tar));
-
-	if (tar != NULL)
-		tar->archive = archive_read_new();
-	if (tar == NULL || tar->archive == NULL) {
-		cli_fail(backup_in_path(in), RFS_ERR_NOMEM);
-		tar_in_free(tar);
-		return NULL;
-	}
-	tar->in = in;
-	tar->start = at;
-	tar->at = at;
-	backup_in_seek(in, at);
-	archive_read_support_format_tar(tar->archive);
-	if (archive_read_open2(tar->archive, tar, NULL, on_read,
-			       skip ? on_skip : NULL, NULL) == ARCHIVE_OK)
-		return tar;
-	fprintf(stderr, "raftfs: %s: %s\n", backup_in_path(in),
-		archive_error_string(tar->archive));
-	tar_in_free(tar);
-	return NULL;
-}
-
-void tar_in_free(struct tar_in *tar)
-{
-	if (tar == NULL)
-		return;
-	if (tar->archive != NULL)
-		archive_read_free(tar->archive);
-	free(tar);
-}
-
-uint64_t tar_in_at(const struct tar_in *tar)
-{
-	return tar->start +
-	       (uint64_t)archive_read_header_position(tar->archive);
-}
-
-static void say_damage(struct tar_in *tar)
-{
-	tar->damaged = true;
-	fprintf(stderr, "raftfs: %s: damaged after byte %" PRIu64 ": %s\n",
-		backup_in_path(tar->in), tar_in_at(tar),
-		archive_error_string(tar->archive));
-}
-
-const char *tar_in_next(struct tar_in *tar)
-{
-	for (;;) {
-		int result = archive_read_next_header(tar->archive, &tar->entry);
-
-		if (result == ARCHIVE_EOF)
-			return NULL;
-		/* A warning: the locale cannot show the name. */
-		if (result == ARCHIVE_OK || result == ARCHIVE_WARN)
-			break;
-		say_damage(tar);
-		if (result == ARCHIVE_FATAL)
-			return NULL;
-	}
-	const char *name = archive_entry_pathname(tar->entry);
-
-	return name != NULL ? name : "";
-}
-
-uint64_t tar_in_size(const struct tar_in *tar)
-{
-	return (uint64_t)archive_entry_size(tar->entry);
-}
-
-ssize_t tar_in_data(struct tar_in *tar, const void **data, uint64_t *offset)
-{
+	const uint64_t size = entry->attr.size;
+	uint8_t sha256[MANIFEST_HASH_BYTES];
+	struct content_hash hash;
+	const void *data;
 	la_int64_t at;
-	size_t bytes = 0;
+	size_t bytes;
+	int result;
 
-	for (;;) {
-		int result = archive_read_data_block(tar->archive, data, &bytes,
-						     &at);
+	content_hash_begin(&hash);
+	while ((result = archive_read_data_block(archive, &data, &bytes,
+						 &at)) == ARCHIVE_OK) {
+		const uint64_t offset = (uint64_t)at;
 
-		if (result == ARCHIVE_EOF)
-			return 0;
-		if (result != ARCHIVE_OK) {
-			say_damage(tar);
-			return -1;
-		}
 		if (bytes == 0) /* before the end of a hole */
 			continue;
-		*offset = (uint64_t)at;
-		return (ssize_t)bytes;
-	}
-}
-
-bool tar_in_is_damaged(const struct tar_in *tar)
-{
-	return tar->damaged;
-}
-
-static char *read_text(struct tar_in *tar, size_t *bytes)
-{
-	uint64_t size = tar_in_size(tar);
-	char *text = size < SIZE_MAX / 2 ? malloc(size + 1) : NULL;
-	const void *data;
-	uint64_t offset;
-	ssize_t got;
-
-	*bytes = 0;
-	if (text == NULL) {
-		cli_fail(backup_in_path(tar->in), RFS_ERR_NOMEM);
-		return NULL;
-	}
-	while ((got = tar_in_data(tar, &data, &offset)) > 0) {
-		if ((uint64_t)got > size - *bytes)
+		if (offset < hash.next || offset > size ||
+		    bytes > size - offset ||
+		    (take != NULL && !take(ctx, offset, data, bytes)))
 			break;
-		memcpy(text + *bytes, data, (size_t)got);
-		*bytes += (size_t)got;
+		content_hash_add(&hash, offset, data, bytes);
 	}
-	if (got == 0 && *bytes == size)
-		return text;
-	free(text);
-	return NULL;
+	content_hash_end(&hash, sha256);
+	return result == ARCHIVE_EOF &&
+	       memcmp(sha256, entry->sha256, sizeof(sha256)) == 0;
+}
+
+const char *tar_in_content(struct backup_in *in,
+			   const struct manifest_entry *entry,
+			   tar_in_take *take, void *ctx)
+{
+	struct cursor cursor = {.in = in, .at = entry->at};
+	struct archive *archive = archive_read_new();
+	const char *fault = NULL;
+
+	CHECK(archive != NULL);
+	if (!read_head(archive, &cursor, entry->attr.size))
+		fault = "header damaged";
+	else if (!read_data(archive, entry, take, ctx))
+		fault = "content damaged";
+	archive_read_free(archive);
+	return fault;
+}
+
+/* --- the manifest --- */
+
+static bool read_all(struct backup_in *in, uint64_t at, char *to, size_t bytes)
+{
+	while (bytes > 0) {
+		const void *data;
+		ssize_t got = backup_in_read(in, at, &data);
+
+		if (got <= 0)
+			return false;
+		const size_t part = (size_t)got < bytes ? (size_t)got : bytes;
+
+		memcpy(to, data, part);
+		to += part;
+		at += part;
+		bytes -= part;
+	}
+	return true;
+}
+
+/* The text has a CRC of its own, so it is found without trust in its header.
+ * That is one block, or three if the size needs a pax record. */
+static enum rfs_err parse_member(char *member, size_t bytes, uint64_t crc64,
+				 struct manifest *manifest)
+{
+	for (size_t at = TAR_BLOCK_BYTES;
+	     at <= 3 * TAR_BLOCK_BYTES && at < bytes;
+	     at += 2 * TAR_BLOCK_BYTES) {
+		size_t end = bytes;
+
+		while (end > at && member[end - 1] != '\n')
+			end--;
+		if (backup_crc64(0, member + at, end - at) == crc64)
+			return manifest_parse(member + at, end - at, manifest);
+	}
+	return RFS_ERR_CORRUPT;
 }
 
 bool tar_in_manifest(struct backup_in *in, struct manifest *manifest)
 {
-	struct tar_in *tar =
-		tar_in_new(in, backup_in_end(in)->manifest_at, true);
-	enum rfs_err err = RFS_ERR_CORRUPT;
-	size_t bytes;
+	const struct backup_end *end = backup_in_end(in);
+	const uint64_t bytes = end->bytes - end->manifest_at;
+	char *member = bytes < SIZE_MAX / 2 ? malloc(bytes) : NULL;
+	enum rfs_err err = member != NULL ? RFS_ERR_CORRUPT : RFS_ERR_NOMEM;
 
-	if (tar == NULL)
-		return false;
-	const char *name = tar_in_next(tar);
-	char *text = NULL;
-
-	if (name != NULL && strcmp(name, TAR_MANIFEST_NAME) == 0)
-		text = read_text(tar, &bytes);
-	if (text != NULL && backup_crc64(0, text, bytes) ==
-				    backup_in_end(in)->manifest_crc64)
-		err = manifest_parse(text, bytes, manifest);
-	free(text);
-	tar_in_free(tar);
-	if (err == RFS_ERR_VERSION)
+	if (member != NULL && read_all(in, end->manifest_at, member, bytes))
+		err = parse_member(member, bytes, end->manifest_crc64,
+				   manifest);
+	free(member);
+	if (err == RFS_ERR_NOMEM)
+		cli_fail(backup_in_path(in), err);
+	else if (err == RFS_ERR_VERSION)
 		fprintf(stderr,
 			"raftfs: %s: written by a newer raftfs, which is needed "
 			"to read it\n",
 			backup_in_path(in));
 	else if (err != RFS_ERR_OK)
-		fprintf(stderr, "raftfs: %s: its manifest is damaged\n",
+		fprintf(stderr,
+			"raftfs: %s: its manifest is damaged; tar(1) can still "
+			"unpack the files that it stores\n",
 			backup_in_path(in));
 	return err == RFS_ERR_OK;
 }

@@ -178,6 +178,70 @@ static void one_changed_bit_anywhere_is_found(void **state)
 	assert_int_equal(verify(), CLI_OK);
 }
 
+/* The contents that can be read; -1: not even the manifest. */
+static int count_whole(void)
+{
+	struct backup_in *in = backup_in_open(path);
+	struct manifest manifest;
+	int count = -1;
+
+	if (in != NULL && tar_in_manifest(in, &manifest)) {
+		count = 0;
+		for (size_t i = 1; i < manifest.count; i++)
+			count += !tar_in_content(in, &manifest.entries[i], NULL,
+						 NULL);
+		manifest_free(&manifest);
+	}
+	backup_in_close(in);
+	return count;
+}
+
+static void a_lost_block_costs_one_file_at_most(void **state)
+{
+	static const uint8_t fillings[] = {0, '7', 0xff};
+	char block[512], lost[sizeof(block)];
+	int costly = 0;
+
+	(void)state;
+	assert_true(write_backup(true));
+	assert_int_equal(count_whole(), 2);
+	struct backup_in *in = backup_in_open(path);
+	const off_t manifest_at = (off_t)backup_in_end(in)->manifest_at;
+	const off_t end_at = (off_t)backup_in_end(in)->bytes;
+	int fd = open(path, O_RDWR);
+
+	backup_in_close(in);
+	for (off_t at = 0; pread(fd, block, sizeof(block), at) > 0; at += 512) {
+		/* The texts of these two members have no second copy. */
+		if ((at > manifest_at && at < end_at) || at == end_at + 512)
+			continue;
+		for (size_t i = 0; i < sizeof(fillings); i++) {
+			memset(lost, fillings[i], sizeof(lost));
+			assert_int_equal(pwrite(fd, lost, 512, at), 512);
+			int whole = count_whole();
+
+			assert_in_range(whole, 1, 2);
+			costly += whole == 1;
+		}
+		assert_int_equal(pwrite(fd, block, 512, at), 512);
+	}
+	close(fd);
+	/* Header and data of one file; of the other, records and map too. */
+	assert_int_equal(costly, (2 + 5) * sizeof(fillings));
+}
+
+static void stretches_become_whole_blocks_within_the_file(void **state)
+{
+	struct raftfs_stretch stretches[] = {
+		{1, 2}, {510, 513}, {1024, 1025}, {2560, 3072}, {4999, 5000}};
+	const struct raftfs_stretch aligned[] = {
+		{0, 1536}, {2560, 3072}, {4608, 5001}};
+
+	(void)state;
+	assert_int_equal(tar_out_align(stretches, 5, 5001), 3);
+	assert_memory_equal(stretches, aligned, sizeof(aligned));
+}
+
 static void a_truncated_backup_is_refused(void **state)
 {
 	struct stat st;
@@ -220,6 +284,9 @@ int main(void)
 				       begin),
 		cmocka_unit_test_setup(one_changed_bit_anywhere_is_found,
 				       begin),
+		cmocka_unit_test_setup(a_lost_block_costs_one_file_at_most,
+				       begin),
+		cmocka_unit_test(stretches_become_whole_blocks_within_the_file),
 		cmocka_unit_test_setup(a_truncated_backup_is_refused, begin),
 	};
 
