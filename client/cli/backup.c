@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "client/cli/backup_read.h"
+#include "client/cli/backup_settings.h"
 #include "client/cli/cli.h"
 #include "client/cli/content_hash.h"
 #include "client/cli/tar_in.h"
@@ -186,6 +187,7 @@ static void free_backup(struct backup *backup)
 	if (backup->manifest != NULL)
 		fclose(backup->manifest);
 	free(backup->text);
+	free(backup->head.settings.quotas);
 	manifest_entry_free(&backup->entry);
 	tar_out_free(backup->tar);
 	backup_out_free(backup->out);
@@ -299,10 +301,13 @@ static int backup_to(struct cli *cli, const char *path,
 	memcpy(backup.head.cluster, view.cluster, sizeof(view.cluster));
 	if (before->count > 0)
 		backup.head.since = before->manifests[0].head.index;
-	ok = write_backup(&backup, fs, path,
+	ok = backup_settings_read(fs, &backup.head.settings) &&
+	     write_backup(&backup, fs, path,
 			  before->count > 0 ? before->manifests : NULL);
 	backup.transfer.quiet = !ok;
 	transfer_summary(&backup.transfer);
+	if (ok)
+		backup_settings_say_omitted(&backup.head.settings, "backup");
 	if (ok)
 		fprintf(stderr, "backup: %s\n", backup_when(&backup.head, when));
 	else

@@ -30,12 +30,30 @@ static void put_text(FILE *out, const char *key, const char *text)
 	put_escaped(out, text, strlen(text));
 }
 
+static void put_settings(FILE *out, const struct manifest_settings *settings)
+{
+	fprintf(out, " snapshots=%" PRIu64 " window=%" PRId64 ",%" PRId64,
+		settings->snapshot_count, settings->window_ns,
+		settings->step_ns);
+	for (size_t i = 0; i < settings->quota_count; i++) {
+		const struct raftfs_quota *quota = &settings->quotas[i];
+
+		fprintf(out,
+			" quota=%" PRIu64 ",%" PRIu32 ",%" PRIu64 ",%" PRIu64,
+			quota->ino, quota->uid, quota->bytes_max,
+			quota->files_max);
+	}
+}
+
 void manifest_write_head(FILE *out, const struct manifest_head *head)
 {
 	fprintf(out, FIRST_LINE "%d\n#cluster=", VERSION);
 	put_escaped(out, head->cluster, strlen(head->cluster));
-	fprintf(out, " index=%" PRIu64 " time=%" PRId64 " since=%" PRIu64 "\n",
+	fprintf(out, " index=%" PRIu64 " time=%" PRId64 " since=%" PRIu64,
 		head->index, head->ts_ns, head->since);
+	if (head->settings.are_known)
+		put_settings(out, &head->settings);
+	putc('\n', out);
 }
 
 static const struct {
@@ -297,6 +315,53 @@ static bool take_line(char *line, struct manifest_entry *entry)
 	return is_sane(entry);
 }
 
+static enum rfs_err take_quota(const char *text,
+			       struct manifest_settings *settings)
+{
+	const size_t count = settings->quota_count;
+	struct raftfs_quota quota = {.ino = 0};
+
+	if (sscanf(text, "%" SCNu64 ",%" SCNu32 ",%" SCNu64 ",%" SCNu64,
+		   &quota.ino, &quota.uid, &quota.bytes_max,
+		   &quota.files_max) != 4 ||
+	    (count > 0 && settings->quotas[count - 1].ino > quota.ino))
+		return RFS_ERR_CORRUPT;
+	struct raftfs_quota *more =
+		realloc(settings->quotas, (count + 1) * sizeof(*more));
+
+	if (more == NULL)
+		return RFS_ERR_NOMEM;
+	settings->quotas = more;
+	more[settings->quota_count++] = quota;
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err take_settings(char *line,
+				  struct manifest_settings *settings)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	while (line != NULL && err == RFS_ERR_OK) {
+		char *value = strsep(&line, " ");
+		const char *key = strsep(&value, "=");
+
+		if (value == NULL)
+			return RFS_ERR_CORRUPT;
+		if (strcmp(key, "quota") == 0)
+			err = take_quota(value, settings);
+		if (strcmp(key, "window") == 0 &&
+		    sscanf(value, "%" SCNd64 ",%" SCNd64, &settings->window_ns,
+			   &settings->step_ns) != 2)
+			err = RFS_ERR_CORRUPT;
+		if (strcmp(key, "snapshots") != 0)
+			continue;
+		settings->are_known = true;
+		if (!take_number(value, 10, &settings->snapshot_count))
+			err = RFS_ERR_CORRUPT;
+	}
+	return err;
+}
+
 static enum rfs_err take_head(char **at, struct manifest_head *head)
 {
 	char cluster[4 * RAFTFS_CLUSTER_MAX];
@@ -318,7 +383,7 @@ static enum rfs_err take_head(char **at, struct manifest_head *head)
 	    !unescape(cluster, &bytes) || bytes >= sizeof(head->cluster))
 		return RFS_ERR_CORRUPT;
 	memcpy(head->cluster, cluster, bytes + 1);
-	return RFS_ERR_OK;
+	return take_settings(second, &head->settings);
 }
 
 static enum rfs_err add_line(struct manifest *manifest, size_t *room,
@@ -379,5 +444,6 @@ void manifest_free(struct manifest *manifest)
 	for (size_t i = 0; i < manifest->count; i++)
 		manifest_entry_free(&manifest->entries[i]);
 	free(manifest->entries);
+	free(manifest->head.settings.quotas);
 	memset(manifest, 0, sizeof(*manifest));
 }

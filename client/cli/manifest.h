@@ -2,7 +2,7 @@
  * its attributes, in text. It is the last but one member of the archive.
  *
  *	#raftfs-manifest 1
- *	#cluster=ID index=N time=T since=N
+ *	#cluster=ID index=N time=T since=N snapshots=N window=NS,STEP quota=...
  *	. type=dir inode=1 mode=0755 uid=0 gid=0 nlink=3 ...
  *	etc/motd type=file ... size=12 from=N at=N sha256=HEX
  *	etc/motd.old type=link inode=7
@@ -10,6 +10,9 @@
  * A directory comes before what is in it. In names and values every byte that
  * is not a printable ASCII character, and space, '\\' and '=', is a backslash
  * and three octal digits. Times are nanoseconds since the epoch.
+ *
+ * Each quota is INODE,UID,BYTES,FILES, in the order of the inodes; a user's has
+ * inode 0. Readers ignore fields of that line which they do not know.
  *
  * `from` is the log index of the backup that holds the content, and `at` where
  * that archive member begins: an incremental backup leaves out what an earlier
@@ -27,11 +30,21 @@
 
 #define MANIFEST_HASH_BYTES 32
 
+struct manifest_settings {
+	bool are_known; /* earlier releases did not save them */
+	uint64_t snapshot_count;
+	int64_t window_ns;
+	int64_t step_ns;
+	struct raftfs_quota *quotas; /* without their usage */
+	size_t quota_count;
+};
+
 struct manifest_head {
 	char cluster[RAFTFS_CLUSTER_MAX];
 	uint64_t index; /* of the log */
 	int64_t ts_ns;	/* cluster time of that entry */
 	uint64_t since; /* index of the backup that this one continues; 0: full */
+	struct manifest_settings settings;
 };
 
 /* Nothing was committed since the backup before: contents `from` this index are

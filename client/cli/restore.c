@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/cli/backup.h"
+#include "client/cli/backup_settings.h"
 #include "client/cli/cli.h"
 #include "client/cli/restore_make.h"
 #include "client/cli/restore_tree.h"
@@ -285,6 +286,10 @@ static void restore_all(struct restore *restore, const struct backup_set *set)
 	say_missing(restore);
 	make_links(restore);
 	finish_dirs(restore);
+	if (!maker_has_stopped(restore->maker))
+		backup_settings_restore(
+			&set->manifests[set->count - 1].head.settings,
+			&restore->tree, &restore->transfer);
 }
 
 static int restore_into(struct cli *cli, const struct backup_set *set,
@@ -314,6 +319,7 @@ static int restore_into(struct cli *cli, const struct backup_set *set,
 		restore.transfer.status = CLI_FAILED;
 	maker_free(restore.maker);
 	transfer_summary(&restore.transfer);
+	backup_settings_say_omitted(&last->head.settings, "restore");
 	int status = restore.transfer.status;
 
 	fprintf(stderr, "restore: %s%s\n", backup_when(&last->head, when),

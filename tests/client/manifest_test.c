@@ -125,6 +125,45 @@ static void a_name_that_leaves_its_directory_is_refused(void **state)
 	}
 }
 
+static void quotas_and_the_window_come_back(void **state)
+{
+	struct raftfs_quota quotas[] = {
+		{.uid = UINT32_MAX, .files_max = 3},
+		{.ino = 7, .bytes_max = UINT64_MAX, .files_max = 1},
+	};
+	const struct manifest_head with = {
+		.cluster = "quota=1,2,3,4 x",
+		.settings = {true, 2, 5000, 100, quotas, 2}};
+	struct manifest manifest;
+	char *text;
+	size_t bytes;
+	FILE *out = open_memstream(&text, &bytes);
+
+	(void)state;
+	manifest_write_head(out, &with);
+	fputs(ROOT, out);
+	assert_int_equal(fclose(out), 0);
+	assert_int_equal(parse(text, &manifest), RFS_ERR_OK);
+	free(text);
+	const struct manifest_settings *is = &manifest.head.settings;
+
+	assert_true(is->are_known);
+	assert_int_equal(is->snapshot_count, 2);
+	assert_int_equal(is->window_ns, 5000);
+	assert_int_equal(is->step_ns, 100);
+	assert_int_equal(is->quota_count, 2);
+	for (size_t i = 0; i < 2; i++) {
+		assert_int_equal(is->quotas[i].ino, quotas[i].ino);
+		assert_int_equal(is->quotas[i].uid, quotas[i].uid);
+		assert_int_equal(is->quotas[i].bytes_max, quotas[i].bytes_max);
+		assert_int_equal(is->quotas[i].files_max, quotas[i].files_max);
+	}
+	manifest_free(&manifest);
+	assert_int_equal(parse(HEAD ROOT, &manifest), RFS_ERR_OK);
+	assert_false(manifest.head.settings.are_known);
+	manifest_free(&manifest);
+}
+
 static void what_is_no_manifest_is_refused(void **state)
 {
 	static const char *const texts[] = {
@@ -157,6 +196,7 @@ int main(void)
 		cmocka_unit_test(
 			every_attribute_and_any_byte_of_a_name_comes_back),
 		cmocka_unit_test(a_name_that_leaves_its_directory_is_refused),
+		cmocka_unit_test(quotas_and_the_window_come_back),
 		cmocka_unit_test(what_is_no_manifest_is_refused),
 	};
 
