@@ -350,6 +350,10 @@ static enum rfs_err make_command(struct request *request)
 		if (err == RFS_ERR_OK && command->op >= COMMAND_SNAPSHOT &&
 		    !cluster_all_apply(s->cluster, COMMAND_VERSION_HISTORY))
 			return RFS_ERR_NOTSUP;
+		if (command->op == COMMAND_ACCESSED &&
+		    command_has_read_times(command->data) &&
+		    !cluster_all_apply(s->cluster, COMMAND_VERSION_READ_TIMES))
+			return RFS_ERR_NOTSUP;
 		if (command->op == COMMAND_CLOSE_SESSION &&
 		    cluster_all_apply(s->cluster, COMMAND_VERSION_QUOTA))
 			command->op = COMMAND_END_SESSION;

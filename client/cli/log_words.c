@@ -260,7 +260,7 @@ static void say_command(struct words *words, const struct command *command)
 		return;
 	case COMMAND_ACCESSED:
 		say(words, "%s: %zu inodes", name,
-		    command->data.bytes / COMMAND_ACCESSED_BYTES);
+		    command->data.bytes / command_accessed_bytes(command->data));
 		return;
 	case COMMAND_FALLOCATE:
 		say(words, "%s %" PRIu64 ": %" PRIu64 " bytes at %" PRIu64,

@@ -25,7 +25,9 @@ RFS_MUST_USE enum rfs_err change_write_set(struct raftfs *fs, uint64_t ino,
 					   struct raftfs_attr *attr);
 
 /* So many inodes are told in one step that they were read; each with ino and
- * version, u64 little-endian. Root only; NOTSUP until all nodes can. */
+ * version, u64 little-endian. Root only; NOTSUP until all nodes can. An odd
+ * number of them may each have the time of the read as well; NOTSUP or INVALID
+ * until all nodes can. */
 #define CHANGE_ACCESSED_MAX 60u
 RFS_MUST_USE enum rfs_err change_accessed(struct raftfs *fs, const void *inodes,
 					  size_t bytes);

@@ -231,6 +231,9 @@ uint8_t command_version(const struct command *command)
 		return COMMAND_VERSION_ACL;
 	if (command->depth_limited)
 		return RENAME_VERSION_LIMITED;
+	if (command->op == COMMAND_ACCESSED &&
+	    command_has_read_times(command->data))
+		return COMMAND_VERSION_READ_TIMES;
 	if (command->masked && command->op != COMMAND_MAKE_UNNAMED)
 		return COMMAND_VERSION_ACL;
 	return version_of(command->op);
@@ -242,6 +245,8 @@ static bool may_have_version(enum command_op op, uint8_t version)
 	if (version == version_of(op))
 		return true;
 	switch (op) {
+	case COMMAND_ACCESSED:
+		return version == COMMAND_VERSION_READ_TIMES;
 	case COMMAND_RENAME:
 		return version == RENAME_VERSION_LIMITED ||
 		       version == COMMAND_VERSION_ACL;
@@ -449,9 +454,10 @@ static enum rfs_err check_copy(const struct command *command)
 
 static enum rfs_err check_accessed(struct bytes inodes)
 {
-	return inodes.bytes > 0 && inodes.bytes % COMMAND_ACCESSED_BYTES == 0 &&
-			       inodes.bytes <= COMMAND_ACCESSED_MAX *
-						       COMMAND_ACCESSED_BYTES
+	const size_t each = command_accessed_bytes(inodes);
+
+	return inodes.bytes > 0 && inodes.bytes % each == 0 &&
+			       inodes.bytes <= COMMAND_ACCESSED_MAX * each
 		       ? RFS_ERR_OK
 		       : RFS_ERR_INVALID;
 }

@@ -49,9 +49,25 @@
 #define COMMAND_VERSION_FILETIME 12u /* SHIFT_TIME */
 #define COMMAND_VERSION_PRUNES 13u /* command.prunes: this byte, then an image */
 
-/* Inodes in one ACCESSED; bytes for each. */
+/* Inodes in one ACCESSED; bytes for each: number and version. From format
+ * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
+ * of inodes is odd, so that the length tells the two forms apart. */
 #define COMMAND_ACCESSED_MAX   60u
 #define COMMAND_ACCESSED_BYTES 16u
+#define COMMAND_ACCESSED_TIMED_BYTES 24u
+#define COMMAND_VERSION_READ_TIMES   14u
+
+static inline bool command_has_read_times(struct bytes inodes)
+{
+	return inodes.bytes % (2 * (size_t)COMMAND_ACCESSED_TIMED_BYTES) ==
+	       COMMAND_ACCESSED_TIMED_BYTES;
+}
+
+static inline size_t command_accessed_bytes(struct bytes inodes)
+{
+	return command_has_read_times(inodes) ? COMMAND_ACCESSED_TIMED_BYTES
+					      : COMMAND_ACCESSED_BYTES;
+}
 
 /* Of the groups of a user so many count. */
 #define COMMAND_GROUPS_MAX 1024u

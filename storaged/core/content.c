@@ -325,15 +325,16 @@ enum rfs_err content_copy(struct apply *a)
 /* ---- access times ---------------------------------------------------- */
 
 /* Neither ctime nor version change: no more than the time has. */
-static void note_access(struct apply *a, uint64_t ino, uint64_t version)
+static void note_access(struct apply *a, uint64_t ino, uint64_t version,
+			int64_t read_ns)
 {
 	struct inode inode;
 
 	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK ||
-	    inode.version != version || inode.atime_ns >= a->file_ns ||
+	    inode.version != version || inode.atime_ns >= read_ns ||
 	    rights_allow(a->kv, &a->command->user, &inode, RIGHTS_READ))
 		return;
-	inode.atime_ns = a->file_ns;
+	inode.atime_ns = read_ns;
 	inode_save(a->kv, &inode);
 	apply_changed(a, ino);
 }
@@ -345,8 +346,13 @@ enum rfs_err content_accessed(struct apply *a)
 	reader_init(&r, a->command->data.data, a->command->data.bytes);
 	while (reader_left(&r) > 0) {
 		uint64_t ino = reader_u64le(&r);
+		uint64_t version = reader_u64le(&r);
+		int64_t read_ns = command_has_read_times(a->command->data)
+					  ? (int64_t)reader_u64le(&r)
+					  : a->file_ns;
 
-		note_access(a, ino, reader_u64le(&r));
+		note_access(a, ino, version,
+			    read_ns < a->file_ns ? read_ns : a->file_ns);
 	}
 	return RFS_ERR_OK;
 }

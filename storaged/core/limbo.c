@@ -239,6 +239,8 @@ static void touch_accessed(struct limbo *limbo)
 	while (reader_left(&r) > 0) {
 		touch(limbo, reader_u64le(&r), TOUCH_STAT);
 		(void)reader_u64le(&r);
+		if (command_has_read_times(limbo->command.data))
+			(void)reader_u64le(&r);
 	}
 }
 

@@ -232,6 +232,40 @@ static void an_access_counts_for_the_version_that_was_read(void **state)
 	assert_int_equal(fs->changed_count, 1);
 }
 
+static int64_t atime_after_read_at(struct testfs *fs, uint64_t ino,
+				   int64_t read_ns)
+{
+	uint8_t image[COMMAND_ACCESSED_TIMED_BYTES];
+	struct command command = { .op = COMMAND_ACCESSED,
+				   .data = { image, sizeof(image) } };
+	struct inode inode;
+	struct writer w;
+
+	testfs_getattr(fs, ino, &inode);
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, ino);
+	writer_u64le(&w, inode.version);
+	writer_u64le(&w, (uint64_t)read_ns);
+	assert_int_equal(command_version(&command), COMMAND_VERSION_READ_TIMES);
+	assert_int_equal(testfs_apply(fs, &command), RFS_ERR_OK);
+	testfs_getattr(fs, ino, &inode);
+	return inode.atime_ns;
+}
+
+static void the_time_of_a_read_counts_up_to_that_of_the_entry(void **state)
+{
+	struct testfs *fs = *state;
+	uint64_t ino = make_file(fs, 0640);
+	const int64_t read_ns = fs->ts_ns + 1;
+
+	testfs_append(fs, ino, "x", 1);
+	assert_int_equal(atime_after_read_at(fs, ino, read_ns), read_ns);
+	assert_int_equal(atime_after_read_at(fs, ino, read_ns - 1), read_ns);
+	const int64_t limited_ns = atime_after_read_at(fs, ino, INT64_MAX);
+
+	assert_int_equal(limited_ns, fs->ts_ns);
+}
+
 /* Moving is one step, so its cost is limited. */
 static void a_range_is_not_moved_with_too_much_behind_it(void **state)
 {
@@ -266,6 +300,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(only_what_the_mask_names_is_set),
 		TEST(an_access_counts_for_the_version_that_was_read),
+		TEST(the_time_of_a_read_counts_up_to_that_of_the_entry),
 		TEST(a_range_is_not_moved_with_too_much_behind_it),
 		TEST(now_is_the_time_of_the_entry),
 		TEST(an_empty_mask_changes_nothing),
