@@ -2,6 +2,7 @@
 #include "client/mount/accessed.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "client/lib/change.h"
 #include "common/bytes.h"
@@ -12,7 +13,8 @@
 #define DELAY_NS    NS_PER_SEC
 #define DAY_NS	    (INT64_C(86400) * NS_PER_SEC)
 #define REFUSED_NS  (INT64_C(60) * NS_PER_SEC) /* no new try before that */
-#define BYTES	    16u			       /* ino and version */
+#define BYTES	    24u			       /* ino, version and time */
+#define AT_ONCE	    (CHANGE_ACCESSED_MAX - 1)  /* odd */
 #define WAITING_MIN 64u
 
 /* --- telling the cluster --- */
@@ -29,18 +31,33 @@ static void withdraw(struct accessed *accessed,
 	inodes_unlock(accessed->inodes, entry);
 }
 
-static enum rfs_err tell_some(struct accessed *accessed,
-			      const struct accessed_inode *reads, size_t count)
+/* With times the number must be odd, so the first inode may come twice. */
+static enum rfs_err send_reads(struct accessed *accessed,
+			       const struct accessed_inode *reads, size_t count,
+			       bool timed)
 {
-	uint8_t inodes[CHANGE_ACCESSED_MAX * BYTES];
+	uint8_t inodes[AT_ONCE * BYTES];
 	struct writer w;
 
 	writer_init(&w, inodes, sizeof(inodes));
-	for (size_t i = 0; i < count; i++) {
-		writer_u64le(&w, reads[i].ino);
-		writer_u64le(&w, reads[i].version);
+	for (size_t i = 0; i < (timed ? count | 1 : count); i++) {
+		writer_u64le(&w, reads[i % count].ino);
+		writer_u64le(&w, reads[i % count].version);
+		if (timed)
+			writer_u64le(&w, (uint64_t)reads[i % count].read_ns);
 	}
 	return change_accessed(accessed->fs, inodes, writer_bytes(&w));
+}
+
+/* Nodes of an earlier release take no times, and set that of the entry. */
+static enum rfs_err tell_some(struct accessed *accessed,
+			      const struct accessed_inode *reads, size_t count)
+{
+	enum rfs_err err = send_reads(accessed, reads, count, true);
+
+	if (err == RFS_ERR_NOTSUP || err == RFS_ERR_INVALID)
+		err = send_reads(accessed, reads, count, false);
+	return err;
 }
 
 static void tell(struct accessed *accessed)
@@ -54,9 +71,7 @@ static void tell(struct accessed *accessed)
 	accessed->count = accessed->room = 0;
 	pthread_mutex_unlock(&accessed->lock);
 	while (told < count) {
-		const size_t some = count - told < CHANGE_ACCESSED_MAX
-					    ? count - told
-					    : CHANGE_ACCESSED_MAX;
+		const size_t some = MIN(count - told, AT_ONCE);
 
 		if (tell_some(accessed, reads + told, some) != RFS_ERR_OK) {
 			accessed->refused_raw_ns = clock_raw_ns();
@@ -196,18 +211,19 @@ void accessed_note(struct accessed *accessed, const struct raftfs_attr *attr)
 	if (!is_wanted(accessed, rule, attr))
 		return;
 	const int64_t file_ns = nodepages_file_ns(accessed->node);
+	const int64_t now_ns = file_ns != 0 ? file_ns : clock_wall_ns();
 	const struct accessed_inode read = {
 		.ino = attr->ino,
 		.version = attr->version,
-		.read_ns = file_ns != 0 ? file_ns : clock_wall_ns(),
+		/* With a clock that lags, the file would still look unread. */
+		.read_ns = MAX(now_ns, units_add_sat(attr->ctime_ns, 1)),
 	};
 	struct inodes_entry *entry = inodes_lock(accessed->inodes, attr->ino);
 
 	if (entry == NULL)
 		return;
-	const bool wake =
-		is_due(rule, attr, shown_ns(entry, attr), read.read_ns) &&
-		enter(accessed, entry, &read);
+	const bool wake = is_due(rule, attr, shown_ns(entry, attr), now_ns) &&
+			  enter(accessed, entry, &read);
 
 	inodes_unlock(accessed->inodes, entry);
 	if (wake)
