@@ -1,0 +1,180 @@
+"""The cases of mount_inodes_test.sh: CASE HERE THERE, two mounts of one tree."""
+import os
+import re
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+
+def wait_for(condition):
+    end = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < end, 'waited in vain'
+        time.sleep(0.05)
+
+
+def open_twice(content):
+    a = os.open(f'{here}/{own}', os.O_RDWR | os.O_CREAT)
+    os.write(a, content)
+    os.fsync(a)
+    return a, os.open(f'{there}/{own}', os.O_RDWR)
+
+
+def overwrite(fd, number):
+    os.pwrite(fd, b'%08d' % number, 0)
+    os.fsync(fd)
+
+
+def set_then_read():
+    a, b = open_twice(b'0' * 8)
+    calls = [lambda: os.fchmod(a, 0o644), lambda: os.ftruncate(a, 8),
+             lambda: os.utime(a), lambda: os.fchown(a, 0, 0)]
+    for number, call in enumerate(calls * 3, 1):
+        os.pread(a, 8, 0)
+        overwrite(b, number)
+        call()
+        assert int(os.pread(a, 8, 0)) == number, number
+
+
+def time_set_back():
+    a, b = open_twice(b'0' * 8)
+    calls = [lambda: None, lambda: os.fstat(a), lambda: os.stat(f'{here}/{own}'),
+             lambda: os.link(f'{here}/{own}', f'{here}/{own}.link')]
+    os.utime(b, (5, 5))
+    for number, call in enumerate(calls, 1):
+        os.pread(a, 8, 0)
+        overwrite(b, number)
+        os.utime(b, (5, 5))
+        call()
+        assert int(os.pread(a, 8, 0)) == number, number
+
+
+def many_readers():
+    readers = 48
+    a, b = open_twice(b'0' * (readers << 14))
+    together = threading.Barrier(readers)
+
+    def read(i):
+        together.wait()
+        os.pread(a, 8, i << 14)
+        return int(os.pread(a, 8, 0))
+
+    with ThreadPoolExecutor(readers) as pool:
+        for number in range(1, 6):
+            overwrite(b, number)
+            os.fchmod(a, 0o644)
+            assert set(pool.map(read, range(readers))) == {number}
+
+
+def numbers(path):
+    return {entry.name: entry.inode() for entry in os.scandir(path)}
+
+
+def mixed_listing():
+    """The kernel asks for attributes only after a program has looked at a file."""
+    seen = {}
+    for n, entry in enumerate(os.scandir(f'{here}/names')):
+        seen[entry.name] = entry.inode()
+        if n >= 700:
+            assert os.lstat(entry.path).st_ino == entry.inode()
+    assert seen == numbers(f'{there}/names')
+
+
+def changed_listing():
+    path = f'{here}/names'
+    names = list(numbers(f'{there}/names'))
+    moved, grown = names[700:1000:2], names[701:1000:2]
+    sizes = {name: os.stat(f'{there}/names/{name}').st_size + 1 for name in grown}
+    listing = os.scandir(path)
+    next(listing)
+    for name in moved:
+        os.rename(f'{path}/{name}', f'{path}/{name}.{own}')
+    for name in grown:
+        os.truncate(f'{path}/{name}', sizes[name])
+    for _ in listing:
+        os.stat(f'{path}/{names[0]}')
+    assert not [name for name in moved if os.path.exists(f'{path}/{name}')]
+    assert {name: os.stat(f'{path}/{name}').st_size for name in grown} == sizes
+
+
+def entries():
+    return int(re.search(rb'inodes=(\d+)', os.getxattr(here, 'raftfs.cache'))[1])
+
+
+def forgetting():
+    """The kernel forgets an inode when its last name and description are gone."""
+    before = entries()
+    path = f'{here}/{own}'
+    os.mkdir(path)
+    os.mkdir(f'{path}/dir')
+    os.mkfifo(f'{path}/fifo')
+    os.symlink('file', f'{path}/symlink')
+    fd = os.open(f'{path}/file', os.O_CREAT)
+    os.link(f'{path}/file', f'{path}/link')
+    os.close(os.open(path, os.O_TMPFILE | os.O_WRONLY))
+    os.mknod(f'{there}/{own}/only-listed')
+    names = os.listdir(path)
+    wait_for(lambda: entries() == before + 6)
+    for name in names:
+        (os.rmdir if name == 'dir' else os.unlink)(f'{path}/{name}')
+    os.rmdir(path)
+    wait_for(lambda: entries() <= before + 2)
+    assert entries() > before
+    os.close(fd)
+    wait_for(lambda: entries() == before)
+
+
+def inodes_in_cluster():
+    space = os.statvfs(there)
+    return space.f_files - space.f_ffree
+
+
+def removed_cwd():
+    """Numbers that differ by a power of two are likely to meet in a table."""
+    def use_numbers(k):
+        for i in range(250):
+            os.mknod(f'{there}/{own}/{k}.{i}')
+
+    def make(name):
+        os.mkdir(f'{there}/{own}/{name}')
+        return os.open(f'{here}/{own}/{name}', os.O_PATH)
+
+    os.mkdir(f'{there}/{own}')
+    dirs = [make('0')]
+    with ThreadPoolExecutor(16) as pool:
+        list(pool.map(use_numbers, range(16)))
+    while os.fstat(dirs[-1]).st_ino - os.fstat(dirs[0]).st_ino < 4096:
+        dirs.append(make(len(dirs)))
+    before = inodes_in_cluster()
+    for name in range(len(dirs)):
+        os.rmdir(f'{there}/{own}/{name}')
+    wait_for(lambda: inodes_in_cluster() <= before - len(dirs))
+    for fd in dirs:
+        os.fchdir(fd)
+        assert os.stat('.').st_nlink == 0 and os.listdir('.') == []
+
+
+def access_time():
+    os.mkdir(f'{there}/{own}')
+    for name in 'ab':
+        with open(f'{there}/{own}/{name}', 'w') as file:
+            file.write('x')
+    names = [own, f'{own}/a', f'{own}/b']
+
+    def times(mount):
+        return [os.stat(f'{mount}/{name}').st_atime_ns for name in names]
+
+    before = times(here)
+    for name in os.listdir(f'{here}/{own}'):
+        with open(f'{here}/{own}/{name}') as file:
+            file.read()
+    shown = times(here)
+    assert all(new > old for new, old in zip(shown, before)), (before, shown)
+    wait_for(lambda: all(new != old for new, old in zip(times(there), before)))
+    assert times(there) == times(here) == shown
+
+
+case, here, there = sys.argv[1:]
+own = f'{case}.{os.getpid()}'
+globals()[case]()
