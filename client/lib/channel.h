@@ -73,7 +73,7 @@ struct call {
 struct channel {
 	pthread_mutex_t lock; /* everything below */
 	struct endpoints endpoints;
-	size_t endpoint_index;
+	_Atomic size_t endpoint_index; /* raftfs_endpoint() takes no lock */
 	struct link link;
 	int wake_fd; /* eventfd: look again */
 	bool pumping;
