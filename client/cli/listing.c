@@ -4,50 +4,51 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum rfs_err listing_add(struct listing *listing, const char *name,
+			 const struct raftfs_attr *attr)
+{
+	if (listing->count == listing->room) {
+		const size_t room = 2 * listing->room + 16;
+		struct listing_entry *more =
+			realloc(listing->entries, room * sizeof(*more));
+
+		if (more == NULL)
+			return RFS_ERR_NOMEM;
+		listing->entries = more;
+		listing->room = room;
+	}
+	char *copy = strdup(name);
+
+	if (copy == NULL)
+		return RFS_ERR_NOMEM;
+	listing->entries[listing->count++] =
+		(struct listing_entry){copy, *attr};
+	return RFS_ERR_OK;
+}
+
 /* A node that does not send attributes with names is asked for each. Who may
  * list a directory, but not search it, learns only the type. */
 static enum rfs_err add_entry(struct raftfs *fs, struct listing *listing,
 			      const struct raftfs_entry *from)
 {
-	struct listing_entry *to = &listing->entries[listing->count];
+	struct raftfs_attr attr = from->attr;
 
 	/* A name that could leave the directory is not a name. */
 	if (strchr(from->name, '/') != NULL || strcmp(from->name, ".") == 0 ||
 	    strcmp(from->name, "..") == 0 || from->name[0] == '\0')
 		return RFS_ERR_CORRUPT;
-	to->attr = from->attr;
-	if (to->attr.ino == 0) {
-		enum rfs_err err = raftfs_getattr(fs, from->ino, &to->attr);
+	if (attr.ino == 0) {
+		enum rfs_err err = raftfs_getattr(fs, from->ino, &attr);
 
 		if (err == RFS_ERR_NOENT)
 			return RFS_ERR_OK; /* went meanwhile */
 		if (err == RFS_ERR_STALE)
-			to->attr = (struct raftfs_attr){.ino = from->ino,
-							.mode = from->mode};
+			attr = (struct raftfs_attr){.ino = from->ino,
+						    .mode = from->mode};
 		else if (err != RFS_ERR_OK)
 			return err;
 	}
-	to->name = strdup(from->name);
-	if (to->name == NULL)
-		return RFS_ERR_NOMEM;
-	listing->count++;
-	return RFS_ERR_OK;
-}
-
-static enum rfs_err add_page(struct raftfs *fs, struct listing *listing,
-			     const struct raftfs_page *page)
-{
-	size_t room = listing->count + page->count + 1;
-	struct listing_entry *more =
-		realloc(listing->entries, room * sizeof(*more));
-	enum rfs_err err = RFS_ERR_OK;
-
-	if (more == NULL)
-		return RFS_ERR_NOMEM;
-	listing->entries = more;
-	for (size_t i = 0; i < page->count && err == RFS_ERR_OK; i++)
-		err = add_entry(fs, listing, &page->entries[i]);
-	return err;
+	return listing_add(listing, from->name, &attr);
 }
 
 static int by_name(const void *a, const void *b)
@@ -56,6 +57,13 @@ static int by_name(const void *a, const void *b)
 	const struct listing_entry *right = b;
 
 	return strcmp(left->name, right->name);
+}
+
+void listing_sort(struct listing *listing)
+{
+	if (listing->count > 1)
+		qsort(listing->entries, listing->count,
+		      sizeof(*listing->entries), by_name);
 }
 
 enum rfs_err listing_read(struct raftfs *fs, uint64_t ino,
@@ -75,15 +83,15 @@ enum rfs_err listing_read(struct raftfs *fs, uint64_t ino,
 		if (page.count > 0)
 			cookie = page.entries[page.count - 1].cookie;
 		end = page.end;
-		err = add_page(fs, listing, &page);
+		for (size_t i = 0; i < page.count && err == RFS_ERR_OK; i++)
+			err = add_entry(fs, listing, &page.entries[i]);
 		raftfs_page_free(&page);
 	}
 	if (err != RFS_ERR_OK) {
 		listing_free(listing);
 		return err;
 	}
-	qsort(listing->entries, listing->count, sizeof(*listing->entries),
-	      by_name);
+	listing_sort(listing);
 	return RFS_ERR_OK;
 }
 

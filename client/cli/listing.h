@@ -14,6 +14,7 @@ struct listing_entry {
 struct listing {
 	struct listing_entry *entries;
 	size_t count;
+	size_t room;
 };
 
 /* Every entry with its attributes; version 0: only inode and type are known,
@@ -21,5 +22,10 @@ struct listing {
 RFS_MUST_USE enum rfs_err listing_read(struct raftfs *fs, uint64_t ino,
 				       struct listing *listing);
 void listing_free(struct listing *listing);
+
+/* For listings from elsewhere: add each name, then sort. */
+RFS_MUST_USE enum rfs_err listing_add(struct listing *listing, const char *name,
+				      const struct raftfs_attr *attr);
+void listing_sort(struct listing *listing);
 
 #endif

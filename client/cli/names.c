@@ -1,4 +1,4 @@
-/* stat mkdir rm mv ln df: one or a few names at a time. (rm -r: remove.c) */
+/* stat mkdir mv ln df: one or a few names at a time. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -87,20 +87,20 @@ static bool mkdir_option(void *ctx, int letter, const char *value)
 static enum rfs_err mkdir_one(struct cli *cli, const char *path,
 			      const struct raftfs_new *as)
 {
-	struct raftfs_attr parent, made;
-	char name[RAFTFS_NAME_MAX + 1];
-	enum rfs_err err = raftfs_walk_parent(cli->fs, path, &parent, name);
+	struct handle made;
+	struct place place;
+	enum rfs_err err = place_open(cli->fs, path, PLACE_KEEP, &place);
 
-	if (err != RFS_ERR_OK)
-		return err;
-	return raftfs_mkdir(cli->fs, parent.ino, name, as, &made);
+	if (handle_is_open(&place.file) || err != RFS_ERR_OK)
+		return err == RFS_ERR_OK ? RFS_ERR_EXIST : err;
+	return place.dir.ops->make(&place.dir, place.name, as, NULL, &made);
 }
 
 /* Each prefix in turn; those that are there already do not matter. */
 static enum rfs_err mkdir_parents(struct cli *cli, const char *path,
 				  const struct raftfs_new *as)
 {
-	struct raftfs_attr attr;
+	struct place place;
 	enum rfs_err err = RFS_ERR_OK;
 	char *prefix = strdup(path);
 
@@ -114,10 +114,10 @@ static enum rfs_err mkdir_parents(struct cli *cli, const char *path,
 		char kept = *at;
 
 		*at = '\0';
-		err = raftfs_walk(cli->fs, prefix, true, &attr);
-		if (err == RFS_ERR_NOENT)
+		err = place_open(cli->fs, prefix, PLACE_FOLLOW, &place);
+		if (err == RFS_ERR_OK && !handle_is_open(&place.file))
 			err = mkdir_one(cli, prefix, as);
-		else if (err == RFS_ERR_OK && !S_ISDIR(attr.mode))
+		else if (err == RFS_ERR_OK && !S_ISDIR(place.file.attr.mode))
 			err = RFS_ERR_NOTDIR;
 		/* Another client may have been quicker. */
 		if (err == RFS_ERR_EXIST)
@@ -141,6 +141,7 @@ int command_mkdir(struct cli *cli, int argc, char **argv)
 	status = cli_open(cli);
 	if (status != CLI_OK)
 		return status;
+	options.as.mode |= S_IFDIR;
 	for (int i = 0; i < argc; i++) {
 		enum rfs_err err =
 			options.parents
@@ -148,7 +149,7 @@ int command_mkdir(struct cli *cli, int argc, char **argv)
 				: mkdir_one(cli, argv[i], &options.as);
 
 		if (err != RFS_ERR_OK)
-			status = cli_worst(status, cli_fail(argv[i], err));
+			status = cli_worst(status, handle_fail(argv[i], err));
 	}
 	return status;
 }
@@ -158,31 +159,26 @@ int command_mkdir(struct cli *cli, int argc, char **argv)
 static enum rfs_err move_one(struct cli *cli, const char *from, const char *to,
 			     uint32_t flags)
 {
-	char name[RAFTFS_NAME_MAX + 1], new_name[RAFTFS_NAME_MAX + 1];
-	struct raftfs_attr parent;
+	char new_name[RAFTFS_NAME_MAX + 1];
+	struct place place;
 	uint64_t new_parent;
-	enum rfs_err err = raftfs_walk_parent(cli->fs, from, &parent, name);
+	enum rfs_err err = place_open(cli->fs, from, PLACE_KEEP, &place);
 
+	if (err == RFS_ERR_OK && !handle_is_open(&place.dir))
+		err = RFS_ERR_INVALID;
 	if (err == RFS_ERR_OK)
 		err = place_find(cli->fs, from, to, &new_parent, new_name);
 	if (err != RFS_ERR_OK)
 		return err;
-	return raftfs_rename(cli->fs, cli->who, parent.ino, name, new_parent,
-			     new_name, flags);
-}
-
-static bool set_flag(void *ctx, int letter, const char *value)
-{
-	(void)letter;
-	(void)value;
-	*(bool *)ctx = true;
-	return true;
+	return handle_error_of_cluster(
+		raftfs_rename(cli->fs, cli->who, place.dir.attr.ino, place.name,
+			      new_parent, new_name, flags));
 }
 
 int command_mv(struct cli *cli, int argc, char **argv)
 {
 	bool keep = false;
-	int status = cli_options(cli, &argc, &argv, "n", set_flag, &keep);
+	int status = cli_options(cli, &argc, &argv, "n", cli_flag, &keep);
 
 	if (status != CLI_OK)
 		return status;
@@ -198,7 +194,7 @@ int command_mv(struct cli *cli, int argc, char **argv)
 					    keep ? RENAME_NOREPLACE : 0);
 
 		if (err != RFS_ERR_OK)
-			status = cli_worst(status, cli_fail(argv[i], err));
+			status = cli_worst(status, handle_fail(argv[i], err));
 	}
 	return status;
 }
@@ -210,25 +206,29 @@ static enum rfs_err link_one(struct cli *cli, const char *target,
 {
 	const struct raftfs_new as = {.who = cli->who, .mode = 0777};
 	char name[RAFTFS_NAME_MAX + 1];
-	struct raftfs_attr attr, made;
+	struct raftfs_attr made;
+	struct place place;
 	uint64_t parent;
 	enum rfs_err err = place_find(cli->fs, target, path, &parent, name);
 
 	if (err != RFS_ERR_OK)
 		return err;
 	if (symbolic)
-		return raftfs_symlink(cli->fs, parent, name, target, &as,
-				      &made);
-	err = raftfs_walk(cli->fs, target, false, &attr);
+		return handle_error_of_cluster(raftfs_symlink(
+			cli->fs, parent, name, target, &as, &made));
+	err = place_open(cli->fs, target, PLACE_FOLLOW_SLASH, &place);
 	if (err != RFS_ERR_OK)
 		return err;
-	return raftfs_link(cli->fs, cli->who, attr.ino, parent, name, &made);
+	if (!handle_is_open(&place.file))
+		return RFS_ERR_NOENT;
+	return handle_error_of_cluster(raftfs_link(
+		cli->fs, cli->who, place.file.attr.ino, parent, name, &made));
 }
 
 int command_ln(struct cli *cli, int argc, char **argv)
 {
 	bool symbolic = false;
-	int status = cli_options(cli, &argc, &argv, "s", set_flag, &symbolic);
+	int status = cli_options(cli, &argc, &argv, "s", cli_flag, &symbolic);
 
 	if (status != CLI_OK)
 		return status;
@@ -239,7 +239,7 @@ int command_ln(struct cli *cli, int argc, char **argv)
 		return status;
 	enum rfs_err err = link_one(cli, argv[0], argv[1], symbolic);
 
-	return err == RFS_ERR_OK ? CLI_OK : cli_fail(argv[1], err);
+	return err == RFS_ERR_OK ? CLI_OK : handle_fail(argv[1], err);
 }
 
 /* --- df --- */

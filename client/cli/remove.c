@@ -1,78 +1,58 @@
-/* rm: names, and with -r whole trees: files first, then directories from the
- * deepest up. */
-#include <stdlib.h>
-#include <string.h>
+/* rm: names, and with -r whole trees. It is a walk without a source. */
+#include "client/cli/walk.h"
 
-#include "client/cli/place.h"
-#include "client/cli/transfer.h"
-
-static bool is_gone_and_fine(const struct transfer *transfer, enum rfs_err err)
-{
-	return err == RFS_ERR_NOENT && transfer->force;
-}
-
-static void remove_one(struct transfer *transfer, struct transfer_task *task)
-{
-	enum rfs_err err = RFS_ERR_ISDIR;
-
-	if (S_ISDIR(task->attr.mode) && transfer->recursive) {
-		err = transfer_add_children(transfer, task, task->attr.ino);
-		if (err != RFS_ERR_OK)
-			transfer_fail(transfer, task->remote, err);
-		transfer_later(transfer, task, task->attr.ino, 0, 0, 0);
-		return;
-	}
-	if (!S_ISDIR(task->attr.mode))
-		err = raftfs_unlink(transfer->cli->fs, transfer->cli->who,
-				    task->parent, task->name);
-	if (err == RFS_ERR_OK)
-		transfer->done_files++;
-	else if (!is_gone_and_fine(transfer, err))
-		transfer_fail(transfer, task->remote, err);
-	transfer_task_free(task);
-}
-
-static void remove_dir(struct transfer *transfer,
-		       const struct transfer_dir *dir)
-{
-	enum rfs_err err = raftfs_rmdir(transfer->cli->fs, transfer->cli->who,
-					dir->task->parent, dir->task->name);
-
-	if (err != RFS_ERR_OK && !is_gone_and_fine(transfer, err))
-		transfer_fail(transfer, dir->task->remote, err);
-}
-
-static void start_one(struct transfer *transfer, const char *path)
-{
-	struct transfer_task *task = transfer_task_new(transfer, NULL, "");
-	struct raftfs_attr parent;
-
-	if (task == NULL)
-		return;
-	task->remote = strdup(path);
-	enum rfs_err err = raftfs_walk_parent(transfer->cli->fs, path, &parent,
-					      task->name);
-
-	if (err == RFS_ERR_OK) {
-		task->parent = parent.ino;
-		err = raftfs_lookup(transfer->cli->fs, parent.ino, task->name,
-				    &task->attr);
-	}
-	if (err == RFS_ERR_OK && task->remote == NULL)
-		err = RFS_ERR_NOMEM;
-	if (err != RFS_ERR_OK) {
-		if (!is_gone_and_fine(transfer, err))
-			transfer_fail(transfer, path, err);
-		transfer_task_free(task);
-		return;
-	}
-	transfer_add(transfer, task);
-}
+#define THREADS 16u
 
 struct rm_options {
 	bool recursive;
 	bool force;
 };
+
+static enum rfs_err visit(struct walk *walk, struct walk_item *item)
+{
+	const struct rm_options *options = walk->ctx;
+
+	if (S_ISDIR(item->to.attr.mode))
+		return options->recursive ? walk_descend(walk, item)
+					  : RFS_ERR_ISDIR;
+	enum rfs_err err = item->dir->ops->remove(item->dir, item->name, false);
+
+	walk->transfer->done_files += err == RFS_ERR_OK;
+	return err;
+}
+
+static enum rfs_err leave(struct walk *walk, struct walk_item *item)
+{
+	(void)walk;
+	return item->dir->ops->remove(item->dir, item->name, true);
+}
+
+static bool is_failure(struct walk *walk, const struct walk_item *item,
+		       enum rfs_err err)
+{
+	const struct rm_options *options = walk->ctx;
+
+	(void)item;
+	return err != RFS_ERR_NOENT || !options->force;
+}
+
+static void remove_operand(struct walk *walk, const char *path)
+{
+	struct handle no_source = {.ops = NULL};
+	struct place place;
+	enum rfs_err err =
+		place_open(walk->transfer->cli->fs, path, PLACE_KEEP, &place);
+
+	if (err == RFS_ERR_OK && !handle_is_open(&place.dir))
+		err = handle_refuse(RFS_ERR_INVALID,
+				    "\"/\", \".\" and \"..\" are not removed");
+	if (err == RFS_ERR_OK && !handle_is_open(&place.file))
+		err = RFS_ERR_NOENT;
+	if (err == RFS_ERR_OK)
+		walk_add(walk, &no_source, "", &place, path);
+	else if (is_failure(walk, NULL, err))
+		transfer_fail_handle(walk->transfer, path, err);
+}
 
 static bool rm_option(void *ctx, int letter, const char *value)
 {
@@ -88,8 +68,16 @@ static bool rm_option(void *ctx, int letter, const char *value)
 
 int command_rm(struct cli *cli, int argc, char **argv)
 {
+	static const struct walk_verb verb = {
+		.threads = THREADS,
+		.visits_extra = true,
+		.visit = visit,
+		.leave = leave,
+		.is_failure = is_failure,
+	};
 	struct rm_options options = {.force = false};
 	struct transfer transfer;
+	struct walk walk;
 	int status = cli_options(cli, &argc, &argv, "fr", rm_option, &options);
 
 	if (status != CLI_OK)
@@ -101,15 +89,13 @@ int command_rm(struct cli *cli, int argc, char **argv)
 	status = cli_open(cli);
 	if (status != CLI_OK)
 		return status;
-	if (transfer_init(&transfer, cli, "rm", remove_one) != RFS_ERR_OK)
-		return cli_fail("rm", RFS_ERR_NOMEM);
-	transfer.recursive = options.recursive;
-	transfer.force = options.force;
+	transfer_begin(&transfer, cli, "rm");
 	transfer.quiet = !options.recursive;
-	transfer.finish_dir = remove_dir;
+	if (!walk_begin(&walk, &verb, &transfer, &options))
+		return transfer.status;
 	for (int i = 0; i < argc; i++)
-		start_one(&transfer, argv[i]);
-	status = transfer_run(&transfer);
-	transfer_fini(&transfer);
-	return status;
+		remove_operand(&walk, argv[i]);
+	walk_end(&walk);
+	transfer_summary(&transfer);
+	return transfer.status;
 }

@@ -1,462 +1,460 @@
-/* A walk through an earlier tree and the present one, side by side. */
+/* A walk with an earlier tree as its source, and the present one as target. */
 #include "client/cli/rollback.h"
 
 #include <inttypes.h>
-#include <linux/limits.h>
 #include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/listing.h"
-#include "client/cli/pool.h"
-#include "common/os/clock.h"
+#include "client/cli/content.h"
+#include "client/cli/draft.h"
+#include "client/cli/store.h"
+#include "client/cli/walk.h"
+#include "common/check.h"
 #include "common/pastino.h"
 
-#define DEPTH_MAX 2048u
-#define THREADS	  32u /* their changes share commits */
+#define THREADS 32u /* their changes share commits */
+/* The second pass shrinks files, and the third grows others. Directories and
+ * hard links that had to wait take one more each. */
+#define PASSES_MAX 5u
 
 struct rollback {
-	struct raftfs *fs;
-	struct raftfs_who who;
-	bool keeps_new;
-	void *twins; /* a tree of tsearch(3) */
-	struct pool *pool;
-	_Atomic uint64_t restored, removed, unchanged;
-	_Atomic int status;
-	_Atomic bool gave_up;
+	const struct rollback_order *order;
+	struct transfer transfer;
+	unsigned int pass;	/* from 1 */
+	pthread_mutex_t links;	/* one file with several names at a time */
+	pthread_mutex_t lock;	/* the three below */
+	void *notes;		/* struct note, a tree of tsearch(3) */
+	void *reported;		/* paths, likewise */
+	struct listing blocked; /* paths that found no room in this pass */
+	_Atomic uint64_t restored, removed, unchanged, dirs_made;
 };
 
-/* A name in the present tree. */
-struct spot {
-	uint64_t dir;
-	const char *name;
-	const char *path;
-	uint32_t depth;
-	const struct raftfs_attr *then; /* NULL: it did not exist */
-	const struct raftfs_attr *now;	/* NULL: it does not exist */
+/* Facts about an inode, earlier or present: their numbers differ. */
+struct note {
+	uint64_t ino;
+	uint64_t twin;	/* earlier: the present inode that stands for it */
+	bool is_twin;	/* the rest is for present inodes */
+	bool is_inside; /* all its names are to be replaced */
+	unsigned int pass;
+	uint32_t blocked_names; /* in that pass */
 };
 
-struct task {
-	struct pool_task head;
-	struct spot spot;
-	char path[];
-};
-
-/* The present inode for an earlier one that had several names. */
-struct twin {
-	uint64_t then;
-	uint64_t now;
-};
-
-static void visit(struct rollback *r, const struct spot *spot);
-
-/* Without the cluster or the moment, all that follows would fail as well. */
-static void report(struct rollback *r, const struct spot *spot,
-		   enum rfs_err err)
+static int by_ino(const void *a, const void *b)
 {
-	const int status = cli_fail(spot->path, err);
+	const struct note *left = a, *right = b;
 
-	r->status = cli_worst(r->status, status);
-	if (status != CLI_FAILED || err == RFS_ERR_STALE || cli_has_timed_out())
-		r->gave_up = true;
+	return (left->ino > right->ino) - (left->ino < right->ino);
 }
 
-static bool is_unchanged(const struct raftfs_attr *then,
-			 const struct raftfs_attr *now)
+static struct note read_note(struct rollback *r, uint64_t ino)
 {
-	return now != NULL && now->ino == pastino_own(then->ino) &&
-	       now->version == then->version;
+	struct note note = {.ino = ino};
+
+	pthread_mutex_lock(&r->lock);
+	struct note **found = tfind(&note, &r->notes, by_ino);
+
+	if (found != NULL)
+		note = **found;
+	pthread_mutex_unlock(&r->lock);
+	return note;
+}
+
+/* The caller has the lock. */
+static struct note *edit_note(struct rollback *r, uint64_t ino)
+{
+	struct note *note = calloc(1, sizeof(*note));
+
+	CHECK(note != NULL);
+	note->ino = ino;
+	struct note **found = tsearch(note, &r->notes, by_ino);
+
+	CHECK(found != NULL);
+	if (*found != note)
+		free(note);
+	return *found;
+}
+
+static void note_twin(struct rollback *r, uint64_t then, uint64_t now)
+{
+	pthread_mutex_lock(&r->lock);
+	edit_note(r, then)->twin = now;
+	edit_note(r, now)->is_twin = true;
+	pthread_mutex_unlock(&r->lock);
+}
+
+/* --- failures --- */
+
+static void note_blocked(struct rollback *r, const struct walk_item *item)
+{
+	CHECK(listing_add(&r->blocked, item->to_path, &item->to.attr) ==
+	      RFS_ERR_OK);
+	if (!handle_is_open(&item->to))
+		return;
+	struct note *note = edit_note(r, item->to.attr.ino);
+
+	if (note->pass != r->pass)
+		note->blocked_names = 0;
+	note->pass = r->pass;
+	note->is_inside |= S_ISDIR(item->to.attr.mode) ||
+			   ++note->blocked_names >= item->to.attr.nlink;
+}
+
+static int by_text(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/* A later pass meets the same errors again. */
+static bool is_first_report(struct rollback *r, const char *path)
+{
+	if (tfind(path, &r->reported, by_text) != NULL)
+		return false;
+	char *copy = strdup(path);
+
+	CHECK(copy != NULL && tsearch(copy, &r->reported, by_text) != NULL);
+	return true;
+}
+
+static bool is_failure(struct walk *walk, const struct walk_item *item,
+		       enum rfs_err err)
+{
+	struct rollback *r = walk->ctx;
+
+	/* Without the cluster or the moment, all that follows would fail too.
+	 */
+	if (err == RFS_ERR_NO_QUORUM || err == RFS_ERR_CLOSED ||
+	    err == RFS_ERR_TIMEDOUT || err == RFS_ERR_UNKNOWN ||
+	    err == RFS_ERR_STALE)
+		walk->is_stopped = true;
+	pthread_mutex_lock(&r->lock);
+	if (err == RFS_ERR_DQUOT)
+		note_blocked(r, item);
+	const bool is_reported =
+		err != RFS_ERR_DQUOT && is_first_report(r, item->to_path);
+
+	pthread_mutex_unlock(&r->lock);
+	return is_reported;
 }
 
 /* --- attributes --- */
 
-/* Give `to` the extended attributes that `listed` has, as `from` has them or
- * lacks them. */
-static enum rfs_err match_xattrs(struct rollback *r, uint64_t listed,
-				 uint64_t from, uint64_t to)
+static bool is_unchanged(const struct walk_item *item)
 {
-	struct {
-		char names[2 * XATTR_LIST_MAX];
-		char value[XATTR_SIZE_MAX];
-	} *room = malloc(sizeof(*room));
-	size_t list_bytes = 0, bytes;
-
-	if (room == NULL)
-		return RFS_ERR_NOMEM;
-	enum rfs_err err = raftfs_listxattr(r->fs, listed, room->names,
-					    sizeof(room->names), &list_bytes);
-
-	for (const char *name = room->names;
-	     err == RFS_ERR_OK && name < room->names + list_bytes;
-	     name += strlen(name) + 1) {
-		err = raftfs_getxattr(r->fs, from, name, room->value,
-				      sizeof(room->value), &bytes);
-		if (err == RFS_ERR_NODATA)
-			err = raftfs_removexattr(r->fs, r->who, to, name);
-		else if (err == RFS_ERR_OK && listed == from)
-			err = raftfs_setxattr(r->fs, r->who, to, name,
-					      room->value, bytes, 0);
-	}
-	free(room);
-	return err;
+	return handle_is_open(&item->to) &&
+	       item->to.attr.ino == pastino_own(item->from.attr.ino) &&
+	       item->to.attr.version == item->from.attr.version;
 }
 
 /* As with cp -p, users other than root keep what they cannot give away. */
-static enum rfs_err restore_owner(struct rollback *r,
-				  const struct raftfs_attr *then,
-				  struct raftfs_attr *now)
+static enum rfs_err restore_owner(const struct raftfs_attr *then,
+				  struct handle *now)
 {
-	if (now->uid == then->uid && now->gid == then->gid)
+	if (now->attr.uid == then->uid && now->attr.gid == then->gid)
 		return RFS_ERR_OK;
-	enum rfs_err err = raftfs_setattr(r->fs, r->who, now->ino, then,
-					  RAFTFS_SET_UID | RAFTFS_SET_GID, now);
+	enum rfs_err err =
+		now->ops->set(now, then, RAFTFS_SET_UID | RAFTFS_SET_GID);
 
 	if (err == RFS_ERR_PERM)
-		err = raftfs_setattr(r->fs, r->who, now->ino, then,
-				     RAFTFS_SET_GID, now);
+		err = now->ops->set(now, then, RAFTFS_SET_GID);
 	return err == RFS_ERR_PERM ? RFS_ERR_OK : err;
 }
 
 /* The owner comes first, because a change of it removes privileges. */
-static enum rfs_err restore_attributes(struct rollback *r,
-				       const struct raftfs_attr *then,
-				       struct raftfs_attr *now)
+static enum rfs_err restore_attributes(const struct handle *then,
+				       struct handle *now)
 {
 	const uint32_t set = RAFTFS_SET_ATIME | RAFTFS_SET_MTIME |
-			     (S_ISLNK(then->mode) ? 0 : RAFTFS_SET_MODE);
-	struct raftfs_attr want = *then;
-	enum rfs_err err = restore_owner(r, then, now);
+			     (S_ISLNK(then->attr.mode) ? 0 : RAFTFS_SET_MODE);
+	struct raftfs_attr want = then->attr;
+	enum rfs_err err = restore_owner(&then->attr, now);
 
-	if (now->uid != then->uid || now->gid != then->gid)
-		want.mode &= ~(uint32_t)(S_ISUID | S_ISGID);
+	want.mode = store_mode(&then->attr, &now->attr);
 	if (err == RFS_ERR_OK)
-		err = match_xattrs(r, now->ino, then->ino, now->ino);
-	if (err == RFS_ERR_OK)
-		err = match_xattrs(r, then->ino, then->ino, now->ino);
-	if (err == RFS_ERR_OK)
-		err = raftfs_setattr(r->fs, r->who, now->ino, &want, set, now);
-	return err;
-}
-
-/* --- names in a directory --- */
-
-static int by_name(const void *name, const void *entry)
-{
-	return strcmp(name, ((const struct listing_entry *)entry)->name);
-}
-
-static const struct raftfs_attr *find_name(const struct listing *listing,
-					   const char *name)
-{
-	if (listing->count == 0)
-		return NULL;
-	const struct listing_entry *entry =
-		bsearch(name, listing->entries, listing->count, sizeof(*entry),
-			by_name);
-
-	return entry != NULL ? &entry->attr : NULL;
-}
-
-static void run_task(void *ctx, struct pool_task *task)
-{
-	visit(ctx, &((struct task *)task)->spot);
-	free(task);
-}
-
-/* Directories and hard links depend on other names: one thread does them. */
-static bool stands_alone(const struct spot *spot)
-{
-	return (spot->now == NULL || !S_ISDIR(spot->now->mode)) &&
-	       (spot->then == NULL ||
-		(!S_ISDIR(spot->then->mode) && spot->then->nlink < 2));
-}
-
-/* The listings are in use until the pool is drained. */
-static void visit_name(struct rollback *r, const struct spot *parent,
-		       const char *name, const struct listing *then,
-		       const struct listing *now)
-{
-	const char *dir = strcmp(parent->path, "/") != 0 ? parent->path : "";
-	const size_t path_bytes = strlen(dir) + strlen(name) + 2;
-	struct task *task = malloc(sizeof(*task) + path_bytes);
-
-	if (task == NULL) {
-		report(r, parent, RFS_ERR_NOMEM);
-		return;
-	}
-	snprintf(task->path, path_bytes, "%s/%s", dir, name);
-	task->spot = (struct spot){
-		.dir = parent->now->ino,
-		.name = name,
-		.path = task->path,
-		.depth = parent->depth + 1,
-		.then = find_name(then, name),
-		.now = find_name(now, name),
-	};
-	if (stands_alone(&task->spot))
-		pool_add(r->pool, &task->head);
-	else
-		run_task(r, &task->head);
-}
-
-/* The owner of a read-only directory must be able to change its names. */
-static enum rfs_err make_writable(struct rollback *r,
-				  const struct raftfs_attr *dir)
-{
-	struct raftfs_attr attr = {.mode = dir->mode | S_IRWXU};
-
-	if (r->who.uid == 0 || r->who.uid != dir->uid || attr.mode == dir->mode)
-		return RFS_ERR_OK;
-	return raftfs_setattr(r->fs, r->who, dir->ino, &attr, RAFTFS_SET_MODE,
-			      &attr);
-}
-
-/* New names go first, which makes room in a quota. */
-static enum rfs_err visit_names(struct rollback *r, const struct spot *dir)
-{
-	struct listing then = {.count = 0}, now = {.count = 0};
-	enum rfs_err err =
-		dir->depth < DEPTH_MAX ? RFS_ERR_OK : RFS_ERR_NAMETOOLONG;
-
-	if (err == RFS_ERR_OK && dir->then != NULL)
-		err = listing_read(r->fs, dir->then->ino, &then);
-	if (err == RFS_ERR_OK)
-		err = make_writable(r, dir->now);
-	if (err == RFS_ERR_OK)
-		err = listing_read(r->fs, dir->now->ino, &now);
-	for (size_t i = 0; i < now.count && !r->keeps_new; i++)
-		if (find_name(&then, now.entries[i].name) == NULL)
-			visit_name(r, dir, now.entries[i].name, &then, &now);
-	pool_drain(r->pool, NULL);
-	for (size_t i = 0; i < then.count && err == RFS_ERR_OK; i++)
-		visit_name(r, dir, then.entries[i].name, &then, &now);
-	pool_drain(r->pool, NULL);
-	listing_free(&then);
-	listing_free(&now);
-	return err;
-}
-
-static enum rfs_err remove_present(struct rollback *r, struct spot spot)
-{
-	enum rfs_err err;
-
-	spot.then = NULL;
-	if (r->keeps_new)
-		return RFS_ERR_EXIST; /* it is in the way, with another type */
-	if (S_ISDIR(spot.now->mode)) {
-		err = visit_names(r, &spot);
-		if (err == RFS_ERR_OK && !r->gave_up)
-			err = raftfs_rmdir(r->fs, r->who, spot.dir, spot.name);
-	} else {
-		err = raftfs_unlink(r->fs, r->who, spot.dir, spot.name);
-	}
-	r->removed += err == RFS_ERR_OK;
-	return err;
-}
-
-static enum rfs_err restore_dir(struct rollback *r, struct spot spot)
-{
-	const struct raftfs_new as = {.who = r->who, .mode = S_IRWXU};
-	struct raftfs_attr dir;
-	enum rfs_err err = RFS_ERR_OK;
-
-	if (spot.now != NULL && !S_ISDIR(spot.now->mode)) {
-		err = remove_present(r, spot);
-		spot.now = NULL;
-	}
-	if (err == RFS_ERR_OK && spot.now == NULL) {
-		err = raftfs_mkdir(r->fs, spot.dir, spot.name, &as, &dir);
-		spot.now = &dir;
-	}
-	if (err == RFS_ERR_OK)
-		err = visit_names(r, &spot);
-	if (err != RFS_ERR_OK || r->gave_up)
-		return err;
-	err = raftfs_getattr(r->fs, spot.now->ino, &dir);
-	if (err != RFS_ERR_OK || is_unchanged(spot.then, &dir))
-		return err;
-	return restore_attributes(r, spot.then, &dir);
+		err = handle_match_xattrs(then, now, true);
+	return err == RFS_ERR_OK ? now->ops->set(now, &want, set) : err;
 }
 
 /* --- files --- */
 
-static int by_number(const void *a, const void *b)
+static enum rfs_err remove_present(struct rollback *r, struct walk_item *item)
 {
-	const struct twin *left = a, *right = b;
+	enum rfs_err err = item->dir->ops->remove(item->dir, item->name,
+						  S_ISDIR(item->to.attr.mode));
 
-	return (left->then > right->then) - (left->then < right->then);
-}
-
-/* 0: none yet. */
-static uint64_t find_twin(struct rollback *r, const struct raftfs_attr *then)
-{
-	if (then->nlink < 2)
-		return 0;
-	struct twin **found =
-		tfind(&(struct twin){.then = then->ino}, &r->twins, by_number);
-
-	return found != NULL ? (*found)->now : 0;
-}
-
-static enum rfs_err note_twin(struct rollback *r,
-			      const struct raftfs_attr *then, uint64_t ino)
-{
-	if (then->nlink < 2 || find_twin(r, then) != 0)
-		return RFS_ERR_OK;
-	struct twin *twin = malloc(sizeof(*twin));
-
-	if (twin == NULL)
-		return RFS_ERR_NOMEM;
-	*twin = (struct twin){then->ino, ino};
-	if (tsearch(twin, &r->twins, by_number) != NULL)
-		return RFS_ERR_OK;
-	free(twin);
-	return RFS_ERR_NOMEM;
-}
-
-static enum rfs_err share_content(struct rollback *r,
-				  const struct raftfs_attr *then, uint64_t ino)
-{
-	struct raftfs_copy copy = {
-		.from_ino = then->ino, .ino = ino, .bytes = then->size};
-
-	while (copy.bytes > 0) {
-		uint64_t copied = 0;
-		enum rfs_err err =
-			raftfs_copy_range(r->fs, r->who, &copy, &copied);
-
-		if (err != RFS_ERR_OK || copied == 0)
-			return err != RFS_ERR_OK ? err : RFS_ERR_CORRUPT;
-		copy.from_offset = copy.offset += copied;
-		copy.bytes -= copied;
+	if (err == RFS_ERR_OK) {
+		handle_close(&item->to);
+		r->removed++;
 	}
-	return RFS_ERR_OK;
+	return err;
 }
 
-static enum rfs_err make_copy(struct rollback *r, const struct spot *spot,
-			      const char *name, struct raftfs_attr *made)
+static enum rfs_err make_copy(const struct walk_item *item, struct draft *draft)
 {
-	const struct raftfs_attr *then = spot->then;
+	const struct handle *then = &item->from;
 	const struct raftfs_new as = {
-		.who = r->who,
-		.mode = (then->mode & S_IFMT) | S_IRUSR | S_IWUSR,
-		.rdev = then->rdev,
+		.who = then->who,
+		.mode = (then->attr.mode & S_IFMT) | S_IRUSR | S_IWUSR,
+		.rdev = then->attr.rdev,
 	};
+	enum rfs_err err = RFS_ERR_OK;
+	struct content content;
 	char *target = NULL;
-	enum rfs_err err;
 
-	if (S_ISLNK(then->mode)) {
-		err = raftfs_readlink(r->fs, then->ino, &target);
-		if (err == RFS_ERR_OK)
-			err = raftfs_symlink(r->fs, spot->dir, name, target,
-					     &as, made);
-		free(target);
-	} else {
-		err = raftfs_mknod(r->fs, spot->dir, name, &as, made);
-	}
-	if (err == RFS_ERR_OK && S_ISREG(then->mode))
-		err = share_content(r, then, made->ino);
-	return err == RFS_ERR_OK ? restore_attributes(r, then, made) : err;
+	if (S_ISLNK(as.mode))
+		err = then->ops->readlink(then, &target);
+	if (err == RFS_ERR_OK)
+		err = draft_begin(draft, item->dir, &as, target);
+	free(target);
+	content_begin(&content, then, NULL);
+	if (err == RFS_ERR_OK && S_ISREG(as.mode))
+		err = content_write(&content, &draft->file, true);
+	content_end(&content);
+	return err == RFS_ERR_OK ? restore_attributes(then, &draft->file) : err;
 }
 
-static enum rfs_err restore_file(struct rollback *r, const struct spot *spot)
+static enum rfs_err replace(struct rollback *r, struct walk_item *item,
+			    uint64_t twin)
 {
-	const uint64_t twin = find_twin(r, spot->then);
-	const struct raftfs_attr *now = spot->now;
-	struct raftfs_attr made;
-	char name[64];
+	const struct handle *dir = item->dir;
+	const struct handle linked = handle_of_inode(
+		dir->fs, dir->who, &(struct raftfs_attr){.ino = twin});
+	struct draft draft = {.dir = dir};
+	enum rfs_err err = twin != 0 ? draft_begin_link(&draft, dir, &linked)
+				     : make_copy(item, &draft);
 
-	if (now != NULL &&
-	    (twin ? now->ino == twin : is_unchanged(spot->then, now))) {
-		r->unchanged++;
-		return note_twin(r, spot->then, now->ino);
-	}
-	snprintf(name, sizeof(name), ".raftfs-restore-%" PRIx64 "-%" PRIx64,
-		 spot->then->ino, (uint64_t)clock_wall_ns());
-	enum rfs_err err =
-		twin ? raftfs_link(r->fs, r->who, twin, spot->dir, name, &made)
-		     : make_copy(r, spot, name, &made);
-
-	if (err == RFS_ERR_OK && now != NULL && S_ISDIR(now->mode))
-		err = remove_present(r, *spot);
 	if (err == RFS_ERR_OK)
-		err = raftfs_rename(r->fs, r->who, spot->dir, name, spot->dir,
-				    spot->name, 0);
-	if (err != RFS_ERR_OK) {
-		report(r, spot,
-		       err); /* before the next call replaces the reason */
-		(void)!raftfs_unlink(r->fs, r->who, spot->dir, name);
+		err = draft_publish(&draft, item->name, true);
+	if (err == RFS_ERR_OK)
+		note_twin(r, item->from.attr.ino, draft.file.attr.ino);
+	draft_end(&draft);
+	return err;
+}
+
+/* Present data may lie where the earlier file has none. It counts for the quota
+ * while the earlier data arrives, unless the file is emptied first. */
+static bool has_data_in_holes(const struct walk_item *item)
+{
+	const struct raftfs_attr *then = &item->from.attr;
+
+	return then->blocks * S_BLKSIZE < then->size ||
+	       item->to.attr.size > then->size;
+}
+
+static enum rfs_err overwrite(struct rollback *r, struct walk_item *item)
+{
+	const struct raftfs_attr empty = {.size = 0};
+	const struct raftfs_attr writable = {.mode = S_IRUSR | S_IWUSR};
+	struct handle *now = &item->to;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (!(now->attr.mode & S_IWUSR) ||
+	    now->attr.mode != item->from.attr.mode)
+		err = now->ops->set(now, &writable, RAFTFS_SET_MODE);
+	if (err == RFS_ERR_OK)
+		err = store_overwrite(&item->from, now);
+	if (err == RFS_ERR_DQUOT && has_data_in_holes(item) &&
+	    now->ops->set(now, &empty, RAFTFS_SET_SIZE) == RFS_ERR_OK)
+		err = store_overwrite(&item->from, now);
+	if (err == RFS_ERR_OK)
+		err = restore_attributes(&item->from, now);
+	if (err == RFS_ERR_OK)
+		note_twin(r, item->from.attr.ino, now->attr.ino);
+	return err;
+}
+
+/* The present file gives its room to the earlier one. That must not change a
+ * file that has a name outside of the restored tree. */
+static enum rfs_err replace_without_room(struct rollback *r,
+					 struct walk_item *item)
+{
+	const struct raftfs_attr *then = &item->from.attr;
+	const struct handle *now = &item->to;
+	const struct note note = read_note(r, now->attr.ino);
+
+	if (!note.is_inside || note.is_twin ||
+	    now->ops->reserve(now, &item->from) != RFS_ERR_OK)
+		return RFS_ERR_DQUOT;
+	if (S_ISREG(then->mode) && S_ISREG(now->attr.mode) &&
+	    then->uid == now->attr.uid &&
+	    (now->who.uid == 0 || now->who.uid == then->uid))
+		return overwrite(r, item);
+	enum rfs_err err = item->dir->ops->remove(item->dir, item->name, false);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	handle_close(&item->to);
+	return replace(r, item, 0);
+}
+
+static enum rfs_err restore_name(struct rollback *r, struct walk_item *item)
+{
+	const uint64_t twin = read_note(r, item->from.attr.ino).twin;
+	const bool exists = handle_is_open(&item->to);
+
+	if (twin != 0 ? exists && item->to.attr.ino == twin
+		      : is_unchanged(item)) {
+		r->unchanged += r->pass == 1;
+		if (item->from.attr.nlink > 1)
+			note_twin(r, item->from.attr.ino, item->to.attr.ino);
 		return RFS_ERR_OK;
 	}
-	r->restored++;
-	return note_twin(r, spot->then, made.ino);
+	enum rfs_err err = replace(r, item, twin);
+
+	if (err == RFS_ERR_DQUOT && r->pass > 1 && exists && twin == 0)
+		err = replace_without_room(r, item);
+	r->restored += err == RFS_ERR_OK;
+	return err;
+}
+
+static enum rfs_err restore_file(struct rollback *r, struct walk_item *item)
+{
+	if (item->from.attr.nlink < 2)
+		return restore_name(r, item);
+	pthread_mutex_lock(&r->links);
+	enum rfs_err err = restore_name(r, item);
+
+	pthread_mutex_unlock(&r->links);
+	return err;
 }
 
 /* --- the walk --- */
 
-static void visit(struct rollback *r, const struct spot *spot)
+static bool is_dir(const struct handle *file)
 {
+	return handle_is_open(file) && S_ISDIR(file->attr.mode);
+}
+
+static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
+{
+	const struct raftfs_new as = {.who = item->from.who, .mode = S_IRWXU};
+	struct rollback *r = walk->ctx;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (handle_is_open(&item->to) && !is_dir(&item->to))
+		err = remove_present(r, item);
+	if (err == RFS_ERR_OK && !handle_is_open(&item->to))
+		err = place_make_dir(item->dir, item->name, &as, &item->to,
+				     &item->is_new);
+	r->dirs_made += item->is_new;
+	if (err == RFS_ERR_OK)
+		err = walk_make_writable(&item->to);
+	return err == RFS_ERR_OK ? walk_descend(walk, item) : err;
+}
+
+static enum rfs_err visit(struct walk *walk, struct walk_item *item)
+{
+	struct rollback *r = walk->ctx;
+	const bool existed = handle_is_open(&item->from);
+
+	if (r->order->keeps_new && !existed)
+		return RFS_ERR_OK;
+	if (r->order->keeps_new && handle_is_open(&item->to) &&
+	    is_dir(&item->from) != is_dir(&item->to))
+		return RFS_ERR_EXIST;
+	if (is_dir(&item->from) || is_dir(&item->to))
+		return enter_dir(walk, item);
+	return existed ? restore_file(r, item) : remove_present(r, item);
+}
+
+static enum rfs_err leave(struct walk *walk, struct walk_item *item)
+{
+	struct rollback *r = walk->ctx;
 	enum rfs_err err;
 
-	if (r->gave_up)
-		return;
-	if (spot->then == NULL)
-		err = remove_present(r, *spot);
-	else if (spot->then->version == 0) /* listing.h */
-		err = RFS_ERR_ACCESS;
-	else if (S_ISDIR(spot->then->mode))
-		err = restore_dir(r, *spot);
-	else
-		err = restore_file(r, spot);
-	if (err != RFS_ERR_OK)
-		report(r, spot, err);
+	if (is_dir(&item->from)) {
+		err = item->to.ops->refresh(&item->to);
+		if (err != RFS_ERR_OK || is_unchanged(item))
+			return err;
+		return restore_attributes(&item->from, &item->to);
+	}
+	err = remove_present(r, item);
+	if (err != RFS_ERR_OK || !handle_is_open(&item->from))
+		return err;
+	return restore_file(r, item);
 }
 
 /* The root has no name, and needs none as long as it stays a directory. */
-static enum rfs_err locate(struct raftfs *fs, struct spot *spot, char *name,
-			   struct raftfs_attr *now)
+static enum rfs_err locate(const struct rollback *r, struct place *place)
 {
-	enum rfs_err err = raftfs_walk_parent(fs, spot->path, now, name);
+	const struct rollback_order *order = r->order;
+	enum rfs_err err =
+		place_open(order->source.fs, order->path, PLACE_KEEP, place);
 
-	spot->name = name;
-	spot->now = now;
-	if (err == RFS_ERR_INVALID && S_ISDIR(spot->then->mode))
-		return raftfs_walk(fs, spot->path, true, now);
 	if (err != RFS_ERR_OK)
 		return err;
-	spot->dir = now->ino;
-	err = raftfs_lookup(fs, spot->dir, name, now);
-	if (err != RFS_ERR_NOENT)
-		return err;
-	spot->now = NULL;
-	return RFS_ERR_OK;
+	if (order->must_be_new && r->pass == 1 && handle_is_open(&place->file))
+		return RFS_ERR_EXIST;
+	return handle_is_open(&place->dir) || is_dir(&order->source)
+		       ? RFS_ERR_OK
+		       : RFS_ERR_INVALID;
+}
+
+/* False: the pass did not get through. Later passes have one thread, so that
+ * the room which a file has found is still there when it is used. */
+static bool run_pass(struct rollback *r)
+{
+	const char *path = r->order->path;
+	const struct walk_verb verb = {
+		.threads = r->pass == 1 ? THREADS : 1,
+		.visits_extra = true,
+		.visit = visit,
+		.leave = leave,
+		.is_failure = is_failure,
+	};
+	struct handle source = r->order->source;
+	struct place place;
+	struct walk walk;
+	enum rfs_err err = locate(r, &place);
+
+	if (err != RFS_ERR_OK) {
+		transfer_fail_handle(&r->transfer, path, err);
+		if (err == RFS_ERR_NOENT)
+			fprintf(stderr, "raftfs: make or restore its directory "
+					"first\n");
+		r->transfer.quiet = true;
+		return false;
+	}
+	if (!walk_begin(&walk, &verb, &r->transfer, r))
+		return false;
+	walk_add(&walk, &source, path, &place, path);
+	walk_end(&walk);
+	return !walk.is_stopped;
+}
+
+static void run_passes(struct rollback *r)
+{
+	for (r->pass = 1; r->pass <= PASSES_MAX; r->pass++) {
+		const uint64_t before = r->restored + r->removed + r->dirs_made;
+
+		listing_free(&r->blocked);
+		if (!run_pass(r) || r->blocked.count == 0 ||
+		    (r->pass > 1 &&
+		     r->restored + r->removed + r->dirs_made == before))
+			break;
+	}
+	listing_sort(&r->blocked);
+	for (size_t i = 0; i < r->blocked.count; i++)
+		transfer_fail_handle(&r->transfer, r->blocked.entries[i].name,
+				     RFS_ERR_DQUOT);
+	listing_free(&r->blocked);
 }
 
 int rollback_run(struct cli *cli, const struct rollback_order *order)
 {
-	struct rollback r = {
-		.fs = cli->fs, .who = cli->who, .keeps_new = order->keeps_new};
-	struct spot spot = {.path = order->path, .then = &order->source};
-	char name[RAFTFS_NAME_MAX + 1] = "";
-	struct raftfs_attr now;
-	enum rfs_err err = locate(cli->fs, &spot, name, &now);
+	struct rollback r = {.order = order,
+			     .links = PTHREAD_MUTEX_INITIALIZER,
+			     .lock = PTHREAD_MUTEX_INITIALIZER};
 
-	if (err != RFS_ERR_OK) {
-		report(&r, &spot, err);
-		if (err == RFS_ERR_NOENT)
-			fprintf(stderr, "raftfs: make or restore its directory "
-					"first\n");
-		return r.status;
-	}
-	r.pool = pool_new(THREADS, run_task, &r);
-	if (r.pool == NULL)
-		return cli_fail(order->path, RFS_ERR_NOMEM);
-	visit(&r, &spot);
-	pool_free(r.pool);
-	tdestroy(r.twins, free);
-	printf("%" PRIu64 " restored, %" PRIu64 " removed, %" PRIu64
-	       " unchanged\n",
-	       r.restored, r.removed, r.unchanged);
-	return r.status;
+	transfer_begin(&r.transfer, cli, "snapshot restore");
+	r.transfer.progress = false;
+	run_passes(&r);
+	tdestroy(r.notes, free);
+	tdestroy(r.reported, free);
+	if (!r.transfer.quiet)
+		printf("%" PRIu64 " restored, %" PRIu64 " removed, %" PRIu64
+		       " unchanged\n",
+		       r.restored, r.removed, r.unchanged);
+	return r.transfer.status;
 }

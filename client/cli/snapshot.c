@@ -6,6 +6,7 @@
 
 #include "client/cli/at.h"
 #include "client/cli/json.h"
+#include "client/cli/place.h"
 #include "client/cli/quote.h"
 #include "client/cli/rollback.h"
 #include "client/cli/show.h"
@@ -98,31 +99,28 @@ static int restore(struct cli *cli, char **operands,
 	struct rollback_order order = {
 		.path = options->to != NULL ? options->to : path,
 		.keeps_new = options->keep,
+		.must_be_new = options->to != NULL,
 	};
-	struct raftfs_attr there;
+	struct place source;
 
 	/* An unset variable of a script must not mean the whole tree. */
 	if (path[0] == '\0')
 		return cli_usage("snapshot", "snapshot restore: PATH is empty");
-	/* With a slash at its end, a symbolic link would be followed. */
+	/* A slash at its end would ask for a directory, then and now. */
 	for (size_t end = strlen(path) - 1; end > 0 && path[end] == '/'; end--)
 		path[end] = '\0';
 	int status = at_enter(cli, operands[0]);
 
 	if (status != CLI_OK)
 		return status;
-	enum rfs_err err = raftfs_walk(cli->fs, path, false, &order.source);
+	enum rfs_err err = place_open(cli->fs, path, PLACE_KEEP, &source);
 
+	if (err == RFS_ERR_OK && !handle_is_open(&source.file))
+		err = RFS_ERR_NOENT;
 	if (err != RFS_ERR_OK)
-		return cli_fail(path, err);
+		return handle_fail(path, err);
+	order.source = source.file;
 	raftfs_set_root(cli->fs, RAFTFS_ROOT_INO);
-	if (options->to != NULL) {
-		err = raftfs_walk(cli->fs, options->to, false, &there);
-		if (err != RFS_ERR_NOENT)
-			return cli_fail(options->to, err == RFS_ERR_OK
-							     ? RFS_ERR_EXIST
-							     : err);
-	}
 	return rollback_run(cli, &order);
 }
 
