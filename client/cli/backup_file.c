@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "client/cli/cli.h"
+#include "client/cli/place.h"
 #include "client/cli/quote.h"
 #include "client/cli/tar_head.h"
 
@@ -66,9 +67,10 @@ bool backup_end_parse(const char text[BACKUP_END_BYTES], struct backup_end *end)
 /* --- writing --- */
 
 struct backup_out {
-	int fd;
+	struct handle file;
 	char path[PATH_MAX];
-	char unfinished[PATH_MAX]; /* "": written under its own name */
+	struct place place;
+	char unfinished[RAFTFS_NAME_MAX + 1]; /* in place.dir; "": none */
 	uint8_t *buffer;
 	size_t used;
 	uint64_t bytes;
@@ -76,92 +78,133 @@ struct backup_out {
 	bool failed;
 };
 
-/* The file that a signal has to remove; "" if there is none. */
-static char to_remove[PATH_MAX];
+/* The backup whose file a signal has to remove, or NULL. */
+static const struct backup_out *_Atomic to_remove;
 
 static void on_signal(int number)
 {
-	if (to_remove[0] != '\0')
-		unlink(to_remove);
+	const struct backup_out *out = to_remove;
+
+	if (out != NULL)
+		unlinkat(out->place.dir.fd, out->unfinished, 0);
 	_exit(128 + number);
 }
 
-static void remove_on_signal(const char *path)
+/* A signal that is ignored, as under nohup(1), stays ignored. */
+static void remove_on_signal(const struct backup_out *out)
 {
+	static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
 	const struct sigaction action = {.sa_handler = on_signal};
+	struct sigaction before;
 
-	snprintf(to_remove, sizeof(to_remove), "%s", path);
-	sigaction(SIGINT, &action, NULL);
-	sigaction(SIGTERM, &action, NULL);
-	sigaction(SIGHUP, &action, NULL);
+	to_remove = out;
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
+		if (sigaction(numbers[i], NULL, &before) == 0 &&
+		    before.sa_handler != SIG_IGN)
+			sigaction(numbers[i], &action, NULL);
 }
 
-/* The file may be what a killed backup left, or another one is writing it. That
- * one may also have renamed it since it was opened here. */
-static bool is_ours_alone(const struct backup_out *out)
+/* A backup locks its file. Another one may have renamed or removed the file
+ * before the lock was taken. */
+static enum rfs_err lock_named(const struct handle *dir, const char *name,
+			       const struct handle *file)
 {
-	struct stat named, opened;
+	struct handle named = {.ops = NULL};
 
-	if (flock(out->fd, LOCK_EX | LOCK_NB) != 0) {
-		if (errno == EWOULDBLOCK)
-			errno = EBUSY;
-		return false;
+	if (flock(file->fd, LOCK_EX | LOCK_NB) != 0) {
+		if (errno != EWOULDBLOCK)
+			return handle_error_of_host();
+	} else if (dir->ops->open(dir, name, NULL, HANDLE_LOOK, &named) ==
+		   RFS_ERR_OK) {
+		const bool is_same = handle_is_same(file, &named);
+
+		handle_close(&named);
+		if (is_same)
+			return RFS_ERR_OK;
 	}
-	if (stat(out->unfinished, &named) != 0 || fstat(out->fd, &opened) != 0)
-		return false;
-	errno = EBUSY;
-	return named.st_ino == opened.st_ino && named.st_dev == opened.st_dev &&
-	       ftruncate(out->fd, 0) == 0;
+	return handle_refuse(RFS_ERR_BUSY, "another backup is writing it");
 }
 
-static bool open_new(struct backup_out *out)
+/* The file of a killed backup is never used again: somebody may have it open.
+ * NFS locks only a file that is open for writing. */
+static enum rfs_err remove_leftover(const struct handle *dir, const char *name)
 {
-	int bytes = snprintf(out->unfinished, sizeof(out->unfinished),
-			     "%s.unfinished", out->path);
+	struct handle seen, file = {.ops = NULL};
+	enum rfs_err err = dir->ops->open(dir, name, NULL, HANDLE_LOOK, &seen);
 
-	if (bytes >= (int)sizeof(out->unfinished)) {
-		errno = ENAMETOOLONG;
-		return false;
-	}
-	out->fd = open(out->unfinished,
-		       O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-	if (out->fd < 0)
-		return false;
-	if (!is_ours_alone(out)) {
-		int why = errno;
-
-		close(out->fd);
-		out->fd = -1;
-		errno = why;
-		return false;
-	}
-	remove_on_signal(out->unfinished);
-	return true;
+	if (err != RFS_ERR_OK)
+		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+	if (!S_ISREG(seen.attr.mode) || seen.attr.uid != dir->who.uid)
+		err = handle_refuse(RFS_ERR_EXIST,
+				    "%s is not from a backup of this user; "
+				    "remove it, or choose another name",
+				    name);
+	else
+		err = dir->ops->open(dir, name, &seen.attr, HANDLE_WRITE,
+				     &file);
+	if (err == RFS_ERR_OK)
+		err = lock_named(dir, name, &file);
+	if (err == RFS_ERR_OK)
+		err = dir->ops->remove(dir, name, false);
+	handle_close(&file);
+	handle_close(&seen);
+	return err;
 }
 
-static bool open_out(struct backup_out *out)
+static enum rfs_err open_new(struct backup_out *out)
 {
-	struct stat st;
+	const struct raftfs_new as = {.mode = S_IFREG | 0600};
+	const struct handle *dir = &out->place.dir;
+	char name[sizeof(out->unfinished)];
 
-	if (strcmp(out->path, "-") == 0) {
-		if (isatty(STDOUT_FILENO)) {
-			fprintf(stderr, "raftfs: a backup is not for a "
-					"terminal: redirect stdout\n");
-			return false;
-		}
-		out->fd = dup(STDOUT_FILENO);
-	} else if (stat(out->path, &st) != 0) {
-		(void)!open_new(out);
-	} else if (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode)) {
-		errno = S_ISDIR(st.st_mode) ? EISDIR : EEXIST;
-	} else {
-		out->fd = open(out->path, O_WRONLY | O_CLOEXEC);
-	}
-	if (out->fd < 0 && errno == EBUSY)
-		backup_say("backup", out->path, "another backup is writing it");
-	else if (out->fd < 0)
-		cli_fail_errno(out->path);
-	return out->fd >= 0;
+	if (out->place.wants_dir)
+		return RFS_ERR_NOTDIR;
+	if (snprintf(name, sizeof(name), "%s.unfinished", out->place.name) >=
+	    (int)sizeof(name))
+		return RFS_ERR_NAMETOOLONG;
+	enum rfs_err err = remove_leftover(dir, name);
+
+	if (err == RFS_ERR_OK)
+		err = dir->ops->make(dir, name, &as, NULL, &out->file);
+	if (err == RFS_ERR_OK)
+		err = lock_named(dir, name, &out->file);
+	if (err != RFS_ERR_OK)
+		return err;
+	memcpy(out->unfinished, name, sizeof(name));
+	remove_on_signal(out);
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err open_existing(struct backup_out *out)
+{
+	const struct handle *dir = &out->place.dir, *file = &out->place.file;
+
+	if (S_ISREG(file->attr.mode) || S_ISDIR(file->attr.mode))
+		return S_ISDIR(file->attr.mode) ? RFS_ERR_ISDIR : RFS_ERR_EXIST;
+	/* Without a directory it is a descriptor of ours: /dev/stdout. */
+	if (handle_is_open(dir) && file->attr.uid != dir->who.uid &&
+	    file->attr.uid != 0 && !place_is_private(dir, dir->who.uid))
+		return handle_refuse(RFS_ERR_ACCESS,
+				     "it belongs to another user, who could "
+				     "read the backup; redirect stdout if you "
+				     "want that");
+	return handle_reopen(file, HANDLE_WRITE, &out->file);
+}
+
+static enum rfs_err open_out(struct backup_out *out, const char *path)
+{
+	if (strcmp(path, "-") == 0)
+		return isatty(STDOUT_FILENO)
+			       ? handle_refuse(RFS_ERR_INVALID,
+					       "a backup is not for a "
+					       "terminal: redirect stdout")
+			       : handle_open_stream(STDOUT_FILENO, &out->file);
+	enum rfs_err err = place_open(NULL, path, PLACE_FOLLOW, &out->place);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	return handle_is_open(&out->place.file) ? open_existing(out)
+						: open_new(out);
 }
 
 struct backup_out *backup_out_new(const char *path)
@@ -172,11 +215,14 @@ struct backup_out *backup_out_new(const char *path)
 		cli_fail(path, RFS_ERR_NOMEM);
 		return NULL;
 	}
-	out->fd = -1;
 	snprintf(out->path, sizeof(out->path), "%s", path);
 	out->buffer = malloc(BUFFER_BYTES);
-	if (out->buffer != NULL && open_out(out))
+	enum rfs_err err =
+		out->buffer != NULL ? open_out(out, path) : RFS_ERR_NOMEM;
+
+	if (err == RFS_ERR_OK)
 		return out;
+	handle_fail(path, err);
 	backup_out_free(out);
 	return NULL;
 }
@@ -187,8 +233,8 @@ static void flush(struct backup_out *out)
 
 	out->crc64 = backup_crc64(out->crc64, out->buffer, out->used);
 	while (done < out->used && !out->failed) {
-		ssize_t part =
-			write(out->fd, out->buffer + done, out->used - done);
+		ssize_t part = write(out->file.fd, out->buffer + done,
+				     out->used - done);
 
 		if (part >= 0) {
 			done += (size_t)part;
@@ -230,67 +276,60 @@ uint64_t backup_out_crc64(const struct backup_out *out)
 	return backup_crc64(out->crc64, out->buffer, out->used);
 }
 
-/* The name is durable once the directory is. */
-static bool sync_dir_of(const char *path)
+static void forget_unfinished(struct backup_out *out)
 {
-	char dir[PATH_MAX];
-	char *slash;
-
-	snprintf(dir, sizeof(dir), "%s", path);
-	slash = strrchr(dir, '/');
-	if (slash == NULL)
-		snprintf(dir, sizeof(dir), ".");
-	else
-		slash[slash == dir ? 1 : 0] = '\0';
-	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	bool ok = fd >= 0 && fsync(fd) == 0;
-
-	if (fd >= 0)
-		close(fd);
-	return ok;
+	to_remove = NULL;
+	out->unfinished[0] = '\0';
 }
 
-/* Keeps a file that got this name meanwhile, if the file system can. */
-static bool give_name(const struct backup_out *out)
+/* A file that got this name meanwhile is kept. The name is durable once the
+ * directory is. */
+static enum rfs_err give_name(struct backup_out *out)
 {
-	if (renameat2(AT_FDCWD, out->unfinished, AT_FDCWD, out->path,
-		      RENAME_NOREPLACE) == 0)
-		return true;
-	return errno == EINVAL && rename(out->unfinished, out->path) == 0;
+	const struct handle *dir = &out->place.dir;
+	enum rfs_err err = out->file.ops->sync(&out->file);
+
+	if (err == RFS_ERR_OK)
+		err = dir->ops->rename(dir, out->unfinished, out->place.name,
+				       false);
+	if (err != RFS_ERR_OK)
+		return err;
+	forget_unfinished(out);
+	return dir->ops->sync(dir);
 }
 
 bool backup_out_finish(struct backup_out *out)
 {
+	enum rfs_err err = RFS_ERR_OK;
+
 	flush(out);
 	if (out->failed)
 		return false;
-	if (out->unfinished[0] == '\0') {
-		int fd = out->fd;
-
-		out->fd = -1;
-		if (close(fd) == 0)
-			return true;
-	} else if (fsync(out->fd) == 0 && give_name(out)) {
-		out->unfinished[0] = '\0';
-		to_remove[0] = '\0';
-		if (sync_dir_of(out->path))
-			return true;
+	if (out->unfinished[0] != '\0') {
+		err = give_name(out);
+	} else {
+		/* A tape reports errors at the last close. */
+		out->file.ops = NULL;
+		if (close(out->file.fd) != 0)
+			err = handle_error_of_host();
 	}
-	out->failed = true;
-	cli_fail_errno(out->path);
-	return false;
+	out->failed = err != RFS_ERR_OK;
+	if (out->failed)
+		handle_fail(out->path, err);
+	return !out->failed;
 }
 
 void backup_out_free(struct backup_out *out)
 {
 	if (out == NULL)
 		return;
-	if (out->fd >= 0)
-		close(out->fd);
-	if (out->fd >= 0 && out->unfinished[0] != '\0') {
-		unlink(out->unfinished);
-		to_remove[0] = '\0';
+	if (out->unfinished[0] != '\0') {
+		(void)out->place.dir.ops->remove(&out->place.dir,
+						 out->unfinished, false);
+		forget_unfinished(out);
 	}
+	handle_close(&out->file);
+	place_close(&out->place);
 	free(out->buffer);
 	free(out);
 }
@@ -298,7 +337,7 @@ void backup_out_free(struct backup_out *out)
 /* --- reading --- */
 
 struct backup_in {
-	int fd;
+	struct handle file;
 	const char *path;
 	struct backup_end end;
 	bool end_is_sound; /* the header of the last member, and the zeros */
@@ -321,19 +360,11 @@ static bool take_tail(struct backup_in *in)
 {
 	static const char zeros[BACKUP_TAIL_BYTES - 1024];
 	char tail[BACKUP_TAIL_BYTES];
-	struct stat st;
-
-	if (fstat(in->fd, &st) != 0)
-		return false;
-	if (!S_ISREG(st.st_mode)) {
-		errno = ESPIPE;
-		return false;
-	}
-	const uint64_t size = (uint64_t)st.st_size;
+	const uint64_t size = in->file.attr.size;
 
 	errno = 0;
 	if (size < sizeof(tail) ||
-	    !read_at(in->fd, tail, sizeof(tail), size - sizeof(tail)))
+	    !read_at(in->file.fd, tail, sizeof(tail), size - sizeof(tail)))
 		return false;
 	in->end_is_sound = strncmp(tail, BACKUP_END_NAME, 100) == 0 &&
 			   tar_head_is_sound(tail) &&
@@ -341,6 +372,28 @@ static bool take_tail(struct backup_in *in)
 	return backup_end_parse(tail + 512, &in->end) &&
 	       in->end.bytes == size - sizeof(tail) &&
 	       in->end.manifest_at < in->end.bytes;
+}
+
+static enum rfs_err open_in(const char *path, struct handle *file)
+{
+	struct place place;
+	enum rfs_err err = place_open(NULL, path, PLACE_FOLLOW, &place);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (!handle_is_open(&place.file))
+		err = RFS_ERR_NOENT;
+	else if (!S_ISREG(place.file.attr.mode))
+		err = handle_refuse(RFS_ERR_INVALID,
+				    "not a regular file; a backup is not read "
+				    "in order, so copy it to one");
+	else if (handle_is_open(&place.dir))
+		err = place.dir.ops->open(&place.dir, place.name,
+					  &place.file.attr, HANDLE_READ, file);
+	else
+		err = handle_reopen(&place.file, HANDLE_READ, file);
+	place_close(&place);
+	return err;
 }
 
 struct backup_in *backup_in_open(const char *path)
@@ -353,10 +406,14 @@ struct backup_in *backup_in_open(const char *path)
 	}
 	in->path = path;
 	in->buffer = malloc(BUFFER_BYTES);
-	in->fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (in->buffer != NULL && in->fd >= 0 && take_tail(in))
+	enum rfs_err err =
+		in->buffer != NULL ? open_in(path, &in->file) : RFS_ERR_NOMEM;
+
+	if (err == RFS_ERR_OK && take_tail(in))
 		return in;
-	if (in->fd < 0 || errno != 0)
+	if (err != RFS_ERR_OK)
+		handle_fail(path, err);
+	else if (errno != 0)
 		cli_fail_errno(path);
 	else
 		fprintf(stderr,
@@ -371,8 +428,7 @@ void backup_in_close(struct backup_in *in)
 {
 	if (in == NULL)
 		return;
-	if (in->fd >= 0)
-		close(in->fd);
+	handle_close(&in->file);
 	free(in->buffer);
 	free(in);
 }
@@ -392,7 +448,7 @@ static ssize_t fill(struct backup_in *in, uint64_t offset)
 	ssize_t got;
 
 	do
-		got = pread(in->fd, in->buffer, BUFFER_BYTES, (off_t)offset);
+		got = pread(in->file.fd, in->buffer, BUFFER_BYTES, (off_t)offset);
 	while (got < 0 && errno == EINTR);
 	if (got < 0)
 		cli_fail_errno(in->path);

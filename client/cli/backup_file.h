@@ -42,9 +42,10 @@ uint64_t backup_crc64(uint64_t crc64, const void *data, size_t bytes);
 
 struct backup_out;
 
-/* "-" is stdout. A regular file is written under PATH.unfinished, which a
- * signal or an error removes, and must not exist under its own name, nor be
- * written by another backup; anything else (a pipe, a tape) is written as it is. NULL: said. */
+/* "-" is stdout. A regular file must not exist, nor be written by another
+ * backup. It is made as PATH.unfinished, which a signal or an error removes. A
+ * pipe or a tape is written as it is, unless another user could have put it
+ * there. NULL: said. */
 struct backup_out *backup_out_new(const char *path);
 
 /* False: it failed now or before; said once. */

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -154,6 +155,41 @@ static void two_backups_do_not_write_one_file(void **state)
 	backup_out_free(first);
 }
 
+/* A file that a killed backup left; returns a descriptor. */
+static int leave_unfinished(char unfinished[80])
+{
+	snprintf(unfinished, 80, "%s.unfinished", path);
+	int fd = open(unfinished, O_RDONLY | O_CREAT | O_EXCL, 0644);
+
+	assert_true(fd >= 0);
+	return fd;
+}
+
+static void a_leftover_is_replaced_and_never_written(void **state)
+{
+	char unfinished[80];
+	struct stat st;
+	int fd = leave_unfinished(unfinished);
+
+	(void)state;
+	assert_true(write_backup(true));
+	assert_int_equal(read(fd, unfinished, 1), 0);
+	assert_int_equal(stat(path, &st), 0);
+	assert_int_equal(st.st_mode & 077, 0);
+	close(fd);
+}
+
+static void a_signal_that_is_ignored_does_not_end_it(void **state)
+{
+	(void)state;
+	signal(SIGHUP, SIG_IGN);
+	struct backup_out *out = backup_out_new(path);
+
+	assert_non_null(out);
+	assert_true(signal(SIGHUP, SIG_DFL) == SIG_IGN);
+	backup_out_free(out);
+}
+
 static void one_changed_bit_anywhere_is_found(void **state)
 {
 	struct stat st;
@@ -281,6 +317,10 @@ int main(void)
 		cmocka_unit_test_setup(a_file_that_is_there_is_not_replaced,
 				       begin),
 		cmocka_unit_test_setup(two_backups_do_not_write_one_file,
+				       begin),
+		cmocka_unit_test_setup(a_leftover_is_replaced_and_never_written,
+				       begin),
+		cmocka_unit_test_setup(a_signal_that_is_ignored_does_not_end_it,
 				       begin),
 		cmocka_unit_test_setup(one_changed_bit_anywhere_is_found,
 				       begin),
