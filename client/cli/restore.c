@@ -7,6 +7,7 @@
 #include "client/cli/backup_settings.h"
 #include "client/cli/cli.h"
 #include "client/cli/restore_make.h"
+#include "client/cli/restore_target.h"
 #include "client/cli/restore_tree.h"
 #include "client/cli/tar_head.h"
 #include "client/cli/tar_in.h"
@@ -14,6 +15,7 @@
 
 struct restore {
 	struct transfer transfer;
+	struct restore_target target;
 	struct restore_tree tree;
 	struct maker *maker;
 };
@@ -35,6 +37,17 @@ static void make_dirs(struct restore *restore)
 	maker_wait(restore->maker);
 }
 
+static void find_made(struct restore *restore)
+{
+	for (size_t i = 0; i < restore->tree.count; i++) {
+		struct restore_node *node = &restore->tree.nodes[i];
+
+		if (!node->entry->again && !S_ISDIR(node->entry->attr.mode))
+			maker_find(restore->maker, node);
+	}
+	maker_wait(restore->maker);
+}
+
 static void make_plain(struct restore *restore)
 {
 	for (size_t i = 0; i < restore->tree.count; i++) {
@@ -42,7 +55,7 @@ static void make_plain(struct restore *restore)
 		const struct manifest_entry *entry = node->entry;
 
 		if (!entry->again && !S_ISDIR(entry->attr.mode) &&
-		    entry->from == 0)
+		    entry->from == 0 && !node->seen)
 			maker_plain(restore->maker, node);
 	}
 }
@@ -63,13 +76,14 @@ static void make_links(struct restore *restore)
 	maker_wait(restore->maker);
 }
 
-/* A change below gives a directory new times: the deepest come first. */
+/* A change below gives a directory new times: the deepest come first. The root
+ * stays private. */
 static void finish_dirs(struct restore *restore)
 {
 	const struct restore_tree *tree = &restore->tree;
 	uint32_t depth = 0;
 
-	for (size_t i = tree->dir_count; i-- > 0;) {
+	for (size_t i = tree->dir_count; i-- > 1;) {
 		if (tree->dirs[i]->depth != depth)
 			maker_wait(restore->maker);
 		depth = tree->dirs[i]->depth;
@@ -224,62 +238,15 @@ static void say_missing(struct restore *restore)
 	}
 }
 
-/* --- where to --- */
-
-static int must_be_empty(struct cli *cli, const char *path, uint64_t ino)
-{
-	struct raftfs_page page;
-	enum rfs_err err = raftfs_readdir(cli->fs, ino, 0, false, &page);
-
-	if (err != RFS_ERR_OK)
-		return cli_fail(path, err);
-	bool empty = page.count == 0;
-
-	raftfs_page_free(&page);
-	if (empty)
-		return CLI_OK;
-	fprintf(stderr,
-		"raftfs: %s is not empty: restore into a new cluster, or with "
-		"--into DIR into a new directory\n",
-		path);
-	return CLI_FAILED;
-}
-
-static enum rfs_err find_or_make(struct cli *cli, const char *path,
-				 struct raftfs_attr *attr)
-{
-	const struct raftfs_new as = {.who = cli->who, .mode = 0700};
-	char name[RAFTFS_NAME_MAX + 1];
-	struct raftfs_attr parent;
-	enum rfs_err err = raftfs_walk(cli->fs, path, true, attr);
-
-	if (err != RFS_ERR_NOENT)
-		return err;
-	err = raftfs_walk_parent(cli->fs, path, &parent, name);
-	if (err != RFS_ERR_OK)
-		return err;
-	return raftfs_mkdir(cli->fs, parent.ino, name, &as, attr);
-}
-
-static int find_target(struct cli *cli, const char *into, uint64_t *ino)
-{
-	struct raftfs_attr attr = {.ino = RAFTFS_ROOT_INO};
-
-	if (into != NULL) {
-		enum rfs_err err = find_or_make(cli, into, &attr);
-
-		if (err != RFS_ERR_OK)
-			return cli_fail(into, err);
-	}
-	*ino = attr.ino;
-	return must_be_empty(cli, into != NULL ? into : "/", attr.ino);
-}
-
 /* --- the command --- */
 
-static void restore_all(struct restore *restore, const struct backup_set *set)
+static void fill(struct restore *restore, const struct backup_set *set)
 {
+	const struct manifest_head *last = &set->manifests[set->count - 1].head;
+
 	make_dirs(restore);
+	if (restore->target.found == RESTORE_FILLING)
+		find_made(restore);
 	make_plain(restore);
 	for (size_t i = 0; i < set->count; i++)
 		take_contents(restore, set->files[i], &set->manifests[i].head);
@@ -287,45 +254,87 @@ static void restore_all(struct restore *restore, const struct backup_set *set)
 	make_links(restore);
 	finish_dirs(restore);
 	if (!maker_has_stopped(restore->maker))
-		backup_settings_restore(
-			&set->manifests[set->count - 1].head.settings,
-			&restore->tree, &restore->transfer);
+		maker_note_error(restore->maker,
+				 backup_settings_restore(&last->settings,
+							 &restore->tree,
+							 &restore->transfer));
+}
+
+static bool succeeds(struct restore *restore, int status)
+{
+	if (status != CLI_OK)
+		restore->transfer.status = status;
+	return status == CLI_OK;
+}
+
+/* False: it has stopped before the end. */
+static bool restore_all(struct restore *restore, const struct backup_set *set)
+{
+	const struct restore_target *target = &restore->target;
+
+	if (target->found != RESTORE_EMPTY)
+		fprintf(stderr, "restore: continuing an interrupted restore\n");
+	if (target->found == RESTORE_PARTIAL) {
+		backup_say("restore", target->path,
+			   "the interrupted run has left out what it named");
+		restore->transfer.status = CLI_FAILED;
+	}
+	if (target->found <= RESTORE_FILLING) {
+		fill(restore, set);
+		const bool is_whole = restore->transfer.status == CLI_OK;
+
+		if (maker_has_stopped(restore->maker) ||
+		    !succeeds(restore, restore_target_filled(target, is_whole)))
+			return false;
+	}
+	maker_finish_dir(restore->maker, &restore->tree.nodes[0]);
+	maker_wait(restore->maker);
+	return !maker_has_stopped(restore->maker) &&
+	       succeeds(restore, restore_target_end(target));
+}
+
+static int run_restore(struct cli *cli, struct restore *restore,
+		       const struct backup_set *set)
+{
+	const struct manifest *last = &set->manifests[set->count - 1];
+	char when[BACKUP_WHEN_BYTES];
+
+	transfer_begin(&restore->transfer, cli, "restore");
+	restore->transfer.found_files = last->count;
+	restore->tree.nodes[0].ino = restore->target.dir.attr.ino;
+	restore->maker = maker_new(&restore->transfer,
+				   restore->target.found == RESTORE_FILLING);
+	const bool ended = restore->maker != NULL && restore_all(restore, set);
+	const int status = cli_worst(restore->transfer.status,
+				     ended ? CLI_OK : CLI_FAILED);
+
+	maker_free(restore->maker);
+	transfer_summary(&restore->transfer);
+	backup_settings_say_omitted(&last->head.settings, "restore");
+	fprintf(stderr, "restore: %s%s%s\n", backup_when(&last->head, when),
+		status == CLI_OK ? "" : ": NOT COMPLETE, see above",
+		!ended && restore->target.is_marked
+			? "; the same command continues it"
+			: "");
+	transfer_fini(&restore->transfer);
+	return status;
 }
 
 static int restore_into(struct cli *cli, const struct backup_set *set,
-			uint64_t ino)
+			const char *path)
 {
 	const struct manifest *last = &set->manifests[set->count - 1];
 	struct restore restore = {.maker = NULL};
-	char when[BACKUP_WHEN_BYTES];
 	enum rfs_err err = restore_tree_new(last, &restore.tree);
+	int status = err == RFS_ERR_OK
+			     ? restore_target_open(cli, path, &last->head,
+						   &restore.target)
+			     : cli_fail(backup_in_path(set->files[set->count - 1]),
+					err);
 
-	if (err != RFS_ERR_OK) {
-		restore_tree_free(&restore.tree);
-		return cli_fail(backup_in_path(set->files[set->count - 1]),
-				err);
-	}
-	transfer_begin(&restore.transfer, cli, "restore");
-	restore.transfer.found_files = last->count;
-	restore.tree.nodes[0].ino = ino;
-	/* Restored files must not inherit from a default ACL. There may be
-	 * none. */
-	(void)!raftfs_removexattr(cli->fs, cli->who, ino,
-				  "system.posix_acl_default");
-	restore.maker = maker_new(&restore.transfer);
-	if (restore.maker != NULL)
-		restore_all(&restore, set);
-	else
-		restore.transfer.status = CLI_FAILED;
-	maker_free(restore.maker);
-	transfer_summary(&restore.transfer);
-	backup_settings_say_omitted(&last->head.settings, "restore");
-	int status = restore.transfer.status;
-
-	fprintf(stderr, "restore: %s%s\n", backup_when(&last->head, when),
-		status == CLI_OK ? "" : ": NOT COMPLETE, see above");
+	if (status == CLI_OK)
+		status = run_restore(cli, &restore, set);
 	restore_tree_free(&restore.tree);
-	transfer_fini(&restore.transfer);
 	return status;
 }
 
@@ -338,9 +347,8 @@ static bool take_into(void *ctx, int letter, const char *value)
 
 int command_restore(struct cli *cli, int argc, char **argv)
 {
-	const char *into = NULL;
+	const char *into = "/";
 	struct backup_set set = {.count = 0};
-	uint64_t ino = 0;
 	int status = cli_options(cli, &argc, &argv, "I:", take_into, &into);
 
 	if (status != CLI_OK)
@@ -353,9 +361,7 @@ int command_restore(struct cli *cli, int argc, char **argv)
 	if (status == CLI_OK)
 		status = cli_open(cli);
 	if (status == CLI_OK)
-		status = find_target(cli, into, &ino);
-	if (status == CLI_OK)
-		status = restore_into(cli, &set, ino);
+		status = restore_into(cli, &set, into);
 	backup_set_free(&set);
 	return status;
 }

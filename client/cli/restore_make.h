@@ -1,8 +1,11 @@
 /* Makes the names of a restore in the cluster: many at once, by ordinary client
  * operations, so that any version's backup can come into any other's cluster.
  *
- * Failures are reported and counted in transfer.status. When the cluster itself
- * fails (no quorum, no space, no node) nothing more is tried. */
+ * A file gets its name only with all its content, and no name is replaced. So
+ * after an interruption only attributes can be missing from what is there.
+ *
+ * Failures are reported and counted in transfer.status. After one that a later
+ * run may not meet (no quorum, no space, no node) nothing more is tried. */
 #ifndef RAFTFS_CLIENT_CLI_RESTORE_MAKE_H
 #define RAFTFS_CLIENT_CLI_RESTORE_MAKE_H
 
@@ -14,17 +17,23 @@
 
 struct maker;
 
-/* NULL: no memory or threads (said). transfer counts; borrowed. */
-struct maker *maker_new(struct transfer *transfer);
+/* continues: an earlier run made some of the names. NULL: no memory or threads
+ * (said). transfer counts; borrowed. */
+struct maker *maker_new(struct transfer *transfer, bool continues);
 /* Waits for what is under way. */
 void maker_free(struct maker *maker);
 
 /* Nothing more is tried. */
 bool maker_has_stopped(const struct maker *maker);
+/* Stop if a later run may not meet this error, which was said. */
+void maker_note_error(struct maker *maker, enum rfs_err err);
 
 /* These return before it is done; maker_wait() waits for all of it. Parents and
  * first names must have been made. */
 void maker_dir(struct maker *maker, struct restore_node *node);
+/* Look for what an earlier run made of any other first name. If the name is
+ * there, node->seen is set and the file gets its attributes. */
+void maker_find(struct maker *maker, struct restore_node *node);
 /* An empty file, symbolic link, device, FIFO or socket. */
 void maker_plain(struct maker *maker, struct restore_node *node);
 void maker_link(struct maker *maker, struct restore_node *node);
@@ -36,8 +45,8 @@ void maker_small(struct maker *maker, struct restore_node *node, uint8_t *data,
 void maker_finish_dir(struct maker *maker, struct restore_node *node);
 void maker_wait(struct maker *maker);
 
-/* A large file: begin, pieces in any order (each within one window; data is
- * taken), end. sound: false removes it again. NULL: said. */
+/* Any other file: begin, pieces in any order (each within one window; data is
+ * taken), end. Only a sound one gets its name. NULL: said. */
 struct maker_file;
 struct maker_file *maker_file_begin(struct maker *maker,
 				    struct restore_node *node);

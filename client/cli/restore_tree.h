@@ -12,7 +12,7 @@ struct restore_node {
 	struct restore_node *first;  /* of entry.again: the name before */
 	uint32_t depth;
 	uint64_t ino; /* in this cluster; 0: not made */
-	bool seen;    /* its content was found in a backup */
+	bool seen;    /* its name is there, or its content was read */
 };
 
 struct restore_tree {
