@@ -220,6 +220,7 @@ static void say_command(struct words *words, const struct command *command)
 		say(words, "%s %" PRIu64, name, command->ino);
 		return;
 	case COMMAND_HOLD:
+	case COMMAND_HOLD_LEASED:
 		say(words, "hold directory %" PRIu64, command->ino);
 		return;
 	case COMMAND_HOLD_NUMBERS:

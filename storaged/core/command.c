@@ -139,6 +139,8 @@ static const struct shape shapes[] = {
 	[COMMAND_BATCH] = { "batch", F_ONCE | F_TARGET | F_FLAGS | F_OFFSET | F_DATA,
 			    COMMAND_HOLD_END, 0 },
 	[COMMAND_HOLD_RECALL] = { "recall-hold", F_TARGET, 0, 0 },
+	[COMMAND_HOLD_LEASED] = { "hold-leased",
+				  F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0 },
 	[COMMAND_SET_ACL] = { "set-acl", F_ENTRY | F_FLAGS | F_DATA,
 			      COMMAND_XCREATE | COMMAND_XREPLACE |
 				      COMMAND_ACL_REMOVE | COMMAND_ACL_DROP_SGID,
@@ -199,6 +201,8 @@ static uint8_t version_of(enum command_op op)
 	case COMMAND_BATCH:
 	case COMMAND_HOLD_RECALL:
 		return COMMAND_VERSION_HOLDS;
+	case COMMAND_HOLD_LEASED:
+		return COMMAND_VERSION_LEASED;
 	case COMMAND_SET_ACL:
 	case COMMAND_MAKE_UNNAMED:
 	case COMMAND_COPY:

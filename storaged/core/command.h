@@ -48,6 +48,7 @@
 #define COMMAND_VERSION_HISTORY 11u /* snapshots and the window */
 #define COMMAND_VERSION_FILETIME 12u /* SHIFT_TIME */
 #define COMMAND_VERSION_PRUNES 13u /* command.prunes: this byte, then an image */
+#define COMMAND_VERSION_LEASED 14u /* HOLD_LEASED */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -187,6 +188,8 @@ enum command_op {
 	COMMAND_BATCH = 72,
 	/* [target: inode; 0: any] Ask for what is held. No session, no seq. */
 	COMMAND_HOLD_RECALL = 73,
+	/* As HOLD, for a holder that counts on a lease. */
+	COMMAND_HOLD_LEASED = 74,
 
 	/* [ino name data flags: ACL_REMOVE ACL_DROP_SGID, or as SETXATTR] SETXATTR
 	 * and REMOVEXATTR of an ACL, or of the capabilities of a program: from

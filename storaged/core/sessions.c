@@ -217,9 +217,13 @@ enum rfs_err sessions_open(struct apply *a)
 
 enum rfs_err sessions_renew(struct apply *a)
 {
+	return sessions_extend(a, a->command->session);
+}
+
+enum rfs_err sessions_extend(struct apply *a, uint64_t number)
+{
 	struct session session;
-	enum rfs_err err =
-		sessions_load(a->kv, a->command->session, &session);
+	enum rfs_err err = sessions_load(a->kv, number, &session);
 
 	if (err)
 		return err;

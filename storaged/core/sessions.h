@@ -41,6 +41,9 @@ enum rfs_err sessions_renew(struct apply *a);
 enum rfs_err sessions_close(struct apply *a);
 enum rfs_err sessions_expire(struct apply *a);
 
+/* The lease of this session begins anew. NO_SESSION. */
+enum rfs_err sessions_extend(struct apply *a, uint64_t number);
+
 /* COMMAND_END_SESSION, COMMAND_END_OVERDUE. A session is over at once. What it
  * held open and its answers go with this entry or with later ones, a part at a
  * time: a file that stays, or an answer, counts 1, others more (orphans.h). */

@@ -110,6 +110,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_HOLD_NUMBERS] = holds_take_numbers,
 	[COMMAND_BATCH] = batch_run,
 	[COMMAND_HOLD_RECALL] = holds_recall,
+	[COMMAND_HOLD_LEASED] = holds_take,
 	[COMMAND_SET_ACL] = privileges_set,
 	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,
 	[COMMAND_COPY] = content_copy,
