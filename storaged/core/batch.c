@@ -133,7 +133,10 @@ static enum rfs_err translated(enum rfs_err err)
 static enum rfs_err give_up(struct apply *a, enum rfs_err err)
 {
 	a->result->value = a->part;
-	holds_end(a, a->command->target);
+	if (a->command->flags & COMMAND_HOLD_END)
+		holds_end(a, a->command->target);
+	else
+		holds_fail(a, a->command->target);
 	return translated(err);
 }
 
@@ -162,6 +165,8 @@ enum rfs_err batch_run(struct apply *a)
 				   : holds_check(a->kv, command->target,
 						 command->session, &done);
 
+	if (err == RFS_ERR_HOLD_LOST && (command->flags & COMMAND_HOLD_END))
+		holds_give_back(a, command->target, command->session);
 	if (err != RFS_ERR_OK)
 		return err;
 	/* Sent again, perhaps under another seq, by a client that had no

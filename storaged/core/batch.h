@@ -7,8 +7,10 @@
  *	u64 time; image of a command of the same session, seq 1
  *
  * Each part has the effect of a command of its own at that time. The client has
- * acknowledged it already, so the first part that fails ends batch and hold:
- * nothing may happen after something that did not.
+ * acknowledged it already, so the first part that fails ends the batch, and the
+ * hold takes no more: nothing may happen after something that did not.
+ *
+ * A batch without parts renews the holder's lease (holds.h).
  */
 #ifndef RAFTFS_STORAGED_CORE_BATCH_H
 #define RAFTFS_STORAGED_CORE_BATCH_H

@@ -4,16 +4,24 @@
 #include "storaged/core/dirent.h"
 #include "storaged/core/keys.h"
 #include "storaged/core/namespace.h"
+#include "storaged/core/sessions.h"
 
 #define ENDED	   0u  /* in place of the session */
 #define REAP_BUSY  16u /* rows that one entry removes */
 #define RUNS_MAX   128u
 #define HOLD_BYTES 33u
 
+/* Bits of the record. */
+#define RECALLED 1u
+#define LEASED	 2u
+#define FAILED	 4u
+
 struct hold {
 	uint64_t number; /* the log index that made it */
 	uint64_t session;
 	bool recalled;
+	bool leased;
+	bool failed;
 	uint64_t wanted;     /* the inode that it was recalled for */
 	int64_t heard_ts_ns; /* of the holder, since it was recalled */
 	uint64_t done;	     /* commands carried out under it */
@@ -37,7 +45,11 @@ static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 	reader_init(&r, value.data, value.bytes);
 	hold->number = number;
 	hold->session = reader_u64le(&r);
-	hold->recalled = reader_u8(&r) != 0;
+	const uint8_t bits = reader_u8(&r);
+
+	hold->recalled = bits & RECALLED;
+	hold->leased = bits & LEASED;
+	hold->failed = bits & FAILED;
 	hold->wanted = reader_u64le(&r);
 	hold->heard_ts_ns = (int64_t)reader_u64le(&r);
 	hold->done = reader_u64le(&r);
@@ -52,7 +64,9 @@ static void save(struct apply *a, const struct hold *hold)
 
 	writer_init(&w, image, sizeof(image));
 	writer_u64le(&w, hold->session);
-	writer_u8(&w, hold->recalled);
+	writer_u8(&w, (uint8_t)((hold->recalled ? RECALLED : 0) |
+				(hold->leased ? LEASED : 0) |
+				(hold->failed ? FAILED : 0)));
 	writer_u64le(&w, hold->wanted);
 	writer_u64le(&w, (uint64_t)hold->heard_ts_ns);
 	writer_u64le(&w, hold->done);
@@ -70,6 +84,11 @@ static bool next_hold(struct kv *kv, uint64_t number, struct hold *hold)
 		       &value) == RFS_ERR_OK &&
 	       key_is_number(found, KEY_HOLD, &number) &&
 	       decode(kv, number, value, hold) == RFS_ERR_OK;
+}
+
+static bool find_hold(struct kv *kv, uint64_t number, struct hold *hold)
+{
+	return next_hold(kv, number, hold) && hold->number == number;
 }
 
 /* The first row that ends at ino or later. */
@@ -146,6 +165,19 @@ static bool recall(struct apply *a, struct hold *hold, uint64_t wanted)
 	return true;
 }
 
+void holds_enter_epoch(struct apply *a)
+{
+	struct hold hold = {.number = 0};
+
+	while (a->meta.hold_count && next_hold(a->kv, hold.number + 1, &hold)) {
+		if (!hold.leased)
+			continue;
+		hold.heard_ts_ns = a->ts_ns;
+		save(a, &hold);
+		(void)sessions_extend(a, hold.session);
+	}
+}
+
 /* The next hold after *hold that another session than this one has of these
  * numbers. */
 static bool next_in_way(struct kv *kv, uint64_t session, const struct run *run,
@@ -218,6 +250,7 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_LOCK_RETURN:
 	case COMMAND_ACCESSED: /* whoever read it was admitted */
 	case COMMAND_HOLD:     /* has its own rule */
+	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:
 		return true;
@@ -353,6 +386,7 @@ enum rfs_err holds_take(struct apply *a)
 		return RFS_ERR_LOCKED;
 	if (hold.number == 0) {
 		hold.number = a->index;
+		hold.leased = a->command->op == COMMAND_HOLD_LEASED;
 		a->meta.hold_count++;
 		save(a, &hold);
 	}
@@ -385,8 +419,8 @@ enum rfs_err holds_check(struct kv *kv, uint64_t hold, uint64_t session,
 {
 	struct hold found;
 
-	if (!next_hold(kv, hold, &found) || found.number != hold ||
-	    found.session != session)
+	if (!find_hold(kv, hold, &found) || found.session != session ||
+	    found.failed)
 		return RFS_ERR_HOLD_LOST;
 	*done = found.done;
 	return RFS_ERR_OK;
@@ -396,7 +430,7 @@ void holds_did(struct apply *a, uint64_t hold, uint64_t done)
 {
 	struct hold found;
 
-	if (!next_hold(a->kv, hold, &found) || found.number != hold) {
+	if (!find_hold(a->kv, hold, &found)) {
 		kv_corrupt(a->kv);
 		return;
 	}
@@ -412,6 +446,26 @@ void holds_end(struct apply *a, uint64_t hold)
 	const struct hold ended = {.number = hold, .session = ENDED};
 
 	save(a, &ended);
+}
+
+void holds_fail(struct apply *a, uint64_t hold)
+{
+	struct hold found;
+
+	if (!find_hold(a->kv, hold, &found) || !found.leased) {
+		holds_end(a, hold);
+		return;
+	}
+	found.failed = true;
+	save(a, &found);
+}
+
+void holds_give_back(struct apply *a, uint64_t hold, uint64_t session)
+{
+	struct hold found;
+
+	if (find_hold(a->kv, hold, &found) && found.session == session)
+		holds_end(a, hold);
 }
 
 void holds_end_session(struct apply *a, uint64_t session)

@@ -10,6 +10,9 @@
  *	   ^______________________ BATCH with HOLD_END, the end of the session,
  * or silence for HOLDS_SILENCE_NS
  *
+ * A leased hold (HOLD_LEASED) also promises how long it lasts at least, so that
+ * a holder that is cut off can stop in time: holds_lease_ns().
+ *
  * A command that waits for a hold is HELD, and proposed again under the same
  * seq.
  *
@@ -33,7 +36,24 @@
  * time, has lost it. */
 #define HOLDS_SILENCE_NS INT64_C(12000000000)
 
-/* COMMAND_HOLD, _NUMBERS, _RECALL: see command.h. */
+/* A leased hold lasts longer than this after its holder has sent the entry that
+ * made it, or a batch that was applied; by the holder's raw clock (H8). Log
+ * time gives it HOLDS_SILENCE_NS, and 7/8 of the lease of its session. The rest
+ * is for clock rates that differ by up to 1 %, and for the kernel's attributes.
+ */
+static inline int64_t holds_lease_ns(int64_t session_ns)
+{
+	const int64_t limit_ns =
+		session_ns < HOLDS_SILENCE_NS ? session_ns : HOLDS_SILENCE_NS;
+
+	return limit_ns / 4 * 3;
+}
+
+/* Before the first entry of another epoch. Log time may jump there, so for
+ * leased holds the silence and the lease of the session begin anew. */
+void holds_enter_epoch(struct apply *a);
+
+/* COMMAND_HOLD, _LEASED, _NUMBERS, _RECALL: see command.h. */
 enum rfs_err holds_take(struct apply *a);
 enum rfs_err holds_take_numbers(struct apply *a);
 enum rfs_err holds_recall(struct apply *a);
@@ -75,6 +95,11 @@ void holds_did(struct apply *a, uint64_t hold, uint64_t done);
 RFS_MUST_USE bool holds_have(struct kv *kv, uint64_t hold, uint64_t ino);
 
 void holds_end(struct apply *a, uint64_t hold);
+/* A part of a batch has failed: the hold takes no more. A leased one keeps
+ * others away as before, because its holder may not hear of this. */
+void holds_fail(struct apply *a, uint64_t hold);
+/* End the hold if this session has it, also one that has failed. */
+void holds_give_back(struct apply *a, uint64_t hold, uint64_t session);
 void holds_end_session(struct apply *a, uint64_t session);
 
 /* Remove a little of what ended holds leave. */
