@@ -311,7 +311,8 @@ static bool drops_privileges(const struct request *request)
 static enum rfs_err may_hold(const struct request *request)
 {
 	if (request->who.uid != 0 ||
-	    !cluster_all_apply(request->s->cluster, COMMAND_VERSION_HOLDS))
+	    !cluster_all_apply(request->s->cluster,
+			       command_version(request->command)))
 		return RFS_ERR_NOTSUP;
 	return request->s->disk_full && request->command->op != COMMAND_BATCH
 		       ? RFS_ERR_NOSPC
@@ -339,7 +340,7 @@ static enum rfs_err make_command(struct request *request)
 		    !cluster_all_apply(s->cluster, COMMAND_VERSION_LOCKS))
 			return RFS_ERR_NOTSUP;
 		if (err == RFS_ERR_OK && command->op >= COMMAND_HOLD &&
-		    command->op <= COMMAND_BATCH)
+		    command->op <= COMMAND_HOLD_LEASED)
 			return may_hold(request);
 		if (!cluster_all_apply(s->cluster, COMMAND_VERSION_ACL)) {
 			command->masked = 0;

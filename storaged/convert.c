@@ -36,6 +36,7 @@ SAME(LOCK_RETURN);
 SAME(HOLD);
 SAME(HOLD_NUMBERS);
 SAME(BATCH);
+SAME(HOLD_LEASED);
 SAME(MAKE_UNNAMED);
 SAME(COPY);
 SAME(ACCESSED);
@@ -76,6 +77,8 @@ enum convert_class convert_class_of(DistributedFs__FileOp op)
 		return CONVERT_CHANGE;
 	if (op >= DISTRIBUTED_FS__FILE_OP__OP_HOLD &&
 	    op <= DISTRIBUTED_FS__FILE_OP__OP_BATCH)
+		return CONVERT_CHANGE;
+	if (op == DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED)
 		return CONVERT_CHANGE;
 	if (op >= DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED &&
 	    op <= DISTRIBUTED_FS__FILE_OP__OP_ACCESSED)
@@ -218,6 +221,7 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		command->data = view(request->data);
 		return RFS_ERR_OK;
 	case COMMAND_HOLD:
+	case COMMAND_HOLD_LEASED:
 		command->target = request->target_ino;
 		command->offset = request->cookie;
 		return RFS_ERR_OK;
@@ -379,7 +383,8 @@ void convert_result(const struct store_result *result,
 		reply->session = result->value;
 	if (result->op == COMMAND_LOCK)
 		reply->ticket = result->value;
-	if (result->op == COMMAND_HOLD || result->op == COMMAND_HOLD_NUMBERS)
+	if (result->op == COMMAND_HOLD || result->op == COMMAND_HOLD_NUMBERS ||
+	    result->op == COMMAND_HOLD_LEASED)
 		reply->value = result->value;
 	if (result->op == COMMAND_COPY)
 		reply->copied = result->value;

@@ -209,6 +209,8 @@ static void apply_entry(struct apply *a, const struct store_entry *entry,
 
 	if (entry->part == 0)
 		advance_file_time(a, entry);
+	if (entry->part == 0 && entry->epoch != a->meta.epoch)
+		holds_enter_epoch(a);
 	a->file_ns = units_add_sat(entry->ts_ns, a->meta.filetime.shift_ns);
 	if (a->journal && entry->part == 0)
 		journal_begin(a->journal, entry->index - 1, entry->index);
