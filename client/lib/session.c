@@ -281,20 +281,27 @@ static bool may_be_stale(const struct call *call)
 	       call->request.op != DISTRIBUTED_FS__FILE_OP__OP_SYNC_POINT;
 }
 
-static enum rfs_err let_pass(struct raftfs *fs, const struct call *call)
+static int64_t deadline_of(const struct raftfs *fs, const struct call *call)
 {
-	return call->mutation && !call->first && fs->before_change != NULL
-		       ? fs->before_change(fs->before_ctx)
-		       : RFS_ERR_OK;
+	return asker_is_unmounting(&call->request)
+		       ? clock_raw_ns() + UMOUNT_LIMIT_NS
+		       : session_deadline_ns(fs);
+}
+
+/* The wait for earlier changes has a time limit of its own. */
+static enum rfs_err let_pass(struct raftfs *fs, struct call *call)
+{
+	if (call->first || fs->before_call == NULL)
+		return RFS_ERR_OK;
+	call->deadline_ns = deadline_of(fs, call);
+	return fs->before_call(fs->before_ctx, call);
 }
 
 enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 {
 	enum rfs_err passed = let_pass(fs, call);
 
-	call->deadline_ns = asker_is_unmounting(&call->request)
-				    ? clock_raw_ns() + UMOUNT_LIMIT_NS
-				    : session_deadline_ns(fs);
+	call->deadline_ns = deadline_of(fs, call);
 	if (may_be_stale(call))
 		call->request.stale_ms = fs->stale_ms;
 	if (call->mutation)

@@ -35,9 +35,11 @@ struct raftfs {
 	void (*_Atomic turn)(struct raftfs *fs);
 	_Atomic int64_t renewed_boot_ns; /* the session, last */
 	struct keep *keep; /* keep.c's */
-	/* Called before each change that is not call.first: by a mount with
-	 * earlier changes to send (holds.h). Set before any call. May be NULL. */
-	enum rfs_err (*before_change)(void *ctx);
+	/* Set by a mount that has answered changes and not sent them yet
+	 * (client/mount/holding.h), before any call; else NULL. before_call
+	 * runs before each call that is not call.first; its error ends it. */
+	enum rfs_err (*before_call)(void *ctx, const struct call *call);
+	bool (*is_behind)(void *ctx, uint64_t ino);
 	void *before_ctx;
 	/* As in FileRequest; set before any call. */
 	bool mounted;
@@ -47,6 +49,13 @@ struct raftfs {
 static inline bool session_is_remote(const struct raftfs *fs)
 {
 	return fs->channel.endpoints.tls != NULL;
+}
+
+/* Does the cluster lack changes of this inode that a program has made here?
+ * Then no answer about it may be given again. */
+static inline bool session_is_behind(const struct raftfs *fs, uint64_t ino)
+{
+	return fs->is_behind != NULL && fs->is_behind(fs->before_ctx, ino);
 }
 
 /* Set this thread's raftfs_reason(). */

@@ -6,6 +6,7 @@
 
 #include "client/lib/answer.h"
 #include "client/lib/convert.h"
+#include "client/lib/session.h"
 #include "common/os/log.h"
 #include "common/pastino.h"
 #include "common/treehash.h"
@@ -205,7 +206,7 @@ enum rfs_err cache_lookup(struct cache *cache, uint64_t parent,
 {
 	enum rfs_err err;
 
-	if (cache->store != NULL &&
+	if (cache->store != NULL && !session_is_behind(cache->fs, parent) &&
 	    lookup_known(cache, parent, name, attr, &err))
 		return err;
 	err = raftfs_lookup(cache->fs, parent, name, attr);
@@ -225,7 +226,7 @@ static bool attr_known(struct cache *cache, uint64_t ino,
 {
 	struct rest rest;
 
-	if (cache->store == NULL)
+	if (cache->store == NULL || session_is_behind(cache->fs, ino))
 		return false;
 	if (!find_attr(cache, ino, known, &rest)) {
 		nodepages_missed(&cache->pages);
@@ -281,7 +282,7 @@ static void *value_known(struct cache *cache, const struct cachestore_key *key,
 	struct rest rests[2] = {{.hash = treehash_inode(key->ino)}};
 	struct known_attr known;
 
-	if (cache->store == NULL)
+	if (cache->store == NULL || session_is_behind(cache->fs, key->ino))
 		return NULL;
 	void *value =
 		cachestore_copy(cache->store, key, &rests[0].index, bytes);

@@ -432,7 +432,9 @@ static void note_access(struct mount *mount, uint64_t ino)
 {
 	struct raftfs_attr attr;
 
+	/* To ask for a held directory would commit its changes. */
 	if (mount->accessed.rule != ACCESSED_NEVER &&
+	    !holding_has(&mount->hold, ino) &&
 	    cache_getattr(&mount->cache, ino, &attr) == RFS_ERR_OK)
 		accessed_note(&mount->accessed, &attr);
 }

@@ -23,9 +23,9 @@ enum rfs_err holding_sync(struct hold *hold)
 	return err;
 }
 
-static enum rfs_err before_change(void *ctx)
+static enum rfs_err before_call(void *ctx, const struct call *call)
 {
-	return holding_sync(ctx);
+	return call->mutation ? holding_sync(ctx) : RFS_ERR_OK;
 }
 
 void holding_init(struct hold *hold, struct cache *cache, struct files *files,
@@ -35,7 +35,7 @@ void holding_init(struct hold *hold, struct cache *cache, struct files *files,
 	if (commit_ns == 0)
 		return;
 	hold->fs->before_ctx = hold;
-	hold->fs->before_change = before_change;
+	hold->fs->before_call = before_call;
 }
 
 bool holding_give_up(struct hold *hold)

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "client/lib/answer.h"
+#include "client/lib/session.h"
 #include "client/mount/cache.h"
 #include "common/os/clock.h"
 #include "common/treehash.h"
@@ -218,6 +219,27 @@ static void commit_change(struct scene *scene, uint64_t hash)
 	coherence_complete(scene->coherence, TERM, index);
 	scene->sample.commit_index = scene->sample.last_index = index;
 	publish(scene);
+}
+
+static bool is_always_behind(void *ctx, uint64_t ino)
+{
+	(void)ctx;
+	(void)ino;
+	return true;
+}
+
+static void an_answer_that_lacks_held_changes_is_not_given(void **state)
+{
+	struct scene *scene = *state;
+	size_t bytes;
+
+	know(scene);
+	cache_keep_listing(&scene->cache, FILE1, scene->index, "list", 4);
+	scene->fs->is_behind = is_always_behind;
+	assert_null(cache_listing(&scene->cache, FILE1, &bytes));
+	assert_int_equal(size_of(scene), 200);
+	scene->size = 300;
+	assert_int_equal(size_by_name(scene), 300);
 }
 
 static void what_is_known_is_answered_without_a_question(void **state)
@@ -520,6 +542,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		TEST(what_is_known_is_answered_without_a_question),
+		TEST(an_answer_that_lacks_held_changes_is_not_given),
 		TEST(a_changed_inode_is_asked_for_again),
 		TEST(so_is_a_changed_name_and_no_other),
 		TEST(an_absent_name_may_have_come),

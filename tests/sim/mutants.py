@@ -415,8 +415,8 @@ def build(name):
         archives = [f'{B}/tests/{part}/helpers.a',
                     *glob.glob(f'{B}/{part}-*.a')] + [
                         f'{B}/{lower}.a' for lower in
-                        ('client-mount', 'client-lib', 'shm', 'proto',
-                         'common-os', 'common')]
+                        ('client-mount', 'client-lib', 'storaged-core',
+                         'shm', 'proto', 'common-os', 'common')]
         libraries = ['-lcmocka', '-lprotobuf-c', '-lconfuse', '-lev',
                      '-lsodium', '-lssl', '-lcrypto', '-llmdb', '-lseccomp',
                      ] + libraries
