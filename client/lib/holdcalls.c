@@ -1,4 +1,4 @@
-/* Four requests. */
+/* Four requests, and the lease of the session. */
 #include "client/lib/holdcalls.h"
 
 #include "client/lib/convert.h"
@@ -25,7 +25,7 @@ static enum rfs_err take_some(struct raftfs *fs, uint64_t dir, uint64_t *hold,
 {
 	struct call call;
 
-	init(&call, OP(HOLD), *hold);
+	init(&call, OP(HOLD_LEASED), *hold);
 	call.request.ino = dir;
 	call.request.cookie = *cookie;
 	enum rfs_err err = session_run(fs, &call);
@@ -50,6 +50,15 @@ enum rfs_err holdcalls_take(struct raftfs *fs, uint64_t dir, uint64_t *hold,
 		err = take_some(fs, dir, hold, &cookie, attr);
 	} while (err == RFS_ERR_OK && cookie != 0);
 	return err;
+}
+
+int64_t holdcalls_session_ns(struct raftfs *fs)
+{
+	pthread_mutex_lock(&fs->opening);
+	const int64_t life_ns = fs->life_ns;
+
+	pthread_mutex_unlock(&fs->opening);
+	return life_ns;
 }
 
 enum rfs_err holdcalls_numbers(struct raftfs *fs, uint64_t hold, uint32_t count,

@@ -15,6 +15,10 @@ RFS_MUST_USE enum rfs_err holdcalls_take(struct raftfs *fs, uint64_t dir,
 					 uint64_t *hold,
 					 struct raftfs_attr *attr);
 
+/* How long the cluster keeps the session of a hold that was just taken, if it
+ * hears nothing. */
+int64_t holdcalls_session_ns(struct raftfs *fs);
+
 /* Numbers for so many new inodes, from *first on. */
 RFS_MUST_USE enum rfs_err holdcalls_numbers(struct raftfs *fs, uint64_t hold,
 					    uint32_t count, uint64_t *first);

@@ -3,7 +3,6 @@
 
 #include <time.h>
 
-#include "client/lib/session.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
@@ -46,40 +45,55 @@ bool hold_wait(struct hold *hold, int64_t deadline_raw_ns)
 	return true;
 }
 
-void hold_await_rest(struct hold *hold)
+bool hold_is_active(struct hold *hold)
 {
-	const int64_t deadline_ns = session_deadline_ns(hold->fs);
-
-	while (hold->state == HOLD_ENDING && hold_wait(hold, deadline_ns))
-		;
+	if (hold->state == HOLD_ACTIVE && !holdlease_is_valid(&hold->lease)) {
+		log_warn("the cluster has not confirmed this mount's hold in "
+			 "time: programs now wait for the cluster");
+		hold_begin_end(hold);
+	}
+	return hold->state == HOLD_ACTIVE;
 }
 
-static bool is_settled(const struct hold *hold, uint64_t change)
+/* A tree that ends may be broken, so then every change counts. */
+uint64_t hold_change_of(struct hold *hold, uint64_t ino)
+{
+	uint64_t change;
+
+	if (hold_is_settled(hold, hold->change) || hold->state != HOLD_ACTIVE ||
+	    heldtree_place(hold->tree, ino, &change) == HELDTREE_HERE)
+		return hold->change;
+	return change;
+}
+
+bool hold_is_settled(const struct hold *hold, uint64_t change)
 {
 	return hold->committed >= change || outbox_is_empty(&hold->outbox);
 }
 
-enum rfs_err hold_settle(struct hold *hold, uint64_t change)
+enum rfs_err hold_settle(struct hold *hold, uint64_t change,
+			 int64_t deadline_raw_ns)
 {
-	const int64_t deadline_ns = session_deadline_ns(hold->fs);
-
 	if (change > hold->change)
 		change = hold->change;
-	if (is_settled(hold, change))
+	if (hold_is_settled(hold, change))
 		return RFS_ERR_OK;
 	if (hold->wanted < change)
 		hold->wanted = change;
 	pthread_cond_broadcast(&hold->changed);
-	while (!is_settled(hold, change))
-		if (!hold_wait(hold, deadline_ns))
+	while (!hold_is_settled(hold, change))
+		if (!hold_wait(hold, deadline_raw_ns))
 			return RFS_ERR_TIMEDOUT;
 	return RFS_ERR_OK;
 }
 
-void hold_begin(struct hold *hold, uint64_t number, struct heldtree *tree)
+void hold_begin(struct hold *hold, uint64_t number, struct heldtree *tree,
+		const struct holdlease *lease)
 {
 	hold->state = HOLD_ACTIVE;
 	hold->number = number;
+	hold->lease = *lease;
+	hold->asked.raw_ns = 0;
 	hold->tree = tree;
 	hold->done = 0;
 	hold->next_ino = hold->end_ino = 0;
@@ -125,10 +139,24 @@ void hold_lose(struct hold *hold, enum rfs_err err)
 		hold->lost_changes += outbox_count(&hold->outbox);
 		log_error("the cluster does not take changes that programs "
 			  "made here within the last seconds: they are lost: "
-			  "%s (%llu changes)",
+			  "%s (%llu changes); further changes fail with EIO "
+			  "until an fsync has reported this: check the files, "
+			  "then run sync(1) with the mount point as argument",
 			  rfs_err_text(err),
 			  (unsigned long long)outbox_count(&hold->outbox));
 	}
 	hold_begin_end(hold);
 	hold_end(hold);
+}
+
+uint64_t hold_take_lost(struct hold *hold)
+{
+	const uint64_t lost = hold->lost_changes;
+
+	if (lost > 0)
+		log_notice("the loss of %llu changes is reported to a program; "
+			   "the mount accepts changes again",
+			   (unsigned long long)lost);
+	hold->lost_changes = 0;
+	return lost;
 }

@@ -5,8 +5,10 @@
  *	         second change in a directory
  *	NONE ------------------------------------> ACTIVE
  *	  ^                                          | wanted by others, idle,
- *	  |   all changes are in the cluster         v or in a change's way
+ * in a |  all changes are in the cluster, or lost v change's way, lease over
  *	  +--------------------------------------- ENDING
+ *
+ * Programs are answered from the tree only while the hold is ACTIVE.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_HOLD_H
 #define RAFTFS_CLIENT_MOUNT_HOLD_H
@@ -19,6 +21,7 @@
 #include "client/mount/failures.h"
 #include "client/mount/files.h"
 #include "client/mount/heldtree.h"
+#include "client/mount/holdlease.h"
 #include "client/mount/lentdirs.h"
 #include "client/mount/outbox.h"
 
@@ -41,6 +44,9 @@ struct hold {
 	pthread_cond_t changed;
 	enum hold_state state;
 	uint64_t number; /* of the hold */
+	struct holdlease lease;
+	/* Before the first attempt with the batch that has no answer yet. */
+	struct holdlease_start asked; /* raw_ns 0: there is none */
 	struct heldtree *tree;
 	struct outbox outbox;
 	struct lentdirs lent;
@@ -54,7 +60,8 @@ struct hold {
 	int64_t taken_raw_ns;
 	int64_t used_raw_ns;
 	struct failures failures;
-	uint64_t lost_changes;	 /* that no fsync or unmount has reported */
+	/* Not reported yet. Meanwhile there is no hold, and no change (H9). */
+	uint64_t lost_changes;
 	uint64_t disowned_count; /* calls of holding_disown() */
 
 	int64_t pause_ns; /* after a recall; doubles */
@@ -75,15 +82,22 @@ void hold_init(struct hold *hold, struct cache *cache, struct files *files,
 /* Until something changes. False: the time is over. */
 bool hold_wait(struct hold *hold, int64_t deadline_raw_ns);
 
-/* While a hold ends, nothing can be said or done here. Not for longer than any
- * request waits for the cluster. */
-void hold_await_rest(struct hold *hold);
+/* May a program be answered from the tree now? Every use of the tree for a
+ * program asks this first. A hold whose lease is over begins to end here. */
+bool hold_is_active(struct hold *hold);
 
-/* Have changes up to this one sent, and wait until the cluster has them, or
- * they are lost. TIMEDOUT. */
-RFS_MUST_USE enum rfs_err hold_settle(struct hold *hold, uint64_t change);
+/* The last change that the cluster needs to answer about this inode. */
+uint64_t hold_change_of(struct hold *hold, uint64_t ino);
 
-void hold_begin(struct hold *hold, uint64_t number, struct heldtree *tree);
+/* Are all changes up to this one in the cluster, or lost? */
+bool hold_is_settled(const struct hold *hold, uint64_t change);
+
+/* Have them sent, and wait for that. TIMEDOUT. */
+RFS_MUST_USE enum rfs_err hold_settle(struct hold *hold, uint64_t change,
+				      int64_t deadline_raw_ns);
+
+void hold_begin(struct hold *hold, uint64_t number, struct heldtree *tree,
+		const struct holdlease *lease);
 void hold_begin_end(struct hold *hold);
 /* The same, and there is none for so long. */
 void hold_pause(struct hold *hold, int64_t pause_ns);
@@ -91,5 +105,7 @@ void hold_pause(struct hold *hold, int64_t pause_ns);
 void hold_end(struct hold *hold);
 /* It is lost, with everything that was not sent. */
 void hold_lose(struct hold *hold, enum rfs_err err);
+/* A program hears of the lost changes: returns their number. */
+uint64_t hold_take_lost(struct hold *hold);
 
 #endif

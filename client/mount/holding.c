@@ -3,6 +3,7 @@
 
 #include "client/lib/answer.h"
 #include "client/lib/session.h"
+#include "client/mount/orphans.h"
 #include "client/mount/sending.h"
 #include "client/mount/taking.h"
 #include "common/filetime.h"
@@ -12,21 +13,82 @@
 #define WAITING_BYTES_MAX (16u * 1024 * 1024)
 #define GIVE_UP_NS	  (500 * NS_PER_MS) /* for the end of an empty hold */
 
+#define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
+
+/* Under the lock. */
+static enum rfs_err settle_all(struct hold *hold)
+{
+	return hold_settle(hold, hold->change, session_deadline_ns(hold->fs));
+}
+
 enum rfs_err holding_sync(struct hold *hold)
 {
 	if (hold->commit_ns == 0)
 		return RFS_ERR_OK;
 	pthread_mutex_lock(&hold->lock);
-	enum rfs_err err = hold_settle(hold, hold->change);
+	enum rfs_err err = settle_all(hold);
 
 	pthread_mutex_unlock(&hold->lock);
 	return err;
 }
 
+/* --- the way to the cluster: rules H3, H7 and H9 --- */
+
+/* Reading needs pins, locks and access times, so they work after a loss. */
+static bool changes_tree(const struct call *call)
+{
+	switch (call->request.op) {
+	case OP(OPEN):
+	case OP(RELEASE):
+	case OP(LOCK):
+	case OP(LOCK_BORROW):
+	case OP(LOCK_RETURN):
+	case OP(ACCESSED):
+		return false;
+	default:
+		return call->mutation;
+	}
+}
+
+/* The last change that the cluster must have before this call. */
+static uint64_t needed_by(struct hold *hold, const struct call *call)
+{
+	const DistributedFs__FileRequest *request = &call->request;
+
+	if (call->mutation || request->ino == 0 || request->op == OP(STATFS))
+		return hold->change;
+	return hold_change_of(hold, request->ino);
+}
+
 static enum rfs_err before_call(void *ctx, const struct call *call)
 {
-	return call->mutation ? holding_sync(ctx) : RFS_ERR_OK;
+	struct hold *hold = ctx;
+
+	pthread_mutex_lock(&hold->lock);
+	const uint64_t losses = hold->failures.count;
+	enum rfs_err err =
+		hold_settle(hold, needed_by(hold, call), call->deadline_ns);
+
+	/* A loss during the wait counts also if an fsync has reported it. */
+	if (changes_tree(call) &&
+	    (hold->lost_changes > 0 || hold->failures.count != losses))
+		err = RFS_ERR_HOLD_LOST;
+	pthread_mutex_unlock(&hold->lock);
+	return err;
 }
+
+static bool is_behind(void *ctx, uint64_t ino)
+{
+	struct hold *hold = ctx;
+
+	pthread_mutex_lock(&hold->lock);
+	const bool behind = !hold_is_settled(hold, hold_change_of(hold, ino));
+
+	pthread_mutex_unlock(&hold->lock);
+	return behind;
+}
+
+/* --- beginning and end --- */
 
 void holding_init(struct hold *hold, struct cache *cache, struct files *files,
 		  int64_t commit_ns)
@@ -36,13 +98,14 @@ void holding_init(struct hold *hold, struct cache *cache, struct files *files,
 		return;
 	hold->fs->before_ctx = hold;
 	hold->fs->before_call = before_call;
+	hold->fs->is_behind = is_behind;
 }
 
 bool holding_give_up(struct hold *hold)
 {
 	pthread_mutex_lock(&hold->lock);
 	hold_begin_end(hold);
-	const bool sent = hold_settle(hold, hold->change) == RFS_ERR_OK;
+	const bool sent = settle_all(hold) == RFS_ERR_OK;
 	const int64_t end_raw_ns = clock_raw_ns() + GIVE_UP_NS;
 
 	while (hold->state == HOLD_ENDING && hold_wait(hold, end_raw_ns))
@@ -137,17 +200,13 @@ enum step { LEAVE, DONE, TAKE, NUMBERS };
 static enum step leave_after_end(struct hold *hold)
 {
 	hold_begin_end(hold);
-	hold_await_rest(hold);
 	return LEAVE;
 }
 
 static void await_room(struct hold *hold)
 {
-	hold_await_rest(hold);
-	while (hold->outbox.bytes > WAITING_BYTES_MAX) {
-		pthread_cond_wait(&hold->changed, &hold->lock);
-		hold_await_rest(hold);
-	}
+	while (hold->outbox.bytes > WAITING_BYTES_MAX && hold_is_active(hold))
+		(void)hold_wait(hold, holdlease_end_ns(&hold->lease));
 }
 
 static enum step try(struct hold *hold, const struct command *command,
@@ -157,7 +216,7 @@ static enum step try(struct hold *hold, const struct command *command,
 	enum heldtree_verdict verdict = HELDTREE_LEAVE;
 
 	await_room(hold);
-	if (hold->state == HOLD_ACTIVE)
+	if (hold_is_active(hold))
 		verdict = heldtree_judge(hold->tree, command, dir);
 	if (verdict == HELDTREE_DO) {
 		if (hold->next_ino == hold->end_ino)
@@ -222,11 +281,9 @@ void holding_leave(struct hold *hold)
 static enum heldtree_place place_of(struct hold *hold, uint64_t ino,
 				    uint64_t *change)
 {
-	hold_await_rest(hold);
 	*change = 0;
-	return hold->state == HOLD_ACTIVE
-		       ? heldtree_place(hold->tree, ino, change)
-		       : HELDTREE_OUTSIDE;
+	return hold_is_active(hold) ? heldtree_place(hold->tree, ino, change)
+				    : HELDTREE_OUTSIDE;
 }
 
 bool holding_write(struct hold *hold, const struct holding_write *write,
@@ -303,23 +360,19 @@ void holding_disown(struct hold *hold, uint64_t ino)
 
 /* --- looks --- */
 
-/* Under the lock. True: it is here. False: the cluster knows it. */
+/* Under the lock. */
 static bool is_here(struct hold *hold, uint64_t ino)
 {
 	uint64_t change;
-	enum heldtree_place place = place_of(hold, ino, &change);
 
-	if (place == HELDTREE_AWAY)
-		(void)!hold_settle(hold, change);
-	return place == HELDTREE_HERE;
+	return place_of(hold, ino, &change) == HELDTREE_HERE;
 }
 
 /* The same for its attributes alone. */
 static bool has_attributes(struct hold *hold, uint64_t ino)
 {
-	return (hold->state == HOLD_ACTIVE &&
-		heldtree_is_adopted(hold->tree, ino)) ||
-	       is_here(hold, ino);
+	return is_here(hold, ino) || (hold->state == HOLD_ACTIVE &&
+				      heldtree_is_adopted(hold->tree, ino));
 }
 
 /* The name is known here, the inode is in the cluster. What both said counts if
@@ -328,7 +381,9 @@ static bool has_attributes(struct hold *hold, uint64_t ino)
 static bool look_away(struct hold *hold, uint64_t number, uint64_t ino,
 		      struct raftfs_attr *attr, enum rfs_err *err)
 {
-	const uint64_t committed = hold->committed;
+	const uint64_t needed = hold_change_of(hold, ino);
+	const uint64_t committed =
+		needed > hold->committed ? needed : hold->committed;
 	const uint64_t disowned_count = hold->disowned_count;
 	uint64_t change;
 
@@ -337,7 +392,7 @@ static bool look_away(struct hold *hold, uint64_t number, uint64_t ino,
 
 	*err = cache_getattr(hold->cache, ino, attr);
 	pthread_mutex_lock(&hold->lock);
-	if (hold->state != HOLD_ACTIVE || hold->number != number)
+	if (!hold_is_active(hold) || hold->number != number)
 		return false;
 	if (*err == RFS_ERR_OK && !is_open &&
 	    hold->disowned_count == disowned_count &&
@@ -365,6 +420,31 @@ static bool lookup(struct hold *hold, uint64_t dir, const char *name,
 	return true;
 }
 
+/* The name is not held, but its inode may be, with changes that the answer
+ * lacks. They may also have been committed since. */
+static enum rfs_err lookup_outside(struct hold *hold, uint64_t dir,
+				   const char *name, struct raftfs_attr *attr)
+{
+	const uint64_t committed = hold->committed;
+
+	pthread_mutex_unlock(&hold->lock);
+	enum rfs_err err = cache_lookup(hold->cache, dir, name, attr);
+
+	pthread_mutex_lock(&hold->lock);
+	if (err != RFS_ERR_OK)
+		return err;
+	if (has_attributes(hold, attr->ino)) {
+		heldtree_getattr(hold->tree, attr->ino, attr);
+	} else if (hold->committed != committed ||
+		   !hold_is_settled(hold, hold_change_of(hold, attr->ino))) {
+		pthread_mutex_unlock(&hold->lock);
+		err = orphans_look_again(
+			cache_getattr(hold->cache, attr->ino, attr));
+		pthread_mutex_lock(&hold->lock);
+	}
+	return err;
+}
+
 bool holding_lookup(struct hold *hold, uint64_t dir, const char *name,
 		    struct raftfs_attr *attr, enum rfs_err *err)
 {
@@ -373,6 +453,10 @@ bool holding_lookup(struct hold *hold, uint64_t dir, const char *name,
 	pthread_mutex_lock(&hold->lock);
 	bool known = lookup(hold, dir, name, attr, err);
 
+	if (!known && !hold_is_settled(hold, hold->change)) {
+		*err = lookup_outside(hold, dir, name, attr);
+		known = true;
+	}
 	pthread_mutex_unlock(&hold->lock);
 	return known;
 }
@@ -393,23 +477,15 @@ bool holding_getattr(struct hold *hold, uint64_t ino, struct raftfs_attr *attr)
 /* An inode that gets an extended attribute is sent away. */
 bool holding_lacks_xattrs(struct hold *hold, uint64_t ino)
 {
-	if (hold->commit_ns == 0)
-		return false;
-	pthread_mutex_lock(&hold->lock);
-	bool here = is_here(hold, ino);
-
-	pthread_mutex_unlock(&hold->lock);
-	return here;
+	return holding_has(hold, ino);
 }
 
 bool holding_has(struct hold *hold, uint64_t ino)
 {
-	uint64_t change;
-
 	if (hold->commit_ns == 0)
 		return false;
 	pthread_mutex_lock(&hold->lock);
-	bool here = place_of(hold, ino, &change) == HELDTREE_HERE;
+	bool here = is_here(hold, ino);
 
 	pthread_mutex_unlock(&hold->lock);
 	return here;
@@ -499,8 +575,21 @@ enum rfs_err holding_report(struct hold *hold, uint64_t *told, bool take)
 	enum rfs_err err = take ? failures_take(&hold->failures, told)
 				: failures_look(&hold->failures, *told);
 
-	if (take && err != RFS_ERR_OK)
-		hold->lost_changes = 0;
+	if (take && hold_take_lost(hold) > 0)
+		err = RFS_ERR_HOLD_LOST;
+	pthread_mutex_unlock(&hold->lock);
+	return err;
+}
+
+enum rfs_err holding_may_write(struct hold *hold, const uint64_t *told)
+{
+	if (hold->commit_ns == 0)
+		return RFS_ERR_OK;
+	pthread_mutex_lock(&hold->lock);
+	enum rfs_err err = hold->lost_changes > 0
+				   ? RFS_ERR_HOLD_LOST
+				   : failures_look(&hold->failures, *told);
+
 	pthread_mutex_unlock(&hold->lock);
 	return err;
 }
@@ -508,9 +597,8 @@ enum rfs_err holding_report(struct hold *hold, uint64_t *told, bool take)
 uint64_t holding_take_lost(struct hold *hold)
 {
 	pthread_mutex_lock(&hold->lock);
-	const uint64_t lost = hold->lost_changes;
+	const uint64_t lost = hold_take_lost(hold);
 
-	hold->lost_changes = 0;
 	pthread_mutex_unlock(&hold->lock);
 	return lost;
 }

@@ -1,18 +1,22 @@
 /* Asynchronous commits, -o commit=SECONDS: while this mount holds directories,
  * programs get their answers from here, and the cluster gets the changes later,
- * in order (rules H1 to H5, docs/SAFETY.md).
+ * in order (rules H1 to H9, docs/SAFETY.md).
  *
  * There are two ways for a change:
  *	held	 carried out in the heldtree, answered, put into the outbox
- *	outside	 by libraftfs, after all held ones are in the cluster
- *		 (raftfs.before_change), so that their order stays
+ *	outside	 by libraftfs, after all held ones are in the cluster, so that
+ *		 their order stays
  *
  * Data of files that are away (heldtree.h) goes outside, too. Nobody takes a
  * directory while a change of names is under way outside.
  *
- * If the cluster does not hear of the mount for longer than session_timeout,
- * the hold is lost, and with it what was not sent: every open file is told
- * (EIO).
+ * An operation need not know of holds to be right. Every call of libraftfs
+ * first waits for the held changes that it depends on (raftfs.before_call), and
+ * the cache gives no answer that lacks them (H7). The looks below only save
+ * that.
+ *
+ * If the cluster does not hear of the mount for too long, the hold is lost, and
+ * with it what was not sent. Changes then fail until that is reported (H9).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_HOLDING_H
 #define RAFTFS_CLIENT_MOUNT_HOLDING_H
@@ -60,7 +64,7 @@ void holding_enter(struct hold *hold, uint64_t ino);
  * before the program gets its answer: adopted attributes count no longer. */
 void holding_disown(struct hold *hold, uint64_t ino);
 
-/* Answers from here. False: ask the cluster, which knows by now. */
+/* Answers from here. False: ask the cache or the cluster. */
 bool holding_lookup(struct hold *hold, uint64_t dir, const char *name,
 		    struct raftfs_attr *attr, enum rfs_err *err);
 bool holding_getattr(struct hold *hold, uint64_t ino, struct raftfs_attr *attr);
@@ -80,13 +84,20 @@ bool holding_has(struct hold *hold, uint64_t ino);
  * renew_only: for a LOOKUP (lentdirs.h). */
 bool holding_lend(struct hold *hold, bool renew_only, struct raftfs_attr *attr);
 
-/* Wait until everything done so far is in the cluster. TIMEDOUT. */
+/* Wait until everything done so far is in the cluster, or lost: to confirm it
+ * to a program, call holding_report() afterwards. TIMEDOUT. */
 RFS_MUST_USE enum rfs_err holding_sync(struct hold *hold);
 
-/* Reports lost changes as failures.h does, to each open file or directory. */
+/* Lost changes are reported as in failures.h, to each file or directory that
+ * was open at the time; *told is its place. take: for fsync, which also fails,
+ * on any descriptor, if nobody has heard of a loss yet. After that, changes
+ * work again. HOLD_LOST. */
 uint64_t holding_tell_from_now(struct hold *hold);
 RFS_MUST_USE enum rfs_err holding_report(struct hold *hold, uint64_t *told,
 					 bool take);
+/* Before each write. HOLD_LOST: an fsync of this description would fail. */
+RFS_MUST_USE enum rfs_err holding_may_write(struct hold *hold,
+					    const uint64_t *told);
 /* How many changes were lost that neither fsync nor this call has reported. */
 uint64_t holding_take_lost(struct hold *hold);
 

@@ -196,6 +196,11 @@ bool outbox_has_full(const struct outbox *outbox)
 	return outbox->first != NULL && outbox->first->next != NULL;
 }
 
+bool outbox_has_begun(const struct outbox *outbox)
+{
+	return outbox->first != NULL && outbox->first->closed;
+}
+
 int64_t outbox_since(const struct outbox *outbox)
 {
 	if (outbox->first != NULL)

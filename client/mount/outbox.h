@@ -67,6 +67,9 @@ uint64_t outbox_count(const struct outbox *outbox);
 /* Is there a batch that takes no more? */
 bool outbox_has_full(const struct outbox *outbox);
 
+/* Was a batch given by outbox_next(), and not yet called sent? */
+bool outbox_has_begun(const struct outbox *outbox);
+
 /* When the oldest change was made; 0: there is none. */
 int64_t outbox_since(const struct outbox *outbox);
 

@@ -4,13 +4,6 @@
 
 #include "client/mount/mount.h"
 
-/* The cluster is going to do something with an inode that may be held here. */
-static void hand_over(struct mount *mount, uint64_t ino)
-{
-	holding_send_away(&mount->hold, ino);
-	(void)!holding_sync(&mount->hold);
-}
-
 /* Find the next data, or the next hole, from offset on. The end of the file
  * counts as a hole. */
 static enum rfs_err seek(struct mount *mount, uint64_t ino, uint64_t offset,
@@ -78,8 +71,7 @@ void ranges_copy(fuse_req_t req, fuse_ino_t from_ino, off_t from_offset,
 	(void)from_fi;
 	(void)fi;
 	(void)flags;
-	hand_over(mount, from_ino);
-	hand_over(mount, ino);
+	holding_send_away(&mount->hold, ino);
 	enum rfs_err err =
 		files_drain(&mount->files, mount->fs, from_ino, &wrote);
 

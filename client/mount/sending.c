@@ -45,6 +45,8 @@ static bool is_no_answer(enum rfs_err err)
 
 static void sent(struct hold *hold, const struct outbatch *batch, bool ended)
 {
+	hold->lease.start = hold->asked;
+	hold->asked.raw_ns = 0;
 	if (batch != NULL) {
 		hold->done += batch->parts;
 		hold->committed = batch->change;
@@ -70,6 +72,7 @@ void sending_give_back(struct hold *hold, uint64_t number, uint64_t done)
 		hold->stray = true;
 }
 
+/* The cluster keeps a hold whose batch has failed until it is given back. */
 static void lose(struct hold *hold, enum rfs_err err)
 {
 	const uint64_t number = hold->number;
@@ -77,15 +80,25 @@ static void lose(struct hold *hold, enum rfs_err err)
 
 	hold_lose(hold, err);
 	pthread_mutex_unlock(&hold->lock);
-	if (err != RFS_ERR_HOLD_LOST)
-		sending_give_back(hold, number, done);
 	if (hold->lost != NULL)
 		hold->lost(hold->lost_ctx);
+	sending_give_back(hold, number, done);
 	pthread_mutex_lock(&hold->lock);
 }
 
+/* If a last batch gets no answer, its repetition finds no hold, and its changes
+ * count as lost. So the end goes separately when the cluster is slow. */
+static bool ends_with(const struct hold *hold, const struct outbatch *batch)
+{
+	return hold->state == HOLD_ENDING &&
+	       (batch == NULL ||
+		(batch->next == NULL && hold->asked.raw_ns == 0 &&
+		 holdlease_is_valid(&hold->lease)));
+}
+
 /* Sent again as it is until there is an answer: the cluster knows what it has
- * had. NULL: the hold only ends. */
+ * had. Any attempt may be the one that counted, so the lease begins with the
+ * first. NULL: the hold only ends, or its lease is renewed. */
 static void send_batch(struct hold *hold, const struct outbatch *batch)
 {
 	const struct holdcalls_batch request = {
@@ -93,12 +106,12 @@ static void send_batch(struct hold *hold, const struct outbatch *batch)
 		.done = hold->done,
 		.data = batch != NULL ? batch->data : NULL,
 		.bytes = batch != NULL ? batch->bytes : 0,
-		.end = hold->state == HOLD_ENDING &&
-		       (batch == NULL || batch->next == NULL),
+		.end = ends_with(hold, batch),
 	};
-
 	bool full;
 
+	if (hold->asked.raw_ns == 0)
+		hold->asked = holdlease_now();
 	pthread_mutex_unlock(&hold->lock);
 	enum rfs_err err = holdcalls_send(hold->fs, &request, &full);
 
@@ -117,8 +130,11 @@ static void send_batch(struct hold *hold, const struct outbatch *batch)
 static int64_t next_ns(const struct hold *hold, int64_t now_ns)
 {
 	const int64_t since_ns = outbox_since(&hold->outbox);
+	const int64_t send_ns =
+		(since_ns != 0 ? since_ns : now_ns) + hold->commit_ns / 2;
+	const int64_t renew_ns = holdlease_due_ns(&hold->lease);
 
-	return (since_ns != 0 ? since_ns : now_ns) + hold->commit_ns / 2;
+	return send_ns < renew_ns ? send_ns : renew_ns;
 }
 
 static bool is_over(const struct hold *hold, int64_t now_ns)
@@ -135,7 +151,7 @@ static void turn(struct hold *hold)
 		pthread_cond_wait(&hold->changed, &hold->lock);
 		return;
 	}
-	if (is_over(hold, now_ns))
+	if (hold_is_active(hold) && is_over(hold, now_ns))
 		hold_begin_end(hold);
 	const struct outbatch *batch =
 		outbox_next(&hold->outbox, must_send_all(hold, now_ns));
@@ -143,8 +159,10 @@ static void turn(struct hold *hold)
 	if (batch != NULL ||
 	    (hold->state == HOLD_ENDING && outbox_is_empty(&hold->outbox)))
 		send_batch(hold, batch);
-	else if (hold->state == HOLD_ENDING) /* out of memory */
-		(void)hold_wait(hold, now_ns + AGAIN_NS);
+	else if (hold->state == HOLD_ENDING || outbox_has_begun(&hold->outbox))
+		(void)hold_wait(hold, now_ns + AGAIN_NS); /* out of memory */
+	else if (now_ns >= holdlease_due_ns(&hold->lease))
+		send_batch(hold, NULL);
 	else
 		(void)hold_wait(hold, next_ns(hold, now_ns));
 }

@@ -1,5 +1,6 @@
 /* Two threads of a hold: one sends what waits in the outbox, when it is due,
- * full or asked for; the other learns that somebody wants what is held. */
+ * full or asked for, and renews the lease; the other learns that somebody wants
+ * what is held. */
 #ifndef RAFTFS_CLIENT_MOUNT_SENDING_H
 #define RAFTFS_CLIENT_MOUNT_SENDING_H
 

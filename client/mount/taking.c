@@ -7,6 +7,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "storaged/core/holds.h"
 
 #define RECENT_NS      (10 * NS_PER_SEC)
 #define REFUSED_NS     (30 * NS_PER_SEC)
@@ -14,6 +15,12 @@
 #define PAGES_MAX      64u
 
 /* --- is it worth it? --- */
+
+/* The cluster must know all earlier changes, and none may be lost. */
+static bool may_take(const struct hold *hold)
+{
+	return hold->state != HOLD_ENDING && hold->lost_changes == 0;
+}
 
 static bool is_worth(struct hold *hold, uint64_t dir)
 {
@@ -34,7 +41,8 @@ static bool is_worth(struct hold *hold, uint64_t dir)
 
 	inodes_unlock(hold->inodes, entry);
 	return is_busy && now_ns >= hold->not_before_ns && !hold->stopping &&
-	       !hold->fs->channel.node_stops && raftfs_keeps_files(hold->fs);
+	       may_take(hold) && !hold->fs->channel.node_stops &&
+	       raftfs_keeps_files(hold->fs);
 }
 
 static bool is_held(struct hold *hold, uint64_t dir)
@@ -88,6 +96,7 @@ static void refuse(struct hold *hold, uint64_t dir)
 struct taking {
 	uint64_t number; /* of the hold */
 	uint64_t first;	 /* inode number, of a new hold */
+	struct holdlease lease;
 	struct raftfs_attr dir;
 	struct raftfs_page pages[PAGES_MAX];
 	size_t count;
@@ -120,9 +129,12 @@ static enum rfs_err read_names(struct hold *hold, struct taking *taking)
 static enum rfs_err ask(struct hold *hold, uint64_t dir, struct taking *taking)
 {
 	const bool is_new = taking->number == 0;
+
+	taking->lease.start = holdlease_now();
 	enum rfs_err err =
 		holdcalls_take(hold->fs, dir, &taking->number, &taking->dir);
 
+	taking->lease.whole_ns = holds_lease_ns(holdcalls_session_ns(hold->fs));
 	if (err == RFS_ERR_OK && is_new)
 		err = holdcalls_numbers(hold->fs, taking->number, HOLD_NUMBERS,
 					&taking->first);
@@ -150,7 +162,7 @@ static bool begin(struct hold *hold, const struct taking *taking)
 		heldtree_free(tree);
 		return false;
 	}
-	hold_begin(hold, taking->number, tree);
+	hold_begin(hold, taking->number, tree, &taking->lease);
 	if (hold->ts_ns < taking->dir.ctime_ns)
 		hold->ts_ns = taking->dir.ctime_ns;
 	hold->next_ino = taking->first;
@@ -180,10 +192,11 @@ static bool take(struct hold *hold, uint64_t dir)
 	taking.number = hold->state == HOLD_ACTIVE ? hold->number : 0;
 	const bool is_new = taking.number == 0;
 	const bool taken_meanwhile = is_held(hold, dir);
+	const bool may = may_take(hold);
 
 	pthread_mutex_unlock(&hold->lock);
-	if (taken_meanwhile)
-		return true;
+	if (taken_meanwhile || !may)
+		return taken_meanwhile;
 	enum rfs_err err = ask(hold, dir, &taking);
 
 	pthread_mutex_lock(&hold->lock);
@@ -197,6 +210,8 @@ static bool take(struct hold *hold, uint64_t dir)
 	if (err != RFS_ERR_OK)
 		log_debug("directory %llu cannot be held: %s",
 			  (unsigned long long)dir, rfs_err_text(err));
+	if (!taken)
+		refuse(hold, dir);
 	return taken;
 }
 
@@ -207,8 +222,6 @@ bool taking_take(struct hold *hold, uint64_t dir)
 	bool taken = take(hold, dir);
 
 	pthread_rwlock_unlock(&hold->outside);
-	if (!taken)
-		refuse(hold, dir);
 	return taken;
 }
 

@@ -1,4 +1,4 @@
-"""Rules H1 to H3: what one client holds for itself."""
+"""Rules H1 to H9: what one client holds for itself."""
 
 MUTANTS = {
     # H1: nobody else gets at it.
@@ -41,9 +41,7 @@ MUTANTS = {
                    'if (command->offset > done) return RFS_ERR_BUSY;',
                    ''),
     'hold-failed': ('storaged/core/batch.c',
-                    'a->result->value = a->part; '
-                    'holds_end(a, a->command->target);',
-                    'a->result->value = a->part;'),
+                    'holds_fail(a, a->command->target);', '(void)a;'),
     # H4: adopted attributes are those of the cluster.
     'hold-adopt-names': ('client/mount/heldtree.c',
                          'inode.nlink != 1 || attr->nlink != 1)', 'false)'),
@@ -57,7 +55,63 @@ MUTANTS = {
                         'if (mark(lent, ino, false) && false)'),
     'hold-lent-forgotten': ('client/mount/inodes.c',
                             'entry->dir.may_renew = false;', '(void)0;'),
+    # H8: the cluster keeps a hold for as long as its lease lasts.
+    'hold-lease-long': ('storaged/core/holds.c',
+                        'hold->heard_ts_ns <= HOLDS_SILENCE_NS)',
+                        'hold->heard_ts_ns <= holds_lease_ns(INT64_MAX))'),
+    'hold-lease-heard': ('storaged/core/holds.c',
+                         'found.heard_ts_ns = a->ts_ns;', ''),
+    'hold-lease-session': ('storaged/core/sessions.c',
+                           'session->lease_ns / 8)', 'session->lease_ns / 2)'),
+    'hold-lease-jump': ('storaged/core/holds.c',
+                        'hold.heard_ts_ns = a->ts_ns;', ''),
+    'hold-lease-jump-session': ('storaged/core/holds.c',
+                                '(void)sessions_extend(a, hold.session);', ''),
+    'hold-lease-old-log': ('storaged/core/holds.c',
+                           'if (!hold.leased) continue;', ''),
+    'hold-lease-failed': ('storaged/core/holds.c',
+                          '|| !found.leased)', '|| true)'),
 }
+HOLDER = {
+    # H7: every operation sees held changes.
+    'hold-see': ('client/mount/holding.c',
+                 'return hold_change_of(hold, request->ino);', 'return 0;'),
+    'hold-see-space': ('client/mount/holding.c',
+                       '|| request->op == OP(STATFS))', ')'),
+    'hold-see-named': ('client/mount/holding.c',
+                       'if (!known && !hold_is_settled(hold, hold->change))',
+                       'if (false)'),
+    # H8: the holder stops in time.
+    'hold-lease-over': ('client/mount/holdlease.c',
+                        'clock_raw_ns() < holdlease_end_ns(lease) &&', ''),
+    'hold-lease-suspend': ('client/mount/holdlease.c',
+                           '!clock_slept_since(lease->start.slept_ns)', 'true'),
+    'hold-lease-look': ('client/mount/holding.c',
+                        'return hold_is_active(hold) ?',
+                        'return hold->state == HOLD_ACTIVE ?'),
+    'hold-lease-change': ('client/mount/holding.c',
+                          'if (hold_is_active(hold)) verdict',
+                          'if (hold->state == HOLD_ACTIVE) verdict'),
+    'hold-lease-first': ('client/mount/sending.c',
+                         'if (hold->asked.raw_ns == 0) hold->asked',
+                         'hold->asked'),
+    # H9: nothing follows a loss that nobody has heard of.
+    'hold-loss-change': ('client/mount/holding.c',
+                         '(hold->lost_changes > 0 || hold->failures.count',
+                         '(hold->failures.count'),
+    'hold-loss-take': ('client/mount/taking.c',
+                       '&& hold->lost_changes == 0;', ';'),
+    'hold-loss-sync': ('client/mount/holding.c',
+                       'hold_take_lost(hold) > 0)',
+                       'hold_take_lost(hold) > 0 && false)'),
+    'hold-loss-open': ('client/mount/holding.c',
+                       '? RFS_ERR_HOLD_LOST '
+                       ': failures_look(&hold->failures, *told);',
+                       '? RFS_ERR_HOLD_LOST : RFS_ERR_OK;'),
+}
+MUTANTS |= HOLDER
+MUTANTS['hold-see-cache'] = ('client/mount/cache.c',
+                             '|| session_is_behind(cache->fs, ino))', ')')
 
 ASKED = {name: 'storaged/holds_test' for name in MUTANTS}
 ASKED.update({name: 'storaged/heldtree_test' for name in
@@ -67,3 +121,5 @@ ASKED.update({name: 'storaged/limbo_test' for name in
               ('hold-limbo', 'hold-limbo-parts')})
 ASKED.update({name: 'client/lentdirs_test' for name in
               ('hold-lent-place', 'hold-lent-forgotten')})
+ASKED.update(dict.fromkeys(HOLDER, 'client/holding_test'))
+ASKED['hold-see-cache'] = 'client/cache_test'

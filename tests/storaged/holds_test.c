@@ -291,6 +291,145 @@ static void a_silent_holder_loses_it(void **state)
 	assert_int_equal(send(&a, 0), RFS_ERR_HOLD_LOST);
 }
 
+/* --- leased holds: rule H8 --- */
+
+#define SESSION_NS INT64_C(8000000000)
+
+/* It holds the root directory. */
+static struct client join_and_lease(struct testfs *fs, int64_t session_ns)
+{
+	struct command open = {.op = COMMAND_OPEN_SESSION,
+			       .lease_ns = session_ns};
+	const struct command take = {.op = COMMAND_HOLD_LEASED,
+				     .ino = INODE_ROOT};
+	struct client client = {.fs = fs};
+
+	assert_int_equal(testfs_apply(fs, &open), RFS_ERR_OK);
+	client.session = fs->result.value;
+	assert_int_equal(ask(&client, take), RFS_ERR_OK);
+	client.hold = fs->result.raft_index;
+	return client;
+}
+
+/* Each hundredth entry of testfs begins an epoch. The next one does, and its
+ * stamp is far ahead, as after a restart of all nodes. */
+static void jump_at_next_epoch(struct testfs *fs)
+{
+	struct command noop = {.op = COMMAND_NOOP};
+
+	while ((fs->index + 1) % 100 != 0)
+		assert_int_equal(testfs_apply(fs, &noop), RFS_ERR_OK);
+	fs->ts_ns += 100 * HOLDS_SILENCE_NS;
+}
+
+static enum rfs_err intrude(struct client *other)
+{
+	return ask(other, named(COMMAND_CREATE, INODE_ROOT, "x"));
+}
+
+static void expire_sessions(struct testfs *fs, uint64_t session)
+{
+	struct command expire = {.op = COMMAND_EXPIRE_SESSIONS,
+				 .target = session};
+
+	(void)testfs_apply(fs, &expire);
+}
+
+/* On a leader whose clock is 1 % faster, with the 50 ms of the kernel. */
+static int64_t longest_use_ns(int64_t session_ns)
+{
+	return (holds_lease_ns(session_ns) + 50000000) / 100 * 101;
+}
+
+static void a_recall_breaks_no_hold_during_its_lease(void **state)
+{
+	struct client b = join(*state), a = join_and_lease(*state, INT64_MAX);
+
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	for (int i = 0; i < 3; i++) {
+		a.fs->ts_ns += longest_use_ns(INT64_MAX);
+		assert_int_equal(intrude(&b), RFS_ERR_HELD);
+		begin(&a);
+		assert_int_equal(send(&a, 0), RFS_ERR_OK);
+	}
+	a.fs->ts_ns += HOLDS_SILENCE_NS;
+	assert_int_equal(intrude(&b), RFS_ERR_OK);
+}
+
+/* A batch renews the session only if that was not done shortly before. */
+static void a_session_outlasts_the_lease_of_its_hold(void **state)
+{
+	struct client b = join(*state);
+
+	for (int64_t after_ns = SESSION_NS / 8 - 1000000; after_ns < SESSION_NS;
+	     after_ns += SESSION_NS / 8) {
+		struct client a = join_and_lease(*state, SESSION_NS);
+
+		a.fs->ts_ns += after_ns;
+		begin(&a);
+		assert_int_equal(send(&a, 0), RFS_ERR_OK);
+		a.fs->ts_ns += longest_use_ns(SESSION_NS);
+		expire_sessions(a.fs, a.session);
+		assert_true(in_way(&b, INODE_ROOT));
+		a.fs->ts_ns += SESSION_NS;
+		expire_sessions(a.fs, a.session);
+		assert_false(in_way(&b, INODE_ROOT));
+	}
+}
+
+static void a_jump_of_log_time_is_no_silence(void **state)
+{
+	struct client b = join(*state);
+
+	(void)join_and_lease(b.fs, INT64_MAX);
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	jump_at_next_epoch(b.fs);
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	b.fs->ts_ns += HOLDS_SILENCE_NS;
+	assert_int_equal(intrude(&b), RFS_ERR_OK);
+}
+
+static void a_jump_of_log_time_ends_no_session_of_a_holder(void **state)
+{
+	struct client b = join(*state), a = join_and_lease(*state, SESSION_NS);
+
+	jump_at_next_epoch(a.fs);
+	expire_sessions(a.fs, a.session);
+	assert_true(in_way(&b, INODE_ROOT));
+}
+
+/* Old logs must give the results that they gave. */
+static void a_hold_without_a_lease_is_broken_by_a_jump(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+
+	assert_int_equal(hold(&a, INODE_ROOT), RFS_ERR_OK);
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	jump_at_next_epoch(b.fs);
+	assert_int_equal(intrude(&b), RFS_ERR_OK);
+}
+
+static void a_failed_hold_keeps_others_away_until_given_back(void **state)
+{
+	struct client b = join(*state), a = join_and_lease(*state, INT64_MAX);
+
+	take_numbers(&a);
+	begin(&a);
+	add(&a, named(COMMAND_UNLINK, INODE_ROOT, "absent"), 0);
+	assert_int_equal(send(&a, 0), RFS_ERR_NOENT);
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	begin(&a);
+	add(&a, named(COMMAND_CREATE, INODE_ROOT, "x"), a.next_ino);
+	assert_int_equal(send(&a, 0), RFS_ERR_HOLD_LOST);
+	b.hold = a.hold;
+	begin(&b);
+	assert_int_equal(send(&b, COMMAND_HOLD_END), RFS_ERR_HOLD_LOST);
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	assert_int_equal(send(&a, COMMAND_HOLD_END), RFS_ERR_HOLD_LOST);
+	assert_int_equal(intrude(&b), RFS_ERR_OK);
+	assert_false(b.fs->result.existed);
+}
+
 static void locks_and_pins_need_no_recall(void **state)
 {
 	struct client a = join(*state), b = join(*state);
@@ -666,6 +805,12 @@ int main(void)
 		TEST(a_hold_takes_nothing_from_another),
 		TEST(a_read_has_it_recalled),
 		TEST(a_silent_holder_loses_it),
+		TEST(a_recall_breaks_no_hold_during_its_lease),
+		TEST(a_session_outlasts_the_lease_of_its_hold),
+		TEST(a_jump_of_log_time_is_no_silence),
+		TEST(a_jump_of_log_time_ends_no_session_of_a_holder),
+		TEST(a_hold_without_a_lease_is_broken_by_a_jump),
+		TEST(a_failed_hold_keeps_others_away_until_given_back),
 		TEST(locks_and_pins_need_no_recall),
 		TEST(a_hold_ends_with_its_session),
 		TEST(changes_of_a_lost_hold_are_refused),
