@@ -468,10 +468,12 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		.data = data,
 		.bytes = bytes,
 	};
-	enum rfs_err err = RFS_ERR_IO;
+	enum rfs_err err =
+		locks_are_lost(&mount->locks, ino)
+			? RFS_ERR_IO
+			: holding_may_write(&mount->hold, &handle->told_held);
 
-	if (!locks_are_lost(&mount->locks, ino) &&
-	    !write_held(mount, ino, &write, &err))
+	if (err == RFS_ERR_OK && !write_held(mount, ino, &write, &err))
 		err = write_open(mount, handle, &write);
 	if (err == RFS_ERR_OK && must_be_durable(fi))
 		err = commit_held(mount, handle);
@@ -525,6 +527,8 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 
 	if (err == RFS_ERR_OK)
 		err = commit_held(mount, handle);
+	else /* One failed fsync reports a lost hold, whatever failed first. */
+		(void)!holding_report(&mount->hold, &handle->told_held, true);
 	mount_reply(req, "fsync", ino, of_handle(err));
 }
 
