@@ -75,6 +75,7 @@ void changelist_reply(struct changelist *list, struct request *request,
 	reply.raft_index = journal_index_of(position);
 	reply.value = journal_part_of(position);
 	reply.end = list->complete;
+	reply.cluster = list->cluster;
 	request_reply(request, &reply);
 }
 

@@ -13,7 +13,8 @@ struct changelist {
 	DistributedFs__FileChange *changes[CHANGELIST_MAX];
 	size_t count;
 	size_t bytes;
-	bool complete; /* no later change is known */
+	bool complete;	  /* no later change is known */
+	uint64_t cluster; /* FileReply.cluster */
 };
 
 void changelist_fini(struct changelist *list);

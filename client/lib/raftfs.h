@@ -356,7 +356,8 @@ RFS_MUST_USE enum rfs_err raftfs_statfs_at(struct raftfs *fs, uint64_t ino,
 
 /* --- change notification --- */
 
-/* A point in the history of the cluster, valid on all its nodes. */
+/* A point in the history of the cluster, valid on all its nodes. Store it
+ * together with raftfs_watch_cluster(). */
 struct raftfs_position {
 	uint64_t index; /* of the log */
 	uint32_t part;	/* 1, 2, ... within that entry; 0: all of it */
@@ -409,20 +410,34 @@ RFS_MUST_USE enum rfs_err raftfs_watch_open(struct raftfs *fs, uint64_t dir,
 					    const char *name,
 					    const struct raftfs_position *since,
 					    struct raftfs_watch **watch);
+
+/* The same for a stored position. cluster: raftfs_watch_cluster() of the watch
+ * that gave it; with 0, or raftfs_watch_open(), any cluster accepts it.
+ *
+ * FORGOTTEN also: this is another cluster, for example after a restore. */
+RFS_MUST_USE enum rfs_err
+raftfs_watch_resume(struct raftfs *fs, uint64_t dir, const char *name,
+		    uint64_t cluster, const struct raftfs_position *since,
+		    struct raftfs_watch **watch);
 void raftfs_watch_close(struct raftfs_watch *watch); /* NULL is allowed */
 
 /* The next change; its places are valid until the next call. Its kind is NONE
  * if the node has none after wait_ns (0 or more).
  *
- * FORGOTTEN: the caller was too slow, and changes are lost; NOENT: dir is
- * removed, and all changes were given; LIMIT: the tree has too many names. After
- * other errors, call it again: nothing is lost. */
+ * FORGOTTEN: the caller was too slow, or another cluster answers now, and changes
+ * are lost; NOENT: dir is removed, and all changes were given; LIMIT: the tree has
+ * too many names. After other errors, call it again: nothing is lost. */
 RFS_MUST_USE enum rfs_err raftfs_watch_next(struct raftfs_watch *watch,
 					    int64_t wait_ns,
 					    struct raftfs_change *change);
 
 /* The `since` with which another watch would continue this one. */
 struct raftfs_position raftfs_watch_position(const struct raftfs_watch *watch);
+
+/* A number for the cluster to which the positions of this watch belong. A
+ * cluster that is founded anew gets another one, also under the same name. 0:
+ * only nodes of an earlier version have answered so far. */
+uint64_t raftfs_watch_cluster(const struct raftfs_watch *watch);
 
 /* --- quotas --- */
 
