@@ -10,7 +10,9 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/changelist.h"
+#include "storaged/cluster.h"
 #include "storaged/gate.h"
+#include "storaged/reach.h"
 
 #define SOON_SEC     0.002 /* changes of this time share an answer */
 #define TICK_SEC     0.1
@@ -35,6 +37,7 @@ struct watches {
 	struct ev_timer turn;
 	struct nameindex *index; /* NULL: nobody watches */
 	struct sight_path paths[2];
+	uint64_t cluster; /* raftfs_watch_cluster(); 0: not known yet */
 };
 
 static struct sight sight_of(const struct request *request, struct kv *kv)
@@ -121,7 +124,7 @@ static enum rfs_err collect(struct watches *watches, struct waiter *waiter,
 /* False: the request goes on waiting. */
 static bool try_answer(struct watches *watches, struct waiter *waiter)
 {
-	struct changelist list = {0};
+	struct changelist list = {.cluster = watches->cluster};
 	bool answered = true;
 	struct kv kv;
 	enum rfs_err err = state_begin_read(watches->s->state, &kv);
@@ -231,7 +234,7 @@ static enum rfs_err begin_watch(struct request *request)
 		asked->flags == DISTRIBUTED_FS__WATCH_FLAG__WATCH_SINCE;
 	const uint64_t position =
 		resumes ? position_of(asked) : end_of(journal);
-	struct changelist none = {0};
+	struct changelist none = {.cluster = request->s->watches->cluster};
 	struct kv kv;
 	enum rfs_err err = state_begin_read(state, &kv);
 
@@ -251,16 +254,43 @@ static enum rfs_err begin_watch(struct request *request)
 	return RFS_ERR_OK;
 }
 
+/* A restore makes a new cluster, often with the old name and keys, whose log
+ * counts from 1 again. Only its secret differs for sure. BUSY: that is being
+ * made, or this node lags behind. */
+static enum rfs_err learn_cluster(struct watches *watches)
+{
+	static const uint8_t text[] = "watch";
+	struct storaged *s = watches->s;
+
+	if (watches->cluster != 0)
+		return RFS_ERR_OK;
+	if (reach_can_sign(s->reach))
+		watches->cluster = reach_sign(s->reach, text, sizeof(text));
+	else if (cluster_all_apply(s->cluster, COMMAND_VERSION_SECRET))
+		return RFS_ERR_BUSY;
+	return RFS_ERR_OK;
+}
+
 static void on_fresh(void *ctx, enum rfs_err err)
 {
 	struct request *request = ctx;
+	struct watches *watches = request->s->watches;
+	const uint64_t cluster = request->message->cluster;
 
 	if (!err && !request->client->conn)
 		err = RFS_ERR_CLOSED;
 	if (!err)
-		err = request->message->flags
-			      ? begin_watch(request)
-			      : enqueue(request->s->watches, request);
+		err = learn_cluster(watches);
+	if (!err && cluster != 0 && cluster != watches->cluster) {
+		request_fail(request, RFS_ERR_FORGOTTEN,
+			     "the position belongs to another cluster, such as "
+			     "the one before a restore; watch from now on, and "
+			     "read the tree again");
+		return;
+	}
+	if (!err)
+		err = request->message->flags ? begin_watch(request)
+					      : enqueue(watches, request);
 	if (err)
 		refuse(request, err);
 }

@@ -3,6 +3,7 @@
  * A request names a position, and is answered with the changes after it, or
  * with none after a second at most. The node keeps nothing for a watcher
  * between requests, so a slow one costs no memory and any node can continue.
+ * A position of another cluster is refused (W4).
  * The index of names (core/nameindex.h) is freed a minute after the last
  * request.
  */

@@ -12,19 +12,35 @@
 #include "common/check.h"
 #include "common/units.h"
 
-#define POSITION_BYTES 32
+#define POSITION_BYTES 64
+#define CLUSTER_DIGITS 16
 
 struct watching {
 	bool resumes;
 	struct raftfs_position since;
-	bool ends; /* when there is no change to print */
+	uint64_t cluster; /* of since; 0: not given */
+	bool ends;	  /* when there is no change to print */
 	const char *path;
 	bool is_tree;
 	struct raftfs_watch *watch;
 };
 
-/* INDEX or INDEX.PART. */
-static bool parse_position(const char *text, struct raftfs_position *position)
+/* Nothing, or @CLUSTER. */
+static bool parse_cluster(const char *text, uint64_t *cluster)
+{
+	*cluster = 0;
+	if (*text == '\0')
+		return true;
+	if (*text != '@' || strlen(text + 1) != CLUSTER_DIGITS ||
+	    strspn(text + 1, "0123456789abcdef") != CLUSTER_DIGITS)
+		return false;
+	*cluster = strtoull(text + 1, NULL, 16);
+	return *cluster != 0;
+}
+
+/* INDEX[.PART][@CLUSTER]. */
+static bool parse_position(const char *text, struct raftfs_position *position,
+			   uint64_t *cluster)
 {
 	unsigned long long part = 0;
 	char *end;
@@ -34,18 +50,25 @@ static bool parse_position(const char *text, struct raftfs_position *position)
 	if (end[0] == '.' && isdigit((unsigned char)end[1]))
 		part = strtoull(end + 1, &end, 10);
 	position->part = (uint32_t)part;
-	return isdigit((unsigned char)*text) && *end == '\0' && errno == 0 &&
-	       part <= UINT32_MAX;
+	return isdigit((unsigned char)*text) && errno == 0 &&
+	       part <= UINT32_MAX && parse_cluster(end, cluster);
 }
 
-static const char *show_position(struct raftfs_position position,
+static const char *show_position(const struct watching *watching,
+				 struct raftfs_position position,
 				 char text[POSITION_BYTES])
 {
-	if (position.part == 0)
-		snprintf(text, POSITION_BYTES, "%" PRIu64, position.index);
-	else
-		snprintf(text, POSITION_BYTES, "%" PRIu64 ".%" PRIu32,
-			 position.index, position.part);
+	const uint64_t cluster = raftfs_watch_cluster(watching->watch);
+	char part[12] = "";
+	char suffix[CLUSTER_DIGITS + 2] = "";
+
+	if (position.part != 0)
+		snprintf(part, sizeof(part), ".%" PRIu32, position.part);
+	if (cluster != 0)
+		snprintf(suffix, sizeof(suffix), "@%0*" PRIx64, CLUSTER_DIGITS,
+			 cluster);
+	snprintf(text, POSITION_BYTES, "%" PRIu64 "%s%s", position.index, part,
+		 suffix);
 	return text;
 }
 
@@ -58,7 +81,7 @@ static bool take_option(void *ctx, int letter, const char *value)
 		return true;
 	}
 	watching->resumes = true;
-	return parse_position(value, &watching->since);
+	return parse_position(value, &watching->since, &watching->cluster);
 }
 
 /* --- printing --- */
@@ -101,15 +124,14 @@ static char *full_path(const struct watching *watching, const char *below)
 	return path;
 }
 
-static void print_json(const struct raftfs_change *change, const char *path,
-		       const char *to)
+static void print_json(const struct raftfs_change *change, const char *position,
+		       const char *path, const char *to)
 {
-	char text[POSITION_BYTES];
 	struct json json;
 
 	json_init(&json, stdout);
 	json_open(&json, NULL, '{');
-	json_text(&json, "position", show_position(change->position, text));
+	json_text(&json, "position", position);
 	json_uint(&json, "index", change->position.index);
 	json_int(&json, "time_ns", change->ts_ns);
 	json_text(&json, "event", event_of(change));
@@ -131,13 +153,10 @@ static void print_quoted(const char *path)
 	free(word);
 }
 
-static void print_line(const struct raftfs_change *change, const char *path,
-		       const char *to)
+static void print_line(const struct raftfs_change *change, const char *position,
+		       const char *path, const char *to)
 {
-	char text[POSITION_BYTES];
-
-	printf("%s %s", show_position(change->position, text),
-	       event_of(change));
+	printf("%s %s", position, event_of(change));
 	print_quoted(path);
 	if (to != NULL)
 		print_quoted(to);
@@ -149,9 +168,11 @@ static void print_change(const struct cli *cli, const struct watching *watching,
 {
 	char *path = full_path(watching, change->at.path);
 	char *to = full_path(watching, change->to.path);
+	char text[POSITION_BYTES];
 
-	(cli->json ? print_json : print_line)(change, path ? path : to,
-					      path ? to : NULL);
+	(cli->json ? print_json : print_line)(
+		change, show_position(watching, change->position, text),
+		path ? path : to, path ? to : NULL);
 	free(path);
 	free(to);
 }
@@ -161,7 +182,8 @@ static void tell_position(const struct watching *watching, const char *words)
 	char text[POSITION_BYTES];
 
 	fprintf(stderr, "raftfs: %s %s\n", words,
-		show_position(raftfs_watch_position(watching->watch), text));
+		show_position(watching, raftfs_watch_position(watching->watch),
+			      text));
 }
 
 /* --- watching --- */
@@ -178,9 +200,9 @@ static enum rfs_err open_watch(struct raftfs *fs, struct watching *watching)
 		err = raftfs_walk_parent(fs, watching->path, &dir, name);
 	if (err != RFS_ERR_OK)
 		return err;
-	return raftfs_watch_open(fs, dir.ino, watching->is_tree ? NULL : name,
-				 watching->resumes ? &watching->since : NULL,
-				 &watching->watch);
+	return raftfs_watch_resume(
+		fs, dir.ino, watching->is_tree ? NULL : name, watching->cluster,
+		watching->resumes ? &watching->since : NULL, &watching->watch);
 }
 
 static bool has_reader(void)

@@ -11,6 +11,7 @@ struct raftfs_watch {
 	uint64_t dir;
 	char name[RAFTFS_NAME_MAX + 1];
 	struct raftfs_position position;
+	uint64_t cluster; /* of the position; 0: not known */
 	struct call call; /* the last one */
 	size_t count;	  /* of its changes */
 	size_t taken;
@@ -28,6 +29,7 @@ static enum rfs_err ask_node(struct raftfs_watch *watch, uint32_t flags,
 	request->name.len = strlen(watch->name);
 	request->cookie = watch->position.index;
 	request->offset = watch->position.part;
+	request->cluster = watch->cluster;
 	request->flags = flags;
 	request->count = (uint32_t)((wait_ns + NS_PER_MS - 1) / NS_PER_MS);
 	return session_run(watch->fs, &watch->call);
@@ -53,6 +55,8 @@ static enum rfs_err ask(struct raftfs_watch *watch, uint32_t flags,
 	}
 	watch->taken = 0;
 	watch->count = err ? 0 : watch->call.reply->n_changes;
+	if (!err && watch->cluster == 0)
+		watch->cluster = watch->call.reply->cluster;
 	if (!err && watch->count == 0)
 		pass_answer(watch);
 	if (err != RFS_ERR_INVALID)
@@ -65,6 +69,14 @@ enum rfs_err raftfs_watch_open(struct raftfs *fs, uint64_t dir,
 			       const char *name,
 			       const struct raftfs_position *since,
 			       struct raftfs_watch **watch)
+{
+	return raftfs_watch_resume(fs, dir, name, 0, since, watch);
+}
+
+enum rfs_err raftfs_watch_resume(struct raftfs *fs, uint64_t dir,
+				 const char *name, uint64_t cluster,
+				 const struct raftfs_position *since,
+				 struct raftfs_watch **watch)
 {
 	session_set_reason("");
 	if (dir == 0 || (name && (*name == '\0' || strchr(name, '/'))))
@@ -79,8 +91,10 @@ enum rfs_err raftfs_watch_open(struct raftfs *fs, uint64_t dir,
 	made->dir = dir;
 	if (name)
 		memcpy(made->name, name, strlen(name) + 1);
-	if (since)
+	if (since) {
 		made->position = *since;
+		made->cluster = cluster;
+	}
 	call_init(&made->call, DISTRIBUTED_FS__FILE_OP__OP_WATCH);
 	const uint32_t flags = since ? DISTRIBUTED_FS__WATCH_FLAG__WATCH_SINCE
 				     : DISTRIBUTED_FS__WATCH_FLAG__WATCH_NOW;
@@ -170,4 +184,9 @@ enum rfs_err raftfs_watch_next(struct raftfs_watch *watch, int64_t wait_ns,
 struct raftfs_position raftfs_watch_position(const struct raftfs_watch *watch)
 {
 	return watch->position;
+}
+
+uint64_t raftfs_watch_cluster(const struct raftfs_watch *watch)
+{
+	return watch->cluster;
 }

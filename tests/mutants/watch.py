@@ -1,4 +1,4 @@
-"""Change notification: rules W1 and W2."""
+"""Change notification: rules W1, W2 and W4."""
 
 JOURNAL = {
     'watch-gap': ('storaged/core/journal.c',
@@ -18,7 +18,16 @@ SIGHT = {
     'watch-old-rights': ('storaged/core/content.c',
                          'notes_rights(a, inode);', '(void)a;'),
 }
+CLUSTER = {
+    'watch-other-cluster': ('storaged/watches.c',
+                            'cluster != 0 && cluster != watches->cluster)',
+                            'false)'),
+    'watch-unnamed-cluster': ('storaged/watches.c',
+                              'COMMAND_VERSION_SECRET)) return RFS_ERR_BUSY;',
+                              'COMMAND_VERSION_SECRET)) return RFS_ERR_OK;'),
+}
 
-MUTANTS = JOURNAL | SIGHT
+MUTANTS = JOURNAL | SIGHT | CLUSTER
 ASKED = (dict.fromkeys(JOURNAL, 'storaged/journal_test')
-         | dict.fromkeys(SIGHT, 'storaged/sight_test'))
+         | dict.fromkeys(SIGHT, 'storaged/sight_test')
+         | dict.fromkeys(CLUSTER, 'storaged/watches_test'))
