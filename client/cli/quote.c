@@ -36,6 +36,16 @@ static bool is_special(const char *name, const char *at)
 	return strchr(" !\"$&'()*;<=>?[\\^`|", *at) != NULL;
 }
 
+/* ls(1) leaves a{b,c} and a{1..3} alone, but bash makes several words of them.
+ */
+static bool may_expand(const char *name)
+{
+	const char *open = strchr(name, '{');
+
+	return open != NULL && strchr(open, '}') != NULL &&
+	       (strchr(open, ',') != NULL || strstr(open, "..") != NULL);
+}
+
 struct needs {
 	bool quotes;
 	bool escapes;
@@ -44,7 +54,7 @@ struct needs {
 
 static struct needs look_at(const char *name)
 {
-	struct needs needs = {.quotes = *name == '\0' ||
+	struct needs needs = {.quotes = *name == '\0' || may_expand(name) ||
 					strcmp(name, "{") == 0 ||
 					strcmp(name, "}") == 0};
 	bool apostrophe = false, other = false;
@@ -73,6 +83,12 @@ static void put_escape(FILE *out, unsigned char byte)
 		fprintf(out, "\\%03o", byte);
 }
 
+static void put_escapes(FILE *out, const char *at, size_t bytes)
+{
+	for (size_t i = 0; i < bytes; i++)
+		put_escape(out, (unsigned char)at[i]);
+}
+
 /* 'text', with escapes in $'...' between the pieces. */
 static void put_pieces(FILE *out, const char *name)
 {
@@ -88,7 +104,7 @@ static void put_pieces(FILE *out, const char *name)
 			fputs("'$'", out);
 		escaping = !letter.printable;
 		if (escaping)
-			put_escape(out, (unsigned char)*at);
+			put_escapes(out, at, letter.bytes);
 		else if (*at == '\'')
 			fputs("'\\''", out);
 		else
@@ -153,10 +169,9 @@ void quote_print_text(FILE *out, const char *text)
 	while (*text != '\0') {
 		struct letter letter = next_letter(text);
 
-		if (letter.printable)
-			fwrite(text, 1, letter.bytes, out);
-		else
-			fprintf(out, "\\%03o", (unsigned char)*text);
+		for (size_t i = 0; i < letter.bytes; i++)
+			fprintf(out, letter.printable ? "%c" : "\\%03o",
+				(unsigned char)text[i]);
 		text += letter.bytes;
 	}
 }
