@@ -71,12 +71,15 @@ int cli_fail_errno(const char *path)
 
 int cli_usage(const char *command, const char *format, ...)
 {
+	char text[1024];
 	va_list args;
 
 	fprintf(stderr, "raftfs: ");
 	va_start(args, format);
-	vfprintf(stderr, format, args);
+	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
+	/* An argument may be a file name that the shell has put there. */
+	quote_print_text(stderr, text);
 	fprintf(stderr, "\n");
 	usage_print(command, stderr);
 	return CLI_USAGE;
