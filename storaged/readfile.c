@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/check.h"
@@ -37,7 +38,7 @@ struct read_job {
 	struct view *view; /* held; NULL: the state */
 	readfile_done *done;
 	void *ctx;
-	uint64_t ino;
+	uint64_t ino; /* 0: the stretches were given */
 	uint64_t offset;
 	uint32_t length;
 	uint32_t tries;
@@ -79,12 +80,27 @@ static void end_read(struct read_job *job, enum rfs_err err)
 	free(job);
 }
 
+/* Extents that moments keep apart (core/compact.h) are read as one. */
+static bool extend_last(struct read_job *job, const struct query_extent *extent)
+{
+	struct stretch *last =
+		job->count > 0 ? &job->stretches[job->count - 1] : NULL;
+
+	if (!last || last->extent.chunk != extent->chunk ||
+	    last->at + last->extent.length != job->bytes ||
+	    last->extent.chunk_offset + last->extent.length !=
+		    extent->chunk_offset)
+		return false;
+	last->extent.length += extent->length;
+	return true;
+}
+
 static bool add_stretch(void *ctx, const struct query_extent *extent)
 {
 	struct read_job *job = ctx;
 
 	CHECK(extent->length <= job->length - job->bytes);
-	if (extent->chunk != 0) {
+	if (extent->chunk != 0 && !extend_last(job, extent)) {
 		if (job->count == job->capacity) {
 			job->capacity = job->capacity * 2 + 16;
 			job->stretches =
@@ -129,7 +145,7 @@ static void prepare_loan(struct read_job *job, struct kv *kv)
 		*job->loan = (struct readfile_loan){
 			.fd = -1,
 			.start = extent.start,
-			.end = extent.end,
+			.end = MAX(extent.end, job->offset + job->bytes),
 			.chunk_offset = extent.chunk_offset,
 		};
 }
@@ -176,6 +192,33 @@ static enum rfs_err map(struct read_job *job)
 	return err;
 }
 
+/* Stretches with only holes between them may be of one chunk. The first of such
+ * a run gets the chunk for all. */
+static bool follows(const struct read_job *job, const struct stretch *stretch)
+{
+	return stretch > job->stretches &&
+	       stretch < job->stretches + job->count &&
+	       stretch->extent.chunk == stretch[-1].extent.chunk;
+}
+
+/* The whole chunk has come, with this result. */
+static void fill_run(struct stretch *first, enum rfs_err err,
+		     const uint8_t *whole, uint32_t bytes)
+{
+	struct read_job *job = first->job;
+	struct stretch *stretch = first;
+
+	if (err == RFS_ERR_OK && bytes != first->extent.chunk_bytes)
+		err = RFS_ERR_CORRUPT;
+	do {
+		stretch->err = err;
+		if (err == RFS_ERR_OK)
+			memcpy(job->data + stretch->at,
+			       whole + stretch->extent.chunk_offset,
+			       stretch->extent.length);
+	} while (follows(job, ++stretch));
+}
+
 /* A small chunk, from the packs: at once where the disk is not needed. True:
  * it is. */
 static bool begin_packed(struct stretch *stretch, uint8_t *whole)
@@ -183,27 +226,26 @@ static bool begin_packed(struct stretch *stretch, uint8_t *whole)
 	const struct query_extent *extent = &stretch->extent;
 	struct packs *packs = stretch->job->s->packs;
 	uint32_t bytes = 0;
-
-	stretch->err = packs_get(packs, extent->chunk, whole,
+	enum rfs_err err = packs_get(packs, extent->chunk, whole,
 				     extent->chunk_bytes, &bytes);
-	if (stretch->err == RFS_ERR_OK && bytes != extent->chunk_bytes)
-		stretch->err = RFS_ERR_CORRUPT;
-	if (stretch->err == RFS_ERR_OK)
-		memcpy(stretch->job->data + stretch->at,
-		       whole + extent->chunk_offset, extent->length);
-	if (stretch->err != RFS_ERR_BUSY)
-		return false;
-	enum rfs_err err =
-		packs_find(packs, extent->chunk, &stretch->packed);
-	if (err != RFS_ERR_OK)
-		stretch->err = err;
-	return err == RFS_ERR_OK;
+
+	if (err == RFS_ERR_BUSY) {
+		err = packs_find(packs, extent->chunk, &stretch->packed);
+		if (err == RFS_ERR_OK) {
+			stretch->err = RFS_ERR_BUSY;
+			return true;
+		}
+	}
+	fill_run(stretch, err, whole, bytes);
+	return false;
 }
 
 static bool begin_read(struct stretch *stretch)
 {
 	if (!(stretch->extent.chunk & STORE_CHUNK_INLINE))
 		return true;
+	if (follows(stretch->job, stretch))
+		return false;
 	uint8_t *whole = malloc(stretch->extent.chunk_bytes);
 
 	CHECK(whole != NULL);
@@ -214,23 +256,49 @@ static bool begin_read(struct stretch *stretch)
 
 static void read_packed(struct stretch *stretch)
 {
-	const struct query_extent *extent = &stretch->extent;
 	uint8_t *whole = malloc(stretch->packed.bytes);
 
 	CHECK(whole != NULL);
-	stretch->err = packs_read(&stretch->packed, whole);
-	if (stretch->err == RFS_ERR_OK &&
-	    stretch->packed.bytes != extent->chunk_bytes)
-		stretch->err = RFS_ERR_CORRUPT;
-	if (stretch->err == RFS_ERR_OK)
-		memcpy(stretch->job->data + stretch->at,
-		       whole + extent->chunk_offset, extent->length);
+	enum rfs_err err = packs_read(&stretch->packed, whole);
+
+	fill_run(stretch, err, whole, stretch->packed.bytes);
 	free(whole);
+}
+
+/* The chunk file that was read last: overwrites and holes cut one into many
+ * stretches. */
+struct opened {
+	uint64_t chunk; /* 0: none */
+	int fd;
+	struct chunkfile file;
+};
+
+static enum rfs_err read_chunk_file(const struct stretch *stretch,
+				    struct opened *opened)
+{
+	const struct query_extent *extent = &stretch->extent;
+
+	if (opened->chunk != extent->chunk) {
+		if (opened->chunk)
+			close(opened->fd);
+		opened->chunk = 0;
+		enum rfs_err err =
+			chunks_lend(stretch->job->s->chunks, extent->chunk,
+				    extent->sha256, &opened->file, &opened->fd);
+
+		if (err != RFS_ERR_OK)
+			return err;
+		opened->chunk = extent->chunk;
+	}
+	return chunks_read_lent(opened->fd, &opened->file, extent->chunk_offset,
+				(uint32_t)extent->length,
+				stretch->job->data + stretch->at);
 }
 
 static void read_files(struct work *work)
 {
 	struct read_job *job = (struct read_job *)work;
+	struct opened opened = {.fd = -1};
 
 	if (lend(job))
 		return;
@@ -238,22 +306,24 @@ static void read_files(struct work *work)
 		make_room(job);
 	for (size_t i = 0; i < job->count; i++) {
 		struct stretch *stretch = &job->stretches[i];
-		const struct query_extent *extent = &stretch->extent;
 
 		if (stretch->err == RFS_ERR_BUSY)
 			read_packed(stretch);
-		else if (!(extent->chunk & STORE_CHUNK_INLINE))
-			stretch->err = chunks_read(
-				job->s->chunks, extent->chunk, extent->sha256,
-				extent->chunk_offset, (uint32_t)extent->length,
-				job->data + stretch->at);
+		else if (!(stretch->extent.chunk & STORE_CHUNK_INLINE))
+			stretch->err = read_chunk_file(stretch, &opened);
 	}
+	if (opened.chunk)
+		close(opened.fd);
 }
 
 static void try_again(struct read_job *job)
 {
 	if (!job->lost) {
 		end_read(job, RFS_ERR_OK);
+		return;
+	}
+	if (job->ino == 0) {
+		end_read(job, job->unreached ? RFS_ERR_NO_QUORUM : RFS_ERR_IO);
 		return;
 	}
 	job->tries++;
@@ -316,15 +386,10 @@ static void files_read(struct work *work)
 	fetch_rest((struct read_job *)work);
 }
 
-static void map_and_read(struct read_job *job)
+static void read_stretches(struct read_job *job)
 {
 	bool wait = false;
-	enum rfs_err err = map(job);
 
-	if (err != RFS_ERR_OK) {
-		end_read(job, err);
-		return;
-	}
 	if (!job->loan)
 		make_room(job);
 	for (size_t i = 0; i < job->count; i++)
@@ -337,6 +402,16 @@ static void map_and_read(struct read_job *job)
 	work_submit(job->s->pool, &job->work);
 }
 
+static void map_and_read(struct read_job *job)
+{
+	enum rfs_err err = map(job);
+
+	if (err == RFS_ERR_OK)
+		read_stretches(job);
+	else
+		end_read(job, err);
+}
+
 static void on_again(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	(void)loop;
@@ -344,25 +419,45 @@ static void on_again(struct ev_loop *loop, struct ev_timer *timer, int events)
 	map_and_read(timer->data);
 }
 
-void readfile_start(struct storaged *s,
-		    const struct readfile_question *question,
-		    readfile_done *done, void *ctx)
+static struct read_job *new_job(struct storaged *s, readfile_done *done,
+				void *ctx)
 {
 	struct read_job *job = calloc(1, sizeof(*job));
 
 	CHECK(job != NULL);
 	job->s = s;
-	job->view = view_hold(question->view);
 	job->done = done;
 	job->ctx = ctx;
 	job->since_raw_ns = clock_raw_ns();
+	ev_init(&job->again, on_again);
+	job->again.data = job;
+	return job;
+}
+
+void readfile_start(struct storaged *s,
+		    const struct readfile_question *question,
+		    readfile_done *done, void *ctx)
+{
+	struct read_job *job = new_job(s, done, ctx);
+
+	job->view = view_hold(question->view);
 	job->ino = question->ino;
 	job->offset = question->offset;
 	job->length = question->length < READFILE_MAX_BYTES
 			      ? (uint32_t)question->length
 			      : READFILE_MAX_BYTES;
 	job->lend = question->lend;
-	ev_init(&job->again, on_again);
-	job->again.data = job;
 	map_and_read(job);
+}
+
+void readfile_gather(struct storaged *s, const struct query_extent *extents,
+		     uint32_t count, readfile_done *done, void *ctx)
+{
+	struct read_job *job = new_job(s, done, ctx);
+
+	job->length = READFILE_MAX_BYTES;
+	for (uint32_t i = 0; i < count; i++)
+		add_stretch(job, &extents[i]);
+	job->length = job->bytes;
+	read_stretches(job);
 }

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
-#include "storaged/core/inode.h"
+#include "storaged/core/query.h"
 #include "storaged/storaged.h"
 #include "storaged/store/chunkfile.h"
 
@@ -49,5 +49,11 @@ struct readfile_question {
 void readfile_start(struct storaged *s,
 		    const struct readfile_question *question,
 		    readfile_done *done, void *ctx);
+
+/* The bytes of these extents end to end, at most READFILE_MAX_BYTES; the answer
+ * has no inode. One attempt: IO also if a chunk was deleted meanwhile. done may
+ * be called from inside. */
+void readfile_gather(struct storaged *s, const struct query_extent *extents,
+		     uint32_t count, readfile_done *done, void *ctx);
 
 #endif

@@ -119,8 +119,8 @@ static enum rfs_err open_chunk(struct chunks *chunks, uint64_t id, int *out,
 	return RFS_ERR_OK;
 }
 
-/* The blocks that cover [offset, offset + bytes) through a bounce buffer: the
- * first and last may reach beyond what was asked for. */
+/* The blocks that cover [offset, offset + bytes); through a bounce buffer if the
+ * first or last reaches beyond what was asked for. */
 static enum rfs_err read_blocks(int fd, const struct chunkfile *file,
 				uint32_t offset, uint32_t bytes, void *data)
 {
@@ -131,17 +131,29 @@ static enum rfs_err read_blocks(int fd, const struct chunkfile *file,
 	end -= end % CHUNKFILE_BLOCK_BYTES;
 	if (end > file->bytes)
 		end = file->bytes;
-	uint8_t *blocks = malloc(end - start);
+	const bool bounces = end - start != bytes;
+	uint8_t *blocks = bounces ? malloc(end - start) : data;
+
 	if (!blocks)
 		return RFS_ERR_NOMEM;
 	enum rfs_err err = disk_read(fd, blocks, end - start,
 				     CHUNKFILE_HEAD_BYTES + start);
 	if (err == RFS_ERR_OK)
 		err = chunkfile_check(file, first, blocks, end - start);
+	if (!bounces)
+		return err;
 	if (err == RFS_ERR_OK)
 		memcpy(data, blocks + (offset - start), bytes);
 	free(blocks);
 	return err;
+}
+
+enum rfs_err chunks_read_lent(int fd, const struct chunkfile *file,
+			      uint32_t offset, uint32_t bytes, void *data)
+{
+	if (offset > file->bytes || bytes > file->bytes - offset)
+		return RFS_ERR_CORRUPT;
+	return bytes ? read_blocks(fd, file, offset, bytes, data) : RFS_ERR_OK;
 }
 
 enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
@@ -156,10 +168,8 @@ enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
 		return err;
 	if (sha256 && memcmp(file.sha256, sha256, HASH_BYTES) != 0)
 		err = RFS_ERR_CORRUPT;
-	else if (offset > file.bytes || bytes > file.bytes - offset)
-		err = RFS_ERR_CORRUPT;
-	else if (bytes > 0)
-		err = read_blocks(fd, &file, offset, bytes, data);
+	else
+		err = chunks_read_lent(fd, &file, offset, bytes, data);
 	close(fd);
 	return err;
 }

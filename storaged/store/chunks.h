@@ -43,7 +43,8 @@ void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 
 /* bytes from offset (both inside the chunk) into data, verified block by
  * block; sha256, when given, is what the chunk must be. NOENT: not here.
- * CORRUPT: here, but not what it must be (or offset, bytes outside it). IO. */
+ * CORRUPT: here, but not what it must be (or offset, bytes outside it). IO.
+ * After an error, data may hold anything. */
 RFS_MUST_USE enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
 				      const uint8_t *sha256, uint32_t offset,
 				      uint32_t bytes, void *data);
@@ -53,6 +54,11 @@ RFS_MUST_USE enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
 RFS_MUST_USE enum rfs_err chunks_lend(struct chunks *chunks, uint64_t id,
 				      const uint8_t sha256[HASH_BYTES],
 				      struct chunkfile *file, int *fd);
+
+/* As chunks_read(), from such a file: for several reads of one chunk. */
+RFS_MUST_USE enum rfs_err chunks_read_lent(int fd, const struct chunkfile *file,
+					   uint32_t offset, uint32_t bytes,
+					   void *data);
 
 /* Length and hash, from a sound head. NOENT, CORRUPT, IO. */
 RFS_MUST_USE enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id,
