@@ -80,6 +80,13 @@ struct store_chunk {
 	uint8_t sha256[COMMAND_HASH_BYTES];
 };
 
+/* A range of the extents of one content: chunkmap.h. */
+struct store_range {
+	uint64_t map; /* 0: none */
+	uint64_t from;
+	uint64_t to;
+};
+
 /* Duties of the host, in this order: store, commit the transaction, then the
  * rest.  All of it may be repeated by a replay.  Arrays belong to the store,
  * valid until its next apply. */
@@ -111,6 +118,11 @@ struct store_effects {
 	 * no earlier than a checkpoint at or past this entry is durable. */
 	const uint64_t *freed;
 	size_t freed_count;
+
+	/* For compaction (agenda.h). Extents of this range were cut or added. */
+	struct store_range reshaped;
+	/* A chunk that stays lost a user, or a moment is gone. */
+	bool loosened;
 
 	/* Ids of an expired grant: whatever the node holds of them and
 	 * query_chunk() does not know may be deleted, as freed. */
