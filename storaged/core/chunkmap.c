@@ -114,6 +114,7 @@ static void chunk_unref(struct apply *a, uint64_t chunk)
 	}
 	if (--record.refs == 0 && record.kept > 0)
 		a->meta.history.kept_bytes += record.bytes;
+	a->effects->loosened |= record.refs > 0;
 	chunk_save_or_free(a, chunk, &record);
 }
 
@@ -429,6 +430,34 @@ void chunkmap_replace(struct apply *a, struct inode *inode)
 	content_take(a);
 	chunkmap_empty(a, inode);
 	content_place(a, inode, 0);
+}
+
+/* ---- single extents -------------------------------------------------- */
+
+uint64_t chunkmap_take(struct apply *a)
+{
+	content_take(a);
+	return a->command->piece_count ? a->command->pieces[0].chunk
+				       : inline_chunk(a);
+}
+
+void chunkmap_add(struct apply *a, uint64_t map,
+		  const struct chunkmap_extent *extent)
+{
+	chunk_ref(a, extent->chunk);
+	extent_put(a->kv, map, extent);
+}
+
+void chunkmap_remove(struct apply *a, uint64_t map,
+		     const struct chunkmap_extent *extent)
+{
+	extent_del(a->kv, map, extent);
+	chunk_unref(a, extent->chunk);
+}
+
+void chunkmap_uncount(struct apply *a, uint64_t chunk)
+{
+	chunk_unref(a, chunk);
 }
 
 /* ---- copying and moving ---------------------------------------------- */

@@ -107,6 +107,16 @@ RFS_MUST_USE enum rfs_err chunkmap_seek_any(struct kv *kv, uint64_t *map,
 					    uint64_t offset,
 					    struct chunkmap_extent *extent);
 
+/* For compact.h, which replaces single extents. take: count the one chunk of
+ * the command's content (which passed the check) once, and return it. add and
+ * remove also count the extent's chunk. uncount: it has one use less. */
+uint64_t chunkmap_take(struct apply *a);
+void chunkmap_add(struct apply *a, uint64_t map,
+		  const struct chunkmap_extent *extent);
+void chunkmap_remove(struct apply *a, uint64_t map,
+		     const struct chunkmap_extent *extent);
+void chunkmap_uncount(struct apply *a, uint64_t chunk);
+
 /* The record of a chunk in use. NOENT: it is not. */
 RFS_MUST_USE enum rfs_err chunkmap_chunk(struct kv *kv, uint64_t chunk,
 					 struct query_chunk *record);

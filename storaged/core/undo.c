@@ -111,6 +111,13 @@ enum rfs_err undo_get(struct kv *kv, const struct moment *moment,
 	return kv_get(kv, key, value);
 }
 
+int64_t undo_after(struct kv *kv, struct bytes key, int64_t ts_ns)
+{
+	struct bytes image;
+
+	return find(kv, key, ts_ns + 1, &image);
+}
+
 enum rfs_err undo_seek(struct kv *kv, struct bytes from, struct bytes *key)
 {
 	struct bytes found, image;

@@ -38,6 +38,9 @@ bool undo_is_newer(struct bytes key, const struct moment *moment);
 RFS_MUST_USE enum rfs_err undo_get(struct kv *kv, const struct moment *moment,
 				   struct bytes key, struct bytes *value);
 
+/* The time of the key's first undo record after ts_ns; 0: none. */
+int64_t undo_after(struct kv *kv, struct bytes key, int64_t ts_ns);
+
 /* The first key at or after `from` that has an undo record of any moment. */
 RFS_MUST_USE enum rfs_err undo_seek(struct kv *kv, struct bytes from,
 				    struct bytes *key);
