@@ -259,6 +259,11 @@ static void say_command(struct words *words, const struct command *command)
 		    (double)command->length / 1e9,
 		    (double)command->offset / 1e9);
 		return;
+	case COMMAND_COMPACT:
+		say(words, "%s map %" PRIu64 ": %" PRIu64 " bytes from %" PRIu64,
+		    name, command->target, command_content_bytes(command),
+		    command->offset);
+		return;
 	case COMMAND_ACCESSED:
 		say(words, "%s: %zu inodes", name,
 		    command->data.bytes / command_accessed_bytes(command->data));

@@ -44,6 +44,7 @@
 #define F_CONTENT     (1u << 14)
 #define F_LEASE	      (1u << 15)
 #define F_NODE	      (1u << 16)
+#define F_SOURCES     (1u << 17)
 /* And what identifies it. */
 #define F_SESSION     (1u << 30)
 #define F_SEQ	      (1u << 31)
@@ -158,6 +159,8 @@ static const struct shape shapes[] = {
 	[COMMAND_REMOVE_SNAPSHOT] = { "remove-snapshot", F_ONCE | F_NAME, 0, 0 },
 	[COMMAND_SET_WINDOW] = { "set-window", F_ONCE | F_OFFSET | F_LENGTH, 0,
 				 0 },
+	[COMMAND_COMPACT] = { "compact",
+			      F_TARGET | F_OFFSET | F_CONTENT | F_SOURCES, 0, 0 },
 };
 
 static const struct shape *shape_of(enum command_op op)
@@ -212,6 +215,8 @@ static uint8_t version_of(enum command_op op)
 	case COMMAND_REMOVE_SNAPSHOT:
 	case COMMAND_SET_WINDOW:
 		return COMMAND_VERSION_HISTORY;
+	case COMMAND_COMPACT:
+		return COMMAND_VERSION_COMPACT;
 	default:
 		return COMMAND_VERSION_FIRST;
 	}
@@ -300,6 +305,25 @@ uint64_t command_content_bytes(const struct command *command)
 	for (uint32_t i = 0; i < command->piece_count; i++)
 		bytes += command->pieces[i].bytes;
 	return bytes;
+}
+
+void command_source_write(struct writer *w, const struct command_source *source)
+{
+	writer_u32le(w, source->at);
+	writer_u32le(w, source->bytes);
+	writer_u32le(w, source->chunk_offset);
+	writer_u64le(w, source->chunk);
+}
+
+struct command_source command_source_read(struct reader *r)
+{
+	struct command_source source;
+
+	source.at = reader_u32le(r);
+	source.bytes = reader_u32le(r);
+	source.chunk_offset = reader_u32le(r);
+	source.chunk = reader_u64le(r);
+	return source;
 }
 
 /* ---- checking -------------------------------------------------------- */
@@ -456,6 +480,32 @@ static enum rfs_err check_copy(const struct command *command)
 	return check_range(command);
 }
 
+static enum rfs_err check_compact(const struct command *command)
+{
+	const size_t image_bytes = command->sources.bytes;
+	uint64_t end = 0, bytes = 0;
+	struct reader r;
+
+	if (command->target == 0 || command->offset >= INODE_SIZE_MAX ||
+	    command->piece_count > 1 || image_bytes == 0 ||
+	    image_bytes > (size_t)COMMAND_SOURCES_MAX * COMMAND_SOURCE_BYTES ||
+	    image_bytes + command->data.bytes > COMMAND_INLINE_MAX_BYTES)
+		return RFS_ERR_INVALID;
+	reader_init(&r, command->sources.data, image_bytes);
+	while (reader_left(&r) > 0) {
+		const struct command_source source = command_source_read(&r);
+
+		if (r.bad || source.bytes == 0 || source.at < end)
+			return RFS_ERR_INVALID;
+		end = (uint64_t)source.at + source.bytes;
+		bytes += source.bytes;
+	}
+	if (end > COMMAND_CHUNK_MAX_BYTES ||
+	    bytes != command_content_bytes(command))
+		return RFS_ERR_INVALID;
+	return check_content(command);
+}
+
 static enum rfs_err check_accessed(struct bytes inodes)
 {
 	const size_t each = command_accessed_bytes(inodes);
@@ -548,6 +598,8 @@ static enum rfs_err check_op(const struct command *command)
 		return check_copy(command);
 	case COMMAND_ACCESSED:
 		return check_accessed(command->data);
+	case COMMAND_COMPACT:
+		return check_compact(command);
 	case COMMAND_WRITE_SET:
 		err = check_setattr(command);
 		if (err)
@@ -684,6 +736,8 @@ static void write_fields(struct writer *w, const struct command *command,
 		writer_u64le(w, (uint64_t)command->lease_ns);
 	if (fields & F_NODE)
 		writer_u32le(w, command->node);
+	if (fields & F_SOURCES)
+		write_short(w, command->sources);
 }
 
 static void write_user(struct writer *w, const struct command_user *user)
@@ -819,6 +873,8 @@ static void read_fields(struct reader *r, struct command *command,
 		command->lease_ns = (int64_t)reader_u64le(r);
 	if (fields & F_NODE)
 		command->node = reader_u32le(r);
+	if (fields & F_SOURCES)
+		command->sources = read_view(r, reader_u16le(r));
 }
 
 /* Everything but the pieces, which are only read up to piece_count. */

@@ -28,6 +28,8 @@
 #define COMMAND_SECRET_BYTES	 16u
 #define COMMAND_PARTS_MAX	 256u /* of a BATCH */
 #define COMMAND_NUMBERS_MAX	 65536u
+#define COMMAND_SOURCES_MAX	 512u /* of a COMPACT */
+#define COMMAND_SOURCE_BYTES	 20u
 
 /* The newest format. A node that is handed a newer one stops. */
 #define COMMAND_VERSION 14u
@@ -49,6 +51,7 @@
 #define COMMAND_VERSION_FILETIME 12u /* SHIFT_TIME */
 #define COMMAND_VERSION_PRUNES 13u /* command.prunes: this byte, then an image */
 #define COMMAND_VERSION_LEASED 14u /* HOLD_LEASED */
+#define COMMAND_VERSION_COMPACT 14u
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -214,6 +217,11 @@ enum command_op {
 	COMMAND_REMOVE_SNAPSHOT = 101, /* [name] NOENT */
 	/* [length: the window in ns, 0: none; offset: its step] RANGE */
 	COMMAND_SET_WINDOW = 102,
+
+	/* [target: a map, offset, sources, content: one chunk, a copy of the
+	 * sources end to end] compact.h -> value = bytes of the map that use the
+	 * copy now. No session, no seq. */
+	COMMAND_COMPACT = 110,
 };
 
 /* Flags; which op takes which: see above. Values are for ever. */
@@ -257,6 +265,14 @@ struct command_piece {
 	uint64_t chunk;
 	uint32_t bytes; /* 1 .. COMMAND_CHUNK_MAX_BYTES */
 	uint8_t sha256[COMMAND_HASH_BYTES];
+};
+
+/* A stretch of a map, and where its bytes were when they were copied. */
+struct command_source {
+	uint32_t at; /* after command.offset */
+	uint32_t bytes;
+	uint32_t chunk_offset;
+	uint64_t chunk;
 };
 
 /* The user whose rights decide whether a command may be done: rights.h. All
@@ -312,6 +328,9 @@ struct command {
 	uint64_t base_version;
 	struct bytes data;
 	uint8_t sha256[COMMAND_HASH_BYTES];
+	/* Ascending, within COMMAND_CHUNK_MAX_BYTES. Together with inline data at
+	 * most COMMAND_INLINE_MAX_BYTES. */
+	struct bytes sources;
 
 	int64_t lease_ns;
 	uint32_t node;
@@ -365,6 +384,10 @@ bool command_user_is_in(const struct command_user *user, uint32_t gid);
 
 /* Bytes of its content: inline or the sum of its pieces. */
 uint64_t command_content_bytes(const struct command *command);
+
+/* The image of one source, COMMAND_SOURCE_BYTES of it. */
+void command_source_write(struct writer *w, const struct command_source *source);
+struct command_source command_source_read(struct reader *r);
 
 /* "rename", for logs; "unknown" for no op of ours. Never NULL. */
 const char *command_name(enum command_op op);

@@ -269,6 +269,8 @@ static void touch_all_of(struct limbo *limbo, struct kv *kv)
 	case COMMAND_REMOVE_SNAPSHOT:
 	case COMMAND_SET_WINDOW:
 		return; /* reads of the past wait for all commands */
+	case COMMAND_COMPACT:
+		return; /* the same bytes, in another chunk */
 	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD:
 		/* Once it is committed, changes there need no entry. */

@@ -6,6 +6,7 @@
 
 #include "storaged/core/apply.h"
 #include "storaged/core/batch.h"
+#include "storaged/core/compact.h"
 #include "storaged/core/content.h"
 #include "storaged/core/grants.h"
 #include "storaged/core/history.h"
@@ -118,15 +119,18 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_SNAPSHOT] = history_snapshot,
 	[COMMAND_REMOVE_SNAPSHOT] = history_remove_snapshot,
 	[COMMAND_SET_WINDOW] = history_set_window,
+	[COMMAND_COMPACT] = compact_apply,
 };
 
 static enum rfs_err run_as_is(struct apply *a)
 {
 	enum rfs_err err = runners[a->command->op](a);
 
-	if (!err)
-		notes_command(a);
-	return err;
+	if (err)
+		return err;
+	notes_command(a);
+	compact_note(a);
+	return RFS_ERR_OK;
 }
 
 /* Holds of other sessions are recalled first. */
@@ -201,11 +205,20 @@ static void advance_file_time(struct apply *a, const struct store_entry *entry)
 	}
 }
 
+static void end_history(struct apply *a, struct undo_writer *undo, bool idle)
+{
+	const uint64_t moment_count = a->meta.history.moment_count;
+
+	history_end(a, undo, idle);
+	a->effects->loosened |= a->meta.history.moment_count < moment_count;
+}
+
 static void apply_entry(struct apply *a, const struct store_entry *entry,
 			enum rfs_err decoded, struct undo_writer *undo)
 {
 	bool idle = a->command->op == COMMAND_NOOP;
 	const bool has_history = history_is_needed(a);
+	const bool saves_undo = a->command->op != COMMAND_COMPACT;
 
 	if (entry->part == 0)
 		advance_file_time(a, entry);
@@ -221,18 +234,20 @@ static void apply_entry(struct apply *a, const struct store_entry *entry,
 	a->result->seq = a->command->seq;
 	if (entry->members)
 		a->meta.stale_below = a->meta.next_chunk;
-	if (has_history)
+	if (has_history && saves_undo)
 		history_begin(a, undo);
 	if (decoded)
 		a->result->err = decoded;
 	else
 		run_command(a);
+	if (has_history && !saves_undo)
+		history_begin(a, undo);
 	orphans_reap(a, idle ? ORPHANS_REAP_IDLE : ORPHANS_REAP_BUSY);
 	reap_some(a, idle);
 	locks_reap(a, 1);
 	holds_reap(a);
 	if (has_history)
-		history_end(a, undo, idle);
+		end_history(a, undo, idle);
 
 	if (a->effects->next_part == 0) {
 		a->meta.applied_index = entry->index;
