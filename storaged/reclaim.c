@@ -12,6 +12,7 @@
 struct freed {
 	uint64_t chunk;
 	uint64_t index;
+	uint32_t bytes; /* at most */
 };
 
 struct reclaim {
@@ -19,6 +20,7 @@ struct reclaim {
 	struct freed *list;
 	size_t count;
 	size_t capacity;
+	uint64_t waiting_bytes;
 	uint64_t durable_index; /* of the last checkpoint */
 	uint64_t held_index;	/* what was freed after it stays */
 	size_t judged;		/* see let_slice_go() */
@@ -77,6 +79,11 @@ uint64_t reclaim_waiting(const struct reclaim *r)
 	return r->count - (r->judged - r->kept);
 }
 
+uint64_t reclaim_waiting_bytes(const struct reclaim *r)
+{
+	return r->waiting_bytes;
+}
+
 uint64_t reclaim_file_bytes(const struct reclaim *r)
 {
 	return r->file_bytes;
@@ -102,7 +109,12 @@ void reclaim_freed(struct reclaim *r, uint64_t chunk, uint64_t index)
 		r->list = list;
 		r->capacity = capacity;
 	}
-	r->list[r->count++] = (struct freed){ .chunk = chunk, .index = index };
+	const uint32_t bytes = chunk & STORE_CHUNK_INLINE
+				       ? packs_record_bytes(r->s->packs, chunk)
+				       : COMMAND_CHUNK_MAX_BYTES;
+
+	r->list[r->count++] = (struct freed){ chunk, index, bytes };
+	r->waiting_bytes += bytes;
 }
 
 static bool is_unknown(struct kv *kv, uint64_t chunk)
@@ -181,6 +193,7 @@ static bool let_go(struct reclaim *r, struct kv *kv, const struct freed *freed,
 {
 	if (freed->index > r->durable_index || freed->index > r->held_index)
 		return false;
+	r->waiting_bytes -= freed->bytes;
 	if (!is_unknown(kv, freed->chunk))
 		log_warn("chunk %016" PRIx64
 			 " was freed but still has a record",

@@ -40,6 +40,9 @@ void reclaim_sweep(struct reclaim *reclaim);
 /* Chunks that wait to go. */
 uint64_t reclaim_waiting(const struct reclaim *reclaim);
 
+/* Their size; a chunk file counts as the largest that there can be. */
+uint64_t reclaim_waiting_bytes(const struct reclaim *reclaim);
+
 /* Large chunks on this disk, as the sweep and the puts since counted them. */
 uint64_t reclaim_file_bytes(const struct reclaim *reclaim);
 void reclaim_count_file(struct reclaim *reclaim, int64_t bytes);

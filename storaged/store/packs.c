@@ -28,6 +28,8 @@
 #define TAIL_BYTES	  (256u * 1024) /* wait to be written together */
 #define RECENT_SLOTS	  1024u
 #define RECENT_BYTES	  1000u
+#define DEAD_SHARE	  5u /* a pack is compacted if more than this part is dead */
+#define LAST_DEAD_BYTES	  (256u * 1024) /* the last one: and at least so much */
 
 struct pack {
 	uint32_t number;
@@ -436,6 +438,13 @@ bool packs_has(const struct packs *packs, uint64_t id)
 	return packindex_find(&packs->index, id) != NULL;
 }
 
+uint32_t packs_record_bytes(const struct packs *packs, uint64_t id)
+{
+	const struct pack_place *found = packindex_find(&packs->index, id);
+
+	return found ? found->bytes : 0;
+}
+
 /* Only what is in memory; a file system that cannot tell has it all there, or
  * makes us wait. */
 static enum rfs_err read_now(int fd, void *data, size_t bytes, uint64_t offset)
@@ -782,8 +791,17 @@ void packs_lost_reset(struct packs *packs)
 	packs->lost = 0;
 }
 
-/* One whose sync failed, or the emptiest below one half; never the one being
- * appended to. */
+static bool is_wasteful(const struct packs *packs, const struct pack *pack)
+{
+	const uint64_t dead_bytes = pack->file_bytes - pack->live_bytes;
+
+	return pack->fate == PACK_KEPT &&
+	       dead_bytes * DEAD_SHARE > pack->file_bytes &&
+	       (pack != &packs->list[packs->count - 1] ||
+		dead_bytes >= LAST_DEAD_BYTES);
+}
+
+/* One whose sync failed, or the emptiest of the wasteful ones. */
 static struct pack *pick_victim(struct packs *packs)
 {
 	struct pack *victim = NULL;
@@ -793,11 +811,8 @@ static struct pack *pick_victim(struct packs *packs)
 
 		if (pack->failed && pack->fate == PACK_KEPT)
 			return pack;
-		if (i + 1 == packs->count)
-			break;
-		if (pack->fate != PACK_KEPT || pack->live_bytes * 2 >= pack->file_bytes)
-			continue;
-		if (!victim || pack->live_bytes < victim->live_bytes)
+		if (is_wasteful(packs, pack) &&
+		    (!victim || pack->live_bytes < victim->live_bytes))
 			victim = pack;
 	}
 	return victim;
@@ -877,6 +892,7 @@ bool packs_compact(struct packs *packs, uint64_t bytes_max)
 	if (!pack)
 		return false;
 	write_tail(packs);
+	packs->sealed |= pack == &packs->list[packs->count - 1];
 	if (packs->compacting == 0)
 		packs->compact_offset = 0;
 	packs->compacting = pack->number;
@@ -898,6 +914,14 @@ bool packs_compact(struct packs *packs, uint64_t bytes_max)
 			      (off_t)AHEAD_BYTES, POSIX_FADV_WILLNEED);
 	}
 	return true;
+}
+
+bool packs_has_emptied(const struct packs *packs)
+{
+	for (size_t i = 0; i < packs->count; i++)
+		if (packs->list[i].fate == PACK_EMPTIED)
+			return true;
+	return false;
 }
 
 void packs_usage(const struct packs *packs, struct packs_usage *usage)

@@ -65,6 +65,9 @@ RFS_MUST_USE uint64_t packs_flush(struct packs *packs);
 
 bool packs_has(const struct packs *packs, uint64_t id);
 
+/* Of its data; 0: it is not here. */
+uint32_t packs_record_bytes(const struct packs *packs, uint64_t id);
+
 /* The whole record, verified; *bytes of it at most size. Does not wait for the
  * disk: BUSY, it would have to. NOENT; CORRUPT (damaged, or longer than size);
  * IO. */
@@ -118,10 +121,13 @@ uint64_t packs_lost(const struct packs *packs);
 void packs_lost_reset(struct packs *packs);
 
 /* Copy about bytes_max of live records out of a pack whose sync failed, or one
- * that is less than half alive, and have the kernel read what the next call will want; looking at
- * records that are dead counts a little. False when there is no such pack. The
- * pack itself goes after the next sync. */
+ * of which more than a fifth is dead, and have the kernel read what the next call
+ * will want; looking at records that are dead counts a little. False when there
+ * is no such pack. The pack itself goes after the next sync. */
 bool packs_compact(struct packs *packs, uint64_t bytes_max);
+
+/* A sync would remove a pack. */
+bool packs_has_emptied(const struct packs *packs);
 
 void packs_usage(const struct packs *packs, struct packs_usage *usage);
 
