@@ -21,6 +21,7 @@
 #include "storaged/calls.h"
 #include "storaged/checkpoint.h"
 #include "storaged/cluster.h"
+#include "storaged/compactor.h"
 #include "storaged/consensus.h"
 #include "storaged/control.h"
 #include "storaged/fetch.h"
@@ -87,6 +88,7 @@ static void on_changes(void *ctx, const struct store_effects *effects,
 	struct storaged *s = ctx;
 
 	mountpages_changes(s->mountpages, effects, index);
+	compactor_changes(s->compactor, effects);
 }
 
 static void on_result(void *ctx, const struct store_result *result,
@@ -287,6 +289,7 @@ static bool make_parts(struct storaged *s)
 	       (s->reports = reports_new(s->loop, cluster_ask_status)) &&
 	       (s->cluster = cluster_new(s, &cluster_events)) &&
 	       (s->wallclocks = wallclocks_new(s)) &&
+	       (s->compactor = compactor_new(s)) &&
 	       (s->upkeep = upkeep_new(s)) && (s->views = views_new(s)) &&
 	       (s->mountpages = mountpages_new(s)) &&
 	       (s->shares = shares_new(&s->config, admit_clients_max())) &&
@@ -336,6 +339,7 @@ void loop_close(struct storaged *s, bool clean)
 {
 	lockwatch_free(s->lockwatch);
 	serve_free(s->serve);
+	compactor_stop(s->compactor);
 	verify_stop(s->verify);
 	work_pool_drain(s->pool);
 	relay_free(s);
@@ -354,6 +358,7 @@ void loop_close(struct storaged *s, bool clean)
 	reach_free(s->reach);
 	grants_free(s->grants);
 	upkeep_free(s->upkeep);
+	compactor_free(s->compactor);
 	wallclocks_free(s->wallclocks);
 	checkpoint_free(s->checkpoint);
 	verify_free(s->verify);

@@ -66,6 +66,7 @@ struct storaged {
 	struct backfill *backfill;
 	struct lacking *lacking;
 	struct reclaim *reclaim;
+	struct compactor *compactor;
 	struct checkpoint *checkpoint;
 	struct verify *verify;
 	struct upkeep *upkeep;
@@ -96,6 +97,7 @@ struct storaged {
 		uint64_t writes;
 		uint64_t chunks_fetched;
 		uint64_t chunks_bad;
+		uint64_t compacted_bytes;
 	} counters;
 };
 

@@ -263,19 +263,19 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	maybe_free(upload);
 }
 
-static uint64_t window_bytes(const struct storaged *s)
+uint32_t upload_window_bytes(const struct storaged *s)
 {
 	uint64_t window = s->config.storage.chunk_bytes;
 
 	if (window < UPLOAD_WINDOW_MIN_BYTES)
 		return UPLOAD_WINDOW_MIN_BYTES;
-	return window < COMMAND_CHUNK_MAX_BYTES ? window
+	return window < COMMAND_CHUNK_MAX_BYTES ? (uint32_t)window
 						: COMMAND_CHUNK_MAX_BYTES;
 }
 
 static void cut(struct upload *upload, uint64_t offset, size_t bytes)
 {
-	uint64_t window = window_bytes(upload->s);
+	uint64_t window = upload_window_bytes(upload->s);
 	const uint8_t *at = upload->data;
 
 	if (offset == UPLOAD_WHOLE) {
@@ -299,8 +299,9 @@ static void cut(struct upload *upload, uint64_t offset, size_t bytes)
 	}
 }
 
-void upload_start(struct storaged *s, uint64_t offset, const void *data,
-		  size_t bytes, upload_done *done, void *ctx)
+struct upload *upload_start(struct storaged *s, uint64_t offset,
+			    const void *data, size_t bytes, upload_done *done,
+			    void *ctx)
 {
 	struct upload *upload = malloc(sizeof(*upload) + bytes);
 
@@ -318,4 +319,11 @@ void upload_start(struct storaged *s, uint64_t offset, const void *data,
 	ev_timer_start(s->loop, &upload->turn);
 	for (uint32_t i = 0; i < upload->piece_count; i++)
 		push_piece(&upload->pieces[i]);
+	return upload;
+}
+
+void upload_abandon(struct upload *upload)
+{
+	end_upload(upload, RFS_ERR_CLOSED);
+	maybe_free(upload);
 }

@@ -25,8 +25,16 @@ typedef void upload_done(void *ctx, enum rfs_err err,
 #define UPLOAD_WHOLE UINT64_MAX
 
 /* offset is where in the file the data goes; data is copied. bytes from 1 to
- * COMMAND_CHUNK_MAX_BYTES. done is never called from inside. */
-void upload_start(struct storaged *s, uint64_t offset, const void *data,
-		  size_t bytes, upload_done *done, void *ctx);
+ * COMMAND_CHUNK_MAX_BYTES. done is never called from inside. The result is
+ * valid until done is called. */
+struct upload *upload_start(struct storaged *s, uint64_t offset,
+			    const void *data, size_t bytes, upload_done *done,
+			    void *ctx);
+
+/* Call done now, with CLOSED. */
+void upload_abandon(struct upload *upload);
+
+/* Files are cut at multiples of this. */
+uint32_t upload_window_bytes(const struct storaged *s);
 
 #endif
