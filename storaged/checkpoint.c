@@ -142,6 +142,36 @@ void checkpoint_want(struct checkpoint *cp)
 		start_copy(cp);
 }
 
+static void sync_run(struct work *work)
+{
+	struct checkpoint *cp = (struct checkpoint *)work;
+
+	cp->err = packs_sync_run(cp->sync);
+}
+
+static void sync_done(struct work *work)
+{
+	struct checkpoint *cp = (struct checkpoint *)work;
+
+	packs_sync_end(cp->s->packs, cp->sync, cp->err);
+	cp->running = false;
+	pace_end(&cp->s->pace);
+	if (cp->wanted)
+		start_copy(cp);
+}
+
+void checkpoint_sync_packs(struct checkpoint *cp)
+{
+	if (cp->running || cp->s->restoring)
+		return;
+	cp->sync = packs_sync_begin(cp->s->packs);
+	if (!cp->sync)
+		return;
+	cp->running = true;
+	cp->work = (struct work){ .run = sync_run, .done = sync_done };
+	work_submit(cp->s->pool, &cp->work);
+}
+
 bool checkpoint_is_running(const struct checkpoint *cp)
 {
 	return cp->running;

@@ -24,6 +24,10 @@ void checkpoint_free(struct checkpoint *checkpoint);
 void checkpoint_want(struct checkpoint *checkpoint);
 bool checkpoint_is_running(const struct checkpoint *checkpoint);
 
+/* Only sync the packs, so that those which were emptied go. It counts as
+ * running meanwhile. Nothing happens if one runs. */
+void checkpoint_sync_packs(struct checkpoint *checkpoint);
+
 /* The snapshot that replaced the state counts as one. */
 void checkpoint_received(struct checkpoint *checkpoint,
 			 const struct snapshot_meta *meta);

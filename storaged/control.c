@@ -11,6 +11,7 @@
 #include "storaged/batches.h"
 #include "storaged/checkpoint.h"
 #include "storaged/cluster.h"
+#include "storaged/compactor.h"
 #include "storaged/consensus.h"
 #include "storaged/core/query.h"
 #include "storaged/lacking.h"
@@ -65,6 +66,9 @@ static void fill_disk(struct storaged *s)
 	status.failed_syncs = packs.failed_syncs;
 	status.free_bytes = disk_free_bytes(chunks_dir_fd(s->chunks));
 	status.disk_full = s->disk_full;
+	status.compacted_bytes = s->counters.compacted_bytes;
+	status.compacting = compactor_has_work(s->compactor);
+	status.keeps_freed = reclaim_is_held(s->reclaim);
 }
 
 static void fill_state(const struct query_state *state)

@@ -15,6 +15,7 @@
 #include "storaged/backfill.h"
 #include "storaged/checkpoint.h"
 #include "storaged/cluster.h"
+#include "storaged/compactor.h"
 #include "storaged/consensus.h"
 #include "storaged/core/query.h"
 #include "storaged/core/sessions.h"
@@ -34,9 +35,13 @@
 #define GRANT_LIFE_NS	    (24 * 3600 * NS_PER_SEC)
 #define RECLAIM_MANY	    256u
 #define RECLAIM_MANY_NS	    (30 * NS_PER_SEC)
+#define RECLAIM_MUCH_BYTES  (256 * KIB)
+#define RECLAIM_MUCH_SHARE  16u /* of the data in use */
+#define RECLAIM_MUCH_NS	    (10 * NS_PER_SEC)
 #define RECLAIM_ANY_NS	    (600 * NS_PER_SEC)
 #define COMPACT_SEC	    0.05
 #define COMPACT_BYTES	    (128 * KIB) /* a turn: the loop waits for it */
+#define EMPTIED_EVERY	    4u /* seconds */
 #define OVERDUE_MAX	    32u
 
 struct upkeep {
@@ -285,8 +290,26 @@ static void take_trash_out(struct upkeep *upkeep)
 
 /* --- space to be had --- */
 
-/* Freed chunks go with a checkpoint: one is worth making for many of them, for
- * any after a while, and at once when the disk is full. */
+/* A checkpoint would free a good part of the data, and more than it writes. */
+static bool frees_much(struct storaged *s)
+{
+	const uint64_t bytes = reclaim_waiting_bytes(s->reclaim);
+	struct query_state state;
+	struct kv kv;
+
+	if (bytes < RECLAIM_MUCH_BYTES ||
+	    bytes < checkpoint_newest(s->checkpoint)->bytes ||
+	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+		return false;
+	enum rfs_err err = query_state(&kv, &state);
+
+	state_end_read(s->state, &kv);
+	return err == RFS_ERR_OK &&
+	       bytes >= state.chunk_bytes / RECLAIM_MUCH_SHARE;
+}
+
+/* Freed chunks go with a checkpoint: one is worth making for many of them or
+ * much data, for any after a while, and at once when the disk is full. */
 static void want_checkpoint(struct upkeep *upkeep)
 {
 	struct storaged *s = upkeep->s;
@@ -302,11 +325,12 @@ static void want_checkpoint(struct upkeep *upkeep)
 		return;
 	if ((s->disk_full && age_ns > 2 * NS_PER_SEC) ||
 	    (waiting >= RECLAIM_MANY && age_ns > RECLAIM_MANY_NS) ||
+	    (age_ns > RECLAIM_MUCH_NS && frees_much(s)) ||
 	    age_ns > RECLAIM_ANY_NS)
 		checkpoint_want(s->checkpoint);
 }
 
-/* A compacted pack leaves with the next checkpoint. */
+/* A compacted pack leaves with the next sync of the packs. */
 static void on_compact(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct upkeep *upkeep = timer->data;
@@ -359,7 +383,10 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 		state_settled(s->state);
 	if (!ev_is_active(&upkeep->compacting))
 		ev_timer_again(loop, &upkeep->compacting);
+	compactor_tick(s->compactor);
 	want_checkpoint(upkeep);
+	if (upkeep->turns % EMPTIED_EVERY == 0 && packs_has_emptied(s->packs))
+		checkpoint_sync_packs(s->checkpoint);
 	verify_tick(s->verify);
 }
 

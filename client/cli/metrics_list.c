@@ -178,6 +178,9 @@ const struct metrics_row metrics_rows[] = {
 		"damaged here."),
 	STORAGE("chunks_bad", "storage_chunks_bad_total",
 		"Damaged chunks found here."),
+	STORAGE("compacted_bytes", "storage_compacted_bytes_total",
+		"Data that this node rewrote as the leader, to free space or "
+		"to join extents."),
 	STORAGE("state_scans", "storage_state_scans_total",
 		"Scans of the whole state that found it sound."),
 	STORAGE("state_scan_age_ns", "storage_state_scan_age_seconds",

@@ -477,7 +477,8 @@ static void report_pieces(struct state *state, const struct store_entry *entry,
 
 static bool may_name_pieces(enum command_op op)
 {
-	return op == COMMAND_WRITE || op == COMMAND_PUT || op == COMMAND_BATCH;
+	return op == COMMAND_WRITE || op == COMMAND_WRITE_SET ||
+	       op == COMMAND_PUT || op == COMMAND_BATCH || op == COMMAND_COMPACT;
 }
 
 static void report_entry(struct state *state, const struct store_entry *entry,
