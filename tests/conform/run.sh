@@ -29,7 +29,7 @@ kill_leader() {
 run_suite() { # name
 	local began=$SECONDS next=$((SECONDS + 2)) before=$kills status
 	mkdir -m 755 "$top/m1/$1"
-	HERE=$top/m1/$1 THERE=$top/m2/$1 SCRATCH=$top/scratch SOURCE=$PWD \
+	HERE=$top/m1/$1 THERE=$top/m2/$1 SCRATCH=$top/scratch SOURCE=$PWD WORK=$W B=$B \
 		timeout -k 30 "$LIMIT_S" unshare --net --ipc \
 		bash -ec ". tests/conform/suites.sh; cd \"\$HERE\"; suite_$1" \
 		>"$W/$1.log" 2>&1 &

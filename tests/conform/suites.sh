@@ -1,10 +1,10 @@
 # The suites of make conform. Each runs with set -e in $HERE, an empty directory
 # that another node shows as $THERE. Its last line is its result. $SCRATCH is on
-# a local disk, and $SOURCE is this source tree.
+# a local disk, $SOURCE is this source tree, and $WORK has the nodes and the logs.
 # shellcheck shell=bash
 
 # shellcheck disable=SC2034 # for run.sh
-ALL_SUITES=(fio stress git build postgres npm pjdfstest fsx)
+ALL_SUITES=(fio stress git build postgres npm pjdfstest fsx xfstests)
 SKIPPED=77
 
 skip() {
@@ -152,4 +152,10 @@ suite_fsx() {
 	cmp small "$THERE/small"
 	cmp large "$THERE/large"
 	echo "10000 operations on each mount"
+}
+
+suite_xfstests() {
+	[ -n "${XFSTESTS:-}" ] || skip "set XFSTESTS to the directory where it is built"
+	exec unshare --mount --pid --kill-child --mount-proc \
+		bash "$SOURCE/tests/conform/xfstests.sh"
 }
