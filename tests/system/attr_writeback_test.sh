@@ -4,6 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 
 needs_fuse
+not_promised attr_timeout "FUSE does not tell chmod from fchmod" "a chmod by path"
 world 4 3
 extra_conf="client far { $(cat "$W/n4/key.line") allow = rw:/ squash = none }"
 for n in 1 2 3; do node_conf $n >"$W/n$n/raftfs.conf"; done
@@ -12,9 +13,9 @@ start 1 2 3
 wait_until 60 serving
 mkdir "$W/local" "$W/m1" "$W/m2" "$W/remote"
 mounts+=("$W/m1" "$W/m2" "$W/remote")
-"$B/raftfs-mount" -o attr_writeback "$W/n1/run/files.sock" "$W/m1" &&
-	in_node 4 "$B/raftfs-mount" -o attr_writeback "$W/far.conf" "$W/remote" &&
-	"$B/raftfs-mount" "$W/n2/run/files.sock" "$W/m2"
+"$MOUNT" -o attr_writeback "$W/n1/run/files.sock" "$W/m1" &&
+	in_node 4 "$MOUNT" -o attr_writeback "$W/far.conf" "$W/remote" &&
+	"$MOUNT" "$W/n2/run/files.sock" "$W/m2"
 ok "the tree is mounted three times" $?
 
 with_new_file() { # NAME PYTHON: fd has waiting data

@@ -66,7 +66,7 @@ ok "the stamps of the log rise" $?
 
 mkdir "$W/mnt"
 mounts+=("$W/mnt")
-"$B/raftfs-mount" -o commit=5 "$W/n2/run/files.sock" "$W/mnt" &&
+"$MOUNT" -o commit=5 "$W/n2/run/files.sock" "$W/mnt" &&
 	dates_now /held50 touch "$W"/mnt/held{1..50}
 ok "a mount that dates changes itself uses the present too" $?
 umount "$W/mnt"

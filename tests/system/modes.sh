@@ -15,9 +15,11 @@
 #	mount_tree WHERE DIR [OPTIONS]   make DIR, mount there, unmount at the end
 #	"$MOUNT" ARGS... WHERE DIR       in place of raftfs-mount, also with -f; the
 #	                                 test's own options win over those of the mode
-#	not_promised MODE WHY WHAT...    in that mode, results that begin with WHAT may
-#	                                 fail; call it before them
+#	not_promised MODE WHY WHAT...    in that mode, results that begin with the pattern
+#	                                 WHAT may fail; call it before them
 #	in_mode MODE...                  one of them is on; for steps that would hang
+#	outwait_kernel                   with attr_timeout, wait until the kernel asks again;
+#	                                 promise.h has the same for programs
 
 export MOUNT_MODE=${MOUNT_MODE:-default}
 MOUNT=$B/raftfs-mount
@@ -35,11 +37,14 @@ not_promised() { # mode why what...
 	for what in "${@:3}"; do unpromised[$what]="with $1, $2"; done
 }
 
+outwait_kernel() { ! in_mode attr_timeout || sleep 1.1; }
+
 # Prints the reason, if the mode does not promise this result.
 is_unpromised() { # what
 	local what
 	for what in "${!unpromised[@]}"; do
-		[[ $1 != "$what"* ]] && continue
+		# shellcheck disable=SC2053 # a pattern
+		[[ $1 != $what* ]] && continue
 		echo "not promised: $1: ${unpromised[$what]}"
 		return 0
 	done

@@ -13,6 +13,8 @@ enter=()
 
 has_option() { [[ " ${given[*]}" =~ [\ ,]($1) ]]; } # pattern
 
+is_remote() { [ -f "$where" ] && ! grep -q '^self = "n[0-9]"' "$where"; }
+
 # A client that knows the nodes of $where, and shares the network of the first one.
 become_remote() {
 	local nodes conf
@@ -29,7 +31,7 @@ become_remote() {
 
 for mode in ${MOUNT_MODE//-/ }; do
 	case $mode in
-	commit) has_option 'commit=|attr_writeback' || options+=(-o commit=5) ;;
+	commit) has_option 'commit=|attr_writeback' || is_remote || options+=(-o commit=5) ;;
 	attr_writeback) options+=(-o attr_writeback) ;;
 	attr_timeout)
 		[ -e "$W/mode.first" ] || echo "$directory" >"$W/mode.first"
@@ -37,7 +39,7 @@ for mode in ${MOUNT_MODE//-/ }; do
 			options+=(-o attr_timeout=1)
 		;;
 	# These options work only on a node.
-	remote) has_option 'commit=[1-9]|inotify' || [[ $where != "$W"/n[0-9]/* ]] || become_remote ;;
+	remote) has_option 'commit=[1-9]|inotify' || is_remote || become_remote ;;
 	asan | tsan) program=$B/$mode/raftfs-mount ;;
 	esac
 done

@@ -24,7 +24,7 @@ refuses() { # message command...
 # --- options
 by() { # way options
 	case $1 in
-	raftfs-mount) "$B/raftfs-mount" -o "$2" "$conf" "$M" ;;
+	raftfs-mount) "$MOUNT" -o "$2" "$conf" "$M" ;;
 	*) mount -t "$1" -o "$2" "$conf" "$M" ;;
 	esac
 }
@@ -47,7 +47,7 @@ refuses "cannot be turned off" by raftfs noacl && refuses nonsense by raftfs non
 ok "options that cannot be followed are refused" $?
 
 # --- remounting
-"$B/raftfs-mount" -f -o commit=300,fsname=name "$conf" "$M" &
+"$MOUNT" -f -o commit=300,fsname=name "$conf" "$M" &
 pid=$!
 wait_until 30 is_mounted "$M"
 mkdir "$M/d" && for i in $(seq 20); do echo "$i" >"$M/d/$i"; done
@@ -64,6 +64,7 @@ ok "and the one mount is read-only" $?
 mount -o remount,rw,noexec "$M" && touch "$M/yes" && shows noexec && shows nosuid &&
 	mount -o remount,exec "$M" && ! shows noexec
 ok "remount changes the flags that are named, and keeps the others" $?
+not_promised attr_timeout "the option is on already" "remount refuses attr_timeout"
 for option in commit=5 timeout=1s cache=1MiB attr_timeout=1 attr_writeback inotify dirsync max_read=4096; do
 	refuses "${option%=*}.* cannot be set while mounted" mount -o "remount,$option" "$M"
 	ok "remount refuses $option" $?
@@ -71,7 +72,7 @@ done
 mount -o remount,bind,ro "$M" && shows ro && mount -o remount,bind,rw "$M"
 ok "remount,bind works" $?
 umount "$M"
-refuses "not a mount of raftfs" "$B/raftfs-mount" -o remount "$conf" "$M" && ! is_mounted "$M"
+refuses "not a mount of raftfs" "$MOUNT" -o remount "$conf" "$M" && ! is_mounted "$M"
 ok "remount does not mount" $?
 
 echo "$conf $M raftfs _netdev,nofail,noatime,timeout=20s,cache=1MiB,x-systemd.a 0 0" >"$W/fstab"

@@ -6,6 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 
 needs_fuse
+not_promised attr_timeout "the kernel checks renames against old names" "renames from two"
 
 world 3
 start 1 2 3

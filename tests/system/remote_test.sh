@@ -12,7 +12,7 @@ mounts+=("$m")
 
 section() { echo "client build7 { $(cat "$W/n4/key.line") $1 }"; } # options
 remote() { in_node 4 timeout 120 "$B/raftfs" -c "$conf" "$@"; }
-mount_remote() { in_node 4 "$B/raftfs-mount" "$conf" "$m"; }
+mount_remote() { in_node 4 "$MOUNT" "$conf" "$m"; }
 fails_with() { # text command...
 	! "${@:2}" >"$W/out" 2>&1 && grep -q "$1" "$W/out" && return 0
 	cat "$W/out"

@@ -41,9 +41,10 @@ start 2
 
 # A file system of the host to compare with; not tmpfs, which differs.
 needs_fuse
-mkdir "$W/local" "$W/m1"
-"$B/raftfs-mount" "$(sockets_from 1)" "$W/m1" && mounts+=("$W/m1") &&
-	mkdir "$W/m1/rights"
+mkdir "$W/local"
+not_promised attr_timeout "the mount shows their changes late" \
+	"* operations by library" "* operations by command"
+mount_tree "$(sockets_from 1)" "$W/m1" && mkdir "$W/m1/rights"
 ok "the tree is mounted" $?
 timeout 900 "$B/tests/system/rights" "$W/local" "$W/m1/rights" \
 	"$W/n1/run/files.sock" "$B/raftfs" >"$W/rights.out" 2>"$W/rights.err"

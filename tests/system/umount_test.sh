@@ -18,7 +18,7 @@ mounts+=("$M" "$P/bound")
 
 # In the foreground, for its pid. With commit=300 only the unmount commits.
 attach() { # options [command to run it with...]
-	"${@:2}" "$B/raftfs-mount" -f -o "$1" "$conf" "$M" 2>>"$W/mount.log" &
+	"${@:2}" "$MOUNT" -f -o "$1" "$conf" "$M" 2>>"$W/mount.log" &
 	pid=$!
 	wait_until 30 is_mounted "$M" && ls "$M" >/dev/null
 }
@@ -102,6 +102,7 @@ lazily_while_open() { # name [command to run it with...]
 	P
 	[ "$(rfs 1 cat "/$1")" = data ] && rfs 1 stat "/$1" | grep -qE '604|rw----r--'
 }
+not_promised remote "the helper runs in another network namespace" "umount -l commits data"
 attach attr_writeback && lazily_while_open open
 ok "umount -l commits data and attributes of open files" $?
 
