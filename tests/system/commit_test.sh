@@ -10,7 +10,7 @@ needs_fuse
 declare -A mount_pid=()
 mount_node() { # N OPTIONS
 	mkdir -p "$W/m$1"
-	"$B/raftfs-mount" -f -o "$2" "$W/n$1/run/files.sock" "$W/m$1" \
+	"$MOUNT" -f -o "$2" "$W/n$1/run/files.sock" "$W/m$1" \
 		2>>"$W/mount$1.log" &
 	mount_pid[$1]=$!
 	mounts+=("$W/m$1")
@@ -42,7 +42,7 @@ ok "old files change as on a local disk" $?
 rm -r "$W/m3/old"
 
 mkdir "$W/keeping" "$W/m3/links"
-"$B/raftfs-mount" -o commit=5,attr_timeout=60 "$W/n1/run/files.sock" "$W/keeping"
+"$MOUNT" -o commit=5,attr_timeout=60 "$W/n1/run/files.sock" "$W/keeping"
 mounts+=("$W/keeping")
 echo data >"$W/m3/links/old"
 ln "$W/m3/links/"{old,second}

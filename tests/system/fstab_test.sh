@@ -35,37 +35,37 @@ done <<-EOF
 	fuse.raftfs-mount ro,noexec,relatime,sync,dirsync
 EOF
 
-"$B/raftfs-mount" -f "$conf" "$W/m" &
+"$MOUNT" -f "$conf" "$W/m" &
 pid=$!
 wait_until 30 mountpoint -q "$W/m"
 kill -9 "$pid"
 wait "$pid" 2>/dev/null
-"$B/raftfs-mount" "$conf" "$W/m" 2>"$W/errors"
+"$MOUNT" "$conf" "$W/m" 2>"$W/errors"
 grep -q "fusermount3 -u" "$W/errors"
 ok "a dead mount is named, with the way to remove it" $?
 fusermount3 -u "$W/m"
-"$B/raftfs-mount" "$conf" "$W/m" && mountpoint -q "$W/m"
+"$MOUNT" "$conf" "$W/m" && mountpoint -q "$W/m"
 ok "then the same place can be used again" $?
 umount "$W/m"
-"$B/raftfs-mount" "$conf" "$SELF" 2>"$W/errors"
+"$MOUNT" "$conf" "$SELF" 2>"$W/errors"
 grep -q "not a directory" "$W/errors"
 ok "a file is no mount point" $?
 timeout 120 strace -f -o /dev/null -P /dev/fuse -e inject=read:error=ECONNABORTED \
 	"$B/raftfs-mount" -f "$conf" "$W/m"
 ok "an unmount during the read of a request is a normal end" $?
-"$B/raftfs-mount" -d "$conf" "$W/m" 2>"$W/errors" &
+"$MOUNT" -d "$conf" "$W/m" 2>"$W/errors" &
 pid=$!
 wait_until 30 mountpoint -q "$W/m" && ls "$W/m" && umount "$W/m" && wait "$pid" &&
 	grep -q 'opcode: READDIR' "$W/errors"
 ok "-d shows the requests" $?
 
 stop 1
-"$B/raftfs-mount" "$conf" "$W/m" 2>"$W/errors"
+"$MOUNT" "$conf" "$W/m" 2>"$W/errors"
 [ $? -eq 4 ]
 ok "a node that does not run is reported at once" $?
 mkdir "$W/late"
 mounts+=("$W/late")
-"$B/raftfs-mount" -o _netdev,timeout=120s "$conf" "$W/late" &
+"$MOUNT" -o _netdev,timeout=120s "$conf" "$W/late" &
 pid=$!
 by_fstab "$conf" fuse.raftfs _netdev,timeout=120s &
 fstab_pid=$!

@@ -10,9 +10,9 @@ start 1 2 3
 wait_until 60 serving
 mkdir "$W"/m{1,2}
 mounts+=("$W"/m{1,2})
-"$B/raftfs-mount" -f -o commit=300,timeout=5min "$W/n1/run/files.sock" "$W/m1" \
+"$MOUNT" -f -o commit=300,timeout=5min "$W/n1/run/files.sock" "$W/m1" \
 	2>"$W/mount.log" &
-"$B/raftfs-mount" "$W/n2/run/files.sock" "$W/m2"
+"$MOUNT" "$W/n2/run/files.sock" "$W/m2"
 wait_until 20 mountpoint -q "$W/m1"
 
 holds() { rfs 3 log | grep -c 'hold directory'; }

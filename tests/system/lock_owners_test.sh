@@ -13,7 +13,7 @@ mounters=()
 for n in 1 2 3; do
 	mkdir "$W/m$n"
 	mounts+=("$W/m$n")
-	"$B/raftfs-mount" -f "$W/n$n/run/files.sock" "$W/m$n" 2>"$W/mount$n.log" &
+	"$MOUNT" -f "$W/n$n/run/files.sock" "$W/m$n" 2>"$W/mount$n.log" &
 	mounters[n]=$!
 	wait_until 30 mountpoint "$W/m$n"
 	wait_until 60 rfs $n lock /met true

@@ -5,6 +5,8 @@
 . "$(dirname "$0")/lib.sh"
 
 needs_fuse
+not_promised attr_timeout "the kernel keeps the name of a journal that is gone" \
+	"SQLite reports no error" "and the file is whole"
 extra_conf='storage { session_timeout = "20s" }'
 world 3
 start 1 2 3
@@ -12,7 +14,7 @@ wait_until 60 serving
 for n in 1 2 3; do
 	mkdir -p "$W/m$n"
 	mounts+=("$W/m$n")
-	"$B/raftfs-mount" "$W/n$n/run/files.sock" "$W/m$n"
+	"$MOUNT" "$W/n$n/run/files.sock" "$W/m$n"
 done
 python=tests/system/lockers.py
 
@@ -92,7 +94,7 @@ ok "raftfs lock waits for the first" $?
 
 # --- the cluster is gone
 umount "$W/m1"
-"$B/raftfs-mount" -o timeout=2s "$W/n1/run/files.sock" "$W/m1"
+"$MOUNT" -o timeout=2s "$W/n1/run/files.sock" "$W/m1"
 for file in a b c d; do flock "$W/m1/$file" true; done
 crash 1
 crash 2

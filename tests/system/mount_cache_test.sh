@@ -6,10 +6,11 @@
 . "$(dirname "$0")/lib.sh"
 
 needs_fuse
+not_promised remote "there is no cache" "the leader's mount answers" "the cache was in use"
 
 mount_node() { # N: that node alone, whose pages the mount uses
 	mkdir -p "$W/m$1"
-	"$B/raftfs-mount" -f "$W/n$1/run/files.sock" "$W/m$1" \
+	"$MOUNT" -f "$W/n$1/run/files.sock" "$W/m$1" \
 		2>"$W/mount$1.log" &
 	mounts+=("$W/m$1")
 	wait_until 20 mountpoint -q "$W/m$1"
@@ -50,11 +51,14 @@ known_by_heart() {
 	local before
 	leader=$(any_leader) || return 1
 	before=$(counts "$leader" hits)
+	outwait_kernel
 	# In one process: on a busy host a lease ends before the next one has started.
 	yes "$W/m$leader/known" | head -n 11 | xargs -d '\n' stat
-	[ "$(counts "$leader" hits)" -ge $((before + 20)) ]
+	[ "$(counts "$leader" hits)" -ge $((before + hits_min)) ]
 }
-wait_until 20 known_by_heart
+hits_min=20
+! in_mode attr_timeout || hits_min=1 # the kernel answers the others
+! in_mode remote && wait_until 20 known_by_heart
 ok "the leader's mount answers from its cache" $?
 
 # A mapped file is not asked about at each look.

@@ -8,6 +8,8 @@
 . "$(dirname "$0")/lib.sh"
 
 needs_fuse
+not_promised commit "close does not wait for the commit" "close tells"
+not_promised attr_writeback "they take two" "create, write, chmod, utimens and close"
 
 check() { # written|reread FOLDER [records|full]; $here: another mount than m1
 	local status
@@ -46,7 +48,7 @@ check written records records
 
 # For a mount in a pid namespace of its own, all callers have the thread id 0.
 mkdir "$W/apart"
-unshare --pid --fork --kill-child "$B/raftfs-mount" -f "$W/n1/run/files.sock" "$W/apart" &
+unshare --pid --fork --kill-child "$MOUNT" -f "$W/n1/run/files.sock" "$W/apart" &
 apart=$!
 wait_until 60 mountpoint -q "$W/apart"
 here=$W/apart check written "records without thread ids" records

@@ -13,7 +13,7 @@ mount_node() { # N: all nodes are known, N comes first
 	local where
 	where=$(sockets_from "$1")
 	mkdir -p "$W/m$1"
-	"$B/raftfs-mount" -f "$where" "$W/m$1" 2>"$W/mount$1.log" &
+	"$MOUNT" -f "$where" "$W/m$1" 2>"$W/mount$1.log" &
 	mount_pid[$1]=$!
 	mounts+=("$W/m$1")
 	wait_until 20 mountpoint -q "$W/m$1"
@@ -33,7 +33,7 @@ has_inodes() { [ "$(inodes)" = "$1" ]; }
 settled() { # how many of the others nobody has open, and go as well
 	local before
 	before=$(inodes)
-	echo >"$W/m2/last" && rm "$W/m2/last" &&
+	echo >"$W/m2/last" && sync "$W/m2/last" && rm "$W/m2/last" && sync "$W/m2" &&
 		wait_until 60 has_inodes $((before - ${1:-0}))
 }
 

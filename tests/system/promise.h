@@ -5,6 +5,8 @@
 
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -40,6 +42,15 @@ static inline int promises_keep(const struct promise *promises, size_t count,
 		broken += !held;
 	}
 	return broken > 0;
+}
+
+/* With attr_timeout (modes.sh), wait until the kernel asks the mount again. */
+static inline void promises_outwait_kernel(void)
+{
+	const char *mode = getenv("MOUNT_MODE");
+
+	if (mode != NULL && strstr(mode, "attr_timeout") != NULL)
+		usleep(1100000);
 }
 
 /* Wait for count children; true: all ended with 0. */

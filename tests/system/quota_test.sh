@@ -23,7 +23,7 @@ start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
 mkdir "$W/m" && mounts+=("$W/m")
-"$B/raftfs-mount" "$(sockets_from 1)" "$W/m" && chmod 755 "$W" "$W/m"
+"$MOUNT" "$(sockets_from 1)" "$W/m" && chmod 755 "$W" "$W/m"
 ok "the tree is mounted" $?
 
 mkdir -p "$W/m/project/deep" "$W/m/tree/sub"

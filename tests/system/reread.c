@@ -129,9 +129,12 @@ static bool replaced(const char *there)
 
 	snprintf(from, sizeof(from), "%s/new", there);
 	snprintf(to, sizeof(to), "%s/f", there);
-	return fill(there, "f", 'a') && keeps("f", 'a') &&
-	       fill(there, "new", 'b') && keeps("new", 'b') &&
-	       rename(from, to) == 0 && keeps("f", 'b');
+	if (!fill(there, "f", 'a') || !keeps("f", 'a') ||
+	    !fill(there, "new", 'b') || !keeps("new", 'b') ||
+	    rename(from, to) != 0)
+		return false;
+	promises_outwait_kernel();
+	return keeps("f", 'b');
 }
 
 /* Part of it is written here, part of it there. */

@@ -16,7 +16,7 @@ start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
 mkdir -p "$W/m1"
-"$B/raftfs-mount" -f "$W/n1/run/files.sock" "$W/m1" &
+"$MOUNT" -f "$W/n1/run/files.sock" "$W/m1" &
 mount=$!
 mounts+=("$W/m1")
 wait_until 10 mountpoint -q "$W/m1"

@@ -5,6 +5,8 @@
 . "$(dirname "$0")/lib.sh"
 
 needs_fuse
+not_promised remote "there is no .raftfs" "a snapshot shows at once" "it keeps names" \
+	"it is read-only" "a user who may read" "cp recovers" "the mount shows a deleted file"
 
 as_user() { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }
 user_rfs() { (cd "$W" && as_user ./raftfs -s n2/run/files.sock "$@"); }
@@ -29,7 +31,7 @@ describe() { # directory: all that a restore brings back
 		find . -print0 | sort -z | xargs -0 getfattr -hd -m -
 	)
 }
-is_as_before() { describe "$1" | diff "$W/before" -; }
+is_as_before() { outwait_kernel && describe "$1" | diff "$W/before" -; }
 
 has_snapshot() { # N
 	rm -f "$W/got"
@@ -50,7 +52,7 @@ ok "a leader is elected" $?
 M=$W/m T=$W/m/tree S=$W/m/.raftfs/snapshots
 mkdir "$M" "$W/late" && mounts+=("$M" "$W/late")
 cp "$B/raftfs" "$W"
-"$B/raftfs-mount" "$W/n1/run/files.sock" "$M" &&
+"$MOUNT" "$W/n1/run/files.sock" "$M" &&
 	chmod 755 "$W" "$M" "$W/n2" "$W/n2/run"
 ok "the tree is mounted" $?
 
@@ -132,7 +134,7 @@ rfs 2 snapshot restore one && is_as_before "$T" && [ "$(ls -A "$M")" = tree ] &&
 	[ "$(stat -c %i "$T/same")" = "$inode" ]
 ok "restore rolls the whole tree back, and leaves unchanged files alone" $?
 
-"$B/raftfs-mount" -o commit=30 "$W/n3/run/files.sock" "$W/late"
+"$MOUNT" -o commit=30 "$W/n3/run/files.sock" "$W/late"
 mkdir "$W/late/many" && (cd "$W/late/many" && seq 4300 | xargs touch) &&
 	[ -d "$W/late/.raftfs" ] && touch "$W/late/many/last" &&
 	rfs 1 snapshot create full && [ "$(rfs 2 ls --at full /many | wc -l)" = 4301 ]

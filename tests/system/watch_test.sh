@@ -11,8 +11,8 @@ start 1 2 3
 wait_until 60 serving
 mkdir "$W"/m{1,2,3} "$W/local" && chmod 755 "$W"
 mounts+=("$W"/m{1,2,3})
-"$B/raftfs-mount" "$(sockets_from 1)" "$W/m1"
-"$B/raftfs-mount" -o commit=1 "$(sockets_from 3)" "$W/m3"
+"$MOUNT" "$(sockets_from 1)" "$W/m1"
+"$MOUNT" -o commit=1 "$(sockets_from 3)" "$W/m3"
 wait_until 60 setfacl -m u:1001:rx "$W/m1" # all nodes have met
 
 now() { rfs 1 watch --no-wait / 2>&1 | awk '{ print $NF }'; }
@@ -30,7 +30,7 @@ mkdir -p "$W/m1/t/old" "$W/m1/outside" && echo a >"$W/m1/t/old/f"
 begin=$(now)
 (cd "$W/m1/t" && echo b >>old/f && mv old new && chmod 600 new/f &&
 	ln new/f $'two\nlines' && mv new ../outside && mkdir ../outside/new/x &&
-	mv ../outside/new back && rm back/f)
+	mv ../outside/new back && rm back/f && sync .)
 cat >"$W/expected" <<'EOF'
 modify /t/old/f
 move /t/old /t/new
@@ -47,7 +47,7 @@ changes = [json.loads(line) for line in sys.stdin]
 assert changes[1]["to"] == "/t/new" and changes[3]["path"] == "/t/two\nlines"'
 ok "--json prints an object on each line" $?
 begin=$(now)
-(cd "$W/m1/t" && echo 1 >conf && echo 2 >next && mv next conf)
+(cd "$W/m1/t" && echo 1 >conf && echo 2 >next && mv next conf && sync .)
 [ "$(since 2 "$begin" /t/conf | events | xargs)" = \
 	"create /t/conf modify /t/conf move-in /t/conf" ]
 ok "a file is watched by its name" $?
@@ -55,7 +55,7 @@ ok "a file is watched by its name" $?
 # --- users
 begin=$(now)
 (cd "$W/m1/t" && mkdir -m 700 own && mkdir own/secret &&
-	setfacl -m u:1001:rx own && mkdir own/shared && chmod 700 own)
+	setfacl -m u:1001:rx own && mkdir own/shared && chmod 700 own && sync .)
 [ "$(as_user watch --no-wait --since "$begin" /t 2>&1 | grep -o 'own/.*')" = \
 	own/shared ]
 ok "a user sees only the names that were readable at the time" $?
@@ -107,7 +107,7 @@ since 1 -1 /
 ok "and one that is no number" $(($? != 2))
 
 # --- inotify
-"$B/raftfs-mount" -f -o inotify "$W/n2/run/files.sock" "$W/m2" &
+"$MOUNT" -f -o inotify "$W/n2/run/files.sock" "$W/m2" &
 mounter=$!
 wait_until 30 mountpoint "$W/m2"
 python3 tests/system/notified.py "$W/local" "$W/m1" "$W/m2" >"$W/notified"

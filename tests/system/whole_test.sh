@@ -4,6 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 
 needs_fuse
+not_promised remote "access times are not updated" "reading sets the access time"
 
 world 3
 start 1 2 3
@@ -11,7 +12,7 @@ wait_until 60 serving
 ok "a leader is elected" $?
 for n in 1 2; do
 	mkdir "$W/m$n"
-	"$B/raftfs-mount" "$(sockets_from $n)" "$W/m$n" && mounts+=("$W/m$n")
+	"$MOUNT" "$(sockets_from $n)" "$W/m$n" && mounts+=("$W/m$n")
 done
 [ "${#mounts[@]}" = 2 ]
 ok "the tree is mounted twice" $?
@@ -33,7 +34,7 @@ count_results "$W/whole.out"
 [ "$status" -le 1 ]
 ok "the program came to its end" $?
 
-mkdir "$W/m3" && "$B/raftfs-mount" -o noatime "$(sockets_from 3)" "$W/m3" &&
+mkdir "$W/m3" && "$MOUNT" -o noatime "$(sockets_from 3)" "$W/m3" &&
 	mounts+=("$W/m3") && echo x >"$W/m3/f" &&
 	touch -d @1000 "$W/m3/f" && cat "$W/m3/f" >"$W/read"
 sleep 2

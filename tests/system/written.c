@@ -137,6 +137,7 @@ static bool appends_stay_whole(const char *there, size_t bytes, int count)
 
 	kill(looker, SIGKILL);
 	waitpid(looker, NULL, 0);
+	promises_outwait_kernel();
 	return well && are_whole(bytes, 2 * count);
 }
 
