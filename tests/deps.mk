@@ -22,4 +22,6 @@ ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio xz-utils
 # besides, for `make conform`; Debian's npm would replace a Node.js from elsewhere
 CONFORM_DEPS := fio stress-ng git postgresql perl iproute2 nftables \
 	$(if $(shell command -v npm),,npm)
+# besides, for its suite xfstests
+XFSTESTS_DEPS := xfsprogs acl attr bc gawk libcap2-bin procps psmisc
 ALL_DEPS   := $(sort $(BUILD_DEPS) $(BPF_DEPS) $(RUN_DEPS) $(CHECK_DEPS))
