@@ -23,6 +23,7 @@ done
 MAKE=(make --no-print-directory WERROR=-Werror B="$B")
 IDLE=(nice -n 10)
 IDLE_LIMIT_S=3600 # a busy host has little idle time
+SANITIZED=(commit lock_owners mount_data) # the mount's tests that "long" runs so
 
 # A plain `make` lets warnings pass. Remove what was compiled since the last build
 # that did not, so that the compiler sees it again.
@@ -89,20 +90,30 @@ short_computes() {
 	compute step mutants-apply python3 tests/sim/mutants.py --find
 }
 
-long_waits() { system long; }
+# The part "full" runs all of the mount's tests in all modes.
+long_waits() {
+	system long
+	start_in_modes "commit attr_writeback attr_timeout remote" mount mount_data
+}
 
 # From 50 seeds on, the simulator also demands that each rule was exercised.
 long_computes() {
 	compute tally sim-seeds "$B/raftfs-sim" --seeds "$SEEDS"
 	if build build-asan "$B/asan" SAN=address,undefined CFLAGS='-O1 -g' \
-		unit "$B/asan/raftfs-sim"; then
+		unit "$B/asan/raftfs-sim" "$B/asan/raftfs-mount"; then
+		start_in_modes asan "${SANITIZED[@]}"
 		unit unit-asan "$B/asan"
 		compute tally sim-asan "$B/asan/raftfs-sim" --seeds 12
 	fi
+	build build-tsan-mount "$B/tsan" SAN=thread CFLAGS='-O1 -g' "$B/tsan/raftfs-mount" &&
+		start_in_modes tsan "${SANITIZED[@]}"
 	build build-clang "$B/clang" CC=clang all
 }
 
 full_waits() { :; }
+
+# After the others, because it builds in their directories and fills both lanes.
+mount_modes() { LIMIT_S=$((4 * IDLE_LIMIT_S)) tally mount-modes "${MAKE[@]}" check-mount; }
 
 full_computes() {
 	compute step lint-deep "${MAKE[@]}" LINT_DEPTH=deep lint-c
@@ -119,6 +130,7 @@ if build build "$B" all unit; then
 		lane "$JOBS" "${part}_waits"
 		lane "$CORES" "${part}_computes"
 		wait
+		[ "$part" != full ] || lane 1 mount_modes
 	done
 fi
 verdict

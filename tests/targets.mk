@@ -6,7 +6,7 @@ help:
 	@echo '                files, with a tour; stays up (ONCE=1: tour, exit)'
 	@echo 'make check      linters and most tests; last line counts them'
 	@echo 'make check-long the other tests: AddressSanitizer, clang, long runs'
-	@echo 'make check-full both, and ThreadSanitizer, more seeds, fuzzing'
+	@echo 'make check-full both, and check-mount, ThreadSanitizer, more seeds, fuzzing'
 	@echo 'make check-mount  tests of the mount in each mode and sanitizer (MODES, TESTS)'
 	@echo 'make check-hosts  packages on Debian 12 and 13 under systemd; Linux 6.1'
 	@echo 'make check-arm64  a cross build, tested under emulation'
@@ -143,15 +143,15 @@ modes = $(or $(MODES),$(MOUNT_MODES))
 check-mount: all $(addprefix mount-,$(filter asan tsan,$(subst -, ,$(modes))))
 	@B=$B MODES='$(modes)' bash tests/system/run.sh $(TESTS)
 
+mount-asan: SANITIZERS := address,undefined
+mount-tsan: SANITIZERS := thread
 mount-asan mount-tsan: mount-%:
-	@$(MAKE) --no-print-directory B=$B/$* CFLAGS='-O1 -g' \
-		SAN=$(if $(filter asan,$*),address$(comma)undefined,thread) $B/$*/raftfs-mount
-comma := ,
+	@$(MAKE) --no-print-directory B=$B/$* SAN=$(SANITIZERS) CFLAGS='-O1 -g' $B/$*/raftfs-mount
 
 # Public suites and real programs on two mounts: docs/CONFORMANCE.md.
 .PHONY: conform
 conform:
-	@sh tests/deps.sh $(RUN_DEPS) $(CONFORM_DEPS)
+	@sh tests/deps.sh $(RUN_DEPS) $(CONFORM_DEPS) $(if $(XFSTESTS),$(XFSTESTS_DEPS))
 	@$(MAKE) --no-print-directory installable
 	@B=$B bash tests/conform/run.sh $(SUITES)
 
