@@ -49,7 +49,7 @@ make_tree() {
 	chmod 6755 program
 	setcap cap_net_raw=ep program
 	setfacl -m d:u:1001:rwx team
-	touch attrs
+	echo text >attrs
 	python3 -c 'import os
 for i in range(534): os.setxattr("attrs", "user.%0240d" % i, b"")'
 }
