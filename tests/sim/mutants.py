@@ -415,11 +415,11 @@ def build(name):
         archives = [f'{B}/tests/{part}/helpers.a',
                     *glob.glob(f'{B}/{part}-*.a')] + [
                         f'{B}/{lower}.a' for lower in
-                        ('client-mount', 'client-lib', 'storaged-core',
-                         'shm', 'proto', 'common-os', 'common')]
+                        ('client-mount', 'client-lib', 'storaged-core', 'shm',
+                         'proto', 'common-os', 'common')]
         libraries = ['-lcmocka', '-lprotobuf-c', '-lconfuse', '-lev',
                      '-lsodium', '-lssl', '-lcrypto', '-llmdb', '-lseccomp',
-                     ] + libraries
+                     '-larchive'] + libraries
     flags = ['-std=gnu11', '-D_GNU_SOURCE', '-O2', '-w', '-pthread',
              '-I.', f'-I{B}', f'-I{B}/proto']
     # The mutant's object stands before the archive that holds the original.
