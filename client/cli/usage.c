@@ -26,7 +26,7 @@ static const struct usage_command commands[] = {
 	 "	       set DIR|user=NAME [bytes=SIZE] [files=NUMBER]\n"
 	 "	       clear DIR|user=NAME",
 	 "limit the space and files of a directory or a user"},
-	{"watch", command_watch, "[--since INDEX] [--no-wait] [--json] PATH",
+	{"watch", command_watch, "[--since POSITION] [--no-wait] [--json] PATH",
 	 "print each change below a path, made through any node"},
 	{"lock", command_lock, "[-ns] [-w TIME] PATH COMMAND [ARG...]",
 	 "run a command under a lock that holds in the whole cluster"},
