@@ -43,7 +43,8 @@ struct hold {
 	pthread_mutex_t lock;	  /* the rest */
 	pthread_cond_t changed;
 	enum hold_state state;
-	uint64_t number; /* of the hold */
+	uint64_t number;   /* of the hold */
+	uint64_t returned; /* no hold up to this number may begin here */
 	struct holdlease lease;
 	/* Before the first attempt with the batch that has no answer yet. */
 	struct holdlease_start asked; /* raw_ns 0: there is none */

@@ -185,7 +185,10 @@ static void give_up(struct hold *hold, uint64_t number)
 {
 	const int64_t now_ns = clock_raw_ns();
 
+	/* An earlier hold, or one that is still being taken. */
 	if (hold->number != number) {
+		if (hold->returned < number)
+			hold->returned = number;
 		pthread_mutex_unlock(&hold->lock);
 		sending_give_back(hold, number, 0);
 		pthread_mutex_lock(&hold->lock);

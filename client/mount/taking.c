@@ -158,6 +158,7 @@ static bool begin(struct hold *hold, const struct taking *taking)
 	if (tree == NULL)
 		return false;
 	if (session == 0 || hold->fs->channel.node_stops ||
+	    taking->number <= hold->returned ||
 	    !outbox_init(&hold->outbox, session)) {
 		heldtree_free(tree);
 		return false;

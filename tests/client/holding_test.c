@@ -8,6 +8,7 @@
 
 #include "client/lib/session.h"
 #include "client/mount/holding.h"
+#include "client/mount/taking.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "tests/client/fake_server.h"
@@ -31,6 +32,8 @@ struct scene {
 	DistributedFs__FileAttr attr;
 	_Atomic uint32_t batch_err; /* BUSY: it never gets through */
 	_Atomic uint32_t hold_err;
+	_Atomic uint64_t wanted; /* the next hold; recalled until it ends */
+	uint64_t recalled;
 	_Atomic int batches; /* with changes */
 	_Atomic int empty_batches;
 	_Atomic int ends_with_changes;
@@ -44,9 +47,33 @@ static void answer_batch(struct scene *scene,
 	reply->err = scene->batch_err;
 	if (reply->err != RFS_ERR_OK)
 		return;
+	if (request->flags && request->target_ino == scene->wanted)
+		scene->wanted = 0;
 	scene->batches += request->data.len > 0;
 	scene->empty_batches += request->data.len == 0;
 	scene->ends_with_changes += request->data.len > 0 && request->flags;
+}
+
+/* A hold that is wanted gets its numbers only after its end, as if that answer
+ * had been overtaken. */
+static void answer_about_hold(struct scene *scene,
+			      const DistributedFs__FileRequest *request,
+			      DistributedFs__FileReply *reply)
+{
+	const uint64_t wanted = scene->wanted;
+
+	if (request->op == OP(HOLD_LEASED)) {
+		reply->err = scene->hold_err;
+		if (wanted != 0)
+			reply->raft_index = scene->recalled = wanted;
+	} else if (request->op == OP(HOLD_NUMBERS)) {
+		reply->err = wanted != 0 ? RFS_ERR_BUSY : RFS_ERR_OK;
+		reply->value = FIRST_INO;
+	} else if (request->op == OP(LOCK_EVENTS)) {
+		reply->value = wanted != 0 ? scene->recalled : 0;
+		if (reply->value == 0)
+			reply->err = RFS_ERR_INVALID; /* the listener pauses */
+	}
 }
 
 /* The link count of each inode tells how many batches the node has had. */
@@ -66,12 +93,8 @@ static enum fake_verdict answer(void *ctx,
 	reply->keeps_files = reply->end = true;
 	if (request->op == OP(BATCH))
 		answer_batch(scene, request, reply);
-	else if (request->op == OP(HOLD_LEASED))
-		reply->err = scene->hold_err;
-	else if (request->op == OP(HOLD_NUMBERS))
-		reply->value = FIRST_INO;
-	else if (request->op == OP(LOCK_EVENTS))
-		reply->err = RFS_ERR_INVALID; /* the listener pauses */
+	else
+		answer_about_hold(scene, request, reply);
 	scene->changes += request->op == OP(MKDIR);
 	return FAKE_ANSWER;
 }
@@ -318,12 +341,36 @@ static void the_lease_counts_from_the_first_attempt(void **state)
 	assert_int_equal(lease_start_ns(scene), asked_ns);
 }
 
+static void await_end(struct scene *scene)
+{
+	assert_true(holding_give_up(&scene->hold));
+	pthread_mutex_lock(&scene->hold.lock);
+	while (scene->hold.state != HOLD_NONE)
+		pthread_cond_wait(&scene->hold.changed, &scene->hold.lock);
+	pthread_mutex_unlock(&scene->hold.lock);
+}
+
+static void a_hold_given_back_while_it_is_taken_does_not_begin(void **state)
+{
+	struct scene *scene = *state;
+
+	await_end(scene);
+	scene->wanted = 8;
+	pthread_mutex_lock(&scene->hold.lock);
+	scene->hold.stray = true; /* the listener stays awake */
+	pthread_cond_broadcast(&scene->hold.changed);
+	pthread_mutex_unlock(&scene->hold.lock);
+	assert_false(taking_take(&scene->hold, DIR));
+	assert_int_equal(scene->wanted, 0);
+	assert_false(holding_has(&scene->hold, DIR));
+}
+
 static void an_earlier_release_gives_no_hold(void **state)
 {
 	struct scene *scene = *state;
 
 	scene->hold_err = RFS_ERR_INVALID;
-	assert_true(holding_give_up(&scene->hold));
+	await_end(scene);
 	assert_int_equal(make_dir(scene, "a"), RFS_ERR_OK);
 	assert_int_equal(make_dir(scene, "b"), RFS_ERR_OK);
 	assert_int_equal(scene->changes, 3);
@@ -400,7 +447,7 @@ static void a_hold_that_is_lost_without_changes_is_no_loss(void **state)
 	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_OK);
 	scene->batch_err = RFS_ERR_HOLD_LOST;
 	scene->hold_err = RFS_ERR_LOCKED;
-	assert_true(holding_give_up(&scene->hold));
+	await_end(scene);
 	assert_int_equal(make_dir(scene, "after"), RFS_ERR_OK);
 	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_OK);
 }
@@ -418,6 +465,7 @@ int main(void)
 		TEST(a_suspend_ends_the_lease),
 		TEST(the_lease_is_renewed_without_a_commit),
 		TEST(the_lease_counts_from_the_first_attempt),
+		TEST(a_hold_given_back_while_it_is_taken_does_not_begin),
 		TEST(an_earlier_release_gives_no_hold),
 		TEST(changes_fail_until_an_fsync_has_reported_the_loss),
 		TEST(a_change_that_waited_for_lost_ones_fails),

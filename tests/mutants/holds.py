@@ -95,6 +95,8 @@ HOLDER = {
     'hold-lease-first': ('client/mount/sending.c',
                          'if (hold->asked.raw_ns == 0) hold->asked',
                          'hold->asked'),
+    'hold-lease-returned': ('client/mount/taking.c',
+                            'taking->number <= hold->returned ||', ''),
     # H9: nothing follows a loss that nobody has heard of.
     'hold-loss-change': ('client/mount/holding.c',
                          '(hold->lost_changes > 0 || hold->failures.count',
