@@ -293,6 +293,8 @@ static enum rfs_err share(struct content *c, struct output *out)
 		copy.from_offset = copy.offset += copied;
 	}
 	count(c, copy.offset);
+	c->has_failed =
+		err == RFS_ERR_ACCESS; /* `to` is known to be writable */
 	if (err != RFS_ERR_OK)
 		return err == RFS_ERR_INVALID ? RFS_ERR_NOTSUP : err;
 	c->offset = copy.offset;

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/magic.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,8 @@
 #include "client/cli/interrupt.h"
 #include "common/units.h"
 
-#define PROC_FDS "/proc/self/fd/"
+#define PROC_FDS	   "/proc/self/fd/"
+#define LOOK_FOR_SIGNAL_MS 100
 
 static const struct handle_ops host_ops;
 
@@ -428,9 +430,16 @@ static enum rfs_err host_map(const struct handle *file,
 	return RFS_ERR_OK;
 }
 
-static bool is_to_repeat(ssize_t returned)
+/* A signal reaches only one thread, so a reader of a pipe has to look for it.
+ */
+static bool await_input(const struct handle *file)
 {
-	return returned < 0 && errno == EINTR && !interrupt_is_pending();
+	struct pollfd input = {.fd = file->fd, .events = POLLIN};
+
+	while (poll(&input, 1, LOOK_FOR_SIGNAL_MS) <= 0)
+		if (interrupt_is_pending())
+			return false;
+	return true;
 }
 
 static enum rfs_err host_read(const struct handle *file, uint64_t offset,
@@ -440,6 +449,9 @@ static enum rfs_err host_read(const struct handle *file, uint64_t offset,
 
 	while (done < bytes) {
 		uint8_t *to = (uint8_t *)data + done;
+
+		if (file->is_stream && !await_input(file))
+			return RFS_ERR_BUSY;
 		const ssize_t part = file->is_stream
 					     ? read(file->fd, to, bytes - done)
 					     : pread(file->fd, to, bytes - done,
@@ -449,7 +461,7 @@ static enum rfs_err host_read(const struct handle *file, uint64_t offset,
 			break;
 		if (part > 0)
 			done += (size_t)part;
-		else if (!is_to_repeat(part))
+		else if (errno != EINTR)
 			return handle_error_of_host();
 	}
 	*got = done;

@@ -45,12 +45,12 @@ static void on_signal(int number)
 	errno = saved;
 }
 
-/* A signal that is ignored, as under nohup(1), stays ignored. Without
- * SA_RESTART, a read from a pipe returns. */
+/* A signal that is ignored, as under nohup(1), stays ignored. */
 static void catch_signals(void)
 {
 	static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
-	const struct sigaction action = {.sa_handler = on_signal};
+	const struct sigaction action = {.sa_handler = on_signal,
+					 .sa_flags = SA_RESTART};
 	struct sigaction before;
 
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/cli/content.h"
 #include "client/cli/draft.h"
@@ -15,9 +16,13 @@
 #include "common/pastino.h"
 
 #define THREADS 32u /* their changes share commits */
-/* The second pass shrinks files, and the third grows others. Directories and
- * hard links that had to wait take one more each. */
-#define PASSES_MAX 5u
+/* The second pass shrinks files, and the third grows others. The limit is for
+ * a tree that other programs keep changing. */
+#define PASSES_MAX 32u
+/* A replaced file counts for its quota until all mounts have said that they do
+ * not have it open. */
+#define IDLE_PASSES_MAX 10u
+#define IDLE_S		1u
 
 struct rollback {
 	const struct rollback_order *order;
@@ -423,16 +428,28 @@ static bool run_pass(struct rollback *r)
 	return !walk.is_stopped;
 }
 
+static uint64_t count_changes(const struct rollback *r)
+{
+	return r->restored + r->removed + r->dirs_made;
+}
+
 static void run_passes(struct rollback *r)
 {
+	unsigned int idle_passes = 0;
+
 	for (r->pass = 1; r->pass <= PASSES_MAX; r->pass++) {
-		const uint64_t before = r->restored + r->removed + r->dirs_made;
+		const uint64_t before = count_changes(r);
 
 		listing_free(&r->blocked);
-		if (!run_pass(r) || r->blocked.count == 0 ||
-		    (r->pass > 1 &&
-		     r->restored + r->removed + r->dirs_made == before))
+		if (!run_pass(r) || r->blocked.count == 0)
 			break;
+		if (r->pass == 1 || count_changes(r) > before) {
+			idle_passes = 0;
+			continue;
+		}
+		if (before == 0 || ++idle_passes > IDLE_PASSES_MAX)
+			break;
+		sleep(IDLE_S);
 	}
 	listing_sort(&r->blocked);
 	for (size_t i = 0; i < r->blocked.count; i++)
