@@ -44,6 +44,7 @@ struct request {
 	uint64_t held_bytes; /* counted in the user's share: admit.h */
 	struct command *command; /* owned; changes only */
 	uint32_t tries;
+	int64_t waits_since_raw_ns; /* 0: its command never had to wait */
 	struct metered metered;
 	/* A read of the past: the bits that name its moment (common/pastino.h).
 	 * They are taken from message->ino, and added to inodes in the answer. */

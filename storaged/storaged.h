@@ -86,10 +86,11 @@ struct storaged {
 	struct pace pace;
 	uint32_t relayed; /* questions being answered: see serve_relay.c */
 
-	bool disk_full; /* free space below the reserve: see upkeep.h */
-	bool restoring; /* the state is being replaced: no copy, scan or
-			 * proposal may begin */
-	bool failed;	/* the state cannot go on: leave, not cleanly */
+	bool adopts_bounds; /* done, or under way: see change.c */
+	bool disk_full;	    /* free space below the reserve: see upkeep.h */
+	bool restoring;	    /* the state is being replaced: no copy, scan or
+			     * proposal may begin */
+	bool failed;	    /* the state cannot go on: leave, not cleanly */
 
 	struct {
 		uint64_t reads_by_lease;

@@ -323,6 +323,12 @@ static int64_t first_wait_ns(struct submit *submit, const struct submission *sub
 void submit_command(struct submit *submit, const struct command *command,
 		    submit_done *done, void *ctx)
 {
+	submit_command_after(submit, command, 0, done, ctx);
+}
+
+void submit_command_after(struct submit *submit, const struct command *command,
+			  int64_t delay_ns, submit_done *done, void *ctx)
+{
 	struct submission *sub = encode(command);
 
 	sub->session = command->session;
@@ -347,7 +353,7 @@ void submit_command(struct submit *submit, const struct command *command,
 		leader_changed(submit);
 		ev_timer_again(submit->s->loop, &submit->turn);
 	}
-	const int64_t wait_ns = first_wait_ns(submit, sub);
+	const int64_t wait_ns = delay_ns + first_wait_ns(submit, sub);
 
 	go_idle(sub, wait_ns);
 	if (wait_ns == 0)

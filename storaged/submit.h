@@ -31,6 +31,10 @@ typedef void submit_done(void *ctx, enum rfs_err err,
 void submit_command(struct submit *submit, const struct command *command,
 		    submit_done *done, void *ctx);
 
+/* The same, but the command is not proposed for delay_ns. */
+void submit_command_after(struct submit *submit, const struct command *command,
+			  int64_t delay_ns, submit_done *done, void *ctx);
+
 /* As state_events.result and .applied. */
 void submit_result(struct submit *submit, const struct store_result *result,
 		   uint64_t index, uint64_t term);

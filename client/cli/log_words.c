@@ -144,6 +144,7 @@ static void say_command(struct words *words, const struct command *command)
 	case COMMAND_CLOSE_SESSION:
 	case COMMAND_END_SESSION:
 	case COMMAND_END_OVERDUE:
+	case COMMAND_ADOPT_BOUNDS:
 		say(words, "%s", name);
 		return;
 	case COMMAND_SHIFT_TIME:

@@ -153,6 +153,23 @@ static enum rfs_err complete_parts(struct apply *a, uint32_t parts)
 	return RFS_ERR_OK;
 }
 
+/* The batch was applied up to this part, which had to wait (bounds.h): go on
+ * there. If it has no such part, all of it is done. */
+static enum rfs_err resume(struct apply *a, uint64_t done_parts)
+{
+	struct batch_part part;
+	size_t at = 0;
+
+	for (uint64_t i = 0; i < done_parts; i++)
+		if (!batch_next(a->command->data, &at, &part))
+			return RFS_ERR_OK;
+	if (at < a->command->data.bytes) {
+		a->effects->next_part = (uint32_t)done_parts;
+		a->effects->next_at = at;
+	}
+	return RFS_ERR_OK;
+}
+
 enum rfs_err batch_run(struct apply *a)
 {
 	const struct command *command = a->command;
@@ -171,8 +188,9 @@ enum rfs_err batch_run(struct apply *a)
 		return err;
 	/* Sent again, perhaps under another seq, by a client that had no
 	 * answer. */
-	if (command->offset < done)
-		return RFS_ERR_OK;
+	if (command->offset < done && a->part == 0)
+		return a->meta.bounded ? resume(a, done - command->offset)
+				       : RFS_ERR_OK;
 	if (command->offset > done)
 		return RFS_ERR_BUSY;
 	if (data.bytes == 0)
@@ -180,6 +198,10 @@ enum rfs_err batch_run(struct apply *a)
 	err = a->part < COMMAND_PARTS_MAX && batch_next(data, &at, &part)
 		      ? run_part(a, &part)
 		      : RFS_ERR_INVALID;
+	if (a->result->wait) {
+		holds_did(a, command->target, command->offset + a->part);
+		return err;
+	}
 	if (err != RFS_ERR_OK)
 		return give_up(a, err);
 	if (at == data.bytes)

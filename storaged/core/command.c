@@ -161,6 +161,7 @@ static const struct shape shapes[] = {
 				 0 },
 	[COMMAND_COMPACT] = { "compact",
 			      F_TARGET | F_OFFSET | F_CONTENT | F_SOURCES, 0, 0 },
+	[COMMAND_ADOPT_BOUNDS] = { "adopt-bounds", 0, 0, 0 },
 };
 
 static const struct shape *shape_of(enum command_op op)
@@ -217,6 +218,8 @@ static uint8_t version_of(enum command_op op)
 		return COMMAND_VERSION_HISTORY;
 	case COMMAND_COMPACT:
 		return COMMAND_VERSION_COMPACT;
+	case COMMAND_ADOPT_BOUNDS:
+		return COMMAND_VERSION_BOUNDS;
 	default:
 		return COMMAND_VERSION_FIRST;
 	}

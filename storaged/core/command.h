@@ -52,6 +52,7 @@
 #define COMMAND_VERSION_PRUNES 13u /* command.prunes: this byte, then an image */
 #define COMMAND_VERSION_LEASED 14u /* HOLD_LEASED */
 #define COMMAND_VERSION_COMPACT 14u
+#define COMMAND_VERSION_BOUNDS 14u /* ADOPT_BOUNDS */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -222,6 +223,8 @@ enum command_op {
 	 * sources end to end] compact.h -> value = bytes of the map that use the
 	 * copy now. No session, no seq. */
 	COMMAND_COMPACT = 110,
+	/* [] Later entries follow the rules of bounds.h. No session, no seq. */
+	COMMAND_ADOPT_BOUNDS = 115,
 };
 
 /* Flags; which op takes which: see above. Values are for ever. */

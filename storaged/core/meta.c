@@ -48,6 +48,10 @@ static void write_history(struct writer *w, const struct meta_history *history)
 #define META_SHIFTED	   (1u << 16)
 #define META_SHIFTED_BYTES 16u
 
+/* Another such flag: meta.bounded. recounted_below comes next. */
+#define META_BOUNDED	   (1u << 17)
+#define META_BOUNDED_BYTES 8u
+
 enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 {
 	struct key key;
@@ -69,6 +73,12 @@ enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 		value.bytes -= META_SHIFTED_BYTES;
 		meta->filetime.shift_ns = (int64_t)reader_u64le(&r);
 		meta->filetime.target_ns = (int64_t)reader_u64le(&r);
+	}
+	if (version & META_BOUNDED) {
+		version &= ~META_BOUNDED;
+		value.bytes -= META_BOUNDED_BYTES;
+		meta->bounded = true;
+		meta->recounted_below = reader_u64le(&r);
 	}
 	if (version > META_VERSION)
 		return RFS_ERR_VERSION;
@@ -115,7 +125,7 @@ static uint32_t version_for(const struct meta *meta)
 
 void meta_save(struct kv *kv, const struct meta *meta)
 {
-	uint8_t image[META_IMAGE_BYTES + META_SHIFTED_BYTES];
+	uint8_t image[META_IMAGE_BYTES + META_SHIFTED_BYTES + META_BOUNDED_BYTES];
 	struct key key;
 	struct writer w;
 
@@ -123,11 +133,14 @@ void meta_save(struct kv *kv, const struct meta *meta)
 	const bool shifted = meta->filetime.shift_ns || meta->filetime.target_ns;
 
 	writer_init(&w, image, sizeof(image));
-	writer_u32le(&w, shifted ? version | META_SHIFTED : version);
+	writer_u32le(&w, version | (shifted ? META_SHIFTED : 0) |
+				 (meta->bounded ? META_BOUNDED : 0));
 	if (shifted) {
 		writer_u64le(&w, (uint64_t)meta->filetime.shift_ns);
 		writer_u64le(&w, (uint64_t)meta->filetime.target_ns);
 	}
+	if (meta->bounded)
+		writer_u64le(&w, meta->recounted_below);
 	writer_u64le(&w, meta->applied_index);
 	writer_u64le(&w, meta->term);
 	writer_u64le(&w, meta->epoch);

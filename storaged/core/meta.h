@@ -41,6 +41,9 @@ struct meta {
 	uint64_t hold_count; /* also ended ones, until nothing is left of them */
 	uint64_t traits; /* that inodes may have (inode.h) */
 	struct meta_history history;
+	bool bounded; /* the rules of bounds.h apply */
+	/* Quotas count the inodes below this number by those rules. */
+	uint64_t recounted_below;
 };
 
 /* An empty state gives zeros. VERSION: a newer format; CORRUPT; the engine's

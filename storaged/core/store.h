@@ -53,6 +53,13 @@ struct store_entry {
 	size_t part_at;
 };
 
+/* Why a command was HELD, if no hold is the reason: bounds.h. */
+enum store_wait {
+	STORE_WAIT_NONE = 0,
+	STORE_WAIT_REMAP, /* each try does a step of that work */
+	STORE_WAIT_ROOM,  /* in a quota */
+};
+
 /* The answer. Of a retry: the first answer, with duplicate set. */
 struct store_result {
 	enum rfs_err err;
@@ -61,6 +68,7 @@ struct store_result {
 	uint64_t seq;
 	uint64_t raft_index; /* of the entry that took effect, and when */
 	int64_t ts_ns;
+	enum store_wait wait;
 	bool duplicate;
 	bool existed; /* CREATE, PUT: the name was there */
 	bool has_attr;

@@ -35,8 +35,8 @@ MUTANTS = {
                    'write->offset + write->bytes == command->offset &&', ''),
     # H3: in order, once, and nothing after what failed.
     'hold-once': ('storaged/core/batch.c',
-                  'if (command->offset < done) return RFS_ERR_OK;',
-                  ''),
+                  'if (command->offset < done && a->part == 0)',
+                  'if (false)'),
     'hold-order': ('storaged/core/batch.c',
                    'if (command->offset > done) return RFS_ERR_BUSY;',
                    ''),
