@@ -3,6 +3,7 @@
 
 #include "storaged/cluster.h"
 #include "storaged/core/ledger.h"
+#include "storaged/core/trash.h"
 #include "storaged/submit.h"
 
 #define QUOTAS_MAX 1024u /* in one answer */
@@ -62,6 +63,7 @@ struct listing {
 	DistributedFs__Quota quotas[QUOTAS_MAX];
 	DistributedFs__Quota *list[QUOTAS_MAX];
 	uint32_t count;
+	bool recounting;
 };
 
 static void show(struct listing *listing, const struct ledger *ledger)
@@ -75,7 +77,7 @@ static void show(struct listing *listing, const struct ledger *ledger)
 	quota->files_max = ledger->files_max;
 	quota->bytes = ledger->bytes;
 	quota->files = ledger->files;
-	quota->counting = ledger_is_counting(ledger);
+	quota->counting = listing->recounting || ledger_is_counting(ledger);
 	quota->cookie = ((uint64_t)ledger->kind << KIND_SHIFT) + ledger->number;
 	listing->list[listing->count++] = quota;
 }
@@ -143,6 +145,7 @@ enum rfs_err quotas_list(struct request *request, struct kv *kv)
 	enum rfs_err err;
 
 	listing.count = 0;
+	listing.recounting = trash_has(kv, TRASH_RECOUNT);
 	if (asked->ino != 0)
 		err = show_one(&listing, kv, asked->ino);
 	else if (uid != 0)

@@ -3,8 +3,8 @@
 
 #include <sys/param.h>
 
-#include "storaged/core/chunkmap.h"
 #include "storaged/core/ledger.h"
+#include "storaged/core/shown.h"
 #include "storaged/store/disk.h"
 
 #define EXTENTS_MAX 4096u /* looked at for one request */
@@ -25,7 +25,7 @@ static uint64_t missing_bytes(struct kv *kv, const struct inode *inode,
 	const uint64_t end = command->offset + command->length;
 	struct chunkmap_extent extent = {.start = 0};
 	uint64_t at = command->offset, missing = 0;
-	enum rfs_err err = chunkmap_seek(kv, inode->map, at, &extent);
+	enum rfs_err err = shown_seek(kv, inode, at, &extent);
 
 	for (uint32_t i = 0; err == RFS_ERR_OK && extent.start < end; i++) {
 		if (i == EXTENTS_MAX)
@@ -33,7 +33,7 @@ static uint64_t missing_bytes(struct kv *kv, const struct inode *inode,
 		if (extent.start > at)
 			missing += extent.start - at;
 		at = extent.end;
-		err = chunkmap_next(kv, inode->map, &extent);
+		err = shown_next(kv, inode, &extent);
 	}
 	return at < end ? missing + end - at : missing;
 }
@@ -42,15 +42,20 @@ static enum rfs_err find_room(const struct storaged *s, struct kv *kv,
 			      const struct command *command)
 {
 	struct inode inode;
+	struct meta meta;
 
-	if (inode_load(kv, command->ino, &inode) != RFS_ERR_OK ||
+	if (meta_load(kv, &meta) != RFS_ERR_OK ||
+	    inode_load(kv, command->ino, &inode) != RFS_ERR_OK ||
 	    !inode_is(&inode, INODE_TYPE_REGULAR))
 		return RFS_ERR_OK;
 	const uint64_t bytes = missing_bytes(kv, &inode, command);
 
-	if (ledger_room(kv, LEDGER_DIR, inode.quota, 0, bytes) ==
-		    RFS_ERR_DQUOT ||
-	    ledger_room(kv, LEDGER_USER, inode.uid, 0, bytes) == RFS_ERR_DQUOT)
+	/* Files that are leaving do not count: the writes will wait for them.
+	 */
+	if (ledger_room_soon(kv, LEDGER_DIR, inode.quota, 0, bytes,
+			     meta.ts_ns) == RFS_ERR_DQUOT ||
+	    ledger_room_soon(kv, LEDGER_USER, inode.uid, 0, bytes,
+			     meta.ts_ns) == RFS_ERR_DQUOT)
 		return RFS_ERR_DQUOT;
 	return bytes > room_free_bytes(s) ? RFS_ERR_NOSPC : RFS_ERR_OK;
 }

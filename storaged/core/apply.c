@@ -13,6 +13,13 @@ enum rfs_err apply_load(struct apply *a, uint64_t ino, struct inode *inode)
 	return err == RFS_ERR_NOENT ? kv_corrupt(a->kv) : err;
 }
 
+void apply_store(struct apply *a, const struct inode *inode)
+{
+	if (a->meta.quota_count)
+		ledger_book_change(a, inode);
+	inode_save(a->kv, inode);
+}
+
 void apply_save(struct apply *a, struct inode *inode)
 {
 	if (a->command->op == COMMAND_WRITE ||
@@ -20,10 +27,22 @@ void apply_save(struct apply *a, struct inode *inode)
 		a->result->previous_version = inode->version;
 	inode->ctime_ns = a->file_ns;
 	inode->version = a->index;
-	if (a->meta.quota_count)
-		ledger_book_change(a->kv, inode);
-	inode_save(a->kv, inode);
+	apply_store(a, inode);
 	apply_changed(a, inode->ino);
+}
+
+enum rfs_err apply_wait(struct apply *a, enum store_wait wait)
+{
+	a->result->wait = wait;
+	return RFS_ERR_HELD;
+}
+
+bool apply_may_discard(struct apply *a)
+{
+	if (a->discard_count == APPLY_DISCARD_MAX)
+		return false;
+	a->discard_count++;
+	return true;
 }
 
 void apply_changed(struct apply *a, uint64_t ino)

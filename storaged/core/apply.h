@@ -29,6 +29,8 @@ struct apply {
 	struct store_effects *effects;
 	struct freed *freed;
 	struct journal *journal; /* or NULL */
+	uint64_t awaited_ino;	 /* STORE_WAIT_REMAP: the file */
+	uint32_t discard_count;	 /* see apply_may_discard() */
 
 	/* Of a part of a BATCH (batch.h); otherwise 0. */
 	uint32_t part;	  /* its number, from 0 */
@@ -46,6 +48,17 @@ RFS_MUST_USE enum rfs_err apply_load(struct apply *a, uint64_t ino,
 
 /* Stamp ctime and version, save, and tell caches. */
 void apply_save(struct apply *a, struct inode *inode);
+
+/* Save a change that leaves ctime and version alone, and book it for quotas. */
+void apply_store(struct apply *a, const struct inode *inode);
+
+/* Refuse the command for now (bounds.h). Returns HELD. */
+RFS_MUST_USE enum rfs_err apply_wait(struct apply *a, enum store_wait wait);
+
+/* May this entry remove one more extent or attribute of content that ends? Each
+ * call that says yes counts. Only for the bounded rules. */
+#define APPLY_DISCARD_MAX 512u
+bool apply_may_discard(struct apply *a);
 
 /* Tell caches that this inode changed; twice is once. */
 void apply_changed(struct apply *a, uint64_t ino);

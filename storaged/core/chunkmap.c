@@ -10,6 +10,7 @@
 #include "common/check.h"
 #include "storaged/core/grants.h"
 #include "storaged/core/keys.h"
+#include "storaged/core/trash.h"
 
 #define EXTENT_IMAGE_BYTES 16u
 #define CHUNK_IMAGE_BYTES  (8u + COMMAND_HASH_BYTES)
@@ -267,13 +268,200 @@ static uint64_t map_cut(struct apply *a, uint64_t map, uint64_t from,
 	return taken;
 }
 
-void chunkmap_punch(struct apply *a, struct inode *inode, uint64_t from,
-		    uint64_t to)
+/* ---- remaps ---------------------------------------------------------- */
+
+static bool has_at_least(struct kv *kv, uint64_t map, uint64_t from,
+			 uint64_t to, uint32_t count)
 {
+	struct chunkmap_extent extent = {.start = 0};
+	enum rfs_err err = chunkmap_seek(kv, map, from, &extent);
+
+	while (err == RFS_ERR_OK && extent.start < to) {
+		if (--count == 0)
+			return true;
+		err = chunkmap_next(kv, map, &extent);
+	}
+	return false;
+}
+
+static enum rfs_err wait_for_remap(struct apply *a, const struct inode *inode)
+{
+	a->awaited_ino = inode->ino;
+	return apply_wait(a, STORE_WAIT_REMAP);
+}
+
+enum rfs_err chunkmap_may_change(struct apply *a, const struct inode *inode,
+				 uint64_t from, uint64_t to)
+{
+	if (!inode->remap.to || from >= to)
+		return RFS_ERR_OK;
+	if ((from < inode->remap.to && inode->remap.from < to) ||
+	    has_at_least(a->kv, inode->map, from, to, CHUNKMAP_CHANGE_MAX))
+		return wait_for_remap(a, inode);
+	return RFS_ERR_OK;
+}
+
+static void split_at(struct apply *a, const struct inode *inode, uint64_t from)
+{
+	struct chunkmap_extent extent = {.start = 0};
+
+	if (chunkmap_seek(a->kv, inode->map, from, &extent) == RFS_ERR_OK &&
+	    extent.start < from)
+		extent_cut(a, inode->map, &extent, from, from);
+}
+
+static void extent_move(struct kv *kv, uint64_t map,
+			struct chunkmap_extent *extent, uint64_t new_map,
+			uint64_t shift)
+{
+	extent_del(kv, map, extent);
+	extent->start += shift;
+	extent->end += shift;
+	extent_put(kv, new_map, extent);
+}
+
+/* One extent of a remap with a shift above 0: remove a dead one, or else move the
+ * first live one down to its place. The remap then begins at the first extent
+ * that is left. False: none is. */
+static bool step_down(struct apply *a, struct inode *inode)
+{
+	struct inode_remap *remap = &inode->remap;
+	const uint64_t shift = (uint64_t)remap->shift;
+	const uint64_t live = remap->from + shift;
+	const uint64_t dead_to = live < remap->to ? live : remap->to;
+	struct chunkmap_extent extent = {.start = 0};
 	bool done;
 
 	inode->allocated_bytes -=
-		map_cut(a, inode->map, from, to, UINT32_MAX, &done);
+		map_cut(a, inode->map, remap->from, dead_to, 1, &done);
+	if (!done)
+		return true;
+	if (chunkmap_seek(a->kv, inode->map, live, &extent) != RFS_ERR_OK)
+		return false;
+	extent_move(a->kv, inode->map, &extent, inode->map, -shift);
+	remap->from = extent.end;
+	return remap->from < remap->to;
+}
+
+/* Offsets before the first dead or misplaced extent are free for other commands.
+ * So a file can grow again soon after it was truncated. */
+static void pass_hole(struct kv *kv, struct inode *inode)
+{
+	struct inode_remap *remap = &inode->remap;
+	const uint64_t shift = (uint64_t)remap->shift;
+	struct chunkmap_extent extent = {.start = 0};
+	uint64_t first;
+
+	if (remap->shift != INODE_REMAP_ASIDE ||
+	    chunkmap_seek(kv, inode->map, remap->from, &extent) != RFS_ERR_OK ||
+	    extent.start >= remap->to)
+		return;
+	first = extent.start;
+	if (chunkmap_seek(kv, inode->map, shift, &extent) == RFS_ERR_OK &&
+	    extent.start - shift < first)
+		first = extent.start - shift;
+	if (first > remap->from)
+		remap->from = first;
+}
+
+/* The last extent that ends in (from, to]. The store walks only forwards, so this
+ * is a binary search. Its first guess is right unless there is a hole. */
+static bool find_last(struct kv *kv, uint64_t map, uint64_t from, uint64_t to,
+		      struct chunkmap_extent *last)
+{
+	struct chunkmap_extent extent = {.start = 0};
+	bool found = false;
+
+	for (uint64_t at = to - 1; from < to; at = from + (to - from) / 2) {
+		if (chunkmap_seek(kv, map, at, &extent) == RFS_ERR_OK &&
+		    extent.end <= to) {
+			*last = extent;
+			found = true;
+			from = extent.end;
+		} else {
+			to = at;
+		}
+	}
+	return found;
+}
+
+/* One extent of a remap with a shift below 0: the last one moves up, so that it
+ * meets no other. False: none is left. */
+static bool step_up(struct apply *a, struct inode *inode)
+{
+	struct inode_remap *remap = &inode->remap;
+	const uint64_t by = (uint64_t)-remap->shift;
+	struct chunkmap_extent extent = {.start = 0};
+
+	if (!find_last(a->kv, inode->map, remap->from, remap->to - by, &extent))
+		return false;
+	extent_move(a->kv, inode->map, &extent, inode->map, by);
+	remap->to = extent.start;
+	return true;
+}
+
+static void remap_some(struct apply *a, struct inode *inode, uint32_t limit)
+{
+	/* Each time, because compaction may have joined the two parts again. */
+	if (inode->remap.shift < 0)
+		split_at(a, inode, inode->remap.from);
+	for (; limit > 0; limit--) {
+		if (inode->remap.shift > 0 ? step_down(a, inode)
+					   : step_up(a, inode))
+			continue;
+		inode->remap = (struct inode_remap){.to = 0};
+		return;
+	}
+	pass_hole(a->kv, inode);
+}
+
+/* The command has made its changes: later entries do what is left. */
+static void remap_later(struct apply *a, struct inode *inode)
+{
+	if (!inode->remap.to)
+		return;
+	pass_hole(a->kv, inode);
+	trash_put(a->kv, &a->meta, TRASH_REMAP, inode->ino, (struct bytes){0});
+}
+
+void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit)
+{
+	struct inode inode = {.ino = ino};
+
+	if (inode_load(a->kv, ino, &inode) == RFS_ERR_OK && inode.remap.to) {
+		remap_some(a, &inode, limit);
+		apply_store(a, &inode);
+		apply_changed(a, ino);
+	}
+	if (!inode.remap.to)
+		trash_del(a->kv, &a->meta, TRASH_REMAP, ino);
+}
+
+/* Make [from, to) a hole. Returns where in the map new content for `from` has to
+ * be put. The caller goes on with remap_later(). */
+static uint64_t clear(struct apply *a, struct inode *inode, uint64_t from,
+		      uint64_t to)
+{
+	const uint32_t limit =
+		a->meta.bounded ? CHUNKMAP_CHANGE_MAX : UINT32_MAX;
+	bool done;
+
+	inode->allocated_bytes -=
+		map_cut(a, inode->map, from, to, limit, &done);
+	if (done)
+		return from;
+	/* chunkmap_may_change() rules out a second remap. */
+	if (inode->remap.to)
+		kv_corrupt(a->kv);
+	inode->remap = (struct inode_remap){from, to, INODE_REMAP_ASIDE};
+	return from + INODE_REMAP_ASIDE;
+}
+
+void chunkmap_punch(struct apply *a, struct inode *inode, uint64_t from,
+		    uint64_t to)
+{
+	clear(a, inode, from, to);
+	remap_later(a, inode);
 }
 
 /* ---- extents in undo records ------------------------------------------ */
@@ -421,8 +609,8 @@ void chunkmap_write(struct apply *a, struct inode *inode, uint64_t offset)
 	uint64_t bytes = command_content_bytes(a->command);
 
 	content_take(a);
-	chunkmap_punch(a, inode, offset, offset + bytes);
-	content_place(a, inode, offset);
+	content_place(a, inode, clear(a, inode, offset, offset + bytes));
+	remap_later(a, inode);
 }
 
 void chunkmap_replace(struct apply *a, struct inode *inode)
@@ -462,75 +650,24 @@ void chunkmap_uncount(struct apply *a, uint64_t chunk)
 
 /* ---- copying and moving ---------------------------------------------- */
 
-uint64_t chunkmap_copyable(struct kv *kv, const struct inode *inode,
-			   uint64_t from, uint64_t length, uint64_t *data_bytes)
+void chunkmap_copy(struct apply *a, const struct chunkmap_range *range,
+		   struct inode *inode, uint64_t offset)
 {
-	struct chunkmap_extent extent = {.start = 0};
-	const uint64_t end = from + length;
-	uint64_t at = from;
-	enum rfs_err err = chunkmap_seek(kv, inode->map, from, &extent);
+	const struct chunkmap_extent *found = range->extents;
 
-	*data_bytes = 0;
-	for (uint32_t i = 0; err == RFS_ERR_OK && extent.start < end; i++) {
-		if (i == CHUNKMAP_COPY_MAX)
-			return at - from;
-		const uint64_t start = extent.start > at ? extent.start : at;
-
-		at = extent.end < end ? extent.end : end;
-		*data_bytes += at - start;
-		err = chunkmap_next(kv, inode->map, &extent);
-	}
-	return length;
-}
-
-/* Its part within [from, to). */
-static void extent_clip(struct chunkmap_extent *extent, uint64_t from,
-			uint64_t to)
-{
-	if (extent->start < from) {
-		extent->chunk_offset += (uint32_t)(from - extent->start);
-		extent->start = from;
-	}
-	if (extent->end > to)
-		extent->end = to;
-}
-
-void chunkmap_copy(struct apply *a, struct chunkmap_source source,
-		   uint64_t from, uint64_t length, struct inode *inode,
-		   uint64_t offset)
-{
-	struct chunkmap_extent found[CHUNKMAP_COPY_MAX];
-	uint32_t count = 0;
-	enum rfs_err err = chunkmap_seek(source.kv, source.map, from, &found[0]);
-
-	while (err == RFS_ERR_OK && found[count].start < from + length) {
-		extent_clip(&found[count], from, from + length);
-		if (++count == CHUNKMAP_COPY_MAX)
-			break;
-		err = chunkmap_next(source.kv, source.map, &found[count]);
-	}
-	for (uint32_t i = 0; i < count; i++)
+	for (uint32_t i = 0; i < range->count; i++)
 		chunk_ref(a, found[i].chunk);
-	chunkmap_punch(a, inode, offset, offset + length);
-	for (uint32_t i = 0; i < count; i++) {
-		struct chunkmap_extent *extent = &found[i];
+	const uint64_t place = clear(a, inode, offset, offset + range->length);
 
-		extent->start += offset - from;
-		extent->end += offset - from;
-		extent_put(a->kv, inode->map, extent);
-		inode->allocated_bytes += extent->end - extent->start;
+	for (uint32_t i = 0; i < range->count; i++) {
+		struct chunkmap_extent extent = found[i];
+
+		extent.start += place - range->from;
+		extent.end += place - range->from;
+		extent_put(a->kv, inode->map, &extent);
 	}
-}
-
-static bool may_move(struct apply *a, uint64_t map, uint64_t from)
-{
-	struct chunkmap_extent extent = {.start = 0};
-	enum rfs_err err = chunkmap_seek(a->kv, map, from, &extent);
-	uint32_t count = 0;
-
-	for (; err == RFS_ERR_OK && count <= CHUNKMAP_MOVE_MAX; count++)
-		err = chunkmap_next(a->kv, map, &extent);
-	return count <= CHUNKMAP_MOVE_MAX;
+	inode->allocated_bytes += range->data_bytes;
+	remap_later(a, inode);
 }
 
 /* Take all extents from there on to another map, moved by so much. Their order
@@ -542,32 +679,49 @@ static void take_over(struct apply *a, uint64_t map, uint64_t from,
 	struct chunkmap_extent extent = {.start = 0};
 
 	while (chunkmap_seek(a->kv, map, from, &extent) == RFS_ERR_OK) {
-		extent_del(a->kv, map, &extent);
 		from = extent.end;
-		extent.start += shift;
-		extent.end += shift;
-		extent_put(a->kv, new_map, &extent);
+		extent_move(a->kv, map, &extent, new_map, shift);
 	}
 }
 
-enum rfs_err chunkmap_move(struct apply *a, struct inode *inode, uint64_t from,
-			   uint64_t to)
+/* For entries from before the bounded rules. */
+static enum rfs_err move_at_once(struct apply *a, struct inode *inode,
+				 uint64_t from, uint64_t to)
 {
 	const uint64_t no_map = 0; /* no inode has it */
-	struct chunkmap_extent extent = {.start = 0};
 
-	if (!may_move(a, inode->map, from))
+	if (has_at_least(a->kv, inode->map, from, UINT64_MAX,
+			 CHUNKMAP_MOVE_MAX + 1))
 		return RFS_ERR_FBIG;
 	if (to < from) {
 		chunkmap_punch(a, inode, to, from);
 		take_over(a, inode->map, from, inode->map, to - from);
 		return RFS_ERR_OK;
 	}
-	if (chunkmap_seek(a->kv, inode->map, from, &extent) == RFS_ERR_OK &&
-	    extent.start < from)
-		extent_cut(a, inode->map, &extent, from, from);
+	split_at(a, inode, from);
 	take_over(a, inode->map, from, no_map, to - from);
 	take_over(a, no_map, 0, inode->map, 0);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err chunkmap_move(struct apply *a, struct inode *inode, uint64_t from,
+			   uint64_t to)
+{
+	const int64_t shift = (int64_t)(from - to);
+
+	if (!a->meta.bounded)
+		return move_at_once(a, inode, from, to);
+	if (inode->remap.to)
+		return wait_for_remap(a, inode);
+	/* In a collapse, any write after `to` could meet extents that have not
+	 * moved. */
+	if (to < from)
+		inode->remap = (struct inode_remap){to, INODE_SIZE_MAX, shift};
+	else
+		inode->remap = (struct inode_remap){
+			from, inode->size_bytes + (to - from), shift};
+	remap_some(a, inode, CHUNKMAP_CHANGE_MAX);
+	remap_later(a, inode);
 	return RFS_ERR_OK;
 }
 
@@ -577,9 +731,13 @@ enum rfs_err chunkmap_move(struct apply *a, struct inode *inode, uint64_t from,
 static bool map_discard(struct apply *a, uint64_t map)
 {
 	struct key key;
-	bool done;
+	bool done = false;
 
-	map_cut(a, map, 0, UINT64_MAX - 1, CHUNKMAP_DISCARD_MAX, &done);
+	for (uint32_t i = 0; i < CHUNKMAP_DISCARD_MAX && !done; i++) {
+		if (a->meta.bounded && !apply_may_discard(a))
+			break;
+		map_cut(a, map, 0, UINT64_MAX - 1, 1, &done);
+	}
 	if (done)
 		return false;
 	kv_put(a->kv, key_number(&key, KEY_TRASH, map), (struct bytes){ 0 });
@@ -592,6 +750,7 @@ void chunkmap_empty(struct apply *a, struct inode *inode)
 	if (inode->allocated_bytes && map_discard(a, inode->map))
 		inode->map = a->meta.next_ino++;
 	inode->allocated_bytes = 0;
+	inode->remap = (struct inode_remap){.to = 0};
 }
 
 void chunkmap_discard(struct apply *a, const struct inode *inode)

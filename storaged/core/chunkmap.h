@@ -8,6 +8,10 @@
  *
  * A chunk is counted once per extent that names it.  When the last one goes,
  * so does its record, and the host learns that the chunk is free.
+ *
+ * Under the bounded rules (bounds.h), a change of more than CHUNKMAP_CHANGE_MAX
+ * extents leaves a remap in the inode, and later entries finish it. Until then
+ * the map is not the content of the file: read that through shown.h.
  */
 #ifndef RAFTFS_STORAGED_CORE_CHUNKMAP_H
 #define RAFTFS_STORAGED_CORE_CHUNKMAP_H
@@ -22,10 +26,27 @@
 #define CHUNKMAP_REAP_BUSY   32u
 #define CHUNKMAP_REAP_IDLE   512u
 
-/* Extents that one entry copies or moves. Moving is not divided, so that limit
- * is far above real use: 32 GiB written in order. */
-#define CHUNKMAP_COPY_MAX 512u
+/* Extents that a command itself removes or moves, and that it copies. */
+#define CHUNKMAP_CHANGE_MAX 512u
+#define CHUNKMAP_COPY_MAX   512u
+
+/* Before the bounded rules, a move is not divided and has this limit. */
 #define CHUNKMAP_MOVE_MAX 32768u
+
+/* One extent as stored. */
+struct chunkmap_extent {
+	uint64_t start;
+	uint64_t end;
+	uint64_t chunk;
+	uint32_t chunk_offset;
+};
+
+/* May [from, to) be written, punched or copied over now? HELD: the command has
+ * to wait for the inode's remap, because the ranges overlap or the command
+ * would need a remap of its own. Changes nothing. */
+RFS_MUST_USE enum rfs_err chunkmap_may_change(struct apply *a,
+					      const struct inode *inode,
+					      uint64_t from, uint64_t to);
 
 /* May the content of the command be named?  BUSY: one of its chunks is neither
  * of a live grant nor in use; INVALID: in use, but with another hash or length.
@@ -49,28 +70,23 @@ void chunkmap_punch(struct apply *a, struct inode *inode, uint64_t from,
  * inode a new, empty one. */
 void chunkmap_empty(struct apply *a, struct inode *inode);
 
-/* Of the range, as much as one entry may copy: CHUNKMAP_COPY_MAX extents.
- * *data_bytes: not in holes. */
-uint64_t chunkmap_copyable(struct kv *kv, const struct inode *inode,
-			   uint64_t from, uint64_t length,
-			   uint64_t *data_bytes);
-
-/* A map of the present, or of the past (past.h). */
-struct chunkmap_source {
-	struct kv *kv;
-	uint64_t map;
+/* A range of some file, with the parts of extents in it: shown_gather(). */
+struct chunkmap_range {
+	uint64_t from;
+	uint64_t length;
+	uint64_t data_bytes; /* not in holes */
+	uint32_t count;
+	struct chunkmap_extent extents[CHUNKMAP_COPY_MAX];
 };
 
-/* Let `inode` show at offset what `source` has in such a range, over whatever
- * was there: they share the chunks. They may be one inode, if the ranges do not
- * overlap. Updates allocated_bytes, and does not save the inode. */
-void chunkmap_copy(struct apply *a, struct chunkmap_source source,
-		   uint64_t from, uint64_t length, struct inode *inode,
-		   uint64_t offset);
+/* Let `inode` show that range at offset, over whatever was there: both share
+ * the chunks. Updates allocated_bytes, and does not save the inode. */
+void chunkmap_copy(struct apply *a, const struct chunkmap_range *range,
+		   struct inode *inode, uint64_t offset);
 
 /* Move all content from `from` on to `to`, and remove the content between them.
- * FBIG: more than CHUNKMAP_MOVE_MAX extents, nothing is changed. Updates
- * allocated_bytes, and does not save the inode. */
+ * HELD: the inode has a remap. FBIG: see CHUNKMAP_MOVE_MAX. After either,
+ * nothing is changed. Updates allocated_bytes, and does not save the inode. */
 RFS_MUST_USE enum rfs_err chunkmap_move(struct apply *a, struct inode *inode,
 					uint64_t from, uint64_t to);
 
@@ -80,18 +96,13 @@ void chunkmap_discard(struct apply *a, const struct inode *inode);
 /* Once per entry: take apart at most that many extents of the trash. */
 void chunkmap_reap(struct apply *a, uint32_t limit);
 
+/* Go on with an item of TRASH_REMAP, for at most that many extents. */
+void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit);
+
 /* An undo record with this value of an extent was made, or is removed. In
  * between, its chunk stays even if no file names it. */
 void chunkmap_keep(struct kv *kv, struct bytes extent);
 void chunkmap_release(struct apply *a, struct bytes extent);
-
-/* One extent as stored. */
-struct chunkmap_extent {
-	uint64_t start;
-	uint64_t end;
-	uint64_t chunk;
-	uint32_t chunk_offset;
-};
 
 /* The first extent of a map that ends after offset; NOENT: none. Moves the
  * cursor there, and chunkmap_next() goes on from it. */

@@ -8,6 +8,10 @@
 #include "storaged/core/privileges.h"
 #include "storaged/core/quota.h"
 #include "storaged/core/rights.h"
+#include "storaged/core/shown.h"
+
+/* Extents of other times that a copy from the past passes. */
+#define PASSES_MAX 16384u
 
 static enum rfs_err check_regular(const struct inode *inode)
 {
@@ -28,6 +32,17 @@ static enum rfs_err load_regular(struct apply *a, struct inode *inode)
 }
 
 /* ---- setattr --------------------------------------------------------- */
+
+static enum rfs_err may_resize(struct apply *a, const struct inode *inode)
+{
+	const struct command *command = a->command;
+
+	/* An empty file needs nothing of its old map. */
+	if (!(command->set_mask & COMMAND_SET_SIZE) || command->size_bytes == 0)
+		return RFS_ERR_OK;
+	return chunkmap_may_change(a, inode, command->size_bytes,
+				   inode->size_bytes);
+}
 
 static void resize(struct apply *a, struct inode *inode, uint64_t size_bytes)
 {
@@ -95,6 +110,8 @@ enum rfs_err content_setattr(struct apply *a)
 	err = rights_setattr(a->kv, command, &inode);
 	if (!err)
 		err = quota_may_own(a, &inode);
+	if (!err)
+		err = may_resize(a, &inode);
 	if (err)
 		return err;
 	if (command->set_mask) {
@@ -135,7 +152,9 @@ static enum rfs_err put_content(struct apply *a, struct inode *inode)
 		offset = inode->size_bytes;
 	if (offset + bytes > INODE_SIZE_MAX)
 		return RFS_ERR_FBIG;
-	err = quota_may_write(a, inode, offset);
+	err = chunkmap_may_change(a, inode, offset, offset + bytes);
+	if (!err)
+		err = quota_may_write(a, inode, offset);
 	if (err)
 		return err;
 
@@ -211,15 +230,22 @@ static enum rfs_err move_content(struct apply *a, struct inode *inode)
 	return RFS_ERR_OK;
 }
 
-static void make_room(struct apply *a, struct inode *inode)
+static enum rfs_err make_room(struct apply *a, struct inode *inode)
 {
 	const struct command *command = a->command;
 	const uint64_t end = command->offset + command->length;
 
-	if (command->flags & (COMMAND_PUNCH | COMMAND_ZERO))
+	if (command->flags & (COMMAND_PUNCH | COMMAND_ZERO)) {
+		enum rfs_err err =
+			chunkmap_may_change(a, inode, command->offset, end);
+
+		if (err)
+			return err;
 		chunkmap_punch(a, inode, command->offset, end);
+	}
 	if (!(command->flags & COMMAND_KEEP_SIZE) && end > inode->size_bytes)
 		inode->size_bytes = end;
+	return RFS_ERR_OK;
 }
 
 /* The content has changed: it is new, and a program has no privileges. */
@@ -242,7 +268,7 @@ enum rfs_err content_fallocate(struct apply *a)
 	if (a->command->flags & (COMMAND_COLLAPSE | COMMAND_INSERT))
 		err = move_content(a, &inode);
 	else
-		make_room(a, &inode);
+		err = make_room(a, &inode);
 	if (err)
 		return err;
 	save_changed(a, &inode);
@@ -271,12 +297,60 @@ static bool overlaps(const struct command *command, uint64_t bytes)
 	       to < from + bytes;
 }
 
+/* The walk through the past gave up. Shorten the range to what is known: its
+ * extents, or a hole that no extent with a later end can reach. */
+static enum rfs_err keep_known(const struct past *past,
+			       const struct inode *source,
+			       struct chunkmap_range *range)
+{
+	uint64_t end = past->stop_offset > COMMAND_CHUNK_MAX_BYTES
+			       ? past->stop_offset - COMMAND_CHUNK_MAX_BYTES
+			       : 0;
+
+	if (source->remap.to && end > source->remap.from)
+		end = source->remap.from;
+	if (range->count > 0)
+		end = range->extents[range->count - 1].end;
+	if (end <= range->from)
+		return RFS_ERR_NOTSUP;
+	if (end - range->from < range->length)
+		range->length = end - range->from;
+	return RFS_ERR_OK;
+}
+
+/* *bytes: wanted, then copied. The inode is not saved. */
+static enum rfs_err share(struct apply *a, struct past *past, struct kv *kv,
+			  const struct inode *source, struct inode *inode,
+			  uint64_t *bytes)
+{
+	const uint64_t from = a->command->size_bytes, to = a->command->offset;
+	struct chunkmap_range range;
+	enum rfs_err err = RFS_ERR_OK;
+
+	past->offset_max = from + *bytes;
+	if (a->meta.bounded)
+		past->extent_passes_left = PASSES_MAX;
+	shown_gather(kv, source, from, *bytes, &range);
+	if (past->stop_offset)
+		err = keep_known(past, source, &range);
+	if (!err)
+		err = chunkmap_may_change(a, inode, to, to + range.length);
+	if (!err)
+		err = quota_may_add(a, inode, to, range.length,
+				    range.data_bytes);
+	if (err)
+		return err;
+	chunkmap_copy(a, &range, inode, to);
+	*bytes = range.length;
+	return RFS_ERR_OK;
+}
+
 /* kv: where the source is; NULL: nowhere. */
-static enum rfs_err copy_from(struct apply *a, struct kv *kv)
+static enum rfs_err copy_from(struct apply *a, struct past *past, struct kv *kv)
 {
 	const struct command *command = a->command;
 	const uint64_t from = command->size_bytes, to = command->offset;
-	uint64_t bytes = command->length, data_bytes;
+	uint64_t bytes = command->length;
 	struct inode inode, source;
 	enum rfs_err err = load_regular(a, &inode);
 
@@ -291,13 +365,9 @@ static enum rfs_err copy_from(struct apply *a, struct kv *kv)
 	if (overlaps(command, bytes))
 		return RFS_ERR_INVALID;
 	if (bytes) {
-		bytes = chunkmap_copyable(kv, &source, from, bytes,
-					  &data_bytes);
-		err = quota_may_add(a, &inode, to, bytes, data_bytes);
+		err = share(a, past, kv, &source, &inode, &bytes);
 		if (err)
 			return err;
-		chunkmap_copy(a, (struct chunkmap_source){kv, source.map}, from,
-			      bytes, &inode, to);
 		if (to + bytes > inode.size_bytes)
 			inode.size_bytes = to + bytes;
 		if (command->flags & COMMAND_KILLPRIV)
@@ -316,7 +386,7 @@ enum rfs_err content_copy(struct apply *a)
 	struct kv *kv;
 	enum rfs_err err = past_open(&past, a->kv, a->command->target, &kv);
 
-	err = copy_from(a, err ? NULL : kv);
+	err = copy_from(a, &past, err ? NULL : kv);
 	if (kv->failed)
 		a->kv->failed = kv->failed;
 	return err;

@@ -5,7 +5,7 @@
 #include "storaged/core/apply.h"
 
 /* Common errors: NOENT: no such inode; where a regular file is needed, ISDIR
- * and INVALID for what is not. */
+ * and INVALID for what is not. HELD: the command has to wait (bounds.h). */
 
 /* COMMAND_SETATTR. An empty mask changes nothing. */
 enum rfs_err content_setattr(struct apply *a);
@@ -20,7 +20,9 @@ enum rfs_err content_write_set(struct apply *a);
  * within the file; FBIG. */
 enum rfs_err content_fallocate(struct apply *a);
 
-/* COMMAND_COPY. INVALID: the ranges overlap in one file; FBIG; DQUOT. */
+/* COMMAND_COPY. INVALID: the ranges overlap in one file; FBIG; DQUOT.
+ * NOTSUP: the source is of the past, and too many extents were written over its
+ * next MiB since; the caller has to read and write. */
 enum rfs_err content_copy(struct apply *a);
 
 /* COMMAND_ACCESSED. Inodes that have changed since are left alone, and so are

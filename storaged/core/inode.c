@@ -4,6 +4,8 @@
 #include "storaged/core/keys.h"
 
 #define QUOTA_BYTES  8u /* after the image, in records that have one */
+#define REMAP_BYTES  24u /* after the quota, likewise */
+#define RECORD_BYTES (INODE_IMAGE_BYTES + QUOTA_BYTES + REMAP_BYTES)
 #define TRAITS_SHIFT 16u
 #define MODE_MASK    ((1u << TRAITS_SHIFT) - 1)
 
@@ -48,6 +50,7 @@ void inode_read(struct reader *r, uint64_t ino, struct inode *inode)
 	inode->pins = reader_u32le(r);
 	inode->xattr_bytes = reader_u32le(r);
 	inode->quota = 0;
+	inode->remap = (struct inode_remap){.to = 0};
 }
 
 enum rfs_err inode_load(struct kv *kv, uint64_t ino, struct inode *inode)
@@ -61,25 +64,36 @@ enum rfs_err inode_load(struct kv *kv, uint64_t ino, struct inode *inode)
 	if (err)
 		return err;
 	if (value.bytes != INODE_IMAGE_BYTES &&
-	    value.bytes != INODE_IMAGE_BYTES + QUOTA_BYTES)
+	    value.bytes != INODE_IMAGE_BYTES + QUOTA_BYTES &&
+	    value.bytes != RECORD_BYTES)
 		return kv_corrupt(kv);
 	reader_init(&r, value.data, value.bytes);
 	inode_read(&r, ino, inode);
 	if (reader_left(&r) > 0)
 		inode->quota = reader_u64le(&r);
+	if (reader_left(&r) > 0) {
+		inode->remap.from = reader_u64le(&r);
+		inode->remap.to = reader_u64le(&r);
+		inode->remap.shift = (int64_t)reader_u64le(&r);
+	}
 	return RFS_ERR_OK;
 }
 
 void inode_save(struct kv *kv, const struct inode *inode)
 {
-	uint8_t image[INODE_IMAGE_BYTES + QUOTA_BYTES];
+	uint8_t image[RECORD_BYTES];
 	struct key key;
 	struct writer w;
 
 	writer_init(&w, image, sizeof(image));
 	inode_write(&w, inode);
-	if (inode->quota)
+	if (inode->quota || inode->remap.to)
 		writer_u64le(&w, inode->quota);
+	if (inode->remap.to) {
+		writer_u64le(&w, inode->remap.from);
+		writer_u64le(&w, inode->remap.to);
+		writer_u64le(&w, (uint64_t)inode->remap.shift);
+	}
 	kv_put(kv, key_number(&key, KEY_INODE, inode->ino),
 	       (struct bytes){ image, writer_bytes(&w) });
 }

@@ -40,6 +40,23 @@
 #define INODE_IS_UNNAMED      (1u << 3) /* never had a name, and may get one */
 #define INODE_TRAITS_ALL      0xfu
 
+/* A change of content whose extents are not all in place yet (shown.h). Offsets
+ * [from, to) of the file show what the map has `shift` bytes further on. Other
+ * extents in that range of the map are dead, and still count as allocated.
+ *
+ *	INODE_REMAP_ASIDE   the range was cut out or overwritten; its new
+ *			    extents are stored beyond the end of any file
+ *	less, but above 0   so many bytes were taken out at `from`
+ *	below 0		    a hole of that size was put in at `from`
+ */
+struct inode_remap {
+	uint64_t from;
+	uint64_t to; /* 0: there is no such change */
+	int64_t shift;
+};
+
+#define INODE_REMAP_ASIDE ((int64_t)(2 * INODE_SIZE_MAX))
+
 struct inode {
 	uint64_t ino;
 	uint32_t mode; /* type and permissions */
@@ -59,6 +76,7 @@ struct inode {
 	uint32_t pins; /* sessions that hold it open */
 	uint32_t xattr_bytes; /* names and values together */
 	uint64_t quota; /* number of a directory quota (ledger.h); 0: none */
+	struct inode_remap remap;
 };
 
 /* OK; NOENT: no such inode, live or orphan; else the engine failed. */
@@ -67,8 +85,8 @@ RFS_MUST_USE enum rfs_err inode_load(struct kv *kv, uint64_t ino,
 void inode_save(struct kv *kv, const struct inode *inode);
 void inode_erase(struct kv *kv, uint64_t ino);
 
-/* The image, INODE_IMAGE_BYTES of it; the number is kept elsewhere, and so is
- * the quota. */
+/* The image, INODE_IMAGE_BYTES of it; the number is kept elsewhere, and so are
+ * quota and remap. */
 #define INODE_IMAGE_BYTES 96u
 void inode_write(struct writer *w, const struct inode *inode);
 void inode_read(struct reader *r, uint64_t ino, struct inode *inode);

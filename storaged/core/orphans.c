@@ -153,7 +153,7 @@ enum rfs_err orphans_open(struct apply *a)
 	if (err)
 		return err;
 	orphans_pin(a, &inode);
-	inode_save(a->kv, &inode);
+	apply_store(a, &inode);
 	apply_answer(a, &inode);
 	return RFS_ERR_OK;
 }
@@ -173,7 +173,7 @@ static void pin_erase(struct apply *a, uint64_t session, uint64_t ino)
 	}
 	inode.pins--;
 	if (inode.nlink > 0 || inode.pins > 0 || is_unsettled(a->kv, ino)) {
-		inode_save(a->kv, &inode);
+		apply_store(a, &inode);
 		return;
 	}
 	kv_del(a->kv, key_number(&key, KEY_ORPHAN, ino));
@@ -267,6 +267,8 @@ void orphans_reap(struct apply *a, uint32_t limit)
 	struct inode inode;
 	struct key key;
 
+	if (a->result->wait == STORE_WAIT_ROOM)
+		limit = ORPHANS_REAP_IDLE;
 	for (; limit > 0 && find_settled(a->kv, &index, &part, &ino);
 	     limit--) {
 		kv_del(a->kv, unsettled_key(&key, index, part));

@@ -32,7 +32,7 @@ static bool is_in_walk(const struct past *past, struct bytes key)
 	    memcmp(key.data, past->from, KEYS_HEAD_BYTES) != 0)
 		return false;
 	return !key_is_any_pair(key, KEY_EXTENT, &map, &end) ||
-	       end < past->offset_max + COMMAND_CHUNK_MAX_BYTES;
+	       end < past->offset_max + past->shift + COMMAND_CHUNK_MAX_BYTES;
 }
 
 /* The next key that has a value at any time. */
@@ -63,12 +63,17 @@ static void go_after(struct past *past, struct bytes key)
 	past->from[past->from_bytes++] = 1;
 }
 
-/* The key had no value. False: the listing ends here for now. */
+/* The key had no value. False: the walk ends here for now. */
 static bool pass(struct past *past, struct bytes key)
 {
-	uint64_t dir, cookie;
+	uint64_t dir, cookie, map, end;
 	struct key last;
 
+	if (key_is_any_pair(key, KEY_EXTENT, &map, &end) &&
+	    --past->extent_passes_left == 0) {
+		past->stop_offset = end;
+		return false;
+	}
 	if (!key_is_any_pair(key, KEY_COOKIE, &dir, &cookie))
 		return true;
 	/* Cookies rise with the log, so all that follow are newer too, up to
@@ -86,7 +91,7 @@ static enum rfs_err op_next(void *txn, struct bytes *found, struct bytes *value)
 {
 	struct past *past = txn;
 
-	while (next_key(past, found)) {
+	while (!past->stop_offset && next_key(past, found)) {
 		enum rfs_err err = op_get(past, *found, value);
 
 		go_after(past, *found);
@@ -118,6 +123,8 @@ enum rfs_err past_open(struct past *past, struct kv *present, uint64_t ino,
 	past->offset_max = INODE_SIZE_MAX;
 	past->passes_left = UINT64_MAX;
 	past->resume_cookie = 0;
+	past->extent_passes_left = UINT64_MAX;
+	past->stop_offset = past->shift = 0;
 	*kv = present;
 	if (!pastino_is(ino))
 		return RFS_ERR_OK;
@@ -129,7 +136,10 @@ enum rfs_err past_open(struct past *past, struct kv *present, uint64_t ino,
 	past->kv = (struct kv){.ops = &ops, .txn = past};
 	past->present = present;
 	*kv = &past->kv;
-	if (inode_load(*kv, pastino_own(ino), &inode) == RFS_ERR_OK)
+	if (inode_load(*kv, pastino_own(ino), &inode) == RFS_ERR_OK) {
 		past->offset_max = inode.size_bytes;
+		if (inode.remap.shift > 0)
+			past->shift = (uint64_t)inode.remap.shift;
+	}
 	return past->kv.failed;
 }

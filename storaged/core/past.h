@@ -9,13 +9,16 @@
 
 #include "storaged/core/moment.h"
 
-/* A walk has to pass the records of other times. The caller may lower the two
+/* A walk has to pass the records of other times. The caller may lower the three
  * limits after past_open(), to bound that work. */
 struct past {
 	uint64_t offset_max;	/* content from here on is not needed */
 	uint64_t passes_left;	/* names; then a listing ends early */
 	uint64_t resume_cookie; /* it did, and goes on after this one; else 0 */
+	uint64_t extent_passes_left; /* then no walk finds an extent any more */
+	uint64_t stop_offset; /* so it is: end of the last one passed; else 0 */
 
+	uint64_t shift; /* of the file's remap, if that is above 0 */
 	struct kv kv;
 	struct kv *present;
 	struct moment moment;

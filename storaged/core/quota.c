@@ -1,10 +1,15 @@
 /* Setting quotas, asking them, and counting what was there before. */
 #include "storaged/core/quota.h"
 
-#include "storaged/core/chunkmap.h"
+#include <string.h>
+
+#include "storaged/core/acl.h"
 #include "storaged/core/dirent.h"
 #include "storaged/core/keys.h"
 #include "storaged/core/ledger.h"
+#include "storaged/core/shown.h"
+
+#define COVERED_MAX 8192u /* extents that one entry looks at */
 
 /* A directory to be counted: for which quota, and the last name that was. */
 struct walk {
@@ -92,8 +97,7 @@ static void count_inode(struct apply *a, uint64_t ino, uint64_t quota)
 	    own_quota(a->kv, &inode, &own) == RFS_ERR_OK)
 		return;
 	inode.quota = quota;
-	ledger_book_change(a->kv, &inode);
-	inode_save(a->kv, &inode);
+	apply_store(a, &inode);
 	if (has_names(&inode))
 		count_later(a, &inode);
 }
@@ -150,10 +154,8 @@ void quota_count_user(struct apply *a, uint64_t uid, uint32_t limit)
 	       key_is_number(found, KEY_INODE, &ledger.uncounted)) {
 		if (inode_load(a->kv, ledger.uncounted, &inode) != RFS_ERR_OK)
 			return;
-		if (inode.uid == uid) {
-			ledger.files++;
-			ledger.bytes += inode.allocated_bytes;
-		}
+		if (inode.uid == uid)
+			ledger_add(a, &ledger, &inode);
 		ledger.uncounted++;
 		err = kv_next(a->kv, &found, &value);
 	}
@@ -162,6 +164,33 @@ void quota_count_user(struct apply *a, uint64_t uid, uint32_t limit)
 		trash_del(a->kv, &a->meta, TRASH_USER, uid);
 	}
 	ledger_save(a->kv, &ledger);
+}
+
+void quota_begin_recount(struct apply *a)
+{
+	if (a->meta.quota_count == 0)
+		a->meta.recounted_below = UINT64_MAX;
+	else
+		trash_put(a->kv, &a->meta, TRASH_RECOUNT, 0, (struct bytes){0});
+}
+
+void quota_recount(struct apply *a, uint32_t limit)
+{
+	uint64_t *next = &a->meta.recounted_below;
+	struct bytes found, value;
+	struct inode inode;
+	struct key key;
+
+	while (kv_seek(a->kv, key_number(&key, KEY_INODE, *next), &found,
+		       &value) == RFS_ERR_OK &&
+	       key_is_number(found, KEY_INODE, next)) {
+		if (limit-- == 0 || apply_load(a, *next, &inode) != RFS_ERR_OK)
+			return;
+		ledger_book_recount(a, &inode);
+		++*next;
+	}
+	*next = UINT64_MAX;
+	trash_del(a->kv, &a->meta, TRASH_RECOUNT, 0);
 }
 
 /* ---- setting --------------------------------------------------------- */
@@ -274,36 +303,98 @@ static enum rfs_err room_for(struct apply *a, uint64_t quota, uint64_t uid,
 	return err ? err : ledger_room(a->kv, LEDGER_USER, uid, files, bytes);
 }
 
+/* Every refusal for lack of room is decided here. Only the log's time ends the
+ * wait, so a command that failed cannot succeed by a later copy of it. */
+static enum rfs_err ask(struct apply *a, uint64_t quota, uint64_t uid,
+			uint64_t files, uint64_t bytes)
+{
+	enum rfs_err err = room_for(a, quota, uid, files, bytes);
+
+	if (err != RFS_ERR_DQUOT)
+		return err;
+	err = ledger_room_soon(a->kv, LEDGER_DIR, quota, files, bytes,
+			       a->ts_ns);
+	if (!err)
+		err = ledger_room_soon(a->kv, LEDGER_USER, uid, files, bytes,
+				       a->ts_ns);
+	return err ? err : apply_wait(a, STORE_WAIT_ROOM);
+}
+
+/* The ACLs that a new inode gets: see privileges_inherit(). */
+static uint64_t inherited_bytes(struct apply *a, const struct inode *parent)
+{
+	const enum command_op op = a->command->op;
+	uint8_t image[ACL_IMAGE_MAX_BYTES];
+	struct acl acl;
+	bool more;
+
+	if (!a->meta.bounded || op == COMMAND_SYMLINK || op == COMMAND_RENAME ||
+	    acl_load(a->kv, parent, INODE_HAS_DEFAULT_ACL, &acl) ||
+	    acl.count == 0)
+		return 0;
+	const size_t bytes = acl_encode(&acl, image);
+
+	(void)acl_to_mode(&acl, &more);
+	return (more ? strlen(ACL_ACCESS_NAME) + bytes : 0) +
+	       (op == COMMAND_MKDIR ? strlen(ACL_DEFAULT_NAME) + bytes : 0);
+}
+
 enum rfs_err quota_may_make(struct apply *a, const struct inode *parent)
 {
 	if (a->meta.quota_count == 0)
 		return RFS_ERR_OK;
-	return room_for(a, parent->quota, a->command->uid, 1,
-			command_content_bytes(a->command));
+	return ask(a, parent->quota, a->command->uid, 1,
+		   command_content_bytes(a->command) +
+			   inherited_bytes(a, parent));
+}
+
+enum rfs_err quota_may_grow(struct apply *a, const struct inode *inode,
+			    uint64_t bytes)
+{
+	if (a->meta.quota_count == 0)
+		return RFS_ERR_OK;
+	return ask(a, inode->quota, inode->uid, 0, bytes);
 }
 
 enum rfs_err quota_may_replace(struct apply *a, const struct inode *inode)
 {
 	uint64_t bytes = command_content_bytes(a->command);
 
-	if (a->meta.quota_count == 0 || bytes <= inode->allocated_bytes)
+	if (bytes <= inode->allocated_bytes)
 		return RFS_ERR_OK;
-	return room_for(a, inode->quota, inode->uid, 0,
-			bytes - inode->allocated_bytes);
+	return quota_may_grow(a, inode, bytes - inode->allocated_bytes);
 }
 
-/* Bytes of [from, to) that hold data already. */
-static uint64_t covered(struct apply *a, uint64_t map, uint64_t from,
-			uint64_t to)
+/* The least that [from, to) holds: all holes of the file may be in it. */
+static uint64_t surely_covered(const struct inode *inode, uint64_t from,
+			       uint64_t to)
+{
+	const uint64_t end = to < inode->size_bytes ? to : inode->size_bytes;
+	const uint64_t hole_bytes = inode->size_bytes - inode->allocated_bytes;
+
+	return !inode->remap.to && from + hole_bytes < end
+		       ? end - from - hole_bytes
+		       : 0;
+}
+
+/* Bytes of [from, to) that hold data already. The result may be too low for a
+ * sparse file with more than COVERED_MAX extents in the range. */
+static uint64_t covered(struct apply *a, const struct inode *inode,
+			uint64_t from, uint64_t to)
 {
 	struct chunkmap_extent extent = {.start = 0};
-	uint64_t bytes = 0;
-	enum rfs_err err = chunkmap_seek(a->kv, map, from, &extent);
+	uint64_t bytes = 0, count = 0;
+	enum rfs_err err = shown_seek(a->kv, inode, from, &extent);
 
 	while (!err && extent.start < to) {
+		if (a->meta.bounded && count++ == COVERED_MAX) {
+			const uint64_t sure = surely_covered(inode, from, to);
+
+			return sure > bytes ? sure : bytes;
+		}
 		bytes += (extent.end < to ? extent.end : to) -
 			 (extent.start > from ? extent.start : from);
-		err = chunkmap_next(a->kv, map, &extent);
+		err = shown_next(a->kv, inode, &extent);
 	}
 	return bytes;
 }
@@ -321,9 +412,9 @@ enum rfs_err quota_may_add(struct apply *a, const struct inode *inode,
 	if (err != RFS_ERR_DQUOT)
 		return err;
 	/* Data that replaces other data needs no room. */
-	old = covered(a, inode->map, offset, offset + length);
-	return room_for(a, inode->quota, inode->uid, 0,
-			data_bytes > old ? data_bytes - old : 0);
+	old = covered(a, inode, offset, offset + length);
+	return quota_may_grow(a, inode,
+			      data_bytes > old ? data_bytes - old : 0);
 }
 
 enum rfs_err quota_may_write(struct apply *a, const struct inode *inode,
@@ -342,8 +433,7 @@ enum rfs_err quota_may_own(struct apply *a, const struct inode *inode)
 	    !(command->set_mask & COMMAND_SET_UID) ||
 	    command->uid == inode->uid)
 		return RFS_ERR_OK;
-	return ledger_room(a->kv, LEDGER_USER, command->uid, 1,
-			   inode->allocated_bytes);
+	return ask(a, 0, command->uid, 1, ledger_bytes(&a->meta, inode));
 }
 
 /* Is it the same quota on both sides? If not, an inode that the quota of parent
@@ -377,8 +467,7 @@ enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
 	if (has_names(inode) ||
 	    (!inode_is(inode, INODE_TYPE_DIR) && inode->nlink > 1))
 		return RFS_ERR_XDEV;
-	return ledger_room(a->kv, LEDGER_DIR, parent->quota, 1,
-			   inode->allocated_bytes);
+	return ask(a, parent->quota, 0, 1, ledger_bytes(&a->meta, inode));
 }
 
 /* ---- keeping numbers right ------------------------------------------- */
@@ -414,7 +503,7 @@ void quota_end(struct apply *a, uint64_t ino)
 	if (a->meta.quota_count == 0 ||
 	    inode_load(a->kv, ino, &inode) != RFS_ERR_OK)
 		return;
-	ledger_book_end(a->kv, ino);
+	ledger_book_end(a, ino);
 	if (own_quota(a->kv, &inode, &own) != RFS_ERR_OK)
 		return;
 	ledger_erase(a->kv, &own);

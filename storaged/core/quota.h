@@ -21,16 +21,21 @@
 
 /* Names that one entry counts, with and without a command of its own; a user's
  * files cost less each. */
-#define QUOTA_NAMES_BUSY 16u
-#define QUOTA_NAMES_IDLE 256u
-#define QUOTA_FILES_BUSY 64u
-#define QUOTA_FILES_IDLE 2048u
+#define QUOTA_NAMES_BUSY   16u
+#define QUOTA_NAMES_IDLE   256u
+#define QUOTA_FILES_BUSY   64u
+#define QUOTA_FILES_IDLE   2048u
+#define QUOTA_RECOUNT_BUSY 32u
+#define QUOTA_RECOUNT_IDLE 1024u
 
 /* COMMAND_SET_QUOTA. NOENT, NOTDIR; NODATA: there is no quota to clear;
  * INVALID: root as a user. */
 enum rfs_err quota_set(struct apply *a);
 
-/* Each asks before a command changes anything: is there room? DQUOT; XDEV. */
+/* Each asks before a command changes anything: is there room? DQUOT; XDEV;
+ * HELD: there may be soon, the command has to wait (bounds.h). */
+enum rfs_err quota_may_grow(struct apply *a, const struct inode *inode,
+			    uint64_t bytes);
 enum rfs_err quota_may_make(struct apply *a, const struct inode *parent);
 enum rfs_err quota_may_replace(struct apply *a, const struct inode *inode);
 enum rfs_err quota_may_write(struct apply *a, const struct inode *inode,
@@ -59,5 +64,10 @@ void quota_end(struct apply *a, uint64_t ino);
 void quota_count_dir(struct apply *a, uint64_t ino, struct bytes value,
 		     uint32_t limit);
 void quota_count_user(struct apply *a, uint64_t uid, uint32_t limit);
+
+/* The bounded rules begin. Quotas that exist count each inode by them once
+ * TRASH_RECOUNT has passed it, in the order of the numbers. */
+void quota_begin_recount(struct apply *a);
+void quota_recount(struct apply *a, uint32_t limit);
 
 #endif

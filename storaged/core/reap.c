@@ -5,6 +5,7 @@
 #include "storaged/core/quota.h"
 #include "storaged/core/sessions.h"
 #include "storaged/core/trash.h"
+#include "storaged/core/xattr.h"
 
 void reap_some(struct apply *a, bool idle)
 {
@@ -14,7 +15,12 @@ void reap_some(struct apply *a, bool idle)
 
 	if (a->meta.trash_count == 0)
 		return;
-	if (!trash_choose(a->kv, a->index, &kind, &number, &value)) {
+	if (a->result->wait == STORE_WAIT_REMAP) {
+		chunkmap_remap(a, a->awaited_ino, CHUNKMAP_REAP_IDLE);
+		return;
+	}
+	idle |= a->result->wait == STORE_WAIT_ROOM;
+	if (!trash_choose(a->kv, &a->meta, a->index, &kind, &number, &value)) {
 		kv_corrupt(a->kv);
 		return;
 	}
@@ -34,6 +40,17 @@ void reap_some(struct apply *a, bool idle)
 	case TRASH_SESSION:
 		sessions_reap(a, number,
 			      idle ? SESSIONS_REAP_IDLE : SESSIONS_REAP_BUSY);
+		return;
+	case TRASH_REMAP:
+		chunkmap_remap(a, number,
+			       idle ? CHUNKMAP_REAP_IDLE : CHUNKMAP_REAP_BUSY);
+		return;
+	case TRASH_XATTRS:
+		xattr_reap(a, number, idle ? XATTR_REAP_IDLE : XATTR_REAP_BUSY);
+		return;
+	case TRASH_RECOUNT:
+		quota_recount(a,
+			      idle ? QUOTA_RECOUNT_IDLE : QUOTA_RECOUNT_BUSY);
 		return;
 	case TRASH_KINDS:
 		break;

@@ -50,12 +50,12 @@ bool trash_has(struct kv *kv, enum trash_kind kind)
 	       number >> KIND_SHIFT == (uint64_t)kind;
 }
 
-bool trash_choose(struct kv *kv, uint64_t index, enum trash_kind *kind,
-		  uint64_t *number, struct bytes *value)
+bool trash_choose(struct kv *kv, const struct meta *meta, uint64_t index,
+		  enum trash_kind *kind, uint64_t *number, struct bytes *value)
 {
 	struct key key;
 	struct bytes found;
-	uint64_t first = index % TRASH_KINDS;
+	uint64_t first = index % (meta->bounded ? TRASH_KINDS : TRASH_REMAP);
 
 	/* The first item from this kind on, else the first of all. */
 	for (int i = 0; i < 2; i++, first = 0) {

@@ -21,6 +21,10 @@ enum trash_kind {
 	TRASH_DIR = 1,	/* a directory whose names a quota has to count */
 	TRASH_USER = 2, /* a user whose files a quota has to count */
 	TRASH_SESSION = 3, /* an ended session that still holds files open */
+	/* The rest only under the bounded rules. */
+	TRASH_REMAP = 4,   /* a file with a remap, or one that had it */
+	TRASH_XATTRS = 5,  /* an inode that is gone, but not its attributes */
+	TRASH_RECOUNT = 6, /* number 0: quotas count all inodes again */
 	TRASH_KINDS,
 };
 
@@ -37,7 +41,7 @@ RFS_MUST_USE enum rfs_err trash_get(struct kv *kv, enum trash_kind kind,
 bool trash_has(struct kv *kv, enum trash_kind kind);
 
 /* The item to work on at this log index. False: there is none. */
-bool trash_choose(struct kv *kv, uint64_t index, enum trash_kind *kind,
-		  uint64_t *number, struct bytes *value);
+bool trash_choose(struct kv *kv, const struct meta *meta, uint64_t index,
+		  enum trash_kind *kind, uint64_t *number, struct bytes *value);
 
 #endif

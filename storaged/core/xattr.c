@@ -3,7 +3,9 @@
 
 #include "storaged/core/acl.h"
 #include "storaged/core/keys.h"
+#include "storaged/core/quota.h"
 #include "storaged/core/rights.h"
+#include "storaged/core/trash.h"
 
 /* The bytes of the present value. NODATA: there is none. */
 static enum rfs_err find(struct apply *a, uint64_t ino, struct bytes name,
@@ -34,6 +36,11 @@ enum rfs_err xattr_put(struct apply *a, struct inode *inode, struct bytes name,
 		total += name.bytes;
 	if (total > INODE_XATTRS_MAX_BYTES)
 		return RFS_ERR_NOSPC;
+	if (a->meta.bounded && total > inode->xattr_bytes) {
+		err = quota_may_grow(a, inode, total - inode->xattr_bytes);
+		if (err)
+			return err;
+	}
 	kv_put(a->kv, key_named(&key, KEY_XATTR, inode->ino, name), value);
 	inode->xattr_bytes = (uint32_t)total;
 	return RFS_ERR_OK;
@@ -108,16 +115,46 @@ enum rfs_err xattr_erase(struct apply *a)
 	return RFS_ERR_OK;
 }
 
+/* The key of the inode's first attribute. False: it has none. */
+static bool find_first(struct kv *kv, uint64_t ino, struct key *room,
+		       struct bytes *key)
+{
+	struct bytes found, value, name;
+
+	if (kv_seek(kv, key_number(room, KEY_XATTR, ino), &found, &value) !=
+		    RFS_ERR_OK ||
+	    !key_is_named(found, KEY_XATTR, ino, &name))
+		return false;
+	*key = key_named(room, KEY_XATTR, ino, name);
+	return true;
+}
+
 void xattr_erase_all(struct apply *a, const struct inode *inode)
 {
-	const struct bytes none = { 0 };
-	struct key from, key;
-	struct bytes found, value, name;
+	struct bytes key;
+	struct key room;
 
 	if (inode->xattr_bytes == 0)
 		return;
-	while (kv_seek(a->kv, key_named(&from, KEY_XATTR, inode->ino, none),
-		       &found, &value) == RFS_ERR_OK &&
-	       key_is_named(found, KEY_XATTR, inode->ino, &name))
-		kv_del(a->kv, key_named(&key, KEY_XATTR, inode->ino, name));
+	while (find_first(a->kv, inode->ino, &room, &key)) {
+		if (a->meta.bounded && !apply_may_discard(a)) {
+			trash_put(a->kv, &a->meta, TRASH_XATTRS, inode->ino,
+				  (struct bytes){0});
+			return;
+		}
+		kv_del(a->kv, key);
+	}
+}
+
+void xattr_reap(struct apply *a, uint64_t ino, uint32_t limit)
+{
+	struct bytes key;
+	struct key room;
+
+	while (find_first(a->kv, ino, &room, &key)) {
+		if (limit-- == 0)
+			return;
+		kv_del(a->kv, key);
+	}
+	trash_del(a->kv, &a->meta, TRASH_XATTRS, ino);
 }

@@ -1,0 +1,13 @@
+/* The change to the bounded rules. */
+#include "storaged/core/bounds.h"
+
+#include "storaged/core/quota.h"
+
+enum rfs_err bounds_adopt(struct apply *a)
+{
+	if (a->meta.bounded)
+		return RFS_ERR_OK;
+	a->meta.bounded = true;
+	quota_begin_recount(a);
+	return RFS_ERR_OK;
+}
