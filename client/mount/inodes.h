@@ -26,6 +26,7 @@ struct inodes_pages {
 	uint64_t version; /* no page in the kernel is older */
 	uint64_t opener;  /* the description whose open drops them; 0: none */
 	uint64_t opened_version;
+	uint64_t due_version;  /* pages_may_drop() put the drop off for it */
 	uint64_t told_version; /* these three: of the latest reply */
 	uint64_t told_size;
 	int64_t told_mtime_ns;

@@ -92,6 +92,24 @@ void pages_use(struct pages *pages, uint64_t ino, uint64_t description)
 
 /* --- dropping --- */
 
+bool pages_may_drop(struct pages *pages, uint64_t ino, uint64_t version,
+		    uint64_t seen_index)
+{
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
+
+	if (entry == NULL)
+		return true;
+	struct inodes_pages *known = &entry->pages;
+	const bool follows =
+		!known->unnoticed && known->told_version >= known->due_version;
+	const bool may = known->due_version > seen_index &&
+			 (version == known->due_version || !follows);
+
+	known->due_version = version;
+	inodes_unlock(pages->inodes, entry);
+	return may;
+}
+
 static bool are_older(struct pages *pages, uint64_t ino, uint64_t version)
 {
 	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);

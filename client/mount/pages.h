@@ -60,6 +60,16 @@ bool pages_open(struct pages *pages, uint64_t ino, uint64_t version,
 		uint64_t description);
 void pages_use(struct pages *pages, uint64_t ino, uint64_t description);
 
+/* For a drop that no request waits for (watch.h): the file has this version,
+ * and the last such drop was for seen_index. False: ask again in a moment.
+ *
+ * The kernel ignores a reply to GETATTR that a drop overtakes, so that read(2)
+ * would end at the old size. A program is most likely to read right after a
+ * change, and then the kernel drops the pages itself. So the drop waits for the
+ * second look, and beyond it while the kernel follows further changes. */
+bool pages_may_drop(struct pages *pages, uint64_t ino, uint64_t version,
+		    uint64_t seen_index);
+
 /* Calls done(ctx) when the kernel has no page older than this version: at once,
  * or from another thread after a drop. Does not wait. */
 void pages_refresh(struct pages *pages, uint64_t ino, uint64_t version,

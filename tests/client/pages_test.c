@@ -181,6 +181,28 @@ static void without_the_thread_the_caller_drops(void **state)
 	assert_int_equal(refresh(11), 1);
 }
 
+static void an_unasked_drop_waits_for_the_second_look(void **state)
+{
+	(void)state;
+	assert_false(pages_may_drop(&pages, INO, 11, 10));
+	assert_true(pages_may_drop(&pages, INO, 12, 10));
+	assert_false(pages_may_drop(&pages, INO, 13, 12));
+}
+
+static void an_unasked_drop_waits_while_the_kernel_follows(void **state)
+{
+	(void)state;
+	for (uint64_t version = 11; version <= 14; version++) {
+		assert_false(pages_may_drop(&pages, INO, version, 10));
+		assert_int_equal(getattr(version, (int64_t)version),
+				 PAGES_RIGHT);
+	}
+	assert_true(pages_may_drop(&pages, INO, 14, 10));
+	assert_false(pages_may_drop(&pages, INO, 15, 14));
+	assert_int_equal(setattr(15, 15), PAGES_OLD);
+	assert_true(pages_may_drop(&pages, INO, 16, 14));
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -196,6 +218,8 @@ int main(void)
 		TEST(only_the_opener_proves_that_older_pages_are_gone),
 		TEST(an_unknown_version_always_drops),
 		TEST(callers_go_on_and_share_one_drop),
+		TEST(an_unasked_drop_waits_for_the_second_look),
+		TEST(an_unasked_drop_waits_while_the_kernel_follows),
 		TEST(without_the_thread_the_caller_drops),
 	};
 
