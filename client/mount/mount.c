@@ -110,6 +110,7 @@ static void mount_init(void *userdata, struct fuse_conn_info *conn)
 	cache_start(&mount->cache);
 	mount->watch.polls = mount->remote;
 	mount->watch.hold = &mount->hold;
+	mount->watch.pages = &mount->pages;
 	watch_start(&mount->watch, &mount->cache, &mount->files);
 	/* Here nothing is open yet, and the process is in the background. */
 	if (orphans_start(&mount->orphans, &mount->files, &mount->inodes,

@@ -27,6 +27,12 @@ static void look_at(struct watch *watch, const struct files_seen *seen)
 	}
 	if (cache_getattr(watch->cache, seen->ino, &attr) != RFS_ERR_OK)
 		return;
+	if (attr.version > seen->index &&
+	    !pages_may_drop(watch->pages, seen->ino, attr.version,
+			    seen->index)) {
+		watch->looks_again = true;
+		return;
+	}
 	/* Asked for after the mark was seen, so this is the latest change. */
 	if (files_saw(watch->files, seen->ino, attr.version))
 		watch->files->forget_pages(watch->files->forget_ctx, seen->ino);
@@ -37,6 +43,7 @@ void watch_look(struct watch *watch)
 	struct files_seen *seen;
 	size_t count = files_seen(watch->files, &seen);
 
+	watch->looks_again = false;
 	for (size_t i = 0; i < count && !watch->stopping; i++)
 		if (watch->polls ||
 		    nodepages_is_marked(&watch->cache->pages,
@@ -52,9 +59,10 @@ static void *run(void *arg)
 	uint32_t turns = 0;
 
 	while (!watch->stopping) {
-		if (!nodepages_wait(&watch->cache->pages, &turns, WAIT_NS))
+		if (!watch->looks_again &&
+		    !nodepages_wait(&watch->cache->pages, &turns, WAIT_NS))
 			continue;
-		if (watch->files->count > 0)
+		if (watch->files->count > 0 || watch->looks_again)
 			watch_look(watch);
 		usleep(LOOK_US);
 	}
@@ -67,7 +75,8 @@ static void *run_polling(void *arg)
 
 	for (uint32_t step = 1; !watch->stopping; step++) {
 		usleep(POLL_STEP_US);
-		if (step % POLL_STEPS == 0)
+		if (step % POLL_STEPS == 0 ||
+		    (step % POLL_STEPS == 1 && watch->looks_again))
 			watch_look(watch);
 	}
 	return NULL;

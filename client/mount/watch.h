@@ -3,9 +3,9 @@
  * The kernel asks for the attributes before each read(2), but not when a
  * program looks at a mapped file. So a thread follows the marks of the
  * coherence page (shm/coherence.h), and makes the kernel drop its pages of an
- * open file that another node has changed. That takes some 20 ms after the
- * change; no request waits for it. Changes made through this mount are in the
- * kernel's pages already (behind.h).
+ * open file that another node has changed. That takes some 40 ms after the
+ * change (pages_may_drop()); no request waits for it. Changes made through this
+ * mount are in the kernel's pages already (behind.h).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_WATCH_H
 #define RAFTFS_CLIENT_MOUNT_WATCH_H
@@ -16,12 +16,15 @@
 #include "client/mount/cache.h"
 #include "client/mount/files.h"
 #include "client/mount/hold.h"
+#include "client/mount/pages.h"
 
 struct watch {
 	struct cache *cache;
 	struct files *files;
 	struct hold *hold; /* NULL: there is none */
 	bool polls; /* there is no page: ask about each file, once a second */
+	struct pages *pages;
+	bool looks_again; /* a drop was put off */
 	pthread_t thread;
 	bool started;
 	_Atomic bool stopping;
