@@ -242,6 +242,17 @@ static void an_answer_that_lacks_held_changes_is_not_given(void **state)
 	assert_int_equal(size_by_name(scene), 300);
 }
 
+/* A listing tells by the count whether its page may be out of date. */
+static void changes_through_the_mount_are_counted(void **state)
+{
+	struct scene *scene = *state;
+
+	know(scene);
+	assert_int_equal(scene->cache.changes, 0);
+	cache_unnamed(&scene->cache, DIR, "other");
+	assert_int_equal(scene->cache.changes, 1);
+}
+
 static void what_is_known_is_answered_without_a_question(void **state)
 {
 	struct scene *scene = *state;
@@ -542,6 +553,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		TEST(what_is_known_is_answered_without_a_question),
+		TEST(changes_through_the_mount_are_counted),
 		TEST(an_answer_that_lacks_held_changes_is_not_given),
 		TEST(a_changed_inode_is_asked_for_again),
 		TEST(so_is_a_changed_name_and_no_other),

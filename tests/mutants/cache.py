@@ -1,4 +1,4 @@
-"""Rules M1 and M2: when a mount may answer from its cache."""
+"""Rules M1 to M5: what a mount, and its kernel, may keep and answer again."""
 
 MUTANTS = {
     # The node's right to answer, and what its marks cover.
@@ -27,6 +27,7 @@ MUTANTS = {
     'cache-unnamed': ('client/mount/cache.c', '&& from->nlink > 0', ''),
     'cache-empty': ('client/mount/cache.c', '&& from->size == 0', ''),
     'cache-moved': ('client/mount/cache.c', '&& answer->attr.nlink == 1', ''),
+    'cache-counted': ('client/mount/cache.c', 'cache_count_change(cache);', ''),
     # Which marks there are.
     'cache-mark-inode': ('storaged/core/marks.c',
                          'marks->mark(marks->ctx, treehash_inode('
@@ -40,9 +41,26 @@ MUTANTS = {
     'cache-mark-name': ('storaged/core/dirent.c',
                         'apply_renamed(a, parent, name); kv_del',
                         'kv_del'),
+    # The inode table.
+    'inodes-counted': ('client/mount/inodes.c', 'entry->lookups++;',
+                       'entry->lookups = 1;'),
+    'inodes-own-entry': ('client/mount/inodes.c', '(*link)->ino != ino',
+                         '(*link)->ino % 4096 != ino % 4096'),
+    # The kernel's pages.
+    'pages-setattr': ('client/mount/pages.c', 'known->unnoticed = true;',
+                      'known->unnoticed = false;'),
+    'pages-same-time': ('client/mount/pages.c',
+                        '|= attr->version != known->told_version;', '|= false;'),
+    'pages-overtaken': ('client/mount/pages.c',
+                        'attr->version < known->told_version', 'false'),
+    'pages-opener': ('client/mount/pages.c', 'entry->pages.opener == description',
+                     'description != 0'),
+    'pages-second-look': ('client/mount/pages.c',
+                          'known->due_version > seen_index &&',
+                          'known->due_version <= seen_index ||'),
 }
 
-ASKED = {name: 'client/cache_test' for name in MUTANTS}
+ASKED = {name: f"client/{name.split('-')[0]}_test" for name in MUTANTS}
 ASKED['cache-begin'] = 'shm/coherence_test'
 ASKED['cache-mark-inode'] = 'storaged/marks_test'
 ASKED['cache-mark-received'] = 'storaged/marks_test'

@@ -67,6 +67,19 @@ def many_readers():
             assert set(pool.map(read, range(readers))) == {number}
 
 
+def growing():
+    """A drop that overtakes the GETATTR of a read leaves the kernel the old size.
+    FUSE allows that to be made rare, not impossible."""
+    a, b = open_twice(b'')
+    short = 0
+    for number in range(300):
+        os.pwrite(b, b'%08d' % number, number * 8)
+        os.fsync(b)
+        short += os.pread(a, 8, number * 8) != b'%08d' % number
+        time.sleep(0.03 if number % 2 else 0)
+    assert short <= 6, short
+
+
 def numbers(path):
     return {entry.name: entry.inode() for entry in os.scandir(path)}
 
@@ -76,7 +89,7 @@ def mixed_listing():
     seen = {}
     for n, entry in enumerate(os.scandir(f'{here}/names')):
         seen[entry.name] = entry.inode()
-        if n >= 700:
+        if n >= 1500:
             assert os.lstat(entry.path).st_ino == entry.inode()
     assert seen == numbers(f'{there}/names')
 

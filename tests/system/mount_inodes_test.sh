@@ -13,9 +13,10 @@ socket=$W/n1/run/files.sock
 # With cache=0 no thread drops pages unasked, which would hide an old read.
 mount_tree "$socket" "$W/here" cache=0,attr_timeout=0 &&
 	mount_tree "$socket" "$W/there" attr_timeout=0 &&
+	mount_tree "$socket" "$W/caching" attr_timeout=0 &&
 	mount_tree "$socket" "$W/keeping" attr_timeout=600 &&
 	mount_tree "$socket" "$W/keeping-alone" attr_timeout=600,cache=0
-ok "the tree is mounted four times" $?
+ok "the tree is mounted five times" $?
 
 check() { # what case mount
 	timeout 300 python3 tests/system/mount_inodes.py "$2" "$W/$3" "$W/there"
@@ -27,9 +28,10 @@ check "a read after fchmod, futimens or ftruncate sees another mount's write" \
 check "also with attr_timeout" set_then_read keeping-alone
 check "a read sees a write whose time was set back" time_set_back here
 check "more readers than workers get through a drop" many_readers here
+check "a read sees what another mount has just appended" growing caching
 
 mkdir "$W/names"
-(cd "$W/names" && seq -f 'file%05g' 1500 | xargs touch)
+(cd "$W/names" && seq -f 'file%05g' 3200 | xargs touch)
 timeout 300 "$B/raftfs" -s "$socket" put -r "$W/names" /names >/dev/null
 for mount in keeping keeping-alone; do
 	check "$mount: READDIR and READDIRPLUS alternate in one listing" \
