@@ -13,8 +13,8 @@
 #include "common/os/log.h"
 #include "common/pastino.h"
 #include "common/units.h"
-#include "storaged/core/chunkmap.h"
 #include "storaged/core/past.h"
+#include "storaged/core/shown.h"
 #include "storaged/core/query.h"
 #include "storaged/fetch.h"
 #include "storaged/view.h"
@@ -136,7 +136,7 @@ static void prepare_loan(struct read_job *job, struct kv *kv)
 	if (!job->lend || job->count != 1 ||
 	    stretch->extent.length != job->bytes ||
 	    stretch->extent.chunk & STORE_CHUNK_INLINE ||
-	    chunkmap_seek(kv, job->inode.map, job->offset, &extent) !=
+	    shown_seek(kv, &job->inode, job->offset, &extent) !=
 		    RFS_ERR_OK)
 		return;
 	CHECK(extent.chunk == stretch->extent.chunk);

@@ -339,7 +339,8 @@ RFS_MUST_USE enum rfs_err raftfs_copy_range(struct raftfs *fs,
 
 /* flags: FALLOC_FL_KEEP_SIZE, _PUNCH_HOLE, _ZERO_RANGE, _COLLAPSE_RANGE and
  * _INSERT_RANGE of fallocate(2); the last two at any offset, not only of
- * blocks. FBIG: they would move more than 32768 extents. */
+ * blocks. FBIG: they would move more than 32768 extents, and a node runs a
+ * release with that limit. */
 RFS_MUST_USE enum rfs_err raftfs_fallocate(struct raftfs *fs,
 					   struct raftfs_who who, uint64_t ino,
 					   uint64_t offset, uint64_t bytes,

@@ -13,6 +13,7 @@
 #include "storaged/core/meta.h"
 #include "storaged/core/orphans.h"
 #include "storaged/core/sessions.h"
+#include "storaged/core/shown.h"
 
 /* The end of a walk is no error. */
 static enum rfs_err walked(enum rfs_err err)
@@ -181,18 +182,18 @@ static enum rfs_err clip(struct kv *kv, const struct chunkmap_extent *stored,
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err map_range(struct kv *kv, uint64_t map, uint64_t from,
-			      uint64_t to,
+static enum rfs_err map_range(struct kv *kv, const struct inode *inode,
+			      uint64_t from, uint64_t to,
 			      bool (*each)(void *ctx,
 					   const struct query_extent *extent),
 			      void *ctx)
 {
 	struct chunkmap_extent stored;
 	struct query_extent extent;
-	enum rfs_err err = chunkmap_seek(kv, map, from, &stored);
+	enum rfs_err err = shown_seek(kv, inode, from, &stored);
 
 	for (; !err && stored.start < to;
-	     err = chunkmap_next(kv, map, &stored)) {
+	     err = shown_next(kv, inode, &stored)) {
 		err = clip(kv, &stored, from, to, &extent);
 		if (err)
 			return err;
@@ -226,7 +227,7 @@ enum rfs_err query_map(struct kv *kv, uint64_t ino, uint64_t offset,
 		return RFS_ERR_OK;
 	if (length > inode.size_bytes - offset)
 		length = inode.size_bytes - offset;
-	return map_range(kv, inode.map, offset, offset + length, each, ctx);
+	return map_range(kv, &inode, offset, offset + length, each, ctx);
 }
 
 /* ---- extended attributes --------------------------------------------- */

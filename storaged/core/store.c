@@ -6,6 +6,7 @@
 
 #include "storaged/core/apply.h"
 #include "storaged/core/batch.h"
+#include "storaged/core/bounds.h"
 #include "storaged/core/compact.h"
 #include "storaged/core/content.h"
 #include "storaged/core/grants.h"
@@ -120,6 +121,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_REMOVE_SNAPSHOT] = history_remove_snapshot,
 	[COMMAND_SET_WINDOW] = history_set_window,
 	[COMMAND_COMPACT] = compact_apply,
+	[COMMAND_ADOPT_BOUNDS] = bounds_adopt,
 };
 
 static enum rfs_err run_as_is(struct apply *a)

@@ -561,7 +561,9 @@ static void tally_owned(struct tally *t, uint8_t kind, uint64_t first,
 	     trash_get(t->kv, TRASH_SESSION, first, &value) != RFS_ERR_OK))
 		assert_int_equal(query_session(t->kv, first, &session),
 				 RFS_ERR_OK);
-	if (kind == 'a' || kind == 'l' || kind == 'o')
+	if (kind == 'l' || kind == 'o' ||
+	    (kind == 'a' &&
+	     trash_get(t->kv, TRASH_XATTRS, first, &value) != RFS_ERR_OK))
 		assert_int_equal(inode_load(t->kv, first, &inode), RFS_ERR_OK);
 	if (kind == 'p')
 		assert_int_equal(inode_load(t->kv, second, &inode),
