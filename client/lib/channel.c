@@ -322,6 +322,7 @@ static enum rfs_err connect_any(struct channel *channel, int64_t now_ns,
 
 	if (err == RFS_ERR_OK) {
 		channel->connect_backoff_ns = 0;
+		channel->is_new = true;
 		return err;
 	}
 	channel->connect_backoff_ns = channel->connect_backoff_ns == 0

@@ -103,6 +103,8 @@ struct channel {
 	uint64_t next_seq;
 	/* The node's last notice of orphans; 0: none since somebody took it. */
 	_Atomic uint64_t orphans_index;
+	/* Set with each connection, for keep.c. */
+	_Atomic bool is_new;
 
 	/* As channel_buffers() has set them; NULL: the program sends at once. */
 	void (*on_node_stops)(void *ctx);

@@ -109,6 +109,20 @@ static void look_at_orphans(struct raftfs *fs)
 	settle(fs, seen);
 }
 
+/* A node sends notices only to a connection that has named its session. Without
+ * this, an idle program would delay every removal until its next renewal. */
+static void ask_for_notices(struct raftfs *fs)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_ORPHANS);
+	call.request.session = fs->keep->session;
+	call.request.cookie = UINT64_MAX;
+	call.deadline_ns = upkeep_deadline_ns();
+	(void)!session_run_plain(fs, &call);
+	call_fini(&call);
+}
+
 /* Its number is the log index that opened it; no older orphan waits for it. */
 static void begin_session(struct keep *keep, uint64_t session)
 {
@@ -127,7 +141,10 @@ static void turn(struct raftfs *fs)
 	if (session != keep->session) {
 		begin_session(keep, session);
 		keep->program.reopened(keep->program.ctx);
+		fs->channel.is_new = true;
 	}
+	if (fs->keeps_files && atomic_exchange(&fs->channel.is_new, false))
+		ask_for_notices(fs);
 	uint64_t notice = atomic_exchange(&fs->channel.orphans_index, 0);
 	int64_t now_ns = clock_raw_ns();
 

@@ -29,6 +29,8 @@ struct node {
 	_Atomic bool old; /* it does not know sessions that keep files */
 	_Atomic uint64_t settled;
 	_Atomic int settles;
+	_Atomic int introductions; /* requests that ask for notices */
+	_Atomic bool hangs_up;	   /* at the next request */
 
 	struct raftfs *fs;
 	_Atomic int asked[ORPHANS]; /* how often, of each */
@@ -59,6 +61,8 @@ static enum fake_verdict answer(void *ctx,
 {
 	struct node *node = ctx;
 
+	if (atomic_exchange(&node->hangs_up, false))
+		return FAKE_HANG_UP;
 	if (request->op == OP(OPEN_SESSION)) {
 		node->sessions += request->flags ==
 				  DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES;
@@ -67,6 +71,7 @@ static enum fake_verdict answer(void *ctx,
 		reply->session_timeout_ms = 1000;
 		reply->keeps_files = !node->old;
 	} else if (request->op == OP(ORPHANS)) {
+		node->introductions += request->session == SESSION;
 		list_orphans(node, request->cookie, reply);
 	} else if (request->op == OP(SETTLE)) {
 		node->settled = request->cookie;
@@ -219,12 +224,25 @@ static void an_earlier_version_keeps_nothing_until_it_is_replaced(void **state)
 		usleep(1000);
 }
 
+static void each_connection_names_its_session(void **state)
+{
+	struct node *node = *state;
+
+	while (node->introductions < 1)
+		usleep(1000);
+	node->hangs_up = true;
+	while (node->introductions < 2)
+		usleep(1000);
+	assert_int_equal(node->sessions, 1);
+}
+
 int main(void)
 {
 #define WITH_NODE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		WITH_NODE(what_is_open_is_asked_for_and_all_settled_at_once),
 		WITH_NODE(an_orphan_newer_than_the_notice_has_its_time),
+		WITH_NODE(each_connection_names_its_session),
 		WITH_NODE(many_orphans_come_in_pages),
 		WITH_NODE(what_cannot_be_pinned_is_not_settled),
 		WITH_NODE(a_node_that_lags_settles_no_more_than_it_knows),
