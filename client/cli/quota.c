@@ -8,6 +8,7 @@
 
 #include "client/cli/cli.h"
 #include "client/cli/json.h"
+#include "client/cli/quote.h"
 #include "client/cli/usage.h"
 #include "common/units.h"
 
@@ -185,10 +186,14 @@ static void print_text(const char *subject, const struct raftfs_quota *quota)
 		units_format_size(quota->bytes_max, most, sizeof(most));
 	if (quota->files_max > 0)
 		snprintf(files, sizeof(files), "%" PRIu64, quota->files_max);
-	printf("%12s %12s %12" PRIu64 " %12s  %s%s\n",
+	printf("%12s %12s %12" PRIu64 " %12s  ",
 	       units_format_size(quota->bytes, used, sizeof(used)), most,
-	       quota->files, files, subject,
-	       quota->counting ? " (still counting)" : "");
+	       quota->files, files);
+	if (quota->ino == 0 || subject[0] != '/')
+		quote_print_text(stdout, subject);
+	else
+		quote_print(stdout, subject);
+	puts(quota->counting ? " (still counting)" : "");
 }
 
 static int list(struct cli *cli, int argc, char **argv)
