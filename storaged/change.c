@@ -4,11 +4,13 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/os/clock.h"
 #include "common/pastino.h"
 #include "common/units.h"
 #include "storaged/admit.h"
 #include "storaged/cluster.h"
 #include "storaged/convert.h"
+#include "storaged/core/meta.h"
 #include "storaged/gate.h"
 #include "storaged/grants.h"
 #include "storaged/recalls.h"
@@ -23,7 +25,13 @@
 #define STORE	  ((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE)
 #define STORED	  ((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED)
 
+/* A command that has to wait keeps its stored data and its user's turn for so
+ * long. Then the client is told to send it again. */
+#define WAIT_MAX_NS   (2 * NS_PER_SEC)
+#define WAIT_PAUSE_NS (100 * NS_PER_MS)
+
 static void place_content(struct request *request);
+static submit_done on_submitted;
 
 static void end_change(struct request *request)
 {
@@ -84,6 +92,26 @@ static bool has_flag(const struct request *request, uint32_t flag)
 	       request->message->flags & flag;
 }
 
+/* The command has to wait (core/bounds.h). Its tries do the work of a remap, so
+ * they follow each other without a pause. */
+static void submit_again(struct request *request, enum store_wait wait)
+{
+	const int64_t now_ns = clock_raw_ns();
+	const bool for_room = wait == STORE_WAIT_ROOM;
+
+	if (request->waits_since_raw_ns == 0)
+		request->waits_since_raw_ns = now_ns;
+	if (now_ns - request->waits_since_raw_ns > WAIT_MAX_NS)
+		fail(request, RFS_ERR_BUSY,
+		     for_room ? "the quota is full until removed files are gone"
+			      : "an earlier change of this range of the file is "
+				"still being completed");
+	else
+		submit_command_after(request->s->submit, request->command,
+				     for_room ? WAIT_PAUSE_NS : 0, on_submitted,
+				     request);
+}
+
 /* BUSY of a command with chunks: their grant had ended when the entry came. */
 static void on_submitted(void *ctx, enum rfs_err err,
 			 const struct store_result *result)
@@ -95,6 +123,10 @@ static void on_submitted(void *ctx, enum rfs_err err,
 		     err == RFS_ERR_NO_QUORUM
 			     ? "no leader could be reached in time"
 			     : NULL);
+		return;
+	}
+	if (result->wait) {
+		submit_again(request, result->wait);
 		return;
 	}
 	if (result->err == RFS_ERR_HELD) {
@@ -116,10 +148,37 @@ static void on_submitted(void *ctx, enum rfs_err err,
 	reply_result(request, result);
 }
 
+static void on_adopted(void *ctx, enum rfs_err err,
+		       const struct store_result *result)
+{
+	struct storaged *s = ctx;
+
+	(void)result;
+	s->adopts_bounds = err == RFS_ERR_OK;
+}
+
+/* The bounded rules begin with the first change that finds all nodes ready. */
+static void adopt_bounds(struct storaged *s)
+{
+	static const struct command command = {.op = COMMAND_ADOPT_BOUNDS};
+	struct meta meta;
+	struct kv kv;
+
+	if (s->adopts_bounds ||
+	    !cluster_all_apply(s->cluster, COMMAND_VERSION_BOUNDS) ||
+	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+		return;
+	s->adopts_bounds = meta_load(&kv, &meta) == RFS_ERR_OK;
+	state_end_read(s->state, &kv);
+	if (s->adopts_bounds && !meta.bounded)
+		submit_command(s->submit, &command, on_adopted, s);
+}
+
 static void submit(struct request *request)
 {
 	struct command *command = request->command;
 
+	adopt_bounds(request->s);
 	command->prunes =
 		command->seq > 0 &&
 		cluster_all_apply(request->s->cluster, COMMAND_VERSION_PRUNES);

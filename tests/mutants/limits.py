@@ -24,9 +24,9 @@ MUTANTS = {
                            'user->starting = true;', ';'),
     # Quotas count exactly, and no entry counts much.
     'quota-books-changes': ('storaged/core/apply.c',
-                            'ledger_book_change(a->kv, inode);', ';'),
+                            'ledger_book_change(a, inode);', ';'),
     'quota-books-ends': ('storaged/core/quota.c',
-                         'ledger_book_end(a->kv, ino);', ''),
+                         'ledger_book_end(a, ino);', ''),
     'quota-of-parent': ('storaged/core/quota.c',
                         'return a->meta.quota_count ? '
                         'quota_of(a->kv, parent) : 0;', 'return 0;'),
@@ -42,6 +42,42 @@ MUTANTS = {
     'quota-user-looked-at': ('storaged/core/ledger.c',
                              'if (kind == LEDGER_USER && '
                              'ino >= ledger.uncounted) return;', ''),
+    # F28: quotas count all that an inode stores, and wait for removed files.
+    'quota-xattrs': ('storaged/core/ledger.c',
+                     'weight.bytes += inode->xattr_bytes;', ''),
+    'quota-recount': ('storaged/core/quota.c',
+                      'ledger_book_recount(a, &inode);', ''),
+    'quota-recount-passed': ('storaged/core/ledger.c',
+                             'inode->ino < a->meta.recounted_below',
+                             'a->meta.bounded'),
+    'quota-waits': ('storaged/core/quota.c',
+                    'apply_wait(a, STORE_WAIT_ROOM)', 'RFS_ERR_DQUOT'),
+    'quota-open-orphan': ('storaged/core/ledger.c',
+                          '&& inode->pins == 0', ''),
+    'quota-patience': ('storaged/core/ledger.c',
+                       '<= LEDGER_PATIENCE_NS', '<= 9 * LEDGER_PATIENCE_NS'),
+    # F26: no entry does much.
+    'bounds-change': ('storaged/core/chunkmap.c',
+                      'a->meta.bounded ? CHUNKMAP_CHANGE_MAX : UINT32_MAX',
+                      'UINT32_MAX'),
+    'bounds-move': ('storaged/core/chunkmap.c',
+                    'remap_some(a, inode, CHUNKMAP_CHANGE_MAX);',
+                    'remap_some(a, inode, UINT32_MAX);'),
+    'bounds-discard': ('storaged/core/apply.c', 'a->discard_count++;', ''),
+    'bounds-passes': ('storaged/core/content.c',
+                      'past->extent_passes_left = PASSES_MAX;', ';'),
+    'bounds-covered': ('storaged/core/quota.c',
+                       'count++ == COVERED_MAX', 'count++ == UINT32_MAX'),
+    # F27: a remap is not visible.
+    'remap-shown': ('storaged/core/shown.c',
+                    'if (!remap->to) return chunkmap_seek(',
+                    'if (true) return chunkmap_seek('),
+    'remap-waits': ('storaged/core/chunkmap.c',
+                    '(from < inode->remap.to && inode->remap.from < to) ||',
+                    ''),
+    'remap-batch': ('storaged/core/batch.c',
+                    'holds_did(a, command->target, '
+                    'command->offset + a->part);', ''),
     'session-ends-in-steps': ('storaged/core/orphans.c',
                               'if (*budget == 0) return false;', ''),
 }
@@ -51,6 +87,10 @@ ASKED['share-of-root'] = 'storaged/shares_test'
 ASKED['share-half-at-most'] = 'storaged/shares_test'
 ASKED.update({name: 'storaged/quota_test' for name in MUTANTS
               if name.startswith('quota-')})
+ASKED.update({name: 'storaged/bounds_test' for name in MUTANTS
+              if name.startswith('bounds-')})
+ASKED.update({name: 'storaged/shown_test' for name in MUTANTS
+              if name.startswith('remap-')})
 ASKED['turns-of-a-user'] = 'storaged/turns_test'
 ASKED['turns-no-recursion'] = 'storaged/turns_test'
 ASKED['session-ends-in-steps'] = 'storaged/sessions_test'

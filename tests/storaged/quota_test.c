@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "common/prng.h"
+#include "storaged/core/acl.h"
 #include "storaged/core/ledger.h"
 #include "tests/storaged/testfs.h"
 
@@ -80,6 +81,17 @@ static struct ledger quota_at(struct testfs *fs, uint64_t ino)
 	return ledger;
 }
 
+static uint64_t bytes_of(struct kv *kv, const struct inode *inode)
+{
+	struct meta meta;
+
+	assert_int_equal(meta_load(kv, &meta), RFS_ERR_OK);
+	if (inode->ino >= meta.recounted_below)
+		return inode->allocated_bytes;
+	return inode->allocated_bytes + inode->xattr_bytes +
+	       (inode_is(inode, INODE_TYPE_SYMLINK) ? inode->size_bytes : 0);
+}
+
 /* What inode records say, against what is booked. While a quota still counts, a
  * directory quota is right for the inodes that carry its number, and a user's
  * for those that were looked at. */
@@ -104,7 +116,7 @@ static void check_sums(struct testfs *fs)
 						      ino >= l.uncounted)
 					continue;
 				files++;
-				bytes += inode.allocated_bytes;
+				bytes += bytes_of(&kv, &inode);
 			}
 			assert_int_equal(l.files, files);
 			assert_int_equal(l.bytes, bytes);
@@ -306,6 +318,203 @@ static void a_file_that_changes_during_the_count_counts_once(void **state)
 	check_sums(fs);
 }
 
+/* ---- attributes ------------------------------------------------------ */
+
+static void adopt_bounds(struct testfs *fs)
+{
+	struct command command = {.op = COMMAND_ADOPT_BOUNDS};
+
+	assert_int_equal(testfs_apply(fs, &command), RFS_ERR_OK);
+}
+
+/* The name has 6 bytes. */
+static enum rfs_err set_xattr(struct testfs *fs, uint64_t ino, size_t bytes)
+{
+	struct command command = {.op = COMMAND_SETXATTR,
+				  .ino = ino,
+				  .name = testfs_text("user.a"),
+				  .data = {data, bytes}};
+
+	return testfs_apply(fs, &command);
+}
+
+static void attributes_and_link_targets_count(void **state)
+{
+	struct testfs *fs = *state;
+	uint64_t dir = make(fs, COMMAND_MKDIR, ROOT, "d"), file;
+
+	adopt_bounds(fs);
+	set(fs, 0, dir, 1000, 0);
+	file = make(fs, COMMAND_CREATE, dir, "f");
+	assert_int_equal(set_xattr(fs, file, 995), RFS_ERR_DQUOT);
+	assert_int_equal(set_xattr(fs, file, 994), RFS_ERR_OK);
+	assert_int_equal(testfs_append(fs, file, data, 1), RFS_ERR_DQUOT);
+	assert_int_equal(set_xattr(fs, file, 990), RFS_ERR_OK);
+	assert_int_equal(testfs_symlink(fs, dir, "l", "1234"), RFS_ERR_OK);
+	assert_int_equal(testfs_symlink(fs, dir, "m", "1"), RFS_ERR_DQUOT);
+
+	/* They go with their inode to another owner or directory. */
+	set(fs, COMMAND_QUOTA_USER, USER, 995, 0);
+	assert_int_equal(own(fs, file, USER), RFS_ERR_DQUOT);
+	set_xattr(fs, make(fs, COMMAND_CREATE, ROOT, "g"), 0);
+	assert_int_equal(testfs_rename(fs, ROOT, "g", dir, "g", 0),
+			 RFS_ERR_DQUOT);
+	testfs_remove(fs, COMMAND_UNLINK, dir, "f");
+	assert_int_equal(quota_at(fs, dir).bytes, 4);
+}
+
+static void inherited_acls_need_room(void **state)
+{
+	struct testfs *fs = *state;
+	const struct acl acl = {.count = 4,
+				.entries = {{.tag = ACL_OWNER},
+					    {.tag = ACL_OWNING_GROUP},
+					    {.tag = ACL_MASK},
+					    {.tag = ACL_OTHER}}};
+	uint8_t image[ACL_IMAGE_MAX_BYTES];
+	struct command command = {.op = COMMAND_SET_ACL,
+				  .ino = ROOT,
+				  .name = testfs_text(ACL_DEFAULT_NAME),
+				  .data = {image, acl_encode(&acl, image)}};
+	const uint64_t of_default = 24 + 36, of_access = 23 + 36;
+
+	adopt_bounds(fs);
+	set(fs, 0, ROOT, of_default - 1, 0);
+	assert_int_equal(testfs_apply(fs, &command), RFS_ERR_DQUOT);
+	set(fs, 0, ROOT, of_default + of_access, 0);
+	command.seq = 0;
+	assert_int_equal(testfs_apply(fs, &command), RFS_ERR_OK);
+	assert_int_equal(testfs_make(fs, COMMAND_MKDIR, ROOT, "d", 0755, NULL),
+			 RFS_ERR_DQUOT);
+	make(fs, COMMAND_CREATE, ROOT, "f");
+	assert_true(fs->result.attr.traits & INODE_HAS_ACL);
+	assert_int_equal(testfs_make(fs, COMMAND_CREATE, ROOT, "g", 0644, NULL),
+			 RFS_ERR_DQUOT);
+}
+
+static void quotas_of_earlier_releases_are_counted_again(void **state)
+{
+	struct testfs *fs = *state;
+	uint64_t dir = make(fs, COMMAND_MKDIR, ROOT, "d");
+	uint64_t last = make_many(fs, dir), first = dir + 1;
+
+	set(fs, 0, dir, 100, 0);
+	set(fs, COMMAND_QUOTA_USER, USER, 100, 0);
+	for (uint64_t ino = first; ino <= last; ino += 100) {
+		own(fs, ino, USER);
+		assert_int_equal(set_xattr(fs, ino, 994), RFS_ERR_OK);
+	}
+	set_xattr(fs, last, 994);
+	settle(fs);
+	assert_int_equal(quota_at(fs, dir).bytes, 0);
+
+	/* One inode that the recount has passed, and two ahead of it. */
+	adopt_bounds(fs);
+	assert_int_equal(set_xattr(fs, first, 494), RFS_ERR_OK);
+	assert_int_equal(set_xattr(fs, last, 494), RFS_ERR_OK);
+	assert_int_equal(testfs_remove(fs, COMMAND_UNLINK, dir, "1400"),
+			 RFS_ERR_OK);
+	assert_true(testfs_state(fs).trash_count > 0);
+	check_sums(fs);
+	settle(fs);
+	check_sums(fs);
+	assert_int_equal(quota_at(fs, dir).bytes, 14000);
+}
+
+/* ---- removed files --------------------------------------------------- */
+
+struct removal {
+	uint64_t keeper;
+	uint64_t removed;
+	struct command write; /* fits only without the removed file */
+};
+
+static struct removal remove_under_a_mount(struct testfs *fs, uint32_t flags)
+{
+	struct command open = {.op = COMMAND_OPEN_KEEPER,
+			       .lease_ns = INT64_MAX};
+	struct removal r = {
+		.write = {.op = COMMAND_WRITE, .data = {data, 3000}}};
+
+	adopt_bounds(fs);
+	testfs_apply(fs, &open);
+	r.keeper = fs->result.value;
+	set(fs, flags, flags ? USER : ROOT, 4000, 0);
+	r.removed = make(fs, COMMAND_CREATE, ROOT, "f");
+	own(fs, r.removed, USER);
+	testfs_write(fs, r.removed, 0, data, 3000);
+	testfs_remove(fs, COMMAND_UNLINK, ROOT, "f");
+	r.write.ino = make(fs, COMMAND_CREATE, ROOT, "f");
+	own(fs, r.write.ino, USER);
+	testfs_sha256(data, 3000, r.write.sha256);
+	assert_int_equal(testfs_write(fs, r.write.ino, 0, data, 4001),
+			 RFS_ERR_DQUOT);
+	assert_int_equal(testfs_apply(fs, &r.write), RFS_ERR_HELD);
+	assert_int_equal(fs->result.wait, STORE_WAIT_ROOM);
+	return r;
+}
+
+static void as_keeper(struct testfs *fs, const struct removal *r,
+		      enum command_op op)
+{
+	struct command command = {.op = op,
+				  .session = r->keeper,
+				  .ino = r->removed,
+				  .target = fs->index};
+
+	assert_int_equal(testfs_apply(fs, &command), RFS_ERR_OK);
+}
+
+static void a_write_waits_for_the_room_of_a_removed_file(void **state)
+{
+	(void)state;
+	for (uint32_t flags = 0; flags <= COMMAND_QUOTA_USER; flags++) {
+		struct testfs *fs = testfs_new();
+		struct removal r = remove_under_a_mount(fs, flags);
+
+		as_keeper(fs, &r, COMMAND_SETTLE);
+		assert_int_equal(testfs_apply(fs, &r.write), RFS_ERR_OK);
+		assert_int_equal(testfs_append(fs, r.write.ino, data, 1001),
+				 RFS_ERR_DQUOT);
+		testfs_free(fs);
+	}
+}
+
+static void a_removed_file_that_is_open_keeps_its_room(void **state)
+{
+	struct testfs *fs = *state;
+	struct removal r = remove_under_a_mount(fs, 0);
+
+	as_keeper(fs, &r, COMMAND_OPEN);
+	assert_int_equal(testfs_apply(fs, &r.write), RFS_ERR_DQUOT);
+	as_keeper(fs, &r, COMMAND_RELEASE);
+	r.write.seq = 0;
+	assert_int_equal(testfs_apply(fs, &r.write), RFS_ERR_HELD);
+	as_keeper(fs, &r, COMMAND_SETTLE);
+	assert_int_equal(testfs_apply(fs, &r.write), RFS_ERR_OK);
+}
+
+static void a_mount_that_never_settles_ends_the_wait(void **state)
+{
+	struct testfs *fs = *state;
+	struct removal r = remove_under_a_mount(fs, 0);
+
+	fs->ts_ns += LEDGER_PATIENCE_NS;
+	assert_int_equal(testfs_apply(fs, &r.write), RFS_ERR_DQUOT);
+}
+
+static void a_new_file_waits_for_a_removed_one(void **state)
+{
+	struct testfs *fs = *state;
+	struct removal r = remove_under_a_mount(fs, 0);
+
+	set(fs, 0, ROOT, 0, 3);
+	assert_int_equal(testfs_make(fs, COMMAND_CREATE, ROOT, "g", 0644, NULL),
+			 RFS_ERR_HELD);
+	as_keeper(fs, &r, COMMAND_SETTLE);
+	make(fs, COMMAND_CREATE, ROOT, "g");
+}
+
 /* ---- against a model ------------------------------------------------- */
 
 /* The tree as the file system shows it: count what lies below a directory, but
@@ -343,7 +552,7 @@ static void add_tree(struct sum *sum, uint64_t top)
 		    ledger.ino == ino)
 			continue;
 		sum->files++;
-		sum->bytes += inode.allocated_bytes;
+		sum->bytes += bytes_of(sum->kv, &inode);
 		if (inode_is(&inode, INODE_TYPE_DIR))
 			assert_int_equal(query_readdir(sum->kv, ino, 0,
 						       add_name, sum, &end),
@@ -397,7 +606,10 @@ static void change_file(struct play *play, uint64_t dir, const char *name)
 		return;
 	if (inode_is(&inode, INODE_TYPE_DIR))
 		return;
-	switch (draw(play, 4)) {
+	switch (draw(play, 5)) {
+	case 4:
+		set_xattr(fs, inode.ino, draw(play, 2000));
+		return;
 	case 0:
 		testfs_truncate(fs, inode.ino, draw(play, 3000));
 		return;
@@ -473,6 +685,8 @@ static void sums_are_exact_whatever_happens(void **state)
 
 		prng_seed(&play.prng, n);
 		for (int i = 0; i < 400; i++) {
+			if (i == (int)(n % 4) * 110)
+				adopt_bounds(play.fs);
 			step(&play);
 			check_sums(play.fs);
 			if (i % 50 == 49) {
@@ -494,6 +708,13 @@ int main(void)
 		TEST(an_existing_tree_is_counted_in_steps),
 		TEST(a_large_directory_is_counted_in_steps),
 		TEST(a_file_that_changes_during_the_count_counts_once),
+		TEST(attributes_and_link_targets_count),
+		TEST(inherited_acls_need_room),
+		TEST(quotas_of_earlier_releases_are_counted_again),
+		cmocka_unit_test(a_write_waits_for_the_room_of_a_removed_file),
+		TEST(a_removed_file_that_is_open_keeps_its_room),
+		TEST(a_mount_that_never_settles_ends_the_wait),
+		TEST(a_new_file_waits_for_a_removed_one),
 		cmocka_unit_test(sums_are_exact_whatever_happens),
 	};
 

@@ -47,7 +47,7 @@ error=$(rfs 2 put "$W/large" /project/new 2>&1)
 [[ $error == *"quota exceeded"* ]]
 ok "and through the command on another node ($error)" $?
 rfs 2 rm -f /project/new
-wait_until 20 fallocate -l 2000000 "$W/m/project/planned" # removed files count
+fallocate -l 2000000 "$W/m/project/planned"
 ok "fallocate of what the quota leaves works" $?
 error=$(fallocate -l 3000000 "$W/m/project/planned" 2>&1)
 [[ $error == *"quota exceeded"* ]]
