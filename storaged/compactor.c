@@ -32,6 +32,8 @@ struct report {
 	uint32_t node; /* 0: unused */
 	bool asked;    /* an answer will come */
 	struct afford_node said;
+	uint64_t reads;
+	bool has_readers; /* between its last two answers */
 };
 
 struct compactor {
@@ -97,13 +99,19 @@ static void on_report(void *ctx, const DistributedFs__StorageStatus *status)
 
 	report->asked = false;
 	report->said = (struct afford_node){.answers = false};
-	if (status)
+	if (status) {
+		const uint64_t reads =
+			status->reads_by_lease + status->reads_by_raftd;
+
 		report->said = (struct afford_node){
 			.answers = true,
 			.keeps_freed = status->keeps_freed,
 			.disk_full = status->disk_full,
 			.free_bytes = status->free_bytes,
 		};
+		report->has_readers = reads != report->reads;
+		report->reads = reads;
+	}
 	if (c->phase == SURVEYING && !awaits_answers(c))
 		turn_after(c, 0);
 }
@@ -160,20 +168,27 @@ static enum waste_need least_need(struct compactor *c)
 
 /* --- rewriting --- */
 
-/* Rises with each change in the cluster and each read on this node. */
-static uint64_t demand(const struct compactor *c)
+/* Were clients served since the last call? */
+static bool take_demand(struct compactor *c)
 {
-	return c->changes + c->s->counters.reads_by_lease +
-	       c->s->counters.reads_by_raftd;
+	const uint64_t demand = c->changes + c->s->counters.reads_by_lease +
+				c->s->counters.reads_by_raftd;
+	bool any = demand != c->seen_demand;
+
+	c->seen_demand = demand;
+	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++)
+		any |= c->reports[i].said.answers &&
+		       c->reports[i].has_readers &&
+		       members_find(&c->s->members, c->reports[i].node);
+	return any;
 }
 
 static void end_rewrite(struct compactor *c, enum rfs_err err)
 {
 	const int64_t now_ns = clock_raw_ns();
-	const bool demanded = demand(c) != c->seen_demand;
+	const bool demanded = take_demand(c);
 
 	c->phase = LOOKING;
-	c->seen_demand = demand(c);
 	if (err != RFS_ERR_OK)
 		log_debug("compact map %" PRIu64 " at %" PRIu64 ": %s",
 			  c->plan.range.map, c->plan.range.from,

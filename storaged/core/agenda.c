@@ -207,7 +207,7 @@ static void begin_scan(struct agenda *agenda, int64_t now_ns)
 	      (agenda->lacked_allowance && now_ns >= agenda->thrifty_ns)))
 		return;
 	agenda->scanning = true;
-	agenda->scan = (struct store_range){.map = 1, .to = UINT64_MAX};
+	agenda->scan = (struct store_range){.map = 1, .to = INODE_SIZE_MAX};
 	agenda->scan_rest_ns = AGENDA_QUIET_NS;
 	agenda->missed = agenda->waits = agenda->loosened = false;
 	agenda->lacked_allowance = false;
@@ -227,13 +227,16 @@ static enum rfs_err step_scan(struct agenda *agenda, struct kv *kv,
 		agenda->scanning = false;
 		agenda->scan_ns = now_ns + agenda->scan_rest_ns;
 	}
+	if (err)
+		return err;
 	if (scan->map != map)
 		scan->from = 0;
-	if (!err)
-		err = waste_look(kv, *scan, agenda->window_bytes, plan);
-	if (!err)
-		scan->from = plan->range.to;
 	agenda->scan_rest_ns += SCAN_STEP_NS;
+	err = waste_look(kv, *scan, agenda->window_bytes, plan);
+	if (err == RFS_ERR_NOENT) /* the rest is beyond the end of any file */
+		*scan = (struct store_range){scan->map + 1, 0, scan->to};
+	else if (!err)
+		scan->from = plan->range.to;
 	return err;
 }
 
