@@ -454,6 +454,34 @@ static void a_chunk_that_a_snapshot_began_to_keep_is_not_doubled(void **state)
 	assert_int_equal(rewriter_meta(r).chunk_bytes, MIB);
 }
 
+/* The extent is taken away for a snapshot and put back. A part of it under a
+ * new key would appear in the snapshot. */
+static void split_under_snapshot(struct rewriter *r, uint64_t offset)
+{
+	const uint64_t ino = rewriter_create(r, "a");
+	const uint64_t spare = rewriter_create(r, "b");
+
+	rewriter_write(r, ino, MIB - 2, "data", 4);
+	assert_true(rewriter_look(r, ino, offset));
+	struct rewrite *rewrite = rewriter_prepare(r, false);
+
+	rewriter_copy(r, ino, MIB - 2, spare, 0, 4);
+	rewriter_punch(r, ino, MIB - 2, 4);
+	rewriter_snapshot(r, COMMAND_SNAPSHOT, "s");
+	rewriter_copy(r, spare, 0, ino, MIB - 2, 4);
+	finish(r, rewrite, 0);
+}
+
+static void no_head_is_split_off_into_a_snapshot(void **state)
+{
+	split_under_snapshot(*state, 0);
+}
+
+static void no_tail_is_split_off_under_a_snapshot(void **state)
+{
+	split_under_snapshot(*state, MIB);
+}
+
 static void count_touched(void *ctx, uint64_t hash)
 {
 	(void)hash;
@@ -551,6 +579,8 @@ int main(void)
 		TEST(a_copy_stored_before_the_members_changed_is_refused),
 		TEST(a_snapshot_follows_to_the_copy),
 		TEST(a_chunk_that_a_snapshot_began_to_keep_is_not_doubled),
+		TEST(no_head_is_split_off_into_a_snapshot),
+		TEST(no_tail_is_split_off_under_a_snapshot),
 		TEST(it_disturbs_no_reader_holder_or_watcher),
 		TEST(an_entry_looks_at_a_bounded_number_of_extents),
 		cmocka_unit_test(sources_must_match_the_content),

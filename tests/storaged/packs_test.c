@@ -240,6 +240,52 @@ static void compaction_keeps_the_living_and_gives_space_back(void **state)
 		assert_holds(f, id, 4000);
 }
 
+static uint64_t file_bytes_after_compaction(struct fixture *f)
+{
+	struct packs_usage usage;
+
+	for (int i = 0; i < 1000 && packs_compact(f->packs, 16 * KIB); i++)
+		;
+	assert_true(packs_has_emptied(f->packs));
+	sync_now(f);
+	assert_false(packs_has_emptied(f->packs));
+	packs_usage(f->packs, &usage);
+	return usage.file_bytes;
+}
+
+static void packs_that_are_a_third_dead_are_compacted(void **state)
+{
+	struct fixture *f = *state;
+
+	for (uint64_t id = 1; id <= 300; id++)
+		put(f, id, 4000);
+	for (uint64_t id = 3; id <= 300; id += 3)
+		packs_delete(f->packs, id);
+	assert_true(file_bytes_after_compaction(f) < 200 * UINT64_C(5000));
+}
+
+static void the_pack_that_is_appended_to_is_compacted_too(void **state)
+{
+	struct fixture *f = *state;
+
+	packs_close(f->packs);
+	assert_int_equal(packs_open(f->dir, 64 * MIB, &f->packs), RFS_ERR_OK);
+	for (uint64_t id = 1; id <= 100; id++)
+		put(f, id, 4000);
+	for (uint64_t id = 1; id <= 100; id++)
+		packs_delete(f->packs, id);
+	assert_int_equal(file_bytes_after_compaction(f), 0);
+	for (uint64_t id = 101; id <= 200; id++)
+		put(f, id, 4000);
+	for (uint64_t id = 102; id <= 200; id++)
+		packs_delete(f->packs, id);
+	assert_true(file_bytes_after_compaction(f) < 5000);
+	put(f, 201, 4000);
+	reopen(f);
+	assert_holds(f, 101, 4000);
+	assert_holds(f, 201, 4000);
+}
+
 /* The copies are not durable before the sync that follows them. */
 static void a_compacted_pack_stays_until_a_later_sync(void **state)
 {
@@ -350,6 +396,8 @@ int main(void)
 		STORE_TEST(a_damaged_head_hides_only_its_own_record),
 		STORE_TEST(putting_the_same_again_writes_nothing),
 		STORE_TEST(compaction_keeps_the_living_and_gives_space_back),
+		STORE_TEST(packs_that_are_a_third_dead_are_compacted),
+		STORE_TEST(the_pack_that_is_appended_to_is_compacted_too),
 		STORE_TEST(a_compacted_pack_stays_until_a_later_sync),
 		STORE_TEST(a_dead_pack_goes_in_one_step),
 		STORE_TEST(small_dead_records_are_passed_quickly),
