@@ -218,6 +218,7 @@ static void say_command(struct words *words, const struct command *command)
 	case COMMAND_LOCK:
 	case COMMAND_LOCK_BORROW:
 	case COMMAND_LOCK_RETURN:
+	case COMMAND_LOCK_RESET:
 		say(words, "%s %" PRIu64, name, command->ino);
 		return;
 	case COMMAND_HOLD:

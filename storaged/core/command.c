@@ -134,6 +134,8 @@ static const struct shape shapes[] = {
 	[COMMAND_LOCK_BORROW] = { "borrow-locks", F_ONCE | F_INO, 0, 0 },
 	[COMMAND_LOCK_RETURN] = { "return-locks", F_ONCE | F_INO | F_DATA, 0,
 				  0 },
+	[COMMAND_LOCK_RESET] = { "reset-locks", F_ONCE | F_INO | F_FLAGS | F_DATA,
+				 COMMAND_LOCK_BORROWS, 0 },
 	[COMMAND_HOLD] = { "hold", F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0 },
 	[COMMAND_HOLD_NUMBERS] = { "hold-numbers", F_ONCE | F_TARGET | F_LENGTH,
 				   0, 0 },
@@ -200,6 +202,8 @@ static uint8_t version_of(enum command_op op)
 	case COMMAND_LOCK_BORROW:
 	case COMMAND_LOCK_RETURN:
 		return COMMAND_VERSION_LOCKS;
+	case COMMAND_LOCK_RESET:
+		return COMMAND_VERSION_LINUX_LOCKS;
 	case COMMAND_HOLD:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:
@@ -241,6 +245,8 @@ uint8_t command_version(const struct command *command)
 	     (command->flags & COMMAND_WHITEOUT)) ||
 	    (command->op == COMMAND_FALLOCATE && (command->flags & moves)))
 		return COMMAND_VERSION_ACL;
+	if (command->linux_locks)
+		return COMMAND_VERSION_LINUX_LOCKS;
 	if (command->depth_limited)
 		return RENAME_VERSION_LIMITED;
 	if (command->op == COMMAND_ACCESSED &&
@@ -264,6 +270,8 @@ static bool may_have_version(enum command_op op, uint8_t version)
 		       version == COMMAND_VERSION_ACL;
 	case COMMAND_FALLOCATE:
 		return version == COMMAND_VERSION_ACL;
+	case COMMAND_LOCK:
+		return version == COMMAND_VERSION_LINUX_LOCKS;
 	default:
 		return version == COMMAND_VERSION_ACL && takes_mask(op);
 	}
@@ -932,6 +940,8 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 	}
 	command->depth_limited = command->op == COMMAND_RENAME &&
 				 version >= RENAME_VERSION_LIMITED;
+	command->linux_locks = command->op == COMMAND_LOCK &&
+			       version >= COMMAND_VERSION_LINUX_LOCKS;
 	command->session = reader_u64le(&r);
 	command->seq = reader_u64le(&r);
 	command->acked_below = reader_u64le(&r);

@@ -53,6 +53,7 @@
 #define COMMAND_VERSION_LEASED 14u /* HOLD_LEASED */
 #define COMMAND_VERSION_COMPACT 14u
 #define COMMAND_VERSION_BOUNDS 14u /* ADOPT_BOUNDS */
+#define COMMAND_VERSION_LINUX_LOCKS 14u /* command.linux_locks, LOCK_RESET */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -174,6 +175,11 @@ enum command_op {
 	COMMAND_LOCK_BORROW = 61,
 	/* [ino data: all locks] -> tickets: LOCKS_TICKET_BITS */
 	COMMAND_LOCK_RETURN = 62,
+	/* [ino data: locks, flags: LOCK_BORROWS] The session has these locks and
+	 * no others, waits for none, and has not borrowed the table. With the flag
+	 * it borrows the table if no other session wants it -> value = 1 then.
+	 * NOENT: it had no part in the file's locks. LOCKED */
+	COMMAND_LOCK_RESET = 63,
 
 	/* Holds: holds.h. */
 	/* [ino: a directory, target: the hold that it joins, or 0 for a new one,
@@ -247,6 +253,7 @@ enum command_op {
 #define COMMAND_LOCK_RELEASE (1u << 0)
 #define COMMAND_LOCK_CANCEL  (1u << 1)
 #define COMMAND_LOCK_WAIT    (1u << 2)
+#define COMMAND_LOCK_BORROWS (1u << 0) /* LOCK_RESET */
 #define COMMAND_HOLD_END    (1u << 0) /* BATCH: then the hold ends */
 #define COMMAND_STEP_BACK   (1u << 0)
 #define COMMAND_QUOTA_USER  (1u << 0)
@@ -311,6 +318,7 @@ struct command {
 	/* RENAME: in a format that has a depth limit (rename.h): 3, and with
 	 * WHITEOUT always. */
 	bool depth_limited;
+	bool linux_locks; /* LOCK: not by the old rules of common/locktable.h */
 	uint32_t mode;
 	/* CREATE, MKDIR, MKNOD, MAKE_UNNAMED: permissions that the program's umask took from
 	 * the mode. In a directory with a default ACL they count all the same. */

@@ -248,6 +248,7 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_LOCK:
 	case COMMAND_LOCK_BORROW:
 	case COMMAND_LOCK_RETURN:
+	case COMMAND_LOCK_RESET:
 	case COMMAND_ACCESSED: /* whoever read it was admitted */
 	case COMMAND_HOLD:     /* has its own rule */
 	case COMMAND_HOLD_LEASED:

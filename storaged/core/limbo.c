@@ -263,6 +263,7 @@ static void touch_all_of(struct limbo *limbo, struct kv *kv)
 	case COMMAND_LOCK:
 	case COMMAND_LOCK_BORROW:
 	case COMMAND_LOCK_RETURN:
+	case COMMAND_LOCK_RESET:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_HOLD_RECALL:
 		return; /* no query here shows sessions, grants, pins or locks */
