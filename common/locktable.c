@@ -67,6 +67,21 @@ const struct lock *locktable_conflict(const struct locktable *table,
 	return NULL;
 }
 
+const struct lock *locktable_find_own(const struct locktable *table,
+				      const struct lock *range,
+				      bool exclusive_only)
+{
+	for (size_t i = 0; i < table->count; i++) {
+		const struct lock *held = &table->locks[i];
+
+		if (held->ticket == 0 && same_owner(held, range) &&
+		    overlap(held, range) &&
+		    (held->exclusive || !exclusive_only))
+			return held;
+	}
+	return NULL;
+}
+
 /* Does the owner of `wanted` hold what this request waits for? */
 static bool holds_up(const struct locktable *table, const struct lock *wanted,
 		     const struct lock *waiting)
@@ -85,7 +100,7 @@ static const struct lock *blocker(const struct locktable *table,
 {
 	const struct lock *held = locktable_conflict(table, wanted);
 
-	if (held != NULL)
+	if (held != NULL || !table->old_rules)
 		return held;
 	for (size_t i = 0; i < table->count; i++) {
 		const struct lock *earlier = &table->locks[i];
@@ -183,7 +198,10 @@ enum rfs_err locktable_wait(struct locktable *table, const struct lock *wanted,
 enum rfs_err locktable_release(struct locktable *table,
 			       const struct lock *released)
 {
-	enum rfs_err err = reserve(table, 1);
+	const struct lock *held = locktable_find_own(table, released, false);
+	const bool splits = held != NULL && held->first < released->first &&
+			    held->last > released->last;
+	enum rfs_err err = reserve(table, splits || table->old_rules ? 1 : 0);
 
 	if (err == RFS_ERR_OK)
 		cut_out(table, released);

@@ -5,10 +5,9 @@
  * different owners, and not both shared. A new lock replaces what its owner has
  * in that range, as fcntl(2) says; a file lock covers the whole file.
  *
- * Waiting requests are granted in the order of their tickets. A request that
- * waits is also blocked by earlier conflicting ones, so that readers cannot
- * keep a writer out for ever. One that its requester itself holds up does not
- * count: it would wait for ever.
+ * A request waits only for granted locks, as on Linux: a program may take a
+ * shared lock that its parent has while a writer waits for both. Of the
+ * requests that can be granted, the one with the lowest ticket comes first.
  *
  * The same table serves the state machine, where the cluster decides, and a
  * mount that a file's locks are lent to. Memory grows as needed up to
@@ -47,6 +46,10 @@ struct locktable {
 	struct lock *locks; /* in no order, but that tickets rise */
 	size_t count;
 	size_t capacity;
+	/* For log entries before format 14, whose results must stay: a request
+	 * also waits behind earlier ones that its owner does not hold up, and
+	 * each release needs room. */
+	bool old_rules;
 };
 
 void locktable_init(struct locktable *table);
@@ -55,6 +58,12 @@ void locktable_fini(struct locktable *table);
 /* The granted lock that stands in the way; NULL: none does. */
 const struct lock *locktable_conflict(const struct locktable *table,
 				      const struct lock *wanted);
+
+/* The first granted lock of this owner and kind in that range; NULL: none.
+ * exclusive_only: shared ones do not count. */
+const struct lock *locktable_find_own(const struct locktable *table,
+				      const struct lock *range,
+				      bool exclusive_only);
 
 /* Take a lock. OK: granted. LOCKED: not, and nothing was done. NO_LOCKS: the
  * table is full; NOMEM. */

@@ -159,6 +159,25 @@ void lockwatch_start(struct lockwatch *watch, struct request *request)
 		ev_timer_again(watch->s->loop, &watch->turn);
 }
 
+/* A lock of another session comes first, because a client knows its own. */
+static const struct lock *find_in_way(const struct locktable *table,
+				      const struct lock *wanted)
+{
+	const struct lock *own = NULL;
+
+	for (size_t i = 0; i < table->count; i++) {
+		const struct locktable one = {.locks = &table->locks[i],
+					      .count = 1};
+		const struct lock *found = locktable_conflict(&one, wanted);
+
+		if (found != NULL && found->session != wanted->session)
+			return found;
+		if (own == NULL)
+			own = found;
+	}
+	return own;
+}
+
 /* Only the session's own requests are of interest, beside a lock in the way. */
 enum rfs_err lockwatch_look(const struct request *request, struct kv *kv,
 			    DistributedFs__FileReply *reply)
@@ -184,7 +203,7 @@ enum rfs_err lockwatch_look(const struct request *request, struct kv *kv,
 	}
 	const struct lock *found =
 		err == RFS_ERR_OK && wanted.count == 1
-			? locktable_conflict(&record.table, &wanted.locks[0])
+			? find_in_way(&record.table, &wanted.locks[0])
 			: NULL;
 
 	if (found != NULL) {

@@ -17,6 +17,7 @@
 #include "storaged/cluster.h"
 #include "storaged/compactor.h"
 #include "storaged/consensus.h"
+#include "storaged/core/locks.h"
 #include "storaged/core/query.h"
 #include "storaged/core/sessions.h"
 #include "storaged/gate.h"
@@ -268,8 +269,8 @@ static bool has_trash(const struct storaged *s, const struct query_state *state)
 		state->history_work_ns < log_now_ns(s, state->ts_ns));
 }
 
-/* Each entry takes a little of what was deleted apart; while there are no
- * others, one without a purpose of its own does. */
+/* Each entry takes a little of what was deleted apart, and frees locks of ended
+ * sessions; while there are no others, one without a purpose of its own does. */
 static void take_trash_out(struct upkeep *upkeep)
 {
 	struct storaged *s = upkeep->s;
@@ -280,9 +281,10 @@ static void take_trash_out(struct upkeep *upkeep)
 	if (upkeep->taking_trash_out || submit_waiting(s->submit) > 0 ||
 	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
 		return;
-	enum rfs_err err = query_state(&kv, &state);
+	const bool has_work = query_state(&kv, &state) == RFS_ERR_OK &&
+			      (has_trash(s, &state) || locks_need_reaping(&kv));
 	state_end_read(s->state, &kv);
-	if (err != RFS_ERR_OK || !has_trash(s, &state))
+	if (!has_work)
 		return;
 	upkeep->taking_trash_out = true;
 	submit_command(s->submit, &command, on_trash_done, upkeep);

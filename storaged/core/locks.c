@@ -13,6 +13,10 @@
 #define ENDED	     0u	 /* in place of a session: sessions that ended */
 #define WAITS_MAX    64u /* files of a session that are searched for a circle */
 
+/* The first byte of a record. A command of format 14 makes it the second: the
+ * rules must also be known when a session ends, which is no lock command. */
+enum { OLD_RULES = 1, LINUX_RULES = 2 };
+
 /* --- records --- */
 
 enum rfs_err locks_load(struct kv *kv, uint64_t ino,
@@ -22,16 +26,18 @@ enum rfs_err locks_load(struct kv *kv, uint64_t ino,
 	struct bytes value;
 	struct reader r;
 
-	*record = (struct locks_record){.borrower = 0};
+	*record = (struct locks_record){.table.old_rules = true};
 	enum rfs_err err = kv_get(kv, key_number(&key, KEY_LOCKS, ino), &value);
 
 	if (err != RFS_ERR_OK)
 		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 	reader_init(&r, value.data, value.bytes);
-	(void)reader_u8(&r); /* of the format: 1 */
+	const uint8_t rules = reader_u8(&r);
+
 	record->borrower = reader_u64le(&r);
 	record->recalled = reader_u8(&r) != 0;
 	err = locktable_read(&r, &record->table);
+	record->table.old_rules = rules != LINUX_RULES;
 	return err == RFS_ERR_CORRUPT ? kv_corrupt(kv) : err;
 }
 
@@ -54,7 +60,7 @@ static void save(struct apply *a, uint64_t ino,
 		return;
 	}
 	writer_init(&w, image, bytes);
-	writer_u8(&w, 1);
+	writer_u8(&w, record->table.old_rules ? OLD_RULES : LINUX_RULES);
 	writer_u64le(&w, record->borrower);
 	writer_u8(&w, record->recalled);
 	locktable_write(&w, &record->table);
@@ -240,6 +246,8 @@ static enum rfs_err change(struct apply *a, struct locks_record *record,
 		return RFS_ERR_INVALID;
 	if (record->borrower != 0)
 		return recall(a, record);
+	if (a->command->linux_locks)
+		record->table.old_rules = false;
 	enum rfs_err err = carry_out(a, record, lock);
 
 	if (err != RFS_ERR_OK)
@@ -331,6 +339,7 @@ enum rfs_err locks_return(struct apply *a)
 		locktable_fini(&record.table);
 		reader_init(&r, a->command->data.data, a->command->data.bytes);
 		err = locktable_read(&r, &record.table);
+		record.table.old_rules = true;
 		if (err == RFS_ERR_CORRUPT)
 			err = RFS_ERR_INVALID;
 	}
@@ -342,6 +351,59 @@ enum rfs_err locks_return(struct apply *a)
 		save(a, ino, &record);
 	}
 	locktable_fini(&record.table);
+	return settled(a, err);
+}
+
+/* Put the listed locks in place of all that the session has or waits for. */
+static enum rfs_err restate(struct apply *a, struct locks_record *record,
+			    const struct locktable *listed)
+{
+	const uint64_t session = a->command->session;
+	enum rfs_err err = RFS_ERR_OK;
+
+	locktable_drop_session(&record->table, session);
+	record->table.old_rules = false;
+	const bool borrows = (a->command->flags & COMMAND_LOCK_BORROWS) &&
+			     record->table.count == 0 && !record->recalled;
+
+	for (size_t i = 0; i < listed->count && !borrows && !err; i++) {
+		struct lock lock = listed->locks[i];
+
+		lock.session = session;
+		err = locktable_take(&record->table, &lock);
+	}
+	if (err != RFS_ERR_OK)
+		return err;
+	end_loan(a, a->command->ino, record);
+	record->borrower = borrows ? session : 0;
+	a->result->value = borrows;
+	locktable_settle(&record->table);
+	note_session(a, session, a->command->ino, record);
+	save(a, a->command->ino, record);
+	return RFS_ERR_OK;
+}
+
+/* Rights are not asked: they were when the session came to the file. */
+enum rfs_err locks_reset(struct apply *a)
+{
+	struct locks_record record;
+	struct locktable listed;
+	struct reader r;
+
+	if (!locks_concern(a->kv, a->command->session, a->command->ino))
+		return a->command->data.bytes == 0 ? RFS_ERR_OK : RFS_ERR_NOENT;
+	reader_init(&r, a->command->data.data, a->command->data.bytes);
+	enum rfs_err err = locktable_read(&r, &listed);
+
+	if (err == RFS_ERR_OK) {
+		err = locks_load(a->kv, a->command->ino, &record);
+		if (err == RFS_ERR_OK)
+			err = restate(a, &record, &listed);
+		locktable_fini(&record.table);
+	} else if (err == RFS_ERR_CORRUPT) {
+		err = RFS_ERR_INVALID;
+	}
+	locktable_fini(&listed);
 	return settled(a, err);
 }
 
@@ -395,6 +457,13 @@ void locks_reap(struct apply *a, uint32_t limit)
 			kv_del(a->kv,
 			       key_pair(&key, KEY_LOCKER, ENDED, session));
 	}
+}
+
+bool locks_need_reaping(struct kv *kv)
+{
+	uint64_t session;
+
+	return first_file(kv, ENDED, &session);
 }
 
 void locks_erase(struct apply *a, uint64_t ino)

@@ -6,6 +6,9 @@
  * decide alone. The first lock command of another session asks it back: it is
  * answered BUSY until the borrower has returned the table, or its session ends.
  *
+ * A client that got no answer to a command does not know what it has. It then
+ * states its locks anew (COMMAND_LOCK_RESET), and the rest of its own go.
+ *
  * A session that ends gives up its locks, a few files with each entry.
  */
 #ifndef RAFTFS_STORAGED_CORE_LOCKS_H
@@ -18,16 +21,20 @@
  * n-th lock, from 1, of a table that was returned there. */
 #define LOCKS_TICKET_BITS 12u
 
-/* COMMAND_LOCK, _BORROW, _RETURN: see command.h. */
+/* COMMAND_LOCK, _BORROW, _RETURN, _RESET: see command.h. */
 enum rfs_err locks_change(struct apply *a);
 enum rfs_err locks_borrow(struct apply *a);
 enum rfs_err locks_return(struct apply *a);
+enum rfs_err locks_reset(struct apply *a);
 
 /* The session is over; its locks follow by locks_reap(). */
 void locks_end_session(struct apply *a, uint64_t session);
 
 /* Give up locks of ended sessions in at most `limit` files. */
 void locks_reap(struct apply *a, uint32_t limit);
+
+/* Has locks_reap() work to do? */
+bool locks_need_reaping(struct kv *kv);
 
 /* The inode is gone, and nobody can have it open. */
 void locks_erase(struct apply *a, uint64_t ino);

@@ -142,10 +142,39 @@ static void a_file_lock_and_a_range_do_not_meet(void **state)
 	take(table, range(2, true, 0, 9));
 }
 
-static void a_writer_is_not_kept_out_by_later_readers(void **state)
+static void a_request_waits_only_for_granted_locks(void **state)
 {
 	struct locktable *table = *state;
 
+	take(table, range(1, true, 0, 9));
+	assert_true(has_to_wait(table, range(2, true, 0, 9), 5));
+	assert_true(has_to_wait(table, range(3, false, 0, 9), 6));
+	take(table, range(1, false, 0, 9));
+	assert_int_equal(locktable_settle(table), 1);
+	assert_false(locktable_is_waiting(table, 6));
+	assert_false(has_to_wait(table, range(4, false, 0, 9), 7));
+	assert_true(locktable_is_waiting(table, 5));
+}
+
+static void a_full_table_can_be_emptied(void **state)
+{
+	struct locktable *table = *state;
+	const struct lock middle = range(1, true, 5, 5);
+
+	take(table, range(1, true, 0, 9));
+	for (uint64_t at = 20; table->count < LOCKTABLE_LOCKS_MAX - 1; at += 2)
+		take(table, range(1, true, at, at));
+	release(table, range(1, true, 1, 1));
+	assert_int_equal(locktable_release(table, &middle), RFS_ERR_NO_LOCKS);
+	release(table, range(1, true, 0, LOCKTABLE_END));
+	assert_int_equal(table->count, 0);
+}
+
+static void by_old_rules_a_reader_waits_behind_a_writer(void **state)
+{
+	struct locktable *table = *state;
+
+	table->old_rules = true;
 	take(table, range(1, false, 0, 9));
 	assert_true(has_to_wait(table, range(2, true, 0, 9), 5));
 	assert_true(has_to_wait(table, range(3, false, 0, 9), 6));
@@ -160,6 +189,7 @@ static void nobody_waits_for_a_request_that_he_holds_up(void **state)
 {
 	struct locktable *table = *state;
 
+	table->old_rules = true;
 	take(table, range(1, false, 0, 9));
 	assert_true(has_to_wait(table, range(2, true, 0, 19), 5));
 	assert_false(has_to_wait(table, range(1, true, 10, 19), 6));
@@ -169,6 +199,7 @@ static void a_request_that_gives_up_lets_the_next_one_in(void **state)
 {
 	struct locktable *table = *state;
 
+	table->old_rules = true;
 	take(table, range(1, false, 0, 9));
 	assert_true(has_to_wait(table, range(2, true, 0, 9), 5));
 	assert_true(has_to_wait(table, range(3, false, 0, 9), 6));
@@ -273,7 +304,9 @@ int main(void)
 		WITH_TABLE(random_locks_are_those_of_the_model),
 		WITH_TABLE(locks_side_by_side_become_one),
 		WITH_TABLE(a_file_lock_and_a_range_do_not_meet),
-		WITH_TABLE(a_writer_is_not_kept_out_by_later_readers),
+		WITH_TABLE(a_request_waits_only_for_granted_locks),
+		WITH_TABLE(a_full_table_can_be_emptied),
+		WITH_TABLE(by_old_rules_a_reader_waits_behind_a_writer),
 		WITH_TABLE(nobody_waits_for_a_request_that_he_holds_up),
 		WITH_TABLE(a_request_that_gives_up_lets_the_next_one_in),
 		WITH_TABLE(a_session_that_ends_leaves_nothing),

@@ -15,6 +15,7 @@
 struct client {
 	uint64_t session;
 	uint64_t seq;
+	bool is_old; /* its commands have format 7 */
 };
 
 static struct client join(struct testfs *fs)
@@ -62,6 +63,7 @@ static enum rfs_err lock(struct testfs *fs, struct client *client, uint64_t ino,
 		   (struct command){.op = COMMAND_LOCK,
 				    .ino = ino,
 				    .flags = flags,
+				    .linux_locks = !client->is_old,
 				    .data = {image, sizeof(image)}});
 }
 
@@ -100,19 +102,135 @@ static void two_sessions_exclude_each_other(void **state)
 	assert_int_equal(lock(fs, &a, ino, 0, whole), RFS_ERR_LOCKED);
 }
 
-static void a_later_reader_waits_behind_a_writer(void **state)
+static void in_an_old_entry_a_reader_waits_behind_a_writer(void **state)
 {
 	struct testfs *fs = *state;
 	struct client a = join(fs), b = join(fs), c = join(fs);
 	uint64_t ino = make_file(fs, "f");
 	const struct lock shared = {.last = LOCKTABLE_END};
 
+	a.is_old = b.is_old = c.is_old = true;
 	assert_int_equal(lock(fs, &a, ino, 0, shared), RFS_ERR_OK);
 	assert_int_equal(lock(fs, &b, ino, COMMAND_LOCK_WAIT, whole),
 			 RFS_ERR_OK);
 	assert_int_equal(lock(fs, &c, ino, COMMAND_LOCK_WAIT, shared),
 			 RFS_ERR_OK);
 	assert_true(waits(fs, ino, fs->result.value));
+}
+
+static uint64_t wait_for(struct testfs *fs, struct client *client, uint64_t ino,
+			 struct lock wanted)
+{
+	assert_int_equal(lock(fs, client, ino, COMMAND_LOCK_WAIT, wanted),
+			 RFS_ERR_OK);
+	return fs->result.value;
+}
+
+static struct lock bytes(uint64_t first, uint64_t last)
+{
+	return (struct lock){.first = first, .last = last, .exclusive = true};
+}
+
+static void a_request_does_not_wait_behind_another(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs), b = join(fs), c = join(fs), d = join(fs);
+	struct command end = {.op = COMMAND_END_SESSION, .session = c.session};
+	uint64_t ino = make_file(fs, "f");
+
+	assert_int_equal(wait_for(fs, &a, ino, bytes(0, 0)), 0);
+	assert_int_not_equal(wait_for(fs, &b, ino, whole), 0);
+	assert_int_equal(wait_for(fs, &c, ino, bytes(1, 1)), 0);
+	uint64_t ticket = wait_for(fs, &d, ino, bytes(1, 1));
+
+	/* The entry that frees the lock is no lock command. */
+	assert_true(waits(fs, ino, ticket));
+	assert_int_equal(testfs_apply(fs, &end), RFS_ERR_OK);
+	assert_false(waits(fs, ino, ticket));
+}
+
+/* kept: NULL, or the one lock that the client says it has. */
+static enum rfs_err reset(struct testfs *fs, struct client *client,
+			  uint64_t ino, uint32_t flags, const struct lock *kept)
+{
+	struct lock copy = kept != NULL ? *kept : whole;
+	struct locktable table = {.locks = &copy, .count = kept != NULL};
+	uint8_t image[LOCKTABLE_LOCK_BYTES];
+	struct writer w;
+
+	writer_init(&w, image, sizeof(image));
+	locktable_write(&w, &table);
+	return ask(fs, client,
+		   (struct command){.op = COMMAND_LOCK_RESET,
+				    .ino = ino,
+				    .flags = flags,
+				    .data = {image, writer_bytes(&w)}});
+}
+
+static void a_reset_leaves_only_the_listed_locks(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs), b = join(fs);
+	const struct lock kept = bytes(0, 0);
+	uint64_t ino = make_file(fs, "f");
+
+	assert_int_equal(wait_for(fs, &a, ino, bytes(0, 1)), 0);
+	assert_int_equal(wait_for(fs, &b, ino, bytes(2, 2)), 0);
+	struct lock other_owner = bytes(2, 2);
+
+	other_owner.owner = 7;
+	uint64_t ghost = wait_for(fs, &a, ino, other_owner);
+	uint64_t ticket = wait_for(fs, &b, ino, bytes(1, 1));
+
+	assert_int_equal(reset(fs, &a, ino, 0, &kept), RFS_ERR_OK);
+	assert_false(waits(fs, ino, ghost) || waits(fs, ino, ticket));
+	assert_int_equal(lock(fs, &b, ino, 0, kept), RFS_ERR_LOCKED);
+	assert_int_equal(lock(fs, &b, ino, COMMAND_LOCK_RELEASE, whole),
+			 RFS_ERR_OK);
+	assert_int_equal(lock(fs, &b, ino, 0, bytes(1, 2)), RFS_ERR_OK);
+}
+
+static void a_reset_takes_nothing_from_others(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs), b = join(fs);
+	uint64_t ino = make_file(fs, "f");
+
+	assert_int_equal(reset(fs, &b, ino, 0, &whole), RFS_ERR_NOENT);
+	assert_int_equal(wait_for(fs, &a, ino, whole), 0);
+	uint64_t ticket = wait_for(fs, &b, ino, whole);
+
+	assert_int_equal(reset(fs, &b, ino, 0, &whole), RFS_ERR_LOCKED);
+	assert_true(waits(fs, ino, ticket));
+	assert_int_equal(reset(fs, &a, ino, COMMAND_LOCK_BORROWS, &whole),
+			 RFS_ERR_OK);
+	assert_int_equal(fs->result.value, 0);
+	assert_true(waits(fs, ino, ticket));
+}
+
+static void a_reset_begins_and_ends_a_loan(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs), b = join(fs);
+	uint64_t ino = make_file(fs, "f");
+
+	assert_int_equal(wait_for(fs, &a, ino, whole), 0);
+	assert_int_equal(reset(fs, &a, ino, COMMAND_LOCK_BORROWS, &whole),
+			 RFS_ERR_OK);
+	assert_int_equal(fs->result.value, 1);
+	assert_int_equal(reset(fs, &b, ino, 0, NULL), RFS_ERR_OK);
+	assert_int_equal(lock(fs, &b, ino, 0, whole), RFS_ERR_BUSY);
+	assert_int_equal(reset(fs, &a, ino, 0, NULL), RFS_ERR_OK);
+	assert_int_equal(lock(fs, &b, ino, 0, whole), RFS_ERR_OK);
+}
+
+static bool needs_reaping(struct testfs *fs)
+{
+	struct kv kv = testfs_begin_read(fs);
+	const bool needs = locks_need_reaping(&kv);
+
+	testfs_end_read(fs);
+	return needs;
 }
 
 static void a_waiting_request_can_be_taken_back(void **state)
@@ -209,8 +327,10 @@ static void a_session_that_ends_gives_up_its_locks(void **state)
 			 RFS_ERR_OK);
 	assert_int_equal(lock(fs, &b, inos[0], 0, whole), RFS_ERR_BUSY);
 	assert_int_equal(testfs_apply(fs, &end), RFS_ERR_OK);
+	assert_true(needs_reaping(fs));
 	for (int i = 0; i < 4; i++)
 		assert_int_equal(testfs_apply(fs, &noop), RFS_ERR_OK);
+	assert_false(needs_reaping(fs));
 	for (int i = 0; i < 3; i++)
 		assert_int_equal(lock(fs, &b, inos[i], 0, whole), RFS_ERR_OK);
 }
@@ -235,7 +355,11 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(two_sessions_exclude_each_other),
-		TEST(a_later_reader_waits_behind_a_writer),
+		TEST(in_an_old_entry_a_reader_waits_behind_a_writer),
+		TEST(a_request_does_not_wait_behind_another),
+		TEST(a_reset_leaves_only_the_listed_locks),
+		TEST(a_reset_takes_nothing_from_others),
+		TEST(a_reset_begins_and_ends_a_loan),
 		TEST(a_waiting_request_can_be_taken_back),
 		TEST(a_circle_of_waiting_sessions_is_refused),
 		TEST(a_borrowed_table_is_asked_back),
