@@ -398,6 +398,10 @@ static enum rfs_err make_command(struct request *request)
 		if (err == RFS_ERR_OK && command->op >= COMMAND_LOCK &&
 		    !cluster_all_apply(s->cluster, COMMAND_VERSION_LOCKS))
 			return RFS_ERR_NOTSUP;
+		if (cluster_all_apply(s->cluster, COMMAND_VERSION_LINUX_LOCKS))
+			command->linux_locks = command->op == COMMAND_LOCK;
+		else if (err == RFS_ERR_OK && command->op == COMMAND_LOCK_RESET)
+			return RFS_ERR_NOTSUP;
 		if (err == RFS_ERR_OK && command->op >= COMMAND_HOLD &&
 		    command->op <= COMMAND_HOLD_LEASED)
 			return may_hold(request);

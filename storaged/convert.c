@@ -33,6 +33,7 @@ SAME(SETTLE);
 SAME(LOCK);
 SAME(LOCK_BORROW);
 SAME(LOCK_RETURN);
+SAME(LOCK_RESET);
 SAME(HOLD);
 SAME(HOLD_NUMBERS);
 SAME(BATCH);
@@ -73,7 +74,7 @@ enum convert_class convert_class_of(DistributedFs__FileOp op)
 	    op == DISTRIBUTED_FS__FILE_OP__OP_LOCK_EVENTS)
 		return CONVERT_READ;
 	if (op >= DISTRIBUTED_FS__FILE_OP__OP_LOCK &&
-	    op <= DISTRIBUTED_FS__FILE_OP__OP_LOCK_RETURN)
+	    op <= DISTRIBUTED_FS__FILE_OP__OP_LOCK_RESET)
 		return CONVERT_CHANGE;
 	if (op >= DISTRIBUTED_FS__FILE_OP__OP_HOLD &&
 	    op <= DISTRIBUTED_FS__FILE_OP__OP_BATCH)
@@ -217,6 +218,7 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		return RFS_ERR_OK;
 	case COMMAND_LOCK:
 	case COMMAND_LOCK_RETURN:
+	case COMMAND_LOCK_RESET:
 		command->flags = request->flags;
 		command->data = view(request->data);
 		return RFS_ERR_OK;
@@ -381,7 +383,7 @@ void convert_result(const struct store_result *result,
 	reply->ts_ns = result->ts_ns;
 	if (command_opens_session(result->op))
 		reply->session = result->value;
-	if (result->op == COMMAND_LOCK)
+	if (result->op == COMMAND_LOCK || result->op == COMMAND_LOCK_RESET)
 		reply->ticket = result->value;
 	if (result->op == COMMAND_HOLD || result->op == COMMAND_HOLD_NUMBERS ||
 	    result->op == COMMAND_HOLD_LEASED)

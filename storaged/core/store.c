@@ -108,6 +108,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_LOCK] = locks_change,
 	[COMMAND_LOCK_BORROW] = locks_borrow,
 	[COMMAND_LOCK_RETURN] = locks_return,
+	[COMMAND_LOCK_RESET] = locks_reset,
 	[COMMAND_HOLD] = holds_take,
 	[COMMAND_HOLD_NUMBERS] = holds_take_numbers,
 	[COMMAND_BATCH] = batch_run,
