@@ -422,7 +422,7 @@ static void answered(struct channel *channel, struct call *call, int64_t now_ns)
 
 	if (err != RFS_ERR_OK)
 		keep_reason(call);
-	if (!is_try_again(err)) {
+	if (!is_try_again(err) || (err == RFS_ERR_BUSY && call->takes_busy)) {
 		channel->refused_ns = 0;
 		if (err == RFS_ERR_NO_SESSION &&
 		    call->request.session == channel->session)

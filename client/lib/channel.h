@@ -52,6 +52,7 @@ struct call {
 	struct wire_sink *sink; /* NULL: data stays in reply */
 	bool mutation;
 	bool first; /* it waits for no earlier change: session.h */
+	bool takes_busy; /* BUSY ends it; the caller decides about a retry */
 	uint64_t fence; /* a mutation for this session alone; 0: for any */
 	int64_t deadline_ns; /* raw */
 
