@@ -549,6 +549,16 @@ size_t files_seen(struct files *files, struct files_seen **seen)
 	return count;
 }
 
+bool files_has_seen(struct files *files, uint64_t ino, uint64_t index)
+{
+	pthread_mutex_lock(&files->lock);
+	const struct file *file = *slot_of(files, ino);
+	const bool seen = file != NULL && index <= file->behind.seen_index;
+
+	pthread_mutex_unlock(&files->lock);
+	return seen;
+}
+
 bool files_saw(struct files *files, uint64_t ino, uint64_t index)
 {
 	struct file *file = use(files, ino);

@@ -152,6 +152,9 @@ struct files_seen {
 };
 size_t files_seen(struct files *files, struct files_seen **seen);
 
+/* Has the kernel seen the changes of an open inode up to this index? */
+bool files_has_seen(struct files *files, uint64_t ino, uint64_t index);
+
 /* The latest change of an open inode is at this index. True: the kernel has not
  * seen it; from here on it counts as seen. */
 bool files_saw(struct files *files, uint64_t ino, uint64_t index);

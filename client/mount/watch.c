@@ -34,8 +34,11 @@ static void look_at(struct watch *watch, const struct files_seen *seen)
 		return;
 	}
 	/* Asked for after the mark was seen, so this is the latest change. */
-	if (files_saw(watch->files, seen->ino, attr.version))
-		watch->files->forget_pages(watch->files->forget_ctx, seen->ino);
+	if (files_has_seen(watch->files, seen->ino, attr.version))
+		return;
+	/* In this order, because a new lock relies on what counts as seen. */
+	watch->files->forget_pages(watch->files->forget_ctx, seen->ino);
+	(void)files_saw(watch->files, seen->ino, attr.version);
 }
 
 void watch_look(struct watch *watch)
