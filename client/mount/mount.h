@@ -119,6 +119,7 @@ void attr_forget_multi(fuse_req_t req, size_t count,
 void attr_drop(void *ctx, uint64_t ino);
 void attr_statfs(fuse_req_t req, fuse_ino_t ino);
 
+void lockops_init(struct mount *mount);
 void lockops_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		   struct flock *lock);
 void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
