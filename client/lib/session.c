@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -23,6 +24,8 @@
 
 static _Thread_local char last_reason[CHANNEL_REASON_MAX];
 static _Thread_local uint64_t fence;
+/* In place of the program's time limit, while the keeper must not wait long. */
+static _Thread_local int64_t limit_ns;
 
 void session_fence(uint64_t session)
 {
@@ -41,7 +44,8 @@ const char *raftfs_reason(void)
 
 int64_t session_deadline_ns(const struct raftfs *fs)
 {
-	return units_add_sat(clock_raw_ns(), fs->timeout_ns);
+	return units_add_sat(clock_raw_ns(),
+			     limit_ns != 0 ? limit_ns : fs->timeout_ns);
 }
 
 uint64_t session_in_use(struct raftfs *fs)
@@ -62,18 +66,30 @@ enum rfs_err session_run_plain(struct raftfs *fs, struct call *call)
 	return channel_wait(&fs->channel, call);
 }
 
-static enum rfs_err renew(struct raftfs *fs)
+/* The lease counts from before the request: the cluster's begins later. */
+static enum rfs_err renew(struct raftfs *fs, uint64_t session, int64_t within_ns)
 {
-	enum rfs_err err = RFS_ERR_OK;
+	const int64_t asked_boot_ns = clock_boot_ns();
 	struct call call;
 
+	if (session == 0 || session_in_use(fs) != session)
+		return RFS_ERR_NO_SESSION;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_RENEW_SESSION);
-	call.request.session = session_in_use(fs);
-	call.deadline_ns = units_add_sat(clock_raw_ns(), RENEW_LIMIT_NS);
-	if (call.request.session != 0)
-		err = session_run_plain(fs, &call);
+	call.request.session = session;
+	call.deadline_ns = units_add_sat(clock_raw_ns(), within_ns);
+	enum rfs_err err = session_run_plain(fs, &call);
+
 	call_fini(&call);
+	pthread_mutex_lock(&fs->channel.lock);
+	if (err == RFS_ERR_OK && fs->renewed_boot_ns < asked_boot_ns)
+		fs->renewed_boot_ns = asked_boot_ns;
+	pthread_mutex_unlock(&fs->channel.lock);
 	return err;
+}
+
+enum rfs_err session_renew(struct raftfs *fs, uint64_t session)
+{
+	return renew(fs, session, fs->timeout_ns);
 }
 
 void session_flushed(struct raftfs *fs)
@@ -99,38 +115,52 @@ void session_prefer_leader(struct raftfs *fs)
 
 static int64_t life_ns(struct raftfs *fs)
 {
-	pthread_mutex_lock(&fs->opening);
-	int64_t life = fs->life_ns > 0 ? fs->life_ns : LIFE_DEFAULT_NS;
+	const int64_t life = fs->life_ns;
 
-	pthread_mutex_unlock(&fs->opening);
-	return life;
+	return life > 0 ? life : LIFE_DEFAULT_NS;
+}
+
+int64_t session_end_boot_ns(struct raftfs *fs, uint64_t session)
+{
+	pthread_mutex_lock(&fs->channel.lock);
+	const int64_t end_ns =
+		session != 0 && session == fs->channel.session
+			? units_add_sat(fs->renewed_boot_ns, life_ns(fs))
+			: 0;
+
+	pthread_mutex_unlock(&fs->channel.lock);
+	return end_ns;
 }
 
 /* By the time that a suspended machine's sessions expire, too. */
 uint64_t raftfs_session(struct raftfs *fs)
 {
-	if (clock_boot_ns() - fs->renewed_boot_ns >= life_ns(fs))
-		return 0;
-	return session_in_use(fs);
+	const uint64_t session = session_in_use(fs);
+
+	return clock_boot_ns() < session_end_boot_ns(fs, session) ? session : 0;
 }
 
 enum rfs_err session_confirm(struct raftfs *fs, uint64_t session)
 {
-	struct call call;
+	return clock_boot_ns() < session_end_boot_ns(fs, session)
+		       ? RFS_ERR_OK
+		       : session_renew(fs, session);
+}
 
-	if (session == 0)
-		return RFS_ERR_NO_SESSION;
-	if (raftfs_session(fs) == session)
-		return RFS_ERR_OK;
-	if (session_in_use(fs) != session)
-		return RFS_ERR_NO_SESSION;
-	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_RENEW_SESSION);
-	call.request.session = session;
-	call.deadline_ns = session_deadline_ns(fs);
-	enum rfs_err err = session_run_plain(fs, &call);
+static void keep_session(struct raftfs *fs)
+{
+	const uint64_t session = session_in_use(fs);
+	void (*end_doubts)(struct raftfs *fs) = fs->end_doubts;
 
-	call_fini(&call);
-	return err;
+	if (session == 0 ||
+	    clock_boot_ns() - fs->renewed_boot_ns < life_ns(fs) / 3)
+		channel_turn(&fs->channel, 0);
+	else if (renew(fs, session, RENEW_LIMIT_NS) != RFS_ERR_OK)
+		return;
+	limit_ns = RENEW_LIMIT_NS;
+	if (end_doubts != NULL)
+		end_doubts(fs);
+	limit_ns = 0;
 }
 
 static void *keeper(void *arg)
@@ -152,12 +182,7 @@ static void *keeper(void *arg)
 			session_prefer_leader(fs);
 			looked_ns = now_ns;
 		}
-		int64_t now_boot_ns = clock_boot_ns();
-
-		if (now_boot_ns - fs->renewed_boot_ns < life_ns(fs) / 3)
-			channel_turn(&fs->channel, 0);
-		else if (renew(fs) == RFS_ERR_OK)
-			fs->renewed_boot_ns = now_boot_ns;
+		keep_session(fs);
 		void (*turn)(struct raftfs *fs) = fs->turn;
 
 		if (turn != NULL)
@@ -174,16 +199,17 @@ static void start_keeper(struct raftfs *fs)
 }
 
 static void adopt_session(struct raftfs *fs,
-			  const DistributedFs__FileReply *reply)
+			  const DistributedFs__FileReply *reply,
+			  int64_t asked_boot_ns)
 {
-	fs->life_ns = LIFE_DEFAULT_NS;
+	int64_t life = LIFE_DEFAULT_NS;
+
 	if (reply->session_timeout_ms > 0)
-		fs->life_ns = (int64_t)reply->session_timeout_ms * NS_PER_MS;
-	if (fs->life_ns < LIFE_MIN_NS)
-		fs->life_ns = LIFE_MIN_NS;
+		life = (int64_t)reply->session_timeout_ms * NS_PER_MS;
 	fs->keeps_files = reply->keeps_files;
-	fs->renewed_boot_ns = clock_boot_ns();
 	pthread_mutex_lock(&fs->channel.lock);
+	fs->life_ns = life < LIFE_MIN_NS ? LIFE_MIN_NS : life;
+	fs->renewed_boot_ns = asked_boot_ns;
 	fs->channel.session = reply->session;
 	fs->channel.next_seq = 1;
 	pthread_mutex_unlock(&fs->channel.lock);
@@ -197,6 +223,8 @@ static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 	enum rfs_err err = RFS_ERR_OK;
 
 	pthread_mutex_lock(&fs->opening);
+	const int64_t asked_boot_ns = clock_boot_ns();
+
 	if (session_in_use(fs) != 0)
 		goto out;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION);
@@ -206,7 +234,7 @@ static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 	call.deadline_ns = wanting->deadline_ns;
 	err = session_run_plain(fs, &call);
 	if (err == RFS_ERR_OK)
-		adopt_session(fs, call.reply);
+		adopt_session(fs, call.reply, asked_boot_ns);
 	else
 		memcpy(wanting->reason, call.reason, sizeof(call.reason));
 	call_fini(&call);
@@ -234,10 +262,11 @@ void session_upgrade(struct raftfs *fs, int64_t deadline_ns)
 	call.request.flags = fs->flags;
 	call.deadline_ns = deadline_ns;
 	pthread_mutex_lock(&fs->opening);
+	const int64_t asked_boot_ns = clock_boot_ns();
 	enum rfs_err err = session_run_plain(fs, &call);
 
 	if (err == RFS_ERR_OK && call.reply->keeps_files)
-		adopt_session(fs, call.reply);
+		adopt_session(fs, call.reply, asked_boot_ns);
 	else if (err == RFS_ERR_OK)
 		close_session(fs, call.reply->session);
 	pthread_mutex_unlock(&fs->opening);
@@ -256,6 +285,21 @@ uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns)
 	start_keeper(fs);
 	pthread_mutex_unlock(&fs->opening);
 	return session_in_use(fs);
+}
+
+enum rfs_err session_open(struct raftfs *fs, uint64_t *session)
+{
+	struct call wanting;
+	enum rfs_err err = RFS_ERR_OK;
+
+	call_init(&wanting, DISTRIBUTED_FS__FILE_OP__OP_NONE);
+	wanting.deadline_ns = session_deadline_ns(fs);
+	while (err == RFS_ERR_OK && (*session = session_in_use(fs)) == 0)
+		err = ensure_session(fs, &wanting);
+	if (err != RFS_ERR_OK)
+		session_set_reason(wanting.reason);
+	call_fini(&wanting);
+	return err;
 }
 
 static enum rfs_err submit(struct raftfs *fs, struct call *call)
@@ -297,16 +341,32 @@ static enum rfs_err let_pass(struct raftfs *fs, struct call *call)
 	return fs->before_call(fs->before_ctx, call);
 }
 
+/* The only session in which a mutation may happen; 0: any. Pins change nothing
+ * that a lock protects, and must work in the next session. */
+static uint64_t fence_of(struct raftfs *fs, const struct call *call)
+{
+	const DistributedFs__FileOp op = call->request.op;
+
+	if (call->fence != 0)
+		return call->fence;
+	if (fence != 0)
+		return fence;
+	if (op == DISTRIBUTED_FS__FILE_OP__OP_OPEN ||
+	    op == DISTRIBUTED_FS__FILE_OP__OP_RELEASE)
+		return 0;
+	return fences_get(&fs->fences, call->request.ino);
+}
+
 enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 {
+	if (call->mutation)
+		call->fence = fence_of(fs, call);
 	enum rfs_err passed = let_pass(fs, call);
 
 	call->deadline_ns = deadline_of(fs, call);
 	if (may_be_stale(call))
 		call->request.stale_ms = fs->stale_ms;
-	if (call->mutation)
-		call->fence = fence;
-	else
+	if (!call->mutation)
 		call->request.view = fs->view;
 	tickets_show(&fs->tickets, &call->request);
 	if (session_is_remote(fs)) {
@@ -390,4 +450,8 @@ void session_close(struct raftfs *fs)
 	}
 	if (session_in_use(fs) != 0)
 		close_session(fs, session_in_use(fs));
+	for (struct session_doubt *next; fs->doubts; fs->doubts = next) {
+		next = fs->doubts->next;
+		free(fs->doubts);
+	}
 }

@@ -14,12 +14,25 @@
 #include <stdint.h>
 
 #include "client/lib/channel.h"
+#include "client/lib/fences.h"
 #include "client/lib/raftfs.h"
 #include "client/lib/tickets.h"
+
+/* A file where the session may have a lock that the program does not know. */
+struct session_doubt {
+	struct session_doubt *next;
+	uint64_t ino;
+	uint64_t session;
+};
 
 struct raftfs {
 	struct channel channel;
 	struct tickets tickets;
+	struct fences fences;
+	pthread_mutex_t doubting;
+	struct session_doubt *doubts; /* filelock.c's, under doubting */
+	/* Called by the keeper thread while the session is fresh. May be NULL. */
+	void (*_Atomic end_doubts)(struct raftfs *fs);
 	_Atomic int64_t timeout_ns;
 	_Atomic uint32_t stale_ms; /* of reads; 0: linearizable */
 	_Atomic uint64_t view;	   /* reads are of it; 0: of now */
@@ -28,7 +41,7 @@ struct raftfs {
 	bool keeper_started;	 /* under opening */
 	pthread_t keeper;
 	int stop_fd;	 /* eventfd: keeper, stop */
-	int64_t life_ns; /* of the session; under opening */
+	_Atomic int64_t life_ns; /* of the session */
 	uint32_t flags;	 /* enum SessionFlag: of every session opened */
 	_Atomic bool keeps_files; /* the session in use does */
 	/* Called by the keeper thread, twice a second. NULL: nothing to do. */
@@ -65,16 +78,27 @@ void session_set_reason(const char *reason);
  * keeper thread in any case. 0: it could not be opened. */
 uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns);
 
+/* The session in use, which is opened if there is none. */
+RFS_MUST_USE enum rfs_err session_open(struct raftfs *fs, uint64_t *session);
+
 /* 0: none. It may have expired unnoticed. */
 uint64_t session_in_use(struct raftfs *fs);
 
 /* Changes that this thread begins from now on happen in this session, or fail
- * with IO: they rely on its locks. 0: a lost session is replaced, as usual. */
+ * with IO: they rely on locks that it had when their data was written. 0: the
+ * present fence of their file decides (fences.h). */
 void session_fence(uint64_t session);
 
 /* Is this still the session in use? It asks the cluster only if the session was
  * not renewed in time. NO_SESSION: it has ended. Other errors: nobody knows. */
 RFS_MUST_USE enum rfs_err session_confirm(struct raftfs *fs, uint64_t session);
+
+/* Renew it now. Errors as above. */
+RFS_MUST_USE enum rfs_err session_renew(struct raftfs *fs, uint64_t session);
+
+/* The cluster does not end the session before this time of clock_boot_ns().
+ * 0: it is not in use any more. Never blocks. */
+int64_t session_end_boot_ns(struct raftfs *fs, uint64_t session);
 
 /* The session in use does not keep files open: go on with one that does, if the
  * cluster gives one. What the old one holds is let go when it expires. */

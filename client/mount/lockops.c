@@ -1,56 +1,153 @@
-/* The kernel's requests for fcntl and flock locks. */
+/* The kernel's requests for fcntl and flock locks, and its pages under them. */
+#include <stdlib.h>
 #include <sys/file.h>
 
 #include "client/mount/mount.h"
+#include "common/check.h"
 #include "common/pastino.h"
 
-void lockops_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
-		   struct flock *lock)
-{
-	if (pastino_is(ino)) {
-		lock->l_type = F_UNLCK;
-		fuse_reply_lock(req, lock);
-		return;
-	}
-	locks_get(&mount_of(req)->locks, req, ino, fi->lock_owner, lock);
-}
+/* --- pages --- */
 
-/* The next owner of the lock, on any node, sees the data written under it. */
-static void show_written(struct mount *mount, uint64_t ino)
+static void drain(struct mount *mount, uint64_t ino)
 {
 	bool wrote;
 
 	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
 }
 
-/* Nobody can write to a file of the past, so its locks need no record. */
-static bool grant_if_past(fuse_req_t req, uint64_t ino)
+/* FUSE has one way to have dirty pages written: to drop them. A file that is
+ * not open is not mapped. */
+static void write_mapped(void *ctx, uint64_t ino)
 {
-	if (pastino_is(ino))
+	struct mount *mount = ctx;
+
+	if (!files_is_open(&mount->files, ino))
+		return;
+	data_forget_pages(mount, ino);
+	drain(mount, ino);
+}
+
+struct grant {
+	fuse_req_t req;
+	uint64_t ino;
+	uint64_t version; /* of the file after the lock was granted */
+};
+
+static void reply_refreshed(void *ctx)
+{
+	struct grant *grant = ctx;
+	struct mount *mount = fuse_req_userdata(grant->req);
+
+	if (grant->version != PAGES_VERSION_UNKNOWN)
+		(void)files_saw(&mount->files, grant->ino, grant->version);
+	fuse_reply_err(grant->req, 0);
+	free(grant);
+}
+
+/* A mapping asks for nothing before it is read, so old pages must be gone when
+ * the program has the lock (F21). Changes through this mount do not count: a
+ * drop writes dirty pages, so each lock would cause the next drop. */
+static void reply_granted(fuse_req_t req, uint64_t ino)
+{
+	struct mount *mount = fuse_req_userdata(req);
+	struct raftfs_attr attr;
+
+	if (mount_getattr(mount, ino, &attr) != RFS_ERR_OK)
+		attr.version = PAGES_VERSION_UNKNOWN;
+	if (files_has_seen(&mount->files, ino, attr.version)) {
 		fuse_reply_err(req, 0);
-	return pastino_is(ino);
+		return;
+	}
+	struct grant *grant = malloc(sizeof(*grant));
+
+	CHECK(grant != NULL);
+	*grant = (struct grant){req, ino, attr.version};
+	pages_refresh(&mount->pages, ino, attr.version, reply_refreshed, grant);
+}
+
+void lockops_init(struct mount *mount)
+{
+	locks_init(&mount->locks, mount->fs);
+	mount->locks.writer = (struct lockfile_writer){write_mapped, mount};
+	mount->locks.reply_granted = reply_granted;
+}
+
+/* --- requests --- */
+
+/* The kernel puts the id of the process into l_pid; the request has that of the
+ * thread. */
+static struct lock range_of(const struct fuse_file_info *fi,
+			    const struct flock *flock)
+{
+	return (struct lock){
+		.owner = fi->lock_owner,
+		.first = (uint64_t)flock->l_start,
+		.last = flock->l_len == 0
+				? LOCKTABLE_END
+				: (uint64_t)(flock->l_start + flock->l_len - 1),
+		.pid = (uint32_t)flock->l_pid,
+		.kind = LOCK_RANGE,
+		.exclusive = flock->l_type == F_WRLCK,
+	};
+}
+
+void lockops_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
+		   struct flock *lock)
+{
+	const struct lockfile_request test = {.op = LOCKFILE_TEST,
+					      .lock = range_of(fi, lock)};
+
+	if (pastino_is(ino)) {
+		lock->l_type = F_UNLCK;
+		fuse_reply_lock(req, lock);
+		return;
+	}
+	locks_ask(&mount_of(req)->locks, req, ino, fi->fh, &test);
+}
+
+static void change(fuse_req_t req, uint64_t ino, uint64_t handle,
+		   const struct lockfile_request *asked)
+{
+	struct mount *mount = mount_of(req);
+
+	/* Nobody can write to a file of the past, so its locks need no record.
+	 */
+	if (pastino_is(ino)) {
+		fuse_reply_err(req, 0);
+		return;
+	}
+	/* The next owner of the lock, on any node, sees what write(2) wrote. */
+	if (!asked->lock.exclusive)
+		drain(mount, ino);
+	locks_ask(&mount->locks, req, ino, handle, asked);
 }
 
 void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		   struct flock *lock, int sleep)
 {
-	struct mount *mount = mount_of(req);
+	const bool releases = lock->l_type == F_UNLCK;
+	const struct lockfile_request asked = {
+		.op = releases ? LOCKFILE_RELEASE : LOCKFILE_TAKE,
+		.lock = range_of(fi, lock),
+		.blocks = !releases && sleep != 0,
+	};
 
-	if (grant_if_past(req, ino))
-		return;
-	if (lock->l_type != F_WRLCK)
-		show_written(mount, ino);
-	locks_set(&mount->locks, req, ino, fi, lock, sleep != 0);
+	change(req, ino, fi->fh, &asked);
 }
 
 void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		   int operation)
 {
-	struct mount *mount = mount_of(req);
+	const bool releases = (operation & LOCK_UN) != 0;
+	const struct lockfile_request asked = {
+		.op = releases ? LOCKFILE_RELEASE : LOCKFILE_TAKE,
+		.lock = {.owner = fi->lock_owner,
+			 .last = LOCKTABLE_END,
+			 .pid = (uint32_t)fuse_req_ctx(req)->pid,
+			 .kind = LOCK_FILE,
+			 .exclusive = (operation & LOCK_EX) != 0},
+		.blocks = !releases && !(operation & LOCK_NB),
+	};
 
-	if (grant_if_past(req, ino))
-		return;
-	if (!(operation & LOCK_EX))
-		show_written(mount, ino);
-	locks_flock(&mount->locks, req, ino, fi, operation);
+	change(req, ino, fi->fh, &asked);
 }

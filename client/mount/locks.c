@@ -1,24 +1,25 @@
-/* The lock tables of files in use, and a thread for what comes later. */
+/* The files that have locks, their owners, and the threads that serve them. */
 #include "client/mount/locks.h"
 
 #include <errno.h>
+#include <signal.h>
+#include <stdatomic.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/file.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "client/lib/locks.h"
+#include "client/lib/asker.h"
 #include "client/lib/session.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/units.h"
 
-#define KEEP_NS	 (5 * NS_PER_SEC) /* a borrowed table without locks */
+#define SWEEP_NS  NS_PER_SEC
+#define RECALL_NS NS_PER_SEC /* then the listener asks for events again */
+/* A close waits for its release, but occupies a worker: not for ever. */
+#define CLOSE_NS (5 * NS_PER_SEC)
 #define RETRY_US 200000
-
-enum mode { UNASKED, BORROWED, SHARED, ALONE };
+#define AGAIN_US 10000
 
 /* An owner that has asked for locks of a file, and through which open file. The
  * kernel does not say whether an owner is a process or an open file
@@ -29,97 +30,161 @@ struct locker {
 	uint64_t owner;
 	uint64_t handle;
 	enum lock_kind kind;
+	bool was_granted;
 };
 
-struct lockfile {
-	struct lockfile *next;
-	uint64_t ino;
-	unsigned int users;   /* under locks->lock */
-	pthread_mutex_t lock; /* what follows; held in calls to the cluster */
-	enum mode mode;
-	_Atomic uint64_t session; /* that has the locks; 0 if ALONE */
-	struct locker *lockers;	  /* changed under both mutexes */
-	struct locktable table;	  /* SHARED: what this mount has, no waits */
-	bool lost;
-	int64_t used_raw_ns;
+struct request {
+	struct lockfile_request base; /* first: the lists link these */
+	struct locks *locks;
+	struct locks_entry *entry;
+	fuse_req_t req; /* NULL: of a close */
+	struct fuse_ctx asker;
+	uint64_t handle;
+	bool *served; /* of a close that still waits; under locks->lock */
 };
 
-struct lock_wait {
-	struct lock_wait *next;
-	fuse_req_t req;
-	struct lockfile *file; /* in use */
-	struct lock lock;      /* ticket: of the table, or the cluster's */
-	bool interrupted;
-	uint64_t session; /* of the file when it began to wait */
+/* All but `file` is under locks->lock. */
+struct locks_entry {
+	struct locks_entry *next;
+	struct locks *locks;
+	struct locker *lockers;
+	struct lockfile_request *incoming; /* oldest first */
+	bool taken;			   /* a thread works on `file` */
+	bool kicked;			   /* another round is needed */
+	int64_t due_raw_ns;		   /* for the sweeper */
+	pthread_cond_t woken;
+	struct lockfile file;
 };
 
 static void start(struct locks *locks);
-static void look_soon(struct locks *locks);
-static bool give_back(struct locks *locks, struct lockfile *file);
+static void *run_entry(void *arg);
 
-/* --- files --- */
+/* --- threads --- */
 
-static struct lockfile **place_of(struct locks *locks, uint64_t ino)
+static void init_cond(pthread_cond_t *cond)
 {
-	struct lockfile **at = &locks->bucket[ino % LOCKS_BUCKETS];
+	pthread_condattr_t attr;
 
-	while (*at != NULL && (*at)->ino != ino)
+	pthread_condattr_init(&attr);
+	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
+	pthread_cond_init(cond, &attr);
+	pthread_condattr_destroy(&attr);
+}
+
+/* Under locks->lock. False: the time had come already. */
+static bool wait_until(struct locks *locks, pthread_cond_t *cond,
+		       int64_t until_raw_ns)
+{
+	const int64_t left_ns = until_raw_ns - clock_raw_ns();
+	struct timespec until;
+
+	if (left_ns <= 0)
+		return false;
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	const int64_t until_ns =
+		units_add_sat(units_from_timespec(until), left_ns);
+
+	until = (struct timespec){until_ns / NS_PER_SEC, until_ns % NS_PER_SEC};
+	pthread_cond_timedwait(cond, &locks->lock, &until);
+	return true;
+}
+
+/* Signals must reach the main thread: it ends the mount. */
+static bool spawn(pthread_t *thread, void *(*run)(void *arg), void *arg)
+{
+	sigset_t all, before;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_BLOCK, &all, &before);
+	const bool made = pthread_create(thread, NULL, run, arg) == 0;
+
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return made;
+}
+
+/* --- entries, under locks->lock --- */
+
+static struct locks_entry **place_of(struct locks *locks, uint64_t ino)
+{
+	struct locks_entry **at = &locks->bucket[ino % LOCKS_BUCKETS];
+
+	while (*at != NULL && (*at)->file.of.ino != ino)
 		at = &(*at)->next;
 	return at;
 }
 
-/* In use until leave(). NULL: there is none, and none was to be made. */
-static struct lockfile *enter(struct locks *locks, uint64_t ino, bool make)
+/* NULL: out of memory. */
+static struct locks_entry *find_or_add(struct locks *locks, uint64_t ino)
 {
-	pthread_mutex_lock(&locks->lock);
-	struct lockfile **at = place_of(locks, ino);
-	struct lockfile *file = *at;
+	struct locks_entry **at = place_of(locks, ino);
 
-	if (file == NULL && make && (file = calloc(1, sizeof(*file))) != NULL) {
-		file->ino = ino;
-		pthread_mutex_init(&file->lock, NULL);
-		locktable_init(&file->table);
-		*at = file;
-		locks->count++;
-		start(locks);
+	if (*at != NULL || (*at = calloc(1, sizeof(**at))) == NULL)
+		return *at;
+	(*at)->locks = locks;
+	init_cond(&(*at)->woken);
+	lockfile_init(&(*at)->file, locks->fs, ino, &locks->writer);
+	start(locks);
+	if (locks->count++ == 0)
 		pthread_cond_broadcast(&locks->changed);
-	}
-	if (file != NULL)
-		file->users++;
-	pthread_mutex_unlock(&locks->lock);
-	return file;
+	return *at;
 }
 
-/* Forget a file without locks, but a borrowed table only once it was given
- * back. */
-static void leave(struct locks *locks, struct lockfile *file)
+static void remove_entry(struct locks_entry *entry)
 {
-	pthread_mutex_lock(&locks->lock);
-	bool unused = --file->users == 0 && file->table.count == 0 &&
-		      file->mode != BORROWED;
-
-	if (unused) {
-		*place_of(locks, file->ino) = file->next;
-		locks->count--;
+	*place_of(entry->locks, entry->file.of.ino) = entry->next;
+	entry->locks->count--;
+	for (struct locker *next; entry->lockers; entry->lockers = next) {
+		next = entry->lockers->next;
+		free(entry->lockers);
 	}
-	pthread_mutex_unlock(&locks->lock);
-	if (!unused)
-		return;
-	for (struct locker *next; file->lockers; file->lockers = next) {
-		next = file->lockers->next;
-		free(file->lockers);
-	}
-	locktable_fini(&file->table);
-	pthread_mutex_destroy(&file->lock);
-	free(file);
+	lockfile_fini(&entry->file);
+	pthread_cond_destroy(&entry->woken);
+	free(entry);
 }
 
-/* --- owners, under file->lock --- */
+/* Have a round made soon. Without a thread to be had, the sweeper makes it. */
+static void kick(struct locks_entry *entry)
+{
+	pthread_t thread;
 
-static struct locker **find_locker(struct lockfile *file,
+	entry->kicked = true;
+	entry->due_raw_ns = clock_raw_ns() + 1;
+	if (entry->taken) {
+		pthread_cond_signal(&entry->woken);
+	} else if (!entry->locks->stopping &&
+		   spawn(&thread, run_entry, entry)) {
+		pthread_detach(thread);
+		entry->taken = true;
+		entry->locks->threads++;
+	}
+}
+
+/* The thread that has taken the entry is done with it; it may be freed. */
+static void put_down(struct locks_entry *entry)
+{
+	entry->taken = false;
+	if (entry->kicked || entry->file.requests != NULL)
+		kick(entry);
+	else if (lockfile_is_unused(&entry->file))
+		remove_entry(entry);
+	else
+		entry->due_raw_ns = lockfile_due_raw_ns(&entry->file);
+}
+
+static void append(struct lockfile_request **list,
+		   struct lockfile_request *requests)
+{
+	while (*list != NULL)
+		list = &(*list)->next;
+	*list = requests;
+}
+
+/* --- owners, under locks->lock --- */
+
+static struct locker **find_locker(struct locks_entry *entry,
 				   const struct lock *lock)
 {
-	struct locker **at = &file->lockers;
+	struct locker **at = &entry->lockers;
 
 	while (*at &&
 	       ((*at)->owner != lock->owner || (*at)->kind != lock->kind))
@@ -129,359 +194,329 @@ static struct locker **find_locker(struct lockfile *file,
 
 /* The latest handle counts: the kernel reuses the id of an owner before the
  * release of its former file has arrived. */
-static void note_locker(struct locks *locks, struct lockfile *file,
-			const struct lock *lock, uint64_t handle)
+static struct locker *note_locker(const struct request *request)
 {
-	struct locker **at = find_locker(file, lock);
+	const struct lock *lock = &request->base.lock;
+	struct locker **at = find_locker(request->entry, lock);
 
-	pthread_mutex_lock(&locks->lock);
 	if (*at == NULL)
 		*at = calloc(1, sizeof(**at));
 	CHECK(*at != NULL);
-	**at = (struct locker){(*at)->next, lock->owner, handle, lock->kind};
-	pthread_mutex_unlock(&locks->lock);
+	(*at)->owner = lock->owner;
+	(*at)->kind = lock->kind;
+	(*at)->handle = request->handle;
+	return *at;
 }
 
-static bool locks_other_files(struct locks *locks, const struct lockfile *file,
-			      const struct lock *lock)
+static bool may_have_ranges(struct locks *locks, const struct lock *lock)
 {
-	bool found = false;
+	for (size_t b = 0; b < LOCKS_BUCKETS && lock->kind == LOCK_RANGE; b++)
+		for (struct locks_entry *e = locks->bucket[b]; e; e = e->next) {
+			const struct locker *locker = *find_locker(e, lock);
 
-	pthread_mutex_lock(&locks->lock);
-	for (size_t b = 0; b < LOCKS_BUCKETS && !found; b++)
-		for (struct lockfile *f = locks->bucket[b]; f; f = f->next)
-			found |= f != file && *find_locker(f, lock) != NULL;
-	pthread_mutex_unlock(&locks->lock);
-	return found;
+			if (locker != NULL && locker->was_granted)
+				return true;
+		}
+	return false;
 }
 
 /* --- answers --- */
 
-static void answer(fuse_req_t req, enum rfs_err err)
-{
-	fuse_reply_err(req, rfs_err_errno(err));
-}
-
+/* The program gets its answer at once, also if the file's thread is in a call.
+ * That thread takes the request back later. */
 static void on_interrupt(fuse_req_t req, void *data)
 {
-	struct locks *locks = data;
+	struct request *request = data;
+	struct locks *locks = request->locks;
 
 	pthread_mutex_lock(&locks->lock);
-	for (struct lock_wait *wait = locks->waits; wait; wait = wait->next)
-		if (wait->req == req)
-			wait->interrupted = true;
-	locks->look = true;
-	pthread_cond_broadcast(&locks->changed);
+	const bool abandons =
+		atomic_fetch_or(&request->base.state, LOCKFILE_SIGNALLED) ==
+		LOCKFILE_WAITS;
+
+	if (abandons)
+		kick(request->entry);
 	pthread_mutex_unlock(&locks->lock);
+	if (abandons)
+		fuse_reply_err(req, EINTR);
 }
 
-/* The request is answered when the lock is granted. The file stays in use. */
-static void add_wait(struct locks *locks, fuse_req_t req, struct lockfile *file,
-		     const struct lock *lock)
+/* Only a request that waits can be interrupted. True: it was before. */
+static bool begin_to_wait(struct request *request)
 {
-	struct lock_wait *wait = malloc(sizeof(*wait));
-
-	CHECK(wait != NULL);
-	*wait = (struct lock_wait){.req = req, .file = file, .lock = *lock};
-	wait->session = file->session;
-	pthread_mutex_lock(&locks->lock);
-	wait->next = locks->waits;
-	locks->waits = wait;
-	pthread_mutex_unlock(&locks->lock);
-	fuse_req_interrupt_func(req, on_interrupt, locks);
+	if (!request->base.has_waited ||
+	    atomic_fetch_or(&request->base.state, LOCKFILE_WAITS) !=
+		    LOCKFILE_SIGNALLED)
+		return false;
+	fuse_req_interrupt_func(request->req, NULL, NULL);
+	fuse_reply_err(request->req, EINTR);
+	return true;
 }
 
-/* --- taking and releasing, under file->lock --- */
-
-/* *waits: the request is in the table, under lock->ticket. */
-static enum rfs_err take_here(struct lockfile *file, struct lock *lock,
-			      bool *waits)
+static void reply_found(fuse_req_t req, const struct lockfile_request *test)
 {
-	if (lock->ticket == 0)
-		return locktable_take(&file->table, lock);
-	return locktable_wait(&file->table, lock, waits);
-}
-
-/* The mount's own table follows the cluster's. */
-static enum rfs_err take_there(struct locks *locks, struct lockfile *file,
-			       struct lock *lock, bool *waits)
-{
-	uint64_t ticket = 0;
-	enum rfs_err err = locks_take(locks->fs, file->ino, lock,
-				      lock->ticket != 0 ? &ticket : NULL);
-
-	*waits = ticket != 0;
-	lock->ticket = ticket;
-	return err != RFS_ERR_OK || *waits ? err
-					   : locktable_take(&file->table, lock);
-}
-
-static bool is_old_cluster(enum rfs_err err)
-{
-	return err == RFS_ERR_INVALID || err == RFS_ERR_NOTSUP;
-}
-
-static enum rfs_err confirm(struct locks *locks, uint64_t session)
-{
-	return session ? session_confirm(locks->fs, session) : RFS_ERR_OK;
-}
-
-/* Find out whether this mount decides about the locks of the file. */
-static enum rfs_err find_mode(struct locks *locks, struct lockfile *file)
-{
-	enum rfs_err err = confirm(locks, file->session);
-
-	if (err == RFS_ERR_NO_SESSION && file->table.count > 0)
-		return RFS_ERR_IO;
-	if (err == RFS_ERR_NO_SESSION)
-		file->mode = UNASKED;
-	if (file->mode != UNASKED)
-		return err;
-	err = locks_decide(locks->fs, file->ino);
-	file->session = is_old_cluster(err) ? 0 : session_in_use(locks->fs);
-	if (err == RFS_ERR_OK)
-		file->mode = BORROWED;
-	else if (err == RFS_ERR_LOCKED || err == RFS_ERR_TIMEDOUT)
-		file->mode = SHARED;
-	else if (is_old_cluster(err))
-		file->mode = ALONE;
-	return file->mode == UNASKED ? err : RFS_ERR_OK;
-}
-
-static bool has_any(const struct lockfile *file, const struct lock *lock)
-{
-	for (size_t i = 0; i < file->table.count; i++) {
-		const struct lock *held = &file->table.locks[i];
-
-		if (held->ticket == 0 && held->owner == lock->owner &&
-		    held->kind == lock->kind && held->first <= lock->last &&
-		    lock->first <= held->last)
-			return true;
-	}
-	return false;
-}
-
-/* Only an owner that has ranges and waits for another can be part of a circle.
- */
-static bool may_deadlock(struct locks *locks, const struct lockfile *file,
-			 const struct lock *lock)
-{
-	const struct lock all = {.owner = lock->owner, .last = LOCKTABLE_END};
-
-	return lock->ticket != 0 && lock->kind == LOCK_RANGE &&
-	       locktable_conflict(&file->table, lock) != NULL &&
-	       (has_any(file, &all) || locks_other_files(locks, file, lock));
-}
-
-static enum rfs_err take(struct locks *locks, struct lockfile *file,
-			 struct lock *lock, bool *waits)
-{
-	enum rfs_err err = file->lost ? RFS_ERR_IO : find_mode(locks, file);
-
-	if (err != RFS_ERR_OK)
-		return err;
-	/* The cluster finds circles, because it sees the waits of all mounts.
-	 */
-	if (file->mode == BORROWED && may_deadlock(locks, file, lock))
-		(void)give_back(locks, file);
-	return file->mode == SHARED ? take_there(locks, file, lock, waits)
-				    : take_here(file, lock, waits);
-}
-
-/* After a lock or a request has left the table. */
-static void reset_if_empty(struct lockfile *file)
-{
-	if (file->table.count > 0)
-		return;
-	if (file->mode == SHARED || file->lost)
-		file->mode = UNASKED;
-	file->lost = false;
-}
-
-static enum rfs_err release(struct locks *locks, struct lockfile *file,
-			    const struct lock *lock)
-{
-	enum rfs_err err = RFS_ERR_OK;
-
-	if (!has_any(file, lock))
-		return RFS_ERR_OK;
-	if (file->mode == SHARED && !file->lost)
-		err = locks_release(locks->fs, file->ino, lock);
-	if (err == RFS_ERR_OK)
-		err = locktable_release(&file->table, lock);
-	if (file->mode != SHARED && locktable_settle(&file->table) > 0)
-		look_soon(locks);
-	reset_if_empty(file);
-	file->used_raw_ns = clock_raw_ns();
-	return err;
-}
-
-/* --- requests --- */
-
-static void change(struct locks *locks, fuse_req_t req, uint64_t ino,
-		   uint64_t handle, struct lock lock, int type, bool wait)
-{
-	struct lockfile *file = enter(locks, ino, type != F_UNLCK);
-	enum rfs_err err = RFS_ERR_OK;
-	bool waits = false;
-
-	if (file == NULL) {
-		answer(req, type == F_UNLCK ? RFS_ERR_OK : RFS_ERR_NOMEM);
-		return;
-	}
-	pthread_mutex_lock(&file->lock);
-	if (wait) {
-		pthread_mutex_lock(&locks->lock);
-		lock.ticket = ++locks->next_ticket;
-		pthread_mutex_unlock(&locks->lock);
-	}
-	if (type == F_UNLCK)
-		err = release(locks, file, &lock);
-	else
-		err = take(locks, file, &lock, &waits);
-	if (type != F_UNLCK && err == RFS_ERR_OK)
-		note_locker(locks, file, &lock, handle);
-	/* Before the file can change: the thread looks for the request. */
-	if (waits)
-		add_wait(locks, req, file, &lock);
-	pthread_mutex_unlock(&file->lock);
-	if (waits)
-		return;
-	leave(locks, file);
-	answer(req, err);
-}
-
-static struct lock range_of(uint64_t owner, const struct flock *flock)
-{
-	return (struct lock){
-		.owner = owner,
-		.first = (uint64_t)flock->l_start,
-		.last = flock->l_len == 0
-				? LOCKTABLE_END
-				: (uint64_t)(flock->l_start + flock->l_len - 1),
-		.pid = (uint32_t)flock->l_pid,
-		.kind = LOCK_RANGE,
-		.exclusive = flock->l_type == F_WRLCK,
-	};
-}
-
-void locks_set(struct locks *locks, fuse_req_t req, uint64_t ino,
-	       const struct fuse_file_info *fi, const struct flock *flock,
-	       bool wait)
-{
-	struct lock lock = range_of(fi->lock_owner, flock);
-
-	lock.pid = (uint32_t)fuse_req_ctx(req)->pid;
-	change(locks, req, ino, fi->fh, lock, flock->l_type,
-	       wait && flock->l_type != F_UNLCK);
-}
-
-void locks_flock(struct locks *locks, fuse_req_t req, uint64_t ino,
-		 const struct fuse_file_info *fi, int operation)
-{
-	const struct lock lock = {
-		.owner = fi->lock_owner,
-		.last = LOCKTABLE_END,
-		.pid = (uint32_t)fuse_req_ctx(req)->pid,
-		.kind = LOCK_FILE,
-		.exclusive = (operation & LOCK_EX) != 0,
-	};
-	const bool releases = (operation & LOCK_UN) != 0;
-
-	change(locks, req, ino, fi->fh, lock, releases ? F_UNLCK : F_WRLCK,
-	       !releases && !(operation & LOCK_NB));
-}
-
-/* The mount's own table first: it has the processes of this host. */
-static enum rfs_err test(struct locks *locks, struct lockfile *file,
-			 const struct lock *wanted, struct lock *in_way,
-			 bool *found)
-{
-	const struct lock *here = locktable_conflict(&file->table, wanted);
-
-	*found = here != NULL;
-	if (*found)
-		*in_way = *here;
-	if (*found || file->mode == BORROWED || file->mode == ALONE)
-		return RFS_ERR_OK;
-	enum rfs_err err =
-		locks_test(locks->fs, file->ino, wanted, in_way, found);
-
-	return is_old_cluster(err) ? RFS_ERR_OK : err;
-}
-
-void locks_get(struct locks *locks, fuse_req_t req, uint64_t ino,
-	       uint64_t owner, struct flock *flock)
-{
-	const struct lock wanted = range_of(owner, flock);
-	struct lockfile *file = enter(locks, ino, true);
-	struct lock in_way;
-	bool found;
-
-	if (file == NULL) {
-		answer(req, RFS_ERR_NOMEM);
-		return;
-	}
-	pthread_mutex_lock(&file->lock);
-	enum rfs_err err = test(locks, file, &wanted, &in_way, &found);
-
-	pthread_mutex_unlock(&file->lock);
-	leave(locks, file);
-	if (err != RFS_ERR_OK) {
-		answer(req, err);
-		return;
-	}
+	const struct lock *in_way = &test->lock;
 	struct flock reply = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
 
-	if (found) {
-		reply.l_type = in_way.exclusive ? F_WRLCK : F_RDLCK;
-		reply.l_start = (off_t)in_way.first;
-		reply.l_len = in_way.last == LOCKTABLE_END
-				      ? 0
-				      : (off_t)(in_way.last - in_way.first + 1);
-		reply.l_pid = (pid_t)in_way.pid;
+	if (test->found) {
+		reply.l_type = in_way->exclusive ? F_WRLCK : F_RDLCK;
+		reply.l_start = (off_t)in_way->first;
+		if (in_way->last != LOCKTABLE_END)
+			reply.l_len = (off_t)(in_way->last - in_way->first + 1);
+		reply.l_pid = (pid_t)in_way->pid;
 	}
 	fuse_reply_lock(req, &reply);
 }
 
-static void end_owner(struct locks *locks, struct lockfile *file,
-		      uint64_t owner, enum lock_kind kind)
+/* A session that ends under a request is no stale handle for the program. */
+static int errno_of(enum rfs_err err)
 {
-	const struct lock all = {
-		.owner = owner, .last = LOCKTABLE_END, .kind = kind};
-	struct locker **at = find_locker(file, &all), *locker = *at;
-	enum rfs_err err = release(locks, file, &all);
-
-	if (err != RFS_ERR_OK)
-		log_warn(
-			"inode %llu: its locks stay until the session ends: %s",
-			(unsigned long long)file->ino, rfs_err_text(err));
-	if (locker == NULL)
-		return;
-	pthread_mutex_lock(&locks->lock);
-	*at = locker->next;
-	pthread_mutex_unlock(&locks->lock);
-	free(locker);
+	return err == RFS_ERR_NO_SESSION ? EIO : rfs_err_errno(err);
 }
 
+static bool is_granted(const struct request *request)
+{
+	return request->base.op == LOCKFILE_TAKE &&
+	       request->base.err == RFS_ERR_OK;
+}
+
+/* Under locks->lock, when the request has ended. */
+static void record(const struct request *request)
+{
+	if (is_granted(request))
+		note_locker(request)->was_granted = true;
+	if (request->served != NULL) {
+		*request->served = true;
+		pthread_cond_broadcast(&request->locks->served);
+	}
+}
+
+/* After record(). Frees the request. */
+static void answer(struct request *request, uint64_t ino)
+{
+	const struct lockfile_request *base = &request->base;
+	fuse_req_t req = request->req;
+
+	if (req != NULL && base->blocks)
+		fuse_req_interrupt_func(req, NULL, NULL);
+	if (req != NULL && is_granted(request))
+		request->locks->reply_granted(req, ino);
+	else if (req != NULL && base->op == LOCKFILE_TEST && !base->err)
+		reply_found(req, base);
+	else if (req != NULL)
+		fuse_reply_err(req, errno_of(base->err));
+	free(request);
+}
+
+/* Under the lock, on_interrupt() is done with a request that it has answered.
+ */
+static void finish(struct request *request, uint64_t ino)
+{
+	pthread_mutex_lock(&request->locks->lock);
+	if (!lockfile_claim(&request->base))
+		request->req = NULL;
+	record(request);
+	pthread_mutex_unlock(&request->locks->lock);
+	answer(request, ino);
+}
+
+/* --- rounds --- */
+
+/* One step for each request. After a release the older ones come first again,
+ * so that a program which locks in a loop does not overtake them. */
+static void step_all(struct locks_entry *entry)
+{
+	struct lockfile *file = &entry->file;
+	struct lockfile_request **at = &file->requests;
+
+	while (*at != NULL) {
+		struct request *request = (struct request *)*at;
+		const struct fuse_ctx *asker = &request->asker;
+
+		if (request->req != NULL)
+			asker_set(asker->uid, asker->gid, asker->pid);
+		file->freed = false;
+		if (lockfile_step(file, *at)) {
+			*at = (*at)->next;
+			finish(request, file->of.ino);
+		} else if (!begin_to_wait(request)) {
+			at = &(*at)->next;
+		}
+		if (file->freed)
+			at = &file->requests;
+	}
+}
+
+/* Under locks->lock, which is given up meanwhile. */
+static void make_round(struct locks_entry *entry)
+{
+	struct locks *locks = entry->locks;
+
+	append(&entry->file.requests, entry->incoming);
+	entry->incoming = NULL;
+	entry->kicked = false;
+	pthread_mutex_unlock(&locks->lock);
+	lockfile_tend(&entry->file);
+	step_all(entry);
+	pthread_mutex_lock(&locks->lock);
+	pthread_cond_broadcast(&locks->served);
+}
+
+static void *run_entry(void *arg)
+{
+	struct locks_entry *entry = arg;
+	struct locks *locks = entry->locks;
+
+	pthread_mutex_lock(&locks->lock);
+	while (!locks->stopping && (entry->kicked || entry->file.requests)) {
+		if (!entry->kicked)
+			wait_until(locks, &entry->woken,
+				   lockfile_due_raw_ns(&entry->file));
+		if (!locks->stopping)
+			make_round(entry);
+	}
+	put_down(entry);
+	locks->threads--;
+	pthread_cond_broadcast(&locks->served);
+	pthread_mutex_unlock(&locks->lock);
+	return NULL;
+}
+
+/* --- requests --- */
+
+static struct request *new_request(struct locks *locks,
+				   const struct lockfile_request *asked)
+{
+	struct request *request = calloc(1, sizeof(*request));
+
+	CHECK(request != NULL);
+	request->locks = locks;
+	request->base.op = asked->op;
+	request->base.lock = asked->lock;
+	request->base.blocks = asked->blocks;
+	request->base.begun_raw_ns = clock_raw_ns();
+	return request;
+}
+
+/* Under locks->lock, which may be given up meanwhile. True: the request has
+ * ended, and answer() is due. Otherwise the file's thread has it. */
+static bool submit(struct request *request)
+{
+	struct locks_entry *entry = request->entry;
+	struct locks *locks = entry->locks;
+	bool ended = false;
+	const bool is_quick = !entry->taken && !entry->kicked &&
+			      lockfile_is_quick(&entry->file, &request->base);
+
+	if (is_quick) {
+		entry->taken = true;
+		pthread_mutex_unlock(&locks->lock);
+		ended = lockfile_step(&entry->file, &request->base);
+		pthread_mutex_lock(&locks->lock);
+	}
+	if (ended) {
+		record(request);
+	} else {
+		request->base.has_ranges =
+			request->base.blocks &&
+			may_have_ranges(locks, &request->base.lock);
+		append(&entry->incoming, &request->base);
+		kick(entry);
+	}
+	if (is_quick)
+		put_down(entry);
+	return ended;
+}
+
+void locks_ask(struct locks *locks, fuse_req_t req, uint64_t ino,
+	       uint64_t handle, const struct lockfile_request *asked)
+{
+	struct request *request = new_request(locks, asked);
+	bool ended = true;
+
+	request->req = req;
+	request->asker = *fuse_req_ctx(req);
+	request->handle = handle;
+	if (asked->blocks)
+		fuse_req_interrupt_func(req, on_interrupt, request);
+	pthread_mutex_lock(&locks->lock);
+	request->entry = asked->op == LOCKFILE_RELEASE
+				 ? *place_of(locks, ino)
+				 : find_or_add(locks, ino);
+	if (request->entry != NULL && asked->op == LOCKFILE_TAKE)
+		note_locker(request);
+	if (request->entry != NULL)
+		ended = submit(request);
+	else if (asked->op != LOCKFILE_RELEASE)
+		request->base.err = RFS_ERR_NOMEM;
+	pthread_mutex_unlock(&locks->lock);
+	if (ended)
+		answer(request, ino);
+}
+
+/* Under locks->lock: the next owner that this close ends, out of its list. */
+static struct locker *take_closing(struct locks_entry *entry,
+				   const struct fuse_file_info *fi,
+				   bool is_last)
+{
+	for (struct locker **at = &entry->lockers; *at; at = &(*at)->next) {
+		struct locker *locker = *at;
+
+		if (is_last ? locker->handle == fi->fh
+			    : locker->owner == fi->lock_owner &&
+				      locker->kind == LOCK_RANGE) {
+			*at = locker->next;
+			return locker;
+		}
+	}
+	return NULL;
+}
+
+/* Under locks->lock, which may be given up meanwhile. */
+static void end_owner(struct locks_entry *entry, const struct locker *locker,
+		      bool wait)
+{
+	struct locks *locks = entry->locks;
+	const struct lockfile_request all = {
+		.op = LOCKFILE_RELEASE,
+		.lock = {.owner = locker->owner,
+			 .last = LOCKTABLE_END,
+			 .kind = locker->kind},
+	};
+	struct request *request = new_request(locks, &all);
+	const int64_t until_ns = clock_raw_ns() + (wait ? CLOSE_NS : 0);
+	bool served = false;
+
+	request->entry = entry;
+	request->served = &served;
+	if (submit(request))
+		free(request);
+	while (!served && wait_until(locks, &locks->served, until_ns))
+		continue;
+	if (!served)
+		request->served = NULL;
+}
+
+/* The kernel does not wait for the answer to a RELEASE, so neither does this.
+ */
 void locks_close(struct locks *locks, uint64_t ino,
 		 const struct fuse_file_info *fi, bool is_last)
 {
-	struct lockfile *file =
-		locks->count > 0 ? enter(locks, ino, false) : NULL;
+	struct locks_entry *entry;
+	struct locker *locker;
 
-	if (file == NULL)
+	if (locks->count == 0)
 		return;
-	pthread_mutex_lock(&file->lock);
-	if (!is_last)
-		end_owner(locks, file, fi->lock_owner, LOCK_RANGE);
-	for (struct locker *l = file->lockers, *next; is_last && l; l = next) {
-		next = l->next;
-		if (l->handle == fi->fh)
-			end_owner(locks, file, l->owner, l->kind);
+	pthread_mutex_lock(&locks->lock);
+	while ((entry = *place_of(locks, ino)) != NULL &&
+	       (locker = take_closing(entry, fi, is_last)) != NULL) {
+		if (locker->was_granted)
+			end_owner(entry, locker, !is_last);
+		free(locker);
+		if (!is_last)
+			break;
 	}
-	pthread_mutex_unlock(&file->lock);
-	leave(locks, file);
+	pthread_mutex_unlock(&locks->lock);
 }
 
 /* --- the end of a session --- */
@@ -493,16 +528,14 @@ void locks_lose(struct locks *locks)
 
 	pthread_mutex_lock(&locks->lock);
 	for (size_t b = 0; b < LOCKS_BUCKETS; b++)
-		for (struct lockfile *f = locks->bucket[b]; f; f = f->next)
-			if (f->mode == ALONE || f->session == session) {
-				continue;
-			} else if (f->table.count > 0) {
-				f->lost = true;
-				lost++;
-			} else {
-				f->mode = UNASKED;
-			}
-	locks->look = true;
+		for (struct locks_entry *e = locks->bucket[b]; e; e = e->next) {
+			const uint64_t held_in = e->file.held_in;
+
+			lost += held_in != 0 && held_in != session;
+			e->due_raw_ns = 0;
+			if (e->taken)
+				kick(e);
+		}
 	pthread_cond_broadcast(&locks->changed);
 	pthread_mutex_unlock(&locks->lock);
 	if (lost > 0)
@@ -518,8 +551,8 @@ uint64_t locks_session(struct locks *locks, uint64_t ino)
 	if (locks->count == 0)
 		return 0;
 	pthread_mutex_lock(&locks->lock);
-	const struct lockfile *file = *place_of(locks, ino);
-	uint64_t session = file && file->table.count > 0 ? file->session : 0;
+	const struct locks_entry *entry = *place_of(locks, ino);
+	const uint64_t session = entry != NULL ? entry->file.held_in : 0;
 
 	pthread_mutex_unlock(&locks->lock);
 	return session;
@@ -528,216 +561,68 @@ uint64_t locks_session(struct locks *locks, uint64_t ino)
 /* After a pause, requests of programs come before locks_lose(). */
 bool locks_are_lost(struct locks *locks, uint64_t ino)
 {
-	return confirm(locks, locks_session(locks, ino)) != RFS_ERR_OK;
+	const uint64_t session = locks_session(locks, ino);
+
+	return session != 0 &&
+	       session_confirm(locks->fs, session) != RFS_ERR_OK;
 }
 
-/* --- the thread --- */
+/* --- files without requests, and events --- */
 
-/* Under file->lock. Requests that wait in the table wait in the cluster then.
- * False: the cluster does not take it. */
-static bool give_back(struct locks *locks, struct lockfile *file)
+static struct locks_entry *find_due(struct locks_entry *entry, int64_t now_ns)
 {
-	uint64_t index;
-
-	if (file->mode != BORROWED || file->lost)
-		return true;
-	enum rfs_err err =
-		locks_give_back(locks->fs, file->ino, &file->table, &index);
-
-	/* The loan has ended with the file. */
-	if (err == RFS_ERR_INVALID && file->table.count == 0) {
-		file->mode = UNASKED;
-		return true;
-	}
-	if (err != RFS_ERR_OK) {
-		log_warn("inode %llu: cannot return its locks: %s",
-			 (unsigned long long)file->ino, rfs_err_text(err));
-		return false;
-	}
-	pthread_mutex_lock(&locks->lock);
-	for (struct lock_wait *wait = locks->waits; wait; wait = wait->next)
-		for (size_t i = 0; wait->file == file && i < file->table.count;
-		     i++)
-			if (file->table.locks[i].ticket == wait->lock.ticket) {
-				wait->lock.ticket = locks_ticket_of(index, i);
-				break;
-			}
-	pthread_mutex_unlock(&locks->lock);
-	for (size_t i = file->table.count; i-- > 0;)
-		if (file->table.locks[i].ticket != 0)
-			(void)locktable_cancel(&file->table,
-					       file->table.locks[i].ticket);
-	file->mode = file->table.count > 0 ? SHARED : UNASKED;
-	return true;
+	while (entry != NULL && (entry->taken || entry->due_raw_ns > now_ns))
+		entry = entry->next;
+	return entry;
 }
 
-static void give_back_ino(struct locks *locks, uint64_t ino)
+/* Under locks->lock, which is given up meanwhile. */
+static void sweep(struct locks *locks)
 {
-	struct lockfile *file = enter(locks, ino, false);
+	const int64_t now_ns = clock_raw_ns();
+	struct locks_entry *entry;
 
-	if (file == NULL)
-		return;
-	pthread_mutex_lock(&file->lock);
-	(void)give_back(locks, file);
-	pthread_mutex_unlock(&file->lock);
-	leave(locks, file);
-}
-
-/* Under file->lock: has a request that the cluster knows an answer? Sets the
- * errno of it. */
-static bool settle_there(struct locks *locks, struct lock_wait *wait,
-			 int *answer)
-{
-	const uint64_t ino = wait->file->ino;
-	bool over = false;
-	bool waited = false;
-	enum rfs_err err;
-
-	if (wait->interrupted) {
-		err = locks_cancel(locks->fs, ino, wait->lock.ticket, &waited);
-		over = true;
-	} else {
-		err = locks_wait_is_over(locks->fs, ino, wait->lock.ticket,
-					 &over);
-	}
-	/* The end of its session takes a request out of the queue as well. */
-	if (err == RFS_ERR_OK && confirm(locks, wait->session) != RFS_ERR_OK)
-		err = RFS_ERR_IO;
-	if (err == RFS_ERR_OK && over && !waited) {
-		wait->file->mode = SHARED;
-		wait->lock.ticket = 0;
-		err = locktable_take(&wait->file->table, &wait->lock);
-	}
-	*answer = waited ? EINTR : rfs_err_errno(err);
-	return over || err != RFS_ERR_OK;
-}
-
-static bool settle_here(struct lock_wait *wait, int *answer)
-{
-	struct locktable *table = &wait->file->table;
-
-	if (wait->interrupted && locktable_cancel(table, wait->lock.ticket)) {
-		locktable_settle(table);
-		*answer = EINTR;
-		return true;
-	}
-	*answer = 0;
-	return !locktable_is_waiting(table, wait->lock.ticket);
-}
-
-static bool settle(struct locks *locks, struct lock_wait *wait, int *answer)
-{
-	struct lockfile *file = wait->file;
-	bool over = true;
-
-	pthread_mutex_lock(&file->lock);
-	if (file->lost || confirm(locks, wait->session) == RFS_ERR_NO_SESSION) {
-		(void)locktable_cancel(&file->table, wait->lock.ticket);
-		reset_if_empty(file);
-		*answer = EIO;
-	} else if (file->mode == SHARED || file->mode == UNASKED) {
-		over = settle_there(locks, wait, answer);
-	} else {
-		over = settle_here(wait, answer);
-	}
-	pthread_mutex_unlock(&file->lock);
-	return over;
-}
-
-/* One thread removes requests; others add them at the front. */
-static void settle_all(struct locks *locks)
-{
-	struct lock_wait *next;
-	int answer;
-
-	pthread_mutex_lock(&locks->lock);
-	for (struct lock_wait *wait = locks->waits; wait != NULL; wait = next) {
-		pthread_mutex_unlock(&locks->lock);
-		bool over = settle(locks, wait, &answer);
-
-		pthread_mutex_lock(&locks->lock);
-		next = wait->next;
-		if (!over)
-			continue;
-		struct lock_wait **at = &locks->waits;
-
-		while (*at != wait)
-			at = &(*at)->next;
-		*at = next;
-		pthread_mutex_unlock(&locks->lock);
-		fuse_reply_err(wait->req, answer);
-		leave(locks, wait->file);
-		free(wait);
-		pthread_mutex_lock(&locks->lock);
-	}
-	pthread_mutex_unlock(&locks->lock);
-}
-
-/* A borrowed table that nobody has used for a while; in use until leave(). */
-static struct lockfile *find_idle(struct locks *locks)
-{
-	const int64_t before_ns = clock_raw_ns() - KEEP_NS;
-
-	pthread_mutex_lock(&locks->lock);
 	for (size_t b = 0; b < LOCKS_BUCKETS; b++)
-		for (struct lockfile *f = locks->bucket[b]; f; f = f->next)
-			if (f->users == 0 && f->mode == BORROWED &&
-			    f->table.count == 0 && f->used_raw_ns < before_ns) {
-				f->users++;
-				pthread_mutex_unlock(&locks->lock);
-				return f;
-			}
-	pthread_mutex_unlock(&locks->lock);
-	return NULL;
+		while (!locks->stopping &&
+		       (entry = find_due(locks->bucket[b], now_ns)) != NULL) {
+			entry->taken = true;
+			make_round(entry);
+			put_down(entry);
+		}
 }
 
-/* Without an answer a try takes long, so the first failure ends the round. */
-static void give_back_idle(struct locks *locks)
-{
-	struct lockfile *file;
-	bool answered = true;
-
-	while (answered && (file = find_idle(locks)) != NULL) {
-		pthread_mutex_lock(&file->lock);
-		if (file->table.count == 0)
-			answered = give_back(locks, file);
-		file->used_raw_ns = clock_raw_ns();
-		pthread_mutex_unlock(&file->lock);
-		leave(locks, file);
-	}
-}
-
-/* Answers requests that waited, and returns idle tables. */
-static void *run_settler(void *arg)
+/* Returns idle tables and ends doubts, one file after the other. */
+static void *run_sweeper(void *arg)
 {
 	struct locks *locks = arg;
-	struct timespec until;
 
 	pthread_mutex_lock(&locks->lock);
 	while (!locks->stopping) {
-		clock_gettime(CLOCK_REALTIME, &until);
-		until.tv_sec++;
 		if (locks->count == 0)
 			pthread_cond_wait(&locks->changed, &locks->lock);
-		else if (!locks->look)
-			pthread_cond_timedwait(&locks->changed, &locks->lock,
-					       &until);
-		locks->look = false;
-		pthread_mutex_unlock(&locks->lock);
-		settle_all(locks);
-		give_back_idle(locks);
-		pthread_mutex_lock(&locks->lock);
+		else
+			wait_until(locks, &locks->changed,
+				   clock_raw_ns() + SWEEP_NS);
+		sweep(locks);
 	}
 	pthread_mutex_unlock(&locks->lock);
 	return NULL;
 }
 
-static void look_soon(struct locks *locks)
+/* Under locks->lock. The node repeats a recall until the table is returned. */
+static void take_event(struct locks *locks, const struct locks_event *event)
 {
-	pthread_mutex_lock(&locks->lock);
-	locks->look = true;
-	pthread_cond_broadcast(&locks->changed);
-	pthread_mutex_unlock(&locks->lock);
+	struct locks_entry *entry = *place_of(locks, event->ino);
+	const int64_t until_ns = clock_raw_ns() + RECALL_NS;
+
+	if (entry == NULL || (!event->recalled && !entry->taken))
+		return;
+	if (event->recalled)
+		entry->file.recalled = true;
+	kick(entry);
+	while (entry != NULL && entry->file.recalled && !locks->stopping &&
+	       wait_until(locks, &locks->served, until_ns))
+		entry = *place_of(locks, event->ino);
 }
 
 /* Listens to the cluster while there are locks. */
@@ -746,30 +631,35 @@ static void *run_listener(void *arg)
 	struct locks *locks = arg;
 	struct locks_event event = {.index = 0};
 
-	for (;;) {
-		pthread_mutex_lock(&locks->lock);
-		while (!locks->stopping && locks->count == 0)
+	pthread_mutex_lock(&locks->lock);
+	while (!locks->stopping) {
+		if (locks->count == 0) {
 			pthread_cond_wait(&locks->changed, &locks->lock);
-		bool stopping = locks->stopping;
+			continue;
+		}
+		const uint64_t recalled = event.recalled ? event.ino : 0;
 
 		pthread_mutex_unlock(&locks->lock);
-		if (stopping)
-			return NULL;
-		if (locks_next_event(locks->fs, &event) != RFS_ERR_OK)
+		const enum rfs_err err = locks_next_event(locks->fs, &event);
+
+		if (err != RFS_ERR_OK)
 			usleep(RETRY_US);
-		else if (event.recalled)
-			give_back_ino(locks, event.ino);
-		else if (event.ino != 0)
-			look_soon(locks);
+		else if (event.recalled && event.ino == recalled)
+			usleep(AGAIN_US);
+		pthread_mutex_lock(&locks->lock);
+		if (err == RFS_ERR_OK)
+			take_event(locks, &event);
 	}
+	pthread_mutex_unlock(&locks->lock);
+	return NULL;
 }
 
 static void start(struct locks *locks)
 {
 	if (locks->started)
 		return;
-	CHECK(pthread_create(&locks->settler, NULL, run_settler, locks) == 0);
-	CHECK(pthread_create(&locks->listener, NULL, run_listener, locks) == 0);
+	CHECK(spawn(&locks->sweeper, run_sweeper, locks));
+	CHECK(spawn(&locks->listener, run_listener, locks));
 	locks->started = true;
 }
 
@@ -777,26 +667,46 @@ void locks_init(struct locks *locks, struct raftfs *fs)
 {
 	*locks = (struct locks){.fs = fs};
 	pthread_mutex_init(&locks->lock, NULL);
-	pthread_cond_init(&locks->changed, NULL);
+	init_cond(&locks->changed);
+	init_cond(&locks->served);
+}
+
+/* The end of the session takes the locks out of the cluster. */
+static void discard(struct locks_entry *entry)
+{
+	append(&entry->file.requests, entry->incoming);
+	while (entry->file.requests != NULL) {
+		struct request *request =
+			(struct request *)entry->file.requests;
+
+		entry->file.requests = request->base.next;
+		if (request->req != NULL && lockfile_claim(&request->base))
+			fuse_reply_err(request->req, EINTR);
+		free(request);
+	}
+	remove_entry(entry);
 }
 
 void locks_stop(struct locks *locks)
 {
 	pthread_mutex_lock(&locks->lock);
-	bool started = locks->started;
+	const bool started = locks->started;
 
 	locks->stopping = true;
 	pthread_cond_broadcast(&locks->changed);
+	for (size_t b = 0; b < LOCKS_BUCKETS; b++)
+		for (struct locks_entry *e = locks->bucket[b]; e; e = e->next)
+			pthread_cond_signal(&e->woken);
+	while (locks->threads > 0)
+		pthread_cond_wait(&locks->served, &locks->lock);
 	pthread_mutex_unlock(&locks->lock);
 	if (!started)
 		return;
-	pthread_join(locks->settler, NULL);
+	pthread_join(locks->sweeper, NULL);
 	pthread_join(locks->listener, NULL);
-	while (locks->waits != NULL) {
-		struct lock_wait *wait = locks->waits;
-
-		locks->waits = wait->next;
-		fuse_reply_err(wait->req, EINTR);
-		free(wait);
-	}
+	pthread_mutex_lock(&locks->lock);
+	for (size_t b = 0; b < LOCKS_BUCKETS; b++)
+		while (locks->bucket[b] != NULL)
+			discard(locks->bucket[b]);
+	pthread_mutex_unlock(&locks->lock);
 }

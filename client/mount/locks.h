@@ -1,20 +1,10 @@
 /* flock(2) and fcntl(2) locks of the mount, valid in the whole cluster.
  *
- *	           first lock            another client locks it too
- *	no locks ------------> BORROWED ----------------------------> SHARED
- *	    ^                     |                                      |
- *	    +---------------------+-------- last lock is gone -----------+
- *
- * BORROWED: the cluster has lent this file's lock table to the mount, which
- * decides alone, without a message. SHARED: each lock is an entry of the log. A
- * borrowed table without locks is kept for a while, because the next lock comes
- * soon.
- *
- * If the session ends (the mount was cut off for longer than session_timeout),
- * its locks are gone and others may have them. Then the file answers EIO until
- * the programs that had locks have closed it.
- *
- * In a cluster with a node of an earlier version, locks hold within the mount.
+ * The requests of a file are served in order, by one thread at a time;
+ * lockfile.h says how. A FUSE worker serves a request itself only if that needs
+ * no waiting. Otherwise the file gets a thread until its last request has
+ * ended. So programs that wait occupy no worker, and a worker is left for the
+ * WRITE requests of a mapping when a lock is given up.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_LOCKS_H
 #define RAFTFS_CLIENT_MOUNT_LOCKS_H
@@ -27,32 +17,35 @@
 #include <pthread.h>
 #include <stdbool.h>
 
-#include "client/lib/raftfs.h"
-#include "common/locktable.h"
+#include "client/mount/lockfile.h"
 
 #define LOCKS_BUCKETS 1024u
 
-struct lockfile;
-struct lock_wait;
+struct locks_entry;
 
 struct locks {
 	struct raftfs *fs;
-	pthread_mutex_t lock; /* the table and the counts; not held in calls */
-	struct lockfile *bucket[LOCKS_BUCKETS];
-	_Atomic size_t count; /* files with an entry */
-	pthread_cond_t changed;
-	struct lock_wait *waits; /* requests without an answer */
-	uint64_t next_ticket;
-	bool look; /* at the waits, soon */
+	/* These two are set before the first request. */
+	struct lockfile_writer writer;
+	/* Answers a request that has got its lock. It must not wait for other
+	 * FUSE requests. */
+	void (*reply_granted)(fuse_req_t req, uint64_t ino);
+
+	pthread_mutex_t lock; /* the rest; not held in calls */
+	struct locks_entry *bucket[LOCKS_BUCKETS];
+	_Atomic size_t count;	/* files with an entry */
+	pthread_cond_t changed; /* the first entry, a new session, the end */
+	pthread_cond_t served;	/* a close, a recall, the end of a thread */
+	unsigned int threads;	/* of files */
 	bool started;
 	bool stopping;
-	pthread_t settler;
+	pthread_t sweeper;
 	pthread_t listener;
 };
 
 void locks_init(struct locks *locks, struct raftfs *fs);
 
-/* Ends the thread; requests that still wait are interrupted. */
+/* Ends the threads; requests that still wait are interrupted. */
 void locks_stop(struct locks *locks);
 
 /* The session has ended, and with it all locks. */
@@ -69,13 +62,9 @@ bool locks_are_lost(struct locks *locks, uint64_t ino);
 void locks_close(struct locks *locks, uint64_t ino,
 		 const struct fuse_file_info *fi, bool is_last);
 
-/* FUSE requests. */
-void locks_get(struct locks *locks, fuse_req_t req, uint64_t ino,
-	       uint64_t owner, struct flock *flock);
-void locks_set(struct locks *locks, fuse_req_t req, uint64_t ino,
-	       const struct fuse_file_info *fi, const struct flock *flock,
-	       bool wait);
-void locks_flock(struct locks *locks, fuse_req_t req, uint64_t ino,
-		 const struct fuse_file_info *fi, int operation);
+/* A FUSE request, which is answered now or later. Of `asked`, op, lock and
+ * blocks count. handle: of the open file. */
+void locks_ask(struct locks *locks, fuse_req_t req, uint64_t ino,
+	       uint64_t handle, const struct lockfile_request *asked);
 
 #endif

@@ -1,4 +1,4 @@
-"""Locks between nodes: common/locktable.c and storaged/core/locks.c."""
+"""Locks between nodes: the table, the state machine, and libraftfs."""
 
 MUTANTS = {
     'lock-conflict': ('common/locktable.c',
@@ -15,9 +15,24 @@ MUTANTS = {
     'lock-return-of-another': ('storaged/core/locks.c',
                                'record.borrower != session)',
                                'record.borrower == 0)'),
+    'lock-linux-rules': ('storaged/core/locks.c',
+                         'record->table.old_rules = rules != LINUX_RULES;',
+                         'record->table.old_rules = rules != 0;'),
+    'lock-reset-keeps': ('storaged/core/locks.c',
+                         'locktable_drop_session(&record->table, session);',
+                         ''),
+    'lock-reset-stranger': ('storaged/core/locks.c',
+                            'if (!locks_concern(a->kv, a->command->session, a->command->ino))',
+                            'if (false)'),
+    'lock-fence-file': ('client/lib/session.c',
+                        'return fences_get(&fs->fences, call->request.ino);',
+                        'return fences_get(&fs->fences, 0);'),
+    'lock-doubt': ('client/lib/filelock.c',
+                   'if (err == RFS_ERR_UNKNOWN) add_doubt(of);', ''),
     'lock-fence': ('client/mount/behind.c',
                    'session_fence(behind->session);', ''),
 }
 
 ASKED = {name: 'storaged/locks_test' for name in MUTANTS}
 ASKED['lock-fence'] = 'client/behind_test'
+ASKED['lock-fence-file'] = ASKED['lock-doubt'] = 'client/filelock_test'

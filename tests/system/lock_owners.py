@@ -85,30 +85,23 @@ def wait_for_lock(path, queue):
     queue.put(error_of(fcntl.lockf, create(path), fcntl.LOCK_EX))
 
 
-def is_queued(fd):
-    """A reader that is willing to wait does not overtake a waiting writer."""
-    reader = start(fcntl.lockf, fd, fcntl.LOCK_SH)
-    reader.join(1)
-    waits = reader.is_alive()
-    reader.kill()
-    return waits
-
-
 def lost_session(here, paused, pid):
     wanted = create(f"{here}/wanted")
     fcntl.lockf(wanted, fcntl.LOCK_SH)
     queue = multiprocessing.Queue()
     writer = start(wait_for_lock, f"{paused}/wanted", queue)
-    verdict("a reader waits behind a writer of another node", soon(is_queued, wanted))
-    verdict("and the writer still waits", queue.empty())
+    writer.join(1)
+    verdict("a writer waits for a reader of another node", queue.empty())
     old, new = create(f"{paused}/lost"), create(f"{here}/lost")
     fcntl.lockf(old, fcntl.LOCK_EX)
     os.kill(pid, signal.SIGSTOP)
     verdict("the locks of a silent mount end with its session", soon(takes, new))
     os.kill(pid, signal.SIGCONT)
     verdict("its program gets EIO", error_of(os.write, old, b"late") == errno.EIO)
-    writer.join(10)  # it waits on if its request came only after the pause
-    verdict("a request that waited is not granted", writer.is_alive() or queue.get() == errno.EIO)
+    writer.join(3)
+    verdict("a request that waited is not granted", writer.is_alive())
+    os.close(wanted)
+    verdict("it gets the lock in the new session", queue.get(timeout=PATIENCE_S) == 0)
     os.close(old)
     verdict("and the mount respects the new owner", not takes(create(f"{paused}/lost")))
 
