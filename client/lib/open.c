@@ -32,6 +32,8 @@ static enum rfs_err open_at(const struct endpoints *endpoints,
 	fs->timeout_ns = RAFTFS_TIMEOUT_NS;
 	pthread_mutex_init(&fs->opening, NULL);
 	tickets_init(&fs->tickets);
+	fences_init(&fs->fences);
+	pthread_mutex_init(&fs->doubting, NULL);
 	session_prefer_leader(fs);
 	*out = fs;
 	return RFS_ERR_OK;
@@ -70,6 +72,8 @@ void raftfs_close(struct raftfs *fs)
 	close(fs->stop_fd);
 	pthread_mutex_destroy(&fs->opening);
 	tickets_fini(&fs->tickets);
+	fences_fini(&fs->fences);
+	pthread_mutex_destroy(&fs->doubting);
 	free(fs);
 }
 

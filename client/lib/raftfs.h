@@ -277,8 +277,10 @@ RFS_MUST_USE enum rfs_err raftfs_unpin(struct raftfs *fs, uint64_t ino);
 
 /* Lock a whole file or directory, against all programs in the cluster that lock
  * it with this function or with flock(2) on a mount. The lock ends with the
- * session; raftfs_session() shows that. LOCKED: another program still has the
- * lock after wait_ns. */
+ * session; raftfs_session() shows that. Changes of the inode then fail with IO
+ * until it is unlocked or locked again. LOCKED: another program still has the
+ * lock after wait_ns; if that is 0, the answer can take 3 s when a mount does not
+ * respond. A conversion that has to wait gives up the shared lock first. */
 RFS_MUST_USE enum rfs_err raftfs_lock(struct raftfs *fs, uint64_t ino,
 				      bool exclusive, int64_t wait_ns);
 RFS_MUST_USE enum rfs_err raftfs_unlock(struct raftfs *fs, uint64_t ino);

@@ -543,7 +543,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	    add_defaults(args, options->where, options->flags,
 			 mount.anonymous) != 0)
 		status = EXIT_FAILURE;
-	locks_init(&mount.locks, mount.fs);
+	lockops_init(&mount);
 	mount.orphans.locks = &mount.locks;
 	accessed_init(&mount.accessed, &mount.cache, &mount.inodes);
 	follow_flags(&mount, options->flags);
