@@ -1,18 +1,24 @@
 /* raftfs lock: run a command while no other program of the cluster has the
  * lock. */
-#include <errno.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "client/cli/cli.h"
+#include "client/cli/job.h"
+#include "client/lib/session.h"
+#include "common/os/clock.h"
 #include "common/units.h"
 
-#define LOOK_US 200000
+#define LOOK_MS 100
+/* Before the session can end. */
+#define TERM_BEFORE_NS (10 * NS_PER_SEC)
+#define KILL_BEFORE_NS (2 * NS_PER_SEC)
 
 struct lock_options {
 	bool shared;
@@ -68,7 +74,7 @@ static int exit_code(int status)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-static volatile sig_atomic_t pending_signal;
+static _Atomic int pending_signal;
 
 /* A signal from the terminal has reached the command already. */
 static void on_signal(int number, siginfo_t *info, void *context)
@@ -92,49 +98,53 @@ static void catch_signals(void)
 			sigaction(numbers[i], &action, NULL);
 }
 
-/* Without its session the lock is free for others: the command must end. */
-static int watch(struct cli *cli, const char *path, uint64_t session, pid_t pid)
+/* The job must be gone when the cluster may give the lock to another. */
+static struct job_limits limits_of(struct raftfs *fs, uint64_t session)
 {
-	bool lost = false;
-	int status;
+	const int64_t end_ns = session_end_boot_ns(fs, session);
+	const int64_t life_ns = fs->life_ns;
 
-	while (waitpid(pid, &status, WNOHANG) == 0) {
-		if (!lost && raftfs_session(cli->fs) != session) {
-			fprintf(stderr,
-				"raftfs: %s: the lock is lost, because the "
-				"cluster did not hear of this program in time; "
-				"ending the command\n",
-				path);
-			kill(pid, SIGTERM);
-			lost = true;
-		}
-		if (pending_signal != 0) {
-			kill(pid, pending_signal);
-			pending_signal = 0;
-		}
-		usleep(LOOK_US);
-	}
-	return lost ? CLI_NO_QUORUM : exit_code(status);
+	return (struct job_limits){
+		.term_boot_ns = end_ns - MIN(life_ns / 4, TERM_BEFORE_NS),
+		.kill_boot_ns = end_ns - MIN(life_ns / 8, KILL_BEFORE_NS),
+	};
 }
 
-static int run(struct cli *cli, const char *path, char **command)
+/* After a long wait for the lock, little of the session may be left. */
+static enum rfs_err renew_if_short(struct raftfs *fs, uint64_t session)
 {
-	uint64_t session = raftfs_session(cli->fs);
+	const int64_t left_ns =
+		session_end_boot_ns(fs, session) - clock_boot_ns();
 
+	return left_ns > fs->life_ns / 2 ? RFS_ERR_OK
+					 : session_renew(fs, session);
+}
+
+static int run(struct cli *cli, const char *path, uint64_t ino, char **command)
+{
+	const uint64_t session = fences_get(&cli->fs->fences, ino);
+	enum rfs_err err = renew_if_short(cli->fs, session);
+	enum job_state state;
+	struct job job;
+	int status;
+
+	if (err != RFS_ERR_OK)
+		return cli_fail(path, err);
 	catch_signals();
-	pid_t pid = fork();
-
-	if (pid < 0)
+	if (!job_start(&job, command, limits_of(cli->fs, session)))
 		return cli_fail_errno("fork");
-	if (pid == 0) {
-		prctl(PR_SET_PDEATHSIG, SIGTERM);
-		signal(SIGPIPE, SIG_DFL);
-		execvp(command[0], command);
-		fprintf(stderr, "raftfs: %s: %s\n", command[0],
-			strerror(errno));
-		_exit(errno == ENOENT ? 127 : 126);
+	while ((state = job_wait(&job, LOOK_MS, &status)) == JOB_RUNS)
+		job_tell(&job, limits_of(cli->fs, session),
+			 atomic_exchange(&pending_signal, 0));
+	if (state == JOB_ENDED) {
+		(void)!raftfs_unlock(cli->fs, ino);
+		return exit_code(status);
 	}
-	return watch(cli, path, session, pid);
+	fprintf(stderr,
+		"raftfs: %s: the lock is lost, because the cluster did not "
+		"hear of this program in time; the command was ended\n",
+		path);
+	return CLI_NO_QUORUM;
 }
 
 int command_lock(struct cli *cli, int argc, char **argv)
@@ -165,7 +175,5 @@ int command_lock(struct cli *cli, int argc, char **argv)
 				  options.wait_ns);
 	if (err != RFS_ERR_OK)
 		return cli_fail(argv[0], err);
-	status = run(cli, argv[0], argv + 1);
-	(void)!raftfs_unlock(cli->fs, ino);
-	return status;
+	return run(cli, argv[0], ino, argv + 1);
 }

@@ -1,0 +1,154 @@
+"""lock_faults.py silent|outage HERE THERE PID...: locks while these processes stand still.
+
+silent: the mount THERE, which loses its session.
+outage: the node of the mount THERE; the session lasts.
+"""
+import errno
+import mmap
+import os
+import signal
+import sys
+from fcntl import F_WRLCK, flock, lockf
+
+from lock_programs import (EX, HANGS, NB, UN, Program, add_one, end_programs, in_the_way,
+                           msync, soon)
+from lockers import verdict
+
+NEW = b"of the new owner".ljust(mmap.PAGESIZE)
+FILES = 200
+
+
+def send(pids, number):
+    for pid in pids:
+        os.kill(int(pid), number)
+
+
+def open_again(fd, flags):
+    os.close(os.open(f"/proc/self/fd/{fd}", flags))
+
+
+def write_and_sync(fd, data):
+    os.pwrite(fd, data, 0)
+    os.fsync(fd)
+
+
+CHANGES = {
+    "write": (write_and_sync, b"late"),
+    "ftruncate": (os.ftruncate, 0),
+    "O_TRUNC": (open_again, os.O_WRONLY | os.O_TRUNC),
+    "fallocate": (os.posix_fallocate, 0, 1 << 20),
+    "fchmod": (os.fchmod, 0o600),
+    "fchown": (os.fchown, 1, 1),
+    "futimens": (os.utime, (1, 1)),
+    "setxattr": (os.setxattr, "user.late", b"1"),
+    "removexattr": (os.removexattr, "user.kept"),
+}
+
+
+def copy_from(fd, path):
+    os.copy_file_range(os.open(path, os.O_RDONLY), fd, 4, 0, 0)
+
+
+def state_of(fd):
+    seen = os.fstat(fd)
+    return os.pread(fd, 2 * len(NEW), 0), seen.st_ctime_ns
+
+
+def lock_many(_, directory):
+    for number in range(FILES):
+        flock(os.open(f"{directory}/{number}", os.O_RDWR | os.O_CREAT), EX)
+
+
+def holder(path):
+    program = Program(path)
+    assert program(write_and_sync, bytes(len(NEW))) == 0
+    assert program(os.setxattr, "user.kept", b"1") == 0
+    assert program(flock, EX) == 0
+    return program
+
+
+def take_over(program):
+    """The program has begun to wait. Returns the state in which it leaves the file."""
+    assert program.result() == 0
+    assert program(write_and_sync, NEW) == 0
+    return program(state_of)
+
+
+def check_fence(old, there):
+    changes = {**CHANGES, "copy_file_range": (copy_from, f"{there}/source")}
+    for name, call in changes.items():
+        verdict(f"after a lost lock {name} fails", old(*call) == errno.EIO)
+
+
+def silent(here, there, pids):
+    assert Program(f"{there}/source")(write_and_sync, b"late") == 0
+    assert Program("/dev/null")(lock_many, there) == 0
+    last = Program(f"{here}/{FILES - 1}")
+    last.begin(flock, EX)
+    names = ("changed", "under way", "mapped", "unlocked")
+    old = {name: holder(f"{there}/{name}") for name in names}
+    new = {name: Program(f"{here}/{name}") for name in names}
+    for name in ("mapped", "unlocked"):
+        assert old[name](add_one) == 0
+    assert old["unlocked"](flock, UN) == 0
+
+    send(pids, signal.SIGSTOP)
+    old["under way"].begin(os.ftruncate, 0)
+    new["changed"].begin(flock, EX | NB)
+    new["mapped"].begin(in_the_way)
+    verdict("a silent borrower does not block flock -n", new["changed"].result() == errno.EAGAIN)
+    verdict("or F_GETLK", new["mapped"].result() == (F_WRLCK, 0))
+    for program in new.values():
+        program.begin(flock, EX)
+    left = {name: take_over(program) for name, program in new.items()}
+    verdict(f"all {FILES} locks of an ended session go in a quiet cluster", last.result() == 0)
+    send(pids, signal.SIGCONT)
+
+    verdict("a truncation that was under way fails", old["under way"].result() == errno.EIO)
+    check_fence(old["changed"], there)
+    for name in ("mapped", "unlocked"):
+        assert old[name](flock, UN) == 0
+        verdict(f"msync reports lost changes: {name}", old[name](msync) == errno.EIO)
+    for name in names:
+        verdict(f"the file is as its new owner left it: {name}", new[name](state_of) == left[name])
+    verdict("without its lost lock a program can use the file again",
+            [old["changed"](flock, UN), old["changed"](os.ftruncate, 0)] == [0, 0])
+
+
+def outage(here, there, pids):
+    names = ("waits", "leaves", "asks", "releases", "borrows")
+    ours = {name: Program(f"{here}/{name}") for name in names}
+    theirs = {name: Program(f"{there}/{name}") for name in names}
+    for name in ("waits", "leaves", "asks"):
+        assert ours[name](lockf, EX) == 0 and theirs[name](lockf, EX | NB) == errno.EAGAIN
+    assert theirs["releases"](lockf, EX) == 0
+    assert ours["releases"].waits(lockf, EX)
+    assert theirs["waits"].waits(lockf, EX) and theirs["leaves"].waits(lockf, EX)
+    assert theirs["asks"](lockf, EX | NB) == errno.EAGAIN
+
+    send(pids, signal.SIGSTOP)
+    theirs["asks"].begin(lockf, EX)
+    theirs["borrows"].begin(lockf, EX)
+    theirs["releases"].begin(lockf, UN)
+    os.kill(theirs["leaves"].process.pid, signal.SIGUSR1)
+    verdict("a signal ends a wait in an outage", theirs["leaves"].result() == errno.EINTR)
+    verdict("new requests fail at the time limit",
+            all(theirs[name].result() not in (0, HANGS) for name in ("asks", "borrows")))
+    verdict("an unlock succeeds", theirs["releases"].result() == 0)
+    verdict("a request that waited goes on waiting", theirs["waits"].result(2) == HANGS)
+    send(pids, signal.SIGCONT)
+
+    verdict("the unlock reaches the cluster afterwards", ours["releases"].result() == 0)
+    verdict("the request that waited gets the lock",
+            [ours["waits"](lockf, UN), theirs["waits"].result()] == [0, 0])
+    for name in ("leaves", "asks", "borrows"):
+        program = ours[name]
+        verdict(f"a request that has failed keeps nobody out: {name}",
+                program(lockf, UN) == 0 and soon(lambda p=program: p(lockf, EX | NB) == 0))
+
+
+if __name__ == "__main__":
+    try:
+        {"silent": silent, "outage": outage}[sys.argv[1]](*sys.argv[2:4], sys.argv[4:])
+    finally:
+        end_programs()
