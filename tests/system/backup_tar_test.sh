@@ -62,7 +62,7 @@ make_tree() {
 		for name in ("team/old/plain", "team/shared", "frozen/file", "attrs"):
 		    write(name, 4, (0, b"text"))
 		for key, value in (("empty", b""), ("bytes", bytes(range(256))),
-		                   ("a space", b"1"), ("gr\xfcn", b"2"), ("100%", b"3")):
+		                   ("a space/slash", b"1"), ("gr\xfcn", b"2"), ("100%", b"3")):
 		    os.setxattr("attrs", "user." + key, value)
 		os.setxattr("holes/records", "user.sparse", b"too")
 		os.setxattr("team", "trusted.note", b"dir")
