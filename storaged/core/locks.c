@@ -474,10 +474,14 @@ void locks_erase(struct apply *a, uint64_t ino)
 	if (locks_load(a->kv, ino, &record) == RFS_ERR_OK &&
 	    (record.borrower != 0 || record.table.count > 0)) {
 		kv_del(a->kv, key_number(&key, KEY_LOCKS, ino));
-		for (size_t i = 0; i < record.table.count; i++)
-			kv_del(a->kv,
-			       key_pair(&key, KEY_LOCKER,
-					record.table.locks[i].session, ino));
+		for (size_t i = 0; i < record.table.count; i++) {
+			const uint64_t session = record.table.locks[i].session;
+
+			/* One record stands for all locks of a session. */
+			if (locks_concern(a->kv, session, ino))
+				kv_del(a->kv, key_pair(&key, KEY_LOCKER,
+						       session, ino));
+		}
 		if (record.borrower != 0)
 			kv_del(a->kv, key_pair(&key, KEY_LOCKER,
 					       record.borrower, ino));

@@ -351,6 +351,20 @@ static void a_removed_file_leaves_no_record(void **state)
 	assert_int_equal(lock(fs, &a, ino, 0, whole), RFS_ERR_NOENT);
 }
 
+static void a_file_goes_with_several_locks_of_one_session(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs);
+	uint64_t ino = make_file(fs, "f");
+
+	for (uint64_t at = 0; at < 20; at += 10)
+		assert_int_equal(lock(fs, &a, ino, 0,
+				      (struct lock){.first = at, .last = at}),
+				 RFS_ERR_OK);
+	assert_int_equal(testfs_remove(fs, COMMAND_UNLINK, INODE_ROOT, "f"),
+			 RFS_ERR_OK);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -365,6 +379,7 @@ int main(void)
 		TEST(a_borrowed_table_is_asked_back),
 		TEST(a_session_that_ends_gives_up_its_locks),
 		TEST(a_removed_file_leaves_no_record),
+		TEST(a_file_goes_with_several_locks_of_one_session),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
