@@ -418,23 +418,46 @@ static void remap_some(struct apply *a, struct inode *inode, uint32_t limit)
 /* The command has made its changes: later entries do what is left. */
 static void remap_later(struct apply *a, struct inode *inode)
 {
+	uint8_t image[8];
+	struct writer w;
+
 	if (!inode->remap.to)
 		return;
 	pass_hole(a->kv, inode);
-	trash_put(a->kv, &a->meta, TRASH_REMAP, inode->ino, (struct bytes){0});
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, inode->ino);
+	trash_put(a->kv, &a->meta, TRASH_REMAP, inode->map,
+		  (struct bytes){image, sizeof(image)});
 }
 
 void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit)
 {
-	struct inode inode = {.ino = ino};
+	struct inode inode;
 
-	if (inode_load(a->kv, ino, &inode) == RFS_ERR_OK && inode.remap.to) {
-		remap_some(a, &inode, limit);
-		apply_store(a, &inode);
-		apply_changed(a, ino);
+	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK || !inode.remap.to)
+		return;
+	remap_some(a, &inode, limit);
+	apply_store(a, &inode);
+	apply_changed(a, ino);
+}
+
+void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
+			 uint32_t limit)
+{
+	struct inode inode;
+	struct reader r;
+
+	reader_init(&r, value.data, value.bytes);
+	const uint64_t ino = reader_u64le(&r);
+
+	if (inode_load(a->kv, ino, &inode) == RFS_ERR_OK && inode.map == map &&
+	    inode.remap.to) {
+		chunkmap_remap(a, ino, limit);
+		return;
 	}
-	if (!inode.remap.to)
-		trash_del(a->kv, &a->meta, TRASH_REMAP, ino);
+	trash_del(a->kv, &a->meta, TRASH_REMAP, map);
+	/* Compaction has left the map alone until now. */
+	a->effects->loosened = true;
 }
 
 /* Make [from, to) a hole. Returns where in the map new content for `from` has to

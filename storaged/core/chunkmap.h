@@ -96,8 +96,11 @@ void chunkmap_discard(struct apply *a, const struct inode *inode);
 /* Once per entry: take apart at most that many extents of the trash. */
 void chunkmap_reap(struct apply *a, uint32_t limit);
 
-/* Go on with an item of TRASH_REMAP, for at most that many extents. */
+/* Go on for at most that many extents: with the remap of this file, if it has
+ * one, or with an item of TRASH_REMAP. */
 void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit);
+void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
+			 uint32_t limit);
 
 /* An undo record with this value of an extent was made, or is removed. In
  * between, its chunk stays even if no file names it. */

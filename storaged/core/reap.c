@@ -42,8 +42,9 @@ void reap_some(struct apply *a, bool idle)
 			      idle ? SESSIONS_REAP_IDLE : SESSIONS_REAP_BUSY);
 		return;
 	case TRASH_REMAP:
-		chunkmap_remap(a, number,
-			       idle ? CHUNKMAP_REAP_IDLE : CHUNKMAP_REAP_BUSY);
+		chunkmap_reap_remap(a, number, value,
+				    idle ? CHUNKMAP_REAP_IDLE
+					 : CHUNKMAP_REAP_BUSY);
 		return;
 	case TRASH_XATTRS:
 		xattr_reap(a, number, idle ? XATTR_REAP_IDLE : XATTR_REAP_BUSY);

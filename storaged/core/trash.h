@@ -22,7 +22,7 @@ enum trash_kind {
 	TRASH_USER = 2, /* a user whose files a quota has to count */
 	TRASH_SESSION = 3, /* an ended session that still holds files open */
 	/* The rest only under the bounded rules. */
-	TRASH_REMAP = 4,   /* a file with a remap, or one that had it */
+	TRASH_REMAP = 4,   /* a map whose inode has a remap, or had one */
 	TRASH_XATTRS = 5,  /* an inode that is gone, but not its attributes */
 	TRASH_RECOUNT = 6, /* number 0: quotas count all inodes again */
 	TRASH_KINDS,

@@ -340,6 +340,32 @@ static void a_truncated_file_grows_again_without_a_wait(void **state)
 	end(p);
 }
 
+/* The command was made before the insert, and joins what that has split. */
+static void a_late_compaction_does_not_disturb_an_insert(void **state)
+{
+	struct play *p = begin(1);
+	uint8_t sources[COMMAND_SOURCE_BYTES], data[20];
+	struct command compact = {.op = COMMAND_COMPACT,
+				  .target = p->file,
+				  .sources = {sources, sizeof(sources)},
+				  .data = {data, sizeof(data)}};
+	struct writer w;
+
+	(void)state;
+	write_to(p, p->file, &p->now, 0, sizeof(data));
+	memcpy(data, p->now.bytes, sizeof(data));
+	testfs_sha256(data, sizeof(data), compact.sha256);
+	writer_init(&w, sources, sizeof(sources));
+	command_source_write(&w, &(struct command_source){
+					 .bytes = sizeof(data),
+					 .chunk = p->fs->effects.stored.chunk});
+	allocate(p, COMMAND_INSERT, 10, 100);
+	run(p, compact);
+	assert_int_equal(p->fs->result.value, sizeof(data));
+	expect(p, p->file, &p->now);
+	end(p);
+}
+
 static void add_part(struct play *p, struct writer *w, struct command command)
 {
 	uint8_t image[256];
@@ -402,6 +428,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(readers_see_each_change_whole),
 		cmocka_unit_test(a_truncated_file_grows_again_without_a_wait),
+		cmocka_unit_test(a_late_compaction_does_not_disturb_an_insert),
 		cmocka_unit_test(a_batch_goes_on_at_the_part_that_waited),
 	};
 
