@@ -281,7 +281,8 @@ enum rfs_err waste_look(struct kv *kv, struct store_range range,
 	for (uint32_t i = 0; i < l.count; i++)
 		plan_extent(&l, &l.extents[i]);
 	plan->need = need_of(&l);
-	if (plan->need && !trash_get(kv, TRASH_MAP, range.map, &value))
+	if (plan->need && (!trash_get(kv, TRASH_MAP, range.map, &value) ||
+			   !trash_get(kv, TRASH_REMAP, range.map, &value)))
 		plan->need = WASTE_NONE;
 	return kv->failed;
 }
