@@ -30,16 +30,29 @@ static struct fence *add(struct fences *fences, uint64_t ino)
 
 	if (fence == NULL)
 		return NULL;
-	fence->ino = ino;
-	if (tsearch(fence, &fences->tree, compare) != NULL)
-		return fence;
-	free(fence);
-	return NULL;
+	*fence = (struct fence){ino, FENCES_SHUT};
+	if (tsearch(fence, &fences->tree, compare) == NULL) {
+		free(fence);
+		return NULL;
+	}
+	fences->count++;
+	return fence;
+}
+
+static void assign(struct fences *fences, struct fence *fence, uint64_t session)
+{
+	fences->latest_count -= fence->session == fences->latest;
+	if (session != FENCES_SHUT && session > fences->latest) {
+		fences->latest = session;
+		fences->latest_count = 0;
+	}
+	fences->latest_count += session == fences->latest;
+	fence->session = session;
 }
 
 void fences_init(struct fences *fences)
 {
-	fences->tree = NULL;
+	*fences = (struct fences){.count = 0};
 	pthread_mutex_init(&fences->lock, NULL);
 }
 
@@ -57,7 +70,7 @@ enum rfs_err fences_set(struct fences *fences, uint64_t ino, uint64_t session)
 	if (fence == NULL)
 		fence = add(fences, ino);
 	if (fence != NULL)
-		fence->session = session;
+		assign(fences, fence, session);
 	pthread_mutex_unlock(&fences->lock);
 	return fence != NULL ? RFS_ERR_OK : RFS_ERR_NOMEM;
 }
@@ -67,8 +80,11 @@ void fences_remove(struct fences *fences, uint64_t ino)
 	pthread_mutex_lock(&fences->lock);
 	struct fence *fence = find(fences, ino);
 
-	if (fence != NULL)
+	if (fence != NULL) {
+		assign(fences, fence, FENCES_SHUT);
 		tdelete(fence, &fences->tree, compare);
+		fences->count--;
+	}
 	pthread_mutex_unlock(&fences->lock);
 	free(fence);
 }
@@ -81,4 +97,15 @@ uint64_t fences_get(struct fences *fences, uint64_t ino)
 
 	pthread_mutex_unlock(&fences->lock);
 	return session;
+}
+
+bool fences_any_shut(struct fences *fences, uint64_t session)
+{
+	pthread_mutex_lock(&fences->lock);
+	const size_t open =
+		session == fences->latest ? fences->latest_count : 0;
+	const bool any = fences->count > open;
+
+	pthread_mutex_unlock(&fences->lock);
+	return any;
 }

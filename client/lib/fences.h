@@ -8,6 +8,8 @@
 #define RAFTFS_CLIENT_LIB_FENCES_H
 
 #include <pthread.h>
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "common/err.h"
@@ -17,6 +19,9 @@
 struct fences {
 	pthread_mutex_t lock;
 	void *tree; /* of tsearch(3); one node for each locked file */
+	size_t count;
+	uint64_t latest;     /* the highest session so far */
+	size_t latest_count; /* fences of that one */
 };
 
 void fences_init(struct fences *fences);
@@ -29,5 +34,8 @@ void fences_remove(struct fences *fences, uint64_t ino);
 
 /* The session; 0: the file has no fence. */
 uint64_t fences_get(struct fences *fences, uint64_t ino);
+
+/* Has any file a fence of another session than this one, which is in use? */
+bool fences_any_shut(struct fences *fences, uint64_t session);
 
 #endif

@@ -3,9 +3,9 @@
  * Errors beside those of every call:
  *	LOCKED, DEADLOCK, NO_LOCKS
  *	BUSY		another client has borrowed the table and is asked for
- * it NO_SESSION	the session has ended, and its locks with it NOTSUP, INVALID
- * the cluster has a node of an earlier version UNKNOWN		the caller does
- * not know what it has: locks_restate()
+ * it NO_SESSION	the session has ended, and its locks with it NOTSUP,
+ * INVALID the cluster has a node of an earlier version UNKNOWN		the
+ * caller does not know what it has: locks_restate()
  */
 #ifndef RAFTFS_CLIENT_LIB_LOCKS_H
 #define RAFTFS_CLIENT_LIB_LOCKS_H

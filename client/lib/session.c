@@ -302,6 +302,114 @@ enum rfs_err session_open(struct raftfs *fs, uint64_t *session)
 	return err;
 }
 
+static void identify(struct raftfs *fs, struct call *call)
+{
+	tickets_show(&fs->tickets, &call->request);
+	if (session_is_remote(fs)) {
+		call->request.mounted = fs->mounted;
+		call->request.kernel_checked = fs->kernel_checked;
+		asker_name(&call->request);
+	}
+}
+
+/* The only session in which a mutation may happen; 0: any. Pins change nothing
+ * that a lock protects, and must work in the next session. */
+static uint64_t fence_of(struct raftfs *fs, const struct call *call)
+{
+	const DistributedFs__FileOp op = call->request.op;
+
+	if (call->fence != 0)
+		return call->fence;
+	if (fence != 0)
+		return fence;
+	if (op == DISTRIBUTED_FS__FILE_OP__OP_OPEN ||
+	    op == DISTRIBUTED_FS__FILE_OP__OP_RELEASE)
+		return 0;
+	return fences_get(&fs->fences, call->request.ino);
+}
+
+static enum rfs_err check_fence(struct raftfs *fs, struct call *call,
+				uint64_t ino, uint64_t session)
+{
+	const uint64_t wanted = fences_get(&fs->fences, ino);
+
+	if (wanted == 0 || wanted == session)
+		return RFS_ERR_OK;
+	snprintf(call->reason, sizeof(call->reason),
+		 "the locks of the file ended with their session");
+	return RFS_ERR_IO;
+}
+
+static enum rfs_err check_name(struct raftfs *fs, struct call *call,
+			       uint64_t dir, ProtobufCBinaryData name,
+			       uint64_t session)
+{
+	struct call look;
+
+	call_init(&look, DISTRIBUTED_FS__FILE_OP__OP_LOOKUP);
+	look.request.ino = dir;
+	look.request.name = name;
+	look.deadline_ns = call->deadline_ns;
+	identify(fs, &look);
+	enum rfs_err err = session_run_plain(fs, &look);
+
+	if (err == RFS_ERR_OK && look.reply->attr != NULL)
+		err = check_fence(fs, call, look.reply->attr->ino, session);
+	else
+		memcpy(call->reason, look.reason, sizeof(call->reason));
+	call_fini(&look);
+	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+}
+
+/* A file also changes when it gets or loses a name. To learn which file that is
+ * costs a request, so it is done only while a lock is lost. */
+static enum rfs_err check_names(struct raftfs *fs, struct call *call,
+				uint64_t session)
+{
+	const DistributedFs__FileRequest *request = &call->request;
+	enum rfs_err err;
+
+	if (!fences_any_shut(&fs->fences, session))
+		return RFS_ERR_OK;
+	switch (request->op) {
+	case DISTRIBUTED_FS__FILE_OP__OP_LINK:
+		return check_fence(fs, call, request->target_ino, session);
+	case DISTRIBUTED_FS__FILE_OP__OP_UNLINK:
+	case DISTRIBUTED_FS__FILE_OP__OP_RMDIR:
+	case DISTRIBUTED_FS__FILE_OP__OP_PUT:
+		return check_name(fs, call, request->ino, request->name,
+				  session);
+	case DISTRIBUTED_FS__FILE_OP__OP_RENAME:
+		err = check_name(fs, call, request->ino, request->name,
+				 session);
+		return err != RFS_ERR_OK
+			       ? err
+			       : check_name(fs, call, request->target_ino,
+					    request->target_name, session);
+	default:
+		return RFS_ERR_OK;
+	}
+}
+
+/* It goes out in the session for which its names were checked, or not at all.
+ * NO_SESSION: that one has ended meanwhile. */
+static enum rfs_err submit_unfenced(struct raftfs *fs, struct call *call)
+{
+	const uint64_t session = session_in_use(fs);
+	enum rfs_err err = session != 0 ? check_names(fs, call, session)
+					: RFS_ERR_NO_SESSION;
+
+	if (err != RFS_ERR_OK)
+		return err;
+	call->fence = session;
+	err = channel_submit(&fs->channel, call);
+	call->fence = 0;
+	if (err != RFS_ERR_IO)
+		return err;
+	call->reason[0] = '\0';
+	return RFS_ERR_NO_SESSION;
+}
+
 static enum rfs_err submit(struct raftfs *fs, struct call *call)
 {
 	for (;;) {
@@ -311,7 +419,9 @@ static enum rfs_err submit(struct raftfs *fs, struct call *call)
 			err = ensure_session(fs, call);
 		if (err != RFS_ERR_OK)
 			return err;
-		err = channel_submit(&fs->channel, call);
+		err = call->mutation && call->fence == 0
+			      ? submit_unfenced(fs, call)
+			      : channel_submit(&fs->channel, call);
 		/* Lost between the two lines above. */
 		if (err != RFS_ERR_NO_SESSION)
 			return err;
@@ -341,22 +451,6 @@ static enum rfs_err let_pass(struct raftfs *fs, struct call *call)
 	return fs->before_call(fs->before_ctx, call);
 }
 
-/* The only session in which a mutation may happen; 0: any. Pins change nothing
- * that a lock protects, and must work in the next session. */
-static uint64_t fence_of(struct raftfs *fs, const struct call *call)
-{
-	const DistributedFs__FileOp op = call->request.op;
-
-	if (call->fence != 0)
-		return call->fence;
-	if (fence != 0)
-		return fence;
-	if (op == DISTRIBUTED_FS__FILE_OP__OP_OPEN ||
-	    op == DISTRIBUTED_FS__FILE_OP__OP_RELEASE)
-		return 0;
-	return fences_get(&fs->fences, call->request.ino);
-}
-
 enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 {
 	if (call->mutation)
@@ -368,12 +462,7 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 		call->request.stale_ms = fs->stale_ms;
 	if (!call->mutation)
 		call->request.view = fs->view;
-	tickets_show(&fs->tickets, &call->request);
-	if (session_is_remote(fs)) {
-		call->request.mounted = fs->mounted;
-		call->request.kernel_checked = fs->kernel_checked;
-		asker_name(&call->request);
-	}
+	identify(fs, call);
 	enum rfs_err err = passed != RFS_ERR_OK ? passed : submit(fs, call);
 
 	if (err != RFS_ERR_OK) {

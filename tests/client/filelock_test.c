@@ -58,6 +58,9 @@ static enum fake_verdict answer(void *ctx,
 		reply->session = ++node->session;
 		reply->session_timeout_ms = 600000;
 	} else if (request->seq == 0) {
+		node->attr.ino = request->name.len == strlen("locked")
+					 ? LOCKED_INO
+					 : OTHER_INO;
 		return FAKE_ANSWER;
 	} else if (node->mute) {
 		return FAKE_SILENT;
@@ -122,6 +125,29 @@ static void no_change_lands_after_the_lock_is_lost(void **state)
 	assert_int_equal(empty(node, LOCKED_INO), RFS_ERR_OK);
 }
 
+static void nor_does_a_change_of_its_names(void **state)
+{
+	struct node *node = *state;
+	struct raftfs *fs = node->fs;
+	struct raftfs_attr attr;
+
+	assert_int_equal(raftfs_lock(fs, LOCKED_INO, true, 0), RFS_ERR_OK);
+	assert_int_equal(raftfs_unlink(fs, root, 1, "locked"), RFS_ERR_OK);
+	node->session++;
+	assert_int_equal(raftfs_unlink(fs, root, 1, "locked"), RFS_ERR_IO);
+	assert_int_equal(raftfs_lock(fs, OTHER_INO, true, 0), RFS_ERR_OK);
+	assert_int_equal(raftfs_rename(fs, root, 1, "a", 1, "locked", 0),
+			 RFS_ERR_IO);
+	assert_int_equal(raftfs_rename(fs, root, 1, "locked", 1, "a", 0),
+			 RFS_ERR_IO);
+	assert_int_equal(raftfs_link(fs, root, LOCKED_INO, 1, "a", &attr),
+			 RFS_ERR_IO);
+	assert_int_equal(raftfs_rename(fs, root, 1, "a", 1, "b", 0),
+			 RFS_ERR_OK);
+	assert_int_equal(raftfs_lock(fs, LOCKED_INO, true, 0), RFS_ERR_OK);
+	assert_int_equal(raftfs_unlink(fs, root, 1, "locked"), RFS_ERR_OK);
+}
+
 static void a_request_without_an_answer_is_taken_back_later(void **state)
 {
 	struct node *node = *state;
@@ -174,6 +200,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(no_change_lands_after_the_lock_is_lost),
+		TEST(nor_does_a_change_of_its_names),
 		TEST(a_request_without_an_answer_is_taken_back_later),
 		TEST(a_wait_for_a_borrower_outlasts_the_time_limit),
 		TEST(a_silent_borrower_counts_as_a_holder),

@@ -27,6 +27,9 @@ MUTANTS = {
     'lock-fence-file': ('client/lib/session.c',
                         'return fences_get(&fs->fences, call->request.ino);',
                         'return fences_get(&fs->fences, 0);'),
+    'lock-fence-name': ('client/lib/session.c',
+                        'if (!fences_any_shut(&fs->fences, session))',
+                        'if (true)'),
     'lock-doubt': ('client/lib/filelock.c',
                    'if (err == RFS_ERR_UNKNOWN) add_doubt(of);', ''),
     'lock-fence': ('client/mount/behind.c',
@@ -35,4 +38,5 @@ MUTANTS = {
 
 ASKED = {name: 'storaged/locks_test' for name in MUTANTS}
 ASKED['lock-fence'] = 'client/behind_test'
-ASKED['lock-fence-file'] = ASKED['lock-doubt'] = 'client/filelock_test'
+for name in ('lock-fence-file', 'lock-fence-name', 'lock-doubt'):
+    ASKED[name] = 'client/filelock_test'

@@ -49,6 +49,10 @@ def copy_from(fd, path):
     os.copy_file_range(os.open(path, os.O_RDONLY), fd, 4, 0, 0)
 
 
+def by_name(_, function, *paths):
+    function(*paths)
+
+
 def state_of(fd):
     seen = os.fstat(fd)
     return os.pread(fd, 2 * len(NEW), 0), seen.st_ctime_ns
@@ -75,7 +79,11 @@ def take_over(program):
 
 
 def check_fence(old, there):
-    changes = {**CHANGES, "copy_file_range": (copy_from, f"{there}/source")}
+    path, other = f"{there}/changed", f"{there}/source"
+    changes = {**CHANGES, "copy_file_range": (copy_from, other),
+               "link": (by_name, os.link, path, f"{there}/link"),
+               "rename onto it": (by_name, os.rename, other, path),
+               "unlink": (by_name, os.unlink, path)}
     for name, call in changes.items():
         verdict(f"after a lost lock {name} fails", old(*call) == errno.EIO)
 
