@@ -43,6 +43,7 @@ static bool changes_tree(const struct call *call)
 	case OP(LOCK):
 	case OP(LOCK_BORROW):
 	case OP(LOCK_RETURN):
+	case OP(LOCK_RESET):
 	case OP(ACCESSED):
 		return false;
 	default:
