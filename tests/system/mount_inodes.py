@@ -1,6 +1,8 @@
 """The cases of mount_inodes_test.sh: CASE HERE THERE, two mounts of one tree."""
+import ctypes
 import os
 import re
+import struct
 import sys
 import threading
 import time
@@ -84,29 +86,47 @@ def numbers(path):
     return {entry.name: entry.inode() for entry in os.scandir(path)}
 
 
+def in_small_steps(path):
+    """Names and numbers. readdir(3) would fetch thousands with one request."""
+    getdents = ctypes.CDLL(None).getdents64
+    room = ctypes.create_string_buffer(4096)
+    fd = os.open(path, os.O_RDONLY)
+    while (got := getdents(fd, room, ctypes.c_size_t(len(room)))) > 0:
+        rest = room.raw[:got]
+        while rest:
+            ino, _, length = struct.unpack_from('QqH', rest)
+            name = rest[19:rest.index(0, 19)].decode()
+            rest = rest[length:]
+            if name not in ('.', '..'):
+                yield name, ino
+    assert got == 0
+
+
 def mixed_listing():
     """The kernel asks for attributes only after a program has looked at a file."""
     seen = {}
-    for n, entry in enumerate(os.scandir(f'{here}/names')):
-        seen[entry.name] = entry.inode()
-        if n >= 1500:
-            assert os.lstat(entry.path).st_ino == entry.inode()
+    for n, (name, ino) in enumerate(in_small_steps(f'{here}/names')):
+        seen[name] = ino
+        if n >= 1100 and n % 10 == 0:
+            assert os.lstat(f'{here}/names/{name}').st_ino == ino
     assert seen == numbers(f'{there}/names')
 
 
 def changed_listing():
     path = f'{here}/names'
     names = list(numbers(f'{there}/names'))
-    moved, grown = names[700:1000:2], names[701:1000:2]
+    moved, grown = names[700:800:2], names[701:800:2]
     sizes = {name: os.stat(f'{there}/names/{name}').st_size + 1 for name in grown}
-    listing = os.scandir(path)
+    listing = in_small_steps(path)
     next(listing)
     for name in moved:
         os.rename(f'{path}/{name}', f'{path}/{name}.{own}')
     for name in grown:
         os.truncate(f'{path}/{name}', sizes[name])
-    for _ in listing:
-        os.stat(f'{path}/{names[0]}')
+    for n, _ in enumerate(listing):
+        if n % 20 == 0:  # a new lookup makes the kernel ask for attributes
+            os.mknod(f'{there}/names/{own}.{n}')
+            os.stat(f'{path}/{own}.{n}')
     assert not [name for name in moved if os.path.exists(f'{path}/{name}')]
     assert {name: os.stat(f'{path}/{name}').st_size for name in grown} == sizes
 

@@ -31,7 +31,7 @@ check "more readers than workers get through a drop" many_readers here
 check "a read sees what another mount has just appended" growing caching
 
 mkdir "$W/names"
-(cd "$W/names" && seq -f 'file%05g' 3200 | xargs touch)
+(cd "$W/names" && seq -f 'file%05g' 1600 | xargs touch)
 timeout 300 "$B/raftfs" -s "$socket" put -r "$W/names" /names >/dev/null
 for mount in keeping keeping-alone; do
 	check "$mount: READDIR and READDIRPLUS alternate in one listing" \
