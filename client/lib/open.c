@@ -104,7 +104,10 @@ enum rfs_err raftfs_connect(struct raftfs *fs)
 
 const char *raftfs_endpoint(const struct raftfs *fs)
 {
-	return fs->channel.endpoints.path[fs->channel.endpoint_index];
+	/* GCC 12 reads an atomic object plainly if it is an array's index. */
+	const size_t index = fs->channel.endpoint_index;
+
+	return fs->channel.endpoints.path[index];
 }
 
 size_t raftfs_endpoint_count(const struct raftfs *fs)
