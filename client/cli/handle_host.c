@@ -268,6 +268,11 @@ static enum rfs_err host_link(const struct handle *file,
 {
 	struct fd_path path;
 
+	/* This form is faster. Before Linux 6.10 it is only for root. */
+	if (linkat(file->fd, "", dir->fd, name, AT_EMPTY_PATH) == 0)
+		return RFS_ERR_OK;
+	if (errno != ENOENT)
+		return handle_error_of_host();
 	return result_of(linkat(AT_FDCWD, path_of(file, &path), dir->fd, name,
 				AT_SYMLINK_FOLLOW));
 }

@@ -9,8 +9,11 @@ needs_fuse
 USER_ID=65534
 as_user() { setpriv --reuid $USER_ID --regid $USER_ID --clear-groups "$@"; }
 as_root() { "$@"; }
-r() { "as_${who:-root}" "$W/raftfs" -s "$W/n1/run/files.sock" "$@"; }
-fails() { "$@" 2>>"$W/refused" && return 1 || [ $? = 1 ]; }
+r() { "as_${who:-root}" timeout 60 "$W/raftfs" -s "$W/n1/run/files.sock" "$@"; }
+fails() {
+	"$@" 2>>"$W/refused"
+	[ $? = 1 ]
+}
 
 world 1
 start 1
@@ -28,7 +31,7 @@ head -c 1100000 /dev/urandom >"$W/large" # more than one request carries
 
 # Words for the scenes. Each has a source directory s and a target directory d.
 small() { for name; do echo "$name" >"$name"; done; }
-large() { for name; do cat "$W/large" - <<<"$name" >"$name"; done; }
+large() { for name; do echo "$name" | cat "$W/large" - >"$name"; done; }
 sparse() { truncate -s 3M "$1" && echo middle >>"$1" && truncate -s 9M "$1"; }
 mine() { chown -hR $USER_ID:$USER_ID "$@"; }
 marked() { setfattr -n user.a -v b "$1" && setfacl -m u:7:rw "$1"; }
