@@ -344,7 +344,7 @@ void compactor_changes(struct compactor *c, const struct store_effects *effects)
 	if (!c->agenda)
 		return;
 	c->changes += effects->changed_count;
-	if (effects->reshaped.map || effects->loosened)
+	if (effects->reshaped.map || effects->remapped.map || effects->loosened)
 		agenda_note(c->agenda, effects, clock_raw_ns());
 }
 

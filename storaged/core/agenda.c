@@ -141,6 +141,9 @@ void agenda_note(struct agenda *agenda, const struct store_effects *effects,
 	if (effects->reshaped.map)
 		look_later(agenda, effects->reshaped, now_ns,
 			   now_ns + AGENDA_QUIET_NS);
+	if (effects->remapped.map)
+		look_later(agenda, effects->remapped, now_ns,
+			   now_ns + AGENDA_QUIET_NS);
 }
 
 /* --- passes --- */

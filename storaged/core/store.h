@@ -129,6 +129,7 @@ struct store_effects {
 
 	/* For compaction (agenda.h). Extents of this range were cut or added. */
 	struct store_range reshaped;
+	struct store_range remapped; /* the same, by work left from earlier */
 	/* A chunk that stays lost a user, or a moment is gone. */
 	bool loosened;
 
