@@ -436,6 +436,8 @@ void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit)
 
 	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK || !inode.remap.to)
 		return;
+	a->effects->remapped = (struct store_range){inode.map, inode.remap.from,
+						    inode.remap.to};
 	remap_some(a, &inode, limit);
 	apply_store(a, &inode);
 	apply_changed(a, ino);
