@@ -27,6 +27,7 @@ BY_TEST = {
     },
     'agenda_test': {
         'compact-loosened': (AGENDA, 'agenda->loosened |= effects->loosened;', ''),
+        'compact-remap': (AGENDA, 'if (effects->remapped.map)', 'if (false)'),
         'compact-busy': (AGENDA, 'MIN(file->quiet_ns, file->latest_ns)', 'file->quiet_ns'),
     },
     'afford_test': {

@@ -109,6 +109,29 @@ static void waste_goes_after_the_file_that_shared_it(void **state)
 	assert_int_equal(chunk_bytes(r), MIB / 2);
 }
 
+static void waste_that_a_remap_leaves_later_is_found(void **state)
+{
+	struct rewriter *r = *state;
+	struct command adopt = {.op = COMMAND_ADOPT_BOUNDS};
+	const uint64_t ino = rewriter_create(r, "a");
+
+	assert_int_equal(rewriter_apply(r, &adopt), RFS_ERR_OK);
+	for (uint64_t at = 0; at < 600; at++)
+		rewriter_write(r, ino, 2 * at, NULL, 1);
+	rewriter_write(r, ino, MIB, NULL, MIB);
+	rewriter_punch(r, ino, 0, 2 * MIB - 100);
+	/* Its first scan sees a whole chunk. */
+	rewriter_restart(r);
+	r->now_ns += SOON_NS;
+	struct kv kv = testfs_begin_read(r->fs);
+
+	while (agenda_step(r->agenda, &kv, r->now_ns, &r->plan) == RFS_ERR_OK)
+		assert_int_equal(r->plan.need, WASTE_NONE);
+	testfs_end_read(r->fs);
+	rewriter_settle(r);
+	assert_int_equal(chunk_bytes(r), 100);
+}
+
 static void a_full_table_loses_nothing(void **state)
 {
 	struct rewriter *r = *state;
@@ -193,6 +216,7 @@ int main(void)
 		TEST(a_busy_file_gives_space_back_but_keeps_its_seams),
 		TEST(waste_goes_after_the_snapshot_that_kept_it),
 		TEST(waste_goes_after_the_file_that_shared_it),
+		TEST(waste_that_a_remap_leaves_later_is_found),
 		TEST(a_full_table_loses_nothing),
 		TEST(a_failed_rewrite_is_tried_again),
 		TEST(postponed_work_returns_when_it_is_allowed),

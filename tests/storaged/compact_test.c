@@ -318,6 +318,7 @@ static uint64_t play(uint64_t seed, bool races)
 {
 	static struct model model;
 	struct model *m = &model;
+	struct command adopt = {.op = COMMAND_ADOPT_BOUNDS};
 
 	memset(m, 0, sizeof(*m));
 	m->seed = seed;
@@ -325,6 +326,8 @@ static uint64_t play(uint64_t seed, bool races)
 	prng_seed(&m->prng, seed);
 	for (uint32_t f = 0; f < FILES; f++)
 		m->now.inos[f] = rewriter_create(m->r, names[f]);
+	if (seed % 3)
+		assert_int_equal(rewriter_apply(m->r, &adopt), RFS_ERR_OK);
 	if (seed % 2)
 		set_window(m, 3 * STEP_NS);
 	for (uint32_t i = 0; i < STEPS; i++)
@@ -536,6 +539,61 @@ static void an_entry_looks_at_a_bounded_number_of_extents(void **state)
 	finish(r, rewrite, 9 * (uint64_t)COMPACT_EXTENTS_MAX);
 }
 
+#define LONG_BYTES 16384u
+
+/* A change of more extents than one entry takes leaves a remap (shown.h). */
+static void race_with_remap(struct command change, bool has_snapshot)
+{
+	static uint8_t data[2 * LONG_BYTES], expected[2 * LONG_BYTES];
+	struct rewriter *r = rewriter_new(1024);
+	struct command adopt = {.op = COMMAND_ADOPT_BOUNDS};
+	const uint64_t ino = change.ino = rewriter_create(r, "a");
+	uint64_t seen = ino, moved_bytes = 0;
+	struct inode inode;
+
+	assert_int_equal(rewriter_apply(r, &adopt), RFS_ERR_OK);
+	for (uint64_t at = 0; at < LONG_BYTES; at += sizeof(at))
+		rewriter_write(r, ino, at, &at, sizeof(at));
+	assert_int_equal(rewriter_apply(r, &change), RFS_ERR_OK);
+	if (has_snapshot) {
+		rewriter_snapshot(r, COMMAND_SNAPSHOT, "s");
+		seen = pastino_make(rewriter_meta(r).history.last_tag, ino);
+	}
+	const size_t bytes = rewriter_read(r, ino, expected, sizeof(expected));
+
+	assert_int_equal(testfs_getattr(r->fs, ino, &inode), RFS_ERR_OK);
+	assert_true(inode.remap.to > 0);
+	for (uint64_t at = 0; at < sizeof(data) && rewriter_look(r, ino, at);
+	     at = r->plan.range.to) {
+		if (r->plan.count == 0 || r->plan.range.from >= INODE_SIZE_MAX)
+			continue;
+		moved_bytes += r->plan.bytes;
+		finish(r, rewriter_prepare(r, false), r->plan.bytes);
+		assert_int_equal(rewriter_read(r, seen, data, sizeof(data)),
+				 bytes);
+		assert_memory_equal(data, expected, bytes);
+	}
+	assert_true(moved_bytes > 0);
+	rewriter_settle(r);
+	assert_int_equal(rewriter_read(r, ino, data, sizeof(data)), bytes);
+	assert_memory_equal(data, expected, bytes);
+	rewriter_free(r);
+}
+
+static void a_remap_and_compaction_do_not_disturb_each_other(void **state)
+{
+	static const uint32_t flags[] = {COMMAND_PUNCH | COMMAND_KEEP_SIZE,
+					 COMMAND_COLLAPSE, COMMAND_INSERT};
+
+	(void)state;
+	for (size_t i = 0; i < 6; i++)
+		race_with_remap((struct command){.op = COMMAND_FALLOCATE,
+						 .flags = flags[i / 2],
+						 .offset = 1501,
+						 .length = 7001},
+				i % 2);
+}
+
 static enum rfs_err check(const struct command_source *sources, size_t count,
 			  size_t cut_bytes)
 {
@@ -583,6 +641,8 @@ int main(void)
 		TEST(no_tail_is_split_off_under_a_snapshot),
 		TEST(it_disturbs_no_reader_holder_or_watcher),
 		TEST(an_entry_looks_at_a_bounded_number_of_extents),
+		cmocka_unit_test(
+			a_remap_and_compaction_do_not_disturb_each_other),
 		cmocka_unit_test(sources_must_match_the_content),
 		cmocka_unit_test(
 			late_and_repeated_commands_change_no_file_or_moment),
