@@ -52,7 +52,9 @@ struct read_job {
 	uint32_t bytes; /* of the answer so far */
 	struct inode inode;
 	bool lend; /* try to */
+	bool lend_holes;
 	struct readfile_loan *loan; /* instead of data */
+	struct query_extent lent;   /* the last extent of it */
 	struct stretch *stretches;
 	size_t count;
 	size_t capacity;
@@ -140,6 +142,7 @@ static void prepare_loan(struct read_job *job, struct kv *kv)
 		    RFS_ERR_OK)
 		return;
 	CHECK(extent.chunk == stretch->extent.chunk);
+	job->lent = stretch->extent;
 	job->loan = malloc(sizeof(*job->loan));
 	if (job->loan)
 		*job->loan = (struct readfile_loan){
@@ -150,15 +153,70 @@ static void prepare_loan(struct read_job *job, struct kv *kv)
 		};
 }
 
+/* False: the loan ends before this extent. */
+static bool add_to_loan(void *ctx, const struct query_extent *extent)
+{
+	struct read_job *job = ctx;
+	struct readfile_loan *loan = job->loan;
+	const struct query_extent *last = &job->lent;
+
+	if (extent->chunk == 0) {
+		if (loan->hole_count == READFILE_HOLES_MAX)
+			return false;
+		uint32_t *hole = &loan->holes[2 * (size_t)loan->hole_count++];
+
+		hole[0] = (uint32_t)(extent->offset - loan->start);
+		hole[1] = (uint32_t)extent->length;
+	} else {
+		if (extent->chunk & STORE_CHUNK_INLINE)
+			return false;
+		if (last->chunk == 0)
+			loan->chunk_offset = extent->chunk_offset;
+		else if (extent->chunk != last->chunk ||
+			 extent->chunk_offset != last->chunk_offset + last->length)
+			return false;
+		job->lent = *extent;
+	}
+	loan->end += extent->length;
+	return true;
+}
+
+static bool meets_hole(const struct read_job *job)
+{
+	uint64_t data_bytes = 0;
+
+	for (size_t i = 0; i < job->count; i++)
+		data_bytes += job->stretches[i].extent.length;
+	return data_bytes < job->bytes;
+}
+
+/* Lend the whole MiB around the read, as far as one chunk holds its data. */
+static void prepare_loan_with_holes(struct read_job *job, struct kv *kv)
+{
+	const uint64_t start = job->offset - job->offset % READFILE_MAX_BYTES;
+
+	if (!job->lend || !job->lend_holes || pastino_is(job->ino) ||
+	    !meets_hole(job) || !(job->loan = malloc(sizeof(*job->loan))))
+		return;
+	*job->loan = (struct readfile_loan){.fd = -1, .start = start, .end = start};
+	job->lent.chunk = 0;
+	if (query_map(kv, job->ino, start, READFILE_MAX_BYTES, add_to_loan,
+		      job) == RFS_ERR_OK &&
+	    job->lent.chunk != 0 && job->loan->end >= job->offset + job->bytes)
+		return;
+	free(job->loan);
+	job->loan = NULL;
+}
+
 /* False: the data must be read, or had from a peer. */
 static bool lend(struct read_job *job)
 {
-	const struct query_extent *extent = &job->stretches[0].extent;
+	const struct query_extent *extent = &job->lent;
 	struct readfile_loan *loan = job->loan;
 
 	if (loan && chunks_lend(job->s->chunks, extent->chunk, extent->sha256,
 				&loan->file, &loan->fd) == RFS_ERR_OK) {
-		job->stretches[0].err = RFS_ERR_OK;
+		job->count = 0; /* nothing is left to read */
 		return true;
 	}
 	free(loan);
@@ -186,8 +244,10 @@ static enum rfs_err map(struct read_job *job)
 	if (err == RFS_ERR_OK)
 		err = query_map(kv, ino, job->offset, job->length, add_stretch,
 				job);
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK) {
 		prepare_loan(job, kv);
+		prepare_loan_with_holes(job, kv);
+	}
 	view_end_read(job->s, job->view, &state);
 	return err;
 }
@@ -388,7 +448,7 @@ static void files_read(struct work *work)
 
 static void read_stretches(struct read_job *job)
 {
-	bool wait = false;
+	bool wait = job->loan != NULL;
 
 	if (!job->loan)
 		make_room(job);
@@ -447,6 +507,7 @@ void readfile_start(struct storaged *s,
 			      ? (uint32_t)question->length
 			      : READFILE_MAX_BYTES;
 	job->lend = question->lend;
+	job->lend_holes = question->lend_holes;
 	map_and_read(job);
 }
 

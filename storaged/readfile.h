@@ -12,6 +12,7 @@
 #include "storaged/store/chunkfile.h"
 
 #define READFILE_MAX_BYTES (1024u * 1024u)
+#define READFILE_HOLES_MAX 512u /* in a loan */
 
 /* All that was asked for, in a chunk of this node. */
 struct readfile_loan {
@@ -20,6 +21,10 @@ struct readfile_loan {
 	uint64_t start; /* bytes of the file that it holds, and maybe more than */
 	uint64_t end;	/* was asked for */
 	uint32_t chunk_offset; /* of start */
+	/* Pairs of an offset after start and a length. The chunk has the bytes
+	 * between them end to end, as compaction leaves them. */
+	uint32_t holes[2 * READFILE_HOLES_MAX];
+	uint32_t hole_count;
 };
 
 struct readfile_answer {
@@ -43,6 +48,7 @@ struct readfile_question {
 	uint64_t offset;
 	uint64_t length; /* cut to READFILE_MAX_BYTES */
 	bool lend; /* a loan will do */
+	bool lend_holes; /* also one with holes */
 };
 
 /* The gate was passed before. done may be called from inside. */
