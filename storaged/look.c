@@ -406,6 +406,8 @@ static bool reply_loan(struct request *request, DistributedFs__FileReply *reply,
 	lent.block_sums = (uint32_t *)file->block_crc;
 	lent.n_block_sums = (file->bytes + CHUNKFILE_BLOCK_BYTES - 1) /
 			    CHUNKFILE_BLOCK_BYTES;
+	lent.holes = (uint32_t *)loan->holes;
+	lent.n_holes = 2 * (size_t)loan->hole_count;
 	reply->lent = &lent;
 	return request_try_reply_fd(request, reply, loan->fd);
 }
@@ -442,6 +444,7 @@ static void start_read(struct request *request, struct view *view, bool lend)
 		.offset = request->message->offset,
 		.length = request->message->length,
 		.lend = lend,
+		.lend_holes = request->message->lend_holes,
 	};
 
 	readfile_start(request->s, &question, read_done, request);

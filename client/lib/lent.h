@@ -22,6 +22,8 @@ struct lent {
 	uint64_t start;	       /* in the file */
 	uint64_t end;
 	uint32_t block_count;
+	uint32_t hole_count;
+	const uint32_t *holes; /* as LentChunk.holes */
 	uint32_t block_sums[];
 };
 

@@ -31,6 +31,7 @@ enum rfs_err window_read(struct raftfs *fs, uint64_t ino, uint64_t offset,
 	call.request.offset = offset;
 	call.request.length = bytes;
 	call.request.lend = lend;
+	call.request.lend_holes = lend && !session_is_remote(fs);
 	*answer = (struct window_answer){.lent = NULL};
 	enum rfs_err err = session_run(fs, &call);
 

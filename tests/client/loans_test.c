@@ -22,7 +22,7 @@ static uint8_t content[CHUNK_BYTES];
 static uint8_t room[LENT_ROOM(CHUNK_BYTES)];
 
 /* Bytes 100 to 9100 of a chunk hold bytes START to START + 9000 of a file. */
-static struct lent *lend(int *fd)
+static struct lent *lend_with(int *fd, uint32_t *holes, size_t count)
 {
 	DistributedFs__LentChunk message = DISTRIBUTED_FS__LENT_CHUNK__INIT;
 	uint32_t sums[3];
@@ -42,7 +42,14 @@ static struct lent *lend(int *fd)
 	message.end = START + 9000;
 	message.block_sums = sums;
 	message.n_block_sums = 3;
+	message.holes = holes;
+	message.n_holes = count;
 	return lent_new(&message, *fd);
+}
+
+static struct lent *lend(int *fd)
+{
+	return lend_with(fd, NULL, 0);
 }
 
 static void expect(const struct lent *lent, uint64_t from, size_t bytes)
@@ -84,6 +91,36 @@ static void a_damaged_block_is_not_read_others_are(void **state)
 	assert_int_equal(lent_read(lent, START + 8192, 100, room, &data),
 			 RFS_ERR_CORRUPT);
 	lent_free(lent);
+}
+
+static void holes_read_as_zeros_between_the_data(void **state)
+{
+	uint32_t holes[] = {0, 300, 600, 1, 900, 3300, 8700, 300};
+	static uint8_t file[9000];
+	const uint8_t *next = content + 100;
+	const void *data;
+	int fd;
+	struct lent *lent = lend_with(&fd, holes, 8);
+
+	(void)state;
+	for (uint32_t at = 0; at < sizeof(file); at++) {
+		bool is_hole = false;
+
+		for (size_t i = 0; i < 8; i += 2)
+			is_hole |= at - holes[i] < holes[i + 1];
+		file[at] = is_hole ? 0 : *next++;
+	}
+	for (size_t from = 0; from < sizeof(file); from += 150)
+		for (size_t to = from + 150; to <= sizeof(file); to += 150) {
+			assert_int_equal(lent_read(lent, START + from,
+						   to - from, room, &data),
+					 RFS_ERR_OK);
+			assert_memory_equal(data, file + from, to - from);
+		}
+	lent_free(lent);
+	assert_null(lend_with(&fd, holes, 7));
+	assert_null(lend_with(&fd, (uint32_t[]){10, 10, 19, 1}, 4));
+	assert_null(lend_with(&fd, (uint32_t[]){8999, 2}, 2));
 }
 
 static void a_senseless_message_lends_nothing(void **state)
@@ -175,6 +212,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(any_part_is_read),
 		cmocka_unit_test(a_damaged_block_is_not_read_others_are),
+		cmocka_unit_test(holes_read_as_zeros_between_the_data),
 		cmocka_unit_test(a_senseless_message_lends_nothing),
 		cmocka_unit_test(a_loan_is_found_for_what_it_holds),
 		cmocka_unit_test(a_loan_in_use_outlives_its_place),

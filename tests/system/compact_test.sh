@@ -84,7 +84,8 @@ exec 9<&-
 finish $counter
 for_each has_all 1 2 3
 ok "each node reads the same files" $?
-diff -r "$L" "$M/t" && diff -r "$L" "$M/.raftfs/snapshots/after/t"
+diff -r "$L" "$M/t" && cmp "$L/holes" <(dd if="$M/t/holes" bs=12K iflag=direct status=none) &&
+	diff -r "$L" "$M/.raftfs/snapshots/after/t"
 ok "so do the mount and the snapshot" $?
 counted=$(cat "$W/counted")
 cmp <(tail -c +101 "$M/counter" | head -n "$counted") <(seq "$counted")
