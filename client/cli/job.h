@@ -5,8 +5,8 @@
  * The guard is a process of its own, so it also works when raftfs is killed or
  * stopped. It hears from raftfs until when the lock is certain, and ends
  * the job before that time: by SIGTERM, then by SIGKILL. As a subreaper it
- * finds processes that have left their parent or process group. The job stays in
- * the caller's group, so it keeps the terminal.
+ * finds processes that have left their parent or process group. The job stays
+ * in the caller's group, so it keeps the terminal.
  */
 #ifndef RAFTFS_CLIENT_CLI_JOB_H
 #define RAFTFS_CLIENT_CLI_JOB_H
