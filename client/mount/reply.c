@@ -142,13 +142,3 @@ void reply_setattr(fuse_req_t req, const struct raftfs_attr *attr,
 	(void)tell(fuse_req_userdata(req), attr, false, &st, &timeout_s);
 	fuse_reply_attr(req, &st, timeout_s);
 }
-
-void reply_after_refresh(struct mount *mount, uint64_t ino, pages_done *done,
-			 void *ctx)
-{
-	struct raftfs_attr attr;
-
-	if (mount_getattr(mount, ino, &attr) != RFS_ERR_OK)
-		attr.version = PAGES_VERSION_UNKNOWN;
-	pages_refresh(&mount->pages, ino, attr.version, done, ctx);
-}

@@ -32,10 +32,4 @@ void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
 void reply_setattr(fuse_req_t req, const struct raftfs_attr *attr,
 		   double timeout_s);
 
-/* Drop the kernel's pages of a file if its version has moved, mapped pages too;
- * then call done(ctx), at once or from another thread. May ask the cluster, and
- * drops if that fails. Does not wait for the drop. Call without locks. */
-void reply_after_refresh(struct mount *mount, uint64_t ino, pages_done *done,
-			 void *ctx);
-
 #endif
