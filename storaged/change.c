@@ -178,7 +178,8 @@ static void submit(struct request *request)
 {
 	struct command *command = request->command;
 
-	adopt_bounds(request->s);
+	if (command->seq > 0)
+		adopt_bounds(request->s);
 	command->prunes =
 		command->seq > 0 &&
 		cluster_all_apply(request->s->cluster, COMMAND_VERSION_PRUNES);
