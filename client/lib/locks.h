@@ -1,11 +1,11 @@
 /* Requests about the locks of a file: storaged/core/locks.h has the rules.
  *
  * Errors beside those of every call:
- *	LOCKED, DEADLOCK, NO_LOCKS
- *	BUSY		another client has borrowed the table and is asked for
- * it NO_SESSION	the session has ended, and its locks with it NOTSUP,
- * INVALID the cluster has a node of an earlier version UNKNOWN		the
- * caller does not know what it has: locks_restate()
+ *  - LOCKED, DEADLOCK, NO_LOCKS
+ *  - BUSY: another client has borrowed the table and is asked for it
+ *  - NO_SESSION: the session has ended, and its locks with it
+ *  - NOTSUP, INVALID: the cluster has a node of an earlier version
+ *  - UNKNOWN: the caller does not know what it has; see locks_restate()
  */
 #ifndef RAFTFS_CLIENT_LIB_LOCKS_H
 #define RAFTFS_CLIENT_LIB_LOCKS_H

@@ -13,9 +13,9 @@
 
 static writeback_turn write_back;
 
-void files_init(struct files *files)
+void files_init(struct files *files, struct inodes *inodes)
 {
-	*files = (struct files){.writer_sleeps = true};
+	*files = (struct files){.inodes = inodes, .writer_sleeps = true};
 	pthread_mutex_init(&files->lock, NULL);
 	writeback_init(&files->writeback, write_back, files);
 }
@@ -40,27 +40,26 @@ static bool has_untold(const struct file *file)
 
 static void keep_untold(struct files *files, const struct file *file)
 {
-	size_t at = files->untold_next % FILES_UNTOLD_MAX;
+	struct inodes_entry *entry =
+		has_untold(file) ? inodes_lock(files->inodes, file->ino) : NULL;
 
-	if (!has_untold(file))
+	if (entry == NULL)
 		return;
-	files->untold[at] = (struct files_untold){
-		.ino = file->ino,
-		.err = file->behind.failures.last,
-	};
-	files->untold_next++;
+	entry->untold = (uint16_t)file->behind.failures.last;
+	inodes_unlock(files->inodes, entry);
 }
 
 static void take_over_untold(struct files *files, struct file *file)
 {
-	for (size_t i = 0; i < FILES_UNTOLD_MAX; i++) {
-		if (files->untold[i].ino != file->ino)
-			continue;
-		failures_add(&file->behind.failures, files->untold[i].err);
-		file->forgotten = file->behind.failures.count;
-		file->reported = file->behind.failures.count;
-		files->untold[i] = (struct files_untold){.ino = 0};
-	}
+	struct inodes_entry *entry = inodes_lock(files->inodes, file->ino);
+
+	if (entry == NULL)
+		return;
+	failures_add(&file->behind.failures, (enum rfs_err)entry->untold);
+	entry->untold = RFS_ERR_OK;
+	inodes_unlock(files->inodes, entry);
+	file->forgotten = file->behind.failures.count;
+	file->reported = file->behind.failures.count;
 }
 
 static struct file *add(struct files *files, struct file **slot,

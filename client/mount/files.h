@@ -9,10 +9,10 @@
 
 #include "client/mount/behind.h"
 #include "client/mount/headroom.h"
+#include "client/mount/inodes.h"
 #include "client/mount/writeback.h"
 
-#define FILES_BUCKETS	 1024u
-#define FILES_UNTOLD_MAX 64u
+#define FILES_BUCKETS 1024u
 
 /* Written data waits this long at most before it is sent: half of the second
  * that is promised, the rest is for the cluster. */
@@ -48,23 +48,15 @@ struct handle {
 	uint64_t told_held; /* as holding_report() has it */
 };
 
-/* A failed write of a file that nobody has open any more, and that no fsync
- * has told of. The next open takes it over. */
-struct files_untold {
-	uint64_t ino;
-	enum rfs_err err;
-};
-
 struct files {
+	struct inodes *inodes;
 	pthread_mutex_t lock;
 	struct file *bucket[FILES_BUCKETS];
 	_Atomic unsigned int count;
 	uint64_t handles_made; /* under lock */
 
-	struct file *waiting;	    /* under lock, as are the next three */
+	struct file *waiting;	    /* under lock, as is the next */
 	_Atomic bool writer_sleeps; /* until it is woken */
-	struct files_untold untold[FILES_UNTOLD_MAX]; /* a ring */
-	size_t untold_next;
 	/* Closed files in which a write failed after the last flush. */
 	_Atomic unsigned int unreported;
 	struct writeback writeback;
@@ -76,7 +68,7 @@ struct files {
 	void *forget_ctx;
 };
 
-void files_init(struct files *files);
+void files_init(struct files *files, struct inodes *inodes);
 
 /* One more description of ino. If it is the first, the kernel has seen changes
  * up to seen_index, 0 if that is not known. NULL: out of memory. */
@@ -84,7 +76,8 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 			  uint64_t seen_index);
 
 /* One description less. After the last: what waits is written, the pin is given
- * back, the file is gone. A failure that no flush has told of is kept. */
+ * back, the file is gone. A failure that no fsync has told of stays with the
+ * inode for the next open. */
 void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
 
 /* The kernel may hold pages that show data which could not be written. */

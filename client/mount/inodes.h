@@ -50,6 +50,7 @@ struct inodes_entry {
 	uint64_t lookups;
 	uint64_t parent; /* the directory in which it was found last */
 	bool is_dir;
+	uint16_t untold;     /* enum rfs_err of a failed write: files.h */
 	uint32_t read_place; /* these three: accessed.h */
 	uint64_t read_version;
 	int64_t read_ns;

@@ -525,8 +525,8 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	log_init("raftfs-mount", NULL);
 	signal(SIGPIPE, SIG_IGN);
 	make_absolute(options);
-	files_init(&mount.files);
 	inodes_init(&mount.inodes);
+	files_init(&mount.files, &mount.inodes);
 	pages_init(&mount.pages, &mount.inodes, data_forget_pages, &mount);
 	loans_init(&mount.loans);
 	mount.attr_timeout_s = options->attr_timeout_s;

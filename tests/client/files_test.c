@@ -9,6 +9,7 @@
 #include "tests/client/fake_tree.h"
 
 static const struct raftfs_who root = {0, 0};
+static struct inodes inodes;
 
 struct scene {
 	struct tree tree;
@@ -40,7 +41,10 @@ static int set_up(void **state)
 	    raftfs_create(scene->fs, 1, "f", &as, &attr) != RFS_ERR_OK)
 		return -1;
 	scene->ino = attr.ino;
-	files_init(&scene->files);
+	inodes_init(&inodes);
+	files_init(&scene->files, &inodes);
+	if (!inodes_count(&inodes, scene->ino, false, RAFTFS_ROOT_INO))
+		return -1;
 	scene->files.forget_pages = count_calls;
 	scene->files.forget_ctx = scene;
 	*state = scene;
@@ -54,6 +58,7 @@ static int tear_down(void **state)
 	/* The write-back thread may have been at a file when it was closed. */
 	(void)files_drain_all(&scene->files);
 	assert_int_equal(scene->files.count, 0);
+	inodes_fini(&inodes);
 	raftfs_close(scene->fs);
 	fake_stop(&scene->fake);
 	tree_fini(&scene->tree);

@@ -127,7 +127,7 @@ static int set_up(void **state)
 	fake_start(&scene->fake, answer, scene);
 	assert_int_equal(raftfs_open(scene->fake.path, &scene->fs), RFS_ERR_OK);
 	cache_init(&scene->cache, scene->fs, 0);
-	files_init(&scene->files);
+	files_init(&scene->files, &scene->inodes);
 	holding_init(&scene->hold, &scene->cache, &scene->files, HOUR_NS);
 	inodes_init(&scene->inodes);
 	scene->hold.inodes = scene->hold.lent.inodes = &scene->inodes;

@@ -365,8 +365,8 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	(void)argv;
 	log_set_level((enum log_level)-1);
 	fake_start(&fake, answer, NULL);
-	files_init(&mount.files);
 	inodes_init(&mount.inodes);
+	files_init(&mount.files, &mount.inodes);
 	pages_init(&mount.pages, &mount.inodes, drop_nothing, NULL);
 	pages_stop(&mount.pages); /* no answer comes from another thread */
 	accessed_init(&mount.accessed, &mount.cache, &mount.inodes);
