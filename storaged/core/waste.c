@@ -150,7 +150,8 @@ static void judge_use(struct look *l, struct use *use)
 
 	use->stays = use->record.kept > 0 ||
 		     (shared && !is_partly_dead(live_bytes(use), whole));
-	l->plan->waits |= use->stays && is_partly_dead(use->near_bytes, whole);
+	l->plan->waits |= (shared || use->stays) &&
+			  is_partly_dead(use->near_bytes, whole);
 }
 
 /* An extent that reaches out of the window has to be split. */

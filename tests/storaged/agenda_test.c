@@ -109,6 +109,22 @@ static void waste_goes_after_the_file_that_shared_it(void **state)
 	assert_int_equal(chunk_bytes(r), MIB / 2);
 }
 
+/* While both use the chunk, its dead bytes are too few for either window. */
+static void a_small_share_is_judged_again_when_the_other_goes(void **state)
+{
+	struct rewriter *r = *state;
+	const uint64_t ino = rewriter_create(r, "a");
+
+	rewriter_write(r, ino, 0, NULL, 1000);
+	rewriter_copy(r, ino, 0, rewriter_create(r, "b"), 0, 300);
+	rewriter_truncate(r, ino, 300);
+	rewriter_settle(r);
+	assert_int_equal(chunk_bytes(r), 1000);
+	rewriter_unlink(r, "a");
+	rewriter_settle(r);
+	assert_int_equal(chunk_bytes(r), 300);
+}
+
 static void waste_that_a_remap_leaves_later_is_found(void **state)
 {
 	struct rewriter *r = *state;
@@ -216,6 +232,7 @@ int main(void)
 		TEST(a_busy_file_gives_space_back_but_keeps_its_seams),
 		TEST(waste_goes_after_the_snapshot_that_kept_it),
 		TEST(waste_goes_after_the_file_that_shared_it),
+		TEST(a_small_share_is_judged_again_when_the_other_goes),
 		TEST(waste_that_a_remap_leaves_later_is_found),
 		TEST(a_full_table_loses_nothing),
 		TEST(a_failed_rewrite_is_tried_again),

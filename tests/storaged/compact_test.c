@@ -80,7 +80,7 @@ static void check_tree(struct model *m, const struct tree *tree)
 			rewriter_read(m->r, ino, data, sizeof(data));
 
 		if (bytes != tree->sizes[f] ||
-		    memcmp(data, tree->data[f], bytes))
+		    memcmp(data, tree->data[f], bytes) != 0)
 			fail_msg("seed %lu: file %u of moment %lu differs",
 				 (unsigned long)m->seed, f,
 				 (unsigned long)tree->tag);
