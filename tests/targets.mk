@@ -25,6 +25,7 @@ help:
 	@echo 'make bench-scale FILES=N GIB=N          very many files, and a very large one'
 	@echo 'make bench-storm MINUTES=N              elections while the host is too busy'
 	@echo 'make bench-idle                        cost and fail-over of an idle cluster'
+	@echo 'make bench-compact                     space and reads after compaction'
 	@echo 'make install DESTDIR=D PREFIX=/usr     by the FHS'
 	@echo 'make uninstall DESTDIR=D PREFIX=/usr   the same files away again'
 	@echo 'make package dist                      Debian packages, or a source tarball'
