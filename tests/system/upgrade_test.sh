@@ -39,6 +39,8 @@ if [ -c /dev/fuse ]; then
 else
 	skip "the mount of the earlier version" "no /dev/fuse"
 fi
+head -c 1M /dev/urandom | rfs 1 put - /cut 2>/dev/null
+[ ! -c /dev/fuse ] || truncate -s 100 "$W/m/cut"
 load 1
 
 use() { # N program-directory
@@ -85,6 +87,9 @@ start 3
 if [ -c /dev/fuse ]; then
 	echo "through it all" >"$W/m/note" && [ "$(rfs 2 cat /note)" = "through it all" ]
 	ok "the mount of the earlier version goes on" $?
+	is_compacted() { ! find "$W"/n?/data/storaged/chunks -size +1000k | grep .; }
+	wait_until 60 is_compacted && [ "$(wc -c <"$W/m/cut")" = 100 ]
+	ok "the space of a file that it cut comes back" $?
 	umount "$W/m"
 fi
 prove_load
