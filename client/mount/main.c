@@ -1,5 +1,6 @@
 /* raftfs-mount: mount a cluster's file tree. */
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stddef.h>
@@ -77,15 +78,18 @@ static const struct fuse_opt option_table[] = {
 static int find_mountpoint(struct options *options)
 {
 	char *arg = options->mountpoint;
-	struct stat st;
+	struct statx st;
+	/* With attr_timeout, the kernel would answer for a dead mount. */
+	const bool found = statx(AT_FDCWD, arg, AT_STATX_FORCE_SYNC,
+				 STATX_BASIC_STATS, &st) == 0;
 
 	options->mountpoint = NULL;
-	if (stat(arg, &st) != 0 && errno == ENOTCONN)
+	if (!found && errno == ENOTCONN)
 		fprintf(stderr,
 			"raftfs-mount: %s: the process of an earlier mount has "
 			"died; remove that mount with: fusermount3 -u %s\n",
 			arg, arg);
-	else if (stat(arg, &st) == 0 && !S_ISDIR(st.st_mode))
+	else if (found && !S_ISDIR(st.stx_mode))
 		fprintf(stderr, "raftfs-mount: %s: not a directory\n", arg);
 	else if ((options->mountpoint = realpath(arg, NULL)) == NULL)
 		fprintf(stderr, "raftfs-mount: %s: %s\n", arg,
