@@ -112,6 +112,7 @@ summary() { sed -n "s/^$1: //p" "$RESULTS/check.log" | xargs -rn 1 | sed 's|^gen
 
 mkdir node1 node2
 cd /
+ip link set lo up # the tests of locks have a client and a server
 mkdir -m 755 "$T" "$T"/{source,test,scratch,whole}
 protect_host
 add_users
