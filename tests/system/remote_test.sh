@@ -97,6 +97,7 @@ ok "a mapped file follows" $?
 requests() {
 	in_node 4 nstat -asz TcpExtTCPOrigDataSent | awk 'NR > 1 { print $2 }'
 }
+sent=0
 looks_cost_one_request() {
 	local before
 	before=$(requests)
@@ -104,7 +105,8 @@ looks_cost_one_request() {
 	sent=$(($(requests) - before))
 	[ $sent -ge 500 ] && [ $sent -le 550 ]
 }
-wait_until 10 looks_cost_one_request
+not_promised attr_timeout "the kernel answers most" "a look is one round trip"
+! in_mode attr_timeout && wait_until 10 looks_cost_one_request
 ok "a look is one round trip: $sent requests to open a file and look 500 times" $?
 flock "$m/turn" sh -c "! '$B/raftfs' -s '$W/n2/run/files.sock' lock -n /ci/turn true" 2>/dev/null &&
 	wait_until 10 rfs 2 lock -n /ci/turn true
