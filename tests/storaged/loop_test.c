@@ -152,6 +152,9 @@ static void renames_have_a_depth_limit_once_all_nodes_are_known_to_apply_it(
 static void what_the_log_lost_is_proposed_again(void **state)
 {
 	struct trio *trio = *state;
+
+	/* The first change of a cluster comes with a second command. */
+	assert_int_equal(trio_put(trio, 2, "first", "", 0), RFS_ERR_OK);
 	uint32_t before = trio->proposals;
 
 	trio->lose_entries = 2;
