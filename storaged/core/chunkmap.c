@@ -6,6 +6,7 @@
 #include "storaged/core/chunkmap.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "storaged/core/grants.h"
@@ -301,6 +302,24 @@ enum rfs_err chunkmap_may_change(struct apply *a, const struct inode *inode,
 	return RFS_ERR_OK;
 }
 
+static bool joins_hole(struct kv *kv, const struct inode *inode, uint64_t from,
+		       uint64_t to)
+{
+	const struct inode_remap *remap = &inode->remap;
+
+	return remap->shift == INODE_REMAP_ASIDE && from <= remap->to &&
+	       remap->from <= to &&
+	       !has_at_least(kv, inode->map, INODE_REMAP_ASIDE, UINT64_MAX, 1);
+}
+
+enum rfs_err chunkmap_may_punch(struct apply *a, const struct inode *inode,
+				uint64_t from, uint64_t to)
+{
+	return joins_hole(a->kv, inode, from, to)
+		       ? RFS_ERR_OK
+		       : chunkmap_may_change(a, inode, from, to);
+}
+
 static void split_at(struct apply *a, const struct inode *inode, uint64_t from)
 {
 	struct chunkmap_extent extent = {.start = 0};
@@ -485,7 +504,13 @@ static uint64_t clear(struct apply *a, struct inode *inode, uint64_t from,
 void chunkmap_punch(struct apply *a, struct inode *inode, uint64_t from,
 		    uint64_t to)
 {
-	clear(a, inode, from, to);
+	if (joins_hole(a->kv, inode, from, to)) {
+		inode->remap.from = MIN(inode->remap.from, from);
+		inode->remap.to = MAX(inode->remap.to, to);
+		remap_some(a, inode, CHUNKMAP_CHANGE_MAX);
+	} else {
+		clear(a, inode, from, to);
+	}
 	remap_later(a, inode);
 }
 

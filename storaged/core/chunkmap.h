@@ -41,12 +41,18 @@ struct chunkmap_extent {
 	uint32_t chunk_offset;
 };
 
-/* May [from, to) be written, punched or copied over now? HELD: the command has
+/* May [from, to) be written or copied over now? HELD: the command has
  * to wait for the inode's remap, because the ranges overlap or the command
  * would need a remap of its own. Changes nothing. */
 RFS_MUST_USE enum rfs_err chunkmap_may_change(struct apply *a,
 					      const struct inode *inode,
 					      uint64_t from, uint64_t to);
+
+/* The same for chunkmap_punch(). A hole that touches the hole of a remap joins
+ * it, and need not wait. */
+RFS_MUST_USE enum rfs_err chunkmap_may_punch(struct apply *a,
+					     const struct inode *inode,
+					     uint64_t from, uint64_t to);
 
 /* May the content of the command be named?  BUSY: one of its chunks is neither
  * of a live grant nor in use; INVALID: in use, but with another hash or length.

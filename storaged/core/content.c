@@ -33,15 +33,24 @@ static enum rfs_err load_regular(struct apply *a, struct inode *inode)
 
 /* ---- setattr --------------------------------------------------------- */
 
+/* Dead extents of an earlier truncate lie beyond the size. */
+static uint64_t end_of_map(const struct inode *inode)
+{
+	return inode->remap.to > inode->size_bytes ? inode->remap.to
+						   : inode->size_bytes;
+}
+
 static enum rfs_err may_resize(struct apply *a, const struct inode *inode)
 {
 	const struct command *command = a->command;
 
 	/* An empty file needs nothing of its old map. */
-	if (!(command->set_mask & COMMAND_SET_SIZE) || command->size_bytes == 0)
+	if (!(command->set_mask & COMMAND_SET_SIZE) ||
+	    command->size_bytes == 0 ||
+	    command->size_bytes >= inode->size_bytes)
 		return RFS_ERR_OK;
-	return chunkmap_may_change(a, inode, command->size_bytes,
-				   inode->size_bytes);
+	return chunkmap_may_punch(a, inode, command->size_bytes,
+				  end_of_map(inode));
 }
 
 static void resize(struct apply *a, struct inode *inode, uint64_t size_bytes)
@@ -49,7 +58,7 @@ static void resize(struct apply *a, struct inode *inode, uint64_t size_bytes)
 	if (size_bytes == 0)
 		chunkmap_empty(a, inode);
 	else if (size_bytes < inode->size_bytes)
-		chunkmap_punch(a, inode, size_bytes, inode->size_bytes);
+		chunkmap_punch(a, inode, size_bytes, end_of_map(inode));
 	inode->size_bytes = size_bytes;
 	inode->mtime_ns = a->file_ns;
 }
@@ -237,7 +246,7 @@ static enum rfs_err make_room(struct apply *a, struct inode *inode)
 
 	if (command->flags & (COMMAND_PUNCH | COMMAND_ZERO)) {
 		enum rfs_err err =
-			chunkmap_may_change(a, inode, command->offset, end);
+			chunkmap_may_punch(a, inode, command->offset, end);
 
 		if (err)
 			return err;

@@ -327,11 +327,12 @@ static void readers_see_each_change_whole(void **state)
 	assert_true(seed || (asides && downs && ups && waits));
 }
 
-static void a_truncated_file_grows_again_without_a_wait(void **state)
+static void a_truncated_file_changes_again_without_a_wait(void **state)
 {
 	struct play *p = begin(1);
 
 	(void)state;
+	resize(p, 2000);
 	resize(p, 100);
 	for (int i = 0; i < 10; i++)
 		write_to(p, p->file, &p->now, p->now.size, 50);
@@ -427,7 +428,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(readers_see_each_change_whole),
-		cmocka_unit_test(a_truncated_file_grows_again_without_a_wait),
+		cmocka_unit_test(a_truncated_file_changes_again_without_a_wait),
 		cmocka_unit_test(a_late_compaction_does_not_disturb_an_insert),
 		cmocka_unit_test(a_batch_goes_on_at_the_part_that_waited),
 	};
