@@ -394,12 +394,9 @@ static void a_batch_goes_on_at_the_part_that_waited(void **state)
 	uint32_t tries = 0;
 
 	(void)state;
+	resize(p, 10);
 	RUN(p, .op = COMMAND_HOLD, .ino = INODE_ROOT);
 	writer_init(&w, parts, sizeof(parts));
-	add_part(p, &w,
-		 (struct command){.op = COMMAND_SETATTR,
-				  .set_mask = COMMAND_SET_SIZE,
-				  .size_bytes = 10});
 	add_part(p, &w, append);
 	add_part(p, &w,
 		 (struct command){.op = COMMAND_WRITE,
@@ -413,12 +410,10 @@ static void a_batch_goes_on_at_the_part_that_waited(void **state)
 	while (testfs_apply(p->fs, &batch) == RFS_ERR_HELD)
 		tries++;
 	assert_int_equal(p->fs->result.err, RFS_ERR_OK);
-	assert_int_equal(p->fs->result.value, 4);
+	assert_int_equal(p->fs->result.value, 3);
 	assert_true(tries > 1);
 	batch.seq = 0;
 	assert_int_equal(testfs_apply(p->fs, &batch), RFS_ERR_OK);
-	memset(p->now.bytes + 10, 0, sizeof(p->now.bytes) - 10);
-	p->now.size = 10;
 	set(&p->now, 10, (const uint8_t *)"a", 1);
 	set(&p->now, 5000, (const uint8_t *)"ba", 2);
 	end(p);
