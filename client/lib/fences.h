@@ -14,7 +14,8 @@
 
 #include "common/err.h"
 
-#define FENCES_SHUT UINT64_MAX /* in place of a session: no change passes */
+#define FENCES_SHUT   UINT64_MAX /* in place of a session: no change passes */
+#define FENCES_REASON "the locks of the file ended with their session"
 
 struct fences {
 	pthread_mutex_t lock;

@@ -335,8 +335,7 @@ static enum rfs_err check_fence(struct raftfs *fs, struct call *call,
 
 	if (wanted == 0 || wanted == session)
 		return RFS_ERR_OK;
-	snprintf(call->reason, sizeof(call->reason),
-		 "the locks of the file ended with their session");
+	snprintf(call->reason, sizeof(call->reason), FENCES_REASON);
 	return RFS_ERR_IO;
 }
 
@@ -362,7 +361,8 @@ static enum rfs_err check_name(struct raftfs *fs, struct call *call,
 }
 
 /* A file also changes when it gets or loses a name. To learn which file that is
- * costs a request, so it is done only while a lock is lost. */
+ * costs a request, so it is done only while a lock is lost. Changes under a hold
+ * would not pass here, so none is taken meanwhile. */
 static enum rfs_err check_names(struct raftfs *fs, struct call *call,
 				uint64_t session)
 {
@@ -372,6 +372,9 @@ static enum rfs_err check_names(struct raftfs *fs, struct call *call,
 	if (!fences_any_shut(&fs->fences, session))
 		return RFS_ERR_OK;
 	switch (request->op) {
+	case DISTRIBUTED_FS__FILE_OP__OP_HOLD:
+	case DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED:
+		return RFS_ERR_LOCKED;
 	case DISTRIBUTED_FS__FILE_OP__OP_LINK:
 		return check_fence(fs, call, request->target_ino, session);
 	case DISTRIBUTED_FS__FILE_OP__OP_UNLINK:

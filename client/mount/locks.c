@@ -563,8 +563,12 @@ bool locks_are_lost(struct locks *locks, uint64_t ino)
 {
 	const uint64_t session = locks_session(locks, ino);
 
-	return session != 0 &&
-	       session_confirm(locks->fs, session) != RFS_ERR_OK;
+	if (session == 0 || session_confirm(locks->fs, session) == RFS_ERR_OK)
+		return false;
+	session_set_reason(session_in_use(locks->fs) != session
+				   ? FENCES_REASON
+				   : "the cluster does not confirm the locks");
+	return true;
 }
 
 /* --- files without requests, and events --- */

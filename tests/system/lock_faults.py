@@ -3,12 +3,14 @@
 silent: the mount THERE, which loses its session.
 outage: the node of the mount THERE; the session lasts.
 """
+import contextlib
 import errno
 import mmap
 import os
 import signal
 import sys
 from fcntl import F_WRLCK, flock, lockf
+from pathlib import Path
 
 from lock_programs import (EX, HANGS, NB, UN, Program, add_one, end_programs, in_the_way,
                            msync, soon)
@@ -18,9 +20,25 @@ NEW = b"of the new owner".ljust(mmap.PAGESIZE)
 FILES = 200
 
 
-def send(pids, number):
+def has_stopped(pid):
+    try:
+        return all(path.read_text().rpartition(")")[2].split()[0] == "T"
+                   for path in Path(f"/proc/{pid}/task").glob("*/stat"))
+    except (FileNotFoundError, ProcessLookupError):  # a thread has ended
+        return False
+
+
+def stop(pids):
+    """Threads run on until one of them has taken the signal."""
     for pid in pids:
-        os.kill(int(pid), number)
+        os.kill(int(pid), signal.SIGSTOP)
+    assert soon(lambda: all(map(has_stopped, pids)))
+
+
+def resume(pids):
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(int(pid), signal.SIGCONT)
 
 
 def open_again(fd, flags):
@@ -100,7 +118,7 @@ def silent(here, there, pids):
         assert old[name](add_one) == 0
     assert old["unlocked"](flock, UN) == 0
 
-    send(pids, signal.SIGSTOP)
+    stop(pids)
     old["under way"].begin(os.ftruncate, 0)
     new["changed"].begin(flock, EX | NB)
     new["mapped"].begin(in_the_way)
@@ -110,7 +128,7 @@ def silent(here, there, pids):
         program.begin(flock, EX)
     left = {name: take_over(program) for name, program in new.items()}
     verdict(f"all {FILES} locks of an ended session go in a quiet cluster", last.result() == 0)
-    send(pids, signal.SIGCONT)
+    resume(pids)
 
     verdict("a truncation that was under way fails", old["under way"].result() == errno.EIO)
     check_fence(old["changed"], there)
@@ -134,7 +152,7 @@ def outage(here, there, pids):
     assert theirs["waits"].waits(lockf, EX) and theirs["leaves"].waits(lockf, EX)
     assert theirs["asks"](lockf, EX | NB) == errno.EAGAIN
 
-    send(pids, signal.SIGSTOP)
+    stop(pids)
     theirs["asks"].begin(lockf, EX)
     theirs["borrows"].begin(lockf, EX)
     theirs["releases"].begin(lockf, UN)
@@ -144,7 +162,7 @@ def outage(here, there, pids):
             all(theirs[name].result() not in (0, HANGS) for name in ("asks", "borrows")))
     verdict("an unlock succeeds", theirs["releases"].result() == 0)
     verdict("a request that waited goes on waiting", theirs["waits"].result(2) == HANGS)
-    send(pids, signal.SIGCONT)
+    resume(pids)
 
     verdict("the unlock reaches the cluster afterwards", ours["releases"].result() == 0)
     verdict("the request that waited gets the lock",
@@ -159,4 +177,5 @@ if __name__ == "__main__":
     try:
         {"silent": silent, "outage": outage}[sys.argv[1]](*sys.argv[2:4], sys.argv[4:])
     finally:
+        resume(sys.argv[4:])
         end_programs()

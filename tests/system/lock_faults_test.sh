@@ -21,13 +21,14 @@ for n in 1 2 3; do
 	wait_until 60 rfs $n lock /met true
 done
 
-# The job's worker has left its parent and its process group, and writes its pid.
+# The job's worker has left its parent and its process group, and writes its pid. If
+# the test fails, the job ends with it.
 cat >"$W/job" <<'END'
-(setsid sh -c "$2; echo \$\$ >$1; exec sleep 600" &)
-sleep 600
+(setsid sh -c "$2; echo \$\$ >$1; exec tail --pid=$3 -f /dev/null" &)
+tail --pid="$3" -f /dev/null
 END
 start_job() { # name, first command of the worker
-	"$B/raftfs" -s "$W/n1/run/files.sock" lock "/$1" sh "$W/job" "$W/$1" "$2" 2>"$W/$1.log" &
+	"$B/raftfs" -s "$W/n1/run/files.sock" lock "/$1" sh "$W/job" "$W/$1" "$2" $$ 2>"$W/$1.log" &
 	locker=$!
 	wait_until 30 test -s "$W/$1"
 }
@@ -51,7 +52,6 @@ after_stopped=$!
 
 timeout 600 python3 tests/system/lock_faults.py silent "$W"/m{1,2} "${mounters[2]}" >"$W/silent"
 ok "a mount stood still until its session had ended" $?
-kill -CONT "${mounters[2]}"
 count_results "$W/silent"
 
 wait $after_killed
@@ -66,5 +66,4 @@ ok "which then reports the loss" $?
 read -ra node <<<"$(node_pids 3)"
 timeout 600 python3 tests/system/lock_faults.py outage "$W"/m{1,3} "${node[@]}" >"$W/outage"
 ok "a node stood still for longer than the time limit of its mount" $?
-resume 3
 count_results "$W/outage"
