@@ -45,11 +45,15 @@ static void save(struct apply *a, uint64_t ino,
 		 const struct locks_record *record)
 {
 	struct key key;
+	struct bytes old;
 	struct writer w;
 
 	a->effects->locks_ino = ino;
 	if (record->borrower == 0 && record->table.count == 0) {
-		kv_del(a->kv, key_number(&key, KEY_LOCKS, ino));
+		/* A release or a cancel may find no record. */
+		if (kv_get(a->kv, key_number(&key, KEY_LOCKS, ino), &old) ==
+		    RFS_ERR_OK)
+			kv_del(a->kv, key_number(&key, KEY_LOCKS, ino));
 		return;
 	}
 	size_t bytes = HEAD_BYTES + record->table.count * LOCKTABLE_LOCK_BYTES;

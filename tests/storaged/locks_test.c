@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "common/prng.h"
 #include "storaged/core/locks.h"
 #include "tests/storaged/testfs.h"
 
@@ -365,6 +366,71 @@ static void a_file_goes_with_several_locks_of_one_session(void **state)
 			 RFS_ERR_OK);
 }
 
+static void a_file_without_locks_can_be_unlocked(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs);
+	uint64_t ino = make_file(fs, "f");
+
+	assert_int_equal(lock(fs, &a, ino, COMMAND_LOCK_RELEASE, whole),
+			 RFS_ERR_OK);
+	a.is_old = true;
+	assert_int_equal(lock(fs, &a, ino, COMMAND_LOCK_CANCEL, whole),
+			 RFS_ERR_OK);
+}
+
+static enum rfs_err any_lock_command(struct testfs *fs, struct client *client,
+				     uint64_t ino, struct prng *prng)
+{
+	static const uint32_t flags[] = {0, COMMAND_LOCK_WAIT,
+					 COMMAND_LOCK_RELEASE,
+					 COMMAND_LOCK_CANCEL};
+	const uint64_t kind = prng_below(prng, 8);
+	struct lock some = bytes(prng_below(prng, 3), 2 + prng_below(prng, 3));
+	struct command loan = {.op = COMMAND_LOCK_BORROW, .ino = ino};
+
+	some.owner = prng_below(prng, 2);
+	some.exclusive = prng_below(prng, 2);
+	client->is_old = prng_below(prng, 2);
+	if (kind < 4)
+		return lock(fs, client, ino, flags[kind], some);
+	if (kind < 6)
+		return reset(fs, client, ino, (uint32_t)prng_below(prng, 2),
+			     kind == 4 ? &some : NULL);
+	if (kind == 7)
+		loan.op = COMMAND_LOCK_RETURN;
+	return ask(fs, client, loan);
+}
+
+/* An entry that cannot be applied stops every node. */
+static void any_order_of_commands_can_be_applied(void **state)
+{
+	struct testfs *fs = *state;
+	struct client clients[3] = {join(fs), join(fs), join(fs)};
+	uint64_t ino = make_file(fs, "f");
+	struct prng prng;
+
+	prng_seed(&prng, 1);
+	for (int i = 0; i < 5000; i++) {
+		struct client *client = &clients[prng_below(&prng, 3)];
+		struct command end = {.op = COMMAND_END_SESSION,
+				      .session = client->session};
+
+		assert_int_not_equal(any_lock_command(fs, client, ino, &prng),
+				     RFS_ERR_CORRUPT);
+		if (prng_below(&prng, 20) == 0) {
+			assert_int_equal(testfs_apply(fs, &end), RFS_ERR_OK);
+			*client = join(fs);
+		}
+		if (prng_below(&prng, 20) == 0) {
+			assert_int_equal(testfs_remove(fs, COMMAND_UNLINK,
+						       INODE_ROOT, "f"),
+					 RFS_ERR_OK);
+			ino = make_file(fs, "f");
+		}
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -379,6 +445,8 @@ int main(void)
 		TEST(a_borrowed_table_is_asked_back),
 		TEST(a_session_that_ends_gives_up_its_locks),
 		TEST(a_removed_file_leaves_no_record),
+		TEST(a_file_without_locks_can_be_unlocked),
+		TEST(any_order_of_commands_can_be_applied),
 		TEST(a_file_goes_with_several_locks_of_one_session),
 	};
 
