@@ -156,6 +156,10 @@ static void decide_about_pages(struct mount *mount,
 	fi->keep_cache = pages_open(&mount->pages, attr->ino, attr->version,
 				    handle->number) &&
 			 !files_show_unwritten(handle);
+	/* The mount does not hear of reads from pages that the kernel keeps. */
+	if (fi->keep_cache && (fi->flags & O_ACCMODE) != O_WRONLY &&
+	    !(fi->flags & O_NOATIME))
+		accessed_note(&mount->accessed, attr);
 }
 
 void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)

@@ -84,6 +84,10 @@ ok "remount by fstab accepts the options that stay" $?
 cat "$M/d/2" >/dev/null && mount -o remount,strictatime "$M" && ! shows noatime &&
 	cat "$M/d/3" >/dev/null && wait_until 10 was_read 3 && ! was_read 2
 ok "access times follow a remount" $?
+before=$(stat -c %x "$M/d/3")
+was_read_again() { [ "$(stat -c %x "$M/d/3")" != "$before" ]; }
+cat "$M/d/3" >/dev/null && wait_until 2 was_read_again
+ok "a read from the kernel's pages sets the access time too" $?
 umount "$M"
 
 # --- a user's own cluster, as in README.md
