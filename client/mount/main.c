@@ -476,6 +476,7 @@ static int mount_and_serve(struct fuse_args *args,
 	list_settings(options, true, ctl.settings);
 	mountctl_open(&ctl, options->mountpoint, fuse_session_fd(session));
 	status = serve(mount, notify, &ctl, options);
+	requests_end_notifications();
 	fuse_session_unmount(session);
 	finish(mount, &ctl, status);
 	notify_stop(notify);

@@ -8,9 +8,11 @@
 #include <fcntl.h>
 #include <fuse3/fuse_lowlevel.h>
 #include <linux/fuse.h>
+#include <pthread.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/uio.h>
+#include <time.h>
 #include <unistd.h>
 
 /* Both carry a struct fuse_create_in and a name, and have the same answer. */
@@ -41,11 +43,39 @@ static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 	return bytes;
 }
 
+/* Read-locked while a notification is written. */
+static pthread_rwlock_t notifying = PTHREAD_RWLOCK_INITIALIZER;
+static _Atomic bool closing;
+
 static ssize_t write_answer(int fd, struct iovec *parts, int count,
 			    void *userdata)
 {
+	const struct fuse_out_header *head = parts[0].iov_base;
+	ssize_t bytes = -1;
+
 	(void)userdata;
-	return writev(fd, parts, count);
+	if (head->unique != 0)
+		return writev(fd, parts, count);
+	pthread_rwlock_rdlock(&notifying);
+	if (closing)
+		errno = ENODEV;
+	else
+		bytes = writev(fd, parts, count);
+	pthread_rwlock_unlock(&notifying);
+	return bytes;
+}
+
+/* A notification can wait in the kernel for a request that nobody serves any
+ * more. It has no more need of the number then, and the unmount ends it. */
+void requests_end_notifications(void)
+{
+	struct timespec until;
+
+	closing = true;
+	clock_gettime(CLOCK_REALTIME, &until);
+	until.tv_sec++;
+	if (pthread_rwlock_timedwrlock(&notifying, &until) == 0)
+		pthread_rwlock_unlock(&notifying);
 }
 
 #if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 17)

@@ -12,4 +12,8 @@ struct fuse_session;
 #define REQUESTS_UNNAMED "/"
 bool requests_translate(struct fuse_session *session);
 
+/* Before the unmount closes the session's descriptor. Other threads still run,
+ * and must not write to a file that gets its number. */
+void requests_end_notifications(void);
+
 #endif
