@@ -8,7 +8,11 @@
 . "$(dirname "$0")/lib.sh"
 
 needs_fuse
-not_promised commit "close does not wait for the commit" "close tells"
+not_promised commit "close does not wait for the commit" "close tells" \
+	"after that, write itself fails"
+not_promised commit "a hold joins them" "create, write, chmod, utimens and close"
+not_promised attr_timeout "an open file shows changes late" "also while it stays open" \
+	"no read finds less"
 not_promised attr_writeback "they take two" "create, write, chmod, utimens and close"
 
 check() { # written|reread FOLDER [records|full]; $here: another mount than m1
