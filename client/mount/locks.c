@@ -489,8 +489,10 @@ static void end_owner(struct locks_entry *entry, const struct locker *locker,
 
 	request->entry = entry;
 	request->served = &served;
-	if (submit(request))
+	if (submit(request)) {
 		free(request);
+		return;
+	}
 	while (!served && wait_until(locks, &locks->served, until_ns))
 		continue;
 	if (!served)

@@ -175,7 +175,8 @@ def outage(here, there, pids):
 
 if __name__ == "__main__":
     try:
-        {"silent": silent, "outage": outage}[sys.argv[1]](*sys.argv[2:4], sys.argv[4:])
+        scene = {"silent": silent, "outage": outage}[sys.argv[1]]
+        scene(sys.argv[2], sys.argv[3], sys.argv[4:])
     finally:
         resume(sys.argv[4:])
         end_programs()
