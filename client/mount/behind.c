@@ -533,6 +533,12 @@ static enum rfs_err take_append(struct behind *behind,
 	const struct record_part part = part_of(write);
 	const bool more = goes_on(behind, write);
 
+	if (!more && behind->record.announced &&
+	    record_goes_on(&behind->record, &part))
+		log_warn("inode %llu: an append is divided, because its first "
+			 "part had to be written before the kernel sent the "
+			 "rest",
+			 (unsigned long long)behind->ino);
 	if (!more)
 		end_record(behind);
 	behind->taking = more;

@@ -7,14 +7,18 @@
 
 /* A request is full at a number of pages. With O_DIRECT these are pages of the
  * program's memory, so it may have up to one page less than a window. */
+static bool is_full(const struct record_part *part)
+{
+	return part->bytes > RAFTFS_WINDOW_BYTES - (size_t)getpagesize();
+}
+
 bool record_may_go_on(const struct record_part *part)
 {
 	const size_t page_bytes = (size_t)getpagesize();
 
-	if (part->bytes > RAFTFS_WINDOW_BYTES - page_bytes)
-		return true;
-	return !part->direct && part->offset % page_bytes != 0 &&
-	       (part->offset + part->bytes) % page_bytes == 0;
+	return is_full(part) ||
+	       (!part->direct && part->offset % page_bytes != 0 &&
+		(part->offset + part->bytes) % page_bytes == 0);
 }
 
 bool record_goes_on(const struct record *record, const struct record_part *part)
@@ -36,8 +40,11 @@ void record_add(struct record *record, const struct record_part *part,
 	}
 	record->next_announced = false;
 	record->end = part->offset + part->bytes;
-	record->open_until_raw_ns =
-		record_may_go_on(part) ? now_raw_ns + RECORD_WAIT_NS : 0;
+	record->open_until_raw_ns = 0;
+	if (record_may_go_on(part))
+		record->open_until_raw_ns =
+			now_raw_ns +
+			(is_full(part) ? RECORD_WAIT_FULL_NS : RECORD_WAIT_NS);
 }
 
 /* getxattr(2) of another thread looks the same, and comes at any time. */

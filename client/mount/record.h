@@ -14,7 +14,7 @@
  * A record whose last request has a shape of 2 stays open until the kernel
  * shows its end by 1 or 3, or until its own thread looks at the file. If the
  * program does nothing more with the file, FUSE never shows the end, and the
- * record ends after RECORD_WAIT_NS.
+ * record ends after a time.
  *
  * Threads outside the mount's pid namespace all have the id 0. A look by
  * thread 0 therefore ends no record.
@@ -27,7 +27,11 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#define RECORD_WAIT_NS INT64_C(500000000)
+/* After a first page, and after a full request. The second is longer because
+ * few records end there, and a busy host takes long to fill the next request.
+ */
+#define RECORD_WAIT_NS	    INT64_C(500000000)
+#define RECORD_WAIT_FULL_NS INT64_C(2000000000)
 
 /* One WRITE request of an append. */
 struct record_part {
