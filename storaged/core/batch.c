@@ -3,6 +3,7 @@
 
 #include "storaged/core/dirent.h"
 #include "storaged/core/holds.h"
+#include "storaged/core/trash.h"
 
 bool batch_next(struct bytes data, size_t *at, struct batch_part *part)
 {
@@ -59,13 +60,24 @@ static bool makes_inode(const struct command *command)
 	return command->op >= COMMAND_CREATE && command->op <= COMMAND_SYMLINK;
 }
 
+/* A new inode would get the records that the last one of this number has left,
+ * and lose its own when those are removed. */
+static bool has_remains(struct kv *kv, uint64_t ino)
+{
+	struct bytes value;
+
+	return trash_get(kv, TRASH_MAP, ino, &value) == RFS_ERR_OK ||
+	       trash_get(kv, TRASH_XATTRS, ino, &value) == RFS_ERR_OK;
+}
+
 /* A number of the hold that no inode has. */
 static bool is_free(struct apply *a, uint64_t hold, uint64_t ino)
 {
 	struct inode inode;
 
 	return ino != 0 && holds_have(a->kv, hold, ino) &&
-	       inode_load(a->kv, ino, &inode) == RFS_ERR_NOENT;
+	       inode_load(a->kv, ino, &inode) == RFS_ERR_NOENT &&
+	       !(a->meta.bounded && has_remains(a->kv, ino));
 }
 
 /* The inode behind a name that is there. */

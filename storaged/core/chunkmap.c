@@ -780,7 +780,6 @@ enum rfs_err chunkmap_move(struct apply *a, struct inode *inode, uint64_t from,
 /* Take apart a whole map, as much as one entry may; the rest is trash. */
 static bool map_discard(struct apply *a, uint64_t map)
 {
-	struct key key;
 	bool done = false;
 
 	for (uint32_t i = 0; i < CHUNKMAP_DISCARD_MAX && !done; i++) {
@@ -790,8 +789,7 @@ static bool map_discard(struct apply *a, uint64_t map)
 	}
 	if (done)
 		return false;
-	kv_put(a->kv, key_number(&key, KEY_TRASH, map), (struct bytes){ 0 });
-	a->meta.trash_count++;
+	trash_put(a->kv, &a->meta, TRASH_MAP, map, (struct bytes){0});
 	return true;
 }
 

@@ -786,6 +786,60 @@ static void play(struct testfs *fs, uint64_t seed)
 	compare(&t);
 }
 
+static void add_extents(struct client *client, uint64_t ino, uint32_t count)
+{
+	struct command write = {
+		.op = COMMAND_WRITE, .ino = ino, .data = testfs_text("x")};
+
+	testfs_sha256("x", 1, write.sha256);
+	for (; write.offset < count; write.offset++)
+		add(client, write, 0);
+}
+
+/* Begin a batch that removes a long file and gives its number to a new one.
+ * Returns the number. */
+static uint64_t reuse_number(struct client *client)
+{
+	assert_int_equal(hold(client, INODE_ROOT), RFS_ERR_OK);
+	take_numbers(client);
+	const uint64_t ino = client->next_ino;
+
+	begin(client);
+	add(client, named(COMMAND_CREATE, INODE_ROOT, "f"), ino);
+	add_extents(client, ino, 250);
+	assert_int_equal(send(client, 0), RFS_ERR_OK);
+	begin(client);
+	add(client, named(COMMAND_UNLINK, INODE_ROOT, "f"), 0);
+	add(client, named(COMMAND_CREATE, INODE_ROOT, "g"), ino);
+	return ino;
+}
+
+/* The new file would show the old extents, and lose its own with them. */
+static void a_number_is_not_free_while_its_trash_is_there(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs);
+	struct command adopt = {.op = COMMAND_ADOPT_BOUNDS};
+
+	assert_int_equal(testfs_apply(fs, &adopt), RFS_ERR_OK);
+	reuse_number(&a);
+	assert_int_equal(send(&a, 0), RFS_ERR_INVALID);
+	assert_int_equal(fs->result.value, 1);
+}
+
+static void in_an_old_entry_a_map_may_become_trash_twice(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs);
+	const uint64_t ino = reuse_number(&a);
+
+	add_extents(&a, ino, 1);
+	add(&a, named(COMMAND_UNLINK, INODE_ROOT, "g"), 0);
+	assert_int_equal(send(&a, 0), RFS_ERR_OK);
+	while (testfs_state(fs).trash_count > 0)
+		assert_int_equal(testfs_apply_image(fs, NULL, 0), RFS_ERR_OK);
+}
+
 static void batches_leave_the_tree_of_single_commands(void **state)
 {
 	(void)state;
@@ -820,6 +874,8 @@ int main(void)
 		TEST(a_batch_happens_once_and_in_order),
 		TEST(nothing_happens_after_a_part_that_fails),
 		TEST(files_removed_in_one_entry_are_all_settled),
+		TEST(a_number_is_not_free_while_its_trash_is_there),
+		TEST(in_an_old_entry_a_map_may_become_trash_twice),
 		cmocka_unit_test(batches_leave_the_tree_of_single_commands),
 	};
 
