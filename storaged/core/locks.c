@@ -179,6 +179,17 @@ static enum rfs_err wait_or_take(struct apply *a, struct locks_record *record,
 	return err;
 }
 
+/* Another session would take the end of its wait for a grant. */
+static bool may_cancel(const struct command *command,
+		       const struct locktable *table, uint64_t ticket)
+{
+	for (size_t i = 0; i < table->count && command->linux_locks; i++)
+		if (table->locks[i].ticket == ticket &&
+		    table->locks[i].session != command->session)
+			return false;
+	return true;
+}
+
 static enum rfs_err carry_out(struct apply *a, struct locks_record *record,
 			      struct lock *lock)
 {
@@ -187,6 +198,7 @@ static enum rfs_err carry_out(struct apply *a, struct locks_record *record,
 		return locktable_release(&record->table, lock);
 	case COMMAND_LOCK_CANCEL:
 		a->result->value =
+			may_cancel(a->command, &record->table, lock->ticket) &&
 			locktable_cancel(&record->table, lock->ticket);
 		return RFS_ERR_OK;
 	case COMMAND_LOCK_WAIT:

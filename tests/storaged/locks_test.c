@@ -402,6 +402,26 @@ static enum rfs_err any_lock_command(struct testfs *fs, struct client *client,
 	return ask(fs, client, loan);
 }
 
+/* The waiter would take the end of its wait for a grant. */
+static void a_session_cancels_only_its_own_wait(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs), b = join(fs);
+	uint64_t ino = make_file(fs, "f");
+
+	assert_int_equal(lock(fs, &a, ino, 0, whole), RFS_ERR_OK);
+	assert_int_equal(lock(fs, &b, ino, COMMAND_LOCK_WAIT, whole),
+			 RFS_ERR_OK);
+	const struct lock waiting = {.ticket = fs->result.value};
+
+	assert_int_equal(lock(fs, &a, ino, COMMAND_LOCK_CANCEL, waiting),
+			 RFS_ERR_OK);
+	assert_true(waits(fs, ino, waiting.ticket));
+	assert_int_equal(lock(fs, &b, ino, COMMAND_LOCK_CANCEL, waiting),
+			 RFS_ERR_OK);
+	assert_false(waits(fs, ino, waiting.ticket));
+}
+
 /* An entry that cannot be applied stops every node. */
 static void any_order_of_commands_can_be_applied(void **state)
 {
@@ -446,6 +466,7 @@ int main(void)
 		TEST(a_session_that_ends_gives_up_its_locks),
 		TEST(a_removed_file_leaves_no_record),
 		TEST(a_file_without_locks_can_be_unlocked),
+		TEST(a_session_cancels_only_its_own_wait),
 		TEST(any_order_of_commands_can_be_applied),
 		TEST(a_file_goes_with_several_locks_of_one_session),
 	};
