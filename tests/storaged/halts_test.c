@@ -23,6 +23,13 @@
 #define READ_BYTES  16384u
 #define SEEN_SLOTS  8191u
 
+/* The store in memory is many times slower under AddressSanitizer. */
+#ifdef __SANITIZE_ADDRESS__
+#define DEFAULT_SEEDS 2u
+#else
+#define DEFAULT_SEEDS SEEDS
+#endif
+
 /* The content of a file at one version. */
 struct seen {
 	uint64_t ino;
@@ -228,7 +235,7 @@ static void no_sequence_stops_a_node_or_leaks(void **state)
 	const uint64_t first = one ? strtoull(one, NULL, 10) : 1;
 	const uint64_t count = many  ? strtoull(many, NULL, 10)
 			       : one ? 1
-				     : SEEDS;
+				     : DEFAULT_SEEDS;
 	struct mixed_counts counts = {.remap_waits = 0};
 
 	(void)state;
