@@ -17,12 +17,13 @@ enum rfs_err listing_add(struct listing *listing, const char *name,
 		listing->entries = more;
 		listing->room = room;
 	}
-	char *copy = strdup(name);
+	struct listing_entry *entry = &listing->entries[listing->count];
 
-	if (copy == NULL)
+	entry->name = strdup(name);
+	if (entry->name == NULL)
 		return RFS_ERR_NOMEM;
-	listing->entries[listing->count++] =
-		(struct listing_entry){copy, *attr};
+	entry->attr = *attr;
+	listing->count++;
 	return RFS_ERR_OK;
 }
 

@@ -155,6 +155,9 @@ static enum rfs_err add_child(struct walk *walk, struct walk_item *parent,
 			      const struct listing_entry *to)
 {
 	const struct listing_entry *any = from != NULL ? from : to;
+
+	if (any == NULL)
+		return RFS_ERR_INVALID;
 	struct walk_item *item = new_item(parent->from_path, parent->to_path,
 					  any->name, any->name);
 

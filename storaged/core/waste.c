@@ -75,10 +75,12 @@ static enum rfs_err list_uses(struct look *l)
 {
 	uint64_t chunks[COMMAND_SOURCES_MAX];
 
+	l->use_count = 0;
+	if (l->count == 0)
+		return RFS_ERR_OK;
 	for (uint32_t i = 0; i < l->count; i++)
 		chunks[i] = l->extents[i].chunk;
 	qsort(chunks, l->count, sizeof(chunks[0]), chunk_order);
-	l->use_count = 0;
 	for (uint32_t i = 0; i < l->count; i++) {
 		if (i > 0 && chunks[i] == chunks[i - 1])
 			continue;
