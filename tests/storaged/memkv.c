@@ -106,6 +106,20 @@ static bool is_at(const struct memkv *memkv, size_t at, struct bytes key)
 	return at < memkv->count && compare(&memkv->records[at], key) == 0;
 }
 
+/* AddressSanitizer replaces memmove() by a loop over bytes, which takes minutes
+ * for the large states of some tests. */
+__attribute__((no_sanitize("address", "undefined"))) static void
+shift(struct record *to, const struct record *from, size_t count)
+{
+	if (to < from) {
+		for (size_t i = 0; i < count; i++)
+			to[i] = from[i];
+		return;
+	}
+	while (count-- > 0)
+		to[count] = from[count];
+}
+
 static void insert_at(struct memkv *memkv, size_t at, struct record record)
 {
 	if (memkv->count == memkv->capacity) {
@@ -114,8 +128,7 @@ static void insert_at(struct memkv *memkv, size_t at, struct record record)
 			memkv->records,
 			memkv->capacity * sizeof(*memkv->records)));
 	}
-	memmove(&memkv->records[at + 1], &memkv->records[at],
-		(memkv->count - at) * sizeof(*memkv->records));
+	shift(&memkv->records[at + 1], &memkv->records[at], memkv->count - at);
 	memkv->records[at] = record;
 	memkv->count++;
 }
@@ -126,8 +139,7 @@ static struct record remove_at(struct memkv *memkv, size_t at)
 	struct record record = memkv->records[at];
 
 	memkv->count--;
-	memmove(&memkv->records[at], &memkv->records[at + 1],
-		(memkv->count - at) * sizeof(*memkv->records));
+	shift(&memkv->records[at], &memkv->records[at + 1], memkv->count - at);
 	return record;
 }
 
