@@ -111,6 +111,7 @@ static bool is_at(const struct memkv *memkv, size_t at, struct bytes key)
 __attribute__((no_sanitize("address", "undefined"))) static void
 shift(struct record *to, const struct record *from, size_t count)
 {
+#ifdef __SANITIZE_ADDRESS__
 	if (to < from) {
 		for (size_t i = 0; i < count; i++)
 			to[i] = from[i];
@@ -118,6 +119,9 @@ shift(struct record *to, const struct record *from, size_t count)
 	}
 	while (count-- > 0)
 		to[count] = from[count];
+#else
+	memmove(to, from, count * sizeof(*to));
+#endif
 }
 
 static void insert_at(struct memkv *memkv, size_t at, struct record record)
