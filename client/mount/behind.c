@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <time.h>
 
 #include "client/lib/answer.h"
 #include "client/lib/asker.h"
 #include "client/lib/session.h"
+#include "client/mount/condwait.h"
 #include "client/mount/lateattr.h"
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -256,21 +256,11 @@ static bool has_open_record(const struct behind *behind)
 
 static void await_change(struct behind *behind)
 {
-	const int64_t left_ns =
-		behind->record.open_until_raw_ns - clock_raw_ns();
-	struct timespec until;
-
-	if (behind->sending || behind->taking) {
+	if (behind->sending || behind->taking)
 		pthread_cond_wait(&behind->changed, &behind->lock);
-		return;
-	}
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	const int64_t until_ns = units_from_timespec(until) + MAX(left_ns, 0);
-
-	until.tv_sec = until_ns / NS_PER_SEC;
-	until.tv_nsec = until_ns % NS_PER_SEC;
-	pthread_cond_clockwait(&behind->changed, &behind->lock, CLOCK_MONOTONIC,
-			       &until);
+	else
+		(void)condwait_until(&behind->changed, &behind->lock,
+				     behind->record.open_until_raw_ns);
 }
 
 /* Wait until the record that is open now has ended, and nobody else sends. */
@@ -533,12 +523,6 @@ static enum rfs_err take_append(struct behind *behind,
 	const struct record_part part = part_of(write);
 	const bool more = goes_on(behind, write);
 
-	if (!more && behind->record.announced &&
-	    record_goes_on(&behind->record, &part))
-		log_warn("inode %llu: an append is divided, because its first "
-			 "part had to be written before the kernel sent the "
-			 "rest",
-			 (unsigned long long)behind->ino);
 	if (!more)
 		end_record(behind);
 	behind->taking = more;
@@ -599,9 +583,25 @@ static enum rfs_err write_through(struct behind *behind,
 	return drain(behind);
 }
 
+/* The write is the rest of a record whose beginning has been sent. */
+static bool comes_too_late(const struct behind *behind,
+			   const struct behind_write *write)
+{
+	const struct record_part part = part_of(write);
+
+	return write->append && behind->record.announced &&
+	       record_goes_on(&behind->record, &part) &&
+	       !goes_on(behind, write);
+}
+
 static enum rfs_err take(struct behind *behind,
 			 const struct behind_write *write)
 {
+	if (comes_too_late(behind, write))
+		log_warn("inode %llu: an append is divided, because its first "
+			 "part had to be written before the kernel sent the "
+			 "rest",
+			 (unsigned long long)behind->ino);
 	if (write->through)
 		return write_through(behind, write);
 	return write->append ? take_append(behind, write)

@@ -3,6 +3,7 @@
 
 #include <time.h>
 
+#include "client/mount/condwait.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
@@ -32,17 +33,7 @@ void hold_init(struct hold *hold, struct cache *cache, struct files *files,
 
 bool hold_wait(struct hold *hold, int64_t deadline_raw_ns)
 {
-	int64_t left_ns = deadline_raw_ns - clock_raw_ns();
-	struct timespec until;
-
-	if (left_ns <= 0)
-		return false;
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	left_ns = units_add_sat(units_from_timespec(until), left_ns);
-	until.tv_sec = left_ns / NS_PER_SEC;
-	until.tv_nsec = left_ns % NS_PER_SEC;
-	(void)pthread_cond_timedwait(&hold->changed, &hold->lock, &until);
-	return true;
+	return condwait_until(&hold->changed, &hold->lock, deadline_raw_ns);
 }
 
 bool hold_is_active(struct hold *hold)

@@ -5,11 +5,11 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "client/lib/asker.h"
 #include "client/lib/session.h"
+#include "client/mount/condwait.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -61,32 +61,11 @@ static void *run_entry(void *arg);
 
 /* --- threads --- */
 
-static void init_cond(pthread_cond_t *cond)
-{
-	pthread_condattr_t attr;
-
-	pthread_condattr_init(&attr);
-	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-	pthread_cond_init(cond, &attr);
-	pthread_condattr_destroy(&attr);
-}
-
 /* Under locks->lock. False: the time had come already. */
 static bool wait_until(struct locks *locks, pthread_cond_t *cond,
 		       int64_t until_raw_ns)
 {
-	const int64_t left_ns = until_raw_ns - clock_raw_ns();
-	struct timespec until;
-
-	if (left_ns <= 0)
-		return false;
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	const int64_t until_ns =
-		units_add_sat(units_from_timespec(until), left_ns);
-
-	until = (struct timespec){until_ns / NS_PER_SEC, until_ns % NS_PER_SEC};
-	pthread_cond_timedwait(cond, &locks->lock, &until);
-	return true;
+	return condwait_until(cond, &locks->lock, until_raw_ns);
 }
 
 /* Signals must reach the main thread: it ends the mount. */
@@ -121,7 +100,7 @@ static struct locks_entry *find_or_add(struct locks *locks, uint64_t ino)
 	if (*at != NULL || (*at = calloc(1, sizeof(**at))) == NULL)
 		return *at;
 	(*at)->locks = locks;
-	init_cond(&(*at)->woken);
+	pthread_cond_init(&(*at)->woken, NULL);
 	lockfile_init(&(*at)->file, locks->fs, ino, &locks->writer);
 	start(locks);
 	if (locks->count++ == 0)
@@ -673,8 +652,8 @@ void locks_init(struct locks *locks, struct raftfs *fs)
 {
 	*locks = (struct locks){.fs = fs};
 	pthread_mutex_init(&locks->lock, NULL);
-	init_cond(&locks->changed);
-	init_cond(&locks->served);
+	pthread_cond_init(&locks->changed, NULL);
+	pthread_cond_init(&locks->served, NULL);
 }
 
 /* The end of the session takes the locks out of the cluster. */
