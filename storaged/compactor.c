@@ -26,7 +26,7 @@
 #define ANSWER_NS     NS_PER_SEC       /* and are waited for so long */
 #define POSTPONED_NS  (5 * NS_PER_SEC) /* between surveys for such work */
 
-/* What a peer said last. */
+/* The latest status of a peer. */
 struct report {
 	struct compactor *compactor;
 	uint32_t node; /* 0: unused */

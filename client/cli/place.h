@@ -9,7 +9,7 @@
 
 #include "client/cli/handle.h"
 
-/* What to do with a symbolic link at the end of the path. */
+/* The treatment of a symbolic link at the end of the path. */
 enum place_link {
 	PLACE_FOLLOW,
 	PLACE_FOLLOW_SLASH, /* follow it if a slash follows */

@@ -4,10 +4,10 @@
  * caller must be allowed to write an old regular file, and that file's owner,
  * ACL, extended attributes and other names stay. There are three ways to that:
  *
- *	put		the cluster replaces up to one window in one step
- *	rename		a draft gets the old attributes, then the name
- *	overwrite	the complete draft is copied into the old inode, if a
- * new one cannot stand for it; only SIGKILL or a failure interrupts that
+ *  - put: the cluster replaces up to one window in one step.
+ *  - rename: a draft gets the old attributes, then the name.
+ *  - overwrite: if a new inode cannot stand for the old one, the complete draft
+ *    is copied into the old inode. Only SIGKILL or a failure interrupts that.
  *
  * Anything else that has the name is replaced, except a directory or a device.
  */

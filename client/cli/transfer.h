@@ -1,5 +1,5 @@
-/* What a person sees of a command that handles many files: progress, failures,
- * and one line of totals. */
+/* The output of a command that handles many files: progress, failures, and one
+ * line of totals. */
 #ifndef RAFTFS_CLIENT_CLI_TRANSFER_H
 #define RAFTFS_CLIENT_CLI_TRANSFER_H
 

@@ -1,5 +1,5 @@
-/* What the kernel knows of a file's version, and the thread that drops pages.
- */
+/* The version that the kernel has of each file, and the thread that drops
+ * pages. */
 #include "client/mount/pages.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* Where one appending write(2), a record, ends among the requests of FUSE.
+/* The end of a record, one appending write(2), among the requests of FUSE.
  *
  * No request says that it is the last of its write(2). The rule follows from
  * three things that the kernel does (fs/fuse/file.c):

@@ -1,4 +1,5 @@
-/* Where and when the leader looks for waste (waste.h). In memory only.
+/* The leader's schedule of places to search for waste (waste.h). In memory
+ * only.
  *
  * Entries say which ranges they changed. Such a file is looked at once it has
  * been quiet for a while; a file that stays busy, now and then:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What the kernel keeps of an inode stays right: pages, listings, removed
-# directories and access times. The mount's table ends with the kernel's cache.
+# The kernel's view of an inode stays right: pages, listings, removed directories
+# and access times. The mount's table ends with the kernel's cache.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
 
