@@ -62,11 +62,14 @@ static enum rfs_err made_since(enum rfs_err err, int flags)
 }
 
 /* The kernel sends the parts of a large O_DIRECT write all at once: appends
- * would land in any order. With direct_io it sends one after the other. */
-static void give_handle(struct fuse_file_info *fi, struct handle *handle)
+ * would land in any order. With direct_io or sync_dio it sends one after the
+ * other. */
+static void give_handle(const struct mount *mount, struct fuse_file_info *fi,
+			struct handle *handle)
 {
 	handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
-	handle->direct = (fi->flags & O_APPEND) && (fi->flags & O_DIRECT);
+	handle->direct = !mount->sync_dio && (fi->flags & O_APPEND) &&
+			 (fi->flags & O_DIRECT);
 	fi->direct_io = handle->direct;
 	fi->fh = (uintptr_t)handle;
 }
@@ -142,7 +145,7 @@ void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 	}
 	holding_disown(&mount->hold, attr.ino);
 	handle->told_held = holding_tell_from_now(&mount->hold);
-	give_handle(fi, handle);
+	give_handle(mount, fi, handle);
 	if (!reply_create(req, parent, &attr, fi))
 		files_close(&mount->files, mount->fs, handle);
 }
@@ -203,7 +206,7 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		mount_reply(req, "open", ino, of_handle(err));
 		return;
 	}
-	give_handle(fi, handle);
+	give_handle(mount, fi, handle);
 	decide_about_pages(mount, &attr, handle, fi);
 	if (fuse_reply_open(req, fi) == -ENOENT)
 		files_close(&mount->files, mount->fs, handle);
@@ -423,9 +426,10 @@ static bool write_held(struct mount *mount, uint64_t ino,
 /* The kernel follows a buffered write with FSYNC if its flags ask for that. It
  * does not after direct_io or an asynchronous O_DIRECT write. O_SYNC includes
  * the bit of O_DSYNC. */
-static bool must_be_durable(const struct fuse_file_info *fi)
+static bool must_be_durable(const struct mount *mount,
+			    const struct fuse_file_info *fi)
 {
-	return (fi->flags & O_DSYNC) &&
+	return !mount->sync_dio && (fi->flags & O_DSYNC) &&
 	       ((fi->flags & O_DIRECT) || handle_of(fi)->direct);
 }
 
@@ -468,7 +472,7 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		.offset = (uint64_t)offset,
 		.append = (fi->flags & O_APPEND) != 0,
 		.direct = handle->direct,
-		.through = must_be_durable(fi),
+		.through = must_be_durable(mount, fi),
 		.data = data,
 		.bytes = bytes,
 	};
@@ -479,7 +483,7 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 
 	if (err == RFS_ERR_OK && !write_held(mount, ino, &write, &err))
 		err = write_open(mount, handle, &write);
-	if (err == RFS_ERR_OK && must_be_durable(fi))
+	if (err == RFS_ERR_OK && must_be_durable(mount, fi))
 		err = commit_held(mount, handle);
 	if (drops_set_id(&write))
 		attr_drop(mount, ino);

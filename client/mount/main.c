@@ -45,6 +45,7 @@ struct options {
 	int debug;
 	int inotify;
 	int attr_writeback;
+	int sync_dio;
 	int has_attr_timeout;
 	int wait; /* for a node that is still starting */
 	unsigned long flags; /* of mount(2) */
@@ -70,6 +71,7 @@ static const struct fuse_opt option_table[] = {
 	{"cache=%s", offsetof(struct options, cache), 0},
 	{"commit=%s", offsetof(struct options, commit), 0},
 	{"attr_writeback", offsetof(struct options, attr_writeback), 1},
+	{"sync_dio", offsetof(struct options, sync_dio), 1},
 	{"inotify", offsetof(struct options, inotify), 1},
 	{"_netdev", offsetof(struct options, wait), 1},
 	FUSE_OPT_END,
@@ -153,6 +155,7 @@ static void usage(FILE *out)
 		"(0: at once)\n"
 		"  -o attr_writeback   commit fchmod, fchown and futimens with "
 		"the file's data\n"
+		"  -o sync_dio         do O_DIRECT requests one after the other\n"
 		"  -o inotify          raise inotify events for changes made "
 		"elsewhere\n"
 		"  -o remount          change ro, noatime and the like while "
@@ -310,9 +313,10 @@ static void list_settings(const struct options *options, bool all,
 	if (all || options->has_attr_timeout)
 		snprintf(attr_timeout, sizeof(attr_timeout), "attr_timeout=%g,",
 			 options->attr_timeout_s);
-	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s", commit, timeout,
-		 cache, attr_timeout,
+	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s", commit,
+		 timeout, cache, attr_timeout,
 		 options->attr_writeback ? "attr_writeback," : "",
+		 options->sync_dio ? "sync_dio," : "",
 		 options->inotify ? "inotify," : "",
 		 options->others != NULL ? options->others : "");
 }
@@ -535,6 +539,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	pages_init(&mount.pages, &mount.inodes, data_forget_pages, &mount);
 	loans_init(&mount.loans);
 	mount.attr_timeout_s = options->attr_timeout_s;
+	mount.sync_dio = options->sync_dio;
 	/* A hold combines these changes itself. */
 	mount.attr_writeback = options->attr_writeback && commit_ns == 0;
 	status = connect_cluster(options, &mount.fs);

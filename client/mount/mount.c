@@ -97,6 +97,8 @@ static void mount_init(void *userdata, struct fuse_conn_info *conn)
 	conn->max_background = BACKGROUND_MAX;
 	/* A write acknowledged by the kernel alone is no write. */
 	conn->want &= ~(unsigned int)FUSE_CAP_WRITEBACK_CACHE;
+	if (mount->sync_dio)
+		conn->want &= ~(unsigned int)FUSE_CAP_ASYNC_DIO;
 	/* Attributes that may not be kept are not worth sending. */
 	if (mount->attr_timeout_s <= 0)
 		conn->want &= ~(unsigned int)FUSE_CAP_READDIRPLUS;

@@ -16,10 +16,10 @@ not_promised attr_timeout "an open file shows changes late" "also while it stays
 	"no read finds less"
 not_promised attr_writeback "they take two" "create, write, chmod, utimens and close"
 
-check() { # written|reread FOLDER [records|full]; $here: another mount than m1
+check() { # written|reread FOLDER [records|sync_dio|full]; $here, $there: other mounts
 	local status
 	mkdir "${here:-$W/m1}/$2"
-	timeout 200 "$B/tests/system/$1" "${here:-$W/m1}/$2" "$W/m2/$2" \
+	timeout 200 "$B/tests/system/$1" "${here:-$W/m1}/$2" "${there:-$W/m2}/$2" \
 		"${@:3}" >"$W/$2.out" 2>&1
 	status=$?
 	count_results "$W/$2.out"
@@ -50,6 +50,10 @@ ok "the tree is mounted twice" $?
 check reread again
 check written plain
 check written records records
+for n in 1 2; do mount_tree "$W/n$n/run/files.sock" "$W/serial$n" sync_dio; done
+here=$W/serial1 there=$W/serial2 check written serial sync_dio
+rm -r "$W/serial1/serial"
+umount "$W/serial"{1,2}
 
 # For a mount in a pid namespace of its own, all callers have the thread id 0.
 mkdir "$W/apart"

@@ -4,6 +4,7 @@
  *	written HERE THERE		HERE is a folder of a mount, THERE the
  *					same one through another node
  *	written HERE THERE records	only those about appends
+ *	written HERE THERE sync_dio	both mounts have that option
  *	written HERE THERE full		while most disks are full
  *
  * Prints one line a promise; exit 0 if all held.
@@ -74,6 +75,7 @@ static bool seen_while_writing(const char *there)
 
 /* Records are written by writev(2), to a file that got O_APPEND by fcntl(2). */
 static bool scattered;
+static int more_flags; /* of the writers' open(2) */
 
 static ssize_t write_record(int fd, char *record, size_t bytes)
 {
@@ -91,9 +93,10 @@ static ssize_t write_record(int fd, char *record, size_t bytes)
 static void append_records(const char *folder, char letter, size_t bytes,
 			   int count)
 {
-	int fd = at(folder, "log", scattered ? O_RDWR : O_WRONLY | O_APPEND);
-	char *record = malloc(bytes);
-	bool well = fcntl(fd, F_SETFL, O_APPEND) == 0;
+	int fd = at(folder, "log",
+		    scattered ? O_RDWR : O_WRONLY | O_APPEND | more_flags);
+	char *record = aligned_alloc(4096, (bytes + 4095) / 4096 * 4096);
+	bool well = fcntl(fd, F_SETFL, O_APPEND | more_flags) == 0;
 
 	memset(record, letter, bytes - 1);
 	record[bytes - 1] = '\n';
@@ -157,6 +160,15 @@ static bool scattered_records(const char *there)
 	const bool whole = appends_stay_whole(there, 30 * SEGMENTS, 100);
 
 	scattered = false;
+	return whole;
+}
+
+static bool durable_records(const char *there)
+{
+	more_flags = O_DIRECT | O_DSYNC;
+	const bool whole = appends_stay_whole(there, 3 << 20, RECORDS);
+
+	more_flags = 0;
 	return whole;
 }
 
@@ -330,6 +342,15 @@ static const struct promise promises[] = {
 	{"a write beyond the largest file is refused at once", too_large},
 };
 
+static const struct promise promises_of_sync_dio[] = {
+	{"with sync_dio, large O_DIRECT appends with O_DSYNC stay whole",
+	 durable_records},
+	{"with sync_dio, O_DSYNC writes are committed when they complete",
+	 synchronous_writes},
+	{"with sync_dio, an O_DIRECT append removes set-id bits",
+	 direct_append_drops_set_id},
+};
+
 static const struct promise promises_when_full[] = {
 	{"each descriptor is told once that data was lost", each_is_told},
 	{"close tells who does not sync", close_tells},
@@ -346,6 +367,10 @@ int main(int argc, char **argv)
 	if (argc == 4 && strcmp(argv[3], "records") == 0)
 		return promises_keep(promises_of_records,
 				     COUNT(promises_of_records), argv[1],
+				     argv[2]);
+	if (argc == 4 && strcmp(argv[3], "sync_dio") == 0)
+		return promises_keep(promises_of_sync_dio,
+				     COUNT(promises_of_sync_dio), argv[1],
 				     argv[2]);
 	if (argc == 4 && strcmp(argv[3], "full") == 0)
 		return promises_keep(promises_when_full,
