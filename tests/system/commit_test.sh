@@ -18,13 +18,11 @@ mount_node() { # N OPTIONS
 }
 
 ordered() { "$B/tests/system/ordered" "$@"; }
-batches() { # so many, by node 3
-	[ "$(rfs 3 log | grep -c 'of changes under hold')" -ge "$1" ]
-}
 
 world 3
 start 1 2 3
 wait_until 60 serving
+record_log 3
 mount_node 1 commit=1 && mount_node 2 commit=5 && mount_node 3 commit=0
 ok "nodes 1 and 2 have a mount with -o commit" $?
 mkdir "$W/m1/seen" "$W/m1/"{killed,stopped,led,left}
@@ -32,11 +30,14 @@ mkdir "$W/m1/seen" "$W/m1/"{killed,stopped,led,left}
 # --- files that existed before the hold
 mkdir "$W/m3/"{modes,old} "$W/old"
 touch "$W/m3/modes/"{1..300}
+before=$(entries .)
 chmod 600 "$W/m2/modes/"{1..300}
 [ "$(find "$W/m3/modes" -perm 600 | wc -l)" = 300 ]
 ok "another node sees each chmod" $?
-batches 1
+[ "$(entries 'of changes under hold')" -gt 0 ]
 ok "they were made under a hold" $?
+[ $(($(entries .) - before)) -lt 300 ]
+ok "many changes went into one entry of the log" $?
 python3 tests/system/old_files.py "$W/m1/old" "$W/m3/old" "$W/old"
 ok "old files change as on a local disk" $?
 rm -r "$W/m3/old"
@@ -77,8 +78,6 @@ kill_daemon "$(await_leader 2)" raftd
 wait "$running"
 ordered check "$W/m3/led" 2000
 ok "nothing is lost when the leader dies" $?
-batches 5
-ok "many changes went into one entry of the log" $?
 
 # --- a backup
 mkdir "$W/m2/saved"

@@ -8,6 +8,7 @@ needs_fuse
 world 3
 start 1 2 3
 wait_until 60 serving
+record_log 3
 mkdir "$W"/m{1,2}
 mounts+=("$W"/m{1,2})
 "$MOUNT" -f -o commit=300,timeout=5min "$W/n1/run/files.sock" "$W/m1" \
@@ -15,8 +16,8 @@ mounts+=("$W"/m{1,2})
 "$MOUNT" "$W/n2/run/files.sock" "$W/m2"
 wait_until 20 mountpoint -q "$W/m1"
 
-holds() { rfs 3 log | grep -c 'hold directory'; }
-batches() { rfs 3 log | grep -c ' [1-9][0-9]* bytes of changes under hold'; }
+holds() { entries 'hold directory'; }
+batches() { entries ' [1-9][0-9]* bytes of changes under hold'; }
 # A new directory $D that node 1 holds. Its node must have met the others first.
 take() {
 	local before

@@ -313,6 +313,26 @@ number() { # N field: the first of that name
 	done
 }
 
+# A checkpoint may cut the log at any time, so a test that counts entries follows it.
+record_log() { # N
+	recorded_node=$1
+	: >"$W/entries"
+	"$B/raftfs" -s "$W/n$1/run/files.sock" log --follow >"$W/entries" 2>/dev/null &
+	wait_until 20 grep -q index "$W/entries"
+}
+
+is_recorded() { # index
+	awk -v wanted="$1" '$1 + 0 >= wanted { found = 1 } END { exit !found }' "$W/entries"
+}
+
+# Prints how many entries since record_log match, up to the latest.
+entries() { # pattern
+	local last
+	last=$(rfs "$recorded_node" log 2>/dev/null | awk '{ last = $1 + 0 } END { print last + 0 }')
+	wait_until 20 is_recorded "$last" >&2
+	grep -cE "$1" "$W/entries"
+}
+
 wait_until() { # seconds command...
 	local end=$((SECONDS + $1 * SLACK))
 	shift

@@ -85,6 +85,7 @@ rfs 1 quota clear /limited && rfs 1 quota clear user=4242 &&
 	[ "$(fill "$W/m1/owned")" = 20 ] && cat "$W/m1/owned" >/dev/null
 ok "without the quota, writes and reads succeed again" $?
 
+record_log 1
 python3 - "$W/m1/few" <<-'EOF'
 	import os, sys
 	fd = os.open(sys.argv[1], os.O_CREAT | os.O_WRONLY, 0o600)
@@ -95,7 +96,7 @@ python3 - "$W/m1/few" <<-'EOF'
 EOF
 # Access times and renewals of sessions enter the log at any time.
 ino=$(stat -c %i "$W/m1/few")
-entries=$(rfs 1 log | grep -cE "create \"few\"|(write|setattr) $ino:")
+entries=$(entries "create \"few\"|(write|setattr) $ino:")
 [ "$entries" = 3 ] && [ "$(stat -c '%a %s %Y' "$W/m2/few")" = "644 4 5" ]
 ok "create, write, chmod, utimens and close take three entries ($entries)" $?
 

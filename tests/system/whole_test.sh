@@ -42,10 +42,10 @@ sleep 2
 ok "with noatime reading sets no access time" $?
 
 head -c 20000000 /dev/urandom >"$W/m1/large"
+record_log 1
 cp "$W/m1/large" "$W/m1/copy" && cmp "$W/m1/large" "$W/m2/copy"
 ok "cp copies a file" $?
-rfs 1 log --since -5min |
-	grep -q "copy 20000000 bytes at 0 of"
+[ "$(entries "copy 20000000 bytes at 0 of")" -gt 0 ]
 ok "without its data" $?
 
 stop 1 2 3
