@@ -7,6 +7,7 @@
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -22,6 +23,9 @@ _Static_assert((int)RFSCLOCK_SYNCED == (int)CLOCK_SYNCED, "same values");
 _Static_assert((int)RFSCLOCK_DISRUPTED == (int)CLOCK_DISRUPTED, "same values");
 
 #define REOPEN_GAP_NS (100 * NS_PER_MS)
+/* timesyncd writes once a second. An older sample may be on a page that no
+ * successor could mark, because its file was removed first. */
+#define ABANDONED_NS (2 * NS_PER_SEC)
 /* A writer that was descheduled half-way gets the processor this often. */
 #define BUSY_YIELDS 20
 #define NAP_MAX_NS  (50 * NS_PER_MS)
@@ -59,6 +63,7 @@ struct rfsclock {
 	struct clock_sample kept;     /* the last whole sample seen */
 	bool has_kept;
 	int64_t reopened_ns;
+	struct stat file; /* of `page` */
 	struct old_page *old;
 	char *path;
 };
@@ -148,18 +153,28 @@ ALWAYS_INLINE bool read_bounds(const struct clockpage *page, uint64_t seq,
 
 /* -- opening and examining a page ---------------------------------------- */
 
-static int map_path(const char *path, const struct clockpage **page)
+/* EEXIST: the path still names *file. A mapped file keeps its inode number. */
+static int map_path(const char *path, struct stat *file,
+		    const struct clockpage **page)
 {
-	const void *map;
+	const void *map = NULL;
+	struct stat found;
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	enum rfs_err err;
+	int err;
 
 	if (fd < 0)
 		return errno;
-	err = page_map_reader(fd, CLOCKPAGE_MAGIC, CLOCKPAGE_VERSION, &map);
+	if (fstat(fd, &found) != 0)
+		err = EIO;
+	else if (found.st_dev == file->st_dev && found.st_ino == file->st_ino)
+		err = EEXIST;
+	else
+		err = rfs_err_errno(page_map_reader(fd, CLOCKPAGE_MAGIC,
+						    CLOCKPAGE_VERSION, &map));
 	close(fd);
-	if (err != RFS_ERR_OK)
-		return rfs_err_errno(err);
+	if (err != 0)
+		return err;
+	*file = found;
 	*page = map;
 	return 0;
 }
@@ -173,7 +188,7 @@ int rfsclock_open(const char *path, struct rfsclock **clock)
 	if (made == NULL)
 		return ENOMEM;
 	made->path = strdup(path);
-	err = made->path != NULL ? map_path(path, &page) : ENOMEM;
+	err = made->path != NULL ? map_path(path, &made->file, &page) : ENOMEM;
 	if (err != 0) {
 		free(made->path);
 		free(made);
@@ -215,12 +230,13 @@ static void withdraw(struct rfsclock *clock)
 	atomic_store(&clock->kept_asof_ns, INT64_MIN);
 }
 
-static void replace_page(struct rfsclock *clock, const struct clockpage *page)
+static void replace_page(struct rfsclock *clock)
 {
 	struct old_page *old = malloc(sizeof(*old));
+	const struct clockpage *page = NULL;
 
-	if (old == NULL) {
-		page_unmap(page);
+	if (old == NULL || map_path(clock->path, &clock->file, &page) != 0) {
+		free(old);
 		return;
 	}
 	old->page = atomic_load(&clock->page);
@@ -234,17 +250,21 @@ static void replace_page(struct rfsclock *clock, const struct clockpage *page)
 static void reopen(struct rfsclock *clock)
 {
 	int64_t raw_ns = clock_raw_ns();
-	const struct clockpage *page = NULL;
 
 	if (pthread_mutex_trylock(&clock->lock) != 0)
 		return; /* somebody is at it */
 	if (raw_ns - clock->reopened_ns >= REOPEN_GAP_NS) {
 		clock->reopened_ns = raw_ns;
-		if (page_is_superseded(atomic_load(&clock->page)) &&
-		    map_path(clock->path, &page) == 0)
-			replace_page(clock, page);
+		replace_page(clock);
 	}
 	pthread_mutex_unlock(&clock->lock);
+}
+
+/* A sample from the future is of another boot or time namespace. */
+static bool is_abandoned(const struct clockpage *page, int64_t raw_ns)
+{
+	return (uint64_t)raw_ns - (uint64_t)SEQLOCK_GET(page->asof_ns) >
+	       ABANDONED_NS;
 }
 
 static const struct clockpage *current_page(struct rfsclock *clock)
@@ -252,7 +272,7 @@ static const struct clockpage *current_page(struct rfsclock *clock)
 	const struct clockpage *page = atomic_load_explicit(
 		&clock->page, memory_order_acquire);
 
-	if (!page_is_superseded(page))
+	if (!page_is_superseded(page) && !is_abandoned(page, clock_raw_ns()))
 		return page;
 	reopen(clock);
 	return atomic_load_explicit(&clock->page, memory_order_acquire);
@@ -417,6 +437,9 @@ static __attribute__((noinline)) bool is_awake(struct rfsclock *clock,
 
 	/* slept_ns must belong to the sample that was read. */
 	if (SEQLOCK_GET(page->seq) != seq || clock_slept_since(slept_ns))
+		return false;
+	/* The portable reading has no other place for rare work. */
+	if (is_abandoned(page, raw_ns) && current_page(clock) != page)
 		return false;
 	atomic_store_explicit(&clock->awake_raw_ns, raw_ns,
 			      memory_order_relaxed);

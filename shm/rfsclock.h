@@ -62,8 +62,8 @@ int rfsclock_open(const char *path, struct rfsclock **clock);
 void rfsclock_close(struct rfsclock *clock); /* may be NULL */
 
 /* EAGAIN: the writer stopped during an update and no earlier sample is known;
- * *now is as for UNSYNCED. A page that timesyncd has replaced (it was
- * restarted) is opened again by path, at most ten times a second. */
+ * *now is as for UNSYNCED. The path is opened again, at most ten times a
+ * second, while the page is replaced or has not been written for 3 s. */
 int rfsclock_now(struct rfsclock *clock, struct rfsclock_interval *now);
 
 /* Whether rfsclock_now() may read the processor's time stamp counter. It does

@@ -255,6 +255,28 @@ static void a_restarted_writer_is_followed_by_path(void **state)
 	page_unmap(first);
 }
 
+/* systemd removes the directory between two runs, so nobody marks the page. */
+static void a_page_that_was_removed_is_left_for_the_new_one(void **state)
+{
+	struct fixture *f = *state;
+	struct clock_sample sample = synced_sample();
+	struct clockpage *first = f->page;
+	struct rfsclock_interval now;
+
+	sample.asof_ns -= 5 * NS_PER_SEC;
+	sample.epoch = 8;
+	clockpage_write(first, &sample);
+	assert_int_equal(unlink(f->path), 0);
+	assert_int_equal(rfsclock_now(f->clock, &now), 0);
+	assert_int_equal(now.epoch, 8);
+	f->page = new_page(f, 1);
+	publish(f);
+	usleep(110000);
+	assert_int_equal(rfsclock_now(f->clock, &now), 0);
+	assert_int_equal(now.epoch, 9);
+	page_unmap(first);
+}
+
 static void the_status_tells_the_parts(void **state)
 {
 	struct fixture *f = *state;
@@ -572,6 +594,7 @@ int main(void)
 		ON_PAGE(a_writer_killed_inside_an_update_leaves_the_last_sample),
 		ON_PAGE(a_reader_that_never_saw_a_sample_is_told_so),
 		ON_PAGE(a_restarted_writer_is_followed_by_path),
+		ON_PAGE(a_page_that_was_removed_is_left_for_the_new_one),
 		ON_PAGE(the_status_tells_the_parts),
 		ON_PAGE(what_is_no_clock_page_is_refused),
 		ON_PAGE(a_line_over_the_tsc_is_read_once_it_agrees),
