@@ -1,11 +1,14 @@
-/* File time: the clock of atime, mtime and ctime.
+/* File time: the clock of atime, mtime and ctime, and of all that users read.
+ * The manuals call it cluster time.
  *
  *	file time = stamp of the log entry + shift
  *
  * Stamps follow the leader's oscillator and never go back, because leases rest
- * on them. The shift keeps file times near the wall clocks all the same. It is
- * replicated state, and moves towards a target that log entries set. See "File
- * time" in docs/CLOCK.md.
+ * on them. The shift keeps file time near the reference all the same. It is
+ * replicated state. From the first filetime_steer() on, it follows a line that
+ * clock pages can show ahead of time (common/shiftline.h). Before that it moves
+ * towards a target, as in logs of earlier releases. See "Cluster time" in
+ * docs/CLOCK.md.
  */
 #ifndef RAFTFS_COMMON_FILETIME_H
 #define RAFTFS_COMMON_FILETIME_H
@@ -13,6 +16,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/err.h"
+#include "common/shiftline.h"
 #include "common/units.h"
 
 #define FILETIME_SLEW_PPB 500000
@@ -27,6 +32,29 @@
 struct filetime {
 	int64_t shift_ns;
 	int64_t target_ns;
+	/* With a line (its serial is not 0), the target equals the shift. */
+	int64_t ts_ns; /* with a line: the stamp of shift_ns */
+	struct shiftline line;
+};
+
+enum filetime_move {
+	/* SHIFTLINE_LEAD_NS later, run at slew_ppb for amount_ns. */
+	FILETIME_ANNOUNCE = 1,
+	/* The same at once: for clusters whose clock pages show a reference. */
+	FILETIME_BEND = 2,
+	/* The shift becomes amount_ns, unless it is larger already. */
+	FILETIME_STEP = 3,
+	FILETIME_STEP_BACK = 4, /* also if it is larger */
+};
+
+#define FILETIME_ORDER_BYTES 21u
+
+struct filetime_order {
+	enum filetime_move move;
+	uint32_t serial; /* of the line that it changes */
+	int64_t amount_ns;
+	int32_t slew_ppb;
+	int32_t cruise_ppb; /* the rate afterwards */
 };
 
 /* The same, after stamps rose by elapsed_ns. File time rises strictly with
@@ -36,8 +64,20 @@ struct filetime filetime_advance(struct filetime time, int64_t elapsed_ns);
 /* As filetime_advance(), to the first stamp of a new epoch. */
 struct filetime filetime_enter_epoch(struct filetime time, int64_t elapsed_ns);
 
-/* Set the target. File time goes back only with step_back. */
+/* Set the target, unless there is a line. File time goes back only with
+ * step_back. */
 void filetime_aim(struct filetime *time, int64_t target_ns, bool step_back);
+
+/* Carry out an order; *time is as of stamp ts_ns. STALE: the order is for
+ * another line. BUSY: the line has a bend within the lead, which must stay. */
+RFS_MUST_USE enum rfs_err filetime_steer(struct filetime *time, int64_t ts_ns,
+					 const struct filetime_order *order);
+
+void filetime_order_encode(const struct filetime_order *order,
+			   uint8_t image[FILETIME_ORDER_BYTES]);
+/* INVALID: no order, or a value out of range. */
+RFS_MUST_USE enum rfs_err filetime_order_decode(struct bytes image,
+						struct filetime_order *order);
 
 /* File time at stamp ts_ns; `time` is as of stamp asof_ts_ns. */
 int64_t filetime_at(struct filetime time, int64_t asof_ts_ns, int64_t ts_ns);

@@ -66,6 +66,7 @@ void coherence_set_time(struct coherence_page *page, struct filetime time,
 	SEQLOCK_PUT(page->time_asof_ts_ns, asof_ts_ns);
 	SEQLOCK_PUT(page->time_shift_ns, time.shift_ns);
 	SEQLOCK_PUT(page->time_target_ns, time.target_ns);
+	shiftpage_put_line(page->time_line, &time.line);
 	seqlock_write_end(&page->time_seq, odd);
 }
 
@@ -80,6 +81,8 @@ int64_t coherence_file_ns(const struct coherence_page *page, int64_t cluster_ns)
 	asof_ts_ns = SEQLOCK_GET(page->time_asof_ts_ns);
 	time.shift_ns = SEQLOCK_GET(page->time_shift_ns);
 	time.target_ns = SEQLOCK_GET(page->time_target_ns);
+	time.ts_ns = asof_ts_ns;
+	shiftpage_get_line(page->time_line, &time.line);
 	if (!seqlock_read_end(&page->time_seq, before))
 		return 0;
 	return filetime_at(time, asof_ts_ns, cluster_ns);

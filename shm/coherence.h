@@ -35,6 +35,7 @@
 #include "common/err.h"
 #include "common/filetime.h"
 #include "shm/page.h"
+#include "shm/shiftpage.h"
 
 #define COHERENCE_MAGIC	  0x52464343u /* "RFCC" */
 #define COHERENCE_VERSION 1u
@@ -53,7 +54,8 @@ struct coherence_page {
 	_Atomic int64_t time_asof_ts_ns;
 	_Atomic int64_t time_shift_ns;
 	_Atomic int64_t time_target_ns;
-	uint8_t reserved[4096 - 120];
+	_Atomic uint64_t time_line[SHIFTLINE_WORDS];
+	uint8_t reserved[4096 - 120 - sizeof(struct shiftline)];
 	_Atomic uint64_t marks[COHERENCE_MARKS];
 };
 

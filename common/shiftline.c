@@ -1,0 +1,62 @@
+/* Values and images of a shift line. */
+#include "common/shiftline.h"
+
+/* Each segment is measured from its own start, so a value does not depend on
+ * the stamps at which the line was evaluated before. */
+int64_t shiftline_at(const struct shiftline *line, int64_t ts_ns)
+{
+	int64_t from_ns = line->origin_ts_ns;
+	int64_t shift_ns = line->origin_ns;
+
+	for (int i = 0; i <= SHIFTLINE_BENDS && from_ns < ts_ns; i++) {
+		int64_t to_ns = ts_ns;
+
+		if (i < SHIFTLINE_BENDS && line->bend_ts_ns[i] < to_ns)
+			to_ns = line->bend_ts_ns[i];
+		shift_ns = units_add_sat(
+			shift_ns,
+			units_scale_ppb(to_ns - from_ns, line->rate_ppb[i]));
+		from_ns = to_ns;
+	}
+	return shift_ns;
+}
+
+int32_t shiftline_rate_at(const struct shiftline *line, int64_t ts_ns)
+{
+	int i = 0;
+
+	while (i < SHIFTLINE_BENDS && line->bend_ts_ns[i] <= ts_ns)
+		i++;
+	return line->rate_ppb[i];
+}
+
+void shiftline_write(struct writer *w, const struct shiftline *line)
+{
+	writer_u32le(w, line->serial);
+	writer_u32le(w, line->steps);
+	writer_u64le(w, (uint64_t)line->origin_ts_ns);
+	writer_u64le(w, (uint64_t)line->origin_ns);
+	for (int i = 0; i < SHIFTLINE_BENDS; i++)
+		writer_u64le(w, (uint64_t)line->bend_ts_ns[i]);
+	for (int i = 0; i <= SHIFTLINE_BENDS; i++)
+		writer_u32le(w, (uint32_t)line->rate_ppb[i]);
+}
+
+bool shiftline_read(struct reader *r, struct shiftline *line)
+{
+	bool good = true;
+
+	line->serial = reader_u32le(r);
+	line->steps = reader_u32le(r);
+	line->origin_ts_ns = (int64_t)reader_u64le(r);
+	line->origin_ns = (int64_t)reader_u64le(r);
+	for (int i = 0; i < SHIFTLINE_BENDS; i++)
+		line->bend_ts_ns[i] = (int64_t)reader_u64le(r);
+	for (int i = 0; i <= SHIFTLINE_BENDS; i++) {
+		line->rate_ppb[i] = (int32_t)reader_u32le(r);
+		good &= shiftline_is_rate(line->rate_ppb[i]);
+	}
+	return good && !r->bad && line->origin_ts_ns >= 0 &&
+	       line->origin_ts_ns <= line->bend_ts_ns[0] &&
+	       line->bend_ts_ns[0] <= line->bend_ts_ns[1];
+}

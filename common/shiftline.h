@@ -1,0 +1,56 @@
+/* The shift as a function of the stamp: cluster time = stamp + shift.
+ *
+ *	origin --rate[0]--> bend[0] --rate[1]--> bend[1] --rate[2]--> for ever
+ *
+ * The line is replicated state (common/filetime.h). A log entry changes it only
+ * from SHIFTLINE_LEAD_NS after its own stamp on, or by a step, which is counted.
+ * So a node that knows all entries up to a stamp knows the shift that far ahead.
+ * See "Cluster time" in docs/CLOCK.md.
+ */
+#ifndef RAFTFS_COMMON_SHIFTLINE_H
+#define RAFTFS_COMMON_SHIFTLINE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/bytes.h"
+#include "common/units.h"
+
+/* These two are part of the log's format. */
+#define SHIFTLINE_LEAD_NS      (128 * NS_PER_SEC)
+#define SHIFTLINE_RATE_MAX_PPB 500000
+
+#define SHIFTLINE_BENDS 2
+#define SHIFTLINE_BYTES 52u
+
+/* All zero: no shift. */
+struct shiftline {
+	uint32_t serial; /* of the change that made it; 0: none yet */
+	uint32_t steps;	 /* changes that did not continue the line */
+	int64_t origin_ts_ns;
+	int64_t origin_ns;
+	int64_t bend_ts_ns[SHIFTLINE_BENDS];
+	int32_t rate_ppb[SHIFTLINE_BENDS + 1];
+};
+
+/* A line, and for how long it is certain. */
+struct shiftline_promise {
+	uint64_t epoch;	     /* of the stamps; 0: no promise */
+	int64_t until_ts_ns; /* INT64_MAX: for the whole epoch */
+	struct shiftline line;
+};
+
+/* Before the origin the line has the value and the rate of its origin. */
+int64_t shiftline_at(const struct shiftline *line, int64_t ts_ns);
+int32_t shiftline_rate_at(const struct shiftline *line, int64_t ts_ns);
+
+static inline bool shiftline_is_rate(int64_t ppb)
+{
+	return ppb >= -SHIFTLINE_RATE_MAX_PPB && ppb <= SHIFTLINE_RATE_MAX_PPB;
+}
+
+/* SHIFTLINE_BYTES. shiftline_read() is false if the bytes are no line. */
+void shiftline_write(struct writer *w, const struct shiftline *line);
+bool shiftline_read(struct reader *r, struct shiftline *line);
+
+#endif

@@ -1,0 +1,44 @@
+/* The shift page: what this node's storaged knows of the shift between stamps
+ * and cluster time. storaged writes it and timesyncd reads it (seqlock as in
+ * shm/clockpage.h). A promise stays true when its writer dies.
+ */
+#ifndef RAFTFS_SHM_SHIFTPAGE_H
+#define RAFTFS_SHM_SHIFTPAGE_H
+
+#include <stdatomic.h>
+#include <stddef.h>
+
+#include "common/shiftline.h"
+#include "shm/page.h"
+
+#define SHIFTPAGE_MAGIC	  0x52465348u /* "RFSH" */
+#define SHIFTPAGE_VERSION 1u
+#define SHIFTLINE_WORDS	  (sizeof(struct shiftline) / sizeof(uint64_t))
+
+struct shiftpage {
+	struct page_head head;
+	_Atomic uint32_t seq;
+	uint32_t reserved;
+	_Atomic uint64_t epoch;
+	_Atomic int64_t until_ts_ns;
+	_Atomic uint64_t line[SHIFTLINE_WORDS];
+};
+
+_Static_assert(sizeof(struct shiftline) == 56, "layout v1");
+_Static_assert(offsetof(struct shiftpage, line) == 88, "layout v1");
+
+/* Writer process only; one thread. */
+void shiftpage_write(struct shiftpage *page,
+		     const struct shiftline_promise *promise);
+
+/* False: the page is being written, or holds no promise yet. */
+bool shiftpage_read(const struct shiftpage *page,
+		    struct shiftline_promise *promise);
+
+/* A line in shared memory, under the caller's seqlock. */
+void shiftpage_put_line(_Atomic uint64_t words[SHIFTLINE_WORDS],
+			const struct shiftline *line);
+void shiftpage_get_line(const _Atomic uint64_t words[SHIFTLINE_WORDS],
+			struct shiftline *line);
+
+#endif
