@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "common/check.h"
+#include "common/filetime.h"
 #include "common/units.h"
 
 struct words {
@@ -134,6 +135,22 @@ static void say_quota(struct words *words, const struct command *command)
 		    command->size_bytes, command->length);
 }
 
+static void say_steering(struct words *words, const struct command *command)
+{
+	struct filetime_order order;
+
+	if (filetime_order_decode(command->data, &order) != RFS_ERR_OK)
+		say(words, "steer cluster time");
+	else if (order.move >= FILETIME_STEP)
+		say(words, "step cluster time to the stamp %+.3f s",
+		    (double)order.amount_ns / 1e9);
+	else
+		say(words,
+		    "slew cluster time by %+.3f ppm for %.0f s, then %+.3f ppm",
+		    order.slew_ppb / 1e3, (double)order.amount_ns / 1e9,
+		    order.cruise_ppb / 1e3);
+}
+
 static void say_command(struct words *words, const struct command *command)
 {
 	const char *name = command_name(command->op);
@@ -150,6 +167,9 @@ static void say_command(struct words *words, const struct command *command)
 	case COMMAND_SHIFT_TIME:
 		say(words, "move file time to the stamp %+.3f s",
 		    (double)(int64_t)command->offset / 1e9);
+		return;
+	case COMMAND_STEER_TIME:
+		say_steering(words, command);
 		return;
 	case COMMAND_SECRET:
 		say(words, "make the secret that signs tickets");

@@ -122,6 +122,7 @@ static const struct shape shapes[] = {
 	[COMMAND_SECRET] = { "secret", F_DATA, 0, 0 },
 	[COMMAND_SHIFT_TIME] = { "shift-time", F_TARGET | F_FLAGS | F_OFFSET,
 				 COMMAND_STEP_BACK, 0 },
+	[COMMAND_STEER_TIME] = { "steer-time", F_TARGET | F_DATA, 0, 0 },
 	[COMMAND_WRITE_SET] = { "write-set",
 				F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
 					F_TIMES | F_OFFSET | F_CONTENT,
@@ -196,6 +197,8 @@ static uint8_t version_of(enum command_op op)
 		return COMMAND_VERSION_SECRET;
 	case COMMAND_SHIFT_TIME:
 		return COMMAND_VERSION_FILETIME;
+	case COMMAND_STEER_TIME:
+		return COMMAND_VERSION_STEER;
 	case COMMAND_WRITE_SET:
 		return COMMAND_VERSION_WRITE_SET;
 	case COMMAND_LOCK:
@@ -579,6 +582,9 @@ static enum rfs_err check_op(const struct command *command)
 		return filetime_is_shift((int64_t)command->offset)
 			       ? RFS_ERR_OK
 			       : RFS_ERR_INVALID;
+	case COMMAND_STEER_TIME:
+		return filetime_order_decode(command->data,
+					     &(struct filetime_order){0});
 	case COMMAND_SECRET:
 		return command->data.bytes == COMMAND_SECRET_BYTES
 			       ? RFS_ERR_OK

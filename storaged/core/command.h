@@ -32,7 +32,7 @@
 #define COMMAND_SOURCE_BYTES	 20u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 14u
+#define COMMAND_VERSION 15u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -49,6 +49,7 @@
 #define COMMAND_VERSION_ACL	10u
 #define COMMAND_VERSION_HISTORY 11u /* snapshots and the window */
 #define COMMAND_VERSION_FILETIME 12u /* SHIFT_TIME */
+#define COMMAND_VERSION_STEER 15u /* STEER_TIME */
 #define COMMAND_VERSION_PRUNES 13u /* command.prunes: this byte, then an image */
 #define COMMAND_VERSION_LEASED 14u /* HOLD_LEASED */
 #define COMMAND_VERSION_COMPACT 14u
@@ -157,6 +158,9 @@ enum command_op {
 	 * flags: STEP_BACK] common/filetime.h. STALE in another epoch. No session,
 	 * no seq. */
 	COMMAND_SHIFT_TIME = 53,
+	/* [target: as above, data: filetime_order_encode()] STALE, BUSY: see
+	 * filetime_steer(). No session, no seq. */
+	COMMAND_STEER_TIME = 120,
 
 	/* [ino offset content set_mask mode uid gid atime_ns mtime_ns flags:
 	 * KILLPRIV] WRITE, then SETATTR of anything but the size, in one step:

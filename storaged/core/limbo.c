@@ -258,6 +258,7 @@ static void touch_all_of(struct limbo *limbo, struct kv *kv)
 	case COMMAND_EXPIRE_GRANT:
 	case COMMAND_SECRET:
 	case COMMAND_SHIFT_TIME:
+	case COMMAND_STEER_TIME:
 	case COMMAND_ADOPT_BOUNDS:
 	case COMMAND_OPEN:
 	case COMMAND_LOCK:

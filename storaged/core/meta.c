@@ -52,6 +52,9 @@ static void write_history(struct writer *w, const struct meta_history *history)
 #define META_BOUNDED	   (1u << 17)
 #define META_BOUNDED_BYTES 8u
 
+/* Another such flag: the line of file time comes next. */
+#define META_STEERED (1u << 20)
+
 enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 {
 	struct key key;
@@ -80,6 +83,12 @@ enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 		meta->bounded = true;
 		meta->recounted_below = reader_u64le(&r);
 	}
+	if (version & META_STEERED) {
+		version &= ~META_STEERED;
+		value.bytes -= SHIFTLINE_BYTES;
+		if (!shiftline_read(&r, &meta->filetime.line))
+			return kv_corrupt(kv);
+	}
 	if (version > META_VERSION)
 		return RFS_ERR_VERSION;
 	if (version == 0 || value.bytes != image_bytes(version))
@@ -88,6 +97,8 @@ enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 	meta->term = reader_u64le(&r);
 	meta->epoch = reader_u64le(&r);
 	meta->ts_ns = (int64_t)reader_u64le(&r);
+	if (meta->filetime.line.serial)
+		meta->filetime.ts_ns = meta->ts_ns;
 	meta->next_ino = reader_u64le(&r);
 	meta->next_chunk = reader_u64le(&r);
 	meta->inode_count = reader_u64le(&r);
@@ -125,7 +136,8 @@ static uint32_t version_for(const struct meta *meta)
 
 void meta_save(struct kv *kv, const struct meta *meta)
 {
-	uint8_t image[META_IMAGE_BYTES + META_SHIFTED_BYTES + META_BOUNDED_BYTES];
+	uint8_t image[META_IMAGE_BYTES + META_SHIFTED_BYTES + META_BOUNDED_BYTES +
+		      SHIFTLINE_BYTES];
 	struct key key;
 	struct writer w;
 
@@ -134,6 +146,7 @@ void meta_save(struct kv *kv, const struct meta *meta)
 
 	writer_init(&w, image, sizeof(image));
 	writer_u32le(&w, version | (shifted ? META_SHIFTED : 0) |
+				 (meta->filetime.line.serial ? META_STEERED : 0) |
 				 (meta->bounded ? META_BOUNDED : 0));
 	if (shifted) {
 		writer_u64le(&w, (uint64_t)meta->filetime.shift_ns);
@@ -141,6 +154,8 @@ void meta_save(struct kv *kv, const struct meta *meta)
 	}
 	if (meta->bounded)
 		writer_u64le(&w, meta->recounted_below);
+	if (meta->filetime.line.serial)
+		shiftline_write(&w, &meta->filetime.line);
 	writer_u64le(&w, meta->applied_index);
 	writer_u64le(&w, meta->term);
 	writer_u64le(&w, meta->epoch);

@@ -72,6 +72,19 @@ static enum rfs_err run_shift_time(struct apply *a)
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err run_steer_time(struct apply *a)
+{
+	struct filetime_order order;
+	enum rfs_err err = filetime_order_decode(a->command->data, &order);
+
+	if (err)
+		return err;
+	if (a->command->target != a->meta.epoch)
+		return RFS_ERR_STALE;
+	a->effects->time_shifted = true;
+	return filetime_steer(&a->meta.filetime, a->ts_ns, &order);
+}
+
 /* Who carries out what. */
 static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_NOOP] = run_noop,
@@ -104,6 +117,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_END_OVERDUE] = sessions_end_overdue,
 	[COMMAND_SECRET] = secret_set,
 	[COMMAND_SHIFT_TIME] = run_shift_time,
+	[COMMAND_STEER_TIME] = run_steer_time,
 	[COMMAND_WRITE_SET] = content_write_set,
 	[COMMAND_LOCK] = locks_change,
 	[COMMAND_LOCK_BORROW] = locks_borrow,
@@ -201,7 +215,12 @@ static void advance_file_time(struct apply *a, const struct store_entry *entry)
 	struct filetime *time = &a->meta.filetime;
 
 	if (entry->epoch == a->meta.epoch) {
+		const int64_t was_ms = time->shift_ns / NS_PER_MS;
+
 		*time = filetime_advance(*time, elapsed_ns);
+		/* Mounts of earlier releases read the shift, not the line. */
+		a->effects->time_shifted |=
+			time->line.serial && time->shift_ns / NS_PER_MS != was_ms;
 	} else {
 		*time = filetime_enter_epoch(*time, elapsed_ns);
 		a->effects->time_shifted = true;

@@ -9,7 +9,8 @@ MUTANTS = {
     'filetime-restart': (VOTE, '!any_set_back(votes, count)',
                          '!any_set_back(votes, 0)'),
     'filetime-epoch': ('storaged/core/store.c',
-                       'a->command->target != a->meta.epoch', 'false'),
+                       'a->command->target != a->meta.epoch)\n\t\treturn RFS_ERR_STALE;\n\tfiletime_aim',
+                       'false)\n\t\treturn RFS_ERR_STALE;\n\tfiletime_aim'),
 }
 
 ASKED = {name: 'storaged/wallvote_test' for name in MUTANTS}

@@ -345,6 +345,19 @@ static void draw_other(struct mixed *m, struct command *c)
 		c->data = draw_data(m, COMMAND_SECRET_BYTES);
 	if (c->op == COMMAND_SHIFT_TIME)
 		c->target = meta.epoch;
+	if (c->op == COMMAND_STEER_TIME) {
+		const struct filetime_order order = {
+			.move = (enum filetime_move)(1 + below(m, 3)),
+			.serial = meta.filetime.line.serial,
+			.amount_ns = (int64_t)below(m, SECOND_NS),
+			.slew_ppb = -SHIFTLINE_RATE_MAX_PPB,
+			.cruise_ppb = 20000,
+		};
+
+		filetime_order_encode(&order, m->data);
+		c->data = (struct bytes){m->data, FILETIME_ORDER_BYTES};
+		c->target = meta.epoch;
+	}
 	if (c->op == COMMAND_SET_WINDOW) {
 		c->offset = HISTORY_STEP_MIN_NS;
 		c->length = below(m, 3) * 10 * SECOND_NS;
@@ -371,6 +384,7 @@ static const struct choice {
 	{COMMAND_SETTLE, 6, draw_other},
 	{COMMAND_SECRET, 1, draw_other},
 	{COMMAND_SHIFT_TIME, 1, draw_other},
+	{COMMAND_STEER_TIME, 1, draw_other},
 	{COMMAND_SNAPSHOT, 3, draw_other},
 	{COMMAND_REMOVE_SNAPSHOT, 3, draw_other},
 	{COMMAND_SET_WINDOW, 1, draw_other},
