@@ -53,7 +53,7 @@ static void write_history(struct writer *w, const struct meta_history *history)
 #define META_BOUNDED_BYTES 8u
 
 /* Another such flag: the line of file time comes next. */
-#define META_STEERED (1u << 20)
+#define META_STEERED (1u << 18)
 
 enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 {
