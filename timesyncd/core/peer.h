@@ -48,6 +48,7 @@ struct peer {
 	bool chosen; /* one of those asked at present (asking.h) */
 	bool truechimer;
 	const char *why; /* static text: why it does not count */
+	const char *refusal; /* why its last answer was rejected; NULL: it was not */
 	uint64_t rejected, contradictions;
 	uint64_t refined; /* exchanges whose departure was told later */
 	uint64_t served; /* exchanges of its own that it told us of */

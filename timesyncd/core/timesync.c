@@ -205,9 +205,11 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 	if (peer == NULL || !peer->schedule.outstanding)
 		return;
 
+	peer->refusal = NULL;
 	switch (peer_take(peer, exchange, &t->limits, t->trust_since_ns, raw_ns,
 			  &held, &met)) {
 	case PEER_REFUSED:
+		peer->refusal = peer->why;
 		break;
 	case PEER_TAKEN:
 		tell_patterns(t, raw_ns, peer);
@@ -270,12 +272,16 @@ static bool on_served(struct timesync *t, int64_t raw_ns,
 	return false;
 }
 
-static void on_timeout(struct timesync *t, int64_t raw_ns, uint32_t id)
+static void on_timeout(struct timesync *t, int64_t raw_ns, uint32_t id,
+		       const char *refusal)
 {
 	struct peer *peer = state_peer(t, id);
 
-	if (peer != NULL)
-		schedule_timed_out(&peer->schedule, raw_ns, &t->prng);
+	if (peer == NULL ||
+	    !schedule_timed_out(&peer->schedule, raw_ns, &t->prng))
+		return;
+	peer->refusal = refusal;
+	peer->rejected += refusal != NULL;
 }
 
 static void begin_epoch(struct timesync *t, uint64_t number)
@@ -332,7 +338,7 @@ void timesync_step(struct timesync *t, const struct timesync_event *event,
 		news = on_served(t, raw_ns, &event->reply);
 		break;
 	case TIMESYNC_EV_TIMEOUT:
-		on_timeout(t, raw_ns, event->peer);
+		on_timeout(t, raw_ns, event->peer, event->refusal);
 		break;
 	case TIMESYNC_EV_EPOCH:
 		on_epoch(t, event);

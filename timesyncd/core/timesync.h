@@ -35,6 +35,13 @@ enum timesync_quality {
 	TIMESYNC_DISRUPTED = 3, /* this node's own clock broke its promise */
 };
 
+/* A leap second at the end of this UTC day; the values are those of NTP. */
+enum timesync_leap {
+	TIMESYNC_LEAP_NONE = 0,
+	TIMESYNC_LEAP_INSERT = 1,
+	TIMESYNC_LEAP_DELETE = 2,
+};
+
 /* A clock as of one instant: what is published, and what a server tells in a
  * reply. For raw t >= asof_ns:
  *	cluster(t) = t + offset_ns + drift_ppb * (t - asof_ns) / 1e9
@@ -51,6 +58,7 @@ struct timesync_clock {
 	uint32_t disruptions;
 	uint32_t stratum; /* 1: carries the timeline; 1 more for each node
 			   * between; 0: does not say */
+	enum timesync_leap leap;
 	/* The parts of bound_ns; they add up to it. */
 	int64_t part_delay_ns;	    /* half the round trip */
 	int64_t part_dispersion_ns; /* server's own bound, read precision */
@@ -92,6 +100,8 @@ enum timesync_event_type {
 struct timesync_event {
 	enum timesync_event_type type;
 	int64_t raw_ns; /* now */
+	const char *refusal; /* TIMEOUT: static text, if an answer came and was
+			      * rejected; else NULL */
 	union {
 		struct timesync_exchange reply;
 		uint32_t peer; /* TIMEOUT */
