@@ -267,6 +267,13 @@ static void host_timed_out(void *ctx, uint32_t peer)
 	step(daemon, &event);
 }
 
+static void host_refused(void *ctx, uint32_t peer, const char *why)
+{
+	step(ctx, &(struct timesync_event){ .type = TIMESYNC_EV_TIMEOUT,
+					    .refusal = why,
+					    .peer = peer });
+}
+
 static void host_slowed(void *ctx)
 {
 	struct daemon *daemon = ctx;
@@ -487,7 +494,7 @@ static enum rfs_err open_outside(struct daemon *daemon)
 	const struct references_host references = {
 		.ctx = daemon,
 		.replied = host_replied,
-		.timed_out = host_timed_out,
+		.failed = host_refused,
 		.slowed = host_slowed,
 	};
 	const struct ntpserve_host ntpserve = {

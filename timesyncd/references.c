@@ -17,6 +17,7 @@
 #include "proto/address.h"
 #include "timesyncd/core/ntp.h"
 #include "timesyncd/core/reference.h"
+#include "timesyncd/core/upstream.h"
 #include "timesyncd/stamps.h"
 #include "timesyncd/udp.h"
 
@@ -38,9 +39,9 @@ struct server {
 	bool has_base; /* UTC minus our raw as first heard, for small numbers */
 	int64_t base_ns;
 	uint64_t nonce; /* 0: none awaited */
+	uint64_t expired_nonce; /* of the last question that timed out */
 	int64_t t1_ns;
-	int64_t gap_ns;	 /* as the server wishes */
-	bool denied;	 /* it is never asked again */
+	struct upstream upstream;
 	bool complained; /* of it, in the log */
 	ev_timer timeout;
 	uint8_t stratum; /* 0: never heard */
@@ -106,27 +107,31 @@ static void report(struct server *server,
 	references->host.replied(references->host.ctx, exchange);
 }
 
-/* RFC 5905, section 7.4. */
-static void slow_down(struct server *server, const struct ntp_packet *kiss)
+static void fail(struct server *server)
 {
 	const struct references_host *host = &server->references->host;
 
 	end_exchange(server);
-	server->gap_ns = ntp_slower_gap_ns(kiss, server->gap_ns);
-	log_warn("NTP server %s asks for fewer requests: at most one in %lld s "
-		 "from now on",
-		 server->name, (long long)(server->gap_ns / NS_PER_SEC));
-	host->slowed(host->ctx);
-	host->timed_out(host->ctx, server->id);
+	host->failed(host->ctx, server->id, upstream_fail(&server->upstream));
 }
 
-static void give_up(struct server *server)
+/* answer: only needed with a kiss of death. */
+static void note(struct server *server, enum ntp_verdict verdict,
+		 const struct ntp_packet *answer)
 {
-	server->nonce = 0;
-	server->denied = true;
-	log_warn("NTP server %s denies access: it is not asked until the next "
-		 "start; replace it in time_sync.servers",
-		 server->name);
+	const struct references_host *host = &server->references->host;
+	int64_t gap_ns = server->upstream.gap_ns;
+
+	if (upstream_note(&server->upstream, verdict, answer))
+		log_warn("%s %s: %s",
+			 server->fd < 0 ? "reference" : "NTP server",
+			 server->name, ntp_verdict_text(verdict));
+	if (server->upstream.gap_ns == gap_ns)
+		return;
+	log_notice("NTP server %s: requests now at most one in %lld s",
+		   server->name,
+		   (long long)(server->upstream.gap_ns / NS_PER_SEC));
+	host->slowed(host->ctx);
 }
 
 static bool is_first_complaint(struct server *server)
@@ -154,53 +159,54 @@ static uint32_t refid_of(const struct sockaddr_storage *address)
 	return ntohl(refid);
 }
 
-static bool follows_us(struct server *server, const struct ntp_packet *answer)
+static enum ntp_verdict examine(struct server *server,
+				const struct ntp_packet *answer,
+				int64_t wall_ns,
+				struct timesync_exchange *exchange)
 {
-	if (!ntp_is_loop(answer, server->references->own_refid))
-		return false;
-	if (is_first_complaint(server))
-		log_warn("NTP server %s takes its time from this node: its "
-			 "answers are ignored while it does",
-			 server->name);
-	return true;
+	enum ntp_verdict verdict;
+
+	if (server->expired_nonce != 0 &&
+	    answer->origin == server->expired_nonce)
+		return NTP_LATE;
+	if (server->nonce == 0)
+		return NTP_FOREIGN;
+	if (!server->has_base)
+		server->base_ns =
+			ntp_unix_ns(answer->receive, wall_ns) - server->t1_ns;
+	exchange->t1_ns = server->t1_ns;
+	verdict = ntp_take(answer, server->nonce, server->base_ns, wall_ns,
+			   exchange);
+	if (verdict == NTP_TAKEN &&
+	    ntp_is_loop(answer, server->references->own_refid))
+		return NTP_LOOP;
+	return verdict;
 }
 
 static void take(struct server *server, const struct udp_datagram *datagram)
 {
 	struct timesync_exchange exchange = { .peer = server->id };
-	struct ntp_packet answer;
+	enum ntp_verdict verdict = NTP_MALFORMED;
+	struct ntp_packet answer = { 0 };
 	struct stamps now;
 
 	stamps_read(&now);
 	(void)stamps_arrival(&server->last, &now, datagram->wall_stamp_ns,
 			     &exchange.t4_ns);
 	server->last = now;
-	if (server->nonce == 0 ||
-	    !udp_same_address(&datagram->from, &server->address) ||
-	    ntp_decode(datagram->data, datagram->bytes, &answer) != RFS_ERR_OK)
+	if (!udp_same_address(&datagram->from, &server->address))
 		return;
-	if (!server->has_base)
-		server->base_ns = ntp_unix_ns(answer.receive, now.wall_ns) -
-				  server->t1_ns;
-	exchange.t1_ns = server->t1_ns;
-	switch (ntp_take(&answer, server->nonce, server->base_ns, now.wall_ns,
-			 &exchange)) {
-	case NTP_TAKEN:
-		if (follows_us(server, &answer))
-			break;
+	if (ntp_decode(datagram->data, datagram->bytes, &answer) == RFS_ERR_OK)
+		verdict = examine(server, &answer, now.wall_ns, &exchange);
+	if (verdict == NTP_FOREIGN && server->nonce == 0)
+		return; /* a duplicate */
+	note(server, verdict, &answer);
+	if (verdict == NTP_TAKEN) {
 		server->has_base = true;
 		server->stratum = answer.stratum;
 		report(server, &exchange);
-		break;
-	case NTP_TOO_OFTEN:
-		slow_down(server, &answer);
-		break;
-	case NTP_UNWELCOME:
-		give_up(server);
-		break;
-	case NTP_UNUSABLE: /* as good as no answer: wait for the timeout */
-	case NTP_FOREIGN:
-		break;
+	} else if (verdict >= NTP_UNSYNCHRONISED) {
+		fail(server);
 	}
 }
 
@@ -239,6 +245,13 @@ static int64_t system_error_ns(struct server *server, const struct timex *kernel
 	return error_ns + unslewed_ns + UNSTATED_ERROR_NS;
 }
 
+static enum timesync_leap system_leap(int state)
+{
+	if (state == TIME_INS || state == TIME_OOP)
+		return TIMESYNC_LEAP_INSERT;
+	return state == TIME_DEL ? TIMESYNC_LEAP_DELETE : TIMESYNC_LEAP_NONE;
+}
+
 /* The kernel's clock against raw, as one exchange without a network. False:
  * whoever keeps it says that it is not synchronised. */
 static bool read_system(struct server *server,
@@ -254,8 +267,10 @@ static bool read_system(struct server *server,
 	stamps_read(&now);
 	if (state < 0 || state == TIME_ERROR ||
 	    (kernel.status & STA_UNSYNC) != 0 || kernel.maxerror < 0 ||
-	    kernel.maxerror >= NS_PER_SEC / 1000)
+	    kernel.maxerror >= NS_PER_SEC / 1000) {
+		note(server, NTP_UNSYNCHRONISED, NULL);
 		return false;
+	}
 	if (!server->has_base)
 		server->base_ns = now.wall_ns - now.raw_ns;
 	server->has_base = true;
@@ -273,6 +288,7 @@ static bool read_system(struct server *server,
 			.bound_ns = system_error_ns(server, &kernel),
 			.void_after_ns = INT64_MAX,
 			.stratum = 1,
+			.leap = system_leap(state),
 		},
 		.server_boot = 1,
 	};
@@ -286,7 +302,7 @@ static void ask_server(struct server *server)
 	struct ntp_packet question;
 	uint8_t data[NTP_BYTES];
 
-	if (server->denied)
+	if (server->upstream.denied)
 		return; /* the timeout ends the exchange */
 	do
 		randombytes_buf(&server->nonce, sizeof(server->nonce));
@@ -302,7 +318,6 @@ static void ask_server(struct server *server)
 static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	struct server *server = timer->data;
-	struct references *references = server->references;
 	struct timesync_exchange exchange;
 
 	(void)loop;
@@ -311,8 +326,8 @@ static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 		report(server, &exchange);
 		return;
 	}
-	end_exchange(server);
-	references->host.timed_out(references->host.ctx, server->id);
+	server->expired_nonce = server->nonce;
+	fail(server);
 }
 
 static struct server *server_by_id(struct references *references, uint32_t id)
@@ -331,7 +346,7 @@ void references_gaps(struct references *references,
 			server_by_id(references, settings->peers[i]);
 
 		if (server != NULL && server->fd >= 0)
-			settings->peer_gap_ns[i] = server->gap_ns;
+			settings->peer_gap_ns[i] = server->upstream.gap_ns;
 	}
 }
 
@@ -375,7 +390,7 @@ static struct server *add(struct references *references, uint32_t id)
 	server->references = references;
 	server->id = id;
 	server->fd = -1;
-	server->gap_ns = REFERENCE_SERVER_GAP_NS;
+	upstream_init(&server->upstream);
 	stamps_read(&server->last);
 	ev_init(&server->timeout, on_timeout);
 	server->timeout.data = server;

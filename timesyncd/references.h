@@ -21,8 +21,9 @@ struct references_host {
 	void *ctx;
 	/* As of struct peers_host. Never called from within references_ask(). */
 	void (*replied)(void *ctx, const struct timesync_exchange *exchange);
-	void (*timed_out)(void *ctx, uint32_t id);
-	/* A server wants fewer requests: see references_gaps(). */
+	/* No usable answer. why: static text, or NULL for silence. */
+	void (*failed)(void *ctx, uint32_t id, const char *why);
+	/* The gap that a server allows has changed: see references_gaps(). */
 	void (*slowed)(void *ctx);
 };
 
@@ -43,7 +44,7 @@ void references_free(struct references *references); /* may be NULL */
 void references_gaps(struct references *references,
 		     struct timesync_config *settings);
 
-/* Begin one exchange; exactly one of replied and timed_out follows. */
+/* Begin one exchange; exactly one of replied and failed follows. */
 void references_ask(struct references *references, uint32_t id,
 		    int64_t timeout_ns);
 

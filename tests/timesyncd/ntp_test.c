@@ -177,23 +177,23 @@ static void wrong_answers_are_not_taken(void **state)
 	bad = good;
 	bad.mode = 5;
 	assert_int_equal(ntp_take(&bad, 99, 0, in_2026_ns, &exchange),
-			 NTP_FOREIGN);
+			 NTP_MALFORMED);
 	bad = good;
 	bad.leap = 3;
 	assert_int_equal(ntp_take(&bad, 99, 0, in_2026_ns, &exchange),
-			 NTP_UNUSABLE);
+			 NTP_UNSYNCHRONISED);
 	bad = good;
 	bad.stratum = 16;
 	assert_int_equal(ntp_take(&bad, 99, 0, in_2026_ns, &exchange),
-			 NTP_UNUSABLE);
+			 NTP_BAD_STRATUM);
 	bad = good;
 	bad.root_dispersion_ns = NS_PER_SEC;
 	assert_int_equal(ntp_take(&bad, 99, 0, in_2026_ns, &exchange),
-			 NTP_UNUSABLE);
+			 NTP_TOO_FAR);
 	bad = good;
 	bad.transmit = bad.receive - (1 << 20);
 	assert_int_equal(ntp_take(&bad, 99, 0, in_2026_ns, &exchange),
-			 NTP_UNUSABLE);
+			 NTP_BAD_STAMPS);
 	bad = good;
 	bad.stratum = 0;
 	bad.refid = 0x52415445;
@@ -202,6 +202,30 @@ static void wrong_answers_are_not_taken(void **state)
 	bad.refid = 0x44454e59;
 	assert_int_equal(ntp_take(&bad, 99, 0, in_2026_ns, &exchange),
 			 NTP_UNWELCOME);
+	bad.refid = 0x494e4954;
+	assert_int_equal(ntp_take(&bad, 99, 0, in_2026_ns, &exchange),
+			 NTP_UNSYNCHRONISED);
+	bad.refid = 0x41555448;
+	assert_int_equal(ntp_take(&bad, 99, 0, in_2026_ns, &exchange),
+			 NTP_KISSED);
+}
+
+static void a_leap_announcement_crosses_the_wire(void **state)
+{
+	struct timesync_clock clock = synced;
+	struct ntp_packet question, answer;
+	struct timesync_exchange exchange;
+
+	(void)state;
+	ntp_question(99, &question);
+	for (int leap = 0; leap <= TIMESYNC_LEAP_DELETE; leap++) {
+		clock.leap = (enum timesync_leap)leap;
+		ntp_answer(&question, &clock, &self, 2000, 3000, 5, &answer);
+		assert_int_equal(answer.leap, leap);
+		assert_int_equal(ntp_take(&answer, 99, 0, in_2026_ns, &exchange),
+				 NTP_TAKEN);
+		assert_int_equal(exchange.server_clock.leap, leap);
+	}
 }
 
 static void a_kiss_lengthens_the_gap_within_limits(void **state)
@@ -228,6 +252,7 @@ int main(void)
 		cmocka_unit_test(only_clients_are_answered),
 		cmocka_unit_test(an_answer_is_an_exchange_with_utc),
 		cmocka_unit_test(wrong_answers_are_not_taken),
+		cmocka_unit_test(a_leap_announcement_crosses_the_wire),
 		cmocka_unit_test(a_kiss_lengthens_the_gap_within_limits),
 	};
 

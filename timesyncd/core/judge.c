@@ -45,8 +45,11 @@ static const char *why_silent(const struct timesync *t, const struct peer *peer)
 {
 	if (!peer->chosen)
 		return "not among the max_peers asked now";
+	if (peer->refusal != NULL)
+		return peer->refusal;
 	if (peer->schedule.answered == 0 && peer->schedule.timeouts > 0)
-		return "has never answered";
+		return peer->rejected > 0 ? "does not answer"
+					  : "has never answered";
 	if (peer->heard_ns == 0)
 		return peer->why;
 	if (!schedule_is_reachable(&peer->schedule))
@@ -141,6 +144,19 @@ static void name_denied(struct timesync *t, int denied)
 				       "this host's clock";
 }
 
+/* A reference is not asked within its gap, so silence for that long says
+ * nothing about it. */
+static void allow_for_gaps(struct timesync *t)
+{
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		struct schedule *schedule = &t->peers[i].schedule;
+		int64_t least_ns = 4 * t->config.peer_gap_ns[i];
+
+		if (schedule->patience_ns < least_ns)
+			schedule->patience_ns = least_ns;
+	}
+}
+
 static void follow(struct timesync *t, int64_t raw_ns)
 {
 	struct select_voice self, voices[TIMESYNC_PEERS_MAX];
@@ -222,6 +238,7 @@ static void carry(struct timesync *t, int64_t raw_ns)
 void judge_clock(struct timesync *t, int64_t raw_ns)
 {
 	t->refresh_ns = raw_ns + JUDGE_REFRESH_NS;
+	allow_for_gaps(t);
 	if (t->epoch.number == 0) {
 		struct select_voice none[TIMESYNC_PEERS_MAX] = {0};
 

@@ -165,7 +165,7 @@ void ntp_answer(const struct ntp_packet *question,
 
 	/* A client takes root delay / 2 + root dispersion for our error. */
 	bound_ns = (now.high_ns - now.low_ns + 1) / 2;
-	answer->leap = NTP_LEAP_NONE;
+	answer->leap = (uint8_t)clock->leap;
 	answer->stratum = identity->stratum;
 	answer->refid = identity->refid;
 	answer->root_delay_ns = 2 * clock->part_delay_ns;
@@ -203,13 +203,42 @@ bool ntp_is_loop(const struct ntp_packet *answer, uint32_t own_refid)
 	       answer->refid == own_refid;
 }
 
-static enum ntp_verdict kiss(uint32_t code)
+const char *ntp_verdict_text(enum ntp_verdict verdict)
 {
+	static const char *const texts[] = {
+		[NTP_TAKEN] = "",
+		[NTP_FOREIGN] = "its answers do not match our requests",
+		[NTP_MALFORMED] = "its answers are not NTP version 3 or 4 "
+				  "server packets",
+		[NTP_LATE] = "answers later than time_sync.timeout",
+		[NTP_UNSYNCHRONISED] = "says that it is not synchronised",
+		[NTP_BAD_STRATUM] = "its stratum is above 15",
+		[NTP_BAD_STAMPS] = "its time stamps are zero or out of order",
+		[NTP_TOO_FAR] = "its root distance (delay / 2 + dispersion) is "
+				"1 s or more",
+		[NTP_LOOP] = "takes its time from this node",
+		[NTP_TOO_OFTEN] = "asks for fewer requests (RATE)",
+		[NTP_UNWELCOME] = "denies access (DENY or RSTR) and is not "
+				  "asked again; replace it in time_sync.servers",
+		[NTP_KISSED] = "answers with an unknown kiss of death",
+	};
+
+	return texts[verdict];
+}
+
+static enum ntp_verdict kiss(const struct ntp_packet *answer)
+{
+	uint32_t code = answer->refid;
+
 	if (code == KISS('R', 'A', 'T', 'E'))
 		return NTP_TOO_OFTEN;
 	if (code == KISS('D', 'E', 'N', 'Y') || code == KISS('R', 'S', 'T', 'R'))
 		return NTP_UNWELCOME;
-	return NTP_UNUSABLE;
+	/* Servers without a source of their own send stratum 0 too. */
+	if (code == 0 || code == KISS('I', 'N', 'I', 'T') ||
+	    code == KISS('S', 'T', 'E', 'P'))
+		return NTP_UNSYNCHRONISED;
+	return NTP_KISSED;
 }
 
 enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
@@ -221,15 +250,21 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 	int64_t bound_ns =
 		answer->root_delay_ns / 2 + answer->root_dispersion_ns;
 
-	if (answer->mode != NTP_MODE_SERVER || answer->origin != nonce ||
-	    answer->version < 3 || answer->version > 4)
+	if (answer->origin != nonce)
 		return NTP_FOREIGN;
+	if (answer->mode != NTP_MODE_SERVER || answer->version < 3 ||
+	    answer->version > 4)
+		return NTP_MALFORMED;
 	if (answer->stratum == 0)
-		return kiss(answer->refid);
-	if (answer->leap == NTP_LEAP_UNKNOWN ||
-	    answer->stratum > NTP_STRATUM_MAX || answer->transmit == 0 ||
-	    t3_ns < t2_ns || bound_ns >= ROOT_DISTANCE_MAX_NS)
-		return NTP_UNUSABLE;
+		return kiss(answer);
+	if (answer->leap == NTP_LEAP_UNKNOWN)
+		return NTP_UNSYNCHRONISED;
+	if (answer->stratum > NTP_STRATUM_MAX)
+		return NTP_BAD_STRATUM;
+	if (answer->receive == 0 || answer->transmit == 0 || t3_ns < t2_ns)
+		return NTP_BAD_STAMPS;
+	if (bound_ns >= ROOT_DISTANCE_MAX_NS)
+		return NTP_TOO_FAR;
 
 	/* Stamps of 0.2 ns, read at a precision that the server states. */
 	if (answer->precision < 0 && answer->precision > -32)
@@ -246,6 +281,7 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 		.bound_ns = bound_ns + 1,
 		.void_after_ns = INT64_MAX,
 		.stratum = 1,
+		.leap = (enum timesync_leap)answer->leap,
 	};
 	return NTP_TAKEN;
 }

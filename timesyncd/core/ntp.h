@@ -2,8 +2,8 @@
  *
  * Instants are Unix nanoseconds here and 32.32 seconds since 1900 on the wire,
  * which wrap every 136 years: the one nearest to a given instant is meant.
- * Extension fields and MACs of others are ignored. Leap seconds are not
- * handled: the one that is inserted looks like a step of UTC by a second.
+ * Extension fields and MACs of others are ignored. The leap indicator is
+ * passed on as enum timesync_leap.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_NTP_H
 #define RAFTFS_TIMESYNCD_CORE_NTP_H
@@ -67,11 +67,23 @@ void ntp_question(uint64_t nonce, struct ntp_packet *question);
 
 enum ntp_verdict {
 	NTP_TAKEN,
-	NTP_FOREIGN,	/* not an answer to our question */
-	NTP_UNUSABLE,	/* not synchronised, or makes no sense */
-	NTP_TOO_OFTEN,	/* kiss of death RATE */
-	NTP_UNWELCOME,	/* kiss of death DENY, RSTR and others */
+	/* Anybody may have sent these; the true answer may still come. */
+	NTP_FOREIGN,   /* not an answer to our question */
+	NTP_MALFORMED, /* too short, or of another mode or version */
+	NTP_LATE,      /* the answer to a question that has timed out */
+	/* The server sent these. */
+	NTP_UNSYNCHRONISED,
+	NTP_BAD_STRATUM,
+	NTP_BAD_STAMPS,
+	NTP_TOO_FAR, /* its root distance */
+	NTP_LOOP,
+	NTP_TOO_OFTEN, /* kiss of death RATE */
+	NTP_UNWELCOME, /* kiss of death DENY or RSTR */
+	NTP_KISSED,    /* any other kiss of death */
 };
+
+/* Why such an answer is not used: static text, "" for NTP_TAKEN. */
+const char *ntp_verdict_text(enum ntp_verdict verdict);
 
 /* An answer to the question with `nonce`, as an exchange with a peer whose raw
  * clock is UTC minus base_ns and whose published clock is exactly that plus

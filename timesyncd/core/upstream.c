@@ -1,0 +1,59 @@
+/* The gap that a server allows, and the reason of its last rejection. */
+#include "timesyncd/core/upstream.h"
+
+#include "timesyncd/core/reference.h"
+
+#define GOOD_NEEDED_LEAST 2u /* the first kiss doubles it */
+#define GOOD_NEEDED_MOST  256u
+
+void upstream_init(struct upstream *upstream)
+{
+	*upstream = (struct upstream){
+		.gap_ns = REFERENCE_SERVER_GAP_NS,
+		.good_needed = GOOD_NEEDED_LEAST,
+	};
+}
+
+static void speed_up(struct upstream *upstream)
+{
+	if (upstream->gap_ns <= REFERENCE_SERVER_GAP_NS ||
+	    ++upstream->good_count < upstream->good_needed)
+		return;
+	upstream->good_count = 0;
+	upstream->gap_ns /= 2;
+}
+
+static void slow_down(struct upstream *upstream, const struct ntp_packet *kiss)
+{
+	upstream->gap_ns = ntp_slower_gap_ns(kiss, upstream->gap_ns);
+	upstream->good_count = 0;
+	if (upstream->good_needed < GOOD_NEEDED_MOST)
+		upstream->good_needed *= 2;
+}
+
+bool upstream_note(struct upstream *upstream, enum ntp_verdict verdict,
+		   const struct ntp_packet *answer)
+{
+	uint32_t bit = UINT32_C(1) << verdict;
+	bool news = (upstream->told_mask & bit) == 0;
+
+	if (verdict == NTP_TAKEN) {
+		upstream->why = NULL;
+		speed_up(upstream);
+		return false;
+	}
+	if (verdict == NTP_TOO_OFTEN)
+		slow_down(upstream, answer);
+	upstream->denied |= verdict == NTP_UNWELCOME;
+	upstream->why = ntp_verdict_text(verdict);
+	upstream->told_mask |= bit;
+	return news;
+}
+
+const char *upstream_fail(struct upstream *upstream)
+{
+	const char *why = upstream->why;
+
+	upstream->why = NULL;
+	return upstream->denied ? ntp_verdict_text(NTP_UNWELCOME) : why;
+}

@@ -1,0 +1,36 @@
+/* Our standing with one NTP server: how often it may be asked, and why its
+ * answers are not used (RFC 5905, section 7.4).
+ *
+ * A kiss of death RATE lengthens the least gap between requests. A run of good
+ * answers halves it again. Each kiss doubles the length of that run, so a
+ * server with a fixed limit is tried ever more rarely.
+ */
+#ifndef RAFTFS_TIMESYNCD_CORE_UPSTREAM_H
+#define RAFTFS_TIMESYNCD_CORE_UPSTREAM_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "timesyncd/core/ntp.h"
+
+struct upstream {
+	int64_t gap_ns;	     /* least time between two requests */
+	uint32_t good_count; /* answers since the gap changed */
+	uint32_t good_needed;
+	bool denied;	    /* DENY or RSTR: no further request is sent */
+	const char *why;    /* static text for the exchange under way; NULL: no
+			     * answer was rejected */
+	uint32_t told_mask; /* verdicts that were logged */
+};
+
+void upstream_init(struct upstream *upstream);
+
+/* Take note of an answer's verdict; gap_ns may change. True: the answer is
+ * rejected for a reason that is new for this server and worth a log line. */
+bool upstream_note(struct upstream *upstream, enum ntp_verdict verdict,
+		   const struct ntp_packet *answer);
+
+/* The exchange ends without a usable answer: the reason, or NULL for silence. */
+const char *upstream_fail(struct upstream *upstream);
+
+#endif
