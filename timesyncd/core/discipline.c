@@ -2,6 +2,7 @@
 #include "timesyncd/core/discipline.h"
 
 #include <math.h>
+#include <stdlib.h>
 
 #include "common/check.h"
 #include "common/units.h"
@@ -25,6 +26,22 @@ void discipline_configure(struct discipline *discipline, double adjustment_rate,
 void discipline_restart(struct discipline *discipline)
 {
 	discipline->started = false;
+	discipline->catching_up = false;
+}
+
+void discipline_resume(struct discipline *discipline, int64_t raw_ns,
+		       int64_t offset_ns)
+{
+	discipline->started = true;
+	discipline->asof_ns = raw_ns;
+	discipline->offset_ns = offset_ns;
+}
+
+void discipline_aim(struct discipline *discipline, struct interval aim)
+{
+	CHECK(!interval_is_empty(aim));
+	discipline->aimed = true;
+	discipline->aim = aim;
 }
 
 int64_t discipline_offset_at(const struct discipline *discipline,
@@ -92,11 +109,42 @@ static double pull(const struct discipline *discipline, double residual_ns,
 						slow;
 }
 
+static int64_t into_aim(const struct discipline *discipline, int64_t offset_ns)
+{
+	if (!discipline->aimed)
+		return offset_ns;
+	if (offset_ns < discipline->aim.low_ns)
+		return discipline->aim.low_ns;
+	return offset_ns > discipline->aim.high_ns ? discipline->aim.high_ns
+						   : offset_ns;
+}
+
+/* Bend by slew_ppb, or catch up with a target that lies within the aim. */
+static void bend(struct discipline *discipline, int64_t raw_ns,
+		 int64_t target_ns, double drift_ppb, double slew_ppb)
+{
+	int64_t here_ns = discipline_offset_at(discipline, raw_ns);
+	int64_t goal_ns = discipline->catching_up
+				  ? target_ns
+				  : into_aim(discipline, here_ns);
+
+	discipline->catching_up = llabs(goal_ns - here_ns) > DISCIPLINE_NEAR_NS;
+	discipline->aimed = false;
+	settle(discipline, raw_ns);
+	set_line(discipline, raw_ns, here_ns, drift_ppb,
+		 discipline->catching_up ? 0 : slew_ppb);
+	if (discipline->catching_up)
+		discipline->drift_ppb += (int32_t)clip(
+			(double)(target_ns - here_ns), DISCIPLINE_CATCH_UP_PPB);
+}
+
 void discipline_steer(struct discipline *discipline, int64_t raw_ns,
 		      int64_t offset_ns, double drift_ppb, double sigma_ns)
 {
+	offset_ns = into_aim(discipline, offset_ns);
 	if (!discipline->started) {
 		discipline->started = true;
+		discipline->aimed = false;
 		set_line(discipline, raw_ns, offset_ns, drift_ppb, 0);
 		return;
 	}
@@ -105,16 +153,15 @@ void discipline_steer(struct discipline *discipline, int64_t raw_ns,
 	int64_t here_ns = discipline_offset_at(discipline, raw_ns);
 	double residual_ns = (double)(offset_ns - here_ns);
 
-	settle(discipline, raw_ns);
 	/* ns per second is ppb. */
-	set_line(discipline, raw_ns, here_ns, drift_ppb,
-		 residual_ns * pull(discipline, residual_ns, sigma_ns));
+	bend(discipline, raw_ns, offset_ns, drift_ppb,
+	     residual_ns * pull(discipline, residual_ns, sigma_ns));
 }
 
 void discipline_coast(struct discipline *discipline, int64_t raw_ns)
 {
 	CHECK(discipline->started);
-	settle(discipline, raw_ns);
-	set_line(discipline, raw_ns, discipline_offset_at(discipline, raw_ns),
-		 discipline->coast_ppb, 0);
+	bend(discipline, raw_ns,
+	     into_aim(discipline, discipline_offset_at(discipline, raw_ns)),
+	     discipline->coast_ppb, 0);
 }

@@ -3,6 +3,10 @@
  * Slewed, never stepped: a part of the residual each second (adjustment_rate),
  * at most max_slew. The published clock is continuous where one line follows
  * another, and its rate stays near 1, so it is monotone.
+ *
+ * Those limits guard against a wrong estimate. A line that lies outside the
+ * proven interval is wrong for certain, so it catches up: by a twelfth of a
+ * second each second, whatever max_slew and max_correction say.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_DISCIPLINE_H
 #define RAFTFS_TIMESYNCD_CORE_DISCIPLINE_H
@@ -10,7 +14,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/interval.h"
 #include "timesyncd/core/guard.h"
+
+/* A second takes twelve. */
+#define DISCIPLINE_CATCH_UP_PPB 83333333
+/* Catching up begins this far outside the aim, and ends this near the target. */
+#define DISCIPLINE_NEAR_NS 1000000
 
 /* The published line: cluster minus raw, at asof and its change. */
 struct discipline {
@@ -22,6 +32,9 @@ struct discipline {
 	int32_t slew_ppb;   /* and what it is bent by besides */
 	struct guard_budget budget;
 	uint64_t held_back; /* slews that the budget cut short */
+	bool aimed;
+	struct interval aim; /* for the next bend */
+	bool catching_up;
 	/* settings */
 	double adjustment_rate; /* of the residual, per second */
 	int64_t max_slew_ppb;
@@ -36,6 +49,13 @@ void discipline_configure(struct discipline *discipline, double adjustment_rate,
 
 /* A new timeline, or our own clock broke: the next target is a start. */
 void discipline_restart(struct discipline *discipline);
+
+/* The line goes on from offset_ns at raw_ns, wherever it was. */
+void discipline_resume(struct discipline *discipline, int64_t raw_ns,
+		       int64_t offset_ns);
+
+/* At the next bend the line belongs within `aim`, which is not empty. */
+void discipline_aim(struct discipline *discipline, struct interval aim);
 
 /* The offset the line says at raw_ns >= asof_ns. */
 int64_t discipline_offset_at(const struct discipline *discipline,

@@ -43,23 +43,43 @@ int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 	return chosen;
 }
 
+/* The reference is claim 0. */
+static struct selection select_with_nodes(const struct select_voice *voices,
+					  const int64_t *gap_ns, uint32_t count,
+					  int reference)
+{
+	struct interval claims[TIMESYNC_PEERS_MAX] = { voices[reference].claim };
+	uint32_t heard = 1;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (gap_ns[i] == 0 && voices[i].heard)
+			claims[heard++] = voices[i].claim;
+	return marzullo_select(claims, heard);
+}
+
+struct interval reference_opposition(const struct select_voice *voices,
+				     const int64_t *gap_ns, uint32_t count,
+				     int chosen)
+{
+	struct selection got = select_with_nodes(voices, gap_ns, count, chosen);
+
+	if (interval_is_empty(got.interval) || selection_has(&got, 0))
+		return (struct interval){ INT64_MAX, INT64_MIN };
+	return got.interval;
+}
+
 bool reference_denies_host(const struct select_voice *voices,
 			   const int64_t *gap_ns, uint32_t count, int host,
 			   bool disrupted)
 {
-	struct interval claims[TIMESYNC_PEERS_MAX] = { voices[host].claim };
-	uint32_t heard = 1, nodes = 1;
+	uint32_t nodes = 1;
 	struct selection got;
 
-	for (uint32_t i = 0; i < count; i++) {
-		if (gap_ns[i] > 0)
-			continue;
-		nodes++;
-		if (voices[i].heard)
-			claims[heard++] = voices[i].claim;
-	}
-	got = marzullo_select(claims, heard);
-	if (disrupted)
-		return !selection_has(&got, 0) || got.truechimers <= nodes / 2;
-	return !interval_is_empty(got.interval) && !selection_has(&got, 0);
+	if (!disrupted)
+		return !interval_is_empty(
+			reference_opposition(voices, gap_ns, count, host));
+	for (uint32_t i = 0; i < count; i++)
+		nodes += gap_ns[i] == 0;
+	got = select_with_nodes(voices, gap_ns, count, host);
+	return !selection_has(&got, 0) || got.truechimers <= nodes / 2;
 }

@@ -7,7 +7,9 @@
  * What most of the configured references agree on has the authority that the
  * leader's word has otherwise (core/select.h): the other nodes, and our own
  * extrapolation, only pass on what references said, so that they confirm or
- * contradict, but cannot outvote. Where fewer agree, references are not heard,
+ * widen it, but cannot outvote (core/utc.h).
+ *
+ * Where fewer agree, references are not heard,
  * and the nodes hold over among themselves. So one liar takes three servers.
  * A host's own clock is one reference, and checked against the other nodes'.
  */
@@ -37,6 +39,12 @@ static inline int reference_is_id(uint32_t id)
  * is heard any more. gap_ns: of struct timesync_config, not 0 for references. */
 int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 		     uint32_t count);
+
+/* The interval on which most of the nodes heard agree, if the reference at index
+ * `chosen` (heard; it counts as one node) contradicts it; else empty. */
+struct interval reference_opposition(const struct select_voice *voices,
+				     const int64_t *gap_ns, uint32_t count,
+				     int chosen);
 
 /* Whether this host's clock, the reference at index `host` (heard), is not to be
  * believed. The other nodes follow their own hosts' clocks, so each of them is
