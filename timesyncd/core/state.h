@@ -10,6 +10,7 @@
 #include "timesyncd/core/peer.h"
 #include "timesyncd/core/relapse.h"
 #include "timesyncd/core/timesync.h"
+#include "timesyncd/core/utc.h"
 
 struct epoch {
 	uint64_t number; /* 0: no timeline yet */
@@ -29,6 +30,7 @@ struct timesync {
 	struct epoch epoch;
 	struct discipline discipline;
 	bool budget_spent;
+	struct utc utc;
 
 	bool has_truth; /* of this epoch, by our own extrapolation */
 	struct bound_witness truth;

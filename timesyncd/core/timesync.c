@@ -146,16 +146,21 @@ static void heed_surprise(const struct timesync *t, struct peer *peer,
 }
 
 /* One contradicting peer may have jumped; most of them at once did not. Who
- * does it all the time does not count. */
+ * does it all the time does not count. References alone prove nothing about our
+ * raw clock: UTC itself may step. */
 static bool contradicted_by_most(const struct timesync *t, int64_t raw_ns)
 {
-	uint32_t count = 0;
+	uint32_t count = 0, nodes = 0;
 
-	for (uint32_t i = 0; i < t->peer_count; i++)
-		count += t->peers[i].contradicted_ns != 0 &&
-			 raw_ns - t->peers[i].contradicted_ns < SAME_CAUSE_NS &&
-			 !relapse_is_habit(&t->peers[i].relapse, raw_ns);
-	return t->peer_count > 1 && 2 * count > t->peer_count;
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		if (t->peers[i].contradicted_ns == 0 ||
+		    raw_ns - t->peers[i].contradicted_ns >= SAME_CAUSE_NS ||
+		    relapse_is_habit(&t->peers[i].relapse, raw_ns))
+			continue;
+		count++;
+		nodes += t->config.peer_gap_ns[i] == 0;
+	}
+	return nodes > 0 && t->peer_count > 1 && 2 * count > t->peer_count;
 }
 
 /* Another's clock broke, or the way to it. False: not to be told any more. */
