@@ -9,6 +9,9 @@
 #include "timesyncd/core/schedule.h"
 #include "timesyncd/core/select.h"
 
+/* A line that catches up has a bound that grows as fast. */
+#define CATCH_UP_REFRESH_NS (100 * NS_PER_MS)
+
 static int leader_index(const struct timesync *t, int64_t raw_ns)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++) {
@@ -116,23 +119,6 @@ static void pace(struct timesync *t, const struct peer *guide)
 		t->config.target_bound_ns, t->config.sync_interval_ns);
 }
 
-/* What has the authority of a leader where the timeline is UTC; -1: nothing.
- * *denied: the host's clock, which most nodes contradict; -1: it is not. */
-static int find_reference(const struct timesync *t, struct select_voice *voices,
-			  int *denied)
-{
-	const int64_t *gap_ns = t->config.peer_gap_ns;
-	int chosen = reference_choose(voices, gap_ns, t->peer_count);
-
-	if (chosen < 0 || t->peers[chosen].id != REFERENCE_SYSTEM_ID ||
-	    !reference_denies_host(voices, gap_ns, t->peer_count, chosen,
-				   t->disrupted))
-		return chosen;
-	voices[chosen].heard = false;
-	*denied = chosen;
-	return -1;
-}
-
 static void name_denied(struct timesync *t, int denied)
 {
 	if (denied != t->denied && denied >= 0)
@@ -162,13 +148,20 @@ static void follow(struct timesync *t, int64_t raw_ns)
 	struct select_voice self, voices[TIMESYNC_PEERS_MAX];
 	int leader = leader_index(t, raw_ns);
 	int denied = -1;
+	struct select_result got;
 
 	hear(t, raw_ns, &self, voices);
-	if (t->epoch.number == REFERENCE_EPOCH)
-		leader = find_reference(t, voices, &denied);
+	if (t->epoch.number == REFERENCE_EPOCH) {
+		struct utc_verdict verdict = utc_judge(t, raw_ns, voices);
 
-	struct select_result got =
-		select_judge(&self, voices, t->peer_count, leader);
+		got = verdict.selected;
+		leader = verdict.reference;
+		denied = verdict.denied;
+	} else {
+		got = select_judge(&self, voices, t->peer_count, leader);
+		if (got.verdict == SELECT_AGREED || got.verdict == SELECT_ALONE)
+			discipline_aim(&t->discipline, got.truth);
+	}
 	name_voices(t, raw_ns, voices, got.agreeing_mask);
 	name_denied(t, denied);
 
@@ -250,5 +243,9 @@ void judge_clock(struct timesync *t, int64_t raw_ns)
 		carry(t, raw_ns);
 	} else {
 		follow(t, raw_ns);
+		if (t->epoch.number == REFERENCE_EPOCH)
+			utc_published(t, raw_ns);
+		if (t->discipline.catching_up)
+			t->refresh_ns = raw_ns + CATCH_UP_REFRESH_NS;
 	}
 }

@@ -1,0 +1,340 @@
+/* Weighing references against nodes, counting leap votes, resuming the line. */
+#include "timesyncd/core/utc.h"
+
+#include <string.h>
+
+#include "timesyncd/core/reference.h"
+#include "timesyncd/core/state.h"
+
+static const struct interval nothing = { INT64_MAX, INT64_MIN };
+
+static int64_t middle_ns(struct interval interval)
+{
+	return interval.low_ns + (interval.high_ns - interval.low_ns) / 2;
+}
+
+static bool meet(struct interval a, struct interval b)
+{
+	return !interval_is_empty(interval_intersect(a, b));
+}
+
+static bool is_reference(const struct timesync *t, uint32_t index)
+{
+	return t->config.peer_gap_ns[index] > 0;
+}
+
+static struct select_voice own_voice(const struct timesync *t, int64_t raw_ns)
+{
+	if (!t->has_truth)
+		return (struct select_voice){ .heard = false };
+	return (struct select_voice){
+		.heard = true,
+		.claim = bound_truth_at(&t->truth, raw_ns, t->limits.rho_ppb),
+	};
+}
+
+/* -- whom to believe ------------------------------------------------------- */
+
+/* Only a node that follows references of its own is a witness against ours. The
+ * others repeat each other, and would keep a time that every reference has left
+ * for ever. They count among those who answer, with a claim that meets nothing. */
+static void find_witnesses(const struct timesync *t,
+			   const struct select_voice *voices,
+			   struct select_voice *witnesses)
+{
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		witnesses[i] = voices[i];
+		if (is_reference(t, i) ||
+		    (voices[i].heard && peer->clock.stratum <= 2))
+			continue;
+		witnesses[i].claim = nothing;
+		witnesses[i].heard = peer->chosen && peer->heard_ns != 0 &&
+				     schedule_is_reachable(&peer->schedule);
+	}
+}
+
+/* Nodes that were paused together cannot wait for each other's word. */
+static bool most_are_disrupted(const struct timesync *t)
+{
+	uint32_t nodes = 1, disrupted = 1;
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		if (is_reference(t, i) || !peer->chosen)
+			continue;
+		nodes++;
+		disrupted += peer->heard_ns >= t->trust_since_ns &&
+			     peer->clock.quality == TIMESYNC_DISRUPTED;
+	}
+	return disrupted > nodes / 2;
+}
+
+struct weighed {
+	struct utc_verdict verdict;
+	struct interval against; /* most nodes, where they contradict servers */
+	bool stepped;		 /* our extrapolation is contradicted */
+};
+
+/* Voices that contradict the references have no say in the selection. */
+static struct select_result select_under(const struct select_voice *self,
+					 const struct select_voice *voices,
+					 uint32_t count, int reference)
+{
+	struct select_voice loyal[TIMESYNC_PEERS_MAX];
+
+	for (uint32_t i = 0; i < count; i++) {
+		loyal[i] = voices[i];
+		if (reference >= 0 && voices[i].heard)
+			loyal[i].heard =
+				meet(voices[i].claim, voices[reference].claim);
+	}
+	return select_judge(self, loyal, count, reference);
+}
+
+/* Changes nothing but the voices. */
+static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
+			    struct select_voice *voices)
+{
+	const int64_t *gap_ns = t->config.peer_gap_ns;
+	struct select_voice witnesses[TIMESYNC_PEERS_MAX];
+	struct select_voice self = own_voice(t, raw_ns);
+	struct weighed got = { .verdict.denied = -1, .against = nothing };
+	uint32_t count = t->peer_count;
+	int chosen;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (voices[i].heard)
+			voices[i].claim = leap_cover(
+				&t->utc.leap, voices[i].claim,
+				t->peers[i].claim.witness.measured_ns);
+	chosen = reference_choose(voices, gap_ns, count);
+	find_witnesses(t, voices, witnesses);
+	if (chosen >= 0 && t->peers[chosen].id != REFERENCE_SYSTEM_ID) {
+		got.against =
+			reference_opposition(witnesses, gap_ns, count, chosen);
+	} else if (chosen >= 0 &&
+		   reference_denies_host(witnesses, gap_ns, count, chosen,
+					 t->disrupted &&
+						 !most_are_disrupted(t))) {
+		voices[chosen].heard = false;
+		got.verdict.denied = chosen;
+		chosen = -1;
+	}
+	got.verdict.reference = chosen;
+	got.verdict.selected = select_under(&self, voices, count, chosen);
+	got.stepped = got.verdict.selected.verdict == SELECT_SELF_BROKE ||
+		      got.verdict.selected.verdict == SELECT_LEADER_BROKE;
+	if (got.stepped) {
+		self.heard = false;
+		got.verdict.selected = select_under(&self, voices, count, chosen);
+	}
+	return got;
+}
+
+/* -- leap seconds ---------------------------------------------------------- */
+
+/* The word of most of the configured references, or of most nodes that are heard.
+ * False: there is no such majority. */
+static bool count_votes(const struct timesync *t,
+			const struct select_voice *voices, bool references,
+			enum timesync_leap *kind)
+{
+	static const enum timesync_leap kinds[] = { TIMESYNC_LEAP_NONE,
+						    TIMESYNC_LEAP_INSERT,
+						    TIMESYNC_LEAP_DELETE };
+
+	for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
+		uint32_t voters = 0, votes = 0;
+
+		for (uint32_t i = 0; i < t->peer_count; i++) {
+			if (is_reference(t, i) != references)
+				continue;
+			voters += references || voices[i].heard;
+			votes += voices[i].heard &&
+				 t->peers[i].clock.leap == kinds[k];
+		}
+		*kind = kinds[k];
+		if (votes > voters / 2)
+			return true;
+	}
+	return false;
+}
+
+static bool has_references(const struct timesync *t)
+{
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (is_reference(t, i))
+			return true;
+	return false;
+}
+
+/* Nodes of earlier releases never announce, so nodes cannot withdraw what this
+ * node's own references announced. */
+static void take_votes(struct timesync *t, const struct select_voice *voices,
+		       int64_t utc_ns)
+{
+	static const char *const news[] = {
+		[TIMESYNC_LEAP_NONE] = "the leap second was withdrawn",
+		[TIMESYNC_LEAP_INSERT] =
+			"a leap second will be inserted at midnight UTC",
+		[TIMESYNC_LEAP_DELETE] =
+			"a leap second will be deleted at midnight UTC",
+	};
+	enum timesync_leap kind;
+	bool decided = count_votes(t, voices, true, &kind) ||
+		       (count_votes(t, voices, false, &kind) &&
+			(kind != TIMESYNC_LEAP_NONE || !has_references(t)));
+
+	if (decided && leap_announce(&t->utc.leap, kind, utc_ns))
+		story(&t->config.story, "%s", news[t->utc.leap.armed]);
+}
+
+static void open_window(struct timesync *t, int64_t raw_ns, int64_t offset_ns)
+{
+	if (leap_open(&t->utc.leap, raw_ns, offset_ns) && t->has_truth)
+		t->truth.truth = leap_cover(&t->utc.leap, t->truth.truth,
+					    t->truth.measured_ns);
+}
+
+static void heed_leap(struct timesync *t, int64_t raw_ns,
+		      const struct select_voice *voices)
+{
+	struct select_voice copy[TIMESYNC_PEERS_MAX];
+	struct select_voice known = own_voice(t, raw_ns);
+
+	if (!known.heard) {
+		memcpy(copy, voices, t->peer_count * sizeof(*copy));
+		struct select_result got = weigh(t, raw_ns, copy).verdict.selected;
+
+		if (got.verdict != SELECT_AGREED)
+			return;
+		known.claim = got.truth;
+	}
+	/* First, or a daemon that stalled past midnight would disarm it. */
+	open_window(t, raw_ns, middle_ns(known.claim));
+	take_votes(t, voices, raw_ns + middle_ns(known.claim));
+	open_window(t, raw_ns, middle_ns(known.claim));
+	if (leap_close(&t->utc.leap, raw_ns, &t->truth.truth)) {
+		story(&t->config.story, "the leap second is over");
+		state_hurry(t, raw_ns);
+	}
+}
+
+/* -- the line -------------------------------------------------------------- */
+
+/* Note how far readers have come on the clock in force. False: it has no bound
+ * now, so nobody reads its line. */
+static bool note_seen(struct timesync *t, int64_t raw_ns)
+{
+	int64_t last_ns = t->clock.void_after_ns - 1;
+	struct interval at =
+		timesync_clock_at(&t->clock, raw_ns < last_ns ? raw_ns : last_ns);
+
+	if (interval_is_empty(at))
+		return false;
+	if (middle_ns(at) > t->utc.seen_ns)
+		t->utc.seen_ns = middle_ns(at);
+	return raw_ns <= last_ns;
+}
+
+/* True while a large step has not lasted for UTC_CONFIRM_NS. */
+static bool waits(struct utc *utc, int64_t raw_ns, bool wild)
+{
+	if (wild && !utc->wild)
+		utc->wild_since_ns = raw_ns;
+	utc->wild = wild;
+	return wild && raw_ns - utc->wild_since_ns < UTC_CONFIRM_NS;
+}
+
+static void resume_line(struct timesync *t, int64_t raw_ns, struct interval aim)
+{
+	struct discipline *line = &t->discipline;
+	struct utc *utc = &t->utc;
+	int64_t floor_ns = utc->seen_ns - raw_ns;
+	bool far_back = floor_ns - aim.high_ns > UTC_STANDSTILL_NS;
+	bool far_ahead = line->started &&
+			 aim.low_ns - discipline_offset_at(line, raw_ns) >
+				 UTC_FORWARD_SURE_NS;
+
+	if (waits(utc, raw_ns, far_back || far_ahead)) {
+		if (far_ahead)
+			return;
+	} else if (far_back) {
+		story(&t->config.story,
+		      "cluster time steps back by %.3f s, which is too long to "
+		      "wait for; readers see a disruption",
+		      (double)(floor_ns - aim.high_ns) / 1e9);
+		t->disruptions++;
+		utc->seen_ns = 0;
+		floor_ns = INT64_MIN;
+	}
+	if (floor_ns <= aim.low_ns)
+		discipline_restart(line);
+	else
+		discipline_resume(line, raw_ns,
+				  floor_ns > middle_ns(aim) ? floor_ns
+							    : middle_ns(aim));
+}
+
+static void tell_step(struct timesync *t, int64_t raw_ns, struct interval truth)
+{
+	int64_t by_ns = middle_ns(truth) - middle_ns(own_voice(t, raw_ns).claim);
+
+	if (relapse_note(&t->utc.steps, raw_ns))
+		story(&t->config.story, "the reference time steps repeatedly");
+	else if (!relapse_is_habit(&t->utc.steps, raw_ns))
+		story(&t->config.story,
+		      "the reference time has stepped by %+.6f s: following it",
+		      (double)by_ns / 1e9);
+}
+
+struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
+			     struct select_voice *voices)
+{
+	bool is_read = note_seen(t, raw_ns) && t->discipline.started;
+
+	heed_leap(t, raw_ns, voices);
+
+	struct weighed got = weigh(t, raw_ns, voices);
+	struct select_result *selected = &got.verdict.selected;
+
+	if (selected->verdict != SELECT_AGREED &&
+	    selected->verdict != SELECT_ALONE)
+		return got.verdict;
+	if (got.stepped)
+		tell_step(t, raw_ns, selected->truth);
+	if (got.verdict.reference >= 0 && !relapse_is_habit(&t->relapse, raw_ns))
+		t->disrupted = false;
+
+	struct interval aim = leap_aim(&t->utc.leap, raw_ns, selected->truth);
+
+	if (is_read)
+		t->utc.wild = false;
+	else
+		resume_line(t, raw_ns, aim);
+	discipline_aim(&t->discipline, aim);
+	/* Either the servers have stepped and most nodes have not asked since, or
+	 * they mislead this node alone. The bound covers both. */
+	if (got.against.low_ns < selected->truth.low_ns)
+		selected->truth.low_ns = got.against.low_ns;
+	if (got.against.high_ns > selected->truth.high_ns)
+		selected->truth.high_ns = got.against.high_ns;
+	return got.verdict;
+}
+
+void utc_published(struct timesync *t, int64_t raw_ns)
+{
+	t->clock.leap = TIMESYNC_LEAP_NONE;
+	if (!t->has_truth)
+		return;
+	leap_mark(&t->utc.leap, own_voice(t, raw_ns).claim, &t->clock);
+	if (t->clock.quality != TIMESYNC_UNSYNCED || !t->discipline.catching_up)
+		return;
+	t->why = t->utc.wild ? "the reference time has stepped far: waiting for "
+			       "further answers"
+			     : "the reference time has stepped: the clock is "
+			       "more than one second from it";
+}
