@@ -1,10 +1,11 @@
 /* Counting nodes; forgetting what a broken clock measured. */
 #include "timesyncd/core/state.h"
 
-/* The nodes this one may ask, and itself. */
+/* The nodes this one may ask, and itself. While one is silent these are all
+ * nodes: those that answer may be the smaller side of a partition. */
 static uint32_t voters(const struct timesync *t)
 {
-	uint32_t asked = t->peer_count < t->config.max_peers
+	uint32_t asked = t->peer_count < t->config.max_peers || t->chosen_silent
 				 ? t->peer_count
 				 : t->config.max_peers;
 

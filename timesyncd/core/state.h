@@ -45,6 +45,8 @@ struct timesync {
 	int denied; /* index of a host's clock that is not believed; -1: none */
 	int64_t choose_ns; /* raw: when whom to ask is chosen anew */
 	uint32_t chosen_leader;
+	uint32_t chosen_silent; /* bits by index: did not answer then */
+	bool asks_all;		/* whatever max_peers says */
 	int64_t steady_ns;
 
 	struct timesync_clock clock;

@@ -351,6 +351,10 @@ void timesync_step(struct timesync *t, const struct timesync_event *event,
 	case TIMESYNC_EV_DISRUPTION:
 		state_break(t, raw_ns, "suspend, pause or clock step");
 		break;
+	case TIMESYNC_EV_ASK_ALL:
+		t->asks_all = event->all;
+		t->choose_ns = raw_ns;
+		break;
 	case TIMESYNC_EV_HURRY:
 		state_hurry(t, raw_ns);
 		break;

@@ -95,6 +95,8 @@ enum timesync_event_type {
 	TIMESYNC_EV_EPOCH,	/* the consensus page names a leader and epoch */
 	TIMESYNC_EV_DISRUPTION, /* suspend, VM pause, raw clock broke its promise */
 	TIMESYNC_EV_HURRY,	/* ask everybody now: what is known is old */
+	TIMESYNC_EV_ASK_ALL,	/* the mesh rule needs to hear all nodes, or
+				 * max_peers of them are enough again */
 };
 
 struct timesync_event {
@@ -105,6 +107,7 @@ struct timesync_event {
 	union {
 		struct timesync_exchange reply;
 		uint32_t peer; /* TIMEOUT */
+		bool all;      /* ASK_ALL */
 		struct {
 			uint32_t leader; /* 0: none known */
 			uint64_t epoch;
