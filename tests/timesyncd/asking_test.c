@@ -1,12 +1,15 @@
 /* Choosing peers to ask: the carrier, near ones, far ones in turn, nobody
- * twice; new nodes first, silent ones last. */
+ * twice; new nodes first, silent ones beside them. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <stdlib.h>
+
 #include "common/units.h"
+#include "tests/timesyncd/mesh.h"
 #include "timesyncd/core/asking.h"
 
 #define MANY 300
@@ -198,8 +201,41 @@ static void who_does_not_answer_is_replaced(void **state)
 	struct list *list = new_list(6);
 
 	list->peers[0].schedule.reach = 0;
-	for (int i = 0; i < 20; i++)
-		assert_int_equal(choose(list, 2, 0) >> 2 & 1, 1);
+	list->peers[0].schedule.timeouts = 3;
+	for (int i = 0; i < 20; i++) {
+		uint32_t mask = choose(list, 2, 0);
+
+		assert_int_equal(mask & 0x6, 0x6);
+		assert_int_equal(__builtin_popcount(mask), 3);
+	}
+}
+
+/* Node 9 leads. The nodes that answer are found, whichever were chosen. */
+static void five_of_nine_are_synced_and_four_are_not(void **state)
+{
+	(void)state;
+	struct mesh *mesh = malloc(sizeof(*mesh));
+
+	assert_non_null(mesh);
+	for (uint32_t max_peers = 3; max_peers <= 5; max_peers++) {
+		mesh_init(mesh, 9, max_peers);
+		mesh->config.max_peers = max_peers;
+		mesh_start_all(mesh);
+		mesh_elect(mesh, 8);
+		mesh_run(mesh, 2 * NS_PER_SEC);
+		for (uint32_t i = 0; i < 4; i++)
+			for (uint32_t k = 4; k < 9; k++)
+				mesh->cut[i][k] = mesh->cut[k][i] = true;
+		mesh_run(mesh, 20 * NS_PER_SEC);
+		for (uint32_t i = 4; i < 9; i++)
+			assert_true(mesh_is_synced(mesh, i));
+		for (uint32_t i = 0; i < 4; i++)
+			assert_int_equal(mesh_clock(mesh, i)->quality,
+					 TIMESYNC_HOLDOVER);
+		assert_int_equal(mesh->violations, 0);
+		mesh_fini(mesh);
+	}
+	free(mesh);
 }
 
 int main(void)
@@ -216,6 +252,7 @@ int main(void)
 		cmocka_unit_test(references_take_nobodys_place),
 		cmocka_unit_test(who_was_never_measured_comes_first),
 		cmocka_unit_test(who_does_not_answer_is_replaced),
+		cmocka_unit_test(five_of_nine_are_synced_and_four_are_not),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -254,6 +254,72 @@ static void a_lone_node_whose_clock_broke_begins_anew(void **state)
 	end_mesh(mesh);
 }
 
+/* -- more nodes than max_peers --------------------------------------------- */
+
+static struct mesh *mesh_of_nine(uint32_t max_peers, uint64_t seed)
+{
+	struct mesh *mesh = new_mesh(9, seed);
+
+	mesh->config.max_peers = max_peers;
+	mesh_start_all(mesh);
+	mesh_run(mesh, 3 * NS_PER_SEC);
+	return mesh;
+}
+
+static void nine_start_one_timeline_whatever_max_peers_is(void **state)
+{
+	(void)state;
+	for (uint32_t seed = 0; seed < 8; seed++) {
+		struct mesh *mesh = mesh_of_nine(2 + seed % 4, seed);
+
+		assert_int_equal(mesh->carried_count, 1);
+		assert_int_equal(mesh->leader, 0);
+		assert_all_synced(mesh);
+		end_mesh(mesh);
+	}
+}
+
+static void the_followers_of_a_settled_mesh_ask_max_peers(void **state)
+{
+	(void)state;
+	struct mesh *mesh = mesh_of_nine(3, 31);
+	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
+
+	for (uint32_t i = 1; i < 9; i++) {
+		uint32_t count = timesync_peers(mesh->nodes[i].timesync, views);
+		uint32_t chosen = 0;
+
+		for (uint32_t k = 0; k < count; k++)
+			chosen += views[k].chosen;
+		assert_int_equal(chosen, 3);
+	}
+	end_mesh(mesh);
+}
+
+static void five_of_nine_go_on_and_four_do_not(void **state)
+{
+	(void)state;
+	for (uint32_t max_peers = 2; max_peers <= 5; max_peers += 3) {
+		struct mesh *mesh = mesh_of_nine(max_peers, 32);
+
+		for (uint32_t i = 0; i < 4; i++)
+			for (uint32_t k = 4; k < 9; k++)
+				mesh->cut[i][k] = mesh->cut[k][i] = true;
+		mesh_run(mesh, 25 * NS_PER_SEC);
+		assert_int_equal(mesh->carried_count, 2);
+		assert_int_equal(mesh->leader, 4);
+		assert_false(mesh->nodes[0].carrier.leads);
+		for (uint32_t k = 4; k < 9; k++)
+			assert_true(mesh_is_synced(mesh, k));
+		memset(mesh->cut, 0, sizeof(mesh->cut));
+		mesh_run(mesh, 40 * NS_PER_SEC);
+		assert_int_equal(mesh->leader, 0);
+		assert_all_synced(mesh);
+		assert_continued(mesh);
+		end_mesh(mesh);
+	}
+}
+
 /* -- one node's decisions, by hand ----------------------------------------- */
 
 #define EPOCH(round, rank) ((uint64_t)(round) * 16 + (rank) + 1)
@@ -500,9 +566,10 @@ static void the_bound_holds_through_storms_and_they_end(void **state)
 {
 	(void)state;
 	for (uint64_t seed = 1; seed <= 60; seed++) {
-		struct mesh *mesh =
-			new_mesh(1 + (uint32_t)(seed % 5), 5000 + seed);
+		uint32_t count = seed % 20 == 0 ? 9 : 1 + (uint32_t)(seed % 5);
+		struct mesh *mesh = new_mesh(count, 5000 + seed);
 
+		mesh->config.max_peers = 2 + (uint32_t)(seed / 5 % 4);
 		mesh->loss = 0.1;
 		mesh->wander_ppb = 1000;
 		mesh->config.precision_ns = 1;
@@ -547,6 +614,9 @@ int main(void)
 		cmocka_unit_test(a_cut_between_two_changes_nothing),
 		cmocka_unit_test(a_carrier_whose_clock_broke_hands_over),
 		cmocka_unit_test(a_lone_node_whose_clock_broke_begins_anew),
+		cmocka_unit_test(nine_start_one_timeline_whatever_max_peers_is),
+		cmocka_unit_test(the_followers_of_a_settled_mesh_ask_max_peers),
+		cmocka_unit_test(five_of_nine_go_on_and_four_do_not),
 		cmocka_unit_test(
 			a_timeline_is_taken_only_after_a_majority_was_heard),
 		cmocka_unit_test(a_restarted_node_uses_no_number_twice),

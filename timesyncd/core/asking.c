@@ -57,11 +57,13 @@ uint32_t asking_draw(struct asking_candidate *candidates, uint32_t count,
 
 static int64_t distance_ns(const struct peer *peer)
 {
-	if (peer->schedule.asked == 0)
-		return 0;
-	if (!schedule_is_reachable(&peer->schedule))
-		return INT64_MAX;
-	return guard_path_floor_ns(&peer->path);
+	return peer->schedule.reach == 0 ? 0 : guard_path_floor_ns(&peer->path);
+}
+
+static bool is_silent(const struct peer *peer)
+{
+	return peer->schedule.timeouts > 0 &&
+	       !schedule_is_reachable(&peer->schedule);
 }
 
 static void mark(struct peer *peers, uint32_t count, const uint32_t *ids,
@@ -81,9 +83,10 @@ void asking_choose(const struct asking_rules *rules, struct peer *peers,
 
 	for (uint32_t i = 0; i < count; i++) {
 		bool leads = peers[i].id == rules->leader;
+		bool silent = is_silent(&peers[i]);
 
-		peers[i].chosen = leads || rules->gap_ns[i] > 0;
-		if (leads && places > 0)
+		peers[i].chosen = leads || silent || rules->gap_ns[i] > 0;
+		if (leads && !silent && places > 0)
 			places--;
 		if (!peers[i].chosen)
 			candidates[others++] = (struct asking_candidate){
@@ -100,20 +103,43 @@ void asking_choose(const struct asking_rules *rules, struct peer *peers,
 		     asking_draw(candidates, others, ids, places, prng));
 }
 
-/* Among more peers than max_peers. Anew each sync_interval, and when the
- * leader is another. */
+static uint32_t silent_nodes(const struct timesync *t)
+{
+	uint32_t silent = 0;
+
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->config.peer_gap_ns[i] == 0 && is_silent(&t->peers[i]))
+			silent |= UINT32_C(1) << i;
+	return silent;
+}
+
+/* A majority may take more than max_peers while a node is silent (state.c). */
+static uint32_t places_now(const struct timesync *t)
+{
+	uint32_t others = state_majority(t) - 1;
+
+	if (t->asks_all)
+		return t->peer_count;
+	return others > t->config.max_peers ? others : t->config.max_peers;
+}
+
+/* Among more peers than max_peers. Anew each sync_interval, when the leader is
+ * another, and when a node falls silent or answers again. */
 static void choose_whom(struct timesync *t, int64_t raw_ns)
 {
-	const struct asking_rules rules = {
-		.places = t->config.max_peers,
+	struct asking_rules rules = {
 		.leader = t->epoch.carried ? 0 : t->epoch.leader,
 		.gap_ns = t->config.peer_gap_ns,
 	};
+	uint32_t silent = silent_nodes(t);
 
-	if (raw_ns < t->choose_ns && rules.leader == t->chosen_leader)
+	if (raw_ns < t->choose_ns && rules.leader == t->chosen_leader &&
+	    silent == t->chosen_silent)
 		return;
 	t->choose_ns = raw_ns + t->config.sync_interval_ns;
 	t->chosen_leader = rules.leader;
+	t->chosen_silent = silent;
+	rules.places = places_now(t);
 	asking_choose(&rules, t->peers, t->peer_count, &t->prng);
 }
 

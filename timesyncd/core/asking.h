@@ -8,8 +8,10 @@
  * on the asker, so that the load is spread too.
  *
  * Distance is the least round trip of late. A node that was never measured
- * comes first, one that does not answer last. References outside the cluster
- * are always asked and take nobody's place.
+ * comes first. References outside the cluster and nodes that do not answer are
+ * always asked and take nobody's place. While a node does not answer there are
+ * places for a majority at least. The mesh rule lifts the limit while it has to
+ * count (carrier.h).
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_ASKING_H
 #define RAFTFS_TIMESYNCD_CORE_ASKING_H

@@ -350,6 +350,22 @@ static bool hurry(struct carrier *c, int64_t raw_ns,
 	return true;
 }
 
+/* True: the core has to ask other nodes than it does. */
+static bool choose_whom(struct carrier *c, int64_t raw_ns,
+			struct timesync_event *event)
+{
+	uint32_t rank = rank_of_epoch(c, c->epoch);
+	bool all =
+		!carrier_works(c) || !c->reports[rank].heard || c->rank < rank;
+
+	if (all == c->asks_all)
+		return false;
+	c->asks_all = all;
+	*event = (struct timesync_event){
+		.type = TIMESYNC_EV_ASK_ALL, .raw_ns = raw_ns, .all = all};
+	return true;
+}
+
 bool carrier_step(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 		  const struct timesync_clock *clock,
 		  const struct timesync_peer_view *views, uint32_t view_count,
@@ -382,5 +398,5 @@ bool carrier_step(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	} else {
 		c->hopeful = false;
 	}
-	return hurry(c, raw_ns, event);
+	return choose_whom(c, raw_ns, event) || hurry(c, raw_ns, event);
 }

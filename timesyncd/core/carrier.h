@@ -26,6 +26,11 @@
  * A node follows a higher epoch when its carrier is the candidate by its own
  * count, or when a majority already follows it: a single liar cannot draw
  * others away. A carrier that no majority hears stops leading (HOLDOVER).
+ *
+ * A count needs fresh answers of all nodes, which max_peers would prevent. So
+ * the carrier and the nodes before it ask everybody, and the others do while
+ * they have no carrier that works.
+ *
  * This is not consensus: with one-way cuts two nodes may carry for a while,
  * each its own epoch; every page says whose. Leases need raftd.
  */
@@ -71,6 +76,7 @@ struct carrier {
 	bool returning; /* from a carrier that works */
 	int64_t since_ns;
 	int64_t hurried_ns;
+	bool asks_all; /* as the core was last told */
 	struct story story;
 };
 
