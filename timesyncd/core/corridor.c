@@ -41,8 +41,7 @@
 #define PRIOR_SIGMAS	10.0
 /* Excesses beyond so many means are a burst's, not the queue's. */
 #define BURST_QUEUES 5.0
-/* The newest points are never dropped to make room. */
-#define POINTS_KEPT 12
+#define POINTS_USUAL 48
 /* No drift is beyond this: the search's limits. */
 #define DRIFT_MOST_PPB 1000000.0
 
@@ -60,6 +59,7 @@ void corridor_init(struct corridor *corridor, double prior_drift_ppb,
 		   double prior_spread_ppb)
 {
 	*corridor = (struct corridor){
+		.capacity = POINTS_USUAL,
 		.prior_drift_ppb = prior_drift_ppb,
 		.prior_spread_ppb = prior_spread_ppb,
 		.drift_ppb = prior_drift_ppb,
@@ -448,7 +448,8 @@ static void drop(struct corridor_wall *wall, uint32_t index)
 		wall->points[i] = wall->points[i + 1];
 }
 
-/* The point that says least: furthest from the wall, wander included. */
+/* The point that says least: furthest from the wall, wander included. The
+ * newest quarter stays. */
 static void make_room(struct corridor *corridor, struct corridor_wall *wall,
 		      double turn)
 {
@@ -456,11 +457,11 @@ static void make_room(struct corridor *corridor, struct corridor_wall *wall,
 	uint32_t worst_index = 0;
 	struct side side = {0};
 
-	if (wall->count < CORRIDOR_POINTS)
+	if (wall->count < corridor->capacity)
 		return;
 	fill_side(&side, wall, turn, corridor->at_ns, corridor->offset_ns,
 		  corridor->wander_ppb);
-	for (uint32_t i = 0; i + POINTS_KEPT < wall->count; i++) {
+	for (uint32_t i = 0; i + wall->count / 4 < wall->count; i++) {
 		double excess =
 			side.y[i] - turn * corridor->drift_ppb * side.x[i];
 
@@ -539,8 +540,10 @@ static void forget(struct corridor *corridor, double spread_ppb)
 {
 	double drift_ppb = corridor->drift_ppb;
 	uint64_t surprises = corridor->surprises + 1;
+	uint32_t capacity = corridor->capacity;
 
 	corridor_init(corridor, drift_ppb, spread_ppb);
+	corridor->capacity = capacity;
 	corridor->surprises = surprises;
 }
 

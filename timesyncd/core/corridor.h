@@ -26,7 +26,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CORRIDOR_POINTS 48
+#define CORRIDOR_POINTS 102 /* of a wall, at most */
 #define CORRIDOR_TRIPS	64
 
 struct corridor_wall {
@@ -40,6 +40,7 @@ struct corridor_wall {
 
 struct corridor {
 	struct corridor_wall upper, lower;
+	uint32_t capacity; /* of each wall; 48 unless set before any point */
 	int64_t trips_ns[CORRIDOR_TRIPS]; /* upper - lower: no clock in it */
 	uint32_t trip_count;		  /* of all so far */
 	double prior_drift_ppb, prior_spread_ppb;
