@@ -10,6 +10,7 @@
 
 #include "common/prng.h"
 #include "common/units.h"
+#include "tests/timesyncd/mesh.h"
 #include "timesyncd/core/filter.h"
 
 #define RHO 200041
@@ -199,9 +200,45 @@ static void the_intersection_always_holds_the_truth(void **state)
 	}
 }
 
+/* Of a follower on a LAN, with an exchange a second. */
+static double rms_error_ns(uint32_t history_size)
+{
+	enum { SECONDS = 200 };
+	static struct mesh mesh;
+	double sum = 0;
+
+	mesh_init(&mesh, 2, 7);
+	mesh.config.history_size = history_size;
+	mesh.config.sync_interval_ns = NS_PER_SEC;
+	mesh.wander_ppb = 1;
+	mesh_start_all(&mesh);
+	mesh_elect(&mesh, 0);
+	mesh_run(&mesh, 60 * NS_PER_SEC);
+	for (int i = 0; i < SECONDS; i++) {
+		mesh_run(&mesh, NS_PER_SEC);
+		sum += pow((double)mesh_error_ns(&mesh, 1), 2);
+	}
+	assert_int_equal(mesh.violations, 0);
+	mesh_fini(&mesh);
+	return sqrt(sum / SECONDS);
+}
+
+static void history_size_changes_the_error(void **state)
+{
+	(void)state;
+	double one = rms_error_ns(1), ten = rms_error_ns(10);
+	double most = rms_error_ns(FILTER_HISTORY_MAX);
+
+	print_message("rms %.0f, %.0f, %.0f ns\n", one, ten, most);
+	assert_true(one > 2 * ten);
+	assert_true(one > 2 * most);
+	assert_true(fabs(most - ten) >= 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(history_size_changes_the_error),
 		cmocka_unit_test(an_empty_filter_knows_nothing),
 		cmocka_unit_test(samples_together_prove_more_than_each),
 		cmocka_unit_test(a_burst_counts_as_one_sample),

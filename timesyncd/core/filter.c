@@ -3,6 +3,7 @@
 #include "timesyncd/core/filter.h"
 
 #include <stddef.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 
@@ -11,15 +12,29 @@
 #define UNKNOWN_SPREAD_PPB  50000.0
 #define MEASURED_SPREAD_PPB 1000.0
 
+/* Only the few exchanges that met no queue hold a wall, so the estimate needs
+ * more of them than the bound does. Beyond about 50 they add little, and each
+ * costs time in every fit. */
+#define POINTS_FOR(capacity) MIN(5 * (capacity) - 2, (capacity) + 38)
+
+_Static_assert(POINTS_FOR(FILTER_HISTORY_MAX) <= CORRIDOR_POINTS, "they fit");
+
+static void start_corridor(struct filter *filter, double drift_ppb,
+			   double spread_ppb)
+{
+	corridor_init(&filter->corridor, drift_ppb, spread_ppb);
+	filter->corridor.capacity = POINTS_FOR(filter->capacity);
+}
+
 void filter_init(struct filter *filter, uint32_t capacity,
 		 double prior_drift_ppb)
 {
 	*filter = (struct filter){ .capacity = capacity };
-	corridor_init(&filter->corridor, prior_drift_ppb, UNKNOWN_SPREAD_PPB);
 	if (filter->capacity < 1)
 		filter->capacity = 1;
 	if (filter->capacity > FILTER_HISTORY_MAX)
 		filter->capacity = FILTER_HISTORY_MAX;
+	start_corridor(filter, prior_drift_ppb, UNKNOWN_SPREAD_PPB);
 }
 
 void filter_clear(struct filter *filter)
@@ -34,9 +49,9 @@ void filter_clear(struct filter *filter)
 
 void filter_estimate_anew(struct filter *filter)
 {
-	corridor_init(&filter->corridor, filter_drift_ppb(filter),
-		      filter->drift_known ? MEASURED_SPREAD_PPB :
-					    UNKNOWN_SPREAD_PPB);
+	start_corridor(filter, filter_drift_ppb(filter),
+		       filter->drift_known ? MEASURED_SPREAD_PPB
+					   : UNKNOWN_SPREAD_PPB);
 	filter->tracker.on = false;
 }
 

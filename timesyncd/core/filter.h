@@ -34,7 +34,8 @@ struct filter {
 	bool surprised;	  /* an exchange did not fit; the reader's to clear */
 };
 
-/* capacity is clipped to 1..FILTER_HISTORY_MAX. */
+/* capacity (history_size) is clipped to 1..FILTER_HISTORY_MAX. It also sets the
+ * points of the corridor: 3 for 1, 48 for 10, 102 for 64. */
 void filter_init(struct filter *filter, uint32_t capacity,
 		 double prior_drift_ppb);
 
