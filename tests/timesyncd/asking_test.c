@@ -238,6 +238,34 @@ static void five_of_nine_are_synced_and_four_are_not(void **state)
 	free(mesh);
 }
 
+static void the_leader_needs_min_peers_like_the_others(void **state)
+{
+	(void)state;
+	struct mesh *mesh = malloc(sizeof(*mesh));
+
+	assert_non_null(mesh);
+	for (uint32_t min_peers = 2; min_peers <= 3; min_peers++) {
+		mesh_init(mesh, 3, min_peers);
+		mesh->config.min_peers = min_peers;
+		mesh_start_all(mesh);
+		mesh_run(mesh, 100 * NS_PER_SEC);
+		mesh_elect(mesh, 0);
+		mesh_run(mesh, NS_PER_SEC / 4);
+		assert_true(mesh_is_synced(mesh, 0));
+		mesh_stop(mesh, 2);
+		mesh_run(mesh, 70 * NS_PER_SEC);
+		assert_int_equal(mesh_clock(mesh, 0)->quality,
+				 min_peers == 2 ? TIMESYNC_SYNCED
+						: TIMESYNC_HOLDOVER);
+		assert_int_equal(mesh_clock(mesh, 0)->bound_ns, 0);
+		mesh_start(mesh, 2);
+		mesh_run(mesh, 5 * NS_PER_SEC);
+		assert_true(mesh_is_synced(mesh, 0));
+		mesh_fini(mesh);
+	}
+	free(mesh);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -253,6 +281,7 @@ int main(void)
 		cmocka_unit_test(who_was_never_measured_comes_first),
 		cmocka_unit_test(who_does_not_answer_is_replaced),
 		cmocka_unit_test(five_of_nine_are_synced_and_four_are_not),
+		cmocka_unit_test(the_leader_needs_min_peers_like_the_others),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

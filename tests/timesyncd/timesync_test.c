@@ -60,7 +60,7 @@ static void the_leader_is_exact_at_once(void **state)
 
 	mesh_start_all(mesh);
 	mesh_elect(mesh, 1);
-	assert_true(mesh_is_synced(mesh, 1));
+	assert_int_equal(mesh_clock(mesh, 1)->quality, TIMESYNC_HOLDOVER);
 	assert_int_equal(mesh_clock(mesh, 1)->bound_ns, 0);
 	assert_int_equal(mesh_clock(mesh, 1)->growth_ppb, 0);
 	end_mesh(mesh);
@@ -108,10 +108,11 @@ static void a_new_leader_is_followed_within_a_few_round_trips(void **state)
 
 	mesh_elect(mesh, 2);
 	assert_int_equal(mesh_clock(mesh, 0)->quality, TIMESYNC_UNSYNCED);
-	assert_true(mesh_is_synced(mesh, 2));
 	mesh_run(mesh, 30 * NS_PER_MS);
 	assert_true(mesh_is_synced(mesh, 0));
 	assert_true(mesh_is_synced(mesh, 1));
+	mesh_run(mesh, 100 * NS_PER_MS);
+	assert_true(mesh_is_synced(mesh, 2));
 	end_mesh(mesh);
 }
 

@@ -3,8 +3,11 @@
 #include "timesyncd/core/asking.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "timesyncd/core/schedule.h"
+
+#define AGAIN_NS (50 * NS_PER_MS)
 
 static int by_distance(const void *a, const void *b)
 {
@@ -143,6 +146,29 @@ static void choose_whom(struct timesync *t, int64_t raw_ns)
 	asking_choose(&rules, t->peers, t->peer_count, &t->prng);
 }
 
+/* In HOLDOVER, a node that answered without a claim about this epoch may have
+ * one by now. The wait doubles, like that for a node that does not answer. */
+static void ask_again_soon(struct timesync *t, int64_t raw_ns)
+{
+	if (t->clock.quality != TIMESYNC_HOLDOVER) {
+		t->lacking_ns = 0;
+		return;
+	}
+	if (t->lacking_ns == 0)
+		t->lacking_ns = raw_ns;
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		struct schedule *schedule = &t->peers[i].schedule;
+		int64_t wait_ns = schedule->sent_ns - t->lacking_ns;
+
+		if (t->config.peer_gap_ns[i] > 0 || schedule->missed > 0 ||
+		    peer_bears_witness(&t->peers[i], t->epoch.number, raw_ns))
+			continue;
+		wait_ns = MIN(MAX(wait_ns, AGAIN_NS), SCHEDULE_RETRY_MAX_NS);
+		schedule->next_ns =
+			MIN(schedule->next_ns, schedule->sent_ns + wait_ns);
+	}
+}
+
 /* A reference outside is not asked more often than its gap allows. */
 static int64_t due_ns(const struct timesync *t, uint32_t index)
 {
@@ -159,6 +185,7 @@ void asking_due(struct timesync *t, int64_t raw_ns,
 		struct timesync_effects *effects)
 {
 	choose_whom(t, raw_ns);
+	ask_again_soon(t, raw_ns);
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		struct peer *peer = &t->peers[i];
 

@@ -200,7 +200,12 @@ void publication_carried(struct timesync *t, int64_t raw_ns)
 	};
 	if (t->epoch.leads) {
 		t->majority_ns = raw_ns;
-		publish(t, TIMESYNC_SYNCED, "this node is the reference");
+		if (state_sources(t) >= state_sources_needed(t))
+			publish(t, TIMESYNC_SYNCED,
+				"this node is the reference");
+		else
+			publish(t, TIMESYNC_HOLDOVER,
+				"fewer sources than min_peers");
 	} else {
 		publish(t, TIMESYNC_HOLDOVER,
 			"deposed: the timeline ends with the next leader");

@@ -25,6 +25,15 @@ uint32_t state_sources_needed(const struct timesync *t)
 	return wanted > state_majority(t) ? wanted : state_majority(t);
 }
 
+uint32_t state_sources(const struct timesync *t)
+{
+	uint32_t count = 1;
+
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		count += t->peers[i].truechimer;
+	return count;
+}
+
 struct peer *state_peer(struct timesync *t, uint32_t id)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++)

@@ -47,6 +47,7 @@ struct timesync {
 	uint32_t chosen_leader;
 	uint32_t chosen_silent; /* bits by index: did not answer then */
 	bool asks_all;		/* whatever max_peers says */
+	int64_t lacking_ns;	/* raw: in HOLDOVER since; 0: it is not */
 	int64_t steady_ns;
 
 	struct timesync_clock clock;
@@ -57,6 +58,9 @@ struct timesync {
  * how many nodes' agreement SYNCED takes. */
 uint32_t state_majority(const struct timesync *t);
 uint32_t state_sources_needed(const struct timesync *t);
+
+/* This node, and the peers that agreed when the clock was last judged. */
+uint32_t state_sources(const struct timesync *t);
 
 /* NULL: not listed. */
 struct peer *state_peer(struct timesync *t, uint32_t id);

@@ -7,7 +7,7 @@
  *
  *	UNSYNCED --witnesses--> HOLDOVER --enough of them--> SYNCED
  *	SYNCED --too few agree--> HOLDOVER --void_after--> UNSYNCED
- *	any --new epoch--> UNSYNCED		(SYNCED where it is carried)
+ *	any --new epoch--> UNSYNCED		(HOLDOVER where it is carried)
  *	any --own clock broke--> DISRUPTED --a majority agrees--> as above
  */
 #include "timesyncd/core/timesync.h"
