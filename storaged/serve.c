@@ -340,6 +340,12 @@ bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame)
 		refuse_stranger(s, conn);
 		return false;
 	}
+	if (config->allow.path[0] == '\0') {
+		remote_welcome(s, conn, NULL, RFS_ERR_DENIED,
+			       "the nodes give this client time, but no files: "
+			       "its section says allow = \"none\"");
+		return false;
+	}
 	struct client *client = new_client(s->serve);
 
 	remote_identify(s, client, config);

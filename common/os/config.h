@@ -44,7 +44,7 @@ enum config_squash {
 	CONFIG_SQUASH_NONE,
 };
 
-/* allow = "rw:/ci" */
+/* allow = "rw:/ci"; "none" leaves the path empty: no files, only time. */
 struct config_allow {
 	bool writes;
 	char path[CONFIG_PATH_MAX]; /* absolute, without "." and ".." */
@@ -64,6 +64,9 @@ struct config_client {
 	uint64_t flight;
 	uint64_t sessions;
 	uint64_t open_files;
+	/* A relay serves time there; "" and 0: this client is no relay. */
+	char address[64];
+	uint16_t time_port;
 };
 
 /* The clock that cluster time follows. */
@@ -129,6 +132,7 @@ struct config {
 		uint16_t serve_ntp; /* UDP port; 0: off */
 		bool discipline_system_clock;
 		bool follow_wall_clock;
+		char site[CONFIG_NAME_MAX]; /* of this host; "": none */
 	} time_sync;
 
 	struct {

@@ -74,6 +74,8 @@ const struct option config_options[] = {
 	CLIENT(flight, S, 0, 0, 0x1p40, "0"),
 	CLIENT(sessions, OPTION_U64, 0, 0, 1e6, "0"),
 	CLIENT(open_files, OPTION_U64, 0, 0, 1e9, "0"),
+	CLIENT(address, OPTION_ADDRESS, OPTION_EMPTY, 0, 0, ""),
+	CLIENT(time_port, OPTION_PORT, 0, 0, 65535, "0"),
 
 	OPT(time_sync, "sync_interval", sync_interval_ns, D, OPTION_SECONDS,
 	    10 * MS, DAY, "60"),
@@ -109,6 +111,7 @@ const struct option config_options[] = {
 	    OPTION_BOOL, OPTION_FIXED, 0, 0, "false"),
 	OPT(time_sync, "follow_wall_clock", follow_wall_clock, OPTION_BOOL, 0, 0,
 	    0, "true"),
+	OPT(time_sync, "site", site, OPTION_NAME, 0, 0, 0, ""),
 
 	OPT(raft, "election_timeout_min", election_timeout_min_ns, D, 0,
 	    10 * MS, MIN, "50ms"),
@@ -311,6 +314,10 @@ static bool parse_address(const struct option *option, const char *text,
 	static const uint8_t zero[16];
 	int family = strchr(text, ':') != NULL ? AF_INET6 : AF_INET;
 
+	if (text[0] == '\0' && (option->flags & OPTION_EMPTY)) {
+		memset(place, 0, option->bytes);
+		return true;
+	}
 	if (inet_pton(family, text, raw) != 1)
 		return fail(reason, "must be a numeric IPv4 or IPv6 address");
 	if (!(option->flags & OPTION_ANY) &&
@@ -505,8 +512,13 @@ static bool parse_allow(const char *text, struct config_allow *place,
 	const bool writes = strncmp(text, "rw:/", 4) == 0;
 	char ended[OPTION_VALUE_MAX];
 
+	if (strcmp(text, "none") == 0) {
+		*place = (struct config_allow){.writes = false};
+		return true;
+	}
 	if (!writes && strncmp(text, "ro:/", 4) != 0)
-		return fail(reason, "must be ro:/DIRECTORY or rw:/DIRECTORY");
+		return fail(reason,
+			    "must be ro:/DIRECTORY or rw:/DIRECTORY, or none");
 	snprintf(ended, sizeof(ended), "%s/", text);
 	if (strstr(ended, "/./") != NULL || strstr(ended, "/../") != NULL)
 		return fail(reason, "the path must not contain . or ..");
@@ -518,8 +530,11 @@ static bool parse_allow(const char *text, struct config_allow *place,
 
 static void format_allow(const struct config_allow *allow, char *text)
 {
-	snprintf(text, OPTION_VALUE_MAX, "\"%s:%s\"",
-		 allow->writes ? "rw" : "ro", allow->path);
+	if (allow->path[0] == '\0')
+		snprintf(text, OPTION_VALUE_MAX, "\"none\"");
+	else
+		snprintf(text, OPTION_VALUE_MAX, "\"%s:%s\"",
+			 allow->writes ? "rw" : "ro", allow->path);
 }
 
 static const char *const squash_names[] = {

@@ -38,6 +38,7 @@ enum option_flags {
 	OPTION_FIXED = 4,   /* a reload may not change it; AGREED implies it */
 	OPTION_SECONDS = 8, /* a duration that needs no unit */
 	OPTION_ANY = 16,    /* an address that may be 0.0.0.0 or :: */
+	OPTION_EMPTY = 256, /* an address that may be "" */
 };
 
 struct option {
