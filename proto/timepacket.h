@@ -5,6 +5,10 @@
  *	HELLO    who are you?    -> WELCOME    this is my boot id
  *	REQUEST  what time is it? -> REPLY     T2, T3, my clock
  *	                         or WELCOME    I do not know your boot id (yet)
+ *	         after a REPLY:     FOLLOW_UP  the kernel's T3 of that REPLY
+ *
+ * A FOLLOW_UP is sent once, and only for a fresh, authentic REQUEST that asks for
+ * it. A sender without the key cannot cause one.
  *
  * The key of each direction comes from the two nodes' shared secret, the
  * cluster's id, and the ids and boot ids as the header names them (a HELLO has
@@ -33,6 +37,7 @@ enum timepacket_kind {
 	TIMEPACKET_WELCOME = 2,
 	TIMEPACKET_REQUEST = 3,
 	TIMEPACKET_REPLY = 4,
+	TIMEPACKET_FOLLOW_UP = 5,
 };
 
 /* Offsets in the datagram, little-endian; bpf/ reads the nonce by offset. */

@@ -1,4 +1,4 @@
-/* TimeRequest and TimeReply in their padded datagrams. */
+/* TimeRequest, TimeReply and TimeFollowUp in their padded datagrams. */
 #include "timesyncd/packet.h"
 
 #include <string.h>
@@ -28,14 +28,26 @@ static void fill(uint8_t packet[TIMEPACKET_BYTES], struct timepacket_head *head,
 
 void packet_request(uint8_t packet[TIMEPACKET_BYTES],
 		    struct timepacket_head *head, int64_t cluster_ns,
-		    uint64_t last_nonce, int64_t last_elapsed_ns)
+		    uint64_t last_nonce, int64_t last_elapsed_ns,
+		    bool follow_up)
 {
 	DistributedFs__TimeRequest request = DISTRIBUTED_FS__TIME_REQUEST__INIT;
 
 	request.client_time = cluster_ns;
 	request.last_nonce = last_nonce;
 	request.last_elapsed_ns = last_elapsed_ns;
+	request.follow_up = follow_up;
 	fill(packet, head, &request.base);
+}
+
+void packet_follow_up(uint8_t packet[TIMEPACKET_BYTES],
+		      struct timepacket_head *head, int64_t t3_ns)
+{
+	DistributedFs__TimeFollowUp message =
+		DISTRIBUTED_FS__TIME_FOLLOW_UP__INIT;
+
+	message.transmit_raw_ns = t3_ns;
+	fill(packet, head, &message.base);
 }
 
 void packet_reply(uint8_t packet[TIMEPACKET_BYTES],
@@ -70,7 +82,8 @@ void packet_reply(uint8_t packet[TIMEPACKET_BYTES],
 }
 
 enum rfs_err packet_parse_request(const uint8_t *packet,
-				  const struct timepacket_head *head)
+				  const struct timepacket_head *head,
+				  bool *follow_up)
 {
 	DistributedFs__TimeRequest *request =
 		distributed_fs__time_request__unpack(
@@ -78,7 +91,23 @@ enum rfs_err packet_parse_request(const uint8_t *packet,
 
 	if (request == NULL)
 		return RFS_ERR_INVALID;
+	*follow_up = request->follow_up;
 	distributed_fs__time_request__free_unpacked(request, NULL);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err packet_parse_follow_up(const uint8_t *packet,
+				    const struct timepacket_head *head,
+				    int64_t *t3_ns)
+{
+	DistributedFs__TimeFollowUp *message =
+		distributed_fs__time_follow_up__unpack(
+			NULL, head->body_bytes, packet + TIMEPACKET_BODY_AT);
+
+	if (message == NULL)
+		return RFS_ERR_INVALID;
+	*t3_ns = message->transmit_raw_ns;
+	distributed_fs__time_follow_up__free_unpacked(message, NULL);
 	return RFS_ERR_OK;
 }
 

@@ -5,6 +5,7 @@
 #ifndef RAFTFS_TIMESYNCD_PACKET_H
 #define RAFTFS_TIMESYNCD_PACKET_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"
@@ -14,7 +15,12 @@
 /* Write header and request into packet; padded, not sealed. */
 void packet_request(uint8_t packet[TIMEPACKET_BYTES],
 		    struct timepacket_head *head, int64_t cluster_ns,
-		    uint64_t last_nonce, int64_t last_elapsed_ns);
+		    uint64_t last_nonce, int64_t last_elapsed_ns,
+		    bool follow_up);
+
+/* Likewise a follow-up: the kernel's T3 of the reply with head's nonce. */
+void packet_follow_up(uint8_t packet[TIMEPACKET_BYTES],
+		      struct timepacket_head *head, int64_t t3_ns);
 
 /* Likewise a HELLO or WELCOME: no body. */
 void packet_bare(uint8_t packet[TIMEPACKET_BYTES],
@@ -42,7 +48,11 @@ void packet_reply(uint8_t packet[TIMEPACKET_BYTES],
 
 /* INVALID: no such message in the body. */
 RFS_MUST_USE enum rfs_err packet_parse_request(const uint8_t *packet,
-					       const struct timepacket_head *head);
+					       const struct timepacket_head *head,
+					       bool *follow_up);
+RFS_MUST_USE enum rfs_err
+packet_parse_follow_up(const uint8_t *packet,
+		       const struct timepacket_head *head, int64_t *t3_ns);
 RFS_MUST_USE enum rfs_err packet_parse_reply(const uint8_t *packet,
 					     const struct timepacket_head *head,
 					     struct packet_answer *answer);

@@ -1,4 +1,4 @@
-/* One socket, all peers: HELLO, WELCOME, REQUEST and REPLY out and in, and the
+/* One socket, all peers: the packets of proto/timepacket.h out and in, and the
  * kernel's stamps of when ours left. */
 #include "timesyncd/peers.h"
 
@@ -66,9 +66,12 @@ struct peer_link {
 	uint64_t answered_nonce; /* 0: none, or its stamp was told */
 	int64_t answered_t3_ns;
 	int64_t answered_departed_ns; /* 0: not known (yet) */
+	bool owes_follow_up;	      /* as soon as that is known */
 	/* Its last answer to us. */
 	uint64_t last_nonce; /* 0: none, or nothing better to learn of it */
 	struct timesync_exchange last;
+	bool asks_follow_up;	  /* in the request under way */
+	uint64_t follow_up_nonce; /* 0: none awaited; else last_nonce */
 	struct link_served served[LINK_SERVED];
 	uint32_t served_next;
 	struct link_asked told;
@@ -118,6 +121,7 @@ static void forget_exchanges(struct peer_link *link)
 	link->answered_nonce = 0;
 	link->answered_departed_ns = 0;
 	link->last_nonce = 0;
+	link->follow_up_nonce = 0;
 	link->told.nonce = 0;
 	memset(link->served, 0, sizeof(link->served));
 }
@@ -207,11 +211,14 @@ static void send_request(struct peer_link *link)
 	const struct peers_host *host = &link->peers->host;
 
 	link->request_nonce = new_nonce();
+	link->asks_follow_up = host->wants_follow_up != NULL &&
+			       host->wants_follow_up(host->ctx, link->id);
 	head = head_for(link, TIMEPACKET_REQUEST, link->boot,
 			link->request_nonce);
 	packet_request(packet, &head,
 		       cluster_now_ns(host->clock(host->ctx), clock_raw_ns()),
-		       link->last_nonce, link->last.t4_ns - link->last.t1_ns);
+		       link->last_nonce, link->last.t4_ns - link->last.t1_ns,
+		       link->asks_follow_up);
 	auth_seal(&link->auth, &head, packet);
 	/* Last: T1 is not in the packet, so its making costs no accuracy. */
 	link->departed_wall_ns = 0;
@@ -279,6 +286,18 @@ static void send_reply(struct peer_link *link,
 	take_departures(link->peers);
 }
 
+static void send_follow_up(struct peer_link *link)
+{
+	uint8_t packet[TIMEPACKET_BYTES];
+	struct timepacket_head head = head_for(
+		link, TIMEPACKET_FOLLOW_UP, link->boot, link->answered_nonce);
+
+	link->owes_follow_up = false;
+	packet_follow_up(packet, &head, link->answered_departed_ns);
+	auth_seal(&link->auth, &head, packet);
+	transmit(link, packet, false);
+}
+
 /* -- packets in: checked from cheap to dear, then each kind's turn --------- */
 
 /* Its boot id is not the one we know: find out, by a nonce of ours. */
@@ -325,7 +344,8 @@ static void on_request(struct peer_link *link,
 		peers->counters.refused_replay++;
 		return;
 	}
-	if (packet_parse_request(packet, head) != RFS_ERR_OK) {
+	if (packet_parse_request(packet, head, &link->owes_follow_up) !=
+	    RFS_ERR_OK) {
 		peers->counters.refused_other++;
 		return;
 	}
@@ -472,10 +492,42 @@ static void on_reply(struct peer_link *link, const struct timepacket_head *head,
 	refine(link, &answer);
 	learn_served(link, &answer, &exchange);
 	link->last_nonce = head->nonce;
+	link->follow_up_nonce = link->asks_follow_up ? head->nonce : 0;
 	link->last = exchange;
 	link->rtt_ns = (t4_ns - exchange.t1_ns) - (answer.t3_ns - answer.t2_ns);
 	peers->host.replied(peers->host.ctx, &exchange);
 	remember_asked(link, head->nonce, &exchange);
+}
+
+/* The next answer repeats this T3, which is then no longer news to refine(). */
+static void on_follow_up(struct peer_link *link,
+			 const struct timepacket_head *head,
+			 const uint8_t *packet)
+{
+	struct peers *peers = link->peers;
+	int64_t t3_ns;
+
+	if (!knows(link, head) ||
+	    packet_parse_follow_up(packet, head, &t3_ns) != RFS_ERR_OK ||
+	    t3_ns <= link->last.t3_ns) {
+		peers->counters.refused_other++;
+		return;
+	}
+	link->follow_up_nonce = 0;
+	link->last.t3_ns = t3_ns;
+	peers->host.followed_up(peers->host.ctx, &link->last);
+}
+
+static bool is_awaited(const struct peer_link *link,
+		       const struct timepacket_head *head)
+{
+	if (head->nonce == 0 || !is_for_this_boot(link->peers, head))
+		return false;
+	if (head->kind == TIMEPACKET_FOLLOW_UP)
+		return head->nonce == link->follow_up_nonce;
+	return head->nonce == link->request_nonce ||
+	       (head->nonce == link->hello_nonce &&
+		head->kind == TIMEPACKET_WELCOME);
 }
 
 /* Answers must be awaited, questions must be few: both are cheap to see, and
@@ -484,16 +536,14 @@ static bool is_worth_checking(struct peer_link *link,
 			      const struct timepacket_head *head)
 {
 	struct peers_counters *counters = &link->peers->counters;
-	bool awaited =
-		head->nonce != 0 && (head->nonce == link->request_nonce ||
-				     (head->nonce == link->hello_nonce &&
-				      head->kind == TIMEPACKET_WELCOME));
 
 	if (head->kind == TIMEPACKET_REPLY ||
+	    head->kind == TIMEPACKET_FOLLOW_UP ||
 	    head->kind == TIMEPACKET_WELCOME) {
-		if (!awaited || !is_for_this_boot(link->peers, head))
-			counters->refused_replay++;
-		return awaited && is_for_this_boot(link->peers, head);
+		bool awaited = is_awaited(link, head);
+
+		counters->refused_replay += !awaited;
+		return awaited;
 	}
 	if (!bucket_take(&link->bucket, clock_raw_ns())) {
 		counters->refused_rate++;
@@ -536,6 +586,9 @@ static void dispatch(struct peers *peers, const struct udp_datagram *datagram,
 	case TIMEPACKET_REPLY:
 		on_reply(link, &head, datagram->data, arrival_ns, now);
 		break;
+	case TIMEPACKET_FOLLOW_UP:
+		on_follow_up(link, &head, datagram->data);
+		break;
 	}
 }
 
@@ -569,6 +622,8 @@ static void note_answer_departed(struct peer_link *link, int64_t wall_ns)
 	for (uint32_t i = 0; i < LINK_SERVED; i++)
 		if (link->served[i].nonce == link->answered_nonce)
 			link->served[i].t3_ns = departed_ns;
+	if (link->owes_follow_up)
+		send_follow_up(link);
 }
 
 /* Departure stamps come back with the packet, and are told apart by its nonce:

@@ -31,6 +31,13 @@ struct peers_host {
 	/* The exchange before, with a later T3: that of the kernel, which came
 	 * with the answer that is reported next. May be NULL. */
 	void (*refined)(void *ctx, const struct timesync_exchange *exchange);
+	/* Whether the next request to this peer asks for a follow-up. May be
+	 * NULL: never. */
+	bool (*wants_follow_up)(void *ctx, uint32_t peer);
+	/* The exchange just reported, with the kernel's T3 from a follow-up. At
+	 * most one of this and `refined` comes for an exchange. */
+	void (*followed_up)(void *ctx,
+			    const struct timesync_exchange *exchange);
 	/* An exchange that the peer began and we served: T1 and T4 are its,
 	 * before the answer that it told it with is reported. May be NULL. */
 	void (*served)(void *ctx, const struct timesync_exchange *exchange);

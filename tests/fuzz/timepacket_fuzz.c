@@ -93,12 +93,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 	struct timepacket_head head;
 	struct packet_answer answer;
 	struct auth auth = { .secret = { 1 }, .cluster_id = "fuzz" };
+	bool follow_up;
 
 	if (timepacket_head_decode(data, bytes, &head) == RFS_ERR_OK) {
 		/* Nobody sealed it. */
 		if (auth_check(&auth, &head, data) == RFS_ERR_OK)
 			abort();
-		(void)!packet_parse_request(data, &head);
+		(void)!packet_parse_request(data, &head, &follow_up);
+		(void)!packet_parse_follow_up(data, &head, &answer.t3_ns);
 		(void)!packet_parse_reply(data, &head, &answer);
 	}
 	lie(data, bytes);

@@ -30,6 +30,8 @@ struct side {
 	struct timesync_exchange refined;
 	struct timesync_exchange served;
 	uint32_t replies, timeouts, refinements, served_count;
+	bool wants_follow_up;
+	uint32_t follow_ups;
 };
 
 struct world {
@@ -62,6 +64,22 @@ static void take_refined(void *ctx, const struct timesync_exchange *exchange)
 	side->refinements++;
 }
 
+static bool wants_follow_up(void *ctx, uint32_t peer)
+{
+	const struct side *side = ctx;
+
+	(void)peer;
+	return side->wants_follow_up;
+}
+
+static void take_follow_up(void *ctx, const struct timesync_exchange *exchange)
+{
+	struct side *side = ctx;
+
+	side->refined = *exchange;
+	side->follow_ups++;
+}
+
 static void take_served(void *ctx, const struct timesync_exchange *exchange)
 {
 	struct side *side = ctx;
@@ -84,6 +102,8 @@ static void open_side(struct world *w, int i)
 					 .clock = give_clock,
 					 .replied = take_reply,
 					 .refined = take_refined,
+					 .wants_follow_up = wants_follow_up,
+					 .followed_up = take_follow_up,
 					 .served = take_served,
 					 .timed_out = take_timeout };
 
@@ -747,6 +767,160 @@ static void wait_packet(struct world *w, int fd,
 	fail_msg("no packet came");
 }
 
+/* An exchange whose answer and follow-up the relay holds. */
+struct held {
+	uint8_t request[TIMEPACKET_BYTES];
+	uint8_t reply[TIMEPACKET_BYTES];
+	uint8_t follow_up[TIMEPACKET_BYTES];
+};
+
+/* Sends the packet, and runs until that side has read it. */
+static void deliver(struct world *w, struct relay *relay, int side,
+		    const uint8_t packet[TIMEPACKET_BYTES])
+{
+	const struct peers_counters *counters =
+		peers_counters(w->side[side].peers);
+	uint64_t before = counters->packets_in;
+
+	attack(side == 0 ? relay->to_one : relay->to_two,
+	       side == 0 ? relay->one : relay->two, packet, TIMEPACKET_BYTES);
+	for (int i = 0; i < 20000 && counters->packets_in == before; i++)
+		run_for(w, 0.0005);
+	assert_int_equal(counters->packets_in, before + 1);
+}
+
+static void receive_one(struct world *w, int fd, enum timepacket_kind kind,
+			uint8_t packet[TIMEPACKET_BYTES])
+{
+	for (int i = 0; i < 20000; i++) {
+		if (recv(fd, packet, TIMEPACKET_BYTES, 0) == TIMEPACKET_BYTES) {
+			assert_int_equal(packet[5], kind);
+			return;
+		}
+		run_for(w, 0.0005);
+	}
+	fail_msg("no packet of kind %d came", kind);
+}
+
+static void hold_exchange(struct world *w, struct relay *relay,
+			  struct held *held)
+{
+	w->side[0].wants_follow_up = true;
+	peers_ask(w->side[0].peers, 2, 60 * NS_PER_SEC);
+	receive_one(w, relay->to_one, TIMEPACKET_REQUEST, held->request);
+	deliver(w, relay, 1, held->request);
+	receive_one(w, relay->to_two, TIMEPACKET_REPLY, held->reply);
+	receive_one(w, relay->to_two, TIMEPACKET_FOLLOW_UP, held->follow_up);
+}
+
+/* Follow-ups carry the kernel's stamps; a system without them sends none. */
+static struct world *open_stamped_relay(struct relay *relay)
+{
+	struct world *w = new_world();
+
+	open_relay(w, relay);
+	if (!peers_kernel_stamps(w->side[1].peers)) {
+		close_relay(w, relay);
+		skip();
+	}
+	return w;
+}
+
+static void a_follow_up_tells_the_departure_once(void **state)
+{
+	(void)state;
+	struct relay relay;
+	struct world *w = open_stamped_relay(&relay);
+	const struct side *one = &w->side[0];
+	struct held held;
+
+	hold_exchange(w, &relay, &held);
+	deliver(w, &relay, 0, held.reply);
+	deliver(w, &relay, 0, held.follow_up);
+	assert_int_equal(one->follow_ups, 1);
+	assert_int_equal(one->refined.t1_ns, one->last.t1_ns);
+	assert_int_equal(one->refined.t4_ns, one->last.t4_ns);
+	assert_true(one->refined.t3_ns > one->last.t3_ns);
+	assert_true(one->refined.t3_ns <= one->last.t4_ns);
+
+	/* Neither a duplicate nor the next answer tells it again. */
+	uint32_t refinements = one->refinements;
+
+	deliver(w, &relay, 0, held.follow_up);
+	hold_exchange(w, &relay, &held);
+	deliver(w, &relay, 0, held.reply);
+	assert_int_equal(one->follow_ups, 1);
+	assert_int_equal(one->refinements, refinements);
+	close_relay(w, &relay);
+}
+
+static void a_follow_up_out_of_order_is_left_to_the_next_answer(void **state)
+{
+	(void)state;
+	struct relay relay;
+	struct world *w = open_stamped_relay(&relay);
+	const struct side *one = &w->side[0];
+	struct held first, second;
+
+	hold_exchange(w, &relay, &first);
+	deliver(w, &relay, 0, first.follow_up);
+	deliver(w, &relay, 0, first.reply);
+
+	uint32_t refinements = one->refinements;
+
+	hold_exchange(w, &relay, &second);
+	deliver(w, &relay, 0, second.reply);
+	assert_int_equal(one->refinements, refinements + 1);
+	deliver(w, &relay, 0, first.follow_up);
+	assert_int_equal(one->follow_ups, 0);
+	close_relay(w, &relay);
+}
+
+static void a_forged_follow_up_does_not_displace_the_true_one(void **state)
+{
+	(void)state;
+	struct relay relay;
+	struct world *w = open_stamped_relay(&relay);
+	struct held held;
+
+	hold_exchange(w, &relay, &held);
+	deliver(w, &relay, 0, held.reply);
+	for (uint32_t at = 0; at < TIMEPACKET_BYTES; at++) {
+		held.follow_up[at] ^= 0x10;
+		deliver(w, &relay, 0, held.follow_up);
+		held.follow_up[at] ^= 0x10;
+	}
+	assert_int_equal(w->side[0].follow_ups, 0);
+	deliver(w, &relay, 0, held.follow_up);
+	assert_int_equal(w->side[0].follow_ups, 1);
+	close_relay(w, &relay);
+}
+
+/* Earlier releases never ask, and a recorded request is not fresh. */
+static void only_a_fresh_request_that_asks_gets_a_follow_up(void **state)
+{
+	(void)state;
+	struct relay relay;
+	struct world *w = open_stamped_relay(&relay);
+	const struct peers_counters *two = peers_counters(w->side[1].peers);
+	struct held held;
+
+	hold_exchange(w, &relay, &held);
+	deliver(w, &relay, 0, held.reply);
+
+	uint64_t sent = two->packets_out;
+
+	deliver(w, &relay, 1, held.request);
+	assert_int_equal(two->packets_out, sent);
+	w->side[0].wants_follow_up = false;
+	peers_ask(w->side[0].peers, 2, 60 * NS_PER_SEC);
+	receive_one(w, relay.to_one, TIMEPACKET_REQUEST, held.request);
+	deliver(w, &relay, 1, held.request);
+	run_for(w, 0.002);
+	assert_int_equal(two->packets_out, sent + 1);
+	close_relay(w, &relay);
+}
+
 static void one_flipped_bit_anywhere_is_met_with_silence(void **state)
 {
 	(void)state;
@@ -845,7 +1019,7 @@ static void ones_own_request_sent_back_is_no_answer(void **state)
 	open_relay(w, &relay);
 	peers_ask(w->side[0].peers, 2, 50 * NS_PER_MS);
 	wait_packet(w, relay.to_one, request);
-	for (uint8_t kind = TIMEPACKET_HELLO; kind <= TIMEPACKET_REPLY;
+	for (uint8_t kind = TIMEPACKET_HELLO; kind <= TIMEPACKET_FOLLOW_UP;
 	     kind++) {
 		uint8_t turned[TIMEPACKET_BYTES];
 
@@ -993,6 +1167,13 @@ int main(void)
 		cmocka_unit_test(
 			duplicates_and_replays_on_the_path_change_nothing),
 		cmocka_unit_test(a_delayed_reply_widens_its_own_interval),
+		cmocka_unit_test(a_follow_up_tells_the_departure_once),
+		cmocka_unit_test(
+			a_follow_up_out_of_order_is_left_to_the_next_answer),
+		cmocka_unit_test(
+			a_forged_follow_up_does_not_displace_the_true_one),
+		cmocka_unit_test(
+			only_a_fresh_request_that_asks_gets_a_follow_up),
 		cmocka_unit_test(one_flipped_bit_anywhere_is_met_with_silence),
 		cmocka_unit_test(
 			a_true_packet_of_another_size_is_met_with_silence),
