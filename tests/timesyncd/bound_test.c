@@ -91,6 +91,14 @@ static void the_interval_holds_a_moving_truth(void **state)
 		bound_fill(&clock, &witness, RHO);
 		assert_true(interval_contains(timesync_clock_at(&clock, raw),
 					      raw + (int64_t)truth));
+
+		/* Both ends are the witness's, wherever the line is. */
+		struct interval ends = timesync_clock_ends_at(&clock, raw);
+		struct interval proven = bound_truth_at(&witness, raw, RHO);
+
+		assert_true(interval_contains(ends, raw + (int64_t)truth));
+		assert_true(llabs(ends.low_ns - raw - proven.low_ns) < 8);
+		assert_true(llabs(ends.high_ns - raw - proven.high_ns) < 8);
 		assert_int_equal(clock.bound_ns,
 				 clock.part_delay_ns +
 					 clock.part_dispersion_ns +

@@ -38,6 +38,24 @@ static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
 	clock->part_dispersion_ns = left_ns - clock->part_delay_ns;
 }
 
+/* A smaller inset is true as well. */
+static uint32_t inset(int64_t spare)
+{
+	return (uint32_t)min_ns(spare, UINT32_MAX);
+}
+
+static void fill_insets(struct timesync_clock *clock, struct interval truth)
+{
+	int64_t drift_ppb = clock->drift_ppb;
+
+	clock->low_inset_ns =
+		inset(clock->bound_ns - (clock->offset_ns - truth.low_ns));
+	clock->high_inset_ns =
+		inset(clock->bound_ns - (truth.high_ns - clock->offset_ns));
+	clock->low_inset_ppb = inset(llabs(drift_ppb) - drift_ppb);
+	clock->high_inset_ppb = inset(llabs(drift_ppb) + drift_ppb);
+}
+
 void bound_fill(struct timesync_clock *clock,
 		const struct bound_witness *witness, int64_t rho_ppb)
 {
@@ -48,6 +66,7 @@ void bound_fill(struct timesync_clock *clock,
 	clock->bound_ns = max_ns(clock->offset_ns - truth.low_ns,
 				 truth.high_ns - clock->offset_ns);
 	clock->growth_ppb = (uint32_t)(rho_ppb + llabs(clock->drift_ppb));
+	fill_insets(clock, truth);
 	fill_parts(clock, (truth.high_ns - truth.low_ns + 1) / 2, witness,
 		   rho_ppb);
 	CHECK(clock->bound_ns ==
@@ -87,4 +106,20 @@ struct interval timesync_clock_at(const struct timesync_clock *clock,
 	int64_t bound_ns = clock->bound_ns +
 			   units_scale_ppb(age_ns, clock->growth_ppb) + 2;
 	return (struct interval){ at_ns - bound_ns, at_ns + bound_ns };
+}
+
+struct interval timesync_clock_ends_at(const struct timesync_clock *clock,
+				       int64_t raw_ns)
+{
+	struct interval at = timesync_clock_at(clock, raw_ns);
+	int64_t age_ns = raw_ns - clock->asof_ns;
+
+	if (interval_is_empty(at))
+		return at;
+	/* Rounding towards zero leaves each end further out. */
+	at.low_ns += clock->low_inset_ns +
+		     units_scale_ppb(age_ns, clock->low_inset_ppb);
+	at.high_ns -= clock->high_inset_ns +
+		      units_scale_ppb(age_ns, clock->high_inset_ppb);
+	return at;
 }

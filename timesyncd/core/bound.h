@@ -3,6 +3,9 @@
  * The truth (cluster minus our raw) lies in an interval; the clock says one
  * number. What it can be wrong by is the distance to the further end, and that
  * grows by rho (the truth may move) plus the clock's own drift term.
+ *
+ * The nearer end is closer than that, and both ends move by rho only. The insets
+ * say by how much, so that readers can compute both ends.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_BOUND_H
 #define RAFTFS_TIMESYNCD_CORE_BOUND_H
@@ -28,8 +31,8 @@ struct bound_witness {
 struct interval bound_truth_at(const struct bound_witness *witness,
 			       int64_t raw_ns, int64_t rho_ppb);
 
-/* Fill bound_ns, growth_ppb and the four parts (which add up to bound_ns) of a
- * clock whose asof_ns, offset_ns and drift_ppb are set. */
+/* Fill bound_ns, growth_ppb, the insets and the four parts (which add up to
+ * bound_ns) of a clock whose asof_ns, offset_ns and drift_ppb are set. */
 void bound_fill(struct timesync_clock *clock,
 		const struct bound_witness *witness, int64_t rho_ppb);
 

@@ -64,6 +64,10 @@ struct timesync_clock {
 	int64_t part_dispersion_ns; /* server's own bound, read precision */
 	int64_t part_drift_ns;	    /* rho x age */
 	int64_t part_unslewed_ns;   /* estimate not yet slewed to */
+	/* How far the two proven ends lie inside the line -+ its bound, at
+	 * asof_ns and more per second (core/bound.h). 0: they do not. */
+	uint32_t low_inset_ns, high_inset_ns;
+	uint32_t low_inset_ppb, high_inset_ppb;
 };
 
 /* T1..T4 of one exchange. t1, t4 on our raw clock; t2, t3 on the server's raw
@@ -183,6 +187,10 @@ const struct timesync_clock *timesync_clock(const struct timesync *timesync);
 /* Cluster time at raw_ns, as a sure interval; empty when not usable. */
 struct interval timesync_clock_at(const struct timesync_clock *clock,
 				  int64_t raw_ns);
+
+/* The same, as narrow as is proven: its middle is no estimate. */
+struct interval timesync_clock_ends_at(const struct timesync_clock *clock,
+				       int64_t raw_ns);
 
 /* One row per peer, for `raftfs clock` and metrics. */
 struct timesync_peer_view {
