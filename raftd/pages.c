@@ -126,6 +126,7 @@ static bool says_the_same(const struct cons_sample *a,
 	       a->last_index == b->last_index &&
 	       a->limbo_index == b->limbo_index &&
 	       a->lease_ns == b->lease_ns && a->epoch == b->epoch &&
+	       a->has_clients == b->has_clients &&
 	       a->epoch_raw_ns == b->epoch_raw_ns &&
 	       a->epoch_ts_ns == b->epoch_ts_ns;
 }
@@ -164,6 +165,7 @@ void pages_publish(struct pages *pages, const struct raft_view *view)
 	sample.last_index = view->received_index;
 	sample.limbo_index = view->limbo_index;
 	sample.lease_ns = view->lease.duration_ns;
+	sample.has_clients = view->has_clients;
 	sample.epoch = view->epoch;
 	sample.epoch_raw_ns = view->epoch_raw_ns;
 	sample.epoch_ts_ns = view->epoch_ts_ns;

@@ -21,6 +21,7 @@ static void load_fields(const struct conspage *page, struct cons_sample *s)
 	s->lease_ns = SEQLOCK_GET(page->lease_ns);
 	s->lease_slept_ns = SEQLOCK_GET(page->lease_slept_ns);
 	s->incarnation = SEQLOCK_GET(page->incarnation);
+	s->has_clients = SEQLOCK_GET(page->has_clients) != 0;
 }
 
 static bool writer_is_gone(const struct conspage *page)
@@ -77,6 +78,7 @@ void conspage_write(struct conspage *page, const struct cons_sample *s)
 	SEQLOCK_PUT(page->lease_ns, s->lease_ns);
 	SEQLOCK_PUT(page->lease_slept_ns, s->lease_slept_ns);
 	SEQLOCK_PUT(page->incarnation, s->incarnation);
+	SEQLOCK_PUT(page->has_clients, s->has_clients ? 1u : 0u);
 	seqlock_write_end(&page->seq, odd);
 }
 

@@ -66,6 +66,7 @@ struct cons_sample {
 	int64_t epoch_raw_ns;
 	int64_t epoch_ts_ns;
 	uint64_t incarnation; /* of this raftd: changes at every start */
+	bool has_clients; /* of late; timesyncd then polls faster */
 };
 
 struct conspage {
@@ -89,7 +90,8 @@ struct conspage {
 	_Atomic uint64_t limbo_index;
 	_Atomic int64_t lease_ns;
 	_Atomic int64_t lease_slept_ns;
-	uint8_t reserved[16];
+	_Atomic uint32_t has_clients;
+	uint8_t reserved[12];
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct conspage) == 192, "three cache lines");

@@ -15,6 +15,7 @@
 #include "common/os/tsc.h"
 #include "common/units.h"
 #include "shm/clockpage.h"
+#include "shm/clockuse.h"
 #include "shm/seqlock.h"
 
 _Static_assert((int)RFSCLOCK_UNSYNCED == (int)CLOCK_UNSYNCED, "same values");
@@ -171,6 +172,8 @@ static int map_path(const char *path, struct stat *file,
 	else
 		err = rfs_err_errno(page_map_reader(fd, CLOCKPAGE_MAGIC,
 						    CLOCKPAGE_VERSION, &map));
+	if (err == 0)
+		clockuse_mark(fd);
 	close(fd);
 	if (err != 0)
 		return err;

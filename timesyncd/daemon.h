@@ -15,6 +15,7 @@
 #include "timesyncd/complaints.h"
 #include "timesyncd/core/carrier.h"
 #include "timesyncd/core/timesync.h"
+#include "timesyncd/demand.h"
 #include "timesyncd/history.h"
 #include "timesyncd/ntpserve.h"
 #include "timesyncd/paths.h"
@@ -36,6 +37,7 @@ struct daemon {
 	struct ntpserve *ntpserve; /* NULL: off */
 	struct publish publish;
 	struct watch watch;
+	struct demand demand;
 	struct paths paths; /* TCP's round trips, where the probes count */
 	struct stamps last; /* cross-reading, by the second timer */
 	struct timesync_clock after_suspend; /* host_clock() */

@@ -249,6 +249,20 @@ static void host_refined(void *ctx, const struct timesync_exchange *exchange)
 	step(daemon, &event);
 }
 
+static bool host_wants_follow_up(void *ctx, uint32_t peer)
+{
+	const struct daemon *daemon = ctx;
+
+	return timesync_wants_follow_up(daemon->timesync, peer);
+}
+
+static void host_followed_up(void *ctx,
+			     const struct timesync_exchange *exchange)
+{
+	step(ctx, &(struct timesync_event){.type = TIMESYNC_EV_FOLLOW_UP,
+					   .reply = *exchange});
+}
+
 static void host_served(void *ctx, const struct timesync_exchange *exchange)
 {
 	struct daemon *daemon = ctx;
@@ -342,6 +356,11 @@ static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
 	look_at_consensus(daemon);
 	if (daemon->meshed)
 		look_at_mesh(daemon);
+	if (demand_poll(&daemon->demand, daemon->watch.page,
+			daemon->last.raw_ns))
+		step(daemon,
+		     &(struct timesync_event){.type = TIMESYNC_EV_DEMAND,
+					      .busy = daemon->demand.busy});
 	if (daemon->steer.sysclock.hurry)
 		steer_now(daemon);
 	if (!ev_is_active(&daemon->breaks))
@@ -524,6 +543,8 @@ static enum rfs_err open_all(struct daemon *daemon)
 		.hears = host_hears,
 		.replied = host_replied,
 		.refined = host_refined,
+		.wants_follow_up = host_wants_follow_up,
+		.followed_up = host_followed_up,
 		.served = host_served,
 		.timed_out = host_timed_out,
 	};
@@ -572,6 +593,7 @@ static void close_all(struct daemon *daemon)
 	timesync_free(daemon->timesync);
 	watch_fini(&daemon->watch);
 	paths_fini(&daemon->paths);
+	demand_close(&daemon->demand);
 	publish_fini(&daemon->publish);
 	boundlog_close(&daemon->boundlog);
 }
@@ -593,6 +615,7 @@ int loop_run(struct daemon *daemon, const struct node_key *key)
 		return 1;
 	}
 	if (open_all(daemon) == RFS_ERR_OK) {
+		demand_open(&daemon->demand, daemon->config.run_dir);
 		start_watchers(daemon);
 		log_notice("serving cluster time on %s port %u, %s stamps",
 			   config_self(&daemon->config)->address,

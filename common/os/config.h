@@ -125,6 +125,7 @@ struct config {
 		double max_slew_ppm;
 		int64_t max_correction_ns; /* of all slews in an hour */
 		int64_t target_bound_ns;
+		int64_t busy_bound_ns;
 		int64_t void_after_ns;
 		int64_t max_rtt_ns;
 		enum config_reference reference;

@@ -98,6 +98,7 @@ const struct option config_options[] = {
 	    60 * MIN, "250ms"),
 	OPT(time_sync, "target_bound", target_bound_ns, D, 0, 1 * US, MIN,
 	    "1ms"),
+	OPT(time_sync, "busy_bound", busy_bound_ns, D, 0, 1 * US, MIN, "100us"),
 	OPT(time_sync, "void_after", void_after_ns, D, 0, SEC, 7 * DAY,
 	    "10min"),
 	OPT(time_sync, "max_rtt", max_rtt_ns, D, 0, 100 * US, MIN, "500ms"),

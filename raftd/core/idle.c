@@ -3,13 +3,17 @@
 
 #include <sys/param.h>
 
+bool idle_has_clients(const struct raft *raft)
+{
+	return raft->now.raw_ns - raft->idle.needed_raw_ns <
+		       RAFT_IDLE_AFTER_NS ||
+	       readers_is_attentive(raft);
+}
+
 /* A follower first learns how regularly its leader is heard (detector.h). */
 bool idle_is(const struct raft *raft)
 {
-	return raft->config.heartbeat_idle_ns > 0 &&
-	       raft->now.raw_ns - raft->idle.needed_raw_ns >=
-		       RAFT_IDLE_AFTER_NS &&
-	       !readers_is_attentive(raft) &&
+	return raft->config.heartbeat_idle_ns > 0 && !idle_has_clients(raft) &&
 	       (raft->role == RAFT_LEADER ||
 		detector_limit_ns(&raft->detector) > 0);
 }

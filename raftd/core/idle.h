@@ -35,6 +35,9 @@ struct idle {
 	int64_t until_raw_ns;
 };
 
+/* A client needed the log of late, or may read by a lease. */
+bool idle_has_clients(const struct raft *raft);
+
 bool idle_is(const struct raft *raft);
 
 /* A client of this node needs the log. */

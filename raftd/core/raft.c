@@ -654,6 +654,7 @@ void raft_view(const struct raft *raft, struct raft_view *view)
 		.slots_why = slots_why_not(raft, rtt_election_timeout_ns(raft)),
 		.heartbeat_ns = rtt_heartbeat_ns(raft),
 		.idle = idle_is(raft),
+		.has_clients = idle_has_clients(raft),
 		.rest_ns = idle_rest_ns(raft),
 		.disk_ns = raft->disk.smoothed_ns,
 		.condition = raft->role == RAFT_LEADER ?

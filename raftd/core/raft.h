@@ -700,6 +700,7 @@ struct raft_view {
 	int64_t heartbeat_ns;
 	int64_t rest_ns; /* the next one may be so much late (idle.h) */
 	bool idle;	 /* no client of this node needs the log */
+	bool has_clients; /* the opposite, also where rests are off */
 	int64_t disk_ns;    /* until an entry is durable here; 0: not known */
 	uint32_t condition; /* RAFT_UNFIT_* of this node */
 	uint32_t rank;	    /* its place in line, from 1; 0: not told */

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "common/units.h"
+#include "timesyncd/core/pace.h"
 #include "timesyncd/core/publication.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/schedule.h"
@@ -106,19 +107,6 @@ static void keep_truth(struct timesync *t, int64_t raw_ns,
 	t->truth.truth = truth;
 }
 
-/* The steady interval has to keep this error within target_bound. */
-static void pace(struct timesync *t, const struct peer *guide)
-{
-	if (guide == NULL)
-		return;
-	t->steady_ns = schedule_steady_ns(
-		guide->claim.witness.delay_ns / 2 +
-			guide->claim.witness.dispersion_ns,
-		t->clock.growth_ppb > 0 ? t->clock.growth_ppb
-					: t->limits.rho_ppb,
-		t->config.target_bound_ns, t->config.sync_interval_ns);
-}
-
 static void name_denied(struct timesync *t, int denied)
 {
 	if (denied != t->denied && denied >= 0)
@@ -196,7 +184,7 @@ static void follow(struct timesync *t, int64_t raw_ns)
 			t->majority_ns = raw_ns;
 		publication_measured(t, raw_ns, guide, sources,
 				     "fewer sources than min_peers");
-		pace(t, guide);
+		pace_set(t, guide);
 		break;
 	}
 }

@@ -212,10 +212,14 @@ enum peer_verdict peer_refine(struct peer *peer,
 	    exchange->t4_ns != newest->at_ns || is_new_clock(peer, exchange))
 		return PEER_REFUSED;
 	peer->refined++;
-	if (filter_add(&peer->filter, &sample, limits->rho_ppb,
-		       guard_path_allows(&peer->path, sample.delay_ns) &&
-			       trusts_path(peer, sample.delay_ns, raw_ns),
-		       held, met))
+
+	bool steers = guard_path_allows(&peer->path, sample.delay_ns) &&
+		      trusts_path(peer, sample.delay_ns, raw_ns);
+	bool agrees = filter_add(&peer->filter, &sample, limits->rho_ppb,
+				 steers, held, met);
+
+	take_claim(peer, exchange, limits);
+	if (agrees)
 		return PEER_TAKEN;
 	note_contradiction(peer, raw_ns);
 	return PEER_CONTRADICTED;

@@ -82,7 +82,7 @@ enum peer_verdict peer_take(struct peer *peer,
 			    struct interval *held, struct interval *met);
 
 /* The exchange taken last, with a later T3 of the same departure: it proves
- * more, and steers better. REFUSED (any other exchange), TAKEN, CONTRADICTED. */
+ * more, narrows the claim, and steers better. REFUSED (any other exchange), TAKEN, CONTRADICTED. */
 enum peer_verdict peer_refine(struct peer *peer,
 			      const struct timesync_exchange *exchange,
 			      const struct exchange_limits *limits,

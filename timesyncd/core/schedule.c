@@ -26,6 +26,7 @@ void schedule_hurry(struct schedule *schedule, int64_t raw_ns)
 	schedule->next_ns = raw_ns;
 	schedule->interval_ns = SCHEDULE_FASTEST_NS;
 	schedule->burst_left = SCHEDULE_BURST;
+	schedule->between_rounds = false;
 	schedule->missed = 0;
 }
 
@@ -37,6 +38,7 @@ bool schedule_is_due(const struct schedule *schedule, int64_t raw_ns)
 void schedule_sent(struct schedule *schedule, int64_t raw_ns)
 {
 	schedule->outstanding = true;
+	schedule->between_rounds = false;
 	schedule->sent_ns = raw_ns;
 	schedule->asked++;
 	schedule->reach = (uint8_t)(schedule->reach << 1);
@@ -71,8 +73,17 @@ void schedule_answered(struct schedule *schedule, int64_t raw_ns,
 			  min_ns(2 * schedule->interval_ns, steady_ns);
 	schedule->patience_ns = PATIENCE_NS + 4 * schedule->interval_ns;
 	schedule->next_ns = raw_ns + jittered(schedule->interval_ns, prng);
+	schedule->between_rounds = true;
 	if (schedule->round > 1)
 		schedule->burst_left = schedule->round - 1;
+}
+
+void schedule_move(struct schedule *schedule, int64_t interval_ns)
+{
+	if (!schedule->between_rounds)
+		return;
+	schedule->interval_ns = interval_ns;
+	schedule->next_ns = schedule->sent_ns + interval_ns;
 }
 
 bool schedule_timed_out(struct schedule *schedule, int64_t raw_ns,
@@ -99,17 +110,24 @@ bool schedule_is_reachable(const struct schedule *schedule)
 	return (schedule->reach & (schedule->outstanding ? 0x0f : 0x07)) != 0;
 }
 
+int64_t schedule_fast_ns(int64_t fixed_ns, int64_t growth_ppb,
+			 int64_t target_bound_ns)
+{
+	int64_t budget_ns = max_ns(target_bound_ns - fixed_ns, fixed_ns / 4);
+	__int128 interval_ns = growth_ppb > 0
+				       ? (__int128)budget_ns * PPB / growth_ppb
+				       : INT64_MAX;
+
+	if (interval_ns > INT64_MAX)
+		return INT64_MAX;
+	return max_ns((int64_t)interval_ns, SCHEDULE_GAP_NS);
+}
+
 int64_t schedule_steady_ns(int64_t fixed_ns, int64_t growth_ppb,
 			   int64_t target_bound_ns, int64_t sync_interval_ns)
 {
-	int64_t budget_ns = max_ns(target_bound_ns - fixed_ns, fixed_ns / 4);
-	__int128 steady_ns = growth_ppb > 0 ?
-				     (__int128)budget_ns * PPB / growth_ppb :
-				     sync_interval_ns;
+	int64_t needed_ns =
+		schedule_fast_ns(fixed_ns, growth_ppb, target_bound_ns);
 
-	if (steady_ns < SCHEDULE_FASTEST_NS)
-		steady_ns = SCHEDULE_FASTEST_NS;
-	if (steady_ns > sync_interval_ns)
-		steady_ns = sync_interval_ns;
-	return (int64_t)steady_ns;
+	return min_ns(max_ns(needed_ns, SCHEDULE_FASTEST_NS), sync_interval_ns);
 }

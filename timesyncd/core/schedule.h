@@ -5,6 +5,7 @@
  *	steady    each round as late as target_bound allows, doubling up to it
  *	          a round is one exchange, or a short burst of them: the fastest
  *	          of several tells more than one, at the same cost per minute
+ *	fast      the time master, where a tight bound is wanted (pace.h)
  *	missing   after a timeout: soon again, then less often; a burst once it
  *	          answers again
  *
@@ -31,6 +32,7 @@ struct schedule {
 			      * it was asked at, whatever hurry came since */
 	int64_t sent_ns;
 	bool outstanding;
+	bool between_rounds; /* next_ns is neither a burst's nor a retry's */
 	uint32_t burst_left;
 	uint32_t round; /* exchanges of a steady round; 0 and 1 are one */
 	uint32_t missed;	 /* in a row */
@@ -52,6 +54,10 @@ void schedule_sent(struct schedule *schedule, int64_t raw_ns);
 void schedule_answered(struct schedule *schedule, int64_t raw_ns,
 		       int64_t steady_ns, bool wanting, struct prng *prng);
 
+/* The next round begins interval_ns after the last request. Bursts and retries
+ * stay as they are. */
+void schedule_move(struct schedule *schedule, int64_t interval_ns);
+
 /* False: nothing was under way (a late or repeated event). */
 bool schedule_timed_out(struct schedule *schedule, int64_t raw_ns,
 			struct prng *prng);
@@ -65,5 +71,9 @@ bool schedule_is_reachable(const struct schedule *schedule);
  * [SCHEDULE_FASTEST_NS or less, sync_interval_ns]. */
 int64_t schedule_steady_ns(int64_t fixed_ns, int64_t growth_ppb,
 			   int64_t target_bound_ns, int64_t sync_interval_ns);
+
+/* The same for the time master: at least SCHEDULE_GAP_NS, with no upper limit. */
+int64_t schedule_fast_ns(int64_t fixed_ns, int64_t growth_ppb,
+			 int64_t target_bound_ns);
 
 #endif

@@ -48,7 +48,13 @@ struct timesync {
 	uint32_t chosen_silent; /* bits by index: did not answer then */
 	bool asks_all;		/* whatever max_peers says */
 	int64_t lacking_ns;	/* raw: in HOLDOVER since; 0: it is not */
-	int64_t steady_ns;
+	int64_t steady_ns; /* between rounds with the master */
+	struct {
+		uint32_t master; /* its id; 0: none yet */
+		bool fast;	 /* it is asked far more often than the others */
+		bool busy;	 /* as the host last said */
+		int64_t others_ns;
+	} pace; /* pace.h */
 
 	struct timesync_clock clock;
 	const char *why;

@@ -19,6 +19,7 @@
 #include "common/units.h"
 #include "timesyncd/core/asking.h"
 #include "timesyncd/core/judge.h"
+#include "timesyncd/core/pace.h"
 #include "timesyncd/core/state.h"
 
 /* Contradictions this close together have one cause. */
@@ -34,6 +35,7 @@ static void take_settings(struct timesync *t,
 		.max_rtt_ns = config->max_rtt_ns,
 	};
 	t->steady_ns = config->sync_interval_ns;
+	t->pace.others_ns = config->sync_interval_ns;
 	for (uint32_t i = 0; i < TIMESYNC_PEERS_MAX; i++)
 		t->peers[i].schedule.round = config->burst;
 	discipline_configure(&t->discipline, config->adjustment_rate,
@@ -238,8 +240,8 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 		       peer->id == t->epoch.leader &&
 		       !(peer->claim.valid &&
 			 peer->claim.epoch == t->epoch.number);
-	schedule_answered(&peer->schedule, raw_ns, t->steady_ns, wanting,
-			  &t->prng);
+	schedule_answered(&peer->schedule, raw_ns, pace_interval_ns(t, peer),
+			  wanting, &t->prng);
 }
 
 /* True: the clock is to be judged at once, not with the reply that follows. */
@@ -338,6 +340,12 @@ void timesync_step(struct timesync *t, const struct timesync_event *event,
 		break;
 	case TIMESYNC_EV_REFINED:
 		news = on_refined(t, raw_ns, &event->reply);
+		break;
+	case TIMESYNC_EV_FOLLOW_UP:
+		(void)on_refined(t, raw_ns, &event->reply);
+		break;
+	case TIMESYNC_EV_DEMAND:
+		t->pace.busy = event->busy;
 		break;
 	case TIMESYNC_EV_SERVED:
 		news = on_served(t, raw_ns, &event->reply);

@@ -92,6 +92,9 @@ enum timesync_event_type {
 	TIMESYNC_EV_REPLY,	/* an authenticated answer to our request */
 	TIMESYNC_EV_REFINED,	/* the last REPLY's exchange, T3 later than
 				 * it was told: before the next REPLY */
+	TIMESYNC_EV_FOLLOW_UP,	/* the same right after that REPLY: published at
+				 * once */
+	TIMESYNC_EV_DEMAND,	/* busy_bound_ns applies, or no longer */
 	TIMESYNC_EV_SERVED,	/* an exchange of the peer's with us: T2, T3
 				 * on our raw clock, T1, T4 on its; before the
 				 * REPLY it came with */
@@ -112,6 +115,7 @@ struct timesync_event {
 		struct timesync_exchange reply;
 		uint32_t peer; /* TIMEOUT */
 		bool all;      /* ASK_ALL */
+		bool busy;     /* DEMAND */
 		struct {
 			uint32_t leader; /* 0: none known */
 			uint64_t epoch;
@@ -150,6 +154,7 @@ struct timesync_config {
 	uint32_t max_slew_ppb;
 	int64_t max_correction_ns; /* of all slews in an hour */
 	int64_t target_bound_ns;   /* poll as fast as this takes */
+	int64_t busy_bound_ns;	   /* the same while busy; 0: no other */
 	int64_t void_after_ns;	   /* holdover longer than this: UNSYNCED */
 	int64_t max_rtt_ns;	   /* slower answers are refused */
 	int64_t precision_ns;	   /* of one raw reading, measured at start */
@@ -234,6 +239,9 @@ struct timesync_corrections {
 };
 struct timesync_corrections
 timesync_corrections(const struct timesync *timesync, int64_t raw_ns);
+
+/* The next request to this peer should ask for a follow-up (core/pace.h). */
+bool timesync_wants_follow_up(const struct timesync *timesync, uint32_t peer);
 
 /* Between rounds now; raw ns. */
 int64_t timesync_poll_ns(const struct timesync *timesync);

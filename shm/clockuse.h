@@ -1,0 +1,34 @@
+/* The readers' lock on the file of the clock page, which tells timesyncd that a
+ * program uses the clock (raftfs-clockpage(5)).
+ *
+ * Readers cannot write to the page, so they take a shared lock. It belongs to
+ * the open file, which the mapping keeps: it ends with munmap(2) or with the
+ * process. Nobody takes the exclusive lock, so nobody waits.
+ */
+#ifndef RAFTFS_SHM_CLOCKUSE_H
+#define RAFTFS_SHM_CLOCKUSE_H
+
+#include <fcntl.h>
+#include <stdbool.h>
+
+/* The byte that is locked: the first of seq. */
+#define CLOCKUSE_AT 64
+
+/* A reader that gets no lock still has a true bound, only a wider one. */
+static inline void clockuse_mark(int fd)
+{
+	struct flock lock = {
+		.l_type = F_RDLCK, .l_start = CLOCKUSE_AT, .l_len = 1};
+
+	(void)fcntl(fd, F_OFD_SETLK, &lock);
+}
+
+static inline bool clockuse_is_marked(int fd)
+{
+	struct flock lock = {
+		.l_type = F_WRLCK, .l_start = CLOCKUSE_AT, .l_len = 1};
+
+	return fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type == F_RDLCK;
+}
+
+#endif
