@@ -88,6 +88,8 @@ static bool reached_all(const struct scenario *s, const struct measure *m)
 	all &= reached(s, "bound_mean_us", bound_mean_us(m),
 		       s->target.bound_mean_us);
 	all &= reached(s, "recover_s", m->recover_s, s->target.recover_s);
+	all &= reached(s, "packets_per_s", m->packets_per_s / m->runs,
+		       s->target.packets_per_s);
 	all &= reached(s, "usable_s", m->usable_s, s->target.usable_s);
 	return all;
 }

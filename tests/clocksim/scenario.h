@@ -19,6 +19,7 @@ struct scenario {
 	/* network: one way */
 	double delay_us;
 	double jitter_us; /* mean of an exponential */
+	double seal_us;	  /* from T3 to the departure that a follow-up tells */
 	double loss;
 	double burst_us; /* mean queue on ways from node 1 while it lasts */
 	double burst_s, calm_s;
@@ -32,6 +33,7 @@ struct scenario {
 	/* core settings */
 	double sync_interval_s;
 	double target_bound_us;
+	double busy_bound_us; /* not 0: all nodes are busy */
 	uint32_t burst;
 	uint32_t max_rate_ppm;
 	bool ruled;	     /* nobody elects: the mesh rule */
@@ -41,6 +43,7 @@ struct scenario {
 	/* What it must reach, mean of a few seeds; 0: nothing asked. */
 	struct {
 		double rms_us, max_us, bound_mean_us, recover_s, usable_s;
+		double packets_per_s; /* of one node */
 	} target;
 };
 

@@ -160,6 +160,10 @@ static void cold(struct sim *sim, uint32_t second)
 	.nodes = (count), .delay_us = 100, .jitter_us = 10,                    \
 	.recovered_us = 10, WANDER
 #define LAN LAN_OF(3)
+/* Sealing an answer takes longer than the path does. */
+#define RACK                                                                   \
+	.nodes = 3, .delay_us = 3, .jitter_us = 0.5, .seal_us = 10,            \
+	.recovered_us = 10, .sync_interval_s = 60, WANDER
 #define RHO .max_rate_ppm = 200
 /* An exchange with each peer about every second, every 16 s. */
 #define EVERY_SECOND  .sync_interval_s = 1, .target_bound_us = 260
@@ -181,6 +185,17 @@ const struct scenario scenarios[] = {
 	 .about = "LAN, an exchange every second, rho 60 ppm",
 	 .target = {.rms_us = 1.45, .bound_mean_us = 150}, .seconds = 1800,
 	 .warm_s = 300},
+	{RACK, RHO, .name = "idle", .target_bound_us = 1000,
+	 .about = "a rack, the defaults, no load",
+	 .target = {.packets_per_s = 0.75}, .seconds = 600, .warm_s = 200},
+	{RACK, RHO, .name = "busy", .target_bound_us = 1000,
+	 .busy_bound_us = 100, .about = "a rack, the defaults, under load",
+	 .target = {.bound_mean_us = 60, .packets_per_s = 6}, .seconds = 200,
+	 .warm_s = 60},
+	{RACK, RHO, .name = "tight", .target_bound_us = 10,
+	 .about = "a rack, target_bound 10 us",
+	 .target = {.bound_mean_us = 10, .packets_per_s = 100}, .seconds = 30,
+	 .warm_s = 10},
 	{WANDER, RHO, .name = "wan", .about = "WAN, an exchange a minute",
 	 .nodes = 3, .delay_us = 30000, .jitter_us = 1000, .recovered_us = 500,
 	 .sync_interval_s = 60, .target_bound_us = 1e6,

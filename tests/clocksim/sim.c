@@ -89,13 +89,17 @@ static int64_t raw(const struct sim *sim, const struct node *node)
 static void send(struct sim *sim, const struct sim_event *packet)
 {
 	int64_t after_ns;
+	/* A follow-up is sealed after its reply, and may overtake it. */
+	double seals = packet->kind == SIM_FOLLOW_UP ? 2
+						     : packet->kind == SIM_REPLY;
 
 	sim->nodes[packet->from].packets++;
 	if (sim->nodes[packet->from].cut || sim->nodes[packet->node].cut ||
 	    links_loses(sim))
 		return;
 	after_ns = links_delay_ns(sim, packet->from, packet->node);
-	post(sim, after_ns, packet);
+	post(sim, after_ns + (int64_t)(seals * sim->scenario->seal_us * 1e3),
+	     packet);
 }
 
 static uint32_t slot_of(const struct node *node, uint32_t peer_id)
@@ -116,6 +120,7 @@ static void ask(struct sim *sim, struct node *node, uint32_t peer_id)
 		.node = peer_id - 1,
 		.from = node->index,
 		.number = ++sim->numbers,
+		.follow_up = timesync_wants_follow_up(node->timesync, peer_id),
 		.exchange.t1_ns = raw(sim, node),
 	};
 	struct sim_event timeout = request;
@@ -286,6 +291,9 @@ static void serve(struct sim *sim, const struct sim_event *request)
 	reply.exchange.peer = node->index + 1;
 	reply.exchange.t2_ns = raw(sim, node);
 	reply.exchange.t3_ns = reply.exchange.t2_ns;
+	reply.departed_ns = clocks_raw(
+		&node->clock,
+		sim->now_ns + (int64_t)(sim->scenario->seal_us * 1e3));
 	reply.exchange.server_boot = node->boot;
 	reply.exchange.server_clock = *timesync_clock(node->timesync);
 	reply.exchange.server_clock.disruptions += node->disruptions_base;
@@ -296,6 +304,31 @@ static void serve(struct sim *sim, const struct sim_event *request)
 		reply.exchange.server_clock.offset_ns +=
 			node->two_faced && request->from % 2 ? -LIE_NS : LIE_NS;
 	send(sim, &reply);
+	if (!request->follow_up)
+		return;
+	reply.kind = SIM_FOLLOW_UP;
+	send(sim, &reply);
+}
+
+/* By a follow-up or by the next answer, whichever comes first. */
+static void tell_departure(struct sim *sim, struct node *node,
+			   struct pending *pending,
+			   enum timesync_event_type type)
+{
+	struct timesync_event event = {.type = type, .reply = pending->last};
+
+	pending->answered = 0;
+	step(sim, node, &event);
+}
+
+static void take_follow_up(struct sim *sim, const struct sim_event *follow_up)
+{
+	struct node *node = &sim->nodes[follow_up->node];
+	struct pending *pending =
+		&node->pending[slot_of(node, follow_up->from + 1)];
+
+	if (pending->answered == follow_up->number)
+		tell_departure(sim, node, pending, TIMESYNC_EV_FOLLOW_UP);
 }
 
 static void take_reply(struct sim *sim, const struct sim_event *reply)
@@ -313,9 +346,14 @@ static void take_reply(struct sim *sim, const struct sim_event *reply)
 	event.reply.t4_ns = raw(sim, node);
 	event.reply.tcp_rtt_ns =
 		links_tcp_rtt_ns(sim, reply->node, reply->from);
+	if (pending->answered != 0 && sim->scenario->seal_us > 0)
+		tell_departure(sim, node, pending, TIMESYNC_EV_REFINED);
+	pending->answered = reply->number;
+	pending->last = event.reply;
+	pending->last.t3_ns = reply->departed_ns;
 	learn_served(sim, node, reply);
 	remember_asked(&node->asked[slot_of(node, reply->from + 1)],
-		       &event.reply);
+		       &pending->last);
 	if (sim->scenario->ruled)
 		carrier_heard(&node->carrier, reply->from + 1,
 			      &event.reply.server_clock,
@@ -355,6 +393,9 @@ static void happen(struct sim *sim, const struct sim_event *event)
 		break;
 	case SIM_REPLY:
 		take_reply(sim, event);
+		break;
+	case SIM_FOLLOW_UP:
+		take_follow_up(sim, event);
 		break;
 	case SIM_TIMEOUT:
 		time_out(sim, event);
@@ -451,6 +492,7 @@ static struct timesync_config config_of(struct sim *sim, struct node *node)
 		.max_slew_ppb = 500000,
 		.max_correction_ns = 250 * NS_PER_MS,
 		.target_bound_ns = (int64_t)(s->target_bound_us * 1e3),
+		.busy_bound_ns = (int64_t)(s->busy_bound_us * 1e3),
 		.void_after_ns = 600 * NS_PER_SEC,
 		.max_rtt_ns = 500 * NS_PER_MS,
 		.precision_ns = 50,
@@ -479,7 +521,8 @@ void sim_start(struct sim *sim, uint32_t index)
 {
 	struct node *node = &sim->nodes[index];
 	struct timesync_config config = config_of(sim, node);
-	struct timesync_event tick = {.type = TIMESYNC_EV_TICK};
+	struct timesync_event first = {.type = TIMESYNC_EV_DEMAND,
+				       .busy = config.busy_bound_ns > 0};
 
 	CHECK(node->timesync == NULL);
 	node->timesync = timesync_new(&config, raw(sim, node));
@@ -488,7 +531,7 @@ void sim_start(struct sim *sim, uint32_t index)
 	node->told_epoch = 0;
 	if (sim->scenario->ruled)
 		rule(sim, node, config.story);
-	step(sim, node, &tick);
+	step(sim, node, &first);
 	if (!sim->scenario->ruled)
 		tell_epoch(sim, node);
 }
@@ -624,7 +667,9 @@ struct sim_reading sim_read(const struct sim *sim, uint32_t index)
 	reading.usable = true;
 	reading.current = clock->epoch == sim->epoch;
 	/* Raw readings are whole nanoseconds, at both ends. */
-	reading.holds = interval_contains(interval_widen(at, 1), truth_ns);
+	reading.holds = interval_contains(
+		interval_widen(timesync_clock_ends_at(clock, raw(sim, node)), 1),
+		truth_ns);
 	reading.bound_ns = (at.high_ns - at.low_ns) / 2;
 	reading.error_ns = at.low_ns + reading.bound_ns - truth_ns;
 	return reading;

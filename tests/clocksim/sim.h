@@ -26,6 +26,10 @@
 struct pending {
 	uint64_t number; /* 0: none under way */
 	int64_t t1_ns;
+	/* The last exchange with its answer's true departure, until the core is
+	 * told of that; else answered is 0. */
+	uint64_t answered;
+	struct timesync_exchange last;
 };
 
 struct node {
@@ -57,6 +61,7 @@ enum sim_event_kind {
 	SIM_TICK,
 	SIM_REQUEST,
 	SIM_REPLY,
+	SIM_FOLLOW_UP,
 	SIM_TIMEOUT,
 	SIM_TOLD,
 	SIM_LOOK, /* at the mesh */
@@ -69,6 +74,8 @@ struct sim_event {
 	uint32_t node; /* index: where it happens */
 	uint32_t from; /* index: the other end */
 	uint64_t number;
+	bool follow_up;	     /* REQUEST: one is wanted */
+	int64_t departed_ns; /* REPLY: the sender's raw then */
 	uint64_t boot; /* TICK, TIMEOUT, LOOK: of one life of the core */
 	struct timesync_exchange exchange;
 	struct timesync_exchange told; /* answerer's own with the asker; peer
