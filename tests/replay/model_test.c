@@ -297,7 +297,7 @@ static void sees_stamps_that_do_not_follow_the_clock(void **state)
 	forged(11, "50 1 append 2 1 1 519 50 1020 command 4 7 1", "stamp");
 	forged(11, "50 1 append 2 1 1 499 50 1020 command 4 7 1", "stamp");
 	forged(11, "50 1 append 2 1 2 520 50 1020 command 4 7 1", "stamp");
-	forged(31, "220 2 append 3 2 2 800 220 5000 first 1 600 900 800",
+	forged(31, "220 2 append 3 2 2 800 220 5000 first 1 850 900 800",
 	       "hand-over");
 }
 

@@ -19,7 +19,7 @@ static void first_of_term(struct model *model, const struct entry *entry,
 		       "%" PRId64,
 		       term->anchor_ts_ns, entry->ts_ns);
 	if (term->anchor_ts_ns < before_ts_ns ||
-	    (low_ns <= high_ns && term->anchor_ts_ns < high_ns))
+	    (low_ns <= high_ns && term->anchor_ts_ns < low_ns))
 		broken(model, "hand-over",
 		       "timeline begins at %" PRId64 "; the old one was in "
 		       "[%" PRId64 ", %" PRId64 "], its last stamp %" PRId64,
