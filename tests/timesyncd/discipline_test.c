@@ -164,6 +164,46 @@ static void the_published_clock_is_continuous_and_monotone(void **state)
 	}
 }
 
+/* The old line is read until the page is written, up to the lag later. */
+static void a_line_outside_its_aim_catches_up_and_never_goes_back(void **state)
+{
+	(void)state;
+	for (int64_t sign = -1; sign <= 1; sign += 2) {
+		const int64_t target_ns = sign * 900 * NS_PER_MS;
+		const struct interval aim = { target_ns - 20 * NS_PER_MS,
+					      target_ns + 20 * NS_PER_MS };
+		struct discipline d = started_at_zero(0.1);
+
+		for (int64_t raw_ns = 0; raw_ns < 17 * NS_PER_SEC;
+		     raw_ns += 100 * NS_PER_MS) {
+			struct discipline old = d;
+			int64_t late_ns = raw_ns + DISCIPLINE_LAG_NS;
+
+			discipline_aim(&d, aim);
+			discipline_steer(&d, raw_ns, target_ns, 0, NOISY);
+			assert_true(d.offset_ns >=
+				    discipline_offset_at(&old, raw_ns));
+			assert_true(!d.catching_up ||
+				    discipline_offset_at(&d, late_ns) + 2 >=
+					    discipline_offset_at(&old, late_ns));
+			assert_true(abs(d.drift_ppb) <= DISCIPLINE_CATCH_UP_PPB);
+		}
+		assert_false(d.catching_up);
+		assert_true(llabs(d.offset_ns - target_ns) <= DISCIPLINE_NEAR_NS);
+		assert_int_equal(d.held_back, 0);
+	}
+}
+
+static void a_line_within_its_aim_keeps_to_max_slew(void **state)
+{
+	struct discipline d = started_at_zero(0.1);
+
+	(void)state;
+	discipline_aim(&d, (struct interval){ 0, 400 * NS_PER_MS });
+	discipline_steer(&d, NS_PER_SEC, 200 * NS_PER_MS, 0, 0);
+	assert_int_equal(d.drift_ppb, 500000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -178,6 +218,9 @@ int main(void)
 		cmocka_unit_test(after_a_restart_it_may_step),
 		cmocka_unit_test(a_rate_of_one_does_not_overshoot),
 		cmocka_unit_test(the_published_clock_is_continuous_and_monotone),
+		cmocka_unit_test(
+			a_line_outside_its_aim_catches_up_and_never_goes_back),
+		cmocka_unit_test(a_line_within_its_aim_keeps_to_max_slew),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -127,6 +127,8 @@ static void bend(struct discipline *discipline, int64_t raw_ns,
 	int64_t goal_ns = discipline->catching_up
 				  ? target_ns
 				  : into_aim(discipline, here_ns);
+	bool was_catching_up = discipline->catching_up;
+	int32_t was_ppb = discipline->drift_ppb;
 
 	discipline->catching_up = llabs(goal_ns - here_ns) > DISCIPLINE_NEAR_NS;
 	discipline->aimed = false;
@@ -136,6 +138,10 @@ static void bend(struct discipline *discipline, int64_t raw_ns,
 	if (discipline->catching_up)
 		discipline->drift_ppb += (int32_t)clip(
 			(double)(target_ns - here_ns), DISCIPLINE_CATCH_UP_PPB);
+	if ((was_catching_up || discipline->catching_up) &&
+	    discipline->drift_ppb < was_ppb)
+		discipline->offset_ns += units_scale_ppb(
+			DISCIPLINE_LAG_NS, was_ppb - discipline->drift_ppb);
 }
 
 void discipline_steer(struct discipline *discipline, int64_t raw_ns,

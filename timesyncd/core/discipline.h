@@ -21,6 +21,9 @@
 #define DISCIPLINE_CATCH_UP_PPB 83333333
 /* Catching up begins this far outside the aim, and ends this near the target. */
 #define DISCIPLINE_NEAR_NS 1000000
+/* Readers stay on the old line until the page is written. Where a bend is large,
+ * the new line is not below the old one for this long. */
+#define DISCIPLINE_LAG_NS 100000000
 
 /* The published line: cluster minus raw, at asof and its change. */
 struct discipline {

@@ -271,6 +271,8 @@ static void resume_line(struct timesync *t, int64_t raw_ns, struct interval aim)
 		utc->seen_ns = 0;
 		floor_ns = INT64_MIN;
 	}
+	if (floor_ns > aim.high_ns + DISCIPLINE_NEAR_NS)
+		floor_ns += DISCIPLINE_LAG_NS;
 	if (floor_ns <= aim.low_ns)
 		discipline_restart(line);
 	else
