@@ -16,6 +16,12 @@ static const char *const quality_names[] = {
 	[TIMESYNC_DISRUPTED] = "DISRUPTED",
 };
 
+static const char *const leap_names[] = {
+	[TIMESYNC_LEAP_NONE] = "none",
+	[TIMESYNC_LEAP_INSERT] = "insert",
+	[TIMESYNC_LEAP_DELETE] = "delete",
+};
+
 /* The reply points to this until the next call. */
 struct answer {
 	DistributedFs__TimesyncStatus status;
@@ -96,6 +102,7 @@ static void fill_clock(DistributedFs__TimesyncStatus *status,
 	status->disruptions = publish_disruptions(&daemon->publish, clock);
 	status->age_ns = raw_ns - clock->asof_ns;
 	status->stratum = clock->stratum;
+	status->leap = (char *)leap_names[clock->leap];
 	if (interval_is_empty(now))
 		return;
 	status->bound_ns = (now.high_ns - now.low_ns) / 2;

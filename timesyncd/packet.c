@@ -73,6 +73,7 @@ void packet_reply(uint8_t packet[TIMEPACKET_BYTES],
 	reply.void_after_raw_ns = clock->void_after_ns;
 	reply.disruptions = clock->disruptions;
 	reply.hears = answer->hears;
+	reply.leap = (uint32_t)clock->leap;
 	reply.previous_nonce = answer->previous_nonce;
 	reply.previous_transmit_raw_ns = answer->previous_t3_ns;
 	reply.asked_nonce = answer->asked_nonce;
@@ -143,6 +144,9 @@ enum rfs_err packet_parse_reply(const uint8_t *packet,
 			.drift_ppb = reply->drift_ppb,
 			.growth_ppb = reply->growth_ppb,
 			.stratum = reply->stratum,
+			.leap = reply->leap <= TIMESYNC_LEAP_DELETE ?
+					(enum timesync_leap)reply->leap :
+					TIMESYNC_LEAP_NONE,
 			.void_after_ns = reply->void_after_raw_ns,
 			.disruptions = reply->disruptions,
 		},
