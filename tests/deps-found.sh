@@ -9,7 +9,8 @@ for tool in ${CC%% *} protoc protoc-gen-c pkg-config; do
 	command -v "$tool" >/dev/null || missing="$missing $tool"
 done
 for header in protobuf-c/protobuf-c.h confuse.h ev.h sodium.h openssl/ssl.h \
-	lmdb.h isa-l.h seccomp.h fuse3/fuse.h archive.h microhttpd.h sys/sdt.h; do
+	lmdb.h isa-l.h seccomp.h fuse3/fuse.h archive.h microhttpd.h sys/sdt.h \
+	ares.h nettle/siv-cmac.h; do
 	[ -z "$missing" ] || break
 	# shellcheck disable=SC2086 # a compiler may be several words
 	echo "#include <$header>" |

@@ -419,7 +419,7 @@ def build(name):
                          'proto', 'common-os', 'common')]
         libraries = ['-lcmocka', '-lprotobuf-c', '-lconfuse', '-lev',
                      '-lsodium', '-lssl', '-lcrypto', '-llmdb', '-lseccomp',
-                     '-larchive'] + libraries
+                     '-larchive', '-lnettle', '-lcares'] + libraries
     flags = ['-std=gnu11', '-D_GNU_SOURCE', '-O2', '-w', '-pthread',
              '-I.', f'-I{B}', f'-I{B}/proto']
     # The mutant's object stands before the archive that holds the original.
