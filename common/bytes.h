@@ -97,6 +97,14 @@ static inline uint64_t reader_u64le(struct reader *r)
 	return le64toh(v);
 }
 
+static inline uint16_t reader_u16be(struct reader *r)
+{
+	uint16_t v = 0;
+
+	reader_copy(r, &v, sizeof(v));
+	return be16toh(v);
+}
+
 static inline uint32_t reader_u32be(struct reader *r)
 {
 	uint32_t v = 0;
@@ -148,6 +156,12 @@ static inline void writer_u32le(struct writer *w, uint32_t v)
 static inline void writer_u64le(struct writer *w, uint64_t v)
 {
 	v = htole64(v);
+	writer_put(w, &v, sizeof(v));
+}
+
+static inline void writer_u16be(struct writer *w, uint16_t v)
+{
+	v = htobe16(v);
 	writer_put(w, &v, sizeof(v));
 }
 

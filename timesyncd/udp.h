@@ -11,7 +11,7 @@
 #include "common/err.h"
 
 struct udp_datagram {
-	uint8_t data[512];
+	uint8_t data[1280]; /* NTS has the longest */
 	size_t bytes;
 	struct sockaddr_storage from;
 	socklen_t from_bytes;

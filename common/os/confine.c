@@ -259,13 +259,16 @@ static int claim(struct filter *filter, const char *name)
 
 /* All of the following return 0, or a negative errno. */
 
-static int allow_sockets(struct filter *filter, int call, bool only_datagrams)
+static int allow_sockets(struct filter *filter, int call, const char *kind)
 {
 	static const unsigned int families[] = {AF_UNIX, AF_INET, AF_INET6};
 	const unsigned int type_bits = 0xf; /* the others are flags */
 	int result = 0;
 
 	for (size_t i = 0; i < 3 && result == 0; i++) {
+		bool only_datagrams = strcmp(kind, CONFINE_DATAGRAMS) == 0 ||
+				      (strcmp(kind, CONFINE_INTERNET) == 0 &&
+				       families[i] == AF_UNIX);
 		const struct scmp_arg_cmp arguments[] = {
 			SCMP_A0(SCMP_CMP_EQ, families[i], 0),
 			SCMP_A1(SCMP_CMP_MASKED_EQ, type_bits, SOCK_DGRAM),
@@ -280,14 +283,15 @@ static int allow_sockets(struct filter *filter, int call, bool only_datagrams)
 
 static int allow_call(struct filter *filter, const char *name)
 {
-	bool only_datagrams = strcmp(name, CONFINE_DATAGRAMS) == 0;
-	int call = claim(filter, only_datagrams ? "socket" : name);
+	bool some_sockets = strcmp(name, CONFINE_DATAGRAMS) == 0 ||
+			    strcmp(name, CONFINE_INTERNET) == 0;
+	int call = claim(filter, some_sockets ? "socket" : name);
 
 	if (call == -1)
 		return 0;
 	filter->allowed_count += call >= 0;
 	if (call == SCMP_SYS(socket))
-		return allow_sockets(filter, call, only_datagrams);
+		return allow_sockets(filter, call, name);
 	if (call == SCMP_SYS(mmap) || call == SCMP_SYS(mmap2) ||
 	    call == SCMP_SYS(mprotect))
 		return seccomp_rule_add(

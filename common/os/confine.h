@@ -31,6 +31,8 @@ void confine_files(const struct confine_path *paths);
 
 /* In a list of calls, instead of "socket": no stream sockets. */
 #define CONFINE_DATAGRAMS "socket for datagrams"
+/* The same with TCP: no unix stream sockets. */
+#define CONFINE_INTERNET "socket for datagrams and TCP"
 
 /* From now on, in every thread, only these system calls. Any other fails with
  * EPERM and is reported (refusals.h); one that is newer than libseccomp fails
