@@ -1,0 +1,352 @@
+/* One channel of c-ares, with its sockets and timeouts on libev. */
+#include "common/os/resolver.h"
+
+#include <ares.h>
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/list.h"
+#include "common/os/log.h"
+
+#define RESOLV_CONF "/etc/resolv.conf"
+#define HOSTS	    "/etc/hosts"
+#define SOCKETS_MAX 16
+#define TIMEOUT_MS  2000
+#define TRIES	    2
+/* The largest answer that no IPv6 path fragments. */
+#define ANSWER_BYTES 1232
+
+struct resolver {
+	struct ev_loop *loop;
+	ares_channel channel;	    /* NULL: none yet */
+	struct timespec conf_age;   /* ctime of the RESOLV_CONF in use */
+	bool conf_told, hosts_told; /* that the file is out of reach */
+	ev_io sockets[SOCKETS_MAX];
+	ev_timer timeout;
+	struct list lookups;
+};
+
+struct resolver_lookup {
+	struct list_node link;
+	struct resolver *resolver;
+	void (*done)(void *ctx, const struct resolver_answer *answer);
+	void *ctx;
+	ev_timer delivery;
+	struct resolver_answer answer;
+};
+
+/* -- the channel ----------------------------------------------------------- */
+
+static void set_timeout(struct resolver *resolver)
+{
+	struct timeval left;
+
+	ev_timer_stop(resolver->loop, &resolver->timeout);
+	if (ares_timeout(resolver->channel, NULL, &left) == NULL)
+		return;
+	ev_timer_set(&resolver->timeout,
+		     (double)left.tv_sec + (double)left.tv_usec / 1e6 + 1e-3,
+		     0);
+	ev_timer_start(resolver->loop, &resolver->timeout);
+}
+
+static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct resolver *resolver = timer->data;
+
+	(void)loop;
+	(void)events;
+	ares_process_fd(resolver->channel, ARES_SOCKET_BAD, ARES_SOCKET_BAD);
+	set_timeout(resolver);
+}
+
+static void on_ready(struct ev_loop *loop, ev_io *io, int events)
+{
+	struct resolver *resolver = io->data;
+
+	(void)loop;
+	ares_process_fd(resolver->channel,
+			events & EV_READ ? io->fd : ARES_SOCKET_BAD,
+			events & EV_WRITE ? io->fd : ARES_SOCKET_BAD);
+	set_timeout(resolver);
+}
+
+/* A socket beyond SOCKETS_MAX is not watched: its query times out. */
+static void watch_socket(void *ctx, ares_socket_t fd, int reads, int writes)
+{
+	struct resolver *resolver = ctx;
+	ev_io *unused = NULL;
+
+	for (size_t i = 0; i < SOCKETS_MAX; i++) {
+		ev_io *io = &resolver->sockets[i];
+
+		if (ev_is_active(io) && io->fd == fd)
+			ev_io_stop(resolver->loop, io);
+		if (!ev_is_active(io))
+			unused = io;
+	}
+	if (unused == NULL || (!reads && !writes))
+		return;
+	ev_io_init(unused, on_ready, fd,
+		   (reads ? EV_READ : 0) | (writes ? EV_WRITE : 0));
+	unused->data = resolver;
+	ev_io_start(resolver->loop, unused);
+}
+
+/* False, and logged once: the file exists, but cannot be opened. */
+static bool is_in_reach(const char *path, bool *told)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	bool in_reach = fd >= 0 || errno == ENOENT;
+
+	if (!in_reach && !*told)
+		log_warn(
+			"cannot read %s: %s; if the file was replaced, restart "
+			"this daemon to use the new one",
+			path, strerror(errno));
+	*told = !in_reach;
+	if (fd >= 0)
+		close(fd);
+	return in_reach;
+}
+
+static int open_channel(struct resolver *resolver, ares_channel *channel)
+{
+	struct ares_options options = {
+		.flags = ARES_FLAG_IGNTC | ARES_FLAG_EDNS,
+		.timeout = TIMEOUT_MS,
+		.tries = TRIES,
+		.ednspsz = ANSWER_BYTES,
+		.sock_state_cb = watch_socket,
+		.sock_state_cb_data = resolver,
+	};
+	int mask = ARES_OPT_FLAGS | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES |
+		   ARES_OPT_EDNSPSZ | ARES_OPT_SOCK_STATE_CB;
+
+#ifdef ARES_OPT_QUERY_CACHE
+	mask |= ARES_OPT_QUERY_CACHE; /* with a life of 0: no cache */
+#endif
+	return ares_init_options(channel, &options, mask);
+}
+
+/* A channel keeps the name servers that it began with. Lookups on the old one
+ * fail. Returns a status of c-ares. */
+static int follow_conf(struct resolver *resolver)
+{
+	struct stat file = {0};
+	ares_channel fresh;
+	int status;
+
+	(void)is_in_reach(HOSTS, &resolver->hosts_told);
+	if (!is_in_reach(RESOLV_CONF, &resolver->conf_told))
+		return resolver->channel != NULL ? ARES_SUCCESS : ARES_EFILE;
+	(void)stat(RESOLV_CONF, &file);
+	if (resolver->channel != NULL &&
+	    file.st_ctim.tv_sec == resolver->conf_age.tv_sec &&
+	    file.st_ctim.tv_nsec == resolver->conf_age.tv_nsec)
+		return ARES_SUCCESS;
+	status = open_channel(resolver, &fresh);
+	if (status != ARES_SUCCESS)
+		return status;
+	if (resolver->channel != NULL)
+		ares_destroy(resolver->channel);
+	resolver->channel = fresh;
+	resolver->conf_age = file.st_ctim;
+	return ARES_SUCCESS;
+}
+
+/* -- lookups --------------------------------------------------------------- */
+
+static const char *why_of(int status)
+{
+	switch (status) {
+	case ARES_ENOTFOUND:
+		return "no such name";
+	case ARES_SUCCESS:
+	case ARES_ENODATA:
+		return "the name has no address";
+	case ARES_ETIMEOUT:
+		return "no name server answers";
+	case ARES_ECONNREFUSED:
+		return "no name server is reachable, or all refuse";
+	case ARES_EDESTRUCTION:
+		return RESOLV_CONF " changed meanwhile";
+	case ARES_EFILE:
+		return "cannot read " RESOLV_CONF " or " HOSTS;
+	default:
+		return ares_strerror(status);
+	}
+}
+
+static void add_address(struct resolver_answer *answer, int family,
+			const void *raw)
+{
+	char *text;
+
+	if (answer->count == RESOLVER_ADDRESSES_MAX)
+		return;
+	if (family == AF_INET6 &&
+	    IN6_IS_ADDR_V4MAPPED((const struct in6_addr *)raw)) {
+		family = AF_INET;
+		raw = (const uint8_t *)raw + 12;
+	}
+	text = answer->addresses[answer->count];
+	if (inet_ntop(family, raw, text, RESOLVER_ADDRESS_BYTES) == NULL)
+		return;
+	for (uint32_t i = 0; i < answer->count; i++)
+		if (strcmp(answer->addresses[i], text) == 0)
+			return;
+	answer->count++;
+}
+
+static void finish(struct resolver_lookup *lookup, int status)
+{
+	if (lookup->answer.count == 0)
+		lookup->answer.why = why_of(status);
+	ev_timer_start(lookup->resolver->loop, &lookup->delivery);
+}
+
+static void on_answer(void *ctx, int status, int timeouts,
+		      struct ares_addrinfo *info)
+{
+	struct resolver_lookup *lookup = ctx;
+	const struct ares_addrinfo_node *node = info ? info->nodes : NULL;
+
+	(void)timeouts;
+	for (; node != NULL; node = node->ai_next) {
+		const struct sockaddr_in *in = (const void *)node->ai_addr;
+		const struct sockaddr_in6 *in6 = (const void *)node->ai_addr;
+
+		if (node->ai_family == AF_INET)
+			add_address(&lookup->answer, AF_INET, &in->sin_addr);
+		else if (node->ai_family == AF_INET6)
+			add_address(&lookup->answer, AF_INET6, &in6->sin6_addr);
+	}
+	if (info != NULL)
+		ares_freeaddrinfo(info);
+	finish(lookup, status);
+}
+
+static void on_delivery(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct resolver_lookup *lookup = timer->data;
+
+	(void)loop;
+	(void)events;
+	list_remove(&lookup->link);
+	if (lookup->done != NULL)
+		lookup->done(lookup->ctx, &lookup->answer);
+	free(lookup);
+}
+
+static bool take_numeric(struct resolver_answer *answer, const char *host)
+{
+	int family = strchr(host, ':') != NULL ? AF_INET6 : AF_INET;
+	struct in6_addr raw;
+
+	if (inet_pton(family, host, &raw) == 1)
+		add_address(answer, family, &raw);
+	return answer->count > 0;
+}
+
+struct resolver_lookup *
+resolver_lookup(struct resolver *resolver, const char *host,
+		void (*done)(void *ctx, const struct resolver_answer *answer),
+		void *ctx)
+{
+	const struct ares_addrinfo_hints hints = {.ai_family = AF_UNSPEC,
+						  .ai_socktype = SOCK_DGRAM};
+	struct resolver_lookup *lookup = calloc(1, sizeof(*lookup));
+	int status = ARES_SUCCESS;
+
+	if (lookup == NULL)
+		return NULL;
+	lookup->resolver = resolver;
+	lookup->done = done;
+	lookup->ctx = ctx;
+	ev_timer_init(&lookup->delivery, on_delivery, 0, 0);
+	lookup->delivery.data = lookup;
+	list_append(&resolver->lookups, &lookup->link);
+	if (!take_numeric(&lookup->answer, host))
+		status = follow_conf(resolver);
+	if (lookup->answer.count > 0 || status != ARES_SUCCESS) {
+		finish(lookup, status);
+		return lookup;
+	}
+	ares_getaddrinfo(resolver->channel, host, NULL, &hints, on_answer,
+			 lookup);
+	set_timeout(resolver);
+	return lookup;
+}
+
+/* c-ares cannot cancel a single query, so the lookup runs to its end. */
+void resolver_cancel(struct resolver_lookup *lookup)
+{
+	if (lookup != NULL)
+		lookup->done = NULL;
+}
+
+/* -- life ------------------------------------------------------------------ */
+
+struct resolver *resolver_new(struct ev_loop *loop)
+{
+	struct resolver *resolver = calloc(1, sizeof(*resolver));
+
+	if (resolver == NULL)
+		return NULL;
+	resolver->loop = loop;
+	list_init(&resolver->lookups);
+	ev_init(&resolver->timeout, on_timeout);
+	resolver->timeout.data = resolver;
+	return resolver;
+}
+
+void resolver_free(struct resolver *resolver)
+{
+	struct list_node *at, *following;
+
+	if (resolver == NULL)
+		return;
+	if (resolver->channel != NULL)
+		ares_destroy(resolver->channel);
+	ev_timer_stop(resolver->loop, &resolver->timeout);
+	list_for_each_safe (at, following, &resolver->lookups) {
+		struct resolver_lookup *lookup =
+			list_entry(at, struct resolver_lookup, link);
+
+		ev_timer_stop(resolver->loop, &lookup->delivery);
+		free(lookup);
+	}
+	free(resolver);
+}
+
+/* systemd-resolved, NetworkManager and resolvconf replace the file in a
+ * directory of their own below /run, and RESOLV_CONF is a link to it. */
+static const char *conf_directory(void)
+{
+	static char path[PATH_MAX];
+	char *last_slash;
+
+	if (realpath(RESOLV_CONF, path) == NULL ||
+	    strncmp(path, "/run/", 5) != 0)
+		return RESOLV_CONF;
+	last_slash = strrchr(path + 5, '/');
+	if (last_slash != NULL)
+		*last_slash = '\0';
+	return path;
+}
+
+void resolver_files(struct confine_path paths[RESOLVER_FILES])
+{
+	paths[0] = (struct confine_path){HOSTS, CONFINE_READ};
+	paths[1] = (struct confine_path){RESOLV_CONF, CONFINE_READ};
+	paths[2] = (struct confine_path){conf_directory(), CONFINE_READ};
+	paths[3] = (struct confine_path){"/etc/nsswitch.conf", CONFINE_READ};
+}
