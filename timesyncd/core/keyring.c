@@ -1,0 +1,112 @@
+/* Reasons for new keys, and the pause between attempts. */
+#include "timesyncd/core/keyring.h"
+
+#include "timesyncd/core/ntp.h"
+
+bool keyring_is_spent(const struct keyring *ring)
+{
+	const struct nts_session *session = &ring->keys.session;
+
+	return ring->refused ||
+	       (session->cookies.count == 0 && !session->awaits);
+}
+
+bool keyring_begin_fetch(struct keyring *ring, int64_t raw_ns)
+{
+	if (ring->fetching || raw_ns - ring->attempted_ns < ring->pause_ns)
+		return false;
+	if (!keyring_is_spent(ring) &&
+	    raw_ns - ring->fetched_ns < KEYRING_LIFE_NS)
+		return false;
+	ring->fetching = true;
+	ring->attempted_ns = raw_ns;
+	ring->pause_ns += ring->pause_ns / 2;
+	if (ring->attempts++ == 0 || ring->pause_ns < KEYRING_PAUSE_LEAST_NS)
+		ring->pause_ns = KEYRING_PAUSE_LEAST_NS;
+	if (ring->pause_ns > KEYRING_PAUSE_MOST_NS)
+		ring->pause_ns = KEYRING_PAUSE_MOST_NS;
+	return true;
+}
+
+void keyring_forget(struct keyring *ring)
+{
+	memset(&ring->keys, 0, sizeof(ring->keys));
+	ring->fresh = ring->nak = ring->refused = false;
+	ring->fault = NULL;
+}
+
+void keyring_fetched(struct keyring *ring, const struct keyring_keys *keys,
+		     int64_t raw_ns)
+{
+	ring->fetching = false;
+	if (keys == NULL)
+		return;
+	keyring_forget(ring);
+	ring->keys = *keys;
+	ring->fetched_ns = raw_ns;
+	ring->fresh = true;
+}
+
+/* The dates are checked once, so that keys may outlive their certificate as
+ * others do. A kiss of death tells no time. */
+static bool check_dates(struct keyring_keys *keys, struct bytes packet,
+			int64_t near_ns)
+{
+	struct ntp_packet header;
+	int64_t unix_s;
+
+	if (!keys->undated ||
+	    ntp_decode(packet.data, packet.bytes, &header) != RFS_ERR_OK ||
+	    header.stratum == 0)
+		return true;
+	keys->undated = false;
+	unix_s = ntp_unix_ns(header.transmit, near_ns) / NS_PER_SEC;
+	return unix_s >= keys->not_before_s && unix_s <= keys->not_after_s;
+}
+
+static bool take_authentic(struct keyring *ring, struct bytes packet,
+			   int64_t near_ns)
+{
+	if (!check_dates(&ring->keys, packet, near_ns)) {
+		keyring_forget(ring);
+		ring->fault = "its certificate is not valid at its own time";
+		return false;
+	}
+	if (ring->fresh) {
+		ring->attempts = 0;
+		ring->pause_ns = KEYRING_PAUSE_LEAST_NS;
+	}
+	ring->fresh = ring->nak = ring->refused = false;
+	ring->fault = NULL;
+	return true;
+}
+
+bool keyring_accepts(struct keyring *ring, const struct nts_cipher *cipher,
+		     struct bytes packet, int64_t near_ns)
+{
+	switch (nts_answer(&ring->keys.session, cipher, packet)) {
+	case NTS_AUTHENTIC:
+		return take_authentic(ring, packet, near_ns);
+	case NTS_NAK:
+		ring->nak = true;
+		ring->fault =
+			"rejects its cookies (NTS NAK); fetching new keys";
+		break;
+	case NTS_PLAIN:
+		ring->fault = "answers without NTS; plain NTP is not accepted";
+		break;
+	case NTS_FORGED:
+		ring->fault = "an answer fails authentication";
+		break;
+	case NTS_FOREIGN:
+		break;
+	}
+	return false;
+}
+
+void keyring_missed(struct keyring *ring)
+{
+	ring->refused = ring->nak;
+	if (ring->keys.session.cookies.count == 0)
+		ring->keys.session.awaits = false;
+}

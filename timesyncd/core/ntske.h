@@ -1,0 +1,45 @@
+/* The records of NTS key establishment, as a client (RFC 8915, section 4).
+ *
+ * The client offers NTPv4 with AEAD_AES_SIV_CMAC_256, the one algorithm that
+ * every server must have. The server answers with cookies, and may name another
+ * host and port for NTP. The keys come from the TLS session.
+ */
+#ifndef RAFTFS_TIMESYNCD_CORE_NTSKE_H
+#define RAFTFS_TIMESYNCD_CORE_NTSKE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/bytes.h"
+#include "timesyncd/core/nts.h"
+
+#define NTSKE_ALPN	     "\007ntske/1" /* with its length */
+#define NTSKE_EXPORTER	     "EXPORTER-network-time-security"
+#define NTSKE_REQUEST_BYTES  16
+#define NTSKE_CONTEXT_BYTES  5
+#define NTSKE_RESPONSE_BYTES 65536 /* at most */
+#define NTSKE_HOST_BYTES     256
+
+struct ntske_response {
+	struct nts_cookies cookies;  /* at least one */
+	char host[NTSKE_HOST_BYTES]; /* name or address; "": the same host */
+	uint16_t port;		     /* 123 where none is named */
+};
+
+void ntske_request(uint8_t request[NTSKE_REQUEST_BYTES]);
+
+/* The exporter's context for the key of one direction. */
+void ntske_context(bool to_client, uint8_t context[NTSKE_CONTEXT_BYTES]);
+
+enum ntske_verdict {
+	NTSKE_DONE,
+	NTSKE_INCOMPLETE, /* read more, and give all of it again */
+	NTSKE_FAILED,	  /* *why is static text */
+};
+
+/* *response is valid only after DONE. */
+enum ntske_verdict ntske_parse(struct bytes received,
+			       struct ntske_response *response,
+			       const char **why);
+
+#endif
