@@ -170,6 +170,14 @@ static void on_needed(void *ctx)
 	step_post(ctx, &(struct raft_event){.type = RAFT_EV_NEEDED});
 }
 
+static void on_time_point(void *ctx, uint64_t index, struct bytes image)
+{
+	struct loop *loop = ctx;
+
+	timepoints_add(logpage_points(loop->logpage), loop->view.first_index,
+		       index, image);
+}
+
 static void refuse_proposals(struct loop *loop,
 			     const struct raft_proposal *proposals,
 			     uint32_t count, enum rfs_err err)
@@ -258,6 +266,7 @@ const struct storage_events events_of_storage = {
 	.behind = on_behind,
 	.filling = on_filling,
 	.needed = on_needed,
+	.time_point = on_time_point,
 	.relay = on_storage_relay,
 };
 

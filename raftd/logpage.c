@@ -18,6 +18,8 @@ struct logpage {
 	DistributedFs__RaftLogEntry *entries[LOGPAGE_ENTRIES_MAX];
 	char texts[TEXTS_MAX][LOGPAGE_TEXT_BYTES];
 	uint32_t text_count;
+	struct timepoints points;
+	ProtobufCBinaryData chosen[TIMEPOINTS_CHOSEN];
 };
 
 struct logpage *logpage_new(void)
@@ -33,7 +35,26 @@ struct logpage *logpage_new(void)
 
 void logpage_free(struct logpage *logpage)
 {
+	if (logpage != NULL)
+		timepoints_fini(&logpage->points);
 	free(logpage);
+}
+
+struct timepoints *logpage_points(struct logpage *logpage)
+{
+	return &logpage->points;
+}
+
+static void fill_points(struct logpage *page)
+{
+	struct bytes chosen[TIMEPOINTS_CHOSEN];
+
+	page->log.time_points = page->chosen;
+	page->log.n_time_points =
+		timepoints_choose(&page->points, page->log.first_index, chosen);
+	for (size_t i = 0; i < page->log.n_time_points; i++)
+		page->chosen[i] = (ProtobufCBinaryData){
+			chosen[i].bytes, (uint8_t *)chosen[i].data};
 }
 
 static char *kind_name(enum raft_entry_kind kind)
@@ -276,6 +297,7 @@ logpage_fill(struct logpage *logpage, const struct raft *raft,
 	log->base_ts_ns = view.base_stamp.ts_ns;
 	log->commit_index = view.commit_index;
 	fill_now(log, now);
+	fill_points(logpage);
 	if (max == 0 || max > LOGPAGE_ENTRIES_MAX)
 		max = LOGPAGE_ENTRIES_MAX;
 	index = request->from_index > view.first_index ? request->from_index :

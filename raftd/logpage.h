@@ -13,6 +13,7 @@
 #include "common/err.h"
 #include "proto/control.pb-c.h"
 #include "raftd/core/raft.h"
+#include "raftd/timepoints.h"
 
 #define LOGPAGE_ENTRIES_MAX 1024
 #define LOGPAGE_TEXT_BYTES  1024 /* of a membership */
@@ -22,6 +23,9 @@
 struct logpage;
 struct logpage *logpage_new(void);
 void logpage_free(struct logpage *logpage); /* may be NULL */
+
+/* Each page has some of these. */
+struct timepoints *logpage_points(struct logpage *logpage);
 
 /* Committed entries from request->from_index on that are not stamped before
  * request->since_ns. The answer belongs to the logpage; what it points to in

@@ -358,6 +358,11 @@ static void on_applied(void *ctx, void *message)
 		storage->sent_count--;
 	}
 	stream(storage);
+	if (applied->time_point.len > 0)
+		storage->events->time_point(
+			storage->ctx, applied->time_index,
+			(struct bytes){applied->time_point.data,
+				       applied->time_point.len});
 	if (applied->needed)
 		storage->events->needed(storage->ctx);
 }

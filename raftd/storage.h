@@ -17,6 +17,7 @@
 #include "common/err.h"
 #include "local.pb-c.h"
 #include "relay.pb-c.h"
+#include "common/bytes.h"
 #include "raftd/core/raft.h"
 
 #define STORAGE_WINDOW_BYTES (8u * 1024 * 1024)
@@ -40,6 +41,8 @@ struct storage_events {
 	void (*filling)(void *ctx, bool filling);
 	/* A client waits for a command that went to the leader. */
 	void (*needed)(void *ctx);
+	/* A point for timepoints.h. */
+	void (*time_point)(void *ctx, uint64_t index, struct bytes image);
 	/* A message to another node's storaged, for relay_out(). */
 	void (*relay)(void *ctx, DistributedFs__Relay *relay);
 	/* It needs entry `index`, which the log no longer holds. */
