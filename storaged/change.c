@@ -11,6 +11,7 @@
 #include "storaged/cluster.h"
 #include "storaged/convert.h"
 #include "storaged/core/meta.h"
+#include "storaged/dating.h"
 #include "storaged/gate.h"
 #include "storaged/grants.h"
 #include "storaged/recalls.h"
@@ -174,16 +175,30 @@ static void adopt_bounds(struct storaged *s)
 		submit_command(s->submit, &command, on_adopted, s);
 }
 
+static void on_dated(void *ctx, enum rfs_err err,
+		     const struct store_result *result)
+{
+	struct request *request = ctx;
+
+	(void)result;
+	if (err)
+		on_submitted(request, RFS_ERR_NO_QUORUM, NULL);
+	else
+		submit_command(request->s->submit, request->command,
+			       on_submitted, request);
+}
+
 static void submit(struct request *request)
 {
 	struct command *command = request->command;
+	struct storaged *s = request->s;
 
 	if (command->seq > 0)
-		adopt_bounds(request->s);
-	command->prunes =
-		command->seq > 0 &&
-		cluster_all_apply(request->s->cluster, COMMAND_VERSION_PRUNES);
-	submit_command(request->s->submit, command, on_submitted, request);
+		adopt_bounds(s);
+	command->prunes = command->seq > 0 &&
+			  cluster_all_apply(s->cluster, COMMAND_VERSION_PRUNES);
+	if (!dating_before(s, command, on_dated, request))
+		submit_command(s->submit, command, on_submitted, request);
 }
 
 static void fail_upload(struct request *request, enum rfs_err err)

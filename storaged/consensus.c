@@ -14,6 +14,7 @@
 #include "storaged/batches.h"
 #include "storaged/core/command.h"
 #include "storaged/pending.h"
+#include "storaged/timetell.h"
 
 #define QUEUE_BYTES (64 * MIB)
 #define NEEDED_AGAIN_NS (100 * NS_PER_MS) /* less than RAFT_IDLE_AFTER_NS */
@@ -147,8 +148,25 @@ static void attach(struct consensus *c)
 	log_info("raftd link: attached at %" PRIu64 ", snapshot %" PRIu64,
 		 attach.applied_index, meta.index);
 	tell_filling(c);
-	if (err == RFS_ERR_OK)
-		consensus_tell_snapshot(c, &meta);
+	timetell_present(c->s);
+	if (err != RFS_ERR_OK)
+		return;
+	consensus_tell_snapshot(c, &meta);
+	timetell_checkpoint(c->s, &meta);
+}
+
+void consensus_tell_time(struct consensus *c, uint64_t index,
+			 struct bytes point)
+{
+	DistributedFs__LocalApplied applied =
+		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
+
+	applied.time_index = index;
+	applied.time_point =
+		(ProtobufCBinaryData){point.bytes, (uint8_t *)point.data};
+	if (c->attached && conn_send_lazily(c->link, FRAME_LOCAL_APPLIED,
+					    &applied.base) == RFS_ERR_FULL)
+		log_warn("raftd link: full");
 }
 
 void consensus_tell_applied(struct consensus *c)
@@ -245,6 +263,7 @@ void consensus_restored(struct consensus *c, uint64_t index, enum rfs_err err)
 	if (err == RFS_ERR_OK)
 		c->told_applied = state_applied(c->s->state);
 	send_frame(c, FRAME_LOCAL_RESTORE_DONE, &done.base, -1);
+	timetell_present(c->s);
 }
 
 static void on_members(void *ctx, void *message)

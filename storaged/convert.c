@@ -380,7 +380,7 @@ void convert_result(const struct store_result *result,
 {
 	reply->err = result->err;
 	reply->raft_index = result->raft_index;
-	reply->ts_ns = result->ts_ns;
+	reply->ts_ns = result->time_ns;
 	if (command_opens_session(result->op))
 		reply->session = result->value;
 	if (result->op == COMMAND_LOCK || result->op == COMMAND_LOCK_RESET)

@@ -13,11 +13,14 @@
 #include "storaged/convert.h"
 #include "storaged/core/history.h"
 #include "storaged/core/past.h"
+#include "storaged/core/timetravel.h"
 #include "storaged/submit.h"
 
 #define PAGE_MAX   64u /* snapshots in one answer */
 #define TIME_BYTES 48
 #define PATH_BYTES (sizeof("../snapshots/") + INODE_NAME_MAX)
+/* And a tag: the name of a moment whose time now stands for another one. */
+#define BY_TAG "moment-"
 
 struct answer {
 	struct request *request;
@@ -30,6 +33,7 @@ struct answer {
 	char text[PATH_BYTES]; /* the target of a link, or the reason of an
 				  error */
 	bool needs_entry;
+	struct timetravel_answer found; /* by a time */
 
 	struct moment moments[PAGE_MAX];
 	DistributedFs__Snapshot snapshots[PAGE_MAX], *snapshot_list[PAGE_MAX];
@@ -71,13 +75,48 @@ static const char *format_time(int64_t ts_ns, char text[TIME_BYTES])
 	return text;
 }
 
-/* From /.raftfs/at. */
-static const char *path_of(const struct moment *moment, char path[PATH_BYTES])
+static enum rfs_err find_at(struct answer *a, int64_t at_ns,
+			    struct timetravel_answer *found)
 {
-	if (!moment->name[0])
-		return format_time(moment->ts_ns, path);
-	snprintf(path, PATH_BYTES, "../snapshots/%s", moment->name);
+	const struct timetravel_question question = {.at_ns = at_ns,
+						     .had_entry = true};
+
+	return timetravel_find(&a->kv, &a->meta, &question, found);
+}
+
+/* From /.raftfs/at. */
+static const char *path_of(struct answer *a, const struct moment *moment,
+			   char path[PATH_BYTES])
+{
+	struct timetravel_answer found;
+
+	if (moment->name[0])
+		snprintf(path, PATH_BYTES, "../snapshots/%s", moment->name);
+	else if (find_at(a, moment->time_ns, &found) == RFS_ERR_OK &&
+		 found.moment.tag != moment->tag)
+		snprintf(path, PATH_BYTES, BY_TAG "%" PRIu64, moment->tag);
+	else
+		format_time(moment->time_ns, path);
 	return path;
+}
+
+/* 0: the name that was asked for has another form. */
+static uint64_t tag_asked(const DistributedFs__FileRequest *asked)
+{
+	const size_t skip = strlen(BY_TAG);
+	uint64_t tag = 0;
+
+	if (asked->name.len <= skip ||
+	    memcmp(asked->name.data, BY_TAG, skip) != 0)
+		return 0;
+	for (size_t i = skip; i < asked->name.len; i++) {
+		const unsigned int digit = asked->name.data[i] - (unsigned)'0';
+
+		if (digit > 9 || tag > PASTINO_TAG_MAX)
+			return 0;
+		tag = tag * 10 + digit;
+	}
+	return tag;
 }
 
 static struct inode make_up(uint64_t ino, uint32_t mode, int64_t ts_ns)
@@ -99,7 +138,8 @@ static enum rfs_err load(struct answer *a, uint64_t ino, struct inode *inode)
 	struct kv *kv;
 
 	if (pastino_is_fixed(ino)) {
-		*inode = make_up(ino, INODE_TYPE_DIR | 0555, a->meta.ts_ns);
+		*inode = make_up(ino, INODE_TYPE_DIR | 0555,
+				 meta_time_ns(&a->meta));
 		return RFS_ERR_OK;
 	}
 	enum rfs_err err = past_open(&past, &a->kv, ino, &kv);
@@ -108,8 +148,8 @@ static enum rfs_err load(struct answer *a, uint64_t ino, struct inode *inode)
 		return err;
 	if (pastino_own(ino) != PASTINO_LINK)
 		return inode_load(kv, pastino_own(ino), inode);
-	*inode = make_up(ino, INODE_TYPE_SYMLINK | 0777, past.moment.ts_ns);
-	inode->size_bytes = strlen(path_of(&past.moment, a->text));
+	*inode = make_up(ino, INODE_TYPE_SYMLINK | 0777, past.moment.time_ns);
+	inode->size_bytes = strlen(path_of(a, &past.moment, a->text));
 	return RFS_ERR_OK;
 }
 
@@ -139,24 +179,33 @@ static enum rfs_err give_target(struct answer *a)
 
 /* --- times --- */
 
-/* False: this node has no cluster clock. */
-static bool read_clock(const struct storaged *s, struct interval *now)
+/* Cluster time, or the external reference that it follows. False: this node has
+ * no such clock. */
+static bool read_clock(const struct answer *a, struct interval *now)
 {
+	const struct storaged *s = a->request->s;
+	const struct meta *meta = &a->meta;
 	struct clock_sample clock;
 
 	if (!s->clock || clockpage_read(s->clock, &clock) != RFS_ERR_OK)
 		return false;
 	*now = clock_sample_at(&clock, clock_raw_ns());
-	return !interval_is_empty(*now);
+	if (interval_is_empty(*now))
+		return false;
+	if (s->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER)
+		return true;
+	now->low_ns = filetime_at(meta->filetime, meta->ts_ns, now->low_ns);
+	now->high_ns = filetime_at(meta->filetime, meta->ts_ns, now->high_ns);
+	return true;
 }
 
 /* People take times from the system clock. -1: not known. */
-static int64_t clock_error_ns(const struct storaged *s)
+static int64_t clock_error_ns(const struct answer *a)
 {
 	const int64_t before_ns = clock_wall_ns();
 	struct interval now;
 
-	if (!read_clock(s, &now))
+	if (!read_clock(a, &now))
 		return -1;
 	const int64_t ahead_ns = units_add_sat(now.high_ns, -before_ns);
 	const int64_t behind_ns = units_add_sat(clock_wall_ns(), -now.low_ns);
@@ -176,7 +225,7 @@ static enum rfs_err not_in_window(struct answer *a, const char *reason,
 
 static enum rfs_err explain_absence(struct answer *a)
 {
-	const int64_t oldest_ns = history_oldest_ns(&a->kv, &a->meta);
+	const int64_t oldest_ns = timetravel_oldest_ns(&a->kv, &a->meta);
 
 	if (!oldest_ns)
 		return not_found(a, "earlier times are not kept; see raftfs "
@@ -184,34 +233,62 @@ static enum rfs_err explain_absence(struct answer *a)
 	return not_in_window(a, "the window begins at", oldest_ns);
 }
 
-/* A time after the last entry needs one more entry, once. So does a relative
- * time without a clock: the stamp of that entry is the present. */
-static enum rfs_err find_by_time(struct answer *a, struct moment *moment,
-				 int64_t *at_ns)
+/* The present on the scale of the moments. A relative time needs an entry if
+ * this is before the last one. */
+static int64_t present_ns(const struct answer *a)
 {
-	const bool had_entry = a->request->tries > 0;
+	const int64_t last_ns = history_time_ns(&a->meta);
 	struct interval now;
 
-	if (a->asked->at_ns == 0 && !a->asked->at_relative)
-		return not_found(a, "not a time");
-	if (had_entry || !read_clock(a->request->s, &now))
-		now.low_ns = a->meta.ts_ns - 1;
-	else if (now.low_ns < a->meta.ts_ns)
-		now.low_ns = a->meta.ts_ns;
-	*at_ns = units_add_sat(a->asked->at_ns,
-			       a->asked->at_relative ? now.low_ns : 0);
-	enum rfs_err err = history_find(&a->kv, &a->meta, *at_ns, moment);
+	if (a->request->tries > 0 || !read_clock(a, &now))
+		return last_ns - 1;
+	now.low_ns =
+		units_add_sat(now.low_ns, last_ns - meta_time_ns(&a->meta));
+	return now.low_ns > last_ns ? now.low_ns : last_ns;
+}
 
-	if (!had_entry && a->asked->at_relative && now.low_ns < a->meta.ts_ns)
+/* A time after the last entry needs one more entry, once. So does a relative
+ * time without a clock: the time of that entry is the present. */
+static enum rfs_err find_by_time(struct answer *a, int64_t *at_ns)
+{
+	const int64_t last_ns = history_time_ns(&a->meta);
+	const int64_t now_ns = present_ns(a);
+	struct timetravel_question question = {
+		.at_ns = units_add_sat(a->asked->at_ns,
+				       a->asked->at_relative ? now_ns : 0),
+		.relative = a->asked->at_relative,
+		.had_entry = a->request->tries > 0,
+	};
+
+	if (a->asked->at_ns == 0 && !question.relative)
+		return not_found(a, "not a time");
+	enum rfs_err err =
+		timetravel_find(&a->kv, &a->meta, &question, &a->found);
+
+	if (!question.had_entry && question.relative && now_ns < last_ns)
 		err = RFS_ERR_BUSY;
-	if (err == RFS_ERR_BUSY && had_entry)
+	if (err == RFS_ERR_BUSY && question.had_entry)
 		return not_in_window(a, "in the future: cluster time is",
-				     a->meta.ts_ns);
+				     last_ns);
 	a->needs_entry = err == RFS_ERR_BUSY;
+	a->moments[0] = a->found.moment;
+	*at_ns = question.at_ns;
 	return err == RFS_ERR_NOENT ? explain_absence(a) : err;
 }
 
 /* --- moments --- */
+
+static void give_accuracy(const struct answer *a, DistributedFs__Snapshot *to)
+{
+	const int64_t error_ns = clock_error_ns(a);
+
+	to->behind_ns = a->found.behind_ns;
+	to->doubt = a->found.doubt;
+	to->doubt_ns = a->found.doubt ? a->found.offset_ns : 0;
+	if (error_ns >= 0)
+		to->clock_error_ns =
+			units_add_sat(error_ns, a->found.offset_ns);
+}
 
 /* The next one of a->moments. at_ns: the time that was asked for, or 0. */
 static void give_moment(struct answer *a, int64_t at_ns)
@@ -224,11 +301,12 @@ static void give_moment(struct answer *a, int64_t at_ns)
 	to->name = moment->name;
 	to->root = pastino_make(moment->tag, INODE_ROOT);
 	to->index = moment->index;
-	to->ts_ns = moment->ts_ns;
+	to->ts_ns = moment->time_ns;
+	to->stamp_ns = moment->ts_ns;
 	to->at_ns = at_ns;
-	if (moment->changed_ns && moment->changed_ns <= at_ns)
-		to->behind_ns = at_ns - moment->changed_ns + 1;
-	to->clock_error_ns = at_ns ? clock_error_ns(a->request->s) : -1;
+	to->clock_error_ns = -1;
+	if (at_ns)
+		give_accuracy(a, to);
 	a->snapshot_list[i] = to;
 }
 
@@ -236,10 +314,16 @@ static void give_moment(struct answer *a, int64_t at_ns)
 static enum rfs_err find_moment(struct answer *a, bool by_time)
 {
 	const struct bytes name = {a->asked->name.data, a->asked->name.len};
+	const uint64_t tag = tag_asked(a->asked);
 	int64_t at_ns = 0;
-	enum rfs_err err = by_time ? find_by_time(a, a->moments, &at_ns)
-				   : moment_by_name(&a->kv, name, a->moments);
+	enum rfs_err err;
 
+	if (!by_time)
+		err = moment_by_name(&a->kv, name, a->moments);
+	else if (tag)
+		err = moment_by_tag(&a->kv, tag, a->moments);
+	else
+		err = find_by_time(a, &at_ns);
 	if (err == RFS_ERR_NOENT && !by_time)
 		return not_found(a, "there is no such snapshot");
 	if (!err)
@@ -247,11 +331,9 @@ static enum rfs_err find_moment(struct answer *a, bool by_time)
 	return err;
 }
 
-/* The cookie is the time of the last one. */
-static enum rfs_err give_snapshots(struct answer *a)
+/* Those after this stamp. */
+static enum rfs_err give_snapshots(struct answer *a, int64_t ts_ns)
 {
-	int64_t ts_ns = (int64_t)a->asked->cookie;
-
 	while ((ts_ns = moment_after(&a->kv, KEY_NAMED, ts_ns)) &&
 	       a->reply.n_snapshots < PAGE_MAX &&
 	       moment_load(&a->kv, ts_ns, &a->moments[a->reply.n_snapshots]) ==
@@ -261,6 +343,21 @@ static enum rfs_err give_snapshots(struct answer *a)
 	return a->kv.failed;
 }
 
+/* Clients of earlier releases name only the time of the last snapshot. */
+static int64_t listed_up_to(struct answer *a)
+{
+	const int64_t time_ns = (int64_t)a->asked->cookie;
+	struct timetravel_answer last;
+
+	if (a->asked->after_stamp_ns || time_ns <= 0 || time_ns == INT64_MAX)
+		return a->asked->after_stamp_ns ? a->asked->after_stamp_ns
+						: time_ns;
+	if (find_at(a, time_ns, &last) == RFS_ERR_OK)
+		return last.moment.ts_ns;
+	return units_add_sat(time_ns,
+			     a->meta.ts_ns - history_time_ns(&a->meta));
+}
+
 static enum rfs_err give_history(struct answer *a)
 {
 	const struct meta_history *history = &a->meta.history;
@@ -268,12 +365,12 @@ static enum rfs_err give_history(struct answer *a)
 	distributed_fs__history__init(&a->history);
 	a->history.window_ns = history->window_ns;
 	a->history.step_ns = history->step_ns;
-	a->history.oldest_ns = history_oldest_ns(&a->kv, &a->meta);
+	a->history.oldest_ns = timetravel_oldest_ns(&a->kv, &a->meta);
 	a->history.snapshots = history->snapshot_count;
 	a->history.kept_bytes = history->kept_bytes;
 	a->reply.history = &a->history;
 	a->reply.raft_index = a->meta.applied_index;
-	return give_snapshots(a);
+	return give_snapshots(a, listed_up_to(a));
 }
 
 /* The caller gets the root, and with it a ticket. */
@@ -306,7 +403,8 @@ static enum rfs_err look_up(struct answer *a)
 
 	if (err)
 		return err;
-	if (dir == PASTINO_AT && !asks_for(a->asked, path_of(a->moments, path)))
+	if (dir == PASTINO_AT &&
+	    !asks_for(a->asked, path_of(a, a->moments, path)))
 		return give_attr(a,
 				 pastino_make(a->moments[0].tag, PASTINO_LINK));
 	return give_attr(a, a->snapshots[0].root);
@@ -338,11 +436,11 @@ static enum rfs_err list(struct answer *a)
 				  i + 1);
 	if (a->asked->ino != PASTINO_SNAPSHOTS)
 		return RFS_ERR_OK;
-	enum rfs_err err = give_snapshots(a);
+	enum rfs_err err = give_snapshots(a, (int64_t)a->asked->cookie);
 
 	for (size_t i = 0; i < a->reply.n_snapshots; i++)
 		give_name(a, a->snapshots[i].name, a->snapshots[i].root,
-			  (uint64_t)a->snapshots[i].ts_ns);
+			  (uint64_t)a->moments[i].ts_ns);
 	a->reply.n_snapshots = 0;
 	return err;
 }
@@ -437,6 +535,6 @@ enum rfs_err pastdirs_enter(struct kv *kv, struct inode *top)
 		return err;
 	if (!meta.history.snapshot_count && !meta.history.window_ns)
 		return RFS_ERR_NOENT;
-	*top = make_up(PASTINO_TOP, INODE_TYPE_DIR | 0555, meta.ts_ns);
+	*top = make_up(PASTINO_TOP, INODE_TYPE_DIR | 0555, meta_time_ns(&meta));
 	return RFS_ERR_OK;
 }

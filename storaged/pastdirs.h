@@ -5,7 +5,10 @@
  *	/.raftfs/at/TIME		the root of a moment in the window
  *
  * The kernel allows a directory one name only, so a moment has one path. All
- * other times that it stands for are symbolic links to that.
+ * other times that it stands for are symbolic links to that. After cluster time
+ * was set back, the time of a moment may stand for another one; its path is
+ * then
+ * /.raftfs/at/moment-TAG.
  */
 #ifndef RAFTFS_STORAGED_PASTDIRS_H
 #define RAFTFS_STORAGED_PASTDIRS_H

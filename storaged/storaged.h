@@ -86,7 +86,11 @@ struct storaged {
 	struct pace pace;
 	uint32_t relayed; /* questions being answered: see serve_relay.c */
 
+	uint64_t time_told_index; /* these two: timetell.c */
+	bool reads_checkpoint_time;
+
 	bool adopts_bounds; /* done, or under way: see change.c */
+	bool dates_moments; /* under way: see dating.c */
 	bool disk_full;	    /* free space below the reserve: see upkeep.h */
 	bool restoring;	    /* the state is being replaced: no copy, scan or
 			     * proposal may begin */

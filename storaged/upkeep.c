@@ -20,6 +20,7 @@
 #include "storaged/core/locks.h"
 #include "storaged/core/query.h"
 #include "storaged/core/sessions.h"
+#include "storaged/dating.h"
 #include "storaged/gate.h"
 #include "storaged/grace.h"
 #include "storaged/grants.h"
@@ -145,20 +146,19 @@ static void on_sessions_expired(void *ctx, enum rfs_err err,
 		expire_sessions(upkeep);
 }
 
-/* The latest that log time can certainly be past; without a clock, the time of
- * the last entry, which stands still while nothing happens. */
+/* The stamp that this leader would give an entry now; on other nodes, that of the
+ * last entry. The clock page does not tell: it may show an external reference. */
 static int64_t log_now_ns(const struct storaged *s, int64_t last_ts_ns)
 {
-	struct clock_sample clock;
-	int64_t now_ns = last_ts_ns;
+	struct cons_sample cons;
 
-	if (s->clock && clockpage_read(s->clock, &clock) == RFS_ERR_OK) {
-		struct interval now = clock_sample_at(&clock, clock_raw_ns());
+	if (!s->cons || conspage_read(s->cons, &cons) != RFS_ERR_OK ||
+	    cons.role != CONSPAGE_LEADER || cons.epoch == 0)
+		return last_ts_ns;
+	const int64_t now_ns =
+		cons.epoch_ts_ns + (clock_raw_ns() - cons.epoch_raw_ns);
 
-		if (!interval_is_empty(now) && now.low_ns > now_ns)
-			now_ns = now.low_ns;
-	}
-	return now_ns;
+	return now_ns > last_ts_ns ? now_ns : last_ts_ns;
 }
 
 static void expire_sessions(struct upkeep *upkeep)
@@ -377,8 +377,10 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 	if (grace_is_over(&upkeep->grace, leads, clock_raw_ns(),
 			  s->config.storage.session_timeout_ns / 2))
 		expire_sessions(upkeep);
-	if (leads)
+	if (leads) {
+		dating_tick(s);
 		take_trash_out(upkeep);
+	}
 	if (++upkeep->turns % GRANTS_EVERY == 0)
 		expire_grants(upkeep, leads);
 	if (upkeep->turns == SETTLED_AFTER)

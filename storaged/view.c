@@ -272,7 +272,8 @@ static void give_view(struct opening *opening)
 	client->view = view;
 	log_info("view at %" PRIu64 " opened", view->index);
 	reply.raft_index = view->index;
-	reply.ts_ns = state.ts_ns;
+	reply.ts_ns = filetime_at(state.filetime, state.ts_ns, state.ts_ns);
+	reply.stamp_ns = state.ts_ns;
 	reply.files = state.inode_count;
 	reply.data.data = (uint8_t *)s->config.cluster_id;
 	reply.data.len = strlen(s->config.cluster_id);

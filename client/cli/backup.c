@@ -14,6 +14,7 @@
 #include "client/cli/tar_in.h"
 #include "client/cli/tar_out.h"
 #include "client/lib/endpoints.h"
+#include "client/lib/view.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 
@@ -196,9 +197,14 @@ static void free_backup(struct backup *backup)
 
 /* --- the view --- */
 
+struct stamped_view {
+	struct raftfs_view shown;
+	int64_t stamp_ns;
+};
+
 /* A view of one node; its leader has enough to do, so it is asked last. */
 static enum rfs_err open_at(const struct cli *cli, const char *socket,
-			    struct raftfs **fs, struct raftfs_view *view)
+			    struct raftfs **fs, struct stamped_view *view)
 {
 	enum rfs_err err = raftfs_open(socket, fs);
 
@@ -207,7 +213,7 @@ static enum rfs_err open_at(const struct cli *cli, const char *socket,
 	raftfs_set_timeout(*fs, OPEN_TIMEOUT_NS);
 	err = raftfs_connect(*fs);
 	if (err == RFS_ERR_OK)
-		err = raftfs_view_open(*fs, view);
+		err = view_open_stamped(*fs, &view->shown, &view->stamp_ns);
 	if (err == RFS_ERR_OK) {
 		raftfs_set_timeout(*fs, cli->timeout_ns);
 		return err;
@@ -218,7 +224,7 @@ static enum rfs_err open_at(const struct cli *cli, const char *socket,
 }
 
 static enum rfs_err open_at_any(const struct cli *cli, bool say,
-				struct raftfs **fs, struct raftfs_view *view)
+				struct raftfs **fs, struct stamped_view *view)
 {
 	size_t count = raftfs_endpoint_count(cli->fs);
 	const char *leader = raftfs_endpoint(cli->fs);
@@ -243,7 +249,7 @@ static enum rfs_err open_at_any(const struct cli *cli, bool say,
 }
 
 /* Nodes that were started a moment ago still fetch what they missed. */
-static struct raftfs *open_view(const struct cli *cli, struct raftfs_view *view)
+static struct raftfs *open_view(const struct cli *cli, struct stamped_view *view)
 {
 	const struct timespec pause = {.tv_nsec = AGAIN_NS};
 	int64_t until_ns = units_add_sat(clock_raw_ns(), cli->timeout_ns);
@@ -263,19 +269,19 @@ static struct raftfs *open_view(const struct cli *cli, struct raftfs_view *view)
 /* --- the command --- */
 
 static bool is_of_this_cluster(const struct backup_set *set,
-			       const struct raftfs_view *view)
+			       const struct stamped_view *view)
 {
 	const struct manifest_head *head = &set->manifests[0].head;
 	char when[BACKUP_WHEN_BYTES];
 
-	if (strcmp(head->cluster, view->cluster) == 0 &&
-	    head->index <= view->index && head->ts_ns <= view->ts_ns)
+	if (strcmp(head->cluster, view->shown.cluster) == 0 &&
+	    head->index <= view->shown.index && head->stamp_ns <= view->stamp_ns)
 		return true;
 	fprintf(stderr,
 		"raftfs: %s: %s of cluster \"%s\" cannot be continued here: this "
 		"is cluster \"%s\" at index %" PRIu64 "; make a full backup\n",
 		backup_in_path(set->files[0]), backup_when(head, when),
-		head->cluster, view->cluster, view->index);
+		head->cluster, view->shown.cluster, view->shown.index);
 	return false;
 }
 
@@ -283,7 +289,7 @@ static int backup_to(struct cli *cli, const char *path,
 		     const struct backup_set *before)
 {
 	struct backup backup = {.hashing = false};
-	struct raftfs_view view;
+	struct stamped_view view;
 	char when[BACKUP_WHEN_BYTES];
 	struct raftfs *fs = open_view(cli, &view);
 	bool ok = fs != NULL;
@@ -295,10 +301,11 @@ static int backup_to(struct cli *cli, const char *path,
 		return CLI_FAILED;
 	}
 	transfer_begin(&backup.transfer, cli, "backup");
-	backup.transfer.found_files = view.inodes;
-	backup.head = (struct manifest_head){.index = view.index,
-					     .ts_ns = view.ts_ns};
-	memcpy(backup.head.cluster, view.cluster, sizeof(view.cluster));
+	backup.transfer.found_files = view.shown.inodes;
+	backup.head = (struct manifest_head){.index = view.shown.index,
+					     .ts_ns = view.shown.ts_ns,
+					     .stamp_ns = view.stamp_ns};
+	memcpy(backup.head.cluster, view.shown.cluster, sizeof(view.shown.cluster));
 	if (before->count > 0)
 		backup.head.since = before->manifests[0].head.index;
 	ok = backup_settings_read(fs, &backup.head.settings) &&

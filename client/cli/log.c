@@ -5,6 +5,8 @@
  * that opened it, so who is behind it stands in the log too, while that is not
  * compacted.
  */
+#include "client/cli/log.h"
+
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
@@ -12,9 +14,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "client/cli/ask.h"
 #include "client/cli/cli.h"
 #include "client/cli/json.h"
+#include "client/cli/log_time.h"
 #include "client/cli/log_words.h"
 #include "client/cli/show.h"
 #include "client/lib/when.h"
@@ -38,6 +40,9 @@ struct log_reader {
 	const struct ask_node *node; /* who answers */
 	int64_t since_ns;
 	int64_t until_ns;
+	struct log_time time;
+	int64_t time_ns;  /* of the last entry that was read */
+	int64_t error_ns; /* of that time; -1: unknown */
 	struct json json;
 	struct {
 		uint64_t session; /* 0: free */
@@ -47,7 +52,7 @@ struct log_reader {
 
 /* Owned by the caller, to ask_free(); NULL: no answer. */
 static DistributedFs__ControlReply *fetch(const struct ask_node *node,
-					  uint64_t from_index, int64_t since_ns,
+					  uint64_t from_index,
 					  uint32_t entries_max)
 {
 	DistributedFs__ControlRequest request =
@@ -56,7 +61,7 @@ static DistributedFs__ControlReply *fetch(const struct ask_node *node,
 
 	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_LOG;
 	request.from_index = from_index;
-	request.since_ns = since_ns;
+	request.since_ns = INT64_MIN;
 	request.entries_max = entries_max;
 	if (ask(node->run_dir, SOCKETS_RAFTD, &request, &reply) ==
 		    RFS_ERR_OK &&
@@ -72,7 +77,7 @@ static void look_up_session(const struct log_reader *reader, uint64_t session,
 			    char who[WHO_BYTES])
 {
 	DistributedFs__ControlReply *reply =
-		fetch(reader->node, session, INT64_MIN, 1);
+		fetch(reader->node, session, 1);
 	const DistributedFs__RaftLogEntry *entry =
 		reply != NULL && reply->log->n_entries == 1
 			? reply->log->entries[0]
@@ -126,15 +131,16 @@ static const char *words_of(const DistributedFs__RaftLogEntry *entry,
 	return log_words(command, text);
 }
 
-static void print_text(const DistributedFs__RaftLogEntry *entry,
+static void print_text(const struct log_reader *reader,
+ const DistributedFs__RaftLogEntry *entry,
 		       uint64_t session, const char *who, const char *words)
 {
 	char time_text[SHOW_TIME_BYTES], error[24] = "?";
 
-	if (entry->error_ns >= 0)
-		units_format_duration(entry->error_ns, error, sizeof(error));
+	if (reader->error_ns >= 0)
+		units_format_duration(reader->error_ns, error, sizeof(error));
 	printf("%10" PRIu64 " %5" PRIu64 "  %s  %9s  %s", entry->index,
-	       entry->term, show_time(entry->ts_ns, time_text), error, words);
+	       entry->term, show_time(reader->time_ns, time_text), error, words);
 	if (session != 0)
 		printf(", by session %" PRIu64, session);
 	if (who[0] != '\0')
@@ -142,20 +148,23 @@ static void print_text(const DistributedFs__RaftLogEntry *entry,
 	printf("\n");
 }
 
-static void print_json(struct json *json,
+static void print_json(struct log_reader *reader,
 		       const DistributedFs__RaftLogEntry *entry,
 		       uint64_t session, const char *who, const char *words,
 		       const struct command *command)
 {
+	struct json *json = &reader->json;
+
 	json_open(json, NULL, '{');
 	json_uint(json, "index", entry->index);
 	json_uint(json, "term", entry->term);
 	json_uint(json, "epoch", entry->epoch);
-	json_int(json, "ts_ns", entry->ts_ns);
-	if (entry->error_ns < 0)
+	json_int(json, "ts_ns", reader->time_ns);
+	json_int(json, "stamp_ns", entry->ts_ns);
+	if (reader->error_ns < 0)
 		json_text(json, "error_ns", NULL);
 	else
-		json_int(json, "error_ns", entry->error_ns);
+		json_int(json, "error_ns", reader->error_ns);
 	json_text(json, "kind", entry->kind);
 	if (strcmp(entry->kind, "command") == 0)
 		json_text(json, "op", command_name(command->op));
@@ -181,23 +190,36 @@ static void print_entry(struct log_reader *reader,
 		command.session != 0 ? who_is(reader, command.session) : "";
 
 	if (reader->cli->json)
-		print_json(&reader->json, entry, command.session, who, words,
+		print_json(reader, entry, command.session, who, words,
 			   &command);
 	else
-		print_text(entry, command.session, who, words);
+		print_text(reader, entry, command.session, who, words);
 }
 
 /* ---- all of them ------------------------------------------------------- */
 
-/* Everything from *next on that is there; moves it. Past `until` it ends the
- * listing: true. A raftd that stops answering is one, too, with *status. */
+static void print_page(struct log_reader *reader,
+		       const DistributedFs__RaftLog *page)
+{
+	for (size_t i = 0; i < page->n_entries; i++) {
+		const DistributedFs__RaftLogEntry *entry = page->entries[i];
+		const bool is_sure = log_time_next(&reader->time, page, entry,
+						   &reader->time_ns);
+
+		reader->error_ns = is_sure ? entry->error_ns : -1;
+		if (reader->time_ns >= reader->since_ns &&
+		    reader->time_ns <= reader->until_ns)
+			print_entry(reader, entry);
+	}
+}
+
+/* Everything from *next on that is there, because cluster time may have been set
+ * back; moves *next. True: the listing ends, past `until` or with *status. */
 static bool print_pages(struct log_reader *reader, uint64_t *next, int *status)
 {
-	bool done = false, more = true;
-
-	while (more && !done) {
+	for (bool more = true; more;) {
 		DistributedFs__ControlReply *reply =
-			fetch(reader->node, *next, reader->since_ns, 0);
+			fetch(reader->node, *next, 0);
 
 		if (reply == NULL) {
 			fprintf(stderr, "raftfs: %s: raftd does not answer\n",
@@ -205,16 +227,12 @@ static bool print_pages(struct log_reader *reader, uint64_t *next, int *status)
 			*status = CLI_UNREACHABLE;
 			return true;
 		}
-		for (size_t i = 0; i < reply->log->n_entries && !done; i++) {
-			done = reply->log->entries[i]->ts_ns > reader->until_ns;
-			if (!done)
-				print_entry(reader, reply->log->entries[i]);
-		}
+		print_page(reader, reply->log);
 		*next = reply->log->next_index;
 		more = *next <= reply->log->commit_index;
 		ask_free(reply);
 	}
-	return done;
+	return reader->time_ns > reader->until_ns;
 }
 
 static int list(struct log_reader *reader, uint64_t next, bool follow)
@@ -239,14 +257,46 @@ static void tell_compacted(const struct log_reader *reader,
 			   const DistributedFs__RaftLog *head)
 {
 	char text[SHOW_TIME_BYTES];
+	int64_t base_ns;
 
-	if (head->first_index <= 1 || head->base_ts_ns < reader->since_ns)
+	if (head->first_index <= 1)
+		return;
+	if (head->n_time_points == 0)
+		fprintf(stderr,
+			"raftfs: %s: storaged has not told raftd the shift of "
+			"cluster time: the times below are stamps\n",
+			ask_name(reader->node));
+	(void)log_time_of(head, head->first_index - 1, head->base_ts_ns,
+			  &base_ns);
+	if (base_ns < reader->since_ns)
 		return;
 	fprintf(stderr,
 		"raftfs: %s: entries up to %" PRIu64
 		" (%s) are no longer in the log: a snapshot replaces them\n",
 		ask_name(reader->node), head->first_index - 1,
-		show_time(head->base_ts_ns, text));
+		show_time(base_ns, text));
+}
+
+static int64_t ask_now_ns(const struct ask_node *node)
+{
+	DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	DistributedFs__ControlReply *reply = NULL;
+	int64_t now_ns = 0;
+
+	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS;
+	if (ask(node->run_dir, SOCKETS_TIMESYNCD, &request, &reply) ==
+		    RFS_ERR_OK &&
+	    reply->timesync != NULL)
+		now_ns = reply->timesync->cluster_ns;
+	ask_free(reply);
+	if (now_ns != 0)
+		return now_ns;
+	fprintf(stderr,
+		"raftfs: %s: cluster time is unknown: relative times use the "
+		"wall clock\n",
+		ask_name(node));
+	return clock_wall_ns();
 }
 
 static int64_t resolve_ns(const struct when *when, int64_t now_ns)
@@ -254,21 +304,15 @@ static int64_t resolve_ns(const struct when *when, int64_t now_ns)
 	return when->relative ? now_ns + when->ns : when->ns;
 }
 
-/* Times ago are on the cluster's clock, as stamps are. */
 static int begin(struct log_reader *reader, const struct log_options *options,
 		 const DistributedFs__RaftLog *head)
 {
-	int64_t now_ns = head->now_ns;
+	const int64_t now_ns =
+		options->since.relative || options->until.relative
+			? ask_now_ns(reader->node)
+			: 0;
+	uint64_t next = 0;
 
-	if (now_ns == 0)
-		now_ns = clock_wall_ns();
-	if (head->now_ns == 0 &&
-	    ((options->has_since && options->since.relative) ||
-	     (options->has_until && options->until.relative)))
-		fprintf(stderr,
-			"raftfs: %s: cluster time is unknown: relative times "
-			"use the wall clock\n",
-			ask_name(reader->node));
 	reader->since_ns = options->has_since
 				   ? resolve_ns(&options->since, now_ns)
 				   : INT64_MIN;
@@ -276,7 +320,31 @@ static int begin(struct log_reader *reader, const struct log_options *options,
 				   ? resolve_ns(&options->until, now_ns)
 				   : INT64_MAX;
 	tell_compacted(reader, head);
-	return list(reader, head->first_index, options->follow);
+	/* An absolute time may also mean entries from before a step back. */
+	if (options->since.relative)
+		next = log_time_skip(&reader->time, head, reader->since_ns);
+	return list(reader, next, options->follow);
+}
+
+/* The first node that knows the times of its entries, else any that answers. */
+static DistributedFs__ControlReply *choose(const struct ask_nodes *nodes,
+					   const struct ask_node **chosen)
+{
+	DistributedFs__ControlReply *best = NULL;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		DistributedFs__ControlReply *head =
+			fetch(&nodes->node[i], 0, 1);
+
+		if (head == NULL)
+			continue;
+		ask_free(best);
+		best = head;
+		*chosen = &nodes->node[i];
+		if (head->log->first_index <= 1 || head->log->n_time_points > 0)
+			break;
+	}
+	return best;
 }
 
 static int run(const struct cli *cli, const struct log_options *options)
@@ -287,20 +355,41 @@ static int run(const struct cli *cli, const struct log_options *options)
 
 	if (status != CLI_OK)
 		return status;
-	for (size_t i = 0; i < nodes.count; i++) {
-		DistributedFs__ControlReply *head =
-			fetch(&nodes.node[i], 0, INT64_MIN, 1);
+	DistributedFs__ControlReply *head = choose(&nodes, &reader.node);
 
-		if (head == NULL)
-			continue;
-		reader.node = &nodes.node[i];
-		status = begin(&reader, options, head->log);
-		ask_free(head);
-		return status;
+	if (head == NULL) {
+		fprintf(stderr,
+			"raftfs: cannot connect: no raftd answers in %s\n",
+			nodes.node[0].run_dir);
+		return CLI_UNREACHABLE;
 	}
-	fprintf(stderr, "raftfs: cannot connect: no raftd answers in %s\n",
-		nodes.node[0].run_dir);
-	return CLI_UNREACHABLE;
+	status = begin(&reader, options, head->log);
+	ask_free(head);
+	return status;
+}
+
+int64_t log_date_entry(const struct ask_node *node, uint64_t index,
+		       int64_t stamp_ns)
+{
+	struct log_reader reader = {.node = node,
+				    .since_ns = INT64_MAX,
+				    .until_ns = INT64_MAX};
+	DistributedFs__ControlReply *head = stamp_ns ? fetch(node, 0, 1) : NULL;
+	const struct meta *last = &reader.time.meta;
+	int64_t time_ns;
+	int status;
+
+	if (head == NULL)
+		return stamp_ns;
+	uint64_t next = log_time_skip(&reader.time, head->log, INT64_MAX);
+
+	(void)print_pages(&reader, &next, &status);
+	if (last->applied_index <= index)
+		time_ns = filetime_at(last->filetime, last->ts_ns, stamp_ns);
+	else
+		(void)log_time_of(head->log, index, stamp_ns, &time_ns);
+	ask_free(head);
+	return time_ns;
 }
 
 static bool take_option(void *ctx, int letter, const char *value)

@@ -164,8 +164,11 @@ static void say_command(struct words *words, const struct command *command)
 	case COMMAND_ADOPT_BOUNDS:
 		say(words, "%s", name);
 		return;
+	case COMMAND_DATE_MOMENTS:
+		say(words, "date snapshots and the window by cluster time");
+		return;
 	case COMMAND_SHIFT_TIME:
-		say(words, "move file time to the stamp %+.3f s",
+		say(words, "move cluster time to the stamp %+.3f s",
 		    (double)(int64_t)command->offset / 1e9);
 		return;
 	case COMMAND_STEER_TIME:

@@ -51,6 +51,8 @@ void manifest_write_head(FILE *out, const struct manifest_head *head)
 	put_escaped(out, head->cluster, strlen(head->cluster));
 	fprintf(out, " index=%" PRIu64 " time=%" PRId64 " since=%" PRIu64,
 		head->index, head->ts_ns, head->since);
+	if (head->stamp_ns != head->ts_ns)
+		fprintf(out, " stamp=%" PRId64, head->stamp_ns);
 	if (head->settings.are_known)
 		put_settings(out, &head->settings);
 	putc('\n', out);
@@ -383,6 +385,11 @@ static enum rfs_err take_head(char **at, struct manifest_head *head)
 	    !unescape(cluster, &bytes) || bytes >= sizeof(head->cluster))
 		return RFS_ERR_CORRUPT;
 	memcpy(head->cluster, cluster, bytes + 1);
+	const char *stamp = strstr(second, " stamp=");
+
+	head->stamp_ns = head->ts_ns;
+	if (stamp && sscanf(stamp, " stamp=%" SCNd64, &head->stamp_ns) != 1)
+		return RFS_ERR_CORRUPT;
 	return take_settings(second, &head->settings);
 }
 

@@ -527,10 +527,27 @@ struct raftfs_snapshot {
 	/* If it was found by a time; else 0, 0 and -1. */
 	int64_t at_ns;	   /* that time */
 	int64_t behind_ns; /* it lacks the changes of so long before at_ns */
-	/* How far cluster time may be from the node's system clock now; -1: not
-	 * known. */
+	/* How far cluster time may be from the node's system clock now, plus any
+	 * known offset of it at at_ns; -1: not known. */
 	int64_t clock_error_ns;
 	char name[RAFTFS_NAME_MAX + 1]; /* "": it only belongs to the window */
+};
+
+/* Why a tree may not be that of the time on a true clock. */
+enum raftfs_doubt {
+	RAFTFS_DOUBT_NONE = 0,
+	RAFTFS_DOUBT_SLEWING = 1,  /* cluster time is or was being corrected */
+	RAFTFS_DOUBT_SKIPPED = 2,  /* it stepped over that time */
+	RAFTFS_DOUBT_SET_BACK = 3, /* it passed that time, and was set back */
+	RAFTFS_DOUBT_STAMPS = 4,   /* an earlier release dated the tree */
+};
+
+/* A tree is exact if it has no doubt, and its behind_ns is 0. */
+struct raftfs_accuracy {
+	enum raftfs_doubt doubt; /* later releases may add values */
+	int64_t doubt_ns;	 /* size of that correction */
+	/* How far cluster time may be from its reference now; -1: not known. */
+	int64_t reference_error_ns;
 };
 
 struct raftfs_history {
@@ -560,6 +577,10 @@ RFS_MUST_USE enum rfs_err raftfs_snapshots(struct raftfs *fs,
 RFS_MUST_USE enum rfs_err
 raftfs_snapshot_find(struct raftfs *fs, const char *name_or_time,
 		     struct raftfs_snapshot *snapshot);
+RFS_MUST_USE enum rfs_err
+raftfs_snapshot_find_accuracy(struct raftfs *fs, const char *name_or_time,
+			      struct raftfs_snapshot *snapshot,
+			      struct raftfs_accuracy *accuracy);
 
 /* From now on keep the tree of every step for so long; 0: not at all. PERM: not
  * root; RANGE: a step under 100 ms, or not 1 to 3000000 steps. */

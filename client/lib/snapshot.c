@@ -76,6 +76,7 @@ enum rfs_err raftfs_snapshots(struct raftfs *fs, struct raftfs_snapshot **list,
 {
 	struct raftfs_snapshot *all = NULL;
 	enum rfs_err err = RFS_ERR_OK;
+	int64_t stamp_ns = 0;
 	size_t known = 0;
 
 	for (bool end = false; !end;) {
@@ -84,11 +85,17 @@ enum rfs_err raftfs_snapshots(struct raftfs *fs, struct raftfs_snapshot **list,
 		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS);
 		if (known > 0)
 			call.request.cookie = (uint64_t)all[known - 1].ts_ns;
+		call.request.after_stamp_ns = stamp_ns;
 		err = run(fs, &call);
 		if (err == RFS_ERR_OK)
 			err = add_page(call.reply, &all, &known);
-		end = err != RFS_ERR_OK || call.reply->end ||
-		      call.reply->n_snapshots == 0;
+		const DistributedFs__FileReply *reply = call.reply;
+
+		end = err != RFS_ERR_OK || reply->end ||
+		      reply->n_snapshots == 0;
+		if (!end)
+			stamp_ns = reply->snapshots[reply->n_snapshots - 1]
+					   ->stamp_ns;
 		call_fini(&call);
 	}
 	if (err != RFS_ERR_OK) {
@@ -100,8 +107,31 @@ enum rfs_err raftfs_snapshots(struct raftfs *fs, struct raftfs_snapshot **list,
 	return RFS_ERR_OK;
 }
 
+static void take_accuracy(const DistributedFs__Snapshot *from,
+			  struct raftfs_accuracy *to)
+{
+	*to = (struct raftfs_accuracy){
+		.doubt = (enum raftfs_doubt)from->doubt,
+		.doubt_ns = from->doubt_ns,
+		.reference_error_ns = from->reference_error_ns > 0
+					      ? from->reference_error_ns
+					      : -1,
+	};
+}
+
 enum rfs_err raftfs_snapshot_find(struct raftfs *fs, const char *name_or_time,
 				  struct raftfs_snapshot *snapshot)
+{
+	struct raftfs_accuracy accuracy;
+
+	return raftfs_snapshot_find_accuracy(fs, name_or_time, snapshot,
+					     &accuracy);
+}
+
+enum rfs_err raftfs_snapshot_find_accuracy(struct raftfs *fs,
+					   const char *name_or_time,
+					   struct raftfs_snapshot *snapshot,
+					   struct raftfs_accuracy *accuracy)
 {
 	enum rfs_err err = RFS_ERR_OK;
 	struct call call;
@@ -113,8 +143,10 @@ enum rfs_err raftfs_snapshot_find(struct raftfs *fs, const char *name_or_time,
 		err = run(fs, &call);
 	if (err == RFS_ERR_OK && call.reply->n_snapshots != 1)
 		err = RFS_ERR_CORRUPT;
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK) {
 		take(call.reply->snapshots[0], snapshot);
+		take_accuracy(call.reply->snapshots[0], accuracy);
+	}
 	call_fini(&call);
 	return err;
 }

@@ -1,8 +1,9 @@
 /* Reading the tree as it was at one log index, and where files have holes. */
+#include "client/lib/view.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/raftfs.h"
 #include "client/lib/session.h"
 
 static void take_view(const DistributedFs__FileReply *reply,
@@ -22,6 +23,14 @@ static void take_view(const DistributedFs__FileReply *reply,
 
 enum rfs_err raftfs_view_open(struct raftfs *fs, struct raftfs_view *view)
 {
+	int64_t stamp_ns;
+
+	return view_open_stamped(fs, view, &stamp_ns);
+}
+
+enum rfs_err view_open_stamped(struct raftfs *fs, struct raftfs_view *view,
+		       int64_t *stamp_ns)
+{
 	struct call call;
 
 	/* A silent node is left for another one: the view would be lost. */
@@ -37,6 +46,9 @@ enum rfs_err raftfs_view_open(struct raftfs *fs, struct raftfs_view *view)
 		err = RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK) {
 		take_view(call.reply, view);
+		/* Nodes of earlier releases give the stamp as the time. */
+		*stamp_ns = call.reply->stamp_ns ? call.reply->stamp_ns
+						 : view->ts_ns;
 		fs->view = view->index;
 	}
 	call_fini(&call);

@@ -23,8 +23,9 @@ struct apply {
 	struct meta meta; /* loaded before, saved after the command */
 	const struct command *command;
 	uint64_t index;
-	int64_t ts_ns;	 /* the stamp: for ages and timeouts */
-	int64_t file_ns; /* for the times of inodes */
+	int64_t ts_ns;		    /* the stamp: for ages and timeouts */
+	int64_t file_ns;	    /* for the times of inodes */
+	int64_t unslewed_before_ns; /* as of the last entry: entrytime.h */
 	struct store_result *result;
 	struct store_effects *effects;
 	struct freed *freed;

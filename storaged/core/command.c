@@ -165,6 +165,7 @@ static const struct shape shapes[] = {
 	[COMMAND_COMPACT] = { "compact",
 			      F_TARGET | F_OFFSET | F_CONTENT | F_SOURCES, 0, 0 },
 	[COMMAND_ADOPT_BOUNDS] = { "adopt-bounds", 0, 0, 0 },
+	[COMMAND_DATE_MOMENTS] = { "date-moments", 0, 0, 0 },
 };
 
 static const struct shape *shape_of(enum command_op op)
@@ -227,6 +228,8 @@ static uint8_t version_of(enum command_op op)
 		return COMMAND_VERSION_COMPACT;
 	case COMMAND_ADOPT_BOUNDS:
 		return COMMAND_VERSION_BOUNDS;
+	case COMMAND_DATE_MOMENTS:
+		return COMMAND_VERSION_DATED;
 	default:
 		return COMMAND_VERSION_FIRST;
 	}

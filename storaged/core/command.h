@@ -55,6 +55,7 @@
 #define COMMAND_VERSION_COMPACT 14u
 #define COMMAND_VERSION_BOUNDS 14u /* ADOPT_BOUNDS */
 #define COMMAND_VERSION_LINUX_LOCKS 14u /* command.linux_locks, LOCK_RESET */
+#define COMMAND_VERSION_DATED 15u /* DATE_MOMENTS */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -235,6 +236,10 @@ enum command_op {
 	COMMAND_COMPACT = 110,
 	/* [] Later entries follow the rules of bounds.h. No session, no seq. */
 	COMMAND_ADOPT_BOUNDS = 115,
+
+	/* [] Later moments are dated by cluster time instead of their stamps. No
+	 * session, no seq. */
+	COMMAND_DATE_MOMENTS = 125,
 };
 
 /* Flags; which op takes which: see above. Values are for ever. */

@@ -5,6 +5,7 @@
 
 #include "common/pastino.h"
 #include "common/units.h"
+#include "storaged/core/entrytime.h"
 #include "storaged/core/holds.h"
 
 /* --- beginning --- */
@@ -27,36 +28,93 @@ static uint64_t take_tag(struct apply *a)
 	return *tag;
 }
 
-/* Of the tree as it is before this entry. */
-static void begin_moment(struct apply *a, int64_t ts_ns, struct bytes name)
+/* Of this entry, on the scale of the present era. */
+static int64_t time_ns(const struct apply *a)
+{
+	return a->meta.history.era_ns
+		       ? filetime_at(a->meta.filetime, a->ts_ns, a->ts_ns)
+		       : a->ts_ns;
+}
+
+static int64_t due_time_ns(const struct meta_history *history)
+{
+	return history->era_ns ? history->due_time_ns : history->due_ns;
+}
+
+/* Of the tree as it is before this entry. The caller has set its times. */
+static void begin_moment(struct apply *a, struct moment *moment)
 {
 	struct meta_history *history = &a->meta.history;
-	struct moment moment = {
-		.ts_ns = ts_ns,
-		.index = a->index - 1,
-		.next_ino = a->meta.next_ino,
-		.tag = take_tag(a),
-	};
 
-	if (name.bytes)
-		memcpy(moment.name, name.data, name.bytes);
-	moment_add(a->kv, &moment);
+	moment->era_ns = history->era_ns;
+	moment->index = a->index - 1;
+	moment->next_ino = a->meta.next_ino;
+	moment->tag = take_tag(a);
+	moment_add(a->kv, moment);
 	if (history->window_ns)
-		moment_join(a->kv, KEY_WINDOW, ts_ns);
+		moment_join(a->kv, KEY_WINDOW, moment->ts_ns);
 	history->moment_count++;
 	history->due_ns = 0;
 }
 
-void history_begin(struct apply *a, struct undo_writer *writer)
+static struct moment present(const struct apply *a)
+{
+	return (struct moment){
+		.ts_ns = a->ts_ns,
+		.time_ns = time_ns(a),
+		.unslewed_ns = entrytime_unslewed_ns(&a->meta.filetime)};
+}
+
+/* The window ends when there are no numbers for its moments. */
+static void extend_window(struct apply *a, struct moment *moment)
+{
+	if (has_numbers(&a->meta))
+		begin_moment(a, moment);
+	else
+		a->meta.history.window_ns = a->meta.history.due_ns = 0;
+}
+
+/* The next moment is due at the first multiple of the step after after_ns. */
+static void set_due(struct apply *a, int64_t after_ns)
 {
 	struct meta_history *history = &a->meta.history;
+	const int64_t end_ns = units_add_sat(
+		after_ns - after_ns % history->step_ns, history->step_ns);
 
-	if (history->due_ns && a->ts_ns > history->due_ns) {
-		if (has_numbers(&a->meta))
-			begin_moment(a, history->due_ns, (struct bytes){0});
-		else
-			history->window_ns = history->due_ns = 0;
-	}
+	history->due_ns = end_ns;
+	if (!history->era_ns)
+		return;
+	history->due_time_ns = end_ns;
+	history->due_ns = units_add_sat(a->ts_ns, end_ns - time_ns(a));
+}
+
+/* The shift may have moved since due_ns was computed, so that stamp can lie
+ * ahead. The order of the moments is all that matters. */
+static void end_step(struct apply *a, int64_t unslewed_ns)
+{
+	const struct meta_history *history = &a->meta.history;
+	struct moment newest,
+		moment = {
+			.ts_ns = history->due_ns < a->ts_ns ? history->due_ns
+							    : a->ts_ns - 1,
+			.time_ns = due_time_ns(history),
+			.unslewed_ns = unslewed_ns,
+		};
+
+	if (moment.ts_ns == a->meta.ts_ns &&
+	    moment_up_to(a->kv, INT64_MAX, &newest) == RFS_ERR_OK &&
+	    newest.ts_ns == moment.ts_ns)
+		set_due(a, time_ns(a) - 1); /* no stamp is free for it */
+	else
+		extend_window(a, &moment);
+}
+
+void history_begin(struct apply *a, struct undo_writer *writer)
+{
+	const struct meta_history *history = &a->meta.history;
+
+	if (history->due_ns && time_ns(a) > due_time_ns(history))
+		end_step(a, a->unslewed_before_ns);
 	undo_begin(writer, a->kv);
 	a->kv = &writer->kv;
 }
@@ -65,14 +123,42 @@ void history_begin(struct apply *a, struct undo_writer *writer)
  * ends. */
 static void plan_moment(struct apply *a, struct moment *newest)
 {
-	struct meta_history *history = &a->meta.history;
-	const int64_t before_ns =
-		a->ts_ns > newest->ts_ns ? a->ts_ns - 1 : a->ts_ns;
+	const struct moment now = present(a);
 
-	newest->changed_ns = a->ts_ns;
+	newest->changed_ns = now.time_ns;
+	if (newest->unslewed_ns < now.unslewed_ns)
+		newest->unslewed_ns = now.unslewed_ns;
 	moment_save(a->kv, newest);
-	history->due_ns = units_add_sat(
-		before_ns - before_ns % history->step_ns, history->step_ns);
+	set_due(a, a->ts_ns > newest->ts_ns ? now.time_ns - 1 : now.time_ns);
+}
+
+/* --- steps of cluster time --- */
+
+static void mark_step(struct apply *a, int64_t from_ns)
+{
+	struct moment moment = present(a);
+
+	moment.stepped_from_ns = from_ns;
+	if (a->meta.history.window_ns)
+		extend_window(a, &moment);
+}
+
+enum rfs_err history_date_moments(struct apply *a)
+{
+	if (a->meta.history.era_ns)
+		return RFS_ERR_OK;
+	a->meta.history.era_ns = a->ts_ns;
+	mark_step(a, a->ts_ns);
+	return RFS_ERR_OK;
+}
+
+void history_follow_step(struct apply *a)
+{
+	if (!a->meta.history.era_ns || time_ns(a) == a->file_ns)
+		return;
+	if (time_ns(a) < a->file_ns)
+		a->meta.history.era_ns = a->ts_ns;
+	mark_step(a, a->file_ns);
 }
 
 /* --- ending --- */
@@ -85,18 +171,31 @@ static void end_if_unused(struct apply *a, const struct moment *moment)
 	moment_join(a->kv, KEY_ENDED, moment->ts_ns);
 }
 
-/* After which time the first moment of the window leaves it; 0: not known yet.
- */
-static int64_t leaves_ns(struct kv *kv, const struct meta_history *history,
+/* After which stamp the first moment of the window leaves it; 0: not known yet.
+ * The next one must be old enough by the stamps, so that a step of cluster time
+ * ends nothing early, and by cluster time, which may run more slowly. */
+static int64_t leaves_ns(struct kv *kv, const struct meta *meta,
 			 int64_t first_ns)
 {
+	const struct meta_history *history = &meta->history;
+
 	if (!first_ns || !history->window_ns || first_ns < history->since_ns)
 		return first_ns;
-	int64_t next_ns = moment_after(kv, KEY_WINDOW, first_ns);
+	struct moment next = {.ts_ns = moment_after(kv, KEY_WINDOW, first_ns)};
 
-	if (!next_ns)
-		next_ns = history->due_ns;
-	return next_ns ? units_add_sat(next_ns, history->window_ns) : 0;
+	if (!next.ts_ns)
+		next = (struct moment){.ts_ns = history->due_ns,
+				       .time_ns = due_time_ns(history)};
+	else if (!history->era_ns || next.ts_ns < history->era_ns ||
+		 moment_load(kv, next.ts_ns, &next) != RFS_ERR_OK)
+		return units_add_sat(next.ts_ns, history->window_ns);
+	if (!next.ts_ns)
+		return 0;
+	const int64_t next_ns = units_add_sat(
+		next.time_ns, meta->ts_ns - history_time_ns(meta));
+
+	return units_add_sat(next_ns > next.ts_ns ? next_ns : next.ts_ns,
+			     history->window_ns);
 }
 
 static void move_window(struct apply *a, uint32_t budget)
@@ -105,8 +204,7 @@ static void move_window(struct apply *a, uint32_t budget)
 
 	for (; budget > 0; budget--) {
 		const int64_t first_ns = moment_after(a->kv, KEY_WINDOW, 0);
-		const int64_t end_ns =
-			leaves_ns(a->kv, &a->meta.history, first_ns);
+		const int64_t end_ns = leaves_ns(a->kv, &a->meta, first_ns);
 
 		if (!end_ns || a->ts_ns <= end_ns ||
 		    moment_load(a->kv, first_ns, &moment) != RFS_ERR_OK)
@@ -161,7 +259,9 @@ enum rfs_err history_snapshot(struct apply *a)
 	if (holds_older(a->kv, command->offset) &&
 	    holds_need_none(a) != RFS_ERR_OK)
 		return RFS_ERR_HELD;
-	begin_moment(a, a->ts_ns, command->name);
+	moment = present(a);
+	memcpy(moment.name, command->name.data, command->name.bytes);
+	begin_moment(a, &moment);
 	a->meta.history.snapshot_count++;
 	return RFS_ERR_OK;
 }
@@ -203,7 +303,9 @@ enum rfs_err history_set_window(struct apply *a)
 		history->since_ns = a->ts_ns;
 	history->window_ns = window_ns;
 	history->step_ns = step_ns;
-	begin_moment(a, a->ts_ns, (struct bytes){0});
+	struct moment moment = present(a);
+
+	begin_moment(a, &moment);
 	return RFS_ERR_OK;
 }
 
@@ -216,26 +318,5 @@ int64_t history_work_ns(struct kv *kv, const struct meta *meta)
 	const int64_t ended_ns = moment_after(kv, KEY_ENDED, 0);
 
 	return ended_ns ? ended_ns
-			: leaves_ns(kv, &meta->history,
-				    moment_after(kv, KEY_WINDOW, 0));
-}
-
-int64_t history_oldest_ns(struct kv *kv, const struct meta *meta)
-{
-	if (!meta->history.window_ns)
-		return 0;
-	return moment_after(kv, KEY_WINDOW, meta->history.since_ns - 1);
-}
-
-enum rfs_err history_find(struct kv *kv, const struct meta *meta, int64_t ts_ns,
-			  struct moment *moment)
-{
-	const int64_t oldest_ns = history_oldest_ns(kv, meta);
-	enum rfs_err err = moment_up_to(kv, ts_ns, moment);
-
-	if (err || (moment->ts_ns == ts_ns && moment->name[0]))
-		return err;
-	if (!oldest_ns || ts_ns < oldest_ns)
-		return RFS_ERR_NOENT;
-	return ts_ns < meta->ts_ns ? RFS_ERR_OK : RFS_ERR_BUSY;
+			: leaves_ns(kv, meta, moment_after(kv, KEY_WINDOW, 0));
 }

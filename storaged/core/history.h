@@ -7,7 +7,8 @@
  *
  * A moment leaves the window once the next one is old enough to cover its
  * start. It ends when it has neither name nor place in the window. Later
- * entries then hand its undo records down, a few each. Only stamps decide (F4).
+ * entries then hand its undo records down, a few each. Only stamps and the
+ * replicated shift decide (F4).
  */
 #ifndef RAFTFS_STORAGED_CORE_HISTORY_H
 #define RAFTFS_STORAGED_CORE_HISTORY_H
@@ -40,17 +41,20 @@ enum rfs_err history_snapshot(struct apply *a);
 enum rfs_err history_remove_snapshot(struct apply *a);
 enum rfs_err history_set_window(struct apply *a);
 
+/* COMMAND_DATE_MOMENTS. Only the first one changes anything. */
+enum rfs_err history_date_moments(struct apply *a);
+
+/* Call after the command: it may have stepped cluster time. */
+void history_follow_step(struct apply *a);
+
 /* An entry stamped after this time would find something to clear away. 0: none
  * would. */
 int64_t history_work_ns(struct kv *kv, const struct meta *meta);
 
-/* The earliest time in the window; 0: there is no window. */
-int64_t history_oldest_ns(struct kv *kv, const struct meta *meta);
-
-/* The moment that stands for a time in the window, or the snapshot of exactly
- * that time. NOENT: there is none. BUSY: the log has not passed that time yet,
- * so the answer could still change (V3). */
-RFS_MUST_USE enum rfs_err history_find(struct kv *kv, const struct meta *meta,
-				       int64_t ts_ns, struct moment *moment);
+/* The time of the last entry, on the scale of the present era. */
+static inline int64_t history_time_ns(const struct meta *meta)
+{
+	return meta->history.era_ns ? meta_time_ns(meta) : meta->ts_ns;
+}
 
 #endif

@@ -52,7 +52,7 @@ enum journal_kind {
 /* Name and to_name follow it, then zeros up to a multiple of 8 bytes. */
 struct journal_record {
 	uint64_t position;
-	int64_t ts_ns;
+	int64_t ts_ns; /* cluster time of the entry */
 	uint64_t session;
 	uint64_t ino;
 	uint64_t dir;

@@ -268,6 +268,7 @@ static void touch_all_of(struct limbo *limbo, struct kv *kv)
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_HOLD_RECALL:
 		return; /* no query here shows sessions, grants, pins or locks */
+	case COMMAND_DATE_MOMENTS:
 	case COMMAND_SNAPSHOT:
 	case COMMAND_REMOVE_SNAPSHOT:
 	case COMMAND_SET_WINDOW:

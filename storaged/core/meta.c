@@ -55,20 +55,36 @@ static void write_history(struct writer *w, const struct meta_history *history)
 /* Another such flag: the line of file time comes next. */
 #define META_STEERED (1u << 18)
 
-enum rfs_err meta_load(struct kv *kv, struct meta *meta)
+/* And another: history.era_ns and .due_time_ns come next. */
+#define META_DATED	 (1u << 19)
+#define META_DATED_BYTES 16u
+
+enum rfs_err meta_image(struct kv *kv, struct bytes *image)
 {
 	struct key key;
-	struct bytes value;
+
+	return kv_get(kv, key_alone(&key, KEY_META), image);
+}
+
+enum rfs_err meta_load(struct kv *kv, struct meta *meta)
+{
+	struct bytes image;
+	enum rfs_err err = meta_image(kv, &image);
+
+	if (err) {
+		memset(meta, 0, sizeof(*meta));
+		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+	}
+	err = meta_decode(image, meta);
+	return err == RFS_ERR_CORRUPT ? kv_corrupt(kv) : err;
+}
+
+enum rfs_err meta_decode(struct bytes value, struct meta *meta)
+{
 	struct reader r;
-	enum rfs_err err;
 	uint32_t version;
 
 	memset(meta, 0, sizeof(*meta));
-	err = kv_get(kv, key_alone(&key, KEY_META), &value);
-	if (err == RFS_ERR_NOENT)
-		return RFS_ERR_OK;
-	if (err)
-		return err;
 	reader_init(&r, value.data, value.bytes);
 	version = reader_u32le(&r);
 	if (version & META_SHIFTED) {
@@ -87,12 +103,18 @@ enum rfs_err meta_load(struct kv *kv, struct meta *meta)
 		version &= ~META_STEERED;
 		value.bytes -= SHIFTLINE_BYTES;
 		if (!shiftline_read(&r, &meta->filetime.line))
-			return kv_corrupt(kv);
+			return RFS_ERR_CORRUPT;
+	}
+	if (version & META_DATED) {
+		version &= ~META_DATED;
+		value.bytes -= META_DATED_BYTES;
+		meta->history.era_ns = (int64_t)reader_u64le(&r);
+		meta->history.due_time_ns = (int64_t)reader_u64le(&r);
 	}
 	if (version > META_VERSION)
 		return RFS_ERR_VERSION;
 	if (version == 0 || value.bytes != image_bytes(version))
-		return kv_corrupt(kv);
+		return RFS_ERR_CORRUPT;
 	meta->applied_index = reader_u64le(&r);
 	meta->term = reader_u64le(&r);
 	meta->epoch = reader_u64le(&r);
@@ -137,7 +159,7 @@ static uint32_t version_for(const struct meta *meta)
 void meta_save(struct kv *kv, const struct meta *meta)
 {
 	uint8_t image[META_IMAGE_BYTES + META_SHIFTED_BYTES + META_BOUNDED_BYTES +
-		      SHIFTLINE_BYTES];
+		      SHIFTLINE_BYTES + META_DATED_BYTES];
 	struct key key;
 	struct writer w;
 
@@ -147,6 +169,7 @@ void meta_save(struct kv *kv, const struct meta *meta)
 	writer_init(&w, image, sizeof(image));
 	writer_u32le(&w, version | (shifted ? META_SHIFTED : 0) |
 				 (meta->filetime.line.serial ? META_STEERED : 0) |
+				 (meta->history.era_ns ? META_DATED : 0) |
 				 (meta->bounded ? META_BOUNDED : 0));
 	if (shifted) {
 		writer_u64le(&w, (uint64_t)meta->filetime.shift_ns);
@@ -156,6 +179,10 @@ void meta_save(struct kv *kv, const struct meta *meta)
 		writer_u64le(&w, meta->recounted_below);
 	if (meta->filetime.line.serial)
 		shiftline_write(&w, &meta->filetime.line);
+	if (meta->history.era_ns) {
+		writer_u64le(&w, (uint64_t)meta->history.era_ns);
+		writer_u64le(&w, (uint64_t)meta->history.due_time_ns);
+	}
 	writer_u64le(&w, meta->applied_index);
 	writer_u64le(&w, meta->term);
 	writer_u64le(&w, meta->epoch);

@@ -17,8 +17,10 @@ struct meta_history {
 	uint64_t kept_bytes; /* of chunks that only moments need */
 	int64_t window_ns;   /* 0: there is no window */
 	int64_t step_ns;
-	int64_t since_ns; /* when the window was turned on */
-	int64_t due_ns;	  /* time of its next moment; 0: nothing has changed */
+	int64_t since_ns; /* stamp at which the window was turned on */
+	int64_t due_ns;	  /* stamp of its next moment; 0: nothing has changed */
+	int64_t era_ns;	  /* the present era: moment.h */
+	int64_t due_time_ns; /* except in era 0: cluster time of that moment */
 };
 
 struct meta {
@@ -50,5 +52,16 @@ struct meta {
  * own. */
 RFS_MUST_USE enum rfs_err meta_load(struct kv *kv, struct meta *meta);
 void meta_save(struct kv *kv, const struct meta *meta);
+
+/* The record as it is stored; a view until the next use of kv. */
+RFS_MUST_USE enum rfs_err meta_image(struct kv *kv, struct bytes *image);
+/* VERSION, CORRUPT. */
+RFS_MUST_USE enum rfs_err meta_decode(struct bytes value, struct meta *meta);
+
+/* Cluster time of the last entry. */
+static inline int64_t meta_time_ns(const struct meta *meta)
+{
+	return filetime_at(meta->filetime, meta->ts_ns, meta->ts_ns);
+}
 
 #endif

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #define HEAD_BYTES 32u
+/* After the name, except in era 0: a 0 and four times. */
+#define DATE_BYTES 33u
 
 /* Newest first, because a store seeks only forwards. */
 static struct bytes key_of(struct key *key, int64_t ts_ns)
@@ -25,17 +27,29 @@ static enum rfs_err decode(struct kv *kv, int64_t ts_ns, struct bytes value,
 	struct reader r;
 
 	if (value.bytes < HEAD_BYTES ||
-	    value.bytes > HEAD_BYTES + INODE_NAME_MAX)
+	    value.bytes > HEAD_BYTES + INODE_NAME_MAX + DATE_BYTES)
 		return kv_corrupt(kv);
 	reader_init(&r, value.data, value.bytes);
-	moment->ts_ns = ts_ns;
+	*moment = (struct moment){.ts_ns = ts_ns, .time_ns = ts_ns};
 	moment->changed_ns = (int64_t)reader_u64le(&r);
 	moment->index = reader_u64le(&r);
 	moment->next_ino = reader_u64le(&r);
 	moment->tag = reader_u64le(&r);
-	memcpy(moment->name, r.at, reader_left(&r));
-	moment->name[reader_left(&r)] = '\0';
-	return RFS_ERR_OK;
+	for (size_t i = 0; reader_left(&r) > 0 && *r.at; i++) {
+		if (i == INODE_NAME_MAX)
+			return kv_corrupt(kv);
+		moment->name[i] = (char)reader_u8(&r);
+	}
+	if (reader_left(&r) == 0)
+		return RFS_ERR_OK;
+	if (reader_left(&r) != DATE_BYTES || reader_u8(&r) != 0)
+		return kv_corrupt(kv);
+	moment->time_ns = (int64_t)reader_u64le(&r);
+	moment->era_ns = (int64_t)reader_u64le(&r);
+	moment->stepped_from_ns = (int64_t)reader_u64le(&r);
+	moment->unslewed_ns = (int64_t)reader_u64le(&r);
+	return moment->era_ns > 0 && moment->era_ns <= ts_ns ? RFS_ERR_OK
+							     : kv_corrupt(kv);
 }
 
 enum rfs_err moment_up_to(struct kv *kv, int64_t ts_ns, struct moment *moment)
@@ -97,7 +111,7 @@ enum rfs_err moment_by_name(struct kv *kv, struct bytes name,
 
 void moment_save(struct kv *kv, const struct moment *moment)
 {
-	uint8_t image[HEAD_BYTES + INODE_NAME_MAX];
+	uint8_t image[HEAD_BYTES + INODE_NAME_MAX + DATE_BYTES];
 	struct writer w;
 	struct key key;
 
@@ -107,6 +121,13 @@ void moment_save(struct kv *kv, const struct moment *moment)
 	writer_u64le(&w, moment->next_ino);
 	writer_u64le(&w, moment->tag);
 	writer_put(&w, moment->name, strlen(moment->name));
+	if (moment->era_ns) {
+		writer_u8(&w, 0);
+		writer_u64le(&w, (uint64_t)moment->time_ns);
+		writer_u64le(&w, (uint64_t)moment->era_ns);
+		writer_u64le(&w, (uint64_t)moment->stepped_from_ns);
+		writer_u64le(&w, (uint64_t)moment->unslewed_ns);
+	}
 	kv_put(kv, key_of(&key, moment->ts_ns),
 	       (struct bytes){image, writer_bytes(&w)});
 }

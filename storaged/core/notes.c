@@ -25,7 +25,8 @@ static struct journal_record record_of(const struct apply *a,
 	return (struct journal_record){
 		.position =
 			journal_position(a->index, has_parts ? a->part + 1 : 0),
-		.ts_ns = a->ts_ns,
+		/* Not file_ns, which a part of a batch brings with it. */
+		.ts_ns = filetime_at(a->meta.filetime, a->ts_ns, a->ts_ns),
 		.session = a->result->session,
 		.ino = inode->ino,
 		.uid = inode->uid,

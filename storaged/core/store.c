@@ -9,6 +9,7 @@
 #include "storaged/core/bounds.h"
 #include "storaged/core/compact.h"
 #include "storaged/core/content.h"
+#include "storaged/core/entrytime.h"
 #include "storaged/core/grants.h"
 #include "storaged/core/history.h"
 #include "storaged/core/holds.h"
@@ -62,29 +63,6 @@ static enum rfs_err run_noop(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err run_shift_time(struct apply *a)
-{
-	if (a->command->target != a->meta.epoch)
-		return RFS_ERR_STALE;
-	filetime_aim(&a->meta.filetime, (int64_t)a->command->offset,
-		     a->command->flags & COMMAND_STEP_BACK);
-	a->effects->time_shifted = true;
-	return RFS_ERR_OK;
-}
-
-static enum rfs_err run_steer_time(struct apply *a)
-{
-	struct filetime_order order;
-	enum rfs_err err = filetime_order_decode(a->command->data, &order);
-
-	if (err)
-		return err;
-	if (a->command->target != a->meta.epoch)
-		return RFS_ERR_STALE;
-	a->effects->time_shifted = true;
-	return filetime_steer(&a->meta.filetime, a->ts_ns, &order);
-}
-
 /* Who carries out what. */
 static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_NOOP] = run_noop,
@@ -116,8 +94,8 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_END_SESSION] = sessions_end,
 	[COMMAND_END_OVERDUE] = sessions_end_overdue,
 	[COMMAND_SECRET] = secret_set,
-	[COMMAND_SHIFT_TIME] = run_shift_time,
-	[COMMAND_STEER_TIME] = run_steer_time,
+	[COMMAND_SHIFT_TIME] = entrytime_shift,
+	[COMMAND_STEER_TIME] = entrytime_steer,
 	[COMMAND_WRITE_SET] = content_write_set,
 	[COMMAND_LOCK] = locks_change,
 	[COMMAND_LOCK_BORROW] = locks_borrow,
@@ -137,6 +115,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_SET_WINDOW] = history_set_window,
 	[COMMAND_COMPACT] = compact_apply,
 	[COMMAND_ADOPT_BOUNDS] = bounds_adopt,
+	[COMMAND_DATE_MOMENTS] = history_date_moments,
 };
 
 static enum rfs_err run_as_is(struct apply *a)
@@ -209,24 +188,6 @@ static enum rfs_err check_next(const struct meta *meta,
 	return RFS_ERR_OK;
 }
 
-static void advance_file_time(struct apply *a, const struct store_entry *entry)
-{
-	const int64_t elapsed_ns = entry->ts_ns - a->meta.ts_ns;
-	struct filetime *time = &a->meta.filetime;
-
-	if (entry->epoch == a->meta.epoch) {
-		const int64_t was_ms = time->shift_ns / NS_PER_MS;
-
-		*time = filetime_advance(*time, elapsed_ns);
-		/* Mounts of earlier releases read the shift, not the line. */
-		a->effects->time_shifted |=
-			time->line.serial && time->shift_ns / NS_PER_MS != was_ms;
-	} else {
-		*time = filetime_enter_epoch(*time, elapsed_ns);
-		a->effects->time_shifted = true;
-	}
-}
-
 static void end_history(struct apply *a, struct undo_writer *undo, bool idle)
 {
 	const uint64_t moment_count = a->meta.history.moment_count;
@@ -242,8 +203,9 @@ static void apply_entry(struct apply *a, const struct store_entry *entry,
 	const bool has_history = history_is_needed(a);
 	const bool saves_undo = a->command->op != COMMAND_COMPACT;
 
+	a->unslewed_before_ns = entrytime_unslewed_ns(&a->meta.filetime);
 	if (entry->part == 0)
-		advance_file_time(a, entry);
+		entrytime_advance(a, entry);
 	if (entry->part == 0 && entry->epoch != a->meta.epoch)
 		holds_enter_epoch(a);
 	a->file_ns = units_add_sat(entry->ts_ns, a->meta.filetime.shift_ns);
@@ -262,6 +224,7 @@ static void apply_entry(struct apply *a, const struct store_entry *entry,
 		a->result->err = decoded;
 	else
 		run_command(a);
+	history_follow_step(a);
 	if (has_history && !saves_undo)
 		history_begin(a, undo);
 	orphans_reap(a, idle ? ORPHANS_REAP_IDLE : ORPHANS_REAP_BUSY);
@@ -277,6 +240,8 @@ static void apply_entry(struct apply *a, const struct store_entry *entry,
 		a->meta.epoch = entry->epoch;
 		a->meta.ts_ns = entry->ts_ns;
 	}
+	a->result->time_ns = filetime_at(a->meta.filetime, a->result->ts_ns,
+					 a->result->ts_ns);
 	meta_save(a->kv, &a->meta);
 }
 

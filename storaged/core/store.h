@@ -68,6 +68,7 @@ struct store_result {
 	uint64_t seq;
 	uint64_t raft_index; /* of the entry that took effect, and when */
 	int64_t ts_ns;
+	int64_t time_ns; /* in cluster time; of a retry, by the present shift */
 	enum store_wait wait;
 	bool duplicate;
 	bool existed; /* CREATE, PUT: the name was there */

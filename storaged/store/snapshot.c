@@ -359,6 +359,25 @@ enum rfs_err snapshots_open_env(struct snapshots *snapshots,
 	return lmdbkv_open_readonly(path, env);
 }
 
+enum rfs_err snapshots_open_checked(struct snapshots *snapshots,
+				    const struct snapshot_meta *meta,
+				    struct lmdbkv **env)
+{
+	struct snapshot_meta found;
+	int fd;
+	enum rfs_err err = snapshots_open_file(snapshots, meta, &fd);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = hash_file(fd, &found.bytes, found.sha256);
+	close(fd);
+	if (err == RFS_ERR_OK &&
+	    memcmp(found.sha256, meta->sha256, HASH_BYTES) != 0)
+		err = RFS_ERR_CORRUPT;
+	return err == RFS_ERR_OK ? snapshots_open_env(snapshots, meta, env)
+				 : err;
+}
+
 /* The hash comes before LMDB sees the file: it trusts what it maps. */
 static enum rfs_err restore_one(struct snapshots *snapshots,
 				const struct name *name, const char *path,

@@ -69,6 +69,12 @@ RFS_MUST_USE enum rfs_err
 snapshots_open_env(struct snapshots *snapshots,
 		   const struct snapshot_meta *meta, struct lmdbkv **env);
 
+/* The same for one that may have been damaged since it was made: all of it is
+ * read first. */
+RFS_MUST_USE enum rfs_err
+snapshots_open_checked(struct snapshots *snapshots,
+		       const struct snapshot_meta *meta, struct lmdbkv **env);
+
 /* Copy the newest snapshot whose content proves sound to path (replacing it),
  * passing over damaged ones. NOENT: there is none. IO, NOSPC, NOMEM: a sound one
  * could not be copied. Logged. */

@@ -8,7 +8,7 @@ MUTANTS = {
                      'allowed_by(votes, count, count);'),
     'filetime-restart': (VOTE, '!any_set_back(votes, count)',
                          '!any_set_back(votes, 0)'),
-    'filetime-epoch': ('storaged/core/store.c',
+    'filetime-epoch': ('storaged/core/entrytime.c',
                        'a->command->target != a->meta.epoch)\n\t\treturn RFS_ERR_STALE;\n\tfiletime_aim',
                        'false)\n\t\treturn RFS_ERR_STALE;\n\tfiletime_aim'),
 }

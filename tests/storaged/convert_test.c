@@ -167,7 +167,7 @@ static void an_answer_carries_attributes_only_when_there_are_any(void **state)
 	DistributedFs__FileAttr to = DISTRIBUTED_FS__FILE_ATTR__INIT;
 	struct store_result result = { .op = COMMAND_CREATE,
 				       .raft_index = 8,
-				       .ts_ns = 99,
+				       .time_ns = 99,
 				       .has_attr = true,
 				       .attr = { .ino = 7,
 						 .size_bytes = 10,

@@ -15,6 +15,7 @@
 #include "common/units.h"
 #include "storaged/core/history.h"
 #include "storaged/core/past.h"
+#include "storaged/core/timetravel.h"
 #include "tests/storaged/drawn.h"
 
 #define SEEDS  12u
@@ -87,8 +88,11 @@ static enum rfs_err find(struct testfs *fs, int64_t ts_ns,
 {
 	const struct meta meta = meta_of(fs);
 	struct kv kv = testfs_begin_read(fs);
-	enum rfs_err err = history_find(&kv, &meta, ts_ns, moment);
+	const struct timetravel_question question = {.at_ns = ts_ns};
+	struct timetravel_answer answer = {.behind_ns = 0};
+	enum rfs_err err = timetravel_find(&kv, &meta, &question, &answer);
 
+	*moment = answer.moment;
 	testfs_end_read(fs);
 	return err;
 }

@@ -60,7 +60,7 @@ wait_until 20 dates_now /f put
 ok "after a rolling restart new files get the present time" $?
 wait_until 20 says "^healthy.*file time [-+][0-9]\."
 ok "status is healthy and shows the distance" $?
-"$B/raftfs" -c "$W/n1/raftfs.conf" log --json | grep -oP '"ts_ns": *\K[0-9]+' >"$W/stamps" &&
+"$B/raftfs" -c "$W/n1/raftfs.conf" log --json | grep -oP '"stamp_ns": *\K[0-9]+' >"$W/stamps" &&
 	sort -cnu "$W/stamps"
 ok "the stamps of the log rise" $?
 
