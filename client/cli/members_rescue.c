@@ -11,6 +11,7 @@
 
 #include "client/cli/cli.h"
 #include "client/cli/json_message.h"
+#include "client/cli/log.h"
 #include "client/cli/members.h"
 #include "client/cli/show.h"
 #include "common/os/clock.h"
@@ -248,6 +249,12 @@ static int run(struct rescue *rescue)
 		ask_free(reply);
 		return code;
 	}
+	DistributedFs__RescueStatus *has = reply->rescue;
+
+	has->commit_ts_ns = log_date_entry(rescue->node, has->commit_index,
+					   has->commit_ts_ns);
+	has->last_ts_ns =
+		log_date_entry(rescue->node, has->last_index, has->last_ts_ns);
 	if (!rescue->cli->json)
 		print_report(rescue, reply->rescue);
 	if (rescue->given_up != NULL)
