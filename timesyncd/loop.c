@@ -209,6 +209,13 @@ static uint32_t host_hears(void *ctx)
 	return daemon->meshed ? carrier_hears(&daemon->carrier) : 0;
 }
 
+static void host_asked_by(void *ctx, uint32_t peer)
+{
+	struct daemon *daemon = ctx;
+
+	timesync_asked_by(daemon->timesync, peer);
+}
+
 /* The round trip without the time that the peer took to answer. The peer's
  * stamps are not checked yet, and may be any numbers. */
 static void count_round_trip(struct daemon *daemon,
@@ -541,6 +548,7 @@ static enum rfs_err open_all(struct daemon *daemon)
 		.ctx = daemon,
 		.clock = host_clock,
 		.hears = host_hears,
+		.asked_by = host_asked_by,
 		.replied = host_replied,
 		.refined = host_refined,
 		.wants_follow_up = host_wants_follow_up,

@@ -268,6 +268,8 @@ static void send_reply(struct peer_link *link,
 		.hears = host->hears != NULL ? host->hears(host->ctx) : 0,
 	};
 
+	if (host->asked_by != NULL)
+		host->asked_by(host->ctx, link->id);
 	if (link->answered_departed_ns != 0) {
 		answer.previous_nonce = link->answered_nonce;
 		answer.previous_t3_ns = link->answered_departed_ns;

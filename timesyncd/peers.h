@@ -26,6 +26,8 @@ struct peers_host {
 	const struct timesync_clock *(*clock)(void *ctx);
 	/* The nodes that this node hears, for the answer (core/carrier.h). */
 	uint32_t (*hears)(void *ctx);
+	/* A request of this node is being answered. May be NULL. */
+	void (*asked_by)(void *ctx, uint32_t peer);
 	/* An exchange is complete; borrowed for the call. */
 	void (*replied)(void *ctx, const struct timesync_exchange *exchange);
 	/* The exchange before, with a later T3: that of the kernel, which came

@@ -252,8 +252,14 @@ static void the_leader_needs_min_peers_like_the_others(void **state)
 		mesh_elect(mesh, 0);
 		mesh_run(mesh, NS_PER_SEC / 4);
 		assert_true(mesh_is_synced(mesh, 0));
+		mesh_run(mesh, 120 * NS_PER_SEC);
+
+		uint64_t requests = mesh->nodes[0].requests;
+
+		mesh_run(mesh, 60 * NS_PER_SEC);
+		assert_true(mesh->nodes[0].requests - requests <= 4);
 		mesh_stop(mesh, 2);
-		mesh_run(mesh, 70 * NS_PER_SEC);
+		mesh_run(mesh, 11 * NS_PER_SEC);
 		assert_int_equal(mesh_clock(mesh, 0)->quality,
 				 min_peers == 2 ? TIMESYNC_SYNCED
 						: TIMESYNC_HOLDOVER);

@@ -398,6 +398,7 @@ static void serve(struct mesh *mesh, const struct mesh_packet *request)
 
 	if (!node->up)
 		return;
+	timesync_asked_by(node->timesync, request->from + 1);
 	reply.kind = MESH_REPLY;
 	reply.from = index;
 	reply.to = request->from;

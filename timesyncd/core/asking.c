@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "timesyncd/core/judge.h"
 #include "timesyncd/core/schedule.h"
 
 #define AGAIN_NS (50 * NS_PER_MS)
@@ -169,6 +170,34 @@ static void ask_again_soon(struct timesync *t, int64_t raw_ns)
 	}
 }
 
+void timesync_asked_by(struct timesync *t, uint32_t id)
+{
+	struct peer *peer = state_peer(t, id);
+
+	if (peer != NULL)
+		peer->asked_us_ns = t->clock.asof_ns;
+}
+
+/* The leader asks seldom, but its followers ask it as often as target_bound
+ * needs. One that stops doing so is asked, since it may no longer count for
+ * min_peers. */
+static void ask_who_stopped_asking(struct timesync *t, int64_t raw_ns)
+{
+	for (uint32_t i = 0; t->epoch.leads && i < t->peer_count; i++) {
+		struct peer *peer = &t->peers[i];
+		int64_t usual_ns = schedule_steady_ns(
+			peer->delay_ns / 2, t->limits.rho_ppb,
+			t->config.target_bound_ns, t->config.sync_interval_ns);
+
+		if (peer->asked_us_ns == 0 ||
+		    raw_ns - peer->asked_us_ns <
+			    usual_ns + usual_ns / 8 + JUDGE_REFRESH_NS)
+			continue;
+		peer->asked_us_ns = 0;
+		peer->schedule.next_ns = MIN(peer->schedule.next_ns, raw_ns);
+	}
+}
+
 /* A reference outside is not asked more often than its gap allows. */
 static int64_t due_ns(const struct timesync *t, uint32_t index)
 {
@@ -186,6 +215,7 @@ void asking_due(struct timesync *t, int64_t raw_ns,
 {
 	choose_whom(t, raw_ns);
 	ask_again_soon(t, raw_ns);
+	ask_who_stopped_asking(t, raw_ns);
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		struct peer *peer = &t->peers[i];
 

@@ -46,6 +46,7 @@ struct peer {
 	struct relapse relapse;	 /* of its clock, as seen from here */
 	struct patterns patterns;
 	bool chosen; /* one of those asked at present (asking.h) */
+	int64_t asked_us_ns; /* ours, up to a second early; 0: never */
 	bool truechimer;
 	const char *why; /* static text: why it does not count */
 	const char *refusal; /* why its last answer was rejected; NULL: it was not */

@@ -186,6 +186,9 @@ void timesync_step(struct timesync *timesync,
 		   const struct timesync_event *event,
 		   struct timesync_effects *effects);
 
+/* That peer has sent a request: it is alive. No step is needed. */
+void timesync_asked_by(struct timesync *timesync, uint32_t peer);
+
 /* The clock in force: what was last published. */
 const struct timesync_clock *timesync_clock(const struct timesync *timesync);
 
@@ -219,6 +222,7 @@ struct timesync_peer_view {
 			   * time packets alone; 0: TCP is as slow */
 	uint64_t doubted; /* exchanges far slower than TCP */
 	bool doubtful_path; /* several of them in a row */
+	bool drifting; /* drift_ppb is beyond drift_threshold */
 	uint64_t contradictions; /* answers that no raw clock within rho of
 				  * ours could have given after the others */
 	uint32_t points;   /* exchanges the estimate rests on */
