@@ -2,6 +2,7 @@
 #include "timesyncd/core/patterns.h"
 
 #include <inttypes.h>
+#include <math.h>
 
 #include "common/units.h"
 
@@ -11,26 +12,74 @@
  * first is told, below the second it is over. */
 #define RESTLESS_PPB 100.0
 #define QUIET_PPB    20.0
+/* A jump of a clock looks like a drift in one stretch between two exchanges. */
+#define STRETCHES      4
+#define STRETCH_NS     NS_PER_SEC
+#define STRETCH_MOST_S 600.0
+
+static void note_drift(struct patterns *patterns, double drift_ppb, uint32_t id,
+		       const struct story *to)
+{
+	if (!patterns->drifting)
+		story(to,
+		      "node %" PRIu32 " drifts by %.1f ppm, beyond "
+		      "drift_threshold",
+		      id, drift_ppb / 1000);
+	patterns->drifting = true;
+	patterns->drift_ppb = drift_ppb;
+}
 
 static void watch_drift(struct patterns *patterns, const struct filter *filter,
 			double limit_ppb, uint32_t id, const struct story *to)
 {
 	double drift_ppb = filter_drift_ppb(filter);
-	double size_ppb = drift_ppb < 0 ? -drift_ppb : drift_ppb;
 
 	if (!filter->drift_known)
 		return;
-	if (!patterns->drifting && size_ppb > limit_ppb) {
-		patterns->drifting = true;
-		story(to,
-		      "node %" PRIu32 " drifts by %.1f ppm, beyond "
-		      "drift_threshold",
-		      id, drift_ppb / 1000);
-	} else if (patterns->drifting && size_ppb < OVER * limit_ppb) {
+	if (fabs(drift_ppb) > limit_ppb) {
+		note_drift(patterns, drift_ppb, id, to);
+	} else if (patterns->drifting && patterns->beyond == 0 &&
+		   fabs(drift_ppb) < OVER * limit_ppb) {
 		patterns->drifting = false;
 		story(to, "node %" PRIu32 " drifts by %.1f ppm again", id,
 		      drift_ppb / 1000);
 	}
+}
+
+static double half_width_ns(struct interval proven)
+{
+	return (double)(proven.high_ns - proven.low_ns) / 2;
+}
+
+void patterns_watch_proofs(struct patterns *patterns,
+			   const struct filter *filter, double drift_limit_ppb,
+			   uint32_t id, const struct story *to)
+{
+	const struct exchange_sample *now = filter_newest(filter);
+	const struct exchange_sample *mark = &patterns->mark;
+
+	if (now == NULL || now->at_ns - mark->at_ns < STRETCH_NS)
+		return;
+
+	double span_s = (double)(now->at_ns - mark->at_ns) / 1e9;
+	double drift_ppb =
+		((double)now->proven.low_ns + half_width_ns(now->proven) -
+		 (double)mark->proven.low_ns - half_width_ns(mark->proven)) /
+		span_s;
+	double error_ppb =
+		(half_width_ns(now->proven) + half_width_ns(mark->proven)) /
+		span_s;
+
+	if (mark->at_ns != 0 && fabs(drift_ppb) - error_ppb > drift_limit_ppb)
+		patterns->beyond++;
+	else if (mark->at_ns == 0 || error_ppb < drift_limit_ppb / 2 ||
+		 span_s > STRETCH_MOST_S)
+		patterns->beyond = 0;
+	else
+		return; /* too short to tell */
+	patterns->mark = *now;
+	if (patterns->beyond >= STRETCHES && !filter->drift_known)
+		note_drift(patterns, fmax(-1e9, fmin(drift_ppb, 1e9)), id, to);
 }
 
 static void watch_wander(struct patterns *patterns, const struct filter *filter,
@@ -102,4 +151,12 @@ void patterns_watch(struct patterns *patterns, const struct filter *filter,
 	watch_drift(patterns, filter, drift_limit_ppb, id, to);
 	watch_wander(patterns, filter, raw_ns, id, to);
 	watch_steps(patterns, filter, id, to);
+}
+
+double patterns_drift_ppb(const struct patterns *patterns,
+			  const struct filter *filter)
+{
+	return patterns->drifting && !filter->drift_known
+		       ? patterns->drift_ppb
+		       : filter_drift_ppb(filter);
 }

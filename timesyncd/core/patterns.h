@@ -6,7 +6,7 @@
  *		the way to it did
  *	doubt	time packets take far longer than TCP does (core/guard.h)
  *
- * Only tells: nothing is decided by it.
+ * Only tells, the log and `raftfs status`: nothing is decided by it.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_PATTERNS_H
 #define RAFTFS_TIMESYNCD_CORE_PATTERNS_H
@@ -20,6 +20,9 @@
 /* All zero: nothing seen yet. */
 struct patterns {
 	bool drifting, restless;
+	double drift_ppb;	     /* as last measured, while drifting */
+	struct exchange_sample mark; /* at_ns 0: none */
+	uint32_t beyond;  /* stretches in a row that proved it, up to `mark` */
 	int64_t since_ns; /* our raw: of the wander */
 	double worst_ppb; /* while it lasted */
 	uint64_t steps_told;
@@ -32,6 +35,16 @@ struct patterns {
 void patterns_watch(struct patterns *patterns, const struct filter *filter,
 		    double drift_limit_ppb, int64_t raw_ns, uint32_t id,
 		    const struct story *to);
+
+/* After each exchange, also one that dropped the filter's history. A drift
+ * beyond rho does that again and again, so the filter never gets to know it. */
+void patterns_watch_proofs(struct patterns *patterns,
+			   const struct filter *filter, double drift_limit_ppb,
+			   uint32_t id, const struct story *to);
+
+/* The drift to show: the filter's, unless only the proofs have measured it. */
+double patterns_drift_ppb(const struct patterns *patterns,
+			  const struct filter *filter);
 
 /* After each exchange: whether the way is in doubt, its round trip, and the
  * least of TCP's. */
