@@ -76,6 +76,7 @@ static void fill_row(DistributedFs__TimesyncPeer *row,
 	row->claim_high_ns = view->claim.high_ns;
 	row->tcp_rtt_ns = view->tcp_rtt_ns;
 	row->doubtful = view->doubtful_path;
+	row->drifting = view->drifting;
 	row->doubt_ns = view->doubt_ns;
 	row->doubted = view->doubted;
 	row->served = view->served;

@@ -5,10 +5,12 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/units.h"
+#include "tests/timesyncd/mesh.h"
 #include "timesyncd/core/patterns.h"
 
 #define LIMIT_PPB 100000.0
@@ -149,9 +151,41 @@ static void a_doubt_about_the_way_is_told_and_its_end_too(void **state)
 		"were for 60 s, up to 6.400 ms\n");
 }
 
+/* Beyond rho the history is dropped again and again, but the drift is seen. */
+static void a_drift_of_any_size_is_shown(void **state)
+{
+	(void)state;
+	static const double ppm[] = {50, 150, -300, 900, 5000};
+	static struct mesh mesh;
+	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
+
+	for (size_t i = 0; i < sizeof(ppm) / sizeof(*ppm); i++) {
+		mesh_init(&mesh, 3, i);
+		mesh.quiet = true;
+		mesh.nodes[0].rate = mesh.nodes[1].rate = 1;
+		mesh.nodes[2].rate = 1 + ppm[i] / 1e6;
+		mesh_start_all(&mesh);
+		mesh.config.max_rate_ppb = PPB; /* the world's limit alone */
+		mesh_elect(&mesh, 0);
+		mesh_run(&mesh, 20 * NS_PER_SEC);
+		timesync_peers(mesh.nodes[1].timesync, views);
+		assert_false(views[0].drifting);
+		assert_int_equal(views[1].drifting, i > 0);
+		assert_true(fabs(views[1].drift_ppb / 1e3 / ppm[i] - 1) < 0.2);
+		timesync_peers(mesh.nodes[2].timesync, views);
+		assert_int_equal(views[0].drifting, i > 0);
+		mesh.nodes[2].rate = 1;
+		mesh_run(&mesh, 40 * NS_PER_SEC);
+		timesync_peers(mesh.nodes[1].timesync, views);
+		assert_false(views[1].drifting);
+		mesh_fini(&mesh);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_drift_of_any_size_is_shown),
 		cmocka_unit_test_setup(a_steady_peer_is_not_talked_about,
 				       silence),
 		cmocka_unit_test_setup(a_drift_is_told_once_and_when_it_is_over,

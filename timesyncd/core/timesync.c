@@ -230,6 +230,9 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 		on_contradiction(t, raw_ns, peer, held, met);
 		break;
 	}
+	patterns_watch_proofs(&peer->patterns, &peer->filter,
+			      t->config.drift_threshold * 1e6, peer->id,
+			      &t->config.story);
 	heed_surprise(t, peer, raw_ns);
 	if (peer->id == t->epoch.leader && !t->epoch.carried &&
 	    peer->clock.quality == TIMESYNC_DISRUPTED &&

@@ -59,7 +59,8 @@ static void fill_view(struct timesync_peer_view *view, const struct peer *peer)
 		.delay_ns = best != NULL ? best->delay_ns : 0,
 		.jitter_ns = (int64_t)corridor_sigma_at_ns(
 			&peer->filter.corridor, peer->filter.corridor.at_ns),
-		.drift_ppb = (int32_t)filter_drift_ppb(&peer->filter),
+		.drift_ppb = (int32_t)patterns_drift_ppb(&peer->patterns,
+							 &peer->filter),
 		.last_heard_ns = peer->heard_ns,
 		.asked = peer->schedule.asked,
 		.answered = peer->schedule.answered,
@@ -73,6 +74,7 @@ static void fill_view(struct timesync_peer_view *view, const struct peer *peer)
 		.doubt_ns = peer->doubt_ns,
 		.doubted = peer->doubted,
 		.doubtful_path = peer->way.on,
+		.drifting = peer->patterns.drifting,
 		.floor_ns = peer->heard_ns != 0
 				    ? guard_path_floor_ns(&peer->path)
 				    : 0,
