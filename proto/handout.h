@@ -34,6 +34,8 @@ enum handout_kind {
 				 * bpf/path_rtt.h */
 	HANDOUT_WRITTEN,	/* [raftd, start] like CONFIG, but with the node
 				 * sections of raftfs.conf, not of members.conf */
+	HANDOUT_SHIFT_WRITER,	/* [storaged, start] shm/shiftpage.h */
+	HANDOUT_SHIFT_READER,	/* [timesyncd; start and restarts] */
 	HANDOUT_STATUS = 20,	/* [raftd, storaged; when a daemon's state changes]
 				 * the supervisor's status for other nodes:
 				 * SupervisorStatus of control.proto, read-only */

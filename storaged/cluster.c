@@ -276,6 +276,15 @@ bool cluster_all_apply(const struct cluster *cluster, uint32_t command_version)
 	return cluster_applies(cluster, command_version);
 }
 
+bool cluster_is_older(const struct cluster *cluster, uint32_t node,
+		      uint32_t command_version)
+{
+	const struct peer *peer = peer_of(cluster, node);
+
+	return peer && peer->link.ready &&
+	       peer->command_version < command_version;
+}
+
 bool cluster_is_connected(const struct cluster *cluster, uint32_t node)
 {
 	const struct peer *peer = peer_of(cluster, node);

@@ -50,6 +50,10 @@ bool cluster_applies(const struct cluster *cluster, uint32_t command_version);
  * then. */
 bool cluster_all_apply(const struct cluster *cluster, uint32_t command_version);
 
+/* True if that node is connected, and does not know this format. */
+bool cluster_is_older(const struct cluster *cluster, uint32_t node,
+		      uint32_t command_version);
+
 /* May questions be sent to that node now? */
 bool cluster_is_connected(const struct cluster *cluster, uint32_t node);
 

@@ -38,6 +38,12 @@ static bool take(void *ctx, const struct handout *handout, int fd)
 	case HANDOUT_CONS_READER:
 		return take_page(fd, CONSPAGE_MAGIC, CONSPAGE_VERSION,
 				 (const void **)&s->cons, &s->cons_fd);
+	case HANDOUT_SHIFT_WRITER:
+		if (page_map_writer(fd, SHIFTPAGE_MAGIC, SHIFTPAGE_VERSION,
+				    (void **)&s->shift) != RFS_ERR_OK ||
+		    page_seal(fd) != RFS_ERR_OK)
+			log_error("cannot take the shift page");
+		return false;
 	case HANDOUT_LINK:
 		consensus_set_link(s->consensus, fd);
 		return true;

@@ -17,6 +17,7 @@
 #include "proto/conn.h"
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
+#include "shm/shiftpage.h"
 #include "storaged/members.h"
 #include "storaged/pace.h"
 #include "storaged/store/chunks.h"
@@ -41,6 +42,7 @@ struct storaged {
 	/* Handed out by the supervisor, replaced at any time; may be NULL. */
 	const struct conspage *cons;
 	const struct clockpage *clock;
+	struct shiftpage *shift; /* ours to write */
 	/* Their descriptors, for mounts; 0: none. */
 	int cons_fd;
 	int clock_fd;

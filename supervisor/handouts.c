@@ -30,6 +30,8 @@ static void hand(struct child *child, enum handout_kind kind,
 static struct page_slot *page_of(struct supervisor *supervisor,
 				 enum order_thing thing)
 {
+	if (thing == ORDER_SHIFT_PAGE)
+		return &supervisor->shift;
 	return thing == ORDER_CLOCK_PAGE ? &supervisor->clock :
 					   &supervisor->cons;
 }
@@ -37,7 +39,7 @@ static struct page_slot *page_of(struct supervisor *supervisor,
 static enum rfs_err renew_pages(struct supervisor *supervisor,
 				enum order_child which)
 {
-	for (int thing = ORDER_CLOCK_PAGE; thing <= ORDER_CONS_PAGE; thing++) {
+	for (int thing = ORDER_CLOCK_PAGE; thing <= ORDER_SHIFT_PAGE; thing++) {
 		if (order_renews(which, thing) &&
 		    pages_renew(page_of(supervisor, thing)) != RFS_ERR_OK)
 			return RFS_ERR_IO;
@@ -47,9 +49,10 @@ static enum rfs_err renew_pages(struct supervisor *supervisor,
 
 static void hand_page(struct child *child, enum order_thing thing)
 {
-	static const enum handout_kind kinds[2][2] = {
+	static const enum handout_kind kinds[][2] = {
 		{ HANDOUT_CLOCK_READER, HANDOUT_CLOCK_WRITER },
 		{ HANDOUT_CONS_READER, HANDOUT_CONS_WRITER },
+		{ HANDOUT_SHIFT_READER, HANDOUT_SHIFT_WRITER },
 	};
 	const struct page_slot *slot = page_of(child->supervisor, thing);
 	enum order_role role = order_role(child->which, thing);
@@ -124,6 +127,7 @@ enum rfs_err handouts_start(struct supervisor *supervisor,
 	     supervisor->config_fd);
 	hand_page(child, ORDER_CLOCK_PAGE);
 	hand_page(child, ORDER_CONS_PAGE);
+	hand_page(child, ORDER_SHIFT_PAGE);
 	if (which == ORDER_TIMESYNCD)
 		handouts_paths(supervisor);
 	if (which == ORDER_RAFTD)
@@ -135,6 +139,8 @@ enum rfs_err handouts_start(struct supervisor *supervisor,
 		hand_siblings(supervisor, which, ORDER_CLOCK_PAGE);
 	if (order_renews(which, ORDER_CONS_PAGE))
 		hand_siblings(supervisor, which, ORDER_CONS_PAGE);
+	if (order_renews(which, ORDER_SHIFT_PAGE))
+		hand_siblings(supervisor, which, ORDER_SHIFT_PAGE);
 	return RFS_ERR_OK;
 }
 

@@ -436,6 +436,8 @@ static void take_ready(struct child *child)
 		pages_check_sealed(&child->supervisor->clock);
 	if (child->which == ORDER_RAFTD)
 		pages_check_sealed(&child->supervisor->cons);
+	if (child->which == ORDER_STORAGED)
+		pages_check_sealed(&child->supervisor->shift);
 	log_info("%s is ready", supervisor_names[child->which]);
 	step(child, SUPERVISE_EV_SAID_READY);
 }
@@ -813,6 +815,7 @@ static void close_all(struct supervisor *supervisor)
 	cgroups_close(&supervisor->cgroups, supervisor_names);
 	pages_fini(&supervisor->clock);
 	pages_fini(&supervisor->cons);
+	pages_fini(&supervisor->shift);
 	if (supervisor->loop != NULL)
 		ev_loop_destroy(supervisor->loop);
 	keys_wipe(&supervisor->key);
@@ -837,6 +840,7 @@ static void init(struct supervisor *supervisor, const struct config *config,
 	supervisor->cgroups.lock_fd = -1;
 	pages_init_clock(&supervisor->clock);
 	pages_init_cons(&supervisor->cons);
+	pages_init_shift(&supervisor->shift);
 	set_policy(supervisor);
 	for (int i = 0; i < ORDER_CHILDREN; i++) {
 		struct child *child = &supervisor->children[i];

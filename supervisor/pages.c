@@ -1,4 +1,4 @@
-/* Generations of the two pages. */
+/* Generations of the pages. */
 #include "supervisor/pages.h"
 
 #include <fcntl.h>
@@ -11,6 +11,7 @@
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
 #include "shm/page.h"
+#include "shm/shiftpage.h"
 
 static void init(struct page_slot *slot, const char *name, uint32_t magic,
 		 uint32_t version)
@@ -32,6 +33,11 @@ void pages_init_clock(struct page_slot *slot)
 void pages_init_cons(struct page_slot *slot)
 {
 	init(slot, "raftfs-cons", CONSPAGE_MAGIC, CONSPAGE_VERSION);
+}
+
+void pages_init_shift(struct page_slot *slot)
+{
+	init(slot, "raftfs-shift", SHIFTPAGE_MAGIC, SHIFTPAGE_VERSION);
 }
 
 static void close_fds(struct page_slot *slot)

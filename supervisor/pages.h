@@ -24,6 +24,7 @@ struct page_slot {
 
 void pages_init_clock(struct page_slot *slot);
 void pages_init_cons(struct page_slot *slot);
+void pages_init_shift(struct page_slot *slot);
 void pages_fini(struct page_slot *slot);
 
 /* The next generation. IO (logged): the old one stays. */

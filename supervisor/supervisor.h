@@ -51,6 +51,7 @@ struct supervisor {
 	struct child children[ORDER_CHILDREN];
 	struct page_slot clock;
 	struct page_slot cons;
+	struct page_slot shift;
 	uint64_t link_generation;
 	struct cgroups cgroups;
 	struct control_server *control;

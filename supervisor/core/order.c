@@ -9,10 +9,10 @@
 #include "common/check.h"
 
 static const enum order_role roles[ORDER_CHILDREN][ORDER_THINGS] = {
-	/*                    clock page    consensus page  link        */
-	[ORDER_TIMESYNCD] = { ORDER_WRITER, ORDER_READER, ORDER_NONE },
-	[ORDER_RAFTD] = { ORDER_READER, ORDER_WRITER, ORDER_END },
-	[ORDER_STORAGED] = { ORDER_READER, ORDER_READER, ORDER_END },
+	/*                    clock page    consensus page  shift page  link */
+	[ORDER_TIMESYNCD] = { ORDER_WRITER, ORDER_READER, ORDER_READER },
+	[ORDER_RAFTD] = { ORDER_READER, ORDER_WRITER, ORDER_NONE, ORDER_END },
+	[ORDER_STORAGED] = { ORDER_READER, ORDER_READER, ORDER_WRITER, ORDER_END },
 	/* It reads the file view of the clock, as any program may. */
 	[ORDER_GRPC] = { ORDER_NONE, ORDER_NONE, ORDER_NONE },
 	[ORDER_MONITOR] = { ORDER_NONE, ORDER_NONE, ORDER_NONE },

@@ -27,6 +27,7 @@ bool order_is_optional(enum order_child child);
 enum order_thing {
 	ORDER_CLOCK_PAGE,
 	ORDER_CONS_PAGE,
+	ORDER_SHIFT_PAGE,
 	ORDER_LINK, /* the stream between raftd and storaged */
 	ORDER_THINGS
 };
