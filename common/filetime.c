@@ -75,7 +75,8 @@ enum rfs_err filetime_steer(struct filetime *time, int64_t ts_ns,
 {
 	const struct shiftline *old = &time->line;
 	const int64_t from_ns = units_add_sat(
-		ts_ns, order->move == FILETIME_ANNOUNCE ? SHIFTLINE_LEAD_NS : 0);
+		ts_ns,
+		order->move == FILETIME_ANNOUNCE ? SHIFTLINE_LEAD_NS : 0);
 	struct shiftline line = {
 		.serial = old->serial + 1,
 		.steps = old->steps,

@@ -60,3 +60,25 @@ bool shiftline_read(struct reader *r, struct shiftline *line)
 	       line->origin_ts_ns <= line->bend_ts_ns[0] &&
 	       line->bend_ts_ns[0] <= line->bend_ts_ns[1];
 }
+
+void shiftline_promise_encode(const struct shiftline_promise *promise,
+			      uint8_t image[SHIFTLINE_PROMISE_BYTES])
+{
+	struct writer w;
+
+	writer_init(&w, image, SHIFTLINE_PROMISE_BYTES);
+	writer_u64le(&w, promise->epoch);
+	writer_u64le(&w, (uint64_t)promise->until_ts_ns);
+	shiftline_write(&w, &promise->line);
+}
+
+bool shiftline_promise_decode(struct bytes image,
+			      struct shiftline_promise *promise)
+{
+	struct reader r;
+
+	reader_init(&r, image.data, image.bytes);
+	promise->epoch = reader_u64le(&r);
+	promise->until_ts_ns = (int64_t)reader_u64le(&r);
+	return shiftline_read(&r, &promise->line) && promise->until_ts_ns >= 0;
+}

@@ -3,9 +3,9 @@
  *	origin --rate[0]--> bend[0] --rate[1]--> bend[1] --rate[2]--> for ever
  *
  * The line is replicated state (common/filetime.h). A log entry changes it only
- * from SHIFTLINE_LEAD_NS after its own stamp on, or by a step, which is counted.
- * So a node that knows all entries up to a stamp knows the shift that far ahead.
- * See "Cluster time" in docs/CLOCK.md.
+ * from SHIFTLINE_LEAD_NS after its own stamp on, or by a step, which is
+ * counted. So a node that knows all entries up to a stamp knows the shift that
+ * far ahead. See "Cluster time" in docs/CLOCK.md.
  */
 #ifndef RAFTFS_COMMON_SHIFTLINE_H
 #define RAFTFS_COMMON_SHIFTLINE_H
@@ -20,8 +20,9 @@
 #define SHIFTLINE_LEAD_NS      (128 * NS_PER_SEC)
 #define SHIFTLINE_RATE_MAX_PPB 500000
 
-#define SHIFTLINE_BENDS 2
-#define SHIFTLINE_BYTES 52u
+#define SHIFTLINE_BENDS		2
+#define SHIFTLINE_BYTES		52u
+#define SHIFTLINE_PROMISE_BYTES (16u + SHIFTLINE_BYTES)
 
 /* All zero: no shift. */
 struct shiftline {
@@ -52,5 +53,11 @@ static inline bool shiftline_is_rate(int64_t ppb)
 /* SHIFTLINE_BYTES. shiftline_read() is false if the bytes are no line. */
 void shiftline_write(struct writer *w, const struct shiftline *line);
 bool shiftline_read(struct reader *r, struct shiftline *line);
+
+void shiftline_promise_encode(const struct shiftline_promise *promise,
+			      uint8_t image[SHIFTLINE_PROMISE_BYTES]);
+/* False: the bytes are no promise. Later releases may append to the image. */
+bool shiftline_promise_decode(struct bytes image,
+			      struct shiftline_promise *promise);
 
 #endif

@@ -1,17 +1,25 @@
-/* Rounds of questions for the voters' wall clocks, and the resulting entry. */
+/* Rounds of questions for the voters' wall clocks, the resulting entry, and
+ * the promise that follows from it. */
 #include "storaged/wallclocks.h"
 
 #include <stdlib.h>
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "shm/shiftpage.h"
 #include "storaged/cluster.h"
-#include "storaged/core/wallvote.h"
+#include "storaged/consensus.h"
+#include "storaged/core/wallsteer.h"
 #include "storaged/submit.h"
 
 #define ROUND_EVERY_NS (16 * NS_PER_SEC)
 /* 2024-01-01. A clock that shows less has not been set since its boot. */
 #define WALL_LEAST_NS (1704067200 * NS_PER_SEC)
+/* timesyncd slews the host's clock only within this distance (sysclock.h). */
+#define STEERED_NS NS_PER_SEC
+/* A majority may undo the jump of a cold start for this long. */
+#define UNDO_NS		 (60 * NS_PER_SEC)
+#define READABLE_EVERY_S 0.002
 
 /* A voter that hangs keeps its place, and gets no further question. */
 struct question {
@@ -25,10 +33,24 @@ struct wallclocks {
 	int64_t wall_offset_ns; /* wall minus raw at the last reading */
 	bool set_back;
 	bool proposing;
+	bool unsure; /* the last order may still be on its way into the log */
+	struct wallsteer steer;
+	/* The state that this process found, and when it first saw a later
+	 * epoch. */
+	uint64_t found_epoch;
+	int64_t found_ns;
+	int64_t later_raw_ns;
+	uint64_t shifted_index;
+	ev_timer readable; /* until that entry can be read */
+	/* The last round that had a majority. */
+	uint64_t measured_epoch;
+	int64_t measured_ts_ns;
+	struct interval measured;
 	struct question questions[CONFIG_NODES_MAX];
 	struct round {
 		uint64_t epoch;
 		int64_t began_raw_ns;
+		int64_t began_ts_ns;
 		uint32_t voter_count;
 		uint32_t vote_count;
 		struct wallvote votes[CONFIG_NODES_MAX];
@@ -45,6 +67,42 @@ struct present {
 
 /* --- this node's clocks --- */
 
+static bool has_reference(const struct storaged *s)
+{
+	return s->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER;
+}
+
+static bool read_state(struct storaged *s, struct query_state *state)
+{
+	struct kv kv;
+
+	if (s->restoring || state_begin_read(s->state, &kv) != RFS_ERR_OK)
+		return false;
+	enum rfs_err err = query_state(&kv, state);
+
+	state_end_read(s->state, &kv);
+	return err == RFS_ERR_OK;
+}
+
+/* A host's clock that timesyncd steers only repeats file time. Its vote would
+ * keep up any error of the rate. */
+static bool is_steered(struct storaged *s, int64_t wall_ns)
+{
+	struct clock_sample sample;
+	struct query_state state;
+	struct interval now;
+
+	if (!s->config.time_sync.discipline_system_clock || has_reference(s))
+		return false;
+	if (!s->clock || clockpage_read(s->clock, &sample) != RFS_ERR_OK ||
+	    !read_state(s, &state))
+		return true;
+	now = clock_sample_at(&sample, clock_raw_ns());
+	return interval_is_empty(now) ||
+	       llabs(filetime_at(state.filetime, state.ts_ns, now.low_ns) -
+		     wall_ns) <= STEERED_NS;
+}
+
 /* With an external reference, the clock page knows UTC better than the host.
  * 0: unknown. */
 static int64_t read_utc_ns(const struct storaged *s)
@@ -52,7 +110,7 @@ static int64_t read_utc_ns(const struct storaged *s)
 	struct clock_sample sample;
 	struct interval now;
 
-	if (s->config.time_sync.reference == CONFIG_REFERENCE_CLUSTER)
+	if (!has_reference(s))
 		return clock_wall_ns();
 	if (!s->clock || clockpage_read(s->clock, &sample) != RFS_ERR_OK)
 		return 0;
@@ -70,10 +128,15 @@ static int64_t read_wall_ns(struct wallclocks *clocks)
 
 	if (wall_ns < WALL_LEAST_NS)
 		return 0;
-	if (offset_ns < clocks->wall_offset_ns - NS_PER_SEC)
+	/* Clock pages follow a reference that steps back, and so must files. */
+	if (offset_ns < clocks->wall_offset_ns - NS_PER_SEC &&
+	    !has_reference(clocks->s))
 		clocks->set_back = true;
 	clocks->wall_offset_ns = offset_ns;
-	return clocks->s->config.time_sync.follow_wall_clock ? wall_ns : 0;
+	if (!clocks->s->config.time_sync.follow_wall_clock ||
+	    is_steered(clocks->s, wall_ns))
+		return 0;
+	return wall_ns;
 }
 
 /* False: this node does not lead, or has applied no entry of its epoch yet. */
@@ -97,19 +160,61 @@ static bool present_of(const struct storaged *s,
 static bool read_present(struct storaged *s, struct present *now)
 {
 	struct query_state state;
-	struct kv kv;
 
-	if (s->restoring || state_begin_read(s->state, &kv) != RFS_ERR_OK)
-		return false;
-	enum rfs_err err = query_state(&kv, &state);
-
-	state_end_read(s->state, &kv);
-	return err == RFS_ERR_OK && present_of(s, &state, now);
+	return read_state(s, &state) && present_of(s, &state, now);
 }
 
 static int64_t file_ns(const struct present *now)
 {
 	return units_add_sat(now->ts_ns, now->time.shift_ns);
+}
+
+/* --- promising --- */
+
+/* The stamp up to which the state holds every order of its epoch. Only the
+ * leader makes orders, so there it is the present, unless one is on its way. */
+static int64_t known_until_ns(struct wallclocks *clocks,
+			      const struct query_state *state)
+{
+	struct storaged *s = clocks->s;
+	struct cons_sample cons;
+	struct present now;
+
+	if (clocks->proposing || clocks->unsure ||
+	    !consensus_is_attached(s->consensus) ||
+	    !present_of(s, state, &now) ||
+	    conspage_read(s->cons, &cons) != RFS_ERR_OK ||
+	    cons.last_index > state->applied_index)
+		return state->ts_ns;
+	return now.ts_ns;
+}
+
+/* A leader of an earlier release promises nothing, but makes no line either. */
+static bool is_led_by_older(const struct storaged *s, uint64_t epoch)
+{
+	uint64_t term = 0;
+	const uint32_t leader = storaged_leader(s, &term);
+
+	return leader != 0 && term == epoch &&
+	       cluster_is_older(s->cluster, leader, COMMAND_VERSION_STEER);
+}
+
+/* Without a line, clock pages show the stamps, as those of earlier releases do.
+ */
+static void promise(struct wallclocks *clocks, const struct query_state *state)
+{
+	struct shiftline_promise promise = {
+		.epoch = state->epoch,
+		.until_ts_ns = units_add_sat(known_until_ns(clocks, state),
+					     SHIFTLINE_LEAD_NS),
+		.line = state->filetime.line,
+	};
+
+	if (promise.line.serial == 0 &&
+	    is_led_by_older(clocks->s, state->epoch))
+		promise.until_ts_ns = INT64_MAX;
+	if (clocks->s->shift)
+		shiftpage_write(clocks->s->shift, &promise);
 }
 
 /* --- deciding --- */
@@ -119,39 +224,111 @@ static void on_applied(void *ctx, enum rfs_err err,
 {
 	struct wallclocks *clocks = ctx;
 
-	(void)err;
 	(void)result;
 	clocks->proposing = false;
+	if (err != RFS_ERR_NO_QUORUM)
+		clocks->unsure = err != RFS_ERR_OK;
 }
 
-static void decide(struct wallclocks *clocks)
+static void propose(struct wallclocks *clocks, const struct command *command)
+{
+	clocks->proposing = true;
+	submit_command(clocks->s->submit, command, on_applied, clocks);
+}
+
+static void tell_step(int64_t by_ns)
+{
+	log_notice("file time steps by %+.3f s to the wall clocks",
+		   (double)by_ns / 1e9);
+}
+
+/* Some node may be of an earlier release. */
+static void decide_target(struct wallclocks *clocks, const struct present *now)
 {
 	const struct round *round = &clocks->round;
-	struct present now;
 	int64_t target_ns;
-
-	if (clocks->proposing || !read_present(clocks->s, &now) ||
-	    now.epoch != round->epoch)
-		return;
 	const enum wallvote_verdict verdict =
 		wallvote_decide(round->votes, round->vote_count,
-				round->voter_count, now.time, &target_ns);
+				round->voter_count, now->time, &target_ns);
 
 	if (verdict == WALLVOTE_STAY || !filetime_is_shift(target_ns))
 		return;
-	const int64_t by_ns = target_ns - now.time.shift_ns;
+	const int64_t by_ns = target_ns - now->time.shift_ns;
 	const struct command command = {
 		.op = COMMAND_SHIFT_TIME,
-		.target = now.epoch,
+		.target = now->epoch,
 		.offset = (uint64_t)target_ns,
 		.flags = verdict == WALLVOTE_STEP_BACK ? COMMAND_STEP_BACK : 0,
 	};
 
 	if (verdict == WALLVOTE_STEP_BACK || by_ns > FILETIME_STEP_NS)
-		log_notice("file time steps by %+.3f s to the wall clocks",
-			   (double)by_ns / 1e9);
-	clocks->proposing = true;
-	submit_command(clocks->s->submit, &command, on_applied, clocks);
+		tell_step(by_ns);
+	propose(clocks, &command);
+}
+
+static void propose_order(struct wallclocks *clocks, const struct present *now,
+			  const struct filetime_order *order)
+{
+	uint8_t image[FILETIME_ORDER_BYTES];
+
+	if (order->move >= FILETIME_STEP)
+		tell_step(order->amount_ns - now->time.shift_ns);
+	filetime_order_encode(order, image);
+	propose(clocks, &(struct command){.op = COMMAND_STEER_TIME,
+					  .target = now->epoch,
+					  .data = {image, sizeof(image)}});
+}
+
+static void decide_order(struct wallclocks *clocks, const struct present *now)
+{
+	const struct wallsteer_round round = {
+		.votes = clocks->round.votes,
+		.count = clocks->round.vote_count,
+		.voter_count = clocks->round.voter_count,
+		.ts_ns = clocks->round.began_ts_ns,
+		.of_reference = has_reference(clocks->s),
+		.floor_ns = now->raw_ns - clocks->later_raw_ns < UNDO_NS
+				    ? clocks->found_ns
+				    : INT64_MAX,
+	};
+	struct filetime_order order;
+
+	if (wallsteer_decide(&clocks->steer, &round, now->time, now->ts_ns,
+			     &order))
+		propose_order(clocks, now, &order);
+}
+
+/* Clock pages show the shift of an earlier release only once it is a line. */
+static void adopt_shift(struct wallclocks *clocks, const struct present *now)
+{
+	const struct filetime *time = &now->time;
+
+	if (!clocks->proposing && time->line.serial == 0 &&
+	    (time->shift_ns != 0 || time->target_ns != 0) &&
+	    cluster_all_apply(clocks->s->cluster, COMMAND_VERSION_STEER))
+		propose_order(clocks, now,
+			      &(struct filetime_order){.move = FILETIME_BEND});
+}
+
+static void decide(struct wallclocks *clocks)
+{
+	const struct round *round = &clocks->round;
+	const struct interval most = wallvote_majority(
+		round->votes, round->vote_count, round->voter_count);
+	struct present now;
+
+	if (clocks->proposing || !read_present(clocks->s, &now) ||
+	    now.epoch != round->epoch)
+		return;
+	if (filetime_is_shift(most.low_ns) && filetime_is_shift(most.high_ns)) {
+		clocks->measured_epoch = round->epoch;
+		clocks->measured_ts_ns = round->began_ts_ns;
+		clocks->measured = most;
+	}
+	if (cluster_all_apply(clocks->s->cluster, COMMAND_VERSION_STEER))
+		decide_order(clocks, &now);
+	else
+		decide_target(clocks, &now);
 }
 
 /* The clock was read between the beginning of the round and now. */
@@ -213,8 +390,11 @@ static void begin_round(struct wallclocks *clocks, const struct present *now)
 {
 	const struct members *members = &clocks->s->members;
 
+	if (clocks->round.epoch != now->epoch)
+		clocks->steer = (struct wallsteer){0};
 	clocks->round = (struct round){.epoch = now->epoch,
-				       .began_raw_ns = now->raw_ns};
+				       .began_raw_ns = now->raw_ns,
+				       .began_ts_ns = now->ts_ns};
 	for (uint32_t i = 0; i < members->count; i++)
 		clocks->round.voter_count += members->list[i].voter;
 	for (uint32_t i = 0; i < members->count; i++)
@@ -227,17 +407,81 @@ void wallclocks_tick(struct wallclocks *clocks)
 	const struct round *round = &clocks->round;
 	const int64_t wall_ns = read_wall_ns(clocks);
 	struct storaged *s = clocks->s;
+	struct query_state state;
 	struct present now;
 
-	if (!s->config.time_sync.follow_wall_clock || !read_present(s, &now) ||
+	if (!read_state(s, &state))
+		return;
+	if (state.epoch != clocks->found_epoch && clocks->later_raw_ns == 0)
+		clocks->later_raw_ns = clock_raw_ns();
+	promise(clocks, &state);
+	if (!present_of(s, &state, &now) ||
 	    !cluster_all_apply(s->cluster, COMMAND_VERSION_FILETIME))
+		return;
+	/* An entry that comes after the order settles its fate. */
+	if (clocks->unsure && !clocks->proposing)
+		propose(clocks, &(struct command){.op = COMMAND_NOOP});
+	adopt_shift(clocks, &now);
+	if (!s->config.time_sync.follow_wall_clock)
 		return;
 	/* Voters that have not answered by now are not waited for. */
 	decide(clocks);
 	if (round->epoch != now.epoch ||
 	    now.raw_ns - round->began_raw_ns >= ROUND_EVERY_NS ||
-	    llabs(file_ns(&now) - wall_ns) > FILETIME_STEP_NS)
+	    (wall_ns != 0 &&
+	     llabs(file_ns(&now) - wall_ns) > FILETIME_STEP_NS) ||
+	    (clocks->measured_epoch != now.epoch &&
+	     now.raw_ns - clocks->later_raw_ns < UNDO_NS))
 		begin_round(clocks, &now);
+}
+
+/* Clock pages wait for the line of a new epoch, so it must not wait for a tick.
+ */
+static void on_readable(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct wallclocks *clocks = timer->data;
+	struct query_state state;
+
+	(void)events;
+	if (read_state(clocks->s, &state) &&
+	    state.applied_index < clocks->shifted_index &&
+	    state_batch_count(clocks->s->state) > 0)
+		return;
+	ev_timer_stop(loop, timer);
+	wallclocks_tick(clocks);
+}
+
+void wallclocks_shifted(struct wallclocks *clocks, uint64_t index)
+{
+	if (!clocks)
+		return;
+	clocks->shifted_index = index;
+	if (!ev_is_active(&clocks->readable))
+		ev_timer_again(clocks->s->loop, &clocks->readable);
+}
+
+/* The clocks were read after the round began, and have drifted by rho since. */
+static int64_t error_ns(const struct wallclocks *clocks,
+			const struct present *now)
+{
+	const int64_t rho_ppb =
+		(int64_t)(clocks->s->config.time_sync.max_rate_ppm * 1000);
+	const int64_t ahead_ns = now->time.shift_ns - clocks->measured.low_ns;
+	const int64_t behind_ns = clocks->measured.high_ns - now->time.shift_ns;
+
+	if (clocks->measured_epoch != now->epoch)
+		return 0;
+	return units_add_sat(
+		ahead_ns > behind_ns ? ahead_ns : behind_ns,
+		1 + units_scale_ppb(now->ts_ns - clocks->measured_ts_ns,
+				    rho_ppb));
+}
+
+int64_t wallclocks_error_ns(struct wallclocks *clocks)
+{
+	struct present now;
+
+	return read_present(clocks->s, &now) ? error_ns(clocks, &now) : 0;
 }
 
 void wallclocks_report(struct wallclocks *clocks,
@@ -252,18 +496,31 @@ void wallclocks_report(struct wallclocks *clocks,
 		return;
 	status->file_time_ns = file_ns(&now);
 	status->file_time_ahead_ns = file_ns(&now) - clock_wall_ns();
+	status->file_time_error_ns = error_ns(clocks, &now);
 }
 
 struct wallclocks *wallclocks_new(struct storaged *s)
 {
 	struct wallclocks *clocks = calloc(1, sizeof(*clocks));
+	struct query_state state;
 
-	if (clocks)
-		clocks->s = s;
+	if (!clocks)
+		return NULL;
+	clocks->s = s;
+	clocks->found_ns = INT64_MAX;
+	if (read_state(s, &state)) {
+		clocks->found_epoch = state.epoch;
+		clocks->found_ns =
+			filetime_at(state.filetime, state.ts_ns, state.ts_ns);
+	}
+	ev_timer_init(&clocks->readable, on_readable, 0, READABLE_EVERY_S);
+	clocks->readable.data = clocks;
 	return clocks;
 }
 
 void wallclocks_free(struct wallclocks *clocks)
 {
+	if (clocks)
+		ev_timer_stop(clocks->s->loop, &clocks->readable);
 	free(clocks);
 }

@@ -1,5 +1,6 @@
 /* Keeps file time near the wall clocks: the leader asks all voters for their
- * time, and proposes what storaged/core/wallvote.h decides. */
+ * time, and proposes what storaged/core/wallsteer.h decides. Every node tells
+ * its timesyncd what it knows of the shift (shm/shiftpage.h). */
 #ifndef RAFTFS_STORAGED_WALLCLOCKS_H
 #define RAFTFS_STORAGED_WALLCLOCKS_H
 
@@ -16,6 +17,15 @@ void wallclocks_free(struct wallclocks *clocks); /* may be NULL */
 
 /* Call at least once a second. */
 void wallclocks_tick(struct wallclocks *clocks);
+
+/* The entry of this index has changed the shift, or begun an epoch. clocks may
+ * be NULL. */
+void wallclocks_shifted(struct wallclocks *clocks, uint64_t index);
+
+/* File time is now at most so far from the reference, or without one from the
+ * median of the voters' wall clocks. 0: not known. Only the leader asks the
+ * voters; others find this in its status, as file_time_error_ns. */
+int64_t wallclocks_error_ns(struct wallclocks *clocks);
 
 /* Fill in this node's wall clock and, on the leader, file time. */
 void wallclocks_report(struct wallclocks *clocks,

@@ -289,11 +289,12 @@ static void check_client(struct config_source *source,
 			     "\"%s\" is already the name of a node",
 			     client->name);
 	if ((client->address[0] == '\0') != (client->time_port == 0))
-		config_option_fault(
-			source,
-			option_find(CONFIG_CLIENT_SECTION,
-				    client->time_port ? "time_port" : "address"),
-			instance, "a relay needs both address and time_port");
+		config_option_fault(source,
+				    option_find(CONFIG_CLIENT_SECTION,
+						client->time_port ? "time_port"
+								  : "address"),
+				    instance,
+				    "a relay needs both address and time_port");
 	if (client->flight != 0 && client->flight < 8 * MIB)
 		config_option_fault(
 			source, option_find(CONFIG_CLIENT_SECTION, "flight"),

@@ -24,7 +24,7 @@ static struct interval allowed_by(const struct wallvote *votes, uint32_t count,
 	return range;
 }
 
-static bool any_set_back(const struct wallvote *votes, uint32_t count)
+bool wallvote_any_set_back(const struct wallvote *votes, uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++)
 		if (votes[i].set_back)
@@ -32,16 +32,29 @@ static bool any_set_back(const struct wallvote *votes, uint32_t count)
 	return false;
 }
 
+struct interval wallvote_majority(const struct wallvote *votes, uint32_t count,
+				  uint32_t voter_count)
+{
+	return allowed_by(votes, count, voter_count / 2 + 1);
+}
+
+bool wallvote_all_earlier(const struct wallvote *votes, uint32_t count,
+			  uint32_t voter_count, int64_t shift_ns)
+{
+	const struct interval all = allowed_by(votes, count, voter_count);
+
+	return all.high_ns < shift_ns - FILETIME_WRONG_NS &&
+	       !wallvote_any_set_back(votes, count);
+}
+
 enum wallvote_verdict wallvote_decide(const struct wallvote *votes,
 				      uint32_t count, uint32_t voter_count,
 				      struct filetime time, int64_t *target_ns)
 {
-	const struct interval all = allowed_by(votes, count, voter_count);
 	const struct interval most =
-		allowed_by(votes, count, voter_count / 2 + 1);
+		wallvote_majority(votes, count, voter_count);
 
-	if (all.high_ns < time.shift_ns - FILETIME_WRONG_NS &&
-	    !any_set_back(votes, count)) {
+	if (wallvote_all_earlier(votes, count, voter_count, time.shift_ns)) {
 		/* The low end: being late is the error that a step repairs. */
 		*target_ns = most.low_ns;
 		return WALLVOTE_STEP_BACK;
