@@ -90,6 +90,8 @@ static void on_changes(void *ctx, const struct store_effects *effects,
 
 	mountpages_changes(s->mountpages, effects, index);
 	compactor_changes(s->compactor, effects);
+	if (effects->time_shifted)
+		wallclocks_shifted(s->wallclocks, index);
 }
 
 static void on_result(void *ctx, const struct store_result *result,
