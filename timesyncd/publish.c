@@ -108,11 +108,11 @@ uint32_t publish_disruptions(const struct publish *publish,
 	return publish->disruptions_base + clock->disruptions;
 }
 
-void publish_clock(struct publish *publish, const struct timesync_clock *clock,
-		   int64_t slept_ns)
+static struct clock_sample sample_of(const struct publish *publish,
+				     const struct timesync_clock *clock,
+				     int64_t wall_offset_ns, int64_t slept_ns)
 {
-	int64_t raw_ns = clock_raw_ns();
-	struct clock_sample sample = {
+	return (struct clock_sample){
 		.quality = (enum clock_quality)clock->quality,
 		.disruptions = publish_disruptions(publish, clock),
 		.epoch = clock->epoch,
@@ -122,18 +122,35 @@ void publish_clock(struct publish *publish, const struct timesync_clock *clock,
 		.drift_ppb = clock->drift_ppb,
 		.growth_ppb = clock->growth_ppb,
 		.void_after_ns = clock->void_after_ns,
-		.wall_offset_ns = clock_wall_ns() - raw_ns,
+		.wall_offset_ns = wall_offset_ns,
 		.slept_ns = slept_ns,
 		.part_delay_ns = clock->part_delay_ns,
 		.part_dispersion_ns = clock->part_dispersion_ns,
 		.part_drift_ns = clock->part_drift_ns,
 		.part_unslewed_ns = clock->part_unslewed_ns,
 	};
+}
+
+/* The daemons read raw, so only the file needs a line over the TSC. */
+void publish_clocks(struct publish *publish,
+		    const struct timesync_clock *timeline,
+		    const struct timesync_clock *shown, int64_t slept_ns)
+{
+	const int64_t wall_offset_ns = clock_wall_ns() - clock_raw_ns();
+	struct clock_sample sample =
+		sample_of(publish, timeline, wall_offset_ns, slept_ns);
 
 	if (publish->page != NULL)
-		fastline_add(&publish->fast, &sample);
-	if (publish->page != NULL)
 		clockpage_write(publish->page, &sample);
+	sample = sample_of(publish, shown, wall_offset_ns, slept_ns);
+	if (publish->page != NULL)
+		fastline_add(&publish->fast, &sample);
 	if (publish->view != NULL)
 		clockpage_write(publish->view, &sample);
+}
+
+void publish_clock(struct publish *publish, const struct timesync_clock *clock,
+		   int64_t slept_ns)
+{
+	publish_clocks(publish, clock, clock, slept_ns);
 }

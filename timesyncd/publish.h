@@ -1,5 +1,5 @@
 /* The core's answer, put where others read it: the clock page handed out by
- * the supervisor, and its view as a file for programs that are not ours.
+ * the supervisor, and a file of the same layout for all other programs.
  */
 #ifndef RAFTFS_TIMESYNCD_PUBLISH_H
 #define RAFTFS_TIMESYNCD_PUBLISH_H
@@ -37,7 +37,13 @@ void publish_fini(struct publish *publish);
 uint32_t publish_disruptions(const struct publish *publish,
 			     const struct timesync_clock *clock);
 
-/* slept_ns: clock_slept_ns() up to which suspends are accounted for in clock. */
+/* The daemons' page gets the timeline of the stamps, and the file gets cluster
+ * time. slept_ns: clock_slept_ns() up to which they account for suspends. */
+void publish_clocks(struct publish *publish,
+		    const struct timesync_clock *timeline,
+		    const struct timesync_clock *shown, int64_t slept_ns);
+
+/* The same, where the two are one. */
 void publish_clock(struct publish *publish, const struct timesync_clock *clock,
 		   int64_t slept_ns);
 

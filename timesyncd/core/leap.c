@@ -13,8 +13,8 @@
 
 static int64_t days_of_month(int64_t year, int month)
 {
-	static const int8_t days[] = { 31, 28, 31, 30, 31, 30,
-				       31, 31, 30, 31, 30, 31 };
+	static const int8_t days[] = {31, 28, 31, 30, 31, 30,
+				      31, 31, 30, 31, 30, 31};
 	bool long_year = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
 
 	return days[month] + (month == 1 && long_year);
@@ -95,8 +95,8 @@ struct interval leap_cover(const struct leap *leap, struct interval claim,
 	if (!leap->open)
 		return after;
 	return leap->step_ns < 0
-		       ? (struct interval){ after.low_ns, claim.high_ns }
-		       : (struct interval){ claim.low_ns, after.high_ns };
+		       ? (struct interval){after.low_ns, claim.high_ns}
+		       : (struct interval){claim.low_ns, after.high_ns};
 }
 
 struct interval leap_aim(const struct leap *leap, int64_t raw_ns,
@@ -105,7 +105,7 @@ struct interval leap_aim(const struct leap *leap, int64_t raw_ns,
 	int64_t utc_ns = raw_ns + middle_ns(truth);
 
 	if (leap->open)
-		return (struct interval){ middle_ns(truth), middle_ns(truth) };
+		return (struct interval){middle_ns(truth), middle_ns(truth)};
 	if (leap->armed != TIMESYNC_LEAP_NONE &&
 	    utc_ns >= leap->midnight_ns + LEAD_IN_NS)
 		return interval_shift(truth, step_of(leap->armed) / 2);

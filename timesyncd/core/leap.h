@@ -43,8 +43,8 @@ bool leap_announce(struct leap *leap, enum timesync_leap kind, int64_t utc_ns);
  * True: it was opened, and the caller's own interval needs leap_cover(). */
 bool leap_open(struct leap *leap, int64_t raw_ns, int64_t offset_ns);
 
-/* Close the window if it is over. True: it was closed, and *truth, which covered
- * both counts, covers the new one. */
+/* Close the window if it is over. True: it was closed, and *truth, which
+ * covered both counts, covers the new one. */
 bool leap_close(struct leap *leap, int64_t raw_ns, struct interval *truth);
 
 /* An interval that was measured at measured_ns, as it holds now. */

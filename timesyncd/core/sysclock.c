@@ -21,6 +21,7 @@ void sysclock_init(struct sysclock *s, int64_t max_slew_ppb, int64_t rate_ppb,
 {
 	*s = (struct sysclock){ .max_slew_ppb = max_slew_ppb,
 				.rate_ppb = rate_ppb,
+				.free_ppb = rate_ppb,
 				.story = story };
 }
 
@@ -86,8 +87,11 @@ static void set_rate(struct sysclock *s, const struct timesync_clock *clock,
 
 	s->hurry = is_hurry(s, away_ns);
 	if (s->too_far) {
-		slew_ppb = 0;
-	} else if (s->hurry) {
+		take_rate(s, (double)s->free_ppb, limit_ppb);
+		return;
+	}
+	s->free_ppb = llround(own_ppb);
+	if (s->hurry) {
 		limit_ppb = SYSCLOCK_RATE_FAST_PPB;
 		slew_ppb = (double)away_ns * FAST_SHARE;
 	}

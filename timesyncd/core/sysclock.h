@@ -8,7 +8,8 @@
  * SYSCLOCK_NEAR_NS, with looks five times a second: a kernel that nobody
  * corrects any more goes on at its last rate. What the kernel's clock does at
  * frequency 0 (its tick is rounded) is learnt on the way. A difference beyond a
- * second is not slewed: it means that somebody has to set the clock.
+ * second is not slewed: it means that somebody has to set the clock. The clock
+ * then keeps its rate, because cluster time may be slewing towards it.
  *
  * maxerror is what is certain: the distance to the far end of the interval.
  */
@@ -31,6 +32,7 @@ struct sysclock {
 	int64_t max_slew_ppb;
 	int64_t rate_ppb; /* as last ordered, on top of base_ppb */
 	double base_ppb;  /* of the kernel's clock at frequency 0, learnt */
+	int64_t free_ppb; /* the last rate without a slew, while it was near */
 	bool looked;
 	int64_t raw_ns, wall_ns; /* at the last look */
 	bool steering; /* what was ordered last had a slew in it */

@@ -30,7 +30,8 @@ void upstream_init(struct upstream *upstream);
 bool upstream_note(struct upstream *upstream, enum ntp_verdict verdict,
 		   const struct ntp_packet *answer);
 
-/* The exchange ends without a usable answer: the reason, or NULL for silence. */
+/* The exchange ends without a usable answer: the reason, or NULL for silence.
+ */
 const char *upstream_fail(struct upstream *upstream);
 
 #endif

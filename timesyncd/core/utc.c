@@ -6,7 +6,7 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-static const struct interval nothing = { INT64_MAX, INT64_MIN };
+static const struct interval nothing = {INT64_MAX, INT64_MIN};
 
 static int64_t middle_ns(struct interval interval)
 {
@@ -26,7 +26,7 @@ static bool is_reference(const struct timesync *t, uint32_t index)
 static struct select_voice own_voice(const struct timesync *t, int64_t raw_ns)
 {
 	if (!t->has_truth)
-		return (struct select_voice){ .heard = false };
+		return (struct select_voice){.heard = false};
 	return (struct select_voice){
 		.heard = true,
 		.claim = bound_truth_at(&t->truth, raw_ns, t->limits.rho_ppb),
@@ -37,7 +37,8 @@ static struct select_voice own_voice(const struct timesync *t, int64_t raw_ns)
 
 /* Only a node that follows references of its own is a witness against ours. The
  * others repeat each other, and would keep a time that every reference has left
- * for ever. They count among those who answer, with a claim that meets nothing. */
+ * for ever. They count among those who answer, with a claim that meets nothing.
+ */
 static void find_witnesses(const struct timesync *t,
 			   const struct select_voice *voices,
 			   struct select_voice *witnesses)
@@ -101,7 +102,7 @@ static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 	const int64_t *gap_ns = t->config.peer_gap_ns;
 	struct select_voice witnesses[TIMESYNC_PEERS_MAX];
 	struct select_voice self = own_voice(t, raw_ns);
-	struct weighed got = { .verdict.denied = -1, .against = nothing };
+	struct weighed got = {.verdict.denied = -1, .against = nothing};
 	uint32_t count = t->peer_count;
 	int chosen;
 
@@ -129,22 +130,22 @@ static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 		      got.verdict.selected.verdict == SELECT_LEADER_BROKE;
 	if (got.stepped) {
 		self.heard = false;
-		got.verdict.selected = select_under(&self, voices, count, chosen);
+		got.verdict.selected =
+			select_under(&self, voices, count, chosen);
 	}
 	return got;
 }
 
 /* -- leap seconds ---------------------------------------------------------- */
 
-/* The word of most of the configured references, or of most nodes that are heard.
- * False: there is no such majority. */
+/* The word of most of the configured references, or of most nodes that are
+ * heard. False: there is no such majority. */
 static bool count_votes(const struct timesync *t,
 			const struct select_voice *voices, bool references,
 			enum timesync_leap *kind)
 {
-	static const enum timesync_leap kinds[] = { TIMESYNC_LEAP_NONE,
-						    TIMESYNC_LEAP_INSERT,
-						    TIMESYNC_LEAP_DELETE };
+	static const enum timesync_leap kinds[] = {
+		TIMESYNC_LEAP_NONE, TIMESYNC_LEAP_INSERT, TIMESYNC_LEAP_DELETE};
 
 	for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
 		uint32_t voters = 0, votes = 0;
@@ -207,7 +208,8 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 
 	if (!known.heard) {
 		memcpy(copy, voices, t->peer_count * sizeof(*copy));
-		struct select_result got = weigh(t, raw_ns, copy).verdict.selected;
+		struct select_result got =
+			weigh(t, raw_ns, copy).verdict.selected;
 
 		if (got.verdict != SELECT_AGREED)
 			return;
@@ -230,8 +232,8 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 static bool note_seen(struct timesync *t, int64_t raw_ns)
 {
 	int64_t last_ns = t->clock.void_after_ns - 1;
-	struct interval at =
-		timesync_clock_at(&t->clock, raw_ns < last_ns ? raw_ns : last_ns);
+	struct interval at = timesync_clock_at(
+		&t->clock, raw_ns < last_ns ? raw_ns : last_ns);
 
 	if (interval_is_empty(at))
 		return false;
@@ -283,7 +285,8 @@ static void resume_line(struct timesync *t, int64_t raw_ns, struct interval aim)
 
 static void tell_step(struct timesync *t, int64_t raw_ns, struct interval truth)
 {
-	int64_t by_ns = middle_ns(truth) - middle_ns(own_voice(t, raw_ns).claim);
+	int64_t by_ns =
+		middle_ns(truth) - middle_ns(own_voice(t, raw_ns).claim);
 
 	if (relapse_note(&t->utc.steps, raw_ns))
 		story(&t->config.story, "the reference time steps repeatedly");
@@ -308,7 +311,8 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 		return got.verdict;
 	if (got.stepped)
 		tell_step(t, raw_ns, selected->truth);
-	if (got.verdict.reference >= 0 && !relapse_is_habit(&t->relapse, raw_ns))
+	if (got.verdict.reference >= 0 &&
+	    !relapse_is_habit(&t->relapse, raw_ns))
 		t->disrupted = false;
 
 	struct interval aim = leap_aim(&t->utc.leap, raw_ns, selected->truth);
@@ -318,8 +322,8 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 	else
 		resume_line(t, raw_ns, aim);
 	discipline_aim(&t->discipline, aim);
-	/* Either the servers have stepped and most nodes have not asked since, or
-	 * they mislead this node alone. The bound covers both. */
+	/* Either the servers have stepped and most nodes have not asked since,
+	 * or they mislead this node alone. The bound covers both. */
 	if (got.against.low_ns < selected->truth.low_ns)
 		selected->truth.low_ns = got.against.low_ns;
 	if (got.against.high_ns > selected->truth.high_ns)
@@ -335,8 +339,9 @@ void utc_published(struct timesync *t, int64_t raw_ns)
 	leap_mark(&t->utc.leap, own_voice(t, raw_ns).claim, &t->clock);
 	if (t->clock.quality != TIMESYNC_UNSYNCED || !t->discipline.catching_up)
 		return;
-	t->why = t->utc.wild ? "the reference time has stepped far: waiting for "
-			       "further answers"
-			     : "the reference time has stepped: the clock is "
-			       "more than one second from it";
+	t->why = t->utc.wild
+			 ? "the reference time has stepped far: waiting for "
+			   "further answers"
+			 : "the reference time has stepped: the clock is "
+			   "more than one second from it";
 }

@@ -11,8 +11,8 @@
  *	forward, up to 2 s	at once
  *	forward, more		after UTC_CONFIRM_NS
  *	back, up to 30 s	time stands still until UTC is within a second
- *	back, more		after UTC_CONFIRM_NS the line steps back, and the
- *				disruption counter tells readers so
+ *	back, more		after UTC_CONFIRM_NS the line steps back, and
+ * the disruption counter tells readers so
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_UTC_H
 #define RAFTFS_TIMESYNCD_CORE_UTC_H
@@ -52,7 +52,8 @@ struct utc_verdict {
 struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 			     struct select_voice *voices);
 
-/* After the publication: the leap, and the reason if a step keeps it UNSYNCED. */
+/* After the publication: the leap, and the reason if a step keeps it UNSYNCED.
+ */
 void utc_published(struct timesync *t, int64_t raw_ns);
 
 #endif

@@ -1,0 +1,295 @@
+/* Adding a shift line to a clock, and widening its bound by what is uncertain.
+ */
+#include "timesyncd/core/scale.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "timesyncd/core/bound.h"
+
+/* Three segments, each cut to whole nanoseconds, in two lines that continue
+ * each other; and the product of two rates. */
+#define ROUNDING_NS  8
+#define ROUNDING_PPB 2
+/* Later times are no reading of any clock, and sums of them could overflow. */
+#define TIME_MAX_NS (INT64_MAX / 8 * 7)
+
+static int64_t min_of(int64_t a, int64_t b)
+{
+	return a < b ? a : b;
+}
+
+static int64_t max_of(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
+static int64_t middle_ns(struct interval a)
+{
+	return a.low_ns + (a.high_ns - a.low_ns) / 2;
+}
+
+bool scale_learn(struct scale *scale, const struct timesync_clock *timeline,
+		 const struct shiftline_promise *promise)
+{
+	struct shiftline_promise *held = &scale->held;
+
+	if (promise->epoch == 0 || promise->epoch != timeline->epoch)
+		return false;
+	/* After a disruption, the same number may be another cluster's epoch.
+	 */
+	if (held->epoch != promise->epoch ||
+	    held->line.serial < promise->line.serial ||
+	    scale->held_disruptions != timeline->disruptions) {
+		*held = *promise;
+		scale->held_disruptions = timeline->disruptions;
+		return true;
+	}
+	if (held->line.serial == promise->line.serial)
+		held->until_ts_ns =
+			max_of(held->until_ts_ns, promise->until_ts_ns);
+	return false;
+}
+
+static bool same_line(const struct shiftline_promise *a,
+		      const struct shiftline_promise *b)
+{
+	uint8_t images[2][SHIFTLINE_PROMISE_BYTES];
+	struct shiftline_promise other = *b;
+
+	other.until_ts_ns = a->until_ts_ns;
+	shiftline_promise_encode(a, images[0]);
+	shiftline_promise_encode(&other, images[1]);
+	return memcmp(images[0], images[1], sizeof(images[0])) == 0;
+}
+
+bool scale_agreed(const struct shiftline_promise *promises, uint32_t count,
+		  struct shiftline_promise *agreed)
+{
+	const struct shiftline_promise *best = NULL;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct shiftline_promise *own = &promises[i];
+		uint32_t support = 0;
+
+		for (uint32_t k = 0; k < count; k++)
+			support += same_line(own, &promises[k]) &&
+				   promises[k].until_ts_ns >= own->until_ts_ns;
+		if (2 * support > count &&
+		    (best == NULL || own->until_ts_ns > best->until_ts_ns))
+			best = own;
+	}
+	if (best != NULL)
+		*agreed = *best;
+	return best != NULL;
+}
+
+/* --- one sample --- */
+
+/* Clocks are sloped by 0.1 % at most, so raw and stamps are alike to 1/512. */
+static int64_t raw_for(int64_t stamps_ns)
+{
+	return stamps_ns - stamps_ns / 512;
+}
+
+/* The rate of the shift while the sample lives differs from rate_ppb by the
+ * result at most. A bend, or the end of the promise, that is far enough away
+ * ends the sample instead: the page is rewritten before. */
+static int64_t rate_doubt_ppb(const struct shiftline_promise *held,
+			      struct interval stamp, int64_t rate_ppb,
+			      int64_t *life_ns)
+{
+	const int64_t near_ns = stamp.high_ns + SCALE_LIFE_NS;
+	const struct shiftline *line = &held->line;
+	int64_t doubt_ppb = 0, end_ns = held->until_ts_ns;
+
+	*life_ns = INT64_MAX;
+	if (end_ns < near_ns)
+		return SHIFTLINE_RATE_MAX_PPB + llabs(rate_ppb);
+	for (int i = 0; i < SHIFTLINE_BENDS; i++) {
+		const int64_t bend_ns = line->bend_ts_ns[i];
+
+		if (bend_ns >= near_ns)
+			end_ns = min_of(end_ns, bend_ns);
+		else if (bend_ns > stamp.low_ns)
+			doubt_ppb = max_of(
+				doubt_ppb,
+				max_of(llabs(line->rate_ppb[i] - rate_ppb),
+				       llabs(line->rate_ppb[i + 1] -
+					     rate_ppb)));
+	}
+	if (end_ns != INT64_MAX)
+		*life_ns = raw_for(end_ns - stamp.high_ns);
+	return doubt_ppb;
+}
+
+/* The timeline's sample as of raw_ns, at which it is `stamp`. */
+static struct timesync_clock rebase(const struct timesync_clock *timeline,
+				    int64_t raw_ns, struct interval stamp)
+{
+	struct timesync_clock clock = *timeline;
+
+	if (raw_ns == clock.asof_ns)
+		return clock;
+	clock.asof_ns = raw_ns;
+	clock.offset_ns = middle_ns(stamp) - raw_ns;
+	clock.bound_ns = (stamp.high_ns - stamp.low_ns) / 2;
+	clock.part_drift_ns += clock.bound_ns - timeline->bound_ns;
+	return clock;
+}
+
+/* False: the sum is no time. */
+static bool add_shift(struct timesync_clock *clock,
+		      const struct shiftline_promise *held,
+		      struct interval stamp)
+{
+	const int64_t ts_ns = middle_ns(stamp);
+	const int64_t shift_ns = shiftline_at(&held->line, ts_ns);
+	const int64_t time_ns = units_add_sat(ts_ns, shift_ns);
+	const int64_t rate_ppb = shiftline_rate_at(&held->line, ts_ns);
+	const int64_t unsure_ns = max_of(stamp.high_ns - held->until_ts_ns, 0);
+	int64_t life_ns;
+	const int64_t doubt_ppb =
+		rate_doubt_ppb(held, stamp, rate_ppb, &life_ns);
+	const int64_t steepest_ppb = llabs(rate_ppb) + doubt_ppb;
+	const int64_t wider_ns =
+		units_scale_ppb(clock->bound_ns, steepest_ppb) +
+		units_scale_ppb(unsure_ns, SHIFTLINE_RATE_MAX_PPB) +
+		(held->line.serial ? ROUNDING_NS : 0);
+	int64_t moved_ns = 0;
+
+	if (time_ns <= 0 || time_ns > TIME_MAX_NS)
+		return false;
+	/* Since the promise ended, the true line may have gone the other way.
+	 */
+	for (int i = 0; i <= SHIFTLINE_BENDS && unsure_ns > 0; i++)
+		if (i == SHIFTLINE_BENDS ||
+		    held->line.bend_ts_ns[i] > held->until_ts_ns)
+			moved_ns = max_of(
+				moved_ns,
+				units_scale_ppb(unsure_ns,
+						llabs(held->line.rate_ppb[i])));
+	clock->offset_ns += shift_ns;
+	clock->bound_ns += wider_ns + moved_ns;
+	clock->part_drift_ns += wider_ns + moved_ns;
+	if (steepest_ppb != 0)
+		clock->growth_ppb +=
+			(uint32_t)(doubt_ppb +
+				   units_scale_ppb(llabs(clock->drift_ppb),
+						   doubt_ppb) +
+				   units_scale_ppb(clock->growth_ppb,
+						   steepest_ppb) +
+				   2 * ROUNDING_PPB);
+	clock->drift_ppb +=
+		(int32_t)(rate_ppb +
+			  units_scale_ppb(clock->drift_ppb, rate_ppb));
+	clock->void_after_ns = min_of(clock->void_after_ns,
+				      units_add_sat(clock->asof_ns, life_ns));
+	return true;
+}
+
+/* The middle of the interval must not go back when a sample corrects the one
+ * before it. The excess stays, counts in the bound, and is slewed away. */
+static void continue_from(struct timesync_clock *clock, struct interval was)
+{
+	const int64_t time_ns = clock->asof_ns + clock->offset_ns;
+	int64_t excess_ns, slew_ppb;
+
+	if (interval_is_empty(was) || was.low_ns > time_ns + clock->bound_ns)
+		return;
+	excess_ns = middle_ns(was) - time_ns;
+	if (excess_ns <= ROUNDING_NS)
+		return;
+	slew_ppb = min_of(excess_ns, SHIFTLINE_RATE_MAX_PPB);
+	clock->offset_ns += excess_ns;
+	clock->bound_ns += excess_ns;
+	clock->part_unslewed_ns += excess_ns;
+	clock->drift_ppb -= (int32_t)slew_ppb;
+	clock->growth_ppb += (uint32_t)slew_ppb;
+}
+
+/* --- from sample to sample --- */
+
+static void show_nothing(struct scale *scale,
+			 const struct timesync_clock *timeline, int64_t raw_ns)
+{
+	scale->shown = (struct timesync_clock){
+		.quality = timeline->quality == TIMESYNC_DISRUPTED
+				   ? TIMESYNC_DISRUPTED
+				   : TIMESYNC_UNSYNCED,
+		.epoch = timeline->epoch + scale->steps,
+		.asof_ns = raw_ns,
+		.offset_ns = scale->shown.offset_ns,
+		.drift_ppb = scale->shown.drift_ppb,
+		.void_after_ns = raw_ns,
+		.disruptions = timeline->disruptions + scale->steps_back,
+	};
+}
+
+static void show_shifted(struct scale *scale,
+			 const struct timesync_clock *timeline, int64_t raw_ns,
+			 struct interval stamp)
+{
+	const struct shiftline *line = &scale->held.line;
+	const struct interval was = timesync_clock_at(&scale->shown, raw_ns);
+	struct timesync_clock clock = rebase(timeline, raw_ns, stamp);
+
+	if (!add_shift(&clock, &scale->held, stamp)) {
+		show_nothing(scale, timeline, raw_ns);
+		return;
+	}
+	if (line->steps != scale->steps)
+		scale->steps_back += clock.offset_ns < scale->shown.offset_ns;
+	else if (timeline->disruptions == scale->timeline_disruptions)
+		continue_from(&clock, was);
+	scale->steps = line->steps;
+	clock.epoch += scale->steps;
+	clock.disruptions += scale->steps_back;
+	clock.void_after_ns =
+		min_of(clock.void_after_ns, bound_useless_at_ns(&clock));
+	scale->shown = clock;
+	if (clock.void_after_ns <= raw_ns)
+		show_nothing(scale, timeline, raw_ns);
+}
+
+/* A mesh, an external reference, or a leader of an earlier release. */
+static bool is_plain(const struct shiftline_promise *promise)
+{
+	return promise->line.serial == 0 && promise->until_ts_ns == INT64_MAX;
+}
+
+static bool may_hold_over(const struct scale *scale,
+			  const struct timesync_clock *timeline, int64_t raw_ns)
+{
+	return timeline->epoch != scale->timeline_epoch &&
+	       timeline->disruptions == scale->timeline_disruptions &&
+	       !interval_is_empty(timesync_clock_at(&scale->shown, raw_ns));
+}
+
+const struct timesync_clock *scale_show(struct scale *scale,
+					const struct timesync_clock *timeline,
+					int64_t raw_ns)
+{
+	const struct interval stamp = timesync_clock_at(timeline, raw_ns);
+	const bool has_line =
+		scale->held.epoch != 0 && scale->held.epoch == timeline->epoch;
+	const bool usable = has_line && !interval_is_empty(stamp) &&
+			    stamp.low_ns > 0 && stamp.high_ns < TIME_MAX_NS;
+
+	scale->waiting = !has_line && !interval_is_empty(stamp);
+	if (has_line && is_plain(&scale->held)) {
+		scale->shown = *timeline;
+		scale->shown.disruptions += scale->steps_back;
+		scale->steps = 0;
+	} else if (usable) {
+		show_shifted(scale, timeline, raw_ns, stamp);
+	} else if (may_hold_over(scale, timeline, raw_ns)) {
+		scale->shown.quality = TIMESYNC_HOLDOVER;
+		return &scale->shown;
+	} else {
+		show_nothing(scale, timeline, raw_ns);
+	}
+	scale->timeline_epoch = timeline->epoch;
+	scale->timeline_disruptions = timeline->disruptions;
+	return &scale->shown;
+}
