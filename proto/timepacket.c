@@ -46,8 +46,7 @@ enum rfs_err timepacket_head_decode(const uint8_t *packet, size_t bytes,
 	       TIMEPACKET_BOOT_BYTES);
 	head->counter = reader_u64le(&r);
 	head->nonce = reader_u64le(&r);
-	if (head->kind < TIMEPACKET_HELLO ||
-	    head->kind > TIMEPACKET_FOLLOW_UP ||
+	if (head->kind < TIMEPACKET_HELLO || head->kind > TIMEPACKET_SHIFT ||
 	    head->body_bytes > TIMEPACKET_BODY_MAX)
 		return RFS_ERR_INVALID;
 	return RFS_ERR_OK;

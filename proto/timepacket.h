@@ -6,6 +6,7 @@
  *	REQUEST  what time is it? -> REPLY     T2, T3, my clock
  *	                         or WELCOME    I do not know your boot id (yet)
  *	         after a REPLY:     FOLLOW_UP  the kernel's T3 of that REPLY
+ *	SHIFT_ASK                -> SHIFT      common/shiftline.h
  *
  * A FOLLOW_UP is sent once, and only for a fresh, authentic REQUEST that asks for
  * it. A sender without the key cannot cause one.
@@ -38,6 +39,8 @@ enum timepacket_kind {
 	TIMEPACKET_REQUEST = 3,
 	TIMEPACKET_REPLY = 4,
 	TIMEPACKET_FOLLOW_UP = 5,
+	TIMEPACKET_SHIFT_ASK = 7,
+	TIMEPACKET_SHIFT = 8, /* body: shiftline_promise_encode() */
 };
 
 /* Offsets in the datagram, little-endian; bpf/ reads the nonce by offset. */

@@ -85,11 +85,13 @@ static void fill_row(DistributedFs__TimesyncPeer *row,
 static void fill_clock(DistributedFs__TimesyncStatus *status,
 		       const struct daemon *daemon, int64_t raw_ns)
 {
-	const struct timesync_clock *clock = timesync_clock(daemon->timesync);
+	const struct timesync_clock *clock = shown_clock(&daemon->shown);
 	struct interval now = timesync_clock_at(clock, raw_ns);
 
 	status->quality = (char *)quality_names[clock->quality];
-	status->why = (char *)timesync_why(daemon->timesync);
+	status->why = (char *)shown_why(&daemon->shown,
+					timesync_clock(daemon->timesync),
+					timesync_why(daemon->timesync));
 	status->epoch = clock->epoch;
 	status->leader = daemon->watch.leader;
 	status->offset_ns = clock->offset_ns;

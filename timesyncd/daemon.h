@@ -22,6 +22,7 @@
 #include "timesyncd/peers.h"
 #include "timesyncd/publish.h"
 #include "timesyncd/references.h"
+#include "timesyncd/shown.h"
 #include "timesyncd/stamps.h"
 #include "timesyncd/steer.h"
 #include "timesyncd/watch.h"
@@ -36,6 +37,7 @@ struct daemon {
 	struct references *references;
 	struct ntpserve *ntpserve; /* NULL: off */
 	struct publish publish;
+	struct shown shown;
 	struct watch watch;
 	struct demand demand;
 	struct paths paths; /* TCP's round trips, where the probes count */

@@ -78,6 +78,9 @@ static bool take(void *ctx, const struct handout *handout, int fd)
 	case HANDOUT_CONS_READER:
 		err = watch_page(&daemon->watch, fd);
 		break;
+	case HANDOUT_SHIFT_READER:
+		err = shown_take_page(&daemon->shown, fd);
+		break;
 	case HANDOUT_PATHS:
 		paths_take(&daemon->paths, fd);
 		break;

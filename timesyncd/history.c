@@ -41,9 +41,9 @@ void history_put(struct history *history, const struct history_point *point)
 }
 
 void history_add(struct history *history, int64_t raw_ns, int64_t wall_ns,
-		 const struct timesync *timesync)
+		 const struct timesync *timesync,
+		 const struct timesync_clock *clock)
 {
-	const struct timesync_clock *clock = timesync_clock(timesync);
 	struct interval now = timesync_clock_at(clock, raw_ns);
 	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
 	struct history_point point = {.raw_ns = raw_ns,

@@ -41,7 +41,8 @@ struct history {
 
 /* Take the clock down, if the last point is long enough ago. */
 void history_add(struct history *history, int64_t raw_ns, int64_t wall_ns,
-		 const struct timesync *timesync);
+		 const struct timesync *timesync,
+		 const struct timesync_clock *clock);
 
 /* The list's own arithmetic: one more point, if it is due. */
 void history_put(struct history *history, const struct history_point *point);

@@ -39,7 +39,9 @@ static void tell_supervisor(struct daemon *daemon,
 {
 	static const char *const names[] = { "unsynced", "holdover", "synced",
 					     "disrupted" };
-	const char *why = timesync_why(daemon->timesync);
+	const char *why =
+		shown_why(&daemon->shown, timesync_clock(daemon->timesync),
+			  timesync_why(daemon->timesync));
 	char line[192];
 
 	if (clock->quality == daemon->quality)
@@ -70,12 +72,25 @@ static void steer_host_clock(struct daemon *daemon,
 /* Between two publications. */
 static void steer_now(struct daemon *daemon)
 {
-	const struct timesync_clock *clock = timesync_clock(daemon->timesync);
+	const struct timesync_clock *clock = shown_clock(&daemon->shown);
 
 	if (!daemon->steer.on)
 		return;
 	steer_host_clock(daemon, clock);
 	boundlog_add(&daemon->boundlog, clock);
+}
+
+/* raftd's leases get the timeline; every other face shows cluster time. */
+static void show(struct daemon *daemon)
+{
+	const struct timesync_clock *timeline = timesync_clock(daemon->timesync);
+	const struct timesync_clock *clock =
+		shown_update(&daemon->shown, timeline);
+
+	publish_clocks(&daemon->publish, timeline, clock, daemon->last.slept_ns);
+	steer_host_clock(daemon, clock);
+	boundlog_add(&daemon->boundlog, clock);
+	tell_supervisor(daemon, clock);
 }
 
 static void ask(struct daemon *daemon, uint32_t id)
@@ -96,13 +111,8 @@ static void step(struct daemon *daemon, struct timesync_event *event)
 		look_at_clocks(daemon);
 	event->raw_ns = clock_raw_ns();
 	timesync_step(daemon->timesync, event, &effects);
-	if (effects.publish) {
-		publish_clock(&daemon->publish, &effects.clock,
-			      daemon->last.slept_ns);
-		steer_host_clock(daemon, &effects.clock);
-		boundlog_add(&daemon->boundlog, &effects.clock);
-		tell_supervisor(daemon, &effects.clock);
-	}
+	if (effects.publish)
+		show(daemon);
 	for (uint32_t i = 0; i < effects.ask_count; i++)
 		ask(daemon, effects.ask[i]);
 
@@ -190,16 +200,45 @@ static void look_at_clocks(struct daemon *daemon)
 
 /* Peers and NTP clients may ask right after a suspend, before the core knows of it.
  * They get the clock as it will be after that disruption. */
+static const struct timesync_clock *awake(struct daemon *daemon,
+					  const struct timesync_clock *clock)
+{
+	if (!clock_slept_since(daemon->last.slept_ns))
+		return clock;
+	daemon->after_suspend = *clock;
+	daemon->after_suspend.quality = TIMESYNC_DISRUPTED;
+	daemon->after_suspend.disruptions++;
+	return &daemon->after_suspend;
+}
+
 static const struct timesync_clock *host_clock(void *ctx)
 {
 	struct daemon *daemon = ctx;
 
-	if (!clock_slept_since(daemon->last.slept_ns))
-		return timesync_clock(daemon->timesync);
-	daemon->after_suspend = *timesync_clock(daemon->timesync);
-	daemon->after_suspend.quality = TIMESYNC_DISRUPTED;
-	daemon->after_suspend.disruptions++;
-	return &daemon->after_suspend;
+	return awake(daemon, timesync_clock(daemon->timesync));
+}
+
+static const struct timesync_clock *host_shown(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	return awake(daemon, shown_clock(&daemon->shown));
+}
+
+static const struct shiftline_promise *host_promise(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	return &daemon->shown.scale.held;
+}
+
+static void host_promised(void *ctx, const struct shiftline_promise *promise)
+{
+	struct daemon *daemon = ctx;
+
+	if (scale_learn(&daemon->shown.scale, timesync_clock(daemon->timesync),
+			promise))
+		show(daemon);
 }
 
 static uint32_t host_hears(void *ctx)
@@ -368,6 +407,8 @@ static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
 		step(daemon,
 		     &(struct timesync_event){.type = TIMESYNC_EV_DEMAND,
 					      .busy = daemon->demand.busy});
+	if (shown_look(&daemon->shown, timesync_clock(daemon->timesync)))
+		show(daemon);
 	if (daemon->steer.sysclock.hurry)
 		steer_now(daemon);
 	if (!ev_is_active(&daemon->breaks))
@@ -409,7 +450,10 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 	process_notify("WATCHDOG=1");
 	refusals_tell();
 	history_add(&daemon->history, clock_raw_ns(), clock_wall_ns(),
-		    daemon->timesync);
+		    daemon->timesync, shown_clock(&daemon->shown));
+	if (shown_wants_promise(&daemon->shown, timesync_clock(daemon->timesync),
+				clock_raw_ns()))
+		peers_ask_shift(daemon->peers, daemon->watch.leader);
 	look_for_paths(daemon);
 	if (daemon->alone)
 		complaints_look(&daemon->complaints, clock_raw_ns(),
@@ -525,7 +569,7 @@ static enum rfs_err open_outside(struct daemon *daemon)
 	};
 	const struct ntpserve_host ntpserve = {
 		.ctx = daemon,
-		.clock = host_clock,
+		.clock = host_shown,
 		.identify = host_identify,
 	};
 	uint16_t port = daemon->config.time_sync.serve_ntp;
@@ -554,6 +598,8 @@ static enum rfs_err open_all(struct daemon *daemon)
 		.wants_follow_up = host_wants_follow_up,
 		.followed_up = host_followed_up,
 		.served = host_served,
+		.promise = host_promise,
+		.promised = host_promised,
 		.timed_out = host_timed_out,
 	};
 	char path[CONFIG_PATH_MAX + 32];
@@ -568,6 +614,9 @@ static enum rfs_err open_all(struct daemon *daemon)
 	if (daemon->timesync == NULL)
 		return RFS_ERR_NOMEM;
 	open_mesh(daemon);
+	daemon->shown.plain =
+		daemon->meshed ||
+		daemon->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER;
 	if (daemon->config.time_sync.discipline_system_clock)
 		steer_init(&daemon->steer, daemon->settings.max_slew_ppb,
 			   daemon->settings.story, NULL);
@@ -589,7 +638,7 @@ static enum rfs_err open_all(struct daemon *daemon)
 static void close_all(struct daemon *daemon)
 {
 	if (daemon->timesync != NULL) {
-		steer_leave(&daemon->steer, timesync_clock(daemon->timesync));
+		steer_leave(&daemon->steer, shown_clock(&daemon->shown));
 		save_drifts(daemon);
 	}
 	if (ev_is_active(&daemon->breaks))
@@ -600,6 +649,7 @@ static void close_all(struct daemon *daemon)
 	peers_free(daemon->peers);
 	timesync_free(daemon->timesync);
 	watch_fini(&daemon->watch);
+	shown_fini(&daemon->shown);
 	paths_fini(&daemon->paths);
 	demand_close(&daemon->demand);
 	publish_fini(&daemon->publish);
@@ -635,9 +685,7 @@ int loop_run(struct daemon *daemon, const struct node_key *key)
 		    CONFIG_REFERENCE_CLUSTER)
 			step(daemon, &utc);
 		/* A page that says UNSYNCED is an answer too. */
-		publish_clock(&daemon->publish,
-			      timesync_clock(daemon->timesync),
-			      daemon->last.slept_ns);
+		show(daemon);
 		/* Alone it may run anywhere, even in a simulator. */
 		if (!daemon->alone)
 			calls_confine(&daemon->config);

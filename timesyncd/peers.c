@@ -72,6 +72,7 @@ struct peer_link {
 	struct timesync_exchange last;
 	bool asks_follow_up;	  /* in the request under way */
 	uint64_t follow_up_nonce; /* 0: none awaited; else last_nonce */
+	uint64_t shift_nonce;	  /* 0: none awaited */
 	struct link_served served[LINK_SERVED];
 	uint32_t served_next;
 	struct link_asked told;
@@ -520,6 +521,41 @@ static void on_follow_up(struct peer_link *link,
 	peers->host.followed_up(peers->host.ctx, &link->last);
 }
 
+static void on_shift_ask(struct peer_link *link,
+			 const struct timepacket_head *ask)
+{
+	const struct peers_host *host = &link->peers->host;
+	uint8_t packet[TIMEPACKET_BYTES] = {0};
+	struct timepacket_head head;
+
+	if (host->promise == NULL || !knows(link, ask) ||
+	    !is_for_this_boot(link->peers, ask) ||
+	    !replay_accept(&link->replay, ask->counter))
+		return;
+	head = head_for(link, TIMEPACKET_SHIFT, link->boot, ask->nonce);
+	head.body_bytes = SHIFTLINE_PROMISE_BYTES;
+	timepacket_head_encode(&head, packet);
+	shiftline_promise_encode(host->promise(host->ctx),
+				 packet + TIMEPACKET_BODY_AT);
+	auth_seal(&link->auth, &head, packet);
+	transmit(link, packet, false);
+}
+
+static void on_shift(struct peer_link *link, const struct timepacket_head *head,
+		     const uint8_t *packet)
+{
+	const struct bytes body = {packet + TIMEPACKET_BODY_AT,
+				   head->body_bytes};
+	struct peers *peers = link->peers;
+	struct shiftline_promise promise;
+
+	link->shift_nonce = 0;
+	if (shiftline_promise_decode(body, &promise))
+		peers->host.promised(peers->host.ctx, &promise);
+	else
+		peers->counters.refused_other++;
+}
+
 static bool is_awaited(const struct peer_link *link,
 		       const struct timepacket_head *head)
 {
@@ -527,6 +563,8 @@ static bool is_awaited(const struct peer_link *link,
 		return false;
 	if (head->kind == TIMEPACKET_FOLLOW_UP)
 		return head->nonce == link->follow_up_nonce;
+	if (head->kind == TIMEPACKET_SHIFT)
+		return head->nonce == link->shift_nonce;
 	return head->nonce == link->request_nonce ||
 	       (head->nonce == link->hello_nonce &&
 		head->kind == TIMEPACKET_WELCOME);
@@ -541,6 +579,7 @@ static bool is_worth_checking(struct peer_link *link,
 
 	if (head->kind == TIMEPACKET_REPLY ||
 	    head->kind == TIMEPACKET_FOLLOW_UP ||
+	    head->kind == TIMEPACKET_SHIFT ||
 	    head->kind == TIMEPACKET_WELCOME) {
 		bool awaited = is_awaited(link, head);
 
@@ -587,6 +626,12 @@ static void dispatch(struct peers *peers, const struct udp_datagram *datagram,
 		break;
 	case TIMEPACKET_REPLY:
 		on_reply(link, &head, datagram->data, arrival_ns, now);
+		break;
+	case TIMEPACKET_SHIFT_ASK:
+		on_shift_ask(link, &head);
+		break;
+	case TIMEPACKET_SHIFT:
+		on_shift(link, &head, datagram->data);
 		break;
 	case TIMEPACKET_FOLLOW_UP:
 		on_follow_up(link, &head, datagram->data);
@@ -733,6 +778,22 @@ void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns)
 		send_request(link);
 	else
 		send_hello(link);
+}
+
+void peers_ask_shift(struct peers *peers, uint32_t peer)
+{
+	struct peer_link *link = find_link(peers, peer);
+	uint8_t packet[TIMEPACKET_BYTES];
+	struct timepacket_head head;
+
+	if (link == NULL || !link->boot_known)
+		return;
+	link->shift_nonce = new_nonce();
+	head = head_for(link, TIMEPACKET_SHIFT_ASK, link->boot,
+			link->shift_nonce);
+	packet_bare(packet, &head);
+	auth_seal(&link->auth, &head, packet);
+	transmit(link, packet, false);
 }
 
 /* -- life ---------------------------------------------------------------- */

@@ -14,6 +14,7 @@
 
 #include "common/os/config.h"
 #include "common/os/keys.h"
+#include "common/shiftline.h"
 #include "timesyncd/core/timesync.h"
 #include "timesyncd/stamps.h"
 
@@ -40,6 +41,10 @@ struct peers_host {
 	 * most one of this and `refined` comes for an exchange. */
 	void (*followed_up)(void *ctx,
 			    const struct timesync_exchange *exchange);
+	/* The promise to tell, and the answer to peers_ask_shift(). May be NULL
+	 * where nobody asks. */
+	const struct shiftline_promise *(*promise)(void *ctx);
+	void (*promised)(void *ctx, const struct shiftline_promise *promise);
 	/* An exchange that the peer began and we served: T1 and T4 are its,
 	 * before the answer that it told it with is reported. May be NULL. */
 	void (*served)(void *ctx, const struct timesync_exchange *exchange);
@@ -72,6 +77,9 @@ RFS_MUST_USE enum rfs_err peers_configure(struct peers *peers,
 
 /* Begin one exchange; exactly one of replied and timed_out follows. */
 void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns);
+
+/* Nothing is sent to a peer that has not answered yet. There is no timeout. */
+void peers_ask_shift(struct peers *peers, uint32_t peer);
 
 const struct peers_counters *peers_counters(const struct peers *peers);
 

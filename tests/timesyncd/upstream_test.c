@@ -8,7 +8,7 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/upstream.h"
 
-static const struct ntp_packet sixteen_s = { .poll = 4 };
+static const struct ntp_packet sixteen_s = {.poll = 4};
 
 static int answers_until_faster(struct upstream *upstream)
 {

@@ -1,5 +1,6 @@
 /* Nodes that follow references through steps, leap seconds and slow answers.
- * Every published interval is held against UTC and against the reading before. */
+ * Every published interval is held against UTC and against the reading before.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,9 +15,9 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/utc.h"
 
-#define S	    NS_PER_SEC
-#define NODES_MAX   5
-#define READ_NS	    (50 * NS_PER_MS)
+#define S	  NS_PER_SEC
+#define NODES_MAX 5
+#define READ_NS	  (50 * NS_PER_MS)
 /* 2027-01-01, which true time reaches at MIDNIGHT_NS. */
 #define NEW_YEAR_NS (INT64_C(1798761600) * S)
 #define MIDNIGHT_NS (60 * S)
@@ -27,7 +28,7 @@
 struct source {
 	int64_t ahead_ns;
 	enum timesync_leap leap; /* announced until midnight, and then made */
-	bool smears;		 /* an inserted second, by 100 ppm from the start */
+	bool smears; /* an inserted second, by 100 ppm from the start */
 	bool silent;
 	int64_t gap_ns;
 	int64_t hold_ns; /* on the way of the next request */
@@ -124,7 +125,7 @@ static void ask(uint32_t n, uint32_t id)
 	struct source *source = source_of(n, id);
 	struct request request = {
 		.due_ns = w.now_ns + way_ns(),
-		.exchange = { .peer = id, .t1_ns = raw_of(n), .server_boot = 1 },
+		.exchange = {.peer = id, .t1_ns = raw_of(n), .server_boot = 1},
 		.lost = source != NULL ? source->silent
 				       : w.nodes[id - 1].core == NULL,
 	};
@@ -146,7 +147,8 @@ static void step(uint32_t n, struct timesync_event event)
 
 	event.raw_ns = raw_of(n);
 	timesync_step(w.nodes[n].core, &event, &effects);
-	w.nodes[n].tick_ns = w.now_ns + effects.deadline_ns - event.raw_ns + 99999;
+	w.nodes[n].tick_ns =
+		w.now_ns + effects.deadline_ns - event.raw_ns + 99999;
 	for (uint32_t i = 0; i < effects.ask_count; i++)
 		ask(n, effects.ask[i]);
 	read_clock(n);
@@ -161,7 +163,8 @@ static void answer(uint32_t n, struct timesync_exchange *exchange)
 		exchange->server_clock = *clock_of(exchange->peer - 1);
 		return;
 	}
-	exchange->t2_ns = exchange->t3_ns = time_of(source) - w.start_ns + 9999 * S;
+	exchange->t2_ns = exchange->t3_ns =
+		time_of(source) - w.start_ns + 9999 * S;
 	exchange->server_clock = (struct timesync_clock){
 		.quality = TIMESYNC_SYNCED,
 		.epoch = REFERENCE_EPOCH,
@@ -178,7 +181,7 @@ static void answer(uint32_t n, struct timesync_exchange *exchange)
 
 static void carry(uint32_t n, struct request *request)
 {
-	struct timesync_event event = { .type = TIMESYNC_EV_REPLY };
+	struct timesync_event event = {.type = TIMESYNC_EV_REPLY};
 
 	if (!request->lost && !request->answered) {
 		answer(n, &request->exchange);
@@ -190,12 +193,13 @@ static void carry(uint32_t n, struct request *request)
 	event.reply = request->exchange;
 	event.reply.t4_ns = raw_of(n);
 	if (request->lost)
-		event = (struct timesync_event){ .type = TIMESYNC_EV_TIMEOUT,
-						 .peer = request->exchange.peer };
+		event = (struct timesync_event){.type = TIMESYNC_EV_TIMEOUT,
+						.peer = request->exchange.peer};
 	step(n, event);
 }
 
-/* Do what is due at a node; returns when more is, or next_ns if that is sooner. */
+/* Do what is due at a node; returns when more is, or next_ns if that is sooner.
+ */
 static int64_t serve(uint32_t n, int64_t next_ns)
 {
 	struct node *node = &w.nodes[n];
@@ -208,7 +212,7 @@ static int64_t serve(uint32_t n, int64_t next_ns)
 		    node->requests[i].due_ns <= w.now_ns)
 			carry(n, &node->requests[i]);
 	if (node->tick_ns <= w.now_ns)
-		step(n, (struct timesync_event){ .type = TIMESYNC_EV_TICK });
+		step(n, (struct timesync_event){.type = TIMESYNC_EV_TICK});
 	for (uint32_t i = 0; i < node->config.peer_count; i++)
 		if (node->requests[i].due_ns != 0 &&
 		    node->requests[i].due_ns < next_ns)
@@ -221,8 +225,9 @@ static void run(int64_t for_ns)
 	int64_t end_ns = w.now_ns + for_ns;
 
 	while (w.now_ns < end_ns) {
-		int64_t next_ns =
-			end_ns - w.now_ns < READ_NS ? end_ns : w.now_ns + READ_NS;
+		int64_t next_ns = end_ns - w.now_ns < READ_NS
+					  ? end_ns
+					  : w.now_ns + READ_NS;
 
 		for (uint32_t n = 0; n < w.node_count; n++)
 			if (w.nodes[n].core != NULL)
@@ -231,7 +236,8 @@ static void run(int64_t for_ns)
 	}
 }
 
-static void add_peer(struct timesync_config *config, uint32_t id, int64_t gap_ns)
+static void add_peer(struct timesync_config *config, uint32_t id,
+		     int64_t gap_ns)
 {
 	config->peer_gap_ns[config->peer_count] = gap_ns;
 	config->peers[config->peer_count++] = id;
@@ -265,7 +271,7 @@ static void start(uint32_t n)
 		.max_rtt_ns = 500 * NS_PER_MS,
 		.precision_ns = 50,
 		.seed = prng_next(&w.prng),
-		.story = { .line = tell, .ctx = node },
+		.story = {.line = tell, .ctx = node},
 	};
 	for (uint32_t i = 0; i < w.node_count; i++)
 		if (i != n)
@@ -278,8 +284,8 @@ static void start(uint32_t n)
 			 REFERENCE_SYSTEM_GAP_NS);
 	node->core = timesync_new(&node->config, raw_of(n));
 	assert_non_null(node->core);
-	step(n, (struct timesync_event){ .type = TIMESYNC_EV_EPOCH,
-					 .epoch.epoch = REFERENCE_EPOCH });
+	step(n, (struct timesync_event){.type = TIMESYNC_EV_EPOCH,
+					.epoch.epoch = REFERENCE_EPOCH});
 }
 
 static int clear(void **state)
@@ -355,13 +361,13 @@ static void a_step_of_most_references_is_followed(void **state)
 		uint32_t nodes, servers, stepping;
 		int64_t by_ms, apart_s;
 	} cases[] = {
-		{ 3, 1, 1, -1000, 0 },	{ 3, 1, 1, 1000, 0 },
-		{ 3, 1, 1, -50, 0 },	{ 3, 3, 3, -1000, 0 },
-		{ 3, 3, 2, -1000, 7 },	{ 3, 3, 3, 300, 3 },
-		{ 1, 1, 1, -10000, 0 }, { 1, 3, 3, -1000, 0 },
-		{ 2, 1, 1, 3600000, 0 }, { 3, 0, 3, -1000, 0 },
-		{ 3, 0, 2, 1000, 4 },	{ 1, 0, 1, -1000, 0 },
-		{ 2, 0, 2, -200, 3 },
+		{3, 1, 1, -1000, 0},   {3, 1, 1, 1000, 0},
+		{3, 1, 1, -50, 0},     {3, 3, 3, -1000, 0},
+		{3, 3, 2, -1000, 7},   {3, 3, 3, 300, 3},
+		{1, 1, 1, -10000, 0},  {1, 3, 3, -1000, 0},
+		{2, 1, 1, 3600000, 0}, {3, 0, 3, -1000, 0},
+		{3, 0, 2, 1000, 4},    {1, 0, 1, -1000, 0},
+		{2, 0, 2, -200, 3},
 	};
 
 	(void)state;
@@ -440,7 +446,7 @@ static void nodes_that_were_paused_together_recover(void **state)
 			w.nodes[n].raw_ahead_ns = -5 * S;
 			w.unknown_until_ns = w.now_ns + 1;
 			step(n, (struct timesync_event){
-					.type = TIMESYNC_EV_DISRUPTION });
+					.type = TIMESYNC_EV_DISRUPTION});
 		}
 		run(10 * S);
 		assert_tight();
@@ -493,10 +499,10 @@ static void an_announced_leap_keeps_the_clock_synced_and_true(void **state)
 		uint32_t nodes, servers, announcing;
 		enum timesync_leap leap;
 	} cases[] = {
-		{ 1, 1, 1, TIMESYNC_LEAP_INSERT },
-		{ 3, 1, 1, TIMESYNC_LEAP_DELETE },
-		{ 3, 3, 2, TIMESYNC_LEAP_INSERT },
-		{ 3, 0, 3, TIMESYNC_LEAP_INSERT },
+		{1, 1, 1, TIMESYNC_LEAP_INSERT},
+		{3, 1, 1, TIMESYNC_LEAP_DELETE},
+		{3, 3, 2, TIMESYNC_LEAP_INSERT},
+		{3, 0, 3, TIMESYNC_LEAP_INSERT},
 	};
 
 	(void)state;
