@@ -95,6 +95,33 @@ static void convert_append(const struct raft_message *m,
 	to->entries = out->entries;
 }
 
+static void convert_time(const struct raft_time *time,
+			 DistributedFs__RaftMessage *to)
+{
+	to->time_question = time->question;
+	to->time_knows = time->knows;
+	to->time_answers = time->answers;
+	to->time_trust = time->trust;
+	to->time_epoch = time->epoch;
+	to->time_low_ns = time->low_ns;
+	to->time_high_ns = time->high_ns;
+	to->time_guess_ns = time->guess_ns;
+}
+
+static struct raft_time parse_time(const DistributedFs__RaftMessage *in)
+{
+	return (struct raft_time){
+		.question = in->time_question,
+		.knows = in->time_knows,
+		.answers = in->time_answers,
+		.trust = (enum raft_trust)in->time_trust,
+		.epoch = in->time_epoch,
+		.low_ns = in->time_low_ns,
+		.high_ns = in->time_high_ns,
+		.guess_ns = in->time_guess_ns,
+	};
+}
+
 void convert_message(const struct raft_message *m, struct convert_out *out)
 {
 	DistributedFs__RaftMessage *to = &out->message;
@@ -103,6 +130,7 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 	to->type = m->type;
 	to->term = m->term;
 	to->lineage = m->lineage;
+	convert_time(&m->time, to);
 	switch (m->type) {
 	case RAFT_MSG_VOTE:
 		to->pre = m->vote.pre;
@@ -211,6 +239,7 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 	m->to = to;
 	m->term = in->term;
 	m->lineage = in->lineage;
+	m->time = parse_time(in);
 	switch (in->type) {
 	case RAFT_MSG_VOTE:
 		m->vote.pre = in->pre;

@@ -317,6 +317,7 @@ void loop_free(struct loop *loop)
 	if (loop->control != NULL)
 		control_server_free(loop->control);
 	work_pool_abandon(loop->worker);
+	memofile_close(loop->memofile, loop->raft);
 	logpage_free(loop->logpage);
 	transfer_free(loop->transfer);
 	peers_free(loop->peers);

@@ -16,6 +16,7 @@
 #include "raftd/core/raft.h"
 #include "raftd/guard.h"
 #include "raftd/logpage.h"
+#include "raftd/memofile.h"
 #include "raftd/pages.h"
 #include "raftd/peers.h"
 #include "raftd/questions.h"
@@ -40,6 +41,7 @@ struct loop {
 	struct hardstate_file *hardstate_file;
 	struct hardstate hardstate;
 	struct hardstate_writer *hardstate_writer;
+	struct memofile *memofile;
 	struct peers *peers;
 	struct storage *storage;
 	struct transfer *transfer;

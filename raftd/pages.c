@@ -166,7 +166,7 @@ void pages_publish(struct pages *pages, const struct raft_view *view)
 	sample.limbo_index = view->limbo_index;
 	sample.lease_ns = view->lease.duration_ns;
 	sample.has_clients = view->has_clients;
-	sample.epoch = view->epoch;
+	sample.epoch = view->epoch_hidden ? 0 : view->epoch;
 	sample.epoch_raw_ns = view->epoch_raw_ns;
 	sample.epoch_ts_ns = view->epoch_ts_ns;
 	write(pages, &sample);

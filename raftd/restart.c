@@ -182,6 +182,7 @@ static void fill_config(const struct loop *loop, struct raft_config *raft)
 	raft->lease_ns = config->raft.lease_ns;
 	fill_readers(config, raft);
 	raft->max_rate_ppb = (uint32_t)(config->time_sync.max_rate_ppm * 1000);
+	raft->holdover_ns = config->time_sync.void_after_ns;
 	raft->inflight_entries_max = INFLIGHT_ENTRIES_MAX;
 	raft->inflight_bytes_max = INFLIGHT_BYTES_MAX;
 	raft->log_entries_max = compaction_entries_max(config);
@@ -220,6 +221,9 @@ static enum rfs_err make_raft(struct loop *loop, const struct restart *restart)
 	snapfile_membership(&restart->noted, &membership);
 	if (membership.count > 0)
 		from.membership = &membership;
+	loop->memofile = memofile_open(restart->dir, loop->worker, &from);
+	if (loop->memofile == NULL)
+		return RFS_ERR_NOMEM;
 	fill_config(loop, &config);
 	step_now(loop, &now);
 	loop->raft = raft_new(&config, &from, &now);

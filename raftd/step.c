@@ -235,6 +235,8 @@ static void step(struct loop *loop, const struct raft_event *event)
 	pages_withdraw(loop->pages, &loop->view);
 	committime_step(&loop->committime, &loop->view_before, &loop->view,
 			now.now.raw_ns);
+	memofile_follow(loop->memofile, loop->raft, &loop->view,
+			now.now.raw_ns);
 	if (effects.hard_state_changed)
 		write_hard_state(loop, &effects);
 	else

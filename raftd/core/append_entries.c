@@ -39,6 +39,7 @@ struct raft_message *append_answer(struct raft *raft, bool accepted)
 	reply->append_reply.idle = raft->idle.told = idle_is(raft);
 	readers_tell(raft, reply);
 	repair_tell(raft, reply);
+	present_ask(raft, reply);
 	return reply;
 }
 
@@ -222,6 +223,7 @@ void append_receive(struct raft *raft, const struct raft_message *m)
 		return;
 	}
 	append_follow(raft, m);
+	present_hear_leader(raft, m);
 
 	bool new_round = m->append.round > raft->leader_round;
 
@@ -342,6 +344,7 @@ void append_reply_receive(struct raft *raft, const struct raft_message *m)
 		return;
 	readers_note_silence(raft, peer);
 	readers_hear_answer(raft, peer, m);
+	present_hear_follower(raft, m);
 	peer->heard_raw_ns = raft->now.raw_ns;
 	p->excused_ns = 0;
 	peer->lost = false;

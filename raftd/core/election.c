@@ -157,12 +157,14 @@ static enum rfs_err append_first_of_term(struct raft *raft)
 	struct interval old = lease_clock_at(&raft->clock, old_epoch,
 					     raft->now.raw_ns);
 	struct raft_stamp last = log_last_stamp(&raft->log);
+	int64_t start_ns = present_start_ns(raft);
 	uint8_t image[RAFT_HANDOVER_BYTES];
 
-	raft->timeline = timestamp_open(raft->term, &raft->now, last, old,
-					raft->votes_cold);
-	if (last.epoch != 0 && raft->timeline.ts_ns == raft->now.wall_ns)
-		raft_story(raft, "cold start: time goes on from the wall clock");
+	if (!interval_is_empty(old) && start_ns < old.low_ns)
+		start_ns = old.low_ns;
+	raft->timeline =
+		timestamp_open(raft->term, raft->now.raw_ns, last, start_ns);
+	present_carry(raft);
 	raft_handover_encode(
 		&(struct raft_handover){
 			.old_epoch = interval_is_empty(old) ? 0 : old_epoch,

@@ -26,6 +26,7 @@
 #include "raftd/core/lease.h"
 #include "raftd/core/log.h"
 #include "raftd/core/members.h"
+#include "raftd/core/present.h"
 #include "raftd/core/raft.h"
 #include "raftd/core/repair.h"
 #include "raftd/core/rescue.h"
@@ -115,6 +116,7 @@ struct peer {
 	uint64_t met_term;  /* the highest it was in when it spoke to us */
 	bool unaware; /* of reader leases: its version is older */
 	uint64_t died_term; /* it died leading that one (I11) */
+	struct present_asker asker;
 };
 
 /* A read waiting for its answer. */
@@ -208,6 +210,7 @@ struct raft {
 	int64_t transfer_deadline_raw_ns;
 
 	struct lease_clock clock;
+	struct present present;
 
 	struct read *reads; /* RAFT_READS_MAX, oldest first */
 	uint32_t read_count;

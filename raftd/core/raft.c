@@ -97,6 +97,7 @@ struct raft *raft_new(const struct raft_config *config,
 	lease_clock_init(&raft->clock, config->max_rate_ppb);
 	setting_load(raft, restart->window);
 	raft->term = restart->term;
+	present_load(raft, restart);
 	raft->voted_for = restart->voted_for;
 	raft->supported_term = restart->supported_term;
 	raft->support_before = restart->supported_term;
@@ -167,6 +168,8 @@ enum rfs_err raft_append(struct raft *raft, const struct raft_entry *entry)
 		raft->append_from = entry->index;
 	if (entry->kind == RAFT_ENTRY_CONFIG)
 		configure_appended(raft, entry);
+	if (raft->role != RAFT_LEADER)
+		present_take_stamp(raft, entry->stamp);
 	setting_appended(raft, entry);
 	absent_appended(raft, entry);
 	return RFS_ERR_OK;
@@ -405,8 +408,8 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
  * be trusted (I7). */
 static void raft_take_now(struct raft *raft, const struct raft_now *now)
 {
-	bool disrupted = now->disruptions != raft->now.disruptions ||
-			 now->slept_ns != raft->now.slept_ns;
+	bool slept = now->slept_ns != raft->now.slept_ns;
+	bool disrupted = now->disruptions != raft->now.disruptions || slept;
 
 	CHECK(now->raw_ns >= raft->now.raw_ns);
 	raft->now = *now;
@@ -424,7 +427,9 @@ static void raft_take_now(struct raft *raft, const struct raft_now *now)
 		lease_clock_forget(&raft->clock);
 		readers_begin_session(raft);
 	}
-	if (now->usable && now->epoch != 0 &&
+	present_take_now(raft, disrupted, slept);
+	/* An epoch above all terms is UTC, on which no entry is stamped. */
+	if (now->usable && now->epoch != 0 && now->epoch <= raft->term &&
 	    now->epoch != raft->timeline.epoch &&
 	    !interval_is_empty(now->cluster))
 		lease_clock_note(&raft->clock, now->epoch, now->raw_ns,
@@ -645,6 +650,10 @@ void raft_view(const struct raft *raft, struct raft_view *view)
 		.epoch = log_last_stamp(&raft->log).epoch,
 		.epoch_raw_ns = raft->timeline.raw_ns,
 		.epoch_ts_ns = raft->timeline.ts_ns,
+		.epoch_hidden = raft->role == RAFT_LEADER && !raft->present.shown,
+		.reckoned_epoch = reckoning_is_bounded(&raft->present.known) ?
+					  raft->present.known.epoch :
+					  0,
 		.election_timeout_ns = rtt_election_timeout_ns(raft),
 		.election_timeout_from = rtt_timeout_from(raft),
 		.rtt_quorum_ns = rtt_over_quorum_ns(raft),

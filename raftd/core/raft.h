@@ -161,11 +161,9 @@ raft_membership_find(const struct raft_membership *membership, uint32_t id);
  * UNSYNCED, DISRUPTED or unreadable; nothing but raw_ns counts then. */
 struct raft_now {
 	int64_t raw_ns;	 /* CLOCK_MONOTONIC_RAW of this node */
-	int64_t wall_ns; /* CLOCK_REALTIME; seeds a timeline that nobody carried
-			  * here: the very first, and at a cold start, when no
-			  * voter of the quorum has met a leader since
-			  * raft_new() and no old interval is known. A living
-			  * timeline never sees it */
+	int64_t wall_ns; /* CLOCK_REALTIME; seeds the very first timeline, and
+			  * that of a cold start (I4). A living timeline never
+			  * sees it */
 	bool usable;
 	uint64_t epoch;
 	struct interval cluster;
@@ -182,6 +180,43 @@ struct raft_now {
 
 /* The host may miss suspends that are shorter than this, all together. */
 #define RAFT_SLEEP_UNSEEN_NS 200000
+
+/* How much a node knows of the present cluster time (reckoning.h). */
+enum raft_trust {
+	RAFT_TRUST_NONE = 0,
+	RAFT_TRUST_AT_LEAST = 1, /* a lower bound; both ends are equal */
+	RAFT_TRUST_DOUBTED = 2,	 /* an interval; the clock was disrupted since */
+	RAFT_TRUST_SURE = 3,
+};
+
+struct raft_reckoning {
+	enum raft_trust trust;
+	bool carried; /* this node's clock is the timeline: no rho applies */
+	uint64_t epoch;
+	int64_t steady_ns; /* as of this raw_ns + slept_ns */
+	struct interval time;
+	int64_t age_ns; /* since it was measured */
+};
+
+/* The host keeps this for the next start, from time to time. It need be neither
+ * durable nor the newest. */
+struct raft_memo {
+	struct raft_reckoning known;
+	int64_t wall_lead_ns; /* cluster time was so far ahead of the wall clock */
+};
+
+/* A question for the present time, and an answer to one (present.h). All zero
+ * in messages of earlier releases. */
+struct raft_time {
+	uint64_t question;
+	bool knows; /* the sender can bound the timeline of this term */
+	uint64_t answers;
+	enum raft_trust trust;
+	uint64_t epoch;
+	int64_t low_ns;	  /* its time when the answer was made, at least */
+	int64_t high_ns;  /* its time when the question arrived, at most */
+	int64_t guess_ns; /* by the voter's wall clock */
+};
 
 enum raft_message_type {
 	RAFT_MSG_VOTE = 1,	   /* RequestVote, or its pre-vote form */
@@ -273,6 +308,7 @@ struct raft_message {
 	uint64_t lineage; /* the sender's cluster; messages of another are
 			   * dropped */
 	bool lazy; /* the host may keep it for the next one, up to 2 ms */
+	struct raft_time time;
 	union {
 		struct {
 			bool pre; /* pre-vote: term is the one it would use */
@@ -565,6 +601,7 @@ struct raft_config {
 			   * RAFT_EV_LEASE; 0: off, every read asks a quorum.
 			   * In force is what the log says */
 	uint32_t max_rate_ppb; /* rho: any two raw clocks, |rate - 1| apart */
+	int64_t holdover_ns; /* clock pages outlive a leader so long; 0: for ever */
 	uint32_t inflight_entries_max; /* per follower, pipelining */
 	uint64_t inflight_bytes_max;
 	uint64_t log_entries_max; /* kept in memory between snapshots */
@@ -592,6 +629,8 @@ struct raft_restart {
 	struct raft_floor floor; /* durable before the log was cut */
 	/* FRESH: a founder's disk held nothing, not even a term. */
 	struct raft_founding founding;
+	struct raft_memo memo; /* of an earlier run; all zero: none */
+	bool same_boot;	       /* its steady clock is ours */
 };
 
 /* A raft on the heap, or NULL when memory is out. Owned by the caller.
@@ -607,6 +646,8 @@ void raft_step(struct raft *raft, const struct raft_event *event,
 	       struct raft_effects *effects);
 
 int64_t raft_deadline_ns(const struct raft *raft);
+
+void raft_memo(const struct raft *raft, struct raft_memo *memo);
 
 /* One entry of the in-memory log; NULL when compacted away or not there yet.
  * Valid until the next step. The host applies commit_index through this. */
@@ -689,6 +730,8 @@ struct raft_view {
 				     * carries it once it equals `term` */
 	int64_t epoch_raw_ns;	    /* leader only: its raw clock and the */
 	int64_t epoch_ts_ns;	    /* cluster time, at the epoch's first instant */
+	bool epoch_hidden; /* leader: readers must not see it yet (I14) */
+	uint64_t reckoned_epoch; /* this node can bound its time; 0: none */
 	int64_t election_timeout_ns;
 	enum raft_timeout_from election_timeout_from;
 	int64_t rtt_quorum_ns;	  /* high side, of the fastest quorum; 0: unknown */

@@ -233,6 +233,7 @@ static void send_append(struct raft *raft, uint32_t to, struct progress *p,
 	m->append.round = raft->round;
 	m->append.rank = p->rank;
 	m->append.rest_ns = idle_rest_ns(raft);
+	present_answer_follower(raft, m);
 	m->lazy = count == 0 && commit_may_wait(raft, p);
 	m->append.entries = log_at(&raft->log, previous + 1);
 	m->append.count = count;

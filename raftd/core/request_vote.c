@@ -23,10 +23,12 @@ static void vote_send_request(struct raft *raft, uint32_t to)
 	m->vote.transfer = !pre && raft->transferred;
 	m->vote.last_index = log_last_index(&raft->log);
 	m->vote.last_term = log_last_term(&raft->log);
+	present_ask(raft, m);
 }
 
 void vote_send_requests(struct raft *raft)
 {
+	present_begin_campaign(raft);
 	for (uint32_t i = 0; i < raft->members.count; i++)
 		if (i != raft->self_position &&
 		    members_votes(&raft->members, i))
@@ -104,6 +106,10 @@ static void vote_answer(struct raft *raft, const struct raft_message *m,
 	if (granted && !m->vote.pre)
 		reply->vote_reply.supported_term = raft->support_before;
 	reply->vote_reply.cold = granted && !raft->met_leader;
+	if (granted)
+		present_answer_candidate(raft, m, reply);
+	if (granted && !m->vote.pre)
+		present_ask(raft, reply);
 	raft_story(raft, "%s %s %u  term %llu%s%s",
 		   granted ? "grants" : "refuses",
 		   m->vote.pre ? "pre-vote to" : "vote to", m->from,
@@ -144,6 +150,9 @@ void vote_reply_receive(struct raft *raft, const struct raft_message *m)
 	uint64_t asked = pre ? raft->term + 1 : raft->term;
 	uint32_t at = members_position(&raft->members, m->from);
 
+	if (m->vote_reply.granted && !m->vote_reply.pre &&
+	    m->term == raft->term)
+		present_hear_follower(raft, m);
 	if (!m->vote_reply.granted || m->vote_reply.pre != pre ||
 	    (!pre && raft->role != RAFT_CANDIDATE) || m->term != asked ||
 	    !members_votes(&raft->members, at))
@@ -152,6 +161,8 @@ void vote_reply_receive(struct raft *raft, const struct raft_message *m)
 		raft->votes_support = m->vote_reply.supported_term;
 	if (!m->vote_reply.cold)
 		raft->votes_cold = false;
+	if (!(raft->votes & 1u << at))
+		present_hear_voter(raft, m);
 	raft->votes |= 1u << at;
 	election_vote_counted(raft);
 }

@@ -4,22 +4,14 @@
 #include "common/bytes.h"
 #include "common/check.h"
 
-struct timeline timestamp_open(uint64_t term, const struct raft_now *now,
-			       struct raft_stamp last, struct interval old,
-			       bool cold)
+struct timeline timestamp_open(uint64_t term, int64_t raw_ns,
+			       struct raft_stamp last, int64_t start_ns)
 {
-	struct timeline opened = {
+	return (struct timeline){
 		.epoch = term,
-		.raw_ns = now->raw_ns,
-		.ts_ns = last.ts_ns + 1,
+		.raw_ns = raw_ns,
+		.ts_ns = start_ns > last.ts_ns ? start_ns : last.ts_ns + 1,
 	};
-
-	if (!interval_is_empty(old) && old.high_ns > opened.ts_ns)
-		opened.ts_ns = old.high_ns;
-	if ((cold || last.epoch == 0) && interval_is_empty(old) &&
-	    now->wall_ns > opened.ts_ns)
-		opened.ts_ns = now->wall_ns;
-	return opened;
 }
 
 int64_t timestamp_at(const struct timeline *timeline, int64_t raw_ns)

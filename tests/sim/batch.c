@@ -27,6 +27,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_HOSTILE] = "hostile",
 	[SCENARIO_BEYOND_RHO] = "beyond-rho",
 	[SCENARIO_FOUNDERS] = "founders",
+	[SCENARIO_TIMELINE] = "timeline",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)

@@ -10,6 +10,8 @@
 #include "tests/sim/history.h"
 #include "tests/sim/record.h"
 #include "tests/sim/storage.h"
+#include "tests/sim/timeline.h"
+#include "timesyncd/core/reference.h"
 
 /* Whole nanoseconds are rounded at each conversion of a rate. */
 #define ROUNDING_NS 2
@@ -235,8 +237,7 @@ static int64_t epoch_truth(const struct term_row *row, int64_t oscillator_ns)
 	return row->ts_ns + (oscillator_ns - row->oscillator_ns);
 }
 
-/* The first entry of a term: its interval for the old epoch is true, and the
- * new timeline does not run behind it. */
+/* The first entry of a term: its interval for the old epoch is true. */
 static void check_handover(struct world *world, struct node *node,
 			   const struct raft_entry *entry)
 {
@@ -269,12 +270,6 @@ static void check_handover(struct world *world, struct node *node,
 			      ", recorded as [%" PRId64 ", %" PRId64 "]",
 			      over.old_epoch, truth_ns, over.old.low_ns,
 			      over.old.high_ns);
-	if (over.new_ts_ns + ROUNDING_NS < truth_ns)
-		world_violate(world, node->id, "hand-over",
-			      "epoch %" PRIu64 " begins %" PRId64
-			      " ns behind epoch %" PRIu64,
-			      entry->term, truth_ns - over.new_ts_ns,
-			      over.old_epoch);
 }
 
 /* Who may have counted as a cold voter for the leader of a term: those that
@@ -297,36 +292,11 @@ static uint32_t cold_voters(const struct world *world, uint32_t leader,
 	return nodes;
 }
 
-/* With the old timeline unknown the new one goes on by one nanosecond, or by
- * the wall clock where nobody can have carried it. */
-static void check_cold_start(struct world *world, struct node *node,
-			     const struct raft_entry *first)
-{
-	const struct fact *before =
-		factlog_at(&node->host.log, first->index - 1);
-	struct raft_membership membership = changes_held(world, node);
-	struct raft_handover over;
-
-	if (!before ||
-	    raft_handover_decode(first->data, first->bytes, &over) !=
-		    RFS_ERR_OK ||
-	    !interval_is_empty(over.old) ||
-	    over.new_ts_ns == before->stamp.ts_ns + 1)
-		return;
-	world_cover(world, COVER_COLD_STARTS);
-	if (!changes_is_quorum(&membership,
-			       cold_voters(world, node->id, first->term)))
-		world_violate(
-			world, node->id, "cold-start",
-			"the wall clock moved a living timeline by %" PRId64
-			" ns",
-			over.new_ts_ns - before->stamp.ts_ns);
-}
-
 static void anchor(struct world *world, struct node *node, struct term_row *row)
 {
 	const struct raft_effects *effects = &node->host.effects;
 	const struct raft_view *view = &node->host.view;
+	struct raft_membership membership = changes_held(world, node);
 
 	row->anchored = true;
 	row->anchor_life = node->procs[PROC_RAFTD].incarnation;
@@ -338,10 +308,11 @@ static void anchor(struct world *world, struct node *node, struct term_row *row)
 		    "epoch %" PRIu64 " begins: ts %" PRId64 " at raw %" PRId64,
 		    view->epoch, row->ts_ns, row->raw_ns);
 	for (uint32_t i = 0; i < effects->append_count; i++)
-		if (effects->append[i].kind == RAFT_ENTRY_NOOP) {
+		if (effects->append[i].kind == RAFT_ENTRY_NOOP)
 			check_handover(world, node, &effects->append[i]);
-			check_cold_start(world, node, &effects->append[i]);
-		}
+	timeline_open(world, node,
+		      changes_is_quorum(&membership, cold_voters(world, node->id,
+								 view->term)));
 }
 
 /* A leader's timeline starts when its view first shows one of its own. */
@@ -595,11 +566,13 @@ void checks_clock(struct world *world, struct node *node)
 {
 	const struct timesync_clock *page = &node->clock_page;
 	struct interval told = timesync_clock_at(page, node_raw(world, node));
-	const struct term_row *row = term_row(world, page->epoch);
+	const struct term_row *row;
 	int64_t truth_ns;
 
-	if (world->clock_rule_broken)
+	/* raftfs-clocksim judges the bounds of an external reference. */
+	if (world->clock_rule_broken || page->epoch == REFERENCE_EPOCH)
 		return;
+	row = term_row(world, page->epoch);
 	if (!row->anchored) {
 		world_violate(world, node->id, "clock-bound",
 			      "usable clock of epoch %" PRIu64
@@ -620,6 +593,7 @@ void checks_clock(struct world *world, struct node *node)
 			      told.high_ns, truth_ns,
 			      truth_ns < told.low_ns ? told.low_ns - truth_ns
 						     : truth_ns - told.high_ns);
+	timeline_read(world, node, told);
 }
 
 static void record_state(struct world *world, const struct kv *kv)

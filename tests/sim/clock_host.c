@@ -8,10 +8,13 @@
 #include "common/check.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/network.h"
+#include "tests/sim/timeline.h"
+#include "timesyncd/core/reference.h"
 
 #define REPLY_TIMEOUT_NS (200 * NS_PER_MS)
 /* timesyncd looks for a suspend this often. */
 #define LOOK_NS (20 * NS_PER_MS)
+#define UTC_START_NS (INT64_C(1700000000) * NS_PER_SEC)
 
 static void schedule(struct world *world, struct node *node)
 {
@@ -60,6 +63,10 @@ static struct timesync_config config_of(struct world *world, struct node *node)
 	for (uint32_t i = 0; i < world->node_count; i++)
 		if (i != node->index)
 			config.peers[config.peer_count++] = i + 1;
+	if (world->profile.external) {
+		config.peer_gap_ns[config.peer_count] = NS_PER_SEC / 4;
+		config.peers[config.peer_count++] = REFERENCE_SERVER_ID(1);
+	}
 	if (world->options.tracing)
 		config.story = (struct story){story_line, node};
 	return config;
@@ -93,6 +100,20 @@ static void write_page(struct world *world, struct node *node,
 out:
 	if (node_clock_usable(&node->clock_page, node_raw(world, node)))
 		checks_clock(world, node);
+}
+
+/* The server's clock is true time, but for its steps. No question is lost. */
+static void ask_reference(struct world *world, struct node *node)
+{
+	int64_t way_ns = world->profile.delay_ns;
+
+	node_post(world, node->index, PROC_TIMESYNCD, 2 * way_ns,
+		  (struct event){
+			  .kind = EVENT_CLOCK_REFERENCE,
+			  .a = (uint64_t)node_raw(world, node),
+			  .b = (uint64_t)(UTC_START_NS + world->now_ns + way_ns +
+					  world->reference_ahead_ns),
+		  });
 }
 
 static void ask(struct world *world, struct node *node, uint32_t peer)
@@ -129,7 +150,10 @@ static void step(struct world *world, struct node *node,
 	if (effects.publish)
 		write_page(world, node, &effects.clock);
 	for (uint32_t i = 0; i < effects.ask_count; i++)
-		ask(world, node, effects.ask[i]);
+		if (reference_is_id(effects.ask[i]))
+			ask_reference(world, node);
+		else
+			ask(world, node, effects.ask[i]);
 	timing->deadline_raw_ns = effects.deadline_ns;
 	schedule(world, node);
 }
@@ -210,6 +234,7 @@ void clock_host_disrupt(struct world *world, struct node *node, int64_t jump_ns)
 	world_trace(world, node->id, "raw clock jumps by %.3f ms",
 		    (double)jump_ns / 1e6);
 	node->clock.raw_ahead_ns += jump_ns;
+	timeline_leap(world, jump_ns);
 	/* The marker is seen before anyone reads the clock again. */
 	node->clock_page.quality = TIMESYNC_DISRUPTED;
 	if (!node->timing.timesync) {
@@ -251,9 +276,16 @@ void clock_host_epoch(struct world *world, struct event *event)
 		    page->lease_disruptions == node->clock_page.disruptions;
 	uint64_t seen = page->epoch * 64 + page->leader * 2 + self + 1;
 
+	if (world->profile.external)
+		seen = REFERENCE_EPOCH;
 	if (seen == node->timing.epoch_seen)
 		return;
 	node->timing.epoch_seen = seen;
+	if (world->profile.external) {
+		epoch.epoch.epoch = REFERENCE_EPOCH;
+		step(world, node, &epoch);
+		return;
+	}
 	epoch.epoch.leader = page->leader;
 	epoch.epoch.epoch = page->epoch;
 	epoch.epoch.self = self;
@@ -312,6 +344,30 @@ void clock_host_reply(struct world *world, struct event *event)
 						  : RAFT_RTT_ANSWERS,
 		  });
 	world_drop(event);
+	step(world, node, &reply);
+}
+
+void clock_host_reference(struct world *world, struct event *event)
+{
+	struct node *node = &world->nodes[event->node];
+	struct timesync_event reply = {.type = TIMESYNC_EV_REPLY};
+	int64_t server_ns = (int64_t)event->b - UTC_START_NS / 2;
+
+	reply.reply = (struct timesync_exchange){
+		.peer = REFERENCE_SERVER_ID(1),
+		.t1_ns = (int64_t)event->a,
+		.t2_ns = server_ns,
+		.t3_ns = server_ns,
+		.t4_ns = node_raw(world, node),
+		.server_clock = {.quality = TIMESYNC_SYNCED,
+				 .epoch = REFERENCE_EPOCH,
+				 .asof_ns = server_ns,
+				 .offset_ns = UTC_START_NS / 2,
+				 .bound_ns = 100 * NS_PER_US,
+				 .void_after_ns = INT64_MAX,
+				 .stratum = 1},
+		.server_boot = 1,
+	};
 	step(world, node, &reply);
 }
 

@@ -24,6 +24,7 @@ void clock_host_epoch(struct world *world, struct event *event);
 void clock_host_look(struct world *world, struct event *event);
 void clock_host_request(struct world *world, struct event *event);
 void clock_host_reply(struct world *world, struct event *event);
+void clock_host_reference(struct world *world, struct event *event);
 void clock_host_timeout(struct world *world, struct event *event);
 void clock_host_wander(struct world *world, struct event *event);
 

@@ -106,7 +106,12 @@ struct node;
 	X(HANDOVERS, "timelines handed over", true)                            \
 	X(LEASES_SHOWN, "leases shown on a page", true)                        \
 	X(OUTAGES, "outages of all machines", true)                            \
-	X(COLD_STARTS, "timelines that went on from the wall clock", true)      \
+	X(COLD_STARTS, "timelines opened after a reboot of their quorum", true) \
+	X(TIME_LOST, "timelines that began behind after a reboot", false)      \
+	X(TIME_LEADS, "timelines whose lead was checked", true)                \
+	X(TIME_EXTERNAL, "timelines opened under an external reference", true) \
+	X(TIME_RESTARTS, "restarts of daemons on all nodes at once", true)     \
+	X(REFERENCE_STEPS, "steps of the external reference", true)            \
 	X(CHANGES, "changes of the membership begun", true)                    \
 	X(CHANGES_BUSY, "such changes refused: one at a time", true)           \
 	X(CHANGES_JOINT, "joint memberships", true)                            \

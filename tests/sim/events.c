@@ -46,6 +46,7 @@ static const struct row rows[EVENT_COUNT] = {
 	[EVENT_CLOCK_REQUEST] = {clock_host_request, PROC_TIMESYNCD, false},
 	[EVENT_CLOCK_REPLY] = {clock_host_reply, PROC_TIMESYNCD, false},
 	[EVENT_CLOCK_TIMEOUT] = {clock_host_timeout, PROC_TIMESYNCD, true},
+	[EVENT_CLOCK_REFERENCE] = {clock_host_reference, PROC_TIMESYNCD, true},
 	[EVENT_CLOCK_WANDER] = {clock_host_wander, PROC_NONE, false},
 	[EVENT_CLOCK_LOOK] = {clock_host_look, PROC_TIMESYNCD, true},
 	[EVENT_CLIENT_NEXT] = {clients_next, PROC_NONE, false},

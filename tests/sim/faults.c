@@ -392,6 +392,45 @@ static void step_wall(struct world *world)
 	node->clock.wall_ahead_ns += step_ns;
 }
 
+/* A leap second, or a server that is corrected. */
+static void step_reference(struct world *world)
+{
+	if (!world->profile.external)
+		return;
+	world_cover(world, COVER_REFERENCE_STEPS);
+	world->reference_ahead_ns +=
+		world_chance(world, 0.5) ? NS_PER_SEC : -NS_PER_SEC;
+	world_trace(world, 0, "the reference steps");
+}
+
+/* The same daemons on all nodes, as an upgrade does. The machines go on. */
+static void restart_everywhere(struct world *world)
+{
+	uint32_t procs =
+		world_chance(world, 0.5) ? 1u << PROC_TIMESYNCD : ALL_PROCS;
+	int64_t duration_ns = some_time(world);
+
+	world_cover(world, COVER_TIME_RESTARTS);
+	for (uint32_t i = 0; i < world->node_count; i++)
+		node_crash(world, &world->nodes[i], procs,
+			   duration_ns + some_time(world) / 8);
+}
+
+/* One machine sleeps, or the host of all of them. */
+static void suspend_some(struct world *world)
+{
+	const struct node *only = world_chance(world, 0.5) ? victim(world) : NULL;
+	int64_t duration_ns = some_time(world);
+
+	for (uint32_t i = 0; i < world->node_count; i++) {
+		struct node *node = &world->nodes[i];
+
+		if ((!only || node == only) &&
+		    node->suspended_until_ns <= world->now_ns)
+			suspend(world, node, duration_ns);
+	}
+}
+
 static void reset_stream(struct world *world)
 {
 	uint32_t a = victim(world)->index, b = some_node(world)->index;
@@ -406,7 +445,7 @@ static const struct {
 	uint32_t scenarios; /* besides mixed: 1 << scenario */
 } kinds[] = {
 #define IN(name) (1u << SCENARIO_##name)
-	{crash, 4, IN(FOUNDERS) | IN(CHANGES) | IN(CRASHES) | IN(BEYOND_RHO) | IN(DISKS)},
+	{crash, 4, IN(TIMELINE) | IN(FOUNDERS) | IN(CHANGES) | IN(CRASHES) | IN(BEYOND_RHO) | IN(DISKS)},
 	{reboot, 2, IN(FOUNDERS) | IN(CHANGES) | IN(CRASHES) | IN(BEYOND_RHO) | IN(DISKS)},
 	{outage, 1, IN(CRASHES) | IN(BEYOND_RHO)},
 	{pause_some, 4, IN(CHANGES) | IN(CLOCKS) | IN(BEYOND_RHO)},
@@ -422,10 +461,13 @@ static const struct {
 	{rot, 3, IN(CHANGES) | IN(DISKS)},
 	{misdirect, 2, IN(DISKS)},
 	{freeze_page, 1, IN(CLOCKS)},
-	{step_wall, 1, IN(CLOCKS) | IN(CRASHES)},
+	{step_wall, 1, IN(TIMELINE) | IN(CLOCKS) | IN(CRASHES)},
+	{step_reference, 1, IN(TIMELINE)},
+	{restart_everywhere, 1, IN(TIMELINE) | IN(CLOCKS)},
+	{suspend_some, 1, IN(TIMELINE)},
 	{disrupt, 3, IN(CLOCKS)},
-	{depose, 3, IN(CHANGES) | IN(PARTITIONS) | IN(CLOCKS) | IN(HOSTILE)},
-	{transfer, 2, IN(CHANGES) | IN(PARTITIONS) | IN(HOSTILE) | IN(BEYOND_RHO)},
+	{depose, 3, IN(TIMELINE) | IN(CHANGES) | IN(PARTITIONS) | IN(CLOCKS) | IN(HOSTILE)},
+	{transfer, 2, IN(TIMELINE) | IN(CHANGES) | IN(PARTITIONS) | IN(HOSTILE) | IN(BEYOND_RHO)},
 	{transfer_in_vain, 2, IN(PARTITIONS) | IN(HOSTILE)},
 	{false_hint, 1, IN(PARTITIONS) | IN(HOSTILE)},
 	{rough_network, 1, IN(CHANGES) | IN(PARTITIONS) | IN(HOSTILE) | IN(CLOCKS)},

@@ -74,6 +74,7 @@ void founders_lose_disk(struct world *world, struct node *node,
 	node->gone = node->disk;
 	disks_init(&node->disk);
 	node->founding = (struct raft_founding){.phase = RAFT_FRESH};
+	node->time.memo = (struct raft_memo){0};
 	memset(&node->storage, 0, sizeof(node->storage));
 	factlog_reset(&node->host.log, NULL);
 }

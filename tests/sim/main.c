@@ -17,7 +17,7 @@ static const char usage_text[] =
 	"                  [--skip CHECKS] [--trace FILE] [--stop]\n"
 	"                  [--soak MINUTES]\n"
 	"scenarios: mixed calm idle crashes partitions clocks disks changes "
-	"hostile beyond-rho figure-8 forget founders\n"
+	"hostile beyond-rho figure-8 forget founders timeline\n"
 	"A seed fixes everything: same seed and options, same run.\n";
 
 static void parse_scenario(struct batch *batch, const char *name)

@@ -104,6 +104,23 @@ struct clock_host {
 	uint64_t told_epoch;
 };
 
+/* The file in which raftd keeps its reckoning, and what timeline.c notes. */
+struct time_host {
+	struct raft_memo memo;
+	uint64_t memo_boot;
+	int64_t memo_at_ns;
+	uint64_t newest_epoch; /* that it could ever bound */
+	uint64_t lost_epoch;   /* it could bound that one, and cannot now */
+	uint64_t question;     /* not answered yet; 0: none */
+	struct time_asked {
+		int64_t at_ns;
+		uint32_t disruptions;
+		int64_t slept_ns;
+	} asked, timed; /* that question; the last one that a leader answered */
+	uint64_t timed_epoch;
+	int64_t timed_ns; /* until the answer came */
+};
+
 enum request_state {
 	REQUEST_NONE = 0,
 	REQUEST_PROPOSED, /* waits for raftd's answer */
@@ -156,6 +173,7 @@ struct node {
 	int64_t clock_page_slept_ns; /* suspends that the page accounts for */
 	struct raft_host host;
 	struct clock_host timing;
+	struct time_host time;
 	struct storage storage;
 };
 

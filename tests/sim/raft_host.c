@@ -17,6 +17,7 @@
 #include "tests/sim/rot.h"
 #include "tests/sim/settings.h"
 #include "tests/sim/storage.h"
+#include "tests/sim/timeline.h"
 
 static struct raft_now read_clocks(struct world *world, struct node *node)
 {
@@ -131,6 +132,7 @@ void raft_host_start(struct world *world, struct node *node)
 	struct factlog log = host->log;
 
 	restart.window = &window;
+	timeline_start(node, &restart);
 
 	if (node->disk.snapshot_knows)
 		restart.membership = &membership;
@@ -221,8 +223,9 @@ static void publish(struct world *world, struct node *node)
 {
 	const struct raft_view *view = &node->host.view;
 	struct consensus_page *page = &node->page;
+	uint64_t epoch = view->epoch_hidden ? 0 : view->epoch;
 	bool moved = page->leader != view->leader || page->term != view->term ||
-		     page->role != view->role || page->epoch != view->epoch;
+		     page->role != view->role || page->epoch != epoch;
 
 	*page = (struct consensus_page){
 		.role = view->role,
@@ -235,7 +238,7 @@ static void publish(struct world *world, struct node *node)
 		.lease_until_raw_ns = view->lease_until_raw_ns,
 		.lease_disruptions = view->lease_disruptions,
 		.lease_slept_ns = view->lease_slept_ns,
-		.epoch = view->epoch,
+		.epoch = epoch,
 		.epoch_raw_ns = view->epoch_raw_ns,
 		.epoch_ts_ns = view->epoch_ts_ns,
 	};
@@ -336,6 +339,7 @@ static void send_one(struct world *world, struct node *node,
 	}
 	narrate_message(world, "send", node->id, message);
 	checks_send(world, node, message);
+	timeline_send(world, node, message);
 	record_message(world, node, message);
 	message_facts(world, node, message, facts);
 	network_send_raft(world, node->index, to, message, facts);
@@ -410,6 +414,7 @@ static void carry_out(struct world *world, struct node *node)
 	settings_check(world, node);
 	start_flush(world, node);
 	checks_step(world, node);
+	timeline_step(world, node);
 	checks_commit(world, node, host->commit_index, effects->commit_index);
 	if (host->view.role == RAFT_LEADER && host->won_term != host->view.term)
 		faults_after_win(world, node);
@@ -558,6 +563,7 @@ void raft_host_message(struct world *world, struct event *event)
 	narrate_message(world, "recv", node->id, &flight->message);
 	receive.message = &flight->message;
 	step(world, node, &receive);
+	timeline_receive(node, &flight->message);
 	world_drop(event);
 }
 

@@ -14,6 +14,7 @@
 #include "tests/sim/record.h"
 #include "tests/sim/schedules.h"
 #include "tests/sim/settings.h"
+#include "tests/sim/timeline.h"
 
 /* What a cluster looks like: from one rack to a region, from quartz to the
  * worst clock the rule can be set for; leases shorter and longer than an
@@ -44,8 +45,13 @@ static void draw_profile(struct world *world)
 	profile->snapshot_every = (uint64_t)world_between(world, 40, 600);
 	profile->log_entries_max = profile->snapshot_every * 4 + 2000;
 	profile->think_ns = world_between(world, 5, 40) * NS_PER_MS;
-	if (world->options.scenario == SCENARIO_IDLE)
+	if (world->options.scenario == SCENARIO_IDLE ||
+	    world->options.scenario == SCENARIO_TIMELINE)
 		profile->think_ns = 5 * NS_PER_SEC;
+	if (world->options.scenario == SCENARIO_TIMELINE)
+		profile->external = world_chance(world, 0.5);
+	else if (world->options.scenario == SCENARIO_MIXED)
+		profile->external = world_chance(world, 0.15);
 	profile->inflight_entries = 64;
 	schedules_profile(world);
 	profile->lease_longest_ns = profile->lease_ns;
@@ -152,6 +158,7 @@ void run_seed(const struct sim_options *options, struct sim_result *result)
 		    (unsigned int)world->profile.snapshot_every);
 	facts_init(world);
 	checks_init(world);
+	timeline_init(world);
 	network_init(world);
 	world->history = history_new(KV_KEYS);
 	node_add_all(world);

@@ -15,7 +15,8 @@
  * what was committed), coverage (which rules were exercised), node (processes,
  * crash, restart), raft_host, clock_host, storage + kv (state machine and
  * reads), changes (members come and go), founders (that lose their disk),
- * clients, history (linearizability), checks (invariants), record (trace for
+ * clients, history (linearizability), checks and timeline (invariants),
+ * record (trace for
  * tests/replay), narrate (messages in the story), faults, cuts, rot, schedules
  * (what goes wrong), run (one seed), batch (a set of them), main.
  */
@@ -48,6 +49,7 @@ enum sim_scenario {
 	SCENARIO_FIGURE_8,   /* a schedule, see schedules.h */
 	SCENARIO_FORGET,     /* another */
 	SCENARIO_FOUNDERS,   /* start late, lose their disks, and crash */
+	SCENARIO_TIMELINE,   /* a quiet log; clock daemons and nodes restart */
 	SCENARIO_COUNT
 };
 
@@ -107,6 +109,7 @@ enum event_kind {
 	EVENT_CLOCK_REQUEST, /* payload: packet */
 	EVENT_CLOCK_REPLY,   /* payload: packet */
 	EVENT_CLOCK_TIMEOUT, /* a: peer id, b: request number */
+	EVENT_CLOCK_REFERENCE, /* its answer; a: T1, b: T2 and T3 */
 	EVENT_CLOCK_WANDER,
 	EVENT_CLOCK_LOOK, /* for a suspend */
 	EVENT_CLIENT_NEXT,    /* node: client */
@@ -142,6 +145,7 @@ struct clients;
 struct faults;
 struct schedule;
 struct changes;
+struct timeline_checks;
 
 /* Drawn once per seed: what this cluster looks like. */
 struct world_profile {
@@ -159,6 +163,7 @@ struct world_profile {
 	uint64_t log_entries_max;
 	uint32_t inflight_entries;
 	int64_t think_ns;
+	bool external; /* clock pages show an NTP server's time, no epoch */
 };
 
 struct world {
@@ -184,6 +189,8 @@ struct world {
 	struct faults *faults;
 	struct schedule *schedule;
 	struct changes *changes;
+	struct timeline_checks *timeline;
+	int64_t reference_ahead_ns; /* the external one has stepped by so much */
 
 	FILE *record; /* NULL: no trace is kept */
 	char (*lines)[256]; /* ring of story lines */

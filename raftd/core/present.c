@@ -1,0 +1,336 @@
+/* Keeping the reckoning of cluster time, and choosing a new timeline's start. */
+#include "raftd/core/present.h"
+
+#include "common/units.h"
+#include "raftd/core/internal.h"
+
+/* Oscillators take years to run this far ahead of the wall clocks. A longer
+ * lead means that one of the two was wrong, and is not carried over a reboot. */
+#define WALL_LEAD_MAX_NS (3600 * NS_PER_SEC)
+/* A voter's guess arrives late, so our own is better if it is this close. */
+#define WALL_AGREES_NS NS_PER_SEC
+
+static int64_t steady_ns(const struct raft *raft)
+{
+	return raft->now.raw_ns + raft->now.slept_ns;
+}
+
+static struct raft_reckoning known_now(const struct raft *raft)
+{
+	return reckoning_at(raft->present.known, steady_ns(raft),
+			    &raft->config);
+}
+
+static void learn(struct raft *raft, struct raft_reckoning news)
+{
+	news.steady_ns = steady_ns(raft);
+	raft->present.known = reckoning_merge(known_now(raft), news);
+}
+
+static struct raft_reckoning at_least(uint64_t epoch, int64_t ts_ns)
+{
+	return (struct raft_reckoning){
+		.trust = RAFT_TRUST_AT_LEAST,
+		.epoch = epoch,
+		.time = {ts_ns, ts_ns},
+	};
+}
+
+static bool has_page(const struct raft *raft)
+{
+	return raft->now.usable && raft->now.epoch != 0 &&
+	       !interval_is_empty(raft->now.cluster);
+}
+
+/* A page of an epoch that is no term shows UTC: a better wall clock. */
+static int64_t wall_ns(const struct raft *raft)
+{
+	if (has_page(raft) && raft->now.epoch > raft->term)
+		return raft->now.cluster.high_ns;
+	return raft->now.wall_ns;
+}
+
+static int64_t wall_lead_ns(const struct raft *raft)
+{
+	struct raft_reckoning known = known_now(raft);
+	int64_t lead_ns;
+
+	if (!reckoning_is_bounded(&known))
+		return raft->present.wall_lead_ns;
+	lead_ns = known.time.high_ns - wall_ns(raft);
+	return lead_ns > 0 && lead_ns <= WALL_LEAD_MAX_NS ? lead_ns : 0;
+}
+
+/* Cluster time by the wall clock, for a cold start. */
+static int64_t guess_ns(const struct raft *raft)
+{
+	return wall_ns(raft) + wall_lead_ns(raft);
+}
+
+void raft_memo(const struct raft *raft, struct raft_memo *memo)
+{
+	*memo = (struct raft_memo){
+		.known = known_now(raft),
+		.wall_lead_ns = wall_lead_ns(raft),
+	};
+}
+
+static void load_memo(struct raft *raft, const struct raft_memo *memo,
+		      bool same_boot)
+{
+	struct raft_reckoning *known = &raft->present.known;
+
+	if (memo->known.trust == RAFT_TRUST_NONE ||
+	    !reckoning_makes_sense(&memo->known) ||
+	    memo->known.epoch > raft->term)
+		return;
+	if (memo->wall_lead_ns > 0 && memo->wall_lead_ns <= WALL_LEAD_MAX_NS)
+		raft->present.wall_lead_ns = memo->wall_lead_ns;
+	if (!same_boot || memo->known.steady_ns < 0 ||
+	    memo->known.steady_ns > steady_ns(raft) + RAFT_SLEEP_UNSEEN_NS) {
+		learn(raft,
+		      at_least(memo->known.epoch, memo->known.time.low_ns));
+		return;
+	}
+	/* Each process reads the time slept with an error of its own. */
+	*known = memo->known;
+	known->time.high_ns += RAFT_SLEEP_UNSEEN_NS;
+	reckoning_doubt(known);
+}
+
+void present_load(struct raft *raft, const struct raft_restart *restart)
+{
+	/* Answers to an earlier life of this node must not match. */
+	raft->present.question = raft->config.seed >> 1;
+	raft->present.answered = true;
+	load_memo(raft, &restart->memo, restart->same_boot);
+	present_take_stamp(raft, log_last_stamp(&raft->log));
+}
+
+void present_take_now(struct raft *raft, bool disrupted, bool slept)
+{
+	struct present *present = &raft->present;
+
+	if (disrupted) {
+		reckoning_doubt(&present->known);
+		present->disrupted = true;
+	}
+	if (slept && reckoning_is_bounded(&present->known))
+		present->known.time.high_ns += RAFT_SLEEP_UNSEEN_NS;
+	if (raft->role != RAFT_LEADER && has_page(raft) &&
+	    raft->now.epoch <= raft->term)
+		learn(raft, (struct raft_reckoning){
+				    .trust = RAFT_TRUST_SURE,
+				    .epoch = raft->now.epoch,
+				    .time = raft->now.cluster,
+			    });
+}
+
+void present_take_stamp(struct raft *raft, struct raft_stamp stamp)
+{
+	struct raft_reckoning reached = at_least(stamp.epoch, stamp.ts_ns);
+
+	if (stamp.epoch == 0 || !reckoning_makes_sense(&reached))
+		return;
+	learn(raft, at_least(stamp.epoch, stamp.ts_ns - TIMESTAMP_LEAD_MAX_NS));
+}
+
+/* ---- questions and answers ---- */
+
+static void begin_question(struct raft *raft)
+{
+	struct present *present = &raft->present;
+
+	present->question++;
+	present->asked_term = raft->term;
+	present->asked_steady_ns = steady_ns(raft);
+	present->answered = false;
+	present->disrupted = false;
+}
+
+void present_begin_campaign(struct raft *raft)
+{
+	begin_question(raft);
+	raft->present.wall_count = 0;
+}
+
+void present_ask(struct raft *raft, struct raft_message *m)
+{
+	const struct present *present = &raft->present;
+
+	if (m->type != RAFT_MSG_VOTE &&
+	    (present->answered || present->disrupted ||
+	     present->asked_term != raft->term))
+		begin_question(raft);
+	m->time.question = present->question;
+	m->time.knows = reckoning_is_bounded(&present->known) &&
+			present->known.epoch == raft->term;
+}
+
+void present_answer_candidate(const struct raft *raft,
+			      const struct raft_message *request,
+			      struct raft_message *reply)
+{
+	struct raft_reckoning known = known_now(raft);
+
+	reply->time.answers = request->time.question;
+	reply->time.trust = known.trust;
+	reply->time.epoch = known.epoch;
+	reply->time.low_ns = known.time.low_ns;
+	reply->time.high_ns = known.time.high_ns;
+	reply->time.guess_ns = guess_ns(raft);
+}
+
+void present_answer_follower(struct raft *raft, struct raft_message *append)
+{
+	const struct present_asker *asker = &peer_meet(raft, append->to)->asker;
+	const struct timeline *timeline = &raft->timeline;
+
+	append->time.answers = asker->question;
+	append->time.trust = RAFT_TRUST_SURE;
+	append->time.epoch = timeline->epoch;
+	append->time.low_ns = timestamp_at(timeline, raft->now.raw_ns);
+	append->time.high_ns = timeline->ts_ns;
+	if (asker->heard_raw_ns > timeline->raw_ns)
+		append->time.high_ns =
+			timestamp_at(timeline, asker->heard_raw_ns);
+}
+
+static void look_at_quorum(struct raft *raft)
+{
+	uint32_t knowing = 0;
+
+	for (uint32_t i = 0; i < raft->members.count; i++)
+		if (i == raft->self_position ||
+		    raft->peers[i].asker.knows_term == raft->term)
+			knowing |= 1u << i;
+	raft->present.shown = members_is_quorum(&raft->members, knowing);
+}
+
+void present_hear_follower(struct raft *raft, const struct raft_message *m)
+{
+	struct present_asker *asker = &peer_meet(raft, m->from)->asker;
+
+	if (m->time.question != asker->question) {
+		asker->question = m->time.question;
+		asker->heard_raw_ns = raft->now.raw_ns;
+	}
+	/* A node of an earlier release will never know. */
+	if (m->time.knows || m->time.question == 0)
+		asker->knows_term = raft->term;
+	if (raft->role == RAFT_LEADER && !raft->present.shown)
+		look_at_quorum(raft);
+}
+
+/* The answer in a message, as of now. Without a true upper end, it still says
+ * what time has been reached. */
+static struct raft_reckoning read_answer(const struct raft *raft,
+					 const struct raft_message *m)
+{
+	const struct present *present = &raft->present;
+	struct raft_reckoning reached = at_least(m->time.epoch, m->time.low_ns);
+	struct raft_reckoning told = at_least(m->time.epoch, m->time.high_ns);
+
+	told.trust = m->time.trust;
+	if (told.trust == RAFT_TRUST_NONE || told.epoch > m->term ||
+	    !reckoning_makes_sense(&told) || !reckoning_makes_sense(&reached))
+		return (struct raft_reckoning){.trust = RAFT_TRUST_NONE};
+	if (!reckoning_is_bounded(&told) ||
+	    m->time.answers == 0 || m->time.answers != present->question)
+		return reached;
+	told.steady_ns = present->asked_steady_ns;
+	told = reckoning_at(told, steady_ns(raft), &raft->config);
+	told.time.low_ns = m->time.low_ns;
+	if (present->disrupted) {
+		told.time.high_ns += RAFT_SLEEP_UNSEEN_NS;
+		reckoning_doubt(&told);
+	}
+	return interval_is_empty(told.time) ? reached : told;
+}
+
+void present_hear_voter(struct raft *raft, const struct raft_message *m)
+{
+	struct present *present = &raft->present;
+	struct raft_reckoning guess = at_least(0, m->time.guess_ns);
+
+	learn(raft, read_answer(raft, m));
+	if (m->time.guess_ns > 0 && reckoning_makes_sense(&guess) &&
+	    present->wall_count < RAFT_NODES_MAX - 1)
+		present->wall_ns[present->wall_count++] =
+			m->time.guess_ns - steady_ns(raft);
+}
+
+void present_hear_leader(struct raft *raft, const struct raft_message *m)
+{
+	struct present *present = &raft->present;
+	struct raft_reckoning told = read_answer(raft, m);
+	struct raft_reckoning known = known_now(raft);
+
+	if (m->time.answers == present->question)
+		present->answered = true;
+	/* The timeline is the leader's clock. If our reckoning contradicts its
+	 * answer, our own clock has jumped. */
+	if (reckoning_is_bounded(&told) && known.time.low_ns > told.time.high_ns)
+		present->known = told;
+	else
+		learn(raft, told);
+}
+
+/* ---- a new timeline ---- */
+
+/* The lower median of the quorum's guesses: the wall clocks of a minority cannot
+ * move time ahead. A guess before floor_ns is wrong, and has no vote. */
+static int64_t agreed_guess_ns(const struct raft *raft, int64_t floor_ns)
+{
+	const struct present *present = &raft->present;
+	int64_t sorted[RAFT_NODES_MAX];
+	int64_t own_ns = guess_ns(raft), median_ns;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i <= present->wall_count; i++) {
+		int64_t ns = i < present->wall_count
+				     ? present->wall_ns[i] + steady_ns(raft)
+				     : own_ns;
+		uint32_t at = count;
+
+		if (ns < floor_ns)
+			continue;
+		for (count++; at > 0 && sorted[at - 1] > ns; at--)
+			sorted[at] = sorted[at - 1];
+		sorted[at] = ns;
+	}
+	if (count == 0)
+		return floor_ns;
+	median_ns = sorted[(count - 1) / 2];
+	if (own_ns > median_ns && own_ns - median_ns <= WALL_AGREES_NS)
+		return own_ns;
+	return median_ns;
+}
+
+int64_t present_start_ns(struct raft *raft)
+{
+	struct raft_reckoning known = known_now(raft);
+	int64_t start_ns = known.time.high_ns;
+	int64_t wall_start_ns;
+
+	if (known.trust == RAFT_TRUST_NONE)
+		return wall_ns(raft);
+	if (reckoning_is_bounded(&known) || !raft->votes_cold)
+		return start_ns;
+	wall_start_ns = agreed_guess_ns(raft, start_ns);
+	if (wall_start_ns > start_ns)
+		raft_story(raft, "cold start: time goes on from the wall clock");
+	return wall_start_ns;
+}
+
+void present_carry(struct raft *raft)
+{
+	raft->present.known = (struct raft_reckoning){
+		.trust = RAFT_TRUST_SURE,
+		.carried = true,
+		.epoch = raft->timeline.epoch,
+		.steady_ns = steady_ns(raft),
+		.time = {raft->timeline.ts_ns, raft->timeline.ts_ns},
+	};
+	look_at_quorum(raft);
+}

@@ -1,0 +1,32 @@
+/* The file data_dir/raftd/time: what raftd knows of cluster time, for its next
+ * start (struct raft_memo).
+ *
+ * It is written in place and never synced: a newer one only makes the next
+ * timeline more exact, and a missing or damaged one is ignored.
+ *
+ *	u32 magic, u32 version, u32 hash of the boot, u32 trust, u32 carried,
+ *	u64 epoch, i64 steady, i64 low, i64 high, i64 age, i64 wall lead,
+ *	u32 CRC32C
+ */
+#ifndef RAFTFS_RAFTD_MEMOFILE_H
+#define RAFTFS_RAFTD_MEMOFILE_H
+
+#include "common/os/work.h"
+#include "raftd/core/raft.h"
+
+struct memofile;
+
+/* Open or create the file in dir, and fill in restart's memo and same_boot.
+ * Errors of the file are logged, and nothing is kept then. NULL: no memory. */
+struct memofile *memofile_open(const char *dir, struct work_pool *worker,
+			       struct raft_restart *restart);
+
+/* Call after each step. The worker writes the file when the epoch has changed,
+ * after a second, and then at intervals that double up to a minute. */
+void memofile_follow(struct memofile *file, const struct raft *raft,
+		     const struct raft_view *view, int64_t raw_ns);
+
+/* After the worker has ended: write once more. Both may be NULL. */
+void memofile_close(struct memofile *file, const struct raft *raft);
+
+#endif
