@@ -50,21 +50,29 @@ static int64_t wall_ns(const struct raft *raft)
 	return raft->now.wall_ns;
 }
 
+static bool is_lead(int64_t lead_ns)
+{
+	return lead_ns <= WALL_LEAD_MAX_NS && lead_ns > INT64_MIN / 2;
+}
+
 static int64_t wall_lead_ns(const struct raft *raft)
 {
 	struct raft_reckoning known = known_now(raft);
-	int64_t lead_ns;
+	int64_t lead_ns = known.time.high_ns - raft->now.wall_ns;
 
 	if (!reckoning_is_bounded(&known))
 		return raft->present.wall_lead_ns;
-	lead_ns = known.time.high_ns - wall_ns(raft);
-	return lead_ns > 0 && lead_ns <= WALL_LEAD_MAX_NS ? lead_ns : 0;
+	return is_lead(lead_ns) ? lead_ns : 0;
 }
 
-/* Cluster time by the wall clock, for a cold start. */
+/* The timeline by the wall clock, for a cold start. With the lead it gains what
+ * the wall clock has counted meanwhile, so the shift of file time stays right. */
 static int64_t guess_ns(const struct raft *raft)
 {
-	return wall_ns(raft) + wall_lead_ns(raft);
+	int64_t lead_ns = wall_lead_ns(raft);
+
+	return lead_ns != 0 ? units_add_sat(raft->now.wall_ns, lead_ns)
+			    : wall_ns(raft);
 }
 
 void raft_memo(const struct raft *raft, struct raft_memo *memo)
@@ -84,7 +92,7 @@ static void load_memo(struct raft *raft, const struct raft_memo *memo,
 	    !reckoning_makes_sense(&memo->known) ||
 	    memo->known.epoch > raft->term)
 		return;
-	if (memo->wall_lead_ns > 0 && memo->wall_lead_ns <= WALL_LEAD_MAX_NS)
+	if (is_lead(memo->wall_lead_ns))
 		raft->present.wall_lead_ns = memo->wall_lead_ns;
 	if (!same_boot || memo->known.steady_ns < 0 ||
 	    memo->known.steady_ns > steady_ns(raft) + RAFT_SLEEP_UNSEEN_NS) {

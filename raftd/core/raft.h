@@ -202,7 +202,7 @@ struct raft_reckoning {
  * durable nor the newest. */
 struct raft_memo {
 	struct raft_reckoning known;
-	int64_t wall_lead_ns; /* cluster time was so far ahead of the wall clock */
+	int64_t wall_lead_ns; /* the timeline less the wall clock; 0: unknown */
 };
 
 /* A question for the present time, and an answer to one (present.h). All zero
