@@ -3,7 +3,7 @@
 MUTANTS = {
     # The simulator lets raftd and storaged run before timesyncd has noticed.
     'suspend-raft': ('raftd/core/raft.c',
-                     '|| now->slept_ns != raft->now.slept_ns', ''),
+                     'raft->now.disruptions || slept', 'raft->now.disruptions'),
     'suspend-page': ('tests/sim/storage.c',
                      'page->lease_slept_ns == node->clock.slept_ns &&', ''),
     'suspend-lease': ('shm/lease.c',
