@@ -6,24 +6,57 @@
 #include <stdio.h>
 
 #include "common/os/confine.h"
+#include "common/os/resolver.h"
 
-/* Without stream sockets it reaches neither files.sock nor a storage port. */
 #define CALLS                                                                  \
 	"@epoll", "@receive", "@send", "@read", "@write", "@seek", "@open",    \
 		"@close", "@stat", "@fcntl", "@sync", "@rename", "@unlink",    \
-		CONFINE_DATAGRAMS, "connect", "bind", "@accept", "@sockopt",   \
-		"ioctl", "@dup"
+		"connect", "bind", "@accept", "@sockopt", "ioctl", "@dup"
+
+/* A directory of hashed names has links into the others. */
+static const char *const authorities[] = {
+	"/etc/ssl/certs",
+	"/usr/share/ca-certificates",
+	"/usr/local/share/ca-certificates",
+};
+#define AUTHORITIES (sizeof(authorities) / sizeof(*authorities))
+
+/* A reload may bring names, and lookups need nothing but a few public files. */
+static void confine_paths(const struct config *config)
+{
+	char own[CONFIG_PATH_MAX + 16];
+	struct confine_path paths[RESOLVER_FILES + AUTHORITIES + 3] = {
+		{own, CONFINE_ALL}};
+	struct confine_path *next = paths + 1;
+
+	snprintf(own, sizeof(own), "%s/timesyncd", config->data_dir);
+	if (config->time_sync.reference == CONFIG_REFERENCE_NTP) {
+		resolver_files(next);
+		next += RESOLVER_FILES;
+	}
+	if (config_uses_nts(config)) {
+		for (size_t i = 0; i < AUTHORITIES; i++)
+			*next++ = (struct confine_path){authorities[i],
+							CONFINE_READ};
+		*next = (struct confine_path){config->time_sync.nts_ca,
+					      CONFINE_READ};
+	}
+	confine_files(paths);
+}
 
 void calls_confine(const struct config *config)
 {
-	static const char *const all[] = {CALLS, NULL};
-	static const char *const adjtimex[] = {CALLS, "@adjtime", NULL};
-	bool needed = config->time_sync.discipline_system_clock ||
-		      config->time_sync.reference == CONFIG_REFERENCE_SYSTEM;
-	char own[CONFIG_PATH_MAX + 16];
+	bool adjusts = config->time_sync.discipline_system_clock ||
+		       config->time_sync.reference == CONFIG_REFERENCE_SYSTEM;
+	/* Without unix stream sockets it cannot reach files.sock, and without
+	 * TCP no storage port. */
+	const char *const calls[] = {
+		CALLS,
+		config_uses_nts(config) ? CONFINE_INTERNET : CONFINE_DATAGRAMS,
+		adjusts ? "@adjtime" : NULL,
+		NULL,
+	};
 
-	snprintf(own, sizeof(own), "%s/timesyncd", config->data_dir);
-	confine_files((const struct confine_path[]){{own, CONFINE_ALL},
-						    {.path = NULL}});
-	confine_calls(needed ? adjtimex : all);
+	confine_paths(config);
+	confine_calls(calls);
 }

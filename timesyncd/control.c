@@ -22,21 +22,15 @@ static const char *const leap_names[] = {
 	[TIMESYNC_LEAP_DELETE] = "delete",
 };
 
+#define ROWS_MAX (TIMESYNC_PEERS_MAX + REFERENCES_ROWS_MAX)
+
 /* The reply points to this until the next call. */
 struct answer {
 	DistributedFs__TimesyncStatus status;
-	DistributedFs__TimesyncPeer rows[TIMESYNC_PEERS_MAX];
-	DistributedFs__TimesyncPeer *row_pointers[TIMESYNC_PEERS_MAX];
+	DistributedFs__TimesyncPeer rows[ROWS_MAX];
+	DistributedFs__TimesyncPeer *row_pointers[ROWS_MAX];
+	struct references_row references[REFERENCES_ROWS_MAX];
 };
-
-static const char *name_of(const struct config *config, uint32_t id)
-{
-	const struct config_node *node = config_node(config, id);
-	const char *name = node != NULL ? node->name :
-					  references_name(config, id);
-
-	return name != NULL ? name : "";
-}
 
 static void fill_row(DistributedFs__TimesyncPeer *row,
 		     const struct timesync_peer_view *view,
@@ -46,11 +40,12 @@ static void fill_row(DistributedFs__TimesyncPeer *row,
 
 	distributed_fs__timesync_peer__init(row);
 	if (node != NULL) {
+		row->name = (char *)node->name;
+		row->authentication = "key";
 		row->time_address = (char *)node->address;
 		row->time_port = node->time_port;
 	}
 	row->node = view->id;
-	row->name = (char *)name_of(config, view->id);
 	row->reach = view->reach;
 	row->truechimer = view->truechimer;
 	row->offset_ns = view->offset_ns;
@@ -80,6 +75,35 @@ static void fill_row(DistributedFs__TimesyncPeer *row,
 	row->doubt_ns = view->doubt_ns;
 	row->doubted = view->doubted;
 	row->served = view->served;
+}
+
+/* Servers that are no peers of the core get rows of their own. Returns the new
+ * number of rows. */
+static uint32_t fill_references(struct answer *answer, uint32_t count,
+				const struct references *references)
+{
+	uint32_t known = references_rows(references, answer->references);
+
+	for (uint32_t i = 0; i < known; i++) {
+		struct references_row *from = &answer->references[i];
+		DistributedFs__TimesyncPeer *row = answer->rows;
+
+		while (row < answer->rows + count &&
+		       (from->id == 0 || row->node != from->id))
+			row++;
+		if (row == answer->rows + count) {
+			distributed_fs__timesync_peer__init(row);
+			row->age_ns = -1;
+			answer->row_pointers[count++] = row;
+		}
+		row->name = (char *)from->name;
+		row->authentication = from->nts ? "NTS" : "none";
+		row->server_address = from->address;
+		row->nts_cookies = from->cookies;
+		if (from->why[0] != '\0' && !row->truechimer && !row->claims)
+			row->why = from->why;
+	}
+	return count;
 }
 
 static void fill_clock(DistributedFs__TimesyncStatus *status,
@@ -235,7 +259,8 @@ enum rfs_err control_answer_status(void *ctx,
 		answer.row_pointers[i] = &answer.rows[i];
 	}
 	answer.status.probed = daemon->paths.rows != NULL;
-	answer.status.n_peers = count;
+	answer.status.n_peers =
+		fill_references(&answer, count, daemon->references);
 	answer.status.peers = answer.row_pointers;
 	reply->timesync = &answer.status;
 	reply->activity = activity_begin();

@@ -16,7 +16,6 @@ void daemon_settings(struct timesync_config *settings,
 		if (config->nodes[i].id != self->id)
 			settings->peers[settings->peer_count++] =
 				config->nodes[i].id;
-	references_settings(settings, config);
 	settings->sync_interval_ns = config->time_sync.sync_interval_ns;
 	settings->min_peers = config->time_sync.min_peers;
 	settings->max_peers = config->time_sync.max_peers;
@@ -57,7 +56,8 @@ static void reload(void *ctx, const struct config *config)
 		return; /* logged */
 	daemon->config = *config;
 	daemon_settings(&daemon->settings, &daemon->config);
-	references_gaps(daemon->references, &daemon->settings);
+	references_configure(daemon->references);
+	references_settings(daemon->references, &daemon->settings);
 	memset(daemon->settings.peer_drift_ppb, 0,
 	       sizeof(daemon->settings.peer_drift_ppb));
 	timesync_configure(daemon->timesync, &daemon->settings);

@@ -334,12 +334,13 @@ static void host_refused(void *ctx, uint32_t peer, const char *why)
 					    .peer = peer });
 }
 
-static void host_slowed(void *ctx)
+static void host_references_changed(void *ctx)
 {
 	struct daemon *daemon = ctx;
 
-	references_gaps(daemon->references, &daemon->settings);
+	references_settings(daemon->references, &daemon->settings);
 	timesync_configure(daemon->timesync, &daemon->settings);
+	ev_feed_event(daemon->loop, &daemon->tick, EV_TIMER);
 }
 
 static void host_identify(void *ctx, struct ntp_identity *identity)
@@ -559,14 +560,26 @@ static void open_mesh(struct daemon *daemon)
 	carrier_recall(&daemon->carrier, daemon->epoch_saved);
 }
 
-static enum rfs_err open_outside(struct daemon *daemon)
+static enum rfs_err open_references(struct daemon *daemon)
 {
 	const struct references_host references = {
 		.ctx = daemon,
 		.replied = host_replied,
 		.failed = host_refused,
-		.slowed = host_slowed,
+		.changed = host_references_changed,
+		.clock = host_clock,
 	};
+
+	daemon->references =
+		references_new(daemon->loop, &daemon->config, &references);
+	if (daemon->references == NULL)
+		return RFS_ERR_NOMEM;
+	references_settings(daemon->references, &daemon->settings);
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err open_outside(struct daemon *daemon)
+{
 	const struct ntpserve_host ntpserve = {
 		.ctx = daemon,
 		.clock = host_shown,
@@ -574,10 +587,6 @@ static enum rfs_err open_outside(struct daemon *daemon)
 	};
 	uint16_t port = daemon->config.time_sync.serve_ntp;
 
-	daemon->references =
-		references_new(daemon->loop, &daemon->config, &references);
-	if (daemon->references == NULL)
-		return RFS_ERR_IO;
 	if (port == 0)
 		return RFS_ERR_OK;
 	daemon->ntpserve =
@@ -605,6 +614,8 @@ static enum rfs_err open_all(struct daemon *daemon)
 	char path[CONFIG_PATH_MAX + 32];
 
 	daemon_settings(&daemon->settings, &daemon->config);
+	if (open_references(daemon) != RFS_ERR_OK)
+		return RFS_ERR_NOMEM;
 	daemon->settings.precision_ns = stamps_precision_ns();
 	daemon->settings.story = (struct story){ .line = story_line };
 	randombytes_buf(&daemon->settings.seed, sizeof(daemon->settings.seed));

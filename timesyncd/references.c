@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <openssl/evp.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/timex.h>
@@ -18,6 +19,8 @@
 #include "timesyncd/core/ntp.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/upstream.h"
+#include "timesyncd/servers.h"
+#include "timesyncd/siv.h"
 #include "timesyncd/stamps.h"
 #include "timesyncd/udp.h"
 
@@ -27,15 +30,16 @@
 
 struct server {
 	struct references *references;
-	uint32_t id;
-	const char *name;
+	uint32_t id;		  /* 0: not in use */
+	struct roster_seat *seat; /* NULL: this is the host's clock */
 	struct sockaddr_storage address;
 	socklen_t address_bytes;
-	int fd; /* -1: this is the host's clock */
+	int fd; /* -1: not opened yet */
 	ev_io readable;
 	struct stamps last;
 
 	bool asked;
+	bool held; /* the request waits for an address or keys */
 	bool has_base; /* UTC minus our raw as first heard, for small numbers */
 	int64_t base_ns;
 	uint64_t nonce; /* 0: none awaited */
@@ -43,6 +47,7 @@ struct server {
 	int64_t t1_ns;
 	struct upstream upstream;
 	bool complained; /* of it, in the log */
+	const char *fault_told; /* of NTS, since the last good answer */
 	ev_timer timeout;
 	uint8_t stratum; /* 0: never heard */
 	uint32_t refid;
@@ -51,49 +56,29 @@ struct server {
 struct references {
 	struct ev_loop *loop;
 	struct references_host host;
-	struct server servers[CONFIG_SERVERS_MAX + 1];
-	uint32_t count;
+	struct servers *finder; /* NULL: the reference is not NTP */
+	struct roster *roster;	/* the finder's */
+	struct server servers[ROSTER_SEATS]; /* one for each seat */
 	uint32_t own_refid; /* 0: this node serves no NTP */
 };
 
-static void add_setting(struct timesync_config *settings, uint32_t id,
-			int64_t gap_ns)
+_Static_assert(sizeof(((struct udp_datagram *)NULL)->data) >= NTS_PACKET_BYTES,
+	       "an answer is as long as its request");
+
+static const struct roster_name *name_of(const struct server *server)
 {
-	CHECK(settings->peer_count < TIMESYNC_PEERS_MAX);
-	settings->peer_gap_ns[settings->peer_count] = gap_ns;
-	settings->peers[settings->peer_count++] = id;
-}
+	static const struct roster_name system = { .host = "system" };
+	const struct roster *roster = server->references->roster;
 
-void references_settings(struct timesync_config *settings,
-			 const struct config *config)
-{
-	uint32_t servers = config->time_sync.servers.count;
-
-	if (config->time_sync.reference == CONFIG_REFERENCE_SYSTEM)
-		add_setting(settings, REFERENCE_SYSTEM_ID,
-			    REFERENCE_SYSTEM_GAP_NS);
-	if (config->time_sync.reference == CONFIG_REFERENCE_NTP)
-		for (uint32_t i = 1; i <= servers; i++)
-			add_setting(settings, REFERENCE_SERVER_ID(i),
-				    REFERENCE_SERVER_GAP_NS);
-}
-
-const char *references_name(const struct config *config, uint32_t id)
-{
-	uint32_t number = id - REFERENCE_SYSTEM_ID;
-
-	if (id == REFERENCE_SYSTEM_ID)
-		return "system";
-	if (!reference_is_id(id) || number > config->time_sync.servers.count)
-		return NULL;
-	return config->time_sync.servers.list[number - 1].address;
+	return server->seat != NULL ? &roster->entries[server->seat->entry].name :
+				      &system;
 }
 
 /* -- answers --------------------------------------------------------------- */
 
 static void end_exchange(struct server *server)
 {
-	server->asked = false;
+	server->asked = server->held = false;
 	server->nonce = 0;
 	ev_timer_stop(server->references->loop, &server->timeout);
 }
@@ -104,15 +89,29 @@ static void report(struct server *server,
 	struct references *references = server->references;
 
 	end_exchange(server);
+	if (server->seat != NULL)
+		roster_answered(server->seat);
+	server->fault_told = NULL;
 	references->host.replied(references->host.ctx, exchange);
 }
 
 static void fail(struct server *server)
 {
 	const struct references_host *host = &server->references->host;
+	struct roster *roster = server->references->roster;
+	const char *why = upstream_fail(&server->upstream);
 
+	if (server->held) {
+		why = roster_obstacle(roster, server->seat);
+	} else if (server->seat != NULL) {
+		roster_missed(roster, server->seat);
+		if (why == NULL)
+			why = server->seat->ring.fault;
+	}
 	end_exchange(server);
-	host->failed(host->ctx, server->id, upstream_fail(&server->upstream));
+	host->failed(host->ctx, server->id, why);
+	if (server->seat != NULL)
+		servers_tend(server->references->finder);
 }
 
 /* answer: only needed with a kiss of death. */
@@ -124,14 +123,16 @@ static void note(struct server *server, enum ntp_verdict verdict,
 
 	if (upstream_note(&server->upstream, verdict, answer))
 		log_warn("%s %s: %s",
-			 server->fd < 0 ? "reference" : "NTP server",
-			 server->name, ntp_verdict_text(verdict));
+			 server->seat == NULL ? "reference" : "NTP server",
+			 name_of(server)->host, ntp_verdict_text(verdict));
+	if (verdict == NTP_UNWELCOME)
+		roster_denied(server->references->roster, server->seat);
 	if (server->upstream.gap_ns == gap_ns)
 		return;
 	log_notice("NTP server %s: requests now at most one in %lld s",
-		   server->name,
+		   name_of(server)->host,
 		   (long long)(server->upstream.gap_ns / NS_PER_SEC));
-	host->slowed(host->ctx);
+	host->changed(host->ctx);
 }
 
 static bool is_first_complaint(struct server *server)
@@ -183,6 +184,23 @@ static enum ntp_verdict examine(struct server *server,
 	return verdict;
 }
 
+/* False: the datagram must not be used. */
+static bool passes_nts(struct server *server,
+		       const struct udp_datagram *datagram, int64_t wall_ns)
+{
+	struct keyring *ring = &server->seat->ring;
+
+	if (!name_of(server)->nts ||
+	    keyring_accepts(ring, &siv_cipher,
+			    (struct bytes){ datagram->data, datagram->bytes },
+			    wall_ns))
+		return true;
+	if (ring->fault != NULL && ring->fault != server->fault_told)
+		log_warn("NTP server %s: %s", name_of(server)->host, ring->fault);
+	server->fault_told = ring->fault;
+	return false;
+}
+
 static void take(struct server *server, const struct udp_datagram *datagram)
 {
 	struct timesync_exchange exchange = { .peer = server->id };
@@ -194,7 +212,8 @@ static void take(struct server *server, const struct udp_datagram *datagram)
 	(void)stamps_arrival(&server->last, &now, datagram->wall_stamp_ns,
 			     &exchange.t4_ns);
 	server->last = now;
-	if (!udp_same_address(&datagram->from, &server->address))
+	if (!udp_same_address(&datagram->from, &server->address) ||
+	    !passes_nts(server, datagram, now.wall_ns))
 		return;
 	if (ntp_decode(datagram->data, datagram->bytes, &answer) == RFS_ERR_OK)
 		verdict = examine(server, &answer, now.wall_ns, &exchange);
@@ -297,20 +316,55 @@ static bool read_system(struct server *server,
 
 /* -- asking ---------------------------------------------------------------- */
 
+/* Any port: the kernel's choice is one thing more to guess. False: logged. */
+static bool open_socket(struct server *server)
+{
+	const struct roster_endpoint *target = &server->seat->target;
+	bool kernel_stamps;
+
+	if (!address_parse(target->address, target->port, &server->address,
+			   &server->address_bytes)) {
+		log_error("NTP server: %s is not an address", target->address);
+		return false;
+	}
+	server->refid = refid_of(&server->address);
+	server->fd = udp_open(server->address.ss_family == AF_INET6 ?
+				      "::" :
+				      "0.0.0.0",
+			      0, &kernel_stamps);
+	if (server->fd < 0)
+		return false;
+	ev_io_init(&server->readable, on_readable, server->fd, EV_READ);
+	server->readable.data = server;
+	ev_io_start(server->references->loop, &server->readable);
+	return true;
+}
+
+/* Where nothing is sent, the timeout ends the exchange. */
 static void ask_server(struct server *server)
 {
 	struct ntp_packet question;
-	uint8_t data[NTP_BYTES];
+	struct nts_random random;
+	uint8_t data[NTS_PACKET_BYTES];
+	size_t bytes = NTP_BYTES;
 
-	if (server->upstream.denied)
-		return; /* the timeout ends the exchange */
+	server->held = roster_obstacle(server->references->roster,
+				       server->seat) != NULL;
+	if (server->held || server->upstream.denied ||
+	    (server->fd < 0 && !open_socket(server)))
+		return;
 	do
 		randombytes_buf(&server->nonce, sizeof(server->nonce));
 	while (server->nonce == 0);
 	ntp_question(server->nonce, &question);
 	ntp_encode(&question, data);
+	if (name_of(server)->nts) {
+		randombytes_buf(&random, sizeof(random));
+		bytes = nts_request(&server->seat->ring.keys.session,
+				    &siv_cipher, &random, data);
+	}
 	server->t1_ns = clock_raw_ns();
-	(void)udp_send(server->fd, data, sizeof(data), &server->address,
+	(void)udp_send(server->fd, data, bytes, &server->address,
 		       server->address_bytes, false);
 }
 
@@ -322,7 +376,7 @@ static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
-	if (server->fd < 0 && read_system(server, &exchange)) {
+	if (server->seat == NULL && read_system(server, &exchange)) {
 		report(server, &exchange);
 		return;
 	}
@@ -332,22 +386,10 @@ static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 
 static struct server *server_by_id(struct references *references, uint32_t id)
 {
-	for (uint32_t i = 0; i < references->count; i++)
+	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
 		if (references->servers[i].id == id)
 			return &references->servers[i];
 	return NULL;
-}
-
-void references_gaps(struct references *references,
-		     struct timesync_config *settings)
-{
-	for (uint32_t i = 0; i < settings->peer_count; i++) {
-		const struct server *server =
-			server_by_id(references, settings->peers[i]);
-
-		if (server != NULL && server->fd >= 0)
-			settings->peer_gap_ns[i] = server->upstream.gap_ns;
-	}
 }
 
 void references_ask(struct references *references, uint32_t id,
@@ -360,16 +402,85 @@ void references_ask(struct references *references, uint32_t id,
 	server->asked = true;
 	ev_now_update(references->loop);
 	server->timeout.repeat =
-		server->fd < 0 ? 1e-6 : (double)timeout_ns / 1e9;
+		server->seat == NULL ? 1e-6 : (double)timeout_ns / 1e9;
 	ev_timer_again(references->loop, &server->timeout);
-	if (server->fd >= 0)
-		ask_server(server);
+	if (server->seat == NULL)
+		return;
+	ask_server(server);
+	servers_tend(references->finder);
+}
+
+/* -- what others see ------------------------------------------------------- */
+
+void references_settings(const struct references *references,
+			 struct timesync_config *settings)
+{
+	/* References come last. */
+	while (settings->peer_count > 0 &&
+	       reference_is_id(settings->peers[settings->peer_count - 1]))
+		settings->peer_count--;
+	for (uint32_t i = 0; i < ROSTER_SEATS; i++) {
+		const struct server *server = &references->servers[i];
+		uint32_t at = settings->peer_count;
+
+		if (server->id == 0)
+			continue;
+		CHECK(at < TIMESYNC_PEERS_MAX);
+		settings->peer_count++;
+		settings->peers[at] = server->id;
+		settings->peer_drift_ppb[at] = 0;
+		settings->peer_gap_ns[at] = server->seat != NULL ?
+						    server->upstream.gap_ns :
+						    REFERENCE_SYSTEM_GAP_NS;
+	}
+}
+
+static void describe(const struct roster *roster, const struct roster_seat *seat,
+		     struct references_row *row)
+{
+	const struct roster_name *name = &roster->entries[seat->entry].name;
+	const char *address = seat->target.address;
+
+	*row = (struct references_row){
+		.id = roster_counts(roster, seat) ? seat->id : 0,
+		.name = name->host,
+		.nts = name->nts,
+		.cookies = seat->ring.keys.session.cookies.count,
+	};
+	if (address[0] != '\0')
+		snprintf(row->address, sizeof(row->address),
+			 strchr(address, ':') != NULL ? "[%s]:%u" : "%s:%u",
+			 address, seat->target.port);
+	roster_explain(roster, seat, row->why, sizeof(row->why));
+}
+
+uint32_t references_rows(const struct references *references,
+			 struct references_row rows[REFERENCES_ROWS_MAX])
+{
+	const struct roster *roster = references->roster;
+	uint32_t count = 0;
+
+	if (roster == NULL) {
+		rows[0] = (struct references_row){ .id = REFERENCE_SYSTEM_ID,
+						   .name = "system" };
+		return references->servers[0].id != 0;
+	}
+	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
+		if (roster->seats[i].id != 0)
+			describe(roster, &roster->seats[i], &rows[count++]);
+	for (uint32_t i = 0; i < roster->entry_count; i++)
+		if (roster->entries[i].places == 0)
+			rows[count++] = (struct references_row){
+				.name = roster->entries[i].name.host,
+				.why = "not used: it has no NTS, and others have",
+			};
+	return count;
 }
 
 bool references_rank(const struct references *references, uint32_t id,
 		     uint8_t *stratum, uint32_t *refid)
 {
-	for (uint32_t i = 0; i < references->count; i++) {
+	for (uint32_t i = 0; i < ROSTER_SEATS; i++) {
 		const struct server *server = &references->servers[i];
 
 		if (server->id != id || server->stratum == 0)
@@ -383,44 +494,68 @@ bool references_rank(const struct references *references, uint32_t id,
 
 /* -- life ------------------------------------------------------------------ */
 
-static struct server *add(struct references *references, uint32_t id)
+/* id 0: the server is only closed. */
+static void renew(struct references *references, struct server *server,
+		  uint32_t id)
 {
-	struct server *server = &references->servers[references->count++];
-
-	server->references = references;
-	server->id = id;
-	server->fd = -1;
+	if (server->id != 0) {
+		ev_timer_stop(references->loop, &server->timeout);
+		ev_io_stop(references->loop, &server->readable);
+		if (server->fd >= 0)
+			close(server->fd);
+	}
+	*server = (struct server){ .references = references, .id = id, .fd = -1 };
 	upstream_init(&server->upstream);
 	stamps_read(&server->last);
 	ev_init(&server->timeout, on_timeout);
 	server->timeout.data = server;
-	return server;
 }
 
-static enum rfs_err add_server(struct references *references, uint32_t id,
-			       const char *address, uint16_t port)
+/* True: the ids have changed. */
+static bool follow_seats(struct references *references)
 {
-	struct server *server = add(references, id);
-	bool kernel_stamps;
+	bool changed = false;
 
-	server->name = address;
-	if (!address_parse(address, port, &server->address,
-			   &server->address_bytes)) {
-		log_error("NTP server: %s is not an address", address);
-		return RFS_ERR_INVALID;
+	for (uint32_t i = 0; i < ROSTER_SEATS; i++) {
+		struct roster_seat *seat = &references->roster->seats[i];
+		struct server *server = &references->servers[i];
+		uint32_t id =
+			roster_counts(references->roster, seat) ? seat->id : 0;
+
+		if (server->id != id) {
+			renew(references, server, id);
+			server->seat = seat;
+			changed = true;
+		} else if (server->held &&
+			   roster_obstacle(references->roster, seat) == NULL) {
+			ev_timer_again(references->loop, &server->timeout);
+			ask_server(server);
+		}
 	}
-	server->refid = refid_of(&server->address);
-	/* Any port: the kernel's choice is one thing more to guess. */
-	server->fd = udp_open(server->address.ss_family == AF_INET6 ?
-				      "::" :
-				      "0.0.0.0",
-			      0, &kernel_stamps);
-	if (server->fd < 0)
-		return RFS_ERR_IO;
-	ev_io_init(&server->readable, on_readable, server->fd, EV_READ);
-	server->readable.data = server;
-	ev_io_start(references->loop, &server->readable);
-	return RFS_ERR_OK;
+	return changed;
+}
+
+static void on_seats_changed(void *ctx)
+{
+	struct references *references = ctx;
+
+	if (follow_seats(references))
+		references->host.changed(references->host.ctx);
+}
+
+static const struct timesync_clock *cluster_clock(void *ctx)
+{
+	const struct references *references = ctx;
+
+	return references->host.clock(references->host.ctx);
+}
+
+void references_configure(struct references *references)
+{
+	if (references->finder == NULL)
+		return;
+	servers_configure(references->finder);
+	(void)follow_seats(references);
 }
 
 static uint32_t own_refid(const struct config *config)
@@ -439,8 +574,10 @@ struct references *references_new(struct ev_loop *loop,
 				  const struct config *config,
 				  const struct references_host *host)
 {
-	const struct config_servers *servers = &config->time_sync.servers;
 	struct references *references = calloc(1, sizeof(*references));
+	const struct servers_host finder_host = { .ctx = references,
+						  .changed = on_seats_changed,
+						  .clock = cluster_clock };
 
 	if (references == NULL) {
 		log_error("references: out of memory");
@@ -449,18 +586,18 @@ struct references *references_new(struct ev_loop *loop,
 	references->loop = loop;
 	references->host = *host;
 	if (config->time_sync.reference == CONFIG_REFERENCE_SYSTEM)
-		add(references, REFERENCE_SYSTEM_ID)->name = "system";
+		renew(references, &references->servers[0], REFERENCE_SYSTEM_ID);
 	if (config->time_sync.reference != CONFIG_REFERENCE_NTP)
 		return references;
 	references->own_refid = own_refid(config);
-	for (uint32_t i = 0; i < servers->count; i++) {
-		if (add_server(references, REFERENCE_SERVER_ID(i + 1),
-			       servers->list[i].address,
-			       servers->list[i].port) == RFS_ERR_OK)
-			continue;
-		references_free(references);
+	references->finder = servers_new(loop, config, &finder_host);
+	if (references->finder == NULL) {
+		log_error("NTP servers: out of memory");
+		free(references);
 		return NULL;
 	}
+	references->roster = servers_roster(references->finder);
+	(void)follow_seats(references);
 	return references;
 }
 
@@ -468,14 +605,8 @@ void references_free(struct references *references)
 {
 	if (references == NULL)
 		return;
-	for (uint32_t i = 0; i < references->count; i++) {
-		struct server *server = &references->servers[i];
-
-		ev_timer_stop(references->loop, &server->timeout);
-		if (server->fd < 0)
-			continue;
-		ev_io_stop(references->loop, &server->readable);
-		close(server->fd);
-	}
+	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
+		renew(references, &references->servers[i], 0);
+	servers_free(references->finder);
 	free(references);
 }

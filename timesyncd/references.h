@@ -1,9 +1,10 @@
 /* References outside the cluster, asked as peers are (core/reference.h): the
- * NTP servers of `servers`, or this host's clock with the kernel's maxerror.
+ * NTP servers of `servers` (core/roster.h), or this host's clock with the
+ * kernel's maxerror.
  *
- * NTP is not authenticated here: an answer must come from the server's address
- * and carry the 64 random bits of the question. Servers are believed by
- * majority only.
+ * An answer must come from the server's address and carry the 64 random bits of
+ * the question. With NTS nothing of it is used unless it is authentic, not even a
+ * kiss of death. Servers are believed by majority only.
  */
 #ifndef RAFTFS_TIMESYNCD_REFERENCES_H
 #define RAFTFS_TIMESYNCD_REFERENCES_H
@@ -15,6 +16,8 @@
 #include "common/os/config.h"
 #include "timesyncd/core/timesync.h"
 
+#define REFERENCES_ROWS_MAX (2 * CONFIG_SERVERS_MAX)
+
 struct references;
 
 struct references_host {
@@ -23,28 +26,30 @@ struct references_host {
 	void (*replied)(void *ctx, const struct timesync_exchange *exchange);
 	/* No usable answer. why: static text, or NULL for silence. */
 	void (*failed)(void *ctx, uint32_t id, const char *why);
-	/* The gap that a server allows has changed: see references_gaps(). */
-	void (*slowed)(void *ctx);
+	/* references_settings() has other ids or gaps; the core must get them
+	 * before its next step. */
+	void (*changed)(void *ctx);
+	const struct timesync_clock *(*clock)(void *ctx);
 };
 
-/* Append the references of a configuration to the core's peers. */
-void references_settings(struct timesync_config *settings,
-			 const struct config *config);
-
-/* "192.0.2.1" or "system"; NULL: no such reference. Borrowed from config. */
-const char *references_name(const struct config *config, uint32_t id);
-
-/* NULL: logged. config is borrowed for the references' life. */
+/* NULL: logged. config is borrowed for the references' life. No function of the
+ * host is called before the first references_ask(). */
 struct references *references_new(struct ev_loop *loop,
 				  const struct config *config,
 				  const struct references_host *host);
 void references_free(struct references *references); /* may be NULL */
 
-/* Put the gaps that servers have asked for into the settings. */
-void references_gaps(struct references *references,
-		     struct timesync_config *settings);
+/* The configuration has changed; references_settings() must follow. Servers that
+ * stay keep their ids, keys and requests under way. */
+void references_configure(struct references *references);
 
-/* Begin one exchange; exactly one of replied and failed follows. */
+/* Make the references among the core's peers those of today, with the gaps that
+ * they allow. */
+void references_settings(const struct references *references,
+			 struct timesync_config *settings);
+
+/* Begin one exchange; one of replied and failed follows, unless the id leaves
+ * the settings. */
 void references_ask(struct references *references, uint32_t id,
 		    int64_t timeout_ns);
 
@@ -52,5 +57,17 @@ void references_ask(struct references *references, uint32_t id,
  * a server. */
 bool references_rank(const struct references *references, uint32_t id,
 		     uint8_t *stratum, uint32_t *refid);
+
+/* For `raftfs clock`. */
+struct references_row {
+	uint32_t id;	  /* 0: configured, but no peer of the core */
+	const char *name; /* as configured, or "system"; until the next event */
+	bool nts;
+	uint32_t cookies;
+	char address[64]; /* with the port; "": none */
+	char why[320];	  /* "": the core's reason stands */
+};
+uint32_t references_rows(const struct references *references,
+			 struct references_row rows[REFERENCES_ROWS_MAX]);
 
 #endif

@@ -274,12 +274,19 @@ static void print_source(const char *name,
 			 const DistributedFs__TimesyncPeer *peer)
 {
 	char offset[32], delay[24], age[24], doubt[96];
+	const char *text = remark(peer, doubt);
 
-	printf("%c %-8s %-8s %03o %10s %12s %12s  %s\n",
-	       clock_mark(clock, peer), name, peer->name, peer->reach & 0377,
-	       age_of(peer, age), clock_signed(peer->offset_ns, offset),
-	       units_format_duration(peer->delay_ns, delay, sizeof(delay)),
-	       remark(peer, doubt));
+	printf("%c %-8s %-8s %03o %10s %12s %12s  ", clock_mark(clock, peer),
+	       name, peer->name, peer->reach & 0377, age_of(peer, age),
+	       clock_signed(peer->offset_ns, offset),
+	       units_format_duration(peer->delay_ns, delay, sizeof(delay)));
+	/* The members of a pool have one name. */
+	if (peer->server_address[0] != '\0')
+		printf("%s at %s%s",
+		       strcmp(peer->authentication, "NTS") == 0 ? "NTS"
+								: "plain NTP",
+		       peer->server_address, text[0] != '\0' ? ": " : "");
+	puts(text);
 }
 
 void clock_show_sources(const struct ask_nodes *nodes)

@@ -76,13 +76,16 @@ enum config_reference {
 	CONFIG_REFERENCE_NTP,	  /* `servers` */
 };
 
-/* servers = "192.0.2.1 192.0.2.2:1123 [2001:db8::1]:123" */
+struct config_server {
+	char address[CONFIG_PATH_MAX]; /* canonical, or a name in lower case */
+	uint16_t port;		       /* 123, or 4460 for NTS, if not given */
+	bool numeric, pool, nts;
+};
+
+/* servers = "192.0.2.1 [2001:db8::1]:123 pool://pool.example nts://a.example" */
 struct config_servers {
 	uint32_t count;
-	struct {
-		char address[64]; /* numeric, canonical */
-		uint16_t port;	  /* 123 where none is given */
-	} list[CONFIG_SERVERS_MAX];
+	struct config_server list[CONFIG_SERVERS_MAX];
 };
 
 /* How much one user may have, and all users together; 0: no limit. */
@@ -130,6 +133,8 @@ struct config {
 		int64_t max_rtt_ns;
 		enum config_reference reference;
 		struct config_servers servers;
+		char nts_ca[CONFIG_PATH_MAX]; /* empty: the system's */
+		bool nts_bootstrap;
 		uint16_t serve_ntp; /* UDP port; 0: off */
 		bool discipline_system_clock;
 		bool follow_wall_clock;
@@ -246,6 +251,9 @@ const struct config_node *config_self(const struct config *config);
 /* metrics.port; if that is 0, the number of this node's time_port, which
  * timesyncd uses only for UDP. Not for a client. */
 uint16_t config_metrics_port(const struct config *config);
+
+/* timesyncd needs TCP and certificates: a server has NTS, or nts_ca is set. */
+bool config_uses_nts(const struct config *config);
 
 /* By id; NULL when there is none. */
 const struct config_node *config_node(const struct config *config,

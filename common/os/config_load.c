@@ -22,6 +22,7 @@
 
 #include "common/check.h"
 #include "common/os/config_schema.h"
+#include "common/os/config_servers.h"
 #include "common/os/config_text.h"
 #include "common/units.h"
 
@@ -366,6 +367,10 @@ static void check_together(struct config_source *source,
 		       config->time_sync.servers.count > 0,
 	       "time_sync", "servers",
 	       "must name a server when time_sync.reference is ntp");
+	if (config_servers_are_mixed(&config->time_sync.servers))
+		config_option_warning(source,
+				      option_find("time_sync", "servers"), -1,
+				      "some have NTS; the others are not used");
 	demand(source,
 	       config->time_sync.reference != CONFIG_REFERENCE_SYSTEM ||
 		       !config->time_sync.discipline_system_clock,

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/os/config_servers.h"
 #include "common/os/keys.h"
 #include "common/units.h"
 
@@ -104,8 +105,10 @@ const struct option config_options[] = {
 	OPT(time_sync, "max_rtt", max_rtt_ns, D, 0, 100 * US, MIN, "500ms"),
 	OPT(time_sync, "reference", reference, OPTION_REFERENCE, OPTION_FIXED,
 	    0, 0, "cluster"),
-	OPT(time_sync, "servers", servers, OPTION_SERVERS, OPTION_FIXED, 0, 0,
-	    ""),
+	OPT(time_sync, "servers", servers, OPTION_SERVERS, 0, 0, 0, ""),
+	OPT(time_sync, "nts_ca", nts_ca, OPTION_PATH, OPTION_FIXED, 0, 255, ""),
+	OPT(time_sync, "nts_bootstrap", nts_bootstrap, OPTION_BOOL, 0, 0, 0,
+	    "false"),
 	OPT(time_sync, "serve_ntp", serve_ntp, OPTION_PORT, OPTION_FIXED, 0,
 	    65535, "0"),
 	OPT(time_sync, "discipline_system_clock", discipline_system_clock,
@@ -423,88 +426,6 @@ static bool parse_reference(const char *text, enum config_reference *place,
 	return fail(reason, "must be cluster, system or ntp");
 }
 
-/* "ADDRESS", "IPV4:PORT" or "[IPV6]:PORT"; text is cut where the address
- * ends. */
-static bool parse_server(char *text, char *address, size_t address_size,
-			 uint16_t *port)
-{
-	char *first_colon = strchr(text, ':');
-	char *port_text = NULL;
-	uint8_t raw[16];
-	int family;
-
-	if (text[0] == '[') {
-		char *end = strchr(text, ']');
-
-		if (end == NULL || (end[1] != '\0' && end[1] != ':'))
-			return false;
-		port_text = end[1] == ':' ? end + 2 : NULL;
-		*end = '\0';
-		text++;
-	} else if (first_colon != NULL && strchr(first_colon + 1, ':') == NULL) {
-		*first_colon = '\0';
-		port_text = first_colon + 1;
-	}
-	family = strchr(text, ':') != NULL ? AF_INET6 : AF_INET;
-	if (inet_pton(family, text, raw) != 1 ||
-	    inet_ntop(family, raw, address, (socklen_t)address_size) == NULL)
-		return false;
-	*port = 123;
-	if (port_text != NULL) {
-		char *end;
-		unsigned long value = strtoul(port_text, &end, 10);
-
-		if (!isdigit((unsigned char)port_text[0]) || *end != '\0' ||
-		    value < 1 || value > 65535)
-			return false;
-		*port = (uint16_t)value;
-	}
-	return true;
-}
-
-static bool parse_servers(const char *text, struct config_servers *place,
-			  char *reason)
-{
-	struct config_servers servers = { 0 };
-	char copy[CONFIG_PATH_MAX];
-	char *rest = copy;
-	char *word;
-
-	if (snprintf(copy, sizeof(copy), "%s", text) >= (int)sizeof(copy))
-		return fail(reason, "too long");
-	while ((word = strtok_r(rest, " ,\t", &rest)) != NULL) {
-		if (servers.count == CONFIG_SERVERS_MAX)
-			return fail(reason, "more than four servers");
-		if (!parse_server(word, servers.list[servers.count].address,
-				  sizeof(servers.list[0].address),
-				  &servers.list[servers.count].port))
-			return fail(reason,
-				    "must be numeric addresses, each with an "
-				    "optional :PORT ([ADDRESS]:PORT for IPv6)");
-		servers.count++;
-	}
-	*place = servers;
-	return true;
-}
-
-static void format_servers(const struct config_servers *servers, char *text)
-{
-	size_t used = 1;
-
-	snprintf(text, OPTION_VALUE_MAX, "\"");
-	for (uint32_t i = 0; i < servers->count; i++) {
-		const char *address = servers->list[i].address;
-		bool six = strchr(address, ':') != NULL;
-
-		used += (size_t)snprintf(text + used, OPTION_VALUE_MAX - used,
-					 six ? "%s[%s]:%u" : "%s%s:%u",
-					 i > 0 ? " " : "", address,
-					 servers->list[i].port);
-		CHECK(used < OPTION_VALUE_MAX - 1);
-	}
-	snprintf(text + used, OPTION_VALUE_MAX - used, "\"");
-}
-
 static bool parse_allow(const char *text, struct config_allow *place,
 			char *reason)
 {
@@ -590,7 +511,7 @@ bool option_parse(const struct option *option, const char *text, void *base,
 	case OPTION_REFERENCE:
 		return parse_reference(text, place, reason);
 	case OPTION_SERVERS:
-		return parse_servers(text, place, reason);
+		return config_servers_parse(text, place, reason);
 	case OPTION_ALLOW:
 		return parse_allow(text, place, reason);
 	case OPTION_SQUASH:
@@ -654,7 +575,7 @@ void option_format(const struct option *option, const void *base,
 						 place]);
 		break;
 	case OPTION_SERVERS:
-		format_servers(place, text);
+		config_servers_format(place, text);
 		break;
 	case OPTION_ALLOW:
 		format_allow(place, text);

@@ -75,6 +75,9 @@ const char *config_reload_blocker(const struct config *a,
 			 option->section[0] != '\0' ? "." : "", option->name);
 		return name;
 	}
+	/* The sandbox of timesyncd cannot be widened. */
+	if (!config_uses_nts(a) && config_uses_nts(b))
+		return "time_sync.servers (the first with NTS)";
 	return NULL;
 }
 

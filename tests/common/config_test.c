@@ -849,7 +849,7 @@ static void servers_that_cannot_be_are_refused(void **state)
 {
 	static struct config c;
 	static const char *const wrong[] = {
-		"time.example.net",
+		"time..example.net",
 		"192.0.2.1:0",
 		"192.0.2.1:123x",
 		"[2001:db8::1",
