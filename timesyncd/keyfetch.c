@@ -87,6 +87,14 @@ static const char *load_ca(struct keyfetch_trust *trust)
 	return NULL;
 }
 
+/* Not SSL_CTX_set_default_verify_paths(): it also lists directories, which the
+ * sandbox refuses. */
+static bool load_system(SSL_CTX *context)
+{
+	return SSL_CTX_set_default_verify_file(context) == 1 &&
+	       SSL_CTX_set_default_verify_dir(context) == 1;
+}
+
 static void follow_ca(struct keyfetch_trust *trust)
 {
 	const char *fault = trust->ca[0] != '\0' ? load_ca(trust) : NULL;
@@ -118,8 +126,7 @@ struct keyfetch_trust *keyfetch_trust_new(const char *ca)
 		    1 ||
 	    SSL_CTX_set_alpn_protos(trust->context, (const uint8_t *)NTSKE_ALPN,
 				    sizeof(NTSKE_ALPN) - 1) != 0 ||
-	    (ca[0] == '\0' &&
-	     SSL_CTX_set_default_verify_paths(trust->context) != 1)) {
+	    (ca[0] == '\0' && !load_system(trust->context))) {
 		keyfetch_trust_free(trust);
 		return NULL;
 	}
@@ -221,7 +228,7 @@ static void fail_certificate(struct keyfetch *fetch, long result)
 		return;
 	}
 	if (gmtime_r(&seconds, &utc) != NULL)
-		strftime(date, sizeof(date), "%Y-%m-%d %H:%M UTC", &utc);
+		strftime(date, sizeof(date), "%Y-%m-%d", &utc);
 	if (fetch->order.clock == KEYFETCH_CLUSTER_TIME)
 		fail(fetch, "%s at cluster time, %s", reason, date);
 	else

@@ -47,10 +47,9 @@ void keyring_fetched(struct keyring *ring, const struct keyring_keys *keys,
 	ring->fresh = true;
 }
 
-/* The dates are checked once, so that keys may outlive their certificate as
- * others do. A kiss of death tells no time. */
-static bool check_dates(struct keyring_keys *keys, struct bytes packet,
-			int64_t near_ns)
+/* A kiss of death tells no time. */
+static bool fits_dates(const struct keyring_keys *keys, struct bytes packet,
+		       int64_t near_ns)
 {
 	struct ntp_packet header;
 	int64_t unix_s;
@@ -59,7 +58,6 @@ static bool check_dates(struct keyring_keys *keys, struct bytes packet,
 	    ntp_decode(packet.data, packet.bytes, &header) != RFS_ERR_OK ||
 	    header.stratum == 0)
 		return true;
-	keys->undated = false;
 	unix_s = ntp_unix_ns(header.transmit, near_ns) / NS_PER_SEC;
 	return unix_s >= keys->not_before_s && unix_s <= keys->not_after_s;
 }
@@ -67,7 +65,7 @@ static bool check_dates(struct keyring_keys *keys, struct bytes packet,
 static bool take_authentic(struct keyring *ring, struct bytes packet,
 			   int64_t near_ns)
 {
-	if (!check_dates(&ring->keys, packet, near_ns)) {
+	if (!fits_dates(&ring->keys, packet, near_ns)) {
 		keyring_forget(ring);
 		ring->fault = "its certificate is not valid at its own time";
 		return false;

@@ -415,16 +415,32 @@ static void keep_one_family(const struct roster *roster, uint32_t entry,
 		offer->count = kept;
 }
 
-/* No free address is left for this dead seat. */
+/* A large pool shows only some members in each answer. */
+static bool offers_all_living(const struct roster *roster, uint32_t entry,
+			      const struct offer *offer)
+{
+	const struct roster_seat *seat;
+
+	for_each_seat(
+		seat,
+		roster) if (belongs(seat, entry) && !is_dead(seat) &&
+			    !offers(offer, seat->where.address)) return false;
+	return true;
+}
+
+/* No free address is left for this dead seat. It stays, and counts, unless its
+ * pool has become smaller. */
 static void strand(struct roster *roster, struct roster_seat *seat,
 		   const struct offer *offer)
 {
 	bool listed = offers(offer, seat->where.address);
 
+	if (!offers_all_living(roster, seat->entry, offer))
+		return;
 	if (seats_of(roster, seat->entry) > 1) {
-		if (!listed || (seat->duplicate && !name_of(roster, seat)->nts))
+		if (!listed || !roster_counts(roster, seat))
 			free_seat(seat);
-	} else if (!listed && offer->count > 0) {
+	} else if (!listed) {
 		move(roster, seat, offer->addresses[0]);
 	}
 }

@@ -31,9 +31,10 @@
 #define ROSTER_SHUNNED_MAX   8
 
 /* The pause between two lookups of a name doubles. */
-#define ROSTER_PAUSE_LEAST_NS  (2 * NS_PER_SEC)
-#define ROSTER_PAUSE_URGENT_NS (64 * NS_PER_SEC) /* at most, if none answers   \
-						  */
+#define ROSTER_PAUSE_LEAST_NS (2 * NS_PER_SEC)
+#define ROSTER_PAUSE_URGENT_NS                                                 \
+	(64 * NS_PER_SEC) /* at most, if none answers                          \
+			   */
 #define ROSTER_PAUSE_MOST_NS (1024 * NS_PER_SEC)
 
 struct roster_name {
