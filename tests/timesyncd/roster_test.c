@@ -1,0 +1,381 @@
+/* Names, pools and NTS servers get seats so that a majority means something. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include <stdio.h>
+
+#include "common/prng.h"
+#include "tests/timesyncd/ntsserver.h"
+#include "timesyncd/core/reference.h"
+#include "timesyncd/core/roster.h"
+
+#define NUMERIC(text) {.host = text, .port = 123, .numeric = true}
+#define NAME(text)    {.host = text, .port = 123}
+#define POOL(text)    {.host = text, .port = 123, .pool = true}
+#define NTS(text)     {.host = text, .port = 4460, .nts = true}
+#define COUNT(array)  ((uint32_t)(sizeof(array) / sizeof(*(array))))
+#define CONFIGURE(...)                                                         \
+	do {                                                                   \
+		const struct roster_name list[] = {__VA_ARGS__};               \
+		roster_configure(&roster, list, COUNT(list));                  \
+	} while (0)
+
+static struct roster roster;
+static int64_t now_ns;
+
+static void begin(void)
+{
+	memset(&roster, 0, sizeof(roster));
+	now_ns = 0;
+}
+
+/* The roster only compares addresses, so one letter stands for each; a capital
+ * one for IPv6. */
+static void answer_lookup(uint32_t entry, const char *letters)
+{
+	char addresses[16][ROSTER_ADDRESS_BYTES];
+	uint32_t count = 0;
+
+	for (; letters[count] != '\0'; count++)
+		snprintf(addresses[count], sizeof(addresses[0]), "%c%s",
+			 letters[count], letters[count] < 'a' ? ":" : "");
+	roster_resolved(&roster, entry, addresses, count);
+}
+
+static void resolve(uint32_t entry, const char *letters)
+{
+	now_ns += ROSTER_PAUSE_MOST_NS;
+	assert_true(roster_begin_lookup(&roster, entry, now_ns));
+	answer_lookup(entry, letters);
+}
+
+/* The seats that count: the letter of each that can be asked, else '?'. */
+static const char *votes(void)
+{
+	static char text[ROSTER_SEATS + 1];
+	size_t used = 0;
+
+	for (uint32_t i = 0; i < ROSTER_SEATS; i++) {
+		const struct roster_seat *seat = &roster.seats[i];
+
+		if (!roster_counts(&roster, seat))
+			continue;
+		text[used] = '?';
+		if (roster_obstacle(&roster, seat) == NULL)
+			text[used] = seat->target.address[0];
+		used++;
+	}
+	text[used] = '\0';
+	return text;
+}
+
+static void let_die(uint32_t seat)
+{
+	for (int i = 0; i < ROSTER_DEAD_MISSES; i++)
+		roster_missed(&roster, &roster.seats[seat]);
+}
+
+static void give_keys(uint32_t seat, char letter)
+{
+	static struct keyring_keys keys;
+	const struct roster_endpoint target = {{letter}, 123};
+
+	ntsserver_session(&keys.session, 8, 100);
+	assert_true(roster_begin_fetch(&roster, &roster.seats[seat], now_ns));
+	roster_fetched(&roster, &roster.seats[seat], &keys, &target, now_ns);
+}
+
+static const char *explained(uint32_t seat)
+{
+	static char text[320];
+
+	roster_explain(&roster, &roster.seats[seat], text, sizeof(text));
+	return text;
+}
+
+static void numeric_servers_are_numbered_and_never_looked_up(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(NUMERIC("a"), NUMERIC("b"), NUMERIC("c"));
+	let_die(1);
+	assert_string_equal(votes(), "abc");
+	for (uint32_t i = 0; i < 3; i++) {
+		assert_int_equal(roster.seats[i].id,
+				 REFERENCE_SERVER_ID(i + 1));
+		assert_false(roster_begin_lookup(&roster, i, NS_PER_SEC));
+	}
+}
+
+static void unresolved_names_count(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(NUMERIC("a"), NAME("one"), POOL("many"));
+	assert_string_equal(votes(), "a???");
+	assert_true(roster_begin_lookup(&roster, 1, 0));
+	roster_unresolved(&roster, 1, "no such name");
+	assert_string_equal(explained(1),
+			    "its name is not resolved: no such name");
+	assert_string_equal(votes(), "a???");
+	resolve(2, "c");
+	assert_string_equal(votes(), "a?c");
+	resolve(2, "dce");
+	resolve(1, "b");
+	assert_string_equal(votes(), "abcd");
+	assert_false(roster_begin_lookup(&roster, 2, 2 * now_ns));
+}
+
+static void lookups_back_off(void **state)
+{
+	int64_t expected_s = 0;
+
+	(void)state;
+	begin();
+	CONFIGURE(NAME("one"));
+	for (int i = 0; i < 9; i++) {
+		now_ns += expected_s * NS_PER_SEC;
+		assert_false(roster_begin_lookup(&roster, 0, now_ns - 1));
+		assert_true(roster_begin_lookup(&roster, 0, now_ns));
+		roster_unresolved(&roster, 0, "no such name");
+		expected_s = i < 5 ? 2 << i : 64;
+	}
+	resolve(0, "a");
+	roster_answered(&roster.seats[0]);
+	let_die(0);
+	assert_true(roster_begin_lookup(&roster, 0, now_ns));
+}
+
+static void one_server_has_one_vote(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(POOL("many"), NAME("one"), NUMERIC("a"));
+	resolve(0, "abcd");
+	assert_string_equal(votes(), "b?ac");
+	resolve(1, "b");
+	assert_string_equal(votes(), "bac");
+	resolve(0, "abcd");
+	assert_string_equal(votes(), "dbac");
+	begin();
+	CONFIGURE(NUMERIC("a"), NUMERIC("a"), NUMERIC("b"));
+	assert_string_equal(votes(), "ab");
+}
+
+static void a_dead_server_tries_all_its_addresses_under_new_ids(void **state)
+{
+	static const char *const shuffled[] = {"abc", "bac", "cba"};
+	static const char *const tried[] = {"c", "a", "b"};
+
+	(void)state;
+	begin();
+	CONFIGURE(NAME("one"));
+	resolve(0, "bca");
+	assert_int_equal(roster.seats[0].id, REFERENCE_SERVER_ID(1));
+	for (int i = 0; i < 3; i++) {
+		uint32_t id = roster.seats[0].id;
+
+		let_die(0);
+		resolve(0, shuffled[i]);
+		assert_string_equal(votes(), tried[i]);
+		assert_int_not_equal(roster.seats[0].id, id);
+	}
+}
+
+static void a_dead_member_counts_until_it_is_replaced_or_unlisted(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(POOL("many"));
+	resolve(0, "abc");
+	let_die(1);
+	resolve(0, "abc");
+	resolve(0, "a");
+	resolve(0, "A");
+	assert_string_equal(votes(), "abc");
+	resolve(0, "abcd");
+	assert_string_equal(votes(), "adcb");
+	let_die(3);
+	resolve(0, "adc");
+	assert_string_equal(votes(), "adc");
+}
+
+static void a_member_that_denies_access_is_not_taken_again(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(POOL("many"));
+	resolve(0, "ab");
+	roster_denied(&roster, &roster.seats[0]);
+	resolve(0, "abc");
+	assert_string_equal(votes(), "cb");
+}
+
+static void a_pool_uses_one_family(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(POOL("many"));
+	resolve(0, "ABab");
+	assert_string_equal(votes(), "AB");
+	let_die(0);
+	resolve(0, "ABab");
+	assert_string_equal(votes(), "AB");
+	let_die(1);
+	resolve(0, "ABab");
+	assert_string_equal(votes(), "ab");
+}
+
+static void plain_servers_have_no_vote_beside_nts(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(NUMERIC("a"), POOL("many"), NTS("one"));
+	assert_string_equal(votes(), "?");
+	assert_false(roster_begin_lookup(&roster, 1, 0));
+	resolve(2, "b");
+	assert_true(roster_begin_fetch(&roster, &roster.seats[0], now_ns));
+	roster_fetch_failed(&roster, &roster.seats[0], "refused");
+	assert_string_equal(votes(), "?");
+	assert_string_equal(explained(0), "no NTS keys: refused");
+	now_ns += KEYRING_PAUSE_LEAST_NS;
+	give_keys(0, 'n');
+	assert_string_equal(votes(), "n");
+	assert_string_equal(explained(0), "");
+}
+
+static void addresses_do_not_lower_the_nts_votes_needed(void **state)
+{
+	uint32_t id;
+
+	(void)state;
+	begin();
+	CONFIGURE(NTS("one"), NTS("two"));
+	resolve(0, "a");
+	resolve(1, "b");
+	give_keys(1, 'n');
+	id = roster.seats[1].id;
+	give_keys(0, 'n');
+	assert_string_equal(votes(), "n?");
+	assert_int_not_equal(roster.seats[1].id, id);
+}
+
+static void a_reload_keeps_the_servers_that_stay(void **state)
+{
+	uint32_t id;
+
+	(void)state;
+	begin();
+	CONFIGURE(NUMERIC("a"), POOL("many"));
+	resolve(1, "bcd");
+	id = roster.seats[3].id;
+	let_die(2);
+	CONFIGURE(POOL("many"), NUMERIC("e"), NAME("one"));
+	assert_string_equal(votes(), "eb?d");
+	assert_int_equal(roster.seats[3].id, id);
+	assert_true(roster.seats[0].id > id);
+}
+
+/* was: the seats before the last event. */
+static void check_seats(const struct roster_seat *was)
+{
+	const char *letters = votes();
+
+	for (const char *at = letters; *at != '\0'; at++)
+		assert_true(*at == '?' || strchr(at + 1, *at) == NULL);
+	assert_true(letters[0] != '\0');
+	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
+		for (uint32_t k = 0; k < ROSTER_SEATS; k++) {
+			const struct roster_seat *seat = &roster.seats[i];
+
+			if (seat->id == 0)
+				continue;
+			assert_true(i == k || seat->id != roster.seats[k].id);
+			if (was[k].id != seat->id ||
+			    was[k].target.address[0] == '\0')
+				continue;
+			assert_int_equal(i, k);
+			assert_string_equal(was[k].target.address,
+					    seat->target.address);
+		}
+}
+
+static void random_event(struct prng *prng)
+{
+	static const struct roster_name all[] = {
+		NUMERIC("a"),
+		NAME("one"),
+		NAME("two"),
+		POOL("many"),
+		POOL("more"),
+		NTS("safe"),
+		{.host = "club", .port = 4460, .nts = true, .pool = true}};
+	static const char *const answers[] = {"a",    "b",  "ab",
+					      "cbad", "Aa", "edcAB"};
+	uint32_t index = (uint32_t)prng_below(prng, ROSTER_SEATS);
+	uint64_t kind = roster.entry_count == 0 ? 0 : prng_below(prng, 16);
+	struct roster_name names[ROSTER_SEATS];
+	struct roster_seat *seat = &roster.seats[index];
+
+	now_ns += ROSTER_PAUSE_MOST_NS;
+	if (kind == 0) {
+		for (uint32_t i = 0; i <= index; i++)
+			names[i] = all[prng_below(prng, COUNT(all))];
+		roster_configure(&roster, names, index + 1);
+	} else if (kind < 9) {
+		if (index < roster.entry_count &&
+		    roster_begin_lookup(&roster, index, now_ns))
+			answer_lookup(
+				index,
+				answers[prng_below(prng, COUNT(answers))]);
+	} else if (seat->id != 0 && kind < 12) {
+		let_die(index);
+	} else if (seat->where.port == 4460) {
+		keyring_forget(&seat->ring);
+		give_keys(index, (char)('a' + prng_below(prng, 3)));
+	}
+}
+
+static void no_server_votes_twice_and_no_id_changes_its_server(void **state)
+{
+	static struct roster_seat was[ROSTER_SEATS];
+	struct prng prng;
+
+	(void)state;
+	begin();
+	prng_seed(&prng, 7);
+	for (int i = 0; i < 20000; i++) {
+		memcpy(was, roster.seats, sizeof(was));
+		random_event(&prng);
+		check_seats(was);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			numeric_servers_are_numbered_and_never_looked_up),
+		cmocka_unit_test(unresolved_names_count),
+		cmocka_unit_test(lookups_back_off),
+		cmocka_unit_test(one_server_has_one_vote),
+		cmocka_unit_test(
+			a_dead_server_tries_all_its_addresses_under_new_ids),
+		cmocka_unit_test(
+			a_dead_member_counts_until_it_is_replaced_or_unlisted),
+		cmocka_unit_test(
+			a_member_that_denies_access_is_not_taken_again),
+		cmocka_unit_test(a_pool_uses_one_family),
+		cmocka_unit_test(plain_servers_have_no_vote_beside_nts),
+		cmocka_unit_test(addresses_do_not_lower_the_nts_votes_needed),
+		cmocka_unit_test(a_reload_keeps_the_servers_that_stay),
+		cmocka_unit_test(
+			no_server_votes_twice_and_no_id_changes_its_server),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
