@@ -50,6 +50,7 @@ struct peer {
 	bool truechimer;
 	const char *why; /* static text: why it does not count */
 	const char *refusal; /* why its last answer was rejected; NULL: it was not */
+	const char *told_refusal; /* the last one in the log */
 	uint64_t rejected, contradictions;
 	uint64_t refined; /* exchanges whose departure was told later */
 	uint64_t served; /* exchanges of its own that it told us of */

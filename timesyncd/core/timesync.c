@@ -20,6 +20,7 @@
 #include "timesyncd/core/asking.h"
 #include "timesyncd/core/judge.h"
 #include "timesyncd/core/pace.h"
+#include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
 /* Contradictions this close together have one cause. */
@@ -217,6 +218,10 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 			  &held, &met)) {
 	case PEER_REFUSED:
 		peer->refusal = peer->why;
+		if (reference_is_id(peer->id) && peer->told_refusal != peer->why)
+			story(&t->config.story, "node %" PRIu32 ": %s", peer->id,
+			      peer->why);
+		peer->told_refusal = peer->why;
 		break;
 	case PEER_TAKEN:
 		tell_patterns(t, raw_ns, peer);
