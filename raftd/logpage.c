@@ -272,7 +272,7 @@ static void fill_errors(struct logpage *logpage, const struct raft *raft,
 static void fill_now(DistributedFs__RaftLog *log, const struct raft_now *now)
 {
 	log->now_error_ns = UNKNOWN_NS;
-	if (!now->usable)
+	if (!now->usable || interval_is_empty(now->cluster))
 		return;
 	log->now_ns = now->cluster.low_ns +
 		      (now->cluster.high_ns - now->cluster.low_ns) / 2;
