@@ -3,6 +3,10 @@
 
 #include <math.h>
 
+#include "common/os/clock.h"
+#include "common/units.h"
+#include "timesyncd/core/reference.h"
+
 /* Strata of a timeline that nobody outside stands for: a cluster's carrier is
  * what chronyd calls a local reference, which only orphans follow. */
 #define STRATUM_LOCAL 9
@@ -14,7 +18,8 @@ static uint8_t stratum_below(uint32_t stratum)
 					   NTP_STRATUM_MAX;
 }
 
-/* The best of the references that agree; behind another node if none does. */
+/* The best of the references that agree. Without one the stratum stays the last:
+ * a server that follows this node is then unsynchronised, which ends any loop. */
 static void identify_by_references(const struct daemon *daemon,
 				   struct ntp_identity *identity)
 {
@@ -25,6 +30,8 @@ static void identify_by_references(const struct daemon *daemon,
 		uint8_t stratum;
 		uint32_t refid;
 
+		if (views[i].truechimer && views[i].id == REFERENCE_SYSTEM_ID)
+			identity->stratum = STRATUM_LOCAL;
 		if (!views[i].truechimer ||
 		    !references_rank(daemon->references, views[i].id, &stratum,
 				     &refid) ||
@@ -35,27 +42,47 @@ static void identify_by_references(const struct daemon *daemon,
 	}
 }
 
-void identity_fill(const struct daemon *daemon, struct ntp_identity *identity)
+static bool most_nodes_agree(const struct daemon *daemon)
+{
+	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
+	uint32_t count = timesync_peers(daemon->timesync, views);
+	uint32_t asked = 1, agreeing = 1;
+
+	for (uint32_t i = 0; i < count; i++) {
+		asked += views[i].chosen;
+		agreeing += views[i].chosen && views[i].truechimer;
+	}
+	return agreeing > asked / 2;
+}
+
+/* A node that is cut off keeps the last stratum, so that clients prefer the
+ * others. A deposed carrier's bound is 0, for a timeline that the others may have
+ * left. NTP knows no epochs, so it states how far they may have drifted since. */
+static void identify_by_cluster(const struct daemon *daemon,
+				struct ntp_identity *identity)
 {
 	const struct timesync_clock *clock = timesync_clock(daemon->timesync);
+	int64_t led_ns = clock->void_after_ns - daemon->settings.void_after_ns;
 
+	if (clock->stratum == 1 && led_ns < clock->asof_ns)
+		identity->dispersion_ns = units_scale_ppb(
+			clock_raw_ns() - led_ns, daemon->settings.max_rate_ppb);
+	else if (clock->quality == TIMESYNC_SYNCED || most_nodes_agree(daemon))
+		identity->stratum = stratum_below(
+			STRATUM_LOCAL - 1 +
+			(clock->stratum > 0 ? clock->stratum : 2));
+}
+
+void identity_fill(const struct daemon *daemon, struct ntp_identity *identity)
+{
 	*identity = (struct ntp_identity){
 		.stratum = NTP_STRATUM_MAX,
 		.refid = REFID_LOCAL,
 		.precision = (int8_t)ilogb(
 			(double)daemon->settings.precision_ns / 1e9),
 	};
-	switch (daemon->config.time_sync.reference) {
-	case CONFIG_REFERENCE_CLUSTER:
-		identity->stratum = stratum_below(
-			STRATUM_LOCAL - 1 +
-			(clock->stratum > 0 ? clock->stratum : 2));
-		break;
-	case CONFIG_REFERENCE_SYSTEM:
-		identity->stratum = STRATUM_LOCAL;
-		break;
-	case CONFIG_REFERENCE_NTP:
+	if (daemon->config.time_sync.reference == CONFIG_REFERENCE_CLUSTER)
+		identify_by_cluster(daemon, identity);
+	else
 		identify_by_references(daemon, identity);
-		break;
-	}
 }

@@ -100,6 +100,16 @@ static const char *remark(const DistributedFs__TimesyncPeer *peer,
 	return text;
 }
 
+/* NULL: none is announced. */
+static const char *leap_of(const DistributedFs__TimesyncStatus *clock)
+{
+	if (strcmp(clock->leap, "insert") == 0)
+		return "a leap second will be inserted at midnight UTC";
+	if (strcmp(clock->leap, "delete") == 0)
+		return "a leap second will be deleted at midnight UTC";
+	return NULL;
+}
+
 /* -- overview ------------------------------------------------------------ */
 
 /* The offset from the raw clock is for programs; people compare with the time
@@ -122,6 +132,8 @@ static void print_clock(const char *name,
 	       units_format_duration(clock->age_ns, age, sizeof(age)));
 	if (clock->why[0] != '\0')
 		printf("         %s\n", clock->why);
+	if (leap_of(clock) != NULL)
+		printf("         %s\n", leap_of(clock));
 }
 
 static void print_peer(const char *name,
@@ -216,6 +228,8 @@ static void print_tracking(const struct ask_node *node)
 		printf("  to wall       %s\n",
 		       clock_signed(clock->cluster_ns - node->timesync_wall_ns,
 				    text));
+	if (leap_of(clock) != NULL)
+		printf("  leap          %s\n", leap_of(clock));
 	print_bound(clock);
 	printf("  drift         %+.3f ppm\n", (double)clock->drift_ppb / 1e3);
 	printf("  published     %s ago\n",

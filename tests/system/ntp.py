@@ -10,7 +10,18 @@
     ntp.py odd ADDRESS PORT RATE|DENY|RSTR|LOOP
                                answer the first question with that kiss of death,
                                or all as a client of the asker; print a line for each
+    ntp.py script ADDRESS PORT FILE
+                               serve as the JSON object in FILE says at that moment:
+                               offset, leap, stratum, refid, dispersion, poll, version,
+                               hold (seconds before the answer), origin
+    ntp.py watch LIBRARY STOP OFFSET_FILE PAGE...
+                               read clock pages until the file STOP exists; print
+                               how often they went back, were DISRUPTED, had no bound
+                               and missed the wall clock plus the file's offset
 """
+import ctypes
+import json
+import os
 import socket
 import struct
 import sys
@@ -94,6 +105,63 @@ def serve_oddly(address, port, kind):
         stratum = 3
 
 
+def load(path):
+    with open(path, encoding="ascii") as f:
+        return json.load(f)
+
+
+def scripted_time(script, wall):
+    """With "midnight", leap 1 is announced until then, and then made."""
+    t = wall + script.get("offset", 0)
+    if t < script.get("midnight", t + 1):
+        return t, script.get("leap", 0)
+    return t - 1, 0
+
+
+def serve_by_script(address, port, path):
+    s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    s.bind((address, port))
+    while True:
+        data, who = s.recvfrom(512)
+        script = load(path)
+        time.sleep(script.get("hold", 0))
+        t, leap = scripted_time(script, time.time())
+        origin = script.get("origin", HEAD.unpack(data[:48])[10])
+        s.sendto(HEAD.pack(leap << 6 | script.get("version", 4) << 3 | 4,
+                           script.get("stratum", 3), script.get("poll", 0), -20, 1,
+                           int(script.get("dispersion", 1e-4) * 65536),
+                           int.from_bytes(script.get("refid", "TEST").encode(), "big"),
+                           stamp(t), origin, stamp(t), stamp(t)), who)
+
+
+def watch(library, stop, path, pages):
+    lib = ctypes.CDLL(library)
+    clocks = [ctypes.c_void_p() for _ in pages]
+    for page, clock in zip(pages, clocks):
+        if lib.rfsclock_open(page.encode(), ctypes.byref(clock)):
+            sys.exit(f"cannot open {page}")
+    out = ctypes.create_string_buffer(32)
+    seen = [0] * len(pages)
+    counts = dict.fromkeys(("readings", "back", "disrupted", "without", "missed"), 0)
+    while not os.path.exists(stop):
+        script = load(path)
+        for i, clock in enumerate(clocks):
+            before = time.time()
+            lib.rfsclock_now(clock, out)
+            utc = [scripted_time(script, t)[0] * 1e9 for t in (before, time.time())]
+            low, high, _, quality, _ = struct.unpack("qqQII", out.raw)
+            counts["readings"] += 1
+            counts["disrupted"] += quality == 3
+            if quality not in (1, 2):
+                counts["without"] += 1
+                continue
+            counts["missed"] += high < min(utc) - 1e5 or low > max(utc) + 1e5
+            counts["back"] += low + high < seen[i]
+            seen[i] = low + high
+        time.sleep(0.02)
+    print(*(f"{name}={count}" for name, count in counts.items()))
+
+
 if sys.argv[1] == "query":
     print(*query(sys.argv[2]))
 elif sys.argv[1] == "flood":
@@ -102,5 +170,9 @@ elif sys.argv[1] == "mode":
     print("answered" if ask(sys.argv[2], int(sys.argv[3])) else "silence")
 elif sys.argv[1] == "serve":
     serve(sys.argv[2], int(sys.argv[3]), float(sys.argv[4]))
+elif sys.argv[1] == "script":
+    serve_by_script(sys.argv[2], int(sys.argv[3]), sys.argv[4])
+elif sys.argv[1] == "watch":
+    watch(sys.argv[2], sys.argv[3], sys.argv[4], sys.argv[5:])
 elif sys.argv[1] == "odd":
     serve_oddly(sys.argv[2], int(sys.argv[3]), sys.argv[4])

@@ -116,6 +116,18 @@ count=$(in_node 4 python3 "$NTP" flood 10.77.7.3 300)
 ok "of 300 questions at once a few are answered ($count)" $?
 wait_until 5 answers 2 3 'leap == 0'
 ok "and other hosts are still served" $?
+cut 1 2
+cut 1 3
+wait_until 40 answers 4 1 'leap == 0 && stratum == 15 && distance > 0.0002'
+ok "a carrier that is cut off has the last stratum, and a growing distance" $?
+wait_until 40 answers 4 2 'leap == 0 && stratum == 10'
+ok "the next carrier takes its place" $?
+heal
+cut 3 1
+cut 3 2
+wait_until 40 answers 4 3 'leap == 0 && stratum == 15'
+ok "a node that followed has the last stratum too when it is cut off" $?
+heal
 stop_pids
 
 # -- following: chronyd on host 4, a liar and an honest server on host 3 -------

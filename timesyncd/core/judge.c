@@ -45,7 +45,8 @@ static void hear(const struct timesync *t, int64_t raw_ns,
 	}
 }
 
-static const char *why_silent(const struct timesync *t, const struct peer *peer)
+static const char *why_silent(const struct timesync *t, const struct peer *peer,
+			      int64_t raw_ns)
 {
 	if (!peer->chosen)
 		return "not among the max_peers asked now";
@@ -62,6 +63,8 @@ static const char *why_silent(const struct timesync *t, const struct peer *peer)
 		return "is not synchronised itself";
 	if (peer->claim.epoch != t->epoch.number)
 		return "follows another epoch";
+	if (peer_bears_witness(peer, t->epoch.number, raw_ns))
+		return "no majority of the servers agrees with it";
 	return "not heard recently";
 }
 
@@ -90,7 +93,7 @@ static void name_voices(struct timesync *t, int64_t raw_ns,
 		else if (lies)
 			peer->why = falseticker;
 		else
-			peer->why = why_silent(t, peer);
+			peer->why = why_silent(t, peer, raw_ns);
 	}
 }
 

@@ -169,7 +169,8 @@ void ntp_answer(const struct ntp_packet *question,
 	answer->stratum = identity->stratum;
 	answer->refid = identity->refid;
 	answer->root_delay_ns = 2 * clock->part_delay_ns;
-	answer->root_dispersion_ns = bound_ns - clock->part_delay_ns;
+	answer->root_dispersion_ns =
+		bound_ns - clock->part_delay_ns + identity->dispersion_ns;
 	answer->reference = ntp_stamp(cluster_ns(clock, clock->asof_ns));
 	answer->receive = ntp_stamp(cluster_ns(clock, receive_raw_ns));
 	answer->transmit = ntp_stamp(cluster_ns(clock, transmit_raw_ns));

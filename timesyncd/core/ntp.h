@@ -46,6 +46,7 @@ struct ntp_identity {
 	uint8_t stratum; /* while the clock is usable */
 	uint32_t refid;
 	int8_t precision;
+	int64_t dispersion_ns; /* beyond the bound of the clock */
 };
 
 /* Only clients (mode 3) of versions 1 to 4 are answered. */
