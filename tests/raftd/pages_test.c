@@ -88,6 +88,38 @@ static void cluster_time_from_before_a_suspend_is_not_used(void **state)
 	assert_true(now.usable);
 }
 
+static bool is_usable_at(struct fixture *f, uint64_t epoch,
+			 enum clock_quality quality, uint32_t disruptions)
+{
+	struct clock_sample sample = {
+		.quality = quality,
+		.disruptions = disruptions,
+		.epoch = epoch,
+		.asof_ns = clock_raw_ns(),
+		.void_after_ns = INT64_MAX,
+	};
+	struct raft_now now;
+
+	clockpage_write(f->clock, &sample);
+	pages_now(f->pages, &now);
+	assert_int_equal(interval_is_empty(now.cluster), quality != CLOCK_SYNCED);
+	return now.usable;
+}
+
+static void a_step_of_utc_leaves_the_clock_usable(void **state)
+{
+	const uint64_t utc = UINT64_C(1) << 62;
+	struct fixture *f = *state;
+
+	assert_true(is_usable_at(f, 1, CLOCK_SYNCED, 1));
+	assert_false(is_usable_at(f, 1, CLOCK_UNSYNCED, 1));
+	assert_false(is_usable_at(f, utc, CLOCK_UNSYNCED, 1));
+	assert_true(is_usable_at(f, utc, CLOCK_SYNCED, 1));
+	assert_true(is_usable_at(f, utc, CLOCK_UNSYNCED, 1));
+	assert_false(is_usable_at(f, utc, CLOCK_DISRUPTED, 1));
+	assert_false(is_usable_at(f, utc, CLOCK_UNSYNCED, 2));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -96,6 +128,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			cluster_time_from_before_a_suspend_is_not_used, begin,
 			end),
+		cmocka_unit_test_setup_teardown(
+			a_step_of_utc_leaves_the_clock_usable, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

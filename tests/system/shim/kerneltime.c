@@ -1,7 +1,8 @@
 /* A preloaded shim that gives a process a kernel whose clock is said to be kept
  * by somebody: adjtimex(2), asked without modes, answers what the file
  * KERNELTIME_FILE says at that moment, "MAXERROR_US", or that nothing keeps it
- * where the file is missing or says less than 0. Setting anything is refused.
+ * where the file is missing or says less than 0. " insert" after the number
+ * announces a leap second. Setting anything is refused.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +18,7 @@ __attribute__((constructor)) static void widen_sandbox(void)
 	allow_beside("KERNELTIME_FILE");
 }
 
-static long maxerror_us(void)
+static long maxerror_us(int *state)
 {
 	const char *path = getenv("KERNELTIME_FILE");
 	int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
@@ -28,12 +29,14 @@ static long maxerror_us(void)
 	if (read(fd, text, sizeof(text) - 1) <= 0)
 		strcpy(text, "-1");
 	close(fd);
+	*state = strstr(text, "insert") ? TIME_INS : TIME_OK;
 	return atol(text);
 }
 
 int adjtimex(struct timex *kernel)
 {
-	long error_us = maxerror_us();
+	int state = TIME_OK;
+	long error_us = maxerror_us(&state);
 
 	if (kernel->modes != 0) {
 		errno = EPERM;
@@ -44,5 +47,5 @@ int adjtimex(struct timex *kernel)
 	kernel->status = error_us < 0 ? STA_UNSYNC : STA_PLL;
 	kernel->maxerror = error_us < 0 ? 16000000 : error_us;
 	kernel->esterror = kernel->maxerror / 10;
-	return error_us < 0 ? TIME_ERROR : TIME_OK;
+	return error_us < 0 ? TIME_ERROR : state;
 }
