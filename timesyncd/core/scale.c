@@ -279,7 +279,8 @@ const struct timesync_clock *scale_show(struct scale *scale,
 	scale->waiting = !has_line && !interval_is_empty(stamp);
 	if (has_line && is_plain(&scale->held)) {
 		scale->shown = *timeline;
-		scale->shown.disruptions += scale->steps_back;
+		scale->shown.disruptions +=
+			scale->steps_back + timeline->steps_back;
 		scale->steps = 0;
 	} else if (usable) {
 		show_shifted(scale, timeline, raw_ns, stamp);

@@ -59,6 +59,7 @@ struct timesync_clock {
 	uint32_t stratum; /* 1: carries the timeline; 1 more for each node
 			   * between; 0: does not say */
 	enum timesync_leap leap;
+	uint32_t steps_back; /* of UTC; readers see them as disruptions */
 	/* The parts of bound_ns; they add up to it. */
 	int64_t part_delay_ns;	    /* half the round trip */
 	int64_t part_dispersion_ns; /* server's own bound, read precision */
