@@ -26,7 +26,7 @@
 struct resolver {
 	struct ev_loop *loop;
 	ares_channel channel;	    /* NULL: none yet */
-	struct timespec conf_age;   /* ctime of the RESOLV_CONF in use */
+	struct stat conf;	    /* the RESOLV_CONF in use */
 	bool conf_told, hosts_told; /* that the file is out of reach */
 	ev_io sockets[SOCKETS_MAX];
 	ev_timer timeout;
@@ -136,6 +136,13 @@ static int open_channel(struct resolver *resolver, ares_channel *channel)
 	return ares_init_options(channel, &options, mask);
 }
 
+static bool is_unchanged(const struct stat *a, const struct stat *b)
+{
+	return a->st_ino == b->st_ino && a->st_size == b->st_size &&
+	       a->st_ctim.tv_sec == b->st_ctim.tv_sec &&
+	       a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
+}
+
 /* A channel keeps the name servers that it began with. Lookups on the old one
  * fail. Returns a status of c-ares. */
 static int follow_conf(struct resolver *resolver)
@@ -148,9 +155,7 @@ static int follow_conf(struct resolver *resolver)
 	if (!is_in_reach(RESOLV_CONF, &resolver->conf_told))
 		return resolver->channel != NULL ? ARES_SUCCESS : ARES_EFILE;
 	(void)stat(RESOLV_CONF, &file);
-	if (resolver->channel != NULL &&
-	    file.st_ctim.tv_sec == resolver->conf_age.tv_sec &&
-	    file.st_ctim.tv_nsec == resolver->conf_age.tv_nsec)
+	if (resolver->channel != NULL && is_unchanged(&file, &resolver->conf))
 		return ARES_SUCCESS;
 	status = open_channel(resolver, &fresh);
 	if (status != ARES_SUCCESS)
@@ -158,7 +163,7 @@ static int follow_conf(struct resolver *resolver)
 	if (resolver->channel != NULL)
 		ares_destroy(resolver->channel);
 	resolver->channel = fresh;
-	resolver->conf_age = file.st_ctim;
+	resolver->conf = file;
 	return ARES_SUCCESS;
 }
 
