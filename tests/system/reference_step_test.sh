@@ -51,7 +51,7 @@ wait $watcher
 cat "$W/watched"
 grep -q 'readings=[1-9].* back=0 disrupted=0 ' "$W/watched"
 ok "no reader sees time go back, or a disruption" $?
-! grep 'clock DISRUPTED\|own clock disrupted' "$W"/n[123]/log
-ok "nor does any raftd" $?
+! grep 'clock DISRUPTED\|own clock disrupted\|clock has no error bound' "$W"/n[123]/log
+ok "no raftd finds fault with its clock" $?
 echo a | rfs 1 put - /a
 ok "files are served" $?

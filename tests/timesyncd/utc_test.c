@@ -13,6 +13,7 @@
 
 #include "common/prng.h"
 #include "timesyncd/core/reference.h"
+#include "timesyncd/core/scale.h"
 #include "timesyncd/core/utc.h"
 
 #define S	  NS_PER_SEC
@@ -350,7 +351,8 @@ static void assert_unharmed(void)
 	assert_int_equal(w.backwards, 0);
 	assert_int_equal(w.disrupted, 0);
 	for (uint32_t n = 0; n < w.node_count; n++)
-		assert_int_equal(clock_of(n)->disruptions, 0);
+		assert_int_equal(
+			clock_of(n)->disruptions + clock_of(n)->steps_back, 0);
 }
 
 /* -- steps ----------------------------------------------------------------- */
@@ -396,6 +398,9 @@ static void a_step_of_a_minority_moves_nobody(void **state)
 
 static void a_long_step_back_is_told_to_readers(void **state)
 {
+	struct scale scale = {.held = {.epoch = REFERENCE_EPOCH,
+				       .until_ts_ns = INT64_MAX}};
+
 	(void)state;
 	plan(1, 1);
 	begin();
@@ -403,7 +408,10 @@ static void a_long_step_back_is_told_to_readers(void **state)
 	run(20 * S);
 	assert_tight();
 	assert_int_equal(w.backwards, 1);
-	assert_int_equal(clock_of(0)->disruptions, 1);
+	/* raftd reads the timeline, and keeps its lease. */
+	assert_int_equal(clock_of(0)->disruptions, 0);
+	assert_int_equal(
+		scale_show(&scale, clock_of(0), raw_of(0))->disruptions, 1);
 }
 
 static void one_wild_answer_moves_nothing(void **state)

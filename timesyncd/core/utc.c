@@ -269,7 +269,7 @@ static void resume_line(struct timesync *t, int64_t raw_ns, struct interval aim)
 		      "cluster time steps back by %.3f s, which is too long to "
 		      "wait for; readers see a disruption",
 		      (double)(floor_ns - aim.high_ns) / 1e9);
-		t->disruptions++;
+		t->clock.steps_back++;
 		utc->seen_ns = 0;
 		floor_ns = INT64_MIN;
 	}
