@@ -19,6 +19,8 @@ struct scenario {
 	/* network: one way */
 	double delay_us;
 	double jitter_us; /* mean of an exponential */
+	/* more of each on the way from a lower-numbered node to a higher one */
+	double down_delay_us, down_jitter_us;
 	double seal_us;	  /* from T3 to the departure that a follow-up tells */
 	double loss;
 	double burst_us; /* mean queue on ways from node 1 while it lasts */

@@ -168,6 +168,8 @@ static void cold(struct sim *sim, uint32_t second)
 /* An exchange with each peer about every second, every 16 s. */
 #define EVERY_SECOND  .sync_interval_s = 1, .target_bound_us = 260
 #define EVERY_SIXTEEN .sync_interval_s = 16, .target_bound_us = 1e6
+/* As many packets in all as two clients of chronyd at 16 s: 0.25 a second. */
+#define AS_CHRONY .sync_interval_s = 48, .target_bound_us = 1e6
 
 /* Targets: parts of what chronyd 4.3 reached on the same networks and
  * oscillators (2.9 us at about 16 s, 5.7 and 235 us at 64 s, 8.4 us through
@@ -205,6 +207,17 @@ const struct scenario scenarios[] = {
 	 .delay_us = 30000, .jitter_us = 1000, .recovered_us = 500,
 	 .sync_interval_s = 48, .target_bound_us = 1e6,
 	 .target = {.rms_us = 75}, .seconds = 24000, .warm_s = 6000},
+	{LAN, RHO, AS_CHRONY, .name = "asym_queue", .down_jitter_us = 990,
+	 .about = "queues of 10 us one way, of 1 ms the other",
+	 .target = {.rms_us = 10}, .seconds = 6000, .warm_s = 1000},
+	{RHO, AS_CHRONY, .name = "asym_wan", .wander_ppb = 10, .start_ppm = 20,
+	 .about = "WAN, queues of 0.1 ms one way, of 5 ms the other; wander",
+	 .nodes = 3, .delay_us = 30000, .jitter_us = 100,
+	 .down_jitter_us = 4900, .recovered_us = 500, .target = {.rms_us = 86},
+	 .seconds = 10000, .warm_s = 4000},
+	{LAN, RHO, AS_CHRONY, .name = "asym_path", .down_delay_us = 200,
+	 .about = "200 us more one way, which nobody can see",
+	 .target = {.rms_us = 102}, .seconds = 3000, .warm_s = 1000},
 	{LAN, RHO, EVERY_SECOND, .name = "bursty",
 	 .about = "queues of 1 ms come and go, one way", .burst_us = 1000,
 	 .burst_s = 5, .calm_s = 15, .target = {.rms_us = 1.0}, .seconds = 1800,

@@ -75,10 +75,11 @@ static void it_halves_the_error(void **state)
 	assert_true(error_ratio((struct path){1e6, 1e6, 0, false}) < 0.5);
 }
 
-static void unequal_queues_do_no_harm(void **state)
+static void of_unequal_queues_the_shorter_decides(void **state)
 {
 	(void)state;
-	assert_true(error_ratio((struct path){2e6, 1e5, 0, false}) < 1);
+	assert_true(error_ratio((struct path){2e6, 1e5, 0, false}) < 0.3);
+	assert_true(error_ratio((struct path){1e4, 1e6, 0, false}) < 0.3);
 }
 
 static void a_heavy_tail_does_no_harm(void **state)
@@ -91,13 +92,14 @@ static void changes_of_the_route_do_no_harm(void **state)
 {
 	(void)state;
 	assert_true(error_ratio((struct path){1e6, 1e6, 3e6, false}) < 1);
+	assert_true(error_ratio((struct path){2e6, 1e5, 3e6, false}) < 1);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_halves_the_error),
-		cmocka_unit_test(unequal_queues_do_no_harm),
+		cmocka_unit_test(of_unequal_queues_the_shorter_decides),
 		cmocka_unit_test(a_heavy_tail_does_no_harm),
 		cmocka_unit_test(changes_of_the_route_do_no_harm),
 	};

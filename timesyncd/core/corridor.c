@@ -2,10 +2,9 @@
 #include "timesyncd/core/corridor.h"
 
 #include <math.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "common/check.h"
+#include "timesyncd/core/queues.h"
 
 /* Kernel stamps are no better than this, whatever the network is. */
 #define QUEUE_LEAST_NS 200.0
@@ -360,13 +359,6 @@ static void fill_sides(struct sides *sides, const struct corridor *corridor,
 		  corridor->wander_ppb);
 }
 
-static int compare_ns(const void *a, const void *b)
-{
-	int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 /* Round trips have no clock in them, so they tell the queues whatever the
  * clocks do. Of two exponential queues the median is 1.68 means. */
 static void learn_trips(struct corridor *corridor)
@@ -374,16 +366,17 @@ static void learn_trips(struct corridor *corridor)
 	uint32_t count = corridor->trip_count < CORRIDOR_TRIPS
 				 ? corridor->trip_count
 				 : CORRIDOR_TRIPS;
-	int64_t sorted_ns[CORRIDOR_TRIPS];
+	int64_t median_ns = queues_median(corridor->trips_ns, count);
+	int64_t least_ns = median_ns;
 
-	memcpy(sorted_ns, corridor->trips_ns, count * sizeof(*sorted_ns));
-	qsort(sorted_ns, count, sizeof(*sorted_ns), compare_ns);
+	for (uint32_t i = 0; i < count; i++)
+		if (corridor->trips_ns[i] < least_ns)
+			least_ns = corridor->trips_ns[i];
 
-	int64_t median_ns = sorted_ns[count / 2];
-	double queue_ns = (double)(median_ns - sorted_ns[0]) / 1.68;
+	double queue_ns = (double)(median_ns - least_ns) / 1.68;
 
 	double guess_ns =
-		larger(QUEUE_FIRST_NS, QUEUE_OF_DELAY * (double)sorted_ns[0]);
+		larger(QUEUE_FIRST_NS, QUEUE_OF_DELAY * (double)least_ns);
 
 	/* The guess counts as some trips. */
 	queue_ns = larger((queue_ns * count + guess_ns * QUEUE_GUESS_TRIPS) /
@@ -392,7 +385,7 @@ static void learn_trips(struct corridor *corridor)
 	/* The least of n sums of two is about this far above both delays. */
 	corridor->queue_ns = queue_ns;
 	corridor->least_trip_ns =
-		(double)sorted_ns[0] - queue_ns * sqrt(1.6 / count);
+		(double)least_ns - queue_ns * sqrt(1.6 / count);
 }
 
 /* Of the mean queue, this wall's share. */

@@ -1,8 +1,8 @@
 /* The polling rule: how often the time master and the other peers are asked.
  *
  * The bound comes from one peer, the master: the leader, or the guide that
- * stands in for it (publication.h). The others only confirm it. So a tight bound
- * costs fast exchanges with one peer, however many there are.
+ * stands in for it (publication.h). The others only confirm it. So a tight
+ * bound costs fast exchanges with one peer, however many there are.
  *
  *	others  as target_bound needs, at least PACE_WITNESS_NS apart
  *	master  as the tighter of target_bound and, while the node is busy,

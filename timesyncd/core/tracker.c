@@ -6,6 +6,9 @@
 /* With shorter queues the noise of the stamps matters, which is two-sided. */
 #define QUEUE_LEAST_NS 100000.0
 #define TRIPS_LEAST    48u
+/* Where only one direction queues, the tracker is the better one from here on.
+ */
+#define ONE_WAY_LEAST_NS 50000.0
 /* Added to each weight, so that a model can return when the wander changes. */
 #define WEIGHT_FLOOR 0.0002
 /* The least delay may walk by this part of a queue between two points. */
@@ -14,6 +17,11 @@
 #define REFUTED_SIGMAS 8.0
 /* A least delay this far from the corridor's is that of a former route. */
 #define ASTRAY_QUEUES 0.5
+/* So many slow round trips in a row are a longer route. */
+#define DETOUR_TRIPS 10u
+/* The corridor itself is this far off at times, where one queue is the longer.
+ */
+#define LOPSIDED_QUEUES 4.0
 /* A round trip this close to the least has met no queue. */
 #define CLEAR_NS   (QUEUE_LEAST_NS / 4)
 #define CLEAR_MOST 8u
@@ -69,6 +77,21 @@ static void predict(struct tracker_model *model, double age_s,
 	p[TRACKER_DELAY][TRACKER_DELAY] += square(DELAY_WALK * queue_ns);
 }
 
+static double density(double z)
+{
+	return exp(-square(z) / 2) / sqrt(2 * M_PI);
+}
+
+/* The normal density over its integral up to z. Both vanish far below 0, where
+ * a queue is much shorter than the prediction's error: Laplace's continued
+ * fraction serves there. */
+static double inverse_mills(double z)
+{
+	if (z > -REFUTED_SIGMAS)
+		return density(z) / (erfc(-z / M_SQRT2) / 2);
+	return -z + 1 / (-z + 2 / (-z + 3 / (-z + 4 / -z)));
+}
+
 /* Takes the newest point of a wall; turn is 1 for the upper, -1 for the lower.
  * False: it refutes the model. */
 static bool observe(struct tracker_model *model,
@@ -93,11 +116,10 @@ static bool observe(struct tracker_model *model,
 	 * z. */
 	const double z = (excess_ns - variance / queue_ns) / sigma_ns;
 
-	if (!(z > -REFUTED_SIGMAS))
+	if (!(excess_ns / sigma_ns > -REFUTED_SIGMAS))
 		return false;
 
-	const double kept = erfc(-z / M_SQRT2) / 2;
-	const double mills = exp(-square(z) / 2) / sqrt(2 * M_PI) / kept;
+	const double mills = inverse_mills(z);
 
 	for (int i = 0; i < TRACKER_STATES; i++) {
 		model->mean[i] += cross[i] * (1 / queue_ns - mills / sigma_ns);
@@ -106,8 +128,11 @@ static bool observe(struct tracker_model *model,
 						   variance * mills *
 						   (mills + z);
 	}
-	model->weight *= kept * exp(square(sigma_ns / queue_ns) / 2 -
-				    excess_ns / queue_ns);
+	/* One likelihood in two forms: each overflows where the other holds. */
+	model->weight *= z > 0 ? erfc(-z / M_SQRT2) / 2 *
+					 exp(square(sigma_ns / queue_ns) / 2 -
+					     excess_ns / queue_ns)
+			       : density(excess_ns / sigma_ns) / mills;
 	return true;
 }
 
@@ -117,6 +142,11 @@ static bool add_point(struct tracker *tracker, const struct corridor *corridor)
 	struct tracker_bank *bank = &tracker->now;
 	const double age_s = (double)(corridor->at_ns - bank->at_ns) / 1e9;
 	const int64_t base_ns = tracker->base_ns;
+	const struct queues *queues = &tracker->queues;
+	const double upper_ns =
+		tracker->one_way ? queues->upper.mean_ns : corridor->queue_ns;
+	const double lower_ns =
+		tracker->one_way ? queues->lower.mean_ns : corridor->queue_ns;
 	double sum = 0;
 
 	bank->at_ns = corridor->at_ns;
@@ -125,10 +155,8 @@ static bool add_point(struct tracker *tracker, const struct corridor *corridor)
 
 		model->weight += WEIGHT_FLOOR;
 		predict(model, age_s, wanders_ppb[i], corridor->queue_ns);
-		if (!observe(model, &corridor->upper, 1, base_ns,
-			     corridor->queue_ns) ||
-		    !observe(model, &corridor->lower, -1, base_ns,
-			     corridor->queue_ns))
+		if (!observe(model, &corridor->upper, 1, base_ns, upper_ns) ||
+		    !observe(model, &corridor->lower, -1, base_ns, lower_ns))
 			*model = model_from(corridor, base_ns);
 		sum += model->weight;
 	}
@@ -150,35 +178,77 @@ static double mean_of(const struct tracker *tracker, int state)
 static bool is_astray(const struct tracker *tracker,
 		      const struct corridor *corridor)
 {
+	const double queues = tracker->one_way ? LOPSIDED_QUEUES : 1;
+
 	return fabs(mean_of(tracker, TRACKER_DELAY) -
 		    corridor->least_trip_ns / 2) >
 		       ASTRAY_QUEUES * corridor->queue_ns ||
 	       fabs((double)(tracker_offset_at(tracker, corridor->at_ns) -
-			     corridor->offset_ns)) > corridor->queue_ns;
+			     corridor->offset_ns)) >
+		       queues * corridor->queue_ns;
+}
+
+static uint32_t trips_known(const struct corridor *corridor)
+{
+	return corridor->trip_count < CORRIDOR_TRIPS ? corridor->trip_count
+						     : CORRIDOR_TRIPS;
+}
+
+/* Of the newest round trips, those that are less than clear_ns above the least.
+ */
+static uint32_t clear_trips(const struct corridor *corridor, uint32_t newest,
+			    double clear_ns)
+{
+	const uint32_t count = trips_known(corridor);
+	int64_t least_ns = INT64_MAX;
+	uint32_t clear = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (corridor->trips_ns[i] < least_ns)
+			least_ns = corridor->trips_ns[i];
+	for (uint32_t i = 1; i <= count && i <= newest; i++)
+		clear +=
+			(double)(corridor->trips_ns[(corridor->trip_count - i) %
+						    CORRIDOR_TRIPS] -
+				 least_ns) < clear_ns;
+	return clear;
 }
 
 /* The corridor is more accurate as long as some round trips meet no queue. */
 static bool is_always_queued(const struct corridor *corridor)
 {
-	const uint32_t count = corridor->trip_count < CORRIDOR_TRIPS
-				       ? corridor->trip_count
-				       : CORRIDOR_TRIPS;
-	int64_t least_ns = INT64_MAX;
-	uint32_t clear = 0;
+	return trips_known(corridor) >= TRIPS_LEAST &&
+	       corridor->queue_ns >= QUEUE_LEAST_NS &&
+	       clear_trips(corridor, CORRIDOR_TRIPS, CLEAR_NS) <= CLEAR_MOST;
+}
 
-	if (count < TRIPS_LEAST || corridor->queue_ns < QUEUE_LEAST_NS)
-		return false;
-	for (uint32_t i = 0; i < count; i++)
-		if (corridor->trips_ns[i] < least_ns)
-			least_ns = corridor->trips_ns[i];
-	for (uint32_t i = 0; i < count; i++)
-		clear += (double)(corridor->trips_ns[i] - least_ns) < CLEAR_NS;
-	return clear <= CLEAR_MOST;
+/* The same for one direction. Of exponential queues, a tenth are shorter than a
+ * tenth of their mean. Far more are so short where a queue comes and goes. A
+ * longer route would pass for a move of the better wall, so it must be ruled
+ * out. */
+static bool is_queued_one_way(const struct queues *queues,
+			      const struct corridor *corridor)
+{
+	const double both_ns = queues->upper.mean_ns + queues->lower.mean_ns;
+
+	return queues->lopsided && both_ns >= ONE_WAY_LEAST_NS &&
+	       clear_trips(corridor, CORRIDOR_TRIPS, both_ns / 10) <=
+		       trips_known(corridor) / 4 &&
+	       clear_trips(corridor, DETOUR_TRIPS, both_ns) > 0;
+}
+
+static struct queues_point newest(const struct corridor_wall *wall)
+{
+	return (struct queues_point){wall->points[wall->count - 1].at_ns,
+				     wall->points[wall->count - 1].y_ns};
 }
 
 void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 {
-	if (!is_always_queued(corridor)) {
+	queues_add(&tracker->queues, corridor->trip_count,
+		   newest(&corridor->upper), newest(&corridor->lower));
+	tracker->one_way = is_queued_one_way(&tracker->queues, corridor);
+	if (!tracker->one_way && !is_always_queued(corridor)) {
 		tracker->on = false;
 		return;
 	}

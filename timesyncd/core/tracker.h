@@ -7,6 +7,11 @@
  * continues with its mean and variance (assumed density filtering). Several
  * filters assume different wanders, and are weighted by how well they predict.
  *
+ * It also serves where one direction has far longer queues (queues.h). The
+ * middle between the corridor's walls has half of the worse wall's error. The
+ * filter follows the better wall, and needs the other only for the delay, which
+ * stays.
+ *
  * Statistics only. No bound rests on anything here.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_TRACKER_H
@@ -16,6 +21,7 @@
 #include <stdint.h>
 
 #include "timesyncd/core/corridor.h"
+#include "timesyncd/core/queues.h"
 
 #define TRACKER_MODELS 5
 
@@ -34,14 +40,16 @@ struct tracker_bank {
 
 /* All zero: off. */
 struct tracker {
-	bool on; /* its estimate replaces the corridor's */
+	bool on;      /* its estimate replaces the corridor's */
+	bool one_way; /* it takes each direction's own queue */
+	struct queues queues;
 	int64_t base_ns;
 	struct tracker_bank now;
 	struct tracker_bank before; /* without the newest point */
 };
 
 /* Call after each corridor_add(). The tracker is on while the corridor has
- * enough points and long queues. */
+ * enough points and long or lopsided queues. */
 void tracker_follow(struct tracker *tracker, const struct corridor *corridor);
 
 /* Other minus ours; only while it is on. */

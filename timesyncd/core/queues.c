@@ -1,0 +1,101 @@
+/* Medians of how far points lie from the line through their neighbours. */
+#include "timesyncd/core/queues.h"
+
+#include <math.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/check.h"
+
+/* The median of that distance, in means of an exponential queue. */
+#define MEDIAN_BEND 0.67
+/* Fewer distances say too little of a queue. */
+#define BENDS_LEAST 8u
+/* The logarithm of the ratio of two equal queues' medians has a sigma of about
+ * 2.5 over the root of their number. This is four sigmas. */
+#define BEYOND_CHANCE 10.0
+/* Below this, a median shows the noise of stamps. */
+#define QUEUE_LEAST_NS 500.0
+
+/* Hoare's selection. */
+int64_t queues_median(const int64_t *values, uint32_t count)
+{
+	int64_t v[QUEUES_POINTS];
+	int middle = (int)(count / 2), low = 0, high = (int)count - 1;
+
+	CHECK(count >= 1 && count <= QUEUES_POINTS);
+	memcpy(v, values, count * sizeof(*v));
+	while (low < high) {
+		int64_t pivot = v[middle];
+		int i = low, k = high;
+
+		while (i <= k) {
+			while (v[i] < pivot)
+				i++;
+			while (v[k] > pivot)
+				k--;
+			if (i > k)
+				break;
+
+			int64_t held = v[i];
+
+			v[i++] = v[k];
+			v[k--] = held;
+		}
+		if (k < middle)
+			low = i;
+		if (i > middle)
+			high = k;
+	}
+	return v[middle];
+}
+
+static int64_t bend_ns(const struct queues_point last[3])
+{
+	double span_ns = MAX((double)(last[2].at_ns - last[0].at_ns), 1);
+	double share = (double)(last[1].at_ns - last[0].at_ns) / span_ns;
+
+	return llround(fabs((double)(last[1].y_ns - last[0].y_ns) -
+			    (double)(last[2].y_ns - last[0].y_ns) *
+				    MIN(MAX(share, 0), 1)));
+}
+
+/* bends: how many there are with this point's. */
+static void add_to(struct queues_way *way, struct queues_point point,
+		   bool is_new, uint32_t bends)
+{
+	if (is_new) {
+		way->last[0] = way->last[1];
+		way->last[1] = way->last[2];
+	}
+	way->last[2] = point;
+	if (bends == 0)
+		return;
+	way->bends_ns[(bends - 1) % QUEUES_POINTS] = bend_ns(way->last);
+
+	int64_t median_ns =
+		queues_median(way->bends_ns, MIN(bends, QUEUES_POINTS));
+
+	way->mean_ns = MAX((double)median_ns / MEDIAN_BEND, QUEUE_LEAST_NS);
+}
+
+void queues_add(struct queues *queues, uint32_t number,
+		struct queues_point upper, struct queues_point lower)
+{
+	uint32_t bends = number > 2 ? number - 2 : 0;
+
+	add_to(&queues->upper, upper, number != queues->number, bends);
+	add_to(&queues->lower, lower, number != queues->number, bends);
+	queues->number = number;
+	if (bends < BENDS_LEAST) {
+		queues->lopsided = false;
+		return;
+	}
+
+	/* Half the threshold ends it, so that the estimate does not flap. */
+	double times = exp(BEYOND_CHANCE / (queues->lopsided ? 2 : 1) /
+			   sqrt(MIN(bends, QUEUES_POINTS)));
+	double ratio = queues->upper.mean_ns / queues->lower.mean_ns;
+
+	queues->lopsided = ratio > times || 1 / ratio > times;
+}
