@@ -9,22 +9,32 @@ static int64_t growth_ppb(const struct timesync *t)
 				       : t->limits.rho_ppb;
 }
 
-/* 0: this guide needs no more requests than the others. The interval starts
- * from the bound that the last answer left, not from its round trip. So a slow
- * answer, which narrows nothing, is soon followed by another request. */
-static int64_t fast_interval_ns(const struct timesync *t)
+/* The bound that is wanted now. */
+static int64_t wanted_ns(const struct timesync *t)
 {
 	const struct timesync_config *config = &t->config;
-	bool busy = t->pace.busy && config->busy_bound_ns > 0 &&
-		    config->busy_bound_ns < config->target_bound_ns;
-	int64_t interval_ns = schedule_fast_ns(
-		t->clock.part_delay_ns + t->clock.part_dispersion_ns,
-		growth_ppb(t),
-		busy ? config->busy_bound_ns : config->target_bound_ns);
 
-	if (!busy && interval_ns >= PACE_WITNESS_NS)
-		return 0;
-	return interval_ns < t->pace.others_ns / 2 ? interval_ns : 0;
+	return t->pace.busy && config->busy_bound_ns > 0
+		       ? MIN(config->busy_bound_ns, config->target_bound_ns)
+		       : config->target_bound_ns;
+}
+
+/* By the least round trip, so that a passing queue does not decide it. */
+static bool is_tight(const struct timesync *t, const struct peer *guide)
+{
+	return schedule_fast_ns(guard_path_floor_ns(&guide->path) / 2,
+				t->limits.rho_ppb,
+				t->config.target_bound_ns) < PACE_WITNESS_NS;
+}
+
+/* The interval starts from the bound that the last answer left, not from its
+ * round trip. So a slow answer, which narrows nothing, is soon followed by a
+ * request. */
+static int64_t fast_interval_ns(const struct timesync *t)
+{
+	return schedule_fast_ns(t->clock.part_delay_ns +
+					t->clock.part_dispersion_ns,
+				growth_ppb(t), wanted_ns(t));
 }
 
 void pace_set(struct timesync *t, const struct peer *guide)
@@ -33,22 +43,24 @@ void pace_set(struct timesync *t, const struct peer *guide)
 		return;
 
 	const struct bound_witness *witness = &guide->claim.witness;
+	const struct timesync_config *config = &t->config;
 	size_t index = (size_t)(guide - t->peers);
-	int64_t fast_ns = 0;
+	bool tight = is_tight(t, guide);
 
 	t->steady_ns = schedule_steady_ns(
 		witness->delay_ns / 2 + witness->dispersion_ns, growth_ppb(t),
-		t->config.target_bound_ns, t->config.sync_interval_ns);
-	t->pace.others_ns = MIN(MAX(t->steady_ns, PACE_WITNESS_NS),
-				t->config.sync_interval_ns);
+		config->target_bound_ns, config->sync_interval_ns);
+	t->pace.others_ns = MIN(MAX(t->steady_ns, tight ? PACE_WITNESS_NS : 0),
+				config->sync_interval_ns);
 	t->pace.master = guide->id;
-	if (t->config.peer_gap_ns[index] == 0 && t->clock.bound_ns > 0)
-		fast_ns = fast_interval_ns(t);
-	t->pace.fast = fast_ns > 0;
+	t->pace.fast = (tight || wanted_ns(t) < config->target_bound_ns) &&
+		       config->peer_gap_ns[index] == 0 &&
+		       t->clock.bound_ns > 0 &&
+		       fast_interval_ns(t) < t->pace.others_ns / 2;
 	if (!t->pace.fast)
 		return;
-	t->steady_ns = fast_ns;
-	schedule_move(&t->peers[index].schedule, fast_ns);
+	t->steady_ns = fast_interval_ns(t);
+	schedule_move(&t->peers[index].schedule, t->steady_ns);
 }
 
 /* A node that carries the timeline has no master, whichever it had before. */

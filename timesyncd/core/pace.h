@@ -4,7 +4,8 @@
  * stands in for it (publication.h). The others only confirm it. So a tight
  * bound costs fast exchanges with one peer, however many there are.
  *
- *	others  as target_bound needs, at least PACE_WITNESS_NS apart
+ *	others  as target_bound needs; PACE_WITNESS_NS apart where it needs less
+ *	        even on a path without queues
  *	master  as the tighter of target_bound and, while the node is busy,
  *	        busy_bound needs, at least SCHEDULE_GAP_NS apart
  *
