@@ -42,6 +42,10 @@ static void read_fields(const struct clockpage *page, struct clock_sample *s)
 	s->part_dispersion_ns = SEQLOCK_GET(page->part_dispersion_ns);
 	s->part_drift_ns = SEQLOCK_GET(page->part_drift_ns);
 	s->part_unslewed_ns = SEQLOCK_GET(page->part_unslewed_ns);
+	s->low_inset_ns = SEQLOCK_GET(page->low_inset_ns);
+	s->high_inset_ns = SEQLOCK_GET(page->high_inset_ns);
+	s->low_inset_ppb = SEQLOCK_GET(page->low_inset_ppb);
+	s->high_inset_ppb = SEQLOCK_GET(page->high_inset_ppb);
 	read_tsc(page, &s->tsc);
 }
 
@@ -116,6 +120,10 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 	SEQLOCK_PUT(page->high_ns, s->offset_ns + s->bound_ns + ROUNDING_NS);
 	SEQLOCK_PUT(page->low_mult, in_two_to_64(slowest_ppb) - 1);
 	SEQLOCK_PUT(page->high_mult, in_two_to_64(fastest_ppb) + 1);
+	SEQLOCK_PUT(page->low_inset_ns, s->low_inset_ns);
+	SEQLOCK_PUT(page->high_inset_ns, s->high_inset_ns);
+	SEQLOCK_PUT(page->low_inset_ppb, s->low_inset_ppb);
+	SEQLOCK_PUT(page->high_inset_ppb, s->high_inset_ppb);
 	write_tsc(page, &s->tsc);
 	seqlock_write_end(&page->seq, odd);
 }
@@ -145,4 +153,17 @@ struct interval clock_sample_at(const struct clock_sample *s, int64_t raw_ns)
 			   ROUNDING_NS;
 
 	return (struct interval){ at_ns - bound_ns, at_ns + bound_ns };
+}
+
+struct interval clock_sample_ends_at(const struct clock_sample *s,
+				     int64_t raw_ns)
+{
+	struct interval at = clock_sample_at(s, raw_ns);
+	int64_t age_ns = raw_ns - s->asof_ns;
+
+	if (interval_is_empty(at))
+		return at;
+	at.low_ns += s->low_inset_ns + scale(age_ns, s->low_inset_ppb);
+	at.high_ns -= s->high_inset_ns + scale(age_ns, s->high_inset_ppb);
+	return at;
 }

@@ -81,10 +81,15 @@ struct clock_sample {
 	int64_t part_dispersion_ns;
 	int64_t part_drift_ns;
 	int64_t part_unslewed_ns;
+	/* How far the proven ends lie inside the line -+ its bound, at asof and
+	 * more per second. Writers before 0.4.0 leave 0, which is true too. */
+	uint32_t low_inset_ns, high_inset_ns;
+	uint32_t low_inset_ppb, high_inset_ppb;
 	struct clock_tsc tsc;
 };
 
-/* The mapped page. It never grows: a new field needs a new CLOCKPAGE_VERSION.
+/* The mapped page. It never grows: a new field needs a new CLOCKPAGE_VERSION,
+ * unless it takes reserved bytes and 0 is a true value for it.
  */
 struct clockpage {
 	struct page_head head;
@@ -124,7 +129,11 @@ struct clockpage {
 	_Atomic int64_t tsc_error_ns;
 	_Atomic int64_t wall_offset_ns;
 	_Atomic int64_t slept_ns;
-	uint8_t reserved1[40];
+	_Atomic uint32_t low_inset_ns;
+	_Atomic uint32_t high_inset_ns;
+	_Atomic uint32_t low_inset_ppb;
+	_Atomic uint32_t high_inset_ppb;
+	uint8_t reserved1[24];
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct clockpage) == 320, "five cache lines");
@@ -160,5 +169,9 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *sample);
  * when the sample has no bound then, or raw_ns lies before asof. */
 struct interval clock_sample_at(const struct clock_sample *sample,
 				int64_t raw_ns);
+
+/* The same, as narrow as is proven. Its middle is no estimate, and may go back. */
+struct interval clock_sample_ends_at(const struct clock_sample *sample,
+				     int64_t raw_ns);
 
 #endif

@@ -512,6 +512,21 @@ int rfsclock_now(struct rfsclock *clock, struct rfsclock_interval *now)
 	return now_at_once(clock, now);
 }
 
+int rfsclock_ends(struct rfsclock *clock, struct rfsclock_interval *now)
+{
+	struct clock_sample sample = {.quality = CLOCK_UNSYNCED};
+	int err = read_sample(clock, &sample);
+	int64_t raw_ns = clock_raw_ns();
+	struct interval ends = clock_sample_ends_at(&sample, raw_ns);
+
+	fill_interval(clock, now, &sample, raw_ns);
+	if (now->earliest_ns != INT64_MIN) {
+		now->earliest_ns = ends.low_ns;
+		now->latest_ns = ends.high_ns;
+	}
+	return err;
+}
+
 int rfsclock_use_tsc(struct rfsclock *clock, bool use)
 {
 	if (use && !tsc_is_invariant())

@@ -84,6 +84,10 @@ int rfsclock_wait_until_past(struct rfsclock *clock, int64_t ts_ns,
 /* EAGAIN as rfsclock_now(). */
 int rfsclock_status(struct rfsclock *clock, struct rfsclock_status *status);
 
+/* As rfsclock_now(), but slower, and with both ends as narrow as is proven. The
+ * middle of this interval is no estimate of the time, and may go back. */
+int rfsclock_ends(struct rfsclock *clock, struct rfsclock_interval *now);
+
 #ifdef __cplusplus
 }
 #endif

@@ -128,6 +128,10 @@ static struct clock_sample sample_of(const struct publish *publish,
 		.part_dispersion_ns = clock->part_dispersion_ns,
 		.part_drift_ns = clock->part_drift_ns,
 		.part_unslewed_ns = clock->part_unslewed_ns,
+		.low_inset_ns = clock->low_inset_ns,
+		.high_inset_ns = clock->high_inset_ns,
+		.low_inset_ppb = clock->low_inset_ppb,
+		.high_inset_ppb = clock->high_inset_ppb,
 	};
 }
 

@@ -64,6 +64,10 @@ static struct clock_sample sample_of(int64_t n)
 		.void_after_ns = n * 5,
 		.wall_offset_ns = n * 7,
 		.slept_ns = n * 5,
+		.low_inset_ns = (uint32_t)n + 1,
+		.high_inset_ns = (uint32_t)n + 2,
+		.low_inset_ppb = (uint32_t)n + 3,
+		.high_inset_ppb = (uint32_t)n + 4,
 		.part_delay_ns = n,
 		.part_dispersion_ns = n + 1,
 		.part_drift_ns = n + 2,
@@ -94,6 +98,10 @@ static void assert_same(const struct clock_sample *a,
 	assert_int_equal(a->void_after_ns, b->void_after_ns);
 	assert_int_equal(a->wall_offset_ns, b->wall_offset_ns);
 	assert_int_equal(a->slept_ns, b->slept_ns);
+	assert_int_equal(a->low_inset_ns, b->low_inset_ns);
+	assert_int_equal(a->high_inset_ns, b->high_inset_ns);
+	assert_int_equal(a->low_inset_ppb, b->low_inset_ppb);
+	assert_int_equal(a->high_inset_ppb, b->high_inset_ppb);
 	assert_int_equal(a->part_delay_ns, b->part_delay_ns);
 	assert_int_equal(a->part_dispersion_ns, b->part_dispersion_ns);
 	assert_int_equal(a->part_drift_ns, b->part_drift_ns);
@@ -274,6 +282,8 @@ static void the_layout_is_what_the_manual_says(void **state)
 		BODY(tsc_cluster_ns), BODY(tsc_half_ns), BODY(tsc_mult),
 		BODY(tsc_growth), BODY(tsc_raw_ns), BODY(tsc_raw_mult),
 		BODY(tsc_error_ns), BODY(wall_offset_ns), BODY(slept_ns),
+		BODY(low_inset_ns), BODY(high_inset_ns), BODY(low_inset_ppb),
+		BODY(high_inset_ppb),
 	};
 	const size_t count = sizeof(fields) / sizeof(fields[0]);
 	FILE *manual = fopen("man/raftfs-clockpage.5", "r");

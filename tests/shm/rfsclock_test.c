@@ -105,6 +105,28 @@ static void the_interval_holds_cluster_time(void **state)
 	assert_true(now.latest_ns - now.earliest_ns >= 100 * NS_PER_US);
 }
 
+static void each_end_moves_in_by_its_inset(void **state)
+{
+	struct fixture *f = *state;
+	struct clock_sample sample = synced_sample();
+	struct rfsclock_interval ends;
+
+	sample.low_inset_ns = 30000;
+	sample.high_inset_ns = 10000;
+	sample.low_inset_ppb = sample.high_inset_ppb = sample.growth_ppb;
+	sample.asof_ns -= NS_PER_SEC;
+	clockpage_write(f->page, &sample);
+	assert_int_equal(rfsclock_ends(f->clock, &ends), 0);
+	assert_int_equal(ends.quality, RFSCLOCK_SYNCED);
+	assert_int_equal(ends.latest_ns - ends.earliest_ns, 60004);
+
+	sample.quality = CLOCK_UNSYNCED;
+	clockpage_write(f->page, &sample);
+	assert_int_equal(rfsclock_ends(f->clock, &ends), 0);
+	assert_true(ends.earliest_ns == INT64_MIN);
+	assert_true(ends.latest_ns == INT64_MAX);
+}
+
 /* timesyncd has not noticed yet. */
 static void there_is_no_bound_right_after_a_suspend(void **state)
 {
@@ -584,6 +606,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 #define ON_PAGE(t) cmocka_unit_test_setup_teardown(t, set_up, tear_down)
 		ON_PAGE(the_interval_holds_cluster_time),
+		ON_PAGE(each_end_moves_in_by_its_inset),
 		ON_PAGE(there_is_no_bound_right_after_a_suspend),
 		ON_PAGE(without_a_bound_the_interval_is_everything),
 		ON_PAGE(a_page_its_writer_left_behind_becomes_unsynced),
