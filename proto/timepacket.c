@@ -24,13 +24,11 @@ void timepacket_head_encode(const struct timepacket_head *head,
 	writer_u64le(&w, 0);
 }
 
-enum rfs_err timepacket_head_decode(const uint8_t *packet, size_t bytes,
-				    struct timepacket_head *head)
+enum rfs_err timepacket_head_read(const uint8_t packet[TIMEPACKET_BODY_AT],
+				  struct timepacket_head *head)
 {
 	struct reader r;
 
-	if (bytes != TIMEPACKET_BYTES)
-		return RFS_ERR_INVALID;
 	reader_init(&r, packet, TIMEPACKET_BODY_AT);
 	if (reader_u32le(&r) != TIMEPACKET_MAGIC)
 		return RFS_ERR_INVALID;
@@ -46,6 +44,18 @@ enum rfs_err timepacket_head_decode(const uint8_t *packet, size_t bytes,
 	       TIMEPACKET_BOOT_BYTES);
 	head->counter = reader_u64le(&r);
 	head->nonce = reader_u64le(&r);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err timepacket_head_decode(const uint8_t *packet, size_t bytes,
+				    struct timepacket_head *head)
+{
+	enum rfs_err err = bytes == TIMEPACKET_BYTES
+				   ? timepacket_head_read(packet, head)
+				   : RFS_ERR_INVALID;
+
+	if (err != RFS_ERR_OK)
+		return err;
 	if (head->kind < TIMEPACKET_HELLO || head->kind > TIMEPACKET_SHIFT ||
 	    head->body_bytes > TIMEPACKET_BODY_MAX)
 		return RFS_ERR_INVALID;

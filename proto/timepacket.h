@@ -61,6 +61,12 @@ struct timepacket_head {
 void timepacket_head_encode(const struct timepacket_head *head,
 			    uint8_t packet[TIMEPACKET_BYTES]);
 
+/* The header alone, whatever its kind: the packets of followers have kinds 9 to 15
+ * and another size (timesyncd/tierpacket.h). Errors as below. */
+RFS_MUST_USE enum rfs_err
+timepacket_head_read(const uint8_t packet[TIMEPACKET_BODY_AT],
+		     struct timepacket_head *head);
+
 /* INVALID: not of this magic, kind or size; VERSION: another version. */
 RFS_MUST_USE enum rfs_err
 timepacket_head_decode(const uint8_t *packet, size_t bytes,

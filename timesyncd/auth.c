@@ -52,35 +52,48 @@ bool auth_same(const struct auth *a, const struct auth *b)
 }
 
 static void mac_of(const struct auth *auth, const struct timepacket_head *head,
-		   const uint8_t *packet, uint8_t mac[TIMEPACKET_MAC_BYTES])
+		   const uint8_t *packet, size_t bytes,
+		   uint8_t mac[TIMEPACKET_MAC_BYTES])
 {
 	uint8_t key[32];
 
 	derive(auth, head, key);
 	crypto_generichash(mac, TIMEPACKET_MAC_BYTES, packet,
-			   TIMEPACKET_BYTES - TIMEPACKET_MAC_BYTES, key,
-			   sizeof(key));
+			   bytes - TIMEPACKET_MAC_BYTES, key, sizeof(key));
 	sodium_memzero(key, sizeof(key));
+}
+
+void auth_seal_sized(const struct auth *auth,
+		     const struct timepacket_head *head, uint8_t *packet,
+		     size_t bytes)
+{
+	mac_of(auth, head, packet, bytes,
+	       packet + bytes - TIMEPACKET_MAC_BYTES);
+}
+
+enum rfs_err auth_check_sized(const struct auth *auth,
+			      const struct timepacket_head *head,
+			      const uint8_t *packet, size_t bytes)
+{
+	uint8_t mac[TIMEPACKET_MAC_BYTES];
+
+	mac_of(auth, head, packet, bytes, mac);
+	if (sodium_memcmp(mac, packet + bytes - sizeof(mac), sizeof(mac)) != 0)
+		return RFS_ERR_DENIED;
+	return RFS_ERR_OK;
 }
 
 void auth_seal(const struct auth *auth, const struct timepacket_head *head,
 	       uint8_t packet[TIMEPACKET_BYTES])
 {
-	mac_of(auth, head, packet,
-	       packet + TIMEPACKET_BYTES - TIMEPACKET_MAC_BYTES);
+	auth_seal_sized(auth, head, packet, TIMEPACKET_BYTES);
 }
 
 enum rfs_err auth_check(const struct auth *auth,
 			const struct timepacket_head *head,
 			const uint8_t packet[TIMEPACKET_BYTES])
 {
-	uint8_t mac[TIMEPACKET_MAC_BYTES];
-
-	mac_of(auth, head, packet, mac);
-	if (sodium_memcmp(mac, packet + TIMEPACKET_BYTES - sizeof(mac),
-			  sizeof(mac)) != 0)
-		return RFS_ERR_DENIED;
-	return RFS_ERR_OK;
+	return auth_check_sized(auth, head, packet, TIMEPACKET_BYTES);
 }
 
 void replay_reset(struct replay *replay)

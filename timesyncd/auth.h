@@ -40,6 +40,14 @@ RFS_MUST_USE enum rfs_err auth_check(const struct auth *auth,
 				     const struct timepacket_head *head,
 				     const uint8_t packet[TIMEPACKET_BYTES]);
 
+/* The same two for a packet of another size, whose last bytes are the MAC. */
+void auth_seal_sized(const struct auth *auth,
+		     const struct timepacket_head *head, uint8_t *packet,
+		     size_t bytes);
+RFS_MUST_USE enum rfs_err auth_check_sized(const struct auth *auth,
+					   const struct timepacket_head *head,
+					   const uint8_t *packet, size_t bytes);
+
 /* Counters seen of one boot of one peer (RFC 6479 in spirit): each once, and
  * none that is more than REPLAY_WINDOW behind the highest. */
 #define REPLAY_WINDOW 1024u

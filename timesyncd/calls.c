@@ -3,6 +3,7 @@
  * first three. */
 #include "timesyncd/calls.h"
 
+#include <libgen.h>
 #include <stdio.h>
 
 #include "common/os/confine.h"
@@ -59,4 +60,21 @@ void calls_confine(const struct config *config)
 
 	confine_paths(config);
 	confine_calls(calls);
+}
+
+void calls_confine_follower(const struct config *config)
+{
+	static const char *const all[] = {CALLS, "@poll", "@readdir", NULL};
+	static const char *const adjtimex[] = {CALLS, "@poll", "@readdir",
+					       "@adjtime", NULL};
+	char own[CONFIG_PATH_MAX + 16], path[CONFIG_PATH_MAX];
+
+	snprintf(own, sizeof(own), "%s/timesyncd", config->data_dir);
+	snprintf(path, sizeof(path), "%s", config->path);
+	confine_files((const struct confine_path[]){
+		{own, CONFINE_ALL},
+		{config->run_dir, CONFINE_SOCKETS},
+		{dirname(path), CONFINE_READ},
+		{.path = NULL}});
+	confine_calls(config->time_sync.discipline_system_clock ? adjtimex : all);
 }

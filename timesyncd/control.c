@@ -244,6 +244,8 @@ enum rfs_err control_answer_status(void *ctx,
 		answer_history(&daemon->history, reply);
 		return RFS_ERR_OK;
 	}
+	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_TREE)
+		return tiers_survey(daemon->tiers, daemon->control);
 	if (request->kind != DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS)
 		return RFS_ERR_NOTSUP;
 
@@ -262,6 +264,7 @@ enum rfs_err control_answer_status(void *ctx,
 	answer.status.n_peers =
 		fill_references(&answer, count, daemon->references);
 	answer.status.peers = answer.row_pointers;
+	tiers_status(daemon->tiers, &answer.status);
 	reply->timesync = &answer.status;
 	reply->activity = activity_begin();
 	reply->activity->exchange_rtt =

@@ -25,6 +25,7 @@
 #include "timesyncd/shown.h"
 #include "timesyncd/stamps.h"
 #include "timesyncd/steer.h"
+#include "timesyncd/tiers.h"
 #include "timesyncd/watch.h"
 
 struct daemon {
@@ -34,6 +35,8 @@ struct daemon {
 	struct timesync_config settings;
 	struct timesync *timesync;
 	struct peers *peers;
+	struct tiers *tiers;
+	struct config *followed; /* NULL: this host is a node (standalone.c) */
 	struct references *references;
 	struct ntpserve *ntpserve; /* NULL: off */
 	struct publish publish;
@@ -81,6 +84,8 @@ void daemon_settings(struct timesync_config *settings,
 RFS_MUST_USE enum rfs_err standalone_init(struct daemon *daemon,
 					  const char *config_path);
 RFS_MUST_USE enum rfs_err standalone_publish(struct daemon *daemon);
+/* Reloads the configuration if SIGHUP has come. */
+void standalone_look(struct daemon *daemon);
 
 /* Run until SIGTERM or the channel ends; exit code of the process. The first
  * batch of handouts has been taken: config, publish, watch are set. */

@@ -60,6 +60,9 @@ static void reload(void *ctx, const struct config *config)
 	references_settings(daemon->references, &daemon->settings);
 	memset(daemon->settings.peer_drift_ppb, 0,
 	       sizeof(daemon->settings.peer_drift_ppb));
+	tiers_configure(daemon->tiers,
+			daemon->followed ? daemon->followed : &daemon->config,
+			&daemon->settings);
 	timesync_configure(daemon->timesync, &daemon->settings);
 	log_notice("configuration reloaded, %u other nodes",
 		   daemon->config.node_count - 1);

@@ -98,6 +98,8 @@ static void ask(struct daemon *daemon, uint32_t id)
 	if (reference_is_id(id))
 		references_ask(daemon->references, id,
 			       daemon->settings.timeout_ns);
+	else if (daemon->followed != NULL)
+		tiers_ask(daemon->tiers, id, daemon->settings.timeout_ns);
 	else
 		peers_ask(daemon->peers, id, daemon->settings.timeout_ns);
 }
@@ -105,6 +107,7 @@ static void ask(struct daemon *daemon, uint32_t id)
 static void step(struct daemon *daemon, struct timesync_event *event)
 {
 	struct timesync_effects effects;
+	struct timesync_event next;
 
 	/* A break must be known before anything else is believed. */
 	if (event->type != TIMESYNC_EV_DISRUPTION)
@@ -121,6 +124,8 @@ static void step(struct daemon *daemon, struct timesync_event *event)
 	ev_now_update(daemon->loop);
 	daemon->tick.repeat = wait_ns > 0 ? (double)wait_ns / 1e9 : 1e-6;
 	ev_timer_again(daemon->loop, &daemon->tick);
+	if (tiers_stepped(daemon->tiers, &next))
+		step(daemon, &next);
 	if (daemon->meshed)
 		look_at_mesh(daemon);
 }
@@ -456,6 +461,8 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 				clock_raw_ns()))
 		peers_ask_shift(daemon->peers, daemon->watch.leader);
 	look_for_paths(daemon);
+	tiers_second(daemon->tiers);
+	standalone_look(daemon);
 	if (daemon->alone)
 		complaints_look(&daemon->complaints, clock_raw_ns(),
 				daemon->timesync, peers_counters(daemon->peers),
@@ -544,7 +551,7 @@ static void open_mesh(struct daemon *daemon)
 {
 	uint32_t ids[CONFIG_NODES_MAX];
 
-	daemon->meshed = daemon->alone &&
+	daemon->meshed = daemon->alone && daemon->followed == NULL &&
 			 daemon->config.time_sync.reference ==
 				 CONFIG_REFERENCE_CLUSTER;
 	if (!daemon->meshed)
@@ -595,6 +602,30 @@ static enum rfs_err open_outside(struct daemon *daemon)
 	return daemon->ntpserve != NULL ? RFS_ERR_OK : RFS_ERR_IO;
 }
 
+static enum rfs_err open_tiers(struct daemon *daemon,
+			       const struct peers_host *exchanges)
+{
+	const struct tiers_host host = {
+		.loop = daemon->loop,
+		.key = daemon->key,
+		.peers = daemon->peers,
+		.timesync = daemon->timesync,
+		.seed = ~daemon->settings.seed,
+		.exchanges = *exchanges,
+		.tick = loop_step_now,
+	};
+
+	daemon->tiers = tiers_new(&host);
+	if (daemon->tiers == NULL)
+		return RFS_ERR_NOMEM;
+	tiers_configure(daemon->tiers,
+			daemon->followed ? daemon->followed : &daemon->config,
+			&daemon->settings);
+	if (daemon->followed != NULL)
+		timesync_configure(daemon->timesync, &daemon->settings);
+	return RFS_ERR_OK;
+}
+
 static enum rfs_err open_all(struct daemon *daemon)
 {
 	const struct peers_host host = {
@@ -633,17 +664,20 @@ static enum rfs_err open_all(struct daemon *daemon)
 			   daemon->settings.story, NULL);
 	daemon->peers = peers_new(daemon->loop, &daemon->config, daemon->key,
 				  &host);
-	if (daemon->peers == NULL)
+	if (daemon->peers == NULL || open_tiers(daemon, &host) != RFS_ERR_OK)
 		return RFS_ERR_IO;
 	if (open_outside(daemon) != RFS_ERR_OK)
 		return RFS_ERR_IO;
-	if (daemon->alone)
+	if (daemon->alone && daemon->followed == NULL)
 		return standalone_publish(daemon);
 	snprintf(path, sizeof(path), "%s/%s", daemon->config.run_dir,
 		 SOCKETS_TIMESYNCD);
 	daemon->control = control_server_new(daemon->loop, path,
 					     control_answer_status, daemon);
-	return daemon->control != NULL ? RFS_ERR_OK : RFS_ERR_IO;
+	if (daemon->control == NULL)
+		return RFS_ERR_IO;
+	/* A leaf binds any port: only this socket shows that it runs once. */
+	return daemon->alone ? standalone_publish(daemon) : RFS_ERR_OK;
 }
 
 static void close_all(struct daemon *daemon)
@@ -657,6 +691,7 @@ static void close_all(struct daemon *daemon)
 	control_server_free(daemon->control);
 	ntpserve_free(daemon->ntpserve);
 	references_free(daemon->references);
+	tiers_free(daemon->tiers);
 	peers_free(daemon->peers);
 	timesync_free(daemon->timesync);
 	watch_fini(&daemon->watch);
@@ -700,6 +735,8 @@ int loop_run(struct daemon *daemon, const struct node_key *key)
 		/* Alone it may run anywhere, even in a simulator. */
 		if (!daemon->alone)
 			calls_confine(&daemon->config);
+		else if (daemon->followed != NULL)
+			calls_confine_follower(&daemon->config);
 		process_notify("READY=1\nSTATUS=unsynced, just started");
 		daemon->ready = true;
 		ev_run(daemon->loop, 0);

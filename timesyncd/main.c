@@ -18,7 +18,8 @@ static const char usage[] =
 	"       raftfs-timesyncd --foreground --config FILE [--bound-log FILE]\n"
 	"Keeps cluster time. In the first form raftfs-supervisor(8) starts it and\n"
 	"hands it configuration and pages on descriptor 3. In the second it runs\n"
-	"alone, for clusters of clocks without files. See raftfs-timesyncd(8).\n";
+	"alone: in a cluster of clocks without files, or as a follower if `self`\n"
+	"names a client section. See raftfs-timesyncd(8).\n";
 
 struct options {
 	bool foreground;

@@ -82,6 +82,7 @@ struct peer_link {
 struct peers {
 	struct ev_loop *loop;
 	struct peers_host host;
+	struct peers_guest guest; /* all zero: none */
 	int fd;
 	ev_io readable;
 	bool kernel_stamps;
@@ -600,6 +601,9 @@ static void dispatch(struct peers *peers, const struct udp_datagram *datagram,
 	struct peer_link *link;
 
 	peers->counters.packets_in++;
+	if (peers->guest.arrived != NULL &&
+	    peers->guest.arrived(peers->guest.ctx, datagram, arrival_ns))
+		return;
 	if (timepacket_head_decode(datagram->data, datagram->bytes, &head) !=
 		    RFS_ERR_OK ||
 	    head.to != peers->self ||
@@ -673,6 +677,19 @@ static void note_answer_departed(struct peer_link *link, int64_t wall_ns)
 		send_follow_up(link);
 }
 
+static void tell_guest(struct peers *peers, const struct udp_datagram *datagram)
+{
+	struct stamps now;
+	int64_t departed_ns;
+
+	stamps_read(&now);
+	if (peers->guest.departed != NULL &&
+	    stamps_departure(&peers->last, &now, datagram->wall_stamp_ns,
+			     &departed_ns) &&
+	    departed_ns < now.raw_ns)
+		peers->guest.departed(peers->guest.ctx, datagram, departed_ns);
+}
+
 /* Departure stamps come back with the packet, and are told apart by its nonce:
  * no count of ours and the kernel's can get out of step. */
 static void take_departure(struct peers *peers,
@@ -686,8 +703,10 @@ static void take_departure(struct peers *peers,
 		return;
 	before = datagram->bytes - TIMEPACKET_BYTES;
 	if (timepacket_head_decode(datagram->data + before, TIMEPACKET_BYTES,
-				   &head) != RFS_ERR_OK)
+				   &head) != RFS_ERR_OK) {
+		tell_guest(peers, datagram);
 		return;
+	}
 	link = find_link(peers, head.to);
 	if (link == NULL)
 		return;
@@ -941,6 +960,24 @@ void peers_free(struct peers *peers)
 	if (peers->fd >= 0)
 		close(peers->fd);
 	free(peers);
+}
+
+void peers_share(struct peers *peers, const struct peers_guest *guest)
+{
+	peers->guest = *guest;
+}
+
+void peers_send(struct peers *peers, const uint8_t *packet, size_t bytes,
+		const struct sockaddr_storage *to, socklen_t to_bytes,
+		bool stamped)
+{
+	stamped &= peers->kernel_stamps;
+	if (!udp_send(peers->fd, packet, bytes, to, to_bytes, stamped))
+		return;
+	peers->counters.packets_out++;
+	peers->departures_due += stamped;
+	if (stamped)
+		take_departures(peers);
 }
 
 const struct peers_counters *peers_counters(const struct peers *peers)

@@ -17,6 +17,7 @@
 #include "common/shiftline.h"
 #include "timesyncd/core/timesync.h"
 #include "timesyncd/stamps.h"
+#include "timesyncd/udp.h"
 
 struct peers;
 
@@ -80,6 +81,21 @@ void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns);
 
 /* Nothing is sent to a peer that has not answered yet. There is no timeout. */
 void peers_ask_shift(struct peers *peers, uint32_t peer);
+
+/* A second protocol on the same socket, with the same stamps (tiers.h). */
+struct peers_guest {
+	void *ctx;
+	/* False: the datagram is not the guest's. */
+	bool (*arrived)(void *ctx, const struct udp_datagram *datagram,
+			int64_t raw_ns);
+	/* Any datagram that was sent stamped; it had not left before raw_ns. */
+	void (*departed)(void *ctx, const struct udp_datagram *datagram,
+			 int64_t raw_ns);
+};
+void peers_share(struct peers *peers, const struct peers_guest *guest);
+void peers_send(struct peers *peers, const uint8_t *packet, size_t bytes,
+		const struct sockaddr_storage *to, socklen_t to_bytes,
+		bool stamped);
 
 const struct peers_counters *peers_counters(const struct peers *peers);
 

@@ -1,28 +1,134 @@
-/* Without a supervisor: one configuration file, one page file, no other
- * descriptors. See "Standalone" in raftfs-timesyncd(8). */
+/* Without a supervisor: one configuration file and one page file. See "Standalone"
+ * and "Followers" in raftfs-timesyncd(8).
+ *
+ * On a follower daemon->config describes a cluster of this host alone, without
+ * references, so that only tiers.c deals with sources. daemon->followed holds the
+ * file as it is.
+ */
+#include <signal.h>
 #include <stdio.h>
-#include <sys/stat.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "common/os/log.h"
 #include "common/os/process.h"
 #include "timesyncd/daemon.h"
+#include "timesyncd/sources.h"
+
+static volatile sig_atomic_t reload_asked;
+
+static void on_hangup(int number)
+{
+	(void)number;
+	reload_asked = 1;
+}
+
+/* A leaf listens on any address of the nodes' family, at any port. */
+static void make_cluster_of_one(const struct config *file, struct config *config)
+{
+	const struct config_client *client =
+		config_client_named(file, file->self);
+	struct config_node self = {.id = SOURCES_SELF_ID,
+				   .time_port = client->time_port};
+	const char *any = strchr(file->nodes[0].address, ':') ? "::" : "0.0.0.0";
+
+	memcpy(self.name, client->name, sizeof(self.name));
+	memcpy(self.key, client->key, sizeof(self.key));
+	snprintf(self.address, sizeof(self.address), "%s",
+		 client->time_port != 0 ? client->address : any);
+	*config = *file;
+	config->is_client = false;
+	config->nodes[0] = self;
+	config->node_count = 1;
+	config->self_index = 0;
+	config->time_sync.reference = CONFIG_REFERENCE_CLUSTER;
+	config->time_sync.servers.count = 0;
+}
 
 enum rfs_err standalone_init(struct daemon *daemon, const char *config_path)
 {
-	enum rfs_err err = config_load(config_path, &config_errors_log, &daemon->config);
+	static struct config followed;
+	struct sigaction action = {.sa_handler = on_hangup};
+	enum rfs_err err =
+		config_load_any(config_path, &config_errors_log, &daemon->config);
 
 	if (err != RFS_ERR_OK)
 		return err;
+	if (daemon->config.is_client) {
+		followed = daemon->config;
+		daemon->followed = &followed;
+		make_cluster_of_one(&followed, &daemon->config);
+	}
 	log_set_node(daemon->config.self);
 	log_set_level(daemon->config.log_level);
-	return RFS_ERR_OK;
+	sigemptyset(&action.sa_mask);
+	sigaction(SIGHUP, &action, NULL);
+	return process_make_dir(daemon->config.run_dir);
 }
 
 enum rfs_err standalone_publish(struct daemon *daemon)
 {
-	enum rfs_err err = process_make_dir(daemon->config.run_dir);
-
-	if (err != RFS_ERR_OK)
-		return err;
 	return publish_init_file(&daemon->publish, daemon->config.run_dir);
+}
+
+static bool same_nodes(const struct config *a, const struct config *b)
+{
+	return memcmp(a->nodes_digest, b->nodes_digest,
+		      sizeof(a->nodes_digest)) == 0;
+}
+
+static bool same_self(const struct config *a, const struct config *b)
+{
+	const struct config_client *x = config_client_named(a, a->self);
+	const struct config_client *y = config_client_named(b, b->self);
+
+	return memcmp(x->key, y->key, sizeof(x->key)) == 0 &&
+	       strcmp(x->address, y->address) == 0 &&
+	       x->time_port == y->time_port;
+}
+
+/* NULL: `file` may replace the configuration in force. The mesh rule counts the
+ * nodes that it started with. */
+static const char *needs_restart(const struct daemon *daemon,
+				 const struct config *file)
+{
+	const struct config *old =
+		daemon->followed != NULL ? daemon->followed : &daemon->config;
+	const char *option = config_reload_blocker(old, file);
+
+	if (option != NULL)
+		return option;
+	if (old->is_client != file->is_client)
+		return "the kind of this host's section";
+	if (old->is_client)
+		return same_self(old, file) ? NULL
+					    : "this host's key, address or port";
+	return same_nodes(old, file) ? NULL : "a node section";
+}
+
+void standalone_look(struct daemon *daemon)
+{
+	struct config *file;
+	const char *fixed;
+
+	if (!reload_asked)
+		return;
+	reload_asked = 0;
+	file = malloc(sizeof(*file));
+	if (file == NULL || config_load_any(daemon->config.path,
+					    &config_errors_log, file) != RFS_ERR_OK) {
+		log_error("reload refused; the earlier configuration stays");
+	} else if ((fixed = needs_restart(daemon, file)) != NULL) {
+		log_error("reload refused: %s has changed, which needs a restart",
+			  fixed);
+	} else {
+		if (daemon->followed != NULL) {
+			*daemon->followed = *file;
+			make_cluster_of_one(daemon->followed, file);
+		}
+		log_set_level(file->log_level);
+		daemon_supervised_events.reloaded(daemon, file);
+		loop_step_now(daemon);
+	}
+	free(file);
 }

@@ -143,6 +143,23 @@ int ask_find(const struct cli *cli, struct ask_nodes *nodes)
 	return from_config(where, nodes);
 }
 
+int ask_find_clocks(const struct cli *cli, struct ask_nodes *nodes)
+{
+	const char *where = cli->where ? cli->where : getenv("RAFTFS_SOCKET");
+	struct config *config = malloc(sizeof(*config));
+	bool follows = config != NULL &&
+		       config_load_any(where ? where : RAFTFS_CONF, NULL,
+				       config) == RFS_ERR_OK &&
+		       config->is_client;
+
+	if (follows) {
+		*nodes = (struct ask_nodes){.count = 0};
+		ask_add_config(nodes, config);
+	}
+	free(config);
+	return follows ? CLI_OK : ask_find(cli, nodes);
+}
+
 /* --- all of them --- */
 
 /* One question in a thread of its own: a node that hangs holds up nobody. */

@@ -65,7 +65,7 @@ static int verdict(const struct ask_nodes *nodes)
 static int look(const struct cli *cli, clock_show *show)
 {
 	struct ask_nodes nodes;
-	int status = ask_find(cli, &nodes);
+	int status = ask_find_clocks(cli, &nodes);
 
 	if (status != CLI_OK)
 		return status;
@@ -116,13 +116,15 @@ static int run(const struct cli *cli, const char *what,
 
 	if (find_view(what) != NULL)
 		return look(cli, find_view(what));
-	status = ask_find(cli, &nodes);
+	status = ask_find_clocks(cli, &nodes);
 	if (status != CLI_OK)
 		return status;
 	if (strcmp(what, "wait") == 0)
 		return clock_wait(cli, &nodes, options);
 	if (strcmp(what, "history") == 0)
 		return clock_history(cli, &nodes);
+	if (strcmp(what, "tree") == 0)
+		return clock_tree(cli, &nodes);
 	return clock_plot(&nodes, options);
 }
 
@@ -182,7 +184,8 @@ int command_clock(struct cli *cli, int argc, char **argv)
 	if (argc > 1)
 		return cli_usage("clock", "clock: %s takes no operand", what);
 	if (find_view(what) == NULL && strcmp(what, "wait") != 0 &&
-	    strcmp(what, "history") != 0 && strcmp(what, "plot") != 0)
+	    strcmp(what, "tree") != 0 && strcmp(what, "history") != 0 &&
+	    strcmp(what, "plot") != 0)
 		return cli_usage("clock", "clock: there is no \"%s\"", what);
 	wrong = misplaced(cli, what, &given.options, given.repeat);
 	if (wrong != NULL)

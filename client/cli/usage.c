@@ -50,7 +50,7 @@ static const struct usage_command commands[] = {
 	{"unmute", command_unmute, "CODE [NODE]", "let a fault count again"},
 	{"clock", command_clock,
 	 "[--json] [--watch]\n"
-	 "	       [tracking|sources|sourcestats|selectdata]\n"
+	 "	       [tracking|sources|sourcestats|selectdata|tree]\n"
 	 "	       wait [--bound TIME] [--timeout TIME]\n"
 	 "	       history | plot [--svg FILE]",
 	 "show cluster time: quality, bound, peers, history"},

@@ -140,7 +140,7 @@ _raftfs() {
 		;;
 	clock)
 		mapfile -t COMPREPLY < <(compgen -W 'tracking sources
-			sourcestats selectdata wait history plot --json --watch
+			sourcestats selectdata tree wait history plot --json --watch
 			--bound --timeout --svg' -- "$cur")
 		;;
 	top)

@@ -9,6 +9,7 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/schedule.h"
 #include "timesyncd/core/select.h"
+#include "timesyncd/core/vote.h"
 
 /* A line that catches up has a bound that grows as fast. */
 #define CATCH_UP_REFRESH_NS (100 * NS_PER_MS)
@@ -149,7 +150,7 @@ static void follow(struct timesync *t, int64_t raw_ns)
 		leader = verdict.reference;
 		denied = verdict.denied;
 	} else {
-		got = select_judge(&self, voices, t->peer_count, leader);
+		got = vote_judge(t, &self, voices, leader);
 		if (got.verdict == SELECT_AGREED || got.verdict == SELECT_ALONE)
 			discipline_aim(&t->discipline, got.truth);
 	}
@@ -186,7 +187,7 @@ static void follow(struct timesync *t, int64_t raw_ns)
 		if (sources >= state_majority(t))
 			t->majority_ns = raw_ns;
 		publication_measured(t, raw_ns, guide, sources,
-				     "fewer sources than min_peers");
+				     vote_why_few(t));
 		pace_set(t, guide);
 		break;
 	}
@@ -227,7 +228,10 @@ void judge_clock(struct timesync *t, int64_t raw_ns)
 		struct select_voice none[TIMESYNC_PEERS_MAX] = {0};
 
 		name_voices(t, raw_ns, none, 0);
-		publication_none(t, raw_ns, "no timeline yet: nobody carries it");
+		publication_none(t, raw_ns,
+				 t->config.follows
+					 ? "no timeline yet: no source gives one"
+					 : "no timeline yet: nobody carries it");
 	} else if (t->epoch.broken) {
 		publication_none(t, raw_ns, "the leader's clock is disrupted");
 	} else if (t->epoch.carried) {

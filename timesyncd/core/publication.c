@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "common/units.h"
+#include "timesyncd/core/vote.h"
 
 /* Two estimates further apart than this do not measure the same. */
 #define AGREE_SIGMAS 3.0
@@ -308,7 +309,7 @@ void publication_measured(struct timesync *t, int64_t raw_ns,
 		t->disrupted = false;
 	if (t->disrupted)
 		publish(t, TIMESYNC_DISRUPTED, t->why);
-	else if (sources >= state_sources_needed(t))
+	else if (sources >= state_sources_needed(t) && vote_is_backed(t))
 		publish(t, TIMESYNC_SYNCED, "");
 	else
 		publish(t, TIMESYNC_HOLDOVER, why_not_synced);

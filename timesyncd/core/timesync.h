@@ -140,6 +140,7 @@ struct timesync_config {
 	uint32_t self;
 	uint32_t peers[TIMESYNC_PEERS_MAX]; /* all other nodes */
 	uint32_t peer_count;
+	bool follows; /* no node: the peers are its sources (core/follower.h) */
 	int64_t sync_interval_ns;  /* 60 s: the slow end */
 	uint32_t min_peers;	   /* 3 sources, self included, for SYNCED where
 				    * the cluster has that many */

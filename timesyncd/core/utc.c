@@ -5,6 +5,7 @@
 
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
+#include "timesyncd/core/vote.h"
 
 static const struct interval nothing = {INT64_MAX, INT64_MIN};
 
@@ -80,7 +81,8 @@ struct weighed {
 };
 
 /* Voices that contradict the references have no say in the selection. */
-static struct select_result select_under(const struct select_voice *self,
+static struct select_result select_under(const struct timesync *t,
+					 const struct select_voice *self,
 					 const struct select_voice *voices,
 					 uint32_t count, int reference)
 {
@@ -92,7 +94,7 @@ static struct select_result select_under(const struct select_voice *self,
 			loyal[i].heard =
 				meet(voices[i].claim, voices[reference].claim);
 	}
-	return select_judge(self, loyal, count, reference);
+	return vote_judge(t, self, loyal, reference);
 }
 
 /* Changes nothing but the voices. */
@@ -125,13 +127,13 @@ static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 		chosen = -1;
 	}
 	got.verdict.reference = chosen;
-	got.verdict.selected = select_under(&self, voices, count, chosen);
+	got.verdict.selected = select_under(t, &self, voices, count, chosen);
 	got.stepped = got.verdict.selected.verdict == SELECT_SELF_BROKE ||
 		      got.verdict.selected.verdict == SELECT_LEADER_BROKE;
 	if (got.stepped) {
 		self.heard = false;
 		got.verdict.selected =
-			select_under(&self, voices, count, chosen);
+			select_under(t, &self, voices, count, chosen);
 	}
 	return got;
 }

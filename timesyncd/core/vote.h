@@ -1,0 +1,31 @@
+/* How a follower judges its sources (follower.h). It replaces the table of
+ * select.h, because a follower's own interval is only an echo of its sources: it
+ * must not give a liar a second vote.
+ *
+ *	more than half of the sources agree	their interval, cut by ours
+ *	they agree, and exclude ours		our own clock broke
+ *	no such majority			our own extrapolation, if any
+ *
+ * Sources that are listed but silent count as votes against.
+ */
+#ifndef RAFTFS_TIMESYNCD_CORE_VOTE_H
+#define RAFTFS_TIMESYNCD_CORE_VOTE_H
+
+#include "timesyncd/core/select.h"
+#include "timesyncd/core/state.h"
+
+/* On a node this is select_judge(). On a follower without a majority,
+ * agreeing_mask names the sources that our extrapolation does not contradict. */
+struct select_result vote_judge(const struct timesync *t,
+				const struct select_voice *self,
+				const struct select_voice *voices,
+				int leader_index);
+
+/* A follower is SYNCED only while a source that agrees is SYNCED itself. Always
+ * true on a node. */
+bool vote_is_backed(const struct timesync *t);
+
+/* The reason for HOLDOVER although a majority agrees; static text. */
+const char *vote_why_few(const struct timesync *t);
+
+#endif
