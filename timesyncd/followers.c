@@ -287,7 +287,7 @@ static void send_answer(struct followers *f, const struct request *request,
 	DistributedFs__TierBody body = DISTRIBUTED_FS__TIER_BODY__INIT;
 	struct follower_offer offer = f->host.offer(f->host.ctx);
 	DistributedFs__TierOffer message;
-	uint8_t scratch[TIMEPACKET_BYTES];
+	uint8_t scratch[TIMEPACKET_BYTES], promise[SHIFTLINE_PROMISE_BYTES];
 	struct packet_answer answer = {
 		.t2_ns = request->arrival_ns,
 		.clock = *f->host.clock(f->host.ctx),
@@ -297,6 +297,8 @@ static void send_answer(struct followers *f, const struct request *request,
 
 	tierpacket_put_offer(&message, &offer);
 	body.offer = &message;
+	shiftline_promise_encode(f->host.promise(f->host.ctx), promise);
+	body.promise = (ProtobufCBinaryData){sizeof(promise), promise};
 	session->nonce = request->head->nonce;
 	session->departed_ns = 0;
 	session->nudged = false;

@@ -9,6 +9,7 @@
 #ifndef RAFTFS_TIMESYNCD_FOLLOWERS_H
 #define RAFTFS_TIMESYNCD_FOLLOWERS_H
 
+#include "common/shiftline.h"
 #include "common/units.h"
 #include "timesyncd/tierpacket.h"
 #include "timesyncd/udp.h"
@@ -25,6 +26,7 @@ struct followers_host {
 	void *ctx;
 	/* The clock to tell others; borrowed until the next call. */
 	const struct timesync_clock *(*clock)(void *ctx);
+	const struct shiftline_promise *(*promise)(void *ctx);
 	struct follower_offer (*offer)(void *ctx);
 	/* This host's row of the tree; its texts are borrowed. */
 	void (*describe)(void *ctx, DistributedFs__TimeHost *host);

@@ -91,6 +91,7 @@ static void show(struct daemon *daemon)
 	steer_host_clock(daemon, clock);
 	boundlog_add(&daemon->boundlog, clock);
 	tell_supervisor(daemon, clock);
+	tiers_shown(daemon->tiers);
 }
 
 static void ask(struct daemon *daemon, uint32_t id)
@@ -612,6 +613,7 @@ static enum rfs_err open_tiers(struct daemon *daemon,
 		.timesync = daemon->timesync,
 		.seed = ~daemon->settings.seed,
 		.exchanges = *exchanges,
+		.shown = host_shown,
 		.tick = loop_step_now,
 	};
 

@@ -289,6 +289,10 @@ static bool on_answer(struct link *link, const struct timepacket_head *head,
 	link->last_nonce = head->nonce;
 	link->nudged = false;
 	link->source.refusal = NULL;
+	if (!shiftline_promise_decode(
+		    (struct bytes){body->promise.data, body->promise.len},
+		    &link->source.promise))
+		link->source.promise = (struct shiftline_promise){0};
 	if (refines)
 		host->refined(host->ctx, &before);
 	host->heard(host->ctx, exchange.peer, &offer, round_trip_ns(&exchange),
@@ -399,6 +403,7 @@ static struct link *link_for(struct sources *s, const struct config *config,
 	if (link == NULL)
 		return NULL;
 	source->id = link->source.id;
+	source->promise = link->source.promise;
 	link->source = *source;
 	CHECK(address_parse(source->address, source->port, &link->address,
 			    &link->address_bytes));

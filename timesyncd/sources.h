@@ -9,6 +9,7 @@
 
 #include <ev.h>
 
+#include "common/shiftline.h"
 #include "timesyncd/tierpacket.h"
 #include "timesyncd/udp.h"
 
@@ -25,6 +26,7 @@ struct source {
 	char address[64];
 	uint16_t port;
 	const char *refusal; /* static text; NULL: none since its last answer */
+	struct shiftline_promise promise; /* of that answer; epoch 0: none */
 };
 
 struct sources_host {

@@ -43,6 +43,7 @@ static void make_cluster_of_one(const struct config *file, struct config *config
 	config->self_index = 0;
 	config->time_sync.reference = CONFIG_REFERENCE_CLUSTER;
 	config->time_sync.servers.count = 0;
+	config->time_sync.nts_ca[0] = '\0';
 }
 
 enum rfs_err standalone_init(struct daemon *daemon, const char *config_path)

@@ -8,6 +8,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "timesyncd/core/scale.h"
 #include "timesyncd/followers.h"
 #include "timesyncd/sources.h"
 #include "timesyncd/survey.h"
@@ -17,7 +18,7 @@
 
 /* The parts of an answer whose change cannot wait for a follower's next poll. */
 struct news {
-	uint64_t epoch;
+	uint64_t epoch, shift_epoch, shift_serial;
 	uint32_t tier, quality, disruptions, leap;
 };
 
@@ -55,6 +56,13 @@ static const struct timesync_clock *own_clock(void *ctx)
 	return tiers->host.exchanges.clock(tiers->host.exchanges.ctx);
 }
 
+static const struct shiftline_promise *own_promise(void *ctx)
+{
+	const struct tiers *tiers = ctx;
+
+	return tiers->host.exchanges.promise(tiers->host.exchanges.ctx);
+}
+
 static struct follower_offer own_offer(void *ctx)
 {
 	const struct tiers *tiers = ctx;
@@ -86,7 +94,8 @@ static void describe(void *ctx, DistributedFs__TimeHost *host)
 	static const char *const names[] = {"UNSYNCED", "HOLDOVER", "SYNCED",
 					    "DISRUPTED"};
 	struct tiers *tiers = ctx;
-	const struct timesync_clock *clock = own_clock(tiers);
+	const struct timesync_clock *clock =
+		tiers->host.shown(tiers->host.exchanges.ctx);
 	struct interval now = timesync_clock_at(clock, clock_raw_ns());
 	struct follower_offer offer = own_offer(tiers);
 	const struct follower_candidate *parent =
@@ -160,6 +169,25 @@ static void on_refined(void *ctx, const struct timesync_exchange *exchange)
 	to->refined(to->ctx, exchange);
 }
 
+/* The shift that more than half of the sources state. */
+static void learn_shift(struct tiers *tiers)
+{
+	const struct peers_host *to = &tiers->host.exchanges;
+	struct shiftline_promise promises[TIMESYNC_PEERS_MAX], agreed;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < tiers->follower.count; i++) {
+		const struct follower_candidate *c =
+			&tiers->follower.candidates[i];
+
+		if (c->chosen)
+			promises[count++] =
+				sources_find(tiers->sources, c->id)->promise;
+	}
+	if (count > 0 && scale_agreed(promises, count, &agreed))
+		to->promised(to->ctx, &agreed);
+}
+
 static void on_heard(void *ctx, uint32_t id, const struct follower_offer *offer,
 		     int64_t rtt_ns, const struct timesync_exchange *exchange)
 {
@@ -171,6 +199,7 @@ static void on_heard(void *ctx, uint32_t id, const struct follower_offer *offer,
 		to->replied(to->ctx, exchange);
 	else
 		tiers->host.tick(to->ctx);
+	learn_shift(tiers);
 }
 
 static void on_missed(void *ctx, uint32_t id, bool probe)
@@ -205,18 +234,21 @@ void tiers_ask(struct tiers *tiers, uint32_t id, int64_t timeout_ns)
 
 /* -- after each step ------------------------------------------------------- */
 
-static void nudge_followers(struct tiers *tiers)
+void tiers_shown(struct tiers *tiers)
 {
 	const struct timesync_clock *clock = timesync_clock(tiers->host.timesync);
 	const struct news news = {
 		.epoch = clock->epoch,
+		.shift_epoch = own_promise(tiers)->epoch,
+		.shift_serial = own_promise(tiers)->line.serial,
 		.tier = own_offer(tiers).tier,
 		.quality = (uint32_t)clock->quality,
 		.disruptions = clock->disruptions,
 		.leap = (uint32_t)clock->leap,
 	};
 
-	if (memcmp(&news, &tiers->told, sizeof(news)) == 0)
+	if (tiers->followers == NULL ||
+	    memcmp(&news, &tiers->told, sizeof(news)) == 0)
 		return;
 	tiers->told = news;
 	followers_nudge(tiers->followers);
@@ -225,18 +257,16 @@ static void nudge_followers(struct tiers *tiers)
 bool tiers_stepped(struct tiers *tiers, struct timesync_event *event)
 {
 	struct timesync *timesync = tiers->host.timesync;
-	int64_t raw_ns = clock_raw_ns();
+	int64_t raw_ns;
 	uint32_t id;
 
-	if (tiers->follows) {
-		if (follower_step(&tiers->follower, timesync, raw_ns, event))
-			return true;
-		while ((id = follower_next_probe(&tiers->follower, timesync,
-						 raw_ns)) != 0)
-			sources_ask(tiers->sources, id, true, tiers->timeout_ns);
-	}
-	if (tiers->followers != NULL)
-		nudge_followers(tiers);
+	if (!tiers->follows)
+		return false;
+	raw_ns = clock_raw_ns();
+	if (follower_step(&tiers->follower, timesync, raw_ns, event))
+		return true;
+	while ((id = follower_next_probe(&tiers->follower, timesync, raw_ns)))
+		sources_ask(tiers->sources, id, true, tiers->timeout_ns);
 	return false;
 }
 
@@ -344,6 +374,7 @@ static void fill_candidate(struct tiers *tiers, uint32_t index,
 		if (status->peers[i]->node == c->id)
 			*row = *status->peers[i];
 	row->name = (char *)source->name;
+	row->authentication = "key";
 	row->time_address = (char *)source->address;
 	row->time_port = source->port;
 	tiers->row_pointers[index] = row;
@@ -415,6 +446,7 @@ void tiers_configure(struct tiers *tiers, const struct config *config,
 	const struct followers_host host = {
 		.ctx = tiers,
 		.clock = own_clock,
+		.promise = own_promise,
 		.offer = own_offer,
 		.describe = describe,
 		.send = send_packet,

@@ -23,6 +23,8 @@ struct tiers_host {
 	uint64_t seed;
 	/* Exchanges with sources are reported like those with peers. */
 	struct peers_host exchanges;
+	/* The clock that users read; gets exchanges.ctx. */
+	const struct timesync_clock *(*shown)(void *ctx);
 	/* Step the core by a TICK; gets exchanges.ctx. */
 	void (*tick)(void *ctx);
 };
@@ -39,6 +41,9 @@ void tiers_configure(struct tiers *tiers, const struct config *config,
 
 /* After each step of the core. True: step it by *event. */
 bool tiers_stepped(struct tiers *tiers, struct timesync_event *event);
+
+/* After each publication: followers learn of a new epoch or shift at once. */
+void tiers_shown(struct tiers *tiers);
 
 /* Like peers_ask(), for a source of this follower. */
 void tiers_ask(struct tiers *tiers, uint32_t id, int64_t timeout_ns);
