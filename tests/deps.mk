@@ -8,7 +8,7 @@ BUILD_DEPS := gcc make pkgconf protobuf-compiler protobuf-c-compiler libprotobuf
 BPF_DEPS   := clang llvm libbpf-dev linux-libc-dev bpftool
 RUN_DEPS   := $(filter-out libcmocka-dev llvm,$(BUILD_DEPS) $(BPF_DEPS)) fuse3 procps
 CHECK_DEPS := logrotate systemd git clang clang-format-19 clang-tidy mypy pyflakes3 cppcheck shellcheck mandoc python3 iproute2 \
-	nftables util-linux libc6-dev e2fsprogs xz-utils openssl acl attr libcap2-bin rsync \
+	nftables util-linux jq libc6-dev e2fsprogs xz-utils openssl acl attr libcap2-bin rsync \
 	python3-grpcio python3-protobuf strace curl chromium tar libarchive-tools dnsmasq-base
 # besides, for `make package`
 PACKAGE_DEPS := build-essential debhelper dpkg-dev fakeroot lintian
