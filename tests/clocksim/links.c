@@ -6,7 +6,6 @@
 
 #include "common/check.h"
 #include "tests/clocksim/sim.h"
-#include "timesyncd/core/asking.h"
 
 static double exponential(struct sim *sim, double mean)
 {
@@ -77,33 +76,9 @@ int64_t links_tcp_rtt_ns(const struct sim *sim, uint32_t a, uint32_t b)
 	return s->probes ? (int64_t)(2e3 * way_us) : 0;
 }
 
-/* What each would have measured: twice the way between the regions. */
-static void choose_among_many(struct sim *sim, struct node *node)
-{
-	struct asking_candidate *candidates =
-		calloc(sim->count, sizeof(*candidates));
-	uint32_t count = 0;
-
-	CHECK(candidates != NULL);
-	for (uint32_t i = 0; i < sim->count; i++)
-		if (i != node->index)
-			candidates[count++] = (struct asking_candidate){
-				.id = i + 1,
-				.rtt_ns = (int64_t)(2e6 *
-						    regional_ms(node->region,
-								i % 3)),
-			};
-	node->peer_count = asking_draw(candidates, count, node->peers,
-				       SIM_MAX_PEERS, &sim->prng);
-	free(candidates);
-}
-
 void links_choose_peers(struct sim *sim, struct node *node)
 {
-	if (sim->count > TIMESYNC_PEERS_MAX + 1) {
-		choose_among_many(sim, node);
-		return;
-	}
+	CHECK(sim->count <= TIMESYNC_PEERS_MAX + 1);
 	for (uint32_t i = 0; i < sim->count; i++)
 		if (i != node->index)
 			node->peers[node->peer_count++] = i + 1;

@@ -17,7 +17,7 @@ int64_t links_delay_ns(struct sim *sim, uint32_t from, uint32_t to);
  * does not. */
 int64_t links_tcp_rtt_ns(const struct sim *sim, uint32_t a, uint32_t b);
 
-/* Whom a node may ask: everybody, or where there are too many a choice. */
+/* Whom a node may ask: everybody. */
 void links_choose_peers(struct sim *sim, struct node *node);
 
 #endif

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "tests/clocksim/hierarchy.h"
 #include "tests/clocksim/measure.h"
 
 struct options {
@@ -100,7 +101,11 @@ static bool run(const struct options *options, const struct scenario *scenario)
 
 	measure_init(&m);
 	for (uint32_t i = 0; i < options->seeds; i++)
-		measure_run(&m, scenario, options->seed + i, options->tracing);
+		if (scenario->relays > 0)
+			hierarchy_measure(&m, scenario, options->seed + i);
+		else
+			measure_run(&m, scenario, options->seed + i,
+				    options->tracing);
 	if (options->figures)
 		print_figures(scenario, &m);
 	else

@@ -14,6 +14,7 @@ struct scenario {
 	const char *name;
 	const char *about;
 	uint32_t nodes;
+	uint32_t relays; /* not 0: the world of hierarchy.h, of `nodes` hosts */
 	uint32_t seconds;
 	uint32_t warm_s;
 	/* network: one way */

@@ -298,10 +298,9 @@ const struct scenario scenarios[] = {
 	{LAN, RHO, EVERY_SECOND, .name = "cold_start",
 	 .about = "from nothing, 20 ppm", .target = {.usable_s = 2},
 	 .seconds = 20, .warm_s = 0, .each_second = cold},
-	{WANDER, RHO, EVERY_SIXTEEN, .name = "scale", .nodes = 1000,
-	 .about = "1000 nodes, regions 0.1, 30, 80 ms apart", .regions = true,
-	 .leader_wanders = true, .recovered_us = 1000, .seconds = 400,
-	 .warm_s = 200},
+	{EVERY_SIXTEEN, .name = "scale", .nodes = 1000, .relays = 12,
+	 .about = "3 nodes, 12 relays, 985 leaves; sites 30 and 80 ms apart",
+	 .seconds = 200, .warm_s = 80},
 	{.name = NULL},
 };
 
