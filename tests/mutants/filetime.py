@@ -14,3 +14,33 @@ MUTANTS = {
 }
 
 ASKED = {name: 'storaged/wallvote_test' for name in MUTANTS}
+
+LINE = 'common/filetime.c'
+SCALE = 'timesyncd/core/scale.c'
+STEER = 'storaged/core/wallsteer.c'
+
+for test, table in {
+    'common/filetime_test': {
+        'i15-lead': (LINE, '? SHIFTLINE_LEAD_NS', '? SHIFTLINE_LEAD_NS / 2'),
+        'i15-bend': (LINE, 'if (bends_within(old, ts_ns, from_ns))',
+                     'if (bends_within(old, ts_ns, ts_ns))'),
+        'filetime-strict': (LINE, '1 - elapsed_ns', '-elapsed_ns'),
+    },
+    'timesyncd/scale_test': {
+        'i15-lapse': (SCALE, 'return SHIFTLINE_RATE_MAX_PPB + llabs(rate_ppb);',
+                      'return 0;'),
+        'i15-since': (SCALE, 'clock->bound_ns += wider_ns + moved_ns;\n\tclock->part_drift_ns += wider_ns + moved_ns;',
+                      'clock->bound_ns += wider_ns;\n\tclock->part_drift_ns += wider_ns;'),
+        'i15-life': (SCALE, 'if (end_ns != INT64_MAX)', 'if (end_ns == 0)'),
+        'i15-epoch': (SCALE, 'clock.epoch += scale->steps;', ''),
+        'i16-continue': (SCALE, 'if (excess_ns <= ROUNDING_NS)',
+                         'if (excess_ns <= NS_PER_SEC)'),
+        'i16-announce': (SCALE, 'clock.disruptions += scale->steps_back;', ''),
+    },
+    'storaged/wallsteer_test': {
+        'filetime-floor': (STEER, '> round->floor_ns', '> 0'),
+        'filetime-rate': (STEER, 'steer->count < 3', 'steer->count < 3000000'),
+    },
+}.items():
+    MUTANTS.update(table)
+    ASKED.update(dict.fromkeys(table, test))

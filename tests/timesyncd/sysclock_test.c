@@ -184,6 +184,21 @@ static void a_difference_of_hours_is_left_alone_and_told_once(void **state)
 	assert_int_equal(lines, 1);
 }
 
+/* Otherwise the two would run away together, and never meet. */
+static void a_clock_that_is_too_far_does_not_follow_the_rate(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 10 * NS_PER_SEC);
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	host.clock.drift_ppb = -500000;
+	sysclock_follow(&host.sysclock, &host.clock, host.raw_ns,
+			(int64_t)host.wall_ns, 0, &host.orders);
+	assert_true(host.orders.set);
+	assert_int_equal(host.orders.rate_ppb, 0);
+}
+
 static void without_a_bound_the_slew_ends_and_the_rate_stays(void **state)
 {
 	struct host host;
@@ -317,6 +332,8 @@ int main(void)
 			a_difference_of_hours_is_left_alone_and_told_once),
 		cmocka_unit_test(
 			without_a_bound_the_slew_ends_and_the_rate_stays),
+		cmocka_unit_test(
+			a_clock_that_is_too_far_does_not_follow_the_rate),
 		cmocka_unit_test(looks_are_a_second_apart),
 		cmocka_unit_test(leaving_takes_the_slew_away),
 		cmocka_unit_test(rates_are_what_the_kernel_understands),
