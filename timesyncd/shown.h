@@ -39,9 +39,9 @@ const char *shown_why(const struct shown *shown,
 		      const struct timesync_clock *timeline,
 		      const char *otherwise);
 
-/* On a follower: this source has sent an image of shiftline_promise_encode(). The
- * promise counts once most of the sources that agree on the timeline make it.
- * True: shown_update() is due. */
+/* On a follower: this source has sent an image of shiftline_promise_encode().
+ * The promise counts once most of the sources that agree on the timeline make
+ * it. True: shown_update() is due. */
 bool shown_hear(struct shown *shown, const struct timesync *timesync,
 		uint32_t source, struct bytes image);
 

@@ -191,6 +191,9 @@ const struct metrics_row metrics_rows[] = {
 		"Syncs of small data that the disk refused."),
 	STORAGE("file_time_ahead_ns", "storage_file_time_ahead_seconds",
 		"File time minus the wall clock; 0 except on the leader."),
+	STORAGE("file_time_error_ns", "storage_file_time_error_seconds",
+		"Largest distance of cluster time from the reference or the "
+		"majority's wall clocks; 0 except on the leader."),
 	STORAGE("free_bytes", "storage_free_bytes", "Free space on this disk."),
 	STORAGE("disk_full", "storage_disk_full",
 		"1: this node stores no more file data."),

@@ -1,11 +1,13 @@
-/* Keeping the reckoning of cluster time, and choosing a new timeline's start. */
+/* Keeping the reckoning of cluster time, and choosing a new timeline's start.
+ */
 #include "raftd/core/present.h"
 
 #include "common/units.h"
 #include "raftd/core/internal.h"
 
 /* Oscillators take years to run this far ahead of the wall clocks. A longer
- * lead means that one of the two was wrong, and is not carried over a reboot. */
+ * lead means that one of the two was wrong, and is not carried over a reboot.
+ */
 #define WALL_LEAD_MAX_NS (3600 * NS_PER_SEC)
 /* A voter's guess arrives late, so our own is better if it is this close. */
 #define WALL_AGREES_NS NS_PER_SEC
@@ -66,7 +68,8 @@ static int64_t wall_lead_ns(const struct raft *raft)
 }
 
 /* The timeline by the wall clock, for a cold start. With the lead it gains what
- * the wall clock has counted meanwhile, so the shift of file time stays right. */
+ * the wall clock has counted meanwhile, so the shift of file time stays right.
+ */
 static int64_t guess_ns(const struct raft *raft)
 {
 	int64_t lead_ns = wall_lead_ns(raft);
@@ -243,8 +246,8 @@ static struct raft_reckoning read_answer(const struct raft *raft,
 	if (told.trust == RAFT_TRUST_NONE || told.epoch > m->term ||
 	    !reckoning_makes_sense(&told) || !reckoning_makes_sense(&reached))
 		return (struct raft_reckoning){.trust = RAFT_TRUST_NONE};
-	if (!reckoning_is_bounded(&told) ||
-	    m->time.answers == 0 || m->time.answers != present->question)
+	if (!reckoning_is_bounded(&told) || m->time.answers == 0 ||
+	    m->time.answers != present->question)
 		return reached;
 	told.steady_ns = present->asked_steady_ns;
 	told = reckoning_at(told, steady_ns(raft), &raft->config);
@@ -278,7 +281,8 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m)
 		present->answered = true;
 	/* The timeline is the leader's clock. If our reckoning contradicts its
 	 * answer, our own clock has jumped. */
-	if (reckoning_is_bounded(&told) && known.time.low_ns > told.time.high_ns)
+	if (reckoning_is_bounded(&told) &&
+	    known.time.low_ns > told.time.high_ns)
 		present->known = told;
 	else
 		learn(raft, told);
@@ -286,8 +290,8 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m)
 
 /* ---- a new timeline ---- */
 
-/* The lower median of the quorum's guesses: the wall clocks of a minority cannot
- * move time ahead. A guess before floor_ns is wrong, and has no vote. */
+/* The lower median of the quorum's guesses: the wall clocks of a minority
+ * cannot move time ahead. A guess before floor_ns is wrong, and has no vote. */
 static int64_t agreed_guess_ns(const struct raft *raft, int64_t floor_ns)
 {
 	const struct present *present = &raft->present;
@@ -327,7 +331,8 @@ int64_t present_start_ns(struct raft *raft)
 		return start_ns;
 	wall_start_ns = agreed_guess_ns(raft, start_ns);
 	if (wall_start_ns > start_ns)
-		raft_story(raft, "cold start: time goes on from the wall clock");
+		raft_story(raft,
+			   "cold start: time goes on from the wall clock");
 	return wall_start_ns;
 }
 

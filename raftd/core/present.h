@@ -10,8 +10,8 @@
  *	candidate vote request: question n  ->  voter
  *		  <- its reply: "it is between L and H"
  *
- * An answer stays true however late it comes. The asker adds to H the time since
- * it first sent n.
+ * An answer stays true however late it comes. The asker adds to H the time
+ * since it first sent n.
  */
 #ifndef RAFTFS_RAFTD_CORE_PRESENT_H
 #define RAFTFS_RAFTD_CORE_PRESENT_H
@@ -66,7 +66,8 @@ void present_hear_follower(struct raft *raft, const struct raft_message *m);
 void present_hear_voter(struct raft *raft, const struct raft_message *m);
 void present_hear_leader(struct raft *raft, const struct raft_message *m);
 
-/* The time at which the timeline of this node's new term must begin at least. */
+/* The time at which the timeline of this node's new term must begin at least.
+ */
 int64_t present_start_ns(struct raft *raft);
 /* raft->timeline has just been opened. */
 void present_carry(struct raft *raft);

@@ -9,7 +9,7 @@
 
 struct raft_reckoning reckoning_at(struct raft_reckoning reckoning,
 				   int64_t steady_ns,
- const struct raft_config *config)
+				   const struct raft_config *config)
 {
 	int64_t elapsed_ns = steady_ns - reckoning.steady_ns;
 	int64_t left_ns = config->holdover_ns - reckoning.age_ns;

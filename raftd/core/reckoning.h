@@ -15,9 +15,10 @@ static inline bool reckoning_is_bounded(const struct raft_reckoning *reckoning)
 	return reckoning->trust >= RAFT_TRUST_DOUBTED;
 }
 
-/* The same at a later instant of the steady clock. It widens by rho, but only for
- * config->holdover_ns: no page shows the timeline after that, and a cluster that
- * stood for a week should not start two minutes ahead. Then it is doubted. */
+/* The same at a later instant of the steady clock. It widens by rho, but only
+ * for config->holdover_ns: no page shows the timeline after that, and a cluster
+ * that stood for a week should not start two minutes ahead. Then it is doubted.
+ */
 struct raft_reckoning reckoning_at(struct raft_reckoning reckoning,
 				   int64_t steady_ns,
 				   const struct raft_config *config);

@@ -7,6 +7,7 @@
 
 #include "common/units.h"
 #include "timesyncd/auth.h"
+#include "timesyncd/core/scale.h"
 #include "timesyncd/packet.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
@@ -88,6 +89,22 @@ static void lie(const uint8_t *data, size_t bytes)
 	timesync_free(core);
 }
 
+/* The body of a SHIFT, on its way to the clock page. */
+static void show_shift(struct bytes body)
+{
+	struct timesync_clock timeline = {.quality = TIMESYNC_SYNCED,
+					  .offset_ns = INT64_C(1) << 60,
+					  .void_after_ns = INT64_MAX};
+	struct shiftline_promise promise;
+	struct scale scale = {.steps = 0};
+
+	if (!shiftline_promise_decode(body, &promise))
+		return;
+	timeline.epoch = promise.epoch;
+	if (scale_learn(&scale, &timeline, &promise))
+		(void)scale_show(&scale, &timeline, 1);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 {
 	struct timepacket_head head;
@@ -102,6 +119,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 		(void)!packet_parse_request(data, &head, &follow_up);
 		(void)!packet_parse_follow_up(data, &head, &answer.t3_ns);
 		(void)!packet_parse_reply(data, &head, &answer);
+		show_shift((struct bytes){data + TIMEPACKET_BODY_AT,
+					  head.body_bytes});
 	}
 	lie(data, bytes);
 	return 0;

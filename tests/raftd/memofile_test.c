@@ -29,7 +29,8 @@ static void tick(struct fixture *f, int64_t raw_ns)
 {
 	struct raft_event event = {
 		.type = RAFT_EV_TICK,
-		.now = {.raw_ns = raw_ns, .wall_ns = raw_ns + 1000 * NS_PER_SEC},
+		.now = {.raw_ns = raw_ns,
+			.wall_ns = raw_ns + 1000 * NS_PER_SEC},
 	};
 	struct raft_effects effects;
 	struct raft_view view;

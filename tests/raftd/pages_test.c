@@ -102,7 +102,8 @@ static bool is_usable_at(struct fixture *f, uint64_t epoch,
 
 	clockpage_write(f->clock, &sample);
 	pages_now(f->pages, &now);
-	assert_int_equal(interval_is_empty(now.cluster), quality != CLOCK_SYNCED);
+	assert_int_equal(interval_is_empty(now.cluster),
+			 quality != CLOCK_SYNCED);
 	return now.usable;
 }
 

@@ -1,4 +1,5 @@
-/* Where a new timeline begins, on nodes without clock pages whose log is quiet. */
+/* Where a new timeline begins, on nodes without clock pages whose log is quiet.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -129,7 +130,8 @@ static void deliver(struct world *w)
 static void run(struct world *w, int64_t ns)
 {
 	for (int64_t end_ns = w->now_ns + ns;;) {
-		int64_t next_ns = w->flight_count ? w->flights[0].at_ns : INT64_MAX;
+		int64_t next_ns =
+			w->flight_count ? w->flights[0].at_ns : INT64_MAX;
 		uint32_t due = 0;
 
 		for (uint32_t id = 1; id <= w->count; id++) {
@@ -138,7 +140,8 @@ static void run(struct world *w, int64_t ns)
 
 			if (!node->raft || node->frozen)
 				continue;
-			at_ns = raft_deadline_ns(node->raft) - node->ahead.raw_ns;
+			at_ns = raft_deadline_ns(node->raft) -
+				node->ahead.raw_ns;
 			if (at_ns < next_ns) {
 				next_ns = at_ns;
 				due = id;
@@ -454,7 +457,8 @@ static void a_lead_of_years_is_not_added_to_a_corrected_clock(void **state)
 	assert_ahead(w, 0, 0);
 }
 
-/* No node has an upper bound then. `cold` has just started, the other has not. */
+/* No node has an upper bound then. `cold` has just started, the other has not.
+ */
 static void follow_an_earlier_release(struct world *w, bool candidate_is_cold)
 {
 	uint32_t candidate, voter, cold;

@@ -1,4 +1,5 @@
-/* Each timeline against those before it, and each reading against earlier ones. */
+/* Each timeline against those before it, and each reading against earlier ones.
+ */
 #include "tests/sim/timeline.h"
 
 #include <inttypes.h>
@@ -164,7 +165,8 @@ static void check_made_up(struct world *world, const struct node *node,
 		if (!old->leader)
 			continue;
 		behind_ns = truth_ns(old, node) - node->host.view.epoch_ts_ns;
-		if (behind_ns <= gained_ns(world, old, node->host.decided_at_ns))
+		if (behind_ns <=
+		    gained_ns(world, old, node->host.decided_at_ns))
 			continue;
 		if (excused) {
 			world_cover(world, COVER_TIME_LOST);
@@ -201,24 +203,26 @@ static void check_lead(struct world *world, const struct node *node,
 	if (before == 0 || view->last_index == 1)
 		return;
 	if (lead_ns > 2 * world->now_ns + t->leaps_ns + NS_PER_SEC && !cold)
-		world_violate(world, node->id, "cold-start",
-			      "the wall clock moved a living timeline by %" PRId64
-			      " ns",
-			      lead_ns);
+		world_violate(
+			world, node->id, "cold-start",
+			"the wall clock moved a living timeline by %" PRId64
+			" ns",
+			lead_ns);
 	if (time->timed_epoch != before || t->leaps_ns != 0 ||
 	    time->timed.disruptions != view->lease_disruptions ||
 	    time->timed.slept_ns != view->lease_slept_ns)
 		return;
 	world_cover(world, COVER_TIME_LEADS);
-	most_ns = time->timed_ns +
-		  2 * skew_ns(world,
-			      node->host.decided_at_ns - time->timed.at_ns +
-				      time->timed_ns);
+	most_ns =
+		time->timed_ns +
+		2 * skew_ns(world, node->host.decided_at_ns -
+					   time->timed.at_ns + time->timed_ns);
 	if (lead_ns > most_ns)
-		world_violate(world, node->id, "time-not-ahead",
-			      "epoch %" PRIu64 " begins %" PRId64
-			      " ns ahead; its leader's exchange allows %" PRId64,
-			      term, lead_ns, most_ns);
+		world_violate(
+			world, node->id, "time-not-ahead",
+			"epoch %" PRIu64 " begins %" PRId64
+			" ns ahead; its leader's exchange allows %" PRId64,
+			term, lead_ns, most_ns);
 }
 
 void timeline_open(struct world *world, struct node *node, bool cold)
@@ -260,10 +264,11 @@ void timeline_read(struct world *world, struct node *node, struct interval told)
 	int64_t seen_ns = told.low_ns - gained_ns(world, epoch, world->now_ns);
 
 	if (told.high_ns < epoch->seen_ns)
-		world_violate(world, node->id, "time-goes-on",
-			      "epoch %" PRIu64 " shows %" PRId64
-			      " at most, %" PRId64 " ns before an earlier reading",
-			      term, told.high_ns, epoch->seen_ns - told.high_ns);
+		world_violate(
+			world, node->id, "time-goes-on",
+			"epoch %" PRIu64 " shows %" PRId64 " at most, %" PRId64
+			" ns before an earlier reading",
+			term, told.high_ns, epoch->seen_ns - told.high_ns);
 	if (term < t->anew)
 		return;
 	for (uint64_t i = term; i <= t->newest; i++)

@@ -9,9 +9,10 @@
  *  cold-start	   only a quorum that has met no leader since it started can
  *		   move time by its wall clocks
  *
- * A timeline that is still read after a later one began may gain rho on that one.
- * The first two checks begin anew where a timeline was opened too early with the
- * vote of a node that had lost its reckoning: by a reboot, or with its disk.
+ * A timeline that is still read after a later one began may gain rho on that
+ * one. The first two checks begin anew where a timeline was opened too early
+ * with the vote of a node that had lost its reckoning: by a reboot, or with its
+ * disk.
  */
 #ifndef RAFTFS_TESTS_SIM_TIMELINE_H
 #define RAFTFS_TESTS_SIM_TIMELINE_H
@@ -20,7 +21,8 @@
 
 void timeline_init(struct world *world);
 
-/* raftd starts: the file that it kept. It has made a step, and keeps the file. */
+/* raftd starts: the file that it kept. It has made a step, and keeps the file.
+ */
 void timeline_start(struct node *node, struct raft_restart *restart);
 void timeline_step(struct world *world, struct node *node);
 
@@ -32,7 +34,8 @@ void timeline_receive(struct node *node, const struct raft_message *message);
 /* The node's view shows a new timeline. cold: its voters may all be cold. */
 void timeline_open(struct world *world, struct node *node, bool cold);
 /* The node's clock page is usable, and says this now. */
-void timeline_read(struct world *world, struct node *node, struct interval told);
+void timeline_read(struct world *world, struct node *node,
+		   struct interval told);
 /* A raw clock leaps ahead. */
 void timeline_leap(struct world *world, int64_t leap_ns);
 

@@ -1,4 +1,5 @@
-/* Days of rounds: how near file time stays, how smoothly, with how many entries. */
+/* Days of rounds: how near file time stays, how smoothly, with how many
+ * entries. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -54,7 +55,8 @@ static void vote(struct run *run, bool set_back)
 	for (int i = 0; i < 3; i++) {
 		const int64_t low_ns =
 			run->wall_ns + (i == 2 ? DAY_NS : 0) -
-			(int64_t)prng_below(&run->prng, (uint64_t)run->noise_ns);
+			(int64_t)prng_below(&run->prng,
+					    (uint64_t)run->noise_ns);
 
 		votes[i] = (struct wallvote){{low_ns, low_ns + run->noise_ns},
 					     set_back};

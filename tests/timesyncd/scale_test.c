@@ -120,12 +120,12 @@ static void run_storm(uint64_t seed, uint32_t *widened)
 		assert_true(interval_is_empty(at) ||
 			    interval_contains(at, truth_ns(&w)));
 		if (between(&w, 0, 20) == 0)
-			(void)!steer(
-				&w, (struct filetime_order){
-					    FILETIME_ANNOUNCE, 0,
-					    between(&w, 0, 1) *
-						    between(&w, 0, 200 * PPB),
-					    any_rate(&w), any_rate(&w)});
+			(void)!steer(&w,
+				     (struct filetime_order){
+					     FILETIME_ANNOUNCE, 0,
+					     between(&w, 0, 1) *
+						     between(&w, 0, 200 * PPB),
+					     any_rate(&w), any_rate(&w)});
 		if (between(&w, 0, 400) == 0)
 			cut_until_ns = w.raw_ns + between(&w, 0, 500 * PPB);
 		if (between(&w, 0, 200) == 0)
@@ -138,9 +138,9 @@ static void run_storm(uint64_t seed, uint32_t *widened)
 		*widened += page.bound_ns > NS_PER_MS;
 		if (page.quality == TIMESYNC_UNSYNCED)
 			continue;
-		assert_int_equal(page.bound_ns,
-				 page.part_delay_ns + page.part_drift_ns +
-					 page.part_unslewed_ns);
+		assert_int_equal(page.bound_ns, page.part_delay_ns +
+							page.part_drift_ns +
+							page.part_unslewed_ns);
 		assert_true(interval_is_empty(at) ||
 			    middle_ns(&page, w.raw_ns) + 10 >=
 				    at.low_ns + (at.high_ns - at.low_ns) / 2);
@@ -162,10 +162,10 @@ static void a_promised_line_adds_nothing_to_the_bound(void **state)
 	struct world w = new_world(1);
 
 	(void)state;
-	assert_int_equal(steer(&w, (struct filetime_order){FILETIME_STEP, 0,
-							   12 * NS_PER_SEC, 0,
-							   -40000}),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		steer(&w, (struct filetime_order){FILETIME_STEP, 0,
+						  12 * NS_PER_SEC, 0, -40000}),
+		RFS_ERR_OK);
 	for (int s = 0; s < 1000; s++) {
 		w.raw_ns += NS_PER_SEC;
 		if (s % 100 == 0)

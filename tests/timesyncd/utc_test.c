@@ -398,8 +398,8 @@ static void a_step_of_a_minority_moves_nobody(void **state)
 
 static void a_long_step_back_is_told_to_readers(void **state)
 {
-	struct scale scale = {.held = {.epoch = REFERENCE_EPOCH,
-				       .until_ts_ns = INT64_MAX}};
+	struct scale scale = {
+		.held = {.epoch = REFERENCE_EPOCH, .until_ts_ns = INT64_MAX}};
 
 	(void)state;
 	plan(1, 1);
