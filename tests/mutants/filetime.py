@@ -37,6 +37,10 @@ for test, table in {
                          'if (excess_ns <= NS_PER_SEC)'),
         'i16-announce': (SCALE, 'clock.disruptions += scale->steps_back;', ''),
     },
+    'storaged/wallclocks_test': {
+        'i15-applied': ('storaged/wallclocks.c',
+                        'cons.last_index > state->applied_index', 'false'),
+    },
     'storaged/wallsteer_test': {
         'filetime-floor': (STEER, '> round->floor_ns', '> 0'),
         'filetime-rate': (STEER, 'steer->count < 3', 'steer->count < 3000000'),
