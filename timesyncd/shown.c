@@ -58,56 +58,6 @@ const char *shown_why(const struct shown *shown,
 	return otherwise;
 }
 
-static bool is_peer(const struct timesync_peer_view *views, uint32_t count,
-		    uint32_t id)
-{
-	for (uint32_t i = 0; i < count; i++)
-		if (views[i].id == id)
-			return true;
-	return false;
-}
-
-/* Its own place, or that of a former source. The core has no more peers than
- * there are places. */
-static uint32_t place_of(const struct shown *shown, uint32_t source,
-			 const struct timesync_peer_view *views, uint32_t count)
-{
-	uint32_t place = 0;
-
-	for (uint32_t i = 0; i < TIMESYNC_PEERS_MAX; i++) {
-		if (shown->told_by[i] == source)
-			return i;
-		if (!is_peer(views, count, shown->told_by[i]))
-			place = i;
-	}
-	return place;
-}
-
-bool shown_hear(struct shown *shown, const struct timesync *timesync,
-		uint32_t source, struct bytes image)
-{
-	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
-	struct shiftline_promise votes[TIMESYNC_PEERS_MAX] = {{0}}, promise;
-	const uint32_t count = timesync_peers(timesync, views);
-	const uint32_t place = place_of(shown, source, views, count);
-	uint32_t voters = 0;
-
-	if (!is_peer(views, count, source) ||
-	    !shiftline_promise_decode(image, &promise))
-		return false;
-	shown->told_by[place] = source;
-	shown->told[place] = promise;
-	for (uint32_t i = 0; i < count; i++) {
-		const uint32_t at = place_of(shown, views[i].id, views, count);
-
-		if (views[i].truechimer && shown->told_by[at] == views[i].id)
-			votes[voters] = shown->told[at];
-		voters += views[i].truechimer;
-	}
-	return scale_agreed(votes, voters, &promise) &&
-	       scale_learn(&shown->scale, timesync_clock(timesync), &promise);
-}
-
 /* The first second without a line is left to this node's own storaged. */
 bool shown_wants_promise(struct shown *shown,
 			 const struct timesync_clock *timeline, int64_t raw_ns)

@@ -12,9 +12,6 @@ struct shown {
 	const struct shiftpage *page; /* NULL: none handed out yet */
 	bool plain;	    /* the timeline is cluster time: a mesh, or UTC */
 	int64_t ask_raw_ns; /* the leader is not asked before this */
-	/* On a follower: the last promise of each source. */
-	uint32_t told_by[TIMESYNC_PEERS_MAX];
-	struct shiftline_promise told[TIMESYNC_PEERS_MAX];
 };
 
 /* Look at another page from now on; fd is borrowed. VERSION, IO. */
@@ -38,12 +35,6 @@ shown_clock(const struct shown *shown)
 const char *shown_why(const struct shown *shown,
 		      const struct timesync_clock *timeline,
 		      const char *otherwise);
-
-/* On a follower: this source has sent an image of shiftline_promise_encode().
- * The promise counts once most of the sources that agree on the timeline make
- * it. True: shown_update() is due. */
-bool shown_hear(struct shown *shown, const struct timesync *timesync,
-		uint32_t source, struct bytes image);
 
 /* Call once a second. True: ask the leader for its promise now. */
 bool shown_wants_promise(struct shown *shown,
