@@ -18,7 +18,7 @@ void shiftpage_put_line(_Atomic uint64_t words[SHIFTLINE_WORDS],
 void shiftpage_get_line(const _Atomic uint64_t words[SHIFTLINE_WORDS],
 			struct shiftline *line)
 {
-	uint64_t plain[SHIFTLINE_WORDS];
+	uint64_t plain[SHIFTLINE_WORDS] = {0};
 
 	for (size_t i = 0; i < SHIFTLINE_WORDS; i++)
 		plain[i] = SEQLOCK_GET(words[i]);
