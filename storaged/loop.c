@@ -29,6 +29,7 @@
 #include "storaged/grants.h"
 #include "storaged/handouts.h"
 #include "storaged/lacking.h"
+#include "storaged/leadertime.h"
 #include "storaged/lockwatch.h"
 #include "storaged/meters.h"
 #include "storaged/recalls.h"
@@ -295,6 +296,7 @@ static bool make_parts(struct storaged *s)
 	       (s->wallclocks = wallclocks_new(s)) &&
 	       (s->compactor = compactor_new(s)) &&
 	       (s->upkeep = upkeep_new(s)) && (s->views = views_new(s)) &&
+	       (s->leadertime = leadertime_new(s)) &&
 	       (s->mountpages = mountpages_new(s)) &&
 	       (s->shares = shares_new(&s->config, admit_clients_max())) &&
 	       (s->meters = meters_new()) &&
@@ -364,6 +366,7 @@ void loop_close(struct storaged *s, bool clean)
 	upkeep_free(s->upkeep);
 	compactor_free(s->compactor);
 	wallclocks_free(s->wallclocks);
+	leadertime_free(s->leadertime);
 	checkpoint_free(s->checkpoint);
 	verify_free(s->verify);
 	putqueue_free(s->putqueue);

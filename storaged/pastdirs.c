@@ -11,9 +11,11 @@
 #include "common/pastino.h"
 #include "common/units.h"
 #include "storaged/convert.h"
+#include "storaged/core/entrytime.h"
 #include "storaged/core/history.h"
 #include "storaged/core/past.h"
 #include "storaged/core/timetravel.h"
+#include "storaged/leadertime.h"
 #include "storaged/submit.h"
 
 #define PAGE_MAX   64u /* snapshots in one answer */
@@ -202,11 +204,13 @@ static bool read_clock(const struct answer *a, struct interval *now)
 /* People take times from the system clock. -1: not known. */
 static int64_t clock_error_ns(const struct answer *a)
 {
+	const struct storaged *s = a->request->s;
 	const int64_t before_ns = clock_wall_ns();
 	struct interval now;
 
-	if (!read_clock(a, &now))
-		return -1;
+	if (s->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER ||
+	    !read_clock(a, &now))
+		return leadertime_errors(s->leadertime).system_ns;
 	const int64_t ahead_ns = units_add_sat(now.high_ns, -before_ns);
 	const int64_t behind_ns = units_add_sat(clock_wall_ns(), -now.low_ns);
 
@@ -278,16 +282,29 @@ static enum rfs_err find_by_time(struct answer *a, int64_t *at_ns)
 
 /* --- moments --- */
 
-static void give_accuracy(const struct answer *a, DistributedFs__Snapshot *to)
+static void give_accuracy(struct answer *a, DistributedFs__Snapshot *to)
 {
+	const struct leadertime_errors errors =
+		leadertime_errors(a->request->s->leadertime);
 	const int64_t error_ns = clock_error_ns(a);
+	struct timetravel_answer *found = &a->found;
+	/* Up to this size, the offset of then is part of the errors of now. */
+	const int64_t more_ns =
+		found->offset_ns -
+		(found->doubt > TIMETRAVEL_SLEWING
+			 ? 0
+			 : entrytime_unslewed_ns(&a->meta.filetime));
 
-	to->behind_ns = a->found.behind_ns;
-	to->doubt = a->found.doubt;
-	to->doubt_ns = a->found.doubt ? a->found.offset_ns : 0;
 	if (error_ns >= 0)
-		to->clock_error_ns =
-			units_add_sat(error_ns, a->found.offset_ns);
+		to->clock_error_ns = units_add_sat(error_ns, more_ns);
+	if (errors.reference_ns >= 0)
+		to->reference_error_ns =
+			units_add_sat(errors.reference_ns, more_ns);
+	/* The log may not have begun the correction yet. */
+	timetravel_doubt(found, TIMETRAVEL_SLEWING, errors.wrong_ns);
+	to->behind_ns = found->behind_ns;
+	to->doubt = found->doubt;
+	to->doubt_ns = found->doubt ? found->offset_ns : 0;
 }
 
 /* The next one of a->moments. at_ns: the time that was asked for, or 0. */
@@ -495,6 +512,11 @@ void pastdirs_answer(struct request *request)
 		.asked = request->message,
 		.reply = DISTRIBUTED_FS__FILE_REPLY__INIT,
 	};
+
+	if (a.asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT &&
+	    a.asked->name.len == 0 &&
+	    leadertime_await(s->leadertime, request, pastdirs_answer))
+		return;
 	enum rfs_err err = state_begin_read(s->state, &a.kv);
 
 	a.reply.snapshots = a.snapshot_list;

@@ -73,6 +73,7 @@ struct storaged {
 	struct verify *verify;
 	struct upkeep *upkeep;
 	struct wallclocks *wallclocks;
+	struct leadertime *leadertime;
 	struct views *views;
 	struct mountpages *mountpages;
 	struct meters *meters;

@@ -249,7 +249,8 @@ static enum rfs_err open_at_any(const struct cli *cli, bool say,
 }
 
 /* Nodes that were started a moment ago still fetch what they missed. */
-static struct raftfs *open_view(const struct cli *cli, struct stamped_view *view)
+static struct raftfs *open_view(const struct cli *cli,
+				struct stamped_view *view)
 {
 	const struct timespec pause = {.tv_nsec = AGAIN_NS};
 	int64_t until_ns = units_add_sat(clock_raw_ns(), cli->timeout_ns);
@@ -275,7 +276,8 @@ static bool is_of_this_cluster(const struct backup_set *set,
 	char when[BACKUP_WHEN_BYTES];
 
 	if (strcmp(head->cluster, view->shown.cluster) == 0 &&
-	    head->index <= view->shown.index && head->stamp_ns <= view->stamp_ns)
+	    head->index <= view->shown.index &&
+	    head->stamp_ns <= view->stamp_ns)
 		return true;
 	fprintf(stderr,
 		"raftfs: %s: %s of cluster \"%s\" cannot be continued here: this "
@@ -305,7 +307,8 @@ static int backup_to(struct cli *cli, const char *path,
 	backup.head = (struct manifest_head){.index = view.shown.index,
 					     .ts_ns = view.shown.ts_ns,
 					     .stamp_ns = view.stamp_ns};
-	memcpy(backup.head.cluster, view.shown.cluster, sizeof(view.shown.cluster));
+	memcpy(backup.head.cluster, view.shown.cluster,
+	       sizeof(view.shown.cluster));
 	if (before->count > 0)
 		backup.head.since = before->manifests[0].head.index;
 	ok = backup_settings_read(fs, &backup.head.settings) &&

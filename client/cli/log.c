@@ -76,8 +76,7 @@ static DistributedFs__ControlReply *fetch(const struct ask_node *node,
 static void look_up_session(const struct log_reader *reader, uint64_t session,
 			    char who[WHO_BYTES])
 {
-	DistributedFs__ControlReply *reply =
-		fetch(reader->node, session, 1);
+	DistributedFs__ControlReply *reply = fetch(reader->node, session, 1);
 	const DistributedFs__RaftLogEntry *entry =
 		reply != NULL && reply->log->n_entries == 1
 			? reply->log->entries[0]
@@ -132,7 +131,7 @@ static const char *words_of(const DistributedFs__RaftLogEntry *entry,
 }
 
 static void print_text(const struct log_reader *reader,
- const DistributedFs__RaftLogEntry *entry,
+		       const DistributedFs__RaftLogEntry *entry,
 		       uint64_t session, const char *who, const char *words)
 {
 	char time_text[SHOW_TIME_BYTES], error[24] = "?";
@@ -190,8 +189,7 @@ static void print_entry(struct log_reader *reader,
 		command.session != 0 ? who_is(reader, command.session) : "";
 
 	if (reader->cli->json)
-		print_json(reader, entry, command.session, who, words,
-			   &command);
+		print_json(reader, entry, command.session, who, words, &command);
 	else
 		print_text(reader, entry, command.session, who, words);
 }
@@ -304,12 +302,34 @@ static int64_t resolve_ns(const struct when *when, int64_t now_ns)
 	return when->relative ? now_ns + when->ns : when->ns;
 }
 
+/* Time as of the last committed entry. */
+static struct meta follow_to_end(const struct ask_node *node,
+				 const DistributedFs__RaftLog *head)
+{
+	struct log_reader reader = {.node = node, .since_ns = INT64_MAX};
+	uint64_t next = log_time_skip(&reader.time, head, INT64_MAX);
+	int status;
+
+	(void)print_pages(&reader, &next, &status);
+	return reader.time.meta;
+}
+
+/* With a reference, the clock shows that, and the log may be ahead of it. */
+static int64_t present_ns(const struct ask_node *node,
+			  const DistributedFs__RaftLog *head)
+{
+	const struct meta last = follow_to_end(node, head);
+	const int64_t now_ns = ask_now_ns(node);
+
+	return now_ns > meta_time_ns(&last) ? now_ns : meta_time_ns(&last) + 1;
+}
+
 static int begin(struct log_reader *reader, const struct log_options *options,
 		 const DistributedFs__RaftLog *head)
 {
 	const int64_t now_ns =
 		options->since.relative || options->until.relative
-			? ask_now_ns(reader->node)
+			? present_ns(reader->node, head)
 			: 0;
 	uint64_t next = 0;
 
@@ -371,21 +391,15 @@ static int run(const struct cli *cli, const struct log_options *options)
 int64_t log_date_entry(const struct ask_node *node, uint64_t index,
 		       int64_t stamp_ns)
 {
-	struct log_reader reader = {.node = node,
-				    .since_ns = INT64_MAX,
-				    .until_ns = INT64_MAX};
 	DistributedFs__ControlReply *head = stamp_ns ? fetch(node, 0, 1) : NULL;
-	const struct meta *last = &reader.time.meta;
 	int64_t time_ns;
-	int status;
 
 	if (head == NULL)
 		return stamp_ns;
-	uint64_t next = log_time_skip(&reader.time, head->log, INT64_MAX);
+	const struct meta last = follow_to_end(node, head->log);
 
-	(void)print_pages(&reader, &next, &status);
-	if (last->applied_index <= index)
-		time_ns = filetime_at(last->filetime, last->ts_ns, stamp_ns);
+	if (last.applied_index <= index)
+		time_ns = filetime_at(last.filetime, last.ts_ns, stamp_ns);
 	else
 		(void)log_time_of(head->log, index, stamp_ns, &time_ns);
 	ask_free(head);

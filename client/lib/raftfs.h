@@ -546,7 +546,8 @@ enum raftfs_doubt {
 struct raftfs_accuracy {
 	enum raftfs_doubt doubt; /* later releases may add values */
 	int64_t doubt_ns;	 /* size of that correction */
-	/* How far cluster time may be from its reference now; -1: not known. */
+	/* As clock_error_ns, but from the reference, or without one from the
+	 * median of the voters' wall clocks. */
 	int64_t reference_error_ns;
 };
 

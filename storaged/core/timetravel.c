@@ -57,8 +57,8 @@ static bool bisect(struct kv *kv, const struct moment *last, int64_t at_ns,
 	return any;
 }
 
-static void raise_doubt(struct timetravel_answer *answer,
-			enum timetravel_doubt doubt, int64_t offset_ns)
+void timetravel_doubt(struct timetravel_answer *answer,
+		      enum timetravel_doubt doubt, int64_t offset_ns)
 {
 	if (offset_ns <= answer->offset_ns)
 		return;
@@ -85,8 +85,8 @@ static bool stands_for(struct search *s, struct timetravel_answer *answer)
 		return false;
 	if (!next.stepped_from_ns || at_ns <= next.stepped_from_ns)
 		return true;
-	raise_doubt(answer, TIMETRAVEL_SKIPPED,
-		    distance_ns(next.time_ns, next.stepped_from_ns));
+	timetravel_doubt(answer, TIMETRAVEL_SKIPPED,
+			 distance_ns(next.time_ns, next.stepped_from_ns));
 	return at_ns < next.time_ns;
 }
 
@@ -105,13 +105,13 @@ static void doubt_era(const struct search *s, struct timetravel_answer *answer)
 	const int64_t step_ns = distance_ns(s->from_ns, s->to_ns);
 
 	if (!moment->era_ns)
-		raise_doubt(answer, TIMETRAVEL_STAMPS,
-			    s->from_ns ? step_ns
-				       : distance_ns(meta_time_ns(s->meta),
-						     s->meta->ts_ns));
+		timetravel_doubt(answer, TIMETRAVEL_STAMPS,
+				 s->from_ns ? step_ns
+					    : distance_ns(meta_time_ns(s->meta),
+							  s->meta->ts_ns));
 	else if (s->from_ns && (s->question->at_ns >= s->to_ns ||
 				moment->changed_ns >= s->to_ns))
-		raise_doubt(answer, TIMETRAVEL_SET_BACK, step_ns);
+		timetravel_doubt(answer, TIMETRAVEL_SET_BACK, step_ns);
 }
 
 static void consider(struct search *s, const struct moment *moment)
@@ -126,7 +126,7 @@ static void consider(struct search *s, const struct moment *moment)
 			     step_ns <= TIMETRAVEL_OVERLAP_NS))
 		*s->answer = answer;
 	else if (!s->question->relative && competes(s, moment))
-		raise_doubt(s->answer, TIMETRAVEL_SET_BACK, step_ns);
+		timetravel_doubt(s->answer, TIMETRAVEL_SET_BACK, step_ns);
 	s->is_found = true;
 }
 
@@ -181,9 +181,9 @@ enum rfs_err timetravel_find(struct kv *kv, const struct meta *meta,
 	    moment->changed_ns <= question->at_ns)
 		answer->behind_ns = question->at_ns - moment->changed_ns + 1;
 	/* Nobody knows since when the present correction was due. */
-	raise_doubt(answer, TIMETRAVEL_SLEWING,
-		    entrytime_unslewed_ns(&meta->filetime));
-	raise_doubt(answer, TIMETRAVEL_SLEWING, moment->unslewed_ns);
+	timetravel_doubt(answer, TIMETRAVEL_SLEWING,
+			 entrytime_unslewed_ns(&meta->filetime));
+	timetravel_doubt(answer, TIMETRAVEL_SLEWING, moment->unslewed_ns);
 	return RFS_ERR_OK;
 }
 

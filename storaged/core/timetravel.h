@@ -47,6 +47,10 @@ timetravel_find(struct kv *kv, const struct meta *meta,
 		const struct timetravel_question *question,
 		struct timetravel_answer *answer);
 
+/* Note another offset in the answer. The largest one names the doubt. */
+void timetravel_doubt(struct timetravel_answer *answer,
+		      enum timetravel_doubt doubt, int64_t offset_ns);
+
 /* The earliest time in the window; 0: there is no window. */
 int64_t timetravel_oldest_ns(struct kv *kv, const struct meta *meta);
 

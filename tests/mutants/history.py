@@ -1,4 +1,4 @@
-"""Rules V1 to V4: snapshots and earlier times."""
+"""Rules V1 to V6: snapshots and earlier times."""
 
 MUTANTS = {
     'undo-first': ('storaged/core/undo.c',
@@ -21,3 +21,25 @@ MUTANTS = {
 }
 
 ASKED = {name: 'storaged/history_test' for name in MUTANTS}
+
+HISTORY = 'storaged/core/history.c'
+TRAVEL = 'storaged/core/timetravel.c'
+
+OF_TIMES = {
+    'times-changed': (HISTORY, 'newest->changed_ns = now.time_ns;',
+                      'newest->changed_ns = now.ts_ns;'),
+    'times-due': (HISTORY, 'time_ns(a) > due_time_ns(history))',
+                  'a->ts_ns > history->due_ns)'),
+    'times-era': (HISTORY, 'if (time_ns(a) < a->file_ns)', 'if (false)'),
+    'times-slow': (HISTORY, 'next_ns > next.ts_ns ? next_ns : next.ts_ns',
+                   'next_ns < next.ts_ns ? next_ns : next.ts_ns'),
+    'times-skipped': (TRAVEL, '!next.stepped_from_ns ||', 'true ||'),
+    'times-twice': (TRAVEL, '&& competes(s, moment))', '&& !competes(s, moment))'),
+    'times-slewed': (TRAVEL, 'TIMETRAVEL_SLEWING, moment->unslewed_ns',
+                     'TIMETRAVEL_SLEWING, 0'),
+    'times-earlier': (TRAVEL, 'step_ns <= TIMETRAVEL_OVERLAP_NS', 'step_ns < 0'),
+    'times-log': ('storaged/core/entrytime.c', '(void)entrytime_steer(&a);', '(void)a;'),
+}
+
+MUTANTS.update(OF_TIMES)
+ASKED.update({name: 'storaged/timetravel_test' for name in OF_TIMES})
