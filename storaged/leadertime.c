@@ -11,6 +11,8 @@
 #define PATIENCE_SEC 1.0
 /* Bounds grow by this part of their age: the slew, and the oscillators. */
 #define GROWTH_DIVISOR 1000
+/* A page that is this unsure of UTC may be following a step of it. */
+#define REFERENCE_WIDE_NS (500 * NS_PER_MS)
 
 struct waiter {
 	struct waiter *next;
@@ -24,29 +26,61 @@ struct leadertime {
 	struct ev_timer patience; /* active: requests may wait */
 	bool asking;
 	int64_t asked_raw_ns, asked_wall_ns;
+	struct interval asked_utc;
 	int64_t ended_raw_ns; /* of the last wait; 0: there was none */
 	struct leadertime_errors errors; /* as of asked_raw_ns */
 };
 
 static const struct leadertime_errors unknown = {-1, -1, 0};
 
+/* UTC by this node's clock page. Empty: there is no reference, or no bound. */
+static struct interval read_reference(const struct storaged *s)
+{
+	struct clock_sample sample;
+
+	if (s->config.time_sync.reference == CONFIG_REFERENCE_CLUSTER ||
+	    !s->clock || clockpage_read(s->clock, &sample) != RFS_ERR_OK)
+		return (struct interval){1, 0};
+	return clock_sample_at(&sample, clock_raw_ns());
+}
+
+/* To the further one of two readings of another clock. */
+static int64_t distance_ns(int64_t time_ns, int64_t low_ns, int64_t high_ns)
+{
+	const int64_t ahead_ns = units_add_sat(time_ns, -low_ns);
+	const int64_t behind_ns = units_add_sat(high_ns, -time_ns);
+
+	return ahead_ns > behind_ns ? ahead_ns : behind_ns;
+}
+
+/* The leader read its time between the question and now. */
 static void take_status(struct leadertime *time,
 			const DistributedFs__StorageStatus *status)
 {
+	const struct interval before = time->asked_utc;
+	const struct interval after = read_reference(time->s);
+	struct leadertime_errors *errors = &time->errors;
+
 	if (!status || status->file_time_ns <= 0)
 		return;
-	const int64_t ahead_ns =
-		units_add_sat(status->file_time_ns, -time->asked_wall_ns);
-	const int64_t behind_ns =
-		units_add_sat(clock_wall_ns(), -status->file_time_ns);
+	const int64_t its_ns = status->file_time_ns;
+	bool is_wrong = status->wall_ns > 0 &&
+			llabs(its_ns - status->wall_ns) > FILETIME_STEP_NS;
 
-	time->errors.system_ns = ahead_ns > behind_ns ? ahead_ns : behind_ns;
-	if (status->file_time_error_ns <= 0)
-		return;
-	time->errors.reference_ns = status->file_time_error_ns;
-	if (status->wall_ns > 0 &&
-	    llabs(status->file_time_ns - status->wall_ns) > FILETIME_STEP_NS)
-		time->errors.wrong_ns = status->file_time_error_ns;
+	errors->system_ns =
+		distance_ns(its_ns, time->asked_wall_ns, clock_wall_ns());
+	if (!interval_is_empty(before) && !interval_is_empty(after)) {
+		errors->reference_ns =
+			distance_ns(its_ns, before.low_ns, after.high_ns);
+		is_wrong |= distance_ns(its_ns, after.low_ns, before.high_ns) >
+			    REFERENCE_WIDE_NS;
+	} else if (time->s->config.time_sync.reference ==
+			   CONFIG_REFERENCE_CLUSTER &&
+		   status->file_time_error_ns > 0) {
+		errors->reference_ns = status->file_time_error_ns;
+	}
+	if (is_wrong && errors->reference_ns > 0)
+		errors->wrong_ns = errors->reference_ns;
 }
 
 static void end_wait(struct leadertime *time)
@@ -103,6 +137,7 @@ static void ask(struct leadertime *time)
 	time->errors = unknown;
 	time->asked_raw_ns = clock_raw_ns();
 	time->asked_wall_ns = clock_wall_ns();
+	time->asked_utc = read_reference(s);
 	if (leader == storaged_self(s)) {
 		ask_self(time);
 	} else if (leader != 0 && cluster_report(s->cluster, leader, on_answer,

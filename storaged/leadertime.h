@@ -7,9 +7,9 @@
 
 /* Bounds for the present; -1: not known. */
 struct leadertime_errors {
-	int64_t reference_ns; /* wallclocks_error_ns() */
+	int64_t reference_ns; /* or from the voters' wall clocks */
 	int64_t system_ns;    /* from this node's system clock */
-	/* reference_ns, if the leader's own clock confirms a wrong time. Else
+	/* reference_ns, if a clock confirms a wrong time. Else
 	 * 0: a wide bound may only mean a slow answer. */
 	int64_t wrong_ns;
 };
