@@ -39,7 +39,10 @@ static void print_error(const struct raftfs_snapshot *moment,
 		print_span("lacks the changes of the last ", moment->behind_ns,
 			   "; ");
 	if (accuracy->doubt != RAFTFS_DOUBT_NONE) {
-		print_span("may be off by ", accuracy->doubt_ns, ": ");
+		if (accuracy->doubt == RAFTFS_DOUBT_STAMPS)
+			fprintf(stderr, "may be off: ");
+		else
+			print_span("may be off by ", accuracy->doubt_ns, ": ");
 		fprintf(stderr, "%s; ", explain(accuracy->doubt));
 	} else if (moment->behind_ns == 0) {
 		fprintf(stderr, "exact; ");

@@ -545,7 +545,7 @@ enum raftfs_doubt {
 /* A tree is exact if it has no doubt, and its behind_ns is 0. */
 struct raftfs_accuracy {
 	enum raftfs_doubt doubt; /* later releases may add values */
-	int64_t doubt_ns;	 /* size of that correction */
+	int64_t doubt_ns;	 /* size of that correction; STAMPS: a guess */
 	/* As clock_error_ns, but from the reference, or without one from the
 	 * median of the voters' wall clocks. */
 	int64_t reference_error_ns;

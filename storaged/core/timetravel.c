@@ -104,14 +104,17 @@ static void doubt_era(const struct search *s, struct timetravel_answer *answer)
 	const struct moment *moment = &answer->moment;
 	const int64_t step_ns = distance_ns(s->from_ns, s->to_ns);
 
-	if (!moment->era_ns)
+	if (!moment->era_ns) {
 		timetravel_doubt(answer, TIMETRAVEL_STAMPS,
 				 s->from_ns ? step_ns
 					    : distance_ns(meta_time_ns(s->meta),
 							  s->meta->ts_ns));
-	else if (s->from_ns && (s->question->at_ns >= s->to_ns ||
-				moment->changed_ns >= s->to_ns))
+		/* Nobody recorded the shift of then; a cold start resets it. */
+		answer->doubt = TIMETRAVEL_STAMPS;
+	} else if (s->from_ns && (s->question->at_ns >= s->to_ns ||
+				  moment->changed_ns >= s->to_ns)) {
 		timetravel_doubt(answer, TIMETRAVEL_SET_BACK, step_ns);
+	}
 }
 
 static void consider(struct search *s, const struct moment *moment)

@@ -436,14 +436,12 @@ static void play_upgrade(int64_t shift_ns)
 	change(&w);
 	pass(&w, 30 * S);
 	const int64_t last_ns = change(&w);
-	const enum timetravel_doubt doubt =
-		shift_ns ? TIMETRAVEL_STAMPS : TIMETRAVEL_SURE;
 
 	pass(&w, 2 * S);
-	expect(&w, first_ns + S, 1, doubt);
+	expect(&w, first_ns + S, 1, TIMETRAVEL_STAMPS);
 	expect(&w, listed_ns, 1, TIMETRAVEL_SURE);
 	assert_string_equal(w.answer.moment.name, "s");
-	expect(&w, listed_ns + S, 2, doubt);
+	expect(&w, listed_ns + S, 2, TIMETRAVEL_STAMPS);
 	expect(&w, last_ns + S, 4, TIMETRAVEL_SURE);
 	if (shift_ns == -12 * S)
 		assert_int_equal(ask(&w, first_ns + S, true), 3);

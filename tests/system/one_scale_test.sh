@@ -74,7 +74,7 @@ after=$(rfs 1 --json log | python3 -c '
 import json, sys
 rows = [json.loads(line) for line in sys.stdin]
 print(next(r["ts_ns"] for r in rows if r["ts_ns"] - r["stamp_ns"] > 11e9))')
-shows $((after - S)) /early before 'stepped over this time' && ! grep exact "$W/said"
+shows $((after - 1)) /early before 'stepped over this time' && ! grep exact "$W/said"
 ok "a time that was skipped is not called exact" $?
 rfs 3 log --since -10min | grep -q 'put "f"' && ! rfs 3 log --since now | grep 'put "' &&
 	[ "$(rfs 3 cat --at now /f)" = ruined ]
@@ -122,17 +122,11 @@ rfs 1 backup --since "$W/ahead" "$W/after" >/dev/null 2>&1
 ok "an incremental backup continues one with a later date" $?
 
 stop 1 2 3
-if ! command -v chronyd >/dev/null; then
-	skip "the same with an NTP server" "needs chrony"
-	exit 0
-fi
-mkdir -m 750 "$W/chrony"
-printf '%s\n' "pidfile $W/chrony/pid" 'cmdport 0' 'local stratum 3' 'allow all' \
-	"bindcmdaddress $W/chrony/socket" >"$W/chrony/conf"
-(exec nsenter --net="/run/netns/$NS-n3" chronyd -x -d -u root -f "$W/chrony/conf") \
-	>"$W/chrony/log" 2>&1 &
-chronyd_pid=$!
-before_end() { kill "$chronyd_pid" && wait "$chronyd_pid"; }
+serve() { echo "{$1}" >"$W/script.new" && mv "$W/script.new" "$W/script"; }
+serve ''
+nsenter --net="/run/netns/$NS-n3" python3 tests/system/ntp.py script 10.77.7.3 123 "$W/script" &
+server=$!
+before_end() { finish $server; }
 for n in 1 2 3; do
 	printf 'time_sync {\nreference = "ntp"\nservers = "10.77.7.3"\n}\n' >>"$W/n$n/raftfs.conf"
 done
@@ -140,3 +134,13 @@ start_with $((-12 * S))
 wait_until 60 is_on_time 0 && wait_until 30 agree h &&
 	[ "$(rfs 3 cat --at now /h)" = ruined ] && rfs 3 log --since -10min | grep -q 'put "h"'
 ok "all agree with an NTP server, whatever the hosts' clocks say" $?
+
+# At 500 ppm, cluster time needs an hour to follow. A bound under 2 s would be
+# false for the first 1000 s.
+serve '"offset": -2.5'
+is_in_doubt() {
+	rfs "$1" ls --at now 2>&1 >/dev/null |
+		grep -P ': may be off by .* within [2-9]\.\d+ s of its reference'
+}
+wait_until 60 for_each is_in_doubt 1 2 3
+ok "after the server stepped back, no time is exact and the bound covers the step" $?
