@@ -12,7 +12,12 @@
 #include "client/cli/manifest.h"
 
 static const struct manifest_head head = {
-	.cluster = "a = b\n", .index = 12, .ts_ns = 34, .since = 5};
+	.cluster = "a = b\n",
+	.index = 12,
+	.ts_ns = 34,
+	.stamp_ns = 56,
+	.since = 5,
+};
 
 static enum rfs_err parse(const char *text, struct manifest *manifest)
 {
@@ -161,6 +166,7 @@ static void quotas_and_the_window_come_back(void **state)
 	manifest_free(&manifest);
 	assert_int_equal(parse(HEAD ROOT, &manifest), RFS_ERR_OK);
 	assert_false(manifest.head.settings.are_known);
+	assert_int_equal(manifest.head.stamp_ns, manifest.head.ts_ns);
 	manifest_free(&manifest);
 }
 
