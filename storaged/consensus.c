@@ -128,6 +128,20 @@ void consensus_set_filling(struct consensus *c, bool filling)
 	tell_filling(c);
 }
 
+static void tell_time(struct storaged *s, uint64_t index, struct bytes point)
+{
+	struct consensus *c = s->consensus;
+	DistributedFs__LocalApplied applied =
+		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
+
+	applied.time_index = index;
+	applied.time_point =
+		(ProtobufCBinaryData){point.bytes, (uint8_t *)point.data};
+	if (c->attached && conn_send_lazily(c->link, FRAME_LOCAL_APPLIED,
+					    &applied.base) == RFS_ERR_FULL)
+		log_warn("raftd link: full");
+}
+
 /* raftd keeps no descriptor over a restart: the newest snapshot follows. */
 static void attach(struct consensus *c)
 {
@@ -148,25 +162,11 @@ static void attach(struct consensus *c)
 	log_info("raftd link: attached at %" PRIu64 ", snapshot %" PRIu64,
 		 attach.applied_index, meta.index);
 	tell_filling(c);
-	timetell_present(c->s);
+	timetell_present(c->s, tell_time);
 	if (err != RFS_ERR_OK)
 		return;
 	consensus_tell_snapshot(c, &meta);
-	timetell_checkpoint(c->s, &meta);
-}
-
-void consensus_tell_time(struct consensus *c, uint64_t index,
-			 struct bytes point)
-{
-	DistributedFs__LocalApplied applied =
-		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
-
-	applied.time_index = index;
-	applied.time_point =
-		(ProtobufCBinaryData){point.bytes, (uint8_t *)point.data};
-	if (c->attached && conn_send_lazily(c->link, FRAME_LOCAL_APPLIED,
-					    &applied.base) == RFS_ERR_FULL)
-		log_warn("raftd link: full");
+	timetell_checkpoint(c->s, &meta, tell_time);
 }
 
 void consensus_tell_applied(struct consensus *c)
@@ -178,6 +178,7 @@ void consensus_tell_applied(struct consensus *c)
 	if (!c->attached || applied.index == c->told_applied)
 		return;
 	c->told_applied = applied.index;
+	timetell_applied(c->s, tell_time);
 	/* Nobody waits for it. */
 	if (conn_send_lazily(c->link, FRAME_LOCAL_APPLIED, &applied.base) ==
 	    RFS_ERR_FULL)
@@ -263,7 +264,7 @@ void consensus_restored(struct consensus *c, uint64_t index, enum rfs_err err)
 	if (err == RFS_ERR_OK)
 		c->told_applied = state_applied(c->s->state);
 	send_frame(c, FRAME_LOCAL_RESTORE_DONE, &done.base, -1);
-	timetell_present(c->s);
+	timetell_present(c->s, tell_time);
 }
 
 static void on_members(void *ctx, void *message)

@@ -80,10 +80,6 @@ void consensus_tell_snapshot(struct consensus *consensus,
 /* More entries are applied: raftd may send more. */
 void consensus_tell_applied(struct consensus *consensus);
 
-/* A point for `raftfs log`: timetell.h. */
-void consensus_tell_time(struct consensus *c, uint64_t index,
-			 struct bytes point);
-
 /* A command went to the leader by another way, and its client waits here. */
 void consensus_tell_needed(struct consensus *consensus, int64_t now_raw_ns);
 

@@ -44,7 +44,6 @@
 #include "storaged/serve_peers.h"
 #include "storaged/serve_relay.h"
 #include "storaged/submit.h"
-#include "storaged/timetell.h"
 #include "storaged/turns.h"
 #include "storaged/upkeep.h"
 #include "storaged/verify.h"
@@ -140,7 +139,6 @@ static void on_applied(void *ctx, uint64_t index)
 	mountpages_follow(s->mountpages);
 	submit_applied(s->submit, index);
 	gate_look_again(s->gate);
-	timetell_applied(s);
 	consensus_tell_applied(s->consensus);
 	watches_wake(s->watches);
 }

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "storaged/consensus.h"
 #include "storaged/core/meta.h"
 
 #define EVERY_ENTRIES 64u
@@ -12,12 +11,13 @@
 struct reading {
 	struct work work; /* first: a work is its reading */
 	struct storaged *s;
+	timetell_send *send;
 	struct snapshot_meta meta;
 	size_t bytes; /* 0: the checkpoint is gone or damaged */
 	uint8_t image[1024];
 };
 
-void timetell_present(struct storaged *s)
+void timetell_present(struct storaged *s, timetell_send *send)
 {
 	struct bytes image;
 	struct meta meta;
@@ -28,15 +28,15 @@ void timetell_present(struct storaged *s)
 	if (meta_image(&kv, &image) == RFS_ERR_OK &&
 	    meta_decode(image, &meta) == RFS_ERR_OK) {
 		s->time_told_index = meta.applied_index;
-		consensus_tell_time(s->consensus, meta.applied_index, image);
+		send(s, meta.applied_index, image);
 	}
 	state_end_read(s->state, &kv);
 }
 
-void timetell_applied(struct storaged *s)
+void timetell_applied(struct storaged *s, timetell_send *send)
 {
 	if (state_applied(s->state) >= s->time_told_index + EVERY_ENTRIES)
-		timetell_present(s);
+		timetell_present(s, send);
 }
 
 static void read_checkpoint(struct work *work)
@@ -65,14 +65,14 @@ static void on_read(struct work *work)
 	struct reading *reading = (struct reading *)work;
 
 	if (reading->bytes > 0)
-		consensus_tell_time(
-			reading->s->consensus, reading->meta.index,
-			(struct bytes){reading->image, reading->bytes});
+		reading->send(reading->s, reading->meta.index,
+			      (struct bytes){reading->image, reading->bytes});
 	reading->s->reads_checkpoint_time = false;
 	free(reading);
 }
 
-void timetell_checkpoint(struct storaged *s, const struct snapshot_meta *meta)
+void timetell_checkpoint(struct storaged *s, const struct snapshot_meta *meta,
+			 timetell_send *send)
 {
 	if (s->reads_checkpoint_time || meta->index == s->time_told_index)
 		return;
@@ -83,6 +83,7 @@ void timetell_checkpoint(struct storaged *s, const struct snapshot_meta *meta)
 	*reading = (struct reading){
 		.work = {.run = read_checkpoint, .done = on_read},
 		.s = s,
+		.send = send,
 		.meta = *meta};
 	s->reads_checkpoint_time = true;
 	work_submit(s->pool, &reading->work);

@@ -397,6 +397,25 @@ static void a_time_during_a_long_slew_stays_in_doubt(void **state)
 	testfs_free(w.fs);
 }
 
+static void a_step_ends_by_cluster_time_although_the_stamps_lag(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w, true);
+	set_window(&w, DAY);
+	steer(&w, FILETIME_BEND, 100 * S, 500000);
+	pass(&w, STEP_NS - now_ns(&w) % STEP_NS);
+	const int64_t first_ns = change(&w);
+	const int64_t end_ns = first_ns - first_ns % STEP_NS + STEP_NS;
+
+	w.fs->ts_ns += end_ns - first_ns - 25 * NS_PER_US;
+	assert_true(change(&w) > end_ns);
+	pass(&w, S);
+	expect(&w, end_ns, 1, TIMETRAVEL_SURE);
+	testfs_free(w.fs);
+}
+
 static void a_slow_cluster_time_does_not_shorten_the_window(void **state)
 {
 	struct world w;
@@ -468,6 +487,8 @@ int main(void)
 		cmocka_unit_test(a_time_during_a_long_slew_stays_in_doubt),
 		cmocka_unit_test(
 			a_slow_cluster_time_does_not_shorten_the_window),
+		cmocka_unit_test(
+			a_step_ends_by_cluster_time_although_the_stamps_lag),
 		cmocka_unit_test(times_of_an_earlier_release_keep_their_trees),
 	};
 
