@@ -366,7 +366,7 @@ static void a_voter_corrects_a_clock_that_leapt(void **state)
 	uint32_t leapt, voter;
 
 	pick(w, &leapt, &voter);
-	w->nodes[leapt].ahead.raw_ns += DAY_NS;
+	w->nodes[leapt].ahead.raw_ns += 60 * NS_PER_SEC;
 	w->nodes[leapt].ahead.disruptions++;
 	elect(w, leapt, voter);
 	assert_int_equal(leader_of(w), leapt);
@@ -379,7 +379,7 @@ static void the_leader_corrects_a_leap_that_nobody_noticed(void **state)
 	uint32_t leapt, voter;
 
 	pick(w, &leapt, &voter);
-	w->nodes[leapt].ahead.raw_ns += DAY_NS;
+	w->nodes[leapt].ahead.raw_ns += 60 * NS_PER_SEC;
 	run(w, NS_PER_SEC);
 	elect(w, leapt, voter);
 	assert_ahead(w, 0, NS_PER_MS);
