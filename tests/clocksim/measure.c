@@ -5,6 +5,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "tests/clocksim/server.h"
 #include "tests/clocksim/sim.h"
 
 #define USABLE_US 1000.0
@@ -30,6 +31,7 @@ struct run {
 	double worst_us; /* of this instant */
 	bool all_usable; /* every node has a bound, below 1 ms */
 	double low_us, high_us;
+	int64_t seen_ns[TIMESYNC_PEERS_MAX + 1]; /* with utc: the last readings */
 	double beyond_s; /* since when errors are too large; < 0: they are not */
 };
 
@@ -60,8 +62,13 @@ static void read_node(struct run *run, uint32_t index)
 
 	if (reading.usable) {
 		measure->checks++;
-		if (!reading.holds)
+		if (!reading.holds && !server_step_is_unknown(run->sim, index))
 			complain(run, index, &reading);
+	}
+	if (reading.usable && run->sim->scenario->utc) {
+		if (reading.time_ns < run->seen_ns[index])
+			complain(run, index, &reading);
+		run->seen_ns[index] = reading.time_ns;
 	}
 	if (!reading.usable || !reading.current) {
 		run->all_usable = false;

@@ -40,6 +40,7 @@ struct scenario {
 	uint32_t burst;
 	uint32_t max_rate_ppm;
 	bool ruled;	     /* nobody elects: the mesh rule */
+	bool utc;	     /* the timeline is a server's (server.h) */
 	bool pairwise;	     /* error: from one another, not from the truth */
 	double recovered_us; /* |error| that counts as recovered */
 	void (*each_second)(struct sim *sim, uint32_t second);

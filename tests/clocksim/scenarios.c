@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "tests/clocksim/server.h"
 #include "tests/clocksim/sim.h"
 
 /* Faults come this often, so that each has time to be over. */
@@ -270,6 +271,13 @@ const struct scenario scenarios[] = {
 	 .target = {.max_us = 100, .recover_s = 20}, .seconds = 2400,
 	 .warm_s = 60, .leader_wanders = true, .ruled = true,
 	 .pairwise = true, .each_second = churn},
+	{LAN, RHO, EVERY_SECOND, .name = "utc_leap", .utc = true,
+	 .about = "an announced leap second", .target = {.recover_s = 25},
+	 .seconds = 180, .warm_s = 30, .each_second = server_leap},
+	{LAN, RHO, EVERY_SECOND, .name = "utc_steps", .utc = true,
+	 .about = "the server steps each minute, by up to 5 s",
+	 .target = {.recover_s = 40}, .seconds = 299, .warm_s = 30,
+	 .each_second = server_steps},
 	{LAN, RHO, EVERY_SECOND, .name = "hand_over",
 	 .about = "a new leader every 4 s", .seconds = 1200, .warm_s = 120,
 	 .leader_wanders = true, .each_second = hand_over},

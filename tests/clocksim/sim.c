@@ -9,6 +9,8 @@
 
 #include "common/check.h"
 #include "tests/clocksim/links.h"
+#include "tests/clocksim/server.h"
+#include "timesyncd/core/reference.h"
 
 #define TIMEOUT_NS NS_PER_SEC
 /* The daemon compares raw with CLOCK_BOOTTIME this often. */
@@ -235,6 +237,8 @@ static void tell_epoch(struct sim *sim, struct node *node)
 	event.epoch.leader = truth->carrier + 1;
 	event.epoch.epoch = sim->epoch;
 	event.epoch.self = truth->carrier == node->index;
+	if (sim->scenario->utc)
+		event.epoch.leader = event.epoch.self = 0;
 	node->told_epoch = sim->epoch;
 	event.epoch.anchor_raw_ns = raw(sim, node);
 	event.epoch.anchor_ts_ns =
@@ -300,6 +304,8 @@ static void serve(struct sim *sim, const struct sim_event *request)
 	if (sim->scenario->ruled)
 		reply.exchange.server_hears = carrier_hears(&node->carrier);
 	tell_asked(node, &reply);
+	if (sim->scenario->utc)
+		server_answer(sim, &reply);
 	if (node->lies)
 		reply.exchange.server_clock.offset_ns +=
 			node->two_faced && request->from % 2 ? -LIE_NS : LIE_NS;
@@ -503,6 +509,8 @@ static struct timesync_config config_of(struct sim *sim, struct node *node)
 
 	for (uint32_t i = 0; i < node->peer_count; i++)
 		config.peers[i] = node->peers[i];
+	if (s->utc && node->index != 0)
+		config.peer_gap_ns[0] = REFERENCE_SERVER_GAP_NS;
 	return config;
 }
 
@@ -606,7 +614,9 @@ struct sim *sim_new(const struct scenario *scenario, uint64_t seed,
 	CHECK(sim->nodes != NULL);
 	for (uint32_t i = 0; i < sim->count; i++)
 		init_node(sim, i);
-	if (!scenario->ruled)
+	if (scenario->utc)
+		add_epoch(sim, REFERENCE_EPOCH, 0, SERVER_START_NS);
+	else if (!scenario->ruled)
 		sim_elect(sim, 0);
 	for (uint32_t i = 0; i < sim->count; i++)
 		sim_start(sim, i);
@@ -671,6 +681,7 @@ struct sim_reading sim_read(const struct sim *sim, uint32_t index)
 		interval_widen(timesync_clock_ends_at(clock, raw(sim, node)), 1),
 		truth_ns);
 	reading.bound_ns = (at.high_ns - at.low_ns) / 2;
+	reading.time_ns = at.low_ns + reading.bound_ns;
 	reading.error_ns = at.low_ns + reading.bound_ns - truth_ns;
 	return reading;
 }

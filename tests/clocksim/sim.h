@@ -142,6 +142,7 @@ struct sim_reading {
 	bool holds;   /* the truth is inside */
 	bool current; /* of the newest epoch */
 	enum timesync_quality quality;
+	int64_t time_ns;  /* the estimate */
 	int64_t error_ns; /* estimate minus truth */
 	int64_t bound_ns; /* half the interval */
 };
