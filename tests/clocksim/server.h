@@ -1,5 +1,6 @@
 /* Scenarios with `utc`: node 1's host runs an NTP server on its own oscillator,
- * which the other nodes follow. Node 1 itself has no reference and follows them. */
+ * which the other nodes follow. Node 1 itself has no reference and follows
+ * them. */
 #ifndef RAFTFS_TESTS_CLOCKSIM_SERVER_H
 #define RAFTFS_TESTS_CLOCKSIM_SERVER_H
 
