@@ -120,9 +120,10 @@ cut 1 2
 cut 1 3
 wait_until 40 answers 4 1 'leap == 0 && stratum == 15 && distance > 0.0002'
 ok "a carrier that is cut off has the last stratum, and a growing distance" $?
-wait_until 40 answers 4 2 'leap == 0 && stratum == 10'
-ok "the next carrier takes its place" $?
 heal
+wait_until 40 answers 4 1 'leap == 0 && stratum < 15' &&
+	wait_until 40 answers 4 3 'leap == 0 && stratum < 15'
+ok "with the majority the strata come back" $?
 cut 3 1
 cut 3 2
 wait_until 40 answers 4 3 'leap == 0 && stratum == 15'
