@@ -103,6 +103,7 @@ static void fill_why(const struct loop *loop, const struct raft_view *view,
 	raft->leader_silence_ns = view->leader_silence_ns;
 	raft->leader_silence_max_ns = view->leader_silence_max_ns;
 	raft->heartbeat_why = why->heartbeat;
+	raft->heartbeat_reason = (char *)why->heartbeat_reason;
 	raft->slots_why = why->slots;
 	raft->lease_why = why->lease;
 	raft->lease_setting = why->setting;

@@ -53,15 +53,46 @@ static void explain_timeout(const struct raft_view *view,
 static void explain_heartbeat(const struct raft_view *view,
 			      const struct config *config, struct explain *out)
 {
-	char least[DURATION_BYTES], most[DURATION_BYTES];
+	/* The name of the node stands between the two texts. */
+	static const struct {
+		const char *word, *before, *after;
+	} reasons[] = {
+		[RAFT_HEARTBEAT_UNKNOWN] = {"unknown",
+					    "when it leads; no leader has "
+					    "announced an interval",
+					    NULL},
+		[RAFT_HEARTBEAT_LEADER] = {"leader", "as ", " announces"},
+		[RAFT_HEARTBEAT_FLOOR] = {"floor",
+					  "heartbeat_min: round trips are "
+					  "short, error bounds narrow",
+					  NULL},
+		[RAFT_HEARTBEAT_NETWORK] = {"network",
+					    "a fifth of the election timeout "
+					    "that the round trips of ",
+					    " give"},
+		[RAFT_HEARTBEAT_UNTOLD] = {"follower", "short, because ",
+					   " has not reported its timeout, as "
+					   "earlier releases do not"},
+		[RAFT_HEARTBEAT_UNSYNCED] = {"unsynced",
+					     "halved, because the clock of ",
+					     " is not synchronised"},
+		[RAFT_HEARTBEAT_BOUND] = {"bound",
+					  "halved, because the error bound of ",
+					  " is wider than the interval"},
+	};
+	const struct config_node *node =
+		config_node(config, view->heartbeat_node);
+	const char *after = reasons[view->heartbeat_from].after;
+	const char *name = node != NULL ? node->name : "a node";
+	char rest[DURATION_BYTES] = "";
 
-	snprintf(out->heartbeat, sizeof(out->heartbeat),
-		 "%sa fifth of the election timeout, at least %s, at most %s",
-		 view->role == RAFT_LEADER ? "" : "when it leads: ",
-		 units_format_duration(config->raft.heartbeat_min_ns, least,
-				       sizeof(least)),
-		 units_format_duration(config->raft.election_timeout_min_ns / 2,
-				       most, sizeof(most)));
+	if (view->role == RAFT_LEADER && view->rest_ns > 0)
+		known(view->heartbeat_ns + view->rest_ns, rest);
+	out->heartbeat_reason = reasons[view->heartbeat_from].word;
+	snprintf(out->heartbeat, sizeof(out->heartbeat), "%s%s%s%s%s",
+		 reasons[view->heartbeat_from].before, after ? name : "",
+		 after ? after : "",
+		 rest[0] != '\0' ? "; no clients, so at present " : "", rest);
 }
 
 static void explain_slots(const struct raft_view *view, struct explain *out)

@@ -13,6 +13,7 @@ struct explain {
 	/* which of its causes is in force, then all of them with limits */
 	char timeout[EXPLAIN_BYTES];
 	char heartbeat[EXPLAIN_BYTES];
+	const char *heartbeat_reason; /* in one word; static */
 	char slots[EXPLAIN_BYTES];
 	char lease[EXPLAIN_BYTES];
 	char setting[EXPLAIN_BYTES]; /* how long leases last, and why */

@@ -37,6 +37,7 @@ struct raft_message *append_answer(struct raft *raft, bool accepted)
 		reply->append_reply.round = raft->leader_round;
 	reply->append_reply.condition = fitness_condition(raft);
 	reply->append_reply.idle = raft->idle.told = idle_is(raft);
+	heartbeat_tell(raft, reply);
 	readers_tell(raft, reply);
 	repair_tell(raft, reply);
 	present_ask(raft, reply);
@@ -202,6 +203,7 @@ static void append_follow(struct raft *raft, const struct raft_message *m)
 	if (new)
 		become_follower(raft, m->term, m->from);
 	detector_heard(&raft->detector, m->term, raft->now.raw_ns);
+	heartbeat_follow(raft, m->append.interval_ns);
 	raft->fitness.rank = m->append.rank;
 	leader->lost = false;
 	leader->led_term = m->term;
@@ -356,6 +358,7 @@ void append_reply_receive(struct raft *raft, const struct raft_message *m)
 	}
 	append_reply_round(raft, m);
 	fitness_hear(raft, peer_meet(raft, m->from), m->append_reply.condition);
+	heartbeat_hear(raft, peer, m);
 	repair_hear(raft, p, m);
 	if (m->append_reply.accepted)
 		append_reply_accepted(raft, p, m);

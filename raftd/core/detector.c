@@ -1,6 +1,8 @@
 /* A failure detector that learns what is normal. */
 #include "raftd/core/detector.h"
 
+#include <sys/param.h>
+
 #include "common/units.h"
 
 #define DETECTOR_BLOCK_NS (100 * NS_PER_MS)
@@ -34,6 +36,8 @@ void detector_heard(struct detector *detector, uint64_t term, int64_t raw_ns)
 	}
 	if (silence_ns < 0) /* a rest has ended early */
 		return;
+	silence_ns -= MAX(
+		MIN(silence_ns, detector->interval_ns) - detector->usual_ns, 0);
 	if (silence_ns > detector->most_ns)
 		detector->most_ns = silence_ns;
 	if (silence_ns > detector->block_longest_ns)
@@ -45,6 +49,13 @@ void detector_heard(struct detector *detector, uint64_t term, int64_t raw_ns)
 void detector_excuse(struct detector *detector, int64_t rest_ns)
 {
 	detector->heard_raw_ns += rest_ns;
+}
+
+void detector_expect(struct detector *detector, int64_t usual_ns,
+		     int64_t interval_ns)
+{
+	detector->usual_ns = usual_ns;
+	detector->interval_ns = interval_ns;
 }
 
 int64_t detector_limit_ns(const struct detector *detector)

@@ -23,8 +23,9 @@ struct detector {
 	int64_t heard_raw_ns;
 	int64_t block_from_raw_ns;
 	int64_t block_longest_ns;
-	int64_t high_ns; /* of the blocks; 0: too few */
-	int64_t most_ns; /* the longest of all, of this leader */
+	int64_t usual_ns, interval_ns; /* detector_expect() */
+	int64_t high_ns;	       /* of the blocks; 0: too few */
+	int64_t most_ns;	       /* the longest of all, of this leader */
 };
 
 /* A message of that term's leader. The first one ends no silence; one that
@@ -33,6 +34,12 @@ void detector_heard(struct detector *detector, uint64_t term, int64_t raw_ns);
 
 /* That message announced a rest, which is not part of the next silence. */
 void detector_excuse(struct detector *detector, int64_t rest_ns);
+
+/* That message announced heartbeats at this interval. What it exceeds usual_ns
+ * by is not part of the next silence: it would be remembered for a minute after
+ * the interval has become short again. */
+void detector_expect(struct detector *detector, int64_t usual_ns,
+		     int64_t interval_ns);
 
 /* Longer than this it is not silent while it lives; 0: not known yet. */
 int64_t detector_limit_ns(const struct detector *detector);

@@ -20,7 +20,8 @@ bool idle_is(const struct raft *raft)
 
 static int64_t full_rest_ns(const struct raft *raft)
 {
-	return MAX(raft->config.heartbeat_idle_ns - rtt_heartbeat_ns(raft), 0);
+	return MAX(raft->config.heartbeat_idle_ns - raft->heartbeat.interval_ns,
+		   0);
 }
 
 int64_t idle_rest_ns(const struct raft *raft)
@@ -152,6 +153,6 @@ void idle_advance(struct raft *raft)
 	} else if (idle->phase == IDLE_DOZING && all_have_answered(raft)) {
 		idle->phase = IDLE_RESTING;
 		raft->heartbeat_deadline_raw_ns =
-			idle->until_raw_ns + rtt_heartbeat_ns(raft);
+			idle->until_raw_ns + raft->heartbeat.interval_ns;
 	}
 }

@@ -22,6 +22,7 @@
 #include "raftd/core/detector.h"
 #include "raftd/core/fitness.h"
 #include "raftd/core/founding.h"
+#include "raftd/core/heartbeat.h"
 #include "raftd/core/idle.h"
 #include "raftd/core/lease.h"
 #include "raftd/core/log.h"
@@ -79,6 +80,7 @@ struct progress {
 	uint32_t rank; /* its place in line, as of the last heartbeat */
 	bool absent;   /* as our newest record says (absent.c) */
 	bool idle;     /* as its last message says (idle.h) */
+	int64_t patience_ns, bound_ns; /* likewise (heartbeat.h) */
 	int64_t excused_ns; /* rests have moved heard_raw_ns by so much */
 	uint64_t snapshot_index;
 	int64_t snapshot_again_raw_ns;
@@ -176,6 +178,7 @@ struct raft {
 	struct detector detector;
 	struct fitness fitness;
 	struct idle idle;
+	struct raft_heartbeat heartbeat; /* chosen, or announced */
 	struct rtt disk; /* our own, from append to durable */
 	uint32_t campaigns; /* since a leader was met */
 	uint32_t votes; /* bits by member position */
@@ -347,6 +350,9 @@ enum raft_rtt_from rtt_quorum_from(const struct raft *raft); /* its source */
 int64_t rtt_election_timeout_ns(const struct raft *raft);
 /* What it follows from at present. */
 enum raft_timeout_from rtt_timeout_from(const struct raft *raft);
+/* The election timeout as far as round trips decide it; else the floor. */
+int64_t rtt_patience_ns(const struct raft *raft);
+/* An interval that suits a follower whose patience is not known. */
 int64_t rtt_heartbeat_ns(const struct raft *raft);
 
 /* request_vote.c */

@@ -630,6 +630,8 @@ static void raft_view_readers(const struct raft *raft, struct raft_view *view)
 
 void raft_view(const struct raft *raft, struct raft_view *view)
 {
+	const struct raft_heartbeat heartbeat = heartbeat_now(raft);
+
 	*view = (struct raft_view){
 		.role = raft->role,
 		.term = raft->term,
@@ -661,7 +663,9 @@ void raft_view(const struct raft *raft, struct raft_view *view)
 		.leader_silence_ns = raft->detector.high_ns,
 		.leader_silence_max_ns = raft->detector.most_ns,
 		.slots_why = slots_why_not(raft, rtt_election_timeout_ns(raft)),
-		.heartbeat_ns = rtt_heartbeat_ns(raft),
+		.heartbeat_ns = heartbeat.interval_ns,
+		.heartbeat_from = heartbeat.from,
+		.heartbeat_node = heartbeat.node,
 		.idle = idle_is(raft),
 		.has_clients = idle_has_clients(raft),
 		.rest_ns = idle_rest_ns(raft),

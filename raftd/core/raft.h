@@ -335,6 +335,7 @@ struct raft_message {
 			uint32_t rank; /* the receiver's place in line if the
 					* leader is lost, from 1; 0: none */
 			int64_t rest_ns; /* the next one may be so much late */
+			int64_t interval_ns; /* of heartbeats; 0: not told */
 		} append;
 		struct {
 			bool accepted;
@@ -349,6 +350,8 @@ struct raft_message {
 			uint32_t condition; /* RAFT_UNFIT_*, RAFT_CONTRADICTS */
 			bool filling; /* see RAFT_EV_FILLING */
 			bool idle; /* no client needs the log there (idle.h) */
+			int64_t patience_ns; /* heartbeat.h; 0: not told */
+			int64_t bound_ns;    /* of its clock; 0: none */
 			bool reads; /* the sender knows reader leases */
 			uint64_t session; /* of its reader lease (readers.c) */
 			uint64_t received_index; /* its log agrees up to here,
@@ -694,6 +697,21 @@ enum raft_timeout_from {
 				      * are known */
 };
 
+/* The interval of heartbeats, and what it follows from (heartbeat.h). */
+struct raft_heartbeat {
+	int64_t interval_ns;
+	enum raft_heartbeat_from {
+		RAFT_HEARTBEAT_UNKNOWN = 0,  /* no leader has announced one */
+		RAFT_HEARTBEAT_LEADER = 1,   /* the node announces it */
+		RAFT_HEARTBEAT_FLOOR = 2,    /* the network is quicker */
+		RAFT_HEARTBEAT_NETWORK = 3,  /* the node's round trips */
+		RAFT_HEARTBEAT_UNTOLD = 4,   /* the node reports no patience */
+		RAFT_HEARTBEAT_UNSYNCED = 5, /* halved: the node has no bound */
+		RAFT_HEARTBEAT_BOUND = 6,    /* halved: its bound is too wide */
+	} from;
+	uint32_t node;
+};
+
 /* What the consensus page and `raftfs status` show. lease_until_raw_ns is the
  * last instant on this node's raw clock at which a local read is allowed, by R1
  * and R2 on the leader, by L4 elsewhere; shm/conspage.h has the check. Who reads by it without asking sends a RAFT_EV_READ once less than
@@ -742,6 +760,8 @@ struct raft_view {
 	const char *slots_why; /* elections are randomised because; "" when
 				* this node waits for its slot */
 	int64_t heartbeat_ns;
+	enum raft_heartbeat_from heartbeat_from;
+	uint32_t heartbeat_node;
 	int64_t rest_ns; /* the next one may be so much late (idle.h) */
 	bool idle;	 /* no client of this node needs the log */
 	bool has_clients; /* the opposite, also where rests are off */

@@ -43,16 +43,19 @@ void replicate_round(struct raft *raft)
 
 int64_t replicate_round_every_ns(const struct raft *raft)
 {
-	return REPLICATE_HEARTBEATS_ROUND * rtt_heartbeat_ns(raft);
+	return heartbeat_per_round(raft, REPLICATE_HEARTBEATS_ROUND) *
+	       raft->heartbeat.interval_ns;
 }
 
 void replicate_heartbeat(struct raft *raft)
 {
+	heartbeat_choose(raft);
 	raft->heartbeat_deadline_raw_ns =
-		raft->now.raw_ns + rtt_heartbeat_ns(raft);
+		raft->now.raw_ns + raft->heartbeat.interval_ns;
 	idle_heartbeat(raft);
 	if (raft->round == 0 ||
-	    ++raft->heartbeats >= REPLICATE_HEARTBEATS_ROUND)
+	    ++raft->heartbeats >=
+		    heartbeat_per_round(raft, REPLICATE_HEARTBEATS_ROUND))
 		replicate_round(raft);
 	for (uint32_t i = 0; i < raft->peer_count; i++) {
 		raft->peers[i].progress.round_due = true;
@@ -234,6 +237,7 @@ static void send_append(struct raft *raft, uint32_t to, struct progress *p,
 	m->append.rank = p->rank;
 	m->append.rest_ns = idle_rest_ns(raft);
 	present_answer_follower(raft, m);
+	m->append.interval_ns = raft->heartbeat.interval_ns;
 	m->lazy = count == 0 && commit_may_wait(raft, p);
 	m->append.entries = log_at(&raft->log, previous + 1);
 	m->append.count = count;

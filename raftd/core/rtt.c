@@ -12,6 +12,8 @@
  */
 #include "raftd/core/internal.h"
 
+#include <sys/param.h>
+
 #define RTT_ELECTION_FACTOR 10
 #define RTT_LEARNING_FACTOR 3
 #define RTT_SAMPLE_MAX_NS   INT64_C(100000000000)
@@ -117,6 +119,21 @@ enum raft_rtt_from rtt_quorum_from(const struct raft *raft)
 	return RAFT_RTT_UNKNOWN;
 }
 
+int64_t rtt_patience_ns(const struct raft *raft)
+{
+	return MIN(MAX(RTT_ELECTION_FACTOR * rtt_over_quorum_ns(raft),
+		       raft->config.election_timeout_min_ns),
+		   raft->config.election_timeout_max_ns);
+}
+
+/* Our round trips may shrink before the leader learns of it. */
+static int64_t two_heartbeats_ns(const struct raft *raft)
+{
+	if (raft->role != RAFT_FOLLOWER || raft->leader == RAFT_NOBODY)
+		return 0;
+	return 2 * raft->heartbeat.interval_ns;
+}
+
 /* While nothing was measured the ceiling is the safe guess. */
 static int64_t timeout_of(const struct raft *raft, enum raft_timeout_from *from)
 {
@@ -139,6 +156,10 @@ static int64_t timeout_of(const struct raft *raft, enum raft_timeout_from *from)
 	if (limit_ns > timeout_ns) {
 		*from = RAFT_TIMEOUT_SILENCES;
 		timeout_ns = limit_ns;
+	}
+	if (two_heartbeats_ns(raft) > timeout_ns) {
+		*from = RAFT_TIMEOUT_SILENCES;
+		timeout_ns = two_heartbeats_ns(raft);
 	}
 	if (limit_ns == 0 && raft->role == RAFT_FOLLOWER &&
 	    raft->leader != RAFT_NOBODY &&

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/prng.h"
@@ -40,6 +41,8 @@ struct node {
 	struct raft_config config;
 	uint64_t life; /* counts restarts and truncations */
 	bool usable;
+	bool earlier;
+	int64_t blur_ns;
 	int64_t disk_ns;  /* until an entry is durable */
 	int64_t wrong_ns; /* what its page adds to cluster time */
 	uint32_t disruptions;
@@ -72,6 +75,7 @@ struct cluster {
 	uint64_t lazy_count;
 	uint64_t entry_count;
 	uint32_t lossy_percent;
+	int64_t slow_ns;
 	int64_t exchange_ns;
 	struct prng prng;
 	FILE *lines;
@@ -251,6 +255,8 @@ static struct raft_now node_now(const struct node *node)
 	ts_ns += node->wrong_ns;
 	now.cluster = (struct interval){ ts_ns - CLOCK_BOUND_NS,
 					 ts_ns + CLOCK_BOUND_NS };
+	now.cluster.low_ns -= node->blur_ns;
+	now.cluster.high_ns += node->blur_ns;
 	return now;
 }
 
@@ -331,9 +337,14 @@ static void node_send(struct node *node, const struct raft_message *message)
 	if (cluster->down[node->id][message->to] ||
 	    prng_below(&cluster->prng, 100) < cluster->lossy_percent)
 		return;
-	one = coming_add(cluster, MESSAGE_DELAY_NS, COMING_MESSAGE,
-			 message->to);
+	one = coming_add(cluster, MESSAGE_DELAY_NS + cluster->slow_ns,
+			 COMING_MESSAGE, message->to);
 	one->message = *message;
+	if (message->type == RAFT_MSG_APPEND &&
+	    (node->earlier || cluster->nodes[message->to - 1].earlier))
+		one->message.append.interval_ns = 0;
+	if (message->type == RAFT_MSG_APPEND_REPLY && node->earlier)
+		one->message.append_reply.patience_ns = 0;
 	if (message->type == RAFT_MSG_SNAPSHOT) {
 		struct coming *body = coming_add(cluster, SNAPSHOT_DELAY_NS,
 						 COMING_INSTALLED, message->to);
@@ -546,7 +557,9 @@ static struct node *node_make(struct cluster *cluster, uint32_t id)
 		.self = id,
 		.seed = id,
 		.election_timeout_min_ns = election_timeout_ns,
-		.election_timeout_max_ns = election_timeout_ns,
+		.election_timeout_max_ns =
+			MAX(election_timeout_ns,
+			    options->election_timeout_max_ns),
 		.heartbeat_min_ns = 20 * NS_PER_MS,
 		.heartbeat_idle_ns = options->heartbeat_idle_ns,
 		.lease_ns = options->lease_ns,
@@ -794,6 +807,21 @@ void cluster_rtt(struct cluster *cluster, uint32_t node,
 				  &(struct raft_event){
 					  .type = RAFT_EV_RTT,
 					  .rtt = { i, rtt_ns, from } });
+}
+
+void cluster_slow(struct cluster *cluster, int64_t more_ns)
+{
+	cluster->slow_ns = more_ns;
+}
+
+void cluster_blur(struct cluster *cluster, uint32_t node, int64_t more_ns)
+{
+	node_at(cluster, node)->blur_ns = more_ns;
+}
+
+void cluster_earlier(struct cluster *cluster, uint32_t node)
+{
+	node_at(cluster, node)->earlier = true;
 }
 
 void cluster_disk(struct cluster *cluster, uint32_t node, int64_t sync_ns)

@@ -27,7 +27,8 @@ struct cluster;
 
 struct cluster_options {
 	uint32_t node_count;
-	int64_t election_timeout_ns; /* 0: 100 ms; heartbeats take 20 */
+	int64_t election_timeout_ns;	 /* 0: 100 ms; heartbeats take 20 */
+	int64_t election_timeout_max_ns; /* 0: the same */
 	int64_t heartbeat_idle_ns;
 	int64_t lease_ns; /* as all their configurations say at first */
 	uint64_t log_entries_max;
@@ -61,6 +62,12 @@ void cluster_rtt(struct cluster *cluster, uint32_t node,
 		 enum raft_rtt_from from, int64_t rtt_ns);
 /* What all clock pages say of their exchanges from now on. */
 void cluster_exchange(struct cluster *cluster, int64_t rtt_ns);
+/* From now on each message takes so much longer, each page is so much wider. */
+void cluster_slow(struct cluster *cluster, int64_t more_ns);
+void cluster_blur(struct cluster *cluster, uint32_t node, int64_t more_ns);
+/* It neither sends nor reads the fields of heartbeat.h, like a release before.
+ */
+void cluster_earlier(struct cluster *cluster, uint32_t node);
 /* From now on an entry is durable there after so long. */
 void cluster_disk(struct cluster *cluster, uint32_t node, int64_t sync_ns);
 /* Its clock page is wrong by so much, and does not know. */

@@ -1,6 +1,7 @@
 /* Rules told from what a step of a core did. */
 #include "tests/sim/coverage.h"
 
+#include "common/check.h"
 #include "tests/sim/node.h"
 
 struct coverage_before coverage_before(const struct node *node)
@@ -92,8 +93,21 @@ static void cover_round_trips(struct world *world, const struct node *node)
 		world_cover(world, COVER_TIMEOUTS_EXCHANGE);
 }
 
+static void cover_heartbeat(struct world *world, int64_t interval_ns)
+{
+	/* U-10: no follower could wait for two longer ones. */
+	CHECK(interval_ns > 0 &&
+	      2 * interval_ns <= world->profile.election_max_ns);
+	if (interval_ns < world->profile.heartbeat_ns)
+		world_cover(world, COVER_HEARTBEATS_HALVED);
+	if (interval_ns > world->profile.election_min_ns / 2)
+		world_cover(world, COVER_HEARTBEATS_RARE);
+}
+
 static void cover_message(struct world *world, const struct raft_message *m)
 {
+	if (m->type == RAFT_MSG_APPEND)
+		cover_heartbeat(world, m->append.interval_ns);
 	if (m->type == RAFT_MSG_VOTE_REPLY && !m->vote_reply.granted)
 		world_cover(world, m->vote_reply.pre ? COVER_PREVOTES_REFUSED
 						     : COVER_VOTES_REFUSED);

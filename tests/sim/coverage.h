@@ -54,6 +54,8 @@ struct node;
 	X(TIMEOUTS_EXCHANGE, "steps that went by that of the exchange", true)   \
 	X(QUORUM_LOST, "leaders that lost their quorum", true)                 \
 	X(RESTS, "heartbeats that announced a rest", true)                     \
+	X(HEARTBEATS_HALVED, "heartbeats halved for a clock", true)            \
+	X(HEARTBEATS_RARE, "heartbeats stretched by round trips", true)        \
 	X(PREVOTES_REFUSED, "pre-votes refused", true)                         \
 	X(VOTES_REFUSED, "votes refused", true)                                \
 	X(LOGS_PARTED, "entries refused: logs part", true)                     \
