@@ -267,6 +267,18 @@ static void print_role(FILE *out, const struct ask_node *node)
 			     node->raft->raft->role);
 }
 
+static void print_heartbeat(FILE *out, const struct ask_node *node)
+{
+	static const char *const reasons[] = {"unknown", "leader",   "floor",
+					      "network", "follower", "unsynced",
+					      "bound",	 NULL};
+
+	if (ask_raft(node) != NULL)
+		print_states(out, "raft_heartbeat_reason", ask_name(node),
+			     "reason", reasons,
+			     ask_raft(node)->heartbeat_reason);
+}
+
 static void print_build(FILE *out, const struct ask_node *node)
 {
 	const DistributedFs__ControlReply *replies[] = {
@@ -368,6 +380,10 @@ static void print_states_of_all(const struct ask_nodes *nodes, size_t asked,
 	metrics_text_head(out, "raft_role", "1 for the present role of raftd.");
 	for (size_t i = 0; i < asked; i++)
 		print_role(out, &nodes->node[i]);
+	metrics_text_head(out, "raft_heartbeat_reason",
+			  "1 for what the interval of heartbeats follows.");
+	for (size_t i = 0; i < asked; i++)
+		print_heartbeat(out, &nodes->node[i]);
 	metrics_text_head(out, "daemon_cpu_seconds_total",
 			  "Processor time used.");
 	for (size_t i = 0; i < asked; i++)

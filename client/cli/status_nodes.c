@@ -14,9 +14,10 @@
 /* Texts are NULL and numbers UNKNOWN where no daemon has told them. */
 struct node_row {
 	const char *name, *role, *release, *clock;
+	const char *heartbeat_reason, *heartbeat_why;
 	int64_t bound_ns, free_bytes, sync_ns, files_lacking, uptime_ns,
-		restarts;
-	bool disk_full;
+		restarts, heartbeat_ns;
+	bool disk_full, leads;
 };
 
 struct link_row {
@@ -44,6 +45,7 @@ static struct node_row node_row(const struct ask_node *node)
 		.bound_ns = UNKNOWN,
 		.free_bytes = storage ? (int64_t)storage->free_bytes : UNKNOWN,
 		.sync_ns = UNKNOWN,
+		.heartbeat_ns = UNKNOWN,
 		.files_lacking =
 			storage ? (int64_t)storage->files_lacking : UNKNOWN,
 		.uptime_ns = supervisor ? supervisor->uptime_ns : UNKNOWN,
@@ -63,9 +65,15 @@ static struct node_row node_row(const struct ask_node *node)
 		row.role = raft->standing;
 	if (raft->release[0] != '\0')
 		row.release = raft->release;
-	if (!raft->from_page)
-		row.sync_ns = raft->sync_now_ns > 0 ? raft->sync_now_ns
-						    : raft->fsync_p50_ns;
+	if (raft->from_page)
+		return row;
+	row.sync_ns =
+		raft->sync_now_ns > 0 ? raft->sync_now_ns : raft->fsync_p50_ns;
+	row.leads = strcmp(raft->role, "leader") == 0;
+	row.heartbeat_ns = raft->heartbeat_ns;
+	row.heartbeat_why = raft->heartbeat_why;
+	if (raft->heartbeat_reason[0] != '\0')
+		row.heartbeat_reason = raft->heartbeat_reason;
 	return row;
 }
 
@@ -179,6 +187,11 @@ void status_nodes_print(const struct ask_nodes *nodes)
 		       CELL(COUNT, row->files_lacking),
 		       CELL(SPAN, row->uptime_ns), CELL(COUNT, row->restarts));
 	}
+	for (size_t i = 0; i < t.node_count; i++)
+		if (t.nodes[i].leads)
+			printf("\nheartbeat of %s: %s (%s)\n", t.nodes[i].name,
+			       CELL(DURATION, t.nodes[i].heartbeat_ns),
+			       t.nodes[i].heartbeat_why);
 	if (t.link_count > 0)
 		printf("\n" LINK_FORMAT, width, "FROM", width, "TO", "DAEMON",
 		       "ADDRESS", "PORT", "LINK", "", "");
@@ -216,6 +229,9 @@ static void node_json(struct json *json, const struct node_row *row)
 	number_json(json, "files_lacking", row->files_lacking);
 	number_json(json, "uptime_ns", row->uptime_ns);
 	number_json(json, "restarts", row->restarts);
+	number_json(json, "heartbeat_ns", row->heartbeat_ns);
+	json_text(json, "heartbeat_reason", row->heartbeat_reason);
+	json_text(json, "heartbeat_why", row->heartbeat_why);
 	json_close(json, '}');
 }
 
