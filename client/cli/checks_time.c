@@ -1,4 +1,5 @@
-/* Finds clocks that are not synchronised, and file times that are wrong. */
+/* Finds clocks that drift or are not synchronised, and wrong file times. */
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,12 +20,71 @@ static const struct judge_fault *find_cause(const struct judge_verdict *verdict)
 		case FAULT_DAEMON_SILENT:
 		case FAULT_LOG_MISSING:
 		case FAULT_TIME_LINK_DOWN:
+		case FAULT_CLOCK_DRIFT:
 			return &verdict->faults[i];
 		default:
 			break;
 		}
 	}
 	return NULL;
+}
+
+static bool drifts(const DistributedFs__TimesyncPeer *peer)
+{
+	return peer->drifting && peer->reach != 0;
+}
+
+/* A drift is a difference of two clocks. The observer's own clock is the odd
+ * one if the other is an external reference, or if most sources drift alike. */
+static bool is_own_drift(const DistributedFs__TimesyncStatus *clock,
+			 const DistributedFs__TimesyncPeer *seen)
+{
+	size_t heard = 0, alike = 0;
+
+	for (size_t i = 0; i < clock->n_peers; i++) {
+		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
+
+		heard += peer->chosen && peer->reach != 0;
+		alike += drifts(peer) &&
+			 (peer->drift_ppb > 0) == (seen->drift_ppb > 0);
+	}
+	return seen->time_port == 0 || (alike > 1 && 2 * alike > heard);
+}
+
+static bool has_drift_fault(const struct judge_verdict *verdict,
+			    const char *node)
+{
+	for (size_t i = 0; i < verdict->fault_count; i++)
+		if (verdict->faults[i].code == FAULT_CLOCK_DRIFT &&
+		    strcmp(verdict->faults[i].node, node) == 0)
+			return true;
+	return false;
+}
+
+void checks_drift(struct findings *found, const struct ask_node *node)
+{
+	const DistributedFs__TimesyncStatus *clock = ask_clock(node);
+
+	for (size_t i = 0; clock != NULL && i < clock->n_peers; i++) {
+		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
+		bool own = is_own_drift(clock, peer);
+		const char *name = own ? ask_name(node) : peer->name;
+		struct judge_fault *fault;
+
+		if (!drifts(peer) || has_drift_fault(found->verdict, name))
+			continue;
+		fault = findings_add(found, FAULT_CLOCK_DRIFT, name);
+		SAY(fault->fault,
+		    "%s: its clock runs %.1f ppm %s than that of %s, beyond "
+		    "time_sync.drift_threshold",
+		    name, fabs(peer->drift_ppb / 1000.0),
+		    (peer->drift_ppb > 0) != own ? "faster" : "slower",
+		    own ? peer->name : ask_name(node));
+		SAY(fault->next,
+		    "check the clocksource and the temperature of %s; see: %s "
+		    "clock sources",
+		    name, found->raftfs);
+	}
 }
 
 void checks_clock(struct findings *found, const struct ask_node *node)

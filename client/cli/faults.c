@@ -55,6 +55,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "the clock has too few sources, so its error bound grows; "
 	     "reads are still correct"),
 	KIND(CLOCK_UNSYNCED, WARNING, "reads there need a quorum round"),
+	KIND(CLOCK_DRIFT, WARNING,
+	     "the drift is corrected, but error bounds and leases are not safe "
+	     "once it exceeds time_sync.max_rate_ppm"),
 	KIND(FILE_TIME_WRONG, WARNING,
 	     "programs such as make misjudge the age of files; data and leases "
 	     "are not affected"),

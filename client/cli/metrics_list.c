@@ -76,6 +76,8 @@ const struct metrics_row metrics_rows[] = {
 		   "Variation of the offset."),
 	CLOCK_PEER("drift_ppb", "clock_peer_drift_ratio",
 		   "Rate of its clock against ours, less 1."),
+	CLOCK_PEER("drifting", "clock_peer_drifting",
+		   "1: that drift is beyond drift_threshold."),
 	CLOCK_PEER("age_ns", "clock_peer_age_seconds",
 		   "Time since its last answer; below 0: never."),
 	CLOCK_PEER("reach", "clock_peer_reach",

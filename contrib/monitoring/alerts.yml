@@ -102,6 +102,13 @@ groups:
           summary: "The cluster clock is not synchronized, or file times are wrong."
           description: *next
 
+      - alert: RaftfsClockDrift
+        expr: job_code_node_severity:raftfs_fault:max{code="CLOCK_DRIFT"}
+        for: 10m
+        annotations:
+          summary: "The clock of {{ $labels.node }} drifts beyond drift_threshold."
+          description: *next
+
       - alert: RaftfsNotScraped
         expr: up{job=~"raftfs.*"} == 0
         for: 2m

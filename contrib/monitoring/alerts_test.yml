@@ -46,6 +46,7 @@ tests:
       - {series: 'raftfs_fault{code="DISK_ERRORS"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="NODE_BEHIND"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="CLOCK_HOLDOVER"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="CLOCK_DRIFT"}', values: 1+0x15}
     promql_expr_test:
       - expr: count by (alertname, code) (ALERTS{alertstate="firing"})
         eval_time: 15m
@@ -64,6 +65,7 @@ tests:
           - {labels: '{alertname="RaftfsDiskDamaged",code="DISK_ERRORS"}', value: 1}
           - {labels: '{alertname="RaftfsNodeBehind",code="NODE_BEHIND"}', value: 1}
           - {labels: '{alertname="RaftfsClockWrong",code="CLOCK_HOLDOVER"}', value: 1}
+          - {labels: '{alertname="RaftfsClockDrift",code="CLOCK_DRIFT"}', value: 1}
 
   - name: one silent node is a warning, a silent cluster is critical
     interval: 1m

@@ -310,6 +310,71 @@ static void a_clock_in_holdover_names_the_likely_cause(void **state)
 		strstr(verdict.faults[1].next, "NODE_DOWN of n3 first"));
 }
 
+/* The scene's node i measures the next two nodes with these drifts. */
+static void draw_drifts(struct scene *s, size_t i, int32_t first_ppm,
+			int32_t second_ppm)
+{
+	static DistributedFs__TimesyncPeer rows[3][2], *pointers[3][2];
+
+	for (size_t p = 0; p < 2; p++) {
+		DistributedFs__TimesyncPeer *row = pointers[i][p] = &rows[i][p];
+
+		distributed_fs__timesync_peer__init(row);
+		row->name = (char *)names[(i + p + 1) % 3];
+		row->time_port = 7103;
+		row->reach = 0xff;
+		row->chosen = true;
+		row->drift_ppb = 1000 * (p == 0 ? first_ppm : second_ppm);
+		row->drifting = row->drift_ppb != 0;
+	}
+	s->clocks[i].peers = pointers[i];
+	s->clocks[i].n_peers = 2;
+}
+
+static void every_node_names_the_clock_that_drifts(void **state)
+{
+	(void)state;
+	static const int32_t seen_ppm[3][2] = {
+		{0, 150}, {150, 0}, {-150, -150}};
+	struct judge_verdict verdict;
+	struct scene s;
+
+	/* The view of each node alone, then of all three. */
+	for (size_t asked = 0; asked <= 3; asked++) {
+		draw(&s);
+		for (size_t i = 0; i < 3; i++)
+			if (i == asked || asked == 3)
+				draw_drifts(&s, i, seen_ppm[i][0],
+					    seen_ppm[i][1]);
+		judge(&s.nodes, "", &verdict);
+		assert_int_equal(verdict.exit, CLI_FAILED);
+		assert_int_equal(verdict.fault_count, 1);
+		assert_int_equal(verdict.faults[0].code, FAULT_CLOCK_DRIFT);
+		assert_non_null(strstr(verdict.faults[0].fault,
+				       "n3: its clock runs 150.0 ppm faster"));
+	}
+}
+
+static void a_drift_against_a_reference_is_the_nodes_own(void **state)
+{
+	(void)state;
+	struct judge_verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	draw_drifts(&s, 0, 0, 150);
+	s.clocks[0].peers[1]->name = (char *)"192.0.2.1";
+	s.clocks[0].peers[1]->time_port = 0;
+	judge(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_non_null(strstr(verdict.faults[0].fault,
+			       "n1: its clock runs 150.0 ppm slower than that "
+			       "of 192.0.2.1"));
+	s.clocks[0].peers[1]->reach = 0;
+	judge(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 0);
+}
+
 static void an_election_is_no_quorum_for_now(void **state)
 {
 	(void)state;
@@ -715,6 +780,8 @@ int main(void)
 		cmocka_unit_test(a_log_with_holes_is_told_with_what_helps),
 		cmocka_unit_test(a_minority_is_no_quorum_whatever_it_says),
 		cmocka_unit_test(a_clock_in_holdover_names_the_likely_cause),
+		cmocka_unit_test(every_node_names_the_clock_that_drifts),
+		cmocka_unit_test(a_drift_against_a_reference_is_the_nodes_own),
 		cmocka_unit_test(an_election_is_no_quorum_for_now),
 		cmocka_unit_test(
 			a_held_child_a_bad_clock_and_a_full_disk_are_faults),
