@@ -176,7 +176,11 @@ static void send_hello(struct peer_link *link)
 	uint8_t packet[TIMEPACKET_BYTES];
 	struct timepacket_head head;
 
-	link->hello_nonce = new_nonce();
+	/* A repeated HELLO keeps its nonce until the exchange ends. Two nodes
+	 * that start together take each other's HELLOs for hints; a new nonce
+	 * would void each WELCOME that takes longer than HINT_GAP_NS. */
+	if (!link->asked || link->hello_nonce == 0)
+		link->hello_nonce = new_nonce();
 	link->hello_ns = clock_raw_ns();
 	head = head_for(link, TIMEPACKET_HELLO, NULL, link->hello_nonce);
 	packet_bare(packet, &head);
@@ -790,6 +794,7 @@ void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns)
 	CHECK(link != NULL);
 	CHECK(!link->asked);
 	link->asked = true;
+	link->hello_nonce = 0;
 	ev_now_update(peers->loop);
 	link->timeout.repeat = (double)timeout_ns / 1e9;
 	ev_timer_again(peers->loop, &link->timeout);
