@@ -113,7 +113,7 @@ ok "five clocks with different settings are SYNCED" $?
 parts=(sync_interval_and_target_bound max_peers history_size adjustment_rate drift_threshold)
 pids=()
 for part in "${parts[@]}"; do
-	"$part" >"$W/$part" 2>&1 &
+	{ "$part" && echo "# $part ended after $SECONDS s"; } >"$W/$part" 2>&1 &
 	pids+=($!)
 done
 wait "${pids[@]}"
@@ -123,7 +123,9 @@ done
 
 # -- timeout and min_peers: node 5 answers no time requests --
 reload 3 sync_interval = 1h timeout = 1min target_bound = 100us
-wait_until 10 holds 3 "c['poll_ns'] != 60e6 and p['n5']['reach'] & 1"
+wait_until 10 holds 3 "c['poll_ns'] != 60e6 and p['n5']['reach'] & 1 == 1"
+reload 5 "$FEW"
+wait_until 10 holds 5 "c['poll_ns'] < 10e9"
 quick=$(known 2 "p['n5']['timeouts']")
 patient=$(known 3 "p['n5']['timeouts']")
 began=$SECONDS
@@ -134,8 +136,10 @@ wait_until 10 holds 3 "p['n5']['reach'] & 1 == 0" &&
 	{ [ "$(known 3 "p['n5']['timeouts']")" = "$patient" ] || [ $((SECONDS - began)) -ge 55 ]; }
 ok "timeout = 1min still waits for it" $?
 
-make_leader 1 && reload 1 min_peers = 5
-wait_until 20 holds 1 "c['quality'] == 'HOLDOVER' and 'min_peers' in c['why'] and c['bound_ns'] == 0"
+# Its requests stop too, which the leader notices soon.
+in_node 1 nft add rule inet cut loss ip saddr 10.77.7.5 udp dport 7103 drop
+make_leader 1
+wait_until 20 holds 1 "c['quality'] == 'HOLDOVER' and 'min_peers' in c['why'] and c['bound_ns'] < 1000"
 ok "the leader is in HOLDOVER with fewer sources than min_peers" $?
 reload 1 min_peers = 4
 wait_until 20 is 1 SYNCED
