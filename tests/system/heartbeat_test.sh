@@ -26,32 +26,34 @@ delay() { # N: all that it receives is 150 ms late
 shows() { # N interval reason: both are patterns
 	status_says "$1" "^heartbeat of n.: $2 (.*$3" nodes
 }
-# The leader of two followers has sent less than 16 messages a second.
+# The leader of two followers has sent less than 6 messages a second.
 sends_seldom() {
-	local leader before after began=$SECONDS
+	local leader before after began_us=${EPOCHREALTIME/[.,]/}
 	leader=$(leader_by 1) && before=$(number "$leader" messages_sent) && sleep 2 &&
 		after=$(number "$leader" messages_sent) && leads "$leader" &&
-		[ $((after - before)) -lt $((16 * (SECONDS - began - 1))) ]
+		[ $(((after - before) * 1000000)) -lt $((6 * (${EPOCHREALTIME/[.,]/} - began_us))) ]
 }
 has_metric() { "$B/raftfs" -c "$W/n$1/raftfs.conf" metrics | grep -c "$2"; }
 leader_has_metric() { has_metric "$(leader_by 1)" "$1"; }
 
+# With the defaults, a busy host would count as a slow network.
+extra_conf='raft { election_timeout_min = 400ms heartbeat_min = 100ms }'
 world 3
 start 1 2 3
-wait_until 60 shows 3 '20.00 ms' heartbeat_min
-ok "synchronised clocks on a quick network: 20 ms" $?
+wait_until 60 shows 3 '100.00 ms' heartbeat_min
+ok "synchronised clocks on a quick network: 100 ms" $?
 
 in_node 3 nft add rule inet cut loss udp dport 7103 drop
 kill_daemon 3 timesyncd
-wait_until 30 shows 1 '10.00 ms' 'halved, because the clock of n. is not synchronised'
-ok "a clock is UNSYNCED: 10 ms" $?
-wait_until 10 status_says 1 '"heartbeat_ns":10000000,"heartbeat_reason":"unsynced"' nodes --json
+wait_until 30 shows 1 '50.00 ms' 'halved, because the clock of n. is not synchronised'
+ok "a clock is UNSYNCED: 50 ms" $?
+wait_until 10 status_says 1 '"heartbeat_ns":50000000,"heartbeat_reason":"unsynced"' nodes --json
 ok "JSON has interval and reason" $?
 wait_until 10 leader_has_metric '^raftfs_raft_heartbeat_reason{.*reason="unsynced"} 1$'
 ok "and so have the metrics" $?
 heal
-wait_until 30 shows 1 '20.00 ms' heartbeat_min
-ok "it is SYNCED again: 20 ms" $?
+wait_until 30 shows 1 '100.00 ms' heartbeat_min
+ok "it is SYNCED again: 100 ms" $?
 
 if [ ! -e /dev/net/tun ]; then
 	skip "a slow network" "no /dev/net/tun to delay packets by"
@@ -61,7 +63,7 @@ stop 1 2 3
 for_each delay 1 2 3
 ok "round trips take 300 ms" $?
 start 1 2 3
-wait_until 60 shows 1 '600\(\.0*\)\? ms' 'round trips'
+wait_until 60 shows 1 '600.00 ms' 'round trips'
 ok "a slow network: 600 ms" $?
 wait_until 30 sends_seldom
 ok "the leader sends that seldom" $?

@@ -15,9 +15,10 @@ agree() { # N...
 	"$B/tests/system/overlap" "${pages[@]}"
 }
 carries() { # carrier N...: by their epoch files
-	local n
+	local n epoch
 	for n in "${@:2}"; do
-		[ $(($(tail -n 1 "$W/n$n/data/timesyncd/epoch") % 16)) = "$1" ] || return 1
+		epoch=$(tail -n 1 "$W/n$n/data/timesyncd/epoch") || return 1
+		[ $((epoch % 16)) = "$1" ] || return 1
 	done
 	agree "${@:2}"
 }

@@ -113,7 +113,7 @@ ok "five clocks with different settings are SYNCED" $?
 parts=(sync_interval_and_target_bound max_peers history_size adjustment_rate drift_threshold)
 pids=()
 for part in "${parts[@]}"; do
-	{ "$part" && echo "# $part ended after $SECONDS s"; } >"$W/$part" 2>&1 &
+	"$part" >"$W/$part" 2>&1 &
 	pids+=($!)
 done
 wait "${pids[@]}"
