@@ -76,6 +76,7 @@ void founders_lose_disk(struct world *world, struct node *node,
 	node->founding = (struct raft_founding){.phase = RAFT_FRESH};
 	node->time.memo = (struct raft_memo){0};
 	memset(&node->storage, 0, sizeof(node->storage));
+	node->host.commit_index = 0; /* storaged may start before raftd */
 	factlog_reset(&node->host.log, NULL);
 }
 
