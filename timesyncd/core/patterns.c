@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <math.h>
+#include <sys/param.h>
 
 #include "common/units.h"
 
@@ -79,7 +80,7 @@ void patterns_watch_proofs(struct patterns *patterns,
 		return; /* too short to tell */
 	patterns->mark = *now;
 	if (patterns->beyond >= STRETCHES && !filter->drift_known)
-		note_drift(patterns, fmax(-1e9, fmin(drift_ppb, 1e9)), id, to);
+		note_drift(patterns, MAX(-1e9, MIN(drift_ppb, 1e9)), id, to);
 }
 
 static void watch_wander(struct patterns *patterns, const struct filter *filter,
