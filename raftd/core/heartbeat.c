@@ -86,6 +86,8 @@ static struct raft_heartbeat by_clocks(const struct raft *raft,
 			self ? fitness_condition(raft) : peer->condition;
 		int64_t bound_ns =
 			self ? own_bound_ns(raft) : peer->progress.bound_ns;
+		int64_t patience_ns = self ? rtt_patience_ns(raft)
+					   : peer->progress.patience_ns;
 
 		if (!members_votes(&raft->members, i) ||
 		    (!self && !is_listening(raft, i)))
@@ -93,7 +95,9 @@ static struct raft_heartbeat by_clocks(const struct raft *raft,
 		if (condition & RAFT_UNFIT_CLOCK)
 			return (struct raft_heartbeat){
 				half_ns, RAFT_HEARTBEAT_UNSYNCED, peer->id};
-		if (bound_ns > network.interval_ns)
+		/* A far node's bound is wide by its round trip alone. */
+		if (bound_ns > MAX(network.interval_ns,
+				   patience_ns / HEARTBEAT_PER_TIMEOUT))
 			return (struct raft_heartbeat){
 				half_ns, RAFT_HEARTBEAT_BOUND, peer->id};
 	}

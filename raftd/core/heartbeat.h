@@ -6,9 +6,10 @@
  * earlier release, and gets the interval that it expects (rtt_heartbeat_ns()).
  *
  * Clocks: the interval is halved while a voter has no error bound, or one that
- * is wider than the interval. That voter has no election slot (slots.c), so an
- * election may collide and a false suspicion costs more. Twice as many
- * heartbeats must then be late before a follower gives its leader up.
+ * is wider than the interval and a fifth of its patience. That voter has no
+ * election slot (slots.c), so an election may collide and a false suspicion
+ * costs more. Twice as many heartbeats must then be late before a follower
+ * gives its leader up.
  *
  * Clocks can only shorten the interval, and no timeout follows them (I12).
  *

@@ -170,6 +170,8 @@ static void an_earlier_release_gets_the_interval_it_expects(void **state)
 {
 	cluster_earlier(*state, 3);
 	move_to(*state, WAN_NS);
+	cluster_blur(*state, 2, WAN_NS / 2); /* as narrow as it can be */
+	run(*state, NS_PER_SEC);
 	expect(*state, 25 * MS, RAFT_HEARTBEAT_UNTOLD);
 }
 
