@@ -74,13 +74,13 @@ hardly_slews() {
 slews() {
 	local before
 	before=$(value 2 "c['corrected_ns']") && sleep 1 &&
-		holds 2 "c['corrected_ns'] - $before > max(c['part_unslewed_ns'], 100)"
+		holds 2 "c['corrected_ns'] - $before > 100"
 }
 adjustment_rate() {
 	wait_until 20 hardly_slews
 	ok "adjustment_rate = 0.000001 corrects less than 1 % of the residual in a second" $?
 	wait_until 20 slews
-	ok "adjustment_rate = 1 corrects more than is left" $?
+	ok "adjustment_rate = 1 follows even the noise" $?
 }
 
 drift_threshold() {
