@@ -24,7 +24,7 @@ struct keyfetch_trust {
 	SSL_CTX *context;
 	struct timespec read_age; /* ctime of the ca in use */
 	bool loaded;
-	char why[ROSTER_WHY_BYTES]; /* the last load failed */
+	char why[LINEUP_WHY_BYTES]; /* the last load failed */
 };
 
 enum stage { CONNECTING, HANDSHAKE, REQUEST, RESPONSE, LOOKUP };
@@ -40,9 +40,9 @@ struct keyfetch {
 	ev_io io;
 	ev_timer end; /* the timeout, or at once after a failure */
 	struct resolver_lookup *lookup;
-	char why[ROSTER_WHY_BYTES];
+	char why[LINEUP_WHY_BYTES];
 	struct keyring_keys keys;
-	struct roster_endpoint target;
+	struct lineup_endpoint target;
 	struct ntske_response response;
 	size_t received_bytes;
 	uint8_t received[NTSKE_RESPONSE_BYTES];
@@ -456,7 +456,7 @@ static bool set_checks(struct keyfetch *fetch)
 
 static void dial(struct keyfetch *fetch, struct keyfetch_trust *trust)
 {
-	const struct roster_endpoint *where = &fetch->order.where;
+	const struct lineup_endpoint *where = &fetch->order.where;
 	struct sockaddr_storage address;
 	socklen_t bytes;
 

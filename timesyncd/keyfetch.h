@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "common/os/resolver.h"
-#include "timesyncd/core/roster.h"
+#include "timesyncd/core/lineup.h"
 
 #define KEYFETCH_TIMEOUT_S 15
 
@@ -35,14 +35,14 @@ enum keyfetch_clock {
 
 struct keyfetch_order {
 	const char *host; /* as configured: name or address */
-	struct roster_endpoint where;
+	struct lineup_endpoint where;
 	enum keyfetch_clock clock;
 	int64_t unix_ns;
 	uint32_t attempt; /* chooses among the addresses of the NTP host */
 	/* Called once, from the loop; the fetch is gone by then. Either keys or
 	 * why is NULL. target: where the keys are used. */
 	void (*done)(void *ctx, const struct keyring_keys *keys,
-		     const struct roster_endpoint *target, const char *why);
+		     const struct lineup_endpoint *target, const char *why);
 	void *ctx;
 };
 

@@ -31,7 +31,7 @@
 struct server {
 	struct references *references;
 	uint32_t id;		  /* 0: not in use */
-	struct roster_seat *seat; /* NULL: this is the host's clock */
+	struct lineup_seat *seat; /* NULL: this is the host's clock */
 	struct sockaddr_storage address;
 	socklen_t address_bytes;
 	int fd; /* -1: not opened yet */
@@ -57,20 +57,20 @@ struct references {
 	struct ev_loop *loop;
 	struct references_host host;
 	struct servers *finder; /* NULL: the reference is not NTP */
-	struct roster *roster;	/* the finder's */
-	struct server servers[ROSTER_SEATS]; /* one for each seat */
+	struct lineup *lineup;	/* the finder's */
+	struct server servers[LINEUP_SEATS]; /* one for each seat */
 	uint32_t own_refid; /* 0: this node serves no NTP */
 };
 
 _Static_assert(sizeof(((struct udp_datagram *)NULL)->data) >= NTS_PACKET_BYTES,
 	       "an answer is as long as its request");
 
-static const struct roster_name *name_of(const struct server *server)
+static const struct lineup_name *name_of(const struct server *server)
 {
-	static const struct roster_name system = { .host = "system" };
-	const struct roster *roster = server->references->roster;
+	static const struct lineup_name system = { .host = "system" };
+	const struct lineup *lineup = server->references->lineup;
 
-	return server->seat != NULL ? &roster->entries[server->seat->entry].name :
+	return server->seat != NULL ? &lineup->entries[server->seat->entry].name :
 				      &system;
 }
 
@@ -90,7 +90,7 @@ static void report(struct server *server,
 
 	end_exchange(server);
 	if (server->seat != NULL)
-		roster_answered(server->seat);
+		lineup_answered(server->seat);
 	server->fault_told = NULL;
 	references->host.replied(references->host.ctx, exchange);
 }
@@ -98,13 +98,13 @@ static void report(struct server *server,
 static void fail(struct server *server)
 {
 	const struct references_host *host = &server->references->host;
-	struct roster *roster = server->references->roster;
+	struct lineup *lineup = server->references->lineup;
 	const char *why = upstream_fail(&server->upstream);
 
 	if (server->held) {
-		why = roster_obstacle(roster, server->seat);
+		why = lineup_obstacle(lineup, server->seat);
 	} else if (server->seat != NULL) {
-		roster_missed(roster, server->seat);
+		lineup_missed(lineup, server->seat);
 		if (why == NULL)
 			why = server->seat->ring.fault;
 	}
@@ -126,7 +126,7 @@ static void note(struct server *server, enum ntp_verdict verdict,
 			 server->seat == NULL ? "reference" : "NTP server",
 			 name_of(server)->host, ntp_verdict_text(verdict));
 	if (verdict == NTP_UNWELCOME)
-		roster_denied(server->references->roster, server->seat);
+		lineup_denied(server->references->lineup, server->seat);
 	if (server->upstream.gap_ns == gap_ns)
 		return;
 	log_notice("NTP server %s: requests now at most one in %lld s",
@@ -319,7 +319,7 @@ static bool read_system(struct server *server,
 /* Any port: the kernel's choice is one thing more to guess. False: logged. */
 static bool open_socket(struct server *server)
 {
-	const struct roster_endpoint *target = &server->seat->target;
+	const struct lineup_endpoint *target = &server->seat->target;
 	bool kernel_stamps;
 
 	if (!address_parse(target->address, target->port, &server->address,
@@ -348,7 +348,7 @@ static void ask_server(struct server *server)
 	uint8_t data[NTS_PACKET_BYTES];
 	size_t bytes = NTP_BYTES;
 
-	server->held = roster_obstacle(server->references->roster,
+	server->held = lineup_obstacle(server->references->lineup,
 				       server->seat) != NULL;
 	if (server->held || server->upstream.denied ||
 	    (server->fd < 0 && !open_socket(server)))
@@ -386,7 +386,7 @@ static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 
 static struct server *server_by_id(struct references *references, uint32_t id)
 {
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
 		if (references->servers[i].id == id)
 			return &references->servers[i];
 	return NULL;
@@ -419,7 +419,7 @@ void references_settings(const struct references *references,
 	while (settings->peer_count > 0 &&
 	       reference_is_id(settings->peers[settings->peer_count - 1]))
 		settings->peer_count--;
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++) {
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
 		const struct server *server = &references->servers[i];
 		uint32_t at = settings->peer_count;
 
@@ -435,14 +435,14 @@ void references_settings(const struct references *references,
 	}
 }
 
-static void describe(const struct roster *roster, const struct roster_seat *seat,
+static void describe(const struct lineup *lineup, const struct lineup_seat *seat,
 		     struct references_row *row)
 {
-	const struct roster_name *name = &roster->entries[seat->entry].name;
+	const struct lineup_name *name = &lineup->entries[seat->entry].name;
 	const char *address = seat->target.address;
 
 	*row = (struct references_row){
-		.id = roster_counts(roster, seat) ? seat->id : 0,
+		.id = lineup_counts(lineup, seat) ? seat->id : 0,
 		.name = name->host,
 		.nts = name->nts,
 		.cookies = seat->ring.keys.session.cookies.count,
@@ -451,27 +451,27 @@ static void describe(const struct roster *roster, const struct roster_seat *seat
 		snprintf(row->address, sizeof(row->address),
 			 strchr(address, ':') != NULL ? "[%s]:%u" : "%s:%u",
 			 address, seat->target.port);
-	roster_explain(roster, seat, row->why, sizeof(row->why));
+	lineup_explain(lineup, seat, row->why, sizeof(row->why));
 }
 
 uint32_t references_rows(const struct references *references,
 			 struct references_row rows[REFERENCES_ROWS_MAX])
 {
-	const struct roster *roster = references->roster;
+	const struct lineup *lineup = references->lineup;
 	uint32_t count = 0;
 
-	if (roster == NULL) {
+	if (lineup == NULL) {
 		rows[0] = (struct references_row){ .id = REFERENCE_SYSTEM_ID,
 						   .name = "system" };
 		return references->servers[0].id != 0;
 	}
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
-		if (roster->seats[i].id != 0)
-			describe(roster, &roster->seats[i], &rows[count++]);
-	for (uint32_t i = 0; i < roster->entry_count; i++)
-		if (roster->entries[i].places == 0)
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+		if (lineup->seats[i].id != 0)
+			describe(lineup, &lineup->seats[i], &rows[count++]);
+	for (uint32_t i = 0; i < lineup->entry_count; i++)
+		if (lineup->entries[i].places == 0)
 			rows[count++] = (struct references_row){
-				.name = roster->entries[i].name.host,
+				.name = lineup->entries[i].name.host,
 				.why = "not used: it has no NTS, and others have",
 			};
 	return count;
@@ -480,7 +480,7 @@ uint32_t references_rows(const struct references *references,
 bool references_rank(const struct references *references, uint32_t id,
 		     uint8_t *stratum, uint32_t *refid)
 {
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++) {
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
 		const struct server *server = &references->servers[i];
 
 		if (server->id != id || server->stratum == 0)
@@ -516,18 +516,18 @@ static bool follow_seats(struct references *references)
 {
 	bool changed = false;
 
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++) {
-		struct roster_seat *seat = &references->roster->seats[i];
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
+		struct lineup_seat *seat = &references->lineup->seats[i];
 		struct server *server = &references->servers[i];
 		uint32_t id =
-			roster_counts(references->roster, seat) ? seat->id : 0;
+			lineup_counts(references->lineup, seat) ? seat->id : 0;
 
 		if (server->id != id) {
 			renew(references, server, id);
 			server->seat = seat;
 			changed = true;
 		} else if (server->held &&
-			   roster_obstacle(references->roster, seat) == NULL) {
+			   lineup_obstacle(references->lineup, seat) == NULL) {
 			ev_timer_again(references->loop, &server->timeout);
 			ask_server(server);
 		}
@@ -596,7 +596,7 @@ struct references *references_new(struct ev_loop *loop,
 		free(references);
 		return NULL;
 	}
-	references->roster = servers_roster(references->finder);
+	references->lineup = servers_lineup(references->finder);
 	(void)follow_seats(references);
 	return references;
 }
@@ -605,7 +605,7 @@ void references_free(struct references *references)
 {
 	if (references == NULL)
 		return;
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
 		renew(references, &references->servers[i], 0);
 	servers_free(references->finder);
 	free(references);

@@ -1,5 +1,5 @@
 /* References outside the cluster, asked as peers are (core/reference.h): the
- * NTP servers of `servers` (core/roster.h), or this host's clock with the
+ * NTP servers of `servers` (core/lineup.h), or this host's clock with the
  * kernel's maxerror.
  *
  * An answer must come from the server's address and carry the 64 random bits of

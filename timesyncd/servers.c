@@ -9,10 +9,10 @@
 #include "common/os/resolver.h"
 #include "timesyncd/keyfetch.h"
 
-_Static_assert(CONFIG_SERVERS_MAX == ROSTER_SEATS &&
-		       CONFIG_PATH_MAX == ROSTER_HOST_BYTES &&
-		       RESOLVER_ADDRESS_BYTES == ROSTER_ADDRESS_BYTES,
-	       "the roster holds what is configured and resolved");
+_Static_assert(CONFIG_SERVERS_MAX == LINEUP_SEATS &&
+		       CONFIG_PATH_MAX == LINEUP_HOST_BYTES &&
+		       RESOLVER_ADDRESS_BYTES == LINEUP_ADDRESS_BYTES,
+	       "the lineup holds what is configured and resolved");
 
 /* For the entry and the seat with this index. */
 struct jobs {
@@ -26,10 +26,10 @@ struct servers {
 	struct ev_loop *loop;
 	const struct config *config;
 	struct servers_host host;
-	struct roster roster;
+	struct lineup lineup;
 	struct resolver *resolver;
 	struct keyfetch_trust *trust; /* NULL: no NTS so far */
-	struct jobs jobs[ROSTER_SEATS];
+	struct jobs jobs[LINEUP_SEATS];
 	int64_t passed_s; /* the last cluster time with a bound; 0: none */
 };
 
@@ -42,29 +42,29 @@ static void announce(struct servers *servers)
 static void on_resolved(void *ctx, const struct resolver_answer *answer)
 {
 	struct jobs *jobs = ctx;
-	struct roster *roster = &jobs->servers->roster;
+	struct lineup *lineup = &jobs->servers->lineup;
 
 	jobs->lookup = NULL;
 	if (answer->count > 0)
-		roster_resolved(roster, jobs->index, answer->addresses,
+		lineup_resolved(lineup, jobs->index, answer->addresses,
 				answer->count);
 	else
-		roster_unresolved(roster, jobs->index, answer->why);
+		lineup_unresolved(lineup, jobs->index, answer->why);
 	announce(jobs->servers);
 }
 
 static void on_fetched(void *ctx, const struct keyring_keys *keys,
-		       const struct roster_endpoint *target, const char *why)
+		       const struct lineup_endpoint *target, const char *why)
 {
 	struct jobs *jobs = ctx;
 	struct servers *servers = jobs->servers;
-	struct roster_seat *seat = &servers->roster.seats[jobs->index];
+	struct lineup_seat *seat = &servers->lineup.seats[jobs->index];
 
 	jobs->fetch = NULL;
 	if (keys == NULL) {
-		roster_fetch_failed(&servers->roster, seat, why);
+		lineup_fetch_failed(&servers->lineup, seat, why);
 	} else {
-		roster_fetched(&servers->roster, seat, keys, target,
+		lineup_fetched(&servers->lineup, seat, keys, target,
 			       clock_raw_ns());
 		if (seat->ring.keys.not_before_s < servers->passed_s)
 			seat->ring.keys.not_before_s = servers->passed_s;
@@ -76,10 +76,10 @@ static void begin_lookup(struct servers *servers, struct jobs *jobs)
 {
 	jobs->lookup =
 		resolver_lookup(servers->resolver,
-				servers->roster.entries[jobs->index].name.host,
+				servers->lineup.entries[jobs->index].name.host,
 				on_resolved, jobs);
 	if (jobs->lookup == NULL)
-		roster_unresolved(&servers->roster, jobs->index,
+		lineup_unresolved(&servers->lineup, jobs->index,
 				  "out of memory");
 }
 
@@ -87,9 +87,9 @@ static void begin_lookup(struct servers *servers, struct jobs *jobs)
 static void begin_fetch(struct servers *servers, struct jobs *jobs,
 			struct interval now)
 {
-	struct roster_seat *seat = &servers->roster.seats[jobs->index];
+	struct lineup_seat *seat = &servers->lineup.seats[jobs->index];
 	struct keyfetch_order order = {
-		.host = servers->roster.entries[seat->entry].name.host,
+		.host = servers->lineup.entries[seat->entry].name.host,
 		.where = seat->where,
 		.clock = KEYFETCH_CLUSTER_TIME,
 		.unix_ns = now.high_ns,
@@ -108,31 +108,31 @@ static void begin_fetch(struct servers *servers, struct jobs *jobs,
 		jobs->fetch = keyfetch_begin(servers->loop, servers->trust,
 					     servers->resolver, &order);
 	if (jobs->fetch == NULL)
-		roster_fetch_failed(&servers->roster, seat,
+		lineup_fetch_failed(&servers->lineup, seat,
 				    "cannot set up TLS");
 }
 
 void servers_tend(struct servers *servers)
 {
-	struct roster *roster = &servers->roster;
+	struct lineup *lineup = &servers->lineup;
 	int64_t raw_ns = clock_raw_ns();
 	struct interval now = timesync_clock_at(
 		servers->host.clock(servers->host.ctx), raw_ns);
 
 	if (!interval_is_empty(now))
 		servers->passed_s = now.low_ns / NS_PER_SEC;
-	for (uint32_t i = 0; i < roster->entry_count; i++)
-		if (roster_begin_lookup(roster, i, raw_ns))
+	for (uint32_t i = 0; i < lineup->entry_count; i++)
+		if (lineup_begin_lookup(lineup, i, raw_ns))
 			begin_lookup(servers, &servers->jobs[i]);
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
-		if (roster_begin_fetch(roster, &roster->seats[i], raw_ns))
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+		if (lineup_begin_fetch(lineup, &lineup->seats[i], raw_ns))
 			begin_fetch(servers, &servers->jobs[i], now);
 }
 
 void servers_configure(struct servers *servers)
 {
 	const struct config_servers *list = &servers->config->time_sync.servers;
-	struct roster_name names[ROSTER_SEATS] = {0};
+	struct lineup_name names[LINEUP_SEATS] = {0};
 
 	if (servers->trust == NULL && config_uses_nts(servers->config))
 		servers->trust =
@@ -140,28 +140,28 @@ void servers_configure(struct servers *servers)
 	for (uint32_t i = 0; i < list->count; i++) {
 		const struct config_server *server = &list->list[i];
 
-		names[i] = (struct roster_name){.port = server->port,
+		names[i] = (struct lineup_name){.port = server->port,
 						.numeric = server->numeric,
 						.pool = server->pool,
 						.nts = server->nts};
 		memcpy(names[i].host, server->address, sizeof(names[i].host));
 	}
-	roster_configure(&servers->roster, names, list->count);
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++) {
+	lineup_configure(&servers->lineup, names, list->count);
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
 		struct jobs *jobs = &servers->jobs[i];
 
 		resolver_cancel(jobs->lookup);
 		jobs->lookup = NULL;
-		if (servers->roster.seats[i].ring.fetching)
+		if (servers->lineup.seats[i].ring.fetching)
 			continue;
 		keyfetch_cancel(jobs->fetch);
 		jobs->fetch = NULL;
 	}
 }
 
-struct roster *servers_roster(struct servers *servers)
+struct lineup *servers_lineup(struct servers *servers)
 {
-	return &servers->roster;
+	return &servers->lineup;
 }
 
 static void story_line(void *ctx, const char *text)
@@ -180,13 +180,13 @@ struct servers *servers_new(struct ev_loop *loop, const struct config *config,
 	servers->loop = loop;
 	servers->config = config;
 	servers->host = *host;
-	servers->roster.story.line = story_line;
+	servers->lineup.story.line = story_line;
 	servers->resolver = resolver_new(loop);
 	if (servers->resolver == NULL) {
 		free(servers);
 		return NULL;
 	}
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
 		servers->jobs[i] =
 			(struct jobs){.servers = servers, .index = i};
 	servers_configure(servers);
@@ -197,7 +197,7 @@ void servers_free(struct servers *servers)
 {
 	if (servers == NULL)
 		return;
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
 		keyfetch_cancel(servers->jobs[i].fetch);
 	resolver_free(servers->resolver);
 	keyfetch_trust_free(servers->trust);

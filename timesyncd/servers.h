@@ -1,5 +1,5 @@
-/* The lookups and key establishments that the roster of NTP servers calls for
- * (core/roster.h). Numeric addresses without NTS need none: then nothing is
+/* The lookups and key establishments that the lineup of NTP servers calls for
+ * (core/lineup.h). Numeric addresses without NTS need none: then nothing is
  * opened, and no timer runs.
  *
  * A certificate's dates are compared with cluster time while that has a bound,
@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 #include "common/os/config.h"
-#include "timesyncd/core/roster.h"
+#include "timesyncd/core/lineup.h"
 #include "timesyncd/core/timesync.h"
 
 struct servers;
@@ -38,6 +38,6 @@ void servers_configure(struct servers *servers);
  * asked too, and times out. */
 void servers_tend(struct servers *servers);
 
-struct roster *servers_roster(struct servers *servers);
+struct lineup *servers_lineup(struct servers *servers);
 
 #endif

@@ -1,5 +1,5 @@
 /* Seats: who gets one, when it moves, and which are one server. */
-#include "timesyncd/core/roster.h"
+#include "timesyncd/core/lineup.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,22 +10,22 @@
 
 #define NUMBER_MAX 999
 
-#define for_each_seat(seat, roster)                                            \
-	for ((seat) = (roster)->seats;                                         \
-	     (seat) < (roster)->seats + ROSTER_SEATS; (seat)++)
+#define for_each_seat(seat, lineup)                                            \
+	for ((seat) = (lineup)->seats;                                         \
+	     (seat) < (lineup)->seats + LINEUP_SEATS; (seat)++)
 
-static const struct roster_name *name_of(const struct roster *roster,
-					 const struct roster_seat *seat)
+static const struct lineup_name *name_of(const struct lineup *lineup,
+					 const struct lineup_seat *seat)
 {
-	return &roster->entries[seat->entry].name;
+	return &lineup->entries[seat->entry].name;
 }
 
-static bool belongs(const struct roster_seat *seat, uint32_t entry)
+static bool belongs(const struct lineup_seat *seat, uint32_t entry)
 {
 	return seat->id != 0 && seat->entry == entry;
 }
 
-static bool is_at(const struct roster_endpoint *endpoint, const char *address,
+static bool is_at(const struct lineup_endpoint *endpoint, const char *address,
 		  uint16_t port)
 {
 	return endpoint->port == port &&
@@ -33,163 +33,163 @@ static bool is_at(const struct roster_endpoint *endpoint, const char *address,
 }
 
 /* The seat needs an address, or another one. */
-static bool is_dead(const struct roster_seat *seat)
+static bool is_dead(const struct lineup_seat *seat)
 {
 	return !seat->ring.fetching &&
 	       (seat->where.address[0] == '\0' || seat->duplicate ||
-		seat->misses >= ROSTER_DEAD_MISSES);
+		seat->misses >= LINEUP_DEAD_MISSES);
 }
 
-static uint32_t seats_of(const struct roster *roster, uint32_t entry)
+static uint32_t seats_of(const struct lineup *lineup, uint32_t entry)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
-		count += belongs(&roster->seats[i], entry);
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+		count += belongs(&lineup->seats[i], entry);
 	return count;
 }
 
-static uint32_t living_of(const struct roster *roster, uint32_t entry)
+static uint32_t living_of(const struct lineup *lineup, uint32_t entry)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
-		count += belongs(&roster->seats[i], entry) &&
-			 !is_dead(&roster->seats[i]);
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+		count += belongs(&lineup->seats[i], entry) &&
+			 !is_dead(&lineup->seats[i]);
 	return count;
 }
 
 /* The first numbers are those of the first configuration's names. */
-static uint32_t new_id(struct roster *roster)
+static uint32_t new_id(struct lineup *lineup)
 {
 	for (;;) {
 		bool taken = false;
 		uint32_t id;
 
-		if (roster->last_number >= NUMBER_MAX)
-			roster->last_number = ROSTER_SEATS;
-		id = REFERENCE_SERVER_ID(++roster->last_number);
-		for (uint32_t i = 0; i < ROSTER_SEATS; i++)
-			taken |= roster->seats[i].id == id;
+		if (lineup->last_number >= NUMBER_MAX)
+			lineup->last_number = LINEUP_SEATS;
+		id = REFERENCE_SERVER_ID(++lineup->last_number);
+		for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+			taken |= lineup->seats[i].id == id;
 		if (!taken)
 			return id;
 	}
 }
 
-static struct roster_seat *add_seat(struct roster *roster, uint32_t entry)
+static struct lineup_seat *add_seat(struct lineup *lineup, uint32_t entry)
 {
-	struct roster_seat *seat = roster->seats;
+	struct lineup_seat *seat = lineup->seats;
 
-	while (seat < roster->seats + ROSTER_SEATS - 1 && seat->id != 0)
+	while (seat < lineup->seats + LINEUP_SEATS - 1 && seat->id != 0)
 		seat++;
 	CHECK(seat->id == 0);
-	seat->id = new_id(roster);
+	seat->id = new_id(lineup);
 	seat->entry = entry;
 	return seat;
 }
 
-static void free_seat(struct roster_seat *seat)
+static void free_seat(struct lineup_seat *seat)
 {
 	memset(seat, 0, sizeof(*seat));
 }
 
 /* -- one server, one vote -------------------------------------------------- */
 
-static bool precedes(const struct roster *roster, const struct roster_seat *a,
-		     const struct roster_seat *b)
+static bool precedes(const struct lineup *lineup, const struct lineup_seat *a,
+		     const struct lineup_seat *b)
 {
-	if (name_of(roster, a)->pool != name_of(roster, b)->pool)
-		return name_of(roster, b)->pool;
+	if (name_of(lineup, a)->pool != name_of(lineup, b)->pool)
+		return name_of(lineup, b)->pool;
 	return a->entry != b->entry ? a->entry < b->entry : a < b;
 }
 
-static const struct roster_seat *original_of(const struct roster *roster,
-					     const struct roster_seat *seat)
+static const struct lineup_seat *original_of(const struct lineup *lineup,
+					     const struct lineup_seat *seat)
 {
-	const struct roster_seat *other;
+	const struct lineup_seat *other;
 
 	if (seat->id == 0 || seat->target.address[0] == '\0')
 		return NULL;
 	for_each_seat(other,
-		      roster) if (other->id != 0 &&
-				  precedes(roster, other, seat) &&
+		      lineup) if (other->id != 0 &&
+				  precedes(lineup, other, seat) &&
 				  is_at(&other->target, seat->target.address,
 					seat->target.port)) return other;
 	return NULL;
 }
 
-static void mark_duplicates(struct roster *roster)
+static void mark_duplicates(struct lineup *lineup)
 {
-	struct roster_seat *seat;
+	struct lineup_seat *seat;
 
-	for_each_seat(seat, roster)
+	for_each_seat(seat, lineup)
 	{
-		const struct roster_seat *original = original_of(roster, seat);
+		const struct lineup_seat *original = original_of(lineup, seat);
 
 		if (original != NULL && !seat->duplicate) {
 			/* Else its last claim would be a second vote. */
-			seat->id = new_id(roster);
-			story(&roster->story,
+			seat->id = new_id(lineup);
+			story(&lineup->story,
 			      "NTP server %s is the same as %s, %s port %u: "
 			      "one server has one vote",
-			      name_of(roster, seat)->host,
-			      name_of(roster, original)->host,
+			      name_of(lineup, seat)->host,
+			      name_of(lineup, original)->host,
 			      seat->target.address, seat->target.port);
 		}
 		seat->duplicate = original != NULL;
 	}
 }
 
-bool roster_counts(const struct roster *roster, const struct roster_seat *seat)
+bool lineup_counts(const struct lineup *lineup, const struct lineup_seat *seat)
 {
 	return seat->id != 0 &&
-	       (!seat->duplicate || name_of(roster, seat)->nts);
+	       (!seat->duplicate || name_of(lineup, seat)->nts);
 }
 
-static void set_target(struct roster *roster, struct roster_seat *seat,
-		       const struct roster_endpoint *target)
+static void set_target(struct lineup *lineup, struct lineup_seat *seat,
+		       const struct lineup_endpoint *target)
 {
-	const struct roster_name *name = name_of(roster, seat);
+	const struct lineup_name *name = name_of(lineup, seat);
 
 	if (is_at(&seat->target, target->address, target->port))
 		return;
 	if (seat->target.address[0] != '\0')
-		seat->id = new_id(roster);
+		seat->id = new_id(lineup);
 	seat->target = *target;
 	seat->duplicate = false;
-	if (target->address[0] != '\0' && original_of(roster, seat) == NULL)
-		story(&roster->story,
+	if (target->address[0] != '\0' && original_of(lineup, seat) == NULL)
+		story(&lineup->story,
 		      "NTP server %s: asking %s port %u%s, as node %" PRIu32,
 		      name->host, target->address, target->port,
 		      name->nts ? " with NTS" : "", seat->id);
 }
 
-static void move(struct roster *roster, struct roster_seat *seat,
+static void move(struct lineup *lineup, struct lineup_seat *seat,
 		 const char *address)
 {
-	const struct roster_name *name = name_of(roster, seat);
-	const struct roster_endpoint none = {.port = 0};
+	const struct lineup_name *name = name_of(lineup, seat);
+	const struct lineup_endpoint none = {.port = 0};
 
 	snprintf(seat->where.address, sizeof(seat->where.address), "%.*s",
-		 ROSTER_ADDRESS_BYTES - 1, address);
+		 LINEUP_ADDRESS_BYTES - 1, address);
 	seat->where.port = name->port;
 	seat->misses = 0;
 	seat->has_answered = false;
 	keyring_forget(&seat->ring);
-	set_target(roster, seat, name->nts ? &none : &seat->where);
+	set_target(lineup, seat, name->nts ? &none : &seat->where);
 }
 
 /* -- the configuration ----------------------------------------------------- */
 
-static void share_places(struct roster *roster)
+static void share_places(struct lineup *lineup)
 {
-	uint32_t left = ROSTER_SEATS, pools = 0;
+	uint32_t left = LINEUP_SEATS, pools = 0;
 	bool nts = false;
 
-	for (uint32_t i = 0; i < roster->entry_count; i++)
-		nts |= roster->entries[i].name.nts;
-	for (uint32_t i = 0; i < roster->entry_count; i++) {
-		struct roster_entry *entry = &roster->entries[i];
+	for (uint32_t i = 0; i < lineup->entry_count; i++)
+		nts |= lineup->entries[i].name.nts;
+	for (uint32_t i = 0; i < lineup->entry_count; i++) {
+		struct lineup_entry *entry = &lineup->entries[i];
 
 		entry->places = entry->name.nts == nts;
 		if (entry->name.pool)
@@ -197,8 +197,8 @@ static void share_places(struct roster *roster)
 		else
 			left -= entry->places;
 	}
-	for (uint32_t i = 0; i < roster->entry_count && pools > 0; i++) {
-		struct roster_entry *entry = &roster->entries[i];
+	for (uint32_t i = 0; i < lineup->entry_count && pools > 0; i++) {
+		struct lineup_entry *entry = &lineup->entries[i];
 
 		if (!entry->name.pool || entry->places == 0)
 			continue;
@@ -208,26 +208,26 @@ static void share_places(struct roster *roster)
 	}
 }
 
-static bool is_same_name(const struct roster_name *a,
-			 const struct roster_name *b)
+static bool is_same_name(const struct lineup_name *a,
+			 const struct lineup_name *b)
 {
 	return strcmp(a->host, b->host) == 0 && a->port == b->port &&
 	       a->pool == b->pool && a->nts == b->nts;
 }
 
 /* new_of[i]: the index of entry i among the names; count where it is gone. */
-static void match_names(const struct roster *roster,
-			const struct roster_name *names, uint32_t count,
-			uint32_t new_of[ROSTER_SEATS])
+static void match_names(const struct lineup *lineup,
+			const struct lineup_name *names, uint32_t count,
+			uint32_t new_of[LINEUP_SEATS])
 {
-	bool matched[ROSTER_SEATS + 1] = {false};
+	bool matched[LINEUP_SEATS + 1] = {false};
 
-	for (uint32_t i = 0; i < roster->entry_count; i++) {
+	for (uint32_t i = 0; i < lineup->entry_count; i++) {
 		uint32_t at = 0;
 
 		while (at < count &&
 		       (matched[at] ||
-			!is_same_name(&roster->entries[i].name, &names[at])))
+			!is_same_name(&lineup->entries[i].name, &names[at])))
 			at++;
 		matched[at] = true;
 		new_of[i] = at;
@@ -235,57 +235,57 @@ static void match_names(const struct roster *roster,
 }
 
 /* Seats beyond an entry's places go, the dead ones first. */
-static void trim_seats(struct roster *roster)
+static void trim_seats(struct lineup *lineup)
 {
-	struct roster_seat *seat;
+	struct lineup_seat *seat;
 
 	for (int living_too = 0; living_too < 2; living_too++)
 		for_each_seat(
 			seat,
-			roster) if (seat->id != 0 &&
+			lineup) if (seat->id != 0 &&
 				    (living_too || is_dead(seat)) &&
-				    seats_of(roster, seat->entry) >
-					    roster->entries[seat->entry].places)
+				    seats_of(lineup, seat->entry) >
+					    lineup->entries[seat->entry].places)
 			free_seat(seat);
 }
 
-static void seat_new_names(struct roster *roster)
+static void seat_new_names(struct lineup *lineup)
 {
-	bool is_new[ROSTER_SEATS] = {false};
+	bool is_new[LINEUP_SEATS] = {false};
 
-	for (uint32_t i = 0; i < roster->entry_count; i++) {
-		const struct roster_entry *entry = &roster->entries[i];
-		struct roster_seat *seat;
+	for (uint32_t i = 0; i < lineup->entry_count; i++) {
+		const struct lineup_entry *entry = &lineup->entries[i];
+		struct lineup_seat *seat;
 
-		is_new[i] = entry->places > 0 && seats_of(roster, i) == 0;
+		is_new[i] = entry->places > 0 && seats_of(lineup, i) == 0;
 		if (entry->places == 0)
-			story(&roster->story,
+			story(&lineup->story,
 			      "NTP server %s is not used: it has no NTS, and "
 			      "others have",
 			      entry->name.host);
 		if (!is_new[i])
 			continue;
-		if (roster->last_number < i)
-			roster->last_number = i;
-		seat = add_seat(roster, i);
+		if (lineup->last_number < i)
+			lineup->last_number = i;
+		seat = add_seat(lineup, i);
 		if (entry->name.numeric)
-			move(roster, seat, entry->name.host);
+			move(lineup, seat, entry->name.host);
 	}
-	for (uint32_t i = 0; i < roster->entry_count; i++)
+	for (uint32_t i = 0; i < lineup->entry_count; i++)
 		while (is_new[i] &&
-		       seats_of(roster, i) < roster->entries[i].places)
-			add_seat(roster, i);
+		       seats_of(lineup, i) < lineup->entries[i].places)
+			add_seat(lineup, i);
 }
 
-void roster_configure(struct roster *roster, const struct roster_name *names,
+void lineup_configure(struct lineup *lineup, const struct lineup_name *names,
 		      uint32_t count)
 {
-	uint32_t new_of[ROSTER_SEATS] = {0};
-	struct roster_seat *seat;
+	uint32_t new_of[LINEUP_SEATS] = {0};
+	struct lineup_seat *seat;
 
-	CHECK(count <= ROSTER_SEATS);
-	match_names(roster, names, count, new_of);
-	for_each_seat(seat, roster)
+	CHECK(count <= LINEUP_SEATS);
+	match_names(lineup, names, count, new_of);
+	for_each_seat(seat, lineup)
 	{
 		if (seat->id == 0)
 			continue;
@@ -294,23 +294,23 @@ void roster_configure(struct roster *roster, const struct roster_name *names,
 		if (seat->entry == count)
 			free_seat(seat);
 	}
-	roster->entry_count = count;
+	lineup->entry_count = count;
 	for (uint32_t i = 0; i < count; i++)
-		roster->entries[i] = (struct roster_entry){.name = names[i]};
-	share_places(roster);
-	trim_seats(roster);
-	seat_new_names(roster);
-	mark_duplicates(roster);
+		lineup->entries[i] = (struct lineup_entry){.name = names[i]};
+	share_places(lineup);
+	trim_seats(lineup);
+	seat_new_names(lineup);
+	mark_duplicates(lineup);
 }
 
 /* -- lookups --------------------------------------------------------------- */
 
-bool roster_begin_lookup(struct roster *roster, uint32_t index, int64_t raw_ns)
+bool lineup_begin_lookup(struct lineup *lineup, uint32_t index, int64_t raw_ns)
 {
-	struct roster_entry *entry = &roster->entries[index];
-	uint32_t living = living_of(roster, index);
+	struct lineup_entry *entry = &lineup->entries[index];
+	uint32_t living = living_of(lineup, index);
 	int64_t most_ns =
-		living == 0 ? ROSTER_PAUSE_URGENT_NS : ROSTER_PAUSE_MOST_NS;
+		living == 0 ? LINEUP_PAUSE_URGENT_NS : LINEUP_PAUSE_MOST_NS;
 
 	if (entry->pause_ns > most_ns)
 		entry->pause_ns = most_ns;
@@ -319,18 +319,18 @@ bool roster_begin_lookup(struct roster *roster, uint32_t index, int64_t raw_ns)
 		return false;
 	entry->looking = true;
 	entry->looked_ns = raw_ns;
-	entry->pause_ns = entry->pause_ns == 0 ? ROSTER_PAUSE_LEAST_NS
+	entry->pause_ns = entry->pause_ns == 0 ? LINEUP_PAUSE_LEAST_NS
 					       : 2 * entry->pause_ns;
 	return true;
 }
 
-void roster_unresolved(struct roster *roster, uint32_t index, const char *why)
+void lineup_unresolved(struct lineup *lineup, uint32_t index, const char *why)
 {
-	struct roster_entry *entry = &roster->entries[index];
+	struct lineup_entry *entry = &lineup->entries[index];
 
 	entry->looking = false;
 	if (entry->unresolved != why)
-		story(&roster->story,
+		story(&lineup->story,
 		      "NTP server %s: cannot resolve the name: %s; trying "
 		      "again",
 		      entry->name.host, why);
@@ -339,7 +339,7 @@ void roster_unresolved(struct roster *roster, uint32_t index, const char *why)
 
 /* The addresses of one lookup that a seat may move to. */
 struct offer {
-	const char *addresses[2 * ROSTER_SHUNNED_MAX];
+	const char *addresses[2 * LINEUP_SHUNNED_MAX];
 	uint32_t count;
 	uint16_t port;
 };
@@ -349,14 +349,14 @@ static bool is_six(const char *address)
 	return strchr(address, ':') != NULL;
 }
 
-static bool is_free(const struct roster *roster, const char *address,
+static bool is_free(const struct lineup *lineup, const char *address,
 		    uint16_t port)
 {
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
-		if (is_at(&roster->seats[i].where, address, port))
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+		if (is_at(&lineup->seats[i].where, address, port))
 			return false;
-	for (uint32_t i = 0; i < ROSTER_SHUNNED_MAX; i++)
-		if (is_at(&roster->shunned[i], address, port))
+	for (uint32_t i = 0; i < LINEUP_SHUNNED_MAX; i++)
+		if (is_at(&lineup->shunned[i], address, port))
 			return false;
 	return true;
 }
@@ -372,7 +372,7 @@ static bool offers(const struct offer *offer, const char *address)
 /* A free address; NULL: none. A seat whose own address is still offered takes
  * the next in the order of their texts, so that it tries all in turn however a
  * name server shuffles them. */
-static const char *choose(const struct roster *roster,
+static const char *choose(const struct lineup *lineup,
 			  const struct offer *offer, const char *own)
 {
 	const char *least = NULL, *next = NULL;
@@ -380,7 +380,7 @@ static const char *choose(const struct roster *roster,
 	for (uint32_t i = 0; i < offer->count; i++) {
 		const char *address = offer->addresses[i];
 
-		if (!is_free(roster, address, offer->port))
+		if (!is_free(lineup, address, offer->port))
 			continue;
 		if (!offers(offer, own))
 			return address;
@@ -396,15 +396,15 @@ static const char *choose(const struct roster *roster,
 /* A member with an IPv4 and an IPv6 address would have two votes, so a pool
  * uses one family: that of its living members, else the other one for a change.
  */
-static void keep_one_family(const struct roster *roster, uint32_t entry,
+static void keep_one_family(const struct lineup *lineup, uint32_t entry,
 			    struct offer *offer)
 {
-	const struct roster_seat *seat;
+	const struct lineup_seat *seat;
 	bool six = is_six(offer->addresses[0]);
-	bool lives = living_of(roster, entry) > 0;
+	bool lives = living_of(lineup, entry) > 0;
 	uint32_t kept = 0;
 
-	for_each_seat(seat, roster) if (belongs(seat, entry) &&
+	for_each_seat(seat, lineup) if (belongs(seat, entry) &&
 					seat->where.address[0] != '\0' &&
 					is_dead(seat) != lives) six =
 		is_six(seat->where.address) == lives;
@@ -416,43 +416,43 @@ static void keep_one_family(const struct roster *roster, uint32_t entry,
 }
 
 /* A large pool shows only some members in each answer. */
-static bool offers_all_living(const struct roster *roster, uint32_t entry,
+static bool offers_all_living(const struct lineup *lineup, uint32_t entry,
 			      const struct offer *offer)
 {
-	const struct roster_seat *seat;
+	const struct lineup_seat *seat;
 
 	for_each_seat(
 		seat,
-		roster) if (belongs(seat, entry) && !is_dead(seat) &&
+		lineup) if (belongs(seat, entry) && !is_dead(seat) &&
 			    !offers(offer, seat->where.address)) return false;
 	return true;
 }
 
 /* No free address is left for this dead seat. It stays, and counts, unless its
  * pool has become smaller. */
-static void strand(struct roster *roster, struct roster_seat *seat,
+static void strand(struct lineup *lineup, struct lineup_seat *seat,
 		   const struct offer *offer)
 {
 	bool listed = offers(offer, seat->where.address);
 
-	if (!offers_all_living(roster, seat->entry, offer))
+	if (!offers_all_living(lineup, seat->entry, offer))
 		return;
-	if (seats_of(roster, seat->entry) > 1) {
-		if (!listed || !roster_counts(roster, seat))
+	if (seats_of(lineup, seat->entry) > 1) {
+		if (!listed || !lineup_counts(lineup, seat))
 			free_seat(seat);
 	} else if (!listed) {
-		move(roster, seat, offer->addresses[0]);
+		move(lineup, seat, offer->addresses[0]);
 	}
 }
 
-void roster_resolved(struct roster *roster, uint32_t index,
-		     const char addresses[][ROSTER_ADDRESS_BYTES],
+void lineup_resolved(struct lineup *lineup, uint32_t index,
+		     const char addresses[][LINEUP_ADDRESS_BYTES],
 		     uint32_t count)
 {
-	struct roster_entry *entry = &roster->entries[index];
+	struct lineup_entry *entry = &lineup->entries[index];
 	struct offer offer = {.port = entry->name.port};
 	const size_t room = sizeof(offer.addresses) / sizeof(*offer.addresses);
-	struct roster_seat *seat;
+	struct lineup_seat *seat;
 	const char *address;
 
 	CHECK(count > 0);
@@ -461,91 +461,91 @@ void roster_resolved(struct roster *roster, uint32_t index,
 	for (; offer.count < count && offer.count < room; offer.count++)
 		offer.addresses[offer.count] = addresses[offer.count];
 	if (entry->name.pool)
-		keep_one_family(roster, index, &offer);
-	for_each_seat(seat, roster)
+		keep_one_family(lineup, index, &offer);
+	for_each_seat(seat, lineup)
 	{
 		if (!belongs(seat, index) || !is_dead(seat))
 			continue;
-		address = choose(roster, &offer, seat->where.address);
+		address = choose(lineup, &offer, seat->where.address);
 		if (address != NULL)
-			move(roster, seat, address);
+			move(lineup, seat, address);
 		else
-			strand(roster, seat, &offer);
+			strand(lineup, seat, &offer);
 	}
-	while (seats_of(roster, index) < entry->places &&
-	       (address = choose(roster, &offer, "")) != NULL)
-		move(roster, add_seat(roster, index), address);
-	mark_duplicates(roster);
+	while (seats_of(lineup, index) < entry->places &&
+	       (address = choose(lineup, &offer, "")) != NULL)
+		move(lineup, add_seat(lineup, index), address);
+	mark_duplicates(lineup);
 }
 
 /* -- keys and answers ------------------------------------------------------ */
 
 /* The death of a server that has worked is looked into at once. */
-static void set_misses(struct roster *roster, struct roster_seat *seat,
+static void set_misses(struct lineup *lineup, struct lineup_seat *seat,
 		       uint32_t misses)
 {
 	seat->misses = misses;
-	if (misses < ROSTER_DEAD_MISSES || !seat->has_answered)
+	if (misses < LINEUP_DEAD_MISSES || !seat->has_answered)
 		return;
 	seat->has_answered = false;
-	roster->entries[seat->entry].pause_ns = 0;
+	lineup->entries[seat->entry].pause_ns = 0;
 }
 
-bool roster_begin_fetch(struct roster *roster, struct roster_seat *seat,
+bool lineup_begin_fetch(struct lineup *lineup, struct lineup_seat *seat,
 			int64_t raw_ns)
 {
-	return seat->id != 0 && name_of(roster, seat)->nts &&
+	return seat->id != 0 && name_of(lineup, seat)->nts &&
 	       seat->where.address[0] != '\0' &&
-	       !roster->entries[seat->entry].looking &&
+	       !lineup->entries[seat->entry].looking &&
 	       keyring_begin_fetch(&seat->ring, raw_ns);
 }
 
-void roster_fetched(struct roster *roster, struct roster_seat *seat,
+void lineup_fetched(struct lineup *lineup, struct lineup_seat *seat,
 		    const struct keyring_keys *keys,
-		    const struct roster_endpoint *target, int64_t raw_ns)
+		    const struct lineup_endpoint *target, int64_t raw_ns)
 {
 	keyring_fetched(&seat->ring, keys, raw_ns);
 	seat->fetch_fault[0] = '\0';
 	seat->misses = 0;
 	if (is_at(&seat->target, target->address, target->port))
-		story(&roster->story, "NTP server %s: new NTS keys",
-		      name_of(roster, seat)->host);
-	set_target(roster, seat, target);
-	mark_duplicates(roster);
+		story(&lineup->story, "NTP server %s: new NTS keys",
+		      name_of(lineup, seat)->host);
+	set_target(lineup, seat, target);
+	mark_duplicates(lineup);
 }
 
-void roster_fetch_failed(struct roster *roster, struct roster_seat *seat,
+void lineup_fetch_failed(struct lineup *lineup, struct lineup_seat *seat,
 			 const char *why)
 {
 	keyring_fetched(&seat->ring, NULL, 0);
 	if (strcmp(seat->fetch_fault, why) != 0)
-		story(&roster->story,
+		story(&lineup->story,
 		      "NTP server %s: no NTS keys from %s port %u: %s",
-		      name_of(roster, seat)->host, seat->where.address,
+		      name_of(lineup, seat)->host, seat->where.address,
 		      seat->where.port, why);
 	snprintf(seat->fetch_fault, sizeof(seat->fetch_fault), "%s", why);
 	if (keyring_is_spent(&seat->ring))
-		set_misses(roster, seat, ROSTER_DEAD_MISSES);
+		set_misses(lineup, seat, LINEUP_DEAD_MISSES);
 }
 
-void roster_answered(struct roster_seat *seat)
+void lineup_answered(struct lineup_seat *seat)
 {
 	seat->misses = 0;
 	seat->has_answered = true;
 }
 
-void roster_missed(struct roster *roster, struct roster_seat *seat)
+void lineup_missed(struct lineup *lineup, struct lineup_seat *seat)
 {
 	keyring_missed(&seat->ring);
-	if (seat->misses < ROSTER_DEAD_MISSES)
-		set_misses(roster, seat, seat->misses + 1);
+	if (seat->misses < LINEUP_DEAD_MISSES)
+		set_misses(lineup, seat, seat->misses + 1);
 }
 
-void roster_denied(struct roster *roster, struct roster_seat *seat)
+void lineup_denied(struct lineup *lineup, struct lineup_seat *seat)
 {
-	roster->shunned[roster->shunned_count++ % ROSTER_SHUNNED_MAX] =
+	lineup->shunned[lineup->shunned_count++ % LINEUP_SHUNNED_MAX] =
 		seat->where;
-	set_misses(roster, seat, ROSTER_DEAD_MISSES);
+	set_misses(lineup, seat, LINEUP_DEAD_MISSES);
 }
 
 /* -- reasons --------------------------------------------------------------- */
@@ -553,28 +553,28 @@ void roster_denied(struct roster *roster, struct roster_seat *seat)
 static const char no_address[] = "its name is not resolved";
 static const char no_keys[] = "no NTS keys";
 
-const char *roster_obstacle(const struct roster *roster,
-			    const struct roster_seat *seat)
+const char *lineup_obstacle(const struct lineup *lineup,
+			    const struct lineup_seat *seat)
 {
 	if (seat->where.address[0] == '\0')
 		return no_address;
 	if (seat->duplicate)
 		return "the same server as another source; remove one from "
 		       "time_sync.servers";
-	if (name_of(roster, seat)->nts &&
+	if (name_of(lineup, seat)->nts &&
 	    seat->ring.keys.session.cookies.count == 0)
 		return no_keys;
 	return NULL;
 }
 
-void roster_explain(const struct roster *roster, const struct roster_seat *seat,
+void lineup_explain(const struct lineup *lineup, const struct lineup_seat *seat,
 		    char *text, size_t size)
 {
-	const char *obstacle = roster_obstacle(roster, seat);
+	const char *obstacle = lineup_obstacle(lineup, seat);
 	const char *detail = seat->ring.fault;
 
 	if (obstacle == no_address) {
-		detail = roster->entries[seat->entry].unresolved;
+		detail = lineup->entries[seat->entry].unresolved;
 	} else if (seat->duplicate) {
 		detail = NULL;
 	} else if (seat->fetch_fault[0] != '\0' &&

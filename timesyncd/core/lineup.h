@@ -13,8 +13,8 @@
  *  - A dead seat has its name looked up again, and moves to another address. It
  *    gets a new id then, so the core forgets the former server.
  */
-#ifndef RAFTFS_TIMESYNCD_CORE_ROSTER_H
-#define RAFTFS_TIMESYNCD_CORE_ROSTER_H
+#ifndef RAFTFS_TIMESYNCD_CORE_LINEUP_H
+#define RAFTFS_TIMESYNCD_CORE_LINEUP_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,59 +23,59 @@
 #include "common/units.h"
 #include "timesyncd/core/keyring.h"
 
-#define ROSTER_SEATS	     4
-#define ROSTER_HOST_BYTES    256
-#define ROSTER_ADDRESS_BYTES 46
-#define ROSTER_WHY_BYTES     256
-#define ROSTER_DEAD_MISSES   3 /* exchanges in a row without a usable answer */
-#define ROSTER_SHUNNED_MAX   8
+#define LINEUP_SEATS	     4
+#define LINEUP_HOST_BYTES    256
+#define LINEUP_ADDRESS_BYTES 46
+#define LINEUP_WHY_BYTES     256
+#define LINEUP_DEAD_MISSES   3 /* exchanges in a row without a usable answer */
+#define LINEUP_SHUNNED_MAX   8
 
 /* The pause between two lookups of a name doubles. */
-#define ROSTER_PAUSE_LEAST_NS (2 * NS_PER_SEC)
-#define ROSTER_PAUSE_URGENT_NS                                                 \
+#define LINEUP_PAUSE_LEAST_NS (2 * NS_PER_SEC)
+#define LINEUP_PAUSE_URGENT_NS                                                 \
 	(64 * NS_PER_SEC) /* at most, if none answers                          \
 			   */
-#define ROSTER_PAUSE_MOST_NS (1024 * NS_PER_SEC)
+#define LINEUP_PAUSE_MOST_NS (1024 * NS_PER_SEC)
 
-struct roster_name {
-	char host[ROSTER_HOST_BYTES];
+struct lineup_name {
+	char host[LINEUP_HOST_BYTES];
 	uint16_t port; /* of NTP, or of key establishment */
 	bool numeric, pool, nts;
 };
 
-struct roster_endpoint {
-	char address[ROSTER_ADDRESS_BYTES]; /* canonical; "": none */
+struct lineup_endpoint {
+	char address[LINEUP_ADDRESS_BYTES]; /* canonical; "": none */
 	uint16_t port;
 };
 
-struct roster_entry {
-	struct roster_name name;
+struct lineup_entry {
+	struct lineup_name name;
 	uint32_t places; /* seats at most */
 	bool looking;
 	int64_t looked_ns, pause_ns; /* raw, as all instants here */
 	const char *unresolved;	     /* why the last lookup failed, or NULL */
 };
 
-struct roster_seat {
+struct lineup_seat {
 	uint32_t id; /* 0: the seat is free */
 	uint32_t entry;
-	struct roster_endpoint where; /* from the name */
-	struct roster_endpoint
+	struct lineup_endpoint where; /* from the name */
+	struct lineup_endpoint
 		target; /* of NTP: with NTS the server names it */
 	bool duplicate;
 	uint32_t misses;
 	bool has_answered; /* since it was last dead */
 	struct keyring ring;
-	char fetch_fault[ROSTER_WHY_BYTES]; /* "": the last fetch succeeded */
+	char fetch_fault[LINEUP_WHY_BYTES]; /* "": the last fetch succeeded */
 };
 
 /* All zeros, and a story: no servers. The shell reads the fields. */
-struct roster {
-	struct roster_entry entries[ROSTER_SEATS];
+struct lineup {
+	struct lineup_entry entries[LINEUP_SEATS];
 	uint32_t entry_count;
-	struct roster_seat seats[ROSTER_SEATS];
+	struct lineup_seat seats[LINEUP_SEATS];
 	uint32_t last_number; /* of REFERENCE_SERVER_ID() */
-	struct roster_endpoint shunned[ROSTER_SHUNNED_MAX]; /* deny access */
+	struct lineup_endpoint shunned[LINEUP_SHUNNED_MAX]; /* deny access */
 	uint32_t shunned_count;
 	struct story story;
 };
@@ -83,40 +83,40 @@ struct roster {
 /* Names that stay keep their seats, ids and keys; their pauses end. Lookups
  * under way must be cancelled, and so must fetches where ring.fetching is
  * cleared. */
-void roster_configure(struct roster *roster, const struct roster_name *names,
+void lineup_configure(struct lineup *lineup, const struct lineup_name *names,
 		      uint32_t count);
 
 /* The seat is a peer of the core. */
-bool roster_counts(const struct roster *roster, const struct roster_seat *seat);
+bool lineup_counts(const struct lineup *lineup, const struct lineup_seat *seat);
 
 /* True: begin a lookup of that entry now, and report its end by one of the next
  * two. The addresses are distinct, the best first; why is static text. */
-bool roster_begin_lookup(struct roster *roster, uint32_t entry, int64_t raw_ns);
-void roster_resolved(struct roster *roster, uint32_t entry,
-		     const char addresses[][ROSTER_ADDRESS_BYTES],
+bool lineup_begin_lookup(struct lineup *lineup, uint32_t entry, int64_t raw_ns);
+void lineup_resolved(struct lineup *lineup, uint32_t entry,
+		     const char addresses[][LINEUP_ADDRESS_BYTES],
 		     uint32_t count);
-void roster_unresolved(struct roster *roster, uint32_t entry, const char *why);
+void lineup_unresolved(struct lineup *lineup, uint32_t entry, const char *why);
 
 /* The same for keys. why is copied. */
-bool roster_begin_fetch(struct roster *roster, struct roster_seat *seat,
+bool lineup_begin_fetch(struct lineup *lineup, struct lineup_seat *seat,
 			int64_t raw_ns);
-void roster_fetched(struct roster *roster, struct roster_seat *seat,
+void lineup_fetched(struct lineup *lineup, struct lineup_seat *seat,
 		    const struct keyring_keys *keys,
-		    const struct roster_endpoint *target, int64_t raw_ns);
-void roster_fetch_failed(struct roster *roster, struct roster_seat *seat,
+		    const struct lineup_endpoint *target, int64_t raw_ns);
+void lineup_fetch_failed(struct lineup *lineup, struct lineup_seat *seat,
 			 const char *why);
 
 /* How a request to the seat's target has ended. */
-void roster_answered(struct roster_seat *seat);
-void roster_missed(struct roster *roster, struct roster_seat *seat);
-void roster_denied(struct roster *roster, struct roster_seat *seat);
+void lineup_answered(struct lineup_seat *seat);
+void lineup_missed(struct lineup *lineup, struct lineup_seat *seat);
+void lineup_denied(struct lineup *lineup, struct lineup_seat *seat);
 
 /* Static text: why no request can be sent. NULL: one can. */
-const char *roster_obstacle(const struct roster *roster,
-			    const struct roster_seat *seat);
+const char *lineup_obstacle(const struct lineup *lineup,
+			    const struct lineup_seat *seat);
 
 /* The obstacle or the last fault of NTS in full; "" if there is none. */
-void roster_explain(const struct roster *roster, const struct roster_seat *seat,
+void lineup_explain(const struct lineup *lineup, const struct lineup_seat *seat,
 		    char *text, size_t size);
 
 #endif

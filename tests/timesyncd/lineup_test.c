@@ -11,7 +11,7 @@
 #include "common/prng.h"
 #include "tests/timesyncd/ntsserver.h"
 #include "timesyncd/core/reference.h"
-#include "timesyncd/core/roster.h"
+#include "timesyncd/core/lineup.h"
 
 #define NUMERIC(text) {.host = text, .port = 123, .numeric = true}
 #define NAME(text)    {.host = text, .port = 123}
@@ -20,52 +20,52 @@
 #define COUNT(array)  ((uint32_t)(sizeof(array) / sizeof(*(array))))
 #define CONFIGURE(...)                                                         \
 	do {                                                                   \
-		const struct roster_name list[] = {__VA_ARGS__};               \
-		roster_configure(&roster, list, COUNT(list));                  \
+		const struct lineup_name list[] = {__VA_ARGS__};               \
+		lineup_configure(&lineup, list, COUNT(list));                  \
 	} while (0)
 
-static struct roster roster;
+static struct lineup lineup;
 static int64_t now_ns;
 
 static void begin(void)
 {
-	memset(&roster, 0, sizeof(roster));
+	memset(&lineup, 0, sizeof(lineup));
 	now_ns = 0;
 }
 
-/* The roster only compares addresses, so one letter stands for each; a capital
+/* The lineup only compares addresses, so one letter stands for each; a capital
  * one for IPv6. */
 static void answer_lookup(uint32_t entry, const char *letters)
 {
-	char addresses[16][ROSTER_ADDRESS_BYTES];
+	char addresses[16][LINEUP_ADDRESS_BYTES];
 	uint32_t count = 0;
 
 	for (; letters[count] != '\0'; count++)
 		snprintf(addresses[count], sizeof(addresses[0]), "%c%s",
 			 letters[count], letters[count] < 'a' ? ":" : "");
-	roster_resolved(&roster, entry, addresses, count);
+	lineup_resolved(&lineup, entry, addresses, count);
 }
 
 static void resolve(uint32_t entry, const char *letters)
 {
-	now_ns += ROSTER_PAUSE_MOST_NS;
-	assert_true(roster_begin_lookup(&roster, entry, now_ns));
+	now_ns += LINEUP_PAUSE_MOST_NS;
+	assert_true(lineup_begin_lookup(&lineup, entry, now_ns));
 	answer_lookup(entry, letters);
 }
 
 /* The seats that count: the letter of each that can be asked, else '?'. */
 static const char *votes(void)
 {
-	static char text[ROSTER_SEATS + 1];
+	static char text[LINEUP_SEATS + 1];
 	size_t used = 0;
 
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++) {
-		const struct roster_seat *seat = &roster.seats[i];
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
+		const struct lineup_seat *seat = &lineup.seats[i];
 
-		if (!roster_counts(&roster, seat))
+		if (!lineup_counts(&lineup, seat))
 			continue;
 		text[used] = '?';
-		if (roster_obstacle(&roster, seat) == NULL)
+		if (lineup_obstacle(&lineup, seat) == NULL)
 			text[used] = seat->target.address[0];
 		used++;
 	}
@@ -75,25 +75,25 @@ static const char *votes(void)
 
 static void let_die(uint32_t seat)
 {
-	for (int i = 0; i < ROSTER_DEAD_MISSES; i++)
-		roster_missed(&roster, &roster.seats[seat]);
+	for (int i = 0; i < LINEUP_DEAD_MISSES; i++)
+		lineup_missed(&lineup, &lineup.seats[seat]);
 }
 
 static void give_keys(uint32_t seat, char letter)
 {
 	static struct keyring_keys keys;
-	const struct roster_endpoint target = {{letter}, 123};
+	const struct lineup_endpoint target = {{letter}, 123};
 
 	ntsserver_session(&keys.session, 8, 100);
-	assert_true(roster_begin_fetch(&roster, &roster.seats[seat], now_ns));
-	roster_fetched(&roster, &roster.seats[seat], &keys, &target, now_ns);
+	assert_true(lineup_begin_fetch(&lineup, &lineup.seats[seat], now_ns));
+	lineup_fetched(&lineup, &lineup.seats[seat], &keys, &target, now_ns);
 }
 
 static const char *explained(uint32_t seat)
 {
 	static char text[320];
 
-	roster_explain(&roster, &roster.seats[seat], text, sizeof(text));
+	lineup_explain(&lineup, &lineup.seats[seat], text, sizeof(text));
 	return text;
 }
 
@@ -105,9 +105,9 @@ static void numeric_servers_are_numbered_and_never_looked_up(void **state)
 	let_die(1);
 	assert_string_equal(votes(), "abc");
 	for (uint32_t i = 0; i < 3; i++) {
-		assert_int_equal(roster.seats[i].id,
+		assert_int_equal(lineup.seats[i].id,
 				 REFERENCE_SERVER_ID(i + 1));
-		assert_false(roster_begin_lookup(&roster, i, NS_PER_SEC));
+		assert_false(lineup_begin_lookup(&lineup, i, NS_PER_SEC));
 	}
 }
 
@@ -117,8 +117,8 @@ static void unresolved_names_count(void **state)
 	begin();
 	CONFIGURE(NUMERIC("a"), NAME("one"), POOL("many"));
 	assert_string_equal(votes(), "a???");
-	assert_true(roster_begin_lookup(&roster, 1, 0));
-	roster_unresolved(&roster, 1, "no such name");
+	assert_true(lineup_begin_lookup(&lineup, 1, 0));
+	lineup_unresolved(&lineup, 1, "no such name");
 	assert_string_equal(explained(1),
 			    "its name is not resolved: no such name");
 	assert_string_equal(votes(), "a???");
@@ -127,7 +127,7 @@ static void unresolved_names_count(void **state)
 	resolve(2, "dce");
 	resolve(1, "b");
 	assert_string_equal(votes(), "abcd");
-	assert_false(roster_begin_lookup(&roster, 2, 2 * now_ns));
+	assert_false(lineup_begin_lookup(&lineup, 2, 2 * now_ns));
 }
 
 static void lookups_back_off(void **state)
@@ -139,15 +139,15 @@ static void lookups_back_off(void **state)
 	CONFIGURE(NAME("one"));
 	for (int i = 0; i < 9; i++) {
 		now_ns += expected_s * NS_PER_SEC;
-		assert_false(roster_begin_lookup(&roster, 0, now_ns - 1));
-		assert_true(roster_begin_lookup(&roster, 0, now_ns));
-		roster_unresolved(&roster, 0, "no such name");
+		assert_false(lineup_begin_lookup(&lineup, 0, now_ns - 1));
+		assert_true(lineup_begin_lookup(&lineup, 0, now_ns));
+		lineup_unresolved(&lineup, 0, "no such name");
 		expected_s = i < 5 ? 2 << i : 64;
 	}
 	resolve(0, "a");
-	roster_answered(&roster.seats[0]);
+	lineup_answered(&lineup.seats[0]);
 	let_die(0);
-	assert_true(roster_begin_lookup(&roster, 0, now_ns));
+	assert_true(lineup_begin_lookup(&lineup, 0, now_ns));
 }
 
 static void one_server_has_one_vote(void **state)
@@ -175,14 +175,14 @@ static void a_dead_server_tries_all_its_addresses_under_new_ids(void **state)
 	begin();
 	CONFIGURE(NAME("one"));
 	resolve(0, "bca");
-	assert_int_equal(roster.seats[0].id, REFERENCE_SERVER_ID(1));
+	assert_int_equal(lineup.seats[0].id, REFERENCE_SERVER_ID(1));
 	for (int i = 0; i < 3; i++) {
-		uint32_t id = roster.seats[0].id;
+		uint32_t id = lineup.seats[0].id;
 
 		let_die(0);
 		resolve(0, shuffled[i]);
 		assert_string_equal(votes(), tried[i]);
-		assert_int_not_equal(roster.seats[0].id, id);
+		assert_int_not_equal(lineup.seats[0].id, id);
 	}
 }
 
@@ -210,7 +210,7 @@ static void a_member_that_denies_access_is_not_taken_again(void **state)
 	begin();
 	CONFIGURE(POOL("many"));
 	resolve(0, "ab");
-	roster_denied(&roster, &roster.seats[0]);
+	lineup_denied(&lineup, &lineup.seats[0]);
 	resolve(0, "abc");
 	assert_string_equal(votes(), "cb");
 }
@@ -236,10 +236,10 @@ static void plain_servers_have_no_vote_beside_nts(void **state)
 	begin();
 	CONFIGURE(NUMERIC("a"), POOL("many"), NTS("one"));
 	assert_string_equal(votes(), "?");
-	assert_false(roster_begin_lookup(&roster, 1, 0));
+	assert_false(lineup_begin_lookup(&lineup, 1, 0));
 	resolve(2, "b");
-	assert_true(roster_begin_fetch(&roster, &roster.seats[0], now_ns));
-	roster_fetch_failed(&roster, &roster.seats[0], "refused");
+	assert_true(lineup_begin_fetch(&lineup, &lineup.seats[0], now_ns));
+	lineup_fetch_failed(&lineup, &lineup.seats[0], "refused");
 	assert_string_equal(votes(), "?");
 	assert_string_equal(explained(0), "no NTS keys: refused");
 	now_ns += KEYRING_PAUSE_LEAST_NS;
@@ -258,10 +258,10 @@ static void addresses_do_not_lower_the_nts_votes_needed(void **state)
 	resolve(0, "a");
 	resolve(1, "b");
 	give_keys(1, 'n');
-	id = roster.seats[1].id;
+	id = lineup.seats[1].id;
 	give_keys(0, 'n');
 	assert_string_equal(votes(), "n?");
-	assert_int_not_equal(roster.seats[1].id, id);
+	assert_int_not_equal(lineup.seats[1].id, id);
 }
 
 static void a_reload_keeps_the_servers_that_stay(void **state)
@@ -272,29 +272,29 @@ static void a_reload_keeps_the_servers_that_stay(void **state)
 	begin();
 	CONFIGURE(NUMERIC("a"), POOL("many"));
 	resolve(1, "bcd");
-	id = roster.seats[3].id;
+	id = lineup.seats[3].id;
 	let_die(2);
 	CONFIGURE(POOL("many"), NUMERIC("e"), NAME("one"));
 	assert_string_equal(votes(), "eb?d");
-	assert_int_equal(roster.seats[3].id, id);
-	assert_true(roster.seats[0].id > id);
+	assert_int_equal(lineup.seats[3].id, id);
+	assert_true(lineup.seats[0].id > id);
 }
 
 /* was: the seats before the last event. */
-static void check_seats(const struct roster_seat *was)
+static void check_seats(const struct lineup_seat *was)
 {
 	const char *letters = votes();
 
 	for (const char *at = letters; *at != '\0'; at++)
 		assert_true(*at == '?' || strchr(at + 1, *at) == NULL);
 	assert_true(letters[0] != '\0');
-	for (uint32_t i = 0; i < ROSTER_SEATS; i++)
-		for (uint32_t k = 0; k < ROSTER_SEATS; k++) {
-			const struct roster_seat *seat = &roster.seats[i];
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+		for (uint32_t k = 0; k < LINEUP_SEATS; k++) {
+			const struct lineup_seat *seat = &lineup.seats[i];
 
 			if (seat->id == 0)
 				continue;
-			assert_true(i == k || seat->id != roster.seats[k].id);
+			assert_true(i == k || seat->id != lineup.seats[k].id);
 			if (was[k].id != seat->id ||
 			    was[k].target.address[0] == '\0')
 				continue;
@@ -306,7 +306,7 @@ static void check_seats(const struct roster_seat *was)
 
 static void random_event(struct prng *prng)
 {
-	static const struct roster_name all[] = {
+	static const struct lineup_name all[] = {
 		NUMERIC("a"),
 		NAME("one"),
 		NAME("two"),
@@ -316,19 +316,19 @@ static void random_event(struct prng *prng)
 		{.host = "club", .port = 4460, .nts = true, .pool = true}};
 	static const char *const answers[] = {"a",    "b",  "ab",
 					      "cbad", "Aa", "edcAB"};
-	uint32_t index = (uint32_t)prng_below(prng, ROSTER_SEATS);
-	uint64_t kind = roster.entry_count == 0 ? 0 : prng_below(prng, 16);
-	struct roster_name names[ROSTER_SEATS];
-	struct roster_seat *seat = &roster.seats[index];
+	uint32_t index = (uint32_t)prng_below(prng, LINEUP_SEATS);
+	uint64_t kind = lineup.entry_count == 0 ? 0 : prng_below(prng, 16);
+	struct lineup_name names[LINEUP_SEATS];
+	struct lineup_seat *seat = &lineup.seats[index];
 
-	now_ns += ROSTER_PAUSE_MOST_NS;
+	now_ns += LINEUP_PAUSE_MOST_NS;
 	if (kind == 0) {
 		for (uint32_t i = 0; i <= index; i++)
 			names[i] = all[prng_below(prng, COUNT(all))];
-		roster_configure(&roster, names, index + 1);
+		lineup_configure(&lineup, names, index + 1);
 	} else if (kind < 9) {
-		if (index < roster.entry_count &&
-		    roster_begin_lookup(&roster, index, now_ns))
+		if (index < lineup.entry_count &&
+		    lineup_begin_lookup(&lineup, index, now_ns))
 			answer_lookup(
 				index,
 				answers[prng_below(prng, COUNT(answers))]);
@@ -342,14 +342,14 @@ static void random_event(struct prng *prng)
 
 static void no_server_votes_twice_and_no_id_changes_its_server(void **state)
 {
-	static struct roster_seat was[ROSTER_SEATS];
+	static struct lineup_seat was[LINEUP_SEATS];
 	struct prng prng;
 
 	(void)state;
 	begin();
 	prng_seed(&prng, 7);
 	for (int i = 0; i < 20000; i++) {
-		memcpy(was, roster.seats, sizeof(was));
+		memcpy(was, lineup.seats, sizeof(was));
 		random_event(&prng);
 		check_seats(was);
 	}
