@@ -426,6 +426,10 @@ static bool parse_reference(const char *text, enum config_reference *place,
 	return fail(reason, "must be cluster, system or ntp");
 }
 
+_Static_assert(CONFIG_SERVERS_REASON_BYTES <= OPTION_REASON_MAX &&
+		       CONFIG_SERVERS_TEXT_BYTES <= OPTION_VALUE_MAX,
+	       "config_servers.h writes into the buffers of options");
+
 static bool parse_allow(const char *text, struct config_allow *place,
 			char *reason)
 {

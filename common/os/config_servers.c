@@ -161,13 +161,13 @@ static bool repeats_nts(const struct config_servers *servers,
 
 static bool refuse(char *reason, const char *word, const char *fault)
 {
-	snprintf(reason, OPTION_REASON_MAX, "%.48s%s%s", word,
+	snprintf(reason, CONFIG_SERVERS_REASON_BYTES, "%.48s%s%s", word,
 		 word[0] != '\0' ? ": " : "", fault);
 	return false;
 }
 
 bool config_servers_parse(const char *text, struct config_servers *place,
-			  char reason[OPTION_REASON_MAX])
+			  char reason[CONFIG_SERVERS_REASON_BYTES])
 {
 	struct config_servers servers = {0};
 	char copy[CONFIG_PATH_MAX];
@@ -196,12 +196,12 @@ bool config_servers_parse(const char *text, struct config_servers *place,
 }
 
 void config_servers_format(const struct config_servers *servers,
-			   char text[OPTION_VALUE_MAX])
+			   char text[CONFIG_SERVERS_TEXT_BYTES])
 {
 	char words[CONFIG_PATH_MAX];
 
 	print_servers(servers, words, sizeof(words));
-	snprintf(text, OPTION_VALUE_MAX, "\"%s\"", words);
+	snprintf(text, CONFIG_SERVERS_TEXT_BYTES, "\"%s\"", words);
 }
 
 static uint32_t count_nts(const struct config_servers *servers)

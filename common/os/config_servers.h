@@ -10,13 +10,16 @@
 
 #include <stdbool.h>
 
-#include "common/os/config_schema.h"
+#include "common/os/config.h"
+
+#define CONFIG_SERVERS_REASON_BYTES 160
+#define CONFIG_SERVERS_TEXT_BYTES   (CONFIG_PATH_MAX + 2)
 
 /* As option_parse() and option_format(). */
 bool config_servers_parse(const char *text, struct config_servers *place,
-			  char reason[OPTION_REASON_MAX]);
+			  char reason[CONFIG_SERVERS_REASON_BYTES]);
 void config_servers_format(const struct config_servers *servers,
-			   char text[OPTION_VALUE_MAX]);
+			   char text[CONFIG_SERVERS_TEXT_BYTES]);
 
 /* Some servers have NTS, and others do not. */
 bool config_servers_are_mixed(const struct config_servers *servers);

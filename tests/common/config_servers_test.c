@@ -11,7 +11,7 @@
 #include "common/os/config_servers.h"
 
 static struct config_servers servers;
-static char reason[OPTION_REASON_MAX];
+static char reason[CONFIG_SERVERS_REASON_BYTES];
 
 static void each_kind_reads_back(void **state)
 {
@@ -23,7 +23,7 @@ static void each_kind_reads_back(void **state)
 		{"nts://a.example:4460 nts://[::1]:123 nts-pool://b",
 		 "\"nts://a.example nts://[::1]:123 nts-pool://b\""},
 	};
-	char text[OPTION_VALUE_MAX];
+	char text[CONFIG_SERVERS_TEXT_BYTES];
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(pairs) / sizeof(*pairs); i++) {
