@@ -24,6 +24,7 @@ help:
 	@echo '                                       bench-grpc, bench-put, bench-profile'
 	@echo 'make bench-scale FILES=N GIB=N          very many files, and a very large one'
 	@echo 'make bench-storm MINUTES=N              elections while the host is too busy'
+	@echo 'make bench-hierarchy                   the clock on 100 daemons in three tiers'
 	@echo 'make bench-idle                        cost and fail-over of an idle cluster'
 	@echo 'make bench-compact                     space and reads after compaction'
 	@echo 'make install DESTDIR=D PREFIX=/usr     by the FHS'
