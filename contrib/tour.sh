@@ -15,6 +15,7 @@ PORT=${PORT:-7100}
 raftfs=$B/raftfs
 bpftool=$(PATH=$PATH:/usr/sbin:/sbin command -v bpftool)
 mounted=
+guest=
 broken=0
 
 say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
@@ -33,6 +34,8 @@ finish() {
 	trap - INT TERM EXIT
 	[ -z "$mounted" ] || fusermount3 -u "$DIR/mnt" 2>/dev/null ||
 		umount -l "$DIR/mnt" 2>/dev/null
+	[ -z "$guest" ] || { kill "$guest" && wait "$guest"; }
+	rm -f "$DIR"/n[1-9]/conf.d/guest.conf
 	say "stopping the cluster"
 	"$raftfs" cluster down --dir "$DIR" || broken=$((broken + 1))
 	exit $((broken > 0))
@@ -123,6 +126,47 @@ show_probes() {
 	[ -n "$no_cost" ] || probes off
 }
 
+# A client section on each node, and a file with the same nodes for the guest.
+admit_guest() { # its directory
+	local node section
+	rm -rf "$1" && mkdir -p "$1" || return
+	section="client \"guest\" { allow = \"none\" $("$raftfs" keygen "$1/key" 2>/dev/null |
+		grep 'key *=') }"
+	{
+		echo "self = \"guest\" key_file = \"$1/key\""
+		echo "data_dir = \"$1/data\" run_dir = \"$1/run\""
+		sed -n '/^\(cluster\|node\) .*{/,/^}/p' "${nodes[-1]}/raftfs.conf"
+		echo "$section"
+	} >"$1/raftfs.conf"
+	for node in "${nodes[@]}"; do
+		mkdir -p "$node/conf.d" && echo "$section" >"$node/conf.d/guest.conf" &&
+			kill -HUP "$(cat "$node"/run/supervisor.pid)" || return
+	done
+}
+
+show_guest() {
+	local dir lib
+	dir=$(realpath "$DIR")/g lib=$(realpath "$B")/libraftfs-clock.so
+	say "a host that is not a member follows the clock, with only a client key"
+	admit_guest "$dir"
+	held "the nodes admit the client \"guest\"" $?
+	"$B/raftfs-timesyncd" --foreground --config "$dir/raftfs.conf" 2>"$dir/log" &
+	guest=$!
+	echo "\$ $raftfs -c $DIR/g/raftfs.conf clock tracking"
+	"$raftfs" -c "$dir/raftfs.conf" clock wait --timeout 60s
+	held "the guest is SYNCED" $?
+	"$raftfs" -c "$dir/raftfs.conf" clock tracking | sed '/^  drift /,$d'
+	echo "\$ $DIR/g/clock $DIR/g/run/clock.page    # contrib/examples/clock.c"
+	ln -s "$lib" "$dir/libraftfs-clock.so.0" &&
+		gcc -Ishm -o "$dir/clock" contrib/examples/clock.c "$lib" -Wl,-rpath,"$dir" &&
+		"$dir/clock" "$dir/run/clock.page" | tee "$dir/out" && grep -q ^latest "$dir/out"
+	held "a program on the guest reads an interval by libraftfs-clock" $?
+	echo "\$ $raftfs -d $DIR clock tree"
+	"$raftfs" -d "$DIR" clock tree | tee "$dir/out"
+	grep -q '^ *guest  *leaf' "$dir/out"
+	held "the tree shows the guest" $?
+}
+
 mkdir -p "$DIR"
 trap finish INT TERM
 
@@ -211,6 +255,7 @@ held "healthy again" $?
 say "raftfs clock"
 "$raftfs" -d "$DIR" clock
 held "clock table" $?
+show_guest
 show_probes
 
 if [ -n "${ONCE:-}" ]; then
@@ -222,6 +267,7 @@ cat <<EOF
   $raftfs -d $DIR status
   $raftfs -d $DIR ls -l /tree
   $raftfs -d $DIR clock
+  $raftfs -c $DIR/g/raftfs.conf clock
   $raftfs cluster kill ${nodes[0]##*/} --dir $DIR
   echo hello | $raftfs -d $DIR put - /hello && $raftfs -d $DIR cat /hello
 EOF
