@@ -94,7 +94,7 @@ install-doc:
 install-doc: install-systemd
 install-systemd:
 	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC)
-	for unit in raftfs.service raftfs-mounts.service; do \
+	for unit in raftfs.service raftfs-mounts.service raftfs-follower.service; do \
 		$(in_place) contrib/systemd/$$unit >$(D_SYSTEMD)/$$unit || exit 1; \
 	done
 	for script in raftfs-generator raftfs-fstab-generator; do \
