@@ -52,6 +52,12 @@ const struct metrics_row metrics_rows[] = {
 	CLOCK("corrections_held", "clock_corrections_held_total",
 	      "Corrections limited by max_correction."),
 	/* --- and what it costs --- */
+	CLOCK("followers", "clock_followers",
+	      "Hosts that ask this node for time and are no nodes."),
+	CLOCK("follower_answers", "clock_follower_answers_total",
+	      "Time packets sent to followers."),
+	CLOCK("follower_refusals", "clock_follower_refusals_total",
+	      "Packets of followers with a wrong key, repeated, or too many."),
 	CLOCK_BY("packets_in", "clock_packets_total", "direction=\"in\"",
 		 "Time packets."),
 	CLOCK_BY("packets_out", "clock_packets_total", "direction=\"out\"", ""),
