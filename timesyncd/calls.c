@@ -76,5 +76,6 @@ void calls_confine_follower(const struct config *config)
 		{config->run_dir, CONFINE_SOCKETS},
 		{dirname(path), CONFINE_READ},
 		{.path = NULL}});
-	confine_calls(config->time_sync.discipline_system_clock ? adjtimex : all);
+	confine_calls(config->time_sync.discipline_system_clock ? adjtimex
+								: all);
 }

@@ -9,8 +9,8 @@
  * if the configuration needs it. */
 void calls_confine(const struct config *config);
 
-/* The same for a follower, which has no supervisor: it reads the directory of its
- * configuration at a reload, and may wait by poll(2). */
+/* The same for a follower, which has no supervisor: it reads the directory of
+ * its configuration at a reload, and may wait by poll(2). */
 void calls_confine_follower(const struct config *config);
 
 #endif

@@ -44,7 +44,7 @@ struct session {
 	int64_t cookie_ns, heard_ns;
 	DistributedFs__TierBody *report; /* of the last ASK; NULL: none yet */
 	uint64_t report_counter;
-	uint64_t nonce; /* of the last ASK */
+	uint64_t nonce;		    /* of the last ASK */
 	int64_t t3_ns, departed_ns; /* of its answer; departed 0: not known */
 	bool nudged;
 };
@@ -171,8 +171,9 @@ void followers_expire(struct followers *f, int64_t raw_ns)
 
 /* -- cookies: the time of issue, and a MAC over it and the follower -------- */
 
-static void make_cookie(const struct followers *f, const struct request *request,
-			int64_t issued_ns, uint8_t cookie[TIMEPACKET_BOOT_BYTES])
+static void make_cookie(const struct followers *f,
+			const struct request *request, int64_t issued_ns,
+			uint8_t cookie[TIMEPACKET_BOOT_BYTES])
 {
 	struct {
 		int64_t issued_ns;
@@ -349,7 +350,8 @@ struct page {
 	char addresses[ENTRIES_MAX][TIERPACKET_ADDRESS_MAX];
 };
 
-/* The name and the address are ours to state; the rest is the follower's word. */
+/* The name and the address are ours to state; the rest is the follower's word.
+ */
 static void fill_entry(struct page *page, size_t at,
 		       const struct session *session)
 {
@@ -406,7 +408,8 @@ static struct admitted *find_key(struct followers *f, uint32_t tag)
 			continue;
 		if (!admitted->has_auth)
 			admitted->has_auth =
-				auth_init(&admitted->auth, f->key, admitted->key,
+				auth_init(&admitted->auth, f->key,
+					  admitted->key,
 					  f->cluster_id) == RFS_ERR_OK;
 		return admitted->has_auth ? admitted : NULL;
 	}
@@ -508,7 +511,8 @@ void followers_take(struct followers *f, const struct timepacket_head *head,
 
 /* -- life ------------------------------------------------------------------ */
 
-/* Moves the entry of this key out of f->admitted, or makes one. NULL: logged. */
+/* Moves the entry of this key out of f->admitted, or makes one. NULL: logged.
+ */
 static struct admitted *take_key(struct followers *f, const char *name,
 				 const uint8_t *key, int64_t raw_ns)
 {
@@ -528,7 +532,8 @@ static struct admitted *take_key(struct followers *f, const char *name,
 		}
 		memcpy(admitted->key, key, KEY_PUBLIC_BYTES);
 		admitted->tag = tierpacket_key_tag(key);
-		bucket_init(&admitted->bucket, KEY_BURST, KEY_PER_SECOND, raw_ns);
+		bucket_init(&admitted->bucket, KEY_BURST, KEY_PER_SECOND,
+			    raw_ns);
 	}
 	memcpy(admitted->name, name, CONFIG_NAME_MAX);
 	return admitted;

@@ -3,8 +3,8 @@
  * Every key of the configuration is admitted, and many hosts may share one. A
  * request without a valid cookie leaves no state. The first one with a cookie
  * opens a session, which holds the replay window, the rate limit and the
- * follower's description of itself. A session ends after three of the follower's
- * polls without a request.
+ * follower's description of itself. A session ends after three of the
+ * follower's polls without a request.
  */
 #ifndef RAFTFS_TIMESYNCD_FOLLOWERS_H
 #define RAFTFS_TIMESYNCD_FOLLOWERS_H

@@ -13,7 +13,8 @@
 _Static_assert(FOLLOWER_CANDIDATES_MAX >= CONFIG_NODES_MAX + CONFIG_CLIENTS_MAX,
 	       "every node and client can be a candidate");
 
-/* A server that answers each request with a new cookie gets no more than this. */
+/* A server that answers each request with a new cookie gets no more than this.
+ */
 #define SENDS_MAX 3
 
 struct question {
@@ -100,7 +101,8 @@ static bool has_auth(struct link *link)
 		link->has_auth = auth_init(&link->auth, s->key, link->key,
 					   s->cluster_id) == RFS_ERR_OK;
 	if (!link->has_auth)
-		note_refusal(link, "its key in this configuration is not a key");
+		note_refusal(link,
+			     "its key in this configuration is not a key");
 	return link->has_auth;
 }
 
@@ -384,9 +386,10 @@ static struct link *take_link(struct sources *s, const struct source *source)
 		return NULL;
 	}
 	link->sources = s;
-	link->source.id = source->is_relay ? SOURCES_FIRST_RELAY_ID +
-						     s->relays_seen++ % relay_ids
-					   : source->id;
+	link->source.id =
+		source->is_relay
+			? SOURCES_FIRST_RELAY_ID + s->relays_seen++ % relay_ids
+			: source->id;
 	init_question(&link->time, link, TIERPACKET_ASK);
 	init_question(&link->list, link, TIERPACKET_LIST);
 	return link;
@@ -435,7 +438,8 @@ void sources_configure(struct sources *s, const struct config *config)
 	memcpy(s->cluster_id, config->cluster_id, sizeof(s->cluster_id));
 	for (uint32_t i = 0; i < config->node_count; i++) {
 		const struct config_node *node = &config->nodes[i];
-		struct source source = {.id = node->id, .port = node->time_port};
+		struct source source = {.id = node->id,
+					.port = node->time_port};
 
 		memcpy(source.name, node->name, sizeof(source.name));
 		memcpy(source.address, node->address, sizeof(source.address));

@@ -1,8 +1,9 @@
 /* The asker's side of tierpacket.h: links to all nodes and relays of the
- * configuration. Followers ask them for time; every host asks them for the tree.
+ * configuration. Followers ask them for time; every host asks them for the
+ * tree.
  *
- * A node's link has the node's id. A relay's link gets an id above those of nodes,
- * which stays the same as long as the relay stays in the configuration.
+ * A node's link has the node's id. A relay's link gets an id above those of
+ * nodes, which stays the same as long as the relay stays in the configuration.
  */
 #ifndef RAFTFS_TIMESYNCD_SOURCES_H
 #define RAFTFS_TIMESYNCD_SOURCES_H
@@ -39,8 +40,9 @@ struct sources_host {
 	/* The exchange before, with the kernel's T3; `heard` follows. */
 	void (*refined)(void *ctx, const struct timesync_exchange *exchange);
 	/* exchange is NULL for a probe. */
-	void (*heard)(void *ctx, uint32_t id, const struct follower_offer *offer,
-		      int64_t rtt_ns, const struct timesync_exchange *exchange);
+	void (*heard)(void *ctx, uint32_t id,
+		      const struct follower_offer *offer, int64_t rtt_ns,
+		      const struct timesync_exchange *exchange);
 	void (*missed)(void *ctx, uint32_t id, bool probe);
 	void (*nudged)(void *ctx, uint32_t id);
 	/* A HOSTS packet, which the callee frees; NULL: no answer. */

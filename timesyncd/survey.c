@@ -32,7 +32,8 @@ struct survey {
 	uint32_t server_count, busy_count;
 	DistributedFs__TierEntry *entries[SURVEY_HOSTS_MAX];
 	uint32_t entry_count;
-	DistributedFs__TimeHost *rows[FOLLOWER_CANDIDATES_MAX + SURVEY_HOSTS_MAX];
+	DistributedFs__TimeHost
+		*rows[FOLLOWER_CANDIDATES_MAX + SURVEY_HOSTS_MAX];
 };
 
 static void forget(struct survey *survey)
@@ -81,10 +82,11 @@ static DistributedFs__TimeHost *row_of(const struct survey *survey,
 	if (server->first != NULL)
 		*row = *server->first->host;
 	if (server->first == NULL || server->place != 0)
-		row->why = (char *)(source->refusal != NULL ? source->refusal
-				    : server->first != NULL
-					    ? "its list of followers is cut short"
-					    : "does not answer");
+		row->why =
+			(char *)(source->refusal != NULL ? source->refusal
+				 : server->first != NULL
+					 ? "its list of followers is cut short"
+					 : "does not answer");
 	snprintf(server->address, sizeof(server->address),
 		 strchr(source->address, ':') ? "[%s]:%u" : "%s:%u",
 		 source->address, source->port);
@@ -95,7 +97,8 @@ static DistributedFs__TimeHost *row_of(const struct survey *survey,
 }
 
 /* A relay that did not answer us may still be listed by its sources. */
-static bool is_server(struct survey *survey, const DistributedFs__TimeHost *host)
+static bool is_server(struct survey *survey,
+		      const DistributedFs__TimeHost *host)
 {
 	for (uint32_t i = 0; i < survey->server_count; i++)
 		if (strcmp(survey->rows[i]->name, host->name) == 0)
@@ -109,7 +112,8 @@ void survey_end(struct survey *survey)
 
 	reply.hosts = survey->rows;
 	for (uint32_t i = 0; i < survey->server_count; i++)
-		reply.hosts[reply.n_hosts++] = row_of(survey, &survey->servers[i]);
+		reply.hosts[reply.n_hosts++] =
+			row_of(survey, &survey->servers[i]);
 	for (uint32_t i = 0; i < survey->entry_count; i++)
 		if (!is_server(survey, survey->entries[i]->host))
 			reply.hosts[reply.n_hosts++] = survey->entries[i]->host;
@@ -122,7 +126,8 @@ void survey_end(struct survey *survey)
 static bool take_page(struct survey *survey, struct server *server,
 		      DistributedFs__TierBody *body)
 {
-	bool goes_on = body->place > server->place && body->place <= FOLLOWERS_MAX;
+	bool goes_on =
+		body->place > server->place && body->place <= FOLLOWERS_MAX;
 	size_t left = 0;
 
 	for (size_t i = 0; i < body->n_entries; i++) {
@@ -156,7 +161,8 @@ void survey_take(struct survey *survey, uint32_t id,
 	goes_on = body != NULL ? take_page(survey, server, body)
 			       : ++server->tries < PAGE_TRIES;
 	if (goes_on && clock_raw_ns() - survey->begun_ns < SURVEY_NS) {
-		sources_list(survey->sources, id, server->place, PAGE_TIMEOUT_NS);
+		sources_list(survey->sources, id, server->place,
+			     PAGE_TIMEOUT_NS);
 		return;
 	}
 	server->busy = false;

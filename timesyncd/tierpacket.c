@@ -161,12 +161,14 @@ char *tierpacket_address_text(const struct sockaddr_storage *address,
 	char host[INET6_ADDRSTRLEN] = "";
 
 	if (address->ss_family == AF_INET)
-		snprintf(text, TIERPACKET_ADDRESS_MAX, "%s:%u",
-			 inet_ntop(AF_INET, &four->sin_addr, host, sizeof(host)),
-			 ntohs(four->sin_port));
+		snprintf(
+			text, TIERPACKET_ADDRESS_MAX, "%s:%u",
+			inet_ntop(AF_INET, &four->sin_addr, host, sizeof(host)),
+			ntohs(four->sin_port));
 	else
 		snprintf(text, TIERPACKET_ADDRESS_MAX, "[%s]:%u",
-			 inet_ntop(AF_INET6, &six->sin6_addr, host, sizeof(host)),
+			 inet_ntop(AF_INET6, &six->sin6_addr, host,
+				   sizeof(host)),
 			 ntohs(six->sin6_port));
 	return text;
 }

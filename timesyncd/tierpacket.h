@@ -1,11 +1,12 @@
-/* The datagrams between a follower and a server, which is a node or a relay: the
- * header of proto/timepacket.h, a TierBody, padding, and the MAC of auth.h.
+/* The datagrams between a follower and a server, which is a node or a relay:
+ * the header of proto/timepacket.h, a TierBody, padding, and the MAC of auth.h.
  *
  *	ASK   what time is it?  -> ANSWER   a TimeReply, and my offer
  *	LIST  who follows you?  -> HOSTS    some of them
  *	either, without a valid cookie -> COOKIE   a new cookie, and my offer
  *	either, with a wrong key       -> REFUSAL  the header alone, no MAC
- *	after an ANSWER, at most once:    NUDGE    my offer has changed; ask again
+ *	after an ANSWER, at most once:    NUDGE    my offer has changed; ask
+ * again
  *
  * All but a REFUSAL have one size. The cookie proves that the follower receives
  * at its address, so a replayed packet cannot aim more than its own size at a
@@ -50,7 +51,8 @@ enum tierpacket_refusal {
 	TIERPACKET_FULL = 3,
 };
 
-/* The tag of a node, relay or site of this cluster; 0 only for an empty name. */
+/* The tag of a node, relay or site of this cluster; 0 only for an empty name.
+ */
 uint32_t tierpacket_tag(const char *cluster_id, const char *name);
 uint32_t tierpacket_key_tag(const uint8_t key[KEY_PUBLIC_BYTES]);
 

@@ -1,4 +1,5 @@
-/* The wiring between the socket, the two sides of tierpacket.h and the cores. */
+/* The wiring between the socket, the two sides of tierpacket.h and the cores.
+ */
 #include "timesyncd/tiers.h"
 
 #include <inttypes.h>
@@ -16,7 +17,8 @@
 #define SILENCE_FIRST_NS (5 * NS_PER_SEC)
 #define SILENCE_MOST_NS	 (3600 * NS_PER_SEC)
 
-/* The parts of an answer whose change cannot wait for a follower's next poll. */
+/* The parts of an answer whose change cannot wait for a follower's next poll.
+ */
 struct news {
 	uint64_t epoch, shift_epoch, shift_serial;
 	uint32_t tier, quality, disruptions, leap;
@@ -111,8 +113,10 @@ static void describe(void *ctx, DistributedFs__TimeHost *host)
 	if (!interval_is_empty(now))
 		host->bound_ns = (now.high_ns - now.low_ns) / 2;
 	if (tiers->followers != NULL)
-		host->followers = followers_counters(tiers->followers).following;
-	describe_source(tiers, parent != NULL ? parent->id : offer.carrier, host);
+		host->followers =
+			followers_counters(tiers->followers).following;
+	describe_source(tiers, parent != NULL ? parent->id : offer.carrier,
+			host);
 }
 
 /* -- the socket ------------------------------------------------------------ */
@@ -151,7 +155,8 @@ static void on_departed(void *ctx, const struct udp_datagram *datagram,
 	struct timepacket_head head;
 
 	if (datagram->bytes < TIERPACKET_BYTES ||
-	    !tierpacket_head(datagram->data + datagram->bytes - TIERPACKET_BYTES,
+	    !tierpacket_head(datagram->data + datagram->bytes -
+				     TIERPACKET_BYTES,
 			     TIERPACKET_BYTES, &head))
 		return;
 	if (head.kind == TIERPACKET_ASK)
@@ -236,7 +241,8 @@ void tiers_ask(struct tiers *tiers, uint32_t id, int64_t timeout_ns)
 
 void tiers_shown(struct tiers *tiers)
 {
-	const struct timesync_clock *clock = timesync_clock(tiers->host.timesync);
+	const struct timesync_clock *clock =
+		timesync_clock(tiers->host.timesync);
 	const struct news news = {
 		.epoch = clock->epoch,
 		.shift_epoch = own_promise(tiers)->epoch,
@@ -272,8 +278,8 @@ bool tiers_stepped(struct tiers *tiers, struct timesync_event *event)
 
 /* -- the log --------------------------------------------------------------- */
 
-/* The clock core calls each peer "node ID", but a relay's id means nothing to the
- * reader of the log. */
+/* The clock core calls each peer "node ID", but a relay's id means nothing to
+ * the reader of the log. */
 static void story_line(void *ctx, const char *text)
 {
 	const struct tiers *tiers = ctx;
@@ -322,7 +328,8 @@ static const char *why_not(const struct tiers *tiers,
 	return follower_why_not(&tiers->follower, c, clock_raw_ns());
 }
 
-/* While there is no source at all: why each candidate is none, ever less often. */
+/* While there is no source at all: why each candidate is none, ever less often.
+ */
 static void complain(struct tiers *tiers, int64_t raw_ns)
 {
 	if (tiers->sources_told[0] != '\0' || tiers->silence_ns == 0) {
@@ -390,7 +397,8 @@ void tiers_status(struct tiers *tiers, DistributedFs__TimesyncStatus *status)
 	status->site = tiers->site;
 	status->refused_replay += tiers->unawaited;
 	if (tiers->followers != NULL) {
-		struct followers_counters n = followers_counters(tiers->followers);
+		struct followers_counters n =
+			followers_counters(tiers->followers);
 
 		status->followers = n.following;
 		status->follower_answers = n.answers;
@@ -413,7 +421,8 @@ enum rfs_err tiers_survey(struct tiers *tiers, struct control_server *server)
 
 /* -- life ------------------------------------------------------------------ */
 
-static void list_candidates(struct tiers *tiers, struct timesync_config *settings)
+static void list_candidates(struct tiers *tiers,
+			    struct timesync_config *settings)
 {
 	struct follower_candidate list[FOLLOWER_CANDIDATES_MAX];
 	struct follower_config config = {.site = tiers->site_tag};

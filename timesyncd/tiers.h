@@ -34,8 +34,8 @@ struct tiers *tiers_new(const struct tiers_host *host);
 void tiers_free(struct tiers *tiers);
 
 /* At the start and at each reload, before `settings` go to the core: on a
- * follower it enters the present sources there. config is the whole file, and is
- * borrowed for the call. */
+ * follower it enters the present sources there. config is the whole file, and
+ * is borrowed for the call. */
 void tiers_configure(struct tiers *tiers, const struct config *config,
 		     struct timesync_config *settings);
 

@@ -54,7 +54,8 @@ void ask_add_config(struct ask_nodes *nodes, const struct config *config);
 RFS_MUST_USE int ask_find(const struct cli *cli, struct ask_nodes *nodes);
 
 /* The same; the configuration may also be that of a follower of the clock. */
-RFS_MUST_USE int ask_find_clocks(const struct cli *cli, struct ask_nodes *nodes);
+RFS_MUST_USE int ask_find_clocks(const struct cli *cli,
+				 struct ask_nodes *nodes);
 
 /* Ask all four daemons of every node, all at once. False when nothing answered
  * at all. */

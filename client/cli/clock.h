@@ -45,8 +45,8 @@ void clock_print_json(const struct ask_nodes *nodes);
 int clock_wait(const struct cli *cli, struct ask_nodes *nodes,
 	       const struct clock_options *options);
 
-/* All nodes and followers, by the first of `nodes` that answers. CLI_FAILED: one of
- * them is not SYNCED. */
+/* All nodes and followers, by the first of `nodes` that answers. CLI_FAILED:
+ * one of them is not SYNCED. */
 int clock_tree(const struct cli *cli, const struct ask_nodes *nodes);
 
 /* The history each timesyncd keeps: as text, as JSON, drawn. */

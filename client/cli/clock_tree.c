@@ -1,4 +1,5 @@
-/* clock tree: all hosts that keep cluster time, each below the one it follows. */
+/* clock tree: all hosts that keep cluster time, each below the one it follows.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,7 +21,8 @@ struct tree {
 	size_t count;
 };
 
-/* Hosts describe themselves, so their texts must not reach a terminal as they are.
+/* Hosts describe themselves, so their texts must not reach a terminal as they
+ * are.
  */
 static void tame(char *text)
 {
@@ -71,7 +73,8 @@ static void print_host(const DistributedFs__TimeHost *host, int depth)
 		units_format_duration(host->bound_ns, bound, sizeof(bound));
 	if (host->source[0] != '\0')
 		units_format_duration(host->delay_ns, delay, sizeof(delay));
-	printf("%*s%-*s %-5s %4s %-8s %-9s %6s %10s %10s %7" PRIu32 "  %s%s%s\n",
+	printf("%*s%-*s %-5s %4s %-8s %-9s %6s %10s %10s %7" PRIu32
+	       "  %s%s%s\n",
 	       indent, "", NAME_WIDTH - indent, host->name, host->role, tier,
 	       host->site[0] != '\0' ? host->site : "-",
 	       host->quality[0] != '\0' ? host->quality : "-", epoch, bound,
@@ -102,8 +105,8 @@ static void print_summary(const struct tree *tree, size_t synced)
 	       counts[2], counts[1], counts[0], synced, tree->count);
 }
 
-/* Roots first: nodes and relays without a source. Then whatever hangs from a host
- * that is not listed here. */
+/* Roots first: nodes and relays without a source. Then whatever hangs from a
+ * host that is not listed here. */
 static int print_tree(struct tree *tree, size_t synced)
 {
 	tree->shown = calloc(tree->count + 1, sizeof(*tree->shown));

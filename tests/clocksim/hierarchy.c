@@ -51,7 +51,8 @@ static void post(struct hierarchy *h, const struct hierarchy_event *event,
 	CHECK(copy != NULL);
 	*copy = *event;
 	copy->at_ns = at_ns;
-	for (; at > 0 && h->heap[(at - 1) / 2]->at_ns > at_ns; at = (at - 1) / 2)
+	for (; at > 0 && h->heap[(at - 1) / 2]->at_ns > at_ns;
+	     at = (at - 1) / 2)
 		h->heap[at] = h->heap[(at - 1) / 2];
 	h->heap[at] = copy;
 }
@@ -78,7 +79,9 @@ static struct hierarchy_event *pop(struct hierarchy *h)
 static void transmit(struct hierarchy *h, const struct hierarchy_event *packet)
 {
 	uint32_t a = packet->from, b = packet->host;
-	double way_ns = a % 3 == b % 3 ? 0.1e6 : a % 3 + b % 3 == 1 ? 30e6 : 80e6;
+	double way_ns = a % 3 == b % 3	     ? 0.1e6
+			: a % 3 + b % 3 == 1 ? 30e6
+					     : 80e6;
 
 	h->hosts[a].packets++;
 	if ((h->hosts[a].cut_from_nodes && b < HIERARCHY_NODES) ||
@@ -138,7 +141,8 @@ static void nudge(struct hierarchy *h, uint32_t index)
 	}
 }
 
-static void step(struct hierarchy *h, uint32_t index, struct timesync_event event)
+static void step(struct hierarchy *h, uint32_t index,
+		 struct timesync_event event)
 {
 	struct hierarchy_host *host = &h->hosts[index];
 	const int64_t raw_ns = raw(h, index);
@@ -153,7 +157,8 @@ static void step(struct hierarchy *h, uint32_t index, struct timesync_event even
 	} while (host->follower != NULL &&
 		 follower_step(host->follower, host->timesync, raw_ns, &event));
 	while (host->follower != NULL &&
-	       (id = follower_next_probe(host->follower, host->timesync, raw_ns)))
+	       (id = follower_next_probe(host->follower, host->timesync,
+					 raw_ns)))
 		ask(h, index, id, true);
 	if (index < servers(h))
 		nudge(h, index);
@@ -274,9 +279,10 @@ static void look(struct hierarchy *h)
 		if (i >= HIERARCHY_NODES && !h->hosts[i].dead)
 			look_at(h, i);
 		if (h->now_ns % NS_PER_SEC == 0)
-			clocks_set_rate(clock, h->now_ns,
-					clock->rate_ppb - 2 +
-						(int64_t)prng_below(&h->prng, 5));
+			clocks_set_rate(
+				clock, h->now_ns,
+				clock->rate_ppb - 2 +
+					(int64_t)prng_below(&h->prng, 5));
 	}
 }
 
@@ -434,7 +440,8 @@ static uint64_t packets_of(const struct hierarchy *h)
 	return packets;
 }
 
-/* While it is measured, a relay of each site dies, and then the leader changes. */
+/* While it is measured, a relay of each site dies, and then the leader changes.
+ */
 void hierarchy_measure(struct measure *measure, const struct scenario *scenario,
 		       uint64_t seed)
 {

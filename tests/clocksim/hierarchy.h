@@ -1,8 +1,10 @@
-/* Three nodes with relays and leaves below them, in three sites. Each host runs the
- * product's clock core, and each follower also core/follower.h with the whole list
- * of nodes and relays. It learns round trips only from its own packets.
+/* Three nodes with relays and leaves below them, in three sites. Each host runs
+ * the product's clock core, and each follower also core/follower.h with the
+ * whole list of nodes and relays. It learns round trips only from its own
+ * packets.
  *
- * Hosts have indexes: nodes, then relays, then leaves. Index i is in site i % 3.
+ * Hosts have indexes: nodes, then relays, then leaves. Index i is in site i
+ * % 3.
  */
 #ifndef RAFTFS_TESTS_CLOCKSIM_HIERARCHY_H
 #define RAFTFS_TESTS_CLOCKSIM_HIERARCHY_H
@@ -33,8 +35,9 @@ struct hierarchy_host {
 	struct follower *follower; /* NULL on a node */
 	uint64_t packets, asked_by_leaves;
 	uint64_t tick;
-	uint64_t *pending; /* by server index: number of the request under way */
-	bool *waiting;	   /* by asker index: it gets the next nudge */
+	uint64_t
+		*pending; /* by server index: number of the request under way */
+	bool *waiting;	  /* by asker index: it gets the next nudge */
 	struct follower_offer told;
 };
 
@@ -55,8 +58,9 @@ struct hierarchy {
 		int64_t offset_ns; /* cluster minus the carrier's oscillator */
 	} epochs[HIERARCHY_EPOCHS_MAX];
 	uint32_t epoch_count;
-	/* Ten times a second every living follower is held against the truth of the
-	 * epoch that it names. Errors and bounds count while `measuring`. */
+	/* Ten times a second every living follower is held against the truth of
+	 * the epoch that it names. Errors and bounds count while `measuring`.
+	 */
 	struct measure *measure;
 	bool measuring;
 };
@@ -71,7 +75,8 @@ void hierarchy_run(struct hierarchy *h, int64_t for_ns);
 /* A host that was dead runs again. */
 void hierarchy_wake(struct hierarchy *h, uint32_t index);
 
-/* This node carries a new epoch, which begins ahead_ns after the last timeline. */
+/* This node carries a new epoch, which begins ahead_ns after the last timeline.
+ */
 void hierarchy_elect(struct hierarchy *h, uint32_t node, uint64_t epoch,
 		     int64_t ahead_ns);
 

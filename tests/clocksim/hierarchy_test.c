@@ -1,5 +1,5 @@
-/* The choice of sources (core/follower.h) and their vote (core/vote.h), in small
- * worlds. Every interval of every follower is held against the truth. */
+/* The choice of sources (core/follower.h) and their vote (core/vote.h), in
+ * small worlds. Every interval of every follower is held against the truth. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -49,7 +49,8 @@ static const struct timesync_clock *clock_of(const struct hierarchy *h,
 
 static uint32_t tier_of(const struct hierarchy *h, uint32_t index)
 {
-	return follower_offer(h->hosts[index].follower, h->hosts[index].timesync)
+	return follower_offer(h->hosts[index].follower,
+			      h->hosts[index].timesync)
 		.tier;
 }
 
@@ -107,7 +108,8 @@ static void a_named_site_comes_first(void **state)
 	(void)state;
 	run_s(h, 15);
 	for (uint32_t site = 0; site < 3; site++)
-		assert_int_equal(sources_of(h, RELAY(9) + site), 01110u << site);
+		assert_int_equal(sources_of(h, RELAY(9) + site),
+				 01110u << site);
 	end(h);
 }
 
@@ -174,7 +176,8 @@ static void a_relay_never_takes_time_from_one_below_it(void **state)
 {
 	struct hierarchy *h = world(2, 0, false);
 	struct follower *f = h->hosts[RELAY(0)].follower;
-	struct follower_offer offer = {.tier = 3, .above_count = 1, .above = {99}};
+	struct follower_offer offer = {
+		.tier = 3, .above_count = 1, .above = {99}};
 
 	(void)state;
 	assert_true(follower_heard(f, RELAY(1) + 1, &offer, 1));
@@ -242,11 +245,15 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(leaves_find_near_relays_and_spare_the_nodes),
 		cmocka_unit_test(a_named_site_comes_first),
-		cmocka_unit_test(a_new_epoch_reaches_the_leaves_within_round_trips),
-		cmocka_unit_test(leaves_fail_over_to_other_relays_and_then_to_nodes),
-		cmocka_unit_test(relays_that_lose_the_nodes_do_not_follow_in_a_circle),
+		cmocka_unit_test(
+			a_new_epoch_reaches_the_leaves_within_round_trips),
+		cmocka_unit_test(
+			leaves_fail_over_to_other_relays_and_then_to_nodes),
+		cmocka_unit_test(
+			relays_that_lose_the_nodes_do_not_follow_in_a_circle),
 		cmocka_unit_test(a_relay_never_takes_time_from_one_below_it),
-		cmocka_unit_test(one_liar_of_three_is_dropped_and_misleads_nobody),
+		cmocka_unit_test(
+			one_liar_of_three_is_dropped_and_misleads_nobody),
 		cmocka_unit_test(a_jump_is_noticed_with_a_single_source),
 		cmocka_unit_test(a_follower_is_no_better_than_its_sources),
 	};

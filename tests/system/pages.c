@@ -3,13 +3,13 @@
  *	pages LIST
  *
  * Each line of LIST is "ROLE PPM NS PATH": node, relay or leaf; the settings of
- * shim/skew.c for that host; its page. So every host's raw clock is known at any
- * instant. The truth of an epoch is what all nodes say of it together; the
+ * shim/skew.c for that host; its page. So every host's raw clock is known at
+ * any instant. The truth of an epoch is what all nodes say of it together; the
  * carrier's own interval is exact. It is extrapolated once the nodes have left
  * that epoch.
  *
- * Looks every 10 ms until SIGTERM, then prints "NAME VALUE UNIT" lines. Exits 1 if
- * an interval missed the truth, or none was checked.
+ * Looks every 10 ms until SIGTERM, then prints "NAME VALUE UNIT" lines. Exits 1
+ * if an interval missed the truth, or none was checked.
  */
 #include <fcntl.h>
 #include <inttypes.h>
@@ -90,7 +90,8 @@ static void map_page(struct host *host)
 }
 
 static struct interval reading(const struct host *host,
-			       const struct clock_sample *sample, int64_t raw_ns)
+			       const struct clock_sample *sample,
+			       int64_t raw_ns)
 {
 	return clock_sample_at(sample, raw_ns + host->offset_ns +
 					       raw_ns / NS_PER_MS * host->ppm);
@@ -109,7 +110,8 @@ static void note_node(uint32_t index, int64_t raw_ns)
 	const struct host *host = &hosts[index];
 	struct epoch *epoch = find_epoch(host->sample.epoch);
 
-	if (!host->read || interval_is_empty(reading(host, &host->sample, raw_ns)))
+	if (!host->read ||
+	    interval_is_empty(reading(host, &host->sample, raw_ns)))
 		return;
 	if (epoch == NULL && epoch_count < EPOCHS_MAX) {
 		epoch = &epochs[epoch_count++];
@@ -127,7 +129,8 @@ static struct interval truth_of(const struct epoch *epoch, int64_t raw_ns)
 	struct interval truth = {INT64_MIN, INT64_MAX};
 
 	for (uint32_t i = 0; i < node_count; i++) {
-		struct interval said = reading(&hosts[i], &epoch->said[i], raw_ns);
+		struct interval said =
+			reading(&hosts[i], &epoch->said[i], raw_ns);
 
 		if (epoch->said[i].epoch == 0 || interval_is_empty(said))
 			continue;
@@ -140,7 +143,8 @@ static struct interval truth_of(const struct epoch *epoch, int64_t raw_ns)
 
 static double middle_ns(struct interval a, struct interval b)
 {
-	return ((double)(a.low_ns - b.low_ns) + (double)(a.high_ns - b.high_ns)) /
+	return ((double)(a.low_ns - b.low_ns) +
+		(double)(a.high_ns - b.high_ns)) /
 	       2;
 }
 
@@ -185,8 +189,8 @@ static void look(bool remap)
 		if (remap)
 			map_page(&hosts[i]);
 		hosts[i].read = hosts[i].page != NULL &&
-				clockpage_read(hosts[i].page, &hosts[i].sample) ==
-					RFS_ERR_OK;
+				clockpage_read(hosts[i].page,
+					       &hosts[i].sample) == RFS_ERR_OK;
 	}
 	raw_ns = clock_raw_ns();
 	for (uint32_t i = 0; i < node_count; i++)
@@ -206,7 +210,9 @@ static bool read_list(const char *path)
 		struct host *host = &hosts[host_count++];
 		char *rest = line + strcspn(line, " ");
 
-		host->role = line[0] == 'n' ? NODE : line[0] == 'r' ? RELAY : LEAF;
+		host->role = line[0] == 'n'   ? NODE
+			     : line[0] == 'r' ? RELAY
+					      : LEAF;
 		host->ppm = strtoll(rest, &rest, 10);
 		host->offset_ns = strtoll(rest, &rest, 10);
 		rest += strspn(rest, " ");
@@ -235,7 +241,8 @@ static uint64_t report(void)
 		       sum->bound_ns / count / 1e3);
 		printf("%s.error_rms_us %.1f us\n", name,
 		       sqrt(sum->square_ns2 / count) / 1e3);
-		printf("%s.error_max_us %.1f us\n", name, sum->error_max_ns / 1e3);
+		printf("%s.error_max_us %.1f us\n", name,
+		       sum->error_max_ns / 1e3);
 		printf("%s.with_bound_percent %.2f %%\n", name,
 		       100 * count / (double)sum->looks);
 		printf("%s.synced_percent %.2f %%\n", name,

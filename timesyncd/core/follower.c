@@ -7,7 +7,8 @@
 #include "common/units.h"
 #include "timesyncd/core/state.h"
 
-/* An election or a restart above is over by then; no source is dropped for it. */
+/* An election or a restart above is over by then; no source is dropped for it.
+ */
 #define GRACE_NS (2 * NS_PER_SEC)
 #define SHUN_NS	 (60 * NS_PER_SEC)
 /* Stale relays notice within this time that they are; a new cluster stays. */
@@ -52,7 +53,8 @@ static bool is_listed(const struct follower_candidate *list, uint32_t count,
 	return false;
 }
 
-void follower_configure(struct follower *f, const struct follower_config *config,
+void follower_configure(struct follower *f,
+			const struct follower_config *config,
 			const struct follower_candidate *list, uint32_t count,
 			int64_t raw_ns)
 {
@@ -69,7 +71,8 @@ void follower_configure(struct follower *f, const struct follower_config *config
 			f->candidates[f->count++] = (struct follower_candidate){
 				.id = list[i].id,
 				.tag = list[i].tag,
-				.lot_ns = (int64_t)prng_below(&f->prng, EQUAL_NS),
+				.lot_ns =
+					(int64_t)prng_below(&f->prng, EQUAL_NS),
 				.probe_ns = raw_ns,
 			};
 }
@@ -226,9 +229,8 @@ static void weigh_kinds(struct follower *f, int64_t raw_ns)
 static uint32_t group_of(const struct follower *f,
 			 const struct follower_candidate *c)
 {
-	uint32_t level = c->grade < FOLLOWER_HOLDOVER
-				 ? FOLLOWER_HOLDOVER - c->grade
-				 : 0;
+	uint32_t level =
+		c->grade < FOLLOWER_HOLDOVER ? FOLLOWER_HOLDOVER - c->grade : 0;
 
 	return level * FOLLOWER_TIER_MAX +
 	       (f->config.tag != 0 ? c->offer.tier % FOLLOWER_TIER_MAX
@@ -406,8 +408,9 @@ static struct tally count_like(const struct follower *f,
 	return tally;
 }
 
-/* The epoch of most sources, and its carrier if most of them are nodes that name
- * the same one. Returns their tally; *event stays as it is without a majority. */
+/* The epoch of most sources, and its carrier if most of them are nodes that
+ * name the same one. Returns their tally; *event stays as it is without a
+ * majority. */
 static struct tally find_majority(const struct follower *f,
 				  const struct timesync *t, int64_t raw_ns,
 				  struct timesync_event *event)
@@ -447,8 +450,8 @@ static bool adopt_epoch(struct follower *f, struct timesync *t, int64_t raw_ns,
 	if (tally.stating == 0 ||
 	    (earlier && !settled && t->clock.quality != TIMESYNC_UNSYNCED))
 		return false;
-	/* A cluster that was made anew, or has another reference now, counts from
-	 * a lower number. The core takes only higher ones. */
+	/* A cluster that was made anew, or has another reference now, counts
+	 * from a lower number. The core takes only higher ones. */
 	if (earlier)
 		t->epoch.number = 0;
 	return event->epoch.epoch != t->epoch.number ||
@@ -474,11 +477,12 @@ static int64_t next_gap_ns(struct follower_candidate *c,
 			   const struct timesync *t)
 {
 	if (c->grade >= FOLLOWER_HOLDOVER && c->heard >= FIRST_PROBES &&
-	    (c->grade == FOLLOWER_SYNCED || c->probe_gap_ns >= PROBE_GAP_MAX_NS))
+	    (c->grade == FOLLOWER_SYNCED ||
+	     c->probe_gap_ns >= PROBE_GAP_MAX_NS))
 		return t->config.sync_interval_ns;
 	if (c->probe_gap_ns < PROBE_GAP_MAX_NS)
-		c->probe_gap_ns =
-			c->probe_gap_ns > 0 ? 2 * c->probe_gap_ns : PROBE_GAP_NS;
+		c->probe_gap_ns = c->probe_gap_ns > 0 ? 2 * c->probe_gap_ns
+						      : PROBE_GAP_NS;
 	if (t->peer_count == 0 && c->probe_gap_ns > SCHEDULE_RETRY_MAX_NS)
 		return SCHEDULE_RETRY_MAX_NS;
 	return c->probe_gap_ns;
@@ -495,8 +499,9 @@ uint32_t follower_next_probe(struct follower *f, const struct timesync *t,
 		    (is_second_kind(f, c) && !f->second_kind))
 			continue;
 		gap_ns = next_gap_ns(c, t);
-		c->probe_ns = raw_ns + gap_ns -
-			      (int64_t)prng_below(&f->prng, (uint64_t)gap_ns / 4);
+		c->probe_ns =
+			raw_ns + gap_ns -
+			(int64_t)prng_below(&f->prng, (uint64_t)gap_ns / 4);
 		c->probed = true;
 		return c->id;
 	}

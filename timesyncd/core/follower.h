@@ -1,20 +1,22 @@
-/* A host that is no node: which nodes and relays it follows, and in which epoch.
+/* A host that is no node: which nodes and relays it follows, and in which
+ * epoch.
  *
  * A follower runs the same clock core as a node (timesync.h), with the chosen
  * sources as its peers. A relay is a follower that serves others; a leaf serves
  * nobody. Nodes never ask followers, so a follower has no vote among them.
  *
  * Candidates are all nodes and relays of the configuration. Those that are not
- * sources are probed now and then, which tells their round trip and their offer.
- * The best min_peers candidates become the sources, in this order:
+ * sources are probed now and then, which tells their round trip and their
+ * offer. The best min_peers candidates become the sources, in this order:
  *
  *	1. those that get time from above, then those that only hold over
  *	2. for a relay the lowest tier; for a leaf relays before nodes
  *	3. SYNCED before HOLDOVER; then the carrier of the timeline
  *	4. the same site; then the least delay from the nodes to here
  *
- * Candidates that differ in 1 or 2 are never mixed. So leaves put no load on the
- * nodes while one relay works, and the tiers stay as flat as the network allows.
+ * Candidates that differ in 1 or 2 are never mixed. So leaves put no load on
+ * the nodes while one relay works, and the tiers stay as flat as the network
+ * allows.
  *
  * Loops: an offer names the relays above its sender, and a relay never follows
  * one that names it. FOLLOWER_TIER_MAX ends a loop that this list cannot show.
@@ -41,8 +43,8 @@ struct follower_offer {
 	uint32_t tier; /* 0: a relay that has no source at present */
 	enum timesync_quality quality;
 	uint64_t epoch;
-	uint32_t carrier; /* of the epoch, if a node knows it; else 0 */
-	uint32_t site;	  /* 0: none */
+	uint32_t carrier;    /* of the epoch, if a node knows it; else 0 */
+	uint32_t site;	     /* 0: none */
 	int64_t distance_ns; /* sum of the half round trips from a node */
 	uint32_t above[FOLLOWER_ABOVE_MAX];
 	uint32_t above_count;
@@ -98,8 +100,8 @@ void follower_configure(struct follower *follower,
 			const struct follower_candidate *list, uint32_t count,
 			int64_t raw_ns);
 
-/* The answer to a probe or to a request. False: the sender follows this relay, so
- * its time must not reach the clock core. */
+/* The answer to a probe or to a request. False: the sender follows this relay,
+ * so its time must not reach the clock core. */
 bool follower_heard(struct follower *follower, uint32_t id,
 		    const struct follower_offer *offer, int64_t rtt_ns);
 
@@ -110,13 +112,15 @@ void follower_missed(struct follower *follower, uint32_t id);
 void follower_nudged(struct timesync *timesync, uint32_t id, int64_t raw_ns);
 
 /* Call this after each of the functions above and after each step of the clock
- * core. It sets the core's peers. True: step the core by *event, and call again.
+ * core. It sets the core's peers. True: step the core by *event, and call
+ * again.
  */
 bool follower_step(struct follower *follower, struct timesync *timesync,
 		   int64_t raw_ns, struct timesync_event *event);
 
 /* The next candidate to probe now; 0: none. Exactly one of follower_heard() and
- * follower_missed() must follow, unless a request to it takes the probe's place.
+ * follower_missed() must follow, unless a request to it takes the probe's
+ * place.
  */
 uint32_t follower_next_probe(struct follower *follower,
 			     const struct timesync *timesync, int64_t raw_ns);

@@ -1,4 +1,5 @@
-/* The table of vote.h: the sources vote first, our own interval comes second. */
+/* The table of vote.h: the sources vote first, our own interval comes second.
+ */
 #include "timesyncd/core/vote.h"
 
 static struct select_result undecided(const struct select_voice *self,

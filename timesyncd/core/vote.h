@@ -1,6 +1,6 @@
 /* How a follower judges its sources (follower.h). It replaces the table of
- * select.h, because a follower's own interval is only an echo of its sources: it
- * must not give a liar a second vote.
+ * select.h, because a follower's own interval is only an echo of its sources:
+ * it must not give a liar a second vote.
  *
  *	more than half of the sources agree	their interval, cut by ours
  *	they agree, and exclude ours		our own clock broke
@@ -15,7 +15,8 @@
 #include "timesyncd/core/state.h"
 
 /* On a node this is select_judge(). On a follower without a majority,
- * agreeing_mask names the sources that our extrapolation does not contradict. */
+ * agreeing_mask names the sources that our extrapolation does not contradict.
+ */
 struct select_result vote_judge(const struct timesync *t,
 				const struct select_voice *self,
 				const struct select_voice *voices,
