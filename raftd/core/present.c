@@ -295,7 +295,7 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m)
 static int64_t agreed_guess_ns(const struct raft *raft, int64_t floor_ns)
 {
 	const struct present *present = &raft->present;
-	int64_t sorted[RAFT_NODES_MAX];
+	int64_t sorted[RAFT_NODES_MAX] = {0};
 	int64_t own_ns = guess_ns(raft), median_ns;
 	uint32_t count = 0;
 
