@@ -10,6 +10,7 @@
 #include "common/os/clock.h"
 #include "raftd/pages.h"
 #include "shm/clockpage.h"
+#include "shm/conspage.h"
 #include "tests/common/suspended.h"
 
 struct fixture {
@@ -121,6 +122,28 @@ static void a_step_of_utc_leaves_the_clock_usable(void **state)
 	assert_false(is_usable_at(f, utc, CLOCK_UNSYNCED, 2));
 }
 
+static void timesyncd_is_not_told_a_hidden_epoch(void **state)
+{
+	struct fixture *f = *state;
+	struct raft_view view = { .role = RAFT_LEADER, .term = 5, .epoch = 5 };
+	struct cons_sample sample;
+	void *page;
+	int fd;
+
+	assert_int_equal(page_create("cons", CONSPAGE_MAGIC, CONSPAGE_VERSION,
+				     1, &fd, &page),
+			 RFS_ERR_OK);
+	assert_int_equal(pages_set_consensus(f->pages, fd), RFS_ERR_OK);
+	for (int hidden = 1; hidden >= 0; hidden--) {
+		view.epoch_hidden = hidden;
+		pages_publish(f->pages, &view);
+		assert_int_equal(conspage_read(page, &sample), RFS_ERR_OK);
+		assert_int_equal(sample.epoch, hidden ? 0 : 5);
+	}
+	page_unmap(page);
+	close(fd);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -131,6 +154,8 @@ int main(void)
 			end),
 		cmocka_unit_test_setup_teardown(
 			a_step_of_utc_leaves_the_clock_usable, begin, end),
+		cmocka_unit_test_setup_teardown(
+			timesyncd_is_not_told_a_hidden_epoch, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
