@@ -224,6 +224,27 @@ static void an_epoch_without_a_line_is_not_shown(void **state)
 	assert_int_equal(show(&w).epoch, 4);
 }
 
+/* The node was cut off with the old timeline, whose oscillator is faster. */
+static void an_epoch_that_is_behind_does_not_set_the_page_back(void **state)
+{
+	struct world w = new_world(1);
+	struct timesync_clock page, next;
+	struct interval before, after;
+
+	(void)state;
+	hear(&w);
+	page = show(&w);
+	before = timesync_clock_at(&page, w.raw_ns);
+	w.epoch++;
+	hear(&w);
+	next = timeline(&w);
+	next.offset_ns -= 50 * NS_PER_MS;
+	after = timesync_clock_at(scale_show(&w.scale, &next, w.raw_ns),
+				  w.raw_ns);
+	assert_true(after.high_ns >= before.low_ns);
+	assert_true(interval_contains(after, truth_ns(&w) - 50 * NS_PER_MS));
+}
+
 static void a_minority_of_sources_changes_neither_line_nor_end(void **state)
 {
 	struct world w = new_world(1);
@@ -281,6 +302,8 @@ int main(void)
 		cmocka_unit_test(a_promised_line_adds_nothing_to_the_bound),
 		cmocka_unit_test(a_step_is_a_new_epoch_and_back_a_disruption),
 		cmocka_unit_test(an_epoch_without_a_line_is_not_shown),
+		cmocka_unit_test(
+			an_epoch_that_is_behind_does_not_set_the_page_back),
 		cmocka_unit_test(
 			a_minority_of_sources_changes_neither_line_nor_end),
 		cmocka_unit_test(any_line_from_the_network_is_harmless),

@@ -11,6 +11,8 @@
  * each other; and the product of two rates. */
 #define ROUNDING_NS  8
 #define ROUNDING_PPB 2
+/* Half of the widest usable bound: 200 ppm gain this much in 40 minutes. */
+#define GAINED_MAX_NS (500 * NS_PER_MS)
 /* Later times are no reading of any clock, and sums of them could overflow. */
 #define TIME_MAX_NS (INT64_MAX / 8 * 7)
 
@@ -189,13 +191,17 @@ static bool add_shift(struct timesync_clock *clock,
 }
 
 /* The middle of the interval must not go back when a sample corrects the one
- * before it. The excess stays, counts in the bound, and is slewed away. */
-static void continue_from(struct timesync_clock *clock, struct interval was)
+ * before it. The excess stays, counts in the bound, and is slewed away. An
+ * epoch that this node showed for too long may be `gained_ns` beyond the next.
+ */
+static void continue_from(struct timesync_clock *clock, struct interval was,
+			  int64_t gained_ns)
 {
 	const int64_t time_ns = clock->asof_ns + clock->offset_ns;
 	int64_t excess_ns, slew_ppb;
 
-	if (interval_is_empty(was) || was.low_ns > time_ns + clock->bound_ns)
+	if (interval_is_empty(was) ||
+	    was.low_ns > time_ns + clock->bound_ns + gained_ns)
 		return;
 	excess_ns = middle_ns(was) - time_ns;
 	if (excess_ns <= ROUNDING_NS)
@@ -241,7 +247,10 @@ static void show_shifted(struct scale *scale,
 	if (line->steps != scale->steps)
 		scale->steps_back += clock.offset_ns < scale->shown.offset_ns;
 	else if (timeline->disruptions == scale->timeline_disruptions)
-		continue_from(&clock, was);
+		continue_from(&clock, was,
+			      timeline->epoch != scale->timeline_epoch
+				      ? GAINED_MAX_NS
+				      : 0);
 	scale->steps = line->steps;
 	clock.epoch += scale->steps;
 	clock.disruptions += scale->steps_back;
