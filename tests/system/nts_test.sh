@@ -101,6 +101,7 @@ alone refused 0 'nts://other.test nts://nts.test:4464 nts://nts.test:4465 nts://
 alone untrusted 0 nts://nts.test "nts_ca = \"$W/tls/stranger.pem\""
 alone no_ca 0 nts://nts.test "nts_ca = \"$W/tls/missing.pem\""
 alone ahead "$YEAR_NS" nts://nts.test
+alone reloaded "$YEAR_NS" 10.77.7.2 'nts_ca = /etc/ssl/certs/ca-certificates.crt'
 alone behind $((-10 * YEAR_NS)) nts://nts.test
 alone bootstrap $((-10 * YEAR_NS)) nts://nts.test 'nts_bootstrap = true'
 alone outdated 0 nts://nts.test:4462 "nts_bootstrap = true nts_ca = \"$W/tls/stranger.pem\""
@@ -207,9 +208,9 @@ logs outdated 'its certificate is not valid at its own time' && never_synced out
 ok "but not from a server beyond the dates of its certificate" $?
 logs twice 'one server has one vote' && never_synced twice
 ok "one NTS server under two names is no majority of two" $?
-sed -i 's|nts://nts.test|late.test|' "$W/ahead.conf" && kill -HUP "${pid[ahead]}" &&
-	logs ahead 'clock SYNCED'
-ok "a standalone daemon reloads its servers too" $?
+logs reloaded 'clock SYNCED' && sed -i 's|"10.77.7.2"|"nts://nts.test"|' "$W/reloaded.conf" &&
+	kill -HUP "${pid[reloaded]}" && logs reloaded 'asking 10.77.7.2 port 1123 with NTS'
+ok "with a bound, cluster time judges the certificate; a standalone daemon reloads" $?
 logs lossy 'new NTS keys' && never_synced lossy &&
 	in_node 3 nft flush chain inet cut loss && logs lossy 'clock SYNCED'
 ok "after the loss of all cookies there are new ones" $?
