@@ -19,6 +19,8 @@
 #include "client/mount/reply.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "storaged/core/query.h"
+#include "storaged/core/store.h"
 
 #define DOTS 2u /* "." and ".." come first */
 
@@ -159,10 +161,21 @@ static enum rfs_err keep_page(struct dir *dir, const struct raftfs_page *page)
 		return RFS_ERR_NOMEM;
 	for (size_t i = 0; i < page->count; i++)
 		add(dir, &page->entries[i]);
-	if (page->count > 0)
-		dir->cookie = page->entries[page->count - 1].cookie;
 	dir->end = page->end;
 	return RFS_ERR_OK;
+}
+
+/* New names come last, so a program that makes one for each that it reads would
+ * never reach the end. POSIX lets a listing omit them. */
+static void drop_newer(struct raftfs_page *page, uint64_t index)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < page->count; i++)
+		if ((page->entries[i].cookie & STORE_INDEX_MASK) <=
+		    index + QUERY_COOKIE_FIRST)
+			page->entries[kept++] = page->entries[i];
+	page->count = kept;
 }
 
 /* --- listings in the cache: a count, the entries, the names --- */
@@ -272,11 +285,19 @@ static enum rfs_err read_page(struct mount *mount, uint64_t ino,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	if (dir->cookie == 0)
-		dir->index = answer_last()->index;
+	const uint64_t cookie = page.count > 0
+					? page.entries[page.count - 1].cookie
+					: dir->cookie;
+
 	if (with_attr)
 		cache_keep_page(&mount->cache, ino, &page);
+	if (dir->cookie == 0)
+		dir->index = answer_last()->index;
+	else if (dir->index != 0)
+		drop_newer(&page, dir->index);
 	err = keep_page(dir, &page);
+	if (err == RFS_ERR_OK)
+		dir->cookie = cookie;
 	if (err == RFS_ERR_OK && with_attr && mount->attr_timeout_s > 0)
 		keep_attrs(dir, &page, &asked);
 	raftfs_page_free(&page);

@@ -131,6 +131,19 @@ def changed_listing():
     assert {name: os.stat(f'{path}/{name}').st_size for name in grown} == sizes
 
 
+def renamed_listing():
+    """A program that renames each name that it reads must come to an end."""
+    path = f'{here}/names'
+    names = sorted(numbers(f'{there}/names'))
+    seen = []
+    for name, _ in in_small_steps(path):
+        seen.append(name)
+        if len(seen) <= 20:
+            os.rename(f'{path}/{name}', f'{path}/{own}')
+            os.rename(f'{path}/{own}', f'{path}/{name}')
+    assert sorted(seen) == names, (len(seen), len(names))
+
+
 def entries():
     return int(re.search(rb'inodes=(\d+)', os.getxattr(here, 'raftfs.cache'))[1])
 
