@@ -221,7 +221,7 @@ const struct scenario scenarios[] = {
 	 .target = {.rms_us = 102}, .seconds = 3000, .warm_s = 1000},
 	{LAN, RHO, EVERY_SECOND, .name = "bursty",
 	 .about = "queues of 1 ms come and go, one way", .burst_us = 1000,
-	 .burst_s = 5, .calm_s = 15, .target = {.rms_us = 1.0}, .seconds = 1800,
+	 .burst_s = 5, .calm_s = 15, .target = {.rms_us = 0.4}, .seconds = 1800,
 	 .warm_s = 300},
 	{LAN, RHO, EVERY_SIXTEEN, .name = "loss", .about = "LAN, 10 % lost",
 	 .loss = 0.1, .target = {.rms_us = 1.6}, .seconds = 4600,

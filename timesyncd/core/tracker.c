@@ -2,6 +2,7 @@
 #include "timesyncd/core/tracker.h"
 
 #include <math.h>
+#include <sys/param.h>
 
 /* With shorter queues the noise of the stamps matters, which is two-sided. */
 #define QUEUE_LEAST_NS 100000.0
@@ -19,6 +20,8 @@
 #define ASTRAY_QUEUES 0.5
 /* So many slow round trips in a row are a longer route. */
 #define DETOUR_TRIPS 10u
+/* A queue that came and went is remembered for so many points. */
+#define PASSING_POINTS 1024u
 /* The corridor itself is this far off at times, where one queue is the longer.
  */
 #define LOPSIDED_QUEUES 4.0
@@ -222,19 +225,32 @@ static bool is_always_queued(const struct corridor *corridor)
 	       clear_trips(corridor, CORRIDOR_TRIPS, CLEAR_NS) <= CLEAR_MOST;
 }
 
-/* The same for one direction. Of exponential queues, a tenth are shorter than a
- * tenth of their mean. Far more are so short where a queue comes and goes. A
- * longer route would pass for a move of the better wall, so it must be ruled
- * out. */
-static bool is_queued_one_way(const struct queues *queues,
-			      const struct corridor *corridor)
+/* The same for one direction. Where its queue lasts, few round trips are about
+ * as short as the other direction alone would make them. Most are where a queue
+ * comes and goes, and the corridor then keeps clear points through the next
+ * long one. A longer route would pass for a move of the better wall, so it must
+ * be ruled out too. */
+static void judge_one_way(struct tracker *tracker,
+			  const struct corridor *corridor)
 {
+	const struct queues *queues = &tracker->queues;
 	const double both_ns = queues->upper.mean_ns + queues->lower.mean_ns;
+	const uint32_t count = trips_known(corridor);
 
-	return queues->lopsided && both_ns >= ONE_WAY_LEAST_NS &&
-	       clear_trips(corridor, CORRIDOR_TRIPS, both_ns / 10) <=
-		       trips_known(corridor) / 4 &&
-	       clear_trips(corridor, DETOUR_TRIPS, both_ns) > 0;
+	tracker->one_way = false;
+	tracker->passing -= tracker->passing > 0;
+	if (!queues->lopsided || both_ns < ONE_WAY_LEAST_NS)
+		return;
+
+	const double shorter_ns =
+		MIN(queues->upper.mean_ns, queues->lower.mean_ns);
+	const uint32_t clear =
+		clear_trips(corridor, count, both_ns / 10 + 3 * shorter_ns);
+
+	if (count >= TRIPS_LEAST && clear > count / 2)
+		tracker->passing = PASSING_POINTS;
+	tracker->one_way = tracker->passing == 0 && clear <= count / 2 &&
+			   clear_trips(corridor, DETOUR_TRIPS, both_ns) > 0;
 }
 
 static struct queues_point newest(const struct corridor_wall *wall)
@@ -247,7 +263,7 @@ void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 {
 	queues_add(&tracker->queues, corridor->trip_count,
 		   newest(&corridor->upper), newest(&corridor->lower));
-	tracker->one_way = is_queued_one_way(&tracker->queues, corridor);
+	judge_one_way(tracker, corridor);
 	if (!tracker->one_way && !is_always_queued(corridor)) {
 		tracker->on = false;
 		return;

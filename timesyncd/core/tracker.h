@@ -40,8 +40,9 @@ struct tracker_bank {
 
 /* All zero: off. */
 struct tracker {
-	bool on;      /* its estimate replaces the corridor's */
-	bool one_way; /* it takes each direction's own queue */
+	bool on;	  /* its estimate replaces the corridor's */
+	bool one_way;	  /* it takes each direction's own queue */
+	uint32_t passing; /* points for which queues count as passing */
 	struct queues queues;
 	int64_t base_ns;
 	struct tracker_bank now;
