@@ -3,6 +3,7 @@
  *
  *	clock				read cost only
  *	clock PAGE PAGE...		also the pages of running nodes, pairwise
+ *	clock --bound NAME PAGE...	only their bounds, as figures of NAME
  *
  * All nodes of one host share one raw clock, so the true difference of two
  * published clocks at one raw instant is exactly the difference of what they
@@ -29,6 +30,9 @@
 #define PAGES_MAX      9
 #define LOOKS	       1000
 #define LOOK_GAP_NS    (10 * NS_PER_MS)
+#define BOUND_FOR_NS (20 * NS_PER_SEC)
+/* Out of step with any polling. */
+#define BOUND_GAP_NS (7300 * NS_PER_US)
 
 static int by_value(const void *a, const void *b)
 {
@@ -357,8 +361,53 @@ static int bench_pairs(char **paths, int count)
 	return result.violations != 0;
 }
 
+/* Of the node with the widest mean. The pages are mapped without the readers'
+ * lock, so looking makes no node busy. */
+static int bench_bounds(const char *name, char **paths, int count)
+{
+	const struct clockpage *pages[PAGES_MAX];
+	double sum_us[PAGES_MAX] = {0}, ends_us[PAGES_MAX] = {0};
+	int looks[PAGES_MAX] = {0}, widest = 0;
+	int64_t until_ns = clock_raw_ns() + BOUND_FOR_NS;
+
+	if (count > PAGES_MAX)
+		count = PAGES_MAX;
+	for (int i = 0; i < count; i++)
+		pages[i] = map_page(paths[i]);
+	for (int n = 0; clock_raw_ns() < until_ns; n++) {
+		struct timespec gap = {.tv_nsec = BOUND_GAP_NS / count};
+		struct clock_sample sample;
+		int i = n % count;
+
+		nanosleep(&gap, NULL);
+		if (clockpage_read(pages[i], &sample) != RFS_ERR_OK)
+			continue;
+
+		int64_t raw_ns = clock_raw_ns();
+		struct interval at = clock_sample_at(&sample, raw_ns);
+		struct interval ends = clock_sample_ends_at(&sample, raw_ns);
+
+		if (interval_is_empty(at)) {
+			fprintf(stderr, "clock: %s has no bound\n", paths[i]);
+			return 1;
+		}
+		sum_us[i] += (double)(at.high_ns - at.low_ns) / 2e3;
+		ends_us[i] += (double)(ends.high_ns - ends.low_ns) / 2e3;
+		looks[i]++;
+		if (sum_us[i] > sum_us[widest])
+			widest = i;
+	}
+	printf("figure clock.%s.bound_us %.1f us\n", name,
+	       sum_us[widest] / looks[widest]);
+	printf("figure clock.%s.ends_us %.1f us\n", name,
+	       ends_us[widest] / looks[widest]);
+	return 0;
+}
+
 int main(int argc, char **argv)
 {
+	if (argc > 3 && strcmp(argv[1], "--bound") == 0)
+		return bench_bounds(argv[2], argv + 3, argc - 3);
 	if (bench_reads() != 0) {
 		fprintf(stderr, "clock: cannot make a page under /tmp\n");
 		return 1;
