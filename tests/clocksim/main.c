@@ -1,18 +1,20 @@
 /* raftfs-clocksim: the clock core on simulated networks and oscillators.
  *
  *	raftfs-clocksim [--seeds N] [--seed S] [--scenario NAME]...
- *	                [--figures] [--check] [--trace]
+ *	                [--interval S] [--figures] [--check] [--trace]
  *
- * Prints a row per scenario. --figures prints "figure NAME VALUE UNIT" lines
- * for make bench-clock. --check: a few seeds; each scenario is one test, which
- * fails when any published interval missed the truth or a target was missed;
- * the last line is "N passed, N failed".
+ * --interval replaces the polling of the scenarios, to compare at equal
+ * packets. Prints a row per scenario. --figures prints "figure NAME VALUE UNIT"
+ * lines for make bench-clock. --check: a few seeds; each scenario is one test,
+ * which fails when any published interval missed the truth or a target was
+ * missed; the last line is "N passed, N failed".
  */
 #include <getopt.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "tests/clocksim/hierarchy.h"
 #include "tests/clocksim/measure.h"
@@ -21,6 +23,7 @@ struct options {
 	uint64_t seed;
 	uint32_t seeds;
 	const char *scenario;
+	double interval_s; /* 0: each scenario's own */
 	bool figures, check;
 	int tracing;
 };
@@ -95,10 +98,17 @@ static bool reached_all(const struct scenario *s, const struct measure *m)
 	return all;
 }
 
-static bool run(const struct options *options, const struct scenario *scenario)
+static bool run(const struct options *options, const struct scenario *given)
 {
+	struct scenario polled = *given;
+	const struct scenario *scenario = &polled;
 	struct measure m;
 
+	if (options->interval_s > 0) {
+		polled.sync_interval_s = options->interval_s;
+		polled.target_bound_us = 1e6;
+		memset(&polled.target, 0, sizeof(polled.target));
+	}
 	measure_init(&m);
 	for (uint32_t i = 0; i < options->seeds; i++)
 		if (scenario->relays > 0)
@@ -117,7 +127,8 @@ static bool run(const struct options *options, const struct scenario *scenario)
 static int usage(void)
 {
 	fputs("usage: raftfs-clocksim [--seeds N] [--seed S] "
-	      "[--scenario NAME] [--figures] [--check] [--trace]\n",
+	      "[--scenario NAME] [--interval S] [--figures] [--check] "
+	      "[--trace]\n",
 	      stderr);
 	return 2;
 }
@@ -128,6 +139,7 @@ static bool parse(int argc, char **argv, struct options *options)
 		{"seed", required_argument, NULL, 's'},
 		{"seeds", required_argument, NULL, 'n'},
 		{"scenario", required_argument, NULL, 'S'},
+		{"interval", required_argument, NULL, 'i'},
 		{"figures", no_argument, NULL, 'f'},
 		{"check", no_argument, NULL, 'c'},
 		{"trace", no_argument, NULL, 't'},
@@ -145,6 +157,9 @@ static bool parse(int argc, char **argv, struct options *options)
 			break;
 		case 'S':
 			options->scenario = optarg;
+			break;
+		case 'i':
+			options->interval_s = strtod(optarg, NULL);
 			break;
 		case 'f':
 			options->figures = true;
