@@ -13,7 +13,8 @@
 #
 # Names: hierarchy.{node,relay,leaf}.{bound_mean_us,error_rms_us,error_max_us,
 # with_bound_percent,synced_percent}; hierarchy.{daemons,epochs,checks,violations};
-# epoch_lag_max_ms: from a new epoch on a node until the last leaf has it;
+# ROLE.epoch_lag_max_ms: from a new epoch on a node until the last such host has it;
+# ROLE.epoch_behind_max_us: how far the new epoch's time was ahead of a page meanwhile;
 # node_packets_per_s.{few,many}_leaves and their ratio; node_packets_from_leaves, in
 # step 2 (the nodes lack the leaves' key, so they count each as a refusal);
 # {leaf,relay}.cpu_percent and leaf.memory_kib, of one daemon.

@@ -183,6 +183,7 @@ static void answer(struct hierarchy *h, const struct hierarchy_event *request)
 	reply.exchange.server_clock = *timesync_clock(host->timesync);
 	reply.exchange.server_clock.offset_ns += host->lie_ns;
 	reply.exchange.server_clock.epoch += host->lie_epochs;
+	reply.exchange.server_clock.leap = host->leap;
 	host->waiting[request->from] |= !request->probe;
 	host->asked_by_leaves += request->from >= servers(h);
 	transmit(h, &reply);

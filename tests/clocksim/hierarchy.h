@@ -29,6 +29,7 @@ struct hierarchy_host {
 	bool cut_from_nodes;
 	int64_t lie_ns;		/* added to the time that it tells */
 	uint64_t lie_epochs;	/* added to the epoch that it tells */
+	enum timesync_leap leap; /* that it announces */
 	struct sim_clock clock; /* raw_ahead_ns: a jump that nobody reports */
 
 	struct timesync *timesync;

@@ -9,6 +9,7 @@
 
 #include "common/units.h"
 #include "tests/clocksim/hierarchy.h"
+#include "timesyncd/core/reference.h"
 
 #define RELAY(n) (HIERARCHY_NODES + (n))
 
@@ -240,6 +241,53 @@ static void a_follower_is_no_better_than_its_sources(void **state)
 	end(h);
 }
 
+/* The relays announce a leap second on 31 December 2006; then their UTC steps. */
+static void a_leap_and_a_step_of_utc_pass_down(void **state)
+{
+	struct hierarchy *h = world(3, 1, false);
+	const struct timesync_clock *leaf = clock_of(h, RELAY(3));
+	const int64_t step_ns = 700 * NS_PER_MS;
+	int64_t before_ns;
+
+	(void)state;
+	hierarchy_elect(h, 0, REFERENCE_EPOCH, 14644895 * NS_PER_SEC);
+	for (uint32_t i = 0; i < 3; i++)
+		h->hosts[RELAY(i)].leap = TIMESYNC_LEAP_INSERT;
+	run_s(h, 20);
+	assert_all_synced(h, REFERENCE_EPOCH);
+	assert_int_equal(leaf->leap, TIMESYNC_LEAP_INSERT);
+	assert_int_equal(measure.violations, 0);
+	before_ns = leaf->offset_ns;
+	for (uint32_t i = 0; i < 3; i++)
+		h->hosts[RELAY(i)].lie_ns = step_ns;
+	run_s(h, 25);
+	assert_all_synced(h, REFERENCE_EPOCH);
+	assert_int_equal(leaf->disruptions, 0);
+	assert_int_equal(sources_of(h, RELAY(3)), 070);
+	assert_in_range(leaf->offset_ns - before_ns, step_ns - 50 * NS_PER_MS,
+			step_ns + 50 * NS_PER_MS);
+	hierarchy_free(h);
+}
+
+/* As after the cluster was made anew. */
+static void a_lower_epoch_is_taken_once_it_lasts(void **state)
+{
+	struct hierarchy *h = world(3, 1, false);
+
+	(void)state;
+	for (uint32_t i = 0; i < 3; i++)
+		h->hosts[RELAY(i)].lie_epochs = 5;
+	run_s(h, 15);
+	assert_int_equal(clock_of(h, RELAY(3))->epoch, 6);
+	for (uint32_t i = 0; i < 3; i++)
+		h->hosts[RELAY(i)].lie_epochs = 0;
+	run_s(h, 8);
+	assert_int_equal(clock_of(h, RELAY(3))->epoch, 6);
+	run_s(h, 25);
+	assert_all_synced(h, 1);
+	hierarchy_free(h);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -256,6 +304,8 @@ int main(void)
 			one_liar_of_three_is_dropped_and_misleads_nobody),
 		cmocka_unit_test(a_jump_is_noticed_with_a_single_source),
 		cmocka_unit_test(a_follower_is_no_better_than_its_sources),
+		cmocka_unit_test(a_leap_and_a_step_of_utc_pass_down),
+		cmocka_unit_test(a_lower_epoch_is_taken_once_it_lasts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -53,7 +53,7 @@ struct epoch {
 
 struct sums {
 	uint64_t looks, synced, checks;
-	double bound_ns, square_ns2, error_max_ns;
+	double bound_ns, square_ns2, error_max_ns, lag_max_ns, behind_max_ns;
 };
 
 static struct host hosts[HOSTS_MAX];
@@ -62,7 +62,6 @@ static struct epoch epochs[EPOCHS_MAX];
 static uint32_t epoch_count;
 static struct sums sums[ROLES];
 static uint64_t violations;
-static int64_t lag_max_ns;
 static volatile sig_atomic_t stopped;
 
 static void on_term(int number)
@@ -89,12 +88,15 @@ static void map_page(struct host *host)
 	close(fd);
 }
 
-static struct interval reading(const struct host *host,
-			       const struct clock_sample *sample,
-			       int64_t raw_ns)
+static int64_t own_raw_ns(const struct host *host, int64_t raw_ns)
 {
-	return clock_sample_at(sample, raw_ns + host->offset_ns +
-					       raw_ns / NS_PER_MS * host->ppm);
+	return raw_ns + host->offset_ns + raw_ns / NS_PER_MS * host->ppm;
+}
+
+static struct interval reading(const struct host *host,
+			       const struct clock_sample *sample, int64_t raw_ns)
+{
+	return clock_sample_at(sample, own_raw_ns(host, raw_ns));
 }
 
 static struct epoch *find_epoch(uint64_t number)
@@ -148,6 +150,23 @@ static double middle_ns(struct interval a, struct interval b)
 	       2;
 }
 
+/* The page is still in the epoch before `next`, which may have begun ahead. A dead
+ * daemon's page stays there; it is no longer rewritten each second. */
+static void note_behind(const struct host *host, struct interval said,
+			const struct epoch *next, int64_t raw_ns)
+{
+	struct interval truth = truth_of(next, raw_ns);
+	struct sums *sum = &sums[host->role];
+
+	if (own_raw_ns(host, raw_ns) - host->sample.asof_ns > 2 * NS_PER_SEC &&
+	    host->sample.quality == CLOCK_SYNCED)
+		return;
+	sum->lag_max_ns = fmax(sum->lag_max_ns, (double)(raw_ns - next->first_ns));
+	if (!interval_is_empty(truth) && truth.low_ns != INT64_MIN)
+		sum->behind_max_ns = fmax(sum->behind_max_ns,
+					  (double)(truth.low_ns - said.high_ns));
+}
+
 static void check(const struct host *host, int64_t raw_ns)
 {
 	struct interval said = reading(host, &host->sample, raw_ns);
@@ -167,10 +186,8 @@ static void check(const struct host *host, int64_t raw_ns)
 			"], the nodes [%" PRId64 ", %" PRId64 "]\n",
 			host->path, epoch->number, said.low_ns, said.high_ns,
 			truth.low_ns, truth.high_ns);
-	/* The page of a dead daemon stays in its epoch. */
-	if (epoch + 1 < &epochs[epoch_count] && host->role == LEAF &&
-	    raw_ns - epoch[1].first_ns > lag_max_ns)
-		lag_max_ns = raw_ns - epoch[1].first_ns;
+	if (epoch + 1 < &epochs[epoch_count])
+		note_behind(host, said, epoch + 1, raw_ns);
 	if (interval_is_empty(truth) || truth.low_ns == INT64_MIN)
 		return;
 	error_ns = fabs(middle_ns(said, truth));
@@ -243,13 +260,14 @@ static uint64_t report(void)
 		       sqrt(sum->square_ns2 / count) / 1e3);
 		printf("%s.error_max_us %.1f us\n", name,
 		       sum->error_max_ns / 1e3);
+		printf("%s.epoch_lag_max_ms %.0f ms\n", name, sum->lag_max_ns / 1e6);
+		printf("%s.epoch_behind_max_us %.1f us\n", name, sum->behind_max_ns / 1e3);
 		printf("%s.with_bound_percent %.2f %%\n", name,
 		       100 * count / (double)sum->looks);
 		printf("%s.synced_percent %.2f %%\n", name,
 		       100 * (double)sum->synced / (double)sum->looks);
 	}
 	printf("epochs %" PRIu32 " count\n", epoch_count);
-	printf("epoch_lag_max_ms %.0f ms\n", (double)lag_max_ns / 1e6);
 	printf("checks %" PRIu64 " count\n", checks);
 	printf("violations %" PRIu64 " count\n", violations);
 	return checks;
