@@ -7,6 +7,7 @@
 #include "client/cli/metrics_list.h"
 #include "client/cli/metrics_text.h"
 #include "client/cli/status.h"
+#include "client/lib/endpoints.h"
 #include "common/os/procinfo.h"
 #include "common/units.h"
 #include "proto/activity.h"
@@ -427,6 +428,38 @@ void metrics_print(const struct ask_nodes *nodes, FILE *out)
 	}
 }
 
+/* A follower of the clock runs only timesyncd. */
+static int print_follower(const struct cli *cli, FILE *out)
+{
+	struct ask_nodes nodes;
+	const char *last = "";
+	int status = ask_find_clocks(cli, &nodes);
+
+	if (status != CLI_OK)
+		return status;
+	if (!ask_all(&nodes)) {
+		fprintf(stderr, "raftfs: timesyncd does not answer in %s\n",
+			nodes.node[0].run_dir);
+		return CLI_UNREACHABLE;
+	}
+	metrics_text_head(out, "clock_quality",
+			  "1 for the present quality of the clock.");
+	print_quality(out, &nodes.node[0]);
+	for (size_t r = 0; r < metrics_row_count; r++) {
+		const struct sheet sheet = {out, &metrics_rows[r],
+					    &nodes.node[0]};
+
+		if (strncmp(sheet.row->name, "clock_", 6) != 0)
+			continue;
+		if (strcmp(sheet.row->name, last) != 0)
+			metrics_text_head(out, sheet.row->name, sheet.row->help);
+		last = sheet.row->name;
+		show_node(&sheet);
+	}
+	ask_nodes_free(&nodes);
+	return CLI_OK;
+}
+
 int command_metrics(struct cli *cli, int argc, char **argv)
 {
 	struct ask_nodes nodes;
@@ -436,6 +469,8 @@ int command_metrics(struct cli *cli, int argc, char **argv)
 		return status;
 	if (argc != 0)
 		return cli_usage("metrics", "metrics: takes no operand");
+	if (endpoints_are_remote(cli->where))
+		return print_follower(cli, stdout);
 	status = status_gather_cluster(cli, &nodes);
 	if (status != CLI_OK)
 		return status;

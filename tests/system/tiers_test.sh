@@ -66,6 +66,9 @@ await follows l1 r3 && of l1 '.tier == 4' >/dev/null
 ok "a leaf prefers the relay of its site" $?
 await follows l2 "r1 r2 r3" && await of n1 '.followers == 3'
 ok "leaves ask relays, and not the nodes" $?
+on r1 metrics >"$W/err" && grep -q '^raftfs_clock_followers{node="r1"} [1-9]' "$W/err" &&
+	grep -q '^raftfs_clock_bound_seconds{node="r1"}' "$W/err"
+ok "raftfs metrics works on a follower" $?
 of l1 '.confined' >"$W/err"
 grep -q 'system calls\|off' "$W/err" && ! grep -q 'sandbox refused' "$W"/*/log
 ok "followers run in a sandbox" $?
