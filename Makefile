@@ -179,7 +179,7 @@ sim: $B/raftfs-sim
 
 # Every rule deleted once: the simulator must notice each time.
 .PHONY: mutants
-MUTANT_DIRS := raftd storaged timesyncd
+MUTANT_DIRS := raftd storaged timesyncd clocksim
 mutants: $B/raftfs-sim $(filter $(MUTANT_DIRS:%=$B/tests/%/%),$(TEST_BIN)) \
 		$(patsubst %.c,$B/%.o,$(wildcard $(MUTANT_DIRS:%=tests/%/*.c)))
 	@B=$B CC='$(CC)' python3 tests/sim/mutants.py

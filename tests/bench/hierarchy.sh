@@ -166,4 +166,4 @@ figure leaf.cpu_percent "$(of l1 "$cpu")" %
 figure relay.cpu_percent "$(of "r$RELAYS" "$cpu")" %
 figure leaf.memory_kib "$(awk '/^Pss:/ { print $2 }' "/proc/${host_pid[l1]}/smaps_rollup")" KiB
 [ -z "${TREE:-}" ] || on n1 clock tree
-exit $held
+[ $held -eq 0 ]

@@ -27,10 +27,10 @@ struct hierarchy_host {
 	/* A test may set these at any time. */
 	bool dead;
 	bool cut_from_nodes;
-	int64_t lie_ns;		/* added to the time that it tells */
-	uint64_t lie_epochs;	/* added to the epoch that it tells */
+	int64_t lie_ns;		 /* added to the time that it tells */
+	uint64_t lie_epochs;	 /* added to the epoch that it tells */
 	enum timesync_leap leap; /* that it announces */
-	struct sim_clock clock; /* raw_ahead_ns: a jump that nobody reports */
+	struct sim_clock clock;	 /* raw_ahead_ns: a jump that nobody reports */
 
 	struct timesync *timesync;
 	struct follower *follower; /* NULL on a node */

@@ -10,6 +10,7 @@
 #include "common/units.h"
 #include "tests/clocksim/hierarchy.h"
 #include "timesyncd/core/reference.h"
+#include "timesyncd/core/vote.h"
 
 #define RELAY(n) (HIERARCHY_NODES + (n))
 
@@ -241,7 +242,8 @@ static void a_follower_is_no_better_than_its_sources(void **state)
 	end(h);
 }
 
-/* The relays announce a leap second on 31 December 2006; then their UTC steps. */
+/* The relays announce a leap second on 31 December 2006; then their UTC steps.
+ */
 static void a_leap_and_a_step_of_utc_pass_down(void **state)
 {
 	struct hierarchy *h = world(3, 1, false);
@@ -288,6 +290,25 @@ static void a_lower_epoch_is_taken_once_it_lasts(void **state)
 	hierarchy_free(h);
 }
 
+static void one_voice_of_three_decides_nothing(void **state)
+{
+	static const struct timesync t = {.config.follows = true,
+					  .peer_count = 3};
+	const struct select_voice own = {{0, 100}, true},
+				  none = {.heard = false};
+	struct select_voice voices[3] = {{{90, 95}, true}};
+	struct select_result got = vote_judge(&t, &own, voices, -1);
+
+	(void)state;
+	assert_int_equal(got.verdict, SELECT_ALONE);
+	assert_int_equal(got.truth.low_ns, 0);
+	assert_int_equal(vote_judge(&t, &none, voices, -1).verdict,
+			 SELECT_NOTHING);
+	voices[1] = own;
+	assert_int_equal(vote_judge(&t, &none, voices, -1).verdict,
+			 SELECT_AGREED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -306,6 +327,7 @@ int main(void)
 		cmocka_unit_test(a_follower_is_no_better_than_its_sources),
 		cmocka_unit_test(a_leap_and_a_step_of_utc_pass_down),
 		cmocka_unit_test(a_lower_epoch_is_taken_once_it_lasts),
+		cmocka_unit_test(one_voice_of_three_decides_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -414,6 +414,9 @@ def build(name):
                         f'{B}/{lower}.a' for lower in
                         ('client-mount', 'client-lib', 'storaged-core', 'shm',
                          'proto', 'common-os', 'common')]
+        if part == 'clocksim':
+            archives += [f'{B}/tests-sim.a', f'{B}/raftd-core.a',
+                         f'{B}/timesyncd-core.a']
         libraries = ['-lcmocka', '-lprotobuf-c', '-lconfuse', '-lev',
                      '-lsodium', '-lssl', '-lcrypto', '-llmdb', '-lseccomp',
                      '-larchive', '-lnettle', '-lcares'] + libraries

@@ -94,7 +94,8 @@ static int64_t own_raw_ns(const struct host *host, int64_t raw_ns)
 }
 
 static struct interval reading(const struct host *host,
-			       const struct clock_sample *sample, int64_t raw_ns)
+			       const struct clock_sample *sample,
+			       int64_t raw_ns)
 {
 	return clock_sample_at(sample, own_raw_ns(host, raw_ns));
 }
@@ -150,8 +151,8 @@ static double middle_ns(struct interval a, struct interval b)
 	       2;
 }
 
-/* The page is still in the epoch before `next`, which may have begun ahead. A dead
- * daemon's page stays there; it is no longer rewritten each second. */
+/* The page is still in the epoch before `next`, which may have begun ahead. A
+ * dead daemon's page stays there; it is no longer rewritten each second. */
 static void note_behind(const struct host *host, struct interval said,
 			const struct epoch *next, int64_t raw_ns)
 {
@@ -161,10 +162,12 @@ static void note_behind(const struct host *host, struct interval said,
 	if (own_raw_ns(host, raw_ns) - host->sample.asof_ns > 2 * NS_PER_SEC &&
 	    host->sample.quality == CLOCK_SYNCED)
 		return;
-	sum->lag_max_ns = fmax(sum->lag_max_ns, (double)(raw_ns - next->first_ns));
+	sum->lag_max_ns =
+		fmax(sum->lag_max_ns, (double)(raw_ns - next->first_ns));
 	if (!interval_is_empty(truth) && truth.low_ns != INT64_MIN)
-		sum->behind_max_ns = fmax(sum->behind_max_ns,
-					  (double)(truth.low_ns - said.high_ns));
+		sum->behind_max_ns =
+			fmax(sum->behind_max_ns,
+			     (double)(truth.low_ns - said.high_ns));
 }
 
 static void check(const struct host *host, int64_t raw_ns)
@@ -260,8 +263,10 @@ static uint64_t report(void)
 		       sqrt(sum->square_ns2 / count) / 1e3);
 		printf("%s.error_max_us %.1f us\n", name,
 		       sum->error_max_ns / 1e3);
-		printf("%s.epoch_lag_max_ms %.0f ms\n", name, sum->lag_max_ns / 1e6);
-		printf("%s.epoch_behind_max_us %.1f us\n", name, sum->behind_max_ns / 1e3);
+		printf("%s.epoch_lag_max_ms %.0f ms\n", name,
+		       sum->lag_max_ns / 1e6);
+		printf("%s.epoch_behind_max_us %.1f us\n", name,
+		       sum->behind_max_ns / 1e3);
 		printf("%s.with_bound_percent %.2f %%\n", name,
 		       100 * count / (double)sum->looks);
 		printf("%s.synced_percent %.2f %%\n", name,
