@@ -1,9 +1,9 @@
-/* Without a supervisor: one configuration file and one page file. See "Standalone"
- * and "Followers" in raftfs-timesyncd(8).
+/* Without a supervisor: one configuration file and one page file. See
+ * "Standalone" and "Followers" in raftfs-timesyncd(8).
  *
  * On a follower daemon->config describes a cluster of this host alone, without
- * references, so that only tiers.c deals with sources. daemon->followed holds the
- * file as it is.
+ * references, so that only tiers.c deals with sources. daemon->followed holds
+ * the file as it is.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -24,13 +24,15 @@ static void on_hangup(int number)
 }
 
 /* A leaf listens on any address of the nodes' family, at any port. */
-static void make_cluster_of_one(const struct config *file, struct config *config)
+static void make_cluster_of_one(const struct config *file,
+				struct config *config)
 {
 	const struct config_client *client =
 		config_client_named(file, file->self);
 	struct config_node self = {.id = SOURCES_SELF_ID,
 				   .time_port = client->time_port};
-	const char *any = strchr(file->nodes[0].address, ':') ? "::" : "0.0.0.0";
+	const char *any =
+		strchr(file->nodes[0].address, ':') ? "::" : "0.0.0.0";
 
 	memcpy(self.name, client->name, sizeof(self.name));
 	memcpy(self.key, client->key, sizeof(self.key));
@@ -50,8 +52,8 @@ enum rfs_err standalone_init(struct daemon *daemon, const char *config_path)
 {
 	static struct config followed;
 	struct sigaction action = {.sa_handler = on_hangup};
-	enum rfs_err err =
-		config_load_any(config_path, &config_errors_log, &daemon->config);
+	enum rfs_err err = config_load_any(config_path, &config_errors_log,
+					   &daemon->config);
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -102,8 +104,9 @@ static const char *needs_restart(const struct daemon *daemon,
 	if (old->is_client != file->is_client)
 		return "the kind of this host's section";
 	if (old->is_client)
-		return same_self(old, file) ? NULL
-					    : "this host's key, address or port";
+		return same_self(old, file)
+			       ? NULL
+			       : "this host's key, address or port";
 	return same_nodes(old, file) ? NULL : "a node section";
 }
 
@@ -116,12 +119,14 @@ void standalone_look(struct daemon *daemon)
 		return;
 	reload_asked = 0;
 	file = malloc(sizeof(*file));
-	if (file == NULL || config_load_any(daemon->config.path,
-					    &config_errors_log, file) != RFS_ERR_OK) {
+	if (file == NULL ||
+	    config_load_any(daemon->config.path, &config_errors_log, file) !=
+		    RFS_ERR_OK) {
 		log_error("reload refused; the earlier configuration stays");
 	} else if ((fixed = needs_restart(daemon, file)) != NULL) {
-		log_error("reload refused: %s has changed, which needs a restart",
-			  fixed);
+		log_error(
+			"reload refused: %s has changed, which needs a restart",
+			fixed);
 	} else {
 		if (daemon->followed != NULL) {
 			*daemon->followed = *file;
