@@ -452,7 +452,8 @@ static int print_follower(const struct cli *cli, FILE *out)
 		if (strncmp(sheet.row->name, "clock_", 6) != 0)
 			continue;
 		if (strcmp(sheet.row->name, last) != 0)
-			metrics_text_head(out, sheet.row->name, sheet.row->help);
+			metrics_text_head(out, sheet.row->name,
+					  sheet.row->help);
 		last = sheet.row->name;
 		show_node(&sheet);
 	}
