@@ -35,7 +35,7 @@ for test, table in {
         'i15-epoch': (SCALE, 'clock.epoch += scale->steps;', ''),
         'i16-continue': (SCALE, 'if (excess_ns <= ROUNDING_NS)',
                          'if (excess_ns <= NS_PER_SEC)'),
-        'i16-announce': (SCALE, 'clock.disruptions += scale->steps_back;', ''),
+        'i16-announce': (SCALE, 'clock.disruptions += scale->steps;', ''),
     },
     'storaged/wallclocks_test': {
         'i15-applied': ('storaged/wallclocks.c',

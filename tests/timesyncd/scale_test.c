@@ -178,7 +178,7 @@ static void a_promised_line_adds_nothing_to_the_bound(void **state)
 	}
 }
 
-static void a_step_is_a_new_epoch_and_back_a_disruption(void **state)
+static void a_step_is_a_new_epoch_and_a_disruption(void **state)
 {
 	struct world w = new_world(1);
 	struct filetime_order order = {.move = FILETIME_STEP,
@@ -190,14 +190,16 @@ static void a_step_is_a_new_epoch_and_back_a_disruption(void **state)
 	assert_int_equal(show(&w).epoch, 3);
 	hear(&w);
 	assert_int_equal(show(&w).epoch, 4);
-	assert_int_equal(show(&w).disruptions, 0);
+	assert_int_equal(show(&w).disruptions, 1);
 	order = (struct filetime_order){.move = FILETIME_STEP_BACK};
 	assert_int_equal(steer(&w, order), RFS_ERR_OK);
+	/* A daemon that starts after the step announces it too. */
+	w.scale = (struct scale){.steps = 0};
 	hear(&w);
 	const struct timesync_clock page = show(&w);
 
 	assert_int_equal(page.epoch, 5);
-	assert_int_equal(page.disruptions, 1);
+	assert_int_equal(page.disruptions, 2);
 	assert_true(interval_contains(timesync_clock_at(&page, w.raw_ns),
 				      truth_ns(&w)));
 }
@@ -300,7 +302,7 @@ int main(void)
 		cmocka_unit_test(
 			the_bound_holds_and_time_rises_whatever_is_missed),
 		cmocka_unit_test(a_promised_line_adds_nothing_to_the_bound),
-		cmocka_unit_test(a_step_is_a_new_epoch_and_back_a_disruption),
+		cmocka_unit_test(a_step_is_a_new_epoch_and_a_disruption),
 		cmocka_unit_test(an_epoch_without_a_line_is_not_shown),
 		cmocka_unit_test(
 			an_epoch_that_is_behind_does_not_set_the_page_back),

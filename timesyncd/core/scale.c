@@ -228,7 +228,7 @@ static void show_nothing(struct scale *scale,
 		.offset_ns = scale->shown.offset_ns,
 		.drift_ppb = scale->shown.drift_ppb,
 		.void_after_ns = raw_ns,
-		.disruptions = timeline->disruptions + scale->steps_back,
+		.disruptions = timeline->disruptions + scale->steps,
 	};
 }
 
@@ -244,16 +244,15 @@ static void show_shifted(struct scale *scale,
 		show_nothing(scale, timeline, raw_ns);
 		return;
 	}
-	if (line->steps != scale->steps)
-		scale->steps_back += clock.offset_ns < scale->shown.offset_ns;
-	else if (timeline->disruptions == scale->timeline_disruptions)
+	if (line->steps == scale->steps &&
+	    timeline->disruptions == scale->timeline_disruptions)
 		continue_from(&clock, was,
 			      timeline->epoch != scale->timeline_epoch
 				      ? GAINED_MAX_NS
 				      : 0);
 	scale->steps = line->steps;
 	clock.epoch += scale->steps;
-	clock.disruptions += scale->steps_back;
+	clock.disruptions += scale->steps;
 	clock.void_after_ns =
 		min_of(clock.void_after_ns, bound_useless_at_ns(&clock));
 	scale->shown = clock;
@@ -288,8 +287,7 @@ const struct timesync_clock *scale_show(struct scale *scale,
 	scale->waiting = !has_line && !interval_is_empty(stamp);
 	if (has_line && is_plain(&scale->held)) {
 		scale->shown = *timeline;
-		scale->shown.disruptions +=
-			scale->steps_back + timeline->steps_back;
+		scale->shown.disruptions += timeline->steps_back;
 		scale->steps = 0;
 	} else if (usable) {
 		show_shifted(scale, timeline, raw_ns, stamp);

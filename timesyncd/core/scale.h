@@ -9,7 +9,9 @@
  *
  * A step of the shift begins a new epoch: the epoch shown is the timeline's
  * plus the number of steps. A node that has not heard of a step shows the epoch
- * before it, and its bound is true for that one.
+ * before it, and its bound is true for that one. Steps count as disruptions
+ * too, forward ones as well: a daemon that has just started cannot tell their
+ * direction.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_SCALE_H
 #define RAFTFS_TIMESYNCD_CORE_SCALE_H
@@ -30,7 +32,6 @@ struct scale {
 	uint64_t timeline_epoch;
 	uint32_t timeline_disruptions;
 	uint32_t steps;
-	uint32_t steps_back; /* added to the timeline's disruptions */
 	bool waiting; /* the timeline has a bound, but its line is missing */
 };
 
