@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Clock pages, `raftfs clock`, NTP and files show one time, which follows the wall
-# clocks while the stamps of the log do not.
+# The clock pages of nodes and of a follower, `raftfs clock`, NTP and files show one
+# time, which follows the wall clocks while the stamps of the log do not.
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
 
 FACES=tests/system/clockfaces.py
 SECOND=$((10 ** 9))
 DAY=$((86400 * SECOND))
-ppm=([1]=0 [2]=80 [3]=-60)
+ppm=([1]=0 [2]=80 [3]=-60 [4]=0) # 4 is a follower
 
 start_off() { # wall clocks' offset in ns, N...
 	local n
@@ -29,7 +29,10 @@ shows_wall() { # offset in ns, command...
 		((ns - $1 > before - SECOND / 4 && ns - $1 < $(wall_ns) + SECOND / 4))
 }
 pages_show() { # offset in ns
-	shows_wall "$1" now 1 && shows_wall "$1" now 2 && shows_wall "$1" now 3
+	local n
+	for n in 1 2 3 4; do
+		shows_wall "$1" now "$n" || return 1
+	done
 }
 by_cli() {
 	"$B/raftfs" -c "$W/n1/raftfs.conf" clock --json |
@@ -54,10 +57,20 @@ extra_conf="time_sync {
 	serve_ntp = 123
 }"
 world 3
+mkdir "$W/n4"
+key=$("$B/raftfs" keygen "$W/n4/node.key" | grep 'key *=')
+extra_conf+="
+client \"n4\" { allow = \"none\" $key }"
+for n in 1 2 3; do node_conf "$n" >"$W/n$n/raftfs.conf"; done
+extra_conf=${extra_conf#*\}} FOUNDERS=4 node_conf 4 >"$W/n4/raftfs.conf"
+nsenter --net="/run/netns/$NS-n1" "$B/raftfs-timesyncd" --foreground \
+	--config "$W/n4/raftfs.conf" >"$W/n4/log" 2>&1 &
+follower=$!
 start_off $((-12 * SECOND)) 1 2 3
 wait_until 60 serving && wait_until 60 pages_show $((-12 * SECOND))
 ok "the pages show the wall clocks of the start" $?
-"$FACES" watch "$W/stop" "$(page 1)" "$(page 2)" "$(page 3)" >"$W/watch" 2>&1 &
+"$FACES" watch "$W/stop" "$(page 1)" "$(page 2)" "$(page 3)" "$(page 4)" \
+	>"$W/watch" 2>&1 &
 watcher=$!
 
 touch "$W/corrected"
@@ -102,6 +115,7 @@ ok "it does not stay after a start with the right time" $?
 wait_until 60 dates_within 2 && ! grep -q ' 0$' "$W/dated"
 ok "files agree with the pages again" $?
 
+kill "$follower"
 touch "$W/stop"
 wait "$watcher"
 status=$?
