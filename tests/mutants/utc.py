@@ -10,6 +10,8 @@ MUTANTS = {
     'utc-witness': (UTC, 'peer->clock.stratum <= 2', 'peer->clock.stratum <= 9999'),
     'utc-no-disruption': ('timesyncd/core/timesync.c', 'return nodes > 0 &&',
                           'return nodes < 99 &&'),
+    'utc-catch-up': ('timesyncd/core/judge.c',
+                     'discipline_aim(&t->discipline, got.truth);', '(void)got;'),
     'leap-majority': (UTC, 'votes > voters / 2', 'k > 0 && votes > 0'),
     'leap-void': (LEAP, 'clock->void_after_ns = void_ns;', '(void)void_ns;'),
     'leap-either-count': (LEAP, 'return interval_widen(claim, NS_PER_SEC);',

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/prng.h"
+#include "tests/timesyncd/mesh.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/scale.h"
 #include "timesyncd/core/utc.h"
@@ -479,6 +480,26 @@ static void a_slow_first_answer_is_soon_forgotten(void **state)
 	}
 }
 
+static void so_is_a_slow_first_answer_of_the_leader(void **state)
+{
+	static struct mesh mesh;
+
+	(void)state;
+	mesh_init(&mesh, 2, 1);
+	mesh_start(&mesh, 0);
+	mesh_elect(&mesh, 0);
+	mesh.attack_ns = 400 * NS_PER_MS;
+	mesh_start(&mesh, 1);
+	mesh_run(&mesh, 100 * NS_PER_MS);
+	mesh.attack_ns = 0;
+	mesh_run(&mesh, 350 * NS_PER_MS);
+	assert_true(llabs(mesh_error_ns(&mesh, 1)) > 100 * NS_PER_MS);
+	mesh_run(&mesh, 10 * S);
+	assert_true(mesh_bound_ns(&mesh, 1) < 5 * NS_PER_MS);
+	assert_int_equal(mesh.violations + mesh.steps_back, 0);
+	mesh_fini(&mesh);
+}
+
 static void a_long_gap_is_no_silence(void **state)
 {
 	(void)state;
@@ -640,6 +661,7 @@ int main(void)
 		cmocka_unit_test(a_jump_of_the_raw_clock_is_still_a_disruption),
 		cmocka_unit_test(nodes_that_were_paused_together_recover),
 		cmocka_unit_test(a_slow_first_answer_is_soon_forgotten),
+		cmocka_unit_test(so_is_a_slow_first_answer_of_the_leader),
 		cmocka_unit_test(a_long_gap_is_no_silence),
 		cmocka_unit_test(
 			an_announced_leap_keeps_the_clock_synced_and_true),
