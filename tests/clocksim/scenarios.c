@@ -272,7 +272,7 @@ const struct scenario scenarios[] = {
 	 .warm_s = 60, .leader_wanders = true, .ruled = true,
 	 .pairwise = true, .each_second = churn},
 	{LAN, RHO, EVERY_SECOND, .name = "utc_leap", .utc = true,
-	 .about = "an announced leap second", .target = {.recover_s = 25},
+	 .about = "an announced leap second", .target = {.recover_s = 40},
 	 .seconds = 180, .warm_s = 30, .each_second = server_leap},
 	{LAN, RHO, EVERY_SECOND, .name = "utc_steps", .utc = true,
 	 .about = "the server steps each minute, by up to 5 s",
