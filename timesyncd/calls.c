@@ -64,9 +64,14 @@ void calls_confine(const struct config *config)
 
 void calls_confine_follower(const struct config *config)
 {
-	static const char *const all[] = {CALLS, "@poll", "@readdir", NULL};
-	static const char *const adjtimex[] = {CALLS, "@poll", "@readdir",
-					       "@adjtime", NULL};
+	const char *const calls[] = {
+		CALLS,
+		CONFINE_DATAGRAMS,
+		"@poll",
+		"@readdir",
+		config->time_sync.discipline_system_clock ? "@adjtime" : NULL,
+		NULL,
+	};
 	char own[CONFIG_PATH_MAX + 16], path[CONFIG_PATH_MAX];
 
 	snprintf(own, sizeof(own), "%s/timesyncd", config->data_dir);
@@ -76,6 +81,5 @@ void calls_confine_follower(const struct config *config)
 		{config->run_dir, CONFINE_SOCKETS},
 		{dirname(path), CONFINE_READ},
 		{.path = NULL}});
-	confine_calls(config->time_sync.discipline_system_clock ? adjtimex
-								: all);
+	confine_calls(calls);
 }

@@ -75,11 +75,29 @@ static void only_nts_gets_tcp_and_no_unix_streams(void **state)
 	assert_int_equal(streams_with(true), 1);
 }
 
+/* process_notify() opens one for each message to the init system. */
+static void a_follower_can_open_a_datagram_socket(void **state)
+{
+	static const struct config config = {.path = "/nonexistent/a.conf"};
+	int status;
+	pid_t pid = fork();
+
+	(void)state;
+	if (pid == 0) {
+		process_harden();
+		calls_confine_follower(&config);
+		_exit(socket(AF_UNIX, SOCK_DGRAM, 0) < 0);
+	}
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_system_reference_can_be_read),
 		cmocka_unit_test(only_nts_gets_tcp_and_no_unix_streams),
+		cmocka_unit_test(a_follower_can_open_a_datagram_socket),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
