@@ -122,7 +122,7 @@ static void clients_are_read_and_checked(void **state)
 	assert_int_equal(c.clients[0].anon_uid, 65534);
 	refuses(CLIENT("c", K4, "/ci") HEAD NODES,
 		"a.conf:1: client \"c\".allow: must be ro:/DIRECTORY or "
-		"rw:/DIRECTORY");
+		"rw:/DIRECTORY, or none");
 	refuses(CLIENT("c", K4, "ro:/ci/..") HEAD NODES,
 		"a.conf:1: client \"c\".allow: the path must not contain . or "
 		"..");
@@ -897,7 +897,7 @@ static void the_sample_shows_the_defaults(void **state)
 	}
 	assert_int_equal(load(text, &shown), RFS_ERR_OK);
 	assert_memory_equal(&plain, &shown, sizeof(plain));
-	assert_int_equal(count, 66);
+	assert_int_equal(count, 68);
 }
 
 static void a_missing_file_is_an_io_error(void **state)
