@@ -60,9 +60,9 @@ on direct clock tracking >"$W/err" && grep -q 'bound .*growing' "$W/err"
 ok "raftfs clock works there" $?
 ! on direct ls / >"$W/err" 2>&1 && grep -q 'time, but no files' "$W/err"
 ok 'allow = "none" gives no files' $?
-await follows r3 "r1 r2" && of r3 '.tier == 3' >/dev/null && says r3 'node n1: .*no client section'
+await follows r3 "r1 r2" && await of r3 '.tier == 3' && await says r3 'node n1: .*no client section'
 ok "a relay that the nodes refuse says so, and follows other relays" $?
-await follows l1 r3 && of l1 '.tier == 4' >/dev/null
+await follows l1 r3 && await of l1 '.tier == 4'
 ok "a leaf prefers the relay of its site" $?
 await follows l2 "r1 r2 r3" && await of n1 '.followers == 3'
 ok "leaves ask relays, and not the nodes" $?
@@ -93,7 +93,7 @@ ok "a leaf fails over when its relay dies" $?
 
 host r1 r1 s1 "$nodes $upper"
 kill -HUP "${host_pid[r1]}"
-await follows l2 r2 && says l2 'relay r1: .*no client section' && follows r1 "n1 n2 n3" >/dev/null
+await follows l2 r2 && await says l2 'relay r1: .*no client section' && await follows r1 "n1 n2 n3"
 ok "a reload that removes a client shuts it out" $?
 echo 'nonsense' >>"$W/r1/raftfs.conf"
 kill -HUP "${host_pid[r1]}"
@@ -108,32 +108,37 @@ timeout 60 "$B/raftfs-timesyncd" --foreground --config "$W/l1/raftfs.conf" 2>"$W
 ok "a second follower in one run_dir is refused" $?
 end_hosts
 
-# One mesh node, which also serves NTP to a cluster of one with that reference.
+# A mesh, whose first node also serves NTP to a cluster of one with that reference.
 rm "$W/pages"
-mesh="$(node_section m 1 127.0.0.1 7310) $(client_section leaves)"
-utc="$(node_section u 1 127.0.0.1 7320) $(client_section leaves)"
+mesh=$(for n in 1 2 3; do node_section "m$n" $n 127.0.0.1 "73${n}0"; done; client_section leaves)
+utc="$(node_section u 1 127.0.0.1 7340) $(client_section leaves)"
 ntp='reference = "ntp" servers = "127.0.0.1:7123"'
-time_sync='serve_ntp = 7123' host m m a "$mesh"
+time_sync='min_peers = 2 serve_ntp = 7123' host m1 m1 a "$mesh"
+for n in 2 3; do time_sync='min_peers = 2' host "m$n" "m$n" a "$mesh"; done
 time_sync=$ntp host u u a "$utc"
 time_sync=$ntp host of-utc leaves a "$utc"
 host of-mesh leaves a "$mesh"
-host misled leaves a "${mesh/$(key_line m)/$(key_line u)}"
-host lost leaves a "${mesh/7312/7399}"
-run_alone m node 40
-run_alone of-mesh leaf -70
-start_checker
+host misled leaves a "${utc/$(key_line u)/$(key_line m1)}"
+host lost leaves a "${utc/7342/7399}"
+for n in 1 2 3; do run_alone "m$n" node $((n * 40 - 70)); done
 run_alone u node -20
+run_alone of-mesh leaf -70
 run_alone of-utc leaf 90
 run_alone misled leaf 0
 run_alone lost leaf 1
-await follows of-mesh m
+start_checker
+await follows of-mesh "m1 m2 m3"
 ok "a follower of a standalone mesh" $?
 await follows of-utc u && of of-utc '.epoch > 1e18' >/dev/null
 ok "a follower of a node with reference ntp" $?
-end_checker
-ok "their intervals held" $?
-await says misled 'node m: .*its key in this host.s configuration is wrong' &&
+await says misled 'node u: .*its key in this host.s configuration is wrong' &&
 	of misled '.quality == "UNSYNCED"' >/dev/null
 ok "a wrong key for a node gives no time, and a reason" $?
-await says lost 'no time from m: has never answered.*older than release'
+epoch=$(of of-mesh .epoch)
+end_host m1 KILL
+await of of-mesh ".quality == \"SYNCED\" and .epoch > $epoch"
+ok "the follower gets the epoch of the mesh's next carrier" $?
+end_checker
+ok "their intervals held" $?
+await says lost 'no time from u: has never answered.*older than release'
 ok "so does a node that is silent" $?
