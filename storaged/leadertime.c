@@ -33,17 +33,6 @@ struct leadertime {
 
 static const struct leadertime_errors unknown = {-1, -1, 0};
 
-/* UTC by this node's clock page. Empty: there is no reference, or no bound. */
-static struct interval read_reference(const struct storaged *s)
-{
-	struct clock_sample sample;
-
-	if (s->config.time_sync.reference == CONFIG_REFERENCE_CLUSTER ||
-	    !s->clock || clockpage_read(s->clock, &sample) != RFS_ERR_OK)
-		return (struct interval){1, 0};
-	return clock_sample_at(&sample, clock_raw_ns());
-}
-
 /* To the further one of two readings of another clock. */
 static int64_t distance_ns(int64_t time_ns, int64_t low_ns, int64_t high_ns)
 {
@@ -58,7 +47,7 @@ static void take_status(struct leadertime *time,
 			const DistributedFs__StorageStatus *status)
 {
 	const struct interval before = time->asked_utc;
-	const struct interval after = read_reference(time->s);
+	const struct interval after = wallclocks_reference(time->s);
 	struct leadertime_errors *errors = &time->errors;
 
 	if (!status || status->file_time_ns <= 0)
@@ -137,7 +126,7 @@ static void ask(struct leadertime *time)
 	time->errors = unknown;
 	time->asked_raw_ns = clock_raw_ns();
 	time->asked_wall_ns = clock_wall_ns();
-	time->asked_utc = read_reference(s);
+	time->asked_utc = wallclocks_reference(s);
 	if (leader == storaged_self(s)) {
 		ask_self(time);
 	} else if (leader != 0 && cluster_report(s->cluster, leader, on_answer,

@@ -103,18 +103,24 @@ static bool is_steered(struct storaged *s, int64_t wall_ns)
 		     wall_ns) <= STEERED_NS;
 }
 
+struct interval wallclocks_reference(const struct storaged *s)
+{
+	struct clock_sample sample;
+
+	if (!has_reference(s) || !s->clock ||
+	    clockpage_read(s->clock, &sample) != RFS_ERR_OK)
+		return (struct interval){1, 0};
+	return clock_sample_at(&sample, clock_raw_ns());
+}
+
 /* With an external reference, the clock page knows UTC better than the host.
  * 0: unknown. */
 static int64_t read_utc_ns(const struct storaged *s)
 {
-	struct clock_sample sample;
-	struct interval now;
-
 	if (!has_reference(s))
 		return clock_wall_ns();
-	if (!s->clock || clockpage_read(s->clock, &sample) != RFS_ERR_OK)
-		return 0;
-	now = clock_sample_at(&sample, clock_raw_ns());
+	const struct interval now = wallclocks_reference(s);
+
 	if (interval_is_empty(now))
 		return 0;
 	return now.low_ns + (now.high_ns - now.low_ns) / 2;
@@ -477,11 +483,20 @@ static int64_t error_ns(const struct wallclocks *clocks,
 				    rho_ppb));
 }
 
-int64_t wallclocks_error_ns(struct wallclocks *clocks)
+/* The votes are the middles of clock pages, and lack their bounds. The page is
+ * read a little after `now`. */
+static int64_t reference_error_ns(const struct storaged *s,
+				  const struct present *now)
 {
-	struct present now;
+	const struct interval utc = wallclocks_reference(s);
 
-	return read_present(clocks->s, &now) ? error_ns(clocks, &now) : 0;
+	if (interval_is_empty(utc))
+		return 0;
+	const int64_t ahead_ns = file_ns(now) - utc.low_ns;
+	const int64_t behind_ns = utc.high_ns - file_ns(now);
+
+	return units_add_sat(ahead_ns > behind_ns ? ahead_ns : behind_ns,
+			     1 + 2 * (clock_raw_ns() - now->raw_ns));
 }
 
 void wallclocks_report(struct wallclocks *clocks,
@@ -496,7 +511,9 @@ void wallclocks_report(struct wallclocks *clocks,
 		return;
 	status->file_time_ns = file_ns(&now);
 	status->file_time_ahead_ns = file_ns(&now) - clock_wall_ns();
-	status->file_time_error_ns = error_ns(clocks, &now);
+	status->file_time_error_ns =
+		has_reference(clocks->s) ? reference_error_ns(clocks->s, &now)
+					 : error_ns(clocks, &now);
 }
 
 struct wallclocks *wallclocks_new(struct storaged *s)

@@ -22,10 +22,8 @@ void wallclocks_tick(struct wallclocks *clocks);
  * be NULL. */
 void wallclocks_shifted(struct wallclocks *clocks, uint64_t index);
 
-/* File time is now at most so far from the reference, or without one from the
- * median of the voters' wall clocks. 0: not known. Only the leader asks the
- * voters; others find this in its status, as file_time_error_ns. */
-int64_t wallclocks_error_ns(struct wallclocks *clocks);
+/* UTC by this node's clock page. Empty: there is no reference, or no bound. */
+struct interval wallclocks_reference(const struct storaged *s);
 
 /* Fill in this node's wall clock and, on the leader, file time. */
 void wallclocks_report(struct wallclocks *clocks,

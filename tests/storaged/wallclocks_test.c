@@ -78,6 +78,32 @@ static void a_steered_clock_votes_only_when_it_is_out_of_reach(void **state)
 	trio_free(trio);
 }
 
+static void the_error_includes_the_bound_of_the_reference(void **state)
+{
+	struct trio *trio = trio_new(1);
+	struct trio_node *node = &trio->nodes[0];
+	DistributedFs__StorageStatus status =
+		DISTRIBUTED_FS__STORAGE_STATUS__INIT;
+
+	(void)state;
+	trio_until(trio, trio_all_applied);
+	(void)known_ns(trio, 1, 0);
+	const struct clock_sample sample = {
+		.quality = CLOCK_SYNCED,
+		.offset_ns = PRESENT_NS - clock_raw_ns(),
+		.bound_ns = 100 * NS_PER_SEC,
+		.void_after_ns = INT64_MAX,
+	};
+
+	clockpage_write(node->clock_page, &sample);
+	node->s.config.time_sync.reference = CONFIG_REFERENCE_NTP;
+	wallclocks_report(node->s.wallclocks, &(struct query_state){.epoch = 1},
+			  &status);
+	assert_in_range(status.file_time_error_ns, sample.bound_ns,
+			2 * sample.bound_ns);
+	trio_free(trio);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -85,6 +111,7 @@ int main(void)
 			only_a_leader_that_has_applied_all_knows_the_present),
 		cmocka_unit_test(
 			a_steered_clock_votes_only_when_it_is_out_of_reach),
+		cmocka_unit_test(the_error_includes_the_bound_of_the_reference),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
