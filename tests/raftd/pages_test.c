@@ -125,7 +125,7 @@ static void a_step_of_utc_leaves_the_clock_usable(void **state)
 static void timesyncd_is_not_told_a_hidden_epoch(void **state)
 {
 	struct fixture *f = *state;
-	struct raft_view view = { .role = RAFT_LEADER, .term = 5, .epoch = 5 };
+	struct raft_view view = {.role = RAFT_LEADER, .term = 5, .epoch = 5};
 	struct cons_sample sample;
 	void *page;
 	int fd;
