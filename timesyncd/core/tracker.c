@@ -4,6 +4,8 @@
 #include <math.h>
 #include <sys/param.h>
 
+#include "common/units.h"
+
 /* With shorter queues the noise of the stamps matters, which is two-sided. */
 #define QUEUE_LEAST_NS 100000.0
 #define TRIPS_LEAST    48u
@@ -18,6 +20,8 @@
 #define REFUTED_SIGMAS 8.0
 /* A least delay this far from the corridor's is that of a former route. */
 #define ASTRAY_QUEUES 0.5
+/* A start is inaccurate, so that state must have lasted this long. */
+#define ONE_WAY_NS (60 * NS_PER_SEC)
 /* So many slow round trips in a row are a longer route. */
 #define DETOUR_TRIPS 10u
 /* A queue that came and went is remembered for so many points. */
@@ -230,17 +234,16 @@ static bool is_always_queued(const struct corridor *corridor)
  * comes and goes, and the corridor then keeps clear points through the next
  * long one. A longer route would pass for a move of the better wall, so it must
  * be ruled out too. */
-static void judge_one_way(struct tracker *tracker,
-			  const struct corridor *corridor)
+static bool is_queued_one_way(struct tracker *tracker,
+			      const struct corridor *corridor)
 {
 	const struct queues *queues = &tracker->queues;
 	const double both_ns = queues->upper.mean_ns + queues->lower.mean_ns;
 	const uint32_t count = trips_known(corridor);
 
-	tracker->one_way = false;
 	tracker->passing -= tracker->passing > 0;
 	if (!queues->lopsided || both_ns < ONE_WAY_LEAST_NS)
-		return;
+		return false;
 
 	const double shorter_ns =
 		MIN(queues->upper.mean_ns, queues->lower.mean_ns);
@@ -249,8 +252,8 @@ static void judge_one_way(struct tracker *tracker,
 
 	if (count >= TRIPS_LEAST && clear > count / 2)
 		tracker->passing = PASSING_POINTS;
-	tracker->one_way = tracker->passing == 0 && clear <= count / 2 &&
-			   clear_trips(corridor, DETOUR_TRIPS, both_ns) > 0;
+	return tracker->passing == 0 && clear <= count / 2 &&
+	       clear_trips(corridor, DETOUR_TRIPS, both_ns) > 0;
 }
 
 static struct queues_point newest(const struct corridor_wall *wall)
@@ -263,7 +266,9 @@ void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 {
 	queues_add(&tracker->queues, corridor->trip_count,
 		   newest(&corridor->upper), newest(&corridor->lower));
-	judge_one_way(tracker, corridor);
+	if (!is_queued_one_way(tracker, corridor))
+		tracker->two_way_ns = corridor->at_ns;
+	tracker->one_way = corridor->at_ns - tracker->two_way_ns >= ONE_WAY_NS;
 	if (!tracker->one_way && !is_always_queued(corridor)) {
 		tracker->on = false;
 		return;
