@@ -41,6 +41,9 @@
 /* Excesses beyond so many means are a burst's, not the queue's. */
 #define BURST_QUEUES 5.0
 #define POINTS_USUAL 48
+/* Where so many points are closer than this on average, fits are this far apart. */
+#define DENSE_POINTS 8
+#define FIT_GAP_NS   INT64_C(250000000)
 /* No drift is beyond this: the search's limits. */
 #define DRIFT_MOST_PPB 1000000.0
 
@@ -573,6 +576,18 @@ static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 	return true;
 }
 
+/* A fit costs far more than all else of an exchange. Under lasting fast polling it
+ * has many points, and one more changes little. */
+static bool may_put_off_fit(const struct corridor *corridor, int64_t at_ns)
+{
+	const struct corridor_wall *wall = &corridor->upper;
+
+	return wall->count >= 4 * DENSE_POINTS &&
+	       at_ns - corridor->fitted_ns < FIT_GAP_NS &&
+	       at_ns - wall->points[wall->count - DENSE_POINTS].at_ns <
+		       DENSE_POINTS * FIT_GAP_NS;
+}
+
 bool corridor_add(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 		  int64_t lower_ns, int64_t merge_ns)
 {
@@ -593,10 +608,16 @@ bool corridor_add(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 	} else {
 		put(corridor, &corridor->upper, 1, at_ns, upper_ns);
 		put(corridor, &corridor->lower, -1, at_ns, lower_ns);
+		if (corridor->trip_count > 0)
+			corridor->offset_ns =
+				corridor_offset_at(corridor, at_ns);
 		corridor->at_ns = at_ns;
 		corridor->trip_count++;
 	}
 	note_trip(corridor);
+	if (may_put_off_fit(corridor, at_ns))
+		return fits;
+	corridor->fitted_ns = at_ns;
 	fit(corridor, base_ns);
 	return fits;
 }

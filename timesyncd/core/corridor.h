@@ -46,7 +46,9 @@ struct corridor {
 	double prior_drift_ppb, prior_spread_ppb;
 	double wander_ppb; /* per square root of a second */
 	/* The fit, refreshed by corridor_add(). */
-	int64_t at_ns; /* newest point */
+	int64_t at_ns;	   /* newest point */
+	int64_t fitted_ns; /* since then offset_ns has only followed the drift
+			    */
 	int64_t offset_ns;
 	double drift_ppb;
 	double offset_sigma_ns, drift_sigma_ppb;

@@ -40,9 +40,9 @@ struct tracker_bank {
 
 /* All zero: off. */
 struct tracker {
-	bool on;		/* its estimate replaces the corridor's */
-	bool one_way;		/* it takes each direction's own queue */
-	uint32_t passing;	/* points for which queues count as passing */
+	bool on;	    /* its estimate replaces the corridor's */
+	bool one_way;	    /* it takes each direction's own queue */
+	uint32_t passing;   /* points for which queues count as passing */
 	int64_t two_way_ns; /* our raw: a point last spoke against one_way */
 	struct queues queues;
 	int64_t base_ns;
