@@ -42,7 +42,7 @@ for n in 1 2 3; do
 	run_host "n$n" node $((n * 60 - 120)) "$B/raftfs-supervisor"
 done
 host direct direct a "$nodes $(client_section direct)"
-run_alone direct leaf 85
+NOTIFY_SOCKET=$W/notify run_alone direct leaf 85
 # The nodes do not know r3, so it has to go through the other relays.
 for r in 1 2 3; do
 	host "r$r" "r$r" "s$r" "$nodes $upper $lower"
@@ -70,8 +70,12 @@ on r1 metrics >"$W/err" && grep -q '^raftfs_clock_followers{node="r1"} [1-9]' "$
 	grep -q '^raftfs_clock_bound_seconds{node="r1"}' "$W/err"
 ok "raftfs metrics works on a follower" $?
 of l1 '.confined' >"$W/err"
-grep -q 'system calls\|off' "$W/err" && ! grep -q 'sandbox refused' "$W"/*/log
-ok "followers run in a sandbox" $?
+timeout "${PATIENCE:-120}" python3 -c 'import socket, sys
+notes = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+notes.bind(sys.argv[1])
+while b"WATCHDOG=1" not in notes.recv(999):
+    pass' "$W/notify" && grep -q 'system calls\|off' "$W/err" && ! grep -q 'sandbox refused' "$W"/*/log
+ok "followers run in a sandbox, which lets notes to systemd pass" $?
 
 tree_is_whole() { on r1 clock tree >"$W/err" && grep -q '^nodes: 3, relays: 3, leaves: 3; 9 of 9' "$W/err"; }
 await tree_is_whole && grep -q '^ \{6,8\}leaves  *leaf  *4 s3 ' "$W/err"
