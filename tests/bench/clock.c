@@ -365,7 +365,7 @@ static int bench_pairs(char **paths, int count)
  * lock, so looking makes no node busy. */
 static int bench_bounds(const char *name, char **paths, int count)
 {
-	const struct clockpage *pages[PAGES_MAX];
+	const struct clockpage *pages[PAGES_MAX] = {0};
 	double sum_us[PAGES_MAX] = {0}, ends_us[PAGES_MAX] = {0};
 	int looks[PAGES_MAX] = {0}, widest = 0;
 	int64_t until_ns = clock_raw_ns() + BOUND_FOR_NS;
