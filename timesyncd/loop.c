@@ -452,8 +452,9 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	struct daemon *daemon = timer->data;
 
-	(void)loop;
-	(void)events;
+	/* This wake-up serves for a look too, which saves the next one. */
+	if (ev_is_active(&daemon->breaks))
+		on_look(loop, &daemon->look, events);
 	process_notify("WATCHDOG=1");
 	refusals_tell();
 	history_add(&daemon->history, clock_raw_ns(), clock_wall_ns(),
