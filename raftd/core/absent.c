@@ -11,6 +11,8 @@
  */
 #include "raftd/core/internal.h"
 
+#include <sys/param.h>
+
 #include "common/bytes.h"
 #include "common/check.h"
 #include "common/units.h"
@@ -55,9 +57,12 @@ bool absent_names(const struct raft *raft, uint64_t term, uint32_t id)
 static bool is_away(const struct raft *raft, uint32_t at)
 {
 	const struct peer *peer = &raft->peers[at];
+	/* An idle follower answers only once in a round. */
+	int64_t after_ns =
+		MAX(ABSENT_AFTER_NS, 2 * replicate_round_every_ns(raft));
 
 	return at != raft->self_position && members_votes(&raft->members, at) &&
-	       raft->now.raw_ns - peer->heard_raw_ns > ABSENT_AFTER_NS &&
+	       raft->now.raw_ns - peer->heard_raw_ns > after_ns &&
 	       peer->progress.reader.until_raw_ns < raft->now.raw_ns;
 }
 

@@ -198,6 +198,29 @@ static void fail_over_takes_two_timeouts_at_most(void **state)
 	assert_in_range(cluster_leader(*state), 2, 3);
 }
 
+/* Answers are 1.2 s apart, longer than a reader is usually missed after. */
+static void rare_answers_make_no_reader_absent(void **state)
+{
+	struct cluster *cluster = cluster_new(&(struct cluster_options){
+		.node_count = 3,
+		.election_timeout_ns = 2 * NS_PER_SEC,
+		.lease_ns = 50 * MS,
+		.log_entries_max = 64,
+		.inflight_entries_max = 64,
+		.max_rate_ppb = 200000,
+	});
+
+	*state = cluster;
+	cluster_run(cluster, 3 * NS_PER_SEC);
+	cluster_read(cluster, 2);
+	cluster_settle(cluster);
+
+	const uint64_t committed = cluster_committed(cluster);
+
+	cluster_run(cluster, 20 * NS_PER_SEC);
+	assert_int_equal(cluster_committed(cluster), committed);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -213,6 +236,8 @@ int main(void)
 		TEST(an_earlier_release_gets_the_interval_it_expects),
 		TEST(a_node_that_is_down_counts_again_with_its_answer),
 		TEST(fail_over_takes_two_timeouts_at_most),
+		cmocka_unit_test_teardown(rare_answers_make_no_reader_absent,
+					  teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,7 +36,8 @@ synced() { is "$1" SYNCED; }
 
 # Polls that are 60 ms apart are no burst. No other option asks for them.
 QUICK='sync_interval = 60ms timeout = 60ms'
-FEW='min_peers = 2 max_peers = 2'
+# Whether the node is busy must not matter.
+FEW='min_peers = 2 max_peers = 2 busy_bound = 1min'
 
 sync_interval_and_target_bound() {
 	wait_until 10 holds 2 "c['poll_ns'] == 60e6 and p['n1']['answered'] > 100"
