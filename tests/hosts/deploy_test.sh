@@ -45,8 +45,13 @@ restart_host 2 && is_mounted 2 && on 2 'grep -q hello /mnt/ci/greeting'
 ok "a node starts and mounts at boot" $?
 reboot_during_writes 2 plain "the fstab line of DEPLOY.md"
 reboot_during_writes 1 hand "a mount made in a login session"
+on 4 'systemctl enable --now raftfs-follower; raftfs clock wait --timeout 30s
+	systemctl reload raftfs-follower; raftfs clock tree | grep -q leaf' >"$W/follower" 2>&1
+ok "the remote client follows the clock" $?
 restart_host 4 && is_mounted 4
 ok "a remote client mounts at boot" $?
+wait_until 30 on 4 'raftfs clock wait --timeout 2s'
+ok "and follows the clock again" $?
 reboot_during_writes 4 remote "a remote client" /ci
 
 on 3 "sed -i 's/nofail/&,commit=5,nodiratime,acl,user_xattr/' /etc/fstab" &&
