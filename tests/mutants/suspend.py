@@ -10,7 +10,7 @@ MUTANTS = {
                       'cons->lease_valid && !slept &&',
                       'cons->lease_valid &&'),
     'suspend-clock': ('raftd/pages.c',
-                      'is_from_before_suspend(&sample, pages->slept_ns) ||',
+                      '|| is_from_before_suspend(&sample, pages->slept_ns)',
                       ''),
     'pause-counts': ('supervisor/core/running.c',
                      'gap_ns > RUNNING_GAP_MAX_NS ? RUNNING_PULSE_NS : gap_ns',
