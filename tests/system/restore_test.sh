@@ -129,7 +129,7 @@ damage() { # name of a member
 }
 
 damage tree/many/f100 && fails 'many/f100: header damaged' b restore --into /d1 "$W/damaged.tar" &&
-	describe "$W/n/d1" >"$W/got" && diff <(grep -v f100 "$W/want") "$W/got" >"$W/err"
+	describe "$W/n/d1" >"$W/got" && diff <(grep -v many/f100 "$W/want") "$W/got" >"$W/err"
 ok "a damaged header loses only its own file, which is named" $?
 fails 'many/f100: header damaged' raftfs backup verify "$W/damaged.tar" && [ "$(wc -l <"$W/err")" = 1 ]
 ok "verify names only that file" $?
