@@ -31,7 +31,7 @@ MUTANTS = {
     'i4-wall-lead': (PRESENT, 'raft->present.wall_lead_ns = memo->wall_lead_ns;', '(void)0;'),
 }
 
-ASKED = {name: 'raftd/present_test' for name in (
+ASKED: dict[str, str | list[str]] = {name: 'raftd/present_test' for name in (
     'i13-restored', 'i13-leapt', 'i13-leapt-unseen', 'i13-holdover', 'i14-hidden',
     'i4-wall-own', 'i4-wall-floor', 'i4-wall-lead',
     'i4-cold-own', 'i4-cold-votes')}
