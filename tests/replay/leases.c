@@ -169,6 +169,7 @@ void on_lease_read(struct model *model, struct line *line)
 	const struct node *node = &model->nodes[line->node];
 	uint64_t commit = line_u64(line, 0);
 	uint64_t key = line_u64(line, 1) % KEYS_MAX;
+	uint64_t applied = line_u64(line, 2);
 	const struct entry *entry =
 		entry_find(model, commit, log_term(node, commit));
 
@@ -180,10 +181,10 @@ void on_lease_read(struct model *model, struct line *line)
 	}
 	if (!model->clocks_trusted)
 		return;
-	if (commit < model->key_last[key])
+	if (applied < model->key_last[key])
 		broken(model, "lease-stale",
 		       "reads key %llu by lease at %llu; committed is %llu",
-		       U(key), U(commit), U(model->key_last[key]));
+		       U(key), U(applied), U(model->key_last[key]));
 	if (entry->lease_ns == 0 ||
 	    model->now_ns - entry->made_ns >
 		    longest_ns(model, entry->lease_ns))
@@ -204,7 +205,7 @@ void on_lease_read(struct model *model, struct line *line)
 	if (entry->term == node->leads)
 		return;
 	model->counts.inherited_reads++;
-	if (in_limbo(model, node, commit, key))
+	if (in_limbo(model, node, applied, key))
 		broken(model, "R2",
 		       "leader of term %llu reads key %llu at %llu, beside "
 		       "commands that may be committed",

@@ -46,9 +46,9 @@
  *
  *  asked TOKEN			   a read point is asked of raftd
  *  point TOKEN INDEX WAY	   and given; WAY lease or quorum
- *  lease-read COMMIT KEY	   a leader's storaged answers a read by the
- *			page
- *  reader-read APPLIED RECEIVED TERM KEY
+ *  lease-read COMMIT KEY APPLIED   a leader's storaged answers a read by the
+ *			page, which shows COMMIT. Its state at APPLIED is
+ * further if it has outlived a raftd reader-read APPLIED RECEIVED TERM KEY
  *			another node's does so from its state at APPLIED; its
  *			page shows RECEIVED and TERM
  *

@@ -116,8 +116,8 @@ static void cover_read(struct world *world, const struct node *node,
 		world_cover(world, COVER_LIMBO_READS);
 	if (last && last->term != page->term)
 		world_cover(world, COVER_READS_INHERITED);
-	record(world, node->id, "lease-read %" PRIu64 " %u", page->commit_index,
-	       key);
+	record(world, node->id, "lease-read %" PRIu64 " %u %" PRIu64,
+	       page->commit_index, key, node->storage.kv.applied);
 }
 
 static void start_read(struct world *world, struct node *node,
