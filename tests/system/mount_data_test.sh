@@ -52,7 +52,6 @@ check written plain
 check written records records
 for n in 1 2; do mount_tree "$W/n$n/run/files.sock" "$W/serial$n" sync_dio; done
 here=$W/serial1 there=$W/serial2 check written serial sync_dio
-rm -r "$W/serial1/serial"
 umount "$W/serial"{1,2}
 
 # For a mount in a pid namespace of its own, all callers have the thread id 0.
