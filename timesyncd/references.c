@@ -340,7 +340,7 @@ static bool open_socket(struct server *server)
 	return true;
 }
 
-/* Where nothing is sent, the timeout ends the exchange. */
+/* If nothing is sent, the timeout ends the exchange. */
 static void ask_server(struct server *server)
 {
 	struct ntp_packet question;

@@ -35,8 +35,8 @@ void detector_heard(struct detector *detector, uint64_t term, int64_t raw_ns);
 /* That message announced a rest, which is not part of the next silence. */
 void detector_excuse(struct detector *detector, int64_t rest_ns);
 
-/* That message announced heartbeats at this interval. What it exceeds usual_ns
- * by is not part of the next silence: it would be remembered for a minute after
+/* The leader announced heartbeats at this interval. Its excess over usual_ns
+ * is not part of the next silence: it would be remembered for a minute after
  * the interval has become short again. */
 void detector_expect(struct detector *detector, int64_t usual_ns,
 		     int64_t interval_ns);

@@ -1,4 +1,4 @@
-/* What an entry does to cluster time (common/filetime.h). */
+/* The effect of an entry on cluster time (common/filetime.h). */
 #ifndef RAFTFS_STORAGED_CORE_ENTRYTIME_H
 #define RAFTFS_STORAGED_CORE_ENTRYTIME_H
 

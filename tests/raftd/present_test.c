@@ -1,5 +1,4 @@
-/* Where a new timeline begins, on nodes without clock pages whose log is quiet.
- */
+/* The start of a new timeline, without clock pages and with a quiet log. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -50,7 +50,7 @@ static struct epoch *epoch_of(struct world *world, uint64_t term)
 	return &t->epochs[term];
 }
 
-/* What two oscillators can gain on each other in a true duration. */
+/* The most that two oscillators gain on each other in a true duration. */
 static int64_t skew_ns(const struct world *world, int64_t ns)
 {
 	int64_t once_ns = units_scale_ppb(ns, world->profile.rho_ppb);

@@ -41,7 +41,7 @@
 /* Excesses beyond so many means are a burst's, not the queue's. */
 #define BURST_QUEUES 5.0
 #define POINTS_USUAL 48
-/* Where so many points are closer than this on average, fits are this far apart. */
+/* Fits keep this gap if the last DENSE_POINTS are closer on average. */
 #define DENSE_POINTS 8
 #define FIT_GAP_NS   INT64_C(250000000)
 /* No drift is beyond this: the search's limits. */

@@ -51,7 +51,7 @@ bool leap_close(struct leap *leap, int64_t raw_ns, struct interval *truth);
 struct interval leap_cover(const struct leap *leap, struct interval claim,
 			   int64_t measured_ns);
 
-/* Where the published line belongs at raw_ns, given the proven interval. */
+/* The aim of the published line at raw_ns, given the proven interval. */
 struct interval leap_aim(const struct leap *leap, int64_t raw_ns,
 			 struct interval truth);
 

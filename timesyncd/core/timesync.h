@@ -188,7 +188,7 @@ void timesync_step(struct timesync *timesync,
 		   const struct timesync_event *event,
 		   struct timesync_effects *effects);
 
-/* That peer has sent a request: it is alive. No step is needed. */
+/* The peer has sent a request, so it is alive. No step is needed. */
 void timesync_asked_by(struct timesync *timesync, uint32_t peer);
 
 /* The clock in force: what was last published. */

@@ -9,8 +9,7 @@
 /* With shorter queues the noise of the stamps matters, which is two-sided. */
 #define QUEUE_LEAST_NS 100000.0
 #define TRIPS_LEAST    48u
-/* Where only one direction queues, the tracker is the better one from here on.
- */
+/* The tracker beats the corridor if one direction alone queues this long. */
 #define ONE_WAY_LEAST_NS 50000.0
 /* Added to each weight, so that a model can return when the wander changes. */
 #define WEIGHT_FLOOR 0.0002
