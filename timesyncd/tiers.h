@@ -52,7 +52,7 @@ void tiers_ask(struct tiers *tiers, uint32_t id, int64_t timeout_ns);
 void tiers_second(struct tiers *tiers);
 
 /* Adds role, tier and counters, and on a follower names and all candidates.
- * What it adds is valid until the next call. */
+ * The added fields are valid until the next call. */
 void tiers_status(struct tiers *tiers, DistributedFs__TimesyncStatus *status);
 
 /* Answers CONTROL_TREE, later. Errors: BUSY, NOMEM. */

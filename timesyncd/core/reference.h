@@ -9,8 +9,8 @@
  * extrapolation, only pass on what references said, so that they confirm or
  * widen it, but cannot outvote (core/utc.h).
  *
- * Where fewer agree, references are not heard,
- * and the nodes hold over among themselves. So one liar takes three servers.
+ * References count only if most of them agree. Otherwise the nodes hold over
+ * among themselves. So it takes three servers to outvote one liar.
  * A host's own clock is one reference, and checked against the other nodes'.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_REFERENCE_H
