@@ -40,7 +40,11 @@ ALL_LDFLAGS = -pthread $(SAN_FLAGS) $(LDFLAGS)
 LIBS       = -lprotobuf-c -lconfuse -lev -lsodium -lssl -lcrypto -llmdb \
 	-lisal -lseccomp -lnettle -lcares -lm
 
-objs = $(patsubst %.c,$B/%.o,$(wildcard $(addsuffix /*.c,$(1))))
+# The sources of folders, and of folders with their subfolders; and their objects.
+sources   = $(wildcard $(addsuffix /*.c,$(1)))
+tree      = $(call sources,$(1) $(addsuffix /*,$(1)) $(addsuffix /*/*,$(1)))
+objs      = $(patsubst %.c,$B/%.o,$(call sources,$(1)))
+tree_objs = $(patsubst %.c,$B/%.o,$(call tree,$(1)))
 PROTO_GEN := $(patsubst proto/%.proto,$B/proto/%.pb-c.c,$(wildcard proto/*.proto))
 PROTO_HDR := $(PROTO_GEN:.c=.h)
 
@@ -61,8 +65,8 @@ $B/proto.a:     $(call objs,proto) $(PROTO_GEN:.c=.o)
 define daemon
 all: $B/raftfs-$(1)
 pure: $B/$(1)-core.pure
-$B/$(1)-core.a: $(call objs,$(1)/core)
-$B/$(1)-shell.a: $(filter-out %/main.o,$(call objs,$(1) $(1)/store))
+$B/$(1)-core.a: $(call tree_objs,$(1)/core)
+$B/$(1)-shell.a: $(filter-out %/main.o $B/$(1)/core/%,$(call tree_objs,$(1)))
 $B/raftfs-$(1): $B/$(1)/main.o $B/$(1)-shell.a $B/$(1)-core.a $(BASE_LIBS)
 endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon,$(d))))
@@ -70,16 +74,16 @@ $B/supervisor-shell.a $B/client-cli.a: $B/bpf/pins.o
 
 # What a person touches: the library, the command, the mount.
 all: $B/raftfs $B/raftfs-mount $B/raftfs-bench $B/libraftfs.so $B/libraftfs-clock.so
-$B/client-lib.a:  $(call objs,client/lib)
-$B/client-cli.a:  $(filter-out %/main.o,$(call objs,client/cli))
-$B/client-mount.a: $(filter-out %/main.o,$(call objs,client/mount))
+$B/client-lib.a:  $(call tree_objs,client/lib)
+$B/client-cli.a:  $(filter-out %/main.o,$(call tree_objs,client/cli))
+$B/client-mount.a: $(filter-out %/main.o,$(call tree_objs,client/mount))
 $B/client-bench.a: $(filter-out %/main.o,$(call objs,client/bench))
 $B/raftfs:       $B/client/cli/main.o $B/client-cli.a $B/client-lib.a $B/storaged-core.a $(BASE_LIBS)
 $B/raftfs:       LIBS += -larchive
 $B/raftfs-mount: $B/client/mount/main.o $B/client-mount.a $B/client-lib.a $B/storaged-core.a $(BASE_LIBS)
 $B/raftfs-mount: LIBS += -lfuse3
 $B/raftfs-bench: $B/client/bench/main.o $B/client-bench.a $B/client-lib.a $(BASE_LIBS)
-$B/libraftfs.so: $(call objs,client/lib) $(BASE_LIBS)
+$B/libraftfs.so: $(call tree_objs,client/lib) $(BASE_LIBS)
 $B/libraftfs-clock.so: $(call objs,shm) $B/common-os.a $B/common.a
 
 # Pattern rules for objects, archives and programs.
@@ -122,19 +126,19 @@ $B/%-core.pure: $B/%-core.a $B/common.a
 		rm -f $@; exit 1; fi
 	@echo "pure: $*/core"
 
-# Tests: tests/DIR/X_test.c is one cmocka program; what other files of the
-# folder define is linked with it where it is used.
-TEST_SRC  := $(filter-out $(GRPC_OFF),$(wildcard tests/*/*_test.c))
+# Tests: each X_test.c below tests/PART is one cmocka program; what the other files in
+# tests/PART define is linked with it where it is used.
+TEST_SRC  := $(filter-out $(GRPC_OFF),$(filter %_test.c,$(call tree,$(wildcard tests/*))))
 TEST_BIN  := $(TEST_SRC:%.c=$B/%)
 TEST_LIBS := $(DAEMONS:%=$B/%-shell.a) $(DAEMONS:%=$B/%-core.a) \
 	$B/client-cli.a $B/client-mount.a $B/client-lib.a $(BASE_LIBS)
-test_helpers = $(patsubst %.c,$B/%.o,$(filter-out %_test.c %/main.c,$(wildcard $(1)*.c)))
-$(foreach d,$(sort $(dir $(TEST_SRC))),$(eval \
-	$B/$(d)helpers.a: $(call test_helpers,$(d))))
+part_of = $(word 2,$(subst /, ,$(1)))
+$(foreach p,$(sort $(foreach t,$(TEST_SRC),$(call part_of,$(t)))),$(eval \
+	$B/tests/$(p)/helpers.a: $(filter-out %_test.o %/main.o,$(call objs,tests/$(p)))))
 # Two daemons may have functions of one name: a test gets those of its own.
-$(TEST_BIN): $B/%: $B/%.o $$(dir $B/$$*)helpers.a $(TEST_LIBS)
+$(TEST_BIN): $B/%: $B/%.o $B/tests/$$(call part_of,$$*)/helpers.a $(TEST_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $< -Wl,--start-group \
-		$(filter $B/$(word 2,$(subst /, ,$*))-%.a,$^) $(filter %.a,$^) \
+		$(filter $B/$(call part_of,$*)-%.a,$^) $(filter %.a,$^) \
 		-Wl,--end-group -lcmocka -lfuse3 -larchive $(LIBS)
 
 # This one counts what is allocated.
@@ -165,7 +169,7 @@ $(SHIMS): $B/%.so: tests/system/shim/%.c
 # The simulator: whole clusters of the same cores from one seed. Its parts are
 # an archive, so that tests of them can link it.
 all: $B/raftfs-sim
-$B/tests-sim.a: $(filter-out %/main.o %_test.o,$(call objs,tests/sim))
+$B/tests-sim.a: $(filter-out %/main.o %_test.o,$(call tree_objs,tests/sim))
 $(filter $B/tests/sim/%,$(TEST_BIN)): $B/tests-sim.a
 $B/raftfs-sim: $B/tests/sim/main.o $B/tests-sim.a $B/raftd-core.a \
 		$B/timesyncd-core.a $B/common.a
@@ -181,7 +185,7 @@ sim: $B/raftfs-sim
 .PHONY: mutants
 MUTANT_DIRS := raftd storaged timesyncd clocksim
 mutants: $B/raftfs-sim $(filter $(MUTANT_DIRS:%=$B/tests/%/%),$(TEST_BIN)) \
-		$(patsubst %.c,$B/%.o,$(wildcard $(MUTANT_DIRS:%=tests/%/*.c)))
+		$(call tree_objs,$(MUTANT_DIRS:%=tests/%))
 	@B=$B CC='$(CC)' python3 tests/sim/mutants.py
 
 clean:

@@ -51,9 +51,9 @@ unit() { # name, build directory
 	local dir source programs
 	for dir in tests/*/; do
 		programs=()
-		for source in "$dir"*_test.c; do
+		while read -r source; do
 			[ ! -x "$2/${source%.c}" ] || programs+=("$2/${source%.c}")
-		done
+		done < <(find "$dir" -name '*_test.c' | sort)
 		[ ${#programs[@]} -eq 0 ] ||
 			tally "$1-$(basename "$dir")" bash tests/unit.sh "${programs[@]}"
 	done

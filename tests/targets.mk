@@ -88,9 +88,8 @@ LINT_OLD := $(wildcard tests/bench/wal/*.c) $(addprefix tests/, \
 	replay/model_test.c storaged/rename_test.c storaged/store_test.c \
 	system/history.c system/reread.c system/writer.c system/written.c \
 	timesyncd/peers_test.c)
-LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),$(wildcard common/*.c \
-	common/os/*.c shm/*.c proto/*.c */core/*.c supervisor/*.c timesyncd/*.c \
-	raftd/*.c storaged/*.c */store/*.c client/*/*.c tests/*/*.c tests/*/*/*.c))
+LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),\
+	$(call tree,common shm proto $(DAEMONS) $(wildcard client/* tests/*)))
 
 # Messages come from clang-tidy and cppcheck as file:line; silence is good.
 # check-full looks deep.

@@ -116,24 +116,24 @@ def check_cycles(edges):
         visit(node, [])
 
 
-def module_edges(files):
-    """For each folder: module -> modules of the same folder that it includes.
+def module_edges(files, rows):
+    """For each row of the table: module -> its modules that this one includes.
 
     A module is X.c with X.h. A core is left out: its files are the parts of one
     state, and include the header that declares it."""
     include = re.compile(r'^\s*#\s*include\s+"([^"]+)\.h"', re.M)
     folders = {}
     for path in files:
-        folder, name = os.path.split(os.path.splitext(path)[0])
+        folder, name = folder_of(path, rows), os.path.splitext(path)[0]
         if not path.endswith((".c", ".h")) or path.startswith("tests/") or \
                 folder.endswith("/core"):
             continue
         modules = folders.setdefault(folder, {})
         with open(path, encoding="utf-8") as source:
-            included = map(os.path.split, include.findall(source.read()))
+            included = include.findall(source.read())
         modules.setdefault(name, set()).update(
-            other for place, other in included
-            if place == folder and other != name)
+            other for other in included
+            if folder_of(other, rows) == folder and other != name)
     return folders
 
 
@@ -153,11 +153,11 @@ def cycles_of(edges):
     return sorted(groups, key=sorted)
 
 
-def check_module_cycles(files):
-    for folder, edges in sorted(module_edges(files).items()):
+def check_module_cycles(files, rows):
+    for folder, edges in sorted(module_edges(files, rows).items()):
         for cycle in cycles_of(edges):
             finding(folder, 1, "modules include one another: " +
-                    " ".join(sorted(cycle)))
+                    " ".join(sorted(os.path.relpath(m, folder) for m in cycle)))
 
 
 PURPOSE = {
@@ -283,8 +283,9 @@ def check_fault_codes(files):
 
 def main():
     files = tracked()
-    check_cycles(check_includes(files, permissions()))
-    check_module_cycles(files)
+    rows = permissions()
+    check_cycles(check_includes(files, rows))
+    check_module_cycles(files, rows)
     check_first_lines(files)
     check_contracts(files)
     check_statuses(files)

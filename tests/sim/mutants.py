@@ -407,7 +407,7 @@ def build(name):
     host, libraries = [f'{B}/tests/sim/main.o'], ['-lisal', '-lm']
     if isinstance(ASKED.get(name), str):
         test = test_path(ASKED[name])
-        part = os.path.dirname(test)
+        part = test.split('/')[0]
         host = [f'{B}/tests/{test}.o']
         archives = [f'{B}/tests/{part}/helpers.a',
                     *glob.glob(f'{B}/{part}-*.a')] + [
