@@ -5,8 +5,8 @@
 
 #include "common/os/log.h"
 #include "proto/reports.h"
-#include "storaged/consensus.h"
-#include "storaged/serve.h"
+#include "storaged/log/raftd_link.h"
+#include "storaged/server/serve.h"
 
 /* True: the descriptor is kept in *kept, for mounts. */
 static bool take_page(int fd, uint32_t magic, uint32_t version,

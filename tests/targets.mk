@@ -85,7 +85,7 @@ LINT_OLD := $(wildcard tests/bench/wal/*.c) $(addprefix tests/, \
 	client/metrics_test.c fuzz/config_fuzz.c \
 	fuzz/hardstate_fuzz.c fuzz/mount_fuzz.c fuzz/snapfile_fuzz.c \
 	raftd/repair_test.c \
-	replay/model_test.c storaged/rename_test.c storaged/store_test.c \
+	replay/model_test.c storaged/core/tree/rename_test.c storaged/core/machine_test.c \
 	system/history.c system/reread.c system/writer.c system/written.c \
 	timesyncd/peers_test.c)
 LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),\

@@ -12,7 +12,7 @@
 #include "client/cli/inorder.h"
 #include "client/cli/tar_out.h"
 #include "common/check.h"
-#include "storaged/core/inode.h"
+#include "storaged/core/record/inode.h"
 
 #define THREADS	    16u
 #define ROOM	    96u /* pieces, each at most one window */

@@ -1,7 +1,7 @@
 /* Follows entries from a point, or interpolates between two points. */
 #include "client/cli/log_time.h"
 
-#include "storaged/core/entrytime.h"
+#include "storaged/core/time/entrytime.h"
 
 static bool read_point(const DistributedFs__RaftLog *page, size_t i,
 		       struct meta *point)

@@ -8,7 +8,7 @@
 #define RAFTFS_CLIENT_CLI_LOG_TIME_H
 
 #include "proto/control.pb-c.h"
-#include "storaged/core/meta.h"
+#include "storaged/core/record/meta.h"
 
 /* All zero: before the first entry of the cluster. */
 struct log_time {

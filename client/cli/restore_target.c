@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/cli/place.h"
-#include "storaged/core/acl.h"
+#include "storaged/core/auth/acl.h"
 
 #define MARK_BYTES (RAFTFS_CLUSTER_MAX + 64)
 

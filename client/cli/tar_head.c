@@ -7,7 +7,7 @@
 #include <sys/sysmacros.h>
 
 #include "common/units.h"
-#include "storaged/core/acl.h"
+#include "storaged/core/auth/acl.h"
 
 /* A tar without these extensions unpacks the raw members under such names. */
 #define RECORDS_NAME "tree/PaxHeader"

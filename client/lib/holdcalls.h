@@ -1,4 +1,4 @@
-/* Requests about holds, as a mount needs them: storaged/core/holds.h has the
+/* Requests about holds, as a mount needs them: storaged/core/session/delegations.h has the
  * rules.
  *
  * Errors beside those of every call: HOLD_LOST; NOTSUP, INVALID: the cluster

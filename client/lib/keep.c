@@ -1,5 +1,5 @@
 /* Keeping removed files that are open: the program's side of what
- * storaged/core/keepers.h describes.
+ * storaged/core/session/orphan_acks.h describes.
  *
  *	notice of orphans up to index i --(GRACE_NS)--> ask the program for each
  *	orphan up to i, which pins what it has open --> settle up to i

@@ -1,5 +1,5 @@
 /* The tickets of a user who is not root: what libraftfs must send with a
- * request that names an inode by number (storaged/reach.h). They come with
+ * request that names an inode by number (storaged/auth/ticketing.h). They come with
  * attributes and directory entries.
  *
  * Root on a node gets none, and then nothing here costs anything. Of more than

@@ -20,7 +20,7 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/core/query.h"
-#include "storaged/core/store.h"
+#include "storaged/core/machine.h"
 
 #define DOTS 2u /* "." and ".." come first */
 

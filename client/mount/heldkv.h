@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-#include "storaged/core/kv.h"
+#include "storaged/core/record/kv.h"
 
 struct heldkv;
 

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "client/mount/heldkv.h"
-#include "storaged/core/dirent.h"
-#include "storaged/core/keys.h"
+#include "storaged/core/record/dirent.h"
+#include "storaged/core/record/keys.h"
 #include "storaged/core/query.h"
-#include "storaged/core/rehearse.h"
+#include "storaged/core/local_apply.h"
 
 /* Of the host: KV_HOST_PREFIX. */
 #define KEY_AWAY    ((enum key_kind)0xf1) /* inode -> the last change of it */

@@ -1,9 +1,9 @@
-/* The part of the tree that this mount holds (storaged/core/holds.h), as it is
+/* The part of the tree that this mount holds (storaged/core/session/delegations.h), as it is
  * with everything that programs did here, sent or not.
  *
  * It is a small state of storaged/core: held directories with all their names,
  * and the files in them. A change is carried out by the rules that the cluster
- * will apply later (storaged/core/rehearse.h). One thread at a time.
+ * will apply later (storaged/core/local_apply.h). One thread at a time.
  *
  * Files that were there before, and large ones, have their attributes and
  * content in the cluster alone: they are away. Here are their type and number

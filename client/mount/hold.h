@@ -1,4 +1,4 @@
-/* The directories and files that this mount holds (storaged/core/holds.h), and
+/* The directories and files that this mount holds (storaged/core/session/delegations.h), and
  * the changes that the cluster does not know yet. holding.h explains the whole;
  * this is the state that its parts share.
  *

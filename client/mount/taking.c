@@ -7,7 +7,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
-#include "storaged/core/holds.h"
+#include "storaged/core/session/delegations.h"
 
 #define RECENT_NS      (10 * NS_PER_SEC)
 #define REFUSED_NS     (30 * NS_PER_SEC)

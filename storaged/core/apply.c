@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "common/check.h"
-#include "storaged/core/ledger.h"
+#include "storaged/core/record/quota_usage.h"
 
 enum rfs_err apply_load(struct apply *a, uint64_t ino, struct inode *inode)
 {

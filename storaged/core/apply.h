@@ -8,8 +8,8 @@
 #ifndef RAFTFS_STORAGED_CORE_APPLY_H
 #define RAFTFS_STORAGED_CORE_APPLY_H
 
-#include "storaged/core/meta.h"
-#include "storaged/core/store.h"
+#include "storaged/core/record/meta.h"
+#include "storaged/core/machine.h"
 
 /* Chunk ids freed by one entry; memory is kept from entry to entry. */
 struct freed {

@@ -1,9 +1,9 @@
 /* One part at a time, as the command that it is. */
 #include "storaged/core/batch.h"
 
-#include "storaged/core/dirent.h"
-#include "storaged/core/holds.h"
-#include "storaged/core/trash.h"
+#include "storaged/core/record/dirent.h"
+#include "storaged/core/session/delegations.h"
+#include "storaged/core/record/deferred.h"
 
 bool batch_next(struct bytes data, size_t *at, struct batch_part *part)
 {

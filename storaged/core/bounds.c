@@ -1,7 +1,7 @@
 /* The change to the bounded rules. */
 #include "storaged/core/bounds.h"
 
-#include "storaged/core/quota.h"
+#include "storaged/core/tree/quota.h"
 
 enum rfs_err bounds_adopt(struct apply *a)
 {

@@ -6,7 +6,7 @@
 
 #include "common/check.h"
 #include "common/filetime.h"
-#include "storaged/core/inode.h"
+#include "storaged/core/record/inode.h"
 
 /* Most ops are still written in the first format. A newer op has a newer one: a
  * node that does not know it must stop, not pass it by as malformed. */

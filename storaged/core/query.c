@@ -3,17 +3,17 @@
 
 #include <string.h>
 
-#include "storaged/core/acl.h"
-#include "storaged/core/chunkmap.h"
-#include "storaged/core/dirent.h"
-#include "storaged/core/grants.h"
-#include "storaged/core/history.h"
-#include "storaged/core/keepers.h"
-#include "storaged/core/keys.h"
-#include "storaged/core/meta.h"
-#include "storaged/core/orphans.h"
-#include "storaged/core/sessions.h"
-#include "storaged/core/shown.h"
+#include "storaged/core/auth/acl.h"
+#include "storaged/core/record/chunkmap.h"
+#include "storaged/core/record/dirent.h"
+#include "storaged/core/record/id_ranges.h"
+#include "storaged/core/snapshot/history.h"
+#include "storaged/core/session/orphan_acks.h"
+#include "storaged/core/record/keys.h"
+#include "storaged/core/record/meta.h"
+#include "storaged/core/session/orphans.h"
+#include "storaged/core/session/sessions.h"
+#include "storaged/core/record/shown.h"
 
 /* The end of a walk is no error. */
 static enum rfs_err walked(enum rfs_err err)

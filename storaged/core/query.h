@@ -19,7 +19,7 @@
 #include <stdint.h>
 
 #include "common/filetime.h"
-#include "storaged/core/store.h"
+#include "storaged/core/machine.h"
 
 /* Where the state stands, and its totals. An empty state: all zero. */
 struct query_state {

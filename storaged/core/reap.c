@@ -1,11 +1,11 @@
 /* To each kind of trash whoever can deal with it. */
 #include "storaged/core/reap.h"
 
-#include "storaged/core/chunkmap.h"
-#include "storaged/core/quota.h"
-#include "storaged/core/sessions.h"
-#include "storaged/core/trash.h"
-#include "storaged/core/xattr.h"
+#include "storaged/core/record/chunkmap.h"
+#include "storaged/core/tree/quota.h"
+#include "storaged/core/session/sessions.h"
+#include "storaged/core/record/deferred.h"
+#include "storaged/core/tree/xattr.h"
 
 void reap_some(struct apply *a, bool idle)
 {

@@ -11,7 +11,7 @@
 
 #include <stdint.h>
 
-#include "storaged/core/kv.h"
+#include "storaged/core/record/kv.h"
 
 #define FORMAT_KEY 0xfe
 

@@ -1,4 +1,4 @@
-/* Keeps the journal (core/journal.h) across restarts.
+/* Keeps the journal (core/journal/journal.h) across restarts.
  *
  *	DIR/journal	 blocks of records, each for a range of log entries
  *	DIR/journal.old	 the file before it
@@ -9,7 +9,7 @@
 #ifndef RAFTFS_STORAGED_STORE_JOURNALFILE_H
 #define RAFTFS_STORAGED_STORE_JOURNALFILE_H
 
-#include "storaged/core/journal.h"
+#include "storaged/core/journal/journal.h"
 
 struct journalfile;
 

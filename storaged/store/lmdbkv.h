@@ -24,7 +24,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
-#include "storaged/core/kv.h"
+#include "storaged/core/record/kv.h"
 #include "storaged/store/lmdbscan.h"
 
 struct lmdbkv;

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "common/os/log.h"
-#include "storaged/core/kv.h"
+#include "storaged/core/record/kv.h"
 #include "storaged/store/disk.h"
 
 #define META_MAGIC	 0xbeefc0deu

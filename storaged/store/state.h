@@ -22,7 +22,7 @@
 
 #include "common/err.h"
 #include "storaged/core/query.h"
-#include "storaged/core/store.h"
+#include "storaged/core/machine.h"
 #include "storaged/store/lmdbkv.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/snapshot.h"

@@ -17,7 +17,7 @@
 #include <stddef.h>
 
 #include "common/err.h"
-#include "storaged/core/kv.h"
+#include "storaged/core/record/kv.h"
 
 #define WRITEBACK_BYTES ((size_t)8 << 20)
 

@@ -8,7 +8,7 @@
 
 #include "client/lib/session.h"
 #include "client/mount/behind.h"
-#include "storaged/core/inode.h"
+#include "storaged/core/record/inode.h"
 #include "tests/client/fake_tree.h"
 
 static const struct raftfs_who root = {0, 0};

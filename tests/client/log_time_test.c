@@ -1,5 +1,5 @@
 /* Entries that no point directly precedes: their time is exact or called a
- * guess. tests/storaged/timetravel_test.c follows whole logs. */
+ * guess. tests/storaged/core/snapshot/timetravel_test.c follows whole logs. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

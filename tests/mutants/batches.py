@@ -27,12 +27,12 @@ MUTANTS = {
 }
 
 ASKED = {
-    'data-before-commit': 'storaged/powercut_test',
-    'undone-is-not-applied': 'storaged/state_test',
-    'memory-gap-ends-at-record': 'storaged/writeback_test',
-    'memory-gap-is-learned': 'storaged/writeback_test',
-    'memory-deletes-below': 'storaged/writeback_test',
-    'memory-guess-may-be-stored': 'storaged/writeback_test',
-    'memory-forgets-on-abort': 'storaged/lmdbkv_test',
-    'failed-is-not-committed': 'storaged/lmdbkv_test',
+    'data-before-commit': 'storaged/store/powercut_test',
+    'undone-is-not-applied': 'storaged/store/state_test',
+    'memory-gap-ends-at-record': 'storaged/store/writeback_test',
+    'memory-gap-is-learned': 'storaged/store/writeback_test',
+    'memory-deletes-below': 'storaged/store/writeback_test',
+    'memory-guess-may-be-stored': 'storaged/store/writeback_test',
+    'memory-forgets-on-abort': 'storaged/store/lmdbkv_test',
+    'failed-is-not-committed': 'storaged/store/lmdbkv_test',
 }

@@ -29,16 +29,16 @@ MUTANTS = {
     'cache-moved': ('client/mount/cache.c', '&& answer->attr.nlink == 1', ''),
     'cache-counted': ('client/mount/cache.c', 'cache_count_change(cache);', ''),
     # Which marks there are.
-    'cache-mark-inode': ('storaged/core/marks.c',
+    'cache-mark-inode': ('storaged/core/coherence/invalidation.c',
                          'marks->mark(marks->ctx, treehash_inode('
                          'effects->changed[i]), marks->index);', ';'),
-    'cache-mark-received': ('storaged/core/marks.c',
+    'cache-mark-received': ('storaged/core/coherence/invalidation.c',
                             'return limbo_each(marks->limbo, mark, marks);',
                             'return true;'),
-    'cache-mark-between': ('storaged/core/marks.c',
+    'cache-mark-between': ('storaged/core/coherence/invalidation.c',
                            'if (marks->index < index) marks->index = index;',
                            'marks->index = index;'),
-    'cache-mark-name': ('storaged/core/dirent.c',
+    'cache-mark-name': ('storaged/core/record/dirent.c',
                         'apply_renamed(a, parent, name); kv_del',
                         'kv_del'),
     # The inode table.
@@ -62,7 +62,7 @@ MUTANTS = {
 
 ASKED = {name: f"client/{name.split('-')[0]}_test" for name in MUTANTS}
 ASKED['cache-begin'] = 'shm/coherence_test'
-ASKED['cache-mark-inode'] = 'storaged/marks_test'
-ASKED['cache-mark-received'] = 'storaged/marks_test'
-ASKED['cache-mark-between'] = 'storaged/marks_test'
-ASKED['cache-mark-name'] = 'storaged/marks_test'
+ASKED['cache-mark-inode'] = 'storaged/core/coherence/invalidation_test'
+ASKED['cache-mark-received'] = 'storaged/core/coherence/invalidation_test'
+ASKED['cache-mark-between'] = 'storaged/core/coherence/invalidation_test'
+ASKED['cache-mark-name'] = 'storaged/core/coherence/invalidation_test'

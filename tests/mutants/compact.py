@@ -1,9 +1,9 @@
 """Rules F23 to F25: compaction."""
 
-COMPACT = 'storaged/core/compact.c'
-WASTE = 'storaged/core/waste.c'
-AGENDA = 'storaged/core/agenda.c'
-AFFORD = 'storaged/core/afford.c'
+COMPACT = 'storaged/core/compaction/compact.c'
+WASTE = 'storaged/core/compaction/waste.c'
+AGENDA = 'storaged/core/compaction/agenda.c'
+AFFORD = 'storaged/core/compaction/afford.c'
 
 BY_TEST = {
     'compact_test': {
@@ -18,7 +18,7 @@ BY_TEST = {
                                 'false'),
         'compact-kept': (COMPACT, '|| record.kept > 0', ''),
         'compact-bounded': (COMPACT, 'm->looks_left--;', ''),
-        'compact-undo': ('storaged/core/store.c',
+        'compact-undo': ('storaged/core/machine.c',
                          'saves_undo = a->command->op != COMMAND_COMPACT;', 'saves_undo = true;'),
     },
     'waste_test': {

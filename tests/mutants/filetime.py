@@ -1,6 +1,6 @@
 """Mutants of the rules by which file time follows the wall clocks."""
 
-VOTE = 'storaged/core/wallvote.c'
+VOTE = 'storaged/core/time/wallvote.c'
 
 MUTANTS = {
     'filetime-majority': (VOTE, 'voter_count / 2 + 1', '1'),
@@ -8,16 +8,16 @@ MUTANTS = {
                      'allowed_by(votes, count, count);'),
     'filetime-restart': (VOTE, '!wallvote_any_set_back(votes, count)',
                          '!wallvote_any_set_back(votes, 0)'),
-    'filetime-epoch': ('storaged/core/entrytime.c',
+    'filetime-epoch': ('storaged/core/time/entrytime.c',
                        'a->command->target != a->meta.epoch)\n\t\treturn RFS_ERR_STALE;\n\tfiletime_aim',
                        'false)\n\t\treturn RFS_ERR_STALE;\n\tfiletime_aim'),
 }
 
-ASKED = {name: 'storaged/wallvote_test' for name in MUTANTS}
+ASKED = {name: 'storaged/core/time/wallvote_test' for name in MUTANTS}
 
 LINE = 'common/filetime.c'
 SCALE = 'timesyncd/core/scale.c'
-STEER = 'storaged/core/wallsteer.c'
+STEER = 'storaged/core/time/wallsteer.c'
 
 for test, table in {
     'common/filetime_test': {
@@ -37,11 +37,11 @@ for test, table in {
                          'if (excess_ns <= NS_PER_SEC)'),
         'i16-announce': (SCALE, 'clock.disruptions += scale->steps;', ''),
     },
-    'storaged/wallclocks_test': {
-        'i15-applied': ('storaged/wallclocks.c',
+    'storaged/time/wallclocks_test': {
+        'i15-applied': ('storaged/time/wallclocks.c',
                         'cons.last_index > state->applied_index', 'false'),
     },
-    'storaged/wallsteer_test': {
+    'storaged/core/time/wallsteer_test': {
         'filetime-floor': (STEER, '> round->floor_ns', '> 0'),
         'filetime-rate': (STEER, 'steer->count < 3', 'steer->count < 3000000'),
     },

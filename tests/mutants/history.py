@@ -1,29 +1,29 @@
 """Rules V1 to V6: snapshots and earlier times."""
 
 MUTANTS = {
-    'undo-first': ('storaged/core/undo.c',
+    'undo-first': ('storaged/core/snapshot/undo.c',
                    '!find(writer->below, key, newest->ts_ns, &image);',
                    'find(writer->below, key, newest->ts_ns, &image) >= 0;'),
-    'undo-older': ('storaged/core/undo.c',
+    'undo-older': ('storaged/core/snapshot/undo.c',
                    'older->ts_ns, &image) == ts_ns)',
                    'older->ts_ns, &image) == 0)'),
-    'undo-chunk': ('storaged/core/chunkmap.c',
+    'undo-chunk': ('storaged/core/record/chunkmap.c',
                    'if (record->refs > 0 || record->kept > 0) {',
                    'if (record->refs > 0) {'),
-    'history-passed': ('storaged/core/timetravel.c',
+    'history-passed': ('storaged/core/snapshot/timetravel.c',
                        's->is_ahead = at_ns >= history_time_ns(s->meta);', ''),
-    'history-window': ('storaged/core/history.c',
+    'history-window': ('storaged/core/snapshot/history.c',
                        'units_add_sat(next_ns > next.ts_ns ? next_ns : next.ts_ns,',
                        'units_add_sat(first_ns + 0 * next_ns,'),
-    'history-holds': ('storaged/core/history.c',
+    'history-holds': ('storaged/core/snapshot/history.c',
                       'holds_older(a->kv, command->offset)',
                       'holds_older(a->kv, 0)'),
 }
 
-ASKED = {name: 'storaged/history_test' for name in MUTANTS}
+ASKED = {name: 'storaged/core/snapshot/history_test' for name in MUTANTS}
 
-HISTORY = 'storaged/core/history.c'
-TRAVEL = 'storaged/core/timetravel.c'
+HISTORY = 'storaged/core/snapshot/history.c'
+TRAVEL = 'storaged/core/snapshot/timetravel.c'
 
 OF_TIMES = {
     'times-changed': (HISTORY, 'newest->changed_ns = now.time_ns;',
@@ -38,8 +38,8 @@ OF_TIMES = {
     'times-slewed': (TRAVEL, 'TIMETRAVEL_SLEWING, moment->unslewed_ns',
                      'TIMETRAVEL_SLEWING, 0'),
     'times-earlier': (TRAVEL, 'step_ns <= TIMETRAVEL_OVERLAP_NS', 'step_ns < 0'),
-    'times-log': ('storaged/core/entrytime.c', '(void)entrytime_steer(&a);', '(void)a;'),
+    'times-log': ('storaged/core/time/entrytime.c', '(void)entrytime_steer(&a);', '(void)a;'),
 }
 
 MUTANTS.update(OF_TIMES)
-ASKED.update({name: 'storaged/timetravel_test' for name in OF_TIMES})
+ASKED.update({name: 'storaged/core/snapshot/timetravel_test' for name in OF_TIMES})

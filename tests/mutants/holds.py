@@ -2,23 +2,23 @@
 
 MUTANTS = {
     # H1: nobody else gets at it.
-    'hold-recall': ('storaged/core/holds.c',
+    'hold-recall': ('storaged/core/session/delegations.c',
                     'return held ? RFS_ERR_HELD : RFS_ERR_OK;',
                     'return held ? RFS_ERR_OK : RFS_ERR_OK;'),
-    'hold-taken': ('storaged/core/holds.c',
+    'hold-taken': ('storaged/core/session/delegations.c',
                    'if (a->meta.hold_count && is_taken(a, &takings))',
                    'if (!is_taken(a, &takings) && false)'),
-    'hold-names': ('storaged/core/holds.c',
+    'hold-names': ('storaged/core/session/delegations.c',
                    'inos[2] = named(kv, ask->ino, ask->name);',
                    'inos[2] = named(kv, 0, ask->name);'),
-    'hold-silence': ('storaged/core/holds.c',
+    'hold-silence': ('storaged/core/session/delegations.c',
                      'holds_end(a, hold->number); return false;',
                      'return true;'),
-    'hold-limbo': ('storaged/core/limbo.c',
+    'hold-limbo': ('storaged/core/coherence/conflicts.c',
                    'case COMMAND_HOLD: /* Once it is committed, changes there '
                    'need no entry. */ limbo->everything = true;',
                    'case COMMAND_HOLD:'),
-    'hold-limbo-parts': ('storaged/core/limbo.c',
+    'hold-limbo-parts': ('storaged/core/coherence/conflicts.c',
                          'case COMMAND_BATCH: touch_parts(limbo, kv);',
                          'case COMMAND_BATCH: (void)touch_parts;'),
     'hold-outside': ('storaged/core/batch.c',
@@ -56,20 +56,20 @@ MUTANTS = {
     'hold-lent-forgotten': ('client/mount/inodes.c',
                             'entry->dir.may_renew = false;', '(void)0;'),
     # H8: the cluster keeps a hold for as long as its lease lasts.
-    'hold-lease-long': ('storaged/core/holds.c',
+    'hold-lease-long': ('storaged/core/session/delegations.c',
                         'hold->heard_ts_ns <= HOLDS_SILENCE_NS)',
                         'hold->heard_ts_ns <= holds_lease_ns(INT64_MAX))'),
-    'hold-lease-heard': ('storaged/core/holds.c',
+    'hold-lease-heard': ('storaged/core/session/delegations.c',
                          'found.heard_ts_ns = a->ts_ns;', ''),
-    'hold-lease-session': ('storaged/core/sessions.c',
+    'hold-lease-session': ('storaged/core/session/sessions.c',
                            'session->lease_ns / 8)', 'session->lease_ns / 2)'),
-    'hold-lease-jump': ('storaged/core/holds.c',
+    'hold-lease-jump': ('storaged/core/session/delegations.c',
                         'hold.heard_ts_ns = a->ts_ns;', ''),
-    'hold-lease-jump-session': ('storaged/core/holds.c',
+    'hold-lease-jump-session': ('storaged/core/session/delegations.c',
                                 '(void)sessions_extend(a, hold.session);', ''),
-    'hold-lease-old-log': ('storaged/core/holds.c',
+    'hold-lease-old-log': ('storaged/core/session/delegations.c',
                            'if (!hold.leased) continue;', ''),
-    'hold-lease-failed': ('storaged/core/holds.c',
+    'hold-lease-failed': ('storaged/core/session/delegations.c',
                           '|| !found.leased)', '|| true)'),
 }
 HOLDER = {
@@ -115,11 +115,11 @@ MUTANTS |= HOLDER
 MUTANTS['hold-see-cache'] = ('client/mount/cache.c',
                              '|| session_is_behind(cache->fs, ino))', ')')
 
-ASKED = {name: 'storaged/holds_test' for name in MUTANTS}
-ASKED.update({name: 'storaged/heldtree_test' for name in
+ASKED = {name: 'storaged/core/session/delegations_test' for name in MUTANTS}
+ASKED.update({name: 'storaged/core/session/deleg_tree_test' for name in
               ('hold-subdirectory', 'hold-loop', 'hold-merge',
                'hold-adopt-names', 'hold-adopt-size', 'hold-adopt-gone')})
-ASKED.update({name: 'storaged/limbo_test' for name in
+ASKED.update({name: 'storaged/core/coherence/conflicts_test' for name in
               ('hold-limbo', 'hold-limbo-parts')})
 ASKED.update({name: 'client/lentdirs_test' for name in
               ('hold-lent-place', 'hold-lent-forgotten')})

@@ -1,96 +1,96 @@
 """Rules that keep one user from taking a whole node."""
 
 MUTANTS = {
-    'share-of-a-user': ('storaged/shares.c',
+    'share-of-a-user': ('storaged/auth/user_limits.c',
                         'return !exceeds_own(share, kind, more) && !exceeds(',
                         'return !exceeds('),
-    'share-of-root': ('storaged/shares.c',
+    'share-of-root': ('storaged/auth/user_limits.c',
                       'share->uid == 0 ? total : total - total / ROOTS_PART',
                       'total'),
-    'share-half-at-most': ('storaged/shares.c',
+    'share-half-at-most': ('storaged/auth/user_limits.c',
                            'return limit.total / 2;', 'return limit.total;'),
     'share-begun-request': ('proto/conn.c',
                             'conn->begun_bytes = FRAME_HEAD_BYTES + '
                             'head->body_bytes;', ';'),
-    'share-answer-to-come': ('storaged/admit.c',
+    'share-answer-to-come': ('storaged/auth/admission.c',
                              'request->bytes + answer_bytes(request->message)',
                              'request->bytes'),
-    'share-known-sessions': ('storaged/admit.c',
+    'share-known-sessions': ('storaged/auth/admission.c',
                              'if (!share_is_counted(share, kind)) '
                              'count_user(request, now_ns);', ''),
-    'turns-of-a-user': ('storaged/turns.c',
+    'turns-of-a-user': ('storaged/auth/fair_queue.c',
                         'user->under_way < TURNS_PER_USER', 'true'),
-    'turns-no-recursion': ('storaged/turns.c',
+    'turns-no-recursion': ('storaged/auth/fair_queue.c',
                            'user->starting = true;', ';'),
     # Quotas count exactly, and no entry counts much.
     'quota-books-changes': ('storaged/core/apply.c',
                             'ledger_book_change(a, inode);', ';'),
-    'quota-books-ends': ('storaged/core/quota.c',
+    'quota-books-ends': ('storaged/core/tree/quota.c',
                          'ledger_book_end(a, ino);', ''),
-    'quota-of-parent': ('storaged/core/quota.c',
+    'quota-of-parent': ('storaged/core/tree/quota.c',
                         'return a->meta.quota_count ? '
                         'quota_of(a->kv, parent) : 0;', 'return 0;'),
-    'quota-border': ('storaged/core/quota.c',
+    'quota-border': ('storaged/core/tree/quota.c',
                      'inode->nlink > 1)) return RFS_ERR_XDEV;',
                      'inode->nlink > 1)) return RFS_ERR_OK;'),
-    'quota-overwrite': ('storaged/core/quota.c',
+    'quota-overwrite': ('storaged/core/tree/quota.c',
                         'old = covered(', 'old = 0 * covered('),
-    'quota-in-steps': ('storaged/core/quota.c',
+    'quota-in-steps': ('storaged/core/tree/quota.c',
                        'while (limit > 0 && count_name(a, ino, &walk)) '
                        'limit--;',
                        'while (count_name(a, ino, &walk)) ;'),
-    'quota-user-looked-at': ('storaged/core/ledger.c',
+    'quota-user-looked-at': ('storaged/core/record/quota_usage.c',
                              'if (kind == LEDGER_USER && '
                              'ino >= ledger.uncounted) return;', ''),
     # F28: quotas count all that an inode stores, and wait for removed files.
-    'quota-xattrs': ('storaged/core/ledger.c',
+    'quota-xattrs': ('storaged/core/record/quota_usage.c',
                      'weight.bytes += inode->xattr_bytes;', ''),
-    'quota-recount': ('storaged/core/quota.c',
+    'quota-recount': ('storaged/core/tree/quota.c',
                       'ledger_book_recount(a, &inode);', ''),
-    'quota-recount-passed': ('storaged/core/ledger.c',
+    'quota-recount-passed': ('storaged/core/record/quota_usage.c',
                              'inode->ino < a->meta.recounted_below',
                              'a->meta.bounded'),
-    'quota-waits': ('storaged/core/quota.c',
+    'quota-waits': ('storaged/core/tree/quota.c',
                     'apply_wait(a, STORE_WAIT_ROOM)', 'RFS_ERR_DQUOT'),
-    'quota-open-orphan': ('storaged/core/ledger.c',
+    'quota-open-orphan': ('storaged/core/record/quota_usage.c',
                           '&& inode->pins == 0', ''),
-    'quota-patience': ('storaged/core/ledger.c',
+    'quota-patience': ('storaged/core/record/quota_usage.c',
                        '<= LEDGER_PATIENCE_NS', '<= 9 * LEDGER_PATIENCE_NS'),
     # F26: no entry does much.
-    'bounds-change': ('storaged/core/chunkmap.c',
+    'bounds-change': ('storaged/core/record/chunkmap.c',
                       'a->meta.bounded ? CHUNKMAP_CHANGE_MAX : UINT32_MAX',
                       'UINT32_MAX'),
-    'bounds-move': ('storaged/core/chunkmap.c',
+    'bounds-move': ('storaged/core/record/chunkmap.c',
                     'remap_some(a, inode, CHUNKMAP_CHANGE_MAX);',
                     'remap_some(a, inode, UINT32_MAX);'),
     'bounds-discard': ('storaged/core/apply.c', 'a->discard_count++;', ''),
-    'bounds-passes': ('storaged/core/content.c',
+    'bounds-passes': ('storaged/core/tree/content.c',
                       'past->extent_passes_left = PASSES_MAX;', ';'),
-    'bounds-covered': ('storaged/core/quota.c',
+    'bounds-covered': ('storaged/core/tree/quota.c',
                        'count++ == COVERED_MAX', 'count++ == UINT32_MAX'),
     # F27: a remap is not visible.
-    'remap-shown': ('storaged/core/shown.c',
+    'remap-shown': ('storaged/core/record/shown.c',
                     'if (!remap->to) return chunkmap_seek(',
                     'if (true) return chunkmap_seek('),
-    'remap-waits': ('storaged/core/chunkmap.c',
+    'remap-waits': ('storaged/core/record/chunkmap.c',
                     '(from < inode->remap.to && inode->remap.from < to) ||',
                     ''),
     'remap-batch': ('storaged/core/batch.c',
                     'holds_did(a, command->target, '
                     'command->offset + a->part);', ''),
-    'session-ends-in-steps': ('storaged/core/orphans.c',
+    'session-ends-in-steps': ('storaged/core/session/orphans.c',
                               'if (*budget == 0) return false;', ''),
 }
 
-ASKED = {name: 'storaged/admit_test' for name in MUTANTS}
-ASKED['share-of-root'] = 'storaged/shares_test'
-ASKED['share-half-at-most'] = 'storaged/shares_test'
-ASKED.update({name: 'storaged/quota_test' for name in MUTANTS
+ASKED = {name: 'storaged/auth/admission_test' for name in MUTANTS}
+ASKED['share-of-root'] = 'storaged/auth/user_limits_test'
+ASKED['share-half-at-most'] = 'storaged/auth/user_limits_test'
+ASKED.update({name: 'storaged/core/tree/quota_test' for name in MUTANTS
               if name.startswith('quota-')})
-ASKED.update({name: 'storaged/bounds_test' for name in MUTANTS
+ASKED.update({name: 'storaged/core/bounds_test' for name in MUTANTS
               if name.startswith('bounds-')})
-ASKED.update({name: 'storaged/shown_test' for name in MUTANTS
+ASKED.update({name: 'storaged/core/record/shown_test' for name in MUTANTS
               if name.startswith('remap-')})
-ASKED['turns-of-a-user'] = 'storaged/turns_test'
-ASKED['turns-no-recursion'] = 'storaged/turns_test'
-ASKED['session-ends-in-steps'] = 'storaged/sessions_test'
+ASKED['turns-of-a-user'] = 'storaged/auth/fair_queue_test'
+ASKED['turns-no-recursion'] = 'storaged/auth/fair_queue_test'
+ASKED['session-ends-in-steps'] = 'storaged/core/session/sessions_test'

@@ -7,21 +7,21 @@ MUTANTS = {
     'lock-order': ('common/locktable.c',
                    'earlier->ticket < wanted->ticket &&',
                    'earlier->ticket < wanted->ticket && false &&'),
-    'lock-lent': ('storaged/core/locks.c',
+    'lock-lent': ('storaged/core/session/locks.c',
                   'if (record->borrower != 0) return recall(a, record);', ''),
-    'lock-session-end': ('storaged/core/locks.c',
+    'lock-session-end': ('storaged/core/session/locks.c',
                          'locktable_drop_session(&record.table, session);',
                          ''),
-    'lock-return-of-another': ('storaged/core/locks.c',
+    'lock-return-of-another': ('storaged/core/session/locks.c',
                                'record.borrower != session)',
                                'record.borrower == 0)'),
-    'lock-linux-rules': ('storaged/core/locks.c',
+    'lock-linux-rules': ('storaged/core/session/locks.c',
                          'record->table.old_rules = rules != LINUX_RULES;',
                          'record->table.old_rules = rules != 0;'),
-    'lock-reset-keeps': ('storaged/core/locks.c',
+    'lock-reset-keeps': ('storaged/core/session/locks.c',
                          'locktable_drop_session(&record->table, session);',
                          ''),
-    'lock-reset-stranger': ('storaged/core/locks.c',
+    'lock-reset-stranger': ('storaged/core/session/locks.c',
                             'if (!locks_concern(a->kv, a->command->session, a->command->ino))',
                             'if (false)'),
     'lock-fence-file': ('client/lib/session.c',
@@ -36,7 +36,7 @@ MUTANTS = {
                    'session_fence(behind->session);', ''),
 }
 
-ASKED = {name: 'storaged/locks_test' for name in MUTANTS}
+ASKED = {name: 'storaged/core/session/locks_test' for name in MUTANTS}
 ASKED['lock-fence'] = 'client/behind_test'
 for name in ('lock-fence-file', 'lock-fence-name', 'lock-doubt'):
     ASKED[name] = 'client/filelock_test'

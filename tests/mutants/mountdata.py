@@ -1,13 +1,13 @@
 """Appends through a mount: where they end, and data stored beforehand."""
 
 MUTANTS = {
-    'stored-grants-kept': ('storaged/change.c',
+    'stored-grants-kept': ('storaged/server/mutation.c',
                            'if (result->err == RFS_ERR_BUSY && '
                            'has_flag(request, STORED)) { '
                            'grants_forget(request->s->grants);',
                            'if (result->err == RFS_ERR_BUSY && '
                            'has_flag(request, STORED)) {'),
-    'stored-unchecked': ('storaged/receipts.c',
+    'stored-unchecked': ('storaged/auth/receipts.c',
                          'return command_check(command);',
                          'return RFS_ERR_OK;'),
     'record-ended-by-anybody': ('client/mount/record.c',
@@ -25,8 +25,8 @@ MUTANTS = {
 }
 
 ASKED = {
-    'stored-grants-kept': 'storaged/change_test',
-    'stored-unchecked': 'storaged/change_test',
+    'stored-grants-kept': 'storaged/server/mutation_test',
+    'stored-unchecked': 'storaged/server/mutation_test',
     'record-ended-by-anybody': 'client/record_test',
     'record-first-page': 'client/record_test',
     'record-sent-while-open': 'client/behind_test',

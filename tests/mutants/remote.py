@@ -1,7 +1,7 @@
 """Mutants of the rules that keep a remote client inside its export."""
 
-REMOTE = 'storaged/remote.c'
-EXPORT = 'storaged/core/export.c'
+REMOTE = 'storaged/auth/remote.c'
+EXPORT = 'storaged/core/auth/export.c'
 
 MUTANTS = {
     'remote-ticket': (REMOTE, 'ticket == sign(request, *ino, NULL)',
@@ -19,4 +19,4 @@ MUTANTS = {
                     'true'),
 }
 
-ASKED = {name: 'storaged/remote_test' for name in MUTANTS}
+ASKED = {name: 'storaged/auth/remote_test' for name in MUTANTS}

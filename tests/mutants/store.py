@@ -25,7 +25,7 @@ MUTANTS = {
         'storaged/store/state.c', 'state->unkept > 0 ? "lacking" : "running"',
         '"running"'),
     'checkpoint-covers-unkept-data': (
-        'storaged/checkpoint.c', 'cp->err == RFS_ERR_OK && cp->lacks_data', 'false'),
+        'storaged/log/checkpoint.c', 'cp->err == RFS_ERR_OK && cp->lacks_data', 'false'),
     'sound-snapshot-is-passed-over': (
         'storaged/store/snapshot.c', '!is_unreadable(snapshots, &names[i])', 'false'),
     'durable-snapshot-is-taken-back': (
@@ -49,11 +49,11 @@ MUTANTS = {
         'if (err == RFS_ERR_OK) err = sync_and_hash'),
 }
 
-ASKED = {name: 'storaged/powercut_test' for name in MUTANTS}
+ASKED = {name: 'storaged/store/powercut_test' for name in MUTANTS}
 ASKED.update({
-    'state-value-is-not-verified': 'storaged/lmdbscan_test',
-    'state-absence-is-not-verified': 'storaged/lmdbscan_test',
-    'state-totals-are-not-compared': 'storaged/lmdbscan_test',
-    'state-is-not-scanned-at-start': 'storaged/state_test',
-    'checkpoint-spreads-damage': 'storaged/state_test',
+    'state-value-is-not-verified': 'storaged/store/lmdbscan_test',
+    'state-absence-is-not-verified': 'storaged/store/lmdbscan_test',
+    'state-totals-are-not-compared': 'storaged/store/lmdbscan_test',
+    'state-is-not-scanned-at-start': 'storaged/store/state_test',
+    'checkpoint-spreads-damage': 'storaged/store/state_test',
 })

@@ -14,7 +14,7 @@ longer found in the source (--find looks for that alone), has failed. White
 space in the patterns stands for any white space.
 
 Rules of other parts stand in tests/mutants/*.py, one table for each part.
-There a test is named with its folder: 'storaged/packs_test'.
+There a test is named with its folder: 'storaged/store/packs_test'.
 """
 
 import concurrent.futures

@@ -4,7 +4,7 @@
 #define RAFTFS_TESTS_STORAGED_DRAWN_H
 
 #include "common/prng.h"
-#include "storaged/core/limbo.h"
+#include "storaged/core/coherence/conflicts.h"
 #include "tests/storaged/testfs.h"
 
 #define DRAWN_NAMES	   4

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "common/units.h"
-#include "storaged/checkpoint.h"
-#include "storaged/reclaim.h"
+#include "storaged/log/checkpoint.h"
+#include "storaged/data/chunk_gc.h"
 #include "tests/storaged/scratch.h"
 #include "tests/storaged/trio.h"
 

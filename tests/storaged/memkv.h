@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "storaged/core/kv.h"
+#include "storaged/core/record/kv.h"
 
 struct memkv;
 

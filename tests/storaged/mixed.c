@@ -11,9 +11,9 @@
 #include "common/locktable.h"
 #include "common/pastino.h"
 #include "storaged/core/batch.h"
-#include "storaged/core/history.h"
-#include "storaged/core/holds.h"
-#include "storaged/core/past.h"
+#include "storaged/core/snapshot/history.h"
+#include "storaged/core/session/delegations.h"
+#include "storaged/core/snapshot/past.h"
 
 #define SECOND_NS     INT64_C(1000000000)
 #define WINDOW_BYTES  4096u /* of compaction */

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "common/pastino.h"
-#include "storaged/core/past.h"
+#include "storaged/core/snapshot/past.h"
 
 #define SETTLE_SECONDS 600
 #define STEPS_MAX      1000000

@@ -3,8 +3,8 @@
 #ifndef RAFTFS_TESTS_STORAGED_REWRITER_H
 #define RAFTFS_TESTS_STORAGED_REWRITER_H
 
-#include "storaged/core/agenda.h"
-#include "storaged/core/meta.h"
+#include "storaged/core/compaction/agenda.h"
+#include "storaged/core/record/meta.h"
 #include "tests/storaged/testfs.h"
 
 struct rewriter {

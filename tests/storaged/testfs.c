@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "storaged/core/orphans.h"
-#include "storaged/core/trash.h"
+#include "storaged/core/session/orphans.h"
+#include "storaged/core/record/deferred.h"
 
 #define LEASE_NS INT64_C(30000000000)
 #define STEP_NS	 INT64_C(1000)

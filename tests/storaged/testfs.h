@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "storaged/core/query.h"
-#include "storaged/core/store.h"
+#include "storaged/core/machine.h"
 #include "tests/storaged/memkv.h"
 
 struct testfs_chunk {

@@ -13,8 +13,8 @@
 #include "proto/address.h"
 #include "proto/sockets.h"
 #include "relay.pb-c.h"
-#include "storaged/cluster.h"
-#include "storaged/consensus.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/log/raftd_link.h"
 #include "tests/ports.h"
 #include "tests/storaged/scratch.h"
 

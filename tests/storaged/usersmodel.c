@@ -1,6 +1,6 @@
 /* The model follows the kernel function by function (fs/namei.c, fs/attr.c,
  * fs/xattr.c, fs/open.c, fs/posix_acl.c), whose names it uses;
- * storaged/core/rights.c is built otherwise. */
+ * storaged/core/auth/permissions.c is built otherwise. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,0 +1,141 @@
+/* A turn waits only while others of its user are under way: their end starts
+ * it. */
+#include "storaged/auth/fair_queue.h"
+
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "common/units.h"
+
+#define ALONE_NS NS_PER_SEC /* after the last change of somebody else */
+#define BUCKETS	 256u
+
+struct turns_user {
+	struct turns_user *next;
+	struct turn *first;
+	struct turn **last;
+	uint32_t uid;
+	uint32_t under_way;
+	bool starting;
+};
+
+struct latest {
+	const struct turns_user *user;
+	int64_t at_ns;
+};
+
+struct turns {
+	void (*start)(struct turn *turn);
+	struct turns_user *users[BUCKETS]; /* by uid */
+	struct latest latest;
+	struct latest other; /* the latest change of another user than that */
+};
+
+struct turns *turns_new(void (*start)(struct turn *turn))
+{
+	struct turns *turns = calloc(1, sizeof(*turns));
+
+	if (turns)
+		turns->start = start;
+	return turns;
+}
+
+void turns_free(struct turns *turns)
+{
+	for (uint32_t i = 0; turns && i < BUCKETS; i++)
+		while (turns->users[i]) {
+			struct turns_user *user = turns->users[i];
+
+			turns->users[i] = user->next;
+			free(user);
+		}
+	free(turns);
+}
+
+static struct turns_user *user_of(struct turns *turns, uint32_t uid)
+{
+	struct turns_user **first = &turns->users[uid % BUCKETS];
+	struct turns_user *user = *first;
+
+	while (user && user->uid != uid)
+		user = user->next;
+	if (user)
+		return user;
+	user = calloc(1, sizeof(*user));
+	CHECK(user != NULL);
+	user->uid = uid;
+	user->last = &user->first;
+	user->next = *first;
+	*first = user;
+	return user;
+}
+
+static bool is_alone(const struct turns *turns, const struct turns_user *user,
+		     int64_t now_ns)
+{
+	const struct latest *other =
+		turns->latest.user == user ? &turns->other : &turns->latest;
+
+	return !other->user || now_ns - other->at_ns > ALONE_NS;
+}
+
+static struct turn *take_first(struct turns_user *user)
+{
+	struct turn *turn = user->first;
+
+	user->first = turn->next;
+	if (!user->first)
+		user->last = &user->first;
+	return turn;
+}
+
+static void start_some(struct turns *turns, struct turns_user *user,
+		       int64_t now_ns)
+{
+	if (user->starting)
+		return; /* one ended at once: the loop below goes on */
+	user->starting = true;
+	while (user->first &&
+	       (user->uid == 0 || user->under_way < TURNS_PER_USER ||
+		is_alone(turns, user, now_ns))) {
+		struct turn *turn = take_first(user);
+
+		user->under_way++;
+		turn->started = true;
+		turns->start(turn);
+	}
+	user->starting = false;
+}
+
+void turns_take(struct turns *turns, struct turn *turn, uint32_t uid,
+		int64_t now_ns)
+{
+	struct turns_user *user = user_of(turns, uid);
+
+	if (turns->latest.user != user)
+		turns->other = turns->latest;
+	turns->latest = (struct latest){user, now_ns};
+	*turn = (struct turn){.user = user};
+	*user->last = turn;
+	user->last = &turn->next;
+	start_some(turns, user, now_ns);
+}
+
+void turns_end(struct turns *turns, struct turn *turn, int64_t now_ns)
+{
+	if (!turn->started)
+		return;
+	turn->started = false;
+	turn->user->under_way--;
+	start_some(turns, turn->user, now_ns);
+}
+
+struct turn *turns_drop(struct turns *turns)
+{
+	for (uint32_t i = 0; i < BUCKETS; i++)
+		for (struct turns_user *user = turns->users[i]; user;
+		     user = user->next)
+			if (user->first)
+				return take_first(user);
+	return NULL;
+}

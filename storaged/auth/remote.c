@@ -1,0 +1,437 @@
+/* Checks requests of remote clients, and translates inodes and users. */
+#include "storaged/auth/remote.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "storaged/core/query.h"
+#include "storaged/core/auth/permissions.h"
+#include "storaged/server/read_barrier.h"
+#include "storaged/auth/receipts.h"
+
+#define OP(name)	     DISTRIBUTED_FS__FILE_OP__OP_##name
+#define SIGNED_RECEIPT_BYTES (RECEIPT_BYTES + sizeof(uint64_t))
+
+/* --- what is allowed --- */
+
+enum rule {
+	ALLOWED = 1,
+	CHANGES = 2,	  /* not in a read-only export */
+	ON_OPEN_FILE = 4, /* a mount sends it only for a file that is open */
+};
+
+/* An operation belongs here only if it names inodes by `ino` and `target_ino`
+ * alone, and if remote_show() translates all inodes of its answer. */
+static const uint8_t rules[] = {
+	[OP(OPEN_SESSION)] = ALLOWED,
+	[OP(RENEW_SESSION)] = ALLOWED,
+	[OP(CLOSE_SESSION)] = ALLOWED,
+	[OP(LOOKUP)] = ALLOWED,
+	[OP(GETATTR)] = ALLOWED,
+	[OP(READLINK)] = ALLOWED,
+	[OP(READDIR)] = ALLOWED,
+	[OP(GETXATTR)] = ALLOWED,
+	[OP(LISTXATTR)] = ALLOWED,
+	[OP(STATFS)] = ALLOWED,
+	[OP(ROOM)] = ALLOWED,
+	[OP(SYNC_POINT)] = ALLOWED,
+	[OP(ORPHANS)] = ALLOWED,
+	[OP(SETTLE)] = ALLOWED,
+	[OP(RELEASE)] = ALLOWED,
+	[OP(LOCKS)] = ALLOWED,
+	[OP(LOCK_EVENTS)] = ALLOWED,
+	[OP(LOCK_RETURN)] = ALLOWED,
+	[OP(LOCK_RESET)] = ALLOWED,
+	[OP(READ)] = ALLOWED | ON_OPEN_FILE,
+	[OP(MAP)] = ALLOWED | ON_OPEN_FILE,
+	[OP(OPEN)] = ALLOWED | ON_OPEN_FILE,
+	[OP(LOCK)] = ALLOWED | ON_OPEN_FILE,
+	[OP(LOCK_BORROW)] = ALLOWED | ON_OPEN_FILE,
+	[OP(CREATE)] = ALLOWED | CHANGES,
+	[OP(MKDIR)] = ALLOWED | CHANGES,
+	[OP(MKNOD)] = ALLOWED | CHANGES,
+	[OP(SYMLINK)] = ALLOWED | CHANGES,
+	[OP(LINK)] = ALLOWED | CHANGES,
+	[OP(UNLINK)] = ALLOWED | CHANGES,
+	[OP(RMDIR)] = ALLOWED | CHANGES,
+	[OP(RENAME)] = ALLOWED | CHANGES,
+	[OP(SETATTR)] = ALLOWED | CHANGES,
+	[OP(SETXATTR)] = ALLOWED | CHANGES,
+	[OP(REMOVEXATTR)] = ALLOWED | CHANGES,
+	[OP(PUT)] = ALLOWED | CHANGES,
+	[OP(MAKE_UNNAMED)] = ALLOWED | CHANGES,
+	[OP(WRITE)] = ALLOWED | CHANGES | ON_OPEN_FILE,
+	[OP(FALLOCATE)] = ALLOWED | CHANGES | ON_OPEN_FILE,
+	[OP(COPY)] = ALLOWED | CHANGES | ON_OPEN_FILE,
+};
+
+static unsigned int rule_of(const DistributedFs__FileRequest *asked)
+{
+	return (size_t)asked->op < sizeof(rules) ? rules[asked->op] : 0;
+}
+
+static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
+{
+	DistributedFs__FileRequest allowed = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+
+	/* Fields of later releases are in `base`, and are ignored. */
+	allowed.base = asked->base;
+	allowed.id = asked->id;
+	allowed.session = asked->session;
+	allowed.seq = asked->seq;
+	allowed.acked_below = asked->acked_below;
+	allowed.op = asked->op;
+	allowed.ino = asked->ino;
+	allowed.name = asked->name;
+	allowed.target_ino = asked->target_ino;
+	allowed.target_name = asked->target_name;
+	allowed.offset = asked->offset;
+	allowed.length = asked->length;
+	allowed.cookie = asked->cookie;
+	allowed.count = asked->count;
+	allowed.flags = asked->flags;
+	allowed.mode = asked->mode;
+	allowed.uid = asked->uid;
+	allowed.gid = asked->gid;
+	allowed.rdev = asked->rdev;
+	allowed.attr = asked->attr;
+	allowed.attr_mask = asked->attr_mask;
+	allowed.data = asked->data;
+	allowed.stale_ms = asked->stale_ms;
+	allowed.lend = asked->lend;
+	allowed.ticket = asked->ticket;
+	allowed.target_ticket = asked->target_ticket;
+	allowed.writer_ticket = asked->writer_ticket;
+	allowed.masked = asked->masked;
+	allowed.source_offset = asked->source_offset;
+	allowed.caller_uid = asked->caller_uid;
+	allowed.caller_gid = asked->caller_gid;
+	allowed.caller_groups = asked->caller_groups;
+	allowed.mounted = asked->mounted;
+	allowed.kernel_checked = asked->kernel_checked;
+	allowed.wanted = asked->wanted;
+	return protobuf_c_message_get_packed_size(&allowed.base) ==
+	       protobuf_c_message_get_packed_size(&asked->base);
+}
+
+/* --- connections --- */
+
+static uint64_t identity_of(const struct config_client *config)
+{
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+	struct reader r;
+
+	crypto_generichash(
+		hash, sizeof(hash), (const uint8_t *)config->allow.path,
+		strlen(config->allow.path), config->key, sizeof(config->key));
+	reader_init(&r, hash, sizeof(hash));
+	return reader_u64le(&r);
+}
+
+void remote_identify(struct storaged *s, struct client *client,
+		     const struct config_client *config)
+{
+	struct remote *remote = malloc(sizeof(*remote));
+
+	CHECK(remote != NULL);
+	remote->config = *config;
+	remote->users = (struct export_users){
+		.squashes_root = config->squash != CONFIG_SQUASH_NONE,
+		.squashes_others = config->squash == CONFIG_SQUASH_ALL,
+		.anon_uid = config->anon_uid,
+		.anon_gid = config->anon_gid,
+	};
+	remote->identity = identity_of(config);
+	client->remote = remote;
+	client->share = share_of_client(s->shares, config->name);
+	/* For turns and time limits, each client is one user who is not root.
+	 */
+	client->who.uid = UINT32_MAX - (uint32_t)(config - s->config.clients);
+	client->who.gid = config->anon_gid;
+	/* A session remembers answers, so it must not pass to another export.
+	 */
+	snprintf(client->label, sizeof(client->label), "client %s %016" PRIx64,
+		 config->name, remote->identity);
+}
+
+bool remote_is_current(const struct remote *remote, const struct config *config)
+{
+	const struct config_client *old = &remote->config;
+	const struct config_client *now =
+		config_client_named(config, old->name);
+
+	return now != NULL && identity_of(now) == remote->identity &&
+	       now->allow.writes == old->allow.writes &&
+	       now->squash == old->squash && now->anon_uid == old->anon_uid &&
+	       now->anon_gid == old->anon_gid;
+}
+
+void remote_welcome(struct storaged *s, struct conn *conn,
+		    const struct remote *remote, enum rfs_err err,
+		    const char *reason)
+{
+	DistributedFs__FileWelcome welcome = DISTRIBUTED_FS__FILE_WELCOME__INIT;
+
+	welcome.err = err;
+	welcome.reason = (char *)reason;
+	if (remote != NULL) {
+		welcome.leads = storaged_leader(s, NULL) == storaged_self(s);
+		welcome.path = (char *)remote->config.allow.path;
+		welcome.writes = remote->config.allow.writes;
+		welcome.squashes_all = remote->users.squashes_others;
+	}
+	(void)!conn_send(conn, FRAME_FILES_WELCOME, &welcome.base, -1);
+}
+
+/* --- tickets and receipts --- */
+
+/* Of an inode, or with ino 0 of a receipt. The lengths of these texts differ
+ * from each other and from those of local users. */
+static uint64_t sign(const struct request *request, uint64_t ino,
+		     const uint8_t *receipt)
+{
+	uint8_t text[3 * sizeof(uint64_t) + RECEIPT_BYTES];
+	struct writer w;
+
+	writer_init(&w, text, sizeof(text));
+	writer_u64le(&w, request->client->remote->identity);
+	writer_u64le(&w, request->root);
+	writer_u64le(&w, ino);
+	if (receipt != NULL)
+		writer_put(&w, receipt, RECEIPT_BYTES);
+	return reach_sign(request->s->reach, text, writer_bytes(&w));
+}
+
+static bool take_inode(const struct request *request, uint64_t *ino,
+		       uint64_t ticket)
+{
+	if (*ino != INODE_ROOT)
+		return *ino == 0 || ticket == sign(request, *ino, NULL);
+	*ino = request->root;
+	return true;
+}
+
+/* A receipt that the client made up could name a chunk of any file. Check the
+ * signatures and take them out. */
+static bool take_receipts(const struct request *request)
+{
+	ProtobufCBinaryData *data = &request->message->data;
+	const size_t count = data->len / SIGNED_RECEIPT_BYTES;
+	struct reader r;
+
+	if (count == 0 || data->len % SIGNED_RECEIPT_BYTES != 0)
+		return false;
+	reader_init(&r, data->data, data->len);
+	for (size_t i = 0; i < count; i++) {
+		const uint8_t *receipt = reader_take(&r, RECEIPT_BYTES);
+
+		if (reader_u64le(&r) != sign(request, 0, receipt))
+			return false;
+		memmove(data->data + i * RECEIPT_BYTES, receipt, RECEIPT_BYTES);
+	}
+	data->len = count * RECEIPT_BYTES;
+	return true;
+}
+
+/* --- requests --- */
+
+static bool refuse(struct request *request, enum rfs_err err,
+		   const char *reason)
+{
+	request_fail(request, err, reason);
+	return false;
+}
+
+/* By the state as it is, which may be old: remote_check() looks again. */
+static enum rfs_err find_root(struct request *request)
+{
+	const struct client *client = request->client;
+	uint64_t *session = &request->message->session;
+	struct kv kv;
+	enum rfs_err err = state_begin_read(request->s->state, &kv);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = export_find_root(&kv, client->remote->config.allow.path,
+			       &request->root);
+	if (*session != 0 &&
+	    access_owns_session(&kv, client->label, *session) == RFS_ERR_DENIED)
+		*session = UINT64_MAX; /* as if it had expired */
+	state_end_read(request->s->state, &kv);
+	return err;
+}
+
+static void on_fresh_without_root(void *ctx, enum rfs_err err)
+{
+	struct request *request = ctx;
+	char reason[CONFIG_PATH_MAX + 80];
+
+	if (err == RFS_ERR_OK)
+		err = find_root(request);
+	if (err != RFS_ERR_NOENT && err != RFS_ERR_NOTDIR) {
+		request_fail(request, err ? err : RFS_ERR_BUSY, NULL);
+		return;
+	}
+	snprintf(reason, sizeof(reason),
+		 "the cluster has no directory %s for this client: make it on "
+		 "a node",
+		 request->client->remote->config.allow.path);
+	request_fail(request, RFS_ERR_STALE, reason);
+}
+
+static void take_user(struct request *request)
+{
+	const struct export_users *users = &request->client->remote->users;
+	DistributedFs__FileRequest *asked = request->message;
+
+	/* As on a node. */
+	if (asked->kernel_checked && !users->squashes_root)
+		asked->caller_uid = 0;
+	request->who = export_user(users, asked->caller_uid, asked->caller_gid,
+				   asked->caller_groups.data,
+				   asked->caller_groups.len);
+	asked->uid = export_uid(users, asked->uid);
+	asked->gid = export_gid(users, asked->gid);
+}
+
+static bool looks_at_parent(const DistributedFs__FileRequest *asked)
+{
+	return asked->op == OP(LOOKUP) && asked->name.len == 2 &&
+	       memcmp(asked->name.data, "..", 2) == 0;
+}
+
+static bool translate(struct request *request)
+{
+	DistributedFs__FileRequest *asked = request->message;
+
+	if (asked->op == OP(STATFS) && asked->ino == 0)
+		asked->ino = INODE_ROOT;
+	if (!take_inode(request, &asked->ino, asked->ticket) ||
+	    !take_inode(request, &asked->target_ino, asked->target_ticket))
+		return refuse(request, RFS_ERR_STALE,
+			      "look it up again by its path");
+	if (asked->op == OP(WRITE) &&
+	    (asked->flags & DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED) &&
+	    !take_receipts(request))
+		return refuse(request, RFS_ERR_NOT_STORED, NULL);
+	if (asked->ino == request->root && looks_at_parent(asked))
+		asked->name.len = 1; /* "." */
+	asked->lend = false;
+	take_user(request);
+	return true;
+}
+
+bool remote_admit(struct request *request)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+
+	if (!(rule_of(asked) & ALLOWED) || !has_only_allowed_fields(asked))
+		return refuse(request, RFS_ERR_PERM,
+			      "remote clients cannot do this: do it on a node");
+	if (!request->client->remote->config.allow.writes &&
+	    ((rule_of(asked) & CHANGES) || (asked->wanted & RIGHTS_WRITE)))
+		return refuse(request, RFS_ERR_ROFS,
+			      "the nodes allow this client only to read");
+	if (!reach_can_sign(request->s->reach))
+		return refuse(request, RFS_ERR_BUSY,
+			      "the first remote client of a cluster is served "
+			      "once this node has met all others");
+	if (find_root(request) == RFS_ERR_OK)
+		return translate(request);
+	gate_pass(request->s->gate, NULL, 0, on_fresh_without_root, request);
+	return false;
+}
+
+/* A removed directory has no names, so only its ".." leads anywhere. */
+static bool has_left(const struct request *request, struct kv *kv, uint64_t ino)
+{
+	struct inode dir;
+
+	return ino != 0 && query_getattr(kv, ino, &dir) == RFS_ERR_OK &&
+	       inode_is(&dir, INODE_TYPE_DIR) &&
+	       (dir.nlink > 0 || looks_at_parent(request->message)) &&
+	       !export_contains(kv, request->root, &dir);
+}
+
+/* Permissions count when a file is opened. Later the mount reads ahead and
+ * writes behind for any user, and the descriptor may pass to another one. */
+static bool is_open(const struct request *request, struct kv *kv)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	const unsigned int rule = rule_of(asked);
+	struct inode file;
+
+	if (!asked->mounted || request->who.uid == 0 ||
+	    query_getattr(kv, asked->ino, &file) != RFS_ERR_OK)
+		return false;
+	if (asked->op == OP(SETATTR)) /* perhaps ftruncate(2) */
+		return file.uid == request->who.uid;
+	return (rule & ON_OPEN_FILE) &&
+	       export_could_open(kv, &request->client->remote->users, &file,
+				 rule & CHANGES ? RIGHTS_WRITE : RIGHTS_READ);
+}
+
+enum rfs_err remote_check(struct request *request, struct kv *kv)
+{
+	const struct client *client = request->client;
+	const DistributedFs__FileRequest *asked = request->message;
+	uint64_t root;
+
+	if (client->remote == NULL)
+		return RFS_ERR_OK;
+	if (export_find_root(kv, client->remote->config.allow.path, &root) !=
+		    RFS_ERR_OK ||
+	    root != request->root)
+		return RFS_ERR_BUSY;
+	if (has_left(request, kv, asked->ino) ||
+	    has_left(request, kv, asked->target_ino))
+		return RFS_ERR_STALE;
+	request->is_open = is_open(request, kv);
+	if (request->command == NULL)
+		return RFS_ERR_OK;
+	if (!access_type_fits(kv, request->command))
+		return RFS_ERR_PERM;
+	request->command->user.writes |= request->is_open;
+	return access_owns_session(kv, client->label, asked->session);
+}
+
+/* --- answers --- */
+
+uint64_t remote_ticket(const struct request *request, uint64_t ino)
+{
+	return sign(request, ino, NULL);
+}
+
+static void show_inode(const struct request *request, uint64_t *ino)
+{
+	if (*ino == request->root)
+		*ino = INODE_ROOT;
+}
+
+void remote_show(const struct request *request, DistributedFs__FileReply *reply)
+{
+	static uint8_t receipt[SIGNED_RECEIPT_BYTES];
+	struct writer w;
+
+	if (request->root == 0) /* refused early */
+		return;
+	if (reply->attr != NULL) {
+		reply->attr->ticket = remote_ticket(request, reply->attr->ino);
+		show_inode(request, &reply->attr->ino);
+	}
+	for (size_t i = 0; i < reply->n_dirs; i++)
+		show_inode(request, &reply->dirs[i]->ino);
+	show_inode(request, &reply->locks_ino);
+	if (request->message->op != OP(WRITE) ||
+	    reply->data.len != RECEIPT_BYTES)
+		return;
+	writer_init(&w, receipt, sizeof(receipt));
+	writer_put(&w, reply->data.data, RECEIPT_BYTES);
+	writer_u64le(&w, sign(request, 0, reply->data.data));
+	reply->data.data = receipt;
+	reply->data.len = sizeof(receipt);
+}

@@ -1,0 +1,53 @@
+/* Keeps a remote client inside its export (core/auth/export.h).
+ *
+ * Its requests take the same way as local ones, with three more steps:
+ *
+ *	remote_admit	before the gate: refuse, or rewrite as a local request
+ *	remote_check	behind the gate: what depends on the current state
+ *	remote_show	rewrite the answer
+ *
+ * Operations and fields of requests are refused unless remote.c lists them.
+ * The client calls the root of its export inode 1. It needs a ticket for every
+ * other inode, also as root; a ticket is good for one client and one root.
+ */
+#ifndef RAFTFS_STORAGED_AUTH_REMOTE_H
+#define RAFTFS_STORAGED_AUTH_REMOTE_H
+
+#include "storaged/core/auth/export.h"
+#include "storaged/server/request.h"
+
+/* Of one connection. */
+struct remote {
+	struct config_client config;
+	struct export_users users;
+	uint64_t identity; /* a hash of key and path */
+};
+
+/* Sets client->remote, to be freed with free(), its user, label and share. */
+void remote_identify(struct storaged *s, struct client *client,
+		     const struct config_client *config);
+
+/* Does this configuration still give the client the same rights? */
+bool remote_is_current(const struct remote *remote,
+		       const struct config *config);
+
+/* Answer the hello. remote NULL: the client is refused with err and reason. */
+void remote_welcome(struct storaged *s, struct conn *conn,
+		    const struct remote *remote, enum rfs_err err,
+		    const char *reason);
+
+/* Sets request->who. False: it is refused, and answered now or later. */
+bool remote_admit(struct request *request);
+
+/* OK for a local client. BUSY: the path of the export means another directory
+ * by now; STALE: a directory has left the export; NO_SESSION. */
+RFS_MUST_USE enum rfs_err remote_check(struct request *request, struct kv *kv);
+
+/* For an inode that is listed. */
+uint64_t remote_ticket(const struct request *request, uint64_t ino);
+
+/* Data that it adds to the reply is valid until the next call. */
+void remote_show(const struct request *request,
+		 DistributedFs__FileReply *reply);
+
+#endif

@@ -1,0 +1,189 @@
+/* Tickets and what connections reached. */
+#include "storaged/auth/ticketing.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "common/os/log.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/core/record/inode.h"
+#include "storaged/core/auth/secret.h"
+#include "storaged/log/submit.h"
+
+_Static_assert(COMMAND_SECRET_BYTES == crypto_shorthash_KEYBYTES, "one size");
+
+struct reach {
+	struct storaged *s;
+	bool known; /* the secret: it never changes */
+	bool asking;
+	uint8_t secret[COMMAND_SECRET_BYTES];
+};
+
+struct reach *reach_new(struct storaged *s)
+{
+	struct reach *reach = calloc(1, sizeof(*reach));
+
+	if (reach)
+		reach->s = s;
+	return reach;
+}
+
+void reach_free(struct reach *reach)
+{
+	if (reach)
+		sodium_memzero(reach->secret, sizeof(reach->secret));
+	free(reach);
+}
+
+/* --- the secret --- */
+
+static void on_made(void *ctx, enum rfs_err err,
+		    const struct store_result *result)
+{
+	struct reach *reach = ctx;
+
+	(void)result;
+	reach->asking = false;
+	if (err != RFS_ERR_OK)
+		log_debug("secret: %s", rfs_err_text(err));
+}
+
+static void make_secret(struct reach *reach)
+{
+	uint8_t secret[COMMAND_SECRET_BYTES];
+	const struct command command = {.op = COMMAND_SECRET,
+					.data = {secret, sizeof(secret)}};
+
+	if (reach->asking)
+		return;
+	reach->asking = true;
+	randombytes_buf(secret, sizeof(secret));
+	submit_command(reach->s->submit, &command, on_made, reach);
+	sodium_memzero(secret, sizeof(secret));
+}
+
+static bool all_know_tickets(const struct reach *reach)
+{
+	return cluster_all_apply(reach->s->cluster, COMMAND_VERSION_SECRET);
+}
+
+static void learn_secret(struct reach *reach)
+{
+	struct kv kv;
+
+	if (reach->known ||
+	    state_begin_read(reach->s->state, &kv) != RFS_ERR_OK)
+		return;
+	enum rfs_err err = secret_get(&kv, reach->secret);
+
+	state_end_read(reach->s->state, &kv);
+	reach->known = err == RFS_ERR_OK;
+	if (err == RFS_ERR_NOENT && all_know_tickets(reach))
+		make_secret(reach);
+}
+
+bool reach_can_sign(struct reach *reach)
+{
+	learn_secret(reach);
+	return reach->known;
+}
+
+uint64_t reach_sign(const struct reach *reach, const uint8_t *text,
+		    size_t bytes)
+{
+	uint8_t hash[crypto_shorthash_BYTES];
+	struct reader r;
+
+	crypto_shorthash(hash, text, bytes, reach->secret);
+	reader_init(&r, hash, sizeof(hash));
+	uint64_t ticket = reader_u64le(&r);
+
+	return ticket ? ticket : 1;
+}
+
+/* --- tickets --- */
+
+/* session 0: to address the inode; else to write to it. Never 0. */
+static uint64_t sign(const struct reach *reach, const struct command_user *who,
+		     uint64_t ino, uint64_t session)
+{
+	uint8_t text[20];
+	struct writer w;
+
+	writer_init(&w, text, sizeof(text));
+	writer_u32le(&w, who->uid);
+	writer_u64le(&w, ino);
+	writer_u64le(&w, session);
+	return reach_sign(reach, text, sizeof(text));
+}
+
+static bool was_reached(const struct reached *reached, uint64_t ino)
+{
+	return reached && reached->ino[ino % REACH_KEPT] == ino;
+}
+
+static enum rfs_err check_one(const struct reach *reach,
+			      const struct command_user *who,
+			      const struct reached *reached, uint64_t ino,
+			      uint64_t ticket)
+{
+	if (ino == 0 || ino == INODE_ROOT || was_reached(reached, ino))
+		return RFS_ERR_OK;
+	if (reach->known)
+		return ticket == sign(reach, who, ino, 0) ? RFS_ERR_OK
+							  : RFS_ERR_STALE;
+	/* Another node knows it: this one lags behind. */
+	if (ticket != 0)
+		return RFS_ERR_BUSY;
+	return all_know_tickets(reach) ? RFS_ERR_STALE : RFS_ERR_OK;
+}
+
+enum rfs_err reach_check(struct reach *reach, const struct command_user *who,
+			 const struct reached *reached,
+			 const DistributedFs__FileRequest *asked)
+{
+	if (who->uid == 0)
+		return RFS_ERR_OK;
+	learn_secret(reach);
+	enum rfs_err err =
+		check_one(reach, who, reached, asked->ino, asked->ticket);
+
+	return err ? err
+		   : check_one(reach, who, reached, asked->target_ino,
+			       asked->target_ticket);
+}
+
+uint64_t reach_list(struct reach *reach, const struct command_user *who,
+		    struct reached **reached, uint64_t ino)
+{
+	if (who->uid == 0)
+		return 0;
+	if (!*reached) {
+		*reached = calloc(1, sizeof(**reached));
+		CHECK(*reached != NULL);
+	}
+	(*reached)->ino[ino % REACH_KEPT] = ino;
+	return reach->known ? sign(reach, who, ino, 0) : 0;
+}
+
+void reach_show(struct reach *reach, const struct command_user *who,
+		struct reached **reached, DistributedFs__FileAttr *attr)
+{
+	attr->ticket = reach_list(reach, who, reached, attr->ino);
+}
+
+uint64_t reach_writer(const struct reach *reach, const struct command_user *who,
+		      uint64_t ino, uint64_t session)
+{
+	return who->uid != 0 && reach->known ? sign(reach, who, ino, session)
+					     : 0;
+}
+
+bool reach_is_writer(const struct reach *reach, const struct command_user *who,
+		     const DistributedFs__FileRequest *asked)
+{
+	return asked->writer_ticket != 0 && asked->session != 0 &&
+	       asked->writer_ticket ==
+		       reach_writer(reach, who, asked->ino, asked->session);
+}

@@ -1,0 +1,118 @@
+/* Paths, ancestors and squashed users. */
+#include "storaged/core/auth/export.h"
+
+#include <string.h>
+
+#include "storaged/core/auth/acl.h"
+#include "storaged/core/query.h"
+#include "storaged/core/auth/permissions.h"
+
+enum rfs_err export_find_root(struct kv *kv, const char *path, uint64_t *root)
+{
+	struct inode dir = {.ino = INODE_ROOT};
+
+	for (const char *slash = path; slash != NULL;) {
+		const char *name = slash + 1;
+
+		slash = strchr(name, '/');
+		const size_t bytes =
+			slash ? (size_t)(slash - name) : strlen(name);
+
+		if (bytes == 0)
+			continue;
+		enum rfs_err err = query_lookup(
+			kv, dir.ino,
+			(struct bytes){(const uint8_t *)name, bytes}, &dir);
+
+		if (err)
+			return err;
+		if (!inode_is(&dir, INODE_TYPE_DIR))
+			return RFS_ERR_NOTDIR;
+	}
+	*root = dir.ino;
+	return RFS_ERR_OK;
+}
+
+bool export_contains(struct kv *kv, uint64_t root, const struct inode *dir)
+{
+	struct inode at = *dir;
+
+	if (root == INODE_ROOT)
+		return true;
+	for (uint32_t level = 0; at.ino != root; level++)
+		if (level == EXPORT_LEVELS_MAX || at.ino == INODE_ROOT ||
+		    inode_load(kv, at.parent, &at) != RFS_ERR_OK)
+			return false;
+	return true;
+}
+
+static bool is_squashed(const struct export_users *users, uint32_t id)
+{
+	return id == 0 ? users->squashes_root : users->squashes_others;
+}
+
+uint32_t export_uid(const struct export_users *users, uint32_t uid)
+{
+	return is_squashed(users, uid) ? users->anon_uid : uid;
+}
+
+uint32_t export_gid(const struct export_users *users, uint32_t gid)
+{
+	return is_squashed(users, gid) ? users->anon_gid : gid;
+}
+
+struct command_user export_user(const struct export_users *users, uint32_t uid,
+				uint32_t gid, uint8_t *groups,
+				size_t groups_bytes)
+{
+	struct command_user user = {.uid = export_uid(users, uid)};
+	const size_t count = groups_bytes / sizeof(uint32_t);
+	struct reader r;
+	struct writer w;
+
+	if (user.uid == 0)
+		return user;
+	user.gid = export_gid(users, gid);
+	if (count == 0)
+		return user;
+	reader_init(&r, groups, groups_bytes);
+	writer_init(&w, groups, groups_bytes);
+	for (size_t i = 0; i < count && i < COMMAND_GROUPS_MAX; i++)
+		writer_u32le(&w, export_gid(users, reader_u32le(&r)));
+	user.groups = (struct bytes){groups, writer_bytes(&w)};
+	return user;
+}
+
+static bool allows(struct kv *kv, const struct export_users *users,
+		   uint32_t uid, uint32_t gid, const struct inode *file,
+		   uint32_t wanted)
+{
+	const struct command_user user = export_user(users, uid, gid, NULL, 0);
+
+	return rights_allow(kv, &user, file, wanted) == RFS_ERR_OK;
+}
+
+bool export_could_open(struct kv *kv, const struct export_users *users,
+		       const struct inode *file, uint32_t wanted)
+{
+	const uint32_t other = UINT32_MAX; /* an id that no file names */
+	struct acl acl;
+
+	if (export_uid(users, file->uid) == file->uid ||
+	    allows(kv, users, other, other, file, wanted) ||
+	    allows(kv, users, other, file->gid, file, wanted))
+		return true;
+	if (acl_load(kv, file, INODE_HAS_ACL, &acl) != RFS_ERR_OK)
+		return false;
+	for (uint32_t i = 0; i < acl.count; i++) {
+		const struct acl_entry *entry = &acl.entries[i];
+
+		if ((entry->perm & wanted) == wanted &&
+		    allows(kv, users,
+			   entry->tag == ACL_USER ? entry->id : other,
+			   entry->tag == ACL_GROUP ? entry->id : other, file,
+			   wanted))
+			return true;
+	}
+	return false;
+}

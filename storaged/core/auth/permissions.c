@@ -1,0 +1,273 @@
+/* Permission bits, sticky directories, ownership, set-gid. */
+#include "storaged/core/auth/permissions.h"
+
+#include <string.h>
+
+#include "storaged/core/auth/acl.h"
+
+#define STICKY	    01000u
+#define GROUP_PERMS 0070u
+
+static bool is_root(const struct command_user *user)
+{
+	return user->uid == 0;
+}
+
+static bool owns(const struct command_user *user, const struct inode *inode)
+{
+	return is_root(user) || inode->uid == user->uid;
+}
+
+/* As in the kernel, an ACL does not count while the mode gives the group, or
+ * the mask, nothing. */
+bool rights_allow_by(const struct acl *acl, const struct command_user *user,
+		     const struct inode *inode, uint32_t wanted)
+{
+	uint32_t bits = inode->mode;
+
+	if (inode->uid == user->uid)
+		bits >>= 6;
+	else if (acl->count > 0 && (bits & GROUP_PERMS))
+		return acl_allows(acl, user, inode->gid, wanted);
+	else if (command_user_is_in(user, inode->gid))
+		bits >>= 3;
+	return (bits & wanted) == wanted;
+}
+
+enum rfs_err rights_allow(struct kv *kv, const struct command_user *user,
+			  const struct inode *inode, uint32_t wanted)
+{
+	struct acl acl;
+
+	if (is_root(user))
+		return RFS_ERR_OK;
+	enum rfs_err err = acl_load(kv, inode, INODE_HAS_ACL, &acl);
+
+	if (err)
+		return err;
+	return rights_allow_by(&acl, user, inode, wanted) ? RFS_ERR_OK
+							  : RFS_ERR_ACCESS;
+}
+
+/* ---- names ----------------------------------------------------------- */
+
+enum rfs_err rights_add(struct kv *kv, const struct command_user *user,
+			const struct inode *parent)
+{
+	return rights_allow(kv, user, parent, RIGHTS_WRITE | RIGHTS_SEARCH);
+}
+
+enum rfs_err rights_remove(struct kv *kv, const struct command_user *user,
+			   const struct inode *parent,
+			   const struct inode *victim)
+{
+	enum rfs_err err = rights_add(kv, user, parent);
+
+	if (err)
+		return err;
+	return (parent->mode & STICKY) && !owns(user, parent) &&
+			       !owns(user, victim)
+		       ? RFS_ERR_PERM
+		       : RFS_ERR_OK;
+}
+
+/* A character device 0:0 is a whiteout of overlayfs, which anybody may make. */
+static bool is_device(const struct command *command)
+{
+	uint32_t type = command->mode & INODE_TYPE_MASK;
+
+	return command->op == COMMAND_MKNOD &&
+	       (type == INODE_TYPE_BLOCK ||
+		(type == INODE_TYPE_CHAR && command->rdev != 0));
+}
+
+enum rfs_err rights_make(struct kv *kv, const struct command *command,
+			 const struct inode *parent)
+{
+	const struct command_user *user = &command->user;
+
+	if (is_root(user))
+		return RFS_ERR_OK;
+	if (command->uid != user->uid ||
+	    !command_user_is_in(user, command->gid))
+		return RFS_ERR_DENIED;
+	enum rfs_err err = rights_add(kv, user, parent);
+
+	return !err && is_device(command) ? RFS_ERR_PERM : err;
+}
+
+/* As fs.protected_hardlinks = 1: a name keeps a file alive, with its set-id
+ * bits, after its owner has removed it. */
+enum rfs_err rights_link(struct kv *kv, const struct command_user *user,
+			 const struct inode *inode)
+{
+	const uint32_t runs_as_group = INODE_SETGID | INODE_GROUP_EXEC;
+
+	if (owns(user, inode))
+		return RFS_ERR_OK;
+	if (!inode_is(inode, INODE_TYPE_REGULAR) ||
+	    (inode->mode & INODE_SETUID) ||
+	    (inode->mode & runs_as_group) == runs_as_group ||
+	    rights_allow(kv, user, inode, RIGHTS_READ | RIGHTS_WRITE))
+		return RFS_ERR_PERM;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err rights_move(struct kv *kv, const struct command_user *user,
+			 const struct inode *moved)
+{
+	if (!inode_is(moved, INODE_TYPE_DIR))
+		return RFS_ERR_OK;
+	return rights_allow(kv, user, moved, RIGHTS_WRITE);
+}
+
+/* ---- content and attributes ------------------------------------------ */
+
+enum rfs_err rights_write(struct kv *kv, const struct command_user *user,
+			  const struct inode *inode)
+{
+	return user->writes ? RFS_ERR_OK
+			    : rights_allow(kv, user, inode, RIGHTS_WRITE);
+}
+
+enum rfs_err rights_open(struct kv *kv, const struct command_user *user,
+			 const struct inode *inode)
+{
+	if (rights_write(kv, user, inode) == RFS_ERR_OK)
+		return RFS_ERR_OK;
+	return rights_allow(kv, user, inode, RIGHTS_READ);
+}
+
+/* Whoever may write may set both times to now, as touch(1) does, or change the
+ * size, which moves them. Any other time is the owner's to set. */
+static enum rfs_err may_set_times(struct kv *kv, const struct command *command,
+				  const struct inode *inode)
+{
+	const uint32_t now = COMMAND_SET_ATIME_NOW | COMMAND_SET_MTIME_NOW;
+	uint32_t mask = command->set_mask;
+
+	if (owns(&command->user, inode))
+		return RFS_ERR_OK;
+	if (mask & (COMMAND_SET_ATIME | COMMAND_SET_MTIME))
+		return RFS_ERR_PERM;
+	if (!(mask & now) || (mask & COMMAND_SET_SIZE))
+		return RFS_ERR_OK;
+	return (mask & now) == now
+		       ? rights_allow(kv, &command->user, inode, RIGHTS_WRITE)
+		       : RFS_ERR_PERM;
+}
+
+enum rfs_err rights_setattr(struct kv *kv, const struct command *command,
+			    const struct inode *inode)
+{
+	const struct command_user *user = &command->user;
+	uint32_t mask = command->set_mask;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (is_root(user))
+		return RFS_ERR_OK;
+	if (mask & COMMAND_SET_SIZE)
+		err = rights_write(kv, user, inode);
+	if (err)
+		return err;
+	if ((mask & (COMMAND_SET_UID | COMMAND_SET_GID | COMMAND_SET_MODE)) &&
+	    !owns(user, inode))
+		return RFS_ERR_PERM;
+	if ((mask & COMMAND_SET_UID) && command->uid != inode->uid)
+		return RFS_ERR_PERM;
+	if ((mask & COMMAND_SET_GID) && command->gid != inode->gid &&
+	    !command_user_is_in(user, command->gid))
+		return RFS_ERR_PERM;
+	return may_set_times(kv, command, inode);
+}
+
+enum rfs_err rights_put(struct kv *kv, const struct command *command,
+			const struct inode *inode)
+{
+	enum rfs_err err =
+		rights_allow(kv, &command->user, inode, RIGHTS_WRITE);
+
+	if (err)
+		return err;
+	return command->set_mask && !owns(&command->user, inode) ? RFS_ERR_PERM
+								 : RFS_ERR_OK;
+}
+
+/* ---- extended attributes --------------------------------------------- */
+
+static bool is_in(struct bytes name, const char *space)
+{
+	size_t bytes = strlen(space);
+
+	return name.bytes >= bytes && memcmp(name.data, space, bytes) == 0;
+}
+
+bool rights_type_takes_xattr(uint32_t mode, struct bytes name)
+{
+	uint32_t type = mode & INODE_TYPE_MASK;
+
+	return !is_in(name, "user.") || type == INODE_TYPE_REGULAR ||
+	       type == INODE_TYPE_DIR;
+}
+
+enum rfs_err rights_set_xattr(struct kv *kv, const struct command_user *user,
+			      const struct inode *inode, struct bytes name)
+{
+	if (is_root(user))
+		return RFS_ERR_OK;
+	if (is_in(name, "trusted.") || is_in(name, "security.") ||
+	    !rights_type_takes_xattr(inode->mode, name))
+		return RFS_ERR_PERM;
+	/* ACLs; and whoever may write in a sticky directory shares it. */
+	if ((is_in(name, "system.") ||
+	     (inode_is(inode, INODE_TYPE_DIR) && (inode->mode & STICKY))) &&
+	    !owns(user, inode))
+		return RFS_ERR_PERM;
+	return is_in(name, "system.")
+		       ? RFS_ERR_OK
+		       : rights_allow(kv, user, inode, RIGHTS_WRITE);
+}
+
+enum rfs_err rights_get_xattr(struct kv *kv, const struct command_user *user,
+			      const struct inode *inode, struct bytes name)
+{
+	if (is_root(user) || is_in(name, "security.") || is_in(name, "system."))
+		return RFS_ERR_OK;
+	if (is_in(name, "trusted.") ||
+	    !rights_type_takes_xattr(inode->mode, name))
+		return RFS_ERR_NODATA;
+	return rights_allow(kv, user, inode, RIGHTS_READ);
+}
+
+bool rights_hide_xattr(const struct command_user *user, struct bytes name)
+{
+	return !is_root(user) && is_in(name, "trusted.");
+}
+
+/* ---- set-id bits ----------------------------------------------------- */
+
+uint32_t rights_mode(const struct command_user *user, uint32_t mode,
+		     uint32_t gid)
+{
+	return is_root(user) || command_user_is_in(user, gid)
+		       ? mode
+		       : mode & ~INODE_SETGID;
+}
+
+uint32_t rights_mode_in(const struct command_user *user, uint32_t mode,
+			const struct inode *parent)
+{
+	if ((mode & INODE_TYPE_MASK) == INODE_TYPE_DIR ||
+	    !(mode & INODE_GROUP_EXEC) || !(parent->mode & INODE_SETGID))
+		return mode;
+	return rights_mode(user, mode, parent->gid);
+}
+
+void rights_drop_privileges(const struct command_user *user,
+			    struct inode *inode)
+{
+	if (is_root(user) || !inode_is(inode, INODE_TYPE_REGULAR))
+		return;
+	inode_drop_privileges(inode);
+	inode->mode = rights_mode(user, inode->mode, inode->gid);
+}

@@ -1,0 +1,16 @@
+/* The secret of the cluster, known to all storaged and to nobody else: they
+ * sign with it what another node must believe (storaged/auth/ticketing.h). Made once, by
+ * the first COMMAND_SECRET. */
+#ifndef RAFTFS_STORAGED_CORE_AUTH_SECRET_H
+#define RAFTFS_STORAGED_CORE_AUTH_SECRET_H
+
+#include "storaged/core/apply.h"
+
+/* COMMAND_SECRET. A later one changes nothing. */
+enum rfs_err secret_set(struct apply *a);
+
+/* NOENT: there is none yet. */
+RFS_MUST_USE enum rfs_err secret_get(struct kv *kv,
+				     uint8_t secret[COMMAND_SECRET_BYTES]);
+
+#endif

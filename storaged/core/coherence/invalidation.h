@@ -1,0 +1,50 @@
+/* Marks: for each inode and each name, the log index of the latest entry that
+ * may change it. Who keeps an answer compares them with the index of the state
+ * that gave it (rule M1, docs/SAFETY.md).
+ *
+ * An entry that is received before it is applied is marked twice, because what
+ * it changes is not certain yet:
+ *
+ *	received  by the rules of limbo.h, from the state as it is. A name that
+ *		  an entry in between makes, or gives to another inode, is not
+ *		  seen.
+ *	applied   exactly, and with the index of the last entry received by then
+ *
+ * So what an entry in between changed counts as changed by all that were
+ * received after it, and an answer from a state between is not given again.
+ *
+ * Inodes without a name have no marks when they end: their answers are not
+ * kept.
+ */
+#ifndef RAFTFS_STORAGED_CORE_COHERENCE_INVALIDATION_H
+#define RAFTFS_STORAGED_CORE_COHERENCE_INVALIDATION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "storaged/core/coherence/conflicts.h"
+#include "storaged/core/machine.h"
+
+struct marks {
+	/* The thing with this hash (common/treehash.h) may be changed by an
+	 * entry up to index. */
+	void (*mark)(void *ctx, uint64_t hash, uint64_t index);
+	void *ctx;
+	struct limbo *limbo; /* memory for the work; borrowed */
+	uint64_t index;	     /* entries up to here are marked */
+};
+
+/* An entry was applied; in log order. effects->changed_all is for the caller.
+ */
+void marks_applied(struct marks *marks, const struct store_effects *effects,
+		   uint64_t index);
+
+/* Entries after marks->index were received: begin, add each command, end with
+ * the index of the last entry. kv: a transaction on the state, in which every
+ * entry that marks_applied() was told of is to be seen. False: the entries may
+ * change anything; there are no marks for them. */
+void marks_begin(struct marks *marks, struct kv *kv);
+void marks_add(struct marks *marks, struct kv *kv, struct bytes command);
+RFS_MUST_USE bool marks_end(struct marks *marks, uint64_t last);
+
+#endif

@@ -1,0 +1,107 @@
+/* The journal: the latest changes of the tree, in a ring of fixed size.
+ *
+ * Each node writes its own journal while it applies entries. The journal is not
+ * part of the state, but the records of an entry are the same on all nodes. It
+ * has no gaps: it holds every record after journal_floor(), up to the entry at
+ * journal_index(). Records name inodes by number; paths are computed only for
+ * clients that watch (sight.h).
+ */
+#ifndef RAFTFS_STORAGED_CORE_JOURNAL_JOURNAL_H
+#define RAFTFS_STORAGED_CORE_JOURNAL_JOURNAL_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/bytes.h"
+
+#define JOURNAL_BYTES_MIN (64u * 1024u)
+#define JOURNAL_PART_BITS 10
+#define JOURNAL_WHOLE	  ((1u << JOURNAL_PART_BITS) - 1)
+
+/* A position orders changes: the log index, then the part. If an entry can make
+ * several changes, they are its parts 1, 2, ... Part 0 stands for the whole
+ * entry and so comes last. */
+static inline uint64_t journal_position(uint64_t index, uint32_t part)
+{
+	return index << JOURNAL_PART_BITS | (part ? part : JOURNAL_WHOLE);
+}
+
+static inline uint64_t journal_index_of(uint64_t position)
+{
+	return position >> JOURNAL_PART_BITS;
+}
+
+static inline uint32_t journal_part_of(uint64_t position)
+{
+	return (position & JOURNAL_WHOLE) % JOURNAL_WHOLE;
+}
+
+/* The numbers are those of enum raftfs_change_kind, and are stored. */
+enum journal_kind {
+	JOURNAL_CREATE = 1,   /* dir, name */
+	JOURNAL_REMOVE = 2,   /* dir, name */
+	JOURNAL_MOVE = 3,     /* dir, name, to_dir, to_name; other: replaced */
+	JOURNAL_EXCHANGE = 4, /* the same; other moves the opposite way */
+	JOURNAL_MODIFY = 5,
+	JOURNAL_ATTRIB = 6,
+	/* Not a change: mode, uid, gid and, as the name, the ACL that a
+	 * directory had up to this position. */
+	JOURNAL_RIGHTS = 100,
+};
+
+/* Name and to_name follow it, then zeros up to a multiple of 8 bytes. */
+struct journal_record {
+	uint64_t position;
+	int64_t ts_ns; /* cluster time of the entry */
+	uint64_t session;
+	uint64_t ino;
+	uint64_t dir;
+	uint64_t to_dir;
+	uint64_t other; /* an inode, or 0 */
+	uint32_t uid;
+	uint32_t gid;
+	uint16_t mode;
+	uint16_t other_mode;
+	uint16_t name_bytes;
+	uint8_t to_name_bytes;
+	uint8_t kind;
+};
+
+_Static_assert(sizeof(struct journal_record) == 72, "it is stored");
+
+size_t journal_record_bytes(const struct journal_record *record);
+struct bytes journal_name(const struct journal_record *record);
+struct bytes journal_to_name(const struct journal_record *record);
+
+struct journal;
+
+/* NULL: out of memory. */
+struct journal *journal_new(size_t bytes);
+void journal_free(struct journal *journal);
+
+/* The state is at this index. If the journal is ahead, it drops the later
+ * records. If it is behind, it drops all, because some are missing. */
+void journal_align(struct journal *journal, uint64_t index);
+
+/* The caller adds the records of the entries after `after`, up to `last`. */
+void journal_begin(struct journal *journal, uint64_t after, uint64_t last);
+
+/* Copies the record and sets the lengths of its names. Old records make room.
+ */
+void journal_add(struct journal *journal, const struct journal_record *record,
+		 struct bytes name, struct bytes to_name);
+
+uint64_t journal_floor(const struct journal *journal); /* a position */
+uint64_t journal_index(const struct journal *journal);
+
+/* Changes whenever journal_align() had to act; numbers are void then. */
+uint64_t journal_generation(const struct journal *journal);
+
+/* Records have consecutive numbers: that of the first one after a position. */
+uint64_t journal_seek(const struct journal *journal, uint64_t position);
+
+/* NULL: not written yet, or dropped. Valid until the journal changes. */
+const struct journal_record *journal_at(const struct journal *journal,
+					uint64_t number);
+
+#endif

@@ -1,0 +1,152 @@
+/* Climbs from a changed name to the watched directory. */
+#include "storaged/core/journal/journal_filter.h"
+
+#include "storaged/core/auth/acl.h"
+#include "storaged/core/tree/namespace.h"
+#include "storaged/core/auth/permissions.h"
+
+/* Bounds the search for a file with thousands of names deep in the tree. */
+#define STEPS_MAX (4u * 1024 * 1024)
+
+static int compare_names(struct bytes a, struct bytes b)
+{
+	if (a.bytes != b.bytes)
+		return a.bytes < b.bytes ? -1 : 1;
+	return memcmp(a.data, b.data, a.bytes);
+}
+
+/* --- rights --- */
+
+static uint32_t rights_needed(const struct sight *sight)
+{
+	return sight->name.bytes ? RIGHTS_SEARCH : RIGHTS_READ | RIGHTS_SEARCH;
+}
+
+static bool was_allowed(const struct sight *sight, uint64_t dir,
+			uint64_t position, uint32_t wanted)
+{
+	const struct journal_record *then =
+		nameindex_rights(sight->index, dir, position);
+	struct inode inode;
+	struct acl acl;
+
+	if (!then)
+		return !inode_load(sight->kv, dir, &inode) &&
+		       !rights_allow(sight->kv, sight->user, &inode, wanted);
+	inode = (struct inode){
+		.mode = then->mode, .uid = then->uid, .gid = then->gid};
+	return !acl_decode(journal_name(then), &acl) &&
+	       rights_allow_by(&acl, sight->user, &inode, wanted);
+}
+
+/* The index has every directory that was moved or removed since. */
+static uint64_t parent_at(const struct sight *sight, uint64_t dir,
+			  uint64_t position)
+{
+	struct nameindex_name name = {0};
+	struct inode inode;
+
+	if (nameindex_next(sight->index, dir, position, &name))
+		return name.dir;
+	return inode_load(sight->kv, dir, &inode) ? 0 : inode.parent;
+}
+
+static bool was_reachable(const struct sight *sight, uint64_t position)
+{
+	uint64_t dir = sight->dir;
+
+	for (uint32_t i = 0; dir != INODE_ROOT && i < SIGHT_LEVELS_MAX; i++) {
+		dir = parent_at(sight, dir, position);
+		if (!was_allowed(sight, dir, position, RIGHTS_SEARCH))
+			return false;
+	}
+	return dir == INODE_ROOT;
+}
+
+static bool was_visible(const struct sight *sight,
+			const struct sight_path *path, uint64_t position)
+{
+	if (sight->user->uid == 0)
+		return true;
+	for (uint32_t i = 0; i < path->count; i++)
+		if (!was_allowed(sight, path->steps[i].dir, position,
+				 rights_needed(sight)))
+			return false;
+	return was_reachable(sight, position);
+}
+
+enum rfs_err sight_check(const struct sight *sight)
+{
+	struct inode dir;
+	enum rfs_err err = namespace_load_dir(sight->kv, sight->dir, &dir);
+
+	return err ? err
+		   : rights_allow(sight->kv, sight->user, &dir,
+				  rights_needed(sight));
+}
+
+/* --- paths --- */
+
+static bool see_name(const struct sight *sight, uint64_t dir, struct bytes name,
+		     uint64_t position, struct sight_path *path)
+{
+	struct nameindex_name step = {.dir = dir, .name = name};
+
+	if (sight->name.bytes &&
+	    (dir != sight->dir || compare_names(name, sight->name) != 0))
+		return false;
+	path->count = 0;
+	do {
+		path->steps[path->count++] = step;
+		if (step.dir == sight->dir)
+			return was_visible(sight, path, position);
+		step.cursor = NULL;
+	} while (path->count < SIGHT_LEVELS_MAX &&
+		 nameindex_next(sight->index, step.dir, position, &step));
+	return false;
+}
+
+static bool precedes(const struct nameindex_name *a,
+		     const struct nameindex_name *b)
+{
+	return a->dir != b->dir ? a->dir < b->dir
+				: compare_names(a->name, b->name) < 0;
+}
+
+static bool see_inode(const struct sight *sight, uint64_t ino,
+		      uint64_t position, struct sight_path *path)
+{
+	const uint64_t steps_end = nameindex_steps(sight->index) + STEPS_MAX;
+	struct nameindex_name name = {0}, best = {0};
+
+	while (nameindex_steps(sight->index) < steps_end &&
+	       nameindex_next(sight->index, ino, position, &name))
+		if ((!best.dir || precedes(&name, &best)) &&
+		    see_name(sight, name.dir, name.name, position, path))
+			best = name;
+	return best.dir && see_name(sight, best.dir, best.name, position, path);
+}
+
+bool sight_see(const struct sight *sight, const struct journal_record *record,
+	       struct sight_path *path, struct sight_path *to)
+{
+	const uint64_t position = record->position;
+
+	path->count = to->count = 0;
+	path->seen = to->seen = false;
+	if (record->kind == JOURNAL_RIGHTS)
+		return false;
+	if (!sight->name.bytes && record->ino == sight->dir)
+		path->seen = was_visible(sight, path, position);
+	else if (record->dir)
+		path->seen = see_name(sight, record->dir, journal_name(record),
+				      position, path);
+	else
+		path->seen = see_inode(sight, record->ino, position, path);
+	if (!sight->name.bytes && record->other == sight->dir)
+		to->seen = was_visible(sight, to, position);
+	else if (record->to_dir)
+		to->seen = see_name(sight, record->to_dir,
+				    journal_to_name(record), position, to);
+	return path->seen || to->seen;
+}

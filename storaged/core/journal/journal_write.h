@@ -1,0 +1,18 @@
+/* Writes the journal records of the command that is being applied. Without a
+ * journal these functions do nothing. */
+#ifndef RAFTFS_STORAGED_CORE_JOURNAL_JOURNAL_WRITE_H
+#define RAFTFS_STORAGED_CORE_JOURNAL_JOURNAL_WRITE_H
+
+#include "storaged/core/apply.h"
+
+/* After any command that succeeded. */
+void notes_command(struct apply *a);
+
+/* After a RENAME. other: the inode that had the new name, or NULL. */
+void notes_rename(struct apply *a, const struct inode *moved,
+		  const struct inode *other);
+
+/* Before an inode is removed, or gets another mode, owner or ACL. */
+void notes_rights(struct apply *a, const struct inode *inode);
+
+#endif

@@ -1,0 +1,52 @@
+/* The names that an inode had at a position of the journal, and the permissions
+ * that a directory had.
+ *
+ * The state leads from names to inodes only. This index leads back. It exists
+ * in memory while clients watch, and has two sources: the journal, for all that
+ * changed since its floor, and listings of the watched trees, for the rest.
+ * Every directory that the journal moves is listed too, because it may have
+ * entered or left a watched tree.
+ *
+ * "At a position" means just before the change with that position. kv is always
+ * the state at journal_index().
+ */
+#ifndef RAFTFS_STORAGED_CORE_JOURNAL_NAMEINDEX_H
+#define RAFTFS_STORAGED_CORE_JOURNAL_NAMEINDEX_H
+
+#include "storaged/core/journal/journal.h"
+#include "storaged/core/record/kv.h"
+
+struct nameindex;
+
+/* The journal is borrowed. NULL: out of memory. */
+struct nameindex *nameindex_new(const struct journal *journal,
+				size_t bytes_max);
+void nameindex_free(struct nameindex *index);
+
+/* Do a bounded part of the work to cover the tree below dir; with a name, to
+ * cover that name in dir alone.
+ *
+ * OK: the index answers for it until the journal changes. BUSY: call again.
+ * LIMIT: it does not fit into bytes_max, and the index starts over. */
+RFS_MUST_USE enum rfs_err nameindex_cover(struct nameindex *index,
+					  struct kv *kv, uint64_t dir,
+					  struct bytes name);
+
+struct nameindex_name {
+	uint64_t dir;
+	struct bytes name;
+	const void *cursor; /* NULL before the first call */
+};
+
+/* The next name of an inode, in no order. False: there is none. */
+bool nameindex_next(struct nameindex *index, uint64_t ino, uint64_t position,
+		    struct nameindex_name *name);
+
+/* The JOURNAL_RIGHTS record of a directory. NULL: the state has its rights. */
+const struct journal_record *nameindex_rights(struct nameindex *index,
+					      uint64_t dir, uint64_t position);
+
+/* Counts the steps of all searches, so that callers can bound their work. */
+uint64_t nameindex_steps(const struct nameindex *index);
+
+#endif

@@ -1,0 +1,68 @@
+/* The runners of the commands that a batch takes. */
+#include "storaged/core/local_apply.h"
+
+#include <string.h>
+
+#include "storaged/core/tree/content.h"
+#include "storaged/core/tree/namespace.h"
+#include "storaged/core/tree/rename.h"
+
+/* Numbers that the copy makes up must not meet those of the cluster. */
+#define OWN_NUMBERS (UINT64_C(1) << 62)
+
+static enum rfs_err run(struct apply *a)
+{
+	switch (a->command->op) {
+	case COMMAND_CREATE:
+	case COMMAND_MKDIR:
+	case COMMAND_MKNOD:
+	case COMMAND_SYMLINK:
+		return namespace_make(a);
+	case COMMAND_LINK:
+		return namespace_link(a);
+	case COMMAND_UNLINK:
+		return namespace_unlink(a);
+	case COMMAND_RMDIR:
+		return namespace_rmdir(a);
+	case COMMAND_RENAME:
+		return rename_apply(a);
+	case COMMAND_SETATTR:
+		return content_setattr(a);
+	case COMMAND_WRITE:
+		return content_write(a);
+	default:
+		return RFS_ERR_NOTSUP;
+	}
+}
+
+enum rfs_err rehearse(struct kv *kv, const struct rehearsal *what,
+		      struct freed *freed, struct store_result *result,
+		      struct store_effects *effects)
+{
+	struct apply a = {
+		.kv = kv,
+		.command = what->command,
+		.index = what->index,
+		.file_ns = what->ts_ns,
+		.new_ino = what->new_ino,
+		.result = result,
+		.effects = effects,
+		.freed = freed,
+	};
+	enum rfs_err err = meta_load(kv, &a.meta);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	/* Inodes that were loaded are not counted, but may be removed. */
+	if (a.meta.next_ino == 0)
+		a.meta.next_ino = a.meta.inode_count = OWN_NUMBERS;
+	memset(result, 0, sizeof(*result));
+	memset(effects, 0, sizeof(*effects));
+	freed->count = 0;
+	result->op = what->command->op;
+	result->err = run(&a);
+	effects->freed = freed->chunks;
+	effects->freed_count = freed->count;
+	meta_save(kv, &a.meta);
+	return kv->failed;
+}

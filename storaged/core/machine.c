@@ -1,0 +1,386 @@
+/* One entry: is it next, what is it, may it run, run it, record it. */
+#include "storaged/core/machine.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "storaged/core/apply.h"
+#include "storaged/core/batch.h"
+#include "storaged/core/bounds.h"
+#include "storaged/core/compaction/compact.h"
+#include "storaged/core/tree/content.h"
+#include "storaged/core/time/entrytime.h"
+#include "storaged/core/record/id_ranges.h"
+#include "storaged/core/snapshot/history.h"
+#include "storaged/core/session/delegations.h"
+#include "storaged/core/session/orphan_acks.h"
+#include "storaged/core/session/locks.h"
+#include "storaged/core/tree/namespace.h"
+#include "storaged/core/journal/journal_write.h"
+#include "storaged/core/session/orphans.h"
+#include "storaged/core/auth/privileges.h"
+#include "storaged/core/tree/quota.h"
+#include "storaged/core/reap.h"
+#include "storaged/core/tree/rename.h"
+#include "storaged/core/auth/secret.h"
+#include "storaged/core/session/sessions.h"
+#include "storaged/core/tree/xattr.h"
+
+struct store {
+	struct command command; /* the one being applied */
+	struct command part;	/* and the part of it, if it is a batch */
+	struct freed freed;
+	struct undo_writer undo;
+	struct journal *journal;
+};
+
+enum rfs_err store_new(struct store **store)
+{
+	struct store *made = calloc(1, sizeof(*made));
+
+	if (!made)
+		return RFS_ERR_NOMEM;
+	*store = made;
+	return RFS_ERR_OK;
+}
+
+void store_free(struct store *store)
+{
+	if (!store)
+		return;
+	free(store->freed.chunks);
+	free(store);
+}
+
+void store_set_journal(struct store *store, struct journal *journal)
+{
+	store->journal = journal;
+}
+
+static enum rfs_err run_noop(struct apply *a)
+{
+	(void)a;
+	return RFS_ERR_OK;
+}
+
+/* Who carries out what. */
+static enum rfs_err (*const runners[])(struct apply *a) = {
+	[COMMAND_NOOP] = run_noop,
+	[COMMAND_OPEN_SESSION] = sessions_open,
+	[COMMAND_RENEW_SESSION] = sessions_renew,
+	[COMMAND_CLOSE_SESSION] = sessions_close,
+	[COMMAND_EXPIRE_SESSIONS] = sessions_expire,
+	[COMMAND_GRANT] = grants_make,
+	[COMMAND_EXPIRE_GRANT] = grants_expire,
+	[COMMAND_CREATE] = namespace_make,
+	[COMMAND_MKDIR] = namespace_make,
+	[COMMAND_MKNOD] = namespace_make,
+	[COMMAND_SYMLINK] = namespace_make,
+	[COMMAND_LINK] = namespace_link,
+	[COMMAND_UNLINK] = namespace_unlink,
+	[COMMAND_RMDIR] = namespace_rmdir,
+	[COMMAND_RENAME] = rename_apply,
+	[COMMAND_SETATTR] = content_setattr,
+	[COMMAND_WRITE] = content_write,
+	[COMMAND_SETXATTR] = xattr_change,
+	[COMMAND_REMOVEXATTR] = xattr_erase,
+	[COMMAND_OPEN] = orphans_open,
+	[COMMAND_RELEASE] = orphans_release,
+	[COMMAND_FALLOCATE] = content_fallocate,
+	[COMMAND_PUT] = namespace_put,
+	[COMMAND_SETTLE] = keepers_settle,
+	[COMMAND_OPEN_KEEPER] = sessions_open,
+	[COMMAND_SET_QUOTA] = quota_set,
+	[COMMAND_END_SESSION] = sessions_end,
+	[COMMAND_END_OVERDUE] = sessions_end_overdue,
+	[COMMAND_SECRET] = secret_set,
+	[COMMAND_SHIFT_TIME] = entrytime_shift,
+	[COMMAND_STEER_TIME] = entrytime_steer,
+	[COMMAND_WRITE_SET] = content_write_set,
+	[COMMAND_LOCK] = locks_change,
+	[COMMAND_LOCK_BORROW] = locks_borrow,
+	[COMMAND_LOCK_RETURN] = locks_return,
+	[COMMAND_LOCK_RESET] = locks_reset,
+	[COMMAND_HOLD] = holds_take,
+	[COMMAND_HOLD_NUMBERS] = holds_take_numbers,
+	[COMMAND_BATCH] = batch_run,
+	[COMMAND_HOLD_RECALL] = holds_recall,
+	[COMMAND_HOLD_LEASED] = holds_take,
+	[COMMAND_SET_ACL] = privileges_set,
+	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,
+	[COMMAND_COPY] = content_copy,
+	[COMMAND_ACCESSED] = content_accessed,
+	[COMMAND_SNAPSHOT] = history_snapshot,
+	[COMMAND_REMOVE_SNAPSHOT] = history_remove_snapshot,
+	[COMMAND_SET_WINDOW] = history_set_window,
+	[COMMAND_COMPACT] = compact_apply,
+	[COMMAND_ADOPT_BOUNDS] = bounds_adopt,
+	[COMMAND_DATE_MOMENTS] = history_date_moments,
+};
+
+static enum rfs_err run_as_is(struct apply *a)
+{
+	enum rfs_err err = runners[a->command->op](a);
+
+	if (err)
+		return err;
+	notes_command(a);
+	compact_note(a);
+	return RFS_ERR_OK;
+}
+
+/* Holds of other sessions are recalled first. */
+static enum rfs_err run(struct apply *a)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (a->command->op == COMMAND_SET_QUOTA)
+		err = holds_need_none(a);
+	else if (a->meta.hold_count && command_has_seq(a->command->op))
+		err = holds_admit(a);
+	return err ? err : run_as_is(a);
+}
+
+/* A command of a session, once. */
+static void run_once(struct apply *a)
+{
+	struct session session;
+	bool answered;
+	enum rfs_err err;
+
+	/* A batch that goes on has been found to be new. */
+	if (a->part > 0) {
+		answered = false;
+		err = sessions_load(a->kv, a->command->session, &session);
+	} else {
+		err = sessions_begin(a, &session, &answered);
+	}
+	if (err) {
+		if (!answered)
+			a->result->err = err;
+		return;
+	}
+	a->result->err = run(a);
+	if (a->effects->next_part)
+		return;
+	/* These ask for another try under the same seq: no answer yet. */
+	if (a->result->err != RFS_ERR_BUSY && a->result->err != RFS_ERR_HELD &&
+	    !a->kv->failed)
+		sessions_record(a, &session);
+}
+
+static void run_command(struct apply *a)
+{
+	if (command_has_seq(a->command->op))
+		run_once(a);
+	else
+		a->result->err = run(a);
+}
+
+/* Entries follow one another, and so does their time (F6). */
+static enum rfs_err check_next(const struct meta *meta,
+			       const struct store_entry *entry)
+{
+	if (entry->index != meta->applied_index + 1)
+		return RFS_ERR_INVALID;
+	if (meta->applied_index && entry->ts_ns <= meta->ts_ns)
+		return RFS_ERR_INVALID;
+	return RFS_ERR_OK;
+}
+
+static void end_history(struct apply *a, struct undo_writer *undo, bool idle)
+{
+	const uint64_t moment_count = a->meta.history.moment_count;
+
+	history_end(a, undo, idle);
+	a->effects->loosened |= a->meta.history.moment_count < moment_count;
+}
+
+static void apply_entry(struct apply *a, const struct store_entry *entry,
+			enum rfs_err decoded, struct undo_writer *undo)
+{
+	bool idle = a->command->op == COMMAND_NOOP;
+	const bool has_history = history_is_needed(a);
+	const bool saves_undo = a->command->op != COMMAND_COMPACT;
+
+	a->unslewed_before_ns = entrytime_unslewed_ns(&a->meta.filetime);
+	if (entry->part == 0)
+		entrytime_advance(a, entry);
+	if (entry->part == 0 && entry->epoch != a->meta.epoch)
+		holds_enter_epoch(a);
+	a->file_ns = units_add_sat(entry->ts_ns, a->meta.filetime.shift_ns);
+	if (a->journal && entry->part == 0)
+		journal_begin(a->journal, entry->index - 1, entry->index);
+	if (a->meta.applied_index == 0)
+		namespace_make_root(a);
+	a->result->op = a->command->op;
+	a->result->session = a->command->session;
+	a->result->seq = a->command->seq;
+	if (entry->members)
+		a->meta.stale_below = a->meta.next_chunk;
+	if (has_history && saves_undo)
+		history_begin(a, undo);
+	if (decoded)
+		a->result->err = decoded;
+	else
+		run_command(a);
+	history_follow_step(a);
+	if (has_history && !saves_undo)
+		history_begin(a, undo);
+	orphans_reap(a, idle ? ORPHANS_REAP_IDLE : ORPHANS_REAP_BUSY);
+	reap_some(a, idle);
+	locks_reap(a, 1);
+	holds_reap(a);
+	if (has_history)
+		end_history(a, undo, idle);
+
+	if (a->effects->next_part == 0) {
+		a->meta.applied_index = entry->index;
+		a->meta.term = entry->term;
+		a->meta.epoch = entry->epoch;
+		a->meta.ts_ns = entry->ts_ns;
+	}
+	a->result->time_ns = filetime_at(a->meta.filetime, a->result->ts_ns,
+					 a->result->ts_ns);
+	meta_save(a->kv, &a->meta);
+}
+
+/* The command of an entry; an entry without one is a NOOP. */
+static enum rfs_err entry_decode(const struct store_entry *entry,
+				 struct command *command)
+{
+	if (entry->command.bytes == 0) {
+		*command = (struct command){ .op = COMMAND_NOOP };
+		return RFS_ERR_OK;
+	}
+	return command_decode(entry->command.data, entry->command.bytes,
+			      command);
+}
+
+/* ---- foreseeing ------------------------------------------------------ */
+
+/* The state as it is, to be read only: the first write ends the attempt. */
+static enum rfs_err look_get(void *txn, struct bytes key, struct bytes *value)
+{
+	return kv_get(txn, key, value);
+}
+
+static enum rfs_err look_put(void *txn, struct bytes key, struct bytes value)
+{
+	(void)txn;
+	(void)key;
+	(void)value;
+	return RFS_ERR_NOTSUP;
+}
+
+static enum rfs_err look_del(void *txn, struct bytes key)
+{
+	(void)txn;
+	(void)key;
+	return RFS_ERR_NOTSUP;
+}
+
+static enum rfs_err look_seek(void *txn, struct bytes key, struct bytes *found,
+			      struct bytes *value)
+{
+	return kv_seek(txn, key, found, value);
+}
+
+static enum rfs_err look_next(void *txn, struct bytes *found,
+			      struct bytes *value)
+{
+	return kv_next(txn, found, value);
+}
+
+static const struct kv_ops look_ops = {
+	.get = look_get,
+	.put = look_put,
+	.del = look_del,
+	.seek = look_seek,
+	.next = look_next,
+};
+
+enum rfs_err store_foresee(struct kv *kv, const struct command *command)
+{
+	struct kv look = { .ops = &look_ops, .txn = kv };
+	struct store_effects effects = { .changed_count = 0 };
+	struct store_result result = { .err = RFS_ERR_OK };
+	struct freed freed = { .count = 0 };
+	struct apply a = {
+		.kv = &look,
+		.command = command,
+		.result = &result,
+		.effects = &effects,
+		.freed = &freed,
+	};
+	struct session session;
+	bool answered;
+	enum rfs_err err = meta_load(kv, &a.meta);
+
+	if (err)
+		return err;
+	a.index = a.meta.applied_index + 1;
+	a.ts_ns = a.meta.ts_ns + 1;
+	a.file_ns = filetime_at(a.meta.filetime, a.meta.ts_ns, a.ts_ns);
+	if (command_has_seq(command->op) &&
+	    sessions_begin(&a, &session, &answered) != RFS_ERR_OK)
+		return kv->failed;
+	err = run_as_is(&a);
+	free(freed.chunks);
+	if (kv->failed)
+		return kv->failed;
+	/* A command writes only when nothing can refuse it any more. */
+	if (!look.failed && (err == RFS_ERR_ACCESS || err == RFS_ERR_PERM ||
+			     err == RFS_ERR_DENIED))
+		return err;
+	return RFS_ERR_OK;
+}
+
+/* ---- applying -------------------------------------------------------- */
+
+enum rfs_err store_apply(struct store *store, struct kv *kv,
+			 const struct store_entry *entry,
+			 struct store_result *result,
+			 struct store_effects *effects)
+{
+	struct apply a = {
+		.kv = kv,
+		.command = &store->command,
+		.index = entry->index,
+		.ts_ns = entry->ts_ns,
+		.result = result,
+		.effects = effects,
+		.freed = &store->freed,
+		.journal = store->journal,
+		.part = entry->part,
+		.part_at = entry->part_at,
+		.part_command = &store->part,
+		.run = run_as_is,
+	};
+	enum rfs_err err;
+
+	memset(result, 0, sizeof(*result));
+	memset(effects, 0, sizeof(*effects));
+	store->freed.count = 0;
+	err = meta_load(kv, &a.meta);
+	if (err)
+		return err;
+	if (entry->index <= a.meta.applied_index) {
+		effects->replayed = true;
+		return RFS_ERR_OK;
+	}
+	err = check_next(&a.meta, entry);
+	if (err)
+		return err;
+	err = entry_decode(entry, &store->command);
+	if (err == RFS_ERR_VERSION)
+		return err;
+
+	result->raft_index = entry->index;
+	result->ts_ns = entry->ts_ns;
+	effects->command = entry->command;
+	apply_entry(&a, entry, err, &store->undo);
+	effects->freed = store->freed.chunks;
+	effects->freed_count = store->freed.count;
+	return kv->failed;
+}

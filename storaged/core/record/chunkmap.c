@@ -1,0 +1,830 @@
+/* Extents and chunk records.
+ *
+ * Order inside one change: chunks of the new content are counted first, then
+ * old extents are cut away, then new ones are placed.  So a chunk that is on
+ * both sides is never thought free in between. */
+#include "storaged/core/record/chunkmap.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/check.h"
+#include "storaged/core/record/id_ranges.h"
+#include "storaged/core/record/keys.h"
+#include "storaged/core/record/deferred.h"
+
+#define EXTENT_IMAGE_BYTES 16u
+#define CHUNK_IMAGE_BYTES  (8u + COMMAND_HASH_BYTES)
+#define KEPT_BYTES	   4u /* after the image, while undo records name it */
+
+/* ---- chunk records --------------------------------------------------- */
+
+enum rfs_err chunkmap_chunk_decode(struct kv *kv, struct bytes value,
+				   struct query_chunk *record)
+{
+	struct reader r;
+
+	if (value.bytes != CHUNK_IMAGE_BYTES &&
+	    value.bytes != CHUNK_IMAGE_BYTES + KEPT_BYTES)
+		return kv_corrupt(kv);
+	reader_init(&r, value.data, value.bytes);
+	record->state = QUERY_CHUNK_USED;
+	record->refs = reader_u32le(&r);
+	record->bytes = reader_u32le(&r);
+	reader_copy(&r, record->sha256, COMMAND_HASH_BYTES);
+	record->kept = reader_left(&r) > 0 ? reader_u32le(&r) : 0;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err chunkmap_chunk(struct kv *kv, uint64_t chunk,
+			    struct query_chunk *record)
+{
+	struct key key;
+	struct bytes value;
+	enum rfs_err err;
+
+	err = kv_get(kv, key_number(&key, KEY_CHUNK, chunk), &value);
+	return err ? err : chunkmap_chunk_decode(kv, value, record);
+}
+
+static void chunk_save(struct kv *kv, uint64_t chunk,
+		       const struct query_chunk *record)
+{
+	uint8_t image[CHUNK_IMAGE_BYTES + KEPT_BYTES];
+	struct key key;
+	struct writer w;
+
+	writer_init(&w, image, sizeof(image));
+	writer_u32le(&w, record->refs);
+	writer_u32le(&w, record->bytes);
+	writer_put(&w, record->sha256, COMMAND_HASH_BYTES);
+	if (record->kept)
+		writer_u32le(&w, record->kept);
+	kv_put(kv, key_number(&key, KEY_CHUNK, chunk),
+	       (struct bytes){ image, writer_bytes(&w) });
+}
+
+/* A chunk named for the first time. */
+static void chunk_make(struct apply *a, uint64_t chunk, uint32_t bytes,
+		       const uint8_t sha256[COMMAND_HASH_BYTES])
+{
+	struct query_chunk record = { .refs = 1, .bytes = bytes };
+
+	memcpy(record.sha256, sha256, COMMAND_HASH_BYTES);
+	chunk_save(a->kv, chunk, &record);
+	a->meta.chunk_count++;
+	a->meta.chunk_bytes += bytes;
+}
+
+/* One more extent names a chunk that is in use. */
+static void chunk_ref(struct apply *a, uint64_t chunk)
+{
+	struct query_chunk record = { .refs = 0 };
+
+	if (chunkmap_chunk(a->kv, chunk, &record) != RFS_ERR_OK) {
+		kv_corrupt(a->kv);
+		return;
+	}
+	if (record.refs++ == 0)
+		a->meta.history.kept_bytes -= record.bytes;
+	chunk_save(a->kv, chunk, &record);
+}
+
+static void chunk_save_or_free(struct apply *a, uint64_t chunk,
+			       const struct query_chunk *record)
+{
+	struct key key;
+
+	if (record->refs > 0 || record->kept > 0) {
+		chunk_save(a->kv, chunk, record);
+		return;
+	}
+	kv_del(a->kv, key_number(&key, KEY_CHUNK, chunk));
+	a->meta.chunk_count--;
+	a->meta.chunk_bytes -= record->bytes;
+	apply_freed(a, chunk);
+}
+
+static void chunk_unref(struct apply *a, uint64_t chunk)
+{
+	struct query_chunk record;
+
+	if (chunkmap_chunk(a->kv, chunk, &record) != RFS_ERR_OK ||
+	    record.refs == 0) {
+		kv_corrupt(a->kv);
+		return;
+	}
+	if (--record.refs == 0 && record.kept > 0)
+		a->meta.history.kept_bytes += record.bytes;
+	a->effects->loosened |= record.refs > 0;
+	chunk_save_or_free(a, chunk, &record);
+}
+
+/* ---- extents --------------------------------------------------------- */
+
+static enum rfs_err extent_decode(struct kv *kv, uint64_t end,
+				  struct bytes value,
+				  struct chunkmap_extent *extent)
+{
+	struct reader r;
+	uint32_t length;
+
+	if (value.bytes != EXTENT_IMAGE_BYTES)
+		return kv_corrupt(kv);
+	reader_init(&r, value.data, value.bytes);
+	length = reader_u32le(&r);
+	if (length == 0 || length > end || length > COMMAND_CHUNK_MAX_BYTES)
+		return kv_corrupt(kv);
+	extent->chunk_offset = reader_u32le(&r);
+	extent->chunk = reader_u64le(&r);
+	extent->start = end - length;
+	extent->end = end;
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err extent_found(struct kv *kv, uint64_t map,
+				 struct bytes found, struct bytes value,
+				 struct chunkmap_extent *extent)
+{
+	uint64_t end;
+
+	if (!key_is_pair(found, KEY_EXTENT, map, &end))
+		return RFS_ERR_NOENT;
+	return extent_decode(kv, end, value, extent);
+}
+
+enum rfs_err chunkmap_seek(struct kv *kv, uint64_t map, uint64_t offset,
+			   struct chunkmap_extent *extent)
+{
+	struct key key;
+	struct bytes found, value;
+	enum rfs_err err;
+
+	err = kv_seek(kv, key_pair(&key, KEY_EXTENT, map, offset + 1), &found,
+		      &value);
+	return err ? err : extent_found(kv, map, found, value, extent);
+}
+
+enum rfs_err chunkmap_seek_any(struct kv *kv, uint64_t *map, uint64_t offset,
+			       struct chunkmap_extent *extent)
+{
+	struct key key;
+	struct bytes from = key_pair(&key, KEY_EXTENT, *map, offset + 1);
+	struct bytes found, value;
+	enum rfs_err err = kv_seek(kv, from, &found, &value);
+
+	if (err)
+		return err;
+	if (found.bytes < KEYS_HEAD_BYTES || found.data[0] != KEY_EXTENT)
+		return RFS_ERR_NOENT;
+	*map = key_first_number(found.data);
+	return extent_found(kv, *map, found, value, extent);
+}
+
+enum rfs_err chunkmap_next(struct kv *kv, uint64_t map,
+			   struct chunkmap_extent *extent)
+{
+	struct bytes found, value;
+	enum rfs_err err = kv_next(kv, &found, &value);
+
+	return err ? err : extent_found(kv, map, found, value, extent);
+}
+
+static void extent_put(struct kv *kv, uint64_t map,
+		       const struct chunkmap_extent *extent)
+{
+	uint8_t image[EXTENT_IMAGE_BYTES];
+	struct key key;
+	struct writer w;
+
+	CHECK(extent->start < extent->end);
+	CHECK(extent->end - extent->start <= COMMAND_CHUNK_MAX_BYTES);
+	writer_init(&w, image, sizeof(image));
+	writer_u32le(&w, (uint32_t)(extent->end - extent->start));
+	writer_u32le(&w, extent->chunk_offset);
+	writer_u64le(&w, extent->chunk);
+	kv_put(kv, key_pair(&key, KEY_EXTENT, map, extent->end),
+	       (struct bytes){ image, sizeof(image) });
+}
+
+static void extent_del(struct kv *kv, uint64_t map,
+		       const struct chunkmap_extent *extent)
+{
+	struct key key;
+
+	kv_del(kv, key_pair(&key, KEY_EXTENT, map, extent->end));
+}
+
+/* Take [from, to) out of one extent that it touches.
+ *
+ *	extent     |-----------------|
+ *	cut              [from  to)
+ *	leaves     |-----|      |----|   either may be empty
+ *
+ * The left rest ends elsewhere, so it is a new key; the right one keeps it. */
+static void extent_cut(struct apply *a, uint64_t map,
+		       const struct chunkmap_extent *extent, uint64_t from,
+		       uint64_t to)
+{
+	struct chunkmap_extent left = *extent, right = *extent;
+	bool has_left = extent->start < from;
+	bool has_right = extent->end > to;
+
+	if (has_right) {
+		right.start = to;
+		right.chunk_offset += (uint32_t)(to - extent->start);
+		extent_put(a->kv, map, &right);
+	} else {
+		extent_del(a->kv, map, extent);
+	}
+	if (has_left) {
+		left.end = from;
+		extent_put(a->kv, map, &left);
+	}
+	if (has_left && has_right)
+		chunk_ref(a, extent->chunk);
+	if (!has_left && !has_right)
+		chunk_unref(a, extent->chunk);
+}
+
+/* Take [from, to) out of a map, touching at most `limit` extents. Returns the
+ * bytes taken; *done: nothing of the range is left. */
+static uint64_t map_cut(struct apply *a, uint64_t map, uint64_t from,
+			uint64_t to, uint32_t limit, bool *done)
+{
+	struct chunkmap_extent extent = { .start = 0 };
+	uint64_t taken = 0;
+
+	for (; limit > 0; limit--) {
+		if (chunkmap_seek(a->kv, map, from, &extent) != RFS_ERR_OK ||
+		    extent.start >= to) {
+			*done = true;
+			return taken;
+		}
+		extent_cut(a, map, &extent, from, to);
+		taken += (extent.end < to ? extent.end : to) -
+			 (extent.start > from ? extent.start : from);
+	}
+	*done = false;
+	return taken;
+}
+
+/* ---- remaps ---------------------------------------------------------- */
+
+static bool has_at_least(struct kv *kv, uint64_t map, uint64_t from,
+			 uint64_t to, uint32_t count)
+{
+	struct chunkmap_extent extent = {.start = 0};
+	enum rfs_err err = chunkmap_seek(kv, map, from, &extent);
+
+	while (err == RFS_ERR_OK && extent.start < to) {
+		if (--count == 0)
+			return true;
+		err = chunkmap_next(kv, map, &extent);
+	}
+	return false;
+}
+
+static enum rfs_err wait_for_remap(struct apply *a, const struct inode *inode)
+{
+	a->awaited_ino = inode->ino;
+	return apply_wait(a, STORE_WAIT_REMAP);
+}
+
+enum rfs_err chunkmap_may_change(struct apply *a, const struct inode *inode,
+				 uint64_t from, uint64_t to)
+{
+	if (!inode->remap.to || from >= to)
+		return RFS_ERR_OK;
+	if ((from < inode->remap.to && inode->remap.from < to) ||
+	    has_at_least(a->kv, inode->map, from, to, CHUNKMAP_CHANGE_MAX))
+		return wait_for_remap(a, inode);
+	return RFS_ERR_OK;
+}
+
+static bool joins_hole(struct kv *kv, const struct inode *inode, uint64_t from,
+		       uint64_t to)
+{
+	const struct inode_remap *remap = &inode->remap;
+
+	return remap->shift == INODE_REMAP_ASIDE && from <= remap->to &&
+	       remap->from <= to &&
+	       !has_at_least(kv, inode->map, INODE_REMAP_ASIDE, UINT64_MAX, 1);
+}
+
+enum rfs_err chunkmap_may_punch(struct apply *a, const struct inode *inode,
+				uint64_t from, uint64_t to)
+{
+	return joins_hole(a->kv, inode, from, to)
+		       ? RFS_ERR_OK
+		       : chunkmap_may_change(a, inode, from, to);
+}
+
+static void split_at(struct apply *a, const struct inode *inode, uint64_t from)
+{
+	struct chunkmap_extent extent = {.start = 0};
+
+	if (chunkmap_seek(a->kv, inode->map, from, &extent) == RFS_ERR_OK &&
+	    extent.start < from)
+		extent_cut(a, inode->map, &extent, from, from);
+}
+
+static void extent_move(struct kv *kv, uint64_t map,
+			struct chunkmap_extent *extent, uint64_t new_map,
+			uint64_t shift)
+{
+	extent_del(kv, map, extent);
+	extent->start += shift;
+	extent->end += shift;
+	extent_put(kv, new_map, extent);
+}
+
+/* One extent of a remap with a shift above 0: remove a dead one, or else move the
+ * first live one down to its place. The remap then begins at the first extent
+ * that is left. False: none is. */
+static bool step_down(struct apply *a, struct inode *inode)
+{
+	struct inode_remap *remap = &inode->remap;
+	const uint64_t shift = (uint64_t)remap->shift;
+	const uint64_t live = remap->from + shift;
+	const uint64_t dead_to = live < remap->to ? live : remap->to;
+	struct chunkmap_extent extent = {.start = 0};
+	bool done;
+
+	inode->allocated_bytes -=
+		map_cut(a, inode->map, remap->from, dead_to, 1, &done);
+	if (!done)
+		return true;
+	if (chunkmap_seek(a->kv, inode->map, live, &extent) != RFS_ERR_OK)
+		return false;
+	extent_move(a->kv, inode->map, &extent, inode->map, -shift);
+	remap->from = extent.end;
+	return remap->from < remap->to;
+}
+
+/* Offsets before the first dead or misplaced extent are free for other commands.
+ * So a file can grow again soon after it was truncated. */
+static void pass_hole(struct kv *kv, struct inode *inode)
+{
+	struct inode_remap *remap = &inode->remap;
+	const uint64_t shift = (uint64_t)remap->shift;
+	struct chunkmap_extent extent = {.start = 0};
+	uint64_t first;
+
+	if (remap->shift != INODE_REMAP_ASIDE ||
+	    chunkmap_seek(kv, inode->map, remap->from, &extent) != RFS_ERR_OK ||
+	    extent.start >= remap->to)
+		return;
+	first = extent.start;
+	if (chunkmap_seek(kv, inode->map, shift, &extent) == RFS_ERR_OK &&
+	    extent.start - shift < first)
+		first = extent.start - shift;
+	if (first > remap->from)
+		remap->from = first;
+}
+
+/* The last extent that ends in (from, to]. The store walks only forwards, so this
+ * is a binary search. Its first guess is right unless there is a hole. */
+static bool find_last(struct kv *kv, uint64_t map, uint64_t from, uint64_t to,
+		      struct chunkmap_extent *last)
+{
+	struct chunkmap_extent extent = {.start = 0};
+	bool found = false;
+
+	for (uint64_t at = to - 1; from < to; at = from + (to - from) / 2) {
+		if (chunkmap_seek(kv, map, at, &extent) == RFS_ERR_OK &&
+		    extent.end <= to) {
+			*last = extent;
+			found = true;
+			from = extent.end;
+		} else {
+			to = at;
+		}
+	}
+	return found;
+}
+
+/* One extent of a remap with a shift below 0: the last one moves up, so that it
+ * meets no other. False: none is left. */
+static bool step_up(struct apply *a, struct inode *inode)
+{
+	struct inode_remap *remap = &inode->remap;
+	const uint64_t by = (uint64_t)-remap->shift;
+	struct chunkmap_extent extent = {.start = 0};
+
+	if (!find_last(a->kv, inode->map, remap->from, remap->to - by, &extent))
+		return false;
+	extent_move(a->kv, inode->map, &extent, inode->map, by);
+	remap->to = extent.start;
+	return true;
+}
+
+static void remap_some(struct apply *a, struct inode *inode, uint32_t limit)
+{
+	/* Each time, because compaction may have joined the two parts again. */
+	if (inode->remap.shift < 0)
+		split_at(a, inode, inode->remap.from);
+	for (; limit > 0; limit--) {
+		if (inode->remap.shift > 0 ? step_down(a, inode)
+					   : step_up(a, inode))
+			continue;
+		inode->remap = (struct inode_remap){.to = 0};
+		return;
+	}
+	pass_hole(a->kv, inode);
+}
+
+/* The command has made its changes: later entries do what is left. */
+static void remap_later(struct apply *a, struct inode *inode)
+{
+	uint8_t image[8];
+	struct writer w;
+
+	if (!inode->remap.to)
+		return;
+	pass_hole(a->kv, inode);
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, inode->ino);
+	trash_put(a->kv, &a->meta, TRASH_REMAP, inode->map,
+		  (struct bytes){image, sizeof(image)});
+}
+
+void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit)
+{
+	struct inode inode;
+
+	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK || !inode.remap.to)
+		return;
+	a->effects->remapped = (struct store_range){inode.map, inode.remap.from,
+						    inode.remap.to};
+	remap_some(a, &inode, limit);
+	apply_store(a, &inode);
+	apply_changed(a, ino);
+}
+
+void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
+			 uint32_t limit)
+{
+	struct inode inode;
+	struct reader r;
+
+	reader_init(&r, value.data, value.bytes);
+	const uint64_t ino = reader_u64le(&r);
+
+	if (inode_load(a->kv, ino, &inode) == RFS_ERR_OK && inode.map == map &&
+	    inode.remap.to) {
+		chunkmap_remap(a, ino, limit);
+		return;
+	}
+	trash_del(a->kv, &a->meta, TRASH_REMAP, map);
+	/* Compaction has left the map alone until now. */
+	a->effects->loosened = true;
+}
+
+/* Make [from, to) a hole. Returns where in the map new content for `from` has to
+ * be put. The caller goes on with remap_later(). */
+static uint64_t clear(struct apply *a, struct inode *inode, uint64_t from,
+		      uint64_t to)
+{
+	const uint32_t limit =
+		a->meta.bounded ? CHUNKMAP_CHANGE_MAX : UINT32_MAX;
+	bool done;
+
+	inode->allocated_bytes -=
+		map_cut(a, inode->map, from, to, limit, &done);
+	if (done)
+		return from;
+	/* chunkmap_may_change() rules out a second remap. */
+	if (inode->remap.to)
+		kv_corrupt(a->kv);
+	inode->remap = (struct inode_remap){from, to, INODE_REMAP_ASIDE};
+	return from + INODE_REMAP_ASIDE;
+}
+
+void chunkmap_punch(struct apply *a, struct inode *inode, uint64_t from,
+		    uint64_t to)
+{
+	if (joins_hole(a->kv, inode, from, to)) {
+		inode->remap.from = MIN(inode->remap.from, from);
+		inode->remap.to = MAX(inode->remap.to, to);
+		remap_some(a, inode, CHUNKMAP_CHANGE_MAX);
+	} else {
+		clear(a, inode, from, to);
+	}
+	remap_later(a, inode);
+}
+
+/* ---- extents in undo records ------------------------------------------ */
+
+/* The chunk that the value of an extent names; 0: the state is corrupt. */
+static uint64_t chunk_of(struct kv *kv, struct bytes value,
+			 struct query_chunk *record)
+{
+	struct chunkmap_extent extent = {.chunk = 0};
+
+	if (extent_decode(kv, UINT64_MAX, value, &extent) == RFS_ERR_OK &&
+	    chunkmap_chunk(kv, extent.chunk, record) == RFS_ERR_OK)
+		return extent.chunk;
+	kv_corrupt(kv);
+	return 0;
+}
+
+void chunkmap_keep(struct kv *kv, struct bytes extent)
+{
+	struct query_chunk record = {.kept = 0};
+	const uint64_t chunk = chunk_of(kv, extent, &record);
+
+	record.kept++;
+	if (chunk)
+		chunk_save(kv, chunk, &record);
+}
+
+void chunkmap_release(struct apply *a, struct bytes extent)
+{
+	struct query_chunk record = {.kept = 0};
+	const uint64_t chunk = chunk_of(a->kv, extent, &record);
+
+	if (record.kept == 0) {
+		kv_corrupt(a->kv);
+		return;
+	}
+	if (--record.kept == 0 && record.refs == 0)
+		a->meta.history.kept_bytes -= record.bytes;
+	chunk_save_or_free(a, chunk, &record);
+}
+
+/* ---- content --------------------------------------------------------- */
+
+static enum rfs_err piece_check(struct apply *a,
+				const struct command_piece *piece)
+{
+	struct query_chunk record;
+	enum rfs_err err = chunkmap_chunk(a->kv, piece->chunk, &record);
+
+	if (err == RFS_ERR_NOENT) {
+		/* It may be durable on a majority of nodes that do not count
+		 * any more. */
+		if (piece->chunk < a->meta.stale_below)
+			return RFS_ERR_BUSY;
+		err = grants_check(a->kv, piece->chunk);
+		return err == RFS_ERR_NOENT ? RFS_ERR_BUSY : err;
+	}
+	if (err)
+		return err;
+	if (record.bytes != piece->bytes ||
+	    memcmp(record.sha256, piece->sha256, COMMAND_HASH_BYTES) != 0)
+		return RFS_ERR_INVALID;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err chunkmap_check(struct apply *a)
+{
+	for (uint32_t i = 0; i < a->command->piece_count; i++) {
+		enum rfs_err err = piece_check(a, &a->command->pieces[i]);
+
+		if (err)
+			return err;
+	}
+	return RFS_ERR_OK;
+}
+
+static void piece_take(struct apply *a, const struct command_piece *piece)
+{
+	struct query_chunk record;
+
+	if (chunkmap_chunk(a->kv, piece->chunk, &record) == RFS_ERR_OK) {
+		chunk_ref(a, piece->chunk);
+		return;
+	}
+	grants_use(a, piece->chunk);
+	chunk_make(a, piece->chunk, piece->bytes, piece->sha256);
+}
+
+/* Data in the entry becomes the chunk index << 8 | part, which the host stores. */
+static uint64_t inline_chunk(const struct apply *a)
+{
+	return STORE_CHUNK_INLINE | a->index << 8 | a->part;
+}
+
+static void inline_take(struct apply *a)
+{
+	const struct command *command = a->command;
+	struct store_chunk *stored = &a->effects->stored;
+
+	stored->chunk = inline_chunk(a);
+	stored->data = command->data;
+	memcpy(stored->sha256, command->sha256, COMMAND_HASH_BYTES);
+	a->effects->has_stored = true;
+	chunk_make(a, stored->chunk, (uint32_t)stored->data.bytes,
+		   stored->sha256);
+}
+
+/* Count every chunk of the command's content once. */
+static void content_take(struct apply *a)
+{
+	if (a->command->data.bytes)
+		inline_take(a);
+	for (uint32_t i = 0; i < a->command->piece_count; i++)
+		piece_take(a, &a->command->pieces[i]);
+}
+
+static uint64_t extent_place(struct apply *a, uint64_t map, uint64_t offset,
+			     uint64_t chunk, uint64_t bytes)
+{
+	const struct chunkmap_extent extent = { .start = offset,
+						.end = offset + bytes,
+						.chunk = chunk };
+
+	extent_put(a->kv, map, &extent);
+	return extent.end;
+}
+
+/* Lay the content end to end over a hole of its size. */
+static void content_place(struct apply *a, struct inode *inode, uint64_t offset)
+{
+	const struct command *command = a->command;
+
+	inode->allocated_bytes += command_content_bytes(command);
+	if (command->data.bytes)
+		extent_place(a, inode->map, offset, inline_chunk(a),
+			     command->data.bytes);
+	for (uint32_t i = 0; i < command->piece_count; i++)
+		offset = extent_place(a, inode->map, offset,
+				      command->pieces[i].chunk,
+				      command->pieces[i].bytes);
+}
+
+void chunkmap_write(struct apply *a, struct inode *inode, uint64_t offset)
+{
+	uint64_t bytes = command_content_bytes(a->command);
+
+	content_take(a);
+	content_place(a, inode, clear(a, inode, offset, offset + bytes));
+	remap_later(a, inode);
+}
+
+void chunkmap_replace(struct apply *a, struct inode *inode)
+{
+	content_take(a);
+	chunkmap_empty(a, inode);
+	content_place(a, inode, 0);
+}
+
+/* ---- single extents -------------------------------------------------- */
+
+uint64_t chunkmap_take(struct apply *a)
+{
+	content_take(a);
+	return a->command->piece_count ? a->command->pieces[0].chunk
+				       : inline_chunk(a);
+}
+
+void chunkmap_add(struct apply *a, uint64_t map,
+		  const struct chunkmap_extent *extent)
+{
+	chunk_ref(a, extent->chunk);
+	extent_put(a->kv, map, extent);
+}
+
+void chunkmap_remove(struct apply *a, uint64_t map,
+		     const struct chunkmap_extent *extent)
+{
+	extent_del(a->kv, map, extent);
+	chunk_unref(a, extent->chunk);
+}
+
+void chunkmap_uncount(struct apply *a, uint64_t chunk)
+{
+	chunk_unref(a, chunk);
+}
+
+/* ---- copying and moving ---------------------------------------------- */
+
+void chunkmap_copy(struct apply *a, const struct chunkmap_range *range,
+		   struct inode *inode, uint64_t offset)
+{
+	const struct chunkmap_extent *found = range->extents;
+
+	for (uint32_t i = 0; i < range->count; i++)
+		chunk_ref(a, found[i].chunk);
+	const uint64_t place = clear(a, inode, offset, offset + range->length);
+
+	for (uint32_t i = 0; i < range->count; i++) {
+		struct chunkmap_extent extent = found[i];
+
+		extent.start += place - range->from;
+		extent.end += place - range->from;
+		extent_put(a->kv, inode->map, &extent);
+	}
+	inode->allocated_bytes += range->data_bytes;
+	remap_later(a, inode);
+}
+
+/* Take all extents from there on to another map, moved by so much. Their order
+ * is kept, so none is put where one still is, unless it goes up in the same
+ * map. */
+static void take_over(struct apply *a, uint64_t map, uint64_t from,
+		      uint64_t new_map, uint64_t shift)
+{
+	struct chunkmap_extent extent = {.start = 0};
+
+	while (chunkmap_seek(a->kv, map, from, &extent) == RFS_ERR_OK) {
+		from = extent.end;
+		extent_move(a->kv, map, &extent, new_map, shift);
+	}
+}
+
+/* For entries from before the bounded rules. */
+static enum rfs_err move_at_once(struct apply *a, struct inode *inode,
+				 uint64_t from, uint64_t to)
+{
+	const uint64_t no_map = 0; /* no inode has it */
+
+	if (has_at_least(a->kv, inode->map, from, UINT64_MAX,
+			 CHUNKMAP_MOVE_MAX + 1))
+		return RFS_ERR_FBIG;
+	if (to < from) {
+		chunkmap_punch(a, inode, to, from);
+		take_over(a, inode->map, from, inode->map, to - from);
+		return RFS_ERR_OK;
+	}
+	split_at(a, inode, from);
+	take_over(a, inode->map, from, no_map, to - from);
+	take_over(a, no_map, 0, inode->map, 0);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err chunkmap_move(struct apply *a, struct inode *inode, uint64_t from,
+			   uint64_t to)
+{
+	const int64_t shift = (int64_t)(from - to);
+
+	if (!a->meta.bounded)
+		return move_at_once(a, inode, from, to);
+	if (inode->remap.to)
+		return wait_for_remap(a, inode);
+	/* In a collapse, any write after `to` could meet extents that have not
+	 * moved. */
+	if (to < from)
+		inode->remap = (struct inode_remap){to, INODE_SIZE_MAX, shift};
+	else
+		inode->remap = (struct inode_remap){
+			from, inode->size_bytes + (to - from), shift};
+	remap_some(a, inode, CHUNKMAP_CHANGE_MAX);
+	remap_later(a, inode);
+	return RFS_ERR_OK;
+}
+
+/* ---- trash ----------------------------------------------------------- */
+
+/* Take apart a whole map, as much as one entry may; the rest is trash. */
+static bool map_discard(struct apply *a, uint64_t map)
+{
+	bool done = false;
+
+	for (uint32_t i = 0; i < CHUNKMAP_DISCARD_MAX && !done; i++) {
+		if (a->meta.bounded && !apply_may_discard(a))
+			break;
+		map_cut(a, map, 0, UINT64_MAX - 1, 1, &done);
+	}
+	if (done)
+		return false;
+	trash_put(a->kv, &a->meta, TRASH_MAP, map, (struct bytes){0});
+	return true;
+}
+
+void chunkmap_empty(struct apply *a, struct inode *inode)
+{
+	if (inode->allocated_bytes && map_discard(a, inode->map))
+		inode->map = a->meta.next_ino++;
+	inode->allocated_bytes = 0;
+	inode->remap = (struct inode_remap){.to = 0};
+}
+
+void chunkmap_discard(struct apply *a, const struct inode *inode)
+{
+	if (inode->allocated_bytes)
+		map_discard(a, inode->map);
+}
+
+void chunkmap_reap(struct apply *a, uint32_t limit)
+{
+	struct key key;
+	struct bytes found, value;
+	uint64_t map;
+	bool done;
+
+	if (a->meta.trash_count == 0)
+		return;
+	if (kv_seek(a->kv, key_number(&key, KEY_TRASH, 0), &found, &value) !=
+		    RFS_ERR_OK ||
+	    !key_is_number(found, KEY_TRASH, &map)) {
+		kv_corrupt(a->kv);
+		return;
+	}
+	map_cut(a, map, 0, UINT64_MAX - 1, limit, &done);
+	if (!done)
+		return;
+	kv_del(a->kv, key_number(&key, KEY_TRASH, map));
+	a->meta.trash_count--;
+}

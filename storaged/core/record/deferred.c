@@ -1,0 +1,71 @@
+/* Items lie in the order of their kinds. */
+#include "storaged/core/record/deferred.h"
+
+#include "storaged/core/record/keys.h"
+
+#define KIND_SHIFT 56
+
+static struct bytes item(struct key *key, enum trash_kind kind, uint64_t number)
+{
+	return key_number(key, KEY_TRASH,
+			  (uint64_t)kind << KIND_SHIFT | number);
+}
+
+enum rfs_err trash_get(struct kv *kv, enum trash_kind kind, uint64_t number,
+		       struct bytes *value)
+{
+	struct key key;
+
+	return kv_get(kv, item(&key, kind, number), value);
+}
+
+void trash_put(struct kv *kv, struct meta *meta, enum trash_kind kind,
+	       uint64_t number, struct bytes value)
+{
+	struct key key;
+	struct bytes old;
+
+	if (kv_get(kv, item(&key, kind, number), &old) == RFS_ERR_NOENT)
+		meta->trash_count++;
+	kv_put(kv, item(&key, kind, number), value);
+}
+
+void trash_del(struct kv *kv, struct meta *meta, enum trash_kind kind,
+	       uint64_t number)
+{
+	struct key key;
+
+	kv_del(kv, item(&key, kind, number));
+	meta->trash_count--;
+}
+
+bool trash_has(struct kv *kv, enum trash_kind kind)
+{
+	struct key key;
+	struct bytes found, value;
+	uint64_t number;
+
+	return kv_seek(kv, item(&key, kind, 0), &found, &value) == RFS_ERR_OK &&
+	       key_is_number(found, KEY_TRASH, &number) &&
+	       number >> KIND_SHIFT == (uint64_t)kind;
+}
+
+bool trash_choose(struct kv *kv, const struct meta *meta, uint64_t index,
+		  enum trash_kind *kind, uint64_t *number, struct bytes *value)
+{
+	struct key key;
+	struct bytes found;
+	uint64_t first = index % (meta->bounded ? TRASH_KINDS : TRASH_REMAP);
+
+	/* The first item from this kind on, else the first of all. */
+	for (int i = 0; i < 2; i++, first = 0) {
+		if (kv_seek(kv, item(&key, (enum trash_kind)first, 0), &found,
+			    value) != RFS_ERR_OK ||
+		    !key_is_number(found, KEY_TRASH, number))
+			continue;
+		*kind = (enum trash_kind)(*number >> KIND_SHIFT);
+		*number &= (UINT64_C(1) << KIND_SHIFT) - 1;
+		return true;
+	}
+	return false;
+}

@@ -1,0 +1,77 @@
+/* Keys: one letter for the kind, then numbers big-endian or a name, so that
+ * what belongs together lies together.  The list with values: docs/FILES.md.
+ */
+#ifndef RAFTFS_STORAGED_CORE_RECORD_KEYS_H
+#define RAFTFS_STORAGED_CORE_RECORD_KEYS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/bytes.h"
+
+/* The letters are for ever. */
+enum key_kind {
+	KEY_ENDED = 'E',   /* time of a moment: moment.h */
+	KEY_MOMENT = 'M',  /* time, inverted */
+	KEY_NAMED = 'N',   /* time */
+	KEY_SNAPSHOT = 'S', /* 0, name */
+	KEY_TAG = 'T',	   /* tag of a moment */
+	KEY_UNDO = 'U',	   /* key, time: undo.c */
+	KEY_UNDO_OF = 'V', /* time, key */
+	KEY_WINDOW = 'W',  /* time */
+	KEY_XATTR = 'a',   /* inode, name */
+	KEY_HELD = 'b',	   /* hold, last inode of a range: holds.h */
+	KEY_COOKIE = 'c',  /* directory, cookie */
+	KEY_NAME = 'd',	   /* directory, name */
+	KEY_EXTENT = 'e',  /* map, end of the extent */
+	KEY_LOCKS = 'f',   /* inode */
+	KEY_GRANT = 'g',   /* last chunk id of it */
+	KEY_KEEPER = 'h',  /* session */
+	KEY_INODE = 'i',   /* inode */
+	KEY_SETTLED = 'j', /* log index, session */
+	KEY_CHUNK = 'k',   /* chunk id */
+	KEY_SYMLINK = 'l', /* inode */
+	KEY_META = 'm',	   /* nothing: there is one */
+	KEY_HOLD = 'n',	   /* hold */
+	KEY_ORPHAN = 'o',  /* inode */
+	KEY_PIN = 'p',	   /* session, inode */
+	KEY_QUOTA = 'q',   /* kind, number: ledger.h */
+	KEY_SECRET = 'r',  /* nothing: there is one */
+	KEY_SESSION = 's', /* session */
+	KEY_TRASH = 't',   /* kind and number: trash.h */
+	KEY_UNSETTLED = 'u', /* log index; also part, in a batch */
+	KEY_RECALL = 'v',  /* session, inode */
+	KEY_LOCKER = 'w',  /* session, inode; 0, session that ended */
+	KEY_ANSWER = 'x',  /* session, seq */
+};
+
+#define KEYS_HEAD_BYTES 9u /* letter, number */
+#define KEYS_MAX_BYTES 264 /* letter, number, name of 255 */
+
+struct key {
+	uint8_t data[KEYS_MAX_BYTES];
+};
+
+/* Each fills *key and returns a view of it. */
+struct bytes key_alone(struct key *key, enum key_kind kind);
+struct bytes key_number(struct key *key, enum key_kind kind, uint64_t number);
+struct bytes key_pair(struct key *key, enum key_kind kind, uint64_t first,
+		      uint64_t second);
+/* name is at most 255 bytes. */
+struct bytes key_named(struct key *key, enum key_kind kind, uint64_t number,
+		       struct bytes name);
+
+/* Of a key of KEYS_HEAD_BYTES or more. */
+uint64_t key_first_number(const uint8_t *key);
+
+/* Is it a key of that kind and that exact form?  Then its parts. */
+bool key_is_number(struct bytes key, enum key_kind kind, uint64_t *number);
+bool key_is_pair(struct bytes key, enum key_kind kind, uint64_t first,
+		 uint64_t *second);
+/* A pair with any first number. */
+bool key_is_any_pair(struct bytes key, enum key_kind kind, uint64_t *first,
+		     uint64_t *second);
+bool key_is_named(struct bytes key, enum key_kind kind, uint64_t number,
+		  struct bytes *name);
+
+#endif

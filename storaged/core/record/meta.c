@@ -1,0 +1,208 @@
+/* Meta record: format version, then the fields in order. */
+#include "storaged/core/record/meta.h"
+
+#include <string.h>
+
+#include "storaged/core/record/inode.h"
+#include "storaged/core/record/keys.h"
+
+#define META_VERSION	    6u /* only once there was a moment */
+#define META_VERSION_QUOTAS 3u /* only while there are quotas */
+#define META_VERSION_HOLDS  4u /* only while there are holds */
+#define META_VERSION_TRAITS 5u /* only once there were ACLs, or the like */
+#define META_IMAGE_BYTES    (4 + 23 * 8)
+
+/* Each version before the last added one field. */
+static size_t image_bytes(uint32_t version)
+{
+	return version == META_VERSION ? META_IMAGE_BYTES
+				       : 4 + (10 + (size_t)version) * 8;
+}
+
+static void read_history(struct reader *r, struct meta_history *history)
+{
+	history->last_tag = reader_u64le(r);
+	history->moment_count = reader_u64le(r);
+	history->snapshot_count = reader_u64le(r);
+	history->kept_bytes = reader_u64le(r);
+	history->window_ns = (int64_t)reader_u64le(r);
+	history->step_ns = (int64_t)reader_u64le(r);
+	history->since_ns = (int64_t)reader_u64le(r);
+	history->due_ns = (int64_t)reader_u64le(r);
+}
+
+static void write_history(struct writer *w, const struct meta_history *history)
+{
+	writer_u64le(w, history->last_tag);
+	writer_u64le(w, history->moment_count);
+	writer_u64le(w, history->snapshot_count);
+	writer_u64le(w, history->kept_bytes);
+	writer_u64le(w, (uint64_t)history->window_ns);
+	writer_u64le(w, (uint64_t)history->step_ns);
+	writer_u64le(w, (uint64_t)history->since_ns);
+	writer_u64le(w, (uint64_t)history->due_ns);
+}
+
+/* A flag beside the version: shift and target of file time come first. Earlier
+ * releases take it for a newer version. */
+#define META_SHIFTED	   (1u << 16)
+#define META_SHIFTED_BYTES 16u
+
+/* Another such flag: meta.bounded. recounted_below comes next. */
+#define META_BOUNDED	   (1u << 17)
+#define META_BOUNDED_BYTES 8u
+
+/* Another such flag: the line of file time comes next. */
+#define META_STEERED (1u << 18)
+
+/* And another: history.era_ns and .due_time_ns come next. */
+#define META_DATED	 (1u << 19)
+#define META_DATED_BYTES 16u
+
+enum rfs_err meta_image(struct kv *kv, struct bytes *image)
+{
+	struct key key;
+
+	return kv_get(kv, key_alone(&key, KEY_META), image);
+}
+
+enum rfs_err meta_load(struct kv *kv, struct meta *meta)
+{
+	struct bytes image;
+	enum rfs_err err = meta_image(kv, &image);
+
+	if (err) {
+		memset(meta, 0, sizeof(*meta));
+		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+	}
+	err = meta_decode(image, meta);
+	return err == RFS_ERR_CORRUPT ? kv_corrupt(kv) : err;
+}
+
+enum rfs_err meta_decode(struct bytes value, struct meta *meta)
+{
+	struct reader r;
+	uint32_t version;
+
+	memset(meta, 0, sizeof(*meta));
+	reader_init(&r, value.data, value.bytes);
+	version = reader_u32le(&r);
+	if (version & META_SHIFTED) {
+		version &= ~META_SHIFTED;
+		value.bytes -= META_SHIFTED_BYTES;
+		meta->filetime.shift_ns = (int64_t)reader_u64le(&r);
+		meta->filetime.target_ns = (int64_t)reader_u64le(&r);
+	}
+	if (version & META_BOUNDED) {
+		version &= ~META_BOUNDED;
+		value.bytes -= META_BOUNDED_BYTES;
+		meta->bounded = true;
+		meta->recounted_below = reader_u64le(&r);
+	}
+	if (version & META_STEERED) {
+		version &= ~META_STEERED;
+		value.bytes -= SHIFTLINE_BYTES;
+		if (!shiftline_read(&r, &meta->filetime.line))
+			return RFS_ERR_CORRUPT;
+	}
+	if (version & META_DATED) {
+		version &= ~META_DATED;
+		value.bytes -= META_DATED_BYTES;
+		meta->history.era_ns = (int64_t)reader_u64le(&r);
+		meta->history.due_time_ns = (int64_t)reader_u64le(&r);
+	}
+	if (version > META_VERSION)
+		return RFS_ERR_VERSION;
+	if (version == 0 || value.bytes != image_bytes(version))
+		return RFS_ERR_CORRUPT;
+	meta->applied_index = reader_u64le(&r);
+	meta->term = reader_u64le(&r);
+	meta->epoch = reader_u64le(&r);
+	meta->ts_ns = (int64_t)reader_u64le(&r);
+	if (meta->filetime.line.serial)
+		meta->filetime.ts_ns = meta->ts_ns;
+	meta->next_ino = reader_u64le(&r);
+	meta->next_chunk = reader_u64le(&r);
+	meta->inode_count = reader_u64le(&r);
+	meta->chunk_count = reader_u64le(&r);
+	meta->chunk_bytes = reader_u64le(&r);
+	meta->session_count = reader_u64le(&r);
+	meta->trash_count = reader_u64le(&r);
+	if (version >= 2)
+		meta->stale_below = reader_u64le(&r);
+	if (version >= META_VERSION_QUOTAS)
+		meta->quota_count = reader_u64le(&r);
+	if (version >= META_VERSION_HOLDS)
+		meta->hold_count = reader_u64le(&r);
+	if (version >= META_VERSION_TRAITS)
+		meta->traits = reader_u64le(&r);
+	if (version >= META_VERSION)
+		read_history(&r, &meta->history);
+	if (meta->traits & ~(uint64_t)INODE_TRAITS_ALL)
+		return RFS_ERR_VERSION;
+	return RFS_ERR_OK;
+}
+
+/* A node of an earlier release can read a state without what it does not know. */
+static uint32_t version_for(const struct meta *meta)
+{
+	if (meta->history.last_tag)
+		return META_VERSION;
+	if (meta->traits)
+		return META_VERSION_TRAITS;
+	if (meta->hold_count)
+		return META_VERSION_HOLDS;
+	return meta->quota_count ? META_VERSION_QUOTAS
+				 : META_VERSION_QUOTAS - 1;
+}
+
+void meta_save(struct kv *kv, const struct meta *meta)
+{
+	uint8_t image[META_IMAGE_BYTES + META_SHIFTED_BYTES + META_BOUNDED_BYTES +
+		      SHIFTLINE_BYTES + META_DATED_BYTES];
+	struct key key;
+	struct writer w;
+
+	const uint32_t version = version_for(meta);
+	const bool shifted = meta->filetime.shift_ns || meta->filetime.target_ns;
+
+	writer_init(&w, image, sizeof(image));
+	writer_u32le(&w, version | (shifted ? META_SHIFTED : 0) |
+				 (meta->filetime.line.serial ? META_STEERED : 0) |
+				 (meta->history.era_ns ? META_DATED : 0) |
+				 (meta->bounded ? META_BOUNDED : 0));
+	if (shifted) {
+		writer_u64le(&w, (uint64_t)meta->filetime.shift_ns);
+		writer_u64le(&w, (uint64_t)meta->filetime.target_ns);
+	}
+	if (meta->bounded)
+		writer_u64le(&w, meta->recounted_below);
+	if (meta->filetime.line.serial)
+		shiftline_write(&w, &meta->filetime.line);
+	if (meta->history.era_ns) {
+		writer_u64le(&w, (uint64_t)meta->history.era_ns);
+		writer_u64le(&w, (uint64_t)meta->history.due_time_ns);
+	}
+	writer_u64le(&w, meta->applied_index);
+	writer_u64le(&w, meta->term);
+	writer_u64le(&w, meta->epoch);
+	writer_u64le(&w, (uint64_t)meta->ts_ns);
+	writer_u64le(&w, meta->next_ino);
+	writer_u64le(&w, meta->next_chunk);
+	writer_u64le(&w, meta->inode_count);
+	writer_u64le(&w, meta->chunk_count);
+	writer_u64le(&w, meta->chunk_bytes);
+	writer_u64le(&w, meta->session_count);
+	writer_u64le(&w, meta->trash_count);
+	writer_u64le(&w, meta->stale_below);
+	if (version >= META_VERSION_QUOTAS)
+		writer_u64le(&w, meta->quota_count);
+	if (version >= META_VERSION_HOLDS)
+		writer_u64le(&w, meta->hold_count);
+	if (version >= META_VERSION_TRAITS)
+		writer_u64le(&w, meta->traits);
+	if (version >= META_VERSION)
+		write_history(&w, &meta->history);
+	kv_put(kv, key_alone(&key, KEY_META),
+	       (struct bytes){ image, writer_bytes(&w) });
+}

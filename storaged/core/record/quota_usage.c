@@ -1,0 +1,269 @@
+/* Quota records, and the bookings that keep them right. */
+#include "storaged/core/record/quota_usage.h"
+
+#include <string.h>
+
+#include "storaged/core/record/keys.h"
+
+#define LEDGER_IMAGE_BYTES (6 * 8)
+#define LEAVING_BYTES	   (3 * 8) /* after the image, while something leaves */
+
+static enum rfs_err decode(struct kv *kv, enum ledger_kind kind,
+			   uint64_t number, struct bytes value,
+			   struct ledger *ledger)
+{
+	struct reader r;
+
+	if (value.bytes != LEDGER_IMAGE_BYTES &&
+	    value.bytes != LEDGER_IMAGE_BYTES + LEAVING_BYTES)
+		return kv_corrupt(kv);
+	reader_init(&r, value.data, value.bytes);
+	*ledger = (struct ledger){.kind = kind, .number = number};
+	ledger->ino = reader_u64le(&r);
+	ledger->bytes_max = reader_u64le(&r);
+	ledger->files_max = reader_u64le(&r);
+	ledger->bytes = reader_u64le(&r);
+	ledger->files = reader_u64le(&r);
+	ledger->uncounted = reader_u64le(&r);
+	if (reader_left(&r) > 0) {
+		ledger->leaving_bytes = reader_u64le(&r);
+		ledger->leaving_files = reader_u64le(&r);
+		ledger->leaving_ts_ns = (int64_t)reader_u64le(&r);
+	}
+	return RFS_ERR_OK;
+}
+
+enum rfs_err ledger_load(struct kv *kv, enum ledger_kind kind, uint64_t number,
+			 struct ledger *ledger)
+{
+	struct key key;
+	struct bytes value;
+	enum rfs_err err =
+		kv_get(kv, key_pair(&key, KEY_QUOTA, kind, number), &value);
+
+	return err ? err : decode(kv, kind, number, value, ledger);
+}
+
+void ledger_save(struct kv *kv, const struct ledger *ledger)
+{
+	uint8_t image[LEDGER_IMAGE_BYTES + LEAVING_BYTES];
+	struct key key;
+	struct writer w;
+
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, ledger->ino);
+	writer_u64le(&w, ledger->bytes_max);
+	writer_u64le(&w, ledger->files_max);
+	writer_u64le(&w, ledger->bytes);
+	writer_u64le(&w, ledger->files);
+	writer_u64le(&w, ledger->uncounted);
+	if (ledger->leaving_bytes || ledger->leaving_files) {
+		writer_u64le(&w, ledger->leaving_bytes);
+		writer_u64le(&w, ledger->leaving_files);
+		writer_u64le(&w, (uint64_t)ledger->leaving_ts_ns);
+	}
+	kv_put(kv, key_pair(&key, KEY_QUOTA, ledger->kind, ledger->number),
+	       (struct bytes){image, writer_bytes(&w)});
+}
+
+void ledger_erase(struct kv *kv, const struct ledger *ledger)
+{
+	struct key key;
+
+	kv_del(kv, key_pair(&key, KEY_QUOTA, ledger->kind, ledger->number));
+}
+
+enum rfs_err ledger_seek(struct kv *kv, enum ledger_kind kind, uint64_t number,
+			 struct ledger *ledger)
+{
+	struct key key;
+	struct bytes found, value;
+	enum rfs_err err = kv_seek(kv, key_pair(&key, KEY_QUOTA, kind, number),
+				   &found, &value);
+
+	if (err)
+		return err;
+	if (!key_is_pair(found, KEY_QUOTA, kind, &number))
+		return RFS_ERR_NOENT;
+	return decode(kv, kind, number, value, ledger);
+}
+
+bool ledger_is_counting(const struct ledger *ledger)
+{
+	return ledger->uncounted !=
+	       (ledger->kind == LEDGER_USER ? UINT64_MAX : 0);
+}
+
+enum rfs_err ledger_of(struct kv *kv, const struct inode *inode,
+		       struct ledger *ledger)
+{
+	if (inode->quota == 0)
+		return RFS_ERR_NOENT;
+	return ledger_load(kv, LEDGER_DIR, inode->quota, ledger);
+}
+
+/* ---- bookings -------------------------------------------------------- */
+
+/* The share of one inode in the sums of a ledger. */
+struct weight {
+	uint64_t files;
+	uint64_t bytes;
+	uint64_t leaving_files;
+	uint64_t leaving_bytes;
+};
+
+static const struct weight nothing;
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+static struct weight weigh(const struct inode *inode, bool bounded)
+{
+	const struct inode_remap *remap = &inode->remap;
+	struct weight weight = {.files = 1, .bytes = inode->allocated_bytes};
+
+	if (!bounded)
+		return weight;
+	weight.bytes += inode->xattr_bytes;
+	if (inode_is(inode, INODE_TYPE_SYMLINK))
+		weight.bytes += inode->size_bytes;
+	if (inode->nlink == 0 && inode->pins == 0) {
+		weight.leaving_files = 1;
+		weight.leaving_bytes = weight.bytes;
+	} else if (remap->shift > 0) {
+		weight.leaving_bytes = least(
+			inode->allocated_bytes,
+			least(remap->to - remap->from, (uint64_t)remap->shift));
+	}
+	return weight;
+}
+
+static struct weight booked(const struct apply *a, const struct inode *inode)
+{
+	return weigh(inode, inode->ino < a->meta.recounted_below);
+}
+
+uint64_t ledger_bytes(const struct meta *meta, const struct inode *inode)
+{
+	return weigh(inode, meta->bounded).bytes;
+}
+
+static void replace(const struct apply *a, struct ledger *ledger,
+		    struct weight old, struct weight now)
+{
+	ledger->files += now.files - old.files;
+	ledger->bytes += now.bytes - old.bytes;
+	ledger->leaving_files += now.leaving_files - old.leaving_files;
+	ledger->leaving_bytes += now.leaving_bytes - old.leaving_bytes;
+	if (old.leaving_files || old.leaving_bytes || now.leaving_files ||
+	    now.leaving_bytes)
+		ledger->leaving_ts_ns = a->ts_ns;
+}
+
+void ledger_add(const struct apply *a, struct ledger *ledger,
+		const struct inode *inode)
+{
+	replace(a, ledger, nothing, booked(a, inode));
+}
+
+static void book(struct apply *a, enum ledger_kind kind, uint64_t number,
+		 uint64_t ino, struct weight old, struct weight now)
+{
+	struct ledger ledger;
+
+	if (number == 0 || memcmp(&old, &now, sizeof(old)) == 0 ||
+	    ledger_load(a->kv, kind, number, &ledger) != RFS_ERR_OK)
+		return;
+	if (kind == LEDGER_USER && ino >= ledger.uncounted)
+		return;
+	replace(a, &ledger, old, now);
+	ledger_save(a->kv, &ledger);
+}
+
+/* In both quotas of the inode. */
+static void book_inode(struct apply *a, const struct inode *inode,
+		       struct weight old, struct weight now)
+{
+	book(a, LEDGER_DIR, inode->quota, inode->ino, old, now);
+	book(a, LEDGER_USER, inode->uid, inode->ino, old, now);
+}
+
+/* From one quota of this kind to another, or within one. */
+static void book_move(struct apply *a, enum ledger_kind kind, uint64_t ino,
+		      uint64_t from, struct weight old, uint64_t to,
+		      struct weight now)
+{
+	if (from == to) {
+		book(a, kind, to, ino, old, now);
+		return;
+	}
+	book(a, kind, from, ino, old, nothing);
+	book(a, kind, to, ino, nothing, now);
+}
+
+void ledger_book_change(struct apply *a, const struct inode *inode)
+{
+	const struct weight now = booked(a, inode);
+	struct inode before = {.ino = inode->ino};
+	enum rfs_err err = inode_load(a->kv, inode->ino, &before);
+
+	if (err == RFS_ERR_NOENT)
+		book_inode(a, inode, nothing, now);
+	if (err)
+		return;
+	const struct weight old = booked(a, &before);
+
+	book_move(a, LEDGER_DIR, inode->ino, before.quota, old, inode->quota,
+		  now);
+	book_move(a, LEDGER_USER, inode->ino, before.uid, old, inode->uid, now);
+}
+
+void ledger_book_end(struct apply *a, uint64_t ino)
+{
+	struct inode inode;
+
+	if (inode_load(a->kv, ino, &inode) == RFS_ERR_OK)
+		book_inode(a, &inode, booked(a, &inode), nothing);
+}
+
+void ledger_book_recount(struct apply *a, const struct inode *inode)
+{
+	book_inode(a, inode, weigh(inode, false), weigh(inode, true));
+}
+
+/* ---- limits ---------------------------------------------------------- */
+
+static bool exceeds(uint64_t used, uint64_t more, uint64_t max)
+{
+	return more > 0 && max > 0 && (used > max || more > max - used);
+}
+
+enum rfs_err ledger_room_soon(struct kv *kv, enum ledger_kind kind,
+			      uint64_t number, uint64_t files, uint64_t bytes,
+			      int64_t ts_ns)
+{
+	struct ledger ledger;
+	enum rfs_err err;
+
+	if (number == 0)
+		return RFS_ERR_OK;
+	err = ledger_load(kv, kind, number, &ledger);
+	if (err)
+		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+	if (ts_ns - ledger.leaving_ts_ns <= LEDGER_PATIENCE_NS) {
+		ledger.files -= ledger.leaving_files;
+		ledger.bytes -= ledger.leaving_bytes;
+	}
+	return exceeds(ledger.files, files, ledger.files_max) ||
+			       exceeds(ledger.bytes, bytes, ledger.bytes_max)
+		       ? RFS_ERR_DQUOT
+		       : RFS_ERR_OK;
+}
+
+enum rfs_err ledger_room(struct kv *kv, enum ledger_kind kind, uint64_t number,
+			 uint64_t files, uint64_t bytes)
+{
+	return ledger_room_soon(kv, kind, number, files, bytes, INT64_MAX);
+}

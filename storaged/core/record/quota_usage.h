@@ -1,0 +1,95 @@
+/* The ledger: what each quota allows, and what counts against it.
+ *
+ * An inode counts for at most one directory quota, whose number it carries
+ * (inode.quota), and for the quota of its owner, if there is one. Its file and
+ * its bytes are booked whenever its record changes, by comparing the two
+ * records. So the sums are exact without a hook at each command.
+ *
+ * The bytes of an inode are those of its extents. Under the bounded rules they
+ * include its extended attributes and the target of a symbolic link, once the
+ * recount has passed the inode (meta.recounted_below).
+ *
+ * A number without a record is void: its quota was cleared. Numbers of
+ * directory quotas are log indexes and never used again.
+ */
+#ifndef RAFTFS_STORAGED_CORE_RECORD_QUOTA_USAGE_H
+#define RAFTFS_STORAGED_CORE_RECORD_QUOTA_USAGE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/err.h"
+#include "storaged/core/apply.h"
+
+/* Commands wait for leaving files while these made progress so recently. A
+ * mount settles within two seconds; one that has died keeps them for much
+ * longer. */
+#define LEDGER_PATIENCE_NS INT64_C(10000000000)
+
+enum ledger_kind {
+	LEDGER_DIR = 1,
+	LEDGER_USER = 2,
+};
+
+struct ledger {
+	enum ledger_kind kind;
+	uint64_t number;    /* of the quota; LEDGER_USER: uid */
+	uint64_t ino;	    /* LEDGER_DIR: the directory that has it */
+	uint64_t bytes_max; /* 0: no limit */
+	uint64_t files_max;
+	uint64_t bytes; /* used: bytes, inodes */
+	uint64_t files;
+	/* Files older than the quota are still being counted.
+	 * LEDGER_USER: inodes from here on; UINT64_MAX: none.
+	 * LEDGER_DIR: so many directories, whose names are not counted yet. */
+	uint64_t uncounted;
+	/* Of the used ones, those that may soon be free: orphans that nobody
+	 * has pinned, and at least the dead extents of remaps. */
+	uint64_t leaving_bytes;
+	uint64_t leaving_files;
+	int64_t leaving_ts_ns; /* when they last changed */
+};
+
+/* NOENT: there is no such quota. */
+RFS_MUST_USE enum rfs_err ledger_load(struct kv *kv, enum ledger_kind kind,
+				      uint64_t number, struct ledger *ledger);
+void ledger_save(struct kv *kv, const struct ledger *ledger);
+void ledger_erase(struct kv *kv, const struct ledger *ledger);
+
+/* The first one of this kind from that number on. NOENT. */
+RFS_MUST_USE enum rfs_err ledger_seek(struct kv *kv, enum ledger_kind kind,
+				      uint64_t number, struct ledger *ledger);
+
+/* Is something still to be counted? */
+bool ledger_is_counting(const struct ledger *ledger);
+
+/* The directory quota that an inode counts for. NOENT: none. */
+RFS_MUST_USE enum rfs_err ledger_of(struct kv *kv, const struct inode *inode,
+				    struct ledger *ledger);
+
+/* The inode's record is about to be replaced by this one, or erased. */
+void ledger_book_change(struct apply *a, const struct inode *inode);
+void ledger_book_end(struct apply *a, uint64_t ino);
+
+/* Book the inode by the bounded rules instead of the earlier ones. */
+void ledger_book_recount(struct apply *a, const struct inode *inode);
+
+/* Add the inode to a ledger that is loaded. */
+void ledger_add(const struct apply *a, struct ledger *ledger,
+		const struct inode *inode);
+
+/* The bytes that the inode needs in a quota. */
+uint64_t ledger_bytes(const struct meta *meta, const struct inode *inode);
+
+/* Is there room for so much more? DQUOT: no. */
+RFS_MUST_USE enum rfs_err ledger_room(struct kv *kv, enum ledger_kind kind,
+				      uint64_t number, uint64_t files,
+				      uint64_t bytes);
+
+/* The same question for the time when the leaving files have gone. They count
+ * as staying if they have not changed for LEDGER_PATIENCE_NS before ts_ns. */
+RFS_MUST_USE enum rfs_err ledger_room_soon(struct kv *kv, enum ledger_kind kind,
+					   uint64_t number, uint64_t files,
+					   uint64_t bytes, int64_t ts_ns);
+
+#endif

@@ -1,0 +1,520 @@
+/* One record for each file that has locks, and one for each session and file,
+ * by which the locks of an ended session are found. */
+#include "storaged/core/session/locks.h"
+
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "storaged/core/record/keys.h"
+#include "storaged/core/auth/permissions.h"
+
+#define HEAD_BYTES   10u
+#define RECORD_BYTES (HEAD_BYTES + LOCKTABLE_LOCKS_MAX * LOCKTABLE_LOCK_BYTES)
+#define ENDED	     0u	 /* in place of a session: sessions that ended */
+#define WAITS_MAX    64u /* files of a session that are searched for a circle */
+
+/* The first byte of a record. A command of format 14 makes it the second: the
+ * rules must also be known when a session ends, which is no lock command. */
+enum { OLD_RULES = 1, LINUX_RULES = 2 };
+
+/* --- records --- */
+
+enum rfs_err locks_load(struct kv *kv, uint64_t ino,
+			struct locks_record *record)
+{
+	struct key key;
+	struct bytes value;
+	struct reader r;
+
+	*record = (struct locks_record){.table.old_rules = true};
+	enum rfs_err err = kv_get(kv, key_number(&key, KEY_LOCKS, ino), &value);
+
+	if (err != RFS_ERR_OK)
+		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+	reader_init(&r, value.data, value.bytes);
+	const uint8_t rules = reader_u8(&r);
+
+	record->borrower = reader_u64le(&r);
+	record->recalled = reader_u8(&r) != 0;
+	err = locktable_read(&r, &record->table);
+	record->table.old_rules = rules != LINUX_RULES;
+	return err == RFS_ERR_CORRUPT ? kv_corrupt(kv) : err;
+}
+
+static void save(struct apply *a, uint64_t ino,
+		 const struct locks_record *record)
+{
+	struct key key;
+	struct bytes old;
+	struct writer w;
+
+	a->effects->locks_ino = ino;
+	if (record->borrower == 0 && record->table.count == 0) {
+		/* A release or a cancel may find no record. */
+		if (kv_get(a->kv, key_number(&key, KEY_LOCKS, ino), &old) ==
+		    RFS_ERR_OK)
+			kv_del(a->kv, key_number(&key, KEY_LOCKS, ino));
+		return;
+	}
+	size_t bytes = HEAD_BYTES + record->table.count * LOCKTABLE_LOCK_BYTES;
+	uint8_t *image = malloc(bytes);
+
+	if (image == NULL) {
+		a->kv->failed = RFS_ERR_NOMEM;
+		return;
+	}
+	writer_init(&w, image, bytes);
+	writer_u8(&w, record->table.old_rules ? OLD_RULES : LINUX_RULES);
+	writer_u64le(&w, record->borrower);
+	writer_u8(&w, record->recalled);
+	locktable_write(&w, &record->table);
+	CHECK(!w.bad);
+	kv_put(a->kv, key_number(&key, KEY_LOCKS, ino),
+	       (struct bytes){image, bytes});
+	free(image);
+}
+
+bool locks_concern(struct kv *kv, uint64_t session, uint64_t ino)
+{
+	struct key key;
+	struct bytes value;
+
+	return kv_get(kv, key_pair(&key, KEY_LOCKER, session, ino), &value) ==
+	       RFS_ERR_OK;
+}
+
+/* Keep the session's own record in step with the file's. */
+static void note_session(struct apply *a, uint64_t session, uint64_t ino,
+			 const struct locks_record *record)
+{
+	const bool wanted = record->borrower == session ||
+			    locktable_has_session(&record->table, session);
+	struct key key;
+
+	if (wanted == locks_concern(a->kv, session, ino))
+		return;
+	if (wanted)
+		kv_put(a->kv, key_pair(&key, KEY_LOCKER, session, ino),
+		       (struct bytes){0});
+	else
+		kv_del(a->kv, key_pair(&key, KEY_LOCKER, session, ino));
+}
+
+/* --- deadlocks --- */
+
+struct search {
+	struct kv *kv;
+	struct locks_record found; /* the record that was returned last */
+};
+
+static const struct lock *wait_in(const struct locktable *table,
+				  uint64_t session, uint64_t owner)
+{
+	for (size_t i = 0; i < table->count; i++)
+		if (table->locks[i].ticket != 0 &&
+		    table->locks[i].session == session &&
+		    table->locks[i].owner == owner)
+			return &table->locks[i];
+	return NULL;
+}
+
+/* In the files of its session, the first WAITS_MAX of them. */
+static const struct lock *find_wait(void *ctx, uint64_t session, uint64_t owner,
+				    const struct locktable **table)
+{
+	struct search *search = ctx;
+	struct key key;
+	struct bytes found, value;
+	uint64_t ino = 0;
+
+	for (uint32_t i = 0;
+	     i < WAITS_MAX &&
+	     kv_seek(search->kv, key_pair(&key, KEY_LOCKER, session, ino),
+		     &found, &value) == RFS_ERR_OK &&
+	     key_is_pair(found, KEY_LOCKER, session, &ino);
+	     i++) {
+		locktable_fini(&search->found.table);
+		if (locks_load(search->kv, ino, &search->found) != RFS_ERR_OK)
+			return NULL;
+		const struct lock *lock =
+			wait_in(&search->found.table, session, owner);
+
+		*table = &search->found.table;
+		if (lock != NULL)
+			return lock;
+		ino++;
+	}
+	return NULL;
+}
+
+/* As Linux, for ranges only. */
+static bool is_deadlock(struct apply *a, const struct locks_record *record,
+			const struct lock *wanted)
+{
+	struct search search = {.kv = a->kv};
+
+	if (wanted->kind != LOCK_RANGE)
+		return false;
+	bool is = locktable_is_deadlock(&record->table, wanted, find_wait,
+					&search);
+
+	locktable_fini(&search.found.table);
+	return is;
+}
+
+/* --- commands --- */
+
+static enum rfs_err wait_or_take(struct apply *a, struct locks_record *record,
+				 const struct lock *wanted)
+{
+	bool waits;
+
+	if (locktable_conflict(&record->table, wanted) != NULL &&
+	    is_deadlock(a, record, wanted))
+		return RFS_ERR_DEADLOCK;
+	enum rfs_err err = locktable_wait(&record->table, wanted, &waits);
+
+	if (err == RFS_ERR_OK && waits)
+		a->result->value = wanted->ticket;
+	return err;
+}
+
+/* Another session would take the end of its wait for a grant. */
+static bool may_cancel(const struct command *command,
+		       const struct locktable *table, uint64_t ticket)
+{
+	for (size_t i = 0; i < table->count && command->linux_locks; i++)
+		if (table->locks[i].ticket == ticket &&
+		    table->locks[i].session != command->session)
+			return false;
+	return true;
+}
+
+static enum rfs_err carry_out(struct apply *a, struct locks_record *record,
+			      struct lock *lock)
+{
+	switch (a->command->flags) {
+	case COMMAND_LOCK_RELEASE:
+		return locktable_release(&record->table, lock);
+	case COMMAND_LOCK_CANCEL:
+		a->result->value =
+			may_cancel(a->command, &record->table, lock->ticket) &&
+			locktable_cancel(&record->table, lock->ticket);
+		return RFS_ERR_OK;
+	case COMMAND_LOCK_WAIT:
+		lock->ticket = a->index << LOCKS_TICKET_BITS;
+		return wait_or_take(a, record, lock);
+	default:
+		lock->ticket = 0;
+		return locktable_take(&record->table, lock);
+	}
+}
+
+/* The lock in the command: an image of one. */
+static bool read_lock(const struct command *command, struct lock *lock)
+{
+	struct locktable one;
+	struct reader r;
+
+	reader_init(&r, command->data.data, command->data.bytes);
+	bool good = locktable_read(&r, &one) == RFS_ERR_OK && one.count == 1;
+
+	if (good) {
+		*lock = one.locks[0];
+		lock->session = command->session;
+	}
+	locktable_fini(&one);
+	return good;
+}
+
+/* Lent to another session: ask it back. BUSY is not recorded as an answer, so
+ * the same command can be tried again. */
+static enum rfs_err recall(struct apply *a, struct locks_record *record)
+{
+	struct key key;
+
+	if (!record->recalled) {
+		record->recalled = true;
+		save(a, a->command->ino, record);
+		kv_put(a->kv,
+		       key_pair(&key, KEY_RECALL, record->borrower,
+				a->command->ino),
+		       (struct bytes){0});
+	}
+	return RFS_ERR_BUSY;
+}
+
+static void end_loan(struct apply *a, uint64_t ino, struct locks_record *record)
+{
+	struct key key;
+
+	if (record->recalled)
+		kv_del(a->kv,
+		       key_pair(&key, KEY_RECALL, record->borrower, ino));
+	record->borrower = 0;
+	record->recalled = false;
+}
+
+static enum rfs_err change(struct apply *a, struct locks_record *record,
+			   struct lock *lock)
+{
+	if (record->borrower == a->command->session)
+		return RFS_ERR_INVALID;
+	if (record->borrower != 0)
+		return recall(a, record);
+	if (a->command->linux_locks)
+		record->table.old_rules = false;
+	enum rfs_err err = carry_out(a, record, lock);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	locktable_settle(&record->table);
+	note_session(a, a->command->session, a->command->ino, record);
+	save(a, a->command->ino, record);
+	return RFS_ERR_OK;
+}
+
+/* Errors of memory are the engine's: they end the transaction. */
+static enum rfs_err settled(struct apply *a, enum rfs_err err)
+{
+	if (err == RFS_ERR_NOMEM)
+		a->kv->failed = err;
+	return err;
+}
+
+enum rfs_err locks_change(struct apply *a)
+{
+	struct locks_record record;
+	struct inode inode;
+	struct lock lock;
+	enum rfs_err err = inode_load(a->kv, a->command->ino, &inode);
+
+	if (err == RFS_ERR_OK)
+		err = rights_open(a->kv, &a->command->user, &inode);
+	if (err != RFS_ERR_OK)
+		return err;
+	if (!read_lock(a->command, &lock))
+		return RFS_ERR_INVALID;
+	err = locks_load(a->kv, a->command->ino, &record);
+	if (err == RFS_ERR_OK)
+		err = change(a, &record, &lock);
+	locktable_fini(&record.table);
+	return settled(a, err);
+}
+
+/* Nobody else may have or want a lock of the file. */
+enum rfs_err locks_borrow(struct apply *a)
+{
+	const uint64_t session = a->command->session, ino = a->command->ino;
+	struct locks_record record;
+	struct inode inode;
+	enum rfs_err err = inode_load(a->kv, ino, &inode);
+
+	if (err == RFS_ERR_OK)
+		err = rights_open(a->kv, &a->command->user, &inode);
+	if (err != RFS_ERR_OK)
+		return err;
+	err = locks_load(a->kv, ino, &record);
+	if (err == RFS_ERR_OK && record.borrower == session) {
+		/* It has it already. */
+	} else if (err == RFS_ERR_OK && record.borrower != 0) {
+		err = recall(a, &record);
+	} else if (err == RFS_ERR_OK && record.table.count > 0) {
+		err = RFS_ERR_LOCKED;
+	} else if (err == RFS_ERR_OK) {
+		record.borrower = session;
+		note_session(a, session, ino, &record);
+		save(a, ino, &record);
+	}
+	locktable_fini(&record.table);
+	return settled(a, err);
+}
+
+/* Name the locks that come back by their session, the waiting ones anew. */
+static void adopt(struct apply *a, struct locktable *table)
+{
+	for (size_t i = 0; i < table->count; i++) {
+		struct lock *lock = &table->locks[i];
+
+		lock->session = a->command->session;
+		if (lock->ticket != 0)
+			lock->ticket = (a->index << LOCKS_TICKET_BITS) + i + 1;
+	}
+}
+
+enum rfs_err locks_return(struct apply *a)
+{
+	const uint64_t session = a->command->session, ino = a->command->ino;
+	struct locks_record record;
+	struct reader r;
+	enum rfs_err err = locks_load(a->kv, ino, &record);
+
+	if (err == RFS_ERR_OK && record.borrower != session)
+		err = RFS_ERR_INVALID;
+	if (err == RFS_ERR_OK) {
+		locktable_fini(&record.table);
+		reader_init(&r, a->command->data.data, a->command->data.bytes);
+		err = locktable_read(&r, &record.table);
+		record.table.old_rules = true;
+		if (err == RFS_ERR_CORRUPT)
+			err = RFS_ERR_INVALID;
+	}
+	if (err == RFS_ERR_OK) {
+		end_loan(a, ino, &record);
+		adopt(a, &record.table);
+		locktable_settle(&record.table);
+		note_session(a, session, ino, &record);
+		save(a, ino, &record);
+	}
+	locktable_fini(&record.table);
+	return settled(a, err);
+}
+
+/* Put the listed locks in place of all that the session has or waits for. */
+static enum rfs_err restate(struct apply *a, struct locks_record *record,
+			    const struct locktable *listed)
+{
+	const uint64_t session = a->command->session;
+	enum rfs_err err = RFS_ERR_OK;
+
+	locktable_drop_session(&record->table, session);
+	record->table.old_rules = false;
+	const bool borrows = (a->command->flags & COMMAND_LOCK_BORROWS) &&
+			     record->table.count == 0 && !record->recalled;
+
+	for (size_t i = 0; i < listed->count && !borrows && !err; i++) {
+		struct lock lock = listed->locks[i];
+
+		lock.session = session;
+		err = locktable_take(&record->table, &lock);
+	}
+	if (err != RFS_ERR_OK)
+		return err;
+	end_loan(a, a->command->ino, record);
+	record->borrower = borrows ? session : 0;
+	a->result->value = borrows;
+	locktable_settle(&record->table);
+	note_session(a, session, a->command->ino, record);
+	save(a, a->command->ino, record);
+	return RFS_ERR_OK;
+}
+
+/* Rights are not asked: they were when the session came to the file. */
+enum rfs_err locks_reset(struct apply *a)
+{
+	struct locks_record record;
+	struct locktable listed;
+	struct reader r;
+
+	if (!locks_concern(a->kv, a->command->session, a->command->ino))
+		return a->command->data.bytes == 0 ? RFS_ERR_OK : RFS_ERR_NOENT;
+	reader_init(&r, a->command->data.data, a->command->data.bytes);
+	enum rfs_err err = locktable_read(&r, &listed);
+
+	if (err == RFS_ERR_OK) {
+		err = locks_load(a->kv, a->command->ino, &record);
+		if (err == RFS_ERR_OK)
+			err = restate(a, &record, &listed);
+		locktable_fini(&record.table);
+	} else if (err == RFS_ERR_CORRUPT) {
+		err = RFS_ERR_INVALID;
+	}
+	locktable_fini(&listed);
+	return settled(a, err);
+}
+
+/* --- ends --- */
+
+static bool first_file(struct kv *kv, uint64_t session, uint64_t *ino)
+{
+	struct key key;
+	struct bytes found, value;
+
+	return kv_seek(kv, key_pair(&key, KEY_LOCKER, session, 0), &found,
+		       &value) == RFS_ERR_OK &&
+	       key_is_pair(found, KEY_LOCKER, session, ino);
+}
+
+void locks_end_session(struct apply *a, uint64_t session)
+{
+	struct key key;
+	uint64_t ino;
+
+	if (first_file(a->kv, session, &ino))
+		kv_put(a->kv, key_pair(&key, KEY_LOCKER, ENDED, session),
+		       (struct bytes){0});
+}
+
+static void give_up(struct apply *a, uint64_t session, uint64_t ino)
+{
+	struct locks_record record;
+	struct key key;
+
+	kv_del(a->kv, key_pair(&key, KEY_LOCKER, session, ino));
+	if (locks_load(a->kv, ino, &record) == RFS_ERR_OK) {
+		locktable_drop_session(&record.table, session);
+		locktable_settle(&record.table);
+		if (record.borrower == session)
+			end_loan(a, ino, &record);
+		save(a, ino, &record);
+	}
+	locktable_fini(&record.table);
+}
+
+void locks_reap(struct apply *a, uint32_t limit)
+{
+	uint64_t session, ino;
+	struct key key;
+
+	while (limit-- > 0 && first_file(a->kv, ENDED, &session)) {
+		if (first_file(a->kv, session, &ino))
+			give_up(a, session, ino);
+		else
+			kv_del(a->kv,
+			       key_pair(&key, KEY_LOCKER, ENDED, session));
+	}
+}
+
+bool locks_need_reaping(struct kv *kv)
+{
+	uint64_t session;
+
+	return first_file(kv, ENDED, &session);
+}
+
+void locks_erase(struct apply *a, uint64_t ino)
+{
+	struct locks_record record;
+	struct key key;
+
+	if (locks_load(a->kv, ino, &record) == RFS_ERR_OK &&
+	    (record.borrower != 0 || record.table.count > 0)) {
+		kv_del(a->kv, key_number(&key, KEY_LOCKS, ino));
+		for (size_t i = 0; i < record.table.count; i++) {
+			const uint64_t session = record.table.locks[i].session;
+
+			/* One record stands for all locks of a session. */
+			if (locks_concern(a->kv, session, ino))
+				kv_del(a->kv, key_pair(&key, KEY_LOCKER,
+						       session, ino));
+		}
+		if (record.borrower != 0)
+			kv_del(a->kv, key_pair(&key, KEY_LOCKER,
+					       record.borrower, ino));
+		end_loan(a, ino, &record);
+	}
+	locktable_fini(&record.table);
+}
+
+uint64_t locks_recalled(struct kv *kv, uint64_t session)
+{
+	struct key key;
+	struct bytes found, value;
+	uint64_t ino;
+
+	if (kv_seek(kv, key_pair(&key, KEY_RECALL, session, 0), &found,
+		    &value) != RFS_ERR_OK ||
+	    !key_is_pair(found, KEY_RECALL, session, &ino))
+		return 0;
+	return ino;
+}

@@ -1,0 +1,85 @@
+/* Two records for each keeping session: one to find what it has settled, one
+ * in the order of that, so that the last of them is found at once. */
+#include "storaged/core/session/orphan_acks.h"
+
+#include "storaged/core/record/keys.h"
+#include "storaged/core/session/sessions.h"
+
+static void save(struct kv *kv, uint64_t session, uint64_t index)
+{
+	uint8_t image[8];
+	struct key key;
+	struct writer w;
+
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, index);
+	kv_put(kv, key_number(&key, KEY_KEEPER, session),
+	       (struct bytes){ image, sizeof(image) });
+	kv_put(kv, key_pair(&key, KEY_SETTLED, index, session),
+	       (struct bytes){ 0 });
+}
+
+enum rfs_err keepers_settled(struct kv *kv, uint64_t session, uint64_t *index)
+{
+	struct key key;
+	struct bytes value;
+	struct reader r;
+	enum rfs_err err =
+		kv_get(kv, key_number(&key, KEY_KEEPER, session), &value);
+
+	if (err)
+		return err;
+	reader_init(&r, value.data, value.bytes);
+	*index = reader_u64le(&r);
+	return r.bad ? kv_corrupt(kv) : RFS_ERR_OK;
+}
+
+void keepers_add(struct apply *a, uint64_t session)
+{
+	save(a->kv, session, a->index);
+}
+
+void keepers_remove(struct apply *a, uint64_t session)
+{
+	struct key key;
+	uint64_t index;
+
+	if (keepers_settled(a->kv, session, &index) != RFS_ERR_OK)
+		return;
+	kv_del(a->kv, key_number(&key, KEY_KEEPER, session));
+	kv_del(a->kv, key_pair(&key, KEY_SETTLED, index, session));
+}
+
+enum rfs_err keepers_settle(struct apply *a)
+{
+	uint64_t session = a->command->session, target = a->command->target;
+	struct session loaded;
+	struct key key;
+	uint64_t index;
+	enum rfs_err err = sessions_load(a->kv, session, &loaded);
+
+	if (err)
+		return err;
+	err = keepers_settled(a->kv, session, &index);
+	if (err)
+		return err == RFS_ERR_NOENT ? RFS_ERR_INVALID : err;
+	if (target >= a->index)
+		return RFS_ERR_INVALID;
+	if (target <= index)
+		return RFS_ERR_OK;
+	kv_del(a->kv, key_pair(&key, KEY_SETTLED, index, session));
+	save(a->kv, session, target);
+	return RFS_ERR_OK;
+}
+
+bool keepers_have_settled(struct kv *kv, uint64_t index)
+{
+	struct key key;
+	struct bytes found, value;
+	uint64_t settled, session;
+
+	return kv_seek(kv, key_pair(&key, KEY_SETTLED, 0, 0), &found, &value) !=
+		       RFS_ERR_OK ||
+	       !key_is_any_pair(found, KEY_SETTLED, &settled, &session) ||
+	       settled >= index;
+}

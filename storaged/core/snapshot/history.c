@@ -1,0 +1,322 @@
+/* The life of moments. */
+#include "storaged/core/snapshot/history.h"
+
+#include <string.h>
+
+#include "common/pastino.h"
+#include "common/units.h"
+#include "storaged/core/time/entrytime.h"
+#include "storaged/core/session/delegations.h"
+
+/* --- beginning --- */
+
+static bool has_numbers(const struct meta *meta)
+{
+	return meta->next_ino <= PASTINO_OWN_MAX &&
+	       meta->history.moment_count < PASTINO_TAG_MAX;
+}
+
+/* Tags are used in turn, so that one returns as late as possible. */
+static uint64_t take_tag(struct apply *a)
+{
+	uint64_t *tag = &a->meta.history.last_tag;
+	struct moment user;
+
+	do
+		*tag = *tag % PASTINO_TAG_MAX + 1;
+	while (moment_by_tag(a->kv, *tag, &user) == RFS_ERR_OK);
+	return *tag;
+}
+
+/* Of this entry, on the scale of the present era. */
+static int64_t time_ns(const struct apply *a)
+{
+	return a->meta.history.era_ns
+		       ? filetime_at(a->meta.filetime, a->ts_ns, a->ts_ns)
+		       : a->ts_ns;
+}
+
+static int64_t due_time_ns(const struct meta_history *history)
+{
+	return history->era_ns ? history->due_time_ns : history->due_ns;
+}
+
+/* Of the tree as it is before this entry. The caller has set its times. */
+static void begin_moment(struct apply *a, struct moment *moment)
+{
+	struct meta_history *history = &a->meta.history;
+
+	moment->era_ns = history->era_ns;
+	moment->index = a->index - 1;
+	moment->next_ino = a->meta.next_ino;
+	moment->tag = take_tag(a);
+	moment_add(a->kv, moment);
+	if (history->window_ns)
+		moment_join(a->kv, KEY_WINDOW, moment->ts_ns);
+	history->moment_count++;
+	history->due_ns = 0;
+}
+
+static struct moment present(const struct apply *a)
+{
+	return (struct moment){
+		.ts_ns = a->ts_ns,
+		.time_ns = time_ns(a),
+		.unslewed_ns = entrytime_unslewed_ns(&a->meta.filetime)};
+}
+
+/* The window ends when there are no numbers for its moments. */
+static void extend_window(struct apply *a, struct moment *moment)
+{
+	if (has_numbers(&a->meta))
+		begin_moment(a, moment);
+	else
+		a->meta.history.window_ns = a->meta.history.due_ns = 0;
+}
+
+/* The next moment is due at the first multiple of the step after after_ns. */
+static void set_due(struct apply *a, int64_t after_ns)
+{
+	struct meta_history *history = &a->meta.history;
+	const int64_t end_ns = units_add_sat(
+		after_ns - after_ns % history->step_ns, history->step_ns);
+
+	history->due_ns = end_ns;
+	if (!history->era_ns)
+		return;
+	history->due_time_ns = end_ns;
+	history->due_ns = units_add_sat(a->ts_ns, end_ns - time_ns(a));
+}
+
+/* The shift may have moved since due_ns was computed, so that stamp can lie
+ * ahead. The order of the moments is all that matters. */
+static void end_step(struct apply *a, int64_t unslewed_ns)
+{
+	const struct meta_history *history = &a->meta.history;
+	struct moment newest,
+		moment = {
+			.ts_ns = history->due_ns < a->ts_ns ? history->due_ns
+							    : a->ts_ns - 1,
+			.time_ns = due_time_ns(history),
+			.unslewed_ns = unslewed_ns,
+		};
+
+	if (moment.ts_ns == a->meta.ts_ns &&
+	    moment_up_to(a->kv, INT64_MAX, &newest) == RFS_ERR_OK &&
+	    newest.ts_ns == moment.ts_ns)
+		set_due(a, time_ns(a) - 1); /* no stamp is free for it */
+	else
+		extend_window(a, &moment);
+}
+
+void history_begin(struct apply *a, struct undo_writer *writer)
+{
+	const struct meta_history *history = &a->meta.history;
+
+	if (history->due_ns && time_ns(a) > due_time_ns(history))
+		end_step(a, a->unslewed_before_ns);
+	undo_begin(writer, a->kv);
+	a->kv = &writer->kv;
+}
+
+/* The first change after the newest moment: the next is due when this step
+ * ends. */
+static void plan_moment(struct apply *a, struct moment *newest)
+{
+	const struct moment now = present(a);
+
+	newest->changed_ns = now.time_ns;
+	if (newest->unslewed_ns < now.unslewed_ns)
+		newest->unslewed_ns = now.unslewed_ns;
+	moment_save(a->kv, newest);
+	set_due(a, a->ts_ns > newest->ts_ns ? now.time_ns - 1 : now.time_ns);
+}
+
+/* --- steps of cluster time --- */
+
+static void mark_step(struct apply *a, int64_t from_ns)
+{
+	struct moment moment = present(a);
+
+	moment.stepped_from_ns = from_ns;
+	if (a->meta.history.window_ns)
+		extend_window(a, &moment);
+}
+
+enum rfs_err history_date_moments(struct apply *a)
+{
+	if (a->meta.history.era_ns)
+		return RFS_ERR_OK;
+	a->meta.history.era_ns = a->ts_ns;
+	mark_step(a, a->ts_ns);
+	return RFS_ERR_OK;
+}
+
+void history_follow_step(struct apply *a)
+{
+	if (!a->meta.history.era_ns || time_ns(a) == a->file_ns)
+		return;
+	if (time_ns(a) < a->file_ns)
+		a->meta.history.era_ns = a->ts_ns;
+	mark_step(a, a->file_ns);
+}
+
+/* --- ending --- */
+
+static void end_if_unused(struct apply *a, const struct moment *moment)
+{
+	if (moment->name[0] || moment_is_in(a->kv, KEY_WINDOW, moment->ts_ns))
+		return;
+	moment_erase(a->kv, moment);
+	moment_join(a->kv, KEY_ENDED, moment->ts_ns);
+}
+
+/* After which stamp the first moment of the window leaves it; 0: not known yet.
+ * The next one must be old enough by the stamps, so that a step of cluster time
+ * ends nothing early, and by cluster time, which may run more slowly. */
+static int64_t leaves_ns(struct kv *kv, const struct meta *meta,
+			 int64_t first_ns)
+{
+	const struct meta_history *history = &meta->history;
+
+	if (!first_ns || !history->window_ns || first_ns < history->since_ns)
+		return first_ns;
+	struct moment next = {.ts_ns = moment_after(kv, KEY_WINDOW, first_ns)};
+
+	if (!next.ts_ns)
+		next = (struct moment){.ts_ns = history->due_ns,
+				       .time_ns = due_time_ns(history)};
+	else if (!history->era_ns || next.ts_ns < history->era_ns ||
+		 moment_load(kv, next.ts_ns, &next) != RFS_ERR_OK)
+		return units_add_sat(next.ts_ns, history->window_ns);
+	if (!next.ts_ns)
+		return 0;
+	const int64_t next_ns = units_add_sat(
+		next.time_ns, meta->ts_ns - history_time_ns(meta));
+
+	return units_add_sat(next_ns > next.ts_ns ? next_ns : next.ts_ns,
+			     history->window_ns);
+}
+
+static void move_window(struct apply *a, uint32_t budget)
+{
+	struct moment moment;
+
+	for (; budget > 0; budget--) {
+		const int64_t first_ns = moment_after(a->kv, KEY_WINDOW, 0);
+		const int64_t end_ns = leaves_ns(a->kv, &a->meta, first_ns);
+
+		if (!end_ns || a->ts_ns <= end_ns ||
+		    moment_load(a->kv, first_ns, &moment) != RFS_ERR_OK)
+			return;
+		moment_leave(a->kv, KEY_WINDOW, first_ns);
+		end_if_unused(a, &moment);
+	}
+}
+
+static void reap(struct apply *a, uint32_t budget)
+{
+	for (; budget > 0; budget--) {
+		const int64_t ts_ns = moment_after(a->kv, KEY_ENDED, 0);
+
+		if (!ts_ns || !undo_hand_down(a, ts_ns, &budget))
+			return;
+		moment_leave(a->kv, KEY_ENDED, ts_ns);
+		a->meta.history.moment_count--;
+	}
+}
+
+void history_end(struct apply *a, struct undo_writer *writer, bool idle)
+{
+	const struct meta_history *history = &a->meta.history;
+	const uint32_t budget = idle ? HISTORY_REAP_IDLE : HISTORY_REAP_BUSY;
+
+	a->kv = writer->below;
+	if (writer->kv.failed)
+		a->kv->failed = writer->kv.failed;
+	if (writer->tree_changed && history->window_ns && !history->due_ns)
+		plan_moment(a, &writer->newest);
+	move_window(a, budget);
+	reap(a, budget);
+}
+
+/* --- commands --- */
+
+enum rfs_err history_snapshot(struct apply *a)
+{
+	const struct command *command = a->command;
+	struct moment moment;
+
+	if (command->user.uid != 0)
+		return RFS_ERR_PERM;
+	if (moment_by_name(a->kv, command->name, &moment) == RFS_ERR_OK)
+		return RFS_ERR_EXIST;
+	if (a->meta.history.snapshot_count == HISTORY_SNAPSHOTS_MAX ||
+	    !has_numbers(&a->meta))
+		return RFS_ERR_FULL;
+	/* V4. Newer holds do not count, or busy clients could delay it for
+	 * ever. */
+	if (holds_older(a->kv, command->offset) &&
+	    holds_need_none(a) != RFS_ERR_OK)
+		return RFS_ERR_HELD;
+	moment = present(a);
+	memcpy(moment.name, command->name.data, command->name.bytes);
+	begin_moment(a, &moment);
+	a->meta.history.snapshot_count++;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err history_remove_snapshot(struct apply *a)
+{
+	struct moment moment;
+
+	if (a->command->user.uid != 0)
+		return RFS_ERR_PERM;
+	enum rfs_err err = moment_by_name(a->kv, a->command->name, &moment);
+
+	if (err)
+		return err;
+	moment_drop_name(a->kv, &moment);
+	a->meta.history.snapshot_count--;
+	end_if_unused(a, &moment);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err history_set_window(struct apply *a)
+{
+	struct meta_history *history = &a->meta.history;
+	const int64_t window_ns = (int64_t)a->command->length;
+	const int64_t step_ns = (int64_t)a->command->offset;
+
+	if (a->command->user.uid != 0)
+		return RFS_ERR_PERM;
+	if (window_ns == 0) {
+		history->window_ns = history->step_ns = history->due_ns = 0;
+		return RFS_ERR_OK;
+	}
+	if (step_ns < HISTORY_STEP_MIN_NS || step_ns > window_ns ||
+	    window_ns / step_ns > HISTORY_STEPS_MAX)
+		return RFS_ERR_RANGE;
+	if (!has_numbers(&a->meta))
+		return RFS_ERR_FULL;
+	if (!history->window_ns)
+		history->since_ns = a->ts_ns;
+	history->window_ns = window_ns;
+	history->step_ns = step_ns;
+	struct moment moment = present(a);
+
+	begin_moment(a, &moment);
+	return RFS_ERR_OK;
+}
+
+/* --- questions --- */
+
+int64_t history_work_ns(struct kv *kv, const struct meta *meta)
+{
+	if (!meta->history.moment_count)
+		return 0;
+	const int64_t ended_ns = moment_after(kv, KEY_ENDED, 0);
+
+	return ended_ns ? ended_ns
+			: leaves_ns(kv, meta, moment_after(kv, KEY_WINDOW, 0));
+}

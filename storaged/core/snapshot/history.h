@@ -1,0 +1,60 @@
+/* Snapshots and the window: when moments begin and end (docs/SNAPSHOTS.md).
+ *
+ * A snapshot is a moment with a name. While there is a window, each step of
+ * time in which the tree changed ends with a moment as well.
+ *
+ *	named, in the window, or both --> ended --> gone
+ *
+ * A moment leaves the window once the next one is old enough to cover its
+ * start. It ends when it has neither name nor place in the window. Later
+ * entries then hand its undo records down, a few each. Only stamps and the
+ * replicated shift decide (F4).
+ */
+#ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_HISTORY_H
+#define RAFTFS_STORAGED_CORE_SNAPSHOT_HISTORY_H
+
+#include "storaged/core/snapshot/undo.h"
+
+#define HISTORY_SNAPSHOTS_MAX 65536u
+#define HISTORY_STEPS_MAX     3000000 /* in a window */
+#define HISTORY_STEP_MIN_NS   INT64_C(100000000)
+
+/* Undo records and moments that one entry clears away: with a command, and
+ * without one. */
+#define HISTORY_REAP_BUSY 32u
+#define HISTORY_REAP_IDLE 256u
+
+/* Must this entry run between history_begin() and history_end()? */
+static inline bool history_is_needed(const struct apply *a)
+{
+	return a->meta.history.moment_count ||
+	       a->command->op == COMMAND_SNAPSHOT ||
+	       a->command->op == COMMAND_SET_WINDOW;
+}
+
+/* In between, a->kv is that of the writer. */
+void history_begin(struct apply *a, struct undo_writer *writer);
+void history_end(struct apply *a, struct undo_writer *writer, bool idle);
+
+/* COMMAND_SNAPSHOT, _REMOVE_SNAPSHOT, _SET_WINDOW: see command.h. */
+enum rfs_err history_snapshot(struct apply *a);
+enum rfs_err history_remove_snapshot(struct apply *a);
+enum rfs_err history_set_window(struct apply *a);
+
+/* COMMAND_DATE_MOMENTS. Only the first one changes anything. */
+enum rfs_err history_date_moments(struct apply *a);
+
+/* Call after the command: it may have stepped cluster time. */
+void history_follow_step(struct apply *a);
+
+/* An entry stamped after this time would find something to clear away. 0: none
+ * would. */
+int64_t history_work_ns(struct kv *kv, const struct meta *meta);
+
+/* The time of the last entry, on the scale of the present era. */
+static inline int64_t history_time_ns(const struct meta *meta)
+{
+	return meta->history.era_ns ? meta_time_ns(meta) : meta->ts_ns;
+}
+
+#endif

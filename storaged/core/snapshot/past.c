@@ -1,0 +1,145 @@
+/* A walk merges the present keys with those that have undo records, and passes
+ * the ones that had no value at the moment. */
+#include "storaged/core/snapshot/past.h"
+
+#include <string.h>
+
+#include "common/pastino.h"
+#include "storaged/core/snapshot/undo.h"
+
+static enum rfs_err op_get(void *txn, struct bytes key, struct bytes *value)
+{
+	struct past *past = txn;
+
+	return undo_covers(key)
+		       ? undo_get(past->present, &past->moment, key, value)
+		       : kv_get(past->present, key, value);
+}
+
+static bool sorts_before(struct bytes a, struct bytes b)
+{
+	int order =
+		memcmp(a.data, b.data, a.bytes < b.bytes ? a.bytes : b.bytes);
+
+	return order < 0 || (order == 0 && a.bytes < b.bytes);
+}
+
+static bool is_in_walk(const struct past *past, struct bytes key)
+{
+	uint64_t map, end;
+
+	if (!undo_covers(key) ||
+	    memcmp(key.data, past->from, KEYS_HEAD_BYTES) != 0)
+		return false;
+	return !key_is_any_pair(key, KEY_EXTENT, &map, &end) ||
+	       end < past->offset_max + past->shift + COMMAND_CHUNK_MAX_BYTES;
+}
+
+/* The next key that has a value at any time. */
+static bool next_key(struct past *past, struct bytes *key)
+{
+	const struct bytes from = {past->from, past->from_bytes};
+	struct bytes saved, value;
+	bool any = kv_seek(past->present, from, key, &value) == RFS_ERR_OK;
+
+	if (undo_seek(past->present, from, &saved) == RFS_ERR_OK &&
+	    (!any || sorts_before(saved, *key))) {
+		*key = saved;
+		any = true;
+	}
+	return any && is_in_walk(past, *key);
+}
+
+static void go_to(struct past *past, struct bytes key)
+{
+	memcpy(past->from, key.data, key.bytes);
+	past->from_bytes = key.bytes;
+}
+
+/* With a 1, not a 0, to get past the key's undo records as well. */
+static void go_after(struct past *past, struct bytes key)
+{
+	go_to(past, key);
+	past->from[past->from_bytes++] = 1;
+}
+
+/* The key had no value. False: the walk ends here for now. */
+static bool pass(struct past *past, struct bytes key)
+{
+	uint64_t dir, cookie, map, end;
+	struct key last;
+
+	if (key_is_any_pair(key, KEY_EXTENT, &map, &end) &&
+	    --past->extent_passes_left == 0) {
+		past->stop_offset = end;
+		return false;
+	}
+	if (!key_is_any_pair(key, KEY_COOKIE, &dir, &cookie))
+		return true;
+	/* Cookies rise with the log, so all that follow are newer too, up to
+	 * those of the next part of a batch. */
+	if (undo_is_newer(key, &past->moment))
+		go_after(past, key_pair(&last, KEY_COOKIE, dir,
+					cookie | STORE_INDEX_MASK));
+	if (--past->passes_left > 0)
+		return true;
+	past->resume_cookie = cookie;
+	return false;
+}
+
+static enum rfs_err op_next(void *txn, struct bytes *found, struct bytes *value)
+{
+	struct past *past = txn;
+
+	while (!past->stop_offset && next_key(past, found)) {
+		enum rfs_err err = op_get(past, *found, value);
+
+		go_after(past, *found);
+		if (err != RFS_ERR_NOENT || !pass(past, *found))
+			return err;
+	}
+	return past->present->failed ? past->present->failed : RFS_ERR_NOENT;
+}
+
+static enum rfs_err op_seek(void *txn, struct bytes key, struct bytes *found,
+			    struct bytes *value)
+{
+	if (!undo_covers(key))
+		return RFS_ERR_NOTSUP;
+	go_to(txn, key);
+	return op_next(txn, found, value);
+}
+
+enum rfs_err past_open(struct past *past, struct kv *present, uint64_t ino,
+		       struct kv **kv)
+{
+	static const struct kv_ops ops = {
+		.get = op_get,
+		.seek = op_seek,
+		.next = op_next,
+	};
+	struct inode inode;
+
+	past->offset_max = INODE_SIZE_MAX;
+	past->passes_left = UINT64_MAX;
+	past->resume_cookie = 0;
+	past->extent_passes_left = UINT64_MAX;
+	past->stop_offset = past->shift = 0;
+	*kv = present;
+	if (!pastino_is(ino))
+		return RFS_ERR_OK;
+	enum rfs_err err =
+		moment_by_tag(present, pastino_tag(ino), &past->moment);
+
+	if (err)
+		return err == RFS_ERR_NOENT ? RFS_ERR_STALE : err;
+	past->kv = (struct kv){.ops = &ops, .txn = past};
+	past->present = present;
+	*kv = &past->kv;
+	if (inode_load(*kv, pastino_own(ino), &inode) == RFS_ERR_OK) {
+		past->offset_max = inode.size_bytes;
+		if (inode.remap.shift > 0)
+			past->shift = (uint64_t)inode.remap.shift;
+	}
+	return past->kv.failed;
+}

@@ -1,0 +1,53 @@
+/* Undo records: what a record of the tree was before it changed (rule V1).
+ *
+ * The first change of a record after a moment saves the old value, or that
+ * there was none, under the record's key and the moment's time. So a moment
+ * shows the first undo record at or after its own time, and without one the
+ * present record. A saved extent keeps its chunk (V2).
+ *
+ * Every function that takes a transaction moves its cursor.
+ */
+#ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_UNDO_H
+#define RAFTFS_STORAGED_CORE_SNAPSHOT_UNDO_H
+
+#include "storaged/core/apply.h"
+#include "storaged/core/snapshot/moment.h"
+
+/* A transaction that saves old values as it writes. Commands do not know. */
+struct undo_writer {
+	struct kv kv;
+	struct kv *below;
+	bool tree_changed;
+	bool knows_newest;
+	struct moment newest; /* all zero: there is none */
+	uint8_t image[1 + INODE_XATTR_VALUE_MAX];
+};
+
+/* Write through writer->kv from now on. The newest moment is looked up at the
+ * first change of the tree, and must stay the newest from then on. */
+void undo_begin(struct undo_writer *writer, struct kv *below);
+
+/* Inodes, names, extents, symbolic links and extended attributes. */
+bool undo_covers(struct bytes key);
+
+/* Does such a key alone show that its record was made after the moment? Then it
+ * needs no undo record. */
+bool undo_is_newer(struct bytes key, const struct moment *moment);
+
+/* The value of such a key at the moment. NOENT: it had none. */
+RFS_MUST_USE enum rfs_err undo_get(struct kv *kv, const struct moment *moment,
+				   struct bytes key, struct bytes *value);
+
+/* The time of the key's first undo record after ts_ns; 0: none. */
+int64_t undo_after(struct kv *kv, struct bytes key, int64_t ts_ns);
+
+/* The first key at or after `from` that has an undo record of any moment. */
+RFS_MUST_USE enum rfs_err undo_seek(struct kv *kv, struct bytes from,
+				    struct bytes *key);
+
+/* The moment of this time has ended. Give its undo records to the moment before
+ * it, or remove them if that one does not need them. Each takes one from
+ * *budget. True: none is left. */
+bool undo_hand_down(struct apply *a, int64_t ts_ns, uint32_t *budget);
+
+#endif

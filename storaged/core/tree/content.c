@@ -1,0 +1,437 @@
+/* Attributes, size, data, holes. */
+#include "storaged/core/tree/content.h"
+
+#include "common/pastino.h"
+#include "storaged/core/record/chunkmap.h"
+#include "storaged/core/snapshot/past.h"
+#include "storaged/core/journal/journal_write.h"
+#include "storaged/core/auth/privileges.h"
+#include "storaged/core/tree/quota.h"
+#include "storaged/core/auth/permissions.h"
+#include "storaged/core/record/shown.h"
+
+/* Extents of other times that a copy from the past passes. */
+#define PASSES_MAX 16384u
+
+static enum rfs_err check_regular(const struct inode *inode)
+{
+	if (inode_is(inode, INODE_TYPE_REGULAR))
+		return RFS_ERR_OK;
+	return inode_is(inode, INODE_TYPE_DIR) ? RFS_ERR_ISDIR :
+						 RFS_ERR_INVALID;
+}
+
+/* A regular file that is to be written to. */
+static enum rfs_err load_regular(struct apply *a, struct inode *inode)
+{
+	enum rfs_err err = inode_load(a->kv, a->command->ino, inode);
+
+	if (!err)
+		err = check_regular(inode);
+	return err ? err : rights_write(a->kv, &a->command->user, inode);
+}
+
+/* ---- setattr --------------------------------------------------------- */
+
+/* Dead extents of an earlier truncate lie beyond the size. */
+static uint64_t end_of_map(const struct inode *inode)
+{
+	return inode->remap.to > inode->size_bytes ? inode->remap.to
+						   : inode->size_bytes;
+}
+
+static enum rfs_err may_resize(struct apply *a, const struct inode *inode)
+{
+	const struct command *command = a->command;
+
+	/* An empty file needs nothing of its old map. */
+	if (!(command->set_mask & COMMAND_SET_SIZE) ||
+	    command->size_bytes == 0 ||
+	    command->size_bytes >= inode->size_bytes)
+		return RFS_ERR_OK;
+	return chunkmap_may_punch(a, inode, command->size_bytes,
+				  end_of_map(inode));
+}
+
+static void resize(struct apply *a, struct inode *inode, uint64_t size_bytes)
+{
+	if (size_bytes == 0)
+		chunkmap_empty(a, inode);
+	else if (size_bytes < inode->size_bytes)
+		chunkmap_punch(a, inode, size_bytes, end_of_map(inode));
+	inode->size_bytes = size_bytes;
+	inode->mtime_ns = a->file_ns;
+}
+
+static void set_owner_and_mode(struct apply *a, struct inode *inode)
+{
+	const struct command *command = a->command;
+	uint32_t mask = command->set_mask;
+
+	if (mask & (COMMAND_SET_MODE | COMMAND_SET_UID | COMMAND_SET_GID))
+		notes_rights(a, inode);
+	if (mask & (COMMAND_SET_UID | COMMAND_SET_GID)) {
+		privileges_drop_caps(a, inode);
+		inode_drop_privileges(inode);
+		rights_drop_privileges(&command->user, inode);
+	}
+	if (mask & COMMAND_SET_UID)
+		inode->uid = command->uid;
+	if (mask & COMMAND_SET_GID)
+		inode->gid = command->gid;
+	if (!(mask & COMMAND_SET_MODE))
+		return;
+	inode->mode = (inode->mode & INODE_TYPE_MASK) |
+		      rights_mode(&command->user,
+				  command->mode & INODE_PERM_MASK, inode->gid);
+	privileges_follow_mode(a, inode);
+}
+
+static void set_times(const struct apply *a, struct inode *inode)
+{
+	const struct command *command = a->command;
+	uint32_t mask = command->set_mask;
+
+	if (mask & COMMAND_SET_ATIME)
+		inode->atime_ns = command->atime_ns;
+	if (mask & COMMAND_SET_ATIME_NOW)
+		inode->atime_ns = a->file_ns;
+	if (mask & COMMAND_SET_MTIME)
+		inode->mtime_ns = command->mtime_ns;
+	if (mask & COMMAND_SET_MTIME_NOW)
+		inode->mtime_ns = a->file_ns;
+}
+
+enum rfs_err content_setattr(struct apply *a)
+{
+	const struct command *command = a->command;
+	struct inode inode;
+	enum rfs_err err;
+
+	err = inode_load(a->kv, command->ino, &inode);
+	if (err)
+		return err;
+	if (command->set_mask & COMMAND_SET_SIZE) {
+		err = check_regular(&inode);
+		if (err)
+			return err;
+	}
+	err = rights_setattr(a->kv, command, &inode);
+	if (!err)
+		err = quota_may_own(a, &inode);
+	if (!err)
+		err = may_resize(a, &inode);
+	if (err)
+		return err;
+	if (command->set_mask) {
+		if (command->set_mask & COMMAND_SET_SIZE) {
+			resize(a, &inode, command->size_bytes);
+			privileges_drop_caps(a, &inode);
+			rights_drop_privileges(&command->user, &inode);
+		}
+		if (command->flags & COMMAND_KILLPRIV)
+			inode_drop_privileges(&inode);
+		set_owner_and_mode(a, &inode);
+		set_times(a, &inode);
+		apply_save(a, &inode);
+	}
+	apply_answer(a, &inode);
+	return RFS_ERR_OK;
+}
+
+/* ---- write ----------------------------------------------------------- */
+
+/* The content into the inode's map; the inode is loaded, and not saved. */
+static enum rfs_err put_content(struct apply *a, struct inode *inode)
+{
+	const struct command *command = a->command;
+	uint64_t bytes = command_content_bytes(command);
+	uint64_t offset = command->offset;
+	enum rfs_err err;
+
+	err = load_regular(a, inode);
+	if (err)
+		return err;
+	if (command->base_version && command->base_version != inode->version)
+		return RFS_ERR_BUSY;
+	err = chunkmap_check(a);
+	if (err)
+		return err;
+	if (command->flags & COMMAND_APPEND)
+		offset = inode->size_bytes;
+	if (offset + bytes > INODE_SIZE_MAX)
+		return RFS_ERR_FBIG;
+	err = chunkmap_may_change(a, inode, offset, offset + bytes);
+	if (!err)
+		err = quota_may_write(a, inode, offset);
+	if (err)
+		return err;
+
+	if (bytes) {
+		chunkmap_write(a, inode, offset);
+		if (offset + bytes > inode->size_bytes)
+			inode->size_bytes = offset + bytes;
+		inode->mtime_ns = a->file_ns;
+		privileges_drop_caps(a, inode);
+		if (command->flags & COMMAND_KILLPRIV)
+			inode_drop_privileges(inode);
+		rights_drop_privileges(&command->user, inode);
+	}
+	a->result->value = offset;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err content_write(struct apply *a)
+{
+	struct inode inode;
+	enum rfs_err err = put_content(a, &inode);
+
+	if (err)
+		return err;
+	if (command_content_bytes(a->command))
+		apply_save(a, &inode);
+	apply_answer(a, &inode);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err content_write_set(struct apply *a)
+{
+	struct inode inode;
+	enum rfs_err err = load_regular(a, &inode);
+
+	if (!err)
+		err = rights_setattr(a->kv, a->command, &inode);
+	if (!err)
+		err = quota_may_own(a, &inode);
+	if (!err)
+		err = put_content(a, &inode);
+	if (err)
+		return err;
+	set_owner_and_mode(a, &inode);
+	set_times(a, &inode);
+	apply_save(a, &inode);
+	apply_answer(a, &inode);
+	return RFS_ERR_OK;
+}
+
+/* ---- fallocate ------------------------------------------------------- */
+
+/* Take a range out, or put a hole in; what follows moves. */
+static enum rfs_err move_content(struct apply *a, struct inode *inode)
+{
+	const struct command *command = a->command;
+	const uint64_t end = command->offset + command->length;
+	const bool inserts = command->flags & COMMAND_INSERT;
+	enum rfs_err err;
+
+	if ((inserts ? command->offset : end) >= inode->size_bytes)
+		return RFS_ERR_INVALID;
+	if (inserts && inode->size_bytes + command->length > INODE_SIZE_MAX)
+		return RFS_ERR_FBIG;
+	err = inserts ? chunkmap_move(a, inode, command->offset, end)
+		      : chunkmap_move(a, inode, end, command->offset);
+	if (err)
+		return err;
+	if (inserts)
+		inode->size_bytes += command->length;
+	else
+		inode->size_bytes -= command->length;
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err make_room(struct apply *a, struct inode *inode)
+{
+	const struct command *command = a->command;
+	const uint64_t end = command->offset + command->length;
+
+	if (command->flags & (COMMAND_PUNCH | COMMAND_ZERO)) {
+		enum rfs_err err =
+			chunkmap_may_punch(a, inode, command->offset, end);
+
+		if (err)
+			return err;
+		chunkmap_punch(a, inode, command->offset, end);
+	}
+	if (!(command->flags & COMMAND_KEEP_SIZE) && end > inode->size_bytes)
+		inode->size_bytes = end;
+	return RFS_ERR_OK;
+}
+
+/* The content has changed: it is new, and a program has no privileges. */
+static void save_changed(struct apply *a, struct inode *inode)
+{
+	inode->mtime_ns = a->file_ns;
+	privileges_drop_caps(a, inode);
+	rights_drop_privileges(&a->command->user, inode);
+	apply_save(a, inode);
+	apply_answer(a, inode);
+}
+
+enum rfs_err content_fallocate(struct apply *a)
+{
+	struct inode inode;
+	enum rfs_err err = load_regular(a, &inode);
+
+	if (err)
+		return err;
+	if (a->command->flags & (COMMAND_COLLAPSE | COMMAND_INSERT))
+		err = move_content(a, &inode);
+	else
+		err = make_room(a, &inode);
+	if (err)
+		return err;
+	save_changed(a, &inode);
+	return RFS_ERR_OK;
+}
+
+/* ---- copy ------------------------------------------------------------ */
+
+static enum rfs_err load_source(struct apply *a, struct kv *kv,
+				struct inode *source)
+{
+	enum rfs_err err =
+		inode_load(kv, pastino_own(a->command->target), source);
+
+	if (!err)
+		err = check_regular(source);
+	return err ? err
+		   : rights_allow(kv, &a->command->user, source, RIGHTS_READ);
+}
+
+static bool overlaps(const struct command *command, uint64_t bytes)
+{
+	const uint64_t from = command->size_bytes, to = command->offset;
+
+	return command->ino == command->target && from < to + bytes &&
+	       to < from + bytes;
+}
+
+/* The walk through the past gave up. Shorten the range to what is known: its
+ * extents, or a hole that no extent with a later end can reach. */
+static enum rfs_err keep_known(const struct past *past,
+			       const struct inode *source,
+			       struct chunkmap_range *range)
+{
+	uint64_t end = past->stop_offset > COMMAND_CHUNK_MAX_BYTES
+			       ? past->stop_offset - COMMAND_CHUNK_MAX_BYTES
+			       : 0;
+
+	if (source->remap.to && end > source->remap.from)
+		end = source->remap.from;
+	if (range->count > 0)
+		end = range->extents[range->count - 1].end;
+	if (end <= range->from)
+		return RFS_ERR_NOTSUP;
+	if (end - range->from < range->length)
+		range->length = end - range->from;
+	return RFS_ERR_OK;
+}
+
+/* *bytes: wanted, then copied. The inode is not saved. */
+static enum rfs_err share(struct apply *a, struct past *past, struct kv *kv,
+			  const struct inode *source, struct inode *inode,
+			  uint64_t *bytes)
+{
+	const uint64_t from = a->command->size_bytes, to = a->command->offset;
+	struct chunkmap_range range;
+	enum rfs_err err = RFS_ERR_OK;
+
+	past->offset_max = from + *bytes;
+	if (a->meta.bounded)
+		past->extent_passes_left = PASSES_MAX;
+	shown_gather(kv, source, from, *bytes, &range);
+	if (past->stop_offset)
+		err = keep_known(past, source, &range);
+	if (!err)
+		err = chunkmap_may_change(a, inode, to, to + range.length);
+	if (!err)
+		err = quota_may_add(a, inode, to, range.length,
+				    range.data_bytes);
+	if (err)
+		return err;
+	chunkmap_copy(a, &range, inode, to);
+	*bytes = range.length;
+	return RFS_ERR_OK;
+}
+
+/* kv: where the source is; NULL: nowhere. */
+static enum rfs_err copy_from(struct apply *a, struct past *past, struct kv *kv)
+{
+	const struct command *command = a->command;
+	const uint64_t from = command->size_bytes, to = command->offset;
+	uint64_t bytes = command->length;
+	struct inode inode, source;
+	enum rfs_err err = load_regular(a, &inode);
+
+	if (!err)
+		err = kv ? load_source(a, kv, &source) : RFS_ERR_NOENT;
+	if (err)
+		return err;
+	if (from >= source.size_bytes)
+		bytes = 0;
+	else if (bytes > source.size_bytes - from)
+		bytes = source.size_bytes - from;
+	if (overlaps(command, bytes))
+		return RFS_ERR_INVALID;
+	if (bytes) {
+		err = share(a, past, kv, &source, &inode, &bytes);
+		if (err)
+			return err;
+		if (to + bytes > inode.size_bytes)
+			inode.size_bytes = to + bytes;
+		if (command->flags & COMMAND_KILLPRIV)
+			inode_drop_privileges(&inode);
+		save_changed(a, &inode);
+	}
+	a->result->value = bytes;
+	apply_answer(a, &inode);
+	return RFS_ERR_OK;
+}
+
+/* A source without its moment is NOENT, as on nodes that know no moments. */
+enum rfs_err content_copy(struct apply *a)
+{
+	struct past past;
+	struct kv *kv;
+	enum rfs_err err = past_open(&past, a->kv, a->command->target, &kv);
+
+	err = copy_from(a, &past, err ? NULL : kv);
+	if (kv->failed)
+		a->kv->failed = kv->failed;
+	return err;
+}
+
+/* ---- access times ---------------------------------------------------- */
+
+/* Neither ctime nor version change: no more than the time has. */
+static void note_access(struct apply *a, uint64_t ino, uint64_t version,
+			int64_t read_ns)
+{
+	struct inode inode;
+
+	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK ||
+	    inode.version != version || inode.atime_ns >= read_ns ||
+	    rights_allow(a->kv, &a->command->user, &inode, RIGHTS_READ))
+		return;
+	inode.atime_ns = read_ns;
+	inode_save(a->kv, &inode);
+	apply_changed(a, ino);
+}
+
+enum rfs_err content_accessed(struct apply *a)
+{
+	struct reader r;
+
+	reader_init(&r, a->command->data.data, a->command->data.bytes);
+	while (reader_left(&r) > 0) {
+		uint64_t ino = reader_u64le(&r);
+		uint64_t version = reader_u64le(&r);
+		int64_t read_ns = command_has_read_times(a->command->data)
+					  ? (int64_t)reader_u64le(&r)
+					  : a->file_ns;
+
+		note_access(a, ino, version,
+			    read_ns < a->file_ns ? read_ns : a->file_ns);
+	}
+	return RFS_ERR_OK;
+}

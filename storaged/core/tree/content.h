@@ -1,0 +1,32 @@
+/* Changing what an inode is and holds: attributes, size, data, holes. */
+#ifndef RAFTFS_STORAGED_CORE_TREE_CONTENT_H
+#define RAFTFS_STORAGED_CORE_TREE_CONTENT_H
+
+#include "storaged/core/apply.h"
+
+/* Common errors: NOENT: no such inode; where a regular file is needed, ISDIR
+ * and INVALID for what is not. HELD: the command has to wait (bounds.h). */
+
+/* COMMAND_SETATTR. An empty mask changes nothing. */
+enum rfs_err content_setattr(struct apply *a);
+
+/* COMMAND_WRITE. FBIG: an append past INODE_SIZE_MAX; BUSY: base_version is
+ * past; and as chunkmap_check(). Zero bytes change nothing. */
+enum rfs_err content_write(struct apply *a);
+enum rfs_err content_write_set(struct apply *a);
+
+/* COMMAND_FALLOCATE. Reserves nothing: extends, makes holes, or moves what is
+ * there. INVALID: the range to take out, or the place to insert one, is not
+ * within the file; FBIG. */
+enum rfs_err content_fallocate(struct apply *a);
+
+/* COMMAND_COPY. INVALID: the ranges overlap in one file; FBIG; DQUOT.
+ * NOTSUP: the source is of the past, and too many extents were written over its
+ * next MiB since; the caller has to read and write. */
+enum rfs_err content_copy(struct apply *a);
+
+/* COMMAND_ACCESSED. Inodes that have changed since are left alone, and so are
+ * those that the user may not read. */
+enum rfs_err content_accessed(struct apply *a);
+
+#endif

@@ -1,0 +1,511 @@
+/* Setting quotas, asking them, and counting what was there before. */
+#include "storaged/core/tree/quota.h"
+
+#include <string.h>
+
+#include "storaged/core/auth/acl.h"
+#include "storaged/core/record/dirent.h"
+#include "storaged/core/record/keys.h"
+#include "storaged/core/record/quota_usage.h"
+#include "storaged/core/record/shown.h"
+
+#define COVERED_MAX 8192u /* extents that one entry looks at */
+
+/* A directory to be counted: for which quota, and the last name that was. */
+struct walk {
+	uint64_t quota;
+	uint64_t cookie;
+};
+
+static bool has_names(const struct inode *inode)
+{
+	return inode_is(inode, INODE_TYPE_DIR) && inode->size_bytes > 0;
+}
+
+/* The quota of this very directory. NOENT: it has none. */
+static enum rfs_err own_quota(struct kv *kv, const struct inode *dir,
+			      struct ledger *ledger)
+{
+	enum rfs_err err = ledger_of(kv, dir, ledger);
+
+	return !err && ledger->ino != dir->ino ? RFS_ERR_NOENT : err;
+}
+
+/* The quota that the inode counts for; 0: none, also if its quota has ended. */
+static uint64_t quota_of(struct kv *kv, const struct inode *inode)
+{
+	struct ledger ledger;
+
+	return ledger_of(kv, inode, &ledger) ? 0 : inode->quota;
+}
+
+/* ---- counting -------------------------------------------------------- */
+
+static void walk_read(struct bytes value, struct walk *walk)
+{
+	struct reader r;
+
+	reader_init(&r, value.data, value.bytes);
+	walk->quota = reader_u64le(&r);
+	walk->cookie = reader_u64le(&r);
+}
+
+static void walk_save(struct apply *a, uint64_t ino, const struct walk *walk)
+{
+	uint8_t image[16];
+	struct writer w;
+
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, walk->quota);
+	writer_u64le(&w, walk->cookie);
+	trash_put(a->kv, &a->meta, TRASH_DIR, ino,
+		  (struct bytes){image, sizeof(image)});
+}
+
+/* One directory more, or less, that this quota still has to count. */
+static void add_uncounted(struct kv *kv, uint64_t quota, int64_t change)
+{
+	struct ledger ledger;
+
+	if (ledger_load(kv, LEDGER_DIR, quota, &ledger) != RFS_ERR_OK)
+		return;
+	ledger.uncounted += (uint64_t)change;
+	ledger_save(kv, &ledger);
+}
+
+/* The names in this directory are to be counted for its quota. */
+static void count_later(struct apply *a, const struct inode *dir)
+{
+	struct walk walk;
+	struct bytes value;
+
+	if (trash_get(a->kv, TRASH_DIR, dir->ino, &value) == RFS_ERR_OK) {
+		walk_read(value, &walk);
+		add_uncounted(a->kv, walk.quota, -1);
+	}
+	walk = (struct walk){.quota = dir->quota};
+	add_uncounted(a->kv, walk.quota, 1);
+	walk_save(a, dir->ino, &walk);
+}
+
+static void count_inode(struct apply *a, uint64_t ino, uint64_t quota)
+{
+	struct inode inode;
+	struct ledger own;
+
+	if (apply_load(a, ino, &inode) != RFS_ERR_OK || inode.quota == quota ||
+	    own_quota(a->kv, &inode, &own) == RFS_ERR_OK)
+		return;
+	inode.quota = quota;
+	apply_store(a, &inode);
+	if (has_names(&inode))
+		count_later(a, &inode);
+}
+
+/* False: the directory has no more names. */
+static bool count_name(struct apply *a, uint64_t dir, struct walk *walk)
+{
+	struct dirent_place place;
+	struct bytes found, value, name;
+	struct key key;
+
+	if (kv_seek(a->kv, key_pair(&key, KEY_COOKIE, dir, walk->cookie + 1),
+		    &found, &value) != RFS_ERR_OK ||
+	    !key_is_pair(found, KEY_COOKIE, dir, &walk->cookie) ||
+	    dirent_decode(a->kv, value, &place, &name) != RFS_ERR_OK)
+		return false;
+	count_inode(a, place.ino, walk->quota);
+	return true;
+}
+
+void quota_count_dir(struct apply *a, uint64_t ino, struct bytes value,
+		     uint32_t limit)
+{
+	struct walk walk;
+	struct inode dir;
+
+	walk_read(value, &walk);
+	if (inode_load(a->kv, ino, &dir) == RFS_ERR_OK &&
+	    quota_of(a->kv, &dir) == walk.quota) {
+		while (limit > 0 && count_name(a, ino, &walk))
+			limit--;
+		if (limit == 0) {
+			walk_save(a, ino, &walk);
+			return;
+		}
+	}
+	trash_del(a->kv, &a->meta, TRASH_DIR, ino);
+	add_uncounted(a->kv, walk.quota, -1);
+}
+
+void quota_count_user(struct apply *a, uint64_t uid, uint32_t limit)
+{
+	struct ledger ledger;
+	struct inode inode;
+	struct key key;
+	struct bytes found, value;
+	enum rfs_err err = ledger_load(a->kv, LEDGER_USER, uid, &ledger);
+
+	if (err)
+		return;
+	err = kv_seek(a->kv, key_number(&key, KEY_INODE, ledger.uncounted),
+		      &found, &value);
+	while (!err && limit-- > 0 &&
+	       key_is_number(found, KEY_INODE, &ledger.uncounted)) {
+		if (inode_load(a->kv, ledger.uncounted, &inode) != RFS_ERR_OK)
+			return;
+		if (inode.uid == uid)
+			ledger_add(a, &ledger, &inode);
+		ledger.uncounted++;
+		err = kv_next(a->kv, &found, &value);
+	}
+	if (err || !key_is_number(found, KEY_INODE, &inode.ino)) {
+		ledger.uncounted = UINT64_MAX;
+		trash_del(a->kv, &a->meta, TRASH_USER, uid);
+	}
+	ledger_save(a->kv, &ledger);
+}
+
+void quota_begin_recount(struct apply *a)
+{
+	if (a->meta.quota_count == 0)
+		a->meta.recounted_below = UINT64_MAX;
+	else
+		trash_put(a->kv, &a->meta, TRASH_RECOUNT, 0, (struct bytes){0});
+}
+
+void quota_recount(struct apply *a, uint32_t limit)
+{
+	uint64_t *next = &a->meta.recounted_below;
+	struct bytes found, value;
+	struct inode inode;
+	struct key key;
+
+	while (kv_seek(a->kv, key_number(&key, KEY_INODE, *next), &found,
+		       &value) == RFS_ERR_OK &&
+	       key_is_number(found, KEY_INODE, next)) {
+		if (limit-- == 0 || apply_load(a, *next, &inode) != RFS_ERR_OK)
+			return;
+		ledger_book_recount(a, &inode);
+		++*next;
+	}
+	*next = UINT64_MAX;
+	trash_del(a->kv, &a->meta, TRASH_RECOUNT, 0);
+}
+
+/* ---- setting --------------------------------------------------------- */
+
+static void set_limits(struct apply *a, struct ledger *ledger)
+{
+	ledger->bytes_max = a->command->size_bytes;
+	ledger->files_max = a->command->length;
+	ledger_save(a->kv, ledger);
+}
+
+static enum rfs_err set_user(struct apply *a)
+{
+	bool clears = a->command->flags & COMMAND_QUOTA_CLEAR;
+	struct ledger ledger;
+	struct bytes value;
+	enum rfs_err err =
+		ledger_load(a->kv, LEDGER_USER, a->command->target, &ledger);
+
+	if (a->command->target == 0 || a->command->target > UINT32_MAX)
+		return RFS_ERR_INVALID;
+	if (err && err != RFS_ERR_NOENT)
+		return err;
+	if (clears && err)
+		return RFS_ERR_NODATA;
+	if (clears) {
+		ledger_erase(a->kv, &ledger);
+		a->meta.quota_count--;
+		if (trash_get(a->kv, TRASH_USER, ledger.number, &value) ==
+		    RFS_ERR_OK)
+			trash_del(a->kv, &a->meta, TRASH_USER, ledger.number);
+		return RFS_ERR_OK;
+	}
+	if (err) {
+		ledger = (struct ledger){.kind = LEDGER_USER,
+					 .number = a->command->target};
+		a->meta.quota_count++;
+		trash_put(a->kv, &a->meta, TRASH_USER, ledger.number,
+			  (struct bytes){0});
+	}
+	set_limits(a, &ledger);
+	return RFS_ERR_OK;
+}
+
+/* The directory and all below it count for this quota from here on. */
+static void assign(struct apply *a, struct inode *dir, uint64_t quota)
+{
+	dir->quota = quota;
+	apply_save(a, dir);
+	if (quota && has_names(dir))
+		count_later(a, dir);
+}
+
+static enum rfs_err clear_dir(struct apply *a, struct inode *dir,
+			      const struct ledger *ledger)
+{
+	struct inode parent;
+	enum rfs_err err = apply_load(a, dir->parent, &parent);
+
+	if (err)
+		return err;
+	ledger_erase(a->kv, ledger);
+	a->meta.quota_count--;
+	assign(a, dir, quota_of(a->kv, &parent));
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err set_dir(struct apply *a)
+{
+	struct ledger ledger;
+	struct inode dir;
+	enum rfs_err err = inode_load(a->kv, a->command->target, &dir);
+
+	if (err)
+		return err;
+	if (!inode_is(&dir, INODE_TYPE_DIR))
+		return RFS_ERR_NOTDIR;
+	if (dir.nlink == 0)
+		return RFS_ERR_NOENT;
+	err = own_quota(a->kv, &dir, &ledger);
+	if (err && err != RFS_ERR_NOENT)
+		return err;
+	if (a->command->flags & COMMAND_QUOTA_CLEAR)
+		return err ? RFS_ERR_NODATA : clear_dir(a, &dir, &ledger);
+	if (!err) {
+		set_limits(a, &ledger);
+		return RFS_ERR_OK;
+	}
+	ledger = (struct ledger){
+		.kind = LEDGER_DIR, .number = a->index, .ino = dir.ino};
+	a->meta.quota_count++;
+	set_limits(a, &ledger);
+	assign(a, &dir, ledger.number);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err quota_set(struct apply *a)
+{
+	return a->command->flags & COMMAND_QUOTA_USER ? set_user(a)
+						      : set_dir(a);
+}
+
+/* ---- asking ---------------------------------------------------------- */
+
+static enum rfs_err room_for(struct apply *a, uint64_t quota, uint64_t uid,
+			     uint64_t files, uint64_t bytes)
+{
+	enum rfs_err err = ledger_room(a->kv, LEDGER_DIR, quota, files, bytes);
+
+	return err ? err : ledger_room(a->kv, LEDGER_USER, uid, files, bytes);
+}
+
+/* Every refusal for lack of room is decided here. Only the log's time ends the
+ * wait, so a command that failed cannot succeed by a later copy of it. */
+static enum rfs_err ask(struct apply *a, uint64_t quota, uint64_t uid,
+			uint64_t files, uint64_t bytes)
+{
+	enum rfs_err err = room_for(a, quota, uid, files, bytes);
+
+	if (err != RFS_ERR_DQUOT)
+		return err;
+	err = ledger_room_soon(a->kv, LEDGER_DIR, quota, files, bytes,
+			       a->ts_ns);
+	if (!err)
+		err = ledger_room_soon(a->kv, LEDGER_USER, uid, files, bytes,
+				       a->ts_ns);
+	return err ? err : apply_wait(a, STORE_WAIT_ROOM);
+}
+
+/* The ACLs that a new inode gets: see privileges_inherit(). */
+static uint64_t inherited_bytes(struct apply *a, const struct inode *parent)
+{
+	const enum command_op op = a->command->op;
+	uint8_t image[ACL_IMAGE_MAX_BYTES];
+	struct acl acl;
+	bool more;
+
+	if (!a->meta.bounded || op == COMMAND_SYMLINK || op == COMMAND_RENAME ||
+	    acl_load(a->kv, parent, INODE_HAS_DEFAULT_ACL, &acl) ||
+	    acl.count == 0)
+		return 0;
+	const size_t bytes = acl_encode(&acl, image);
+
+	(void)acl_to_mode(&acl, &more);
+	return (more ? strlen(ACL_ACCESS_NAME) + bytes : 0) +
+	       (op == COMMAND_MKDIR ? strlen(ACL_DEFAULT_NAME) + bytes : 0);
+}
+
+enum rfs_err quota_may_make(struct apply *a, const struct inode *parent)
+{
+	if (a->meta.quota_count == 0)
+		return RFS_ERR_OK;
+	return ask(a, parent->quota, a->command->uid, 1,
+		   command_content_bytes(a->command) +
+			   inherited_bytes(a, parent));
+}
+
+enum rfs_err quota_may_grow(struct apply *a, const struct inode *inode,
+			    uint64_t bytes)
+{
+	if (a->meta.quota_count == 0)
+		return RFS_ERR_OK;
+	return ask(a, inode->quota, inode->uid, 0, bytes);
+}
+
+enum rfs_err quota_may_replace(struct apply *a, const struct inode *inode)
+{
+	uint64_t bytes = command_content_bytes(a->command);
+
+	if (bytes <= inode->allocated_bytes)
+		return RFS_ERR_OK;
+	return quota_may_grow(a, inode, bytes - inode->allocated_bytes);
+}
+
+/* The least that [from, to) holds: all holes of the file may be in it. */
+static uint64_t surely_covered(const struct inode *inode, uint64_t from,
+			       uint64_t to)
+{
+	const uint64_t end = to < inode->size_bytes ? to : inode->size_bytes;
+	const uint64_t hole_bytes = inode->size_bytes - inode->allocated_bytes;
+
+	return !inode->remap.to && from + hole_bytes < end
+		       ? end - from - hole_bytes
+		       : 0;
+}
+
+/* Bytes of [from, to) that hold data already. The result may be too low for a
+ * sparse file with more than COVERED_MAX extents in the range. */
+static uint64_t covered(struct apply *a, const struct inode *inode,
+			uint64_t from, uint64_t to)
+{
+	struct chunkmap_extent extent = {.start = 0};
+	uint64_t bytes = 0, count = 0;
+	enum rfs_err err = shown_seek(a->kv, inode, from, &extent);
+
+	while (!err && extent.start < to) {
+		if (a->meta.bounded && count++ == COVERED_MAX) {
+			const uint64_t sure = surely_covered(inode, from, to);
+
+			return sure > bytes ? sure : bytes;
+		}
+		bytes += (extent.end < to ? extent.end : to) -
+			 (extent.start > from ? extent.start : from);
+		err = shown_next(a->kv, inode, &extent);
+	}
+	return bytes;
+}
+
+enum rfs_err quota_may_add(struct apply *a, const struct inode *inode,
+			   uint64_t offset, uint64_t length,
+			   uint64_t data_bytes)
+{
+	enum rfs_err err;
+	uint64_t old;
+
+	if (a->meta.quota_count == 0)
+		return RFS_ERR_OK;
+	err = room_for(a, inode->quota, inode->uid, 0, data_bytes);
+	if (err != RFS_ERR_DQUOT)
+		return err;
+	/* Data that replaces other data needs no room. */
+	old = covered(a, inode, offset, offset + length);
+	return quota_may_grow(a, inode,
+			      data_bytes > old ? data_bytes - old : 0);
+}
+
+enum rfs_err quota_may_write(struct apply *a, const struct inode *inode,
+			     uint64_t offset)
+{
+	const uint64_t bytes = command_content_bytes(a->command);
+
+	return quota_may_add(a, inode, offset, bytes, bytes);
+}
+
+enum rfs_err quota_may_own(struct apply *a, const struct inode *inode)
+{
+	const struct command *command = a->command;
+
+	if (a->meta.quota_count == 0 ||
+	    !(command->set_mask & COMMAND_SET_UID) ||
+	    command->uid == inode->uid)
+		return RFS_ERR_OK;
+	return ask(a, 0, command->uid, 1, ledger_bytes(&a->meta, inode));
+}
+
+/* Is it the same quota on both sides? If not, an inode that the quota of parent
+ * will come to count anyway passes as well. */
+static bool same_side(struct apply *a, const struct inode *inode,
+		      const struct inode *parent)
+{
+	struct ledger ledger;
+
+	return a->meta.quota_count == 0 ||
+	       quota_of(a->kv, inode) == quota_of(a->kv, parent) ||
+	       (ledger_of(a->kv, parent, &ledger) == RFS_ERR_OK &&
+		ledger_is_counting(&ledger));
+}
+
+enum rfs_err quota_may_link(struct apply *a, const struct inode *inode,
+			    const struct inode *parent)
+{
+	return same_side(a, inode, parent) ? RFS_ERR_OK : RFS_ERR_XDEV;
+}
+
+enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
+			    const struct inode *parent)
+{
+	struct ledger own;
+
+	if (same_side(a, inode, parent) ||
+	    (inode_is(inode, INODE_TYPE_DIR) &&
+	     own_quota(a->kv, inode, &own) == RFS_ERR_OK))
+		return RFS_ERR_OK;
+	if (has_names(inode) ||
+	    (!inode_is(inode, INODE_TYPE_DIR) && inode->nlink > 1))
+		return RFS_ERR_XDEV;
+	return ask(a, parent->quota, 0, 1, ledger_bytes(&a->meta, inode));
+}
+
+/* ---- keeping numbers right ------------------------------------------- */
+
+uint64_t quota_inherit(struct apply *a, const struct inode *parent)
+{
+	return a->meta.quota_count ? quota_of(a->kv, parent) : 0;
+}
+
+void quota_move(struct apply *a, struct inode *inode,
+		const struct inode *parent)
+{
+	struct ledger own;
+	uint64_t quota;
+
+	if (a->meta.quota_count == 0 ||
+	    (inode_is(inode, INODE_TYPE_DIR) &&
+	     own_quota(a->kv, inode, &own) == RFS_ERR_OK))
+		return;
+	quota = quota_of(a->kv, parent);
+	if (quota == quota_of(a->kv, inode))
+		return;
+	inode->quota = quota;
+	if (quota && has_names(inode))
+		count_later(a, inode);
+}
+
+void quota_end(struct apply *a, uint64_t ino)
+{
+	struct ledger own;
+	struct inode inode;
+
+	if (a->meta.quota_count == 0 ||
+	    inode_load(a->kv, ino, &inode) != RFS_ERR_OK)
+		return;
+	ledger_book_end(a, ino);
+	if (own_quota(a->kv, &inode, &own) != RFS_ERR_OK)
+		return;
+	ledger_erase(a->kv, &own);
+	a->meta.quota_count--;
+}

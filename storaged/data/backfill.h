@@ -1,0 +1,48 @@
+/* Fetches chunks that the state names and this disk lacks, a few at a time.
+ *
+ * Two sources: entries just applied (their chunks mostly arrive by themselves,
+ * so they are looked at a little later), and a walk over all chunks after a
+ * start or a restored snapshot.
+ */
+#ifndef RAFTFS_STORAGED_DATA_BACKFILL_H
+#define RAFTFS_STORAGED_DATA_BACKFILL_H
+
+#include <stdbool.h>
+
+#include "storaged/core/command.h"
+#include "storaged/storaged.h"
+
+struct backfill;
+
+struct backfill *backfill_new(struct storaged *s);
+void backfill_free(struct backfill *backfill);
+
+/* As state_events.named. */
+void backfill_named(struct backfill *backfill,
+		    const struct command_piece *piece);
+
+/* Walk over everything, from the start. */
+void backfill_walk(struct backfill *backfill);
+
+/* The state was replaced by another: nothing is known of its data before the
+ * next walk. */
+void backfill_restart(struct backfill *backfill);
+
+/* Whether a walk since then ended with all data that exists: a chunk counts as
+ * lost when enough nodes were asked and none has it. raftd is told of each
+ * change (LocalFilling). */
+bool backfill_is_whole(const struct backfill *backfill);
+
+/* A peer has connected: it may have chunks that no other node had. */
+void backfill_peer_came(struct backfill *backfill);
+
+/* Found missing by the walk under way, or the last one, and not here yet. */
+uint64_t backfill_missing(const struct backfill *backfill);
+
+/* False: there is no sign that a chunk is missing. */
+bool backfill_has_work(const struct backfill *backfill);
+
+/* This chunk in use is not here, and has had its time to arrive by itself. */
+bool backfill_lacks(const struct backfill *backfill, uint64_t chunk);
+
+#endif

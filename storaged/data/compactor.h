@@ -1,0 +1,28 @@
+/* Compaction: the leader rewrites windows of files that waste space or are slow
+ * to read. core/compaction/agenda.h says which; this part reads them, stores the copy as
+ * any write does, and proposes COMMAND_COMPACT, one window at a time.
+ */
+#ifndef RAFTFS_STORAGED_DATA_COMPACTOR_H
+#define RAFTFS_STORAGED_DATA_COMPACTOR_H
+
+#include "storaged/storaged.h"
+
+struct compactor;
+
+struct compactor *compactor_new(struct storaged *s);
+/* Begin nothing more. Both take NULL. */
+void compactor_stop(struct compactor *compactor);
+/* Once no answer of a worker, a peer or the log can come. */
+void compactor_free(struct compactor *compactor);
+
+/* As state_events.changes. */
+void compactor_changes(struct compactor *compactor,
+		       const struct store_effects *effects);
+
+/* Every second. */
+void compactor_tick(struct compactor *compactor);
+
+/* This node leads, and has places to look at. */
+bool compactor_has_work(const struct compactor *compactor);
+
+#endif

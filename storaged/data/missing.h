@@ -1,0 +1,21 @@
+/* Counts the files with data that this disk lacks, for the status.
+ *
+ * A count walks over all extents in short slices, with a twentieth of the
+ * loop's time. It begins only when somebody asks while backfill has work left.
+ */
+#ifndef RAFTFS_STORAGED_DATA_MISSING_H
+#define RAFTFS_STORAGED_DATA_MISSING_H
+
+#include "storaged/core/record/kv.h"
+#include "storaged/storaged.h"
+
+struct lacking;
+
+struct lacking *lacking_new(struct storaged *s); /* NULL: out of memory */
+void lacking_free(struct lacking *lacking);	 /* may be NULL */
+
+/* The last count, or the one under way if that is higher. May begin a new one
+ * in the read transaction kv; a small tree is counted at once. */
+uint64_t lacking_files(struct lacking *lacking, struct kv *kv);
+
+#endif

@@ -1,0 +1,90 @@
+/* Small chunks come from the packs, at once where the disk is not needed. */
+#include "storaged/data/readchunk.h"
+
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "storaged/core/command.h"
+#include "storaged/data/fetch.h"
+
+struct reading {
+	struct work work; /* first: a work is its reading */
+	struct storaged *s;
+	readchunk_done *done;
+	void *ctx;
+	uint64_t chunk;
+	struct packs_record packed; /* of a small one */
+	enum rfs_err err;
+	uint8_t *data;
+	uint32_t bytes;
+};
+
+static void answer(struct reading *reading)
+{
+	if (reading->err == RFS_ERR_CORRUPT)
+		fetch_repair(reading->s->fetch, reading->chunk);
+	reading->done(reading->ctx, reading->err, reading->data,
+		      reading->err == RFS_ERR_OK ? reading->bytes : 0);
+	free(reading->data);
+	free(reading);
+}
+
+static void read_chunk(struct work *work)
+{
+	struct reading *reading = (struct reading *)work;
+	struct chunks *chunks = reading->s->chunks;
+	uint8_t sha256[HASH_BYTES];
+
+	if (reading->chunk & STORE_CHUNK_INLINE) {
+		reading->err = packs_read(&reading->packed, reading->data);
+		return;
+	}
+	reading->err =
+		chunks_stat(chunks, reading->chunk, &reading->bytes, sha256);
+	if (reading->err != RFS_ERR_OK)
+		return;
+	reading->data = malloc(reading->bytes);
+	reading->err = reading->data
+			       ? chunks_read(chunks, reading->chunk, NULL, 0,
+					     reading->bytes, reading->data)
+			       : RFS_ERR_NOMEM;
+}
+
+static void on_read(struct work *work)
+{
+	answer((struct reading *)work);
+}
+
+/* True: it is all here, or never will be. */
+static bool read_packed(struct reading *reading)
+{
+	struct packs *packs = reading->s->packs;
+
+	reading->data = malloc(COMMAND_INLINE_MAX_BYTES);
+	CHECK(reading->data != NULL);
+	reading->err = packs_get(packs, reading->chunk, reading->data,
+				 COMMAND_INLINE_MAX_BYTES, &reading->bytes);
+	if (reading->err != RFS_ERR_BUSY)
+		return true;
+	reading->err = packs_find(packs, reading->chunk, &reading->packed);
+	reading->bytes = reading->packed.bytes;
+	return reading->err != RFS_ERR_OK;
+}
+
+void readchunk_start(struct storaged *s, uint64_t chunk, readchunk_done *done,
+		     void *ctx)
+{
+	struct reading *reading = calloc(1, sizeof(*reading));
+
+	CHECK(reading != NULL);
+	reading->s = s;
+	reading->chunk = chunk;
+	reading->done = done;
+	reading->ctx = ctx;
+	if (chunk & STORE_CHUNK_INLINE && read_packed(reading)) {
+		answer(reading);
+		return;
+	}
+	reading->work = (struct work){.run = read_chunk, .done = on_read};
+	work_submit(s->pool, &reading->work);
+}

@@ -1,0 +1,19 @@
+/* Reads a chunk from this disk for another node. */
+#ifndef RAFTFS_STORAGED_DATA_READCHUNK_H
+#define RAFTFS_STORAGED_DATA_READCHUNK_H
+
+#include <stdint.h>
+
+#include "common/err.h"
+#include "storaged/storaged.h"
+
+/* OK: the whole chunk, verified, borrowed for the call. NOENT: it is not here.
+ * CORRUPT: the copy here is damaged; it is being replaced. NOMEM, IO. */
+typedef void readchunk_done(void *ctx, enum rfs_err err, const uint8_t *data,
+			    uint32_t bytes);
+
+/* done is called once, perhaps from inside. */
+void readchunk_start(struct storaged *s, uint64_t chunk, readchunk_done *done,
+		     void *ctx);
+
+#endif

@@ -1,0 +1,17 @@
+/* Tasks of every second: watch disk space and the first catching up, end
+ * sessions and grants that have run out, compact packs, make checkpoints that
+ * free disk space, and feed the supervisor's watchdog. */
+#ifndef RAFTFS_STORAGED_HOUSEKEEPING_H
+#define RAFTFS_STORAGED_HOUSEKEEPING_H
+
+#include "storaged/storaged.h"
+
+struct upkeep;
+
+struct upkeep *upkeep_new(struct storaged *s);
+void upkeep_free(struct upkeep *upkeep);
+
+/* The state was replaced: catch up, sweep and backfill once more. */
+void upkeep_restart(struct upkeep *upkeep);
+
+#endif

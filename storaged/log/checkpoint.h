@@ -1,0 +1,42 @@
+/* Checkpoints: from time to time a copy of the whole state becomes a durable
+ * snapshot, and raftd may remove the log before it.
+ *
+ *	worker  copy the environment, sync and hash the copy
+ *	loop    begin a sync of the packs (they hold all the copy names)
+ *	worker  sync them, publish the snapshot
+ *	loop    tell raftd; let go of chunks freed before it
+ */
+#ifndef RAFTFS_STORAGED_LOG_CHECKPOINT_H
+#define RAFTFS_STORAGED_LOG_CHECKPOINT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "storaged/storaged.h"
+#include "storaged/store/snapshot.h"
+
+struct checkpoint;
+
+struct checkpoint *checkpoint_new(struct storaged *s);
+void checkpoint_free(struct checkpoint *checkpoint);
+
+/* Make one soon; one more after the one that is running. */
+void checkpoint_want(struct checkpoint *checkpoint);
+bool checkpoint_is_running(const struct checkpoint *checkpoint);
+
+/* Only sync the packs, so that those which were emptied go. It counts as
+ * running meanwhile. Nothing happens if one runs. */
+void checkpoint_sync_packs(struct checkpoint *checkpoint);
+
+/* The snapshot that replaced the state counts as one. */
+void checkpoint_received(struct checkpoint *checkpoint,
+			 const struct snapshot_meta *meta);
+
+/* The newest durable one; index 0: none. */
+const struct snapshot_meta *
+checkpoint_newest(const struct checkpoint *checkpoint);
+
+/* Raw time of the last one's end; 0: none since we started. */
+int64_t checkpoint_last_raw_ns(const struct checkpoint *checkpoint);
+
+#endif

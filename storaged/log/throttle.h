@@ -1,0 +1,34 @@
+/* Slows writers while a long checkpoint runs, so that the log does not fill up.
+ *
+ * A full log stops all writers until the checkpoint ends, and with millions of
+ * files their requests would time out. Nobody knows when it will end. So the
+ * room that is left must last as long as the checkpoint has taken so far. A
+ * steady load is not slowed before it has used half of the room.
+ *
+ * No I/O and no clock. A zeroed struct pace delays nothing.
+ */
+#ifndef RAFTFS_STORAGED_LOG_THROTTLE_H
+#define RAFTFS_STORAGED_LOG_THROTTLE_H
+
+#include <stdint.h>
+
+#include "common/units.h"
+
+#define PACE_BURST_NS	  (20 * NS_PER_MS) /* commands may be so much early */
+#define PACE_DELAY_MAX_NS NS_PER_SEC
+
+struct pace {
+	uint64_t full_index; /* the log is full at about this entry */
+	int64_t since_raw_ns;
+	int64_t next_raw_ns; /* the turn of the next command */
+};
+
+/* A checkpoint runs, and the log waits for it. Only the first call counts. */
+void pace_begin(struct pace *pace, uint64_t full_index, int64_t now_raw_ns);
+void pace_end(struct pace *pace);
+
+/* Give a command its turn: how long it has to wait. */
+int64_t pace_delay_ns(struct pace *pace, uint64_t applied_index,
+		      int64_t now_raw_ns);
+
+#endif

@@ -1,0 +1,33 @@
+/* The answer to one OP_WATCH: changes as messages. */
+#ifndef RAFTFS_STORAGED_NOTIFY_CHANGELIST_H
+#define RAFTFS_STORAGED_NOTIFY_CHANGELIST_H
+
+#include "storaged/core/journal/journal_filter.h"
+#include "storaged/server/request.h"
+
+#define CHANGELIST_MAX	 1024u
+#define CHANGELIST_BYTES (128u * 1024u) /* the last change may exceed it */
+
+/* All zero: empty. */
+struct changelist {
+	DistributedFs__FileChange *changes[CHANGELIST_MAX];
+	size_t count;
+	size_t bytes;
+	bool complete;	  /* no later change is known */
+	uint64_t cluster; /* FileReply.cluster */
+};
+
+void changelist_fini(struct changelist *list);
+
+bool changelist_is_full(const struct changelist *list);
+
+/* The list must not be full. Everything is copied. */
+void changelist_add(struct changelist *list,
+		    const struct journal_record *record,
+		    const struct sight_path *path, const struct sight_path *to);
+
+/* Ends the request. position: where the client continues. */
+void changelist_reply(struct changelist *list, struct request *request,
+		      uint64_t position);
+
+#endif

@@ -1,0 +1,249 @@
+/* Open questions, and a ring of what happened last. */
+#include "storaged/notify/lockwatch.h"
+
+#include <stdlib.h>
+
+#include "storaged/core/session/delegations.h"
+#include "storaged/core/session/locks.h"
+
+#define EVENTS	   256u
+#define ANSWER_SEC 1.0
+
+struct question {
+	struct question *next;
+	struct request *request;
+	ev_tstamp since;
+};
+
+struct lockwatch {
+	struct storaged *s;
+	struct question *first; /* newest first */
+	struct ev_timer turn;
+	struct event {
+		uint64_t index;
+		uint64_t ino;
+	} events[EVENTS]; /* a ring */
+	uint64_t event_count;
+};
+
+static void answer(struct request *request, uint64_t ino, uint64_t index,
+		   bool recalled)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+
+	reply.locks_ino = ino;
+	reply.raft_index = index;
+	reply.locks_lent = recalled;
+	request_reply(request, &reply);
+}
+
+/* The oldest event after the index that the client has seen. Who
+ * waits looks again every second, so forgotten events cost time only. */
+static bool find_event(const struct lockwatch *watch, struct kv *kv,
+		       const DistributedFs__FileRequest *asked, uint64_t *ino,
+		       uint64_t *index)
+{
+	uint64_t i =
+		watch->event_count > EVENTS ? watch->event_count - EVENTS : 0;
+
+	for (; i < watch->event_count; i++) {
+		const struct event *event = &watch->events[i % EVENTS];
+
+		if (event->index <= asked->cookie ||
+		    !locks_concern(kv, asked->session, event->ino))
+			continue;
+		*ino = event->ino;
+		*index = event->index;
+		return true;
+	}
+	return false;
+}
+
+static bool answer_if_recalled(struct request *request, struct kv *kv)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+
+	reply.value =
+		holds_recalled(kv, request->message->session, &reply.locks_ino);
+	if (reply.value == 0)
+		return false;
+	request_reply(request, &reply);
+	return true;
+}
+
+/* False: there is nothing to tell yet. */
+static bool answer_if_known(struct lockwatch *watch, struct request *request)
+{
+	uint64_t index = state_applied(watch->s->state);
+	struct kv kv;
+
+	if (state_begin_read(watch->s->state, &kv) != RFS_ERR_OK) {
+		request_fail(request, RFS_ERR_IO, NULL);
+		return true;
+	}
+	if (request->message->flags &
+	    DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_HOLDS) {
+		bool answered = answer_if_recalled(request, &kv);
+
+		state_end_read(watch->s->state, &kv);
+		return answered;
+	}
+	uint64_t ino = locks_recalled(&kv, request->message->session);
+	bool recalled = ino != 0;
+	bool known = recalled ||
+		     find_event(watch, &kv, request->message, &ino, &index);
+
+	state_end_read(watch->s->state, &kv);
+	if (known)
+		answer(request, ino,
+		       recalled ? request->message->cookie : index, recalled);
+	return known;
+}
+
+void lockwatch_event(struct lockwatch *watch, uint64_t ino, uint64_t index)
+{
+	watch->events[watch->event_count++ % EVENTS] = (struct event){
+		.index = index,
+		.ino = ino,
+	};
+	for (struct question **at = &watch->first; *at != NULL;) {
+		struct question *question = *at;
+
+		if (answer_if_known(watch, question->request)) {
+			*at = question->next;
+			free(question);
+		} else {
+			at = &question->next;
+		}
+	}
+}
+
+static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	struct lockwatch *watch = timer->data;
+	uint64_t index = state_applied(watch->s->state);
+
+	(void)events;
+	for (struct question **at = &watch->first; *at != NULL;) {
+		struct question *question = *at;
+
+		if (ev_now(loop) - question->since < ANSWER_SEC) {
+			at = &question->next;
+			continue;
+		}
+		*at = question->next;
+		answer(question->request, 0, index, false);
+		free(question);
+	}
+	if (watch->first == NULL)
+		ev_timer_stop(loop, timer);
+}
+
+void lockwatch_start(struct lockwatch *watch, struct request *request)
+{
+	if (answer_if_known(watch, request))
+		return;
+	struct question *question = malloc(sizeof(*question));
+
+	if (question == NULL) {
+		request_fail(request, RFS_ERR_NOMEM, NULL);
+		return;
+	}
+	*question = (struct question){
+		.next = watch->first,
+		.request = request,
+		.since = ev_now(watch->s->loop),
+	};
+	watch->first = question;
+	if (!ev_is_active(&watch->turn))
+		ev_timer_again(watch->s->loop, &watch->turn);
+}
+
+/* A lock of another session comes first, because a client knows its own. */
+static const struct lock *find_in_way(const struct locktable *table,
+				      const struct lock *wanted)
+{
+	const struct lock *own = NULL;
+
+	for (size_t i = 0; i < table->count; i++) {
+		const struct locktable one = {.locks = &table->locks[i],
+					      .count = 1};
+		const struct lock *found = locktable_conflict(&one, wanted);
+
+		if (found != NULL && found->session != wanted->session)
+			return found;
+		if (own == NULL)
+			own = found;
+	}
+	return own;
+}
+
+/* Only the session's own requests are of interest, beside a lock in the way. */
+enum rfs_err lockwatch_look(const struct request *request, struct kv *kv,
+			    DistributedFs__FileReply *reply)
+{
+	static uint8_t image[LOCKTABLE_LOCK_BYTES]; /* until it is sent */
+	const DistributedFs__FileRequest *asked = request->message;
+	struct locks_record record;
+	struct locktable wanted;
+	struct reader r;
+	enum rfs_err err = locks_load(kv, asked->ino, &record);
+
+	reader_init(&r, asked->data.data, asked->data.len);
+	if (err == RFS_ERR_OK)
+		err = locktable_read(&r, &wanted);
+	else
+		locktable_init(&wanted);
+	if (err == RFS_ERR_OK) {
+		reply->locks_lent = record.borrower != 0;
+		reply->lock_waits =
+			locktable_is_waiting(&record.table, asked->cookie);
+		for (size_t i = 0; i < wanted.count; i++)
+			wanted.locks[i].session = asked->session;
+	}
+	const struct lock *found =
+		err == RFS_ERR_OK && wanted.count == 1
+			? find_in_way(&record.table, &wanted.locks[0])
+			: NULL;
+
+	if (found != NULL) {
+		struct lock copy = *found;
+		struct locktable one = {.locks = &copy, .count = 1};
+		struct writer w;
+
+		writer_init(&w, image, sizeof(image));
+		locktable_write(&w, &one);
+		reply->data.data = image;
+		reply->data.len = sizeof(image);
+	}
+	locktable_fini(&wanted);
+	locktable_fini(&record.table);
+	return err == RFS_ERR_CORRUPT ? RFS_ERR_INVALID : err;
+}
+
+struct lockwatch *lockwatch_new(struct storaged *s)
+{
+	struct lockwatch *watch = calloc(1, sizeof(*watch));
+
+	if (watch == NULL)
+		return NULL;
+	watch->s = s;
+	ev_timer_init(&watch->turn, on_turn, 0.2, 0.2);
+	watch->turn.data = watch;
+	return watch;
+}
+
+void lockwatch_free(struct lockwatch *watch)
+{
+	if (watch == NULL)
+		return;
+	while (watch->first != NULL) {
+		struct question *question = watch->first;
+
+		watch->first = question->next;
+		request_fail(question->request, RFS_ERR_CLOSED, NULL);
+		free(question);
+	}
+	ev_timer_stop(watch->s->loop, &watch->turn);
+	free(watch);
+}

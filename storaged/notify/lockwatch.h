@@ -1,0 +1,35 @@
+/* Tells clients about their locks: that one they wait for may have been
+ * granted, or that a lock table they borrowed is wanted back.
+ *
+ * A client keeps one question open (OP_LOCK_EVENTS). It is answered with the
+ * first file where something happened after the log index that the client
+ * names, or with none after a second. The latest events are remembered, so
+ * nothing is missed between two questions. A client that holds directories
+ * (core/session/delegations.h) asks likewise whether to return them.
+ */
+#ifndef RAFTFS_STORAGED_NOTIFY_LOCKWATCH_H
+#define RAFTFS_STORAGED_NOTIFY_LOCKWATCH_H
+
+#include "storaged/server/request.h"
+
+struct lockwatch;
+
+/* NULL: out of memory. */
+struct lockwatch *lockwatch_new(struct storaged *s);
+
+/* Open questions fail. NULL may be given. */
+void lockwatch_free(struct lockwatch *watch);
+
+/* Locks of this file changed with the entry at index, which is applied; 0:
+ * holds were recalled. */
+void lockwatch_event(struct lockwatch *watch, uint64_t ino, uint64_t index);
+
+/* Answers OP_LOCK_EVENTS, now or later. */
+void lockwatch_start(struct lockwatch *watch, struct request *request);
+
+/* Answers OP_LOCKS from the state in kv. */
+RFS_MUST_USE enum rfs_err lockwatch_look(const struct request *request,
+					 struct kv *kv,
+					 DistributedFs__FileReply *reply);
+
+#endif

@@ -1,0 +1,341 @@
+/* Requests wait in a queue. A timer gives them turns of bounded length, so that
+ * no write waits long for a watcher. */
+#include "storaged/notify/watches.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/list.h"
+#include "common/os/clock.h"
+#include "common/units.h"
+#include "storaged/notify/changelist.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/server/read_barrier.h"
+#include "storaged/auth/ticketing.h"
+
+#define SOON_SEC     0.002 /* changes of this time share an answer */
+#define TICK_SEC     0.1
+#define IDLE_SEC     60.0
+#define TURN_NS	     (2 * NS_PER_MS)
+#define WAIT_MAX_MS  1000u
+#define FRESH_NS     (3 * NS_PER_SEC) /* a node that is cut off must say so */
+#define REASON_BYTES 160
+
+struct waiter {
+	struct list_node node;
+	struct request *request;
+	uint64_t position; /* the journal was searched up to here */
+	int64_t until_raw_ns;
+};
+
+struct watches {
+	struct storaged *s;
+	struct list waiters;
+	size_t waiter_count;
+	size_t due_count; /* so many, from the first on, need a turn */
+	struct ev_timer turn;
+	struct nameindex *index; /* NULL: nobody watches */
+	struct sight_path paths[2];
+	uint64_t cluster; /* raftfs_watch_cluster(); 0: not known yet */
+};
+
+static struct sight sight_of(const struct request *request, struct kv *kv)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+
+	return (struct sight){.kv = kv,
+			      .index = request->s->watches->index,
+			      .user = &request->who,
+			      .dir = asked->ino,
+			      .name = {asked->name.data, asked->name.len}};
+}
+
+static uint64_t end_of(const struct journal *journal)
+{
+	return journal_position(journal_index(journal), 0);
+}
+
+static uint64_t position_of(const DistributedFs__FileRequest *asked)
+{
+	return journal_position(asked->cookie, (uint32_t)asked->offset);
+}
+
+static void refuse(struct request *request, enum rfs_err err)
+{
+	const struct journal *journal = state_journal(request->s->state);
+	char reason[REASON_BYTES] = "";
+
+	if (err == RFS_ERR_FORGOTTEN)
+		snprintf(reason, sizeof(reason),
+			 "the journal begins after index %" PRIu64
+			 "; watch from now on, and read the tree again",
+			 journal_index_of(journal_floor(journal)));
+	else if (err == RFS_ERR_RANGE)
+		snprintf(reason, sizeof(reason),
+			 "the log ends at index %" PRIu64,
+			 journal_index(journal));
+	else if (err == RFS_ERR_LIMIT)
+		snprintf(reason, sizeof(reason),
+			 "the watched trees have too many names: raise "
+			 "storage.watch_memory");
+	request_fail(request, err, *reason ? reason : NULL);
+}
+
+/* --- turns --- */
+
+/* OK: the end of the journal is reached. BUSY: not yet. */
+static enum rfs_err collect(struct watches *watches, struct waiter *waiter,
+			    struct kv *kv, struct changelist *list)
+{
+	const struct journal *journal = state_journal(watches->s->state);
+	const struct sight sight = sight_of(waiter->request, kv);
+	const int64_t end_raw_ns = clock_raw_ns() + TURN_NS;
+	struct sight_path *path = &watches->paths[0], *to = &watches->paths[1];
+	uint64_t number = journal_seek(journal, waiter->position);
+	const struct journal_record *record;
+	enum rfs_err err;
+
+	if (waiter->position < journal_floor(journal))
+		return RFS_ERR_FORGOTTEN;
+	if (waiter->position > end_of(journal))
+		return RFS_ERR_OK; /* it comes from a node that is ahead */
+	do
+		err = nameindex_cover(sight.index, kv, sight.dir, sight.name);
+	while (err == RFS_ERR_BUSY && clock_raw_ns() < end_raw_ns);
+	while (!err && (record = journal_at(journal, number++))) {
+		/* The change that follows has the same position. */
+		if (record->kind == JOURNAL_RIGHTS)
+			continue;
+		if (sight_see(&sight, record, path, to))
+			changelist_add(list, record, path, to);
+		waiter->position = record->position;
+		if (changelist_is_full(list) || clock_raw_ns() >= end_raw_ns)
+			err = RFS_ERR_BUSY;
+	}
+	if (err)
+		return err;
+	waiter->position = end_of(journal);
+	if (list->count == 0 && sight_check(&sight) == RFS_ERR_NOENT)
+		return RFS_ERR_NOENT;
+	return RFS_ERR_OK;
+}
+
+/* False: the request goes on waiting. */
+static bool try_answer(struct watches *watches, struct waiter *waiter)
+{
+	struct changelist list = {.cluster = watches->cluster};
+	bool answered = true;
+	struct kv kv;
+	enum rfs_err err = state_begin_read(watches->s->state, &kv);
+
+	if (!err) {
+		err = collect(watches, waiter, &kv, &list);
+		if (kv.failed)
+			err = kv.failed;
+		state_end_read(watches->s->state, &kv);
+	}
+	list.complete = err == RFS_ERR_OK;
+	if (err && err != RFS_ERR_BUSY)
+		refuse(waiter->request, err);
+	else if (list.count > 0 || clock_raw_ns() >= waiter->until_raw_ns)
+		changelist_reply(&list, waiter->request, waiter->position);
+	else
+		answered = false;
+	if (!answered && !list.complete)
+		watches->due_count = watches->waiter_count;
+	changelist_fini(&list);
+	return answered;
+}
+
+static void serve_first(struct watches *watches)
+{
+	struct waiter *waiter =
+		list_entry(watches->waiters.head.next, struct waiter, node);
+
+	list_remove(&waiter->node);
+	watches->due_count--;
+	if (try_answer(watches, waiter)) {
+		watches->waiter_count--;
+		free(waiter);
+	} else {
+		list_append(&watches->waiters, &waiter->node);
+	}
+}
+
+static void plan_turn(struct watches *watches, double after_sec)
+{
+	watches->turn.repeat = after_sec;
+	ev_timer_again(watches->s->loop, &watches->turn);
+}
+
+static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	struct watches *watches = timer->data;
+	const int64_t end_raw_ns = clock_raw_ns() + TURN_NS;
+
+	(void)events;
+	if (watches->waiter_count == 0) {
+		nameindex_free(watches->index);
+		watches->index = NULL;
+		ev_timer_stop(loop, timer);
+		return;
+	}
+	if (watches->due_count == 0)
+		watches->due_count = watches->waiter_count;
+	do
+		serve_first(watches);
+	while (watches->due_count > 0 && clock_raw_ns() < end_raw_ns);
+	if (watches->waiter_count == 0)
+		plan_turn(watches, IDLE_SEC);
+	else
+		plan_turn(watches, watches->due_count ? SOON_SEC : TICK_SEC);
+}
+
+void watches_wake(struct watches *watches)
+{
+	if (watches->due_count == 0 && watches->waiter_count > 0)
+		plan_turn(watches, SOON_SEC);
+	watches->due_count = watches->waiter_count;
+}
+
+/* --- requests --- */
+
+static enum rfs_err enqueue(struct watches *watches, struct request *request)
+{
+	const uint32_t asked_ms = request->message->count;
+	const int64_t wait_ms = asked_ms < WAIT_MAX_MS ? asked_ms : WAIT_MAX_MS;
+	struct storaged *s = watches->s;
+
+	if (!watches->index)
+		watches->index = nameindex_new(state_journal(s->state),
+					       s->config.storage.watch_bytes);
+	struct waiter *waiter = watches->index ? malloc(sizeof(*waiter)) : NULL;
+
+	if (!waiter)
+		return RFS_ERR_NOMEM;
+	*waiter = (struct waiter){
+		.request = request,
+		.position = position_of(request->message),
+		.until_raw_ns = clock_raw_ns() + wait_ms * NS_PER_MS,
+	};
+	list_append(&watches->waiters, &waiter->node);
+	watches->waiter_count++;
+	watches_wake(watches);
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err begin_watch(struct request *request)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	struct state *state = request->s->state;
+	const struct journal *journal = state_journal(state);
+	const bool resumes =
+		asked->flags == DISTRIBUTED_FS__WATCH_FLAG__WATCH_SINCE;
+	const uint64_t position =
+		resumes ? position_of(asked) : end_of(journal);
+	struct changelist none = {.cluster = request->s->watches->cluster};
+	struct kv kv;
+	enum rfs_err err = state_begin_read(state, &kv);
+
+	if (err)
+		return err;
+	const struct sight sight = sight_of(request, &kv);
+
+	err = sight_check(&sight);
+	state_end_read(state, &kv);
+	if (err)
+		return err;
+	if (position > end_of(journal))
+		return RFS_ERR_RANGE;
+	if (position < journal_floor(journal))
+		return RFS_ERR_FORGOTTEN;
+	changelist_reply(&none, request, position);
+	return RFS_ERR_OK;
+}
+
+/* A restore makes a new cluster, often with the old name and keys, whose log
+ * counts from 1 again. Only its secret differs for sure. BUSY: that is being
+ * made, or this node lags behind. */
+static enum rfs_err learn_cluster(struct watches *watches)
+{
+	static const uint8_t text[] = "watch";
+	struct storaged *s = watches->s;
+
+	if (watches->cluster != 0)
+		return RFS_ERR_OK;
+	if (reach_can_sign(s->reach))
+		watches->cluster = reach_sign(s->reach, text, sizeof(text));
+	else if (cluster_all_apply(s->cluster, COMMAND_VERSION_SECRET))
+		return RFS_ERR_BUSY;
+	return RFS_ERR_OK;
+}
+
+static void on_fresh(void *ctx, enum rfs_err err)
+{
+	struct request *request = ctx;
+	struct watches *watches = request->s->watches;
+	const uint64_t cluster = request->message->cluster;
+
+	if (!err && !request->client->conn)
+		err = RFS_ERR_CLOSED;
+	if (!err)
+		err = learn_cluster(watches);
+	if (!err && cluster != 0 && cluster != watches->cluster) {
+		request_fail(request, RFS_ERR_FORGOTTEN,
+			     "the position belongs to another cluster, such as "
+			     "the one before a restore; watch from now on, and "
+			     "read the tree again");
+		return;
+	}
+	if (!err)
+		err = request->message->flags ? begin_watch(request)
+					      : enqueue(watches, request);
+	if (err)
+		refuse(request, err);
+}
+
+void watches_start(struct request *request)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+
+	if (asked->ino == 0 || asked->name.len > INODE_NAME_MAX ||
+	    asked->flags > DISTRIBUTED_FS__WATCH_FLAG__WATCH_SINCE)
+		refuse(request, RFS_ERR_INVALID);
+	else if (asked->offset > COMMAND_PARTS_MAX ||
+		 asked->cookie > journal_index_of(UINT64_MAX))
+		request_fail(request, RFS_ERR_RANGE, "no such position");
+	else
+		gate_pass(request->s->gate, NULL, asked->flags ? 0 : FRESH_NS,
+			  on_fresh, request);
+}
+
+struct watches *watches_new(struct storaged *s)
+{
+	struct watches *watches = calloc(1, sizeof(*watches));
+
+	if (!watches)
+		return NULL;
+	watches->s = s;
+	list_init(&watches->waiters);
+	ev_init(&watches->turn, on_turn);
+	watches->turn.data = watches;
+	return watches;
+}
+
+void watches_free(struct watches *watches)
+{
+	struct list_node *at, *following;
+
+	if (!watches)
+		return;
+	list_for_each_safe (at, following, &watches->waiters) {
+		struct waiter *waiter = list_entry(at, struct waiter, node);
+
+		request_fail(waiter->request, RFS_ERR_CLOSED, NULL);
+		free(waiter);
+	}
+	ev_timer_stop(watches->s->loop, &watches->turn);
+	nameindex_free(watches->index);
+	free(watches);
+}

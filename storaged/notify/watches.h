@@ -1,0 +1,27 @@
+/* Answers OP_WATCH from the journal.
+ *
+ * A request names a position, and is answered with the changes after it, or
+ * with none after a second at most. The node keeps nothing for a watcher
+ * between requests, so a slow one costs no memory and any node can continue.
+ * A position of another cluster is refused (W4).
+ * The index of names (core/journal/nameindex.h) is freed a minute after the last
+ * request.
+ */
+#ifndef RAFTFS_STORAGED_NOTIFY_WATCHES_H
+#define RAFTFS_STORAGED_NOTIFY_WATCHES_H
+
+#include "storaged/server/request.h"
+
+struct watches;
+
+struct watches *watches_new(struct storaged *s); /* NULL: out of memory */
+
+/* Requests that wait fail. NULL may be given. */
+void watches_free(struct watches *watches);
+
+void watches_start(struct request *request);
+
+/* Entries were applied. */
+void watches_wake(struct watches *watches);
+
+#endif

@@ -1,0 +1,394 @@
+/* Questions to the other nodes' storaged, and their answers. */
+#include "storaged/peer/cluster.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "common/os/log.h"
+#include "common/units.h"
+#include "proto/dispatch.h"
+#include "proto/reports.h"
+#include "proto/storage.pb-c.h"
+#include "storaged/peer/pending.h"
+#include "storaged/store/state.h"
+
+#define QUEUE_BYTES (64 * MIB)
+
+struct question {
+	consensus_proposed *proposed; /* one of the four */
+	cluster_put_done *put_done;
+	cluster_get_done *get_done;
+	cluster_report_done *report_done;
+	void *ctx;
+};
+
+struct peer {
+	struct link link; /* first: proto/links.h makes both */
+	bool met;	  /* it has accepted us before */
+	uint32_t command_version; /* when met; as in its hello */
+	bool reports;		  /* the same */
+	struct pending questions;
+};
+
+struct cluster {
+	struct storaged *s;
+	const struct cluster_events *events;
+	struct links_kind kind;
+	struct links *links;
+};
+
+static struct peer *peer_at(const struct cluster *cluster, uint32_t i)
+{
+	return (struct peer *)links_at(cluster->links, i);
+}
+
+static struct peer *peer_of(const struct cluster *cluster, uint32_t node)
+{
+	return (struct peer *)links_find(cluster->links, node);
+}
+
+static void fail_question(struct question *question)
+{
+	if (question->proposed)
+		question->proposed(question->ctx, RFS_ERR_CLOSED, 0, 0);
+	else if (question->put_done)
+		question->put_done(question->ctx, RFS_ERR_CLOSED, NULL);
+	else if (question->report_done)
+		question->report_done(question->ctx, NULL);
+	else
+		question->get_done(question->ctx, RFS_ERR_CLOSED, NULL, 0);
+	free(question);
+}
+
+static void fail_questions(struct peer *peer)
+{
+	struct question *question;
+
+	while ((question = pending_take_any(&peer->questions)))
+		fail_question(question);
+}
+
+/* --- the link to a peer --- */
+
+static void send_hello(struct link *link)
+{
+	struct storaged *s = link->ctx;
+	DistributedFs__StoreHello hello = DISTRIBUTED_FS__STORE_HELLO__INIT;
+
+	hello.node = storaged_self(s);
+	hello.config_digest.data = s->config.digest;
+	hello.config_digest.len = sizeof(s->config.digest);
+	if (conn_send(link->out, FRAME_STORE_HELLO, &hello.base, -1) !=
+	    RFS_ERR_OK)
+		log_warn("storaged %s: hello not sent", link->node.name);
+}
+
+static void on_hello_reply(void *ctx, void *message)
+{
+	struct peer *peer = ctx;
+	struct storaged *s = peer->link.ctx;
+	const DistributedFs__StoreHelloReply *reply = message;
+
+	if (peer->link.ready)
+		return;
+	if (reply->err != RFS_ERR_OK) {
+		link_refused(&peer->link, reply->reason, 0.);
+		return;
+	}
+	peer->met = true;
+	peer->command_version = reply->command_version;
+	peer->reports = reply->reports;
+	link_accepted(&peer->link);
+	s->cluster->events->connected(s);
+}
+
+static void on_forward_done(void *ctx, void *message)
+{
+	struct peer *peer = ctx;
+	const DistributedFs__StoreForwardDone *done = message;
+	struct question *question = pending_take(&peer->questions, done->id);
+
+	if (question && question->proposed)
+		question->proposed(question->ctx, (enum rfs_err)done->err,
+				   done->index, done->term);
+	free(question);
+}
+
+static void on_put_done(void *ctx, void *message)
+{
+	struct peer *peer = ctx;
+	const DistributedFs__ChunkPutDone *done = message;
+	struct question *question = pending_take(&peer->questions, done->id);
+
+	if (question && question->put_done) {
+		enum rfs_err err = (enum rfs_err)done->err;
+
+		if (err == RFS_ERR_OK && done->sha256.len != HASH_BYTES)
+			err = RFS_ERR_INVALID;
+		question->put_done(question->ctx, err, done->sha256.data);
+	}
+	free(question);
+}
+
+static void on_get_done(void *ctx, void *message)
+{
+	struct peer *peer = ctx;
+	const DistributedFs__ChunkGetDone *done = message;
+	struct question *question = pending_take(&peer->questions, done->id);
+
+	if (question && question->get_done)
+		question->get_done(question->ctx, (enum rfs_err)done->err,
+				   done->data.data, done->data.len);
+	free(question);
+}
+
+static void on_control_done(void *ctx, void *message)
+{
+	struct peer *peer = ctx;
+	const struct storaged *s = peer->link.ctx;
+	const DistributedFs__PeerControlDone *done = message;
+
+	if (reports_take(s->reports, peer->link.node.id, done))
+		return;
+	struct question *question = pending_take(&peer->questions, done->id);
+
+	if (question && question->report_done)
+		question->report_done(question->ctx,
+				      done->reply ? done->reply->storage : NULL);
+	free(question);
+}
+
+static const struct dispatch handlers[] = {
+	DISPATCH(FRAME_STORE_FORWARD_DONE, store_forward_done, on_forward_done),
+	DISPATCH(FRAME_STORE_CHUNK_PUT_DONE, chunk_put_done, on_put_done),
+	DISPATCH(FRAME_STORE_CHUNK_GET_DONE, chunk_get_done, on_get_done),
+	DISPATCH(FRAME_STORE_HELLO_REPLY, store_hello_reply, on_hello_reply),
+	DISPATCH(FRAME_STORE_CONTROL_DONE, peer_control_done, on_control_done),
+	DISPATCH_END,
+};
+
+static void on_answer(struct link *link, const struct frame *frame)
+{
+	enum rfs_err err = dispatch_frame(handlers, link, frame);
+
+	if (err != RFS_ERR_OK)
+		log_warn("storaged %s: frame of type %u: %s", link->node.name,
+			 frame->type, rfs_err_text(err));
+}
+
+static void on_lost(struct link *link, bool dialled)
+{
+	const struct storaged *s = link->ctx;
+
+	if (!dialled)
+		return;
+	fail_questions((struct peer *)link);
+	reports_lost(s->reports, link->node.id);
+}
+
+static void on_removed(struct link *link)
+{
+	struct peer *peer = (struct peer *)link;
+
+	fail_questions(peer);
+	pending_fini(&peer->questions);
+}
+
+/* --- members --- */
+
+void cluster_set_members(struct cluster *cluster,
+			 const struct members *members)
+{
+	struct storaged *s = cluster->s;
+	struct config_node nodes[CONFIG_NODES_MAX];
+	uint32_t count = 0;
+
+	s->members = *members;
+	/* The members refuse a node that is none of them. */
+	if (members_find(members, storaged_self(s)))
+		for (; count < members->count; count++)
+			nodes[count] = members->list[count].node;
+	links_set(cluster->links, nodes, count);
+}
+
+struct cluster *cluster_new(struct storaged *s,
+			    const struct cluster_events *events)
+{
+	struct cluster *cluster = calloc(1, sizeof(*cluster));
+	struct members members;
+
+	if (!cluster)
+		return NULL;
+	cluster->s = s;
+	cluster->events = events;
+	cluster->kind = (struct links_kind){
+		.name = "storaged",
+		.link_bytes = sizeof(struct peer),
+		.port_at = offsetof(struct config_node, storage_port),
+		.queue_bytes = QUEUE_BYTES,
+		.removed = on_removed,
+		.greet = send_hello,
+		.answer = on_answer,
+		.lost = on_lost,
+		.take_client = events->take_client,
+		.hello = events->hello,
+		.frame = events->asked,
+	};
+	cluster->links = links_new(s->loop, &cluster->kind,
+				   config_self(&s->config), &s->key, s);
+	if (!cluster->links) {
+		free(cluster);
+		return NULL;
+	}
+	members_from_config(&members, &s->config);
+	cluster_set_members(cluster, &members);
+	return cluster;
+}
+
+void cluster_free(struct cluster *cluster)
+{
+	if (!cluster)
+		return;
+	links_free(cluster->links);
+	free(cluster);
+}
+
+bool cluster_applies(const struct cluster *cluster, uint32_t command_version)
+{
+	const struct peer *peer;
+
+	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
+		if (peer->met && peer->command_version < command_version)
+			return false;
+	return true;
+}
+
+bool cluster_all_apply(const struct cluster *cluster, uint32_t command_version)
+{
+	const struct peer *peer;
+
+	if (state_format(cluster->s->state) >= command_version)
+		return true;
+	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
+		if (!peer->met)
+			return false;
+	return cluster_applies(cluster, command_version);
+}
+
+bool cluster_is_older(const struct cluster *cluster, uint32_t node,
+		      uint32_t command_version)
+{
+	const struct peer *peer = peer_of(cluster, node);
+
+	return peer && peer->link.ready &&
+	       peer->command_version < command_version;
+}
+
+bool cluster_is_connected(const struct cluster *cluster, uint32_t node)
+{
+	const struct peer *peer = peer_of(cluster, node);
+
+	return peer && peer->link.ready;
+}
+
+const struct links *cluster_links(const struct cluster *cluster)
+{
+	return cluster->links;
+}
+
+enum rfs_err cluster_ask_status(struct link *link,
+				const DistributedFs__PeerControl *question)
+{
+	if (!((const struct peer *)link)->reports)
+		return RFS_ERR_NOTSUP;
+	return conn_send(link->out, FRAME_STORE_CONTROL, &question->base, -1);
+}
+
+void cluster_tell_silent(const struct cluster *cluster, char *text, size_t size)
+{
+	const struct link *link;
+	size_t used = 0;
+
+	*text = '\0';
+	for (uint32_t i = 0; (link = links_at(cluster->links, i)); i++) {
+		if (link->ready || used >= size)
+			continue;
+		used += (size_t)snprintf(text + used, size - used,
+					 "%s%s (%s port %u)",
+					 used > 0 ? ", " : "", link->node.name,
+					 link->node.address,
+					 link->node.storage_port);
+	}
+}
+
+/* Number the question, then send it; *id is a field of message. */
+static enum rfs_err ask(struct cluster *cluster, uint32_t node,
+			enum frame_type type, const ProtobufCMessage *message,
+			uint64_t *id, const struct question *asked)
+{
+	struct peer *peer = peer_of(cluster, node);
+
+	if (!peer || !peer->link.ready)
+		return RFS_ERR_CLOSED;
+	struct question *question = malloc(sizeof(*question));
+	if (!question)
+		return RFS_ERR_NOMEM;
+	*question = *asked;
+	*id = pending_add(&peer->questions, question);
+	enum rfs_err err = conn_send(peer->link.out, type, message, -1);
+	if (err != RFS_ERR_OK) {
+		pending_take(&peer->questions, *id);
+		free(question);
+	}
+	return err;
+}
+
+enum rfs_err cluster_forward(struct cluster *cluster, uint32_t node,
+			     struct bytes command, consensus_proposed *proposed,
+			     void *ctx)
+{
+	DistributedFs__StoreForward forward =
+		DISTRIBUTED_FS__STORE_FORWARD__INIT;
+	const struct question question = { .proposed = proposed, .ctx = ctx };
+
+	forward.command.data = (uint8_t *)command.data;
+	forward.command.len = command.bytes;
+	return ask(cluster, node, FRAME_STORE_FORWARD, &forward.base,
+		   &forward.id, &question);
+}
+
+enum rfs_err cluster_put(struct cluster *cluster, uint32_t node, uint64_t chunk,
+			 const void *data, uint32_t bytes,
+			 cluster_put_done *done, void *ctx)
+{
+	DistributedFs__ChunkPut put = DISTRIBUTED_FS__CHUNK_PUT__INIT;
+	const struct question question = { .put_done = done, .ctx = ctx };
+
+	put.chunk = chunk;
+	put.data.data = (uint8_t *)data;
+	put.data.len = bytes;
+	return ask(cluster, node, FRAME_STORE_CHUNK_PUT, &put.base, &put.id,
+		   &question);
+}
+
+enum rfs_err cluster_get(struct cluster *cluster, uint32_t node, uint64_t chunk,
+			 cluster_get_done *done, void *ctx)
+{
+	DistributedFs__ChunkGet get = DISTRIBUTED_FS__CHUNK_GET__INIT;
+	const struct question question = { .get_done = done, .ctx = ctx };
+
+	get.chunk = chunk;
+	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
+		   &question);
+}
+
+enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
+			    cluster_report_done *done, void *ctx)
+{
+	DistributedFs__PeerControl control = DISTRIBUTED_FS__PEER_CONTROL__INIT;
+	const struct question question = { .report_done = done, .ctx = ctx };
+
+	return ask(cluster, node, FRAME_STORE_CONTROL, &control.base,
+		   &control.id, &question);
+}

@@ -1,0 +1,104 @@
+/* Questions to the other nodes' storaged, over the links of proto/links.h.
+ * Their questions to this node are serve_peers.h's.
+ *
+ * The members (members.h) are the peers; they change at run time.
+ */
+#ifndef RAFTFS_STORAGED_PEER_CLUSTER_H
+#define RAFTFS_STORAGED_PEER_CLUSTER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/err.h"
+#include "proto/forward.pb-c.h"
+#include "proto/links.h"
+#include "storaged/log/raftd_link.h"
+#include "storaged/storaged.h"
+
+struct cluster;
+
+struct cluster_events {
+	/* One more peer can be asked from now on. */
+	void (*connected)(struct storaged *s);
+	/* Frames from peers, as in struct links_kind; in->ctx is the storaged.
+	 */
+	bool (*take_client)(void *ctx, struct conn *conn,
+			    const struct frame *frame);
+	struct link *(*hello)(struct inbound *in, const struct frame *frame);
+	void (*asked)(struct inbound *in, const struct frame *frame);
+};
+
+/* Listens on this node's storage port and begins to dial the nodes of the
+ * configuration. NULL: cannot listen, out of memory (logged). */
+struct cluster *cluster_new(struct storaged *s,
+			    const struct cluster_events *events);
+void cluster_free(struct cluster *cluster);
+
+/* Replace s->members. Before the loop sleeps, new members are dialled, and
+ * links to nodes that left or changed are closed; questions to them end with
+ * CLOSED. */
+void cluster_set_members(struct cluster *cluster,
+			 const struct members *members);
+
+/* Whether all nodes that were met since the start can apply log commands of
+ * that version. A node that cannot would stop at the first of them. */
+bool cluster_applies(const struct cluster *cluster, uint32_t command_version);
+
+/* The same, and every other node has been met, or the format is in use already
+ * (store/format.h). For commands that can be written in an older format until
+ * then. */
+bool cluster_all_apply(const struct cluster *cluster, uint32_t command_version);
+
+/* True if that node is connected, and does not know this format. */
+bool cluster_is_older(const struct cluster *cluster, uint32_t node,
+		      uint32_t command_version);
+
+/* May questions be sent to that node now? */
+bool cluster_is_connected(const struct cluster *cluster, uint32_t node);
+
+/* For reports and the status. */
+const struct links *cluster_links(const struct cluster *cluster);
+/* As reports_ask. */
+enum rfs_err cluster_ask_status(struct link *link,
+				const DistributedFs__PeerControl *question);
+
+/* For people: which nodes' storage ports do not answer, "n2 (10.0.0.2 port
+ * 7102)"; "" when all do. */
+void cluster_tell_silent(const struct cluster *cluster, char *text,
+			 size_t size);
+
+/* In all four: OK means the question was sent and the callback will be
+ * called, once, from the loop; err CLOSED there: no answer came. CLOSED, FULL:
+ * nothing was sent and nothing will be called. */
+
+/* Have that node's raftd append a command; as consensus_propose(). */
+RFS_MUST_USE enum rfs_err cluster_forward(struct cluster *cluster,
+					  uint32_t node, struct bytes command,
+					  consensus_proposed *proposed,
+					  void *ctx);
+
+/* Have it store a chunk durably; sha256 is what it computed, valid if OK.
+ * BUSY: it does not know the grant yet. NOSPC, IO. */
+typedef void cluster_put_done(void *ctx, enum rfs_err err,
+			      const uint8_t *sha256);
+RFS_MUST_USE enum rfs_err cluster_put(struct cluster *cluster, uint32_t node,
+				      uint64_t chunk, const void *data,
+				      uint32_t bytes, cluster_put_done *done,
+				      void *ctx);
+
+/* Have it send a chunk; data is not verified here, and borrowed for the call.
+ * NOENT: it has none. CORRUPT: it has a damaged one. */
+typedef void cluster_get_done(void *ctx, enum rfs_err err, const void *data,
+			      size_t bytes);
+RFS_MUST_USE enum rfs_err cluster_get(struct cluster *cluster, uint32_t node,
+				      uint64_t chunk, cluster_get_done *done,
+				      void *ctx);
+
+/* Have it send its status, which is borrowed for the call; NULL: none came. */
+typedef void cluster_report_done(void *ctx,
+				 const DistributedFs__StorageStatus *status);
+RFS_MUST_USE enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
+					 cluster_report_done *done, void *ctx);
+
+#endif

@@ -1,0 +1,79 @@
+/* The answer goes back the way the question came. */
+#include "storaged/peer/serve_relay.h"
+
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "common/os/log.h"
+#include "storaged/log/raftd_link.h"
+#include "storaged/data/readchunk.h"
+
+/* Answers being made: more questions are dropped. */
+#define SERVED_MAX 256u
+
+struct served {
+	struct storaged *s;
+	uint32_t node;
+	uint64_t id;
+	uint64_t chunk;
+};
+
+/* Once for each; answer has all but whom it is for. */
+static void served_end(struct served *served, DistributedFs__Relay *answer)
+{
+	answer->node = served->node;
+	answer->id = served->id;
+	answer->chunk = served->chunk;
+	answer->answer = true;
+	served->s->relayed--;
+	/* Not sent: the asker's time limit ends it. */
+	if (consensus_relay(served->s->consensus, answer) != RFS_ERR_OK)
+		log_debug("relay: no answer to node %u", answer->node);
+	free(served);
+}
+
+static void read_done(void *ctx, enum rfs_err err, const uint8_t *data,
+		      uint32_t bytes)
+{
+	DistributedFs__Relay answer = DISTRIBUTED_FS__RELAY__INIT;
+
+	answer.err = err;
+	answer.data.data = (uint8_t *)data;
+	answer.data.len = bytes;
+	served_end(ctx, &answer);
+}
+
+static void propose_done(void *ctx, enum rfs_err err, uint64_t index,
+			 uint64_t term)
+{
+	DistributedFs__Relay answer = DISTRIBUTED_FS__RELAY__INIT;
+
+	answer.err = err;
+	answer.index = index;
+	answer.term = term;
+	served_end(ctx, &answer);
+}
+
+void serve_relay(struct storaged *s, const DistributedFs__Relay *asked)
+{
+	if (s->relayed == SERVED_MAX)
+		return;
+	struct served *served = malloc(sizeof(*served));
+
+	CHECK(served != NULL);
+	*served = (struct served){.s = s,
+				  .node = asked->node,
+				  .id = asked->id,
+				  .chunk = asked->chunk};
+	s->relayed++;
+	if (asked->chunk != 0) {
+		readchunk_start(s, asked->chunk, read_done, served);
+		return;
+	}
+	const struct bytes command = {.data = asked->command.data,
+				      .bytes = asked->command.len};
+	enum rfs_err err = consensus_propose_for_peer(s->consensus, command,
+						      propose_done, served);
+	if (err != RFS_ERR_OK)
+		propose_done(served, err, 0, 0);
+}

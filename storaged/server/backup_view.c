@@ -1,0 +1,381 @@
+/* A view is opened in three steps: the gate says which index contains all that
+ * was acknowledged, a checkpoint reaches that index, its file is opened. */
+#include "storaged/server/backup_view.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "common/os/log.h"
+#include "storaged/data/backfill.h"
+#include "storaged/log/checkpoint.h"
+#include "storaged/log/raftd_link.h"
+#include "storaged/core/query.h"
+#include "storaged/server/read_barrier.h"
+#include "storaged/notify/recalls.h"
+#include "storaged/data/chunk_gc.h"
+#include "storaged/server/request.h"
+
+#define LOOK_SEC     0.02 /* for the checkpoint */
+#define FAILURES_MAX 3u	  /* checkpoints */
+#define IDLE_MAX     250u /* looks at a checkpoint that does not begin */
+#define WATCH_SEC    1.0  /* the disk */
+
+struct view {
+	struct views *views;
+	struct view *next;
+	struct lmdbkv *env;
+	uint64_t index;
+	uint32_t refs; /* the client, and the reads under way */
+	bool ended;    /* the disk was full */
+};
+
+struct views {
+	struct storaged *s;
+	struct view *first;
+	struct ev_timer watch; /* active while there are views */
+};
+
+/* An OP_OPEN_VIEW that waits for its checkpoint. */
+struct opening {
+	struct storaged *s;
+	struct request *request;
+	struct ev_timer look;
+	uint64_t index; /* the view must contain this entry */
+	bool complete;	/* and with it everything acknowledged before */
+	bool was_running;
+	uint32_t failures;
+	uint32_t idle;
+};
+
+/* --- the views there are --- */
+
+static void hold_chunks(struct views *views)
+{
+	uint64_t index = UINT64_MAX;
+
+	for (struct view *view = views->first; view; view = view->next)
+		if (!view->ended && view->index < index)
+			index = view->index;
+	reclaim_hold(views->s->reclaim, index);
+}
+
+static void end_all(struct views *views)
+{
+	for (struct view *view = views->first; view; view = view->next) {
+		if (!view->ended)
+			log_warn("disk full: view at %" PRIu64
+				 " ended to free its space",
+				 view->index);
+		view->ended = true;
+	}
+	hold_chunks(views);
+}
+
+static void on_watch(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	struct views *views = timer->data;
+
+	(void)events;
+	if (views->s->disk_full)
+		end_all(views);
+	if (!views->first)
+		ev_timer_stop(loop, timer);
+}
+
+struct views *views_new(struct storaged *s)
+{
+	struct views *views = calloc(1, sizeof(*views));
+
+	if (!views)
+		return NULL;
+	views->s = s;
+	ev_init(&views->watch, on_watch);
+	views->watch.repeat = WATCH_SEC;
+	views->watch.data = views;
+	return views;
+}
+
+static void free_view(struct view *view)
+{
+	struct view **at = &view->views->first;
+
+	while (*at != view)
+		at = &(*at)->next;
+	*at = view->next;
+	hold_chunks(view->views);
+	lmdbkv_close(view->env);
+	free(view);
+}
+
+void views_free(struct views *views)
+{
+	if (!views)
+		return;
+	while (views->first)
+		free_view(views->first);
+	ev_timer_stop(views->s->loop, &views->watch);
+	free(views);
+}
+
+struct view *view_hold(struct view *view)
+{
+	if (view)
+		view->refs++;
+	return view;
+}
+
+void view_release(struct view *view)
+{
+	if (view && --view->refs == 0)
+		free_view(view);
+}
+
+void view_drop(struct client *client)
+{
+	if (client->view)
+		log_info("view at %" PRIu64 " closed", client->view->index);
+	view_release(client->view);
+	client->view = NULL;
+}
+
+enum rfs_err view_find(const struct request *request, struct view **view,
+		       const char **reason)
+{
+	const struct client *client = request->client;
+
+	*view = NULL;
+	*reason = NULL;
+	if (request->message->view == 0)
+		return RFS_ERR_OK;
+	if (!client->view || client->view->index != request->message->view) {
+		*reason = "the view ended when its connection to this node or "
+			  "the node's storaged did";
+		return RFS_ERR_STALE;
+	}
+	if (client->view->ended) {
+		*reason = "this node's disk is full: it ended the view to free "
+			  "space";
+		return RFS_ERR_NOSPC;
+	}
+	*view = client->view;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err view_begin_read(struct storaged *s, struct view *view,
+			     struct kv *kv)
+{
+	return view ? lmdbkv_begin_read(view->env, kv)
+		    : state_begin_read(s->state, kv);
+}
+
+void view_end_read(struct storaged *s, struct view *view, struct kv *kv)
+{
+	if (view)
+		lmdbkv_end_read(view->env, kv);
+	else
+		state_end_read(s->state, kv);
+}
+
+uint64_t view_index(const struct storaged *s, const struct view *view)
+{
+	return view ? view->index : state_applied(s->state);
+}
+
+/* --- opening --- */
+
+static void opening_end(struct opening *opening)
+{
+	ev_timer_stop(opening->s->loop, &opening->look);
+	free(opening);
+}
+
+static void refuse(struct opening *opening, enum rfs_err err,
+		   const char *reason)
+{
+	request_fail(opening->request, err, reason);
+	opening_end(opening);
+}
+
+/* Data that peers may delete before it was fetched cannot be promised. */
+static bool is_whole(const struct storaged *s)
+{
+	return !s->restoring && backfill_is_whole(s->backfill) &&
+	       backfill_missing(s->backfill) == 0 &&
+	       state_unkept_count(s->state) == 0;
+}
+
+static enum rfs_err describe(struct view *view, struct query_state *state)
+{
+	struct kv kv;
+	enum rfs_err err = lmdbkv_begin_read(view->env, &kv);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = query_state(&kv, state);
+	lmdbkv_end_read(view->env, &kv);
+	if (err == RFS_ERR_OK && state->applied_index != view->index)
+		err = RFS_ERR_CORRUPT;
+	return err;
+}
+
+static enum rfs_err make_view(struct views *views,
+			      const struct snapshot_meta *meta,
+			      struct view **out, struct query_state *state)
+{
+	struct view *view = calloc(1, sizeof(*view));
+
+	if (!view)
+		return RFS_ERR_NOMEM;
+	enum rfs_err err =
+		snapshots_open_env(views->s->snapshots, meta, &view->env);
+	if (err != RFS_ERR_OK) {
+		free(view);
+		return err;
+	}
+	view->views = views;
+	view->index = meta->index;
+	view->refs = 1;
+	view->next = views->first;
+	views->first = view;
+	hold_chunks(views);
+	err = describe(view, state);
+	if (err != RFS_ERR_OK) {
+		view_release(view);
+		return err;
+	}
+	ev_timer_again(views->s->loop, &views->watch);
+	*out = view;
+	return RFS_ERR_OK;
+}
+
+static void give_view(struct opening *opening)
+{
+	struct storaged *s = opening->s;
+	struct client *client = opening->request->client;
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct query_state state;
+	struct view *view;
+
+	if (!client->conn) {
+		refuse(opening, RFS_ERR_CLOSED, NULL);
+		return;
+	}
+	enum rfs_err err = make_view(s->views, checkpoint_newest(s->checkpoint),
+				     &view, &state);
+	if (err != RFS_ERR_OK) {
+		refuse(opening, err, "the checkpoint cannot be opened");
+		return;
+	}
+	view_drop(client);
+	client->view = view;
+	log_info("view at %" PRIu64 " opened", view->index);
+	reply.raft_index = view->index;
+	reply.ts_ns = filetime_at(state.filetime, state.ts_ns, state.ts_ns);
+	reply.stamp_ns = state.ts_ns;
+	reply.files = state.inode_count;
+	reply.data.data = (uint8_t *)s->config.cluster_id;
+	reply.data.len = strlen(s->config.cluster_id);
+	request_reply(opening->request, &reply);
+	opening_end(opening);
+}
+
+/* Changes that clients made under holds enter the log first. Holds that begin
+ * meanwhile have nothing older. */
+static enum rfs_err look_at_holds(struct opening *opening)
+{
+	struct storaged *s = opening->s;
+	struct kv kv;
+	enum rfs_err err = state_begin_read(s->state, &kv);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	opening->complete = !recalls_older(s->recalls, &kv, opening->index);
+	state_end_read(s->state, &kv);
+	if (opening->complete)
+		opening->index = state_applied(s->state);
+	return RFS_ERR_OK;
+}
+
+/* Two ways to get no checkpoint: it fails (the log says why), or it does not
+ * begin, because data went missing since. */
+static void on_look(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	struct opening *opening = timer->data;
+	struct checkpoint *checkpoint = opening->s->checkpoint;
+	bool running = checkpoint_is_running(checkpoint);
+
+	(void)loop;
+	(void)events;
+	enum rfs_err err =
+		opening->complete ? RFS_ERR_OK : look_at_holds(opening);
+
+	if (err != RFS_ERR_OK) {
+		refuse(opening, err, NULL);
+		return;
+	}
+	if (!opening->complete)
+		return;
+	if (checkpoint_newest(checkpoint)->index >= opening->index) {
+		give_view(opening);
+		return;
+	}
+	opening->failures += opening->was_running && !running;
+	opening->was_running = running;
+	if (opening->failures >= FAILURES_MAX) {
+		refuse(opening, RFS_ERR_IO,
+		       "this node cannot make a checkpoint; its log says why");
+		return;
+	}
+	if (running)
+		return;
+	if (++opening->idle > IDLE_MAX) {
+		refuse(opening, RFS_ERR_NOT_WHOLE, NULL);
+		return;
+	}
+	checkpoint_want(checkpoint);
+	opening->was_running = checkpoint_is_running(checkpoint);
+}
+
+static void on_fresh(void *ctx, enum rfs_err err)
+{
+	struct opening *opening = ctx;
+
+	if (err != RFS_ERR_OK) {
+		refuse(opening, err, NULL);
+		return;
+	}
+	opening->index = state_applied(opening->s->state);
+	ev_timer_again(opening->s->loop, &opening->look);
+}
+
+void view_open(struct request *request)
+{
+	struct storaged *s = request->s;
+
+	if (request->client->who.uid != 0) {
+		request_fail(request, RFS_ERR_PERM,
+			     "only root and the user that storaged runs as "
+			     "may read everything");
+		return;
+	}
+	if (s->disk_full) {
+		request_fail(request, RFS_ERR_NOSPC,
+			     "this node's disk is full: a view would keep "
+			     "deleted data on it");
+		return;
+	}
+	if (!is_whole(s)) {
+		request_fail(request, RFS_ERR_NOT_WHOLE, NULL);
+		return;
+	}
+	struct opening *opening = calloc(1, sizeof(*opening));
+	CHECK(opening != NULL);
+	opening->s = s;
+	opening->request = request;
+	ev_init(&opening->look, on_look);
+	opening->look.repeat = LOOK_SEC;
+	opening->look.data = opening;
+	gate_pass(s->gate, NULL, 0, on_fresh, opening);
+}

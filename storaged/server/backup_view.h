@@ -1,0 +1,59 @@
+/* Views: the whole tree as it was at one log index, for a client that reads it
+ * at length (a backup) while others write.
+ *
+ * A view is the newest checkpoint, opened as an environment of its own: a long
+ * read holds up neither commits nor the growth of the live state. The snapshot
+ * file may lose its name meanwhile; the open environment keeps its blocks.
+ *
+ * While a view is open, chunks freed after its index stay on this node's disk
+ * (reclaim_hold()). A view ends with the connection that opened it, with this
+ * process, and when the disk is full: then new data needs the space.
+ *
+ * The loop's thread only.
+ */
+#ifndef RAFTFS_STORAGED_SERVER_BACKUP_VIEW_H
+#define RAFTFS_STORAGED_SERVER_BACKUP_VIEW_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/err.h"
+#include "storaged/core/record/kv.h"
+#include "storaged/storaged.h"
+
+struct client;
+struct request;
+struct view;
+struct views;
+
+/* NULL: out of memory. */
+struct views *views_new(struct storaged *s);
+/* No request may be under way. NULL is fine. */
+void views_free(struct views *views);
+
+/* Answer OP_OPEN_VIEW. Refused: PERM to all but root and the user that storaged
+ * runs as; NOT_WHOLE while this node lacks data. Replaces the client's view. */
+void view_open(struct request *request);
+
+/* The view that a request names, in *view; NULL when it names none. STALE: it
+ * is not open on this connection; NOSPC: it was ended, the disk was full.
+ * *reason then says so. */
+RFS_MUST_USE enum rfs_err view_find(const struct request *request,
+				    struct view **view, const char **reason);
+
+/* The client's connection is closed. */
+void view_drop(struct client *client);
+
+/* Keep the view until view_release(). NULL is fine. */
+struct view *view_hold(struct view *view);
+void view_release(struct view *view);
+
+/* Read from a view, or with NULL from the state as it is now. */
+RFS_MUST_USE enum rfs_err view_begin_read(struct storaged *s, struct view *view,
+					  struct kv *kv);
+void view_end_read(struct storaged *s, struct view *view, struct kv *kv);
+
+/* The log index that answers from there stand at. */
+uint64_t view_index(const struct storaged *s, const struct view *view);
+
+#endif

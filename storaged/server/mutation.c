@@ -1,0 +1,512 @@
+/* Requests that change something: check the permission, store large data on a
+ * majority, then put the command into the log and answer with its result. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "common/os/clock.h"
+#include "common/pastino.h"
+#include "common/units.h"
+#include "storaged/auth/admission.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/server/convert.h"
+#include "storaged/core/record/meta.h"
+#include "storaged/time/dating.h"
+#include "storaged/server/read_barrier.h"
+#include "storaged/data/chunk_ids.h"
+#include "storaged/notify/recalls.h"
+#include "storaged/auth/receipts.h"
+#include "storaged/auth/remote.h"
+#include "storaged/server/request.h"
+#include "storaged/server/space.h"
+#include "storaged/log/submit.h"
+#include "storaged/data/upload.h"
+
+#define TRIES_MAX 5
+#define STORE	  ((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE)
+#define STORED	  ((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED)
+
+/* A command that has to wait keeps its stored data and its user's turn for so
+ * long. Then the client is told to send it again. */
+#define WAIT_MAX_NS   (2 * NS_PER_SEC)
+#define WAIT_PAUSE_NS (100 * NS_PER_MS)
+
+static void place_content(struct request *request);
+static submit_done on_submitted;
+
+static void end_change(struct request *request)
+{
+	free(request->command);
+	request->command = NULL;
+}
+
+static void fail(struct request *request, enum rfs_err err, const char *reason)
+{
+	end_change(request);
+	request_fail(request, err, reason);
+}
+
+static void reply_result(struct request *request,
+			 const struct store_result *result)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	DistributedFs__FileAttr attr = DISTRIBUTED_FS__FILE_ATTR__INIT;
+
+	DistributedFs__FileAttr dirs[STORE_DIRS_MAX];
+	DistributedFs__FileAttr *dir_list[STORE_DIRS_MAX];
+
+	admit_result(request->client, result);
+	convert_result(result, &reply, &attr);
+	for (size_t i = 0; i < result->dir_count; i++) {
+		distributed_fs__file_attr__init(&dirs[i]);
+		convert_attr(&result->dirs[i], &dirs[i]);
+		dir_list[i] = &dirs[i];
+	}
+	reply.dirs = dir_list;
+	reply.n_dirs = result->dir_count;
+	reply.keeps_files = result->op == COMMAND_OPEN_KEEPER;
+	if (result->op == COMMAND_BATCH)
+		reply.value = request->s->disk_full;
+	if (command_opens_session(result->op))
+		reply.session_timeout_ms =
+			(uint64_t)(request->s->config.storage
+					   .session_timeout_ns /
+				   NS_PER_MS);
+	if (reply.err != RFS_ERR_OK)
+		reply.reason = (char *)rfs_err_text(result->err);
+	if (result->err == RFS_ERR_OK && !result->existed &&
+	    (result->op == COMMAND_CREATE || result->op == COMMAND_MKNOD ||
+	     result->op == COMMAND_PUT || result->op == COMMAND_MAKE_UNNAMED))
+		reply.writer_ticket =
+			reach_writer(request->s->reach, &request->who,
+				     result->attr.ino, result->session);
+	/* A name that is too long is refused before it is logged. */
+	if (result->op == COMMAND_RENAME && result->err == RFS_ERR_NAMETOOLONG)
+		reply.reason = "the directory would be too many levels deep";
+	end_change(request);
+	request_reply(request, &reply);
+}
+
+static bool has_flag(const struct request *request, uint32_t flag)
+{
+	return request->message->op == DISTRIBUTED_FS__FILE_OP__OP_WRITE &&
+	       request->message->flags & flag;
+}
+
+/* The command has to wait (core/bounds.h). Its tries do the work of a remap, so
+ * they follow each other without a pause. */
+static void submit_again(struct request *request, enum store_wait wait)
+{
+	const int64_t now_ns = clock_raw_ns();
+	const bool for_room = wait == STORE_WAIT_ROOM;
+
+	if (request->waits_since_raw_ns == 0)
+		request->waits_since_raw_ns = now_ns;
+	if (now_ns - request->waits_since_raw_ns > WAIT_MAX_NS)
+		fail(request, RFS_ERR_BUSY,
+		     for_room ? "the quota is full until removed files are gone"
+			      : "an earlier change of this range of the file is "
+				"still being completed");
+	else
+		submit_command_after(request->s->submit, request->command,
+				     for_room ? WAIT_PAUSE_NS : 0, on_submitted,
+				     request);
+}
+
+/* BUSY of a command with chunks: their grant had ended when the entry came. */
+static void on_submitted(void *ctx, enum rfs_err err,
+			 const struct store_result *result)
+{
+	struct request *request = ctx;
+
+	if (err != RFS_ERR_OK) {
+		fail(request, err,
+		     err == RFS_ERR_NO_QUORUM
+			     ? "no leader could be reached in time"
+			     : NULL);
+		return;
+	}
+	if (result->wait) {
+		submit_again(request, result->wait);
+		return;
+	}
+	if (result->err == RFS_ERR_HELD) {
+		fail(request, RFS_ERR_BUSY, rfs_err_text(RFS_ERR_HELD));
+		return;
+	}
+	if (result->err == RFS_ERR_BUSY && has_flag(request, STORED)) {
+		grants_forget(request->s->grants);
+		fail(request, RFS_ERR_NOT_STORED, NULL);
+		return;
+	}
+	if (result->err == RFS_ERR_BUSY && request->command->piece_count > 0 &&
+	    ++request->tries < TRIES_MAX) {
+		grants_forget(request->s->grants);
+		place_content(request);
+		return;
+	}
+	request->s->counters.writes += result->err == RFS_ERR_OK;
+	reply_result(request, result);
+}
+
+static void on_adopted(void *ctx, enum rfs_err err,
+		       const struct store_result *result)
+{
+	struct storaged *s = ctx;
+
+	(void)result;
+	s->adopts_bounds = err == RFS_ERR_OK;
+}
+
+/* The bounded rules begin with the first change that finds all nodes ready. */
+static void adopt_bounds(struct storaged *s)
+{
+	static const struct command command = {.op = COMMAND_ADOPT_BOUNDS};
+	struct meta meta;
+	struct kv kv;
+
+	if (s->adopts_bounds ||
+	    !cluster_all_apply(s->cluster, COMMAND_VERSION_BOUNDS) ||
+	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+		return;
+	s->adopts_bounds = meta_load(&kv, &meta) == RFS_ERR_OK;
+	state_end_read(s->state, &kv);
+	if (s->adopts_bounds && !meta.bounded)
+		submit_command(s->submit, &command, on_adopted, s);
+}
+
+static void on_dated(void *ctx, enum rfs_err err,
+		     const struct store_result *result)
+{
+	struct request *request = ctx;
+
+	(void)result;
+	if (err)
+		on_submitted(request, RFS_ERR_NO_QUORUM, NULL);
+	else
+		submit_command(request->s->submit, request->command,
+			       on_submitted, request);
+}
+
+static void submit(struct request *request)
+{
+	struct command *command = request->command;
+	struct storaged *s = request->s;
+
+	if (command->seq > 0)
+		adopt_bounds(s);
+	command->prunes = command->seq > 0 &&
+			  cluster_all_apply(s->cluster, COMMAND_VERSION_PRUNES);
+	if (!dating_before(s, command, on_dated, request))
+		submit_command(s->submit, command, on_submitted, request);
+}
+
+static void fail_upload(struct request *request, enum rfs_err err)
+{
+	fail(request, err,
+	     err == RFS_ERR_NO_QUORUM
+		     ? "the data did not reach a majority of disks"
+		     : NULL);
+}
+
+static void on_uploaded(void *ctx, enum rfs_err err,
+			const struct command_piece *pieces, uint32_t count)
+{
+	struct request *request = ctx;
+
+	if (err != RFS_ERR_OK) {
+		fail_upload(request, err);
+		return;
+	}
+	request->command->piece_count = count;
+	memcpy(request->command->pieces, pieces, count * sizeof(*pieces));
+	submit(request);
+}
+
+/* Small data is part of the entry, unless this disk has no room for it: then it
+ * is stored on a majority of disks first, like large data. */
+static void place_content(struct request *request)
+{
+	struct storaged *s = request->s;
+	struct command *command = request->command;
+	const ProtobufCBinaryData *data = &request->message->data;
+
+	command->piece_count = 0;
+	if (data->len == 0) {
+		submit(request);
+		return;
+	}
+	if (data->len <= s->config.storage.inline_max_bytes &&
+	    data->len <= COMMAND_INLINE_MAX_BYTES && !s->disk_full) {
+		command->data.data = data->data;
+		command->data.bytes = data->len;
+		hash_bytes(data->data, data->len, command->sha256);
+		submit(request);
+		return;
+	}
+	upload_start(s, command->offset, data->data, data->len, on_uploaded,
+		     request);
+}
+
+/* --- data stored before the command that names it --- */
+
+static void on_stored(void *ctx, enum rfs_err err,
+		      const struct command_piece *pieces, uint32_t count)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct request *request = ctx;
+	uint8_t receipt[RECEIPT_BYTES];
+
+	if (err != RFS_ERR_OK) {
+		fail_upload(request, err);
+		return;
+	}
+	CHECK(count == 1);
+	receipt_encode(pieces, receipt);
+	reply.data.data = receipt;
+	reply.data.len = sizeof(receipt);
+	request_reply(request, &reply);
+}
+
+/* Root is believed that they are stored; remote clients have signed receipts.
+ */
+static bool may_name_chunks(const struct request *request)
+{
+	return request->who.uid == 0 || request->client->remote;
+}
+
+/* An empty one asks whether this node can do it. */
+static void store(struct request *request)
+{
+	const ProtobufCBinaryData *data = &request->message->data;
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+
+	if (!may_name_chunks(request))
+		fail(request, RFS_ERR_PERM, NULL);
+	else if (data->len > COMMAND_CHUNK_MAX_BYTES)
+		fail(request, RFS_ERR_FBIG, NULL);
+	else if (data->len == 0)
+		request_reply(request, &reply);
+	else
+		upload_start(request->s, UPLOAD_WHOLE, data->data, data->len,
+			     on_stored, request);
+}
+
+static void name_stored(struct request *request)
+{
+	const ProtobufCBinaryData *data = &request->message->data;
+	enum rfs_err err = !may_name_chunks(request)
+				   ? RFS_ERR_PERM
+				   : receipts_decode(data->data, data->len,
+						     request->command);
+
+	if (err != RFS_ERR_OK)
+		fail(request, err, NULL);
+	else
+		submit(request);
+}
+
+static void perform(struct request *request)
+{
+	enum rfs_err err = room_for(request->s, request->command);
+
+	if (err != RFS_ERR_OK)
+		fail(request, err, NULL);
+	else if (has_flag(request, STORED))
+		name_stored(request);
+	else if (convert_has_content(request->message))
+		place_content(request);
+	else
+		submit(request);
+}
+
+static void on_fresh(void *ctx, enum rfs_err err)
+{
+	struct request *request = ctx;
+	struct kv kv;
+
+	if (err == RFS_ERR_OK)
+		err = state_begin_read(request->s->state, &kv);
+	if (err == RFS_ERR_OK) {
+		const struct holds_ask ask = holds_ask_of(request->command);
+
+		err = recalls_in_way(request->s->recalls, &kv, &ask)
+			      ? RFS_ERR_BUSY
+			      : remote_check(request, &kv);
+		if (err == RFS_ERR_OK)
+			err = access_change(&kv, &request->who,
+					    request->client->label,
+					    request->command);
+		state_end_read(request->s->state, &kv);
+	}
+	/* A node of an earlier version would stop at a command with a user. Until
+	 * all can apply one, the look above decides alone. */
+	if (!cluster_all_apply(request->s->cluster, COMMAND_VERSION_USER))
+		request->command->user = (struct command_user){ .uid = 0 };
+	if (err != RFS_ERR_OK)
+		fail(request, err, NULL);
+	else
+		perform(request);
+}
+
+/* Root needs no permission, but the type of an inode binds root as well. It
+ * never changes, so a state that is not fresh will do. */
+static void perform_as_root(struct request *request)
+{
+	struct kv kv;
+	bool fits = true;
+
+	if (request->command->op == COMMAND_SETXATTR &&
+	    state_begin_read(request->s->state, &kv) == RFS_ERR_OK) {
+		fits = access_type_fits(&kv, request->command);
+		state_end_read(request->s->state, &kv);
+	}
+	if (fits)
+		perform(request);
+	else
+		fail(request, RFS_ERR_PERM,
+		     "only files and directories have user attributes");
+}
+
+/* A file loses its set-id bits when a user other than root changes its content.
+ * A mount runs as root and names the user in the request. */
+static bool drops_privileges(const struct request *request)
+{
+	const struct command *command = request->command;
+	const bool changes_content = command->op == COMMAND_WRITE ||
+				     command->op == COMMAND_COPY ||
+				     (command->op == COMMAND_SETATTR &&
+				      command->set_mask & COMMAND_SET_SIZE);
+
+	return changes_content &&
+	       (request->who.uid != 0 || request->message->uid != 0);
+}
+
+/* While there is room, what is sent under a hold fits into the reserve. */
+static enum rfs_err may_hold(const struct request *request)
+{
+	if (request->who.uid != 0 ||
+	    !cluster_all_apply(request->s->cluster,
+			       command_version(request->command)))
+		return RFS_ERR_NOTSUP;
+	return request->s->disk_full && request->command->op != COMMAND_BATCH
+		       ? RFS_ERR_NOSPC
+		       : RFS_ERR_OK;
+}
+
+static enum rfs_err make_command(struct request *request)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	struct storaged *s = request->s;
+	struct command *command = request->command;
+	const char *label = request->client->label;
+
+	if (asked->op != DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION) {
+		DistributedFs__FileRequest plain = *asked;
+
+		/* The command is the same whichever way its data comes. */
+		if (has_flag(request, STORED))
+			plain.flags &= ~STORED;
+		enum rfs_err err = convert_command(&plain, command);
+
+		if (drops_privileges(request))
+			command->flags |= COMMAND_KILLPRIV;
+		if (err == RFS_ERR_OK && command->op >= COMMAND_LOCK &&
+		    !cluster_all_apply(s->cluster, COMMAND_VERSION_LOCKS))
+			return RFS_ERR_NOTSUP;
+		if (cluster_all_apply(s->cluster, COMMAND_VERSION_LINUX_LOCKS))
+			command->linux_locks = command->op == COMMAND_LOCK;
+		else if (err == RFS_ERR_OK && command->op == COMMAND_LOCK_RESET)
+			return RFS_ERR_NOTSUP;
+		if (err == RFS_ERR_OK && command->op >= COMMAND_HOLD &&
+		    command->op <= COMMAND_HOLD_LEASED)
+			return may_hold(request);
+		if (!cluster_all_apply(s->cluster, COMMAND_VERSION_ACL)) {
+			command->masked = 0;
+			if (err == RFS_ERR_OK &&
+			    command_version(command) >= COMMAND_VERSION_ACL)
+				return RFS_ERR_NOTSUP;
+		}
+		if (err == RFS_ERR_OK && command->op >= COMMAND_SNAPSHOT &&
+		    !cluster_all_apply(s->cluster, COMMAND_VERSION_HISTORY))
+			return RFS_ERR_NOTSUP;
+		if (command->op == COMMAND_ACCESSED &&
+		    command_has_read_times(command->data) &&
+		    !cluster_all_apply(s->cluster, COMMAND_VERSION_READ_TIMES))
+			return RFS_ERR_NOTSUP;
+		if (command->op == COMMAND_CLOSE_SESSION &&
+		    cluster_all_apply(s->cluster, COMMAND_VERSION_QUOTA))
+			command->op = COMMAND_END_SESSION;
+		command->depth_limited =
+			command->op == COMMAND_RENAME &&
+			cluster_all_apply(s->cluster, COMMAND_VERSION_DEPTH);
+		if (command_has_seq(command->op)) {
+			command->user = request->who;
+			command->user.writes = reach_is_writer(
+				s->reach, &command->user, asked);
+		}
+		/* For other users both changes are checked one by one. */
+		if (command->op == COMMAND_WRITE_SET &&
+		    (request->who.uid != 0 ||
+		     !cluster_all_apply(s->cluster, COMMAND_VERSION_WRITE_SET)))
+			return RFS_ERR_INVALID;
+		return err;
+	}
+	memset(command, 0, sizeof(*command));
+	command->op = COMMAND_OPEN_SESSION;
+	if ((asked->flags &
+	     DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES) &&
+	    cluster_applies(s->cluster, COMMAND_VERSION_KEEPERS))
+		command->op = COMMAND_OPEN_KEEPER;
+	command->node = storaged_self(s);
+	command->lease_ns = s->config.storage.session_timeout_ns;
+	command->name.data = (const uint8_t *)label;
+	command->name.bytes = strlen(label);
+	return command_check(command);
+}
+
+static bool would_change_past(const DistributedFs__FileRequest *asked)
+{
+	return pastino_is(asked->ino) ||
+	       (pastino_is(asked->target_ino) &&
+		asked->op != DISTRIBUTED_FS__FILE_OP__OP_COPY);
+}
+
+void change_start(struct request *request)
+{
+	if (would_change_past(request->message)) {
+		fail(request, RFS_ERR_ROFS, NULL);
+		return;
+	}
+	if (has_flag(request, STORE)) {
+		store(request);
+		return;
+	}
+	request->command = malloc(sizeof(*request->command));
+	CHECK(request->command != NULL);
+	enum rfs_err err = make_command(request);
+	if (err == RFS_ERR_OK && convert_has_content(request->message) &&
+	    request->message->data.len > COMMAND_CHUNK_MAX_BYTES)
+		err = RFS_ERR_FBIG;
+	if (err != RFS_ERR_OK) {
+		fail(request, err,
+		     err == RFS_ERR_NOTSUP
+			     ? "a node is down or runs an earlier release: this "
+			       "works once this node has met all others"
+			     : NULL);
+		return;
+	}
+	/* It names inodes without a ticket. */
+	if (request->command->op == COMMAND_ACCESSED && request->who.uid != 0) {
+		fail(request, RFS_ERR_PERM, NULL);
+		return;
+	}
+	/* Opening a session needs no state. */
+	if (command_opens_session(request->command->op))
+		perform(request);
+	else if (request->who.uid == 0 && !request->client->remote &&
+		 request->command->op != COMMAND_FALLOCATE)
+		perform_as_root(request);
+	else
+		gate_pass(request->s->gate, NULL, 0, on_fresh, request);
+}

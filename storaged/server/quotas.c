@@ -1,0 +1,185 @@
+/* Between requests, the one command, and the ledger. */
+#include "storaged/server/quotas.h"
+
+#include "storaged/peer/cluster.h"
+#include "storaged/core/record/quota_usage.h"
+#include "storaged/core/record/deferred.h"
+#include "storaged/log/submit.h"
+
+#define QUOTAS_MAX 1024u /* in one answer */
+#define KIND_SHIFT 56	 /* a cookie is kind and number */
+
+/* --- setting --- */
+
+static void on_set(void *ctx, enum rfs_err err,
+		   const struct store_result *result)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct request *request = ctx;
+
+	if (err == RFS_ERR_OK)
+		err = result->err;
+	if (err != RFS_ERR_OK) {
+		request_fail(request, err,
+			     err == RFS_ERR_NODATA ? "there is no quota"
+						   : NULL);
+		return;
+	}
+	reply.raft_index = result->raft_index;
+	request_reply(request, &reply);
+}
+
+void quotas_set(struct request *request)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	const struct command command = {
+		.op = COMMAND_SET_QUOTA,
+		.target = asked->ino ? asked->ino : asked->uid,
+		.flags = (asked->ino ? 0 : COMMAND_QUOTA_USER) |
+			 (asked->offset == 0 && asked->length == 0
+				  ? COMMAND_QUOTA_CLEAR
+				  : 0),
+		.size_bytes = asked->offset,
+		.length = asked->length,
+	};
+
+	if (request->client->who.uid != 0)
+		request_fail(request, RFS_ERR_PERM, "only root sets quotas");
+	else if (command.target == 0)
+		request_fail(request, RFS_ERR_INVALID,
+			     "root cannot have a quota");
+	else if (!cluster_all_apply(request->s->cluster, COMMAND_VERSION_QUOTA))
+		request_fail(request, RFS_ERR_NOTSUP,
+			     "a node is down or runs an earlier release: "
+			     "quotas can be set once this node has met all "
+			     "others");
+	else
+		submit_command(request->s->submit, &command, on_set, request);
+}
+
+/* --- showing --- */
+
+struct listing {
+	DistributedFs__Quota quotas[QUOTAS_MAX];
+	DistributedFs__Quota *list[QUOTAS_MAX];
+	uint32_t count;
+	bool recounting;
+};
+
+static void show(struct listing *listing, const struct ledger *ledger)
+{
+	DistributedFs__Quota *quota = &listing->quotas[listing->count];
+
+	distributed_fs__quota__init(quota);
+	quota->ino = ledger->ino;
+	quota->uid = ledger->kind == LEDGER_USER ? (uint32_t)ledger->number : 0;
+	quota->bytes_max = ledger->bytes_max;
+	quota->files_max = ledger->files_max;
+	quota->bytes = ledger->bytes;
+	quota->files = ledger->files;
+	quota->counting = listing->recounting || ledger_is_counting(ledger);
+	quota->cookie = ((uint64_t)ledger->kind << KIND_SHIFT) + ledger->number;
+	listing->list[listing->count++] = quota;
+}
+
+static enum rfs_err show_one(struct listing *listing, struct kv *kv,
+			     uint64_t ino)
+{
+	struct ledger ledger;
+	struct inode inode;
+	enum rfs_err err = inode_load(kv, ino, &inode);
+
+	if (err)
+		return err;
+	err = ledger_of(kv, &inode, &ledger);
+	if (!err)
+		show(listing, &ledger);
+	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+}
+
+static enum rfs_err show_user(struct listing *listing, struct kv *kv,
+			      uint32_t uid)
+{
+	struct ledger ledger;
+	enum rfs_err err = ledger_load(kv, LEDGER_USER, uid, &ledger);
+
+	if (!err)
+		show(listing, &ledger);
+	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+}
+
+/* All that come after the cookie, as many as fit. */
+static enum rfs_err show_all(struct listing *listing, struct kv *kv,
+			     uint64_t cookie)
+{
+	uint64_t kind = cookie >> KIND_SHIFT;
+	uint64_t number = (cookie & ((UINT64_C(1) << KIND_SHIFT) - 1)) + 1;
+	struct ledger ledger = {.number = 0};
+
+	if (kind < LEDGER_DIR) {
+		kind = LEDGER_DIR;
+		number = 0;
+	}
+	for (; kind <= LEDGER_USER; kind++, number = 0) {
+		while (listing->count < QUOTAS_MAX) {
+			enum rfs_err err = ledger_seek(
+				kv, (enum ledger_kind)kind, number, &ledger);
+
+			if (err == RFS_ERR_NOENT)
+				break;
+			if (err)
+				return err;
+			show(listing, &ledger);
+			number = ledger.number + 1;
+		}
+	}
+	return RFS_ERR_OK;
+}
+
+enum rfs_err quotas_list(struct request *request, struct kv *kv)
+{
+	static struct listing listing; /* sent before the next one */
+	const DistributedFs__FileRequest *asked = request->message;
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	uint32_t uid = request->client->who.uid;
+	enum rfs_err err;
+
+	listing.count = 0;
+	listing.recounting = trash_has(kv, TRASH_RECOUNT);
+	if (asked->ino != 0)
+		err = show_one(&listing, kv, asked->ino);
+	else if (uid != 0)
+		err = show_user(&listing, kv, uid);
+	else
+		err = show_all(&listing, kv, asked->cookie);
+	if (err != RFS_ERR_OK)
+		return err;
+	reply.quotas = listing.list;
+	reply.n_quotas = listing.count;
+	reply.end = listing.count < QUOTAS_MAX;
+	request_reply(request, &reply);
+	return RFS_ERR_OK;
+}
+
+/* --- space --- */
+
+void quotas_narrow(struct kv *kv, uint64_t ino, DistributedFs__FileReply *reply)
+{
+	struct ledger ledger;
+	struct inode inode;
+
+	if (ino == 0 || inode_load(kv, ino, &inode) != RFS_ERR_OK ||
+	    ledger_of(kv, &inode, &ledger) != RFS_ERR_OK)
+		return;
+	if (ledger.bytes_max > 0) {
+		uint64_t left = ledger.bytes_max > ledger.bytes
+					? ledger.bytes_max - ledger.bytes
+					: 0;
+
+		reply->total_bytes = ledger.bytes_max;
+		if (left < reply->free_bytes)
+			reply->free_bytes = left;
+	}
+	reply->files = ledger.files;
+	reply->files_max = ledger.files_max;
+}

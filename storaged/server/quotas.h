@@ -1,0 +1,22 @@
+/* Requests about quotas: setting them, showing them, and the space that is left
+ * in a directory that has one. The rules are in core/tree/quota.h. */
+#ifndef RAFTFS_STORAGED_SERVER_QUOTAS_H
+#define RAFTFS_STORAGED_SERVER_QUOTAS_H
+
+#include "storaged/core/record/kv.h"
+#include "storaged/server/request.h"
+
+/* Answer OP_SET_QUOTA. PERM for all but root; NOTSUP until every node of the
+ * cluster was met and applies the command. */
+void quotas_set(struct request *request);
+
+/* Answer OP_QUOTAS from this state; on an error nothing was answered. Users
+ * other than root are shown their own quota, and those of directories they
+ * name. */
+RFS_MUST_USE enum rfs_err quotas_list(struct request *request, struct kv *kv);
+
+/* Reduce what STATFS shows of this inode to what its quota leaves. */
+void quotas_narrow(struct kv *kv, uint64_t ino,
+		   DistributedFs__FileReply *reply);
+
+#endif

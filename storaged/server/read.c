@@ -1,0 +1,694 @@
+/* Requests that only look: through the gate, then one answer from one state. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "common/pastino.h"
+#include "common/units.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/server/convert.h"
+#include "storaged/core/snapshot/past.h"
+#include "storaged/core/query.h"
+#include "storaged/core/auth/permissions.h"
+#include "storaged/server/read_barrier.h"
+#include "storaged/server/snapshot_dirs.h"
+#include "storaged/server/quotas.h"
+#include "storaged/server/readfile.h"
+#include "storaged/notify/recalls.h"
+#include "storaged/notify/lockwatch.h"
+#include "storaged/auth/remote.h"
+#include "storaged/server/request.h"
+#include "storaged/server/space.h"
+#include "storaged/store/disk.h"
+#include "storaged/server/backup_view.h"
+
+#define ENTRIES_DEFAULT 256u
+#define ENTRIES_MAX	2048u
+#define STALE_MAX_MS	60000u
+#define MAP_EXTENTS_MAX 4096u
+#define PASSES_MAX	4096u /* names of other times, for one listing */
+
+static struct bytes view(ProtobufCBinaryData field)
+{
+	return (struct bytes){ .data = field.data, .bytes = field.len };
+}
+
+static enum rfs_err look_attr(struct request *request, struct kv *kv,
+			      DistributedFs__FileReply *reply,
+			      DistributedFs__FileAttr *attr)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	struct inode inode;
+	enum rfs_err err;
+
+	if (asked->op == DISTRIBUTED_FS__FILE_OP__OP_LOOKUP)
+		err = query_lookup(kv, asked->ino, view(asked->name), &inode);
+	else
+		err = query_getattr(kv, asked->ino, &inode);
+	/* Exports are checked only in the present, so remote clients get no
+	 * ticket for the past. */
+	if (err == RFS_ERR_NOENT && !request->moment_bits &&
+	    !request->client->remote && pastdirs_is_entrance(asked))
+		err = pastdirs_enter(kv, &inode);
+	if (err != RFS_ERR_OK)
+		return err;
+	convert_attr(&inode, attr);
+	attr->ino |= request->moment_bits;
+	reply->attr = attr;
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err look_value(struct request *request, struct kv *kv,
+			       DistributedFs__FileReply *reply)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	struct bytes value = { 0 };
+	enum rfs_err err;
+
+	if (asked->op == DISTRIBUTED_FS__FILE_OP__OP_READLINK)
+		err = query_readlink(kv, asked->ino, &value);
+	else
+		err = query_getxattr(kv, asked->ino, view(asked->name), &value);
+	reply->data.data = (uint8_t *)value.data;
+	reply->data.len = value.bytes;
+	return err;
+}
+
+/* --- listings --- */
+
+struct listing {
+	struct kv *kv;
+	uint64_t moment_bits;
+	bool with_attr;
+	uint32_t max;
+	uint32_t count;
+	struct listed {
+		DistributedFs__DirEntry entry;
+		DistributedFs__FileAttr attr;
+		char name[INODE_NAME_MAX + 1];
+	} *listed;
+};
+
+static bool list_name(void *ctx, const struct query_name *name)
+{
+	struct listing *listing = ctx;
+	struct listed *to = &listing->listed[listing->count];
+	struct inode inode;
+
+	if (listing->count == listing->max)
+		return false;
+	distributed_fs__dir_entry__init(&to->entry);
+	memcpy(to->name, name->name.data, name->name.bytes);
+	to->name[name->name.bytes] = '\0';
+	to->entry.name = to->name;
+	to->entry.ino = name->ino | listing->moment_bits;
+	to->entry.mode = name->mode;
+	to->entry.cookie = name->cookie;
+	if (listing->with_attr &&
+	    query_getattr(listing->kv, name->ino, &inode) == RFS_ERR_OK) {
+		distributed_fs__file_attr__init(&to->attr);
+		convert_attr(&inode, &to->attr);
+		to->attr.ino = to->entry.ino;
+		to->entry.attr = &to->attr;
+	}
+	listing->count++;
+	return true;
+}
+
+static bool wants_attr(const DistributedFs__FileRequest *asked)
+{
+	return asked->flags & DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
+}
+
+uint32_t look_entries_max(const DistributedFs__FileRequest *asked)
+{
+	uint32_t max = asked->count ? asked->count : ENTRIES_DEFAULT;
+
+	return max > ENTRIES_MAX ? ENTRIES_MAX : max;
+}
+
+/* A user who may list a directory but not search it sees only names and inode
+ * numbers. */
+static bool may_search(const struct request *request, struct kv *kv)
+{
+	const struct command_user *who = &request->who;
+	struct inode dir;
+
+	return who->uid == 0 ||
+	       (query_getattr(kv, request->message->ino, &dir) == RFS_ERR_OK &&
+		rights_allow(kv, who, &dir, RIGHTS_SEARCH) == RFS_ERR_OK);
+}
+
+static void give_tickets(struct request *request, struct listing *listing)
+{
+	struct client *client = request->client;
+
+	for (uint32_t i = 0; client->who.uid != 0 && i < listing->count; i++) {
+		DistributedFs__DirEntry *entry = &listing->listed[i].entry;
+
+		entry->ticket =
+			client->remote
+				? remote_ticket(request, entry->ino)
+				: reach_list(request->s->reach, &client->who,
+					     &client->reached, entry->ino);
+	}
+}
+
+static bool is_in_way(struct request *request, struct kv *kv, uint64_t ino,
+		      struct bytes name)
+{
+	const struct holds_ask ask = {
+		.session = request->message->session, .ino = ino, .name = name};
+
+	return recalls_in_way(request->s->recalls, kv, &ask);
+}
+
+/* Attributes of a subdirectory, say, that another client holds. */
+static bool lists_held(struct request *request, struct kv *kv,
+		       const struct listing *listing)
+{
+	for (uint32_t i = 0; listing->with_attr && i < listing->count; i++)
+		if (is_in_way(request, kv, listing->listed[i].entry.ino,
+			      (struct bytes){0}))
+			return true;
+	return false;
+}
+
+/* past: what kv belongs to, or NULL. */
+static enum rfs_err look_dir(struct request *request, struct kv *kv,
+			     uint64_t index, const struct past *past)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	const bool searches = may_search(request, kv);
+	struct listing listing = {
+		.kv = kv,
+		.moment_bits = request->moment_bits,
+		.with_attr = wants_attr(asked) && searches,
+		.max = look_entries_max(asked),
+	};
+	bool end = false;
+
+	listing.listed = malloc(listing.max * sizeof(*listing.listed));
+	reply.entries = malloc(listing.max * sizeof(*reply.entries));
+	CHECK(listing.listed != NULL);
+	CHECK(reply.entries != NULL);
+	enum rfs_err err = query_readdir(kv, asked->ino, asked->cookie,
+					 list_name, &listing, &end);
+	if (err == RFS_ERR_OK && request->message->view == 0 && !past &&
+	    lists_held(request, kv, &listing))
+		err = RFS_ERR_BUSY;
+	if (err == RFS_ERR_OK) {
+		if (searches)
+			give_tickets(request, &listing);
+		for (uint32_t i = 0; i < listing.count; i++)
+			reply.entries[i] = &listing.listed[i].entry;
+		reply.n_entries = listing.count;
+		reply.value = past ? past->resume_cookie : 0;
+		reply.end = end && reply.value == 0;
+		reply.raft_index = index;
+		request_reply(request, &reply);
+	}
+	free(listing.listed);
+	free(reply.entries);
+	return err;
+}
+
+static bool list_orphan(void *ctx, const struct query_orphan *orphan)
+{
+	struct listing *listing = ctx;
+	struct listed *to = &listing->listed[listing->count];
+
+	if (listing->count == listing->max)
+		return false;
+	distributed_fs__dir_entry__init(&to->entry);
+	to->entry.ino = orphan->ino;
+	to->entry.cookie = orphan->index;
+	listing->count++;
+	return true;
+}
+
+static enum rfs_err look_orphans(struct request *request, struct kv *kv)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct listing listing = { .kv = kv, .max = look_entries_max(asked) };
+	struct query_state state;
+	enum rfs_err err = query_state(kv, &state);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	listing.listed = malloc(listing.max * sizeof(*listing.listed));
+	reply.entries = malloc(listing.max * sizeof(*reply.entries));
+	CHECK(listing.listed != NULL);
+	CHECK(reply.entries != NULL);
+	err = query_orphans(kv, asked->cookie, list_orphan, &listing);
+	if (err == RFS_ERR_OK) {
+		for (uint32_t i = 0; i < listing.count; i++)
+			reply.entries[i] = &listing.listed[i].entry;
+		reply.n_entries = listing.count;
+		reply.end = listing.count < listing.max;
+		reply.raft_index = state.applied_index;
+		request_reply(request, &reply);
+	}
+	free(listing.listed);
+	free(reply.entries);
+	return err;
+}
+
+struct naming {
+	const struct command_user *who;
+	ProtobufCBinaryData *names;
+	size_t count;
+	size_t capacity;
+};
+
+static bool add_name(void *ctx, struct bytes name)
+{
+	struct naming *naming = ctx;
+
+	if (rights_hide_xattr(naming->who, name))
+		return true;
+	if (naming->count == naming->capacity) {
+		naming->capacity = naming->capacity * 2 + 16;
+		naming->names = realloc(naming->names,
+					naming->capacity *
+						sizeof(*naming->names));
+		CHECK(naming->names != NULL);
+	}
+	naming->names[naming->count++] = (ProtobufCBinaryData){
+		.data = (uint8_t *)name.data, .len = name.bytes
+	};
+	return true;
+}
+
+/* The names are views into the transaction, which is open until after. */
+static enum rfs_err look_xattrs(struct request *request, struct kv *kv,
+				uint64_t index)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct naming naming = {.who = &request->who};
+	enum rfs_err err = query_listxattr(kv, request->message->ino, add_name,
+					   &naming);
+
+	if (err == RFS_ERR_OK) {
+		reply.names = naming.names;
+		reply.n_names = naming.count;
+		reply.raft_index = index;
+		request_reply(request, &reply);
+	}
+	free(naming.names);
+	return err;
+}
+
+static enum rfs_err look_space(struct request *request, struct kv *kv,
+			       DistributedFs__FileReply *reply)
+{
+	struct query_state state;
+	enum rfs_err err = query_state(kv, &state);
+
+	reply->total_bytes =
+		disk_total_bytes(chunks_dir_fd(request->s->chunks));
+	reply->free_bytes = room_free_bytes(request->s);
+	reply->files = state.inode_count;
+	quotas_narrow(kv, request->message->ino, reply);
+	return err;
+}
+
+static void read_failed(struct request *request, enum rfs_err err)
+{
+	char silent[300];
+	char reason[400];
+
+	if (err == RFS_ERR_IO) {
+		request_fail(request, err,
+			     "no node has a sound copy of the data");
+		return;
+	}
+	cluster_tell_silent(request->s->cluster, silent, sizeof(silent));
+	snprintf(reason, sizeof(reason),
+		 "the data is not on this node, and %s %s not answer",
+		 *silent ? silent : "the nodes that have it",
+		 *silent && !strchr(silent, ',') ? "does" : "do");
+	request_fail(request, err, err == RFS_ERR_NO_QUORUM ? reason : NULL);
+}
+
+/* Neighbouring extents are one stretch. Ends early so that a file of many
+ * extents does not hold up the loop. */
+struct mapping {
+	uint64_t *stretches; /* start and end of each */
+	size_t count;	     /* of numbers */
+	uint32_t seen;	     /* extents and holes */
+	uint64_t at;	     /* where the next one starts */
+};
+
+static bool map_extent(void *ctx, const struct query_extent *extent)
+{
+	struct mapping *mapping = ctx;
+	uint64_t end = extent->offset + extent->length;
+
+	if (mapping->seen++ == MAP_EXTENTS_MAX)
+		return false;
+	mapping->at = end;
+	if (extent->chunk == 0)
+		return true;
+	if (mapping->count > 0 &&
+	    mapping->stretches[mapping->count - 1] == extent->offset) {
+		mapping->stretches[mapping->count - 1] = end;
+		return true;
+	}
+	mapping->stretches[mapping->count++] = extent->offset;
+	mapping->stretches[mapping->count++] = end;
+	return true;
+}
+
+static enum rfs_err look_map(struct request *request, struct kv *kv)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct mapping mapping = { .at = asked->offset };
+
+	/* Room for the empty stretch that says where to go on. */
+	mapping.stretches =
+		malloc((MAP_EXTENTS_MAX + 1) * 2 * sizeof(uint64_t));
+	CHECK(mapping.stretches != NULL);
+	enum rfs_err err = query_map(kv, asked->ino, asked->offset,
+				     INODE_SIZE_MAX, map_extent, &mapping);
+	if (err == RFS_ERR_OK) {
+		reply.end = mapping.seen <= MAP_EXTENTS_MAX;
+		if (!reply.end) {
+			mapping.stretches[mapping.count++] = mapping.at;
+			mapping.stretches[mapping.count++] = mapping.at;
+		}
+		reply.stretches = mapping.stretches;
+		reply.n_stretches = mapping.count;
+		request_reply(request, &reply);
+	}
+	free(mapping.stretches);
+	return err;
+}
+
+static void start_read(struct request *request, struct view *view, bool lend);
+
+static bool reply_loan(struct request *request, DistributedFs__FileReply *reply,
+		       const struct readfile_loan *loan)
+{
+	DistributedFs__LentChunk lent = DISTRIBUTED_FS__LENT_CHUNK__INIT;
+	const struct chunkfile *file = &loan->file;
+
+	lent.chunk = file->id;
+	lent.start = loan->start;
+	lent.end = loan->end;
+	lent.chunk_offset = loan->chunk_offset;
+	lent.chunk_bytes = file->bytes;
+	lent.data_offset = CHUNKFILE_HEAD_BYTES;
+	lent.block_sums = (uint32_t *)file->block_crc;
+	lent.n_block_sums = (file->bytes + CHUNKFILE_BLOCK_BYTES - 1) /
+			    CHUNKFILE_BLOCK_BYTES;
+	lent.holes = (uint32_t *)loan->holes;
+	lent.n_holes = 2 * (size_t)loan->hole_count;
+	reply->lent = &lent;
+	return request_try_reply_fd(request, reply, loan->fd);
+}
+
+static void read_done(void *ctx, enum rfs_err err,
+		      const struct readfile_answer *answer)
+{
+	struct request *request = ctx;
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	DistributedFs__FileAttr attr = DISTRIBUTED_FS__FILE_ATTR__INIT;
+
+	if (err != RFS_ERR_OK) {
+		read_failed(request, err);
+		return;
+	}
+	convert_attr(&answer->inode, &attr);
+	attr.ino |= request->moment_bits;
+	reply.attr = &attr;
+	if (answer->loan) {
+		if (!reply_loan(request, &reply, answer->loan))
+			start_read(request, NULL, false);
+		return;
+	}
+	reply.data.data = (uint8_t *)answer->data;
+	reply.data.len = answer->bytes;
+	request_reply(request, &reply);
+}
+
+static void start_read(struct request *request, struct view *view, bool lend)
+{
+	const struct readfile_question question = {
+		.view = view,
+		.ino = request->message->ino | request->moment_bits,
+		.offset = request->message->offset,
+		.length = request->message->length,
+		.lend = lend,
+		.lend_holes = request->message->lend_holes,
+	};
+
+	readfile_start(request->s, &question, read_done, request);
+}
+
+/* Operations that fill one reply; the others end the request themselves. index:
+ * of the log, where the state stands. */
+static enum rfs_err answer(struct request *request, struct kv *kv,
+			   uint64_t index)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	DistributedFs__FileAttr attr = DISTRIBUTED_FS__FILE_ATTR__INIT;
+	enum rfs_err err;
+
+	switch (request->message->op) {
+	case DISTRIBUTED_FS__FILE_OP__OP_LOOKUP:
+	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:
+		err = look_attr(request, kv, &reply, &attr);
+		break;
+	case DISTRIBUTED_FS__FILE_OP__OP_READLINK:
+	case DISTRIBUTED_FS__FILE_OP__OP_GETXATTR:
+		err = look_value(request, kv, &reply);
+		break;
+	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
+		return look_dir(request, kv, index, NULL);
+	case DISTRIBUTED_FS__FILE_OP__OP_LISTXATTR:
+		return look_xattrs(request, kv, index);
+	case DISTRIBUTED_FS__FILE_OP__OP_ORPHANS:
+		return look_orphans(request, kv);
+	case DISTRIBUTED_FS__FILE_OP__OP_MAP:
+		return look_map(request, kv);
+	case DISTRIBUTED_FS__FILE_OP__OP_LOCKS:
+		err = lockwatch_look(request, kv, &reply);
+		break;
+	case DISTRIBUTED_FS__FILE_OP__OP_QUOTAS:
+		return quotas_list(request, kv);
+	case DISTRIBUTED_FS__FILE_OP__OP_STATFS:
+		err = look_space(request, kv, &reply);
+		break;
+	default: /* SYNC_POINT: the gate was all */
+		err = RFS_ERR_OK;
+	}
+	if (err == RFS_ERR_OK) {
+		reply.raft_index = index;
+		request_reply(request, &reply);
+	}
+	return err;
+}
+
+/* An error tells of the state as well: that a name is absent, say. */
+static void answer_error(struct request *request, enum rfs_err err,
+			 uint64_t index)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+
+	reply.err = err;
+	reply.reason = (char *)rfs_err_text(err);
+	reply.raft_index = index;
+	request_reply(request, &reply);
+}
+
+static bool reads_inode(const DistributedFs__FileRequest *asked)
+{
+	switch (asked->op) {
+	case DISTRIBUTED_FS__FILE_OP__OP_LOOKUP:
+	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:
+	case DISTRIBUTED_FS__FILE_OP__OP_READLINK:
+	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
+	case DISTRIBUTED_FS__FILE_OP__OP_READ:
+	case DISTRIBUTED_FS__FILE_OP__OP_MAP:
+	case DISTRIBUTED_FS__FILE_OP__OP_GETXATTR:
+	case DISTRIBUTED_FS__FILE_OP__OP_LISTXATTR:
+		return true;
+	default: /* says nothing of a file, or of its locks alone */
+		return false;
+	}
+}
+
+static bool asks_of_held(struct request *request, struct kv *kv)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	struct bytes name = { 0 };
+
+	if (asked->op == DISTRIBUTED_FS__FILE_OP__OP_LOOKUP)
+		name = view(asked->name);
+	return reads_inode(asked) && is_in_way(request, kv, asked->ino, name);
+}
+
+/* Both leave a READ that is permitted to the caller. */
+static enum rfs_err look_present(struct request *request, struct kv *kv,
+				 uint64_t index)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	enum rfs_err err = asked->view == 0 && asks_of_held(request, kv)
+				   ? RFS_ERR_BUSY
+				   : remote_check(request, kv);
+
+	if (err == RFS_ERR_OK && !request->is_open)
+		err = access_read(kv, &request->who, asked);
+	if (err != RFS_ERR_OK || asked->op == DISTRIBUTED_FS__FILE_OP__OP_READ)
+		return err;
+	return answer(request, kv, index);
+}
+
+static enum rfs_err look_past(struct request *request, struct kv *present)
+{
+	DistributedFs__FileRequest *asked = request->message;
+	struct past past;
+	struct kv *kv;
+	enum rfs_err err = past_open(&past, present, asked->ino, &kv);
+
+	request->moment_bits = asked->ino & ~PASTINO_OWN_MAX;
+	asked->ino = pastino_own(asked->ino);
+	if (err == RFS_ERR_OK)
+		err = access_read(kv, &request->who, asked);
+	if (err != RFS_ERR_OK || asked->op == DISTRIBUTED_FS__FILE_OP__OP_READ)
+		return err;
+	if (asked->op != DISTRIBUTED_FS__FILE_OP__OP_READDIR)
+		return answer(request, kv, 0);
+	if (asked->flags & DISTRIBUTED_FS__READDIR_FLAG__READDIR_RESUMES)
+		past.passes_left = PASSES_MAX;
+	return look_dir(request, kv, 0, &past);
+}
+
+/* No mark tells when a moment begins or ends. So such a read waits for all
+ * commands, and its answer has no log index: then mounts do not keep it. */
+static bool depends_on_moments(const DistributedFs__FileRequest *asked)
+{
+	return pastino_is(asked->ino) || pastdirs_is_entrance(asked);
+}
+
+static bool is_for_pastdirs(const DistributedFs__FileRequest *asked)
+{
+	return asked->op == DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS ||
+	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT ||
+	       (pastdirs_have(asked->ino) && reads_inode(asked));
+}
+
+static void look(struct request *request)
+{
+	struct storaged *s = request->s;
+	const DistributedFs__FileRequest *asked = request->message;
+	bool reads = asked->op == DISTRIBUTED_FS__FILE_OP__OP_READ;
+	const char *reason;
+	struct view *view;
+	struct kv kv;
+	enum rfs_err err = view_find(request, &view, &reason);
+
+	if (err == RFS_ERR_OK)
+		err = view_begin_read(s, view, &kv);
+	if (err != RFS_ERR_OK) {
+		request_fail(request, err, reason);
+		return;
+	}
+	uint64_t index = depends_on_moments(asked) ? 0 : view_index(s, view);
+
+	err = pastino_is(asked->ino) && reads_inode(asked)
+		      ? look_past(request, &kv)
+		      : look_present(request, &kv, index);
+	view_end_read(s, view, &kv);
+	if (err != RFS_ERR_OK)
+		answer_error(request, err, index);
+	else if (reads)
+		/* A chunk may hold more than its reader may see. */
+		start_read(request, view,
+			   asked->lend && !view && request->who.uid == 0);
+}
+
+static void on_fresh(void *ctx, enum rfs_err err)
+{
+	struct request *request = ctx;
+
+	if (err != RFS_ERR_OK)
+		request_fail(request, err, NULL);
+	else if (is_for_pastdirs(request->message))
+		pastdirs_answer(request);
+	else
+		look(request);
+}
+
+/* The state that the answer depends on, for the gate. False: on anything. */
+static bool limbo_query_of(const DistributedFs__FileRequest *asked,
+			   struct limbo_query *query)
+{
+	*query = (struct limbo_query){
+		.ino = asked->ino,
+		.name = view(asked->name),
+		.offset = asked->offset,
+		.length = asked->length,
+		.with_attr = wants_attr(asked),
+		.cookie = asked->cookie,
+		.count = look_entries_max(asked),
+	};
+	switch (asked->op) {
+	case DISTRIBUTED_FS__FILE_OP__OP_LOOKUP:
+		query->look = LIMBO_LOOKUP;
+		return true;
+	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:
+		query->look = LIMBO_GETATTR;
+		return true;
+	case DISTRIBUTED_FS__FILE_OP__OP_READLINK:
+		query->look = LIMBO_READLINK;
+		return true;
+	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
+		query->look = LIMBO_READDIR;
+		return true;
+	case DISTRIBUTED_FS__FILE_OP__OP_READ:
+		query->look = LIMBO_READ;
+		return true;
+	case DISTRIBUTED_FS__FILE_OP__OP_GETXATTR:
+		query->look = LIMBO_GETXATTR;
+		return true;
+	case DISTRIBUTED_FS__FILE_OP__OP_LISTXATTR:
+		query->look = LIMBO_LISTXATTR;
+		return true;
+	default: /* STATFS, SYNC_POINT */
+		return false;
+	}
+}
+
+void look_start(struct request *request)
+{
+	uint32_t stale_ms = request->message->stale_ms;
+	struct limbo_query query;
+
+	/* The client settles only what the answering state shows. */
+	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_ORPHANS) {
+		look(request);
+		return;
+	}
+	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_LOCK_EVENTS) {
+		lockwatch_start(request->s->lockwatch, request);
+		return;
+	}
+	bool known = limbo_query_of(request->message, &query) &&
+		     !depends_on_moments(request->message);
+
+	/* A view does not get staler: no gate. */
+	if (request->message->view != 0 && !is_for_pastdirs(request->message)) {
+		look(request);
+		return;
+	}
+	if (stale_ms > STALE_MAX_MS)
+		stale_ms = STALE_MAX_MS;
+	gate_pass(request->s->gate, known ? &query : NULL,
+		  (int64_t)stale_ms * NS_PER_MS, on_fresh, request);
+}

@@ -1,0 +1,43 @@
+/* The gate before every read: is the state here fresh enough to answer from?
+ *
+ * By lease (two pages, no message) or by a read point from raftd, shared by
+ * all reads that wait at that moment; then until the state has applied it.
+ *
+ * Commands that this node has received and not applied hold back only the
+ * answers that they may change (storaged/log/unapplied.h).
+ */
+#ifndef RAFTFS_STORAGED_SERVER_READ_BARRIER_H
+#define RAFTFS_STORAGED_SERVER_READ_BARRIER_H
+
+#include <stdint.h>
+
+#include "common/err.h"
+#include "storaged/core/coherence/conflicts.h"
+#include "storaged/storaged.h"
+
+struct gate;
+
+struct gate *gate_new(struct storaged *s);
+void gate_free(struct gate *gate); /* who waits is told CLOSED */
+
+/* OK: the state as it is now contains everything acknowledged before the gate
+ * was asked that the answer to the query depends on. NO_QUORUM: no read point
+ * could be had. */
+typedef void gate_done(void *ctx, enum rfs_err err);
+
+/* query: what is to be answered, its name borrowed until done; NULL: something
+ * that may depend on everything. stale_ns: 0, or how old an answer may be. done
+ * may be called from inside. */
+void gate_pass(struct gate *gate, const struct limbo_query *query,
+	       int64_t stale_ns, gate_done *done, void *ctx);
+
+/* Another term began: those who wait may try again. */
+void gate_retry(struct gate *gate);
+
+/* The state went back a little: what it had proved about its age is void. */
+void gate_undone(struct gate *gate);
+
+/* The state went on, or entries came; received.h was told before. */
+void gate_look_again(struct gate *gate);
+
+#endif

@@ -1,0 +1,65 @@
+/* The bytes of a file: what the state maps, from this disk, or from a peer
+ * where this disk lacks them. Everything is verified as it is read. */
+#ifndef RAFTFS_STORAGED_SERVER_READFILE_H
+#define RAFTFS_STORAGED_SERVER_READFILE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/err.h"
+#include "storaged/core/query.h"
+#include "storaged/storaged.h"
+#include "storaged/store/chunkfile.h"
+
+#define READFILE_MAX_BYTES (1024u * 1024u)
+#define READFILE_HOLES_MAX 512u /* in a loan */
+
+/* All that was asked for, in a chunk of this node. */
+struct readfile_loan {
+	int fd;
+	struct chunkfile file;
+	uint64_t start; /* bytes of the file that it holds, and maybe more than */
+	uint64_t end;	/* was asked for */
+	uint32_t chunk_offset; /* of start */
+	/* Pairs of an offset after start and a length. The chunk has the bytes
+	 * between them end to end, as compaction leaves them. */
+	uint32_t holes[2 * READFILE_HOLES_MAX];
+	uint32_t hole_count;
+};
+
+struct readfile_answer {
+	const struct readfile_loan *loan; /* NULL: there is data */
+	const uint8_t *data;
+	uint32_t bytes; /* less than asked only at the end of the file */
+	struct inode inode; /* of the version that the data is from */
+};
+
+/* OK: the answer is borrowed for the call; else NULL. IO: no node has a sound
+ * copy of a part. NO_QUORUM: nodes that may have one could not be reached for
+ * two seconds: cluster_tell_silent(). */
+typedef void readfile_done(void *ctx, enum rfs_err err,
+			   const struct readfile_answer *answer);
+
+struct view;
+
+struct readfile_question {
+	struct view *view; /* NULL: of the state as it is now */
+	uint64_t ino;
+	uint64_t offset;
+	uint64_t length; /* cut to READFILE_MAX_BYTES */
+	bool lend; /* a loan will do */
+	bool lend_holes; /* also one with holes */
+};
+
+/* The gate was passed before. done may be called from inside. */
+void readfile_start(struct storaged *s,
+		    const struct readfile_question *question,
+		    readfile_done *done, void *ctx);
+
+/* The bytes of these extents end to end, at most READFILE_MAX_BYTES; the answer
+ * has no inode. One attempt: IO also if a chunk was deleted meanwhile. done may
+ * be called from inside. */
+void readfile_gather(struct storaged *s, const struct query_extent *extents,
+		     uint32_t count, readfile_done *done, void *ctx);
+
+#endif

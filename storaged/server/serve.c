@@ -1,0 +1,547 @@
+/* Receives requests of clients, and passes them to look.c (reads) or change.c
+ * (changes). A request outlives its connection; its answer is then dropped. */
+#include "storaged/server/serve.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/check.h"
+#include "common/os/clock.h"
+#include "common/os/log.h"
+#include "common/units.h"
+#include "proto/sockets.h"
+#include "storaged/auth/admission.h"
+#include "storaged/server/convert.h"
+#include "storaged/core/query.h"
+#include "storaged/notify/mountpages.h"
+#include "storaged/server/quotas.h"
+#include "storaged/auth/remote.h"
+#include "storaged/server/request.h"
+#include "storaged/server/space.h"
+#include "storaged/server/backup_view.h"
+#include "storaged/notify/watches.h"
+
+#define REQUESTS_MAX 1024u /* of one client at a time */
+#define SOCKET_MODE  0666
+#define TELL_SEC     0.5
+
+struct serve {
+	struct storaged *s;
+	struct listener *listener;
+	struct ev_timer tell;
+	struct client *first;
+	uint32_t count;
+};
+
+static void unref(struct client *client)
+{
+	if (--client->refs > 0)
+		return;
+	access_forget(&client->who);
+	meter_close(client->meter);
+	free(client->reached);
+	free(client->remote);
+	free(client);
+}
+
+static void end_request(struct request *request)
+{
+	struct client *client = request->client;
+	int64_t now_ns = clock_raw_ns();
+
+	client->requests--;
+	admit_end(request);
+	meter_end(&request->metered, now_ns);
+	turns_end(request->s->turns, &request->turn, now_ns);
+	unref(client);
+	frame_free(request->message);
+	free(request);
+}
+
+static enum rfs_err send_reply(struct request *request,
+			       DistributedFs__FileReply *reply, int fd)
+{
+	struct client *client = request->client;
+
+	reply->id = request->message->id;
+	meter_reply(&request->metered, reply);
+	if (client->remote)
+		remote_show(request, reply);
+	else if (reply->attr && client->who.uid != 0)
+		reach_show(request->s->reach, &client->who, &client->reached,
+			   reply->attr);
+	return client->conn ? conn_send(client->conn, FRAME_FILES_REPLY,
+					&reply->base, fd)
+			    : RFS_ERR_CLOSED;
+}
+
+void request_reply_fd(struct request *request, DistributedFs__FileReply *reply,
+		      int fd)
+{
+	/* There is room: the queue has no limit but the user's share. */
+	(void)!send_reply(request, reply, fd);
+	end_request(request);
+}
+
+void request_reply(struct request *request, DistributedFs__FileReply *reply)
+{
+	request_reply_fd(request, reply, -1);
+}
+
+bool request_try_reply_fd(struct request *request,
+			  DistributedFs__FileReply *reply, int fd)
+{
+	if (send_reply(request, reply, fd) == RFS_ERR_FULL)
+		return false;
+	end_request(request);
+	return true;
+}
+
+void request_fail(struct request *request, enum rfs_err err,
+		  const char *reason)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+
+	CHECK(err != RFS_ERR_OK);
+	reply.err = err;
+	reply.reason = (char *)(reason ? reason : rfs_err_text(err));
+	request_reply(request, &reply);
+}
+
+/* False: it is refused, and answered. */
+static bool admit_local(struct request *request)
+{
+	struct client *client = request->client;
+	enum rfs_err err = reach_check(request->s->reach, &client->who,
+				       client->reached, request->message);
+
+	if (err != RFS_ERR_OK)
+		request_fail(request, err,
+			     err == RFS_ERR_STALE
+				     ? "only root names inodes by number: look "
+				       "it up by its path"
+				     : NULL);
+	return err == RFS_ERR_OK;
+}
+
+static void start(struct request *request)
+{
+	if (request->client->remote ? !remote_admit(request)
+				    : !admit_local(request))
+		return;
+	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_OPEN_VIEW) {
+		view_open(request);
+		return;
+	}
+	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_WATCH) {
+		watches_start(request);
+		return;
+	}
+	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_PAGE) {
+		mountpages_answer(request);
+		return;
+	}
+	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_SET_QUOTA) {
+		quotas_set(request);
+		return;
+	}
+	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_ROOM) {
+		room_answer(request);
+		return;
+	}
+	switch (convert_class_of(request->message->op)) {
+	case CONVERT_READ:
+		look_start(request);
+		return;
+	case CONVERT_CHANGE:
+		change_start(request);
+		return;
+	case CONVERT_BAD:
+		request_fail(request, RFS_ERR_INVALID, "no such operation");
+		return;
+	}
+}
+
+void serve_turn(struct turn *turn)
+{
+	struct request *request = (struct request *)turn;
+
+	if (request->client->conn)
+		start(request);
+	else
+		request_fail(request, RFS_ERR_CLOSED, NULL);
+}
+
+/* Changes that wait for nobody: a lock may wait for one that is returned. */
+static bool takes_turn(DistributedFs__FileOp op)
+{
+	return (op >= DISTRIBUTED_FS__FILE_OP__OP_CREATE &&
+		op <= DISTRIBUTED_FS__FILE_OP__OP_SETTLE) ||
+	       op == DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED ||
+	       op == DISTRIBUTED_FS__FILE_OP__OP_COPY;
+}
+
+static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
+{
+	struct client *client = ctx;
+	int64_t now_ns = clock_raw_ns();
+	struct request *request;
+
+	(void)conn;
+	if (frame->type != FRAME_FILES_REQUEST)
+		return;
+	DistributedFs__FileRequest *message =
+		(DistributedFs__FileRequest *)frame_unpack(
+			frame, &distributed_fs__file_request__descriptor);
+	if (!message)
+		return;
+	request = calloc(1, sizeof(*request));
+	CHECK(request != NULL);
+	request->s = client->serve->s;
+	request->client = client;
+	request->who = client->who;
+	request->message = message;
+	request->bytes = frame->body_bytes;
+	meter_begin(&request->metered, client->meter, message, now_ns);
+	if (message->session != 0)
+		client->session = message->session;
+	client->buffers = message->buffers && !client->remote;
+	client->refs++;
+	client->requests++;
+	if (client->requests > REQUESTS_MAX)
+		request_fail(request, RFS_ERR_BUSY,
+			     "too many requests at a time from one client");
+	else if (!admit_request(request))
+		return;
+	else if (takes_turn(message->op))
+		turns_take(request->s->turns, &request->turn, client->who.uid,
+			   now_ns);
+	else
+		start(request);
+}
+
+static bool on_begun(struct conn *conn, void *ctx, const struct frame *frame,
+		     uint32_t arrived_bytes)
+{
+	(void)conn;
+	return admit_frame(ctx, frame, arrived_bytes);
+}
+
+static void on_held(struct conn *conn, void *ctx, int64_t change_bytes)
+{
+	struct client *client = ctx;
+
+	(void)conn;
+	client->held_bytes += (uint64_t)change_bytes;
+	share_add(client->share, SHARE_FLIGHT, change_bytes);
+}
+
+static void forget(struct client *client)
+{
+	struct client **at = &client->serve->first;
+
+	while (*at != client)
+		at = &(*at)->next;
+	*at = client->next;
+	client->serve->count--;
+	share_add(client->share, SHARE_CLIENTS, -1);
+	client->conn = NULL;
+	view_drop(client);
+	unref(client);
+}
+
+static void on_closed(struct conn *conn, void *ctx, enum rfs_err why)
+{
+	(void)conn;
+	(void)why;
+	forget(ctx);
+}
+
+static const struct conn_events client_events = {
+	.frame = on_frame,
+	.begun = on_begun,
+	.held = on_held,
+	.closed = on_closed,
+};
+
+static struct client *new_client(struct serve *serve)
+{
+	struct client *client = calloc(1, sizeof(*client));
+
+	CHECK(client != NULL);
+	client->serve = serve;
+	client->refs = 1;
+	return client;
+}
+
+static void add_client(struct serve *serve, struct client *client)
+{
+	conn_refuse_fds(client->conn);
+	client->moved_raw_ns = clock_raw_ns();
+	client->next = serve->first;
+	serve->first = client;
+	serve->count++;
+}
+
+static void on_accepted(void *ctx, int fd)
+{
+	struct serve *serve = ctx;
+	struct client *client = new_client(serve);
+
+	if (access_identify(fd, &client->who) != RFS_ERR_OK) {
+		close(fd);
+		free(client);
+		return;
+	}
+	client->share = share_of(serve->s->shares, client->who.uid);
+	if (!admit_client(client->share, fd)) {
+		close(fd);
+		unref(client);
+		return;
+	}
+	client->conn = conn_adopt(serve->s->loop, fd, SIZE_MAX, &client_events,
+				  client);
+	if (!client->conn) {
+		share_add(client->share, SHARE_CLIENTS, -1);
+		unref(client);
+		return;
+	}
+	access_label(&client->who, client->label);
+	client->meter = meter_open_local(serve->s->meters, fd);
+	add_client(serve, client);
+}
+
+/* --- remote clients --- */
+
+static void refuse_stranger(struct storaged *s, struct conn *conn)
+{
+	char key[KEY_TEXT_BYTES];
+	char reason[KEY_TEXT_BYTES + 64];
+
+	keys_public_text(conn_peer_key(conn), key);
+	snprintf(reason, sizeof(reason), "no client section has the key %s",
+		 key);
+	log_notice("remote client refused: %s", reason);
+	remote_welcome(s, conn, NULL, RFS_ERR_DENIED, reason);
+}
+
+bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame)
+{
+	struct storaged *s = ctx;
+	const struct config_client *config =
+		config_client_by_key(&s->config, conn_peer_key(conn));
+	char reason[SHARE_REASON_BYTES];
+
+	if (frame->type != FRAME_FILES_HELLO)
+		return false;
+	if (!config) {
+		refuse_stranger(s, conn);
+		return false;
+	}
+	if (config->allow.path[0] == '\0') {
+		remote_welcome(s, conn, NULL, RFS_ERR_DENIED,
+			       "the nodes give this client time, but no files: "
+			       "its section says allow = \"none\"");
+		return false;
+	}
+	struct client *client = new_client(s->serve);
+
+	remote_identify(s, client, config);
+	if (!admit_connection(client->share, reason)) {
+		remote_welcome(s, conn, NULL, RFS_ERR_LIMIT, reason);
+		unref(client);
+		return false;
+	}
+	client->conn = conn;
+	client->meter = meter_open_remote(s->meters, config->name);
+	conn_hand_over(conn, SIZE_MAX, &client_events, client);
+	conn_limit_frames(conn, FRAME_BODY_BYTES_MAX);
+	add_client(s->serve, client);
+	remote_welcome(s, conn, client->remote, RFS_ERR_OK, "");
+	log_info("client %s: connected", config->name);
+	return true;
+}
+
+void serve_reloaded(struct serve *serve)
+{
+	for (struct client *client = serve->first, *next; client;
+	     client = next) {
+		next = client->next;
+		if (!client->remote ||
+		    remote_is_current(client->remote, &serve->s->config))
+			continue;
+		log_notice("client %s: removed or changed; disconnected",
+			   client->remote->config.name);
+		conn_close(client->conn);
+		forget(client);
+	}
+}
+
+/* --- clients that do nothing --- */
+
+/* Does the client keep memory in use while it neither sends the rest of a
+ * request nor reads its answers? Root may: a paused backup keeps its view. */
+static bool is_stuck(struct client *client, int64_t now_ns, int64_t limit_ns)
+{
+	uint64_t moved = conn_moved_bytes(client->conn);
+
+	if (client->who.uid == 0 || client->held_bytes == 0 ||
+	    moved != client->moved_bytes) {
+		client->moved_bytes = moved;
+		client->moved_raw_ns = now_ns;
+	}
+	return now_ns - client->moved_raw_ns > limit_ns;
+}
+
+/* If the client continues, its library connects and asks again. */
+static void drop_stuck(struct serve *serve)
+{
+	int64_t limit_ns = serve->s->config.storage.session_timeout_ns;
+	int64_t now_ns = clock_raw_ns();
+
+	for (struct client *client = serve->first, *next; client;
+	     client = next) {
+		next = client->next;
+		if (!is_stuck(client, now_ns, limit_ns))
+			continue;
+		log_notice("%s%s neither sends nor reads: disconnected",
+			   client->remote ? "" : "client of ", client->label);
+		conn_close(client->conn);
+		forget(client);
+	}
+}
+
+/* --- orphans --- */
+
+static bool is_any(void *ctx, const struct query_orphan *orphan)
+{
+	bool *any = ctx;
+
+	(void)orphan;
+	*any = true;
+	return false;
+}
+
+static bool has_orphans_after(struct kv *kv, uint64_t index)
+{
+	bool any = false;
+
+	return query_orphans(kv, index, is_any, &any) == RFS_ERR_OK && any;
+}
+
+/* Tell sessions that keep files open about orphans until they have settled. A
+ * notice that is lost with its connection is repeated on the next one. */
+static void tell_keepers(struct serve *serve, struct kv *kv)
+{
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct query_state state;
+	uint64_t settled;
+
+	if (query_state(kv, &state) != RFS_ERR_OK || !has_orphans_after(kv, 0))
+		return;
+	notice.orphans_index = state.applied_index;
+	for (struct client *client = serve->first; client;
+	     client = client->next)
+		if (client->session != 0 &&
+		    conn_queued_bytes(client->conn) == 0 &&
+		    query_settled(kv, client->session, &settled) ==
+			    RFS_ERR_OK &&
+		    has_orphans_after(kv, settled))
+			(void)!conn_send(client->conn, FRAME_FILES_REPLY,
+					 &notice.base, -1);
+}
+
+static void on_tell(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	struct serve *serve = timer->data;
+	struct kv kv;
+
+	(void)loop;
+	(void)events;
+	drop_stuck(serve);
+	if (!serve->first ||
+	    state_begin_read(serve->s->state, &kv) != RFS_ERR_OK)
+		return;
+	tell_keepers(serve, &kv);
+	state_end_read(serve->s->state, &kv);
+}
+
+struct serve *serve_new(struct storaged *s)
+{
+	struct serve *serve = calloc(1, sizeof(*serve));
+	char path[CONFIG_PATH_MAX + 32];
+
+	if (!serve)
+		return NULL;
+	serve->s = s;
+	snprintf(path, sizeof(path), "%s/%s", s->config.run_dir, SOCKETS_FILES);
+	serve->listener = listener_unix(s->loop, path, SOCKET_MODE, on_accepted,
+					serve);
+	if (!serve->listener) {
+		free(serve);
+		return NULL;
+	}
+	ev_timer_init(&serve->tell, on_tell, TELL_SEC, TELL_SEC);
+	serve->tell.data = serve;
+	ev_timer_start(s->loop, &serve->tell);
+	return serve;
+}
+
+void serve_free(struct serve *serve)
+{
+	struct turn *turn;
+
+	if (!serve)
+		return;
+	while ((turn = turns_drop(serve->s->turns)) != NULL)
+		request_fail((struct request *)turn, RFS_ERR_CLOSED, NULL);
+	for (struct client *client = serve->first; client;) {
+		struct client *next = client->next;
+
+		conn_close(client->conn);
+		client->conn = NULL;
+		view_drop(client);
+		unref(client);
+		client = next;
+	}
+	ev_timer_stop(serve->s->loop, &serve->tell);
+	listener_free(serve->listener);
+	free(serve);
+}
+
+void serve_hang_up(struct serve *serve)
+{
+	for (struct client *client = serve->first, *next; client;
+	     client = next) {
+		next = client->next;
+		/* Reads of a view need no raftd. */
+		if (client->requests == 0 || client->view)
+			continue;
+		conn_close(client->conn);
+		forget(client);
+	}
+}
+
+uint32_t serve_announce_stop(struct serve *serve)
+{
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	uint32_t awaited = 0;
+
+	notice.node_stops = true;
+	for (struct client *client = serve->first; client;
+	     client = client->next) {
+		if (client->buffers && !client->knows_of_stop)
+			client->knows_of_stop =
+				conn_send(client->conn, FRAME_FILES_REPLY,
+					  &notice.base, -1) == RFS_ERR_OK;
+		awaited += client->buffers;
+	}
+	return awaited;
+}
+
+uint32_t serve_clients(const struct serve *serve)
+{
+	return serve->count;
+}

@@ -1,0 +1,41 @@
+/* Clients: the mount, the command, any program with libraftfs, on the unix
+ * socket <run_dir>/files.sock. Anyone may connect; SO_PEERCRED says who it is.
+ * Remote clients come by the storage port, and their key says who they are.
+ */
+#ifndef RAFTFS_STORAGED_SERVER_SERVE_H
+#define RAFTFS_STORAGED_SERVER_SERVE_H
+
+#include <stdint.h>
+
+#include "proto/conn.h"
+#include "storaged/storaged.h"
+
+struct serve;
+struct turn;
+
+/* NULL: logged. */
+struct serve *serve_new(struct storaged *s);
+void serve_free(struct serve *serve);
+
+/* This node's raftd is gone: clients that wait for an answer are hung up on.
+ * Their library asks another node at once if it knows one, else this one
+ * again, under the same ids. Not from inside a client's request. */
+void serve_hang_up(struct serve *serve);
+
+/* The node is going to stop. Mounts on this machine are told to send what they
+ * keep back; all clients are served as before. Call it repeatedly. Returns how
+ * many mounts are not done yet. */
+uint32_t serve_announce_stop(struct serve *serve);
+
+/* As links_kind.take_client, with the struct storaged as ctx. */
+bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame);
+
+/* Disconnect the remote clients whose rights have changed. */
+void serve_reloaded(struct serve *serve);
+
+/* For turns_new(): carry out the request whose turn it is. */
+void serve_turn(struct turn *turn);
+
+uint32_t serve_clients(const struct serve *serve);
+
+#endif

@@ -1,0 +1,31 @@
+/* The directories that lead to the past. They are not stored.
+ *
+ *	/.raftfs			not listed; a stored name comes first
+ *	/.raftfs/snapshots/NAME		the root of a snapshot
+ *	/.raftfs/at/TIME		the root of a moment in the window
+ *
+ * The kernel allows a directory one name only, so a moment has one path. All
+ * other times that it stands for are symbolic links to that. After cluster time
+ * was set back, the time of a moment may stand for another one; its path is
+ * then
+ * /.raftfs/at/moment-TAG.
+ */
+#ifndef RAFTFS_STORAGED_SERVER_SNAPSHOT_DIRS_H
+#define RAFTFS_STORAGED_SERVER_SNAPSHOT_DIRS_H
+
+#include "storaged/server/request.h"
+
+/* Is it a look-up of /.raftfs? */
+bool pastdirs_is_entrance(const DistributedFs__FileRequest *asked);
+
+/* Its answer where no such name is stored. NOENT: there is no past. */
+RFS_MUST_USE enum rfs_err pastdirs_enter(struct kv *kv, struct inode *top);
+
+/* Is it one of these directories or links? */
+bool pastdirs_have(uint64_t ino);
+
+/* Answer a read of one of them, OP_SNAPSHOTS or OP_FIND_MOMENT, after the gate.
+ */
+void pastdirs_answer(struct request *request);
+
+#endif

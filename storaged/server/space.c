@@ -1,0 +1,115 @@
+/* Free bytes, and whether a file has room in them. */
+#include "storaged/server/space.h"
+
+#include <sys/param.h>
+
+#include "storaged/core/record/quota_usage.h"
+#include "storaged/core/record/shown.h"
+#include "storaged/store/disk.h"
+
+#define EXTENTS_MAX 4096u /* looked at for one request */
+
+uint64_t room_free_bytes(const struct storaged *s)
+{
+	const uint64_t reserve = s->config.storage.reserve_bytes;
+	const uint64_t free_bytes = disk_free_bytes(chunks_dir_fd(s->chunks));
+
+	return free_bytes > reserve ? free_bytes - reserve : 0;
+}
+
+/* Bytes of the range without data. Less than that, if there are many extents:
+ * better no refusal than a wrong one. */
+static uint64_t missing_bytes(struct kv *kv, const struct inode *inode,
+			      const struct command *command)
+{
+	const uint64_t end = command->offset + command->length;
+	struct chunkmap_extent extent = {.start = 0};
+	uint64_t at = command->offset, missing = 0;
+	enum rfs_err err = shown_seek(kv, inode, at, &extent);
+
+	for (uint32_t i = 0; err == RFS_ERR_OK && extent.start < end; i++) {
+		if (i == EXTENTS_MAX)
+			return missing;
+		if (extent.start > at)
+			missing += extent.start - at;
+		at = extent.end;
+		err = shown_next(kv, inode, &extent);
+	}
+	return at < end ? missing + end - at : missing;
+}
+
+static enum rfs_err find_room(const struct storaged *s, struct kv *kv,
+			      const struct command *command)
+{
+	struct inode inode;
+	struct meta meta;
+
+	if (meta_load(kv, &meta) != RFS_ERR_OK ||
+	    inode_load(kv, command->ino, &inode) != RFS_ERR_OK ||
+	    !inode_is(&inode, INODE_TYPE_REGULAR))
+		return RFS_ERR_OK;
+	const uint64_t bytes = missing_bytes(kv, &inode, command);
+
+	/* Files that are leaving do not count: the writes will wait for them.
+	 */
+	if (ledger_room_soon(kv, LEDGER_DIR, inode.quota, 0, bytes,
+			     meta.ts_ns) == RFS_ERR_DQUOT ||
+	    ledger_room_soon(kv, LEDGER_USER, inode.uid, 0, bytes,
+			     meta.ts_ns) == RFS_ERR_DQUOT)
+		return RFS_ERR_DQUOT;
+	return bytes > room_free_bytes(s) ? RFS_ERR_NOSPC : RFS_ERR_OK;
+}
+
+enum rfs_err room_for(const struct storaged *s, const struct command *command)
+{
+	enum rfs_err err;
+	struct kv kv;
+
+	if (command->op != COMMAND_FALLOCATE ||
+	    (command->flags & (COMMAND_PUNCH | COMMAND_ZERO)) ||
+	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+		return RFS_ERR_OK;
+	err = find_room(s, &kv, command);
+	state_end_read(s->state, &kv);
+	return err;
+}
+
+/* While a quota is being counted, its room is not known. */
+static uint64_t quota_left_bytes(struct kv *kv, enum ledger_kind kind,
+				 uint64_t number)
+{
+	struct ledger ledger;
+
+	if (number == 0 ||
+	    ledger_load(kv, kind, number, &ledger) != RFS_ERR_OK ||
+	    ledger.bytes_max == 0)
+		return UINT64_MAX;
+	if (ledger_is_counting(&ledger) || ledger.bytes >= ledger.bytes_max)
+		return 0;
+	return ledger.bytes_max - ledger.bytes;
+}
+
+void room_answer(struct request *request)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct storaged *s = request->s;
+	struct inode inode;
+	struct kv kv;
+	const enum rfs_err err = state_begin_read(s->state, &kv);
+
+	if (err != RFS_ERR_OK) {
+		request_fail(request, err, NULL);
+		return;
+	}
+	reply.free_bytes = s->disk_full ? 0 : room_free_bytes(s);
+	if (inode_load(&kv, request->message->ino, &inode) == RFS_ERR_OK) {
+		const uint64_t of_dir =
+			quota_left_bytes(&kv, LEDGER_DIR, inode.quota);
+		const uint64_t of_user =
+			quota_left_bytes(&kv, LEDGER_USER, inode.uid);
+
+		reply.free_bytes = MIN(reply.free_bytes, MIN(of_dir, of_user));
+	}
+	state_end_read(s->state, &kv);
+	request_reply(request, &reply);
+}

@@ -1,0 +1,204 @@
+/* Status, a checkpoint on demand, and the digest of the whole state. */
+#include "storaged/status/control.h"
+
+#include <openssl/evp.h>
+
+#include "common/check.h"
+#include "common/os/confine.h"
+#include "proto/activity.h"
+#include "proto/reports.h"
+#include "storaged/data/backfill.h"
+#include "storaged/log/applier.h"
+#include "storaged/log/checkpoint.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/data/compactor.h"
+#include "storaged/log/raftd_link.h"
+#include "storaged/core/query.h"
+#include "storaged/data/missing.h"
+#include "storaged/status/meters.h"
+#include "storaged/status/mutestatus.h"
+#include "storaged/status/pagestatus.h"
+#include "storaged/data/chunk_gc.h"
+#include "storaged/server/serve.h"
+#include "storaged/auth/user_limits.h"
+#include "storaged/storaged.h"
+#include "storaged/store/disk.h"
+#include "storaged/log/state_scrub.h"
+#include "storaged/time/wallclocks.h"
+
+/* The reply points to these until the next one. */
+static DistributedFs__StorageStatus status;
+static uint32_t connected[CONFIG_NODES_MAX];
+static DistributedFs__LinkStatus link_statuses[LINKS_MAX];
+static DistributedFs__LinkStatus *links[LINKS_MAX];
+static uint8_t digest[HASH_BYTES];
+
+static void fill_peers(const struct storaged *s)
+{
+	status.peers_connected = connected;
+	for (uint32_t i = 0; i < s->members.count; i++) {
+		uint32_t id = s->members.list[i].node.id;
+
+		if (cluster_is_connected(s->cluster, id))
+			connected[status.n_peers_connected++] = id;
+	}
+}
+
+static void fill_links(const struct storaged *s)
+{
+	const struct link *link;
+
+	status.links = links;
+	for (uint32_t i = 0; (link = links_at(cluster_links(s->cluster), i));
+	     i++) {
+		link_status(link, &link_statuses[i]);
+		links[status.n_links++] = &link_statuses[i];
+	}
+}
+
+static void fill_disk(struct storaged *s)
+{
+	struct packs_usage packs;
+
+	packs_usage(s->packs, &packs);
+	status.chunk_bytes =
+		packs.file_bytes + reclaim_file_bytes(s->reclaim);
+	status.failed_syncs = packs.failed_syncs;
+	status.free_bytes = disk_free_bytes(chunks_dir_fd(s->chunks));
+	status.disk_full = s->disk_full;
+	status.compacted_bytes = s->counters.compacted_bytes;
+	status.compacting = compactor_has_work(s->compactor);
+	status.keeps_freed = reclaim_is_held(s->reclaim);
+}
+
+static void fill_state(const struct query_state *state)
+{
+	status.applied_index = state->applied_index;
+	status.files = state->inode_count;
+	status.bytes = state->chunk_bytes;
+	status.chunks = state->chunk_count;
+	status.sessions = state->session_count;
+}
+
+static void fill_shares(struct shares *shares)
+{
+	status.flight_bytes = share_count(share_of_all(shares), SHARE_FLIGHT);
+	status.refused_clients = shares_refused(shares, SHARE_CLIENTS);
+	status.refused_flight = shares_refused(shares, SHARE_FLIGHT);
+	status.refused_sessions = shares_refused(shares, SHARE_SESSIONS);
+	status.refused_open_files = shares_refused(shares, SHARE_FILES);
+}
+
+static void fill(struct storaged *s, const struct query_state *state)
+{
+	distributed_fs__storage_status__init(&status);
+	status.node = s->config.self;
+	status.commit_index = batches_commit_index(s->batches);
+	status.clients = serve_clients(s->serve);
+	status.reads_by_lease = s->counters.reads_by_lease;
+	status.reads_by_raftd = s->counters.reads_by_raftd;
+	status.writes = s->counters.writes;
+	status.chunks_fetched = s->counters.chunks_fetched;
+	status.chunks_bad = s->counters.chunks_bad;
+	fill_shares(s->shares);
+	status.confined = (char *)confine_text();
+	status.chunks_missing = backfill_missing(s->backfill);
+	status.state_scans = verify_count(s->verify);
+	status.state_scan_age_ns = verify_age_ns(s->verify);
+	status.state_rebuilds = state_rebuilds(s->state);
+	status.snapshot_index = checkpoint_newest(s->checkpoint)->index;
+	status.attached = consensus_is_attached(s->consensus);
+	status.loop_stall_max_ns = s->stall.max_ns;
+	status.loop_stalls_long = s->stall.long_count;
+	fill_state(state);
+	wallclocks_report(s->wallclocks, state, &status);
+	fill_disk(s);
+	fill_peers(s);
+	fill_links(s);
+}
+
+static DistributedFs__Activity *own_activity(struct storaged *s, bool detailed)
+{
+	DistributedFs__Activity *activity = activity_begin();
+
+	activity->apply = activity_durations(batches_latency(s->batches));
+	meters_report(s->meters, detailed, activity);
+	if (detailed)
+		activity_add_processes(reports_supervisor(s->reports));
+	return activity;
+}
+
+static void feed(void *ctx, const void *data, size_t bytes)
+{
+	CHECK(EVP_DigestUpdate(ctx, data, bytes) == 1);
+}
+
+/* Walks the whole state on the loop: for operators and tests. */
+static enum rfs_err make_digest(struct kv *kv)
+{
+	EVP_MD_CTX *md = EVP_MD_CTX_new();
+	unsigned int length;
+
+	CHECK(md != NULL);
+	CHECK(EVP_DigestInit_ex(md, EVP_sha256(), NULL) == 1);
+	enum rfs_err err = query_digest(kv, feed, md);
+	CHECK(EVP_DigestFinal_ex(md, digest, &length) == 1);
+	EVP_MD_CTX_free(md);
+	status.digest.data = digest;
+	status.digest.len = HASH_BYTES;
+	return err;
+}
+
+enum rfs_err control_reply(void *ctx,
+			   const DistributedFs__ControlRequest *request,
+			   DistributedFs__ControlReply *reply)
+{
+	struct storaged *s = ctx;
+	struct query_state state;
+	struct kv kv;
+	enum rfs_err err;
+
+	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CLUSTER)
+		return reports_gather(s->reports, cluster_links(s->cluster),
+				      s->control, request->detailed);
+	err = state_begin_read(s->state, &kv);
+	if (err != RFS_ERR_OK)
+		return err;
+	err = query_state(&kv, &state);
+	if (err == RFS_ERR_OK) {
+		fill(s, &state);
+		status.files_lacking = lacking_files(s->lacking, &kv);
+		mutestatus_fill(&kv, &status);
+		reply->storage = &status;
+		reply->activity = own_activity(s, request->detailed);
+	}
+	if (err == RFS_ERR_OK &&
+	    request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DIGEST)
+		err = make_digest(&kv);
+	state_end_read(s->state, &kv);
+	switch (request->kind) {
+	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CHECKPOINT:
+		checkpoint_want(s->checkpoint);
+		return err;
+	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS:
+	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DIGEST:
+		return err;
+	default:
+		return RFS_ERR_NOTSUP;
+	}
+}
+
+void control_report(struct storaged *s, bool detailed,
+		    DistributedFs__ControlReply *reply)
+{
+	DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+
+	request.detailed = detailed;
+	control_reply_settle(reply, control_reply(s, &request, reply));
+	if (!detailed)
+		reply->activity = NULL;
+	reply->supervisor = reports_supervisor(s->reports);
+	reply->raft = pagestatus_raft(s);
+	reply->timesync = pagestatus_clock(s);
+}

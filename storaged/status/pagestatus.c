@@ -1,0 +1,84 @@
+/* Two pages become two messages. */
+#include "storaged/status/pagestatus.h"
+
+#include "common/os/clock.h"
+
+static DistributedFs__RaftStatus raft;
+static DistributedFs__RaftPeer peer[CONFIG_NODES_MAX];
+static DistributedFs__RaftPeer *peers[CONFIG_NODES_MAX];
+static DistributedFs__TimesyncStatus timesync;
+
+static void fill_members(const struct storaged *s)
+{
+	const struct member *self = members_find(&s->members, storaged_self(s));
+
+	raft.members_index = s->members.index;
+	raft.standing = (char *)(self == NULL  ? "removed"
+				 : self->voter ? "voter"
+					       : "learner");
+	raft.peers = peers;
+	for (uint32_t i = 0; i < s->members.count; i++) {
+		const struct member *member = &s->members.list[i];
+		DistributedFs__RaftPeer *to = &peer[raft.n_peers];
+
+		if (member == self)
+			continue;
+		distributed_fs__raft_peer__init(to);
+		to->node = member->node.id;
+		to->name = (char *)member->node.name;
+		to->learner = !member->voter;
+		peers[raft.n_peers++] = to;
+	}
+}
+
+DistributedFs__RaftStatus *pagestatus_raft(const struct storaged *s)
+{
+	static const char *const roles[] = {
+		[CONSPAGE_FOLLOWER] = "follower",
+		[CONSPAGE_PRECANDIDATE] = "pre-candidate",
+		[CONSPAGE_CANDIDATE] = "candidate",
+		[CONSPAGE_LEADER] = "leader",
+	};
+	const struct member *leader;
+	struct cons_sample sample;
+
+	if (s->cons == NULL || conspage_read(s->cons, &sample) != RFS_ERR_OK)
+		return NULL;
+	distributed_fs__raft_status__init(&raft);
+	raft.from_page = true;
+	raft.node = (char *)s->config.self;
+	raft.role = (char *)roles[sample.role];
+	raft.term = sample.term;
+	raft.leader = sample.leader;
+	leader = members_find(&s->members, sample.leader);
+	if (leader != NULL)
+		raft.leader_name = (char *)leader->node.name;
+	raft.commit_index = sample.commit_index;
+	raft.lease_valid = sample.lease_valid;
+	fill_members(s);
+	return &raft;
+}
+
+DistributedFs__TimesyncStatus *pagestatus_clock(const struct storaged *s)
+{
+	static const char *const qualities[] = {
+		[CLOCK_UNSYNCED] = "UNSYNCED",
+		[CLOCK_HOLDOVER] = "HOLDOVER",
+		[CLOCK_SYNCED] = "SYNCED",
+		[CLOCK_DISRUPTED] = "DISRUPTED",
+	};
+	struct clock_sample sample;
+	struct interval now;
+
+	if (s->clock == NULL || clockpage_read(s->clock, &sample) != RFS_ERR_OK)
+		return NULL;
+	now = clock_sample_at(&sample, clock_raw_ns());
+	if (now.low_ns > now.high_ns && sample.quality != CLOCK_DISRUPTED)
+		sample.quality = CLOCK_UNSYNCED;
+	distributed_fs__timesync_status__init(&timesync);
+	timesync.node = (char *)s->config.self;
+	timesync.quality = (char *)qualities[sample.quality];
+	if (now.low_ns <= now.high_ns)
+		timesync.bound_ns = (now.high_ns - now.low_ns) / 2;
+	return &timesync;
+}

@@ -1,0 +1,543 @@
+/* Rounds of questions for the voters' wall clocks, the resulting entry, and
+ * the promise that follows from it. */
+#include "storaged/time/wallclocks.h"
+
+#include <stdlib.h>
+
+#include "common/os/clock.h"
+#include "common/os/log.h"
+#include "shm/shiftpage.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/log/raftd_link.h"
+#include "storaged/core/time/wallsteer.h"
+#include "storaged/log/submit.h"
+
+#define ROUND_EVERY_NS (16 * NS_PER_SEC)
+/* 2024-01-01. A clock that shows less has not been set since its boot. */
+#define WALL_LEAST_NS (1704067200 * NS_PER_SEC)
+/* timesyncd slews the host's clock only within this distance (sysclock.h). */
+#define STEERED_NS NS_PER_SEC
+/* A majority may undo the jump of a cold start for this long. */
+#define UNDO_NS		 (60 * NS_PER_SEC)
+#define READABLE_EVERY_S 0.002
+
+/* A voter that hangs keeps its place, and gets no further question. */
+struct question {
+	struct wallclocks *clocks;
+	uint32_t node; /* 0: free */
+	int64_t asked_raw_ns;
+};
+
+struct wallclocks {
+	struct storaged *s;
+	int64_t wall_offset_ns; /* wall minus raw at the last reading */
+	bool set_back;
+	bool proposing;
+	bool unsure; /* the last order may still be on its way into the log */
+	struct wallsteer steer;
+	/* The state that this process found, and when it first saw a later
+	 * epoch. */
+	uint64_t found_epoch;
+	int64_t found_ns;
+	int64_t later_raw_ns;
+	uint64_t shifted_index;
+	ev_timer readable; /* until that entry can be read */
+	/* The last round that had a majority. */
+	uint64_t measured_epoch;
+	int64_t measured_ts_ns;
+	struct interval measured;
+	struct question questions[CONFIG_NODES_MAX];
+	struct round {
+		uint64_t epoch;
+		int64_t began_raw_ns;
+		int64_t began_ts_ns;
+		uint32_t voter_count;
+		uint32_t vote_count;
+		struct wallvote votes[CONFIG_NODES_MAX];
+	} round;
+};
+
+/* The leader's time at one instant. */
+struct present {
+	uint64_t epoch;
+	int64_t raw_ns;
+	int64_t ts_ns;
+	struct filetime time;
+};
+
+/* --- this node's clocks --- */
+
+static bool has_reference(const struct storaged *s)
+{
+	return s->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER;
+}
+
+static bool read_state(struct storaged *s, struct query_state *state)
+{
+	struct kv kv;
+
+	if (s->restoring || state_begin_read(s->state, &kv) != RFS_ERR_OK)
+		return false;
+	enum rfs_err err = query_state(&kv, state);
+
+	state_end_read(s->state, &kv);
+	return err == RFS_ERR_OK;
+}
+
+/* A host's clock that timesyncd steers only repeats file time. Its vote would
+ * keep up any error of the rate. */
+static bool is_steered(struct storaged *s, int64_t wall_ns)
+{
+	struct clock_sample sample;
+	struct query_state state;
+	struct interval now;
+
+	if (!s->config.time_sync.discipline_system_clock || has_reference(s))
+		return false;
+	if (!s->clock || clockpage_read(s->clock, &sample) != RFS_ERR_OK ||
+	    !read_state(s, &state))
+		return true;
+	now = clock_sample_at(&sample, clock_raw_ns());
+	return interval_is_empty(now) ||
+	       llabs(filetime_at(state.filetime, state.ts_ns, now.low_ns) -
+		     wall_ns) <= STEERED_NS;
+}
+
+struct interval wallclocks_reference(const struct storaged *s)
+{
+	struct clock_sample sample;
+
+	if (!has_reference(s) || !s->clock ||
+	    clockpage_read(s->clock, &sample) != RFS_ERR_OK)
+		return (struct interval){1, 0};
+	return clock_sample_at(&sample, clock_raw_ns());
+}
+
+/* With an external reference, the clock page knows UTC better than the host.
+ * 0: unknown. */
+static int64_t read_utc_ns(const struct storaged *s)
+{
+	if (!has_reference(s))
+		return clock_wall_ns();
+	const struct interval now = wallclocks_reference(s);
+
+	if (interval_is_empty(now))
+		return 0;
+	return now.low_ns + (now.high_ns - now.low_ns) / 2;
+}
+
+/* 0: this node abstains. */
+static int64_t read_wall_ns(struct wallclocks *clocks)
+{
+	const int64_t wall_ns = read_utc_ns(clocks->s);
+	const int64_t offset_ns = wall_ns - clock_raw_ns();
+
+	if (wall_ns < WALL_LEAST_NS)
+		return 0;
+	/* Clock pages follow a reference that steps back, and so must files. */
+	if (offset_ns < clocks->wall_offset_ns - NS_PER_SEC &&
+	    !has_reference(clocks->s))
+		clocks->set_back = true;
+	clocks->wall_offset_ns = offset_ns;
+	if (!clocks->s->config.time_sync.follow_wall_clock ||
+	    is_steered(clocks->s, wall_ns))
+		return 0;
+	return wall_ns;
+}
+
+/* False: this node does not lead, or has applied no entry of its epoch yet. */
+static bool present_of(const struct storaged *s,
+		       const struct query_state *state, struct present *now)
+{
+	struct cons_sample cons;
+
+	if (!s->cons || conspage_read(s->cons, &cons) != RFS_ERR_OK ||
+	    cons.role != CONSPAGE_LEADER || cons.epoch == 0 ||
+	    cons.epoch != state->epoch)
+		return false;
+	now->epoch = cons.epoch;
+	now->raw_ns = clock_raw_ns();
+	now->ts_ns = cons.epoch_ts_ns + (now->raw_ns - cons.epoch_raw_ns);
+	now->time =
+		filetime_advance(state->filetime, now->ts_ns - state->ts_ns);
+	return true;
+}
+
+static bool read_present(struct storaged *s, struct present *now)
+{
+	struct query_state state;
+
+	return read_state(s, &state) && present_of(s, &state, now);
+}
+
+static int64_t file_ns(const struct present *now)
+{
+	return units_add_sat(now->ts_ns, now->time.shift_ns);
+}
+
+/* --- promising --- */
+
+/* The stamp up to which the state holds every order of its epoch. Only the
+ * leader makes orders, so there it is the present, unless one is on its way. */
+static int64_t known_until_ns(struct wallclocks *clocks,
+			      const struct query_state *state)
+{
+	struct storaged *s = clocks->s;
+	struct cons_sample cons;
+	struct present now;
+
+	if (clocks->proposing || clocks->unsure ||
+	    !consensus_is_attached(s->consensus) ||
+	    !present_of(s, state, &now) ||
+	    conspage_read(s->cons, &cons) != RFS_ERR_OK ||
+	    cons.last_index > state->applied_index)
+		return state->ts_ns;
+	return now.ts_ns;
+}
+
+/* A leader of an earlier release promises nothing, but makes no line either. */
+static bool is_led_by_older(const struct storaged *s, uint64_t epoch)
+{
+	uint64_t term = 0;
+	const uint32_t leader = storaged_leader(s, &term);
+
+	return leader != 0 && term == epoch &&
+	       cluster_is_older(s->cluster, leader, COMMAND_VERSION_STEER);
+}
+
+/* Without a line, clock pages show the stamps, as those of earlier releases do.
+ */
+static void promise(struct wallclocks *clocks, const struct query_state *state)
+{
+	struct shiftline_promise promise = {
+		.epoch = state->epoch,
+		.until_ts_ns = units_add_sat(known_until_ns(clocks, state),
+					     SHIFTLINE_LEAD_NS),
+		.line = state->filetime.line,
+	};
+
+	if (promise.line.serial == 0 &&
+	    is_led_by_older(clocks->s, state->epoch))
+		promise.until_ts_ns = INT64_MAX;
+	if (clocks->s->shift)
+		shiftpage_write(clocks->s->shift, &promise);
+}
+
+/* --- deciding --- */
+
+static void on_applied(void *ctx, enum rfs_err err,
+		       const struct store_result *result)
+{
+	struct wallclocks *clocks = ctx;
+
+	(void)result;
+	clocks->proposing = false;
+	if (err != RFS_ERR_NO_QUORUM)
+		clocks->unsure = err != RFS_ERR_OK;
+}
+
+static void propose(struct wallclocks *clocks, const struct command *command)
+{
+	clocks->proposing = true;
+	submit_command(clocks->s->submit, command, on_applied, clocks);
+}
+
+static void tell_step(int64_t by_ns)
+{
+	log_notice("file time steps by %+.3f s to the wall clocks",
+		   (double)by_ns / 1e9);
+}
+
+/* Some node may be of an earlier release. */
+static void decide_target(struct wallclocks *clocks, const struct present *now)
+{
+	const struct round *round = &clocks->round;
+	int64_t target_ns;
+	const enum wallvote_verdict verdict =
+		wallvote_decide(round->votes, round->vote_count,
+				round->voter_count, now->time, &target_ns);
+
+	if (verdict == WALLVOTE_STAY || !filetime_is_shift(target_ns))
+		return;
+	const int64_t by_ns = target_ns - now->time.shift_ns;
+	const struct command command = {
+		.op = COMMAND_SHIFT_TIME,
+		.target = now->epoch,
+		.offset = (uint64_t)target_ns,
+		.flags = verdict == WALLVOTE_STEP_BACK ? COMMAND_STEP_BACK : 0,
+	};
+
+	if (verdict == WALLVOTE_STEP_BACK || by_ns > FILETIME_STEP_NS)
+		tell_step(by_ns);
+	propose(clocks, &command);
+}
+
+static void propose_order(struct wallclocks *clocks, const struct present *now,
+			  const struct filetime_order *order)
+{
+	uint8_t image[FILETIME_ORDER_BYTES];
+
+	if (order->move >= FILETIME_STEP)
+		tell_step(order->amount_ns - now->time.shift_ns);
+	filetime_order_encode(order, image);
+	propose(clocks, &(struct command){.op = COMMAND_STEER_TIME,
+					  .target = now->epoch,
+					  .data = {image, sizeof(image)}});
+}
+
+static void decide_order(struct wallclocks *clocks, const struct present *now)
+{
+	const struct wallsteer_round round = {
+		.votes = clocks->round.votes,
+		.count = clocks->round.vote_count,
+		.voter_count = clocks->round.voter_count,
+		.ts_ns = clocks->round.began_ts_ns,
+		.of_reference = has_reference(clocks->s),
+		.floor_ns = now->raw_ns - clocks->later_raw_ns < UNDO_NS
+				    ? clocks->found_ns
+				    : INT64_MAX,
+	};
+	struct filetime_order order;
+
+	if (wallsteer_decide(&clocks->steer, &round, now->time, now->ts_ns,
+			     &order))
+		propose_order(clocks, now, &order);
+}
+
+/* Clock pages show the shift of an earlier release only once it is a line. */
+static void adopt_shift(struct wallclocks *clocks, const struct present *now)
+{
+	const struct filetime *time = &now->time;
+
+	if (!clocks->proposing && time->line.serial == 0 &&
+	    (time->shift_ns != 0 || time->target_ns != 0) &&
+	    cluster_all_apply(clocks->s->cluster, COMMAND_VERSION_STEER))
+		propose_order(clocks, now,
+			      &(struct filetime_order){.move = FILETIME_BEND});
+}
+
+static void decide(struct wallclocks *clocks)
+{
+	const struct round *round = &clocks->round;
+	const struct interval most = wallvote_majority(
+		round->votes, round->vote_count, round->voter_count);
+	struct present now;
+
+	if (clocks->proposing || !read_present(clocks->s, &now) ||
+	    now.epoch != round->epoch)
+		return;
+	if (filetime_is_shift(most.low_ns) && filetime_is_shift(most.high_ns)) {
+		clocks->measured_epoch = round->epoch;
+		clocks->measured_ts_ns = round->began_ts_ns;
+		clocks->measured = most;
+	}
+	if (cluster_all_apply(clocks->s->cluster, COMMAND_VERSION_STEER))
+		decide_order(clocks, &now);
+	else
+		decide_target(clocks, &now);
+}
+
+/* The clock was read between the beginning of the round and now. */
+static void add_vote(struct wallclocks *clocks, int64_t wall_ns, bool set_back)
+{
+	struct round *round = &clocks->round;
+	struct present now;
+
+	if (wall_ns <= 0 || !read_present(clocks->s, &now) ||
+	    now.epoch != round->epoch)
+		return;
+	const int64_t low_ns = wall_ns - now.ts_ns;
+
+	round->votes[round->vote_count++] = (struct wallvote){
+		.shift = {low_ns, low_ns + (now.raw_ns - round->began_raw_ns)},
+		.set_back = set_back,
+	};
+	if (round->vote_count == round->voter_count)
+		decide(clocks);
+}
+
+/* --- asking --- */
+
+static void on_answer(void *ctx, const DistributedFs__StorageStatus *status)
+{
+	struct question *question = ctx;
+	struct wallclocks *clocks = question->clocks;
+
+	question->node = 0;
+	if (status && question->asked_raw_ns == clocks->round.began_raw_ns)
+		add_vote(clocks, status->wall_ns, status->wall_set_back);
+}
+
+static struct question *question_to(struct wallclocks *clocks, uint32_t node)
+{
+	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++)
+		if (clocks->questions[i].node == node)
+			return &clocks->questions[i];
+	return NULL;
+}
+
+static void ask(struct wallclocks *clocks, uint32_t node)
+{
+	struct question *question = question_to(clocks, 0);
+
+	if (node == storaged_self(clocks->s)) {
+		const int64_t wall_ns = read_wall_ns(clocks);
+
+		add_vote(clocks, wall_ns, clocks->set_back);
+	} else if (question && !question_to(clocks, node) &&
+		   cluster_report(clocks->s->cluster, node, on_answer,
+				  question) == RFS_ERR_OK) {
+		*question = (struct question){clocks, node,
+					      clocks->round.began_raw_ns};
+	}
+}
+
+static void begin_round(struct wallclocks *clocks, const struct present *now)
+{
+	const struct members *members = &clocks->s->members;
+
+	if (clocks->round.epoch != now->epoch)
+		clocks->steer = (struct wallsteer){0};
+	clocks->round = (struct round){.epoch = now->epoch,
+				       .began_raw_ns = now->raw_ns,
+				       .began_ts_ns = now->ts_ns};
+	for (uint32_t i = 0; i < members->count; i++)
+		clocks->round.voter_count += members->list[i].voter;
+	for (uint32_t i = 0; i < members->count; i++)
+		if (members->list[i].voter)
+			ask(clocks, members->list[i].node.id);
+}
+
+void wallclocks_tick(struct wallclocks *clocks)
+{
+	const struct round *round = &clocks->round;
+	const int64_t wall_ns = read_wall_ns(clocks);
+	struct storaged *s = clocks->s;
+	struct query_state state;
+	struct present now;
+
+	if (!read_state(s, &state))
+		return;
+	if (state.epoch != clocks->found_epoch && clocks->later_raw_ns == 0)
+		clocks->later_raw_ns = clock_raw_ns();
+	promise(clocks, &state);
+	if (!present_of(s, &state, &now) ||
+	    !cluster_all_apply(s->cluster, COMMAND_VERSION_FILETIME))
+		return;
+	/* An entry that comes after the order settles its fate. */
+	if (clocks->unsure && !clocks->proposing)
+		propose(clocks, &(struct command){.op = COMMAND_NOOP});
+	adopt_shift(clocks, &now);
+	if (!s->config.time_sync.follow_wall_clock)
+		return;
+	/* Voters that have not answered by now are not waited for. */
+	decide(clocks);
+	if (round->epoch != now.epoch ||
+	    now.raw_ns - round->began_raw_ns >= ROUND_EVERY_NS ||
+	    (wall_ns != 0 &&
+	     llabs(file_ns(&now) - wall_ns) > FILETIME_STEP_NS) ||
+	    (clocks->measured_epoch != now.epoch &&
+	     now.raw_ns - clocks->later_raw_ns < UNDO_NS))
+		begin_round(clocks, &now);
+}
+
+/* Clock pages wait for the line of a new epoch, so it must not wait for a tick.
+ */
+static void on_readable(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct wallclocks *clocks = timer->data;
+	struct query_state state;
+
+	(void)events;
+	if (read_state(clocks->s, &state) &&
+	    state.applied_index < clocks->shifted_index &&
+	    state_batch_count(clocks->s->state) > 0)
+		return;
+	ev_timer_stop(loop, timer);
+	wallclocks_tick(clocks);
+}
+
+void wallclocks_shifted(struct wallclocks *clocks, uint64_t index)
+{
+	if (!clocks)
+		return;
+	clocks->shifted_index = index;
+	if (!ev_is_active(&clocks->readable))
+		ev_timer_again(clocks->s->loop, &clocks->readable);
+}
+
+/* The clocks were read after the round began, and have drifted by rho since. */
+static int64_t error_ns(const struct wallclocks *clocks,
+			const struct present *now)
+{
+	const int64_t rho_ppb =
+		(int64_t)(clocks->s->config.time_sync.max_rate_ppm * 1000);
+	const int64_t ahead_ns = now->time.shift_ns - clocks->measured.low_ns;
+	const int64_t behind_ns = clocks->measured.high_ns - now->time.shift_ns;
+
+	if (clocks->measured_epoch != now->epoch)
+		return 0;
+	return units_add_sat(
+		ahead_ns > behind_ns ? ahead_ns : behind_ns,
+		1 + units_scale_ppb(now->ts_ns - clocks->measured_ts_ns,
+				    rho_ppb));
+}
+
+/* The votes are the middles of clock pages, and lack their bounds. The page is
+ * read a little after `now`. */
+static int64_t reference_error_ns(const struct storaged *s,
+				  const struct present *now)
+{
+	const struct interval utc = wallclocks_reference(s);
+
+	if (interval_is_empty(utc))
+		return 0;
+	const int64_t ahead_ns = file_ns(now) - utc.low_ns;
+	const int64_t behind_ns = utc.high_ns - file_ns(now);
+
+	return units_add_sat(ahead_ns > behind_ns ? ahead_ns : behind_ns,
+			     1 + 2 * (clock_raw_ns() - now->raw_ns));
+}
+
+void wallclocks_report(struct wallclocks *clocks,
+		       const struct query_state *state,
+		       DistributedFs__StorageStatus *status)
+{
+	struct present now;
+
+	status->wall_ns = read_wall_ns(clocks);
+	status->wall_set_back = clocks->set_back;
+	if (!present_of(clocks->s, state, &now))
+		return;
+	status->file_time_ns = file_ns(&now);
+	status->file_time_ahead_ns = file_ns(&now) - clock_wall_ns();
+	status->file_time_error_ns =
+		has_reference(clocks->s) ? reference_error_ns(clocks->s, &now)
+					 : error_ns(clocks, &now);
+}
+
+struct wallclocks *wallclocks_new(struct storaged *s)
+{
+	struct wallclocks *clocks = calloc(1, sizeof(*clocks));
+	struct query_state state;
+
+	if (!clocks)
+		return NULL;
+	clocks->s = s;
+	clocks->found_ns = INT64_MAX;
+	if (read_state(s, &state)) {
+		clocks->found_epoch = state.epoch;
+		clocks->found_ns =
+			filetime_at(state.filetime, state.ts_ns, state.ts_ns);
+	}
+	ev_timer_init(&clocks->readable, on_readable, 0, READABLE_EVERY_S);
+	clocks->readable.data = clocks;
+	return clocks;
+}
+
+void wallclocks_free(struct wallclocks *clocks)
+{
+	if (clocks)
+		ev_timer_stop(clocks->s->loop, &clocks->readable);
+	free(clocks);
+}

@@ -1,0 +1,124 @@
+/* Users take turns, and nobody waits without need. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "common/units.h"
+#include "storaged/auth/fair_queue.h"
+
+#define MANY   100000
+#define GREEDY 1000u
+#define OTHER  1001u
+
+static struct turn turn[MANY], other;
+static struct turns *turns;
+static int started;
+static bool ends_at_once;
+
+static void on_start(struct turn *of)
+{
+	static bool inside;
+
+	assert_false(inside);
+	inside = true;
+	started++;
+	if (ends_at_once)
+		turns_end(turns, of, 0);
+	inside = false;
+}
+
+static int begin(void **state)
+{
+	(void)state;
+	started = 0;
+	ends_at_once = false;
+	turns = turns_new(on_start);
+	return turns ? 0 : -1;
+}
+
+static int end(void **state)
+{
+	(void)state;
+	turns_free(turns);
+	return 0;
+}
+
+static void take(int from, int to, uint32_t uid, int64_t now_ns)
+{
+	for (int i = from; i < to; i++)
+		turns_take(turns, &turn[i], uid, now_ns);
+}
+
+static void a_user_alone_never_waits(void **state)
+{
+	(void)state;
+	take(0, 1000, GREEDY, 0);
+	assert_int_equal(started, 1000);
+}
+
+static void beside_others_only_some_of_a_user_are_under_way(void **state)
+{
+	(void)state;
+	turns_take(turns, &other, OTHER, 0);
+	take(0, 100, GREEDY, 0);
+	assert_int_equal(started, 1 + TURNS_PER_USER);
+	turns_end(turns, &other, 0);
+	turns_take(turns, &other, OTHER, 0);
+	assert_int_equal(started, 2 + TURNS_PER_USER);
+	assert_false(turn[TURNS_PER_USER].started);
+	turns_end(turns, &turn[5], 0);
+	assert_true(turn[TURNS_PER_USER].started);
+	assert_false(turn[TURNS_PER_USER + 1].started);
+	turns_end(turns, &turn[6], 2 * NS_PER_SEC); /* alone again */
+	assert_int_equal(started, 2 + 100);
+}
+
+static void root_never_waits(void **state)
+{
+	(void)state;
+	turns_take(turns, &other, OTHER, 0);
+	take(0, 1000, 0, 0);
+	assert_int_equal(started, 1001);
+}
+
+static void many_that_end_at_once_need_no_stack(void **state)
+{
+	(void)state;
+	turns_take(turns, &other, OTHER, 0);
+	take(0, MANY, GREEDY, 0);
+	ends_at_once = true;
+	turns_end(turns, &turn[0], 0);
+	assert_int_equal(started, 1 + MANY);
+}
+
+static void what_waits_can_be_dropped(void **state)
+{
+	(void)state;
+	turns_take(turns, &other, OTHER, 0);
+	take(0, TURNS_PER_USER + 2, GREEDY, 0);
+	assert_ptr_equal(turns_drop(turns), &turn[TURNS_PER_USER]);
+	turns_end(turns, &turn[TURNS_PER_USER], 0);
+	assert_int_equal(started, 1 + TURNS_PER_USER);
+	assert_ptr_equal(turns_drop(turns), &turn[TURNS_PER_USER + 1]);
+	assert_null(turns_drop(turns));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(a_user_alone_never_waits, begin,
+						end),
+		cmocka_unit_test_setup_teardown(
+			beside_others_only_some_of_a_user_are_under_way, begin,
+			end),
+		cmocka_unit_test_setup_teardown(root_never_waits, begin, end),
+		cmocka_unit_test_setup_teardown(
+			many_that_end_at_once_need_no_stack, begin, end),
+		cmocka_unit_test_setup_teardown(what_waits_can_be_dropped,
+						begin, end),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
