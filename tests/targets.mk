@@ -82,7 +82,7 @@ linters:
 # Tests that are older than their linting.
 LINT_OLD := $(wildcard tests/bench/wal/*.c) $(addprefix tests/, \
 	bench/raft/faults.c bench/raft/figures.c bench/raft/lone.c \
-	client/metrics_test.c fuzz/config_fuzz.c \
+	client/cli/health/metrics_test.c fuzz/config_fuzz.c \
 	fuzz/hardstate_fuzz.c fuzz/mount_fuzz.c fuzz/snapfile_fuzz.c \
 	raftd/repair_test.c \
 	replay/model_test.c storaged/core/tree/rename_test.c storaged/core/machine_test.c \

@@ -258,7 +258,7 @@ def check_documentation(files):
                         finding(path, number, f"there is no {name}")
 
 
-FAULTS = "client/cli/faults.c"
+FAULTS = "client/cli/health/faults.c"
 
 
 def check_fault_codes(files):

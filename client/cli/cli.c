@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/quote.h"
+#include "client/cli/output/quote.h"
 #include "client/cli/usage.h"
 
 int cli_open(struct cli *cli)

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/status.h"
+#include "client/cli/status/status.h"
 #include "client/cli/usage.h"
 #include "common/os/log.h"
 #include "common/units.h"

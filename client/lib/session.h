@@ -49,7 +49,7 @@ struct raftfs {
 	_Atomic int64_t renewed_boot_ns; /* the session, last */
 	struct keep *keep; /* keep.c's */
 	/* Set by a mount that has answered changes and not sent them yet
-	 * (client/mount/holding.h), before any call; else NULL. before_call
+	 * (client/mount/delegation/deleg.h), before any call; else NULL. before_call
 	 * runs before each call that is not call.first; its error ends it. */
 	enum rfs_err (*before_call)(void *ctx, const struct call *call);
 	bool (*is_behind)(void *ctx, uint64_t ino);

@@ -4,7 +4,7 @@
 #ifndef RAFTFS_CLIENT_MONITOR_OVERVIEW_H
 #define RAFTFS_CLIENT_MONITOR_OVERVIEW_H
 
-#include "client/cli/fault_history.h"
+#include "client/cli/health/fault_history.h"
 #include "client/monitor/survey.h"
 #include "client/monitor/trend.h"
 

@@ -3,7 +3,7 @@
 #ifndef RAFTFS_CLIENT_MONITOR_SURVEY_H
 #define RAFTFS_CLIENT_MONITOR_SURVEY_H
 
-#include "client/cli/verdict.h"
+#include "client/cli/health/verdict.h"
 
 /* Empty when zeroed. */
 struct survey {

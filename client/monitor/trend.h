@@ -2,8 +2,8 @@
 #ifndef RAFTFS_CLIENT_MONITOR_TREND_H
 #define RAFTFS_CLIENT_MONITOR_TREND_H
 
-#include "client/cli/ask.h"
-#include "client/cli/json.h"
+#include "client/cli/health/collect.h"
+#include "client/cli/output/json.h"
 #include "common/units.h"
 
 #define TREND_POINTS  400u

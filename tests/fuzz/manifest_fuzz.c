@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/restore_tree.h"
-#include "client/cli/tar_head.h"
+#include "client/cli/backup/restore_tree.h"
+#include "client/cli/backup/tar_head.h"
 
 /* The input begins with further fields of the head. */
 #define HEAD "#raftfs-manifest 1\n#cluster=x index=1 time=1 since=0"

@@ -25,30 +25,30 @@ MUTANTS = {
 ASKED = {name: 'storaged/server/backup_view_test' for name in MUTANTS}
 
 FILES = {
-    'backup-member-alone': ('client/cli/tar_in.c',
+    'backup-member-alone': ('client/cli/backup/tar_in.c',
                             'if (!read_head(archive, &cursor, entry->attr.size))',
                             'if (!read_head(archive, &cursor, entry->attr.size) '
                             '|| !backup_in_is_sound(in))'),
-    'backup-content-hash': ('client/cli/tar_in.c',
+    'backup-content-hash': ('client/cli/backup/tar_in.c',
                             'memcmp(sha256, entry->sha256, sizeof(sha256)) == 0',
                             'true'),
-    'backup-new-file': ('client/cli/backup_file.c',
+    'backup-new-file': ('client/cli/backup/backup_file.c',
                         'enum rfs_err err = remove_leftover(dir, name); '
                         'if (err == RFS_ERR_OK)',
                         'enum rfs_err err = dir->ops->open(dir, name, NULL, '
                         'HANDLE_WRITE, &out->file); if (err != RFS_ERR_OK)'),
 }
 TARGETS = {
-    'restore-same-backup': ('client/cli/restore_target.c',
+    'restore-same-backup': ('client/cli/backup/restore_target.c',
                             'if (strcmp(is, mark_of(target, stage, want)) == 0)',
                             'if (*is == *mark_of(target, stage, want))'),
-    'restore-private': ('client/cli/restore_target.c',
+    'restore-private': ('client/cli/backup/restore_target.c',
                         '(dir->attr.uid != dir->who.uid || '
                         '(dir->attr.mode & 077) != 0)', 'false'),
-    'restore-empty-when-private': ('client/cli/restore_target.c',
+    'restore-empty-when-private': ('client/cli/backup/restore_target.c',
                                    'err == RFS_ERR_OK && !is_empty(&target->dir)',
                                    'false'),
 }
 MUTANTS.update(FILES | TARGETS)
-ASKED.update({name: 'client/backup_test' for name in FILES})
-ASKED.update({name: 'client/restore_target_test' for name in TARGETS})
+ASKED.update({name: 'client/cli/backup/backup_test' for name in FILES})
+ASKED.update({name: 'client/cli/backup/restore_target_test' for name in TARGETS})

@@ -2,7 +2,7 @@
 
 MUTANTS = {
     # The node's right to answer, and what its marks cover.
-    'cache-lease': ('client/mount/nodepages.c',
+    'cache-lease': ('client/mount/cache/nodepages.c',
                     'if (!lease_check(set->cons, set->clock, &lease) || '
                     'must_renew(pages, &lease)) return false;',
                     'if (!lease_check(set->cons, set->clock, &lease)) '
@@ -14,20 +14,20 @@ MUTANTS = {
     'cache-begin': ('shm/coherence.c',
                     '&& SEQLOCK_GET(page->begin) <= since;', ';'),
     # The order of M2: a proof from an earlier request.
-    'cache-order': ('client/mount/cache.c',
+    'cache-order': ('client/mount/cache/cache.c',
                     'if (!nodepages_begin(&cache->pages, &stripe)) return false;',
                     'static bool proved; if (!nodepages_begin(&cache->pages, '
                     '&stripe)) return proved; proved = true;'),
     # What an answer rests on.
-    'cache-name': ('client/mount/cache.c',
+    'cache-name': ('client/mount/cache/cache.c',
                    'struct rest rests[2] = {{.hash = key.hash}}; struct '
                    'known_attr known; uint64_t ino;',
                    'struct rest rests[2] = {{.hash = 0}}; struct known_attr '
                    'known; uint64_t ino;'),
-    'cache-unnamed': ('client/mount/cache.c', '&& from->nlink > 0', ''),
-    'cache-empty': ('client/mount/cache.c', '&& from->size == 0', ''),
-    'cache-moved': ('client/mount/cache.c', '&& answer->attr.nlink == 1', ''),
-    'cache-counted': ('client/mount/cache.c', 'cache_count_change(cache);', ''),
+    'cache-unnamed': ('client/mount/cache/cache.c', '&& from->nlink > 0', ''),
+    'cache-empty': ('client/mount/cache/cache.c', '&& from->size == 0', ''),
+    'cache-moved': ('client/mount/cache/cache.c', '&& answer->attr.nlink == 1', ''),
+    'cache-counted': ('client/mount/cache/cache.c', 'cache_count_change(cache);', ''),
     # Which marks there are.
     'cache-mark-inode': ('storaged/core/coherence/invalidation.c',
                          'marks->mark(marks->ctx, treehash_inode('
@@ -42,20 +42,20 @@ MUTANTS = {
                         'apply_renamed(a, parent, name); kv_del',
                         'kv_del'),
     # The inode table.
-    'inodes-counted': ('client/mount/inodes.c', 'entry->lookups++;',
+    'inodes-counted': ('client/mount/cache/inodes.c', 'entry->lookups++;',
                        'entry->lookups = 1;'),
-    'inodes-own-entry': ('client/mount/inodes.c', '(*link)->ino != ino',
+    'inodes-own-entry': ('client/mount/cache/inodes.c', '(*link)->ino != ino',
                          '(*link)->ino % 4096 != ino % 4096'),
     # The kernel's pages.
-    'pages-setattr': ('client/mount/pages.c', 'known->unnoticed = true;',
+    'pages-setattr': ('client/mount/cache/page_cache.c', 'known->unnoticed = true;',
                       'known->unnoticed = false;'),
-    'pages-same-time': ('client/mount/pages.c',
+    'pages-same-time': ('client/mount/cache/page_cache.c',
                         '|= attr->version != known->told_version;', '|= false;'),
-    'pages-overtaken': ('client/mount/pages.c',
+    'pages-overtaken': ('client/mount/cache/page_cache.c',
                         'attr->version < known->told_version', 'false'),
-    'pages-opener': ('client/mount/pages.c', 'entry->pages.opener == description',
+    'pages-opener': ('client/mount/cache/page_cache.c', 'entry->pages.opener == description',
                      'description != 0'),
-    'pages-second-look': ('client/mount/pages.c',
+    'pages-second-look': ('client/mount/cache/page_cache.c',
                           'known->due_version > seen_index &&',
                           'known->due_version <= seen_index ||'),
 }

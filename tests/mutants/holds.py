@@ -25,13 +25,13 @@ MUTANTS = {
                      'if (!holds_have(a->kv, hold, command->ino) ||',
                      'if ('),
     # H2: the cluster comes to the same.
-    'hold-subdirectory': ('client/mount/heldtree.c',
+    'hold-subdirectory': ('client/mount/delegation/deleg_tree.c',
                           'if (*dir == 0 && command->op >= COMMAND_UNLINK)',
                           'if (*dir != 0)'),
-    'hold-loop': ('client/mount/heldtree.c',
+    'hold-loop': ('client/mount/delegation/deleg_tree.c',
                   'return renames && may_loop(tree, command) ?',
                   'return renames && may_loop(tree, command) && false ?'),
-    'hold-merge': ('client/mount/outbox.c',
+    'hold-merge': ('client/mount/delegation/outbox.c',
                    'write->offset + write->bytes == command->offset &&', ''),
     # H3: in order, once, and nothing after what failed.
     'hold-once': ('storaged/core/batch.c',
@@ -43,17 +43,17 @@ MUTANTS = {
     'hold-failed': ('storaged/core/batch.c',
                     'holds_fail(a, a->command->target);', '(void)a;'),
     # H4: adopted attributes are those of the cluster.
-    'hold-adopt-names': ('client/mount/heldtree.c',
+    'hold-adopt-names': ('client/mount/delegation/deleg_tree.c',
                          'inode.nlink != 1 || attr->nlink != 1)', 'false)'),
-    'hold-adopt-size': ('client/mount/heldtree.c',
+    'hold-adopt-size': ('client/mount/delegation/deleg_tree.c',
                         '!(command->set_mask & COMMAND_SET_SIZE) &&', ''),
-    'hold-adopt-gone': ('client/mount/heldtree.c',
+    'hold-adopt-gone': ('client/mount/delegation/deleg_tree.c',
                         'if (away && gone)', 'if (false)'),
     # H5: the kernel keeps no attributes that the mount has lost track of.
-    'hold-lent-place': ('client/mount/lentdirs.c',
+    'hold-lent-place': ('client/mount/delegation/dir_attr_leases.c',
                         'if (mark(lent, ino, false))',
                         'if (mark(lent, ino, false) && false)'),
-    'hold-lent-forgotten': ('client/mount/inodes.c',
+    'hold-lent-forgotten': ('client/mount/cache/inodes.c',
                             'entry->dir.may_renew = false;', '(void)0;'),
     # H8: the cluster keeps a hold for as long as its lease lasts.
     'hold-lease-long': ('storaged/core/session/delegations.c',
@@ -74,45 +74,45 @@ MUTANTS = {
 }
 HOLDER = {
     # H7: every operation sees held changes.
-    'hold-see': ('client/mount/holding.c',
+    'hold-see': ('client/mount/delegation/deleg.c',
                  'return hold_change_of(hold, request->ino);', 'return 0;'),
-    'hold-see-space': ('client/mount/holding.c',
+    'hold-see-space': ('client/mount/delegation/deleg.c',
                        '|| request->op == OP(STATFS))', ')'),
-    'hold-see-named': ('client/mount/holding.c',
+    'hold-see-named': ('client/mount/delegation/deleg.c',
                        'if (!known && !hold_is_settled(hold, hold->change))',
                        'if (false)'),
     # H8: the holder stops in time.
-    'hold-lease-over': ('client/mount/holdlease.c',
+    'hold-lease-over': ('client/mount/delegation/deleg_lease.c',
                         'clock_raw_ns() < holdlease_end_ns(lease) &&', ''),
-    'hold-lease-suspend': ('client/mount/holdlease.c',
+    'hold-lease-suspend': ('client/mount/delegation/deleg_lease.c',
                            '!clock_slept_since(lease->start.slept_ns)', 'true'),
-    'hold-lease-look': ('client/mount/holding.c',
+    'hold-lease-look': ('client/mount/delegation/deleg.c',
                         'return hold_is_active(hold) ?',
                         'return hold->state == HOLD_ACTIVE ?'),
-    'hold-lease-change': ('client/mount/holding.c',
+    'hold-lease-change': ('client/mount/delegation/deleg.c',
                           'if (hold_is_active(hold)) verdict',
                           'if (hold->state == HOLD_ACTIVE) verdict'),
-    'hold-lease-first': ('client/mount/sending.c',
+    'hold-lease-first': ('client/mount/delegation/deleg_flush.c',
                          'if (hold->asked.raw_ns == 0) hold->asked',
                          'hold->asked'),
-    'hold-lease-returned': ('client/mount/taking.c',
+    'hold-lease-returned': ('client/mount/delegation/deleg_acquire.c',
                             'taking->number <= hold->returned ||', ''),
     # H9: nothing follows a loss that nobody has heard of.
-    'hold-loss-change': ('client/mount/holding.c',
+    'hold-loss-change': ('client/mount/delegation/deleg.c',
                          '(hold->lost_changes > 0 || hold->failures.count',
                          '(hold->failures.count'),
-    'hold-loss-take': ('client/mount/taking.c',
+    'hold-loss-take': ('client/mount/delegation/deleg_acquire.c',
                        '&& hold->lost_changes == 0;', ';'),
-    'hold-loss-sync': ('client/mount/holding.c',
+    'hold-loss-sync': ('client/mount/delegation/deleg.c',
                        'hold_take_lost(hold) > 0)',
                        'hold_take_lost(hold) > 0 && false)'),
-    'hold-loss-open': ('client/mount/holding.c',
+    'hold-loss-open': ('client/mount/delegation/deleg.c',
                        '? RFS_ERR_HOLD_LOST '
                        ': failures_look(&hold->failures, *told);',
                        '? RFS_ERR_HOLD_LOST : RFS_ERR_OK;'),
 }
 MUTANTS |= HOLDER
-MUTANTS['hold-see-cache'] = ('client/mount/cache.c',
+MUTANTS['hold-see-cache'] = ('client/mount/cache/cache.c',
                              '|| session_is_behind(cache->fs, ino))', ')')
 
 ASKED = {name: 'storaged/core/session/delegations_test' for name in MUTANTS}
@@ -121,7 +121,7 @@ ASKED.update({name: 'storaged/core/session/deleg_tree_test' for name in
                'hold-adopt-names', 'hold-adopt-size', 'hold-adopt-gone')})
 ASKED.update({name: 'storaged/core/coherence/conflicts_test' for name in
               ('hold-limbo', 'hold-limbo-parts')})
-ASKED.update({name: 'client/lentdirs_test' for name in
+ASKED.update({name: 'client/mount/delegation/dir_attr_leases_test' for name in
               ('hold-lent-place', 'hold-lent-forgotten')})
-ASKED.update(dict.fromkeys(HOLDER, 'client/holding_test'))
-ASKED['hold-see-cache'] = 'client/cache_test'
+ASKED.update(dict.fromkeys(HOLDER, 'client/mount/delegation/deleg_test'))
+ASKED['hold-see-cache'] = 'client/mount/cache/cache_test'

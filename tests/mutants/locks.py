@@ -32,11 +32,11 @@ MUTANTS = {
                         'if (true)'),
     'lock-doubt': ('client/lib/filelock.c',
                    'if (err == RFS_ERR_UNKNOWN) add_doubt(of);', ''),
-    'lock-fence': ('client/mount/behind.c',
+    'lock-fence': ('client/mount/file/write_buffer.c',
                    'session_fence(behind->session);', ''),
 }
 
 ASKED = {name: 'storaged/core/session/locks_test' for name in MUTANTS}
-ASKED['lock-fence'] = 'client/behind_test'
+ASKED['lock-fence'] = 'client/mount/file/write_buffer_test'
 for name in ('lock-fence-file', 'lock-fence-name', 'lock-doubt'):
-    ASKED[name] = 'client/filelock_test'
+    ASKED[name] = 'client/lib/filelock_test'

@@ -303,7 +303,7 @@ head -c 3000000 "$W/full.tar" >"$W/short.tar"
 refused 'not a complete backup' b restore --into /short "$W/short.tar"
 ok "a truncated backup is refused" $?
 
-# client/backup_test changes every byte; here it is a backup of a real cluster.
+# client/cli/backup/backup_test changes every byte; here it is a backup of a real cluster.
 cp "$W/inc2.tar" "$W/flip.tar"
 size=$(stat -c %s "$W/flip.tar")
 missed=0

@@ -64,7 +64,7 @@ static void mark(void *ctx, uint64_t hash, uint64_t index)
 		*slot = index;
 }
 
-/* As client/mount/cache.c decides. */
+/* As client/mount/cache/cache.c decides. */
 static bool is_right(struct world *w, const struct kept *kept)
 {
 	const struct limbo_query *q = &kept->query;

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/mount/heldtree.h"
-#include "client/mount/outbox.h"
+#include "client/mount/delegation/deleg_tree.h"
+#include "client/mount/delegation/outbox.h"
 #include "common/prng.h"
 #include "tests/storaged/testfs.h"
 
@@ -28,7 +28,7 @@
 
 static const char *const names[NAMES] = {"a", "b", "c", "d", "e", "f"};
 
-/* A client with a hold, as client/mount/holding.c works. */
+/* A client with a hold, as client/mount/delegation/deleg.c works. */
 struct mounted {
 	struct testfs *fs;
 	struct prng prng;

@@ -1,0 +1,367 @@
+/* raftfs backup: the tree as it is at one log index, into one file. */
+#include "client/cli/backup/backup.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "client/cli/backup/backup_read.h"
+#include "client/cli/backup/backup_settings.h"
+#include "client/cli/cli.h"
+#include "client/cli/backup/content_hash.h"
+#include "client/cli/backup/tar_in.h"
+#include "client/cli/backup/tar_out.h"
+#include "client/lib/endpoints.h"
+#include "client/lib/view.h"
+#include "common/os/clock.h"
+#include "common/units.h"
+
+#define OPEN_TIMEOUT_NS (600 * NS_PER_SEC) /* a checkpoint of a large state */
+#define AGAIN_NS	(500 * NS_PER_MS)
+#define SHOW_NS		(200 * NS_PER_MS)
+
+/* --- writing --- */
+
+struct backup {
+	struct transfer transfer;
+	struct backup_out *out;
+	struct tar_out *tar;
+	char *text; /* the manifest */
+	size_t text_bytes;
+	FILE *manifest;
+	struct manifest_head head;
+	struct manifest_entry entry; /* its content is being written */
+	struct content_hash hash;
+	bool hashing;
+	int64_t shown_ns;
+};
+
+/* An incremental backup stores what changed; the manifest has the rest. */
+static bool is_stored(const struct backup *backup,
+		      const struct backup_piece *piece)
+{
+	const struct manifest_entry *entry = &piece->entry;
+
+	if (entry->again)
+		return piece->names->stored;
+	if (entry->from != 0) /* an earlier backup has the content */
+		return false;
+	return backup->head.since == 0 ||
+	       entry->attr.version > backup->head.since;
+}
+
+static bool begin_entry(struct backup *backup, struct backup_piece *piece)
+{
+	struct manifest_entry *entry = &piece->entry;
+	bool has_content = S_ISREG(entry->attr.mode) && entry->attr.size > 0 &&
+			   !entry->again;
+
+	bool stored = is_stored(backup, piece);
+
+	if (has_content && entry->from == 0) {
+		entry->from = backup->head.index;
+		entry->at = tar_out_at(backup->tar);
+		backup->hashing = !piece->hashed;
+		if (backup->hashing)
+			content_hash_begin(&backup->hash);
+	}
+	const char *link = piece->names != NULL && entry->again
+				   ? piece->names->path
+				   : NULL;
+
+	if (piece->names != NULL && !entry->again)
+		piece->names->stored = stored;
+	if (stored && !tar_out_entry(backup->tar, entry, piece->stretches,
+				     piece->stretch_count, link))
+		return false;
+	/* Its hash is known when its last piece was written. */
+	backup->entry = *entry;
+	memset(entry, 0, sizeof(*entry));
+	return true;
+}
+
+static bool put_piece(struct backup *backup, struct backup_piece *piece)
+{
+	if (piece->first && !begin_entry(backup, piece))
+		return false;
+	if (piece->bytes > 0) {
+		if (backup->hashing)
+			content_hash_add(&backup->hash, piece->offset,
+					 piece->data, piece->bytes);
+		if (!tar_out_data(backup->tar, piece->offset, piece->data,
+				  piece->bytes))
+			return false;
+		backup->transfer.done_bytes += piece->bytes;
+	}
+	if (!piece->last)
+		return true;
+	if (backup->hashing) {
+		content_hash_end(&backup->hash, backup->entry.sha256);
+		backup->hashing = false;
+	}
+	manifest_write(backup->manifest, &backup->entry);
+	manifest_entry_free(&backup->entry);
+	backup->transfer.done_files++;
+	return true;
+}
+
+static void show(struct backup *backup)
+{
+	int64_t now_ns = clock_raw_ns();
+
+	if (now_ns - backup->shown_ns < SHOW_NS)
+		return;
+	backup->shown_ns = now_ns;
+	transfer_show(&backup->transfer);
+}
+
+static bool put_all(struct backup *backup, struct raftfs *fs,
+		    const struct manifest *before)
+{
+	struct backup_read *read =
+		backup_read_new(&backup->transfer, fs, before);
+	struct backup_piece *piece;
+	bool ok = true;
+
+	while (ok && (piece = backup_read_take(read)) != NULL) {
+		ok = put_piece(backup, piece);
+		backup_piece_free(piece);
+		show(backup);
+	}
+	backup_read_free(read);
+	return ok && backup->transfer.status == CLI_OK;
+}
+
+static bool put_first_member(struct backup *backup)
+{
+	char *text = NULL;
+	size_t bytes = 0;
+	FILE *out = open_memstream(&text, &bytes);
+
+	if (out == NULL)
+		return false;
+	manifest_write_head(out, &backup->head);
+	fclose(out);
+	bool ok = tar_out_text(backup->tar, TAR_FIRST_NAME, text, bytes);
+
+	free(text);
+	return ok;
+}
+
+static bool put_manifest(struct backup *backup)
+{
+	bool ok = !ferror(backup->manifest);
+
+	if (fclose(backup->manifest) != 0)
+		ok = false;
+	backup->manifest = NULL;
+	if (!ok) {
+		cli_fail("the manifest", RFS_ERR_NOMEM);
+		return false;
+	}
+	return tar_out_end(backup->tar, backup->text, backup->text_bytes);
+}
+
+static bool write_backup(struct backup *backup, struct raftfs *fs,
+			 const char *path, const struct manifest *before)
+{
+	backup->out = backup_out_new(path);
+	if (backup->out == NULL)
+		return false;
+	backup->tar = tar_out_new(backup->out);
+	backup->manifest = open_memstream(&backup->text, &backup->text_bytes);
+	if (backup->tar == NULL || backup->manifest == NULL)
+		return false;
+	manifest_write_head(backup->manifest, &backup->head);
+	return put_first_member(backup) && put_all(backup, fs, before) &&
+	       put_manifest(backup) && backup_out_finish(backup->out);
+}
+
+static void free_backup(struct backup *backup)
+{
+	uint8_t unused[MANIFEST_HASH_BYTES];
+
+	if (backup->hashing)
+		content_hash_end(&backup->hash, unused);
+	if (backup->manifest != NULL)
+		fclose(backup->manifest);
+	free(backup->text);
+	free(backup->head.settings.quotas);
+	manifest_entry_free(&backup->entry);
+	tar_out_free(backup->tar);
+	backup_out_free(backup->out);
+	transfer_fini(&backup->transfer);
+}
+
+/* --- the view --- */
+
+struct stamped_view {
+	struct raftfs_view shown;
+	int64_t stamp_ns;
+};
+
+/* A view of one node; its leader has enough to do, so it is asked last. */
+static enum rfs_err open_at(const struct cli *cli, const char *socket,
+			    struct raftfs **fs, struct stamped_view *view)
+{
+	enum rfs_err err = raftfs_open(socket, fs);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	raftfs_set_timeout(*fs, OPEN_TIMEOUT_NS);
+	err = raftfs_connect(*fs);
+	if (err == RFS_ERR_OK)
+		err = view_open_stamped(*fs, &view->shown, &view->stamp_ns);
+	if (err == RFS_ERR_OK) {
+		raftfs_set_timeout(*fs, cli->timeout_ns);
+		return err;
+	}
+	raftfs_close(*fs);
+	*fs = NULL;
+	return err;
+}
+
+static enum rfs_err open_at_any(const struct cli *cli, bool say,
+				struct raftfs **fs, struct stamped_view *view)
+{
+	size_t count = raftfs_endpoint_count(cli->fs);
+	const char *leader = raftfs_endpoint(cli->fs);
+	enum rfs_err worst = RFS_ERR_CLOSED;
+
+	for (size_t i = 0; i <= count; i++) {
+		const char *socket =
+			i < count ? raftfs_endpoint_at(cli->fs, i) : leader;
+
+		if (i < count && strcmp(socket, leader) == 0)
+			continue;
+		enum rfs_err err = open_at(cli, socket, fs, view);
+
+		if (err == RFS_ERR_OK)
+			return err;
+		if (say)
+			cli_fail(socket, err);
+		if (err != RFS_ERR_CLOSED)
+			worst = err;
+	}
+	return worst;
+}
+
+/* Nodes that were started a moment ago still fetch what they missed. */
+static struct raftfs *open_view(const struct cli *cli,
+				struct stamped_view *view)
+{
+	const struct timespec pause = {.tv_nsec = AGAIN_NS};
+	int64_t until_ns = units_add_sat(clock_raw_ns(), cli->timeout_ns);
+	struct raftfs *fs = NULL;
+	enum rfs_err err;
+
+	do {
+		err = open_at_any(cli, false, &fs, view);
+		if (err == RFS_ERR_NOT_WHOLE)
+			nanosleep(&pause, NULL);
+	} while (err == RFS_ERR_NOT_WHOLE && clock_raw_ns() < until_ns);
+	if (err != RFS_ERR_OK)
+		(void)!open_at_any(cli, true, &fs, view);
+	return fs;
+}
+
+/* --- the command --- */
+
+static bool is_of_this_cluster(const struct backup_set *set,
+			       const struct stamped_view *view)
+{
+	const struct manifest_head *head = &set->manifests[0].head;
+	char when[BACKUP_WHEN_BYTES];
+
+	if (strcmp(head->cluster, view->shown.cluster) == 0 &&
+	    head->index <= view->shown.index &&
+	    head->stamp_ns <= view->stamp_ns)
+		return true;
+	fprintf(stderr,
+		"raftfs: %s: %s of cluster \"%s\" cannot be continued here: this "
+		"is cluster \"%s\" at index %" PRIu64 "; make a full backup\n",
+		backup_in_path(set->files[0]), backup_when(head, when),
+		head->cluster, view->shown.cluster, view->shown.index);
+	return false;
+}
+
+static int backup_to(struct cli *cli, const char *path,
+		     const struct backup_set *before)
+{
+	struct backup backup = {.hashing = false};
+	struct stamped_view view;
+	char when[BACKUP_WHEN_BYTES];
+	struct raftfs *fs = open_view(cli, &view);
+	bool ok = fs != NULL;
+
+	if (ok && before->count > 0)
+		ok = is_of_this_cluster(before, &view);
+	if (!ok) {
+		raftfs_close(fs);
+		return CLI_FAILED;
+	}
+	transfer_begin(&backup.transfer, cli, "backup");
+	backup.transfer.found_files = view.shown.inodes;
+	backup.head = (struct manifest_head){.index = view.shown.index,
+					     .ts_ns = view.shown.ts_ns,
+					     .stamp_ns = view.stamp_ns};
+	memcpy(backup.head.cluster, view.shown.cluster,
+	       sizeof(view.shown.cluster));
+	if (before->count > 0)
+		backup.head.since = before->manifests[0].head.index;
+	ok = backup_settings_read(fs, &backup.head.settings) &&
+	     write_backup(&backup, fs, path,
+			  before->count > 0 ? before->manifests : NULL);
+	backup.transfer.quiet = !ok;
+	transfer_summary(&backup.transfer);
+	if (ok)
+		backup_settings_say_omitted(&backup.head.settings, "backup");
+	if (ok)
+		fprintf(stderr, "backup: %s\n", backup_when(&backup.head, when));
+	else
+		fprintf(stderr, "raftfs: backup: not done%s\n",
+			strcmp(path, "-") == 0 ? "; the output cannot be used"
+					       : "; no file was made");
+	int status = backup.transfer.status;
+
+	free_backup(&backup);
+	raftfs_close(fs);
+	return ok ? CLI_OK : cli_worst(status, CLI_FAILED);
+}
+
+static bool take_since(void *ctx, int letter, const char *value)
+{
+	(void)letter;
+	*(const char **)ctx = value;
+	return true;
+}
+
+int command_backup(struct cli *cli, int argc, char **argv)
+{
+	char *since = NULL;
+	int status = cli_options(cli, &argc, &argv, "S:", take_since, &since);
+
+	if (status != CLI_OK)
+		return status;
+	if (argc > 0 && strcmp(argv[0], "verify") == 0)
+		return argc > 1 && since == NULL
+			       ? backup_verify(argv + 1, (size_t)argc - 1)
+			       : cli_usage("backup",
+					   "backup verify: FILE is missing");
+	if (argc != 1)
+		return cli_usage("backup", "backup: FILE is missing");
+	if (endpoints_are_remote(cli->where))
+		return cli_usage("backup", "backup: this works only on a node");
+	struct backup_set before = {.count = 0};
+
+	if (since != NULL && !backup_set_open(&before, &since, 1))
+		status = CLI_FAILED;
+	if (status == CLI_OK)
+		status = cli_open(cli);
+	if (status == CLI_OK)
+		status = backup_to(cli, argv[0], &before);
+	backup_set_free(&before);
+	return status;
+}

@@ -1,0 +1,32 @@
+/* Commands on backups that more than one file of client/cli needs. */
+#ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_H
+#define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_H
+
+#include "client/cli/backup/backup_file.h"
+#include "client/cli/backup/manifest.h"
+
+/* Some backups that belong together: a full one and its incremental ones. */
+struct backup_set {
+	struct backup_in **files;
+	struct manifest *manifests;
+	size_t count;
+};
+
+/* Open files and read their manifests. False: said. backup_set_free() follows
+ * in either case. */
+bool backup_set_open(struct backup_set *set, char **paths, size_t count);
+void backup_set_free(struct backup_set *set);
+
+/* The first is a full backup, and each other one continues the one before it.
+ * False: said, with the order they would have to be in. */
+bool backup_set_is_chain(const struct backup_set *set);
+
+/* "index 1234 of 2026-12-18 15:04:05 UTC" into text, returned. */
+#define BACKUP_WHEN_BYTES 80
+const char *backup_when(const struct manifest_head *head,
+			char text[BACKUP_WHEN_BYTES]);
+
+/* raftfs backup verify FILE...; returns the exit code. */
+int backup_verify(char **paths, size_t count);
+
+#endif

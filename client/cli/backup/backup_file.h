@@ -1,0 +1,83 @@
+/* The bytes of a backup: written so that an unfinished one is never taken for a
+ * whole one, read with a proof that none was changed.
+ *
+ * A backup is a tar archive. Its last 2048 bytes are the member "raftfs-end",
+ * one block that says where the manifest begins and what CRC-64 all bytes
+ * before this member have, and the two blocks of zeros that end a tar archive.
+ * So the manifest of a large archive is found without reading the rest.
+ *
+ * The functions say on stderr what failed.
+ */
+#ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_FILE_H
+#define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_FILE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#define BACKUP_END_NAME	    "raftfs-end"
+#define BACKUP_END_BYTES    512u /* the member's content */
+#define BACKUP_TAIL_BYTES   2048u
+
+/* "raftfs: FILE: NAME: WHAT" on stderr. */
+void backup_say(const char *file, const char *name, const char *what);
+
+/* The content of the last member. */
+struct backup_end {
+	uint64_t manifest_at; /* offset of that member's head */
+	uint64_t bytes;	      /* of the archive before the last member */
+	uint64_t crc64;	      /* of those */
+	uint64_t manifest_crc64; /* of the manifest's text alone */
+};
+void backup_end_format(const struct backup_end *end,
+		       char text[BACKUP_END_BYTES]);
+bool backup_end_parse(const char text[BACKUP_END_BYTES],
+		      struct backup_end *end);
+
+/* CRC-64 (ECMA-182, reflected) of what crc64 covers and data; begin with 0. */
+uint64_t backup_crc64(uint64_t crc64, const void *data, size_t bytes);
+
+/* --- writing --- */
+
+struct backup_out;
+
+/* "-" is stdout. A regular file must not exist, nor be written by another
+ * backup. It is made as PATH.unfinished, which a signal or an error removes. A
+ * pipe or a tape is written as it is, unless another user could have put it
+ * there. NULL: said. */
+struct backup_out *backup_out_new(const char *path);
+
+/* False: it failed now or before; said once. */
+bool backup_out_write(struct backup_out *out, const void *data, size_t bytes);
+
+/* Of all that was written so far. */
+uint64_t backup_out_bytes(const struct backup_out *out);
+uint64_t backup_out_crc64(const struct backup_out *out);
+
+/* Make it durable and give it its name. False: said, and nothing is left. */
+bool backup_out_finish(struct backup_out *out);
+
+/* Remove what was written, unless it was finished; free. NULL is fine. */
+void backup_out_free(struct backup_out *out);
+
+/* --- reading --- */
+
+struct backup_in;
+
+/* NULL: it cannot be read, or is no complete backup; said. */
+struct backup_in *backup_in_open(const char *path);
+void backup_in_close(struct backup_in *in);
+
+const struct backup_end *backup_in_end(const struct backup_in *in);
+const char *backup_in_path(const struct backup_in *in);
+
+/* Some bytes from this offset on, valid until the next call; 0 at the end, -1
+ * after a fault (said). */
+ssize_t backup_in_read(struct backup_in *in, uint64_t offset,
+		       const void **data);
+
+/* Is every byte as it was written? Reads what has not been read in order. */
+bool backup_in_is_sound(struct backup_in *in);
+
+#endif

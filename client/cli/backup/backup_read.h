@@ -1,0 +1,62 @@
+/* Reads a view of the cluster for a backup: every name with its
+ * attributes and content, in an order that can be written as it comes.
+ *
+ *	walk	one thread lists directories and plans pieces
+ *	read	several threads fill them, from one node
+ *	take	the caller gets them in order
+ *
+ * Every name is one piece; a file too large for one has several.
+ */
+#ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_READ_H
+#define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_READ_H
+
+#include <stdatomic.h>
+
+#include "client/cli/backup/manifest.h"
+#include "client/cli/copy/transfer.h"
+
+/* The first name of an inode that has several. */
+struct backup_first {
+	uint64_t ino;
+	char *path;
+	bool stored; /* for the taker's use */
+};
+
+struct backup_piece {
+	/* First piece of a name: */
+	bool first;
+	struct manifest_entry entry;
+	struct backup_first *names; /* NULL: it has only one */
+	struct raftfs_stretch *stretches; /* of data; NULL: no holes */
+	size_t stretch_count;
+
+	/* Content, unless entry.from says that an earlier backup has it. */
+	uint8_t *data;
+	uint64_t offset;
+	size_t bytes;
+	bool hashed; /* entry.sha256 is set */
+
+	bool last; /* of this name */
+
+	/* The reader's own: */
+	uint64_t ino;
+	uint32_t xattr_bytes;
+	const struct manifest_entry *before; /* maybe the same content */
+};
+
+struct backup_read;
+
+/* transfer counts, and its status is set after a failure (said once). before:
+ * the manifest of the backup to continue, or NULL. All are borrowed. */
+struct backup_read *backup_read_new(struct transfer *transfer,
+				    struct raftfs *fs,
+				    const struct manifest *before);
+
+/* NULL: no more, or a failure. The caller frees it. */
+struct backup_piece *backup_read_take(struct backup_read *read);
+void backup_piece_free(struct backup_piece *piece);
+
+/* Also before the last piece was taken. */
+void backup_read_free(struct backup_read *read);
+
+#endif

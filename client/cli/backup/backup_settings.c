@@ -1,0 +1,154 @@
+/* Quotas, the window and snapshots, into a backup and out of it. */
+#include "client/cli/backup/backup_settings.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/units.h"
+
+/* --- backup --- */
+
+/* A node of a release without the feature has nothing of it to save. */
+static bool is_read(const char *what, enum rfs_err err)
+{
+	if (err == RFS_ERR_OK || err == RFS_ERR_NOTSUP ||
+	    err == RFS_ERR_INVALID)
+		return true;
+	cli_fail(what, err);
+	return false;
+}
+
+static int by_ino(const void *a, const void *b)
+{
+	uint64_t left = ((const struct raftfs_quota *)a)->ino;
+	uint64_t right = ((const struct raftfs_quota *)b)->ino;
+
+	return left < right ? -1 : left > right;
+}
+
+bool backup_settings_read(struct raftfs *fs, struct manifest_settings *settings)
+{
+	struct raftfs_history history = {.window_ns = 0};
+
+	*settings = (struct manifest_settings){.are_known = true};
+	if (!is_read("quotas", raftfs_quotas(fs, 0, &settings->quotas,
+					     &settings->quota_count)) ||
+	    !is_read("snapshots", raftfs_history(fs, &history)))
+		return false;
+	if (settings->quota_count > 0)
+		qsort(settings->quotas, settings->quota_count,
+		      sizeof(*settings->quotas), by_ino);
+	settings->window_ns = history.window_ns;
+	settings->step_ns = history.step_ns;
+	settings->snapshot_count = history.snapshots;
+	return true;
+}
+
+void backup_settings_say_omitted(const struct manifest_settings *settings,
+				 const char *verb)
+{
+	if (!settings->are_known)
+		fprintf(stderr,
+			"%s: not in this backup of an earlier release: quotas, "
+			"snapshots and the window, if there were any\n",
+			verb);
+	if (settings->snapshot_count > 0)
+		fprintf(stderr, "%s: not in the backup: %" PRIu64 " %s\n", verb,
+			settings->snapshot_count,
+			settings->snapshot_count > 1 ? "snapshots"
+						     : "snapshot");
+	if (settings->window_ns > 0)
+		fprintf(stderr,
+			"%s: not in the backup: the earlier times of the "
+			"window\n",
+			verb);
+}
+
+/* --- restore --- */
+
+struct setting {
+	struct transfer *transfer;
+	bool is_whole_cluster;
+	enum rfs_err err;
+};
+
+static void note(struct setting *setting, const char *what, enum rfs_err err)
+{
+	if (err == RFS_ERR_OK)
+		return;
+	setting->err = err;
+	transfer_fail(setting->transfer, what, err);
+}
+
+static void set_dir_quota(struct setting *setting,
+			  const struct manifest_settings *settings,
+			  const struct restore_node *dir)
+{
+	const struct raftfs_quota key = {.ino = dir->entry->attr.ino};
+	const struct raftfs_quota *found =
+		bsearch(&key, settings->quotas, settings->quota_count,
+			sizeof(key), by_ino);
+	char what[512];
+
+	if (found == NULL || dir->ino == 0)
+		return;
+	struct raftfs_quota quota = *found;
+
+	quota.ino = dir->ino;
+	snprintf(what, sizeof(what), "quota of %s", dir->entry->path);
+	note(setting, what,
+	     raftfs_set_quota(setting->transfer->cli->fs, &quota));
+}
+
+static void set_user_quota(struct setting *setting,
+			   const struct raftfs_quota *quota)
+{
+	char what[128];
+
+	snprintf(what, sizeof(what),
+		 "quota set user=%" PRIu32 " bytes=%" PRIu64 " files=%" PRIu64,
+		 quota->uid, quota->bytes_max, quota->files_max);
+	if (setting->is_whole_cluster)
+		note(setting, what,
+		     raftfs_set_quota(setting->transfer->cli->fs, quota));
+	else
+		fprintf(stderr, "restore: left out by --into: %s\n", what);
+}
+
+static void set_window(struct setting *setting,
+		       const struct manifest_settings *settings)
+{
+	const int64_t window_ns = settings->window_ns;
+	char what[128];
+
+	snprintf(what, sizeof(what),
+		 "snapshot window --step %" PRId64 "ms %" PRId64 "ms",
+		 settings->step_ns / NS_PER_MS, window_ns / NS_PER_MS);
+	if (setting->is_whole_cluster)
+		note(setting, what,
+		     raftfs_set_window(setting->transfer->cli->fs, window_ns,
+				       settings->step_ns));
+	else
+		fprintf(stderr, "restore: left out by --into: %s\n", what);
+}
+
+enum rfs_err backup_settings_restore(const struct manifest_settings *settings,
+				     const struct restore_tree *tree,
+				     struct transfer *transfer)
+{
+	struct setting setting = {
+		.transfer = transfer,
+		.is_whole_cluster = tree->nodes[0].ino == RAFTFS_ROOT_INO,
+	};
+
+	/* Inner quotas first: an outer one then has less to count. */
+	for (size_t i = tree->dir_count; settings->quota_count > 0 && i-- > 0;)
+		set_dir_quota(&setting, settings, tree->dirs[i]);
+	for (size_t i = 0; i < settings->quota_count; i++)
+		if (settings->quotas[i].ino == 0)
+			set_user_quota(&setting, &settings->quotas[i]);
+	if (settings->window_ns > 0)
+		set_window(&setting, settings);
+	return setting.err;
+}

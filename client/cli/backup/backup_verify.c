@@ -1,0 +1,86 @@
+/* raftfs backup verify: is every byte as it was written, and is everything
+ * there that the manifest lists? */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/backup/backup.h"
+#include "client/cli/cli.h"
+#include "client/cli/backup/tar_in.h"
+
+static int by_place(const void *a, const void *b)
+{
+	uint64_t left = (*(const struct manifest_entry *const *)a)->at;
+	uint64_t right = (*(const struct manifest_entry *const *)b)->at;
+
+	return left < right ? -1 : left > right;
+}
+
+/* The contents that this backup stores, sorted by place. */
+static size_t list_stored(const struct manifest *manifest,
+			  const struct manifest_entry **stored)
+{
+	size_t count = 0;
+
+	if (manifest_is_unchanged(&manifest->head))
+		return 0;
+	for (size_t i = 0; i < manifest->count; i++)
+		if (manifest->entries[i].from == manifest->head.index)
+			stored[count++] = &manifest->entries[i];
+	qsort(stored, count, sizeof(struct manifest_entry *), by_place);
+	return count;
+}
+
+static bool verify(struct backup_in *in, const struct manifest *manifest)
+{
+	const struct manifest_entry **stored =
+		calloc(manifest->count, sizeof(struct manifest_entry *));
+	char when[BACKUP_WHEN_BYTES];
+	bool whole = true;
+
+	if (stored == NULL) {
+		cli_fail(backup_in_path(in), RFS_ERR_NOMEM);
+		return false;
+	}
+	const size_t count = list_stored(manifest, stored);
+
+	for (size_t i = 0; i < count; i++) {
+		const char *fault = tar_in_content(in, stored[i], NULL, NULL);
+
+		if (fault != NULL) {
+			whole = false;
+			backup_say(backup_in_path(in), stored[i]->path, fault);
+		}
+	}
+	free(stored);
+	if (!whole)
+		return false;
+	if (!backup_in_is_sound(in)) {
+		backup_say(backup_in_path(in), "between the contents",
+			   "damaged; the content of every file is whole");
+		return false;
+	}
+	printf("%s: whole: %s, %zu names, %zu contents\n", backup_in_path(in),
+	       backup_when(&manifest->head, when), manifest->count, count);
+	if (manifest->head.since != 0)
+		printf("%s: incremental: a restore needs the backup at index "
+		       "%" PRIu64 " too\n",
+		       backup_in_path(in), manifest->head.since);
+	return true;
+}
+
+int backup_verify(char **paths, size_t count)
+{
+	int status = CLI_OK;
+
+	for (size_t i = 0; i < count; i++) {
+		struct backup_set one;
+
+		if (!backup_set_open(&one, &paths[i], 1) ||
+		    !verify(one.files[0], &one.manifests[0]))
+			status = CLI_FAILED;
+		backup_set_free(&one);
+	}
+	return status;
+}

@@ -1,0 +1,456 @@
+/* Manifests as text: written line by line, parsed as a whole. */
+#include "client/cli/backup/manifest.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/sysmacros.h>
+
+#define FIRST_LINE "#raftfs-manifest "
+#define VERSION	   1
+
+/* --- writing --- */
+
+static void put_escaped(FILE *out, const void *data, size_t bytes)
+{
+	const uint8_t *at = data;
+
+	for (size_t i = 0; i < bytes; i++) {
+		if (at[i] > ' ' && at[i] < 0x7f && at[i] != '\\' &&
+		    at[i] != '=')
+			putc(at[i], out);
+		else
+			fprintf(out, "\\%03o", at[i]);
+	}
+}
+
+static void put_text(FILE *out, const char *key, const char *text)
+{
+	fprintf(out, " %s=", key);
+	put_escaped(out, text, strlen(text));
+}
+
+static void put_settings(FILE *out, const struct manifest_settings *settings)
+{
+	fprintf(out, " snapshots=%" PRIu64 " window=%" PRId64 ",%" PRId64,
+		settings->snapshot_count, settings->window_ns,
+		settings->step_ns);
+	for (size_t i = 0; i < settings->quota_count; i++) {
+		const struct raftfs_quota *quota = &settings->quotas[i];
+
+		fprintf(out,
+			" quota=%" PRIu64 ",%" PRIu32 ",%" PRIu64 ",%" PRIu64,
+			quota->ino, quota->uid, quota->bytes_max,
+			quota->files_max);
+	}
+}
+
+void manifest_write_head(FILE *out, const struct manifest_head *head)
+{
+	fprintf(out, FIRST_LINE "%d\n#cluster=", VERSION);
+	put_escaped(out, head->cluster, strlen(head->cluster));
+	fprintf(out, " index=%" PRIu64 " time=%" PRId64 " since=%" PRIu64,
+		head->index, head->ts_ns, head->since);
+	if (head->stamp_ns != head->ts_ns)
+		fprintf(out, " stamp=%" PRId64, head->stamp_ns);
+	if (head->settings.are_known)
+		put_settings(out, &head->settings);
+	putc('\n', out);
+}
+
+static const struct {
+	uint32_t type;
+	const char *name;
+} types[] = {
+	{S_IFREG, "file"},  {S_IFDIR, "dir"},	{S_IFLNK, "symlink"},
+	{S_IFBLK, "block"}, {S_IFCHR, "char"},	{S_IFIFO, "fifo"},
+	{S_IFSOCK, "socket"},
+};
+#define TYPES (sizeof(types) / sizeof(types[0]))
+
+static const char *type_name(uint32_t mode)
+{
+	for (size_t i = 0; i < TYPES; i++)
+		if (types[i].type == (mode & S_IFMT))
+			return types[i].name;
+	return "unknown";
+}
+
+static void put_attr(FILE *out, const struct raftfs_attr *attr)
+{
+	fprintf(out,
+		" type=%s inode=%" PRIu64 " mode=%04o uid=%" PRIu32
+		" gid=%" PRIu32 " nlink=%" PRIu32 " mtime=%" PRId64
+		" atime=%" PRId64 " ctime=%" PRId64 " version=%" PRIu64,
+		type_name(attr->mode), attr->ino, attr->mode & 07777, attr->uid,
+		attr->gid, attr->nlink, attr->mtime_ns, attr->atime_ns,
+		attr->ctime_ns, attr->version);
+	if (S_ISREG(attr->mode))
+		fprintf(out, " size=%" PRIu64, attr->size);
+	if (S_ISBLK(attr->mode) || S_ISCHR(attr->mode))
+		fprintf(out, " rdev=%" PRIu64, attr->rdev);
+}
+
+static void put_content(FILE *out, const struct manifest_entry *entry)
+{
+	fprintf(out, " from=%" PRIu64 " at=%" PRIu64 " sha256=", entry->from,
+		entry->at);
+	for (size_t i = 0; i < MANIFEST_HASH_BYTES; i++)
+		fprintf(out, "%02x", entry->sha256[i]);
+}
+
+void manifest_write(FILE *out, const struct manifest_entry *entry)
+{
+	put_escaped(out, entry->path, strlen(entry->path));
+	if (entry->again) {
+		fprintf(out, " type=link inode=%" PRIu64 "\n", entry->attr.ino);
+		return;
+	}
+	put_attr(out, &entry->attr);
+	if (entry->target != NULL)
+		put_text(out, "target", entry->target);
+	if (entry->from != 0)
+		put_content(out, entry);
+	for (size_t i = 0; i < entry->xattr_count; i++) {
+		put_text(out, "xattr", entry->xattrs[i].name);
+		putc('=', out);
+		put_escaped(out, entry->xattrs[i].value,
+			    entry->xattrs[i].bytes);
+	}
+	putc('\n', out);
+}
+
+/* --- parsing --- */
+
+/* In place; the result is ended by NUL and never longer. */
+static bool unescape(char *text, size_t *bytes)
+{
+	char *to = text;
+
+	for (const char *at = text; *at != '\0'; at++) {
+		if (*at != '\\') {
+			*to++ = *at;
+			continue;
+		}
+		unsigned int byte = 0;
+
+		for (int i = 0; i < 3; i++) {
+			if (*++at < '0' || *at > '7')
+				return false;
+			byte = byte * 8 + (unsigned int)(*at - '0');
+		}
+		if (byte > 0xff)
+			return false;
+		*to++ = (char)byte;
+	}
+	*to = '\0';
+	*bytes = (size_t)(to - text);
+	return true;
+}
+
+static char *take_text(char *text)
+{
+	size_t bytes;
+
+	if (!unescape(text, &bytes) || strlen(text) != bytes)
+		return NULL;
+	return strdup(text);
+}
+
+static bool take_number(const char *text, int base, uint64_t *number)
+{
+	char *end;
+
+	errno = 0;
+	*number = strtoull(text, &end, base);
+	return errno == 0 && end != text && *end == '\0';
+}
+
+static bool take_hash(const char *text, uint8_t hash[MANIFEST_HASH_BYTES])
+{
+	unsigned int byte;
+
+	if (strspn(text, "0123456789abcdef") != 2 * MANIFEST_HASH_BYTES ||
+	    strlen(text) != 2 * MANIFEST_HASH_BYTES)
+		return false;
+	for (size_t i = 0; i < MANIFEST_HASH_BYTES; i++) {
+		if (sscanf(text + 2 * i, "%2x", &byte) != 1)
+			return false;
+		hash[i] = (uint8_t)byte;
+	}
+	return true;
+}
+
+/* text is "NAME=VALUE", each escaped. */
+static bool take_xattr(char *text, struct manifest_entry *entry)
+{
+	struct manifest_xattr *more =
+		realloc(entry->xattrs, (entry->xattr_count + 1) * sizeof(*more));
+	char *value = strchr(text, '=');
+
+	if (more == NULL)
+		return false;
+	entry->xattrs = more;
+	if (value == NULL)
+		return false;
+	*value++ = '\0';
+	struct manifest_xattr xattr = {.name = take_text(text)};
+
+	if (xattr.name == NULL || !unescape(value, &xattr.bytes)) {
+		free(xattr.name);
+		return false;
+	}
+	xattr.value = malloc(xattr.bytes + 1);
+	if (xattr.value == NULL) {
+		free(xattr.name);
+		return false;
+	}
+	memcpy(xattr.value, value, xattr.bytes + 1);
+	entry->xattrs[entry->xattr_count++] = xattr;
+	return true;
+}
+
+static bool take_type(const char *text, struct manifest_entry *entry)
+{
+	entry->again = strcmp(text, "link") == 0;
+	for (size_t i = 0; i < TYPES; i++) {
+		if (strcmp(types[i].name, text) == 0) {
+			entry->attr.mode |= types[i].type;
+			return true;
+		}
+	}
+	return entry->again;
+}
+
+/* Numbers: name, base, where to. */
+static bool take_numeric(const char *key, const char *text,
+			 struct manifest_entry *entry)
+{
+	struct raftfs_attr *attr = &entry->attr;
+	uint64_t mode = 0, uid = attr->uid, gid = attr->gid;
+	uint64_t nlink = attr->nlink;
+	const struct {
+		const char *key;
+		int base;
+		void *to;
+	} fields[] = {
+		{"inode", 10, &attr->ino},	{"mode", 8, &mode},
+		{"uid", 10, &uid},		{"gid", 10, &gid},
+		{"nlink", 10, &nlink},		{"mtime", 10, &attr->mtime_ns},
+		{"atime", 10, &attr->atime_ns}, {"ctime", 10, &attr->ctime_ns},
+		{"version", 10, &attr->version}, {"size", 10, &attr->size},
+		{"rdev", 10, &attr->rdev},	{"from", 10, &entry->from},
+		{"at", 10, &entry->at},
+	};
+
+	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+		if (strcmp(fields[i].key, key) != 0)
+			continue;
+		if (!take_number(text, fields[i].base, fields[i].to) ||
+		    mode > 07777 || uid > UINT32_MAX || gid > UINT32_MAX ||
+		    nlink > UINT32_MAX)
+			return false;
+		attr->mode |= (uint32_t)mode;
+		attr->uid = (uint32_t)uid;
+		attr->gid = (uint32_t)gid;
+		attr->nlink = (uint32_t)nlink;
+		return true;
+	}
+	return false;
+}
+
+static bool take_field(char *field, struct manifest_entry *entry)
+{
+	char *value = strchr(field, '=');
+
+	if (value == NULL)
+		return false;
+	*value++ = '\0';
+	if (strcmp(field, "type") == 0)
+		return take_type(value, entry);
+	if (strcmp(field, "xattr") == 0)
+		return take_xattr(value, entry);
+	if (strcmp(field, "sha256") == 0)
+		return take_hash(value, entry->sha256);
+	if (strcmp(field, "target") == 0 && entry->target == NULL)
+		return (entry->target = take_text(value)) != NULL;
+	return take_numeric(field, value, entry);
+}
+
+/* A restore relies on this: a path never leaves the target directory. */
+static bool is_sane(const struct manifest_entry *entry)
+{
+	const char *at = entry->path;
+
+	if (entry->attr.ino == 0 || (!entry->again && entry->attr.mode == 0) ||
+	    (S_ISLNK(entry->attr.mode) && entry->target == NULL) ||
+	    (entry->from != 0 && !S_ISREG(entry->attr.mode)))
+		return false;
+	if (strcmp(at, ".") == 0)
+		return S_ISDIR(entry->attr.mode);
+	for (;;) {
+		size_t bytes = strcspn(at, "/");
+
+		if (bytes == 0 || bytes > RAFTFS_NAME_MAX ||
+		    (bytes == 1 && at[0] == '.') ||
+		    (bytes == 2 && at[0] == '.' && at[1] == '.'))
+			return false;
+		if (at[bytes] == '\0')
+			return true;
+		at += bytes + 1;
+	}
+}
+
+static bool take_line(char *line, struct manifest_entry *entry)
+{
+	char *rest = NULL;
+	char *field = strtok_r(line, " ", &rest);
+
+	memset(entry, 0, sizeof(*entry));
+	if (field == line && strchr(field, '=') == NULL)
+		entry->path = take_text(field);
+	if (entry->path == NULL)
+		return false;
+	while ((field = strtok_r(NULL, " ", &rest)) != NULL)
+		if (!take_field(field, entry))
+			return false;
+	return is_sane(entry);
+}
+
+static enum rfs_err take_quota(const char *text,
+			       struct manifest_settings *settings)
+{
+	const size_t count = settings->quota_count;
+	struct raftfs_quota quota = {.ino = 0};
+
+	if (sscanf(text, "%" SCNu64 ",%" SCNu32 ",%" SCNu64 ",%" SCNu64,
+		   &quota.ino, &quota.uid, &quota.bytes_max,
+		   &quota.files_max) != 4 ||
+	    (count > 0 && settings->quotas[count - 1].ino > quota.ino))
+		return RFS_ERR_CORRUPT;
+	struct raftfs_quota *more =
+		realloc(settings->quotas, (count + 1) * sizeof(*more));
+
+	if (more == NULL)
+		return RFS_ERR_NOMEM;
+	settings->quotas = more;
+	more[settings->quota_count++] = quota;
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err take_settings(char *line,
+				  struct manifest_settings *settings)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	while (line != NULL && err == RFS_ERR_OK) {
+		char *value = strsep(&line, " ");
+		const char *key = strsep(&value, "=");
+
+		if (value == NULL)
+			return RFS_ERR_CORRUPT;
+		if (strcmp(key, "quota") == 0)
+			err = take_quota(value, settings);
+		if (strcmp(key, "window") == 0 &&
+		    sscanf(value, "%" SCNd64 ",%" SCNd64, &settings->window_ns,
+			   &settings->step_ns) != 2)
+			err = RFS_ERR_CORRUPT;
+		if (strcmp(key, "snapshots") != 0)
+			continue;
+		settings->are_known = true;
+		if (!take_number(value, 10, &settings->snapshot_count))
+			err = RFS_ERR_CORRUPT;
+	}
+	return err;
+}
+
+static enum rfs_err take_head(char **at, struct manifest_head *head)
+{
+	char cluster[4 * RAFTFS_CLUSTER_MAX];
+	char *first = strsep(at, "\n");
+	char *second = strsep(at, "\n");
+	size_t bytes;
+	int version;
+
+	memset(head, 0, sizeof(*head));
+	if (first == NULL || second == NULL ||
+	    sscanf(first, FIRST_LINE "%d", &version) != 1)
+		return RFS_ERR_CORRUPT;
+	if (version > VERSION)
+		return RFS_ERR_VERSION;
+	if (sscanf(second,
+		   "#cluster=%255s index=%" SCNu64 " time=%" SCNd64
+		   " since=%" SCNu64,
+		   cluster, &head->index, &head->ts_ns, &head->since) != 4 ||
+	    !unescape(cluster, &bytes) || bytes >= sizeof(head->cluster))
+		return RFS_ERR_CORRUPT;
+	memcpy(head->cluster, cluster, bytes + 1);
+	const char *stamp = strstr(second, " stamp=");
+
+	head->stamp_ns = head->ts_ns;
+	if (stamp && sscanf(stamp, " stamp=%" SCNd64, &head->stamp_ns) != 1)
+		return RFS_ERR_CORRUPT;
+	return take_settings(second, &head->settings);
+}
+
+static enum rfs_err add_line(struct manifest *manifest, size_t *room,
+			     char *line)
+{
+	if (manifest->count == *room) {
+		size_t more = *room * 2 + 1024;
+		struct manifest_entry *entries =
+			realloc(manifest->entries, more * sizeof(*entries));
+
+		if (entries == NULL)
+			return RFS_ERR_NOMEM;
+		manifest->entries = entries;
+		*room = more;
+	}
+	/* Counted first: manifest_free() frees what there is of it. */
+	return take_line(line, &manifest->entries[manifest->count++])
+		       ? RFS_ERR_OK
+		       : RFS_ERR_CORRUPT;
+}
+
+enum rfs_err manifest_parse(char *text, size_t bytes, struct manifest *manifest)
+{
+	char *at = text;
+	size_t room = 0;
+
+	memset(manifest, 0, sizeof(*manifest));
+	if (bytes == 0 || text[bytes - 1] != '\n' ||
+	    memchr(text, '\0', bytes) != NULL)
+		return RFS_ERR_CORRUPT;
+	text[bytes - 1] = '\0';
+	enum rfs_err err = take_head(&at, &manifest->head);
+
+	while (err == RFS_ERR_OK && at != NULL)
+		err = add_line(manifest, &room, strsep(&at, "\n"));
+	if (err == RFS_ERR_OK && (manifest->count == 0 ||
+				  strcmp(manifest->entries[0].path, ".") != 0))
+		err = RFS_ERR_CORRUPT;
+	if (err != RFS_ERR_OK)
+		manifest_free(manifest);
+	return err;
+}
+
+void manifest_entry_free(struct manifest_entry *entry)
+{
+	free(entry->path);
+	free(entry->target);
+	for (size_t i = 0; i < entry->xattr_count; i++) {
+		free(entry->xattrs[i].name);
+		free(entry->xattrs[i].value);
+	}
+	free(entry->xattrs);
+	memset(entry, 0, sizeof(*entry));
+}
+
+void manifest_free(struct manifest *manifest)
+{
+	for (size_t i = 0; i < manifest->count; i++)
+		manifest_entry_free(&manifest->entries[i]);
+	free(manifest->entries);
+	free(manifest->head.settings.quotas);
+	memset(manifest, 0, sizeof(*manifest));
+}

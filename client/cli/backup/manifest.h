@@ -1,0 +1,94 @@
+/* The manifest of a backup: what was backed up, when, and every name with all
+ * its attributes, in text. It is the last but one member of the archive.
+ *
+ *	#raftfs-manifest 1
+ *	#cluster=ID index=N time=T since=N snapshots=N window=NS,STEP quota=...
+ *	. type=dir inode=1 mode=0755 uid=0 gid=0 nlink=3 ...
+ *	etc/motd type=file ... size=12 from=N at=N sha256=HEX
+ *	etc/motd.old type=link inode=7
+ *
+ * A directory comes before what is in it. In names and values every byte that
+ * is not a printable ASCII character, and space, '\\' and '=', is a backslash
+ * and three octal digits. Times are nanoseconds since the epoch.
+ *
+ * Each quota is INODE,UID,BYTES,FILES, in the order of the inodes; a user's has
+ * inode 0. Readers ignore fields of that line which they do not know.
+ *
+ * `from` is the log index of the backup that holds the content, and `at` where
+ * that archive member begins: an incremental backup leaves out what an earlier
+ * one has.
+ */
+#ifndef RAFTFS_CLIENT_CLI_BACKUP_MANIFEST_H
+#define RAFTFS_CLIENT_CLI_BACKUP_MANIFEST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "client/lib/raftfs.h"
+
+#define MANIFEST_HASH_BYTES 32
+
+struct manifest_settings {
+	bool are_known; /* earlier releases did not save them */
+	uint64_t snapshot_count;
+	int64_t window_ns;
+	int64_t step_ns;
+	struct raftfs_quota *quotas; /* without their usage */
+	size_t quota_count;
+};
+
+struct manifest_head {
+	char cluster[RAFTFS_CLUSTER_MAX];
+	uint64_t index; /* of the log */
+	int64_t ts_ns;	/* cluster time of that entry */
+	int64_t stamp_ns; /* its stamp, which rises even if that time goes back */
+	uint64_t since; /* index of the backup that this one continues; 0: full */
+	struct manifest_settings settings;
+};
+
+/* Nothing was committed since the backup before: contents `from` this index are
+ * in that one. */
+static inline bool manifest_is_unchanged(const struct manifest_head *head)
+{
+	return head->index == head->since;
+}
+
+struct manifest_xattr {
+	char *name;
+	uint8_t *value;
+	size_t bytes;
+};
+
+/* One name. Strings and arrays are owned by the entry. */
+struct manifest_entry {
+	char *path; /* relative; the root is "." */
+	bool again; /* another name of an inode before; only attr.ino is set */
+	struct raftfs_attr attr;
+	char *target; /* symbolic links */
+	struct manifest_xattr *xattrs;
+	size_t xattr_count;
+	/* Regular files that are not empty: */
+	uint64_t from;
+	uint64_t at;
+	uint8_t sha256[MANIFEST_HASH_BYTES];
+};
+
+/* Errors show in ferror(out). */
+void manifest_write_head(FILE *out, const struct manifest_head *head);
+void manifest_write(FILE *out, const struct manifest_entry *entry);
+
+struct manifest {
+	struct manifest_head head;
+	struct manifest_entry *entries;
+	size_t count;
+};
+
+/* text is changed. CORRUPT: not a manifest; VERSION: of a newer format. */
+RFS_MUST_USE enum rfs_err manifest_parse(char *text, size_t bytes,
+					 struct manifest *manifest);
+void manifest_free(struct manifest *manifest);
+void manifest_entry_free(struct manifest_entry *entry);
+
+#endif

@@ -1,0 +1,512 @@
+/* Tasks in a pool, as many at a time as memory allows. */
+#include "client/cli/backup/restore_make.h"
+
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/backup/backup_file.h"
+#include "client/cli/copy/draft.h"
+#include "client/cli/copy/interrupt.h"
+#include "client/cli/copy/place.h"
+#include "client/cli/copy/pool.h"
+#include "client/cli/backup/restore_target.h"
+#include "common/check.h"
+
+#define THREADS 32u
+#define ROOM	96u /* tasks, each with at most one window of data */
+
+struct maker {
+	struct transfer *transfer;
+	struct raftfs *fs;
+	struct pool *pool;
+	sem_t room;
+	bool continues;
+	atomic_bool stopped;
+};
+
+struct maker_file {
+	struct maker *maker;
+	struct restore_node *node;
+	struct handle dir;
+	struct draft draft;
+	atomic_uint pieces; /* under way, and one until the end */
+	atomic_bool failed;
+	bool sound;
+};
+
+struct task {
+	struct pool_task task; /* first: a pool task is ours */
+	void (*run)(struct maker *maker, struct task *task);
+	struct restore_node *node;
+	struct maker_file *file;
+	uint8_t *data;
+	uint64_t offset;
+	size_t bytes;
+};
+
+/* Every later run would fail in the same way, and only for this name. */
+static bool is_final(enum rfs_err err)
+{
+	switch (err) {
+	case RFS_ERR_PERM:
+	case RFS_ERR_ACCESS:
+	case RFS_ERR_DENIED:
+	case RFS_ERR_INVALID:
+	case RFS_ERR_NOTSUP:
+	case RFS_ERR_RANGE:
+	case RFS_ERR_NOTDIR:
+	case RFS_ERR_NAMETOOLONG:
+	case RFS_ERR_FBIG:
+	case RFS_ERR_MLINK:
+	case RFS_ERR_XDEV:
+		return true;
+	default:
+		return false;
+	}
+}
+
+void maker_note_error(struct maker *maker, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK && !is_final(err))
+		maker->stopped = true;
+}
+
+bool maker_has_stopped(const struct maker *maker)
+{
+	return maker->stopped || interrupt_is_pending();
+}
+
+static void fail(struct maker *maker, const struct restore_node *node,
+		 enum rfs_err err)
+{
+	/* Whatever else is under way fails of the same cause. */
+	if (is_final(err) || (!atomic_exchange(&maker->stopped, true) &&
+			      !interrupt_is_pending()))
+		transfer_fail_handle(maker->transfer, node->entry->path, err);
+}
+
+/* --- attributes --- */
+
+static struct handle handle_of(const struct maker *maker,
+			       const struct restore_node *node)
+{
+	const struct raftfs_attr attr = {.ino = node->ino};
+
+	return handle_of_inode(maker->fs, maker->transfer->cli->who, &attr);
+}
+
+static struct raftfs_new new_of(const struct manifest_entry *entry)
+{
+	return (struct raftfs_new){
+		.who = {entry->attr.uid, entry->attr.gid},
+		.mode = entry->attr.mode,
+		.rdev = entry->attr.rdev,
+		.exclusive = true,
+		.dated = true,
+		.atime_ns = entry->attr.atime_ns,
+		.mtime_ns = entry->attr.mtime_ns,
+	};
+}
+
+/* Whatever the node did not take over when it made the inode. */
+static enum rfs_err fix_attr(struct handle *file,
+			     const struct raftfs_attr *want)
+{
+	const struct raftfs_attr *is = &file->attr;
+	uint32_t set = 0;
+
+	if (is->uid != want->uid)
+		set |= RAFTFS_SET_UID;
+	if (is->gid != want->gid)
+		set |= RAFTFS_SET_GID;
+	/* A new owner costs the set-id bits. */
+	if (!S_ISLNK(want->mode) &&
+	    (set != 0 || (is->mode & 07777) != (want->mode & 07777)))
+		set |= RAFTFS_SET_MODE;
+	if (is->atime_ns != want->atime_ns)
+		set |= RAFTFS_SET_ATIME;
+	if (is->mtime_ns != want->mtime_ns)
+		set |= RAFTFS_SET_MTIME;
+	if (set == 0)
+		return RFS_ERR_OK;
+	enum rfs_err err = file->ops->set(file, want, set);
+
+	if (err == RFS_ERR_OK && !S_ISLNK(want->mode) &&
+	    (is->mode & 07777) != (want->mode & 07777))
+		err = file->ops->set(file, want, RAFTFS_SET_MODE);
+	return err;
+}
+
+/* One that is refused does not keep the others away, such as an ACL. */
+static enum rfs_err set_xattrs(const struct handle *file,
+			       const struct manifest_entry *entry)
+{
+	enum rfs_err worst = RFS_ERR_OK;
+
+	for (size_t i = 0; i < entry->xattr_count; i++) {
+		const struct manifest_xattr *xattr = &entry->xattrs[i];
+		enum rfs_err err = file->ops->setxattr(
+			file, xattr->name, xattr->value, xattr->bytes);
+
+		if (err == RFS_ERR_OK)
+			continue;
+		if (!is_final(err))
+			return err;
+		worst = err;
+	}
+	return worst;
+}
+
+/* A new owner costs a program its capabilities, so extended attributes come
+ * after that. An access control list may change the mode. */
+static enum rfs_err set_all(struct handle *file,
+			    const struct manifest_entry *entry)
+{
+	enum rfs_err err = fix_attr(file, &entry->attr);
+
+	if (err != RFS_ERR_OK || entry->xattr_count == 0)
+		return err;
+	err = set_xattrs(file, entry);
+	if (err == RFS_ERR_OK)
+		err = file->ops->refresh(file);
+	return err != RFS_ERR_OK ? err : fix_attr(file, &entry->attr);
+}
+
+static void count(struct maker *maker, const struct restore_node *node,
+		  enum rfs_err err)
+{
+	if (err != RFS_ERR_OK)
+		fail(maker, node, err);
+	else
+		maker->transfer->done_files++;
+}
+
+/* err: of making or finding the file. */
+static void complete_entry(struct maker *maker, struct restore_node *node,
+			   enum rfs_err err, struct handle *file)
+{
+	if (err == RFS_ERR_OK) {
+		node->ino = file->attr.ino;
+		err = set_all(file, node->entry);
+	}
+	count(maker, node, err);
+}
+
+/* --- what an earlier run made --- */
+
+static bool is_as_made(const struct restore_node *node,
+		       const struct raftfs_attr *is)
+{
+	const struct raftfs_attr *want = &node->entry->attr;
+
+	if (node->entry->again)
+		return is->ino == node->first->ino;
+	return (is->mode & S_IFMT) == (want->mode & S_IFMT) &&
+	       is->mtime_ns == want->mtime_ns &&
+	       (!S_ISREG(want->mode) || is->size == want->size);
+}
+
+static void run_find(struct maker *maker, struct task *task)
+{
+	struct restore_node *node = task->node;
+	const struct handle dir = handle_of(maker, node->parent);
+	struct handle file;
+	enum rfs_err err =
+		dir.ops->open(&dir, node->name, NULL, HANDLE_LOOK, &file);
+
+	if (err == RFS_ERR_NOENT)
+		return;
+	node->seen = true;
+	if (err == RFS_ERR_OK && !is_as_made(node, &file.attr)) {
+		backup_say("restore", node->entry->path,
+			   "changed since the interrupted restore; left as it "
+			   "is");
+		atomic_store(&maker->transfer->status, CLI_FAILED);
+	} else if (node->entry->again) {
+		count(maker, node, err);
+	} else {
+		complete_entry(maker, node, err, &file);
+	}
+}
+
+/* --- one name --- */
+
+/* Children come before the mode that may forbid them. */
+static void run_dir(struct maker *maker, struct task *task)
+{
+	struct restore_node *node = task->node;
+	const struct handle parent = handle_of(maker, node->parent);
+	const struct raftfs_new as = {.who = parent.who, .mode = 0700};
+	struct handle dir;
+	bool is_new;
+	enum rfs_err err =
+		place_make_dir(&parent, node->name, &as, &dir, &is_new);
+
+	if (err == RFS_ERR_OK && !is_new && !maker->continues)
+		err = RFS_ERR_EXIST;
+	/* An earlier run may have finished it. */
+	if (err == RFS_ERR_OK && !is_new &&
+	    ((dir.attr.mode & 07777) != as.mode ||
+	     node->entry->xattr_count > 0))
+		err = restore_target_make_private(&dir);
+	if (err == RFS_ERR_OK)
+		node->ino = dir.attr.ino;
+	else
+		fail(maker, node, err);
+}
+
+static void run_finish_dir(struct maker *maker, struct task *task)
+{
+	struct handle dir = handle_of(maker, task->node);
+
+	complete_entry(maker, task->node, dir.ops->refresh(&dir), &dir);
+}
+
+static void run_plain(struct maker *maker, struct task *task)
+{
+	struct restore_node *node = task->node;
+	const struct handle dir = handle_of(maker, node->parent);
+	const struct raftfs_new as = new_of(node->entry);
+	struct handle file;
+	enum rfs_err err = dir.ops->make(&dir, node->name, &as,
+					 node->entry->target, &file);
+
+	complete_entry(maker, node, err, &file);
+}
+
+static void run_link(struct maker *maker, struct task *task)
+{
+	const struct restore_node *node = task->node;
+	const struct handle dir = handle_of(maker, node->parent);
+	const struct handle first = handle_of(maker, node->first);
+
+	if (maker->continues)
+		run_find(maker, task);
+	if (!node->seen)
+		count(maker, node, dir.ops->link(&first, &dir, node->name));
+}
+
+/* One log entry makes the name with all its content, so it needs no draft. */
+static void run_small(struct maker *maker, struct task *task)
+{
+	struct restore_node *node = task->node;
+	struct raftfs_new as = new_of(node->entry);
+	struct handle file = handle_of(maker, node);
+
+	as.mode &= 07777;
+	enum rfs_err err = handle_error_of_cluster(
+		raftfs_put(maker->fs, node->parent->ino, node->name, task->data,
+			   task->bytes, &as, &file.attr));
+
+	if (err == RFS_ERR_OK)
+		maker->transfer->done_bytes += task->bytes;
+	complete_entry(maker, node, err, &file);
+}
+
+/* --- files of several pieces --- */
+
+/* The content is worth having, also if an attribute is refused. */
+static void publish(struct maker_file *file)
+{
+	struct restore_node *node = file->node;
+	struct handle *made = &file->draft.file;
+	enum rfs_err err =
+		made->ops->set(made, &node->entry->attr, RAFTFS_SET_SIZE);
+	const enum rfs_err attr_err =
+		err == RFS_ERR_OK ? set_all(made, node->entry) : RFS_ERR_OK;
+
+	if (attr_err != RFS_ERR_OK)
+		fail(file->maker, node, attr_err);
+	if (maker_has_stopped(file->maker))
+		return;
+	if (err == RFS_ERR_OK)
+		err = draft_publish(&file->draft, node->name, false);
+	if (err == RFS_ERR_OK)
+		node->ino = made->attr.ino;
+	count(file->maker, node, err);
+}
+
+static void release(struct maker_file *file)
+{
+	if (atomic_fetch_sub(&file->pieces, 1) != 1)
+		return;
+	if (file->sound && !file->failed && !maker_has_stopped(file->maker))
+		publish(file);
+	draft_end(&file->draft);
+	free(file);
+}
+
+static void run_piece(struct maker *maker, struct task *task)
+{
+	struct maker_file *file = task->file;
+	const struct handle *made = &file->draft.file;
+	const struct raftfs_stretch part = {task->offset,
+					    task->offset + task->bytes};
+	const struct handle_data data = {task->data, &part, 1};
+
+	if (!file->failed && !maker_has_stopped(maker)) {
+		enum rfs_err err = made->ops->write(made, &data);
+
+		if (err == RFS_ERR_OK)
+			maker->transfer->done_bytes += task->bytes;
+		else if (!atomic_exchange(&file->failed, true))
+			fail(maker, file->node, err);
+	}
+	release(file);
+}
+
+/* --- tasks --- */
+
+static void run(void *ctx, struct pool_task *pool_task)
+{
+	struct maker *maker = ctx;
+	struct task *task = (struct task *)pool_task;
+
+	/* A piece counts for its file even when nothing is done for it. */
+	if (!maker_has_stopped(maker) || task->file != NULL)
+		task->run(maker, task);
+	free(task->data);
+	free(task);
+	sem_post(&maker->room);
+}
+
+static void add(struct maker *maker, struct task with)
+{
+	struct task *task = malloc(sizeof(*task));
+
+	CHECK(task != NULL);
+	*task = with;
+	while (sem_wait(&maker->room) != 0)
+		;
+	pool_add(maker->pool, &task->task);
+}
+
+/* False: a directory above it could not be made, which was reported. */
+static bool has_place(const struct restore_node *node)
+{
+	return node->parent != NULL && node->parent->ino != 0;
+}
+
+void maker_dir(struct maker *maker, struct restore_node *node)
+{
+	if (has_place(node))
+		add(maker, (struct task){.run = run_dir, .node = node});
+}
+
+void maker_find(struct maker *maker, struct restore_node *node)
+{
+	if (has_place(node))
+		add(maker, (struct task){.run = run_find, .node = node});
+}
+
+void maker_plain(struct maker *maker, struct restore_node *node)
+{
+	if (has_place(node))
+		add(maker, (struct task){.run = run_plain, .node = node});
+}
+
+void maker_link(struct maker *maker, struct restore_node *node)
+{
+	if (has_place(node) && node->first->ino != 0)
+		add(maker, (struct task){.run = run_link, .node = node});
+}
+
+void maker_small(struct maker *maker, struct restore_node *node, uint8_t *data,
+		 size_t bytes)
+{
+	if (has_place(node))
+		add(maker, (struct task){.run = run_small,
+					 .node = node,
+					 .data = data,
+					 .bytes = bytes});
+	else
+		free(data);
+}
+
+void maker_finish_dir(struct maker *maker, struct restore_node *node)
+{
+	if (node->ino != 0)
+		add(maker, (struct task){.run = run_finish_dir, .node = node});
+}
+
+struct maker_file *maker_file_begin(struct maker *maker,
+				    struct restore_node *node)
+{
+	const struct raftfs_new as = new_of(node->entry);
+
+	if (!has_place(node) || maker_has_stopped(maker))
+		return NULL;
+	struct maker_file *file = calloc(1, sizeof(*file));
+
+	CHECK(file != NULL);
+	file->dir = handle_of(maker, node->parent);
+	enum rfs_err err = draft_begin(&file->draft, &file->dir, &as, NULL);
+
+	if (err != RFS_ERR_OK) {
+		fail(maker, node, err);
+		free(file);
+		return NULL;
+	}
+	file->maker = maker;
+	file->node = node;
+	file->pieces = 1;
+	return file;
+}
+
+void maker_file_piece(struct maker_file *file, uint64_t offset, uint8_t *data,
+		      size_t bytes)
+{
+	file->pieces++;
+	add(file->maker, (struct task){.run = run_piece,
+				       .file = file,
+				       .data = data,
+				       .offset = offset,
+				       .bytes = bytes});
+}
+
+void maker_file_end(struct maker_file *file, bool sound)
+{
+	file->sound = sound;
+	release(file);
+}
+
+static void on_tick(void *ctx)
+{
+	struct maker *maker = ctx;
+
+	transfer_show(maker->transfer);
+}
+
+void maker_wait(struct maker *maker)
+{
+	pool_drain(maker->pool, on_tick);
+}
+
+struct maker *maker_new(struct transfer *transfer, bool continues)
+{
+	struct maker *maker = calloc(1, sizeof(*maker));
+
+	CHECK(maker != NULL);
+	maker->transfer = transfer;
+	maker->fs = transfer->cli->fs;
+	maker->continues = continues;
+	sem_init(&maker->room, 0, ROOM);
+	maker->pool = pool_new(THREADS, run, maker);
+	if (maker->pool != NULL)
+		return maker;
+	cli_fail("restore", RFS_ERR_NOMEM);
+	free(maker);
+	return NULL;
+}
+
+void maker_free(struct maker *maker)
+{
+	if (maker == NULL)
+		return;
+	maker_wait(maker);
+	pool_free(maker->pool);
+	sem_destroy(&maker->room);
+	free(maker);
+}

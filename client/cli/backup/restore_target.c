@@ -1,0 +1,177 @@
+/* The mark on the target directory, and who may enter it. */
+#include "client/cli/backup/restore_target.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "client/cli/copy/place.h"
+#include "storaged/core/auth/acl.h"
+
+#define MARK_BYTES (RAFTFS_CLUSTER_MAX + 64)
+
+/* --- the mark --- */
+
+/* No other user can forge root's mark. */
+static const char *mark_name(const struct handle *dir)
+{
+	return dir->who.uid == 0 ? "trusted.raftfs.restore"
+				 : "user.raftfs.restore";
+}
+
+static const char *mark_of(const struct restore_target *target,
+			   enum restore_stage stage, char text[MARK_BYTES])
+{
+	static const char *const words[] = {
+		[RESTORE_FILLING] = "filling",
+		[RESTORE_WHOLE] = "whole",
+		[RESTORE_PARTIAL] = "partial",
+	};
+	const struct manifest_head *head = target->head;
+
+	snprintf(text, MARK_BYTES, "%s %" PRIu64 " %" PRId64 " %s",
+		 words[stage], head->index, head->ts_ns, head->cluster);
+	return text;
+}
+
+static enum rfs_err set_mark(const struct restore_target *target,
+			     enum restore_stage stage)
+{
+	const struct handle *dir = &target->dir;
+	char text[MARK_BYTES];
+
+	mark_of(target, stage, text);
+	return dir->ops->setxattr(dir, mark_name(dir), text, strlen(text));
+}
+
+static enum rfs_err remove_xattr(const struct handle *dir, const char *name)
+{
+	const enum rfs_err err = dir->ops->setxattr(dir, name, NULL, 0);
+
+	/* NOTSUP: the cluster has no ACLs yet. */
+	return err == RFS_ERR_NODATA || err == RFS_ERR_NOTSUP ? RFS_ERR_OK
+							      : err;
+}
+
+/* The stage of a directory that is not empty. */
+static enum rfs_err read_mark(struct restore_target *target)
+{
+	const struct handle *dir = &target->dir;
+	char is[MARK_BYTES] = "", want[MARK_BYTES];
+	size_t bytes;
+	enum rfs_err err = dir->ops->getxattr(dir, mark_name(dir), is,
+					      sizeof(is) - 1, &bytes);
+
+	if (err == RFS_ERR_NODATA || err == RFS_ERR_RANGE)
+		return handle_refuse(RFS_ERR_NOTEMPTY,
+				     "not empty: restore into a new cluster, "
+				     "or with --into DIR into a new directory");
+	if (err != RFS_ERR_OK)
+		return err;
+	for (int stage = RESTORE_FILLING; stage <= RESTORE_PARTIAL; stage++)
+		if (strcmp(is, mark_of(target, stage, want)) == 0)
+			target->found = stage;
+	if (target->found == RESTORE_EMPTY)
+		return handle_refuse(RFS_ERR_NOTEMPTY,
+				     "not empty: it holds an unfinished "
+				     "restore of another backup; continue with "
+				     "the same files, or empty it");
+	if (target->found == RESTORE_FILLING &&
+	    (dir->attr.uid != dir->who.uid || (dir->attr.mode & 077) != 0))
+		return handle_refuse(RFS_ERR_PERM,
+				     "other users can enter this unfinished "
+				     "restore; empty it, or if they changed "
+				     "nothing, make it yours with mode 0700");
+	target->is_marked = true;
+	return RFS_ERR_OK;
+}
+
+/* --- the directory --- */
+
+enum rfs_err restore_target_make_private(struct handle *dir)
+{
+	const struct raftfs_attr want = {.mode = 0700, .uid = dir->who.uid};
+	enum rfs_err err =
+		dir->ops->set(dir, &want, RAFTFS_SET_UID | RAFTFS_SET_MODE);
+
+	if (err == RFS_ERR_OK)
+		err = remove_xattr(dir, ACL_ACCESS_NAME);
+	return err != RFS_ERR_OK ? err : remove_xattr(dir, ACL_DEFAULT_NAME);
+}
+
+static enum rfs_err find_or_make(struct cli *cli, const char *path,
+				 struct handle *dir)
+{
+	const struct raftfs_new as = {.who = cli->who, .mode = 0700};
+	struct place place;
+	enum rfs_err err = place_open(cli->fs, path, PLACE_FOLLOW, &place);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (!handle_is_open(&place.file))
+		err = place_make_dir(&place.dir, place.name, &as, dir, NULL);
+	else if (S_ISDIR(place.file.attr.mode))
+		err = handle_copy(&place.file, dir);
+	else
+		err = RFS_ERR_NOTDIR;
+	place_close(&place);
+	return err;
+}
+
+/* The size of a directory of the cluster is the number of its names. */
+static bool is_empty(const struct handle *dir)
+{
+	return dir->attr.size == 0;
+}
+
+static enum rfs_err begin(struct restore_target *target)
+{
+	enum rfs_err err = restore_target_make_private(&target->dir);
+
+	/* Until now, another user could add a name. */
+	if (err == RFS_ERR_OK && !is_empty(&target->dir))
+		return RFS_ERR_NOTEMPTY;
+	if (err == RFS_ERR_OK)
+		err = set_mark(target, RESTORE_FILLING);
+	target->is_marked = err == RFS_ERR_OK;
+	/* A user who is not the owner, or a remote root that is squashed. */
+	return err == RFS_ERR_PERM || err == RFS_ERR_ACCESS ? RFS_ERR_OK : err;
+}
+
+static int status_of(const struct restore_target *target, enum rfs_err err)
+{
+	return err == RFS_ERR_OK ? CLI_OK : handle_fail(target->path, err);
+}
+
+int restore_target_enter(struct restore_target *target)
+{
+	return status_of(target, is_empty(&target->dir) ? begin(target)
+							: read_mark(target));
+}
+
+int restore_target_open(struct cli *cli, const char *path,
+			const struct manifest_head *head,
+			struct restore_target *target)
+{
+	*target = (struct restore_target){.path = path, .head = head};
+	enum rfs_err err = find_or_make(cli, path, &target->dir);
+
+	return err == RFS_ERR_OK ? restore_target_enter(target)
+				 : status_of(target, err);
+}
+
+int restore_target_filled(const struct restore_target *target, bool is_whole)
+{
+	if (!target->is_marked)
+		return CLI_OK;
+	return status_of(target, set_mark(target, is_whole ? RESTORE_WHOLE
+							   : RESTORE_PARTIAL));
+}
+
+int restore_target_end(const struct restore_target *target)
+{
+	if (!target->is_marked)
+		return CLI_OK;
+	return status_of(target,
+			 remove_xattr(&target->dir, mark_name(&target->dir)));
+}

@@ -1,0 +1,37 @@
+/* The headers of one tar member, in the pax format of POSIX with the records
+ * that GNU tar and bsdtar both read: SCHILY.xattr, SCHILY.acl, GNU.sparse 1.0.
+ *
+ * libarchive reads backups, but its writer cannot keep names as bytes. It
+ * declares them UTF-8, so that bsdtar merges two that differ in normalisation,
+ * and it changes the names of extended attributes ("a b" to "a%20b").
+ */
+#ifndef RAFTFS_CLIENT_CLI_BACKUP_TAR_HEAD_H
+#define RAFTFS_CLIENT_CLI_BACKUP_TAR_HEAD_H
+
+#include "client/cli/backup/manifest.h"
+
+#define TAR_BLOCK_BYTES 512u
+
+struct tar_member {
+	const char *name; /* in the archive */
+	const struct manifest_entry *entry;
+	const char *link; /* the member that it is a hard link to, or NULL */
+	/* The data of a file with holes; NULL: it has none. */
+	const struct raftfs_stretch *stretches;
+	size_t stretch_count;
+};
+
+/* All that stands before the member's data, in whole blocks. The caller frees
+ * it. NULL: out of memory. */
+char *tar_head_format(const struct tar_member *member, size_t *bytes);
+
+/* Is the checksum of this header right, and written as we write it? */
+bool tar_head_is_sound(const char block[TAR_BLOCK_BYTES]);
+
+/* The zeros that fill the last block of so many bytes. */
+static inline size_t tar_padding(uint64_t bytes)
+{
+	return (size_t)(-bytes % TAR_BLOCK_BYTES);
+}
+
+#endif

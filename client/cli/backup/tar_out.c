@@ -1,0 +1,170 @@
+/* Headers, data and padding, one member after the other. */
+#include "client/cli/backup/tar_out.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/cli.h"
+#include "client/cli/backup/tar_head.h"
+#include "common/check.h"
+
+struct tar_out {
+	struct backup_out *out;
+	uint64_t offset; /* in the file being written */
+	uint64_t left_bytes; /* of the data that the last header announced */
+};
+
+static const char zeros[2 * TAR_BLOCK_BYTES];
+
+struct tar_out *tar_out_new(struct backup_out *out)
+{
+	struct tar_out *tar = calloc(1, sizeof(*tar));
+
+	if (tar == NULL)
+		cli_fail("tar archive", RFS_ERR_NOMEM);
+	else
+		tar->out = out;
+	return tar;
+}
+
+void tar_out_free(struct tar_out *tar)
+{
+	free(tar);
+}
+
+size_t tar_out_align(struct raftfs_stretch *stretches, size_t count,
+		     uint64_t size)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		struct raftfs_stretch wide = stretches[i];
+
+		wide.start -= wide.start % TAR_BLOCK_BYTES;
+		wide.end += tar_padding(wide.end);
+		if (wide.end > size)
+			wide.end = size;
+		if (kept > 0 && stretches[kept - 1].end >= wide.start)
+			stretches[kept - 1].end = wide.end;
+		else
+			stretches[kept++] = wide;
+	}
+	return kept;
+}
+
+/* --- headers --- */
+
+static uint64_t data_bytes(const struct tar_member *member)
+{
+	const struct raftfs_attr *attr = &member->entry->attr;
+	uint64_t bytes = 0;
+
+	if (!S_ISREG(attr->mode) || member->link != NULL)
+		return 0;
+	if (member->stretches == NULL)
+		return attr->size;
+	for (size_t i = 0; i < member->stretch_count; i++)
+		bytes += member->stretches[i].end - member->stretches[i].start;
+	return bytes;
+}
+
+static bool put_head(struct tar_out *tar, const struct tar_member *member)
+{
+	size_t bytes;
+	char *head = tar_head_format(member, &bytes);
+
+	CHECK(tar->left_bytes == 0);
+	if (head == NULL) {
+		cli_fail(member->name, RFS_ERR_NOMEM);
+		return false;
+	}
+	const bool ok = backup_out_write(tar->out, head, bytes);
+
+	free(head);
+	tar->offset = 0;
+	tar->left_bytes = data_bytes(member);
+	return ok;
+}
+
+static char *tree_path(const char *path, uint32_t mode)
+{
+	char *joined;
+
+	if (strcmp(path, ".") == 0)
+		return strdup(TAR_TREE_NAME "/");
+	return asprintf(&joined, TAR_TREE_NAME "/%s%s", path,
+			S_ISDIR(mode) ? "/" : "") < 0
+		       ? NULL
+		       : joined;
+}
+
+bool tar_out_entry(struct tar_out *tar, const struct manifest_entry *entry,
+		   const struct raftfs_stretch *stretches, size_t count,
+		   const char *link)
+{
+	const uint32_t mode = entry->attr.mode;
+
+	if (S_ISSOCK(mode))
+		return true;
+	char *name = tree_path(entry->path, mode);
+	char *first = link != NULL ? tree_path(link, mode) : NULL;
+	const struct tar_member member = {.name = name,
+					  .entry = entry,
+					  .link = first,
+					  .stretches = stretches,
+					  .stretch_count = count};
+	bool ok = name != NULL && (link == NULL || first != NULL);
+
+	if (ok)
+		ok = put_head(tar, &member);
+	else
+		cli_fail(entry->path, RFS_ERR_NOMEM);
+	free(name);
+	free(first);
+	return ok;
+}
+
+/* --- contents --- */
+
+bool tar_out_data(struct tar_out *tar, uint64_t offset, const void *data,
+		  size_t bytes)
+{
+	CHECK(offset >= tar->offset && bytes <= tar->left_bytes);
+	tar->offset = offset + bytes;
+	tar->left_bytes -= bytes;
+	if (!backup_out_write(tar->out, data, bytes))
+		return false;
+	return tar->left_bytes > 0 ||
+	       backup_out_write(tar->out, zeros, tar_padding(tar_out_at(tar)));
+}
+
+bool tar_out_text(struct tar_out *tar, const char *name, const void *text,
+		  size_t bytes)
+{
+	const struct manifest_entry entry = {
+		.attr = {.mode = S_IFREG | 0600, .size = bytes}};
+	const struct tar_member member = {.name = name, .entry = &entry};
+
+	return put_head(tar, &member) && tar_out_data(tar, 0, text, bytes);
+}
+
+uint64_t tar_out_at(struct tar_out *tar)
+{
+	return backup_out_bytes(tar->out);
+}
+
+bool tar_out_end(struct tar_out *tar, const char *manifest, size_t bytes)
+{
+	char text[BACKUP_END_BYTES];
+	struct backup_end end = {.manifest_at = tar_out_at(tar)};
+
+	if (!tar_out_text(tar, TAR_MANIFEST_NAME, manifest, bytes))
+		return false;
+	end.bytes = backup_out_bytes(tar->out);
+	end.crc64 = backup_out_crc64(tar->out);
+	end.manifest_crc64 = backup_crc64(0, manifest, bytes);
+	backup_end_format(&end, text);
+	return tar_out_text(tar, BACKUP_END_NAME, text, sizeof(text)) &&
+	       backup_out_write(tar->out, zeros, sizeof(zeros));
+}

@@ -1,0 +1,45 @@
+/* Copies the content of a file between handles. Holes are neither read nor,
+ * except to a stream, written. */
+#ifndef RAFTFS_CLIENT_CLI_COPY_CONTENT_H
+#define RAFTFS_CLIENT_CLI_COPY_CONTENT_H
+
+#include "client/cli/copy/handle.h"
+
+#define CONTENT_PARTS_MAX 256u
+
+/* A source that is read once, in pieces, up to the end that it has then. */
+struct content {
+	const struct handle *from;    /* borrowed */
+	_Atomic uint64_t *done_bytes; /* counts holes too; may be NULL */
+	bool has_failed;	      /* the error was one of the source */
+
+	struct raftfs_stretch *map; /* of a file with holes */
+	size_t map_count, map_index;
+	bool has_holes;
+
+	uint8_t *buffer;
+	size_t room_bytes;
+	struct raftfs_stretch parts[CONTENT_PARTS_MAX];
+	struct handle_data piece; /* read, and not written yet */
+	uint64_t offset;	  /* the end of all that was read */
+	bool has_ended;
+};
+
+void content_begin(struct content *content, const struct handle *from,
+		   _Atomic uint64_t *done_bytes);
+void content_end(struct content *content);
+
+/* Read the whole file if it has at most one window; *data is NULL if it is
+ * larger, or has holes and `keeps_holes` is set. *data is valid until the next
+ * call. content_write() may follow in any case. */
+RFS_MUST_USE enum rfs_err content_peek(struct content *content,
+				       bool keeps_holes, const uint8_t **data,
+				       size_t *bytes);
+
+/* Make `to` equal to the source; to->attr.size must be up to date. Within the
+ * cluster both files share the data. With `yields`, a signal ends the work
+ * (interrupt.h). */
+RFS_MUST_USE enum rfs_err content_write(struct content *content,
+					struct handle *to, bool yields);
+
+#endif

@@ -1,0 +1,173 @@
+/* The parts of handles that are the same for both sides. */
+#include "client/cli/copy/handle.h"
+
+#include <fcntl.h>
+#include <linux/limits.h>
+#include <linux/magic.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/vfs.h>
+
+#include "client/cli/cli.h"
+#include "client/cli/output/quote.h"
+#include "client/lib/session.h"
+
+enum rfs_err handle_copy(const struct handle *file, struct handle *copy)
+{
+	const int fd =
+		file->fs == NULL ? fcntl(file->fd, F_DUPFD_CLOEXEC, 0) : -1;
+
+	if (file->fs == NULL && fd < 0)
+		return handle_error_of_host();
+	*copy = *file;
+	copy->fd = fd;
+	copy->is_pinned = false;
+	return RFS_ERR_OK;
+}
+
+void handle_close(struct handle *file)
+{
+	if (handle_is_open(file))
+		file->ops->close(file);
+	file->ops = NULL;
+}
+
+/* A mount shows the cluster's inode numbers. The ctime, in nanoseconds, tells a
+ * mount of this cluster from other file systems. */
+static bool is_on_mount(struct handle local, struct handle remote)
+{
+	struct statfs space;
+
+	return fstatfs(local.fd, &space) == 0 &&
+	       space.f_type == FUSE_SUPER_MAGIC &&
+	       local.ops->refresh(&local) == RFS_ERR_OK &&
+	       remote.ops->refresh(&remote) == RFS_ERR_OK &&
+	       local.attr.ctime_ns == remote.attr.ctime_ns;
+}
+
+bool handle_is_same(const struct handle *a, const struct handle *b)
+{
+	if (!handle_is_open(a) || !handle_is_open(b) ||
+	    a->attr.ino != b->attr.ino)
+		return false;
+	if (a->fs == b->fs)
+		return a->dev == b->dev;
+	return a->fs == NULL ? is_on_mount(*a, *b) : is_on_mount(*b, *a);
+}
+
+/* --- extended attributes --- */
+
+struct xattr_room {
+	char names[2 * XATTR_LIST_MAX];
+	char value[XATTR_SIZE_MAX];
+	char present[XATTR_SIZE_MAX];
+};
+
+static bool vouches_for_content(const char *name)
+{
+	return strcmp(name, "security.capability") == 0 ||
+	       strcmp(name, "security.ima") == 0 ||
+	       strcmp(name, "security.evm") == 0;
+}
+
+/* An equal value is not set again: a user may not set a security label. */
+static enum rfs_err match_xattr(const struct handle *from,
+				const struct handle *to, const char *name,
+				struct xattr_room *room)
+{
+	size_t bytes, present_bytes;
+	enum rfs_err err = from->ops->getxattr(from, name, room->value,
+					       sizeof(room->value), &bytes);
+
+	if (err == RFS_ERR_NODATA)
+		return to->ops->setxattr(to, name, NULL, 0);
+	if (err != RFS_ERR_OK)
+		return err;
+	if (to->ops->getxattr(to, name, room->present, sizeof(room->present),
+			      &present_bytes) == RFS_ERR_OK &&
+	    present_bytes == bytes &&
+	    memcmp(room->value, room->present, bytes) == 0)
+		return RFS_ERR_OK;
+	return to->ops->setxattr(to, name, room->value, bytes);
+}
+
+enum rfs_err handle_match_xattrs(const struct handle *from,
+				 const struct handle *to, bool keeps_privileges)
+{
+	const struct handle *const both[] = {to, from};
+	struct xattr_room *room = malloc(sizeof(*room));
+	enum rfs_err err = room != NULL ? RFS_ERR_OK : RFS_ERR_NOMEM;
+
+	for (size_t i = 0; i < 2 && err == RFS_ERR_OK; i++) {
+		size_t bytes = 0;
+
+		err = both[i]->ops->listxattr(both[i], room->names,
+					      sizeof(room->names), &bytes);
+		for (const char *name = room->names;
+		     err == RFS_ERR_OK && name < room->names + bytes;
+		     name += strlen(name) + 1)
+			if (keeps_privileges || !vouches_for_content(name))
+				err = match_xattr(from, to, name, room);
+	}
+	free(room);
+	return err;
+}
+
+/* --- errors --- */
+
+/* The calls that clean up after an error replace errno and raftfs_reason(). */
+static _Thread_local struct {
+	enum rfs_err err;
+	bool is_whole; /* the text stands for the error, not beside it */
+	char text[512];
+} cause;
+
+enum rfs_err handle_refuse(enum rfs_err err, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(cause.text, sizeof(cause.text), format, args);
+	va_end(args);
+	cause.err = err;
+	cause.is_whole = true;
+	return err;
+}
+
+enum rfs_err handle_error_of_host(void)
+{
+	const enum rfs_err err = rfs_err_from_errno(errno);
+
+	return handle_refuse(err != RFS_ERR_OK ? err : RFS_ERR_IO, "%s",
+			     strerror(errno));
+}
+
+enum rfs_err handle_error_of_cluster(enum rfs_err err)
+{
+	if (err != RFS_ERR_OK) {
+		handle_refuse(err, "%s", raftfs_reason());
+		cause.is_whole = false;
+	}
+	return err;
+}
+
+int handle_fail(const char *path, enum rfs_err err)
+{
+	const bool is_known = cause.err == err;
+
+	cause.err = RFS_ERR_OK;
+	if (!is_known || !cause.is_whole) {
+		session_set_reason(is_known ? cause.text : "");
+		return cli_fail(path, err);
+	}
+	flockfile(stderr);
+	fputs("raftfs: ", stderr);
+	quote_print(stderr, path);
+	fputs(": ", stderr);
+	quote_print_text(stderr, cause.text);
+	fputc('\n', stderr);
+	funlockfile(stderr);
+	return CLI_FAILED;
+}

@@ -1,0 +1,20 @@
+/* Delays the end of the program by SIGINT, SIGTERM or SIGHUP, so that threads
+ * can leave their files in order. The signal ends it when the last delay ends.
+ * Any thread; delays may overlap. */
+#ifndef RAFTFS_CLIENT_CLI_COPY_INTERRUPT_H
+#define RAFTFS_CLIENT_CLI_COPY_INTERRUPT_H
+
+#include <stdbool.h>
+
+enum interrupt_delay {
+	INTERRUPT_TO_CLEAN_UP, /* lasts two seconds at most */
+	INTERRUPT_TO_FINISH,   /* has no limit */
+};
+
+/* False: a signal has come. Do not start the work, and do not end the delay. */
+bool interrupt_delay_begin(enum interrupt_delay delay);
+void interrupt_delay_end(enum interrupt_delay delay);
+
+bool interrupt_is_pending(void);
+
+#endif

@@ -1,0 +1,63 @@
+/* From a path to handles, on this host or in the cluster (SAFETY.md, C1).
+ *
+ * A path is resolved one name at a time. A symbolic link is followed only if no
+ * other user could have put it there: link and directory belong to the caller
+ * or to root, and others cannot write to the directory, or it is sticky.
+ */
+#ifndef RAFTFS_CLIENT_CLI_COPY_PLACE_H
+#define RAFTFS_CLIENT_CLI_COPY_PLACE_H
+
+#include "client/cli/copy/handle.h"
+
+/* The treatment of a symbolic link at the end of the path. */
+enum place_link {
+	PLACE_FOLLOW,
+	PLACE_FOLLOW_SLASH, /* follow it if a slash follows */
+	PLACE_KEEP,
+};
+
+struct place {
+	/* Not open, and "", if the path ends with no name: "/", ".", "..", or a
+	 * link of /proc. */
+	struct handle dir;
+	char name[RAFTFS_NAME_MAX + 1];
+	struct handle file; /* HANDLE_LOOK; not open if the name is free */
+	bool wants_dir;	    /* the path ends with a slash */
+};
+
+/* fs NULL: this host. Only the last name may be missing, and not as the target
+ * of a link. ACCESS: a link is not followed. After an error place_close() is
+ * allowed, but not needed. Report errors with handle_fail(). */
+RFS_MUST_USE enum rfs_err place_open(struct raftfs *fs, const char *path,
+				     enum place_link last, struct place *place);
+
+/* A place in the cluster holds nothing, and need not be closed. */
+void place_close(struct place *place);
+
+/* Whether no user but root and `owner` can change the names in dir. */
+bool place_is_private(const struct handle *dir, uint32_t owner);
+
+/* Whether dir is `top` or lies below it. */
+bool place_lies_in(const struct handle *dir, const struct handle *top);
+
+/* mkdir, or open the directory that is there; NOTDIR if anything else is there,
+ * also a link to a directory. is_new may be NULL. */
+RFS_MUST_USE enum rfs_err place_make_dir(const struct handle *parent,
+					 const char *name,
+					 const struct raftfs_new *as,
+					 struct handle *dir, bool *is_new);
+
+/* As mv(1) and ln(1) decide: into `to` under from's own name if `to` is a
+ * directory, else to `to` itself. */
+RFS_MUST_USE enum rfs_err place_find(struct raftfs *fs, const char *from,
+				     const char *to, uint64_t *parent,
+				     char name[RAFTFS_NAME_MAX + 1]);
+
+/* CLI_OK, or the exit code after the reason was printed. */
+RFS_MUST_USE int place_must_be_dir(struct raftfs *fs, const char *path);
+
+/* The last name of a path, without slashes at its end; false when it has none
+ * ("/", ".", ".."). name is RAFTFS_NAME_MAX + 1 bytes. */
+bool place_base_name(const char *path, char *name);
+
+#endif

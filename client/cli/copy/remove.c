@@ -1,0 +1,101 @@
+/* rm: names, and with -r whole trees. It is a walk without a source. */
+#include "client/cli/copy/walk.h"
+
+#define THREADS 16u
+
+struct rm_options {
+	bool recursive;
+	bool force;
+};
+
+static enum rfs_err visit(struct walk *walk, struct walk_item *item)
+{
+	const struct rm_options *options = walk->ctx;
+
+	if (S_ISDIR(item->to.attr.mode))
+		return options->recursive ? walk_descend(walk, item)
+					  : RFS_ERR_ISDIR;
+	enum rfs_err err = item->dir->ops->remove(item->dir, item->name, false);
+
+	walk->transfer->done_files += err == RFS_ERR_OK;
+	return err;
+}
+
+static enum rfs_err leave(struct walk *walk, struct walk_item *item)
+{
+	(void)walk;
+	return item->dir->ops->remove(item->dir, item->name, true);
+}
+
+static bool is_failure(struct walk *walk, const struct walk_item *item,
+		       enum rfs_err err)
+{
+	const struct rm_options *options = walk->ctx;
+
+	(void)item;
+	return err != RFS_ERR_NOENT || !options->force;
+}
+
+static void remove_operand(struct walk *walk, const char *path)
+{
+	struct handle no_source = {.ops = NULL};
+	struct place place;
+	enum rfs_err err =
+		place_open(walk->transfer->cli->fs, path, PLACE_KEEP, &place);
+
+	if (err == RFS_ERR_OK && !handle_is_open(&place.dir))
+		err = handle_refuse(RFS_ERR_INVALID,
+				    "\"/\", \".\" and \"..\" are not removed");
+	if (err == RFS_ERR_OK && !handle_is_open(&place.file))
+		err = RFS_ERR_NOENT;
+	if (err == RFS_ERR_OK)
+		walk_add(walk, &no_source, "", &place, path);
+	else if (is_failure(walk, NULL, err))
+		transfer_fail_handle(walk->transfer, path, err);
+}
+
+static bool rm_option(void *ctx, int letter, const char *value)
+{
+	struct rm_options *options = ctx;
+
+	(void)value;
+	if (letter == 'f')
+		options->force = true;
+	else
+		options->recursive = true;
+	return true;
+}
+
+int command_rm(struct cli *cli, int argc, char **argv)
+{
+	static const struct walk_verb verb = {
+		.threads = THREADS,
+		.visits_extra = true,
+		.visit = visit,
+		.leave = leave,
+		.is_failure = is_failure,
+	};
+	struct rm_options options = {.force = false};
+	struct transfer transfer;
+	struct walk walk;
+	int status = cli_options(cli, &argc, &argv, "fr", rm_option, &options);
+
+	if (status != CLI_OK)
+		return status;
+	if (argc == 0 && options.force)
+		return CLI_OK;
+	if (argc == 0)
+		return cli_usage("rm", "rm: PATH is missing");
+	status = cli_open(cli);
+	if (status != CLI_OK)
+		return status;
+	transfer_begin(&transfer, cli, "rm");
+	transfer.quiet = !options.recursive;
+	if (!walk_begin(&walk, &verb, &transfer, &options))
+		return transfer.status;
+	for (int i = 0; i < argc; i++)
+		remove_operand(&walk, argv[i]);
+	walk_end(&walk);
+	transfer_summary(&transfer);
+	return transfer.status;
+}

@@ -1,0 +1,119 @@
+/* Counts, the progress line and the summary. */
+#include "client/cli/copy/transfer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/copy/handle.h"
+#include "client/cli/copy/interrupt.h"
+#include "common/os/clock.h"
+#include "common/units.h"
+
+void transfer_begin(struct transfer *transfer, struct cli *cli,
+		    const char *verb)
+{
+	memset(transfer, 0, sizeof(*transfer));
+	transfer->cli = cli;
+	transfer->verb = verb;
+	transfer->started_ns = clock_raw_ns();
+	transfer->progress = isatty(STDERR_FILENO);
+}
+
+void transfer_fini(struct transfer *transfer)
+{
+	if (transfer->progress)
+		fprintf(stderr, "\r\033[K");
+	transfer->progress = false;
+}
+
+static void count_failure(struct transfer *transfer, int status)
+{
+	int ok = CLI_OK;
+
+	atomic_compare_exchange_strong(&transfer->status, &ok, status);
+}
+
+void transfer_fail(struct transfer *transfer, const char *path,
+		   enum rfs_err err)
+{
+	count_failure(transfer, cli_fail(path, err));
+}
+
+void transfer_fail_errno(struct transfer *transfer, const char *path)
+{
+	count_failure(transfer, cli_fail_errno(path));
+}
+
+/* After a signal all work fails, and the program is about to end. */
+void transfer_fail_handle(struct transfer *transfer, const char *path,
+			  enum rfs_err err)
+{
+	count_failure(transfer, interrupt_is_pending()
+					? CLI_FAILED
+					: handle_fail(path, err));
+}
+
+/* --- what a person sees --- */
+
+static double seconds(const struct transfer *transfer)
+{
+	int64_t ns = clock_raw_ns() - transfer->started_ns;
+
+	return ns > 0 ? (double)ns / 1e9 : 1e-9;
+}
+
+/* By bytes and by files; the slower of the two is the honest guess. */
+static double eta_s(uint64_t done, uint64_t found, double spent)
+{
+	if (done == 0 || found <= done)
+		return 0;
+	return spent * (double)(found - done) / (double)done;
+}
+
+void transfer_show(void *ctx)
+{
+	const struct transfer *transfer = ctx;
+	char done[24], rate[24];
+	double spent = seconds(transfer);
+	double by_bytes =
+		eta_s(transfer->done_bytes, transfer->found_bytes, spent);
+	double by_files =
+		eta_s(transfer->done_files, transfer->found_files, spent);
+
+	if (!transfer->progress)
+		return;
+	fprintf(stderr,
+		"\r%s: %" PRIu64 " of %" PRIu64 " files, %s, %s/s, "
+		"%.0f files/s, ETA %.0f s\033[K",
+		transfer->verb, transfer->done_files, transfer->found_files,
+		units_format_size(transfer->done_bytes, done, sizeof(done)),
+		units_format_size(
+			(uint64_t)((double)transfer->done_bytes / spent), rate,
+			sizeof(rate)),
+		(double)transfer->done_files / spent,
+		by_bytes > by_files ? by_bytes : by_files);
+}
+
+bool transfer_is_hole(const uint8_t *data, size_t bytes)
+{
+	return bytes > 0 && data[0] == 0 &&
+	       memcmp(data, data + 1, bytes - 1) == 0;
+}
+
+void transfer_summary(struct transfer *transfer)
+{
+	double spent = seconds(transfer);
+
+	transfer_fini(transfer);
+	if (transfer->quiet)
+		return;
+	fprintf(stderr, "%s: %" PRIu64 " files", transfer->verb,
+		transfer->done_files);
+	if (transfer->done_bytes > 0)
+		fprintf(stderr, ", %.1f MiB",
+			(double)transfer->done_bytes / (double)MIB);
+	fprintf(stderr, " in %.2f s (%.0f files/s)\n", spent,
+		(double)transfer->done_files / spent);
+}

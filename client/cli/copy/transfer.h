@@ -1,0 +1,52 @@
+/* The output of a command that handles many files: progress, failures, and one
+ * line of totals. */
+#ifndef RAFTFS_CLIENT_CLI_COPY_TRANSFER_H
+#define RAFTFS_CLIENT_CLI_COPY_TRANSFER_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "client/cli/cli.h"
+#include "client/cli/copy/pool.h"
+
+/* The part of a large file that is in memory at a time. */
+#define TRANSFER_PIECE_BYTES (4u * 1024 * 1024)
+
+struct transfer {
+	struct cli *cli;
+	const char *verb; /* "put" */
+	bool quiet;	  /* no summary */
+	bool progress;	  /* stderr is a terminal */
+	int64_t started_ns;
+
+	_Atomic uint64_t found_files;
+	_Atomic uint64_t found_bytes;
+	_Atomic uint64_t done_files;
+	_Atomic uint64_t done_bytes;
+	_Atomic int status; /* enum cli_exit, the first that is not OK */
+};
+
+void transfer_begin(struct transfer *transfer, struct cli *cli,
+		    const char *verb);
+
+/* Call it now and then; ctx is the transfer. */
+void transfer_show(void *ctx);
+
+/* Both erase the progress line. The totals go to stderr. */
+void transfer_summary(struct transfer *transfer);
+void transfer_fini(struct transfer *transfer);
+
+/* Print and count a failure of raftfs.h, of a system call, or of a handle
+ * (handle.h). Any thread. */
+void transfer_fail(struct transfer *transfer, const char *path,
+		   enum rfs_err err);
+void transfer_fail_errno(struct transfer *transfer, const char *path);
+void transfer_fail_handle(struct transfer *transfer, const char *path,
+			  enum rfs_err err);
+
+/* Zeros only: nothing needs to be written for them. */
+bool transfer_is_hole(const uint8_t *data, size_t bytes);
+
+#endif

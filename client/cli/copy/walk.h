@@ -1,0 +1,79 @@
+/* Walks a source tree and a target tree side by side, with several threads.
+ *
+ * Each name is opened in its open directory, and no symbolic link is followed.
+ * So the walk stays inside both trees, whatever others do to them meanwhile. A
+ * target that is the source, or lies in it, is refused (SAFETY.md, C1 and C2).
+ *
+ *	visit(item) -> walk_descend() -> all items below it -> leave(item)
+ */
+#ifndef RAFTFS_CLIENT_CLI_COPY_WALK_H
+#define RAFTFS_CLIENT_CLI_COPY_WALK_H
+
+#include "client/cli/copy/place.h"
+#include "client/cli/copy/transfer.h"
+
+/* One name. Its handles are closed when it is done. */
+struct walk_item {
+	struct pool_task task;
+	struct handle from; /* not open: the source lacks the name */
+	struct handle to;   /* not open: the target lacks it */
+	/* The target's directory. An operand such as "/" has none, and no name.
+	 */
+	const struct handle *dir;
+	const char *name;
+	const char *from_path, *to_path; /* for messages */
+	bool is_new;			 /* `to` is a directory just made */
+	bool source_failed;		 /* the error is about from_path */
+
+	/* The rest is the walk's. */
+	struct walk_item *parent, *top;
+	struct handle own_dir;
+	struct raftfs_attr from_seen, to_seen; /* in listings; mode 0: not */
+	_Atomic size_t unfinished;	       /* itself, and its children */
+	bool has_descended;
+	char text[];
+};
+
+struct walk;
+
+struct walk_verb {
+	unsigned int threads;
+	bool visits_extra; /* also the names that only the target has */
+	enum rfs_err (*visit)(struct walk *walk, struct walk_item *item);
+	enum rfs_err (*leave)(struct walk *walk, struct walk_item *item);
+	/* May be NULL. False: do not report this error. */
+	bool (*is_failure)(struct walk *walk, const struct walk_item *item,
+			   enum rfs_err err);
+};
+
+struct walk {
+	const struct walk_verb *verb;
+	struct transfer *transfer; /* gets failures, and what is found */
+	void *ctx;
+	_Atomic bool is_stopped; /* set it to skip all that is left */
+	struct pool *pool;
+	size_t operands;
+};
+
+/* False: no threads could be started, which was reported. */
+RFS_MUST_USE bool walk_begin(struct walk *walk, const struct walk_verb *verb,
+			     struct transfer *transfer, void *ctx);
+
+/* Start at an operand. Takes and closes `from`, which may be not open, and the
+ * handles of `to`. Only from the thread that began the walk. */
+void walk_add(struct walk *walk, struct handle *from, const char *from_path,
+	      struct place *to, const char *to_path);
+
+/* For visit(), when item->to is a directory: visit the names in it and in
+ * item->from, if that is a directory. leave() follows unless this fails. */
+RFS_MUST_USE enum rfs_err walk_descend(struct walk *walk,
+				       struct walk_item *item);
+
+/* Let the owner of a read-only directory change its names. */
+RFS_MUST_USE enum rfs_err walk_make_writable(struct handle *dir);
+
+/* Wait for all that was added; walk_end() also ends the threads. */
+void walk_wait(struct walk *walk);
+void walk_end(struct walk *walk);
+
+#endif

@@ -1,0 +1,14 @@
+/* --at: commands that read an earlier tree. */
+#ifndef RAFTFS_CLIENT_CLI_FILES_AT_H
+#define RAFTFS_CLIENT_CLI_FILES_AT_H
+
+#include "client/cli/cli.h"
+
+/* From now on paths start at the root of this snapshot, or of the tree at this
+ * time; the error of a time goes to stderr. Returns the exit code. */
+RFS_MUST_USE int at_enter(struct cli *cli, const char *name_or_time);
+
+/* cli_open(), then at_enter() if --at was given. */
+RFS_MUST_USE int at_open(struct cli *cli);
+
+#endif

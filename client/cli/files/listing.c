@@ -1,0 +1,105 @@
+/* Pages of a directory, gathered and sorted. */
+#include "client/cli/files/listing.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum rfs_err listing_add(struct listing *listing, const char *name,
+			 const struct raftfs_attr *attr)
+{
+	if (listing->count == listing->room) {
+		const size_t room = 2 * listing->room + 16;
+		struct listing_entry *more =
+			realloc(listing->entries, room * sizeof(*more));
+
+		if (more == NULL)
+			return RFS_ERR_NOMEM;
+		listing->entries = more;
+		listing->room = room;
+	}
+	struct listing_entry *entry = &listing->entries[listing->count];
+
+	entry->name = strdup(name);
+	if (entry->name == NULL)
+		return RFS_ERR_NOMEM;
+	entry->attr = *attr;
+	listing->count++;
+	return RFS_ERR_OK;
+}
+
+/* A node that does not send attributes with names is asked for each. Who may
+ * list a directory, but not search it, learns only the type. */
+static enum rfs_err add_entry(struct raftfs *fs, struct listing *listing,
+			      const struct raftfs_entry *from)
+{
+	struct raftfs_attr attr = from->attr;
+
+	/* A name that could leave the directory is not a name. */
+	if (strchr(from->name, '/') != NULL || strcmp(from->name, ".") == 0 ||
+	    strcmp(from->name, "..") == 0 || from->name[0] == '\0')
+		return RFS_ERR_CORRUPT;
+	if (attr.ino == 0) {
+		enum rfs_err err = raftfs_getattr(fs, from->ino, &attr);
+
+		if (err == RFS_ERR_NOENT)
+			return RFS_ERR_OK; /* went meanwhile */
+		if (err == RFS_ERR_STALE)
+			attr = (struct raftfs_attr){.ino = from->ino,
+						    .mode = from->mode};
+		else if (err != RFS_ERR_OK)
+			return err;
+	}
+	return listing_add(listing, from->name, &attr);
+}
+
+static int by_name(const void *a, const void *b)
+{
+	const struct listing_entry *left = a;
+	const struct listing_entry *right = b;
+
+	return strcmp(left->name, right->name);
+}
+
+void listing_sort(struct listing *listing)
+{
+	if (listing->count > 1)
+		qsort(listing->entries, listing->count,
+		      sizeof(*listing->entries), by_name);
+}
+
+enum rfs_err listing_read(struct raftfs *fs, uint64_t ino,
+			  struct listing *listing)
+{
+	enum rfs_err err = RFS_ERR_OK;
+	uint64_t cookie = 0;
+	bool end = false;
+
+	*listing = (struct listing){.count = 0};
+	while (!end && err == RFS_ERR_OK) {
+		struct raftfs_page page;
+
+		err = raftfs_readdir(fs, ino, cookie, true, &page);
+		if (err != RFS_ERR_OK)
+			break;
+		if (page.count > 0)
+			cookie = page.entries[page.count - 1].cookie;
+		end = page.end;
+		for (size_t i = 0; i < page.count && err == RFS_ERR_OK; i++)
+			err = add_entry(fs, listing, &page.entries[i]);
+		raftfs_page_free(&page);
+	}
+	if (err != RFS_ERR_OK) {
+		listing_free(listing);
+		return err;
+	}
+	listing_sort(listing);
+	return RFS_ERR_OK;
+}
+
+void listing_free(struct listing *listing)
+{
+	for (size_t i = 0; i < listing->count; i++)
+		free(listing->entries[i].name);
+	free(listing->entries);
+	*listing = (struct listing){.count = 0};
+}

@@ -1,0 +1,256 @@
+/* raftfs quota: what directories and users may use, and what they do. */
+#include <errno.h>
+#include <inttypes.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/cli.h"
+#include "client/cli/output/json.h"
+#include "client/cli/output/quote.h"
+#include "client/cli/usage.h"
+#include "common/units.h"
+
+#define PATH_BYTES 4096
+
+/* --- whose --- */
+
+/* "user=NAME" or "user=UID". */
+static bool parse_user(const char *text, uint32_t *uid)
+{
+	const struct passwd *user = getpwnam(text);
+	char *end;
+
+	if (user != NULL) {
+		*uid = user->pw_uid;
+		return true;
+	}
+	errno = 0;
+	unsigned long number = strtoul(text, &end, 10);
+
+	*uid = (uint32_t)number;
+	return *text >= '0' && *text <= '9' && *end == '\0' && errno == 0 &&
+	       number <= UINT32_MAX;
+}
+
+/* A directory or a user; CLI_OK, or the exit code after the fault was said. */
+static int find_subject(struct cli *cli, const char *text,
+			struct raftfs_quota *quota)
+{
+	struct raftfs_attr attr;
+
+	if (strncmp(text, "user=", 5) == 0)
+		return parse_user(text + 5, &quota->uid)
+			       ? CLI_OK
+			       : cli_usage("quota",
+					   "quota: there is no user %s",
+					   text + 5);
+	enum rfs_err err = raftfs_walk(cli->fs, text, true, &attr);
+
+	if (err == RFS_ERR_OK && !S_ISDIR(attr.mode))
+		err = RFS_ERR_NOTDIR;
+	quota->ino = attr.ino;
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail(text, err);
+}
+
+/* --- set and clear --- */
+
+static int take_limit(const char *text, struct raftfs_quota *quota)
+{
+	char *end;
+
+	if (strncmp(text, "bytes=", 6) == 0 &&
+	    units_parse_size(text + 6, &quota->bytes_max) == RFS_ERR_OK)
+		return CLI_OK;
+	if (strncmp(text, "files=", 6) == 0 && text[6] >= '0' &&
+	    text[6] <= '9') {
+		quota->files_max = strtoull(text + 6, &end, 10);
+		if (*end == '\0')
+			return CLI_OK;
+	}
+	return cli_usage("quota", "quota: %s: not bytes=SIZE or files=NUMBER",
+			 text);
+}
+
+static int change(struct cli *cli, int argc, char **argv, bool clears)
+{
+	struct raftfs_quota quota = {.ino = 0};
+	int status = CLI_OK;
+
+	if (argc < 1 || clears != (argc == 1))
+		return cli_usage("quota", "quota: of what%s?",
+				 clears ? "" : ", and how much");
+	for (int i = 1; i < argc && status == CLI_OK; i++)
+		status = take_limit(argv[i], &quota);
+	if (status != CLI_OK)
+		return status;
+	if (!clears && quota.bytes_max == 0 && quota.files_max == 0)
+		return cli_usage("quota", "quota: 0 is no limit; use clear");
+	status = cli_open(cli);
+	if (status == CLI_OK)
+		status = find_subject(cli, argv[0], &quota);
+	if (status != CLI_OK)
+		return status;
+	enum rfs_err err = raftfs_set_quota(cli->fs, &quota);
+
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail(argv[0], err);
+}
+
+/* --- list --- */
+
+/* The name of a directory in its parent. */
+static bool find_name(struct raftfs *fs, uint64_t parent, uint64_t ino,
+		      char name[RAFTFS_NAME_MAX + 1])
+{
+	struct raftfs_page page;
+	uint64_t cookie = 0;
+	bool found = false, end = false;
+
+	while (!found && !end &&
+	       raftfs_readdir(fs, parent, cookie, false, &page) == RFS_ERR_OK) {
+		for (size_t i = 0; i < page.count && !found; i++) {
+			found = page.entries[i].ino == ino;
+			if (found)
+				snprintf(name, RAFTFS_NAME_MAX + 1, "%s",
+					 page.entries[i].name);
+			cookie = page.entries[i].cookie;
+		}
+		end = page.end || page.count == 0;
+		raftfs_page_free(&page);
+	}
+	return found;
+}
+
+/* From the directory up to the root; "inode N" when it is gone by now. */
+static void find_path(struct raftfs *fs, uint64_t ino, char path[PATH_BYTES])
+{
+	char name[RAFTFS_NAME_MAX + 1];
+	size_t at = PATH_BYTES - 1;
+	uint64_t top = ino;
+
+	path[at] = '\0';
+	while (top != RAFTFS_ROOT_INO) {
+		struct raftfs_attr parent;
+
+		if (raftfs_lookup(fs, top, "..", &parent) != RFS_ERR_OK ||
+		    !find_name(fs, parent.ino, top, name) ||
+		    strlen(name) + 1 > at) {
+			snprintf(path, PATH_BYTES, "inode %" PRIu64, ino);
+			return;
+		}
+		at -= strlen(name);
+		memcpy(path + at, name, strlen(name));
+		path[--at] = '/';
+		top = parent.ino;
+	}
+	if (path[at] == '\0')
+		path[--at] = '/';
+	memmove(path, path + at, PATH_BYTES - at);
+}
+
+static void name_subject(struct cli *cli, const struct raftfs_quota *quota,
+			 char text[PATH_BYTES])
+{
+	const struct passwd *user = getpwuid(quota->uid);
+
+	if (quota->ino != 0)
+		find_path(cli->fs, quota->ino, text);
+	else if (user != NULL)
+		snprintf(text, PATH_BYTES, "user=%s", user->pw_name);
+	else
+		snprintf(text, PATH_BYTES, "user=%" PRIu32, quota->uid);
+}
+
+static void print_json(struct json *json, const char *subject,
+		       const struct raftfs_quota *quota)
+{
+	json_open(json, NULL, '{');
+	json_text(json, quota->ino ? "path" : "user",
+		  quota->ino ? subject : subject + 5);
+	if (quota->ino == 0)
+		json_uint(json, "uid", quota->uid);
+	json_uint(json, "bytes", quota->bytes);
+	json_uint(json, "bytes_max", quota->bytes_max);
+	json_uint(json, "files", quota->files);
+	json_uint(json, "files_max", quota->files_max);
+	json_bool(json, "counting", quota->counting);
+	json_close(json, '}');
+}
+
+static void print_text(const char *subject, const struct raftfs_quota *quota)
+{
+	char used[24], most[24] = "-", files[24] = "-";
+
+	if (quota->bytes_max > 0)
+		units_format_size(quota->bytes_max, most, sizeof(most));
+	if (quota->files_max > 0)
+		snprintf(files, sizeof(files), "%" PRIu64, quota->files_max);
+	printf("%12s %12s %12" PRIu64 " %12s  ",
+	       units_format_size(quota->bytes, used, sizeof(used)), most,
+	       quota->files, files);
+	if (quota->ino == 0 || subject[0] != '/')
+		quote_print_text(stdout, subject);
+	else
+		quote_print(stdout, subject);
+	puts(quota->counting ? " (still counting)" : "");
+}
+
+static int list(struct cli *cli, int argc, char **argv)
+{
+	struct raftfs_quota *quotas = NULL, asked = {.ino = 0};
+	char *subject = malloc(PATH_BYTES);
+	struct json json;
+	size_t count = 0;
+	int status = subject != NULL ? cli_open(cli) : CLI_FAILED;
+
+	if (status == CLI_OK && argc > 0)
+		status = find_subject(cli, argv[0], &asked);
+	if (status != CLI_OK)
+		goto out;
+	enum rfs_err err = raftfs_quotas(cli->fs, asked.ino, &quotas, &count);
+
+	if (err != RFS_ERR_OK) {
+		status = cli_fail("quota", err);
+		goto out;
+	}
+	if (cli->json) {
+		json_init(&json, stdout);
+		json_open(&json, NULL, '[');
+	} else if (count > 0) {
+		printf("%12s %12s %12s %12s\n", "used", "limit", "files",
+		       "limit");
+	}
+	for (size_t i = 0; i < count; i++) {
+		if (argc > 0 && asked.ino == 0 && quotas[i].uid != asked.uid)
+			continue;
+		name_subject(cli, &quotas[i], subject);
+		if (cli->json)
+			print_json(&json, subject, &quotas[i]);
+		else
+			print_text(subject, &quotas[i]);
+	}
+	if (cli->json)
+		json_close(&json, ']');
+out:
+	free(quotas);
+	free(subject);
+	return status;
+}
+
+int command_quota(struct cli *cli, int argc, char **argv)
+{
+	int status = cli_options(cli, &argc, &argv, "", NULL, NULL);
+
+	if (status != CLI_OK)
+		return status;
+	if (argc == 0)
+		return list(cli, 0, argv);
+	if (strcmp(argv[0], "list") == 0 && argc <= 2)
+		return list(cli, argc - 1, argv + 1);
+	if (strcmp(argv[0], "set") == 0)
+		return change(cli, argc - 1, argv + 1, false);
+	if (strcmp(argv[0], "clear") == 0)
+		return change(cli, argc - 1, argv + 1, true);
+	return cli_usage("quota", "quota: set, list or clear is missing");
+}

@@ -1,0 +1,477 @@
+/* A walk with an earlier tree as its source, and the present one as target. */
+#include "client/cli/files/rollback.h"
+
+#include <inttypes.h>
+#include <search.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/copy/content.h"
+#include "client/cli/copy/draft.h"
+#include "client/cli/copy/put_file.h"
+#include "client/cli/copy/walk.h"
+#include "common/check.h"
+#include "common/pastino.h"
+
+#define THREADS 32u /* their changes share commits */
+/* The second pass shrinks files, and the third grows others. The limit is for
+ * a tree that other programs keep changing. */
+#define PASSES_MAX 32u
+/* A replaced file counts for its quota until all mounts have said that they do
+ * not have it open. */
+#define IDLE_PASSES_MAX 10u
+#define IDLE_S		1u
+
+struct rollback {
+	const struct rollback_order *order;
+	struct transfer transfer;
+	unsigned int pass;	/* from 1 */
+	pthread_mutex_t links;	/* one file with several names at a time */
+	pthread_mutex_t lock;	/* the three below */
+	void *notes;		/* struct note, a tree of tsearch(3) */
+	void *reported;		/* paths, likewise */
+	struct listing blocked; /* paths that found no room in this pass */
+	_Atomic uint64_t restored, removed, unchanged, dirs_made;
+};
+
+/* Facts about an inode, earlier or present: their numbers differ. */
+struct note {
+	uint64_t ino;
+	uint64_t twin;	/* earlier: the present inode that stands for it */
+	bool is_twin;	/* the rest is for present inodes */
+	bool is_inside; /* all its names are to be replaced */
+	unsigned int pass;
+	uint32_t blocked_names; /* in that pass */
+};
+
+static int by_ino(const void *a, const void *b)
+{
+	const struct note *left = a, *right = b;
+
+	return (left->ino > right->ino) - (left->ino < right->ino);
+}
+
+static struct note read_note(struct rollback *r, uint64_t ino)
+{
+	struct note note = {.ino = ino};
+
+	pthread_mutex_lock(&r->lock);
+	struct note **found = tfind(&note, &r->notes, by_ino);
+
+	if (found != NULL)
+		note = **found;
+	pthread_mutex_unlock(&r->lock);
+	return note;
+}
+
+/* The caller has the lock. */
+static struct note *edit_note(struct rollback *r, uint64_t ino)
+{
+	struct note *note = calloc(1, sizeof(*note));
+
+	CHECK(note != NULL);
+	note->ino = ino;
+	struct note **found = tsearch(note, &r->notes, by_ino);
+
+	CHECK(found != NULL);
+	if (*found != note)
+		free(note);
+	return *found;
+}
+
+static void note_twin(struct rollback *r, uint64_t then, uint64_t now)
+{
+	pthread_mutex_lock(&r->lock);
+	edit_note(r, then)->twin = now;
+	edit_note(r, now)->is_twin = true;
+	pthread_mutex_unlock(&r->lock);
+}
+
+/* --- failures --- */
+
+static void note_blocked(struct rollback *r, const struct walk_item *item)
+{
+	CHECK(listing_add(&r->blocked, item->to_path, &item->to.attr) ==
+	      RFS_ERR_OK);
+	if (!handle_is_open(&item->to))
+		return;
+	struct note *note = edit_note(r, item->to.attr.ino);
+
+	if (note->pass != r->pass)
+		note->blocked_names = 0;
+	note->pass = r->pass;
+	note->is_inside |= S_ISDIR(item->to.attr.mode) ||
+			   ++note->blocked_names >= item->to.attr.nlink;
+}
+
+static int by_text(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/* A later pass meets the same errors again. */
+static bool is_first_report(struct rollback *r, const char *path)
+{
+	if (tfind(path, &r->reported, by_text) != NULL)
+		return false;
+	char *copy = strdup(path);
+
+	CHECK(copy != NULL && tsearch(copy, &r->reported, by_text) != NULL);
+	return true;
+}
+
+static bool is_failure(struct walk *walk, const struct walk_item *item,
+		       enum rfs_err err)
+{
+	struct rollback *r = walk->ctx;
+
+	/* Without the cluster or the moment, all that follows would fail too.
+	 */
+	if (err == RFS_ERR_NO_QUORUM || err == RFS_ERR_CLOSED ||
+	    err == RFS_ERR_TIMEDOUT || err == RFS_ERR_UNKNOWN ||
+	    err == RFS_ERR_STALE)
+		walk->is_stopped = true;
+	pthread_mutex_lock(&r->lock);
+	if (err == RFS_ERR_DQUOT)
+		note_blocked(r, item);
+	const bool is_reported =
+		err != RFS_ERR_DQUOT && is_first_report(r, item->to_path);
+
+	pthread_mutex_unlock(&r->lock);
+	return is_reported;
+}
+
+/* --- attributes --- */
+
+static bool is_unchanged(const struct walk_item *item)
+{
+	return handle_is_open(&item->to) &&
+	       item->to.attr.ino == pastino_own(item->from.attr.ino) &&
+	       item->to.attr.version == item->from.attr.version;
+}
+
+/* As with cp -p, users other than root keep what they cannot give away. */
+static enum rfs_err restore_owner(const struct raftfs_attr *then,
+				  struct handle *now)
+{
+	if (now->attr.uid == then->uid && now->attr.gid == then->gid)
+		return RFS_ERR_OK;
+	enum rfs_err err =
+		now->ops->set(now, then, RAFTFS_SET_UID | RAFTFS_SET_GID);
+
+	if (err == RFS_ERR_PERM)
+		err = now->ops->set(now, then, RAFTFS_SET_GID);
+	return err == RFS_ERR_PERM ? RFS_ERR_OK : err;
+}
+
+/* The owner comes first, because a change of it removes privileges. */
+static enum rfs_err restore_attributes(const struct handle *then,
+				       struct handle *now)
+{
+	const uint32_t set = RAFTFS_SET_ATIME | RAFTFS_SET_MTIME |
+			     (S_ISLNK(then->attr.mode) ? 0 : RAFTFS_SET_MODE);
+	struct raftfs_attr want = then->attr;
+	enum rfs_err err = restore_owner(&then->attr, now);
+
+	want.mode = store_mode(&then->attr, &now->attr);
+	if (err == RFS_ERR_OK)
+		err = handle_match_xattrs(then, now, true);
+	return err == RFS_ERR_OK ? now->ops->set(now, &want, set) : err;
+}
+
+/* --- files --- */
+
+static enum rfs_err remove_present(struct rollback *r, struct walk_item *item)
+{
+	enum rfs_err err = item->dir->ops->remove(item->dir, item->name,
+						  S_ISDIR(item->to.attr.mode));
+
+	if (err == RFS_ERR_OK) {
+		handle_close(&item->to);
+		r->removed++;
+	}
+	return err;
+}
+
+static enum rfs_err make_copy(const struct walk_item *item, struct draft *draft)
+{
+	const struct handle *then = &item->from;
+	const struct raftfs_new as = {
+		.who = then->who,
+		.mode = (then->attr.mode & S_IFMT) | S_IRUSR | S_IWUSR,
+		.rdev = then->attr.rdev,
+	};
+	enum rfs_err err = RFS_ERR_OK;
+	struct content content;
+	char *target = NULL;
+
+	if (S_ISLNK(as.mode))
+		err = then->ops->readlink(then, &target);
+	if (err == RFS_ERR_OK)
+		err = draft_begin(draft, item->dir, &as, target);
+	free(target);
+	content_begin(&content, then, NULL);
+	if (err == RFS_ERR_OK && S_ISREG(as.mode))
+		err = content_write(&content, &draft->file, true);
+	content_end(&content);
+	return err == RFS_ERR_OK ? restore_attributes(then, &draft->file) : err;
+}
+
+static enum rfs_err replace(struct rollback *r, struct walk_item *item,
+			    uint64_t twin)
+{
+	const struct handle *dir = item->dir;
+	const struct handle linked = handle_of_inode(
+		dir->fs, dir->who, &(struct raftfs_attr){.ino = twin});
+	struct draft draft = {.dir = dir};
+	enum rfs_err err = twin != 0 ? draft_begin_link(&draft, dir, &linked)
+				     : make_copy(item, &draft);
+
+	if (err == RFS_ERR_OK)
+		err = draft_publish(&draft, item->name, true);
+	if (err == RFS_ERR_OK)
+		note_twin(r, item->from.attr.ino, draft.file.attr.ino);
+	draft_end(&draft);
+	return err;
+}
+
+/* Present data may lie where the earlier file has none. It counts for the quota
+ * while the earlier data arrives, unless the file is emptied first. */
+static bool has_data_in_holes(const struct walk_item *item)
+{
+	const struct raftfs_attr *then = &item->from.attr;
+
+	return then->blocks * S_BLKSIZE < then->size ||
+	       item->to.attr.size > then->size;
+}
+
+static enum rfs_err overwrite(struct rollback *r, struct walk_item *item)
+{
+	const struct raftfs_attr empty = {.size = 0};
+	const struct raftfs_attr writable = {.mode = S_IRUSR | S_IWUSR};
+	struct handle *now = &item->to;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (!(now->attr.mode & S_IWUSR) ||
+	    now->attr.mode != item->from.attr.mode)
+		err = now->ops->set(now, &writable, RAFTFS_SET_MODE);
+	if (err == RFS_ERR_OK)
+		err = store_overwrite(&item->from, now);
+	if (err == RFS_ERR_DQUOT && has_data_in_holes(item) &&
+	    now->ops->set(now, &empty, RAFTFS_SET_SIZE) == RFS_ERR_OK)
+		err = store_overwrite(&item->from, now);
+	if (err == RFS_ERR_OK)
+		err = restore_attributes(&item->from, now);
+	if (err == RFS_ERR_OK)
+		note_twin(r, item->from.attr.ino, now->attr.ino);
+	return err;
+}
+
+/* The present file gives its room to the earlier one. That must not change a
+ * file that has a name outside of the restored tree. */
+static enum rfs_err replace_without_room(struct rollback *r,
+					 struct walk_item *item)
+{
+	const struct raftfs_attr *then = &item->from.attr;
+	const struct handle *now = &item->to;
+	const struct note note = read_note(r, now->attr.ino);
+
+	if (!note.is_inside || note.is_twin ||
+	    now->ops->reserve(now, &item->from) != RFS_ERR_OK)
+		return RFS_ERR_DQUOT;
+	if (S_ISREG(then->mode) && S_ISREG(now->attr.mode) &&
+	    then->uid == now->attr.uid &&
+	    (now->who.uid == 0 || now->who.uid == then->uid))
+		return overwrite(r, item);
+	enum rfs_err err = item->dir->ops->remove(item->dir, item->name, false);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	handle_close(&item->to);
+	return replace(r, item, 0);
+}
+
+static enum rfs_err restore_name(struct rollback *r, struct walk_item *item)
+{
+	const uint64_t twin = read_note(r, item->from.attr.ino).twin;
+	const bool exists = handle_is_open(&item->to);
+
+	if (twin != 0 ? exists && item->to.attr.ino == twin
+		      : is_unchanged(item)) {
+		r->unchanged += r->pass == 1;
+		if (item->from.attr.nlink > 1)
+			note_twin(r, item->from.attr.ino, item->to.attr.ino);
+		return RFS_ERR_OK;
+	}
+	enum rfs_err err = replace(r, item, twin);
+
+	if (err == RFS_ERR_DQUOT && r->pass > 1 && exists && twin == 0)
+		err = replace_without_room(r, item);
+	r->restored += err == RFS_ERR_OK;
+	return err;
+}
+
+static enum rfs_err restore_file(struct rollback *r, struct walk_item *item)
+{
+	if (item->from.attr.nlink < 2)
+		return restore_name(r, item);
+	pthread_mutex_lock(&r->links);
+	enum rfs_err err = restore_name(r, item);
+
+	pthread_mutex_unlock(&r->links);
+	return err;
+}
+
+/* --- the walk --- */
+
+static bool is_dir(const struct handle *file)
+{
+	return handle_is_open(file) && S_ISDIR(file->attr.mode);
+}
+
+static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
+{
+	const struct raftfs_new as = {.who = item->from.who, .mode = S_IRWXU};
+	struct rollback *r = walk->ctx;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (handle_is_open(&item->to) && !is_dir(&item->to))
+		err = remove_present(r, item);
+	if (err == RFS_ERR_OK && !handle_is_open(&item->to))
+		err = place_make_dir(item->dir, item->name, &as, &item->to,
+				     &item->is_new);
+	r->dirs_made += item->is_new;
+	if (err == RFS_ERR_OK)
+		err = walk_make_writable(&item->to);
+	return err == RFS_ERR_OK ? walk_descend(walk, item) : err;
+}
+
+static enum rfs_err visit(struct walk *walk, struct walk_item *item)
+{
+	struct rollback *r = walk->ctx;
+	const bool existed = handle_is_open(&item->from);
+
+	if (r->order->keeps_new && !existed)
+		return RFS_ERR_OK;
+	if (r->order->keeps_new && handle_is_open(&item->to) &&
+	    is_dir(&item->from) != is_dir(&item->to))
+		return RFS_ERR_EXIST;
+	if (is_dir(&item->from) || is_dir(&item->to))
+		return enter_dir(walk, item);
+	return existed ? restore_file(r, item) : remove_present(r, item);
+}
+
+static enum rfs_err leave(struct walk *walk, struct walk_item *item)
+{
+	struct rollback *r = walk->ctx;
+	enum rfs_err err;
+
+	if (is_dir(&item->from)) {
+		err = item->to.ops->refresh(&item->to);
+		if (err != RFS_ERR_OK || is_unchanged(item))
+			return err;
+		return restore_attributes(&item->from, &item->to);
+	}
+	err = remove_present(r, item);
+	if (err != RFS_ERR_OK || !handle_is_open(&item->from))
+		return err;
+	return restore_file(r, item);
+}
+
+/* The root has no name, and needs none as long as it stays a directory. */
+static enum rfs_err locate(const struct rollback *r, struct place *place)
+{
+	const struct rollback_order *order = r->order;
+	enum rfs_err err =
+		place_open(order->source.fs, order->path, PLACE_KEEP, place);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (order->must_be_new && r->pass == 1 && handle_is_open(&place->file))
+		return RFS_ERR_EXIST;
+	return handle_is_open(&place->dir) || is_dir(&order->source)
+		       ? RFS_ERR_OK
+		       : RFS_ERR_INVALID;
+}
+
+/* False: the pass did not get through. Later passes have one thread, so that
+ * the room which a file has found is still there when it is used. */
+static bool run_pass(struct rollback *r)
+{
+	const char *path = r->order->path;
+	const struct walk_verb verb = {
+		.threads = r->pass == 1 ? THREADS : 1,
+		.visits_extra = true,
+		.visit = visit,
+		.leave = leave,
+		.is_failure = is_failure,
+	};
+	struct handle source = r->order->source;
+	struct place place;
+	struct walk walk;
+	enum rfs_err err = locate(r, &place);
+
+	if (err != RFS_ERR_OK) {
+		transfer_fail_handle(&r->transfer, path, err);
+		if (err == RFS_ERR_NOENT)
+			fprintf(stderr, "raftfs: make or restore its directory "
+					"first\n");
+		r->transfer.quiet = true;
+		return false;
+	}
+	if (!walk_begin(&walk, &verb, &r->transfer, r))
+		return false;
+	walk_add(&walk, &source, path, &place, path);
+	walk_end(&walk);
+	return !walk.is_stopped;
+}
+
+static uint64_t count_changes(const struct rollback *r)
+{
+	return r->restored + r->removed + r->dirs_made;
+}
+
+static void run_passes(struct rollback *r)
+{
+	unsigned int idle_passes = 0;
+
+	for (r->pass = 1; r->pass <= PASSES_MAX; r->pass++) {
+		const uint64_t before = count_changes(r);
+
+		listing_free(&r->blocked);
+		if (!run_pass(r) || r->blocked.count == 0)
+			break;
+		if (r->pass == 1 || count_changes(r) > before) {
+			idle_passes = 0;
+			continue;
+		}
+		if (before == 0 || ++idle_passes > IDLE_PASSES_MAX)
+			break;
+		sleep(IDLE_S);
+	}
+	listing_sort(&r->blocked);
+	for (size_t i = 0; i < r->blocked.count; i++)
+		transfer_fail_handle(&r->transfer, r->blocked.entries[i].name,
+				     RFS_ERR_DQUOT);
+	listing_free(&r->blocked);
+}
+
+int rollback_run(struct cli *cli, const struct rollback_order *order)
+{
+	struct rollback r = {.order = order,
+			     .links = PTHREAD_MUTEX_INITIALIZER,
+			     .lock = PTHREAD_MUTEX_INITIALIZER};
+
+	transfer_begin(&r.transfer, cli, "snapshot restore");
+	r.transfer.progress = false;
+	run_passes(&r);
+	tdestroy(r.notes, free);
+	tdestroy(r.reported, free);
+	if (!r.transfer.quiet)
+		printf("%" PRIu64 " restored, %" PRIu64 " removed, %" PRIu64
+		       " unchanged\n",
+		       r.restored, r.removed, r.unchanged);
+	return r.transfer.status;
+}

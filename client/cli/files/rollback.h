@@ -1,0 +1,28 @@
+/* Makes a file or a tree what it was at a moment, with ordinary changes.
+ *
+ * Files that have not changed are left alone. Each other file is made as a
+ * draft, shares its data with the moment, and replaces the present one in one
+ * step. The tree as a whole does not change in one step; a rollback that was
+ * interrupted can be run again.
+ *
+ * If a quota has no room for a draft, further passes follow. They overwrite or
+ * remove the present file first, if the earlier one fits in its place.
+ */
+#ifndef RAFTFS_CLIENT_CLI_FILES_ROLLBACK_H
+#define RAFTFS_CLIENT_CLI_FILES_ROLLBACK_H
+
+#include "client/cli/cli.h"
+#include "client/cli/copy/handle.h"
+
+struct rollback_order {
+	struct handle source; /* an inode of the past */
+	const char *path;     /* in the present */
+	bool keeps_new;	      /* names that the moment lacks stay */
+	bool must_be_new;     /* path must not exist */
+};
+
+/* Prints each failure, and a summary. Returns the exit code. */
+RFS_MUST_USE int rollback_run(struct cli *cli,
+			      const struct rollback_order *order);
+
+#endif

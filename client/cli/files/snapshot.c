@@ -1,0 +1,265 @@
+/* raftfs snapshot: make, list, remove and restore snapshots; set the window. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/files/at.h"
+#include "client/cli/output/json.h"
+#include "client/cli/copy/place.h"
+#include "client/cli/output/quote.h"
+#include "client/cli/files/rollback.h"
+#include "client/cli/output/show.h"
+#include "common/units.h"
+
+struct options {
+	const char *to;
+	bool keep;
+	int64_t step_ns;
+};
+
+static void print_snapshot(struct cli *cli, struct json *json,
+			   const struct raftfs_snapshot *snapshot)
+{
+	char time[SHOW_TIME_BYTES];
+
+	if (cli->json) {
+		json_open(json, NULL, '{');
+		json_text(json, "name", snapshot->name);
+		json_int(json, "time_ns", snapshot->ts_ns);
+		json_uint(json, "index", snapshot->index);
+		json_close(json, '}');
+		return;
+	}
+	printf("%s  index %-10" PRIu64 " ", show_time(snapshot->ts_ns, time),
+	       snapshot->index);
+	quote_print(stdout, snapshot->name);
+	printf("\n");
+}
+
+static int create(struct cli *cli, char **operands,
+		  const struct options *options)
+{
+	struct raftfs_snapshot snapshot;
+	struct json json;
+	enum rfs_err err = raftfs_snapshot_create(cli->fs, operands[0]);
+
+	(void)options;
+	if (err == RFS_ERR_OK)
+		err = raftfs_snapshot_find(cli->fs, operands[0], &snapshot);
+	if (err != RFS_ERR_OK)
+		return cli_fail(operands[0], err);
+	json_init(&json, stdout);
+	print_snapshot(cli, &json, &snapshot);
+	return CLI_OK;
+}
+
+static int list(struct cli *cli, char **operands, const struct options *options)
+{
+	struct raftfs_snapshot *snapshots;
+	struct json json;
+	size_t count;
+	enum rfs_err err = raftfs_snapshots(cli->fs, &snapshots, &count);
+
+	(void)operands;
+	(void)options;
+	if (err != RFS_ERR_OK)
+		return cli_fail("snapshot", err);
+	json_init(&json, stdout);
+	if (cli->json)
+		json_open(&json, NULL, '[');
+	for (size_t i = 0; i < count; i++)
+		print_snapshot(cli, &json, &snapshots[i]);
+	if (cli->json)
+		json_close(&json, ']');
+	free(snapshots);
+	return CLI_OK;
+}
+
+static int remove_each(struct cli *cli, char **operands,
+		       const struct options *options)
+{
+	int status = CLI_OK;
+
+	(void)options;
+	for (; *operands != NULL; operands++) {
+		enum rfs_err err = raftfs_snapshot_remove(cli->fs, *operands);
+
+		if (err != RFS_ERR_OK)
+			status = cli_worst(status, cli_fail(*operands, err));
+	}
+	return status;
+}
+
+static int restore(struct cli *cli, char **operands,
+		   const struct options *options)
+{
+	static char root[] = "/";
+	char *path = operands[1] != NULL ? operands[1] : root;
+	struct rollback_order order = {
+		.path = options->to != NULL ? options->to : path,
+		.keeps_new = options->keep,
+		.must_be_new = options->to != NULL,
+	};
+	struct place source;
+
+	/* An unset variable of a script must not mean the whole tree. */
+	if (path[0] == '\0')
+		return cli_usage("snapshot", "snapshot restore: PATH is empty");
+	/* A slash at its end would ask for a directory, then and now. */
+	for (size_t end = strlen(path) - 1; end > 0 && path[end] == '/'; end--)
+		path[end] = '\0';
+	int status = at_enter(cli, operands[0]);
+
+	if (status != CLI_OK)
+		return status;
+	enum rfs_err err = place_open(cli->fs, path, PLACE_KEEP, &source);
+
+	if (err == RFS_ERR_OK && !handle_is_open(&source.file))
+		err = RFS_ERR_NOENT;
+	if (err != RFS_ERR_OK)
+		return handle_fail(path, err);
+	order.source = source.file;
+	raftfs_set_root(cli->fs, RAFTFS_ROOT_INO);
+	return rollback_run(cli, &order);
+}
+
+/* As it would be typed: "36h". */
+static const char *format_length(int64_t ns, char *text, size_t bytes)
+{
+	static const char *const units[] = {"1d", "1h", "1min", "1s", "1ms"};
+	int64_t unit_ns;
+
+	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+		if (units_parse_duration(units[i], &unit_ns) == RFS_ERR_OK &&
+		    ns % unit_ns == 0) {
+			snprintf(text, bytes, "%" PRId64 "%s", ns / unit_ns,
+				 units[i] + 1);
+			return text;
+		}
+	return units_format_duration(ns, text, bytes);
+}
+
+static void print_window(struct cli *cli, const struct raftfs_history *history)
+{
+	char length[24], step[24], oldest[SHOW_TIME_BYTES];
+	struct json json;
+
+	if (cli->json) {
+		json_init(&json, stdout);
+		json_open(&json, NULL, '{');
+		json_int(&json, "window_ns", history->window_ns);
+		json_int(&json, "step_ns", history->step_ns);
+		json_int(&json, "oldest_ns", history->oldest_ns);
+		json_close(&json, '}');
+	} else if (history->window_ns == 0) {
+		printf("no window\n");
+	} else {
+		printf("window of %s in steps of %s; it begins at %s\n",
+		       format_length(history->window_ns, length,
+				     sizeof(length)),
+		       format_length(history->step_ns, step, sizeof(step)),
+		       show_time(history->oldest_ns, oldest));
+	}
+}
+
+static int window(struct cli *cli, char **operands,
+		  const struct options *options)
+{
+	struct raftfs_history history;
+	enum rfs_err err = RFS_ERR_OK;
+	int64_t window_ns = 0;
+
+	if (operands[0] == NULL && options->step_ns != 0)
+		return cli_usage("snapshot",
+				 "snapshot window: LENGTH is missing");
+	if (operands[0] != NULL) {
+		if (strcmp(operands[0], "off") != 0 &&
+		    units_parse_duration(operands[0], &window_ns) != RFS_ERR_OK)
+			return cli_usage(
+				"snapshot",
+				"snapshot window: %s: not a length of time",
+				operands[0]);
+		err = raftfs_set_window(cli->fs, window_ns,
+					options->step_ns ? options->step_ns
+							 : NS_PER_SEC);
+	}
+	if (err == RFS_ERR_OK)
+		err = raftfs_history(cli->fs, &history);
+	if (err != RFS_ERR_OK)
+		return cli_fail("window", err);
+	print_window(cli, &history);
+	return CLI_OK;
+}
+
+static const struct verb {
+	const char *name;
+	/* The operands end with NULL. */
+	int (*run)(struct cli *cli, char **operands,
+		   const struct options *options);
+	int operands_min, operands_max;
+} verbs[] = {
+	{"list", list, 0, 0},
+	{"create", create, 1, 1},
+	{"remove", remove_each, 1, INT32_MAX},
+	{"restore", restore, 1, 2},
+	{"window", window, 0, 1},
+};
+
+static const struct verb *find_verb(const char *name)
+{
+	for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++)
+		if (strcmp(verbs[i].name, name) == 0)
+			return &verbs[i];
+	return NULL;
+}
+
+static bool take_option(void *ctx, int letter, const char *value)
+{
+	struct options *options = ctx;
+
+	if (letter == 's')
+		return units_parse_duration(value, &options->step_ns) ==
+			       RFS_ERR_OK &&
+		       options->step_ns > 0;
+	if (letter == 't')
+		options->to = value;
+	else
+		options->keep = true;
+	return true;
+}
+
+int command_snapshot(struct cli *cli, int argc, char **argv)
+{
+	static const struct option longs[] = {
+		{"json", no_argument, NULL, 'j'},
+		{"help", no_argument, NULL, 'h'},
+		{"keep", no_argument, NULL, 'k'},
+		{"to", required_argument, NULL, 't'},
+		{"step", required_argument, NULL, 's'},
+		{NULL, 0, NULL, 0},
+	};
+	struct options options = {.to = NULL};
+	int status = cli_long_options(cli, "snapshot", &argc, &argv, "h", longs,
+				      take_option, &options);
+
+	if (status != CLI_OK)
+		return status;
+	const struct verb *verb = find_verb(argc > 0 ? *argv++ : "list");
+	const int count = argc > 0 ? argc - 1 : 0;
+
+	if (verb == NULL)
+		return cli_usage("snapshot", "snapshot: there is no \"%s\"",
+				 argv[-1]);
+	if (count < verb->operands_min || count > verb->operands_max)
+		return cli_usage("snapshot", "snapshot %s: %s", verb->name,
+				 count == 0 ? "NAME is missing"
+					    : "too many operands");
+	if (((options.to != NULL || options.keep) && verb->run != restore) ||
+	    (options.step_ns != 0 && verb->run != window))
+		return cli_usage("snapshot",
+				 "snapshot %s does not take that option",
+				 verb->name);
+	status = cli_open(cli);
+	return status == CLI_OK ? verb->run(cli, argv, &options) : status;
+}

@@ -1,0 +1,24 @@
+/* The checks that judge.c runs on each node. They add what they find, and name
+ * the command that helps. Pure. */
+#ifndef RAFTFS_CLIENT_CLI_HEALTH_CHECKS_H
+#define RAFTFS_CLIENT_CLI_HEALTH_CHECKS_H
+
+#include "client/cli/health/findings.h"
+
+typedef void checks_of_node(struct findings *found,
+			    const struct ask_node *node);
+
+/* checks_daemons.c: processes that do not run or do not answer. */
+checks_of_node checks_supervisor, checks_daemons, checks_services,
+	checks_restarts, checks_sandboxes;
+
+/* checks_links.c: the connections from this node to the others. */
+checks_of_node checks_peers, checks_links, checks_time_links;
+
+/* checks_disks.c: the disk and the data on it. */
+checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
+
+/* checks_time.c: cluster time and file time. */
+checks_of_node checks_drift, checks_clock, checks_file_time;
+
+#endif

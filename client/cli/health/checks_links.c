@@ -1,0 +1,252 @@
+/* Finds nodes and ports that cannot be reached, and tells the two apart. */
+#include <string.h>
+
+#include "client/cli/health/checks.h"
+#include "common/units.h"
+#include "proto/refusals.h"
+
+/* In this time a daemon dials a peer again, and timesyncd asks one again. */
+#define REDIAL_NS (1 * NS_PER_SEC)
+#define REPOLL_NS (6 * NS_PER_SEC)
+/* Bits of the last three time requests; the newest may be under way. */
+#define RECENT_POLLS 0x07u
+
+static const char *const linked[] = {"raftd", "storaged"};
+#define LINKED_COUNT (sizeof(linked) / sizeof(linked[0]))
+
+static bool is_only_asked(const struct findings *found,
+			  const struct ask_node *node)
+{
+	return !node->reported && ask_is_alone(found->nodes);
+}
+
+static bool has_run_for(const struct ask_node *node, const char *daemon,
+			int64_t least_ns)
+{
+	const DistributedFs__ChildStatus *child = ask_child(node, daemon);
+
+	return child != NULL && child->uptime_ns > least_ns;
+}
+
+/* Why the raftds of the two nodes refuse each other; "" if they do not. */
+static const char *refusal(const struct ask_node *node, const char *peer)
+{
+	const DistributedFs__RaftStatus *raft = ask_raft(node);
+
+	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++)
+		if (strcmp(raft->peers[i]->name, peer) == 0)
+			return raft->peers[i]->refused;
+	return "";
+}
+
+static void add_refused(struct findings *found, const struct ask_node *node,
+			const char *peer, const char *why)
+{
+	enum fault_code code = FAULT_LINK_REFUSED;
+	struct judge_fault *fault;
+
+	if (strstr(why, REFUSALS_OTHER_VERSION) != NULL)
+		code = FAULT_PROTOCOL_MISMATCH;
+	if (strstr(why, REFUSALS_LOST_LOG) != NULL)
+		code = FAULT_LOG_MISSING;
+	fault = findings_add(found, code, peer);
+	SAY(fault->part, "%s", ask_name(node));
+	SAY(fault->fault, "%s: no connection to %s: %s", ask_name(node), peer,
+	    why);
+	if (code == FAULT_PROTOCOL_MISMATCH)
+		SAY(fault->next,
+		    "on %s and %s: raftfs --version; upgrade the older one",
+		    ask_name(node), peer);
+	else
+		SAY(fault->next, "on %s: raftfs status", peer);
+}
+
+/* --- nodes that report nothing --- */
+
+static bool reaches(const struct ask_node *node, const char *peer)
+{
+	for (size_t d = 0; d < LINKED_COUNT; d++) {
+		const DistributedFs__LinkStatus *link =
+			ask_link(node, linked[d], peer);
+
+		if (link != NULL && link->out)
+			return true;
+	}
+	return false;
+}
+
+static bool any_reaches(const struct ask_nodes *nodes, const char *peer)
+{
+	for (size_t i = 0; i < nodes->count; i++)
+		if (reaches(&nodes->node[i], peer))
+			return true;
+	return false;
+}
+
+static void add_unreachable(struct findings *found, const struct ask_node *node,
+			    const char *peer)
+{
+	const DistributedFs__LinkStatus *raft = ask_link(node, "raftd", peer);
+	const DistributedFs__LinkStatus *data =
+		ask_link(node, "storaged", peer);
+	const struct ask_node *other = ask_named(found->nodes, peer);
+	enum fault_code code = FAULT_NODE_DOWN;
+	struct judge_fault *fault;
+	char ports[256] = "";
+
+	/* While our own links have not timed out, those of others prove
+	 * nothing. */
+	if (other != NULL && (other->raft_err == RFS_ERR_TIMEDOUT ||
+			      other->storage_err == RFS_ERR_TIMEDOUT))
+		code = FAULT_NODE_SILENT;
+	else if (!reaches(node, peer) && any_reaches(found->nodes, peer))
+		code = FAULT_LINK_DOWN;
+	fault = findings_add(found, code, peer);
+	if (raft != NULL && data != NULL)
+		SAY(ports, " (%s ports %u and %u)%s%s", raft->address,
+		    raft->port, data->port, raft->why[0] != '\0' ? ": " : "",
+		    raft->why);
+	if (code == FAULT_NODE_SILENT)
+		SAY(fault->fault,
+		    "%s: connected but does not answer; it may be paused",
+		    peer);
+	else
+		SAY(fault->fault, "%s: no connection to %s%s", ask_name(node),
+		    peer, ports);
+	if (code == FAULT_LINK_DOWN)
+		SAY(fault->next,
+		    "other nodes reach %s: look for a firewall between the two "
+		    "nodes",
+		    peer);
+	else
+		SAY(fault->next, "on %s: raftfs status", peer);
+	if (found->leader == NULL)
+		fault->effect = "it does not count for a majority here";
+}
+
+void checks_peers(struct findings *found, const struct ask_node *node)
+{
+	const DistributedFs__RaftStatus *raft = ask_raft(node);
+
+	if (!is_only_asked(found, node))
+		return;
+	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++) {
+		const DistributedFs__RaftPeer *peer = raft->peers[i];
+		const struct ask_node *other =
+			ask_named(found->nodes, peer->name);
+
+		if (other == NULL && peer->connected)
+			continue; /* its version sends no reports */
+		if (peer->refused[0] != '\0')
+			add_refused(found, node, peer->name, peer->refused);
+		else if (other == NULL || other->supervisor == NULL)
+			add_unreachable(found, node, peer->name);
+	}
+	/* Without raftd, the members are those that storaged asked. */
+	for (size_t i = 1; raft == NULL && i < found->nodes->count; i++)
+		if (found->nodes->node[i].supervisor == NULL)
+			add_unreachable(found, node,
+					found->nodes->node[i].name);
+}
+
+/* --- links between daemons that work --- */
+
+static void add_port(struct findings *found, const struct ask_node *node,
+		     const char *daemon, const DistributedFs__LinkStatus *link)
+{
+	struct judge_fault *fault =
+		findings_add(found, FAULT_LINK_DOWN, link->name);
+
+	SAY(fault->part, "%s %s", ask_name(node), daemon);
+	SAY(fault->fault, "%s: no connection to %s of %s (%s port %u)%s%s",
+	    ask_name(node), daemon, link->name, link->address, link->port,
+	    link->why[0] != '\0' ? ": " : "", link->why);
+	SAY(fault->next,
+	    "look for a firewall between the two nodes; see: %s status nodes",
+	    found->raftfs);
+}
+
+static bool report_was_lost(const struct ask_node *node, const char *daemon)
+{
+	return (strcmp(daemon, "raftd") == 0
+			? node->raft_err
+			: node->storage_err) == RFS_ERR_CLOSED;
+}
+
+static void check_link(struct findings *found, const struct ask_node *from,
+		       const struct ask_node *to, const char *daemon)
+{
+	const DistributedFs__LinkStatus *link =
+		ask_link(from, daemon, ask_name(to));
+	const char *refused = refusal(from, ask_name(to));
+	bool only_asked = is_only_asked(found, from);
+
+	if (link == NULL || !ask_works(to, daemon))
+		return;
+	if (ask_link_works(link) &&
+	    !(only_asked && report_was_lost(to, daemon)))
+		return;
+	/* A link that should have carried a report counts at once. Others get
+	 * the time to dial. */
+	if (!only_asked && (link->out_ns < REDIAL_NS ||
+			    !has_run_for(to, daemon, 2 * REDIAL_NS)))
+		return;
+	if (refused[0] == '\0')
+		add_port(found, from, daemon, link);
+	else if (!ask_is_alone(found->nodes) && strcmp(daemon, "raftd") == 0)
+		add_refused(found, from, link->name, refused);
+}
+
+/* Other checks explain why a node takes no part. */
+static bool takes_part(const struct findings *found,
+		       const struct ask_node *node)
+{
+	const DistributedFs__RaftStatus *raft = ask_raft(node);
+
+	return findings_is_member(found, ask_name(node)) &&
+	       (raft == NULL || raft->standing_why[0] == '\0') &&
+	       (!node->reported ||
+		refusal(&found->nodes->node[0], node->name)[0] == '\0');
+}
+
+void checks_links(struct findings *found, const struct ask_node *node)
+{
+	if (!takes_part(found, node))
+		return;
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct ask_node *to = &found->nodes->node[i];
+
+		if (!takes_part(found, to))
+			continue;
+		for (size_t d = 0; d < LINKED_COUNT; d++)
+			check_link(found, node, to, linked[d]);
+	}
+}
+
+void checks_time_links(struct findings *found, const struct ask_node *node)
+{
+	const DistributedFs__TimesyncStatus *clock = ask_clock(node);
+
+	for (size_t i = 0; clock != NULL && i < clock->n_peers; i++) {
+		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
+		const struct ask_node *to = ask_named(found->nodes, peer->name);
+		struct judge_fault *fault;
+
+		if (!peer->chosen || peer->time_port == 0 ||
+		    peer->timeouts < 2 || (peer->reach & RECENT_POLLS) != 0)
+			continue;
+		if (to == NULL || !takes_part(found, to) ||
+		    !has_run_for(to, "timesyncd", REPOLL_NS))
+			continue;
+		fault = findings_add(found, FAULT_TIME_LINK_DOWN, peer->name);
+		SAY(fault->part, "%s timesyncd", ask_name(node));
+		SAY(fault->fault,
+		    "%s: no answer from timesyncd of %s (%s UDP port %u)",
+		    ask_name(node), peer->name, peer->time_address,
+		    peer->time_port);
+		SAY(fault->next,
+		    "look for a firewall between the two nodes; see: %s clock "
+		    "sources",
+		    found->raftfs);
+	}
+}

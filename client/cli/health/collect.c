@@ -1,0 +1,487 @@
+/* Finds the daemons to ask, and asks all of them at once. */
+#include "client/cli/health/collect.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/lib/control.h"
+#include "client/lib/endpoints.h"
+#include "common/os/clock.h"
+#include "common/units.h"
+#include "proto/activity.h"
+#include "proto/sockets.h"
+
+#define LIMIT_NS (2 * NS_PER_SEC)
+#define STATUS	 DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS
+#define CLUSTER	 DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CLUSTER
+
+/* Longer than daemons wait for their peers; a daemon that hangs is still named
+ * within two seconds. */
+#define STATUS_LIMIT_NS (1800 * NS_PER_MS)
+
+enum rfs_err ask(const char *run_dir, const char *socket,
+		 const DistributedFs__ControlRequest *request,
+		 DistributedFs__ControlReply **reply)
+{
+	return control_ask(run_dir, socket, request, LIMIT_NS, reply);
+}
+
+void ask_free(DistributedFs__ControlReply *reply)
+{
+	if (reply != NULL)
+		distributed_fs__control_reply__free_unpacked(reply, NULL);
+}
+
+/* --- whom --- */
+
+static void add_node(struct ask_nodes *nodes, const char *name,
+		     const char *run_dir)
+{
+	struct ask_node *node = &nodes->node[nodes->count++];
+
+	memset(node, 0, sizeof(*node));
+	snprintf(node->name, sizeof(node->name), "%s", name);
+	snprintf(node->run_dir, sizeof(node->run_dir), "%s", run_dir);
+}
+
+void ask_add_config(struct ask_nodes *nodes, const struct config *config)
+{
+	add_node(nodes, config->self, config->run_dir);
+	nodes->cluster_size = config->node_count;
+	memcpy(nodes->members, config->nodes, sizeof(nodes->members));
+}
+
+/* The directory of each socket named. */
+static int from_sockets(const char *list, struct ask_nodes *nodes)
+{
+	for (const char *at = list; nodes->count < CONFIG_NODES_MAX;) {
+		size_t bytes = strcspn(at, ",");
+		size_t dir = bytes;
+		char run_dir[CONFIG_PATH_MAX];
+
+		while (dir > 0 && at[dir - 1] != '/')
+			dir--;
+		if (dir >= sizeof(run_dir))
+			return cli_fail(list, RFS_ERR_NAMETOOLONG);
+		snprintf(run_dir, sizeof(run_dir), "%.*s",
+			 dir == 0 ? 1 : (int)dir, dir == 0 ? "." : at);
+		if (dir > 1)
+			run_dir[dir - 1] = '\0';
+		add_node(nodes, "", run_dir);
+		if (at[bytes] == '\0')
+			return CLI_OK;
+		at += bytes + 1;
+	}
+	return CLI_OK;
+}
+
+static int from_dir(const char *dir, struct ask_nodes *nodes)
+{
+	struct config *configs = calloc(CONFIG_NODES_MAX, sizeof(*configs));
+
+	if (configs == NULL)
+		return cli_fail(dir, RFS_ERR_NOMEM);
+	size_t count =
+		endpoints_cluster_configs(dir, &config_errors_print, configs);
+
+	for (size_t i = 0; i < count; i++)
+		ask_add_config(nodes, &configs[i]);
+	free(configs);
+	if (count == 0)
+		add_node(nodes, "", dir); /* a run directory, then */
+	return CLI_OK;
+}
+
+static int from_config(const char *path, struct ask_nodes *nodes)
+{
+	struct config *config = calloc(1, sizeof(*config));
+
+	if (config == NULL)
+		return cli_fail(path, RFS_ERR_NOMEM);
+	enum rfs_err err =
+		endpoints_node_config(path, &config_errors_print, config);
+
+	if (err == RFS_ERR_OK)
+		ask_add_config(nodes, config);
+	free(config);
+	return err == RFS_ERR_OK ? CLI_OK : CLI_FAILED;
+}
+
+int ask_find(const struct cli *cli, struct ask_nodes *nodes)
+{
+	const char *where = cli->where;
+	struct stat st;
+
+	nodes->count = 0;
+	nodes->cluster_size = 0;
+	nodes->detailed = false;
+	if (where == NULL)
+		where = getenv("RAFTFS_SOCKET");
+	if (where == NULL)
+		where = RAFTFS_CONF;
+	if (strchr(where, ',') != NULL)
+		return from_sockets(where, nodes);
+	if (stat(where, &st) != 0) {
+		size_t bytes = strlen(where);
+
+		if (bytes > 5 && strcmp(where + bytes - 5, ".sock") == 0)
+			return from_sockets(where, nodes);
+		fprintf(stderr, "raftfs: %s: %s\n", where,
+			errno == EACCES
+				? "permission denied"
+				: "no socket, configuration or cluster there");
+		return CLI_UNREACHABLE;
+	}
+	if (S_ISDIR(st.st_mode))
+		return from_dir(where, nodes);
+	if (S_ISSOCK(st.st_mode))
+		return from_sockets(where, nodes);
+	return from_config(where, nodes);
+}
+
+int ask_find_clocks(const struct cli *cli, struct ask_nodes *nodes)
+{
+	const char *where = cli->where ? cli->where : getenv("RAFTFS_SOCKET");
+	struct config *config = malloc(sizeof(*config));
+	bool follows = config != NULL &&
+		       config_load_any(where ? where : RAFTFS_CONF, NULL,
+				       config) == RFS_ERR_OK &&
+		       config->is_client;
+
+	if (follows) {
+		*nodes = (struct ask_nodes){.count = 0};
+		ask_add_config(nodes, config);
+	}
+	free(config);
+	return follows ? CLI_OK : ask_find(cli, nodes);
+}
+
+/* --- all of them --- */
+
+/* One question in a thread of its own: a node that hangs holds up nobody. */
+struct question {
+	pthread_t thread;
+	bool asked;
+	const char *run_dir;
+	const char *socket;
+	DistributedFs__ControlKind kind;
+	bool detailed;
+	DistributedFs__ControlReply *reply;
+	enum rfs_err err;
+	int64_t wall_ns;
+};
+
+static void *ask_one(void *arg)
+{
+	DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	struct question *question = arg;
+	int64_t before_ns = clock_wall_ns();
+
+	request.kind = question->kind;
+	request.detailed = question->detailed;
+	question->err =
+		control_ask(question->run_dir, question->socket, &request,
+			    STATUS_LIMIT_NS, &question->reply);
+	question->wall_ns = before_ns + (clock_wall_ns() - before_ns) / 2;
+	if (question->err != RFS_ERR_OK) {
+		ask_free(question->reply);
+		question->reply = NULL;
+	}
+	return NULL;
+}
+
+static void ask_begin(struct question *question, const struct ask_nodes *nodes,
+		      size_t at, const char *socket,
+		      DistributedFs__ControlKind kind)
+{
+	*question = (struct question){
+		.run_dir = nodes->node[at].run_dir,
+		.socket = socket,
+		.kind = kind,
+		.detailed = nodes->detailed,
+	};
+	question->asked =
+		pthread_create(&question->thread, NULL, ask_one, question) == 0;
+	if (!question->asked)
+		ask_one(question);
+}
+
+static DistributedFs__ControlReply *ask_end(struct question *question,
+					    bool *any)
+{
+	if (question->asked)
+		pthread_join(question->thread, NULL);
+	*any |= question->reply != NULL;
+	return question->reply;
+}
+
+bool ask_all(struct ask_nodes *nodes)
+{
+	struct question questions[CONFIG_NODES_MAX][4];
+	bool any = false;
+
+	nodes->wall_ns = clock_wall_ns();
+	for (size_t i = 0; i < nodes->count; i++) {
+		ask_begin(&questions[i][0], nodes, i, SOCKETS_SUPERVISOR,
+			  STATUS);
+		ask_begin(&questions[i][1], nodes, i, SOCKETS_TIMESYNCD,
+			  STATUS);
+		ask_begin(&questions[i][2], nodes, i, SOCKETS_RAFTD, STATUS);
+		ask_begin(&questions[i][3], nodes, i, SOCKETS_STORAGED, STATUS);
+	}
+	for (size_t i = 0; i < nodes->count; i++) {
+		struct ask_node *node = &nodes->node[i];
+
+		node->supervisor = ask_end(&questions[i][0], &any);
+		node->timesync = ask_end(&questions[i][1], &any);
+		node->raft = ask_end(&questions[i][2], &any);
+		node->storage = ask_end(&questions[i][3], &any);
+		node->supervisor_err = questions[i][0].err;
+		node->timesync_wall_ns = questions[i][1].wall_ns;
+	}
+	return any;
+}
+
+/* --- those that only another node can ask --- */
+
+bool ask_is_alone(const struct ask_nodes *nodes)
+{
+	return nodes->count == 1 ||
+	       (nodes->count > 1 && nodes->node[1].reported);
+}
+
+const struct ask_node *ask_named(const struct ask_nodes *nodes,
+				 const char *name)
+{
+	for (size_t i = 0; i < nodes->count; i++)
+		if (strcmp(ask_name(&nodes->node[i]), name) == 0)
+			return &nodes->node[i];
+	return NULL;
+}
+
+static bool is_ready(const struct ask_node *node, const char *daemon)
+{
+	const DistributedFs__ChildStatus *child = ask_child(node, daemon);
+
+	return child != NULL && strcmp(child->state, "ready") == 0;
+}
+
+bool ask_works(const struct ask_node *node, const char *daemon)
+{
+	if (strcmp(daemon, "raftd") == 0 && node->raft_err == RFS_ERR_TIMEDOUT)
+		return false;
+	if (strcmp(daemon, "storaged") == 0 &&
+	    node->storage_err == RFS_ERR_TIMEDOUT)
+		return false;
+	return is_ready(node, daemon);
+}
+
+/* Each part of a node is freed by itself, so each is a reply of its own. */
+static DistributedFs__ControlReply *
+unpack(const DistributedFs__NodeReport *report)
+{
+	return report->err != RFS_ERR_OK
+		       ? NULL
+		       : distributed_fs__control_reply__unpack(
+				 NULL, report->reply.len, report->reply.data);
+}
+
+static void take_raftd(struct ask_node *node,
+		       const DistributedFs__NodeReport *report)
+{
+	node->raft_err = report->err;
+	node->raft = unpack(report);
+	node->supervisor = unpack(report);
+}
+
+/* raftd may be out of reach: then its page says the most important. A page
+ * stays when its writer is gone. */
+static void take_storaged(struct ask_node *node,
+			  const DistributedFs__NodeReport *report)
+{
+	node->storage_err = report->err;
+	node->storage = unpack(report);
+	node->timesync = unpack(report);
+	if (node->supervisor == NULL)
+		node->supervisor = unpack(report);
+	if (node->raft == NULL && ask_works(node, "raftd"))
+		node->raft = unpack(report);
+}
+
+static struct ask_node *reported_node(struct ask_nodes *nodes, const char *name)
+{
+	struct ask_node *node;
+
+	for (size_t i = 1; i < nodes->count; i++)
+		if (strcmp(nodes->node[i].name, name) == 0)
+			return &nodes->node[i];
+	if (nodes->count == CONFIG_NODES_MAX)
+		return NULL;
+	add_node(nodes, name, "");
+	node = &nodes->node[nodes->count - 1];
+	node->reported = true;
+	node->supervisor_err = RFS_ERR_CLOSED;
+	node->raft_err = RFS_ERR_CLOSED;
+	node->storage_err = RFS_ERR_CLOSED;
+	return node;
+}
+
+typedef void take_report(struct ask_node *node,
+			 const DistributedFs__NodeReport *report);
+
+static void take_reports(struct ask_nodes *nodes,
+			 const DistributedFs__ControlReply *reply,
+			 take_report *take)
+{
+	for (size_t i = 0; reply != NULL && i < reply->n_reports; i++) {
+		const DistributedFs__NodeReport *report = reply->reports[i];
+		struct ask_node *node;
+
+		if (report->err == RFS_ERR_NOTSUP)
+			continue;
+		node = reported_node(nodes, report->name);
+		if (node != NULL)
+			take(node, report);
+	}
+}
+
+bool ask_cluster(struct ask_nodes *nodes)
+{
+	struct question raftd, storaged;
+	DistributedFs__ControlReply *by_raftd, *by_storaged;
+	bool any;
+
+	if (nodes->count != 1)
+		return ask_all(nodes);
+	ask_begin(&raftd, nodes, 0, SOCKETS_RAFTD, CLUSTER);
+	ask_begin(&storaged, nodes, 0, SOCKETS_STORAGED, CLUSTER);
+	any = ask_all(nodes);
+	by_raftd = ask_end(&raftd, &any);
+	by_storaged = ask_end(&storaged, &any);
+	take_reports(nodes, by_raftd, take_raftd);
+	take_reports(nodes, by_storaged, take_storaged);
+	ask_free(by_raftd);
+	ask_free(by_storaged);
+	return any;
+}
+
+void ask_nodes_free(struct ask_nodes *nodes)
+{
+	for (size_t i = 0; i < nodes->count; i++) {
+		ask_free(nodes->node[i].supervisor);
+		ask_free(nodes->node[i].timesync);
+		ask_free(nodes->node[i].raft);
+		ask_free(nodes->node[i].storage);
+	}
+	nodes->count = 0;
+}
+
+/* --- parts of the answers --- */
+
+const DistributedFs__SupervisorStatus *
+ask_supervisor(const struct ask_node *node)
+{
+	return node->supervisor == NULL ? NULL : node->supervisor->supervisor;
+}
+
+const DistributedFs__TimesyncStatus *ask_clock(const struct ask_node *node)
+{
+	return node->timesync == NULL ? NULL : node->timesync->timesync;
+}
+
+const DistributedFs__RaftStatus *ask_raft(const struct ask_node *node)
+{
+	return node->raft == NULL ? NULL : node->raft->raft;
+}
+
+const DistributedFs__StorageStatus *ask_storage(const struct ask_node *node)
+{
+	return node->storage == NULL ? NULL : node->storage->storage;
+}
+
+const DistributedFs__ChildStatus *ask_child(const struct ask_node *node,
+					    const char *daemon)
+{
+	const DistributedFs__SupervisorStatus *status = ask_supervisor(node);
+
+	for (size_t i = 0; status != NULL && i < status->n_children; i++)
+		if (strcmp(status->children[i]->name, daemon) == 0)
+			return status->children[i];
+	return NULL;
+}
+
+static const DistributedFs__LinkStatus *
+find_link(DistributedFs__LinkStatus *const *links, size_t count,
+	  const char *peer)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(links[i]->name, peer) == 0)
+			return links[i];
+	return NULL;
+}
+
+const DistributedFs__LinkStatus *ask_link(const struct ask_node *node,
+					  const char *daemon, const char *peer)
+{
+	const DistributedFs__RaftStatus *raft = ask_raft(node);
+	const DistributedFs__StorageStatus *storage = ask_storage(node);
+
+	if (raft != NULL && strcmp(daemon, "raftd") == 0)
+		return find_link(raft->links, raft->n_links, peer);
+	if (storage != NULL && strcmp(daemon, "storaged") == 0)
+		return find_link(storage->links, storage->n_links, peer);
+	return NULL;
+}
+
+uint64_t ask_resident_bytes(const struct ask_node *node, int32_t pid)
+{
+	const DistributedFs__ControlReply *replies[] = {
+		node->raft, node->storage, node->timesync};
+
+	for (size_t i = 0; i < sizeof(replies) / sizeof(replies[0]); i++) {
+		const DistributedFs__ProcessActivity *process =
+			activity_process(replies[i], pid);
+
+		if (process != NULL && process->resident_bytes > 0)
+			return process->resident_bytes;
+	}
+	return 0;
+}
+
+bool ask_link_works(const DistributedFs__LinkStatus *link)
+{
+	return link->out && link->why[0] == '\0';
+}
+
+bool ask_has_answered(const struct ask_node *node)
+{
+	return node->supervisor != NULL || node->timesync != NULL ||
+	       node->raft != NULL || node->storage != NULL;
+}
+
+bool ask_disk_is_full(const struct ask_node *node)
+{
+	const DistributedFs__RaftStatus *raft = ask_raft(node);
+	const DistributedFs__StorageStatus *storage = ask_storage(node);
+
+	return (raft != NULL && raft->disk_full) ||
+	       (storage != NULL && storage->disk_full);
+}
+
+const char *ask_name(const struct ask_node *node)
+{
+	if (node->name[0] != '\0')
+		return node->name;
+	if (node->supervisor != NULL && node->supervisor->supervisor != NULL &&
+	    node->supervisor->supervisor->node[0] != '\0')
+		return node->supervisor->supervisor->node;
+	if (node->raft != NULL && node->raft->raft != NULL &&
+	    node->raft->raft->node[0] != '\0')
+		return node->raft->raft->node;
+	return node->run_dir;
+}

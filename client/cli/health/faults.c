@@ -1,0 +1,103 @@
+/* The table of fault codes. */
+#include "client/cli/health/faults.h"
+
+#include <strings.h>
+
+#include "common/check.h"
+
+#define KIND(code, severity, effect)                                           \
+	[FAULT_##code] = {#code, FAULT_##severity, effect}
+
+static const struct fault_kind kinds[FAULT_CODES] = {
+	KIND(NO_QUORUM, CRITICAL,
+	     "writes and linearizable reads wait; nothing is lost"),
+	KIND(NO_DAEMON, CRITICAL,
+	     "nothing is known about the cluster from here"),
+	KIND(NO_ACCESS, CRITICAL,
+	     "this user cannot see the state of the cluster"),
+	KIND(CLUSTER_UNKNOWN, CRITICAL,
+	     "this node serves nothing; the other nodes may work"),
+	KIND(NOT_MEMBER, CRITICAL, "it serves nothing; what it holds is kept"),
+	KIND(FOUNDER_MISSING, WARNING, "no node votes until all founders run"),
+	KIND(LOG_MISSING, WARNING,
+	     "it does not vote or serve; the cluster survives one failure "
+	     "less"),
+	KIND(NODE_DOWN, WARNING, "the cluster survives one failure less"),
+	KIND(NODE_SILENT, WARNING, "the cluster survives one failure less"),
+	KIND(DAEMON_DOWN, WARNING, "this node serves nothing until it is back"),
+	KIND(DAEMON_HELD, WARNING,
+	     "it failed too often and is not restarted; "
+	     "its node serves no files"),
+	KIND(DAEMON_SILENT, WARNING,
+	     "it may be stopped or hanging; its watchdog will replace it"),
+	KIND(LINK_DOWN, WARNING,
+	     "other connections carry what they can; the cluster survives one "
+	     "failure less"),
+	KIND(LINK_REFUSED, WARNING, "the cluster survives one failure less"),
+	KIND(PROTOCOL_MISMATCH, WARNING,
+	     "the cluster survives one failure less"),
+	KIND(DISK_FULL, WARNING,
+	     "reads on this node may wait until it has room; with a majority "
+	     "full, writes are refused (no space); removing works"),
+	KIND(DISK_SLOW, WARNING,
+	     "clients of this node may wait; all writes wait if a majority "
+	     "needs this disk"),
+	KIND(LOG_DAMAGED, WARNING,
+	     "it does not stand for election, and votes only for nodes that "
+	     "have them"),
+	KIND(STORAGE_DETACHED, WARNING, "this node serves no files"),
+	KIND(NODE_BEHIND, WARNING,
+	     "reads on this node wait until it has caught up"),
+	KIND(COPIES_MISSING, WARNING,
+	     "these files survive one failure less; this node reads them from "
+	     "the others"),
+	KIND(CLOCK_HOLDOVER, WARNING,
+	     "the clock has too few sources, so its error bound grows; "
+	     "reads are still correct"),
+	KIND(CLOCK_UNSYNCED, WARNING, "reads there need a quorum round"),
+	KIND(CLOCK_DRIFT, WARNING,
+	     "the drift is corrected, but error bounds and leases are not safe "
+	     "once it exceeds time_sync.max_rate_ppm"),
+	KIND(FILE_TIME_WRONG, WARNING,
+	     "programs such as make misjudge the age of files; data and leases "
+	     "are not affected"),
+	KIND(SERVICE_DOWN, NOTICE,
+	     "gRPC clients get no answer here; files are not affected"),
+	KIND(TIME_LINK_DOWN, NOTICE,
+	     "the clock of this node has one source less"),
+	KIND(DISK_ERRORS, NOTICE,
+	     "damaged data is replaced from other nodes; the disk may be "
+	     "failing"),
+	KIND(DAEMON_RESTARTED, NOTICE,
+	     "it works again; clients of this node may have waited"),
+	KIND(CALL_REFUSED, NOTICE,
+	     "the process continues, but the work that needs the call fails"),
+};
+
+const struct fault_kind *faults_kind(enum fault_code code)
+{
+	CHECK(code < FAULT_CODES);
+	return &kinds[code];
+}
+
+const char *faults_severity_name(enum fault_code code)
+{
+	static const char *const names[] = {
+		[FAULT_NOTICE] = "notice",
+		[FAULT_WARNING] = "warning",
+		[FAULT_CRITICAL] = "critical",
+	};
+
+	return names[faults_kind(code)->severity];
+}
+
+bool faults_find(const char *name, enum fault_code *code)
+{
+	for (enum fault_code each = 0; each < FAULT_CODES; each++) {
+		if (strcasecmp(kinds[each].name, name) == 0) {
+			*code = each;
+			return true;
+		}
+	}
+	return false;
+}

@@ -1,0 +1,56 @@
+/* Adds faults to a verdict, and applies the mutes. */
+#include "client/cli/health/findings.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+#include "client/cli/health/mutes.h"
+
+void findings_say(char *to, size_t bytes, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(to, bytes, format, args);
+	va_end(args);
+}
+
+struct judge_fault *findings_add(struct findings *found, enum fault_code code,
+				 const char *node)
+{
+	struct judge_verdict *verdict = found->verdict;
+	struct judge_fault *fault = &found->overflow;
+
+	if (verdict->fault_count < JUDGE_FAULTS_MAX)
+		fault = &verdict->faults[verdict->fault_count++];
+	else
+		verdict->faults_dropped++;
+	*fault = (struct judge_fault){
+		.code = code,
+		.effect = faults_kind(code)->effect,
+		.muted = mutes_cover(found->nodes, code, node),
+	};
+	SAY(fault->node, "%s", node);
+	if (!fault->muted && faults_kind(code)->severity != FAULT_NOTICE)
+		found->degraded = true;
+	return fault;
+}
+
+bool findings_is_member(const struct findings *found, const char *node)
+{
+	const DistributedFs__RaftStatus *newest = found->newest;
+
+	if (newest == NULL || newest->members_index == 0 ||
+	    strcmp(newest->node, node) == 0)
+		return true;
+	for (size_t i = 0; i < newest->n_peers; i++)
+		if (strcmp(newest->peers[i]->name, node) == 0)
+			return true;
+	return false;
+}
+
+bool findings_has_no_log(const DistributedFs__RaftStatus *raft)
+{
+	return strcmp(raft->founding, "waits") == 0 ||
+	       strcmp(raft->founding, "lost") == 0;
+}

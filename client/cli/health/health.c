@@ -1,0 +1,394 @@
+/* Finds leader and quorum, runs the checks of each node, and sums up. */
+#include "client/cli/health/health.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "client/cli/health/checks.h"
+#include "common/units.h"
+
+/* --- who leads, who is there --- */
+
+const DistributedFs__RaftStatus *judge_leader(const struct ask_nodes *nodes,
+					      const char **name)
+{
+	const DistributedFs__RaftStatus *best = NULL;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__RaftStatus *raft =
+			ask_raft(&nodes->node[i]);
+
+		if (raft == NULL || raft->leader == 0)
+			continue;
+		bool itself = strcmp(raft->role, "leader") == 0;
+		bool best_itself =
+			best != NULL && strcmp(best->role, "leader") == 0;
+
+		if (best == NULL || raft->term > best->term ||
+		    (raft->term == best->term && itself && !best_itself))
+			best = raft;
+	}
+	if (best != NULL)
+		*name = best->leader_name;
+	return best;
+}
+
+static bool votes(const DistributedFs__RaftStatus *raft)
+{
+	if (findings_has_no_log(raft))
+		return false;
+	/* The page does not tell whether it has a log; without one it follows
+	 * nobody. */
+	if (raft->from_page && raft->leader == 0)
+		return false;
+	/* Before any change of members nobody says how he stands. */
+	return raft->standing[0] == '\0' ||
+	       strcmp(raft->standing, "voter") == 0;
+}
+
+/* Only a voter that is taking part knows the latest members. */
+static void find_newest(struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__RaftStatus *raft =
+			ask_raft(&found->nodes->node[i]);
+		const DistributedFs__RaftStatus *best = found->newest;
+
+		if (raft == NULL || findings_has_no_log(raft) ||
+		    strcmp(raft->standing, "joiner") == 0 ||
+		    strcmp(raft->standing, "removed") == 0)
+			continue;
+		if (best == NULL || raft->members_index > best->members_index ||
+		    (raft->members_index == best->members_index &&
+		     raft->n_peers > best->n_peers))
+			found->newest = raft;
+	}
+}
+
+static uint32_t count_voters(const DistributedFs__RaftStatus *raft)
+{
+	uint32_t count = votes(raft);
+
+	for (size_t i = 0; i < raft->n_peers; i++)
+		count += !raft->peers[i]->learner;
+	return count;
+}
+
+/* Of nodes that report nothing, the connections of the one that was asked tell
+ * whether they are there. */
+static void count_alive(struct findings *found)
+{
+	const DistributedFs__RaftStatus *newest = found->newest;
+	const DistributedFs__RaftStatus *asked;
+
+	if (newest == NULL)
+		return;
+	if (found->size == 0 || newest->members_index > 0)
+		found->size = count_voters(newest);
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__RaftStatus *raft =
+			ask_raft(&found->nodes->node[i]);
+
+		found->alive += raft != NULL && votes(raft);
+	}
+	asked = ask_raft(&found->nodes->node[0]);
+	if (!ask_is_alone(found->nodes) || asked == NULL)
+		return;
+	for (size_t i = 0; i < asked->n_peers; i++)
+		found->alive +=
+			asked->peers[i]->connected &&
+			!asked->peers[i]->learner &&
+			ask_named(found->nodes, asked->peers[i]->name) == NULL;
+}
+
+/* --- faults of the whole cluster --- */
+
+/* No daemon of the only node that was asked can ask the others. */
+static bool is_blind(const struct findings *found)
+{
+	return found->nodes->count == 1 && found->size != 1 &&
+	       ask_raft(&found->nodes->node[0]) == NULL;
+}
+
+static void look_for_leader(struct findings *found)
+{
+	const char *asked = ask_name(&found->nodes->node[0]);
+	struct judge_fault *fault;
+
+	if (found->leader != NULL)
+		return;
+	if (is_blind(found)) {
+		fault = findings_add(found, FAULT_CLUSTER_UNKNOWN, asked);
+		SAY(fault->fault, "%s: no daemon here can ask the other nodes",
+		    asked);
+		SAY(fault->next, "on another node: raftfs status");
+		return;
+	}
+	fault = findings_add(found, FAULT_NO_QUORUM, "");
+	SAY(fault->fault, "no leader; %u of %u nodes take part", found->alive,
+	    found->size);
+	if (2 * found->alive > found->size)
+		SAY(fault->next,
+		    "wait a second for the election, then: %s members",
+		    found->raftfs);
+	else
+		SAY(fault->next,
+		    "start nodes until %u run; if they do, check the network",
+		    found->size / 2 + 1);
+}
+
+/* All of them wait for the same nodes: the first says it. */
+static void look_for_founders(struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__RaftStatus *raft =
+			ask_raft(&found->nodes->node[i]);
+		struct judge_fault *fault;
+
+		if (raft == NULL || strcmp(raft->founding, "waits") != 0)
+			continue;
+		fault = findings_add(found, FAULT_FOUNDER_MISSING, "");
+		SAY(fault->fault, "%s", raft->standing_why);
+		SAY(fault->next,
+		    "start all nodes that raftfs.conf names; leave a broken "
+		    "machine out of it and add it later: see FIRST START in "
+		    "raftfs-raftd(8)");
+		return;
+	}
+}
+
+/* --- the line --- */
+
+/* The widest bound among the nodes: the honest one. */
+static void clock_summary(const struct findings *found, char text[64])
+{
+	const DistributedFs__TimesyncStatus *worst = NULL;
+	char bound[24];
+
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct ask_node *node = &found->nodes->node[i];
+		const DistributedFs__TimesyncStatus *clock =
+			node->timesync == NULL ? NULL
+					       : node->timesync->timesync;
+
+		if (clock == NULL)
+			continue;
+		if (worst == NULL || (strcmp(worst->quality, "SYNCED") == 0 &&
+				      (strcmp(clock->quality, "SYNCED") != 0 ||
+				       clock->bound_ns > worst->bound_ns)))
+			worst = clock;
+	}
+	if (worst == NULL)
+		snprintf(text, 64, "clock unknown");
+	else if (strcmp(worst->quality, "SYNCED") == 0)
+		snprintf(text, 64, "clock SYNCED +- %s",
+			 units_format_duration(worst->bound_ns, bound,
+					       sizeof(bound)));
+	else
+		snprintf(text, 64, "clock %s", worst->quality);
+}
+
+/* Only the leader's storaged reports file time. NULL: it did not answer. */
+static const DistributedFs__StorageStatus *
+with_file_time(const struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__ControlReply *reply =
+			found->nodes->node[i].storage;
+
+		if (reply != NULL && reply->storage != NULL &&
+		    reply->storage->file_time_ns != 0)
+			return reply->storage;
+	}
+	return NULL;
+}
+
+/* The distance to the leader's wall clock. */
+static void file_time_summary(const struct findings *found, char text[64])
+{
+	const DistributedFs__StorageStatus *storage = with_file_time(found);
+
+	text[0] = '\0';
+	if (storage != NULL)
+		snprintf(text, 64, ", file time %+.3f s",
+			 (double)storage->file_time_ahead_ns / 1e9);
+}
+
+/* A lease lapses when nobody reads or writes, and the next read renews it: an
+ * idle one is no fault. */
+static void summarize(struct findings *found)
+{
+	struct judge_verdict *verdict = found->verdict;
+	const DistributedFs__RaftStatus *leader = found->leader;
+	char clock[64], file_time[64];
+
+	if (is_blind(found)) {
+		SAY(verdict->line,
+		    "degraded: raftd of %s does not work; the state of the "
+		    "other nodes is not known here",
+		    ask_name(&found->nodes->node[0]));
+		return;
+	}
+	if (leader == NULL) {
+		SAY(verdict->line, "no quorum: %u of %u nodes, no leader",
+		    found->alive, found->size);
+		return;
+	}
+	bool itself = strcmp(leader->role, "leader") == 0;
+	char versions[RELEASES_TEXT_MAX];
+	bool differ = releases_text(found->nodes, versions);
+
+	if (differ)
+		SAY(verdict->versions, "%s", versions);
+	clock_summary(found, clock);
+	file_time_summary(found, file_time);
+	SAY(verdict->line,
+	    "%s: %u of %u nodes, leader %s of term %" PRIu64
+	    ", %scommit %" PRIu64 ", %s%s%s%s",
+	    verdict->exit == CLI_OK ? "healthy" : "degraded", found->alive,
+	    found->size, found->leader_name, leader->term,
+	    !itself		  ? ""
+	    : leader->lease_valid ? "lease valid, "
+				  : "lease idle, ",
+	    leader->commit_index, clock, file_time,
+	    differ || versions[0] == '\0' ? "" : ", version ",
+	    differ ? "" : versions);
+}
+
+/* The line names each code that is muted at present, once. */
+static void summarize_mutes(struct judge_verdict *verdict)
+{
+	bool named[FAULT_CODES] = {false};
+	const char *before = "; muted: ";
+
+	for (size_t i = 0; i < verdict->fault_count; i++) {
+		const struct judge_fault *fault = &verdict->faults[i];
+		size_t used = strlen(verdict->line);
+
+		if (!fault->muted || named[fault->code])
+			continue;
+		named[fault->code] = true;
+		findings_say(verdict->line + used, sizeof(verdict->line) - used,
+			     "%s%s", before, faults_kind(fault->code)->name);
+		before = " ";
+	}
+}
+
+/* --- verdicts that say nothing about the cluster --- */
+
+static bool judge_unanswered(struct findings *found)
+{
+	const struct ask_nodes *nodes = found->nodes;
+	const struct ask_node *first = &nodes->node[0];
+	struct judge_fault *fault;
+
+	for (size_t i = 0; i < nodes->count; i++)
+		if (ask_has_answered(&nodes->node[i]))
+			return false;
+	if (first->supervisor_err == RFS_ERR_DENIED) {
+		fault = findings_add(found, FAULT_NO_ACCESS, first->name);
+		SAY(fault->fault, "permission denied in %s", first->run_dir);
+		SAY(fault->next, "run it as root, or as a member of the group "
+				 "of supervisor.user");
+	} else {
+		fault = findings_add(found, FAULT_NO_DAEMON, first->name);
+		SAY(fault->fault, "no daemon answers in %s%s", first->run_dir,
+		    nodes->count > 1 ? " or its peers" : "");
+		SAY(fault->next,
+		    "%s raftfs-supervisor here, or ask another node",
+		    first->supervisor_err == RFS_ERR_TIMEDOUT ? "resume"
+							      : "start");
+	}
+	SAY(found->verdict->line, "cannot connect: %s", fault->fault);
+	found->verdict->exit = CLI_UNREACHABLE;
+	return true;
+}
+
+/* The one node that was asked takes no part: what it thinks of the cluster says
+ * nothing. */
+static bool judge_lost_log(struct findings *found)
+{
+	const DistributedFs__RaftStatus *raft =
+		ask_raft(&found->nodes->node[0]);
+
+	if (!ask_is_alone(found->nodes) || raft == NULL ||
+	    strcmp(raft->founding, "lost") != 0)
+		return false;
+	SAY(found->verdict->line, "shut out: %s", raft->standing_why);
+	found->verdict->exit = CLI_FAILED;
+	checks_lost_log(found, &found->nodes->node[0]);
+	return true;
+}
+
+/* The one node that was asked is no member: nothing else counts. */
+static bool judge_outsider(struct findings *found)
+{
+	const struct ask_node *node = &found->nodes->node[0];
+	const DistributedFs__RaftStatus *raft = ask_raft(node);
+	struct judge_fault *fault;
+	bool removed;
+
+	if (!ask_is_alone(found->nodes) || raft == NULL ||
+	    findings_has_no_log(raft) || raft->standing_why[0] == '\0')
+		return false;
+	removed = strcmp(raft->standing, "joiner") != 0;
+	SAY(found->verdict->line, "%s: %s: %s", removed ? "removed" : "waits",
+	    ask_name(node), raft->standing_why);
+	found->verdict->exit = CLI_FAILED;
+	fault = findings_add(found, FAULT_NOT_MEMBER, ask_name(node));
+	SAY(fault->fault, "%s is no member of the cluster", ask_name(node));
+	if (removed)
+		SAY(fault->next,
+		    "stop raftfs-supervisor on %s; to use the machine again, "
+		    "give it a new id and an empty data_dir",
+		    ask_name(node));
+	else
+		SAY(fault->next,
+		    "on a member: raftfs members add %s --config FILE",
+		    ask_name(node));
+	return true;
+}
+
+/* --- all together --- */
+
+/* Causes come before their consequences, and other notices last. */
+static checks_of_node *const checks[] = {
+	checks_sandboxes, checks_lost_log,    checks_supervisor,
+	checks_daemons,	  checks_peers,	      checks_links,
+	checks_disk,	  checks_storage,     checks_time_links,
+	checks_drift,	  checks_clock,	      checks_file_time,
+	checks_services,  checks_disk_errors, checks_restarts,
+};
+
+void judge(const struct ask_nodes *nodes, const char *target,
+	   struct judge_verdict *verdict)
+{
+	struct findings found = {.nodes = nodes,
+				 .target = target,
+				 .verdict = verdict,
+				 .size = nodes->cluster_size};
+
+	memset(verdict, 0, sizeof(*verdict));
+	found.leader = judge_leader(nodes, &found.leader_name);
+	SAY(found.raftfs, "raftfs%s%s", target[0] != '\0' ? " " : "", target);
+	if (judge_unanswered(&found) || judge_lost_log(&found) ||
+	    judge_outsider(&found))
+		return;
+	find_newest(&found);
+	count_alive(&found);
+	/* A minority may not know yet that the leader it names is gone. */
+	if (2 * found.alive <= found.size)
+		found.leader = NULL;
+	look_for_leader(&found);
+	look_for_founders(&found);
+	for (size_t c = 0; c < sizeof(checks) / sizeof(checks[0]); c++)
+		for (size_t i = 0; i < nodes->count; i++)
+			checks[c](&found, &nodes->node[i]);
+	if (found.leader == NULL && !is_blind(&found))
+		verdict->exit = CLI_NO_QUORUM;
+	else if (found.degraded)
+		verdict->exit = CLI_FAILED;
+	summarize(&found);
+	summarize_mutes(verdict);
+}

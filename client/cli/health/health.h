@@ -1,0 +1,23 @@
+/* Is it well, and if not: the fault, its effect, and what to do next.
+ *
+ * Pure: from what the daemons said to a verdict, so that every case can be
+ * tested without a cluster.
+ */
+#ifndef RAFTFS_CLIENT_CLI_HEALTH_HEALTH_H
+#define RAFTFS_CLIENT_CLI_HEALTH_HEALTH_H
+
+#include "client/cli/health/collect.h"
+#include "client/cli/health/verdict.h"
+
+/* target: how the person named the cluster, e.g. "-d run", "" for the
+ * default; it is put into the commands to run next. If no daemon has answered,
+ * the verdict says why, with CLI_UNREACHABLE. */
+void judge(const struct ask_nodes *nodes, const char *target,
+	   struct judge_verdict *verdict);
+
+/* The freshest view of who leads: the raftd that says so itself, else what
+ * the others say at the highest term. NULL: nobody. */
+const DistributedFs__RaftStatus *judge_leader(const struct ask_nodes *nodes,
+					      const char **name);
+
+#endif

@@ -1,0 +1,22 @@
+/* The mutes that the nodes report. Pure. A muted fault is still
+ * found and recorded, but does not make the cluster degraded. proto/mute.h says
+ * how mutes are stored. */
+#ifndef RAFTFS_CLIENT_CLI_HEALTH_MUTES_H
+#define RAFTFS_CLIENT_CLI_HEALTH_MUTES_H
+
+#include "client/cli/health/collect.h"
+#include "client/cli/health/faults.h"
+
+/* The i-th mute, also one that has ended, by the storaged with the newest
+ * state. NULL after the last. */
+const DistributedFs__Mute *mutes_at(const struct ask_nodes *nodes, size_t i);
+
+/* By the clock of this host when the nodes were asked. */
+bool mutes_has_ended(const struct ask_nodes *nodes,
+		     const DistributedFs__Mute *mute);
+
+/* Is this fault of that node muted now? A critical one never is. */
+bool mutes_cover(const struct ask_nodes *nodes, enum fault_code code,
+		 const char *node);
+
+#endif

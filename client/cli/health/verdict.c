@@ -1,0 +1,124 @@
+/* A verdict as text and as JSON. */
+#include "client/cli/health/verdict.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "client/cli/output/json_message.h"
+
+static bool is_coloured(void)
+{
+	return isatty(STDOUT_FILENO) && getenv("NO_COLOR") == NULL;
+}
+
+void verdict_print(const struct judge_verdict *verdict)
+{
+	const char *colour = "";
+	const char *plain = "";
+
+	if (is_coloured()) {
+		colour = verdict->exit == CLI_OK       ? "\033[32m"
+			 : verdict->exit == CLI_FAILED ? "\033[33m"
+						       : "\033[31m";
+		plain = "\033[0m";
+	}
+	printf("%s%s%s\n", colour, verdict->line, plain);
+	for (size_t i = 0; i < verdict->fault_count; i++) {
+		const struct judge_fault *fault = &verdict->faults[i];
+
+		if (fault->muted)
+			continue;
+		printf("  fault:  %s\n  effect: %s\n  next:   ", fault->fault,
+		       fault->effect);
+		cli_print_hint(fault->next);
+		printf("\n  code:   %s (%s)\n", faults_kind(fault->code)->name,
+		       faults_severity_name(fault->code));
+	}
+	if (verdict->versions[0] != '\0')
+		printf("  upgrade: version %s; new features wait until all "
+		       "nodes run the newest\n",
+		       verdict->versions);
+	if (verdict->faults_dropped > 0)
+		printf("  and %zu more\n", verdict->faults_dropped);
+}
+
+static void node_json(struct json *json, const struct ask_node *node)
+{
+	json_open(json, NULL, '{');
+	json_text(json, "name", ask_name(node));
+	json_text(json, "run_dir", node->run_dir);
+	json_message(json, "supervisor",
+		     (const ProtobufCMessage *)ask_supervisor(node));
+	json_message(json, "timesync",
+		     (const ProtobufCMessage *)ask_clock(node));
+	json_message(json, "raft", (const ProtobufCMessage *)ask_raft(node));
+	json_message(json, "storage",
+		     (const ProtobufCMessage *)ask_storage(node));
+	json_close(json, '}');
+}
+
+static void reported_json(struct json *json, const struct ask_node *node)
+{
+	static const char *const daemons[] = {"timesyncd", "raftd", "storaged"};
+
+	json_open(json, NULL, '{');
+	json_text(json, "peer", ask_name(node));
+	for (size_t i = 0; i < sizeof(daemons) / sizeof(daemons[0]); i++)
+		json_bool(json, daemons[i], ask_works(node, daemons[i]));
+	json_close(json, '}');
+}
+
+static void fault_json(struct json *json, const struct judge_fault *fault)
+{
+	json_open(json, NULL, '{');
+	json_text(json, "fault", fault->fault);
+	json_text(json, "effect", fault->effect);
+	json_text(json, "next", fault->next);
+	json_text(json, "code", faults_kind(fault->code)->name);
+	json_text(json, "severity", faults_severity_name(fault->code));
+	json_text(json, "node", fault->node);
+	json_bool(json, "muted", fault->muted);
+	json_close(json, '}');
+}
+
+void verdict_json_open(struct json *json, const struct judge_verdict *verdict)
+{
+	static const char *const states[] = {
+		[CLI_OK] = "healthy",
+		[CLI_FAILED] = "degraded",
+		[CLI_USAGE] = "error",
+		[CLI_NO_QUORUM] = "no quorum",
+		[CLI_UNREACHABLE] = "unreachable",
+	};
+
+	json_open(json, NULL, '{');
+	json_int(json, "version", VERDICT_JSON_VERSION);
+	json_text(json, "state", states[verdict->exit]);
+	json_text(json, "line", verdict->line);
+	json_text(json, "upgrade", verdict->versions);
+	json_open(json, "faults", '[');
+	for (size_t i = 0; i < verdict->fault_count; i++)
+		fault_json(json, &verdict->faults[i]);
+	json_close(json, ']');
+	json_uint(json, "more_faults", verdict->faults_dropped);
+}
+
+void verdict_json(FILE *out, const struct judge_verdict *verdict,
+		  const struct ask_nodes *nodes)
+{
+	struct json json;
+
+	json_init(&json, out);
+	verdict_json_open(&json, verdict);
+	json_open(&json, "nodes", '[');
+	for (size_t i = 0; i < nodes->count; i++)
+		if (!nodes->node[i].reported)
+			node_json(&json, &nodes->node[i]);
+	json_close(&json, ']');
+	json_open(&json, "peers_up", '[');
+	for (size_t i = 0; i < nodes->count; i++)
+		if (nodes->node[i].reported)
+			reported_json(&json, &nodes->node[i]);
+	json_close(&json, ']');
+	json_close(&json, '}');
+}

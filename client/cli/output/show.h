@@ -1,0 +1,32 @@
+/* How a file's attributes look to people and to programs. */
+#ifndef RAFTFS_CLIENT_CLI_OUTPUT_SHOW_H
+#define RAFTFS_CLIENT_CLI_OUTPUT_SHOW_H
+
+#include <stdint.h>
+
+#include "client/cli/output/json.h"
+#include "client/lib/raftfs.h"
+
+#define SHOW_TIME_BYTES 48
+#define SHOW_MODE_BYTES 11
+#define SHOW_SPAN_BYTES 32
+/* The part of show_time() up to the seconds. */
+#define SHOW_SECONDS_LENGTH 19
+
+/* "regular file", "directory", ... */
+const char *show_type(uint32_t mode);
+
+/* "2026-01-02 03:04:05.678901234 +0100" into text, returned. */
+const char *show_time(int64_t ns, char text[SHOW_TIME_BYTES]);
+
+/* An age or uptime, rounded down: "45 s", "12 min", "3 h", "20 d". */
+const char *show_span(int64_t ns, char text[SHOW_SPAN_BYTES]);
+
+/* "drwxr-xr-x" into text, returned. */
+const char *show_mode(uint32_t mode, char text[SHOW_MODE_BYTES]);
+
+/* One object: the name under `key`, then every attribute. */
+void show_attr_json(struct json *json, const char *key, const char *name,
+		    const struct raftfs_attr *attr);
+
+#endif

@@ -1,0 +1,16 @@
+/* Prints the counts of one node's probes, as text or JSON. */
+#ifndef RAFTFS_CLIENT_CLI_STATUS_PROBES_DRAW_H
+#define RAFTFS_CLIENT_CLI_STATUS_PROBES_DRAW_H
+
+#include "client/cli/output/json.h"
+#include "client/cli/status/probes_read.h"
+
+/* Histograms, and tables of rates. */
+void probes_draw(FILE *out, const char *node,
+		 const struct probes_reading *reading);
+
+/* One object with totals, as an element of an array. */
+void probes_draw_json(struct json *json, const char *node,
+		      const struct probes_reading *reading);
+
+#endif

@@ -1,0 +1,328 @@
+/* status: the cluster as its daemons tell it. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/health/collect.h"
+#include "client/cli/cli.h"
+#include "client/cli/health/health.h"
+#include "client/cli/status/status.h"
+#include "client/cli/status/status_history.h"
+#include "client/cli/status/status_nodes.h"
+#include "client/lib/session.h"
+#include "common/units.h"
+
+/* --- common --- */
+
+static void print_unreachable(const struct judge_verdict *verdict)
+{
+	const struct judge_fault *fault = &verdict->faults[0];
+
+	fprintf(stderr, "raftfs: %s\n  next:   %s\n  code:   %s (%s)\n", verdict->line,
+		fault->next, faults_kind(fault->code)->name, faults_severity_name(fault->code));
+}
+
+static int gather(struct cli *cli, struct ask_nodes *nodes,
+		  bool (*ask_them)(struct ask_nodes *))
+{
+	struct judge_verdict verdict;
+	int status = ask_find(cli, nodes);
+
+	if (status != CLI_OK)
+		return status;
+	if (ask_them(nodes))
+		return CLI_OK;
+	judge(nodes, "", &verdict);
+	print_unreachable(&verdict);
+	ask_nodes_free(nodes);
+	return CLI_UNREACHABLE;
+}
+
+int status_gather(struct cli *cli, struct ask_nodes *nodes)
+{
+	return gather(cli, nodes, ask_all);
+}
+
+int status_gather_cluster(struct cli *cli, struct ask_nodes *nodes)
+{
+	return gather(cli, nodes, ask_cluster);
+}
+
+/* How the commands that are suggested name the cluster. */
+static void target_text(const struct cli *cli, char *text, size_t bytes)
+{
+	size_t end = cli->where == NULL ? 0 : strlen(cli->where);
+
+	if (end == 0)
+		snprintf(text, bytes, "%s", "");
+	else if (end > 5 && strcmp(cli->where + end - 5, ".sock") == 0)
+		snprintf(text, bytes, "-s %s", cli->where);
+	else if (end > 5 && strcmp(cli->where + end - 5, ".conf") == 0)
+		snprintf(text, bytes, "-c %s", cli->where);
+	else
+		snprintf(text, bytes, "-d %s", cli->where);
+}
+
+/* --- status --- */
+
+/* With --json there is a document at every exit code, also when no daemon was
+ * asked. state: as an exit code. */
+static void json_without_nodes(const struct cli *cli, enum cli_exit state, const char *line)
+{
+	const struct ask_nodes none = {.count = 0};
+	struct judge_verdict verdict = {.exit = state};
+
+	snprintf(verdict.line, sizeof(verdict.line), "%s", line);
+	if (cli->json)
+		verdict_json(stdout, &verdict, &none);
+}
+
+static int find_nodes(const struct cli *cli, struct ask_nodes *nodes)
+{
+	int status = ask_find(cli, nodes);
+
+	if (status != CLI_OK)
+		json_without_nodes(cli, status == CLI_UNREACHABLE ? CLI_UNREACHABLE : CLI_USAGE,
+				   "no usable socket, configuration or cluster");
+	return status;
+}
+
+/* --watch clears a terminal once the answers are there, so that it does not stay
+ * empty while a node is silent. */
+static void begin_screen(const struct cli *cli)
+{
+	if (!cli->watch || cli->json || !isatty(STDOUT_FILENO))
+		return;
+	printf("\033[H\033[J");
+	fflush(stdout);
+}
+
+static void tables_json(const struct judge_verdict *verdict, const struct ask_nodes *nodes)
+{
+	struct json json;
+
+	json_init(&json, stdout);
+	verdict_json_open(&json, verdict);
+	status_nodes_json(&json, nodes);
+	json_close(&json, '}');
+}
+
+static int show_verdict(struct cli *cli, bool with_tables)
+{
+	struct judge_verdict verdict;
+	struct ask_nodes nodes;
+	char target[CONFIG_PATH_MAX + 8];
+	int status = find_nodes(cli, &nodes);
+
+	if (status != CLI_OK)
+		return status;
+	(void)ask_cluster(&nodes);
+	target_text(cli, target, sizeof(target));
+	judge(&nodes, target, &verdict);
+	begin_screen(cli);
+	if (verdict.exit == CLI_UNREACHABLE)
+		print_unreachable(&verdict);
+	if (cli->json && with_tables) {
+		tables_json(&verdict, &nodes);
+	} else if (cli->json) {
+		verdict_json(stdout, &verdict, &nodes);
+	} else if (verdict.exit != CLI_UNREACHABLE) {
+		verdict_print(&verdict);
+		if (with_tables)
+			status_nodes_print(&nodes);
+	}
+	ask_nodes_free(&nodes);
+	return (int)verdict.exit;
+}
+
+int status_show(struct cli *cli)
+{
+	return show_verdict(cli, false);
+}
+
+static int status_nodes(struct cli *cli)
+{
+	return show_verdict(cli, true);
+}
+
+static int status_history(struct cli *cli)
+{
+	struct ask_nodes nodes;
+	int status = find_nodes(cli, &nodes);
+
+	if (status != CLI_OK)
+		return status;
+	begin_screen(cli);
+	return status_history_show(&nodes, cli->json);
+}
+
+int status_if_no_quorum(struct cli *cli, int status)
+{
+	struct judge_verdict verdict;
+	struct ask_nodes nodes;
+
+	if (endpoints_are_remote(cli->where) ||
+	    ask_find(cli, &nodes) != CLI_OK || !ask_cluster(&nodes))
+		return status;
+	judge(&nodes, "", &verdict);
+	ask_nodes_free(&nodes);
+	if (verdict.exit != CLI_NO_QUORUM)
+		return status;
+	fprintf(stderr, "raftfs: %s\n", verdict.line);
+	return CLI_NO_QUORUM;
+}
+
+/* Leader: who answers reads by a lease of this node. */
+static void print_readers(const DistributedFs__RaftStatus *raft)
+{
+	const char *before = "  read by it        ";
+
+	for (size_t i = 0; i < raft->n_peers; i++) {
+		if (!raft->peers[i]->reads)
+			continue;
+		printf("%s%s", before, raft->peers[i]->name);
+		before = ", ";
+	}
+	if (before[0] == ',')
+		printf("\n");
+}
+
+static void print_raft(const struct ask_node *node)
+{
+	const DistributedFs__RaftStatus *raft;
+	char timeout[24], heartbeat[24], disk[24];
+
+	if (node->raft == NULL || node->raft->raft == NULL) {
+		printf("%s: raftd does not answer\n", ask_name(node));
+		return;
+	}
+	raft = node->raft->raft;
+	printf("%s: %s of term %" PRIu64 "\n", ask_name(node), raft->role,
+	       raft->term);
+	printf("  election timeout  %s: %s\n",
+	       units_format_duration(raft->election_timeout_ns, timeout,
+				     sizeof(timeout)),
+	       raft->election_timeout_why);
+	printf("  heartbeat         %s: %s\n",
+	       units_format_duration(raft->heartbeat_ns, heartbeat,
+				     sizeof(heartbeat)),
+	       raft->heartbeat_why);
+	printf("  elections         %s\n", raft->slots_why);
+	printf("  lease             %s\n", raft->lease_why);
+	print_readers(raft);
+	printf("  lease time        %s\n", raft->lease_setting);
+	printf("  disk              %s until an entry is durable\n",
+	       raft->disk_ns > 0 ? units_format_duration(raft->disk_ns, disk,
+							 sizeof(disk)) :
+				   "unknown time");
+	printf("  may lead          %s%s\n", raft->unfit[0] ? "no: " : "yes",
+	       raft->unfit);
+	if (raft->handed_over_why[0] != '\0')
+		printf("  handed over       %" PRIu64 " times, last %s\n",
+		       raft->handed_over, raft->handed_over_why);
+}
+
+/* The parameters of consensus in force, and the reasons; also in the JSON. */
+static int status_raft(struct cli *cli)
+{
+	struct ask_nodes nodes;
+	int status;
+
+	if (cli->json)
+		return status_show(cli);
+	status = status_gather(cli, &nodes);
+	if (status != CLI_OK)
+		return status;
+	begin_screen(cli);
+	for (size_t i = 0; i < nodes.count; i++)
+		print_raft(&nodes.node[i]);
+	ask_nodes_free(&nodes);
+	return CLI_OK;
+}
+
+/* A remote client learns only whether it is served. */
+static int ask_as_remote(struct cli *cli, char *line, size_t bytes)
+{
+	struct raftfs_attr root;
+	int status = cli_open(cli);
+
+	if (status != CLI_OK)
+		return status;
+	enum rfs_err err = raftfs_getattr(cli->fs, RAFTFS_ROOT_INO, &root);
+	const struct config_allow *allow = &cli->fs->channel.export.allow;
+
+	if (err != RFS_ERR_OK)
+		return cli_fail("/", err);
+	snprintf(line, bytes, "remote client: %s serves %s, %s", raftfs_endpoint(cli->fs),
+	       allow->path, allow->writes ? "read-write" : "read-only");
+	return CLI_OK;
+}
+
+static int status_remote(struct cli *cli)
+{
+	char line[JUDGE_TEXT_MAX] = "remote client: no node serves it";
+	int status = ask_as_remote(cli, line, sizeof(line));
+
+	json_without_nodes(cli, (enum cli_exit)status, line);
+	if (!cli->json && status == CLI_OK)
+		puts(line);
+	raftfs_close(cli->fs);
+	cli->fs = NULL;
+	return status;
+}
+
+/* --- the command --- */
+
+typedef int status_view(struct cli *cli);
+
+static status_view *find_view(const struct cli *cli, int argc, char **argv)
+{
+	if (argc == 0)
+		return endpoints_are_remote(cli->where) ? status_remote : status_show;
+	if (argc > 1)
+		return NULL;
+	if (strcmp(argv[0], "nodes") == 0)
+		return status_nodes;
+	if (strcmp(argv[0], "history") == 0)
+		return status_history;
+	return strcmp(argv[0], "raft") == 0 ? status_raft : NULL;
+}
+
+/* Until interrupted, also while the node is down. */
+static int watch(struct cli *cli, status_view *view)
+{
+	for (;;) {
+		(void)view(cli);
+		if (fflush(stdout) != 0 || ferror(stdout))
+			return CLI_FAILED;
+		sleep(1);
+	}
+}
+
+int command_status(struct cli *cli, int argc, char **argv)
+{
+	static const struct option longs[] = {
+		{"watch", no_argument, NULL, 'w'},
+		{"json", no_argument, NULL, 'j'},
+		{"help", no_argument, NULL, 'h'},
+		{NULL, 0, NULL, 0},
+	};
+	int status;
+
+	/* It also counts behind a wrong option. */
+	for (int i = 1; i < argc; i++)
+		cli->json |= strcmp(argv[i], "--json") == 0;
+	status = cli_long_options(cli, "status", &argc, &argv, "h", longs, cli_flag, &cli->watch);
+	if (status == CLI_OK) {
+		status_view *view = find_view(cli, argc, argv);
+
+		if (view != NULL)
+			return cli->watch ? watch(cli, view) : view(cli);
+		status = cli_usage("status", "status: no such view \"%s\"", argv[argc - 1]);
+	}
+	if (status == CLI_USAGE)
+		json_without_nodes(cli, CLI_USAGE, "wrong usage");
+	return status;
+}

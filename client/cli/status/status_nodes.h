@@ -1,0 +1,14 @@
+/* `status nodes`: one row for each node, and one for each link. */
+#ifndef RAFTFS_CLIENT_CLI_STATUS_STATUS_NODES_H
+#define RAFTFS_CLIENT_CLI_STATUS_STATUS_NODES_H
+
+#include "client/cli/health/collect.h"
+#include "client/cli/output/json.h"
+
+/* Two tables on stdout; "-" stands for what is not known. */
+void status_nodes_print(const struct ask_nodes *nodes);
+
+/* The same as the arrays "nodes" and "links" of an open object, with null. */
+void status_nodes_json(struct json *json, const struct ask_nodes *nodes);
+
+#endif

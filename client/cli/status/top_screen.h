@@ -1,0 +1,24 @@
+/* raftfs top on a terminal: the whole screen, keys, and job control. */
+#ifndef RAFTFS_CLIENT_CLI_STATUS_TOP_SCREEN_H
+#define RAFTFS_CLIENT_CLI_STATUS_TOP_SCREEN_H
+
+#include <ev.h>
+
+#include "client/cli/status/top_table.h"
+
+struct top_screen;
+
+/* Take over the terminal. Tables and title are borrowed until it is closed. The
+ * key q and signals that end a program break the loop. NULL: stdin or stdout is
+ * no terminal that can do this. */
+struct top_screen *top_screen_open(struct ev_loop *loop,
+				   struct top_table tables[TOP_KINDS],
+				   const char *title);
+
+/* After the tables have changed. */
+void top_screen_draw(struct top_screen *screen);
+
+/* Leave the terminal as it was found. May be NULL. */
+void top_screen_close(struct top_screen *screen);
+
+#endif

@@ -1,0 +1,93 @@
+/* The tables of raftfs top: sorted, and printed as text or as JSON. */
+#ifndef RAFTFS_CLIENT_CLI_STATUS_TOP_TABLE_H
+#define RAFTFS_CLIENT_CLI_STATUS_TOP_TABLE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#include "client/cli/output/json.h"
+
+#define TOP_TEXT_BYTES 40
+
+enum top_kind { TOP_NODES, TOP_DAEMONS, TOP_CLIENTS, TOP_KINDS };
+
+/* Each table shows some of these. */
+enum top_field {
+	TOP_NODE,
+	TOP_NAME,
+	TOP_STATE,
+	TOP_USER,
+	TOP_WORK,
+	TOP_TEXTS, /* the rest are numbers */
+	TOP_PID = TOP_TEXTS,
+	TOP_OPS,
+	TOP_P50,
+	TOP_P99,
+	TOP_READS,
+	TOP_READ_BYTES,
+	TOP_READ_MEAN,
+	TOP_READ_P50,
+	TOP_READ_P99,
+	TOP_WRITES,
+	TOP_WRITE_BYTES,
+	TOP_WRITE_MEAN,
+	TOP_WRITE_P50,
+	TOP_WRITE_P99,
+	TOP_WAITING,
+	TOP_COMMIT_P99,
+	TOP_CLOCK_BOUND,
+	TOP_CPU,
+	TOP_MEMORY,
+	TOP_SENT,
+	TOP_RECEIVED,
+	TOP_RESTARTS,
+	TOP_CONNECTIONS,
+	TOP_FIELDS,
+};
+
+/* "" and NAN: not known. */
+struct top_row {
+	char text[TOP_TEXTS][TOP_TEXT_BYTES];
+	double number[TOP_FIELDS];
+};
+
+struct top_table {
+	enum top_kind kind;
+	enum top_field sort; /* texts ascend, numbers descend */
+	bool reverse;
+	struct top_row *rows;
+	size_t count;
+	size_t capacity;
+};
+
+/* The part of a table to print. */
+struct top_window {
+	size_t first_row;
+	size_t rows;
+	size_t width; /* columns that do not fit are left out */
+	bool styled;  /* with escape sequences for a terminal */
+};
+
+void top_table_init(struct top_table *table, enum top_kind kind);
+void top_table_fini(struct top_table *table);
+const char *top_table_name(const struct top_table *table);
+
+/* A row that knows only its node; valid until the next one is added. */
+struct top_row *top_table_add(struct top_table *table, const char *node);
+/* Bytes other than printable ASCII become '?': clients choose their names. */
+void top_row_set(struct top_row *row, enum top_field field, const char *text);
+
+/* Choose the column to sort by: by its title or JSON key (false: the table has
+ * no such column), or the next to the left (-1) or right (1). */
+bool top_table_choose(struct top_table *table, const char *name);
+void top_table_choose_next(struct top_table *table, int step);
+const char *top_table_chosen(const struct top_table *table);
+void top_table_sort(struct top_table *table);
+
+/* A line of titles, then the rows. */
+void top_table_print(const struct top_table *table,
+		     const struct top_window *window, FILE *out);
+void top_table_json(const struct top_table *table, struct json *json);
+
+#endif

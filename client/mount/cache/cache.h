@@ -1,0 +1,91 @@
+/* Keeps answers of the cluster, and gives them again as long as they are
+ * certainly still right (rules M1 and M2, shm/coherence.h).
+ *
+ * Kept are attributes, names, absent names, listings, link targets, and
+ * extended attributes. Every call answers what the cluster would answer at this
+ * moment: when that is not certain, it asks. Nothing has to be dropped after a
+ * change: the changed thing gets a mark in the coherence page, and the old
+ * answer does not count any more.
+ *
+ * Data that waits in an open file (files.h) is not looked at. Thread-safe.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_CACHE_CACHE_H
+#define RAFTFS_CLIENT_MOUNT_CACHE_CACHE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "client/lib/raftfs.h"
+#include "client/mount/cache/cachestore.h"
+#include "client/mount/cache/nodepages.h"
+
+#define CACHE_BYTES_DEFAULT (64u * 1024 * 1024)
+
+struct cache {
+	struct raftfs *fs;
+	struct cachestore *store; /* NULL: nothing is kept */
+	size_t bytes_max;
+	struct nodepages pages;
+	_Atomic uint64_t changes; /* made through this mount */
+};
+
+/* bytes_max 0: every call asks. So does each when memory is short. */
+void cache_init(struct cache *cache, struct raftfs *fs, size_t bytes_max);
+void cache_start(struct cache *cache); /* as nodepages_start() */
+void cache_fini(struct cache *cache);
+
+struct cache_counts {
+	uint64_t hits;	 /* answers given without a question to the node */
+	uint64_t misses; /* questions */
+	size_t bytes;	 /* of memory in use */
+	size_t bytes_max;
+};
+struct cache_counts cache_count(struct cache *cache);
+
+/* As the calls of raftfs.h. */
+RFS_MUST_USE enum rfs_err cache_lookup(struct cache *cache, uint64_t parent,
+				       const char *name,
+				       struct raftfs_attr *attr);
+RFS_MUST_USE enum rfs_err cache_getattr(struct cache *cache, uint64_t ino,
+					struct raftfs_attr *attr);
+/* cache_lookup() without a question. False: absent, or not known. */
+RFS_MUST_USE bool cache_known(struct cache *cache, uint64_t parent,
+			      const char *name, struct raftfs_attr *attr);
+RFS_MUST_USE enum rfs_err cache_readlink(struct cache *cache, uint64_t ino,
+					 char **target);
+RFS_MUST_USE enum rfs_err cache_getxattr(struct cache *cache, uint64_t ino,
+					 const char *name, void *value,
+					 size_t bytes, size_t *got);
+RFS_MUST_USE enum rfs_err cache_listxattr(struct cache *cache, uint64_t ino,
+					  char *names, size_t bytes,
+					  size_t *got);
+
+/* A listing as the caller put it, to be freed by him; NULL: not known. */
+void *cache_listing(struct cache *cache, uint64_t dir, size_t *bytes);
+/* index: of the answer that began the listing. */
+void cache_keep_listing(struct cache *cache, uint64_t dir, uint64_t index,
+			const void *listing, size_t bytes);
+
+/* Keep names and attributes of a page that was asked for with attributes, right
+ * after that call. */
+void cache_keep_page(struct cache *cache, uint64_t dir,
+		     const struct raftfs_page *page);
+
+/* Something was changed through this mount; cache_changed() includes this. */
+static inline void cache_count_change(struct cache *cache)
+{
+	cache->changes++;
+}
+
+/* The last call of this thread changed something through this mount: keep the
+ * attributes that it answered with. */
+void cache_changed(struct cache *cache);
+/* The same, and the name means that inode now; or it is gone. */
+void cache_named(struct cache *cache, uint64_t dir, const char *name);
+void cache_unnamed(struct cache *cache, uint64_t dir, const char *name);
+/* The last call was a rename of this name to another one, and put nothing in
+ * its place. */
+void cache_moved_from(struct cache *cache, uint64_t dir, const char *name);
+
+#endif

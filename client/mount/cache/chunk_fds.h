@@ -1,0 +1,57 @@
+/* The chunks that the node has lent to this mount (client/lib/lent.h), so that
+ * later reads need only know that the file has not changed.
+ *
+ * One that nobody has read for a while is given back: its file takes space
+ * after the cluster has deleted it.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_CACHE_CHUNK_FDS_H
+#define RAFTFS_CLIENT_MOUNT_CACHE_CHUNK_FDS_H
+
+#include <pthread.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "client/lib/window.h"
+#include "client/mount/file/flusher.h"
+
+#define LOANS_MAX     256u /* file descriptors */
+#define LOANS_IDLE_NS INT64_C(2000000000)
+
+struct loan {
+	uint64_t ino;
+	uint64_t version; /* of the file, for which it counts */
+	uint64_t file_bytes;
+	struct lent *lent;
+	int64_t used_raw_ns;
+	unsigned int users; /* the table is one */
+};
+
+/* Thread-safe. */
+struct loans {
+	pthread_mutex_t lock;
+	struct loan *place[LOANS_MAX]; /* by file and window */
+	size_t count;
+	struct writeback sweeper;
+};
+
+void loans_init(struct loans *loans);
+/* No request may be under way. */
+void loans_fini(struct loans *loans);
+
+/* The loan that holds these bytes of the file, as far as it has any. The caller
+ * finds out whether it is of the file's version now. NULL: none. To be ended by
+ * loans_end(). */
+struct loan *loans_find(struct loans *loans, uint64_t ino, uint64_t offset,
+			size_t bytes);
+
+/* Keep what came with a read at offset; answer->lent is taken over. Also to be
+ * ended. NULL: out of memory. */
+struct loan *loans_add(struct loans *loans, uint64_t ino, uint64_t offset,
+		       const struct window_answer *answer);
+
+void loans_end(struct loans *loans, struct loan *loan);
+
+/* How many of these bytes the file has. */
+size_t loan_bytes(const struct loan *loan, uint64_t offset, size_t bytes);
+
+#endif

@@ -1,0 +1,95 @@
+/* The inodes that the kernel has, and what the mount remembers about each (M3,
+ * docs/SAFETY.md).
+ *
+ * The kernel counts every reply that gives it an inode (LOOKUP, CREATE, MKNOD,
+ * MKDIR, SYMLINK, LINK, an entry of READDIRPLUS), and returns the count with
+ * FORGET. The mount counts before it replies (reply.h). So an inode has an
+ * entry whenever the kernel has it or a reply with it is under way, and the
+ * kernel's inode cache limits the table. The root always has an entry.
+ *
+ * Thread-safe. The table is divided, so that threads seldom meet at one lock.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_CACHE_INODES_H
+#define RAFTFS_CLIENT_MOUNT_CACHE_INODES_H
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "client/lib/raftfs.h"
+
+#define INODES_PARTS 64u
+
+/* Of a regular file: pages.h. */
+struct inodes_pages {
+	uint64_t version; /* no page in the kernel is older */
+	uint64_t opener;  /* the description whose open drops them; 0: none */
+	uint64_t opened_version;
+	uint64_t due_version;  /* pages_may_drop() put the drop off for it */
+	uint64_t told_version; /* these three: of the latest reply */
+	uint64_t told_size;
+	int64_t told_mtime_ns;
+	bool unnoticed; /* the kernel cannot tell that told_version is new */
+};
+
+/* Of a directory. */
+struct inodes_dir {
+	struct raftfs_attr *removed; /* its last attributes, owned: orphans.h */
+	int64_t since_raw_ns;	     /* these three: taking.c */
+	int64_t not_before_ns;
+	uint32_t changes;
+	bool lent;	/* these two: lentdirs.h */
+	bool may_renew; /* ends with any FORGET */
+};
+
+/* A new entry is zero, but for the first five members. */
+struct inodes_entry {
+	struct inodes_entry *next;
+	uint64_t ino;
+	uint64_t lookups;
+	uint64_t parent; /* the directory in which it was found last */
+	bool is_dir;
+	uint16_t untold;     /* enum rfs_err of a failed write: files.h */
+	uint32_t read_place; /* these three: accessed.h */
+	uint64_t read_version;
+	int64_t read_ns;
+	union {
+		struct inodes_pages pages; /* unless is_dir */
+		struct inodes_dir dir;
+	};
+};
+
+struct inodes {
+	struct inodes_part {
+		_Alignas(64) pthread_mutex_t lock;
+		struct inodes_entry **buckets;
+		size_t bucket_count; /* 0, or a power of two */
+		size_t count;
+	} parts[INODES_PARTS];
+	struct inodes_entry root;
+};
+
+void inodes_init(struct inodes *inodes);
+void inodes_fini(struct inodes *inodes);
+
+/* Call before a reply that gives the kernel this inode, by a name in `parent`.
+ * False: out of memory. */
+RFS_MUST_USE bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
+			       uint64_t parent);
+/* For a FORGET, and with 1 for a reply that the kernel did not take. */
+void inodes_forget(struct inodes *inodes, uint64_t ino, uint64_t lookups);
+
+/* The entry, locked; NULL: the kernel does not have the inode. Until the
+ * unlock, do not block and do not lock another entry. */
+struct inodes_entry *inodes_lock(struct inodes *inodes, uint64_t ino);
+/* The same, but NULL unless it is of that kind. */
+struct inodes_entry *inodes_lock_dir(struct inodes *inodes, uint64_t ino);
+struct inodes_entry *inodes_lock_file(struct inodes *inodes, uint64_t ino);
+void inodes_unlock(struct inodes *inodes, struct inodes_entry *entry);
+
+bool inodes_has(struct inodes *inodes, uint64_t ino);
+/* The number of entries, without the root. */
+size_t inodes_total(struct inodes *inodes);
+
+#endif

@@ -1,0 +1,18 @@
+/* Taking hold of a directory: when it is worth it, and how. */
+#ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_ACQUIRE_H
+#define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_ACQUIRE_H
+
+#include "client/mount/delegation/deleg_state.h"
+
+/* Under the lock: this change is about to go outside. Returns the directory
+ * that should be held first; 0: none. */
+uint64_t taking_choose(struct hold *hold, const struct command *command);
+
+/* Without locks. False: it is not held. Waits for changes under way outside,
+ * and for the cluster; for no other client. */
+bool taking_take(struct hold *hold, uint64_t dir);
+
+/* Without locks: more inode numbers, or the end of the hold. */
+void taking_numbers(struct hold *hold);
+
+#endif

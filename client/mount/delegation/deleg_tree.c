@@ -1,0 +1,569 @@
+/* Records of storaged/core, and three kinds of our own. */
+#include "client/mount/delegation/deleg_tree.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/mount/delegation/memtable.h"
+#include "storaged/core/record/dirent.h"
+#include "storaged/core/record/keys.h"
+#include "storaged/core/query.h"
+#include "storaged/core/local_apply.h"
+
+/* Of the host: KV_HOST_PREFIX. */
+#define KEY_AWAY    ((enum key_kind)0xf1) /* inode -> the last change of it */
+#define KEY_DATA    ((enum key_kind)0xf2) /* chunk -> inode, data */
+#define KEY_ADOPTED ((enum key_kind)0xf3) /* inode -> struct adopted */
+
+#define GONE_MAX 4096u
+#define ANY	 ((struct bytes){(const uint8_t *)"?", 1})
+
+struct heldtree {
+	struct heldkv *store;
+	struct kv kv;
+	struct freed freed;
+	uint64_t changes;
+	size_t data_bytes;
+	size_t gone; /* records of inodes that exist no more */
+};
+
+/* Not in the inode's record, which must agree with the data that is here. */
+struct adopted {
+	uint64_t size_bytes;
+	uint64_t block_count;
+};
+
+struct heldtree *heldtree_new(uint64_t changes)
+{
+	struct heldtree *tree = calloc(1, sizeof(*tree));
+
+	if (tree == NULL)
+		return NULL;
+	tree->store = heldkv_new();
+	if (tree->store == NULL) {
+		free(tree);
+		return NULL;
+	}
+	tree->kv = heldkv_open(tree->store);
+	tree->changes = changes;
+	return tree;
+}
+
+void heldtree_free(struct heldtree *tree)
+{
+	if (tree == NULL)
+		return;
+	heldkv_free(tree->store);
+	free(tree->freed.chunks);
+	free(tree);
+}
+
+size_t heldtree_bytes(const struct heldtree *tree)
+{
+	return heldkv_bytes(tree->store);
+}
+
+bool heldtree_is_broken(const struct heldtree *tree)
+{
+	return tree->kv.failed != RFS_ERR_OK;
+}
+
+/* --- away --- */
+
+static bool away_since(struct heldtree *tree, uint64_t ino, uint64_t *change)
+{
+	struct bytes value;
+	struct reader r;
+	struct key key;
+
+	if (kv_get(&tree->kv, key_number(&key, KEY_AWAY, ino), &value) !=
+	    RFS_ERR_OK)
+		return false;
+	reader_init(&r, value.data, value.bytes);
+	*change = reader_u64le(&r);
+	return true;
+}
+
+static void put_away(struct heldtree *tree, uint64_t ino, uint64_t change)
+{
+	uint8_t image[8];
+	struct writer w;
+	struct key key;
+
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, change);
+	kv_put(&tree->kv, key_number(&key, KEY_AWAY, ino),
+	       (struct bytes){image, sizeof(image)});
+}
+
+void heldtree_send_away(struct heldtree *tree, uint64_t ino)
+{
+	heldtree_disown(tree, ino);
+	put_away(tree, ino, tree->changes);
+}
+
+static bool exists(struct heldtree *tree, uint64_t ino)
+{
+	struct inode inode;
+
+	return inode_load(&tree->kv, ino, &inode) == RFS_ERR_OK;
+}
+
+enum heldtree_place heldtree_place(struct heldtree *tree, uint64_t ino,
+				   uint64_t *change)
+{
+	*change = 0;
+	if (away_since(tree, ino, change))
+		return HELDTREE_AWAY;
+	return exists(tree, ino) ? HELDTREE_HERE : HELDTREE_OUTSIDE;
+}
+
+/* A program that has a removed file open continues with it in the cluster. */
+static void note_changed(struct heldtree *tree, uint64_t ino)
+{
+	uint64_t since;
+	bool away = away_since(tree, ino, &since);
+	bool gone = !exists(tree, ino);
+
+	if (away || gone)
+		put_away(tree, ino, tree->changes);
+	if (away && gone)
+		heldtree_disown(tree, ino);
+	tree->gone += gone && !away;
+}
+
+void heldtree_settled(struct heldtree *tree)
+{
+	uint64_t ino = 0;
+	uint64_t since;
+	struct bytes found, value;
+	struct key key;
+
+	if (tree->gone < GONE_MAX)
+		return;
+	while (kv_seek(&tree->kv, key_number(&key, KEY_AWAY, ino + 1), &found,
+		       &value) == RFS_ERR_OK &&
+	       key_is_number(found, KEY_AWAY, &ino))
+		if (away_since(tree, ino, &since) && !exists(tree, ino))
+			kv_del(&tree->kv, key_number(&key, KEY_AWAY, ino));
+	tree->gone = 0;
+}
+
+/* --- adopting --- */
+
+void heldtree_adopt(struct heldtree *tree, const struct raftfs_attr *attr)
+{
+	const struct adopted adopted = {attr->size, attr->blocks};
+	struct inode inode;
+	struct key key;
+
+	if (inode_load(&tree->kv, attr->ino, &inode) != RFS_ERR_OK ||
+	    inode.nlink != 1 || attr->nlink != 1)
+		return;
+	inode.mode = attr->mode;
+	inode.uid = attr->uid;
+	inode.gid = attr->gid;
+	inode.rdev = attr->rdev;
+	inode.atime_ns = attr->atime_ns;
+	inode.mtime_ns = attr->mtime_ns;
+	inode.ctime_ns = attr->ctime_ns;
+	inode_save(&tree->kv, &inode);
+	kv_put(&tree->kv, key_number(&key, KEY_ADOPTED, attr->ino),
+	       (struct bytes){(const uint8_t *)&adopted, sizeof(adopted)});
+}
+
+static bool find_adopted(struct heldtree *tree, uint64_t ino,
+			 struct adopted *adopted)
+{
+	struct bytes value;
+	struct key key;
+
+	if (kv_get(&tree->kv, key_number(&key, KEY_ADOPTED, ino), &value) !=
+	    RFS_ERR_OK)
+		return false;
+	memcpy(adopted, value.data, sizeof(*adopted));
+	return true;
+}
+
+bool heldtree_is_adopted(struct heldtree *tree, uint64_t ino)
+{
+	struct adopted adopted;
+
+	return find_adopted(tree, ino, &adopted);
+}
+
+void heldtree_disown(struct heldtree *tree, uint64_t ino)
+{
+	struct key key;
+
+	if (heldtree_is_adopted(tree, ino))
+		kv_del(&tree->kv, key_number(&key, KEY_ADOPTED, ino));
+}
+
+/* --- loading --- */
+
+static struct inode inode_of(const struct raftfs_attr *attr)
+{
+	return (struct inode){
+		.ino = attr->ino,
+		.mode = attr->mode,
+		.nlink = attr->nlink,
+		.uid = attr->uid,
+		.gid = attr->gid,
+		.rdev = attr->rdev,
+		.atime_ns = attr->atime_ns,
+		.mtime_ns = attr->mtime_ns,
+		.ctime_ns = attr->ctime_ns,
+		.version = attr->version,
+		.parent = INODE_ROOT, /* heldtree_judge() sees to it */
+		.map = attr->ino,
+	};
+}
+
+void heldtree_add_dir(struct heldtree *tree, const struct raftfs_attr *dir)
+{
+	const struct inode inode = inode_of(dir);
+
+	inode_save(&tree->kv, &inode);
+}
+
+/* A file may have a name in another held directory. */
+static void add_file(struct heldtree *tree, const struct inode *inode)
+{
+	struct key key;
+
+	if (exists(tree, inode->ino))
+		return;
+	inode_save(&tree->kv, inode);
+	if (inode_is(inode, INODE_TYPE_SYMLINK))
+		kv_put(&tree->kv, key_number(&key, KEY_SYMLINK, inode->ino),
+		       ANY);
+	put_away(tree, inode->ino, 0);
+}
+
+void heldtree_add_name(struct heldtree *tree, uint64_t dir,
+		       const struct raftfs_entry *entry)
+{
+	struct store_effects effects = {.name_count = 0};
+	struct apply a = {
+		.kv = &tree->kv,
+		.index = ++tree->changes,
+		.effects = &effects,
+	};
+	struct inode inode = inode_of(&entry->attr);
+	struct inode parent;
+
+	inode.ino = inode.map = entry->ino;
+	inode.mode = entry->attr.mode != 0 ? entry->attr.mode : entry->mode;
+	dirent_add(&a, dir,
+		   (struct bytes){(const uint8_t *)entry->name,
+				  strlen(entry->name)},
+		   &inode);
+	if (!inode_is(&inode, INODE_TYPE_DIR))
+		add_file(tree, &inode);
+	if (inode_load(&tree->kv, dir, &parent) != RFS_ERR_OK)
+		return;
+	parent.size_bytes++;
+	inode_save(&tree->kv, &parent);
+}
+
+/* --- judging --- */
+
+static struct bytes text(const char *name)
+{
+	return (struct bytes){(const uint8_t *)name, strlen(name)};
+}
+
+/* A directory that the name means, and that is not held; 0: none. */
+static uint64_t unheld_dir(struct heldtree *tree, uint64_t dir,
+			   struct bytes name)
+{
+	struct dirent_place place;
+
+	if (dirent_find(&tree->kv, dir, name, &place) != RFS_ERR_OK ||
+	    place.type != INODE_TYPE_DIR || exists(tree, place.ino))
+		return 0;
+	return place.ino;
+}
+
+static bool has_subdirectories(struct heldtree *tree, uint64_t dir,
+			       struct bytes name)
+{
+	struct dirent_place place;
+	struct inode inode;
+
+	return dirent_find(&tree->kv, dir, name, &place) == RFS_ERR_OK &&
+	       place.type == INODE_TYPE_DIR &&
+	       inode_load(&tree->kv, place.ino, &inode) == RFS_ERR_OK &&
+	       inode.nlink > 2;
+}
+
+/* The parents of a held directory are not known here, so a move might make a
+ * loop. */
+static bool may_loop(struct heldtree *tree, const struct command *command)
+{
+	return command->ino != command->target &&
+	       (has_subdirectories(tree, command->ino, command->name) ||
+		has_subdirectories(tree, command->target,
+				   command->target_name));
+}
+
+/* Both directories, and directories that get or lose a name. */
+static enum heldtree_verdict
+judge_names(struct heldtree *tree, const struct command *command, uint64_t *dir)
+{
+	const bool renames = command->op == COMMAND_RENAME;
+	const bool from = exists(tree, command->ino);
+	const bool to = renames ? exists(tree, command->target) : from;
+
+	if (!from && !to)
+		return HELDTREE_LEAVE;
+	*dir = !from ? command->ino : !to ? command->target : 0;
+	if (*dir == 0 && command->op >= COMMAND_UNLINK)
+		*dir = unheld_dir(tree, command->ino, command->name);
+	if (*dir == 0 && renames)
+		*dir = unheld_dir(tree, command->target, command->target_name);
+	if (*dir != 0)
+		return HELDTREE_WANTS;
+	return renames && may_loop(tree, command) ? HELDTREE_CANNOT
+						  : HELDTREE_DO;
+}
+
+enum heldtree_verdict heldtree_judge(struct heldtree *tree,
+				     const struct command *command,
+				     uint64_t *dir)
+{
+	uint64_t change;
+
+	*dir = 0;
+	if (command->op == COMMAND_SETATTR &&
+	    !(command->set_mask & COMMAND_SET_SIZE) &&
+	    heldtree_is_adopted(tree, command->ino))
+		return HELDTREE_DO;
+	if (command->op == COMMAND_SETATTR || command->op == COMMAND_WRITE)
+		return heldtree_place(tree, command->ino, &change) ==
+				       HELDTREE_HERE
+			       ? HELDTREE_DO
+			       : HELDTREE_LEAVE;
+	if (command->flags & COMMAND_WHITEOUT &&
+	    command->op == COMMAND_RENAME &&
+	    (exists(tree, command->ino) || exists(tree, command->target)))
+		return HELDTREE_CANNOT;
+	if (command->op == COMMAND_LINK &&
+	    exists(tree, command->ino) != exists(tree, command->target))
+		return HELDTREE_CANNOT;
+	return judge_names(tree, command, dir);
+}
+
+/* --- changing --- */
+
+static void attr_of(struct heldtree *tree, const struct inode *inode,
+		    struct raftfs_attr *attr)
+{
+	struct adopted data = {inode->size_bytes,
+			       (inode->allocated_bytes + 511) / 512};
+
+	(void)find_adopted(tree, inode->ino, &data);
+	*attr = (struct raftfs_attr){
+		.ino = inode->ino,
+		.mode = inode->mode,
+		.nlink = inode->nlink,
+		.uid = inode->uid,
+		.gid = inode->gid,
+		.rdev = inode->rdev,
+		.size = data.size_bytes,
+		.blocks = data.block_count,
+		.atime_ns = inode->atime_ns,
+		.mtime_ns = inode->mtime_ns,
+		.ctime_ns = inode->ctime_ns,
+		.version = 0, /* numbers of changes are no log indexes */
+	};
+}
+
+static void drop_data(struct heldtree *tree, uint64_t chunk)
+{
+	struct bytes value;
+	struct key key;
+
+	if (kv_get(&tree->kv, key_number(&key, KEY_DATA, chunk), &value) !=
+	    RFS_ERR_OK)
+		return;
+	tree->data_bytes -= value.bytes;
+	kv_del(&tree->kv, key_number(&key, KEY_DATA, chunk));
+}
+
+/* The oldest data goes first, and its file with it. */
+static void make_room(struct heldtree *tree)
+{
+	struct bytes found, value;
+	struct reader r;
+	struct key key;
+	uint64_t chunk;
+
+	while (tree->data_bytes > HELDTREE_DATA_BYTES_MAX &&
+	       kv_seek(&tree->kv, key_number(&key, KEY_DATA, 0), &found,
+		       &value) == RFS_ERR_OK &&
+	       key_is_number(found, KEY_DATA, &chunk)) {
+		reader_init(&r, value.data, value.bytes);
+		heldtree_send_away(tree, reader_u64le(&r));
+		drop_data(tree, chunk);
+	}
+}
+
+static void keep_data(struct heldtree *tree, uint64_t ino,
+		      const struct store_chunk *stored)
+{
+	const size_t bytes = 8 + stored->data.bytes;
+	uint8_t *image = malloc(bytes);
+	struct writer w;
+	struct key key;
+
+	if (image == NULL) {
+		tree->kv.failed = RFS_ERR_NOMEM;
+		return;
+	}
+	writer_init(&w, image, bytes);
+	writer_u64le(&w, ino);
+	writer_put(&w, stored->data.data, stored->data.bytes);
+	kv_put(&tree->kv, key_number(&key, KEY_DATA, stored->chunk),
+	       (struct bytes){image, bytes});
+	free(image);
+	tree->data_bytes += bytes;
+	make_room(tree);
+}
+
+enum rfs_err heldtree_do(struct heldtree *tree,
+			 const struct heldtree_change *what,
+			 struct raftfs_attr *attr, uint64_t *change)
+{
+	const struct rehearsal rehearsal = {
+		.command = what->command,
+		.index = tree->changes + 1,
+		.ts_ns = what->ts_ns,
+		.new_ino = what->new_ino,
+	};
+	struct store_result result;
+	struct store_effects effects;
+	enum rfs_err err = rehearse(&tree->kv, &rehearsal, &tree->freed,
+				    &result, &effects);
+
+	if (err != RFS_ERR_OK || result.err != RFS_ERR_OK)
+		return err != RFS_ERR_OK ? err : result.err;
+	*change = ++tree->changes;
+	for (size_t i = 0; i < effects.changed_count; i++) {
+		note_changed(tree, effects.changed[i]);
+		if (what->changed != NULL)
+			what->changed(what->ctx, effects.changed[i]);
+	}
+	for (size_t i = 0; i < effects.freed_count; i++)
+		drop_data(tree, effects.freed[i]);
+	if (effects.has_stored)
+		keep_data(tree, what->command->ino, &effects.stored);
+	if (attr != NULL)
+		attr_of(tree, &result.attr, attr);
+	return tree->kv.failed;
+}
+
+/* --- looking --- */
+
+enum rfs_err heldtree_lookup(struct heldtree *tree, uint64_t dir,
+			     const char *name, uint64_t *ino)
+{
+	const struct bytes view = text(name);
+	struct dirent_place place;
+	enum rfs_err err = view.bytes > INODE_NAME_MAX
+				   ? RFS_ERR_NAMETOOLONG
+				   : dirent_find(&tree->kv, dir, view, &place);
+
+	if (err == RFS_ERR_OK)
+		*ino = place.ino;
+	return err;
+}
+
+void heldtree_getattr(struct heldtree *tree, uint64_t ino,
+		      struct raftfs_attr *attr)
+{
+	struct inode inode = {.ino = ino};
+
+	(void)!inode_load(&tree->kv, ino, &inode);
+	attr_of(tree, &inode, attr);
+}
+
+enum rfs_err heldtree_readlink(struct heldtree *tree, uint64_t ino,
+			       char **target)
+{
+	struct bytes value;
+	enum rfs_err err = query_readlink(&tree->kv, ino, &value);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	*target = strndup((const char *)value.data, value.bytes);
+	return *target != NULL ? RFS_ERR_OK : RFS_ERR_NOMEM;
+}
+
+struct reading {
+	struct heldtree *tree;
+	uint8_t *to;
+	size_t got;
+};
+
+static bool read_extent(void *ctx, const struct query_extent *extent)
+{
+	struct reading *reading = ctx;
+	struct bytes value;
+	struct key key;
+
+	if (extent->chunk == 0)
+		memset(reading->to + reading->got, 0, extent->length);
+	else if (kv_get(&reading->tree->kv,
+			key_number(&key, KEY_DATA, extent->chunk),
+			&value) == RFS_ERR_OK)
+		memcpy(reading->to + reading->got,
+		       value.data + 8 + extent->chunk_offset, extent->length);
+	else
+		kv_corrupt(&reading->tree->kv);
+	reading->got += extent->length;
+	return true;
+}
+
+enum rfs_err heldtree_read(struct heldtree *tree, uint64_t ino, uint64_t offset,
+			   void *data, size_t bytes, size_t *got)
+{
+	struct reading reading = {.tree = tree, .to = data};
+	enum rfs_err err =
+		query_map(&tree->kv, ino, offset, bytes, read_extent, &reading);
+
+	if (err == RFS_ERR_OK)
+		err = tree->kv.failed;
+	*got = reading.got;
+	return err;
+}
+
+struct listing {
+	void (*each)(void *ctx, const struct raftfs_entry *entry);
+	void *ctx;
+};
+
+static bool list_name(void *ctx, const struct query_name *found)
+{
+	const struct listing *listing = ctx;
+	char name[INODE_NAME_MAX + 1];
+	const struct raftfs_entry entry = {
+		.ino = found->ino, .mode = found->mode, .name = name};
+
+	memcpy(name, found->name.data, found->name.bytes);
+	name[found->name.bytes] = '\0';
+	listing->each(listing->ctx, &entry);
+	return true;
+}
+
+enum rfs_err heldtree_list(struct heldtree *tree, uint64_t dir,
+			   void (*each)(void *ctx,
+					const struct raftfs_entry *entry),
+			   void *ctx)
+{
+	struct listing listing = {.each = each, .ctx = ctx};
+	bool end;
+
+	return query_readdir(&tree->kv, dir, 0, list_name, &listing, &end);
+}

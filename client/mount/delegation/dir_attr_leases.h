@@ -1,0 +1,43 @@
+/* Held directories whose attributes the kernel may keep (H5, docs/SAFETY.md).
+ *
+ * The kernel checks the permissions of each directory of a path, and asks for
+ * its attributes each time. Under a hold only this mount changes them, so they
+ * are lent to the kernel and taken back before they change.
+ *
+ * The kernel ignores an answer that was under way when the attributes were
+ * taken back, but only for an inode that it has. So lending begins with a
+ * GETATTR, which proves that; a LOOKUP only renews it.
+ *
+ * One thread at a time.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DIR_ATTR_LEASES_H
+#define RAFTFS_CLIENT_MOUNT_DELEGATION_DIR_ATTR_LEASES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "client/mount/cache/inodes.h"
+
+#define LENTDIRS_MAX 256u /* then all are taken back */
+#define LENTDIRS_SEC 0.05 /* the timeout for the kernel */
+
+struct lentdirs {
+	struct inodes *inodes;
+	uint64_t inos[LENTDIRS_MAX]; /* all that may be lent */
+	size_t count;
+	/* Make the kernel drop an inode's attributes. Waits for no request. */
+	void (*drop)(void *ctx, uint64_t ino);
+	void *ctx;
+};
+
+/* For a GETATTR. May take those of other directories back. */
+void lentdirs_lend(struct lentdirs *lent, uint64_t ino);
+/* For a LOOKUP. */
+bool lentdirs_may_renew(const struct lentdirs *lent, uint64_t ino);
+
+/* Call before the change is answered. Any inode. */
+void lentdirs_changed(const struct lentdirs *lent, uint64_t ino);
+/* Call before the hold ends in the cluster. */
+void lentdirs_take_back(struct lentdirs *lent);
+
+#endif

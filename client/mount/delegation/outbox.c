@@ -1,0 +1,230 @@
+/* A list of batches, of which the last one is filled. */
+#include "client/mount/delegation/outbox.h"
+
+#include <openssl/sha.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "storaged/core/batch.h"
+
+#define BATCH_BYTES_MAX COMMAND_INLINE_MAX_BYTES
+
+bool outbox_init(struct outbox *outbox, uint64_t session)
+{
+	*outbox = (struct outbox){
+		.session = session,
+		.image = malloc(COMMAND_IMAGE_MAX_BYTES),
+		.write.data = malloc(OUTBOX_WRITE_BYTES_MAX),
+	};
+	if (outbox->image != NULL && outbox->write.data != NULL)
+		return true;
+	outbox_fini(outbox);
+	return false;
+}
+
+static void discard(struct outbatch *batch)
+{
+	free(batch->data);
+	free(batch);
+}
+
+void outbox_fini(struct outbox *outbox)
+{
+	struct outbatch *next;
+
+	for (struct outbatch *batch = outbox->first; batch; batch = next) {
+		next = batch->next;
+		discard(batch);
+	}
+	free(outbox->image);
+	free(outbox->write.data);
+	*outbox = (struct outbox){.first = NULL};
+}
+
+/* --- batches --- */
+
+static struct outbatch *add_batch(struct outbox *outbox, int64_t raw_ns)
+{
+	struct outbatch *batch = calloc(1, sizeof(*batch));
+
+	if (batch == NULL)
+		return NULL;
+	batch->data = malloc(BATCH_BYTES_MAX);
+	if (batch->data == NULL) {
+		free(batch);
+		return NULL;
+	}
+	batch->since_raw_ns = raw_ns;
+	if (outbox->last != NULL)
+		outbox->last->next = batch;
+	else
+		outbox->first = batch;
+	outbox->last = batch;
+	return batch;
+}
+
+static bool has_room(const struct outbatch *batch, size_t bytes)
+{
+	return batch != NULL && !batch->closed &&
+	       batch->parts < COMMAND_PARTS_MAX &&
+	       batch->bytes + BATCH_HEAD_BYTES + bytes <= BATCH_BYTES_MAX;
+}
+
+static enum rfs_err put(struct outbox *outbox, const struct outchange *change)
+{
+	struct command command = *change->command;
+	struct outbatch *batch = outbox->last;
+	struct writer w;
+	size_t bytes;
+
+	command.session = outbox->session;
+	command.seq = command.acked_below = 1;
+	enum rfs_err err = command_encode(&command, outbox->image,
+					  COMMAND_IMAGE_MAX_BYTES, &bytes);
+
+	CHECK(err == RFS_ERR_OK);
+	if (!has_room(batch, bytes))
+		batch = add_batch(outbox, change->raw_ns);
+	if (batch == NULL)
+		return RFS_ERR_NOMEM;
+	const struct batch_part part = {
+		.new_ino = change->new_ino,
+		.ts_ns = change->ts_ns,
+		.image = {outbox->image, bytes},
+	};
+
+	writer_init(&w, batch->data + batch->bytes,
+		    BATCH_BYTES_MAX - batch->bytes);
+	batch_put(&w, &part);
+	CHECK(!w.bad);
+	batch->bytes += writer_bytes(&w);
+	outbox->bytes += writer_bytes(&w);
+	batch->parts++;
+	batch->change = change->change;
+	return RFS_ERR_OK;
+}
+
+/* --- the latest write --- */
+
+static enum rfs_err put_write(struct outbox *outbox)
+{
+	struct outwrite *write = &outbox->write;
+	struct command command = {
+		.op = COMMAND_WRITE,
+		.ino = write->ino,
+		.offset = write->offset,
+		.data = {write->data, write->bytes},
+	};
+	const struct outchange change = {
+		.command = &command,
+		.ts_ns = write->ts_ns,
+		.change = write->change,
+		.raw_ns = write->since_raw_ns,
+	};
+
+	if (write->bytes == 0)
+		return RFS_ERR_OK;
+	SHA256(write->data, write->bytes, command.sha256);
+	enum rfs_err err = put(outbox, &change);
+
+	if (err == RFS_ERR_OK)
+		write->bytes = 0;
+	return err;
+}
+
+static bool goes_on(const struct outwrite *write, const struct command *command)
+{
+	return write->bytes > 0 && write->ino == command->ino &&
+	       write->offset + write->bytes == command->offset &&
+	       write->bytes + command->data.bytes <= OUTBOX_WRITE_BYTES_MAX;
+}
+
+static enum rfs_err add_write(struct outbox *outbox,
+			      const struct outchange *change)
+{
+	const struct command *command = change->command;
+	struct outwrite *write = &outbox->write;
+
+	if (!goes_on(write, command)) {
+		enum rfs_err err = put_write(outbox);
+
+		if (err != RFS_ERR_OK)
+			return err;
+		write->ino = command->ino;
+		write->offset = command->offset;
+		write->since_raw_ns = change->raw_ns;
+	}
+	memcpy(write->data + write->bytes, command->data.data,
+	       command->data.bytes);
+	write->bytes += command->data.bytes;
+	write->ts_ns = change->ts_ns;
+	write->change = change->change;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err outbox_add(struct outbox *outbox, const struct outchange *change)
+{
+	const struct command *command = change->command;
+
+	if (command->op == COMMAND_WRITE && command->flags == 0 &&
+	    command->data.bytes <= OUTBOX_WRITE_BYTES_MAX)
+		return add_write(outbox, change);
+	enum rfs_err err = put_write(outbox);
+
+	return err == RFS_ERR_OK ? put(outbox, change) : err;
+}
+
+/* --- sending --- */
+
+bool outbox_is_empty(const struct outbox *outbox)
+{
+	return outbox->first == NULL && outbox->write.bytes == 0;
+}
+
+uint64_t outbox_count(const struct outbox *outbox)
+{
+	uint64_t count = outbox->write.bytes > 0;
+
+	for (const struct outbatch *b = outbox->first; b != NULL; b = b->next)
+		count += b->parts;
+	return count;
+}
+
+bool outbox_has_full(const struct outbox *outbox)
+{
+	return outbox->first != NULL && outbox->first->next != NULL;
+}
+
+bool outbox_has_begun(const struct outbox *outbox)
+{
+	return outbox->first != NULL && outbox->first->closed;
+}
+
+int64_t outbox_since(const struct outbox *outbox)
+{
+	if (outbox->first != NULL)
+		return outbox->first->since_raw_ns;
+	return outbox->write.bytes > 0 ? outbox->write.since_raw_ns : 0;
+}
+
+const struct outbatch *outbox_next(struct outbox *outbox, bool all)
+{
+	if (all && put_write(outbox) != RFS_ERR_OK)
+		return NULL;
+	if (outbox->first == NULL || (!all && !outbox_has_full(outbox)))
+		return NULL;
+	outbox->first->closed = true;
+	return outbox->first;
+}
+
+void outbox_sent(struct outbox *outbox)
+{
+	struct outbatch *batch = outbox->first;
+
+	outbox->first = batch->next;
+	if (outbox->first == NULL)
+		outbox->last = NULL;
+	outbox->bytes -= batch->bytes;
+	discard(batch);
+}

@@ -1,0 +1,81 @@
+/* Changes that programs have the answer to and the cluster does not know yet:
+ * in order, several in one entry of the log (storaged/core/batch.h).
+ *
+ * Writes that follow one another in a file become one. One thread at a time.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_OUTBOX_H
+#define RAFTFS_CLIENT_MOUNT_DELEGATION_OUTBOX_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "storaged/core/command.h"
+
+#define OUTBOX_WRITE_BYTES_MAX (128u * 1024)
+
+/* One entry of the log. */
+struct outbatch {
+	struct outbatch *next;
+	uint8_t *data;
+	size_t bytes;
+	uint32_t parts;
+	bool closed;	      /* it is being sent: no more comes in */
+	uint64_t change;      /* the last one in it */
+	int64_t since_raw_ns; /* when its first one was made */
+};
+
+struct outbox {
+	uint64_t session; /* whose commands they are */
+	struct outbatch *first;
+	struct outbatch *last; /* takes more */
+	size_t bytes;
+	uint8_t *image; /* memory for the work */
+	/* The latest write, which may grow. */
+	struct outwrite {
+		uint8_t *data;
+		size_t bytes; /* 0: there is none */
+		uint64_t ino;
+		uint64_t offset;
+		uint64_t change;
+		int64_t ts_ns;
+		int64_t since_raw_ns;
+	} write;
+};
+
+struct outchange {
+	const struct command *command; /* without session and seq */
+	uint64_t new_ino;
+	int64_t ts_ns;
+	uint64_t change;
+	int64_t raw_ns;
+};
+
+/* False: out of memory. */
+bool outbox_init(struct outbox *outbox, uint64_t session);
+void outbox_fini(struct outbox *outbox);
+
+/* NOMEM: it is not in. */
+RFS_MUST_USE enum rfs_err outbox_add(struct outbox *outbox,
+				     const struct outchange *change);
+
+bool outbox_is_empty(const struct outbox *outbox);
+
+/* How many changes wait; writes that became one count once. */
+uint64_t outbox_count(const struct outbox *outbox);
+
+/* Is there a batch that takes no more? */
+bool outbox_has_full(const struct outbox *outbox);
+
+/* Was a batch given by outbox_next(), and not yet called sent? */
+bool outbox_has_begun(const struct outbox *outbox);
+
+/* When the oldest change was made; 0: there is none. */
+int64_t outbox_since(const struct outbox *outbox);
+
+/* The first batch, if it is full or if all is to be sent. It stays as it is
+ * until outbox_sent(). NULL: nothing to send, or out of memory. */
+const struct outbatch *outbox_next(struct outbox *outbox, bool all);
+void outbox_sent(struct outbox *outbox);
+
+#endif

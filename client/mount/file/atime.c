@@ -1,0 +1,231 @@
+/* Inodes that were read, until the cluster is told. */
+#include "client/mount/file/atime.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "client/lib/change.h"
+#include "common/bytes.h"
+#include "common/os/clock.h"
+#include "common/pastino.h"
+#include "common/units.h"
+
+#define DELAY_NS    NS_PER_SEC
+#define DAY_NS	    (INT64_C(86400) * NS_PER_SEC)
+#define REFUSED_NS  (INT64_C(60) * NS_PER_SEC) /* no new try before that */
+#define BYTES	    24u			       /* ino, version and time */
+#define AT_ONCE	    (CHANGE_ACCESSED_MAX - 1)  /* odd */
+#define WAITING_MIN 64u
+
+/* --- telling the cluster --- */
+
+/* The cluster has not taken this time: stop showing it. */
+static void withdraw(struct accessed *accessed,
+		     const struct accessed_inode *read)
+{
+	struct inodes_entry *entry = inodes_lock(accessed->inodes, read->ino);
+
+	if (entry == NULL)
+		return;
+	entry->read_version = 0;
+	inodes_unlock(accessed->inodes, entry);
+}
+
+/* With times the number must be odd, so the first inode may come twice. */
+static enum rfs_err send_reads(struct accessed *accessed,
+			       const struct accessed_inode *reads, size_t count,
+			       bool timed)
+{
+	uint8_t inodes[AT_ONCE * BYTES];
+	struct writer w;
+
+	writer_init(&w, inodes, sizeof(inodes));
+	for (size_t i = 0; i < (timed ? count | 1 : count); i++) {
+		writer_u64le(&w, reads[i % count].ino);
+		writer_u64le(&w, reads[i % count].version);
+		if (timed)
+			writer_u64le(&w, (uint64_t)reads[i % count].read_ns);
+	}
+	return change_accessed(accessed->fs, inodes, writer_bytes(&w));
+}
+
+/* Nodes of an earlier release take no times, and set that of the entry. */
+static enum rfs_err tell_some(struct accessed *accessed,
+			      const struct accessed_inode *reads, size_t count)
+{
+	enum rfs_err err = send_reads(accessed, reads, count, true);
+
+	if (err == RFS_ERR_NOTSUP || err == RFS_ERR_INVALID)
+		err = send_reads(accessed, reads, count, false);
+	return err;
+}
+
+static void tell(struct accessed *accessed)
+{
+	pthread_mutex_lock(&accessed->lock);
+	struct accessed_inode *reads = accessed->waiting;
+	const size_t count = accessed->count;
+	size_t told = 0;
+
+	accessed->waiting = NULL;
+	accessed->count = accessed->room = 0;
+	pthread_mutex_unlock(&accessed->lock);
+	while (told < count) {
+		const size_t some = MIN(count - told, AT_ONCE);
+
+		if (tell_some(accessed, reads + told, some) != RFS_ERR_OK) {
+			accessed->refused_raw_ns = clock_raw_ns();
+			break;
+		}
+		told += some;
+	}
+	for (size_t i = told; i < count; i++)
+		withdraw(accessed, &reads[i]);
+	free(reads);
+}
+
+static int64_t turn(void *ctx)
+{
+	struct accessed *accessed = ctx;
+
+	pthread_mutex_lock(&accessed->lock);
+	const uint32_t count = accessed->count;
+	const int64_t left_ns =
+		accessed->since_raw_ns + DELAY_NS - clock_raw_ns();
+
+	pthread_mutex_unlock(&accessed->lock);
+	if (count == 0)
+		return -1;
+	if (left_ns > 0)
+		return left_ns;
+	tell(accessed);
+	return -1;
+}
+
+void accessed_init(struct accessed *accessed, struct cache *cache,
+		   struct inodes *inodes)
+{
+	accessed->fs = cache->fs;
+	accessed->node = &cache->pages;
+	accessed->inodes = inodes;
+	pthread_mutex_init(&accessed->lock, NULL);
+	writeback_init(&accessed->writer, turn, accessed);
+}
+
+void accessed_stop(struct accessed *accessed)
+{
+	writeback_stop(&accessed->writer);
+	tell(accessed);
+}
+
+/* --- reads --- */
+
+static int64_t shown_ns(const struct inodes_entry *entry,
+			const struct raftfs_attr *attr)
+{
+	return entry->read_version != 0 &&
+			       entry->read_version == attr->version &&
+			       entry->read_ns > attr->atime_ns
+		       ? entry->read_ns
+		       : attr->atime_ns;
+}
+
+void accessed_show(struct accessed *accessed, struct raftfs_attr *attr)
+{
+	struct inodes_entry *entry = inodes_lock(accessed->inodes, attr->ino);
+
+	if (entry == NULL)
+		return;
+	attr->atime_ns = shown_ns(entry, attr);
+	inodes_unlock(accessed->inodes, entry);
+}
+
+static bool is_due(enum accessed_rule rule, const struct raftfs_attr *attr,
+		   int64_t atime_ns, int64_t now_ns)
+{
+	return rule == ACCESSED_ALWAYS || rule == ACCESSED_FILES_ALWAYS ||
+	       atime_ns <= attr->mtime_ns || atime_ns <= attr->ctime_ns ||
+	       atime_ns < now_ns - DAY_NS;
+}
+
+/* Under the lock. */
+static bool make_room(struct accessed *accessed)
+{
+	const uint32_t room =
+		accessed->room > 0 ? 2 * accessed->room : WAITING_MIN;
+
+	if (accessed->count < accessed->room)
+		return true;
+	struct accessed_inode *more =
+		room <= ACCESSED_WAITING_MAX
+			? realloc(accessed->waiting, room * sizeof(*more))
+			: NULL;
+
+	if (more == NULL)
+		return false;
+	accessed->waiting = more;
+	accessed->room = room;
+	return true;
+}
+
+/* An inode waits once, with its latest read. True: it is the first that waits.
+ */
+static bool enter(struct accessed *accessed, struct inodes_entry *entry,
+		  const struct accessed_inode *read)
+{
+	pthread_mutex_lock(&accessed->lock);
+	const bool begins = accessed->count == 0;
+	const bool waits =
+		entry->read_place < accessed->count &&
+		accessed->waiting[entry->read_place].ino == read->ino;
+
+	if (waits || make_room(accessed)) {
+		if (!waits)
+			entry->read_place = accessed->count++;
+		accessed->waiting[entry->read_place] = *read;
+		entry->read_version = read->version;
+		entry->read_ns = read->read_ns;
+	}
+	if (begins)
+		accessed->since_raw_ns = clock_raw_ns();
+	pthread_mutex_unlock(&accessed->lock);
+	return begins;
+}
+
+static bool is_wanted(const struct accessed *accessed, enum accessed_rule rule,
+		      const struct raftfs_attr *attr)
+{
+	const int64_t refused_ns = accessed->refused_raw_ns;
+	const bool files_only =
+		rule == ACCESSED_FILES || rule == ACCESSED_FILES_ALWAYS;
+
+	return rule != ACCESSED_NEVER && attr->version != 0 &&
+	       !(files_only && S_ISDIR(attr->mode)) && !pastino_is(attr->ino) &&
+	       (refused_ns == 0 || clock_raw_ns() - refused_ns > REFUSED_NS);
+}
+
+void accessed_note(struct accessed *accessed, const struct raftfs_attr *attr)
+{
+	const enum accessed_rule rule = accessed->rule;
+
+	if (!is_wanted(accessed, rule, attr))
+		return;
+	const int64_t file_ns = nodepages_file_ns(accessed->node);
+	const int64_t now_ns = file_ns != 0 ? file_ns : clock_wall_ns();
+	const struct accessed_inode read = {
+		.ino = attr->ino,
+		.version = attr->version,
+		/* With a clock that lags, the file would still look unread. */
+		.read_ns = MAX(now_ns, units_add_sat(attr->ctime_ns, 1)),
+	};
+	struct inodes_entry *entry = inodes_lock(accessed->inodes, attr->ino);
+
+	if (entry == NULL)
+		return;
+	const bool wake = is_due(rule, attr, shown_ns(entry, attr), now_ns) &&
+			  enter(accessed, entry, &read);
+
+	inodes_unlock(accessed->inodes, entry);
+	if (wake)
+		writeback_wake(&accessed->writer);
+}

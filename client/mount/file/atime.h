@@ -1,0 +1,63 @@
+/* Access times of what programs read through this mount.
+ *
+ * As with relatime, a time is set only if it is not after the last change, or a
+ * day old. The cluster is told after a second, many inodes in one step. If a
+ * file has changed meanwhile its access time stays, so that it looks unread.
+ * This mount shows the new time at once, from the inode table.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_ATIME_H
+#define RAFTFS_CLIENT_MOUNT_FILE_ATIME_H
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "client/mount/cache/cache.h"
+#include "client/mount/cache/inodes.h"
+#include "client/mount/file/flusher.h"
+
+/* While so many inodes wait for the cluster, reads of others set no time. */
+#define ACCESSED_WAITING_MAX (1u << 20)
+
+enum accessed_rule {
+	ACCESSED_RELATIVE = 0, /* relatime */
+	ACCESSED_FILES,	 /* the same, but not of directories: nodiratime */
+	ACCESSED_ALWAYS, /* strictatime: at the first read after each open */
+	ACCESSED_FILES_ALWAYS, /* strictatime,nodiratime */
+	ACCESSED_NEVER,	       /* noatime */
+};
+
+struct accessed_inode {
+	uint64_t ino;
+	uint64_t version;
+	int64_t read_ns; /* file time */
+};
+
+struct accessed {
+	struct raftfs *fs;
+	struct nodepages *node; /* for the time */
+	struct inodes *inodes;
+	_Atomic enum accessed_rule rule; /* a remount changes it */
+	pthread_mutex_t lock; /* the next four; taken after an entry's lock */
+	struct accessed_inode *waiting; /* these outlive a FORGET */
+	uint32_t count;
+	uint32_t room;
+	int64_t since_raw_ns; /* when the first of them was read */
+	/* When the cluster last refused, or did not answer. */
+	_Atomic int64_t refused_raw_ns;
+	struct writeback writer;
+};
+
+void accessed_init(struct accessed *accessed, struct cache *cache,
+		   struct inodes *inodes);
+
+/* A program has read this. Any thread. */
+void accessed_note(struct accessed *accessed, const struct raftfs_attr *attr);
+
+/* Put the time of such a read into *attr, unless that has a later one. */
+void accessed_show(struct accessed *accessed, struct raftfs_attr *attr);
+
+/* Tell the rest, and stop. */
+void accessed_stop(struct accessed *accessed);
+
+#endif

@@ -1,0 +1,573 @@
+/* The table of open inodes. */
+#include "client/mount/file/files.h"
+
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "common/os/clock.h"
+#include "common/os/log.h"
+#include "common/units.h"
+
+#define LAST_TRY_NS (10 * NS_PER_MS) /* when another file had no answer */
+
+static writeback_turn write_back;
+
+void files_init(struct files *files, struct inodes *inodes)
+{
+	*files = (struct files){.inodes = inodes, .writer_sleeps = true};
+	pthread_mutex_init(&files->lock, NULL);
+	writeback_init(&files->writeback, write_back, files);
+}
+
+/* --- the table --- */
+
+static struct file **slot_of(struct files *files, uint64_t ino)
+{
+	struct file **slot = &files->bucket[ino % FILES_BUCKETS];
+
+	while (*slot != NULL && (*slot)->ino != ino)
+		slot = &(*slot)->next;
+	return slot;
+}
+
+static bool has_untold(const struct file *file)
+{
+	const struct failures *failures = &file->behind.failures;
+
+	return failures_begin(failures) != failures->count;
+}
+
+static void keep_untold(struct files *files, const struct file *file)
+{
+	struct inodes_entry *entry =
+		has_untold(file) ? inodes_lock(files->inodes, file->ino) : NULL;
+
+	if (entry == NULL)
+		return;
+	entry->untold = (uint16_t)file->behind.failures.last;
+	inodes_unlock(files->inodes, entry);
+}
+
+static void take_over_untold(struct files *files, struct file *file)
+{
+	struct inodes_entry *entry = inodes_lock(files->inodes, file->ino);
+
+	if (entry == NULL)
+		return;
+	failures_add(&file->behind.failures, (enum rfs_err)entry->untold);
+	entry->untold = RFS_ERR_OK;
+	inodes_unlock(files->inodes, entry);
+	file->forgotten = file->behind.failures.count;
+	file->reported = file->behind.failures.count;
+}
+
+static struct file *add(struct files *files, struct file **slot,
+			struct raftfs *fs, uint64_t ino)
+{
+	struct file *file = calloc(1, sizeof(*file));
+
+	if (file == NULL)
+		return NULL;
+	file->ino = ino;
+	pthread_mutex_init(&file->lock, NULL);
+	behind_init(&file->behind, fs, ino);
+	take_over_untold(files, file);
+	*slot = file;
+	files->count++;
+	return file;
+}
+
+struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
+			  uint64_t seen_index)
+{
+	struct handle *handle = calloc(1, sizeof(*handle));
+
+	if (handle == NULL)
+		return NULL;
+	pthread_mutex_lock(&files->lock);
+	struct file **slot = slot_of(files, ino);
+	struct file *file = *slot != NULL ? *slot : add(files, slot, fs, ino);
+
+	if (file != NULL && file->opens++ == 0)
+		file->behind.seen_index = seen_index;
+	handle->number = ++files->handles_made;
+	pthread_mutex_unlock(&files->lock);
+	if (file == NULL) {
+		free(handle);
+		return NULL;
+	}
+	handle->file = file;
+	behind_tell_from_now(&file->behind, &handle->told);
+	return handle;
+}
+
+static void destroy(struct raftfs *fs, struct file *file)
+{
+	/* If this fails the end of the session frees it. */
+	if (file->pinned)
+		(void)!raftfs_unpin(fs, file->ino);
+	behind_fini(&file->behind);
+	pthread_mutex_destroy(&file->lock);
+	free(file);
+}
+
+/* Under files->lock. */
+static void leave_waiting(struct file *file)
+{
+	if (!file->waits)
+		return;
+	*file->waiting_link = file->waiting_next;
+	if (file->waiting_next != NULL)
+		file->waiting_next->waiting_link = file->waiting_link;
+	file->waits = false;
+}
+
+/* True: the file had a failure that is reported only now. */
+static bool take_unreported(struct file *file)
+{
+	const uint64_t failures = behind_failures(&file->behind);
+
+	return atomic_exchange(&file->reported, failures) != failures;
+}
+
+/* Under files->lock: out of the table when nobody has it any more. */
+static bool take_out_if_unused(struct files *files, struct file *file)
+{
+	if (file->opens > 0 || file->users > 0)
+		return false;
+	struct file **slot = slot_of(files, file->ino);
+
+	CHECK(*slot == file);
+	*slot = file->next;
+	files->count--;
+	leave_waiting(file);
+	keep_untold(files, file);
+	files->unreported += take_unreported(file);
+	return true;
+}
+
+static void forget_unwritten(struct files *files, struct file *file)
+{
+	uint64_t failures = behind_failures(&file->behind);
+
+	if (file->forgotten == failures)
+		return;
+	if (files->forget_pages != NULL)
+		files->forget_pages(files->forget_ctx, file->ino);
+	file->forgotten = failures;
+}
+
+bool files_show_unwritten(struct handle *handle)
+{
+	struct file *file = handle->file;
+
+	return file->forgotten != behind_failures(&file->behind);
+}
+
+/* The write of what waits comes before the file leaves the table: a look from
+ * another thread must find it or its result. */
+void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
+{
+	struct file *file = handle->file;
+
+	(void)behind_drain(&file->behind);
+	forget_unwritten(files, file);
+	pthread_mutex_lock(&files->lock);
+	CHECK(file->opens > 0);
+	file->opens--;
+	bool unused = take_out_if_unused(files, file);
+
+	pthread_mutex_unlock(&files->lock);
+	free(handle);
+	if (unused)
+		destroy(fs, file);
+}
+
+bool files_is_open(struct files *files, uint64_t ino)
+{
+	pthread_mutex_lock(&files->lock);
+	const bool found = *slot_of(files, ino) != NULL;
+
+	pthread_mutex_unlock(&files->lock);
+	return found;
+}
+
+static struct file *use(struct files *files, uint64_t ino)
+{
+	if (files->count == 0)
+		return NULL;
+	pthread_mutex_lock(&files->lock);
+	struct file *file = *slot_of(files, ino);
+
+	if (file != NULL)
+		file->users++;
+	pthread_mutex_unlock(&files->lock);
+	return file;
+}
+
+static void unuse(struct files *files, struct file *file)
+{
+	struct raftfs *fs = file->behind.fs;
+
+	pthread_mutex_lock(&files->lock);
+	file->users--;
+	bool unused = take_out_if_unused(files, file);
+
+	pthread_mutex_unlock(&files->lock);
+	if (unused)
+		destroy(fs, file);
+}
+
+/* --- writing back --- */
+
+/* Under files->lock. */
+static void enter_waiting(struct files *files, struct file *file)
+{
+	file->waiting_next = files->waiting;
+	file->waiting_link = &files->waiting;
+	if (files->waiting != NULL)
+		files->waiting->waiting_link = &file->waiting_next;
+	files->waiting = file;
+	file->waits = true;
+}
+
+/* Have the thread come by: after FILES_DELAY_NS, or at once. */
+static void call_writer(struct files *files, struct file *file, bool at_once)
+{
+	pthread_mutex_lock(&files->lock);
+	if (!file->waits)
+		enter_waiting(files, file);
+	bool wake = at_once || files->writer_sleeps;
+
+	files->writer_sleeps = false;
+	pthread_mutex_unlock(&files->lock);
+	if (wake)
+		writeback_wake(&files->writeback);
+}
+
+/* How long until this file is due; 0: it is; -1: nothing waits. */
+static int64_t due_in_ns(struct file *file, int64_t now_ns)
+{
+	const int64_t due_ns = behind_due_raw_ns(&file->behind, FILES_DELAY_NS);
+
+	if (behind_failures(&file->behind) != file->forgotten)
+		return 0;
+	if (due_ns == 0)
+		return -1;
+	return due_ns > now_ns ? due_ns - now_ns : 0;
+}
+
+/* Every file that is due, in use until unuse(). *wait_ns: when the next one is,
+ * or -1. */
+static struct file *take_due(struct files *files, int64_t *wait_ns)
+{
+	const int64_t now_ns = clock_raw_ns();
+	struct file *due = NULL;
+	struct file *next;
+
+	*wait_ns = -1;
+	pthread_mutex_lock(&files->lock);
+	for (struct file *file = files->waiting; file != NULL; file = next) {
+		next = file->waiting_next;
+		/* A later write puts it into the list again. */
+		leave_waiting(file);
+		int64_t left_ns = due_in_ns(file, now_ns);
+
+		if (left_ns == 0) {
+			file->users++;
+			file->due_next = due;
+			due = file;
+		} else if (left_ns > 0) {
+			enter_waiting(files, file);
+			if (*wait_ns < 0 || left_ns < *wait_ns)
+				*wait_ns = left_ns;
+		}
+	}
+	files->writer_sleeps = due == NULL && *wait_ns < 0;
+	pthread_mutex_unlock(&files->lock);
+	return due;
+}
+
+/* All are sent before the first answer is waited for. */
+static int64_t write_back(void *ctx)
+{
+	struct files *files = ctx;
+	struct file *due;
+	struct file *next;
+	int64_t wait_ns;
+
+	while ((due = take_due(files, &wait_ns)) != NULL) {
+		for (struct file *file = due; file != NULL;
+		     file = file->due_next)
+			behind_push(&file->behind);
+		for (struct file *file = due; file != NULL; file = next) {
+			next = file->due_next;
+			behind_settle(&file->behind);
+			forget_unwritten(files, file);
+			if (behind_since(&file->behind) != 0)
+				call_writer(files, file, false);
+			unuse(files, file);
+		}
+	}
+	return wait_ns;
+}
+
+enum rfs_err files_write(struct files *files, struct handle *handle,
+			 const struct behind_write *write)
+{
+	struct file *file = handle->file;
+	enum rfs_err err = behind_write(&file->behind, &handle->told, write);
+
+	if (!file->waits)
+		call_writer(files, file, false);
+	return err;
+}
+
+enum rfs_err files_report(struct files *files, struct handle *handle, bool take)
+{
+	struct file *file = handle->file;
+	enum rfs_err err = behind_report(&file->behind, &handle->told, take);
+
+	if (err != RFS_ERR_OK)
+		(void)take_unreported(file);
+	forget_unwritten(files, file);
+	return err;
+}
+
+enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
+			 bool *wrote)
+{
+	struct file *file = use(files, ino);
+	enum rfs_err err = RFS_ERR_OK;
+
+	(void)fs;
+	*wrote = false;
+	if (file == NULL)
+		return RFS_ERR_OK;
+	*wrote = behind_since(&file->behind) != 0;
+	if (*wrote)
+		err = behind_drain(&file->behind);
+	if (err != RFS_ERR_OK)
+		call_writer(files, file, true);
+	unuse(files, file);
+	return err;
+}
+
+void files_announce(struct files *files, uint64_t ino, pid_t thread)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return;
+	behind_announce(&file->behind, thread);
+	unuse(files, file);
+}
+
+bool files_wait(struct files *files, uint64_t ino)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return false;
+	bool waits = behind_since(&file->behind) != 0;
+
+	unuse(files, file);
+	return waits;
+}
+
+enum rfs_err files_set(struct files *files, uint64_t ino,
+		       const struct change_set *set, struct raftfs_attr *attr,
+		       bool *done)
+{
+	struct file *file = use(files, ino);
+	enum rfs_err err = RFS_ERR_OK;
+
+	*done = false;
+	if (file == NULL)
+		return RFS_ERR_OK;
+	if (behind_since(&file->behind) != 0)
+		err = behind_set(&file->behind, set, attr, done);
+	if (err != RFS_ERR_OK)
+		call_writer(files, file, true);
+	unuse(files, file);
+	return err;
+}
+
+bool files_set_late(struct files *files, uint64_t ino,
+		    const struct change_set *set, struct raftfs_attr *attr)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return false;
+	const bool waits = behind_set_late(&file->behind, set, attr);
+
+	unuse(files, file);
+	return waits;
+}
+
+void files_show(struct files *files, uint64_t ino)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return;
+	if (behind_since(&file->behind) != 0)
+		(void)behind_drain(&file->behind);
+	forget_unwritten(files, file);
+	unuse(files, file);
+}
+
+static bool is_no_answer(enum rfs_err err)
+{
+	return err == RFS_ERR_UNKNOWN || err == RFS_ERR_TIMEDOUT ||
+	       err == RFS_ERR_CLOSED || err == RFS_ERR_NO_QUORUM;
+}
+
+/* ending: try every file, also after one had no answer. */
+static bool drain_each(struct files *files, bool ending, unsigned int *lost)
+{
+	uint64_t *inos;
+	const size_t count = files_list(files, &inos);
+	bool answered = true;
+	unsigned int found = 0;
+
+	if (inos == NULL) {
+		if (lost != NULL)
+			*lost = files->count;
+		return false;
+	}
+	for (size_t i = 0; i < count && (answered || ending); i++) {
+		struct file *file = use(files, inos[i]);
+
+		if (file == NULL)
+			continue;
+		const enum rfs_err err = behind_drain(&file->behind);
+
+		if (err != RFS_ERR_OK)
+			call_writer(files, file, true);
+		if (is_no_answer(err))
+			answered = false;
+		if (!answered && ending)
+			raftfs_set_timeout(file->behind.fs, LAST_TRY_NS);
+		/* A flush may have come from a child that knows no writes. */
+		found += lost != NULL && (take_unreported(file) ||
+					  (ending && has_untold(file)));
+		unuse(files, file);
+	}
+	free(inos);
+	if (lost != NULL)
+		*lost = found + atomic_exchange(&files->unreported, 0);
+	return answered;
+}
+
+bool files_commit(struct files *files, unsigned int *lost)
+{
+	return drain_each(files, false, lost);
+}
+
+unsigned int files_drain_all(struct files *files)
+{
+	unsigned int lost;
+
+	writeback_stop(&files->writeback);
+	(void)drain_each(files, true, &lost);
+	if (lost > 0)
+		log_warn("the mount ends; in %u open files the latest writes "
+			 "may be lost, and no program was told",
+			 lost);
+	return lost;
+}
+
+/* --- keeping what has no name any more --- */
+
+enum rfs_err files_pin(struct files *files, struct raftfs *fs, uint64_t ino)
+{
+	struct file *file = use(files, ino);
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (file == NULL)
+		return RFS_ERR_OK;
+	pthread_mutex_lock(&file->lock);
+	if (!file->pinned) {
+		err = raftfs_pin(fs, ino);
+		file->pinned = err == RFS_ERR_OK;
+	}
+	pthread_mutex_unlock(&file->lock);
+	unuse(files, file);
+	return err;
+}
+
+static void set_pinned(struct files *files, uint64_t ino, bool pinned)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return;
+	pthread_mutex_lock(&file->lock);
+	file->pinned = pinned;
+	pthread_mutex_unlock(&file->lock);
+	unuse(files, file);
+}
+
+void files_are_pinned(struct files *files, uint64_t ino)
+{
+	set_pinned(files, ino, true);
+}
+
+void files_forget_pin(struct files *files, uint64_t ino)
+{
+	set_pinned(files, ino, false);
+}
+
+size_t files_list(struct files *files, uint64_t **inos)
+{
+	size_t count = 0;
+
+	pthread_mutex_lock(&files->lock);
+	*inos = calloc(files->count + 1, sizeof(**inos));
+	for (size_t b = 0; b < FILES_BUCKETS && *inos != NULL; b++)
+		for (struct file *f = files->bucket[b]; f != NULL; f = f->next)
+			(*inos)[count++] = f->ino;
+	pthread_mutex_unlock(&files->lock);
+	return count;
+}
+
+size_t files_seen(struct files *files, struct files_seen **seen)
+{
+	size_t count = 0;
+
+	pthread_mutex_lock(&files->lock);
+	*seen = calloc(files->count + 1, sizeof(**seen));
+	for (size_t b = 0; b < FILES_BUCKETS && *seen != NULL; b++)
+		for (struct file *f = files->bucket[b]; f != NULL; f = f->next)
+			(*seen)[count++] = (struct files_seen){
+				.ino = f->ino, .index = f->behind.seen_index};
+	pthread_mutex_unlock(&files->lock);
+	return count;
+}
+
+bool files_has_seen(struct files *files, uint64_t ino, uint64_t index)
+{
+	pthread_mutex_lock(&files->lock);
+	const struct file *file = *slot_of(files, ino);
+	const bool seen = file != NULL && index <= file->behind.seen_index;
+
+	pthread_mutex_unlock(&files->lock);
+	return seen;
+}
+
+bool files_saw(struct files *files, uint64_t ino, uint64_t index)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return false;
+	bool news = index > file->behind.seen_index;
+
+	if (news)
+		file->behind.seen_index = index;
+	unuse(files, file);
+	return news;
+}

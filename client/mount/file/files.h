@@ -1,0 +1,166 @@
+/* The inodes that are open through this mount: their descriptions, what waits
+ * to be written, and whether their last name has gone. */
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_FILES_H
+#define RAFTFS_CLIENT_MOUNT_FILE_FILES_H
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "client/mount/file/write_buffer.h"
+#include "client/mount/file/headroom.h"
+#include "client/mount/cache/inodes.h"
+#include "client/mount/file/flusher.h"
+
+#define FILES_BUCKETS 1024u
+
+/* Written data waits this long at most before it is sent: half of the second
+ * that is promised, the rest is for the cluster. */
+#define FILES_DELAY_NS INT64_C(500000000)
+
+/* One open inode; all its descriptions share it. */
+struct file {
+	uint64_t ino;
+	unsigned int opens; /* under files.lock, as are the next five */
+	unsigned int users; /* looking at it without an open description */
+	struct file *next;
+	struct file *waiting_next;
+	struct file **waiting_link;
+	_Atomic bool waits;    /* it is in the list files.waiting */
+	struct file *due_next; /* the write-back thread's */
+	struct behind behind;
+	struct headroom headroom;
+	_Atomic uint64_t forgotten; /* failures whose pages are dropped */
+	_Atomic uint64_t reported;  /* those that a program or unmount heard */
+	pthread_mutex_t lock;	    /* the rest */
+	bool pinned;		    /* it has no name any more */
+};
+
+/* One open file description (open(2)): what fi->fh points to. */
+struct handle {
+	struct file *file;
+	uint64_t number; /* 1, 2, ... in this mount */
+	/* Of the file when this description read it; for access times. */
+	_Atomic uint64_t read_version;
+	bool direct;   /* opened with direct_io */
+	bool writable; /* only then close(2) tells of failed writes */
+	struct behind_told told;
+	uint64_t told_held; /* as holding_report() has it */
+};
+
+struct files {
+	struct inodes *inodes;
+	pthread_mutex_t lock;
+	struct file *bucket[FILES_BUCKETS];
+	_Atomic unsigned int count;
+	uint64_t handles_made; /* under lock */
+
+	struct file *waiting;	    /* under lock, as is the next */
+	_Atomic bool writer_sleeps; /* until it is woken */
+	/* Closed files in which a write failed after the last flush. */
+	_Atomic unsigned int unreported;
+	struct writeback writeback;
+
+	/* Make the kernel drop the pages it holds of an inode: they show data
+	 * that was never written. Called without locks; may wait for reads and
+	 * writes of that inode. NULL: there is no kernel (tests). */
+	void (*forget_pages)(void *ctx, uint64_t ino);
+	void *forget_ctx;
+};
+
+void files_init(struct files *files, struct inodes *inodes);
+
+/* One more description of ino. If it is the first, the kernel has seen changes
+ * up to seen_index, 0 if that is not known. NULL: out of memory. */
+struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
+			  uint64_t seen_index);
+
+/* One description less. After the last: what waits is written, the pin is given
+ * back, the file is gone. A failure that no fsync has told of stays with the
+ * inode for the next open. */
+void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
+
+/* The kernel may hold pages that show data which could not be written. */
+bool files_show_unwritten(struct handle *handle);
+
+/* As behind_write(); what waits is written back after FILES_DELAY_NS. */
+RFS_MUST_USE enum rfs_err files_write(struct files *files,
+				      struct handle *handle,
+				      const struct behind_write *write);
+
+/* As behind_report(): for fsync (take) and flush. Before it tells of a failure
+ * the kernel has dropped what could not be written. */
+RFS_MUST_USE enum rfs_err files_report(struct files *files,
+				       struct handle *handle, bool take);
+
+/* If ino is open here, write what waits in it. *wrote: there was something.
+ * Returns a failure that came to light; each description is told as well. */
+enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
+			 bool *wrote);
+
+/* False: all that was written to ino through this mount is in the cluster. */
+bool files_is_open(struct files *files, uint64_t ino);
+
+/* behind_announce(), if ino is open. */
+void files_announce(struct files *files, uint64_t ino, pid_t thread);
+
+/* Does data wait in ino? */
+bool files_wait(struct files *files, uint64_t ino);
+
+/* If data waits in ino, write it and set attributes in one step. *done false:
+ * they still have to be set, after files_drain(). */
+enum rfs_err files_set(struct files *files, uint64_t ino,
+		       const struct change_set *set, struct raftfs_attr *attr,
+		       bool *done);
+
+/* behind_set_late(), if ino is open. */
+bool files_set_late(struct files *files, uint64_t ino,
+		    const struct change_set *set, struct raftfs_attr *attr);
+
+/* files_drain() for getattr, which the kernel sends before a read from its
+ * pages: it has dropped what could not be written. Not for a request during
+ * which the kernel holds back its own writes (truncation): it would wait for
+ * them. */
+void files_show(struct files *files, uint64_t ino);
+
+/* If ino is open here, keep it alive without a name. */
+RFS_MUST_USE enum rfs_err files_pin(struct files *files, struct raftfs *fs,
+				    uint64_t ino);
+
+/* ino is open here, and pinned already. */
+void files_are_pinned(struct files *files, uint64_t ino);
+
+/* The pins of a session that has ended are gone. */
+void files_forget_pin(struct files *files, uint64_t ino);
+
+/* The numbers of all open inodes, to be freed by the caller. Returns how many;
+ * none when out of memory. */
+size_t files_list(struct files *files, uint64_t **inos);
+
+/* Open inodes, and up to which log index the kernel has seen their changes; to
+ * be freed by the caller. Returns how many; none when out of memory. */
+struct files_seen {
+	uint64_t ino;
+	uint64_t index;
+};
+size_t files_seen(struct files *files, struct files_seen **seen);
+
+/* Has the kernel seen the changes of an open inode up to this index? */
+bool files_has_seen(struct files *files, uint64_t ino, uint64_t index);
+
+/* The latest change of an open inode is at this index. True: the kernel has not
+ * seen it; from here on it counts as seen. */
+bool files_saw(struct files *files, uint64_t ino, uint64_t index);
+
+/* Write everything that waits anywhere; the mount continues. *lost: in how many
+ * files data is lost that neither a program nor this call has reported; NULL
+ * leaves that for later. False: the cluster does not answer, and data may still
+ * wait. */
+bool files_commit(struct files *files, unsigned int *lost);
+
+/* The mount ends: write everything that waits anywhere. When the cluster does
+ * not answer, only the first file waits for the whole time limit. Returns in
+ * how many files data is lost that no program was told of (logged). */
+unsigned int files_drain_all(struct files *files);
+
+#endif

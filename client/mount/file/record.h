@@ -1,0 +1,77 @@
+/* The end of a record, one appending write(2), among the requests of FUSE.
+ *
+ * No request says that it is the last of its write(2). The rule follows from
+ * three things that the kernel does (fs/fuse/file.c):
+ *
+ *  1. It holds the inode's lock for the whole write(2). So a file has at most
+ *     one open record, and a WRITE of another thread or an FSYNC ends it.
+ *  2. It divides a write(2) after a first page that is written in part, and
+ *     when a request is full. A request of any other shape ends its record.
+ *  3. It announces each buffered write(2) by asking for the size of the
+ *     attribute security.capability. Until the next announcement, requests
+ *     belong to the same record, whatever their shape.
+ *
+ * A record whose last request has a shape of 2 stays open until the kernel
+ * shows its end by 1 or 3, or until its own thread looks at the file. If the
+ * program does nothing more with the file, FUSE never shows the end, and the
+ * record ends after a time.
+ *
+ * Threads outside the mount's pid namespace all have the id 0. A look by
+ * thread 0 therefore ends no record.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_RECORD_H
+#define RAFTFS_CLIENT_MOUNT_FILE_RECORD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+/* After a first page, and after a full request. The second is longer because
+ * few records end there, and a busy host takes long to fill the next request.
+ */
+#define RECORD_WAIT_NS	    INT64_C(500000000)
+#define RECORD_WAIT_FULL_NS INT64_C(2000000000)
+
+/* One WRITE request of an append. */
+struct record_part {
+	pid_t thread;
+	uint64_t offset; /* where the kernel expects it */
+	size_t bytes;
+	bool direct; /* direct_io: the kernel does not announce these */
+};
+
+/* The latest record of a file. All zero: none yet. Not thread-safe. */
+struct record {
+	uint64_t number; /* 1, 2, ... */
+	pid_t thread;
+	uint64_t start;
+	uint64_t end;
+	int64_t open_until_raw_ns; /* 0: it has ended */
+	bool announced;		   /* and no other write(2) was since */
+
+	bool next_announced;
+	pid_t next_thread;
+};
+
+/* Does the kernel divide a write(2) behind a request of this shape? */
+bool record_may_go_on(const struct record_part *part);
+
+bool record_goes_on(const struct record *record,
+		    const struct record_part *part);
+
+/* The part was taken: into the record if goes_on, or else as a new one. */
+void record_add(struct record *record, const struct record_part *part,
+		bool goes_on, int64_t now_raw_ns);
+
+void record_announce(struct record *record, pid_t thread);
+
+/* The thread has sent a request for this file that is no part of a write(2). */
+void record_look(struct record *record, pid_t thread);
+
+void record_end(struct record *record);
+
+/* More may come, so the record must not be sent yet. */
+bool record_is_open(const struct record *record, int64_t now_raw_ns);
+
+#endif

@@ -1,0 +1,176 @@
+/* Write-behind of one open inode: small sequential writes become few large
+ * ones, several in flight at a time.
+ *
+ *	write ---> buffer (<= 1 MiB) ---> up to BEHIND_WIDTH in flight
+ *	                  drain: everything committed, or failed
+ *
+ * A thread that waits for the cluster does not hold the lock, so others can
+ * go on writing into the buffer. Writes that overlap one in flight wait for it
+ * first, and so do appends.
+ *
+ * The data that one write(2) appends (a record) stays together, so that
+ * nothing of another node comes between; record.h finds its end. A record
+ * larger than the buffer is gathered by client/lib/append.h.
+ *
+ * A write that fails after its program went on is remembered in `failures`, and
+ * each open file description keeps in a struct behind_told what it has heard.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_WRITE_BUFFER_H
+#define RAFTFS_CLIENT_MOUNT_FILE_WRITE_BUFFER_H
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "client/lib/append.h"
+#include "client/lib/change.h"
+#include "client/lib/raftfs.h"
+#include "client/mount/file/errseq.h"
+#include "client/mount/file/record.h"
+
+#define BEHIND_WIDTH 8u
+
+enum behind_state {
+	BEHIND_FREE = 0,
+	BEHIND_SENDING,	 /* not in flight yet */
+	BEHIND_SENT,	 /* nobody waits for the answer yet */
+	BEHIND_FETCHING, /* one thread does */
+};
+
+/* One request in flight. */
+struct behind_sent {
+	enum behind_state state;
+	uint64_t number; /* requests are numbered 1, 2, ... */
+	struct raftfs_pending *pending;
+	struct append *large; /* instead of the two around it */
+	uint8_t *data;	      /* owned */
+	uint64_t offset;
+	size_t bytes;
+	bool append;
+	int64_t since_raw_ns; /* when its first byte was written */
+};
+
+/* Thread-safe. */
+struct behind {
+	struct raftfs *fs;
+	uint64_t ino;
+	pthread_mutex_t lock;	/* the rest */
+	pthread_cond_t changed; /* a request or a record ended, or a request is
+				 * in flight now */
+
+	uint8_t *data; /* the buffer, NULL until needed */
+	uint64_t offset;
+	size_t bytes;
+	bool append;
+	struct raftfs_who who;
+	int64_t since_raw_ns;	/* when its first byte was written */
+	struct change_set late; /* follows the buffer (lateattr.h) */
+	struct record record;
+	size_t record_at;     /* where it begins in the buffer */
+	bool taking;	      /* its next part is being taken */
+	struct append *large; /* the record's beginning, if the buffer is too
+			       * small for all of it; the buffer is the end */
+
+	bool sending; /* one at a time, so that they go in order */
+	int64_t sending_since_raw_ns;
+	uint64_t number;		       /* of the latest request */
+	struct behind_sent sent[BEHIND_WIDTH]; /* a ring, by number */
+	struct failures failures;
+	uint64_t session; /* of the latest write */
+
+	/* Changes of the file up to this log index are in the kernel's pages,
+	 * or came before it read any. */
+	_Atomic uint64_t seen_index;
+};
+
+/* The failures that one open file description has been told of. */
+struct behind_told {
+	uint64_t by_fsync;
+	uint64_t by_close;
+	uint64_t by_write;
+	bool wrote; /* only who wrote is told by write(2) */
+};
+
+struct behind_write {
+	struct raftfs_who who;
+	pid_t thread;	 /* that calls write(2) */
+	uint64_t offset; /* append: where the kernel expects it */
+	bool append;
+	bool direct; /* as in struct record_part */
+	/* Answer with the cluster's result. Only the beginning of a record
+	 * waits for its rest, and only while it fits into room_bytes. */
+	bool through;
+	uint64_t room_bytes;
+	const void *data;
+	size_t bytes; /* append: at most RAFTFS_WINDOW_BYTES */
+	/* Of the file's locks, or 0. The write fails if it is not committed in
+	 * this session, because another node may have the locks by then. */
+	uint64_t session;
+};
+
+void behind_init(struct behind *behind, struct raftfs *fs, uint64_t ino);
+/* Nothing may be left in it. */
+void behind_fini(struct behind *behind);
+
+/* It is an append, and the kernel may have more of the same write(2). */
+bool behind_may_go_on(const struct behind_write *write);
+
+/* As record_announce(). */
+void behind_announce(struct behind *behind, pid_t thread);
+
+/* For a request during which the kernel holds the inode's lock. */
+void behind_end_record(struct behind *behind);
+
+/* For a new description. */
+void behind_tell_from_now(struct behind *behind, struct behind_told *told);
+
+/* Take a write. FBIG: it ends beyond the largest file. An earlier failure is
+ * answered once to each description that has written; the data is then not
+ * taken. */
+RFS_MUST_USE enum rfs_err behind_write(struct behind *behind,
+				       struct behind_told *told,
+				       const struct behind_write *write);
+
+/* When the oldest byte was written that is not committed; 0: there is none. */
+int64_t behind_since(struct behind *behind);
+
+/* When the write-back is due: delay_ns after behind_since(), but not before the
+ * end of a record that waits alone. 0: nothing waits. */
+int64_t behind_due_raw_ns(struct behind *behind, int64_t delay_ns);
+
+/* Send what waits in the buffer, except an open record. It does not wait for
+ * the answer unless attributes go with the data. */
+void behind_push(struct behind *behind);
+
+/* Wait for the answers to all that was sent. */
+void behind_settle(struct behind *behind);
+
+/* Commit what waits in the buffer together with attributes that are set now, in
+ * one step. *done false: they still have to be set, after behind_drain(). */
+RFS_MUST_USE enum rfs_err behind_set(struct behind *behind,
+				     const struct change_set *set,
+				     struct raftfs_attr *attr, bool *done);
+
+/* Let a change of attributes wait with the data; NULL: only look. *attr comes
+ * from the cluster, and gets all that waits. False: no attributes wait, or this
+ * change cannot. It can while all written data is in the buffer. */
+bool behind_set_late(struct behind *behind, const struct change_set *set,
+		     struct raftfs_attr *attr);
+
+/* Wait until everything written before the call is committed or has failed.
+ * Returns the first failure that came to light meanwhile. */
+enum rfs_err behind_drain(struct behind *behind);
+
+/* Drain, and say what this description has not heard yet. take: it has heard
+ * it now (fsync); otherwise it will hear it again (the flush that comes with
+ * each close(2), also by a child that ends and knows nothing of the writes).
+ * Only fsync tells of a failure that is older than the description. */
+RFS_MUST_USE enum rfs_err behind_report(struct behind *behind,
+					struct behind_told *told, bool take);
+
+/* How many writes have failed so far. */
+uint64_t behind_failures(struct behind *behind);
+
+#endif

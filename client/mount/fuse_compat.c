@@ -1,0 +1,110 @@
+/* Reading for libfuse, with one request translated. */
+#include "client/mount/fuse_compat.h"
+
+/* For clone_fd in struct fuse_custom_io, where libfuse has it. */
+#define FUSE_USE_VERSION 317
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fuse3/fuse_lowlevel.h>
+#include <linux/fuse.h>
+#include <pthread.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/uio.h>
+#include <time.h>
+#include <unistd.h>
+
+/* Both carry a struct fuse_create_in and a name, and have the same answer. */
+static void translate(void *request, size_t bytes)
+{
+	struct fuse_in_header head;
+
+	if (bytes < sizeof(head))
+		return;
+	memcpy(&head, request, sizeof(head));
+	if (head.opcode != FUSE_TMPFILE)
+		return;
+	head.opcode = FUSE_CREATE;
+	memcpy(request, &head, sizeof(head));
+}
+
+static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
+{
+	ssize_t bytes = read(fd, buffer, room);
+
+	(void)userdata;
+	if (bytes > 0)
+		translate(buffer, (size_t)bytes);
+	/* The unmount came while the kernel copied a request. libfuse takes
+	 * only ENODEV for a normal end. */
+	if (bytes < 0 && errno == ECONNABORTED)
+		errno = ENODEV;
+	return bytes;
+}
+
+/* Read-locked while a notification is written. */
+static pthread_rwlock_t notifying = PTHREAD_RWLOCK_INITIALIZER;
+static _Atomic bool closing;
+
+static ssize_t write_answer(int fd, struct iovec *parts, int count,
+			    void *userdata)
+{
+	const struct fuse_out_header *head = parts[0].iov_base;
+	ssize_t bytes = -1;
+
+	(void)userdata;
+	if (head->unique != 0)
+		return writev(fd, parts, count);
+	pthread_rwlock_rdlock(&notifying);
+	if (closing)
+		errno = ENODEV;
+	else
+		bytes = writev(fd, parts, count);
+	pthread_rwlock_unlock(&notifying);
+	return bytes;
+}
+
+/* A notification can wait in the kernel for a request that nobody serves any
+ * more. It has no more need of the number then, and the unmount ends it. */
+void requests_end_notifications(void)
+{
+	struct timespec until;
+
+	closing = true;
+	clock_gettime(CLOCK_REALTIME, &until);
+	until.tv_sec++;
+	if (pthread_rwlock_timedwrlock(&notifying, &until) == 0)
+		pthread_rwlock_unlock(&notifying);
+}
+
+#if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 17)
+/* Each thread gets a descriptor, and so a queue of unanswered requests, of its
+ * own. With custom I/O, libfuse 3.17 leaves that to the program. */
+static int clone_device(int session_fd)
+{
+	uint32_t original = (uint32_t)session_fd;
+	const int fd = open("/dev/fuse", O_RDWR | O_CLOEXEC);
+
+	if (fd < 0 || ioctl(fd, FUSE_DEV_IOC_CLONE, &original) == 0)
+		return fd;
+	close(fd);
+	return -1;
+}
+#endif
+
+bool requests_translate(struct fuse_session *session)
+{
+	const int fd = fuse_session_fd(session);
+	struct fuse_custom_io io = {
+		.read = read_request,
+		.writev = write_answer,
+	};
+
+#if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 17)
+	io.clone_fd = clone_device;
+	return fuse_session_custom_io(session, &io, sizeof(io), fd) == 0;
+#else
+	return fuse_session_custom_io(session, &io, fd) == 0;
+#endif
+}

@@ -1,0 +1,202 @@
+/* The thread and its system calls. */
+#include "client/mount/inotify/event_replay.h"
+
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+struct target {
+	int dir_fd; /* -1: not reached */
+	const char *name;
+};
+
+/* A call that leaves this mount would change real files. */
+static int open_below(int fd, const char *path)
+{
+	struct open_how how = {
+		.flags = O_PATH | O_NOFOLLOW | O_CLOEXEC,
+		.resolve =
+			RESOLVE_BENEATH | RESOLVE_NO_XDEV | RESOLVE_NO_SYMLINKS,
+	};
+
+	return (int)syscall(SYS_openat2, fd, *path ? path : ".", &how,
+			    sizeof(how));
+}
+
+static void close_open(int fd)
+{
+	if (fd >= 0)
+		close(fd);
+}
+
+static void look_up(int root_fd, const char *path)
+{
+	if (path != NULL)
+		close_open(open_below(root_fd, path));
+}
+
+static struct target open_target(int root_fd, const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	char *dir = strndup(path, slash ? (size_t)(slash - path) : 0);
+	const struct target target = {dir ? open_below(root_fd, dir) : -1,
+				      slash ? slash + 1 : path};
+
+	free(dir);
+	return target;
+}
+
+/* The kernel reports a new mtime alone as IN_MODIFY, both times as IN_ATTRIB.
+ */
+static void echo_touch(int root_fd, const struct raftfs_change *change)
+{
+	const bool modifies = change->kind == RAFTFS_CHANGE_MODIFY;
+	const struct timespec times[2] = {
+		{.tv_nsec = modifies ? UTIME_OMIT : UTIME_NOW},
+		{.tv_nsec = UTIME_NOW},
+	};
+	int fd = open_below(root_fd, change->at.path);
+
+	if (fd >= 0)
+		(void)utimensat(fd, "", times, AT_EMPTY_PATH);
+	close_open(fd);
+}
+
+static void echo_name(int root_fd, const struct raftfs_change *change)
+{
+	const struct target at = open_target(root_fd, change->at.path);
+	const bool is_dir = S_ISDIR(change->mode);
+
+	if (at.dir_fd < 0)
+		return;
+	if (change->kind == RAFTFS_CHANGE_REMOVE)
+		(void)unlinkat(at.dir_fd, at.name, is_dir ? AT_REMOVEDIR : 0);
+	else if (is_dir)
+		(void)mkdirat(at.dir_fd, at.name, 0);
+	else
+		(void)mknodat(at.dir_fd, at.name, S_IFREG, 0);
+	close(at.dir_fd);
+}
+
+static void echo_rename(int root_fd, const struct raftfs_change *change)
+{
+	const bool exchanges = change->kind == RAFTFS_CHANGE_EXCHANGE;
+	const struct target at = open_target(root_fd, change->at.path);
+	const struct target to = open_target(root_fd, change->to.path);
+
+	/* The kernel may know a directory at its new place already, and cannot
+	 * take it back during a rename. */
+	look_up(root_fd, change->at.path);
+	look_up(root_fd, change->to.path);
+	if (at.dir_fd >= 0 && to.dir_fd >= 0)
+		(void)renameat2(at.dir_fd, at.name, to.dir_fd, to.name,
+				exchanges ? RENAME_EXCHANGE : 0);
+	close_open(at.dir_fd);
+	close_open(to.dir_fd);
+}
+
+static void repeat(int root_fd, const struct raftfs_change *change)
+{
+	switch (change->kind) {
+	case RAFTFS_CHANGE_CREATE:
+	case RAFTFS_CHANGE_REMOVE:
+		echo_name(root_fd, change);
+		break;
+	case RAFTFS_CHANGE_MOVE:
+	case RAFTFS_CHANGE_EXCHANGE:
+		if (change->to.path != NULL)
+			echo_rename(root_fd, change);
+		break;
+	default:
+		echo_touch(root_fd, change);
+	}
+}
+
+/* Proves that the descriptor is of this mount, which may be detached or
+ * covered, and that the mount recognizes this thread. */
+static bool is_recognized(struct echo *echo, int root_fd)
+{
+	struct statx st;
+
+	echo->recognized = false;
+	return statx(root_fd, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC,
+		     STATX_BASIC_STATS, &st) == 0 &&
+	       st.stx_ino == RAFTFS_ROOT_INO && echo->recognized;
+}
+
+/* The root is opened each time, because a descriptor keeps the mount busy. */
+static void echo_one(struct echo *echo, const struct raftfs_change *change)
+{
+	int root_fd = open(echo->mountpoint, O_PATH | O_CLOEXEC);
+
+	if (root_fd >= 0 && is_recognized(echo, root_fd)) {
+		echo->shown = change;
+		if (!echo->is_own && change->at.path != NULL)
+			repeat(root_fd, change);
+		echo->shown = NULL;
+		/* getcwd(2) does not ask the mount. A true look corrects the
+		 * place where echoes have left a directory. */
+		if (S_ISDIR(change->mode) || S_ISDIR(change->other_mode)) {
+			look_up(root_fd, change->at.path);
+			look_up(root_fd, change->to.path);
+		}
+	}
+	close_open(root_fd);
+}
+
+static void await(sem_t *semaphore)
+{
+	while (sem_wait(semaphore) != 0)
+		continue;
+}
+
+/* The thread must not share the descriptors of /dev/fuse. If the process is
+ * killed during an echo, only their closing ends the request. */
+static void *run(void *arg)
+{
+	struct echo *echo = arg;
+
+	if (close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_UNSHARE) == 0)
+		echo->thread_id = gettid();
+	for (;;) {
+		sem_post(&echo->done);
+		await(&echo->asked);
+		if (echo->change == NULL)
+			return NULL;
+		echo_one(echo, echo->change);
+	}
+}
+
+bool echo_start(struct echo *echo, const char *mountpoint)
+{
+	echo->mountpoint = mountpoint;
+	sem_init(&echo->asked, 0, 0);
+	sem_init(&echo->done, 0, 0);
+	if (pthread_create(&echo->thread, NULL, run, echo) != 0)
+		return false;
+	await(&echo->done);
+	if (echo->thread_id == 0)
+		echo_stop(echo);
+	return echo->thread_id != 0;
+}
+
+void echo_stop(struct echo *echo)
+{
+	echo->thread_id = 0;
+	echo->change = NULL;
+	sem_post(&echo->asked);
+	pthread_join(echo->thread, NULL);
+}
+
+void echo_change(struct echo *echo, const struct raftfs_change *change,
+		 bool is_own)
+{
+	echo->change = change;
+	echo->is_own = is_own;
+	sem_post(&echo->asked);
+	await(&echo->done);
+}

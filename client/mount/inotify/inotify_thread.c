@@ -1,0 +1,124 @@
+/* Follows the watch, and picks the changes that a program may wait for. */
+#include "client/mount/inotify/inotify_thread.h"
+
+#include <signal.h>
+#include <unistd.h>
+
+#include "common/os/log.h"
+#include "common/units.h"
+
+#define TIMEOUT_NS    (6 * NS_PER_SEC) /* the end of the mount waits for it */
+#define LIMIT_PAUSE_S 60u /* each attempt makes the node list the tree */
+
+static bool knows_parent(struct mount *mount, const struct raftfs_place *place)
+{
+	return place->depth > 0 &&
+	       inodes_has(&mount->inodes, place->dirs[place->depth - 1]);
+}
+
+/* The kernel keeps every inode that has a watch. */
+static bool may_be_watched(struct mount *mount,
+			   const struct raftfs_change *change)
+{
+	return knows_parent(mount, &change->at) ||
+	       knows_parent(mount, &change->to) ||
+	       inodes_has(&mount->inodes, change->ino) ||
+	       (change->other_ino &&
+		inodes_has(&mount->inodes, change->other_ino));
+}
+
+static enum rfs_err follow(struct notify *notify)
+{
+	struct mount *mount = notify->mount;
+	struct raftfs_change change;
+
+	if (notify->watch == NULL)
+		return raftfs_watch_open(notify->fs, RAFTFS_ROOT_INO, NULL,
+					 NULL, &notify->watch);
+	enum rfs_err err =
+		raftfs_watch_next(notify->watch, NS_PER_SEC, &change);
+
+	if (err || change.kind == RAFTFS_CHANGE_NONE || notify->stopping)
+		return err;
+	const bool is_own = change.session == raftfs_session(mount->fs);
+
+	if (is_own ? S_ISDIR(change.mode) : may_be_watched(mount, &change))
+		echo_change(&notify->mount->echo, &change, is_own);
+	return RFS_ERR_OK;
+}
+
+static void recover(struct notify *notify, enum rfs_err err)
+{
+	unsigned int pause_s = err == RFS_ERR_LIMIT ? LIMIT_PAUSE_S : 1;
+
+	if (err == RFS_ERR_FORGOTTEN || err == RFS_ERR_LIMIT) {
+		log_warn("inotify: events are lost: %s", raftfs_reason());
+		raftfs_watch_close(notify->watch);
+		notify->watch = NULL;
+	}
+	while (err != RFS_ERR_FORGOTTEN && !notify->stopping && pause_s-- > 0)
+		sleep(1);
+}
+
+static void *run(void *arg)
+{
+	struct notify *notify = arg;
+
+	while (!notify->stopping) {
+		enum rfs_err err = follow(notify);
+
+		if (err != RFS_ERR_OK)
+			recover(notify, err);
+	}
+	return NULL;
+}
+
+enum rfs_err notify_open(struct notify *notify, const char *where)
+{
+	enum rfs_err err = raftfs_open(where, &notify->fs);
+
+	if (err == RFS_ERR_OK)
+		err = raftfs_watch_open(notify->fs, RAFTFS_ROOT_INO, NULL, NULL,
+					&notify->watch);
+	if (err == RFS_ERR_OK)
+		raftfs_set_timeout(notify->fs, TIMEOUT_NS);
+	return err;
+}
+
+void notify_close(struct notify *notify)
+{
+	raftfs_watch_close(notify->watch);
+	raftfs_close(notify->fs);
+}
+
+/* Signals must reach the main thread: it ends the mount. */
+void notify_start(struct notify *notify, struct mount *mount,
+		  const char *mountpoint)
+{
+	sigset_t all, before;
+
+	if (notify->watch == NULL)
+		return;
+	notify->mount = mount;
+	sigfillset(&all);
+	pthread_sigmask(SIG_BLOCK, &all, &before);
+	if (echo_start(&notify->mount->echo, mountpoint)) {
+		notify->started =
+			pthread_create(&notify->thread, NULL, run, notify) == 0;
+		if (!notify->started)
+			echo_stop(&notify->mount->echo);
+	}
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	if (!notify->started)
+		log_error("inotify: cannot start its threads; they need Linux "
+			  "5.9 or later");
+}
+
+void notify_stop(struct notify *notify)
+{
+	notify->stopping = true;
+	if (!notify->started)
+		return;
+	pthread_join(notify->thread, NULL);
+	echo_stop(&notify->mount->echo);
+}

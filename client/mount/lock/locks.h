@@ -1,0 +1,70 @@
+/* flock(2) and fcntl(2) locks of the mount, valid in the whole cluster.
+ *
+ * The requests of a file are served in order, by one thread at a time;
+ * lockfile.h says how. A FUSE worker serves a request itself only if that needs
+ * no waiting. Otherwise the file gets a thread until its last request has
+ * ended. So programs that wait occupy no worker, and a worker is left for the
+ * WRITE requests of a mapping when a lock is given up.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_LOCK_LOCKS_H
+#define RAFTFS_CLIENT_MOUNT_LOCK_LOCKS_H
+
+#ifndef FUSE_USE_VERSION
+#define FUSE_USE_VERSION 312
+#endif
+
+#include <fuse3/fuse_lowlevel.h>
+#include <pthread.h>
+#include <stdbool.h>
+
+#include "client/mount/lock/lockfile.h"
+
+#define LOCKS_BUCKETS 1024u
+
+struct locks_entry;
+
+struct locks {
+	struct raftfs *fs;
+	/* These two are set before the first request. */
+	struct lockfile_writer writer;
+	/* Answers a request that has got its lock. It must not wait for other
+	 * FUSE requests. */
+	void (*reply_granted)(fuse_req_t req, uint64_t ino);
+
+	pthread_mutex_t lock; /* the rest; not held in calls */
+	struct locks_entry *bucket[LOCKS_BUCKETS];
+	_Atomic size_t count;	/* files with an entry */
+	pthread_cond_t changed; /* the first entry, a new session, the end */
+	pthread_cond_t served;	/* a close, a recall, the end of a thread */
+	unsigned int threads;	/* of files */
+	bool started;
+	bool stopping;
+	pthread_t sweeper;
+	pthread_t listener;
+};
+
+void locks_init(struct locks *locks, struct raftfs *fs);
+
+/* Ends the threads; requests that still wait are interrupted. */
+void locks_stop(struct locks *locks);
+
+/* The session has ended, and with it all locks. */
+void locks_lose(struct locks *locks);
+
+/* The session of the locks that programs here have on this file; 0: none. */
+uint64_t locks_session(struct locks *locks, uint64_t ino);
+
+/* Has a lock of this file been lost? Then its data must not be used. */
+bool locks_are_lost(struct locks *locks, uint64_t ino);
+
+/* A program closes its descriptor: its ranges are free, as POSIX says. With
+ * is_last: the open file ends, and its locks by flock(2) and F_OFD_SETLK. */
+void locks_close(struct locks *locks, uint64_t ino,
+		 const struct fuse_file_info *fi, bool is_last);
+
+/* A FUSE request, which is answered now or later. Of `asked`, op, lock and
+ * blocks count. handle: of the open file. */
+void locks_ask(struct locks *locks, fuse_req_t req, uint64_t ino,
+	       uint64_t handle, const struct lockfile_request *asked);
+
+#endif

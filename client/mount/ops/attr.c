@@ -1,0 +1,207 @@
+/* Attributes of inodes and of the whole. */
+#include <errno.h>
+#include <sys/statvfs.h>
+
+#include "client/mount/ops/changes.h"
+#include "client/mount/ops/reply.h"
+#include "common/units.h"
+
+#define BLOCK_BYTES 4096u
+
+/* The kernel's bits are the protocol's. */
+_Static_assert(FUSE_SET_ATTR_MODE == (int)RAFTFS_SET_MODE, "mask");
+_Static_assert(FUSE_SET_ATTR_SIZE == (int)RAFTFS_SET_SIZE, "mask");
+_Static_assert(FUSE_SET_ATTR_MTIME == (int)RAFTFS_SET_MTIME, "mask");
+_Static_assert(FUSE_SET_ATTR_MTIME_NOW == (int)RAFTFS_SET_MTIME_NOW, "mask");
+
+#define SET_MASK                                                               \
+	(RAFTFS_SET_MODE | RAFTFS_SET_UID | RAFTFS_SET_GID | RAFTFS_SET_SIZE | \
+	 RAFTFS_SET_ATIME | RAFTFS_SET_MTIME | RAFTFS_SET_ATIME_NOW |          \
+	 RAFTFS_SET_MTIME_NOW)
+
+/* As behind_set_late(). A new mode would also change an ACL, so the file must
+ * have no extended attributes. */
+static bool set_late(struct mount *mount, uint64_t ino,
+		     const struct change_set *change, struct raftfs_attr *attr)
+{
+	size_t xattr_bytes;
+
+	return mount->attr_writeback && files_wait(&mount->files, ino) &&
+	       cache_getattr(&mount->cache, ino, attr) == RFS_ERR_OK &&
+	       cache_listxattr(&mount->cache, ino, NULL, 0, &xattr_bytes) ==
+		       RFS_ERR_OK &&
+	       xattr_bytes == 0 &&
+	       files_set_late(&mount->files, ino, change, attr);
+}
+
+void attr_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of(req);
+	struct raftfs_attr attr;
+
+	if (set_late(mount, ino, NULL, &attr)) {
+		reply_getattr(req, &attr, 0, fi);
+		return;
+	}
+	files_show(&mount->files, ino);
+	enum rfs_err err = mount_getattr(mount, ino, &attr);
+
+	if (err != RFS_ERR_OK) {
+		mount_reply(req, "getattr", ino, err);
+		return;
+	}
+	const double timeout_s = mount_attr_timeout_s(mount, false, &attr);
+
+	reply_getattr(req, &attr, timeout_s, fi);
+}
+
+void attr_forget(fuse_req_t req, fuse_ino_t ino, uint64_t lookups)
+{
+	struct mount *mount = fuse_req_userdata(req);
+
+	inodes_forget(&mount->inodes, ino, lookups);
+	fuse_reply_none(req);
+}
+
+void attr_forget_multi(fuse_req_t req, size_t count,
+		       struct fuse_forget_data *forgotten)
+{
+	struct mount *mount = fuse_req_userdata(req);
+
+	for (size_t i = 0; i < count; i++)
+		inodes_forget(&mount->inodes, forgotten[i].ino,
+			      forgotten[i].nlookup);
+	fuse_reply_none(req);
+}
+
+void attr_drop(void *ctx, uint64_t ino)
+{
+	struct mount *mount = ctx;
+
+	/* Before the first byte: it drops attributes, and no pages. */
+	(void)fuse_lowlevel_notify_inval_inode(mount->session, ino, -1, 0);
+}
+
+/* The kernel asks for "now" as a time and a bit that makes it now; the
+ * protocol takes one or the other. */
+static uint32_t set_mask(int set)
+{
+	uint32_t mask = (uint32_t)set & SET_MASK;
+
+	if (mask & RAFTFS_SET_ATIME_NOW)
+		mask &= ~(uint32_t)RAFTFS_SET_ATIME;
+	if (mask & RAFTFS_SET_MTIME_NOW)
+		mask &= ~(uint32_t)RAFTFS_SET_MTIME;
+	return mask;
+}
+
+/* Data written before this call must not arrive after it. */
+static enum rfs_err set_outside(struct mount *mount, uint64_t ino,
+				const struct change_set *change,
+				struct raftfs_attr *attr)
+{
+	enum rfs_err err = RFS_ERR_OK;
+	bool done = false;
+	bool wrote;
+
+	if (!(change->set & RAFTFS_SET_SIZE))
+		err = files_set(&mount->files, ino, change, attr, &done);
+	if (done || err != RFS_ERR_OK)
+		return err;
+	err = files_drain(&mount->files, mount->fs, ino, &wrote);
+	if (err != RFS_ERR_OK)
+		return err;
+	return raftfs_setattr(mount->fs, change->who, ino, &change->want,
+			      change->set, attr);
+}
+
+static enum rfs_err set_attributes(struct mount *mount, uint64_t ino,
+				   const struct change_set *change,
+				   struct raftfs_attr *attr)
+{
+	enum rfs_err err;
+
+	if (changes_set(mount, ino, change, attr, &err))
+		return err;
+	err = set_outside(mount, ino, change, attr);
+	holding_disown(&mount->hold, ino);
+	holding_leave(&mount->hold);
+	return err;
+}
+
+void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
+		  struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of(req);
+	const struct change_set change = {
+		.who = mount_who(req),
+		.want = {.mode = st->st_mode,
+			 .uid = st->st_uid,
+			 .gid = st->st_gid,
+			 .size = (uint64_t)st->st_size,
+			 .atime_ns = units_from_timespec(st->st_atim),
+			 .mtime_ns = units_from_timespec(st->st_mtim)},
+		.set = set_mask(set),
+	};
+	struct raftfs_attr attr;
+
+	(void)fi;
+	if (((change.set & RAFTFS_SET_ATIME) &&
+	     !units_hold_timespec(st->st_atim)) ||
+	    ((change.set & RAFTFS_SET_MTIME) &&
+	     !units_hold_timespec(st->st_mtim))) {
+		fuse_reply_err(req, EOVERFLOW);
+		return;
+	}
+	if (set_late(mount, ino, &change, &attr)) {
+		reply_setattr(req, &attr, 0);
+		return;
+	}
+	enum rfs_err err = set_attributes(mount, ino, &change, &attr);
+
+	if (err != RFS_ERR_OK) {
+		mount_reply(req, "setattr", ino, orphans_look_again(err));
+		return;
+	}
+	cache_changed(&mount->cache);
+	reply_setattr(req, &attr, mount->attr_timeout_s);
+}
+
+void attr_statfs(fuse_req_t req, fuse_ino_t ino)
+{
+	struct mount *mount = mount_of(req);
+	struct raftfs_space space;
+	uint64_t free_files;
+
+	/* From statfs(2), umount(8) would learn only the type "fuse" and miss
+	 * our helper. If the call fails, it reads the type from mountinfo. */
+	if (asker_is_umount()) {
+		fuse_reply_err(req, EOPNOTSUPP);
+		return;
+	}
+	enum rfs_err err =
+		raftfs_statfs_at(mount->fs, ino, &space, &free_files);
+
+	if (err != RFS_ERR_OK) {
+		mount_reply(req, "statfs", ino, err);
+		return;
+	}
+	/* Inodes are made as needed: as many are free as space and the quota
+	 * allow. */
+	if (free_files > space.free_bytes / BLOCK_BYTES)
+		free_files = space.free_bytes / BLOCK_BYTES;
+
+	const struct statvfs st = {
+		.f_bsize = BLOCK_BYTES,
+		.f_frsize = BLOCK_BYTES,
+		.f_blocks = space.total_bytes / BLOCK_BYTES,
+		.f_bfree = space.free_bytes / BLOCK_BYTES,
+		.f_bavail = space.free_bytes / BLOCK_BYTES,
+		.f_files = space.files + free_files,
+		.f_ffree = free_files,
+		.f_favail = free_files,
+		.f_namemax = RAFTFS_NAME_MAX,
+	};
+
+	fuse_reply_statfs(req, &st);
+}

@@ -1,0 +1,96 @@
+/* The hold comes first, because data of open files waits for it. */
+#include "client/mount/ops/commit.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "client/lib/session.h"
+#include "common/os/log.h"
+#include "common/units.h"
+
+#define LAST_TRY_NS (10 * NS_PER_MS) /* when the hold had no answer */
+
+struct missing {
+	uint64_t lost_changes;
+	unsigned int lost_files;
+	bool waiting; /* no node has answered; the mount still tries */
+};
+
+/* False: something is missing. */
+static bool describe(const struct missing *missing, const char *success,
+		     char reply[MOUNTCTL_TEXT_BYTES])
+{
+	char changes[96] = "";
+	char files[96] = "";
+	char all[MOUNTCTL_TEXT_BYTES / 2];
+
+	if (missing->lost_changes > 0)
+		snprintf(changes, sizeof(changes),
+			 "; the last %" PRIu64
+			 " changes under a hold may be lost",
+			 missing->lost_changes);
+	if (missing->lost_files > 0)
+		snprintf(files, sizeof(files),
+			 "; the last writes to %u files may be lost",
+			 missing->lost_files);
+	snprintf(all, sizeof(all), "%s%s%s", changes, files,
+		 missing->waiting ? "; changes still wait for a node" : "");
+	if (all[0] == '\0')
+		snprintf(reply, MOUNTCTL_TEXT_BYTES, "%s", success);
+	else
+		snprintf(reply, MOUNTCTL_TEXT_BYTES,
+			 MOUNTCTL_FAILED "not everything is committed:%s",
+			 all + 1);
+	return all[0] == '\0';
+}
+
+/* The hold must end as well: without the node, programs would go on filling it
+ * with changes that nobody takes. Losses are left for fsync and unmount to
+ * report. */
+static int64_t commit_for_node(void *ctx)
+{
+	struct mount *mount = ctx;
+
+	if (mount->fs->channel.node_stops && holding_give_up(&mount->hold) &&
+	    files_commit(&mount->files, NULL))
+		session_flushed(mount->fs);
+	return -1;
+}
+
+static void wake_committer(void *ctx)
+{
+	struct mount *mount = ctx;
+
+	writeback_wake(&mount->committer);
+}
+
+void commit_when_node_stops(struct mount *mount)
+{
+	writeback_init(&mount->committer, commit_for_node, mount);
+	if (!mount->remote)
+		channel_buffers(&mount->fs->channel, wake_committer, mount);
+}
+
+void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
+{
+	struct missing missing = {.lost_files = 0};
+
+	missing.waiting = !holding_give_up(&mount->hold) ||
+			  !files_commit(&mount->files, &missing.lost_files);
+	missing.lost_changes = holding_take_lost(&mount->hold);
+	(void)describe(&missing, MOUNTCTL_COMMITTED, reply);
+}
+
+void commit_last(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
+{
+	struct missing missing = {.waiting = false};
+
+	if (!holding_finish(&mount->hold))
+		raftfs_set_timeout(mount->fs, LAST_TRY_NS);
+	missing.lost_changes = holding_take_lost(&mount->hold);
+	missing.lost_files = files_drain_all(&mount->files);
+	if (!describe(&missing, MOUNTCTL_ENDED, reply))
+		log_error("the mount ends, and %s",
+			  reply + strlen(MOUNTCTL_FAILED));
+}

@@ -1,0 +1,564 @@
+/* Open files: their contents. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/falloc.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/answer.h"
+#include "client/mount/ops/changes.h"
+#include "client/mount/mount.h"
+#include "client/mount/remotemount.h"
+#include "client/mount/ops/reply.h"
+#include "client/mount/fuse_compat.h"
+#include "common/check.h"
+#include "common/pastino.h"
+
+static struct handle *handle_of(const struct fuse_file_info *fi)
+{
+	return (struct handle *)(uintptr_t)fi->fh;
+}
+
+/* What a descriptor names is gone: removed through another node. */
+static enum rfs_err of_handle(enum rfs_err err)
+{
+	return err == RFS_ERR_NOENT ? RFS_ERR_STALE : err;
+}
+
+/* As mount_of(), for a request that the kernel may send in the background. Its
+ * thread may be in the middle of a later write(2) by now: record.h. */
+static struct mount *mount_of_background(fuse_req_t req)
+{
+	const struct fuse_ctx *ctx = fuse_req_ctx(req);
+
+	asker_set(ctx->uid, ctx->gid, 0);
+	return fuse_req_userdata(req);
+}
+
+/* --- opening --- */
+
+/* An empty file too: its times must move. */
+static enum rfs_err empty(struct mount *mount, struct raftfs_who who,
+			  uint64_t ino)
+{
+	const struct change_set nothing = {.who = who, .set = RAFTFS_SET_SIZE};
+	struct raftfs_attr attr;
+	enum rfs_err err;
+
+	if (changes_set(mount, ino, &nothing, &attr, &err))
+		return err;
+	err = raftfs_setattr(mount->fs, who, ino, &nothing.want, nothing.set,
+			     &attr);
+	holding_disown(&mount->hold, ino);
+	holding_leave(&mount->hold);
+	return err;
+}
+
+/* The kernel found no such name. If somebody made it since, whether it may be
+ * opened, and as what, has not been asked: at ESTALE the kernel looks again. */
+static enum rfs_err made_since(enum rfs_err err, int flags)
+{
+	return err == RFS_ERR_EXIST && !(flags & O_EXCL) ? RFS_ERR_STALE : err;
+}
+
+/* The kernel sends the parts of a large O_DIRECT write all at once: appends
+ * would land in any order. With direct_io or sync_dio it sends one after the
+ * other. */
+static void give_handle(const struct mount *mount, struct fuse_file_info *fi,
+			struct handle *handle)
+{
+	handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
+	handle->direct = !mount->sync_dio && (fi->flags & O_APPEND) &&
+			 (fi->flags & O_DIRECT);
+	fi->direct_io = handle->direct;
+	fi->fh = (uintptr_t)handle;
+}
+
+static enum rfs_err make_named(struct mount *mount, uint64_t parent,
+			       const char *name, uint32_t masked,
+			       const struct raftfs_new *as,
+			       const struct fuse_file_info *fi,
+			       struct raftfs_attr *attr)
+{
+	enum rfs_err err = made_since(changes_make(mount, COMMAND_CREATE,
+						   parent, name, masked, as,
+						   attr),
+				      fi->flags);
+
+	if (err == RFS_ERR_OK)
+		cache_named(&mount->cache, parent, name);
+	return err;
+}
+
+/* The cluster is going to do something with an inode that may be held here. */
+static void hand_over(struct mount *mount, uint64_t ino)
+{
+	holding_send_away(&mount->hold, ino);
+	(void)!holding_sync(&mount->hold);
+}
+
+/* For O_TMPFILE. With O_EXCL the file never gets a name. */
+static enum rfs_err make_unnamed(struct mount *mount, uint64_t parent,
+				 uint32_t masked, const struct raftfs_new *asked,
+				 const struct fuse_file_info *fi,
+				 struct raftfs_attr *attr)
+{
+	struct raftfs_new as = *asked;
+
+	as.exclusive = (fi->flags & O_EXCL) != 0;
+	hand_over(mount, parent);
+	enum rfs_err err = change_make(
+		mount->fs, DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED, parent,
+		NULL, masked, &as, attr);
+
+	/* From a node of an earlier version, which does not know the request. */
+	return err == RFS_ERR_INVALID ? RFS_ERR_NOTSUP : err;
+}
+
+void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
+		 mode_t mode, struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of(req);
+	const struct raftfs_new asked = {.mode = mode};
+	uint32_t masked;
+	const struct raftfs_new as = mount_new(req, &asked, &masked);
+	struct raftfs_attr attr;
+	const bool unnamed = strcmp(name, REQUESTS_UNNAMED) == 0;
+	enum rfs_err err =
+		unnamed ? make_unnamed(mount, parent, masked, &as, fi, &attr)
+			: make_named(mount, parent, name, masked, &as, fi,
+				     &attr);
+	struct handle *handle =
+		err == RFS_ERR_OK ? files_open(&mount->files, mount->fs,
+					       attr.ino, answer_last()->index)
+				  : NULL;
+
+	if (unnamed && handle != NULL)
+		files_are_pinned(&mount->files, attr.ino);
+	else if (unnamed && err == RFS_ERR_OK)
+		(void)!raftfs_unpin(mount->fs, attr.ino);
+
+	if (handle == NULL) {
+		mount_reply(req, "create", parent,
+			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : err);
+		return;
+	}
+	holding_disown(&mount->hold, attr.ino);
+	handle->told_held = holding_tell_from_now(&mount->hold);
+	give_handle(mount, fi, handle);
+	if (!reply_create(req, parent, &attr, fi))
+		files_close(&mount->files, mount->fs, handle);
+}
+
+/* Tell the kernel to keep the pages that it read earlier, if they are still the
+ * file's content, or else to drop them. */
+static void decide_about_pages(struct mount *mount,
+			       const struct raftfs_attr *attr,
+			       struct handle *handle, struct fuse_file_info *fi)
+{
+	fi->keep_cache = pages_open(&mount->pages, attr->ino, attr->version,
+				    handle->number) &&
+			 !files_show_unwritten(handle);
+	/* The mount does not hear of reads from pages that the kernel keeps. */
+	if (fi->keep_cache && (fi->flags & O_ACCMODE) != O_WRONLY &&
+	    !(fi->flags & O_NOATIME))
+		accessed_note(&mount->accessed, attr);
+}
+
+void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of(req);
+	enum rfs_err err = RFS_ERR_OK;
+	struct raftfs_attr attr;
+	uint64_t version = 0;
+	bool wrote;
+
+	if (pastino_is(ino) && (fi->flags & O_ACCMODE) != O_RDONLY) {
+		fuse_reply_err(req, EROFS);
+		return;
+	}
+	readahead_raise(&mount->readahead);
+	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
+	if (mount->remote)
+		err = remotemount_open(mount, ino, fi->flags, &version);
+	if (err == RFS_ERR_OK && (fi->flags & O_TRUNC))
+		err = empty(mount, mount_who(req), ino);
+	const uint64_t seen_index =
+		mount->remote ? version
+			      : nodepages_complete(&mount->cache.pages);
+	struct handle *handle =
+		err == RFS_ERR_OK
+			? files_open(&mount->files, mount->fs, ino, seen_index)
+			: NULL;
+
+	if (handle == NULL) {
+		mount_reply(req, "open", ino,
+			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : of_handle(err));
+		return;
+	}
+	holding_disown(&mount->hold, ino);
+	handle->told_held = holding_tell_from_now(&mount->hold);
+	err = mount_getattr(mount, ino, &attr);
+	if (err == RFS_ERR_OK)
+		err = orphans_keep(&mount->orphans, &attr);
+	if (err != RFS_ERR_OK) {
+		files_close(&mount->files, mount->fs, handle);
+		mount_reply(req, "open", ino, of_handle(err));
+		return;
+	}
+	give_handle(mount, fi, handle);
+	decide_about_pages(mount, &attr, handle, fi);
+	if (fuse_reply_open(req, fi) == -ENOENT)
+		files_close(&mount->files, mount->fs, handle);
+}
+
+void data_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of_background(req);
+
+	/* Before the handle is freed, because its address names it. The next
+	 * owner of a lock must see what a mapping has written. */
+	if (mount->locks.count > 0 && (fi->flags & O_ACCMODE) != O_RDONLY)
+		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
+	locks_close(&mount->locks, ino, fi, true);
+	files_close(&mount->files, mount->fs, handle_of(fi));
+	fuse_reply_err(req, 0);
+}
+
+/* --- reading and writing --- */
+
+/* One window for each thread that reads, for the life of the thread: pages
+ * once touched stay. NULL: out of memory. */
+static pthread_key_t room_key;
+
+static void make_room_key(void)
+{
+	CHECK(pthread_key_create(&room_key, free) == 0);
+}
+
+static uint8_t *thread_room(void)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	uint8_t *room;
+
+	pthread_once(&once, make_room_key);
+	room = pthread_getspecific(room_key);
+	if (room != NULL)
+		return room;
+	room = malloc(LENT_ROOM(RAFTFS_WINDOW_BYTES));
+	if (room != NULL && pthread_setspecific(room_key, room) != 0) {
+		free(room);
+		return NULL;
+	}
+	return room;
+}
+
+void data_forget_pages(void *ctx, uint64_t ino)
+{
+	struct mount *mount = ctx;
+
+	/* NOENT: the kernel has forgotten the inode by itself. */
+	(void)fuse_lowlevel_notify_inval_inode(mount->session, ino, 0, 0);
+}
+
+void data_forget_open(void *ctx)
+{
+	struct mount *mount = ctx;
+	uint64_t *inos;
+	size_t count = files_list(&mount->files, &inos);
+
+	for (size_t i = 0; i < count; i++)
+		data_forget_pages(mount, inos[i]);
+	free(inos);
+}
+
+/* A part of a file on its way to the kernel. */
+struct part {
+	uint64_t ino;
+	uint64_t offset;
+	size_t bytes; /* asked for, then found */
+	uint8_t *room;
+	const void *data;
+	uint64_t version; /* of the file; 0: not known */
+};
+
+static enum rfs_err read_loan(struct loans *loans, struct loan *loan,
+			      struct part *part)
+{
+	const size_t bytes = loan_bytes(loan, part->offset, part->bytes);
+	enum rfs_err err = lent_read(loan->lent, part->offset, bytes,
+				     part->room, &part->data);
+
+	if (err == RFS_ERR_OK) {
+		part->bytes = bytes;
+		part->version = loan->version;
+	}
+	loans_end(loans, loan);
+	return err;
+}
+
+/* From a chunk that was lent earlier, if the file has not changed since. */
+static bool read_known(struct mount *mount, struct part *part)
+{
+	struct loan *loan =
+		loans_find(&mount->loans, part->ino, part->offset, part->bytes);
+	struct raftfs_attr attr;
+
+	if (loan == NULL)
+		return false;
+	if (cache_getattr(&mount->cache, part->ino, &attr) != RFS_ERR_OK ||
+	    attr.version != loan->version) {
+		loans_end(&mount->loans, loan);
+		return false;
+	}
+	return read_loan(&mount->loans, loan, part) == RFS_ERR_OK;
+}
+
+static enum rfs_err ask(struct mount *mount, struct part *part, bool lend)
+{
+	struct window_answer answer;
+	enum rfs_err err = window_read(mount->fs, part->ino, part->offset,
+				       part->room, part->bytes, lend, &answer);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (answer.lent != NULL) {
+		struct loan *loan = loans_add(&mount->loans, part->ino,
+					      part->offset, &answer);
+
+		return loan != NULL ? read_loan(&mount->loans, loan, part)
+				    : RFS_ERR_NOMEM;
+	}
+	part->data = part->room;
+	part->bytes = answer.got;
+	part->version = answer.version;
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err read_part(struct mount *mount, struct part *part)
+{
+	if (read_known(mount, part))
+		return RFS_ERR_OK;
+	enum rfs_err err = ask(mount, part, true);
+
+	/* The node finds out as well, and fetches sound data from another. */
+	if (err == RFS_ERR_CORRUPT || err == RFS_ERR_IO)
+		err = ask(mount, part, false);
+	return err;
+}
+
+/* Once for each version of the file. */
+static void note_access(struct mount *mount, struct handle *handle,
+			const struct part *part)
+{
+	struct raftfs_attr attr;
+
+	if (mount->accessed.rule == ACCESSED_NEVER ||
+	    part->version == handle->read_version)
+		return;
+	handle->read_version = part->version;
+	if (cache_getattr(&mount->cache, part->ino, &attr) == RFS_ERR_OK)
+		accessed_note(&mount->accessed, &attr);
+}
+
+void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
+	       struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of_background(req);
+	struct part part = {
+		.ino = ino,
+		.offset = (uint64_t)offset,
+		.bytes = bytes,
+		.room = thread_room(),
+	};
+	bool wrote;
+
+	if (part.room == NULL || bytes > RAFTFS_WINDOW_BYTES) {
+		fuse_reply_err(req, part.room == NULL ? ENOMEM : EINVAL);
+		return;
+	}
+	if (locks_are_lost(&mount->locks, ino)) {
+		fuse_reply_err(req, EIO);
+		return;
+	}
+	if (holding_read(&mount->hold, ino, part.offset, part.room, bytes,
+			 &part.bytes)) {
+		fuse_reply_buf(req, (const char *)part.room, part.bytes);
+		return;
+	}
+	/* If a write fails, what is there instead is read. */
+	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
+	enum rfs_err err = read_part(mount, &part);
+
+	if (err != RFS_ERR_OK) {
+		mount_reply(req, "read", ino, of_handle(err));
+		return;
+	}
+	pages_use(&mount->pages, ino, handle_of(fi)->number);
+	note_access(mount, handle_of(fi), &part);
+	fuse_reply_buf(req, part.data, part.bytes);
+}
+
+/* The kernel removes the bits itself, except with direct_io. */
+static bool drops_set_id(const struct behind_write *write)
+{
+	return write->direct && write->who.uid != 0;
+}
+
+static bool write_held(struct mount *mount, uint64_t ino,
+		       const struct behind_write *write, enum rfs_err *err)
+{
+	const struct holding_write held = {
+		.ino = ino,
+		.drops_set_id = drops_set_id(write),
+		.offset = write->offset,
+		.append = write->append,
+		.data = write->data,
+		.bytes = write->bytes,
+	};
+
+	/* The hold could end between two parts of the record. */
+	if (behind_may_go_on(write))
+		holding_send_away(&mount->hold, ino);
+	return holding_write(&mount->hold, &held, err);
+}
+
+/* The kernel follows a buffered write with FSYNC if its flags ask for that. It
+ * does not after direct_io or an asynchronous O_DIRECT write. O_SYNC includes
+ * the bit of O_DSYNC. */
+static bool must_be_durable(const struct mount *mount,
+			    const struct fuse_file_info *fi)
+{
+	return !mount->sync_dio && (fi->flags & O_DSYNC) &&
+	       ((fi->flags & O_DIRECT) || handle_of(fi)->direct);
+}
+
+static enum rfs_err write_open(struct mount *mount, struct handle *handle,
+			       struct behind_write *write)
+{
+	struct file *file = handle->file;
+	const uint64_t failures = behind_failures(&file->behind);
+
+	if (!write->through)
+		write->through = !headroom_lets_wait(
+			&file->headroom, mount->fs, file->ino, write->bytes,
+			failures, &write->room_bytes);
+	const enum rfs_err err = files_write(&mount->files, handle, write);
+
+	if (err == RFS_ERR_OK && write->through &&
+	    behind_since(&file->behind) == 0)
+		headroom_succeeded(&file->headroom, failures);
+	return err;
+}
+
+static enum rfs_err commit_held(struct mount *mount, struct handle *handle)
+{
+	const enum rfs_err err = holding_sync(&mount->hold);
+
+	return err != RFS_ERR_OK
+		       ? err
+		       : holding_report(&mount->hold, &handle->told_held, true);
+}
+
+void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
+		off_t offset, struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of(req);
+	struct handle *handle = handle_of(fi);
+	struct behind_write write = {
+		.who = mount_who(req),
+		.thread = fuse_req_ctx(req)->pid,
+		.session = locks_session(&mount->locks, ino),
+		.offset = (uint64_t)offset,
+		.append = (fi->flags & O_APPEND) != 0,
+		.direct = handle->direct,
+		.through = must_be_durable(mount, fi),
+		.data = data,
+		.bytes = bytes,
+	};
+	enum rfs_err err =
+		locks_are_lost(&mount->locks, ino)
+			? RFS_ERR_IO
+			: holding_may_write(&mount->hold, &handle->told_held);
+
+	if (err == RFS_ERR_OK && !write_held(mount, ino, &write, &err))
+		err = write_open(mount, handle, &write);
+	if (err == RFS_ERR_OK && must_be_durable(mount, fi))
+		err = commit_held(mount, handle);
+	if (drops_set_id(&write))
+		attr_drop(mount, ino);
+	if (err == RFS_ERR_OK)
+		fuse_reply_write(req, bytes);
+	else
+		mount_reply(req, "write", ino, of_handle(err));
+}
+
+/* As files_report(). The answer to the last write has the attributes that the
+ * kernel asks for next. */
+static enum rfs_err commit_written(struct mount *mount, struct handle *handle,
+				   bool take)
+{
+	answer_take(NULL);
+	enum rfs_err err = files_report(&mount->files, handle, take);
+
+	if (err == RFS_ERR_OK)
+		cache_changed(&mount->cache);
+	return err;
+}
+
+void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of(req);
+	struct handle *handle = handle_of(fi);
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (handle->writable)
+		err = commit_written(mount, handle, false);
+	else /* The next owner of a lock must see what was written under it. */
+		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
+	if (err == RFS_ERR_OK)
+		err = holding_report(&mount->hold, &handle->told_held, false);
+	locks_close(&mount->locks, ino, fi, false);
+	mount_reply(req, "flush", ino, of_handle(err));
+}
+
+void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
+		struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of(req);
+	struct handle *handle = handle_of(fi);
+
+	/* Committed is durable on a majority: there is nothing beyond. */
+	(void)datasync;
+	behind_end_record(&handle->file->behind);
+	enum rfs_err err = commit_written(mount, handle, true);
+
+	if (err == RFS_ERR_OK)
+		err = commit_held(mount, handle);
+	else /* One failed fsync reports a lost hold, whatever failed first. */
+		(void)!holding_report(&mount->hold, &handle->told_held, true);
+	mount_reply(req, "fsync", ino, of_handle(err));
+}
+
+void data_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset,
+		    off_t bytes, struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of(req);
+	bool wrote;
+
+	(void)fi;
+	if (mode & ~(FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE |
+		     FALLOC_FL_ZERO_RANGE)) {
+		fuse_reply_err(req, EOPNOTSUPP);
+		return;
+	}
+	holding_send_away(&mount->hold, ino);
+	/* Earlier writes must not land after this. */
+	enum rfs_err err = files_drain(&mount->files, mount->fs, ino, &wrote);
+
+	if (err == RFS_ERR_OK)
+		err = raftfs_fallocate(mount->fs, mount_who(req), ino,
+				       (uint64_t)offset, (uint64_t)bytes,
+				       (uint32_t)mode);
+	mount_reply(req, "fallocate", ino, of_handle(err));
+}

@@ -1,0 +1,523 @@
+/* Open directories.
+ *
+ * A handle holds the names read so far; the kernel's offsets are places in that
+ * list, so seeking back inside one handle is exact. Reading from offset 0
+ * (opendir, rewinddir) starts a new look at the cluster, or at the cache.
+ *
+ * The kernel asks for names alone, then for each name's attributes. Reading
+ * them from the cluster together answers those questions beforehand.
+ *
+ * With attr_timeout the kernel sends READDIR or READDIRPLUS, in any order
+ * within one listing. It keeps the entries of READDIRPLUS as if it had looked
+ * them up, so only a name that is known to be current gets attributes.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/answer.h"
+#include "client/mount/ops/reply.h"
+#include "common/os/clock.h"
+#include "common/units.h"
+#include "storaged/core/query.h"
+#include "storaged/core/machine.h"
+
+#define DOTS 2u /* "." and ".." come first */
+
+/* What a name with its attributes takes in the cache, roughly. */
+#define KNOWN_BYTES 400u
+
+struct dir_entry {
+	uint64_t ino;
+	uint32_t mode; /* type bits at least */
+	uint32_t name; /* where it begins in names */
+};
+
+/* The attributes that came with the latest page, for READDIRPLUS. */
+struct dir_attrs {
+	struct raftfs_attr *attrs;
+	size_t first; /* the entry that attrs[0] belongs to */
+	size_t count;
+	int64_t asked_raw_ns;
+	uint64_t changes; /* cache.changes at that time */
+};
+
+struct dir {
+	pthread_mutex_t lock;
+	struct dir_entry *entries;
+	size_t count;
+	char *names; /* each ended by NUL */
+	size_t name_bytes;
+	struct dir_attrs latest;
+	uint64_t cookie;
+	uint64_t index; /* of the answer that began the list; 0: unknown */
+	bool end;
+	uint64_t told_held; /* as holding_report() has it */
+};
+
+static struct dir *dir_of(const struct fuse_file_info *fi)
+{
+	return (struct dir *)(uintptr_t)fi->fh;
+}
+
+static void forget(struct dir *dir)
+{
+	free(dir->entries);
+	free(dir->names);
+	free(dir->latest.attrs);
+	dir->entries = NULL;
+	dir->names = NULL;
+	dir->latest = (struct dir_attrs){.attrs = NULL};
+	dir->count = 0;
+	dir->name_bytes = 0;
+	dir->cookie = 0;
+	dir->index = 0;
+	dir->end = false;
+}
+
+void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of(req);
+	struct raftfs_attr attr;
+	enum rfs_err err = mount_getattr(mount, ino, &attr);
+	struct dir *dir = err == RFS_ERR_OK ? calloc(1, sizeof(*dir)) : NULL;
+
+	if (dir == NULL) {
+		mount_reply(req, "opendir", ino,
+			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : err);
+		return;
+	}
+	pthread_mutex_init(&dir->lock, NULL);
+	dir->told_held = holding_tell_from_now(&mount->hold);
+	fi->fh = (uintptr_t)dir;
+	if (fuse_reply_open(req, fi) == -ENOENT) {
+		pthread_mutex_destroy(&dir->lock);
+		free(dir);
+	}
+}
+
+void dir_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	struct dir *dir = dir_of(fi);
+
+	(void)ino;
+	forget(dir);
+	pthread_mutex_destroy(&dir->lock);
+	free(dir);
+	fuse_reply_err(req, 0);
+}
+
+void dir_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
+	       struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of(req);
+	enum rfs_err err = holding_sync(&mount->hold);
+
+	/* Other names are committed when the call that made them returns. */
+	(void)datasync;
+	if (err == RFS_ERR_OK)
+		err = holding_report(&mount->hold, &dir_of(fi)->told_held,
+				     true);
+	mount_reply(req, "fsyncdir", ino, err);
+}
+
+static bool make_room(struct dir *dir, size_t entries, size_t name_bytes)
+{
+	void *more = realloc(dir->entries,
+			     (dir->count + entries) * sizeof(*dir->entries));
+
+	if (more == NULL)
+		return false;
+	dir->entries = more;
+	more = realloc(dir->names, dir->name_bytes + name_bytes);
+	if (more == NULL)
+		return false;
+	dir->names = more;
+	return true;
+}
+
+static void add(struct dir *dir, const struct raftfs_entry *from)
+{
+	size_t bytes = strlen(from->name) + 1;
+
+	dir->entries[dir->count++] = (struct dir_entry){
+		.ino = from->ino,
+		.mode = from->mode,
+		.name = (uint32_t)dir->name_bytes,
+	};
+	memcpy(dir->names + dir->name_bytes, from->name, bytes);
+	dir->name_bytes += bytes;
+}
+
+static enum rfs_err keep_page(struct dir *dir, const struct raftfs_page *page)
+{
+	size_t name_bytes = 1;
+
+	for (size_t i = 0; i < page->count; i++)
+		name_bytes += strlen(page->entries[i].name) + 1;
+	if (dir->name_bytes + name_bytes > UINT32_MAX)
+		return RFS_ERR_FULL;
+	if (!make_room(dir, page->count + 1, name_bytes))
+		return RFS_ERR_NOMEM;
+	for (size_t i = 0; i < page->count; i++)
+		add(dir, &page->entries[i]);
+	dir->end = page->end;
+	return RFS_ERR_OK;
+}
+
+/* New names come last, so a program that makes one for each that it reads would
+ * never reach the end. POSIX lets a listing omit them. */
+static void drop_newer(struct raftfs_page *page, uint64_t index)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < page->count; i++)
+		if ((page->entries[i].cookie & STORE_INDEX_MASK) <=
+		    index + QUERY_COOKIE_FIRST)
+			page->entries[kept++] = page->entries[i];
+	page->count = kept;
+}
+
+/* --- listings in the cache: a count, the entries, the names --- */
+
+static void keep_listing(struct mount *mount, uint64_t ino,
+			 const struct dir *dir)
+{
+	const size_t entry_bytes = dir->count * sizeof(*dir->entries);
+	const size_t bytes = sizeof(uint64_t) + entry_bytes + dir->name_bytes;
+	uint64_t *listing = malloc(bytes);
+
+	if (listing == NULL)
+		return;
+	listing[0] = dir->count;
+	memcpy(listing + 1, dir->entries, entry_bytes);
+	memcpy((char *)(listing + 1) + entry_bytes, dir->names,
+	       dir->name_bytes);
+	cache_keep_listing(&mount->cache, ino, dir->index, listing, bytes);
+	free(listing);
+}
+
+static bool take_listing(struct mount *mount, uint64_t ino, struct dir *dir)
+{
+	size_t bytes;
+	uint64_t *listing = cache_listing(&mount->cache, ino, &bytes);
+
+	if (listing == NULL)
+		return false;
+	const size_t entry_bytes = listing[0] * sizeof(*dir->entries);
+	const size_t name_bytes = bytes - sizeof(uint64_t) - entry_bytes;
+	bool taken = make_room(dir, listing[0] + 1, name_bytes + 1);
+
+	if (taken) {
+		memcpy(dir->entries, listing + 1, entry_bytes);
+		memcpy(dir->names, (char *)(listing + 1) + entry_bytes,
+		       name_bytes);
+		dir->count = listing[0];
+		dir->name_bytes = name_bytes;
+		dir->end = true;
+	}
+	free(listing);
+	return taken;
+}
+
+/* --- held directories --- */
+
+struct gathering {
+	struct dir *dir;
+	bool failed;
+};
+
+static void add_held(void *ctx, const struct raftfs_entry *entry)
+{
+	struct gathering *gathering = ctx;
+
+	if (gathering->failed ||
+	    !make_room(gathering->dir, 1, strlen(entry->name) + 1))
+		gathering->failed = true;
+	else
+		add(gathering->dir, entry);
+}
+
+static bool take_held(struct mount *mount, uint64_t ino, struct dir *dir)
+{
+	struct gathering gathering = {.dir = dir};
+
+	if (!holding_list(&mount->hold, ino, add_held, &gathering))
+		return false;
+	dir->end = !gathering.failed;
+	return dir->end;
+}
+
+/* --- reading --- */
+
+/* Attributes beforehand, as far as the cache has room for them. */
+static bool is_worth_attributes(const struct mount *mount,
+				const struct dir *dir)
+{
+	return mount->cache.store != NULL &&
+	       dir->count < mount->cache.bytes_max / KNOWN_BYTES / 2;
+}
+
+/* Without memory, the entries of the page have no attributes. */
+static void keep_attrs(struct dir *dir, const struct raftfs_page *page,
+		       const struct dir_attrs *asked)
+{
+	free(dir->latest.attrs);
+	dir->latest = *asked;
+	dir->latest.attrs = calloc(page->count + 1, sizeof(*dir->latest.attrs));
+	if (dir->latest.attrs == NULL)
+		return;
+	dir->latest.count = page->count;
+	for (size_t i = 0; i < page->count; i++)
+		dir->latest.attrs[i] = page->entries[i].attr;
+}
+
+static enum rfs_err read_page(struct mount *mount, uint64_t ino,
+			      struct dir *dir, bool plus)
+{
+	const bool with_attr = plus || is_worth_attributes(mount, dir);
+	const struct dir_attrs asked = {.first = dir->count,
+					.asked_raw_ns = clock_raw_ns(),
+					.changes = mount->cache.changes};
+	struct raftfs_page page;
+	enum rfs_err err =
+		raftfs_readdir(mount->fs, ino, dir->cookie, with_attr, &page);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	const uint64_t cookie = page.count > 0
+					? page.entries[page.count - 1].cookie
+					: dir->cookie;
+
+	if (with_attr)
+		cache_keep_page(&mount->cache, ino, &page);
+	if (dir->cookie == 0)
+		dir->index = answer_last()->index;
+	else if (dir->index != 0)
+		drop_newer(&page, dir->index);
+	err = keep_page(dir, &page);
+	if (err == RFS_ERR_OK)
+		dir->cookie = cookie;
+	if (err == RFS_ERR_OK && with_attr && mount->attr_timeout_s > 0)
+		keep_attrs(dir, &page, &asked);
+	raftfs_page_free(&page);
+	if (err == RFS_ERR_OK && dir->end)
+		keep_listing(mount, ino, dir);
+	return err;
+}
+
+/* Until entry `index` is here or the directory ends. */
+static enum rfs_err read_up_to(struct mount *mount, uint64_t ino,
+			       struct dir *dir, size_t index, bool plus)
+{
+	if (dir->count == 0 && !dir->end &&
+	    (take_held(mount, ino, dir) || take_listing(mount, ino, dir)))
+		return RFS_ERR_OK;
+	while (index >= dir->count && !dir->end) {
+		enum rfs_err err = read_page(mount, ino, dir, plus);
+
+		if (err != RFS_ERR_OK)
+			return err;
+	}
+	return RFS_ERR_OK;
+}
+
+/* The kernel's buffer, being filled. */
+struct fill {
+	fuse_req_t req;
+	struct mount *mount;
+	uint64_t ino; /* of the directory */
+	char *buffer;
+	size_t bytes;
+	size_t used;
+	bool plus;
+	uint64_t *counted; /* plus: the inodes that went with attributes */
+	size_t counted_count;
+};
+
+static size_t bytes_for(const struct fill *fill, const char *name)
+{
+	if (fill->plus)
+		return fuse_add_direntry_plus(fill->req, NULL, 0, name, NULL,
+					      0);
+	return fuse_add_direntry(fill->req, NULL, 0, name, NULL, 0);
+}
+
+static bool fits(const struct fill *fill, const char *name)
+{
+	return bytes_for(fill, name) <= fill->bytes - fill->used;
+}
+
+/* It fits. entry->ino 0: the kernel takes only number and type. */
+static void put(struct fill *fill, const char *name,
+		const struct fuse_entry_param *entry, size_t next)
+{
+	char *to = fill->buffer + fill->used;
+	const size_t left = fill->bytes - fill->used;
+
+	if (fill->plus)
+		fill->used += fuse_add_direntry_plus(fill->req, to, left, name,
+						     entry, (off_t)next);
+	else
+		fill->used += fuse_add_direntry(fill->req, to, left, name,
+						&entry->attr, (off_t)next);
+}
+
+/* From the latest page. Changes of others may show late by attr_timeout, but
+ * not those made here. Returns the time that is left for the kernel. */
+static double find_in_page(const struct mount *mount,
+			   const struct dir_attrs *latest, size_t index,
+			   struct raftfs_attr *attr)
+{
+	if (index < latest->first || index - latest->first >= latest->count ||
+	    latest->changes != mount->cache.changes)
+		return 0;
+	*attr = latest->attrs[index - latest->first];
+	return mount->attr_timeout_s -
+	       (double)(clock_raw_ns() - latest->asked_raw_ns) /
+		       (double)NS_PER_SEC;
+}
+
+/* Returns how long the kernel may keep name and *attr. Not above 0: they are
+ * not known, and the kernel asks when it needs them. */
+static double find_attr(const struct fill *fill, const struct dir *dir,
+			size_t index, struct raftfs_attr *attr)
+{
+	struct mount *mount = fill->mount;
+	const struct dir_entry *listed = &dir->entries[index];
+	const char *name = dir->names + listed->name;
+	enum rfs_err err;
+
+	/* Its size may be ahead of the cluster's. */
+	if (files_is_open(&mount->files, listed->ino))
+		return 0;
+	if (holding_lookup(&mount->hold, fill->ino, name, attr, &err))
+		return err == RFS_ERR_OK ? mount->attr_timeout_s : 0;
+	/* An inode can be held without this directory. */
+	if (holding_getattr(&mount->hold, listed->ino, attr))
+		return 0;
+	if (cache_known(&mount->cache, fill->ino, name, attr))
+		return mount->attr_timeout_s;
+	return find_in_page(mount, &dir->latest, index, attr);
+}
+
+/* False: it does not fit any more. */
+static bool put_entry(struct fill *fill, const struct dir *dir, size_t index)
+{
+	const struct dir_entry *listed = &dir->entries[index];
+	const char *name = dir->names + listed->name;
+	struct fuse_entry_param entry = {
+		.attr = {.st_ino = listed->ino, .st_mode = listed->mode}};
+	struct raftfs_attr attr = {.ino = 0};
+
+	if (!fits(fill, name))
+		return false;
+	const double timeout_s =
+		fill->plus ? find_attr(fill, dir, index, &attr) : 0;
+
+	if (timeout_s > 0 && attr.ino == listed->ino && attr.mode != 0 &&
+	    reply_prepare_entry(fill->mount, fill->ino, &attr, timeout_s,
+				&entry))
+		fill->counted[fill->counted_count++] = attr.ino;
+	put(fill, name, &entry, index + DOTS + 1);
+	return true;
+}
+
+static enum rfs_err fill_from(struct fill *fill, struct dir *dir, size_t at)
+{
+	const struct fuse_entry_param self = {
+		.attr = {.st_ino = fill->ino, .st_mode = S_IFDIR}};
+
+	for (; at < DOTS; at++) {
+		const char *name = at == 0 ? "." : "..";
+
+		if (!fits(fill, name))
+			return RFS_ERR_OK;
+		put(fill, name, &self, at + 1);
+	}
+	for (;; at++) {
+		enum rfs_err err = read_up_to(fill->mount, fill->ino, dir,
+					      at - DOTS, fill->plus);
+
+		/* What is there already is an answer. */
+		if (err != RFS_ERR_OK)
+			return fill->used > 0 ? RFS_ERR_OK : err;
+		if (at - DOTS >= dir->count)
+			return RFS_ERR_OK;
+		if (!put_entry(fill, dir, at - DOTS))
+			return RFS_ERR_OK;
+	}
+}
+
+static void note_access(struct mount *mount, uint64_t ino)
+{
+	struct raftfs_attr attr;
+
+	/* To ask for a held directory would commit its changes. */
+	if (mount->accessed.rule != ACCESSED_NEVER &&
+	    !holding_has(&mount->hold, ino) &&
+	    cache_getattr(&mount->cache, ino, &attr) == RFS_ERR_OK)
+		accessed_note(&mount->accessed, &attr);
+}
+
+static void send_filled(const struct fill *fill)
+{
+	if (fuse_reply_buf(fill->req, fill->buffer, fill->used) == 0)
+		return;
+	for (size_t i = 0; i < fill->counted_count; i++)
+		inodes_forget(&fill->mount->inodes, fill->counted[i], 1);
+}
+
+static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
+{
+	struct raftfs_attr gone;
+
+	/* A local file system shows not even "." there. */
+	if (orphans_is_removed_dir(&fill->mount->orphans, fill->ino, &gone))
+		return RFS_ERR_NOENT;
+	fill->buffer = malloc(fill->bytes);
+	if (fill->plus)
+		fill->counted = calloc(fill->bytes / bytes_for(fill, "") + 1,
+				       sizeof(*fill->counted));
+	if (fill->buffer == NULL || (fill->plus && fill->counted == NULL))
+		return RFS_ERR_NOMEM;
+	pthread_mutex_lock(&dir->lock);
+	if (offset == 0) {
+		forget(dir);
+		note_access(fill->mount, fill->ino);
+	}
+	enum rfs_err err = fill_from(fill, dir, (size_t)offset);
+
+	pthread_mutex_unlock(&dir->lock);
+	return err;
+}
+
+static void read_any(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
+		     struct fuse_file_info *fi, bool plus)
+{
+	struct fill fill = {.req = req,
+			    .mount = mount_of(req),
+			    .ino = ino,
+			    .bytes = bytes,
+			    .plus = plus};
+	enum rfs_err err = list(&fill, dir_of(fi), offset);
+
+	if (err == RFS_ERR_OK)
+		send_filled(&fill);
+	else
+		mount_reply(req, "readdir", ino, err);
+	free(fill.counted);
+	free(fill.buffer);
+}
+
+void dir_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
+	      struct fuse_file_info *fi)
+{
+	read_any(req, ino, bytes, offset, fi, false);
+}
+
+void dir_readplus(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
+		  struct fuse_file_info *fi)
+{
+	read_any(req, ino, bytes, offset, fi, true);
+}

@@ -1,0 +1,144 @@
+/* Replies with attributes. */
+#include "client/mount/ops/reply.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+/* Attributes as the kernel gets them. */
+struct told {
+	fuse_req_t req;
+	struct stat st;
+	double timeout_s;
+};
+
+static enum pages_state tell(struct mount *mount,
+			     const struct raftfs_attr *attr, bool compared,
+			     struct stat *st, double *timeout_s)
+{
+	const enum pages_state state =
+		pages_tell(&mount->pages, attr, compared);
+	struct raftfs_attr shown = *attr;
+
+	accessed_show(&mount->accessed, &shown);
+	raftfs_attr_stat(&shown, st);
+	/* The next read must ask. For a closed file, the next open decides. */
+	if (state != PAGES_RIGHT && *timeout_s > 0 &&
+	    files_is_open(&mount->files, attr->ino))
+		*timeout_s = 0;
+	return state;
+}
+
+/* --- entries --- */
+
+static bool count(struct mount *mount, uint64_t parent,
+		  const struct raftfs_attr *attr)
+{
+	return inodes_count(&mount->inodes, attr->ino, S_ISDIR(attr->mode),
+			    parent);
+}
+
+static void fill(struct mount *mount, const struct raftfs_attr *attr,
+		 double attr_timeout_s, double entry_timeout_s,
+		 struct fuse_entry_param *entry)
+{
+	*entry = (struct fuse_entry_param){
+		.ino = attr->ino,
+		.attr_timeout = attr_timeout_s,
+		.entry_timeout = entry_timeout_s,
+	};
+	(void)tell(mount, attr, true, &entry->attr, &entry->attr_timeout);
+}
+
+bool reply_prepare_entry(struct mount *mount, uint64_t parent,
+			 const struct raftfs_attr *attr, double timeout_s,
+			 struct fuse_entry_param *entry)
+{
+	if (!count(mount, parent, attr))
+		return false;
+	fill(mount, attr, timeout_s, timeout_s, entry);
+	return true;
+}
+
+void reply_entry(fuse_req_t req, uint64_t parent,
+		 const struct raftfs_attr *attr)
+{
+	struct mount *mount = fuse_req_userdata(req);
+	struct raftfs_attr latest = *attr;
+	struct fuse_entry_param entry;
+
+	/* Before the attributes are lent: the entry records that. */
+	if (!count(mount, parent, attr)) {
+		fuse_reply_err(req, ENOMEM);
+		return;
+	}
+	const double timeout_s = mount_attr_timeout_s(mount, true, &latest);
+
+	fill(mount, &latest, timeout_s, mount->attr_timeout_s, &entry);
+	if (fuse_reply_entry(req, &entry) != 0)
+		inodes_forget(&mount->inodes, attr->ino, 1);
+}
+
+bool reply_create(fuse_req_t req, uint64_t parent,
+		  const struct raftfs_attr *attr,
+		  const struct fuse_file_info *fi)
+{
+	struct mount *mount = fuse_req_userdata(req);
+	struct fuse_entry_param entry;
+
+	if (!reply_prepare_entry(mount, parent, attr, mount->attr_timeout_s,
+				 &entry)) {
+		fuse_reply_err(req, ENOMEM);
+		return false;
+	}
+	if (fuse_reply_create(req, &entry, fi) == 0)
+		return true;
+	inodes_forget(&mount->inodes, attr->ino, 1);
+	return false;
+}
+
+/* --- attributes --- */
+
+static void send_told(void *ctx)
+{
+	struct told *told = ctx;
+
+	fuse_reply_attr(told->req, &told->st, told->timeout_s);
+	free(told);
+}
+
+static void send_after_drop(struct mount *mount, const struct raftfs_attr *attr,
+			    const struct told *told)
+{
+	struct told *copy = malloc(sizeof(*copy));
+
+	if (copy == NULL) {
+		fuse_reply_err(told->req, ENOMEM);
+		return;
+	}
+	*copy = *told;
+	pages_refresh(&mount->pages, attr->ino, attr->version, send_told, copy);
+}
+
+void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
+		   double timeout_s, const struct fuse_file_info *fi)
+{
+	struct mount *mount = fuse_req_userdata(req);
+	struct told told = {.req = req, .timeout_s = timeout_s};
+
+	if (tell(mount, attr, true, &told.st, &told.timeout_s) == PAGES_OLD &&
+	    fi != NULL)
+		send_after_drop(mount, attr, &told);
+	else
+		fuse_reply_attr(req, &told.st, told.timeout_s);
+}
+
+/* No drop here: during a truncation the kernel holds back the writes of dirty
+ * pages, and a drop waits for them. */
+void reply_setattr(fuse_req_t req, const struct raftfs_attr *attr,
+		   double timeout_s)
+{
+	struct stat st;
+
+	(void)tell(fuse_req_userdata(req), attr, false, &st, &timeout_s);
+	fuse_reply_attr(req, &st, timeout_s);
+}

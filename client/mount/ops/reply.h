@@ -1,0 +1,35 @@
+/* Every reply that gives the kernel an inode or its attributes goes through
+ * here. It is counted (inodes.h), checked against the kernel's pages (pages.h),
+ * and shows access times that the cluster does not know yet (accessed.h).
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_OPS_REPLY_H
+#define RAFTFS_CLIENT_MOUNT_OPS_REPLY_H
+
+#include "client/mount/mount.h"
+
+/* For LOOKUP, and for the requests that make a name in `parent`. */
+void reply_entry(fuse_req_t req, uint64_t parent,
+		 const struct raftfs_attr *attr);
+
+/* False: the kernel did not get the description, and will not release it. */
+RFS_MUST_USE bool reply_create(fuse_req_t req, uint64_t parent,
+			       const struct raftfs_attr *attr,
+			       const struct fuse_file_info *fi);
+
+/* For READDIRPLUS; the kernel may keep *entry for timeout_s. True: it is
+ * counted; call inodes_forget() if the kernel does not get it. False: out of
+ * memory. */
+RFS_MUST_USE bool reply_prepare_entry(struct mount *mount, uint64_t parent,
+				      const struct raftfs_attr *attr,
+				      double timeout_s,
+				      struct fuse_entry_param *entry);
+
+/* fi: of the request. The kernel names a description when it is going to use
+ * the pages or the size of the file; then the reply waits until old pages are
+ * gone. */
+void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
+		   double timeout_s, const struct fuse_file_info *fi);
+void reply_setattr(fuse_req_t req, const struct raftfs_attr *attr,
+		   double timeout_s);
+
+#endif

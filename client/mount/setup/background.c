@@ -1,0 +1,46 @@
+/* libfuse reports in two ways: by fuse_log(), and by perror(3). */
+#include "client/mount/setup/background.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "client/mount/mount.h"
+#include "common/os/log.h"
+
+/* libfuse's priorities are those of syslog; ours begin at its LOG_ERR. */
+__attribute__((format(printf, 2, 0))) static void
+log_for_libfuse(enum fuse_log_level priority, const char *format, va_list args)
+{
+	const int level = (int)priority - FUSE_LOG_ERR;
+	char text[512];
+
+	vsnprintf(text, sizeof(text), format, args);
+	text[strcspn(text, "\n")] = '\0';
+	log_line(level < 0 ? LOG_LEVEL_ERROR : (enum log_level)level, "%s",
+		 text);
+}
+
+static ssize_t log_for_stderr(void *cookie, const char *line, size_t bytes)
+{
+	(void)cookie;
+	if (bytes > 0)
+		log_error("%.*s", (int)bytes - (line[bytes - 1] == '\n'), line);
+	return (ssize_t)bytes;
+}
+
+bool background_enter(const char *mountpoint)
+{
+	if (fuse_daemonize(false) != 0)
+		return false;
+	log_set_node(mountpoint);
+	log_use_syslog();
+	fuse_set_log_func(log_for_libfuse);
+	FILE *errors = fopencookie(
+		NULL, "w", (cookie_io_functions_t){.write = log_for_stderr});
+
+	if (errors != NULL) {
+		setlinebuf(errors);
+		stderr = errors;
+	}
+	return true;
+}

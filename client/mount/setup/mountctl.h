@@ -1,0 +1,104 @@
+/* The control socket of a mount's process, for unmounting and remounting.
+ *
+ * Linux tells a FUSE server of neither, and umount(2) does not wait for it.
+ * The socket is abstract, "raftfs-mount/MAJOR:MINOR/RANDOM", so every user has
+ * one and nothing is left behind. The random part keeps other users from taking
+ * the name; callers find it in /proc/net/unix. Each side trusts only root and
+ * the user who mounted.
+ *
+ * Each packet is a text. Later versions may add requests and settings.
+ *
+ *	process: the settings of the mount, "commit=5,timeout=30000ms,..."
+ *	caller:  "commit"
+ *	process: "committed", or "failed " and what is not committed
+ *	caller:  "flags " and those of mount(2) after a remount, in decimal
+ *	process: "done"
+ *
+ * When the file system is gone, the process sends every caller its last words
+ * instead: "ended", or "failed " as above. The connection closes when the
+ * process exits.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_SETUP_MOUNTCTL_H
+#define RAFTFS_CLIENT_MOUNT_SETUP_MOUNTCTL_H
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "client/mount/setup/mountinfo.h"
+
+#define MOUNTCTL_TEXT_BYTES  2048u
+#define MOUNTCTL_CALLERS_MAX 16u
+
+#define MOUNTCTL_COMMIT	   "commit"
+#define MOUNTCTL_COMMITTED "committed"
+#define MOUNTCTL_FLAGS	   "flags "
+#define MOUNTCTL_DONE	   "done"
+#define MOUNTCTL_ENDED	   "ended"
+#define MOUNTCTL_FAILED	   "failed "
+
+/* --- the mount's process --- */
+
+struct mountctl_caller {
+	struct mountctl *ctl;
+	int fd; /* -1: a free place */
+	pthread_t thread;
+	_Atomic bool gone;
+};
+
+struct mountctl {
+	/* Set before mountctl_start(). Several threads may call answer() at a
+	 * time; it may block. */
+	char settings[MOUNTCTL_TEXT_BYTES];
+	void (*answer)(void *ctx, const char *request,
+		       char reply[MOUNTCTL_TEXT_BYTES]);
+	void *ctx;
+
+	int fuse_fd;
+	int listen_fd;
+	bool started;
+	_Atomic bool stopping;
+	pthread_t thread;
+	struct mountctl_caller callers[MOUNTCTL_CALLERS_MAX];
+};
+
+/* Make the socket for what was just mounted. A failure is logged; the mount
+ * works without the socket. */
+void mountctl_open(struct mountctl *ctl, const char *mountpoint, int fuse_fd);
+
+/* Not before fork(2). */
+void mountctl_start(struct mountctl *ctl);
+
+/* Take no more requests, and wait for those under way. */
+void mountctl_stop(struct mountctl *ctl);
+
+/* After mountctl_stop(): the last words, to all callers. */
+void mountctl_tell_all(struct mountctl *ctl, const char *text);
+
+/* --- callers --- */
+
+struct mountctl_link {
+	int fd;
+	char settings[MOUNTCTL_TEXT_BYTES];
+	int64_t limit_ns; /* for an answer; follows the option timeout */
+};
+
+enum mountctl_found {
+	MOUNTCTL_ANSWERS, /* close link->fd afterwards */
+	MOUNTCTL_SILENT,  /* the process is stopped or hangs */
+	/* It is dead, of a version without the socket, in another network
+	 * namespace, or does not trust this user. */
+	MOUNTCTL_ABSENT,
+};
+
+enum mountctl_found mountctl_connect(const struct mountinfo *info,
+				     struct mountctl_link *link);
+
+/* False: the process has died, or gave no answer within link->limit_ns. */
+bool mountctl_ask(const struct mountctl_link *link, const char *request,
+		  char reply[MOUNTCTL_TEXT_BYTES]);
+
+/* Wait until the process has exited, at most so long. */
+void mountctl_await_exit(const struct mountctl_link *link, int64_t limit_ns);
+
+#endif

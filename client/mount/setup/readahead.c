@@ -1,0 +1,42 @@
+/* sysfs: /sys/class/bdi/MAJOR:MINOR/read_ahead_kb. */
+#include "client/mount/setup/readahead.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+void readahead_init(struct readahead *readahead, const char *mountpoint)
+{
+	struct statx st;
+
+	atomic_flag_clear(&readahead->raised);
+	readahead->major = 0;
+	readahead->minor = 0;
+	if (statx(AT_FDCWD, mountpoint, AT_STATX_DONT_SYNC, 0, &st) != 0)
+		return;
+	readahead->major = st.stx_dev_major;
+	readahead->minor = st.stx_dev_minor;
+}
+
+/* More than there is, never less: an administrator may have set it. */
+void readahead_raise(struct readahead *readahead)
+{
+	char path[64];
+	unsigned int kib = 0;
+
+	if (atomic_flag_test_and_set(&readahead->raised) ||
+	    readahead->minor == 0)
+		return;
+	snprintf(path, sizeof(path), "/sys/class/bdi/%u:%u/read_ahead_kb",
+		 readahead->major, readahead->minor);
+	FILE *file = fopen(path, "r+e");
+
+	if (file == NULL)
+		return;
+	if (fscanf(file, "%u", &kib) == 1 && kib < READAHEAD_KIB) {
+		rewind(file);
+		(void)!fprintf(file, "%u\n", READAHEAD_KIB);
+	}
+	(void)fclose(file);
+}

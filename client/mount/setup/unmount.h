@@ -1,0 +1,9 @@
+/* raftfs-mount -u, which umount(8) runs through its helper umount.fuse.raftfs:
+ * unmount, and wait until the mount's process has committed everything. */
+#ifndef RAFTFS_CLIENT_MOUNT_SETUP_UNMOUNT_H
+#define RAFTFS_CLIENT_MOUNT_SETUP_UNMOUNT_H
+
+/* argv[0] is "-u". Returns the exit status. */
+int unmount_main(int argc, char **argv);
+
+#endif

@@ -1,0 +1,110 @@
+/* Jobs run at once and are handed over in order. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#include "client/cli/backup/ordered_pool.h"
+
+#define JOBS 5000
+#define ROOM 7
+
+struct scene {
+	struct inorder *queue;
+	atomic_int held; /* jobs that were given and not yet taken */
+	atomic_int held_max;
+	atomic_int ran;
+};
+
+static void run(void *ctx, void *job)
+{
+	struct scene *scene = ctx;
+	volatile int turns = *(int *)job % 13 * 50;
+
+	/* Later jobs are often done earlier. */
+	while (turns > 0)
+		turns--;
+	scene->ran++;
+}
+
+static void *give_all(void *ctx)
+{
+	struct scene *scene = ctx;
+
+	for (int i = 0; i < JOBS; i++) {
+		int *job = malloc(sizeof(*job));
+
+		*job = i;
+		if (!inorder_give(scene->queue, job)) {
+			free(job);
+			break;
+		}
+		int held = ++scene->held;
+
+		if (held > scene->held_max)
+			scene->held_max = held;
+	}
+	inorder_end(scene->queue);
+	return NULL;
+}
+
+static void jobs_are_taken_in_the_order_they_were_given(void **state)
+{
+	struct scene scene = {.ran = 0};
+	pthread_t giver;
+	int expected = 0;
+	int *job;
+
+	(void)state;
+	scene.queue = inorder_new(4, ROOM, run, &scene);
+	assert_non_null(scene.queue);
+	assert_int_equal(pthread_create(&giver, NULL, give_all, &scene), 0);
+	while ((job = inorder_take(scene.queue)) != NULL) {
+		scene.held--;
+		assert_int_equal(*job, expected++);
+		free(job);
+	}
+	pthread_join(giver, NULL);
+	inorder_free(scene.queue);
+	assert_int_equal(expected, JOBS);
+	assert_int_equal(scene.ran, JOBS);
+	/* One more may be counted between giving and counting. */
+	assert_in_range(scene.held_max, 1, ROOM + 1);
+}
+
+static void a_giver_is_turned_away_after_a_stop(void **state)
+{
+	struct scene scene = {.ran = 0};
+	pthread_t giver;
+	int taken = 0;
+	int *job;
+
+	(void)state;
+	scene.queue = inorder_new(2, ROOM, run, &scene);
+	assert_non_null(scene.queue);
+	assert_int_equal(pthread_create(&giver, NULL, give_all, &scene), 0);
+	free(inorder_take(scene.queue));
+	inorder_stop(scene.queue);
+	while ((job = inorder_take(scene.queue)) != NULL) {
+		taken++;
+		free(job);
+	}
+	pthread_join(giver, NULL);
+	inorder_free(scene.queue);
+	assert_in_range(taken, 0, JOBS - 2);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(jobs_are_taken_in_the_order_they_were_given),
+		cmocka_unit_test(a_giver_is_turned_away_after_a_stop),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,141 @@
+/* The end of an appending write(2), from the requests of the kernel. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include <unistd.h>
+
+#include "client/lib/raftfs.h"
+#include "client/mount/file/record.h"
+
+#define NOW_NS 1000
+#define WRITER 7
+
+static size_t page_bytes(void)
+{
+	return (size_t)getpagesize();
+}
+
+/* Returns whether the part went on with the record before it. */
+static bool add(struct record *record, pid_t thread, uint64_t offset,
+		size_t bytes)
+{
+	const struct record_part part = {
+		.thread = thread, .offset = offset, .bytes = bytes};
+	const bool goes_on = record_goes_on(record, &part);
+
+	record_add(record, &part, goes_on, NOW_NS);
+	return goes_on;
+}
+
+static struct record opened_by(pid_t thread)
+{
+	struct record record = {.number = 0};
+
+	record_announce(&record, thread);
+	assert_false(add(&record, thread, 100, page_bytes() - 100));
+	assert_true(record_is_open(&record, NOW_NS));
+	return record;
+}
+
+static bool stays_open(uint64_t offset, size_t bytes)
+{
+	struct record record = {.number = 0};
+
+	(void)add(&record, WRITER, offset, bytes);
+	return record_is_open(&record, NOW_NS);
+}
+
+static void only_two_shapes_leave_a_record_open(void **state)
+{
+	(void)state;
+	assert_true(stays_open(1, page_bytes() - 1));
+	assert_true(stays_open(0, RAFTFS_WINDOW_BYTES));
+	assert_true(stays_open(5, RAFTFS_WINDOW_BYTES - 5));
+	assert_false(stays_open(0, page_bytes()));
+	assert_false(stays_open(page_bytes(), 2 * page_bytes()));
+	assert_false(stays_open(1, page_bytes()));
+}
+
+static void other_threads_do_not_end_a_record(void **state)
+{
+	struct record record = opened_by(WRITER);
+
+	(void)state;
+	record_look(&record, WRITER + 4096);
+	record_look(&record, 0);
+	record_announce(&record, WRITER + 4096);
+	assert_true(record_is_open(&record, NOW_NS));
+	assert_true(add(&record, WRITER, page_bytes(), 10));
+	assert_false(record_is_open(&record, NOW_NS));
+}
+
+static void its_own_thread_ends_it_by_a_look(void **state)
+{
+	struct record record = opened_by(WRITER);
+
+	(void)state;
+	record_look(&record, WRITER);
+	assert_false(record_is_open(&record, NOW_NS));
+	assert_false(add(&record, WRITER, page_bytes(), 10));
+}
+
+static void a_thread_without_an_id_ends_it_only_by_a_write(void **state)
+{
+	struct record record = opened_by(0);
+
+	(void)state;
+	record_look(&record, 0);
+	assert_true(record_is_open(&record, NOW_NS));
+	record_announce(&record, 0);
+	assert_false(add(&record, 0, page_bytes(), 10));
+}
+
+static void a_write_of_another_thread_is_another_record(void **state)
+{
+	struct record record = opened_by(WRITER);
+
+	(void)state;
+	assert_false(add(&record, WRITER + 1, page_bytes(), 10));
+}
+
+static void without_a_sign_it_ends_after_a_time(void **state)
+{
+	const struct record record = opened_by(WRITER);
+
+	(void)state;
+	assert_true(record_is_open(&record, NOW_NS + RECORD_WAIT_NS - 1));
+	assert_false(record_is_open(&record, NOW_NS + RECORD_WAIT_NS));
+}
+
+static void any_shape_goes_on_only_after_an_announcement(void **state)
+{
+	struct record record = {.number = 0};
+
+	(void)state;
+	assert_false(add(&record, WRITER, 0, 10));
+	assert_false(add(&record, WRITER, 10, 10));
+	record_announce(&record, WRITER);
+	assert_false(add(&record, WRITER, 20, 10));
+	assert_true(add(&record, WRITER, 30, 10));
+	record_announce(&record, WRITER);
+	assert_false(add(&record, WRITER, 40, 10));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_two_shapes_leave_a_record_open),
+		cmocka_unit_test(other_threads_do_not_end_a_record),
+		cmocka_unit_test(its_own_thread_ends_it_by_a_look),
+		cmocka_unit_test(
+			a_thread_without_an_id_ends_it_only_by_a_write),
+		cmocka_unit_test(a_write_of_another_thread_is_another_record),
+		cmocka_unit_test(without_a_sign_it_ends_after_a_time),
+		cmocka_unit_test(any_shape_goes_on_only_after_an_announcement),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,544 @@
+/* Write-behind: few large writes, in order where it matters, and who is told
+ * when one fails. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "client/lib/session.h"
+#include "client/mount/file/write_buffer.h"
+#include "storaged/core/record/inode.h"
+#include "tests/client/fake_tree.h"
+
+static const struct raftfs_who root = {0, 0};
+
+struct scene {
+	struct tree tree;
+	struct fake_server fake;
+	struct raftfs *fs;
+	struct behind behind;
+	struct behind_told told; /* of the description that put() writes by */
+	uint64_t ino;
+	_Atomic bool stop;
+};
+
+static int set_up(void **state)
+{
+	struct scene *scene = calloc(1, sizeof(*scene));
+	const struct raftfs_new as = {.mode = 0644};
+	struct raftfs_attr attr;
+
+	tree_init(&scene->tree);
+	fake_start(&scene->fake, tree_answer, &scene->tree);
+	if (raftfs_open(scene->fake.path, &scene->fs) != RFS_ERR_OK ||
+	    raftfs_create(scene->fs, 1, "f", &as, &attr) != RFS_ERR_OK)
+		return -1;
+	scene->ino = attr.ino;
+	behind_init(&scene->behind, scene->fs, attr.ino);
+	behind_tell_from_now(&scene->behind, &scene->told);
+	*state = scene;
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	struct scene *scene = *state;
+
+	behind_fini(&scene->behind);
+	raftfs_close(scene->fs);
+	fake_stop(&scene->fake);
+	tree_fini(&scene->tree);
+	free(scene);
+	return 0;
+}
+
+static enum rfs_err put_bytes(struct scene *scene, uint64_t offset, bool append,
+			      const void *data, size_t bytes)
+{
+	const struct behind_write write = {
+		.who = root,
+		.offset = offset,
+		.append = append,
+		.data = data,
+		.bytes = bytes,
+	};
+
+	return behind_write(&scene->behind, &scene->told, &write);
+}
+
+static enum rfs_err put(struct scene *scene, uint64_t offset, const char *text)
+{
+	return put_bytes(scene, offset, false, text, strlen(text));
+}
+
+static enum rfs_err drain(struct scene *scene)
+{
+	return behind_drain(&scene->behind);
+}
+
+/* A write that the cluster refuses after the program has gone on. */
+static void fail_a_write(struct scene *scene)
+{
+	scene->tree.refuse_writes = RFS_ERR_NOSPC;
+	assert_int_equal(put(scene, 0, "abc"), RFS_ERR_OK);
+	assert_int_equal(drain(scene), RFS_ERR_NOSPC);
+	scene->tree.refuse_writes = 0;
+}
+
+static void small_sequential_writes_travel_as_one(void **state)
+{
+	struct scene *scene = *state;
+	char block[4096];
+
+	memset(block, 'x', sizeof(block));
+	for (uint64_t i = 0; i < 256; i++)
+		assert_int_equal(put_bytes(scene, i * sizeof(block), false,
+					   block, sizeof(block)),
+				 RFS_ERR_OK);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.writes, 1);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 1024 * 1024);
+}
+
+static void nothing_is_sent_before_it_must_be(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(behind_since(&scene->behind), 0);
+	assert_int_equal(put(scene, 0, "abc"), RFS_ERR_OK);
+	assert_int_equal(scene->tree.writes, 0);
+	assert_int_not_equal(behind_since(&scene->behind), 0);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.writes, 1);
+	assert_int_equal(behind_since(&scene->behind), 0);
+}
+
+static void a_gap_starts_another_write(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(put(scene, 0, "abc"), RFS_ERR_OK);
+	assert_int_equal(put(scene, 10, "def"), RFS_ERR_OK);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.writes, 2);
+	assert_memory_equal(scene->tree.inode[scene->ino].data,
+			    "abc\0\0\0\0\0\0\0def", 13);
+}
+
+static void the_later_of_two_overlapping_writes_wins(void **state)
+{
+	struct scene *scene = *state;
+
+	for (int i = 0; i < 20; i++) {
+		assert_int_equal(put(scene, 0, "old"), RFS_ERR_OK);
+		assert_int_equal(put(scene, 1, "new"), RFS_ERR_OK);
+	}
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_memory_equal(scene->tree.inode[scene->ino].data, "onew", 4);
+}
+
+static void writes_are_cut_at_windows(void **state)
+{
+	struct scene *scene = *state;
+	size_t bytes = 3u << 20;
+	char *large = calloc(1, bytes);
+
+	assert_int_equal(put_bytes(scene, 100, false, large, bytes),
+			 RFS_ERR_OK);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_false(scene->tree.crossed_window);
+	assert_int_equal(scene->tree.writes, 4);
+	free(large);
+}
+
+static void an_appended_record_is_never_divided(void **state)
+{
+	struct scene *scene = *state;
+	char record[1000];
+
+	memset(record, 'r', sizeof(record));
+	scene->tree.record_bytes = sizeof(record);
+	for (uint64_t i = 0; i < 3000; i++)
+		assert_int_equal(put_bytes(scene, i * sizeof(record), true,
+					   record, sizeof(record)),
+				 RFS_ERR_OK);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 3000000);
+	assert_int_equal(scene->tree.torn, 0);
+	assert_int_equal(scene->tree.writes, 3);
+}
+
+/* One write(2) of a thread, as the kernel hands it over when it begins within a
+ * page that is not in its cache: to the end of the page, then 1 MiB at a time.
+ */
+static void append_in_parts(struct scene *scene, uint64_t offset,
+			    const char *record, size_t bytes)
+{
+	size_t part = 4096 - offset % 4096;
+
+	behind_announce(&scene->behind, 0);
+	while (bytes > 0) {
+		if (part > bytes)
+			part = bytes;
+		assert_int_equal(put_bytes(scene, offset, true, record, part),
+				 RFS_ERR_OK);
+		offset += part;
+		record += part;
+		bytes -= part;
+		part = RAFTFS_WINDOW_BYTES;
+	}
+}
+
+static void nor_when_the_kernel_divides_it_and_the_buffer_ends(void **state)
+{
+	struct scene *scene = *state;
+	char record[3000];
+
+	memset(record, 'r', sizeof(record));
+	scene->tree.record_bytes = sizeof(record);
+	for (uint64_t i = 0; i < 1000; i++)
+		append_in_parts(scene, i * sizeof(record), record,
+				sizeof(record));
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 3000000);
+	assert_int_equal(scene->tree.torn, 0);
+}
+
+static void *drain_again_and_again(void *arg)
+{
+	struct scene *scene = arg;
+
+	while (!scene->stop)
+		assert_int_equal(drain(scene), RFS_ERR_OK);
+	return NULL;
+}
+
+static void nor_when_somebody_looks_in_between(void **state)
+{
+	struct scene *scene = *state;
+	pthread_t other;
+	char record[3000];
+
+	memset(record, 'r', sizeof(record));
+	scene->tree.record_bytes = sizeof(record);
+	pthread_create(&other, NULL, drain_again_and_again, scene);
+	for (uint64_t i = 0; i < 1000; i++)
+		append_in_parts(scene, i * sizeof(record), record,
+				sizeof(record));
+	scene->stop = true;
+	pthread_join(other, NULL);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 3000000);
+	assert_int_equal(scene->tree.torn, 0);
+}
+
+/* Records of odd sizes, each filled with its number, are in the file one after
+ * the other. */
+static void append_large_records(struct scene *scene)
+{
+	static const size_t sizes[] = {100, 3000000, 5, 1048576, 4500000, 70};
+	uint64_t end = 0;
+
+	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+		char *record = malloc(sizes[i]);
+
+		memset(record, (int)i + 1, sizes[i]);
+		append_in_parts(scene, end, record, sizes[i]);
+		end += sizes[i];
+		free(record);
+	}
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.inode[scene->ino].size, end);
+	const uint8_t *at = scene->tree.inode[scene->ino].data;
+
+	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++)
+		for (size_t n = 0; n < sizes[i]; n++)
+			if (*at++ != i + 1)
+				fail_msg("record %zu, byte %zu", i, n);
+}
+
+static void records_larger_than_a_request_come_in_order(void **state)
+{
+	append_large_records(*state);
+}
+
+static void also_when_the_cluster_has_lost_what_was_stored(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->tree.forget_stored = 2;
+	append_large_records(scene);
+	assert_int_equal(scene->tree.forget_stored, 0);
+}
+
+static void also_when_the_node_is_older_and_they_are_divided(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->tree.cannot_store = true;
+	append_large_records(scene);
+	assert_int_equal(scene->tree.stored_count, 0);
+}
+
+static void a_record_larger_than_a_request_is_appended_as_one(void **state)
+{
+	struct scene *scene = *state;
+	const size_t bytes = 2500000;
+	char *record = malloc(bytes);
+	pthread_t other;
+
+	memset(record, 'r', bytes);
+	scene->tree.record_bytes = bytes;
+	pthread_create(&other, NULL, drain_again_and_again, scene);
+	for (uint64_t i = 0; i < 5; i++)
+		append_in_parts(scene, i * bytes, record, bytes);
+	scene->stop = true;
+	pthread_join(other, NULL);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 5 * bytes);
+	assert_int_equal(scene->tree.torn, 0);
+	free(record);
+}
+
+static void a_large_record_fails_as_one(void **state)
+{
+	struct scene *scene = *state;
+	char *record = calloc(1, 2500000);
+
+	scene->tree.refuse_writes = RFS_ERR_NOSPC;
+	append_in_parts(scene, 0, record, 2500000);
+	assert_int_equal(drain(scene), RFS_ERR_NOSPC);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 0);
+	free(record);
+}
+
+static void *drain_beside(void *arg)
+{
+	struct scene *scene = arg;
+
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	return NULL;
+}
+
+static void
+a_program_writes_on_while_another_waits_for_the_cluster(void **state)
+{
+	struct scene *scene = *state;
+	pthread_t other;
+
+	scene->tree.hold_writes = true;
+	assert_int_equal(put(scene, 0, "abc"), RFS_ERR_OK);
+	pthread_create(&other, NULL, drain_beside, scene);
+	while (scene->tree.writes == 0)
+		usleep(1000);
+	/* Would never return if it waited for the answer. */
+	assert_int_equal(put(scene, 3, "def"), RFS_ERR_OK);
+	scene->tree.hold_writes = false;
+	pthread_join(other, NULL);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_memory_equal(scene->tree.inode[scene->ino].data, "abcdef", 6);
+}
+
+static void every_description_is_told_of_a_failure_once(void **state)
+{
+	struct scene *scene = *state;
+	struct behind *behind = &scene->behind;
+	struct behind_told other;
+
+	behind_tell_from_now(behind, &other);
+	fail_a_write(scene);
+	/* A child that ends closes its copy of the descriptor. */
+	assert_int_equal(behind_report(behind, &scene->told, false),
+			 RFS_ERR_NOSPC);
+	assert_int_equal(behind_report(behind, &scene->told, true),
+			 RFS_ERR_NOSPC);
+	assert_int_equal(behind_report(behind, &scene->told, true), RFS_ERR_OK);
+	assert_int_equal(behind_report(behind, &scene->told, false),
+			 RFS_ERR_OK);
+	assert_int_equal(behind_report(behind, &other, true), RFS_ERR_NOSPC);
+	assert_int_equal(behind_report(behind, &other, true), RFS_ERR_OK);
+}
+
+static void a_later_description_hears_only_what_nobody_was_told(void **state)
+{
+	struct scene *scene = *state;
+	struct behind *behind = &scene->behind;
+	struct behind_told later;
+
+	fail_a_write(scene);
+	assert_int_equal(behind_report(behind, &scene->told, false),
+			 RFS_ERR_NOSPC);
+	behind_tell_from_now(behind, &later);
+	assert_int_equal(behind_report(behind, &later, false), RFS_ERR_OK);
+	assert_int_equal(behind_report(behind, &later, true), RFS_ERR_NOSPC);
+	behind_tell_from_now(behind, &later);
+	assert_int_equal(behind_report(behind, &later, true), RFS_ERR_OK);
+	assert_int_equal(behind_report(behind, &scene->told, true),
+			 RFS_ERR_NOSPC);
+}
+
+static void a_writer_is_told_by_its_next_write_and_can_go_on(void **state)
+{
+	struct scene *scene = *state;
+	struct behind_told other;
+
+	behind_tell_from_now(&scene->behind, &other);
+	fail_a_write(scene);
+	assert_int_equal(put(scene, 3, "def"), RFS_ERR_NOSPC);
+	assert_int_equal(put(scene, 0, "ghi"), RFS_ERR_OK);
+	/* This description lost nothing, so its first write succeeds. */
+	assert_int_equal(behind_write(&scene->behind, &other,
+				      &(struct behind_write){
+					      .offset = 3,
+					      .data = "jkl",
+					      .bytes = 3,
+				      }),
+			 RFS_ERR_OK);
+	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
+			 RFS_ERR_NOSPC);
+	assert_memory_equal(scene->tree.inode[scene->ino].data, "ghijkl", 6);
+}
+
+static enum rfs_err append_through(struct scene *scene, uint64_t offset,
+				   size_t bytes, uint64_t room_bytes)
+{
+	static const char data[8192];
+	const struct behind_write write = {
+		.offset = offset,
+		.append = true,
+		.through = true,
+		.room_bytes = room_bytes,
+		.data = data,
+		.bytes = bytes,
+	};
+
+	return behind_write(&scene->behind, &scene->told, &write);
+}
+
+static void a_write_through_fails_itself_and_only_once(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(append_through(scene, 0, 100, 0), RFS_ERR_OK);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 100);
+	scene->tree.refuse_writes = RFS_ERR_DQUOT;
+	assert_int_equal(append_through(scene, 100, 100, 0), RFS_ERR_DQUOT);
+	/* This one ends at a page boundary, as if more of it came. */
+	assert_int_equal(append_through(scene, 100, 3996, 0), RFS_ERR_DQUOT);
+	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
+			 RFS_ERR_OK);
+}
+
+static void a_record_stays_whole_when_it_is_written_through(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(append_through(scene, 100, 3996, 9000), RFS_ERR_OK);
+	assert_int_equal(scene->tree.writes, 0);
+	assert_int_equal(append_through(scene, 4096, 10, 9000), RFS_ERR_OK);
+	assert_int_equal(scene->tree.writes, 1);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 4006);
+}
+
+/* The program has got a short count, and writes the rest again. */
+static void the_rest_of_a_record_that_failed_is_refused(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->tree.refuse_writes = RFS_ERR_DQUOT;
+	assert_int_equal(append_through(scene, 100, 3996, 4000), RFS_ERR_OK);
+	assert_int_equal(append_through(scene, 4096, 10, 4000), RFS_ERR_DQUOT);
+	scene->tree.refuse_writes = 0;
+	assert_int_equal(append_through(scene, 4096, 10, 4000), RFS_ERR_DQUOT);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 0);
+}
+
+static void the_write_back_leaves_an_open_record(void **state)
+{
+	struct scene *scene = *state;
+	static const char data[4096];
+
+	assert_int_equal(put_bytes(scene, 0, true, data, 100), RFS_ERR_OK);
+	assert_int_equal(put_bytes(scene, 100, true, data, 3996), RFS_ERR_OK);
+	scene->behind.record.open_until_raw_ns = INT64_MAX;
+	behind_push(&scene->behind);
+	behind_settle(&scene->behind);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 100);
+	assert_int_equal(behind_due_raw_ns(&scene->behind, 1), INT64_MAX);
+	behind_end_record(&scene->behind);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 4096);
+}
+
+static void a_write_beyond_the_largest_file_is_refused_at_once(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_true(RAFTFS_FILE_BYTES_MAX == INODE_SIZE_MAX);
+	assert_int_equal(put(scene, RAFTFS_FILE_BYTES_MAX + 5, "x"),
+			 RFS_ERR_FBIG);
+	assert_int_equal(put(scene, RAFTFS_FILE_BYTES_MAX - 2, "abc"),
+			 RFS_ERR_FBIG);
+	assert_int_equal(put(scene, UINT64_MAX - 1, "abc"), RFS_ERR_FBIG);
+	assert_int_equal(behind_since(&scene->behind), 0);
+	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
+			 RFS_ERR_OK);
+}
+
+static void a_write_under_a_lock_ends_with_its_session(void **state)
+{
+	struct scene *scene = *state;
+	struct behind_write write = {.data = "old",
+				     .bytes = 3,
+				     .session = session_in_use(scene->fs)};
+
+	assert_int_equal(behind_write(&scene->behind, &scene->told, &write),
+			 RFS_ERR_OK);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	write.data = "new";
+	assert_int_equal(behind_write(&scene->behind, &scene->told, &write),
+			 RFS_ERR_OK);
+	/* As after a long pause: the library has opened another session. */
+	pthread_mutex_lock(&scene->fs->channel.lock);
+	scene->fs->channel.session++;
+	pthread_mutex_unlock(&scene->fs->channel.lock);
+	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
+			 RFS_ERR_IO);
+	assert_memory_equal(scene->tree.inode[scene->ino].data, "old", 3);
+	assert_int_equal(put(scene, 0, "any"), RFS_ERR_OK);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+}
+
+int main(void)
+{
+#define IN_SCENE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+	const struct CMUnitTest tests[] = {
+		IN_SCENE(small_sequential_writes_travel_as_one),
+		IN_SCENE(nothing_is_sent_before_it_must_be),
+		IN_SCENE(a_write_under_a_lock_ends_with_its_session),
+		IN_SCENE(a_gap_starts_another_write),
+		IN_SCENE(the_later_of_two_overlapping_writes_wins),
+		IN_SCENE(writes_are_cut_at_windows),
+		IN_SCENE(an_appended_record_is_never_divided),
+		IN_SCENE(nor_when_the_kernel_divides_it_and_the_buffer_ends),
+		IN_SCENE(nor_when_somebody_looks_in_between),
+		IN_SCENE(records_larger_than_a_request_come_in_order),
+		IN_SCENE(also_when_the_cluster_has_lost_what_was_stored),
+		IN_SCENE(also_when_the_node_is_older_and_they_are_divided),
+		IN_SCENE(a_record_larger_than_a_request_is_appended_as_one),
+		IN_SCENE(a_large_record_fails_as_one),
+		IN_SCENE(
+			a_program_writes_on_while_another_waits_for_the_cluster),
+		IN_SCENE(every_description_is_told_of_a_failure_once),
+		IN_SCENE(a_later_description_hears_only_what_nobody_was_told),
+		IN_SCENE(a_writer_is_told_by_its_next_write_and_can_go_on),
+		IN_SCENE(a_write_through_fails_itself_and_only_once),
+		IN_SCENE(a_record_stays_whole_when_it_is_written_through),
+		IN_SCENE(the_rest_of_a_record_that_failed_is_refused),
+		IN_SCENE(the_write_back_leaves_an_open_record),
+		IN_SCENE(a_write_beyond_the_largest_file_is_refused_at_once),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
