@@ -31,22 +31,22 @@
 #include "storaged/log/state_scrub.h"
 #include "storaged/time/wallclocks.h"
 
-#define SECOND		    1.0
-#define GRANTS_EVERY	    60u /* seconds */
-#define SETTLED_AFTER	    30u
-#define GRANT_LIFE_NS	    (24 * 3600 * NS_PER_SEC)
-#define RECLAIM_MANY	    256u
-#define RECLAIM_MANY_NS	    (30 * NS_PER_SEC)
-#define RECLAIM_MUCH_BYTES  (256 * KIB)
-#define RECLAIM_MUCH_SHARE  16u /* of the data in use */
-#define RECLAIM_MUCH_NS	    (10 * NS_PER_SEC)
-#define RECLAIM_ANY_NS	    (600 * NS_PER_SEC)
-#define COMPACT_SEC	    0.05
-#define COMPACT_BYTES	    (128 * KIB) /* a turn: the loop waits for it */
-#define EMPTIED_EVERY	    4u /* seconds */
-#define OVERDUE_MAX	    32u
+#define SECOND		   1.0
+#define GRANTS_EVERY	   60u /* seconds */
+#define SETTLED_AFTER	   30u
+#define GRANT_LIFE_NS	   (24 * 3600 * NS_PER_SEC)
+#define RECLAIM_MANY	   256u
+#define RECLAIM_MANY_NS	   (30 * NS_PER_SEC)
+#define RECLAIM_MUCH_BYTES (256 * KIB)
+#define RECLAIM_MUCH_SHARE 16u /* of the data in use */
+#define RECLAIM_MUCH_NS	   (10 * NS_PER_SEC)
+#define RECLAIM_ANY_NS	   (600 * NS_PER_SEC)
+#define COMPACT_SEC	   0.05
+#define COMPACT_BYTES	   (128 * KIB) /* a turn: the loop waits for it */
+#define EMPTIED_EVERY	   4u	       /* seconds */
+#define OVERDUE_MAX	   32u
 
-struct upkeep {
+struct housekeeping {
 	struct storaged *s;
 	struct ev_timer second;
 	struct ev_timer compacting;
@@ -89,7 +89,7 @@ static void watch_disk(struct storaged *s)
  * it holds and the state does not know is garbage, what it lacks is missing. */
 static void on_caught_up(void *ctx, enum rfs_err err)
 {
-	struct upkeep *upkeep = ctx;
+	struct housekeeping *upkeep = ctx;
 	struct storaged *s = upkeep->s;
 
 	upkeep->catching_up = false;
@@ -97,22 +97,22 @@ static void on_caught_up(void *ctx, enum rfs_err err)
 		return;
 	upkeep->caught_up = true;
 	log_info("caught up at %" PRIu64, state_applied(s->state));
-	reclaim_sweep(s->reclaim);
+	chunk_gc_sweep(s->reclaim);
 	backfill_walk(s->backfill);
-	grants_prepare(s->grants);
+	chunk_ids_prepare(s->grants);
 	wallclocks_tick(s->wallclocks);
 }
 
-static void catch_up(struct upkeep *upkeep)
+static void catch_up(struct housekeeping *upkeep)
 {
 	if (upkeep->caught_up || upkeep->catching_up ||
-	    !consensus_is_attached(upkeep->s->consensus))
+	    !raftd_link_is_attached(upkeep->s->consensus))
 		return;
 	upkeep->catching_up = true;
-	gate_pass(upkeep->s->gate, NULL, 0, on_caught_up, upkeep);
+	read_barrier_pass(upkeep->s->gate, NULL, 0, on_caught_up, upkeep);
 }
 
-void upkeep_restart(struct upkeep *upkeep)
+void housekeeping_restart(struct housekeeping *upkeep)
 {
 	upkeep->caught_up = false;
 }
@@ -133,12 +133,12 @@ static bool session_overdue(void *ctx, const struct query_session *session)
 	return !overdue->any;
 }
 
-static void expire_sessions(struct upkeep *upkeep);
+static void expire_sessions(struct housekeeping *upkeep);
 
 static void on_sessions_expired(void *ctx, enum rfs_err err,
-				const struct store_result *result)
+				const struct machine_result *result)
 {
-	struct upkeep *upkeep = ctx;
+	struct housekeeping *upkeep = ctx;
 
 	upkeep->expiring_sessions = false;
 	if (err == RFS_ERR_OK && result->op == COMMAND_END_OVERDUE &&
@@ -146,8 +146,9 @@ static void on_sessions_expired(void *ctx, enum rfs_err err,
 		expire_sessions(upkeep);
 }
 
-/* The stamp that this leader would give an entry now; on other nodes, that of the
- * last entry. The clock page does not tell: it may show an external reference. */
+/* The stamp that this leader would give an entry now; on other nodes, that of
+ * the last entry. The clock page does not tell: it may show an external
+ * reference. */
 static int64_t log_now_ns(const struct storaged *s, int64_t last_ts_ns)
 {
 	struct cons_sample cons;
@@ -161,11 +162,11 @@ static int64_t log_now_ns(const struct storaged *s, int64_t last_ts_ns)
 	return now_ns > last_ts_ns ? now_ns : last_ts_ns;
 }
 
-static void expire_sessions(struct upkeep *upkeep)
+static void expire_sessions(struct housekeeping *upkeep)
 {
 	struct storaged *s = upkeep->s;
-	struct command command = { .op = COMMAND_END_OVERDUE };
-	struct overdue overdue = { 0 };
+	struct command command = {.op = COMMAND_END_OVERDUE};
+	struct overdue overdue = {0};
 	struct query_state state;
 	struct kv kv;
 
@@ -189,7 +190,7 @@ static void expire_sessions(struct upkeep *upkeep)
 /* --- grants --- */
 
 struct ending {
-	struct upkeep *upkeep;
+	struct housekeeping *upkeep;
 	bool leads;
 	int64_t now_ns;
 	uint64_t firsts[OVERDUE_MAX];
@@ -197,9 +198,9 @@ struct ending {
 };
 
 static void on_grant_expired(void *ctx, enum rfs_err err,
-			     const struct store_result *result)
+			     const struct machine_result *result)
 {
-	struct upkeep *upkeep = ctx;
+	struct housekeeping *upkeep = ctx;
 
 	(void)err;
 	(void)result;
@@ -213,7 +214,7 @@ static bool grant_ended(void *ctx, const struct query_grant *grant)
 	struct ending *ending = ctx;
 	struct storaged *s = ending->upkeep->s;
 	bool own = grant->node == storaged_self(s) &&
-		   !grants_in_use(s->grants, grant->first);
+		   !chunk_ids_in_use(s->grants, grant->first);
 	bool old = ending->leads &&
 		   units_add_sat(grant->ts_ns, GRANT_LIFE_NS) < ending->now_ns;
 
@@ -222,10 +223,10 @@ static bool grant_ended(void *ctx, const struct query_grant *grant)
 	return ending->count < OVERDUE_MAX;
 }
 
-static void expire_grants(struct upkeep *upkeep, bool leads)
+static void expire_grants(struct housekeeping *upkeep, bool leads)
 {
 	struct storaged *s = upkeep->s;
-	struct ending ending = { .upkeep = upkeep, .leads = leads };
+	struct ending ending = {.upkeep = upkeep, .leads = leads};
 	struct query_state state;
 	struct kv kv;
 
@@ -239,8 +240,8 @@ static void expire_grants(struct upkeep *upkeep, bool leads)
 	}
 	state_end_read(s->state, &kv);
 	for (uint32_t i = 0; err == RFS_ERR_OK && i < ending.count; i++) {
-		const struct command command = { .op = COMMAND_EXPIRE_GRANT,
-						 .target = ending.firsts[i] };
+		const struct command command = {.op = COMMAND_EXPIRE_GRANT,
+						.target = ending.firsts[i]};
 
 		upkeep->expiring_grants++;
 		submit_command(s->submit, &command, on_grant_expired, upkeep);
@@ -249,12 +250,12 @@ static void expire_grants(struct upkeep *upkeep, bool leads)
 
 /* --- trash --- */
 
-static void take_trash_out(struct upkeep *upkeep);
+static void take_trash_out(struct housekeeping *upkeep);
 
 static void on_trash_done(void *ctx, enum rfs_err err,
-			  const struct store_result *result)
+			  const struct machine_result *result)
 {
-	struct upkeep *upkeep = ctx;
+	struct housekeeping *upkeep = ctx;
 
 	(void)result;
 	upkeep->taking_trash_out = false;
@@ -270,11 +271,12 @@ static bool has_trash(const struct storaged *s, const struct query_state *state)
 }
 
 /* Each entry takes a little of what was deleted apart, and frees locks of ended
- * sessions; while there are no others, one without a purpose of its own does. */
-static void take_trash_out(struct upkeep *upkeep)
+ * sessions; while there are no others, one without a purpose of its own does.
+ */
+static void take_trash_out(struct housekeeping *upkeep)
 {
 	struct storaged *s = upkeep->s;
-	const struct command command = { .op = COMMAND_NOOP };
+	const struct command command = {.op = COMMAND_NOOP};
 	struct query_state state;
 	struct kv kv;
 
@@ -295,7 +297,7 @@ static void take_trash_out(struct upkeep *upkeep)
 /* A checkpoint would free a good part of the data, and more than it writes. */
 static bool frees_much(struct storaged *s)
 {
-	const uint64_t bytes = reclaim_waiting_bytes(s->reclaim);
+	const uint64_t bytes = chunk_gc_waiting_bytes(s->reclaim);
 	struct query_state state;
 	struct kv kv;
 
@@ -312,17 +314,17 @@ static bool frees_much(struct storaged *s)
 
 /* Freed chunks go with a checkpoint: one is worth making for many of them or
  * much data, for any after a while, and at once when the disk is full. */
-static void want_checkpoint(struct upkeep *upkeep)
+static void want_checkpoint(struct housekeeping *upkeep)
 {
 	struct storaged *s = upkeep->s;
-	uint64_t waiting = reclaim_waiting(s->reclaim);
+	uint64_t waiting = chunk_gc_waiting(s->reclaim);
 	int64_t last_ns = checkpoint_last_raw_ns(s->checkpoint);
 
 	if (last_ns == 0)
 		last_ns = upkeep->started_raw_ns;
 	int64_t age_ns = clock_raw_ns() - last_ns;
 
-	if (waiting == 0 || reclaim_is_held(s->reclaim) ||
+	if (waiting == 0 || chunk_gc_is_held(s->reclaim) ||
 	    checkpoint_is_running(s->checkpoint))
 		return;
 	if ((s->disk_full && age_ns > 2 * NS_PER_SEC) ||
@@ -335,7 +337,7 @@ static void want_checkpoint(struct upkeep *upkeep)
 /* A compacted pack leaves with the next sync of the packs. */
 static void on_compact(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
-	struct upkeep *upkeep = timer->data;
+	struct housekeeping *upkeep = timer->data;
 
 	(void)events;
 	if (!packs_compact(upkeep->s->packs, COMPACT_BYTES))
@@ -344,7 +346,7 @@ static void on_compact(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 /* --- the supervisor --- */
 
-static void tell_status(struct upkeep *upkeep)
+static void tell_status(struct housekeeping *upkeep)
 {
 	struct storaged *s = upkeep->s;
 	char status[128];
@@ -353,8 +355,8 @@ static void tell_status(struct upkeep *upkeep)
 	refusals_tell();
 	/* Applied index left out: it would be another line each second. */
 	snprintf(status, sizeof(status), "STATUS=%s%s%s",
-		 consensus_is_attached(s->consensus) ? "attached to raftd"
-						     : "waiting for raftd",
+		 raftd_link_is_attached(s->consensus) ? "attached to raftd"
+						      : "waiting for raftd",
 		 upkeep->caught_up ? ", caught up" : "",
 		 s->disk_full ? ", disk full" : "");
 	if (strcmp(status, upkeep->status) != 0)
@@ -364,7 +366,7 @@ static void tell_status(struct upkeep *upkeep)
 
 static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
-	struct upkeep *upkeep = timer->data;
+	struct housekeeping *upkeep = timer->data;
 	struct storaged *s = upkeep->s;
 	bool leads = storaged_leader(s, NULL) == storaged_self(s);
 
@@ -391,12 +393,12 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 	want_checkpoint(upkeep);
 	if (upkeep->turns % EMPTIED_EVERY == 0 && packs_has_emptied(s->packs))
 		checkpoint_sync_packs(s->checkpoint);
-	verify_tick(s->verify);
+	state_scrub_tick(s->verify);
 }
 
-struct upkeep *upkeep_new(struct storaged *s)
+struct housekeeping *housekeeping_new(struct storaged *s)
 {
-	struct upkeep *upkeep = calloc(1, sizeof(*upkeep));
+	struct housekeeping *upkeep = calloc(1, sizeof(*upkeep));
 
 	if (!upkeep)
 		return NULL;
@@ -411,7 +413,7 @@ struct upkeep *upkeep_new(struct storaged *s)
 	return upkeep;
 }
 
-void upkeep_free(struct upkeep *upkeep)
+void housekeeping_free(struct housekeeping *upkeep)
 {
 	if (!upkeep)
 		return;

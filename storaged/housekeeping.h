@@ -6,12 +6,12 @@
 
 #include "storaged/storaged.h"
 
-struct upkeep;
+struct housekeeping;
 
-struct upkeep *upkeep_new(struct storaged *s);
-void upkeep_free(struct upkeep *upkeep);
+struct housekeeping *housekeeping_new(struct storaged *s);
+void housekeeping_free(struct housekeeping *upkeep);
 
 /* The state was replaced: catch up, sweep and backfill once more. */
-void upkeep_restart(struct upkeep *upkeep);
+void housekeeping_restart(struct housekeeping *upkeep);
 
 #endif

@@ -83,7 +83,7 @@ uint32_t storaged_leader(const struct storaged *s, uint64_t *term)
 
 /* --- what the state reports --- */
 
-static void on_changes(void *ctx, const struct store_effects *effects,
+static void on_changes(void *ctx, const struct machine_effects *effects,
 		       uint64_t index)
 {
 	struct storaged *s = ctx;
@@ -94,7 +94,7 @@ static void on_changes(void *ctx, const struct store_effects *effects,
 		wallclocks_shifted(s->wallclocks, index);
 }
 
-static void on_result(void *ctx, const struct store_result *result,
+static void on_result(void *ctx, const struct machine_result *result,
 		      uint64_t index, uint64_t term)
 {
 	struct storaged *s = ctx;
@@ -113,7 +113,7 @@ static void on_freed(void *ctx, uint64_t chunk, uint64_t index)
 {
 	struct storaged *s = ctx;
 
-	reclaim_freed(s->reclaim, chunk, index);
+	chunk_gc_freed(s->reclaim, chunk, index);
 }
 
 static void on_expired(void *ctx, uint64_t first, uint64_t count,
@@ -121,7 +121,7 @@ static void on_expired(void *ctx, uint64_t first, uint64_t count,
 {
 	struct storaged *s = ctx;
 
-	reclaim_expired(s->reclaim, first, count, index);
+	chunk_gc_expired(s->reclaim, first, count, index);
 }
 
 static void on_locks(void *ctx, uint64_t ino, uint64_t index)
@@ -135,11 +135,11 @@ static void on_applied(void *ctx, uint64_t index)
 {
 	struct storaged *s = ctx;
 
-	received_applied(s->received, index);
+	unapplied_applied(s->received, index);
 	mountpages_follow(s->mountpages);
 	submit_applied(s->submit, index);
-	gate_look_again(s->gate);
-	consensus_tell_applied(s->consensus);
+	read_barrier_look_again(s->gate);
+	raftd_link_tell_applied(s->consensus);
 	watches_wake(s->watches);
 }
 
@@ -147,7 +147,7 @@ static void on_undone(void *ctx)
 {
 	struct storaged *s = ctx;
 
-	gate_undone(s->gate);
+	read_barrier_undone(s->gate);
 }
 
 static void on_damaged(void *ctx)
@@ -183,8 +183,8 @@ static void on_entries(struct storaged *s, bool new_term)
 {
 	mountpages_follow(s->mountpages);
 	if (new_term)
-		gate_retry(s->gate);
-	gate_look_again(s->gate);
+		read_barrier_retry(s->gate);
+	read_barrier_look_again(s->gate);
 }
 
 static void on_members(struct storaged *s, const struct members *members)
@@ -196,7 +196,7 @@ static void on_snapshot_wanted(struct storaged *s, uint64_t full_index)
 {
 	checkpoint_want(s->checkpoint);
 	if (checkpoint_is_running(s->checkpoint))
-		pace_begin(&s->pace, full_index, clock_raw_ns());
+		throttle_begin(&s->pace, full_index, clock_raw_ns());
 }
 
 static void on_relay(struct storaged *s, const DistributedFs__Relay *message)
@@ -212,7 +212,7 @@ static void on_detached(struct storaged *s)
 	serve_hang_up(s->serve);
 }
 
-static const struct consensus_events consensus_events = {
+static const struct raftd_link_events raftd_link_events = {
 	.entries = on_entries,
 	.members = on_members,
 	.snapshot_wanted = on_snapshot_wanted,
@@ -279,26 +279,26 @@ static void close_disk(struct storaged *s, bool clean)
 static bool make_parts(struct storaged *s)
 {
 	return (s->pool = work_pool_new(s->loop, WORKERS)) &&
-	       (s->reclaim = reclaim_new(s)) &&
+	       (s->reclaim = chunk_gc_new(s)) &&
 	       (s->putqueue = putqueue_new(s)) &&
 	       (s->checkpoint = checkpoint_new(s)) &&
-	       (s->verify = verify_new(s)) && (s->batches = batches_new(s)) &&
-	       (s->consensus = consensus_new(s, &consensus_events)) &&
-	       (s->submit = submit_new(s)) && (s->received = received_new(s)) &&
-	       (s->gate = gate_new(s)) && (s->grants = grants_new(s)) &&
-	       (s->reach = reach_new(s)) && (s->fetch = fetch_new(s)) &&
+	       (s->verify = state_scrub_new(s)) && (s->batches = applier_new(s)) &&
+	       (s->consensus = raftd_link_new(s, &raftd_link_events)) &&
+	       (s->submit = submit_new(s)) && (s->received = unapplied_new(s)) &&
+	       (s->gate = read_barrier_new(s)) && (s->grants = chunk_ids_new(s)) &&
+	       (s->reach = ticketing_new(s)) && (s->fetch = fetch_new(s)) &&
 	       (s->relay = relay_new(s)) && (s->backfill = backfill_new(s)) &&
-	       (s->lacking = lacking_new(s)) &&
+	       (s->lacking = missing_new(s)) &&
 	       (s->reports = reports_new(s->loop, cluster_ask_status)) &&
 	       (s->cluster = cluster_new(s, &cluster_events)) &&
 	       (s->wallclocks = wallclocks_new(s)) &&
 	       (s->compactor = compactor_new(s)) &&
-	       (s->upkeep = upkeep_new(s)) && (s->views = views_new(s)) &&
+	       (s->upkeep = housekeeping_new(s)) && (s->views = views_new(s)) &&
 	       (s->leadertime = leadertime_new(s)) &&
 	       (s->mountpages = mountpages_new(s)) &&
-	       (s->shares = shares_new(&s->config, admit_clients_max())) &&
+	       (s->shares = user_limits_new(&s->config, admission_clients_max())) &&
 	       (s->meters = meters_new()) &&
-	       (s->turns = turns_new(serve_turn)) &&
+	       (s->turns = fair_queue_new(serve_turn)) &&
 	       (s->lockwatch = lockwatch_new(s)) &&
 	       (s->watches = watches_new(s)) && (s->recalls = recalls_new(s)) &&
 	       (s->serve = serve_new(s));
@@ -344,36 +344,36 @@ void loop_close(struct storaged *s, bool clean)
 	lockwatch_free(s->lockwatch);
 	serve_free(s->serve);
 	compactor_stop(s->compactor);
-	verify_stop(s->verify);
+	state_scrub_stop(s->verify);
 	work_pool_drain(s->pool);
 	relay_free(s);
-	consensus_free(s->consensus);
-	batches_free(s->batches);
+	raftd_link_free(s->consensus);
+	applier_free(s->batches);
 	cluster_free(s->cluster);
 	reports_free(s->reports);
 	fetch_free(s->fetch);
 	submit_free(s->submit);
 	recalls_free(s->recalls);
-	gate_free(s->gate);
+	read_barrier_free(s->gate);
 	watches_free(s->watches);
-	received_free(s->received);
-	lacking_free(s->lacking);
+	unapplied_free(s->received);
+	missing_free(s->lacking);
 	backfill_free(s->backfill);
-	reach_free(s->reach);
-	grants_free(s->grants);
-	upkeep_free(s->upkeep);
+	ticketing_free(s->reach);
+	chunk_ids_free(s->grants);
+	housekeeping_free(s->upkeep);
 	compactor_free(s->compactor);
 	wallclocks_free(s->wallclocks);
 	leadertime_free(s->leadertime);
 	checkpoint_free(s->checkpoint);
-	verify_free(s->verify);
+	state_scrub_free(s->verify);
 	putqueue_free(s->putqueue);
 	views_free(s->views);
 	mountpages_free(s->mountpages);
-	reclaim_free(s->reclaim);
+	chunk_gc_free(s->reclaim);
 	work_pool_free(s->pool);
-	turns_free(s->turns);
-	shares_free(s->shares);
+	fair_queue_free(s->turns);
+	user_limits_free(s->shares);
 	meters_free(s->meters);
 	close_disk(s, clean);
 }

@@ -30,8 +30,8 @@
 
 struct control_server;
 struct reports;
-struct shares;
-struct turns;
+struct user_limits;
+struct fair_queue;
 
 struct storaged {
 	struct ev_loop *loop;
@@ -53,32 +53,32 @@ struct storaged {
 	struct snapshots *snapshots;
 	struct state *state;
 
-	struct batches *batches;
-	struct consensus *consensus;
+	struct applier *batches;
+	struct raftd_link *consensus;
 	struct cluster *cluster;
 	struct reports *reports;
 	struct submit *submit;
-	struct received *received;
-	struct gate *gate;
+	struct unapplied *received;
+	struct read_barrier *gate;
 	struct putqueue *putqueue;
-	struct grants *grants;
-	struct reach *reach;
+	struct chunk_ids *grants;
+	struct ticketing *reach;
 	struct fetch *fetch;
 	struct relay *relay;
 	struct backfill *backfill;
-	struct lacking *lacking;
-	struct reclaim *reclaim;
+	struct missing *lacking;
+	struct chunk_gc *reclaim;
 	struct compactor *compactor;
 	struct checkpoint *checkpoint;
-	struct verify *verify;
-	struct upkeep *upkeep;
+	struct state_scrub *verify;
+	struct housekeeping *upkeep;
 	struct wallclocks *wallclocks;
 	struct leadertime *leadertime;
 	struct views *views;
 	struct mountpages *mountpages;
 	struct meters *meters;
-	struct shares *shares;
-	struct turns *turns;
+	struct user_limits *shares;
+	struct fair_queue *turns;
 	struct lockwatch *lockwatch;
 	struct watches *watches;
 	struct recalls *recalls;
@@ -86,18 +86,18 @@ struct storaged {
 
 	struct control_server *control;
 	struct stall stall;
-	struct pace pace;
+	struct throttle pace;
 	uint32_t relayed; /* questions being answered: see serve_relay.c */
 
 	uint64_t time_told_index; /* these two: timetell.c */
 	bool reads_checkpoint_time;
 
-	bool adopts_bounds; /* done, or under way: see change.c */
+	bool adopts_bounds; /* done, or under way: see mutation.c */
 	bool dates_moments; /* under way: see dating.c */
-	bool disk_full;	    /* free space below the reserve: see upkeep.h */
-	bool restoring;	    /* the state is being replaced: no copy, scan or
-			     * proposal may begin */
-	bool failed;	    /* the state cannot go on: leave, not cleanly */
+	bool disk_full; /* free space below the reserve: see housekeeping.h */
+	bool restoring; /* the state is being replaced: no copy, scan or
+			 * proposal may begin */
+	bool failed;	/* the state cannot go on: leave, not cleanly */
 
 	struct {
 		uint64_t reads_by_lease;

@@ -1,5 +1,5 @@
-/* Requests about holds, as a mount needs them: storaged/core/session/delegations.h has the
- * rules.
+/* Requests about holds, as a mount needs them:
+ * storaged/core/session/delegations.h has the rules.
  *
  * Errors beside those of every call: HOLD_LOST; NOTSUP, INVALID: the cluster
  * has a node of an earlier version, or the directory cannot be held.

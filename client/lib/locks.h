@@ -1,4 +1,5 @@
-/* Requests about the locks of a file: storaged/core/session/locks.h has the rules.
+/* Requests about the locks of a file: storaged/core/session/locks.h has the
+ * rules.
  *
  * Errors beside those of every call:
  *  - LOCKED, DEADLOCK, NO_LOCKS

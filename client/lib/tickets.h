@@ -1,6 +1,6 @@
 /* The tickets of a user who is not root: what libraftfs must send with a
- * request that names an inode by number (storaged/auth/ticketing.h). They come with
- * attributes and directory entries.
+ * request that names an inode by number (storaged/auth/ticketing.h). They come
+ * with attributes and directory entries.
  *
  * Root on a node gets none, and then nothing here costs anything. Of more than
  * TICKETS_KEPT files, or directories, those used last are remembered; the node

@@ -29,23 +29,24 @@ static void print_clock(struct json *json,
 	json_close(json, '}');
 }
 
-static void print_storage(struct json *json, const struct ask_node *node)
+static void print_storage(struct json *json, const struct collect_node *node)
 {
-	const DistributedFs__StorageStatus *storage = ask_storage(node);
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
 
 	if (storage == NULL)
 		return;
 	json_open(json, "storage", '{');
 	json_uint(json, "free_bytes", storage->free_bytes);
-	json_bool(json, "disk_full", ask_disk_is_full(node));
+	json_bool(json, "disk_full", collect_disk_is_full(node));
 	json_uint(json, "chunks_missing", storage->chunks_missing);
 	json_close(json, '}');
 }
 
-static void print_link(struct json *json, const struct ask_node *node,
+static void print_link(struct json *json, const struct collect_node *node,
 		       const char *daemon, const char *peer)
 {
-	const DistributedFs__LinkStatus *link = ask_link(node, daemon, peer);
+	const DistributedFs__LinkStatus *link =
+		collect_link(node, daemon, peer);
 
 	if (link == NULL)
 		return;
@@ -53,7 +54,7 @@ static void print_link(struct json *json, const struct ask_node *node,
 	json_text(json, "daemon", daemon);
 	json_text(json, "peer", peer);
 	json_uint(json, "port", link->port);
-	json_bool(json, "out", ask_link_works(link));
+	json_bool(json, "out", collect_link_works(link));
 	json_bool(json, "in", link->in);
 	json_close(json, '}');
 }
@@ -72,10 +73,11 @@ static bool is_silent(const struct judge_verdict *verdict, const char *node,
 	return false;
 }
 
-static void print_daemons(struct json *json, const struct ask_node *node,
+static void print_daemons(struct json *json, const struct collect_node *node,
 			  const struct judge_verdict *verdict)
 {
-	const DistributedFs__SupervisorStatus *status = ask_supervisor(node);
+	const DistributedFs__SupervisorStatus *status =
+		collect_supervisor(node);
 
 	json_open(json, "daemons", '[');
 	for (size_t i = 0; status != NULL && i < status->n_children; i++) {
@@ -94,9 +96,9 @@ static void print_daemons(struct json *json, const struct ask_node *node,
 static void print_member(struct json *json, const struct survey *survey,
 			 const struct config_node *member)
 {
-	static const struct ask_node unknown;
-	const struct ask_nodes *nodes = &survey->nodes;
-	const struct ask_node *node = ask_named(nodes, member->name);
+	static const struct collect_node unknown;
+	const struct collect_nodes *nodes = &survey->nodes;
+	const struct collect_node *node = collect_named(nodes, member->name);
 
 	json_open(json, NULL, '{');
 	json_text(json, "name", member->name);
@@ -104,8 +106,8 @@ static void print_member(struct json *json, const struct survey *survey,
 	json_bool(json, "asked", node != NULL);
 	if (node == NULL)
 		node = &unknown;
-	print_raft(json, ask_raft(node));
-	print_clock(json, ask_clock(node));
+	print_raft(json, collect_raft(node));
+	print_clock(json, collect_clock(node));
 	print_storage(json, node);
 	print_daemons(json, node, &survey->verdict);
 	json_open(json, "links", '[');

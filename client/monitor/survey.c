@@ -10,15 +10,15 @@
 
 void survey_aim(struct survey *survey, const struct config *config)
 {
-	ask_nodes_free(&survey->nodes);
-	ask_add_config(&survey->nodes, config);
+	collect_nodes_free(&survey->nodes);
+	collect_add_config(&survey->nodes, config);
 }
 
 void survey_take(struct survey *survey)
 {
 	survey->raw_ns = clock_raw_ns();
-	(void)ask_cluster(&survey->nodes);
-	judge(&survey->nodes, "", &survey->verdict);
+	(void)collect_cluster(&survey->nodes);
+	health_check(&survey->nodes, "", &survey->verdict);
 }
 
 /* Several parts of a node may have one fault; a series must occur only once. */
@@ -38,7 +38,8 @@ void survey_print_metrics(const struct survey *survey, FILE *out)
 	metrics_print(&survey->nodes, out);
 	metrics_text_head(out, "healthy",
 			  "1: this node finds the cluster healthy.");
-	metrics_text_begin(out, "healthy", ask_name(&survey->nodes.node[0]));
+	metrics_text_begin(out, "healthy",
+			   collect_name(&survey->nodes.node[0]));
 	fprintf(out, "} %d\n", verdict->exit == CLI_OK);
 	metrics_text_head(out, "fault",
 			  "1: a present fault of that node; 0: it is muted.");

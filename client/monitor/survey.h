@@ -7,7 +7,7 @@
 
 /* Empty when zeroed. */
 struct survey {
-	struct ask_nodes nodes; /* this node is the first */
+	struct collect_nodes nodes; /* this node is the first */
 	struct judge_verdict verdict;
 	int64_t raw_ns; /* when it began */
 };

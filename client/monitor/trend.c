@@ -75,7 +75,7 @@ static void take_counters(int64_t point[TREND_KINDS],
 	point[TREND_WRITTEN_BYTES] = (int64_t)reply->activity->written_bytes;
 }
 
-void trend_add(struct trend *trend, const struct ask_nodes *nodes,
+void trend_add(struct trend *trend, const struct collect_nodes *nodes,
 	       int64_t raw_ns)
 {
 	const DistributedFs__ControlReply *own = nodes->node[0].timesync;
@@ -89,7 +89,7 @@ void trend_add(struct trend *trend, const struct ask_nodes *nodes,
 	for (size_t i = 0; i < CONFIG_NODES_MAX; i++)
 		clear_point(trend->nodes[i].values[at]);
 	for (size_t i = 0; i < nodes->count; i++) {
-		const struct ask_node *node = &nodes->node[i];
+		const struct collect_node *node = &nodes->node[i];
 		struct trend_node *ring = ring_of(trend, node->name);
 
 		ring->seen = trend->count;

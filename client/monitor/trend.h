@@ -35,7 +35,7 @@ struct trend {
 
 /* Add a point, unless the last one is too recent. The first of `nodes` is this
  * node. A new node replaces the one that was not seen for the longest time. */
-void trend_add(struct trend *trend, const struct ask_nodes *nodes,
+void trend_add(struct trend *trend, const struct collect_nodes *nodes,
 	       int64_t raw_ns);
 
 /* The members "age_ms": [...] and "nodes": {NAME: {KIND: [...]}} of an open

@@ -67,7 +67,7 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 
 /* A notification can wait in the kernel for a request that nobody serves any
  * more. It has no more need of the number then, and the unmount ends it. */
-void requests_end_notifications(void)
+void fuse_compat_end_notifications(void)
 {
 	struct timespec until;
 
@@ -93,7 +93,7 @@ static int clone_device(int session_fd)
 }
 #endif
 
-bool requests_translate(struct fuse_session *session)
+bool fuse_compat_translate(struct fuse_session *session)
 {
 	const int fd = fuse_session_fd(session);
 	struct fuse_custom_io io = {

@@ -321,7 +321,7 @@ static void list_settings(const struct options *options, bool all,
 		 options->others != NULL ? options->others : "");
 }
 
-static int open_notify(const struct options *options, struct notify *notify)
+static int open_notify(const struct options *options, struct inotify_thread *notify)
 {
 	if ((options->flags & MS_RDONLY) || options->attr_timeout_s > 0) {
 		fprintf(stderr, "raftfs-mount: inotify cannot be combined with "
@@ -337,7 +337,7 @@ static int open_notify(const struct options *options, struct notify *notify)
 static void follow_flags(struct mount *mount, unsigned long flags)
 {
 	mount->accessed.rule =
-		mount->remote ? ACCESSED_NEVER : mountflags_access_rule(flags);
+		mount->remote ? ATIME_NEVER : mountflags_access_rule(flags);
 }
 
 static void answer_caller(void *ctx, const char *request,
@@ -372,7 +372,7 @@ static void mask_ending_signals(int how)
 	pthread_sigmask(how, &ending, NULL);
 }
 
-static int serve(struct mount *mount, struct notify *notify,
+static int serve(struct mount *mount, struct inotify_thread *notify,
 		 struct mountctl *ctl, const struct options *options)
 {
 	struct fuse_loop_config *config = fuse_loop_cfg_create();
@@ -388,7 +388,7 @@ static int serve(struct mount *mount, struct notify *notify,
 	fuse_loop_cfg_set_idle_threads(config, THREADS_MAX);
 	mask_ending_signals(SIG_BLOCK);
 	commit_when_node_stops(mount);
-	notify_start(notify, mount, options->mountpoint);
+	inotify_thread_start(notify, mount, options->mountpoint);
 	mountctl_start(ctl);
 	mask_ending_signals(SIG_UNBLOCK);
 	int result = fuse_session_loop_mt(mount->session, config);
@@ -440,14 +440,14 @@ static bool has_device(void)
 
 static int mount_and_serve(struct fuse_args *args,
 			   const struct options *options, struct mount *mount,
-			   struct notify *notify)
+			   struct inotify_thread *notify)
 {
 	int status = EXIT_FAILURE;
 	struct fuse_lowlevel_ops ops = mount_ops;
 	struct mountctl ctl = {.answer = answer_caller, .ctx = mount};
 
 	if (options->inotify)
-		echo_ops(&ops);
+		event_replay_ops(&ops);
 	struct fuse_session *session =
 		fuse_session_new(args, &ops, sizeof(ops), mount);
 
@@ -474,16 +474,16 @@ static int mount_and_serve(struct fuse_args *args,
 		fuse_session_unmount(session);
 		goto handlers;
 	}
-	if (!requests_translate(session))
+	if (!fuse_compat_translate(session))
 		log_warn("out of memory: programs cannot use O_TMPFILE");
 	readahead_init(&mount->readahead, options->mountpoint);
 	list_settings(options, true, ctl.settings);
 	mountctl_open(&ctl, options->mountpoint, fuse_session_fd(session));
 	status = serve(mount, notify, &ctl, options);
-	requests_end_notifications();
+	fuse_compat_end_notifications();
 	fuse_session_unmount(session);
 	finish(mount, &ctl, status);
-	notify_stop(notify);
+	inotify_thread_stop(notify);
 handlers:
 	fuse_remove_signal_handlers(session);
 destroy:
@@ -525,7 +525,7 @@ static int remount(const struct options *options)
 static int mount_anew(struct fuse_args *args, struct options *options)
 {
 	static struct mount mount; /* large */
-	struct notify notify = {.fs = NULL};
+	struct inotify_thread notify = {.fs = NULL};
 	const int64_t commit_ns = options->commit_ns;
 	int status = find_mountpoint(options);
 
@@ -536,8 +536,8 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	make_absolute(options);
 	inodes_init(&mount.inodes);
 	files_init(&mount.files, &mount.inodes);
-	pages_init(&mount.pages, &mount.inodes, data_forget_pages, &mount);
-	loans_init(&mount.loans);
+	page_cache_init(&mount.pages, &mount.inodes, data_forget_pages, &mount);
+	chunk_fds_init(&mount.loans);
 	mount.attr_timeout_s = options->attr_timeout_s;
 	mount.sync_dio = options->sync_dio;
 	/* A hold combines these changes itself. */
@@ -548,21 +548,21 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	cache_init(&mount.cache, mount.fs,
 		   mount.remote ? 0 : options->cache_bytes);
 	if (status == EXIT_SUCCESS)
-		holding_init(&mount.hold, &mount.cache, &mount.files, commit_ns);
+		deleg_init(&mount.hold, &mount.cache, &mount.files, commit_ns);
 	if (status == EXIT_SUCCESS &&
 	    add_defaults(args, options->where, options->flags,
 			 mount.anonymous) != 0)
 		status = EXIT_FAILURE;
 	lockops_init(&mount);
 	mount.orphans.locks = &mount.locks;
-	accessed_init(&mount.accessed, &mount.cache, &mount.inodes);
+	atime_init(&mount.accessed, &mount.cache, &mount.inodes);
 	follow_flags(&mount, options->flags);
 	if (status == EXIT_SUCCESS && options->inotify)
 		status = open_notify(options, &notify);
 	if (status == EXIT_SUCCESS)
 		status = mount_and_serve(args, options, &mount, &notify);
-	notify_close(&notify);
-	loans_fini(&mount.loans);
+	inotify_thread_close(&notify);
+	chunk_fds_fini(&mount.loans);
 	cache_fini(&mount.cache);
 	raftfs_close(mount.fs);
 	inodes_fini(&mount.inodes);

@@ -56,7 +56,7 @@ void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,
 			   struct raftfs_attr *attr)
 {
-	enum rfs_err err = holding_getattr(&mount->hold, ino, attr)
+	enum rfs_err err = deleg_getattr(&mount->hold, ino, attr)
 				   ? RFS_ERR_OK
 				   : cache_getattr(&mount->cache, ino, attr);
 
@@ -68,7 +68,7 @@ enum rfs_err mount_fresh(struct mount *mount, struct raftfs_attr *attr)
 {
 	bool wrote;
 
-	if (holding_getattr(&mount->hold, attr->ino, attr))
+	if (deleg_getattr(&mount->hold, attr->ino, attr))
 		return RFS_ERR_OK;
 	/* A failed write is for the writer's flush to tell, not for a look. */
 	(void)files_drain(&mount->files, mount->fs, attr->ino, &wrote);
@@ -81,9 +81,9 @@ enum rfs_err mount_fresh(struct mount *mount, struct raftfs_attr *attr)
 double mount_attr_timeout_s(struct mount *mount, bool renew_only,
 			    struct raftfs_attr *attr)
 {
-	return mount->attr_timeout_s < LENTDIRS_SEC &&
-			       holding_lend(&mount->hold, renew_only, attr)
-		       ? LENTDIRS_SEC
+	return mount->attr_timeout_s < DIR_ATTR_LEASES_SEC &&
+			       deleg_lend(&mount->hold, renew_only, attr)
+		       ? DIR_ATTR_LEASES_SEC
 		       : mount->attr_timeout_s;
 }
 
@@ -113,7 +113,7 @@ static void mount_init(void *userdata, struct fuse_conn_info *conn)
 	mount->watch.polls = mount->remote;
 	mount->watch.hold = &mount->hold;
 	mount->watch.pages = &mount->pages;
-	watch_start(&mount->watch, &mount->cache, &mount->files);
+	invalidate_start(&mount->watch, &mount->cache, &mount->files);
 	/* Here nothing is open yet, and the process is in the background. */
 	if (orphans_start(&mount->orphans, &mount->files, &mount->inodes,
 			  mount->fs) != RFS_ERR_OK)
@@ -126,12 +126,12 @@ static void mount_destroy(void *userdata)
 {
 	struct mount *mount = userdata;
 
-	writeback_stop(&mount->committer);
-	watch_stop(&mount->watch);
-	pages_stop(&mount->pages);
-	accessed_stop(&mount->accessed);
+	flusher_stop(&mount->committer);
+	invalidate_stop(&mount->watch);
+	page_cache_stop(&mount->pages);
+	atime_stop(&mount->accessed);
 	locks_stop(&mount->locks);
-	holding_stop(&mount->hold);
+	deleg_stop(&mount->hold);
 }
 
 const struct fuse_lowlevel_ops mount_ops = {

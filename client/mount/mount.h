@@ -5,8 +5,8 @@
  * cluster. The pages of files are cached by the kernel alone, and that is
  * checked at every read: the kernel asks for the attributes and drops its pages
  * when mtime or size moved; where that is not enough, the version decides
- * (pages.h). Writes may wait in an open file (behind.h) until anything looks at
- * it.
+ * (page_cache.h). Writes may wait in an open file (write_buffer.h) until
+ * anything looks at it.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_MOUNT_H
 #define RAFTFS_CLIENT_MOUNT_MOUNT_H
@@ -36,22 +36,22 @@ struct mount {
 	struct inodes inodes;
 	struct raftfs *fs;
 	struct cache cache;
-	struct watch watch;
-	struct echo echo;
+	struct invalidate watch;
+	struct event_replay echo;
 	struct files files;
-	struct hold hold;
+	struct deleg_state hold;
 	struct locks locks;
 	struct fuse_session *session; /* for what the kernel is told unasked */
 	struct orphans orphans;
-	struct pages pages;
-	struct loans loans;
+	struct page_cache pages;
+	struct chunk_fds loans;
 	struct readahead readahead;
-	struct accessed accessed;
-	struct writeback committer; /* for a node that stops: commit.h */
-	double attr_timeout_s;	    /* 0: ask every time */
-	bool attr_writeback;	    /* lateattr.h */
-	bool sync_dio;		    /* no FUSE_CAP_ASYNC_DIO */
-	bool remote;		    /* remotemount.h */
+	struct atime accessed;
+	struct flusher committer; /* for a node that stops: commit.h */
+	double attr_timeout_s;	  /* 0: ask every time */
+	bool attr_writeback;	  /* lateattr.h */
+	bool sync_dio;		  /* no FUSE_CAP_ASYNC_DIO */
+	bool remote;		  /* remotemount.h */
 	bool anonymous; /* all users are squashed: the kernel checks nothing */
 };
 
@@ -88,7 +88,7 @@ RFS_MUST_USE enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,
 RFS_MUST_USE enum rfs_err mount_fresh(struct mount *mount,
 				      struct raftfs_attr *attr);
 
-/* How long the kernel may keep *attr. Arguments as for holding_lend(). */
+/* How long the kernel may keep *attr. Arguments as for deleg_lend(). */
 double mount_attr_timeout_s(struct mount *mount, bool renew_only,
 			    struct raftfs_attr *attr);
 

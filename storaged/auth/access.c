@@ -97,7 +97,7 @@ enum rfs_err access_read(struct kv *kv, const struct command_user *who,
 		return RFS_ERR_OK;
 	switch (request->op) {
 	case DISTRIBUTED_FS__FILE_OP__OP_LOOKUP:
-		return need(kv, who, request, RIGHTS_SEARCH);
+		return need(kv, who, request, PERMISSIONS_SEARCH);
 	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:
 		return request->wanted
 			       ? need(kv, who, request, request->wanted & 07)
@@ -106,7 +106,7 @@ enum rfs_err access_read(struct kv *kv, const struct command_user *who,
 	case DISTRIBUTED_FS__FILE_OP__OP_READ:
 	case DISTRIBUTED_FS__FILE_OP__OP_MAP:
 	case DISTRIBUTED_FS__FILE_OP__OP_GETXATTR:
-		return need(kv, who, request, RIGHTS_READ);
+		return need(kv, who, request, PERMISSIONS_READ);
 	default:
 		return RFS_ERR_OK;
 	}
@@ -153,5 +153,5 @@ bool access_type_fits(struct kv *kv, const struct command *command)
 
 	return command->op != COMMAND_SETXATTR ||
 	       query_getattr(kv, command->ino, &inode) != RFS_ERR_OK ||
-	       rights_type_takes_xattr(inode.mode, command->name);
+	       permissions_type_takes_xattr(inode.mode, command->name);
 }

@@ -3,8 +3,8 @@
  * Root may act as any user: the mount does so after the kernel has checked the
  * caller. So may the user that storaged runs as, who can read its files anyway.
  * Other users act as themselves. Whether they may change something is decided
- * when the entry is applied (core/auth/permissions.h); access_change() only refuses
- * hopeless changes early.
+ * when the entry is applied (core/auth/permissions.h); access_change() only
+ * refuses hopeless changes early.
  */
 #ifndef RAFTFS_STORAGED_AUTH_ACCESS_H
 #define RAFTFS_STORAGED_AUTH_ACCESS_H

@@ -17,7 +17,7 @@
 #define NOTICE_BYTES_MAX (FRAME_HEAD_BYTES + SHARE_REASON_BYTES + 32u)
 #define ID_TAG		 0x08 /* field 1, varint: a request begins with it */
 
-uint64_t admit_clients_max(void)
+uint64_t admission_clients_max(void)
 {
 	struct rlimit limit;
 
@@ -49,7 +49,7 @@ static void tell_refused(int fd, const char *reason)
 		    MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-bool admit_connection(struct share *share, char reason[SHARE_REASON_BYTES])
+bool admission_connection(struct share *share, char reason[SHARE_REASON_BYTES])
 {
 	if (share_allows(share, SHARE_CLIENTS, 1)) {
 		share_add(share, SHARE_CLIENTS, 1);
@@ -59,11 +59,11 @@ bool admit_connection(struct share *share, char reason[SHARE_REASON_BYTES])
 	return false;
 }
 
-bool admit_client(struct share *share, int fd)
+bool admission_client(struct share *share, int fd)
 {
 	char reason[SHARE_REASON_BYTES];
 
-	if (admit_connection(share, reason))
+	if (admission_connection(share, reason))
 		return true;
 	tell_refused(fd, reason);
 	return false;
@@ -86,8 +86,8 @@ static uint64_t id_of(const uint8_t *body, uint32_t bytes)
 	return 0;
 }
 
-bool admit_frame(struct client *client, const struct frame *frame,
-		 uint32_t arrived_bytes)
+bool admission_frame(struct client *client, const struct frame *frame,
+		     uint32_t arrived_bytes)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	char reason[SHARE_REASON_BYTES];
@@ -112,7 +112,7 @@ static uint64_t answer_bytes(const DistributedFs__FileRequest *asked)
 		return asked->length < READFILE_MAX_BYTES ? asked->length
 							  : READFILE_MAX_BYTES;
 	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
-		return (uint64_t)look_entries_max(asked) * ENTRY_BYTES;
+		return (uint64_t)read_entries_max(asked) * ENTRY_BYTES;
 	case DISTRIBUTED_FS__FILE_OP__OP_WATCH:
 		return CHANGELIST_BYTES;
 	default:
@@ -190,7 +190,7 @@ static bool may_keep(struct request *request, enum share_kind kind)
 
 /* --- requests --- */
 
-bool admit_request(struct request *request)
+bool admission_request(struct request *request)
 {
 	struct share *share = request->client->share;
 	enum share_kind kind = kind_of(request->message);
@@ -216,13 +216,14 @@ bool admit_request(struct request *request)
 	return true;
 }
 
-void admit_end(struct request *request)
+void admission_end(struct request *request)
 {
 	share_add(request->client->share, SHARE_FLIGHT,
 		  -(int64_t)request->held_bytes);
 }
 
-void admit_result(struct client *client, const struct store_result *result)
+void admission_result(struct client *client,
+		      const struct machine_result *result)
 {
 	if (result->err != RFS_ERR_OK || result->duplicate)
 		return;

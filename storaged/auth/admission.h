@@ -1,5 +1,5 @@
 /* Admission: may this user connect, ask, open a session or a file? The limits
- * are in the storage section of raftfs.conf(5), the counts in shares.h.
+ * are in the storage section of raftfs.conf(5), the counts in user_limits.h.
  *
  * A connection, a session and an open file beyond a limit are refused for good:
  * LIMIT. Memory is free again as soon as answers are read, so a request that
@@ -17,24 +17,25 @@
 
 /* How many connections there may be at all: half of the descriptors that this
  * process may have. The others are for peers, disk and heartbeat. */
-uint64_t admit_clients_max(void);
+uint64_t admission_clients_max(void);
 
 /* Count a new connection. False: it is one too many; the peer was told so in a
  * notice, and the descriptor is still the caller's. */
-bool admit_client(struct share *share, int fd);
+bool admission_client(struct share *share, int fd);
 /* The same, but the caller tells the peer. */
-bool admit_connection(struct share *share, char reason[SHARE_REASON_BYTES]);
+bool admission_connection(struct share *share, char reason[SHARE_REASON_BYTES]);
 
 /* As conn_events.begun. The refused request is answered. */
-bool admit_frame(struct client *client, const struct frame *frame,
-		 uint32_t arrived_bytes);
+bool admission_frame(struct client *client, const struct frame *frame,
+		     uint32_t arrived_bytes);
 
-/* Count a whole request until request_reply() calls admit_end(). False: it was
- * refused, and answered. */
-bool admit_request(struct request *request);
-void admit_end(struct request *request);
+/* Count a whole request until request_reply() calls admission_end(). False: it
+ * was refused, and answered. */
+bool admission_request(struct request *request);
+void admission_end(struct request *request);
 
 /* The change was applied: sessions and files may have been closed. */
-void admit_result(struct client *client, const struct store_result *result);
+void admission_result(struct client *client,
+		      const struct machine_result *result);
 
 #endif

@@ -10,8 +10,8 @@
 #define ALONE_NS NS_PER_SEC /* after the last change of somebody else */
 #define BUCKETS	 256u
 
-struct turns_user {
-	struct turns_user *next;
+struct fair_queue_user {
+	struct fair_queue_user *next;
 	struct turn *first;
 	struct turn **last;
 	uint32_t uid;
@@ -20,31 +20,31 @@ struct turns_user {
 };
 
 struct latest {
-	const struct turns_user *user;
+	const struct fair_queue_user *user;
 	int64_t at_ns;
 };
 
-struct turns {
+struct fair_queue {
 	void (*start)(struct turn *turn);
-	struct turns_user *users[BUCKETS]; /* by uid */
+	struct fair_queue_user *users[BUCKETS]; /* by uid */
 	struct latest latest;
 	struct latest other; /* the latest change of another user than that */
 };
 
-struct turns *turns_new(void (*start)(struct turn *turn))
+struct fair_queue *fair_queue_new(void (*start)(struct turn *turn))
 {
-	struct turns *turns = calloc(1, sizeof(*turns));
+	struct fair_queue *turns = calloc(1, sizeof(*turns));
 
 	if (turns)
 		turns->start = start;
 	return turns;
 }
 
-void turns_free(struct turns *turns)
+void fair_queue_free(struct fair_queue *turns)
 {
 	for (uint32_t i = 0; turns && i < BUCKETS; i++)
 		while (turns->users[i]) {
-			struct turns_user *user = turns->users[i];
+			struct fair_queue_user *user = turns->users[i];
 
 			turns->users[i] = user->next;
 			free(user);
@@ -52,10 +52,10 @@ void turns_free(struct turns *turns)
 	free(turns);
 }
 
-static struct turns_user *user_of(struct turns *turns, uint32_t uid)
+static struct fair_queue_user *user_of(struct fair_queue *turns, uint32_t uid)
 {
-	struct turns_user **first = &turns->users[uid % BUCKETS];
-	struct turns_user *user = *first;
+	struct fair_queue_user **first = &turns->users[uid % BUCKETS];
+	struct fair_queue_user *user = *first;
 
 	while (user && user->uid != uid)
 		user = user->next;
@@ -70,8 +70,8 @@ static struct turns_user *user_of(struct turns *turns, uint32_t uid)
 	return user;
 }
 
-static bool is_alone(const struct turns *turns, const struct turns_user *user,
-		     int64_t now_ns)
+static bool is_alone(const struct fair_queue *turns,
+		     const struct fair_queue_user *user, int64_t now_ns)
 {
 	const struct latest *other =
 		turns->latest.user == user ? &turns->other : &turns->latest;
@@ -79,7 +79,7 @@ static bool is_alone(const struct turns *turns, const struct turns_user *user,
 	return !other->user || now_ns - other->at_ns > ALONE_NS;
 }
 
-static struct turn *take_first(struct turns_user *user)
+static struct turn *take_first(struct fair_queue_user *user)
 {
 	struct turn *turn = user->first;
 
@@ -89,14 +89,14 @@ static struct turn *take_first(struct turns_user *user)
 	return turn;
 }
 
-static void start_some(struct turns *turns, struct turns_user *user,
+static void start_some(struct fair_queue *turns, struct fair_queue_user *user,
 		       int64_t now_ns)
 {
 	if (user->starting)
 		return; /* one ended at once: the loop below goes on */
 	user->starting = true;
 	while (user->first &&
-	       (user->uid == 0 || user->under_way < TURNS_PER_USER ||
+	       (user->uid == 0 || user->under_way < FAIR_QUEUE_PER_USER ||
 		is_alone(turns, user, now_ns))) {
 		struct turn *turn = take_first(user);
 
@@ -107,10 +107,10 @@ static void start_some(struct turns *turns, struct turns_user *user,
 	user->starting = false;
 }
 
-void turns_take(struct turns *turns, struct turn *turn, uint32_t uid,
-		int64_t now_ns)
+void fair_queue_take(struct fair_queue *turns, struct turn *turn, uint32_t uid,
+		     int64_t now_ns)
 {
-	struct turns_user *user = user_of(turns, uid);
+	struct fair_queue_user *user = user_of(turns, uid);
 
 	if (turns->latest.user != user)
 		turns->other = turns->latest;
@@ -121,7 +121,7 @@ void turns_take(struct turns *turns, struct turn *turn, uint32_t uid,
 	start_some(turns, user, now_ns);
 }
 
-void turns_end(struct turns *turns, struct turn *turn, int64_t now_ns)
+void fair_queue_end(struct fair_queue *turns, struct turn *turn, int64_t now_ns)
 {
 	if (!turn->started)
 		return;
@@ -130,10 +130,10 @@ void turns_end(struct turns *turns, struct turn *turn, int64_t now_ns)
 	start_some(turns, turn->user, now_ns);
 }
 
-struct turn *turns_drop(struct turns *turns)
+struct turn *fair_queue_drop(struct fair_queue *turns)
 {
 	for (uint32_t i = 0; i < BUCKETS; i++)
-		for (struct turns_user *user = turns->users[i]; user;
+		for (struct fair_queue_user *user = turns->users[i]; user;
 		     user = user->next)
 			if (user->first)
 				return take_first(user);

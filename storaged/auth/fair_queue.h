@@ -7,29 +7,30 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TURNS_PER_USER 32u
+#define FAIR_QUEUE_PER_USER 32u
 
-struct turns;
-struct turns_user;
+struct fair_queue;
+struct fair_queue_user;
 
 /* Part of what waits. Zero: it takes no turn. */
 struct turn {
 	struct turn *next;
-	struct turns_user *user;
+	struct fair_queue_user *user;
 	bool started;
 };
 
 /* NULL: out of memory. `start` may end the turn before it returns. */
-struct turns *turns_new(void (*start)(struct turn *turn));
-void turns_free(struct turns *turns); /* may be NULL */
+struct fair_queue *fair_queue_new(void (*start)(struct turn *turn));
+void fair_queue_free(struct fair_queue *turns); /* may be NULL */
 
 /* Start it now, or when others of this user have ended. Root never waits. */
-void turns_take(struct turns *turns, struct turn *turn, uint32_t uid,
-		int64_t now_ns);
+void fair_queue_take(struct fair_queue *turns, struct turn *turn, uint32_t uid,
+		     int64_t now_ns);
 /* It has ended, or never began. */
-void turns_end(struct turns *turns, struct turn *turn, int64_t now_ns);
+void fair_queue_end(struct fair_queue *turns, struct turn *turn,
+		    int64_t now_ns);
 
 /* Take out one that waits, whose turn will not come; NULL: there is none. */
-struct turn *turns_drop(struct turns *turns);
+struct turn *fair_queue_drop(struct fair_queue *turns);
 
 #endif

@@ -203,7 +203,7 @@ static uint64_t sign(const struct request *request, uint64_t ino,
 	writer_u64le(&w, ino);
 	if (receipt != NULL)
 		writer_put(&w, receipt, RECEIPT_BYTES);
-	return reach_sign(request->s->reach, text, writer_bytes(&w));
+	return ticketing_sign(request->s->reach, text, writer_bytes(&w));
 }
 
 static bool take_inode(const struct request *request, uint64_t *ino,
@@ -333,16 +333,17 @@ bool remote_admit(struct request *request)
 		return refuse(request, RFS_ERR_PERM,
 			      "remote clients cannot do this: do it on a node");
 	if (!request->client->remote->config.allow.writes &&
-	    ((rule_of(asked) & CHANGES) || (asked->wanted & RIGHTS_WRITE)))
+	    ((rule_of(asked) & CHANGES) || (asked->wanted & PERMISSIONS_WRITE)))
 		return refuse(request, RFS_ERR_ROFS,
 			      "the nodes allow this client only to read");
-	if (!reach_can_sign(request->s->reach))
+	if (!ticketing_can_sign(request->s->reach))
 		return refuse(request, RFS_ERR_BUSY,
 			      "the first remote client of a cluster is served "
 			      "once this node has met all others");
 	if (find_root(request) == RFS_ERR_OK)
 		return translate(request);
-	gate_pass(request->s->gate, NULL, 0, on_fresh_without_root, request);
+	read_barrier_pass(request->s->gate, NULL, 0, on_fresh_without_root,
+			  request);
 	return false;
 }
 
@@ -372,7 +373,8 @@ static bool is_open(const struct request *request, struct kv *kv)
 		return file.uid == request->who.uid;
 	return (rule & ON_OPEN_FILE) &&
 	       export_could_open(kv, &request->client->remote->users, &file,
-				 rule & CHANGES ? RIGHTS_WRITE : RIGHTS_READ);
+				 rule & CHANGES ? PERMISSIONS_WRITE
+						: PERMISSIONS_READ);
 }
 
 enum rfs_err remote_check(struct request *request, struct kv *kv)

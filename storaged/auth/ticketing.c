@@ -13,23 +13,23 @@
 
 _Static_assert(COMMAND_SECRET_BYTES == crypto_shorthash_KEYBYTES, "one size");
 
-struct reach {
+struct ticketing {
 	struct storaged *s;
 	bool known; /* the secret: it never changes */
 	bool asking;
 	uint8_t secret[COMMAND_SECRET_BYTES];
 };
 
-struct reach *reach_new(struct storaged *s)
+struct ticketing *ticketing_new(struct storaged *s)
 {
-	struct reach *reach = calloc(1, sizeof(*reach));
+	struct ticketing *reach = calloc(1, sizeof(*reach));
 
 	if (reach)
 		reach->s = s;
 	return reach;
 }
 
-void reach_free(struct reach *reach)
+void ticketing_free(struct ticketing *reach)
 {
 	if (reach)
 		sodium_memzero(reach->secret, sizeof(reach->secret));
@@ -39,9 +39,9 @@ void reach_free(struct reach *reach)
 /* --- the secret --- */
 
 static void on_made(void *ctx, enum rfs_err err,
-		    const struct store_result *result)
+		    const struct machine_result *result)
 {
-	struct reach *reach = ctx;
+	struct ticketing *reach = ctx;
 
 	(void)result;
 	reach->asking = false;
@@ -49,7 +49,7 @@ static void on_made(void *ctx, enum rfs_err err,
 		log_debug("secret: %s", rfs_err_text(err));
 }
 
-static void make_secret(struct reach *reach)
+static void make_secret(struct ticketing *reach)
 {
 	uint8_t secret[COMMAND_SECRET_BYTES];
 	const struct command command = {.op = COMMAND_SECRET,
@@ -63,12 +63,12 @@ static void make_secret(struct reach *reach)
 	sodium_memzero(secret, sizeof(secret));
 }
 
-static bool all_know_tickets(const struct reach *reach)
+static bool all_know_tickets(const struct ticketing *reach)
 {
 	return cluster_all_apply(reach->s->cluster, COMMAND_VERSION_SECRET);
 }
 
-static void learn_secret(struct reach *reach)
+static void learn_secret(struct ticketing *reach)
 {
 	struct kv kv;
 
@@ -83,14 +83,14 @@ static void learn_secret(struct reach *reach)
 		make_secret(reach);
 }
 
-bool reach_can_sign(struct reach *reach)
+bool ticketing_can_sign(struct ticketing *reach)
 {
 	learn_secret(reach);
 	return reach->known;
 }
 
-uint64_t reach_sign(const struct reach *reach, const uint8_t *text,
-		    size_t bytes)
+uint64_t ticketing_sign(const struct ticketing *reach, const uint8_t *text,
+			size_t bytes)
 {
 	uint8_t hash[crypto_shorthash_BYTES];
 	struct reader r;
@@ -105,8 +105,9 @@ uint64_t reach_sign(const struct reach *reach, const uint8_t *text,
 /* --- tickets --- */
 
 /* session 0: to address the inode; else to write to it. Never 0. */
-static uint64_t sign(const struct reach *reach, const struct command_user *who,
-		     uint64_t ino, uint64_t session)
+static uint64_t sign(const struct ticketing *reach,
+		     const struct command_user *who, uint64_t ino,
+		     uint64_t session)
 {
 	uint8_t text[20];
 	struct writer w;
@@ -115,15 +116,15 @@ static uint64_t sign(const struct reach *reach, const struct command_user *who,
 	writer_u32le(&w, who->uid);
 	writer_u64le(&w, ino);
 	writer_u64le(&w, session);
-	return reach_sign(reach, text, sizeof(text));
+	return ticketing_sign(reach, text, sizeof(text));
 }
 
 static bool was_reached(const struct reached *reached, uint64_t ino)
 {
-	return reached && reached->ino[ino % REACH_KEPT] == ino;
+	return reached && reached->ino[ino % TICKETING_KEPT] == ino;
 }
 
-static enum rfs_err check_one(const struct reach *reach,
+static enum rfs_err check_one(const struct ticketing *reach,
 			      const struct command_user *who,
 			      const struct reached *reached, uint64_t ino,
 			      uint64_t ticket)
@@ -139,7 +140,8 @@ static enum rfs_err check_one(const struct reach *reach,
 	return all_know_tickets(reach) ? RFS_ERR_STALE : RFS_ERR_OK;
 }
 
-enum rfs_err reach_check(struct reach *reach, const struct command_user *who,
+enum rfs_err reach_check(struct ticketing *reach,
+			 const struct command_user *who,
 			 const struct reached *reached,
 			 const DistributedFs__FileRequest *asked)
 {
@@ -154,8 +156,8 @@ enum rfs_err reach_check(struct reach *reach, const struct command_user *who,
 			       asked->target_ticket);
 }
 
-uint64_t reach_list(struct reach *reach, const struct command_user *who,
-		    struct reached **reached, uint64_t ino)
+uint64_t ticketing_list(struct ticketing *reach, const struct command_user *who,
+			struct reached **reached, uint64_t ino)
 {
 	if (who->uid == 0)
 		return 0;
@@ -163,27 +165,29 @@ uint64_t reach_list(struct reach *reach, const struct command_user *who,
 		*reached = calloc(1, sizeof(**reached));
 		CHECK(*reached != NULL);
 	}
-	(*reached)->ino[ino % REACH_KEPT] = ino;
+	(*reached)->ino[ino % TICKETING_KEPT] = ino;
 	return reach->known ? sign(reach, who, ino, 0) : 0;
 }
 
-void reach_show(struct reach *reach, const struct command_user *who,
-		struct reached **reached, DistributedFs__FileAttr *attr)
+void ticketing_show(struct ticketing *reach, const struct command_user *who,
+		    struct reached **reached, DistributedFs__FileAttr *attr)
 {
-	attr->ticket = reach_list(reach, who, reached, attr->ino);
+	attr->ticket = ticketing_list(reach, who, reached, attr->ino);
 }
 
-uint64_t reach_writer(const struct reach *reach, const struct command_user *who,
-		      uint64_t ino, uint64_t session)
+uint64_t ticketing_writer(const struct ticketing *reach,
+			  const struct command_user *who, uint64_t ino,
+			  uint64_t session)
 {
 	return who->uid != 0 && reach->known ? sign(reach, who, ino, session)
 					     : 0;
 }
 
-bool reach_is_writer(const struct reach *reach, const struct command_user *who,
-		     const DistributedFs__FileRequest *asked)
+bool ticketing_is_writer(const struct ticketing *reach,
+			 const struct command_user *who,
+			 const DistributedFs__FileRequest *asked)
 {
 	return asked->writer_ticket != 0 && asked->session != 0 &&
 	       asked->writer_ticket ==
-		       reach_writer(reach, who, asked->ino, asked->session);
+		       ticketing_writer(reach, who, asked->ino, asked->session);
 }

@@ -8,7 +8,7 @@
  * permission: so does an open file descriptor.
  *
  * A client that knows no tickets is believed for what it looked up through this
- * connection, as long as REACH_KEPT others do not push it out.
+ * connection, as long as TICKETING_KEPT others do not push it out.
  *
  * The creator of a file also gets a ticket to write to it in the same session,
  * whatever its mode, as through the descriptor of creat(2).
@@ -27,45 +27,47 @@
 #include "storaged/core/command.h"
 #include "storaged/storaged.h"
 
-#define REACH_KEPT 512u
+#define TICKETING_KEPT 512u
 
-struct reach;
+struct ticketing;
 
 /* NULL: no memory. */
-struct reach *reach_new(struct storaged *s);
-void reach_free(struct reach *reach);
+struct ticketing *ticketing_new(struct storaged *s);
+void ticketing_free(struct ticketing *reach);
 
 /* Does this node know the secret? If there is none, it has one made. */
-bool reach_can_sign(struct reach *reach);
+bool ticketing_can_sign(struct ticketing *reach);
 /* Never 0. Only once the secret is known. */
-uint64_t reach_sign(const struct reach *reach, const uint8_t *text,
-		    size_t bytes);
+uint64_t ticketing_sign(const struct ticketing *reach, const uint8_t *text,
+			size_t bytes);
 
-/* The inodes that one connection reached; made by the first reach_show(),
+/* The inodes that one connection reached; made by the first ticketing_show(),
  * free() it. */
 struct reached {
-	uint64_t ino[REACH_KEPT];
+	uint64_t ino[TICKETING_KEPT];
 };
 
 /* May who address what the request names? OK; STALE: look it up first; BUSY:
  * this node does not know the secret yet. */
-RFS_MUST_USE enum rfs_err reach_check(struct reach *reach,
+RFS_MUST_USE enum rfs_err reach_check(struct ticketing *reach,
 				      const struct command_user *who,
 				      const struct reached *reached,
 				      const DistributedFs__FileRequest *asked);
 
 /* Who is shown these attributes, in answer to `asked`: put the ticket there. */
-void reach_show(struct reach *reach, const struct command_user *who,
-		struct reached **reached, DistributedFs__FileAttr *attr);
+void ticketing_show(struct ticketing *reach, const struct command_user *who,
+		    struct reached **reached, DistributedFs__FileAttr *attr);
 
 /* The ticket for an inode that is listed without attributes. */
-uint64_t reach_list(struct reach *reach, const struct command_user *who,
-		    struct reached **reached, uint64_t ino);
+uint64_t ticketing_list(struct ticketing *reach, const struct command_user *who,
+			struct reached **reached, uint64_t ino);
 
 /* The ticket to write to an inode in that session, and whether it is one. */
-uint64_t reach_writer(const struct reach *reach, const struct command_user *who,
-		      uint64_t ino, uint64_t session);
-bool reach_is_writer(const struct reach *reach, const struct command_user *who,
-		     const DistributedFs__FileRequest *asked);
+uint64_t ticketing_writer(const struct ticketing *reach,
+			  const struct command_user *who, uint64_t ino,
+			  uint64_t session);
+bool ticketing_is_writer(const struct ticketing *reach,
+			 const struct command_user *who,
+			 const DistributedFs__FileRequest *asked);
 
 #endif

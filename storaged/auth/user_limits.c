@@ -15,7 +15,7 @@
 #define RECOUNT_ALL_NS (10 * NS_PER_SEC)
 
 struct share {
-	struct shares *shares;
+	struct user_limits *shares;
 	struct share *next;
 	uint32_t uid;
 	char client[CONFIG_NAME_MAX]; /* a remote one; else empty */
@@ -23,7 +23,7 @@ struct share {
 	int64_t counted_raw_ns[SHARE_KINDS]; /* 0: never */
 };
 
-struct shares {
+struct user_limits {
 	const struct config *config;
 	uint64_t clients_max;
 	struct share all; /* uid unused */
@@ -47,9 +47,10 @@ static const struct {
 			 "close some"},
 };
 
-struct shares *shares_new(const struct config *config, uint64_t clients_max)
+struct user_limits *user_limits_new(const struct config *config,
+				    uint64_t clients_max)
 {
-	struct shares *shares = calloc(1, sizeof(*shares));
+	struct user_limits *shares = calloc(1, sizeof(*shares));
 
 	if (!shares)
 		return NULL;
@@ -59,7 +60,7 @@ struct shares *shares_new(const struct config *config, uint64_t clients_max)
 	return shares;
 }
 
-void shares_free(struct shares *shares)
+void user_limits_free(struct user_limits *shares)
 {
 	if (!shares)
 		return;
@@ -74,7 +75,7 @@ void shares_free(struct shares *shares)
 	free(shares);
 }
 
-static struct share *find_or_add(struct shares *shares, uint32_t uid,
+static struct share *find_or_add(struct user_limits *shares, uint32_t uid,
 				 const char *client)
 {
 	struct share **bucket = &shares->buckets[uid % BUCKETS];
@@ -94,22 +95,22 @@ static struct share *find_or_add(struct shares *shares, uint32_t uid,
 	return made;
 }
 
-struct share *share_of(struct shares *shares, uint32_t uid)
+struct share *share_of(struct user_limits *shares, uint32_t uid)
 {
 	return find_or_add(shares, uid, "");
 }
 
-struct share *share_of_client(struct shares *shares, const char *name)
+struct share *share_of_client(struct user_limits *shares, const char *name)
 {
 	return find_or_add(shares, UINT32_MAX, name);
 }
 
-struct share *share_of_all(struct shares *shares)
+struct share *share_of_all(struct user_limits *shares)
 {
 	return &shares->all;
 }
 
-static struct config_limit limit_of(const struct shares *shares,
+static struct config_limit limit_of(const struct user_limits *shares,
 				    enum share_kind kind)
 {
 	struct config_limit limit;
@@ -265,7 +266,8 @@ void share_refuse(struct share *share, enum share_kind kind, uint64_t more,
 	share->shares->refused[kind]++;
 }
 
-uint64_t shares_refused(const struct shares *shares, enum share_kind kind)
+uint64_t user_limits_refused(const struct user_limits *shares,
+			     enum share_kind kind)
 {
 	return shares->refused[kind];
 }

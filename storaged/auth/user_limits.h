@@ -1,10 +1,10 @@
 /* Counts how much of this node each user takes, and all users together.
  *
- * Counting only; what is refused is decided in admit.h. A user is a uid. Root,
- * which is also the user that storaged runs as, has no limit of its own, and
- * the last eighth of each total is for it alone. So the mounts of a node and
- * its operators go on while other users are at their limits. No other user has
- * more than half of a total.
+ * Counting only; what is refused is decided in admission.h. A user is a uid.
+ * Root, which is also the user that storaged runs as, has no limit of its own,
+ * and the last eighth of each total is for it alone. So the mounts of a node
+ * and its operators go on while other users are at their limits. No other user
+ * has more than half of a total.
  */
 #ifndef RAFTFS_STORAGED_AUTH_USER_LIMITS_H
 #define RAFTFS_STORAGED_AUTH_USER_LIMITS_H
@@ -23,26 +23,27 @@ enum share_kind {
 	SHARE_KINDS,
 };
 
-struct shares;
+struct user_limits;
 struct share; /* of one user, or of all */
 
 /* Limits are read from config at each decision, so a reload changes them.
  * clients_max is a further limit of all connections. NULL: out of memory. */
-struct shares *shares_new(const struct config *config, uint64_t clients_max);
-void shares_free(struct shares *shares); /* NULL is fine */
+struct user_limits *user_limits_new(const struct config *config,
+				    uint64_t clients_max);
+void user_limits_free(struct user_limits *shares); /* NULL is fine */
 
-/* The user's share, until shares_free(): a user who leaves and comes back finds
- * the counts that it left behind. */
-struct share *share_of(struct shares *shares, uint32_t uid);
+/* The user's share, until user_limits_free(): a user who leaves and comes back
+ * finds the counts that it left behind. */
+struct share *share_of(struct user_limits *shares, uint32_t uid);
 
 /* The same for a remote client, which counts as one user who is not root. */
-struct share *share_of_client(struct shares *shares, const char *name);
+struct share *share_of_client(struct user_limits *shares, const char *name);
 
 /* The most that this user may have, unless it is root; 0: no limit. */
 uint64_t share_limit(const struct share *share, enum share_kind kind);
 
 /* The usage of all users together. Only for reading, and for share_set(). */
-struct share *share_of_all(struct shares *shares);
+struct share *share_of_all(struct user_limits *shares);
 
 /* May the user have so much more of this kind? */
 bool share_allows(const struct share *share, enum share_kind kind,
@@ -68,6 +69,7 @@ void share_set(struct share *share, enum share_kind kind, uint64_t count,
 #define SHARE_REASON_BYTES 160
 void share_refuse(struct share *share, enum share_kind kind, uint64_t more,
 		  char reason[SHARE_REASON_BYTES]);
-uint64_t shares_refused(const struct shares *shares, enum share_kind kind);
+uint64_t user_limits_refused(const struct user_limits *shares,
+			     enum share_kind kind);
 
 #endif

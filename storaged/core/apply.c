@@ -16,7 +16,7 @@ enum rfs_err apply_load(struct apply *a, uint64_t ino, struct inode *inode)
 void apply_store(struct apply *a, const struct inode *inode)
 {
 	if (a->meta.quota_count)
-		ledger_book_change(a, inode);
+		quota_usage_book_change(a, inode);
 	inode_save(a->kv, inode);
 }
 
@@ -31,7 +31,7 @@ void apply_save(struct apply *a, struct inode *inode)
 	apply_changed(a, inode->ino);
 }
 
-enum rfs_err apply_wait(struct apply *a, enum store_wait wait)
+enum rfs_err apply_wait(struct apply *a, enum machine_wait wait)
 {
 	a->result->wait = wait;
 	return RFS_ERR_HELD;
@@ -47,20 +47,20 @@ bool apply_may_discard(struct apply *a)
 
 void apply_changed(struct apply *a, uint64_t ino)
 {
-	struct store_effects *effects = a->effects;
+	struct machine_effects *effects = a->effects;
 
 	for (size_t i = 0; i < effects->changed_count; i++)
 		if (effects->changed[i] == ino)
 			return;
-	CHECK(effects->changed_count < STORE_CHANGED_MAX);
+	CHECK(effects->changed_count < MACHINE_CHANGED_MAX);
 	effects->changed[effects->changed_count++] = ino;
 }
 
 void apply_renamed(struct apply *a, uint64_t dir, struct bytes name)
 {
-	struct store_effects *effects = a->effects;
+	struct machine_effects *effects = a->effects;
 
-	CHECK(effects->name_count < STORE_NAMES_MAX);
+	CHECK(effects->name_count < MACHINE_NAMES_MAX);
 	effects->names[effects->name_count++] =
 		(struct store_name){.dir = dir, .name = name};
 }

@@ -26,11 +26,11 @@ struct apply {
 	int64_t ts_ns;		    /* the stamp: for ages and timeouts */
 	int64_t file_ns;	    /* for the times of inodes */
 	int64_t unslewed_before_ns; /* as of the last entry: entrytime.h */
-	struct store_result *result;
-	struct store_effects *effects;
+	struct machine_result *result;
+	struct machine_effects *effects;
 	struct freed *freed;
 	struct journal *journal; /* or NULL */
-	uint64_t awaited_ino;	 /* STORE_WAIT_REMAP: the file */
+	uint64_t awaited_ino;	 /* MACHINE_WAIT_REMAP: the file */
 	uint32_t discard_count;	 /* see apply_may_discard() */
 
 	/* Of a part of a BATCH (batch.h); otherwise 0. */
@@ -54,7 +54,7 @@ void apply_save(struct apply *a, struct inode *inode);
 void apply_store(struct apply *a, const struct inode *inode);
 
 /* Refuse the command for now (bounds.h). Returns HELD. */
-RFS_MUST_USE enum rfs_err apply_wait(struct apply *a, enum store_wait wait);
+RFS_MUST_USE enum rfs_err apply_wait(struct apply *a, enum machine_wait wait);
 
 /* May this entry remove one more extent or attribute of content that ends? Each
  * call that says yes counts. Only for the bounded rules. */

@@ -66,8 +66,8 @@ static bool has_remains(struct kv *kv, uint64_t ino)
 {
 	struct bytes value;
 
-	return trash_get(kv, TRASH_MAP, ino, &value) == RFS_ERR_OK ||
-	       trash_get(kv, TRASH_XATTRS, ino, &value) == RFS_ERR_OK;
+	return trash_get(kv, DEFERRED_MAP, ino, &value) == RFS_ERR_OK ||
+	       trash_get(kv, DEFERRED_XATTRS, ino, &value) == RFS_ERR_OK;
 }
 
 /* A number of the hold that no inode has. */
@@ -146,9 +146,9 @@ static enum rfs_err give_up(struct apply *a, enum rfs_err err)
 {
 	a->result->value = a->part;
 	if (a->command->flags & COMMAND_HOLD_END)
-		holds_end(a, a->command->target);
+		delegations_end(a, a->command->target);
 	else
-		holds_fail(a, a->command->target);
+		delegations_fail(a, a->command->target);
 	return translated(err);
 }
 
@@ -159,9 +159,9 @@ static enum rfs_err complete_parts(struct apply *a, uint32_t parts)
 
 	a->result->value = parts;
 	if (a->command->flags & COMMAND_HOLD_END)
-		holds_end(a, hold);
+		delegations_end(a, hold);
 	else
-		holds_did(a, hold, a->command->offset + parts);
+		delegations_did(a, hold, a->command->offset + parts);
 	return RFS_ERR_OK;
 }
 
@@ -195,7 +195,7 @@ enum rfs_err batch_run(struct apply *a)
 						 command->session, &done);
 
 	if (err == RFS_ERR_HOLD_LOST && (command->flags & COMMAND_HOLD_END))
-		holds_give_back(a, command->target, command->session);
+		delegations_give_back(a, command->target, command->session);
 	if (err != RFS_ERR_OK)
 		return err;
 	/* Sent again, perhaps under another seq, by a client that had no
@@ -211,7 +211,7 @@ enum rfs_err batch_run(struct apply *a)
 		      ? run_part(a, &part)
 		      : RFS_ERR_INVALID;
 	if (a->result->wait) {
-		holds_did(a, command->target, command->offset + a->part);
+		delegations_did(a, command->target, command->offset + a->part);
 		return err;
 	}
 	if (err != RFS_ERR_OK)

@@ -1,5 +1,5 @@
 /* Several commands in one entry of the log: what a client did under a hold
- * (holds.h), in order.
+ * (delegations.h), in order.
  *
  * The data of a COMMAND_BATCH is a row of parts:
  *
@@ -10,7 +10,7 @@
  * acknowledged it already, so the first part that fails ends the batch, and the
  * hold takes no more: nothing may happen after something that did not.
  *
- * A batch without parts renews the holder's lease (holds.h).
+ * A batch without parts renews the holder's lease (delegations.h).
  */
 #ifndef RAFTFS_STORAGED_CORE_BATCH_H
 #define RAFTFS_STORAGED_CORE_BATCH_H

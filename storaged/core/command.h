@@ -135,7 +135,7 @@ enum command_op {
 	 * file there (and its mode, if set_mask says so), in one step. */
 	COMMAND_PUT = 45,
 
-	/* Files that are open without a pin: keepers.h. */
+	/* Files that are open without a pin: orphan_acks.h. */
 	/* [target: log index] This session has pinned everything it has open
 	 * that lost its last name up to this index. No seq. INVALID: the index
 	 * is not applied yet, or the session does not keep files open. */
@@ -186,7 +186,7 @@ enum command_op {
 	 * NOENT: it had no part in the file's locks. LOCKED */
 	COMMAND_LOCK_RESET = 63,
 
-	/* Holds: holds.h. */
+	/* Holds: delegations.h. */
 	/* [ino: a directory, target: the hold that it joins, or 0 for a new one,
 	 * offset: only names after this cookie] -> value = the cookie to go on
 	 * after, 0: that was all. A new hold is numbered by the entry's index.
@@ -294,7 +294,7 @@ struct command_source {
 	uint64_t chunk;
 };
 
-/* The user whose rights decide whether a command may be done: rights.h. All
+/* The user whose rights decide whether a command may be done: permissions.h. All
  * zero for root, who may do everything; root's commands do not carry it. */
 struct command_user {
 	uint32_t uid;

@@ -35,9 +35,9 @@ static enum rfs_err run(struct apply *a)
 	}
 }
 
-enum rfs_err rehearse(struct kv *kv, const struct rehearsal *what,
-		      struct freed *freed, struct store_result *result,
-		      struct store_effects *effects)
+enum rfs_err local_apply(struct kv *kv, const struct rehearsal *what,
+			 struct freed *freed, struct machine_result *result,
+			 struct machine_effects *effects)
 {
 	struct apply a = {
 		.kv = kv,

@@ -1,6 +1,7 @@
-/* A command on a client's own copy of what it holds (holds.h): the rules of the
- * state machine, without sessions and without a log. What a client answered by
- * them, the cluster comes to as well when the command arrives in a batch.
+/* A command on a client's own copy of what it holds (delegations.h): the rules
+ * of the state machine, without sessions and without a log. What a client
+ * answered by them, the cluster comes to as well when the command arrives in a
+ * batch.
  */
 #ifndef RAFTFS_STORAGED_CORE_LOCAL_APPLY_H
 #define RAFTFS_STORAGED_CORE_LOCAL_APPLY_H
@@ -18,9 +19,8 @@ struct rehearsal {
  * the work, zero at first; its chunks are the caller's to free. result and
  * effects: as of store_apply(). OK: the command was carried out, or refused by
  * result->err. Else the copy is of no use any more. */
-RFS_MUST_USE enum rfs_err rehearse(struct kv *kv, const struct rehearsal *what,
-				   struct freed *freed,
-				   struct store_result *result,
-				   struct store_effects *effects);
+RFS_MUST_USE enum rfs_err
+local_apply(struct kv *kv, const struct rehearsal *what, struct freed *freed,
+	    struct machine_result *result, struct machine_effects *effects);
 
 #endif

@@ -26,7 +26,7 @@
 #include "storaged/core/session/sessions.h"
 #include "storaged/core/tree/xattr.h"
 
-struct store {
+struct machine {
 	struct command command; /* the one being applied */
 	struct command part;	/* and the part of it, if it is a batch */
 	struct freed freed;
@@ -34,9 +34,9 @@ struct store {
 	struct journal *journal;
 };
 
-enum rfs_err store_new(struct store **store)
+enum rfs_err store_new(struct machine **store)
 {
-	struct store *made = calloc(1, sizeof(*made));
+	struct machine *made = calloc(1, sizeof(*made));
 
 	if (!made)
 		return RFS_ERR_NOMEM;
@@ -44,7 +44,7 @@ enum rfs_err store_new(struct store **store)
 	return RFS_ERR_OK;
 }
 
-void store_free(struct store *store)
+void machine_free(struct machine *store)
 {
 	if (!store)
 		return;
@@ -52,7 +52,7 @@ void store_free(struct store *store)
 	free(store);
 }
 
-void store_set_journal(struct store *store, struct journal *journal)
+void machine_set_journal(struct machine *store, struct journal *journal)
 {
 	store->journal = journal;
 }
@@ -70,8 +70,8 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_RENEW_SESSION] = sessions_renew,
 	[COMMAND_CLOSE_SESSION] = sessions_close,
 	[COMMAND_EXPIRE_SESSIONS] = sessions_expire,
-	[COMMAND_GRANT] = grants_make,
-	[COMMAND_EXPIRE_GRANT] = grants_expire,
+	[COMMAND_GRANT] = id_ranges_make,
+	[COMMAND_EXPIRE_GRANT] = id_ranges_expire,
 	[COMMAND_CREATE] = namespace_make,
 	[COMMAND_MKDIR] = namespace_make,
 	[COMMAND_MKNOD] = namespace_make,
@@ -88,7 +88,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_RELEASE] = orphans_release,
 	[COMMAND_FALLOCATE] = content_fallocate,
 	[COMMAND_PUT] = namespace_put,
-	[COMMAND_SETTLE] = keepers_settle,
+	[COMMAND_SETTLE] = orphan_acks_settle,
 	[COMMAND_OPEN_KEEPER] = sessions_open,
 	[COMMAND_SET_QUOTA] = quota_set,
 	[COMMAND_END_SESSION] = sessions_end,
@@ -101,11 +101,11 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_LOCK_BORROW] = locks_borrow,
 	[COMMAND_LOCK_RETURN] = locks_return,
 	[COMMAND_LOCK_RESET] = locks_reset,
-	[COMMAND_HOLD] = holds_take,
-	[COMMAND_HOLD_NUMBERS] = holds_take_numbers,
+	[COMMAND_HOLD] = delegations_take,
+	[COMMAND_HOLD_NUMBERS] = delegations_take_numbers,
 	[COMMAND_BATCH] = batch_run,
-	[COMMAND_HOLD_RECALL] = holds_recall,
-	[COMMAND_HOLD_LEASED] = holds_take,
+	[COMMAND_HOLD_RECALL] = delegations_recall,
+	[COMMAND_HOLD_LEASED] = delegations_take,
 	[COMMAND_SET_ACL] = privileges_set,
 	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,
 	[COMMAND_COPY] = content_copy,
@@ -124,7 +124,7 @@ static enum rfs_err run_as_is(struct apply *a)
 
 	if (err)
 		return err;
-	notes_command(a);
+	journal_write_command(a);
 	compact_note(a);
 	return RFS_ERR_OK;
 }
@@ -179,7 +179,7 @@ static void run_command(struct apply *a)
 
 /* Entries follow one another, and so does their time (F6). */
 static enum rfs_err check_next(const struct meta *meta,
-			       const struct store_entry *entry)
+			       const struct machine_entry *entry)
 {
 	if (entry->index != meta->applied_index + 1)
 		return RFS_ERR_INVALID;
@@ -196,7 +196,7 @@ static void end_history(struct apply *a, struct undo_writer *undo, bool idle)
 	a->effects->loosened |= a->meta.history.moment_count < moment_count;
 }
 
-static void apply_entry(struct apply *a, const struct store_entry *entry,
+static void apply_entry(struct apply *a, const struct machine_entry *entry,
 			enum rfs_err decoded, struct undo_writer *undo)
 {
 	bool idle = a->command->op == COMMAND_NOOP;
@@ -207,7 +207,7 @@ static void apply_entry(struct apply *a, const struct store_entry *entry,
 	if (entry->part == 0)
 		entrytime_advance(a, entry);
 	if (entry->part == 0 && entry->epoch != a->meta.epoch)
-		holds_enter_epoch(a);
+		delegations_enter_epoch(a);
 	a->file_ns = units_add_sat(entry->ts_ns, a->meta.filetime.shift_ns);
 	if (a->journal && entry->part == 0)
 		journal_begin(a->journal, entry->index - 1, entry->index);
@@ -230,7 +230,7 @@ static void apply_entry(struct apply *a, const struct store_entry *entry,
 	orphans_reap(a, idle ? ORPHANS_REAP_IDLE : ORPHANS_REAP_BUSY);
 	reap_some(a, idle);
 	locks_reap(a, 1);
-	holds_reap(a);
+	delegations_reap(a);
 	if (has_history)
 		end_history(a, undo, idle);
 
@@ -246,11 +246,11 @@ static void apply_entry(struct apply *a, const struct store_entry *entry,
 }
 
 /* The command of an entry; an entry without one is a NOOP. */
-static enum rfs_err entry_decode(const struct store_entry *entry,
+static enum rfs_err entry_decode(const struct machine_entry *entry,
 				 struct command *command)
 {
 	if (entry->command.bytes == 0) {
-		*command = (struct command){ .op = COMMAND_NOOP };
+		*command = (struct command){.op = COMMAND_NOOP};
 		return RFS_ERR_OK;
 	}
 	return command_decode(entry->command.data, entry->command.bytes,
@@ -302,10 +302,10 @@ static const struct kv_ops look_ops = {
 
 enum rfs_err store_foresee(struct kv *kv, const struct command *command)
 {
-	struct kv look = { .ops = &look_ops, .txn = kv };
-	struct store_effects effects = { .changed_count = 0 };
-	struct store_result result = { .err = RFS_ERR_OK };
-	struct freed freed = { .count = 0 };
+	struct kv look = {.ops = &look_ops, .txn = kv};
+	struct machine_effects effects = {.changed_count = 0};
+	struct machine_result result = {.err = RFS_ERR_OK};
+	struct freed freed = {.count = 0};
 	struct apply a = {
 		.kv = &look,
 		.command = command,
@@ -338,10 +338,10 @@ enum rfs_err store_foresee(struct kv *kv, const struct command *command)
 
 /* ---- applying -------------------------------------------------------- */
 
-enum rfs_err store_apply(struct store *store, struct kv *kv,
-			 const struct store_entry *entry,
-			 struct store_result *result,
-			 struct store_effects *effects)
+enum rfs_err store_apply(struct machine *store, struct kv *kv,
+			 const struct machine_entry *entry,
+			 struct machine_result *result,
+			 struct machine_effects *effects)
 {
 	struct apply a = {
 		.kv = kv,

@@ -3,7 +3,7 @@
  *
  * Everything is in the key-value transaction: the tree, the extents, sessions
  * with their recorded answers, grants, and how far the log was applied (F5).
- * Outside it a struct store keeps only scratch memory, so a transaction that
+ * Outside it a struct machine keeps only scratch memory, so a transaction that
  * was aborted leaves nothing to undo, and one store may serve any state.
  *
  * Data lives in chunks, named by an id that is never used twice and whose
@@ -28,24 +28,24 @@
 #include "storaged/core/journal/journal.h"
 #include "storaged/core/record/kv.h"
 
-#define STORE_CHUNK_INLINE (UINT64_C(1) << 63)
-#define STORE_CHANGED_MAX  64u
-#define STORE_NAMES_MAX	   2u
-#define STORE_DIRS_MAX	   2u
-#define STORE_PART_SHIFT   48 /* of the part in a cookie */
-#define STORE_INDEX_MASK   ((UINT64_C(1) << STORE_PART_SHIFT) - 1)
+#define MACHINE_CHUNK_INLINE (UINT64_C(1) << 63)
+#define MACHINE_CHANGED_MAX  64u
+#define MACHINE_NAMES_MAX    2u
+#define MACHINE_DIRS_MAX     2u
+#define MACHINE_PART_SHIFT   48 /* of the part in a cookie */
+#define MACHINE_INDEX_MASK   ((UINT64_C(1) << MACHINE_PART_SHIFT) - 1)
 
 /* A sequence number may run at most this far ahead of acked_below. */
-#define STORE_SESSION_WINDOW 4096u
+#define MACHINE_SESSION_WINDOW 4096u
 
 /* A committed entry. command is empty for entries that are no command of ours
  * (a term's first entry, a lease extension): only "applied" moves. */
-struct store_entry {
+struct machine_entry {
 	uint64_t index;
 	uint64_t term;
 	uint64_t epoch;
 	int64_t ts_ns;
-	bool members; /* it changes who is in the cluster; no command */
+	bool members;	      /* it changes who is in the cluster; no command */
 	struct bytes command; /* image by command_encode() */
 	/* Of a BATCH, which is applied part by part: 0 at first, then what
 	 * effects.next_part and .next_at said. */
@@ -54,43 +54,43 @@ struct store_entry {
 };
 
 /* Why a command was HELD, if no hold is the reason: bounds.h. */
-enum store_wait {
-	STORE_WAIT_NONE = 0,
-	STORE_WAIT_REMAP, /* each try does a step of that work */
-	STORE_WAIT_ROOM,  /* in a quota */
+enum machine_wait {
+	MACHINE_WAIT_NONE = 0,
+	MACHINE_WAIT_REMAP, /* each try does a step of that work */
+	MACHINE_WAIT_ROOM,  /* in a quota */
 };
 
 /* The answer. Of a retry: the first answer, with duplicate set. */
-struct store_result {
+struct machine_result {
 	enum rfs_err err;
 	enum command_op op; /* NOOP when the image was malformed */
-	uint64_t session; /* whose answer it is; 0: nobody's */
+	uint64_t session;   /* whose answer it is; 0: nobody's */
 	uint64_t seq;
 	uint64_t raft_index; /* of the entry that took effect, and when */
 	int64_t ts_ns;
 	int64_t time_ns; /* in cluster time; of a retry, by the present shift */
-	enum store_wait wait;
+	enum machine_wait wait;
 	bool duplicate;
 	bool existed; /* CREATE, PUT: the name was there */
 	bool has_attr;
 	struct inode attr; /* the subject, after the change */
-	uint64_t value; /* session, first chunk id, or offset: per op */
+	uint64_t value;	   /* session, first chunk id, or offset: per op */
 	/* WRITE: the version that the file had before. Not of a retry. */
 	uint64_t previous_version;
 	/* Directories whose names changed, after the change. Not of a retry. */
-	struct inode dirs[STORE_DIRS_MAX];
+	struct inode dirs[MACHINE_DIRS_MAX];
 	size_t dir_count;
 };
 
 /* Data to keep under this id, verified against sha256 by the host first. */
-struct store_chunk {
+struct machine_chunk {
 	uint64_t chunk;
 	struct bytes data; /* a view into the entry */
 	uint8_t sha256[COMMAND_HASH_BYTES];
 };
 
 /* A range of the extents of one content: chunkmap.h. */
-struct store_range {
+struct machine_range {
 	uint64_t map; /* 0: none */
 	uint64_t from;
 	uint64_t to;
@@ -99,11 +99,12 @@ struct store_range {
 /* Duties of the host, in this order: store, commit the transaction, then the
  * rest.  All of it may be repeated by a replay.  Arrays belong to the store,
  * valid until its next apply. */
-struct store_effects {
+struct machine_effects {
 	bool replayed; /* index was applied before: nothing done, no result */
 
-	/* The entry is a BATCH and goes on: apply it again, from this part on, in
-	 * the same transaction. Until then there is no result. 0: it is done. */
+	/* The entry is a BATCH and goes on: apply it again, from this part on,
+	 * in the same transaction. Until then there is no result. 0: it is
+	 * done. */
 	uint32_t next_part;
 	size_t next_at;
 
@@ -120,7 +121,7 @@ struct store_effects {
 	bool time_shifted;
 
 	bool has_stored;
-	struct store_chunk stored;
+	struct machine_chunk stored;
 
 	/* No longer named by any file. A state restored from an older
 	 * checkpoint may still name them until it has caught up: delete them
@@ -128,9 +129,10 @@ struct store_effects {
 	const uint64_t *freed;
 	size_t freed_count;
 
-	/* For compaction (agenda.h). Extents of this range were cut or added. */
-	struct store_range reshaped;
-	struct store_range remapped; /* the same, by work left from earlier */
+	/* For compaction (agenda.h). Extents of this range were cut or added.
+	 */
+	struct machine_range reshaped;
+	struct machine_range remapped; /* the same, by work left from earlier */
 	/* A chunk that stays lost a user, or a moment is gone. */
 	bool loosened;
 
@@ -144,7 +146,7 @@ struct store_effects {
 	uint64_t locks_ino;
 
 	/* Inodes whose attributes, content or names changed: for caches. */
-	uint64_t changed[STORE_CHANGED_MAX];
+	uint64_t changed[MACHINE_CHANGED_MAX];
 	size_t changed_count;
 
 	/* Names that came, went or mean another inode now: for caches. Views
@@ -152,18 +154,18 @@ struct store_effects {
 	struct store_name {
 		uint64_t dir;
 		struct bytes name;
-	} names[STORE_NAMES_MAX];
+	} names[MACHINE_NAMES_MAX];
 	size_t name_count;
 };
 
-struct store;
+struct machine;
 
 /* NOMEM. Owned by the caller. */
-RFS_MUST_USE enum rfs_err store_new(struct store **store);
-void store_free(struct store *store); /* NULL may be given */
+RFS_MUST_USE enum rfs_err store_new(struct machine **store);
+void machine_free(struct machine *store); /* NULL may be given */
 
 /* From now on store_apply() records changes in this journal; it is borrowed. */
-void store_set_journal(struct store *store, struct journal *journal);
+void machine_set_journal(struct machine *store, struct journal *journal);
 
 /* Apply the entry inside a write transaction that nobody else uses.
  *
@@ -188,20 +190,20 @@ void store_set_journal(struct store *store, struct journal *journal);
  *                 last change of the members, or base_version is past: nothing
  *                 was done, not recorded; make the command anew and
  *                 propose it under the same seq;
- *     HELD        another session holds what it concerns (holds.h): as BUSY,
- *                 but the command may stay as it is;
- *     the rest    as POSIX has it, recorded as the answer to this seq.
+ *     HELD        another session holds what it concerns (delegations.h): as
+ * BUSY, but the command may stay as it is; the rest    as POSIX has it,
+ * recorded as the answer to this seq.
  */
-RFS_MUST_USE enum rfs_err store_apply(struct store *store, struct kv *kv,
-				      const struct store_entry *entry,
-				      struct store_result *result,
-				      struct store_effects *effects);
+RFS_MUST_USE enum rfs_err store_apply(struct machine *store, struct kv *kv,
+				      const struct machine_entry *entry,
+				      struct machine_result *result,
+				      struct machine_effects *effects);
 
 /* Would the rights of its user refuse this command now? ACCESS, PERM, DENIED:
  * yes. OK: no, or another error would come first, or it was answered before.
- * For a refusal before any data is stored; what counts is the state in which the
- * command is applied. Changes nothing; kv may be a read transaction. Content may
- * be missing. Else: the state cannot be read. */
+ * For a refusal before any data is stored; what counts is the state in which
+ * the command is applied. Changes nothing; kv may be a read transaction.
+ * Content may be missing. Else: the state cannot be read. */
 RFS_MUST_USE enum rfs_err store_foresee(struct kv *kv,
 					const struct command *command);
 

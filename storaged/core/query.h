@@ -105,7 +105,7 @@ query_listxattr(struct kv *kv, uint64_t ino,
 		bool (*each)(void *ctx, struct bytes name), void *ctx);
 
 /* What the state says about a chunk id.  A chunk that a node holds and that is
- * UNKNOWN may be deleted there (as store_effects.freed). */
+ * UNKNOWN may be deleted there (as machine_effects.freed). */
 enum query_chunk_state {
 	QUERY_CHUNK_UNKNOWN = 0, /* named by nothing, and never will be again */
 	QUERY_CHUNK_GRANTED = 1, /* may still be named: keep what arrives */
@@ -144,7 +144,7 @@ query_sessions(struct kv *kv,
 RFS_MUST_USE enum rfs_err query_session(struct kv *kv, uint64_t session,
 					struct query_session *answer);
 
-/* Up to which index a session that keeps files open has settled: keepers.h.
+/* Up to which index a session that keeps files open has settled: orphan_acks.h.
  * NOENT: it is none. */
 RFS_MUST_USE enum rfs_err query_settled(struct kv *kv, uint64_t session,
 					uint64_t *index);

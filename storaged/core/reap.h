@@ -1,4 +1,4 @@
-/* Every entry does a little of the work that earlier ones left (trash.h). */
+/* Every entry does a little of the work that earlier ones left (deferred.h). */
 #ifndef RAFTFS_STORAGED_CORE_REAP_H
 #define RAFTFS_STORAGED_CORE_REAP_H
 

@@ -13,13 +13,13 @@
 #include "storaged/core/query.h"
 #include "storaged/data/fetch.h"
 
-#define TURN_SEC       0.05
-#define IDLE_SEC       1.0 /* less than NAMED_WAIT_NS */
-#define STEP_CHUNKS    512 /* looked at in one turn of the walk, */
-#define STEP_NS	       (5 * NS_PER_MS) /* or so long: a look may need the disk */
-#define FETCHES_MAX    16
-#define NAMED_WAIT_NS  (2 * NS_PER_SEC)
-#define RETRY_WAIT_NS  (10 * NS_PER_SEC)
+#define TURN_SEC      0.05
+#define IDLE_SEC      1.0	      /* less than NAMED_WAIT_NS */
+#define STEP_CHUNKS   512	      /* looked at in one turn of the walk, */
+#define STEP_NS	      (5 * NS_PER_MS) /* or so long: a look may need the disk */
+#define FETCHES_MAX   16
+#define NAMED_WAIT_NS (2 * NS_PER_SEC)
+#define RETRY_WAIT_NS (10 * NS_PER_SEC)
 
 struct named {
 	struct command_piece piece;
@@ -39,7 +39,7 @@ struct backfill {
 	uint64_t end; /* chunks from here on came after the walk began */
 	bool at_end;
 	uint64_t unkept; /* when the walk began */
-	uint32_t seen; /* in this turn */
+	uint32_t seen;	 /* in this turn */
 	int64_t turn_raw_ns;
 	uint64_t missing; /* in this walk, or the last; and of those: */
 	uint64_t fetched;
@@ -48,15 +48,15 @@ struct backfill {
 	int64_t walk_not_before_ns;
 	bool again;
 	bool incomplete; /* a chunk was missing, and no walk found all since */
-	bool caught_up; /* a walk sees all that was named before it */
+	bool caught_up;	 /* a walk sees all that was named before it */
 	bool whole;
 	bool peer_came; /* since the walk began */
 };
 
 static bool is_here(struct storaged *s, uint64_t chunk)
 {
-	return chunk & STORE_CHUNK_INLINE ? packs_has(s->packs, chunk)
-					  : chunks_has(s->chunks, chunk);
+	return chunk & MACHINE_CHUNK_INLINE ? packs_has(s->packs, chunk)
+					    : chunks_has(s->chunks, chunk);
 }
 
 static void grow(struct backfill *b)
@@ -78,8 +78,7 @@ void backfill_named(struct backfill *b, const struct command_piece *piece)
 	if (b->count == b->capacity)
 		grow(b);
 	b->ring[(b->first + b->count++) & (b->capacity - 1)] = (struct named){
-		.piece = *piece, .due_raw_ns = clock_raw_ns() + NAMED_WAIT_NS
-	};
+		.piece = *piece, .due_raw_ns = clock_raw_ns() + NAMED_WAIT_NS};
 }
 
 /* A new walk finds the chunks that could not be fetched. */
@@ -174,11 +173,11 @@ static void set_whole(struct backfill *b, bool whole)
 	if (whole == b->whole)
 		return;
 	b->whole = whole;
-	consensus_set_filling(b->s->consensus, !whole);
+	raftd_link_set_filling(b->s->consensus, !whole);
 }
 
-/* A chunk that none of them has will not be found by a later walk either, unless
- * a node returns with it: do not wait for ever. */
+/* A chunk that none of them has will not be found by a later walk either,
+ * unless a node returns with it: do not wait for ever. */
 static bool enough_were_asked(const struct backfill *b)
 {
 	const struct members *members = &b->s->members;
@@ -248,12 +247,12 @@ static bool may_walk(struct backfill *b)
 	return members->count == 1;
 }
 
-/* Data in a log entry is kept when the entry is applied. A walk that also looked
- * at what clients write meanwhile would never end, and the node would never
- * count as whole. */
+/* Data in a log entry is kept when the entry is applied. A walk that also
+ * looked at what clients write meanwhile would never end, and the node would
+ * never count as whole. */
 static uint64_t end_now(const struct backfill *b)
 {
-	return STORE_CHUNK_INLINE | (state_applied(b->s->state) + 1) << 8;
+	return MACHINE_CHUNK_INLINE | (state_applied(b->s->state) + 1) << 8;
 }
 
 static void begin_walk(struct backfill *b)

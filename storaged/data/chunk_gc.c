@@ -15,7 +15,7 @@ struct freed {
 	uint32_t bytes; /* at most */
 };
 
-struct reclaim {
+struct chunk_gc {
 	struct storaged *s;
 	struct freed *list;
 	size_t count;
@@ -33,7 +33,7 @@ struct reclaim {
 /* A batch of large chunks on its way to a worker. */
 struct removal {
 	struct work work;
-	struct reclaim *reclaim;
+	struct chunk_gc *reclaim;
 	uint64_t *chunks;
 	size_t count;
 	uint64_t removed_bytes;
@@ -42,7 +42,7 @@ struct removal {
 /* Lists the files on a worker, then judges files and packs a slice a turn. */
 struct sweep {
 	struct work work;
-	struct reclaim *reclaim;
+	struct chunk_gc *reclaim;
 	uint64_t *chunks;
 	size_t count;
 	size_t capacity;
@@ -60,9 +60,9 @@ struct sweep {
 static void on_letting_go(struct ev_loop *loop, struct ev_timer *timer,
 			  int events);
 
-struct reclaim *reclaim_new(struct storaged *s)
+struct chunk_gc *chunk_gc_new(struct storaged *s)
 {
-	struct reclaim *r = calloc(1, sizeof(*r));
+	struct chunk_gc *r = calloc(1, sizeof(*r));
 
 	if (!r)
 		return NULL;
@@ -74,22 +74,22 @@ struct reclaim *reclaim_new(struct storaged *s)
 	return r;
 }
 
-uint64_t reclaim_waiting(const struct reclaim *r)
+uint64_t chunk_gc_waiting(const struct chunk_gc *r)
 {
 	return r->count - (r->judged - r->kept);
 }
 
-uint64_t reclaim_waiting_bytes(const struct reclaim *r)
+uint64_t chunk_gc_waiting_bytes(const struct chunk_gc *r)
 {
 	return r->waiting_bytes;
 }
 
-uint64_t reclaim_file_bytes(const struct reclaim *r)
+uint64_t chunk_gc_file_bytes(const struct chunk_gc *r)
 {
 	return r->file_bytes;
 }
 
-void reclaim_count_file(struct reclaim *r, int64_t bytes)
+void chunk_gc_count_file(struct chunk_gc *r, int64_t bytes)
 {
 	if (bytes < 0 && r->file_bytes < (uint64_t)-bytes)
 		r->file_bytes = 0;
@@ -97,23 +97,22 @@ void reclaim_count_file(struct reclaim *r, int64_t bytes)
 		r->file_bytes += (uint64_t)bytes;
 }
 
-void reclaim_freed(struct reclaim *r, uint64_t chunk, uint64_t index)
+void chunk_gc_freed(struct chunk_gc *r, uint64_t chunk, uint64_t index)
 {
 	if (r->count == r->capacity) {
 		size_t capacity = r->capacity * 2 + 256;
-		struct freed *list =
-			realloc(r->list, capacity * sizeof(*list));
+		struct freed *list = realloc(r->list, capacity * sizeof(*list));
 
 		if (!list)
 			return; /* garbage until the next sweep */
 		r->list = list;
 		r->capacity = capacity;
 	}
-	const uint32_t bytes = chunk & STORE_CHUNK_INLINE
+	const uint32_t bytes = chunk & MACHINE_CHUNK_INLINE
 				       ? packs_record_bytes(r->s->packs, chunk)
 				       : COMMAND_CHUNK_MAX_BYTES;
 
-	r->list[r->count++] = (struct freed){ chunk, index, bytes };
+	r->list[r->count++] = (struct freed){chunk, index, bytes};
 	r->waiting_bytes += bytes;
 }
 
@@ -125,8 +124,8 @@ static bool is_unknown(struct kv *kv, uint64_t chunk)
 	       answer.state == QUERY_CHUNK_UNKNOWN;
 }
 
-void reclaim_expired(struct reclaim *r, uint64_t first, uint64_t count,
-		     uint64_t index)
+void chunk_gc_expired(struct chunk_gc *r, uint64_t first, uint64_t count,
+		      uint64_t index)
 {
 	struct kv kv;
 
@@ -135,7 +134,7 @@ void reclaim_expired(struct reclaim *r, uint64_t first, uint64_t count,
 	for (uint64_t i = 0; i < count; i++)
 		if (chunks_has(r->s->chunks, first + i) &&
 		    is_unknown(&kv, first + i))
-			reclaim_freed(r, first + i, index);
+			chunk_gc_freed(r, first + i, index);
 	state_end_read(r->s->state, &kv);
 }
 
@@ -159,12 +158,12 @@ static void removal_done(struct work *work)
 {
 	struct removal *removal = (struct removal *)work;
 
-	reclaim_count_file(removal->reclaim, -(int64_t)removal->removed_bytes);
+	chunk_gc_count_file(removal->reclaim, -(int64_t)removal->removed_bytes);
 	free(removal->chunks);
 	free(removal);
 }
 
-static void remove_files(struct reclaim *r, const uint64_t *chunks,
+static void remove_files(struct chunk_gc *r, const uint64_t *chunks,
 			 size_t count)
 {
 	struct removal *removal = calloc(1, sizeof(*removal));
@@ -181,14 +180,13 @@ static void remove_files(struct reclaim *r, const uint64_t *chunks,
 	memcpy(removal->chunks, chunks, count * sizeof(*chunks));
 	removal->count = count;
 	removal->reclaim = r;
-	removal->work = (struct work){ .run = removal_run,
-				       .done = removal_done };
+	removal->work = (struct work){.run = removal_run, .done = removal_done};
 	work_submit(r->s->pool, &removal->work);
 }
 
 /* Asked once more before it is final: the state that is durable now must not
  * know the chunk. False: it stays on the list. */
-static bool let_go(struct reclaim *r, struct kv *kv, const struct freed *freed,
+static bool let_go(struct chunk_gc *r, struct kv *kv, const struct freed *freed,
 		   uint64_t *files, size_t *file_count)
 {
 	if (freed->index > r->durable_index || freed->index > r->held_index)
@@ -198,7 +196,7 @@ static bool let_go(struct reclaim *r, struct kv *kv, const struct freed *freed,
 		log_warn("chunk %016" PRIx64
 			 " was freed but still has a record",
 			 freed->chunk);
-	else if (freed->chunk & STORE_CHUNK_INLINE)
+	else if (freed->chunk & MACHINE_CHUNK_INLINE)
 		packs_delete(r->s->packs, freed->chunk);
 	else
 		files[(*file_count)++] = freed->chunk;
@@ -207,7 +205,7 @@ static bool let_go(struct reclaim *r, struct kv *kv, const struct freed *freed,
 
 /* A slice of the list: what is before `kept` stays, what is from `judged` on
  * has not been looked at. True once all was. */
-static bool let_slice_go(struct reclaim *r)
+static bool let_slice_go(struct chunk_gc *r)
 {
 	uint64_t files[SLICE];
 	size_t file_count = 0;
@@ -239,19 +237,19 @@ static void on_letting_go(struct ev_loop *loop, struct ev_timer *timer,
 		ev_timer_stop(loop, timer);
 }
 
-void reclaim_hold(struct reclaim *r, uint64_t index)
+void chunk_gc_hold(struct chunk_gc *r, uint64_t index)
 {
 	r->held_index = index;
 }
 
-bool reclaim_is_held(const struct reclaim *r)
+bool chunk_gc_is_held(const struct chunk_gc *r)
 {
 	return r->held_index != UINT64_MAX;
 }
 
 /* Further ones while a list is being judged count for the rest of it; the next
  * checkpoint looks at those that stayed. */
-void reclaim_checkpoint(struct reclaim *r, uint64_t index)
+void chunk_gc_checkpoint(struct chunk_gc *r, uint64_t index)
 {
 	r->durable_index = index;
 	if (ev_is_active(&r->letting_go))
@@ -290,18 +288,18 @@ static void sweep_run(struct work *work)
 static void judge(void *ctx, uint64_t chunk)
 {
 	struct sweep *sweep = ctx;
-	struct reclaim *r = sweep->reclaim;
+	struct chunk_gc *r = sweep->reclaim;
 
 	if (!is_unknown(sweep->kv, chunk))
 		return;
 	sweep->found++;
-	reclaim_freed(r, chunk, state_applied(r->s->state));
+	chunk_gc_freed(r, chunk, state_applied(r->s->state));
 }
 
 /* True once everything was looked at. */
 static bool judge_slice(struct sweep *sweep)
 {
-	struct reclaim *r = sweep->reclaim;
+	struct chunk_gc *r = sweep->reclaim;
 	size_t end = sweep->judged + SLICE;
 
 	if (sweep->judged < sweep->count) {
@@ -315,7 +313,7 @@ static bool judge_slice(struct sweep *sweep)
 
 static void sweep_end(struct sweep *sweep)
 {
-	struct reclaim *r = sweep->reclaim;
+	struct chunk_gc *r = sweep->reclaim;
 
 	if (sweep->found > 0)
 		log_info("sweep: found %zu chunks that no file uses",
@@ -329,7 +327,7 @@ static void sweep_end(struct sweep *sweep)
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct sweep *sweep = timer->data;
-	struct reclaim *r = sweep->reclaim;
+	struct chunk_gc *r = sweep->reclaim;
 	struct kv kv;
 
 	(void)loop;
@@ -353,7 +351,7 @@ static void sweep_listed(struct work *work)
 	ev_timer_start(sweep->reclaim->s->loop, &sweep->turn);
 }
 
-void reclaim_sweep(struct reclaim *r)
+void chunk_gc_sweep(struct chunk_gc *r)
 {
 	struct sweep *sweep = r->sweep ? NULL : calloc(1, sizeof(*sweep));
 
@@ -362,11 +360,11 @@ void reclaim_sweep(struct reclaim *r)
 	r->sweep = sweep;
 	sweep->reclaim = r;
 	ev_init(&sweep->turn, on_turn);
-	sweep->work = (struct work){ .run = sweep_run, .done = sweep_listed };
+	sweep->work = (struct work){.run = sweep_run, .done = sweep_listed};
 	work_submit(r->s->pool, &sweep->work);
 }
 
-void reclaim_free(struct reclaim *r)
+void chunk_gc_free(struct chunk_gc *r)
 {
 	if (!r)
 		return;

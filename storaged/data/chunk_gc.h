@@ -13,38 +13,38 @@
 
 #include "storaged/storaged.h"
 
-struct reclaim;
+struct chunk_gc;
 
-struct reclaim *reclaim_new(struct storaged *s);
-void reclaim_free(struct reclaim *reclaim);
+struct chunk_gc *chunk_gc_new(struct storaged *s);
+void chunk_gc_free(struct chunk_gc *reclaim);
 
 /* As state_events.freed and .expired. */
-void reclaim_freed(struct reclaim *reclaim, uint64_t chunk, uint64_t index);
-void reclaim_expired(struct reclaim *reclaim, uint64_t first, uint64_t count,
-		     uint64_t index);
+void chunk_gc_freed(struct chunk_gc *reclaim, uint64_t chunk, uint64_t index);
+void chunk_gc_expired(struct chunk_gc *reclaim, uint64_t first, uint64_t count,
+		      uint64_t index);
 
 /* A checkpoint at index is durable. */
-void reclaim_checkpoint(struct reclaim *reclaim, uint64_t index);
+void chunk_gc_checkpoint(struct chunk_gc *reclaim, uint64_t index);
 
 /* Keep chunks that were freed after index, until the next call; UINT64_MAX:
- * keep none. For views (view.h). */
-void reclaim_hold(struct reclaim *reclaim, uint64_t index);
+ * keep none. For views (backup_view.h). */
+void chunk_gc_hold(struct chunk_gc *reclaim, uint64_t index);
 
 /* Something is kept so: a checkpoint frees nothing until that ends. */
-bool reclaim_is_held(const struct reclaim *reclaim);
+bool chunk_gc_is_held(const struct chunk_gc *reclaim);
 
 /* Look through both stores for chunks the state does not know. Only once this
  * node has caught up with a read point: before, it may know too little. */
-void reclaim_sweep(struct reclaim *reclaim);
+void chunk_gc_sweep(struct chunk_gc *reclaim);
 
 /* Chunks that wait to go. */
-uint64_t reclaim_waiting(const struct reclaim *reclaim);
+uint64_t chunk_gc_waiting(const struct chunk_gc *reclaim);
 
 /* Their size; a chunk file counts as the largest that there can be. */
-uint64_t reclaim_waiting_bytes(const struct reclaim *reclaim);
+uint64_t chunk_gc_waiting_bytes(const struct chunk_gc *reclaim);
 
 /* Large chunks on this disk, as the sweep and the puts since counted them. */
-uint64_t reclaim_file_bytes(const struct reclaim *reclaim);
-void reclaim_count_file(struct reclaim *reclaim, int64_t bytes);
+uint64_t chunk_gc_file_bytes(const struct chunk_gc *reclaim);
+void chunk_gc_count_file(struct chunk_gc *reclaim, int64_t bytes);
 
 #endif

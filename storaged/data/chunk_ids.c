@@ -12,11 +12,13 @@
 #include "storaged/core/command.h"
 #include "storaged/log/submit.h"
 
-#define BLOCK_IDS     COMMAND_GRANT_MAX
-#define LOW_IDS	      256u
-#define BLOCK_LIFE_NS (6 * 3600 * NS_PER_SEC) /* the leader ends them at 24 h */
-#define SETTLE_NS     (60 * NS_PER_SEC) /* longer than any write's patience */
-#define SETTLING_MAX  64u
+#define BLOCK_IDS COMMAND_GRANT_MAX
+#define LOW_IDS	  256u
+#define BLOCK_LIFE_NS                                                          \
+	(6 * 3600 * NS_PER_SEC)	       /* the leader ends them at 24 h         \
+					*/
+#define SETTLE_NS    (60 * NS_PER_SEC) /* longer than any write's patience */
+#define SETTLING_MAX 64u
 
 struct block {
 	uint64_t first;
@@ -25,7 +27,7 @@ struct block {
 	int64_t since_raw_ns; /* granted; of a settling one: used up */
 };
 
-struct grants {
+struct chunk_ids {
 	struct storaged *s;
 	struct block current;
 	struct block reserve;
@@ -34,25 +36,25 @@ struct grants {
 	bool asking;
 };
 
-struct grants *grants_new(struct storaged *s)
+struct chunk_ids *chunk_ids_new(struct storaged *s)
 {
-	struct grants *grants = calloc(1, sizeof(*grants));
+	struct chunk_ids *grants = calloc(1, sizeof(*grants));
 
 	if (grants)
 		grants->s = s;
 	return grants;
 }
 
-void grants_free(struct grants *grants)
+void chunk_ids_free(struct chunk_ids *grants)
 {
 	free(grants);
 }
 
 static void on_granted(void *ctx, enum rfs_err err,
-		       const struct store_result *result)
+		       const struct machine_result *result)
 {
-	struct grants *grants = ctx;
-	struct block block = { 0 };
+	struct chunk_ids *grants = ctx;
+	struct block block = {0};
 
 	grants->asking = false;
 	if (err == RFS_ERR_OK)
@@ -70,11 +72,11 @@ static void on_granted(void *ctx, enum rfs_err err,
 		grants->reserve = block;
 }
 
-void grants_prepare(struct grants *grants)
+void chunk_ids_prepare(struct chunk_ids *grants)
 {
-	struct command command = { .op = COMMAND_GRANT,
-				   .node = storaged_self(grants->s),
-				   .length = BLOCK_IDS };
+	struct command command = {.op = COMMAND_GRANT,
+				  .node = storaged_self(grants->s),
+				  .length = BLOCK_IDS};
 
 	if (grants->asking || grants->reserve.count > 0)
 		return;
@@ -85,13 +87,13 @@ void grants_prepare(struct grants *grants)
 	submit_command(grants->s->submit, &command, on_granted, grants);
 }
 
-static void retire(struct grants *grants, struct block *block)
+static void retire(struct chunk_ids *grants, struct block *block)
 {
 	if (block->count == 0)
 		return;
 	block->since_raw_ns = clock_raw_ns();
 	grants->settling[grants->settling_next++ % SETTLING_MAX] = *block;
-	*block = (struct block){ 0 };
+	*block = (struct block){0};
 }
 
 static bool is_spent(const struct block *block)
@@ -100,14 +102,14 @@ static bool is_spent(const struct block *block)
 	       clock_raw_ns() - block->since_raw_ns > BLOCK_LIFE_NS;
 }
 
-enum rfs_err grants_take(struct grants *grants, uint64_t *chunk)
+enum rfs_err grants_take(struct chunk_ids *grants, uint64_t *chunk)
 {
 	if (is_spent(&grants->current)) {
 		retire(grants, &grants->current);
 		grants->current = grants->reserve;
-		grants->reserve = (struct block){ 0 };
+		grants->reserve = (struct block){0};
 	}
-	grants_prepare(grants);
+	chunk_ids_prepare(grants);
 	struct block *current = &grants->current;
 
 	if (current->count == 0 || is_spent(current))
@@ -117,13 +119,13 @@ enum rfs_err grants_take(struct grants *grants, uint64_t *chunk)
 	return RFS_ERR_OK;
 }
 
-void grants_forget(struct grants *grants)
+void chunk_ids_forget(struct chunk_ids *grants)
 {
 	retire(grants, &grants->current);
 	retire(grants, &grants->reserve);
 }
 
-bool grants_in_use(const struct grants *grants, uint64_t first)
+bool chunk_ids_in_use(const struct chunk_ids *grants, uint64_t first)
 {
 	int64_t now_ns = clock_raw_ns();
 

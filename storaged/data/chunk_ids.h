@@ -7,21 +7,22 @@
 
 #include "storaged/storaged.h"
 
-struct grants;
+struct chunk_ids;
 
-struct grants *grants_new(struct storaged *s);
-void grants_free(struct grants *grants);
+struct chunk_ids *chunk_ids_new(struct storaged *s);
+void chunk_ids_free(struct chunk_ids *grants);
 
 /* The next id. BUSY: none here now, more were asked for; come back soon. */
-RFS_MUST_USE enum rfs_err grants_take(struct grants *grants, uint64_t *chunk);
+RFS_MUST_USE enum rfs_err grants_take(struct chunk_ids *grants,
+				      uint64_t *chunk);
 
 /* Ask for a supply before the first write needs it. */
-void grants_prepare(struct grants *grants);
+void chunk_ids_prepare(struct chunk_ids *grants);
 
 /* Forget the supply (the state says it is not ours any more). */
-void grants_forget(struct grants *grants);
+void chunk_ids_forget(struct chunk_ids *grants);
 
 /* May ids of the grant that starts there still be used here? */
-bool grants_in_use(const struct grants *grants, uint64_t first);
+bool chunk_ids_in_use(const struct chunk_ids *grants, uint64_t first);
 
 #endif

@@ -146,7 +146,7 @@ static enum waste_need least_need(struct compactor *c)
 	const uint64_t reserve_bytes = s->config.storage.reserve_bytes;
 	const struct afford_node self = {
 		.answers = true,
-		.keeps_freed = reclaim_is_held(s->reclaim),
+		.keeps_freed = chunk_gc_is_held(s->reclaim),
 		.disk_full = s->disk_full,
 		.free_bytes = disk_free_bytes(chunks_dir_fd(s->chunks)),
 	};
@@ -208,7 +208,7 @@ static void end_rewrite(struct compactor *c, enum rfs_err err)
 }
 
 static void on_applied(void *ctx, enum rfs_err err,
-		       const struct store_result *result)
+		       const struct machine_result *result)
 {
 	struct compactor *c = ctx;
 
@@ -217,7 +217,7 @@ static void on_applied(void *ctx, enum rfs_err err,
 		return;
 	}
 	if (result->err == RFS_ERR_BUSY)
-		grants_forget(c->s->grants);
+		chunk_ids_forget(c->s->grants);
 	c->s->counters.compacted_bytes += result->value;
 	end_rewrite(c,
 		    result->err || result->value ? result->err : RFS_ERR_STALE);
@@ -339,7 +339,8 @@ static void drop_agenda(struct compactor *c)
 		c->phase = LOOKING;
 }
 
-void compactor_changes(struct compactor *c, const struct store_effects *effects)
+void compactor_changes(struct compactor *c,
+		       const struct machine_effects *effects)
 {
 	if (!c->agenda)
 		return;

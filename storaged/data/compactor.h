@@ -1,6 +1,7 @@
 /* Compaction: the leader rewrites windows of files that waste space or are slow
- * to read. core/compaction/agenda.h says which; this part reads them, stores the copy as
- * any write does, and proposes COMMAND_COMPACT, one window at a time.
+ * to read. core/compaction/agenda.h says which; this part reads them, stores
+ * the copy as any write does, and proposes COMMAND_COMPACT, one window at a
+ * time.
  */
 #ifndef RAFTFS_STORAGED_DATA_COMPACTOR_H
 #define RAFTFS_STORAGED_DATA_COMPACTOR_H
@@ -17,7 +18,7 @@ void compactor_free(struct compactor *compactor);
 
 /* As state_events.changes. */
 void compactor_changes(struct compactor *compactor,
-		       const struct store_effects *effects);
+		       const struct machine_effects *effects);
 
 /* Every second. */
 void compactor_tick(struct compactor *compactor);

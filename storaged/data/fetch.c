@@ -150,15 +150,14 @@ static void on_stored(struct put *put)
 	end_job(job, RFS_ERR_OK);
 }
 
-static void store_chunk(struct job *job)
+static void machine_chunk(struct job *job)
 {
 	struct storaged *s = job->fetch->s;
 
-	job->put.chunk = (struct chunk_put){ .id = job->chunk,
-					     .data = job->data,
-					     .bytes = job->bytes };
+	job->put.chunk = (struct chunk_put){
+		.id = job->chunk, .data = job->data, .bytes = job->bytes};
 	job->put.done = on_stored;
-	if (!(job->chunk & STORE_CHUNK_INLINE)) {
+	if (!(job->chunk & MACHINE_CHUNK_INLINE)) {
 		/* A whole but wrong copy would be refused as EXIST: the state
 		 * says what it must be, so it goes first. */
 		uint8_t sha256[HASH_BYTES];
@@ -204,7 +203,7 @@ static void check_done(struct work *work)
 	struct job *job = (struct job *)work;
 
 	if (job->checked == RFS_ERR_OK) {
-		store_chunk(job);
+		machine_chunk(job);
 		return;
 	}
 	log_warn("fetch: chunk %016" PRIx64 " came damaged from node %u",
@@ -229,7 +228,8 @@ static struct job *end_ask(struct ask *ask)
 	return job;
 }
 
-static void on_answer(void *ctx, enum rfs_err err, const void *data, size_t bytes)
+static void on_answer(void *ctx, enum rfs_err err, const void *data,
+		      size_t bytes)
 {
 	uint32_t node = ((struct ask *)ctx)->node;
 	struct job *job = end_ask(ctx);
@@ -254,7 +254,7 @@ static void on_answer(void *ctx, enum rfs_err err, const void *data, size_t byte
 	CHECK(job->data != NULL);
 	memcpy(job->data, data, bytes);
 	job->data_from = node;
-	job->work = (struct work){ .run = check_run, .done = check_done };
+	job->work = (struct work){.run = check_run, .done = check_done};
 	work_submit(job->fetch->s->pool, &job->work);
 }
 
@@ -266,9 +266,8 @@ static bool ask(struct job *job, struct holder *holder, bool relayed)
 	struct ask *ask = malloc(sizeof(*ask));
 
 	CHECK(ask != NULL);
-	*ask = (struct ask){ .next = job->asks,
-			     .job = job,
-			     .node = holder->node };
+	*ask = (struct ask){
+		.next = job->asks, .job = job, .node = holder->node};
 	enum rfs_err err =
 		relayed ? relay_get(s, holder->node, job->chunk, on_answer, ask)
 			: cluster_get(s->cluster, holder->node, job->chunk,
@@ -380,9 +379,8 @@ static struct job *find_or_make(struct fetch *fetch, uint64_t chunk,
 		return job;
 	struct waiter *waiter = malloc(sizeof(*waiter));
 	CHECK(waiter != NULL);
-	*waiter = (struct waiter){ .done = done,
-				   .ctx = ctx,
-				   .next = job->waiters };
+	*waiter =
+		(struct waiter){.done = done, .ctx = ctx, .next = job->waiters};
 	job->waiters = waiter;
 	return job;
 }

@@ -11,7 +11,7 @@
 #define SLICE_NS  (2 * NS_PER_MS)
 #define PAUSE_SEC 0.04
 
-struct lacking {
+struct missing {
 	struct storaged *s;
 	struct ev_timer next_slice; /* active while a count is under way */
 	uint64_t map;		    /* where it continues */
@@ -20,7 +20,7 @@ struct lacking {
 	uint64_t last_file_count;
 };
 
-static void count_slice(struct lacking *l, struct kv *kv)
+static void count_slice(struct missing *l, struct kv *kv)
 {
 	int64_t until_raw_ns = clock_raw_ns() + SLICE_NS;
 	struct chunkmap_extent extent;
@@ -42,7 +42,7 @@ static void count_slice(struct lacking *l, struct kv *kv)
 
 static void on_slice(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
-	struct lacking *l = timer->data;
+	struct missing *l = timer->data;
 	struct kv kv;
 
 	(void)loop;
@@ -53,7 +53,7 @@ static void on_slice(struct ev_loop *loop, struct ev_timer *timer, int events)
 	state_end_read(l->s->state, &kv);
 }
 
-uint64_t lacking_files(struct lacking *l, struct kv *kv)
+uint64_t missing_files(struct missing *l, struct kv *kv)
 {
 	if (!backfill_has_work(l->s->backfill)) {
 		ev_timer_stop(l->s->loop, &l->next_slice);
@@ -69,9 +69,9 @@ uint64_t lacking_files(struct lacking *l, struct kv *kv)
 						  : l->last_file_count;
 }
 
-struct lacking *lacking_new(struct storaged *s)
+struct missing *missing_new(struct storaged *s)
 {
-	struct lacking *l = calloc(1, sizeof(*l));
+	struct missing *l = calloc(1, sizeof(*l));
 
 	if (l == NULL)
 		return NULL;
@@ -81,7 +81,7 @@ struct lacking *lacking_new(struct storaged *s)
 	return l;
 }
 
-void lacking_free(struct lacking *l)
+void missing_free(struct missing *l)
 {
 	if (l != NULL)
 		ev_timer_stop(l->s->loop, &l->next_slice);

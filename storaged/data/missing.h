@@ -9,13 +9,13 @@
 #include "storaged/core/record/kv.h"
 #include "storaged/storaged.h"
 
-struct lacking;
+struct missing;
 
-struct lacking *lacking_new(struct storaged *s); /* NULL: out of memory */
-void lacking_free(struct lacking *lacking);	 /* may be NULL */
+struct missing *missing_new(struct storaged *s); /* NULL: out of memory */
+void missing_free(struct missing *lacking);	 /* may be NULL */
 
 /* The last count, or the one under way if that is higher. May begin a new one
  * in the read transaction kv; a small tree is counted at once. */
-uint64_t lacking_files(struct lacking *lacking, struct kv *kv);
+uint64_t missing_files(struct missing *lacking, struct kv *kv);
 
 #endif

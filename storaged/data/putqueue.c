@@ -44,9 +44,9 @@ static void group_done(struct work *work)
 		struct put *put = group->puts[i];
 
 		if (put->chunk.err == RFS_ERR_OK)
-			reclaim_count_file(
-				queue->s->reclaim,
-				put->chunk.bytes + CHUNKFILE_HEAD_BYTES);
+			chunk_gc_count_file(queue->s->reclaim,
+					    put->chunk.bytes +
+						    CHUNKFILE_HEAD_BYTES);
 		put->done(put);
 	}
 	group->busy = false;

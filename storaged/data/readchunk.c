@@ -35,7 +35,7 @@ static void read_chunk(struct work *work)
 	struct chunks *chunks = reading->s->chunks;
 	uint8_t sha256[HASH_BYTES];
 
-	if (reading->chunk & STORE_CHUNK_INLINE) {
+	if (reading->chunk & MACHINE_CHUNK_INLINE) {
 		reading->err = packs_read(&reading->packed, reading->data);
 		return;
 	}
@@ -81,7 +81,7 @@ void readchunk_start(struct storaged *s, uint64_t chunk, readchunk_done *done,
 	reading->chunk = chunk;
 	reading->done = done;
 	reading->ctx = ctx;
-	if (chunk & STORE_CHUNK_INLINE && read_packed(reading)) {
+	if (chunk & MACHINE_CHUNK_INLINE && read_packed(reading)) {
 		answer(reading);
 		return;
 	}

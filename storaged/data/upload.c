@@ -99,7 +99,7 @@ static struct copy *copy_of(struct piece *piece, uint32_t node)
 			place = copy;
 	}
 	if (place)
-		*place = (struct copy){ .node = node };
+		*place = (struct copy){.node = node};
 	return place;
 }
 
@@ -194,10 +194,10 @@ static void send_to_peer(struct piece *piece, struct copy *copy)
 	struct copy_ref *ref = malloc(sizeof(*ref));
 
 	CHECK(ref != NULL);
-	*ref = (struct copy_ref){ .piece = piece, .copy = copy };
-	enum rfs_err err = cluster_put(upload->s->cluster, copy->node,
-				       piece->chunk, piece->data, piece->bytes,
-				       on_peer, ref);
+	*ref = (struct copy_ref){.piece = piece, .copy = copy};
+	enum rfs_err err =
+		cluster_put(upload->s->cluster, copy->node, piece->chunk,
+			    piece->data, piece->bytes, on_peer, ref);
 	if (err != RFS_ERR_OK) {
 		free(ref);
 		return;
@@ -217,9 +217,8 @@ static void store_here(struct piece *piece, struct copy *copy)
 		take_answer(copy, RFS_ERR_NOSPC, NULL);
 		return;
 	}
-	piece->put.chunk = (struct chunk_put){ .id = piece->chunk,
-					       .data = piece->data,
-					       .bytes = piece->bytes };
+	piece->put.chunk = (struct chunk_put){
+		.id = piece->chunk, .data = piece->data, .bytes = piece->bytes};
 	piece->put.done = on_local;
 	copy->state = COPY_SENT;
 	upload->outstanding++;

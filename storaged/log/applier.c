@@ -30,7 +30,7 @@ struct arrived {
 	size_t bytes;
 };
 
-struct batches {
+struct applier {
 	struct storaged *s;
 	uint64_t commit_index;
 	uint64_t may_apply_to; /* commit index, as told over this link */
@@ -49,7 +49,7 @@ struct batches {
 	struct latency latency;
 };
 
-static void drop_arrived(struct batches *b, const struct arrived *until)
+static void drop_arrived(struct applier *b, const struct arrived *until)
 {
 	while (b->first != until) {
 		struct arrived *arrived = b->first;
@@ -64,23 +64,23 @@ static void drop_arrived(struct batches *b, const struct arrived *until)
 }
 
 /* Start again at the oldest entry; what is in the state is skipped. */
-static void rewind_arrived(struct batches *b)
+static void rewind_arrived(struct applier *b)
 {
 	uint64_t applied = state_applied(b->s->state);
 
 	b->next = b->first;
 	b->next_entry = 0;
-	received_forget(b->s->received);
+	unapplied_forget(b->s->received);
 	for (struct arrived *arrived = b->first; arrived;
 	     arrived = arrived->next)
 		for (size_t i = 0; i < arrived->count; i++)
 			if (arrived->committed->entries[i]->index > applied)
-				received_take(b->s->received, b->term,
-					      arrived->committed->entries[i]);
+				unapplied_take(b->s->received, b->term,
+					       arrived->committed->entries[i]);
 }
 
 /* A full disk may get room again. All other errors are final. */
-static void stall(struct batches *b, enum rfs_err err)
+static void stall(struct applier *b, enum rfs_err err)
 {
 	if (err != RFS_ERR_NOSPC) {
 		storaged_fail(b->s, err);
@@ -95,7 +95,7 @@ static void stall(struct batches *b, enum rfs_err err)
 	ev_timer_again(b->s->loop, &b->stall);
 }
 
-void batches_commit(struct batches *b)
+void applier_commit(struct applier *b)
 {
 	ev_timer_stop(b->s->loop, &b->commit);
 	if (b->s->failed || state_uncommitted(b->s->state) == 0)
@@ -114,16 +114,16 @@ static void on_commit(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	(void)loop;
 	(void)events;
-	batches_commit(timer->data);
+	applier_commit(timer->data);
 }
 
 /* Answer the requests that wait for these entries; the transaction goes on. */
-static void end_batch(struct batches *b)
+static void end_batch(struct applier *b)
 {
 	PROBE1(apply_done, state_batch_count(b->s->state));
 	if (state_uncommitted(b->s->state) >= COMMIT_ENTRIES ||
 	    b->kept_bytes >= COMMIT_BYTES) {
-		batches_commit(b);
+		applier_commit(b);
 		return;
 	}
 	state_publish(b->s->state);
@@ -131,14 +131,14 @@ static void end_batch(struct batches *b)
 		ev_timer_again(b->s->loop, &b->commit);
 }
 
-static enum rfs_err apply_one(struct batches *b,
+static enum rfs_err apply_one(struct applier *b,
 			      const DistributedFs__LogEntry *from)
 {
-	struct store_entry entry = {.index = from->index,
-				    .term = from->term,
-				    .epoch = from->epoch,
-				    .ts_ns = from->ts_ns,
-				    .members = from->kind == KIND_CONFIG};
+	struct machine_entry entry = {.index = from->index,
+				      .term = from->term,
+				      .epoch = from->epoch,
+				      .ts_ns = from->ts_ns,
+				      .members = from->kind == KIND_CONFIG};
 
 	if (from->kind == KIND_COMMAND)
 		entry.command = (struct bytes){.data = from->data.data,
@@ -148,7 +148,7 @@ static enum rfs_err apply_one(struct batches *b,
 	return state_apply(b->s->state, &entry);
 }
 
-static bool may_apply(struct batches *b)
+static bool may_apply(struct applier *b)
 {
 	return b->next && !b->s->failed && !ev_is_active(&b->stall) &&
 	       !ev_is_active(&b->more) && !b->s->restoring &&
@@ -157,7 +157,7 @@ static bool may_apply(struct batches *b)
 }
 
 /* Go on to the next frame that has entries to be applied. */
-static void skip_finished(struct batches *b)
+static void skip_finished(struct applier *b)
 {
 	while (b->next && b->next_entry == b->next->count) {
 		b->next = b->next->next;
@@ -165,7 +165,7 @@ static void skip_finished(struct batches *b)
 	}
 }
 
-static bool batch_is_full(const struct batches *b, int64_t now_ns)
+static bool batch_is_full(const struct applier *b, int64_t now_ns)
 {
 	return state_batch_count(b->s->state) >= BATCH_ENTRIES ||
 	       now_ns - b->batch_raw_ns >= BATCH_NS;
@@ -175,7 +175,7 @@ static bool batch_is_full(const struct batches *b, int64_t now_ns)
  * slow entries, or a long log at start, would delay the heartbeat until the
  * supervisor aborts storaged, and the next start would meet the same entries.
  * Time decides only where a batch ends, not what entries do. */
-static void apply_arrived(struct batches *b)
+static void apply_arrived(struct applier *b)
 {
 	int64_t now_ns = clock_raw_ns();
 
@@ -213,7 +213,7 @@ static void on_more(struct ev_loop *loop, struct ev_idle *idle, int events)
 static void on_batch_end(struct ev_loop *loop, struct ev_prepare *prepare,
 			 int events)
 {
-	struct batches *b = prepare->data;
+	struct applier *b = prepare->data;
 
 	(void)loop;
 	(void)events;
@@ -224,7 +224,7 @@ static void on_batch_end(struct ev_loop *loop, struct ev_prepare *prepare,
 static void on_stall_over(struct ev_loop *loop, struct ev_timer *timer,
 			  int events)
 {
-	struct batches *b = timer->data;
+	struct applier *b = timer->data;
 
 	(void)events;
 	ev_timer_stop(loop, timer);
@@ -232,7 +232,7 @@ static void on_stall_over(struct ev_loop *loop, struct ev_timer *timer,
 }
 
 /* Drop what came early and is void: the entries after `last`. */
-static void cut_arrived(struct batches *b, uint64_t last)
+static void cut_arrived(struct applier *b, uint64_t last)
 {
 	struct arrived **link = &b->first;
 	struct arrived *arrived;
@@ -259,7 +259,7 @@ static void cut_arrived(struct batches *b, uint64_t last)
 		b->next_entry = 0;
 }
 
-static void keep_arrived(struct batches *b,
+static void keep_arrived(struct applier *b,
 			 DistributedFs__LocalCommitted *committed)
 {
 	struct arrived *arrived;
@@ -278,19 +278,19 @@ static void keep_arrived(struct batches *b,
 		b->next = arrived;
 	for (size_t i = 0; i < committed->n_entries; i++) {
 		arrived->bytes += committed->entries[i]->data.len;
-		received_take(b->s->received, b->term, committed->entries[i]);
+		unapplied_take(b->s->received, b->term, committed->entries[i]);
 	}
 	b->kept_bytes += arrived->bytes;
 }
 
-bool batches_take(struct batches *b, DistributedFs__LocalCommitted *committed)
+bool applier_take(struct applier *b, DistributedFs__LocalCommitted *committed)
 {
 	const bool new_term = committed->term != b->term;
 
 	if (new_term) {
 		b->term = committed->term;
 		cut_arrived(b, b->may_apply_to);
-		received_cut(b->s->received, b->term, b->may_apply_to);
+		unapplied_cut(b->s->received, b->term, b->may_apply_to);
 	}
 	if (committed->commit_index > b->may_apply_to)
 		b->may_apply_to = committed->commit_index;
@@ -301,30 +301,30 @@ bool batches_take(struct batches *b, DistributedFs__LocalCommitted *committed)
 	return new_term;
 }
 
-void batches_forget(struct batches *b)
+void applier_forget(struct applier *b)
 {
-	batches_commit(b);
+	applier_commit(b);
 	ev_idle_stop(b->s->loop, &b->more);
 	b->next = NULL;
 	b->next_entry = 0;
-	received_forget(b->s->received);
+	unapplied_forget(b->s->received);
 	drop_arrived(b, NULL);
 	b->may_apply_to = state_applied(b->s->state);
 }
 
-uint64_t batches_commit_index(const struct batches *b)
+uint64_t applier_commit_index(const struct applier *b)
 {
 	return b->commit_index;
 }
 
-const struct latency *batches_latency(const struct batches *b)
+const struct latency *applier_latency(const struct applier *b)
 {
 	return &b->latency;
 }
 
-struct batches *batches_new(struct storaged *s)
+struct applier *applier_new(struct storaged *s)
 {
-	struct batches *b = calloc(1, sizeof(*b));
+	struct applier *b = calloc(1, sizeof(*b));
 
 	if (!b)
 		return NULL;
@@ -351,7 +351,7 @@ struct batches *batches_new(struct storaged *s)
 	return b;
 }
 
-void batches_free(struct batches *b)
+void applier_free(struct applier *b)
 {
 	if (!b)
 		return;

@@ -11,28 +11,28 @@
 #include "proto/local.pb-c.h"
 #include "storaged/storaged.h"
 
-struct batches;
+struct applier;
 
-struct batches *batches_new(struct storaged *s); /* NULL: out of memory */
-void batches_free(struct batches *batches);	 /* may be NULL */
+struct applier *applier_new(struct storaged *s); /* NULL: out of memory */
+void applier_free(struct applier *batches);	 /* may be NULL */
 
 /* Take the next entries; owned from here on. The state's events (state.h)
  * report the results. True: a new term began, and earlier entries that were not
  * committed are void. */
-bool batches_take(struct batches *batches,
+bool applier_take(struct applier *batches,
 		  DistributedFs__LocalCommitted *committed);
 
 /* Commit what is applied, so that a copy of the state has it. */
-void batches_commit(struct batches *batches);
+void applier_commit(struct applier *batches);
 
 /* The same, and drop what is not applied: raftd sends it again over
  * the next link. */
-void batches_forget(struct batches *batches);
+void applier_forget(struct applier *batches);
 
 /* raftd last said the log is committed up to here. */
-uint64_t batches_commit_index(const struct batches *batches);
+uint64_t applier_commit_index(const struct applier *batches);
 
 /* How long it took to apply each entry. */
-const struct latency *batches_latency(const struct batches *b);
+const struct latency *applier_latency(const struct applier *b);
 
 #endif

@@ -29,14 +29,14 @@ static void start_copy(struct checkpoint *cp);
 static void end_checkpoint(struct checkpoint *cp)
 {
 	cp->running = false;
-	pace_end(&cp->s->pace);
+	throttle_end(&cp->s->pace);
 	cp->last_raw_ns = clock_raw_ns();
 	if (cp->err == RFS_ERR_OK && cp->meta.index > 0) {
 		cp->newest = cp->meta;
 		log_info("checkpoint at %" PRIu64 ", %" PRIu64 " bytes",
 			 cp->meta.index, cp->meta.bytes);
-		consensus_tell_snapshot(cp->s->consensus, &cp->meta);
-		reclaim_checkpoint(cp->s->reclaim, cp->meta.index);
+		raftd_link_tell_snapshot(cp->s->consensus, &cp->meta);
+		chunk_gc_checkpoint(cp->s->reclaim, cp->meta.index);
 	} else if (cp->err != RFS_ERR_OK) {
 		log_warn("checkpoint: %s", rfs_err_text(cp->err));
 	}
@@ -95,7 +95,7 @@ static void copy_done(struct work *work)
 	}
 	/* The copy may include entries applied after start_copy(). */
 	cp->lacks_data = state_unkept_count(cp->s->state) > 0;
-	cp->work = (struct work){ .run = publish_run, .done = publish_done };
+	cp->work = (struct work){.run = publish_run, .done = publish_done};
 	work_submit(cp->s->pool, &cp->work);
 }
 
@@ -104,9 +104,8 @@ static void copy_done(struct work *work)
  * fetched or copied. */
 static void start_copy(struct checkpoint *cp)
 {
-	batches_commit(cp->s->batches);
-	if (cp->s->restoring ||
-	    state_unkept_count(cp->s->state) > 0 ||
+	applier_commit(cp->s->batches);
+	if (cp->s->restoring || state_unkept_count(cp->s->state) > 0 ||
 	    packs_must_copy(cp->s->packs) ||
 	    state_applied(cp->s->state) <= cp->newest.index)
 		return;
@@ -114,7 +113,7 @@ static void start_copy(struct checkpoint *cp)
 	cp->running = true;
 	cp->env = state_env(cp->s->state);
 	state_set_copying(cp->s->state, true);
-	cp->work = (struct work){ .run = copy_run, .done = copy_done };
+	cp->work = (struct work){.run = copy_run, .done = copy_done};
 	work_submit(cp->s->pool, &cp->work);
 }
 
@@ -155,7 +154,7 @@ static void sync_done(struct work *work)
 
 	packs_sync_end(cp->s->packs, cp->sync, cp->err);
 	cp->running = false;
-	pace_end(&cp->s->pace);
+	throttle_end(&cp->s->pace);
 	if (cp->wanted)
 		start_copy(cp);
 }
@@ -168,7 +167,7 @@ void checkpoint_sync_packs(struct checkpoint *cp)
 	if (!cp->sync)
 		return;
 	cp->running = true;
-	cp->work = (struct work){ .run = sync_run, .done = sync_done };
+	cp->work = (struct work){.run = sync_run, .done = sync_done};
 	work_submit(cp->s->pool, &cp->work);
 }
 

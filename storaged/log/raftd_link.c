@@ -16,18 +16,18 @@
 #include "storaged/peer/pending.h"
 #include "storaged/time/timetell.h"
 
-#define QUEUE_BYTES (64 * MIB)
+#define QUEUE_BYTES	(64 * MIB)
 #define NEEDED_AGAIN_NS (100 * NS_PER_MS) /* less than RAFT_IDLE_AFTER_NS */
 
 struct question {
-	consensus_proposed *proposed; /* one of the two */
-	consensus_read_point *read_point;
+	raftd_link_proposed *proposed; /* one of the two */
+	raftd_link_read_point *read_point;
 	void *ctx;
 };
 
-struct consensus {
+struct raftd_link {
 	struct storaged *s;
-	const struct consensus_events *events;
+	const struct raftd_link_events *events;
 	struct conn *link;
 	bool attached; /* we said where we stand; entries may come */
 	bool filling;
@@ -48,18 +48,18 @@ static void answer(struct question *question, enum rfs_err err, uint64_t index,
 
 /* Answer all open questions. Their owners may ask again at once and then learn
  * that there is no link. */
-static void lose_link(struct consensus *c)
+static void lose_link(struct raftd_link *c)
 {
 	struct question *question;
 
 	c->link = NULL;
 	c->attached = false;
-	batches_forget(c->s->batches);
+	applier_forget(c->s->batches);
 	while ((question = pending_take_any(&c->questions)))
 		answer(question, RFS_ERR_CLOSED, 0, 0);
 }
 
-static void send_frame(struct consensus *c, enum frame_type type,
+static void send_frame(struct raftd_link *c, enum frame_type type,
 		       const ProtobufCMessage *message, int fd)
 {
 	if (!c->link)
@@ -86,17 +86,17 @@ static bool get_meta(const DistributedFs__SnapshotMeta *from,
 {
 	if (!from || from->index == 0 || from->sha256.len != HASH_BYTES)
 		return false;
-	*to = (struct snapshot_meta){ .index = from->index,
-				      .term = from->term,
-				      .epoch = from->epoch,
-				      .ts_ns = from->ts_ns,
-				      .bytes = from->bytes };
+	*to = (struct snapshot_meta){.index = from->index,
+				     .term = from->term,
+				     .epoch = from->epoch,
+				     .ts_ns = from->ts_ns,
+				     .bytes = from->bytes};
 	memcpy(to->sha256, from->sha256.data, HASH_BYTES);
 	return true;
 }
 
-void consensus_tell_snapshot(struct consensus *c,
-			     const struct snapshot_meta *meta)
+void raftd_link_tell_snapshot(struct raftd_link *c,
+			      const struct snapshot_meta *meta)
 {
 	DistributedFs__LocalSnapshotTaken taken =
 		DISTRIBUTED_FS__LOCAL_SNAPSHOT_TAKEN__INIT;
@@ -112,7 +112,7 @@ void consensus_tell_snapshot(struct consensus *c,
 	close(fd);
 }
 
-static void tell_filling(struct consensus *c)
+static void tell_filling(struct raftd_link *c)
 {
 	DistributedFs__LocalFilling filling =
 		DISTRIBUTED_FS__LOCAL_FILLING__INIT;
@@ -122,7 +122,7 @@ static void tell_filling(struct consensus *c)
 		send_frame(c, FRAME_LOCAL_FILLING, &filling.base, -1);
 }
 
-void consensus_set_filling(struct consensus *c, bool filling)
+void raftd_link_set_filling(struct raftd_link *c, bool filling)
 {
 	c->filling = filling;
 	tell_filling(c);
@@ -130,7 +130,7 @@ void consensus_set_filling(struct consensus *c, bool filling)
 
 static void tell_time(struct storaged *s, uint64_t index, struct bytes point)
 {
-	struct consensus *c = s->consensus;
+	struct raftd_link *c = s->consensus;
 	DistributedFs__LocalApplied applied =
 		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
 
@@ -143,7 +143,7 @@ static void tell_time(struct storaged *s, uint64_t index, struct bytes point)
 }
 
 /* raftd keeps no descriptor over a restart: the newest snapshot follows. */
-static void attach(struct consensus *c)
+static void attach(struct raftd_link *c)
 {
 	DistributedFs__LocalAttach attach = DISTRIBUTED_FS__LOCAL_ATTACH__INIT;
 	DistributedFs__SnapshotMeta image = DISTRIBUTED_FS__SNAPSHOT_META__INIT;
@@ -165,11 +165,11 @@ static void attach(struct consensus *c)
 	timetell_present(c->s, tell_time);
 	if (err != RFS_ERR_OK)
 		return;
-	consensus_tell_snapshot(c, &meta);
+	raftd_link_tell_snapshot(c, &meta);
 	timetell_checkpoint(c->s, &meta, tell_time);
 }
 
-void consensus_tell_applied(struct consensus *c)
+void raftd_link_tell_applied(struct raftd_link *c)
 {
 	DistributedFs__LocalApplied applied =
 		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
@@ -185,7 +185,7 @@ void consensus_tell_applied(struct consensus *c)
 		log_warn("raftd link: full");
 }
 
-void consensus_tell_needed(struct consensus *c, int64_t now_raw_ns)
+void raftd_link_tell_needed(struct raftd_link *c, int64_t now_raw_ns)
 {
 	DistributedFs__LocalApplied applied =
 		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
@@ -199,14 +199,14 @@ void consensus_tell_needed(struct consensus *c, int64_t now_raw_ns)
 
 static void on_committed(void *ctx, void *message)
 {
-	struct consensus *c = ctx;
+	struct raftd_link *c = ctx;
 
-	c->events->entries(c->s, batches_take(c->s->batches, message));
+	c->events->entries(c->s, applier_take(c->s->batches, message));
 }
 
 static void on_propose_done(void *ctx, void *message)
 {
-	struct consensus *c = ctx;
+	struct raftd_link *c = ctx;
 	const DistributedFs__LocalProposeDone *done = message;
 	struct question *question = pending_take(&c->questions, done->id);
 
@@ -217,7 +217,7 @@ static void on_propose_done(void *ctx, void *message)
 
 static void on_read_done(void *ctx, void *message)
 {
-	struct consensus *c = ctx;
+	struct raftd_link *c = ctx;
 	const DistributedFs__LocalReadDone *done = message;
 	struct question *question = pending_take(&c->questions, done->id);
 
@@ -227,7 +227,7 @@ static void on_read_done(void *ctx, void *message)
 
 static void on_snapshot_wanted(void *ctx, void *message)
 {
-	struct consensus *c = ctx;
+	struct raftd_link *c = ctx;
 	const DistributedFs__LocalSnapshotWanted *wanted = message;
 
 	c->events->snapshot_wanted(c->s, wanted->full_index);
@@ -235,7 +235,7 @@ static void on_snapshot_wanted(void *ctx, void *message)
 
 static void on_restore(void *ctx, void *message)
 {
-	struct consensus *c = ctx;
+	struct raftd_link *c = ctx;
 	const DistributedFs__LocalRestore *restore = message;
 	int fd = conn_take_fd(c->link);
 	struct snapshot_meta meta;
@@ -246,11 +246,11 @@ static void on_restore(void *ctx, void *message)
 	}
 	if (fd >= 0)
 		close(fd);
-	consensus_restored(c, restore->meta ? restore->meta->index : 0,
-			   RFS_ERR_INVALID);
+	raftd_link_restored(c, restore->meta ? restore->meta->index : 0,
+			    RFS_ERR_INVALID);
 }
 
-void consensus_restored(struct consensus *c, uint64_t index, enum rfs_err err)
+void raftd_link_restored(struct raftd_link *c, uint64_t index, enum rfs_err err)
 {
 	DistributedFs__LocalRestoreDone done =
 		DISTRIBUTED_FS__LOCAL_RESTORE_DONE__INIT;
@@ -269,7 +269,7 @@ void consensus_restored(struct consensus *c, uint64_t index, enum rfs_err err)
 
 static void on_members(void *ctx, void *message)
 {
-	struct consensus *c = ctx;
+	struct raftd_link *c = ctx;
 	struct members members;
 
 	if (members_from_message(&members, message) != RFS_ERR_OK)
@@ -286,12 +286,12 @@ static void on_ping(void *ctx, void *message)
 
 static void on_relay(void *ctx, void *message)
 {
-	struct consensus *c = ctx;
+	struct raftd_link *c = ctx;
 
 	c->events->relay(c->s, message);
 }
 
-enum rfs_err consensus_relay(struct consensus *c,
+enum rfs_err consensus_relay(struct raftd_link *c,
 			     const DistributedFs__Relay *message)
 {
 	return c->attached ? conn_send(c->link, FRAME_RELAY, &message->base, -1)
@@ -313,7 +313,7 @@ static const struct dispatch handlers[] = {
 
 static void on_frame(struct conn *link, void *ctx, const struct frame *frame)
 {
-	struct consensus *c = ctx;
+	struct raftd_link *c = ctx;
 
 	(void)link;
 	if (c->s->failed)
@@ -330,7 +330,7 @@ static void on_frame(struct conn *link, void *ctx, const struct frame *frame)
 
 static void on_closed(struct conn *link, void *ctx, enum rfs_err why)
 {
-	struct consensus *c = ctx;
+	struct raftd_link *c = ctx;
 
 	if (link != c->link)
 		return;
@@ -344,10 +344,10 @@ static const struct conn_events link_events = {
 	.closed = on_closed,
 };
 
-struct consensus *consensus_new(struct storaged *s,
-				const struct consensus_events *events)
+struct raftd_link *raftd_link_new(struct storaged *s,
+				  const struct raftd_link_events *events)
 {
-	struct consensus *c = calloc(1, sizeof(*c));
+	struct raftd_link *c = calloc(1, sizeof(*c));
 
 	if (!c)
 		return NULL;
@@ -357,7 +357,7 @@ struct consensus *consensus_new(struct storaged *s,
 	return c;
 }
 
-void consensus_free(struct consensus *c)
+void raftd_link_free(struct raftd_link *c)
 {
 	if (!c)
 		return;
@@ -370,7 +370,7 @@ void consensus_free(struct consensus *c)
 	free(c);
 }
 
-void consensus_set_link(struct consensus *c, int fd)
+void raftd_link_set_link(struct raftd_link *c, int fd)
 {
 	struct conn *old = c->link;
 
@@ -384,12 +384,12 @@ void consensus_set_link(struct consensus *c, int fd)
 	attach(c);
 }
 
-bool consensus_is_attached(const struct consensus *c)
+bool raftd_link_is_attached(const struct raftd_link *c)
 {
 	return c->attached && !c->s->restoring;
 }
 
-static enum rfs_err ask(struct consensus *c, enum frame_type type,
+static enum rfs_err ask(struct raftd_link *c, enum frame_type type,
 			const ProtobufCMessage *message, uint64_t *id,
 			const struct question *asked)
 {
@@ -407,14 +407,14 @@ static enum rfs_err ask(struct consensus *c, enum frame_type type,
 	return err;
 }
 
-enum rfs_err consensus_propose(struct consensus *c, struct bytes command,
-			       consensus_proposed *proposed, void *ctx)
+enum rfs_err consensus_propose(struct raftd_link *c, struct bytes command,
+			       raftd_link_proposed *proposed, void *ctx)
 {
 	DistributedFs__LocalPropose propose =
 		DISTRIBUTED_FS__LOCAL_PROPOSE__INIT;
-	const struct question question = { .proposed = proposed, .ctx = ctx };
+	const struct question question = {.proposed = proposed, .ctx = ctx};
 
-	if (!consensus_is_attached(c))
+	if (!raftd_link_is_attached(c))
 		return RFS_ERR_CLOSED;
 	propose.data.data = (uint8_t *)command.data;
 	propose.data.len = command.bytes;
@@ -422,9 +422,10 @@ enum rfs_err consensus_propose(struct consensus *c, struct bytes command,
 		   &question);
 }
 
-enum rfs_err consensus_propose_for_peer(struct consensus *c,
-					struct bytes command,
-					consensus_proposed *proposed, void *ctx)
+enum rfs_err raftd_link_propose_for_peer(struct raftd_link *c,
+					 struct bytes command,
+					 raftd_link_proposed *proposed,
+					 void *ctx)
 {
 	struct command decoded;
 	enum rfs_err err =
@@ -435,13 +436,13 @@ enum rfs_err consensus_propose_for_peer(struct consensus *c,
 	return err == RFS_ERR_CLOSED ? RFS_ERR_NOT_LEADER : err;
 }
 
-enum rfs_err consensus_read(struct consensus *c, consensus_read_point *done,
+enum rfs_err consensus_read(struct raftd_link *c, raftd_link_read_point *done,
 			    void *ctx)
 {
 	DistributedFs__LocalRead read = DISTRIBUTED_FS__LOCAL_READ__INIT;
-	const struct question question = { .read_point = done, .ctx = ctx };
+	const struct question question = {.read_point = done, .ctx = ctx};
 
-	if (!consensus_is_attached(c))
+	if (!raftd_link_is_attached(c))
 		return RFS_ERR_CLOSED;
 	return ask(c, FRAME_LOCAL_READ, &read.base, &read.id, &question);
 }

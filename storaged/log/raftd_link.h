@@ -1,5 +1,5 @@
 /* The link to this node's raftd: proposals and reads go out, the committed log
- * comes in and goes to batches.h.
+ * comes in and goes to applier.h.
  *
  * The supervisor hands both ends of a fresh socket out whenever one side was
  * restarted; each begins with LOCAL_ATTACH. While a state is being restored or
@@ -17,10 +17,10 @@
 #include "storaged/storaged.h"
 #include "storaged/store/snapshot.h"
 
-struct consensus;
+struct raftd_link;
 
 /* Messages of raftd that are not answers. Arguments are borrowed. */
-struct consensus_events {
+struct raftd_link_events {
 	/* Entries came, or more of them are committed; of another term than
 	 * before, if new_term. */
 	void (*entries)(struct storaged *s, bool new_term);
@@ -29,7 +29,7 @@ struct consensus_events {
 	/* The log has grown past its limit: make a checkpoint. */
 	void (*snapshot_wanted)(struct storaged *s, uint64_t full_index);
 	/* Replace the state by the snapshot in the file fd, which the callee
-	 * owns. Answer with consensus_restored(). */
+	 * owns. Answer with raftd_link_restored(). */
 	void (*restore)(struct storaged *s, const struct snapshot_meta *meta,
 			int fd);
 	/* A message from another node's storaged. */
@@ -40,59 +40,60 @@ struct consensus_events {
 };
 
 /* NULL: out of memory. */
-struct consensus *consensus_new(struct storaged *s,
-				const struct consensus_events *events);
-void consensus_free(struct consensus *consensus);
+struct raftd_link *raftd_link_new(struct storaged *s,
+				  const struct raftd_link_events *events);
+void raftd_link_free(struct raftd_link *consensus);
 
 /* A new link; fd is owned from here on. The old one is closed. */
-void consensus_set_link(struct consensus *consensus, int fd);
-bool consensus_is_attached(const struct consensus *consensus);
+void raftd_link_set_link(struct raftd_link *consensus, int fd);
+bool raftd_link_is_attached(const struct raftd_link *consensus);
 
 /* Called once, never from inside consensus_propose(). OK: index and term of the
  * entry; NOT_LEADER, FULL, BUSY: it was not appended; CLOSED: it may have been.
  */
-typedef void consensus_proposed(void *ctx, enum rfs_err err, uint64_t index,
-				uint64_t term);
+typedef void raftd_link_proposed(void *ctx, enum rfs_err err, uint64_t index,
+				 uint64_t term);
 /* OK: the question is on its way, and proposed() will be called. CLOSED, FULL:
  * it is not, and will not be. */
-RFS_MUST_USE enum rfs_err consensus_propose(struct consensus *consensus,
+RFS_MUST_USE enum rfs_err consensus_propose(struct raftd_link *consensus,
 					    struct bytes command,
-					    consensus_proposed *proposed,
+					    raftd_link_proposed *proposed,
 					    void *ctx);
 
 /* The same for a command that another node's storaged sent to this one, because
  * this node leads. INVALID: it is no command. Any result other than OK means
  * that it was certainly not appended. */
 RFS_MUST_USE enum rfs_err
-consensus_propose_for_peer(struct consensus *consensus, struct bytes command,
-			   consensus_proposed *proposed, void *ctx);
+raftd_link_propose_for_peer(struct raftd_link *consensus, struct bytes command,
+			    raftd_link_proposed *proposed, void *ctx);
 
 /* Ask for a read point: a state that has applied that index may answer all
  * requests that came before this call. Answered as above. */
-typedef void consensus_read_point(void *ctx, enum rfs_err err, uint64_t index);
-RFS_MUST_USE enum rfs_err consensus_read(struct consensus *consensus,
-					 consensus_read_point *done, void *ctx);
+typedef void raftd_link_read_point(void *ctx, enum rfs_err err, uint64_t index);
+RFS_MUST_USE enum rfs_err consensus_read(struct raftd_link *consensus,
+					 raftd_link_read_point *done,
+					 void *ctx);
 
 /* A checkpoint is durable: raftd may forget what it covers. */
-void consensus_tell_snapshot(struct consensus *consensus,
-			     const struct snapshot_meta *meta);
+void raftd_link_tell_snapshot(struct raftd_link *consensus,
+			      const struct snapshot_meta *meta);
 
 /* More entries are applied: raftd may send more. */
-void consensus_tell_applied(struct consensus *consensus);
+void raftd_link_tell_applied(struct raftd_link *consensus);
 
 /* A command went to the leader by another way, and its client waits here. */
-void consensus_tell_needed(struct consensus *consensus, int64_t now_raw_ns);
+void raftd_link_tell_needed(struct raftd_link *consensus, int64_t now_raw_ns);
 
 /* The end of what events.restore began. */
-void consensus_restored(struct consensus *consensus, uint64_t index,
-			enum rfs_err err);
+void raftd_link_restored(struct raftd_link *consensus, uint64_t index,
+			 enum rfs_err err);
 
 /* See LocalFilling; true at first. Told again at each attach. */
-void consensus_set_filling(struct consensus *consensus, bool filling);
+void raftd_link_set_filling(struct raftd_link *consensus, bool filling);
 
 /* To another node's storaged, by way of raftd. CLOSED: there is no link; or
  * FULL. */
-RFS_MUST_USE enum rfs_err consensus_relay(struct consensus *consensus,
+RFS_MUST_USE enum rfs_err consensus_relay(struct raftd_link *consensus,
 					  const DistributedFs__Relay *message);
 
 #endif

@@ -9,7 +9,7 @@
 #include "storaged/storaged.h"
 #include "storaged/store/snapshot.h"
 
-/* As consensus_events.restore; ends with consensus_restored(). BUSY there: a
+/* As raftd_link_events.restore; ends with raftd_link_restored(). BUSY there: a
  * checkpoint reads the state, or another restore is under way. */
 void restore_start(struct storaged *s, const struct snapshot_meta *meta,
 		   int fd);

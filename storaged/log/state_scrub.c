@@ -14,12 +14,12 @@
 #define SLEEP_TIMES   3			/* during a scan */
 #define SLEEP_MAX_US  5000
 
-struct verify {
+struct state_scrub {
 	struct work work; /* first: a work is its verify */
 	struct storaged *s;
 	struct lmdbkv_pin pin;
 	bool pinned;
-	bool running; /* from submission until its end is told */
+	bool running;	     /* from submission until its end is told */
 	atomic_bool working; /* the worker reads the file */
 	atomic_bool stop;
 	int64_t begun_raw_ns;
@@ -32,7 +32,7 @@ struct verify {
 
 static bool go_on(void *ctx)
 {
-	struct verify *v = ctx;
+	struct state_scrub *v = ctx;
 	int64_t worked_us = (clock_raw_ns() - v->slice_raw_ns) / NS_PER_US;
 
 	if (worked_us > SLEEP_MAX_US)
@@ -44,7 +44,7 @@ static bool go_on(void *ctx)
 
 static void verify_run(struct work *work)
 {
-	struct verify *v = (struct verify *)work;
+	struct state_scrub *v = (struct state_scrub *)work;
 
 	atomic_store(&v->working, true);
 	v->slice_raw_ns = clock_raw_ns();
@@ -55,7 +55,7 @@ static void verify_run(struct work *work)
 	atomic_store(&v->working, false);
 }
 
-static void unpin(struct verify *v)
+static void unpin(struct state_scrub *v)
 {
 	if (v->pinned)
 		lmdbkv_unpin(&v->pin);
@@ -64,7 +64,7 @@ static void unpin(struct verify *v)
 
 static void verify_done(struct work *work)
 {
-	struct verify *v = (struct verify *)work;
+	struct state_scrub *v = (struct state_scrub *)work;
 	int64_t now_ns = clock_raw_ns();
 	int64_t rest_ns = (now_ns - v->begun_raw_ns) * REST_TIMES;
 
@@ -85,7 +85,7 @@ static void verify_done(struct work *work)
 	}
 }
 
-void verify_tick(struct verify *v)
+void state_scrub_tick(struct state_scrub *v)
 {
 	if (v->running || v->s->failed || v->s->restoring ||
 	    clock_raw_ns() < v->due_raw_ns)
@@ -99,11 +99,11 @@ void verify_tick(struct verify *v)
 	v->running = true;
 	v->begun_raw_ns = clock_raw_ns();
 	atomic_store(&v->stop, false);
-	v->work = (struct work){ .run = verify_run, .done = verify_done };
+	v->work = (struct work){.run = verify_run, .done = verify_done};
 	work_submit(v->s->pool, &v->work);
 }
 
-void verify_stop(struct verify *v)
+void state_scrub_stop(struct state_scrub *v)
 {
 	if (!v || !v->running)
 		return;
@@ -113,19 +113,19 @@ void verify_stop(struct verify *v)
 	unpin(v);
 }
 
-uint64_t verify_count(const struct verify *v)
+uint64_t state_scrub_count(const struct state_scrub *v)
 {
 	return v->count;
 }
 
-int64_t verify_age_ns(const struct verify *v)
+int64_t state_scrub_age_ns(const struct state_scrub *v)
 {
 	return clock_raw_ns() - v->last_raw_ns;
 }
 
-struct verify *verify_new(struct storaged *s)
+struct state_scrub *state_scrub_new(struct storaged *s)
 {
-	struct verify *v = calloc(1, sizeof(*v));
+	struct state_scrub *v = calloc(1, sizeof(*v));
 
 	if (!v)
 		return NULL;
@@ -136,7 +136,7 @@ struct verify *verify_new(struct storaged *s)
 	return v;
 }
 
-void verify_free(struct verify *v)
+void state_scrub_free(struct state_scrub *v)
 {
 	free(v);
 }

@@ -12,22 +12,22 @@
 
 #include "storaged/storaged.h"
 
-struct verify;
+struct state_scrub;
 
 /* The state was scanned when it was opened. NULL: out of memory. */
-struct verify *verify_new(struct storaged *s);
-void verify_free(struct verify *verify);
+struct state_scrub *state_scrub_new(struct storaged *s);
+void state_scrub_free(struct state_scrub *verify);
 
 /* Once a second: scan if it is time to. */
-void verify_tick(struct verify *verify);
+void state_scrub_tick(struct state_scrub *verify);
 
 /* End a scan that is under way, before the state is replaced or closed. Waits
  * some milliseconds for the worker. NULL is fine. */
-void verify_stop(struct verify *verify);
+void state_scrub_stop(struct state_scrub *verify);
 
 /* Scans that found the state sound, the one at the start included, and how long
  * ago the last of them ended. */
-uint64_t verify_count(const struct verify *verify);
-int64_t verify_age_ns(const struct verify *verify);
+uint64_t state_scrub_count(const struct state_scrub *verify);
+int64_t state_scrub_age_ns(const struct state_scrub *verify);
 
 #endif

@@ -60,7 +60,7 @@ struct attempt {
 struct recent {
 	uint64_t index;
 	uint64_t term;
-	struct store_result result;
+	struct machine_result result;
 };
 
 struct submit {
@@ -99,7 +99,8 @@ static void drop_attempt(struct submission *sub)
 }
 
 static void end_submission(struct submit *submit, struct submission *sub,
-		   enum rfs_err err, const struct store_result *result)
+			   enum rfs_err err,
+			   const struct machine_result *result)
 {
 	if (sub->seq > 0)
 		unlink_bucket(submit, sub);
@@ -141,7 +142,7 @@ static void settle_applied(struct submit *submit, struct submission *sub)
 		sub->seq > 0 ? NULL : recent_at(submit, sub->index, sub->term);
 
 	if (recent) {
-		const struct store_result result = recent->result;
+		const struct machine_result result = recent->result;
 
 		end_submission(submit, sub, RFS_ERR_OK, &result);
 	} else {
@@ -179,7 +180,7 @@ static enum rfs_err send_to_leader(struct submit *submit,
 				   struct attempt *attempt)
 {
 	struct storaged *s = submit->s;
-	const struct bytes image = { .data = sub->image, .bytes = sub->bytes };
+	const struct bytes image = {.data = sub->image, .bytes = sub->bytes};
 	uint32_t leader = storaged_leader(s, NULL);
 
 	if (leader == 0)
@@ -188,7 +189,7 @@ static enum rfs_err send_to_leader(struct submit *submit,
 		return consensus_propose(s->consensus, image, on_proposed,
 					 attempt);
 
-	consensus_tell_needed(s->consensus, clock_raw_ns());
+	raftd_link_tell_needed(s->consensus, clock_raw_ns());
 	enum rfs_err err = cluster_forward(s->cluster, leader, image,
 					   on_proposed, attempt);
 	/* Nothing was sent: the leader's storage port, or ours, is blocked. */
@@ -204,7 +205,7 @@ static void try_one(struct submit *submit, struct submission *sub)
 	CHECK(sub->progress == IDLE);
 	if (!attempt)
 		return;
-	*attempt = (struct attempt){ .submit = submit, .submission = sub };
+	*attempt = (struct attempt){.submit = submit, .submission = sub};
 	sub->attempt = attempt;
 	enum rfs_err err = send_to_leader(submit, sub, attempt);
 	if (err == RFS_ERR_OK) {
@@ -238,10 +239,10 @@ static void turn_one(struct submit *submit, struct submission *sub,
 
 	if (now_ns - sub->since_raw_ns > STORAGED_PATIENCE_NS) {
 		end_submission(submit, sub,
-		       sub->handed_out || sub->progress != IDLE
-			       ? RFS_ERR_UNKNOWN
-			       : RFS_ERR_NO_QUORUM,
-		       NULL);
+			       sub->handed_out || sub->progress != IDLE
+				       ? RFS_ERR_UNKNOWN
+				       : RFS_ERR_NO_QUORUM,
+			       NULL);
 		return;
 	}
 	if ((sub->progress == ASKED && (changed || age_ns > ASKED_MAX_NS)) ||
@@ -306,18 +307,20 @@ static struct submission *encode(const struct command *command)
 	      RFS_ERR_OK);
 	struct submission *sub = malloc(sizeof(*sub) + bytes);
 	CHECK(sub != NULL);
-	*sub = (struct submission){ .bytes = bytes };
+	*sub = (struct submission){.bytes = bytes};
 	memcpy(sub->image, image, bytes);
 	return sub;
 }
 
 /* Commands without a seq keep sessions alive, and are few. */
-static int64_t first_wait_ns(struct submit *submit, const struct submission *sub)
+static int64_t first_wait_ns(struct submit *submit,
+			     const struct submission *sub)
 {
 	if (sub->seq == 0)
 		return 0;
-	return pace_delay_ns(&submit->s->pace, state_applied(submit->s->state),
-			     sub->since_raw_ns);
+	return throttle_delay_ns(&submit->s->pace,
+				 state_applied(submit->s->state),
+				 sub->since_raw_ns);
 }
 
 void submit_command(struct submit *submit, const struct command *command,
@@ -361,7 +364,7 @@ void submit_command_after(struct submit *submit, const struct command *command,
 }
 
 static void result_by_seq(struct submit *submit,
-			  const struct store_result *result)
+			  const struct machine_result *result)
 {
 	struct submission *sub =
 		*bucket_of(submit, result->session, result->seq);
@@ -376,7 +379,7 @@ static void result_by_seq(struct submit *submit,
 }
 
 static void result_by_place(struct submit *submit,
-			    const struct store_result *result, uint64_t index,
+			    const struct machine_result *result, uint64_t index,
 			    uint64_t term)
 {
 	for (struct submission *sub = submit->first; sub;) {
@@ -388,11 +391,10 @@ static void result_by_place(struct submit *submit,
 		sub = next;
 	}
 	submit->recent[index % RECENT] = (struct recent){
-		.index = index, .term = term, .result = *result
-	};
+		.index = index, .term = term, .result = *result};
 }
 
-void submit_result(struct submit *submit, const struct store_result *result,
+void submit_result(struct submit *submit, const struct machine_result *result,
 		   uint64_t index, uint64_t term)
 {
 	if (result->seq > 0)
@@ -401,8 +403,8 @@ void submit_result(struct submit *submit, const struct store_result *result,
 		result_by_place(submit, result, index, term);
 }
 
-/* Submissions that were appended at or before index and are still here were lost:
- * another entry took their place. */
+/* Submissions that were appended at or before index and are still here were
+ * lost: another entry took their place. */
 void submit_applied(struct submit *submit, uint64_t index)
 {
 	for (struct submission *sub = submit->first; sub;) {

@@ -23,7 +23,7 @@ void submit_free(struct submit *submit); /* every answer is UNKNOWN */
 /* OK: *result is the answer, errors of the command included. NO_QUORUM: it was
  * never handed to anybody, it did not and will not happen. UNKNOWN: it may. */
 typedef void submit_done(void *ctx, enum rfs_err err,
-			 const struct store_result *result);
+			 const struct machine_result *result);
 
 /* command is encoded here, so it and what it views are only borrowed. Not
  * valid by command_check(): a bug of the caller. done is never called from
@@ -36,7 +36,7 @@ void submit_command_after(struct submit *submit, const struct command *command,
 			  int64_t delay_ns, submit_done *done, void *ctx);
 
 /* As state_events.result and .applied. */
-void submit_result(struct submit *submit, const struct store_result *result,
+void submit_result(struct submit *submit, const struct machine_result *result,
 		   uint64_t index, uint64_t term);
 void submit_applied(struct submit *submit, uint64_t index);
 

@@ -3,29 +3,30 @@
 
 #include <sys/param.h>
 
-void pace_begin(struct pace *pace, uint64_t full_index, int64_t now_raw_ns)
+void throttle_begin(struct throttle *pace, uint64_t full_index,
+		    int64_t now_raw_ns)
 {
 	if (pace->full_index == 0)
-		*pace = (struct pace){.full_index = full_index,
-				      .since_raw_ns = now_raw_ns};
+		*pace = (struct throttle){.full_index = full_index,
+					  .since_raw_ns = now_raw_ns};
 }
 
-void pace_end(struct pace *pace)
+void throttle_end(struct throttle *pace)
 {
 	pace->full_index = 0;
 }
 
-int64_t pace_delay_ns(struct pace *pace, uint64_t applied_index,
-		      int64_t now_raw_ns)
+int64_t throttle_delay_ns(struct throttle *pace, uint64_t applied_index,
+			  int64_t now_raw_ns)
 {
 	/* Past the estimate, raftd's refusals are the only limit. */
 	if (pace->full_index <= applied_index)
 		return 0;
 	const int64_t room = (int64_t)(pace->full_index - applied_index);
-	const int64_t delay_ns =
-		MIN(MAX(pace->next_raw_ns - now_raw_ns, 0), PACE_DELAY_MAX_NS);
+	const int64_t delay_ns = MIN(MAX(pace->next_raw_ns - now_raw_ns, 0),
+				     THROTTLE_DELAY_MAX_NS);
 
 	pace->next_raw_ns = now_raw_ns + delay_ns +
 			    (now_raw_ns - pace->since_raw_ns) / room;
-	return MAX(delay_ns - PACE_BURST_NS, 0);
+	return MAX(delay_ns - THROTTLE_BURST_NS, 0);
 }

@@ -1,5 +1,5 @@
-/* A queue of borrowed entries, and the set of what they touch, made when a reader
- * asks for the first time after the queue or the state changed. */
+/* A queue of borrowed entries, and the set of what they touch, made when a
+ * reader asks for the first time after the queue or the state changed. */
 #include "storaged/log/unapplied.h"
 
 #include <stdlib.h>
@@ -12,9 +12,9 @@
  * that costs a reader more than to wait until they are applied. */
 #define COMMANDS_MAX 256u
 
-struct received {
+struct unapplied {
 	struct storaged *s;
-	struct limbo *limbo; /* meaningful if made */
+	struct conflicts *limbo; /* meaningful if made */
 	bool made;
 	uint64_t term;	     /* of the log that the entries belong to */
 	uint64_t last_index; /* last one that came; 0: none since the link */
@@ -26,37 +26,37 @@ struct received {
 	uint32_t capacity, head, count;
 };
 
-struct received *received_new(struct storaged *s)
+struct unapplied *unapplied_new(struct storaged *s)
 {
-	struct received *received = calloc(1, sizeof(*received));
+	struct unapplied *received = calloc(1, sizeof(*received));
 
 	if (!received)
 		return NULL;
 	received->s = s;
 	received->capacity = 1024;
 	received->ring = calloc(received->capacity, sizeof(*received->ring));
-	received->limbo = limbo_new();
+	received->limbo = conflicts_new();
 	if (received->ring && received->limbo)
 		return received;
-	received_free(received);
+	unapplied_free(received);
 	return NULL;
 }
 
-void received_free(struct received *received)
+void unapplied_free(struct unapplied *received)
 {
 	if (!received)
 		return;
-	limbo_free(received->limbo);
+	conflicts_free(received->limbo);
 	free(received->ring);
 	free(received);
 }
 
-static struct waiting *waiting_at(const struct received *received, uint32_t at)
+static struct waiting *waiting_at(const struct unapplied *received, uint32_t at)
 {
 	return &received->ring[(received->head + at) % received->capacity];
 }
 
-static void grow(struct received *received)
+static void grow(struct unapplied *received)
 {
 	struct waiting *ring =
 		calloc(2 * (size_t)received->capacity, sizeof(*ring));
@@ -70,8 +70,8 @@ static void grow(struct received *received)
 	received->capacity *= 2;
 }
 
-void received_take(struct received *received, uint64_t term,
-		   const DistributedFs__LogEntry *entry)
+void unapplied_take(struct unapplied *received, uint64_t term,
+		    const DistributedFs__LogEntry *entry)
 {
 	received->term = term;
 	received->last_index = entry->index;
@@ -82,12 +82,11 @@ void received_take(struct received *received, uint64_t term,
 		grow(received);
 	*waiting_at(received, received->count++) = (struct waiting){
 		.index = entry->index,
-		.command = { .data = entry->data.data,
-			     .bytes = entry->data.len },
+		.command = {.data = entry->data.data, .bytes = entry->data.len},
 	};
 }
 
-void received_cut(struct received *received, uint64_t term, uint64_t last)
+void unapplied_cut(struct unapplied *received, uint64_t term, uint64_t last)
 {
 	received->term = term;
 	received->made = false;
@@ -98,7 +97,7 @@ void received_cut(struct received *received, uint64_t term, uint64_t last)
 		received->count--;
 }
 
-void received_applied(struct received *received, uint64_t index)
+void unapplied_applied(struct unapplied *received, uint64_t index)
 {
 	received->made = false;
 	while (received->count > 0 && waiting_at(received, 0)->index <= index) {
@@ -107,7 +106,7 @@ void received_applied(struct received *received, uint64_t index)
 	}
 }
 
-void received_forget(struct received *received)
+void unapplied_forget(struct unapplied *received)
 {
 	if (!received)
 		return;
@@ -116,14 +115,14 @@ void received_forget(struct received *received)
 	received->last_index = 0;
 }
 
-uint64_t received_last(const struct received *received, uint64_t *term)
+uint64_t unapplied_last(const struct unapplied *received, uint64_t *term)
 {
 	*term = received->term;
 	return received->last_index;
 }
 
-void received_each(const struct received *received, uint64_t after,
-		   void (*each)(void *ctx, struct bytes command), void *ctx)
+void unapplied_each(const struct unapplied *received, uint64_t after,
+		    void (*each)(void *ctx, struct bytes command), void *ctx)
 {
 	uint32_t at = received->count;
 
@@ -133,35 +132,35 @@ void received_each(const struct received *received, uint64_t after,
 		each(ctx, waiting_at(received, at)->command);
 }
 
-bool received_reaches(const struct received *received, uint64_t term,
-		      uint64_t index)
+bool unapplied_reaches(const struct unapplied *received, uint64_t term,
+		       uint64_t index)
 {
 	return received->term == term && received->last_index >= index;
 }
 
-static void make_set(struct received *received, struct kv *kv)
+static void make_set(struct unapplied *received, struct kv *kv)
 {
-	limbo_begin(received->limbo, kv);
+	conflicts_begin(received->limbo, kv);
 	for (uint32_t i = 0; i < received->count; i++)
-		limbo_add(received->limbo, kv,
-			  waiting_at(received, i)->command);
-	limbo_end(received->limbo);
+		conflicts_add(received->limbo, kv,
+			      waiting_at(received, i)->command);
+	conflicts_end(received->limbo);
 	received->made = true;
 }
 
-bool received_may_change(struct received *received, uint64_t term,
-			 uint64_t index, const struct limbo_query *query)
+bool unapplied_may_change(struct unapplied *received, uint64_t term,
+			  uint64_t index, const struct conflicts_query *query)
 {
 	struct kv kv;
 
-	if (!received_reaches(received, term, index) ||
+	if (!unapplied_reaches(received, term, index) ||
 	    received->count > COMMANDS_MAX ||
 	    state_begin_read(received->s->state, &kv) != RFS_ERR_OK)
 		return true;
 	if (!received->made)
 		make_set(received, &kv);
 
-	bool answer = limbo_may_change(received->limbo, &kv, query);
+	bool answer = conflicts_may_change(received->limbo, &kv, query);
 
 	state_end_read(received->s->state, &kv);
 	return answer;

@@ -15,40 +15,40 @@
 #include "storaged/core/coherence/conflicts.h"
 #include "storaged/storaged.h"
 
-struct received;
+struct unapplied;
 
-struct received *received_new(struct storaged *s); /* NULL: no memory */
-void received_free(struct received *received);	   /* may be NULL */
+struct unapplied *unapplied_new(struct storaged *s); /* NULL: no memory */
+void unapplied_free(struct unapplied *received);     /* may be NULL */
 
 /* The entry after the last one, as raftd's log has it in this term. Its data is
  * borrowed until the entry is applied or cut off. */
-void received_take(struct received *received, uint64_t term,
-		   const DistributedFs__LogEntry *entry);
+void unapplied_take(struct unapplied *received, uint64_t term,
+		    const DistributedFs__LogEntry *entry);
 
 /* Another term began: entries after `last` are void. */
-void received_cut(struct received *received, uint64_t term, uint64_t last);
+void unapplied_cut(struct unapplied *received, uint64_t term, uint64_t last);
 
 /* The state has applied entries up to here. */
-void received_applied(struct received *received, uint64_t index);
+void unapplied_applied(struct unapplied *received, uint64_t index);
 
 /* The link broke, or a snapshot replaced the state: entries come again from the
  * state's last one on. May be NULL. */
-void received_forget(struct received *received);
+void unapplied_forget(struct unapplied *received);
 
 /* The last entry that is here, and whose term's log it belongs to. */
-uint64_t received_last(const struct received *received, uint64_t *term);
+uint64_t unapplied_last(const struct unapplied *received, uint64_t *term);
 
 /* The commands of entries after this index, in log order. */
-void received_each(const struct received *received, uint64_t after,
-		   void (*each)(void *ctx, struct bytes command), void *ctx);
+void unapplied_each(const struct unapplied *received, uint64_t after,
+		    void (*each)(void *ctx, struct bytes command), void *ctx);
 
 /* Are all entries after the state's last one up to index here, as they are in
  * the log of this term? */
-bool received_reaches(const struct received *received, uint64_t term,
-		      uint64_t index);
+bool unapplied_reaches(const struct unapplied *received, uint64_t term,
+		       uint64_t index);
 
 /* May one of them change the answer? True also when they are not all here. */
-bool received_may_change(struct received *received, uint64_t term,
-			 uint64_t index, const struct limbo_query *query);
+bool unapplied_may_change(struct unapplied *received, uint64_t term,
+			  uint64_t index, const struct conflicts_query *query);
 
 #endif

@@ -6,7 +6,8 @@
 #include "common/check.h"
 
 /* One allocation holds the message, its directories and its text. */
-static DistributedFs__ChangePlace *place_of(const struct sight_path *path)
+static DistributedFs__ChangePlace *
+place_of(const struct journal_filter_path *path)
 {
 	DistributedFs__ChangePlace *place;
 	size_t bytes = sizeof(*place) + 1;
@@ -36,7 +37,8 @@ static DistributedFs__ChangePlace *place_of(const struct sight_path *path)
 
 void changelist_add(struct changelist *list,
 		    const struct journal_record *record,
-		    const struct sight_path *path, const struct sight_path *to)
+		    const struct journal_filter_path *path,
+		    const struct journal_filter_path *to)
 {
 	DistributedFs__FileChange *change = malloc(sizeof(*change));
 

@@ -24,7 +24,8 @@ bool changelist_is_full(const struct changelist *list);
 /* The list must not be full. Everything is copied. */
 void changelist_add(struct changelist *list,
 		    const struct journal_record *record,
-		    const struct sight_path *path, const struct sight_path *to);
+		    const struct journal_filter_path *path,
+		    const struct journal_filter_path *to);
 
 /* Ends the request. position: where the client continues. */
 void changelist_reply(struct changelist *list, struct request *request,

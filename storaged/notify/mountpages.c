@@ -15,7 +15,7 @@ struct mountpages {
 	struct coherence_page *page;
 	int fd;
 	bool used; /* somebody has the page; no marks are made before */
-	struct marks marks;
+	struct invalidation marks;
 	uint64_t term; /* as the page says, like the next */
 	uint64_t complete_index;
 	bool time_shifted; /* since file time was last put on the page */
@@ -35,15 +35,15 @@ struct mountpages *mountpages_new(struct storaged *s)
 	if (!pages)
 		return NULL;
 	pages->s = s;
-	pages->marks = (struct marks){
+	pages->marks = (struct invalidation){
 		.mark = mark,
 		.ctx = pages,
-		.limbo = limbo_new(),
+		.limbo = conflicts_new(),
 	};
 	if (pages->marks.limbo &&
 	    coherence_create(&pages->fd, &pages->page) == RFS_ERR_OK)
 		return pages;
-	limbo_free(pages->marks.limbo);
+	conflicts_free(pages->marks.limbo);
 	free(pages);
 	return NULL;
 }
@@ -54,25 +54,25 @@ void mountpages_free(struct mountpages *pages)
 		return;
 	coherence_unmap(pages->page);
 	close(pages->fd);
-	limbo_free(pages->marks.limbo);
+	conflicts_free(pages->marks.limbo);
 	free(pages);
 }
 
 /* --- marks --- */
 
 void mountpages_changes(struct mountpages *pages,
-			const struct store_effects *effects, uint64_t index)
+			const struct machine_effects *effects, uint64_t index)
 {
 	if (!pages->used)
 		return;
-	marks_applied(&pages->marks, effects, index);
+	invalidation_applied(&pages->marks, effects, index);
 	pages->time_shifted |= effects->time_shifted;
 	if (effects->changed_all)
 		coherence_begin(pages->page, pages->marks.index);
 }
 
 struct adding {
-	struct marks *marks;
+	struct invalidation *marks;
 	struct kv kv;
 };
 
@@ -80,19 +80,19 @@ static void add_command(void *ctx, struct bytes command)
 {
 	struct adding *adding = ctx;
 
-	marks_add(adding->marks, &adding->kv, command);
+	invalidation_add(adding->marks, &adding->kv, command);
 }
 
 static void mark_received(struct mountpages *pages, uint64_t last)
 {
-	struct marks *marks = &pages->marks;
+	struct invalidation *marks = &pages->marks;
 	struct adding adding = {.marks = marks};
 	bool known = false;
 
 	if (state_begin_read(pages->s->state, &adding.kv) == RFS_ERR_OK) {
-		marks_begin(marks, &adding.kv);
-		received_each(pages->s->received, marks->index, add_command,
-			      &adding);
+		invalidation_begin(marks, &adding.kv);
+		unapplied_each(pages->s->received, marks->index, add_command,
+			       &adding);
 		known = marks_end(marks, last);
 		state_end_read(pages->s->state, &adding.kv);
 	}
@@ -122,7 +122,7 @@ void mountpages_follow(struct mountpages *pages)
 {
 	uint64_t applied = state_applied(pages->s->state);
 	uint64_t term;
-	uint64_t last = received_last(pages->s->received, &term);
+	uint64_t last = unapplied_last(pages->s->received, &term);
 
 	if (!pages->used || state_batch_count(pages->s->state) > 0)
 		return;
@@ -146,7 +146,7 @@ void mountpages_follow(struct mountpages *pages)
 static void begin(struct mountpages *pages)
 {
 	uint64_t term;
-	uint64_t last = received_last(pages->s->received, &term);
+	uint64_t last = unapplied_last(pages->s->received, &term);
 	uint64_t applied = state_applied(pages->s->state);
 
 	pages->used = true;

@@ -19,7 +19,7 @@ void mountpages_free(struct mountpages *pages); /* may be NULL */
 
 /* As state_events.changes. */
 void mountpages_changes(struct mountpages *pages,
-			const struct store_effects *effects, uint64_t index);
+			const struct machine_effects *effects, uint64_t index);
 
 /* Entries were received, voided or applied: bring the page up to date. Does
  * nothing inside a batch. */

@@ -19,7 +19,7 @@ struct recalls {
 };
 
 static void on_recalled(void *ctx, enum rfs_err err,
-			const struct store_result *result)
+			const struct machine_result *result)
 {
 	struct recalls *recalls = ctx;
 
@@ -45,7 +45,7 @@ static void recall(struct recalls *recalls, uint64_t ino, bool recalled)
 }
 
 bool recalls_in_way(struct recalls *recalls, struct kv *kv,
-		    const struct holds_ask *ask)
+		    const struct delegations_ask *ask)
 {
 	uint64_t index = state_applied(recalls->s->state);
 	bool recalled = false;

@@ -36,19 +36,21 @@ struct watches {
 	size_t due_count; /* so many, from the first on, need a turn */
 	struct ev_timer turn;
 	struct nameindex *index; /* NULL: nobody watches */
-	struct sight_path paths[2];
+	struct journal_filter_path paths[2];
 	uint64_t cluster; /* raftfs_watch_cluster(); 0: not known yet */
 };
 
-static struct sight sight_of(const struct request *request, struct kv *kv)
+static struct journal_filter sight_of(const struct request *request,
+				      struct kv *kv)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 
-	return (struct sight){.kv = kv,
-			      .index = request->s->watches->index,
-			      .user = &request->who,
-			      .dir = asked->ino,
-			      .name = {asked->name.data, asked->name.len}};
+	return (struct journal_filter){
+		.kv = kv,
+		.index = request->s->watches->index,
+		.user = &request->who,
+		.dir = asked->ino,
+		.name = {asked->name.data, asked->name.len}};
 }
 
 static uint64_t end_of(const struct journal *journal)
@@ -89,9 +91,10 @@ static enum rfs_err collect(struct watches *watches, struct waiter *waiter,
 			    struct kv *kv, struct changelist *list)
 {
 	const struct journal *journal = state_journal(watches->s->state);
-	const struct sight sight = sight_of(waiter->request, kv);
+	const struct journal_filter sight = sight_of(waiter->request, kv);
 	const int64_t end_raw_ns = clock_raw_ns() + TURN_NS;
-	struct sight_path *path = &watches->paths[0], *to = &watches->paths[1];
+	struct journal_filter_path *path = &watches->paths[0],
+				   *to = &watches->paths[1];
 	uint64_t number = journal_seek(journal, waiter->position);
 	const struct journal_record *record;
 	enum rfs_err err;
@@ -107,7 +110,7 @@ static enum rfs_err collect(struct watches *watches, struct waiter *waiter,
 		/* The change that follows has the same position. */
 		if (record->kind == JOURNAL_RIGHTS)
 			continue;
-		if (sight_see(&sight, record, path, to))
+		if (journal_filter_see(&sight, record, path, to))
 			changelist_add(list, record, path, to);
 		waiter->position = record->position;
 		if (changelist_is_full(list) || clock_raw_ns() >= end_raw_ns)
@@ -240,7 +243,7 @@ static enum rfs_err begin_watch(struct request *request)
 
 	if (err)
 		return err;
-	const struct sight sight = sight_of(request, &kv);
+	const struct journal_filter sight = sight_of(request, &kv);
 
 	err = sight_check(&sight);
 	state_end_read(state, &kv);
@@ -264,8 +267,8 @@ static enum rfs_err learn_cluster(struct watches *watches)
 
 	if (watches->cluster != 0)
 		return RFS_ERR_OK;
-	if (reach_can_sign(s->reach))
-		watches->cluster = reach_sign(s->reach, text, sizeof(text));
+	if (ticketing_can_sign(s->reach))
+		watches->cluster = ticketing_sign(s->reach, text, sizeof(text));
 	else if (cluster_all_apply(s->cluster, COMMAND_VERSION_SECRET))
 		return RFS_ERR_BUSY;
 	return RFS_ERR_OK;
@@ -306,8 +309,9 @@ void watches_start(struct request *request)
 		 asked->cookie > journal_index_of(UINT64_MAX))
 		request_fail(request, RFS_ERR_RANGE, "no such position");
 	else
-		gate_pass(request->s->gate, NULL, asked->flags ? 0 : FRESH_NS,
-			  on_fresh, request);
+		read_barrier_pass(request->s->gate, NULL,
+				  asked->flags ? 0 : FRESH_NS, on_fresh,
+				  request);
 }
 
 struct watches *watches_new(struct storaged *s)

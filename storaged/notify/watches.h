@@ -4,8 +4,8 @@
  * with none after a second at most. The node keeps nothing for a watcher
  * between requests, so a slow one costs no memory and any node can continue.
  * A position of another cluster is refused (W4).
- * The index of names (core/journal/nameindex.h) is freed a minute after the last
- * request.
+ * The index of names (core/journal/nameindex.h) is freed a minute after the
+ * last request.
  */
 #ifndef RAFTFS_STORAGED_NOTIFY_WATCHES_H
 #define RAFTFS_STORAGED_NOTIFY_WATCHES_H

@@ -16,7 +16,7 @@
 #define QUEUE_BYTES (64 * MIB)
 
 struct question {
-	consensus_proposed *proposed; /* one of the four */
+	raftd_link_proposed *proposed; /* one of the four */
 	cluster_put_done *put_done;
 	cluster_get_done *get_done;
 	cluster_report_done *report_done;
@@ -24,8 +24,8 @@ struct question {
 };
 
 struct peer {
-	struct link link; /* first: proto/links.h makes both */
-	bool met;	  /* it has accepted us before */
+	struct link link;	  /* first: proto/links.h makes both */
+	bool met;		  /* it has accepted us before */
 	uint32_t command_version; /* when met; as in its hello */
 	bool reports;		  /* the same */
 	struct pending questions;
@@ -155,7 +155,8 @@ static void on_control_done(void *ctx, void *message)
 
 	if (question && question->report_done)
 		question->report_done(question->ctx,
-				      done->reply ? done->reply->storage : NULL);
+				      done->reply ? done->reply->storage
+						  : NULL);
 	free(question);
 }
 
@@ -197,8 +198,7 @@ static void on_removed(struct link *link)
 
 /* --- members --- */
 
-void cluster_set_members(struct cluster *cluster,
-			 const struct members *members)
+void cluster_set_members(struct cluster *cluster, const struct members *members)
 {
 	struct storaged *s = cluster->s;
 	struct config_node nodes[CONFIG_NODES_MAX];
@@ -314,11 +314,10 @@ void cluster_tell_silent(const struct cluster *cluster, char *text, size_t size)
 	for (uint32_t i = 0; (link = links_at(cluster->links, i)); i++) {
 		if (link->ready || used >= size)
 			continue;
-		used += (size_t)snprintf(text + used, size - used,
-					 "%s%s (%s port %u)",
-					 used > 0 ? ", " : "", link->node.name,
-					 link->node.address,
-					 link->node.storage_port);
+		used += (size_t)snprintf(
+			text + used, size - used, "%s%s (%s port %u)",
+			used > 0 ? ", " : "", link->node.name,
+			link->node.address, link->node.storage_port);
 	}
 }
 
@@ -345,12 +344,12 @@ static enum rfs_err ask(struct cluster *cluster, uint32_t node,
 }
 
 enum rfs_err cluster_forward(struct cluster *cluster, uint32_t node,
-			     struct bytes command, consensus_proposed *proposed,
-			     void *ctx)
+			     struct bytes command,
+			     raftd_link_proposed *proposed, void *ctx)
 {
 	DistributedFs__StoreForward forward =
 		DISTRIBUTED_FS__STORE_FORWARD__INIT;
-	const struct question question = { .proposed = proposed, .ctx = ctx };
+	const struct question question = {.proposed = proposed, .ctx = ctx};
 
 	forward.command.data = (uint8_t *)command.data;
 	forward.command.len = command.bytes;
@@ -363,7 +362,7 @@ enum rfs_err cluster_put(struct cluster *cluster, uint32_t node, uint64_t chunk,
 			 cluster_put_done *done, void *ctx)
 {
 	DistributedFs__ChunkPut put = DISTRIBUTED_FS__CHUNK_PUT__INIT;
-	const struct question question = { .put_done = done, .ctx = ctx };
+	const struct question question = {.put_done = done, .ctx = ctx};
 
 	put.chunk = chunk;
 	put.data.data = (uint8_t *)data;
@@ -376,7 +375,7 @@ enum rfs_err cluster_get(struct cluster *cluster, uint32_t node, uint64_t chunk,
 			 cluster_get_done *done, void *ctx)
 {
 	DistributedFs__ChunkGet get = DISTRIBUTED_FS__CHUNK_GET__INIT;
-	const struct question question = { .get_done = done, .ctx = ctx };
+	const struct question question = {.get_done = done, .ctx = ctx};
 
 	get.chunk = chunk;
 	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
@@ -387,7 +386,7 @@ enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
 			    cluster_report_done *done, void *ctx)
 {
 	DistributedFs__PeerControl control = DISTRIBUTED_FS__PEER_CONTROL__INIT;
-	const struct question question = { .report_done = done, .ctx = ctx };
+	const struct question question = {.report_done = done, .ctx = ctx};
 
 	return ask(cluster, node, FRAME_STORE_CONTROL, &control.base,
 		   &control.id, &question);

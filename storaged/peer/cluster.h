@@ -75,7 +75,7 @@ void cluster_tell_silent(const struct cluster *cluster, char *text,
 /* Have that node's raftd append a command; as consensus_propose(). */
 RFS_MUST_USE enum rfs_err cluster_forward(struct cluster *cluster,
 					  uint32_t node, struct bytes command,
-					  consensus_proposed *proposed,
+					  raftd_link_proposed *proposed,
 					  void *ctx);
 
 /* Have it store a chunk durably; sha256 is what it computed, valid if OK.

@@ -8,10 +8,10 @@ _Static_assert(CONFIG_NODES_MAX <= 32, "a set of members is a uint32_t");
 
 void members_from_config(struct members *members, const struct config *config)
 {
-	*members = (struct members){ .count = config->node_count };
+	*members = (struct members){.count = config->node_count};
 	for (uint32_t i = 0; i < config->node_count; i++)
-		members->list[i] = (struct member){ .node = config->nodes[i],
-						    .voter = true };
+		members->list[i] = (struct member){.node = config->nodes[i],
+						   .voter = true};
 }
 
 static bool take_member(struct member *member,
@@ -25,8 +25,8 @@ static bool take_member(struct member *member,
 	    strlen(about->address) >= sizeof(node->address) ||
 	    about->storage_port == 0 || about->storage_port > UINT16_MAX)
 		return false;
-	*member = (struct member){ .voter = message->voter,
-				   .voter_before = message->voter_before };
+	*member = (struct member){.voter = message->voter,
+				  .voter_before = message->voter_before};
 	node->id = message->id;
 	snprintf(node->name, sizeof(node->name), "%s", about->name);
 	snprintf(node->address, sizeof(node->address), "%s", about->address);
@@ -38,8 +38,8 @@ static bool take_member(struct member *member,
 enum rfs_err members_from_message(struct members *members,
 				  const DistributedFs__LocalMembers *message)
 {
-	struct members fresh = { .index = message->index,
-				 .joint = message->joint };
+	struct members fresh = {.index = message->index,
+				.joint = message->joint};
 
 	if (message->n_members > CONFIG_NODES_MAX)
 		return RFS_ERR_INVALID;

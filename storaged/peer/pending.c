@@ -36,7 +36,7 @@ uint64_t pending_add(struct pending *pending, void *item)
 		pending->next++;
 	while (pending->next == 0 || slot_of(pending, pending->next)->id != 0);
 	*slot_of(pending, pending->next) =
-		(struct pending_slot){ .id = pending->next, .item = item };
+		(struct pending_slot){.id = pending->next, .item = item};
 	pending->used++;
 	return pending->next;
 }
@@ -65,5 +65,5 @@ void pending_fini(struct pending *pending)
 {
 	CHECK(pending->used == 0);
 	free(pending->slots);
-	*pending = (struct pending){ 0 };
+	*pending = (struct pending){0};
 }

@@ -17,7 +17,7 @@ struct question {
 	uint32_t node;
 	int64_t until_raw_ns;
 	cluster_get_done *got; /* one of the two */
-	consensus_proposed *proposed;
+	raftd_link_proposed *proposed;
 	void *ctx;
 };
 
@@ -93,8 +93,8 @@ static enum rfs_err ask(struct storaged *s, DistributedFs__Relay *message,
 		return RFS_ERR_CLOSED;
 	struct question *question = find(relay, 0);
 
-	if (!question || (asked->got &&
-			  chunks_under_way(relay) >= RELAY_CHUNKS_MAX))
+	if (!question ||
+	    (asked->got && chunks_under_way(relay) >= RELAY_CHUNKS_MAX))
 		return RFS_ERR_FULL;
 	message->id = ++relay->last_id;
 	enum rfs_err err = consensus_relay(s->consensus, message);
@@ -112,7 +112,7 @@ static enum rfs_err ask(struct storaged *s, DistributedFs__Relay *message,
 enum rfs_err relay_get(struct storaged *s, uint32_t node, uint64_t chunk,
 		       cluster_get_done *done, void *ctx)
 {
-	const struct question question = { .got = done, .ctx = ctx };
+	const struct question question = {.got = done, .ctx = ctx};
 	DistributedFs__Relay message = DISTRIBUTED_FS__RELAY__INIT;
 
 	message.node = node;
@@ -121,10 +121,10 @@ enum rfs_err relay_get(struct storaged *s, uint32_t node, uint64_t chunk,
 }
 
 enum rfs_err relay_forward(struct storaged *s, uint32_t node,
-			   struct bytes command, consensus_proposed *proposed,
+			   struct bytes command, raftd_link_proposed *proposed,
 			   void *ctx)
 {
-	const struct question question = { .proposed = proposed, .ctx = ctx };
+	const struct question question = {.proposed = proposed, .ctx = ctx};
 	DistributedFs__Relay message = DISTRIBUTED_FS__RELAY__INIT;
 
 	message.node = node;

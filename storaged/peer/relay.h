@@ -1,5 +1,6 @@
-/* Questions to other nodes' storageds by way of both raftds, for when storaged's
- * own port is blocked there or here (relay.proto). serve_relay.h answers them.
+/* Questions to other nodes' storageds by way of both raftds, for when
+ * storaged's own port is blocked there or here (relay.proto). serve_relay.h
+ * answers them.
  *
  * Slower than a connection of our own, and it shares raftd's links: so few
  * chunks at a time, and only what somebody waits to read.
@@ -32,7 +33,7 @@ RFS_MUST_USE enum rfs_err relay_get(struct storaged *s, uint32_t node,
 /* As cluster_forward(). */
 RFS_MUST_USE enum rfs_err relay_forward(struct storaged *s, uint32_t node,
 					struct bytes command,
-					consensus_proposed *proposed,
+					raftd_link_proposed *proposed,
 					void *ctx);
 
 /* An answer came over the link to raftd. */

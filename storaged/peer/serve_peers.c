@@ -1,5 +1,5 @@
-/* One function for each kind of question. Most answers take a disk or the log, and
- * hold their connection meanwhile (inbound_hold()). */
+/* One function for each kind of question. Most answers take a disk or the log,
+ * and hold their connection meanwhile (inbound_hold()). */
 #include "storaged/peer/serve_peers.h"
 
 #include <inttypes.h>
@@ -35,8 +35,7 @@ static void reply(struct inbound *in, enum frame_type type,
 static const char *refusal(struct storaged *s, struct conn *conn,
 			   const DistributedFs__StoreHello *hello)
 {
-	const struct member *member =
-		members_find(&s->members, hello->node);
+	const struct member *member = members_find(&s->members, hello->node);
 
 	if (!member || hello->node == storaged_self(s))
 		return "not a node of this cluster";
@@ -122,13 +121,13 @@ static void on_forward(void *ctx, void *message)
 	struct forward *forward = malloc(sizeof(*forward));
 
 	CHECK(forward != NULL);
-	*forward = (struct forward){ .in = in, .id = asked->id };
+	*forward = (struct forward){.in = in, .id = asked->id};
 	inbound_hold(in, 0);
-	const struct bytes image = { .data = asked->command.data,
-				     .bytes = asked->command.len };
+	const struct bytes image = {.data = asked->command.data,
+				    .bytes = asked->command.len};
 	const struct storaged *s = in->ctx;
-	enum rfs_err err = consensus_propose_for_peer(
-		s->consensus, image, forward_done, forward);
+	enum rfs_err err = raftd_link_propose_for_peer(s->consensus, image,
+						       forward_done, forward);
 	if (err != RFS_ERR_OK)
 		forward_done(forward, err, 0, 0);
 }
@@ -144,8 +143,7 @@ struct arrival {
 static void arrival_answer(struct arrival *arrival, enum rfs_err err)
 {
 	struct inbound *in = arrival->in;
-	DistributedFs__ChunkPutDone done =
-		DISTRIBUTED_FS__CHUNK_PUT_DONE__INIT;
+	DistributedFs__ChunkPutDone done = DISTRIBUTED_FS__CHUNK_PUT_DONE__INIT;
 
 	done.id = arrival->asked->id;
 	done.err = err;
@@ -173,7 +171,7 @@ static enum rfs_err may_store(struct inbound *in,
 	struct query_chunk known;
 	struct kv kv;
 
-	if (asked->chunk & STORE_CHUNK_INLINE || asked->data.len == 0 ||
+	if (asked->chunk & MACHINE_CHUNK_INLINE || asked->data.len == 0 ||
 	    asked->data.len > COMMAND_CHUNK_MAX_BYTES)
 		return RFS_ERR_INVALID;
 	if (s->disk_full)
@@ -223,8 +221,7 @@ static void chunk_read(void *ctx, enum rfs_err err, const uint8_t *data,
 		       uint32_t bytes)
 {
 	struct sending *sending = ctx;
-	DistributedFs__ChunkGetDone done =
-		DISTRIBUTED_FS__CHUNK_GET_DONE__INIT;
+	DistributedFs__ChunkGetDone done = DISTRIBUTED_FS__CHUNK_GET_DONE__INIT;
 
 	done.id = sending->id;
 	done.err = err;
@@ -242,7 +239,7 @@ static void on_chunk_get(void *ctx, void *message)
 	struct sending *sending = malloc(sizeof(*sending));
 
 	CHECK(sending != NULL);
-	*sending = (struct sending){ .in = in, .id = asked->id };
+	*sending = (struct sending){.in = in, .id = asked->id};
 	inbound_hold(in, 0);
 	readchunk_start(in->ctx, asked->chunk, chunk_read, sending);
 }

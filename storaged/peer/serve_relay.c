@@ -72,8 +72,8 @@ void serve_relay(struct storaged *s, const DistributedFs__Relay *asked)
 	}
 	const struct bytes command = {.data = asked->command.data,
 				      .bytes = asked->command.len};
-	enum rfs_err err = consensus_propose_for_peer(s->consensus, command,
-						      propose_done, served);
+	enum rfs_err err = raftd_link_propose_for_peer(s->consensus, command,
+						       propose_done, served);
 	if (err != RFS_ERR_OK)
 		propose_done(served, err, 0, 0);
 }

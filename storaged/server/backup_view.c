@@ -22,9 +22,9 @@
 #define IDLE_MAX     250u /* looks at a checkpoint that does not begin */
 #define WATCH_SEC    1.0  /* the disk */
 
-struct view {
+struct backup_view {
 	struct views *views;
-	struct view *next;
+	struct backup_view *next;
 	struct lmdbkv *env;
 	uint64_t index;
 	uint32_t refs; /* the client, and the reads under way */
@@ -33,7 +33,7 @@ struct view {
 
 struct views {
 	struct storaged *s;
-	struct view *first;
+	struct backup_view *first;
 	struct ev_timer watch; /* active while there are views */
 };
 
@@ -55,15 +55,15 @@ static void hold_chunks(struct views *views)
 {
 	uint64_t index = UINT64_MAX;
 
-	for (struct view *view = views->first; view; view = view->next)
+	for (struct backup_view *view = views->first; view; view = view->next)
 		if (!view->ended && view->index < index)
 			index = view->index;
-	reclaim_hold(views->s->reclaim, index);
+	chunk_gc_hold(views->s->reclaim, index);
 }
 
 static void end_all(struct views *views)
 {
-	for (struct view *view = views->first; view; view = view->next) {
+	for (struct backup_view *view = views->first; view; view = view->next) {
 		if (!view->ended)
 			log_warn("disk full: view at %" PRIu64
 				 " ended to free its space",
@@ -97,9 +97,9 @@ struct views *views_new(struct storaged *s)
 	return views;
 }
 
-static void free_view(struct view *view)
+static void free_view(struct backup_view *view)
 {
-	struct view **at = &view->views->first;
+	struct backup_view **at = &view->views->first;
 
 	while (*at != view)
 		at = &(*at)->next;
@@ -119,28 +119,28 @@ void views_free(struct views *views)
 	free(views);
 }
 
-struct view *view_hold(struct view *view)
+struct backup_view *backup_view_hold(struct backup_view *view)
 {
 	if (view)
 		view->refs++;
 	return view;
 }
 
-void view_release(struct view *view)
+void backup_view_release(struct backup_view *view)
 {
 	if (view && --view->refs == 0)
 		free_view(view);
 }
 
-void view_drop(struct client *client)
+void backup_view_drop(struct client *client)
 {
 	if (client->view)
 		log_info("view at %" PRIu64 " closed", client->view->index);
-	view_release(client->view);
+	backup_view_release(client->view);
 	client->view = NULL;
 }
 
-enum rfs_err view_find(const struct request *request, struct view **view,
+enum rfs_err view_find(const struct request *request, struct backup_view **view,
 		       const char **reason)
 {
 	const struct client *client = request->client;
@@ -163,14 +163,15 @@ enum rfs_err view_find(const struct request *request, struct view **view,
 	return RFS_ERR_OK;
 }
 
-enum rfs_err view_begin_read(struct storaged *s, struct view *view,
+enum rfs_err view_begin_read(struct storaged *s, struct backup_view *view,
 			     struct kv *kv)
 {
 	return view ? lmdbkv_begin_read(view->env, kv)
 		    : state_begin_read(s->state, kv);
 }
 
-void view_end_read(struct storaged *s, struct view *view, struct kv *kv)
+void backup_view_end_read(struct storaged *s, struct backup_view *view,
+			  struct kv *kv)
 {
 	if (view)
 		lmdbkv_end_read(view->env, kv);
@@ -178,7 +179,8 @@ void view_end_read(struct storaged *s, struct view *view, struct kv *kv)
 		state_end_read(s->state, kv);
 }
 
-uint64_t view_index(const struct storaged *s, const struct view *view)
+uint64_t backup_view_index(const struct storaged *s,
+			   const struct backup_view *view)
 {
 	return view ? view->index : state_applied(s->state);
 }
@@ -206,7 +208,8 @@ static bool is_whole(const struct storaged *s)
 	       state_unkept_count(s->state) == 0;
 }
 
-static enum rfs_err describe(struct view *view, struct query_state *state)
+static enum rfs_err describe(struct backup_view *view,
+			     struct query_state *state)
 {
 	struct kv kv;
 	enum rfs_err err = lmdbkv_begin_read(view->env, &kv);
@@ -222,9 +225,10 @@ static enum rfs_err describe(struct view *view, struct query_state *state)
 
 static enum rfs_err make_view(struct views *views,
 			      const struct snapshot_meta *meta,
-			      struct view **out, struct query_state *state)
+			      struct backup_view **out,
+			      struct query_state *state)
 {
-	struct view *view = calloc(1, sizeof(*view));
+	struct backup_view *view = calloc(1, sizeof(*view));
 
 	if (!view)
 		return RFS_ERR_NOMEM;
@@ -242,7 +246,7 @@ static enum rfs_err make_view(struct views *views,
 	hold_chunks(views);
 	err = describe(view, state);
 	if (err != RFS_ERR_OK) {
-		view_release(view);
+		backup_view_release(view);
 		return err;
 	}
 	ev_timer_again(views->s->loop, &views->watch);
@@ -256,7 +260,7 @@ static void give_view(struct opening *opening)
 	struct client *client = opening->request->client;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	struct query_state state;
-	struct view *view;
+	struct backup_view *view;
 
 	if (!client->conn) {
 		refuse(opening, RFS_ERR_CLOSED, NULL);
@@ -268,7 +272,7 @@ static void give_view(struct opening *opening)
 		refuse(opening, err, "the checkpoint cannot be opened");
 		return;
 	}
-	view_drop(client);
+	backup_view_drop(client);
 	client->view = view;
 	log_info("view at %" PRIu64 " opened", view->index);
 	reply.raft_index = view->index;
@@ -350,7 +354,7 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	ev_timer_again(opening->s->loop, &opening->look);
 }
 
-void view_open(struct request *request)
+void backup_view_open(struct request *request)
 {
 	struct storaged *s = request->s;
 
@@ -377,5 +381,5 @@ void view_open(struct request *request)
 	ev_init(&opening->look, on_look);
 	opening->look.repeat = LOOK_SEC;
 	opening->look.data = opening;
-	gate_pass(s->gate, NULL, 0, on_fresh, opening);
+	read_barrier_pass(s->gate, NULL, 0, on_fresh, opening);
 }

@@ -6,7 +6,7 @@
  * file may lose its name meanwhile; the open environment keeps its blocks.
  *
  * While a view is open, chunks freed after its index stay on this node's disk
- * (reclaim_hold()). A view ends with the connection that opened it, with this
+ * (chunk_gc_hold()). A view ends with the connection that opened it, with this
  * process, and when the disk is full: then new data needs the space.
  *
  * The loop's thread only.
@@ -23,7 +23,7 @@
 
 struct client;
 struct request;
-struct view;
+struct backup_view;
 struct views;
 
 /* NULL: out of memory. */
@@ -33,27 +33,30 @@ void views_free(struct views *views);
 
 /* Answer OP_OPEN_VIEW. Refused: PERM to all but root and the user that storaged
  * runs as; NOT_WHOLE while this node lacks data. Replaces the client's view. */
-void view_open(struct request *request);
+void backup_view_open(struct request *request);
 
 /* The view that a request names, in *view; NULL when it names none. STALE: it
  * is not open on this connection; NOSPC: it was ended, the disk was full.
  * *reason then says so. */
 RFS_MUST_USE enum rfs_err view_find(const struct request *request,
-				    struct view **view, const char **reason);
+				    struct backup_view **view,
+				    const char **reason);
 
 /* The client's connection is closed. */
-void view_drop(struct client *client);
+void backup_view_drop(struct client *client);
 
-/* Keep the view until view_release(). NULL is fine. */
-struct view *view_hold(struct view *view);
-void view_release(struct view *view);
+/* Keep the view until backup_view_release(). NULL is fine. */
+struct backup_view *backup_view_hold(struct backup_view *view);
+void backup_view_release(struct backup_view *view);
 
 /* Read from a view, or with NULL from the state as it is now. */
-RFS_MUST_USE enum rfs_err view_begin_read(struct storaged *s, struct view *view,
-					  struct kv *kv);
-void view_end_read(struct storaged *s, struct view *view, struct kv *kv);
+RFS_MUST_USE enum rfs_err
+view_begin_read(struct storaged *s, struct backup_view *view, struct kv *kv);
+void backup_view_end_read(struct storaged *s, struct backup_view *view,
+			  struct kv *kv);
 
 /* The log index that answers from there stand at. */
-uint64_t view_index(const struct storaged *s, const struct view *view);
+uint64_t backup_view_index(const struct storaged *s,
+			   const struct backup_view *view);
 
 #endif

@@ -54,9 +54,8 @@ SAME_TRAIT(ACL);
 SAME_TRAIT(DEFAULT_ACL);
 SAME_TRAIT(CAPS);
 
-#define PRIVILEGE ((uint32_t)DISTRIBUTED_FS__XATTR_FLAG__XATTR_PRIVILEGE)
-#define AFTER_WRITE                                                            \
-	((uint32_t)DISTRIBUTED_FS__SETATTR_FLAG__SET_AFTER_WRITE)
+#define PRIVILEGE   ((uint32_t)DISTRIBUTED_FS__XATTR_FLAG__XATTR_PRIVILEGE)
+#define AFTER_WRITE ((uint32_t)DISTRIBUTED_FS__SETATTR_FLAG__SET_AFTER_WRITE)
 
 enum convert_class convert_class_of(DistributedFs__FileOp op)
 {
@@ -98,7 +97,7 @@ enum convert_class convert_class_of(DistributedFs__FileOp op)
 
 static struct bytes view(ProtobufCBinaryData field)
 {
-	return (struct bytes){ .data = field.data, .bytes = field.len };
+	return (struct bytes){.data = field.data, .bytes = field.len};
 }
 
 bool convert_is_write_set(const DistributedFs__FileRequest *request)
@@ -109,7 +108,8 @@ bool convert_is_write_set(const DistributedFs__FileRequest *request)
 
 bool convert_has_content(const DistributedFs__FileRequest *request)
 {
-	return convert_is_write_set(request) || request->op == DISTRIBUTED_FS__FILE_OP__OP_WRITE ||
+	return convert_is_write_set(request) ||
+	       request->op == DISTRIBUTED_FS__FILE_OP__OP_WRITE ||
 	       request->op == DISTRIBUTED_FS__FILE_OP__OP_PUT;
 }
 
@@ -185,7 +185,8 @@ static void take_owner(const DistributedFs__FileRequest *request,
 	command->gid = request->gid;
 }
 
-/* command_check() sees the content only once it is there: too late to refuse. */
+/* command_check() sees the content only once it is there: too late to refuse.
+ */
 static enum rfs_err check_end(const DistributedFs__FileRequest *request)
 {
 	if (request->offset > INODE_SIZE_MAX ||
@@ -374,7 +375,7 @@ void convert_attr(const struct inode *inode, DistributedFs__FileAttr *attr)
 	attr->traits = (uint32_t)inode->traits;
 }
 
-void convert_result(const struct store_result *result,
+void convert_result(const struct machine_result *result,
 		    DistributedFs__FileReply *reply,
 		    DistributedFs__FileAttr *attr)
 {

@@ -37,7 +37,7 @@ void convert_attr(const struct inode *inode, DistributedFs__FileAttr *attr);
 
 /* Fill *reply (initialised; id is left alone) with an answer; attr is where the
  * attributes go, and must live as long as the reply. */
-void convert_result(const struct store_result *result,
+void convert_result(const struct machine_result *result,
 		    DistributedFs__FileReply *reply,
 		    DistributedFs__FileAttr *attr);
 

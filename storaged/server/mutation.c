@@ -47,15 +47,15 @@ static void fail(struct request *request, enum rfs_err err, const char *reason)
 }
 
 static void reply_result(struct request *request,
-			 const struct store_result *result)
+			 const struct machine_result *result)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	DistributedFs__FileAttr attr = DISTRIBUTED_FS__FILE_ATTR__INIT;
 
-	DistributedFs__FileAttr dirs[STORE_DIRS_MAX];
-	DistributedFs__FileAttr *dir_list[STORE_DIRS_MAX];
+	DistributedFs__FileAttr dirs[MACHINE_DIRS_MAX];
+	DistributedFs__FileAttr *dir_list[MACHINE_DIRS_MAX];
 
-	admit_result(request->client, result);
+	admission_result(request->client, result);
 	convert_result(result, &reply, &attr);
 	for (size_t i = 0; i < result->dir_count; i++) {
 		distributed_fs__file_attr__init(&dirs[i]);
@@ -78,8 +78,8 @@ static void reply_result(struct request *request,
 	    (result->op == COMMAND_CREATE || result->op == COMMAND_MKNOD ||
 	     result->op == COMMAND_PUT || result->op == COMMAND_MAKE_UNNAMED))
 		reply.writer_ticket =
-			reach_writer(request->s->reach, &request->who,
-				     result->attr.ino, result->session);
+			ticketing_writer(request->s->reach, &request->who,
+					 result->attr.ino, result->session);
 	/* A name that is too long is refused before it is logged. */
 	if (result->op == COMMAND_RENAME && result->err == RFS_ERR_NAMETOOLONG)
 		reply.reason = "the directory would be too many levels deep";
@@ -95,18 +95,19 @@ static bool has_flag(const struct request *request, uint32_t flag)
 
 /* The command has to wait (core/bounds.h). Its tries do the work of a remap, so
  * they follow each other without a pause. */
-static void submit_again(struct request *request, enum store_wait wait)
+static void submit_again(struct request *request, enum machine_wait wait)
 {
 	const int64_t now_ns = clock_raw_ns();
-	const bool for_room = wait == STORE_WAIT_ROOM;
+	const bool for_room = wait == MACHINE_WAIT_ROOM;
 
 	if (request->waits_since_raw_ns == 0)
 		request->waits_since_raw_ns = now_ns;
 	if (now_ns - request->waits_since_raw_ns > WAIT_MAX_NS)
 		fail(request, RFS_ERR_BUSY,
-		     for_room ? "the quota is full until removed files are gone"
-			      : "an earlier change of this range of the file is "
-				"still being completed");
+		     for_room
+			     ? "the quota is full until removed files are gone"
+			     : "an earlier change of this range of the file is "
+			       "still being completed");
 	else
 		submit_command_after(request->s->submit, request->command,
 				     for_room ? WAIT_PAUSE_NS : 0, on_submitted,
@@ -115,7 +116,7 @@ static void submit_again(struct request *request, enum store_wait wait)
 
 /* BUSY of a command with chunks: their grant had ended when the entry came. */
 static void on_submitted(void *ctx, enum rfs_err err,
-			 const struct store_result *result)
+			 const struct machine_result *result)
 {
 	struct request *request = ctx;
 
@@ -135,13 +136,13 @@ static void on_submitted(void *ctx, enum rfs_err err,
 		return;
 	}
 	if (result->err == RFS_ERR_BUSY && has_flag(request, STORED)) {
-		grants_forget(request->s->grants);
+		chunk_ids_forget(request->s->grants);
 		fail(request, RFS_ERR_NOT_STORED, NULL);
 		return;
 	}
 	if (result->err == RFS_ERR_BUSY && request->command->piece_count > 0 &&
 	    ++request->tries < TRIES_MAX) {
-		grants_forget(request->s->grants);
+		chunk_ids_forget(request->s->grants);
 		place_content(request);
 		return;
 	}
@@ -150,7 +151,7 @@ static void on_submitted(void *ctx, enum rfs_err err,
 }
 
 static void on_adopted(void *ctx, enum rfs_err err,
-		       const struct store_result *result)
+		       const struct machine_result *result)
 {
 	struct storaged *s = ctx;
 
@@ -176,7 +177,7 @@ static void adopt_bounds(struct storaged *s)
 }
 
 static void on_dated(void *ctx, enum rfs_err err,
-		     const struct store_result *result)
+		     const struct machine_result *result)
 {
 	struct request *request = ctx;
 
@@ -328,7 +329,8 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	if (err == RFS_ERR_OK)
 		err = state_begin_read(request->s->state, &kv);
 	if (err == RFS_ERR_OK) {
-		const struct holds_ask ask = holds_ask_of(request->command);
+		const struct delegations_ask ask =
+			delegations_ask_of(request->command);
 
 		err = recalls_in_way(request->s->recalls, &kv, &ask)
 			      ? RFS_ERR_BUSY
@@ -339,10 +341,10 @@ static void on_fresh(void *ctx, enum rfs_err err)
 					    request->command);
 		state_end_read(request->s->state, &kv);
 	}
-	/* A node of an earlier version would stop at a command with a user. Until
-	 * all can apply one, the look above decides alone. */
+	/* A node of an earlier version would stop at a command with a user.
+	 * Until all can apply one, the look above decides alone. */
 	if (!cluster_all_apply(request->s->cluster, COMMAND_VERSION_USER))
-		request->command->user = (struct command_user){ .uid = 0 };
+		request->command->user = (struct command_user){.uid = 0};
 	if (err != RFS_ERR_OK)
 		fail(request, err, NULL);
 	else
@@ -442,7 +444,7 @@ static enum rfs_err make_command(struct request *request)
 			cluster_all_apply(s->cluster, COMMAND_VERSION_DEPTH);
 		if (command_has_seq(command->op)) {
 			command->user = request->who;
-			command->user.writes = reach_is_writer(
+			command->user.writes = ticketing_is_writer(
 				s->reach, &command->user, asked);
 		}
 		/* For other users both changes are checked one by one. */
@@ -472,7 +474,7 @@ static bool would_change_past(const DistributedFs__FileRequest *asked)
 		asked->op != DISTRIBUTED_FS__FILE_OP__OP_COPY);
 }
 
-void change_start(struct request *request)
+void mutation_start(struct request *request)
 {
 	if (would_change_past(request->message)) {
 		fail(request, RFS_ERR_ROFS, NULL);
@@ -491,7 +493,8 @@ void change_start(struct request *request)
 	if (err != RFS_ERR_OK) {
 		fail(request, err,
 		     err == RFS_ERR_NOTSUP
-			     ? "a node is down or runs an earlier release: this "
+			     ? "a node is down or runs an earlier release: "
+			       "this "
 			       "works once this node has met all others"
 			     : NULL);
 		return;
@@ -508,5 +511,5 @@ void change_start(struct request *request)
 		 request->command->op != COMMAND_FALLOCATE)
 		perform_as_root(request);
 	else
-		gate_pass(request->s->gate, NULL, 0, on_fresh, request);
+		read_barrier_pass(request->s->gate, NULL, 0, on_fresh, request);
 }

@@ -12,7 +12,7 @@
 /* --- setting --- */
 
 static void on_set(void *ctx, enum rfs_err err,
-		   const struct store_result *result)
+		   const struct machine_result *result)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	struct request *request = ctx;
@@ -66,18 +66,20 @@ struct listing {
 	bool recounting;
 };
 
-static void show(struct listing *listing, const struct ledger *ledger)
+static void show(struct listing *listing, const struct quota_usage *ledger)
 {
 	DistributedFs__Quota *quota = &listing->quotas[listing->count];
 
 	distributed_fs__quota__init(quota);
 	quota->ino = ledger->ino;
-	quota->uid = ledger->kind == LEDGER_USER ? (uint32_t)ledger->number : 0;
+	quota->uid =
+		ledger->kind == QUOTA_USAGE_USER ? (uint32_t)ledger->number : 0;
 	quota->bytes_max = ledger->bytes_max;
 	quota->files_max = ledger->files_max;
 	quota->bytes = ledger->bytes;
 	quota->files = ledger->files;
-	quota->counting = listing->recounting || ledger_is_counting(ledger);
+	quota->counting =
+		listing->recounting || quota_usage_is_counting(ledger);
 	quota->cookie = ((uint64_t)ledger->kind << KIND_SHIFT) + ledger->number;
 	listing->list[listing->count++] = quota;
 }
@@ -85,7 +87,7 @@ static void show(struct listing *listing, const struct ledger *ledger)
 static enum rfs_err show_one(struct listing *listing, struct kv *kv,
 			     uint64_t ino)
 {
-	struct ledger ledger;
+	struct quota_usage ledger;
 	struct inode inode;
 	enum rfs_err err = inode_load(kv, ino, &inode);
 
@@ -100,8 +102,8 @@ static enum rfs_err show_one(struct listing *listing, struct kv *kv,
 static enum rfs_err show_user(struct listing *listing, struct kv *kv,
 			      uint32_t uid)
 {
-	struct ledger ledger;
-	enum rfs_err err = ledger_load(kv, LEDGER_USER, uid, &ledger);
+	struct quota_usage ledger;
+	enum rfs_err err = ledger_load(kv, QUOTA_USAGE_USER, uid, &ledger);
 
 	if (!err)
 		show(listing, &ledger);
@@ -114,16 +116,17 @@ static enum rfs_err show_all(struct listing *listing, struct kv *kv,
 {
 	uint64_t kind = cookie >> KIND_SHIFT;
 	uint64_t number = (cookie & ((UINT64_C(1) << KIND_SHIFT) - 1)) + 1;
-	struct ledger ledger = {.number = 0};
+	struct quota_usage ledger = {.number = 0};
 
-	if (kind < LEDGER_DIR) {
-		kind = LEDGER_DIR;
+	if (kind < QUOTA_USAGE_DIR) {
+		kind = QUOTA_USAGE_DIR;
 		number = 0;
 	}
-	for (; kind <= LEDGER_USER; kind++, number = 0) {
+	for (; kind <= QUOTA_USAGE_USER; kind++, number = 0) {
 		while (listing->count < QUOTAS_MAX) {
-			enum rfs_err err = ledger_seek(
-				kv, (enum ledger_kind)kind, number, &ledger);
+			enum rfs_err err =
+				ledger_seek(kv, (enum quota_usage_kind)kind,
+					    number, &ledger);
 
 			if (err == RFS_ERR_NOENT)
 				break;
@@ -145,7 +148,7 @@ enum rfs_err quotas_list(struct request *request, struct kv *kv)
 	enum rfs_err err;
 
 	listing.count = 0;
-	listing.recounting = trash_has(kv, TRASH_RECOUNT);
+	listing.recounting = deferred_has(kv, DEFERRED_RECOUNT);
 	if (asked->ino != 0)
 		err = show_one(&listing, kv, asked->ino);
 	else if (uid != 0)
@@ -165,7 +168,7 @@ enum rfs_err quotas_list(struct request *request, struct kv *kv)
 
 void quotas_narrow(struct kv *kv, uint64_t ino, DistributedFs__FileReply *reply)
 {
-	struct ledger ledger;
+	struct quota_usage ledger;
 	struct inode inode;
 
 	if (ino == 0 || inode_load(kv, ino, &inode) != RFS_ERR_OK ||

@@ -31,7 +31,7 @@
 
 static struct bytes view(ProtobufCBinaryData field)
 {
-	return (struct bytes){ .data = field.data, .bytes = field.len };
+	return (struct bytes){.data = field.data, .bytes = field.len};
 }
 
 static enum rfs_err look_attr(struct request *request, struct kv *kv,
@@ -49,7 +49,7 @@ static enum rfs_err look_attr(struct request *request, struct kv *kv,
 	/* Exports are checked only in the present, so remote clients get no
 	 * ticket for the past. */
 	if (err == RFS_ERR_NOENT && !request->moment_bits &&
-	    !request->client->remote && pastdirs_is_entrance(asked))
+	    !request->client->remote && snapshot_dirs_is_entrance(asked))
 		err = pastdirs_enter(kv, &inode);
 	if (err != RFS_ERR_OK)
 		return err;
@@ -63,7 +63,7 @@ static enum rfs_err look_value(struct request *request, struct kv *kv,
 			       DistributedFs__FileReply *reply)
 {
 	const DistributedFs__FileRequest *asked = request->message;
-	struct bytes value = { 0 };
+	struct bytes value = {0};
 	enum rfs_err err;
 
 	if (asked->op == DISTRIBUTED_FS__FILE_OP__OP_READLINK)
@@ -121,7 +121,7 @@ static bool wants_attr(const DistributedFs__FileRequest *asked)
 	return asked->flags & DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
 }
 
-uint32_t look_entries_max(const DistributedFs__FileRequest *asked)
+uint32_t read_entries_max(const DistributedFs__FileRequest *asked)
 {
 	uint32_t max = asked->count ? asked->count : ENTRIES_DEFAULT;
 
@@ -137,7 +137,7 @@ static bool may_search(const struct request *request, struct kv *kv)
 
 	return who->uid == 0 ||
 	       (query_getattr(kv, request->message->ino, &dir) == RFS_ERR_OK &&
-		rights_allow(kv, who, &dir, RIGHTS_SEARCH) == RFS_ERR_OK);
+		rights_allow(kv, who, &dir, PERMISSIONS_SEARCH) == RFS_ERR_OK);
 }
 
 static void give_tickets(struct request *request, struct listing *listing)
@@ -150,15 +150,16 @@ static void give_tickets(struct request *request, struct listing *listing)
 		entry->ticket =
 			client->remote
 				? remote_ticket(request, entry->ino)
-				: reach_list(request->s->reach, &client->who,
-					     &client->reached, entry->ino);
+				: ticketing_list(request->s->reach,
+						 &client->who, &client->reached,
+						 entry->ino);
 	}
 }
 
 static bool is_in_way(struct request *request, struct kv *kv, uint64_t ino,
 		      struct bytes name)
 {
-	const struct holds_ask ask = {
+	const struct delegations_ask ask = {
 		.session = request->message->session, .ino = ino, .name = name};
 
 	return recalls_in_way(request->s->recalls, kv, &ask);
@@ -186,7 +187,7 @@ static enum rfs_err look_dir(struct request *request, struct kv *kv,
 		.kv = kv,
 		.moment_bits = request->moment_bits,
 		.with_attr = wants_attr(asked) && searches,
-		.max = look_entries_max(asked),
+		.max = read_entries_max(asked),
 	};
 	bool end = false;
 
@@ -233,7 +234,7 @@ static enum rfs_err look_orphans(struct request *request, struct kv *kv)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	struct listing listing = { .kv = kv, .max = look_entries_max(asked) };
+	struct listing listing = {.kv = kv, .max = read_entries_max(asked)};
 	struct query_state state;
 	enum rfs_err err = query_state(kv, &state);
 
@@ -268,18 +269,17 @@ static bool add_name(void *ctx, struct bytes name)
 {
 	struct naming *naming = ctx;
 
-	if (rights_hide_xattr(naming->who, name))
+	if (permissions_hide_xattr(naming->who, name))
 		return true;
 	if (naming->count == naming->capacity) {
 		naming->capacity = naming->capacity * 2 + 16;
-		naming->names = realloc(naming->names,
-					naming->capacity *
-						sizeof(*naming->names));
+		naming->names =
+			realloc(naming->names,
+				naming->capacity * sizeof(*naming->names));
 		CHECK(naming->names != NULL);
 	}
 	naming->names[naming->count++] = (ProtobufCBinaryData){
-		.data = (uint8_t *)name.data, .len = name.bytes
-	};
+		.data = (uint8_t *)name.data, .len = name.bytes};
 	return true;
 }
 
@@ -289,8 +289,8 @@ static enum rfs_err look_xattrs(struct request *request, struct kv *kv,
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	struct naming naming = {.who = &request->who};
-	enum rfs_err err = query_listxattr(kv, request->message->ino, add_name,
-					   &naming);
+	enum rfs_err err =
+		query_listxattr(kv, request->message->ino, add_name, &naming);
 
 	if (err == RFS_ERR_OK) {
 		reply.names = naming.names;
@@ -310,7 +310,7 @@ static enum rfs_err look_space(struct request *request, struct kv *kv,
 
 	reply->total_bytes =
 		disk_total_bytes(chunks_dir_fd(request->s->chunks));
-	reply->free_bytes = room_free_bytes(request->s);
+	reply->free_bytes = space_free_bytes(request->s);
 	reply->files = state.inode_count;
 	quotas_narrow(kv, request->message->ino, reply);
 	return err;
@@ -367,7 +367,7 @@ static enum rfs_err look_map(struct request *request, struct kv *kv)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	struct mapping mapping = { .at = asked->offset };
+	struct mapping mapping = {.at = asked->offset};
 
 	/* Room for the empty stretch that says where to go on. */
 	mapping.stretches =
@@ -389,7 +389,8 @@ static enum rfs_err look_map(struct request *request, struct kv *kv)
 	return err;
 }
 
-static void start_read(struct request *request, struct view *view, bool lend);
+static void start_read(struct request *request, struct backup_view *view,
+		       bool lend);
 
 static bool reply_loan(struct request *request, DistributedFs__FileReply *reply,
 		       const struct readfile_loan *loan)
@@ -436,7 +437,8 @@ static void read_done(void *ctx, enum rfs_err err,
 	request_reply(request, &reply);
 }
 
-static void start_read(struct request *request, struct view *view, bool lend)
+static void start_read(struct request *request, struct backup_view *view,
+		       bool lend)
 {
 	const struct readfile_question question = {
 		.view = view,
@@ -526,7 +528,7 @@ static bool reads_inode(const DistributedFs__FileRequest *asked)
 static bool asks_of_held(struct request *request, struct kv *kv)
 {
 	const DistributedFs__FileRequest *asked = request->message;
-	struct bytes name = { 0 };
+	struct bytes name = {0};
 
 	if (asked->op == DISTRIBUTED_FS__FILE_OP__OP_LOOKUP)
 		name = view(asked->name);
@@ -573,14 +575,14 @@ static enum rfs_err look_past(struct request *request, struct kv *present)
  * commands, and its answer has no log index: then mounts do not keep it. */
 static bool depends_on_moments(const DistributedFs__FileRequest *asked)
 {
-	return pastino_is(asked->ino) || pastdirs_is_entrance(asked);
+	return pastino_is(asked->ino) || snapshot_dirs_is_entrance(asked);
 }
 
 static bool is_for_pastdirs(const DistributedFs__FileRequest *asked)
 {
 	return asked->op == DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS ||
 	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT ||
-	       (pastdirs_have(asked->ino) && reads_inode(asked));
+	       (snapshot_dirs_have(asked->ino) && reads_inode(asked));
 }
 
 static void look(struct request *request)
@@ -589,7 +591,7 @@ static void look(struct request *request)
 	const DistributedFs__FileRequest *asked = request->message;
 	bool reads = asked->op == DISTRIBUTED_FS__FILE_OP__OP_READ;
 	const char *reason;
-	struct view *view;
+	struct backup_view *view;
 	struct kv kv;
 	enum rfs_err err = view_find(request, &view, &reason);
 
@@ -599,12 +601,13 @@ static void look(struct request *request)
 		request_fail(request, err, reason);
 		return;
 	}
-	uint64_t index = depends_on_moments(asked) ? 0 : view_index(s, view);
+	uint64_t index =
+		depends_on_moments(asked) ? 0 : backup_view_index(s, view);
 
 	err = pastino_is(asked->ino) && reads_inode(asked)
 		      ? look_past(request, &kv)
 		      : look_present(request, &kv, index);
-	view_end_read(s, view, &kv);
+	backup_view_end_read(s, view, &kv);
 	if (err != RFS_ERR_OK)
 		answer_error(request, err, index);
 	else if (reads)
@@ -620,55 +623,55 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	if (err != RFS_ERR_OK)
 		request_fail(request, err, NULL);
 	else if (is_for_pastdirs(request->message))
-		pastdirs_answer(request);
+		snapshot_dirs_answer(request);
 	else
 		look(request);
 }
 
 /* The state that the answer depends on, for the gate. False: on anything. */
 static bool limbo_query_of(const DistributedFs__FileRequest *asked,
-			   struct limbo_query *query)
+			   struct conflicts_query *query)
 {
-	*query = (struct limbo_query){
+	*query = (struct conflicts_query){
 		.ino = asked->ino,
 		.name = view(asked->name),
 		.offset = asked->offset,
 		.length = asked->length,
 		.with_attr = wants_attr(asked),
 		.cookie = asked->cookie,
-		.count = look_entries_max(asked),
+		.count = read_entries_max(asked),
 	};
 	switch (asked->op) {
 	case DISTRIBUTED_FS__FILE_OP__OP_LOOKUP:
-		query->look = LIMBO_LOOKUP;
+		query->look = CONFLICTS_LOOKUP;
 		return true;
 	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:
-		query->look = LIMBO_GETATTR;
+		query->look = CONFLICTS_GETATTR;
 		return true;
 	case DISTRIBUTED_FS__FILE_OP__OP_READLINK:
-		query->look = LIMBO_READLINK;
+		query->look = CONFLICTS_READLINK;
 		return true;
 	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
-		query->look = LIMBO_READDIR;
+		query->look = CONFLICTS_READDIR;
 		return true;
 	case DISTRIBUTED_FS__FILE_OP__OP_READ:
-		query->look = LIMBO_READ;
+		query->look = CONFLICTS_READ;
 		return true;
 	case DISTRIBUTED_FS__FILE_OP__OP_GETXATTR:
-		query->look = LIMBO_GETXATTR;
+		query->look = CONFLICTS_GETXATTR;
 		return true;
 	case DISTRIBUTED_FS__FILE_OP__OP_LISTXATTR:
-		query->look = LIMBO_LISTXATTR;
+		query->look = CONFLICTS_LISTXATTR;
 		return true;
 	default: /* STATFS, SYNC_POINT */
 		return false;
 	}
 }
 
-void look_start(struct request *request)
+void read_start(struct request *request)
 {
 	uint32_t stale_ms = request->message->stale_ms;
-	struct limbo_query query;
+	struct conflicts_query query;
 
 	/* The client settles only what the answering state shows. */
 	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_ORPHANS) {
@@ -689,6 +692,6 @@ void look_start(struct request *request)
 	}
 	if (stale_ms > STALE_MAX_MS)
 		stale_ms = STALE_MAX_MS;
-	gate_pass(request->s->gate, known ? &query : NULL,
-		  (int64_t)stale_ms * NS_PER_MS, on_fresh, request);
+	read_barrier_pass(request->s->gate, known ? &query : NULL,
+			  (int64_t)stale_ms * NS_PER_MS, on_fresh, request);
 }

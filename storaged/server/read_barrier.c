@@ -15,13 +15,13 @@
 
 struct waiter {
 	struct waiter *next;
-	gate_done *done;
+	read_barrier_done *done;
 	void *ctx;
 	int64_t since_raw_ns;
 	int64_t since_boot_ns;
-	struct limbo_query query;
+	struct conflicts_query query;
 	bool has_query;
-	uint64_t index; /* once it has a read point */
+	uint64_t index;		  /* once it has a read point */
 	struct lease_point lease; /* what that rests on; all 0: raftd's word */
 };
 
@@ -32,12 +32,12 @@ struct list {
 
 /* One question to raftd and those it is asked for. */
 struct asking {
-	struct gate *gate; /* NULL: the gate is gone */
+	struct read_barrier *gate; /* NULL: the gate is gone */
 	struct list waiters;
 	int64_t since_raw_ns;
 };
 
-struct gate {
+struct read_barrier {
 	struct storaged *s;
 	struct ev_timer turn;
 	struct list unasked;
@@ -84,27 +84,30 @@ static struct waiter *list_pop(struct list *list)
 	return waiter;
 }
 
-static void ask(struct gate *gate);
+static void ask(struct read_barrier *gate);
 
 static void answer_waiter(struct waiter *waiter, enum rfs_err err)
 {
-	gate_done *done = waiter->done;
+	read_barrier_done *done = waiter->done;
 	void *ctx = waiter->ctx;
 
 	free(waiter);
 	done(ctx, err);
 }
 
-/* The state lacks entries up to the read point, and none of them can change this
- * answer (R2, L4). A read point from raftd does not say of which term they are. */
-static bool may_pass_early(struct gate *gate, const struct waiter *waiter)
+/* The state lacks entries up to the read point, and none of them can change
+ * this answer (R2, L4). A read point from raftd does not say of which term they
+ * are. */
+static bool may_pass_early(struct read_barrier *gate,
+			   const struct waiter *waiter)
 {
 	return waiter->has_query && waiter->lease.term != 0 &&
-	       !received_may_change(gate->s->received, waiter->lease.term,
-				    waiter->index, &waiter->query);
+	       !unapplied_may_change(gate->s->received, waiter->lease.term,
+				     waiter->index, &waiter->query);
 }
 
-static void reach(struct gate *gate, struct waiter *waiter, uint64_t index)
+static void reach(struct read_barrier *gate, struct waiter *waiter,
+		  uint64_t index)
 {
 	waiter->index = index;
 	if (state_applied(gate->s->state) >= index) {
@@ -121,7 +124,7 @@ static void reach(struct gate *gate, struct waiter *waiter, uint64_t index)
 static void on_point(void *ctx, enum rfs_err err, uint64_t index)
 {
 	struct asking *asking = ctx;
-	struct gate *gate = asking->gate;
+	struct read_barrier *gate = asking->gate;
 	struct list waiters;
 	struct waiter *waiter;
 
@@ -134,7 +137,7 @@ static void on_point(void *ctx, enum rfs_err err, uint64_t index)
 	while ((waiter = list_pop(&waiters))) {
 		if (err == RFS_ERR_OK) {
 			gate->s->counters.reads_by_raftd++;
-			waiter->lease = (struct lease_point){ 0 };
+			waiter->lease = (struct lease_point){0};
 			reach(gate, waiter, index);
 		} else {
 			list_push(&gate->unasked, waiter);
@@ -145,7 +148,7 @@ static void on_point(void *ctx, enum rfs_err err, uint64_t index)
 }
 
 /* One question for a read point covers all requests that wait now. */
-static void ask(struct gate *gate)
+static void ask(struct read_barrier *gate)
 {
 	if (gate->asking || !gate->unasked.first)
 		return;
@@ -165,13 +168,13 @@ static void ask(struct gate *gate)
 
 static void drop_old(struct list *list, int64_t now_ns)
 {
-	while (list->first && now_ns - list->first->since_raw_ns >
-				      STORAGED_PATIENCE_NS)
+	while (list->first &&
+	       now_ns - list->first->since_raw_ns > STORAGED_PATIENCE_NS)
 		answer_waiter(list_pop(list), RFS_ERR_NO_QUORUM);
 }
 
 /* No answer for long: the question is left to itself, its readers ask anew. */
-static void give_up_asking(struct gate *gate, int64_t now_ns)
+static void give_up_asking(struct read_barrier *gate, int64_t now_ns)
 {
 	struct asking *asking = gate->asking;
 	struct waiter *waiter;
@@ -186,7 +189,7 @@ static void give_up_asking(struct gate *gate, int64_t now_ns)
 
 static void on_renewed(void *ctx, enum rfs_err err, uint64_t index)
 {
-	struct gate *gate = ctx;
+	struct read_barrier *gate = ctx;
 
 	(void)err;
 	(void)index;
@@ -196,7 +199,7 @@ static void on_renewed(void *ctx, enum rfs_err err, uint64_t index)
 /* Rule E1: raftd extends a lease while reads flow, and does not see those that
  * are answered here. One question past the middle of a lease shows it; the
  * answer is of no interest. */
-static void renew(struct gate *gate, const struct lease_point *lease)
+static void renew(struct read_barrier *gate, const struct lease_point *lease)
 {
 	if (gate->renewing || lease->left_ns > lease->whole_ns / 2)
 		return;
@@ -205,7 +208,7 @@ static void renew(struct gate *gate, const struct lease_point *lease)
 }
 
 /* False: the waiter is still the caller's. */
-static bool pass_by_lease(struct gate *gate, struct waiter *waiter)
+static bool pass_by_lease(struct read_barrier *gate, struct waiter *waiter)
 {
 	struct lease_point lease;
 
@@ -219,7 +222,7 @@ static bool pass_by_lease(struct gate *gate, struct waiter *waiter)
 }
 
 /* Those who pass leave the list, but for the long way. */
-static void pass_all_by_lease(struct gate *gate, struct list *list)
+static void pass_all_by_lease(struct read_barrier *gate, struct list *list)
 {
 	struct list waiting;
 	struct waiter *waiter;
@@ -230,7 +233,7 @@ static void pass_all_by_lease(struct gate *gate, struct list *list)
 			list_push(list, waiter);
 }
 
-void gate_retry(struct gate *gate)
+void read_barrier_retry(struct read_barrier *gate)
 {
 	pass_all_by_lease(gate, &gate->unasked);
 	if (gate->asking)
@@ -240,7 +243,7 @@ void gate_retry(struct gate *gate)
 
 /* An entry that was not committed when the page was read may never be: another
  * leader's takes its place, perhaps much later. raftd names one that is. */
-static void ask_for_late(struct gate *gate, int64_t now_ns)
+static void ask_for_late(struct read_barrier *gate, int64_t now_ns)
 {
 	struct list waiting;
 	struct waiter *waiter;
@@ -256,7 +259,7 @@ static void ask_for_late(struct gate *gate, int64_t now_ns)
 
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
-	struct gate *gate = timer->data;
+	struct read_barrier *gate = timer->data;
 	int64_t now_ns = clock_raw_ns();
 
 	(void)events;
@@ -270,8 +273,9 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 		ev_timer_stop(loop, timer);
 }
 
-void gate_pass(struct gate *gate, const struct limbo_query *query,
-	       int64_t stale_ns, gate_done *done, void *ctx)
+void read_barrier_pass(struct read_barrier *gate,
+		       const struct conflicts_query *query, int64_t stale_ns,
+		       read_barrier_done *done, void *ctx)
 {
 	int64_t now_boot_ns = clock_boot_ns();
 
@@ -282,10 +286,10 @@ void gate_pass(struct gate *gate, const struct limbo_query *query,
 	}
 	struct waiter *waiter = calloc(1, sizeof(*waiter));
 	CHECK(waiter != NULL);
-	*waiter = (struct waiter){ .done = done,
-				   .ctx = ctx,
-				   .since_raw_ns = clock_raw_ns(),
-				   .since_boot_ns = now_boot_ns };
+	*waiter = (struct waiter){.done = done,
+				  .ctx = ctx,
+				  .since_raw_ns = clock_raw_ns(),
+				  .since_boot_ns = now_boot_ns};
 	if (query) {
 		waiter->query = *query;
 		waiter->has_query = true;
@@ -298,12 +302,12 @@ void gate_pass(struct gate *gate, const struct limbo_query *query,
 	ask(gate);
 }
 
-void gate_undone(struct gate *gate)
+void read_barrier_undone(struct read_barrier *gate)
 {
 	gate->proved_boot_ns = 0;
 }
 
-void gate_look_again(struct gate *gate)
+void read_barrier_look_again(struct read_barrier *gate)
 {
 	struct list waiting;
 	struct waiter *waiter;
@@ -321,9 +325,9 @@ void gate_look_again(struct gate *gate)
 			list_push(&gate->asking->waiters, waiter);
 }
 
-struct gate *gate_new(struct storaged *s)
+struct read_barrier *read_barrier_new(struct storaged *s)
 {
-	struct gate *gate = calloc(1, sizeof(*gate));
+	struct read_barrier *gate = calloc(1, sizeof(*gate));
 
 	if (!gate)
 		return NULL;
@@ -335,7 +339,7 @@ struct gate *gate_new(struct storaged *s)
 	return gate;
 }
 
-void gate_free(struct gate *gate)
+void read_barrier_free(struct read_barrier *gate)
 {
 	struct waiter *waiter;
 

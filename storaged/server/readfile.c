@@ -27,7 +27,7 @@
 struct stretch {
 	struct read_job *job;
 	struct query_extent extent;
-	uint32_t at; /* in the answer */
+	uint32_t at;	  /* in the answer */
 	enum rfs_err err; /* BUSY: `packed` waits to be read */
 	struct packs_record packed;
 };
@@ -35,7 +35,7 @@ struct stretch {
 struct read_job {
 	struct work work; /* first: a work is its job */
 	struct storaged *s;
-	struct view *view; /* held; NULL: the state */
+	struct backup_view *view; /* held; NULL: the state */
 	readfile_done *done;
 	void *ctx;
 	uint64_t ino; /* 0: the stretches were given */
@@ -43,7 +43,7 @@ struct read_job {
 	uint32_t length;
 	uint32_t tries;
 	uint32_t fetching;
-	bool lost; /* a chunk could not be had, */
+	bool lost;	/* a chunk could not be had, */
 	bool unreached; /* perhaps because a node could not be reached */
 	int64_t since_raw_ns;
 	struct ev_timer again;
@@ -73,7 +73,7 @@ static void end_read(struct read_job *job, enum rfs_err err)
 
 	job->done(job->ctx, err, err == RFS_ERR_OK ? &answer : NULL);
 	ev_timer_stop(job->s->loop, &job->again);
-	view_release(job->view);
+	backup_view_release(job->view);
 	if (job->loan)
 		close(job->loan->fd);
 	free(job->loan);
@@ -82,7 +82,8 @@ static void end_read(struct read_job *job, enum rfs_err err)
 	free(job);
 }
 
-/* Extents that moments keep apart (core/compaction/compact.h) are read as one. */
+/* Extents that moments keep apart (core/compaction/compact.h) are read as one.
+ */
 static bool extend_last(struct read_job *job, const struct query_extent *extent)
 {
 	struct stretch *last =
@@ -105,17 +106,16 @@ static bool add_stretch(void *ctx, const struct query_extent *extent)
 	if (extent->chunk != 0 && !extend_last(job, extent)) {
 		if (job->count == job->capacity) {
 			job->capacity = job->capacity * 2 + 16;
-			job->stretches =
-				realloc(job->stretches,
-					job->capacity *
-						sizeof(*job->stretches));
+			job->stretches = realloc(
+				job->stretches,
+				job->capacity * sizeof(*job->stretches));
 			CHECK(job->stretches != NULL);
 		}
 		job->stretches[job->count++] =
-			(struct stretch){ .job = job,
-					  .extent = *extent,
-					  .at = job->bytes,
-					  .err = RFS_ERR_NOENT };
+			(struct stretch){.job = job,
+					 .extent = *extent,
+					 .at = job->bytes,
+					 .err = RFS_ERR_NOENT};
 	}
 	job->bytes += (uint32_t)extent->length;
 	return true;
@@ -137,9 +137,8 @@ static void prepare_loan(struct read_job *job, struct kv *kv)
 
 	if (!job->lend || job->count != 1 ||
 	    stretch->extent.length != job->bytes ||
-	    stretch->extent.chunk & STORE_CHUNK_INLINE ||
-	    shown_seek(kv, &job->inode, job->offset, &extent) !=
-		    RFS_ERR_OK)
+	    stretch->extent.chunk & MACHINE_CHUNK_INLINE ||
+	    shown_seek(kv, &job->inode, job->offset, &extent) != RFS_ERR_OK)
 		return;
 	CHECK(extent.chunk == stretch->extent.chunk);
 	job->lent = stretch->extent;
@@ -168,12 +167,13 @@ static bool add_to_loan(void *ctx, const struct query_extent *extent)
 		hole[0] = (uint32_t)(extent->offset - loan->start);
 		hole[1] = (uint32_t)extent->length;
 	} else {
-		if (extent->chunk & STORE_CHUNK_INLINE)
+		if (extent->chunk & MACHINE_CHUNK_INLINE)
 			return false;
 		if (last->chunk == 0)
 			loan->chunk_offset = extent->chunk_offset;
 		else if (extent->chunk != last->chunk ||
-			 extent->chunk_offset != last->chunk_offset + last->length)
+			 extent->chunk_offset !=
+				 last->chunk_offset + last->length)
 			return false;
 		job->lent = *extent;
 	}
@@ -198,7 +198,8 @@ static void prepare_loan_with_holes(struct read_job *job, struct kv *kv)
 	if (!job->lend || !job->lend_holes || pastino_is(job->ino) ||
 	    !meets_hole(job) || !(job->loan = malloc(sizeof(*job->loan))))
 		return;
-	*job->loan = (struct readfile_loan){.fd = -1, .start = start, .end = start};
+	*job->loan =
+		(struct readfile_loan){.fd = -1, .start = start, .end = start};
 	job->lent.chunk = 0;
 	if (query_map(kv, job->ino, start, READFILE_MAX_BYTES, add_to_loan,
 		      job) == RFS_ERR_OK &&
@@ -248,7 +249,7 @@ static enum rfs_err map(struct read_job *job)
 		prepare_loan(job, kv);
 		prepare_loan_with_holes(job, kv);
 	}
-	view_end_read(job->s, job->view, &state);
+	backup_view_end_read(job->s, job->view, &state);
 	return err;
 }
 
@@ -302,7 +303,7 @@ static bool begin_packed(struct stretch *stretch, uint8_t *whole)
 
 static bool begin_read(struct stretch *stretch)
 {
-	if (!(stretch->extent.chunk & STORE_CHUNK_INLINE))
+	if (!(stretch->extent.chunk & MACHINE_CHUNK_INLINE))
 		return true;
 	if (follows(stretch->job, stretch))
 		return false;
@@ -369,7 +370,7 @@ static void read_files(struct work *work)
 
 		if (stretch->err == RFS_ERR_BUSY)
 			read_packed(stretch);
-		else if (!(stretch->extent.chunk & STORE_CHUNK_INLINE))
+		else if (!(stretch->extent.chunk & MACHINE_CHUNK_INLINE))
 			stretch->err = read_chunk_file(stretch, &opened);
 	}
 	if (opened.chunk)
@@ -458,7 +459,7 @@ static void read_stretches(struct read_job *job)
 		fetch_rest(job);
 		return;
 	}
-	job->work = (struct work){ .run = read_files, .done = files_read };
+	job->work = (struct work){.run = read_files, .done = files_read};
 	work_submit(job->s->pool, &job->work);
 }
 
@@ -500,7 +501,7 @@ void readfile_start(struct storaged *s,
 {
 	struct read_job *job = new_job(s, done, ctx);
 
-	job->view = view_hold(question->view);
+	job->view = backup_view_hold(question->view);
 	job->ino = question->ino;
 	job->offset = question->offset;
 	job->length = question->length < READFILE_MAX_BYTES

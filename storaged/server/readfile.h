@@ -18,7 +18,8 @@
 struct readfile_loan {
 	int fd;
 	struct chunkfile file;
-	uint64_t start; /* bytes of the file that it holds, and maybe more than */
+	uint64_t start; /* bytes of the file that it holds, and maybe more than
+			 */
 	uint64_t end;	/* was asked for */
 	uint32_t chunk_offset; /* of start */
 	/* Pairs of an offset after start and a length. The chunk has the bytes
@@ -30,7 +31,7 @@ struct readfile_loan {
 struct readfile_answer {
 	const struct readfile_loan *loan; /* NULL: there is data */
 	const uint8_t *data;
-	uint32_t bytes; /* less than asked only at the end of the file */
+	uint32_t bytes;	    /* less than asked only at the end of the file */
 	struct inode inode; /* of the version that the data is from */
 };
 
@@ -40,14 +41,14 @@ struct readfile_answer {
 typedef void readfile_done(void *ctx, enum rfs_err err,
 			   const struct readfile_answer *answer);
 
-struct view;
+struct backup_view;
 
 struct readfile_question {
-	struct view *view; /* NULL: of the state as it is now */
+	struct backup_view *view; /* NULL: of the state as it is now */
 	uint64_t ino;
 	uint64_t offset;
 	uint64_t length; /* cut to READFILE_MAX_BYTES */
-	bool lend; /* a loan will do */
+	bool lend;	 /* a loan will do */
 	bool lend_holes; /* also one with holes */
 };
 

@@ -1,4 +1,4 @@
-/* A client and its request, between serve.c, look.c and change.c. */
+/* A client and its request, between serve.c, read.c and mutation.c. */
 #ifndef RAFTFS_STORAGED_SERVER_REQUEST_H
 #define RAFTFS_STORAGED_SERVER_REQUEST_H
 
@@ -18,18 +18,18 @@ struct client {
 	struct command_user who;
 	char label[ACCESS_LABEL_BYTES]; /* of its sessions */
 	struct remote *remote;		/* NULL: on the unix socket */
-	struct reached *reached; /* or NULL */
-	uint64_t session; /* that it named last; 0: none */
-	bool buffers;	  /* as its last request said */
+	struct reached *reached;	/* or NULL */
+	uint64_t session;		/* that it named last; 0: none */
+	bool buffers;			/* as its last request said */
 	bool knows_of_stop;
 	uint32_t refs; /* the connection, and its requests */
 	uint32_t requests;
 	struct meter *meter;
-	struct share *share; /* its user's */
-	uint64_t held_bytes; /* as conn_events.held counts them */
+	struct share *share;  /* its user's */
+	uint64_t held_bytes;  /* as conn_events.held counts them */
 	uint64_t moved_bytes; /* when it was last seen to send or to read */
 	int64_t moved_raw_ns;
-	struct view *view; /* or NULL */
+	struct backup_view *view; /* or NULL */
 };
 
 struct request {
@@ -41,13 +41,14 @@ struct request {
 	uint64_t root;		 /* remote: of the export */
 	bool is_open; /* remote: the file is open, its mode does not count */
 	size_t bytes;
-	uint64_t held_bytes; /* counted in the user's share: admit.h */
+	uint64_t held_bytes;	 /* counted in the user's share: admission.h */
 	struct command *command; /* owned; changes only */
 	uint32_t tries;
 	int64_t waits_since_raw_ns; /* 0: its command never had to wait */
 	struct metered metered;
 	/* A read of the past: the bits that name its moment (common/pastino.h).
-	 * They are taken from message->ino, and added to inodes in the answer. */
+	 * They are taken from message->ino, and added to inodes in the answer.
+	 */
 	uint64_t moment_bits;
 };
 
@@ -64,10 +65,10 @@ void request_fail(struct request *request, enum rfs_err err,
 		  const char *reason);
 
 /* The most names that a listing gives at once. */
-uint32_t look_entries_max(const DistributedFs__FileRequest *asked);
+uint32_t read_entries_max(const DistributedFs__FileRequest *asked);
 
 /* Carry a request through to its answer. */
-void look_start(struct request *request);
-void change_start(struct request *request);
+void read_start(struct request *request);
+void mutation_start(struct request *request);
 
 #endif

@@ -1,4 +1,4 @@
-/* Receives requests of clients, and passes them to look.c (reads) or change.c
+/* Receives requests of clients, and passes them to read.c (reads) or mutation.c
  * (changes). A request outlives its connection; its answer is then dropped. */
 #include "storaged/server/serve.h"
 
@@ -52,9 +52,9 @@ static void end_request(struct request *request)
 	int64_t now_ns = clock_raw_ns();
 
 	client->requests--;
-	admit_end(request);
+	admission_end(request);
 	meter_end(&request->metered, now_ns);
-	turns_end(request->s->turns, &request->turn, now_ns);
+	fair_queue_end(request->s->turns, &request->turn, now_ns);
 	unref(client);
 	frame_free(request->message);
 	free(request);
@@ -70,8 +70,8 @@ static enum rfs_err send_reply(struct request *request,
 	if (client->remote)
 		remote_show(request, reply);
 	else if (reply->attr && client->who.uid != 0)
-		reach_show(request->s->reach, &client->who, &client->reached,
-			   reply->attr);
+		ticketing_show(request->s->reach, &client->who,
+			       &client->reached, reply->attr);
 	return client->conn ? conn_send(client->conn, FRAME_FILES_REPLY,
 					&reply->base, fd)
 			    : RFS_ERR_CLOSED;
@@ -99,8 +99,7 @@ bool request_try_reply_fd(struct request *request,
 	return true;
 }
 
-void request_fail(struct request *request, enum rfs_err err,
-		  const char *reason)
+void request_fail(struct request *request, enum rfs_err err, const char *reason)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 
@@ -132,7 +131,7 @@ static void start(struct request *request)
 				    : !admit_local(request))
 		return;
 	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_OPEN_VIEW) {
-		view_open(request);
+		backup_view_open(request);
 		return;
 	}
 	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_WATCH) {
@@ -148,15 +147,15 @@ static void start(struct request *request)
 		return;
 	}
 	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_ROOM) {
-		room_answer(request);
+		space_answer(request);
 		return;
 	}
 	switch (convert_class_of(request->message->op)) {
 	case CONVERT_READ:
-		look_start(request);
+		read_start(request);
 		return;
 	case CONVERT_CHANGE:
-		change_start(request);
+		mutation_start(request);
 		return;
 	case CONVERT_BAD:
 		request_fail(request, RFS_ERR_INVALID, "no such operation");
@@ -213,11 +212,11 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	if (client->requests > REQUESTS_MAX)
 		request_fail(request, RFS_ERR_BUSY,
 			     "too many requests at a time from one client");
-	else if (!admit_request(request))
+	else if (!admission_request(request))
 		return;
 	else if (takes_turn(message->op))
-		turns_take(request->s->turns, &request->turn, client->who.uid,
-			   now_ns);
+		fair_queue_take(request->s->turns, &request->turn,
+				client->who.uid, now_ns);
 	else
 		start(request);
 }
@@ -226,7 +225,7 @@ static bool on_begun(struct conn *conn, void *ctx, const struct frame *frame,
 		     uint32_t arrived_bytes)
 {
 	(void)conn;
-	return admit_frame(ctx, frame, arrived_bytes);
+	return admission_frame(ctx, frame, arrived_bytes);
 }
 
 static void on_held(struct conn *conn, void *ctx, int64_t change_bytes)
@@ -248,7 +247,7 @@ static void forget(struct client *client)
 	client->serve->count--;
 	share_add(client->share, SHARE_CLIENTS, -1);
 	client->conn = NULL;
-	view_drop(client);
+	backup_view_drop(client);
 	unref(client);
 }
 
@@ -296,7 +295,7 @@ static void on_accepted(void *ctx, int fd)
 		return;
 	}
 	client->share = share_of(serve->s->shares, client->who.uid);
-	if (!admit_client(client->share, fd)) {
+	if (!admission_client(client->share, fd)) {
 		close(fd);
 		unref(client);
 		return;
@@ -349,7 +348,7 @@ bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame)
 	struct client *client = new_client(s->serve);
 
 	remote_identify(s, client, config);
-	if (!admit_connection(client->share, reason)) {
+	if (!admission_connection(client->share, reason)) {
 		remote_welcome(s, conn, NULL, RFS_ERR_LIMIT, reason);
 		unref(client);
 		return false;
@@ -477,8 +476,8 @@ struct serve *serve_new(struct storaged *s)
 		return NULL;
 	serve->s = s;
 	snprintf(path, sizeof(path), "%s/%s", s->config.run_dir, SOCKETS_FILES);
-	serve->listener = listener_unix(s->loop, path, SOCKET_MODE, on_accepted,
-					serve);
+	serve->listener =
+		listener_unix(s->loop, path, SOCKET_MODE, on_accepted, serve);
 	if (!serve->listener) {
 		free(serve);
 		return NULL;
@@ -495,14 +494,14 @@ void serve_free(struct serve *serve)
 
 	if (!serve)
 		return;
-	while ((turn = turns_drop(serve->s->turns)) != NULL)
+	while ((turn = fair_queue_drop(serve->s->turns)) != NULL)
 		request_fail((struct request *)turn, RFS_ERR_CLOSED, NULL);
 	for (struct client *client = serve->first; client;) {
 		struct client *next = client->next;
 
 		conn_close(client->conn);
 		client->conn = NULL;
-		view_drop(client);
+		backup_view_drop(client);
 		unref(client);
 		client = next;
 	}

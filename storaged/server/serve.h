@@ -33,7 +33,7 @@ bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame);
 /* Disconnect the remote clients whose rights have changed. */
 void serve_reloaded(struct serve *serve);
 
-/* For turns_new(): carry out the request whose turn it is. */
+/* For fair_queue_new(): carry out the request whose turn it is. */
 void serve_turn(struct turn *turn);
 
 uint32_t serve_clients(const struct serve *serve);

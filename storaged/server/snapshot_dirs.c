@@ -438,8 +438,8 @@ static void give_name(struct answer *a, const char *name, uint64_t ino,
 	entry->ino = ino;
 	entry->mode = INODE_TYPE_DIR;
 	entry->cookie = cookie;
-	entry->ticket = reach_list(a->request->s->reach, &client->who,
-				   &client->reached, ino);
+	entry->ticket = ticketing_list(a->request->s->reach, &client->who,
+				       &client->reached, ino);
 	a->entry_list[a->reply.n_entries++] = entry;
 }
 
@@ -491,7 +491,7 @@ static enum rfs_err fill(struct answer *a)
 }
 
 static void on_entry(void *ctx, enum rfs_err err,
-		     const struct store_result *result)
+		     const struct machine_result *result)
 {
 	struct request *request = ctx;
 
@@ -500,10 +500,10 @@ static void on_entry(void *ctx, enum rfs_err err,
 	if (err)
 		request_fail(request, RFS_ERR_NO_QUORUM, NULL);
 	else
-		pastdirs_answer(request);
+		snapshot_dirs_answer(request);
 }
 
-void pastdirs_answer(struct request *request)
+void snapshot_dirs_answer(struct request *request)
 {
 	static const struct command noop = {.op = COMMAND_NOOP};
 	struct storaged *s = request->s;
@@ -515,7 +515,7 @@ void pastdirs_answer(struct request *request)
 
 	if (a.asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT &&
 	    a.asked->name.len == 0 &&
-	    leadertime_await(s->leadertime, request, pastdirs_answer))
+	    leadertime_await(s->leadertime, request, snapshot_dirs_answer))
 		return;
 	enum rfs_err err = state_begin_read(s->state, &a.kv);
 
@@ -535,13 +535,13 @@ void pastdirs_answer(struct request *request)
 		request_reply(request, &a.reply);
 }
 
-bool pastdirs_have(uint64_t ino)
+bool snapshot_dirs_have(uint64_t ino)
 {
 	return pastino_is_fixed(ino) ||
 	       (pastino_is(ino) && pastino_own(ino) == PASTINO_LINK);
 }
 
-bool pastdirs_is_entrance(const DistributedFs__FileRequest *asked)
+bool snapshot_dirs_is_entrance(const DistributedFs__FileRequest *asked)
 {
 	return asked->ino == INODE_ROOT &&
 	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_LOOKUP &&

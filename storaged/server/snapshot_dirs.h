@@ -16,16 +16,16 @@
 #include "storaged/server/request.h"
 
 /* Is it a look-up of /.raftfs? */
-bool pastdirs_is_entrance(const DistributedFs__FileRequest *asked);
+bool snapshot_dirs_is_entrance(const DistributedFs__FileRequest *asked);
 
 /* Its answer where no such name is stored. NOENT: there is no past. */
 RFS_MUST_USE enum rfs_err pastdirs_enter(struct kv *kv, struct inode *top);
 
 /* Is it one of these directories or links? */
-bool pastdirs_have(uint64_t ino);
+bool snapshot_dirs_have(uint64_t ino);
 
 /* Answer a read of one of them, OP_SNAPSHOTS or OP_FIND_MOMENT, after the gate.
  */
-void pastdirs_answer(struct request *request);
+void snapshot_dirs_answer(struct request *request);
 
 #endif

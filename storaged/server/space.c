@@ -9,7 +9,7 @@
 
 #define EXTENTS_MAX 4096u /* looked at for one request */
 
-uint64_t room_free_bytes(const struct storaged *s)
+uint64_t space_free_bytes(const struct storaged *s)
 {
 	const uint64_t reserve = s->config.storage.reserve_bytes;
 	const uint64_t free_bytes = disk_free_bytes(chunks_dir_fd(s->chunks));
@@ -52,12 +52,12 @@ static enum rfs_err find_room(const struct storaged *s, struct kv *kv,
 
 	/* Files that are leaving do not count: the writes will wait for them.
 	 */
-	if (ledger_room_soon(kv, LEDGER_DIR, inode.quota, 0, bytes,
+	if (ledger_room_soon(kv, QUOTA_USAGE_DIR, inode.quota, 0, bytes,
 			     meta.ts_ns) == RFS_ERR_DQUOT ||
-	    ledger_room_soon(kv, LEDGER_USER, inode.uid, 0, bytes,
+	    ledger_room_soon(kv, QUOTA_USAGE_USER, inode.uid, 0, bytes,
 			     meta.ts_ns) == RFS_ERR_DQUOT)
 		return RFS_ERR_DQUOT;
-	return bytes > room_free_bytes(s) ? RFS_ERR_NOSPC : RFS_ERR_OK;
+	return bytes > space_free_bytes(s) ? RFS_ERR_NOSPC : RFS_ERR_OK;
 }
 
 enum rfs_err room_for(const struct storaged *s, const struct command *command)
@@ -75,21 +75,22 @@ enum rfs_err room_for(const struct storaged *s, const struct command *command)
 }
 
 /* While a quota is being counted, its room is not known. */
-static uint64_t quota_left_bytes(struct kv *kv, enum ledger_kind kind,
+static uint64_t quota_left_bytes(struct kv *kv, enum quota_usage_kind kind,
 				 uint64_t number)
 {
-	struct ledger ledger;
+	struct quota_usage ledger;
 
 	if (number == 0 ||
 	    ledger_load(kv, kind, number, &ledger) != RFS_ERR_OK ||
 	    ledger.bytes_max == 0)
 		return UINT64_MAX;
-	if (ledger_is_counting(&ledger) || ledger.bytes >= ledger.bytes_max)
+	if (quota_usage_is_counting(&ledger) ||
+	    ledger.bytes >= ledger.bytes_max)
 		return 0;
 	return ledger.bytes_max - ledger.bytes;
 }
 
-void room_answer(struct request *request)
+void space_answer(struct request *request)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	struct storaged *s = request->s;
@@ -101,12 +102,12 @@ void room_answer(struct request *request)
 		request_fail(request, err, NULL);
 		return;
 	}
-	reply.free_bytes = s->disk_full ? 0 : room_free_bytes(s);
+	reply.free_bytes = s->disk_full ? 0 : space_free_bytes(s);
 	if (inode_load(&kv, request->message->ino, &inode) == RFS_ERR_OK) {
 		const uint64_t of_dir =
-			quota_left_bytes(&kv, LEDGER_DIR, inode.quota);
+			quota_left_bytes(&kv, QUOTA_USAGE_DIR, inode.quota);
 		const uint64_t of_user =
-			quota_left_bytes(&kv, LEDGER_USER, inode.uid);
+			quota_left_bytes(&kv, QUOTA_USAGE_USER, inode.uid);
 
 		reply.free_bytes = MIN(reply.free_bytes, MIN(of_dir, of_user));
 	}

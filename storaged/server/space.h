@@ -10,7 +10,7 @@
 #include "storaged/storaged.h"
 
 /* The bytes that this node's disk can take before it counts as full. */
-uint64_t room_free_bytes(const struct storaged *s);
+uint64_t space_free_bytes(const struct storaged *s);
 
 /* Is there room now for the data that a FALLOCATE is made for? It reserves
  * nothing, so this is asked once, before the command, of a fresh state.
@@ -19,6 +19,6 @@ RFS_MUST_USE enum rfs_err room_for(const struct storaged *s,
 				   const struct command *command);
 
 /* Answer OP_ROOM at once, from the state that this node has. */
-void room_answer(struct request *request);
+void space_answer(struct request *request);
 
 #endif

@@ -34,7 +34,7 @@ struct report {
 	uint64_t index;
 	union {
 		struct {
-			struct store_result result;
+			struct machine_result result;
 			uint64_t term;
 		} result;
 		struct command_piece piece;
@@ -59,7 +59,7 @@ struct state {
 	void *ctx;
 
 	struct lmdbkv *env;
-	struct store *store;
+	struct machine *store;
 	struct journal *journal; /* both NULL: none is kept */
 	struct journalfile *journalfile;
 	uint64_t applied;
@@ -313,7 +313,7 @@ enum rfs_err state_keep_journal(struct state *state, uint64_t bytes)
 	if (state->journal)
 		state->journalfile = journalfile_open(
 			state->dir_fd, bytes, state->journal, state->applied);
-	store_set_journal(state->store, state->journal);
+	machine_set_journal(state->store, state->journal);
 	return state->journalfile ? RFS_ERR_OK : RFS_ERR_NOMEM;
 }
 
@@ -373,7 +373,7 @@ void state_close(struct state *state, bool clean)
 			 "start may replay the log",
 			 rfs_err_text(err));
 	lmdbkv_close(state->env);
-	store_free(state->store);
+	machine_free(state->store);
 	journalfile_close(state->journalfile);
 	journal_free(state->journal);
 	if (state->dir_fd >= 0)
@@ -433,7 +433,7 @@ static void count_unkept(struct state *state, uint64_t chunks)
 
 /* Verify and keep data that rode in the entry. A failure is this replica's
  * alone: the entry is applied all the same, and a peer has the data. */
-static void keep_data(struct state *state, const struct store_chunk *stored)
+static void keep_data(struct state *state, const struct machine_chunk *stored)
 {
 	uint8_t hash[HASH_BYTES];
 	enum rfs_err err = RFS_ERR_CORRUPT;
@@ -462,8 +462,8 @@ static void write_data(struct state *state)
 	count_unkept(state, unwritten);
 }
 
-static void report_pieces(struct state *state, const struct store_entry *entry,
-			  const struct store_effects *effects)
+static void report_pieces(struct state *state, const struct machine_entry *entry,
+			  const struct machine_effects *effects)
 {
 	struct command command;
 
@@ -481,9 +481,9 @@ static bool may_name_pieces(enum command_op op)
 	       op == COMMAND_PUT || op == COMMAND_BATCH || op == COMMAND_COMPACT;
 }
 
-static void report_entry(struct state *state, const struct store_entry *entry,
-			 const struct store_result *result,
-			 const struct store_effects *effects)
+static void report_entry(struct state *state, const struct machine_entry *entry,
+			 const struct machine_result *result,
+			 const struct machine_effects *effects)
 {
 	for (size_t i = 0; i < effects->freed_count; i++)
 		report_add(state, REPORT_FREED, entry->index)->chunk =
@@ -514,10 +514,10 @@ static void report_entry(struct state *state, const struct store_entry *entry,
 
 /* The entry, or the part of a batch that it says. *effects tells of the next. */
 static enum rfs_err apply_part(struct state *state,
-			       const struct store_entry *entry,
-			       struct store_effects *effects)
+			       const struct machine_entry *entry,
+			       struct machine_effects *effects)
 {
-	struct store_result result;
+	struct machine_result result;
 	enum rfs_err err =
 		store_apply(state->store, &state->txn, entry, &result, effects);
 
@@ -531,10 +531,10 @@ static enum rfs_err apply_part(struct state *state,
 	return RFS_ERR_OK;
 }
 
-enum rfs_err state_apply(struct state *state, const struct store_entry *entry)
+enum rfs_err state_apply(struct state *state, const struct machine_entry *entry)
 {
-	struct store_entry next = *entry;
-	struct store_effects effects;
+	struct machine_entry next = *entry;
+	struct machine_effects effects;
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (!state->txn_open)

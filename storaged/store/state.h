@@ -35,10 +35,10 @@ struct state_events {
 	/* From inside state_apply(): what this entry changes. The batch may yet
 	 * be dropped, and the entry come again. Must not use the state. May be
 	 * NULL. */
-	void (*changes)(void *ctx, const struct store_effects *effects,
+	void (*changes)(void *ctx, const struct machine_effects *effects,
 			uint64_t index);
 	/* The answer of the command at (index, term). */
-	void (*result)(void *ctx, const struct store_result *result,
+	void (*result)(void *ctx, const struct machine_result *result,
 		       uint64_t index, uint64_t term);
 	/* The entry made a file of this chunk, stored beforehand. */
 	void (*named)(void *ctx, const struct command_piece *piece);
@@ -88,7 +88,7 @@ void state_close(struct state *state, bool clean);
  * abort the batch and try again when there is room. Anything else that is not
  * OK: the state cannot go on; close it, not cleanly, and start over. */
 RFS_MUST_USE enum rfs_err state_apply(struct state *state,
-				      const struct store_entry *entry);
+				      const struct machine_entry *entry);
 
 /* Entries in the open batch. */
 uint32_t state_batch_count(const struct state *state);

@@ -33,7 +33,7 @@ bool dating_before(struct storaged *s, const struct command *command,
 }
 
 static void on_done(void *ctx, enum rfs_err err,
-		    const struct store_result *result)
+		    const struct machine_result *result)
 {
 	struct storaged *s = ctx;
 

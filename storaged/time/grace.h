@@ -22,7 +22,8 @@ struct grace {
 	int64_t since_raw_ns; /* leading without a gap; 0: not leading */
 };
 
-/* To be called every second. True: this node has led, and run, for needed_ns. */
+/* To be called every second. True: this node has led, and run, for needed_ns.
+ */
 bool grace_is_over(struct grace *grace, bool leads, int64_t raw_ns,
 		   int64_t needed_ns);
 

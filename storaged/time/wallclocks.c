@@ -187,7 +187,7 @@ static int64_t known_until_ns(struct wallclocks *clocks,
 	struct present now;
 
 	if (clocks->proposing || clocks->unsure ||
-	    !consensus_is_attached(s->consensus) ||
+	    !raftd_link_is_attached(s->consensus) ||
 	    !present_of(s, state, &now) ||
 	    conspage_read(s->cons, &cons) != RFS_ERR_OK ||
 	    cons.last_index > state->applied_index)
@@ -226,7 +226,7 @@ static void promise(struct wallclocks *clocks, const struct query_state *state)
 /* --- deciding --- */
 
 static void on_applied(void *ctx, enum rfs_err err,
-		       const struct store_result *result)
+		       const struct machine_result *result)
 {
 	struct wallclocks *clocks = ctx;
 

@@ -1,6 +1,6 @@
 /* Keeps file time near the wall clocks: the leader asks all voters for their
- * time, and proposes what storaged/core/time/wallsteer.h decides. Every node tells
- * its timesyncd what it knows of the shift (shm/shiftpage.h). */
+ * time, and proposes what storaged/core/time/wallsteer.h decides. Every node
+ * tells its timesyncd what it knows of the shift (shm/shiftpage.h). */
 #ifndef RAFTFS_STORAGED_TIME_WALLCLOCKS_H
 #define RAFTFS_STORAGED_TIME_WALLCLOCKS_H
 

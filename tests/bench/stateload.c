@@ -29,7 +29,7 @@ enum load { LOAD_PUT, LOAD_CREATE, LOAD_REPLACE };
 
 static const char *const loads[] = {"put", "create", "replace"};
 
-static void on_result(void *ctx, const struct store_result *result,
+static void on_result(void *ctx, const struct machine_result *result,
 		      uint64_t index, uint64_t term)
 {
 	(void)ctx;
@@ -105,7 +105,7 @@ static void close_disk(struct disk *disk)
 static void apply(struct disk *disk, struct command *command)
 {
 	static uint8_t image[COMMAND_IMAGE_MAX_BYTES];
-	struct store_entry entry = {.index = ++disk->index,
+	struct machine_entry entry = {.index = ++disk->index,
 				    .term = 1,
 				    .epoch = 1,
 				    .ts_ns = (int64_t)disk->index};

@@ -51,9 +51,9 @@ static void done(struct work *work)
 
 static struct item make_item(struct ev_loop *loop)
 {
-	return (struct item){ .work = { .run = run, .done = done },
-			      .loop = loop,
-			      .here = pthread_self() };
+	return (struct item){.work = {.run = run, .done = done},
+			     .loop = loop,
+			     .here = pthread_self()};
 }
 
 static void each_item_runs_once_on_another_thread(void **state)

@@ -367,10 +367,10 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	fake_start(&fake, answer, NULL);
 	inodes_init(&mount.inodes);
 	files_init(&mount.files, &mount.inodes);
-	pages_init(&mount.pages, &mount.inodes, drop_nothing, NULL);
-	pages_stop(&mount.pages); /* no answer comes from another thread */
-	accessed_init(&mount.accessed, &mount.cache, &mount.inodes);
-	mount.accessed.rule = ACCESSED_NEVER;
+	page_cache_init(&mount.pages, &mount.inodes, drop_nothing, NULL);
+	page_cache_stop(&mount.pages); /* no answer comes from another thread */
+	atime_init(&mount.accessed, &mount.cache, &mount.inodes);
+	mount.accessed.rule = ATIME_NEVER;
 	session = fuse_session_new(&args, &mount_ops, sizeof(mount_ops),
 				   &mount);
 	fuse_opt_free_args(&args);

@@ -10,7 +10,7 @@
 #include "client/monitor/trend.h"
 
 static struct trend trend;
-static struct ask_nodes nodes;
+static struct collect_nodes nodes;
 static DistributedFs__StorageStatus storage;
 static DistributedFs__TimesyncPeer peer;
 static int64_t raw_ns;
@@ -27,7 +27,7 @@ static int set_up(void **state)
 	(void)state;
 	memset(&trend, 0, sizeof(trend));
 	peer = (DistributedFs__TimesyncPeer){.name = "n2"};
-	nodes = (struct ask_nodes){
+	nodes = (struct collect_nodes){
 		.node = {{.name = "n1", .timesync = &reply},
 			 {.name = "n2", .storage = &reply}},
 		.count = 2,

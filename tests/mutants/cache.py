@@ -33,7 +33,7 @@ MUTANTS = {
                          'marks->mark(marks->ctx, treehash_inode('
                          'effects->changed[i]), marks->index);', ';'),
     'cache-mark-received': ('storaged/core/coherence/invalidation.c',
-                            'return limbo_each(marks->limbo, mark, marks);',
+                            'return conflicts_each(marks->limbo, mark, marks);',
                             'return true;'),
     'cache-mark-between': ('storaged/core/coherence/invalidation.c',
                            'if (marks->index < index) marks->index = index;',

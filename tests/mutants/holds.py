@@ -12,7 +12,7 @@ MUTANTS = {
                    'inos[2] = named(kv, ask->ino, ask->name);',
                    'inos[2] = named(kv, 0, ask->name);'),
     'hold-silence': ('storaged/core/session/delegations.c',
-                     'holds_end(a, hold->number); return false;',
+                     'delegations_end(a, hold->number); return false;',
                      'return true;'),
     'hold-limbo': ('storaged/core/coherence/conflicts.c',
                    'case COMMAND_HOLD: /* Once it is committed, changes there '
@@ -41,7 +41,7 @@ MUTANTS = {
                    'if (command->offset > done) return RFS_ERR_BUSY;',
                    ''),
     'hold-failed': ('storaged/core/batch.c',
-                    'holds_fail(a, a->command->target);', '(void)a;'),
+                    'delegations_fail(a, a->command->target);', '(void)a;'),
     # H4: adopted attributes are those of the cluster.
     'hold-adopt-names': ('client/mount/delegation/deleg_tree.c',
                          'inode.nlink != 1 || attr->nlink != 1)', 'false)'),
@@ -57,8 +57,8 @@ MUTANTS = {
                             'entry->dir.may_renew = false;', '(void)0;'),
     # H8: the cluster keeps a hold for as long as its lease lasts.
     'hold-lease-long': ('storaged/core/session/delegations.c',
-                        'hold->heard_ts_ns <= HOLDS_SILENCE_NS)',
-                        'hold->heard_ts_ns <= holds_lease_ns(INT64_MAX))'),
+                        'hold->heard_ts_ns <= DELEGATIONS_SILENCE_NS)',
+                        'hold->heard_ts_ns <= delegations_lease_ns(INT64_MAX))'),
     'hold-lease-heard': ('storaged/core/session/delegations.c',
                          'found.heard_ts_ns = a->ts_ns;', ''),
     'hold-lease-session': ('storaged/core/session/sessions.c',
@@ -75,22 +75,22 @@ MUTANTS = {
 HOLDER = {
     # H7: every operation sees held changes.
     'hold-see': ('client/mount/delegation/deleg.c',
-                 'return hold_change_of(hold, request->ino);', 'return 0;'),
+                 'return deleg_state_change_of(hold, request->ino);', 'return 0;'),
     'hold-see-space': ('client/mount/delegation/deleg.c',
                        '|| request->op == OP(STATFS))', ')'),
     'hold-see-named': ('client/mount/delegation/deleg.c',
-                       'if (!known && !hold_is_settled(hold, hold->change))',
+                       'if (!known && !deleg_state_is_settled(hold, hold->change))',
                        'if (false)'),
     # H8: the holder stops in time.
     'hold-lease-over': ('client/mount/delegation/deleg_lease.c',
-                        'clock_raw_ns() < holdlease_end_ns(lease) &&', ''),
+                        'clock_raw_ns() < deleg_lease_end_ns(lease) &&', ''),
     'hold-lease-suspend': ('client/mount/delegation/deleg_lease.c',
                            '!clock_slept_since(lease->start.slept_ns)', 'true'),
     'hold-lease-look': ('client/mount/delegation/deleg.c',
-                        'return hold_is_active(hold) ?',
+                        'return deleg_state_is_active(hold) ?',
                         'return hold->state == HOLD_ACTIVE ?'),
     'hold-lease-change': ('client/mount/delegation/deleg.c',
-                          'if (hold_is_active(hold)) verdict',
+                          'if (deleg_state_is_active(hold)) verdict',
                           'if (hold->state == HOLD_ACTIVE) verdict'),
     'hold-lease-first': ('client/mount/delegation/deleg_flush.c',
                          'if (hold->asked.raw_ns == 0) hold->asked',
@@ -104,11 +104,11 @@ HOLDER = {
     'hold-loss-take': ('client/mount/delegation/deleg_acquire.c',
                        '&& hold->lost_changes == 0;', ';'),
     'hold-loss-sync': ('client/mount/delegation/deleg.c',
-                       'hold_take_lost(hold) > 0)',
-                       'hold_take_lost(hold) > 0 && false)'),
+                       'deleg_state_take_lost(hold) > 0)',
+                       'deleg_state_take_lost(hold) > 0 && false)'),
     'hold-loss-open': ('client/mount/delegation/deleg.c',
                        '? RFS_ERR_HOLD_LOST '
-                       ': failures_look(&hold->failures, *told);',
+                       ': errseq_look(&hold->failures, *told);',
                        '? RFS_ERR_HOLD_LOST : RFS_ERR_OK;'),
 }
 MUTANTS |= HOLDER

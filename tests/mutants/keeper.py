@@ -17,7 +17,7 @@ MUTANTS = {
     'settle-order': ('storaged/core/session/orphan_acks.c',
                      'settled >= index;', 'settled + 1 >= index;'),
     'keeper-ends': ('storaged/core/session/sessions.c',
-                    'keepers_remove(a, session);', ''),
+                    'orphan_acks_remove(a, session);', ''),
     'limbo-settle': ('storaged/core/coherence/conflicts.c',
                      'case COMMAND_SETTLE: limbo->ends = true;',
                      'limbo->ends = true; return; case COMMAND_SETTLE:'),

@@ -19,14 +19,14 @@ MUTANTS = {
                              'if (!share_is_counted(share, kind)) '
                              'count_user(request, now_ns);', ''),
     'turns-of-a-user': ('storaged/auth/fair_queue.c',
-                        'user->under_way < TURNS_PER_USER', 'true'),
+                        'user->under_way < FAIR_QUEUE_PER_USER', 'true'),
     'turns-no-recursion': ('storaged/auth/fair_queue.c',
                            'user->starting = true;', ';'),
     # Quotas count exactly, and no entry counts much.
     'quota-books-changes': ('storaged/core/apply.c',
-                            'ledger_book_change(a, inode);', ';'),
+                            'quota_usage_book_change(a, inode);', ';'),
     'quota-books-ends': ('storaged/core/tree/quota.c',
-                         'ledger_book_end(a, ino);', ''),
+                         'quota_usage_book_end(a, ino);', ''),
     'quota-of-parent': ('storaged/core/tree/quota.c',
                         'return a->meta.quota_count ? '
                         'quota_of(a->kv, parent) : 0;', 'return 0;'),
@@ -40,22 +40,22 @@ MUTANTS = {
                        'limit--;',
                        'while (count_name(a, ino, &walk)) ;'),
     'quota-user-looked-at': ('storaged/core/record/quota_usage.c',
-                             'if (kind == LEDGER_USER && '
+                             'if (kind == QUOTA_USAGE_USER && '
                              'ino >= ledger.uncounted) return;', ''),
     # F28: quotas count all that an inode stores, and wait for removed files.
     'quota-xattrs': ('storaged/core/record/quota_usage.c',
                      'weight.bytes += inode->xattr_bytes;', ''),
     'quota-recount': ('storaged/core/tree/quota.c',
-                      'ledger_book_recount(a, &inode);', ''),
+                      'quota_usage_book_recount(a, &inode);', ''),
     'quota-recount-passed': ('storaged/core/record/quota_usage.c',
                              'inode->ino < a->meta.recounted_below',
                              'a->meta.bounded'),
     'quota-waits': ('storaged/core/tree/quota.c',
-                    'apply_wait(a, STORE_WAIT_ROOM)', 'RFS_ERR_DQUOT'),
+                    'apply_wait(a, MACHINE_WAIT_ROOM)', 'RFS_ERR_DQUOT'),
     'quota-open-orphan': ('storaged/core/record/quota_usage.c',
                           '&& inode->pins == 0', ''),
     'quota-patience': ('storaged/core/record/quota_usage.c',
-                       '<= LEDGER_PATIENCE_NS', '<= 9 * LEDGER_PATIENCE_NS'),
+                       '<= QUOTA_USAGE_PATIENCE_NS', '<= 9 * QUOTA_USAGE_PATIENCE_NS'),
     # F26: no entry does much.
     'bounds-change': ('storaged/core/record/chunkmap.c',
                       'a->meta.bounded ? CHUNKMAP_CHANGE_MAX : UINT32_MAX',
@@ -76,7 +76,7 @@ MUTANTS = {
                     '(from < inode->remap.to && inode->remap.from < to) ||',
                     ''),
     'remap-batch': ('storaged/core/batch.c',
-                    'holds_did(a, command->target, '
+                    'delegations_did(a, command->target, '
                     'command->offset + a->part);', ''),
     'session-ends-in-steps': ('storaged/core/session/orphans.c',
                               'if (*budget == 0) return false;', ''),

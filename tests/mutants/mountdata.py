@@ -4,7 +4,7 @@ MUTANTS = {
     'stored-grants-kept': ('storaged/server/mutation.c',
                            'if (result->err == RFS_ERR_BUSY && '
                            'has_flag(request, STORED)) { '
-                           'grants_forget(request->s->grants);',
+                           'chunk_ids_forget(request->s->grants);',
                            'if (result->err == RFS_ERR_BUSY && '
                            'has_flag(request, STORED)) {'),
     'stored-unchecked': ('storaged/auth/receipts.c',

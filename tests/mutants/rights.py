@@ -17,10 +17,10 @@ MUTANTS = {
                              'RFS_ERR_OK) return kv->failed;',
                              '(void)session; (void)answered;'),
     'rights-set-gid-made': ('storaged/core/auth/permissions.c',
-                            'return rights_mode(user, mode, parent->gid);',
+                            'return permissions_mode(user, mode, parent->gid);',
                             'return mode;'),
     'rights-set-gid-chmod': ('storaged/core/tree/content.c',
-                             'rights_mode(&command->user, command->mode & '
+                             'permissions_mode(&command->user, command->mode & '
                              'INODE_PERM_MASK, inode->gid)',
                              '(command->mode & INODE_PERM_MASK)'),
     'rights-chown-same': ('storaged/core/auth/permissions.c',
@@ -28,7 +28,7 @@ MUTANTS = {
                           'if ((mask & (COMMAND_SET_GID |'),
     'rights-truncate-set-id': ('storaged/core/tree/content.c',
                                'privileges_drop_caps(a, &inode); '
-                               'rights_drop_privileges(&command->user, '
+                               'permissions_drop_privileges(&command->user, '
                                '&inode); } if (command->flags',
                                'privileges_drop_caps(a, &inode); } '
                                'if (command->flags'),
@@ -57,7 +57,7 @@ PRIVILEGES = {
     'acl-umask': ('storaged/core/auth/privileges.c',
                   'inode->mode | a->command->masked', 'inode->mode'),
     'acl-set-gid': ('storaged/core/auth/privileges.c',
-                    'inode->mode = rights_mode(&command->user, inode->mode, '
+                    'inode->mode = permissions_mode(&command->user, inode->mode, '
                     'inode->gid);', ''),
     'caps-write': ('storaged/core/tree/content.c',
                    'inode->mtime_ns = a->file_ns; '
@@ -65,8 +65,8 @@ PRIVILEGES = {
                    'inode->mtime_ns = a->file_ns;'),
     'caps-chown': ('storaged/core/tree/content.c',
                    'privileges_drop_caps(a, inode); '
-                   'inode_drop_privileges(inode); rights',
-                   'inode_drop_privileges(inode); rights'),
+                   'inode_drop_privileges(inode); permissions',
+                   'inode_drop_privileges(inode); permissions'),
 }
 
 REACH = {

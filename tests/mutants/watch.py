@@ -11,12 +11,12 @@ SIGHT = {
     'watch-moved-tree': ('storaged/core/journal/nameindex.c',
                          'want_tree(index, r->ino);', '(void)index;'),
     'watch-readable': ('storaged/core/journal/journal_filter.c',
-                       'RIGHTS_READ | RIGHTS_SEARCH;', 'RIGHTS_SEARCH;'),
+                       'PERMISSIONS_READ | PERMISSIONS_SEARCH;', 'PERMISSIONS_SEARCH;'),
     'watch-reachable': ('storaged/core/journal/journal_filter.c',
                         'return was_reachable(sight, position);',
                         'return was_reachable(sight, position) || true;'),
     'watch-old-rights': ('storaged/core/tree/content.c',
-                         'notes_rights(a, inode);', '(void)a;'),
+                         'journal_write_rights(a, inode);', '(void)a;'),
 }
 CLUSTER = {
     'watch-other-cluster': ('storaged/notify/watches.c',

@@ -338,7 +338,7 @@ static bool say_xattr(void *ctx, struct bytes name)
 	return true;
 }
 
-void drawn_answer(struct kv *kv, const struct limbo_query *q,
+void drawn_answer(struct kv *kv, const struct conflicts_query *q,
 		  char out[DRAWN_ANSWER_BYTES])
 {
 	struct text text = {out, DRAWN_ANSWER_BYTES};
@@ -350,33 +350,33 @@ void drawn_answer(struct kv *kv, const struct limbo_query *q,
 
 	memset(out, 0, DRAWN_ANSWER_BYTES);
 	switch (q->look) {
-	case LIMBO_LOOKUP:
+	case CONFLICTS_LOOKUP:
 		err = query_lookup(kv, q->ino, q->name, &inode);
 		if (err == RFS_ERR_OK)
 			say_inode(&text, &inode);
 		break;
-	case LIMBO_GETATTR:
+	case CONFLICTS_GETATTR:
 		err = query_getattr(kv, q->ino, &inode);
 		if (err == RFS_ERR_OK)
 			say_inode(&text, &inode);
 		break;
-	case LIMBO_READLINK:
+	case CONFLICTS_READLINK:
 		err = query_readlink(kv, q->ino, &value);
 		break;
-	case LIMBO_READDIR:
+	case CONFLICTS_READDIR:
 		if (q->with_attr)
 			saying.left = q->count;
 		err = query_readdir(kv, q->ino, q->cookie, say_name, &saying,
 				    &end);
 		break;
-	case LIMBO_READ:
+	case CONFLICTS_READ:
 		err = query_map(kv, q->ino, q->offset, q->length, say_extent,
 				&saying);
 		break;
-	case LIMBO_GETXATTR:
+	case CONFLICTS_GETXATTR:
 		err = query_getxattr(kv, q->ino, q->name, &value);
 		break;
-	case LIMBO_LISTXATTR:
+	case CONFLICTS_LISTXATTR:
 		err = query_listxattr(kv, q->ino, say_xattr, &saying);
 		break;
 	}

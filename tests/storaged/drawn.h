@@ -30,7 +30,7 @@ struct drawn {
 size_t drawn_command(struct drawn *drawn, uint8_t image[DRAWN_IMAGE_BYTES]);
 
 /* What a client would be shown. */
-void drawn_answer(struct kv *kv, const struct limbo_query *q,
+void drawn_answer(struct kv *kv, const struct conflicts_query *q,
 		  char out[DRAWN_ANSWER_BYTES]);
 
 #endif

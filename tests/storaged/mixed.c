@@ -529,7 +529,7 @@ static bool draw_compact(struct mixed *m, struct mixed_image *image)
 
 static void learn(struct mixed *m, const struct command *c)
 {
-	const struct store_result *result = &m->fs->result;
+	const struct machine_result *result = &m->fs->result;
 	struct mixed_client *client = m->client;
 
 	if (command_opens_session(c->op))
@@ -560,8 +560,9 @@ static void propose(struct mixed *m, const struct mixed_image *image)
 		if (!testfs_apply_image(m->fs, image->data, image->bytes))
 			learn(m, &c);
 		m->counts->remap_waits +=
-			m->fs->result.wait == STORE_WAIT_REMAP;
-		m->counts->room_waits += m->fs->result.wait == STORE_WAIT_ROOM;
+			m->fs->result.wait == MACHINE_WAIT_REMAP;
+		m->counts->room_waits +=
+			m->fs->result.wait == MACHINE_WAIT_ROOM;
 	} while (m->fs->result.wait && one_in(m, 2));
 }
 
@@ -690,7 +691,7 @@ struct mixed *mixed_new(uint64_t seed, struct mixed_counts *counts)
 	/* On one state only: a node with watchers must decide as the others. */
 	m->journal = journal_new(JOURNAL_BYTES);
 	assert_non_null(m->journal);
-	store_set_journal(m->fs->store[0], m->journal);
+	machine_set_journal(m->fs->store[0], m->journal);
 	m->file = m->locked = m->marked = INODE_ROOT;
 	prng_seed(&m->prng, seed);
 	for (size_t i = 0; i < COUNT(choices); i++)

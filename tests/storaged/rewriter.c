@@ -207,7 +207,7 @@ bool rewriter_look(struct rewriter *r, uint64_t ino, uint64_t offset)
 
 	assert_int_equal(testfs_getattr(r->fs, ino, &inode), RFS_ERR_OK);
 	struct kv kv = testfs_begin_read(r->fs);
-	const struct store_range range = {inode.map, offset, UINT64_MAX};
+	const struct machine_range range = {inode.map, offset, UINT64_MAX};
 	enum rfs_err err = waste_look(&kv, range, r->window_bytes, &r->plan);
 
 	testfs_end_read(r->fs);

@@ -10,7 +10,7 @@
 #include "storaged/core/query.h"
 #include "storaged/store/hash.h"
 
-static void on_result(void *ctx, const struct store_result *result,
+static void on_result(void *ctx, const struct machine_result *result,
 		      uint64_t index, uint64_t term)
 {
 	struct statedir *d = ctx;
@@ -104,7 +104,7 @@ void statedir_close(struct statedir *d, bool clean)
 enum rfs_err statedir_apply(struct statedir *d, struct command *command)
 {
 	static uint8_t image[COMMAND_IMAGE_MAX_BYTES];
-	struct store_entry entry = { .index = ++d->index, .term = 1 };
+	struct machine_entry entry = { .index = ++d->index, .term = 1 };
 
 	if (command_has_session(command->op))
 		command->session = d->session;

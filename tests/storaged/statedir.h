@@ -15,7 +15,7 @@ struct statedir {
 	uint64_t index; /* of the last entry given */
 	uint64_t session;
 	uint64_t seq;
-	struct store_result result; /* the last one reported */
+	struct machine_result result; /* the last one reported */
 	uint32_t results;
 	uint64_t freed[16];
 	uint32_t freed_count;

@@ -74,8 +74,8 @@ static void chunk_drop(struct testfs *fs, uint64_t chunk)
 
 /* ---- applying -------------------------------------------------------- */
 
-static void same_result(const struct store_result *a,
-			const struct store_result *b)
+static void same_result(const struct machine_result *a,
+			const struct machine_result *b)
 {
 	assert_int_equal(a->err, b->err);
 	assert_int_equal(a->raft_index, b->raft_index);
@@ -87,7 +87,7 @@ static void same_result(const struct store_result *a,
 
 /* Of an expired grant, what the state does not name. */
 static void forget_expired(struct testfs *fs,
-			   const struct store_effects *effects)
+			   const struct machine_effects *effects)
 {
 	for (uint64_t i = 0; i < effects->expired_count; i++) {
 		uint64_t chunk = effects->expired_chunk + i;
@@ -103,13 +103,13 @@ static void forget_expired(struct testfs *fs,
 	}
 }
 
-static void carry_out(struct testfs *fs, const struct store_effects *effects)
+static void carry_out(struct testfs *fs, const struct machine_effects *effects)
 {
 	uint8_t hash[COMMAND_HASH_BYTES];
 
 	assert_false(effects->replayed);
 	if (effects->has_stored) {
-		const struct store_chunk *stored = &effects->stored;
+		const struct machine_chunk *stored = &effects->stored;
 
 		testfs_sha256(stored->data.data, stored->data.bytes, hash);
 		assert_memory_equal(hash, stored->sha256, sizeof(hash));
@@ -128,7 +128,7 @@ static void carry_out(struct testfs *fs, const struct store_effects *effects)
 static enum rfs_err apply_next(struct testfs *fs, bool members,
 			       const void *image, size_t bytes)
 {
-	struct store_entry entry = {
+	struct machine_entry entry = {
 		.index = ++fs->index,
 		.term = 1 + fs->index / 100,
 		.epoch = 1 + fs->index / 100,
@@ -136,8 +136,8 @@ static enum rfs_err apply_next(struct testfs *fs, bool members,
 		.members = members,
 		.command = { image, bytes },
 	};
-	struct store_result results[2];
-	struct store_effects effects[2];
+	struct machine_result results[2];
+	struct machine_effects effects[2];
 
 next_part:
 	for (int i = 0; i < 2; i++) {
@@ -213,7 +213,7 @@ void testfs_free(struct testfs *fs)
 	testfs_check(fs);
 	for (int i = 0; i < 2; i++) {
 		memkv_free(fs->memkv[i]);
-		store_free(fs->store[i]);
+		machine_free(fs->store[i]);
 	}
 	for (size_t i = 0; i < fs->chunk_count; i++)
 		free(fs->chunks[i].data);
@@ -558,12 +558,12 @@ static void tally_owned(struct tally *t, uint8_t kind, uint64_t first,
 
 	if ((kind == 'x' || kind == 'p' || kind == 'h') &&
 	    (kind == 'h' ||
-	     trash_get(t->kv, TRASH_SESSION, first, &value) != RFS_ERR_OK))
+	     trash_get(t->kv, DEFERRED_SESSION, first, &value) != RFS_ERR_OK))
 		assert_int_equal(query_session(t->kv, first, &session),
 				 RFS_ERR_OK);
 	if (kind == 'l' || kind == 'o' ||
 	    (kind == 'a' &&
-	     trash_get(t->kv, TRASH_XATTRS, first, &value) != RFS_ERR_OK))
+	     trash_get(t->kv, DEFERRED_XATTRS, first, &value) != RFS_ERR_OK))
 		assert_int_equal(inode_load(t->kv, first, &inode), RFS_ERR_OK);
 	if (kind == 'p')
 		assert_int_equal(inode_load(t->kv, second, &inode),

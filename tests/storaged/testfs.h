@@ -23,7 +23,7 @@ struct testfs_chunk {
 
 struct testfs {
 	struct memkv *memkv[2];
-	struct store *store[2];
+	struct machine *store[2];
 	uint64_t index; /* of the last entry */
 	int64_t ts_ns;
 	uint64_t session;
@@ -33,11 +33,11 @@ struct testfs {
 	size_t chunk_count;
 	size_t chunk_capacity;
 	/* of the last apply */
-	struct store_result result;
+	struct machine_result result;
 	size_t freed_count;
-	uint64_t changed[STORE_CHANGED_MAX];
+	uint64_t changed[MACHINE_CHANGED_MAX];
 	size_t changed_count;
-	struct store_effects effects; /* views into its image */
+	struct machine_effects effects; /* views into its image */
 	size_t writes; /* puts and dels it cost */
 	size_t operations;
 };

@@ -69,7 +69,7 @@ static void show_log_end(const struct config *config)
 		fprintf(stderr, "  %s", lines[i % LOG_LINES]);
 }
 
-static bool children_ready(const struct ask_node *node)
+static bool children_ready(const struct collect_node *node)
 {
 	const DistributedFs__SupervisorStatus *status =
 		node->supervisor == NULL ? NULL : node->supervisor->supervisor;
@@ -77,39 +77,39 @@ static bool children_ready(const struct ask_node *node)
 	if (status == NULL || status->n_children == 0)
 		return false;
 	for (size_t i = 0; i < status->n_children; i++)
-		if (status->children[i] != ask_child(node, "monitor") &&
+		if (status->children[i] != collect_child(node, "monitor") &&
 		    strcmp(status->children[i]->state, "ready") != 0)
 			return false;
 	return true;
 }
 
-static bool has_leader(const struct ask_node *node)
+static bool has_leader(const struct collect_node *node)
 {
 	return node->raft != NULL && node->raft->raft != NULL &&
 	       node->raft->raft->leader != 0;
 }
 
 /* All its daemons serve; a leader may need more nodes than this one. */
-static bool node_ready(const struct ask_node *node)
+static bool node_ready(const struct collect_node *node)
 {
 	return children_ready(node) && node->storage != NULL &&
 	       node->storage->storage != NULL &&
 	       node->storage->storage->attached;
 }
 
-static bool node_serves(const struct ask_node *node)
+static bool node_serves(const struct collect_node *node)
 {
 	return node_ready(node) && has_leader(node);
 }
 
-static bool clock_synced(const struct ask_node *node)
+static bool clock_synced(const struct collect_node *node)
 {
 	return node->timesync != NULL && node->timesync->timesync != NULL &&
 	       strcmp(node->timesync->timesync->quality, "SYNCED") == 0;
 }
 
 /* After a restart the leader needs a moment to correct file time. */
-static bool time_settled(const struct ask_node *node)
+static bool time_settled(const struct collect_node *node)
 {
 	if (!clock_synced(node) || !node_serves(node))
 		return false;
@@ -123,18 +123,18 @@ static bool time_settled(const struct ask_node *node)
 
 /* The first node that is not; -1: all are. only: this one alone, or -1. */
 static int first_not(const struct cluster *cluster, int only,
-		     bool (*is)(const struct ask_node *node))
+		     bool (*is)(const struct collect_node *node))
 {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	int found = -1;
 
 	if (ask_find(cluster->cli, &nodes) != CLI_OK)
 		return 0;
-	(void)ask_all(&nodes);
+	(void)collect_all(&nodes);
 	for (size_t i = 0; i < nodes.count && found < 0; i++)
 		if ((only < 0 || (size_t)only == i) && !is(&nodes.node[i]))
 			found = (int)i;
-	ask_nodes_free(&nodes);
+	collect_nodes_free(&nodes);
 	return found;
 }
 
@@ -156,10 +156,10 @@ static int wait_until_ready(const struct cluster *cluster, int only)
 
 	for (;;) {
 		int dead = first_dead(cluster);
-		int unready = dead >= 0 ? dead :
-					  first_not(cluster, only,
-						    only < 0 ? node_serves :
-							       node_ready);
+		int unready = dead >= 0 ? dead
+					: first_not(cluster, only,
+						    only < 0 ? node_serves
+							     : node_ready);
 
 		if (unready < 0)
 			return CLI_OK;
@@ -221,23 +221,23 @@ static int check_ports(const struct cluster *cluster)
 static void show_pages(const struct cluster *cluster)
 {
 	const char *heading = "status page, with /metrics below it:\n";
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 
 	if (ask_find(cluster->cli, &nodes) != CLI_OK)
 		return;
-	(void)ask_all(&nodes);
+	(void)collect_all(&nodes);
 	for (size_t i = 0; i < nodes.count; i++) {
 		const DistributedFs__ChildStatus *monitor =
-			ask_child(&nodes.node[i], "monitor");
+			collect_child(&nodes.node[i], "monitor");
 
 		if (monitor == NULL)
 			continue;
-		printf("%s  %s  %s\n", heading, ask_name(&nodes.node[i]),
+		printf("%s  %s  %s\n", heading, collect_name(&nodes.node[i]),
 		       monitor->status[0] != '\0' ? monitor->status
 						  : monitor->state);
 		heading = "";
 	}
-	ask_nodes_free(&nodes);
+	collect_nodes_free(&nodes);
 }
 
 static void show_use(const struct cluster *cluster)
@@ -382,7 +382,7 @@ static pid_t daemon_pid(const struct config *config, const char *daemon)
 			if (strcmp(reply->supervisor->children[i]->name,
 				   daemon) == 0)
 				pid = reply->supervisor->children[i]->pid;
-	ask_free(reply);
+	collect_free(reply);
 	return pid;
 }
 
@@ -453,7 +453,7 @@ static int ask_members(struct cluster *cluster, struct config_node *members,
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
 	DistributedFs__ControlReply *reply;
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	enum rfs_err err;
 	int status = ask_find(cluster->cli, &nodes);
 
@@ -461,19 +461,19 @@ static int ask_members(struct cluster *cluster, struct config_node *members,
 		return status;
 	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_MEMBERS;
 	err = members_ask(&nodes, &request, cluster->cli->timeout_ns, &reply);
-	ask_nodes_free(&nodes);
+	collect_nodes_free(&nodes);
 	if (err != RFS_ERR_OK || reply->members == NULL) {
 		status = members_fail("cluster add", err, reply);
-		ask_free(reply);
+		collect_free(reply);
 		return status;
 	}
-	for (size_t i = 0; i < reply->members->n_members &&
-			   *count < CONFIG_NODES_MAX - 1;
+	for (size_t i = 0;
+	     i < reply->members->n_members && *count < CONFIG_NODES_MAX - 1;
 	     i++)
 		*count += members_describe(reply->members->members[i],
 					   &members[*count]);
 	*next_id = reply->members->last_id + 1;
-	ask_free(reply);
+	collect_free(reply);
 	return status;
 }
 

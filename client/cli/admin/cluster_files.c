@@ -332,8 +332,8 @@ static int rewrite(const char *path, const struct relocation *relocation)
 	FILE *out;
 
 	snprintf(temporary, sizeof(temporary), "%s.tmp", path);
-	out = text == NULL || stat(path, &st) != 0 ? NULL :
-						     fopen(temporary, "we");
+	out = text == NULL || stat(path, &st) != 0 ? NULL
+						   : fopen(temporary, "we");
 	if (out == NULL) {
 		status = cli_fail_errno(path);
 		free(text);
@@ -358,7 +358,8 @@ int cluster_files_follow(const struct config *config)
 
 	if (written == NULL)
 		return cli_fail(config->path, RFS_ERR_NOMEM);
-	if (config_load(config->path, &config_errors_print, written) != RFS_ERR_OK) {
+	if (config_load(config->path, &config_errors_print, written) !=
+	    RFS_ERR_OK) {
 		status = CLI_FAILED;
 	} else if (relocate_find(written, &relocation)) {
 		status = check_dir(relocation.new_dir);

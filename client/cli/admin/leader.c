@@ -13,10 +13,10 @@
 #define AGAIN_MS    2000 /* an attempt is over sooner; then ask once more */
 #define LOOK_MS	    25
 
-static int show_leader(struct cli *cli, const struct ask_nodes *nodes)
+static int show_leader(struct cli *cli, const struct collect_nodes *nodes)
 {
 	const char *name = NULL;
-	const DistributedFs__RaftStatus *leader = judge_leader(nodes, &name);
+	const DistributedFs__RaftStatus *leader = health_leader(nodes, &name);
 	struct json json;
 
 	if (leader == NULL) {
@@ -36,8 +36,8 @@ static int show_leader(struct cli *cli, const struct ask_nodes *nodes)
 	return CLI_OK;
 }
 
-static bool has_taken_over(const struct cli *cli, const struct ask_nodes *nodes,
-			   const char *to)
+static bool has_taken_over(const struct cli *cli,
+			   const struct collect_nodes *nodes, const char *to)
 {
 	const DistributedFs__MemberStatus *member = NULL;
 	DistributedFs__ControlRequest request =
@@ -51,13 +51,13 @@ static bool has_taken_over(const struct cli *cli, const struct ask_nodes *nodes,
 	    reply->members != NULL)
 		member = members_find(reply->members, to);
 	leads = member != NULL && member->leader;
-	ask_free(reply);
+	collect_free(reply);
 	return leads;
 }
 
 /* The transfer is under way: wait until `to` leads. An attempt may fail on a
  * busy host (no vote in time), so the leader is asked again now and then. */
-static int outcome(const struct cli *cli, const struct ask_nodes *nodes,
+static int outcome(const struct cli *cli, const struct collect_nodes *nodes,
 		   const DistributedFs__ControlRequest *transfer,
 		   const char *to)
 {
@@ -73,7 +73,7 @@ static int outcome(const struct cli *cli, const struct ask_nodes *nodes,
 			/* Refused: the next look tells whether it leads. */
 			(void)!members_ask(nodes, transfer, cli->timeout_ns,
 					   &reply);
-			ask_free(reply);
+			collect_free(reply);
 		}
 	}
 	fprintf(stderr, "raftfs: leader transfer: %s did not become leader\n",
@@ -82,7 +82,7 @@ static int outcome(const struct cli *cli, const struct ask_nodes *nodes,
 }
 
 /* Ask any node; it asks the leader. */
-static int transfer_to(const struct cli *cli, const struct ask_nodes *nodes,
+static int transfer_to(const struct cli *cli, const struct collect_nodes *nodes,
 		       const DistributedFs__MemberStatus *member, bool force)
 {
 	DistributedFs__ControlRequest request =
@@ -103,11 +103,11 @@ static int transfer_to(const struct cli *cli, const struct ask_nodes *nodes,
 		status = outcome(cli, nodes, &request, members_name(member));
 	else
 		status = members_fail("leader transfer", err, reply);
-	ask_free(reply);
+	collect_free(reply);
 	return status;
 }
 
-static int transfer(const struct cli *cli, const struct ask_nodes *nodes,
+static int transfer(const struct cli *cli, const struct collect_nodes *nodes,
 		    const char *to, bool force)
 {
 	DistributedFs__ControlRequest request =
@@ -121,21 +121,21 @@ static int transfer(const struct cli *cli, const struct ask_nodes *nodes,
 	err = members_ask(nodes, &request, cli->timeout_ns, &reply);
 	if (err != RFS_ERR_OK || reply->members == NULL) {
 		status = members_fail("leader transfer", err, reply);
-		ask_free(reply);
+		collect_free(reply);
 		return status;
 	}
 	member = members_find(reply->members, to);
-	status = member != NULL ?
-			 transfer_to(cli, nodes, member, force) :
-			 cli_usage("leader", "leader: there is no node \"%s\"",
-				   to);
-	ask_free(reply);
+	status = member != NULL
+			 ? transfer_to(cli, nodes, member, force)
+			 : cli_usage("leader",
+				     "leader: there is no node \"%s\"", to);
+	collect_free(reply);
 	return status;
 }
 
 int command_leader(struct cli *cli, int argc, char **argv)
 {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	bool force = false;
 	int status = cli_options(cli, &argc, &argv, "f", cli_flag, &force);
 
@@ -150,6 +150,6 @@ int command_leader(struct cli *cli, int argc, char **argv)
 		return status;
 	status = argc == 0 ? show_leader(cli, &nodes)
 			   : transfer(cli, &nodes, argv[1], force);
-	ask_nodes_free(&nodes);
+	collect_nodes_free(&nodes);
 	return status;
 }

@@ -1,9 +1,9 @@
 /* raftfs log: what was committed, when and how surely, by whom.
  *
  * A raftd answers in pages from its memory; any node's will do, for what is
- * committed is the same everywhere. A session is named by the index of the entry
- * that opened it, so who is behind it stands in the log too, while that is not
- * compacted.
+ * committed is the same everywhere. A session is named by the index of the
+ * entry that opened it, so who is behind it stands in the log too, while that
+ * is not compacted.
  */
 #include "client/cli/admin/log.h"
 
@@ -37,7 +37,7 @@ struct log_options {
 
 struct log_reader {
 	const struct cli *cli;
-	const struct ask_node *node; /* who answers */
+	const struct collect_node *node; /* who answers */
 	int64_t since_ns;
 	int64_t until_ns;
 	struct log_time time;
@@ -50,8 +50,8 @@ struct log_reader {
 	} sessions[SESSIONS_KEPT];
 };
 
-/* Owned by the caller, to ask_free(); NULL: no answer. */
-static DistributedFs__ControlReply *fetch(const struct ask_node *node,
+/* Owned by the caller, to collect_free(); NULL: no answer. */
+static DistributedFs__ControlReply *fetch(const struct collect_node *node,
 					  uint64_t from_index,
 					  uint32_t entries_max)
 {
@@ -63,11 +63,10 @@ static DistributedFs__ControlReply *fetch(const struct ask_node *node,
 	request.from_index = from_index;
 	request.since_ns = INT64_MIN;
 	request.entries_max = entries_max;
-	if (ask(node->run_dir, SOCKETS_RAFTD, &request, &reply) ==
-		    RFS_ERR_OK &&
+	if (ask(node->run_dir, SOCKETS_RAFTD, &request, &reply) == RFS_ERR_OK &&
 	    reply->log != NULL)
 		return reply;
-	ask_free(reply);
+	collect_free(reply);
 	return NULL;
 }
 
@@ -91,7 +90,7 @@ static void look_up_session(const struct log_reader *reader, uint64_t session,
 		snprintf(who, WHO_BYTES, "%.*s on node %u",
 			 (int)command.name.bytes,
 			 (const char *)command.name.data, command.node);
-	ask_free(reply);
+	collect_free(reply);
 }
 
 /* "uid 1000 on node 2"; "" when that is compacted. */
@@ -110,7 +109,7 @@ static const char *who_is(struct log_reader *reader, uint64_t session)
 
 static const char *words_of(const DistributedFs__RaftLogEntry *entry,
 			    struct command *command,
-			    char text[LOG_WORDS_BYTES])
+			    char text[LOG_FORMAT_BYTES])
 {
 	memset(command, 0, sizeof(*command));
 	if (strcmp(entry->kind, "leader") == 0)
@@ -120,7 +119,7 @@ static const char *words_of(const DistributedFs__RaftLogEntry *entry,
 	if (strcmp(entry->kind, "relinquish") == 0)
 		return "the leader gives its lease up";
 	if (strcmp(entry->kind, "command") != 0) {
-		snprintf(text, LOG_WORDS_BYTES, "%s%s%s", entry->kind,
+		snprintf(text, LOG_FORMAT_BYTES, "%s%s%s", entry->kind,
 			 entry->text[0] != '\0' ? ": " : "", entry->text);
 		return text;
 	}
@@ -139,7 +138,8 @@ static void print_text(const struct log_reader *reader,
 	if (reader->error_ns >= 0)
 		units_format_duration(reader->error_ns, error, sizeof(error));
 	printf("%10" PRIu64 " %5" PRIu64 "  %s  %9s  %s", entry->index,
-	       entry->term, show_time(reader->time_ns, time_text), error, words);
+	       entry->term, show_time(reader->time_ns, time_text), error,
+	       words);
 	if (session != 0)
 		printf(", by session %" PRIu64, session);
 	if (who[0] != '\0')
@@ -182,14 +182,15 @@ static void print_json(struct log_reader *reader,
 static void print_entry(struct log_reader *reader,
 			const DistributedFs__RaftLogEntry *entry)
 {
-	char text[LOG_WORDS_BYTES];
+	char text[LOG_FORMAT_BYTES];
 	struct command command;
 	const char *words = words_of(entry, &command, text);
 	const char *who =
 		command.session != 0 ? who_is(reader, command.session) : "";
 
 	if (reader->cli->json)
-		print_json(reader, entry, command.session, who, words, &command);
+		print_json(reader, entry, command.session, who, words,
+			   &command);
 	else
 		print_text(reader, entry, command.session, who, words);
 }
@@ -211,8 +212,9 @@ static void print_page(struct log_reader *reader,
 	}
 }
 
-/* Everything from *next on that is there, because cluster time may have been set
- * back; moves *next. True: the listing ends, past `until` or with *status. */
+/* Everything from *next on that is there, because cluster time may have been
+ * set back; moves *next. True: the listing ends, past `until` or with *status.
+ */
 static bool print_pages(struct log_reader *reader, uint64_t *next, int *status)
 {
 	for (bool more = true; more;) {
@@ -221,14 +223,14 @@ static bool print_pages(struct log_reader *reader, uint64_t *next, int *status)
 
 		if (reply == NULL) {
 			fprintf(stderr, "raftfs: %s: raftd does not answer\n",
-				ask_name(reader->node));
+				collect_name(reader->node));
 			*status = CLI_UNREACHABLE;
 			return true;
 		}
 		print_page(reader, reply->log);
 		*next = reply->log->next_index;
 		more = *next <= reply->log->commit_index;
-		ask_free(reply);
+		collect_free(reply);
 	}
 	return reader->time_ns > reader->until_ns;
 }
@@ -263,7 +265,7 @@ static void tell_compacted(const struct log_reader *reader,
 		fprintf(stderr,
 			"raftfs: %s: storaged has not told raftd the shift of "
 			"cluster time: the times below are stamps\n",
-			ask_name(reader->node));
+			collect_name(reader->node));
 	(void)log_time_of(head, head->first_index - 1, head->base_ts_ns,
 			  &base_ns);
 	if (base_ns < reader->since_ns)
@@ -271,11 +273,11 @@ static void tell_compacted(const struct log_reader *reader,
 	fprintf(stderr,
 		"raftfs: %s: entries up to %" PRIu64
 		" (%s) are no longer in the log: a snapshot replaces them\n",
-		ask_name(reader->node), head->first_index - 1,
+		collect_name(reader->node), head->first_index - 1,
 		show_time(base_ns, text));
 }
 
-static int64_t ask_now_ns(const struct ask_node *node)
+static int64_t ask_now_ns(const struct collect_node *node)
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
@@ -287,13 +289,13 @@ static int64_t ask_now_ns(const struct ask_node *node)
 		    RFS_ERR_OK &&
 	    reply->timesync != NULL)
 		now_ns = reply->timesync->cluster_ns;
-	ask_free(reply);
+	collect_free(reply);
 	if (now_ns != 0)
 		return now_ns;
 	fprintf(stderr,
 		"raftfs: %s: cluster time is unknown: relative times use the "
 		"wall clock\n",
-		ask_name(node));
+		collect_name(node));
 	return clock_wall_ns();
 }
 
@@ -303,7 +305,7 @@ static int64_t resolve_ns(const struct when *when, int64_t now_ns)
 }
 
 /* Time as of the last committed entry. */
-static struct meta follow_to_end(const struct ask_node *node,
+static struct meta follow_to_end(const struct collect_node *node,
 				 const DistributedFs__RaftLog *head)
 {
 	struct log_reader reader = {.node = node, .since_ns = INT64_MAX};
@@ -315,7 +317,7 @@ static struct meta follow_to_end(const struct ask_node *node,
 }
 
 /* With a reference, the clock shows that, and the log may be ahead of it. */
-static int64_t present_ns(const struct ask_node *node,
+static int64_t present_ns(const struct collect_node *node,
 			  const DistributedFs__RaftLog *head)
 {
 	const struct meta last = follow_to_end(node, head);
@@ -347,8 +349,8 @@ static int begin(struct log_reader *reader, const struct log_options *options,
 }
 
 /* The first node that knows the times of its entries, else any that answers. */
-static DistributedFs__ControlReply *choose(const struct ask_nodes *nodes,
-					   const struct ask_node **chosen)
+static DistributedFs__ControlReply *choose(const struct collect_nodes *nodes,
+					   const struct collect_node **chosen)
 {
 	DistributedFs__ControlReply *best = NULL;
 
@@ -358,7 +360,7 @@ static DistributedFs__ControlReply *choose(const struct ask_nodes *nodes,
 
 		if (head == NULL)
 			continue;
-		ask_free(best);
+		collect_free(best);
 		best = head;
 		*chosen = &nodes->node[i];
 		if (head->log->first_index <= 1 || head->log->n_time_points > 0)
@@ -370,7 +372,7 @@ static DistributedFs__ControlReply *choose(const struct ask_nodes *nodes,
 static int run(const struct cli *cli, const struct log_options *options)
 {
 	struct log_reader reader = {.cli = cli};
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	int status = ask_find(cli, &nodes);
 
 	if (status != CLI_OK)
@@ -384,11 +386,11 @@ static int run(const struct cli *cli, const struct log_options *options)
 		return CLI_UNREACHABLE;
 	}
 	status = begin(&reader, options, head->log);
-	ask_free(head);
+	collect_free(head);
 	return status;
 }
 
-int64_t log_date_entry(const struct ask_node *node, uint64_t index,
+int64_t log_date_entry(const struct collect_node *node, uint64_t index,
 		       int64_t stamp_ns)
 {
 	DistributedFs__ControlReply *head = stamp_ns ? fetch(node, 0, 1) : NULL;
@@ -402,7 +404,7 @@ int64_t log_date_entry(const struct ask_node *node, uint64_t index,
 		time_ns = filetime_at(last.filetime, last.ts_ns, stamp_ns);
 	else
 		(void)log_time_of(head->log, index, stamp_ns, &time_ns);
-	ask_free(head);
+	collect_free(head);
 	return time_ns;
 }
 

@@ -15,8 +15,8 @@ struct words {
 	size_t left;
 };
 
-static void __attribute__((format(printf, 2, 3)))
-say(struct words *words, const char *format, ...)
+static void __attribute__((format(printf, 2, 3))) say(struct words *words,
+						      const char *format, ...)
 {
 	va_list arguments;
 	int bytes;
@@ -285,13 +285,15 @@ static void say_command(struct words *words, const struct command *command)
 		    (double)command->offset / 1e9);
 		return;
 	case COMMAND_COMPACT:
-		say(words, "%s map %" PRIu64 ": %" PRIu64 " bytes from %" PRIu64,
-		    name, command->target, command_content_bytes(command),
+		say(words,
+		    "%s map %" PRIu64 ": %" PRIu64 " bytes from %" PRIu64, name,
+		    command->target, command_content_bytes(command),
 		    command->offset);
 		return;
 	case COMMAND_ACCESSED:
 		say(words, "%s: %zu inodes", name,
-		    command->data.bytes / command_accessed_bytes(command->data));
+		    command->data.bytes /
+			    command_accessed_bytes(command->data));
 		return;
 	case COMMAND_FALLOCATE:
 		say(words, "%s %" PRIu64 ": %" PRIu64 " bytes at %" PRIu64,
@@ -305,9 +307,10 @@ static void say_command(struct words *words, const struct command *command)
 	}
 }
 
-const char *log_words(const struct command *command, char text[LOG_WORDS_BYTES])
+const char *log_words(const struct command *command,
+		      char text[LOG_FORMAT_BYTES])
 {
-	struct words words = { text, LOG_WORDS_BYTES };
+	struct words words = {text, LOG_FORMAT_BYTES};
 
 	text[0] = '\0';
 	say_command(&words, command);

@@ -4,12 +4,12 @@
 
 #include "storaged/core/command.h"
 
-#define LOG_WORDS_BYTES 2400 /* two names, each byte escaped */
+#define LOG_FORMAT_BYTES 2400 /* two names, each byte escaped */
 
 /* A command in words: 'create "a" in 1, mode 0644, owner 0:0'. The log does not
  * say whether it succeeded: that was decided when it was applied. Names are
  * quoted, bytes that are no printable ASCII as \xNN. Into text, returned. */
 const char *log_words(const struct command *command,
-		      char text[LOG_WORDS_BYTES]);
+		      char text[LOG_FORMAT_BYTES]);
 
 #endif

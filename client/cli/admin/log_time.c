@@ -50,7 +50,7 @@ bool log_time_of(const DistributedFs__RaftLog *page, uint64_t index,
 bool log_time_next(struct log_time *time, const DistributedFs__RaftLog *page,
 		   const DistributedFs__RaftLogEntry *entry, int64_t *time_ns)
 {
-	const struct store_entry next = {
+	const struct machine_entry next = {
 		.index = entry->index,
 		.epoch = entry->epoch,
 		.ts_ns = entry->ts_ns,

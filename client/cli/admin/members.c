@@ -13,8 +13,8 @@
 #include "common/units.h"
 #include "proto/sockets.h"
 
-#define RETRY_NS   (100 * NS_PER_MS)
-#define LIST_NS	   (1 * NS_PER_SEC) /* a list without a leader is one too */
+#define RETRY_NS    (100 * NS_PER_MS)
+#define LIST_NS	    (1 * NS_PER_SEC) /* a list without a leader is one too */
 #define MEMBER_ROWS (2 * CONFIG_NODES_MAX)
 
 /* --- asking --- */
@@ -26,7 +26,7 @@ static bool may_pass(enum rfs_err err)
 	       err == RFS_ERR_CLOSED || err == RFS_ERR_TIMEDOUT;
 }
 
-static enum rfs_err ask_each(const struct ask_nodes *nodes,
+static enum rfs_err ask_each(const struct collect_nodes *nodes,
 			     const DistributedFs__ControlRequest *request,
 			     DistributedFs__ControlReply **reply)
 {
@@ -40,7 +40,7 @@ static enum rfs_err ask_each(const struct ask_nodes *nodes,
 
 		if (got == NULL && *reply != NULL)
 			continue;
-		ask_free(*reply);
+		collect_free(*reply);
 		*reply = got;
 		err = said;
 		if (!may_pass(err))
@@ -49,7 +49,7 @@ static enum rfs_err ask_each(const struct ask_nodes *nodes,
 	return err;
 }
 
-enum rfs_err members_ask(const struct ask_nodes *nodes,
+enum rfs_err members_ask(const struct collect_nodes *nodes,
 			 const DistributedFs__ControlRequest *request,
 			 int64_t limit_ns, DistributedFs__ControlReply **reply)
 {
@@ -59,7 +59,7 @@ enum rfs_err members_ask(const struct ask_nodes *nodes,
 
 	while ((err == RFS_ERR_NO_QUORUM || err == RFS_ERR_NOT_LEADER) &&
 	       clock_raw_ns() < until_ns) {
-		ask_free(*reply);
+		collect_free(*reply);
 		nanosleep(&nap, NULL);
 		err = ask_each(nodes, request, reply);
 	}
@@ -139,12 +139,12 @@ struct row {
 	const DistributedFs__StorageStatus *storage;
 };
 
-static void add_own(struct row *row, const struct ask_nodes *nodes)
+static void add_own(struct row *row, const struct collect_nodes *nodes)
 {
 	for (size_t i = 0; i < nodes->count; i++) {
-		const struct ask_node *node = &nodes->node[i];
+		const struct collect_node *node = &nodes->node[i];
 
-		if (strcmp(ask_name(node), row->name) != 0)
+		if (strcmp(collect_name(node), row->name) != 0)
 			continue;
 		if (node->raft != NULL)
 			row->raft = node->raft->raft;
@@ -154,15 +154,15 @@ static void add_own(struct row *row, const struct ask_nodes *nodes)
 }
 
 /* The members, then who is none but was asked. members may be NULL. */
-static size_t make_rows(const struct ask_nodes *nodes,
+static size_t make_rows(const struct collect_nodes *nodes,
 			const DistributedFs__MembersStatus *members,
 			struct row rows[MEMBER_ROWS])
 {
 	size_t count = 0;
 
 	memset(rows, 0, MEMBER_ROWS * sizeof(rows[0]));
-	for (size_t i = 0; members != NULL && i < members->n_members &&
-			   i < CONFIG_NODES_MAX;
+	for (size_t i = 0;
+	     members != NULL && i < members->n_members && i < CONFIG_NODES_MAX;
 	     i++) {
 		rows[count].seen = members->members[i];
 		rows[count].name = members_name(members->members[i]);
@@ -174,10 +174,10 @@ static size_t make_rows(const struct ask_nodes *nodes,
 
 		for (size_t k = 0; k < count; k++)
 			known |= strcmp(rows[k].name,
-					ask_name(&nodes->node[i])) == 0;
+					collect_name(&nodes->node[i])) == 0;
 		if (known)
 			continue;
-		rows[count].name = ask_name(&nodes->node[i]);
+		rows[count].name = collect_name(&nodes->node[i]);
 		rows[count].kind = "-";
 		add_own(&rows[count], nodes);
 		if (rows[count].raft != NULL)
@@ -239,13 +239,14 @@ static void print_row(const struct row *row)
 		units_format_duration(row->seen->rtt_ns, rtt, sizeof(rtt));
 	if (row->seen != NULL && row->seen->about != NULL)
 		snprintf(address, sizeof(address),
-			 strchr(row->seen->about->address, ':') != NULL ?
-				 "[%s]:%u" : "%s:%u",
-			 row->seen->about->address, row->seen->about->raft_port);
+			 strchr(row->seen->about->address, ':') != NULL
+				 ? "[%s]:%u"
+				 : "%s:%u",
+			 row->seen->about->address,
+			 row->seen->about->raft_port);
 	printf("%-8s %-15s %-14s %10s %10s %10s %10s  %s", row->name, row->kind,
 	       role_of(row), match, commit, applied, rtt, address);
-	printf("%s%s\n", note_of(row)[0] != '\0' ? "  " : "",
-	       note_of(row));
+	printf("%s%s\n", note_of(row)[0] != '\0' ? "  " : "", note_of(row));
 }
 
 static void row_json(struct json *json, const struct row *row)
@@ -285,20 +286,20 @@ static int list(struct cli *cli)
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
 	DistributedFs__ControlReply *reply;
 	struct row rows[MEMBER_ROWS];
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	int status = status_gather(cli, &nodes);
 
 	if (status != CLI_OK)
 		return status;
 	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_MEMBERS;
 	if (members_ask(&nodes, &request, LIST_NS, &reply) != RFS_ERR_OK) {
-		ask_free(reply);
+		collect_free(reply);
 		reply = NULL;
 	}
 	show(cli, rows,
 	     make_rows(&nodes, reply != NULL ? reply->members : NULL, rows));
-	ask_free(reply);
-	ask_nodes_free(&nodes);
+	collect_free(reply);
+	collect_nodes_free(&nodes);
 	return CLI_OK;
 }
 

@@ -8,7 +8,7 @@
  * the first raftd of `nodes` that knows one. While there is no leader it is
  * asked again, for limit_ns at most. *reply as from ask(). */
 RFS_MUST_USE enum rfs_err
-members_ask(const struct ask_nodes *nodes,
+members_ask(const struct collect_nodes *nodes,
 	    const DistributedFs__ControlRequest *request, int64_t limit_ns,
 	    DistributedFs__ControlReply **reply);
 

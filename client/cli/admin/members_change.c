@@ -20,10 +20,10 @@
 #include "common/os/keys.h"
 #include "common/units.h"
 
-#define LOOK_NS	      (200 * NS_PER_MS)
+#define LOOK_NS	       (200 * NS_PER_MS)
 #define PROGRESS_BYTES 256
-#define KIND(name)    DISTRIBUTED_FS__MEMBER_CHANGE_KIND__MEMBER_##name
-#define CONTROL(name) DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
+#define KIND(name)     DISTRIBUTED_FS__MEMBER_CHANGE_KIND__MEMBER_##name
+#define CONTROL(name)  DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
 
 struct change {
 	struct cli *cli;
@@ -36,7 +36,7 @@ struct change {
 	bool described;		 /* by options, in part or in full */
 	bool no_wait;
 	int64_t timeout_ns; /* 0: for as long as it takes */
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 
 	/* Once it was asked for. */
 	uint32_t id;
@@ -225,8 +225,8 @@ static int take_operands(struct change *change, int argc, char **argv)
 				 change->verb);
 	if (change->kind == KIND(ABOUT) && change->described)
 		return CLI_OK; /* complete_description() checks it */
-	return change->config_file != NULL ? read_description(change) :
-					     check_description(change);
+	return change->config_file != NULL ? read_description(change)
+					   : check_description(change);
 }
 
 /* --- looking on --- */
@@ -295,8 +295,8 @@ static void progress_text(const DistributedFs__MembersStatus *members,
 			 name, kind, member->refused[0] != '\0' ? ": " : "",
 			 member->refused);
 	else if (member->snapshotting && member->snapshot_bytes > 0)
-		snprintf(text, PROGRESS_BYTES, "%s: %s, snapshot %" PRIu64 " %%", name,
-			 kind,
+		snprintf(text, PROGRESS_BYTES,
+			 "%s: %s, snapshot %" PRIu64 " %%", name, kind,
 			 100 * member->snapshot_sent / member->snapshot_bytes);
 	else if (member->snapshotting)
 		snprintf(text, PROGRESS_BYTES, "%s: %s, snapshot", name, kind);
@@ -304,7 +304,8 @@ static void progress_text(const DistributedFs__MembersStatus *members,
 		snprintf(text, PROGRESS_BYTES, "%s: %s, fetches data", name,
 			 kind);
 	else if (member->match_index < members->commit_index)
-		snprintf(text, PROGRESS_BYTES, "%s: %s, log %" PRIu64 " %%", name, kind,
+		snprintf(text, PROGRESS_BYTES, "%s: %s, log %" PRIu64 " %%",
+			 name, kind,
 			 100 * member->match_index / members->commit_index);
 	else
 		snprintf(text, PROGRESS_BYTES, "%s: %s, caught up", name, kind);
@@ -352,13 +353,13 @@ static enum outcome look_once(struct change *change)
 	enum outcome outcome = UNSEEN;
 
 	if (look(change, &reply) == RFS_ERR_OK) {
-		outcome = is_over(change, reply->members) ? OVER
+		outcome = is_over(change, reply->members)   ? OVER
 			  : is_lost(change, reply->members) ? LOST
 							    : UNDER_WAY;
 		if (outcome == UNDER_WAY)
 			tell_progress(change, reply->members);
 	}
-	ask_free(reply);
+	collect_free(reply);
 	return outcome;
 }
 
@@ -466,14 +467,16 @@ static int resolve(struct change *change,
 	if (member == NULL)
 		return no_such(change, change->name);
 	change->id = member->node;
-	return change->described ? complete_description(change, member) : CLI_OK;
+	return change->described ? complete_description(change, member)
+				 : CLI_OK;
 }
 
 static int request(struct change *change)
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
-	DistributedFs__MemberChange wanted = DISTRIBUTED_FS__MEMBER_CHANGE__INIT;
+	DistributedFs__MemberChange wanted =
+		DISTRIBUTED_FS__MEMBER_CHANGE__INIT;
 	DistributedFs__ControlReply *reply;
 	DistributedFs__Member about;
 	enum rfs_err err;
@@ -498,7 +501,7 @@ static int request(struct change *change)
 	} else {
 		status = members_fail(what, err, reply);
 	}
-	ask_free(reply);
+	collect_free(reply);
 	return status;
 }
 
@@ -528,7 +531,7 @@ static int run(struct change *change)
 		status = members_fail("members", err, reply);
 	else
 		status = resolve(change, reply->members);
-	ask_free(reply);
+	collect_free(reply);
 	if (status == CLI_OK)
 		status = request(change);
 	if (status != CLI_OK)
@@ -551,7 +554,7 @@ static int run_with_nodes(struct change *change)
 	if (status != CLI_OK)
 		return status;
 	status = run(change);
-	ask_nodes_free(&change->nodes);
+	collect_nodes_free(&change->nodes);
 	return status;
 }
 

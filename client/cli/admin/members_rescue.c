@@ -1,7 +1,7 @@
 /* members rescue: one node goes on alone when a majority is lost for good.
  *
- * Asked without --give-up it tells what this node holds and what may be missing,
- * and changes nothing. Whoever wants it names all the others.
+ * Asked without --give-up it tells what this node holds and what may be
+ * missing, and changes nothing. Whoever wants it names all the others.
  */
 #include <getopt.h>
 #include <inttypes.h>
@@ -25,7 +25,7 @@
 struct rescue {
 	struct cli *cli;
 	const char *given_up; /* "n2,n3"; NULL: only look */
-	const struct ask_node *node;
+	const struct collect_node *node;
 	uint64_t chunks_missing;
 };
 
@@ -44,9 +44,8 @@ static int parse(struct rescue *rescue, int argc, char **argv)
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};
-	int status = cli_long_options(rescue->cli, "members", &argc, &argv,
-				      "h", longs, take_given_up,
-				      &rescue->given_up);
+	int status = cli_long_options(rescue->cli, "members", &argc, &argv, "h",
+				      longs, take_given_up, &rescue->given_up);
 
 	if (status == CLI_OK && argc > 0)
 		return cli_usage("members",
@@ -55,7 +54,7 @@ static int parse(struct rescue *rescue, int argc, char **argv)
 }
 
 /* It is about one node, and which one must be beyond doubt. */
-static int find_node(struct rescue *rescue, const struct ask_nodes *nodes)
+static int find_node(struct rescue *rescue, const struct collect_nodes *nodes)
 {
 	for (size_t i = 0; i < nodes->count; i++) {
 		if (nodes->node[i].raft == NULL)
@@ -64,14 +63,13 @@ static int find_node(struct rescue *rescue, const struct ask_nodes *nodes)
 			return cli_usage("members",
 					 "members rescue: %s and %s run here: "
 					 "name one by -c FILE",
-					 ask_name(rescue->node),
-					 ask_name(&nodes->node[i]));
+					 collect_name(rescue->node),
+					 collect_name(&nodes->node[i]));
 		rescue->node = &nodes->node[i];
 		if (nodes->node[i].storage != NULL &&
 		    nodes->node[i].storage->storage != NULL)
-			rescue->chunks_missing = nodes->node[i]
-							 .storage->storage
-							 ->chunks_missing;
+			rescue->chunks_missing =
+				nodes->node[i].storage->storage->chunks_missing;
 	}
 	if (rescue->node != NULL)
 		return CLI_OK;
@@ -187,7 +185,7 @@ static bool is_done(const struct rescue *rescue)
 	    reply->raft != NULL)
 		done = strcmp(reply->raft->role, "leader") == 0 &&
 		       strcmp(reply->raft->founding, "alone") != 0;
-	ask_free(reply);
+	collect_free(reply);
 	return done;
 }
 
@@ -213,8 +211,8 @@ static int carry_out(struct rescue *rescue,
 		     const DistributedFs__RescueStatus *status)
 {
 	uint32_t ids[CONFIG_NODES_MAX];
-	bool alone = status->n_others == 0 &&
-		     strcmp(rescue->given_up, NOBODY) == 0;
+	bool alone =
+		status->n_others == 0 && strcmp(rescue->given_up, NOBODY) == 0;
 	size_t count = alone ? 0 : resolve(rescue->given_up, status, ids);
 	DistributedFs__ControlReply *reply = NULL;
 	enum rfs_err err = RFS_ERR_INVALID;
@@ -228,7 +226,7 @@ static int carry_out(struct rescue *rescue,
 			fprintf(stderr, "raftfs: --give-up must name exactly "
 					"all other members\n");
 	}
-	ask_free(reply);
+	collect_free(reply);
 	if (code == CLI_OK)
 		code = see_through(rescue);
 	if (code == CLI_OK && !rescue->cli->json)
@@ -246,7 +244,7 @@ static int run(struct rescue *rescue)
 
 	if (err != RFS_ERR_OK || reply->rescue == NULL) {
 		code = members_fail("members rescue", err, reply);
-		ask_free(reply);
+		collect_free(reply);
 		return code;
 	}
 	DistributedFs__RescueStatus *has = reply->rescue;
@@ -271,14 +269,14 @@ static int run(struct rescue *rescue)
 		print_others(reply->rescue, ",");
 		printf("\n");
 	}
-	ask_free(reply);
+	collect_free(reply);
 	return code;
 }
 
 int members_rescue(struct cli *cli, int argc, char **argv)
 {
 	struct rescue rescue = {.cli = cli};
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	int status = parse(&rescue, argc, argv);
 
 	if (status != CLI_OK)
@@ -286,10 +284,10 @@ int members_rescue(struct cli *cli, int argc, char **argv)
 	status = ask_find(cli, &nodes);
 	if (status != CLI_OK)
 		return status;
-	ask_all(&nodes);
+	collect_all(&nodes);
 	status = find_node(&rescue, &nodes);
 	if (status == CLI_OK)
 		status = run(&rescue);
-	ask_nodes_free(&nodes);
+	collect_nodes_free(&nodes);
 	return status;
 }

@@ -280,7 +280,8 @@ static bool is_of_this_cluster(const struct backup_set *set,
 	    head->stamp_ns <= view->stamp_ns)
 		return true;
 	fprintf(stderr,
-		"raftfs: %s: %s of cluster \"%s\" cannot be continued here: this "
+		"raftfs: %s: %s of cluster \"%s\" cannot be continued here: "
+		"this "
 		"is cluster \"%s\" at index %" PRIu64 "; make a full backup\n",
 		backup_in_path(set->files[0]), backup_when(head, when),
 		head->cluster, view->shown.cluster, view->shown.index);
@@ -319,7 +320,8 @@ static int backup_to(struct cli *cli, const char *path,
 	if (ok)
 		backup_settings_say_omitted(&backup.head.settings, "backup");
 	if (ok)
-		fprintf(stderr, "backup: %s\n", backup_when(&backup.head, when));
+		fprintf(stderr, "backup: %s\n",
+			backup_when(&backup.head, when));
 	else
 		fprintf(stderr, "raftfs: backup: not done%s\n",
 			strcmp(path, "-") == 0 ? "; the output cannot be used"

@@ -448,7 +448,8 @@ static ssize_t fill(struct backup_in *in, uint64_t offset)
 	ssize_t got;
 
 	do
-		got = pread(in->file.fd, in->buffer, BUFFER_BYTES, (off_t)offset);
+		got = pread(in->file.fd, in->buffer, BUFFER_BYTES,
+			    (off_t)offset);
 	while (got < 0 && errno == EINTR);
 	if (got < 0)
 		cli_fail_errno(in->path);

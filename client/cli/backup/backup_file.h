@@ -16,18 +16,18 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#define BACKUP_END_NAME	    "raftfs-end"
-#define BACKUP_END_BYTES    512u /* the member's content */
-#define BACKUP_TAIL_BYTES   2048u
+#define BACKUP_END_NAME	  "raftfs-end"
+#define BACKUP_END_BYTES  512u /* the member's content */
+#define BACKUP_TAIL_BYTES 2048u
 
 /* "raftfs: FILE: NAME: WHAT" on stderr. */
 void backup_say(const char *file, const char *name, const char *what);
 
 /* The content of the last member. */
 struct backup_end {
-	uint64_t manifest_at; /* offset of that member's head */
-	uint64_t bytes;	      /* of the archive before the last member */
-	uint64_t crc64;	      /* of those */
+	uint64_t manifest_at;	 /* offset of that member's head */
+	uint64_t bytes;		 /* of the archive before the last member */
+	uint64_t crc64;		 /* of those */
 	uint64_t manifest_crc64; /* of the manifest's text alone */
 };
 void backup_end_format(const struct backup_end *end,

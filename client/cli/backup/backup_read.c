@@ -14,9 +14,9 @@
 #include "common/check.h"
 #include "storaged/core/record/inode.h"
 
-#define THREADS	    16u
-#define ROOM	    96u /* pieces, each at most one window */
-#define HASH_BYTES  (8u * RAFTFS_WINDOW_BYTES)
+#define THREADS	   16u
+#define ROOM	   96u /* pieces, each at most one window */
+#define HASH_BYTES (8u * RAFTFS_WINDOW_BYTES)
 
 struct dir {
 	struct dir *next;
@@ -31,7 +31,7 @@ struct backup_read {
 	const struct manifest *before;
 	const struct manifest_entry **by_ino; /* of before */
 	size_t by_ino_count;
-	struct inorder *queue;
+	struct ordered_pool *queue;
 	pthread_t walker;
 	struct dir *dirs; /* still to be listed, the last found first */
 	void *names;	  /* tsearch() of struct backup_first */
@@ -43,7 +43,7 @@ static void fail(struct backup_read *read, const char *path, enum rfs_err err)
 {
 	if (!atomic_exchange(&read->failed, true))
 		transfer_fail(read->transfer, path, err);
-	inorder_stop(read->queue);
+	ordered_pool_stop(read->queue);
 }
 
 static void *must(void *memory)
@@ -69,7 +69,8 @@ static void sort_before(struct backup_read *read)
 	read->by_ino = must(calloc(before->count, sizeof(*read->by_ino)));
 	for (size_t i = 0; i < before->count; i++)
 		if (!before->entries[i].again)
-			read->by_ino[read->by_ino_count++] = &before->entries[i];
+			read->by_ino[read->by_ino_count++] =
+				&before->entries[i];
 	qsort(read->by_ino, read->by_ino_count, sizeof(*read->by_ino), by_ino);
 }
 
@@ -100,7 +101,8 @@ static void copy_xattrs(struct manifest_entry *entry,
 {
 	if (before->xattr_count == 0)
 		return;
-	entry->xattrs = must(calloc(before->xattr_count, sizeof(*entry->xattrs)));
+	entry->xattrs =
+		must(calloc(before->xattr_count, sizeof(*entry->xattrs)));
 	for (size_t i = 0; i < before->xattr_count; i++) {
 		const struct manifest_xattr *from = &before->xattrs[i];
 		uint8_t *value = must(malloc(from->bytes + 1));
@@ -232,7 +234,7 @@ static void read_piece(void *ctx, void *job)
 
 static bool give(struct backup_read *read, struct backup_piece *piece)
 {
-	if (!read->failed && inorder_give(read->queue, piece))
+	if (!read->failed && ordered_pool_give(read->queue, piece))
 		return true;
 	backup_piece_free(piece);
 	return false;
@@ -316,8 +318,8 @@ static bool give_pieces(struct backup_read *read, struct backup_piece *first,
 		while (ok && at < stretches[i].end) {
 			struct backup_piece *piece = next_piece(path, ino);
 			uint64_t left = stretches[i].end - at;
-			uint64_t window = RAFTFS_WINDOW_BYTES -
-					  at % RAFTFS_WINDOW_BYTES;
+			uint64_t window =
+				RAFTFS_WINDOW_BYTES - at % RAFTFS_WINDOW_BYTES;
 
 			piece->offset = at;
 			piece->bytes = left < window ? left : window;
@@ -351,8 +353,8 @@ static bool give_large(struct backup_read *read, struct backup_piece *piece)
 	piece->last = false;
 	if (count != 1 || stretches[0].start != 0 ||
 	    stretches[0].end != attr->size) {
-		piece->stretches = must(
-			malloc((count + 1) * sizeof(*piece->stretches)));
+		piece->stretches =
+			must(malloc((count + 1) * sizeof(*piece->stretches)));
 		if (count > 0)
 			memcpy(piece->stretches, stretches,
 			       count * sizeof(*stretches));
@@ -378,7 +380,8 @@ static bool is_further_name(struct backup_read *read,
 	struct backup_first *name = must(calloc(1, sizeof(*name)));
 
 	name->ino = piece->ino;
-	struct backup_first **found = must(tsearch(name, &read->names, by_number));
+	struct backup_first **found =
+		must(tsearch(name, &read->names, by_number));
 
 	piece->names = *found;
 	if (*found != name) {
@@ -405,8 +408,7 @@ static bool plan(struct backup_read *read, char *path,
 		entry->again = true;
 		return give(read, piece);
 	}
-	if (read->before != NULL &&
-	    attr->version <= read->before->head.index) {
+	if (read->before != NULL && attr->version <= read->before->head.index) {
 		if (take_unchanged(read, piece))
 			return give(read, piece);
 		backup_piece_free(piece);
@@ -438,7 +440,8 @@ static char *joined(const char *dir, const char *name)
 }
 
 /* A directory is planned when its turn comes, so that all below it follows it
- * at once. GNU tar sets its mode, time and default ACL at the next other name. */
+ * at once. GNU tar sets its mode, time and default ACL at the next other name.
+ */
 static void later(struct backup_read *read, char *path,
 		  const struct raftfs_attr *attr, uint32_t xattr_bytes)
 {
@@ -517,7 +520,7 @@ static void *walk(void *arg)
 		free(dir->path);
 		free(dir);
 	}
-	inorder_end(read->queue);
+	ordered_pool_end(read->queue);
 	return NULL;
 }
 
@@ -534,14 +537,14 @@ struct backup_read *backup_read_new(struct transfer *transfer,
 	read->before = before;
 	if (before != NULL)
 		sort_before(read);
-	read->queue = must(inorder_new(THREADS, ROOM, read_piece, read));
+	read->queue = must(ordered_pool_new(THREADS, ROOM, read_piece, read));
 	CHECK(pthread_create(&read->walker, NULL, walk, read) == 0);
 	return read;
 }
 
 struct backup_piece *backup_read_take(struct backup_read *read)
 {
-	struct backup_piece *piece = inorder_take(read->queue);
+	struct backup_piece *piece = ordered_pool_take(read->queue);
 
 	if (piece == NULL || !read->failed)
 		return piece;
@@ -574,11 +577,11 @@ void backup_read_free(struct backup_read *read)
 	if (read == NULL)
 		return;
 	read->failed = true;
-	inorder_stop(read->queue);
-	while ((piece = inorder_take(read->queue)) != NULL)
+	ordered_pool_stop(read->queue);
+	while ((piece = ordered_pool_take(read->queue)) != NULL)
 		backup_piece_free(piece);
 	pthread_join(read->walker, NULL);
-	inorder_free(read->queue);
+	ordered_pool_free(read->queue);
 	tdestroy(read->names, free_first);
 	free(read->by_ino);
 	free(read);

@@ -26,7 +26,7 @@ struct backup_piece {
 	/* First piece of a name: */
 	bool first;
 	struct manifest_entry entry;
-	struct backup_first *names; /* NULL: it has only one */
+	struct backup_first *names;	  /* NULL: it has only one */
 	struct raftfs_stretch *stretches; /* of data; NULL: no holes */
 	size_t stretch_count;
 

@@ -62,8 +62,8 @@ static const struct {
 	uint32_t type;
 	const char *name;
 } types[] = {
-	{S_IFREG, "file"},  {S_IFDIR, "dir"},	{S_IFLNK, "symlink"},
-	{S_IFBLK, "block"}, {S_IFCHR, "char"},	{S_IFIFO, "fifo"},
+	{S_IFREG, "file"},    {S_IFDIR, "dir"},	 {S_IFLNK, "symlink"},
+	{S_IFBLK, "block"},   {S_IFCHR, "char"}, {S_IFIFO, "fifo"},
 	{S_IFSOCK, "socket"},
 };
 #define TYPES (sizeof(types) / sizeof(types[0]))
@@ -184,8 +184,8 @@ static bool take_hash(const char *text, uint8_t hash[MANIFEST_HASH_BYTES])
 /* text is "NAME=VALUE", each escaped. */
 static bool take_xattr(char *text, struct manifest_entry *entry)
 {
-	struct manifest_xattr *more =
-		realloc(entry->xattrs, (entry->xattr_count + 1) * sizeof(*more));
+	struct manifest_xattr *more = realloc(
+		entry->xattrs, (entry->xattr_count + 1) * sizeof(*more));
 	char *value = strchr(text, '=');
 
 	if (more == NULL)
@@ -234,12 +234,18 @@ static bool take_numeric(const char *key, const char *text,
 		int base;
 		void *to;
 	} fields[] = {
-		{"inode", 10, &attr->ino},	{"mode", 8, &mode},
-		{"uid", 10, &uid},		{"gid", 10, &gid},
-		{"nlink", 10, &nlink},		{"mtime", 10, &attr->mtime_ns},
-		{"atime", 10, &attr->atime_ns}, {"ctime", 10, &attr->ctime_ns},
-		{"version", 10, &attr->version}, {"size", 10, &attr->size},
-		{"rdev", 10, &attr->rdev},	{"from", 10, &entry->from},
+		{"inode", 10, &attr->ino},
+		{"mode", 8, &mode},
+		{"uid", 10, &uid},
+		{"gid", 10, &gid},
+		{"nlink", 10, &nlink},
+		{"mtime", 10, &attr->mtime_ns},
+		{"atime", 10, &attr->atime_ns},
+		{"ctime", 10, &attr->ctime_ns},
+		{"version", 10, &attr->version},
+		{"size", 10, &attr->size},
+		{"rdev", 10, &attr->rdev},
+		{"from", 10, &entry->from},
 		{"at", 10, &entry->at},
 	};
 

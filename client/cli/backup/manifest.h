@@ -41,10 +41,12 @@ struct manifest_settings {
 
 struct manifest_head {
 	char cluster[RAFTFS_CLUSTER_MAX];
-	uint64_t index; /* of the log */
-	int64_t ts_ns;	/* cluster time of that entry */
-	int64_t stamp_ns; /* its stamp, which rises even if that time goes back */
-	uint64_t since; /* index of the backup that this one continues; 0: full */
+	uint64_t index;	  /* of the log */
+	int64_t ts_ns;	  /* cluster time of that entry */
+	int64_t stamp_ns; /* its stamp, which rises even if that time goes back
+			   */
+	uint64_t since; /* index of the backup that this one continues; 0: full
+			 */
 	struct manifest_settings settings;
 };
 

@@ -10,7 +10,7 @@ struct slot {
 	bool done;
 };
 
-struct inorder {
+struct ordered_pool {
 	pthread_mutex_t lock;
 	pthread_cond_t changed_room; /* for the giver */
 	pthread_cond_t changed_work; /* for the threads */
@@ -30,7 +30,7 @@ struct inorder {
 
 static void *work(void *arg)
 {
-	struct inorder *q = arg;
+	struct ordered_pool *q = arg;
 
 	pthread_mutex_lock(&q->lock);
 	for (;;) {
@@ -52,10 +52,12 @@ static void *work(void *arg)
 	return NULL;
 }
 
-struct inorder *inorder_new(unsigned int threads, unsigned int room,
-			    void (*run)(void *ctx, void *job), void *ctx)
+struct ordered_pool *ordered_pool_new(unsigned int threads, unsigned int room,
+				      void (*run)(void *ctx, void *job),
+				      void *ctx)
 {
-	struct inorder *q = calloc(1, sizeof(*q) + threads * sizeof(pthread_t));
+	struct ordered_pool *q =
+		calloc(1, sizeof(*q) + threads * sizeof(pthread_t));
 
 	if (q == NULL)
 		return NULL;
@@ -72,11 +74,11 @@ struct inorder *inorder_new(unsigned int threads, unsigned int room,
 		q->thread_count++;
 	if (q->thread_count > 0)
 		return q;
-	inorder_free(q);
+	ordered_pool_free(q);
 	return NULL;
 }
 
-bool inorder_give(struct inorder *q, void *job)
+bool ordered_pool_give(struct ordered_pool *q, void *job)
 {
 	pthread_mutex_lock(&q->lock);
 	while (q->given - q->taken == q->room && !q->stopped)
@@ -91,7 +93,7 @@ bool inorder_give(struct inorder *q, void *job)
 	return accepted;
 }
 
-void inorder_end(struct inorder *q)
+void ordered_pool_end(struct ordered_pool *q)
 {
 	pthread_mutex_lock(&q->lock);
 	q->ended = true;
@@ -100,7 +102,7 @@ void inorder_end(struct inorder *q)
 	pthread_mutex_unlock(&q->lock);
 }
 
-void *inorder_take(struct inorder *q)
+void *ordered_pool_take(struct ordered_pool *q)
 {
 	void *job = NULL;
 
@@ -116,7 +118,7 @@ void *inorder_take(struct inorder *q)
 	return job;
 }
 
-void inorder_stop(struct inorder *q)
+void ordered_pool_stop(struct ordered_pool *q)
 {
 	pthread_mutex_lock(&q->lock);
 	q->stopped = true;
@@ -124,11 +126,11 @@ void inorder_stop(struct inorder *q)
 	pthread_mutex_unlock(&q->lock);
 }
 
-void inorder_free(struct inorder *q)
+void ordered_pool_free(struct ordered_pool *q)
 {
 	if (q == NULL)
 		return;
-	inorder_end(q);
+	ordered_pool_end(q);
 	for (unsigned int i = 0; i < q->thread_count; i++)
 		pthread_join(q->threads[i], NULL);
 	pthread_cond_destroy(&q->changed_room);

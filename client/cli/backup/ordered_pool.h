@@ -10,26 +10,27 @@
 
 #include <stdbool.h>
 
-struct inorder;
+struct ordered_pool;
 
 /* NULL: no memory or threads. */
-struct inorder *inorder_new(unsigned int threads, unsigned int room,
-			    void (*run)(void *ctx, void *job), void *ctx);
+struct ordered_pool *ordered_pool_new(unsigned int threads, unsigned int room,
+				      void (*run)(void *ctx, void *job),
+				      void *ctx);
 
-/* Waits while there is no room. False: inorder_stop() was called; the job stays
- * the caller's. */
-bool inorder_give(struct inorder *inorder, void *job);
+/* Waits while there is no room. False: ordered_pool_stop() was called; the job
+ * stays the caller's. */
+bool ordered_pool_give(struct ordered_pool *inorder, void *job);
 
 /* Nothing more will be given. */
-void inorder_end(struct inorder *inorder);
+void ordered_pool_end(struct ordered_pool *inorder);
 
 /* The next job, once it has run. NULL: all were taken, and the end was told. */
-void *inorder_take(struct inorder *inorder);
+void *ordered_pool_take(struct ordered_pool *inorder);
 
 /* Turn the giver away; what was given can still be taken. */
-void inorder_stop(struct inorder *inorder);
+void ordered_pool_stop(struct ordered_pool *inorder);
 
 /* After the last was taken. NULL is fine. */
-void inorder_free(struct inorder *inorder);
+void ordered_pool_free(struct ordered_pool *inorder);
 
 #endif

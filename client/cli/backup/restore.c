@@ -137,8 +137,8 @@ static void add_to_windows(struct content *content, uint64_t offset,
 	const uint64_t size = content->node->entry->attr.size;
 
 	while (bytes > 0) {
-		uint64_t room = RAFTFS_WINDOW_BYTES -
-				offset % RAFTFS_WINDOW_BYTES;
+		uint64_t room =
+			RAFTFS_WINDOW_BYTES - offset % RAFTFS_WINDOW_BYTES;
 		size_t part = bytes < room ? bytes : (size_t)room;
 
 		if (content->bytes > 0 && room == RAFTFS_WINDOW_BYTES)
@@ -326,11 +326,12 @@ static int restore_into(struct cli *cli, const struct backup_set *set,
 	const struct manifest *last = &set->manifests[set->count - 1];
 	struct restore restore = {.maker = NULL};
 	enum rfs_err err = restore_tree_new(last, &restore.tree);
-	int status = err == RFS_ERR_OK
-			     ? restore_target_open(cli, path, &last->head,
-						   &restore.target)
-			     : cli_fail(backup_in_path(set->files[set->count - 1]),
-					err);
+	int status =
+		err == RFS_ERR_OK
+			? restore_target_open(cli, path, &last->head,
+					      &restore.target)
+			: cli_fail(backup_in_path(set->files[set->count - 1]),
+				   err);
 
 	if (status == CLI_OK)
 		status = run_restore(cli, &restore, set);

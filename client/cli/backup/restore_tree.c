@@ -18,7 +18,9 @@ static int by_path(const void *a, const void *b)
 
 static int by_depth(const void *a, const void *b)
 {
-	return node_of(a)->depth < node_of(b)->depth ? -1 : node_of(a)->depth > node_of(b)->depth;
+	return node_of(a)->depth < node_of(b)->depth
+		       ? -1
+		       : node_of(a)->depth > node_of(b)->depth;
 }
 
 static int by_ino(const void *a, const void *b)
@@ -48,8 +50,8 @@ static struct restore_node *find(struct restore_node **sorted, size_t count,
 
 	if (count == 0)
 		return NULL;
-	struct restore_node **found =
-		bsearch(&wanted, sorted, count, sizeof(struct restore_node *), order);
+	struct restore_node **found = bsearch(
+		&wanted, sorted, count, sizeof(struct restore_node *), order);
 
 	return found != NULL ? *found : NULL;
 }

@@ -146,7 +146,8 @@ bool tar_in_manifest(struct backup_in *in, struct manifest *manifest)
 		cli_fail(backup_in_path(in), err);
 	else if (err == RFS_ERR_VERSION)
 		fprintf(stderr,
-			"raftfs: %s: written by a newer raftfs, which is needed "
+			"raftfs: %s: written by a newer raftfs, which is "
+			"needed "
 			"to read it\n",
 			backup_in_path(in));
 	else if (err != RFS_ERR_OK)

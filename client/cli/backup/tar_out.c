@@ -11,7 +11,7 @@
 
 struct tar_out {
 	struct backup_out *out;
-	uint64_t offset; /* in the file being written */
+	uint64_t offset;     /* in the file being written */
 	uint64_t left_bytes; /* of the data that the last header announced */
 };
 

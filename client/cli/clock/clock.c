@@ -12,7 +12,7 @@
 #include "client/cli/output/json_message.h"
 #include "common/units.h"
 
-typedef void clock_show(const struct ask_nodes *nodes);
+typedef void clock_show(const struct collect_nodes *nodes);
 
 static const struct {
 	const char *name;
@@ -33,7 +33,7 @@ static clock_show *find_view(const char *name)
 	return NULL;
 }
 
-void clock_print_json(const struct ask_nodes *nodes)
+void clock_print_json(const struct collect_nodes *nodes)
 {
 	struct json json;
 
@@ -43,7 +43,7 @@ void clock_print_json(const struct ask_nodes *nodes)
 	json_open(&json, "nodes", '[');
 	for (size_t i = 0; i < nodes->count; i++) {
 		json_open(&json, NULL, '{');
-		json_text(&json, "name", ask_name(&nodes->node[i]));
+		json_text(&json, "name", collect_name(&nodes->node[i]));
 		json_message(&json, "clock",
 			     (ProtobufCMessage *)clock_of(&nodes->node[i]));
 		json_close(&json, '}');
@@ -53,7 +53,7 @@ void clock_print_json(const struct ask_nodes *nodes)
 }
 
 /* Healthy when every node that was asked is SYNCED. */
-static int verdict(const struct ask_nodes *nodes)
+static int verdict(const struct collect_nodes *nodes)
 {
 	for (size_t i = 0; i < nodes->count; i++)
 		if (clock_of(&nodes->node[i]) == NULL ||
@@ -64,12 +64,12 @@ static int verdict(const struct ask_nodes *nodes)
 
 static int look(const struct cli *cli, clock_show *show)
 {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	int status = ask_find_clocks(cli, &nodes);
 
 	if (status != CLI_OK)
 		return status;
-	if (!ask_all(&nodes)) {
+	if (!collect_all(&nodes)) {
 		fprintf(stderr,
 			"raftfs: cannot connect: no daemon answers in %s\n",
 			nodes.node[0].run_dir);
@@ -80,7 +80,7 @@ static int look(const struct cli *cli, clock_show *show)
 	else
 		show(&nodes);
 	status = verdict(&nodes);
-	ask_nodes_free(&nodes);
+	collect_nodes_free(&nodes);
 	return status;
 }
 
@@ -111,7 +111,7 @@ static bool take_option(void *ctx, int letter, const char *value)
 static int run(const struct cli *cli, const char *what,
 	       const struct clock_options *options)
 {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	int status;
 
 	if (find_view(what) != NULL)

@@ -15,7 +15,7 @@ struct clock_options {
 };
 
 /* NULL: timesyncd does not answer. */
-const DistributedFs__TimesyncStatus *clock_of(const struct ask_node *node);
+const DistributedFs__TimesyncStatus *clock_of(const struct collect_node *node);
 
 /* The largest part of the bound: its name ("-": there is none) and size. */
 const char *clock_dominant(const DistributedFs__TimesyncStatus *clock,
@@ -30,28 +30,28 @@ char clock_mark(const DistributedFs__TimesyncStatus *clock,
 		const DistributedFs__TimesyncPeer *peer);
 
 /* Tables, one per question. */
-void clock_show_overview(const struct ask_nodes *nodes);
-void clock_show_tracking(const struct ask_nodes *nodes);
-void clock_show_sources(const struct ask_nodes *nodes);
-void clock_show_sourcestats(const struct ask_nodes *nodes);
-void clock_show_selectdata(const struct ask_nodes *nodes);
+void clock_show_overview(const struct collect_nodes *nodes);
+void clock_show_tracking(const struct collect_nodes *nodes);
+void clock_show_sources(const struct collect_nodes *nodes);
+void clock_show_sourcestats(const struct collect_nodes *nodes);
+void clock_show_selectdata(const struct collect_nodes *nodes);
 
-/* {"version": 1, "nodes": [...]}, as ask_all() found them. */
-void clock_print_json(const struct ask_nodes *nodes);
+/* {"version": 1, "nodes": [...]}, as collect_all() found them. */
+void clock_print_json(const struct collect_nodes *nodes);
 
 /* Until every node is SYNCED within the bound. CLI_OK; CLI_FAILED: not within
  * the timeout (said, with what is missing); CLI_UNREACHABLE. With --json the
  * nodes' status in the end. */
-int clock_wait(const struct cli *cli, struct ask_nodes *nodes,
+int clock_wait(const struct cli *cli, struct collect_nodes *nodes,
 	       const struct clock_options *options);
 
 /* All nodes and followers, by the first of `nodes` that answers. CLI_FAILED:
  * one of them is not SYNCED. */
-int clock_tree(const struct cli *cli, const struct ask_nodes *nodes);
+int clock_tree(const struct cli *cli, const struct collect_nodes *nodes);
 
 /* The history each timesyncd keeps: as text, as JSON, drawn. */
-int clock_history(const struct cli *cli, const struct ask_nodes *nodes);
-int clock_plot(const struct ask_nodes *nodes,
+int clock_history(const struct cli *cli, const struct collect_nodes *nodes);
+int clock_plot(const struct collect_nodes *nodes,
 	       const struct clock_options *options);
 
 #endif

@@ -13,8 +13,8 @@
 
 #define CURVES_MAX (3 + 3 * CONFIG_NODES_MAX)
 
-/* Owned by the caller, to ask_free(); NULL: no answer. */
-static DistributedFs__ControlReply *fetch(const struct ask_node *node)
+/* Owned by the caller, to collect_free(); NULL: no answer. */
+static DistributedFs__ControlReply *fetch(const struct collect_node *node)
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
@@ -25,9 +25,9 @@ static DistributedFs__ControlReply *fetch(const struct ask_node *node)
 		    RFS_ERR_OK &&
 	    reply->history != NULL)
 		return reply;
-	ask_free(reply);
+	collect_free(reply);
 	fprintf(stderr, "raftfs: %s: timesyncd does not answer\n",
-		ask_name(node));
+		collect_name(node));
 	return NULL;
 }
 
@@ -47,7 +47,7 @@ static void print_point(const char *name,
 	       (double)at->drift_ppb / 1e3);
 }
 
-int clock_history(const struct cli *cli, const struct ask_nodes *nodes)
+int clock_history(const struct cli *cli, const struct collect_nodes *nodes)
 {
 	int status = CLI_OK;
 	struct json json;
@@ -62,14 +62,14 @@ int clock_history(const struct cli *cli, const struct ask_nodes *nodes)
 		       "quality", "to wall", "bound +-", "drift ppm");
 	}
 	for (size_t i = 0; i < nodes->count; i++) {
-		const struct ask_node *node = &nodes->node[i];
+		const struct collect_node *node = &nodes->node[i];
 		DistributedFs__ControlReply *reply = fetch(node);
 
 		if (reply == NULL)
 			status = CLI_UNREACHABLE;
 		if (cli->json) {
 			json_open(&json, NULL, '{');
-			json_text(&json, "name", ask_name(node));
+			json_text(&json, "name", collect_name(node));
 			json_message(&json, "history",
 				     reply == NULL ? NULL
 						   : &reply->history->base);
@@ -78,8 +78,9 @@ int clock_history(const struct cli *cli, const struct ask_nodes *nodes)
 		for (size_t k = 0; !cli->json && reply != NULL &&
 				   k < reply->history->n_points;
 		     k++)
-			print_point(ask_name(node), reply->history->points[k]);
-		ask_free(reply);
+			print_point(collect_name(node),
+				    reply->history->points[k]);
+		collect_free(reply);
 	}
 	if (cli->json) {
 		json_close(&json, ']');
@@ -151,9 +152,10 @@ struct sheet {
 };
 
 /* Add a curve of from->n_points values; NULL: the sheet is full. */
-static struct plot_curve *
-add_curve(struct sheet *sheet, const DistributedFs__TimesyncHistory *from,
-	  value_of *value, uint32_t peer, const char *unit, const char *title)
+static struct plot_curve *add_curve(struct sheet *sheet,
+				    const DistributedFs__TimesyncHistory *from,
+				    value_of *value, uint32_t peer,
+				    const char *unit, const char *title)
 {
 	struct plot_curve *curve = &sheet->curves[sheet->count];
 
@@ -233,7 +235,7 @@ static int write_svg(const char *path, const struct sheet *sheets, size_t count)
 	return fclose(out) == 0 ? CLI_OK : cli_fail_errno(path);
 }
 
-int clock_plot(const struct ask_nodes *nodes,
+int clock_plot(const struct collect_nodes *nodes,
 	       const struct clock_options *options)
 {
 	struct sheet sheets[CONFIG_NODES_MAX] = {0};
@@ -245,9 +247,9 @@ int clock_plot(const struct ask_nodes *nodes,
 		if (reply == NULL)
 			status = CLI_UNREACHABLE;
 		else if (!fill_sheet(&sheets[i], reply->history,
-				     ask_name(&nodes->node[i])))
+				     collect_name(&nodes->node[i])))
 			status = cli_fail("clock plot", RFS_ERR_NOMEM);
-		ask_free(reply);
+		collect_free(reply);
 		for (size_t k = 0; options->svg == NULL && k < sheets[i].count;
 		     k++)
 			plot_text(stdout, &sheets[i].curves[k]);

@@ -161,7 +161,7 @@ static int show(const struct cli *cli, DistributedFs__ControlReply *reply)
 	return cli_worst(status, synced == tree.count ? CLI_OK : CLI_FAILED);
 }
 
-int clock_tree(const struct cli *cli, const struct ask_nodes *nodes)
+int clock_tree(const struct cli *cli, const struct collect_nodes *nodes)
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
@@ -175,7 +175,7 @@ int clock_tree(const struct cli *cli, const struct ask_nodes *nodes)
 				    &request, LIMIT_NS, &reply);
 		int status = err == RFS_ERR_OK ? show(cli, reply) : CLI_FAILED;
 
-		ask_free(reply);
+		collect_free(reply);
 		if (err == RFS_ERR_OK)
 			return status;
 		too_old |= err == RFS_ERR_NOTSUP;

@@ -58,7 +58,7 @@ const char *clock_signed(int64_t ns, char text[32])
 	return text;
 }
 
-const DistributedFs__TimesyncStatus *clock_of(const struct ask_node *node)
+const DistributedFs__TimesyncStatus *clock_of(const struct collect_node *node)
 {
 	return node->timesync == NULL ? NULL : node->timesync->timesync;
 }
@@ -95,8 +95,8 @@ static const char *remark(const DistributedFs__TimesyncPeer *peer,
 		snprintf(text, 96, "way in doubt: TCP takes %s; +- %s", tcp,
 			 doubt);
 	else
-		snprintf(text, 96,
-			 "way in doubt: TCP takes %s; does not steer", tcp);
+		snprintf(text, 96, "way in doubt: TCP takes %s; does not steer",
+			 tcp);
 	return text;
 }
 
@@ -148,13 +148,13 @@ static void print_peer(const char *name,
 	       age_of(peer, age), peer->why);
 }
 
-void clock_show_overview(const struct ask_nodes *nodes)
+void clock_show_overview(const struct collect_nodes *nodes)
 {
 	printf("%-8s %-9s %6s %12s %12s  %-22s %9s %10s\n", "node", "quality",
 	       "epoch", "to wall", "bound +-", "dominant part", "drift ppm",
 	       "age");
 	for (size_t i = 0; i < nodes->count; i++) {
-		const char *name = ask_name(&nodes->node[i]);
+		const char *name = collect_name(&nodes->node[i]);
 
 		if (clock_of(&nodes->node[i]) != NULL)
 			print_clock(name, clock_of(&nodes->node[i]),
@@ -169,7 +169,8 @@ void clock_show_overview(const struct ask_nodes *nodes)
 			clock_of(&nodes->node[i]);
 
 		for (size_t p = 0; clock != NULL && p < clock->n_peers; p++)
-			print_peer(ask_name(&nodes->node[i]), clock->peers[p]);
+			print_peer(collect_name(&nodes->node[i]),
+				   clock->peers[p]);
 	}
 }
 
@@ -206,12 +207,12 @@ static void print_cost(const DistributedFs__TimesyncStatus *clock)
 	       (double)clock->cpu_ns / 1e7 / up_s);
 }
 
-static void print_tracking(const struct ask_node *node)
+static void print_tracking(const struct collect_node *node)
 {
 	const DistributedFs__TimesyncStatus *clock = clock_of(node);
 	char text[32], most[24];
 
-	printf("%s\n", ask_name(node));
+	printf("%s\n", collect_name(node));
 	if (clock == NULL) {
 		printf("  timesyncd does not answer\n");
 		return;
@@ -244,7 +245,8 @@ static void print_tracking(const struct ask_node *node)
 		printf("; %" PRIu64 " cut short", clock->corrections_held);
 	printf("\n  disruptions   %" PRIu32 " since timesyncd started; page's "
 	       "count %" PRIu32 "\n",
-	       clock->disruptions % (1u << CLOCKPAGE_DISRUPTIONS_BITS), clock->disruptions);
+	       clock->disruptions % (1u << CLOCKPAGE_DISRUPTIONS_BITS),
+	       clock->disruptions);
 	printf("  packets       %" PRIu64 " in, %" PRIu64 " out, %s stamps; "
 	       "refused: %" PRIu64 " by MAC, %" PRIu64 " replayed, %" PRIu64
 	       " too many, %" PRIu64 " others\n",
@@ -256,7 +258,7 @@ static void print_tracking(const struct ask_node *node)
 	print_cost(clock);
 }
 
-void clock_show_tracking(const struct ask_nodes *nodes)
+void clock_show_tracking(const struct collect_nodes *nodes)
 {
 	for (size_t i = 0; i < nodes->count; i++)
 		print_tracking(&nodes->node[i]);
@@ -268,7 +270,7 @@ typedef void print_row(const char *name,
 		       const DistributedFs__TimesyncStatus *clock,
 		       const DistributedFs__TimesyncPeer *peer);
 
-static void each_source(const struct ask_nodes *nodes, print_row *print)
+static void each_source(const struct collect_nodes *nodes, print_row *print)
 {
 	for (size_t i = 0; i < nodes->count; i++) {
 		const DistributedFs__TimesyncStatus *clock =
@@ -276,9 +278,9 @@ static void each_source(const struct ask_nodes *nodes, print_row *print)
 
 		if (clock == NULL)
 			printf("  %-8s timesyncd does not answer\n",
-			       ask_name(&nodes->node[i]));
+			       collect_name(&nodes->node[i]));
 		for (size_t p = 0; clock != NULL && p < clock->n_peers; p++)
-			print(ask_name(&nodes->node[i]), clock,
+			print(collect_name(&nodes->node[i]), clock,
 			      clock->peers[p]);
 	}
 }
@@ -303,7 +305,7 @@ static void print_source(const char *name,
 	puts(text);
 }
 
-void clock_show_sources(const struct ask_nodes *nodes)
+void clock_show_sources(const struct collect_nodes *nodes)
 {
 	printf("  %-8s %-8s %3s %10s %12s %12s  %s\n", "node", "source", "rch",
 	       "age", "raw offset", "delay", "remark");
@@ -325,13 +327,12 @@ static void print_statistics(const char *name,
 	       units_format_duration(peer->jitter_ns, jitter, sizeof(jitter)),
 	       peer->asked, peer->answered, peer->timeouts, peer->rejected,
 	       peer->withheld, peer->doubted,
-	       peer->tcp_rtt_ns > 0 ?
-		       units_format_duration(peer->tcp_rtt_ns, tcp,
-					     sizeof(tcp)) :
-		       "-");
+	       peer->tcp_rtt_ns > 0 ? units_format_duration(peer->tcp_rtt_ns,
+							    tcp, sizeof(tcp))
+				    : "-");
 }
 
-void clock_show_sourcestats(const struct ask_nodes *nodes)
+void clock_show_sourcestats(const struct collect_nodes *nodes)
 {
 	printf("  %-8s %-8s %4s %10s %10s %8s %10s %8s %8s %8s %8s %8s %8s "
 	       "%10s\n",
@@ -370,7 +371,7 @@ static void print_selection(const char *name,
 	       age_of(peer, age), remark(peer, doubt));
 }
 
-void clock_show_selectdata(const struct ask_nodes *nodes)
+void clock_show_selectdata(const struct collect_nodes *nodes)
 {
 	printf("  %-8s %-8s %-25s %12s %12s %10s  %s\n", "node", "source",
 	       "vote", "at least", "at most", "age", "why");

@@ -11,7 +11,7 @@
 #define GAP_NS (100 * NS_PER_MS)
 
 /* Ready, or what is missing. */
-static bool is_ready(const struct ask_node *node,
+static bool is_ready(const struct collect_node *node,
 		     const struct clock_options *options, bool *answers,
 		     char *missing, size_t bytes)
 {
@@ -38,11 +38,11 @@ static bool is_ready(const struct ask_node *node,
 					       sizeof(wanted)));
 	else
 		ready = true;
-	ask_free(reply);
+	collect_free(reply);
 	return ready;
 }
 
-static int wait_for_all(const struct ask_nodes *nodes,
+static int wait_for_all(const struct collect_nodes *nodes,
 			const struct clock_options *options)
 {
 	const struct timespec gap = {.tv_nsec = GAP_NS};
@@ -60,7 +60,7 @@ static int wait_for_all(const struct ask_nodes *nodes,
 		if (options->timeout_ns >= 0 &&
 		    clock_raw_ns() - start_ns >= options->timeout_ns) {
 			fprintf(stderr, "raftfs: clock wait: %s: %s\n",
-				ask_name(&nodes->node[next]), missing);
+				collect_name(&nodes->node[next]), missing);
 			return answers ? CLI_FAILED : CLI_UNREACHABLE;
 		}
 		next = 0; /* all at once, not one after the other */
@@ -69,15 +69,15 @@ static int wait_for_all(const struct ask_nodes *nodes,
 	return CLI_OK;
 }
 
-int clock_wait(const struct cli *cli, struct ask_nodes *nodes,
+int clock_wait(const struct cli *cli, struct collect_nodes *nodes,
 	       const struct clock_options *options)
 {
 	int status = wait_for_all(nodes, options);
 
 	if (cli->json) {
-		(void)ask_all(nodes);
+		(void)collect_all(nodes);
 		clock_print_json(nodes);
-		ask_nodes_free(nodes);
+		collect_nodes_free(nodes);
 	}
 	return status;
 }

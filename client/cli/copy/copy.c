@@ -58,7 +58,7 @@ static enum rfs_err leave_dir(struct walk *walk, struct walk_item *item)
 static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 {
 	struct copy *copy = walk->ctx;
-	struct store_order order = {
+	struct put_file_order order = {
 		.from = &item->from,
 		.dir = item->dir,
 		.name = item->name,

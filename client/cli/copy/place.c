@@ -108,10 +108,11 @@ static enum rfs_err follow(struct way *way)
 	enum rfs_err err;
 
 	if (!may_follow(&place->dir, &link))
-		return handle_refuse(RFS_ERR_ACCESS,
-				     "another user could have made the symbolic "
-				     "link \"%s\"; name its target instead",
-				     place->name);
+		return handle_refuse(
+			RFS_ERR_ACCESS,
+			"another user could have made the symbolic "
+			"link \"%s\"; name its target instead",
+			place->name);
 	if (++way->links > LINKS_MAX)
 		return RFS_ERR_LOOP;
 	if (handle_is_of_proc(&place->dir)) {

@@ -14,8 +14,8 @@
 /* --- attributes --- */
 
 /* A directory keeps a set-gid bit that it has, for example from its parent. */
-uint32_t store_mode(const struct raftfs_attr *from,
-		    const struct raftfs_attr *copy)
+uint32_t put_file_mode(const struct raftfs_attr *from,
+		       const struct raftfs_attr *copy)
 {
 	const uint32_t mode = from->mode & 07777;
 
@@ -33,7 +33,7 @@ enum rfs_err store_attributes(struct handle *copy,
 	struct raftfs_attr want = *from;
 	uint32_t set = 0;
 
-	want.mode = store_mode(from, &copy->attr);
+	want.mode = put_file_mode(from, &copy->attr);
 	if (!S_ISLNK(from->mode) && want.mode != (copy->attr.mode & 07777))
 		set |= RAFTFS_SET_MODE;
 	if (copies_times &&
@@ -43,12 +43,12 @@ enum rfs_err store_attributes(struct handle *copy,
 	return set != 0 ? copy->ops->set(copy, &want, set) : RFS_ERR_OK;
 }
 
-static bool has_old_file(const struct store_order *order)
+static bool has_old_file(const struct put_file_order *order)
 {
 	return handle_is_open(order->old) && S_ISREG(order->old->attr.mode);
 }
 
-static struct raftfs_attr wanted(const struct store_order *order)
+static struct raftfs_attr wanted(const struct put_file_order *order)
 {
 	if (!order->from->is_stream)
 		return order->from->attr;
@@ -58,13 +58,13 @@ static struct raftfs_attr wanted(const struct store_order *order)
 					     : 0666 & ~order->umask)};
 }
 
-static bool is_dated(const struct store_order *order)
+static bool is_dated(const struct put_file_order *order)
 {
 	return order->copies_times && !order->from->is_stream;
 }
 
 /* Another user's file keeps its mode, as with cp(1). */
-static enum rfs_err set_attributes(const struct store_order *order,
+static enum rfs_err set_attributes(const struct put_file_order *order,
 				   struct handle *file)
 {
 	const struct raftfs_attr want = wanted(order);
@@ -76,7 +76,7 @@ static enum rfs_err set_attributes(const struct store_order *order,
 }
 
 /* The set-id bits come later, when the owner is known. */
-static struct raftfs_new as_source(const struct store_order *order)
+static struct raftfs_new as_source(const struct put_file_order *order)
 {
 	const struct raftfs_attr want = wanted(order);
 
@@ -94,7 +94,7 @@ static struct raftfs_new as_source(const struct store_order *order)
 
 /* Root's copy of a user's link stays the user's where that is possible.
  * Otherwise later commands would follow it (place.h). */
-static enum rfs_err finish_special(const struct store_order *order,
+static enum rfs_err finish_special(const struct put_file_order *order,
 				   struct handle *file)
 {
 	const struct raftfs_attr *from = &order->from->attr;
@@ -104,7 +104,7 @@ static enum rfs_err finish_special(const struct store_order *order,
 	return set_attributes(order, file);
 }
 
-static enum rfs_err store_special(struct store_order *order)
+static enum rfs_err store_special(struct put_file_order *order)
 {
 	const struct handle *from = order->from, *dir = order->dir;
 	const struct raftfs_new as = as_source(order);
@@ -132,7 +132,7 @@ static enum rfs_err store_special(struct store_order *order)
 
 /* --- put --- */
 
-static enum rfs_err put_whole(const struct store_order *order,
+static enum rfs_err put_whole(const struct put_file_order *order,
 			      const uint8_t *data, size_t bytes)
 {
 	const struct handle *dir = order->dir;
@@ -183,7 +183,7 @@ enum rfs_err store_overwrite(const struct handle *from, struct handle *to)
 	return err;
 }
 
-static enum rfs_err overwrite_old(const struct store_order *order,
+static enum rfs_err overwrite_old(const struct put_file_order *order,
 				  struct handle *complete)
 {
 	const struct handle *dir = order->dir;
@@ -206,7 +206,7 @@ static enum rfs_err overwrite_old(const struct store_order *order,
 
 /* Unless fs.protected_hardlinks is set, anybody can give any file another name.
  * The cluster always has that rule. */
-static bool may_overwrite(const struct store_order *order)
+static bool may_overwrite(const struct put_file_order *order)
 {
 	const struct handle *dir = order->dir, *old = order->old;
 
@@ -235,7 +235,7 @@ static enum rfs_err inherit(const struct handle *old, struct handle *file)
 
 /* A name that another user may have made for an unrelated file is replaced, and
  * the copy takes nothing from that file. */
-static enum rfs_err finish_draft(const struct store_order *order,
+static enum rfs_err finish_draft(const struct put_file_order *order,
 				 struct draft *draft)
 {
 	const bool stands_for_old = may_overwrite(order);
@@ -274,7 +274,7 @@ static enum rfs_err begin_elsewhere(struct draft *draft, struct place *tmp,
 		"cannot make a file in its directory or in TMPDIR");
 }
 
-static enum rfs_err store_by_draft(const struct store_order *order,
+static enum rfs_err store_by_draft(const struct put_file_order *order,
 				   struct content *content)
 {
 	const struct raftfs_new as = {.who = order->dir->who,
@@ -319,7 +319,7 @@ enum rfs_err store_check_sticky(const struct handle *dir,
 			     "all may write to; remove it first");
 }
 
-static enum rfs_err store_regular(struct store_order *order)
+static enum rfs_err store_regular(struct put_file_order *order)
 {
 	const bool has_old = has_old_file(order);
 	const uint8_t *data = NULL;
@@ -340,7 +340,7 @@ static enum rfs_err store_regular(struct store_order *order)
 	return err;
 }
 
-enum rfs_err store_file(struct store_order *order)
+enum rfs_err store_file(struct put_file_order *order)
 {
 	const uint32_t old =
 		handle_is_open(order->old) ? order->old->attr.mode : 0;

@@ -16,7 +16,7 @@
 
 #include "client/cli/copy/handle.h"
 
-struct store_order {
+struct put_file_order {
 	/* A regular file or a stream that is open to read, or any other type
 	 * but a directory. A stream has no mode or times to copy. */
 	const struct handle *from;
@@ -29,12 +29,12 @@ struct store_order {
 	bool source_failed;	      /* a result: which side the error is of */
 };
 
-RFS_MUST_USE enum rfs_err store_file(struct store_order *order);
+RFS_MUST_USE enum rfs_err store_file(struct put_file_order *order);
 
 /* The permissions of `from` for a copy with the owner in `copy`. As with cp -p,
  * set-id bits stay only with the owner and group that they were meant for. */
-uint32_t store_mode(const struct raftfs_attr *from,
-		    const struct raftfs_attr *copy);
+uint32_t put_file_mode(const struct raftfs_attr *from,
+		       const struct raftfs_attr *copy);
 
 /* Set that mode, and perhaps the times, where they differ. */
 RFS_MUST_USE enum rfs_err store_attributes(struct handle *copy,

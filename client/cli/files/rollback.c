@@ -175,7 +175,7 @@ static enum rfs_err restore_attributes(const struct handle *then,
 	struct raftfs_attr want = then->attr;
 	enum rfs_err err = restore_owner(&then->attr, now);
 
-	want.mode = store_mode(&then->attr, &now->attr);
+	want.mode = put_file_mode(&then->attr, &now->attr);
 	if (err == RFS_ERR_OK)
 		err = handle_match_xattrs(then, now, true);
 	return err == RFS_ERR_OK ? now->ops->set(now, &want, set) : err;

@@ -1,4 +1,4 @@
-/* The checks that judge.c runs on each node. They add what they find, and name
+/* The checks that health.c runs on each node. They add what they find, and name
  * the command that helps. Pure. */
 #ifndef RAFTFS_CLIENT_CLI_HEALTH_CHECKS_H
 #define RAFTFS_CLIENT_CLI_HEALTH_CHECKS_H
@@ -6,7 +6,7 @@
 #include "client/cli/health/findings.h"
 
 typedef void checks_of_node(struct findings *found,
-			    const struct ask_node *node);
+			    const struct collect_node *node);
 
 /* checks_daemons.c: processes that do not run or do not answer. */
 checks_of_node checks_supervisor, checks_daemons, checks_services,

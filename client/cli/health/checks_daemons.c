@@ -30,9 +30,9 @@ static void advise_log(const struct findings *found, struct judge_fault *fault)
 		    fault->node);
 }
 
-void checks_supervisor(struct findings *found, const struct ask_node *node)
+void checks_supervisor(struct findings *found, const struct collect_node *node)
 {
-	const char *name = ask_name(node);
+	const char *name = collect_name(node);
 	struct judge_fault *fault;
 
 	/* checks_peers() judges the nodes that were not asked directly. */
@@ -71,20 +71,22 @@ static bool is_service(const DistributedFs__ChildStatus *child)
 }
 
 /* The i-th child; NULL after the last, or if the supervisor did not answer. */
-static const DistributedFs__ChildStatus *child_at(const struct ask_node *node,
-						  size_t i)
+static const DistributedFs__ChildStatus *
+child_at(const struct collect_node *node, size_t i)
 {
-	const DistributedFs__SupervisorStatus *status = ask_supervisor(node);
+	const DistributedFs__SupervisorStatus *status =
+		collect_supervisor(node);
 
 	return status != NULL && i < status->n_children ? status->children[i]
 							: NULL;
 }
 
 static struct judge_fault *add(struct findings *found, enum fault_code code,
-			       const struct ask_node *node,
+			       const struct collect_node *node,
 			       const DistributedFs__ChildStatus *child)
 {
-	struct judge_fault *fault = findings_add(found, code, ask_name(node));
+	struct judge_fault *fault =
+		findings_add(found, code, collect_name(node));
 
 	SAY(fault->part, "%s", child->name);
 	advise_log(found, fault);
@@ -92,14 +94,14 @@ static struct judge_fault *add(struct findings *found, enum fault_code code,
 }
 
 static void add_not_ready(struct findings *found, enum fault_code code,
-			  const struct ask_node *node,
+			  const struct collect_node *node,
 			  const DistributedFs__ChildStatus *child)
 {
 	struct judge_fault *fault = add(found, code, node, child);
 	bool says_why = is_in(child, "starting") && child->status[0] != '\0';
 
-	SAY(fault->fault, "%s: %s is %s%s%s (%u restarts%s%s)", ask_name(node),
-	    child->name, child->state, says_why ? ": " : "",
+	SAY(fault->fault, "%s: %s is %s%s%s (%u restarts%s%s)",
+	    collect_name(node), child->name, child->state, says_why ? ": " : "",
 	    says_why ? child->status : "", child->restarts,
 	    child->last_exit[0] != '\0' ? ", last: " : "", child->last_exit);
 	if (is_named(child, "timesyncd"))
@@ -113,14 +115,14 @@ static void add_not_ready(struct findings *found, enum fault_code code,
 		    "%d",
 		    node->reported ? "on " : "",
 		    node->reported ? fault->node : "",
-		    node->reported ? ": " : "", ask_supervisor(node)->pid);
+		    node->reported ? ": " : "", collect_supervisor(node)->pid);
 }
 
-static bool is_silent(const struct ask_node *node,
+static bool is_silent(const struct collect_node *node,
 		      const DistributedFs__ChildStatus *child)
 {
 	if (node->reported)
-		return !ask_works(node, child->name);
+		return !collect_works(node, child->name);
 	if (is_named(child, "raftd"))
 		return node->raft == NULL;
 	if (is_named(child, "storaged"))
@@ -128,7 +130,7 @@ static bool is_silent(const struct ask_node *node,
 	return node->timesync == NULL;
 }
 
-void checks_daemons(struct findings *found, const struct ask_node *node)
+void checks_daemons(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__ChildStatus *child;
 
@@ -144,12 +146,12 @@ void checks_daemons(struct findings *found, const struct ask_node *node)
 				add(found, FAULT_DAEMON_SILENT, node, child);
 
 			SAY(fault->fault, "%s: %s runs but does not answer",
-			    ask_name(node), child->name);
+			    collect_name(node), child->name);
 		}
 	}
 }
 
-void checks_services(struct findings *found, const struct ask_node *node)
+void checks_services(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__ChildStatus *child;
 
@@ -158,7 +160,7 @@ void checks_services(struct findings *found, const struct ask_node *node)
 			add_not_ready(found, FAULT_SERVICE_DOWN, node, child);
 }
 
-void checks_restarts(struct findings *found, const struct ask_node *node)
+void checks_restarts(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__ChildStatus *child;
 
@@ -172,13 +174,13 @@ void checks_restarts(struct findings *found, const struct ask_node *node)
 		fault = add(found, FAULT_DAEMON_RESTARTED, node, child);
 		SAY(fault->fault,
 		    "%s: restarted %s %s ago (%u restarts, last: %s)",
-		    ask_name(node), child->name,
+		    collect_name(node), child->name,
 		    show_span(child->uptime_ns, age), child->restarts,
 		    child->last_exit);
 	}
 }
 
-void checks_sandboxes(struct findings *found, const struct ask_node *node)
+void checks_sandboxes(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__ChildStatus *child;
 
@@ -190,7 +192,7 @@ void checks_sandboxes(struct findings *found, const struct ask_node *node)
 		fault = add(found, FAULT_CALL_REFUSED, node, child);
 		SAY(fault->fault,
 		    "%s: the sandbox of %s refused system calls: %s",
-		    ask_name(node), child->name, child->refused_calls);
+		    collect_name(node), child->name, child->refused_calls);
 		SAY(fault->next,
 		    "report it; until it is fixed, see RAFTFS_ALLOW in "
 		    "raftfs-supervisor(8)");

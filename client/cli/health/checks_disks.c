@@ -8,10 +8,10 @@
 #define LAG_ENTRIES 1000u
 #define SLOW_NS	    (1 * NS_PER_SEC)
 
-void checks_lost_log(struct findings *found, const struct ask_node *node)
+void checks_lost_log(struct findings *found, const struct collect_node *node)
 {
-	const DistributedFs__RaftStatus *raft = ask_raft(node);
-	const char *name = ask_name(node);
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const char *name = collect_name(node);
 	struct judge_fault *fault;
 
 	if (raft == NULL || strcmp(raft->founding, "lost") != 0)
@@ -24,14 +24,14 @@ void checks_lost_log(struct findings *found, const struct ask_node *node)
 	    name, name);
 }
 
-void checks_disk(struct findings *found, const struct ask_node *node)
+void checks_disk(struct findings *found, const struct collect_node *node)
 {
-	const DistributedFs__RaftStatus *raft = ask_raft(node);
-	const char *name = ask_name(node);
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const char *name = collect_name(node);
 	struct judge_fault *fault;
 	char took[24];
 
-	if (ask_disk_is_full(node)) {
+	if (collect_disk_is_full(node)) {
 		fault = findings_add(found, FAULT_DISK_FULL, name);
 		SAY(fault->fault, "%s: disk full", name);
 		SAY(fault->next, "free space on %s; see: %s df", name,
@@ -58,12 +58,12 @@ void checks_disk(struct findings *found, const struct ask_node *node)
 	}
 }
 
-void checks_storage(struct findings *found, const struct ask_node *node)
+void checks_storage(struct findings *found, const struct collect_node *node)
 {
-	const DistributedFs__StorageStatus *storage = ask_storage(node);
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	uint64_t commit =
 		found->leader == NULL ? 0 : found->leader->commit_index;
-	const char *name = ask_name(node);
+	const char *name = collect_name(node);
 	struct judge_fault *fault;
 
 	if (storage == NULL)
@@ -93,10 +93,10 @@ void checks_storage(struct findings *found, const struct ask_node *node)
 	}
 }
 
-void checks_disk_errors(struct findings *found, const struct ask_node *node)
+void checks_disk_errors(struct findings *found, const struct collect_node *node)
 {
-	const DistributedFs__RaftStatus *raft = ask_raft(node);
-	const DistributedFs__StorageStatus *storage = ask_storage(node);
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	uint64_t in_log = raft == NULL ? 0 : raft->scrub_bad + raft->repairs;
 	uint64_t in_data =
 		storage == NULL ? 0
@@ -105,11 +105,11 @@ void checks_disk_errors(struct findings *found, const struct ask_node *node)
 
 	if (in_log == 0 && in_data == 0)
 		return;
-	fault = findings_add(found, FAULT_DISK_ERRORS, ask_name(node));
+	fault = findings_add(found, FAULT_DISK_ERRORS, collect_name(node));
 	SAY(fault->fault,
 	    "%s: disk errors since its start: %" PRIu64 " in the log, %" PRIu64
 	    " in file data",
-	    ask_name(node), in_log, in_data);
+	    collect_name(node), in_log, in_data);
 	SAY(fault->next, "check the disk of %s: dmesg; smartctl -a DEVICE",
-	    ask_name(node));
+	    collect_name(node));
 }

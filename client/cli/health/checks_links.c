@@ -15,23 +15,23 @@ static const char *const linked[] = {"raftd", "storaged"};
 #define LINKED_COUNT (sizeof(linked) / sizeof(linked[0]))
 
 static bool is_only_asked(const struct findings *found,
-			  const struct ask_node *node)
+			  const struct collect_node *node)
 {
-	return !node->reported && ask_is_alone(found->nodes);
+	return !node->reported && collect_is_alone(found->nodes);
 }
 
-static bool has_run_for(const struct ask_node *node, const char *daemon,
+static bool has_run_for(const struct collect_node *node, const char *daemon,
 			int64_t least_ns)
 {
-	const DistributedFs__ChildStatus *child = ask_child(node, daemon);
+	const DistributedFs__ChildStatus *child = collect_child(node, daemon);
 
 	return child != NULL && child->uptime_ns > least_ns;
 }
 
 /* Why the raftds of the two nodes refuse each other; "" if they do not. */
-static const char *refusal(const struct ask_node *node, const char *peer)
+static const char *refusal(const struct collect_node *node, const char *peer)
 {
-	const DistributedFs__RaftStatus *raft = ask_raft(node);
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
 
 	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++)
 		if (strcmp(raft->peers[i]->name, peer) == 0)
@@ -39,7 +39,7 @@ static const char *refusal(const struct ask_node *node, const char *peer)
 	return "";
 }
 
-static void add_refused(struct findings *found, const struct ask_node *node,
+static void add_refused(struct findings *found, const struct collect_node *node,
 			const char *peer, const char *why)
 {
 	enum fault_code code = FAULT_LINK_REFUSED;
@@ -50,24 +50,24 @@ static void add_refused(struct findings *found, const struct ask_node *node,
 	if (strstr(why, REFUSALS_LOST_LOG) != NULL)
 		code = FAULT_LOG_MISSING;
 	fault = findings_add(found, code, peer);
-	SAY(fault->part, "%s", ask_name(node));
-	SAY(fault->fault, "%s: no connection to %s: %s", ask_name(node), peer,
-	    why);
+	SAY(fault->part, "%s", collect_name(node));
+	SAY(fault->fault, "%s: no connection to %s: %s", collect_name(node),
+	    peer, why);
 	if (code == FAULT_PROTOCOL_MISMATCH)
 		SAY(fault->next,
 		    "on %s and %s: raftfs --version; upgrade the older one",
-		    ask_name(node), peer);
+		    collect_name(node), peer);
 	else
 		SAY(fault->next, "on %s: raftfs status", peer);
 }
 
 /* --- nodes that report nothing --- */
 
-static bool reaches(const struct ask_node *node, const char *peer)
+static bool reaches(const struct collect_node *node, const char *peer)
 {
 	for (size_t d = 0; d < LINKED_COUNT; d++) {
 		const DistributedFs__LinkStatus *link =
-			ask_link(node, linked[d], peer);
+			collect_link(node, linked[d], peer);
 
 		if (link != NULL && link->out)
 			return true;
@@ -75,7 +75,7 @@ static bool reaches(const struct ask_node *node, const char *peer)
 	return false;
 }
 
-static bool any_reaches(const struct ask_nodes *nodes, const char *peer)
+static bool any_reaches(const struct collect_nodes *nodes, const char *peer)
 {
 	for (size_t i = 0; i < nodes->count; i++)
 		if (reaches(&nodes->node[i], peer))
@@ -83,13 +83,14 @@ static bool any_reaches(const struct ask_nodes *nodes, const char *peer)
 	return false;
 }
 
-static void add_unreachable(struct findings *found, const struct ask_node *node,
-			    const char *peer)
+static void add_unreachable(struct findings *found,
+			    const struct collect_node *node, const char *peer)
 {
-	const DistributedFs__LinkStatus *raft = ask_link(node, "raftd", peer);
+	const DistributedFs__LinkStatus *raft =
+		collect_link(node, "raftd", peer);
 	const DistributedFs__LinkStatus *data =
-		ask_link(node, "storaged", peer);
-	const struct ask_node *other = ask_named(found->nodes, peer);
+		collect_link(node, "storaged", peer);
+	const struct collect_node *other = collect_named(found->nodes, peer);
 	enum fault_code code = FAULT_NODE_DOWN;
 	struct judge_fault *fault;
 	char ports[256] = "";
@@ -111,8 +112,8 @@ static void add_unreachable(struct findings *found, const struct ask_node *node,
 		    "%s: connected but does not answer; it may be paused",
 		    peer);
 	else
-		SAY(fault->fault, "%s: no connection to %s%s", ask_name(node),
-		    peer, ports);
+		SAY(fault->fault, "%s: no connection to %s%s",
+		    collect_name(node), peer, ports);
 	if (code == FAULT_LINK_DOWN)
 		SAY(fault->next,
 		    "other nodes reach %s: look for a firewall between the two "
@@ -124,16 +125,16 @@ static void add_unreachable(struct findings *found, const struct ask_node *node,
 		fault->effect = "it does not count for a majority here";
 }
 
-void checks_peers(struct findings *found, const struct ask_node *node)
+void checks_peers(struct findings *found, const struct collect_node *node)
 {
-	const DistributedFs__RaftStatus *raft = ask_raft(node);
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
 
 	if (!is_only_asked(found, node))
 		return;
 	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++) {
 		const DistributedFs__RaftPeer *peer = raft->peers[i];
-		const struct ask_node *other =
-			ask_named(found->nodes, peer->name);
+		const struct collect_node *other =
+			collect_named(found->nodes, peer->name);
 
 		if (other == NULL && peer->connected)
 			continue; /* its version sends no reports */
@@ -151,39 +152,39 @@ void checks_peers(struct findings *found, const struct ask_node *node)
 
 /* --- links between daemons that work --- */
 
-static void add_port(struct findings *found, const struct ask_node *node,
+static void add_port(struct findings *found, const struct collect_node *node,
 		     const char *daemon, const DistributedFs__LinkStatus *link)
 {
 	struct judge_fault *fault =
 		findings_add(found, FAULT_LINK_DOWN, link->name);
 
-	SAY(fault->part, "%s %s", ask_name(node), daemon);
+	SAY(fault->part, "%s %s", collect_name(node), daemon);
 	SAY(fault->fault, "%s: no connection to %s of %s (%s port %u)%s%s",
-	    ask_name(node), daemon, link->name, link->address, link->port,
+	    collect_name(node), daemon, link->name, link->address, link->port,
 	    link->why[0] != '\0' ? ": " : "", link->why);
 	SAY(fault->next,
 	    "look for a firewall between the two nodes; see: %s status nodes",
 	    found->raftfs);
 }
 
-static bool report_was_lost(const struct ask_node *node, const char *daemon)
+static bool report_was_lost(const struct collect_node *node, const char *daemon)
 {
 	return (strcmp(daemon, "raftd") == 0
 			? node->raft_err
 			: node->storage_err) == RFS_ERR_CLOSED;
 }
 
-static void check_link(struct findings *found, const struct ask_node *from,
-		       const struct ask_node *to, const char *daemon)
+static void check_link(struct findings *found, const struct collect_node *from,
+		       const struct collect_node *to, const char *daemon)
 {
 	const DistributedFs__LinkStatus *link =
-		ask_link(from, daemon, ask_name(to));
-	const char *refused = refusal(from, ask_name(to));
+		collect_link(from, daemon, collect_name(to));
+	const char *refused = refusal(from, collect_name(to));
 	bool only_asked = is_only_asked(found, from);
 
-	if (link == NULL || !ask_works(to, daemon))
+	if (link == NULL || !collect_works(to, daemon))
 		return;
-	if (ask_link_works(link) &&
+	if (collect_link_works(link) &&
 	    !(only_asked && report_was_lost(to, daemon)))
 		return;
 	/* A link that should have carried a report counts at once. Others get
@@ -193,28 +194,29 @@ static void check_link(struct findings *found, const struct ask_node *from,
 		return;
 	if (refused[0] == '\0')
 		add_port(found, from, daemon, link);
-	else if (!ask_is_alone(found->nodes) && strcmp(daemon, "raftd") == 0)
+	else if (!collect_is_alone(found->nodes) &&
+		 strcmp(daemon, "raftd") == 0)
 		add_refused(found, from, link->name, refused);
 }
 
 /* Other checks explain why a node takes no part. */
 static bool takes_part(const struct findings *found,
-		       const struct ask_node *node)
+		       const struct collect_node *node)
 {
-	const DistributedFs__RaftStatus *raft = ask_raft(node);
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
 
-	return findings_is_member(found, ask_name(node)) &&
+	return findings_is_member(found, collect_name(node)) &&
 	       (raft == NULL || raft->standing_why[0] == '\0') &&
 	       (!node->reported ||
 		refusal(&found->nodes->node[0], node->name)[0] == '\0');
 }
 
-void checks_links(struct findings *found, const struct ask_node *node)
+void checks_links(struct findings *found, const struct collect_node *node)
 {
 	if (!takes_part(found, node))
 		return;
 	for (size_t i = 0; i < found->nodes->count; i++) {
-		const struct ask_node *to = &found->nodes->node[i];
+		const struct collect_node *to = &found->nodes->node[i];
 
 		if (!takes_part(found, to))
 			continue;
@@ -223,13 +225,14 @@ void checks_links(struct findings *found, const struct ask_node *node)
 	}
 }
 
-void checks_time_links(struct findings *found, const struct ask_node *node)
+void checks_time_links(struct findings *found, const struct collect_node *node)
 {
-	const DistributedFs__TimesyncStatus *clock = ask_clock(node);
+	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
 
 	for (size_t i = 0; clock != NULL && i < clock->n_peers; i++) {
 		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
-		const struct ask_node *to = ask_named(found->nodes, peer->name);
+		const struct collect_node *to =
+			collect_named(found->nodes, peer->name);
 		struct judge_fault *fault;
 
 		if (!peer->chosen || peer->time_port == 0 ||
@@ -239,10 +242,10 @@ void checks_time_links(struct findings *found, const struct ask_node *node)
 		    !has_run_for(to, "timesyncd", REPOLL_NS))
 			continue;
 		fault = findings_add(found, FAULT_TIME_LINK_DOWN, peer->name);
-		SAY(fault->part, "%s timesyncd", ask_name(node));
+		SAY(fault->part, "%s timesyncd", collect_name(node));
 		SAY(fault->fault,
 		    "%s: no answer from timesyncd of %s (%s UDP port %u)",
-		    ask_name(node), peer->name, peer->time_address,
+		    collect_name(node), peer->name, peer->time_address,
 		    peer->time_port);
 		SAY(fault->next,
 		    "look for a firewall between the two nodes; see: %s clock "

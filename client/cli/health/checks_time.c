@@ -61,14 +61,14 @@ static bool has_drift_fault(const struct judge_verdict *verdict,
 	return false;
 }
 
-void checks_drift(struct findings *found, const struct ask_node *node)
+void checks_drift(struct findings *found, const struct collect_node *node)
 {
-	const DistributedFs__TimesyncStatus *clock = ask_clock(node);
+	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
 
 	for (size_t i = 0; clock != NULL && i < clock->n_peers; i++) {
 		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
 		bool own = is_own_drift(clock, peer);
-		const char *name = own ? ask_name(node) : peer->name;
+		const char *name = own ? collect_name(node) : peer->name;
 		struct judge_fault *fault;
 
 		if (!drifts(peer) || has_drift_fault(found->verdict, name))
@@ -79,7 +79,7 @@ void checks_drift(struct findings *found, const struct ask_node *node)
 		    "time_sync.drift_threshold",
 		    name, fabs(peer->drift_ppb / 1000.0),
 		    (peer->drift_ppb > 0) != own ? "faster" : "slower",
-		    own ? peer->name : ask_name(node));
+		    own ? peer->name : collect_name(node));
 		SAY(fault->next,
 		    "check the clocksource and the temperature of %s; see: %s "
 		    "clock sources",
@@ -87,37 +87,38 @@ void checks_drift(struct findings *found, const struct ask_node *node)
 	}
 }
 
-void checks_clock(struct findings *found, const struct ask_node *node)
+void checks_clock(struct findings *found, const struct collect_node *node)
 {
-	const DistributedFs__TimesyncStatus *clock = ask_clock(node);
+	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
 	const struct judge_fault *cause = find_cause(found->verdict);
 	char first[160] = "";
 	struct judge_fault *fault;
 
 	/* A node without a log has no leader whose time it could follow. */
 	if (clock == NULL || strcmp(clock->quality, "SYNCED") == 0 ||
-	    (ask_raft(node) != NULL && findings_has_no_log(ask_raft(node))))
+	    (collect_raft(node) != NULL &&
+	     findings_has_no_log(collect_raft(node))))
 		return;
 	fault = findings_add(found,
 			     strcmp(clock->quality, "HOLDOVER") == 0
 				     ? FAULT_CLOCK_HOLDOVER
 				     : FAULT_CLOCK_UNSYNCED,
-			     ask_name(node));
-	SAY(fault->fault, "%s: clock %s%s%s", ask_name(node), clock->quality,
-	    clock->why[0] != '\0' ? ": " : "", clock->why);
+			     collect_name(node));
+	SAY(fault->fault, "%s: clock %s%s%s", collect_name(node),
+	    clock->quality, clock->why[0] != '\0' ? ": " : "", clock->why);
 	if (cause != NULL)
 		SAY(first, "fix %s of %s first, which can cause this; then ",
 		    faults_kind(cause->code)->name, cause->node);
 	if (node->reported)
 		SAY(fault->next, "%son %s: raftfs clock", first,
-		    ask_name(node));
+		    collect_name(node));
 	else
 		SAY(fault->next, "%s%s clock", first, found->raftfs);
 }
 
-void checks_file_time(struct findings *found, const struct ask_node *node)
+void checks_file_time(struct findings *found, const struct collect_node *node)
 {
-	const DistributedFs__StorageStatus *storage = ask_storage(node);
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	char exact[24], rough[SHOW_SPAN_BYTES];
 	struct judge_fault *fault;
 

@@ -30,7 +30,7 @@ enum rfs_err ask(const char *run_dir, const char *socket,
 	return control_ask(run_dir, socket, request, LIMIT_NS, reply);
 }
 
-void ask_free(DistributedFs__ControlReply *reply)
+void collect_free(DistributedFs__ControlReply *reply)
 {
 	if (reply != NULL)
 		distributed_fs__control_reply__free_unpacked(reply, NULL);
@@ -38,17 +38,18 @@ void ask_free(DistributedFs__ControlReply *reply)
 
 /* --- whom --- */
 
-static void add_node(struct ask_nodes *nodes, const char *name,
+static void add_node(struct collect_nodes *nodes, const char *name,
 		     const char *run_dir)
 {
-	struct ask_node *node = &nodes->node[nodes->count++];
+	struct collect_node *node = &nodes->node[nodes->count++];
 
 	memset(node, 0, sizeof(*node));
 	snprintf(node->name, sizeof(node->name), "%s", name);
 	snprintf(node->run_dir, sizeof(node->run_dir), "%s", run_dir);
 }
 
-void ask_add_config(struct ask_nodes *nodes, const struct config *config)
+void collect_add_config(struct collect_nodes *nodes,
+			const struct config *config)
 {
 	add_node(nodes, config->self, config->run_dir);
 	nodes->cluster_size = config->node_count;
@@ -56,7 +57,7 @@ void ask_add_config(struct ask_nodes *nodes, const struct config *config)
 }
 
 /* The directory of each socket named. */
-static int from_sockets(const char *list, struct ask_nodes *nodes)
+static int from_sockets(const char *list, struct collect_nodes *nodes)
 {
 	for (const char *at = list; nodes->count < CONFIG_NODES_MAX;) {
 		size_t bytes = strcspn(at, ",");
@@ -79,7 +80,7 @@ static int from_sockets(const char *list, struct ask_nodes *nodes)
 	return CLI_OK;
 }
 
-static int from_dir(const char *dir, struct ask_nodes *nodes)
+static int from_dir(const char *dir, struct collect_nodes *nodes)
 {
 	struct config *configs = calloc(CONFIG_NODES_MAX, sizeof(*configs));
 
@@ -89,14 +90,14 @@ static int from_dir(const char *dir, struct ask_nodes *nodes)
 		endpoints_cluster_configs(dir, &config_errors_print, configs);
 
 	for (size_t i = 0; i < count; i++)
-		ask_add_config(nodes, &configs[i]);
+		collect_add_config(nodes, &configs[i]);
 	free(configs);
 	if (count == 0)
 		add_node(nodes, "", dir); /* a run directory, then */
 	return CLI_OK;
 }
 
-static int from_config(const char *path, struct ask_nodes *nodes)
+static int from_config(const char *path, struct collect_nodes *nodes)
 {
 	struct config *config = calloc(1, sizeof(*config));
 
@@ -106,12 +107,12 @@ static int from_config(const char *path, struct ask_nodes *nodes)
 		endpoints_node_config(path, &config_errors_print, config);
 
 	if (err == RFS_ERR_OK)
-		ask_add_config(nodes, config);
+		collect_add_config(nodes, config);
 	free(config);
 	return err == RFS_ERR_OK ? CLI_OK : CLI_FAILED;
 }
 
-int ask_find(const struct cli *cli, struct ask_nodes *nodes)
+int ask_find(const struct cli *cli, struct collect_nodes *nodes)
 {
 	const char *where = cli->where;
 	struct stat st;
@@ -143,7 +144,7 @@ int ask_find(const struct cli *cli, struct ask_nodes *nodes)
 	return from_config(where, nodes);
 }
 
-int ask_find_clocks(const struct cli *cli, struct ask_nodes *nodes)
+int ask_find_clocks(const struct cli *cli, struct collect_nodes *nodes)
 {
 	const char *where = cli->where ? cli->where : getenv("RAFTFS_SOCKET");
 	struct config *config = malloc(sizeof(*config));
@@ -153,8 +154,8 @@ int ask_find_clocks(const struct cli *cli, struct ask_nodes *nodes)
 		       config->is_client;
 
 	if (follows) {
-		*nodes = (struct ask_nodes){.count = 0};
-		ask_add_config(nodes, config);
+		*nodes = (struct collect_nodes){.count = 0};
+		collect_add_config(nodes, config);
 	}
 	free(config);
 	return follows ? CLI_OK : ask_find(cli, nodes);
@@ -189,15 +190,15 @@ static void *ask_one(void *arg)
 			    STATUS_LIMIT_NS, &question->reply);
 	question->wall_ns = before_ns + (clock_wall_ns() - before_ns) / 2;
 	if (question->err != RFS_ERR_OK) {
-		ask_free(question->reply);
+		collect_free(question->reply);
 		question->reply = NULL;
 	}
 	return NULL;
 }
 
-static void ask_begin(struct question *question, const struct ask_nodes *nodes,
-		      size_t at, const char *socket,
-		      DistributedFs__ControlKind kind)
+static void ask_begin(struct question *question,
+		      const struct collect_nodes *nodes, size_t at,
+		      const char *socket, DistributedFs__ControlKind kind)
 {
 	*question = (struct question){
 		.run_dir = nodes->node[at].run_dir,
@@ -220,7 +221,7 @@ static DistributedFs__ControlReply *ask_end(struct question *question,
 	return question->reply;
 }
 
-bool ask_all(struct ask_nodes *nodes)
+bool collect_all(struct collect_nodes *nodes)
 {
 	struct question questions[CONFIG_NODES_MAX][4];
 	bool any = false;
@@ -235,7 +236,7 @@ bool ask_all(struct ask_nodes *nodes)
 		ask_begin(&questions[i][3], nodes, i, SOCKETS_STORAGED, STATUS);
 	}
 	for (size_t i = 0; i < nodes->count; i++) {
-		struct ask_node *node = &nodes->node[i];
+		struct collect_node *node = &nodes->node[i];
 
 		node->supervisor = ask_end(&questions[i][0], &any);
 		node->timesync = ask_end(&questions[i][1], &any);
@@ -249,29 +250,29 @@ bool ask_all(struct ask_nodes *nodes)
 
 /* --- those that only another node can ask --- */
 
-bool ask_is_alone(const struct ask_nodes *nodes)
+bool collect_is_alone(const struct collect_nodes *nodes)
 {
 	return nodes->count == 1 ||
 	       (nodes->count > 1 && nodes->node[1].reported);
 }
 
-const struct ask_node *ask_named(const struct ask_nodes *nodes,
-				 const char *name)
+const struct collect_node *collect_named(const struct collect_nodes *nodes,
+					 const char *name)
 {
 	for (size_t i = 0; i < nodes->count; i++)
-		if (strcmp(ask_name(&nodes->node[i]), name) == 0)
+		if (strcmp(collect_name(&nodes->node[i]), name) == 0)
 			return &nodes->node[i];
 	return NULL;
 }
 
-static bool is_ready(const struct ask_node *node, const char *daemon)
+static bool is_ready(const struct collect_node *node, const char *daemon)
 {
-	const DistributedFs__ChildStatus *child = ask_child(node, daemon);
+	const DistributedFs__ChildStatus *child = collect_child(node, daemon);
 
 	return child != NULL && strcmp(child->state, "ready") == 0;
 }
 
-bool ask_works(const struct ask_node *node, const char *daemon)
+bool collect_works(const struct collect_node *node, const char *daemon)
 {
 	if (strcmp(daemon, "raftd") == 0 && node->raft_err == RFS_ERR_TIMEDOUT)
 		return false;
@@ -291,7 +292,7 @@ unpack(const DistributedFs__NodeReport *report)
 				 NULL, report->reply.len, report->reply.data);
 }
 
-static void take_raftd(struct ask_node *node,
+static void take_raftd(struct collect_node *node,
 		       const DistributedFs__NodeReport *report)
 {
 	node->raft_err = report->err;
@@ -301,7 +302,7 @@ static void take_raftd(struct ask_node *node,
 
 /* raftd may be out of reach: then its page says the most important. A page
  * stays when its writer is gone. */
-static void take_storaged(struct ask_node *node,
+static void take_storaged(struct collect_node *node,
 			  const DistributedFs__NodeReport *report)
 {
 	node->storage_err = report->err;
@@ -309,13 +310,14 @@ static void take_storaged(struct ask_node *node,
 	node->timesync = unpack(report);
 	if (node->supervisor == NULL)
 		node->supervisor = unpack(report);
-	if (node->raft == NULL && ask_works(node, "raftd"))
+	if (node->raft == NULL && collect_works(node, "raftd"))
 		node->raft = unpack(report);
 }
 
-static struct ask_node *reported_node(struct ask_nodes *nodes, const char *name)
+static struct collect_node *reported_node(struct collect_nodes *nodes,
+					  const char *name)
 {
-	struct ask_node *node;
+	struct collect_node *node;
 
 	for (size_t i = 1; i < nodes->count; i++)
 		if (strcmp(nodes->node[i].name, name) == 0)
@@ -331,16 +333,16 @@ static struct ask_node *reported_node(struct ask_nodes *nodes, const char *name)
 	return node;
 }
 
-typedef void take_report(struct ask_node *node,
+typedef void take_report(struct collect_node *node,
 			 const DistributedFs__NodeReport *report);
 
-static void take_reports(struct ask_nodes *nodes,
+static void take_reports(struct collect_nodes *nodes,
 			 const DistributedFs__ControlReply *reply,
 			 take_report *take)
 {
 	for (size_t i = 0; reply != NULL && i < reply->n_reports; i++) {
 		const DistributedFs__NodeReport *report = reply->reports[i];
-		struct ask_node *node;
+		struct collect_node *node;
 
 		if (report->err == RFS_ERR_NOTSUP)
 			continue;
@@ -350,33 +352,33 @@ static void take_reports(struct ask_nodes *nodes,
 	}
 }
 
-bool ask_cluster(struct ask_nodes *nodes)
+bool collect_cluster(struct collect_nodes *nodes)
 {
 	struct question raftd, storaged;
 	DistributedFs__ControlReply *by_raftd, *by_storaged;
 	bool any;
 
 	if (nodes->count != 1)
-		return ask_all(nodes);
+		return collect_all(nodes);
 	ask_begin(&raftd, nodes, 0, SOCKETS_RAFTD, CLUSTER);
 	ask_begin(&storaged, nodes, 0, SOCKETS_STORAGED, CLUSTER);
-	any = ask_all(nodes);
+	any = collect_all(nodes);
 	by_raftd = ask_end(&raftd, &any);
 	by_storaged = ask_end(&storaged, &any);
 	take_reports(nodes, by_raftd, take_raftd);
 	take_reports(nodes, by_storaged, take_storaged);
-	ask_free(by_raftd);
-	ask_free(by_storaged);
+	collect_free(by_raftd);
+	collect_free(by_storaged);
 	return any;
 }
 
-void ask_nodes_free(struct ask_nodes *nodes)
+void collect_nodes_free(struct collect_nodes *nodes)
 {
 	for (size_t i = 0; i < nodes->count; i++) {
-		ask_free(nodes->node[i].supervisor);
-		ask_free(nodes->node[i].timesync);
-		ask_free(nodes->node[i].raft);
-		ask_free(nodes->node[i].storage);
+		collect_free(nodes->node[i].supervisor);
+		collect_free(nodes->node[i].timesync);
+		collect_free(nodes->node[i].raft);
+		collect_free(nodes->node[i].storage);
 	}
 	nodes->count = 0;
 }
@@ -384,30 +386,33 @@ void ask_nodes_free(struct ask_nodes *nodes)
 /* --- parts of the answers --- */
 
 const DistributedFs__SupervisorStatus *
-ask_supervisor(const struct ask_node *node)
+collect_supervisor(const struct collect_node *node)
 {
 	return node->supervisor == NULL ? NULL : node->supervisor->supervisor;
 }
 
-const DistributedFs__TimesyncStatus *ask_clock(const struct ask_node *node)
+const DistributedFs__TimesyncStatus *
+collect_clock(const struct collect_node *node)
 {
 	return node->timesync == NULL ? NULL : node->timesync->timesync;
 }
 
-const DistributedFs__RaftStatus *ask_raft(const struct ask_node *node)
+const DistributedFs__RaftStatus *collect_raft(const struct collect_node *node)
 {
 	return node->raft == NULL ? NULL : node->raft->raft;
 }
 
-const DistributedFs__StorageStatus *ask_storage(const struct ask_node *node)
+const DistributedFs__StorageStatus *
+collect_storage(const struct collect_node *node)
 {
 	return node->storage == NULL ? NULL : node->storage->storage;
 }
 
-const DistributedFs__ChildStatus *ask_child(const struct ask_node *node,
-					    const char *daemon)
+const DistributedFs__ChildStatus *collect_child(const struct collect_node *node,
+						const char *daemon)
 {
-	const DistributedFs__SupervisorStatus *status = ask_supervisor(node);
+	const DistributedFs__SupervisorStatus *status =
+		collect_supervisor(node);
 
 	for (size_t i = 0; status != NULL && i < status->n_children; i++)
 		if (strcmp(status->children[i]->name, daemon) == 0)
@@ -425,11 +430,12 @@ find_link(DistributedFs__LinkStatus *const *links, size_t count,
 	return NULL;
 }
 
-const DistributedFs__LinkStatus *ask_link(const struct ask_node *node,
-					  const char *daemon, const char *peer)
+const DistributedFs__LinkStatus *collect_link(const struct collect_node *node,
+					      const char *daemon,
+					      const char *peer)
 {
-	const DistributedFs__RaftStatus *raft = ask_raft(node);
-	const DistributedFs__StorageStatus *storage = ask_storage(node);
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
 
 	if (raft != NULL && strcmp(daemon, "raftd") == 0)
 		return find_link(raft->links, raft->n_links, peer);
@@ -438,7 +444,7 @@ const DistributedFs__LinkStatus *ask_link(const struct ask_node *node,
 	return NULL;
 }
 
-uint64_t ask_resident_bytes(const struct ask_node *node, int32_t pid)
+uint64_t collect_resident_bytes(const struct collect_node *node, int32_t pid)
 {
 	const DistributedFs__ControlReply *replies[] = {
 		node->raft, node->storage, node->timesync};
@@ -453,27 +459,27 @@ uint64_t ask_resident_bytes(const struct ask_node *node, int32_t pid)
 	return 0;
 }
 
-bool ask_link_works(const DistributedFs__LinkStatus *link)
+bool collect_link_works(const DistributedFs__LinkStatus *link)
 {
 	return link->out && link->why[0] == '\0';
 }
 
-bool ask_has_answered(const struct ask_node *node)
+bool collect_has_answered(const struct collect_node *node)
 {
 	return node->supervisor != NULL || node->timesync != NULL ||
 	       node->raft != NULL || node->storage != NULL;
 }
 
-bool ask_disk_is_full(const struct ask_node *node)
+bool collect_disk_is_full(const struct collect_node *node)
 {
-	const DistributedFs__RaftStatus *raft = ask_raft(node);
-	const DistributedFs__StorageStatus *storage = ask_storage(node);
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
 
 	return (raft != NULL && raft->disk_full) ||
 	       (storage != NULL && storage->disk_full);
 }
 
-const char *ask_name(const struct ask_node *node)
+const char *collect_name(const struct collect_node *node)
 {
 	if (node->name[0] != '\0')
 		return node->name;

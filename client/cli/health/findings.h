@@ -1,4 +1,4 @@
-/* The state that the checks of judge.c share: the answers of the daemons, the
+/* The state that the checks of health.c share: the answers of the daemons, the
  * quorum, and the faults found so far. Pure. */
 #ifndef RAFTFS_CLIENT_CLI_HEALTH_FINDINGS_H
 #define RAFTFS_CLIENT_CLI_HEALTH_FINDINGS_H
@@ -6,7 +6,7 @@
 #include "client/cli/health/verdict.h"
 
 struct findings {
-	const struct ask_nodes *nodes;
+	const struct collect_nodes *nodes;
 	const char *target;
 	char raftfs[CONFIG_PATH_MAX + 16]; /* "raftfs -d run", for advice */
 	struct judge_verdict *verdict;

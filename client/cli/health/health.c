@@ -10,14 +10,14 @@
 
 /* --- who leads, who is there --- */
 
-const DistributedFs__RaftStatus *judge_leader(const struct ask_nodes *nodes,
-					      const char **name)
+const DistributedFs__RaftStatus *
+health_leader(const struct collect_nodes *nodes, const char **name)
 {
 	const DistributedFs__RaftStatus *best = NULL;
 
 	for (size_t i = 0; i < nodes->count; i++) {
 		const DistributedFs__RaftStatus *raft =
-			ask_raft(&nodes->node[i]);
+			collect_raft(&nodes->node[i]);
 
 		if (raft == NULL || raft->leader == 0)
 			continue;
@@ -52,7 +52,7 @@ static void find_newest(struct findings *found)
 {
 	for (size_t i = 0; i < found->nodes->count; i++) {
 		const DistributedFs__RaftStatus *raft =
-			ask_raft(&found->nodes->node[i]);
+			collect_raft(&found->nodes->node[i]);
 		const DistributedFs__RaftStatus *best = found->newest;
 
 		if (raft == NULL || findings_has_no_log(raft) ||
@@ -88,18 +88,18 @@ static void count_alive(struct findings *found)
 		found->size = count_voters(newest);
 	for (size_t i = 0; i < found->nodes->count; i++) {
 		const DistributedFs__RaftStatus *raft =
-			ask_raft(&found->nodes->node[i]);
+			collect_raft(&found->nodes->node[i]);
 
 		found->alive += raft != NULL && votes(raft);
 	}
-	asked = ask_raft(&found->nodes->node[0]);
-	if (!ask_is_alone(found->nodes) || asked == NULL)
+	asked = collect_raft(&found->nodes->node[0]);
+	if (!collect_is_alone(found->nodes) || asked == NULL)
 		return;
 	for (size_t i = 0; i < asked->n_peers; i++)
-		found->alive +=
-			asked->peers[i]->connected &&
-			!asked->peers[i]->learner &&
-			ask_named(found->nodes, asked->peers[i]->name) == NULL;
+		found->alive += asked->peers[i]->connected &&
+				!asked->peers[i]->learner &&
+				collect_named(found->nodes,
+					      asked->peers[i]->name) == NULL;
 }
 
 /* --- faults of the whole cluster --- */
@@ -108,12 +108,12 @@ static void count_alive(struct findings *found)
 static bool is_blind(const struct findings *found)
 {
 	return found->nodes->count == 1 && found->size != 1 &&
-	       ask_raft(&found->nodes->node[0]) == NULL;
+	       collect_raft(&found->nodes->node[0]) == NULL;
 }
 
 static void look_for_leader(struct findings *found)
 {
-	const char *asked = ask_name(&found->nodes->node[0]);
+	const char *asked = collect_name(&found->nodes->node[0]);
 	struct judge_fault *fault;
 
 	if (found->leader != NULL)
@@ -143,7 +143,7 @@ static void look_for_founders(struct findings *found)
 {
 	for (size_t i = 0; i < found->nodes->count; i++) {
 		const DistributedFs__RaftStatus *raft =
-			ask_raft(&found->nodes->node[i]);
+			collect_raft(&found->nodes->node[i]);
 		struct judge_fault *fault;
 
 		if (raft == NULL || strcmp(raft->founding, "waits") != 0)
@@ -167,7 +167,7 @@ static void clock_summary(const struct findings *found, char text[64])
 	char bound[24];
 
 	for (size_t i = 0; i < found->nodes->count; i++) {
-		const struct ask_node *node = &found->nodes->node[i];
+		const struct collect_node *node = &found->nodes->node[i];
 		const DistributedFs__TimesyncStatus *clock =
 			node->timesync == NULL ? NULL
 					       : node->timesync->timesync;
@@ -227,7 +227,7 @@ static void summarize(struct findings *found)
 		SAY(verdict->line,
 		    "degraded: raftd of %s does not work; the state of the "
 		    "other nodes is not known here",
-		    ask_name(&found->nodes->node[0]));
+		    collect_name(&found->nodes->node[0]));
 		return;
 	}
 	if (leader == NULL) {
@@ -279,12 +279,12 @@ static void summarize_mutes(struct judge_verdict *verdict)
 
 static bool judge_unanswered(struct findings *found)
 {
-	const struct ask_nodes *nodes = found->nodes;
-	const struct ask_node *first = &nodes->node[0];
+	const struct collect_nodes *nodes = found->nodes;
+	const struct collect_node *first = &nodes->node[0];
 	struct judge_fault *fault;
 
 	for (size_t i = 0; i < nodes->count; i++)
-		if (ask_has_answered(&nodes->node[i]))
+		if (collect_has_answered(&nodes->node[i]))
 			return false;
 	if (first->supervisor_err == RFS_ERR_DENIED) {
 		fault = findings_add(found, FAULT_NO_ACCESS, first->name);
@@ -310,9 +310,9 @@ static bool judge_unanswered(struct findings *found)
 static bool judge_lost_log(struct findings *found)
 {
 	const DistributedFs__RaftStatus *raft =
-		ask_raft(&found->nodes->node[0]);
+		collect_raft(&found->nodes->node[0]);
 
-	if (!ask_is_alone(found->nodes) || raft == NULL ||
+	if (!collect_is_alone(found->nodes) || raft == NULL ||
 	    strcmp(raft->founding, "lost") != 0)
 		return false;
 	SAY(found->verdict->line, "shut out: %s", raft->standing_why);
@@ -324,29 +324,29 @@ static bool judge_lost_log(struct findings *found)
 /* The one node that was asked is no member: nothing else counts. */
 static bool judge_outsider(struct findings *found)
 {
-	const struct ask_node *node = &found->nodes->node[0];
-	const DistributedFs__RaftStatus *raft = ask_raft(node);
+	const struct collect_node *node = &found->nodes->node[0];
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
 	struct judge_fault *fault;
 	bool removed;
 
-	if (!ask_is_alone(found->nodes) || raft == NULL ||
+	if (!collect_is_alone(found->nodes) || raft == NULL ||
 	    findings_has_no_log(raft) || raft->standing_why[0] == '\0')
 		return false;
 	removed = strcmp(raft->standing, "joiner") != 0;
 	SAY(found->verdict->line, "%s: %s: %s", removed ? "removed" : "waits",
-	    ask_name(node), raft->standing_why);
+	    collect_name(node), raft->standing_why);
 	found->verdict->exit = CLI_FAILED;
-	fault = findings_add(found, FAULT_NOT_MEMBER, ask_name(node));
-	SAY(fault->fault, "%s is no member of the cluster", ask_name(node));
+	fault = findings_add(found, FAULT_NOT_MEMBER, collect_name(node));
+	SAY(fault->fault, "%s is no member of the cluster", collect_name(node));
 	if (removed)
 		SAY(fault->next,
 		    "stop raftfs-supervisor on %s; to use the machine again, "
 		    "give it a new id and an empty data_dir",
-		    ask_name(node));
+		    collect_name(node));
 	else
 		SAY(fault->next,
 		    "on a member: raftfs members add %s --config FILE",
-		    ask_name(node));
+		    collect_name(node));
 	return true;
 }
 
@@ -361,8 +361,8 @@ static checks_of_node *const checks[] = {
 	checks_services,  checks_disk_errors, checks_restarts,
 };
 
-void judge(const struct ask_nodes *nodes, const char *target,
-	   struct judge_verdict *verdict)
+void health_check(const struct collect_nodes *nodes, const char *target,
+		  struct judge_verdict *verdict)
 {
 	struct findings found = {.nodes = nodes,
 				 .target = target,
@@ -370,7 +370,7 @@ void judge(const struct ask_nodes *nodes, const char *target,
 				 .size = nodes->cluster_size};
 
 	memset(verdict, 0, sizeof(*verdict));
-	found.leader = judge_leader(nodes, &found.leader_name);
+	found.leader = health_leader(nodes, &found.leader_name);
 	SAY(found.raftfs, "raftfs%s%s", target[0] != '\0' ? " " : "", target);
 	if (judge_unanswered(&found) || judge_lost_log(&found) ||
 	    judge_outsider(&found))

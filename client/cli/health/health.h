@@ -12,12 +12,12 @@
 /* target: how the person named the cluster, e.g. "-d run", "" for the
  * default; it is put into the commands to run next. If no daemon has answered,
  * the verdict says why, with CLI_UNREACHABLE. */
-void judge(const struct ask_nodes *nodes, const char *target,
-	   struct judge_verdict *verdict);
+void health_check(const struct collect_nodes *nodes, const char *target,
+		  struct judge_verdict *verdict);
 
 /* The freshest view of who leads: the raftd that says so itself, else what
  * the others say at the highest term. NULL: nobody. */
-const DistributedFs__RaftStatus *judge_leader(const struct ask_nodes *nodes,
-					      const char **name);
+const DistributedFs__RaftStatus *
+health_leader(const struct collect_nodes *nodes, const char **name);
 
 #endif

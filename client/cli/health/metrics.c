@@ -57,7 +57,7 @@ static void print_value(FILE *out, const ProtobufCFieldDescriptor *field,
 struct sheet {
 	FILE *out;
 	const struct metrics_row *row;
-	const struct ask_node *node;
+	const struct collect_node *node;
 };
 
 static void show_histogram(const struct sheet *sheet,
@@ -67,7 +67,7 @@ static void show_histogram(const struct sheet *sheet,
 
 	activity_read_durations(durations, &latency);
 	metrics_text_histogram(sheet->out, sheet->row->name,
-			       ask_name(sheet->node), &latency);
+			       collect_name(sheet->node), &latency);
 }
 
 static void show(const struct sheet *sheet, const ProtobufCMessage *message,
@@ -83,7 +83,7 @@ static void show(const struct sheet *sheet, const ProtobufCMessage *message,
 		show_histogram(sheet, *(DistributedFs__Durations *const *)at);
 		return;
 	}
-	metrics_text_begin(sheet->out, row->name, ask_name(sheet->node));
+	metrics_text_begin(sheet->out, row->name, collect_name(sheet->node));
 	if (key != NULL)
 		metrics_text_label(sheet->out, key, value);
 	if (row->label != NULL)
@@ -165,7 +165,7 @@ static void show_links(const struct sheet *sheet,
 
 static void show_node(const struct sheet *sheet)
 {
-	const struct ask_node *node = sheet->node;
+	const struct collect_node *node = sheet->node;
 
 	switch (sheet->row->source) {
 	case METRICS_SUPERVISOR:
@@ -219,7 +219,7 @@ static void print_flag(FILE *out, const char *name, const char *node,
 	fprintf(out, "} %d\n", flag);
 }
 
-static void print_up(FILE *out, const struct ask_node *node)
+static void print_up(FILE *out, const struct collect_node *node)
 {
 	const struct {
 		const char *daemon;
@@ -234,8 +234,8 @@ static void print_up(FILE *out, const struct ask_node *node)
 	};
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
-		print_flag(out, "up", ask_name(node), "daemon", all[i].daemon,
-			   all[i].up);
+		print_flag(out, "up", collect_name(node), "daemon",
+			   all[i].daemon, all[i].up);
 }
 
 /* One sample for each state, 1 for the one it is in. */
@@ -248,39 +248,40 @@ static void print_states(FILE *out, const char *name, const char *node,
 			   strcmp(*states, is) == 0);
 }
 
-static void print_quality(FILE *out, const struct ask_node *node)
+static void print_quality(FILE *out, const struct collect_node *node)
 {
 	static const char *const qualities[] = {"UNSYNCED", "HOLDOVER",
 						"SYNCED", "DISRUPTED", NULL};
 
 	if (node->timesync != NULL && node->timesync->timesync)
-		print_states(out, "clock_quality", ask_name(node), "quality",
-			     qualities, node->timesync->timesync->quality);
+		print_states(out, "clock_quality", collect_name(node),
+			     "quality", qualities,
+			     node->timesync->timesync->quality);
 }
 
-static void print_role(FILE *out, const struct ask_node *node)
+static void print_role(FILE *out, const struct collect_node *node)
 {
 	static const char *const roles[] = {"follower", "pre-candidate",
 					    "candidate", "leader", NULL};
 
 	if (node->raft != NULL && node->raft->raft)
-		print_states(out, "raft_role", ask_name(node), "role", roles,
-			     node->raft->raft->role);
+		print_states(out, "raft_role", collect_name(node), "role",
+			     roles, node->raft->raft->role);
 }
 
-static void print_heartbeat(FILE *out, const struct ask_node *node)
+static void print_heartbeat(FILE *out, const struct collect_node *node)
 {
 	static const char *const reasons[] = {"unknown", "leader",   "floor",
 					      "network", "follower", "unsynced",
 					      "bound",	 NULL};
 
-	if (ask_raft(node) != NULL)
-		print_states(out, "raft_heartbeat_reason", ask_name(node),
+	if (collect_raft(node) != NULL)
+		print_states(out, "raft_heartbeat_reason", collect_name(node),
 			     "reason", reasons,
-			     ask_raft(node)->heartbeat_reason);
+			     collect_raft(node)->heartbeat_reason);
 }
 
-static void print_build(FILE *out, const struct ask_node *node)
+static void print_build(FILE *out, const struct collect_node *node)
 {
 	const DistributedFs__ControlReply *replies[] = {
 		node->raft, node->storage, node->timesync};
@@ -292,41 +293,41 @@ static void print_build(FILE *out, const struct ask_node *node)
 		if (version[0] == '\0' && replies[i] && replies[i]->activity)
 			version = replies[i]->activity->release;
 	if (version[0] != '\0')
-		print_flag(out, "build_info", ask_name(node), "version",
+		print_flag(out, "build_info", collect_name(node), "version",
 			   version, true);
 }
 
 /* --- the supervisor's children: they run on this host --- */
 
 /* Below 0: it has no such value. */
-typedef double child_value(const struct ask_node *node,
+typedef double child_value(const struct collect_node *node,
 			   const DistributedFs__ChildStatus *child);
 
-static double child_cpu_sec(const struct ask_node *node,
+static double child_cpu_sec(const struct collect_node *node,
 			    const DistributedFs__ChildStatus *child)
 {
 	(void)node;
 	return (double)procinfo_cpu_ns(child->pid) / NS_PER_SEC;
 }
 
-static double child_resident_bytes(const struct ask_node *node,
+static double child_resident_bytes(const struct collect_node *node,
 				   const DistributedFs__ChildStatus *child)
 {
 	uint64_t bytes = procinfo_resident_bytes(child->pid);
 
 	if (bytes == 0) /* hidden in /proc */
-		bytes = ask_resident_bytes(node, child->pid);
+		bytes = collect_resident_bytes(node, child->pid);
 	return bytes > 0 ? (double)bytes : -1;
 }
 
-static double child_held(const struct ask_node *node,
+static double child_held(const struct collect_node *node,
 			 const DistributedFs__ChildStatus *child)
 {
 	(void)node;
 	return strcmp(child->state, "held") == 0;
 }
 
-static void print_children(FILE *out, const struct ask_node *node,
+static void print_children(FILE *out, const struct collect_node *node,
 			   const char *name, child_value *value_of)
 {
 	const DistributedFs__SupervisorStatus *status;
@@ -339,7 +340,7 @@ static void print_children(FILE *out, const struct ask_node *node,
 
 		if (value < 0)
 			continue;
-		metrics_text_begin(out, name, ask_name(node));
+		metrics_text_begin(out, name, collect_name(node));
 		metrics_text_label(out, "daemon", status->children[i]->name);
 		fprintf(out, "} %.15g\n", value);
 	}
@@ -348,7 +349,7 @@ static void print_children(FILE *out, const struct ask_node *node,
 /* --- all of it --- */
 
 /* As the node that was asked knows it. */
-static void print_peers_up(const struct ask_nodes *nodes, FILE *out)
+static void print_peers_up(const struct collect_nodes *nodes, FILE *out)
 {
 	static const char *const daemons[] = {"timesyncd", "raftd", "storaged"};
 
@@ -359,16 +360,16 @@ static void print_peers_up(const struct ask_nodes *nodes, FILE *out)
 		for (size_t d = 0; d < sizeof(daemons) / sizeof(daemons[0]);
 		     d++) {
 			metrics_text_begin(out, "peer_up",
-					   ask_name(&nodes->node[0]));
+					   collect_name(&nodes->node[0]));
 			metrics_text_label(out, "peer",
-					   ask_name(&nodes->node[i]));
+					   collect_name(&nodes->node[i]));
 			metrics_text_label(out, "daemon", daemons[d]);
 			fprintf(out, "} %d\n",
-				ask_works(&nodes->node[i], daemons[d]));
+				collect_works(&nodes->node[i], daemons[d]));
 		}
 }
 
-static void print_states_of_all(const struct ask_nodes *nodes, size_t asked,
+static void print_states_of_all(const struct collect_nodes *nodes, size_t asked,
 				FILE *out)
 {
 	metrics_text_head(out, "up", "1: the daemon answered.");
@@ -405,10 +406,10 @@ static void print_states_of_all(const struct ask_nodes *nodes, size_t asked,
 		print_build(out, &nodes->node[i]);
 }
 
-void metrics_print(const struct ask_nodes *nodes, FILE *out)
+void metrics_print(const struct collect_nodes *nodes, FILE *out)
 {
 	/* The others have series of their own, where they are asked. */
-	size_t asked = ask_is_alone(nodes) ? 1 : nodes->count;
+	size_t asked = collect_is_alone(nodes) ? 1 : nodes->count;
 	const char *last = "";
 
 	print_states_of_all(nodes, asked, out);
@@ -431,13 +432,13 @@ void metrics_print(const struct ask_nodes *nodes, FILE *out)
 /* A follower of the clock runs only timesyncd. */
 static int print_follower(const struct cli *cli, FILE *out)
 {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	const char *last = "";
 	int status = ask_find_clocks(cli, &nodes);
 
 	if (status != CLI_OK)
 		return status;
-	if (!ask_all(&nodes)) {
+	if (!collect_all(&nodes)) {
 		fprintf(stderr, "raftfs: timesyncd does not answer in %s\n",
 			nodes.node[0].run_dir);
 		return CLI_UNREACHABLE;
@@ -457,13 +458,13 @@ static int print_follower(const struct cli *cli, FILE *out)
 		last = sheet.row->name;
 		show_node(&sheet);
 	}
-	ask_nodes_free(&nodes);
+	collect_nodes_free(&nodes);
 	return CLI_OK;
 }
 
 int command_metrics(struct cli *cli, int argc, char **argv)
 {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	int status = cli_options(cli, &argc, &argv, "", NULL, NULL);
 
 	if (status != CLI_OK)
@@ -476,6 +477,6 @@ int command_metrics(struct cli *cli, int argc, char **argv)
 	if (status != CLI_OK)
 		return status;
 	metrics_print(&nodes, stdout);
-	ask_nodes_free(&nodes);
+	collect_nodes_free(&nodes);
 	return CLI_OK;
 }

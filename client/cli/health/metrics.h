@@ -8,6 +8,6 @@
 
 /* All series of what the nodes answered, in the text format 0.0.4. A daemon
  * that did not answer is 0 in raftfs_up and missing in the rest. */
-void metrics_print(const struct ask_nodes *nodes, FILE *out);
+void metrics_print(const struct collect_nodes *nodes, FILE *out);
 
 #endif

@@ -3,13 +3,13 @@
 
 #include <string.h>
 
-const DistributedFs__Mute *mutes_at(const struct ask_nodes *nodes, size_t i)
+const DistributedFs__Mute *mutes_at(const struct collect_nodes *nodes, size_t i)
 {
 	const DistributedFs__StorageStatus *newest = NULL;
 
 	for (size_t n = 0; n < nodes->count; n++) {
 		const DistributedFs__StorageStatus *storage =
-			ask_storage(&nodes->node[n]);
+			collect_storage(&nodes->node[n]);
 
 		if (storage != NULL && storage->tells_mutes &&
 		    (newest == NULL ||
@@ -19,14 +19,14 @@ const DistributedFs__Mute *mutes_at(const struct ask_nodes *nodes, size_t i)
 	return newest != NULL && i < newest->n_mutes ? newest->mutes[i] : NULL;
 }
 
-bool mutes_has_ended(const struct ask_nodes *nodes,
+bool mutes_has_ended(const struct collect_nodes *nodes,
 		     const DistributedFs__Mute *mute)
 {
 	return mute->until_wall_ns != 0 &&
 	       mute->until_wall_ns <= nodes->wall_ns;
 }
 
-bool mutes_cover(const struct ask_nodes *nodes, enum fault_code code,
+bool mutes_cover(const struct collect_nodes *nodes, enum fault_code code,
 		 const char *node)
 {
 	const struct fault_kind *kind = faults_kind(code);

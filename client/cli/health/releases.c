@@ -23,9 +23,9 @@ static void add(struct release *list, size_t *count, const char *node,
 		};
 }
 
-static bool speaks(const struct ask_nodes *nodes, const char *name)
+static bool speaks(const struct collect_nodes *nodes, const char *name)
 {
-	const struct ask_node *node = ask_named(nodes, name);
+	const struct collect_node *node = collect_named(nodes, name);
 
 	return node != NULL && node->raft != NULL && node->raft->raft != NULL &&
 	       !node->raft->raft->from_page;
@@ -33,20 +33,20 @@ static bool speaks(const struct ask_nodes *nodes, const char *name)
 
 /* A node that speaks for itself, and if it is the only one, what it knows of
  * the nodes that it has a connection to. */
-static size_t collect(const struct ask_nodes *nodes, struct release *list)
+static size_t collect(const struct collect_nodes *nodes, struct release *list)
 {
-	bool alone = ask_is_alone(nodes);
+	bool alone = collect_is_alone(nodes);
 	size_t count = 0;
 
 	for (size_t i = 0; i < nodes->count; i++) {
-		const struct ask_node *node = &nodes->node[i];
+		const struct collect_node *node = &nodes->node[i];
 		const DistributedFs__RaftStatus *raft =
 			node->raft == NULL ? NULL : node->raft->raft;
 
 		/* The page does not tell the version. */
 		if (raft == NULL || raft->from_page)
 			continue;
-		add(list, &count, ask_name(node), raft->release);
+		add(list, &count, collect_name(node), raft->release);
 		for (size_t p = 0; alone && i == 0 && p < raft->n_peers; p++)
 			if (raft->peers[p]->connected &&
 			    !speaks(nodes, raft->peers[p]->name))
@@ -56,7 +56,8 @@ static size_t collect(const struct ask_nodes *nodes, struct release *list)
 	return count;
 }
 
-bool releases_text(const struct ask_nodes *nodes, char text[RELEASES_TEXT_MAX])
+bool releases_text(const struct collect_nodes *nodes,
+		   char text[RELEASES_TEXT_MAX])
 {
 	struct release list[NODES_MAX];
 	size_t count = collect(nodes, list);

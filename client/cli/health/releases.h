@@ -8,6 +8,7 @@
 
 /* text: "0.3.0", or when they differ "0.3.0 on n1 n2, earlier on n3"; "" when
  * no node says. True when they differ. */
-bool releases_text(const struct ask_nodes *nodes, char text[RELEASES_TEXT_MAX]);
+bool releases_text(const struct collect_nodes *nodes,
+		   char text[RELEASES_TEXT_MAX]);
 
 #endif

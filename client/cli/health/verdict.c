@@ -42,29 +42,30 @@ void verdict_print(const struct judge_verdict *verdict)
 		printf("  and %zu more\n", verdict->faults_dropped);
 }
 
-static void node_json(struct json *json, const struct ask_node *node)
+static void node_json(struct json *json, const struct collect_node *node)
 {
 	json_open(json, NULL, '{');
-	json_text(json, "name", ask_name(node));
+	json_text(json, "name", collect_name(node));
 	json_text(json, "run_dir", node->run_dir);
 	json_message(json, "supervisor",
-		     (const ProtobufCMessage *)ask_supervisor(node));
+		     (const ProtobufCMessage *)collect_supervisor(node));
 	json_message(json, "timesync",
-		     (const ProtobufCMessage *)ask_clock(node));
-	json_message(json, "raft", (const ProtobufCMessage *)ask_raft(node));
+		     (const ProtobufCMessage *)collect_clock(node));
+	json_message(json, "raft",
+		     (const ProtobufCMessage *)collect_raft(node));
 	json_message(json, "storage",
-		     (const ProtobufCMessage *)ask_storage(node));
+		     (const ProtobufCMessage *)collect_storage(node));
 	json_close(json, '}');
 }
 
-static void reported_json(struct json *json, const struct ask_node *node)
+static void reported_json(struct json *json, const struct collect_node *node)
 {
 	static const char *const daemons[] = {"timesyncd", "raftd", "storaged"};
 
 	json_open(json, NULL, '{');
-	json_text(json, "peer", ask_name(node));
+	json_text(json, "peer", collect_name(node));
 	for (size_t i = 0; i < sizeof(daemons) / sizeof(daemons[0]); i++)
-		json_bool(json, daemons[i], ask_works(node, daemons[i]));
+		json_bool(json, daemons[i], collect_works(node, daemons[i]));
 	json_close(json, '}');
 }
 
@@ -104,7 +105,7 @@ void verdict_json_open(struct json *json, const struct judge_verdict *verdict)
 }
 
 void verdict_json(FILE *out, const struct judge_verdict *verdict,
-		  const struct ask_nodes *nodes)
+		  const struct collect_nodes *nodes)
 {
 	struct json json;
 

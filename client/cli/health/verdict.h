@@ -43,7 +43,7 @@ void verdict_print(const struct judge_verdict *verdict);
 
 /* Write the document of `raftfs status --json`, as one line. */
 void verdict_json(FILE *out, const struct judge_verdict *verdict,
-		  const struct ask_nodes *nodes);
+		  const struct collect_nodes *nodes);
 
 /* Begin a document with version, state, line and faults. The caller adds its
  * own keys and closes it. */

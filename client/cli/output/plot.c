@@ -159,8 +159,7 @@ static void svg_panel(FILE *out, const struct plot_curve *curve, double top)
 	fprintf(out, "<rect x=\"%d\" y=\"%.1f\" width=\"%d\" height=\"%d\"/>\n",
 		SVG_LEFT, top, SVG_PLOT, SVG_HEIGHT);
 	if (!range.any) {
-		svg_text(out, SVG_LEFT + 10, top + 20, "start",
-			 "no data yet");
+		svg_text(out, SVG_LEFT + 10, top + 20, "start", "no data yet");
 		return;
 	}
 	snprintf(text, sizeof(text), "%.3f", range.high);

@@ -30,7 +30,7 @@ static void print_mute(const char *code, const char *node,
 				  : "it is unmuted");
 }
 
-static void list_text(const struct ask_nodes *nodes)
+static void list_text(const struct collect_nodes *nodes)
 {
 	const DistributedFs__Mute *mute;
 
@@ -40,7 +40,7 @@ static void list_text(const struct ask_nodes *nodes)
 				   mute->until_wall_ns);
 }
 
-static void list_json(const struct ask_nodes *nodes)
+static void list_json(const struct collect_nodes *nodes)
 {
 	const DistributedFs__Mute *mute;
 	struct json json;
@@ -97,7 +97,7 @@ static enum rfs_err remove_mute(struct cli *cli,
 }
 
 /* Remove the mutes that have ended. False: there is no room for another. */
-static bool make_room(struct cli *cli, const struct ask_nodes *nodes)
+static bool make_room(struct cli *cli, const struct collect_nodes *nodes)
 {
 	const DistributedFs__Mute *mute;
 	size_t kept = 0;
@@ -108,7 +108,7 @@ static bool make_room(struct cli *cli, const struct ask_nodes *nodes)
 	return kept < MUTE_COUNT_MAX;
 }
 
-static int set_mute(struct cli *cli, const struct ask_nodes *nodes,
+static int set_mute(struct cli *cli, const struct collect_nodes *nodes,
 		    const struct wish *wish)
 {
 	const char *code = faults_kind(wish->code)->name;
@@ -118,8 +118,8 @@ static int set_mute(struct cli *cli, const struct ask_nodes *nodes,
 	char name[MUTE_NAME_MAX];
 	enum rfs_err err;
 
-	if (wish->node[0] != '\0' && ask_named(nodes, wish->node) == NULL &&
-	    ask_link(&nodes->node[0], "storaged", wish->node) == NULL)
+	if (wish->node[0] != '\0' && collect_named(nodes, wish->node) == NULL &&
+	    collect_link(&nodes->node[0], "storaged", wish->node) == NULL)
 		return cli_usage("mute", "mute: there is no node \"%s\"",
 				 wish->node);
 	if (!make_room(cli, nodes)) {
@@ -137,7 +137,7 @@ static int set_mute(struct cli *cli, const struct ask_nodes *nodes,
 	return outcome(wish, err);
 }
 
-static int clear_mutes(struct cli *cli, const struct ask_nodes *nodes,
+static int clear_mutes(struct cli *cli, const struct collect_nodes *nodes,
 		       const struct wish *wish)
 {
 	const char *code = faults_kind(wish->code)->name;
@@ -162,10 +162,10 @@ static int clear_mutes(struct cli *cli, const struct ask_nodes *nodes,
 
 /* --- the commands --- */
 
-typedef int mute_action(struct cli *cli, const struct ask_nodes *nodes,
+typedef int mute_action(struct cli *cli, const struct collect_nodes *nodes,
 			const struct wish *wish);
 
-static int list_mutes(struct cli *cli, const struct ask_nodes *nodes,
+static int list_mutes(struct cli *cli, const struct collect_nodes *nodes,
 		      const struct wish *wish)
 {
 	(void)wish;
@@ -178,7 +178,7 @@ static int list_mutes(struct cli *cli, const struct ask_nodes *nodes,
 
 static int run(struct cli *cli, mute_action *action, const struct wish *wish)
 {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	int status = cli_open(cli);
 
 	if (status == CLI_OK)
@@ -186,7 +186,7 @@ static int run(struct cli *cli, mute_action *action, const struct wish *wish)
 	if (status != CLI_OK)
 		return status;
 	status = action(cli, &nodes, wish);
-	ask_nodes_free(&nodes);
+	collect_nodes_free(&nodes);
 	return status;
 }
 

@@ -67,7 +67,7 @@ static int find_supervisor(const struct cli *cli, const char *run_dir,
 		fprintf(stderr, "raftfs: probes: no supervisor answers in %s\n",
 			run_dir);
 	}
-	ask_free(reply);
+	collect_free(reply);
 	return found ? CLI_OK : CLI_UNREACHABLE;
 }
 
@@ -147,7 +147,7 @@ static int carry_out(const struct cli *cli, const char *verb,
 }
 
 static int for_each_node(const struct cli *cli, const char *verb,
-			 const struct ask_nodes *nodes)
+			 const struct collect_nodes *nodes)
 {
 	struct json json;
 	int worst = CLI_OK;
@@ -179,7 +179,7 @@ static int for_each_node(const struct cli *cli, const char *verb,
 
 int command_probes(struct cli *cli, int argc, char **argv)
 {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	int status = cli_options(cli, &argc, &argv, "", NULL, NULL);
 	const char *verb;
 

@@ -20,12 +20,13 @@ static void print_unreachable(const struct judge_verdict *verdict)
 {
 	const struct judge_fault *fault = &verdict->faults[0];
 
-	fprintf(stderr, "raftfs: %s\n  next:   %s\n  code:   %s (%s)\n", verdict->line,
-		fault->next, faults_kind(fault->code)->name, faults_severity_name(fault->code));
+	fprintf(stderr, "raftfs: %s\n  next:   %s\n  code:   %s (%s)\n",
+		verdict->line, fault->next, faults_kind(fault->code)->name,
+		faults_severity_name(fault->code));
 }
 
-static int gather(struct cli *cli, struct ask_nodes *nodes,
-		  bool (*ask_them)(struct ask_nodes *))
+static int gather(struct cli *cli, struct collect_nodes *nodes,
+		  bool (*ask_them)(struct collect_nodes *))
 {
 	struct judge_verdict verdict;
 	int status = ask_find(cli, nodes);
@@ -34,20 +35,20 @@ static int gather(struct cli *cli, struct ask_nodes *nodes,
 		return status;
 	if (ask_them(nodes))
 		return CLI_OK;
-	judge(nodes, "", &verdict);
+	health_check(nodes, "", &verdict);
 	print_unreachable(&verdict);
-	ask_nodes_free(nodes);
+	collect_nodes_free(nodes);
 	return CLI_UNREACHABLE;
 }
 
-int status_gather(struct cli *cli, struct ask_nodes *nodes)
+int status_gather(struct cli *cli, struct collect_nodes *nodes)
 {
-	return gather(cli, nodes, ask_all);
+	return gather(cli, nodes, collect_all);
 }
 
-int status_gather_cluster(struct cli *cli, struct ask_nodes *nodes)
+int status_gather_cluster(struct cli *cli, struct collect_nodes *nodes)
 {
-	return gather(cli, nodes, ask_cluster);
+	return gather(cli, nodes, collect_cluster);
 }
 
 /* How the commands that are suggested name the cluster. */
@@ -69,9 +70,10 @@ static void target_text(const struct cli *cli, char *text, size_t bytes)
 
 /* With --json there is a document at every exit code, also when no daemon was
  * asked. state: as an exit code. */
-static void json_without_nodes(const struct cli *cli, enum cli_exit state, const char *line)
+static void json_without_nodes(const struct cli *cli, enum cli_exit state,
+			       const char *line)
 {
-	const struct ask_nodes none = {.count = 0};
+	const struct collect_nodes none = {.count = 0};
 	struct judge_verdict verdict = {.exit = state};
 
 	snprintf(verdict.line, sizeof(verdict.line), "%s", line);
@@ -79,18 +81,20 @@ static void json_without_nodes(const struct cli *cli, enum cli_exit state, const
 		verdict_json(stdout, &verdict, &none);
 }
 
-static int find_nodes(const struct cli *cli, struct ask_nodes *nodes)
+static int find_nodes(const struct cli *cli, struct collect_nodes *nodes)
 {
 	int status = ask_find(cli, nodes);
 
 	if (status != CLI_OK)
-		json_without_nodes(cli, status == CLI_UNREACHABLE ? CLI_UNREACHABLE : CLI_USAGE,
-				   "no usable socket, configuration or cluster");
+		json_without_nodes(
+			cli,
+			status == CLI_UNREACHABLE ? CLI_UNREACHABLE : CLI_USAGE,
+			"no usable socket, configuration or cluster");
 	return status;
 }
 
-/* --watch clears a terminal once the answers are there, so that it does not stay
- * empty while a node is silent. */
+/* --watch clears a terminal once the answers are there, so that it does not
+ * stay empty while a node is silent. */
 static void begin_screen(const struct cli *cli)
 {
 	if (!cli->watch || cli->json || !isatty(STDOUT_FILENO))
@@ -99,7 +103,8 @@ static void begin_screen(const struct cli *cli)
 	fflush(stdout);
 }
 
-static void tables_json(const struct judge_verdict *verdict, const struct ask_nodes *nodes)
+static void tables_json(const struct judge_verdict *verdict,
+			const struct collect_nodes *nodes)
 {
 	struct json json;
 
@@ -112,15 +117,15 @@ static void tables_json(const struct judge_verdict *verdict, const struct ask_no
 static int show_verdict(struct cli *cli, bool with_tables)
 {
 	struct judge_verdict verdict;
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	char target[CONFIG_PATH_MAX + 8];
 	int status = find_nodes(cli, &nodes);
 
 	if (status != CLI_OK)
 		return status;
-	(void)ask_cluster(&nodes);
+	(void)collect_cluster(&nodes);
 	target_text(cli, target, sizeof(target));
-	judge(&nodes, target, &verdict);
+	health_check(&nodes, target, &verdict);
 	begin_screen(cli);
 	if (verdict.exit == CLI_UNREACHABLE)
 		print_unreachable(&verdict);
@@ -133,7 +138,7 @@ static int show_verdict(struct cli *cli, bool with_tables)
 		if (with_tables)
 			status_nodes_print(&nodes);
 	}
-	ask_nodes_free(&nodes);
+	collect_nodes_free(&nodes);
 	return (int)verdict.exit;
 }
 
@@ -149,7 +154,7 @@ static int status_nodes(struct cli *cli)
 
 static int status_history(struct cli *cli)
 {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	int status = find_nodes(cli, &nodes);
 
 	if (status != CLI_OK)
@@ -161,13 +166,13 @@ static int status_history(struct cli *cli)
 int status_if_no_quorum(struct cli *cli, int status)
 {
 	struct judge_verdict verdict;
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 
 	if (endpoints_are_remote(cli->where) ||
-	    ask_find(cli, &nodes) != CLI_OK || !ask_cluster(&nodes))
+	    ask_find(cli, &nodes) != CLI_OK || !collect_cluster(&nodes))
 		return status;
-	judge(&nodes, "", &verdict);
-	ask_nodes_free(&nodes);
+	health_check(&nodes, "", &verdict);
+	collect_nodes_free(&nodes);
 	if (verdict.exit != CLI_NO_QUORUM)
 		return status;
 	fprintf(stderr, "raftfs: %s\n", verdict.line);
@@ -189,17 +194,17 @@ static void print_readers(const DistributedFs__RaftStatus *raft)
 		printf("\n");
 }
 
-static void print_raft(const struct ask_node *node)
+static void print_raft(const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft;
 	char timeout[24], heartbeat[24], disk[24];
 
 	if (node->raft == NULL || node->raft->raft == NULL) {
-		printf("%s: raftd does not answer\n", ask_name(node));
+		printf("%s: raftd does not answer\n", collect_name(node));
 		return;
 	}
 	raft = node->raft->raft;
-	printf("%s: %s of term %" PRIu64 "\n", ask_name(node), raft->role,
+	printf("%s: %s of term %" PRIu64 "\n", collect_name(node), raft->role,
 	       raft->term);
 	printf("  election timeout  %s: %s\n",
 	       units_format_duration(raft->election_timeout_ns, timeout,
@@ -215,8 +220,8 @@ static void print_raft(const struct ask_node *node)
 	printf("  lease time        %s\n", raft->lease_setting);
 	printf("  disk              %s until an entry is durable\n",
 	       raft->disk_ns > 0 ? units_format_duration(raft->disk_ns, disk,
-							 sizeof(disk)) :
-				   "unknown time");
+							 sizeof(disk))
+				 : "unknown time");
 	printf("  may lead          %s%s\n", raft->unfit[0] ? "no: " : "yes",
 	       raft->unfit);
 	if (raft->handed_over_why[0] != '\0')
@@ -227,7 +232,7 @@ static void print_raft(const struct ask_node *node)
 /* The parameters of consensus in force, and the reasons; also in the JSON. */
 static int status_raft(struct cli *cli)
 {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	int status;
 
 	if (cli->json)
@@ -238,7 +243,7 @@ static int status_raft(struct cli *cli)
 	begin_screen(cli);
 	for (size_t i = 0; i < nodes.count; i++)
 		print_raft(&nodes.node[i]);
-	ask_nodes_free(&nodes);
+	collect_nodes_free(&nodes);
 	return CLI_OK;
 }
 
@@ -255,8 +260,9 @@ static int ask_as_remote(struct cli *cli, char *line, size_t bytes)
 
 	if (err != RFS_ERR_OK)
 		return cli_fail("/", err);
-	snprintf(line, bytes, "remote client: %s serves %s, %s", raftfs_endpoint(cli->fs),
-	       allow->path, allow->writes ? "read-write" : "read-only");
+	snprintf(line, bytes, "remote client: %s serves %s, %s",
+		 raftfs_endpoint(cli->fs), allow->path,
+		 allow->writes ? "read-write" : "read-only");
 	return CLI_OK;
 }
 
@@ -280,7 +286,8 @@ typedef int status_view(struct cli *cli);
 static status_view *find_view(const struct cli *cli, int argc, char **argv)
 {
 	if (argc == 0)
-		return endpoints_are_remote(cli->where) ? status_remote : status_show;
+		return endpoints_are_remote(cli->where) ? status_remote
+							: status_show;
 	if (argc > 1)
 		return NULL;
 	if (strcmp(argv[0], "nodes") == 0)
@@ -314,13 +321,15 @@ int command_status(struct cli *cli, int argc, char **argv)
 	/* It also counts behind a wrong option. */
 	for (int i = 1; i < argc; i++)
 		cli->json |= strcmp(argv[i], "--json") == 0;
-	status = cli_long_options(cli, "status", &argc, &argv, "h", longs, cli_flag, &cli->watch);
+	status = cli_long_options(cli, "status", &argc, &argv, "h", longs,
+				  cli_flag, &cli->watch);
 	if (status == CLI_OK) {
 		status_view *view = find_view(cli, argc, argv);
 
 		if (view != NULL)
 			return cli->watch ? watch(cli, view) : view(cli);
-		status = cli_usage("status", "status: no such view \"%s\"", argv[argc - 1]);
+		status = cli_usage("status", "status: no such view \"%s\"",
+				   argv[argc - 1]);
 	}
 	if (status == CLI_USAGE)
 		json_without_nodes(cli, CLI_USAGE, "wrong usage");

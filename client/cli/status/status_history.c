@@ -36,7 +36,7 @@ static void print_history(const struct fault_history *history, const char *node)
 }
 
 /* json: NULL for text. */
-static int show_node(const struct ask_node *node, struct json *json)
+static int show_node(const struct collect_node *node, struct json *json)
 {
 	struct fault_history *history = fault_history_read(node->run_dir);
 
@@ -50,17 +50,17 @@ static int show_node(const struct ask_node *node, struct json *json)
 	}
 	if (json != NULL) {
 		json_open(json, NULL, '{');
-		json_text(json, "name", ask_name(node));
+		json_text(json, "name", collect_name(node));
 		fault_history_json(history, json, "history");
 		json_close(json, '}');
 	} else {
-		print_history(history, ask_name(node));
+		print_history(history, collect_name(node));
 	}
 	fault_history_free(history);
 	return CLI_OK;
 }
 
-static int show_nodes(const struct ask_nodes *nodes, struct json *json)
+static int show_nodes(const struct collect_nodes *nodes, struct json *json)
 {
 	int status = CLI_OK;
 
@@ -69,7 +69,7 @@ static int show_nodes(const struct ask_nodes *nodes, struct json *json)
 	return status;
 }
 
-int status_history_show(const struct ask_nodes *nodes, bool as_json)
+int status_history_show(const struct collect_nodes *nodes, bool as_json)
 {
 	struct json json;
 	int status;

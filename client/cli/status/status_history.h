@@ -6,6 +6,6 @@
 
 /* nodes: from ask_find(); no daemon needs to run. Returns CLI_FAILED if the
  * history of a node cannot be read, after the reason was printed. */
-int status_history_show(const struct ask_nodes *nodes, bool as_json);
+int status_history_show(const struct collect_nodes *nodes, bool as_json);
 
 #endif

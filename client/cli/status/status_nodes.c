@@ -32,15 +32,15 @@ struct tables {
 	size_t node_count, link_count;
 };
 
-static struct node_row node_row(const struct ask_node *node)
+static struct node_row node_row(const struct collect_node *node)
 {
 	const DistributedFs__SupervisorStatus *supervisor =
-		ask_supervisor(node);
-	const DistributedFs__TimesyncStatus *clock = ask_clock(node);
-	const DistributedFs__RaftStatus *raft = ask_raft(node);
-	const DistributedFs__StorageStatus *storage = ask_storage(node);
+		collect_supervisor(node);
+	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	struct node_row row = {
-		.name = ask_name(node),
+		.name = collect_name(node),
 		.clock = clock ? clock->quality : NULL,
 		.bound_ns = UNKNOWN,
 		.free_bytes = storage ? (int64_t)storage->free_bytes : UNKNOWN,
@@ -50,7 +50,7 @@ static struct node_row node_row(const struct ask_node *node)
 			storage ? (int64_t)storage->files_lacking : UNKNOWN,
 		.uptime_ns = supervisor ? supervisor->uptime_ns : UNKNOWN,
 		.restarts = supervisor ? 0 : UNKNOWN,
-		.disk_full = ask_disk_is_full(node),
+		.disk_full = collect_disk_is_full(node),
 	};
 
 	for (size_t i = 0; supervisor && i < supervisor->n_children; i++)
@@ -79,7 +79,7 @@ static struct node_row node_row(const struct ask_node *node)
 
 /* Either end knows whether a link works, and every other node knows the port.
  */
-static struct link_row link_row(const struct ask_nodes *nodes,
+static struct link_row link_row(const struct collect_nodes *nodes,
 				const char *daemon, const char *from,
 				const char *to)
 {
@@ -91,18 +91,18 @@ static struct link_row link_row(const struct ask_nodes *nodes,
 	const DistributedFs__LinkStatus *link;
 
 	for (size_t i = 0; i < nodes->count; i++) {
-		link = ask_link(&nodes->node[i], daemon, to);
+		link = collect_link(&nodes->node[i], daemon, to);
 		if (link != NULL) {
 			row.address = link->address;
 			row.port = link->port;
 		}
 	}
-	link = ask_link(ask_named(nodes, to), daemon, from);
+	link = collect_link(collect_named(nodes, to), daemon, from);
 	if (link != NULL)
 		row.state = link->in ? "up" : "down";
-	link = ask_link(ask_named(nodes, from), daemon, to);
+	link = collect_link(collect_named(nodes, from), daemon, to);
 	if (link != NULL) {
-		row.state = ask_link_works(link) ? "up" : "down";
+		row.state = collect_link_works(link) ? "up" : "down";
 		row.why = link->why;
 	}
 	return row;
@@ -114,7 +114,7 @@ static int by_name(const void *a, const void *b)
 			  ((const struct node_row *)b)->name);
 }
 
-static void collect(const struct ask_nodes *nodes, struct tables *t)
+static void collect(const struct collect_nodes *nodes, struct tables *t)
 {
 	t->node_count = nodes->count;
 	t->link_count = 0;
@@ -165,7 +165,7 @@ static const char *or_dash(const char *text)
 #define NODE_FORMAT "%-*s %-9s %-7s %-8s %9s %9s %9s %7s %7s %8s\n"
 #define LINK_FORMAT "%-*s %-*s %-8s %-15s %5s %s%s%s\n"
 
-void status_nodes_print(const struct ask_nodes *nodes)
+void status_nodes_print(const struct collect_nodes *nodes)
 {
 	int width = (int)strlen("NODE");
 	struct tables t;
@@ -248,7 +248,7 @@ static void link_json(struct json *json, const struct link_row *row)
 	json_close(json, '}');
 }
 
-void status_nodes_json(struct json *json, const struct ask_nodes *nodes)
+void status_nodes_json(struct json *json, const struct collect_nodes *nodes)
 {
 	struct tables t;
 

@@ -6,9 +6,9 @@
 #include "client/cli/output/json.h"
 
 /* Two tables on stdout; "-" stands for what is not known. */
-void status_nodes_print(const struct ask_nodes *nodes);
+void status_nodes_print(const struct collect_nodes *nodes);
 
 /* The same as the arrays "nodes" and "links" of an open object, with null. */
-void status_nodes_json(struct json *json, const struct ask_nodes *nodes);
+void status_nodes_json(struct json *json, const struct collect_nodes *nodes);
 
 #endif

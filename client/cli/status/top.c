@@ -21,8 +21,8 @@ struct top {
 	long reports_left; /* 0: no limit */
 	bool batch;
 
-	struct ask_nodes whom;
-	struct ask_nodes before, now;
+	struct collect_nodes whom;
+	struct collect_nodes before, now;
 	int64_t before_raw_ns, now_raw_ns;
 	int status; /* by the last question */
 
@@ -81,12 +81,12 @@ static void ask_now(struct work *work)
 {
 	struct top *top = (struct top *)work;
 
-	ask_nodes_free(&top->before);
+	collect_nodes_free(&top->before);
 	top->before = top->now;
 	top->before_raw_ns = top->now_raw_ns;
 	top->now = top->whom;
 	top->now_raw_ns = clock_raw_ns();
-	top->status = ask_cluster(&top->now) ? CLI_OK : CLI_UNREACHABLE;
+	top->status = collect_cluster(&top->now) ? CLI_OK : CLI_UNREACHABLE;
 }
 
 static void ask_later(struct top *top)
@@ -147,8 +147,8 @@ static int run(struct top *top)
 	top_screen_close(top->screen);
 	work_pool_abandon(top->worker);
 	ev_loop_destroy(top->loop);
-	ask_nodes_free(&top->before);
-	ask_nodes_free(&top->now);
+	collect_nodes_free(&top->before);
+	collect_nodes_free(&top->now);
 	for (int kind = 0; kind < TOP_KINDS; kind++)
 		top_table_fini(&top->tables[kind]);
 	return top->status;
@@ -187,7 +187,7 @@ static int find_nodes(struct top *top)
 
 	if (status != CLI_OK)
 		return status;
-	ask_nodes_free(&top->whom);
+	collect_nodes_free(&top->whom);
 	status = ask_find(top->cli, &top->whom);
 	top->whom.detailed = true;
 	return status;

@@ -18,12 +18,12 @@ struct span {
 /* The same of one node. */
 struct spans {
 	const char *name;
-	const struct ask_node *before, *now;
+	const struct collect_node *before, *now;
 	struct span timesyncd, raftd, storaged;
 	double sec;
 };
 
-static const struct ask_node no_node;
+static const struct collect_node no_node;
 static const DistributedFs__ControlReply no_reply;
 static const DistributedFs__Activity no_activity;
 
@@ -89,18 +89,19 @@ static struct summary summarize(const DistributedFs__Durations *before,
 
 /* --- nodes --- */
 
-static const char *state_of(const struct ask_node *node)
+static const char *state_of(const struct collect_node *node)
 {
-	if (ask_raft(node) != NULL)
-		return ask_raft(node)->role;
-	return ask_has_answered(node) ? "no-raftd" : "no-answer";
+	if (collect_raft(node) != NULL)
+		return collect_raft(node)->role;
+	return collect_has_answered(node) ? "no-raftd" : "no-answer";
 }
 
 /* A storaged of an earlier version only counts its reads and writes. */
 static void fill_older_node(struct top_row *row, const struct spans *spans)
 {
-	const DistributedFs__StorageStatus *before = ask_storage(spans->before);
-	const DistributedFs__StorageStatus *now = ask_storage(spans->now);
+	const DistributedFs__StorageStatus *before =
+		collect_storage(spans->before);
+	const DistributedFs__StorageStatus *now = collect_storage(spans->now);
 
 	if (before == NULL || now == NULL)
 		return;
@@ -131,7 +132,7 @@ static void fill_requests(struct top_row *row, const struct span *span)
 
 static void add_node(struct top_table *table, const struct spans *spans)
 {
-	const DistributedFs__TimesyncStatus *clock = ask_clock(spans->now);
+	const DistributedFs__TimesyncStatus *clock = collect_clock(spans->now);
 	struct top_row *row = top_table_add(table, spans->name);
 
 	top_row_set(row, TOP_STATE, state_of(spans->now));
@@ -146,16 +147,16 @@ static void add_node(struct top_table *table, const struct spans *spans)
 
 /* Members that the first node knows, but has no report of. */
 static void add_unreported(struct top_table *table,
-			   const struct ask_nodes *nodes)
+			   const struct collect_nodes *nodes)
 {
-	const DistributedFs__RaftStatus *raft = ask_raft(&nodes->node[0]);
+	const DistributedFs__RaftStatus *raft = collect_raft(&nodes->node[0]);
 
 	if (raft == NULL)
 		return;
 	for (size_t i = 0; i < raft->n_peers; i++) {
 		const char *name = raft->peers[i]->name;
 
-		if (ask_named(nodes, name) == NULL)
+		if (collect_named(nodes, name) == NULL)
 			top_row_set(top_table_add(table, name), TOP_STATE,
 				    "no-report");
 	}
@@ -165,7 +166,7 @@ static void add_unreported(struct top_table *table,
 
 /* raftd and storaged both report all processes. NULL: neither did. */
 static const DistributedFs__ProcessActivity *
-process_of(const struct ask_node *node, int32_t pid, int64_t *raw_ns)
+process_of(const struct collect_node *node, int32_t pid, int64_t *raw_ns)
 {
 	const DistributedFs__ControlReply *reply =
 		activity_process(node->raft, pid) ? node->raft : node->storage;
@@ -181,7 +182,7 @@ static void fill_process(struct top_row *row, const struct spans *spans,
 			 int32_t pid)
 {
 	const DistributedFs__ProcessActivity *before, *now;
-	const uint64_t resident_bytes = ask_resident_bytes(spans->now, pid);
+	const uint64_t resident_bytes = collect_resident_bytes(spans->now, pid);
 	int64_t before_ns = 0, now_ns = 0;
 
 	if (pid == 0)
@@ -270,7 +271,7 @@ static void add_child(struct top_table *table, const struct spans *spans,
 static void add_daemons(struct top_table *table, const struct spans *spans)
 {
 	const DistributedFs__SupervisorStatus *status =
-		ask_supervisor(spans->now);
+		collect_supervisor(spans->now);
 	struct top_row *row;
 
 	if (status == NULL)
@@ -366,11 +367,12 @@ static void add_client(struct top_table *table, const struct spans *spans,
 
 /* --- all of them --- */
 
-static void add_rows(struct top_table *tables, const struct ask_node *before,
-		     const struct ask_node *now, double sec)
+static void add_rows(struct top_table *tables,
+		     const struct collect_node *before,
+		     const struct collect_node *now, double sec)
 {
 	const struct spans spans = {
-		.name = ask_name(now),
+		.name = collect_name(now),
 		.before = before,
 		.now = now,
 		.timesyncd = span_of(own_reply(before->timesync),
@@ -388,14 +390,15 @@ static void add_rows(struct top_table *tables, const struct ask_node *before,
 			   spans.storaged.now->clients[i]);
 }
 
-void top_rates(const struct ask_nodes *before, const struct ask_nodes *now,
-	       int64_t interval_ns, struct top_table tables[TOP_KINDS])
+void top_rates(const struct collect_nodes *before,
+	       const struct collect_nodes *now, int64_t interval_ns,
+	       struct top_table tables[TOP_KINDS])
 {
 	for (int kind = 0; kind < TOP_KINDS; kind++)
 		tables[kind].count = 0;
 	for (size_t i = 0; i < now->count; i++) {
-		const struct ask_node *earlier =
-			ask_named(before, ask_name(&now->node[i]));
+		const struct collect_node *earlier =
+			collect_named(before, collect_name(&now->node[i]));
 
 		add_rows(tables, earlier != NULL ? earlier : &no_node,
 			 &now->node[i], (double)interval_ns / NS_PER_SEC);

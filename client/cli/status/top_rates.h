@@ -12,7 +12,8 @@
 
 /* Replace the rows of all tables. `before` was asked interval_ns before `now`,
  * and may have no nodes. */
-void top_rates(const struct ask_nodes *before, const struct ask_nodes *now,
-	       int64_t interval_ns, struct top_table tables[TOP_KINDS]);
+void top_rates(const struct collect_nodes *before,
+	       const struct collect_nodes *now, int64_t interval_ns,
+	       struct top_table tables[TOP_KINDS]);
 
 #endif

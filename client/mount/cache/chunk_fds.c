@@ -5,12 +5,12 @@
 
 #include "common/os/clock.h"
 
-static writeback_turn give_back;
+static flusher_turn give_back;
 
-void loans_init(struct loans *loans)
+void chunk_fds_init(struct chunk_fds *loans)
 {
 	pthread_mutex_init(&loans->lock, NULL);
-	writeback_init(&loans->sweeper, give_back, loans);
+	flusher_init(&loans->sweeper, give_back, loans);
 }
 
 /* Under the lock, as all that follows. */
@@ -22,7 +22,7 @@ static void leave(struct loan *loan)
 	free(loan);
 }
 
-static void empty(struct loans *loans, struct loan **place)
+static void empty(struct chunk_fds *loans, struct loan **place)
 {
 	if (*place == NULL)
 		return;
@@ -31,10 +31,10 @@ static void empty(struct loans *loans, struct loan **place)
 	loans->count--;
 }
 
-void loans_fini(struct loans *loans)
+void chunk_fds_fini(struct chunk_fds *loans)
 {
-	writeback_stop(&loans->sweeper);
-	for (size_t i = 0; i < LOANS_MAX; i++)
+	flusher_stop(&loans->sweeper);
+	for (size_t i = 0; i < CHUNK_FDS_MAX; i++)
 		empty(loans, &loans->place[i]);
 	pthread_mutex_destroy(&loans->lock);
 }
@@ -42,27 +42,27 @@ void loans_fini(struct loans *loans)
 /* Returns when to look again; -1: nothing is left. */
 static int64_t give_back(void *ctx)
 {
-	struct loans *loans = ctx;
+	struct chunk_fds *loans = ctx;
 
 	pthread_mutex_lock(&loans->lock);
 	const int64_t now_ns = clock_raw_ns();
 
-	for (size_t i = 0; i < LOANS_MAX; i++)
+	for (size_t i = 0; i < CHUNK_FDS_MAX; i++)
 		if (loans->place[i] != NULL &&
-		    now_ns - loans->place[i]->used_raw_ns >= LOANS_IDLE_NS)
+		    now_ns - loans->place[i]->used_raw_ns >= CHUNK_FDS_IDLE_NS)
 			empty(loans, &loans->place[i]);
 	const size_t left = loans->count;
 
 	pthread_mutex_unlock(&loans->lock);
-	return left > 0 ? LOANS_IDLE_NS / 2 : -1;
+	return left > 0 ? CHUNK_FDS_IDLE_NS / 2 : -1;
 }
 
-static struct loan **place_of(struct loans *loans, uint64_t ino,
+static struct loan **place_of(struct chunk_fds *loans, uint64_t ino,
 			      uint64_t offset)
 {
 	const uint64_t window = offset / RAFTFS_WINDOW_BYTES;
 
-	return &loans->place[(ino * 31 + window) % LOANS_MAX];
+	return &loans->place[(ino * 31 + window) % CHUNK_FDS_MAX];
 }
 
 size_t loan_bytes(const struct loan *loan, uint64_t offset, size_t bytes)
@@ -82,8 +82,8 @@ static bool holds(const struct loan *loan, uint64_t ino, uint64_t offset,
 	       loan_bytes(loan, offset, bytes) <= loan->lent->end - offset;
 }
 
-struct loan *loans_find(struct loans *loans, uint64_t ino, uint64_t offset,
-			size_t bytes)
+struct loan *chunk_fds_find(struct chunk_fds *loans, uint64_t ino,
+			    uint64_t offset, size_t bytes)
 {
 	pthread_mutex_lock(&loans->lock);
 	struct loan *loan = *place_of(loans, ino, offset);
@@ -98,8 +98,8 @@ struct loan *loans_find(struct loans *loans, uint64_t ino, uint64_t offset,
 	return loan;
 }
 
-struct loan *loans_add(struct loans *loans, uint64_t ino, uint64_t offset,
-		       const struct window_answer *answer)
+struct loan *chunk_fds_add(struct chunk_fds *loans, uint64_t ino,
+			   uint64_t offset, const struct window_answer *answer)
 {
 	struct loan *loan = malloc(sizeof(*loan));
 
@@ -124,11 +124,11 @@ struct loan *loans_add(struct loans *loans, uint64_t ino, uint64_t offset,
 
 	pthread_mutex_unlock(&loans->lock);
 	if (first)
-		writeback_wake(&loans->sweeper);
+		flusher_wake(&loans->sweeper);
 	return loan;
 }
 
-void loans_end(struct loans *loans, struct loan *loan)
+void chunk_fds_end(struct chunk_fds *loans, struct loan *loan)
 {
 	pthread_mutex_lock(&loans->lock);
 	leave(loan);

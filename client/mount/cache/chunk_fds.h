@@ -14,8 +14,8 @@
 #include "client/lib/window.h"
 #include "client/mount/file/flusher.h"
 
-#define LOANS_MAX     256u /* file descriptors */
-#define LOANS_IDLE_NS INT64_C(2000000000)
+#define CHUNK_FDS_MAX	  256u /* file descriptors */
+#define CHUNK_FDS_IDLE_NS INT64_C(2000000000)
 
 struct loan {
 	uint64_t ino;
@@ -27,29 +27,29 @@ struct loan {
 };
 
 /* Thread-safe. */
-struct loans {
+struct chunk_fds {
 	pthread_mutex_t lock;
-	struct loan *place[LOANS_MAX]; /* by file and window */
+	struct loan *place[CHUNK_FDS_MAX]; /* by file and window */
 	size_t count;
-	struct writeback sweeper;
+	struct flusher sweeper;
 };
 
-void loans_init(struct loans *loans);
+void chunk_fds_init(struct chunk_fds *loans);
 /* No request may be under way. */
-void loans_fini(struct loans *loans);
+void chunk_fds_fini(struct chunk_fds *loans);
 
 /* The loan that holds these bytes of the file, as far as it has any. The caller
  * finds out whether it is of the file's version now. NULL: none. To be ended by
- * loans_end(). */
-struct loan *loans_find(struct loans *loans, uint64_t ino, uint64_t offset,
-			size_t bytes);
+ * chunk_fds_end(). */
+struct loan *chunk_fds_find(struct chunk_fds *loans, uint64_t ino,
+			    uint64_t offset, size_t bytes);
 
 /* Keep what came with a read at offset; answer->lent is taken over. Also to be
  * ended. NULL: out of memory. */
-struct loan *loans_add(struct loans *loans, uint64_t ino, uint64_t offset,
-		       const struct window_answer *answer);
+struct loan *chunk_fds_add(struct chunk_fds *loans, uint64_t ino,
+			   uint64_t offset, const struct window_answer *answer);
 
-void loans_end(struct loans *loans, struct loan *loan);
+void chunk_fds_end(struct chunk_fds *loans, struct loan *loan);
 
 /* How many of these bytes the file has. */
 size_t loan_bytes(const struct loan *loan, uint64_t offset, size_t bytes);

@@ -21,12 +21,13 @@
 
 #define INODES_PARTS 64u
 
-/* Of a regular file: pages.h. */
+/* Of a regular file: page_cache.h. */
 struct inodes_pages {
 	uint64_t version; /* no page in the kernel is older */
 	uint64_t opener;  /* the description whose open drops them; 0: none */
 	uint64_t opened_version;
-	uint64_t due_version;  /* pages_may_drop() put the drop off for it */
+	uint64_t
+		due_version; /* page_cache_may_drop() put the drop off for it */
 	uint64_t told_version; /* these three: of the latest reply */
 	uint64_t told_size;
 	int64_t told_mtime_ns;
@@ -36,10 +37,10 @@ struct inodes_pages {
 /* Of a directory. */
 struct inodes_dir {
 	struct raftfs_attr *removed; /* its last attributes, owned: orphans.h */
-	int64_t since_raw_ns;	     /* these three: taking.c */
+	int64_t since_raw_ns;	     /* these three: deleg_acquire.c */
 	int64_t not_before_ns;
 	uint32_t changes;
-	bool lent;	/* these two: lentdirs.h */
+	bool lent;	/* these two: dir_attr_leases.h */
 	bool may_renew; /* ends with any FORGET */
 };
 
@@ -51,7 +52,7 @@ struct inodes_entry {
 	uint64_t parent; /* the directory in which it was found last */
 	bool is_dir;
 	uint16_t untold;     /* enum rfs_err of a failed write: files.h */
-	uint32_t read_place; /* these three: accessed.h */
+	uint32_t read_place; /* these three: atime.h */
 	uint64_t read_version;
 	int64_t read_ns;
 	union {

@@ -16,11 +16,11 @@
 
 /* The mark says that the file, or something that shares the mark, has changed.
  */
-static void look_at(struct watch *watch, const struct files_seen *seen)
+static void look_at(struct invalidate *watch, const struct files_seen *seen)
 {
 	struct raftfs_attr attr;
 
-	if (watch->hold != NULL && holding_has(watch->hold, seen->ino)) {
+	if (watch->hold != NULL && deleg_has(watch->hold, seen->ino)) {
 		(void)files_saw(watch->files, seen->ino,
 				nodepages_complete(&watch->cache->pages));
 		return;
@@ -28,8 +28,8 @@ static void look_at(struct watch *watch, const struct files_seen *seen)
 	if (cache_getattr(watch->cache, seen->ino, &attr) != RFS_ERR_OK)
 		return;
 	if (attr.version > seen->index &&
-	    !pages_may_drop(watch->pages, seen->ino, attr.version,
-			    seen->index)) {
+	    !page_cache_may_drop(watch->pages, seen->ino, attr.version,
+				 seen->index)) {
 		watch->looks_again = true;
 		return;
 	}
@@ -41,7 +41,7 @@ static void look_at(struct watch *watch, const struct files_seen *seen)
 	(void)files_saw(watch->files, seen->ino, attr.version);
 }
 
-void watch_look(struct watch *watch)
+void invalidate_look(struct invalidate *watch)
 {
 	struct files_seen *seen;
 	size_t count = files_seen(watch->files, &seen);
@@ -58,7 +58,7 @@ void watch_look(struct watch *watch)
 
 static void *run(void *arg)
 {
-	struct watch *watch = arg;
+	struct invalidate *watch = arg;
 	uint32_t turns = 0;
 
 	while (!watch->stopping) {
@@ -66,7 +66,7 @@ static void *run(void *arg)
 		    !nodepages_wait(&watch->cache->pages, &turns, WAIT_NS))
 			continue;
 		if (watch->files->count > 0 || watch->looks_again)
-			watch_look(watch);
+			invalidate_look(watch);
 		usleep(LOOK_US);
 	}
 	return NULL;
@@ -74,18 +74,19 @@ static void *run(void *arg)
 
 static void *run_polling(void *arg)
 {
-	struct watch *watch = arg;
+	struct invalidate *watch = arg;
 
 	for (uint32_t step = 1; !watch->stopping; step++) {
 		usleep(POLL_STEP_US);
 		if (step % POLL_STEPS == 0 ||
 		    (step % POLL_STEPS == 1 && watch->looks_again))
-			watch_look(watch);
+			invalidate_look(watch);
 	}
 	return NULL;
 }
 
-void watch_start(struct watch *watch, struct cache *cache, struct files *files)
+void invalidate_start(struct invalidate *watch, struct cache *cache,
+		      struct files *files)
 {
 	watch->cache = cache;
 	watch->files = files;
@@ -99,7 +100,7 @@ void watch_start(struct watch *watch, struct cache *cache, struct files *files)
 			 "other nodes only when they are opened again");
 }
 
-void watch_stop(struct watch *watch)
+void invalidate_stop(struct invalidate *watch)
 {
 	watch->stopping = true;
 	if (watch->started)

@@ -4,8 +4,8 @@
  * program looks at a mapped file. So a thread follows the marks of the
  * coherence page (shm/coherence.h), and makes the kernel drop its pages of an
  * open file that another node has changed. That takes some 40 ms after the
- * change (pages_may_drop()); no request waits for it. Changes made through this
- * mount are in the kernel's pages already (behind.h).
+ * change (page_cache_may_drop()); no request waits for it. Changes made through
+ * this mount are in the kernel's pages already (write_buffer.h).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CACHE_INVALIDATE_H
 #define RAFTFS_CLIENT_MOUNT_CACHE_INVALIDATE_H
@@ -18,12 +18,12 @@
 #include "client/mount/delegation/deleg_state.h"
 #include "client/mount/cache/page_cache.h"
 
-struct watch {
+struct invalidate {
 	struct cache *cache;
 	struct files *files;
-	struct hold *hold; /* NULL: there is none */
+	struct deleg_state *hold; /* NULL: there is none */
 	bool polls; /* there is no page: ask about each file, once a second */
-	struct pages *pages;
+	struct page_cache *pages;
 	bool looks_again; /* a drop was put off */
 	pthread_t thread;
 	bool started;
@@ -31,10 +31,11 @@ struct watch {
 };
 
 /* Not before fork(2). Does nothing for a cache of size 0, unless it polls. */
-void watch_start(struct watch *watch, struct cache *cache, struct files *files);
-void watch_stop(struct watch *watch);
+void invalidate_start(struct invalidate *watch, struct cache *cache,
+		      struct files *files);
+void invalidate_stop(struct invalidate *watch);
 
 /* One look at all open files; the thread does this, and tests. */
-void watch_look(struct watch *watch);
+void invalidate_look(struct invalidate *watch);
 
 #endif

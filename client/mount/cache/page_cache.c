@@ -8,13 +8,13 @@ struct refresh {
 	struct list_node node;
 	uint64_t ino;
 	uint64_t version;
-	pages_done *done;
+	page_cache_done *done;
 	void *ctx;
 };
 
 static void raise_version(struct inodes_pages *known, uint64_t version)
 {
-	if (version != PAGES_VERSION_UNKNOWN && version > known->version)
+	if (version != PAGE_CACHE_VERSION_UNKNOWN && version > known->version)
 		known->version = version;
 }
 
@@ -39,15 +39,16 @@ static void note_reply(struct inodes_pages *known,
 	known->told_mtime_ns = attr->mtime_ns;
 }
 
-enum pages_state pages_tell(struct pages *pages, const struct raftfs_attr *attr,
-			    bool compared)
+enum page_cache_state page_cache_tell(struct page_cache *pages,
+				      const struct raftfs_attr *attr,
+				      bool compared)
 {
 	struct inodes_entry *entry =
 		S_ISREG(attr->mode) ? inodes_lock_file(pages->inodes, attr->ino)
 				    : NULL;
 
 	if (entry == NULL)
-		return PAGES_RIGHT;
+		return PAGE_CACHE_RIGHT;
 	struct inodes_pages *known = &entry->pages;
 	const bool resized = attr->size != known->told_size;
 
@@ -56,14 +57,14 @@ enum pages_state pages_tell(struct pages *pages, const struct raftfs_attr *attr,
 
 	inodes_unlock(pages->inodes, entry);
 	if (!old)
-		return PAGES_RIGHT;
-	return resized ? PAGES_RESIZED : PAGES_OLD;
+		return PAGE_CACHE_RIGHT;
+	return resized ? PAGE_CACHE_RESIZED : PAGE_CACHE_OLD;
 }
 
 /* --- opening --- */
 
-bool pages_open(struct pages *pages, uint64_t ino, uint64_t version,
-		uint64_t description)
+bool page_cache_open(struct page_cache *pages, uint64_t ino, uint64_t version,
+		     uint64_t description)
 {
 	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
 
@@ -79,7 +80,8 @@ bool pages_open(struct pages *pages, uint64_t ino, uint64_t version,
 	return keeps;
 }
 
-void pages_use(struct pages *pages, uint64_t ino, uint64_t description)
+void page_cache_use(struct page_cache *pages, uint64_t ino,
+		    uint64_t description)
 {
 	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
 
@@ -92,8 +94,8 @@ void pages_use(struct pages *pages, uint64_t ino, uint64_t description)
 
 /* --- dropping --- */
 
-bool pages_may_drop(struct pages *pages, uint64_t ino, uint64_t version,
-		    uint64_t seen_index)
+bool page_cache_may_drop(struct page_cache *pages, uint64_t ino,
+			 uint64_t version, uint64_t seen_index)
 {
 	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
 
@@ -110,7 +112,7 @@ bool pages_may_drop(struct pages *pages, uint64_t ino, uint64_t version,
 	return may;
 }
 
-static bool are_older(struct pages *pages, uint64_t ino, uint64_t version)
+static bool are_older(struct page_cache *pages, uint64_t ino, uint64_t version)
 {
 	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
 
@@ -124,7 +126,7 @@ static bool are_older(struct pages *pages, uint64_t ino, uint64_t version)
 
 /* The file had the version before the drop began, so every page that the kernel
  * reads afterwards has it, or a later one. */
-static void perform(struct pages *pages, const struct refresh *refresh)
+static void perform(struct page_cache *pages, const struct refresh *refresh)
 {
 	if (are_older(pages, refresh->ino, refresh->version)) {
 		pages->drop(pages->ctx, refresh->ino);
@@ -139,7 +141,7 @@ static void perform(struct pages *pages, const struct refresh *refresh)
 	refresh->done(refresh->ctx);
 }
 
-static struct refresh *take_next(struct pages *pages)
+static struct refresh *take_next(struct page_cache *pages)
 {
 	struct refresh *refresh = NULL;
 
@@ -164,8 +166,8 @@ static int64_t perform_all(void *ctx)
 	return -1;
 }
 
-void pages_refresh(struct pages *pages, uint64_t ino, uint64_t version,
-		   pages_done *done, void *ctx)
+void page_cache_refresh(struct page_cache *pages, uint64_t ino,
+			uint64_t version, page_cache_done *done, void *ctx)
 {
 	const struct refresh asked = {
 		.ino = ino, .version = version, .done = done, .ctx = ctx};
@@ -184,21 +186,22 @@ void pages_refresh(struct pages *pages, uint64_t ino, uint64_t version,
 	pthread_mutex_lock(&pages->lock);
 	list_append(&pages->waiting, &refresh->node);
 	pthread_mutex_unlock(&pages->lock);
-	if (!writeback_wake(&pages->dropper))
+	if (!flusher_wake(&pages->dropper))
 		(void)perform_all(pages);
 }
 
-void pages_init(struct pages *pages, struct inodes *inodes,
-		void (*drop)(void *ctx, uint64_t ino), void *ctx)
+void page_cache_init(struct page_cache *pages, struct inodes *inodes,
+		     void (*drop)(void *ctx, uint64_t ino), void *ctx)
 {
-	*pages = (struct pages){.inodes = inodes, .drop = drop, .ctx = ctx};
+	*pages =
+		(struct page_cache){.inodes = inodes, .drop = drop, .ctx = ctx};
 	pthread_mutex_init(&pages->lock, NULL);
 	list_init(&pages->waiting);
-	writeback_init(&pages->dropper, perform_all, pages);
+	flusher_init(&pages->dropper, perform_all, pages);
 }
 
-void pages_stop(struct pages *pages)
+void page_cache_stop(struct page_cache *pages)
 {
-	writeback_stop(&pages->dropper);
+	flusher_stop(&pages->dropper);
 	(void)perform_all(pages);
 }

@@ -16,12 +16,12 @@
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 /* Under the lock. */
-static enum rfs_err settle_all(struct hold *hold)
+static enum rfs_err settle_all(struct deleg_state *hold)
 {
 	return hold_settle(hold, hold->change, session_deadline_ns(hold->fs));
 }
 
-enum rfs_err holding_sync(struct hold *hold)
+enum rfs_err holding_sync(struct deleg_state *hold)
 {
 	if (hold->commit_ns == 0)
 		return RFS_ERR_OK;
@@ -52,18 +52,18 @@ static bool changes_tree(const struct call *call)
 }
 
 /* The last change that the cluster must have before this call. */
-static uint64_t needed_by(struct hold *hold, const struct call *call)
+static uint64_t needed_by(struct deleg_state *hold, const struct call *call)
 {
 	const DistributedFs__FileRequest *request = &call->request;
 
 	if (call->mutation || request->ino == 0 || request->op == OP(STATFS))
 		return hold->change;
-	return hold_change_of(hold, request->ino);
+	return deleg_state_change_of(hold, request->ino);
 }
 
 static enum rfs_err before_call(void *ctx, const struct call *call)
 {
-	struct hold *hold = ctx;
+	struct deleg_state *hold = ctx;
 
 	pthread_mutex_lock(&hold->lock);
 	const uint64_t losses = hold->failures.count;
@@ -80,10 +80,11 @@ static enum rfs_err before_call(void *ctx, const struct call *call)
 
 static bool is_behind(void *ctx, uint64_t ino)
 {
-	struct hold *hold = ctx;
+	struct deleg_state *hold = ctx;
 
 	pthread_mutex_lock(&hold->lock);
-	const bool behind = !hold_is_settled(hold, hold_change_of(hold, ino));
+	const bool behind =
+		!deleg_state_is_settled(hold, deleg_state_change_of(hold, ino));
 
 	pthread_mutex_unlock(&hold->lock);
 	return behind;
@@ -91,10 +92,10 @@ static bool is_behind(void *ctx, uint64_t ino)
 
 /* --- beginning and end --- */
 
-void holding_init(struct hold *hold, struct cache *cache, struct files *files,
-		  int64_t commit_ns)
+void deleg_init(struct deleg_state *hold, struct cache *cache,
+		struct files *files, int64_t commit_ns)
 {
-	hold_init(hold, cache, files, commit_ns);
+	deleg_state_init(hold, cache, files, commit_ns);
 	if (commit_ns == 0)
 		return;
 	hold->fs->before_ctx = hold;
@@ -102,20 +103,20 @@ void holding_init(struct hold *hold, struct cache *cache, struct files *files,
 	hold->fs->is_behind = is_behind;
 }
 
-bool holding_give_up(struct hold *hold)
+bool deleg_give_up(struct deleg_state *hold)
 {
 	pthread_mutex_lock(&hold->lock);
-	hold_begin_end(hold);
+	deleg_state_begin_end(hold);
 	const bool sent = settle_all(hold) == RFS_ERR_OK;
 	const int64_t end_raw_ns = clock_raw_ns() + GIVE_UP_NS;
 
-	while (hold->state == HOLD_ENDING && hold_wait(hold, end_raw_ns))
+	while (hold->state == HOLD_ENDING && deleg_state_wait(hold, end_raw_ns))
 		;
 	pthread_mutex_unlock(&hold->lock);
 	return sent;
 }
 
-bool holding_finish(struct hold *hold)
+bool deleg_finish(struct deleg_state *hold)
 {
 	pthread_mutex_lock(&hold->lock);
 	const uint64_t failures = hold->failures.count;
@@ -130,16 +131,16 @@ bool holding_finish(struct hold *hold)
 	return sent;
 }
 
-void holding_stop(struct hold *hold)
+void deleg_stop(struct deleg_state *hold)
 {
 	if (hold->commit_ns != 0)
-		sending_stop(hold);
+		deleg_flush_stop(hold);
 }
 
 /* --- changes --- */
 
 /* Never the same twice, so that the order of changes shows. */
-static int64_t next_ts_ns(struct hold *hold)
+static int64_t next_ts_ns(struct deleg_state *hold)
 {
 	int64_t ts_ns = nodepages_file_ns(&hold->cache->pages);
 
@@ -155,16 +156,17 @@ static int64_t next_ts_ns(struct hold *hold)
 
 static void on_changed(void *lent, uint64_t ino)
 {
-	lentdirs_changed(lent, ino);
+	dir_attr_leases_changed(lent, ino);
 }
 
 /* Carry it out. What fails here did not happen, but the copy may be wrong. */
-static enum rfs_err perform(struct hold *hold, const struct command *command,
+static enum rfs_err perform(struct deleg_state *hold,
+			    const struct command *command,
 			    struct raftfs_attr *attr)
 {
 	const bool makes =
 		command->op >= COMMAND_CREATE && command->op <= COMMAND_SYMLINK;
-	const struct heldtree_change what = {
+	const struct deleg_tree_change what = {
 		.command = command,
 		.new_ino = makes ? hold->next_ino : 0,
 		.ts_ns = next_ts_ns(hold),
@@ -186,9 +188,9 @@ static enum rfs_err perform(struct hold *hold, const struct command *command,
 		hold->change = change.change;
 		err = outbox_add(&hold->outbox, &change);
 		if (err != RFS_ERR_OK)
-			hold_begin_end(hold);
-	} else if (heldtree_is_broken(hold->tree)) {
-		hold_begin_end(hold);
+			deleg_state_begin_end(hold);
+	} else if (deleg_tree_is_broken(hold->tree)) {
+		deleg_state_begin_end(hold);
 	}
 	if (outbox_has_full(&hold->outbox))
 		pthread_cond_broadcast(&hold->changed);
@@ -198,39 +200,40 @@ static enum rfs_err perform(struct hold *hold, const struct command *command,
 enum step { LEAVE, DONE, TAKE, NUMBERS };
 
 /* Something of it is held, and stands in the way of doing it outside. */
-static enum step leave_after_end(struct hold *hold)
+static enum step leave_after_end(struct deleg_state *hold)
 {
-	hold_begin_end(hold);
+	deleg_state_begin_end(hold);
 	return LEAVE;
 }
 
-static void await_room(struct hold *hold)
+static void await_room(struct deleg_state *hold)
 {
-	while (hold->outbox.bytes > WAITING_BYTES_MAX && hold_is_active(hold))
-		(void)hold_wait(hold, holdlease_end_ns(&hold->lease));
+	while (hold->outbox.bytes > WAITING_BYTES_MAX &&
+	       deleg_state_is_active(hold))
+		(void)deleg_state_wait(hold, deleg_lease_end_ns(&hold->lease));
 }
 
-static enum step try(struct hold *hold, const struct command *command,
+static enum step try(struct deleg_state *hold, const struct command *command,
 		     struct raftfs_attr *attr, enum rfs_err *err, uint64_t *dir)
 {
 	const uint64_t refused = *dir;
-	enum heldtree_verdict verdict = HELDTREE_LEAVE;
+	enum deleg_tree_verdict verdict = DELEG_TREE_LEAVE;
 
 	await_room(hold);
-	if (hold_is_active(hold))
-		verdict = heldtree_judge(hold->tree, command, dir);
-	if (verdict == HELDTREE_DO) {
+	if (deleg_state_is_active(hold))
+		verdict = deleg_tree_judge(hold->tree, command, dir);
+	if (verdict == DELEG_TREE_DO) {
 		if (hold->next_ino == hold->end_ino)
 			return NUMBERS;
 		*err = perform(hold, command, attr);
 		return DONE;
 	}
-	if (verdict == HELDTREE_CANNOT ||
-	    (verdict == HELDTREE_WANTS && refused != 0))
+	if (verdict == DELEG_TREE_CANNOT ||
+	    (verdict == DELEG_TREE_WANTS && refused != 0))
 		return leave_after_end(hold);
-	if (verdict == HELDTREE_WANTS)
+	if (verdict == DELEG_TREE_WANTS)
 		return TAKE;
-	*dir = refused == 0 ? taking_choose(hold, command) : 0;
+	*dir = refused == 0 ? deleg_acquire_choose(hold, command) : 0;
 	return *dir != 0 ? TAKE : LEAVE;
 }
 
@@ -242,8 +245,8 @@ static enum rfs_err check(const struct command *command)
 	return command_check(&whole);
 }
 
-bool holding_change(struct hold *hold, const struct command *command,
-		    struct raftfs_attr *attr, enum rfs_err *err)
+bool deleg_change(struct deleg_state *hold, const struct command *command,
+		  struct raftfs_attr *attr, enum rfs_err *err)
 {
 	uint64_t dir = 0;
 
@@ -266,29 +269,30 @@ bool holding_change(struct hold *hold, const struct command *command,
 			return true;
 		}
 		if (step == NUMBERS)
-			taking_numbers(hold);
-		else if (taking_take(hold, dir))
+			deleg_acquire_numbers(hold);
+		else if (deleg_acquire_take(hold, dir))
 			dir = 0;
 	}
 }
 
-void holding_leave(struct hold *hold)
+void deleg_leave(struct deleg_state *hold)
 {
 	if (hold->commit_ns != 0)
 		pthread_rwlock_unlock(&hold->outside);
 }
 
 /* Under the lock. */
-static enum heldtree_place place_of(struct hold *hold, uint64_t ino,
-				    uint64_t *change)
+static enum deleg_tree_place place_of(struct deleg_state *hold, uint64_t ino,
+				      uint64_t *change)
 {
 	*change = 0;
-	return hold_is_active(hold) ? heldtree_place(hold->tree, ino, change)
-				    : HELDTREE_OUTSIDE;
+	return deleg_state_is_active(hold)
+		       ? deleg_tree_place(hold->tree, ino, change)
+		       : DELEG_TREE_OUTSIDE;
 }
 
-bool holding_write(struct hold *hold, const struct holding_write *write,
-		   enum rfs_err *err)
+bool deleg_write(struct deleg_state *hold, const struct deleg_write *write,
+		 enum rfs_err *err)
 {
 	struct command command = {
 		.op = COMMAND_WRITE,
@@ -305,15 +309,16 @@ bool holding_write(struct hold *hold, const struct holding_write *write,
 		return false;
 	pthread_mutex_lock(&hold->lock);
 	await_room(hold);
-	here = place_of(hold, write->ino, &change) == HELDTREE_HERE;
+	here = place_of(hold, write->ino, &change) == DELEG_TREE_HERE;
 	if (here && write->append) {
-		heldtree_getattr(hold->tree, write->ino, &attr);
+		deleg_tree_getattr(hold->tree, write->ino, &attr);
 		command.offset = attr.size;
 	}
-	if (here && (command.offset > HELDTREE_FILE_BYTES_MAX ||
-		     write->bytes > HELDTREE_FILE_BYTES_MAX - command.offset ||
-		     write->bytes > OUTBOX_WRITE_BYTES_MAX)) {
-		heldtree_send_away(hold->tree, write->ino);
+	if (here &&
+	    (command.offset > DELEG_TREE_FILE_BYTES_MAX ||
+	     write->bytes > DELEG_TREE_FILE_BYTES_MAX - command.offset ||
+	     write->bytes > OUTBOX_WRITE_BYTES_MAX)) {
+		deleg_tree_send_away(hold->tree, write->ino);
 		here = false;
 	}
 	if (here)
@@ -322,7 +327,7 @@ bool holding_write(struct hold *hold, const struct holding_write *write,
 	return here;
 }
 
-void holding_send_away(struct hold *hold, uint64_t ino)
+void deleg_send_away(struct deleg_state *hold, uint64_t ino)
 {
 	struct raftfs_attr attr;
 	uint64_t change;
@@ -330,59 +335,59 @@ void holding_send_away(struct hold *hold, uint64_t ino)
 	if (hold->commit_ns == 0)
 		return;
 	pthread_mutex_lock(&hold->lock);
-	if (place_of(hold, ino, &change) == HELDTREE_HERE) {
-		heldtree_getattr(hold->tree, ino, &attr);
+	if (place_of(hold, ino, &change) == DELEG_TREE_HERE) {
+		deleg_tree_getattr(hold->tree, ino, &attr);
 		if (S_ISDIR(attr.mode))
 			(void)leave_after_end(hold);
 		else
-			heldtree_send_away(hold->tree, ino);
+			deleg_tree_send_away(hold->tree, ino);
 	}
 	pthread_mutex_unlock(&hold->lock);
 }
 
-void holding_enter(struct hold *hold, uint64_t ino)
+void deleg_enter(struct deleg_state *hold, uint64_t ino)
 {
 	if (hold->commit_ns == 0)
 		return;
 	pthread_rwlock_rdlock(&hold->outside);
-	holding_send_away(hold, ino);
+	deleg_send_away(hold, ino);
 }
 
-void holding_disown(struct hold *hold, uint64_t ino)
+void deleg_disown(struct deleg_state *hold, uint64_t ino)
 {
 	if (hold->commit_ns == 0)
 		return;
 	pthread_mutex_lock(&hold->lock);
 	hold->disowned_count++;
 	if (hold->tree != NULL)
-		heldtree_disown(hold->tree, ino);
+		deleg_tree_disown(hold->tree, ino);
 	pthread_mutex_unlock(&hold->lock);
 }
 
 /* --- looks --- */
 
 /* Under the lock. */
-static bool is_here(struct hold *hold, uint64_t ino)
+static bool is_here(struct deleg_state *hold, uint64_t ino)
 {
 	uint64_t change;
 
-	return place_of(hold, ino, &change) == HELDTREE_HERE;
+	return place_of(hold, ino, &change) == DELEG_TREE_HERE;
 }
 
 /* The same for its attributes alone. */
-static bool has_attributes(struct hold *hold, uint64_t ino)
+static bool has_attributes(struct deleg_state *hold, uint64_t ino)
 {
 	return is_here(hold, ino) || (hold->state == HOLD_ACTIVE &&
-				      heldtree_is_adopted(hold->tree, ino));
+				      deleg_tree_is_adopted(hold->tree, ino));
 }
 
 /* The name is known here, the inode is in the cluster. What both said counts if
  * the hold lasted meanwhile. The attributes are adopted if nothing can have
  * changed them since the cluster answered (H4). */
-static bool look_away(struct hold *hold, uint64_t number, uint64_t ino,
+static bool look_away(struct deleg_state *hold, uint64_t number, uint64_t ino,
 		      struct raftfs_attr *attr, enum rfs_err *err)
 {
-	const uint64_t needed = hold_change_of(hold, ino);
+	const uint64_t needed = deleg_state_change_of(hold, ino);
 	const uint64_t committed =
 		needed > hold->committed ? needed : hold->committed;
 	const uint64_t disowned_count = hold->disowned_count;
@@ -393,17 +398,17 @@ static bool look_away(struct hold *hold, uint64_t number, uint64_t ino,
 
 	*err = cache_getattr(hold->cache, ino, attr);
 	pthread_mutex_lock(&hold->lock);
-	if (!hold_is_active(hold) || hold->number != number)
+	if (!deleg_state_is_active(hold) || hold->number != number)
 		return false;
 	if (*err == RFS_ERR_OK && !is_open &&
 	    hold->disowned_count == disowned_count &&
-	    heldtree_place(hold->tree, ino, &change) == HELDTREE_AWAY &&
+	    deleg_tree_place(hold->tree, ino, &change) == DELEG_TREE_AWAY &&
 	    change <= committed)
-		heldtree_adopt(hold->tree, attr);
+		deleg_tree_adopt(hold->tree, attr);
 	return *err != RFS_ERR_NOENT;
 }
 
-static bool lookup(struct hold *hold, uint64_t dir, const char *name,
+static bool lookup(struct deleg_state *hold, uint64_t dir, const char *name,
 		   struct raftfs_attr *attr, enum rfs_err *err)
 {
 	uint64_t ino;
@@ -417,13 +422,13 @@ static bool lookup(struct hold *hold, uint64_t dir, const char *name,
 		return true;
 	if (!has_attributes(hold, ino))
 		return look_away(hold, number, ino, attr, err);
-	heldtree_getattr(hold->tree, ino, attr);
+	deleg_tree_getattr(hold->tree, ino, attr);
 	return true;
 }
 
 /* The name is not held, but its inode may be, with changes that the answer
  * lacks. They may also have been committed since. */
-static enum rfs_err lookup_outside(struct hold *hold, uint64_t dir,
+static enum rfs_err lookup_outside(struct deleg_state *hold, uint64_t dir,
 				   const char *name, struct raftfs_attr *attr)
 {
 	const uint64_t committed = hold->committed;
@@ -435,9 +440,10 @@ static enum rfs_err lookup_outside(struct hold *hold, uint64_t dir,
 	if (err != RFS_ERR_OK)
 		return err;
 	if (has_attributes(hold, attr->ino)) {
-		heldtree_getattr(hold->tree, attr->ino, attr);
+		deleg_tree_getattr(hold->tree, attr->ino, attr);
 	} else if (hold->committed != committed ||
-		   !hold_is_settled(hold, hold_change_of(hold, attr->ino))) {
+		   !deleg_state_is_settled(
+			   hold, deleg_state_change_of(hold, attr->ino))) {
 		pthread_mutex_unlock(&hold->lock);
 		err = orphans_look_again(
 			cache_getattr(hold->cache, attr->ino, attr));
@@ -446,15 +452,15 @@ static enum rfs_err lookup_outside(struct hold *hold, uint64_t dir,
 	return err;
 }
 
-bool holding_lookup(struct hold *hold, uint64_t dir, const char *name,
-		    struct raftfs_attr *attr, enum rfs_err *err)
+bool deleg_lookup(struct deleg_state *hold, uint64_t dir, const char *name,
+		  struct raftfs_attr *attr, enum rfs_err *err)
 {
 	if (hold->commit_ns == 0)
 		return false;
 	pthread_mutex_lock(&hold->lock);
 	bool known = lookup(hold, dir, name, attr, err);
 
-	if (!known && !hold_is_settled(hold, hold->change)) {
+	if (!known && !deleg_state_is_settled(hold, hold->change)) {
 		*err = lookup_outside(hold, dir, name, attr);
 		known = true;
 	}
@@ -462,7 +468,8 @@ bool holding_lookup(struct hold *hold, uint64_t dir, const char *name,
 	return known;
 }
 
-bool holding_getattr(struct hold *hold, uint64_t ino, struct raftfs_attr *attr)
+bool deleg_getattr(struct deleg_state *hold, uint64_t ino,
+		   struct raftfs_attr *attr)
 {
 	if (hold->commit_ns == 0)
 		return false;
@@ -470,18 +477,18 @@ bool holding_getattr(struct hold *hold, uint64_t ino, struct raftfs_attr *attr)
 	bool here = has_attributes(hold, ino);
 
 	if (here)
-		heldtree_getattr(hold->tree, ino, attr);
+		deleg_tree_getattr(hold->tree, ino, attr);
 	pthread_mutex_unlock(&hold->lock);
 	return here;
 }
 
 /* An inode that gets an extended attribute is sent away. */
-bool holding_lacks_xattrs(struct hold *hold, uint64_t ino)
+bool deleg_lacks_xattrs(struct deleg_state *hold, uint64_t ino)
 {
-	return holding_has(hold, ino);
+	return deleg_has(hold, ino);
 }
 
-bool holding_has(struct hold *hold, uint64_t ino)
+bool deleg_has(struct deleg_state *hold, uint64_t ino)
 {
 	if (hold->commit_ns == 0)
 		return false;
@@ -492,8 +499,8 @@ bool holding_has(struct hold *hold, uint64_t ino)
 	return here;
 }
 
-bool holding_readlink(struct hold *hold, uint64_t ino, char **target,
-		      enum rfs_err *err)
+bool deleg_readlink(struct deleg_state *hold, uint64_t ino, char **target,
+		    enum rfs_err *err)
 {
 	if (hold->commit_ns == 0)
 		return false;
@@ -506,8 +513,8 @@ bool holding_readlink(struct hold *hold, uint64_t ino, char **target,
 	return here;
 }
 
-bool holding_read(struct hold *hold, uint64_t ino, uint64_t offset, void *data,
-		  size_t bytes, size_t *got)
+bool deleg_read(struct deleg_state *hold, uint64_t ino, uint64_t offset,
+		void *data, size_t bytes, size_t *got)
 {
 	if (hold->commit_ns == 0)
 		return false;
@@ -520,15 +527,15 @@ bool holding_read(struct hold *hold, uint64_t ino, uint64_t offset, void *data,
 	return here;
 }
 
-bool holding_list(struct hold *hold, uint64_t dir,
-		  void (*each)(void *ctx, const struct raftfs_entry *entry),
-		  void *ctx)
+bool deleg_list(struct deleg_state *hold, uint64_t dir,
+		void (*each)(void *ctx, const struct raftfs_entry *entry),
+		void *ctx)
 {
 	if (hold->commit_ns == 0)
 		return false;
 	pthread_mutex_lock(&hold->lock);
 	bool here = is_here(hold, dir) &&
-		    heldtree_list(hold->tree, dir, each, ctx) == RFS_ERR_OK;
+		    deleg_tree_list(hold->tree, dir, each, ctx) == RFS_ERR_OK;
 
 	pthread_mutex_unlock(&hold->lock);
 	return here;
@@ -536,7 +543,8 @@ bool holding_list(struct hold *hold, uint64_t dir,
 
 /* --- attributes in the kernel --- */
 
-bool holding_lend(struct hold *hold, bool renew_only, struct raftfs_attr *attr)
+bool deleg_lend(struct deleg_state *hold, bool renew_only,
+		struct raftfs_attr *attr)
 {
 	uint64_t change;
 
@@ -544,12 +552,13 @@ bool holding_lend(struct hold *hold, bool renew_only, struct raftfs_attr *attr)
 		return false;
 	pthread_mutex_lock(&hold->lock);
 	const bool lends =
-		place_of(hold, attr->ino, &change) == HELDTREE_HERE &&
-		(!renew_only || lentdirs_may_renew(&hold->lent, attr->ino));
+		place_of(hold, attr->ino, &change) == DELEG_TREE_HERE &&
+		(!renew_only ||
+		 dir_attr_leases_may_renew(&hold->lent, attr->ino));
 
 	if (lends) {
-		lentdirs_lend(&hold->lent, attr->ino);
-		heldtree_getattr(hold->tree, attr->ino, attr);
+		dir_attr_leases_lend(&hold->lent, attr->ino);
+		deleg_tree_getattr(hold->tree, attr->ino, attr);
 	}
 	pthread_mutex_unlock(&hold->lock);
 	return lends;
@@ -557,7 +566,7 @@ bool holding_lend(struct hold *hold, bool renew_only, struct raftfs_attr *attr)
 
 /* --- what was lost --- */
 
-uint64_t holding_tell_from_now(struct hold *hold)
+uint64_t deleg_tell_from_now(struct deleg_state *hold)
 {
 	if (hold->commit_ns == 0)
 		return 0;
@@ -568,37 +577,37 @@ uint64_t holding_tell_from_now(struct hold *hold)
 	return told;
 }
 
-enum rfs_err holding_report(struct hold *hold, uint64_t *told, bool take)
+enum rfs_err holding_report(struct deleg_state *hold, uint64_t *told, bool take)
 {
 	if (hold->commit_ns == 0)
 		return RFS_ERR_OK;
 	pthread_mutex_lock(&hold->lock);
-	enum rfs_err err = take ? failures_take(&hold->failures, told)
-				: failures_look(&hold->failures, *told);
+	enum rfs_err err = take ? errseq_take(&hold->failures, told)
+				: errseq_look(&hold->failures, *told);
 
-	if (take && hold_take_lost(hold) > 0)
+	if (take && deleg_state_take_lost(hold) > 0)
 		err = RFS_ERR_HOLD_LOST;
 	pthread_mutex_unlock(&hold->lock);
 	return err;
 }
 
-enum rfs_err holding_may_write(struct hold *hold, const uint64_t *told)
+enum rfs_err holding_may_write(struct deleg_state *hold, const uint64_t *told)
 {
 	if (hold->commit_ns == 0)
 		return RFS_ERR_OK;
 	pthread_mutex_lock(&hold->lock);
 	enum rfs_err err = hold->lost_changes > 0
 				   ? RFS_ERR_HOLD_LOST
-				   : failures_look(&hold->failures, *told);
+				   : errseq_look(&hold->failures, *told);
 
 	pthread_mutex_unlock(&hold->lock);
 	return err;
 }
 
-uint64_t holding_take_lost(struct hold *hold)
+uint64_t deleg_take_lost(struct deleg_state *hold)
 {
 	pthread_mutex_lock(&hold->lock);
-	const uint64_t lost = hold_take_lost(hold);
+	const uint64_t lost = deleg_state_take_lost(hold);
 
 	pthread_mutex_unlock(&hold->lock);
 	return lost;

@@ -7,7 +7,7 @@
  *	outside	 by libraftfs, after all held ones are in the cluster, so that
  *		 their order stays
  *
- * Data of files that are away (heldtree.h) goes outside, too. Nobody takes a
+ * Data of files that are away (deleg_tree.h) goes outside, too. Nobody takes a
  * directory while a change of names is under way outside.
  *
  * An operation need not know of holds to be right. Every call of libraftfs
@@ -24,26 +24,26 @@
 #include "client/mount/delegation/deleg_state.h"
 
 /* cache->fs has had no call yet. */
-void holding_init(struct hold *hold, struct cache *cache, struct files *files,
-		  int64_t commit_ns);
+void deleg_init(struct deleg_state *hold, struct cache *cache,
+		struct files *files, int64_t commit_ns);
 
 /* End the present hold, and wait for that. False: changes still wait. */
-bool holding_give_up(struct hold *hold);
+bool deleg_give_up(struct deleg_state *hold);
 
 /* No more changes come: wait until all are sent. False: they were lost now. */
-bool holding_finish(struct hold *hold);
+bool deleg_finish(struct deleg_state *hold);
 
 /* Send everything, and end the hold. */
-void holding_stop(struct hold *hold);
+void deleg_stop(struct deleg_state *hold);
 
 /* A change of names or attributes. True: done, *err is the answer, *attr its
- * subject. False: do it outside, then call holding_leave(). */
-bool holding_change(struct hold *hold, const struct command *command,
-		    struct raftfs_attr *attr, enum rfs_err *err);
-void holding_leave(struct hold *hold);
+ * subject. False: do it outside, then call deleg_leave(). */
+bool deleg_change(struct deleg_state *hold, const struct command *command,
+		  struct raftfs_attr *attr, enum rfs_err *err);
+void deleg_leave(struct deleg_state *hold);
 
 /* A write. False: it goes outside; there is nothing to leave. */
-struct holding_write {
+struct deleg_write {
 	uint64_t ino;
 	bool drops_set_id;
 	uint64_t offset; /* append: does not count */
@@ -51,54 +51,56 @@ struct holding_write {
 	const void *data;
 	size_t bytes;
 };
-bool holding_write(struct hold *hold, const struct holding_write *write,
-		   enum rfs_err *err);
+bool deleg_write(struct deleg_state *hold, const struct deleg_write *write,
+		 enum rfs_err *err);
 
 /* Something that only the cluster can do is going to happen to the inode. */
-void holding_send_away(struct hold *hold, uint64_t ino);
+void deleg_send_away(struct deleg_state *hold, uint64_t ino);
 
-/* The same, and no directory is taken until holding_leave(). */
-void holding_enter(struct hold *hold, uint64_t ino);
+/* The same, and no directory is taken until deleg_leave(). */
+void deleg_enter(struct deleg_state *hold, uint64_t ino);
 
 /* The file was opened, or changed outside while it may not have been open. Call
  * before the program gets its answer: adopted attributes count no longer. */
-void holding_disown(struct hold *hold, uint64_t ino);
+void deleg_disown(struct deleg_state *hold, uint64_t ino);
 
 /* Answers from here. False: ask the cache or the cluster. */
-bool holding_lookup(struct hold *hold, uint64_t dir, const char *name,
-		    struct raftfs_attr *attr, enum rfs_err *err);
-bool holding_getattr(struct hold *hold, uint64_t ino, struct raftfs_attr *attr);
-bool holding_lacks_xattrs(struct hold *hold, uint64_t ino);
-bool holding_readlink(struct hold *hold, uint64_t ino, char **target,
-		      enum rfs_err *err);
-bool holding_read(struct hold *hold, uint64_t ino, uint64_t offset, void *data,
-		  size_t bytes, size_t *got);
-bool holding_list(struct hold *hold, uint64_t dir,
-		  void (*each)(void *ctx, const struct raftfs_entry *entry),
-		  void *ctx);
+bool deleg_lookup(struct deleg_state *hold, uint64_t dir, const char *name,
+		  struct raftfs_attr *attr, enum rfs_err *err);
+bool deleg_getattr(struct deleg_state *hold, uint64_t ino,
+		   struct raftfs_attr *attr);
+bool deleg_lacks_xattrs(struct deleg_state *hold, uint64_t ino);
+bool deleg_readlink(struct deleg_state *hold, uint64_t ino, char **target,
+		    enum rfs_err *err);
+bool deleg_read(struct deleg_state *hold, uint64_t ino, uint64_t offset,
+		void *data, size_t bytes, size_t *got);
+bool deleg_list(struct deleg_state *hold, uint64_t dir,
+		void (*each)(void *ctx, const struct raftfs_entry *entry),
+		void *ctx);
 
 /* Is the inode held, with its content here? */
-bool holding_has(struct hold *hold, uint64_t ino);
+bool deleg_has(struct deleg_state *hold, uint64_t ino);
 
-/* True: the kernel may keep *attr for LENTDIRS_SEC; it was brought up to date.
- * renew_only: for a LOOKUP (lentdirs.h). */
-bool holding_lend(struct hold *hold, bool renew_only, struct raftfs_attr *attr);
+/* True: the kernel may keep *attr for DIR_ATTR_LEASES_SEC; it was brought up to
+ * date. renew_only: for a LOOKUP (dir_attr_leases.h). */
+bool deleg_lend(struct deleg_state *hold, bool renew_only,
+		struct raftfs_attr *attr);
 
 /* Wait until everything done so far is in the cluster, or lost: to confirm it
  * to a program, call holding_report() afterwards. TIMEDOUT. */
-RFS_MUST_USE enum rfs_err holding_sync(struct hold *hold);
+RFS_MUST_USE enum rfs_err holding_sync(struct deleg_state *hold);
 
-/* Lost changes are reported as in failures.h, to each file or directory that
+/* Lost changes are reported as in errseq.h, to each file or directory that
  * was open at the time; *told is its place. take: for fsync, which also fails,
  * on any descriptor, if nobody has heard of a loss yet. After that, changes
  * work again. HOLD_LOST. */
-uint64_t holding_tell_from_now(struct hold *hold);
-RFS_MUST_USE enum rfs_err holding_report(struct hold *hold, uint64_t *told,
-					 bool take);
+uint64_t deleg_tell_from_now(struct deleg_state *hold);
+RFS_MUST_USE enum rfs_err holding_report(struct deleg_state *hold,
+					 uint64_t *told, bool take);
 /* Before each write. HOLD_LOST: an fsync of this description would fail. */
-RFS_MUST_USE enum rfs_err holding_may_write(struct hold *hold,
+RFS_MUST_USE enum rfs_err holding_may_write(struct deleg_state *hold,
 					    const uint64_t *told);
 /* How many changes were lost that neither fsync nor this call has reported. */
-uint64_t holding_take_lost(struct hold *hold);
+uint64_t deleg_take_lost(struct deleg_state *hold);
 
 #endif

@@ -17,12 +17,12 @@
 /* --- is it worth it? --- */
 
 /* The cluster must know all earlier changes, and none may be lost. */
-static bool may_take(const struct hold *hold)
+static bool may_take(const struct deleg_state *hold)
 {
 	return hold->state != HOLD_ENDING && hold->lost_changes == 0;
 }
 
-static bool is_worth(struct hold *hold, uint64_t dir)
+static bool is_worth(struct deleg_state *hold, uint64_t dir)
 {
 	struct inodes_entry *entry = inodes_lock_dir(hold->inodes, dir);
 
@@ -45,16 +45,16 @@ static bool is_worth(struct hold *hold, uint64_t dir)
 	       raftfs_keeps_files(hold->fs);
 }
 
-static bool is_held(struct hold *hold, uint64_t dir)
+static bool is_held(struct deleg_state *hold, uint64_t dir)
 {
 	uint64_t change;
 
 	return hold->state == HOLD_ACTIVE &&
-	       heldtree_place(hold->tree, dir, &change) == HELDTREE_HERE;
+	       deleg_tree_place(hold->tree, dir, &change) == DELEG_TREE_HERE;
 }
 
 /* The directory whose hold would make such changes local; 0: none. */
-static uint64_t dir_of(struct hold *hold, const struct command *command)
+static uint64_t dir_of(struct deleg_state *hold, const struct command *command)
 {
 	if (command->op <= COMMAND_RENAME)
 		return command->ino;
@@ -73,14 +73,15 @@ static uint64_t dir_of(struct hold *hold, const struct command *command)
 	return dir;
 }
 
-uint64_t taking_choose(struct hold *hold, const struct command *command)
+uint64_t deleg_acquire_choose(struct deleg_state *hold,
+			      const struct command *command)
 {
 	const uint64_t dir = dir_of(hold, command);
 
 	return dir != 0 && !is_held(hold, dir) && is_worth(hold, dir) ? dir : 0;
 }
 
-static void refuse(struct hold *hold, uint64_t dir)
+static void refuse(struct deleg_state *hold, uint64_t dir)
 {
 	struct inodes_entry *entry = inodes_lock_dir(hold->inodes, dir);
 
@@ -96,13 +97,13 @@ static void refuse(struct hold *hold, uint64_t dir)
 struct taking {
 	uint64_t number; /* of the hold */
 	uint64_t first;	 /* inode number, of a new hold */
-	struct holdlease lease;
+	struct deleg_lease lease;
 	struct raftfs_attr dir;
 	struct raftfs_page pages[PAGES_MAX];
 	size_t count;
 };
 
-static enum rfs_err read_names(struct hold *hold, struct taking *taking)
+static enum rfs_err read_names(struct deleg_state *hold, struct taking *taking)
 {
 	uint64_t cookie = 0;
 	bool end = taking->dir.size == 0;
@@ -126,44 +127,46 @@ static enum rfs_err read_names(struct hold *hold, struct taking *taking)
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err ask(struct hold *hold, uint64_t dir, struct taking *taking)
+static enum rfs_err ask(struct deleg_state *hold, uint64_t dir,
+			struct taking *taking)
 {
 	const bool is_new = taking->number == 0;
 
-	taking->lease.start = holdlease_now();
+	taking->lease.start = deleg_lease_now();
 	enum rfs_err err =
 		holdcalls_take(hold->fs, dir, &taking->number, &taking->dir);
 
-	taking->lease.whole_ns = holds_lease_ns(holdcalls_session_ns(hold->fs));
+	taking->lease.whole_ns =
+		delegations_lease_ns(holdcalls_session_ns(hold->fs));
 	if (err == RFS_ERR_OK && is_new)
 		err = holdcalls_numbers(hold->fs, taking->number, HOLD_NUMBERS,
 					&taking->first);
 	return err == RFS_ERR_OK ? read_names(hold, taking) : err;
 }
 
-static void add(struct heldtree *tree, const struct taking *taking)
+static void add(struct deleg_tree *tree, const struct taking *taking)
 {
-	heldtree_add_dir(tree, &taking->dir);
+	deleg_tree_add_dir(tree, &taking->dir);
 	for (size_t p = 0; p < taking->count; p++)
 		for (size_t i = 0; i < taking->pages[p].count; i++)
-			heldtree_add_name(tree, taking->dir.ino,
-					  &taking->pages[p].entries[i]);
+			deleg_tree_add_name(tree, taking->dir.ino,
+					    &taking->pages[p].entries[i]);
 }
 
-static bool begin(struct hold *hold, const struct taking *taking)
+static bool begin(struct deleg_state *hold, const struct taking *taking)
 {
 	const uint64_t session = raftfs_session(hold->fs);
-	struct heldtree *tree = heldtree_new(hold->change);
+	struct deleg_tree *tree = deleg_tree_new(hold->change);
 
 	if (tree == NULL)
 		return false;
 	if (session == 0 || hold->fs->channel.node_stops ||
 	    taking->number <= hold->returned ||
 	    !outbox_init(&hold->outbox, session)) {
-		heldtree_free(tree);
+		deleg_tree_free(tree);
 		return false;
 	}
-	hold_begin(hold, taking->number, tree, &taking->lease);
+	deleg_state_begin(hold, taking->number, tree, &taking->lease);
 	if (hold->ts_ns < taking->dir.ctime_ns)
 		hold->ts_ns = taking->dir.ctime_ns;
 	hold->next_ino = taking->first;
@@ -172,7 +175,7 @@ static bool begin(struct hold *hold, const struct taking *taking)
 }
 
 /* Under the lock. */
-static bool enter(struct hold *hold, const struct taking *taking)
+static bool enter(struct deleg_state *hold, const struct taking *taking)
 {
 	if (hold->state == HOLD_NONE && taking->first != 0 &&
 	    !begin(hold, taking))
@@ -180,12 +183,12 @@ static bool enter(struct hold *hold, const struct taking *taking)
 	if (hold->state != HOLD_ACTIVE || hold->number != taking->number)
 		return false;
 	add(hold->tree, taking);
-	if (heldtree_is_broken(hold->tree))
-		hold_begin_end(hold);
+	if (deleg_tree_is_broken(hold->tree))
+		deleg_state_begin_end(hold);
 	return hold->state == HOLD_ACTIVE;
 }
 
-static bool take(struct hold *hold, uint64_t dir)
+static bool take(struct deleg_state *hold, uint64_t dir)
 {
 	struct taking taking = {.count = 0};
 
@@ -207,7 +210,7 @@ static bool take(struct hold *hold, uint64_t dir)
 	for (size_t p = 0; p < taking.count; p++)
 		raftfs_page_free(&taking.pages[p]);
 	if (!taken && is_new && taking.number != 0)
-		sending_give_back(hold, taking.number, 0);
+		deleg_flush_give_back(hold, taking.number, 0);
 	if (err != RFS_ERR_OK)
 		log_debug("directory %llu cannot be held: %s",
 			  (unsigned long long)dir, rfs_err_text(err));
@@ -216,17 +219,17 @@ static bool take(struct hold *hold, uint64_t dir)
 	return taken;
 }
 
-bool taking_take(struct hold *hold, uint64_t dir)
+bool deleg_acquire_take(struct deleg_state *hold, uint64_t dir)
 {
 	pthread_rwlock_wrlock(&hold->outside);
-	sending_start(hold);
+	deleg_flush_start(hold);
 	bool taken = take(hold, dir);
 
 	pthread_rwlock_unlock(&hold->outside);
 	return taken;
 }
 
-void taking_numbers(struct hold *hold)
+void deleg_acquire_numbers(struct deleg_state *hold)
 {
 	uint64_t first;
 
@@ -242,7 +245,7 @@ void taking_numbers(struct hold *hold)
 		hold->next_ino = first;
 		hold->end_ino = first + HOLD_NUMBERS;
 	} else if (hold->number == number) {
-		hold_begin_end(hold);
+		deleg_state_begin_end(hold);
 	}
 	pthread_mutex_unlock(&hold->lock);
 }

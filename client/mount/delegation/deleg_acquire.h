@@ -6,13 +6,14 @@
 
 /* Under the lock: this change is about to go outside. Returns the directory
  * that should be held first; 0: none. */
-uint64_t taking_choose(struct hold *hold, const struct command *command);
+uint64_t deleg_acquire_choose(struct deleg_state *hold,
+			      const struct command *command);
 
 /* Without locks. False: it is not held. Waits for changes under way outside,
  * and for the cluster; for no other client. */
-bool taking_take(struct hold *hold, uint64_t dir);
+bool deleg_acquire_take(struct deleg_state *hold, uint64_t dir);
 
 /* Without locks: more inode numbers, or the end of the hold. */
-void taking_numbers(struct hold *hold);
+void deleg_acquire_numbers(struct deleg_state *hold);
 
 #endif

@@ -18,7 +18,7 @@
 
 /* --- sending --- */
 
-static bool must_send_all(const struct hold *hold, int64_t now_ns)
+static bool must_send_all(const struct deleg_state *hold, int64_t now_ns)
 {
 	const int64_t since_ns = outbox_since(&hold->outbox);
 
@@ -43,7 +43,8 @@ static bool is_no_answer(enum rfs_err err)
 	}
 }
 
-static void sent(struct hold *hold, const struct outbatch *batch, bool ended)
+static void sent(struct deleg_state *hold, const struct outbatch *batch,
+		 bool ended)
 {
 	hold->lease.start = hold->asked;
 	hold->asked.raw_ns = 0;
@@ -54,14 +55,15 @@ static void sent(struct hold *hold, const struct outbatch *batch, bool ended)
 	}
 	if (outbox_is_empty(&hold->outbox)) {
 		hold->committed = hold->change;
-		heldtree_settled(hold->tree);
+		deleg_tree_settled(hold->tree);
 	}
 	if (ended)
-		hold_end(hold);
+		deleg_state_end(hold);
 	pthread_cond_broadcast(&hold->changed);
 }
 
-void sending_give_back(struct hold *hold, uint64_t number, uint64_t done)
+void deleg_flush_give_back(struct deleg_state *hold, uint64_t number,
+			   uint64_t done)
 {
 	const struct holdcalls_batch nothing = {
 		.hold = number, .done = done, .end = true};
@@ -73,33 +75,34 @@ void sending_give_back(struct hold *hold, uint64_t number, uint64_t done)
 }
 
 /* The cluster keeps a hold whose batch has failed until it is given back. */
-static void lose(struct hold *hold, enum rfs_err err)
+static void lose(struct deleg_state *hold, enum rfs_err err)
 {
 	const uint64_t number = hold->number;
 	const uint64_t done = hold->done;
 
-	hold_lose(hold, err);
+	deleg_state_lose(hold, err);
 	pthread_mutex_unlock(&hold->lock);
 	if (hold->lost != NULL)
 		hold->lost(hold->lost_ctx);
-	sending_give_back(hold, number, done);
+	deleg_flush_give_back(hold, number, done);
 	pthread_mutex_lock(&hold->lock);
 }
 
 /* If a last batch gets no answer, its repetition finds no hold, and its changes
  * count as lost. So the end goes separately when the cluster is slow. */
-static bool ends_with(const struct hold *hold, const struct outbatch *batch)
+static bool ends_with(const struct deleg_state *hold,
+		      const struct outbatch *batch)
 {
 	return hold->state == HOLD_ENDING &&
 	       (batch == NULL ||
 		(batch->next == NULL && hold->asked.raw_ns == 0 &&
-		 holdlease_is_valid(&hold->lease)));
+		 deleg_lease_is_valid(&hold->lease)));
 }
 
 /* Sent again as it is until there is an answer: the cluster knows what it has
  * had. Any attempt may be the one that counted, so the lease begins with the
  * first. NULL: the hold only ends, or its lease is renewed. */
-static void send_batch(struct hold *hold, const struct outbatch *batch)
+static void send_batch(struct deleg_state *hold, const struct outbatch *batch)
 {
 	const struct holdcalls_batch request = {
 		.hold = hold->number,
@@ -111,39 +114,39 @@ static void send_batch(struct hold *hold, const struct outbatch *batch)
 	bool full;
 
 	if (hold->asked.raw_ns == 0)
-		hold->asked = holdlease_now();
+		hold->asked = deleg_lease_now();
 	pthread_mutex_unlock(&hold->lock);
 	enum rfs_err err = holdcalls_send(hold->fs, &request, &full);
 
 	pthread_mutex_lock(&hold->lock);
 	if (full)
-		hold_pause(hold, PAUSE_MAX_NS);
+		deleg_state_pause(hold, PAUSE_MAX_NS);
 	if (err == RFS_ERR_OK)
 		sent(hold, batch, request.end);
 	else if (!is_no_answer(err) || hold->stopping)
 		lose(hold, err);
 	else
-		(void)hold_wait(hold, clock_raw_ns() + AGAIN_NS);
+		(void)deleg_state_wait(hold, clock_raw_ns() + AGAIN_NS);
 }
 
 /* When something may be due again. */
-static int64_t next_ns(const struct hold *hold, int64_t now_ns)
+static int64_t next_ns(const struct deleg_state *hold, int64_t now_ns)
 {
 	const int64_t since_ns = outbox_since(&hold->outbox);
 	const int64_t send_ns =
 		(since_ns != 0 ? since_ns : now_ns) + hold->commit_ns / 2;
-	const int64_t renew_ns = holdlease_due_ns(&hold->lease);
+	const int64_t renew_ns = deleg_lease_due_ns(&hold->lease);
 
 	return send_ns < renew_ns ? send_ns : renew_ns;
 }
 
-static bool is_over(const struct hold *hold, int64_t now_ns)
+static bool is_over(const struct deleg_state *hold, int64_t now_ns)
 {
 	return hold->stopping || now_ns - hold->used_raw_ns > IDLE_NS ||
-	       heldtree_bytes(hold->tree) > TREE_BYTES_MAX;
+	       deleg_tree_bytes(hold->tree) > TREE_BYTES_MAX;
 }
 
-static void turn(struct hold *hold)
+static void turn(struct deleg_state *hold)
 {
 	const int64_t now_ns = clock_raw_ns();
 
@@ -151,8 +154,8 @@ static void turn(struct hold *hold)
 		pthread_cond_wait(&hold->changed, &hold->lock);
 		return;
 	}
-	if (hold_is_active(hold) && is_over(hold, now_ns))
-		hold_begin_end(hold);
+	if (deleg_state_is_active(hold) && is_over(hold, now_ns))
+		deleg_state_begin_end(hold);
 	const struct outbatch *batch =
 		outbox_next(&hold->outbox, must_send_all(hold, now_ns));
 
@@ -160,16 +163,17 @@ static void turn(struct hold *hold)
 	    (hold->state == HOLD_ENDING && outbox_is_empty(&hold->outbox)))
 		send_batch(hold, batch);
 	else if (hold->state == HOLD_ENDING || outbox_has_begun(&hold->outbox))
-		(void)hold_wait(hold, now_ns + AGAIN_NS); /* out of memory */
-	else if (now_ns >= holdlease_due_ns(&hold->lease))
+		(void)deleg_state_wait(hold,
+				       now_ns + AGAIN_NS); /* out of memory */
+	else if (now_ns >= deleg_lease_due_ns(&hold->lease))
 		send_batch(hold, NULL);
 	else
-		(void)hold_wait(hold, next_ns(hold, now_ns));
+		(void)deleg_state_wait(hold, next_ns(hold, now_ns));
 }
 
 static void *run_sender(void *arg)
 {
-	struct hold *hold = arg;
+	struct deleg_state *hold = arg;
 
 	pthread_mutex_lock(&hold->lock);
 	while (!hold->stopping || hold->state != HOLD_NONE)
@@ -181,7 +185,7 @@ static void *run_sender(void *arg)
 /* --- being asked for it --- */
 
 /* Each recall soon after a hold began doubles the pause before the next one. */
-static void give_up(struct hold *hold, uint64_t number)
+static void give_up(struct deleg_state *hold, uint64_t number)
 {
 	const int64_t now_ns = clock_raw_ns();
 
@@ -190,7 +194,7 @@ static void give_up(struct hold *hold, uint64_t number)
 		if (hold->returned < number)
 			hold->returned = number;
 		pthread_mutex_unlock(&hold->lock);
-		sending_give_back(hold, number, 0);
+		deleg_flush_give_back(hold, number, 0);
 		pthread_mutex_lock(&hold->lock);
 		return;
 	}
@@ -201,12 +205,12 @@ static void give_up(struct hold *hold, uint64_t number)
 		hold->pause_ns = PAUSE_MIN_NS;
 	if (hold->pause_ns > PAUSE_MAX_NS)
 		hold->pause_ns = PAUSE_MAX_NS;
-	hold_pause(hold, hold->pause_ns);
+	deleg_state_pause(hold, hold->pause_ns);
 }
 
 static void *run_listener(void *arg)
 {
-	struct hold *hold = arg;
+	struct deleg_state *hold = arg;
 	uint64_t number;
 
 	pthread_mutex_lock(&hold->lock);
@@ -228,7 +232,7 @@ static void *run_listener(void *arg)
 	return NULL;
 }
 
-void sending_start(struct hold *hold)
+void deleg_flush_start(struct deleg_state *hold)
 {
 	if (hold->started)
 		return;
@@ -237,7 +241,7 @@ void sending_start(struct hold *hold)
 	hold->started = true;
 }
 
-void sending_stop(struct hold *hold)
+void deleg_flush_stop(struct deleg_state *hold)
 {
 	pthread_mutex_lock(&hold->lock);
 	hold->stopping = true;

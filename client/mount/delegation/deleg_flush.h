@@ -7,12 +7,13 @@
 #include "client/mount/delegation/deleg_state.h"
 
 /* Not before fork(2). Again does no harm. */
-void sending_start(struct hold *hold);
+void deleg_flush_start(struct deleg_state *hold);
 
 /* End a hold that nothing is known of here. done: parts that it has had. */
-void sending_give_back(struct hold *hold, uint64_t number, uint64_t done);
+void deleg_flush_give_back(struct deleg_state *hold, uint64_t number,
+			   uint64_t done);
 
 /* Send everything, end the hold, and the threads. */
-void sending_stop(struct hold *hold);
+void deleg_flush_stop(struct deleg_state *hold);
 
 #endif

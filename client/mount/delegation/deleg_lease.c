@@ -6,26 +6,26 @@
 /* The rest of the lease is the time for an election, or for a slow disk. */
 #define RENEW_AFTER_PART 3
 
-struct holdlease_start holdlease_now(void)
+struct deleg_lease_start deleg_lease_now(void)
 {
 	const int64_t slept_ns = clock_slept_ns();
 
-	return (struct holdlease_start){.raw_ns = clock_raw_ns(),
-					.slept_ns = slept_ns};
+	return (struct deleg_lease_start){.raw_ns = clock_raw_ns(),
+					  .slept_ns = slept_ns};
 }
 
-bool holdlease_is_valid(const struct holdlease *lease)
+bool deleg_lease_is_valid(const struct deleg_lease *lease)
 {
-	return clock_raw_ns() < holdlease_end_ns(lease) &&
+	return clock_raw_ns() < deleg_lease_end_ns(lease) &&
 	       !clock_slept_since(lease->start.slept_ns);
 }
 
-int64_t holdlease_due_ns(const struct holdlease *lease)
+int64_t deleg_lease_due_ns(const struct deleg_lease *lease)
 {
 	return lease->start.raw_ns + lease->whole_ns / RENEW_AFTER_PART;
 }
 
-int64_t holdlease_end_ns(const struct holdlease *lease)
+int64_t deleg_lease_end_ns(const struct deleg_lease *lease)
 {
 	return lease->start.raw_ns + lease->whole_ns;
 }

@@ -9,24 +9,24 @@
 #include <stdint.h>
 
 /* An instant before a request. The raw clock stands still during a suspend. */
-struct holdlease_start {
+struct deleg_lease_start {
 	int64_t raw_ns;
 	int64_t slept_ns; /* clock_slept_ns() */
 };
 
-struct holdlease {
-	struct holdlease_start start; /* of the last request that succeeded */
-	int64_t whole_ns;	      /* holds_lease_ns() */
+struct deleg_lease {
+	struct deleg_lease_start start; /* of the last request that succeeded */
+	int64_t whole_ns;		/* delegations_lease_ns() */
 };
 
-struct holdlease_start holdlease_now(void);
+struct deleg_lease_start deleg_lease_now(void);
 
 /* Call after the program's request has come, and before its answer is chosen.
  */
-bool holdlease_is_valid(const struct holdlease *lease);
+bool deleg_lease_is_valid(const struct deleg_lease *lease);
 
 /* When to renew it, and when it ends without that; on the raw clock. */
-int64_t holdlease_due_ns(const struct holdlease *lease);
-int64_t holdlease_end_ns(const struct holdlease *lease);
+int64_t deleg_lease_due_ns(const struct deleg_lease *lease);
+int64_t deleg_lease_end_ns(const struct deleg_lease *lease);
 
 #endif

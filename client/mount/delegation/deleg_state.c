@@ -8,13 +8,13 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
-void hold_init(struct hold *hold, struct cache *cache, struct files *files,
-	       int64_t commit_ns)
+void deleg_state_init(struct deleg_state *hold, struct cache *cache,
+		      struct files *files, int64_t commit_ns)
 {
 	pthread_rwlockattr_t fair;
 	pthread_condattr_t by_uptime;
 
-	*hold = (struct hold){
+	*hold = (struct deleg_state){
 		.fs = cache->fs,
 		.cache = cache,
 		.files = files,
@@ -31,55 +31,56 @@ void hold_init(struct hold *hold, struct cache *cache, struct files *files,
 	pthread_rwlock_init(&hold->outside, &fair);
 }
 
-bool hold_wait(struct hold *hold, int64_t deadline_raw_ns)
+bool deleg_state_wait(struct deleg_state *hold, int64_t deadline_raw_ns)
 {
 	return condwait_until(&hold->changed, &hold->lock, deadline_raw_ns);
 }
 
-bool hold_is_active(struct hold *hold)
+bool deleg_state_is_active(struct deleg_state *hold)
 {
-	if (hold->state == HOLD_ACTIVE && !holdlease_is_valid(&hold->lease)) {
+	if (hold->state == HOLD_ACTIVE && !deleg_lease_is_valid(&hold->lease)) {
 		log_warn("the cluster has not confirmed this mount's hold in "
 			 "time: programs now wait for the cluster");
-		hold_begin_end(hold);
+		deleg_state_begin_end(hold);
 	}
 	return hold->state == HOLD_ACTIVE;
 }
 
 /* A tree that ends may be broken, so then every change counts. */
-uint64_t hold_change_of(struct hold *hold, uint64_t ino)
+uint64_t deleg_state_change_of(struct deleg_state *hold, uint64_t ino)
 {
 	uint64_t change;
 
-	if (hold_is_settled(hold, hold->change) || hold->state != HOLD_ACTIVE ||
-	    heldtree_place(hold->tree, ino, &change) == HELDTREE_HERE)
+	if (deleg_state_is_settled(hold, hold->change) ||
+	    hold->state != HOLD_ACTIVE ||
+	    deleg_tree_place(hold->tree, ino, &change) == DELEG_TREE_HERE)
 		return hold->change;
 	return change;
 }
 
-bool hold_is_settled(const struct hold *hold, uint64_t change)
+bool deleg_state_is_settled(const struct deleg_state *hold, uint64_t change)
 {
 	return hold->committed >= change || outbox_is_empty(&hold->outbox);
 }
 
-enum rfs_err hold_settle(struct hold *hold, uint64_t change,
+enum rfs_err hold_settle(struct deleg_state *hold, uint64_t change,
 			 int64_t deadline_raw_ns)
 {
 	if (change > hold->change)
 		change = hold->change;
-	if (hold_is_settled(hold, change))
+	if (deleg_state_is_settled(hold, change))
 		return RFS_ERR_OK;
 	if (hold->wanted < change)
 		hold->wanted = change;
 	pthread_cond_broadcast(&hold->changed);
-	while (!hold_is_settled(hold, change))
-		if (!hold_wait(hold, deadline_raw_ns))
+	while (!deleg_state_is_settled(hold, change))
+		if (!deleg_state_wait(hold, deadline_raw_ns))
 			return RFS_ERR_TIMEDOUT;
 	return RFS_ERR_OK;
 }
 
-void hold_begin(struct hold *hold, uint64_t number, struct heldtree *tree,
-		const struct holdlease *lease)
+void deleg_state_begin(struct deleg_state *hold, uint64_t number,
+		       struct deleg_tree *tree, const struct deleg_lease *lease)
 {
 	hold->state = HOLD_ACTIVE;
 	hold->number = number;
@@ -92,27 +93,27 @@ void hold_begin(struct hold *hold, uint64_t number, struct heldtree *tree,
 	pthread_cond_broadcast(&hold->changed);
 }
 
-void hold_begin_end(struct hold *hold)
+void deleg_state_begin_end(struct deleg_state *hold)
 {
 	if (hold->state != HOLD_ACTIVE)
 		return;
 	hold->state = HOLD_ENDING;
 	/* A mount that stops has no kernel to tell. */
 	if (!hold->stopping)
-		lentdirs_take_back(&hold->lent);
+		dir_attr_leases_take_back(&hold->lent);
 	pthread_cond_broadcast(&hold->changed);
 }
 
-void hold_pause(struct hold *hold, int64_t pause_ns)
+void deleg_state_pause(struct deleg_state *hold, int64_t pause_ns)
 {
 	hold->not_before_ns = clock_raw_ns() + pause_ns;
-	hold_begin_end(hold);
+	deleg_state_begin_end(hold);
 }
 
 /* Change numbers go on, so that nobody waits for one of an earlier hold. */
-void hold_end(struct hold *hold)
+void deleg_state_end(struct deleg_state *hold)
 {
-	heldtree_free(hold->tree);
+	deleg_tree_free(hold->tree);
 	hold->tree = NULL;
 	outbox_fini(&hold->outbox);
 	hold->committed = hold->change;
@@ -121,12 +122,12 @@ void hold_end(struct hold *hold)
 	pthread_cond_broadcast(&hold->changed);
 }
 
-void hold_lose(struct hold *hold, enum rfs_err err)
+void deleg_state_lose(struct deleg_state *hold, enum rfs_err err)
 {
 	if (hold->state == HOLD_NONE)
 		return;
 	if (!outbox_is_empty(&hold->outbox)) {
-		failures_add(&hold->failures, RFS_ERR_HOLD_LOST);
+		errseq_add(&hold->failures, RFS_ERR_HOLD_LOST);
 		hold->lost_changes += outbox_count(&hold->outbox);
 		log_error("the cluster does not take changes that programs "
 			  "made here within the last seconds: they are lost: "
@@ -136,11 +137,11 @@ void hold_lose(struct hold *hold, enum rfs_err err)
 			  rfs_err_text(err),
 			  (unsigned long long)outbox_count(&hold->outbox));
 	}
-	hold_begin_end(hold);
-	hold_end(hold);
+	deleg_state_begin_end(hold);
+	deleg_state_end(hold);
 }
 
-uint64_t hold_take_lost(struct hold *hold)
+uint64_t deleg_state_take_lost(struct deleg_state *hold)
 {
 	const uint64_t lost = hold->lost_changes;
 

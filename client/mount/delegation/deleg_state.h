@@ -1,6 +1,7 @@
-/* The directories and files that this mount holds (storaged/core/session/delegations.h), and
- * the changes that the cluster does not know yet. holding.h explains the whole;
- * this is the state that its parts share.
+/* The directories and files that this mount holds
+ * (storaged/core/session/delegations.h), and the changes that the cluster does
+ * not know yet. deleg.h explains the whole; this is the state that its parts
+ * share.
  *
  *	         second change in a directory
  *	NONE ------------------------------------> ACTIVE
@@ -27,9 +28,9 @@
 
 #define HOLD_NUMBERS 4096u /* inode numbers asked for at a time */
 
-enum hold_state { HOLD_NONE = 0, HOLD_ACTIVE, HOLD_ENDING };
+enum deleg_state_state { HOLD_NONE = 0, HOLD_ACTIVE, HOLD_ENDING };
 
-struct hold {
+struct deleg_state {
 	struct raftfs *fs;
 	struct cache *cache;
 	struct files *files;
@@ -42,15 +43,15 @@ struct hold {
 	pthread_rwlock_t outside; /* changes of names outside; taking: writer */
 	pthread_mutex_t lock;	  /* the rest */
 	pthread_cond_t changed;
-	enum hold_state state;
+	enum deleg_state_state state;
 	uint64_t number;   /* of the hold */
 	uint64_t returned; /* no hold up to this number may begin here */
-	struct holdlease lease;
+	struct deleg_lease lease;
 	/* Before the first attempt with the batch that has no answer yet. */
-	struct holdlease_start asked; /* raw_ns 0: there is none */
-	struct heldtree *tree;
+	struct deleg_lease_start asked; /* raw_ns 0: there is none */
+	struct deleg_tree *tree;
 	struct outbox outbox;
-	struct lentdirs lent;
+	struct dir_attr_leases lent;
 	uint64_t done;	    /* parts that the cluster has had */
 	uint64_t change;    /* the last one made here */
 	uint64_t committed; /* the last one that is in the cluster */
@@ -60,10 +61,10 @@ struct hold {
 	int64_t ts_ns; /* of the last change */
 	int64_t taken_raw_ns;
 	int64_t used_raw_ns;
-	struct failures failures;
+	struct errseq failures;
 	/* Not reported yet. Meanwhile there is no hold, and no change (H9). */
 	uint64_t lost_changes;
-	uint64_t disowned_count; /* calls of holding_disown() */
+	uint64_t disowned_count; /* calls of deleg_disown() */
 
 	int64_t pause_ns; /* after a recall; doubles */
 	int64_t not_before_ns;
@@ -75,38 +76,39 @@ struct hold {
 	pthread_t listener;
 };
 
-void hold_init(struct hold *hold, struct cache *cache, struct files *files,
-	       int64_t commit_ns);
+void deleg_state_init(struct deleg_state *hold, struct cache *cache,
+		      struct files *files, int64_t commit_ns);
 
 /* The rest is under the lock. */
 
 /* Until something changes. False: the time is over. */
-bool hold_wait(struct hold *hold, int64_t deadline_raw_ns);
+bool deleg_state_wait(struct deleg_state *hold, int64_t deadline_raw_ns);
 
 /* May a program be answered from the tree now? Every use of the tree for a
  * program asks this first. A hold whose lease is over begins to end here. */
-bool hold_is_active(struct hold *hold);
+bool deleg_state_is_active(struct deleg_state *hold);
 
 /* The last change that the cluster needs to answer about this inode. */
-uint64_t hold_change_of(struct hold *hold, uint64_t ino);
+uint64_t deleg_state_change_of(struct deleg_state *hold, uint64_t ino);
 
 /* Are all changes up to this one in the cluster, or lost? */
-bool hold_is_settled(const struct hold *hold, uint64_t change);
+bool deleg_state_is_settled(const struct deleg_state *hold, uint64_t change);
 
 /* Have them sent, and wait for that. TIMEDOUT. */
-RFS_MUST_USE enum rfs_err hold_settle(struct hold *hold, uint64_t change,
+RFS_MUST_USE enum rfs_err hold_settle(struct deleg_state *hold, uint64_t change,
 				      int64_t deadline_raw_ns);
 
-void hold_begin(struct hold *hold, uint64_t number, struct heldtree *tree,
-		const struct holdlease *lease);
-void hold_begin_end(struct hold *hold);
+void deleg_state_begin(struct deleg_state *hold, uint64_t number,
+		       struct deleg_tree *tree,
+		       const struct deleg_lease *lease);
+void deleg_state_begin_end(struct deleg_state *hold);
 /* The same, and there is none for so long. */
-void hold_pause(struct hold *hold, int64_t pause_ns);
+void deleg_state_pause(struct deleg_state *hold, int64_t pause_ns);
 /* Everything is in the cluster, and the hold has ended. */
-void hold_end(struct hold *hold);
+void deleg_state_end(struct deleg_state *hold);
 /* It is lost, with everything that was not sent. */
-void hold_lose(struct hold *hold, enum rfs_err err);
+void deleg_state_lose(struct deleg_state *hold, enum rfs_err err);
 /* A program hears of the lost changes: returns their number. */
-uint64_t hold_take_lost(struct hold *hold);
+uint64_t deleg_state_take_lost(struct deleg_state *hold);
 
 #endif

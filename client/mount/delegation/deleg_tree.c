@@ -18,8 +18,8 @@
 #define GONE_MAX 4096u
 #define ANY	 ((struct bytes){(const uint8_t *)"?", 1})
 
-struct heldtree {
-	struct heldkv *store;
+struct deleg_tree {
+	struct memtable *store;
 	struct kv kv;
 	struct freed freed;
 	uint64_t changes;
@@ -33,44 +33,44 @@ struct adopted {
 	uint64_t block_count;
 };
 
-struct heldtree *heldtree_new(uint64_t changes)
+struct deleg_tree *deleg_tree_new(uint64_t changes)
 {
-	struct heldtree *tree = calloc(1, sizeof(*tree));
+	struct deleg_tree *tree = calloc(1, sizeof(*tree));
 
 	if (tree == NULL)
 		return NULL;
-	tree->store = heldkv_new();
+	tree->store = memtable_new();
 	if (tree->store == NULL) {
 		free(tree);
 		return NULL;
 	}
-	tree->kv = heldkv_open(tree->store);
+	tree->kv = memtable_open(tree->store);
 	tree->changes = changes;
 	return tree;
 }
 
-void heldtree_free(struct heldtree *tree)
+void deleg_tree_free(struct deleg_tree *tree)
 {
 	if (tree == NULL)
 		return;
-	heldkv_free(tree->store);
+	memtable_free(tree->store);
 	free(tree->freed.chunks);
 	free(tree);
 }
 
-size_t heldtree_bytes(const struct heldtree *tree)
+size_t deleg_tree_bytes(const struct deleg_tree *tree)
 {
-	return heldkv_bytes(tree->store);
+	return memtable_bytes(tree->store);
 }
 
-bool heldtree_is_broken(const struct heldtree *tree)
+bool deleg_tree_is_broken(const struct deleg_tree *tree)
 {
 	return tree->kv.failed != RFS_ERR_OK;
 }
 
 /* --- away --- */
 
-static bool away_since(struct heldtree *tree, uint64_t ino, uint64_t *change)
+static bool away_since(struct deleg_tree *tree, uint64_t ino, uint64_t *change)
 {
 	struct bytes value;
 	struct reader r;
@@ -84,7 +84,7 @@ static bool away_since(struct heldtree *tree, uint64_t ino, uint64_t *change)
 	return true;
 }
 
-static void put_away(struct heldtree *tree, uint64_t ino, uint64_t change)
+static void put_away(struct deleg_tree *tree, uint64_t ino, uint64_t change)
 {
 	uint8_t image[8];
 	struct writer w;
@@ -96,30 +96,30 @@ static void put_away(struct heldtree *tree, uint64_t ino, uint64_t change)
 	       (struct bytes){image, sizeof(image)});
 }
 
-void heldtree_send_away(struct heldtree *tree, uint64_t ino)
+void deleg_tree_send_away(struct deleg_tree *tree, uint64_t ino)
 {
-	heldtree_disown(tree, ino);
+	deleg_tree_disown(tree, ino);
 	put_away(tree, ino, tree->changes);
 }
 
-static bool exists(struct heldtree *tree, uint64_t ino)
+static bool exists(struct deleg_tree *tree, uint64_t ino)
 {
 	struct inode inode;
 
 	return inode_load(&tree->kv, ino, &inode) == RFS_ERR_OK;
 }
 
-enum heldtree_place heldtree_place(struct heldtree *tree, uint64_t ino,
-				   uint64_t *change)
+enum deleg_tree_place deleg_tree_place(struct deleg_tree *tree, uint64_t ino,
+				       uint64_t *change)
 {
 	*change = 0;
 	if (away_since(tree, ino, change))
-		return HELDTREE_AWAY;
-	return exists(tree, ino) ? HELDTREE_HERE : HELDTREE_OUTSIDE;
+		return DELEG_TREE_AWAY;
+	return exists(tree, ino) ? DELEG_TREE_HERE : DELEG_TREE_OUTSIDE;
 }
 
 /* A program that has a removed file open continues with it in the cluster. */
-static void note_changed(struct heldtree *tree, uint64_t ino)
+static void note_changed(struct deleg_tree *tree, uint64_t ino)
 {
 	uint64_t since;
 	bool away = away_since(tree, ino, &since);
@@ -128,11 +128,11 @@ static void note_changed(struct heldtree *tree, uint64_t ino)
 	if (away || gone)
 		put_away(tree, ino, tree->changes);
 	if (away && gone)
-		heldtree_disown(tree, ino);
+		deleg_tree_disown(tree, ino);
 	tree->gone += gone && !away;
 }
 
-void heldtree_settled(struct heldtree *tree)
+void deleg_tree_settled(struct deleg_tree *tree)
 {
 	uint64_t ino = 0;
 	uint64_t since;
@@ -151,7 +151,7 @@ void heldtree_settled(struct heldtree *tree)
 
 /* --- adopting --- */
 
-void heldtree_adopt(struct heldtree *tree, const struct raftfs_attr *attr)
+void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr)
 {
 	const struct adopted adopted = {attr->size, attr->blocks};
 	struct inode inode;
@@ -172,7 +172,7 @@ void heldtree_adopt(struct heldtree *tree, const struct raftfs_attr *attr)
 	       (struct bytes){(const uint8_t *)&adopted, sizeof(adopted)});
 }
 
-static bool find_adopted(struct heldtree *tree, uint64_t ino,
+static bool find_adopted(struct deleg_tree *tree, uint64_t ino,
 			 struct adopted *adopted)
 {
 	struct bytes value;
@@ -185,18 +185,18 @@ static bool find_adopted(struct heldtree *tree, uint64_t ino,
 	return true;
 }
 
-bool heldtree_is_adopted(struct heldtree *tree, uint64_t ino)
+bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino)
 {
 	struct adopted adopted;
 
 	return find_adopted(tree, ino, &adopted);
 }
 
-void heldtree_disown(struct heldtree *tree, uint64_t ino)
+void deleg_tree_disown(struct deleg_tree *tree, uint64_t ino)
 {
 	struct key key;
 
-	if (heldtree_is_adopted(tree, ino))
+	if (deleg_tree_is_adopted(tree, ino))
 		kv_del(&tree->kv, key_number(&key, KEY_ADOPTED, ino));
 }
 
@@ -215,12 +215,12 @@ static struct inode inode_of(const struct raftfs_attr *attr)
 		.mtime_ns = attr->mtime_ns,
 		.ctime_ns = attr->ctime_ns,
 		.version = attr->version,
-		.parent = INODE_ROOT, /* heldtree_judge() sees to it */
+		.parent = INODE_ROOT, /* deleg_tree_judge() sees to it */
 		.map = attr->ino,
 	};
 }
 
-void heldtree_add_dir(struct heldtree *tree, const struct raftfs_attr *dir)
+void deleg_tree_add_dir(struct deleg_tree *tree, const struct raftfs_attr *dir)
 {
 	const struct inode inode = inode_of(dir);
 
@@ -228,7 +228,7 @@ void heldtree_add_dir(struct heldtree *tree, const struct raftfs_attr *dir)
 }
 
 /* A file may have a name in another held directory. */
-static void add_file(struct heldtree *tree, const struct inode *inode)
+static void add_file(struct deleg_tree *tree, const struct inode *inode)
 {
 	struct key key;
 
@@ -241,10 +241,10 @@ static void add_file(struct heldtree *tree, const struct inode *inode)
 	put_away(tree, inode->ino, 0);
 }
 
-void heldtree_add_name(struct heldtree *tree, uint64_t dir,
-		       const struct raftfs_entry *entry)
+void deleg_tree_add_name(struct deleg_tree *tree, uint64_t dir,
+			 const struct raftfs_entry *entry)
 {
-	struct store_effects effects = {.name_count = 0};
+	struct machine_effects effects = {.name_count = 0};
 	struct apply a = {
 		.kv = &tree->kv,
 		.index = ++tree->changes,
@@ -275,7 +275,7 @@ static struct bytes text(const char *name)
 }
 
 /* A directory that the name means, and that is not held; 0: none. */
-static uint64_t unheld_dir(struct heldtree *tree, uint64_t dir,
+static uint64_t unheld_dir(struct deleg_tree *tree, uint64_t dir,
 			   struct bytes name)
 {
 	struct dirent_place place;
@@ -286,7 +286,7 @@ static uint64_t unheld_dir(struct heldtree *tree, uint64_t dir,
 	return place.ino;
 }
 
-static bool has_subdirectories(struct heldtree *tree, uint64_t dir,
+static bool has_subdirectories(struct deleg_tree *tree, uint64_t dir,
 			       struct bytes name)
 {
 	struct dirent_place place;
@@ -300,7 +300,7 @@ static bool has_subdirectories(struct heldtree *tree, uint64_t dir,
 
 /* The parents of a held directory are not known here, so a move might make a
  * loop. */
-static bool may_loop(struct heldtree *tree, const struct command *command)
+static bool may_loop(struct deleg_tree *tree, const struct command *command)
 {
 	return command->ino != command->target &&
 	       (has_subdirectories(tree, command->ino, command->name) ||
@@ -309,55 +309,56 @@ static bool may_loop(struct heldtree *tree, const struct command *command)
 }
 
 /* Both directories, and directories that get or lose a name. */
-static enum heldtree_verdict
-judge_names(struct heldtree *tree, const struct command *command, uint64_t *dir)
+static enum deleg_tree_verdict judge_names(struct deleg_tree *tree,
+					   const struct command *command,
+					   uint64_t *dir)
 {
 	const bool renames = command->op == COMMAND_RENAME;
 	const bool from = exists(tree, command->ino);
 	const bool to = renames ? exists(tree, command->target) : from;
 
 	if (!from && !to)
-		return HELDTREE_LEAVE;
+		return DELEG_TREE_LEAVE;
 	*dir = !from ? command->ino : !to ? command->target : 0;
 	if (*dir == 0 && command->op >= COMMAND_UNLINK)
 		*dir = unheld_dir(tree, command->ino, command->name);
 	if (*dir == 0 && renames)
 		*dir = unheld_dir(tree, command->target, command->target_name);
 	if (*dir != 0)
-		return HELDTREE_WANTS;
-	return renames && may_loop(tree, command) ? HELDTREE_CANNOT
-						  : HELDTREE_DO;
+		return DELEG_TREE_WANTS;
+	return renames && may_loop(tree, command) ? DELEG_TREE_CANNOT
+						  : DELEG_TREE_DO;
 }
 
-enum heldtree_verdict heldtree_judge(struct heldtree *tree,
-				     const struct command *command,
-				     uint64_t *dir)
+enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
+					 const struct command *command,
+					 uint64_t *dir)
 {
 	uint64_t change;
 
 	*dir = 0;
 	if (command->op == COMMAND_SETATTR &&
 	    !(command->set_mask & COMMAND_SET_SIZE) &&
-	    heldtree_is_adopted(tree, command->ino))
-		return HELDTREE_DO;
+	    deleg_tree_is_adopted(tree, command->ino))
+		return DELEG_TREE_DO;
 	if (command->op == COMMAND_SETATTR || command->op == COMMAND_WRITE)
-		return heldtree_place(tree, command->ino, &change) ==
-				       HELDTREE_HERE
-			       ? HELDTREE_DO
-			       : HELDTREE_LEAVE;
+		return deleg_tree_place(tree, command->ino, &change) ==
+				       DELEG_TREE_HERE
+			       ? DELEG_TREE_DO
+			       : DELEG_TREE_LEAVE;
 	if (command->flags & COMMAND_WHITEOUT &&
 	    command->op == COMMAND_RENAME &&
 	    (exists(tree, command->ino) || exists(tree, command->target)))
-		return HELDTREE_CANNOT;
+		return DELEG_TREE_CANNOT;
 	if (command->op == COMMAND_LINK &&
 	    exists(tree, command->ino) != exists(tree, command->target))
-		return HELDTREE_CANNOT;
+		return DELEG_TREE_CANNOT;
 	return judge_names(tree, command, dir);
 }
 
 /* --- changing --- */
 
-static void attr_of(struct heldtree *tree, const struct inode *inode,
+static void attr_of(struct deleg_tree *tree, const struct inode *inode,
 		    struct raftfs_attr *attr)
 {
 	struct adopted data = {inode->size_bytes,
@@ -380,7 +381,7 @@ static void attr_of(struct heldtree *tree, const struct inode *inode,
 	};
 }
 
-static void drop_data(struct heldtree *tree, uint64_t chunk)
+static void drop_data(struct deleg_tree *tree, uint64_t chunk)
 {
 	struct bytes value;
 	struct key key;
@@ -393,25 +394,25 @@ static void drop_data(struct heldtree *tree, uint64_t chunk)
 }
 
 /* The oldest data goes first, and its file with it. */
-static void make_room(struct heldtree *tree)
+static void make_room(struct deleg_tree *tree)
 {
 	struct bytes found, value;
 	struct reader r;
 	struct key key;
 	uint64_t chunk;
 
-	while (tree->data_bytes > HELDTREE_DATA_BYTES_MAX &&
+	while (tree->data_bytes > DELEG_TREE_DATA_BYTES_MAX &&
 	       kv_seek(&tree->kv, key_number(&key, KEY_DATA, 0), &found,
 		       &value) == RFS_ERR_OK &&
 	       key_is_number(found, KEY_DATA, &chunk)) {
 		reader_init(&r, value.data, value.bytes);
-		heldtree_send_away(tree, reader_u64le(&r));
+		deleg_tree_send_away(tree, reader_u64le(&r));
 		drop_data(tree, chunk);
 	}
 }
 
-static void keep_data(struct heldtree *tree, uint64_t ino,
-		      const struct store_chunk *stored)
+static void keep_data(struct deleg_tree *tree, uint64_t ino,
+		      const struct machine_chunk *stored)
 {
 	const size_t bytes = 8 + stored->data.bytes;
 	uint8_t *image = malloc(bytes);
@@ -432,8 +433,8 @@ static void keep_data(struct heldtree *tree, uint64_t ino,
 	make_room(tree);
 }
 
-enum rfs_err heldtree_do(struct heldtree *tree,
-			 const struct heldtree_change *what,
+enum rfs_err heldtree_do(struct deleg_tree *tree,
+			 const struct deleg_tree_change *what,
 			 struct raftfs_attr *attr, uint64_t *change)
 {
 	const struct rehearsal rehearsal = {
@@ -442,10 +443,10 @@ enum rfs_err heldtree_do(struct heldtree *tree,
 		.ts_ns = what->ts_ns,
 		.new_ino = what->new_ino,
 	};
-	struct store_result result;
-	struct store_effects effects;
-	enum rfs_err err = rehearse(&tree->kv, &rehearsal, &tree->freed,
-				    &result, &effects);
+	struct machine_result result;
+	struct machine_effects effects;
+	enum rfs_err err = local_apply(&tree->kv, &rehearsal, &tree->freed,
+				       &result, &effects);
 
 	if (err != RFS_ERR_OK || result.err != RFS_ERR_OK)
 		return err != RFS_ERR_OK ? err : result.err;
@@ -466,7 +467,7 @@ enum rfs_err heldtree_do(struct heldtree *tree,
 
 /* --- looking --- */
 
-enum rfs_err heldtree_lookup(struct heldtree *tree, uint64_t dir,
+enum rfs_err heldtree_lookup(struct deleg_tree *tree, uint64_t dir,
 			     const char *name, uint64_t *ino)
 {
 	const struct bytes view = text(name);
@@ -480,8 +481,8 @@ enum rfs_err heldtree_lookup(struct heldtree *tree, uint64_t dir,
 	return err;
 }
 
-void heldtree_getattr(struct heldtree *tree, uint64_t ino,
-		      struct raftfs_attr *attr)
+void deleg_tree_getattr(struct deleg_tree *tree, uint64_t ino,
+			struct raftfs_attr *attr)
 {
 	struct inode inode = {.ino = ino};
 
@@ -489,7 +490,7 @@ void heldtree_getattr(struct heldtree *tree, uint64_t ino,
 	attr_of(tree, &inode, attr);
 }
 
-enum rfs_err heldtree_readlink(struct heldtree *tree, uint64_t ino,
+enum rfs_err heldtree_readlink(struct deleg_tree *tree, uint64_t ino,
 			       char **target)
 {
 	struct bytes value;
@@ -502,7 +503,7 @@ enum rfs_err heldtree_readlink(struct heldtree *tree, uint64_t ino,
 }
 
 struct reading {
-	struct heldtree *tree;
+	struct deleg_tree *tree;
 	uint8_t *to;
 	size_t got;
 };
@@ -526,8 +527,9 @@ static bool read_extent(void *ctx, const struct query_extent *extent)
 	return true;
 }
 
-enum rfs_err heldtree_read(struct heldtree *tree, uint64_t ino, uint64_t offset,
-			   void *data, size_t bytes, size_t *got)
+enum rfs_err heldtree_read(struct deleg_tree *tree, uint64_t ino,
+			   uint64_t offset, void *data, size_t bytes,
+			   size_t *got)
 {
 	struct reading reading = {.tree = tree, .to = data};
 	enum rfs_err err =
@@ -557,10 +559,10 @@ static bool list_name(void *ctx, const struct query_name *found)
 	return true;
 }
 
-enum rfs_err heldtree_list(struct heldtree *tree, uint64_t dir,
-			   void (*each)(void *ctx,
-					const struct raftfs_entry *entry),
-			   void *ctx)
+enum rfs_err deleg_tree_list(struct deleg_tree *tree, uint64_t dir,
+			     void (*each)(void *ctx,
+					  const struct raftfs_entry *entry),
+			     void *ctx)
 {
 	struct listing listing = {.each = each, .ctx = ctx};
 	bool end;

@@ -2,7 +2,7 @@
 #include "client/mount/delegation/dir_attr_leases.h"
 
 /* Returns whether it was lent before. */
-static bool mark(const struct lentdirs *lent, uint64_t ino, bool is_lent)
+static bool mark(const struct dir_attr_leases *lent, uint64_t ino, bool is_lent)
 {
 	struct inodes_entry *entry = inodes_lock_dir(lent->inodes, ino);
 
@@ -16,7 +16,7 @@ static bool mark(const struct lentdirs *lent, uint64_t ino, bool is_lent)
 	return was_lent;
 }
 
-static struct inodes_dir look(const struct lentdirs *lent, uint64_t ino)
+static struct inodes_dir look(const struct dir_attr_leases *lent, uint64_t ino)
 {
 	struct inodes_entry *entry = inodes_lock_dir(lent->inodes, ino);
 	struct inodes_dir dir = {.lent = false};
@@ -28,32 +28,32 @@ static struct inodes_dir look(const struct lentdirs *lent, uint64_t ino)
 	return dir;
 }
 
-static void take_back(const struct lentdirs *lent, uint64_t ino)
+static void take_back(const struct dir_attr_leases *lent, uint64_t ino)
 {
 	if (mark(lent, ino, false))
 		lent->drop(lent->ctx, ino);
 }
 
-void lentdirs_lend(struct lentdirs *lent, uint64_t ino)
+void dir_attr_leases_lend(struct dir_attr_leases *lent, uint64_t ino)
 {
-	if (lent->count == LENTDIRS_MAX && !look(lent, ino).lent)
-		lentdirs_take_back(lent);
+	if (lent->count == DIR_ATTR_LEASES_MAX && !look(lent, ino).lent)
+		dir_attr_leases_take_back(lent);
 	if (!mark(lent, ino, true))
 		lent->inos[lent->count++] = ino;
 }
 
-bool lentdirs_may_renew(const struct lentdirs *lent, uint64_t ino)
+bool dir_attr_leases_may_renew(const struct dir_attr_leases *lent, uint64_t ino)
 {
 	return look(lent, ino).may_renew;
 }
 
-void lentdirs_changed(const struct lentdirs *lent, uint64_t ino)
+void dir_attr_leases_changed(const struct dir_attr_leases *lent, uint64_t ino)
 {
 	if (look(lent, ino).lent)
 		lent->drop(lent->ctx, ino);
 }
 
-void lentdirs_take_back(struct lentdirs *lent)
+void dir_attr_leases_take_back(struct dir_attr_leases *lent)
 {
 	while (lent->count > 0)
 		take_back(lent, lent->inos[--lent->count]);

@@ -18,12 +18,12 @@
 
 #include "client/mount/cache/inodes.h"
 
-#define LENTDIRS_MAX 256u /* then all are taken back */
-#define LENTDIRS_SEC 0.05 /* the timeout for the kernel */
+#define DIR_ATTR_LEASES_MAX 256u /* then all are taken back */
+#define DIR_ATTR_LEASES_SEC 0.05 /* the timeout for the kernel */
 
-struct lentdirs {
+struct dir_attr_leases {
 	struct inodes *inodes;
-	uint64_t inos[LENTDIRS_MAX]; /* all that may be lent */
+	uint64_t inos[DIR_ATTR_LEASES_MAX]; /* all that may be lent */
 	size_t count;
 	/* Make the kernel drop an inode's attributes. Waits for no request. */
 	void (*drop)(void *ctx, uint64_t ino);
@@ -31,13 +31,14 @@ struct lentdirs {
 };
 
 /* For a GETATTR. May take those of other directories back. */
-void lentdirs_lend(struct lentdirs *lent, uint64_t ino);
+void dir_attr_leases_lend(struct dir_attr_leases *lent, uint64_t ino);
 /* For a LOOKUP. */
-bool lentdirs_may_renew(const struct lentdirs *lent, uint64_t ino);
+bool dir_attr_leases_may_renew(const struct dir_attr_leases *lent,
+			       uint64_t ino);
 
 /* Call before the change is answered. Any inode. */
-void lentdirs_changed(const struct lentdirs *lent, uint64_t ino);
+void dir_attr_leases_changed(const struct dir_attr_leases *lent, uint64_t ino);
 /* Call before the hold ends in the cluster. */
-void lentdirs_take_back(struct lentdirs *lent);
+void dir_attr_leases_take_back(struct dir_attr_leases *lent);
 
 #endif

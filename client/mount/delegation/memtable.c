@@ -17,7 +17,7 @@ struct record {
 	struct record *next[]; /* on each level; the key follows */
 };
 
-struct heldkv {
+struct memtable {
 	struct record *first[LEVELS];
 	struct record *cursor;
 	struct prng prng;
@@ -43,7 +43,7 @@ static int compare(struct record *record, struct bytes key)
 
 /* The first record that is not before key. links: what points at it, or past
  * it, on each level; may be NULL. */
-static struct record *find(struct heldkv *store, struct bytes key,
+static struct record *find(struct memtable *store, struct bytes key,
 			   struct record **links[LEVELS])
 {
 	struct record **next = store->first;
@@ -77,7 +77,7 @@ static enum rfs_err get(void *txn, struct bytes key, struct bytes *value)
 	return RFS_ERR_OK;
 }
 
-static struct record *add(struct heldkv *store, struct bytes key,
+static struct record *add(struct memtable *store, struct bytes key,
 			  struct record **links[LEVELS])
 {
 	uint16_t levels = 1;
@@ -104,7 +104,7 @@ static struct record *add(struct heldkv *store, struct bytes key,
 /* The new value may be a view of the old one, and the key of another record. */
 static enum rfs_err put(void *txn, struct bytes key, struct bytes value)
 {
-	struct heldkv *store = txn;
+	struct memtable *store = txn;
 	struct record **links[LEVELS];
 	struct record *record = find(store, key, links);
 	uint8_t *copy = malloc(value.bytes + 1);
@@ -133,7 +133,7 @@ static void discard(struct record *record)
 
 static enum rfs_err del(void *txn, struct bytes key)
 {
-	struct heldkv *store = txn;
+	struct memtable *store = txn;
 	struct record **links[LEVELS];
 	struct record *record = find(store, key, links);
 
@@ -148,7 +148,7 @@ static enum rfs_err del(void *txn, struct bytes key)
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err give(struct heldkv *store, struct bytes *found,
+static enum rfs_err give(struct memtable *store, struct bytes *found,
 			 struct bytes *value)
 {
 	struct record *record = store->cursor;
@@ -163,7 +163,7 @@ static enum rfs_err give(struct heldkv *store, struct bytes *found,
 static enum rfs_err seek(void *txn, struct bytes key, struct bytes *found,
 			 struct bytes *value)
 {
-	struct heldkv *store = txn;
+	struct memtable *store = txn;
 
 	store->cursor = find(store, key, NULL);
 	return give(store, found, value);
@@ -171,7 +171,7 @@ static enum rfs_err seek(void *txn, struct bytes key, struct bytes *found,
 
 static enum rfs_err next(void *txn, struct bytes *found, struct bytes *value)
 {
-	struct heldkv *store = txn;
+	struct memtable *store = txn;
 
 	if (store->cursor != NULL)
 		store->cursor = store->cursor->next[0];
@@ -186,21 +186,21 @@ static const struct kv_ops ops = {
 	.next = next,
 };
 
-struct kv heldkv_open(struct heldkv *store)
+struct kv memtable_open(struct memtable *store)
 {
 	return (struct kv){.ops = &ops, .txn = store};
 }
 
-struct heldkv *heldkv_new(void)
+struct memtable *memtable_new(void)
 {
-	struct heldkv *store = calloc(1, sizeof(*store));
+	struct memtable *store = calloc(1, sizeof(*store));
 
 	if (store != NULL)
 		prng_seed(&store->prng, 1);
 	return store;
 }
 
-void heldkv_free(struct heldkv *store)
+void memtable_free(struct memtable *store)
 {
 	struct record *next;
 
@@ -214,7 +214,7 @@ void heldkv_free(struct heldkv *store)
 	free(store);
 }
 
-size_t heldkv_bytes(const struct heldkv *store)
+size_t memtable_bytes(const struct memtable *store)
 {
 	return store->bytes;
 }

@@ -20,8 +20,7 @@
 /* --- telling the cluster --- */
 
 /* The cluster has not taken this time: stop showing it. */
-static void withdraw(struct accessed *accessed,
-		     const struct accessed_inode *read)
+static void withdraw(struct atime *accessed, const struct atime_inode *read)
 {
 	struct inodes_entry *entry = inodes_lock(accessed->inodes, read->ino);
 
@@ -32,8 +31,8 @@ static void withdraw(struct accessed *accessed,
 }
 
 /* With times the number must be odd, so the first inode may come twice. */
-static enum rfs_err send_reads(struct accessed *accessed,
-			       const struct accessed_inode *reads, size_t count,
+static enum rfs_err send_reads(struct atime *accessed,
+			       const struct atime_inode *reads, size_t count,
 			       bool timed)
 {
 	uint8_t inodes[AT_ONCE * BYTES];
@@ -50,8 +49,8 @@ static enum rfs_err send_reads(struct accessed *accessed,
 }
 
 /* Nodes of an earlier release take no times, and set that of the entry. */
-static enum rfs_err tell_some(struct accessed *accessed,
-			      const struct accessed_inode *reads, size_t count)
+static enum rfs_err tell_some(struct atime *accessed,
+			      const struct atime_inode *reads, size_t count)
 {
 	enum rfs_err err = send_reads(accessed, reads, count, true);
 
@@ -60,10 +59,10 @@ static enum rfs_err tell_some(struct accessed *accessed,
 	return err;
 }
 
-static void tell(struct accessed *accessed)
+static void tell(struct atime *accessed)
 {
 	pthread_mutex_lock(&accessed->lock);
-	struct accessed_inode *reads = accessed->waiting;
+	struct atime_inode *reads = accessed->waiting;
 	const size_t count = accessed->count;
 	size_t told = 0;
 
@@ -86,7 +85,7 @@ static void tell(struct accessed *accessed)
 
 static int64_t turn(void *ctx)
 {
-	struct accessed *accessed = ctx;
+	struct atime *accessed = ctx;
 
 	pthread_mutex_lock(&accessed->lock);
 	const uint32_t count = accessed->count;
@@ -102,19 +101,19 @@ static int64_t turn(void *ctx)
 	return -1;
 }
 
-void accessed_init(struct accessed *accessed, struct cache *cache,
-		   struct inodes *inodes)
+void atime_init(struct atime *accessed, struct cache *cache,
+		struct inodes *inodes)
 {
 	accessed->fs = cache->fs;
 	accessed->node = &cache->pages;
 	accessed->inodes = inodes;
 	pthread_mutex_init(&accessed->lock, NULL);
-	writeback_init(&accessed->writer, turn, accessed);
+	flusher_init(&accessed->writer, turn, accessed);
 }
 
-void accessed_stop(struct accessed *accessed)
+void atime_stop(struct atime *accessed)
 {
-	writeback_stop(&accessed->writer);
+	flusher_stop(&accessed->writer);
 	tell(accessed);
 }
 
@@ -130,7 +129,7 @@ static int64_t shown_ns(const struct inodes_entry *entry,
 		       : attr->atime_ns;
 }
 
-void accessed_show(struct accessed *accessed, struct raftfs_attr *attr)
+void atime_show(struct atime *accessed, struct raftfs_attr *attr)
 {
 	struct inodes_entry *entry = inodes_lock(accessed->inodes, attr->ino);
 
@@ -140,24 +139,24 @@ void accessed_show(struct accessed *accessed, struct raftfs_attr *attr)
 	inodes_unlock(accessed->inodes, entry);
 }
 
-static bool is_due(enum accessed_rule rule, const struct raftfs_attr *attr,
+static bool is_due(enum atime_rule rule, const struct raftfs_attr *attr,
 		   int64_t atime_ns, int64_t now_ns)
 {
-	return rule == ACCESSED_ALWAYS || rule == ACCESSED_FILES_ALWAYS ||
+	return rule == ATIME_ALWAYS || rule == ATIME_FILES_ALWAYS ||
 	       atime_ns <= attr->mtime_ns || atime_ns <= attr->ctime_ns ||
 	       atime_ns < now_ns - DAY_NS;
 }
 
 /* Under the lock. */
-static bool make_room(struct accessed *accessed)
+static bool make_room(struct atime *accessed)
 {
 	const uint32_t room =
 		accessed->room > 0 ? 2 * accessed->room : WAITING_MIN;
 
 	if (accessed->count < accessed->room)
 		return true;
-	struct accessed_inode *more =
-		room <= ACCESSED_WAITING_MAX
+	struct atime_inode *more =
+		room <= ATIME_WAITING_MAX
 			? realloc(accessed->waiting, room * sizeof(*more))
 			: NULL;
 
@@ -170,8 +169,8 @@ static bool make_room(struct accessed *accessed)
 
 /* An inode waits once, with its latest read. True: it is the first that waits.
  */
-static bool enter(struct accessed *accessed, struct inodes_entry *entry,
-		  const struct accessed_inode *read)
+static bool enter(struct atime *accessed, struct inodes_entry *entry,
+		  const struct atime_inode *read)
 {
 	pthread_mutex_lock(&accessed->lock);
 	const bool begins = accessed->count == 0;
@@ -192,27 +191,27 @@ static bool enter(struct accessed *accessed, struct inodes_entry *entry,
 	return begins;
 }
 
-static bool is_wanted(const struct accessed *accessed, enum accessed_rule rule,
+static bool is_wanted(const struct atime *accessed, enum atime_rule rule,
 		      const struct raftfs_attr *attr)
 {
 	const int64_t refused_ns = accessed->refused_raw_ns;
 	const bool files_only =
-		rule == ACCESSED_FILES || rule == ACCESSED_FILES_ALWAYS;
+		rule == ATIME_FILES || rule == ATIME_FILES_ALWAYS;
 
-	return rule != ACCESSED_NEVER && attr->version != 0 &&
+	return rule != ATIME_NEVER && attr->version != 0 &&
 	       !(files_only && S_ISDIR(attr->mode)) && !pastino_is(attr->ino) &&
 	       (refused_ns == 0 || clock_raw_ns() - refused_ns > REFUSED_NS);
 }
 
-void accessed_note(struct accessed *accessed, const struct raftfs_attr *attr)
+void atime_note(struct atime *accessed, const struct raftfs_attr *attr)
 {
-	const enum accessed_rule rule = accessed->rule;
+	const enum atime_rule rule = accessed->rule;
 
 	if (!is_wanted(accessed, rule, attr))
 		return;
 	const int64_t file_ns = nodepages_file_ns(accessed->node);
 	const int64_t now_ns = file_ns != 0 ? file_ns : clock_wall_ns();
-	const struct accessed_inode read = {
+	const struct atime_inode read = {
 		.ino = attr->ino,
 		.version = attr->version,
 		/* With a clock that lags, the file would still look unread. */
@@ -227,5 +226,5 @@ void accessed_note(struct accessed *accessed, const struct raftfs_attr *attr)
 
 	inodes_unlock(accessed->inodes, entry);
 	if (wake)
-		writeback_wake(&accessed->writer);
+		flusher_wake(&accessed->writer);
 }

@@ -17,47 +17,47 @@
 #include "client/mount/file/flusher.h"
 
 /* While so many inodes wait for the cluster, reads of others set no time. */
-#define ACCESSED_WAITING_MAX (1u << 20)
+#define ATIME_WAITING_MAX (1u << 20)
 
-enum accessed_rule {
-	ACCESSED_RELATIVE = 0, /* relatime */
-	ACCESSED_FILES,	 /* the same, but not of directories: nodiratime */
-	ACCESSED_ALWAYS, /* strictatime: at the first read after each open */
-	ACCESSED_FILES_ALWAYS, /* strictatime,nodiratime */
-	ACCESSED_NEVER,	       /* noatime */
+enum atime_rule {
+	ATIME_RELATIVE = 0, /* relatime */
+	ATIME_FILES,	    /* the same, but not of directories: nodiratime */
+	ATIME_ALWAYS,	    /* strictatime: at the first read after each open */
+	ATIME_FILES_ALWAYS, /* strictatime,nodiratime */
+	ATIME_NEVER,	    /* noatime */
 };
 
-struct accessed_inode {
+struct atime_inode {
 	uint64_t ino;
 	uint64_t version;
 	int64_t read_ns; /* file time */
 };
 
-struct accessed {
+struct atime {
 	struct raftfs *fs;
 	struct nodepages *node; /* for the time */
 	struct inodes *inodes;
-	_Atomic enum accessed_rule rule; /* a remount changes it */
+	_Atomic enum atime_rule rule; /* a remount changes it */
 	pthread_mutex_t lock; /* the next four; taken after an entry's lock */
-	struct accessed_inode *waiting; /* these outlive a FORGET */
+	struct atime_inode *waiting; /* these outlive a FORGET */
 	uint32_t count;
 	uint32_t room;
 	int64_t since_raw_ns; /* when the first of them was read */
 	/* When the cluster last refused, or did not answer. */
 	_Atomic int64_t refused_raw_ns;
-	struct writeback writer;
+	struct flusher writer;
 };
 
-void accessed_init(struct accessed *accessed, struct cache *cache,
-		   struct inodes *inodes);
+void atime_init(struct atime *accessed, struct cache *cache,
+		struct inodes *inodes);
 
 /* A program has read this. Any thread. */
-void accessed_note(struct accessed *accessed, const struct raftfs_attr *attr);
+void atime_note(struct atime *accessed, const struct raftfs_attr *attr);
 
 /* Put the time of such a read into *attr, unless that has a later one. */
-void accessed_show(struct accessed *accessed, struct raftfs_attr *attr);
+void atime_show(struct atime *accessed, struct raftfs_attr *attr);
 
 /* Tell the rest, and stop. */
-void accessed_stop(struct accessed *accessed);
+void atime_stop(struct atime *accessed);
 
 #endif

@@ -15,13 +15,13 @@
 #include "common/err.h"
 
 /* All zero: none yet. Not thread-safe. */
-struct failures {
+struct errseq {
 	uint64_t count;
 	enum rfs_err last;
 	bool seen; /* somebody took the latest */
 };
 
-static inline void failures_add(struct failures *failures, enum rfs_err err)
+static inline void errseq_add(struct errseq *failures, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK)
 		return;
@@ -32,23 +32,22 @@ static inline void failures_add(struct failures *failures, enum rfs_err err)
 
 /* The first position of a new description: after all failures, or before the
  * latest one if nobody has been told of it. */
-static inline uint64_t failures_begin(const struct failures *failures)
+static inline uint64_t errseq_begin(const struct errseq *failures)
 {
 	return failures->count - (failures->count > 0 && !failures->seen);
 }
 
 /* The failure that the reader at this position has not been told yet, or OK. */
-static inline enum rfs_err failures_look(const struct failures *failures,
-					 uint64_t place)
+static inline enum rfs_err errseq_look(const struct errseq *failures,
+				       uint64_t place)
 {
 	return place == failures->count ? RFS_ERR_OK : failures->last;
 }
 
 /* The same, and it has been told now. */
-static inline enum rfs_err failures_take(struct failures *failures,
-					 uint64_t *place)
+static inline enum rfs_err errseq_take(struct errseq *failures, uint64_t *place)
 {
-	enum rfs_err err = failures_look(failures, *place);
+	enum rfs_err err = errseq_look(failures, *place);
 
 	*place = failures->count;
 	if (err != RFS_ERR_OK)

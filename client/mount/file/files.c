@@ -11,13 +11,13 @@
 
 #define LAST_TRY_NS (10 * NS_PER_MS) /* when another file had no answer */
 
-static writeback_turn write_back;
+static flusher_turn write_back;
 
 void files_init(struct files *files, struct inodes *inodes)
 {
 	*files = (struct files){.inodes = inodes, .writer_sleeps = true};
 	pthread_mutex_init(&files->lock, NULL);
-	writeback_init(&files->writeback, write_back, files);
+	flusher_init(&files->writeback, write_back, files);
 }
 
 /* --- the table --- */
@@ -33,9 +33,9 @@ static struct file **slot_of(struct files *files, uint64_t ino)
 
 static bool has_untold(const struct file *file)
 {
-	const struct failures *failures = &file->behind.failures;
+	const struct errseq *failures = &file->behind.failures;
 
-	return failures_begin(failures) != failures->count;
+	return errseq_begin(failures) != failures->count;
 }
 
 static void keep_untold(struct files *files, const struct file *file)
@@ -55,7 +55,7 @@ static void take_over_untold(struct files *files, struct file *file)
 
 	if (entry == NULL)
 		return;
-	failures_add(&file->behind.failures, (enum rfs_err)entry->untold);
+	errseq_add(&file->behind.failures, (enum rfs_err)entry->untold);
 	entry->untold = RFS_ERR_OK;
 	inodes_unlock(files->inodes, entry);
 	file->forgotten = file->behind.failures.count;
@@ -71,7 +71,7 @@ static struct file *add(struct files *files, struct file **slot,
 		return NULL;
 	file->ino = ino;
 	pthread_mutex_init(&file->lock, NULL);
-	behind_init(&file->behind, fs, ino);
+	write_buffer_init(&file->behind, fs, ino);
 	take_over_untold(files, file);
 	*slot = file;
 	files->count++;
@@ -98,7 +98,7 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 		return NULL;
 	}
 	handle->file = file;
-	behind_tell_from_now(&file->behind, &handle->told);
+	write_buffer_tell_from_now(&file->behind, &handle->told);
 	return handle;
 }
 
@@ -107,7 +107,7 @@ static void destroy(struct raftfs *fs, struct file *file)
 	/* If this fails the end of the session frees it. */
 	if (file->pinned)
 		(void)!raftfs_unpin(fs, file->ino);
-	behind_fini(&file->behind);
+	write_buffer_fini(&file->behind);
 	pthread_mutex_destroy(&file->lock);
 	free(file);
 }
@@ -126,7 +126,7 @@ static void leave_waiting(struct file *file)
 /* True: the file had a failure that is reported only now. */
 static bool take_unreported(struct file *file)
 {
-	const uint64_t failures = behind_failures(&file->behind);
+	const uint64_t failures = write_buffer_failures(&file->behind);
 
 	return atomic_exchange(&file->reported, failures) != failures;
 }
@@ -149,7 +149,7 @@ static bool take_out_if_unused(struct files *files, struct file *file)
 
 static void forget_unwritten(struct files *files, struct file *file)
 {
-	uint64_t failures = behind_failures(&file->behind);
+	uint64_t failures = write_buffer_failures(&file->behind);
 
 	if (file->forgotten == failures)
 		return;
@@ -162,7 +162,7 @@ bool files_show_unwritten(struct handle *handle)
 {
 	struct file *file = handle->file;
 
-	return file->forgotten != behind_failures(&file->behind);
+	return file->forgotten != write_buffer_failures(&file->behind);
 }
 
 /* The write of what waits comes before the file leaves the table: a look from
@@ -171,7 +171,7 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 {
 	struct file *file = handle->file;
 
-	(void)behind_drain(&file->behind);
+	(void)write_buffer_drain(&file->behind);
 	forget_unwritten(files, file);
 	pthread_mutex_lock(&files->lock);
 	CHECK(file->opens > 0);
@@ -243,15 +243,16 @@ static void call_writer(struct files *files, struct file *file, bool at_once)
 	files->writer_sleeps = false;
 	pthread_mutex_unlock(&files->lock);
 	if (wake)
-		writeback_wake(&files->writeback);
+		flusher_wake(&files->writeback);
 }
 
 /* How long until this file is due; 0: it is; -1: nothing waits. */
 static int64_t due_in_ns(struct file *file, int64_t now_ns)
 {
-	const int64_t due_ns = behind_due_raw_ns(&file->behind, FILES_DELAY_NS);
+	const int64_t due_ns =
+		write_buffer_due_raw_ns(&file->behind, FILES_DELAY_NS);
 
-	if (behind_failures(&file->behind) != file->forgotten)
+	if (write_buffer_failures(&file->behind) != file->forgotten)
 		return 0;
 	if (due_ns == 0)
 		return -1;
@@ -300,12 +301,12 @@ static int64_t write_back(void *ctx)
 	while ((due = take_due(files, &wait_ns)) != NULL) {
 		for (struct file *file = due; file != NULL;
 		     file = file->due_next)
-			behind_push(&file->behind);
+			write_buffer_push(&file->behind);
 		for (struct file *file = due; file != NULL; file = next) {
 			next = file->due_next;
-			behind_settle(&file->behind);
+			write_buffer_settle(&file->behind);
 			forget_unwritten(files, file);
-			if (behind_since(&file->behind) != 0)
+			if (write_buffer_since(&file->behind) != 0)
 				call_writer(files, file, false);
 			unuse(files, file);
 		}
@@ -314,10 +315,11 @@ static int64_t write_back(void *ctx)
 }
 
 enum rfs_err files_write(struct files *files, struct handle *handle,
-			 const struct behind_write *write)
+			 const struct write_buffer_write *write)
 {
 	struct file *file = handle->file;
-	enum rfs_err err = behind_write(&file->behind, &handle->told, write);
+	enum rfs_err err =
+		write_buffer_write(&file->behind, &handle->told, write);
 
 	if (!file->waits)
 		call_writer(files, file, false);
@@ -345,9 +347,9 @@ enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
 	*wrote = false;
 	if (file == NULL)
 		return RFS_ERR_OK;
-	*wrote = behind_since(&file->behind) != 0;
+	*wrote = write_buffer_since(&file->behind) != 0;
 	if (*wrote)
-		err = behind_drain(&file->behind);
+		err = write_buffer_drain(&file->behind);
 	if (err != RFS_ERR_OK)
 		call_writer(files, file, true);
 	unuse(files, file);
@@ -360,7 +362,7 @@ void files_announce(struct files *files, uint64_t ino, pid_t thread)
 
 	if (file == NULL)
 		return;
-	behind_announce(&file->behind, thread);
+	write_buffer_announce(&file->behind, thread);
 	unuse(files, file);
 }
 
@@ -370,7 +372,7 @@ bool files_wait(struct files *files, uint64_t ino)
 
 	if (file == NULL)
 		return false;
-	bool waits = behind_since(&file->behind) != 0;
+	bool waits = write_buffer_since(&file->behind) != 0;
 
 	unuse(files, file);
 	return waits;
@@ -386,7 +388,7 @@ enum rfs_err files_set(struct files *files, uint64_t ino,
 	*done = false;
 	if (file == NULL)
 		return RFS_ERR_OK;
-	if (behind_since(&file->behind) != 0)
+	if (write_buffer_since(&file->behind) != 0)
 		err = behind_set(&file->behind, set, attr, done);
 	if (err != RFS_ERR_OK)
 		call_writer(files, file, true);
@@ -401,7 +403,7 @@ bool files_set_late(struct files *files, uint64_t ino,
 
 	if (file == NULL)
 		return false;
-	const bool waits = behind_set_late(&file->behind, set, attr);
+	const bool waits = write_buffer_set_late(&file->behind, set, attr);
 
 	unuse(files, file);
 	return waits;
@@ -413,8 +415,8 @@ void files_show(struct files *files, uint64_t ino)
 
 	if (file == NULL)
 		return;
-	if (behind_since(&file->behind) != 0)
-		(void)behind_drain(&file->behind);
+	if (write_buffer_since(&file->behind) != 0)
+		(void)write_buffer_drain(&file->behind);
 	forget_unwritten(files, file);
 	unuse(files, file);
 }
@@ -443,7 +445,7 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 
 		if (file == NULL)
 			continue;
-		const enum rfs_err err = behind_drain(&file->behind);
+		const enum rfs_err err = write_buffer_drain(&file->behind);
 
 		if (err != RFS_ERR_OK)
 			call_writer(files, file, true);
@@ -471,7 +473,7 @@ unsigned int files_drain_all(struct files *files)
 {
 	unsigned int lost;
 
-	writeback_stop(&files->writeback);
+	flusher_stop(&files->writeback);
 	(void)drain_each(files, true, &lost);
 	if (lost > 0)
 		log_warn("the mount ends; in %u open files the latest writes "

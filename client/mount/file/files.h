@@ -28,7 +28,7 @@ struct file {
 	struct file **waiting_link;
 	_Atomic bool waits;    /* it is in the list files.waiting */
 	struct file *due_next; /* the write-back thread's */
-	struct behind behind;
+	struct write_buffer behind;
 	struct headroom headroom;
 	_Atomic uint64_t forgotten; /* failures whose pages are dropped */
 	_Atomic uint64_t reported;  /* those that a program or unmount heard */
@@ -44,7 +44,7 @@ struct handle {
 	_Atomic uint64_t read_version;
 	bool direct;   /* opened with direct_io */
 	bool writable; /* only then close(2) tells of failed writes */
-	struct behind_told told;
+	struct write_buffer_told told;
 	uint64_t told_held; /* as holding_report() has it */
 };
 
@@ -59,7 +59,7 @@ struct files {
 	_Atomic bool writer_sleeps; /* until it is woken */
 	/* Closed files in which a write failed after the last flush. */
 	_Atomic unsigned int unreported;
-	struct writeback writeback;
+	struct flusher writeback;
 
 	/* Make the kernel drop the pages it holds of an inode: they show data
 	 * that was never written. Called without locks; may wait for reads and
@@ -83,10 +83,10 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
 /* The kernel may hold pages that show data which could not be written. */
 bool files_show_unwritten(struct handle *handle);
 
-/* As behind_write(); what waits is written back after FILES_DELAY_NS. */
+/* As write_buffer_write(); what waits is written back after FILES_DELAY_NS. */
 RFS_MUST_USE enum rfs_err files_write(struct files *files,
 				      struct handle *handle,
-				      const struct behind_write *write);
+				      const struct write_buffer_write *write);
 
 /* As behind_report(): for fsync (take) and flush. Before it tells of a failure
  * the kernel has dropped what could not be written. */
@@ -101,7 +101,7 @@ enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
 /* False: all that was written to ino through this mount is in the cluster. */
 bool files_is_open(struct files *files, uint64_t ino);
 
-/* behind_announce(), if ino is open. */
+/* write_buffer_announce(), if ino is open. */
 void files_announce(struct files *files, uint64_t ino, pid_t thread);
 
 /* Does data wait in ino? */
@@ -113,7 +113,7 @@ enum rfs_err files_set(struct files *files, uint64_t ino,
 		       const struct change_set *set, struct raftfs_attr *attr,
 		       bool *done);
 
-/* behind_set_late(), if ino is open. */
+/* write_buffer_set_late(), if ino is open. */
 bool files_set_late(struct files *files, uint64_t ino,
 		    const struct change_set *set, struct raftfs_attr *attr);
 

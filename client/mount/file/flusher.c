@@ -11,8 +11,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
-void writeback_init(struct writeback *writeback, writeback_turn *turn,
-		    void *ctx)
+void flusher_init(struct flusher *writeback, flusher_turn *turn, void *ctx)
 {
 	memset(writeback, 0, sizeof(*writeback));
 	writeback->turn = turn;
@@ -33,7 +32,7 @@ static int poll_ms(int64_t wait_ns)
 
 static void *run(void *arg)
 {
-	struct writeback *writeback = arg;
+	struct flusher *writeback = arg;
 	struct pollfd wake = {.fd = writeback->wake_fd, .events = POLLIN};
 	uint64_t count;
 
@@ -47,7 +46,7 @@ static void *run(void *arg)
 }
 
 /* Without the thread, data waits until the program or a look asks for it. */
-static bool start(struct writeback *writeback)
+static bool start(struct flusher *writeback)
 {
 	writeback->wake_fd = eventfd(0, EFD_CLOEXEC);
 	if (writeback->wake_fd < 0) {
@@ -64,7 +63,7 @@ static bool start(struct writeback *writeback)
 	return false;
 }
 
-bool writeback_wake(struct writeback *writeback)
+bool flusher_wake(struct flusher *writeback)
 {
 	const uint64_t one = 1;
 
@@ -79,10 +78,10 @@ bool writeback_wake(struct writeback *writeback)
 	return comes;
 }
 
-void writeback_stop(struct writeback *writeback)
+void flusher_stop(struct flusher *writeback)
 {
 	writeback->stopping = true;
-	writeback_wake(writeback);
+	flusher_wake(writeback);
 	if (!writeback->started)
 		return;
 	pthread_join(writeback->thread, NULL);

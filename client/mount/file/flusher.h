@@ -12,10 +12,10 @@
 #include <stdint.h>
 
 /* Do what is due. Returns after how long to come back; -1: when woken. */
-typedef int64_t writeback_turn(void *ctx);
+typedef int64_t flusher_turn(void *ctx);
 
-struct writeback {
-	writeback_turn *turn;
+struct flusher {
+	flusher_turn *turn;
 	void *ctx;
 	pthread_mutex_t lock; /* the next two */
 	bool started;
@@ -24,13 +24,12 @@ struct writeback {
 	_Atomic bool stopping;
 };
 
-void writeback_init(struct writeback *writeback, writeback_turn *turn,
-		    void *ctx);
+void flusher_init(struct flusher *writeback, flusher_turn *turn, void *ctx);
 
 /* Have a turn soon. Any thread. False: the thread cannot start, or stops. */
-bool writeback_wake(struct writeback *writeback);
+bool flusher_wake(struct flusher *writeback);
 
 /* Wait for the end of the turn it is in; there will be no other. */
-void writeback_stop(struct writeback *writeback);
+void flusher_stop(struct flusher *writeback);
 
 #endif

@@ -1,5 +1,6 @@
 /* Option attr_writeback: mode, owner and times that wait with the data of an
- * open file (behind.h), so that one log entry carries all of them. No I/O.
+ * open file (write_buffer.h), so that one log entry carries all of them. No
+ * I/O.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_LATEATTR_H
 #define RAFTFS_CLIENT_MOUNT_FILE_LATEATTR_H

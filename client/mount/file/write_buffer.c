@@ -15,7 +15,8 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
-void behind_init(struct behind *behind, struct raftfs *fs, uint64_t ino)
+void write_buffer_init(struct write_buffer *behind, struct raftfs *fs,
+		       uint64_t ino)
 {
 	memset(behind, 0, sizeof(*behind));
 	behind->fs = fs;
@@ -24,9 +25,9 @@ void behind_init(struct behind *behind, struct raftfs *fs, uint64_t ino)
 	pthread_cond_init(&behind->changed, NULL);
 }
 
-void behind_fini(struct behind *behind)
+void write_buffer_fini(struct write_buffer *behind)
 {
-	CHECK(behind_since(behind) == 0);
+	CHECK(write_buffer_since(behind) == 0);
 	free(behind->data);
 	behind->data = NULL;
 	pthread_cond_destroy(&behind->changed);
@@ -36,12 +37,12 @@ void behind_fini(struct behind *behind)
 /* Everything below that is not in the header runs under the lock. */
 
 /* Logged until a program has been told, once. */
-static void failed(struct behind *behind, enum rfs_err err)
+static void failed(struct write_buffer *behind, enum rfs_err err)
 {
 	const bool is_news =
-		failures_begin(&behind->failures) == behind->failures.count;
+		errseq_begin(&behind->failures) == behind->failures.count;
 
-	failures_add(&behind->failures, err);
+	errseq_add(&behind->failures, err);
 	if (!is_news)
 		return;
 	log_warn("inode %llu: data could not be written back: %s: %s",
@@ -51,13 +52,13 @@ static void failed(struct behind *behind, enum rfs_err err)
 
 /* --- waiting for answers: the lock is released meanwhile --- */
 
-static void unlock_to_send(struct behind *behind)
+static void unlock_to_send(struct write_buffer *behind)
 {
 	session_fence(behind->session);
 	pthread_mutex_unlock(&behind->lock);
 }
 
-static void lock_after_sending(struct behind *behind)
+static void lock_after_sending(struct write_buffer *behind)
 {
 	session_fence(0);
 	pthread_mutex_lock(&behind->lock);
@@ -65,7 +66,7 @@ static void lock_after_sending(struct behind *behind)
 
 /* After an answer. If nobody else has changed the file since what the kernel
  * has seen, it has now seen this write as well. */
-static void note_own_change(struct behind *behind)
+static void note_own_change(struct write_buffer *behind)
 {
 	const struct answer *answer = answer_last();
 
@@ -75,9 +76,9 @@ static void note_own_change(struct behind *behind)
 		behind->seen_index = answer->index;
 }
 
-static void fetch(struct behind *behind, struct behind_sent *sent)
+static void fetch(struct write_buffer *behind, struct write_buffer_sent *sent)
 {
-	sent->state = BEHIND_FETCHING;
+	sent->state = WRITE_BUFFER_FETCHING;
 	unlock_to_send(behind);
 	enum rfs_err err = sent->large != NULL
 				   ? append_commit(sent->large)
@@ -90,31 +91,33 @@ static void fetch(struct behind *behind, struct behind_sent *sent)
 		failed(behind, err);
 	else
 		note_own_change(behind);
-	*sent = (struct behind_sent){.state = BEHIND_FREE};
+	*sent = (struct write_buffer_sent){.state = WRITE_BUFFER_FREE};
 	pthread_cond_broadcast(&behind->changed);
 }
 
 /* Until request `number`, which is or was in this place, has ended. */
-static void settle(struct behind *behind, struct behind_sent *sent,
+static void settle(struct write_buffer *behind, struct write_buffer_sent *sent,
 		   uint64_t number)
 {
-	while (sent->state != BEHIND_FREE && sent->number == number) {
-		if (sent->state == BEHIND_SENT)
+	while (sent->state != WRITE_BUFFER_FREE && sent->number == number) {
+		if (sent->state == WRITE_BUFFER_SENT)
 			fetch(behind, sent);
 		else
 			pthread_cond_wait(&behind->changed, &behind->lock);
 	}
 }
 
-static struct behind_sent *place_of(struct behind *behind, uint64_t number)
+static struct write_buffer_sent *place_of(struct write_buffer *behind,
+					  uint64_t number)
 {
-	return &behind->sent[number % BEHIND_WIDTH];
+	return &behind->sent[number % WRITE_BUFFER_WIDTH];
 }
 
 /* All requests up to this one; oldest first. */
-static void settle_until(struct behind *behind, uint64_t last)
+static void settle_until(struct write_buffer *behind, uint64_t last)
 {
-	uint64_t first = last < BEHIND_WIDTH ? 1 : last - BEHIND_WIDTH + 1;
+	uint64_t first =
+		last < WRITE_BUFFER_WIDTH ? 1 : last - WRITE_BUFFER_WIDTH + 1;
 
 	for (uint64_t number = first; number <= last; number++)
 		settle(behind, place_of(behind, number), number);
@@ -123,7 +126,8 @@ static void settle_until(struct behind *behind, uint64_t last)
 /* --- sending --- */
 
 /* Only the cluster knows the offset of an append. */
-static bool conflict(const struct behind_sent *a, const struct behind_sent *b)
+static bool conflict(const struct write_buffer_sent *a,
+		     const struct write_buffer_sent *b)
 {
 	if (a->append || b->append)
 		return true;
@@ -131,21 +135,22 @@ static bool conflict(const struct behind_sent *a, const struct behind_sent *b)
 	       b->offset < a->offset + a->bytes;
 }
 
-static void settle_conflicts(struct behind *behind,
-			     const struct behind_sent *next)
+static void settle_conflicts(struct write_buffer *behind,
+			     const struct write_buffer_sent *next)
 {
-	for (size_t i = 0; i < BEHIND_WIDTH; i++) {
-		struct behind_sent *sent = &behind->sent[i];
+	for (size_t i = 0; i < WRITE_BUFFER_WIDTH; i++) {
+		struct write_buffer_sent *sent = &behind->sent[i];
 
-		if (sent->state != BEHIND_FREE && conflict(sent, next))
+		if (sent->state != WRITE_BUFFER_FREE && conflict(sent, next))
 			settle_until(behind, next->number - 1);
 	}
 }
 
 /* Hand a request to the library, without the lock: that may take until a node
  * can be reached. */
-static enum rfs_err hand_over(const struct behind *behind,
-			      struct behind_sent *sent, struct raftfs_who who)
+static enum rfs_err hand_over(const struct write_buffer *behind,
+			      struct write_buffer_sent *sent,
+			      struct raftfs_who who)
 {
 	if (sent->large == NULL) {
 		sent->pending = raftfs_write_begin(behind->fs, who, behind->ino,
@@ -164,46 +169,46 @@ static enum rfs_err hand_over(const struct behind *behind,
 
 /* Put a request in flight, after everything that it must follow. One at a time
  * does so, in the order in which the buffer was taken. */
-static void send_next(struct behind *behind, struct behind_sent next,
-		      struct raftfs_who who)
+static void send_next(struct write_buffer *behind,
+		      struct write_buffer_sent next, struct raftfs_who who)
 {
-	struct behind_sent *sent = place_of(behind, ++behind->number);
+	struct write_buffer_sent *sent = place_of(behind, ++behind->number);
 
 	CHECK(!behind->sending);
 	behind->sending = true;
 	behind->sending_since_raw_ns = next.since_raw_ns;
 	next.number = behind->number;
-	next.state = BEHIND_SENDING;
-	if (next.number > BEHIND_WIDTH)
-		settle(behind, sent, next.number - BEHIND_WIDTH);
+	next.state = WRITE_BUFFER_SENDING;
+	if (next.number > WRITE_BUFFER_WIDTH)
+		settle(behind, sent, next.number - WRITE_BUFFER_WIDTH);
 	settle_conflicts(behind, &next);
-	CHECK(sent->state == BEHIND_FREE);
+	CHECK(sent->state == WRITE_BUFFER_FREE);
 	*sent = next;
 	unlock_to_send(behind);
 	enum rfs_err err = hand_over(behind, &next, who);
 
 	lock_after_sending(behind);
 	*sent = next;
-	sent->state = BEHIND_SENT;
+	sent->state = WRITE_BUFFER_SENT;
 	if (err != RFS_ERR_OK) {
 		failed(behind, err);
 		append_free(sent->large);
 		free(sent->data);
-		*sent = (struct behind_sent){.state = BEHIND_FREE};
+		*sent = (struct write_buffer_sent){.state = WRITE_BUFFER_FREE};
 	}
 	behind->sending = false;
 	pthread_cond_broadcast(&behind->changed);
 }
 
-static bool holds_data(const struct behind *behind)
+static bool holds_data(const struct write_buffer *behind)
 {
 	return behind->bytes > 0 || behind->large != NULL;
 }
 
 /* Others may fill a new buffer meanwhile. */
-static void send_all(struct behind *behind)
+static void send_all(struct write_buffer *behind)
 {
-	const struct behind_sent next = {
+	const struct write_buffer_sent next = {
 		.large = behind->large,
 		.data = behind->data,
 		.offset = behind->offset,
@@ -220,11 +225,11 @@ static void send_all(struct behind *behind)
 }
 
 /* Bytes in the buffer before the latest record. */
-static void send_before_record(struct behind *behind)
+static void send_before_record(struct write_buffer *behind)
 {
 	const size_t first = behind->record_at;
 	uint8_t *rest = malloc(RAFTFS_WINDOW_BYTES);
-	const struct behind_sent next = {
+	const struct write_buffer_sent next = {
 		.large = behind->large,
 		.data = behind->data,
 		.offset = behind->offset,
@@ -248,13 +253,13 @@ static void send_before_record(struct behind *behind)
 
 /* --- appended records --- */
 
-static bool has_open_record(const struct behind *behind)
+static bool has_open_record(const struct write_buffer *behind)
 {
 	return behind->taking ||
 	       record_is_open(&behind->record, clock_raw_ns());
 }
 
-static void await_change(struct behind *behind)
+static void await_change(struct write_buffer *behind)
 {
 	if (behind->sending || behind->taking)
 		pthread_cond_wait(&behind->changed, &behind->lock);
@@ -264,7 +269,7 @@ static void await_change(struct behind *behind)
 }
 
 /* Wait until the record that is open now has ended, and nobody else sends. */
-static void await_turn(struct behind *behind)
+static void await_turn(struct write_buffer *behind)
 {
 	const uint64_t number = behind->record.number;
 
@@ -275,10 +280,10 @@ static void await_turn(struct behind *behind)
 		await_change(behind);
 }
 
-static void send_with_late(struct behind *behind);
+static void send_with_late(struct write_buffer *behind);
 
 /* All but an open record. Nobody else sends. */
-static void send_complete(struct behind *behind)
+static void send_complete(struct write_buffer *behind)
 {
 	if (has_open_record(behind)) {
 		if (behind->record_at > 0)
@@ -290,13 +295,13 @@ static void send_complete(struct behind *behind)
 	}
 }
 
-static void send_buffer(struct behind *behind)
+static void send_buffer(struct write_buffer *behind)
 {
 	await_turn(behind);
 	send_complete(behind);
 }
 
-void behind_push(struct behind *behind)
+void write_buffer_push(struct write_buffer *behind)
 {
 	pthread_mutex_lock(&behind->lock);
 	while (behind->sending)
@@ -305,23 +310,23 @@ void behind_push(struct behind *behind)
 	pthread_mutex_unlock(&behind->lock);
 }
 
-void behind_settle(struct behind *behind)
+void write_buffer_settle(struct write_buffer *behind)
 {
 	pthread_mutex_lock(&behind->lock);
 	settle_until(behind, behind->number);
 	pthread_mutex_unlock(&behind->lock);
 }
 
-static enum rfs_err drain(struct behind *behind)
+static enum rfs_err drain(struct write_buffer *behind)
 {
 	const uint64_t failures = behind->failures.count;
 
 	send_buffer(behind);
 	settle_until(behind, behind->number);
-	return failures_look(&behind->failures, failures);
+	return errseq_look(&behind->failures, failures);
 }
 
-void behind_announce(struct behind *behind, pid_t thread)
+void write_buffer_announce(struct write_buffer *behind, pid_t thread)
 {
 	pthread_mutex_lock(&behind->lock);
 	record_announce(&behind->record, thread);
@@ -329,13 +334,13 @@ void behind_announce(struct behind *behind, pid_t thread)
 	pthread_mutex_unlock(&behind->lock);
 }
 
-static void end_record(struct behind *behind)
+static void end_record(struct write_buffer *behind)
 {
 	record_end(&behind->record);
 	pthread_cond_broadcast(&behind->changed);
 }
 
-void behind_end_record(struct behind *behind)
+void write_buffer_end_record(struct write_buffer *behind)
 {
 	pthread_mutex_lock(&behind->lock);
 	end_record(behind);
@@ -345,7 +350,7 @@ void behind_end_record(struct behind *behind)
 /* --- writing --- */
 
 /* Room to the end of the window; an append does not know where it will be. */
-static size_t room(const struct behind *behind)
+static size_t room(const struct write_buffer *behind)
 {
 	uint64_t at = behind->append ? 0 : behind->offset;
 
@@ -354,7 +359,8 @@ static size_t room(const struct behind *behind)
 }
 
 /* May it join what is in the buffer? */
-static bool joins(const struct behind *behind, const struct behind_write *write)
+static bool joins(const struct write_buffer *behind,
+		  const struct write_buffer_write *write)
 {
 	if (behind->late.set != 0 || behind->append != write->append ||
 	    behind->who.uid != write->who.uid ||
@@ -365,8 +371,8 @@ static bool joins(const struct behind *behind, const struct behind_write *write)
 	return write->offset == behind->offset + behind->bytes;
 }
 
-static enum rfs_err start_buffer(struct behind *behind,
-				 const struct behind_write *write)
+static enum rfs_err start_buffer(struct write_buffer *behind,
+				 const struct write_buffer_write *write)
 {
 	if (behind->data == NULL)
 		behind->data = malloc(RAFTFS_WINDOW_BYTES);
@@ -382,7 +388,8 @@ static enum rfs_err start_buffer(struct behind *behind,
 }
 
 /* As much as there is room for. */
-static size_t copy(struct behind *behind, const struct behind_write *write)
+static size_t copy(struct write_buffer *behind,
+		   const struct write_buffer_write *write)
 {
 	size_t part = write->bytes < room(behind) ? write->bytes : room(behind);
 
@@ -391,7 +398,8 @@ static size_t copy(struct behind *behind, const struct behind_write *write)
 	return part;
 }
 
-static enum rfs_err take_at(struct behind *behind, struct behind_write write)
+static enum rfs_err take_at(struct write_buffer *behind,
+			    struct write_buffer_write write)
 {
 	while (write.bytes > 0) {
 		/* A record that is being taken comes first, too. */
@@ -416,7 +424,7 @@ static enum rfs_err take_at(struct behind *behind, struct behind_write write)
 
 /* The buffer is full of one record: store it, to be appended with the rest.
  * false: the cluster cannot do that. */
-static bool gather(struct behind *behind)
+static bool gather(struct write_buffer *behind)
 {
 	struct append *large = behind->large;
 	uint8_t *data = behind->data;
@@ -446,7 +454,7 @@ static bool gather(struct behind *behind)
 
 /* The buffer is full in the middle of a record. The record is divided only if
  * it is too large for one entry of the log. */
-static void make_room(struct behind *behind)
+static void make_room(struct write_buffer *behind)
 {
 	while (behind->sending)
 		pthread_cond_wait(&behind->changed, &behind->lock);
@@ -460,7 +468,8 @@ static void make_room(struct behind *behind)
 		send_all(behind);
 }
 
-static enum rfs_err take_more(struct behind *behind, struct behind_write write)
+static enum rfs_err take_more(struct write_buffer *behind,
+			      struct write_buffer_write write)
 {
 	while (write.bytes > 0) {
 		if (behind->bytes == RAFTFS_WINDOW_BYTES)
@@ -478,8 +487,8 @@ static enum rfs_err take_more(struct behind *behind, struct behind_write write)
 }
 
 /* The first request of a record fits into an empty buffer. */
-static enum rfs_err take_record(struct behind *behind,
-				const struct behind_write *write)
+static enum rfs_err take_record(struct write_buffer *behind,
+				const struct write_buffer_write *write)
 {
 	while (holds_data(behind) && !joins(behind, write))
 		send_buffer(behind);
@@ -490,7 +499,7 @@ static enum rfs_err take_record(struct behind *behind,
 	return RFS_ERR_OK;
 }
 
-static struct record_part part_of(const struct behind_write *write)
+static struct record_part part_of(const struct write_buffer_write *write)
 {
 	return (struct record_part){
 		.thread = write->thread,
@@ -500,7 +509,7 @@ static struct record_part part_of(const struct behind_write *write)
 	};
 }
 
-bool behind_may_go_on(const struct behind_write *write)
+bool write_buffer_may_go_on(const struct write_buffer_write *write)
 {
 	const struct record_part part = part_of(write);
 
@@ -508,8 +517,8 @@ bool behind_may_go_on(const struct behind_write *write)
 }
 
 /* False also if the beginning of the record has been sent already. */
-static bool goes_on(const struct behind *behind,
-		    const struct behind_write *write)
+static bool goes_on(const struct write_buffer *behind,
+		    const struct write_buffer_write *write)
 {
 	const struct record_part part = part_of(write);
 
@@ -517,8 +526,8 @@ static bool goes_on(const struct behind *behind,
 	       record_goes_on(&behind->record, &part);
 }
 
-static enum rfs_err take_append(struct behind *behind,
-				const struct behind_write *write)
+static enum rfs_err take_append(struct write_buffer *behind,
+				const struct write_buffer_write *write)
 {
 	const struct record_part part = part_of(write);
 	const bool more = goes_on(behind, write);
@@ -540,8 +549,8 @@ static enum rfs_err take_append(struct behind *behind,
 /* --- writing through --- */
 
 /* The program hears the result, so a failure is nobody else's concern. */
-static enum rfs_err write_now(struct behind *behind,
-			      const struct behind_write *write)
+static enum rfs_err write_now(struct write_buffer *behind,
+			      const struct write_buffer_write *write)
 {
 	if (write->append)
 		end_record(behind);
@@ -564,12 +573,12 @@ static enum rfs_err write_now(struct behind *behind,
 /* If a record of several parts fails, the kernel counts the earlier parts as
  * written. The failure is then remembered, so the write of the rest fails too.
  */
-static enum rfs_err write_through(struct behind *behind,
-				  const struct behind_write *write)
+static enum rfs_err write_through(struct write_buffer *behind,
+				  const struct write_buffer_write *write)
 {
 	const struct record *record = &behind->record;
-	const bool begins =
-		behind_may_go_on(write) && write->bytes <= write->room_bytes;
+	const bool begins = write_buffer_may_go_on(write) &&
+			    write->bytes <= write->room_bytes;
 
 	if (!begins && !goes_on(behind, write))
 		return write_now(behind, write);
@@ -584,8 +593,8 @@ static enum rfs_err write_through(struct behind *behind,
 }
 
 /* The write is the rest of a record whose beginning has been sent. */
-static bool comes_too_late(const struct behind *behind,
-			   const struct behind_write *write)
+static bool comes_too_late(const struct write_buffer *behind,
+			   const struct write_buffer_write *write)
 {
 	const struct record_part part = part_of(write);
 
@@ -594,8 +603,8 @@ static bool comes_too_late(const struct behind *behind,
 	       !goes_on(behind, write);
 }
 
-static enum rfs_err take(struct behind *behind,
-			 const struct behind_write *write)
+static enum rfs_err take(struct write_buffer *behind,
+			 const struct write_buffer_write *write)
 {
 	if (comes_too_late(behind, write))
 		log_warn("inode %llu: an append is divided, because its first "
@@ -608,8 +617,9 @@ static enum rfs_err take(struct behind *behind,
 			     : take_at(behind, *write);
 }
 
-enum rfs_err behind_write(struct behind *behind, struct behind_told *told,
-			  const struct behind_write *write)
+enum rfs_err write_buffer_write(struct write_buffer *behind,
+				struct write_buffer_told *told,
+				const struct write_buffer_write *write)
 {
 	enum rfs_err err = RFS_ERR_OK;
 
@@ -618,7 +628,7 @@ enum rfs_err behind_write(struct behind *behind, struct behind_told *told,
 		return RFS_ERR_FBIG;
 	pthread_mutex_lock(&behind->lock);
 	if (told->wrote)
-		err = failures_look(&behind->failures, told->by_write);
+		err = errseq_look(&behind->failures, told->by_write);
 	told->by_write = behind->failures.count;
 	if (err == RFS_ERR_OK) {
 		told->wrote = true;
@@ -637,19 +647,19 @@ static void keep_older(int64_t *oldest_ns, int64_t since_ns)
 		*oldest_ns = since_ns;
 }
 
-static int64_t sent_since_raw_ns(const struct behind *behind)
+static int64_t sent_since_raw_ns(const struct write_buffer *behind)
 {
 	int64_t oldest_ns = 0;
 
 	if (behind->sending)
 		keep_older(&oldest_ns, behind->sending_since_raw_ns);
-	for (size_t i = 0; i < BEHIND_WIDTH; i++)
-		if (behind->sent[i].state != BEHIND_FREE)
+	for (size_t i = 0; i < WRITE_BUFFER_WIDTH; i++)
+		if (behind->sent[i].state != WRITE_BUFFER_FREE)
 			keep_older(&oldest_ns, behind->sent[i].since_raw_ns);
 	return oldest_ns;
 }
 
-int64_t behind_since(struct behind *behind)
+int64_t write_buffer_since(struct write_buffer *behind)
 {
 	pthread_mutex_lock(&behind->lock);
 	int64_t oldest_ns = sent_since_raw_ns(behind);
@@ -660,7 +670,7 @@ int64_t behind_since(struct behind *behind)
 	return oldest_ns;
 }
 
-int64_t behind_due_raw_ns(struct behind *behind, int64_t delay_ns)
+int64_t write_buffer_due_raw_ns(struct write_buffer *behind, int64_t delay_ns)
 {
 	pthread_mutex_lock(&behind->lock);
 	int64_t due_ns = sent_since_raw_ns(behind);
@@ -677,7 +687,7 @@ int64_t behind_due_raw_ns(struct behind *behind, int64_t delay_ns)
 	return due_ns;
 }
 
-enum rfs_err behind_drain(struct behind *behind)
+enum rfs_err write_buffer_drain(struct write_buffer *behind)
 {
 	pthread_mutex_lock(&behind->lock);
 	enum rfs_err err = drain(behind);
@@ -692,8 +702,8 @@ static bool is_refused(enum rfs_err err)
 	return err != RFS_ERR_OK && err != RFS_ERR_UNKNOWN;
 }
 
-static enum rfs_err write_alone(struct behind *behind,
-				const struct behind_sent *sent,
+static enum rfs_err write_alone(struct write_buffer *behind,
+				const struct write_buffer_sent *sent,
 				struct raftfs_who who)
 {
 	struct raftfs_pending *pending =
@@ -705,14 +715,14 @@ static enum rfs_err write_alone(struct behind *behind,
 
 /* Take the buffer, as send_all() does; nothing else is in flight. If the two
  * cannot be done together, each has its own result. */
-static enum rfs_err send_with_attributes(struct behind *behind,
+static enum rfs_err send_with_attributes(struct write_buffer *behind,
 					 const struct change_set *set,
 					 struct raftfs_attr *attr, bool *done)
 {
-	struct behind_sent *sent = place_of(behind, ++behind->number);
+	struct write_buffer_sent *sent = place_of(behind, ++behind->number);
 	const struct raftfs_who who = behind->who;
-	const struct behind_sent next = {
-		.state = BEHIND_FETCHING,
+	const struct write_buffer_sent next = {
+		.state = WRITE_BUFFER_FETCHING,
 		.number = behind->number,
 		.data = behind->data,
 		.offset = behind->offset,
@@ -738,13 +748,13 @@ static enum rfs_err send_with_attributes(struct behind *behind,
 		failed(behind, err);
 	else
 		note_own_change(behind);
-	*sent = (struct behind_sent){.state = BEHIND_FREE};
+	*sent = (struct write_buffer_sent){.state = WRITE_BUFFER_FREE};
 	pthread_cond_broadcast(&behind->changed);
 	return err;
 }
 
 /* Later writes wait for it: they must set the modification time again. */
-static void send_with_late(struct behind *behind)
+static void send_with_late(struct write_buffer *behind)
 {
 	const struct change_set late = behind->late;
 	struct raftfs_attr attr;
@@ -768,8 +778,9 @@ static void send_with_late(struct behind *behind)
 	pthread_cond_broadcast(&behind->changed);
 }
 
-bool behind_set_late(struct behind *behind, const struct change_set *set,
-		     struct raftfs_attr *attr)
+bool write_buffer_set_late(struct write_buffer *behind,
+			   const struct change_set *set,
+			   struct raftfs_attr *attr)
 {
 	pthread_mutex_lock(&behind->lock);
 	const uint64_t end = behind->offset + behind->bytes;
@@ -787,16 +798,17 @@ bool behind_set_late(struct behind *behind, const struct change_set *set,
 	return waits;
 }
 
-static bool is_in_flight(const struct behind *behind)
+static bool is_in_flight(const struct write_buffer *behind)
 {
-	for (size_t i = 0; i < BEHIND_WIDTH; i++)
-		if (behind->sent[i].state != BEHIND_FREE)
+	for (size_t i = 0; i < WRITE_BUFFER_WIDTH; i++)
+		if (behind->sent[i].state != WRITE_BUFFER_FREE)
 			return true;
 	return false;
 }
 
-enum rfs_err behind_set(struct behind *behind, const struct change_set *set,
-			struct raftfs_attr *attr, bool *done)
+enum rfs_err behind_set(struct write_buffer *behind,
+			const struct change_set *set, struct raftfs_attr *attr,
+			bool *done)
 {
 	enum rfs_err err = RFS_ERR_OK;
 
@@ -811,36 +823,37 @@ enum rfs_err behind_set(struct behind *behind, const struct change_set *set,
 	return err;
 }
 
-void behind_tell_from_now(struct behind *behind, struct behind_told *told)
+void write_buffer_tell_from_now(struct write_buffer *behind,
+				struct write_buffer_told *told)
 {
 	pthread_mutex_lock(&behind->lock);
-	*told = (struct behind_told){
-		.by_fsync = failures_begin(&behind->failures),
+	*told = (struct write_buffer_told){
+		.by_fsync = errseq_begin(&behind->failures),
 		.by_close = behind->failures.count,
 		.by_write = behind->failures.count,
 	};
 	pthread_mutex_unlock(&behind->lock);
 }
 
-enum rfs_err behind_report(struct behind *behind, struct behind_told *told,
-			   bool take)
+enum rfs_err behind_report(struct write_buffer *behind,
+			   struct write_buffer_told *told, bool take)
 {
 	enum rfs_err err;
 
 	pthread_mutex_lock(&behind->lock);
 	(void)drain(behind);
 	if (take) {
-		err = failures_take(&behind->failures, &told->by_fsync);
+		err = errseq_take(&behind->failures, &told->by_fsync);
 		told->by_close = told->by_fsync;
 		told->by_write = told->by_fsync;
 	} else {
-		err = failures_look(&behind->failures, told->by_close);
+		err = errseq_look(&behind->failures, told->by_close);
 	}
 	pthread_mutex_unlock(&behind->lock);
 	return err;
 }
 
-uint64_t behind_failures(struct behind *behind)
+uint64_t write_buffer_failures(struct write_buffer *behind)
 {
 	pthread_mutex_lock(&behind->lock);
 	uint64_t count = behind->failures.count;

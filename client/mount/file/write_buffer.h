@@ -1,7 +1,7 @@
 /* Write-behind of one open inode: small sequential writes become few large
  * ones, several in flight at a time.
  *
- *	write ---> buffer (<= 1 MiB) ---> up to BEHIND_WIDTH in flight
+ *	write ---> buffer (<= 1 MiB) ---> up to WRITE_BUFFER_WIDTH in flight
  *	                  drain: everything committed, or failed
  *
  * A thread that waits for the cluster does not hold the lock, so others can
@@ -13,7 +13,8 @@
  * larger than the buffer is gathered by client/lib/append.h.
  *
  * A write that fails after its program went on is remembered in `failures`, and
- * each open file description keeps in a struct behind_told what it has heard.
+ * each open file description keeps in a struct write_buffer_told what it has
+ * heard.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_WRITE_BUFFER_H
 #define RAFTFS_CLIENT_MOUNT_FILE_WRITE_BUFFER_H
@@ -30,18 +31,18 @@
 #include "client/mount/file/errseq.h"
 #include "client/mount/file/record.h"
 
-#define BEHIND_WIDTH 8u
+#define WRITE_BUFFER_WIDTH 8u
 
-enum behind_state {
-	BEHIND_FREE = 0,
-	BEHIND_SENDING,	 /* not in flight yet */
-	BEHIND_SENT,	 /* nobody waits for the answer yet */
-	BEHIND_FETCHING, /* one thread does */
+enum write_buffer_state {
+	WRITE_BUFFER_FREE = 0,
+	WRITE_BUFFER_SENDING,  /* not in flight yet */
+	WRITE_BUFFER_SENT,     /* nobody waits for the answer yet */
+	WRITE_BUFFER_FETCHING, /* one thread does */
 };
 
 /* One request in flight. */
-struct behind_sent {
-	enum behind_state state;
+struct write_buffer_sent {
+	enum write_buffer_state state;
 	uint64_t number; /* requests are numbered 1, 2, ... */
 	struct raftfs_pending *pending;
 	struct append *large; /* instead of the two around it */
@@ -53,7 +54,7 @@ struct behind_sent {
 };
 
 /* Thread-safe. */
-struct behind {
+struct write_buffer {
 	struct raftfs *fs;
 	uint64_t ino;
 	pthread_mutex_t lock;	/* the rest */
@@ -75,9 +76,10 @@ struct behind {
 
 	bool sending; /* one at a time, so that they go in order */
 	int64_t sending_since_raw_ns;
-	uint64_t number;		       /* of the latest request */
-	struct behind_sent sent[BEHIND_WIDTH]; /* a ring, by number */
-	struct failures failures;
+	uint64_t number; /* of the latest request */
+	struct write_buffer_sent
+		sent[WRITE_BUFFER_WIDTH]; /* a ring, by number */
+	struct errseq failures;
 	uint64_t session; /* of the latest write */
 
 	/* Changes of the file up to this log index are in the kernel's pages,
@@ -86,14 +88,14 @@ struct behind {
 };
 
 /* The failures that one open file description has been told of. */
-struct behind_told {
+struct write_buffer_told {
 	uint64_t by_fsync;
 	uint64_t by_close;
 	uint64_t by_write;
 	bool wrote; /* only who wrote is told by write(2) */
 };
 
-struct behind_write {
+struct write_buffer_write {
 	struct raftfs_who who;
 	pid_t thread;	 /* that calls write(2) */
 	uint64_t offset; /* append: where the kernel expects it */
@@ -110,67 +112,72 @@ struct behind_write {
 	uint64_t session;
 };
 
-void behind_init(struct behind *behind, struct raftfs *fs, uint64_t ino);
+void write_buffer_init(struct write_buffer *behind, struct raftfs *fs,
+		       uint64_t ino);
 /* Nothing may be left in it. */
-void behind_fini(struct behind *behind);
+void write_buffer_fini(struct write_buffer *behind);
 
 /* It is an append, and the kernel may have more of the same write(2). */
-bool behind_may_go_on(const struct behind_write *write);
+bool write_buffer_may_go_on(const struct write_buffer_write *write);
 
 /* As record_announce(). */
-void behind_announce(struct behind *behind, pid_t thread);
+void write_buffer_announce(struct write_buffer *behind, pid_t thread);
 
 /* For a request during which the kernel holds the inode's lock. */
-void behind_end_record(struct behind *behind);
+void write_buffer_end_record(struct write_buffer *behind);
 
 /* For a new description. */
-void behind_tell_from_now(struct behind *behind, struct behind_told *told);
+void write_buffer_tell_from_now(struct write_buffer *behind,
+				struct write_buffer_told *told);
 
 /* Take a write. FBIG: it ends beyond the largest file. An earlier failure is
  * answered once to each description that has written; the data is then not
  * taken. */
-RFS_MUST_USE enum rfs_err behind_write(struct behind *behind,
-				       struct behind_told *told,
-				       const struct behind_write *write);
+RFS_MUST_USE enum rfs_err
+write_buffer_write(struct write_buffer *behind, struct write_buffer_told *told,
+		   const struct write_buffer_write *write);
 
 /* When the oldest byte was written that is not committed; 0: there is none. */
-int64_t behind_since(struct behind *behind);
+int64_t write_buffer_since(struct write_buffer *behind);
 
-/* When the write-back is due: delay_ns after behind_since(), but not before the
- * end of a record that waits alone. 0: nothing waits. */
-int64_t behind_due_raw_ns(struct behind *behind, int64_t delay_ns);
+/* When the write-back is due: delay_ns after write_buffer_since(), but not
+ * before the end of a record that waits alone. 0: nothing waits. */
+int64_t write_buffer_due_raw_ns(struct write_buffer *behind, int64_t delay_ns);
 
 /* Send what waits in the buffer, except an open record. It does not wait for
  * the answer unless attributes go with the data. */
-void behind_push(struct behind *behind);
+void write_buffer_push(struct write_buffer *behind);
 
 /* Wait for the answers to all that was sent. */
-void behind_settle(struct behind *behind);
+void write_buffer_settle(struct write_buffer *behind);
 
 /* Commit what waits in the buffer together with attributes that are set now, in
- * one step. *done false: they still have to be set, after behind_drain(). */
-RFS_MUST_USE enum rfs_err behind_set(struct behind *behind,
+ * one step. *done false: they still have to be set, after write_buffer_drain().
+ */
+RFS_MUST_USE enum rfs_err behind_set(struct write_buffer *behind,
 				     const struct change_set *set,
 				     struct raftfs_attr *attr, bool *done);
 
 /* Let a change of attributes wait with the data; NULL: only look. *attr comes
  * from the cluster, and gets all that waits. False: no attributes wait, or this
  * change cannot. It can while all written data is in the buffer. */
-bool behind_set_late(struct behind *behind, const struct change_set *set,
-		     struct raftfs_attr *attr);
+bool write_buffer_set_late(struct write_buffer *behind,
+			   const struct change_set *set,
+			   struct raftfs_attr *attr);
 
 /* Wait until everything written before the call is committed or has failed.
  * Returns the first failure that came to light meanwhile. */
-enum rfs_err behind_drain(struct behind *behind);
+enum rfs_err write_buffer_drain(struct write_buffer *behind);
 
 /* Drain, and say what this description has not heard yet. take: it has heard
  * it now (fsync); otherwise it will hear it again (the flush that comes with
  * each close(2), also by a child that ends and knows nothing of the writes).
  * Only fsync tells of a failure that is older than the description. */
-RFS_MUST_USE enum rfs_err behind_report(struct behind *behind,
-					struct behind_told *told, bool take);
+RFS_MUST_USE enum rfs_err behind_report(struct write_buffer *behind,
+					struct write_buffer_told *told,
+					bool take);
 
 /* How many writes have failed so far. */
-uint64_t behind_failures(struct behind *behind);
+uint64_t write_buffer_failures(struct write_buffer *behind);
 
 #endif

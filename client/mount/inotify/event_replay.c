@@ -118,7 +118,7 @@ static void repeat(int root_fd, const struct raftfs_change *change)
 
 /* Proves that the descriptor is of this mount, which may be detached or
  * covered, and that the mount recognizes this thread. */
-static bool is_recognized(struct echo *echo, int root_fd)
+static bool is_recognized(struct event_replay *echo, int root_fd)
 {
 	struct statx st;
 
@@ -129,7 +129,8 @@ static bool is_recognized(struct echo *echo, int root_fd)
 }
 
 /* The root is opened each time, because a descriptor keeps the mount busy. */
-static void echo_one(struct echo *echo, const struct raftfs_change *change)
+static void echo_one(struct event_replay *echo,
+		     const struct raftfs_change *change)
 {
 	int root_fd = open(echo->mountpoint, O_PATH | O_CLOEXEC);
 
@@ -158,7 +159,7 @@ static void await(sem_t *semaphore)
  * killed during an echo, only their closing ends the request. */
 static void *run(void *arg)
 {
-	struct echo *echo = arg;
+	struct event_replay *echo = arg;
 
 	if (close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_UNSHARE) == 0)
 		echo->thread_id = gettid();
@@ -171,7 +172,7 @@ static void *run(void *arg)
 	}
 }
 
-bool echo_start(struct echo *echo, const char *mountpoint)
+bool echo_start(struct event_replay *echo, const char *mountpoint)
 {
 	echo->mountpoint = mountpoint;
 	sem_init(&echo->asked, 0, 0);
@@ -180,11 +181,11 @@ bool echo_start(struct echo *echo, const char *mountpoint)
 		return false;
 	await(&echo->done);
 	if (echo->thread_id == 0)
-		echo_stop(echo);
+		event_replay_stop(echo);
 	return echo->thread_id != 0;
 }
 
-void echo_stop(struct echo *echo)
+void event_replay_stop(struct event_replay *echo)
 {
 	echo->thread_id = 0;
 	echo->change = NULL;
@@ -192,8 +193,8 @@ void echo_stop(struct echo *echo)
 	pthread_join(echo->thread, NULL);
 }
 
-void echo_change(struct echo *echo, const struct raftfs_change *change,
-		 bool is_own)
+void event_replay_change(struct event_replay *echo,
+			 const struct raftfs_change *change, bool is_own)
 {
 	echo->change = change;
 	echo->is_own = is_own;

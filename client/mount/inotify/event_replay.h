@@ -15,7 +15,7 @@
 
 #include "client/lib/raftfs.h"
 
-struct echo {
+struct event_replay {
 	const char *mountpoint;
 	pthread_t thread;
 	_Atomic pid_t thread_id; /* 0: it could not start */
@@ -29,16 +29,17 @@ struct echo {
 };
 
 /* Not before fork(2). mountpoint is borrowed. False: there is no thread. */
-RFS_MUST_USE bool echo_start(struct echo *echo, const char *mountpoint);
-void echo_stop(struct echo *echo);
+RFS_MUST_USE bool echo_start(struct event_replay *echo, const char *mountpoint);
+void event_replay_stop(struct event_replay *echo);
 
 /* Returns when the events are raised, or cannot be. Paths are from the root.
  * is_own: the change was made through this mount and has had its events. */
-void echo_change(struct echo *echo, const struct raftfs_change *change,
-		 bool is_own);
+void event_replay_change(struct event_replay *echo,
+			 const struct raftfs_change *change, bool is_own);
 
-/* Put the answers for the thread into a copy of mount_ops: echo_ops.c. */
+/* Put the answers for the thread into a copy of mount_ops: event_replay_ops.c.
+ */
 struct fuse_lowlevel_ops;
-void echo_ops(struct fuse_lowlevel_ops *ops);
+void event_replay_ops(struct fuse_lowlevel_ops *ops);
 
 #endif

@@ -1,4 +1,5 @@
-/* Answers the requests of an echo (echo.h), and passes all others on. */
+/* Answers the requests of an echo (event_replay.h), and passes all others on.
+ */
 #include <string.h>
 #include <unistd.h>
 
@@ -10,7 +11,7 @@
 #define STAND_IN_DIR  ((uint64_t)INT64_MAX - 2)
 
 /* NULL: the request is a program's. */
-static struct echo *echo_of(fuse_req_t req)
+static struct event_replay *echo_of(fuse_req_t req)
 {
 	struct mount *mount = fuse_req_userdata(req);
 	const pid_t caller = fuse_req_ctx(req)->pid;
@@ -22,7 +23,7 @@ static struct echo *echo_of(fuse_req_t req)
 
 static const struct raftfs_change *shown_to(fuse_req_t req)
 {
-	const struct echo *echo = echo_of(req);
+	const struct event_replay *echo = echo_of(req);
 
 	return echo ? echo->shown : NULL;
 }
@@ -74,7 +75,7 @@ static enum rfs_err attr_for(fuse_req_t req, uint64_t ino,
 	struct mount *mount = mount_of(req);
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (!holding_getattr(&mount->hold, ino, attr))
+	if (!deleg_getattr(&mount->hold, ino, attr))
 		err = cache_getattr(&mount->cache, ino, attr);
 	if (err == RFS_ERR_OK)
 		err = mount_fresh(mount, attr);
@@ -136,7 +137,7 @@ static void on_lookup(fuse_req_t req, fuse_ino_t dir, const char *name)
 static void on_getattr(fuse_req_t req, fuse_ino_t ino,
 		       struct fuse_file_info *fi)
 {
-	struct echo *echo = echo_of(req);
+	struct event_replay *echo = echo_of(req);
 
 	if (echo)
 		echo->recognized = true;
@@ -199,7 +200,7 @@ static void on_rename(fuse_req_t req, fuse_ino_t dir, const char *name,
 		mount_ops.rename(req, dir, name, to_dir, to_name, flags);
 }
 
-void echo_ops(struct fuse_lowlevel_ops *ops)
+void event_replay_ops(struct fuse_lowlevel_ops *ops)
 {
 	ops->lookup = on_lookup;
 	ops->getattr = on_getattr;

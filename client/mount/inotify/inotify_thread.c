@@ -27,7 +27,7 @@ static bool may_be_watched(struct mount *mount,
 		inodes_has(&mount->inodes, change->other_ino));
 }
 
-static enum rfs_err follow(struct notify *notify)
+static enum rfs_err follow(struct inotify_thread *notify)
 {
 	struct mount *mount = notify->mount;
 	struct raftfs_change change;
@@ -43,11 +43,11 @@ static enum rfs_err follow(struct notify *notify)
 	const bool is_own = change.session == raftfs_session(mount->fs);
 
 	if (is_own ? S_ISDIR(change.mode) : may_be_watched(mount, &change))
-		echo_change(&notify->mount->echo, &change, is_own);
+		event_replay_change(&notify->mount->echo, &change, is_own);
 	return RFS_ERR_OK;
 }
 
-static void recover(struct notify *notify, enum rfs_err err)
+static void recover(struct inotify_thread *notify, enum rfs_err err)
 {
 	unsigned int pause_s = err == RFS_ERR_LIMIT ? LIMIT_PAUSE_S : 1;
 
@@ -62,7 +62,7 @@ static void recover(struct notify *notify, enum rfs_err err)
 
 static void *run(void *arg)
 {
-	struct notify *notify = arg;
+	struct inotify_thread *notify = arg;
 
 	while (!notify->stopping) {
 		enum rfs_err err = follow(notify);
@@ -73,7 +73,7 @@ static void *run(void *arg)
 	return NULL;
 }
 
-enum rfs_err notify_open(struct notify *notify, const char *where)
+enum rfs_err notify_open(struct inotify_thread *notify, const char *where)
 {
 	enum rfs_err err = raftfs_open(where, &notify->fs);
 
@@ -85,15 +85,15 @@ enum rfs_err notify_open(struct notify *notify, const char *where)
 	return err;
 }
 
-void notify_close(struct notify *notify)
+void inotify_thread_close(struct inotify_thread *notify)
 {
 	raftfs_watch_close(notify->watch);
 	raftfs_close(notify->fs);
 }
 
 /* Signals must reach the main thread: it ends the mount. */
-void notify_start(struct notify *notify, struct mount *mount,
-		  const char *mountpoint)
+void inotify_thread_start(struct inotify_thread *notify, struct mount *mount,
+			  const char *mountpoint)
 {
 	sigset_t all, before;
 
@@ -106,7 +106,7 @@ void notify_start(struct notify *notify, struct mount *mount,
 		notify->started =
 			pthread_create(&notify->thread, NULL, run, notify) == 0;
 		if (!notify->started)
-			echo_stop(&notify->mount->echo);
+			event_replay_stop(&notify->mount->echo);
 	}
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (!notify->started)
@@ -114,11 +114,11 @@ void notify_start(struct notify *notify, struct mount *mount,
 			  "5.9 or later");
 }
 
-void notify_stop(struct notify *notify)
+void inotify_thread_stop(struct inotify_thread *notify)
 {
 	notify->stopping = true;
 	if (!notify->started)
 		return;
 	pthread_join(notify->thread, NULL);
-	echo_stop(&notify->mount->echo);
+	event_replay_stop(&notify->mount->echo);
 }

@@ -1,6 +1,6 @@
 /* Option inotify: a thread watches the tree, and has the changes of other
- * clients echoed (echo.h). It has its own connection, so that no request of a
- * program shares one with a request that waits.
+ * clients echoed (event_replay.h). It has its own connection, so that no
+ * request of a program shares one with a request that waits.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_INOTIFY_INOTIFY_THREAD_H
 #define RAFTFS_CLIENT_MOUNT_INOTIFY_INOTIFY_THREAD_H
@@ -8,7 +8,7 @@
 #include "client/mount/mount.h"
 
 /* All zero: the option is off. */
-struct notify {
+struct inotify_thread {
 	struct raftfs *fs;
 	struct raftfs_watch *watch;
 	struct mount *mount;
@@ -18,14 +18,15 @@ struct notify {
 };
 
 /* Changes count from here on. Errors: raftfs_open(), raftfs_watch_open(). */
-RFS_MUST_USE enum rfs_err notify_open(struct notify *notify, const char *where);
-void notify_close(struct notify *notify);
+RFS_MUST_USE enum rfs_err notify_open(struct inotify_thread *notify,
+				      const char *where);
+void inotify_thread_close(struct inotify_thread *notify);
 
 /* Not before fork(2). Does nothing without notify_open(). */
-void notify_start(struct notify *notify, struct mount *mount,
-		  const char *mountpoint);
+void inotify_thread_start(struct inotify_thread *notify, struct mount *mount,
+			  const char *mountpoint);
 
 /* After the unmount, which ends an echo that waits for an answer. */
-void notify_stop(struct notify *notify);
+void inotify_thread_stop(struct inotify_thread *notify);
 
 #endif

@@ -19,8 +19,8 @@ _Static_assert(FUSE_SET_ATTR_MTIME_NOW == (int)RAFTFS_SET_MTIME_NOW, "mask");
 	 RAFTFS_SET_ATIME | RAFTFS_SET_MTIME | RAFTFS_SET_ATIME_NOW |          \
 	 RAFTFS_SET_MTIME_NOW)
 
-/* As behind_set_late(). A new mode would also change an ACL, so the file must
- * have no extended attributes. */
+/* As write_buffer_set_late(). A new mode would also change an ACL, so the file
+ * must have no extended attributes. */
 static bool set_late(struct mount *mount, uint64_t ino,
 		     const struct change_set *change, struct raftfs_attr *attr)
 {
@@ -124,8 +124,8 @@ static enum rfs_err set_attributes(struct mount *mount, uint64_t ino,
 	if (changes_set(mount, ino, change, attr, &err))
 		return err;
 	err = set_outside(mount, ino, change, attr);
-	holding_disown(&mount->hold, ino);
-	holding_leave(&mount->hold);
+	deleg_disown(&mount->hold, ino);
+	deleg_leave(&mount->hold);
 	return err;
 }
 

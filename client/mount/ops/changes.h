@@ -1,5 +1,5 @@
 /* Changes of names and attributes: under the mount's hold if that is possible
- * (holding.h), else by libraftfs, whose calls these are. */
+ * (deleg.h), else by libraftfs, whose calls these are. */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_CHANGES_H
 #define RAFTFS_CLIENT_MOUNT_OPS_CHANGES_H
 
@@ -39,7 +39,7 @@ RFS_MUST_USE enum rfs_err changes_rename(struct mount *mount,
 					 const struct changes_rename *rename,
 					 struct raftfs_who who);
 
-/* True: done under the hold. False: do it outside, then holding_leave(). */
+/* True: done under the hold. False: do it outside, then deleg_leave(). */
 bool changes_set(struct mount *mount, uint64_t ino,
 		 const struct change_set *set, struct raftfs_attr *attr,
 		 enum rfs_err *err);

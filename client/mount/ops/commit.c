@@ -52,7 +52,7 @@ static int64_t commit_for_node(void *ctx)
 {
 	struct mount *mount = ctx;
 
-	if (mount->fs->channel.node_stops && holding_give_up(&mount->hold) &&
+	if (mount->fs->channel.node_stops && deleg_give_up(&mount->hold) &&
 	    files_commit(&mount->files, NULL))
 		session_flushed(mount->fs);
 	return -1;
@@ -62,12 +62,12 @@ static void wake_committer(void *ctx)
 {
 	struct mount *mount = ctx;
 
-	writeback_wake(&mount->committer);
+	flusher_wake(&mount->committer);
 }
 
 void commit_when_node_stops(struct mount *mount)
 {
-	writeback_init(&mount->committer, commit_for_node, mount);
+	flusher_init(&mount->committer, commit_for_node, mount);
 	if (!mount->remote)
 		channel_buffers(&mount->fs->channel, wake_committer, mount);
 }
@@ -76,9 +76,9 @@ void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 {
 	struct missing missing = {.lost_files = 0};
 
-	missing.waiting = !holding_give_up(&mount->hold) ||
+	missing.waiting = !deleg_give_up(&mount->hold) ||
 			  !files_commit(&mount->files, &missing.lost_files);
-	missing.lost_changes = holding_take_lost(&mount->hold);
+	missing.lost_changes = deleg_take_lost(&mount->hold);
 	(void)describe(&missing, MOUNTCTL_COMMITTED, reply);
 }
 
@@ -86,9 +86,9 @@ void commit_last(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 {
 	struct missing missing = {.waiting = false};
 
-	if (!holding_finish(&mount->hold))
+	if (!deleg_finish(&mount->hold))
 		raftfs_set_timeout(mount->fs, LAST_TRY_NS);
-	missing.lost_changes = holding_take_lost(&mount->hold);
+	missing.lost_changes = deleg_take_lost(&mount->hold);
 	missing.lost_files = files_drain_all(&mount->files);
 	if (!describe(&missing, MOUNTCTL_ENDED, reply))
 		log_error("the mount ends, and %s",

@@ -49,8 +49,8 @@ static enum rfs_err empty(struct mount *mount, struct raftfs_who who,
 		return err;
 	err = raftfs_setattr(mount->fs, who, ino, &nothing.want, nothing.set,
 			     &attr);
-	holding_disown(&mount->hold, ino);
-	holding_leave(&mount->hold);
+	deleg_disown(&mount->hold, ino);
+	deleg_leave(&mount->hold);
 	return err;
 }
 
@@ -80,10 +80,10 @@ static enum rfs_err make_named(struct mount *mount, uint64_t parent,
 			       const struct fuse_file_info *fi,
 			       struct raftfs_attr *attr)
 {
-	enum rfs_err err = made_since(changes_make(mount, COMMAND_CREATE,
-						   parent, name, masked, as,
-						   attr),
-				      fi->flags);
+	enum rfs_err err =
+		made_since(changes_make(mount, COMMAND_CREATE, parent, name,
+					masked, as, attr),
+			   fi->flags);
 
 	if (err == RFS_ERR_OK)
 		cache_named(&mount->cache, parent, name);
@@ -93,13 +93,14 @@ static enum rfs_err make_named(struct mount *mount, uint64_t parent,
 /* The cluster is going to do something with an inode that may be held here. */
 static void hand_over(struct mount *mount, uint64_t ino)
 {
-	holding_send_away(&mount->hold, ino);
+	deleg_send_away(&mount->hold, ino);
 	(void)!holding_sync(&mount->hold);
 }
 
 /* For O_TMPFILE. With O_EXCL the file never gets a name. */
 static enum rfs_err make_unnamed(struct mount *mount, uint64_t parent,
-				 uint32_t masked, const struct raftfs_new *asked,
+				 uint32_t masked,
+				 const struct raftfs_new *asked,
 				 const struct fuse_file_info *fi,
 				 struct raftfs_attr *attr)
 {
@@ -107,11 +108,12 @@ static enum rfs_err make_unnamed(struct mount *mount, uint64_t parent,
 
 	as.exclusive = (fi->flags & O_EXCL) != 0;
 	hand_over(mount, parent);
-	enum rfs_err err = change_make(
-		mount->fs, DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED, parent,
-		NULL, masked, &as, attr);
+	enum rfs_err err =
+		change_make(mount->fs, DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED,
+			    parent, NULL, masked, &as, attr);
 
-	/* From a node of an earlier version, which does not know the request. */
+	/* From a node of an earlier version, which does not know the request.
+	 */
 	return err == RFS_ERR_INVALID ? RFS_ERR_NOTSUP : err;
 }
 
@@ -123,7 +125,7 @@ void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 	uint32_t masked;
 	const struct raftfs_new as = mount_new(req, &asked, &masked);
 	struct raftfs_attr attr;
-	const bool unnamed = strcmp(name, REQUESTS_UNNAMED) == 0;
+	const bool unnamed = strcmp(name, FUSE_COMPAT_UNNAMED) == 0;
 	enum rfs_err err =
 		unnamed ? make_unnamed(mount, parent, masked, &as, fi, &attr)
 			: make_named(mount, parent, name, masked, &as, fi,
@@ -143,8 +145,8 @@ void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : err);
 		return;
 	}
-	holding_disown(&mount->hold, attr.ino);
-	handle->told_held = holding_tell_from_now(&mount->hold);
+	deleg_disown(&mount->hold, attr.ino);
+	handle->told_held = deleg_tell_from_now(&mount->hold);
 	give_handle(mount, fi, handle);
 	if (!reply_create(req, parent, &attr, fi))
 		files_close(&mount->files, mount->fs, handle);
@@ -156,13 +158,13 @@ static void decide_about_pages(struct mount *mount,
 			       const struct raftfs_attr *attr,
 			       struct handle *handle, struct fuse_file_info *fi)
 {
-	fi->keep_cache = pages_open(&mount->pages, attr->ino, attr->version,
-				    handle->number) &&
+	fi->keep_cache = page_cache_open(&mount->pages, attr->ino,
+					 attr->version, handle->number) &&
 			 !files_show_unwritten(handle);
 	/* The mount does not hear of reads from pages that the kernel keeps. */
 	if (fi->keep_cache && (fi->flags & O_ACCMODE) != O_WRONLY &&
 	    !(fi->flags & O_NOATIME))
-		accessed_note(&mount->accessed, attr);
+		atime_note(&mount->accessed, attr);
 }
 
 void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -196,8 +198,8 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : of_handle(err));
 		return;
 	}
-	holding_disown(&mount->hold, ino);
-	handle->told_held = holding_tell_from_now(&mount->hold);
+	deleg_disown(&mount->hold, ino);
+	handle->told_held = deleg_tell_from_now(&mount->hold);
 	err = mount_getattr(mount, ino, &attr);
 	if (err == RFS_ERR_OK)
 		err = orphans_keep(&mount->orphans, &attr);
@@ -282,7 +284,7 @@ struct part {
 	uint64_t version; /* of the file; 0: not known */
 };
 
-static enum rfs_err read_loan(struct loans *loans, struct loan *loan,
+static enum rfs_err read_loan(struct chunk_fds *loans, struct loan *loan,
 			      struct part *part)
 {
 	const size_t bytes = loan_bytes(loan, part->offset, part->bytes);
@@ -293,22 +295,22 @@ static enum rfs_err read_loan(struct loans *loans, struct loan *loan,
 		part->bytes = bytes;
 		part->version = loan->version;
 	}
-	loans_end(loans, loan);
+	chunk_fds_end(loans, loan);
 	return err;
 }
 
 /* From a chunk that was lent earlier, if the file has not changed since. */
 static bool read_known(struct mount *mount, struct part *part)
 {
-	struct loan *loan =
-		loans_find(&mount->loans, part->ino, part->offset, part->bytes);
+	struct loan *loan = chunk_fds_find(&mount->loans, part->ino,
+					   part->offset, part->bytes);
 	struct raftfs_attr attr;
 
 	if (loan == NULL)
 		return false;
 	if (cache_getattr(&mount->cache, part->ino, &attr) != RFS_ERR_OK ||
 	    attr.version != loan->version) {
-		loans_end(&mount->loans, loan);
+		chunk_fds_end(&mount->loans, loan);
 		return false;
 	}
 	return read_loan(&mount->loans, loan, part) == RFS_ERR_OK;
@@ -323,8 +325,8 @@ static enum rfs_err ask(struct mount *mount, struct part *part, bool lend)
 	if (err != RFS_ERR_OK)
 		return err;
 	if (answer.lent != NULL) {
-		struct loan *loan = loans_add(&mount->loans, part->ino,
-					      part->offset, &answer);
+		struct loan *loan = chunk_fds_add(&mount->loans, part->ino,
+						  part->offset, &answer);
 
 		return loan != NULL ? read_loan(&mount->loans, loan, part)
 				    : RFS_ERR_NOMEM;
@@ -353,12 +355,12 @@ static void note_access(struct mount *mount, struct handle *handle,
 {
 	struct raftfs_attr attr;
 
-	if (mount->accessed.rule == ACCESSED_NEVER ||
+	if (mount->accessed.rule == ATIME_NEVER ||
 	    part->version == handle->read_version)
 		return;
 	handle->read_version = part->version;
 	if (cache_getattr(&mount->cache, part->ino, &attr) == RFS_ERR_OK)
-		accessed_note(&mount->accessed, &attr);
+		atime_note(&mount->accessed, &attr);
 }
 
 void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
@@ -381,8 +383,8 @@ void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 		fuse_reply_err(req, EIO);
 		return;
 	}
-	if (holding_read(&mount->hold, ino, part.offset, part.room, bytes,
-			 &part.bytes)) {
+	if (deleg_read(&mount->hold, ino, part.offset, part.room, bytes,
+		       &part.bytes)) {
 		fuse_reply_buf(req, (const char *)part.room, part.bytes);
 		return;
 	}
@@ -394,21 +396,22 @@ void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 		mount_reply(req, "read", ino, of_handle(err));
 		return;
 	}
-	pages_use(&mount->pages, ino, handle_of(fi)->number);
+	page_cache_use(&mount->pages, ino, handle_of(fi)->number);
 	note_access(mount, handle_of(fi), &part);
 	fuse_reply_buf(req, part.data, part.bytes);
 }
 
 /* The kernel removes the bits itself, except with direct_io. */
-static bool drops_set_id(const struct behind_write *write)
+static bool drops_set_id(const struct write_buffer_write *write)
 {
 	return write->direct && write->who.uid != 0;
 }
 
 static bool write_held(struct mount *mount, uint64_t ino,
-		       const struct behind_write *write, enum rfs_err *err)
+		       const struct write_buffer_write *write,
+		       enum rfs_err *err)
 {
-	const struct holding_write held = {
+	const struct deleg_write held = {
 		.ino = ino,
 		.drops_set_id = drops_set_id(write),
 		.offset = write->offset,
@@ -418,9 +421,9 @@ static bool write_held(struct mount *mount, uint64_t ino,
 	};
 
 	/* The hold could end between two parts of the record. */
-	if (behind_may_go_on(write))
-		holding_send_away(&mount->hold, ino);
-	return holding_write(&mount->hold, &held, err);
+	if (write_buffer_may_go_on(write))
+		deleg_send_away(&mount->hold, ino);
+	return deleg_write(&mount->hold, &held, err);
 }
 
 /* The kernel follows a buffered write with FSYNC if its flags ask for that. It
@@ -434,10 +437,10 @@ static bool must_be_durable(const struct mount *mount,
 }
 
 static enum rfs_err write_open(struct mount *mount, struct handle *handle,
-			       struct behind_write *write)
+			       struct write_buffer_write *write)
 {
 	struct file *file = handle->file;
-	const uint64_t failures = behind_failures(&file->behind);
+	const uint64_t failures = write_buffer_failures(&file->behind);
 
 	if (!write->through)
 		write->through = !headroom_lets_wait(
@@ -446,7 +449,7 @@ static enum rfs_err write_open(struct mount *mount, struct handle *handle,
 	const enum rfs_err err = files_write(&mount->files, handle, write);
 
 	if (err == RFS_ERR_OK && write->through &&
-	    behind_since(&file->behind) == 0)
+	    write_buffer_since(&file->behind) == 0)
 		headroom_succeeded(&file->headroom, failures);
 	return err;
 }
@@ -465,7 +468,7 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 {
 	struct mount *mount = mount_of(req);
 	struct handle *handle = handle_of(fi);
-	struct behind_write write = {
+	struct write_buffer_write write = {
 		.who = mount_who(req),
 		.thread = fuse_req_ctx(req)->pid,
 		.session = locks_session(&mount->locks, ino),
@@ -530,7 +533,7 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 
 	/* Committed is durable on a majority: there is nothing beyond. */
 	(void)datasync;
-	behind_end_record(&handle->file->behind);
+	write_buffer_end_record(&handle->file->behind);
 	enum rfs_err err = commit_written(mount, handle, true);
 
 	if (err == RFS_ERR_OK)
@@ -552,7 +555,7 @@ void data_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset,
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
-	holding_send_away(&mount->hold, ino);
+	deleg_send_away(&mount->hold, ino);
 	/* Earlier writes must not land after this. */
 	enum rfs_err err = files_drain(&mount->files, mount->fs, ino, &wrote);
 

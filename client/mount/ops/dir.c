@@ -88,7 +88,7 @@ void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	}
 	pthread_mutex_init(&dir->lock, NULL);
-	dir->told_held = holding_tell_from_now(&mount->hold);
+	dir->told_held = deleg_tell_from_now(&mount->hold);
 	fi->fh = (uintptr_t)dir;
 	if (fuse_reply_open(req, fi) == -ENOENT) {
 		pthread_mutex_destroy(&dir->lock);
@@ -172,7 +172,7 @@ static void drop_newer(struct raftfs_page *page, uint64_t index)
 	size_t kept = 0;
 
 	for (size_t i = 0; i < page->count; i++)
-		if ((page->entries[i].cookie & STORE_INDEX_MASK) <=
+		if ((page->entries[i].cookie & MACHINE_INDEX_MASK) <=
 		    index + QUERY_COOKIE_FIRST)
 			page->entries[kept++] = page->entries[i];
 	page->count = kept;
@@ -242,7 +242,7 @@ static bool take_held(struct mount *mount, uint64_t ino, struct dir *dir)
 {
 	struct gathering gathering = {.dir = dir};
 
-	if (!holding_list(&mount->hold, ino, add_held, &gathering))
+	if (!deleg_list(&mount->hold, ino, add_held, &gathering))
 		return false;
 	dir->end = !gathering.failed;
 	return dir->end;
@@ -391,10 +391,10 @@ static double find_attr(const struct fill *fill, const struct dir *dir,
 	/* Its size may be ahead of the cluster's. */
 	if (files_is_open(&mount->files, listed->ino))
 		return 0;
-	if (holding_lookup(&mount->hold, fill->ino, name, attr, &err))
+	if (deleg_lookup(&mount->hold, fill->ino, name, attr, &err))
 		return err == RFS_ERR_OK ? mount->attr_timeout_s : 0;
 	/* An inode can be held without this directory. */
-	if (holding_getattr(&mount->hold, listed->ino, attr))
+	if (deleg_getattr(&mount->hold, listed->ino, attr))
 		return 0;
 	if (cache_known(&mount->cache, fill->ino, name, attr))
 		return mount->attr_timeout_s;
@@ -454,10 +454,10 @@ static void note_access(struct mount *mount, uint64_t ino)
 	struct raftfs_attr attr;
 
 	/* To ask for a held directory would commit its changes. */
-	if (mount->accessed.rule != ACCESSED_NEVER &&
-	    !holding_has(&mount->hold, ino) &&
+	if (mount->accessed.rule != ATIME_NEVER &&
+	    !deleg_has(&mount->hold, ino) &&
 	    cache_getattr(&mount->cache, ino, &attr) == RFS_ERR_OK)
-		accessed_note(&mount->accessed, &attr);
+		atime_note(&mount->accessed, &attr);
 }
 
 static void send_filled(const struct fill *fill)

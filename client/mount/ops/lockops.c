@@ -38,7 +38,7 @@ static void reply_refreshed(void *ctx)
 	struct grant *grant = ctx;
 	struct mount *mount = fuse_req_userdata(grant->req);
 
-	if (grant->version != PAGES_VERSION_UNKNOWN)
+	if (grant->version != PAGE_CACHE_VERSION_UNKNOWN)
 		(void)files_saw(&mount->files, grant->ino, grant->version);
 	fuse_reply_err(grant->req, 0);
 	free(grant);
@@ -53,7 +53,7 @@ static void reply_granted(fuse_req_t req, uint64_t ino)
 	struct raftfs_attr attr;
 
 	if (mount_getattr(mount, ino, &attr) != RFS_ERR_OK)
-		attr.version = PAGES_VERSION_UNKNOWN;
+		attr.version = PAGE_CACHE_VERSION_UNKNOWN;
 	if (files_has_seen(&mount->files, ino, attr.version)) {
 		fuse_reply_err(req, 0);
 		return;
@@ -62,7 +62,8 @@ static void reply_granted(fuse_req_t req, uint64_t ino)
 
 	CHECK(grant != NULL);
 	*grant = (struct grant){req, ino, attr.version};
-	pages_refresh(&mount->pages, ino, attr.version, reply_refreshed, grant);
+	page_cache_refresh(&mount->pages, ino, attr.version, reply_refreshed,
+			   grant);
 }
 
 void lockops_init(struct mount *mount)

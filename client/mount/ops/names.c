@@ -55,7 +55,7 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	if (!holding_lookup(&mount->hold, parent, name, &attr, &err))
+	if (!deleg_lookup(&mount->hold, parent, name, &attr, &err))
 		err = cache_lookup(&mount->cache, parent, name, &attr);
 	else if (err == RFS_ERR_NOENT)
 		err = lookup_unlisted(mount, parent, name, &attr);
@@ -192,7 +192,7 @@ void names_readlink(fuse_req_t req, fuse_ino_t ino)
 	struct mount *mount = mount_of(req);
 	enum rfs_err err;
 
-	if (!holding_readlink(&mount->hold, ino, &target, &err))
+	if (!deleg_readlink(&mount->hold, ino, &target, &err))
 		err = cache_readlink(&mount->cache, ino, &target);
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "readlink", ino, orphans_look_again(err));

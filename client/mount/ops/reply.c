@@ -11,18 +11,18 @@ struct told {
 	double timeout_s;
 };
 
-static enum pages_state tell(struct mount *mount,
-			     const struct raftfs_attr *attr, bool compared,
-			     struct stat *st, double *timeout_s)
+static enum page_cache_state tell(struct mount *mount,
+				  const struct raftfs_attr *attr, bool compared,
+				  struct stat *st, double *timeout_s)
 {
-	const enum pages_state state =
-		pages_tell(&mount->pages, attr, compared);
+	const enum page_cache_state state =
+		page_cache_tell(&mount->pages, attr, compared);
 	struct raftfs_attr shown = *attr;
 
-	accessed_show(&mount->accessed, &shown);
+	atime_show(&mount->accessed, &shown);
 	raftfs_attr_stat(&shown, st);
 	/* The next read must ask. For a closed file, the next open decides. */
-	if (state != PAGES_RIGHT && *timeout_s > 0 &&
+	if (state != PAGE_CACHE_RIGHT && *timeout_s > 0 &&
 	    files_is_open(&mount->files, attr->ino))
 		*timeout_s = 0;
 	return state;
@@ -116,7 +116,8 @@ static void send_after_drop(struct mount *mount, const struct raftfs_attr *attr,
 		return;
 	}
 	*copy = *told;
-	pages_refresh(&mount->pages, attr->ino, attr->version, send_told, copy);
+	page_cache_refresh(&mount->pages, attr->ino, attr->version, send_told,
+			   copy);
 }
 
 void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
@@ -125,7 +126,8 @@ void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
 	struct mount *mount = fuse_req_userdata(req);
 	struct told told = {.req = req, .timeout_s = timeout_s};
 
-	if (tell(mount, attr, true, &told.st, &told.timeout_s) == PAGES_OLD &&
+	if (tell(mount, attr, true, &told.st, &told.timeout_s) ==
+		    PAGE_CACHE_OLD &&
 	    fi != NULL)
 		send_after_drop(mount, attr, &told);
 	else

@@ -1,6 +1,7 @@
 /* Every reply that gives the kernel an inode or its attributes goes through
- * here. It is counted (inodes.h), checked against the kernel's pages (pages.h),
- * and shows access times that the cluster does not know yet (accessed.h).
+ * here. It is counted (inodes.h), checked against the kernel's pages
+ * (page_cache.h), and shows access times that the cluster does not know yet
+ * (atime.h).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_REPLY_H
 #define RAFTFS_CLIENT_MOUNT_OPS_REPLY_H

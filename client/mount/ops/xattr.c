@@ -76,7 +76,7 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
-	holding_enter(&mount->hold, ino);
+	deleg_enter(&mount->hold, ino);
 	/* drops_set_gid() must see a chmod that was made under the hold. */
 	enum rfs_err err = holding_sync(&mount->hold);
 
@@ -88,10 +88,10 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 		(void)files_drain(&mount->files, mount->fs, ino, &wrote);
 	if (err == RFS_ERR_OK)
 		err = raftfs_setxattr(mount->fs, mount_who(req), ino, name,
-					   value, bytes, how);
+				      value, bytes, how);
 
-	holding_disown(&mount->hold, ino);
-	holding_leave(&mount->hold);
+	deleg_disown(&mount->hold, ino);
+	deleg_leave(&mount->hold);
 	cache_count_change(&mount->cache);
 	/* The kernel has found it sound: the node is of an earlier version. */
 	if (err == RFS_ERR_INVALID && is_privilege(name))
@@ -146,7 +146,7 @@ void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
 		fuse_reply_err(req, ENODATA);
 		return;
 	}
-	if (holding_lacks_xattrs(&mount->hold, ino)) {
+	if (deleg_lacks_xattrs(&mount->hold, ino)) {
 		fuse_reply_err(req, ENODATA);
 		return;
 	}
@@ -196,11 +196,10 @@ void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
-	enum rfs_err err =
-		holding_lacks_xattrs(&mount->hold, ino)
-			? RFS_ERR_OK
-			: cache_listxattr(&mount->cache, ino, names,
-					  XATTR_LIST_MAX, &got);
+	enum rfs_err err = deleg_lacks_xattrs(&mount->hold, ino)
+				   ? RFS_ERR_OK
+				   : cache_listxattr(&mount->cache, ino, names,
+						     XATTR_LIST_MAX, &got);
 
 	if (err == RFS_ERR_NOENT && is_removed_dir(mount_of(req), ino)) {
 		err = RFS_ERR_OK;
@@ -227,12 +226,12 @@ void xattr_remove(fuse_req_t req, fuse_ino_t ino, const char *name)
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
-	holding_enter(&mount->hold, ino);
+	deleg_enter(&mount->hold, ino);
 	enum rfs_err err =
 		raftfs_removexattr(mount->fs, mount_who(req), ino, name);
 
-	holding_disown(&mount->hold, ino);
-	holding_leave(&mount->hold);
+	deleg_disown(&mount->hold, ino);
+	deleg_leave(&mount->hold);
 	cache_count_change(&mount->cache);
 	mount_reply(req, "removexattr", ino, orphans_look_again(err));
 }

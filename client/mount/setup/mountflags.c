@@ -103,12 +103,12 @@ bool mountflags_complete(unsigned long flags, const char *mountpoint)
 	       !(flags & MS_NOSYMFOLLOW);
 }
 
-enum accessed_rule mountflags_access_rule(unsigned long flags)
+enum atime_rule mountflags_access_rule(unsigned long flags)
 {
 	if (flags & (MS_RDONLY | MS_NOATIME))
-		return ACCESSED_NEVER;
+		return ATIME_NEVER;
 	if (flags & MS_STRICTATIME)
-		return flags & MS_NODIRATIME ? ACCESSED_FILES_ALWAYS
-					     : ACCESSED_ALWAYS;
-	return flags & MS_NODIRATIME ? ACCESSED_FILES : ACCESSED_RELATIVE;
+		return flags & MS_NODIRATIME ? ATIME_FILES_ALWAYS
+					     : ATIME_ALWAYS;
+	return flags & MS_NODIRATIME ? ATIME_FILES : ATIME_RELATIVE;
 }

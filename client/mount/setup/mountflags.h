@@ -27,6 +27,6 @@ void mountflags_for_libfuse(unsigned long flags,
  * nosymfollow is among them and could not be set; errno says why. */
 bool mountflags_complete(unsigned long flags, const char *mountpoint);
 
-enum accessed_rule mountflags_access_rule(unsigned long flags);
+enum atime_rule mountflags_access_rule(unsigned long flags);
 
 #endif

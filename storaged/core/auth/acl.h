@@ -67,7 +67,7 @@ RFS_MUST_USE enum rfs_err acl_load(struct kv *kv, const struct inode *inode,
 /* Returns the bytes used. */
 size_t acl_encode(const struct acl *acl, uint8_t image[ACL_IMAGE_MAX_BYTES]);
 
-/* May somebody who is not the owner do all that is wanted (rights.h)? */
+/* May somebody who is not the owner do all that is wanted (permissions.h)? */
 bool acl_allows(const struct acl *acl, const struct command_user *user,
 		uint32_t gid, uint32_t wanted);
 

@@ -34,8 +34,9 @@ struct command_user export_user(const struct export_users *users, uint32_t uid,
 				size_t groups_bytes);
 
 /* Could a user that the client may act as open this file for `wanted`
- * (rights.h)? The owner always can, after chmod. So to serve an open file by
- * this rule gives the client nothing that it could not get by naming a user. */
+ * (permissions.h)? The owner always can, after chmod. So to serve an open file
+ * by this rule gives the client nothing that it could not get by naming a user.
+ */
 bool export_could_open(struct kv *kv, const struct export_users *users,
 		       const struct inode *file, uint32_t wanted);
 

@@ -20,8 +20,9 @@ static bool owns(const struct command_user *user, const struct inode *inode)
 
 /* As in the kernel, an ACL does not count while the mode gives the group, or
  * the mask, nothing. */
-bool rights_allow_by(const struct acl *acl, const struct command_user *user,
-		     const struct inode *inode, uint32_t wanted)
+bool permissions_allow_by(const struct acl *acl,
+			  const struct command_user *user,
+			  const struct inode *inode, uint32_t wanted)
 {
 	uint32_t bits = inode->mode;
 
@@ -45,8 +46,8 @@ enum rfs_err rights_allow(struct kv *kv, const struct command_user *user,
 
 	if (err)
 		return err;
-	return rights_allow_by(&acl, user, inode, wanted) ? RFS_ERR_OK
-							  : RFS_ERR_ACCESS;
+	return permissions_allow_by(&acl, user, inode, wanted) ? RFS_ERR_OK
+							       : RFS_ERR_ACCESS;
 }
 
 /* ---- names ----------------------------------------------------------- */
@@ -54,7 +55,8 @@ enum rfs_err rights_allow(struct kv *kv, const struct command_user *user,
 enum rfs_err rights_add(struct kv *kv, const struct command_user *user,
 			const struct inode *parent)
 {
-	return rights_allow(kv, user, parent, RIGHTS_WRITE | RIGHTS_SEARCH);
+	return rights_allow(kv, user, parent,
+			    PERMISSIONS_WRITE | PERMISSIONS_SEARCH);
 }
 
 enum rfs_err rights_remove(struct kv *kv, const struct command_user *user,
@@ -108,7 +110,7 @@ enum rfs_err rights_link(struct kv *kv, const struct command_user *user,
 	if (!inode_is(inode, INODE_TYPE_REGULAR) ||
 	    (inode->mode & INODE_SETUID) ||
 	    (inode->mode & runs_as_group) == runs_as_group ||
-	    rights_allow(kv, user, inode, RIGHTS_READ | RIGHTS_WRITE))
+	    rights_allow(kv, user, inode, PERMISSIONS_READ | PERMISSIONS_WRITE))
 		return RFS_ERR_PERM;
 	return RFS_ERR_OK;
 }
@@ -118,7 +120,7 @@ enum rfs_err rights_move(struct kv *kv, const struct command_user *user,
 {
 	if (!inode_is(moved, INODE_TYPE_DIR))
 		return RFS_ERR_OK;
-	return rights_allow(kv, user, moved, RIGHTS_WRITE);
+	return rights_allow(kv, user, moved, PERMISSIONS_WRITE);
 }
 
 /* ---- content and attributes ------------------------------------------ */
@@ -127,7 +129,7 @@ enum rfs_err rights_write(struct kv *kv, const struct command_user *user,
 			  const struct inode *inode)
 {
 	return user->writes ? RFS_ERR_OK
-			    : rights_allow(kv, user, inode, RIGHTS_WRITE);
+			    : rights_allow(kv, user, inode, PERMISSIONS_WRITE);
 }
 
 enum rfs_err rights_open(struct kv *kv, const struct command_user *user,
@@ -135,7 +137,7 @@ enum rfs_err rights_open(struct kv *kv, const struct command_user *user,
 {
 	if (rights_write(kv, user, inode) == RFS_ERR_OK)
 		return RFS_ERR_OK;
-	return rights_allow(kv, user, inode, RIGHTS_READ);
+	return rights_allow(kv, user, inode, PERMISSIONS_READ);
 }
 
 /* Whoever may write may set both times to now, as touch(1) does, or change the
@@ -152,9 +154,9 @@ static enum rfs_err may_set_times(struct kv *kv, const struct command *command,
 		return RFS_ERR_PERM;
 	if (!(mask & now) || (mask & COMMAND_SET_SIZE))
 		return RFS_ERR_OK;
-	return (mask & now) == now
-		       ? rights_allow(kv, &command->user, inode, RIGHTS_WRITE)
-		       : RFS_ERR_PERM;
+	return (mask & now) == now ? rights_allow(kv, &command->user, inode,
+						  PERMISSIONS_WRITE)
+				   : RFS_ERR_PERM;
 }
 
 enum rfs_err rights_setattr(struct kv *kv, const struct command *command,
@@ -185,7 +187,7 @@ enum rfs_err rights_put(struct kv *kv, const struct command *command,
 			const struct inode *inode)
 {
 	enum rfs_err err =
-		rights_allow(kv, &command->user, inode, RIGHTS_WRITE);
+		rights_allow(kv, &command->user, inode, PERMISSIONS_WRITE);
 
 	if (err)
 		return err;
@@ -202,7 +204,7 @@ static bool is_in(struct bytes name, const char *space)
 	return name.bytes >= bytes && memcmp(name.data, space, bytes) == 0;
 }
 
-bool rights_type_takes_xattr(uint32_t mode, struct bytes name)
+bool permissions_type_takes_xattr(uint32_t mode, struct bytes name)
 {
 	uint32_t type = mode & INODE_TYPE_MASK;
 
@@ -216,7 +218,7 @@ enum rfs_err rights_set_xattr(struct kv *kv, const struct command_user *user,
 	if (is_root(user))
 		return RFS_ERR_OK;
 	if (is_in(name, "trusted.") || is_in(name, "security.") ||
-	    !rights_type_takes_xattr(inode->mode, name))
+	    !permissions_type_takes_xattr(inode->mode, name))
 		return RFS_ERR_PERM;
 	/* ACLs; and whoever may write in a sticky directory shares it. */
 	if ((is_in(name, "system.") ||
@@ -225,7 +227,7 @@ enum rfs_err rights_set_xattr(struct kv *kv, const struct command_user *user,
 		return RFS_ERR_PERM;
 	return is_in(name, "system.")
 		       ? RFS_ERR_OK
-		       : rights_allow(kv, user, inode, RIGHTS_WRITE);
+		       : rights_allow(kv, user, inode, PERMISSIONS_WRITE);
 }
 
 enum rfs_err rights_get_xattr(struct kv *kv, const struct command_user *user,
@@ -234,40 +236,40 @@ enum rfs_err rights_get_xattr(struct kv *kv, const struct command_user *user,
 	if (is_root(user) || is_in(name, "security.") || is_in(name, "system."))
 		return RFS_ERR_OK;
 	if (is_in(name, "trusted.") ||
-	    !rights_type_takes_xattr(inode->mode, name))
+	    !permissions_type_takes_xattr(inode->mode, name))
 		return RFS_ERR_NODATA;
-	return rights_allow(kv, user, inode, RIGHTS_READ);
+	return rights_allow(kv, user, inode, PERMISSIONS_READ);
 }
 
-bool rights_hide_xattr(const struct command_user *user, struct bytes name)
+bool permissions_hide_xattr(const struct command_user *user, struct bytes name)
 {
 	return !is_root(user) && is_in(name, "trusted.");
 }
 
 /* ---- set-id bits ----------------------------------------------------- */
 
-uint32_t rights_mode(const struct command_user *user, uint32_t mode,
-		     uint32_t gid)
+uint32_t permissions_mode(const struct command_user *user, uint32_t mode,
+			  uint32_t gid)
 {
 	return is_root(user) || command_user_is_in(user, gid)
 		       ? mode
 		       : mode & ~INODE_SETGID;
 }
 
-uint32_t rights_mode_in(const struct command_user *user, uint32_t mode,
-			const struct inode *parent)
+uint32_t permissions_mode_in(const struct command_user *user, uint32_t mode,
+			     const struct inode *parent)
 {
 	if ((mode & INODE_TYPE_MASK) == INODE_TYPE_DIR ||
 	    !(mode & INODE_GROUP_EXEC) || !(parent->mode & INODE_SETGID))
 		return mode;
-	return rights_mode(user, mode, parent->gid);
+	return permissions_mode(user, mode, parent->gid);
 }
 
-void rights_drop_privileges(const struct command_user *user,
-			    struct inode *inode)
+void permissions_drop_privileges(const struct command_user *user,
+				 struct inode *inode)
 {
 	if (is_root(user) || !inode_is(inode, INODE_TYPE_REGULAR))
 		return;
 	inode_drop_privileges(inode);
-	inode->mode = rights_mode(user, inode->mode, inode->gid);
+	inode->mode = permissions_mode(user, inode->mode, inode->gid);
 }

@@ -21,9 +21,9 @@
 #include "storaged/core/command.h"
 #include "storaged/core/record/inode.h"
 
-#define RIGHTS_READ   4u
-#define RIGHTS_WRITE  2u
-#define RIGHTS_SEARCH 1u
+#define PERMISSIONS_READ   4u
+#define PERMISSIONS_WRITE  2u
+#define PERMISSIONS_SEARCH 1u
 
 /* Do the owner, group or other bits, or the ACL, allow all that is wanted? */
 RFS_MUST_USE enum rfs_err rights_allow(struct kv *kv,
@@ -33,8 +33,9 @@ RFS_MUST_USE enum rfs_err rights_allow(struct kv *kv,
 
 /* The same with the access ACL at hand, for a user who is not root. */
 struct acl;
-bool rights_allow_by(const struct acl *acl, const struct command_user *user,
-		     const struct inode *inode, uint32_t wanted);
+bool permissions_allow_by(const struct acl *acl,
+			  const struct command_user *user,
+			  const struct inode *inode, uint32_t wanted);
 
 /* Names. First the parent must be searchable; then a new name needs rights_add,
  * a name that goes or means something else rights_remove. */
@@ -85,22 +86,22 @@ RFS_MUST_USE enum rfs_err rights_get_xattr(struct kv *kv,
 					   const struct inode *inode,
 					   struct bytes name);
 /* Is the name left out of this user's listings? */
-bool rights_hide_xattr(const struct command_user *user, struct bytes name);
+bool permissions_hide_xattr(const struct command_user *user, struct bytes name);
 
 /* May an inode of this type have that attribute at all? It is root's rule too;
  * the type of an inode never changes. */
-bool rights_type_takes_xattr(uint32_t mode, struct bytes name);
+bool permissions_type_takes_xattr(uint32_t mode, struct bytes name);
 
 /* The mode without the set-gid bit, if the user is not of group gid. */
-uint32_t rights_mode(const struct command_user *user, uint32_t mode,
-		     uint32_t gid);
+uint32_t permissions_mode(const struct command_user *user, uint32_t mode,
+			  uint32_t gid);
 /* The mode of a file that is made in parent: an executable one is not set-gid
  * for a group that comes from the parent and is not the user's. */
-uint32_t rights_mode_in(const struct command_user *user, uint32_t mode,
-			const struct inode *parent);
+uint32_t permissions_mode_in(const struct command_user *user, uint32_t mode,
+			     const struct inode *parent);
 /* After a change of content or owner: inode_drop_privileges(), and set-gid of a
  * group that is not the user's in any case. For root: nothing. */
-void rights_drop_privileges(const struct command_user *user,
-			    struct inode *inode);
+void permissions_drop_privileges(const struct command_user *user,
+				 struct inode *inode);
 
 #endif

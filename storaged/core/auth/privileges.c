@@ -78,7 +78,7 @@ static bool set_mode(const struct command *command, const struct acl *acl,
 	bool more;
 
 	inode->mode = (inode->mode & ~shown) | acl_to_mode(acl, &more);
-	inode->mode = rights_mode(&command->user, inode->mode, inode->gid);
+	inode->mode = permissions_mode(&command->user, inode->mode, inode->gid);
 	if (command->flags & COMMAND_ACL_DROP_SGID)
 		inode->mode &= ~INODE_SETGID;
 	return more;
@@ -94,7 +94,7 @@ static enum rfs_err set_acl(struct apply *a, struct inode *inode,
 
 	if (err)
 		return err;
-	notes_rights(a, inode);
+	journal_write_rights(a, inode);
 	keep = acl.count > 0;
 	if (keep && trait == INODE_HAS_ACL)
 		keep = set_mode(a->command, &acl, inode);

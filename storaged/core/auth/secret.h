@@ -1,6 +1,6 @@
 /* The secret of the cluster, known to all storaged and to nobody else: they
- * sign with it what another node must believe (storaged/auth/ticketing.h). Made once, by
- * the first COMMAND_SECRET. */
+ * sign with it what another node must believe (storaged/auth/ticketing.h). Made
+ * once, by the first COMMAND_SECRET. */
 #ifndef RAFTFS_STORAGED_CORE_AUTH_SECRET_H
 #define RAFTFS_STORAGED_CORE_AUTH_SECRET_H
 

@@ -30,7 +30,7 @@ struct touch {
 	uint64_t from, to; /* TOUCH_DATA */
 };
 
-struct limbo {
+struct conflicts {
 	bool everything; /* nothing is known: all may change */
 	bool makes;	 /* inodes from next_ino on may come to be */
 	bool ends;	 /* orphans may go, with sessions or settled */
@@ -39,27 +39,27 @@ struct limbo {
 	struct command batch;	/* that it is a part of */
 	uint32_t touch_count;
 	uint32_t name_count;
-	struct touch touches[LIMBO_TOUCHES_MAX]; /* ended: by inode */
-	uint64_t names[LIMBO_TOUCHES_MAX]; /* hashes; ended: ascending */
+	struct touch touches[CONFLICTS_TOUCHES_MAX]; /* ended: by inode */
+	uint64_t names[CONFLICTS_TOUCHES_MAX]; /* hashes; ended: ascending */
 };
 
-struct limbo *limbo_new(void)
+struct conflicts *conflicts_new(void)
 {
-	return calloc(1, sizeof(struct limbo));
+	return calloc(1, sizeof(struct conflicts));
 }
 
-void limbo_free(struct limbo *limbo)
+void conflicts_free(struct conflicts *limbo)
 {
 	free(limbo);
 }
 
-void limbo_begin(struct limbo *limbo, struct kv *kv)
+void conflicts_begin(struct conflicts *limbo, struct kv *kv)
 {
 	struct meta meta;
 
 	limbo->makes = false;
 	limbo->ends = orphans_can_reap(kv);
-	limbo->ends |= trash_has(kv, TRASH_SESSION);
+	limbo->ends |= deferred_has(kv, DEFERRED_SESSION);
 	limbo->touch_count = limbo->name_count = 0;
 	limbo->everything = meta_load(kv, &meta) != RFS_ERR_OK;
 	if (!limbo->everything)
@@ -68,10 +68,10 @@ void limbo_begin(struct limbo *limbo, struct kv *kv)
 
 /* ---- what commands touch ---------------------------------------------- */
 
-static void touch_bytes(struct limbo *limbo, uint64_t ino, uint32_t aspects,
+static void touch_bytes(struct conflicts *limbo, uint64_t ino, uint32_t aspects,
 			uint64_t from, uint64_t to)
 {
-	if (limbo->touch_count == LIMBO_TOUCHES_MAX) {
+	if (limbo->touch_count == CONFLICTS_TOUCHES_MAX) {
 		limbo->everything = true;
 		return;
 	}
@@ -83,13 +83,13 @@ static void touch_bytes(struct limbo *limbo, uint64_t ino, uint32_t aspects,
 	};
 }
 
-static void touch(struct limbo *limbo, uint64_t ino, uint32_t aspects)
+static void touch(struct conflicts *limbo, uint64_t ino, uint32_t aspects)
 {
 	touch_bytes(limbo, ino, aspects, 0, UINT64_MAX);
 }
 
 /* What the name means in this state, as far as it means anything. */
-static bool named(struct limbo *limbo, struct kv *kv, uint64_t dir,
+static bool named(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 		  struct bytes name, uint64_t *ino)
 {
 	struct dirent_place place;
@@ -105,12 +105,12 @@ static bool named(struct limbo *limbo, struct kv *kv, uint64_t dir,
 
 /* The name comes, goes, or means something else, and so does whatever bears it
  * now: it may lose its last name, or get another parent. */
-static void touch_name(struct limbo *limbo, struct kv *kv, uint64_t dir,
+static void touch_name(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 		       struct bytes name)
 {
 	uint64_t ino;
 
-	if (limbo->name_count == LIMBO_TOUCHES_MAX) {
+	if (limbo->name_count == CONFLICTS_TOUCHES_MAX) {
 		limbo->everything = true;
 		return;
 	}
@@ -121,8 +121,9 @@ static void touch_name(struct limbo *limbo, struct kv *kv, uint64_t dir,
 		touch(limbo, ino, TOUCH_ALL);
 }
 
-/* A file that is found is changed at most in what nobody is shown (its pins). */
-static void touch_made(struct limbo *limbo, struct kv *kv)
+/* A file that is found is changed at most in what nobody is shown (its pins).
+ */
+static void touch_made(struct conflicts *limbo, struct kv *kv)
 {
 	const struct command *command = &limbo->command;
 	uint64_t ino;
@@ -133,7 +134,7 @@ static void touch_made(struct limbo *limbo, struct kv *kv)
 }
 
 /* A change of the content removes the capabilities of a program. */
-static void touch_caps(struct limbo *limbo, struct kv *kv, uint64_t ino)
+static void touch_caps(struct conflicts *limbo, struct kv *kv, uint64_t ino)
 {
 	struct inode inode;
 
@@ -142,7 +143,7 @@ static void touch_caps(struct limbo *limbo, struct kv *kv, uint64_t ino)
 		touch(limbo, ino, TOUCH_XATTR);
 }
 
-static void touch_put(struct limbo *limbo, struct kv *kv)
+static void touch_put(struct conflicts *limbo, struct kv *kv)
 {
 	const struct command *command = &limbo->command;
 	uint32_t aspects = TOUCH_STAT | TOUCH_DATA;
@@ -160,7 +161,7 @@ static void touch_put(struct limbo *limbo, struct kv *kv)
 /* Bytes [from, to) change, and with them perhaps where the file ends: what lies
  * between its end and `to` reads as zeros afterwards. An end that another
  * command moved first was moved by one that touches from there on. */
-static void touch_content(struct limbo *limbo, struct kv *kv, uint64_t from,
+static void touch_content(struct conflicts *limbo, struct kv *kv, uint64_t from,
 			  uint64_t to)
 {
 	uint64_t ino = limbo->command.ino;
@@ -175,7 +176,7 @@ static void touch_content(struct limbo *limbo, struct kv *kv, uint64_t from,
 	touch_bytes(limbo, ino, TOUCH_STAT | TOUCH_DATA, from, to);
 }
 
-static void touch_write(struct limbo *limbo, struct kv *kv)
+static void touch_write(struct conflicts *limbo, struct kv *kv)
 {
 	const struct command *command = &limbo->command;
 	uint64_t bytes = command_content_bytes(command);
@@ -187,7 +188,7 @@ static void touch_write(struct limbo *limbo, struct kv *kv)
 			      command->offset + bytes);
 }
 
-static void touch_attributes(struct limbo *limbo, struct kv *kv)
+static void touch_attributes(struct conflicts *limbo, struct kv *kv)
 {
 	const struct command *command = &limbo->command;
 	uint32_t aspects = TOUCH_STAT;
@@ -202,7 +203,7 @@ static void touch_attributes(struct limbo *limbo, struct kv *kv)
 
 /* Only what has no name any more can go with whoever holds it open; if it loses
  * its name in limbo, that command touches all of it. */
-static void touch_released(struct limbo *limbo, struct kv *kv)
+static void touch_released(struct conflicts *limbo, struct kv *kv)
 {
 	struct inode inode;
 
@@ -211,10 +212,10 @@ static void touch_released(struct limbo *limbo, struct kv *kv)
 		touch(limbo, limbo->command.ino, TOUCH_ALL);
 }
 
-static void touch_all_of(struct limbo *limbo, struct kv *kv);
+static void touch_all_of(struct conflicts *limbo, struct kv *kv);
 
 /* New inodes have numbers that the state has handed out. */
-static void touch_parts(struct limbo *limbo, struct kv *kv)
+static void touch_parts(struct conflicts *limbo, struct kv *kv)
 {
 	struct batch_part part;
 	size_t at = 0;
@@ -231,7 +232,7 @@ static void touch_parts(struct limbo *limbo, struct kv *kv)
 	}
 }
 
-static void touch_accessed(struct limbo *limbo)
+static void touch_accessed(struct conflicts *limbo)
 {
 	struct reader r;
 
@@ -244,7 +245,7 @@ static void touch_accessed(struct limbo *limbo)
 	}
 }
 
-static void touch_all_of(struct limbo *limbo, struct kv *kv)
+static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 {
 	const struct command *command = &limbo->command;
 	bool moves;
@@ -267,7 +268,8 @@ static void touch_all_of(struct limbo *limbo, struct kv *kv)
 	case COMMAND_LOCK_RESET:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_HOLD_RECALL:
-		return; /* no query here shows sessions, grants, pins or locks */
+		return; /* no query here shows sessions, grants, pins or locks
+			 */
 	case COMMAND_DATE_MOMENTS:
 	case COMMAND_SNAPSHOT:
 	case COMMAND_REMOVE_SNAPSHOT:
@@ -357,7 +359,7 @@ static void touch_all_of(struct limbo *limbo, struct kv *kv)
 	limbo->everything = true;
 }
 
-void limbo_add(struct limbo *limbo, struct kv *kv, struct bytes image)
+void conflicts_add(struct conflicts *limbo, struct kv *kv, struct bytes image)
 {
 	if (command_decode(image.data, image.bytes, &limbo->command) ==
 	    RFS_ERR_OK)
@@ -382,7 +384,7 @@ static int hash_order(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-void limbo_end(struct limbo *limbo)
+void conflicts_end(struct conflicts *limbo)
 {
 	qsort(limbo->touches, limbo->touch_count, sizeof(limbo->touches[0]),
 	      touch_order);
@@ -390,8 +392,8 @@ void limbo_end(struct limbo *limbo)
 	      hash_order);
 }
 
-bool limbo_each(const struct limbo *limbo,
-		void (*touched)(void *ctx, uint64_t hash), void *ctx)
+bool conflicts_each(const struct conflicts *limbo,
+		    void (*touched)(void *ctx, uint64_t hash), void *ctx)
 {
 	if (limbo->everything)
 		return false;
@@ -404,7 +406,7 @@ bool limbo_each(const struct limbo *limbo,
 
 /* ---- what answers rest on --------------------------------------------- */
 
-static uint32_t first_touch(const struct limbo *limbo, uint64_t ino)
+static uint32_t first_touch(const struct conflicts *limbo, uint64_t ino)
 {
 	uint32_t low = 0, high = limbo->touch_count;
 
@@ -423,12 +425,11 @@ static bool is_orphan(struct kv *kv, uint64_t ino)
 {
 	struct inode inode;
 
-	return query_getattr(kv, ino, &inode) == RFS_ERR_OK &&
-	       inode.nlink == 0;
+	return query_getattr(kv, ino, &inode) == RFS_ERR_OK && inode.nlink == 0;
 }
 
 /* The range counts only for data. */
-static bool bytes_touched(const struct limbo *limbo, struct kv *kv,
+static bool bytes_touched(const struct conflicts *limbo, struct kv *kv,
 			  uint64_t ino, uint32_t aspects, uint64_t from,
 			  uint64_t to)
 {
@@ -449,13 +450,13 @@ static bool bytes_touched(const struct limbo *limbo, struct kv *kv,
 	return false;
 }
 
-static bool touched(const struct limbo *limbo, struct kv *kv, uint64_t ino,
+static bool touched(const struct conflicts *limbo, struct kv *kv, uint64_t ino,
 		    uint32_t aspects)
 {
 	return bytes_touched(limbo, kv, ino, aspects, 0, UINT64_MAX);
 }
 
-static bool name_touched(const struct limbo *limbo, uint64_t dir,
+static bool name_touched(const struct conflicts *limbo, uint64_t dir,
 			 struct bytes name)
 {
 	uint64_t hash = treehash_name(dir, name.data, name.bytes);
@@ -465,8 +466,8 @@ static bool name_touched(const struct limbo *limbo, uint64_t dir,
 }
 
 /* ".." included: what may be moved is touched as a whole. */
-static bool lookup_touched(const struct limbo *limbo, struct kv *kv,
-			   const struct limbo_query *query)
+static bool lookup_touched(const struct conflicts *limbo, struct kv *kv,
+			   const struct conflicts_query *query)
 {
 	struct inode found;
 
@@ -479,7 +480,7 @@ static bool lookup_touched(const struct limbo *limbo, struct kv *kv,
 }
 
 struct listing {
-	const struct limbo *limbo;
+	const struct conflicts *limbo;
 	struct kv *kv;
 	uint32_t left;
 	bool touched;
@@ -489,13 +490,13 @@ static bool look_at_listed(void *ctx, const struct query_name *name)
 {
 	struct listing *listing = ctx;
 
-	listing->touched = touched(listing->limbo, listing->kv, name->ino,
-				   TOUCH_STAT);
+	listing->touched =
+		touched(listing->limbo, listing->kv, name->ino, TOUCH_STAT);
 	return !listing->touched && --listing->left > 0;
 }
 
-static bool listing_touched(const struct limbo *limbo, struct kv *kv,
-			    const struct limbo_query *query)
+static bool listing_touched(const struct conflicts *limbo, struct kv *kv,
+			    const struct conflicts_query *query)
 {
 	struct listing listing = {
 		.limbo = limbo,
@@ -514,29 +515,29 @@ static bool listing_touched(const struct limbo *limbo, struct kv *kv,
 	       listing.touched;
 }
 
-bool limbo_may_change(const struct limbo *limbo, struct kv *kv,
-		      const struct limbo_query *query)
+bool conflicts_may_change(const struct conflicts *limbo, struct kv *kv,
+			  const struct conflicts_query *query)
 {
 	uint64_t end = query->offset + query->length;
 
 	if (limbo->everything)
 		return true;
 	switch (query->look) {
-	case LIMBO_LOOKUP:
+	case CONFLICTS_LOOKUP:
 		return lookup_touched(limbo, kv, query);
-	case LIMBO_GETATTR:
+	case CONFLICTS_GETATTR:
 		return touched(limbo, kv, query->ino,
 			       TOUCH_STAT | TOUCH_ACCESS);
-	case LIMBO_READLINK:
+	case CONFLICTS_READLINK:
 		return touched(limbo, kv, query->ino, TOUCH_ACCESS);
-	case LIMBO_READDIR:
+	case CONFLICTS_READDIR:
 		return listing_touched(limbo, kv, query);
-	case LIMBO_READ:
+	case CONFLICTS_READ:
 		return bytes_touched(limbo, kv, query->ino,
 				     TOUCH_DATA | TOUCH_ACCESS, query->offset,
 				     end < query->offset ? UINT64_MAX : end);
-	case LIMBO_GETXATTR:
-	case LIMBO_LISTXATTR:
+	case CONFLICTS_GETXATTR:
+	case CONFLICTS_LISTXATTR:
 		return touched(limbo, kv, query->ino,
 			       TOUCH_XATTR | TOUCH_ACCESS);
 	}

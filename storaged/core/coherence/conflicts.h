@@ -27,40 +27,40 @@
 #include "storaged/core/query.h"
 
 /* A set is given up, and everything may change, past so many touched things. */
-#define LIMBO_TOUCHES_MAX 32768u
+#define CONFLICTS_TOUCHES_MAX 32768u
 
-struct limbo;
+struct conflicts;
 
 /* NULL: out of memory. Allocates nothing later. */
-struct limbo *limbo_new(void);
-void limbo_free(struct limbo *limbo); /* may be NULL */
+struct conflicts *conflicts_new(void);
+void conflicts_free(struct conflicts *limbo); /* may be NULL */
 
 /* Make the set of these commands, in log order: begin, add each image, end.
  * kv is a transaction on the state at c, or at any later one up to L; the same
  * for all three. A state that cannot be read makes everything changeable. */
-void limbo_begin(struct limbo *limbo, struct kv *kv);
-void limbo_add(struct limbo *limbo, struct kv *kv, struct bytes image);
-void limbo_end(struct limbo *limbo);
+void conflicts_begin(struct conflicts *limbo, struct kv *kv);
+void conflicts_add(struct conflicts *limbo, struct kv *kv, struct bytes image);
+void conflicts_end(struct conflicts *limbo);
 
 /* Report each object that the commands of the set may change, as a hash
  * (common/treehash.h): inodes that the state knows, and names. New inodes, and
  * orphans that end, are left out. False: it may be anything. */
-bool limbo_each(const struct limbo *limbo,
-		void (*touched)(void *ctx, uint64_t hash), void *ctx);
+bool conflicts_each(const struct conflicts *limbo,
+		    void (*touched)(void *ctx, uint64_t hash), void *ctx);
 
-enum limbo_look {
-	LIMBO_LOOKUP,	 /* ino, name: also the attributes of what it names */
-	LIMBO_GETATTR,	 /* ino */
-	LIMBO_READLINK,	 /* ino */
-	LIMBO_READDIR,	 /* ino; with_attr: cookie, count */
-	LIMBO_READ,	 /* ino, offset, length */
-	LIMBO_GETXATTR,	 /* ino */
-	LIMBO_LISTXATTR, /* ino */
+enum conflicts_look {
+	CONFLICTS_LOOKUP,  /* ino, name: also the attributes of what it names */
+	CONFLICTS_GETATTR, /* ino */
+	CONFLICTS_READLINK,  /* ino */
+	CONFLICTS_READDIR,   /* ino; with_attr: cookie, count */
+	CONFLICTS_READ,	     /* ino, offset, length */
+	CONFLICTS_GETXATTR,  /* ino */
+	CONFLICTS_LISTXATTR, /* ino */
 };
 
 /* What somebody wants to know. Permission to know it counts as part of it. */
-struct limbo_query {
-	enum limbo_look look;
+struct conflicts_query {
+	enum conflicts_look look;
 	uint64_t ino;
 	struct bytes name; /* borrowed */
 	uint64_t offset;
@@ -74,7 +74,7 @@ struct limbo_query {
  *
  * kv: a transaction on the state the answer would come from, as for begin; the
  * set is whole. False is a promise. */
-bool limbo_may_change(const struct limbo *limbo, struct kv *kv,
-		      const struct limbo_query *query);
+bool conflicts_may_change(const struct conflicts *limbo, struct kv *kv,
+			  const struct conflicts_query *query);
 
 #endif

@@ -3,8 +3,8 @@
 
 #include "common/treehash.h"
 
-void marks_applied(struct marks *marks, const struct store_effects *effects,
-		   uint64_t index)
+void invalidation_applied(struct invalidation *marks,
+			  const struct machine_effects *effects, uint64_t index)
 {
 	if (marks->index < index)
 		marks->index = index;
@@ -21,25 +21,26 @@ void marks_applied(struct marks *marks, const struct store_effects *effects,
 	}
 }
 
-void marks_begin(struct marks *marks, struct kv *kv)
+void invalidation_begin(struct invalidation *marks, struct kv *kv)
 {
-	limbo_begin(marks->limbo, kv);
+	conflicts_begin(marks->limbo, kv);
 }
 
-void marks_add(struct marks *marks, struct kv *kv, struct bytes command)
+void invalidation_add(struct invalidation *marks, struct kv *kv,
+		      struct bytes command)
 {
-	limbo_add(marks->limbo, kv, command);
+	conflicts_add(marks->limbo, kv, command);
 }
 
 static void mark(void *ctx, uint64_t hash)
 {
-	struct marks *marks = ctx;
+	struct invalidation *marks = ctx;
 
 	marks->mark(marks->ctx, hash, marks->index);
 }
 
-bool marks_end(struct marks *marks, uint64_t last)
+bool marks_end(struct invalidation *marks, uint64_t last)
 {
 	marks->index = last;
-	return limbo_each(marks->limbo, mark, marks);
+	return conflicts_each(marks->limbo, mark, marks);
 }

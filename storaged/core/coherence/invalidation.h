@@ -5,9 +5,8 @@
  * An entry that is received before it is applied is marked twice, because what
  * it changes is not certain yet:
  *
- *	received  by the rules of limbo.h, from the state as it is. A name that
- *		  an entry in between makes, or gives to another inode, is not
- *		  seen.
+ *	received  by the rules of conflicts.h, from the state as it is. A name
+ * that an entry in between makes, or gives to another inode, is not seen.
  *	applied   exactly, and with the index of the last entry received by then
  *
  * So what an entry in between changed counts as changed by all that were
@@ -25,26 +24,28 @@
 #include "storaged/core/coherence/conflicts.h"
 #include "storaged/core/machine.h"
 
-struct marks {
+struct invalidation {
 	/* The thing with this hash (common/treehash.h) may be changed by an
 	 * entry up to index. */
 	void (*mark)(void *ctx, uint64_t hash, uint64_t index);
 	void *ctx;
-	struct limbo *limbo; /* memory for the work; borrowed */
-	uint64_t index;	     /* entries up to here are marked */
+	struct conflicts *limbo; /* memory for the work; borrowed */
+	uint64_t index;		 /* entries up to here are marked */
 };
 
 /* An entry was applied; in log order. effects->changed_all is for the caller.
  */
-void marks_applied(struct marks *marks, const struct store_effects *effects,
-		   uint64_t index);
+void invalidation_applied(struct invalidation *marks,
+			  const struct machine_effects *effects,
+			  uint64_t index);
 
 /* Entries after marks->index were received: begin, add each command, end with
  * the index of the last entry. kv: a transaction on the state, in which every
- * entry that marks_applied() was told of is to be seen. False: the entries may
- * change anything; there are no marks for them. */
-void marks_begin(struct marks *marks, struct kv *kv);
-void marks_add(struct marks *marks, struct kv *kv, struct bytes command);
-RFS_MUST_USE bool marks_end(struct marks *marks, uint64_t last);
+ * entry that invalidation_applied() was told of is to be seen. False: the
+ * entries may change anything; there are no marks for them. */
+void invalidation_begin(struct invalidation *marks, struct kv *kv);
+void invalidation_add(struct invalidation *marks, struct kv *kv,
+		      struct bytes command);
+RFS_MUST_USE bool marks_end(struct invalidation *marks, uint64_t last);
 
 #endif

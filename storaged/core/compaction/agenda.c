@@ -13,12 +13,12 @@
 #define SCAN_STEP_NS INT64_C(100000)
 
 struct file {
-	struct list_node node;	    /* in one of the three lists */
-	struct file *same;	    /* in its bucket */
-	struct store_range changed; /* for the next pass; empty: nothing */
-	struct store_range pass;    /* what is left of it */
-	int64_t quiet_ns;	    /* unless it changes again */
-	int64_t latest_ns;	    /* the next pass begins then anyway */
+	struct list_node node;	      /* in one of the three lists */
+	struct file *same;	      /* in its bucket */
+	struct machine_range changed; /* for the next pass; empty: nothing */
+	struct machine_range pass;    /* what is left of it */
+	int64_t quiet_ns;	      /* unless it changes again */
+	int64_t latest_ns;	      /* the next pass begins then anyway */
 	int64_t check_ns;
 };
 
@@ -31,7 +31,7 @@ struct agenda {
 
 	bool scanning;
 	bool scans_next; /* the scan and the passes take turns */
-	struct store_range scan;
+	struct machine_range scan;
 	int64_t scan_rest_ns; /* earned by the scan under way */
 	int64_t scan_ns;      /* the next one begins no earlier */
 	/* Since the last scan began: */
@@ -118,7 +118,7 @@ static void widen(struct file *file, uint64_t from, uint64_t to)
 }
 
 /* Other extents of the same chunks are at most a chunk away. */
-static void look_later(struct agenda *agenda, struct store_range range,
+static void look_later(struct agenda *agenda, struct machine_range range,
 		       int64_t now_ns, int64_t quiet_ns)
 {
 	struct file *file = *place_of(agenda, range.map);
@@ -134,7 +134,7 @@ static void look_later(struct agenda *agenda, struct store_range range,
 	file->quiet_ns = MAX(file->quiet_ns, quiet_ns);
 }
 
-void agenda_note(struct agenda *agenda, const struct store_effects *effects,
+void agenda_note(struct agenda *agenda, const struct machine_effects *effects,
 		 int64_t now_ns)
 {
 	agenda->loosened |= effects->loosened;
@@ -210,7 +210,7 @@ static void begin_scan(struct agenda *agenda, int64_t now_ns)
 	      (agenda->lacked_allowance && now_ns >= agenda->thrifty_ns)))
 		return;
 	agenda->scanning = true;
-	agenda->scan = (struct store_range){.map = 1, .to = INODE_SIZE_MAX};
+	agenda->scan = (struct machine_range){.map = 1, .to = INODE_SIZE_MAX};
 	agenda->scan_rest_ns = AGENDA_QUIET_NS;
 	agenda->missed = agenda->waits = agenda->loosened = false;
 	agenda->lacked_allowance = false;
@@ -220,7 +220,7 @@ static void begin_scan(struct agenda *agenda, int64_t now_ns)
 static enum rfs_err step_scan(struct agenda *agenda, struct kv *kv,
 			      int64_t now_ns, struct waste_plan *plan)
 {
-	struct store_range *scan = &agenda->scan;
+	struct machine_range *scan = &agenda->scan;
 	struct chunkmap_extent extent;
 	const uint64_t map = scan->map;
 	enum rfs_err err =
@@ -237,7 +237,7 @@ static enum rfs_err step_scan(struct agenda *agenda, struct kv *kv,
 	agenda->scan_rest_ns += SCAN_STEP_NS;
 	err = waste_look(kv, *scan, agenda->window_bytes, plan);
 	if (err == RFS_ERR_NOENT) /* the rest is beyond the end of any file */
-		*scan = (struct store_range){scan->map + 1, 0, scan->to};
+		*scan = (struct machine_range){scan->map + 1, 0, scan->to};
 	else if (!err)
 		scan->from = plan->range.to;
 	return err;

@@ -36,7 +36,7 @@ struct agenda *agenda_new(uint32_t window_bytes, int64_t now_ns);
 void agenda_free(struct agenda *agenda); /* may be NULL */
 
 /* An entry was applied. */
-void agenda_note(struct agenda *agenda, const struct store_effects *effects,
+void agenda_note(struct agenda *agenda, const struct machine_effects *effects,
 		 int64_t now_ns);
 
 /* Take one step of bounded work. OK: plan->need says whether to rewrite; then

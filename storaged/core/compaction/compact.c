@@ -165,7 +165,8 @@ void compact_note(struct apply *a)
 {
 	const struct command *command = a->command;
 	const struct inode *inode = &a->result->attr;
-	struct store_range range = {.map = inode->map, .from = command->offset};
+	struct machine_range range = {.map = inode->map,
+				      .from = command->offset};
 
 	switch (command->op) {
 	case COMMAND_WRITE:

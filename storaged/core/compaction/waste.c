@@ -235,7 +235,7 @@ static enum waste_need need_of(const struct look *l)
 
 /* --- looking --- */
 
-static enum rfs_err collect(struct look *l, struct store_range range,
+static enum rfs_err collect(struct look *l, struct machine_range range,
 			    uint32_t window_bytes)
 {
 	struct chunkmap_extent extent = {.start = 0};
@@ -261,7 +261,7 @@ static enum rfs_err collect(struct look *l, struct store_range range,
 	return l->kv->failed;
 }
 
-enum rfs_err waste_look(struct kv *kv, struct store_range range,
+enum rfs_err waste_look(struct kv *kv, struct machine_range range,
 			uint32_t window_bytes, struct waste_plan *plan)
 {
 	struct look l; /* large, and used for every file: not cleared */
@@ -284,8 +284,8 @@ enum rfs_err waste_look(struct kv *kv, struct store_range range,
 	for (uint32_t i = 0; i < l.count; i++)
 		plan_extent(&l, &l.extents[i]);
 	plan->need = need_of(&l);
-	if (plan->need && (!trash_get(kv, TRASH_MAP, range.map, &value) ||
-			   !trash_get(kv, TRASH_REMAP, range.map, &value)))
+	if (plan->need && (!trash_get(kv, DEFERRED_MAP, range.map, &value) ||
+			   !trash_get(kv, DEFERRED_REMAP, range.map, &value)))
 		plan->need = WASTE_NONE;
 	return kv->failed;
 }

@@ -31,7 +31,7 @@ enum waste_need {
 };
 
 struct waste_plan {
-	struct store_range range; /* that was judged */
+	struct machine_range range; /* that was judged */
 	enum waste_need need;
 	/* There is waste that may move once effects.loosened was set. */
 	bool waits;
@@ -43,7 +43,7 @@ struct waste_plan {
 /* Judge the first window with data in the range, or its first
  * COMMAND_SOURCES_MAX extents; go on at plan->range.to. The work is bounded.
  * window_bytes: at most COMMAND_CHUNK_MAX_BYTES. NOENT: there is no data. */
-RFS_MUST_USE enum rfs_err waste_look(struct kv *kv, struct store_range range,
+RFS_MUST_USE enum rfs_err waste_look(struct kv *kv, struct machine_range range,
 				     uint32_t window_bytes,
 				     struct waste_plan *plan);
 

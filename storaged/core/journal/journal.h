@@ -4,7 +4,7 @@
  * part of the state, but the records of an entry are the same on all nodes. It
  * has no gaps: it holds every record after journal_floor(), up to the entry at
  * journal_index(). Records name inodes by number; paths are computed only for
- * clients that watch (sight.h).
+ * clients that watch (journal_filter.h).
  */
 #ifndef RAFTFS_STORAGED_CORE_JOURNAL_JOURNAL_H
 #define RAFTFS_STORAGED_CORE_JOURNAL_JOURNAL_H

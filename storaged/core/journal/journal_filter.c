@@ -17,12 +17,13 @@ static int compare_names(struct bytes a, struct bytes b)
 
 /* --- rights --- */
 
-static uint32_t rights_needed(const struct sight *sight)
+static uint32_t rights_needed(const struct journal_filter *sight)
 {
-	return sight->name.bytes ? RIGHTS_SEARCH : RIGHTS_READ | RIGHTS_SEARCH;
+	return sight->name.bytes ? PERMISSIONS_SEARCH
+				 : PERMISSIONS_READ | PERMISSIONS_SEARCH;
 }
 
-static bool was_allowed(const struct sight *sight, uint64_t dir,
+static bool was_allowed(const struct journal_filter *sight, uint64_t dir,
 			uint64_t position, uint32_t wanted)
 {
 	const struct journal_record *then =
@@ -36,11 +37,11 @@ static bool was_allowed(const struct sight *sight, uint64_t dir,
 	inode = (struct inode){
 		.mode = then->mode, .uid = then->uid, .gid = then->gid};
 	return !acl_decode(journal_name(then), &acl) &&
-	       rights_allow_by(&acl, sight->user, &inode, wanted);
+	       permissions_allow_by(&acl, sight->user, &inode, wanted);
 }
 
 /* The index has every directory that was moved or removed since. */
-static uint64_t parent_at(const struct sight *sight, uint64_t dir,
+static uint64_t parent_at(const struct journal_filter *sight, uint64_t dir,
 			  uint64_t position)
 {
 	struct nameindex_name name = {0};
@@ -51,20 +52,22 @@ static uint64_t parent_at(const struct sight *sight, uint64_t dir,
 	return inode_load(sight->kv, dir, &inode) ? 0 : inode.parent;
 }
 
-static bool was_reachable(const struct sight *sight, uint64_t position)
+static bool was_reachable(const struct journal_filter *sight, uint64_t position)
 {
 	uint64_t dir = sight->dir;
 
-	for (uint32_t i = 0; dir != INODE_ROOT && i < SIGHT_LEVELS_MAX; i++) {
+	for (uint32_t i = 0; dir != INODE_ROOT && i < JOURNAL_FILTER_LEVELS_MAX;
+	     i++) {
 		dir = parent_at(sight, dir, position);
-		if (!was_allowed(sight, dir, position, RIGHTS_SEARCH))
+		if (!was_allowed(sight, dir, position, PERMISSIONS_SEARCH))
 			return false;
 	}
 	return dir == INODE_ROOT;
 }
 
-static bool was_visible(const struct sight *sight,
-			const struct sight_path *path, uint64_t position)
+static bool was_visible(const struct journal_filter *sight,
+			const struct journal_filter_path *path,
+			uint64_t position)
 {
 	if (sight->user->uid == 0)
 		return true;
@@ -75,7 +78,7 @@ static bool was_visible(const struct sight *sight,
 	return was_reachable(sight, position);
 }
 
-enum rfs_err sight_check(const struct sight *sight)
+enum rfs_err sight_check(const struct journal_filter *sight)
 {
 	struct inode dir;
 	enum rfs_err err = namespace_load_dir(sight->kv, sight->dir, &dir);
@@ -87,8 +90,9 @@ enum rfs_err sight_check(const struct sight *sight)
 
 /* --- paths --- */
 
-static bool see_name(const struct sight *sight, uint64_t dir, struct bytes name,
-		     uint64_t position, struct sight_path *path)
+static bool see_name(const struct journal_filter *sight, uint64_t dir,
+		     struct bytes name, uint64_t position,
+		     struct journal_filter_path *path)
 {
 	struct nameindex_name step = {.dir = dir, .name = name};
 
@@ -101,7 +105,7 @@ static bool see_name(const struct sight *sight, uint64_t dir, struct bytes name,
 		if (step.dir == sight->dir)
 			return was_visible(sight, path, position);
 		step.cursor = NULL;
-	} while (path->count < SIGHT_LEVELS_MAX &&
+	} while (path->count < JOURNAL_FILTER_LEVELS_MAX &&
 		 nameindex_next(sight->index, step.dir, position, &step));
 	return false;
 }
@@ -113,8 +117,8 @@ static bool precedes(const struct nameindex_name *a,
 				: compare_names(a->name, b->name) < 0;
 }
 
-static bool see_inode(const struct sight *sight, uint64_t ino,
-		      uint64_t position, struct sight_path *path)
+static bool see_inode(const struct journal_filter *sight, uint64_t ino,
+		      uint64_t position, struct journal_filter_path *path)
 {
 	const uint64_t steps_end = nameindex_steps(sight->index) + STEPS_MAX;
 	struct nameindex_name name = {0}, best = {0};
@@ -127,8 +131,10 @@ static bool see_inode(const struct sight *sight, uint64_t ino,
 	return best.dir && see_name(sight, best.dir, best.name, position, path);
 }
 
-bool sight_see(const struct sight *sight, const struct journal_record *record,
-	       struct sight_path *path, struct sight_path *to)
+bool journal_filter_see(const struct journal_filter *sight,
+			const struct journal_record *record,
+			struct journal_filter_path *path,
+			struct journal_filter_path *to)
 {
 	const uint64_t position = record->position;
 

@@ -13,9 +13,9 @@
 #include "storaged/core/journal/nameindex.h"
 
 /* Changes at a greater depth are not seen. */
-#define SIGHT_LEVELS_MAX 2048u
+#define JOURNAL_FILTER_LEVELS_MAX 2048u
 
-struct sight {
+struct journal_filter {
 	struct kv *kv;
 	struct nameindex *index; /* it covers dir and name */
 	const struct command_user *user;
@@ -26,18 +26,20 @@ struct sight {
 /* The names from the changed one up to the watched directory, each with the
  * directory that holds it. None: the watched directory itself. The names are
  * valid until journal or index change. */
-struct sight_path {
+struct journal_filter_path {
 	bool seen;
 	uint32_t count;
-	struct nameindex_name steps[SIGHT_LEVELS_MAX];
+	struct nameindex_name steps[JOURNAL_FILTER_LEVELS_MAX];
 };
 
 /* False: the watcher sees nothing of the record. `to` is the new path of a
  * rename. Of several names of a modified file, all nodes choose the same. */
-bool sight_see(const struct sight *sight, const struct journal_record *record,
-	       struct sight_path *path, struct sight_path *to);
+bool journal_filter_see(const struct journal_filter *sight,
+			const struct journal_record *record,
+			struct journal_filter_path *path,
+			struct journal_filter_path *to);
 
 /* May the user begin to watch now? Needs no index. NOENT, NOTDIR, ACCESS. */
-RFS_MUST_USE enum rfs_err sight_check(const struct sight *sight);
+RFS_MUST_USE enum rfs_err sight_check(const struct journal_filter *sight);
 
 #endif

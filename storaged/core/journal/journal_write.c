@@ -67,7 +67,7 @@ static enum journal_kind kind_of(const struct apply *a)
 	}
 }
 
-void notes_command(struct apply *a)
+void journal_write_command(struct apply *a)
 {
 	const enum journal_kind kind = kind_of(a);
 
@@ -92,8 +92,8 @@ static void note_whiteout(struct apply *a)
 	journal_add(a->journal, &record, a->command->name, no_name);
 }
 
-void notes_rename(struct apply *a, const struct inode *moved,
-		  const struct inode *other)
+void journal_write_rename(struct apply *a, const struct inode *moved,
+			  const struct inode *other)
 {
 	const struct command *command = a->command;
 	const bool exchanges = command->flags & COMMAND_EXCHANGE;
@@ -114,7 +114,7 @@ void notes_rename(struct apply *a, const struct inode *moved,
 		note_whiteout(a);
 }
 
-void notes_rights(struct apply *a, const struct inode *inode)
+void journal_write_rights(struct apply *a, const struct inode *inode)
 {
 	uint8_t image[ACL_IMAGE_MAX_BYTES];
 	struct acl acl;

@@ -6,13 +6,13 @@
 #include "storaged/core/apply.h"
 
 /* After any command that succeeded. */
-void notes_command(struct apply *a);
+void journal_write_command(struct apply *a);
 
 /* After a RENAME. other: the inode that had the new name, or NULL. */
-void notes_rename(struct apply *a, const struct inode *moved,
-		  const struct inode *other);
+void journal_write_rename(struct apply *a, const struct inode *moved,
+			  const struct inode *other);
 
 /* Before an inode is removed, or gets another mode, owner or ACL. */
-void notes_rights(struct apply *a, const struct inode *inode);
+void journal_write_rights(struct apply *a, const struct inode *inode);
 
 #endif

@@ -61,14 +61,14 @@ static void chunk_save(struct kv *kv, uint64_t chunk,
 	if (record->kept)
 		writer_u32le(&w, record->kept);
 	kv_put(kv, key_number(&key, KEY_CHUNK, chunk),
-	       (struct bytes){ image, writer_bytes(&w) });
+	       (struct bytes){image, writer_bytes(&w)});
 }
 
 /* A chunk named for the first time. */
 static void chunk_make(struct apply *a, uint64_t chunk, uint32_t bytes,
 		       const uint8_t sha256[COMMAND_HASH_BYTES])
 {
-	struct query_chunk record = { .refs = 1, .bytes = bytes };
+	struct query_chunk record = {.refs = 1, .bytes = bytes};
 
 	memcpy(record.sha256, sha256, COMMAND_HASH_BYTES);
 	chunk_save(a->kv, chunk, &record);
@@ -79,7 +79,7 @@ static void chunk_make(struct apply *a, uint64_t chunk, uint32_t bytes,
 /* One more extent names a chunk that is in use. */
 static void chunk_ref(struct apply *a, uint64_t chunk)
 {
-	struct query_chunk record = { .refs = 0 };
+	struct query_chunk record = {.refs = 0};
 
 	if (chunkmap_chunk(a->kv, chunk, &record) != RFS_ERR_OK) {
 		kv_corrupt(a->kv);
@@ -204,7 +204,7 @@ static void extent_put(struct kv *kv, uint64_t map,
 	writer_u32le(&w, extent->chunk_offset);
 	writer_u64le(&w, extent->chunk);
 	kv_put(kv, key_pair(&key, KEY_EXTENT, map, extent->end),
-	       (struct bytes){ image, sizeof(image) });
+	       (struct bytes){image, sizeof(image)});
 }
 
 static void extent_del(struct kv *kv, uint64_t map,
@@ -252,7 +252,7 @@ static void extent_cut(struct apply *a, uint64_t map,
 static uint64_t map_cut(struct apply *a, uint64_t map, uint64_t from,
 			uint64_t to, uint32_t limit, bool *done)
 {
-	struct chunkmap_extent extent = { .start = 0 };
+	struct chunkmap_extent extent = {.start = 0};
 	uint64_t taken = 0;
 
 	for (; limit > 0; limit--) {
@@ -288,7 +288,7 @@ static bool has_at_least(struct kv *kv, uint64_t map, uint64_t from,
 static enum rfs_err wait_for_remap(struct apply *a, const struct inode *inode)
 {
 	a->awaited_ino = inode->ino;
-	return apply_wait(a, STORE_WAIT_REMAP);
+	return apply_wait(a, MACHINE_WAIT_REMAP);
 }
 
 enum rfs_err chunkmap_may_change(struct apply *a, const struct inode *inode,
@@ -339,9 +339,9 @@ static void extent_move(struct kv *kv, uint64_t map,
 	extent_put(kv, new_map, extent);
 }
 
-/* One extent of a remap with a shift above 0: remove a dead one, or else move the
- * first live one down to its place. The remap then begins at the first extent
- * that is left. False: none is. */
+/* One extent of a remap with a shift above 0: remove a dead one, or else move
+ * the first live one down to its place. The remap then begins at the first
+ * extent that is left. False: none is. */
 static bool step_down(struct apply *a, struct inode *inode)
 {
 	struct inode_remap *remap = &inode->remap;
@@ -362,8 +362,8 @@ static bool step_down(struct apply *a, struct inode *inode)
 	return remap->from < remap->to;
 }
 
-/* Offsets before the first dead or misplaced extent are free for other commands.
- * So a file can grow again soon after it was truncated. */
+/* Offsets before the first dead or misplaced extent are free for other
+ * commands. So a file can grow again soon after it was truncated. */
 static void pass_hole(struct kv *kv, struct inode *inode)
 {
 	struct inode_remap *remap = &inode->remap;
@@ -383,8 +383,8 @@ static void pass_hole(struct kv *kv, struct inode *inode)
 		remap->from = first;
 }
 
-/* The last extent that ends in (from, to]. The store walks only forwards, so this
- * is a binary search. Its first guess is right unless there is a hole. */
+/* The last extent that ends in (from, to]. The store walks only forwards, so
+ * this is a binary search. Its first guess is right unless there is a hole. */
 static bool find_last(struct kv *kv, uint64_t map, uint64_t from, uint64_t to,
 		      struct chunkmap_extent *last)
 {
@@ -445,8 +445,8 @@ static void remap_later(struct apply *a, struct inode *inode)
 	pass_hole(a->kv, inode);
 	writer_init(&w, image, sizeof(image));
 	writer_u64le(&w, inode->ino);
-	trash_put(a->kv, &a->meta, TRASH_REMAP, inode->map,
-		  (struct bytes){image, sizeof(image)});
+	deferred_put(a->kv, &a->meta, DEFERRED_REMAP, inode->map,
+		     (struct bytes){image, sizeof(image)});
 }
 
 void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit)
@@ -455,8 +455,8 @@ void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit)
 
 	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK || !inode.remap.to)
 		return;
-	a->effects->remapped = (struct store_range){inode.map, inode.remap.from,
-						    inode.remap.to};
+	a->effects->remapped = (struct machine_range){
+		inode.map, inode.remap.from, inode.remap.to};
 	remap_some(a, &inode, limit);
 	apply_store(a, &inode);
 	apply_changed(a, ino);
@@ -476,13 +476,13 @@ void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
 		chunkmap_remap(a, ino, limit);
 		return;
 	}
-	trash_del(a->kv, &a->meta, TRASH_REMAP, map);
+	deferred_del(a->kv, &a->meta, DEFERRED_REMAP, map);
 	/* Compaction has left the map alone until now. */
 	a->effects->loosened = true;
 }
 
-/* Make [from, to) a hole. Returns where in the map new content for `from` has to
- * be put. The caller goes on with remap_later(). */
+/* Make [from, to) a hole. Returns where in the map new content for `from` has
+ * to be put. The caller goes on with remap_later(). */
 static uint64_t clear(struct apply *a, struct inode *inode, uint64_t from,
 		      uint64_t to)
 {
@@ -596,20 +596,21 @@ static void piece_take(struct apply *a, const struct command_piece *piece)
 		chunk_ref(a, piece->chunk);
 		return;
 	}
-	grants_use(a, piece->chunk);
+	id_ranges_use(a, piece->chunk);
 	chunk_make(a, piece->chunk, piece->bytes, piece->sha256);
 }
 
-/* Data in the entry becomes the chunk index << 8 | part, which the host stores. */
+/* Data in the entry becomes the chunk index << 8 | part, which the host stores.
+ */
 static uint64_t inline_chunk(const struct apply *a)
 {
-	return STORE_CHUNK_INLINE | a->index << 8 | a->part;
+	return MACHINE_CHUNK_INLINE | a->index << 8 | a->part;
 }
 
 static void inline_take(struct apply *a)
 {
 	const struct command *command = a->command;
-	struct store_chunk *stored = &a->effects->stored;
+	struct machine_chunk *stored = &a->effects->stored;
 
 	stored->chunk = inline_chunk(a);
 	stored->data = command->data;
@@ -631,9 +632,8 @@ static void content_take(struct apply *a)
 static uint64_t extent_place(struct apply *a, uint64_t map, uint64_t offset,
 			     uint64_t chunk, uint64_t bytes)
 {
-	const struct chunkmap_extent extent = { .start = offset,
-						.end = offset + bytes,
-						.chunk = chunk };
+	const struct chunkmap_extent extent = {
+		.start = offset, .end = offset + bytes, .chunk = chunk};
 
 	extent_put(a->kv, map, &extent);
 	return extent.end;
@@ -789,7 +789,7 @@ static bool map_discard(struct apply *a, uint64_t map)
 	}
 	if (done)
 		return false;
-	trash_put(a->kv, &a->meta, TRASH_MAP, map, (struct bytes){0});
+	deferred_put(a->kv, &a->meta, DEFERRED_MAP, map, (struct bytes){0});
 	return true;
 }
 

@@ -103,7 +103,7 @@ void chunkmap_discard(struct apply *a, const struct inode *inode);
 void chunkmap_reap(struct apply *a, uint32_t limit);
 
 /* Go on for at most that many extents: with the remap of this file, if it has
- * one, or with an item of TRASH_REMAP. */
+ * one, or with an item of DEFERRED_REMAP. */
 void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit);
 void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
 			 uint32_t limit);

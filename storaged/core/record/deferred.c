@@ -5,13 +5,14 @@
 
 #define KIND_SHIFT 56
 
-static struct bytes item(struct key *key, enum trash_kind kind, uint64_t number)
+static struct bytes item(struct key *key, enum deferred_kind kind,
+			 uint64_t number)
 {
 	return key_number(key, KEY_TRASH,
 			  (uint64_t)kind << KIND_SHIFT | number);
 }
 
-enum rfs_err trash_get(struct kv *kv, enum trash_kind kind, uint64_t number,
+enum rfs_err trash_get(struct kv *kv, enum deferred_kind kind, uint64_t number,
 		       struct bytes *value)
 {
 	struct key key;
@@ -19,8 +20,8 @@ enum rfs_err trash_get(struct kv *kv, enum trash_kind kind, uint64_t number,
 	return kv_get(kv, item(&key, kind, number), value);
 }
 
-void trash_put(struct kv *kv, struct meta *meta, enum trash_kind kind,
-	       uint64_t number, struct bytes value)
+void deferred_put(struct kv *kv, struct meta *meta, enum deferred_kind kind,
+		  uint64_t number, struct bytes value)
 {
 	struct key key;
 	struct bytes old;
@@ -30,8 +31,8 @@ void trash_put(struct kv *kv, struct meta *meta, enum trash_kind kind,
 	kv_put(kv, item(&key, kind, number), value);
 }
 
-void trash_del(struct kv *kv, struct meta *meta, enum trash_kind kind,
-	       uint64_t number)
+void deferred_del(struct kv *kv, struct meta *meta, enum deferred_kind kind,
+		  uint64_t number)
 {
 	struct key key;
 
@@ -39,7 +40,7 @@ void trash_del(struct kv *kv, struct meta *meta, enum trash_kind kind,
 	meta->trash_count--;
 }
 
-bool trash_has(struct kv *kv, enum trash_kind kind)
+bool deferred_has(struct kv *kv, enum deferred_kind kind)
 {
 	struct key key;
 	struct bytes found, value;
@@ -50,20 +51,22 @@ bool trash_has(struct kv *kv, enum trash_kind kind)
 	       number >> KIND_SHIFT == (uint64_t)kind;
 }
 
-bool trash_choose(struct kv *kv, const struct meta *meta, uint64_t index,
-		  enum trash_kind *kind, uint64_t *number, struct bytes *value)
+bool deferred_choose(struct kv *kv, const struct meta *meta, uint64_t index,
+		     enum deferred_kind *kind, uint64_t *number,
+		     struct bytes *value)
 {
 	struct key key;
 	struct bytes found;
-	uint64_t first = index % (meta->bounded ? TRASH_KINDS : TRASH_REMAP);
+	uint64_t first =
+		index % (meta->bounded ? DEFERRED_KINDS : DEFERRED_REMAP);
 
 	/* The first item from this kind on, else the first of all. */
 	for (int i = 0; i < 2; i++, first = 0) {
-		if (kv_seek(kv, item(&key, (enum trash_kind)first, 0), &found,
-			    value) != RFS_ERR_OK ||
+		if (kv_seek(kv, item(&key, (enum deferred_kind)first, 0),
+			    &found, value) != RFS_ERR_OK ||
 		    !key_is_number(found, KEY_TRASH, number))
 			continue;
-		*kind = (enum trash_kind)(*number >> KIND_SHIFT);
+		*kind = (enum deferred_kind)(*number >> KIND_SHIFT);
 		*number &= (UINT64_C(1) << KIND_SHIFT) - 1;
 		return true;
 	}

@@ -16,32 +16,33 @@
 #include "storaged/core/record/meta.h"
 
 /* The top byte of the number in the key. For ever. */
-enum trash_kind {
-	TRASH_MAP = 0,	/* extents to remove: chunkmap.h keeps these itself */
-	TRASH_DIR = 1,	/* a directory whose names a quota has to count */
-	TRASH_USER = 2, /* a user whose files a quota has to count */
-	TRASH_SESSION = 3, /* an ended session that still holds files open */
+enum deferred_kind {
+	DEFERRED_MAP = 0, /* extents to remove: chunkmap.h keeps these itself */
+	DEFERRED_DIR = 1, /* a directory whose names a quota has to count */
+	DEFERRED_USER = 2,    /* a user whose files a quota has to count */
+	DEFERRED_SESSION = 3, /* an ended session that still holds files open */
 	/* The rest only under the bounded rules. */
-	TRASH_REMAP = 4,   /* a map whose inode has a remap, or had one */
-	TRASH_XATTRS = 5,  /* an inode that is gone, but not its attributes */
-	TRASH_RECOUNT = 6, /* number 0: quotas count all inodes again */
-	TRASH_KINDS,
+	DEFERRED_REMAP = 4,  /* a map whose inode has a remap, or had one */
+	DEFERRED_XATTRS = 5, /* an inode that is gone, but not its attributes */
+	DEFERRED_RECOUNT = 6, /* number 0: quotas count all inodes again */
+	DEFERRED_KINDS,
 };
 
 /* Add an item, or give it another value. */
-void trash_put(struct kv *kv, struct meta *meta, enum trash_kind kind,
-	       uint64_t number, struct bytes value);
-void trash_del(struct kv *kv, struct meta *meta, enum trash_kind kind,
-	       uint64_t number);
+void deferred_put(struct kv *kv, struct meta *meta, enum deferred_kind kind,
+		  uint64_t number, struct bytes value);
+void deferred_del(struct kv *kv, struct meta *meta, enum deferred_kind kind,
+		  uint64_t number);
 /* NOENT: there is no such item. */
-RFS_MUST_USE enum rfs_err trash_get(struct kv *kv, enum trash_kind kind,
+RFS_MUST_USE enum rfs_err trash_get(struct kv *kv, enum deferred_kind kind,
 				    uint64_t number, struct bytes *value);
 
 /* Is there any of this kind? */
-bool trash_has(struct kv *kv, enum trash_kind kind);
+bool deferred_has(struct kv *kv, enum deferred_kind kind);
 
 /* The item to work on at this log index. False: there is none. */
-bool trash_choose(struct kv *kv, const struct meta *meta, uint64_t index,
-		  enum trash_kind *kind, uint64_t *number, struct bytes *value);
+bool deferred_choose(struct kv *kv, const struct meta *meta, uint64_t index,
+		     enum deferred_kind *kind, uint64_t *number,
+		     struct bytes *value);
 
 #endif

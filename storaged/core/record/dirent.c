@@ -37,7 +37,7 @@ enum rfs_err dirent_decode(struct kv *kv, struct bytes value,
 	place->type = reader_u32le(&r);
 	if (r.bad || reader_left(&r) == 0)
 		return kv_corrupt(kv);
-	*name = (struct bytes){ r.at, reader_left(&r) };
+	*name = (struct bytes){r.at, reader_left(&r)};
 	return RFS_ERR_OK;
 }
 
@@ -55,24 +55,24 @@ void dirent_point(struct apply *a, uint64_t parent, struct bytes name,
 	writer_u64le(&w, place->cookie);
 	writer_u32le(&w, type);
 	kv_put(a->kv, key_named(&key, KEY_NAME, parent, name),
-	       (struct bytes){ image, writer_bytes(&w) });
+	       (struct bytes){image, writer_bytes(&w)});
 
 	writer_init(&w, image, sizeof(image));
 	writer_u64le(&w, inode->ino);
 	writer_u32le(&w, type);
 	writer_put(&w, name.data, name.bytes);
 	kv_put(a->kv, key_pair(&key, KEY_COOKIE, parent, place->cookie),
-	       (struct bytes){ image, writer_bytes(&w) });
+	       (struct bytes){image, writer_bytes(&w)});
 }
 
-/* One entry, or part of a batch, adds at most one name to a directory, so the two
- * numbers are a cookie that no other name there ever had. */
+/* One entry, or part of a batch, adds at most one name to a directory, so the
+ * two numbers are a cookie that no other name there ever had. */
 void dirent_add(struct apply *a, uint64_t parent, struct bytes name,
 		const struct inode *inode)
 {
 	const struct dirent_place place = {
 		.cookie = (a->index + QUERY_COOKIE_FIRST) |
-			  (uint64_t)a->part << STORE_PART_SHIFT,
+			  (uint64_t)a->part << MACHINE_PART_SHIFT,
 	};
 
 	dirent_point(a, parent, name, &place, inode);

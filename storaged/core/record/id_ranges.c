@@ -75,7 +75,7 @@ static void grant_save(struct kv *kv, const struct grant *grant)
 	writer_u32le(&w, grant->about.used);
 	writer_put(&w, grant->bits, bits_bytes(grant->about.count));
 	kv_put(kv, key_number(&key, KEY_GRANT, grant->last),
-	       (struct bytes){ image, writer_bytes(&w) });
+	       (struct bytes){image, writer_bytes(&w)});
 }
 
 static void grant_erase(struct kv *kv, const struct grant *grant)
@@ -85,15 +85,16 @@ static void grant_erase(struct kv *kv, const struct grant *grant)
 	kv_del(kv, key_number(&key, KEY_GRANT, grant->last));
 }
 
-enum rfs_err grants_make(struct apply *a)
+enum rfs_err id_ranges_make(struct apply *a)
 {
 	struct grant grant = {
-		.about = {
-			.first = a->meta.next_chunk,
-			.count = (uint32_t)a->command->length,
-			.node = a->command->node,
-			.ts_ns = a->ts_ns,
-		},
+		.about =
+			{
+				.first = a->meta.next_chunk,
+				.count = (uint32_t)a->command->length,
+				.node = a->command->node,
+				.ts_ns = a->ts_ns,
+			},
 	};
 
 	grant.last = grant.about.first + grant.about.count - 1;
@@ -103,7 +104,7 @@ enum rfs_err grants_make(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-enum rfs_err grants_expire(struct apply *a)
+enum rfs_err id_ranges_expire(struct apply *a)
 {
 	struct grant grant;
 	enum rfs_err err = grant_find(a->kv, a->command->target, &grant);
@@ -135,7 +136,7 @@ enum rfs_err grants_check(struct kv *kv, uint64_t chunk)
 	return err;
 }
 
-void grants_use(struct apply *a, uint64_t chunk)
+void id_ranges_use(struct apply *a, uint64_t chunk)
 {
 	struct grant grant;
 	uint64_t n;

@@ -11,16 +11,16 @@
 #include "storaged/core/query.h"
 
 /* COMMAND_GRANT: never refused. */
-enum rfs_err grants_make(struct apply *a);
+enum rfs_err id_ranges_make(struct apply *a);
 
 /* COMMAND_EXPIRE_GRANT. NOENT: no such grant, perhaps expired before. */
-enum rfs_err grants_expire(struct apply *a);
+enum rfs_err id_ranges_expire(struct apply *a);
 
 /* OK: this id may be named for the first time. NOENT: it may not (any more). */
 RFS_MUST_USE enum rfs_err grants_check(struct kv *kv, uint64_t chunk);
 
 /* It was. Only after grants_check() said OK. */
-void grants_use(struct apply *a, uint64_t chunk);
+void id_ranges_use(struct apply *a, uint64_t chunk);
 
 /* The grant in a record; INVALID key or value is CORRUPT. */
 RFS_MUST_USE enum rfs_err grants_decode(struct kv *kv, uint64_t last,

@@ -3,7 +3,7 @@
 
 #include "storaged/core/record/keys.h"
 
-#define QUOTA_BYTES  8u /* after the image, in records that have one */
+#define QUOTA_BYTES  8u	 /* after the image, in records that have one */
 #define REMAP_BYTES  24u /* after the quota, likewise */
 #define RECORD_BYTES (INODE_IMAGE_BYTES + QUOTA_BYTES + REMAP_BYTES)
 #define TRAITS_SHIFT 16u
@@ -95,7 +95,7 @@ void inode_save(struct kv *kv, const struct inode *inode)
 		writer_u64le(&w, (uint64_t)inode->remap.shift);
 	}
 	kv_put(kv, key_number(&key, KEY_INODE, inode->ino),
-	       (struct bytes){ image, writer_bytes(&w) });
+	       (struct bytes){image, writer_bytes(&w)});
 }
 
 void inode_erase(struct kv *kv, uint64_t ino)

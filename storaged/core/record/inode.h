@@ -9,13 +9,13 @@
 #include "common/err.h"
 #include "storaged/core/record/kv.h"
 
-#define INODE_ROOT	     UINT64_C(1)
-#define INODE_NAME_MAX	     255u
-#define INODE_SYMLINK_MAX    4095u
-#define INODE_LINKS_MAX	     65000u /* hard links of a non-directory */
-#define INODE_SIZE_MAX	     (UINT64_C(1) << 50)
-#define INODE_XATTR_NAME_MAX 255u
-#define INODE_XATTR_VALUE_MAX (64u * 1024u)
+#define INODE_ROOT	       UINT64_C(1)
+#define INODE_NAME_MAX	       255u
+#define INODE_SYMLINK_MAX      4095u
+#define INODE_LINKS_MAX	       65000u /* hard links of a non-directory */
+#define INODE_SIZE_MAX	       (UINT64_C(1) << 50)
+#define INODE_XATTR_NAME_MAX   255u
+#define INODE_XATTR_VALUE_MAX  (64u * 1024u)
 #define INODE_XATTRS_MAX_BYTES (128u * 1024u) /* names and values together */
 
 /* File types, as in st_mode. The core is not a place for <sys/stat.h>. */
@@ -59,23 +59,24 @@ struct inode_remap {
 
 struct inode {
 	uint64_t ino;
-	uint32_t mode; /* type and permissions */
+	uint32_t mode;	/* type and permissions */
 	uint32_t nlink; /* directories: 2 + subdirectories; 0: orphan */
 	uint32_t uid;
 	uint32_t gid;
 	uint64_t traits; /* INODE_HAS_... */
 	uint64_t rdev;
-	uint64_t size_bytes; /* directories: number of names in it */
+	uint64_t size_bytes;	  /* directories: number of names in it */
 	uint64_t allocated_bytes; /* of extents; st_blocks = this / 512, up */
 	int64_t atime_ns;
 	int64_t mtime_ns;
 	int64_t ctime_ns;
-	uint64_t version; /* log index of the last visible change */
-	uint64_t parent; /* directories only; of the root: the root */
-	uint64_t map; /* regular files: whose extents are its content */
-	uint32_t pins; /* sessions that hold it open */
+	uint64_t version;     /* log index of the last visible change */
+	uint64_t parent;      /* directories only; of the root: the root */
+	uint64_t map;	      /* regular files: whose extents are its content */
+	uint32_t pins;	      /* sessions that hold it open */
 	uint32_t xattr_bytes; /* names and values together */
-	uint64_t quota; /* number of a directory quota (ledger.h); 0: none */
+	uint64_t quota; /* number of a directory quota (quota_usage.h); 0: none
+			 */
 	struct inode_remap remap;
 };
 

@@ -24,14 +24,14 @@ static uint64_t get_be(const uint8_t *at)
 struct bytes key_alone(struct key *key, enum key_kind kind)
 {
 	key->data[0] = (uint8_t)kind;
-	return (struct bytes){ key->data, 1 };
+	return (struct bytes){key->data, 1};
 }
 
 struct bytes key_number(struct key *key, enum key_kind kind, uint64_t number)
 {
 	key->data[0] = (uint8_t)kind;
 	put_be(key->data + 1, number);
-	return (struct bytes){ key->data, 9 };
+	return (struct bytes){key->data, 9};
 }
 
 struct bytes key_pair(struct key *key, enum key_kind kind, uint64_t first,
@@ -39,7 +39,7 @@ struct bytes key_pair(struct key *key, enum key_kind kind, uint64_t first,
 {
 	key_number(key, kind, first);
 	put_be(key->data + 9, second);
-	return (struct bytes){ key->data, 17 };
+	return (struct bytes){key->data, 17};
 }
 
 struct bytes key_named(struct key *key, enum key_kind kind, uint64_t number,
@@ -49,7 +49,7 @@ struct bytes key_named(struct key *key, enum key_kind kind, uint64_t number,
 	key_number(key, kind, number);
 	if (name.bytes)
 		memcpy(key->data + 9, name.data, name.bytes);
-	return (struct bytes){ key->data, 9 + name.bytes };
+	return (struct bytes){key->data, 9 + name.bytes};
 }
 
 uint64_t key_first_number(const uint8_t *key)
@@ -91,6 +91,6 @@ bool key_is_named(struct bytes key, enum key_kind kind, uint64_t number,
 	if (key.bytes < 9 || key.data[0] != kind ||
 	    get_be(key.data + 1) != number)
 		return false;
-	*name = (struct bytes){ key.data + 9, key.bytes - 9 };
+	*name = (struct bytes){key.data + 9, key.bytes - 9};
 	return true;
 }

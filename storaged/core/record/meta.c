@@ -143,7 +143,8 @@ enum rfs_err meta_decode(struct bytes value, struct meta *meta)
 	return RFS_ERR_OK;
 }
 
-/* A node of an earlier release can read a state without what it does not know. */
+/* A node of an earlier release can read a state without what it does not know.
+ */
 static uint32_t version_for(const struct meta *meta)
 {
 	if (meta->history.last_tag)
@@ -158,19 +159,21 @@ static uint32_t version_for(const struct meta *meta)
 
 void meta_save(struct kv *kv, const struct meta *meta)
 {
-	uint8_t image[META_IMAGE_BYTES + META_SHIFTED_BYTES + META_BOUNDED_BYTES +
-		      SHIFTLINE_BYTES + META_DATED_BYTES];
+	uint8_t image[META_IMAGE_BYTES + META_SHIFTED_BYTES +
+		      META_BOUNDED_BYTES + SHIFTLINE_BYTES + META_DATED_BYTES];
 	struct key key;
 	struct writer w;
 
 	const uint32_t version = version_for(meta);
-	const bool shifted = meta->filetime.shift_ns || meta->filetime.target_ns;
+	const bool shifted =
+		meta->filetime.shift_ns || meta->filetime.target_ns;
 
 	writer_init(&w, image, sizeof(image));
-	writer_u32le(&w, version | (shifted ? META_SHIFTED : 0) |
-				 (meta->filetime.line.serial ? META_STEERED : 0) |
-				 (meta->history.era_ns ? META_DATED : 0) |
-				 (meta->bounded ? META_BOUNDED : 0));
+	writer_u32le(&w,
+		     version | (shifted ? META_SHIFTED : 0) |
+			     (meta->filetime.line.serial ? META_STEERED : 0) |
+			     (meta->history.era_ns ? META_DATED : 0) |
+			     (meta->bounded ? META_BOUNDED : 0));
 	if (shifted) {
 		writer_u64le(&w, (uint64_t)meta->filetime.shift_ns);
 		writer_u64le(&w, (uint64_t)meta->filetime.target_ns);
@@ -204,5 +207,5 @@ void meta_save(struct kv *kv, const struct meta *meta)
 	if (version >= META_VERSION)
 		write_history(&w, &meta->history);
 	kv_put(kv, key_alone(&key, KEY_META),
-	       (struct bytes){ image, writer_bytes(&w) });
+	       (struct bytes){image, writer_bytes(&w)});
 }

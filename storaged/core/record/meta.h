@@ -29,8 +29,8 @@ struct meta {
 	uint64_t epoch;
 	int64_t ts_ns;
 	struct filetime filetime; /* as of ts_ns */
-	uint64_t next_ino; /* inode and map numbers; never reused */
-	uint64_t next_chunk; /* for grants; never reused */
+	uint64_t next_ino;	  /* inode and map numbers; never reused */
+	uint64_t next_chunk;	  /* for grants; never reused */
 	uint64_t inode_count;
 	uint64_t chunk_count;
 	uint64_t chunk_bytes;
@@ -40,8 +40,9 @@ struct meta {
 	 * members: none of them can be named for the first time (F1). */
 	uint64_t stale_below;
 	uint64_t quota_count;
-	uint64_t hold_count; /* also ended ones, until nothing is left of them */
-	uint64_t traits; /* that inodes may have (inode.h) */
+	uint64_t
+		hold_count; /* also ended ones, until nothing is left of them */
+	uint64_t traits;    /* that inodes may have (inode.h) */
 	struct meta_history history;
 	bool bounded; /* the rules of bounds.h apply */
 	/* Quotas count the inodes below this number by those rules. */

@@ -8,9 +8,9 @@
 #define LEDGER_IMAGE_BYTES (6 * 8)
 #define LEAVING_BYTES	   (3 * 8) /* after the image, while something leaves */
 
-static enum rfs_err decode(struct kv *kv, enum ledger_kind kind,
+static enum rfs_err decode(struct kv *kv, enum quota_usage_kind kind,
 			   uint64_t number, struct bytes value,
-			   struct ledger *ledger)
+			   struct quota_usage *ledger)
 {
 	struct reader r;
 
@@ -18,7 +18,7 @@ static enum rfs_err decode(struct kv *kv, enum ledger_kind kind,
 	    value.bytes != LEDGER_IMAGE_BYTES + LEAVING_BYTES)
 		return kv_corrupt(kv);
 	reader_init(&r, value.data, value.bytes);
-	*ledger = (struct ledger){.kind = kind, .number = number};
+	*ledger = (struct quota_usage){.kind = kind, .number = number};
 	ledger->ino = reader_u64le(&r);
 	ledger->bytes_max = reader_u64le(&r);
 	ledger->files_max = reader_u64le(&r);
@@ -33,8 +33,8 @@ static enum rfs_err decode(struct kv *kv, enum ledger_kind kind,
 	return RFS_ERR_OK;
 }
 
-enum rfs_err ledger_load(struct kv *kv, enum ledger_kind kind, uint64_t number,
-			 struct ledger *ledger)
+enum rfs_err ledger_load(struct kv *kv, enum quota_usage_kind kind,
+			 uint64_t number, struct quota_usage *ledger)
 {
 	struct key key;
 	struct bytes value;
@@ -44,7 +44,7 @@ enum rfs_err ledger_load(struct kv *kv, enum ledger_kind kind, uint64_t number,
 	return err ? err : decode(kv, kind, number, value, ledger);
 }
 
-void ledger_save(struct kv *kv, const struct ledger *ledger)
+void quota_usage_save(struct kv *kv, const struct quota_usage *ledger)
 {
 	uint8_t image[LEDGER_IMAGE_BYTES + LEAVING_BYTES];
 	struct key key;
@@ -66,15 +66,15 @@ void ledger_save(struct kv *kv, const struct ledger *ledger)
 	       (struct bytes){image, writer_bytes(&w)});
 }
 
-void ledger_erase(struct kv *kv, const struct ledger *ledger)
+void quota_usage_erase(struct kv *kv, const struct quota_usage *ledger)
 {
 	struct key key;
 
 	kv_del(kv, key_pair(&key, KEY_QUOTA, ledger->kind, ledger->number));
 }
 
-enum rfs_err ledger_seek(struct kv *kv, enum ledger_kind kind, uint64_t number,
-			 struct ledger *ledger)
+enum rfs_err ledger_seek(struct kv *kv, enum quota_usage_kind kind,
+			 uint64_t number, struct quota_usage *ledger)
 {
 	struct key key;
 	struct bytes found, value;
@@ -88,18 +88,18 @@ enum rfs_err ledger_seek(struct kv *kv, enum ledger_kind kind, uint64_t number,
 	return decode(kv, kind, number, value, ledger);
 }
 
-bool ledger_is_counting(const struct ledger *ledger)
+bool quota_usage_is_counting(const struct quota_usage *ledger)
 {
 	return ledger->uncounted !=
-	       (ledger->kind == LEDGER_USER ? UINT64_MAX : 0);
+	       (ledger->kind == QUOTA_USAGE_USER ? UINT64_MAX : 0);
 }
 
 enum rfs_err ledger_of(struct kv *kv, const struct inode *inode,
-		       struct ledger *ledger)
+		       struct quota_usage *ledger)
 {
 	if (inode->quota == 0)
 		return RFS_ERR_NOENT;
-	return ledger_load(kv, LEDGER_DIR, inode->quota, ledger);
+	return ledger_load(kv, QUOTA_USAGE_DIR, inode->quota, ledger);
 }
 
 /* ---- bookings -------------------------------------------------------- */
@@ -145,12 +145,12 @@ static struct weight booked(const struct apply *a, const struct inode *inode)
 	return weigh(inode, inode->ino < a->meta.recounted_below);
 }
 
-uint64_t ledger_bytes(const struct meta *meta, const struct inode *inode)
+uint64_t quota_usage_bytes(const struct meta *meta, const struct inode *inode)
 {
 	return weigh(inode, meta->bounded).bytes;
 }
 
-static void replace(const struct apply *a, struct ledger *ledger,
+static void replace(const struct apply *a, struct quota_usage *ledger,
 		    struct weight old, struct weight now)
 {
 	ledger->files += now.files - old.files;
@@ -162,36 +162,36 @@ static void replace(const struct apply *a, struct ledger *ledger,
 		ledger->leaving_ts_ns = a->ts_ns;
 }
 
-void ledger_add(const struct apply *a, struct ledger *ledger,
-		const struct inode *inode)
+void quota_usage_add(const struct apply *a, struct quota_usage *ledger,
+		     const struct inode *inode)
 {
 	replace(a, ledger, nothing, booked(a, inode));
 }
 
-static void book(struct apply *a, enum ledger_kind kind, uint64_t number,
+static void book(struct apply *a, enum quota_usage_kind kind, uint64_t number,
 		 uint64_t ino, struct weight old, struct weight now)
 {
-	struct ledger ledger;
+	struct quota_usage ledger;
 
 	if (number == 0 || memcmp(&old, &now, sizeof(old)) == 0 ||
 	    ledger_load(a->kv, kind, number, &ledger) != RFS_ERR_OK)
 		return;
-	if (kind == LEDGER_USER && ino >= ledger.uncounted)
+	if (kind == QUOTA_USAGE_USER && ino >= ledger.uncounted)
 		return;
 	replace(a, &ledger, old, now);
-	ledger_save(a->kv, &ledger);
+	quota_usage_save(a->kv, &ledger);
 }
 
 /* In both quotas of the inode. */
 static void book_inode(struct apply *a, const struct inode *inode,
 		       struct weight old, struct weight now)
 {
-	book(a, LEDGER_DIR, inode->quota, inode->ino, old, now);
-	book(a, LEDGER_USER, inode->uid, inode->ino, old, now);
+	book(a, QUOTA_USAGE_DIR, inode->quota, inode->ino, old, now);
+	book(a, QUOTA_USAGE_USER, inode->uid, inode->ino, old, now);
 }
 
 /* From one quota of this kind to another, or within one. */
-static void book_move(struct apply *a, enum ledger_kind kind, uint64_t ino,
+static void book_move(struct apply *a, enum quota_usage_kind kind, uint64_t ino,
 		      uint64_t from, struct weight old, uint64_t to,
 		      struct weight now)
 {
@@ -203,7 +203,7 @@ static void book_move(struct apply *a, enum ledger_kind kind, uint64_t ino,
 	book(a, kind, to, ino, nothing, now);
 }
 
-void ledger_book_change(struct apply *a, const struct inode *inode)
+void quota_usage_book_change(struct apply *a, const struct inode *inode)
 {
 	const struct weight now = booked(a, inode);
 	struct inode before = {.ino = inode->ino};
@@ -215,12 +215,13 @@ void ledger_book_change(struct apply *a, const struct inode *inode)
 		return;
 	const struct weight old = booked(a, &before);
 
-	book_move(a, LEDGER_DIR, inode->ino, before.quota, old, inode->quota,
+	book_move(a, QUOTA_USAGE_DIR, inode->ino, before.quota, old,
+		  inode->quota, now);
+	book_move(a, QUOTA_USAGE_USER, inode->ino, before.uid, old, inode->uid,
 		  now);
-	book_move(a, LEDGER_USER, inode->ino, before.uid, old, inode->uid, now);
 }
 
-void ledger_book_end(struct apply *a, uint64_t ino)
+void quota_usage_book_end(struct apply *a, uint64_t ino)
 {
 	struct inode inode;
 
@@ -228,7 +229,7 @@ void ledger_book_end(struct apply *a, uint64_t ino)
 		book_inode(a, &inode, booked(a, &inode), nothing);
 }
 
-void ledger_book_recount(struct apply *a, const struct inode *inode)
+void quota_usage_book_recount(struct apply *a, const struct inode *inode)
 {
 	book_inode(a, inode, weigh(inode, false), weigh(inode, true));
 }
@@ -240,11 +241,11 @@ static bool exceeds(uint64_t used, uint64_t more, uint64_t max)
 	return more > 0 && max > 0 && (used > max || more > max - used);
 }
 
-enum rfs_err ledger_room_soon(struct kv *kv, enum ledger_kind kind,
+enum rfs_err ledger_room_soon(struct kv *kv, enum quota_usage_kind kind,
 			      uint64_t number, uint64_t files, uint64_t bytes,
 			      int64_t ts_ns)
 {
-	struct ledger ledger;
+	struct quota_usage ledger;
 	enum rfs_err err;
 
 	if (number == 0)
@@ -252,7 +253,7 @@ enum rfs_err ledger_room_soon(struct kv *kv, enum ledger_kind kind,
 	err = ledger_load(kv, kind, number, &ledger);
 	if (err)
 		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
-	if (ts_ns - ledger.leaving_ts_ns <= LEDGER_PATIENCE_NS) {
+	if (ts_ns - ledger.leaving_ts_ns <= QUOTA_USAGE_PATIENCE_NS) {
 		ledger.files -= ledger.leaving_files;
 		ledger.bytes -= ledger.leaving_bytes;
 	}
@@ -262,8 +263,8 @@ enum rfs_err ledger_room_soon(struct kv *kv, enum ledger_kind kind,
 		       : RFS_ERR_OK;
 }
 
-enum rfs_err ledger_room(struct kv *kv, enum ledger_kind kind, uint64_t number,
-			 uint64_t files, uint64_t bytes)
+enum rfs_err ledger_room(struct kv *kv, enum quota_usage_kind kind,
+			 uint64_t number, uint64_t files, uint64_t bytes)
 {
 	return ledger_room_soon(kv, kind, number, files, bytes, INT64_MAX);
 }

@@ -24,24 +24,25 @@
 /* Commands wait for leaving files while these made progress so recently. A
  * mount settles within two seconds; one that has died keeps them for much
  * longer. */
-#define LEDGER_PATIENCE_NS INT64_C(10000000000)
+#define QUOTA_USAGE_PATIENCE_NS INT64_C(10000000000)
 
-enum ledger_kind {
-	LEDGER_DIR = 1,
-	LEDGER_USER = 2,
+enum quota_usage_kind {
+	QUOTA_USAGE_DIR = 1,
+	QUOTA_USAGE_USER = 2,
 };
 
-struct ledger {
-	enum ledger_kind kind;
-	uint64_t number;    /* of the quota; LEDGER_USER: uid */
-	uint64_t ino;	    /* LEDGER_DIR: the directory that has it */
+struct quota_usage {
+	enum quota_usage_kind kind;
+	uint64_t number;    /* of the quota; QUOTA_USAGE_USER: uid */
+	uint64_t ino;	    /* QUOTA_USAGE_DIR: the directory that has it */
 	uint64_t bytes_max; /* 0: no limit */
 	uint64_t files_max;
 	uint64_t bytes; /* used: bytes, inodes */
 	uint64_t files;
 	/* Files older than the quota are still being counted.
-	 * LEDGER_USER: inodes from here on; UINT64_MAX: none.
-	 * LEDGER_DIR: so many directories, whose names are not counted yet. */
+	 * QUOTA_USAGE_USER: inodes from here on; UINT64_MAX: none.
+	 * QUOTA_USAGE_DIR: so many directories, whose names are not counted
+	 * yet. */
 	uint64_t uncounted;
 	/* Of the used ones, those that may soon be free: orphans that nobody
 	 * has pinned, and at least the dead extents of remaps. */
@@ -51,44 +52,48 @@ struct ledger {
 };
 
 /* NOENT: there is no such quota. */
-RFS_MUST_USE enum rfs_err ledger_load(struct kv *kv, enum ledger_kind kind,
-				      uint64_t number, struct ledger *ledger);
-void ledger_save(struct kv *kv, const struct ledger *ledger);
-void ledger_erase(struct kv *kv, const struct ledger *ledger);
+RFS_MUST_USE enum rfs_err ledger_load(struct kv *kv, enum quota_usage_kind kind,
+				      uint64_t number,
+				      struct quota_usage *ledger);
+void quota_usage_save(struct kv *kv, const struct quota_usage *ledger);
+void quota_usage_erase(struct kv *kv, const struct quota_usage *ledger);
 
 /* The first one of this kind from that number on. NOENT. */
-RFS_MUST_USE enum rfs_err ledger_seek(struct kv *kv, enum ledger_kind kind,
-				      uint64_t number, struct ledger *ledger);
+RFS_MUST_USE enum rfs_err ledger_seek(struct kv *kv, enum quota_usage_kind kind,
+				      uint64_t number,
+				      struct quota_usage *ledger);
 
 /* Is something still to be counted? */
-bool ledger_is_counting(const struct ledger *ledger);
+bool quota_usage_is_counting(const struct quota_usage *ledger);
 
 /* The directory quota that an inode counts for. NOENT: none. */
 RFS_MUST_USE enum rfs_err ledger_of(struct kv *kv, const struct inode *inode,
-				    struct ledger *ledger);
+				    struct quota_usage *ledger);
 
 /* The inode's record is about to be replaced by this one, or erased. */
-void ledger_book_change(struct apply *a, const struct inode *inode);
-void ledger_book_end(struct apply *a, uint64_t ino);
+void quota_usage_book_change(struct apply *a, const struct inode *inode);
+void quota_usage_book_end(struct apply *a, uint64_t ino);
 
 /* Book the inode by the bounded rules instead of the earlier ones. */
-void ledger_book_recount(struct apply *a, const struct inode *inode);
+void quota_usage_book_recount(struct apply *a, const struct inode *inode);
 
 /* Add the inode to a ledger that is loaded. */
-void ledger_add(const struct apply *a, struct ledger *ledger,
-		const struct inode *inode);
+void quota_usage_add(const struct apply *a, struct quota_usage *ledger,
+		     const struct inode *inode);
 
 /* The bytes that the inode needs in a quota. */
-uint64_t ledger_bytes(const struct meta *meta, const struct inode *inode);
+uint64_t quota_usage_bytes(const struct meta *meta, const struct inode *inode);
 
 /* Is there room for so much more? DQUOT: no. */
-RFS_MUST_USE enum rfs_err ledger_room(struct kv *kv, enum ledger_kind kind,
+RFS_MUST_USE enum rfs_err ledger_room(struct kv *kv, enum quota_usage_kind kind,
 				      uint64_t number, uint64_t files,
 				      uint64_t bytes);
 
 /* The same question for the time when the leaving files have gone. They count
- * as staying if they have not changed for LEDGER_PATIENCE_NS before ts_ns. */
-RFS_MUST_USE enum rfs_err ledger_room_soon(struct kv *kv, enum ledger_kind kind,
+ * as staying if they have not changed for QUOTA_USAGE_PATIENCE_NS before ts_ns.
+ */
+RFS_MUST_USE enum rfs_err ledger_room_soon(struct kv *kv,
+					   enum quota_usage_kind kind,
 					   uint64_t number, uint64_t files,
 					   uint64_t bytes, int64_t ts_ns);
 

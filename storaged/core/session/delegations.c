@@ -152,9 +152,9 @@ static void add_run(struct apply *a, uint64_t hold, struct run run)
 static bool recall(struct apply *a, struct hold *hold, uint64_t wanted)
 {
 	if (hold->recalled) {
-		if (a->ts_ns - hold->heard_ts_ns <= HOLDS_SILENCE_NS)
+		if (a->ts_ns - hold->heard_ts_ns <= DELEGATIONS_SILENCE_NS)
 			return true;
-		holds_end(a, hold->number);
+		delegations_end(a, hold->number);
 		return false;
 	}
 	hold->recalled = true;
@@ -165,7 +165,7 @@ static bool recall(struct apply *a, struct hold *hold, uint64_t wanted)
 	return true;
 }
 
-void holds_enter_epoch(struct apply *a)
+void delegations_enter_epoch(struct apply *a)
 {
 	struct hold hold = {.number = 0};
 
@@ -214,7 +214,7 @@ static uint64_t named(struct kv *kv, uint64_t dir, struct bytes name)
 
 #define CONCERNED 4u
 
-static void concerned(struct kv *kv, const struct holds_ask *ask,
+static void concerned(struct kv *kv, const struct delegations_ask *ask,
 		      uint64_t inos[CONCERNED])
 {
 	inos[0] = ask->ino;
@@ -223,9 +223,9 @@ static void concerned(struct kv *kv, const struct holds_ask *ask,
 	inos[3] = named(kv, ask->target, ask->target_name);
 }
 
-struct holds_ask holds_ask_of(const struct command *command)
+struct delegations_ask delegations_ask_of(const struct command *command)
 {
-	struct holds_ask ask = {
+	struct delegations_ask ask = {
 		.session = command->session,
 		.ino = command->ino,
 		.target = command->target,
@@ -262,7 +262,7 @@ static bool is_indifferent(enum command_op op)
 
 enum rfs_err holds_admit(struct apply *a)
 {
-	const struct holds_ask ask = holds_ask_of(a->command);
+	const struct delegations_ask ask = delegations_ask_of(a->command);
 	uint64_t inos[CONCERNED];
 	bool held = false;
 
@@ -282,7 +282,7 @@ enum rfs_err holds_need_none(struct apply *a)
 		       : RFS_ERR_OK;
 }
 
-enum rfs_err holds_recall(struct apply *a)
+enum rfs_err delegations_recall(struct apply *a)
 {
 	const uint64_t ino = a->command->target;
 	const struct run run = {ino, ino ? ino : UINT64_MAX - 1};
@@ -323,7 +323,7 @@ static enum rfs_err look_at_names(struct apply *a, struct takings *takings)
 	struct bytes found, value, name;
 	struct key key;
 
-	for (uint32_t i = 0; i < HOLDS_NAMES_MAX; i++) {
+	for (uint32_t i = 0; i < DELEGATIONS_NAMES_MAX; i++) {
 		if (kv_seek(a->kv,
 			    key_pair(&key, KEY_COOKIE, a->command->ino,
 				     cookie + 1),
@@ -348,7 +348,7 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 	/* Attributes such as default ACLs may decide what a new file is like.
 	 */
 	if (a->meta.quota_count > 0 || dir->xattr_bytes > 0 ||
-	    dir->size_bytes > HOLDS_DIR_MAX || a->command->user.uid != 0)
+	    dir->size_bytes > DELEGATIONS_DIR_MAX || a->command->user.uid != 0)
 		return RFS_ERR_NOTSUP;
 	return a->command->target ? holds_check(a->kv, a->command->target,
 						a->command->session, &done)
@@ -368,7 +368,7 @@ static bool is_taken(struct apply *a, const struct takings *takings)
 	return false;
 }
 
-enum rfs_err holds_take(struct apply *a)
+enum rfs_err delegations_take(struct apply *a)
 {
 	const uint64_t ino = a->command->ino;
 	struct takings takings = {.runs = {{ino, ino}}, .count = 1};
@@ -399,7 +399,7 @@ enum rfs_err holds_take(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-enum rfs_err holds_take_numbers(struct apply *a)
+enum rfs_err delegations_take_numbers(struct apply *a)
 {
 	const struct command *command = a->command;
 	const uint64_t first = a->meta.next_ino;
@@ -427,7 +427,7 @@ enum rfs_err holds_check(struct kv *kv, uint64_t hold, uint64_t session,
 	return RFS_ERR_OK;
 }
 
-void holds_did(struct apply *a, uint64_t hold, uint64_t done)
+void delegations_did(struct apply *a, uint64_t hold, uint64_t done)
 {
 	struct hold found;
 
@@ -442,43 +442,43 @@ void holds_did(struct apply *a, uint64_t hold, uint64_t done)
 
 /* --- ends --- */
 
-void holds_end(struct apply *a, uint64_t hold)
+void delegations_end(struct apply *a, uint64_t hold)
 {
 	const struct hold ended = {.number = hold, .session = ENDED};
 
 	save(a, &ended);
 }
 
-void holds_fail(struct apply *a, uint64_t hold)
+void delegations_fail(struct apply *a, uint64_t hold)
 {
 	struct hold found;
 
 	if (!find_hold(a->kv, hold, &found) || !found.leased) {
-		holds_end(a, hold);
+		delegations_end(a, hold);
 		return;
 	}
 	found.failed = true;
 	save(a, &found);
 }
 
-void holds_give_back(struct apply *a, uint64_t hold, uint64_t session)
+void delegations_give_back(struct apply *a, uint64_t hold, uint64_t session)
 {
 	struct hold found;
 
 	if (find_hold(a->kv, hold, &found) && found.session == session)
-		holds_end(a, hold);
+		delegations_end(a, hold);
 }
 
-void holds_end_session(struct apply *a, uint64_t session)
+void delegations_end_session(struct apply *a, uint64_t session)
 {
 	struct hold hold = {.number = 0};
 
 	while (a->meta.hold_count && next_hold(a->kv, hold.number + 1, &hold))
 		if (hold.session == session)
-			holds_end(a, hold.number);
+			delegations_end(a, hold.number);
 }
 
-void holds_reap(struct apply *a)
+void delegations_reap(struct apply *a)
 {
 	struct hold hold = {.number = 0};
 	struct run run;
@@ -520,7 +520,8 @@ bool holds_older(struct kv *kv, uint64_t index)
 	return false;
 }
 
-uint64_t holds_find(struct kv *kv, const struct holds_ask *ask, bool *recalled)
+uint64_t holds_find(struct kv *kv, const struct delegations_ask *ask,
+		    bool *recalled)
 {
 	uint64_t inos[CONCERNED];
 

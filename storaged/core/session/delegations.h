@@ -8,10 +8,10 @@
  *	        HOLD             another session's command, or a RECALL for its
  * read (none) ------> held -----------------------------------------> recalled
  *	   ^______________________ BATCH with HOLD_END, the end of the session,
- * or silence for HOLDS_SILENCE_NS
+ * or silence for DELEGATIONS_SILENCE_NS
  *
  * A leased hold (HOLD_LEASED) also promises how long it lasts at least, so that
- * a holder that is cut off can stop in time: holds_lease_ns().
+ * a holder that is cut off can stop in time: delegations_lease_ns().
  *
  * A command that waits for a hold is HELD, and proposed again under the same
  * seq.
@@ -27,51 +27,54 @@
 #include "storaged/core/apply.h"
 
 /* So many files one HOLD looks at, at most. */
-#define HOLDS_NAMES_MAX 1024u
+#define DELEGATIONS_NAMES_MAX 1024u
 
 /* A client has to know all names: with more of them a directory is not held. */
-#define HOLDS_DIR_MAX 16384u
+#define DELEGATIONS_DIR_MAX 16384u
 
 /* A holder that is asked for its hold and sends nothing for so long, by log
  * time, has lost it. */
-#define HOLDS_SILENCE_NS INT64_C(12000000000)
+#define DELEGATIONS_SILENCE_NS INT64_C(12000000000)
 
 /* A leased hold lasts longer than this after its holder has sent the entry that
  * made it, or a batch that was applied; by the holder's raw clock (H8). Log
- * time gives it HOLDS_SILENCE_NS, and 7/8 of the lease of its session. The rest
- * is for clock rates that differ by up to 1 %, and for the kernel's attributes.
+ * time gives it DELEGATIONS_SILENCE_NS, and 7/8 of the lease of its session.
+ * The rest is for clock rates that differ by up to 1 %, and for the kernel's
+ * attributes.
  */
-static inline int64_t holds_lease_ns(int64_t session_ns)
+static inline int64_t delegations_lease_ns(int64_t session_ns)
 {
-	const int64_t limit_ns =
-		session_ns < HOLDS_SILENCE_NS ? session_ns : HOLDS_SILENCE_NS;
+	const int64_t limit_ns = session_ns < DELEGATIONS_SILENCE_NS
+					 ? session_ns
+					 : DELEGATIONS_SILENCE_NS;
 
 	return limit_ns / 4 * 3;
 }
 
 /* Before the first entry of another epoch. Log time may jump there, so for
  * leased holds the silence and the lease of the session begin anew. */
-void holds_enter_epoch(struct apply *a);
+void delegations_enter_epoch(struct apply *a);
 
 /* COMMAND_HOLD, _LEASED, _NUMBERS, _RECALL: see command.h. */
-enum rfs_err holds_take(struct apply *a);
-enum rfs_err holds_take_numbers(struct apply *a);
-enum rfs_err holds_recall(struct apply *a);
+enum rfs_err delegations_take(struct apply *a);
+enum rfs_err delegations_take_numbers(struct apply *a);
+enum rfs_err delegations_recall(struct apply *a);
 
 /* The objects of a read or change: inodes, and the meaning of names in them. 0
  * and empty: none. */
-struct holds_ask {
+struct delegations_ask {
 	uint64_t session;
 	uint64_t ino;
 	struct bytes name;
 	uint64_t target;
 	struct bytes target_name;
 };
-struct holds_ask holds_ask_of(const struct command *command);
+struct delegations_ask delegations_ask_of(const struct command *command);
 
 /* The first of these inodes that another session holds; 0: none. *recalled: it
  * has been asked for it. */
-RFS_MUST_USE uint64_t holds_find(struct kv *kv, const struct holds_ask *ask,
+RFS_MUST_USE uint64_t holds_find(struct kv *kv,
+				 const struct delegations_ask *ask,
 				 bool *recalled);
 
 /* Is there any hold? One that has not ended, and began up to this index? */
@@ -89,21 +92,21 @@ RFS_MUST_USE enum rfs_err holds_need_none(struct apply *a);
  * that it has had. */
 RFS_MUST_USE enum rfs_err holds_check(struct kv *kv, uint64_t hold,
 				      uint64_t session, uint64_t *done);
-void holds_did(struct apply *a, uint64_t hold, uint64_t done);
+void delegations_did(struct apply *a, uint64_t hold, uint64_t done);
 
 /* Is the inode part of the hold? */
 RFS_MUST_USE bool holds_have(struct kv *kv, uint64_t hold, uint64_t ino);
 
-void holds_end(struct apply *a, uint64_t hold);
+void delegations_end(struct apply *a, uint64_t hold);
 /* A part of a batch has failed: the hold takes no more. A leased one keeps
  * others away as before, because its holder may not hear of this. */
-void holds_fail(struct apply *a, uint64_t hold);
+void delegations_fail(struct apply *a, uint64_t hold);
 /* End the hold if this session has it, also one that has failed. */
-void holds_give_back(struct apply *a, uint64_t hold, uint64_t session);
-void holds_end_session(struct apply *a, uint64_t session);
+void delegations_give_back(struct apply *a, uint64_t hold, uint64_t session);
+void delegations_end_session(struct apply *a, uint64_t session);
 
 /* Remove a little of what ended holds leave. */
-void holds_reap(struct apply *a);
+void delegations_reap(struct apply *a);
 
 /* The hold that this session is to return, and the inode that somebody wants
  * (0: any). 0: none. */

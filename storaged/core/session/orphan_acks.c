@@ -14,9 +14,9 @@ static void save(struct kv *kv, uint64_t session, uint64_t index)
 	writer_init(&w, image, sizeof(image));
 	writer_u64le(&w, index);
 	kv_put(kv, key_number(&key, KEY_KEEPER, session),
-	       (struct bytes){ image, sizeof(image) });
+	       (struct bytes){image, sizeof(image)});
 	kv_put(kv, key_pair(&key, KEY_SETTLED, index, session),
-	       (struct bytes){ 0 });
+	       (struct bytes){0});
 }
 
 enum rfs_err keepers_settled(struct kv *kv, uint64_t session, uint64_t *index)
@@ -34,12 +34,12 @@ enum rfs_err keepers_settled(struct kv *kv, uint64_t session, uint64_t *index)
 	return r.bad ? kv_corrupt(kv) : RFS_ERR_OK;
 }
 
-void keepers_add(struct apply *a, uint64_t session)
+void orphan_acks_add(struct apply *a, uint64_t session)
 {
 	save(a->kv, session, a->index);
 }
 
-void keepers_remove(struct apply *a, uint64_t session)
+void orphan_acks_remove(struct apply *a, uint64_t session)
 {
 	struct key key;
 	uint64_t index;
@@ -50,7 +50,7 @@ void keepers_remove(struct apply *a, uint64_t session)
 	kv_del(a->kv, key_pair(&key, KEY_SETTLED, index, session));
 }
 
-enum rfs_err keepers_settle(struct apply *a)
+enum rfs_err orphan_acks_settle(struct apply *a)
 {
 	uint64_t session = a->command->session, target = a->command->target;
 	struct session loaded;

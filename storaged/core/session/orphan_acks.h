@@ -15,13 +15,13 @@
 #include "storaged/core/apply.h"
 
 /* The session that this entry opens is one. */
-void keepers_add(struct apply *a, uint64_t session);
+void orphan_acks_add(struct apply *a, uint64_t session);
 
 /* The session ends; it need not be a keeping one. */
-void keepers_remove(struct apply *a, uint64_t session);
+void orphan_acks_remove(struct apply *a, uint64_t session);
 
 /* COMMAND_SETTLE. NO_SESSION; INVALID: see there. */
-enum rfs_err keepers_settle(struct apply *a);
+enum rfs_err orphan_acks_settle(struct apply *a);
 
 /* Has every keeping session settled this index? True when there is none. */
 RFS_MUST_USE bool keepers_have_settled(struct kv *kv, uint64_t index);

@@ -27,7 +27,7 @@ static void mark_settled(struct apply *a, uint64_t ino)
 {
 	struct key key;
 
-	kv_put(a->kv, key_number(&key, KEY_ORPHAN, ino), (struct bytes){ 0 });
+	kv_put(a->kv, key_number(&key, KEY_ORPHAN, ino), (struct bytes){0});
 }
 
 /* One entry, or part of a batch, takes the last name of at most one inode. */
@@ -54,11 +54,11 @@ static void mark_unsettled(struct apply *a, uint64_t ino)
 	writer_init(&w, image, sizeof(image));
 	writer_u64le(&w, a->index);
 	kv_put(a->kv, key_number(&key, KEY_ORPHAN, ino),
-	       (struct bytes){ image, sizeof(image) });
+	       (struct bytes){image, sizeof(image)});
 	writer_init(&w, image, sizeof(image));
 	writer_u64le(&w, ino);
 	kv_put(a->kv, unsettled_key(&key, a->index, a->part),
-	       (struct bytes){ image, sizeof(image) });
+	       (struct bytes){image, sizeof(image)});
 }
 
 static bool is_unsettled(struct kv *kv, uint64_t ino)
@@ -116,7 +116,7 @@ static void pin_save(struct kv *kv, uint64_t session, uint64_t ino,
 	writer_init(&w, image, sizeof(image));
 	writer_u32le(&w, opens);
 	kv_put(kv, key_pair(&key, KEY_PIN, session, ino),
-	       (struct bytes){ image, sizeof(image) });
+	       (struct bytes){image, sizeof(image)});
 }
 
 void orphans_pin(struct apply *a, struct inode *inode)
@@ -267,10 +267,9 @@ void orphans_reap(struct apply *a, uint32_t limit)
 	struct inode inode;
 	struct key key;
 
-	if (a->result->wait == STORE_WAIT_ROOM)
+	if (a->result->wait == MACHINE_WAIT_ROOM)
 		limit = ORPHANS_REAP_IDLE;
-	for (; limit > 0 && find_settled(a->kv, &index, &part, &ino);
-	     limit--) {
+	for (; limit > 0 && find_settled(a->kv, &index, &part, &ino); limit--) {
 		kv_del(a->kv, unsettled_key(&key, index, part));
 		if (apply_load(a, ino, &inode) != RFS_ERR_OK)
 			return;

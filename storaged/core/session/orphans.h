@@ -1,7 +1,7 @@
 /* Inodes without a name: kept while a session has them open, else gone.
  *
  * A pin is one (session, inode) pair, with how often it was opened. Sessions
- * that open files without a pin (keepers.h) are given time to make one:
+ * that open files without a pin (orphan_acks.h) are given time to make one:
  *
  *	last name goes --> unsettled --> settled, pinned --> gone
  *				    \__________________________^

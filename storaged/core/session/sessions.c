@@ -20,8 +20,8 @@
 
 /* ---- session records ------------------------------------------------- */
 
-enum rfs_err sessions_decode(struct kv *kv, uint64_t number,
-			     struct bytes value, struct session *session)
+enum rfs_err sessions_decode(struct kv *kv, uint64_t number, struct bytes value,
+			     struct session *session)
 {
 	struct reader r;
 
@@ -68,13 +68,13 @@ static void session_save(struct kv *kv, const struct session *session)
 	writer_u64le(&w, session->floor);
 	writer_put(&w, session->label, session->label_bytes);
 	kv_put(kv, key_number(&key, KEY_SESSION, session->session),
-	       (struct bytes){ image, writer_bytes(&w) });
+	       (struct bytes){image, writer_bytes(&w)});
 }
 
 /* ---- answers --------------------------------------------------------- */
 
 static enum rfs_err answer_decode(struct kv *kv, struct bytes value,
-				  struct store_result *result)
+				  struct machine_result *result)
 {
 	struct reader r;
 	uint8_t bits;
@@ -99,7 +99,7 @@ static enum rfs_err answer_decode(struct kv *kv, struct bytes value,
 
 static void answer_save(struct apply *a)
 {
-	const struct store_result *result = a->result;
+	const struct machine_result *result = a->result;
 	uint8_t image[ANSWER_MAX_BYTES];
 	struct key key;
 	struct writer w;
@@ -117,7 +117,7 @@ static void answer_save(struct apply *a)
 	}
 	CHECK(!w.bad);
 	kv_put(a->kv, key_pair(&key, KEY_ANSWER, result->session, result->seq),
-	       (struct bytes){ image, writer_bytes(&w) });
+	       (struct bytes){image, writer_bytes(&w)});
 }
 
 /* Forget the answers to seqs up to and including `last`. */
@@ -164,7 +164,7 @@ enum rfs_err sessions_begin(struct apply *a, struct session *session,
 	floor = session->floor;
 	if (command->acked_below > floor)
 		floor = command->acked_below;
-	if (command->seq - floor >= STORE_SESSION_WINDOW)
+	if (command->seq - floor >= MACHINE_SESSION_WINDOW)
 		return RFS_ERR_FULL;
 	return RFS_ERR_OK;
 }
@@ -182,8 +182,8 @@ void sessions_record(struct apply *a, struct session *session)
 		dirty = true;
 	}
 	/* A command is a sign of life; noting it rarely is enough. */
-	if (a->ts_ns >= units_add_sat(session->renewed_ts_ns,
-				      session->lease_ns / 8)) {
+	if (a->ts_ns >=
+	    units_add_sat(session->renewed_ts_ns, session->lease_ns / 8)) {
 		session->renewed_ts_ns = a->ts_ns;
 		dirty = true;
 	}
@@ -209,7 +209,7 @@ enum rfs_err sessions_open(struct apply *a)
 		memcpy(session.label, command->name.data, session.label_bytes);
 	session_save(a->kv, &session);
 	if (command->op == COMMAND_OPEN_KEEPER)
-		keepers_add(a, session.session);
+		orphan_acks_add(a, session.session);
 	a->meta.session_count++;
 	a->result->value = session.session;
 	return RFS_ERR_OK;
@@ -236,9 +236,9 @@ static void session_end(struct apply *a, uint64_t session)
 {
 	struct key key;
 
-	keepers_remove(a, session);
+	orphan_acks_remove(a, session);
 	locks_end_session(a, session);
-	holds_end_session(a, session);
+	delegations_end_session(a, session);
 	orphans_end_session(a, session);
 	answers_forget(a, session, UINT64_MAX);
 	kv_del(a->kv, key_number(&key, KEY_SESSION, session));
@@ -248,8 +248,7 @@ static void session_end(struct apply *a, uint64_t session)
 enum rfs_err sessions_close(struct apply *a)
 {
 	struct session session;
-	enum rfs_err err =
-		sessions_load(a->kv, a->command->session, &session);
+	enum rfs_err err = sessions_load(a->kv, a->command->session, &session);
 
 	if (err)
 		return err;
@@ -334,27 +333,26 @@ static void end_in_steps(struct apply *a, uint64_t session)
 {
 	struct key key;
 
-	keepers_remove(a, session);
+	orphan_acks_remove(a, session);
 	locks_end_session(a, session);
-	holds_end_session(a, session);
+	delegations_end_session(a, session);
 	kv_del(a->kv, key_number(&key, KEY_SESSION, session));
 	a->meta.session_count--;
 	if (!let_go(a, session, SESSIONS_REAP_BUSY))
-		trash_put(a->kv, &a->meta, TRASH_SESSION, session,
-			  (struct bytes){ 0 });
+		deferred_put(a->kv, &a->meta, DEFERRED_SESSION, session,
+			     (struct bytes){0});
 }
 
 void sessions_reap(struct apply *a, uint64_t session, uint32_t budget)
 {
 	if (let_go(a, session, budget))
-		trash_del(a->kv, &a->meta, TRASH_SESSION, session);
+		deferred_del(a->kv, &a->meta, DEFERRED_SESSION, session);
 }
 
 enum rfs_err sessions_end(struct apply *a)
 {
 	struct session session;
-	enum rfs_err err =
-		sessions_load(a->kv, a->command->session, &session);
+	enum rfs_err err = sessions_load(a->kv, a->command->session, &session);
 
 	if (!err)
 		end_in_steps(a, session.session);

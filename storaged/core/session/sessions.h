@@ -27,9 +27,8 @@ struct session {
 /* Before a command with a seq: may it run?  OK: it may. Else *answered says
  * whether the first answer was put into the result; if not, the error is the
  * answer, and nothing is recorded. */
-RFS_MUST_USE enum rfs_err sessions_begin(struct apply *a,
-					 struct session *session,
-					 bool *answered);
+RFS_MUST_USE enum rfs_err
+sessions_begin(struct apply *a, struct session *session, bool *answered);
 
 /* After it ran: record the answer, forget acknowledged ones. */
 void sessions_record(struct apply *a, struct session *session);

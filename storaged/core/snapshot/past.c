@@ -80,7 +80,7 @@ static bool pass(struct past *past, struct bytes key)
 	 * those of the next part of a batch. */
 	if (undo_is_newer(key, &past->moment))
 		go_after(past, key_pair(&last, KEY_COOKIE, dir,
-					cookie | STORE_INDEX_MASK));
+					cookie | MACHINE_INDEX_MASK));
 	if (--past->passes_left > 0)
 		return true;
 	past->resume_cookie = cookie;

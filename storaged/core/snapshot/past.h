@@ -1,4 +1,4 @@
-/* The tree at a moment, as a read transaction for query.h and rights.h.
+/* The tree at a moment, as a read transaction for query.h and permissions.h.
  *
  * Inside it, inodes have their own numbers (pastino_own()). A walk ends with
  * the inode or map where it began. Other records, such as those of chunks, are

@@ -68,7 +68,8 @@ bool undo_is_newer(struct bytes key, const struct moment *moment)
 	if (number == 0 || number >= moment->next_ino)
 		return true;
 	return key_is_pair(key, KEY_COOKIE, number, &cookie) &&
-	       (cookie & STORE_INDEX_MASK) > moment->index + QUERY_COOKIE_FIRST;
+	       (cookie & MACHINE_INDEX_MASK) >
+		       moment->index + QUERY_COOKIE_FIRST;
 }
 
 /* --- reading --- */

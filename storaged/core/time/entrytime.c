@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-void entrytime_advance(struct apply *a, const struct store_entry *entry)
+void entrytime_advance(struct apply *a, const struct machine_entry *entry)
 {
 	const int64_t elapsed_ns = entry->ts_ns - a->meta.ts_ns;
 	struct filetime *time = &a->meta.filetime;
@@ -45,9 +45,9 @@ enum rfs_err entrytime_steer(struct apply *a)
 	return filetime_steer(&a->meta.filetime, a->ts_ns, &order);
 }
 
-void entrytime_follow(struct meta *meta, const struct store_entry *entry)
+void entrytime_follow(struct meta *meta, const struct machine_entry *entry)
 {
-	struct store_effects effects = {.time_shifted = false};
+	struct machine_effects effects = {.time_shifted = false};
 	struct command command;
 	struct apply a = {.meta = *meta,
 			  .command = &command,

@@ -17,8 +17,8 @@ static enum rfs_err check_regular(const struct inode *inode)
 {
 	if (inode_is(inode, INODE_TYPE_REGULAR))
 		return RFS_ERR_OK;
-	return inode_is(inode, INODE_TYPE_DIR) ? RFS_ERR_ISDIR :
-						 RFS_ERR_INVALID;
+	return inode_is(inode, INODE_TYPE_DIR) ? RFS_ERR_ISDIR
+					       : RFS_ERR_INVALID;
 }
 
 /* A regular file that is to be written to. */
@@ -69,11 +69,11 @@ static void set_owner_and_mode(struct apply *a, struct inode *inode)
 	uint32_t mask = command->set_mask;
 
 	if (mask & (COMMAND_SET_MODE | COMMAND_SET_UID | COMMAND_SET_GID))
-		notes_rights(a, inode);
+		journal_write_rights(a, inode);
 	if (mask & (COMMAND_SET_UID | COMMAND_SET_GID)) {
 		privileges_drop_caps(a, inode);
 		inode_drop_privileges(inode);
-		rights_drop_privileges(&command->user, inode);
+		permissions_drop_privileges(&command->user, inode);
 	}
 	if (mask & COMMAND_SET_UID)
 		inode->uid = command->uid;
@@ -81,9 +81,10 @@ static void set_owner_and_mode(struct apply *a, struct inode *inode)
 		inode->gid = command->gid;
 	if (!(mask & COMMAND_SET_MODE))
 		return;
-	inode->mode = (inode->mode & INODE_TYPE_MASK) |
-		      rights_mode(&command->user,
-				  command->mode & INODE_PERM_MASK, inode->gid);
+	inode->mode =
+		(inode->mode & INODE_TYPE_MASK) |
+		permissions_mode(&command->user,
+				 command->mode & INODE_PERM_MASK, inode->gid);
 	privileges_follow_mode(a, inode);
 }
 
@@ -127,7 +128,7 @@ enum rfs_err content_setattr(struct apply *a)
 		if (command->set_mask & COMMAND_SET_SIZE) {
 			resize(a, &inode, command->size_bytes);
 			privileges_drop_caps(a, &inode);
-			rights_drop_privileges(&command->user, &inode);
+			permissions_drop_privileges(&command->user, &inode);
 		}
 		if (command->flags & COMMAND_KILLPRIV)
 			inode_drop_privileges(&inode);
@@ -175,7 +176,7 @@ static enum rfs_err put_content(struct apply *a, struct inode *inode)
 		privileges_drop_caps(a, inode);
 		if (command->flags & COMMAND_KILLPRIV)
 			inode_drop_privileges(inode);
-		rights_drop_privileges(&command->user, inode);
+		permissions_drop_privileges(&command->user, inode);
 	}
 	a->result->value = offset;
 	return RFS_ERR_OK;
@@ -262,7 +263,7 @@ static void save_changed(struct apply *a, struct inode *inode)
 {
 	inode->mtime_ns = a->file_ns;
 	privileges_drop_caps(a, inode);
-	rights_drop_privileges(&a->command->user, inode);
+	permissions_drop_privileges(&a->command->user, inode);
 	apply_save(a, inode);
 	apply_answer(a, inode);
 }
@@ -295,7 +296,8 @@ static enum rfs_err load_source(struct apply *a, struct kv *kv,
 	if (!err)
 		err = check_regular(source);
 	return err ? err
-		   : rights_allow(kv, &a->command->user, source, RIGHTS_READ);
+		   : rights_allow(kv, &a->command->user, source,
+				  PERMISSIONS_READ);
 }
 
 static bool overlaps(const struct command *command, uint64_t bytes)
@@ -411,7 +413,7 @@ static void note_access(struct apply *a, uint64_t ino, uint64_t version,
 
 	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK ||
 	    inode.version != version || inode.atime_ns >= read_ns ||
-	    rights_allow(a->kv, &a->command->user, &inode, RIGHTS_READ))
+	    rights_allow(a->kv, &a->command->user, &inode, PERMISSIONS_READ))
 		return;
 	inode.atime_ns = read_ns;
 	inode_save(a->kv, &inode);

@@ -43,17 +43,17 @@ enum rfs_err namespace_load_dir(struct kv *kv, uint64_t ino, struct inode *dir)
 
 void namespace_touch_dir(struct apply *a, struct inode *dir)
 {
-	struct store_result *result = a->result;
+	struct machine_result *result = a->result;
 
 	dir->mtime_ns = a->file_ns;
 	apply_save(a, dir);
-	CHECK(result->dir_count < STORE_DIRS_MAX);
+	CHECK(result->dir_count < MACHINE_DIRS_MAX);
 	result->dirs[result->dir_count++] = *dir;
 }
 
 void namespace_lose_name(struct apply *a, struct inode *inode)
 {
-	notes_rights(a, inode);
+	journal_write_rights(a, inode);
 	inode->nlink = inode_is(inode, INODE_TYPE_DIR) ? 0 : inode->nlink - 1;
 	inode->ctime_ns = a->file_ns;
 	inode->version = a->index;
@@ -89,9 +89,10 @@ static void inode_make(struct apply *a, const struct inode *parent,
 
 	*inode = (struct inode){
 		.ino = a->new_ino ? a->new_ino : a->meta.next_ino++,
-		.mode = rights_mode_in(&command->user,
-				       mode_of_new(command) | command->masked,
-				       parent) &
+		.mode = permissions_mode_in(&command->user,
+					    mode_of_new(command) |
+						    command->masked,
+					    parent) &
 			~command->masked,
 		.nlink = 1,
 		.uid = command->uid,
@@ -132,8 +133,7 @@ static void symlink_save(struct apply *a, struct inode *inode)
 }
 
 /* The new inode gets its name, and the parent one more. Saves both. */
-static void name_new(struct apply *a, struct inode *parent,
-		     struct inode *inode)
+static void name_new(struct apply *a, struct inode *parent, struct inode *inode)
 {
 	dirent_add(a, parent->ino, a->command->name, inode);
 	parent->size_bytes++;
@@ -179,7 +179,8 @@ static enum rfs_err find_place(struct apply *a, struct inode *parent,
 	enum rfs_err err = namespace_load_dir(a->kv, a->command->ino, parent);
 
 	if (!err)
-		err = rights_allow(a->kv, &a->command->user, parent, RIGHTS_SEARCH);
+		err = rights_allow(a->kv, &a->command->user, parent,
+				   PERMISSIONS_SEARCH);
 	if (err)
 		return err;
 	err = dirent_find(a->kv, parent->ino, a->command->name, place);
@@ -268,16 +269,16 @@ static enum rfs_err put_found(struct apply *a, const struct dirent_place *place)
 	inode.mtime_ns = a->file_ns;
 	privileges_drop_caps(a, &inode);
 	inode_drop_privileges(&inode);
-	rights_drop_privileges(&command->user, &inode);
+	permissions_drop_privileges(&command->user, &inode);
 	if (command->set_mask & COMMAND_SET_ATIME)
 		inode.atime_ns = command->atime_ns;
 	if (command->set_mask & COMMAND_SET_MTIME)
 		inode.mtime_ns = command->mtime_ns;
 	if (command->set_mask & COMMAND_SET_MODE) {
 		inode.mode = INODE_TYPE_REGULAR |
-			     rights_mode(&command->user,
-					 command->mode & INODE_PERM_MASK,
-					 inode.gid);
+			     permissions_mode(&command->user,
+					      command->mode & INODE_PERM_MASK,
+					      inode.gid);
 		privileges_follow_mode(a, &inode);
 	}
 	a->result->existed = true;
@@ -371,7 +372,8 @@ static enum rfs_err find_named(struct apply *a, struct inode *parent,
 	if (!place->ino)
 		return RFS_ERR_NOENT;
 	err = apply_load(a, place->ino, inode);
-	return err ? err : rights_remove(a->kv, &a->command->user, parent, inode);
+	return err ? err
+		   : rights_remove(a->kv, &a->command->user, parent, inode);
 }
 
 static void name_gone(struct apply *a, struct inode *parent,

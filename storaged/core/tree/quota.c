@@ -24,7 +24,7 @@ static bool has_names(const struct inode *inode)
 
 /* The quota of this very directory. NOENT: it has none. */
 static enum rfs_err own_quota(struct kv *kv, const struct inode *dir,
-			      struct ledger *ledger)
+			      struct quota_usage *ledger)
 {
 	enum rfs_err err = ledger_of(kv, dir, ledger);
 
@@ -34,7 +34,7 @@ static enum rfs_err own_quota(struct kv *kv, const struct inode *dir,
 /* The quota that the inode counts for; 0: none, also if its quota has ended. */
 static uint64_t quota_of(struct kv *kv, const struct inode *inode)
 {
-	struct ledger ledger;
+	struct quota_usage ledger;
 
 	return ledger_of(kv, inode, &ledger) ? 0 : inode->quota;
 }
@@ -58,19 +58,19 @@ static void walk_save(struct apply *a, uint64_t ino, const struct walk *walk)
 	writer_init(&w, image, sizeof(image));
 	writer_u64le(&w, walk->quota);
 	writer_u64le(&w, walk->cookie);
-	trash_put(a->kv, &a->meta, TRASH_DIR, ino,
-		  (struct bytes){image, sizeof(image)});
+	deferred_put(a->kv, &a->meta, DEFERRED_DIR, ino,
+		     (struct bytes){image, sizeof(image)});
 }
 
 /* One directory more, or less, that this quota still has to count. */
 static void add_uncounted(struct kv *kv, uint64_t quota, int64_t change)
 {
-	struct ledger ledger;
+	struct quota_usage ledger;
 
-	if (ledger_load(kv, LEDGER_DIR, quota, &ledger) != RFS_ERR_OK)
+	if (ledger_load(kv, QUOTA_USAGE_DIR, quota, &ledger) != RFS_ERR_OK)
 		return;
 	ledger.uncounted += (uint64_t)change;
-	ledger_save(kv, &ledger);
+	quota_usage_save(kv, &ledger);
 }
 
 /* The names in this directory are to be counted for its quota. */
@@ -79,7 +79,7 @@ static void count_later(struct apply *a, const struct inode *dir)
 	struct walk walk;
 	struct bytes value;
 
-	if (trash_get(a->kv, TRASH_DIR, dir->ino, &value) == RFS_ERR_OK) {
+	if (trash_get(a->kv, DEFERRED_DIR, dir->ino, &value) == RFS_ERR_OK) {
 		walk_read(value, &walk);
 		add_uncounted(a->kv, walk.quota, -1);
 	}
@@ -91,7 +91,7 @@ static void count_later(struct apply *a, const struct inode *dir)
 static void count_inode(struct apply *a, uint64_t ino, uint64_t quota)
 {
 	struct inode inode;
-	struct ledger own;
+	struct quota_usage own;
 
 	if (apply_load(a, ino, &inode) != RFS_ERR_OK || inode.quota == quota ||
 	    own_quota(a->kv, &inode, &own) == RFS_ERR_OK)
@@ -134,17 +134,17 @@ void quota_count_dir(struct apply *a, uint64_t ino, struct bytes value,
 			return;
 		}
 	}
-	trash_del(a->kv, &a->meta, TRASH_DIR, ino);
+	deferred_del(a->kv, &a->meta, DEFERRED_DIR, ino);
 	add_uncounted(a->kv, walk.quota, -1);
 }
 
 void quota_count_user(struct apply *a, uint64_t uid, uint32_t limit)
 {
-	struct ledger ledger;
+	struct quota_usage ledger;
 	struct inode inode;
 	struct key key;
 	struct bytes found, value;
-	enum rfs_err err = ledger_load(a->kv, LEDGER_USER, uid, &ledger);
+	enum rfs_err err = ledger_load(a->kv, QUOTA_USAGE_USER, uid, &ledger);
 
 	if (err)
 		return;
@@ -155,15 +155,15 @@ void quota_count_user(struct apply *a, uint64_t uid, uint32_t limit)
 		if (inode_load(a->kv, ledger.uncounted, &inode) != RFS_ERR_OK)
 			return;
 		if (inode.uid == uid)
-			ledger_add(a, &ledger, &inode);
+			quota_usage_add(a, &ledger, &inode);
 		ledger.uncounted++;
 		err = kv_next(a->kv, &found, &value);
 	}
 	if (err || !key_is_number(found, KEY_INODE, &inode.ino)) {
 		ledger.uncounted = UINT64_MAX;
-		trash_del(a->kv, &a->meta, TRASH_USER, uid);
+		deferred_del(a->kv, &a->meta, DEFERRED_USER, uid);
 	}
-	ledger_save(a->kv, &ledger);
+	quota_usage_save(a->kv, &ledger);
 }
 
 void quota_begin_recount(struct apply *a)
@@ -171,7 +171,8 @@ void quota_begin_recount(struct apply *a)
 	if (a->meta.quota_count == 0)
 		a->meta.recounted_below = UINT64_MAX;
 	else
-		trash_put(a->kv, &a->meta, TRASH_RECOUNT, 0, (struct bytes){0});
+		deferred_put(a->kv, &a->meta, DEFERRED_RECOUNT, 0,
+			     (struct bytes){0});
 }
 
 void quota_recount(struct apply *a, uint32_t limit)
@@ -186,29 +187,29 @@ void quota_recount(struct apply *a, uint32_t limit)
 	       key_is_number(found, KEY_INODE, next)) {
 		if (limit-- == 0 || apply_load(a, *next, &inode) != RFS_ERR_OK)
 			return;
-		ledger_book_recount(a, &inode);
+		quota_usage_book_recount(a, &inode);
 		++*next;
 	}
 	*next = UINT64_MAX;
-	trash_del(a->kv, &a->meta, TRASH_RECOUNT, 0);
+	deferred_del(a->kv, &a->meta, DEFERRED_RECOUNT, 0);
 }
 
 /* ---- setting --------------------------------------------------------- */
 
-static void set_limits(struct apply *a, struct ledger *ledger)
+static void set_limits(struct apply *a, struct quota_usage *ledger)
 {
 	ledger->bytes_max = a->command->size_bytes;
 	ledger->files_max = a->command->length;
-	ledger_save(a->kv, ledger);
+	quota_usage_save(a->kv, ledger);
 }
 
 static enum rfs_err set_user(struct apply *a)
 {
 	bool clears = a->command->flags & COMMAND_QUOTA_CLEAR;
-	struct ledger ledger;
+	struct quota_usage ledger;
 	struct bytes value;
-	enum rfs_err err =
-		ledger_load(a->kv, LEDGER_USER, a->command->target, &ledger);
+	enum rfs_err err = ledger_load(a->kv, QUOTA_USAGE_USER,
+				       a->command->target, &ledger);
 
 	if (a->command->target == 0 || a->command->target > UINT32_MAX)
 		return RFS_ERR_INVALID;
@@ -217,19 +218,20 @@ static enum rfs_err set_user(struct apply *a)
 	if (clears && err)
 		return RFS_ERR_NODATA;
 	if (clears) {
-		ledger_erase(a->kv, &ledger);
+		quota_usage_erase(a->kv, &ledger);
 		a->meta.quota_count--;
-		if (trash_get(a->kv, TRASH_USER, ledger.number, &value) ==
+		if (trash_get(a->kv, DEFERRED_USER, ledger.number, &value) ==
 		    RFS_ERR_OK)
-			trash_del(a->kv, &a->meta, TRASH_USER, ledger.number);
+			deferred_del(a->kv, &a->meta, DEFERRED_USER,
+				     ledger.number);
 		return RFS_ERR_OK;
 	}
 	if (err) {
-		ledger = (struct ledger){.kind = LEDGER_USER,
-					 .number = a->command->target};
+		ledger = (struct quota_usage){.kind = QUOTA_USAGE_USER,
+					      .number = a->command->target};
 		a->meta.quota_count++;
-		trash_put(a->kv, &a->meta, TRASH_USER, ledger.number,
-			  (struct bytes){0});
+		deferred_put(a->kv, &a->meta, DEFERRED_USER, ledger.number,
+			     (struct bytes){0});
 	}
 	set_limits(a, &ledger);
 	return RFS_ERR_OK;
@@ -245,14 +247,14 @@ static void assign(struct apply *a, struct inode *dir, uint64_t quota)
 }
 
 static enum rfs_err clear_dir(struct apply *a, struct inode *dir,
-			      const struct ledger *ledger)
+			      const struct quota_usage *ledger)
 {
 	struct inode parent;
 	enum rfs_err err = apply_load(a, dir->parent, &parent);
 
 	if (err)
 		return err;
-	ledger_erase(a->kv, ledger);
+	quota_usage_erase(a->kv, ledger);
 	a->meta.quota_count--;
 	assign(a, dir, quota_of(a->kv, &parent));
 	return RFS_ERR_OK;
@@ -260,7 +262,7 @@ static enum rfs_err clear_dir(struct apply *a, struct inode *dir,
 
 static enum rfs_err set_dir(struct apply *a)
 {
-	struct ledger ledger;
+	struct quota_usage ledger;
 	struct inode dir;
 	enum rfs_err err = inode_load(a->kv, a->command->target, &dir);
 
@@ -279,8 +281,8 @@ static enum rfs_err set_dir(struct apply *a)
 		set_limits(a, &ledger);
 		return RFS_ERR_OK;
 	}
-	ledger = (struct ledger){
-		.kind = LEDGER_DIR, .number = a->index, .ino = dir.ino};
+	ledger = (struct quota_usage){
+		.kind = QUOTA_USAGE_DIR, .number = a->index, .ino = dir.ino};
 	a->meta.quota_count++;
 	set_limits(a, &ledger);
 	assign(a, &dir, ledger.number);
@@ -298,9 +300,11 @@ enum rfs_err quota_set(struct apply *a)
 static enum rfs_err room_for(struct apply *a, uint64_t quota, uint64_t uid,
 			     uint64_t files, uint64_t bytes)
 {
-	enum rfs_err err = ledger_room(a->kv, LEDGER_DIR, quota, files, bytes);
+	enum rfs_err err =
+		ledger_room(a->kv, QUOTA_USAGE_DIR, quota, files, bytes);
 
-	return err ? err : ledger_room(a->kv, LEDGER_USER, uid, files, bytes);
+	return err ? err
+		   : ledger_room(a->kv, QUOTA_USAGE_USER, uid, files, bytes);
 }
 
 /* Every refusal for lack of room is decided here. Only the log's time ends the
@@ -312,12 +316,12 @@ static enum rfs_err ask(struct apply *a, uint64_t quota, uint64_t uid,
 
 	if (err != RFS_ERR_DQUOT)
 		return err;
-	err = ledger_room_soon(a->kv, LEDGER_DIR, quota, files, bytes,
+	err = ledger_room_soon(a->kv, QUOTA_USAGE_DIR, quota, files, bytes,
 			       a->ts_ns);
 	if (!err)
-		err = ledger_room_soon(a->kv, LEDGER_USER, uid, files, bytes,
-				       a->ts_ns);
-	return err ? err : apply_wait(a, STORE_WAIT_ROOM);
+		err = ledger_room_soon(a->kv, QUOTA_USAGE_USER, uid, files,
+				       bytes, a->ts_ns);
+	return err ? err : apply_wait(a, MACHINE_WAIT_ROOM);
 }
 
 /* The ACLs that a new inode gets: see privileges_inherit(). */
@@ -433,7 +437,7 @@ enum rfs_err quota_may_own(struct apply *a, const struct inode *inode)
 	    !(command->set_mask & COMMAND_SET_UID) ||
 	    command->uid == inode->uid)
 		return RFS_ERR_OK;
-	return ask(a, 0, command->uid, 1, ledger_bytes(&a->meta, inode));
+	return ask(a, 0, command->uid, 1, quota_usage_bytes(&a->meta, inode));
 }
 
 /* Is it the same quota on both sides? If not, an inode that the quota of parent
@@ -441,12 +445,12 @@ enum rfs_err quota_may_own(struct apply *a, const struct inode *inode)
 static bool same_side(struct apply *a, const struct inode *inode,
 		      const struct inode *parent)
 {
-	struct ledger ledger;
+	struct quota_usage ledger;
 
 	return a->meta.quota_count == 0 ||
 	       quota_of(a->kv, inode) == quota_of(a->kv, parent) ||
 	       (ledger_of(a->kv, parent, &ledger) == RFS_ERR_OK &&
-		ledger_is_counting(&ledger));
+		quota_usage_is_counting(&ledger));
 }
 
 enum rfs_err quota_may_link(struct apply *a, const struct inode *inode,
@@ -458,7 +462,7 @@ enum rfs_err quota_may_link(struct apply *a, const struct inode *inode,
 enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
 			    const struct inode *parent)
 {
-	struct ledger own;
+	struct quota_usage own;
 
 	if (same_side(a, inode, parent) ||
 	    (inode_is(inode, INODE_TYPE_DIR) &&
@@ -467,7 +471,7 @@ enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
 	if (has_names(inode) ||
 	    (!inode_is(inode, INODE_TYPE_DIR) && inode->nlink > 1))
 		return RFS_ERR_XDEV;
-	return ask(a, parent->quota, 0, 1, ledger_bytes(&a->meta, inode));
+	return ask(a, parent->quota, 0, 1, quota_usage_bytes(&a->meta, inode));
 }
 
 /* ---- keeping numbers right ------------------------------------------- */
@@ -480,7 +484,7 @@ uint64_t quota_inherit(struct apply *a, const struct inode *parent)
 void quota_move(struct apply *a, struct inode *inode,
 		const struct inode *parent)
 {
-	struct ledger own;
+	struct quota_usage own;
 	uint64_t quota;
 
 	if (a->meta.quota_count == 0 ||
@@ -497,15 +501,15 @@ void quota_move(struct apply *a, struct inode *inode,
 
 void quota_end(struct apply *a, uint64_t ino)
 {
-	struct ledger own;
+	struct quota_usage own;
 	struct inode inode;
 
 	if (a->meta.quota_count == 0 ||
 	    inode_load(a->kv, ino, &inode) != RFS_ERR_OK)
 		return;
-	ledger_book_end(a, ino);
+	quota_usage_book_end(a, ino);
 	if (own_quota(a->kv, &inode, &own) != RFS_ERR_OK)
 		return;
-	ledger_erase(a->kv, &own);
+	quota_usage_erase(a->kv, &own);
 	a->meta.quota_count--;
 }

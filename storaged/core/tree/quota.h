@@ -4,12 +4,12 @@
  * A directory quota counts the inodes that carry its number; new ones take it
  * from their parent. A directory with a quota of its own does not count for the
  * one above it. So a write looks at two records at most, whatever the depth
- * (ledger.h). Names stay on their side of the border of a quota, as with XFS:
- * rename moves files with one name, and empty directories, and counts them
+ * (quota_usage.h). Names stay on their side of the border of a quota, as with
+ * XFS: rename moves files with one name, and empty directories, and counts them
  * anew; for others it fails with XDEV, and so does link.
  *
  * A quota that is set on what exists already is in force at once; what was
- * there is counted by the entries that follow (trash.h).
+ * there is counted by the entries that follow (deferred.h).
  *
  * Everything here costs nothing while there is no quota.
  */
@@ -60,13 +60,13 @@ void quota_move(struct apply *a, struct inode *inode,
 /* The inode is about to be erased. */
 void quota_end(struct apply *a, uint64_t ino);
 
-/* Go on counting: an item of TRASH_DIR or TRASH_USER. */
+/* Go on counting: an item of DEFERRED_DIR or DEFERRED_USER. */
 void quota_count_dir(struct apply *a, uint64_t ino, struct bytes value,
 		     uint32_t limit);
 void quota_count_user(struct apply *a, uint64_t uid, uint32_t limit);
 
 /* The bounded rules begin. Quotas that exist count each inode by them once
- * TRASH_RECOUNT has passed it, in the order of the numbers. */
+ * DEFERRED_RECOUNT has passed it, in the order of the numbers. */
 void quota_begin_recount(struct apply *a);
 void quota_recount(struct apply *a, uint32_t limit);
 

@@ -26,8 +26,8 @@ struct rename {
 
 static enum rfs_err side_find(struct apply *a, struct side *side)
 {
-	enum rfs_err err =
-		rights_allow(a->kv, &a->command->user, side->parent, RIGHTS_SEARCH);
+	enum rfs_err err = rights_allow(a->kv, &a->command->user, side->parent,
+					PERMISSIONS_SEARCH);
 
 	if (err)
 		return err;
@@ -130,8 +130,9 @@ static enum rfs_err check_names(const struct apply *a, const struct rename *r)
 
 	if (err)
 		return err;
-	return r->to.exists ? rights_remove(a->kv, user, r->to.parent, &r->to.inode)
-			    : rights_add(a->kv, user, r->to.parent);
+	return r->to.exists
+		       ? rights_remove(a->kv, user, r->to.parent, &r->to.inode)
+		       : rights_add(a->kv, user, r->to.parent);
 }
 
 static enum rfs_err check_kinds(const struct rename *r)
@@ -296,8 +297,8 @@ enum rfs_err rename_apply(struct apply *a)
 			rename_exchange(a, &r);
 		else
 			rename_move(a, &r);
-		notes_rename(a, &r.from.inode,
-			     r.to.exists ? &r.to.inode : NULL);
+		journal_write_rename(a, &r.from.inode,
+				     r.to.exists ? &r.to.inode : NULL);
 	}
 	apply_answer(a, &r.from.inode);
 	return RFS_ERR_OK;

@@ -138,8 +138,8 @@ void xattr_erase_all(struct apply *a, const struct inode *inode)
 		return;
 	while (find_first(a->kv, inode->ino, &room, &key)) {
 		if (a->meta.bounded && !apply_may_discard(a)) {
-			trash_put(a->kv, &a->meta, TRASH_XATTRS, inode->ino,
-				  (struct bytes){0});
+			deferred_put(a->kv, &a->meta, DEFERRED_XATTRS,
+				     inode->ino, (struct bytes){0});
 			return;
 		}
 		kv_del(a->kv, key);
@@ -156,5 +156,5 @@ void xattr_reap(struct apply *a, uint64_t ino, uint32_t limit)
 			return;
 		kv_del(a->kv, key);
 	}
-	trash_del(a->kv, &a->meta, TRASH_XATTRS, ino);
+	deferred_del(a->kv, &a->meta, DEFERRED_XATTRS, ino);
 }

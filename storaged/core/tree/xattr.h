@@ -27,7 +27,7 @@ enum rfs_err xattr_take(struct apply *a, struct inode *inode,
  */
 void xattr_erase_all(struct apply *a, const struct inode *inode);
 
-/* Go on with an item of TRASH_XATTRS. */
+/* Go on with an item of DEFERRED_XATTRS. */
 #define XATTR_REAP_BUSY 32u
 #define XATTR_REAP_IDLE 512u
 void xattr_reap(struct apply *a, uint64_t ino, uint32_t limit);

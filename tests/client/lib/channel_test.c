@@ -59,9 +59,8 @@ static void tear_down(struct node nodes[2], struct raftfs *fs)
 
 static void another_node_answers_within_the_time_limit(void **state)
 {
-	static const int64_t limits_ns[] = {
-		NS_PER_SEC, 2 * NS_PER_SEC, 5 * NS_PER_SEC
-	};
+	static const int64_t limits_ns[] = {NS_PER_SEC, 2 * NS_PER_SEC,
+					    5 * NS_PER_SEC};
 
 	(void)state;
 	for (size_t i = 0; i < 3; i++) {
@@ -89,8 +88,7 @@ static void a_silence_lasts_from_the_first_unanswered_request(void **state)
 	raftfs_set_timeout(fs, 30 * NS_PER_MS);
 	assert_int_equal(raftfs_getattr(fs, 5, &attr), RFS_ERR_TIMEDOUT);
 	nodes[1].hangs = false;
-	while (err != RFS_ERR_OK &&
-	       clock_raw_ns() - began_ns < 60 * NS_PER_SEC)
+	while (err != RFS_ERR_OK && clock_raw_ns() - began_ns < 60 * NS_PER_SEC)
 		err = raftfs_getattr(fs, 5, &attr);
 	assert_int_equal(err, RFS_ERR_OK);
 	tear_down(nodes, fs);

@@ -27,7 +27,7 @@ struct node {
 	_Atomic uint64_t applied;
 	_Atomic int sessions; /* opened as keeping */
 	_Atomic bool forgets; /* the session that was opened last */
-	_Atomic bool old; /* it does not know sessions that keep files */
+	_Atomic bool old;     /* it does not know sessions that keep files */
 	_Atomic uint64_t settled;
 	_Atomic int settles;
 	_Atomic int introductions; /* requests that ask for notices */
@@ -35,7 +35,7 @@ struct node {
 
 	struct raftfs *fs;
 	_Atomic int asked[ORPHANS]; /* how often, of each */
-	_Atomic uint32_t refuse; /* inode that cannot be pinned yet */
+	_Atomic uint32_t refuse;    /* inode that cannot be pinned yet */
 	_Atomic int reopened;
 };
 
@@ -65,8 +65,9 @@ static enum fake_verdict answer(void *ctx,
 	if (atomic_exchange(&node->hangs_up, false))
 		return FAKE_HANG_UP;
 	if (request->op == OP(OPEN_SESSION)) {
-		node->sessions += request->flags ==
-				  DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES;
+		node->sessions +=
+			request->flags ==
+			DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES;
 		node->forgets = false;
 		reply->session = SESSION + (uint64_t)node->sessions - 1;
 		reply->session_timeout_ms = 1000;
@@ -248,7 +249,8 @@ int main(void)
 		WITH_NODE(what_cannot_be_pinned_is_not_settled),
 		WITH_NODE(a_node_that_lags_settles_no_more_than_it_knows),
 		WITH_NODE(a_lost_session_is_replaced_and_the_program_told),
-		WITH_NODE(an_earlier_version_keeps_nothing_until_it_is_replaced),
+		WITH_NODE(
+			an_earlier_version_keeps_nothing_until_it_is_replaced),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

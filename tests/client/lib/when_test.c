@@ -50,8 +50,8 @@ static void without_a_zone_it_is_local_time(void **state)
 	tzset();
 	assert_is("2026-11-23 04:45:33", 1795401933 * NS_PER_SEC);
 	assert_is("2026-11-23 04:45", 1795401900 * NS_PER_SEC);
-	assert_is("2026-11-23", (1795401933 - 45 * 60 - 33 - 4 * 3600) *
-					NS_PER_SEC);
+	assert_is("2026-11-23",
+		  (1795401933 - 45 * 60 - 33 - 4 * 3600) * NS_PER_SEC);
 	unsetenv("TZ");
 	tzset();
 }

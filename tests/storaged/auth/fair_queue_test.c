@@ -13,7 +13,7 @@
 #define OTHER  1001u
 
 static struct turn turn[MANY], other;
-static struct turns *turns;
+static struct fair_queue *turns;
 static int started;
 static bool ends_at_once;
 
@@ -25,7 +25,7 @@ static void on_start(struct turn *of)
 	inside = true;
 	started++;
 	if (ends_at_once)
-		turns_end(turns, of, 0);
+		fair_queue_end(turns, of, 0);
 	inside = false;
 }
 
@@ -34,21 +34,21 @@ static int begin(void **state)
 	(void)state;
 	started = 0;
 	ends_at_once = false;
-	turns = turns_new(on_start);
+	turns = fair_queue_new(on_start);
 	return turns ? 0 : -1;
 }
 
 static int end(void **state)
 {
 	(void)state;
-	turns_free(turns);
+	fair_queue_free(turns);
 	return 0;
 }
 
 static void take(int from, int to, uint32_t uid, int64_t now_ns)
 {
 	for (int i = from; i < to; i++)
-		turns_take(turns, &turn[i], uid, now_ns);
+		fair_queue_take(turns, &turn[i], uid, now_ns);
 }
 
 static void a_user_alone_never_waits(void **state)
@@ -61,24 +61,24 @@ static void a_user_alone_never_waits(void **state)
 static void beside_others_only_some_of_a_user_are_under_way(void **state)
 {
 	(void)state;
-	turns_take(turns, &other, OTHER, 0);
+	fair_queue_take(turns, &other, OTHER, 0);
 	take(0, 100, GREEDY, 0);
-	assert_int_equal(started, 1 + TURNS_PER_USER);
-	turns_end(turns, &other, 0);
-	turns_take(turns, &other, OTHER, 0);
-	assert_int_equal(started, 2 + TURNS_PER_USER);
-	assert_false(turn[TURNS_PER_USER].started);
-	turns_end(turns, &turn[5], 0);
-	assert_true(turn[TURNS_PER_USER].started);
-	assert_false(turn[TURNS_PER_USER + 1].started);
-	turns_end(turns, &turn[6], 2 * NS_PER_SEC); /* alone again */
+	assert_int_equal(started, 1 + FAIR_QUEUE_PER_USER);
+	fair_queue_end(turns, &other, 0);
+	fair_queue_take(turns, &other, OTHER, 0);
+	assert_int_equal(started, 2 + FAIR_QUEUE_PER_USER);
+	assert_false(turn[FAIR_QUEUE_PER_USER].started);
+	fair_queue_end(turns, &turn[5], 0);
+	assert_true(turn[FAIR_QUEUE_PER_USER].started);
+	assert_false(turn[FAIR_QUEUE_PER_USER + 1].started);
+	fair_queue_end(turns, &turn[6], 2 * NS_PER_SEC); /* alone again */
 	assert_int_equal(started, 2 + 100);
 }
 
 static void root_never_waits(void **state)
 {
 	(void)state;
-	turns_take(turns, &other, OTHER, 0);
+	fair_queue_take(turns, &other, OTHER, 0);
 	take(0, 1000, 0, 0);
 	assert_int_equal(started, 1001);
 }
@@ -86,23 +86,24 @@ static void root_never_waits(void **state)
 static void many_that_end_at_once_need_no_stack(void **state)
 {
 	(void)state;
-	turns_take(turns, &other, OTHER, 0);
+	fair_queue_take(turns, &other, OTHER, 0);
 	take(0, MANY, GREEDY, 0);
 	ends_at_once = true;
-	turns_end(turns, &turn[0], 0);
+	fair_queue_end(turns, &turn[0], 0);
 	assert_int_equal(started, 1 + MANY);
 }
 
 static void what_waits_can_be_dropped(void **state)
 {
 	(void)state;
-	turns_take(turns, &other, OTHER, 0);
-	take(0, TURNS_PER_USER + 2, GREEDY, 0);
-	assert_ptr_equal(turns_drop(turns), &turn[TURNS_PER_USER]);
-	turns_end(turns, &turn[TURNS_PER_USER], 0);
-	assert_int_equal(started, 1 + TURNS_PER_USER);
-	assert_ptr_equal(turns_drop(turns), &turn[TURNS_PER_USER + 1]);
-	assert_null(turns_drop(turns));
+	fair_queue_take(turns, &other, OTHER, 0);
+	take(0, FAIR_QUEUE_PER_USER + 2, GREEDY, 0);
+	assert_ptr_equal(fair_queue_drop(turns), &turn[FAIR_QUEUE_PER_USER]);
+	fair_queue_end(turns, &turn[FAIR_QUEUE_PER_USER], 0);
+	assert_int_equal(started, 1 + FAIR_QUEUE_PER_USER);
+	assert_ptr_equal(fair_queue_drop(turns),
+			 &turn[FAIR_QUEUE_PER_USER + 1]);
+	assert_null(fair_queue_drop(turns));
 }
 
 int main(void)

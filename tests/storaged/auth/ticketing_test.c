@@ -17,7 +17,7 @@ static const struct command_user root = {.uid = 0};
 static const struct command_user ann = {.uid = 1000, .gid = 1000};
 static const struct command_user bob = {.uid = 1001, .gid = 1001};
 
-static struct reach *reach_of(struct trio *trio, uint32_t node)
+static struct ticketing *reach_of(struct trio *trio, uint32_t node)
 {
 	return trio->nodes[node - 1].s.reach;
 }
@@ -36,7 +36,8 @@ static uint64_t ticket_for(struct trio *trio, uint32_t node,
 			   const struct command_user *who)
 {
 	struct reached *reached = NULL;
-	uint64_t ticket = reach_list(reach_of(trio, node), who, &reached, INO);
+	uint64_t ticket =
+		ticketing_list(reach_of(trio, node), who, &reached, INO);
 
 	free(reached);
 	return ticket;
@@ -106,7 +107,7 @@ static void a_connection_without_tickets_may_use_what_it_was_shown(void **state)
 	struct trio *trio = *state;
 
 	attr.ino = INO;
-	reach_show(reach_of(trio, 1), &ann, &reached, &attr);
+	ticketing_show(reach_of(trio, 1), &ann, &reached, &attr);
 	assert_int_equal(attr.ticket, ticket_for(trio, 1, &ann));
 	request.ino = INO;
 	assert_int_equal(
@@ -127,15 +128,16 @@ only_the_session_that_made_a_file_writes_whatever_its_mode(void **state)
 
 	request.ino = INO;
 	request.session = 5;
-	request.writer_ticket = reach_writer(reach_of(trio, 1), &ann, INO, 5);
-	assert_true(reach_is_writer(reach_of(trio, 2), &ann, &request));
-	assert_false(reach_is_writer(reach_of(trio, 2), &bob, &request));
+	request.writer_ticket =
+		ticketing_writer(reach_of(trio, 1), &ann, INO, 5);
+	assert_true(ticketing_is_writer(reach_of(trio, 2), &ann, &request));
+	assert_false(ticketing_is_writer(reach_of(trio, 2), &bob, &request));
 	request.session = 6;
-	assert_false(reach_is_writer(reach_of(trio, 2), &ann, &request));
+	assert_false(ticketing_is_writer(reach_of(trio, 2), &ann, &request));
 	/* The ticket to address it is none to write. */
 	request.session = 0;
 	request.writer_ticket = ticket_for(trio, 1, &ann);
-	assert_false(reach_is_writer(reach_of(trio, 2), &ann, &request));
+	assert_false(ticketing_is_writer(reach_of(trio, 2), &ann, &request));
 }
 
 int main(void)

@@ -19,13 +19,13 @@ static struct config config = {
 
 static int begin(void **state)
 {
-	*state = shares_new(&config, 1000);
+	*state = user_limits_new(&config, 1000);
 	return *state ? 0 : -1;
 }
 
 static int end(void **state)
 {
-	shares_free(*state);
+	user_limits_free(*state);
 	return 0;
 }
 
@@ -57,7 +57,7 @@ static void the_last_eighth_of_a_total_is_roots(void **state)
 
 static void no_more_connections_than_there_are_descriptors(void **state)
 {
-	struct shares *few = shares_new(&config, 8);
+	struct user_limits *few = user_limits_new(&config, 8);
 
 	(void)state;
 	assert_true(share_allows(share_of(few, 0), SHARE_CLIENTS, 8));
@@ -65,7 +65,7 @@ static void no_more_connections_than_there_are_descriptors(void **state)
 	/* Half of them are left for others. */
 	assert_true(share_allows(share_of(few, 1), SHARE_CLIENTS, 4));
 	assert_false(share_allows(share_of(few, 1), SHARE_CLIENTS, 5));
-	shares_free(few);
+	user_limits_free(few);
 }
 
 static void a_refusal_says_which_limit_whose_and_what_to_do(void **state)
@@ -87,8 +87,8 @@ static void a_refusal_says_which_limit_whose_and_what_to_do(void **state)
 			    "all users together may have 7 open files in the "
 			    "cluster (storage.open_files_max): try again "
 			    "later");
-	assert_int_equal(shares_refused(*state, SHARE_FLIGHT), 1);
-	assert_int_equal(shares_refused(*state, SHARE_CLIENTS), 0);
+	assert_int_equal(user_limits_refused(*state, SHARE_FLIGHT), 1);
+	assert_int_equal(user_limits_refused(*state, SHARE_CLIENTS), 0);
 }
 
 static void

@@ -18,26 +18,50 @@ static uint8_t image[COMMAND_IMAGE_MAX_BYTES];
 
 /* One sound command of each op. */
 static const enum command_op all_ops[] = {
-	COMMAND_NOOP,	      COMMAND_OPEN_SESSION,   COMMAND_RENEW_SESSION,
-	COMMAND_CLOSE_SESSION, COMMAND_EXPIRE_SESSIONS, COMMAND_GRANT,
-	COMMAND_EXPIRE_GRANT, COMMAND_CREATE,	      COMMAND_MKDIR,
-	COMMAND_MKNOD,	      COMMAND_SYMLINK,	      COMMAND_LINK,
-	COMMAND_UNLINK,	      COMMAND_RMDIR,	      COMMAND_RENAME,
-	COMMAND_SETATTR,      COMMAND_WRITE,	      COMMAND_SETXATTR,
-	COMMAND_REMOVEXATTR,  COMMAND_OPEN,	      COMMAND_RELEASE,
-	COMMAND_FALLOCATE,    COMMAND_PUT,	      COMMAND_SETTLE,
-	COMMAND_OPEN_KEEPER,  COMMAND_SET_QUOTA,      COMMAND_END_SESSION,
-	COMMAND_END_OVERDUE,  COMMAND_SECRET,	      COMMAND_WRITE_SET,
-	COMMAND_HOLD,	      COMMAND_HOLD_NUMBERS,   COMMAND_BATCH,
+	COMMAND_NOOP,
+	COMMAND_OPEN_SESSION,
+	COMMAND_RENEW_SESSION,
+	COMMAND_CLOSE_SESSION,
+	COMMAND_EXPIRE_SESSIONS,
+	COMMAND_GRANT,
+	COMMAND_EXPIRE_GRANT,
+	COMMAND_CREATE,
+	COMMAND_MKDIR,
+	COMMAND_MKNOD,
+	COMMAND_SYMLINK,
+	COMMAND_LINK,
+	COMMAND_UNLINK,
+	COMMAND_RMDIR,
+	COMMAND_RENAME,
+	COMMAND_SETATTR,
+	COMMAND_WRITE,
+	COMMAND_SETXATTR,
+	COMMAND_REMOVEXATTR,
+	COMMAND_OPEN,
+	COMMAND_RELEASE,
+	COMMAND_FALLOCATE,
+	COMMAND_PUT,
+	COMMAND_SETTLE,
+	COMMAND_OPEN_KEEPER,
+	COMMAND_SET_QUOTA,
+	COMMAND_END_SESSION,
+	COMMAND_END_OVERDUE,
+	COMMAND_SECRET,
+	COMMAND_WRITE_SET,
+	COMMAND_HOLD,
+	COMMAND_HOLD_NUMBERS,
+	COMMAND_BATCH,
 	COMMAND_HOLD_RECALL,
-	COMMAND_SET_ACL,      COMMAND_MAKE_UNNAMED,   COMMAND_COPY,
+	COMMAND_SET_ACL,
+	COMMAND_MAKE_UNNAMED,
+	COMMAND_COPY,
 	COMMAND_ACCESSED,
 };
 #define OPS (sizeof(all_ops) / sizeof(all_ops[0]))
 
 static void use_pieces(struct command *command)
 {
-	command->data = (struct bytes){ 0 };
+	command->data = (struct bytes){0};
 	command->piece_count = 2;
 	for (uint32_t i = 0; i < 2; i++) {
 		command->pieces[i].chunk = 70 + i;
@@ -131,8 +155,8 @@ static void make_sound(enum command_op op, struct command *command)
 		command->flags = COMMAND_QUOTA_USER;
 		break;
 	case COMMAND_WRITE_SET:
-		command->set_mask = COMMAND_SET_MODE | COMMAND_SET_UID |
-				    COMMAND_SET_MTIME;
+		command->set_mask =
+			COMMAND_SET_MODE | COMMAND_SET_UID | COMMAND_SET_MTIME;
 		command->mode = 0755;
 		command->uid = 1000;
 		command->mtime_ns = 6;
@@ -250,8 +274,8 @@ static void what_was_encoded_is_decoded(void **state)
 	}
 }
 
-static void only_a_rename_may_be_written_in_the_format_with_a_depth_limit(
-	void **state)
+static void
+only_a_rename_may_be_written_in_the_format_with_a_depth_limit(void **state)
 {
 	struct command in, out;
 
@@ -277,7 +301,7 @@ static void only_a_rename_may_be_written_in_the_format_with_a_depth_limit(
 /* Root's commands stay as they were; a node that does not know users stops. */
 static void a_command_for_a_user_carries_the_user_in_front(void **state)
 {
-	const uint8_t groups[8] = { 50, 0, 0, 0, 51 };
+	const uint8_t groups[8] = {50, 0, 0, 0, 51};
 	struct command in, out;
 
 	(void)state;
@@ -285,10 +309,10 @@ static void a_command_for_a_user_carries_the_user_in_front(void **state)
 		make_sound(all_ops[i], &in);
 		const size_t plain = encode(&in);
 
-		in.user = (struct command_user){ .uid = 1000,
-						 .gid = 100,
-						 .writes = i % 2,
-						 .groups = { groups, 8 } };
+		in.user = (struct command_user){.uid = 1000,
+						.gid = 100,
+						.writes = i % 2,
+						.groups = {groups, 8}};
 		if (!command_has_seq(all_ops[i])) {
 			assert_int_equal(command_check(&in), RFS_ERR_INVALID);
 			continue;
@@ -489,8 +513,8 @@ static void the_largest_commands_fit_the_largest_image(void **state)
 	(void)state;
 	memset(name, 'n', sizeof(name));
 	make_sound(COMMAND_PUT, &in);
-	in.name = (struct bytes){ (const uint8_t *)name, INODE_NAME_MAX };
-	in.data = (struct bytes){ data, sizeof(data) };
+	in.name = (struct bytes){(const uint8_t *)name, INODE_NAME_MAX};
+	in.data = (struct bytes){data, sizeof(data)};
 	assert_int_equal(command_check(&in), RFS_ERR_OK);
 	assert_int_equal(command_decode(image, encode(&in), &out), RFS_ERR_OK);
 
@@ -498,8 +522,7 @@ static void the_largest_commands_fit_the_largest_image(void **state)
 	in.piece_count = COMMAND_PIECES_MAX;
 	for (uint32_t i = 0; i < COMMAND_PIECES_MAX; i++)
 		in.pieces[i] = (struct command_piece){
-			.chunk = i + 1, .bytes = COMMAND_CHUNK_MAX_BYTES
-		};
+			.chunk = i + 1, .bytes = COMMAND_CHUNK_MAX_BYTES};
 	assert_int_equal(command_check(&in), RFS_ERR_OK);
 	assert_int_equal(command_decode(image, encode(&in), &out), RFS_ERR_OK);
 	assert_int_equal(command_content_bytes(&out),
@@ -518,16 +541,16 @@ static void names_that_are_no_names_are_refused(void **state)
 			 RFS_ERR_INVALID);
 	assert_int_equal(command_check_name(testfs_text("a/b")),
 			 RFS_ERR_INVALID);
-	assert_int_equal(command_check_name((struct bytes){
-				 (const uint8_t *)"a\0b", 3 }),
-			 RFS_ERR_INVALID);
+	assert_int_equal(
+		command_check_name((struct bytes){(const uint8_t *)"a\0b", 3}),
+		RFS_ERR_INVALID);
 	assert_int_equal(command_check_name(testfs_text("...")), RFS_ERR_OK);
 	assert_int_equal(command_check_name(testfs_text(".x")), RFS_ERR_OK);
 	assert_int_equal(command_check_name((struct bytes){
-				 (const uint8_t *)name, INODE_NAME_MAX }),
+				 (const uint8_t *)name, INODE_NAME_MAX}),
 			 RFS_ERR_OK);
 	assert_int_equal(command_check_name((struct bytes){
-				 (const uint8_t *)name, INODE_NAME_MAX + 1 }),
+				 (const uint8_t *)name, INODE_NAME_MAX + 1}),
 			 RFS_ERR_NAMETOOLONG);
 }
 
@@ -629,7 +652,7 @@ static void no_target(struct command *c)
 }
 static void target_with_nul(struct command *c)
 {
-	c->data = (struct bytes){ (const uint8_t *)"a\0b", 3 };
+	c->data = (struct bytes){(const uint8_t *)"a\0b", 3};
 }
 static void no_lease(struct command *c)
 {
@@ -651,37 +674,37 @@ static void what_makes_no_sense_is_refused(void **state)
 		void (*spoil)(struct command *command);
 		enum rfs_err err;
 	} cases[] = {
-		{ COMMAND_UNLINK, no_session, RFS_ERR_INVALID },
-		{ COMMAND_RENEW_SESSION, no_session, RFS_ERR_INVALID },
-		{ COMMAND_UNLINK, no_seq, RFS_ERR_INVALID },
-		{ COMMAND_UNLINK, acked_ahead, RFS_ERR_INVALID },
-		{ COMMAND_UNLINK, unknown_op, RFS_ERR_INVALID },
-		{ COMMAND_WRITE, no_ino, RFS_ERR_INVALID },
-		{ COMMAND_CREATE, bad_flag, RFS_ERR_INVALID },
-		{ COMMAND_WRITE, bad_flag, RFS_ERR_INVALID },
-		{ COMMAND_SETATTR, bad_mask, RFS_ERR_INVALID },
-		{ COMMAND_MKDIR, bad_mask, RFS_ERR_INVALID },
-		{ COMMAND_SETATTR, both_atimes, RFS_ERR_INVALID },
-		{ COMMAND_SETATTR, too_big, RFS_ERR_FBIG },
-		{ COMMAND_WRITE, far_away, RFS_ERR_FBIG },
-		{ COMMAND_FALLOCATE, far_away, RFS_ERR_FBIG },
-		{ COMMAND_FALLOCATE, nothing_long, RFS_ERR_INVALID },
-		{ COMMAND_FALLOCATE, too_long, RFS_ERR_FBIG },
-		{ COMMAND_FALLOCATE, punch_and_grow, RFS_ERR_INVALID },
-		{ COMMAND_RENAME, both_flags, RFS_ERR_INVALID },
-		{ COMMAND_SETXATTR, both_flags, RFS_ERR_INVALID },
-		{ COMMAND_MKNOD, wrong_type, RFS_ERR_INVALID },
-		{ COMMAND_MKDIR, wrong_type, RFS_ERR_INVALID },
-		{ COMMAND_PUT, twice_the_same_chunk, RFS_ERR_INVALID },
-		{ COMMAND_WRITE, chunk_zero, RFS_ERR_INVALID },
-		{ COMMAND_WRITE, empty_piece, RFS_ERR_INVALID },
-		{ COMMAND_WRITE, huge_piece, RFS_ERR_INVALID },
-		{ COMMAND_WRITE, inline_and_pieces, RFS_ERR_INVALID },
-		{ COMMAND_SYMLINK, no_target, RFS_ERR_INVALID },
-		{ COMMAND_SYMLINK, target_with_nul, RFS_ERR_INVALID },
-		{ COMMAND_OPEN_SESSION, no_lease, RFS_ERR_INVALID },
-		{ COMMAND_GRANT, too_many, RFS_ERR_INVALID },
-		{ COMMAND_GRANT, nothing_long, RFS_ERR_INVALID },
+		{COMMAND_UNLINK, no_session, RFS_ERR_INVALID},
+		{COMMAND_RENEW_SESSION, no_session, RFS_ERR_INVALID},
+		{COMMAND_UNLINK, no_seq, RFS_ERR_INVALID},
+		{COMMAND_UNLINK, acked_ahead, RFS_ERR_INVALID},
+		{COMMAND_UNLINK, unknown_op, RFS_ERR_INVALID},
+		{COMMAND_WRITE, no_ino, RFS_ERR_INVALID},
+		{COMMAND_CREATE, bad_flag, RFS_ERR_INVALID},
+		{COMMAND_WRITE, bad_flag, RFS_ERR_INVALID},
+		{COMMAND_SETATTR, bad_mask, RFS_ERR_INVALID},
+		{COMMAND_MKDIR, bad_mask, RFS_ERR_INVALID},
+		{COMMAND_SETATTR, both_atimes, RFS_ERR_INVALID},
+		{COMMAND_SETATTR, too_big, RFS_ERR_FBIG},
+		{COMMAND_WRITE, far_away, RFS_ERR_FBIG},
+		{COMMAND_FALLOCATE, far_away, RFS_ERR_FBIG},
+		{COMMAND_FALLOCATE, nothing_long, RFS_ERR_INVALID},
+		{COMMAND_FALLOCATE, too_long, RFS_ERR_FBIG},
+		{COMMAND_FALLOCATE, punch_and_grow, RFS_ERR_INVALID},
+		{COMMAND_RENAME, both_flags, RFS_ERR_INVALID},
+		{COMMAND_SETXATTR, both_flags, RFS_ERR_INVALID},
+		{COMMAND_MKNOD, wrong_type, RFS_ERR_INVALID},
+		{COMMAND_MKDIR, wrong_type, RFS_ERR_INVALID},
+		{COMMAND_PUT, twice_the_same_chunk, RFS_ERR_INVALID},
+		{COMMAND_WRITE, chunk_zero, RFS_ERR_INVALID},
+		{COMMAND_WRITE, empty_piece, RFS_ERR_INVALID},
+		{COMMAND_WRITE, huge_piece, RFS_ERR_INVALID},
+		{COMMAND_WRITE, inline_and_pieces, RFS_ERR_INVALID},
+		{COMMAND_SYMLINK, no_target, RFS_ERR_INVALID},
+		{COMMAND_SYMLINK, target_with_nul, RFS_ERR_INVALID},
+		{COMMAND_OPEN_SESSION, no_lease, RFS_ERR_INVALID},
+		{COMMAND_GRANT, too_many, RFS_ERR_INVALID},
+		{COMMAND_GRANT, nothing_long, RFS_ERR_INVALID},
 	};
 
 	(void)state;
@@ -698,18 +721,18 @@ static void long_targets_and_values_have_their_errors(void **state)
 	(void)state;
 	memset(bytes, 'v', sizeof(bytes));
 	make_sound(COMMAND_SYMLINK, &command);
-	command.data = (struct bytes){ bytes, INODE_SYMLINK_MAX };
+	command.data = (struct bytes){bytes, INODE_SYMLINK_MAX};
 	assert_int_equal(command_check(&command), RFS_ERR_OK);
 	command.data.bytes++;
 	assert_int_equal(command_check(&command), RFS_ERR_NAMETOOLONG);
 
 	make_sound(COMMAND_SETXATTR, &command);
-	command.data = (struct bytes){ bytes, INODE_XATTR_VALUE_MAX };
+	command.data = (struct bytes){bytes, INODE_XATTR_VALUE_MAX};
 	assert_int_equal(command_check(&command), RFS_ERR_OK);
 	command.data.bytes++;
 	assert_int_equal(command_check(&command), RFS_ERR_RANGE);
 	command.data.bytes = 0;
-	command.name = (struct bytes){ bytes, INODE_XATTR_NAME_MAX + 1 };
+	command.name = (struct bytes){bytes, INODE_XATTR_NAME_MAX + 1};
 	assert_int_equal(command_check(&command), RFS_ERR_RANGE);
 }
 
@@ -761,7 +784,7 @@ static void every_op_has_a_name(void **state)
 		assert_string_not_equal(command_name(all_ops[i]), "unknown");
 	assert_string_equal(command_name((enum command_op)7), "unknown");
 	assert_string_equal(command_name((enum command_op)51), "unknown");
-	assert_string_equal(command_name((enum command_op)-1), "unknown");
+	assert_string_equal(command_name((enum command_op) - 1), "unknown");
 }
 
 int main(void)
@@ -770,7 +793,8 @@ int main(void)
 		cmocka_unit_test(what_was_encoded_is_decoded),
 		cmocka_unit_test(
 			only_a_rename_may_be_written_in_the_format_with_a_depth_limit),
-		cmocka_unit_test(a_command_for_a_user_carries_the_user_in_front),
+		cmocka_unit_test(
+			a_command_for_a_user_carries_the_user_in_front),
 		cmocka_unit_test(pieces_travel_too),
 		cmocka_unit_test(an_image_cut_short_or_padded_is_refused),
 		cmocka_unit_test(a_newer_format_is_told_apart_from_garbage),
@@ -783,7 +807,8 @@ int main(void)
 		cmocka_unit_test(names_that_are_no_names_are_refused),
 		cmocka_unit_test(what_makes_no_sense_is_refused),
 		cmocka_unit_test(long_targets_and_values_have_their_errors),
-		cmocka_unit_test(mutated_images_never_harm_and_have_one_meaning),
+		cmocka_unit_test(
+			mutated_images_never_harm_and_have_one_meaning),
 		cmocka_unit_test(every_op_has_a_name),
 	};
 

@@ -62,7 +62,7 @@ static void check_content(struct mixed *m, uint64_t ino)
 	memcpy(s->sha256, sha256, sizeof(sha256));
 }
 
-static void check_ledger(struct mixed *m, const struct ledger *ledger)
+static void check_ledger(struct mixed *m, const struct quota_usage *ledger)
 {
 	const struct meta meta = rewriter_meta(m->r);
 	uint64_t files = 0, bytes = 0;
@@ -72,25 +72,25 @@ static void check_ledger(struct mixed *m, const struct ledger *ledger)
 		const struct meta rules = {.bounded = inode.ino <
 						      meta.recounted_below};
 
-		if (ledger->kind == LEDGER_DIR
+		if (ledger->kind == QUOTA_USAGE_DIR
 			    ? inode.quota != ledger->number
 			    : inode.uid != ledger->number ||
 				      inode.ino >= ledger->uncounted)
 			continue;
 		files++;
-		bytes += ledger_bytes(&rules, &inode);
+		bytes += quota_usage_bytes(&rules, &inode);
 	}
 	assert_int_equal(ledger->files, files);
 	assert_int_equal(ledger->bytes, bytes);
 	assert_in_range(ledger->leaving_files, 0, files);
 	assert_in_range(ledger->leaving_bytes, 0, bytes);
 	if (testfs_state(m->fs).trash_count == 0)
-		assert_false(ledger_is_counting(ledger));
+		assert_false(quota_usage_is_counting(ledger));
 }
 
-static void check_ledgers(struct mixed *m, enum ledger_kind kind)
+static void check_ledgers(struct mixed *m, enum quota_usage_kind kind)
 {
-	struct ledger ledger = {.number = 0};
+	struct quota_usage ledger = {.number = 0};
 
 	for (;;) {
 		struct kv kv = testfs_begin_read(m->fs);
@@ -109,8 +109,8 @@ static void check_all(struct mixed *m)
 	struct inode inode = {.ino = 0};
 
 	testfs_check(m->fs);
-	check_ledgers(m, LEDGER_DIR);
-	check_ledgers(m, LEDGER_USER);
+	check_ledgers(m, QUOTA_USAGE_DIR);
+	check_ledgers(m, QUOTA_USAGE_USER);
 	while (mixed_next_inode(m, &inode)) {
 		check_content(m, inode.ino);
 		check_content(m, mixed_past(m, inode.ino));

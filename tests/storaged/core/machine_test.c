@@ -40,9 +40,9 @@ static struct hash digest_of(struct testfs *fs)
 
 /* Apply to the first state alone; commit only when it went well. */
 static enum rfs_err apply_raw(struct testfs *fs,
-			      const struct store_entry *entry,
-			      struct store_result *result,
-			      struct store_effects *effects)
+			      const struct machine_entry *entry,
+			      struct machine_result *result,
+			      struct machine_effects *effects)
 {
 	struct kv kv;
 	enum rfs_err err;
@@ -56,7 +56,7 @@ static enum rfs_err apply_raw(struct testfs *fs,
 	return err;
 }
 
-static struct store_entry entry_of(struct testfs *fs, struct command *command)
+static struct machine_entry entry_of(struct testfs *fs, struct command *command)
 {
 	size_t bytes;
 
@@ -66,22 +66,21 @@ static struct store_entry entry_of(struct testfs *fs, struct command *command)
 		command->seq = fs->seq + 1;
 	assert_int_equal(command_encode(command, image, sizeof(image), &bytes),
 			 RFS_ERR_OK);
-	return (struct store_entry){ .index = fs->index + 1,
-				     .term = 1,
-				     .epoch = 1,
-				     .ts_ns = fs->ts_ns + 1000,
-				     .command = { image, bytes } };
+	return (struct machine_entry){.index = fs->index + 1,
+				      .term = 1,
+				      .epoch = 1,
+				      .ts_ns = fs->ts_ns + 1000,
+				      .command = {image, bytes}};
 }
 
 static void an_entry_applied_before_is_skipped(void **state)
 {
 	struct testfs *fs = *state;
-	struct command make = { .op = COMMAND_MKDIR,
-				.ino = ROOT,
-				.name = testfs_text("d") };
-	struct store_entry entry = entry_of(fs, &make);
-	struct store_result result;
-	struct store_effects effects;
+	struct command make = {
+		.op = COMMAND_MKDIR, .ino = ROOT, .name = testfs_text("d")};
+	struct machine_entry entry = entry_of(fs, &make);
+	struct machine_result result;
+	struct machine_effects effects;
 	struct hash before;
 
 	entry.index = fs->index;
@@ -97,10 +96,10 @@ static void an_entry_applied_before_is_skipped(void **state)
 static void a_gap_in_the_log_is_refused(void **state)
 {
 	struct testfs *fs = *state;
-	struct command noop = { .op = COMMAND_NOOP };
-	struct store_entry entry = entry_of(fs, &noop);
-	struct store_result result;
-	struct store_effects effects;
+	struct command noop = {.op = COMMAND_NOOP};
+	struct machine_entry entry = entry_of(fs, &noop);
+	struct machine_result result;
+	struct machine_effects effects;
 
 	entry.index++;
 	assert_int_equal(apply_raw(fs, &entry, &result, &effects),
@@ -110,10 +109,10 @@ static void a_gap_in_the_log_is_refused(void **state)
 static void time_that_does_not_rise_is_refused(void **state)
 {
 	struct testfs *fs = *state;
-	struct command noop = { .op = COMMAND_NOOP };
-	struct store_entry entry = entry_of(fs, &noop);
-	struct store_result result;
-	struct store_effects effects;
+	struct command noop = {.op = COMMAND_NOOP};
+	struct machine_entry entry = entry_of(fs, &noop);
+	struct machine_result result;
+	struct machine_effects effects;
 
 	entry.ts_ns = fs->ts_ns;
 	assert_int_equal(apply_raw(fs, &entry, &result, &effects),
@@ -151,10 +150,10 @@ static void a_malformed_command_is_answered_and_passed_by(void **state)
 static void a_command_of_a_newer_format_stops_the_node(void **state)
 {
 	struct testfs *fs = *state;
-	struct command noop = { .op = COMMAND_NOOP };
-	struct store_entry entry = entry_of(fs, &noop);
-	struct store_result result;
-	struct store_effects effects;
+	struct command noop = {.op = COMMAND_NOOP};
+	struct machine_entry entry = entry_of(fs, &noop);
+	struct machine_result result;
+	struct machine_effects effects;
 
 	image[0] = COMMAND_VERSION + 1;
 	assert_int_equal(apply_raw(fs, &entry, &result, &effects),
@@ -235,32 +234,53 @@ static uint32_t scene_commands(const struct scene *scene,
 			   n = testfs_text("n");
 	uint32_t n_commands = 0;
 	const struct command list[] = {
-		{ .op = COMMAND_CREATE, .ino = ROOT, .name = n },
-		{ .op = COMMAND_CREATE, .ino = ROOT, .name = n,
-		  .flags = COMMAND_PIN },
-		{ .op = COMMAND_UNLINK, .ino = ROOT, .name = f },
-		{ .op = COMMAND_LINK, .ino = ROOT, .name = n,
-		  .target = scene->file },
-		{ .op = COMMAND_RENAME, .ino = ROOT, .name = g,
-		  .target = ROOT, .target_name = f },
-		{ .op = COMMAND_RENAME, .ino = ROOT, .name = g,
-		  .target = scene->dir, .target_name = n },
-		{ .op = COMMAND_RENAME, .ino = ROOT, .name = g,
-		  .target = ROOT, .target_name = testfs_text("d"),
-		  .flags = COMMAND_EXCHANGE },
-		{ .op = COMMAND_SETATTR, .ino = scene->file, .size_bytes = 13,
-		  .set_mask = COMMAND_SET_SIZE },
-		{ .op = COMMAND_WRITE, .ino = scene->file, .offset = 3,
-		  .data = testfs_text("0123456789") },
-		{ .op = COMMAND_SETXATTR, .ino = scene->file, .name = n },
-		{ .op = COMMAND_RELEASE, .ino = scene->open_file },
-		{ .op = COMMAND_PUT, .ino = ROOT, .name = f,
-		  .data = testfs_text("new") },
-		{ .op = COMMAND_GRANT, .length = 10 },
-		{ .op = COMMAND_CLOSE_SESSION },
-		{ .op = COMMAND_SYMLINK, .ino = ROOT, .name = n,
-		  .data = testfs_text("t") },
-		{ .op = COMMAND_RMDIR, .ino = ROOT, .name = testfs_text("d") },
+		{.op = COMMAND_CREATE, .ino = ROOT, .name = n},
+		{.op = COMMAND_CREATE,
+		 .ino = ROOT,
+		 .name = n,
+		 .flags = COMMAND_PIN},
+		{.op = COMMAND_UNLINK, .ino = ROOT, .name = f},
+		{.op = COMMAND_LINK,
+		 .ino = ROOT,
+		 .name = n,
+		 .target = scene->file},
+		{.op = COMMAND_RENAME,
+		 .ino = ROOT,
+		 .name = g,
+		 .target = ROOT,
+		 .target_name = f},
+		{.op = COMMAND_RENAME,
+		 .ino = ROOT,
+		 .name = g,
+		 .target = scene->dir,
+		 .target_name = n},
+		{.op = COMMAND_RENAME,
+		 .ino = ROOT,
+		 .name = g,
+		 .target = ROOT,
+		 .target_name = testfs_text("d"),
+		 .flags = COMMAND_EXCHANGE},
+		{.op = COMMAND_SETATTR,
+		 .ino = scene->file,
+		 .size_bytes = 13,
+		 .set_mask = COMMAND_SET_SIZE},
+		{.op = COMMAND_WRITE,
+		 .ino = scene->file,
+		 .offset = 3,
+		 .data = testfs_text("0123456789")},
+		{.op = COMMAND_SETXATTR, .ino = scene->file, .name = n},
+		{.op = COMMAND_RELEASE, .ino = scene->open_file},
+		{.op = COMMAND_PUT,
+		 .ino = ROOT,
+		 .name = f,
+		 .data = testfs_text("new")},
+		{.op = COMMAND_GRANT, .length = 10},
+		{.op = COMMAND_CLOSE_SESSION},
+		{.op = COMMAND_SYMLINK,
+		 .ino = ROOT,
+		 .name = n,
+		 .data = testfs_text("t")},
+		{.op = COMMAND_RMDIR, .ino = ROOT, .name = testfs_text("d")},
 	};
 
 	for (; n_commands < sizeof(list) / sizeof(list[0]); n_commands++)
@@ -272,10 +292,10 @@ static uint32_t scene_commands(const struct scene *scene,
  * as it was, and the same entry then goes through. */
 static void fail_at_every_operation(struct testfs *fs, struct command *command)
 {
-	struct store_entry entry = entry_of(fs, command);
+	struct machine_entry entry = entry_of(fs, command);
 	struct hash before = digest_of(fs), after;
-	struct store_result result;
-	struct store_effects effects;
+	struct machine_result result;
+	struct machine_effects effects;
 	struct kv kv;
 	size_t operation = 0;
 	enum rfs_err err;
@@ -283,8 +303,7 @@ static void fail_at_every_operation(struct testfs *fs, struct command *command)
 	for (;; operation++) {
 		memkv_begin(fs->memkv[0], &kv);
 		memkv_fail_after(fs->memkv[0], operation);
-		err = store_apply(fs->store[0], &kv, &entry, &result,
-				  &effects);
+		err = store_apply(fs->store[0], &kv, &entry, &result, &effects);
 		memkv_abort(fs->memkv[0]);
 		if (err == RFS_ERR_OK)
 			break;
@@ -317,17 +336,16 @@ static void an_engine_failure_leaves_nothing_behind(void **state)
 /* Values of one kind of key are cut short; whoever reads one says so. */
 static void spoil(struct testfs *fs, char kind, struct command *command)
 {
-	struct store_entry entry = entry_of(fs, command);
-	struct store_result result;
-	struct store_effects effects;
+	struct machine_entry entry = entry_of(fs, command);
+	struct machine_result result;
+	struct machine_effects effects;
 	struct kv kv;
 	struct bytes found, value;
-	uint8_t from[1] = { (uint8_t)kind }, key[KV_KEY_MAX_BYTES];
+	uint8_t from[1] = {(uint8_t)kind}, key[KV_KEY_MAX_BYTES];
 	size_t bytes;
 
 	memkv_begin(fs->memkv[0], &kv);
-	assert_int_equal(kv_seek(&kv, (struct bytes){ from, 1 }, &found,
-				 &value),
+	assert_int_equal(kv_seek(&kv, (struct bytes){from, 1}, &found, &value),
 			 RFS_ERR_OK);
 	assert_int_equal(found.data[0], kind);
 	while (found.data[0] == (uint8_t)kind) {
@@ -337,15 +355,15 @@ static void spoil(struct testfs *fs, char kind, struct command *command)
 		bytes = found.bytes;
 		memcpy(key, found.data, bytes);
 		memcpy(cut, value.data, cut_bytes);
-		kv_put(&kv, (struct bytes){ key, bytes },
-		       (struct bytes){ cut, cut_bytes });
+		kv_put(&kv, (struct bytes){key, bytes},
+		       (struct bytes){cut, cut_bytes});
 		key[bytes++] = 0; /* the next key at all */
-		if (kv_seek(&kv, (struct bytes){ key, bytes }, &found, &value))
+		if (kv_seek(&kv, (struct bytes){key, bytes}, &found, &value))
 			break;
 	}
-	assert_int_equal(store_apply(fs->store[0], &kv, &entry, &result,
-				     &effects),
-			 RFS_ERR_CORRUPT);
+	assert_int_equal(
+		store_apply(fs->store[0], &kv, &entry, &result, &effects),
+		RFS_ERR_CORRUPT);
 	memkv_abort(fs->memkv[0]);
 }
 
@@ -355,15 +373,14 @@ static void a_damaged_record_is_reported_not_guessed(void **state)
 	struct scene scene;
 
 	build_scene(fs, &scene);
-	struct command noop = { .op = COMMAND_NOOP };
-	struct command unlink = { .op = COMMAND_UNLINK,
-				  .ino = ROOT,
-				  .name = testfs_text("f") };
-	struct command write = { .op = COMMAND_WRITE,
-				 .ino = scene.file,
-				 .data = testfs_text("x") };
-	struct command release = { .op = COMMAND_RELEASE,
-				   .ino = scene.open_file };
+	struct command noop = {.op = COMMAND_NOOP};
+	struct command unlink = {
+		.op = COMMAND_UNLINK, .ino = ROOT, .name = testfs_text("f")};
+	struct command write = {.op = COMMAND_WRITE,
+				.ino = scene.file,
+				.data = testfs_text("x")};
+	struct command release = {.op = COMMAND_RELEASE,
+				  .ino = scene.open_file};
 
 	spoil(fs, 'm', &noop);
 	spoil(fs, 'i', &unlink);

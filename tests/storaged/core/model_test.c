@@ -14,12 +14,12 @@
 #include "common/prng.h"
 #include "tests/storaged/testfs.h"
 
-#define NODES	 400
-#define NAMES	 5
-#define CONTENT	 2048
-#define SEEDS	 60
-#define STEPS	 250
-#define NOBODY	 (-1)
+#define NODES	400
+#define NAMES	5
+#define CONTENT 2048
+#define SEEDS	60
+#define STEPS	250
+#define NOBODY	(-1)
 
 enum kind { DIRECTORY, REGULAR, SYMLINK };
 
@@ -27,10 +27,10 @@ struct node {
 	enum kind kind;
 	uint64_t ino;
 	uint32_t perm;
-	int links; /* names of it; a directory has one or none */
-	int opens; /* by the session */
-	bool is_unnamed; /* it never had a name, and may get one */
-	int parent; /* directories */
+	int links;	     /* names of it; a directory has one or none */
+	int opens;	     /* by the session */
+	bool is_unnamed;     /* it never had a name, and may get one */
+	int parent;	     /* directories */
 	int children[NAMES]; /* by name; NOBODY */
 	uint8_t content[CONTENT];
 	size_t size;
@@ -48,7 +48,7 @@ struct model {
 	uint8_t last_content[CONTENT];
 };
 
-static const char *const names[NAMES] = { "a", "bb", "ccc", "d.d", "e" };
+static const char *const names[NAMES] = {"a", "bb", "ccc", "d.d", "e"};
 
 static int pick(struct model *m, int below)
 {
@@ -111,7 +111,7 @@ static void expect(struct model *m, struct command *command, enum rfs_err err)
 static struct command on(struct model *m, enum command_op op, int node,
 			 int name)
 {
-	struct command command = { .op = op, .ino = m->nodes[node].ino };
+	struct command command = {.op = op, .ino = m->nodes[node].ino};
 
 	if (name != NOBODY)
 		command.name = testfs_text(names[name]);
@@ -149,9 +149,9 @@ static int subdirs(struct model *m, const struct node *n)
 
 static void do_make(struct model *m)
 {
-	static const enum command_op ops[] = { COMMAND_CREATE, COMMAND_CREATE,
-					       COMMAND_MKDIR, COMMAND_MKDIR,
-					       COMMAND_SYMLINK };
+	static const enum command_op ops[] = {COMMAND_CREATE, COMMAND_CREATE,
+					      COMMAND_MKDIR, COMMAND_MKDIR,
+					      COMMAND_SYMLINK};
 	enum command_op op = ops[pick(m, 5)];
 	int dir = pick_dir(m), name = pick(m, NAMES);
 	struct command command = on(m, op, dir, name);
@@ -166,20 +166,19 @@ static void do_make(struct model *m)
 	if (!err && there != NOBODY) {
 		err = RFS_ERR_EXIST;
 		if (op == COMMAND_CREATE && !(command.flags & COMMAND_EXCL))
-			err = m->nodes[there].kind == DIRECTORY ?
-				      RFS_ERR_ISDIR :
-				      RFS_ERR_OK;
+			err = m->nodes[there].kind == DIRECTORY ? RFS_ERR_ISDIR
+								: RFS_ERR_OK;
 	}
 	expect(m, &command, err);
 	if (err)
 		return;
 	if (there == NOBODY) {
-		enum kind kind = op == COMMAND_MKDIR   ? DIRECTORY :
-				 op == COMMAND_SYMLINK ? SYMLINK :
-							 REGULAR;
+		enum kind kind = op == COMMAND_MKDIR	 ? DIRECTORY
+				 : op == COMMAND_SYMLINK ? SYMLINK
+							 : REGULAR;
 
-		there = add_node(m, kind,
-				 kind == SYMLINK ? 0777 : command.mode, dir);
+		there = add_node(m, kind, kind == SYMLINK ? 0777 : command.mode,
+				 dir);
 		m->nodes[there].ino = m->fs->result.attr.ino;
 		m->nodes[there].links = 1;
 		m->nodes[dir].children[name] = there;
@@ -295,8 +294,8 @@ static enum rfs_err move_err(struct model *m, const struct move *v)
 		return RFS_ERR_ISDIR;
 	if (from->kind == DIRECTORY && to->kind != DIRECTORY)
 		return RFS_ERR_NOTDIR;
-	return to->kind == DIRECTORY && !is_empty(to) ? RFS_ERR_NOTEMPTY :
-							RFS_ERR_OK;
+	return to->kind == DIRECTORY && !is_empty(to) ? RFS_ERR_NOTEMPTY
+						      : RFS_ERR_OK;
 }
 
 static void move_do(struct model *m, const struct move *v)
@@ -317,13 +316,12 @@ static void move_do(struct model *m, const struct move *v)
 
 static void do_rename(struct model *m)
 {
-	struct move v = { .from_dir = pick_dir(m),
-			  .from_name = pick(m, NAMES),
-			  .to_dir = pick_dir(m),
-			  .to_name = pick(m, NAMES),
-			  .flags = (uint32_t)pick(m, 3) };
-	struct command command =
-		on(m, COMMAND_RENAME, v.from_dir, v.from_name);
+	struct move v = {.from_dir = pick_dir(m),
+			 .from_name = pick(m, NAMES),
+			 .to_dir = pick_dir(m),
+			 .to_name = pick(m, NAMES),
+			 .flags = (uint32_t)pick(m, 3)};
+	struct command command = on(m, COMMAND_RENAME, v.from_dir, v.from_name);
 	enum rfs_err err;
 
 	if (pick(m, 3) == 0)
@@ -366,7 +364,7 @@ static void fill(struct model *m, struct command *command, size_t bytes)
 			      1 + (size_t)pick(m, 100) + bytes / 50);
 		return;
 	}
-	command->data = (struct bytes){ m->last_content, bytes };
+	command->data = (struct bytes){m->last_content, bytes};
 	testfs_sha256(m->last_content, bytes, command->sha256);
 }
 
@@ -527,7 +525,7 @@ static void do_chmod(struct model *m)
 
 static void do_xattr(struct model *m)
 {
-	static const char *const values[] = { "", "v", "vw", "vwx" };
+	static const char *const values[] = {"", "v", "vw", "vwx"};
 	int at = pick_node(m);
 	struct node *n = &m->nodes[at];
 	bool set = pick(m, 3) > 0;
@@ -572,8 +570,8 @@ static void do_release(struct model *m)
 /* Another session takes over; the old one's pins go with it. */
 static void do_new_session(struct model *m)
 {
-	struct command close = { .op = COMMAND_CLOSE_SESSION };
-	struct command open = { .op = COMMAND_OPEN_SESSION, .lease_ns = 1000 };
+	struct command close = {.op = COMMAND_CLOSE_SESSION};
+	struct command open = {.op = COMMAND_OPEN_SESSION, .lease_ns = 1000};
 
 	assert_int_equal(testfs_apply(m->fs, &close), RFS_ERR_OK);
 	assert_int_equal(testfs_apply(m->fs, &open), RFS_ERR_OK);
@@ -595,11 +593,11 @@ static void do_retry(struct model *m)
 static void step(struct model *m)
 {
 	static void (*const ops[])(struct model *m) = {
-		do_make,   do_make,   do_make,	   do_make,    do_link,
-		do_link,   do_remove, do_remove,   do_rename,  do_rename,
-		do_rename, do_write,  do_write,	   do_write,   do_truncate,
-		do_put,	   do_chmod,  do_xattr,	   do_open,    do_release,
-		do_retry,  do_copy,   do_copy,	   do_move,    do_unnamed,
+		do_make,   do_make,   do_make,	 do_make,   do_link,
+		do_link,   do_remove, do_remove, do_rename, do_rename,
+		do_rename, do_write,  do_write,	 do_write,  do_truncate,
+		do_put,	   do_chmod,  do_xattr,	 do_open,   do_release,
+		do_retry,  do_copy,   do_copy,	 do_move,   do_unnamed,
 	};
 
 	if (pick(m, 80) == 0)
@@ -635,7 +633,7 @@ static bool see_name(void *ctx, const struct query_name *name)
 
 static void compare_dir(struct model *m, const struct node *n)
 {
-	struct seen seen = { m, n, 0 };
+	struct seen seen = {m, n, 0};
 	struct kv kv = testfs_begin_read(m->fs);
 	int expected = 0;
 	bool end;
@@ -646,11 +644,11 @@ static void compare_dir(struct model *m, const struct node *n)
 	for (int i = 0; i < NAMES; i++) {
 		struct inode attr;
 		int child = n->children[i];
-		enum rfs_err err = query_lookup(&kv, n->ino,
-						testfs_text(names[i]), &attr);
+		enum rfs_err err =
+			query_lookup(&kv, n->ino, testfs_text(names[i]), &attr);
 
-		assert_int_equal(err, child == NOBODY ? RFS_ERR_NOENT :
-							RFS_ERR_OK);
+		assert_int_equal(err,
+				 child == NOBODY ? RFS_ERR_NOENT : RFS_ERR_OK);
 		if (child != NOBODY)
 			assert_int_equal(attr.ino, m->nodes[child].ino);
 		expected += child != NOBODY;
@@ -663,8 +661,8 @@ static void compare_xattr(struct model *m, const struct node *n)
 {
 	struct kv kv = testfs_begin_read(m->fs);
 	struct bytes value;
-	enum rfs_err err = query_getxattr(&kv, n->ino, testfs_text(names[0]),
-					  &value);
+	enum rfs_err err =
+		query_getxattr(&kv, n->ino, testfs_text(names[0]), &value);
 
 	assert_int_equal(err, n->has_xattr ? RFS_ERR_OK : RFS_ERR_NODATA);
 	if (n->has_xattr) {
@@ -677,8 +675,8 @@ static void compare_xattr(struct model *m, const struct node *n)
 
 static void compare_node(struct model *m, const struct node *n)
 {
-	static const uint32_t types[] = { INODE_TYPE_DIR, INODE_TYPE_REGULAR,
-					  INODE_TYPE_SYMLINK };
+	static const uint32_t types[] = {INODE_TYPE_DIR, INODE_TYPE_REGULAR,
+					 INODE_TYPE_SYMLINK};
 	uint8_t got[CONTENT + 1];
 	struct inode attr;
 	enum rfs_err err = testfs_getattr(m->fs, n->ino, &attr);
@@ -689,8 +687,7 @@ static void compare_node(struct model *m, const struct node *n)
 	assert_int_equal(attr.mode, types[n->kind] | n->perm);
 	compare_xattr(m, n);
 	if (n->kind == DIRECTORY) {
-		assert_int_equal(attr.nlink,
-				 n->links ? 2 + subdirs(m, n) : 0);
+		assert_int_equal(attr.nlink, n->links ? 2 + subdirs(m, n) : 0);
 		compare_dir(m, n);
 		return;
 	}

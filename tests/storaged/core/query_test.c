@@ -47,24 +47,24 @@ static bool list_more(struct testfs *fs, uint64_t dir, struct listing *list,
 	bool end;
 
 	list->room = room;
-	assert_int_equal(query_readdir(&kv, dir, list->cookie, list_name, list,
-				       &end),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		query_readdir(&kv, dir, list->cookie, list_name, list, &end),
+		RFS_ERR_OK);
 	testfs_end_read(fs);
 	return end;
 }
 
 static void make(struct testfs *fs, const char *name)
 {
-	assert_int_equal(testfs_make(fs, COMMAND_CREATE, ROOT, name, 0644,
-				     NULL),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		testfs_make(fs, COMMAND_CREATE, ROOT, name, 0644, NULL),
+		RFS_ERR_OK);
 }
 
 static void names_are_listed_in_the_order_they_were_made(void **state)
 {
 	struct testfs *fs = *state;
-	struct listing list = { .cookie = 0 };
+	struct listing list = {.cookie = 0};
 
 	assert_true(list_more(fs, ROOT, &list, 10));
 	assert_string_equal(list.names, "");
@@ -83,7 +83,7 @@ static void names_are_listed_in_the_order_they_were_made(void **state)
 static void a_listing_goes_on_whatever_happens_meanwhile(void **state)
 {
 	struct testfs *fs = *state;
-	struct listing list = { .cookie = 0 };
+	struct listing list = {.cookie = 0};
 
 	make(fs, "a");
 	make(fs, "b");
@@ -147,7 +147,7 @@ static void listing_a_file_is_refused(void **state)
 static void what_stays_is_listed_exactly_once(void **state)
 {
 	struct testfs *fs = *state;
-	struct listing list = { .cookie = 0 };
+	struct listing list = {.cookie = 0};
 	struct prng prng;
 	char name[16];
 
@@ -196,8 +196,7 @@ static bool add_stretch(void *ctx, const struct query_extent *extent)
 	struct stretches *all = ctx;
 
 	all->list[all->count++] = (struct stretch){
-		extent->offset, extent->length, extent->chunk == 0
-	};
+		extent->offset, extent->length, extent->chunk == 0};
 	return all->count < all->most;
 }
 
@@ -227,7 +226,7 @@ static void expect_stretch(const struct stretches *all, size_t index,
 static void a_map_covers_the_range_and_ends_with_the_file(void **state)
 {
 	struct testfs *fs = *state;
-	struct stretches all = { .count = 0 };
+	struct stretches all = {.count = 0};
 	uint64_t ino;
 
 	testfs_make(fs, COMMAND_CREATE, ROOT, "f", 0644, &ino);
@@ -258,7 +257,7 @@ static void a_map_covers_the_range_and_ends_with_the_file(void **state)
 static void only_regular_files_have_maps(void **state)
 {
 	struct testfs *fs = *state;
-	struct stretches all = { .count = 0 };
+	struct stretches all = {.count = 0};
 
 	assert_int_equal(map(fs, ROOT, 0, 1, &all), RFS_ERR_ISDIR);
 	testfs_symlink(fs, ROOT, "l", "x");
@@ -276,7 +275,7 @@ static bool sum_chunk(void *ctx, uint64_t chunk,
 
 	assert_int_equal(chunk_state->state, QUERY_CHUNK_USED);
 	assert_int_equal(chunk_state->refs, 1);
-	assert_true(chunk & STORE_CHUNK_INLINE);
+	assert_true(chunk & MACHINE_CHUNK_INLINE);
 	*sum += chunk_state->bytes;
 	return true;
 }

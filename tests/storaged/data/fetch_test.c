@@ -124,11 +124,11 @@ static void few_of_many_chunks_are_asked_for_at_a_time(void **state)
 {
 	struct trio *trio = trio_new(3);
 	struct fetch *fetch = trio->nodes[2].s.fetch;
-	const uint8_t sha256[HASH_BYTES] = { 0 };
+	const uint8_t sha256[HASH_BYTES] = {0};
 
 	(void)state;
 	for (uint64_t i = 0; i < CHUNKS; i++)
-		fetch_for_reader(fetch, STORE_CHUNK_INLINE | (i + 1) << 8,
+		fetch_for_reader(fetch, MACHINE_CHUNK_INLINE | (i + 1) << 8,
 				 sha256, 10, on_ended, NULL);
 	assert_int_equal(fetch_active(fetch), FETCH_ACTIVE_MAX);
 	trio_until(trio, are_ended);
@@ -140,8 +140,8 @@ static void few_of_many_chunks_are_asked_for_at_a_time(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(
-			data_comes_by_way_of_the_raftds, begin, end),
+		cmocka_unit_test_setup_teardown(data_comes_by_way_of_the_raftds,
+						begin, end),
 		cmocka_unit_test_setup_teardown(
 			a_small_write_goes_by_way_of_the_raftds, begin, end),
 		cmocka_unit_test_setup_teardown(

@@ -75,7 +75,7 @@ static void on_turn(struct ev_loop *loop, struct ev_prepare *watcher,
  * FILES entries. */
 static uint64_t most_in_a_turn(struct trio *trio)
 {
-	struct turns turns = { .trio = trio };
+	struct turns turns = {.trio = trio};
 	char name[16];
 
 	turns.applied = state_applied(trio->nodes[2].s.state);

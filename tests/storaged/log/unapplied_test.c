@@ -1,5 +1,5 @@
-/* Entries that storaged has received and may not apply yet: what a lease answers
- * at once, and what waits for them. */
+/* Entries that storaged has received and may not apply yet: what a lease
+ * answers at once, and what waits for them. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -33,7 +33,7 @@ static bool is_settled(struct trio *trio)
 static int setup(void **state)
 {
 	static struct fixture f;
-	struct command write = { .op = COMMAND_WRITE };
+	struct command write = {.op = COMMAND_WRITE};
 
 	f.trio = trio_new(1);
 	assert_int_equal(trio_put(f.trio, 1, "still", "old", 3), RFS_ERR_OK);
@@ -44,7 +44,7 @@ static int setup(void **state)
 	write.ino = f.moving;
 	write.session = f.trio->session;
 	write.seq = write.acked_below = ++f.trio->seq;
-	write.data = (struct bytes){ (const uint8_t *)"new", 3 };
+	write.data = (struct bytes){(const uint8_t *)"new", 3};
 	crypto_hash_sha256(write.sha256, write.data.data, 3);
 	trio_inherit(f.trio, &write);
 	f.trio->limbo_reads = 3;
@@ -70,8 +70,8 @@ static void assert_content(struct fixture *f, uint64_t ino, const char *text)
 
 static bool is_told(struct trio *trio)
 {
-	return received_reaches(trio->nodes[0].s.received, 1,
-				trio->last_index + 1);
+	return unapplied_reaches(trio->nodes[0].s.received, 1,
+				 trio->last_index + 1);
 }
 
 static void tell(struct fixture *f)
@@ -105,8 +105,7 @@ static void what_it_may_change_waits_until_it_is_settled(void **state)
 static void so_does_what_depends_on_everything(void **state)
 {
 	struct fixture *f = *state;
-	DistributedFs__FileRequest request =
-		DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	tell(f);
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_SYNC_POINT;
@@ -148,8 +147,7 @@ static void who_waits_goes_on_when_the_commands_come(void **state)
 static void a_read_past_limbo_proves_nothing_for_stale_ones(void **state)
 {
 	struct fixture *f = *state;
-	DistributedFs__FileRequest request =
-		DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	tell(f);
 	usleep(2000); /* longer than the reader below is content with */

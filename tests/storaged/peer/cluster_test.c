@@ -178,7 +178,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 static void put_without_two_and_three(struct trio *trio, const char *members,
 				      const char *then)
 {
-	struct patience patience = { .trio = trio, .then = then };
+	struct patience patience = {.trio = trio, .then = then};
 
 	/* So that node 1 has ids to give; one chunk on each. */
 	assert_int_equal(trio_put(trio, 1, "before", large, LARGE_BYTES),
@@ -202,8 +202,8 @@ static void the_copies_of_learners_do_not_count(void **state)
 	put_without_two_and_three(*state, "vvvll", "v--vv");
 }
 
-static void while_two_sets_rule_copies_of_the_new_one_are_not_enough(
-	void **state)
+static void
+while_two_sets_rule_copies_of_the_new_one_are_not_enough(void **state)
 {
 	put_without_two_and_three(*state, "Bbbvv", "v--vv");
 }

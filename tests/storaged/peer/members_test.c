@@ -12,8 +12,8 @@
 /* A letter for each: v voter, l learner, b only of the set before, B both. */
 static struct members made_of(const char *roles)
 {
-	struct members members = { .joint = strpbrk(roles, "bB") != NULL,
-				   .count = (uint32_t)strlen(roles) };
+	struct members members = {.joint = strpbrk(roles, "bB") != NULL,
+				  .count = (uint32_t)strlen(roles)};
 
 	for (uint32_t i = 0; i < members.count; i++) {
 		members.list[i].node.id = i + 1;
@@ -67,7 +67,7 @@ static DistributedFs__Member about;
 static DistributedFs__LocalMember member;
 static DistributedFs__LocalMember *list[CONFIG_NODES_MAX + 1];
 static DistributedFs__LocalMembers message;
-static uint8_t key[CONFIG_KEY_BYTES] = { 1, 2, 3 };
+static uint8_t key[CONFIG_KEY_BYTES] = {1, 2, 3};
 
 static void make_message(void)
 {
@@ -109,7 +109,7 @@ static void what_raftd_says_is_found_by_number(void **state)
 
 static void refuses(void)
 {
-	struct members members = { .index = 5 };
+	struct members members = {.index = 5};
 
 	assert_int_equal(members_from_message(&members, &message),
 			 RFS_ERR_INVALID);
@@ -144,7 +144,7 @@ static void what_nobody_could_reach_or_know_is_refused(void **state)
 
 static void the_configuration_makes_voters(void **state)
 {
-	struct config config = { .node_count = 3 };
+	struct config config = {.node_count = 3};
 	struct members members;
 
 	(void)state;

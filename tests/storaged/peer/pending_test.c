@@ -11,7 +11,7 @@ static int items[5000];
 
 static void each_number_gives_its_item_once(void **state)
 {
-	struct pending pending = { 0 };
+	struct pending pending = {0};
 	uint64_t ids[5000];
 
 	(void)state;
@@ -26,7 +26,7 @@ static void each_number_gives_its_item_once(void **state)
 
 static void one_that_never_comes_back_is_in_nobodys_way(void **state)
 {
-	struct pending pending = { 0 };
+	struct pending pending = {0};
 	uint64_t silent = pending_add(&pending, &items[0]);
 
 	(void)state;
@@ -43,7 +43,7 @@ static void one_that_never_comes_back_is_in_nobodys_way(void **state)
 
 static void unknown_numbers_give_nothing(void **state)
 {
-	struct pending pending = { 0 };
+	struct pending pending = {0};
 
 	(void)state;
 	assert_null(pending_take(&pending, 0));

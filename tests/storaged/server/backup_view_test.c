@@ -36,8 +36,7 @@ static int end(void **state)
 
 static enum rfs_err open_view(struct trio *trio, uint64_t *index)
 {
-	DistributedFs__FileRequest request =
-		DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_OPEN_VIEW;
 	enum rfs_err err = trio_ask(trio, 1, &request);
@@ -49,8 +48,7 @@ static enum rfs_err open_view(struct trio *trio, uint64_t *index)
 static enum rfs_err ask(struct trio *trio, DistributedFs__FileOp op,
 			uint64_t view, uint64_t ino)
 {
-	DistributedFs__FileRequest request =
-		DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	request.op = op;
 	request.view = view;
@@ -70,8 +68,7 @@ static void assert_reads(struct trio *trio, uint64_t view, uint64_t ino,
 
 static enum rfs_err unlink_name(struct trio *trio, const char *name)
 {
-	DistributedFs__FileRequest request =
-		DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_UNLINK;
 	request.ino = INODE_ROOT;
@@ -133,11 +130,11 @@ static void data_deleted_since_stays_until_the_view_is_closed(void **state)
 	make_checkpoint(trio);
 	assert_int_equal(trio_put(trio, 1, "x", "1", 1), RFS_ERR_OK);
 	make_checkpoint(trio);
-	assert_true(reclaim_waiting(s->reclaim) >= 2);
+	assert_true(chunk_gc_waiting(s->reclaim) >= 2);
 	assert_reads(trio, view, small_ino, "text");
-	assert_int_equal(ask(trio, DISTRIBUTED_FS__FILE_OP__OP_READ, view,
-			     large_ino),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		ask(trio, DISTRIBUTED_FS__FILE_OP__OP_READ, view, large_ino),
+		RFS_ERR_OK);
 	assert_int_equal(trio->reply->data.len, LARGE);
 	assert_memory_equal(trio->reply->data.data, large, LARGE);
 
@@ -145,11 +142,11 @@ static void data_deleted_since_stays_until_the_view_is_closed(void **state)
 	assert_int_equal(open_view(trio, &view), RFS_ERR_OK);
 	assert_int_equal(trio_put(trio, 1, "x", "2", 1), RFS_ERR_OK);
 	make_checkpoint(trio);
-	assert_int_equal(ask(trio, DISTRIBUTED_FS__FILE_OP__OP_GETATTR, view,
-			     small_ino),
-			 RFS_ERR_NOENT);
+	assert_int_equal(
+		ask(trio, DISTRIBUTED_FS__FILE_OP__OP_GETATTR, view, small_ino),
+		RFS_ERR_NOENT);
 	/* The first "x" was replaced after the new view. */
-	assert_int_equal(reclaim_waiting(s->reclaim), 1);
+	assert_int_equal(chunk_gc_waiting(s->reclaim), 1);
 	free(large);
 }
 
@@ -211,9 +208,9 @@ static void a_view_that_is_not_open_here_is_refused(void **state)
 	struct trio *trio = *state;
 	uint64_t view;
 
-	assert_int_equal(ask(trio, DISTRIBUTED_FS__FILE_OP__OP_GETATTR, 1,
-			     INODE_ROOT),
-			 RFS_ERR_STALE);
+	assert_int_equal(
+		ask(trio, DISTRIBUTED_FS__FILE_OP__OP_GETATTR, 1, INODE_ROOT),
+		RFS_ERR_STALE);
 	assert_int_equal(open_view(trio, &view), RFS_ERR_OK);
 	assert_int_equal(ask(trio, DISTRIBUTED_FS__FILE_OP__OP_GETATTR, view,
 			     INODE_ROOT),
@@ -249,20 +246,19 @@ static void a_disk_that_runs_full_ends_the_view(void **state)
 	uint64_t view;
 
 	assert_int_equal(open_view(trio, &view), RFS_ERR_OK);
-	assert_true(reclaim_is_held(s->reclaim));
+	assert_true(chunk_gc_is_held(s->reclaim));
 	s->config.storage.reserve_bytes = INT64_MAX;
 	/* It is looked at once a second. */
 	while (err == RFS_ERR_OK)
 		err = ask(trio, DISTRIBUTED_FS__FILE_OP__OP_GETATTR, view,
 			  INODE_ROOT);
 	assert_int_equal(err, RFS_ERR_NOSPC);
-	assert_false(reclaim_is_held(s->reclaim));
+	assert_false(chunk_gc_is_held(s->reclaim));
 }
 
 static void write_at(struct trio *trio, uint64_t ino, uint64_t offset)
 {
-	DistributedFs__FileRequest request =
-		DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_WRITE;
 	request.ino = ino;

@@ -16,8 +16,7 @@ static DistributedFs__FileAttr attr;
 /* Every field set, as a careless client might. */
 static DistributedFs__FileRequest full(DistributedFs__FileOp op)
 {
-	DistributedFs__FileRequest request =
-		DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	distributed_fs__file_attr__init(&attr);
 	attr.mode = 0100640;
@@ -47,13 +46,14 @@ static DistributedFs__FileRequest full(DistributedFs__FileOp op)
 	return request;
 }
 
-static void every_operation_with_every_field_set_makes_a_sound_command(
-	void **state)
+static void
+every_operation_with_every_field_set_makes_a_sound_command(void **state)
 {
 	const DistributedFs__FileOp ops[] = {
-		OP(RENEW_SESSION), OP(CLOSE_SESSION), OP(CREATE), OP(MKDIR),
-		OP(SYMLINK),	   OP(LINK),	      OP(UNLINK), OP(RMDIR),
-		OP(RENAME),	   OP(SETATTR),	      OP(WRITE),  OP(SETXATTR),
+		OP(RENEW_SESSION), OP(CLOSE_SESSION), OP(CREATE),
+		OP(MKDIR),	   OP(SYMLINK),	      OP(LINK),
+		OP(UNLINK),	   OP(RMDIR),	      OP(RENAME),
+		OP(SETATTR),	   OP(WRITE),	      OP(SETXATTR),
 		OP(REMOVEXATTR),   OP(OPEN),	      OP(RELEASE),
 		OP(FALLOCATE),	   OP(PUT),
 	};
@@ -71,9 +71,9 @@ static void every_operation_with_every_field_set_makes_a_sound_command(
 				DISTRIBUTED_FS__ATTR_MASK__ATTR_MODE;
 		assert_int_equal(convert_command(&request, &command),
 				 RFS_ERR_OK);
-		assert_int_equal(command_encode(&command, image, sizeof(image),
-						&bytes),
-				 RFS_ERR_OK);
+		assert_int_equal(
+			command_encode(&command, image, sizeof(image), &bytes),
+			RFS_ERR_OK);
 		assert_int_equal(command_decode(image, bytes, &back),
 				 RFS_ERR_OK);
 		assert_int_equal(back.op, (int)ops[i]);
@@ -147,7 +147,8 @@ static void bad_requests_never_become_commands(void **state)
 	assert_int_equal(convert_class_of(OP(PUT)), CONVERT_CHANGE);
 }
 
-static void a_write_past_the_largest_file_is_refused_before_the_log(void **state)
+static void
+a_write_past_the_largest_file_is_refused_before_the_log(void **state)
 {
 	DistributedFs__FileRequest request = full(OP(WRITE));
 	static struct command command;
@@ -165,13 +166,12 @@ static void an_answer_carries_attributes_only_when_there_are_any(void **state)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	DistributedFs__FileAttr to = DISTRIBUTED_FS__FILE_ATTR__INIT;
-	struct store_result result = { .op = COMMAND_CREATE,
-				       .raft_index = 8,
-				       .time_ns = 99,
-				       .has_attr = true,
-				       .attr = { .ino = 7,
-						 .size_bytes = 10,
-						 .allocated_bytes = 513 } };
+	struct machine_result result = {
+		.op = COMMAND_CREATE,
+		.raft_index = 8,
+		.time_ns = 99,
+		.has_attr = true,
+		.attr = {.ino = 7, .size_bytes = 10, .allocated_bytes = 513}};
 
 	(void)state;
 	convert_result(&result, &reply, &to);

@@ -45,8 +45,8 @@ static int close_store(void **state)
 
 static struct chunk_put put(struct fixture *f, uint64_t id)
 {
-	struct chunk_put one = { .id = id, .data = f->data, .bytes = BYTES };
-	struct chunk_put *const all[] = { &one };
+	struct chunk_put one = {.id = id, .data = f->data, .bytes = BYTES};
+	struct chunk_put *const all[] = {&one};
 
 	chunks_put(f->chunks, all, 1);
 	return one;
@@ -61,7 +61,7 @@ static void path_of(struct fixture *f, uint64_t id, char path[128])
 static void any_stretch_of_a_chunk_can_be_read(void **state)
 {
 	struct fixture *f = *state;
-	const uint32_t offsets[] = { 0, 1, 4095, 4096, 299999 };
+	const uint32_t offsets[] = {0, 1, 4095, 4096, 299999};
 
 	assert_int_equal(put(f, 42).err, RFS_ERR_OK);
 	for (size_t i = 0; i < 5; i++)
@@ -84,9 +84,8 @@ static void a_batch_over_many_directories_is_stored(void **state)
 	struct chunk_put *all[40];
 
 	for (uint32_t i = 0; i < 40; i++) {
-		puts[i] = (struct chunk_put){ .id = i * 100,
-					      .data = f->data + i,
-					      .bytes = 5000 };
+		puts[i] = (struct chunk_put){
+			.id = i * 100, .data = f->data + i, .bytes = 5000};
 		all[i] = &puts[i];
 	}
 	chunks_put(f->chunks, all, 40);
@@ -122,9 +121,8 @@ static void another_hash_than_expected_is_corrupt(void **state)
 	struct chunk_put stored = put(f, 9);
 
 	stored.sha256[3] ^= 1;
-	assert_int_equal(
-		chunks_read(f->chunks, 9, stored.sha256, 0, 1, f->got),
-		RFS_ERR_CORRUPT);
+	assert_int_equal(chunks_read(f->chunks, 9, stored.sha256, 0, 1, f->got),
+			 RFS_ERR_CORRUPT);
 }
 
 static void a_chunk_under_another_chunks_name_is_corrupt(void **state)
@@ -200,7 +198,7 @@ static void a_walk_meets_every_chunk_and_no_leftover(void **state)
 
 int main(void)
 {
-#define STORE_TEST(name) \
+#define STORE_TEST(name)                                                       \
 	cmocka_unit_test_setup_teardown(name, open_store, close_store)
 	const struct CMUnitTest tests[] = {
 		STORE_TEST(any_stretch_of_a_chunk_can_be_read),

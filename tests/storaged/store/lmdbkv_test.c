@@ -41,7 +41,7 @@ static int close_one(void **state)
 
 static struct bytes text(const char *s)
 {
-	return (struct bytes){ .data = (const uint8_t *)s, .bytes = strlen(s) };
+	return (struct bytes){.data = (const uint8_t *)s, .bytes = strlen(s)};
 }
 
 static void assert_text(struct bytes b, const char *s)
@@ -253,7 +253,7 @@ static void a_copy_is_hardly_larger_than_its_records(void **state)
 	assert_int_equal(lmdbkv_begin_write(f->env, &kv), RFS_ERR_OK);
 	for (int i = 0; i < RECORDS; i++) {
 		snprintf(key, sizeof(key), "i%08d", i);
-		kv_put(&kv, text(key), (struct bytes){ value, sizeof(value) });
+		kv_put(&kv, text(key), (struct bytes){value, sizeof(value)});
 	}
 	assert_int_equal(lmdbkv_commit(f->env, &kv), RFS_ERR_OK);
 	snprintf(path, sizeof(path), "%s/copy", f->dir);
@@ -276,7 +276,7 @@ static void the_map_grows_before_it_is_full(void **state)
 		assert_int_equal(lmdbkv_make_room(f->env, 4 * MIB), RFS_ERR_OK);
 		assert_int_equal(lmdbkv_begin_write(f->env, &kv), RFS_ERR_OK);
 		kv_put(&kv, text(key),
-		       (struct bytes){ .data = value, .bytes = sizeof(value) });
+		       (struct bytes){.data = value, .bytes = sizeof(value)});
 		assert_int_equal(kv.failed, RFS_ERR_OK);
 		assert_int_equal(lmdbkv_commit(f->env, &kv), RFS_ERR_OK);
 	}
@@ -298,11 +298,11 @@ static void a_file_that_is_no_environment_is_refused(void **state)
 
 int main(void)
 {
-#define ENV_TEST(name) \
+#define ENV_TEST(name)                                                         \
 	cmocka_unit_test_setup_teardown(name, open_one, close_one)
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(the_lock_file_is_not_on_the_disk,
-						open_one, close_one),
+		cmocka_unit_test_setup_teardown(
+			the_lock_file_is_not_on_the_disk, open_one, close_one),
 		ENV_TEST(keys_come_in_order_from_where_one_seeks),
 		ENV_TEST(an_abort_leaves_nothing),
 		ENV_TEST(what_has_failed_cannot_be_committed),

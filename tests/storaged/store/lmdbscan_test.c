@@ -14,9 +14,9 @@
 #include "storaged/store/lmdbscan.h"
 #include "tests/storaged/scratch.h"
 
-#define KEYS   3000u
-#define FLIPS  300u
-#define PAGE   4096u
+#define KEYS  3000u
+#define FLIPS 300u
+#define PAGE  4096u
 #define WRONG 3 /* exit code of a reader that was given something wrong */
 #define OTHER 0 /* right, or refused */
 
@@ -39,7 +39,7 @@ static struct bytes key_of(uint32_t number, char text[16])
 {
 	int length = snprintf(text, 16, "key-%08u", number);
 
-	return (struct bytes){ (const uint8_t *)text, (size_t)length };
+	return (struct bytes){(const uint8_t *)text, (size_t)length};
 }
 
 static struct bytes value_of(uint32_t number, uint32_t version, uint8_t *data)
@@ -48,7 +48,7 @@ static struct bytes value_of(uint32_t number, uint32_t version, uint8_t *data)
 
 	for (size_t i = 0; i < bytes; i++)
 		data[i] = (uint8_t)(number + version * 3 + i * 7);
-	return (struct bytes){ data, bytes };
+	return (struct bytes){data, bytes};
 }
 
 /* Some of the values once more; round 0: all. */
@@ -61,7 +61,8 @@ static void write_round(struct fixture *f, uint32_t round)
 	assert_int_equal(lmdbkv_begin_write(f->env, &kv), RFS_ERR_OK);
 	for (uint32_t i = 0; i < KEYS; i += 2)
 		if (round == 0 || i % 7 == round % 7)
-			kv_put(&kv, key_of(i, text), value_of(i, f->version, data));
+			kv_put(&kv, key_of(i, text),
+			       value_of(i, f->version, data));
 	assert_int_equal(kv.failed, RFS_ERR_OK);
 	assert_int_equal(lmdbkv_commit(f->env, &kv), RFS_ERR_OK);
 }
@@ -203,7 +204,7 @@ static const uint8_t *first_key(const uint8_t *page)
 /* Do both hold the same keys at the same places? */
 static bool same_keys(const uint8_t *a, const uint8_t *b)
 {
-	const uint8_t leaf[2] = { 2, 0 };
+	const uint8_t leaf[2] = {2, 0};
 
 	return memcmp(a + 10, leaf, 2) == 0 && memcmp(a + 10, b + 10, 6) == 0 &&
 	       memcmp(first_key(a), first_key(b), 12) == 0;
@@ -245,7 +246,7 @@ static void a_lost_write_is_found(void **state)
 
 int main(void)
 {
-#define SCAN_TEST(name) \
+#define SCAN_TEST(name)                                                        \
 	cmocka_unit_test_setup_teardown(name, open_one, close_one)
 	const struct CMUnitTest tests[] = {
 		SCAN_TEST(a_sound_file_passes),

@@ -30,14 +30,13 @@ static void write_old(const char *path)
 
 	assert_int_equal(mdb_env_create(&env), 0);
 	assert_int_equal(mdb_env_set_mapsize(env, 64 * MIB), 0);
-	assert_int_equal(mdb_env_open(env, path, MDB_NOSUBDIR | MDB_NOSYNC,
-				      0600),
-			 0);
+	assert_int_equal(
+		mdb_env_open(env, path, MDB_NOSUBDIR | MDB_NOSYNC, 0600), 0);
 	assert_int_equal(mdb_txn_begin(env, NULL, 0, &txn), 0);
 	assert_int_equal(mdb_dbi_open(txn, NULL, 0, &dbi), 0);
 	for (int i = 0; i < RECORDS; i++) {
-		MDB_val key = { 12, text };
-		MDB_val value = { sizeof(i), &i };
+		MDB_val key = {12, text};
+		MDB_val value = {sizeof(i), &i};
 
 		key_of(i, text);
 		assert_int_equal(mdb_put(txn, dbi, &key, &value, 0), 0);
@@ -49,7 +48,7 @@ static void write_old(const char *path)
 static void check_all(struct lmdbkv *env)
 {
 	static const uint8_t first = 0;
-	struct bytes key = { &first, 1 };
+	struct bytes key = {&first, 1};
 	struct bytes value;
 	struct kv kv;
 	char text[16];

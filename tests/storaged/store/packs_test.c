@@ -67,9 +67,8 @@ static void assert_holds(struct fixture *f, uint64_t id, uint32_t bytes)
 	uint32_t got_bytes = 0;
 
 	fill(want, bytes, (unsigned)id);
-	assert_int_equal(
-		packs_load(f->packs, id, got, sizeof(got), &got_bytes),
-		RFS_ERR_OK);
+	assert_int_equal(packs_load(f->packs, id, got, sizeof(got), &got_bytes),
+			 RFS_ERR_OK);
 	assert_int_equal(got_bytes, bytes);
 	assert_memory_equal(got, want, bytes);
 }
@@ -371,7 +370,7 @@ static void a_record_is_moved_again_after_a_failed_write(void **state)
 	replace_small_records(f, 200);
 	signal(SIGXFSZ, SIG_IGN);
 	getrlimit(RLIMIT_FSIZE, &usual);
-	setrlimit(RLIMIT_FSIZE, &(struct rlimit){ 0, usual.rlim_max });
+	setrlimit(RLIMIT_FSIZE, &(struct rlimit){0, usual.rlim_max});
 	const bool moved = packs_compact(f->packs, MIB);
 
 	setrlimit(RLIMIT_FSIZE, &usual);
@@ -384,13 +383,14 @@ static void a_record_is_moved_again_after_a_failed_write(void **state)
 
 int main(void)
 {
-#define STORE_TEST(name) \
+#define STORE_TEST(name)                                                       \
 	cmocka_unit_test_setup_teardown(name, open_store, close_store)
 	const struct CMUnitTest tests[] = {
 		STORE_TEST(a_record_comes_back_after_reopening),
 		STORE_TEST(records_that_are_written_later_are_read_at_once),
 		STORE_TEST(a_record_that_was_found_is_read_though_it_goes),
-		STORE_TEST(what_is_not_in_memory_is_said_to_be_busy_or_is_right),
+		STORE_TEST(
+			what_is_not_in_memory_is_said_to_be_busy_or_is_right),
 		STORE_TEST(a_flipped_byte_is_corrupt_and_a_new_put_heals_it),
 		STORE_TEST(a_torn_tail_costs_only_the_torn_record),
 		STORE_TEST(a_damaged_head_hides_only_its_own_record),

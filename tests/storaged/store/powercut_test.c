@@ -36,7 +36,8 @@
 #define PACK_BYTES (96 * KIB)
 #define OTHER_BOOT "11111111-2222-3333-4444-555555555555"
 
-/* A process that "dies" here frees nothing: no leaks, where those are looked for. */
+/* A process that "dies" here frees nothing: no leaks, where those are looked
+ * for. */
 const char *__asan_default_options(void);
 const char *__asan_default_options(void)
 {
@@ -58,22 +59,22 @@ static struct world {
 	uint64_t first; /* the log before it was given up for a snapshot */
 	struct work *queue[8];
 	size_t queued;
-	bool ran; /* the first of them, but its end is not told yet */
+	bool ran;	/* the first of them, but its end is not told yet */
 	void *kept[64]; /* of killed processes, for the leak checker */
 	size_t kept_count;
 } w;
 
 /* --- what a checkpoint needs around it --- */
 
-void batches_commit(struct batches *batches)
+void applier_commit(struct applier *batches)
 {
 	(void)batches;
 	assert_int_equal(state_commit(w.s.state), RFS_ERR_OK);
 }
 
 /* raftd may forget the log up to here. */
-void consensus_tell_snapshot(struct consensus *consensus,
-			     const struct snapshot_meta *meta)
+void raftd_link_tell_snapshot(struct raftd_link *consensus,
+			      const struct snapshot_meta *meta)
 {
 	(void)consensus;
 	assert_true(meta->index <= w.last);
@@ -86,7 +87,7 @@ void storaged_fail(struct storaged *s, enum rfs_err why)
 	fail_msg("the state is given up: %s", rfs_err_text(why));
 }
 
-void reclaim_checkpoint(struct reclaim *reclaim, uint64_t index)
+void chunk_gc_checkpoint(struct chunk_gc *reclaim, uint64_t index)
 {
 	(void)reclaim;
 	(void)index;
@@ -127,7 +128,7 @@ static uint64_t draw(uint64_t below)
 	return (x ^ x >> 31) % below;
 }
 
-static void no_result(void *ctx, const struct store_result *result,
+static void no_result(void *ctx, const struct machine_result *result,
 		      uint64_t index, uint64_t term)
 {
 	(void)ctx;
@@ -188,8 +189,8 @@ static struct bytes name_of(uint32_t file, char text[16])
 {
 	int length = snprintf(text, 16, "file-%u", file);
 
-	return (struct bytes){ .data = (const uint8_t *)text,
-			       .bytes = (size_t)length };
+	return (struct bytes){.data = (const uint8_t *)text,
+			      .bytes = (size_t)length};
 }
 
 static enum rfs_err apply(uint64_t index)
@@ -197,23 +198,22 @@ static enum rfs_err apply(uint64_t index)
 	static uint8_t image[COMMAND_IMAGE_MAX_BYTES];
 	static uint8_t data[DATA_MAX];
 	const struct entry *from = &w.log[index];
-	struct store_entry entry = {
-		.index = index, .term = 1, .epoch = 1, .ts_ns = (int64_t)index
-	};
-	struct command command = { .op = COMMAND_OPEN_SESSION,
-				   .lease_ns = 60 * NS_PER_SEC,
-				   .node = 1 };
+	struct machine_entry entry = {
+		.index = index, .term = 1, .epoch = 1, .ts_ns = (int64_t)index};
+	struct command command = {.op = COMMAND_OPEN_SESSION,
+				  .lease_ns = 60 * NS_PER_SEC,
+				  .node = 1};
 	char text[16];
 
 	command.name = name_of(from->file, text);
 	if (from->version > 0) {
-		command = (struct command){ .op = COMMAND_PUT,
-					    .session = 1,
-					    .seq = index,
-					    .acked_below = index,
-					    .ino = INODE_ROOT,
-					    .name = command.name,
-					    .mode = 0644 };
+		command = (struct command){.op = COMMAND_PUT,
+					   .session = 1,
+					   .seq = index,
+					   .acked_below = index,
+					   .ino = INODE_ROOT,
+					   .name = command.name,
+					   .mode = 0644};
 		command.data.data = data;
 		command.data.bytes = content(from, data);
 		hash_bytes(data, command.data.bytes, command.sha256);
@@ -232,9 +232,8 @@ static void write_some(void)
 	for (uint64_t i = 0; i < count && w.last + 1 < LOG_MAX; i++) {
 		uint32_t file = (uint32_t)draw(FILES);
 
-		w.log[++w.last] = (struct entry){
-			.file = file, .version = (uint32_t)w.last
-		};
+		w.log[++w.last] = (struct entry){.file = file,
+						 .version = (uint32_t)w.last};
 		assert_int_equal(apply(w.last), RFS_ERR_OK);
 	}
 	assert_int_equal(state_commit(w.s.state), RFS_ERR_OK);
@@ -258,7 +257,7 @@ static bool check_file(struct kv *kv, uint64_t index)
 	if (err != RFS_ERR_OK || inode.size_bytes != bytes)
 		fail_msg("%s of entry %" PRIu64 ": %s, %" PRIu64 " bytes", text,
 			 index, rfs_err_text(err), inode.size_bytes);
-	err = packs_load(w.s.packs, STORE_CHUNK_INLINE | index << 8, got,
+	err = packs_load(w.s.packs, MACHINE_CHUNK_INLINE | index << 8, got,
 			 sizeof(got), &got_bytes);
 	if (err == RFS_ERR_OK && got_bytes == bytes &&
 	    memcmp(got, want, bytes) == 0)
@@ -272,7 +271,7 @@ static bool check_file(struct kv *kv, uint64_t index)
 
 static void check_all(void)
 {
-	uint64_t newest[FILES] = { 0 };
+	uint64_t newest[FILES] = {0};
 	bool whole = true;
 	struct kv kv;
 
@@ -312,7 +311,7 @@ static void close_disk(bool clean)
 	state_close(w.s.state, clean);
 	snapshots_close(w.s.snapshots);
 	packs_close(w.s.packs);
-	w.s = (struct storaged){ 0 };
+	w.s = (struct storaged){0};
 }
 
 /* The supervisor starts it again when the disk refuses. */
@@ -332,7 +331,8 @@ static void start(void)
 		w.first = newest->index + 1;
 	uint64_t applied = state_applied(w.s.state);
 	if (applied + 1 < w.first)
-		fail_msg("the state is at %" PRIu64 ", the log begins at %" PRIu64,
+		fail_msg("the state is at %" PRIu64
+			 ", the log begins at %" PRIu64,
 			 applied, w.first);
 	for (uint64_t i = applied + 1; i <= w.last; i++)
 		assert_int_equal(apply(i), RFS_ERR_OK);
@@ -430,7 +430,7 @@ static void step(void)
 
 static void begin_world(uint64_t seed)
 {
-	w = (struct world){ .seed = seed, .last = 1, .first = 1 };
+	w = (struct world){.seed = seed, .last = 1, .first = 1};
 	make_dir();
 	shadowdisk_begin(w.dir, seed);
 	start();
@@ -452,8 +452,8 @@ static void finish_checkpoint(void)
 		run_work();
 }
 
-static void packs_found_at_start_are_synced_before_a_snapshot_needs_them(
-	void **state)
+static void
+packs_found_at_start_are_synced_before_a_snapshot_needs_them(void **state)
 {
 	(void)state;
 	begin_world(1);
@@ -579,8 +579,8 @@ static void die(void)
 
 /* The next process finds what was about to be synced, and may believe it only
  * after a sync of its own. */
-static void a_kill_before_any_sync_is_made_up_for_by_the_next_start(
-	void **state)
+static void
+a_kill_before_any_sync_is_made_up_for_by_the_next_start(void **state)
 {
 	static unsigned int i;
 	static bool died;
@@ -698,17 +698,17 @@ static void any_sync_may_fail_while_a_snapshot_arrives_again(void **state)
 }
 
 /* A process that died before it synced them may have left directories. */
-static void a_stored_chunk_is_durable_with_all_directories_above_it(
-	void **state)
+static void
+a_stored_chunk_is_durable_with_all_directories_above_it(void **state)
 {
 	(void)state;
 	for (uint64_t seed = 0; seed < 12; seed++) {
-		uint8_t data[1000] = { 1 };
-		struct chunk_put put = { .id = 7, .data = data, .bytes = 1000 };
-		struct chunk_put *const puts[] = { &put };
+		uint8_t data[1000] = {1};
+		struct chunk_put put = {.id = 7, .data = data, .bytes = 1000};
+		struct chunk_put *const puts[] = {&put};
 		char path[96];
 
-		w = (struct world){ .seed = seed };
+		w = (struct world){.seed = seed};
 		make_dir();
 		shadowdisk_begin(w.dir, seed);
 		assert_int_equal(chunks_open(w.dir, &w.s.chunks), RFS_ERR_OK);
@@ -725,17 +725,17 @@ static void a_stored_chunk_is_durable_with_all_directories_above_it(
 		chunks_close(w.s.chunks);
 		cut_power();
 		assert_int_equal(chunks_open(w.dir, &w.s.chunks), RFS_ERR_OK);
-		assert_int_equal(chunks_read(w.s.chunks, 7, put.sha256, 0, 1000,
-					     data),
-				 RFS_ERR_OK);
+		assert_int_equal(
+			chunks_read(w.s.chunks, 7, put.sha256, 0, 1000, data),
+			RFS_ERR_OK);
 		chunks_close(w.s.chunks);
 		shadowdisk_end();
 		scratch_remove(w.dir);
 	}
 }
 
-static void nothing_acknowledged_is_lost_by_cuts_kills_and_failed_syncs(
-	void **state)
+static void
+nothing_acknowledged_is_lost_by_cuts_kills_and_failed_syncs(void **state)
 {
 	const char *one = getenv("RAFTFS_SEED");
 	const char *many = getenv("RAFTFS_SEEDS");

@@ -58,7 +58,7 @@ static void the_newest_two_are_kept(void **state)
 	char path[512];
 
 	for (int i = 0; i < 3; i++) {
-		char name[2] = { (char)('a' + i), 0 };
+		char name[2] = {(char)('a' + i), 0};
 
 		statedir_mkdir(d, name);
 		take(d, &meta[i]);
@@ -183,7 +183,7 @@ static void what_was_never_finished_is_gone_after_reopening(void **state)
 
 int main(void)
 {
-#define SNAP_TEST(name) \
+#define SNAP_TEST(name)                                                        \
 	cmocka_unit_test_setup_teardown(name, statedir_setup, statedir_teardown)
 	const struct CMUnitTest tests[] = {
 		SNAP_TEST(it_says_where_in_the_log_it_stands),
@@ -191,7 +191,8 @@ int main(void)
 		SNAP_TEST(a_damaged_one_is_passed_over_for_an_older),
 		SNAP_TEST(one_that_is_readable_again_is_used_at_the_next_start),
 		SNAP_TEST(none_sound_means_none),
-		SNAP_TEST(one_from_elsewhere_is_taken_in_only_if_it_proves_sound),
+		SNAP_TEST(
+			one_from_elsewhere_is_taken_in_only_if_it_proves_sound),
 		SNAP_TEST(what_was_never_finished_is_gone_after_reopening),
 	};
 

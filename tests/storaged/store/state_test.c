@@ -18,10 +18,10 @@
 static void a_batch_is_reported_when_it_is_published(void **state)
 {
 	struct statedir *d = *state;
-	struct command a = { .op = COMMAND_MKDIR,
-			     .ino = INODE_ROOT,
-			     .name = { (const uint8_t *)"a", 1 },
-			     .mode = 0755 };
+	struct command a = {.op = COMMAND_MKDIR,
+			    .ino = INODE_ROOT,
+			    .name = {(const uint8_t *)"a", 1},
+			    .mode = 0755};
 	struct command b = a;
 	uint32_t before = d->results;
 
@@ -69,8 +69,8 @@ static void set_format(struct lmdbkv *env, uint8_t format)
 	struct kv kv;
 
 	assert_int_equal(lmdbkv_begin_write(env, &kv), RFS_ERR_OK);
-	kv_put(&kv, (struct bytes){ (const uint8_t[]){ FORMAT_KEY }, 1 },
-	       (struct bytes){ &format, 1 });
+	kv_put(&kv, (struct bytes){(const uint8_t[]){FORMAT_KEY}, 1},
+	       (struct bytes){&format, 1});
 	assert_int_equal(lmdbkv_commit(env, &kv), RFS_ERR_OK);
 }
 
@@ -98,12 +98,13 @@ static void a_state_of_a_newer_version_is_refused_and_kept(void **state)
 
 /* Publish a directory and lose the transaction by `lose`: the same entry comes
  * again, as raftd would send it. */
-static void publish_and_lose(struct statedir *d, void (*lose)(struct statedir *))
+static void publish_and_lose(struct statedir *d,
+			     void (*lose)(struct statedir *))
 {
-	struct command a = { .op = COMMAND_MKDIR,
-			     .ino = INODE_ROOT,
-			     .name = { (const uint8_t *)"a", 1 },
-			     .mode = 0755 };
+	struct command a = {.op = COMMAND_MKDIR,
+			    .ino = INODE_ROOT,
+			    .name = {(const uint8_t *)"a", 1},
+			    .mode = 0755};
 
 	assert_int_equal(statedir_apply(d, &a), RFS_ERR_OK);
 	state_publish(d->state);
@@ -142,7 +143,7 @@ static void published_entries_can_be_applied_again_after_a_death(void **state)
 static void a_gap_in_the_log_is_refused(void **state)
 {
 	struct statedir *d = *state;
-	struct command a = { .op = COMMAND_NOOP };
+	struct command a = {.op = COMMAND_NOOP};
 
 	d->index++;
 	assert_int_equal(statedir_apply(d, &a), RFS_ERR_INVALID);
@@ -155,9 +156,10 @@ static void small_data_is_kept_in_the_packs_before_it_is_seen(void **state)
 	uint32_t bytes;
 
 	statedir_put(d, "f", "hello", 5);
-	uint64_t chunk = STORE_CHUNK_INLINE | d->index << 8;
-	assert_int_equal(packs_load(d->packs, chunk, back, sizeof(back), &bytes),
-			 RFS_ERR_OK);
+	uint64_t chunk = MACHINE_CHUNK_INLINE | d->index << 8;
+	assert_int_equal(
+		packs_load(d->packs, chunk, back, sizeof(back), &bytes),
+		RFS_ERR_OK);
 	assert_memory_equal(back, "hello", 5);
 	assert_int_equal(state_unkept_count(d->state), 0);
 	statedir_put(d, "f", "again", 5);
@@ -168,14 +170,14 @@ static void small_data_is_kept_in_the_packs_before_it_is_seen(void **state)
 static void data_that_is_not_what_its_hash_says_is_not_kept(void **state)
 {
 	struct statedir *d = *state;
-	struct command put = { .op = COMMAND_PUT,
-			       .ino = INODE_ROOT,
-			       .name = { (const uint8_t *)"f", 1 },
-			       .data = { (const uint8_t *)"hello", 5 } };
+	struct command put = {.op = COMMAND_PUT,
+			      .ino = INODE_ROOT,
+			      .name = {(const uint8_t *)"f", 1},
+			      .data = {(const uint8_t *)"hello", 5}};
 
 	assert_int_equal(statedir_do(d, &put), RFS_ERR_OK);
 	assert_int_equal(state_unkept_count(d->state), 1);
-	assert_false(packs_has(d->packs, STORE_CHUNK_INLINE | d->index << 8));
+	assert_false(packs_has(d->packs, MACHINE_CHUNK_INLINE | d->index << 8));
 }
 
 static void a_killed_process_goes_on_where_it_was(void **state)
@@ -224,8 +226,8 @@ static void after_a_power_cut_the_last_snapshot_is_the_state(void **state)
 	assert_false(statedir_has(d, "after"));
 }
 
-static void after_a_power_cut_without_a_snapshot_the_state_is_empty(
-	void **state)
+static void
+after_a_power_cut_without_a_snapshot_the_state_is_empty(void **state)
 {
 	struct statedir *d = *state;
 
@@ -363,15 +365,15 @@ static void a_replay_over_an_older_state_comes_to_the_same(void **state)
 static void one_entry_that_takes_long_reports_that_it_goes_on(void **state)
 {
 	struct statedir *d = *state;
-	struct command end = { .op = COMMAND_CLOSE_SESSION };
+	struct command end = {.op = COMMAND_CLOSE_SESSION};
 	char name[16];
 
 	for (int i = 0; i < 10000; i++) {
-		struct command create = { .op = COMMAND_CREATE,
-					  .ino = INODE_ROOT,
-					  .mode = 0644,
-					  .flags = COMMAND_PIN,
-					  .acked_below = d->seq + 1 };
+		struct command create = {.op = COMMAND_CREATE,
+					 .ino = INODE_ROOT,
+					 .mode = 0644,
+					 .flags = COMMAND_PIN,
+					 .acked_below = d->seq + 1};
 
 		snprintf(name, sizeof(name), "f%d", i);
 		create.name.data = (const uint8_t *)name;
@@ -387,7 +389,7 @@ static void one_entry_that_takes_long_reports_that_it_goes_on(void **state)
 
 int main(void)
 {
-#define STATE_TEST(name) \
+#define STATE_TEST(name)                                                       \
 	cmocka_unit_test_setup_teardown(name, statedir_setup, statedir_teardown)
 	const struct CMUnitTest tests[] = {
 		STATE_TEST(a_batch_is_reported_when_it_is_published),

@@ -20,7 +20,7 @@ static int seconds_until_over(struct grace *grace, int64_t *raw_ns)
 
 static void a_new_leader_gives_clients_time(void **state)
 {
-	struct grace grace = { 0 };
+	struct grace grace = {0};
 	int64_t raw_ns = 500 * NS_PER_SEC;
 
 	(void)state;
@@ -34,7 +34,7 @@ static void a_new_leader_gives_clients_time(void **state)
 
 static void a_leader_that_was_stopped_gives_clients_time_again(void **state)
 {
-	struct grace grace = { 0 };
+	struct grace grace = {0};
 	int64_t raw_ns = 500 * NS_PER_SEC;
 
 	(void)state;

@@ -149,16 +149,16 @@ static void nodes_that_do_not_run_are_found_and_silent(void **state)
 {
 	struct scene *s = *state;
 	struct cli cli = {.where = s->dir};
-	struct ask_nodes *nodes = calloc(1, sizeof(*nodes));
+	struct collect_nodes *nodes = calloc(1, sizeof(*nodes));
 
 	assert_int_equal(cluster_files_make(s->dir, 3, 7200), CLI_OK);
 	assert_int_equal(ask_find(&cli, nodes), CLI_OK);
 	assert_int_equal(nodes->count, 3);
-	assert_string_equal(ask_name(&nodes->node[1]), "n2");
+	assert_string_equal(collect_name(&nodes->node[1]), "n2");
 	/* Nobody runs. */
-	assert_false(ask_all(nodes));
+	assert_false(collect_all(nodes));
 	assert_int_equal(nodes->node[0].supervisor_err, RFS_ERR_CLOSED);
-	ask_nodes_free(nodes);
+	collect_nodes_free(nodes);
 	free(nodes);
 }
 
@@ -260,8 +260,8 @@ static void a_moved_cluster_keeps_what_people_edited(void **state)
 	run("sed -i -e 's|^data_dir = .*|data_dir = \"/big disk/n1\" # mine|' "
 	    "-e '$a raft { lease = 70ms }' %s/n1/raftfs.conf",
 	    s->dir);
-	run("sed 's|%s/|%s/|' %s/n1/raftfs.conf >%s.expected",
-	    s->dir, moved, s->dir, s->dir);
+	run("sed 's|%s/|%s/|' %s/n1/raftfs.conf >%s.expected", s->dir, moved,
+	    s->dir, s->dir);
 	run("chmod 640 %s/n1/raftfs.conf && mv %s %s", s->dir, s->dir, moved);
 	assert_int_equal(cluster_files_load(moved, s->configs, &s->count),
 			 CLI_OK);

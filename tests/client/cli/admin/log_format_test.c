@@ -11,23 +11,23 @@
 
 static struct bytes text_of(const char *text)
 {
-	return (struct bytes){ (const uint8_t *)text, strlen(text) };
+	return (struct bytes){(const uint8_t *)text, strlen(text)};
 }
 
 static void assert_words(struct command command, const char *expected)
 {
-	char text[LOG_WORDS_BYTES];
+	char text[LOG_FORMAT_BYTES];
 
 	assert_string_equal(log_words(&command, text), expected);
 }
 
 static void names_say_where_they_are(void **state)
 {
-	struct command c = { .ino = 7,
-			     .name = text_of("a b"),
-			     .mode = 0640,
-			     .uid = 1000,
-			     .gid = 100 };
+	struct command c = {.ino = 7,
+			    .name = text_of("a b"),
+			    .mode = 0640,
+			    .uid = 1000,
+			    .gid = 100};
 
 	(void)state;
 	c.op = COMMAND_CREATE;
@@ -54,9 +54,9 @@ static void names_say_where_they_are(void **state)
 
 static void odd_bytes_of_a_name_are_escaped(void **state)
 {
-	const struct command c = { .op = COMMAND_RMDIR,
-				   .ino = 1,
-				   .name = text_of("\"\\\n\xc3\xa9") };
+	const struct command c = {.op = COMMAND_RMDIR,
+				  .ino = 1,
+				  .name = text_of("\"\\\n\xc3\xa9")};
 
 	(void)state;
 	assert_words(c, "rmdir \"\\\"\\\\\\x0a\\xc3\\xa9\" in 1");
@@ -64,73 +64,70 @@ static void odd_bytes_of_a_name_are_escaped(void **state)
 
 static void the_longest_names_fit(void **state)
 {
-	char odd[255], text[LOG_WORDS_BYTES];
-	struct command c = { .op = COMMAND_RENAME, .ino = UINT64_MAX };
+	char odd[255], text[LOG_FORMAT_BYTES];
+	struct command c = {.op = COMMAND_RENAME, .ino = UINT64_MAX};
 
 	(void)state;
 	memset(odd, 1, sizeof(odd));
-	c.name = c.target_name = (struct bytes){ (uint8_t *)odd, sizeof(odd) };
+	c.name = c.target_name = (struct bytes){(uint8_t *)odd, sizeof(odd)};
 	c.target = UINT64_MAX;
 	assert_true(strlen(log_words(&c, text)) > 8 * sizeof(odd));
 }
 
 static void changes_say_how_much_and_where(void **state)
 {
-	struct command c = { .op = COMMAND_WRITE,
-			     .ino = 5,
-			     .offset = 4096,
-			     .data = text_of("abc") };
+	struct command c = {.op = COMMAND_WRITE,
+			    .ino = 5,
+			    .offset = 4096,
+			    .data = text_of("abc")};
 
 	(void)state;
 	assert_words(c, "write 5: 3 bytes at 4096");
 	c.flags = COMMAND_APPEND;
 	assert_words(c, "write 5: 3 bytes at the end");
-	c = (struct command){ .op = COMMAND_SETATTR,
-			      .ino = 5,
-			      .set_mask = COMMAND_SET_SIZE | COMMAND_SET_MODE |
-					  COMMAND_SET_MTIME_NOW,
-			      .mode = 0600,
-			      .size_bytes = 10 };
+	c = (struct command){.op = COMMAND_SETATTR,
+			     .ino = 5,
+			     .set_mask = COMMAND_SET_SIZE | COMMAND_SET_MODE |
+					 COMMAND_SET_MTIME_NOW,
+			     .mode = 0600,
+			     .size_bytes = 10};
 	assert_words(c, "setattr 5: mode 0600 size 10 mtime");
-	c = (struct command){ .op = COMMAND_FALLOCATE,
-			      .ino = 5,
-			      .offset = 1,
-			      .length = 2,
-			      .flags = COMMAND_PUNCH };
+	c = (struct command){.op = COMMAND_FALLOCATE,
+			     .ino = 5,
+			     .offset = 1,
+			     .length = 2,
+			     .flags = COMMAND_PUNCH};
 	assert_words(c, "punch 5: 2 bytes at 1");
-	c = (struct command){ .op = COMMAND_SETXATTR,
-			      .ino = 5,
-			      .name = text_of("user.x"),
-			      .data = text_of("v") };
+	c = (struct command){.op = COMMAND_SETXATTR,
+			     .ino = 5,
+			     .name = text_of("user.x"),
+			     .data = text_of("v")};
 	assert_words(c, "setxattr \"user.x\" of 5, 1 bytes");
 }
 
 static void sessions_and_grants_have_words_too(void **state)
 {
 	(void)state;
-	assert_words((struct command){ .op = COMMAND_OPEN_SESSION,
-				       .name = text_of("uid 0"),
-				       .node = 2,
-				       .lease_ns = 60000000000 },
+	assert_words((struct command){.op = COMMAND_OPEN_SESSION,
+				      .name = text_of("uid 0"),
+				      .node = 2,
+				      .lease_ns = 60000000000},
 		     "open-session \"uid 0\" on node 2, lease 60.00 s");
-	assert_words((struct command){ .op = COMMAND_GRANT,
-				       .length = 64,
-				       .node = 3 },
-		     "grant 64 chunk ids to node 3");
-	assert_words((struct command){ .op = COMMAND_OPEN_KEEPER,
-				       .name = text_of("uid 0"),
-				       .node = 2,
-				       .lease_ns = 60000000000 },
+	assert_words(
+		(struct command){.op = COMMAND_GRANT, .length = 64, .node = 3},
+		"grant 64 chunk ids to node 3");
+	assert_words((struct command){.op = COMMAND_OPEN_KEEPER,
+				      .name = text_of("uid 0"),
+				      .node = 2,
+				      .lease_ns = 60000000000},
 		     "open-keeper \"uid 0\" on node 2, lease 60.00 s");
-	assert_words((struct command){ .op = COMMAND_SETTLE,
-				       .target = 1234 },
+	assert_words((struct command){.op = COMMAND_SETTLE, .target = 1234},
 		     "settle orphans up to entry 1234");
-	assert_words((struct command){ .op = COMMAND_EXPIRE_SESSIONS },
+	assert_words((struct command){.op = COMMAND_EXPIRE_SESSIONS},
 		     "expire-sessions");
-	assert_words((struct command){ .op = COMMAND_EXPIRE_GRANT,
-				       .target = 65 },
+	assert_words((struct command){.op = COMMAND_EXPIRE_GRANT, .target = 65},
 		     "expire-grant 65");
-	assert_words((struct command){ .op = COMMAND_RELEASE, .ino = 4 },
+	assert_words((struct command){.op = COMMAND_RELEASE, .ino = 4},
 		     "release 4");
 }
 

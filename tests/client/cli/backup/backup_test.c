@@ -65,7 +65,8 @@ static void put_files(struct tar_out *tar, FILE *manifest)
 static bool write_backup(bool finish)
 {
 	const struct manifest_entry root = {
-		.path = (char *)".", .attr = {.ino = 1, .mode = S_IFDIR | 0755}};
+		.path = (char *)".",
+		.attr = {.ino = 1, .mode = S_IFDIR | 0755}};
 	struct backup_out *out = backup_out_new(path);
 	struct tar_out *tar = out != NULL ? tar_out_new(out) : NULL;
 	char *text;

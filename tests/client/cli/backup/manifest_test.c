@@ -47,7 +47,8 @@ static void every_attribute_and_any_byte_of_a_name_comes_back(void **state)
 	uint8_t value[] = {0, '=', '\\', ' ', '\n', 0xff};
 	struct manifest_xattr xattr = {"user.a=b c", value, sizeof(value)};
 	struct manifest_entry entries[] = {
-		{.path = (char *)".", .attr = {.ino = 1, .mode = S_IFDIR | 0755}},
+		{.path = (char *)".",
+		 .attr = {.ino = 1, .mode = S_IFDIR | 0755}},
 		{.path = every_byte,
 		 .attr = {.ino = 2,
 			  .mode = S_IFREG | 06750,
@@ -111,14 +112,15 @@ static void every_attribute_and_any_byte_of_a_name_comes_back(void **state)
 
 static void a_name_that_leaves_its_directory_is_refused(void **state)
 {
-	static const char *const names[] = {
-		"..", "../x", "a/../b", "/etc/passwd", "a//b", "a/", "a/./b", ""};
+	static const char *const names[] = {"..",	   "../x", "a/../b",
+					    "/etc/passwd", "a//b", "a/",
+					    "a/./b",	   ""};
 	struct manifest manifest;
 
 	(void)state;
-	assert_int_equal(parse(HEAD ROOT "a type=fifo inode=2 mode=0600\n",
-			       &manifest),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		parse(HEAD ROOT "a type=fifo inode=2 mode=0600\n", &manifest),
+		RFS_ERR_OK);
 	manifest_free(&manifest);
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		char text[256];

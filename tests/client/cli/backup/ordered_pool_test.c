@@ -15,7 +15,7 @@
 #define ROOM 7
 
 struct scene {
-	struct inorder *queue;
+	struct ordered_pool *queue;
 	atomic_int held; /* jobs that were given and not yet taken */
 	atomic_int held_max;
 	atomic_int ran;
@@ -40,7 +40,7 @@ static void *give_all(void *ctx)
 		int *job = malloc(sizeof(*job));
 
 		*job = i;
-		if (!inorder_give(scene->queue, job)) {
+		if (!ordered_pool_give(scene->queue, job)) {
 			free(job);
 			break;
 		}
@@ -49,7 +49,7 @@ static void *give_all(void *ctx)
 		if (held > scene->held_max)
 			scene->held_max = held;
 	}
-	inorder_end(scene->queue);
+	ordered_pool_end(scene->queue);
 	return NULL;
 }
 
@@ -61,16 +61,16 @@ static void jobs_are_taken_in_the_order_they_were_given(void **state)
 	int *job;
 
 	(void)state;
-	scene.queue = inorder_new(4, ROOM, run, &scene);
+	scene.queue = ordered_pool_new(4, ROOM, run, &scene);
 	assert_non_null(scene.queue);
 	assert_int_equal(pthread_create(&giver, NULL, give_all, &scene), 0);
-	while ((job = inorder_take(scene.queue)) != NULL) {
+	while ((job = ordered_pool_take(scene.queue)) != NULL) {
 		scene.held--;
 		assert_int_equal(*job, expected++);
 		free(job);
 	}
 	pthread_join(giver, NULL);
-	inorder_free(scene.queue);
+	ordered_pool_free(scene.queue);
 	assert_int_equal(expected, JOBS);
 	assert_int_equal(scene.ran, JOBS);
 	/* One more may be counted between giving and counting. */
@@ -85,17 +85,17 @@ static void a_giver_is_turned_away_after_a_stop(void **state)
 	int *job;
 
 	(void)state;
-	scene.queue = inorder_new(2, ROOM, run, &scene);
+	scene.queue = ordered_pool_new(2, ROOM, run, &scene);
 	assert_non_null(scene.queue);
 	assert_int_equal(pthread_create(&giver, NULL, give_all, &scene), 0);
-	free(inorder_take(scene.queue));
-	inorder_stop(scene.queue);
-	while ((job = inorder_take(scene.queue)) != NULL) {
+	free(ordered_pool_take(scene.queue));
+	ordered_pool_stop(scene.queue);
+	while ((job = ordered_pool_take(scene.queue)) != NULL) {
 		taken++;
 		free(job);
 	}
 	pthread_join(giver, NULL);
-	inorder_free(scene.queue);
+	ordered_pool_free(scene.queue);
 	assert_in_range(taken, 0, JOBS - 2);
 }
 

@@ -40,7 +40,7 @@ static enum rfs_err store_at(const char *path, struct place *to)
 	struct handle_ops ops = *source.dir.ops;
 	_Atomic uint64_t done = 0;
 	struct handle from;
-	struct store_order order = {
+	struct put_file_order order = {
 		.from = &from,
 		.dir = &to->dir,
 		.name = to->name,
@@ -209,7 +209,7 @@ static void set_id_bits_stay_only_with_their_owner(void **state)
 						 .uid = rows[i].uid,
 						 .gid = rows[i].gid};
 
-		assert_int_equal(store_mode(&from, &copy), rows[i].expected);
+		assert_int_equal(put_file_mode(&from, &copy), rows[i].expected);
 	}
 }
 

@@ -12,7 +12,7 @@
 
 /* Three nodes as they answer when all is well; n2 leads term 4. */
 struct scene {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	DistributedFs__ControlReply supervisor[3], timesync[3], raft[3],
 		storage[3];
 	DistributedFs__SupervisorStatus supervisors[3];
@@ -30,7 +30,7 @@ static const char *const daemons[] = {"timesyncd", "raftd", "storaged"};
 
 static void draw_node(struct scene *s, size_t i)
 {
-	struct ask_node *node = &s->nodes.node[i];
+	struct collect_node *node = &s->nodes.node[i];
 
 	strcpy(node->name, names[i]);
 	distributed_fs__control_reply__init(&s->supervisor[i]);
@@ -88,7 +88,7 @@ static void draw(struct scene *s)
 
 static void remove_node(struct scene *s, size_t i, enum rfs_err err)
 {
-	struct ask_node *node = &s->nodes.node[i];
+	struct collect_node *node = &s->nodes.node[i];
 
 	node->supervisor = NULL;
 	node->timesync = NULL;
@@ -104,7 +104,7 @@ static void a_healthy_cluster_takes_one_line(void **state)
 	struct scene s;
 
 	draw(&s);
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_OK);
 	assert_int_equal(verdict.fault_count, 0);
 	assert_string_equal(verdict.line,
@@ -121,7 +121,7 @@ static void a_dead_node_is_named_with_the_command_that_helps(void **state)
 
 	draw(&s);
 	remove_node(&s, 2, RFS_ERR_CLOSED);
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_FAILED);
 	assert_int_equal(verdict.fault_count, 1);
 	assert_string_equal(verdict.faults[0].fault, "n3: does not run");
@@ -146,7 +146,7 @@ static void who_was_removed_is_not_missed(void **state)
 		s.peer[i][0].name = (char *)names[1 - i];
 	}
 	remove_node(&s, 2, RFS_ERR_CLOSED);
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_OK);
 	assert_non_null(strstr(verdict.line, "healthy: 2 of 2 nodes"));
 }
@@ -166,12 +166,12 @@ static void a_learner_is_no_voter(void **state)
 			s.peer[i][p].learner =
 				strcmp(s.peer[i][p].name, "n3") == 0;
 	}
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_OK);
 	assert_non_null(strstr(verdict.line, "healthy: 2 of 2 nodes"));
 	/* One of two voters is no majority, whatever the learner does. */
 	remove_node(&s, 1, RFS_ERR_CLOSED);
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
 }
 
@@ -187,14 +187,14 @@ static void a_node_that_is_out_says_so_and_nothing_else(void **state)
 	s.rafts[0].standing_why = (char *)"removed from the cluster "
 					  "(membership entry 14)";
 	s.peer[0][0].connected = s.peer[0][1].connected = false;
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_FAILED);
 	assert_int_equal(verdict.fault_count, 1);
 	assert_string_equal(verdict.line, "removed: n1: removed from the "
 					  "cluster (membership entry 14)");
 	s.rafts[0].standing = (char *)"joiner";
 	s.rafts[0].standing_why = (char *)"waits to be added";
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_string_equal(verdict.faults[0].next,
 			    "on a member: raftfs members add n1 --config FILE");
 }
@@ -209,7 +209,7 @@ static void a_node_that_lost_its_log_is_not_counted(void **state)
 	s.rafts[2].founding = (char *)"lost";
 	s.rafts[2].standing_why = (char *)"n3 was a voter and has lost its log";
 	s.rafts[2].leader = 0;
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_FAILED);
 	assert_non_null(strstr(verdict.line, "degraded: 2 of 3 nodes"));
 	assert_int_equal(verdict.fault_count, 1);
@@ -219,7 +219,7 @@ static void a_node_that_lost_its_log_is_not_counted(void **state)
 	/* Asked alone, it knows nothing of the others. */
 	s.nodes.node[0] = s.nodes.node[2];
 	s.nodes.count = 1;
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_FAILED);
 	assert_non_null(strstr(verdict.line, "shut out: n3 was a voter"));
 }
@@ -238,7 +238,7 @@ static void founders_that_wait_are_told_once(void **state)
 		s.rafts[i].leader = 0;
 		s.rafts[i].role = (char *)"follower";
 	}
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
 	assert_int_equal(verdict.fault_count, 3);
 	assert_non_null(strstr(verdict.faults[1].fault, "waits for n3"));
@@ -253,7 +253,7 @@ static void a_silent_node_is_told_from_a_dead_one(void **state)
 
 	draw(&s);
 	remove_node(&s, 2, RFS_ERR_TIMEDOUT);
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_string_equal(verdict.faults[0].next,
 			    "raftfs cluster resume n3 --dir run");
 }
@@ -267,14 +267,14 @@ static void a_log_with_holes_is_told_with_what_helps(void **state)
 	draw(&s);
 	s.rafts[2].lost_from = 7;
 	s.rafts[2].lost_to = 1200;
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.fault_count, 1);
 	assert_string_equal(verdict.faults[0].fault,
 			    "n3: the disk lost log entries 7 to 1200");
 	assert_string_equal(verdict.faults[0].next,
 			    "the leader is sending them");
 	s.rafts[2].leader = 0;
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_string_equal(verdict.faults[0].next,
 			    "bring a node back that has them");
 }
@@ -289,7 +289,7 @@ static void a_minority_is_no_quorum_whatever_it_says(void **state)
 	draw(&s);
 	remove_node(&s, 1, RFS_ERR_CLOSED);
 	remove_node(&s, 2, RFS_ERR_CLOSED);
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
 	assert_string_equal(verdict.line, "no quorum: 1 of 3 nodes, no leader");
 	assert_non_null(strstr(verdict.faults[0].next, "until 2 run"));
@@ -304,7 +304,7 @@ static void a_clock_in_holdover_names_the_likely_cause(void **state)
 	draw(&s);
 	remove_node(&s, 2, RFS_ERR_CLOSED);
 	s.clocks[0].quality = (char *)"HOLDOVER";
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.faults[1].code, FAULT_CLOCK_HOLDOVER);
 	assert_non_null(
 		strstr(verdict.faults[1].next, "NODE_DOWN of n3 first"));
@@ -346,7 +346,7 @@ static void every_node_names_the_clock_that_drifts(void **state)
 			if (i == asked || asked == 3)
 				draw_drifts(&s, i, seen_ppm[i][0],
 					    seen_ppm[i][1]);
-		judge(&s.nodes, "", &verdict);
+		health_check(&s.nodes, "", &verdict);
 		assert_int_equal(verdict.exit, CLI_FAILED);
 		assert_int_equal(verdict.fault_count, 1);
 		assert_int_equal(verdict.faults[0].code, FAULT_CLOCK_DRIFT);
@@ -365,13 +365,13 @@ static void a_drift_against_a_reference_is_the_nodes_own(void **state)
 	draw_drifts(&s, 0, 0, 150);
 	s.clocks[0].peers[1]->name = (char *)"192.0.2.1";
 	s.clocks[0].peers[1]->time_port = 0;
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, 1);
 	assert_non_null(strstr(verdict.faults[0].fault,
 			       "n1: its clock runs 150.0 ppm slower than that "
 			       "of 192.0.2.1"));
 	s.clocks[0].peers[1]->reach = 0;
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, 0);
 }
 
@@ -387,7 +387,7 @@ static void an_election_is_no_quorum_for_now(void **state)
 		s.rafts[i].leader_name = (char *)"";
 		s.rafts[i].role = (char *)"candidate";
 	}
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
 	assert_non_null(strstr(verdict.faults[0].next, "election"));
 }
@@ -403,7 +403,7 @@ static void a_held_child_a_bad_clock_and_a_full_disk_are_faults(void **state)
 	s.child[0][2].last_exit = (char *)"signal 6";
 	s.clocks[1].quality = (char *)"UNSYNCED";
 	s.rafts[2].disk_full = true;
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_FAILED);
 	assert_int_equal(verdict.fault_count, 3);
 	assert_non_null(strstr(verdict.faults[0].fault, "storaged is held"));
@@ -428,7 +428,7 @@ static void a_held_grpc_face_is_told_and_harms_nobody(void **state)
 	children[3] = &grpc;
 	s.supervisors[0].children = children;
 	s.supervisors[0].n_children = 4;
-	judge(&s.nodes, "-d run", &verdict);
+	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_OK);
 	assert_int_equal(strncmp(verdict.line, "healthy", 7), 0);
 	assert_int_equal(verdict.fault_count, 1);
@@ -451,20 +451,20 @@ static void one_node_tells_what_the_others_report(void **state)
 	struct scene s;
 
 	draw_reported(&s);
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_OK);
 	assert_non_null(strstr(verdict.line, "3 of 3 nodes, leader n2"));
 	s.child[2][2].state = (char *)"held";
 	s.nodes.node[2].storage = NULL;
 	s.nodes.node[2].storage_err = RFS_ERR_CLOSED;
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_FAILED);
 	assert_int_equal(verdict.fault_count, 1);
 	assert_non_null(strstr(verdict.faults[0].fault, "n3: storaged"));
 	/* It runs, but does not answer. */
 	s.child[2][2].state = (char *)"ready";
 	s.nodes.node[2].storage_err = RFS_ERR_TIMEDOUT;
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, 1);
 	assert_string_equal(verdict.faults[0].fault,
 			    "n3: storaged runs but does not answer");
@@ -478,7 +478,7 @@ static void a_quorum_is_known_while_the_raftd_here_is_down(void **state)
 
 	draw_reported(&s);
 	s.nodes.node[0].raft = NULL;
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_FAILED);
 	assert_non_null(strstr(verdict.line, "2 of 3 nodes, leader n2"));
 	assert_string_equal(verdict.faults[0].fault,
@@ -501,14 +501,14 @@ static void a_port_that_is_blocked_is_named(void **state)
 	s.stores[0].n_links = 1;
 	s.nodes.node[2].storage = NULL;
 	s.nodes.node[2].storage_err = RFS_ERR_CLOSED;
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, 1);
 	assert_string_equal(verdict.faults[0].fault,
 			    "n1: no connection to storaged of n3 (10.0.0.3 "
 			    "port 7102)");
 	/* Dropped packets: the report fails before TCP gives up. */
 	link.out = true;
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, 1);
 	assert_int_equal(verdict.faults[0].code, FAULT_LINK_DOWN);
 }
@@ -523,7 +523,7 @@ static void a_node_that_no_daemon_reaches_is_one_fault(void **state)
 	remove_node(&s, 2, RFS_ERR_CLOSED);
 	s.nodes.node[2].raft_err = s.nodes.node[2].storage_err = RFS_ERR_CLOSED;
 	s.peer[0][1].connected = false;
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_FAILED);
 	assert_non_null(strstr(verdict.line, "2 of 3 nodes"));
 	assert_int_equal(verdict.fault_count, 1);
@@ -542,7 +542,7 @@ static void a_node_shut_out_elsewhere_is_not_counted(void **state)
 	s.nodes.node[2].raft_err = RFS_ERR_CLOSED;
 	s.peer[0][1].connected = false;
 	s.peer[0][1].refused = (char *)"n3 has lost its log";
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_non_null(strstr(verdict.line, "degraded: 2 of 3 nodes"));
 	assert_int_equal(verdict.fault_count, 1);
 	assert_string_equal(verdict.faults[0].fault,
@@ -559,12 +559,12 @@ static void one_node_speaks_for_its_peers(void **state)
 	draw(&s);
 	s.nodes.count = 1;
 	s.nodes.cluster_size = 0; /* only its socket is known */
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_OK);
 	assert_non_null(strstr(verdict.line, "3 of 3 nodes, leader n2"));
 	s.peer[0][1].connected = false;
 	s.peer[0][1].refused = (char *)"wrong key";
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_FAILED);
 	assert_string_equal(verdict.faults[0].fault,
 			    "n1: no connection to n3: wrong key");
@@ -581,7 +581,7 @@ static void the_highest_term_names_the_leader(void **state)
 	s.rafts[0].term = s.rafts[2].term = 5;
 	s.rafts[0].leader_name = s.rafts[2].leader_name = (char *)"n3";
 	s.rafts[2].role = (char *)"leader";
-	assert_ptr_equal(judge_leader(&s.nodes, &name), &s.rafts[2]);
+	assert_ptr_equal(health_leader(&s.nodes, &name), &s.rafts[2]);
 	assert_string_equal(name, "n3");
 }
 
@@ -602,7 +602,7 @@ static void more_faults_than_fit_are_counted(void **state)
 	s.clocks[0].quality = (char *)"UNSYNCED";
 	s.clocks[1].quality = (char *)"UNSYNCED";
 	s.clocks[2].quality = (char *)"UNSYNCED";
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, JUDGE_FAULTS_MAX);
 	assert_int_equal(verdict.faults_dropped, 4);
 }
@@ -616,11 +616,11 @@ static void an_upgrade_under_way_is_told_and_is_no_fault(void **state)
 	draw(&s);
 	for (size_t i = 0; i < 3; i++)
 		s.rafts[i].release = (char *)"0.4.0";
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_non_null(strstr(verdict.line, ", version 0.4.0"));
 	assert_string_equal(verdict.versions, "");
 	s.rafts[1].release = (char *)"";
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_OK);
 	assert_null(strstr(verdict.line, "version"));
 	assert_string_equal(verdict.versions, "0.4.0 on n1 n3, earlier on n2");
@@ -637,7 +637,7 @@ static void one_node_knows_the_versions_of_those_it_hears(void **state)
 	s.rafts[0].release = (char *)"0.4.0";
 	s.peer[0][0].release = (char *)"0.3.1";
 	s.peer[0][1].connected = false;
-	judge(&s.nodes, "", &verdict);
+	health_check(&s.nodes, "", &verdict);
 	assert_string_equal(verdict.versions, "0.4.0 on n1, 0.3.1 on n2");
 }
 
@@ -645,7 +645,7 @@ static void expect_none(const struct scene *s)
 {
 	struct judge_verdict verdict;
 
-	judge(&s->nodes, "", &verdict);
+	health_check(&s->nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, 0);
 }
 
@@ -654,7 +654,7 @@ static void expect_only(const struct scene *s, enum fault_code code,
 {
 	struct judge_verdict verdict;
 
-	judge(&s->nodes, "", &verdict);
+	health_check(&s->nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, 1);
 	assert_int_equal(verdict.faults[0].code, code);
 	assert_string_equal(verdict.faults[0].node, node);

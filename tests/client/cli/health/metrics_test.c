@@ -105,7 +105,7 @@ static void rows_of_one_name_lie_together_and_differ(void **state)
 /* One node whose raftd and one peer of its clock answered. */
 static char *text_of_scene(void)
 {
-	static struct ask_nodes nodes;
+	static struct collect_nodes nodes;
 	DistributedFs__ControlReply raft = DISTRIBUTED_FS__CONTROL_REPLY__INIT;
 	DistributedFs__ControlReply time = DISTRIBUTED_FS__CONTROL_REPLY__INIT;
 	DistributedFs__RaftStatus status = DISTRIBUTED_FS__RAFT_STATUS__INIT;

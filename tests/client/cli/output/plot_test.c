@@ -12,14 +12,12 @@
 
 #include "client/cli/output/plot.h"
 
-static const double ago_s[] = { 40, 30, 20, 10, 0 };
+static const double ago_s[] = {40, 30, 20, 10, 0};
 
 static struct plot_curve curve_of(double *values, const char *title)
 {
-	struct plot_curve curve = { .unit = "us",
-				    .count = 5,
-				    .ago_s = ago_s,
-				    .value = values };
+	struct plot_curve curve = {
+		.unit = "us", .count = 5, .ago_s = ago_s, .value = values};
 
 	snprintf(curve.title, sizeof(curve.title), "%s", title);
 	return curve;
@@ -53,20 +51,19 @@ static size_t count_of(const char *text, const char *what)
 static void a_trend_is_taken_off_and_the_rest_left(void **state)
 {
 	(void)state;
-	double values[] = { 1000 + 40 * 7.5, 1000 + 30 * 7.5, NAN,
-			    1000 + 10 * 7.5, 1000 };
+	double values[] = {1000 + 40 * 7.5, 1000 + 30 * 7.5, NAN,
+			   1000 + 10 * 7.5, 1000};
 	struct plot_curve curve = curve_of(values, "t");
 
 	plot_detrend(&curve);
 	for (size_t i = 0; i < 5; i++)
-		assert_true(i == 2 ? isnan(values[i]) :
-				     fabs(values[i]) < 1e-6);
+		assert_true(i == 2 ? isnan(values[i]) : fabs(values[i]) < 1e-6);
 }
 
 static void the_ends_of_the_scale_are_those_of_the_curve(void **state)
 {
 	(void)state;
-	double values[] = { -5, 0, 1, 2, 15 };
+	double values[] = {-5, 0, 1, 2, 15};
 	struct plot_curve curve = curve_of(values, "offset");
 	char *text = drawn(&curve, false);
 
@@ -80,7 +77,7 @@ static void the_ends_of_the_scale_are_those_of_the_curve(void **state)
 static void a_gap_ends_the_line(void **state)
 {
 	(void)state;
-	double values[] = { 1, 2, NAN, 2, 1 };
+	double values[] = {1, 2, NAN, 2, 1};
 	struct plot_curve curve = curve_of(values, "a <b> & c");
 	char *text = drawn(&curve, true);
 
@@ -94,7 +91,7 @@ static void a_gap_ends_the_line(void **state)
 static void nothing_to_show_is_said(void **state)
 {
 	(void)state;
-	double values[] = { NAN, NAN, NAN, NAN, NAN };
+	double values[] = {NAN, NAN, NAN, NAN, NAN};
 	struct plot_curve curve = curve_of(values, "offset");
 	char *text = drawn(&curve, false);
 
@@ -109,7 +106,7 @@ static void nothing_to_show_is_said(void **state)
 static void a_level_curve_is_drawn_too(void **state)
 {
 	(void)state;
-	double values[] = { 3, 3, 3, 3, 3 };
+	double values[] = {3, 3, 3, 3, 3};
 	struct plot_curve curve = curve_of(values, "offset");
 	char *text = drawn(&curve, false);
 

@@ -13,7 +13,7 @@
 
 /* The answer of one storaged with one client. */
 struct answer {
-	struct ask_nodes nodes;
+	struct collect_nodes nodes;
 	DistributedFs__ControlReply reply;
 	DistributedFs__StorageStatus status;
 	DistributedFs__Activity activity;

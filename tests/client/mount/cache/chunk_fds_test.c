@@ -136,62 +136,62 @@ static void a_senseless_message_lends_nothing(void **state)
 
 static void a_loan_is_found_for_what_it_holds(void **state)
 {
-	struct loans *loans = calloc(1, sizeof(*loans));
+	struct chunk_fds *loans = calloc(1, sizeof(*loans));
 	struct window_answer answer = {.version = 5,
 				       .file_bytes = START + 9000};
 	int fd;
 
 	(void)state;
-	loans_init(loans);
+	chunk_fds_init(loans);
 	answer.lent = lend(&fd);
-	loans_end(loans, loans_add(loans, 3, START, &answer));
-	assert_null(loans_find(loans, 4, START, 10));
-	assert_null(loans_find(loans, 3, START - 1, 10));
-	struct loan *loan = loans_find(loans, 3, START + 10, 100000);
+	chunk_fds_end(loans, chunk_fds_add(loans, 3, START, &answer));
+	assert_null(chunk_fds_find(loans, 4, START, 10));
+	assert_null(chunk_fds_find(loans, 3, START - 1, 10));
+	struct loan *loan = chunk_fds_find(loans, 3, START + 10, 100000);
 
 	assert_non_null(loan);
 	/* The file ends before what was asked for does. */
 	assert_int_equal(loan_bytes(loan, START + 10, 100000), 8990);
 	assert_int_equal(loan->version, 5);
-	loans_end(loans, loan);
-	loans_fini(loans);
+	chunk_fds_end(loans, loan);
+	chunk_fds_fini(loans);
 	free(loans);
 }
 
 static void a_loan_in_use_outlives_its_place(void **state)
 {
-	struct loans *loans = calloc(1, sizeof(*loans));
+	struct chunk_fds *loans = calloc(1, sizeof(*loans));
 	struct window_answer answer = {.version = 5,
 				       .file_bytes = START + 90000};
 	int fd;
 
 	(void)state;
-	loans_init(loans);
+	chunk_fds_init(loans);
 	answer.lent = lend(&fd);
-	struct loan *old = loans_add(loans, 3, START, &answer);
+	struct loan *old = chunk_fds_add(loans, 3, START, &answer);
 
 	/* The chunk does not hold the rest of the file. */
-	assert_null(loans_find(loans, 3, START + 8990, 11));
+	assert_null(chunk_fds_find(loans, 3, START + 8990, 11));
 	answer.lent = lend(&fd);
 	answer.version = 6;
-	loans_end(loans, loans_add(loans, 3, START, &answer));
+	chunk_fds_end(loans, chunk_fds_add(loans, 3, START, &answer));
 	expect(old->lent, 0, 100);
-	loans_end(loans, old);
-	loans_fini(loans);
+	chunk_fds_end(loans, old);
+	chunk_fds_fini(loans);
 	free(loans);
 }
 
 static void what_nobody_reads_is_given_back(void **state)
 {
-	struct loans *loans = calloc(1, sizeof(*loans));
+	struct chunk_fds *loans = calloc(1, sizeof(*loans));
 	struct window_answer answer = {.file_bytes = START + 9000};
 	struct loan *loan;
 	int fd;
 
 	(void)state;
-	loans_init(loans);
+	chunk_fds_init(loans);
 	answer.lent = lend(&fd);
-	loans_end(loans, loans_add(loans, 3, START, &answer));
+	chunk_fds_end(loans, chunk_fds_add(loans, 3, START, &answer));
 	for (;;) {
 		pthread_mutex_lock(&loans->lock);
 		const size_t count = loans->count;
@@ -201,9 +201,9 @@ static void what_nobody_reads_is_given_back(void **state)
 			break;
 		usleep(10000);
 	}
-	loan = loans_find(loans, 3, START, 1);
+	loan = chunk_fds_find(loans, 3, START, 1);
 	assert_null(loan);
-	loans_fini(loans);
+	chunk_fds_fini(loans);
 	free(loans);
 }
 

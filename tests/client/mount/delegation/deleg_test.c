@@ -27,7 +27,7 @@ struct scene {
 	struct cache cache;
 	struct files files;
 	struct inodes inodes;
-	struct hold hold;
+	struct deleg_state hold;
 	/* The node. */
 	DistributedFs__FileAttr attr;
 	_Atomic uint32_t batch_err; /* BUSY: it never gets through */
@@ -111,10 +111,10 @@ static enum rfs_err make_dir(struct scene *scene, const char *name)
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	if (holding_change(&scene->hold, &command, &attr, &err))
+	if (deleg_change(&scene->hold, &command, &attr, &err))
 		return err;
 	err = raftfs_mkdir(scene->fs, DIR, name, &as, &attr);
-	holding_leave(&scene->hold);
+	deleg_leave(&scene->hold);
 	return err;
 }
 
@@ -128,7 +128,7 @@ static int set_up(void **state)
 	assert_int_equal(raftfs_open(scene->fake.path, &scene->fs), RFS_ERR_OK);
 	cache_init(&scene->cache, scene->fs, 0);
 	files_init(&scene->files, &scene->inodes);
-	holding_init(&scene->hold, &scene->cache, &scene->files, HOUR_NS);
+	deleg_init(&scene->hold, &scene->cache, &scene->files, HOUR_NS);
 	inodes_init(&scene->inodes);
 	scene->hold.inodes = scene->hold.lent.inodes = &scene->inodes;
 	assert_true(inodes_count(&scene->inodes, DIR, true, RAFTFS_ROOT_INO));
@@ -160,7 +160,7 @@ static int tear_down(void **state)
 	struct scene *scene = *state;
 
 	resume_batches(scene);
-	holding_stop(&scene->hold);
+	deleg_stop(&scene->hold);
 	inodes_fini(&scene->inodes);
 	cache_fini(&scene->cache);
 	raftfs_close(scene->fs);
@@ -186,7 +186,7 @@ static void lose_hold(struct scene *scene)
 
 static enum rfs_err sync_new_descriptor(struct scene *scene)
 {
-	uint64_t told = holding_tell_from_now(&scene->hold);
+	uint64_t told = deleg_tell_from_now(&scene->hold);
 
 	assert_int_equal(holding_sync(&scene->hold), RFS_ERR_OK);
 	return holding_report(&scene->hold, &told, true);
@@ -204,7 +204,7 @@ static void a_question_about_a_held_inode_follows_its_changes(void **state)
 			 RFS_ERR_OK);
 	assert_int_equal(scene->batches, 1);
 	assert_false(session_is_behind(scene->fs, FIRST_INO));
-	assert_true(holding_has(&scene->hold, FIRST_INO));
+	assert_true(deleg_has(&scene->hold, FIRST_INO));
 }
 
 static void a_question_about_another_inode_commits_nothing(void **state)
@@ -235,7 +235,7 @@ static void a_name_outside_shows_the_held_attributes(void **state)
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	assert_true(holding_lookup(&scene->hold, ELSEWHERE, "d", &attr, &err));
+	assert_true(deleg_lookup(&scene->hold, ELSEWHERE, "d", &attr, &err));
 	assert_int_equal(err, RFS_ERR_OK);
 	assert_int_equal(attr.nlink, 3);
 	assert_int_equal(scene->batches, 0);
@@ -257,8 +257,8 @@ static void assert_nothing_is_answered(struct scene *scene)
 {
 	struct raftfs_attr attr = {.ino = DIR, .mode = S_IFDIR};
 
-	assert_false(holding_getattr(&scene->hold, DIR, &attr));
-	assert_false(holding_lend(&scene->hold, false, &attr));
+	assert_false(deleg_getattr(&scene->hold, DIR, &attr));
+	assert_false(deleg_lend(&scene->hold, false, &attr));
 	assert_int_equal(make_dir(scene, "late"), RFS_ERR_TIMEDOUT);
 	assert_int_equal(cache_getattr(&scene->cache, DIR, &attr),
 			 RFS_ERR_TIMEDOUT);
@@ -319,7 +319,7 @@ static void the_lease_is_renewed_without_a_commit(void **state)
 	assert_true(lease_start_ns(scene) >= before_ns);
 	assert_int_equal(scene->empty_batches, 1);
 	assert_int_equal(scene->batches, 0);
-	assert_true(holding_has(&scene->hold, DIR));
+	assert_true(deleg_has(&scene->hold, DIR));
 }
 
 static void the_lease_counts_from_the_first_attempt(void **state)
@@ -343,7 +343,7 @@ static void the_lease_counts_from_the_first_attempt(void **state)
 
 static void await_end(struct scene *scene)
 {
-	assert_true(holding_give_up(&scene->hold));
+	assert_true(deleg_give_up(&scene->hold));
 	pthread_mutex_lock(&scene->hold.lock);
 	while (scene->hold.state != HOLD_NONE)
 		pthread_cond_wait(&scene->hold.changed, &scene->hold.lock);
@@ -360,9 +360,9 @@ static void a_hold_given_back_while_it_is_taken_does_not_begin(void **state)
 	scene->hold.stray = true; /* the listener stays awake */
 	pthread_cond_broadcast(&scene->hold.changed);
 	pthread_mutex_unlock(&scene->hold.lock);
-	assert_false(taking_take(&scene->hold, DIR));
+	assert_false(deleg_acquire_take(&scene->hold, DIR));
 	assert_int_equal(scene->wanted, 0);
-	assert_false(holding_has(&scene->hold, DIR));
+	assert_false(deleg_has(&scene->hold, DIR));
 }
 
 static void an_earlier_release_gives_no_hold(void **state)
@@ -383,7 +383,7 @@ static void changes_fail_until_an_fsync_has_reported_the_loss(void **state)
 	struct scene *scene = *state;
 
 	lose_hold(scene);
-	const uint64_t opened_later = holding_tell_from_now(&scene->hold);
+	const uint64_t opened_later = deleg_tell_from_now(&scene->hold);
 
 	for (int i = 0; i < 3; i++)
 		assert_int_equal(make_dir(scene, "after"), RFS_ERR_HOLD_LOST);
@@ -413,7 +413,7 @@ static void a_change_that_waited_for_lost_ones_fails(void **state)
 static void each_open_description_hears_of_the_loss_itself(void **state)
 {
 	struct scene *scene = *state;
-	uint64_t told = holding_tell_from_now(&scene->hold);
+	uint64_t told = deleg_tell_from_now(&scene->hold);
 
 	lose_hold(scene);
 	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_HOLD_LOST);
@@ -427,7 +427,7 @@ static void each_open_description_hears_of_the_loss_itself(void **state)
 static void reading_and_closing_work_and_report_nothing(void **state)
 {
 	struct scene *scene = *state;
-	uint64_t told = holding_tell_from_now(&scene->hold);
+	uint64_t told = deleg_tell_from_now(&scene->hold);
 	struct raftfs_attr attr;
 
 	lose_hold(scene);
@@ -436,7 +436,7 @@ static void reading_and_closing_work_and_report_nothing(void **state)
 	assert_int_equal(raftfs_unpin(scene->fs, ELSEWHERE), RFS_ERR_OK);
 	assert_int_equal(holding_report(&scene->hold, &told, false),
 			 RFS_ERR_HOLD_LOST);
-	assert_int_equal(holding_take_lost(&scene->hold), 1);
+	assert_int_equal(deleg_take_lost(&scene->hold), 1);
 	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_OK);
 }
 

@@ -69,7 +69,7 @@ static int tear_down(void **state)
 static enum rfs_err put_at(struct scene *scene, struct handle *handle,
 			   uint64_t offset, const char *text)
 {
-	const struct behind_write write = {
+	const struct write_buffer_write write = {
 		.who = root,
 		.offset = offset,
 		.data = text,
@@ -242,8 +242,8 @@ static void the_end_of_the_mount_does_not_wait_for_ever(void **state)
 	struct scene *s = *state;
 	struct handle *handles[3];
 
-	s->files.forget_pages = NULL;	     /* it would count one inode only */
-	writeback_stop(&s->files.writeback); /* nothing is written before */
+	s->files.forget_pages = NULL;	   /* it would count one inode only */
+	flusher_stop(&s->files.writeback); /* nothing is written before */
 	for (int i = 0; i < 3; i++) {
 		const struct raftfs_new as = {.mode = 0644};
 		const char name[] = {(char)('a' + i), '\0'};

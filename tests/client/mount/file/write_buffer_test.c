@@ -17,8 +17,9 @@ struct scene {
 	struct tree tree;
 	struct fake_server fake;
 	struct raftfs *fs;
-	struct behind behind;
-	struct behind_told told; /* of the description that put() writes by */
+	struct write_buffer behind;
+	struct write_buffer_told
+		told; /* of the description that put() writes by */
 	uint64_t ino;
 	_Atomic bool stop;
 };
@@ -35,8 +36,8 @@ static int set_up(void **state)
 	    raftfs_create(scene->fs, 1, "f", &as, &attr) != RFS_ERR_OK)
 		return -1;
 	scene->ino = attr.ino;
-	behind_init(&scene->behind, scene->fs, attr.ino);
-	behind_tell_from_now(&scene->behind, &scene->told);
+	write_buffer_init(&scene->behind, scene->fs, attr.ino);
+	write_buffer_tell_from_now(&scene->behind, &scene->told);
 	*state = scene;
 	return 0;
 }
@@ -45,7 +46,7 @@ static int tear_down(void **state)
 {
 	struct scene *scene = *state;
 
-	behind_fini(&scene->behind);
+	write_buffer_fini(&scene->behind);
 	raftfs_close(scene->fs);
 	fake_stop(&scene->fake);
 	tree_fini(&scene->tree);
@@ -56,7 +57,7 @@ static int tear_down(void **state)
 static enum rfs_err put_bytes(struct scene *scene, uint64_t offset, bool append,
 			      const void *data, size_t bytes)
 {
-	const struct behind_write write = {
+	const struct write_buffer_write write = {
 		.who = root,
 		.offset = offset,
 		.append = append,
@@ -64,7 +65,7 @@ static enum rfs_err put_bytes(struct scene *scene, uint64_t offset, bool append,
 		.bytes = bytes,
 	};
 
-	return behind_write(&scene->behind, &scene->told, &write);
+	return write_buffer_write(&scene->behind, &scene->told, &write);
 }
 
 static enum rfs_err put(struct scene *scene, uint64_t offset, const char *text)
@@ -74,7 +75,7 @@ static enum rfs_err put(struct scene *scene, uint64_t offset, const char *text)
 
 static enum rfs_err drain(struct scene *scene)
 {
-	return behind_drain(&scene->behind);
+	return write_buffer_drain(&scene->behind);
 }
 
 /* A write that the cluster refuses after the program has gone on. */
@@ -105,13 +106,13 @@ static void nothing_is_sent_before_it_must_be(void **state)
 {
 	struct scene *scene = *state;
 
-	assert_int_equal(behind_since(&scene->behind), 0);
+	assert_int_equal(write_buffer_since(&scene->behind), 0);
 	assert_int_equal(put(scene, 0, "abc"), RFS_ERR_OK);
 	assert_int_equal(scene->tree.writes, 0);
-	assert_int_not_equal(behind_since(&scene->behind), 0);
+	assert_int_not_equal(write_buffer_since(&scene->behind), 0);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_equal(scene->tree.writes, 1);
-	assert_int_equal(behind_since(&scene->behind), 0);
+	assert_int_equal(write_buffer_since(&scene->behind), 0);
 }
 
 static void a_gap_starts_another_write(void **state)
@@ -177,7 +178,7 @@ static void append_in_parts(struct scene *scene, uint64_t offset,
 {
 	size_t part = 4096 - offset % 4096;
 
-	behind_announce(&scene->behind, 0);
+	write_buffer_announce(&scene->behind, 0);
 	while (bytes > 0) {
 		if (part > bytes)
 			part = bytes;
@@ -343,10 +344,10 @@ a_program_writes_on_while_another_waits_for_the_cluster(void **state)
 static void every_description_is_told_of_a_failure_once(void **state)
 {
 	struct scene *scene = *state;
-	struct behind *behind = &scene->behind;
-	struct behind_told other;
+	struct write_buffer *behind = &scene->behind;
+	struct write_buffer_told other;
 
-	behind_tell_from_now(behind, &other);
+	write_buffer_tell_from_now(behind, &other);
 	fail_a_write(scene);
 	/* A child that ends closes its copy of the descriptor. */
 	assert_int_equal(behind_report(behind, &scene->told, false),
@@ -363,16 +364,16 @@ static void every_description_is_told_of_a_failure_once(void **state)
 static void a_later_description_hears_only_what_nobody_was_told(void **state)
 {
 	struct scene *scene = *state;
-	struct behind *behind = &scene->behind;
-	struct behind_told later;
+	struct write_buffer *behind = &scene->behind;
+	struct write_buffer_told later;
 
 	fail_a_write(scene);
 	assert_int_equal(behind_report(behind, &scene->told, false),
 			 RFS_ERR_NOSPC);
-	behind_tell_from_now(behind, &later);
+	write_buffer_tell_from_now(behind, &later);
 	assert_int_equal(behind_report(behind, &later, false), RFS_ERR_OK);
 	assert_int_equal(behind_report(behind, &later, true), RFS_ERR_NOSPC);
-	behind_tell_from_now(behind, &later);
+	write_buffer_tell_from_now(behind, &later);
 	assert_int_equal(behind_report(behind, &later, true), RFS_ERR_OK);
 	assert_int_equal(behind_report(behind, &scene->told, true),
 			 RFS_ERR_NOSPC);
@@ -381,19 +382,19 @@ static void a_later_description_hears_only_what_nobody_was_told(void **state)
 static void a_writer_is_told_by_its_next_write_and_can_go_on(void **state)
 {
 	struct scene *scene = *state;
-	struct behind_told other;
+	struct write_buffer_told other;
 
-	behind_tell_from_now(&scene->behind, &other);
+	write_buffer_tell_from_now(&scene->behind, &other);
 	fail_a_write(scene);
 	assert_int_equal(put(scene, 3, "def"), RFS_ERR_NOSPC);
 	assert_int_equal(put(scene, 0, "ghi"), RFS_ERR_OK);
 	/* This description lost nothing, so its first write succeeds. */
-	assert_int_equal(behind_write(&scene->behind, &other,
-				      &(struct behind_write){
-					      .offset = 3,
-					      .data = "jkl",
-					      .bytes = 3,
-				      }),
+	assert_int_equal(write_buffer_write(&scene->behind, &other,
+					    &(struct write_buffer_write){
+						    .offset = 3,
+						    .data = "jkl",
+						    .bytes = 3,
+					    }),
 			 RFS_ERR_OK);
 	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
 			 RFS_ERR_NOSPC);
@@ -404,7 +405,7 @@ static enum rfs_err append_through(struct scene *scene, uint64_t offset,
 				   size_t bytes, uint64_t room_bytes)
 {
 	static const char data[8192];
-	const struct behind_write write = {
+	const struct write_buffer_write write = {
 		.offset = offset,
 		.append = true,
 		.through = true,
@@ -413,7 +414,7 @@ static enum rfs_err append_through(struct scene *scene, uint64_t offset,
 		.bytes = bytes,
 	};
 
-	return behind_write(&scene->behind, &scene->told, &write);
+	return write_buffer_write(&scene->behind, &scene->told, &write);
 }
 
 static void a_write_through_fails_itself_and_only_once(void **state)
@@ -462,11 +463,11 @@ static void the_write_back_leaves_an_open_record(void **state)
 	assert_int_equal(put_bytes(scene, 0, true, data, 100), RFS_ERR_OK);
 	assert_int_equal(put_bytes(scene, 100, true, data, 3996), RFS_ERR_OK);
 	scene->behind.record.open_until_raw_ns = INT64_MAX;
-	behind_push(&scene->behind);
-	behind_settle(&scene->behind);
+	write_buffer_push(&scene->behind);
+	write_buffer_settle(&scene->behind);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 100);
-	assert_int_equal(behind_due_raw_ns(&scene->behind, 1), INT64_MAX);
-	behind_end_record(&scene->behind);
+	assert_int_equal(write_buffer_due_raw_ns(&scene->behind, 1), INT64_MAX);
+	write_buffer_end_record(&scene->behind);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 4096);
 }
@@ -481,7 +482,7 @@ static void a_write_beyond_the_largest_file_is_refused_at_once(void **state)
 	assert_int_equal(put(scene, RAFTFS_FILE_BYTES_MAX - 2, "abc"),
 			 RFS_ERR_FBIG);
 	assert_int_equal(put(scene, UINT64_MAX - 1, "abc"), RFS_ERR_FBIG);
-	assert_int_equal(behind_since(&scene->behind), 0);
+	assert_int_equal(write_buffer_since(&scene->behind), 0);
 	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
 			 RFS_ERR_OK);
 }
@@ -489,16 +490,19 @@ static void a_write_beyond_the_largest_file_is_refused_at_once(void **state)
 static void a_write_under_a_lock_ends_with_its_session(void **state)
 {
 	struct scene *scene = *state;
-	struct behind_write write = {.data = "old",
-				     .bytes = 3,
-				     .session = session_in_use(scene->fs)};
+	struct write_buffer_write write = {.data = "old",
+					   .bytes = 3,
+					   .session =
+						   session_in_use(scene->fs)};
 
-	assert_int_equal(behind_write(&scene->behind, &scene->told, &write),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		write_buffer_write(&scene->behind, &scene->told, &write),
+		RFS_ERR_OK);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	write.data = "new";
-	assert_int_equal(behind_write(&scene->behind, &scene->told, &write),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		write_buffer_write(&scene->behind, &scene->told, &write),
+		RFS_ERR_OK);
 	/* As after a long pause: the library has opened another session. */
 	pthread_mutex_lock(&scene->fs->channel.lock);
 	scene->fs->channel.session++;

@@ -289,8 +289,8 @@ attributes_of_root_are_hidden_and_user_ones_bound_to_types(void **state)
 		rights_get_xattr(&kv, &ann, &attr, testfs_text("trusted.a")),
 		RFS_ERR_NODATA);
 	testfs_end_read(fs);
-	assert_true(rights_hide_xattr(&ann, testfs_text("trusted.a")));
-	assert_false(rights_hide_xattr(&ann, testfs_text("user.a")));
+	assert_true(permissions_hide_xattr(&ann, testfs_text("trusted.a")));
+	assert_false(permissions_hide_xattr(&ann, testfs_text("user.a")));
 }
 
 static void every_group_counts(void **state)

@@ -23,16 +23,16 @@
 #define ANSWER_MAX  DRAWN_ANSWER_BYTES
 #define IMAGE_BYTES DRAWN_IMAGE_BYTES
 
-static const char *const looked_up[] = { "a", "bb", "ccc", "d", ".", ".." };
+static const char *const looked_up[] = {"a", "bb", "ccc", "d", ".", ".."};
 #define LOOKED (sizeof(looked_up) / sizeof(looked_up[0]))
 
 struct world {
 	struct drawn drawn;
-	struct limbo *limbo;
+	struct conflicts *limbo;
 	struct bytes images[LIMBO_MAX];
 	uint8_t image[LIMBO_MAX][IMAGE_BYTES];
 	struct asked {
-		struct limbo_query query;
+		struct conflicts_query query;
 		bool promised;
 		char answer[ANSWER_MAX]; /* since it was */
 	} asked[QUERIES_MAX];
@@ -48,13 +48,13 @@ static uint64_t below(struct world *w, uint64_t limit)
 /* ---- questions and answers --------------------------------------------- */
 
 /* With what access_read() looks at: who may know? */
-static void answer(struct kv *kv, const struct limbo_query *q,
+static void answer(struct kv *kv, const struct conflicts_query *q,
 		   char out[ANSWER_MAX])
 {
 	struct inode inode;
 
 	drawn_answer(kv, q, out);
-	if (q->look == LIMBO_LISTXATTR || q->look == LIMBO_READLINK ||
+	if (q->look == CONFLICTS_LISTXATTR || q->look == CONFLICTS_READLINK ||
 	    query_getattr(kv, q->ino, &inode) != RFS_ERR_OK)
 		return;
 	size_t bytes = strlen(out);
@@ -63,7 +63,7 @@ static void answer(struct kv *kv, const struct limbo_query *q,
 		       inode.mode & 0777u, inode.uid, inode.gid);
 }
 
-static void ask(struct world *w, struct limbo_query query)
+static void ask(struct world *w, struct conflicts_query query)
 {
 	assert_true(w->asked_count < QUERIES_MAX);
 	w->asked[w->asked_count].query = query;
@@ -73,34 +73,37 @@ static void ask(struct world *w, struct limbo_query query)
 
 static void ask_about(struct world *w, uint64_t ino)
 {
-	ask(w, (struct limbo_query){ .look = LIMBO_GETATTR, .ino = ino });
-	ask(w, (struct limbo_query){ .look = LIMBO_READLINK, .ino = ino });
-	ask(w, (struct limbo_query){ .look = LIMBO_LISTXATTR, .ino = ino });
-	ask(w, (struct limbo_query){ .look = LIMBO_READDIR, .ino = ino });
+	ask(w, (struct conflicts_query){.look = CONFLICTS_GETATTR, .ino = ino});
+	ask(w,
+	    (struct conflicts_query){.look = CONFLICTS_READLINK, .ino = ino});
+	ask(w,
+	    (struct conflicts_query){.look = CONFLICTS_LISTXATTR, .ino = ino});
+	ask(w, (struct conflicts_query){.look = CONFLICTS_READDIR, .ino = ino});
 	for (uint32_t i = 0; i < DRAWN_PRIVILEGES; i++)
-		ask(w, (struct limbo_query){
-				.look = LIMBO_GETXATTR,
-				.ino = ino,
-				.name = testfs_text(drawn_privileges[i]) });
+		ask(w, (struct conflicts_query){
+			       .look = CONFLICTS_GETXATTR,
+			       .ino = ino,
+			       .name = testfs_text(drawn_privileges[i])});
 	for (uint32_t i = 0; i < 2; i++) {
-		ask(w, (struct limbo_query){ .look = LIMBO_GETXATTR,
-					     .ino = ino,
-					     .name = testfs_text(drawn_names[i]) });
-		ask(w, (struct limbo_query){ .look = LIMBO_READDIR,
-					     .ino = ino,
-					     .with_attr = true,
-					     .count = i ? 2 : 1000 });
+		ask(w, (struct conflicts_query){
+			       .look = CONFLICTS_GETXATTR,
+			       .ino = ino,
+			       .name = testfs_text(drawn_names[i])});
+		ask(w, (struct conflicts_query){.look = CONFLICTS_READDIR,
+						.ino = ino,
+						.with_attr = true,
+						.count = i ? 2 : 1000});
 	}
 	for (uint32_t i = 0; i < LOOKED; i++)
-		ask(w, (struct limbo_query){
-				.look = LIMBO_LOOKUP,
-				.ino = ino,
-				.name = testfs_text(looked_up[i]) });
+		ask(w, (struct conflicts_query){
+			       .look = CONFLICTS_LOOKUP,
+			       .ino = ino,
+			       .name = testfs_text(looked_up[i])});
 	for (uint64_t offset = 0; offset < 400; offset += 40)
-		ask(w, (struct limbo_query){ .look = LIMBO_READ,
-					     .ino = ino,
-					     .offset = offset,
-					     .length = 40 });
+		ask(w, (struct conflicts_query){.look = CONFLICTS_READ,
+						.ino = ino,
+						.offset = offset,
+						.length = 40});
 }
 
 /* Each question is asked at every prefix. Once promised, the answer stays. */
@@ -123,8 +126,8 @@ static void look(struct world *w, uint32_t applied)
 				 (uintmax_t)asked->query.offset, applied,
 				 asked->answer, now);
 		if (!asked->promised)
-			asked->promised = !limbo_may_change(w->limbo, &kv,
-							    &asked->query);
+			asked->promised = !conflicts_may_change(w->limbo, &kv,
+								&asked->query);
 		if (applied == 0 && asked->promised)
 			w->promised++;
 		else if (applied == 0)
@@ -140,9 +143,9 @@ static void look(struct world *w, uint32_t applied)
 
 static void open_other_session(struct world *w)
 {
-	struct command open = { .op = below(w, 2) ? COMMAND_OPEN_SESSION :
-						    COMMAND_OPEN_KEEPER,
-				.lease_ns = 1 };
+	struct command open = {.op = below(w, 2) ? COMMAND_OPEN_SESSION
+						 : COMMAND_OPEN_KEEPER,
+			       .lease_ns = 1};
 
 	assert_int_equal(testfs_apply(w->drawn.fs, &open), RFS_ERR_OK);
 	w->drawn.session = w->drawn.fs->result.value;
@@ -176,13 +179,13 @@ static void run_seed(struct world *w, uint64_t seed)
 
 	struct kv kv = testfs_begin_read(w->drawn.fs);
 
-	limbo_begin(w->limbo, &kv);
+	conflicts_begin(w->limbo, &kv);
 	for (uint32_t i = 0; i < count; i++) {
 		w->images[i].data = w->image[i];
 		w->images[i].bytes = drawn_command(&w->drawn, w->image[i]);
-		limbo_add(w->limbo, &kv, w->images[i]);
+		conflicts_add(w->limbo, &kv, w->images[i]);
 	}
-	limbo_end(w->limbo);
+	conflicts_end(w->limbo);
 	testfs_end_read(w->drawn.fs);
 	look(w, 0);
 	for (uint32_t i = 0; i < count; i++) {
@@ -201,7 +204,7 @@ static void what_is_promised_not_to_change_does_not(void **state)
 
 	(void)state;
 	assert_non_null(w);
-	w->limbo = limbo_new();
+	w->limbo = conflicts_new();
 	assert_non_null(w->limbo);
 	for (uint64_t seed = 1; seed <= last; seed++) {
 		if (seeds)
@@ -210,7 +213,7 @@ static void what_is_promised_not_to_change_does_not(void **state)
 	}
 	/* And it is not all refused: a tree of a dozen inodes is small. */
 	assert_true(w->promised > w->refused);
-	limbo_free(w->limbo);
+	conflicts_free(w->limbo);
 	free(w);
 }
 
@@ -220,27 +223,27 @@ static void what_is_promised_not_to_change_does_not(void **state)
  * directory 2 holds file 5 "d". */
 struct hand {
 	struct testfs *fs;
-	struct limbo *limbo;
+	struct conflicts *limbo;
 };
 
 static int setup(void **state)
 {
 	struct hand *hand = calloc(1, sizeof(*hand));
-	uint8_t data[100] = { 1 };
+	uint8_t data[100] = {1};
 	uint64_t ino;
 
 	assert_non_null(hand);
 	hand->fs = testfs_new();
-	hand->limbo = limbo_new();
+	hand->limbo = conflicts_new();
 	assert_non_null(hand->limbo);
-	assert_int_equal(testfs_make(hand->fs, COMMAND_MKDIR, 1, "a", 0755,
-				     &ino),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		testfs_make(hand->fs, COMMAND_MKDIR, 1, "a", 0755, &ino),
+		RFS_ERR_OK);
 	assert_int_equal(ino, 2);
 	for (uint64_t i = 3; i <= 5; i++)
 		assert_int_equal(testfs_make(hand->fs, COMMAND_CREATE,
-					     i == 5 ? 2 : 1, drawn_names[i - 2], 0644,
-					     &ino),
+					     i == 5 ? 2 : 1, drawn_names[i - 2],
+					     0644, &ino),
 				 RFS_ERR_OK);
 	assert_int_equal(ino, 5);
 	assert_int_equal(testfs_write(hand->fs, 3, 0, data, sizeof(data)),
@@ -253,7 +256,7 @@ static int teardown(void **state)
 {
 	struct hand *hand = *state;
 
-	limbo_free(hand->limbo);
+	conflicts_free(hand->limbo);
 	testfs_free(hand->fs);
 	free(hand);
 	return 0;
@@ -272,16 +275,16 @@ static void in_limbo(struct hand *hand, struct command command)
 		command.seq = command.acked_below = 1000;
 	assert_int_equal(command_encode(&command, image, sizeof(image), &bytes),
 			 RFS_ERR_OK);
-	limbo_begin(hand->limbo, &kv);
-	limbo_add(hand->limbo, &kv, (struct bytes){ image, bytes });
-	limbo_end(hand->limbo);
+	conflicts_begin(hand->limbo, &kv);
+	conflicts_add(hand->limbo, &kv, (struct bytes){image, bytes});
+	conflicts_end(hand->limbo);
 	testfs_end_read(hand->fs);
 }
 
-static bool may(struct hand *hand, struct limbo_query query)
+static bool may(struct hand *hand, struct conflicts_query query)
 {
 	struct kv kv = testfs_begin_read(hand->fs);
-	bool answer = limbo_may_change(hand->limbo, &kv, &query);
+	bool answer = conflicts_may_change(hand->limbo, &kv, &query);
 
 	testfs_end_read(hand->fs);
 	return answer;
@@ -289,42 +292,43 @@ static bool may(struct hand *hand, struct limbo_query query)
 
 static bool may_stat(struct hand *hand, uint64_t ino)
 {
-	return may(hand, (struct limbo_query){ .look = LIMBO_GETATTR,
-					       .ino = ino });
+	return may(hand, (struct conflicts_query){.look = CONFLICTS_GETATTR,
+						  .ino = ino});
 }
 
 static bool may_read(struct hand *hand, uint64_t ino, uint64_t offset,
 		     uint64_t length)
 {
-	return may(hand, (struct limbo_query){ .look = LIMBO_READ,
-					       .ino = ino,
-					       .offset = offset,
-					       .length = length });
+	return may(hand, (struct conflicts_query){.look = CONFLICTS_READ,
+						  .ino = ino,
+						  .offset = offset,
+						  .length = length});
 }
 
 static bool may_find(struct hand *hand, uint64_t dir, const char *name)
 {
-	return may(hand, (struct limbo_query){ .look = LIMBO_LOOKUP,
-					       .ino = dir,
-					       .name = testfs_text(name) });
+	return may(hand, (struct conflicts_query){.look = CONFLICTS_LOOKUP,
+						  .ino = dir,
+						  .name = testfs_text(name)});
 }
 
 static bool may_list(struct hand *hand, uint64_t dir, bool with_attr)
 {
-	return may(hand, (struct limbo_query){ .look = LIMBO_READDIR,
-					       .ino = dir,
-					       .with_attr = with_attr,
-					       .count = 100 });
+	return may(hand, (struct conflicts_query){.look = CONFLICTS_READDIR,
+						  .ino = dir,
+						  .with_attr = with_attr,
+						  .count = 100});
 }
 
 static void a_write_leaves_other_blocks_and_other_files_alone(void **state)
 {
 	struct hand *hand = *state;
 
-	in_limbo(hand, (struct command){ .op = COMMAND_WRITE,
-					 .ino = 3,
-					 .offset = 40,
-					 .data = testfs_text("twenty bytes of it..") });
+	in_limbo(hand,
+		 (struct command){.op = COMMAND_WRITE,
+				  .ino = 3,
+				  .offset = 40,
+				  .data = testfs_text("twenty bytes of it..")});
 	assert_true(may_read(hand, 3, 40, 20));
 	assert_true(may_read(hand, 3, 0, 41));
 	assert_true(may_read(hand, 3, 59, 1));
@@ -344,10 +348,10 @@ static void an_append_leaves_what_was_there_alone(void **state)
 {
 	struct hand *hand = *state;
 
-	in_limbo(hand, (struct command){ .op = COMMAND_WRITE,
-					 .ino = 3,
-					 .flags = COMMAND_APPEND,
-					 .data = testfs_text("more") });
+	in_limbo(hand, (struct command){.op = COMMAND_WRITE,
+					.ino = 3,
+					.flags = COMMAND_APPEND,
+					.data = testfs_text("more")});
 	assert_false(may_read(hand, 3, 0, 100));
 	assert_true(may_read(hand, 3, 0, 101));
 	assert_true(may_read(hand, 3, 100, 1));
@@ -357,10 +361,10 @@ static void a_write_past_the_end_makes_a_hole_that_reads_as_zeros(void **state)
 {
 	struct hand *hand = *state;
 
-	in_limbo(hand, (struct command){ .op = COMMAND_WRITE,
-					 .ino = 3,
-					 .offset = 500,
-					 .data = testfs_text("far") });
+	in_limbo(hand, (struct command){.op = COMMAND_WRITE,
+					.ino = 3,
+					.offset = 500,
+					.data = testfs_text("far")});
 	assert_false(may_read(hand, 3, 0, 100));
 	assert_true(may_read(hand, 3, 200, 10));
 }
@@ -369,10 +373,10 @@ static void a_new_name_leaves_the_others_of_its_directory_alone(void **state)
 {
 	struct hand *hand = *state;
 
-	in_limbo(hand, (struct command){ .op = COMMAND_CREATE,
-					 .ino = 1,
-					 .name = testfs_text("d"),
-					 .mode = 0600 });
+	in_limbo(hand, (struct command){.op = COMMAND_CREATE,
+					.ino = 1,
+					.name = testfs_text("d"),
+					.mode = 0600});
 	assert_true(may_find(hand, 1, "d"));
 	assert_true(may_list(hand, 1, false));
 	assert_true(may_stat(hand, 1));
@@ -389,9 +393,9 @@ static void a_name_that_goes_may_take_its_file_along(void **state)
 {
 	struct hand *hand = *state;
 
-	in_limbo(hand, (struct command){ .op = COMMAND_UNLINK,
-					 .ino = 1,
-					 .name = testfs_text("bb") });
+	in_limbo(hand, (struct command){.op = COMMAND_UNLINK,
+					.ino = 1,
+					.name = testfs_text("bb")});
 	assert_true(may_find(hand, 1, "bb"));
 	assert_true(may_read(hand, 3, 0, 1));
 	assert_true(may_stat(hand, 3));
@@ -402,13 +406,12 @@ static void a_name_that_goes_may_take_its_file_along(void **state)
 static void a_put_changes_a_file_and_perhaps_who_may_read_it(void **state)
 {
 	struct hand *hand = *state;
-	struct command put = { .op = COMMAND_PUT,
-			       .ino = 1,
-			       .name = testfs_text("bb"),
-			       .data = testfs_text("new") };
-	const struct limbo_query xattrs = { .look = LIMBO_GETXATTR,
-					    .ino = 3,
-					    .name = testfs_text("a") };
+	struct command put = {.op = COMMAND_PUT,
+			      .ino = 1,
+			      .name = testfs_text("bb"),
+			      .data = testfs_text("new")};
+	const struct conflicts_query xattrs = {
+		.look = CONFLICTS_GETXATTR, .ino = 3, .name = testfs_text("a")};
 
 	in_limbo(hand, put);
 	assert_true(may_read(hand, 3, 0, 1));
@@ -428,29 +431,30 @@ static void only_orphans_go_with_a_session(void **state)
 	assert_int_equal(testfs_open(hand->fs, 4), RFS_ERR_OK);
 	assert_int_equal(testfs_remove(hand->fs, COMMAND_UNLINK, 1, "ccc"),
 			 RFS_ERR_OK);
-	in_limbo(hand, (struct command){ .op = COMMAND_EXPIRE_SESSIONS });
+	in_limbo(hand, (struct command){.op = COMMAND_EXPIRE_SESSIONS});
 	assert_true(may_stat(hand, 4));
 	assert_true(may_read(hand, 4, 0, 1));
 	assert_false(may_stat(hand, 3));
 	assert_false(may_find(hand, 1, "bb"));
-	in_limbo(hand, (struct command){ .op = COMMAND_RELEASE, .ino = 4 });
+	in_limbo(hand, (struct command){.op = COMMAND_RELEASE, .ino = 4});
 	assert_true(may_stat(hand, 4));
-	in_limbo(hand, (struct command){ .op = COMMAND_RELEASE, .ino = 3 });
+	in_limbo(hand, (struct command){.op = COMMAND_RELEASE, .ino = 3});
 	assert_false(may_stat(hand, 3));
 	assert_int_equal(testfs_release(hand->fs, 4), RFS_ERR_OK);
 }
 
-static void an_orphan_goes_when_the_last_keeping_session_settles_it(void **state)
+static void
+an_orphan_goes_when_the_last_keeping_session_settles_it(void **state)
 {
 	struct hand *hand = *state;
-	struct command open = { .op = COMMAND_OPEN_KEEPER, .lease_ns = 1 };
-	struct command settle = { .op = COMMAND_SETTLE };
+	struct command open = {.op = COMMAND_OPEN_KEEPER, .lease_ns = 1};
+	struct command settle = {.op = COMMAND_SETTLE};
 
 	assert_int_equal(testfs_apply(hand->fs, &open), RFS_ERR_OK);
 	assert_int_equal(testfs_remove(hand->fs, COMMAND_UNLINK, 1, "ccc"),
 			 RFS_ERR_OK);
-	in_limbo(hand, (struct command){ .op = COMMAND_OPEN_SESSION,
-					 .lease_ns = 1 });
+	in_limbo(hand,
+		 (struct command){.op = COMMAND_OPEN_SESSION, .lease_ns = 1});
 	assert_false(may_stat(hand, 4));
 	settle.session = open.session = hand->fs->index - 1;
 	settle.target = hand->fs->index;
@@ -463,8 +467,8 @@ static void an_orphan_goes_when_the_last_keeping_session_settles_it(void **state
 static void a_settled_orphan_may_go_with_any_entry(void **state)
 {
 	struct hand *hand = *state;
-	struct command open = { .op = COMMAND_OPEN_KEEPER, .lease_ns = 1 };
-	struct command settle = { .op = COMMAND_SETTLE };
+	struct command open = {.op = COMMAND_OPEN_KEEPER, .lease_ns = 1};
+	struct command settle = {.op = COMMAND_SETTLE};
 	uint64_t ino = 0;
 
 	assert_int_equal(testfs_apply(hand->fs, &open), RFS_ERR_OK);
@@ -473,14 +477,14 @@ static void a_settled_orphan_may_go_with_any_entry(void **state)
 		assert_int_equal(testfs_make(hand->fs, COMMAND_CREATE, 1, "d",
 					     0600, &ino),
 				 RFS_ERR_OK);
-		assert_int_equal(testfs_remove(hand->fs, COMMAND_UNLINK, 1,
-					       "d"),
-				 RFS_ERR_OK);
+		assert_int_equal(
+			testfs_remove(hand->fs, COMMAND_UNLINK, 1, "d"),
+			RFS_ERR_OK);
 	}
 	settle.target = hand->fs->index;
 	assert_int_equal(testfs_apply(hand->fs, &settle), RFS_ERR_OK);
-	in_limbo(hand, (struct command){ .op = COMMAND_OPEN_SESSION,
-					 .lease_ns = 1 });
+	in_limbo(hand,
+		 (struct command){.op = COMMAND_OPEN_SESSION, .lease_ns = 1});
 	assert_true(may_stat(hand, ino));
 	assert_false(may_stat(hand, 3));
 }
@@ -489,27 +493,27 @@ static void what_has_a_size_of_its_own_is_given_up_when_full(void **state)
 {
 	struct hand *hand = *state;
 	struct kv kv = testfs_begin_read(hand->fs);
-	struct command command = { .op = COMMAND_SETATTR,
-				   .ino = 3,
-				   .set_mask = COMMAND_SET_MTIME_NOW,
-				   .session = hand->fs->session,
-				   .seq = 1000,
-				   .acked_below = 1000 };
+	struct command command = {.op = COMMAND_SETATTR,
+				  .ino = 3,
+				  .set_mask = COMMAND_SET_MTIME_NOW,
+				  .session = hand->fs->session,
+				  .seq = 1000,
+				  .acked_below = 1000};
 	uint8_t image[IMAGE_BYTES];
 	size_t bytes;
 
 	assert_int_equal(command_encode(&command, image, sizeof(image), &bytes),
 			 RFS_ERR_OK);
-	limbo_begin(hand->limbo, &kv);
-	for (uint32_t i = 0; i < LIMBO_TOUCHES_MAX; i++)
-		limbo_add(hand->limbo, &kv, (struct bytes){ image, bytes });
-	limbo_end(hand->limbo);
+	conflicts_begin(hand->limbo, &kv);
+	for (uint32_t i = 0; i < CONFLICTS_TOUCHES_MAX; i++)
+		conflicts_add(hand->limbo, &kv, (struct bytes){image, bytes});
+	conflicts_end(hand->limbo);
 	testfs_end_read(hand->fs);
 	assert_false(may_stat(hand, 4));
 
 	kv = testfs_begin_read(hand->fs);
-	limbo_add(hand->limbo, &kv, (struct bytes){ image, bytes });
-	limbo_end(hand->limbo);
+	conflicts_add(hand->limbo, &kv, (struct bytes){image, bytes});
+	conflicts_end(hand->limbo);
 	testfs_end_read(hand->fs);
 	assert_true(may_stat(hand, 4));
 }
@@ -519,21 +523,21 @@ static void what_cannot_be_read_may_change_anything(void **state)
 	struct hand *hand = *state;
 	struct kv kv = testfs_begin_read(hand->fs);
 
-	limbo_begin(hand->limbo, &kv);
-	limbo_add(hand->limbo, &kv, testfs_text("not a command"));
-	limbo_end(hand->limbo);
+	conflicts_begin(hand->limbo, &kv);
+	conflicts_add(hand->limbo, &kv, testfs_text("not a command"));
+	conflicts_end(hand->limbo);
 	testfs_end_read(hand->fs);
 	assert_true(may_stat(hand, 3));
 	assert_true(may_list(hand, 2, false));
-	assert_true(may(hand, (struct limbo_query){ .look = LIMBO_READLINK,
-						    .ino = 5 }));
+	assert_true(may(hand, (struct conflicts_query){
+				      .look = CONFLICTS_READLINK, .ino = 5}));
 }
 
 static void once_something_is_held_anything_may_change(void **state)
 {
 	struct hand *hand = *state;
 
-	in_limbo(hand, (struct command){ .op = COMMAND_HOLD, .ino = 2 });
+	in_limbo(hand, (struct command){.op = COMMAND_HOLD, .ino = 2});
 	assert_true(may_stat(hand, 4));
 	assert_true(may_find(hand, 2, "none"));
 }
@@ -541,14 +545,14 @@ static void once_something_is_held_anything_may_change(void **state)
 static void a_batch_changes_what_its_parts_change(void **state)
 {
 	struct hand *hand = *state;
-	const struct command command = { .op = COMMAND_UNLINK,
-					 .session = 1,
-					 .seq = 1,
-					 .acked_below = 1,
-					 .ino = 2,
-					 .name = testfs_text("d") };
+	const struct command command = {.op = COMMAND_UNLINK,
+					.session = 1,
+					.seq = 1,
+					.acked_below = 1,
+					.ino = 2,
+					.name = testfs_text("d")};
 	uint8_t image[100], data[200];
-	struct batch_part part = { .ts_ns = 1, .image = { image, 0 } };
+	struct batch_part part = {.ts_ns = 1, .image = {image, 0}};
 	struct writer w;
 
 	assert_int_equal(command_encode(&command, image, sizeof(image),
@@ -556,9 +560,9 @@ static void a_batch_changes_what_its_parts_change(void **state)
 			 RFS_ERR_OK);
 	writer_init(&w, data, sizeof(data));
 	batch_put(&w, &part);
-	in_limbo(hand, (struct command){ .op = COMMAND_BATCH,
-					 .target = 1,
-					 .data = { data, writer_bytes(&w) } });
+	in_limbo(hand, (struct command){.op = COMMAND_BATCH,
+					.target = 1,
+					.data = {data, writer_bytes(&w)}});
 	assert_true(may_find(hand, 2, "d"));
 	assert_true(may_stat(hand, 2));
 	assert_true(may_stat(hand, 5));

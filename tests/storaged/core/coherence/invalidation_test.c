@@ -21,7 +21,7 @@
 
 /* An answer, with the index of the state that gave it. */
 struct kept {
-	struct limbo_query query;
+	struct conflicts_query query;
 	uint64_t index;
 	uint64_t found; /* LOOKUP: the inode; 0: absent */
 	char text[DRAWN_ANSWER_BYTES];
@@ -29,7 +29,7 @@ struct kept {
 
 struct world {
 	struct drawn drawn;
-	struct marks marks;
+	struct invalidation marks;
 	/* The table of marks: by hash, as it comes. */
 	struct {
 		uint64_t hash;
@@ -67,11 +67,11 @@ static void mark(void *ctx, uint64_t hash, uint64_t index)
 /* As client/mount/cache/cache.c decides. */
 static bool is_right(struct world *w, const struct kept *kept)
 {
-	const struct limbo_query *q = &kept->query;
+	const struct conflicts_query *q = &kept->query;
 
 	if (kept->index < w->begin)
 		return false;
-	if (q->look != LIMBO_LOOKUP)
+	if (q->look != CONFLICTS_LOOKUP)
 		return *slot_of(w, treehash_inode(q->ino)) <= kept->index;
 	return *slot_of(w, treehash_name(q->ino, q->name.data,
 					 q->name.bytes)) <= kept->index &&
@@ -86,14 +86,14 @@ static bool has_name(struct kv *kv, uint64_t ino)
 	return query_getattr(kv, ino, &inode) == RFS_ERR_OK && inode.nlink > 0;
 }
 
-static void keep(struct world *w, struct kv *kv, struct limbo_query query)
+static void keep(struct world *w, struct kv *kv, struct conflicts_query query)
 {
 	struct kept *kept = &w->kept[w->kept_count % ANSWERS_MAX];
 	struct inode inode = {0};
 
 	if (!has_name(kv, query.ino))
 		return;
-	if (query.look == LIMBO_LOOKUP) {
+	if (query.look == CONFLICTS_LOOKUP) {
 		enum rfs_err err =
 			query_lookup(kv, query.ino, query.name, &inode);
 
@@ -109,16 +109,17 @@ static void keep(struct world *w, struct kv *kv, struct limbo_query query)
 
 static void ask_about(struct world *w, struct kv *kv, uint64_t ino)
 {
-	static const enum limbo_look looks[] = {
-		LIMBO_GETATTR,	 LIMBO_READLINK, LIMBO_GETXATTR,
-		LIMBO_LISTXATTR, LIMBO_READDIR,
+	static const enum conflicts_look looks[] = {
+		CONFLICTS_GETATTR,   CONFLICTS_READLINK, CONFLICTS_GETXATTR,
+		CONFLICTS_LISTXATTR, CONFLICTS_READDIR,
 	};
 
 	for (size_t i = 0; i < sizeof(looks) / sizeof(looks[0]); i++)
 		keep(w, kv,
-		     (struct limbo_query){.look = looks[i],
-					  .ino = ino,
-					  .name = testfs_text(drawn_names[0])});
+		     (struct conflicts_query){
+			     .look = looks[i],
+			     .ino = ino,
+			     .name = testfs_text(drawn_names[0])});
 }
 
 /* Also about inodes that names were given to lately: their numbers are high. */
@@ -133,9 +134,9 @@ static void ask(struct world *w)
 			struct bytes name = testfs_text(drawn_names[i]);
 
 			keep(w, &kv,
-			     (struct limbo_query){.look = LIMBO_LOOKUP,
-						  .ino = ino,
-						  .name = name});
+			     (struct conflicts_query){.look = CONFLICTS_LOOKUP,
+						      .ino = ino,
+						      .name = name});
 			if (query_lookup(&kv, ino, name, &found) ==
 				    RFS_ERR_OK &&
 			    found.ino >= DRAWN_INODES)
@@ -154,13 +155,13 @@ static void receive(struct world *w, uint32_t count)
 {
 	struct kv kv = testfs_begin_read(w->drawn.fs);
 
-	marks_begin(&w->marks, &kv);
+	invalidation_begin(&w->marks, &kv);
 	for (; count > 0 && w->ahead < AHEAD_MAX; count--, w->ahead++) {
 		uint8_t *image = w->image[w->ahead];
 
 		w->bytes[w->ahead] = drawn_command(&w->drawn, image);
-		marks_add(&w->marks, &kv,
-			  (struct bytes){image, w->bytes[w->ahead]});
+		invalidation_add(&w->marks, &kv,
+				 (struct bytes){image, w->bytes[w->ahead]});
 	}
 	if (!marks_end(&w->marks, w->drawn.fs->index + w->ahead))
 		w->begin = w->marks.index;
@@ -170,7 +171,7 @@ static void receive(struct world *w, uint32_t count)
 /* The directories that an answer brings along are as they are now. */
 static void check_dirs(struct world *w, struct kv *kv)
 {
-	const struct store_result *result = &w->drawn.fs->result;
+	const struct machine_result *result = &w->drawn.fs->result;
 
 	for (size_t i = 0; i < result->dir_count; i++) {
 		struct inode now;
@@ -190,7 +191,8 @@ static void apply(struct world *w, const bool *right)
 	static char now[DRAWN_ANSWER_BYTES];
 
 	(void)testfs_apply_image(w->drawn.fs, w->image[0], w->bytes[0]);
-	marks_applied(&w->marks, &w->drawn.fs->effects, w->drawn.fs->index);
+	invalidation_applied(&w->marks, &w->drawn.fs->effects,
+			     w->drawn.fs->index);
 	w->ahead--;
 	memmove(w->image[0], w->image[1], w->ahead * DRAWN_IMAGE_BYTES);
 	memmove(&w->bytes[0], &w->bytes[1], w->ahead * sizeof(w->bytes[0]));
@@ -266,13 +268,14 @@ static void an_answer_without_a_later_mark_is_still_right(void **state)
 
 	(void)state;
 	assert_non_null(w);
-	w->marks = (struct marks){.mark = mark, .ctx = w, .limbo = limbo_new()};
+	w->marks = (struct invalidation){
+		.mark = mark, .ctx = w, .limbo = conflicts_new()};
 	assert_non_null(w->marks.limbo);
 	for (uint64_t seed = 1; seed <= SEEDS; seed++)
 		run_seed(w, seed);
 	/* The tree is small, and most answers are old. */
 	assert_true(w->right > w->outdated / 10);
-	limbo_free(w->marks.limbo);
+	conflicts_free(w->marks.limbo);
 	free(w);
 }
 
@@ -283,13 +286,13 @@ static void a_removed_name_is_marked_when_it_is_applied(void **state)
 	struct testfs *fs = *state;
 	uint64_t ino;
 
-	w.marks = (struct marks){.mark = mark, .ctx = &w};
+	w.marks = (struct invalidation){.mark = mark, .ctx = &w};
 	assert_int_equal(
 		testfs_make(fs, COMMAND_CREATE, INODE_ROOT, "a", 0644, &ino),
 		RFS_ERR_OK);
 	assert_int_equal(testfs_remove(fs, COMMAND_UNLINK, INODE_ROOT, "a"),
 			 RFS_ERR_OK);
-	marks_applied(&w.marks, &fs->effects, fs->index);
+	invalidation_applied(&w.marks, &fs->effects, fs->index);
 	assert_int_equal(*slot_of(&w, treehash_name(INODE_ROOT, "a", 1)),
 			 fs->index);
 }

@@ -152,7 +152,7 @@ static void a_full_table_loses_nothing(void **state)
 {
 	struct rewriter *r = *state;
 	const uint64_t ino = make_file(r);
-	struct store_effects effects = {.reshaped = {1000, 0, 1}};
+	struct machine_effects effects = {.reshaped = {1000, 0, 1}};
 
 	for (uint32_t i = 0; i < AGENDA_FILES_MAX; i++) {
 		effects.reshaped.map += 4;

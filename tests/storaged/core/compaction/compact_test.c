@@ -496,7 +496,7 @@ static void it_disturbs_no_reader_holder_or_watcher(void **state)
 	static uint8_t image[COMMAND_IMAGE_MAX_BYTES];
 	struct rewriter *r = *state;
 	struct command hold = {.op = COMMAND_HOLD, .ino = INODE_ROOT};
-	struct limbo *limbo = limbo_new();
+	struct conflicts *limbo = conflicts_new();
 	struct journal *journal = journal_new(MIB);
 	size_t bytes;
 	int touched = 0;
@@ -510,16 +510,16 @@ static void it_disturbs_no_reader_holder_or_watcher(void **state)
 		command_encode(&rewrite->command, image, sizeof(image), &bytes),
 		RFS_ERR_OK);
 	assert_int_equal(command_format((struct bytes){image, bytes}), 14);
-	limbo_begin(limbo, &kv);
-	limbo_add(limbo, &kv, (struct bytes){image, bytes});
-	assert_true(limbo_each(limbo, count_touched, &touched));
+	conflicts_begin(limbo, &kv);
+	conflicts_add(limbo, &kv, (struct bytes){image, bytes});
+	assert_true(conflicts_each(limbo, count_touched, &touched));
 	testfs_end_read(r->fs);
-	limbo_free(limbo);
+	conflicts_free(limbo);
 	assert_int_equal(touched, 0);
 
-	store_set_journal(r->fs->store[0], journal);
+	machine_set_journal(r->fs->store[0], journal);
 	finish(r, rewrite, 1000);
-	store_set_journal(r->fs->store[0], NULL);
+	machine_set_journal(r->fs->store[0], NULL);
 	assert_false(r->fs->effects.holds_recalled);
 	assert_null(journal_at(journal, journal_seek(journal, 0)));
 	journal_free(journal);

@@ -137,8 +137,8 @@ static void a_deleted_file_is_not_rewritten(void **state)
 	rewriter_unlink(r, "a");
 	struct kv kv = testfs_begin_read(r->fs);
 
-	assert_int_equal(waste_look(&kv, (struct store_range){ino, 0, MIB}, MIB,
-				    &r->plan),
+	assert_int_equal(waste_look(&kv, (struct machine_range){ino, 0, MIB},
+				    MIB, &r->plan),
 			 RFS_ERR_OK);
 	testfs_end_read(r->fs);
 	assert_int_equal(r->plan.need, WASTE_NONE);

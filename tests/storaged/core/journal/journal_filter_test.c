@@ -38,7 +38,7 @@ static void begin_journal(struct world *w)
 {
 	w->journal = journal_new(MIB);
 	journal_align(w->journal, w->fs->index);
-	store_set_journal(w->fs->store[0], w->journal);
+	machine_set_journal(w->fs->store[0], w->journal);
 }
 
 static bool allows(const struct world *w, uint64_t dir, uint32_t bits)
@@ -155,7 +155,8 @@ static enum rfs_err cover(struct world *w, struct nameindex *index,
 	return err;
 }
 
-static char *write_path(char *at, const struct sight_path *path, char end)
+static char *write_path(char *at, const struct journal_filter_path *path,
+			char end)
 {
 	for (uint32_t i = 0; path->seen && i < path->count; i++)
 		*at++ = (char)path->steps[i].name.data[0];
@@ -168,7 +169,7 @@ static char *write_path(char *at, const struct sight_path *path, char end)
 static void assert_sees(struct world *w, struct nameindex *index,
 			uint64_t entry, const char *expected)
 {
-	static struct sight_path path, to;
+	static struct journal_filter_path path, to;
 	const uint64_t position = journal_position(entry, 0);
 	const struct journal_record *record =
 		journal_at(w->journal, journal_seek(w->journal, position) - 1);
@@ -176,10 +177,11 @@ static void assert_sees(struct world *w, struct nameindex *index,
 
 	assert_int_equal(cover(w, index, w->watched), RFS_ERR_OK);
 	struct kv kv = testfs_begin_read(w->fs);
-	const struct sight sight = {&kv, index, &w->user, w->watched, {0}};
+	const struct journal_filter sight = {
+		&kv, index, &w->user, w->watched, {0}};
 
 	if (record && record->position == position &&
-	    sight_see(&sight, record, &path, &to))
+	    journal_filter_see(&sight, record, &path, &to))
 		write_path(write_path(line, &path, ' '), &to, '\0');
 	testfs_end_read(w->fs);
 	assert_string_equal(line, expected);

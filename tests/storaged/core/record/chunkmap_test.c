@@ -20,9 +20,9 @@ static uint64_t make_file(struct testfs *fs, const char *name)
 {
 	uint64_t ino = 0;
 
-	assert_int_equal(testfs_make(fs, COMMAND_CREATE, ROOT, name, 0644,
-				     &ino),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		testfs_make(fs, COMMAND_CREATE, ROOT, name, 0644, &ino),
+		RFS_ERR_OK);
 	return ino;
 }
 
@@ -57,11 +57,11 @@ static uint32_t refs(struct testfs *fs, uint64_t chunk)
 static enum rfs_err punch(struct testfs *fs, uint64_t ino, uint64_t offset,
 			  uint64_t length, uint32_t flags)
 {
-	struct command command = { .op = COMMAND_FALLOCATE,
-				   .ino = ino,
-				   .offset = offset,
-				   .length = length,
-				   .flags = flags };
+	struct command command = {.op = COMMAND_FALLOCATE,
+				  .ino = ino,
+				  .offset = offset,
+				  .length = length,
+				  .flags = flags};
 
 	return testfs_apply(fs, &command);
 }
@@ -73,7 +73,7 @@ static void writes_lie_over_what_was_there(void **state)
 	uint64_t ino = make_file(fs, "f");
 
 	testfs_write(fs, ino, 0, "aaaaaaaaaa", 10);
-	uint64_t first = STORE_CHUNK_INLINE | fs->index << 8;
+	uint64_t first = MACHINE_CHUNK_INLINE | fs->index << 8;
 
 	testfs_write(fs, ino, 3, "bbb", 3);
 	expect(fs, ino, "aaabbbaaaa");
@@ -143,13 +143,13 @@ static void punching_makes_holes_and_keeps_the_size(void **state)
 	uint64_t ino = make_file(fs, "f");
 
 	testfs_write(fs, ino, 0, "abcdefgh", 8);
-	assert_int_equal(punch(fs, ino, 2, 3,
-			       COMMAND_PUNCH | COMMAND_KEEP_SIZE),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		punch(fs, ino, 2, 3, COMMAND_PUNCH | COMMAND_KEEP_SIZE),
+		RFS_ERR_OK);
 	expect(fs, ino, "ab...fgh");
-	assert_int_equal(punch(fs, ino, 6, 100,
-			       COMMAND_PUNCH | COMMAND_KEEP_SIZE),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		punch(fs, ino, 6, 100, COMMAND_PUNCH | COMMAND_KEEP_SIZE),
+		RFS_ERR_OK);
 	expect(fs, ino, "ab...f..");
 	assert_int_equal(punch(fs, ino, 0, 1, COMMAND_ZERO), RFS_ERR_OK);
 	assert_int_equal(punch(fs, ino, 7, 3, COMMAND_ZERO), RFS_ERR_OK);
@@ -165,7 +165,7 @@ static void chunks_stored_beforehand_are_laid_end_to_end(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t ino = make_file(fs, "f");
-	struct command write = { .op = COMMAND_WRITE, .ino = ino, .offset = 2 };
+	struct command write = {.op = COMMAND_WRITE, .ino = ino, .offset = 2};
 
 	testfs_pieces(fs, &write, "0123456789", 10, 4);
 	assert_int_equal(write.piece_count, 3);
@@ -180,10 +180,10 @@ static void a_chunk_of_no_grant_is_refused_and_may_be_tried_anew(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t ino = make_file(fs, "f");
-	struct command write = { .op = COMMAND_WRITE,
-				 .ino = ino,
-				 .piece_count = 1,
-				 .pieces = { { .chunk = 4711, .bytes = 3 } } };
+	struct command write = {.op = COMMAND_WRITE,
+				.ino = ino,
+				.piece_count = 1,
+				.pieces = {{.chunk = 4711, .bytes = 3}}};
 
 	assert_int_equal(testfs_apply(fs, &write), RFS_ERR_BUSY);
 	testfs_pieces(fs, &write, "abc", 3, 3);
@@ -196,7 +196,7 @@ static void a_chunk_once_freed_cannot_be_named_again(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t ino = make_file(fs, "f");
-	struct command write = { .op = COMMAND_WRITE, .ino = ino };
+	struct command write = {.op = COMMAND_WRITE, .ino = ino};
 
 	testfs_pieces(fs, &write, "abc", 3, 3);
 	assert_int_equal(testfs_apply(fs, &write), RFS_ERR_OK);
@@ -210,7 +210,7 @@ static void a_chunk_in_use_may_be_shared_if_it_is_what_it_claims(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t f = make_file(fs, "f"), g = make_file(fs, "g");
-	struct command write = { .op = COMMAND_WRITE, .ino = f };
+	struct command write = {.op = COMMAND_WRITE, .ino = f};
 
 	testfs_pieces(fs, &write, "abcdef", 6, 6);
 	assert_int_equal(testfs_apply(fs, &write), RFS_ERR_OK);
@@ -236,10 +236,9 @@ static void a_chunk_may_replace_itself(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t ino = make_file(fs, "f");
-	struct command write = { .op = COMMAND_WRITE, .ino = ino };
-	struct command put = { .op = COMMAND_PUT,
-			       .ino = ROOT,
-			       .name = testfs_text("f") };
+	struct command write = {.op = COMMAND_WRITE, .ino = ino};
+	struct command put = {
+		.op = COMMAND_PUT, .ino = ROOT, .name = testfs_text("f")};
 
 	testfs_pieces(fs, &write, "abcdef", 6, 6);
 	assert_int_equal(testfs_apply(fs, &write), RFS_ERR_OK);
@@ -258,7 +257,7 @@ static void content_made_from_an_old_version_is_refused(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t ino = make_file(fs, "f");
-	struct command write = { .op = COMMAND_WRITE, .ino = ino };
+	struct command write = {.op = COMMAND_WRITE, .ino = ino};
 
 	testfs_write(fs, ino, 0, "abc", 3);
 	write.base_version = fs->index;
@@ -298,7 +297,7 @@ static void directories_hold_no_data(void **state)
 static void a_long_file_is_taken_apart_a_little_per_entry(void **state)
 {
 	struct testfs *fs = *state;
-	struct command noop = { .op = COMMAND_NOOP };
+	struct command noop = {.op = COMMAND_NOOP};
 	uint64_t ino = make_file(fs, "f");
 	uint64_t freed, most = 0;
 	int entries = 0;
@@ -329,7 +328,7 @@ static void a_long_file_is_taken_apart_a_little_per_entry(void **state)
 static void a_long_file_emptied_can_be_written_at_once(void **state)
 {
 	struct testfs *fs = *state;
-	struct command noop = { .op = COMMAND_NOOP };
+	struct command noop = {.op = COMMAND_NOOP};
 	uint64_t ino = make_file(fs, "f");
 
 	for (int i = 0; i < 600; i++)
@@ -383,7 +382,7 @@ static void flat_zero(struct flat *flat, size_t offset, size_t bytes, bool keep)
 static void random_write(struct testfs *fs, struct prng *prng, uint64_t ino,
 			 struct flat *flat)
 {
-	struct command write = { .op = COMMAND_WRITE, .ino = ino };
+	struct command write = {.op = COMMAND_WRITE, .ino = ino};
 	uint8_t data[400];
 	size_t bytes = prng_below(prng, sizeof(data));
 	size_t offset = prng_below(prng, FLAT_BYTES - bytes);
@@ -400,7 +399,7 @@ static void random_write(struct testfs *fs, struct prng *prng, uint64_t ino,
 		testfs_pieces(fs, &write, data, bytes,
 			      1 + prng_below(prng, 200) + bytes / 60);
 	} else {
-		write.data = (struct bytes){ data, bytes };
+		write.data = (struct bytes){data, bytes};
 		testfs_sha256(data, bytes, write.sha256);
 	}
 	assert_int_equal(testfs_apply(fs, &write), RFS_ERR_OK);
@@ -454,8 +453,8 @@ static void random_changes_match_a_flat_array(void **state)
 	(void)state;
 	for (uint64_t seed = 1; seed <= 25; seed++) {
 		struct testfs *fs = testfs_new();
-		struct flat flats[2] = { { .size = 0 } };
-		uint64_t inos[2] = { make_file(fs, "a"), make_file(fs, "b") };
+		struct flat flats[2] = {{.size = 0}};
+		uint64_t inos[2] = {make_file(fs, "a"), make_file(fs, "b")};
 		struct prng prng;
 
 		print_message("seed %d\n", (int)seed);

@@ -13,9 +13,8 @@
 
 static uint64_t grant(struct testfs *fs, uint64_t count)
 {
-	struct command command = { .op = COMMAND_GRANT,
-				   .node = 3,
-				   .length = count };
+	struct command command = {
+		.op = COMMAND_GRANT, .node = 3, .length = count};
 
 	assert_int_equal(testfs_apply(fs, &command), RFS_ERR_OK);
 	return fs->result.value;
@@ -23,8 +22,7 @@ static uint64_t grant(struct testfs *fs, uint64_t count)
 
 static enum rfs_err expire(struct testfs *fs, uint64_t first)
 {
-	struct command command = { .op = COMMAND_EXPIRE_GRANT,
-				   .target = first };
+	struct command command = {.op = COMMAND_EXPIRE_GRANT, .target = first};
 
 	return testfs_apply(fs, &command);
 }
@@ -51,7 +49,7 @@ static bool add_grant(void *ctx, const struct query_grant *grant)
 
 static struct query_grant grants(struct testfs *fs)
 {
-	struct query_grant sum = { .count = 0 };
+	struct query_grant sum = {.count = 0};
 	struct kv kv = testfs_begin_read(fs);
 
 	assert_int_equal(query_grants(&kv, add_grant, &sum), RFS_ERR_OK);
@@ -76,7 +74,7 @@ static void every_id_is_lent_once(void **state)
 static void a_grant_counts_what_was_named_and_goes_with_the_last(void **state)
 {
 	struct testfs *fs = *state;
-	struct command write = { .op = COMMAND_WRITE };
+	struct command write = {.op = COMMAND_WRITE};
 
 	testfs_make(fs, COMMAND_CREATE, ROOT, "f", 0644, &write.ino);
 	for (uint32_t i = 0; i < 15; i++) {
@@ -90,14 +88,13 @@ static void a_grant_counts_what_was_named_and_goes_with_the_last(void **state)
 	write.seq = 0;
 	assert_int_equal(testfs_apply(fs, &write), RFS_ERR_OK);
 	assert_int_equal(grants(fs).count, 0);
-	assert_int_equal(state_of(fs, write.pieces[0].chunk),
-			 QUERY_CHUNK_USED);
+	assert_int_equal(state_of(fs, write.pieces[0].chunk), QUERY_CHUNK_USED);
 }
 
 static void after_expiry_a_late_write_is_refused(void **state)
 {
 	struct testfs *fs = *state;
-	struct command write = { .op = COMMAND_WRITE };
+	struct command write = {.op = COMMAND_WRITE};
 	uint64_t first;
 
 	testfs_make(fs, COMMAND_CREATE, ROOT, "f", 0644, &write.ino);
@@ -117,11 +114,11 @@ static void after_expiry_a_late_write_is_refused(void **state)
 	assert_false(testfs_holds(fs, first + 1));
 }
 
-static void what_was_stored_before_the_members_changed_is_stored_anew(
-	void **state)
+static void
+what_was_stored_before_the_members_changed_is_stored_anew(void **state)
 {
 	struct testfs *fs = *state;
-	struct command write = { .op = COMMAND_WRITE };
+	struct command write = {.op = COMMAND_WRITE};
 
 	testfs_make(fs, COMMAND_CREATE, ROOT, "f", 0644, &write.ino);
 	testfs_pieces(fs, &write, "abcdef", 6, 3);

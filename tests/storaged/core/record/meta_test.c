@@ -14,20 +14,20 @@
 static void it_comes_back_as_it_was_saved(void **state)
 {
 	struct memkv *memkv = memkv_new();
-	const struct meta saved = { .applied_index = 1,
-				    .term = 2,
-				    .epoch = 3,
-				    .ts_ns = 4,
-				    .next_ino = 5,
-				    .next_chunk = 6,
-				    .inode_count = 7,
-				    .chunk_count = 8,
-				    .chunk_bytes = 9,
-				    .session_count = 10,
-				    .trash_count = 11,
-				    .stale_below = 12,
-				    .quota_count = 13,
-				    .traits = INODE_HAS_CAPS };
+	const struct meta saved = {.applied_index = 1,
+				   .term = 2,
+				   .epoch = 3,
+				   .ts_ns = 4,
+				   .next_ino = 5,
+				   .next_chunk = 6,
+				   .inode_count = 7,
+				   .chunk_count = 8,
+				   .chunk_bytes = 9,
+				   .session_count = 10,
+				   .trash_count = 11,
+				   .stale_below = 12,
+				   .quota_count = 13,
+				   .traits = INODE_HAS_CAPS};
 	struct meta meta;
 	struct kv kv;
 
@@ -55,7 +55,7 @@ static enum rfs_err load_image(uint32_t version, uint32_t fields,
 		writer_u64le(&w, i == 15 ? INODE_TRAITS_ALL + 1 : i);
 	memkv_begin(memkv, &kv);
 	kv_put(&kv, key_alone(&key, KEY_META),
-	       (struct bytes){ image, writer_bytes(&w) });
+	       (struct bytes){image, writer_bytes(&w)});
 	enum rfs_err err = meta_load(&kv, meta);
 	memkv_abort(memkv);
 	memkv_free(memkv);

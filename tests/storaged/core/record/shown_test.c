@@ -94,7 +94,7 @@ static struct inode attr_of(struct play *p)
 static void run(struct play *p, struct command command)
 {
 	while (testfs_apply(p->fs, &command) == RFS_ERR_HELD) {
-		assert_int_equal(p->fs->result.wait, STORE_WAIT_REMAP);
+		assert_int_equal(p->fs->result.wait, MACHINE_WAIT_REMAP);
 		expect(p, p->file, &p->now);
 		p->waits++;
 	}
@@ -281,7 +281,7 @@ static void check_quota(struct play *p)
 {
 	const struct inode file = attr_of(p);
 	struct kv kv = testfs_begin_read(p->fs);
-	struct ledger ledger;
+	struct quota_usage ledger;
 	struct inode source;
 
 	assert_int_equal(inode_load(&kv, p->source, &source), RFS_ERR_OK);

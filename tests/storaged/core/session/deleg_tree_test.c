@@ -32,7 +32,7 @@ static const char *const names[NAMES] = {"a", "b", "c", "d", "e", "f"};
 struct mounted {
 	struct testfs *fs;
 	struct prng prng;
-	struct heldtree *tree;
+	struct deleg_tree *tree;
 	struct outbox outbox;
 	uint64_t hold;
 	uint64_t next_ino;
@@ -84,7 +84,7 @@ static bool load_name(void *ctx, const struct query_name *found)
 	assert_int_equal(query_getattr(loading->kv, found->ino, &inode),
 			 RFS_ERR_OK);
 	entry.attr = attr_of(&inode);
-	heldtree_add_name(loading->m->tree, loading->dir, &entry);
+	deleg_tree_add_name(loading->m->tree, loading->dir, &entry);
 	return true;
 }
 
@@ -107,7 +107,7 @@ static void take(struct mounted *m, uint64_t dir)
 	struct loading loading = {.m = m, .kv = &kv, .dir = dir};
 	bool end;
 
-	heldtree_add_dir(m->tree, &attr);
+	deleg_tree_add_dir(m->tree, &attr);
 	assert_int_equal(query_readdir(&kv, dir, 0, load_name, &loading, &end),
 			 RFS_ERR_OK);
 	testfs_end_read(m->fs);
@@ -152,7 +152,7 @@ static void know(struct mounted *m, uint64_t ino)
 static enum rfs_err carry_out(struct mounted *m, const struct command *command)
 {
 	const bool makes = command->op <= COMMAND_SYMLINK;
-	const struct heldtree_change what = {
+	const struct deleg_tree_change what = {
 		.command = command,
 		.new_ino = makes ? m->next_ino : 0,
 		.ts_ns = ++m->ts_ns,
@@ -166,7 +166,7 @@ static enum rfs_err carry_out(struct mounted *m, const struct command *command)
 	struct raftfs_attr attr;
 	enum rfs_err err = heldtree_do(m->tree, &what, &attr, &change.change);
 
-	assert_false(heldtree_is_broken(m->tree));
+	assert_false(deleg_tree_is_broken(m->tree));
 	if (err != RFS_ERR_OK)
 		return err;
 	assert_int_equal(outbox_add(&m->outbox, &change), RFS_ERR_OK);
@@ -184,7 +184,7 @@ static void leave(struct mounted *m, struct command command)
 	send(m, true);
 	if (command.op == COMMAND_SETATTR || command.op == COMMAND_WRITE)
 		(void)testfs_apply(m->fs, &command);
-	heldtree_disown(m->tree, command.ino);
+	deleg_tree_disown(m->tree, command.ino);
 }
 
 /* As a lookup of a file that is away. */
@@ -193,33 +193,33 @@ static void adopt(struct mounted *m, uint64_t ino)
 	struct inode inode;
 	uint64_t since;
 
-	if (heldtree_place(m->tree, ino, &since) != HELDTREE_AWAY ||
-	    heldtree_is_adopted(m->tree, ino))
+	if (deleg_tree_place(m->tree, ino, &since) != DELEG_TREE_AWAY ||
+	    deleg_tree_is_adopted(m->tree, ino))
 		return;
 	send(m, true);
 	if (testfs_getattr(m->fs, ino, &inode) != RFS_ERR_OK)
 		return;
 	const struct raftfs_attr attr = attr_of(&inode);
 
-	heldtree_adopt(m->tree, &attr);
-	assert_true(attr.nlink == 1 || !heldtree_is_adopted(m->tree, ino));
+	deleg_tree_adopt(m->tree, &attr);
+	assert_true(attr.nlink == 1 || !deleg_tree_is_adopted(m->tree, ino));
 }
 
 static void change(struct mounted *m, const struct command *command)
 {
 	uint64_t dir;
 
-	switch (heldtree_judge(m->tree, command, &dir)) {
-	case HELDTREE_DO:
+	switch (deleg_tree_judge(m->tree, command, &dir)) {
+	case DELEG_TREE_DO:
 		(void)carry_out(m, command);
 		return;
-	case HELDTREE_WANTS:
+	case DELEG_TREE_WANTS:
 		take(m, dir);
 		return;
-	case HELDTREE_LEAVE:
+	case DELEG_TREE_LEAVE:
 		leave(m, *command);
 		return;
-	case HELDTREE_CANNOT:
+	case DELEG_TREE_CANNOT:
 		return;
 	}
 }
@@ -314,13 +314,13 @@ static size_t compare(struct mounted *m)
 
 	for (size_t i = 0; i < m->count; i++) {
 		const uint64_t ino = m->inos[i];
-		const bool adopted = heldtree_is_adopted(m->tree, ino);
+		const bool adopted = deleg_tree_is_adopted(m->tree, ino);
 
-		if (heldtree_place(m->tree, ino, &since) != HELDTREE_HERE &&
+		if (deleg_tree_place(m->tree, ino, &since) != DELEG_TREE_HERE &&
 		    !adopted)
 			continue;
 		here++;
-		heldtree_getattr(m->tree, ino, &attr);
+		deleg_tree_getattr(m->tree, ino, &attr);
 		assert_int_equal(testfs_getattr(m->fs, ino, &inode),
 				 RFS_ERR_OK);
 		same_attr(&attr, &inode);
@@ -362,7 +362,7 @@ static struct mounted *mount(struct testfs *fs, uint64_t seed)
 	make(m, COMMAND_MKDIR, sub, "d");
 	assert_int_equal(testfs_link(fs, sub, "e", file), RFS_ERR_OK);
 	assert_int_equal(testfs_symlink(fs, top, "f", "nowhere"), RFS_ERR_OK);
-	m->tree = heldtree_new(0);
+	m->tree = deleg_tree_new(0);
 	assert_non_null(m->tree);
 	assert_true(outbox_init(&m->outbox, fs->session));
 	take(m, top);
@@ -374,7 +374,7 @@ static struct mounted *mount(struct testfs *fs, uint64_t seed)
 static void unmount(struct mounted *m)
 {
 	outbox_fini(&m->outbox);
-	heldtree_free(m->tree);
+	deleg_tree_free(m->tree);
 	free(m);
 }
 
@@ -482,7 +482,7 @@ static void old_data_makes_room_for_new(void **state)
 {
 	static uint8_t data[OUTBOX_WRITE_BYTES_MAX];
 	struct mounted *m = mount(*state, 1);
-	const size_t files = HELDTREE_DATA_BYTES_MAX / sizeof(data) + 5;
+	const size_t files = DELEG_TREE_DATA_BYTES_MAX / sizeof(data) + 5;
 	char name[16];
 	uint64_t since;
 	size_t away = 0;
@@ -504,11 +504,12 @@ static void old_data_makes_room_for_new(void **state)
 			send(m, true);
 	}
 	for (size_t i = 0; i < files; i++)
-		away += heldtree_place(m->tree, first + i, &since) ==
-			HELDTREE_AWAY;
+		away += deleg_tree_place(m->tree, first + i, &since) ==
+			DELEG_TREE_AWAY;
 	assert_true(away >= 5);
 	assert_true(away < files / 2);
-	assert_int_equal(heldtree_place(m->tree, first, &since), HELDTREE_AWAY);
+	assert_int_equal(deleg_tree_place(m->tree, first, &since),
+			 DELEG_TREE_AWAY);
 	unmount(m);
 }
 

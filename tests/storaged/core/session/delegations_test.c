@@ -144,7 +144,8 @@ static uint64_t make(struct testfs *fs, enum command_op op, uint64_t dir,
 static bool in_way(const struct client *client, uint64_t ino)
 {
 	struct kv kv = testfs_begin_read(client->fs);
-	const struct holds_ask ask = {.session = client->session, .ino = ino};
+	const struct delegations_ask ask = {.session = client->session,
+					    .ino = ino};
 	bool recalled;
 	uint64_t held = holds_find(&kv, &ask, &recalled);
 
@@ -276,14 +277,14 @@ static void a_silent_holder_loses_it(void **state)
 	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
 	take_numbers(&a);
 	/* Nobody wants it: silence does no harm. */
-	a.fs->ts_ns += 2 * HOLDS_SILENCE_NS;
+	a.fs->ts_ns += 2 * DELEGATIONS_SILENCE_NS;
 	assert_int_equal(ask(&b, named(COMMAND_CREATE, dir, "x")),
 			 RFS_ERR_HELD);
-	a.fs->ts_ns += HOLDS_SILENCE_NS - 1000;
+	a.fs->ts_ns += DELEGATIONS_SILENCE_NS - 1000;
 	begin(&a);
 	add(&a, named(COMMAND_CREATE, dir, "y"), a.next_ino);
 	assert_int_equal(send(&a, 0), RFS_ERR_OK);
-	a.fs->ts_ns += HOLDS_SILENCE_NS - 1000;
+	a.fs->ts_ns += DELEGATIONS_SILENCE_NS - 1000;
 	assert_int_equal(ask(&b, named(COMMAND_CREATE, dir, "x")),
 			 RFS_ERR_HELD);
 	a.fs->ts_ns += 2000;
@@ -319,7 +320,7 @@ static void jump_at_next_epoch(struct testfs *fs)
 
 	while ((fs->index + 1) % 100 != 0)
 		assert_int_equal(testfs_apply(fs, &noop), RFS_ERR_OK);
-	fs->ts_ns += 100 * HOLDS_SILENCE_NS;
+	fs->ts_ns += 100 * DELEGATIONS_SILENCE_NS;
 }
 
 static enum rfs_err intrude(struct client *other)
@@ -338,7 +339,7 @@ static void expire_sessions(struct testfs *fs, uint64_t session)
 /* On a leader whose clock is 1 % faster, with the 50 ms of the kernel. */
 static int64_t longest_use_ns(int64_t session_ns)
 {
-	return (holds_lease_ns(session_ns) + 50000000) / 100 * 101;
+	return (delegations_lease_ns(session_ns) + 50000000) / 100 * 101;
 }
 
 static void a_recall_breaks_no_hold_during_its_lease(void **state)
@@ -352,7 +353,7 @@ static void a_recall_breaks_no_hold_during_its_lease(void **state)
 		begin(&a);
 		assert_int_equal(send(&a, 0), RFS_ERR_OK);
 	}
-	a.fs->ts_ns += HOLDS_SILENCE_NS;
+	a.fs->ts_ns += DELEGATIONS_SILENCE_NS;
 	assert_int_equal(intrude(&b), RFS_ERR_OK);
 }
 
@@ -385,7 +386,7 @@ static void a_jump_of_log_time_is_no_silence(void **state)
 	assert_int_equal(intrude(&b), RFS_ERR_HELD);
 	jump_at_next_epoch(b.fs);
 	assert_int_equal(intrude(&b), RFS_ERR_HELD);
-	b.fs->ts_ns += HOLDS_SILENCE_NS;
+	b.fs->ts_ns += DELEGATIONS_SILENCE_NS;
 	assert_int_equal(intrude(&b), RFS_ERR_OK);
 }
 

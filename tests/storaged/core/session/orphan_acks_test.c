@@ -20,7 +20,7 @@
 
 static uint64_t open_session(struct testfs *fs, enum command_op op)
 {
-	struct command open = { .op = op, .lease_ns = INT64_MAX };
+	struct command open = {.op = op, .lease_ns = INT64_MAX};
 
 	assert_int_equal(testfs_apply(fs, &open), RFS_ERR_OK);
 	return fs->result.value;
@@ -28,9 +28,8 @@ static uint64_t open_session(struct testfs *fs, enum command_op op)
 
 static enum rfs_err settle(struct testfs *fs, uint64_t session, uint64_t index)
 {
-	struct command command = { .op = COMMAND_SETTLE,
-				   .session = session,
-				   .target = index };
+	struct command command = {
+		.op = COMMAND_SETTLE, .session = session, .target = index};
 
 	return testfs_apply(fs, &command);
 }
@@ -38,19 +37,19 @@ static enum rfs_err settle(struct testfs *fs, uint64_t session, uint64_t index)
 static enum rfs_err pin(struct testfs *fs, enum command_op op, uint64_t session,
 			uint64_t seq, uint64_t ino)
 {
-	struct command command = { .op = op,
-				   .session = session,
-				   .seq = seq,
-				   .acked_below = seq,
-				   .ino = ino };
+	struct command command = {.op = op,
+				  .session = session,
+				  .seq = seq,
+				  .acked_below = seq,
+				  .ino = ino};
 
 	return testfs_apply(fs, &command);
 }
 
 static void end_session(struct testfs *fs, uint64_t session)
 {
-	struct command command = { .op = COMMAND_CLOSE_SESSION,
-				   .session = session };
+	struct command command = {.op = COMMAND_CLOSE_SESSION,
+				  .session = session};
 
 	assert_int_equal(testfs_apply(fs, &command), RFS_ERR_OK);
 }
@@ -58,7 +57,7 @@ static void end_session(struct testfs *fs, uint64_t session)
 /* The entries of an idle leader. */
 static void reap_all(struct testfs *fs)
 {
-	struct command noop = { .op = COMMAND_NOOP };
+	struct command noop = {.op = COMMAND_NOOP};
 
 	while (testfs_state(fs).trash_count > 0)
 		assert_int_equal(testfs_apply(fs, &noop), RFS_ERR_OK);
@@ -77,9 +76,9 @@ static uint64_t make_file(struct testfs *fs, const char *name)
 {
 	uint64_t ino;
 
-	assert_int_equal(testfs_make(fs, COMMAND_CREATE, ROOT, name, 0644,
-				     &ino),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		testfs_make(fs, COMMAND_CREATE, ROOT, name, 0644, &ino),
+		RFS_ERR_OK);
 	return ino;
 }
 
@@ -91,7 +90,8 @@ static void remove_file(struct testfs *fs, const char *name)
 
 /* ---- by hand --------------------------------------------------------- */
 
-static void a_removed_file_stays_until_each_keeping_session_settled_it(void **state)
+static void
+a_removed_file_stays_until_each_keeping_session_settled_it(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t ino = make_file(fs, "f"), removed;
@@ -135,7 +135,8 @@ static void a_replaced_file_and_a_removed_directory_stay_too(void **state)
 	assert_false(exists(fs, dir));
 }
 
-static void a_file_pinned_before_it_was_settled_stays_until_released(void **state)
+static void
+a_file_pinned_before_it_was_settled_stays_until_released(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t ino = make_file(fs, "f");
@@ -150,7 +151,8 @@ static void a_file_pinned_before_it_was_settled_stays_until_released(void **stat
 	assert_false(exists(fs, ino));
 }
 
-static void a_pin_given_back_early_leaves_the_file_to_other_sessions(void **state)
+static void
+a_pin_given_back_early_leaves_the_file_to_other_sessions(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t ino = make_file(fs, "f");
@@ -180,7 +182,8 @@ static void without_a_keeping_session_a_removed_file_goes_at_once(void **state)
 	assert_false(exists(fs, ino));
 }
 
-static void only_what_was_applied_can_be_settled_and_only_by_keepers(void **state)
+static void
+only_what_was_applied_can_be_settled_and_only_by_keepers(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t keeper = open_session(fs, COMMAND_OPEN_KEEPER);
@@ -228,11 +231,12 @@ static bool take_orphan(void *ctx, const struct query_orphan *orphan)
 	return orphans->count < 8;
 }
 
-static void orphans_are_listed_in_the_order_in_which_they_lost_their_names(void **state)
+static void
+orphans_are_listed_in_the_order_in_which_they_lost_their_names(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t a = make_file(fs, "a"), b = make_file(fs, "b"), first;
-	struct orphans orphans = { .count = 0 };
+	struct orphans orphans = {.count = 0};
 	struct kv kv;
 
 	open_session(fs, COMMAND_OPEN_KEEPER);
@@ -308,8 +312,8 @@ static void do_session(struct model *m)
 		m->sessions[s].keeps = pick(m, 3) > 0;
 		m->sessions[s].seq = 0;
 		m->sessions[s].number = open_session(
-			m->fs, m->sessions[s].keeps ? COMMAND_OPEN_KEEPER :
-						      COMMAND_OPEN_SESSION);
+			m->fs, m->sessions[s].keeps ? COMMAND_OPEN_KEEPER
+						    : COMMAND_OPEN_SESSION);
 		return;
 	}
 	end_session(m->fs, m->sessions[s].number);
@@ -351,8 +355,8 @@ static void do_remove(struct model *m)
 		return;
 	m->files[f].removed = m->fs->index;
 	for (int s = 0; s < SESSIONS; s++)
-		m->files[f].awaited[s] = m->sessions[s].number != 0 &&
-					 m->sessions[s].keeps;
+		m->files[f].awaited[s] =
+			m->sessions[s].number != 0 && m->sessions[s].keeps;
 }
 
 /* Only what exists can be pinned, and only what is pinned released. */
@@ -430,7 +434,8 @@ static void run_seed(uint64_t seed)
 	free(m);
 }
 
-static void a_file_exists_exactly_as_long_as_somebody_may_have_it_open(void **state)
+static void
+a_file_exists_exactly_as_long_as_somebody_may_have_it_open(void **state)
 {
 	(void)state;
 	for (uint64_t seed = 1; seed <= SEEDS; seed++)

@@ -18,20 +18,20 @@
 static struct command mkdir_as(uint64_t seq, uint64_t acked_below,
 			       const char *name)
 {
-	return (struct command){ .op = COMMAND_MKDIR,
-				 .seq = seq,
-				 .acked_below = acked_below,
-				 .ino = ROOT,
-				 .name = testfs_text(name),
-				 .mode = 0755 };
+	return (struct command){.op = COMMAND_MKDIR,
+				.seq = seq,
+				.acked_below = acked_below,
+				.ino = ROOT,
+				.name = testfs_text(name),
+				.mode = 0755};
 }
 
 static uint64_t open_session(struct testfs *fs, int64_t lease_ns)
 {
-	struct command open = { .op = COMMAND_OPEN_SESSION,
-				.lease_ns = lease_ns,
-				.node = 7,
-				.name = testfs_text("a mount") };
+	struct command open = {.op = COMMAND_OPEN_SESSION,
+			       .lease_ns = lease_ns,
+			       .node = 7,
+			       .name = testfs_text("a mount")};
 
 	assert_int_equal(testfs_apply(fs, &open), RFS_ERR_OK);
 	assert_int_equal(fs->result.value, fs->index);
@@ -41,15 +41,15 @@ static uint64_t open_session(struct testfs *fs, int64_t lease_ns)
 static enum rfs_err session_op(struct testfs *fs, enum command_op op,
 			       uint64_t session)
 {
-	struct command command = { .op = op, .session = session };
+	struct command command = {.op = op, .session = session};
 
 	return testfs_apply(fs, &command);
 }
 
 static enum rfs_err expire(struct testfs *fs, uint64_t target)
 {
-	struct command command = { .op = COMMAND_EXPIRE_SESSIONS,
-				   .target = target };
+	struct command command = {.op = COMMAND_EXPIRE_SESSIONS,
+				  .target = target};
 
 	return testfs_apply(fs, &command);
 }
@@ -68,7 +68,7 @@ static void a_retry_gets_the_first_answer_and_changes_nothing(void **state)
 {
 	struct testfs *fs = *state;
 	struct command make = mkdir_as(1, 1, "d");
-	struct store_result first;
+	struct machine_result first;
 
 	assert_int_equal(testfs_apply(fs, &make), RFS_ERR_OK);
 	first = fs->result;
@@ -79,8 +79,7 @@ static void a_retry_gets_the_first_answer_and_changes_nothing(void **state)
 	assert_true(fs->result.duplicate);
 	assert_int_equal(fs->result.raft_index, first.raft_index);
 	assert_int_equal(fs->result.ts_ns, first.ts_ns);
-	assert_memory_equal(&fs->result.attr, &first.attr,
-			    sizeof(first.attr));
+	assert_memory_equal(&fs->result.attr, &first.attr, sizeof(first.attr));
 	assert_int_equal(fs->result.seq, 1);
 	assert_int_equal(testfs_state(fs).inode_count, 1);
 }
@@ -102,9 +101,9 @@ static void a_refusal_is_an_answer_too(void **state)
 static void a_retried_append_appends_once(void **state)
 {
 	struct testfs *fs = *state;
-	struct command write = { .op = COMMAND_WRITE,
-				 .flags = COMMAND_APPEND,
-				 .data = testfs_text("line") };
+	struct command write = {.op = COMMAND_WRITE,
+				.flags = COMMAND_APPEND,
+				.data = testfs_text("line")};
 	char text[16];
 
 	testfs_make(fs, COMMAND_CREATE, ROOT, "f", 0644, &write.ino);
@@ -218,7 +217,7 @@ static void unacknowledged_answers_are_kept(void **state)
 static void a_seq_too_far_ahead_is_refused_and_not_recorded(void **state)
 {
 	struct testfs *fs = *state;
-	struct command far = mkdir_as(STORE_SESSION_WINDOW + 10, 1, "d");
+	struct command far = mkdir_as(MACHINE_SESSION_WINDOW + 10, 1, "d");
 
 	assert_int_equal(testfs_apply(fs, &far), RFS_ERR_FULL);
 	far.acked_below = 20;
@@ -273,9 +272,8 @@ static void the_end_of_a_session_lets_go_of_all_it_held(void **state)
 	struct inode attr;
 
 	for (uint64_t i = 1; i <= 3; i++) {
-		struct command pin = { .op = COMMAND_OPEN,
-				       .session = session,
-				       .seq = i };
+		struct command pin = {
+			.op = COMMAND_OPEN, .session = session, .seq = i};
 
 		testfs_make(fs, COMMAND_CREATE, ROOT, "f", 0644, &ino);
 		testfs_write(fs, ino, 0, "x", 1);
@@ -303,10 +301,10 @@ static uint64_t open_many(struct testfs *fs, uint32_t count)
 	char name[16];
 
 	for (uint32_t i = 1; i <= count; i++) {
-		struct command pin = { .op = COMMAND_OPEN,
-				       .session = session,
-				       .seq = i,
-				       .acked_below = i };
+		struct command pin = {.op = COMMAND_OPEN,
+				      .session = session,
+				      .seq = i,
+				      .acked_below = i};
 
 		snprintf(name, sizeof(name), "%u", i);
 		testfs_make(fs, COMMAND_CREATE, ROOT, name, 0644, &ino);
@@ -321,7 +319,7 @@ static uint64_t open_many(struct testfs *fs, uint32_t count)
 static void a_session_with_many_open_files_ends_in_steps(void **state)
 {
 	struct testfs *fs = *state;
-	struct command noop = { .op = COMMAND_NOOP };
+	struct command noop = {.op = COMMAND_NOOP};
 	uint64_t session = open_many(fs, 2500);
 	uint64_t inodes = testfs_state(fs).inode_count;
 	size_t most = 0;
@@ -348,7 +346,7 @@ static void a_session_with_many_open_files_ends_in_steps(void **state)
 static void a_sweep_in_steps_ends_some_at_a_time(void **state)
 {
 	struct testfs *fs = *state;
-	struct command sweep = { .op = COMMAND_END_OVERDUE };
+	struct command sweep = {.op = COMMAND_END_OVERDUE};
 
 	for (uint32_t i = 0; i < SESSIONS_OVERDUE_MAX + 5; i++)
 		open_session(fs, 1);

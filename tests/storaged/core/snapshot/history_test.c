@@ -115,13 +115,14 @@ struct model {
 
 static uint32_t sum_inode(struct kv *kv, uint64_t ino, uint32_t sum)
 {
-	struct limbo_query q = {
+	struct conflicts_query q = {
 		.ino = ino, .length = 1000, .with_attr = true, .count = 100};
 	char answer[DRAWN_ANSWER_BYTES];
 
-	for (q.look = LIMBO_LOOKUP; q.look <= LIMBO_LISTXATTR; q.look++) {
-		const bool named =
-			q.look == LIMBO_LOOKUP || q.look == LIMBO_GETXATTR;
+	for (q.look = CONFLICTS_LOOKUP; q.look <= CONFLICTS_LISTXATTR;
+	     q.look++) {
+		const bool named = q.look == CONFLICTS_LOOKUP ||
+				   q.look == CONFLICTS_GETXATTR;
 
 		for (int i = 0; i < (named ? DRAWN_NAMES : 1); i++) {
 			q.name = testfs_text(drawn_names[i]);

@@ -50,7 +50,7 @@ static int64_t now_ns(const struct world *w)
 static void run(struct world *w, struct command command)
 {
 	static uint8_t image[COMMAND_IMAGE_MAX_BYTES];
-	struct store_entry entry = {.command.data = image};
+	struct machine_entry entry = {.command.data = image};
 
 	(void)testfs_apply(w->fs, &command);
 	const struct meta meta = meta_of(w);

@@ -22,9 +22,8 @@ static uint64_t make_file(struct testfs *fs, uint32_t mode)
 
 static struct command set(uint64_t ino, uint32_t mask)
 {
-	return (struct command){ .op = COMMAND_SETATTR,
-				 .ino = ino,
-				 .set_mask = mask };
+	return (struct command){
+		.op = COMMAND_SETATTR, .ino = ino, .set_mask = mask};
 }
 
 static void only_what_the_mask_names_is_set(void **state)
@@ -101,9 +100,8 @@ static void writing_drops_privileges_when_asked(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t ino = make_file(fs, 06755);
-	struct command write = { .op = COMMAND_WRITE,
-				 .ino = ino,
-				 .data = testfs_text("x") };
+	struct command write = {
+		.op = COMMAND_WRITE, .ino = ino, .data = testfs_text("x")};
 
 	testfs_sha256("x", 1, write.sha256);
 	testfs_apply(fs, &write);
@@ -157,8 +155,8 @@ static void written_and_set_in_one_step(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t ino = make_file(fs, 06755);
-	struct command command =
-		set(ino, COMMAND_SET_MODE | COMMAND_SET_UID | COMMAND_SET_MTIME);
+	struct command command = set(ino, COMMAND_SET_MODE | COMMAND_SET_UID |
+						  COMMAND_SET_MTIME);
 
 	command.op = COMMAND_WRITE_SET;
 	command.mode = 0640;
@@ -193,9 +191,9 @@ static enum rfs_err was_read(struct testfs *fs, uint64_t ino, uint64_t version,
 			     uint32_t uid)
 {
 	uint8_t image[COMMAND_ACCESSED_BYTES];
-	struct command command = { .op = COMMAND_ACCESSED,
-				   .user = { .uid = uid, .gid = uid },
-				   .data = { image, sizeof(image) } };
+	struct command command = {.op = COMMAND_ACCESSED,
+				  .user = {.uid = uid, .gid = uid},
+				  .data = {image, sizeof(image)}};
 	struct writer w;
 
 	writer_init(&w, image, sizeof(image));
@@ -236,8 +234,8 @@ static int64_t atime_after_read_at(struct testfs *fs, uint64_t ino,
 				   int64_t read_ns)
 {
 	uint8_t image[COMMAND_ACCESSED_TIMED_BYTES];
-	struct command command = { .op = COMMAND_ACCESSED,
-				   .data = { image, sizeof(image) } };
+	struct command command = {.op = COMMAND_ACCESSED,
+				  .data = {image, sizeof(image)}};
 	struct inode inode;
 	struct writer w;
 
@@ -271,11 +269,11 @@ static void a_range_is_not_moved_with_too_much_behind_it(void **state)
 {
 	struct testfs *fs = *state;
 	uint64_t ino = make_file(fs, 0644);
-	struct command copy = { .op = COMMAND_COPY, .ino = ino, .target = ino };
-	struct command move = { .op = COMMAND_FALLOCATE,
-				.ino = ino,
-				.flags = COMMAND_INSERT,
-				.length = 10 };
+	struct command copy = {.op = COMMAND_COPY, .ino = ino, .target = ino};
+	struct command move = {.op = COMMAND_FALLOCATE,
+			       .ino = ino,
+			       .flags = COMMAND_INSERT,
+			       .length = 10};
 	struct inode inode;
 
 	/* Single bytes with holes between them, and copies of those. */

@@ -52,14 +52,14 @@ static void making_stamps_child_and_parent_with_the_entry(void **state)
 static void times_given_at_creation_are_kept(void **state)
 {
 	struct testfs *fs = *state;
-	struct command command = { .op = COMMAND_MKDIR,
-				   .ino = ROOT,
-				   .name = testfs_text("d"),
-				   .mode = 0700,
-				   .set_mask = COMMAND_SET_ATIME |
-					       COMMAND_SET_MTIME,
-				   .atime_ns = -1,
-				   .mtime_ns = 77 };
+	struct command command = {.op = COMMAND_MKDIR,
+				  .ino = ROOT,
+				  .name = testfs_text("d"),
+				  .mode = 0700,
+				  .set_mask =
+					  COMMAND_SET_ATIME | COMMAND_SET_MTIME,
+				  .atime_ns = -1,
+				  .mtime_ns = 77};
 
 	assert_int_equal(testfs_apply(fs, &command), RFS_ERR_OK);
 	assert_int_equal(fs->result.attr.atime_ns, -1);
@@ -83,10 +83,10 @@ static void a_name_can_be_made_once(void **state)
 static void create_finds_an_existing_file_unless_exclusive(void **state)
 {
 	struct testfs *fs = *state;
-	struct command command = { .op = COMMAND_CREATE,
-				   .ino = ROOT,
-				   .name = testfs_text("f"),
-				   .mode = 0600 };
+	struct command command = {.op = COMMAND_CREATE,
+				  .ino = ROOT,
+				  .name = testfs_text("f"),
+				  .mode = 0600};
 	uint64_t ino;
 
 	testfs_make(fs, COMMAND_CREATE, ROOT, "f", 0644, &ino);
@@ -142,12 +142,12 @@ static void subdirectories_count_as_links_of_their_parent(void **state)
 static void a_set_gid_directory_hands_its_group_down(void **state)
 {
 	struct testfs *fs = *state;
-	struct command command = { .op = COMMAND_MKDIR,
-				   .ino = ROOT,
-				   .name = testfs_text("shared"),
-				   .mode = 02775,
-				   .uid = 1,
-				   .gid = 50 };
+	struct command command = {.op = COMMAND_MKDIR,
+				  .ino = ROOT,
+				  .name = testfs_text("shared"),
+				  .mode = 02775,
+				  .uid = 1,
+				  .gid = 50};
 	uint64_t dir;
 
 	assert_int_equal(testfs_apply(fs, &command), RFS_ERR_OK);
@@ -163,11 +163,11 @@ static void a_set_gid_directory_hands_its_group_down(void **state)
 static void devices_keep_their_number_and_others_have_none(void **state)
 {
 	struct testfs *fs = *state;
-	struct command command = { .op = COMMAND_MKNOD,
-				   .ino = ROOT,
-				   .name = testfs_text("null"),
-				   .mode = INODE_TYPE_CHAR | 0666,
-				   .rdev = 0x103 };
+	struct command command = {.op = COMMAND_MKNOD,
+				  .ino = ROOT,
+				  .name = testfs_text("null"),
+				  .mode = INODE_TYPE_CHAR | 0666,
+				  .rdev = 0x103};
 
 	assert_int_equal(testfs_apply(fs, &command), RFS_ERR_OK);
 	assert_int_equal(fs->result.attr.rdev, 0x103);
@@ -328,10 +328,10 @@ static void create_may_open_in_the_same_step(void **state)
 {
 	struct testfs *fs = *state;
 	struct inode attr;
-	struct command command = { .op = COMMAND_CREATE,
-				   .ino = ROOT,
-				   .name = testfs_text("f"),
-				   .flags = COMMAND_PIN };
+	struct command command = {.op = COMMAND_CREATE,
+				  .ino = ROOT,
+				  .name = testfs_text("f"),
+				  .flags = COMMAND_PIN};
 
 	for (int round = 0; round < 2; round++) {
 		command.seq = 0;
@@ -350,9 +350,9 @@ static void create_may_open_in_the_same_step(void **state)
 static void each_session_holds_its_own_pin(void **state)
 {
 	struct testfs *fs = *state;
-	struct command open = { .op = COMMAND_OPEN_SESSION, .lease_ns = 1000 };
-	struct command close = { .op = COMMAND_CLOSE_SESSION };
-	struct command pin = { .op = COMMAND_OPEN, .seq = 1 };
+	struct command open = {.op = COMMAND_OPEN_SESSION, .lease_ns = 1000};
+	struct command close = {.op = COMMAND_CLOSE_SESSION};
+	struct command pin = {.op = COMMAND_OPEN, .seq = 1};
 	struct inode attr;
 	uint64_t ino;
 
@@ -373,11 +373,11 @@ static void each_session_holds_its_own_pin(void **state)
 static void put_makes_or_replaces_in_one_step(void **state)
 {
 	struct testfs *fs = *state;
-	struct command put = { .op = COMMAND_PUT,
-			       .ino = ROOT,
-			       .name = testfs_text("f"),
-			       .mode = 0600,
-			       .data = testfs_text("first content") };
+	struct command put = {.op = COMMAND_PUT,
+			      .ino = ROOT,
+			      .name = testfs_text("f"),
+			      .mode = 0600,
+			      .data = testfs_text("first content")};
 	struct inode attr;
 	char text[32];
 
@@ -418,7 +418,7 @@ static void put_makes_or_replaces_in_one_step(void **state)
 static void put_replaces_only_regular_files(void **state)
 {
 	struct testfs *fs = *state;
-	struct command put = { .op = COMMAND_PUT, .ino = ROOT };
+	struct command put = {.op = COMMAND_PUT, .ino = ROOT};
 
 	testfs_make(fs, COMMAND_MKDIR, ROOT, "d", 0755, NULL);
 	testfs_symlink(fs, ROOT, "l", "d");
@@ -443,8 +443,7 @@ static void lookup_knows_dot_and_dot_dot(void **state)
 	assert_int_equal(attr.ino, below);
 	testfs_lookup(fs, ROOT, "..", &attr);
 	assert_int_equal(attr.ino, ROOT);
-	assert_int_equal(testfs_lookup(fs, ROOT, "none", &attr),
-			 RFS_ERR_NOENT);
+	assert_int_equal(testfs_lookup(fs, ROOT, "none", &attr), RFS_ERR_NOENT);
 	assert_int_equal(testfs_lookup(fs, ROOT, "a/b", &attr),
 			 RFS_ERR_INVALID);
 }
@@ -453,9 +452,8 @@ static void lookup_knows_dot_and_dot_dot(void **state)
 static void a_file_made_without_a_name_gets_one_once(void **state)
 {
 	struct testfs *fs = *state;
-	struct command make = { .op = COMMAND_MAKE_UNNAMED,
-				.ino = ROOT,
-				.mode = 0644 };
+	struct command make = {
+		.op = COMMAND_MAKE_UNNAMED, .ino = ROOT, .mode = 0644};
 	uint64_t before = testfs_state(fs).inode_count, ino;
 
 	assert_int_equal(testfs_apply(fs, &make), RFS_ERR_OK);

@@ -69,9 +69,9 @@ static void settle(struct testfs *fs)
 	}
 }
 
-static struct ledger quota_at(struct testfs *fs, uint64_t ino)
+static struct quota_usage quota_at(struct testfs *fs, uint64_t ino)
 {
-	struct ledger ledger = {0};
+	struct quota_usage ledger = {0};
 	struct inode inode;
 	struct kv kv = testfs_begin_read(fs);
 
@@ -99,8 +99,8 @@ static void check_sums(struct testfs *fs)
 {
 	struct kv kv = testfs_begin_read(fs);
 
-	for (int kind = LEDGER_DIR; kind <= LEDGER_USER; kind++) {
-		struct ledger l = {.number = 0};
+	for (int kind = QUOTA_USAGE_DIR; kind <= QUOTA_USAGE_USER; kind++) {
+		struct quota_usage l = {.number = 0};
 
 		while (ledger_seek(&kv, kind, l.number, &l) == RFS_ERR_OK) {
 			uint64_t files = 0, bytes = 0;
@@ -110,7 +110,7 @@ static void check_sums(struct testfs *fs)
 
 				if (inode_load(&kv, ino, &inode) != RFS_ERR_OK)
 					continue;
-				if (kind == LEDGER_DIR
+				if (kind == QUOTA_USAGE_DIR
 					    ? inode.quota != l.number
 					    : inode.uid != l.number ||
 						      ino >= l.uncounted)
@@ -450,7 +450,7 @@ static struct removal remove_under_a_mount(struct testfs *fs, uint32_t flags)
 	assert_int_equal(testfs_write(fs, r.write.ino, 0, data, 4001),
 			 RFS_ERR_DQUOT);
 	assert_int_equal(testfs_apply(fs, &r.write), RFS_ERR_HELD);
-	assert_int_equal(fs->result.wait, STORE_WAIT_ROOM);
+	assert_int_equal(fs->result.wait, MACHINE_WAIT_ROOM);
 	return r;
 }
 
@@ -499,7 +499,7 @@ static void a_mount_that_never_settles_ends_the_wait(void **state)
 	struct testfs *fs = *state;
 	struct removal r = remove_under_a_mount(fs, 0);
 
-	fs->ts_ns += LEDGER_PATIENCE_NS;
+	fs->ts_ns += QUOTA_USAGE_PATIENCE_NS;
 	assert_int_equal(testfs_apply(fs, &r.write), RFS_ERR_DQUOT);
 }
 
@@ -543,7 +543,7 @@ static void add_tree(struct sum *sum, uint64_t top)
 	sum->dirs[sum->dir_count++] = top;
 	while (sum->dir_count > 0) {
 		uint64_t ino = sum->dirs[--sum->dir_count];
-		struct ledger ledger;
+		struct quota_usage ledger;
 		struct inode inode;
 
 		assert_int_equal(inode_load(sum->kv, ino, &inode), RFS_ERR_OK);
@@ -563,12 +563,12 @@ static void add_tree(struct sum *sum, uint64_t top)
 static void check_trees(struct testfs *fs)
 {
 	struct kv kv = testfs_begin_read(fs);
-	struct ledger l = {.number = 0};
+	struct quota_usage l = {.number = 0};
 
-	while (ledger_seek(&kv, LEDGER_DIR, l.number, &l) == RFS_ERR_OK) {
+	while (ledger_seek(&kv, QUOTA_USAGE_DIR, l.number, &l) == RFS_ERR_OK) {
 		struct sum sum = {.kv = &kv};
 
-		assert_false(ledger_is_counting(&l));
+		assert_false(quota_usage_is_counting(&l));
 		add_tree(&sum, l.ino);
 		assert_int_equal(l.files, sum.files);
 		assert_int_equal(l.bytes, sum.bytes);

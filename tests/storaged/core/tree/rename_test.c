@@ -16,9 +16,9 @@ static uint64_t make_dir(struct testfs *fs, uint64_t parent, const char *name)
 {
 	uint64_t ino = 0;
 
-	assert_int_equal(testfs_make(fs, COMMAND_MKDIR, parent, name, 0755,
-				     &ino),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		testfs_make(fs, COMMAND_MKDIR, parent, name, 0755, &ino),
+		RFS_ERR_OK);
 	return ino;
 }
 
@@ -26,9 +26,9 @@ static uint64_t make_file(struct testfs *fs, uint64_t parent, const char *name)
 {
 	uint64_t ino = 0;
 
-	assert_int_equal(testfs_make(fs, COMMAND_CREATE, parent, name, 0644,
-				     &ino),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		testfs_make(fs, COMMAND_CREATE, parent, name, 0644, &ino),
+		RFS_ERR_OK);
 	return ino;
 }
 
@@ -201,12 +201,12 @@ static void noreplace_replaces_nothing(void **state)
 	uint64_t a = make_file(fs, ROOT, "a");
 
 	make_file(fs, ROOT, "b");
-	assert_int_equal(testfs_rename(fs, ROOT, "a", ROOT, "b",
-				       COMMAND_NOREPLACE),
-			 RFS_ERR_EXIST);
-	assert_int_equal(testfs_rename(fs, ROOT, "a", ROOT, "c",
-				       COMMAND_NOREPLACE),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		testfs_rename(fs, ROOT, "a", ROOT, "b", COMMAND_NOREPLACE),
+		RFS_ERR_EXIST);
+	assert_int_equal(
+		testfs_rename(fs, ROOT, "a", ROOT, "c", COMMAND_NOREPLACE),
+		RFS_ERR_OK);
 	assert_int_equal(ino_of(fs, ROOT, "c"), a);
 }
 
@@ -248,13 +248,13 @@ static enum rfs_err rename_limited(struct testfs *fs, uint64_t from_dir,
 				   const char *from, uint64_t to_dir,
 				   const char *to, uint32_t flags)
 {
-	struct command command = { .op = COMMAND_RENAME,
-				   .ino = from_dir,
-				   .name = testfs_text(from),
-				   .target = to_dir,
-				   .target_name = testfs_text(to),
-				   .flags = flags,
-				   .depth_limited = true };
+	struct command command = {.op = COMMAND_RENAME,
+				  .ino = from_dir,
+				  .name = testfs_text(from),
+				  .target = to_dir,
+				  .target_name = testfs_text(to),
+				  .flags = flags,
+				  .depth_limited = true};
 
 	return testfs_apply(fs, &command);
 }
@@ -333,7 +333,8 @@ static void the_cost_of_a_rename_does_not_grow_beyond_the_limit(void **state)
 	assert_true(fs->operations < 50);
 }
 
-/* overlayfs(5) needs a character device 0:0 under the old name, in the same step.
+/* overlayfs(5) needs a character device 0:0 under the old name, in the same
+ * step.
  */
 static void a_whiteout_takes_the_old_name(void **state)
 {

@@ -17,20 +17,20 @@
 static enum rfs_err set(struct testfs *fs, uint64_t ino, const char *name,
 			const char *value, uint32_t flags)
 {
-	struct command command = { .op = COMMAND_SETXATTR,
-				   .ino = ino,
-				   .name = testfs_text(name),
-				   .data = testfs_text(value),
-				   .flags = flags };
+	struct command command = {.op = COMMAND_SETXATTR,
+				  .ino = ino,
+				  .name = testfs_text(name),
+				  .data = testfs_text(value),
+				  .flags = flags};
 
 	return testfs_apply(fs, &command);
 }
 
 static enum rfs_err clear(struct testfs *fs, uint64_t ino, const char *name)
 {
-	struct command command = { .op = COMMAND_REMOVEXATTR,
-				   .ino = ino,
-				   .name = testfs_text(name) };
+	struct command command = {.op = COMMAND_REMOVEXATTR,
+				  .ino = ino,
+				  .name = testfs_text(name)};
 
 	return testfs_apply(fs, &command);
 }
