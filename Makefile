@@ -147,7 +147,7 @@ $B/tests/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=real
 # Load programs for benchmarks and system tests: one file, one program. Most are
 # clients: of two functions of one name they get the client library's.
 LOAD_BIN := $(patsubst %.c,$B/%,$(filter-out $(GRPC_OFF),\
-	$(wildcard tests/bench/*.c tests/system/*.c)))
+	$(wildcard tests/bench/*.c tests/system/programs/*.c)))
 all: $(LOAD_BIN)
 $(LOAD_BIN): $B/%: $B/%.o $(TEST_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $< -Wl,--start-group \

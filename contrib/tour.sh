@@ -232,7 +232,7 @@ fi
 say "kill -9 of the leader's raftd while a client writes"
 log=$DIR/gap.log
 "$raftfs" -s "$s1" rm /gap >/dev/null 2>&1
-"$B/tests/system/writer" "$DIR" /gap write 4 "$log" >"$DIR/gap.out" &
+"$B/tests/system/programs/writer" "$DIR" /gap write 4 "$log" >"$DIR/gap.out" &
 writer=$!
 sleep 2
 leader=$("$raftfs" -d "$DIR" leader | head -n 1)
@@ -241,7 +241,7 @@ held "killed raftd of the leader, $leader" $?
 wait "$writer"
 status=$?
 held "writer: $(cat "$DIR/gap.out")" "$status"
-"$B/tests/system/writer" "$s2" /gap verify "$log"
+"$B/tests/system/programs/writer" "$s2" /gap verify "$log"
 held "nothing acknowledged was lost" $?
 
 say "raftfs status"

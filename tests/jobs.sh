@@ -5,7 +5,7 @@
 #	tally NAME COMMAND...   start a job that prints "N passed, N failed[, N skipped]"
 #	lane WIDTH COMMAND...   run COMMAND in the background; it gets WIDTH jobs at a time
 #	system_tests PART       list the system tests of "short", "long" or "all"
-#	mount_tests             list those of them that follow $MOUNT_MODE (system/modes.sh)
+#	mount_tests             list those of them that follow $MOUNT_MODE (system/lib/modes.sh)
 #	verdict                 wait for all jobs and print the sum; fails if one failed
 #
 # Each line "off: ..." or "off here: ..." of a job counts as a skipped test. The
@@ -105,7 +105,7 @@ lane() { # width, command...
 
 # The longest come first, so that no long test runs alone at the end.
 system_tests() { # short|long|all
-	printf '%s\n' tests/system/*_test.sh | awk -v part="$1" '
+	printf '%s\n' tests/system/*/*_test.sh | awk -v part="$1" '
 		NR == FNR { seconds[$1] = $2; parts[$1] = $3; next }
 		{ gsub(/.*\/|_test\.sh$/, "") }
 		part == "all" || (part == "long") == (parts[$0] == "long") {
@@ -116,14 +116,14 @@ system_tests() { # short|long|all
 start_system_tests() { # names
 	local name
 	for name in "$@"; do
-		tally "${name}_test" bash "tests/system/${name}_test.sh"
+		tally "${name}_test" bash tests/system/*/"${name}_test.sh"
 	done
 }
 
 mount_tests() {
 	local name
 	for name in $(system_tests all); do
-		! grep -qE 'mount_tree|[$]MOUNT\b' "tests/system/${name}_test.sh" || echo "$name"
+		! grep -qE 'mount_tree|[$]MOUNT\b' tests/system/*/"${name}_test.sh" || echo "$name"
 	done
 }
 
@@ -131,7 +131,7 @@ start_in_modes() { # "mode..." names
 	local name mode
 	for name in "${@:2}"; do
 		for mode in $1; do
-			tally "$name-$mode" env MOUNT_MODE="$mode" bash "tests/system/${name}_test.sh"
+			tally "$name-$mode" env MOUNT_MODE="$mode" bash tests/system/*/"${name}_test.sh"
 		done
 	done
 }

@@ -53,7 +53,7 @@ class Counting(unittest.TestCase):
                            '0 passed, 0 failed, 2 skipped')
 
     def test_a_small_system_test_that_aborts_fails(self) -> None:
-        self.expect('. tests/system/small.sh; ok first 0; exit 2',
+        self.expect('. tests/system/lib/small.sh; ok first 0; exit 2',
                     '1 passed, 1 failed, 0 skipped')
 
     def test_cmocka_skips_and_crashes_are_counted(self) -> None:

@@ -43,7 +43,7 @@ deps-run:
 # Sub-makes, because a package installed by deps may change what the Makefile
 # finds.
 run: deps-run
-	@$(MAKE) --no-print-directory -j2 installable $B/tests/system/writer
+	@$(MAKE) --no-print-directory -j2 installable $B/tests/system/programs/writer
 	@B=$B ONCE='$(ONCE)' bash contrib/tour.sh
 
 check: deps
@@ -86,7 +86,7 @@ LINT_OLD := $(wildcard tests/bench/wal/*.c) $(addprefix tests/, \
 	fuzz/hardstate_fuzz.c fuzz/mount_fuzz.c fuzz/snapfile_fuzz.c \
 	raftd/repair_test.c \
 	replay/model_test.c storaged/core/tree/rename_test.c storaged/core/machine_test.c \
-	system/history.c system/reread.c system/writer.c system/written.c \
+	system/programs/history.c system/programs/reread.c system/programs/writer.c system/programs/written.c \
 	timesyncd/peers_test.c)
 LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),\
 	$(call tree,common shm proto $(DAEMONS) $(wildcard client/* tests/*)))
@@ -111,9 +111,9 @@ format:
 
 # Types are checked where they are annotated.
 lint-py:
-	@pyflakes3 $(filter-out run/%,$(wildcard *.py */*.py */*/*.py))
+	@pyflakes3 $(filter-out run/%,$(wildcard *.py */*.py */*/*.py tests/*/*/*.py))
 	@mypy --no-error-summary --ignore-missing-imports --scripts-are-modules \
-		$(wildcard contrib/*/*.py tests/*.py tests/*/*.py)
+		$(wildcard contrib/*/*.py tests/*.py tests/*/*.py tests/*/*/*.py)
 
 # Shell scripts are known by their name or their first line. OpenRC reads the variables
 # of its script, so they look unused.
@@ -137,7 +137,7 @@ lint-symbols: $B/libraftfs.so $B/libraftfs-clock.so
 system: all
 	@B=$B bash tests/system/run.sh
 
-# The mount's tests in the modes of tests/system/modes.sh.
+# The mount's tests in the modes of tests/system/lib/modes.sh.
 MOUNT_MODES := default commit attr_writeback attr_timeout remote asan tsan asan-commit tsan-commit
 modes = $(or $(MODES),$(MOUNT_MODES))
 .PHONY: check-mount mount-asan mount-tsan
@@ -188,7 +188,7 @@ bench-%: all
 $B/tests/supervisor/loop_test: | $B/raftfs-supervisor
 
 # The system tests' recorder of histories, judged by the simulator's checker.
-$B/tests/system/history: $B/tests/system/record/helpers.a $B/tests-sim.a
+$B/tests/system/programs/history: $B/tests/system/record/helpers.a $B/tests-sim.a
 $B/tests/system/record/helpers.a: $(call objs,tests/system/record)
 
 # Judges the simulator's traces by a model that shares no line with the core.

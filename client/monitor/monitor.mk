@@ -13,6 +13,6 @@ $(filter $B/tests/monitor/%,$(TEST_BIN)): $B/monitor-shell.a
 .PHONY: picture
 picture: installable
 	@sh tests/deps.sh chromium iproute2 nftables pngquant
-	@B=$B bash tests/system/picture.sh
+	@B=$B bash tests/system/monitoring/picture.sh
 # Link-time optimisation does not see the symbols that assembly defines.
 $B/client/monitor/assets.o: ALL_CFLAGS += -fno-lto

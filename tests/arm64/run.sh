@@ -4,8 +4,8 @@
 # lists of system calls, because qemu-user has no seccomp.
 #
 #   B=build JOBS=2 bash tests/arm64/run.sh LIBRARY-PACKAGE...
-# shellcheck source=tests/system/small.sh
-. "$(dirname "$0")/../system/small.sh"
+# shellcheck source=tests/system/lib/small.sh
+. "$(dirname "$0")/../system/lib/small.sh"
 OUT=$B/arm64
 ROOT=$OUT/root
 LIBS=$ROOT/usr/lib/aarch64-linux-gnu:$ROOT/lib/aarch64-linux-gnu

@@ -27,7 +27,7 @@ printf 'grpc {\n\tport = %s\n}\n' "$PORT" >>"$conf"
 kill -HUP "$(cat "$D/cluster/n1/run/supervisor.pid")"
 call() {
 	PYTHONPATH=$D/pb GRPC_VERBOSITY=NONE timeout 100 /usr/bin/python3 \
-		tests/system/grpc_client.py -a "$D/cluster/n1/run/grpc.pem" \
+		tests/system/monitoring/grpc_client.py -a "$D/cluster/n1/run/grpc.pem" \
 		"127.0.0.1:$PORT" "$@"
 }
 until call health "" SERVING >/dev/null 2>&1; do

@@ -3,7 +3,7 @@
 #
 # Each site is a network namespace with one node, four relays and a third of the
 # leaves; sites.c delays packets between them by 2 to 6 ms. Every host has a raw clock
-# of its own, within 90 ppm. tests/system/pages holds all pages against the leader's,
+# of its own, within 90 ppm. tests/system/programs/pages holds all pages against the leader's,
 # 100 times a second, from the moment when all hosts are SYNCED.
 #
 #	1. FEW leaves (6): count the packets that the nodes receive, for SPAN seconds (20)
@@ -27,8 +27,8 @@ if ! unshare -n true 2>/dev/null || [ ! -c /dev/net/tun ]; then
 	exit 1
 fi
 W=$(mktemp -d "${TMPDIR:-/tmp}/raftfs-hierarchy.XXXXXX") || exit 2
-# shellcheck source=tests/system/tiers.sh
-. tests/system/tiers.sh
+# shellcheck source=tests/system/clock/tiers.sh
+. tests/system/clock/tiers.sh
 site_pid=()
 helpers=()
 
@@ -138,7 +138,7 @@ few=$(node_load)
 
 start_leaves $((FEW + 1)) "$LEAVES"
 await settled "$LEAVES" || fail "the leaves did not settle"
-"$B/tests/system/pages" "$W/pages" >"$W/figures" &
+"$B/tests/system/programs/pages" "$W/pages" >"$W/figures" &
 checker=$!
 helpers+=("$checker")
 refused=$(sum_of .follower_refusals n1 n2 n3)

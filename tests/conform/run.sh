@@ -3,8 +3,8 @@
 # leader is killed again and again. docs/CONFORMANCE.md lists the variables.
 #
 #	run.sh [SUITE...]
-# shellcheck source=tests/system/lib.sh
-. "$(dirname "$0")/../system/lib.sh"
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../system/lib/lib.sh"
 # shellcheck source=tests/conform/suites.sh
 . tests/conform/suites.sh
 

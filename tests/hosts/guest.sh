@@ -2,8 +2,8 @@
 # Runs at each boot of the virtual machine of kernel_test.sh, as a service. The first
 # boot ends during writes to an automount, which no container can have. The second
 # looks for those files, and then runs the system tests that are named.
-# shellcheck source=tests/system/lib.sh
-. "$(dirname "$0")/../system/lib.sh"
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../system/lib/lib.sh"
 # shellcheck source=tests/hosts/writers.sh
 . tests/hosts/writers.sh
 

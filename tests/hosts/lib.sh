@@ -7,9 +7,9 @@
 #	restart_host N      a reboot, until the host is up again
 #	must WHAT CMD...    a step without which the test cannot go on
 #
-# RELEASE names the Debian release. tests/system/lib.sh has the other helpers.
-# shellcheck source=tests/system/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/../system/lib.sh"
+# RELEASE names the Debian release. tests/system/lib/lib.sh has the other helpers.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../system/lib/lib.sh"
 
 HOSTS=$B/hosts/${RELEASE:?} # build_test.sh leaves roots and packages here
 W=$HOSTS/$TEST

@@ -1,5 +1,5 @@
-/* What clients saw, one line an operation: written by tests/system/history.c
- * while it happens, read by the judge.
+/* What clients saw, one line an operation: written by
+ * tests/system/programs/history.c while it happens, read by the judge.
  *
  *	KIND OUTCOME CLIENT KEY STATE VERSION BEGIN_NS END_NS
  *

@@ -1,0 +1,69 @@
+#!/usr/bin/env bash
+# Compaction waits for a backup on another node, and gives space back when all
+# disks are full.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+
+needs_fuse
+
+chunk_files() { find "$W/n$1/data/storaged/chunks" -name '*.chunk' | wc -l; }
+has_only_large() { [ "$(chunk_files "$1")" -eq 2 ]; } # N
+has_all_chunks() { [ "$(chunk_files "$1")" -eq 10 ]; } # N
+says() { status_of "$1" | grep -q "\"$2\": *true"; }  # N field
+is_full() { grep -q 'storaged.*disk full' "$W/n$1/log"; }
+names_all() { [ "$(number 1 bytes)" -ge $((10 << 20)) ]; }
+
+extra_conf='raft {
+	segment = 8MiB
+}
+storage {
+	reserve = 16MiB
+	map = 1GiB
+}'
+world 3
+for n in 1 2 3; do
+	mount -t tmpfs -o size=64m,mode=700 raftfs-test "$W/n$n/data" || exit 1
+	mounts+=("$W/n$n/data")
+done
+start 1 2 3
+wait_until 60 serving && make_leader 1
+ok "a leader is elected" $?
+mkdir "$W/m" "$W/local" && mounts+=("$W/m")
+"$B/raftfs-mount" "$(sockets_from 1)" "$W/m"
+ok "the tree is mounted" $?
+
+head -c 2M /dev/urandom >"$W/local/large"
+for name in cut{1..8}; do head -c 1M /dev/urandom >"$W/local/$name"; done
+rfs 1 put -r "$W/local" /t >/dev/null &&
+	wait_until 20 for_each has_all_chunks 1 2 3
+ok "the files go in" $?
+
+mkfifo "$W/pipe"
+"$B/raftfs" -s "$W/n2/run/files.sock" backup - >"$W/pipe" 2>/dev/null &
+backup=$!
+exec 9<"$W/pipe"
+wait_until 20 says 2 keeps_freed
+ok "a backup reads on another node" $?
+truncate -s 100000 "$W"/local/cut* "$W"/m/t/cut*
+keeps_for 15 names_all
+ok "nothing is rewritten meanwhile" $?
+
+for n in 1 2 3; do
+	wait_until 20 test -e "$W/n$n/data/raftd/wal/spare"
+	free=$(df --output=avail -B1 "$W/n$n/data" | tail -n 1)
+	fallocate -l $((free - (14 << 20))) "$W/n$n/data/ballast"
+done
+wait_until 10 for_each is_full 1 2 3
+ok "all disks are full" $?
+cat <&9 >/dev/null
+wait $backup
+ok "the backup ends" $?
+wait_until 60 for_each has_only_large 1 2 3
+ok "then the cut chunks go" $?
+wait_until 20 for_each has_room 1 2 3
+ok "and there is room again" $?
+diff -r "$W/local" "$W/m/t"
+ok "the files are as before" $?
+rests() { leads "$(await_leader 1)" && ! says 1 compacting; }
+wait_until 60 rests
+ok "and compaction rests" $?

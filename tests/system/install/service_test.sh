@@ -1,0 +1,71 @@
+#!/usr/bin/env bash
+# The systemd units are hardened and valid, and the generators follow raftfs.conf and
+# fstab. tests/hosts runs them under systemd.
+# shellcheck source=tests/system/lib/small.sh
+. "$(dirname "$0")/../lib/small.sh"
+
+mkdir "$W/units"
+for unit in contrib/systemd/*.service; do
+	sed "s|/usr/sbin|$B|; s|@PREFIX@/libexec/raftfs|$TOP/contrib/systemd|" "$unit" \
+		>"$W/units/${unit##*/}"
+done
+systemd-analyze security --offline=true --threshold=28 "$W/units/raftfs.service" >"$W/err"
+ok "the exposure is at most 2.8" $?
+tail -n 1 "$W/err"
+systemd-analyze verify --man=no "$W"/units/* >"$W/err" 2>&1 && ! grep 'raftfs.*\.service' "$W/err"
+ok "systemd knows every setting" $?
+
+# --- raftfs.conf
+conf=$W/raftfs.conf
+generate() { # configuration
+	sed "s|@PREFIX@/bin|$B|" contrib/systemd/raftfs-generator | RAFTFS_CONF=$1 sh -s "$W/generated"
+}
+generated() { grep -qxF "$1" "$W/generated/raftfs.service.d/10-config.conf"; } # line
+configure() { # more lines
+	cat >"$conf" <<-EOF
+		self = "n1"
+		cluster { id = "service" }
+		node "n1" {
+			id = 1
+			address = "127.0.0.1"
+			raft_port = 7101
+			storage_port = 7102
+			time_port = 7103
+			$key
+		}
+		$1
+	EOF
+}
+key=$(raftfs keygen "$W/node.key" | grep 'key *=')
+configure 'raft {'
+generate "$conf" && [ ! -e "$W/generated" ]
+ok "a bad configuration leaves the unit as it is" $?
+configure 'data_dir = "/usr/local/data"'
+generate "$conf" && generated User=root &&
+	generated 'ReadWritePaths="-/usr/local/data" "-/run/raftfs"'
+ok "a node without supervisor.user runs as root, with its own directories" $?
+configure 'data_dir = "/tank/5% more" supervisor { user = nobody }'
+generate "$conf" && generated User=nobody && generated 'RequiresMountsFor="/tank/5%% more"'
+ok "the unit follows another user, and waits for another disk" $?
+
+# --- fstab, whose last line has no newline
+ln -s place "$W/link"
+printf %s "/dev/sda1 /other ext4 nofail 0 0
+  #conf /comment raftfs _netdev 0 0
+conf /a/ raftfs defaults,_netdev,nofail 0 0
+conf	/b\\040c	fuse.raftfs	nofail
+conf /d fuse.raftfs-mount _netdev
+conf $W/link raftfs _netdev
+conf /early raftfs defaults 0 0
+raftfs-mount#conf /e fuse _netdev 0 0" >"$W/fstab"
+SYSTEMD_FSTAB=$W/fstab sh contrib/systemd/raftfs-fstab-generator "$W/mounts"
+drop_in() { echo "$W/mounts/$(systemd-escape --path --suffix=mount "$1").d/10-raftfs.conf"; } # path
+for place in /a '/b c' /d /e "$(realpath "$W/place")"; do
+	grep -qx After=raftfs.service "$(drop_in "$place")" &&
+		grep -qx Before=raftfs-mounts.service "$(drop_in "$place")"
+	ok "the mount on $place lies between the node and other services" $?
+done
+grep -qx Wants=raftfs-mounts.service "$(drop_in /early)" && ! grep -q After= "$(drop_in /early)"
+ok "a mount that precedes all services gets no ordering cycle" $?
+[ -d "$W/mounts" ] && [ ! -e "$(drop_in /other)" ] && [ ! -e "$(drop_in /comment)" ]
+ok "other lines are left alone" $?

@@ -1,0 +1,55 @@
+#!/usr/bin/env bash
+# --help and --version, the answer to a reload, and the rotation of the log.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+
+world 1
+sed 's/@VERSION@/0.0/' contrib/mount.raftfs | install /dev/stdin "$W/mount.raftfs"
+for program in "$W/mount.raftfs" "$B"/raftfs "$B"/raftfs-*; do
+	name=${program##*/}
+	case $name in *sim* | raftfs-[0-9]*) continue ;; esac # not installed
+	"$program" --help >"$W/help" && grep -qi '^usage: ' "$W/help" &&
+		"$program" --version >"$W/version" && grep -q "^$name [0-9]" "$W/version"
+	ok "$name has --help and --version" $?
+done
+
+conf=$W/n1/raftfs.conf
+log=$W/n1/log
+reload() { "$B/raftfs-supervisor" --reload "${1:-${supervisor_pid[1]}}" 2>"$W/said"; }
+[ ! -x "$B/raftfs-grpc" ] || echo 'grpc { port = 7104 }' >>"$conf"
+cp "$conf" "$W/good.conf"
+start 1
+wait_until 60 serving && reload
+ok "a good configuration is accepted" $?
+echo 'raft { segment = 9MiB }' >>"$conf"
+! reload && grep -q refused "$W/said" && status_of 1 | grep -q 'reload refused: .*raft.segment'
+ok "a change that needs a restart is refused, and the status says why" $?
+! reload $$ && grep -q 'no supervisor' "$W/said" && ! reload 12x
+ok "another process gets no signal" $?
+
+all_log_to() { # file
+	local pid
+	for pid in $(node_pids 1); do
+		[ "/proc/$pid/fd/1" -ef "$1" ] && [ "/proc/$pid/fd/2" -ef "$1" ] || return 1
+	done
+}
+sed "s|/var/log/raftfs.log|$log|; s|/run/raftfs|$W/n1/run|g; s|/usr/sbin|$B|
+	s|/etc/default|$W|g" debian/raftfs.logrotate | install -m 644 /dev/stdin "$W/rotate"
+chmod 755 "$W/n1"
+PATH=$PATH:/usr/sbin logrotate -f -s "$W/rotated" "$W/rotate" 2>"$W/said" &&
+	[ -s "$log.1" ] && wait_until 10 all_log_to "$log" && grep -q 'reload refused' "$log"
+ok "after logrotate all daemons use the new file, despite the bad configuration" $?
+
+cp "$W/good.conf" "$conf"
+mv "$log" "$log.2"
+mkdir "$log"
+reload && grep -q 'the log stays in this file' "$log.2" && wait_until 10 all_log_to "$log.2"
+ok "if the new file cannot be opened, the old one stays" $?
+status_of 1 >"$W/status"
+grep -q '"nodes"' "$W/status" && ! grep -q 'reload refused' "$W/status"
+ok "an accepted reload clears the warning" $?
+rmdir "$log"
+kill -HUP "${supervisor_pid[1]}"
+wait_until 10 all_log_to "$log"
+ok "a plain SIGHUP creates a missing file" $?
+stop 1

@@ -1,0 +1,95 @@
+#!/usr/bin/env bash
+# The views of raftfs status, its JSON at every exit code, and mutes.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
+
+at() { timeout 60 "$B/raftfs" -c "$W/n$1/raftfs.conf" "${@:2}"; } # N args...
+exits() { # code command...
+	"${@:2}" >"$W/out" 2>"$W/err"
+	[ $? = "$1" ]
+}
+json_exits() { # code state command...
+	exits "$1" "${@:3}" && python3 -c '
+import json, sys
+d = json.load(open(sys.argv[1]))
+sys.exit(d["version"] != 1 or d["state"] != sys.argv[2])' "$W/out" "$2"
+}
+# Relative paths: that user may be unable to reach the build directory.
+as_nobody() { # N args...
+	(cd "$W/n$1/run" && setpriv --reuid 65534 --regid 65534 --clear-groups \
+		../../raftfs -s files.sock "${@:2}")
+}
+
+umask 022
+extra_conf='metrics { interval = 1s }'
+world 3
+install -m 755 "$B/raftfs" "$W/raftfs"
+start 1 2 3
+one_line() { status_says "$1" ^healthy && [ "$(wc -l <"$W/status.$1")" = 1 ]; }
+wait_until 60 one_line 1
+ok "a healthy cluster takes one line" $?
+version=$("$B/raftfs" --version)
+wait_until 20 all_say "^n3  *\(leader\|follower\)  *${version#raftfs }  *SYNCED .*iB .* 0 .*[0-9]$" nodes
+ok "every node shows role, version, clock and disk of n3" $?
+all_links() { [ "$(at 1 status nodes --json | grep -o '"port":710[12],"state":"up"' | wc -l)" = 12 ]; }
+wait_until 20 all_links
+ok "and all twelve links" $?
+
+wait_until 20 json_exits 0 healthy at 1 status --json &&
+	json_exits 2 error at 1 status --wrong --json &&
+	json_exits 2 error at 1 --json status wrong &&
+	json_exits 1 error "$B/raftfs" -c "$SELF" status --json &&
+	json_exits 4 unreachable at 9 status --json
+ok "JSON when healthy, for wrong usage, and without a usable configuration" $?
+
+(exec "$B/raftfs" -c "$W/n1/raftfs.conf" status --watch) > >(sed -u '/NODE_DOWN/q' >"$W/watch") 2>&1 &
+watcher=$!
+wait_until 10 grep -q ^healthy "$W/watch"
+crash 3
+wait_until 10 grep -q '^  code:   NODE_DOWN (warning)$' "$W/watch"
+ok "--watch shows a new fault" $?
+finish $watcher
+wait_until 20 json_exits 1 degraded at 1 status --json
+ok "JSON when degraded" $?
+
+# -- mutes --
+exits 2 at 1 mute NO_SUCH && exits 2 at 1 mute NO_QUORUM && exits 2 at 1 mute NODE_DOWN n7 &&
+	exits 2 at 1 mute --for soon NODE_DOWN && exits 2 at 1 unmute &&
+	exits 1 at 1 unmute NODE_DOWN && ! as_nobody 1 mute NODE_DOWN 2>/dev/null &&
+	at 1 mute >"$W/mutes" && [ ! -s "$W/mutes" ]
+ok "wrong mutes are refused" $?
+at 1 mute NODE_DOWN n2 && wait_until 10 status_says 1 'code: *NODE_DOWN'
+ok "a mute of another node hides nothing" $?
+at 1 mute node_down n3 && at 1 mute --for 1h CLOCK_HOLDOVER &&
+	wait_until 20 all_say '^healthy: 2 of 3 .*; muted: NODE_DOWN' &&
+	wait_until 10 exits 0 at 2 status --json && grep -q '"node":"n3","muted":true' "$W/out"
+ok "a mute holds on every node, and is named" $?
+listed() { at 2 mute --json | grep -q '"code":"NODE_DOWN","node":"n3","until_ns":0'; }
+wait_until 20 status_says 2 'ongoing  NODE_DOWN .*n3' history
+ok "the history has the fault" $?
+stop 2
+wait_until 20 json_exits 3 'no quorum' at 1 status --json &&
+	json_exits 4 unreachable at 2 status --json
+ok "JSON without a quorum, and without daemons" $?
+rm -r "$W/n2/run"
+start 2
+wait_until 60 serving && wait_until 10 listed
+ok "a mute outlives a reboot" $?
+wait_until 10 at 2 unmute NODE_DOWN && wait_until 10 all_say 'code: *NODE_DOWN'
+ok "unmute ends it on every node" $?
+at 1 mute --for 300ms NODE_DOWN && wait_until 10 all_say 'code: *NODE_DOWN' &&
+	at 1 mute >"$W/mutes" && ! grep NODE_DOWN "$W/mutes"
+ok "a mute expires" $?
+
+start 3
+wait_until 20 status_says 2 '[0-9] [a-z]*  NODE_DOWN .*n3' history &&
+	at 2 status history --json | python3 -m json.tool | grep -q '"code": "NODE_DOWN"'
+ok "the history shows how long the fault lasted" $?
+
+# -- another user --
+exits 4 as_nobody 1 status && grep -q 'permission denied' "$W/err"
+ok "a user without access is told so" $?
+status_of() { as_nobody "$1" status --json; }
+expect_fault NO_ACCESS ''

@@ -1,0 +1,140 @@
+#!/usr/bin/env bash
+# Data that programs write through a mount without closing the file reaches the
+# cluster in time and in whole records, and the writer is told of failures.
+# written.c checks it through two nodes; then with full disks; then without a
+# cluster. reread.c checks that files which were read before are never shown as
+# they were.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+
+needs_fuse
+not_promised commit "close does not wait for the commit" "close tells" \
+	"after that, write itself fails"
+not_promised commit "held data may go into the reserve, and is not lost" "each descriptor"
+not_promised commit "a hold joins them" "create, write, chmod, utimens and close"
+not_promised attr_timeout "an open file shows changes late" "also while it stays open" \
+	"no read finds less"
+not_promised attr_writeback "they take two" "create, write, chmod, utimens and close"
+
+check() { # written|reread FOLDER [records|sync_dio|full]; $here, $there: other mounts
+	local status
+	mkdir "${here:-$W/m1}/$2"
+	timeout 200 "$B/tests/system/programs/$1" "${here:-$W/m1}/$2" "${there:-$W/m2}/$2" \
+		"${@:3}" >"$W/$2.out" 2>&1
+	status=$?
+	count_results "$W/$2.out"
+	[ "$status" -le 1 ]
+	ok "$1 came to its end: $2" $?
+}
+
+extra_conf='raft {
+	segment = 8MiB
+}
+storage {
+	reserve = 8MiB
+	map = 1GiB
+}'
+world 3
+for n in 2 3; do
+	mount -t tmpfs -o size=400m,mode=700 raftfs-test "$W/n$n/data" || exit 1
+	mounts+=("$W/n$n/data")
+done
+start 1 2 3
+wait_until 60 serving
+ok "a leader is elected" $?
+for n in 1 2; do
+	mount_tree "$W/n$n/run/files.sock" "$W/m$n"
+done
+[ "${#mounts[@]}" = 4 ]
+ok "the tree is mounted twice" $?
+check reread again
+check written plain
+check written records records
+for n in 1 2; do mount_tree "$W/n$n/run/files.sock" "$W/serial$n" sync_dio; done
+here=$W/serial1 there=$W/serial2 check written serial sync_dio
+umount "$W/serial"{1,2}
+
+# For a mount in a pid namespace of its own, all callers have the thread id 0.
+mkdir "$W/apart"
+unshare --pid --fork --kill-child "$MOUNT" -f "$W/n1/run/files.sock" "$W/apart" &
+apart=$!
+wait_until 60 mountpoint -q "$W/apart"
+here=$W/apart check written "records without thread ids" records
+umount "$W/apart"
+wait "$apart"
+
+# Lines cross page boundaries, where the kernel divides them.
+fill() { # FILE: prints the lines whose write succeeded
+	local i count=0
+	for ((i = 0; i < 20; i++)); do
+		printf '%0999d\n' "$i" 2>/dev/null >>"$1" && count=$((count + 1))
+	done
+	echo "$count"
+}
+mkdir "$W/m1/limited" && touch "$W/m1/limited/log" "$W/m1/owned" &&
+	chown 4242 "$W/m1/owned" && sync "$W/m1/owned" &&
+	rfs 1 quota set /limited bytes=8500 && rfs 1 quota set user=4242 bytes=8500
+ok "a directory and a user get small quotas" $?
+for file in limited/log owned; do
+	count=$(fill "$W/m1/$file")
+	[ "$count" -ge 8 ] && [ "$count" -lt 20 ] && [ "$(wc -c <"$W/m2/$file")" = "${count}000" ]
+	ok "near the limit, a write that succeeds is in the file: $file, $count lines" $?
+done
+rfs 1 quota clear /limited && rfs 1 quota clear user=4242 &&
+	[ "$(fill "$W/m1/owned")" = 20 ] && cat "$W/m1/owned" >/dev/null
+ok "without the quota, writes and reads succeed again" $?
+
+record_log 1
+python3 - "$W/m1/few" <<-'EOF'
+	import os, sys
+	fd = os.open(sys.argv[1], os.O_CREAT | os.O_WRONLY, 0o600)
+	os.write(fd, b'data')
+	os.fchmod(fd, 0o644)
+	os.utime(fd, (5, 5))
+	os.close(fd)
+EOF
+# Access times and renewals of sessions enter the log at any time.
+ino=$(stat -c %i "$W/m1/few")
+entries=$(entries "create \"few\"|(write|setattr) $ino:")
+[ "$entries" = 3 ] && [ "$(stat -c '%a %s %Y' "$W/m2/few")" = "644 4 5" ]
+ok "create, write, chmod, utimens and close take three entries ($entries)" $?
+
+# The mount reads the node's chunk files itself.
+damage() { # FOLDER: one byte of each chunk in it
+	find "$1" -name '*.chunk' -exec sh -c 'for chunk; do
+		printf x | dd of="$chunk" bs=1 seek=50000 conv=notrunc status=none
+	done' sh {} +
+}
+head -c 3000000 /dev/zero >"$W/zeros"
+cp "$W/zeros" "$W/m2/zeros" && damage "$W/n1/data" && cmp "$W/zeros" "$W/m1/zeros"
+ok "damage on the node of the mount reaches no reader" $?
+
+for n in 2 3; do
+	head -c 500000000 /dev/zero >"$W/n$n/data/ballast" 2>/dev/null
+done
+says_full() { status_of "$1" | grep -qE '"disk_full": *true'; }
+wait_until 60 says_full 2 && wait_until 60 says_full 3
+ok "two of three disks are full" $?
+check written without-room full
+rm -f "$W"/n[23]/data/ballast
+wait_until 60 for_each has_room 2 3
+ok "they have room again" $?
+
+# A program holds a file open with a line in it that no cluster can take.
+mkdir "$W/m3"
+"$MOUNT" -f -o timeout=2s "$W/n1/run/files.sock" "$W/m3" \
+	2>"$W/mount.log" &
+mount=$!
+wait_until 60 mountpoint -q "$W/m3"
+exec 5>>"$W/m3/open"
+crash 2
+crash 3
+echo "a line" >&5
+kill -TERM "$mount"
+wait "$mount"
+ok "a mount without a cluster ends when it is told to" $?
+grep -q "latest writes may be lost" "$W/mount.log"
+ok "and says that data was lost" $?
+exec 5>&-
+umount -l "$W/m3" 2>/dev/null
+true

@@ -1,0 +1,168 @@
+#!/usr/bin/env bash
+# umount(8) returns when everything is committed, or says what is not.
+# shellcheck source=tests/system/lib/helpers.sh
+. "$(dirname "$0")/../lib/helpers.sh"
+
+extra_conf='supervisor { stop_timeout = "2min" }'
+world 2 1
+extra_conf+=" client far { $(cat "$W/n2/key.line") allow = rw:/ squash = none }"
+node_conf 1 >"$W/n1/raftfs.conf"
+node_conf 1 | sed 's/^self.*/self = far/; s|/n1/node.key|/n2/node.key|' >"$W/far.conf"
+install_helpers
+start 1
+wait_until 60 serving
+conf=$W/n1/raftfs.conf
+M="$P/the mount"
+mkdir "$M" "$P/bound"
+mounts+=("$M" "$P/bound")
+
+# In the foreground, for its pid. With commit=300 only the unmount commits.
+attach() { # options [command to run it with...]
+	"${@:2}" "$MOUNT" -f -o "$1" "$conf" "$M" 2>>"$W/mount.log" &
+	pid=$!
+	wait_until 30 is_mounted "$M" && ls "$M" >/dev/null
+}
+
+fill() { # name
+	local i
+	mkdir "$M/$1" || return 1
+	for i in $(seq 50); do echo "$i" >"$M/$1/$i" || return 1; done
+}
+
+kill_mount() {
+	kill -KILL "$pid"
+	wait "$pid" || true
+} 2>/dev/null
+
+# Others would have to wait for the hold of a dead mount.
+start_empty() {
+	find "$W/n1/data" -mindepth 1 -delete
+	start 1
+	wait_until 60 serving
+}
+
+# A reader would recall the hold, so the mount's process must be dead by then.
+has_all() { # name
+	kill_mount
+	[ "$(rfs 1 ls "/$1" | wc -l)" = 50 ] && [ "$(rfs 1 cat "/$1/50")" = 50 ]
+}
+
+# The node is paused, so the commit cannot be done by chance.
+waits() { # command...
+	local waiting early=0
+	pause 1 raftd
+	"$@" 2>"$W/errors" &
+	waiting=$!
+	keeps_for 2 kill -0 "$waiting" || early=1
+	resume 1
+	wait "$waiting" && [ $early = 0 ]
+}
+
+attach commit=300 && fill plain && waits umount "$M" && has_all plain
+ok "umount waits for the commit" $?
+for flag in -c -l -f; do
+	attach commit=300 && fill "flag$flag" && umount "$flag" "$M" &&
+		! is_mounted "$M" && has_all "flag$flag"
+	ok "umount $flag commits" $?
+done
+
+attach commit=300 && fill busy && exec 5<"$M/busy"
+! umount "$M" 2>"$W/errors" && grep -q busy "$W/errors" && is_mounted "$M" &&
+	exec 5<&- && has_all busy
+ok "a busy mount stays, and commits" $?
+umount "$M" 2>"$W/errors" && ! is_mounted "$M" && grep -q "had died" "$W/errors"
+ok "a dead mount is removed, with a warning" $?
+
+attach commit=300 && fill bound && mount --bind "$M" "$P/bound" &&
+	umount "$M" && ls "$P/bound" >/dev/null && has_all bound
+ok "a mount that is bound elsewhere commits, and continues there" $?
+umount "$P/bound" 2>/dev/null
+
+attach commit=300 && fill copied
+unshare --mount --propagation private sleep 600 &
+copy=$!
+wait_until 10 grep -qx sleep "/proc/$copy/comm" && umount "$M" && has_all copied &&
+	umount -N "$copy" "$M" 2>"$W/errors" && grep -q "had died" "$W/errors"
+ok "so does one with a copy in another namespace, which -N removes" $?
+kill "$copy"
+
+# Closing any descriptor of the file would commit, so one program does it all.
+lazily_while_open() { # name [command to run it with...]
+	disown "$pid"
+	"${@:2}" python3 - "$M" "$1" "$pid" <<-'P' || return 1
+		import os, signal, subprocess, sys
+		mount, name, pid = sys.argv[1:]
+		go = subprocess.Popen(["sh", "-c", 'read -r _; umount -l "$0"', mount], stdin=subprocess.PIPE)
+		fd = os.open(f"{mount}/{name}", os.O_WRONLY | os.O_CREAT)
+		os.write(fd, b"data")
+		os.fchmod(fd, 0o604)
+		go.communicate(b"\n")
+		os.kill(int(pid), signal.SIGKILL)
+		sys.exit(go.returncode)
+	P
+	[ "$(rfs 1 cat "/$1")" = data ] && rfs 1 stat "/$1" | grep -qE '604|rw----r--'
+}
+not_promised remote "the helper runs in another network namespace" "umount -l commits data"
+attach attr_writeback && lazily_while_open open
+ok "umount -l commits data and attributes of open files" $?
+
+# The helper must be in the client's network namespace, too.
+conf=$W/far.conf attach attr_writeback nsenter --net="/run/netns/$NS-n2" &&
+	lazily_while_open far in_node 2
+ok "also on a remote client" $?
+
+# From here its socket is as invisible as that of a version without one.
+attach commit=300 unshare --net && fill hidden && waits umount "$M" && has_all hidden
+ok "without the control socket, the commit goes through the mount" $?
+
+terminate_twice() {
+	kill -TERM "$pid"
+	while is_mounted "$M"; do sleep 0.05; done
+	kill -TERM "$pid"
+	until process_ended "$pid"; do sleep 0.05; done
+}
+attach commit=300 && fill signal && waits terminate_twice && has_all signal
+ok "SIGTERM commits, and a second one does not cut that short" $?
+
+attach commit=300,timeout=2s && fill lost && crash 1
+! umount "$M" 2>"$W/errors" && ! is_mounted "$M" &&
+	grep -qE "$M: not everything is committed: the last [0-9]+ changes" "$W/errors"
+ok "without a node, umount fails and says what is lost" $?
+logged "^<27>.*raftfs-mount\[[0-9]+\]: $M: not everything is committed"
+ok "also to syslog" $?
+kill_mount
+
+start_empty
+attach commit=300,timeout=10min && fill idle && sync "$M/idle" && crash 1
+timeout 60 umount "$M" && ! is_mounted "$M"
+ok "with nothing to commit, umount does not wait for a node" $?
+wait_until 10 process_ended "$pid"
+ok "nor does the mount's process" $?
+
+# Without the helper, the node waits for its mounts.
+start_empty
+stop_with_host() {
+	stop 1
+	kill_mount
+	start 1
+	wait_until 60 serving
+}
+attach commit=300 && fill mounted && stop_with_host && has_all mounted
+ok "a node that stops lets its mount commit first" $?
+umount -i "$M"
+attach commit=300 && fill late && kill -STOP "$pid" && umount -ic "$M" &&
+	kill -TERM "${supervisor_pid[1]}" &&
+	keeps_for 1 child_pid 1 storaged && kill -CONT "$pid" && stop_with_host &&
+	has_all late
+ok "also one that is unmounted, and slow" $?
+! grep -q "have not committed" "$W/n1/log"
+ok "it waits no longer than they need" $?
+
+sed -i 's/stop_timeout = "2min"/stop_timeout = "4s"/' "$conf"
+stop 1
+start 1
+wait_until 60 serving
+attach commit=300 && fill stuck && kill -STOP "$pid" && stop 1 &&
+	grep -q "1 mounts have not committed" "$W/n1/log"
+ok "a mount that hangs does not keep the node from stopping" $?
+kill_mount

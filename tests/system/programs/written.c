@@ -1,0 +1,380 @@
+/* Checks the promises of a mount about written data that the cluster does not
+ * have yet.
+ *
+ *	written HERE THERE		HERE is a folder of a mount, THERE the
+ *					same one through another node
+ *	written HERE THERE records	only those about appends
+ *	written HERE THERE sync_dio	both mounts have that option
+ *	written HERE THERE full		while most disks are full
+ *
+ * Prints one line a promise; exit 0 if all held.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/aio_abi.h>
+#include <signal.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+
+#include "tests/system/programs/promise.h"
+
+#define RECORDS 12
+#define LOOKS	1200 /* of 50 ms, before something counts as never seen */
+
+static int at(const char *folder, const char *name, int flags)
+{
+	char path[4096];
+
+	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	return open(path, flags | O_CLOEXEC, 0644);
+}
+
+static off_t size_at(const char *folder, const char *name)
+{
+	char path[4096];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	return stat(path, &st) == 0 ? st.st_size : -1;
+}
+
+/* --- written back in time --- */
+
+static bool seen_while_open(const char *there)
+{
+	int fd = at(".", "log", O_WRONLY | O_CREAT | O_APPEND);
+	int looks = 0;
+
+	if (write(fd, "line\n", 5) != 5)
+		return false;
+	while (size_at(there, "log") != 5 && ++looks < LOOKS)
+		usleep(50000);
+	return looks < LOOKS && close(fd) == 0;
+}
+
+static bool seen_while_writing(const char *there)
+{
+	int fd = at(".", "log", O_WRONLY | O_CREAT | O_APPEND);
+	int looks = 0;
+
+	while (size_at(there, "log") <= 0 && ++looks < LOOKS) {
+		if (write(fd, "line\n", 5) != 5)
+			return false;
+		usleep(50000);
+	}
+	return looks < LOOKS && close(fd) == 0;
+}
+
+/* --- appended as a whole --- */
+
+#define SEGMENTS 1000
+
+/* Records are written by writev(2), to a file that got O_APPEND by fcntl(2). */
+static bool scattered;
+static int more_flags; /* of the writers' open(2) */
+
+static ssize_t write_record(int fd, char *record, size_t bytes)
+{
+	struct iovec segments[SEGMENTS];
+
+	if (!scattered)
+		return write(fd, record, bytes);
+	for (size_t i = 0; i < SEGMENTS; i++)
+		segments[i] = (struct iovec){record + i * (bytes / SEGMENTS),
+					     bytes / SEGMENTS};
+	return writev(fd, segments, SEGMENTS);
+}
+
+/* Records of one writer, each of its letter and ended by a newline. */
+static void append_records(const char *folder, char letter, size_t bytes,
+			   int count)
+{
+	int fd = at(folder, "log",
+		    scattered ? O_RDWR : O_WRONLY | O_APPEND | more_flags);
+	char *record = aligned_alloc(4096, (bytes + 4095) / 4096 * 4096);
+	bool well = fcntl(fd, F_SETFL, O_APPEND | more_flags) == 0;
+
+	memset(record, letter, bytes - 1);
+	record[bytes - 1] = '\n';
+	for (int i = 0; i < count; i++)
+		well &= write_record(fd, record, bytes) == (ssize_t)bytes;
+	_exit(!well || close(fd) != 0);
+}
+
+static bool are_whole(size_t bytes, int count)
+{
+	FILE *log = fopen("log", "re");
+	char *record = malloc(bytes);
+	int found = 0;
+
+	while (fread(record, 1, bytes, log) == bytes) {
+		/* One letter and its end, or another writer came between. */
+		if (record[bytes - 1] != '\n' ||
+		    memcmp(record, record + 1, bytes - 2) != 0)
+			return false;
+		found++;
+	}
+	free(record);
+	fclose(log);
+	return found == count;
+}
+
+/* Two nodes append while somebody looks at the file again and again. */
+static bool appends_stay_whole(const char *there, size_t bytes, int count)
+{
+	pid_t looker;
+
+	close(at(".", "log", O_WRONLY | O_CREAT));
+	for (int i = 0; i < 2; i++)
+		if (fork() == 0)
+			append_records(i ? there : ".", (char)('a' + i), bytes,
+				       count);
+	looker = fork();
+	while (looker == 0)
+		(void)size_at(".", "log");
+	bool well = promises_all_well(2);
+
+	kill(looker, SIGKILL);
+	waitpid(looker, NULL, 0);
+	promises_outwait_kernel();
+	return well && are_whole(bytes, 2 * count);
+}
+
+static bool small_records(const char *there)
+{
+	return appends_stay_whole(there, 1001, 4000);
+}
+
+static bool large_records(const char *there)
+{
+	return appends_stay_whole(there, 2500001, RECORDS);
+}
+
+static bool scattered_records(const char *there)
+{
+	scattered = true;
+	const bool whole = appends_stay_whole(there, 30 * SEGMENTS, 100);
+
+	scattered = false;
+	return whole;
+}
+
+static bool durable_records(const char *there)
+{
+	more_flags = O_DIRECT | O_DSYNC;
+	const bool whole = appends_stay_whole(there, 3 << 20, RECORDS);
+
+	more_flags = 0;
+	return whole;
+}
+
+/* The kernel sends the parts of such a write all at once if it may. */
+static bool unbuffered_append(const char *there)
+{
+	const size_t part = 1 << 20, parts = 8;
+	int fd = at(".", "log", O_WRONLY | O_CREAT | O_APPEND | O_DIRECT);
+	char *record = aligned_alloc(4096, parts * part);
+	char got = 0;
+
+	(void)there;
+	for (size_t i = 0; i < parts; i++)
+		memset(record + i * part, (int)('a' + i), part);
+	if (write(fd, record, parts * part) != (ssize_t)(parts * part) ||
+	    close(fd) != 0)
+		return false;
+	free(record);
+	fd = at(".", "log", O_RDONLY);
+	for (size_t i = 0; i < parts; i++)
+		if (pread(fd, &got, 1, (off_t)(i * part)) != 1 ||
+		    got != (char)('a' + i))
+			return false;
+	return close(fd) == 0;
+}
+
+/* --- durable when the write completes --- */
+
+static _Alignas(4096) char page[4096];
+
+static bool write_asynchronously(int fd)
+{
+	struct iocb request = {.aio_fildes = (uint32_t)fd,
+			       .aio_lio_opcode = IOCB_CMD_PWRITE,
+			       .aio_buf = (uintptr_t)page,
+			       .aio_nbytes = sizeof(page)};
+	struct iocb *requests[] = {&request};
+	struct io_event event;
+	aio_context_t context = 0;
+
+	return syscall(SYS_io_setup, 1, &context) == 0 &&
+	       syscall(SYS_io_submit, context, 1, requests) == 1 &&
+	       syscall(SYS_io_getevents, context, 1, 1, &event, NULL) == 1 &&
+	       event.res == sizeof(page);
+}
+
+/* Another node can see only what is committed. */
+static bool page_is_seen(const char *there, off_t offset)
+{
+	int fd = at(there, "f", O_RDONLY);
+	char got = 0;
+	const bool seen = pread(fd, &got, 1, offset) == 1 && got == page[0];
+
+	return close(fd) == 0 && seen;
+}
+
+static bool synchronous_writes(const char *there)
+{
+	const int how = O_WRONLY | O_CREAT | O_DIRECT;
+	int fd = at(".", "f", how | O_DSYNC);
+	int appending = at(".", "f", how | O_APPEND);
+	const struct iovec one = {page, sizeof(page)};
+
+	page[0] = 'a';
+	if (ftruncate(fd, sizeof(page)) != 0 || fsync(fd) != 0 ||
+	    !write_asynchronously(fd) || !page_is_seen(there, 0))
+		return false;
+	page[0] = 'b';
+	return pwritev2(appending, &one, 1, -1, RWF_DSYNC) == sizeof(page) &&
+	       page_is_seen(there, sizeof(page)) && close(fd) == 0 &&
+	       close(appending) == 0;
+}
+
+static bool direct_append_drops_set_id(const char *there)
+{
+	int fd = at(".", "f", O_WRONLY | O_CREAT | O_DIRECT | O_APPEND);
+	struct stat here, other;
+
+	if (fchmod(fd, 06777) != 0)
+		return false;
+	if (fork() == 0)
+		_exit(setuid(65534) != 0 ||
+		      write(fd, page, sizeof(page)) != sizeof(page));
+	if (!promises_all_well(1) || fstat(fd, &here) != 0 || close(fd) != 0)
+		return false;
+	fd = at(there, "f", O_RDONLY);
+	return fstat(fd, &other) == 0 && (here.st_mode & 07777) == 0777 &&
+	       other.st_mode == here.st_mode && close(fd) == 0;
+}
+
+/* --- failures --- */
+
+static bool too_large(const char *there)
+{
+	const off_t end = (off_t)1 << 50;
+	int fd = at(".", "f", O_RDWR | O_CREAT);
+
+	(void)there;
+	return pwrite(fd, "x", 1, end + 5) == -1 && errno == EFBIG &&
+	       fsync(fd) == 0 && size_at(".", "f") == 0 && close(fd) == 0;
+}
+
+static bool syncs(int fd, int expected)
+{
+	errno = 0;
+	return fsync(fd) == (expected ? -1 : 0) && errno == expected;
+}
+
+/* Of two descriptors; a child that ends closes its copies before they ask. */
+static bool each_is_told(const char *there)
+{
+	int one = at(".", "f", O_RDWR | O_CREAT);
+	int other = at(".", "f", O_RDWR);
+	static char block[100000];
+	char first = 'x';
+
+	(void)there;
+	memset(block, 'n', sizeof(block));
+	if (pwrite(one, block, sizeof(block), 0) != sizeof(block))
+		return false;
+	if (fork() == 0)
+		_exit(0);
+	if (!promises_all_well(1) || !syncs(one, ENOSPC) || !syncs(one, 0) ||
+	    !syncs(other, ENOSPC) || !syncs(other, 0))
+		return false;
+	/* Not shown as written, either. */
+	return pread(one, &first, 1, 0) == 0 && size_at(".", "f") == 0 &&
+	       close(one) == 0 && close(other) == 0;
+}
+
+static bool close_tells(const char *there)
+{
+	int fd = at(".", "f", O_RDWR | O_CREAT);
+	static char block[100000];
+
+	(void)there;
+	return write(fd, block, sizeof(block)) == sizeof(block) &&
+	       close(fd) == -1 && errno == ENOSPC;
+}
+
+/* As a shell does it, which ignores the result of close(2). */
+static bool next_write_fails_itself(const char *there)
+{
+	static char block[100000];
+
+	memset(block, 'n', sizeof(block));
+	if (!close_tells(there))
+		return false;
+	int fd = at(".", "f", O_WRONLY | O_APPEND);
+	int reader = at(".", "f", O_RDONLY);
+
+	return write(fd, block, sizeof(block)) == -1 && errno == ENOSPC &&
+	       close(fd) == 0 && close(reader) == 0;
+}
+
+static const struct promise promises_of_records[] = {
+	{"small records that two nodes append stay whole", small_records},
+	{"so do records of several MiB", large_records},
+	{"and records of many segments", scattered_records},
+};
+
+static const struct promise promises[] = {
+	{"a line is seen on another node while its file stays open",
+	 seen_while_open},
+	{"also while its program goes on writing", seen_while_writing},
+	{"an O_DIRECT write with O_DSYNC is committed when it completes",
+	 synchronous_writes},
+	{"another user's O_DIRECT append removes set-id bits",
+	 direct_append_drops_set_id},
+	{"a large append with O_DIRECT keeps its order", unbuffered_append},
+	{"a write beyond the largest file is refused at once", too_large},
+};
+
+static const struct promise promises_of_sync_dio[] = {
+	{"with sync_dio, large O_DIRECT appends with O_DSYNC stay whole",
+	 durable_records},
+	{"with sync_dio, O_DSYNC writes are committed when they complete",
+	 synchronous_writes},
+	{"with sync_dio, an O_DIRECT append removes set-id bits",
+	 direct_append_drops_set_id},
+};
+
+static const struct promise promises_when_full[] = {
+	{"each descriptor is told once that data was lost", each_is_told},
+	{"close tells who does not sync", close_tells},
+	{"after that, write itself fails", next_write_fails_itself},
+};
+
+#define COUNT(list) (sizeof(list) / sizeof((list)[0]))
+
+int main(int argc, char **argv)
+{
+	if (argc == 3)
+		return promises_keep(promises, COUNT(promises), argv[1],
+				     argv[2]);
+	if (argc == 4 && strcmp(argv[3], "records") == 0)
+		return promises_keep(promises_of_records,
+				     COUNT(promises_of_records), argv[1],
+				     argv[2]);
+	if (argc == 4 && strcmp(argv[3], "sync_dio") == 0)
+		return promises_keep(promises_of_sync_dio,
+				     COUNT(promises_of_sync_dio), argv[1],
+				     argv[2]);
+	if (argc == 4 && strcmp(argv[3], "full") == 0)
+		return promises_keep(promises_when_full,
+				     COUNT(promises_when_full), argv[1],
+				     argv[2]);
+	return 2;
+}

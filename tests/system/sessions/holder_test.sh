@@ -1,0 +1,133 @@
+#!/usr/bin/env bash
+# A mount with -o commit: every operation sees what it holds; cut off, it answers
+# nothing old; and after a loss it takes no change until an fsync has told of it.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+
+needs_fuse
+world 3
+start 1 2 3
+wait_until 60 serving
+record_log 3
+mkdir "$W"/m{1,2}
+mounts+=("$W"/m{1,2})
+"$MOUNT" -f -o commit=300,timeout=5min "$W/n1/run/files.sock" "$W/m1" \
+	2>"$W/mount.log" &
+"$MOUNT" "$W/n2/run/files.sock" "$W/m2"
+wait_until 20 mountpoint -q "$W/m1"
+
+holds() { entries 'hold directory'; }
+batches() { entries ' [1-9][0-9]* bytes of changes under hold'; }
+# A new directory $D that node 1 holds. Its node must have met the others first.
+take() {
+	local before
+	before=$(holds)
+	D=d$((++taken))
+	mkdir "$W/m2/$D" && touch "$W/m1/$D/"w{1..3} && [ "$(holds)" -gt "$before" ]
+}
+is_eio() { ! "$@" 2>"$W/error" && grep -q 'Input/output error' "$W/error"; }
+write_line() { echo line >>"$1"; }
+taken=0
+
+# --- every operation sees held changes
+wait_until 30 take
+ok "a directory is held" $?
+python3 - "$W/m1/$D" <<-'EOF'
+	import os, sys
+	fd = os.open(sys.argv[1] + '/seek', os.O_CREAT | os.O_RDWR)
+	os.pwrite(fd, b'x' * 4096, 8192)
+	os.ftruncate(fd, 300000)
+	assert os.lseek(fd, 0, os.SEEK_DATA) == 8192
+	assert os.lseek(fd, 8192, os.SEEK_HOLE) == 12288
+	os.pwrite(fd, b'x' * 4096, 0)
+	assert os.lseek(fd, 0, os.SEEK_DATA) == 0
+	os.ftruncate(fd, 100)
+	assert os.lseek(fd, 0, os.SEEK_HOLE) == 100
+EOF
+ok "SEEK_DATA and SEEK_HOLE see held writes and truncations" $?
+truncate -s 300000 "$W/m1/$D/sparse" && sync "$W/m1/$D/sparse"
+echo precious | dd of="$W/m1/$D/sparse" conv=notrunc status=none
+cp "$W/m1/$D/sparse" "$W/copy" && grep -qa precious "$W/copy"
+ok "cp copies the held data of a sparse file" $?
+
+used_files() { echo $(($(stat -f -c '%c - %d' "$1"))); }
+before=$(used_files "$W/m1")
+touch "$W/m1/$D/"counted{1..10}
+[ "$(used_files "$W/m1")" = $((before + 10)) ]
+ok "statfs counts held files" $?
+
+mkdir "$W/m2/"{far,near} && echo data >"$W/m2/far/old" && ln "$W/m2/"{far,near}/old
+wait_until 30 take
+touch "$W/m1/near/"w{1..3} && stat "$W/m1/far/old" >/dev/null && rm "$W/m1/near/old"
+[ "$(stat --cached=always -c %h "$W/m1/far/old")" = 1 ]
+ok "a lookup outside the hold shows that another name is gone" $?
+
+sync "$W/m1"
+before=$(batches)
+mkdir "$W/m1/$D/quiet" && echo data >"$W/m1/$D/quiet/f" &&
+	ls -lR "$W/m1/$D" >/dev/null && cat "$W/m1/$D/quiet/f" >/dev/null &&
+	chmod 600 "$W/m1/$D/quiet/f" && truncate -s 2 "$W/m1/$D/quiet/f"
+status=$?
+if grep -q 'not confirmed' "$W/mount.log"; then
+	skip "ordinary work under a hold commits nothing" "the host is too busy"
+else
+	[ $status = 0 ] && [ "$(batches)" = "$before" ]
+	ok "ordinary work under a hold commits nothing" $?
+fi
+
+# --- cut off
+make_leader 2
+wait_until 30 take
+here=$W/m1/$D there=$W/m2/$D
+echo old >"$here/file"
+exec {log}>>"$here/log" {dir}<"$here"
+sync "$here"
+touch "$here/"part{1..20}
+cut 1 2
+cut 1 3
+wait_until 30 write_line "$there/file" && mkdir "$there/mutex" && chmod 700 "$there"
+ok "another node takes the directory of a holder that is cut off" $?
+# The path to it is not held, and needs the cluster in any case.
+here=/dev/fd/$dir
+cat "$here/file" >"$W/read" 2>/dev/null &
+probes=($!)
+stat -L -c %a "$here" >"$W/mode" 2>/dev/null &
+probes+=($!)
+(mkdir "$here/mutex" && echo yes) >"$W/made" 2>/dev/null &
+probes+=($!)
+keeps_for 2 test ! -s "$W/read" -a ! -s "$W/mode" -a ! -s "$W/made"
+ok "the holder answers nothing from its copy" $?
+heal
+wait "${probes[@]}"
+[ "$(cat "$W/"{read,mode,made} | xargs)" = "old line 700" ]
+ok "when it is back, it shows the other node's changes, and its mkdir fails" $?
+
+# --- the loss
+here=$W/m1/$D
+if [ -e "$there/part20" ]; then
+	skip "a loss stops changes" "the host is so busy that the changes were sent"
+	exit
+fi
+is_eio touch "$here/DONE" && is_eio mkdir "$W/m1/elsewhere" &&
+	is_eio rm "$here/file" && is_eio chmod 600 "$here/file" &&
+	is_eio truncate -s 0 "$here/file" && is_eio fallocate -l 9999 "$here/file" &&
+	is_eio setfattr -n user.a -v b "$here/file" && is_eio write_line "$here/file"
+ok "after the loss, every change fails" $?
+[ "$(xargs <"$here/file")" = "old line" ] && flock "$here/file" ls "$here" >/dev/null
+ok "reading and locking work" $?
+grep -q 'they are lost.*until an fsync' "$W/mount.log"
+ok "the log says how to go on" $?
+is_eio sync "$W/m1"
+ok "the first fsync fails, also on a descriptor that is newer than the loss" $?
+touch "$here/again" && sync "$here" && test -e "$there/again"
+ok "then the mount goes on" $?
+write_line "$here/log"
+ok "a file that is opened anew can be written" $?
+write_open() { echo line >&"$log"; }
+is_eio write_open
+ok "one that was open at the loss cannot" $?
+is_eio python3 -c "import os; os.fsync($log)" && write_open
+ok "until its own fsync has failed" $?
+exec {log}>&- {dir}<&-
+umount "$W/m1"
+ok "umount does not report the loss again" $?
