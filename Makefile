@@ -183,9 +183,7 @@ sim: $B/raftfs-sim
 
 # Every rule deleted once: the simulator must notice each time.
 .PHONY: mutants
-MUTANT_DIRS := raftd storaged timesyncd clocksim
-mutants: $B/raftfs-sim $(filter $(MUTANT_DIRS:%=$B/tests/%/%),$(TEST_BIN)) \
-		$(call tree_objs,$(MUTANT_DIRS:%=tests/%))
+mutants: $B/raftfs-sim unit
 	@B=$B CC='$(CC)' python3 tests/sim/mutants.py
 
 clean:

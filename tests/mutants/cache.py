@@ -60,7 +60,8 @@ MUTANTS = {
                           'known->due_version <= seen_index ||'),
 }
 
-ASKED = {name: f"client/{name.split('-')[0]}_test" for name in MUTANTS}
+ASKED = {name: f"client/mount/cache/{name.split('-')[0].replace('pages', 'page_cache')}_test"
+         for name in MUTANTS}
 ASKED['cache-begin'] = 'shm/coherence_test'
 ASKED['cache-mark-inode'] = 'storaged/core/coherence/invalidation_test'
 ASKED['cache-mark-received'] = 'storaged/core/coherence/invalidation_test'

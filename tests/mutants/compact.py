@@ -37,4 +37,4 @@ BY_TEST = {
 }
 
 MUTANTS = {name: mutant for table in BY_TEST.values() for name, mutant in table.items()}
-ASKED = {name: f'storaged/{test}' for test, table in BY_TEST.items() for name in table}
+ASKED = {name: f'storaged/core/compaction/{test}' for test, table in BY_TEST.items() for name in table}

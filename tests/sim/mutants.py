@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Each rule is load-bearing: delete it, and the simulator must notice.
 
-    B=build CC=gcc python3 tests/sim/mutants.py [--find | NAME...]
+    B=build CC=gcc python3 tests/sim/mutants.py [--find | --sample COUNT SEED | NAME...]
 
 A mutant is a copy of one file with one rule taken out. It is linked with the
 simulator and run on more and more seeds until one is violated; two mutants at
@@ -21,13 +21,17 @@ import concurrent.futures
 import glob
 import importlib.util
 import os
+import random
 import re
+import shlex
+import shutil
 import subprocess
 import sys
 import time
 
 B = os.environ.get('B', 'build')
 CC = os.environ.get('CC', 'gcc').split()
+MAKE = ['make', '--no-print-directory', f'B={B}']
 BATCHES = ((1, 10), (11, 30), (41, 60), (101, 100))
 LIMIT_S = 300
 
@@ -392,8 +396,21 @@ def without(name):
     return text
 
 
+def program_of(name):
+    """The program that must notice a mutant."""
+    asked = ASKED.get(name)
+    return f'{B}/tests/{test_path(asked)}' if isinstance(asked, str) else f'{B}/raftfs-sim'
+
+
+def command_for(target, source):
+    """The command by which make would build the target if that source were newer."""
+    out = subprocess.run([*MAKE, '-n', 'V=1', '-W', source, target], check=True,
+                         capture_output=True, text=True).stdout.replace('\\\n', ' ')
+    return next(shlex.split(line) for line in out.splitlines() if f' -o {target} ' in line)
+
+
 def build(name):
-    """Compile and link one mutant; its path, or None."""
+    """Compile and link one mutant as the Makefile does the original; its path, or None."""
     text = without(name)
     if text is None:
         return None
@@ -402,31 +419,13 @@ def build(name):
     mutant = f'{folder}/mutant'
     with open(f'{mutant}.c', 'w', encoding='utf-8') as copy:
         copy.write(text)
-    archives = [f'{B}/tests-sim.a', f'{B}/raftd-core.a',
-                f'{B}/timesyncd-core.a', f'{B}/common.a']
-    host, libraries = [f'{B}/tests/sim/main.o'], ['-lisal', '-lm']
-    if isinstance(ASKED.get(name), str):
-        test = test_path(ASKED[name])
-        part = test.split('/')[0]
-        host = [f'{B}/tests/{test}.o']
-        archives = [f'{B}/tests/{part}/helpers.a',
-                    *glob.glob(f'{B}/{part}-*.a')] + [
-                        f'{B}/{lower}.a' for lower in
-                        ('client-mount', 'client-lib', 'storaged-core', 'shm',
-                         'proto', 'common-os', 'common')]
-        if part == 'clocksim':
-            archives += [f'{B}/tests-sim.a', f'{B}/raftd-core.a',
-                         f'{B}/timesyncd-core.a']
-        libraries = ['-lcmocka', '-lprotobuf-c', '-lconfuse', '-lev',
-                     '-lsodium', '-lssl', '-lcrypto', '-llmdb', '-lseccomp',
-                     '-larchive', '-lnettle', '-lcares'] + libraries
-    flags = ['-std=gnu11', '-D_GNU_SOURCE', '-O2', '-w', '-pthread',
-             '-I.', f'-I{B}', f'-I{B}/proto']
+    program = program_of(name)
+    link = command_for(program, f'{B}/common.a')
     # The mutant's object stands before the archive that holds the original.
-    for command in (
-            [*CC, *flags, '-c', '-o', f'{mutant}.o', f'{mutant}.c'],
-            [*CC, *flags, '-o', mutant, *host, f'{mutant}.o',
-             '-Wl,--start-group', *archives, '-Wl,--end-group', *libraries]):
+    at = link.index(program)
+    link[at:at + 1] = [mutant, f'{mutant}.o']
+    flags = ['-std=gnu11', '-D_GNU_SOURCE', '-O2', '-w', '-pthread', '-I.', f'-I{B}', f'-I{B}/proto']
+    for command in ([*CC, *flags, '-c', '-o', f'{mutant}.o', f'{mutant}.c'], link):
         if subprocess.run(command, check=False).returncode != 0:
             return None
     return mutant
@@ -469,6 +468,7 @@ def violated(mutant, arguments):
 
 def sound(names):
     """Does what must fail pass while nothing is deleted?"""
+    subprocess.run([*MAKE, '-s', f'{B}/raftfs-sim', *map(program_of, names)], check=True)
     tests = {ASKED[name] for name in names
              if isinstance(ASKED.get(name), str)}
     for test in sorted(tests):
@@ -486,13 +486,17 @@ def sound(names):
 def judge(name):
     """What caught it, or None."""
     asked = ASKED.get(name, [])
+    began = time.monotonic()
     mutant = build(name)
     verdict = None
     if mutant and isinstance(asked, str):
         verdict = failed_test(mutant)
     elif mutant:
         verdict = violated(mutant, asked)
-    print(f'{name}: {verdict or "SURVIVED"}', flush=True)
+    if verdict:
+        shutil.rmtree(os.path.dirname(mutant))
+    said = verdict or ('SURVIVED' if mutant else 'DOES NOT BUILD')
+    print(f'{name}: {said} ({time.monotonic() - began:.0f} s)', flush=True)
     return verdict
 
 
@@ -503,9 +507,15 @@ def main():
         missing = [name for name in MUTANTS if without(name) is None]
         for name in missing:
             print(f'not ok: the source lacks the pattern of mutant {name}')
+        lost = sorted({asked for asked in ASKED.values() if isinstance(asked, str)
+                       and not os.path.exists(f'tests/{test_path(asked)}.c')})
+        for test in lost:
+            print(f'not ok: there is no {test}')
         print(f'{len(MUTANTS) - len(missing)} of {len(MUTANTS)} patterns are in the source')
-        return 1 if missing else 0
+        return 1 if missing or lost else 0
     names = sys.argv[1:] or list(MUTANTS)
+    if names[0] == '--sample':
+        names = random.Random(names[2]).sample(sorted(MUTANTS), int(names[1]))
     if not sound(names):
         print('0 passed, 1 failed')
         return 1
