@@ -1,12 +1,15 @@
 /* One self-signed certificate, two contexts: dialling and accepting. */
 #include "proto/tls.h"
 
+#include <errno.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/x509.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "common/os/log.h"
 #include "proto/block.h"
@@ -184,14 +187,54 @@ void tls_free(struct tls *tls)
 	free(tls);
 }
 
+/* OpenSSL sends by write(2), whose SIGPIPE would end the program. */
+static BIO_METHOD *sender_method;
+
+static int sender_write(BIO *bio, const char *data, int bytes)
+{
+	ssize_t sent = send(SSL_get_rfd(BIO_get_data(bio)), data, (size_t)bytes,
+			    MSG_NOSIGNAL);
+
+	BIO_clear_retry_flags(bio);
+	if (sent < 0 && (errno == EAGAIN || errno == EINTR))
+		BIO_set_retry_write(bio);
+	return (int)sent;
+}
+
+static long sender_control(BIO *bio, int command, long number, void *pointer)
+{
+	(void)bio;
+	(void)number;
+	(void)pointer;
+	return command == BIO_CTRL_FLUSH;
+}
+
+static void make_sender_method(void)
+{
+	sender_method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK,
+				     "raftfs");
+	if (sender_method == NULL)
+		return;
+	BIO_meth_set_write(sender_method, sender_write);
+	BIO_meth_set_ctrl(sender_method, sender_control);
+}
+
 static SSL *session(SSL_CTX *ctx, int fd)
 {
-	SSL *ssl = SSL_new(ctx);
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-	if (ssl && SSL_set_fd(ssl, fd) != 1) {
+	pthread_once(&once, make_sender_method);
+	SSL *ssl = SSL_new(ctx);
+	BIO *sender = sender_method ? BIO_new(sender_method) : NULL;
+
+	if (!ssl || !sender || SSL_set_rfd(ssl, fd) != 1) {
+		BIO_free(sender);
 		SSL_free(ssl);
-		ssl = NULL;
+		return NULL;
 	}
+	BIO_set_data(sender, ssl);
+	BIO_set_init(sender, 1);
+	SSL_set0_wbio(ssl, sender);
 	return ssl;
 }
 

@@ -19,7 +19,7 @@ struct tls *tls_new(const struct node_key *key);
 struct tls *tls_new_in_library(const struct node_key *key);
 void tls_free(struct tls *tls);
 
-/* A session on socket fd (borrowed); NULL: out of memory. */
+/* A session on socket fd (borrowed); NULL: out of memory. It raises no SIGPIPE. */
 SSL *tls_client_session(struct tls *tls, int fd);
 SSL *tls_server_session(struct tls *tls, int fd);
 

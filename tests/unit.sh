@@ -20,7 +20,7 @@ for program in "$@"; do
 	sed -nE "s@^((not )?ok .*# SKIP|off:) *@off: $program: @p" <<<"$out"
 	if ((bad > 0)); then
 		grep -v -e '^ok ' -e '# SKIP' <<<"$out"
-		echo "not ok: $program"
+		echo "not ok: $program, exit status $status"
 	fi
 	passed=$((passed + good))
 	failed=$((failed + bad))

@@ -5,61 +5,19 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
-#include <pthread.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "proto/address.h"
 
-/* OpenSSL sends by write(2), whose SIGPIPE would end the program. */
-static BIO_METHOD *sender_method;
-
-static int sender_write(BIO *bio, const char *data, int bytes)
-{
-	ssize_t sent = send(SSL_get_rfd(BIO_get_data(bio)), data, (size_t)bytes,
-			    MSG_NOSIGNAL);
-
-	BIO_clear_retry_flags(bio);
-	if (sent < 0 && (errno == EAGAIN || errno == EINTR))
-		BIO_set_retry_write(bio);
-	return (int)sent;
-}
-
-static long sender_control(BIO *bio, int command, long number, void *pointer)
-{
-	(void)bio;
-	(void)number;
-	(void)pointer;
-	return command == BIO_CTRL_FLUSH;
-}
-
-static void make_sender_method(void)
-{
-	sender_method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK,
-				     "raftfs");
-	if (sender_method == NULL)
-		return;
-	BIO_meth_set_write(sender_method, sender_write);
-	BIO_meth_set_ctrl(sender_method, sender_control);
-}
-
 static SSL *new_session(struct tls *tls, int fd)
 {
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
-
-	pthread_once(&once, make_sender_method);
 	SSL *ssl = tls_client_session(tls, fd);
-	BIO *sender = ssl && sender_method ? BIO_new(sender_method) : NULL;
 
-	if (sender == NULL) {
-		SSL_free(ssl);
+	if (ssl)
+		SSL_set_read_ahead(ssl, 0);
+	else
 		errno = ENOMEM;
-		return NULL;
-	}
-	BIO_set_data(sender, ssl);
-	BIO_set_init(sender, 1);
-	SSL_set0_wbio(ssl, sender);
-	SSL_set_read_ahead(ssl, 0);
 	return ssl;
 }
 

@@ -92,7 +92,7 @@ static int set_up(void **state)
 	struct node_key key;
 	int fds[2];
 
-	signal(SIGPIPE, SIG_IGN);
+	signal(SIGPIPE, SIG_DFL);
 	keys_init();
 	assert_int_equal(keys_generate(&key), RFS_ERR_OK);
 	w->tls = tls_new(&key);
@@ -116,7 +116,8 @@ static int tear_down(void **state)
 {
 	struct world *w = *state;
 
-	conn_close(w->conn);
+	if (w->conn)
+		conn_close(w->conn);
 	SSL_free(w->peer);
 	close(w->peer_fd);
 	tls_free(w->tls);
@@ -210,9 +211,24 @@ static void new_keys_are_taken_while_writes_are_pending(void **state)
 	assert_true(w->key_updates > 10);
 }
 
+static void a_write_to_a_closed_peer_raises_no_signal(void **state)
+{
+	struct world *w = *state;
+
+	/* No end of file is seen, so the write comes first. */
+	assert_int_equal(shutdown(w->peer_fd, SHUT_RD), 0);
+	say(w);
+	while (!w->closed)
+		ev_run(w->loop, EVRUN_ONCE);
+	assert_int_equal(w->got, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(
+			a_write_to_a_closed_peer_raises_no_signal, set_up,
+			tear_down),
 		cmocka_unit_test_setup_teardown(
 			a_key_is_renewed_after_so_many_records, set_up,
 			tear_down),
