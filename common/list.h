@@ -1,10 +1,35 @@
-/* An intrusive, circular, doubly linked list. */
+/* The linked list: the DL_ macros of utlist, and three that it lacks.
+ *
+ * An item has the members `prev` and `next`. A list is a pointer to its first
+ * item, and NULL is the empty list. `next` of the last item is NULL, but `prev`
+ * of the first item is the last one. An item of two lists names its second pair
+ * of members to the macros that end in 2. No macro allocates, and all of them
+ * evaluate their arguments more than once.
+ *
+ * utlist's LL_ macros are for a stack whose items must be small. LL_APPEND and
+ * LL_DELETE walk the list.
+ */
 #ifndef RAFTFS_COMMON_LIST_H
 #define RAFTFS_COMMON_LIST_H
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <utlist.h>
 
+/* NULL: the list is empty. */
+#define DL_LAST(list) ((list) != NULL ? (list)->prev : NULL)
+
+/* Remove the first item and return it. NULL: the list is empty. */
+#define DL_SHIFT(list) DL_SHIFT2(list, prev, next)
+#define DL_SHIFT2(list, prev, next)                                            \
+	__extension__({                                                        \
+		__typeof__(list) shifted_ = (list);                            \
+		if (shifted_ != NULL && ((list) = shifted_->next) != NULL)     \
+			(list)->prev = shifted_->prev;                         \
+		shifted_;                                                      \
+	})
+
+/* The circular list that some modules still use. Not for new code. */
 struct list_node {
 	struct list_node *next;
 	struct list_node *previous;
@@ -50,6 +75,7 @@ static inline void list_remove(struct list_node *node)
 /* `at` may be removed, and freed, inside the loop. */
 #define list_for_each_safe(at, following, list)                                \
 	for ((at) = (list)->head.next;                                         \
-	     (following) = (at)->next, (at) != &(list)->head; (at) = (following))
+	     (following) = (at)->next, (at) != &(list)->head;                  \
+	     (at) = (following))
 
 #endif

@@ -1,0 +1,72 @@
+/* The hash table: uthash behind functions.
+ *
+ * An item embeds a `struct table_link`, always at the same offset, and its key.
+ * The table borrows both: they must not move or change while the item is in it.
+ * A key occurs once; look before you add. A zeroed table is empty.
+ *
+ * The table keeps its items in the order in which they were added, so no result
+ * depends on a hash or an address. It has at least one bucket for each item,
+ * and gives buckets back when most items have left. Only the first add can
+ * fail: without memory for more buckets, the chains get longer.
+ *
+ * Not thread-safe; functions that take a const table only read.
+ */
+#ifndef RAFTFS_COMMON_TABLE_H
+#define RAFTFS_COMMON_TABLE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define HASH_NONFATAL_OOM 1
+#include <uthash.h>
+
+#include "common/err.h"
+
+struct table_link {
+	UT_hash_handle hh;
+};
+
+struct table {
+	struct table_link *anchor; /* NULL until the first add */
+	size_t link_offset;
+};
+
+/* Forget all items without touching them. The table is empty afterwards. */
+void table_fini(struct table *table);
+
+/* Keys that are numbers of our own making: inodes, chunks, users. False: out of
+ * memory. NULL: no such item. */
+RFS_MUST_USE bool table_add(struct table *table, void *item,
+			    struct table_link *link, const uint64_t *number);
+void *table_find(const struct table *table, uint64_t number);
+
+/* Any other key, without padding. If a user can choose it, the hash must be one
+ * that he cannot predict: common/os/keyhash.h. */
+RFS_MUST_USE bool table_add_key(struct table *table, void *item,
+				struct table_link *link, const void *key,
+				size_t key_bytes, uint64_t hash);
+void *table_find_key(const struct table *table, const void *key,
+		     size_t key_bytes, uint64_t hash);
+
+void table_remove(struct table *table, void *item);
+
+/* Make the item the newest one. */
+void table_move_last(struct table *table, void *item);
+
+size_t table_count(const struct table *table);
+
+/* The oldest item, and the one that was added after `item`. NULL: none. */
+void *table_first(const struct table *table);
+void *table_next(const struct table *table, const void *item);
+
+/* Remove the oldest item and return it. NULL: the table is empty. */
+void *table_shift(struct table *table);
+
+/* Oldest first. The body may remove and free `item`, but no other one. */
+#define table_for_each(table, item)                                            \
+	for (void *after_##item = table_first(table);                          \
+	     ((item) = after_##item) != NULL &&                                \
+	     (after_##item = table_next(table, item), true);)
+
+#endif
