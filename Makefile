@@ -141,7 +141,8 @@ $(TEST_BIN): $B/%: $B/%.o $B/tests/$$(call part_of,$$*)/helpers.a $(TEST_LIBS)
 		$(filter $B/$(call part_of,$*)-%.a,$^) $(filter %.a,$^) \
 		-Wl,--end-group -lcmocka -lfuse3 -larchive $(LIBS)
 
-# This one counts what is allocated.
+# These count what is allocated.
+$B/tests/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
 $B/tests/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 
 # Load programs for benchmarks and system tests: one file, one program. Most are
