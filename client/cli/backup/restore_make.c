@@ -10,7 +10,7 @@
 #include "client/cli/copy/draft.h"
 #include "client/cli/copy/interrupt.h"
 #include "client/cli/copy/place.h"
-#include "client/cli/copy/pool.h"
+#include "common/os/pool.h"
 #include "client/cli/backup/restore_target.h"
 #include "common/check.h"
 

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/copy/pool.h"
+#include "common/os/pool.h"
 
 /* The part of a large file that is in memory at a time. */
 #define TRANSFER_PIECE_BYTES (4u * 1024 * 1024)

@@ -3,8 +3,8 @@
  * Last in, first out: a tree is walked deep before it is walked wide, which
  * keeps few tasks waiting.
  */
-#ifndef RAFTFS_CLIENT_CLI_COPY_POOL_H
-#define RAFTFS_CLIENT_CLI_COPY_POOL_H
+#ifndef RAFTFS_COMMON_OS_POOL_H
+#define RAFTFS_COMMON_OS_POOL_H
 
 #include <stdint.h>
 

@@ -1,5 +1,5 @@
 /* Worker threads over a stack of tasks. */
-#include "client/cli/copy/pool.h"
+#include "common/os/pool.h"
 
 #include <pthread.h>
 #include <stdbool.h>

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <cmocka.h>
 
-#include "client/cli/copy/pool.h"
+#include "common/os/pool.h"
 
 struct tree_task {
 	struct pool_task task;
