@@ -1,4 +1,4 @@
-/* Worker threads over a stack of tasks. */
+/* Worker threads over one list of tasks. */
 #include "common/os/pool.h"
 
 #include <pthread.h>
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "common/check.h"
+#include "common/list.h"
 
 #define TICK_NS 200000000L
 
@@ -14,10 +14,11 @@ struct pool {
 	pthread_mutex_t lock;
 	pthread_cond_t work;
 	pthread_cond_t idle;
-	struct pool_task *top;
+	struct pool_task *waiting;
 	unsigned int waiting_or_running; /* tasks */
 	bool stopping;
-	void (*run)(void *ctx, struct pool_task *task);
+	void (*prepare)(void); /* may be NULL */
+	pool_run *run;
 	void *ctx;
 	unsigned int thread_count;
 	pthread_t threads[];
@@ -27,15 +28,16 @@ static void *work(void *arg)
 {
 	struct pool *pool = arg;
 
+	if (pool->prepare != NULL)
+		pool->prepare();
 	pthread_mutex_lock(&pool->lock);
 	for (;;) {
-		while (pool->top == NULL && !pool->stopping)
+		while (pool->waiting == NULL && !pool->stopping)
 			pthread_cond_wait(&pool->work, &pool->lock);
-		if (pool->top == NULL)
-			break;
-		struct pool_task *task = pool->top;
+		struct pool_task *task = DL_SHIFT(pool->waiting);
 
-		pool->top = task->next;
+		if (task == NULL)
+			break;
 		pthread_mutex_unlock(&pool->lock);
 		pool->run(pool->ctx, task);
 		pthread_mutex_lock(&pool->lock);
@@ -46,8 +48,8 @@ static void *work(void *arg)
 	return NULL;
 }
 
-struct pool *pool_new(unsigned int threads,
-		      void (*run)(void *ctx, struct pool_task *task), void *ctx)
+struct pool *pool_new_prepared(unsigned int threads, void (*prepare)(void),
+			       pool_run *run, void *ctx)
 {
 	struct pool *pool =
 		calloc(1, sizeof(*pool) + threads * sizeof(pthread_t));
@@ -57,6 +59,7 @@ struct pool *pool_new(unsigned int threads,
 	pthread_mutex_init(&pool->lock, NULL);
 	pthread_cond_init(&pool->work, NULL);
 	pthread_cond_init(&pool->idle, NULL);
+	pool->prepare = prepare;
 	pool->run = run;
 	pool->ctx = ctx;
 	while (pool->thread_count < threads &&
@@ -69,13 +72,39 @@ struct pool *pool_new(unsigned int threads,
 	return NULL;
 }
 
-void pool_add(struct pool *pool, struct pool_task *task)
+struct pool *pool_new(unsigned int threads, pool_run *run, void *ctx)
+{
+	return pool_new_prepared(threads, NULL, run, ctx);
+}
+
+static void enqueue(struct pool *pool, struct pool_task *task, bool is_next)
 {
 	pthread_mutex_lock(&pool->lock);
-	task->next = pool->top;
-	pool->top = task;
+	if (is_next)
+		DL_PREPEND(pool->waiting, task);
+	else
+		DL_APPEND(pool->waiting, task);
 	pool->waiting_or_running++;
 	pthread_cond_signal(&pool->work);
+	pthread_mutex_unlock(&pool->lock);
+}
+
+void pool_add(struct pool *pool, struct pool_task *task)
+{
+	enqueue(pool, task, true);
+}
+
+void pool_append(struct pool *pool, struct pool_task *task)
+{
+	enqueue(pool, task, false);
+}
+
+void pool_cancel(struct pool *pool)
+{
+	pthread_mutex_lock(&pool->lock);
+	while (DL_SHIFT(pool->waiting) != NULL)
+		pool->waiting_or_running--;
+	pthread_cond_broadcast(&pool->idle);
 	pthread_mutex_unlock(&pool->lock);
 }
 
@@ -105,7 +134,6 @@ void pool_free(struct pool *pool)
 	if (pool == NULL)
 		return;
 	pthread_mutex_lock(&pool->lock);
-	CHECK(pool->top == NULL);
 	pool->stopping = true;
 	pthread_cond_broadcast(&pool->work);
 	pthread_mutex_unlock(&pool->lock);

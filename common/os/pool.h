@@ -1,36 +1,40 @@
-/* A few threads that work off tasks, which may add more tasks.
+/* The thread pool: a fixed number of threads run tasks, which may add more
+ * tasks. work.h hands the results to an event loop.
  *
- * Last in, first out: a tree is walked deep before it is walked wide, which
- * keeps few tasks waiting.
+ * The threads inherit the signal mask of the thread that makes the pool.
  */
 #ifndef RAFTFS_COMMON_OS_POOL_H
 #define RAFTFS_COMMON_OS_POOL_H
 
-#include <stdint.h>
-
-#include "common/err.h"
-
-/* Head of every task; the pool owns a task from pool_add() until run() gets
- * it, which frees it. */
+/* Part of every task. It is the pool's from pool_add() until run() gets it. */
 struct pool_task {
-	struct pool_task *next;
+	struct pool_task *prev, *next;
 };
 
 struct pool;
 
-/* run() is called by `threads` threads at once. NULL: no memory or threads. */
-struct pool *pool_new(unsigned int threads,
-		      void (*run)(void *ctx, struct pool_task *task),
-		      void *ctx);
+typedef void pool_run(void *ctx, struct pool_task *task);
 
-/* Any thread, also from inside run(). */
+/* run() is called by `threads` threads at once. NULL: no memory or threads. */
+struct pool *pool_new(unsigned int threads, pool_run *run, void *ctx);
+/* The same, and each thread calls prepare() first. */
+struct pool *pool_new_prepared(unsigned int threads, void (*prepare)(void),
+			       pool_run *run, void *ctx);
+
+/* The task is the next to begin. So a tree is walked deep before it is walked
+ * wide, which keeps few tasks waiting. Any thread, also from inside run(). */
 void pool_add(struct pool *pool, struct pool_task *task);
+/* The same, but the task begins after all that wait. */
+void pool_append(struct pool *pool, struct pool_task *task);
+
+/* Forget the tasks that have not begun. */
+void pool_cancel(struct pool *pool);
 
 /* Wait until no task is left or running; tick(ctx) about every 200 ms, unless
  * it is NULL. */
 void pool_drain(struct pool *pool, void (*tick)(void *ctx));
 
-/* Only after pool_drain(). NULL is allowed. */
+/* Runs what is left, and ends the threads. NULL is allowed. */
 void pool_free(struct pool *pool);
 
 #endif

@@ -9,12 +9,15 @@
 
 #include <ev.h>
 
+#include "common/os/pool.h"
+
 struct work_pool;
 
 struct work {
 	void (*run)(struct work *work);	 /* on a worker; may block */
 	void (*done)(struct work *work); /* on the loop, in order of ending */
-	struct work *next;		 /* the pool's */
+	struct pool_task task;		 /* these three are the pool's */
+	struct work *prev, *next;
 };
 
 /* NULL: no threads or memory (logged). */

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <semaphore.h>
 #include <stdlib.h>
 #include <cmocka.h>
 
@@ -73,11 +74,71 @@ static void an_idle_pool_drains_at_once(void **state)
 	pool_free(NULL);
 }
 
+/* One thread, which the first task stops until the test lets it go on. */
+struct line {
+	struct pool *pool;
+	struct pool_task tasks[4];
+	sem_t begun, go_on;
+	char order[5];
+	size_t count;
+};
+
+static void note(void *ctx, struct pool_task *task)
+{
+	struct line *line = ctx;
+
+	line->order[line->count++] = (char)('0' + (task - line->tasks));
+	if (task == line->tasks) {
+		sem_post(&line->begun);
+		sem_wait(&line->go_on);
+	}
+}
+
+static void begin_line(struct line *line)
+{
+	*line = (struct line){.count = 0};
+	sem_init(&line->begun, 0, 0);
+	sem_init(&line->go_on, 0, 0);
+	line->pool = pool_new(1, note, line);
+	pool_add(line->pool, &line->tasks[0]);
+	sem_wait(&line->begun);
+	pool_append(line->pool, &line->tasks[1]);
+	pool_append(line->pool, &line->tasks[2]);
+	pool_add(line->pool, &line->tasks[3]);
+}
+
+static void added_tasks_begin_first_and_appended_ones_in_order(void **state)
+{
+	struct line line;
+
+	(void)state;
+	begin_line(&line);
+	sem_post(&line.go_on);
+	pool_free(line.pool);
+	assert_string_equal(line.order, "0312");
+}
+
+static void cancelled_tasks_never_begin(void **state)
+{
+	struct line line;
+
+	(void)state;
+	begin_line(&line);
+	pool_cancel(line.pool);
+	sem_post(&line.go_on);
+	pool_drain(line.pool, NULL);
+	pool_free(line.pool);
+	assert_string_equal(line.order, "0");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
 			tasks_added_by_tasks_all_run_before_drain_returns),
+		cmocka_unit_test(
+			added_tasks_begin_first_and_appended_ones_in_order),
+		cmocka_unit_test(cancelled_tasks_never_begin),
 		cmocka_unit_test(an_idle_pool_drains_at_once),
 	};
 

@@ -1,11 +1,14 @@
-/* A ring with three positions: given, begun, taken. */
+/* A ring of jobs in the order in which they were given, over a thread pool. */
 #include "client/cli/backup/ordered_pool.h"
 
 #include <pthread.h>
 #include <stdint.h>
 #include <stdlib.h>
 
+#include "common/os/pool.h"
+
 struct slot {
+	struct pool_task task; /* first: a task is its slot */
 	void *job;
 	bool done;
 };
@@ -13,66 +16,49 @@ struct slot {
 struct ordered_pool {
 	pthread_mutex_t lock;
 	pthread_cond_t changed_room; /* for the giver */
-	pthread_cond_t changed_work; /* for the threads */
 	pthread_cond_t changed_done; /* for the taker */
 	void (*run)(void *ctx, void *job);
 	void *ctx;
 	bool ended;
 	bool stopped;
 	uint64_t given;
-	uint64_t begun;
 	uint64_t taken;
 	unsigned int room;
 	struct slot *slots;
-	unsigned int thread_count;
-	pthread_t threads[];
+	struct pool *threads;
 };
 
-static void *work(void *arg)
+static void run_slot(void *ctx, struct pool_task *task)
 {
-	struct ordered_pool *q = arg;
+	struct ordered_pool *q = ctx;
+	struct slot *slot = (struct slot *)task;
 
+	q->run(q->ctx, slot->job);
 	pthread_mutex_lock(&q->lock);
-	for (;;) {
-		while (q->begun == q->given && !q->ended)
-			pthread_cond_wait(&q->changed_work, &q->lock);
-		if (q->begun == q->given)
-			break;
-		uint64_t mine = q->begun++;
-		struct slot *slot = &q->slots[mine % q->room];
-
-		pthread_mutex_unlock(&q->lock);
-		q->run(q->ctx, slot->job);
-		pthread_mutex_lock(&q->lock);
-		slot->done = true;
-		if (mine == q->taken)
-			pthread_cond_signal(&q->changed_done);
-	}
+	slot->done = true;
+	if (slot == &q->slots[q->taken % q->room])
+		pthread_cond_signal(&q->changed_done);
 	pthread_mutex_unlock(&q->lock);
-	return NULL;
 }
 
 struct ordered_pool *ordered_pool_new(unsigned int threads, unsigned int room,
 				      void (*run)(void *ctx, void *job),
 				      void *ctx)
 {
-	struct ordered_pool *q =
-		calloc(1, sizeof(*q) + threads * sizeof(pthread_t));
+	struct ordered_pool *q = calloc(1, sizeof(*q));
 
 	if (q == NULL)
 		return NULL;
 	pthread_mutex_init(&q->lock, NULL);
 	pthread_cond_init(&q->changed_room, NULL);
-	pthread_cond_init(&q->changed_work, NULL);
 	pthread_cond_init(&q->changed_done, NULL);
 	q->run = run;
 	q->ctx = ctx;
 	q->room = room;
 	q->slots = calloc(room, sizeof(*q->slots));
-	while (q->slots != NULL && q->thread_count < threads &&
-	       pthread_create(&q->threads[q->thread_count], NULL, work, q) == 0)
-		q->thread_count++;
-	if (q->thread_count > 0)
+	if (q->slots != NULL)
+		q->threads = pool_new(threads, run_slot, q);
+	if (q->threads != NULL)
 		return q;
 	ordered_pool_free(q);
 	return NULL;
@@ -86,8 +72,10 @@ bool ordered_pool_give(struct ordered_pool *q, void *job)
 	bool accepted = !q->stopped;
 
 	if (accepted) {
-		q->slots[q->given++ % q->room] = (struct slot){.job = job};
-		pthread_cond_signal(&q->changed_work);
+		struct slot *slot = &q->slots[q->given++ % q->room];
+
+		*slot = (struct slot){.job = job};
+		pool_append(q->threads, &slot->task);
 	}
 	pthread_mutex_unlock(&q->lock);
 	return accepted;
@@ -97,7 +85,6 @@ void ordered_pool_end(struct ordered_pool *q)
 {
 	pthread_mutex_lock(&q->lock);
 	q->ended = true;
-	pthread_cond_broadcast(&q->changed_work);
 	pthread_cond_signal(&q->changed_done);
 	pthread_mutex_unlock(&q->lock);
 }
@@ -130,11 +117,8 @@ void ordered_pool_free(struct ordered_pool *q)
 {
 	if (q == NULL)
 		return;
-	ordered_pool_end(q);
-	for (unsigned int i = 0; i < q->thread_count; i++)
-		pthread_join(q->threads[i], NULL);
+	pool_free(q->threads);
 	pthread_cond_destroy(&q->changed_room);
-	pthread_cond_destroy(&q->changed_work);
 	pthread_cond_destroy(&q->changed_done);
 	pthread_mutex_destroy(&q->lock);
 	free(q->slots);

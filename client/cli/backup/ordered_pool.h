@@ -1,5 +1,5 @@
-/* Work done by several threads at once, handed over in the order it was given:
- * many files are read together, and written one after the other.
+/* A thread pool (common/os/pool.h) whose results are taken in the order of the
+ * jobs: many files are read together, and written one after the other.
  *
  *	one thread gives -> `threads` threads run -> one thread takes
  *
@@ -19,18 +19,18 @@ struct ordered_pool *ordered_pool_new(unsigned int threads, unsigned int room,
 
 /* Waits while there is no room. False: ordered_pool_stop() was called; the job
  * stays the caller's. */
-bool ordered_pool_give(struct ordered_pool *inorder, void *job);
+bool ordered_pool_give(struct ordered_pool *pool, void *job);
 
 /* Nothing more will be given. */
-void ordered_pool_end(struct ordered_pool *inorder);
+void ordered_pool_end(struct ordered_pool *pool);
 
 /* The next job, once it has run. NULL: all were taken, and the end was told. */
-void *ordered_pool_take(struct ordered_pool *inorder);
+void *ordered_pool_take(struct ordered_pool *pool);
 
 /* Turn the giver away; what was given can still be taken. */
-void ordered_pool_stop(struct ordered_pool *inorder);
+void ordered_pool_stop(struct ordered_pool *pool);
 
 /* After the last was taken. NULL is fine. */
-void ordered_pool_free(struct ordered_pool *inorder);
+void ordered_pool_free(struct ordered_pool *pool);
 
 #endif
