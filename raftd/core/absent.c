@@ -11,14 +11,7 @@
  */
 #include "raftd/core/internal.h"
 
-#include <sys/param.h>
-
 #include "common/bytes.h"
-#include "common/check.h"
-#include "common/units.h"
-
-#define ABSENT_AFTER_NS	 NS_PER_SEC
-#define ABSENT_BYTES_MAX (4 * (RAFT_NODES_MAX + 1))
 
 static bool names(const struct raft_entry *record, uint32_t id)
 {
@@ -50,68 +43,6 @@ bool absent_names(const struct raft *raft, uint64_t term, uint32_t id)
 		log_at(&raft->log, raft->absent_index);
 
 	return record && record->term == term && names(record, id);
-}
-
-/* ---- the leader ---- */
-
-static bool is_away(const struct raft *raft, uint32_t at)
-{
-	const struct peer *peer = &raft->peers[at];
-	/* An idle follower answers only once in a round. */
-	int64_t after_ns =
-		MAX(ABSENT_AFTER_NS, 2 * replicate_round_every_ns(raft));
-
-	return at != raft->self_position && members_votes(&raft->members, at) &&
-	       raft->now.raw_ns - peer->heard_raw_ns > after_ns &&
-	       peer->progress.reader.until_raw_ns < raft->now.raw_ns;
-}
-
-/* It begins with 0, no node's id: a record that names nobody is not empty. */
-static void append_record(struct raft *raft, uint32_t away)
-{
-	uint8_t image[ABSENT_BYTES_MAX];
-	struct writer w;
-	uint32_t count = 1;
-
-	writer_init(&w, image, sizeof(image));
-	writer_u32le(&w, RAFT_NOBODY);
-	for (uint32_t i = 0; i < raft->members.count; i++)
-		if (away >> i & 1) {
-			writer_u32le(&w, raft->members.ids[i]);
-			count++;
-		}
-	CHECK(!w.bad);
-	if (raft_append_own(raft, RAFT_ENTRY_EXTEND, image, 4 * count) !=
-	    RFS_ERR_OK)
-		return;
-	raft->absent_own_index = raft->absent_index;
-	for (uint32_t i = 0; i < raft->members.count; i++)
-		raft->peers[i].progress.absent = away >> i & 1;
-	raft_story(raft, "notes who has no lease  entry %llu",
-		   (unsigned long long)raft->absent_index);
-}
-
-void absent_advance(struct raft *raft)
-{
-	uint32_t away = 0;
-	bool news = false;
-
-	if (raft->window.lease.duration_ns == 0 ||
-	    raft->transfer_to != RAFT_NOBODY ||
-	    raft->commit_index < raft->term_first_index ||
-	    raft->commit_index < raft->absent_own_index ||
-	    !log_has_room(&raft->log, ABSENT_BYTES_MAX))
-		return;
-	for (uint32_t i = 0; i < raft->members.count; i++) {
-		const struct progress *p = &raft->peers[i].progress;
-		bool is = is_away(raft, i);
-
-		/* One that is back is let in when it asks. */
-		news |= is != p->absent && (is || p->reader.asks);
-		away |= (uint32_t)(is || (p->absent && !p->reader.asks)) << i;
-	}
-	if (news)
-		append_record(raft, away);
 }
 
 bool absent_allows(const struct raft *raft, const struct progress *progress)

@@ -19,45 +19,6 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-/* What our disk holds of this leader's log. */
-static uint64_t append_match(const struct raft *raft)
-{
-	return min_u64(raft->durable_index, raft->verified_index);
-}
-
-struct raft_message *append_answer(struct raft *raft, bool accepted)
-{
-	struct raft_message *reply =
-		raft_send(raft, RAFT_MSG_APPEND_REPLY, raft->leader);
-
-	reply->append_reply.accepted = accepted;
-	reply->append_reply.filling = raft->filling;
-	/* Who knows of no membership vouches for nobody's leadership. */
-	if (raft->membership.count > 0)
-		reply->append_reply.round = raft->leader_round;
-	reply->append_reply.condition = fitness_condition(raft);
-	reply->append_reply.idle = raft->idle.told = idle_is(raft);
-	heartbeat_tell(raft, reply);
-	readers_tell(raft, reply);
-	repair_tell(raft, reply);
-	present_ask(raft, reply);
-	return reply;
-}
-
-void append_accept(struct raft *raft)
-{
-	raft->answered_match = append_match(raft);
-	append_answer(raft, true)->append_reply.match_index =
-		raft->answered_match;
-}
-
-void append_answer_durable(struct raft *raft)
-{
-	if (raft->role == RAFT_FOLLOWER && raft->leader != RAFT_NOBODY &&
-	    append_match(raft) > raft->answered_match)
-		append_accept(raft);
-}
-
 static void append_refuse(struct raft *raft, const struct raft_message *m)
 {
 	uint64_t previous = m->append.previous_index;

@@ -4,8 +4,7 @@
  *	REPLACE	  the same, and the voter it replaces leaves with the joint one
  *	REMOVE	  joint	 -- committed -->  gone	      (a learner: at once)
  *
- * The log is the history: the newest CONFIG entry in it rules, and what was
- * before is looked up when a truncation takes it away. One change at a time: a
+ * The newest CONFIG entry is in force (configure_log.c). One change at a time: a
  * leader appends the next only when the one before is committed, and an entry of
  * its own term too. So the memberships of any two logs that could elect a leader
  * are the same or neighbours, and neighbours have no two quorums apart.
@@ -16,7 +15,6 @@
  */
 #include "raftd/core/internal.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "common/check.h"
@@ -25,256 +23,7 @@
  * the commit of its leaving. */
 #define CONFIGURE_TELL_TIMEOUTS 4
 
-/* ---- the newest membership ---- */
-
-static struct raft_membership bootstrap(const struct raft_config *config)
-{
-	struct raft_membership membership = { .count = config->member_count };
-
-	for (uint32_t i = 0; i < config->member_count; i++) {
-		membership.members[i] = config->members[i];
-		membership.members[i].voter = true;
-		membership.last_id = config->members[i].id;
-	}
-	return membership;
-}
-
-static bool parse(const struct raft_entry *entry,
-		  struct raft_membership *membership)
-{
-	return raft_membership_decode(entry->data, entry->bytes, membership) ==
-		       RFS_ERR_OK &&
-	       membership->index == entry->index;
-}
-
-/* As of an index from the snapshot's on: the newest entry up to there. */
-static struct raft_membership look_up(const struct raft *raft, uint64_t index)
-{
-	struct raft_membership membership;
-
-	for (; index > raft->snapshot.index; index--) {
-		const struct raft_entry *entry = log_at(&raft->log, index);
-
-		if (entry->kind == RAFT_ENTRY_CONFIG) {
-			CHECK(parse(entry, &membership));
-			return membership;
-		}
-	}
-	return raft->membership_base;
-}
-
-bool raft_membership_at(const struct raft *raft, uint64_t index,
-			struct raft_membership *membership)
-{
-	if (index < raft->snapshot.index || index > log_last_index(&raft->log))
-		return false;
-	*membership = index >= raft->membership.index ? raft->membership
-						      : look_up(raft, index);
-	return true;
-}
-
-const struct raft_membership *raft_membership(const struct raft *raft)
-{
-	return &raft->membership;
-}
-
-static void tell_story(const struct raft *raft)
-{
-	const struct members *m = &raft->members;
-	uint32_t learners = ((1u << m->count) - 1) & ~(m->voters | m->before);
-	char voters[MEMBERS_TEXT_MAX], before[MEMBERS_TEXT_MAX];
-	char others[MEMBERS_TEXT_MAX];
-
-	raft_story(raft, "members: voters %s%s%s%s%s",
-		   members_text(m, m->voters, voters),
-		   m->before ? "  before " : "",
-		   members_text(m, m->before, before),
-		   learners ? "  learners " : "",
-		   members_text(m, learners, others));
-}
-
-static bool votes_in(const struct raft_membership *membership, uint32_t id)
-{
-	const struct raft_member *member = raft_membership_find(membership, id);
-
-	return member && (member->voter || member->voter_before);
-}
-
-/* The membership before the newest; itself, when that is the snapshot's. */
-static struct raft_membership membership_before(const struct raft *raft)
-{
-	if (raft->membership.index <= raft->snapshot.index)
-		return raft->membership_base;
-	return look_up(raft, raft->membership.index - 1);
-}
-
-static void go_by(struct raft *raft, const struct raft_membership *membership)
-{
-	struct raft_membership before;
-
-	raft->membership = *membership;
-	if (rescue_is_active(raft))
-		rescue_reduce(raft, &raft->membership);
-	membership = &raft->membership;
-	raft->membership_changed = true;
-	members_load(&raft->members, membership);
-	peers_arrange(raft);
-	raft->self_position =
-		members_position(&raft->members, raft->config.self);
-	before = membership_before(raft);
-	raft->voted_before = votes_in(&before, raft->config.self);
-}
-
-/* Votes were counted by the membership before, and a timer may stand still that
- * a voter needs. */
-static void settle(struct raft *raft)
-{
-	tell_story(raft);
-	if (raft->role == RAFT_PRECANDIDATE || raft->role == RAFT_CANDIDATE)
-		become_follower(raft, raft->term, RAFT_NOBODY);
-	if (raft->role == RAFT_FOLLOWER)
-		election_timer_reset(raft);
-}
-
-void configure_load(struct raft *raft, const struct raft_membership *at_base)
-{
-	struct raft_membership newest;
-
-	raft->membership_base =
-		at_base ? *at_base : bootstrap(&raft->config);
-	newest = look_up(raft, log_last_index(&raft->log));
-	go_by(raft, &newest);
-	raft->membership_changed = false;
-}
-
-void configure_truncated(struct raft *raft)
-{
-	struct raft_membership newest;
-
-	if (raft->membership.index <= log_last_index(&raft->log))
-		return;
-	newest = look_up(raft, log_last_index(&raft->log));
-	go_by(raft, &newest);
-	settle(raft);
-}
-
-void configure_rebased(struct raft *raft, const struct raft_membership *base)
-{
-	uint32_t count = raft->membership.count;
-	uint64_t index = raft->membership.index;
-	struct raft_membership newest;
-
-	raft->membership_base = base ? *base : bootstrap(&raft->config);
-	newest = look_up(raft, log_last_index(&raft->log));
-	go_by(raft, &newest);
-	if (newest.index != index || newest.count != count)
-		settle(raft);
-}
-
-void configure_compacted(struct raft *raft, uint64_t index)
-{
-	CHECK(raft_membership_at(raft, index, &raft->membership_base));
-}
-
-bool configure_is_nobody(const struct raft *raft)
-{
-	return raft->membership.count == 0 && !repair_is_active(raft);
-}
-
-bool configure_was_forgotten(const struct raft *raft,
-			     const struct raft_membership *membership)
-{
-	return configure_is_nobody(raft) &&
-	       votes_in(membership, raft->config.self);
-}
-
-bool configure_makes_sense(const struct raft *raft,
-			   const struct raft_entry *entry)
-{
-	struct raft_membership membership;
-
-	return parse(entry, &membership) &&
-	       !configure_was_forgotten(raft, &membership);
-}
-
-/* ---- standing ---- */
-
-static bool is_committed(const struct raft *raft)
-{
-	return raft->commit_index >= raft->membership.index;
-}
-
-/* Ids never come back, so who was given one and is in no committed membership
- * any more will be in none to come. */
-bool configure_is_removed(const struct raft *raft, uint32_t id)
-{
-	return id <= raft->membership.last_id && is_committed(raft) &&
-	       members_position(&raft->members, id) == MEMBERS_NONE;
-}
-
-enum raft_standing configure_standing(const struct raft *raft)
-{
-	uint32_t self = raft->config.self;
-
-	if (members_votes(&raft->members, raft->self_position))
-		return RAFT_VOTER;
-	if (raft->self_position != MEMBERS_NONE)
-		return RAFT_LEARNER;
-	if (self > raft->membership.last_id)
-		return RAFT_JOINER;
-	return configure_is_removed(raft, self) ? RAFT_REMOVED : RAFT_LEAVING;
-}
-
 /* ---- making one ---- */
-
-static void tell_of_leaving(struct raft *raft,
-			    const struct raft_membership *before)
-{
-	for (uint32_t i = 0; i < before->count; i++) {
-		uint32_t id = before->members[i].id;
-
-		if (members_position(&raft->members, id) != MEMBERS_NONE ||
-		    id == raft->config.self)
-			continue;
-		peer_meet(raft, id)->left_index = raft->membership.index;
-		peer_meet(raft, id)->left_until_raw_ns = 0;
-	}
-}
-
-void configure_lead(struct raft *raft)
-{
-	struct raft_membership before = membership_before(raft);
-
-	for (uint32_t i = 0; i < raft->peer_count; i++) {
-		raft->peers[i].catchup.to_index = 0;
-		raft->peers[i].left_index = 0;
-	}
-	if (!is_committed(raft))
-		tell_of_leaving(raft, &before);
-}
-
-void configure_appended(struct raft *raft, const struct raft_entry *entry)
-{
-	struct raft_membership before = raft->membership, next;
-
-	CHECK(parse(entry, &next));
-	go_by(raft, &next);
-	if (raft->role == RAFT_LEADER)
-		tell_of_leaving(raft, &before);
-	settle(raft);
-}
-
-/* Append it; from then on it rules. */
-static enum rfs_err make(struct raft *raft, struct raft_membership *next)
-{
-	uint8_t image[RAFT_MEMBERSHIP_BYTES_MAX];
-
-	CHECK(raft->role == RAFT_LEADER);
-	next->index = log_last_index(&raft->log) + 1;
-	const size_t bytes = raft_membership_encode(next, image);
-
-	return raft_append_own(raft, RAFT_ENTRY_CONFIG, image, bytes);
-}
 
 /* Everybody votes as before, and next to that as the caller says from here. */
 static struct raft_membership make_joint(const struct raft *raft)
@@ -305,27 +54,10 @@ static void drop(struct raft_membership *membership, uint32_t at)
 
 static bool can_change(const struct raft *raft)
 {
-	return is_committed(raft) && !raft->membership.joint &&
-	       !rescue_is_active(raft) &&
+	return configure_is_committed(raft) && !raft->membership.joint &&
+	       !configure_is_in_rescue(raft) &&
 	       raft->commit_index >= raft->term_first_index &&
 	       raft->transfer_to == RAFT_NOBODY;
-}
-
-void configure_alone(struct raft *raft)
-{
-	struct raft_membership newest = raft->membership;
-
-	go_by(raft, &newest);
-	settle(raft);
-}
-
-void configure_finish_alone(struct raft *raft)
-{
-	struct raft_membership next = raft->membership;
-
-	/* No room for now: the next step tries again. */
-	if (make(raft, &next) == RFS_ERR_OK)
-		raft->alone_index = next.index;
 }
 
 /* ---- what is asked for ---- */
@@ -470,10 +202,10 @@ static enum rfs_err try(struct raft *raft, const struct raft_configure *request)
 	if (next.joint && !would_answer(raft, &next))
 		return RFS_ERR_NO_QUORUM;
 	if (!log_has_room(&raft->log, RAFT_MEMBERSHIP_BYTES_MAX))
-		snapshot_compact_fully(raft);
+		raft_compact_fully(raft);
 	if (!log_has_room(&raft->log, RAFT_MEMBERSHIP_BYTES_MAX))
 		return RFS_ERR_FULL;
-	return make(raft, &next);
+	return raft_append_membership(raft, &next);
 }
 
 void configure_request(struct raft *raft, const struct raft_configure *request)
@@ -510,7 +242,7 @@ static void finish_joint(struct raft *raft)
 			member->voter_before = false;
 	}
 	/* No room for now: the next step tries again. */
-	if (make(raft, &next) != RFS_ERR_OK)
+	if (raft_append_membership(raft, &next) != RFS_ERR_OK)
 		raft_story(raft, "no room to end the change of members");
 }
 
@@ -524,7 +256,8 @@ static void promote(struct raft *raft, uint32_t id)
 	member->voter = true;
 	member->promote = false;
 	member->replaces = RAFT_NOBODY;
-	if (would_answer(raft, &next) && make(raft, &next) == RFS_ERR_OK)
+	if (would_answer(raft, &next) &&
+	    raft_append_membership(raft, &next) == RFS_ERR_OK)
 		raft_story(raft, "%u has caught up: it will vote", id);
 }
 
@@ -584,9 +317,9 @@ void configure_advance(struct raft *raft)
 {
 	look_at_leavers(raft);
 	if (raft->commit_index < raft->term_first_index ||
-	    !is_committed(raft) || raft->transfer_to != RAFT_NOBODY)
+	    !configure_is_committed(raft) || raft->transfer_to != RAFT_NOBODY)
 		return;
-	if (rescue_is_active(raft))
+	if (configure_is_in_rescue(raft))
 		rescue_advance(raft);
 	else if (raft->membership.joint)
 		finish_joint(raft);

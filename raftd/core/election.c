@@ -1,4 +1,4 @@
-/* Elections: roles and their moves, pre-vote, check-quorum.
+/* Elections: pre-vote, candidacy, taking office, check-quorum.
  *
  * Deadlines are raw durations only (I12). Pre-vote (thesis 9.6) asks first
  * whether a quorum would vote; only then the term goes up, so that a node which
@@ -13,59 +13,6 @@
 
 #define ELECTION_QUORUM_FACTOR 3
 
-static const char *role_name(enum raft_role role)
-{
-	static const char *const names[] = {
-		[RAFT_FOLLOWER] = "follower",
-		[RAFT_PRECANDIDATE] = "precandidate",
-		[RAFT_CANDIDATE] = "candidate",
-		[RAFT_LEADER] = "leader",
-	};
-
-	return names[role];
-}
-
-static void role_set(struct raft *raft, enum raft_role role, const char *why)
-{
-	if (raft->role != role)
-		raft_story(raft, "%s -> %s  term %llu%s%s",
-			   role_name(raft->role), role_name(role),
-			   (unsigned long long)raft->term, *why ? ", " : "",
-			   why);
-	raft->role = role;
-}
-
-/* A vote needs disks as well as the network: ours is known, and who was not
- * elected in time waits twice as long the next time. */
-static int64_t candidate_timeout_ns(const struct raft *raft)
-{
-	int64_t base_ns = rtt_election_timeout_ns(raft);
-	int64_t disks_ns = 2 * rtt_high_ns(&raft->disk);
-
-	if (base_ns < disks_ns)
-		base_ns = disks_ns;
-	if (base_ns > raft->config.election_timeout_max_ns)
-		base_ns = raft->config.election_timeout_max_ns;
-	for (uint32_t i = 1; i < raft->campaigns; i++) {
-		if (base_ns >= raft->config.election_timeout_max_ns / 2)
-			return raft->config.election_timeout_max_ns;
-		base_ns *= 2;
-	}
-	return base_ns;
-}
-
-void election_timer_reset(struct raft *raft)
-{
-	int64_t base_ns = raft->role == RAFT_CANDIDATE ?
-				  candidate_timeout_ns(raft) :
-				  rtt_election_timeout_ns(raft);
-	int64_t wait_ns;
-
-	if (!slots_wait_ns(raft, base_ns, &wait_ns))
-		wait_ns = (int64_t)prng_below(&raft->prng, (uint64_t)base_ns);
-	raft->election_deadline_raw_ns = raft->now.raw_ns + base_ns + wait_ns;
-}
-
 /* Who is needed to elect a leader: a voter, or who was one until a membership
  * that is not known committed: the entry may be nowhere else (4.2.2). */
 bool election_may_stand(const struct raft *raft)
@@ -74,70 +21,6 @@ bool election_may_stand(const struct raft *raft)
 	       (members_votes(&raft->members, raft->self_position) ||
 		(raft->voted_before &&
 		 raft->commit_index < raft->membership.index));
-}
-
-/* A cluster of one has nobody to wait for. */
-void election_timer_start(struct raft *raft)
-{
-	election_timer_reset(raft);
-	if (members_is_alone(&raft->members, raft->config.self))
-		raft->election_deadline_raw_ns = raft->now.raw_ns;
-}
-
-/* Before anything was measured a node waits as long as it may. */
-void election_measured(struct raft *raft)
-{
-	if (raft->role == RAFT_FOLLOWER && raft->leader == RAFT_NOBODY &&
-	    !members_is_alone(&raft->members, raft->config.self) &&
-	    raft->election_deadline_raw_ns - raft->now.raw_ns >
-		    2 * rtt_election_timeout_ns(raft))
-		election_timer_reset(raft);
-}
-
-static void leader_lay_down(struct raft *raft)
-{
-	/* Our own timeline stays known to us exactly, as of now. */
-	int64_t ts_ns = timestamp_at(&raft->timeline, raft->now.raw_ns);
-
-	lease_clock_note(&raft->clock, raft->timeline.epoch, raft->now.raw_ns,
-			 (struct interval){ ts_ns, ts_ns });
-	raft->timeline = (struct timeline){ 0 };
-	raft->c1_deadline_raw_ns = RAFT_NEVER;
-	raft->readers_deadline_raw_ns = RAFT_NEVER;
-	for (uint32_t i = 0; i < raft->peer_count; i++)
-		raft->peers[i].left_index = 0;
-	transfer_end(raft);
-}
-
-void become_follower(struct raft *raft, uint64_t term, uint32_t leader)
-{
-	bool led = raft->role == RAFT_LEADER;
-	bool news = term > raft->term || leader != raft->leader || led;
-
-	CHECK(term >= raft->term);
-	if (led)
-		leader_lay_down(raft);
-	if (term > raft->term) {
-		raft->term = term;
-		raft->voted_for = RAFT_NOBODY;
-		raft->hard_state_changed = true;
-	}
-	role_set(raft, RAFT_FOLLOWER, "");
-	raft->votes = 0;
-	if (!news)
-		return;
-	if (leader != RAFT_NOBODY)
-		raft_story(raft, "follows %u  term %llu", leader,
-			   (unsigned long long)term);
-	raft->leader = leader;
-	/* What is committed is in every later leader's log. */
-	raft->verified_index = raft->commit_index;
-	raft->leader_round = 0;
-	raft->answered_match = 0;
-	readers_begin_session(raft);
-	reads_fail(raft);
-	if (led)
-		election_timer_reset(raft);
 }
 
 /* R2: the last command that an earlier leader may or may not have committed. */
@@ -210,6 +93,28 @@ static void become_leader(struct raft *raft)
 	replicate_heartbeat(raft);
 }
 
+void election_request_vote(struct raft *raft, uint32_t to)
+{
+	struct raft_message *m = raft_send(raft, RAFT_MSG_VOTE, to);
+	bool pre = raft->role == RAFT_PRECANDIDATE;
+
+	m->term = pre ? raft->term + 1 : raft->term;
+	m->vote.pre = pre;
+	m->vote.transfer = !pre && raft->transferred;
+	m->vote.last_index = log_last_index(&raft->log);
+	m->vote.last_term = log_last_term(&raft->log);
+	present_ask(raft, m);
+}
+
+static void request_votes(struct raft *raft)
+{
+	present_begin_campaign(raft);
+	for (uint32_t i = 0; i < raft->members.count; i++)
+		if (i != raft->self_position &&
+		    members_votes(&raft->members, i))
+			election_request_vote(raft, raft->members.ids[i]);
+}
+
 static uint32_t own_vote(const struct raft *raft)
 {
 	return members_votes(&raft->members, raft->self_position)
@@ -231,7 +136,7 @@ static void campaign(struct raft *raft, bool transfer)
 	raft->campaigns++;
 	role_set(raft, RAFT_CANDIDATE, "");
 	election_timer_reset(raft);
-	vote_send_requests(raft);
+	request_votes(raft);
 	election_vote_counted(raft);
 }
 
@@ -248,7 +153,7 @@ void election_start(struct raft *raft, bool transfer)
 	raft->votes = own_vote(raft);
 	role_set(raft, RAFT_PRECANDIDATE, "");
 	election_timer_reset(raft);
-	vote_send_requests(raft);
+	request_votes(raft);
 	election_vote_counted(raft);
 }
 

@@ -263,7 +263,7 @@ static bool is_due(const struct raft *raft)
 	       lasted_ns >= FITNESS_LASTS_NS;
 }
 
-static void hand_over(struct raft *raft, uint32_t to)
+static void note_hand_over(struct raft *raft, uint32_t to)
 {
 	struct fitness *fitness = &raft->fitness;
 	int64_t now_ns = raft->now.raw_ns;
@@ -281,7 +281,6 @@ static void hand_over(struct raft *raft, uint32_t to)
 	raft->counters.handed_over++;
 	raft_story(raft, "should not lead: %s",
 		   raft_unfit_text(fitness->reasons));
-	transfer_start(raft, to);
 }
 
 void fitness_kept(struct raft *raft)
@@ -291,14 +290,14 @@ void fitness_kept(struct raft *raft)
 			raft->now.raw_ns + FITNESS_LASTS_NS;
 }
 
-void fitness_look(struct raft *raft)
+uint32_t fitness_look(struct raft *raft)
 {
 	struct fitness *fitness = &raft->fitness;
 	uint32_t best, reasons;
 
 	CHECK(raft->role == RAFT_LEADER);
 	if (raft->now.raw_ns < fitness->look_raw_ns)
-		return;
+		return RAFT_NOBODY;
 	fitness->look_raw_ns = raft->now.raw_ns + FITNESS_LOOK_NS;
 	best = best_position(raft);
 	reasons = best == MEMBERS_NONE ? fitness_condition(raft) :
@@ -308,8 +307,10 @@ void fitness_look(struct raft *raft)
 	if (reasons == 0 || (reasons & fitness->reasons) == 0)
 		fitness->since_raw_ns = raft->now.raw_ns;
 	fitness->reasons = reasons;
-	if (best != MEMBERS_NONE && is_due(raft))
-		hand_over(raft, raft->peers[best].id);
+	if (best == MEMBERS_NONE || !is_due(raft))
+		return RAFT_NOBODY;
+	note_hand_over(raft, raft->peers[best].id);
+	return raft->peers[best].id;
 }
 
 const char *raft_unfit_text(uint32_t unfit)

@@ -62,8 +62,8 @@ int64_t fitness_peer_disk_ns(const struct raft *raft, uint32_t position);
 /* Nobody took over: no reason to wait long before the next attempt. */
 void fitness_kept(struct raft *raft);
 
-/* Leader, in every step: hand over if it is time. */
-void fitness_look(struct raft *raft);
+/* Leader, in every step: the node to hand over to now, or RAFT_NOBODY. */
+uint32_t fitness_look(struct raft *raft);
 
 /* Who should lead next; RAFT_NOBODY: nobody is alive and of use. */
 uint32_t fitness_successor(const struct raft *raft);

@@ -43,39 +43,6 @@ void idle_follow(struct raft *raft, int64_t rest_ns)
 	raft->election_deadline_raw_ns += rest_ns;
 }
 
-/* Resting followers would refuse our pre-vote. An empty reply wakes them. */
-static void end_rest(struct raft *raft)
-{
-	raft->leader_heard_raw_ns = raft->now.raw_ns;
-	election_timer_reset(raft);
-	for (uint32_t i = 0; i < raft->members.count; i++)
-		if (i != raft->self_position &&
-		    raft->members.ids[i] != raft->leader)
-			raft_send(raft, RAFT_MSG_APPEND_REPLY,
-				  raft->members.ids[i]);
-}
-
-void idle_end(struct raft *raft)
-{
-	raft->idle.needed_raw_ns = raft->now.raw_ns;
-	if (raft->role != RAFT_FOLLOWER || raft->leader == RAFT_NOBODY)
-		return;
-	if (raft->idle.told)
-		append_accept(raft);
-	if (idle_rest_ns(raft) > 0)
-		end_rest(raft);
-}
-
-void idle_hear(struct raft *raft, const struct raft_message *message)
-{
-	if (raft->role == RAFT_LEADER)
-		peer_meet(raft, message->from)->progress.idle =
-			message->type == RAFT_MSG_APPEND_REPLY &&
-			message->append_reply.idle;
-	else if (message->from != raft->leader)
-		idle_end(raft);
-}
-
 /* ---- the leader ---- */
 
 /* Promotion of a learner needs a quick round, which a rest would prevent. */
@@ -142,17 +109,18 @@ void idle_heartbeat(struct raft *raft)
 	raft->idle.until_raw_ns = raft->now.raw_ns + idle_rest_ns(raft);
 }
 
-void idle_advance(struct raft *raft)
+bool idle_advance(struct raft *raft)
 {
 	struct idle *idle = &raft->idle;
 
 	if (idle->phase == IDLE_AWAKE)
-		return;
-	if (!may_rest(raft) || idle->round != raft->round) {
-		replicate_heartbeat(raft);
-	} else if (idle->phase == IDLE_DOZING && all_have_answered(raft)) {
+		return false;
+	if (!may_rest(raft) || idle->round != raft->round)
+		return true;
+	if (idle->phase == IDLE_DOZING && all_have_answered(raft)) {
 		idle->phase = IDLE_RESTING;
 		raft->heartbeat_deadline_raw_ns =
 			idle->until_raw_ns + raft->heartbeat.interval_ns;
 	}
+	return false;
 }

@@ -49,10 +49,13 @@ void idle_hear(struct raft *raft, const struct raft_message *message);
 /* The follower has heard its leader, and has reset its election timer. */
 void idle_follow(struct raft *raft, int64_t rest_ns);
 
-/* The leader: before an event; at a heartbeat; before messages are sent. */
+/* The leader: before an event; at a heartbeat. */
 void idle_excuse_peers(struct raft *raft);
 void idle_heartbeat(struct raft *raft);
-void idle_advance(struct raft *raft);
+
+/* The leader, before messages are sent. True: the rest is over, and a heartbeat
+ * must say so now. */
+bool idle_advance(struct raft *raft);
 
 /* How much later than usual the leader's next message may come. */
 int64_t idle_rest_ns(const struct raft *raft);

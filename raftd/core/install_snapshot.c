@@ -89,11 +89,6 @@ uint64_t snapshot_disk_compaction(struct raft *raft)
 	return index;
 }
 
-void snapshot_compact_fully(struct raft *raft)
-{
-	log_compact(&raft->log, raft->snapshot.index);
-}
-
 void snapshot_taken(struct raft *raft, const struct raft_snapshot_meta *meta)
 {
 	uint64_t index = meta->index;

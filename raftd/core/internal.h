@@ -14,6 +14,17 @@
  * raft.c takes an event apart and calls the file that owns it; that file changes
  * the log and the roles. Only then raft_step() lets replicate.c send entries and
  * gathers the effects, so that pointers handed out stay valid.
+ *
+ * A file calls only files of its own or a lower layer, and never in a cycle:
+ *
+ *   step	raft
+ *   protocol	append_entries request_vote configure timeout_now election
+ *		replicate install_snapshot reads rescue lease_records
+ *   answers	idle_wake append_answer idle replicate_round heartbeat fitness
+ *   log	founding raft_append configure_log
+ *   role	role reads_queue readers reads_lease
+ *   state	raft_effects setting absent slots rtt present repair peer, and
+ *		the files that do not include this header
  */
 #ifndef RAFTFS_RAFTD_CORE_INTERNAL_H
 #define RAFTFS_RAFTD_CORE_INTERNAL_H
@@ -237,18 +248,21 @@ struct raft {
 	uint32_t read_done_count;
 };
 
-/* raft.c */
 /* Arguments are looked at only when somebody listens. */
 #define raft_story(raft, ...)                                                  \
 	do {                                                                   \
 		if ((raft)->config.story.line)                                 \
 			story(&(raft)->config.story, __VA_ARGS__);             \
 	} while (0)
+
+/* raft_effects.c */
 /* A message to fill in; from, to and our term are set. Never NULL: when the
  * step sends too much, the last one is overwritten, as if the network lost it. */
 struct raft_message *raft_send(struct raft *raft, enum raft_message_type type,
 			       uint32_t to);
 void raft_set_commit(struct raft *raft, uint64_t index);
+
+/* raft_append.c */
 /* Append to our own log and to the effects. */
 RFS_MUST_USE enum rfs_err raft_append(struct raft *raft,
 				      const struct raft_entry *entry);
@@ -256,6 +270,11 @@ RFS_MUST_USE enum rfs_err raft_append(struct raft *raft,
 RFS_MUST_USE enum rfs_err raft_append_own(struct raft *raft,
 					  enum raft_entry_kind kind,
 					  const void *data, uint32_t bytes);
+/* The same for a membership, which is in force from then on; sets its index. */
+RFS_MUST_USE enum rfs_err raft_append_membership(struct raft *raft,
+						 struct raft_membership *next);
+/* Give back memory that only slow followers still wanted. */
+void raft_compact_fully(struct raft *raft);
 
 /* peer.c */
 struct peer *peer_find(struct raft *raft, uint32_t id); /* NULL: unknown */
@@ -266,24 +285,27 @@ void peers_arrange(struct raft *raft);
 bool peer_is_served(const struct raft *raft, uint32_t at);
 
 /* configure.c */
-void configure_load(struct raft *raft, const struct raft_membership *at_base);
 void configure_request(struct raft *raft, const struct raft_configure *request);
+/* What a leader has to do by itself: the second half of a joint change, a
+ * learner to be promoted, its own removal. */
+void configure_advance(struct raft *raft);
+
+/* configure_log.c */
+void configure_load(struct raft *raft, const struct raft_membership *at_base);
 /* A RAFT_ENTRY_CONFIG was appended; entries were cut off the end; the log now
  * begins at another snapshot (NULL: as raft_config has it). */
 void configure_appended(struct raft *raft, const struct raft_entry *entry);
 void configure_truncated(struct raft *raft);
 void configure_rebased(struct raft *raft, const struct raft_membership *base);
 void configure_compacted(struct raft *raft, uint64_t index); /* before it is */
-/* What a leader has to do by itself: the second half of a joint change, a
- * learner to be promoted, its own removal. */
-void configure_advance(struct raft *raft);
 /* A new leader tells whom the newest membership leaves out. */
 void configure_lead(struct raft *raft);
 bool configure_makes_sense(const struct raft *raft,
 			   const struct raft_entry *entry);
-/* rescue.h: go by this node alone; then put that into the log. */
-void configure_alone(struct raft *raft);
-void configure_finish_alone(struct raft *raft);
+/* During a rescue (rescue.h), every membership is reduced to this node. */
+bool configure_is_in_rescue(const struct raft *raft);
+void configure_alone(struct raft *raft); /* a rescue has begun */
+bool configure_is_committed(const struct raft *raft); /* the newest one */
 /* Knows of no membership, as a joiner, and not because its log lost some. */
 bool configure_is_nobody(const struct raft *raft);
 /* It has a joiner as a voter: then we were one, and forgot our promises. */
@@ -306,16 +328,24 @@ struct raft_lease setting_at(const struct raft *raft, uint64_t index);
 /* The first raw instant, not before now, at which every entry of the log up to
  * that one is surely older than its own D. */
 int64_t setting_over_from(const struct raft *raft, uint64_t last);
+/* The longest D that an entry of our log may still be younger than. */
+int64_t setting_outlasting_ns(const struct raft *raft);
 void setting_want(struct raft *raft, int64_t lease_ns);
-/* What a leader has to do by itself: set what it wants. */
-void setting_advance(struct raft *raft);
 
-/* election.c */
+/* lease_records.c: the leader, in every step. */
+void lease_records_advance(struct raft *raft);
+
+/* role.c */
+void role_set(struct raft *raft, enum raft_role role, const char *why);
 void become_follower(struct raft *raft, uint64_t term, uint32_t leader);
-void election_start(struct raft *raft, bool transfer);
 void election_timer_reset(struct raft *raft);
 void election_timer_start(struct raft *raft); /* at once, when alone */
 void election_measured(struct raft *raft); /* round trips are known now */
+void transfer_end(struct raft *raft);
+
+/* election.c */
+void election_start(struct raft *raft, bool transfer);
+void election_request_vote(struct raft *raft, uint32_t to);
 bool election_hears_leader(struct raft *raft);
 bool election_may_stand(const struct raft *raft);
 /* No leader is heard: stand, or, if that is not ours, wait for one. */
@@ -341,8 +371,8 @@ void rtt_note(struct rtt *rtt, int64_t sample_ns, int64_t slack_ns);
 /* What nearly all samples stay below; 0: there is none. */
 int64_t rtt_high_ns(const struct rtt *rtt);
 /* RAFT_EV_RTT. */
-void rtt_measured(struct raft *raft, struct peer *peer,
-		  enum raft_rtt_from from, int64_t sample_ns);
+void rtt_measured(struct peer *peer, enum raft_rtt_from from,
+		  int64_t sample_ns);
 enum raft_rtt_from rtt_from(const struct raft *raft, const struct peer *peer);
 /* High side of the round trip to the slowest member we need; 0: unknown. */
 int64_t rtt_over_quorum_ns(const struct raft *raft);
@@ -356,7 +386,6 @@ int64_t rtt_patience_ns(const struct raft *raft);
 int64_t rtt_heartbeat_ns(const struct raft *raft);
 
 /* request_vote.c */
-void vote_send_requests(struct raft *raft);
 void vote_receive(struct raft *raft, const struct raft_message *message);
 void vote_reply_receive(struct raft *raft, const struct raft_message *message);
 
@@ -364,12 +393,15 @@ void vote_reply_receive(struct raft *raft, const struct raft_message *message);
 void append_receive(struct raft *raft, const struct raft_message *message);
 void append_reply_receive(struct raft *raft,
 			  const struct raft_message *message);
+
+/* append_answer.c */
+uint64_t append_match(const struct raft *raft);
 /* Tell the leader what is durable: in any case, or if that is news to it. */
 void append_accept(struct raft *raft);
 void append_answer_durable(struct raft *raft);
-
 /* An answer to the leader, to be completed. */
 struct raft_message *append_answer(struct raft *raft, bool accepted);
+void append_give_up_lease(struct raft *raft);
 
 /* readers.c, the follower: */
 void readers_begin_session(struct raft *raft); /* whatever lease there was ends */
@@ -379,7 +411,6 @@ bool readers_lease_until(const struct raft *raft, int64_t *until_raw_ns);
 bool readers_is_attentive(const struct raft *raft);
 void readers_tell(struct raft *raft, struct raft_message *reply);
 bool readers_owes_receipt(const struct raft *raft);
-void readers_give_up(struct raft *raft);
 /* The leader: */
 void readers_hear_question(struct raft *raft, const struct raft_message *m);
 void readers_grant(struct raft *raft, struct raft_message *reply);
@@ -390,26 +421,26 @@ void readers_note_silence(struct raft *raft, struct peer *peer);
 uint64_t readers_received(struct raft *raft, uint64_t reached);
 /* Any node: what a message says of the sender's term. */
 void readers_met(struct raft *raft, const struct raft_message *m);
-/* L5: nobody can read by a lease that the leader of an earlier term granted,
- * unless there was another leader since. */
-bool readers_are_gone(struct raft *raft, uint64_t granted_term);
 
 /* absent.c: an entry was appended; entries were cut off the end. */
 void absent_appended(struct raft *raft, const struct raft_entry *entry);
 void absent_truncated(struct raft *raft);
 /* Does the newest record say that this node has no lease of that term? */
 bool absent_names(const struct raft *raft, uint64_t term, uint32_t id);
-void absent_advance(struct raft *raft); /* the leader: note changes */
 bool absent_allows(const struct raft *raft, const struct progress *progress);
 
 /* replicate.c */
 void replicate_start(struct raft *raft);
 void replicate_heartbeat(struct raft *raft);
+void replicate_advance_commit(struct raft *raft);
+void replicate_flush(struct raft *raft);
+
+/* replicate_round.c */
+/* A round begins after so many heartbeats at the latest. */
+uint32_t replicate_round_heartbeats(const struct raft *raft);
 int64_t replicate_round_every_ns(const struct raft *raft); /* when idle */
 void replicate_round(struct raft *raft); /* begin a new one */
 uint64_t replicate_round_confirmed(const struct raft *raft);
-void replicate_advance_commit(struct raft *raft);
-void replicate_flush(struct raft *raft);
 
 /* install_snapshot.c */
 void snapshot_receive(struct raft *raft, const struct raft_message *message);
@@ -420,8 +451,6 @@ void snapshot_installed(struct raft *raft,
 			const struct raft_window *window);
 void snapshot_failed(struct raft *raft, uint32_t peer);
 void snapshot_send(struct raft *raft, uint32_t to, struct progress *progress);
-/* Give back memory that only slow followers still wanted. */
-void snapshot_compact_fully(struct raft *raft);
 /* effects.compact_to of this step. */
 uint64_t snapshot_disk_compaction(struct raft *raft);
 
@@ -429,7 +458,6 @@ uint64_t snapshot_disk_compaction(struct raft *raft);
 void transfer_start(struct raft *raft, uint32_t peer);
 void transfer_to_best(struct raft *raft); /* the voter that is closest */
 void transfer_advance(struct raft *raft);
-void transfer_end(struct raft *raft);
 /* Our time to lead is over now: whoever should be next stands at once. */
 void transfer_at_once(struct raft *raft);
 void timeout_now_receive(struct raft *raft, const struct raft_message *message);
@@ -440,8 +468,21 @@ void reads_index_receive(struct raft *raft, const struct raft_message *message);
 void reads_index_reply_receive(struct raft *raft,
 			       const struct raft_message *message);
 void reads_advance(struct raft *raft);
+
+/* reads_queue.c */
+/* NULL: the queue is full. */
+struct read *reads_push(struct raft *raft, uint32_t from, uint64_t id);
+void reads_pop(struct raft *raft, uint32_t count); /* the oldest */
+void reads_done(struct raft *raft, uint64_t id, enum rfs_err err,
+		uint64_t index, bool by_lease); /* to our host */
+void reads_answer(struct raft *raft, uint32_t from, uint64_t id,
+		  enum rfs_err err, uint64_t index, bool by_lease);
+void reads_expire(struct raft *raft); /* forwarded ones that got no answer */
 void reads_fail(struct raft *raft); /* leadership or leader lost */
 int64_t reads_deadline_ns(const struct raft *raft);
+
+/* reads_lease.c */
+bool reads_own_term_committed(const struct raft *raft);
 /* R1: may this leader read at its commit index, and how long? */
 bool reads_lease_until(const struct raft *raft, int64_t *until_raw_ns);
 /* When it may not: why. */

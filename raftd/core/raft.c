@@ -2,7 +2,6 @@
 #include "raftd/core/internal.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/check.h"
 
@@ -126,81 +125,13 @@ void raft_free(struct raft *raft)
 	free(raft);
 }
 
-struct raft_message *raft_send(struct raft *raft, enum raft_message_type type,
-			       uint32_t to)
-{
-	if (raft->send_count == RAFT_SEND_MAX) {
-		raft->counters.messages_dropped++;
-		raft->send_count--;
-	}
-
-	struct raft_message *m = &raft->send[raft->send_count++];
-
-	memset(m, 0, sizeof(*m));
-	m->type = type;
-	m->from = raft->config.self;
-	m->to = to;
-	m->term = raft->term;
-	m->lineage = raft->founding.state.lineage;
-	return m;
-}
-
-void raft_set_commit(struct raft *raft, uint64_t index)
-{
-	if (index <= raft->commit_index)
-		return;
-	CHECK(index <= log_last_index(&raft->log));
-	raft->commit_index = index;
-	raft_story(raft, "commit %llu", (unsigned long long)index);
-}
-
-enum rfs_err raft_append(struct raft *raft, const struct raft_entry *entry)
-{
-	enum rfs_err err = log_append(&raft->log, entry, raft->now.raw_ns);
-
-	if (err != RFS_ERR_OK) {
-		snapshot_compact_fully(raft);
-		err = log_append(&raft->log, entry, raft->now.raw_ns);
-	}
-	if (err != RFS_ERR_OK)
-		return err;
-	if (raft->append_from == 0)
-		raft->append_from = entry->index;
-	if (entry->kind == RAFT_ENTRY_CONFIG)
-		configure_appended(raft, entry);
-	if (raft->role != RAFT_LEADER)
-		present_take_stamp(raft, entry->stamp);
-	setting_appended(raft, entry);
-	absent_appended(raft, entry);
-	return RFS_ERR_OK;
-}
-
-enum rfs_err raft_append_own(struct raft *raft, enum raft_entry_kind kind,
-			     const void *data, uint32_t bytes)
-{
-	struct raft_stamp last = log_last_stamp(&raft->log);
-	struct raft_entry entry = {
-		.index = log_last_index(&raft->log) + 1,
-		.term = raft->term,
-		.stamp = timestamp_next(&raft->timeline, raft->now.raw_ns,
-					last),
-		.kind = kind,
-		.data = data,
-		.bytes = bytes,
-	};
-
-	CHECK(raft->role == RAFT_LEADER);
-	CHECK(entry.stamp.ts_ns > last.ts_ns || entry.index == 1);
-	return raft_append(raft, &entry);
-}
-
 static enum rfs_err raft_propose_one(struct raft *raft,
 				     const struct raft_proposal *proposal)
 {
 	if (raft->role != RAFT_LEADER || raft->transfer_to != RAFT_NOBODY)
 		return RFS_ERR_NOT_LEADER;
 	if (!log_has_room(&raft->log, proposal->bytes))
-		snapshot_compact_fully(raft);
+		raft_compact_fully(raft);
 	if (!log_has_room(&raft->log, proposal->bytes) ||
 	    timestamp_is_ahead(&raft->timeline, raft->now.raw_ns,
 			       log_last_stamp(&raft->log)))
@@ -327,7 +258,8 @@ static void raft_rtt(struct raft *raft, const struct raft_event *event)
 		raft->counters.messages_dropped++;
 		return;
 	}
-	rtt_measured(raft, peer, event->rtt.from, event->rtt.rtt_ns);
+	rtt_measured(peer, event->rtt.from, event->rtt.rtt_ns);
+	election_measured(raft);
 }
 
 static void raft_transfer(struct raft *raft, uint32_t peer)
@@ -335,7 +267,7 @@ static void raft_transfer(struct raft *raft, uint32_t peer)
 	if (peer == RAFT_NOBODY && raft->role == RAFT_LEADER)
 		peer = fitness_successor(raft);
 	else if (peer == RAFT_NOBODY)
-		readers_give_up(raft);
+		append_give_up_lease(raft);
 	if (peer != RAFT_NOBODY)
 		transfer_start(raft, peer);
 }
@@ -468,16 +400,19 @@ static void raft_look_at_deadlines(struct raft *raft, bool tick)
 
 static void raft_lead(struct raft *raft)
 {
-	fitness_look(raft);
+	const uint32_t successor = fitness_look(raft);
+
+	if (successor != RAFT_NOBODY)
+		transfer_start(raft, successor);
 	replicate_advance_commit(raft);
 	configure_advance(raft);
-	setting_advance(raft);
-	absent_advance(raft);
+	lease_records_advance(raft);
 	transfer_advance(raft);
 	if (raft->role != RAFT_LEADER)
 		return;
 	reads_advance(raft);
-	idle_advance(raft);
+	if (idle_advance(raft))
+		replicate_heartbeat(raft);
 	replicate_flush(raft);
 }
 

@@ -132,21 +132,6 @@ bool readers_owes_receipt(const struct raft *raft)
 	       readers_is_attentive(raft);
 }
 
-/* This node stops: the leader need not wait for it. */
-void readers_give_up(struct raft *raft)
-{
-	uint64_t session = raft->reader.session;
-	struct raft_message *reply;
-
-	if (!readers_is_attentive(raft) || raft->leader == RAFT_NOBODY)
-		return;
-	readers_begin_session(raft);
-	reply = append_answer(raft, true);
-	reply->append_reply.match_index = raft->answered_match;
-	reply->append_reply.session = session;
-	reply->append_reply.received_index = UINT64_MAX;
-}
-
 /* ---- the leader ---- */
 
 static void receipt(struct progress *p, uint64_t session, uint64_t index)
@@ -297,38 +282,4 @@ void readers_met(struct raft *raft, const struct raft_message *m)
 		return;
 	if (m->term > peer->met_term)
 		peer->met_term = m->term;
-}
-
-/* Has every voter of this membership dropped what the leader of an earlier term
- * had granted? That leader itself holds no lease of its own granting. */
-static bool have_dropped(struct raft *raft,
-			 const struct raft_membership *membership,
-			 uint64_t granted_term)
-{
-	for (uint32_t i = 0; i < membership->count; i++) {
-		const struct raft_member *member = &membership->members[i];
-		const struct peer *peer = peer_find(raft, member->id);
-
-		if (member->id == raft->config.self ||
-		    (!member->voter && !member->voter_before) ||
-		    absent_names(raft, granted_term, member->id))
-			continue;
-		if (!peer || (peer->met_term < raft->term &&
-			      peer->led_term != granted_term))
-			return false;
-	}
-	return true;
-}
-
-/* L5. Whom the newest membership leaves out may not know that yet. */
-bool readers_are_gone(struct raft *raft, uint64_t granted_term)
-{
-	struct raft_membership before;
-	uint64_t index = raft->membership.index;
-
-	if (!have_dropped(raft, &raft->membership, granted_term))
-		return false;
-	return index <= raft->commit_index ||
-	       (raft_membership_at(raft, index - 1, &before) &&
-		have_dropped(raft, &before, granted_term));
 }

@@ -18,123 +18,7 @@
 
 #include <string.h>
 
-#include "common/check.h"
 #include "common/units.h"
-
-static bool reads_own_term_committed(const struct raft *raft)
-{
-	return raft->commit_index >= raft->term_first_index;
-}
-
-uint64_t reads_limbo(const struct raft *raft)
-{
-	if (raft->role != RAFT_LEADER || reads_own_term_committed(raft) ||
-	    raft->limbo_last_command <= raft->commit_index)
-		return 0;
-	return raft->limbo_last_command;
-}
-
-static bool reads_lease_possible(const struct raft *raft)
-{
-	return raft->role == RAFT_LEADER && raft->now.usable &&
-	       raft->transfer_to == RAFT_NOBODY &&
-	       raft->commit_index > raft->relinquished_index;
-}
-
-bool reads_lease_until(const struct raft *raft, int64_t *until_raw_ns)
-{
-	uint64_t commit = raft->commit_index;
-	int64_t duration_ns = setting_at(raft, commit).duration_ns;
-	int64_t until;
-
-	if (duration_ns == 0 || !reads_lease_possible(raft))
-		return false;
-
-	struct lease_entry entry = {
-		.stamp = log_stamp_at(&raft->log, commit),
-		.received_raw_ns = log_received_raw_ns(&raft->log, commit),
-	};
-
-	if (reads_own_term_committed(raft))
-		until = lease_own_until(entry.received_raw_ns, duration_ns);
-	else if (!lease_inherited_until(&raft->clock, &entry, duration_ns,
-					raft->now.raw_ns, &until))
-		return false;
-	until -= RAFT_SLEEP_UNSEEN_NS;
-	if (until < raft->now.raw_ns)
-		return false;
-	*until_raw_ns = until;
-	return true;
-}
-
-/* Why a read goes the long way, for the story. */
-const char *reads_why_no_lease(const struct raft *raft)
-{
-	if (setting_at(raft, raft->commit_index).duration_ns == 0)
-		return "leases are off";
-	if (raft->role != RAFT_LEADER)
-		return "no recent read on this node, or the leader grants no "
-		       "lease";
-	if (!raft->now.usable)
-		return "no lease without cluster time";
-	if (raft->transfer_to != RAFT_NOBODY)
-		return "no lease while handing over";
-	if (reads_limbo(raft) > 0)
-		return "inherited commands are unsettled";
-	if (raft->commit_index <= raft->relinquished_index)
-		return "lease was given up";
-	return "lease is over";
-}
-
-static void reads_done(struct raft *raft, uint64_t id, enum rfs_err err,
-		       uint64_t index, bool by_lease)
-{
-	CHECK(raft->read_done_count < RAFT_READS_MAX + 1);
-	if (err != RFS_ERR_OK)
-		raft_story(raft, "no read  %s", rfs_err_name(err));
-	raft->reads_done[raft->read_done_count++] = (struct raft_read_done){
-		.id = id,
-		.err = err,
-		.index = index,
-		.by_lease = by_lease,
-	};
-}
-
-/* To our host, or to the follower that asked. */
-static void reads_answer(struct raft *raft, uint32_t from, uint64_t id,
-			 enum rfs_err err, uint64_t index, bool by_lease)
-{
-	if (from == raft->config.self) {
-		reads_done(raft, id, err, index, by_lease);
-		return;
-	}
-
-	struct raft_message *reply =
-		raft_send(raft, RAFT_MSG_READ_INDEX_REPLY, from);
-
-	reply->read_index_reply.id = id;
-	reply->read_index_reply.err = err;
-	reply->read_index_reply.index = index;
-	readers_grant(raft, reply);
-}
-
-static struct read *reads_push(struct raft *raft, uint32_t from, uint64_t id)
-{
-	if (raft->read_count == RAFT_READS_MAX)
-		return NULL;
-
-	struct read *read = &raft->reads[raft->read_count++];
-
-	*read = (struct read){ .id = id, .from = from };
-	return read;
-}
-
-static void reads_pop(struct raft *raft, uint32_t count)
-{
-	raft->read_count -= count;
-	memmove(raft->reads, raft->reads + count,
-		raft->read_count * sizeof(*raft->reads));
-}
 
 /* A round in flight began before this read came: it needs the next one. */
 static void reads_assign(struct raft *raft, struct read *read)
@@ -296,38 +180,10 @@ static void reads_advance_leader(struct raft *raft)
 	}
 }
 
-static void reads_expire(struct raft *raft)
-{
-	uint32_t count = 0;
-
-	while (count < raft->read_count &&
-	       raft->reads[count].until_raw_ns <= raft->now.raw_ns)
-		reads_done(raft, raft->reads[count++].id, RFS_ERR_NOT_LEADER, 0,
-			   false);
-	reads_pop(raft, count);
-}
-
 void reads_advance(struct raft *raft)
 {
 	if (raft->role == RAFT_LEADER)
 		reads_advance_leader(raft);
 	else
 		reads_expire(raft);
-}
-
-void reads_fail(struct raft *raft)
-{
-	uint32_t count = raft->read_count;
-
-	raft->read_count = 0;
-	for (uint32_t i = 0; i < count; i++)
-		reads_answer(raft, raft->reads[i].from, raft->reads[i].id,
-			     RFS_ERR_NOT_LEADER, 0, false);
-}
-
-int64_t reads_deadline_ns(const struct raft *raft)
-{
-	if (raft->read_count == 0 || raft->role == RAFT_LEADER)
-		return RAFT_NEVER;
-	return raft->reads[0].until_raw_ns;
 }

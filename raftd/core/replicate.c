@@ -5,11 +5,6 @@
  *		  STREAM    messages flow ahead of answers, within a window of
  *			    entries and bytes not yet durable there
  *		  SNAPSHOT  the host streams one; heartbeats go on
- *
- * A round is a question to everybody "do you still follow me?". Reads begin
- * one, and at least every REPLICATE_HEARTBEATS_ROUND-th heartbeat does; its
- * number rides on all messages. Other heartbeats only say that we live, and are
- * not answered.
  */
 #include "raftd/core/internal.h"
 
@@ -18,7 +13,6 @@
 
 #define REPLICATE_MESSAGE_BYTES (512 * KIB)
 #define REPLICATE_MESSAGES_STEP 32 /* per follower and step */
-#define REPLICATE_HEARTBEATS_ROUND 3
 
 void replicate_start(struct raft *raft)
 {
@@ -32,21 +26,6 @@ void replicate_start(struct raft *raft)
 	configure_lead(raft);
 }
 
-void replicate_round(struct raft *raft)
-{
-	raft->round++;
-	raft->round_raw_ns = raft->now.raw_ns;
-	raft->heartbeats = 0;
-	for (uint32_t i = 0; i < raft->peer_count; i++)
-		raft->peers[i].progress.round_due = true;
-}
-
-int64_t replicate_round_every_ns(const struct raft *raft)
-{
-	return heartbeat_per_round(raft, REPLICATE_HEARTBEATS_ROUND) *
-	       raft->heartbeat.interval_ns;
-}
-
 void replicate_heartbeat(struct raft *raft)
 {
 	heartbeat_choose(raft);
@@ -54,24 +33,12 @@ void replicate_heartbeat(struct raft *raft)
 		raft->now.raw_ns + raft->heartbeat.interval_ns;
 	idle_heartbeat(raft);
 	if (raft->round == 0 ||
-	    ++raft->heartbeats >=
-		    heartbeat_per_round(raft, REPLICATE_HEARTBEATS_ROUND))
+	    ++raft->heartbeats >= replicate_round_heartbeats(raft))
 		replicate_round(raft);
 	for (uint32_t i = 0; i < raft->peer_count; i++) {
 		raft->peers[i].progress.round_due = true;
 		raft->peers[i].progress.rank = fitness_rank(raft, i);
 	}
-}
-
-uint64_t replicate_round_confirmed(const struct raft *raft)
-{
-	uint64_t acked[RAFT_NODES_MAX];
-
-	for (uint32_t i = 0; i < raft->members.count; i++)
-		acked[i] = raft->peers[i].progress.acked_round;
-	if (raft->self_position != MEMBERS_NONE)
-		acked[raft->self_position] = raft->round;
-	return members_reached(&raft->members, acked);
 }
 
 /* I10: the term ended with its leader giving up the lease, as its last word.
@@ -95,6 +62,42 @@ static bool lease_died(const struct raft *raft, uint64_t term)
 		    raft->peers[i].died_term == term)
 			return true;
 	return false;
+}
+
+/* Has every voter of this membership dropped what the leader of an earlier term
+ * had granted? That leader itself holds no lease of its own granting. */
+static bool have_dropped(struct raft *raft,
+			 const struct raft_membership *membership,
+			 uint64_t granted_term)
+{
+	for (uint32_t i = 0; i < membership->count; i++) {
+		const struct raft_member *member = &membership->members[i];
+		const struct peer *peer = peer_find(raft, member->id);
+
+		if (member->id == raft->config.self ||
+		    (!member->voter && !member->voter_before) ||
+		    absent_names(raft, granted_term, member->id))
+			continue;
+		if (!peer || (peer->met_term < raft->term &&
+			      peer->led_term != granted_term))
+			return false;
+	}
+	return true;
+}
+
+/* L5: nobody can read by a lease that the leader of an earlier term granted,
+ * unless there was another leader since. A node that the newest membership
+ * leaves out may not know that yet. */
+static bool readers_are_gone(struct raft *raft, uint64_t granted_term)
+{
+	struct raft_membership before;
+	uint64_t index = raft->membership.index;
+
+	if (!have_dropped(raft, &raft->membership, granted_term))
+		return false;
+	return index <= raft->commit_index ||
+	       (raft_membership_at(raft, index - 1, &before) &&
+		have_dropped(raft, &before, granted_term));
 }
 
 /* Nobody can read by the lease of the last inherited entry any more. Its

@@ -1,4 +1,4 @@
-/* RequestVote, both ends, and its pre-vote form.
+/* Answers RequestVote and its pre-vote form, and counts the answers.
  *
  * Figure 2, receiver: 1. reply false if term < currentTerm; 2. if votedFor is
  * null or candidateId, and the candidate's log is at least as up-to-date as
@@ -12,28 +12,6 @@
 #include "raftd/core/internal.h"
 
 #include "common/check.h"
-
-static void vote_send_request(struct raft *raft, uint32_t to)
-{
-	struct raft_message *m = raft_send(raft, RAFT_MSG_VOTE, to);
-	bool pre = raft->role == RAFT_PRECANDIDATE;
-
-	m->term = pre ? raft->term + 1 : raft->term;
-	m->vote.pre = pre;
-	m->vote.transfer = !pre && raft->transferred;
-	m->vote.last_index = log_last_index(&raft->log);
-	m->vote.last_term = log_last_term(&raft->log);
-	present_ask(raft, m);
-}
-
-void vote_send_requests(struct raft *raft)
-{
-	present_begin_campaign(raft);
-	for (uint32_t i = 0; i < raft->members.count; i++)
-		if (i != raft->self_position &&
-		    members_votes(&raft->members, i))
-			vote_send_request(raft, raft->members.ids[i]);
-}
 
 /* Section 5.4.1: later last term, or the same and not shorter. */
 static bool vote_is_up_to_date(const struct raft *raft,
@@ -87,8 +65,8 @@ static void vote_settle_rivals(struct raft *raft, const struct raft_message *m)
 	    configure_is_removed(raft, m->from))
 		return;
 	if (!vote_is_up_to_date(raft, m))
-		vote_send_request(raft, m->from); /* it may not have heard us
-						   * when we asked */
+		election_request_vote(raft, m->from); /* it may not have heard
+						       * us when we asked */
 	else if (!same || m->from < raft->config.self)
 		become_follower(raft, raft->term, RAFT_NOBODY);
 }

@@ -4,11 +4,6 @@
 #include "common/check.h"
 #include "raftd/core/internal.h"
 
-bool rescue_is_active(const struct raft *raft)
-{
-	return raft->founding.state.phase == RAFT_ALONE;
-}
-
 bool raft_may_rescue(const struct raft *raft)
 {
 	/* A damaged log during or after a rescue cannot be repaired by peers:
@@ -17,25 +12,10 @@ bool raft_may_rescue(const struct raft *raft)
 	 * The next start must find this node in the membership, so the entry
 	 * that names it has to be durable. */
 	return founding_is_done(raft) &&
-	       (!rescue_is_active(raft) || repair_is_active(raft)) &&
+	       (!configure_is_in_rescue(raft) || repair_is_active(raft)) &&
 	       raft->leader == RAFT_NOBODY &&
 	       raft->durable_index >= raft->membership.index &&
 	       raft_membership_find(&raft->membership, raft->config.self);
-}
-
-void rescue_reduce(const struct raft *raft, struct raft_membership *membership)
-{
-	const struct raft_member *self =
-		raft_membership_find(membership, raft->config.self);
-
-	CHECK(self);
-	membership->members[0] = *self;
-	membership->members[0].voter = true;
-	membership->members[0].voter_before = false;
-	membership->members[0].promote = false;
-	membership->members[0].replaces = RAFT_NOBODY;
-	membership->count = 1;
-	membership->joint = false;
 }
 
 void rescue_start(struct raft *raft)
@@ -54,12 +34,21 @@ void rescue_start(struct raft *raft)
 	election_timer_start(raft);
 }
 
+static void append_alone(struct raft *raft)
+{
+	struct raft_membership next = raft->membership;
+
+	/* No room for now: the next step tries again. */
+	if (raft_append_membership(raft, &next) == RFS_ERR_OK)
+		raft->alone_index = next.index;
+}
+
 void rescue_advance(struct raft *raft)
 {
 	CHECK(raft->role == RAFT_LEADER);
 	CHECK(raft->commit_index >= raft->alone_index);
 	if (raft->alone_index == 0) {
-		configure_finish_alone(raft);
+		append_alone(raft);
 		return;
 	}
 	raft->founding.state.phase = RAFT_FOUNDED;

@@ -19,11 +19,6 @@
 /* RAFT_EV_RESCUE. */
 void rescue_start(struct raft *raft);
 
-bool rescue_is_active(const struct raft *raft);
-
-/* Reduce a membership of the old cluster to this node. */
-void rescue_reduce(const struct raft *raft, struct raft_membership *membership);
-
 /* Call it while this node leads and its newest membership is committed. Appends
  * the membership with this node alone; once that is committed, ends the rescue. */
 void rescue_advance(struct raft *raft);

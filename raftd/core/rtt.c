@@ -50,14 +50,12 @@ int64_t rtt_high_ns(const struct rtt *rtt)
 	return rtt->smoothed_ns + 4 * rtt->variation_ns;
 }
 
-void rtt_measured(struct raft *raft, struct peer *peer,
-		  enum raft_rtt_from from, int64_t sample_ns)
+void rtt_measured(struct peer *peer, enum raft_rtt_from from, int64_t sample_ns)
 {
 	if (from == RAFT_RTT_ANSWERS)
 		rtt_note(&peer->rtt, sample_ns, 0);
 	else if (sample_ns > 0 && sample_ns <= RTT_SAMPLE_MAX_NS)
 		peer->tcp_rtt_ns = sample_ns;
-	election_measured(raft);
 }
 
 enum raft_rtt_from rtt_from(const struct raft *raft, const struct peer *peer)

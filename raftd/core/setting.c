@@ -178,8 +178,7 @@ int64_t setting_over_from(const struct raft *raft, uint64_t last)
 	return present_ns > past_ns ? present_ns : past_ns;
 }
 
-/* The longest D that an entry of our log may still be younger than. */
-static int64_t outlasting_ns(const struct raft *raft)
+int64_t setting_outlasting_ns(const struct raft *raft)
 {
 	const struct raft_lease *lease = &raft->window.lease;
 	uint64_t last = log_last_index(&raft->log);
@@ -200,23 +199,4 @@ void setting_want(struct raft *raft, int64_t lease_ns)
 {
 	CHECK(lease_ns >= 0);
 	raft->lease_wanted_ns = lease_ns;
-}
-
-void setting_advance(struct raft *raft)
-{
-	struct raft_lease next = { .duration_ns = raft->lease_wanted_ns };
-	uint8_t image[RAFT_LEASE_BYTES];
-
-	if (raft->window.lease.duration_ns == raft->lease_wanted_ns ||
-	    raft->commit_index < raft->term_first_index ||
-	    raft->commit_index < raft->window.lease.index ||
-	    raft->transfer_to != RAFT_NOBODY ||
-	    !log_has_room(&raft->log, RAFT_LEASE_BYTES))
-		return;
-	next.past_ns = outlasting_ns(raft);
-	raft_lease_encode(&next, image);
-	/* No room for now: the next step tries again. */
-	if (raft_append_own(raft, RAFT_ENTRY_LEASE, image, sizeof(image)) !=
-	    RFS_ERR_OK)
-		raft_story(raft, "no room for the lease setting");
 }

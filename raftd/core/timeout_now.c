@@ -13,14 +13,6 @@
 
 #define TRANSFER_TIMEOUTS 4
 
-void transfer_end(struct raft *raft)
-{
-	raft->fitness.forced = RAFT_NOBODY;
-	raft->transfer_to = RAFT_NOBODY;
-	raft->transfer_sent = false;
-	raft->transfer_deadline_raw_ns = RAFT_NEVER;
-}
-
 /* Only once an entry of ours is committed: before that an earlier leader's
  * lease may hold, which is not ours to give up. */
 static void transfer_relinquish(struct raft *raft)

@@ -51,9 +51,9 @@ MUTANTS = {
                            'phase, draw(raft) }; '
                            'raft->hard_state_changed = true;',
                            'phase, draw(raft) };'),
-    'rescue-forgotten': ('raftd/core/configure.c',
-                         'if (rescue_is_active(raft)) '
-                         'rescue_reduce(raft, &raft->membership);', ''),
+    'rescue-forgotten': ('raftd/core/configure_log.c',
+                         'if (configure_is_in_rescue(raft)) '
+                         'reduce_to_self(raft, &raft->membership);', ''),
     'rescue-beside-a-leader': ('raftd/core/rescue.c',
                                'raft->leader == RAFT_NOBODY &&', ''),
     'rescue-only-once': ('raftd/core/rescue.c', 'raft->alone_index = 0;', ''),

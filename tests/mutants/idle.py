@@ -1,13 +1,14 @@
 """Idle nodes and rests (docs/SAFETY.md, U-8 and U-9)."""
 
 IDLE = 'raftd/core/idle.c'
+WAKE = 'raftd/core/idle_wake.c'
 
 MUTANTS = {
-    'idle-client-waits': (IDLE, 'if (idle_rest_ns(raft) > 0) end_rest',
+    'idle-client-waits': (WAKE, 'if (idle_rest_ns(raft) > 0) end_rest',
                           'if (idle_rest_ns(raft) < 0) end_rest'),
-    'idle-others-rest-on': (IDLE, 'else if (message->from != raft->leader) '
+    'idle-others-rest-on': (WAKE, 'else if (message->from != raft->leader) '
                             'idle_end(raft);', ''),
-    'idle-leader-not-told': (IDLE, 'if (raft->idle.told) append_accept(raft);',
+    'idle-leader-not-told': (WAKE, 'if (raft->idle.told) append_accept(raft);',
                              ''),
     'idle-rest-is-silence': (IDLE,
                              'detector_excuse(&raft->detector, rest_ns);', ''),

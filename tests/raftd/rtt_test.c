@@ -11,10 +11,10 @@
 static struct raft five_nodes(void)
 {
 	return (struct raft){
-		.config = { .election_timeout_min_ns = 50 * NS_PER_MS,
-			    .election_timeout_max_ns = 1000 * NS_PER_MS,
-			    .heartbeat_min_ns = 5 * NS_PER_MS },
-		.members = { { 1, 2, 3, 4, 5 }, 5, 31, 0 },
+		.config = {.election_timeout_min_ns = 50 * NS_PER_MS,
+			   .election_timeout_max_ns = 1000 * NS_PER_MS,
+			   .heartbeat_min_ns = 5 * NS_PER_MS},
+		.members = {{1, 2, 3, 4, 5}, 5, 31, 0},
 		.peer_count = 5,
 		.self_position = 0,
 	};
@@ -28,7 +28,7 @@ static void measure(struct raft *raft, uint32_t position, int64_t rtt_ns)
 
 static void the_first_sample_counts_in_full(void **state)
 {
-	struct rtt rtt = { 0 };
+	struct rtt rtt = {0};
 	(void)state;
 
 	rtt_note(&rtt, 1000, 0);
@@ -48,7 +48,7 @@ static void a_steady_network_has_no_variation(void **state)
 
 static void samples_that_make_no_sense_are_ignored(void **state)
 {
-	struct rtt rtt = { 0 };
+	struct rtt rtt = {0};
 	(void)state;
 
 	rtt_note(&rtt, 0, 0);
@@ -63,8 +63,7 @@ static void tcp_stands_in_until_the_peer_answers(void **state)
 	(void)state;
 
 	for (int i = 1; i < 5; i++)
-		rtt_measured(&raft, &raft.peers[i], RAFT_RTT_TCP,
-			     10 * NS_PER_MS);
+		rtt_measured(&raft.peers[i], RAFT_RTT_TCP, 10 * NS_PER_MS);
 	assert_int_equal(rtt_quorum_from(&raft), RAFT_RTT_TCP);
 	/* As a first sample: three times that at most. */
 	assert_int_equal(rtt_over_quorum_ns(&raft), 30 * NS_PER_MS);
@@ -83,8 +82,7 @@ static void tcp_never_overrides_what_the_peer_answered(void **state)
 	for (uint32_t i = 1; i < 5; i++)
 		measure(&raft, i, NS_PER_MS);
 	for (int i = 1; i < 5; i++)
-		rtt_measured(&raft, &raft.peers[i], RAFT_RTT_TCP,
-			     90 * NS_PER_MS);
+		rtt_measured(&raft.peers[i], RAFT_RTT_TCP, 90 * NS_PER_MS);
 	assert_int_equal(rtt_quorum_from(&raft), RAFT_RTT_ANSWERS);
 	assert_in_range(rtt_over_quorum_ns(&raft), NS_PER_MS, 2 * NS_PER_MS);
 }
@@ -99,9 +97,9 @@ static void the_time_exchange_stands_in_before_there_is_a_link(void **state)
 	assert_int_equal(rtt_over_quorum_ns(&raft), 12 * NS_PER_MS);
 	assert_int_equal(rtt_election_timeout_ns(&raft), 120 * NS_PER_MS);
 	/* One link is not a quorum of five: the rest is as before. */
-	rtt_measured(&raft, &raft.peers[1], RAFT_RTT_TCP, NS_PER_MS);
+	rtt_measured(&raft.peers[1], RAFT_RTT_TCP, NS_PER_MS);
 	assert_int_equal(rtt_quorum_from(&raft), RAFT_RTT_EXCHANGE);
-	rtt_measured(&raft, &raft.peers[2], RAFT_RTT_TCP, NS_PER_MS);
+	rtt_measured(&raft.peers[2], RAFT_RTT_TCP, NS_PER_MS);
 	assert_int_equal(rtt_quorum_from(&raft), RAFT_RTT_TCP);
 	raft.now.exchange_ns = 0;
 	assert_int_equal(rtt_quorum_from(&raft), RAFT_RTT_TCP);
@@ -112,8 +110,8 @@ static void samples_of_any_source_must_make_sense(void **state)
 	struct raft raft = five_nodes();
 	(void)state;
 
-	rtt_measured(&raft, &raft.peers[1], RAFT_RTT_TCP, -1);
-	rtt_measured(&raft, &raft.peers[2], RAFT_RTT_TCP, INT64_MAX);
+	rtt_measured(&raft.peers[1], RAFT_RTT_TCP, -1);
+	rtt_measured(&raft.peers[2], RAFT_RTT_TCP, INT64_MAX);
 	raft.now.exchange_ns = INT64_MAX;
 	assert_int_equal(rtt_quorum_from(&raft), RAFT_RTT_UNKNOWN);
 	assert_int_equal(rtt_over_quorum_ns(&raft), 0);
@@ -202,8 +200,7 @@ static void a_leader_is_given_longer_until_its_silences_are_known(void **state)
 	assert_int_equal(rtt_election_timeout_ns(&raft), 150 * NS_PER_MS);
 	detector_heard(&raft.detector, true, now_ns);
 	for (int i = 0; i < 100; i++)
-		detector_heard(&raft.detector, false,
-			       now_ns += 20 * NS_PER_MS);
+		detector_heard(&raft.detector, false, now_ns += 20 * NS_PER_MS);
 	assert_int_equal(rtt_timeout_from(&raft), RAFT_TIMEOUT_FLOOR);
 	assert_int_equal(rtt_election_timeout_ns(&raft), 50 * NS_PER_MS);
 }

@@ -43,7 +43,7 @@ MUTANTS = {
     'r1': ('raftd/core/lease.c',
            'units_add_sat(created_raw_ns, duration_ns - 1)',
            'units_add_sat(created_raw_ns, duration_ns * 2)'),
-    'r2': ('raftd/core/reads.c',
+    'r2': ('raftd/core/reads_lease.c',
            'raft->limbo_last_command <= raft->commit_index)',
            'raft->limbo_last_command != UINT64_MAX)'),
     'r2-key': ('tests/sim/storage.c',
@@ -94,7 +94,7 @@ MUTANTS = {
                    'now.low_ns - entry->stamp.ts_ns'),
     'i9-stamp': ('raftd/core/install_snapshot.c',
                  '.stamp = log_stamp_at(&raft->log, index),', ''),
-    'i10-still-reads': ('raftd/core/reads.c',
+    'i10-still-reads': ('raftd/core/reads_lease.c',
                         'raft->commit_index > raft->relinquished_index; }',
                         'raft->commit_index > 0; }'),
     'i10-not-its-own': ('raftd/core/timeout_now.c',
@@ -125,7 +125,7 @@ MUTANTS = {
            '!reads_own_term_committed(raft) || commit !=',
            'if (commit == commit || commit !='),
     # The lease setting, and what a snapshot says of leases.
-    'i8-own-d': ('raftd/core/reads.c',
+    'i8-own-d': ('raftd/core/reads_lease.c',
                  'int64_t duration_ns = setting_at(raft, commit).duration_ns;',
                  'int64_t duration_ns = raft->lease_wanted_ns;'),
     'i8-own-d-waits': ('raftd/core/setting.c',
@@ -144,7 +144,7 @@ MUTANTS = {
                        'lease->duration_ns > longest_ns &&'),
     'i8-not-undone': ('raftd/core/append_entries.c',
                       'setting_truncated(raft);', ''),
-    'i8-one-at-a-time': ('raftd/core/setting.c',
+    'i8-one-at-a-time': ('raftd/core/lease_records.c',
                          'raft->commit_index < raft->window.lease.index ||',
                          ''),
     'i9-setting': ('raftd/core/install_snapshot.c',
@@ -155,8 +155,8 @@ MUTANTS = {
                    'return convert(clock, record, time);',
                    'return record->old;'),
     # Raft.
-    'ack-before-durable': ('raftd/core/append_entries.c',
-                           'min_u64(raft->durable_index, '
+    'ack-before-durable': ('raftd/core/append_answer.c',
+                           'MIN(raft->durable_index, '
                            'raft->verified_index)',
                            'raft->verified_index'),
     'count-before-durable': ('raftd/core/replicate.c',
@@ -169,7 +169,7 @@ MUTANTS = {
     'vote-forgotten': ('raftd/core/raft.c',
                        '.voted_for = raft->voted_for, .supported_term =',
                        '.voted_for = RAFT_NOBODY, .supported_term ='),
-    'term-not-durable': ('raftd/core/election.c',
+    'term-not-durable': ('raftd/core/role.c',
                          'raft->voted_for = RAFT_NOBODY; '
                          'raft->hard_state_changed = true;',
                          'raft->voted_for = RAFT_NOBODY;'),
@@ -197,7 +197,7 @@ MUTANTS = {
                            'log_term_at(&raft->log, previous) != '
                            'm->append.previous_term',
                            'm->append.previous_term == UINT64_MAX'),
-    'agreed-kept': ('raftd/core/election.c',
+    'agreed-kept': ('raftd/core/role.c',
                     'raft->verified_index = raft->commit_index;', ''),
     'prevote-any-log': ('raftd/core/request_vote.c',
                         'granted = granted && !election_hears_leader(raft)',
@@ -224,7 +224,7 @@ MUTANTS = {
     'unfit-no-clock': ('raftd/core/fitness.c',
                        'if (!has_clock(raft, best)) '
                        'reasons &= ~RAFT_UNFIT_CLOCK;', ''),
-    'unfit-unreported': ('raftd/core/append_entries.c',
+    'unfit-unreported': ('raftd/core/append_answer.c',
                          'reply->append_reply.condition = '
                          'fitness_condition(raft);', ''),
     'detector-accident': ('common/latency.c',
@@ -285,7 +285,7 @@ MUTANTS = {
                          'is_majority(members->voters, bits)) &&'),
     'joint-ends-early': ('raftd/core/configure.c',
                          'raft->commit_index < raft->term_first_index || '
-                         '!is_committed(raft) ||',
+                         '!configure_is_committed(raft) ||',
                          ''),
     'joint-skipped': ('raftd/core/configure.c', 'next.joint = true; for',
                       'for'),
@@ -293,7 +293,7 @@ MUTANTS = {
                        'members->voters |= (uint32_t)member->voter << i;',
                        'members->voters |= 1u << i;'),
     'change-before-commit': ('raftd/core/configure.c',
-                             'return is_committed(raft) && '
+                             'return configure_is_committed(raft) && '
                              '!raft->membership.joint &&',
                              'return !raft->membership.joint &&'),
     'change-before-own-term': ('raftd/core/configure.c',
@@ -308,11 +308,11 @@ MUTANTS = {
     'joiner-votes': ('raftd/core/request_vote.c',
                      'm->term < raft->term || configure_is_nobody(raft)',
                      'm->term < raft->term'),
-    'joiner-vouches': ('raftd/core/append_entries.c',
+    'joiner-vouches': ('raftd/core/append_answer.c',
                        'if (raft->membership.count > 0) '
                        'reply->append_reply.round',
                        'reply->append_reply.round'),
-    'forgotten-votes': ('raftd/core/configure.c',
+    'forgotten-votes': ('raftd/core/configure_log.c',
                         'return configure_is_nobody(raft) &&',
                         'return false &&'),
     'removed-never-stands': ('raftd/core/election.c',
@@ -322,7 +322,7 @@ MUTANTS = {
                            '&& !configure_is_removed(raft, m->from);', ';'),
     'removed-leads-on': ('raftd/core/configure.c',
                          'transfer_to_best(raft);', ';'),
-    'removed-is-not-told': ('raftd/core/configure.c',
+    'removed-is-not-told': ('raftd/core/configure_log.c',
                             'peer_meet(raft, id)->left_index = '
                             'raft->membership.index;', ''),
     'promoted-at-once': ('raftd/core/configure.c',

@@ -1,0 +1,60 @@
+/* A follower's answer to its leader: the entries that its disk holds, and what
+ * the other parts of the core report. Events other than AppendEntries cause one
+ * too: a finished write, a snapshot, the end of a rest or of a reader lease. */
+#include "raftd/core/internal.h"
+
+#include <sys/param.h>
+
+/* What our disk holds of this leader's log. */
+uint64_t append_match(const struct raft *raft)
+{
+	return MIN(raft->durable_index, raft->verified_index);
+}
+
+struct raft_message *append_answer(struct raft *raft, bool accepted)
+{
+	struct raft_message *reply =
+		raft_send(raft, RAFT_MSG_APPEND_REPLY, raft->leader);
+
+	reply->append_reply.accepted = accepted;
+	reply->append_reply.filling = raft->filling;
+	/* A joining node without a membership does not confirm the leader. */
+	if (raft->membership.count > 0)
+		reply->append_reply.round = raft->leader_round;
+	reply->append_reply.condition = fitness_condition(raft);
+	reply->append_reply.idle = raft->idle.told = idle_is(raft);
+	heartbeat_tell(raft, reply);
+	readers_tell(raft, reply);
+	repair_tell(raft, reply);
+	present_ask(raft, reply);
+	return reply;
+}
+
+void append_accept(struct raft *raft)
+{
+	raft->answered_match = append_match(raft);
+	append_answer(raft, true)->append_reply.match_index =
+		raft->answered_match;
+}
+
+void append_answer_durable(struct raft *raft)
+{
+	if (raft->role == RAFT_FOLLOWER && raft->leader != RAFT_NOBODY &&
+	    append_match(raft) > raft->answered_match)
+		append_accept(raft);
+}
+
+/* This node stops: the leader need not wait for it. */
+void append_give_up_lease(struct raft *raft)
+{
+	uint64_t session = raft->reader.session;
+	struct raft_message *reply;
+
+	if (!readers_is_attentive(raft) || raft->leader == RAFT_NOBODY)
+		return;
+	readers_begin_session(raft);
+	reply = append_answer(raft, true);
+	reply->append_reply.match_index = raft->answered_match;
+	reply->append_reply.session = session;
+	reply->append_reply.received_index = UINT64_MAX;
+}

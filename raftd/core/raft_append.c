@@ -1,0 +1,62 @@
+/* Appends an entry to the log, and informs the parts whose state follows the
+ * log: membership, timeline, lease setting and absent voters. */
+#include "raftd/core/internal.h"
+
+#include "common/check.h"
+
+void raft_compact_fully(struct raft *raft)
+{
+	log_compact(&raft->log, raft->snapshot.index);
+}
+
+enum rfs_err raft_append(struct raft *raft, const struct raft_entry *entry)
+{
+	enum rfs_err err = log_append(&raft->log, entry, raft->now.raw_ns);
+
+	if (err != RFS_ERR_OK) {
+		raft_compact_fully(raft);
+		err = log_append(&raft->log, entry, raft->now.raw_ns);
+	}
+	if (err != RFS_ERR_OK)
+		return err;
+	if (raft->append_from == 0)
+		raft->append_from = entry->index;
+	if (entry->kind == RAFT_ENTRY_CONFIG)
+		configure_appended(raft, entry);
+	if (raft->role != RAFT_LEADER)
+		present_take_stamp(raft, entry->stamp);
+	setting_appended(raft, entry);
+	absent_appended(raft, entry);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err raft_append_own(struct raft *raft, enum raft_entry_kind kind,
+			     const void *data, uint32_t bytes)
+{
+	struct raft_stamp last = log_last_stamp(&raft->log);
+	struct raft_entry entry = {
+		.index = log_last_index(&raft->log) + 1,
+		.term = raft->term,
+		.stamp =
+			timestamp_next(&raft->timeline, raft->now.raw_ns, last),
+		.kind = kind,
+		.data = data,
+		.bytes = bytes,
+	};
+
+	CHECK(raft->role == RAFT_LEADER);
+	CHECK(entry.stamp.ts_ns > last.ts_ns || entry.index == 1);
+	return raft_append(raft, &entry);
+}
+
+enum rfs_err raft_append_membership(struct raft *raft,
+				    struct raft_membership *next)
+{
+	uint8_t image[RAFT_MEMBERSHIP_BYTES_MAX];
+
+	CHECK(raft->role == RAFT_LEADER);
+	next->index = log_last_index(&raft->log) + 1;
+	const size_t bytes = raft_membership_encode(next, image);
+
+	return raft_append_own(raft, RAFT_ENTRY_CONFIG, image, bytes);
+}
