@@ -95,7 +95,7 @@ static void hand_siblings(struct supervisor *supervisor, enum order_child which,
 		if (i != (int)which)
 			hand_page(&supervisor->children[i], thing);
 	}
-	pages_retire(page_of(supervisor, thing));
+	pages_supersede(page_of(supervisor, thing));
 }
 
 void handouts_paths(struct supervisor *supervisor)

@@ -1,22 +1,17 @@
 /* The wiring: readiness of descriptors, timers and signals become events of
- * the core (core/supervise.h); its effects become processes and signals.
+ * the core (core/supervise.h); children.c carries out its effects.
  *
  * One libev loop, one thread. Children are watched by pidfd, so no SIGCHLD is
  * needed, and ev_loop_new() rather than the default loop, which would reap
  * them behind our back.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <linux/capability.h>
 #include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
-#include <sys/resource.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -29,377 +24,21 @@
 #include "common/os/process.h"
 #include "common/units.h"
 #include "proto/sockets.h"
-#include "supervisor/deaths.h"
+#include "supervisor/children.h"
 #include "supervisor/handouts.h"
 #include "supervisor/hangup.h"
 #include "supervisor/members.h"
 #include "supervisor/pidfile.h"
 #include "supervisor/probes.h"
-#include "supervisor/spawn.h"
 #include "supervisor/supervisor.h"
 
-#define SETTLED_NS	 (10 * NS_PER_SEC)
-#define BACKOFF_FIRST_NS (10 * NS_PER_MS)
-#define BACKOFF_MAX_NS	 (10 * NS_PER_SEC)
 #define ENDPOINT_CHECK_SEC 2.0
-/* Ports below are for the privileged. */
-#define FIRST_OPEN_PORT	 1024
-#define RAFTD_NICE	 (-10) /* heartbeats are little work, and urgent */
-#define GRPC_NICE	 5     /* strangers are served after the node itself */
-
-const char *const supervisor_names[ORDER_CHILDREN] = {
-	"timesyncd", "raftd", "storaged", "grpc", "monitor",
-};
-
-static const char *const programs[ORDER_CHILDREN] = {
-	"raftfs-timesyncd",
-	"raftfs-raftd",
-	"raftfs-storaged",
-	"raftfs-grpc",
-	"raftfs-monitor",
-};
-
-static void step(struct child *child, enum supervise_event event);
-
-static int64_t running_ns(struct supervisor *supervisor)
-{
-	return running_at(&supervisor->running, clock_raw_ns());
-}
-
-static void set_policy(struct supervisor *supervisor)
-{
-	const struct config *config = &supervisor->config;
-
-	supervisor->policy = (struct supervise_policy){
-		.settled_ns = SETTLED_NS,
-		.backoff_first_ns = BACKOFF_FIRST_NS,
-		.backoff_max_ns = BACKOFF_MAX_NS,
-		.restarts_max = config->supervisor.restarts_max,
-		.restarts_window_ns = config->supervisor.restarts_window_ns,
-		.watchdog_ns = config->supervisor.watchdog_ns,
-		.stop_timeout_ns = config->supervisor.stop_timeout_ns,
-		.stopping = supervisor->stopping,
-	};
-}
-
-/* The children's states as the core's arrays want them. */
-static void get_states(const struct supervisor *supervisor,
-		       enum supervise_state states[ORDER_CHILDREN])
-{
-	for (int i = 0; i < ORDER_CHILDREN; i++)
-		states[i] = supervisor->children[i].life.state;
-}
-
-bool supervisor_wants(const struct supervisor *supervisor,
-		      enum order_child which)
-{
-	if (which == ORDER_MONITOR)
-		return supervisor->config.metrics.enabled;
-	return which != ORDER_GRPC || supervisor->config.grpc.port != 0;
-}
-
-static void tell_status(const struct supervisor *supervisor, const char *status)
-{
-	const char *warning = supervisor->reload_warning;
-	char text[1024];
-
-	snprintf(text, sizeof(text), "%s%s%s", status,
-		 warning[0] != '\0' ? "; " : "", warning);
-	process_notify(text);
-}
-
-/* To the init system, whenever the picture changed. */
-static void tell_health(struct supervisor *supervisor)
-{
-	enum supervise_state states[ORDER_CHILDREN];
-	enum order_health health;
-	char text[192];
-
-	get_states(supervisor, states);
-	health = order_health(states);
-	snprintf(text, sizeof(text),
-		 "STATUS=timesyncd %s, raftd %s, storaged %s%s%s",
-		 supervise_state_name(states[ORDER_TIMESYNCD]),
-		 supervise_state_name(states[ORDER_RAFTD]),
-		 supervise_state_name(states[ORDER_STORAGED]),
-		 supervisor_wants(supervisor, ORDER_GRPC) ? ", grpc " : "",
-		 supervisor_wants(supervisor, ORDER_GRPC) ?
-			 supervise_state_name(states[ORDER_GRPC]) :
-			 "");
-	tell_status(supervisor, text);
-	if (health == supervisor->health)
-		return;
-	supervisor->health = health;
-	if (health == ORDER_ALL_READY) {
-		log_notice("all children are ready");
-		if (!supervisor->said_ready)
-			process_notify("READY=1");
-		supervisor->said_ready = true;
-	} else if (health == ORDER_DEGRADED) {
-		log_error("degraded: %s; SIGHUP starts them again",
-			  text + strlen("STATUS="));
-	}
-}
-
-/* Set the one timer to the earliest deadline of the children. */
-static void arm(struct supervisor *supervisor)
-{
-	int64_t earliest_ns = INT64_MAX;
-	int64_t left_ns;
-
-	for (int i = 0; i < ORDER_CHILDREN; i++) {
-		int64_t due_ns =
-			supervise_deadline_ns(&supervisor->children[i].life);
-
-		if (due_ns < earliest_ns)
-			earliest_ns = due_ns;
-	}
-	ev_timer_stop(supervisor->loop, &supervisor->deadline);
-	if (earliest_ns == INT64_MAX)
-		return;
-	left_ns = earliest_ns - running_ns(supervisor);
-	if (left_ns < 0)
-		left_ns = 0;
-	ev_now_update(supervisor->loop);
-	ev_timer_set(&supervisor->deadline, (double)left_ns / 1e9, 0.);
-	ev_timer_start(supervisor->loop, &supervisor->deadline);
-}
-
-/* While the node stops: the next child in order, until none is left. */
-static void stop_next(struct supervisor *supervisor)
-{
-	enum supervise_state states[ORDER_CHILDREN];
-	enum order_child which;
-
-	step(&supervisor->children[ORDER_MONITOR], SUPERVISE_EV_STOP);
-	get_states(supervisor, states);
-	which = order_stop_next(states);
-	if (which == ORDER_CHILDREN)
-		ev_break(supervisor->loop, EVBREAK_ALL);
-	else if (states[which] != SUPERVISE_STOPPING)
-		step(&supervisor->children[which], SUPERVISE_EV_STOP);
-}
-
-static void send_signal(struct child *child, int number)
-{
-	if (child->pidfd < 0)
-		return;
-	if (pidfd_send_signal(child->pidfd, number, NULL, 0) != 0 &&
-	    errno != ESRCH)
-		log_errno("%s: send signal %d", supervisor_names[child->which],
-			  number);
-}
-
-static void describe_exit(const siginfo_t *info, char *text, size_t size)
-{
-	if (info->si_code == CLD_EXITED)
-		snprintf(text, size, "exit %d%s", info->si_status,
-			 info->si_status == 127 ? " (not started)" : "");
-	else
-		snprintf(text, size, "signal %d (%s%s)", info->si_status,
-			 strsignal(info->si_status),
-			 info->si_code == CLD_DUMPED ? ", dumped" : "");
-}
-
-static void forget_process(struct child *child)
-{
-	ev_io_stop(child->supervisor->loop, &child->exited);
-	close(child->pidfd);
-	close(child->channel_fd);
-	child->pidfd = -1;
-	child->channel_fd = -1;
-	child->pid = 0;
-	child->status[0] = '\0';
-}
-
-static void tell_peers(struct supervisor *supervisor)
-{
-	uint64_t incarnation;
-	uint64_t term_led;
-
-	pages_last_words(&supervisor->cons, &incarnation, &term_led);
-	deaths_tell(&supervisor->config, &supervisor->key, incarnation,
-		    term_led);
-	if (term_led != 0)
-		log_notice("raftd led term %" PRIu64 ": peers informed",
-			   term_led);
-}
-
-static void on_exited(struct ev_loop *loop, ev_io *watcher, int events)
-{
-	struct child *child = watcher->data;
-	siginfo_t info = { 0 };
-
-	(void)loop;
-	(void)events;
-	if (waitid(P_PIDFD, (id_t)child->pidfd, &info, WEXITED | WNOHANG) !=
-		    0 ||
-	    info.si_pid == 0)
-		return;
-	/* Before anything else: no lease outlives its raftd. */
-	if (child->which == ORDER_RAFTD)
-		pages_revoke(&child->supervisor->cons);
-	describe_exit(&info, child->last_exit, sizeof(child->last_exit));
-	forget_process(child);
-	child->refused[0] = '\0';
-	if (child->which == ORDER_RAFTD)
-		tell_peers(child->supervisor);
-	step(child, SUPERVISE_EV_EXIT);
-	if (child->life.state == SUPERVISE_DOWN)
-		log_notice("%s stopped: %s", supervisor_names[child->which],
-			   child->last_exit);
-	else
-		log_warn("%s died: %s; now %s", supervisor_names[child->which],
-			 child->last_exit,
-			 supervise_state_name(child->life.state));
-	if (child->supervisor->stopping)
-		stop_next(child->supervisor);
-	else if (supervisor_wants(child->supervisor, child->which))
-		step(child, SUPERVISE_EV_START); /* again, since its STOP */
-}
-
-/* The port on which a child serves others than the nodes; 0: none. */
-static uint16_t public_port(const struct config *config, enum order_child which)
-{
-	switch (which) {
-	case ORDER_TIMESYNCD:
-		return config->time_sync.serve_ntp;
-	case ORDER_GRPC:
-		return config->grpc.port;
-	case ORDER_MONITOR:
-		return config_metrics_port(config);
-	default:
-		return 0;
-	}
-}
-
-/* The capabilities of a child that is no longer root: none, but for timesyncd
- * where it sets this host's clock, and for who serves strangers on a port of
- * the privileged. */
-static uint64_t capabilities_of(const struct child *child)
-{
-	const struct config *config = &child->supervisor->config;
-	uint16_t port = public_port(config, child->which);
-	uint64_t wanted = 0;
-
-	if (child->which == ORDER_TIMESYNCD &&
-	    config->time_sync.discipline_system_clock)
-		wanted |= UINT64_C(1) << CAP_SYS_TIME;
-	if (port != 0 && port < FIRST_OPEN_PORT)
-		wanted |= UINT64_C(1) << CAP_NET_BIND_SERVICE;
-	return wanted;
-}
-
-static bool may_hurry(void)
-{
-	struct rlimit limit;
-
-	return geteuid() == 0 || (getrlimit(RLIMIT_NICE, &limit) == 0 &&
-				  limit.rlim_cur >= 20 - RAFTD_NICE);
-}
-
-static int nice_of(const struct child *child)
-{
-	if (child->which == ORDER_GRPC)
-		return GRPC_NICE;
-	return child->which == ORDER_RAFTD && may_hurry() ? RAFTD_NICE : 0;
-}
-
-static enum rfs_err start_process(struct child *child)
-{
-	struct supervisor *supervisor = child->supervisor;
-	const char *program = programs[child->which];
-	char path[600];
-	int channel[2];
-	enum rfs_err err;
-	const char *const argv[] = { program, NULL };
-	struct spawn spawn = {
-		.path = path,
-		.argv = argv,
-		.user = geteuid() == 0 ? supervisor->config.supervisor.user :
-					 "",
-		.capabilities = capabilities_of(child),
-		.nice = nice_of(child),
-		.notify_path = supervisor->notify_path,
-		.watchdog_ns = supervisor->policy.watchdog_ns,
-		.cgroup_fd = supervisor->cgroups.fd[child->which],
-	};
-
-	if (spawn_find(program, path, sizeof(path)) != RFS_ERR_OK) {
-		log_error("%s: found neither in PATH nor beside this program",
-			  path);
-		snprintf(child->last_exit, sizeof(child->last_exit),
-			 "not installed");
-		return RFS_ERR_NOENT;
-	}
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, channel) !=
-	    0) {
-		log_errno("%s: handout channel", program);
-		return RFS_ERR_IO;
-	}
-	spawn.channel_fd = channel[1];
-	err = spawn_child(&spawn, &child->pid, &child->pidfd);
-	close(channel[1]);
-	if (err != RFS_ERR_OK) {
-		snprintf(child->last_exit, sizeof(child->last_exit),
-			 "could not be started");
-		close(channel[0]);
-		return err;
-	}
-	child->channel_fd = channel[0];
-	ev_io_init(&child->exited, on_exited, child->pidfd, EV_READ);
-	child->exited.data = child;
-	ev_io_start(supervisor->loop, &child->exited);
-	return RFS_ERR_OK;
-}
-
-static void spawn_effect(struct child *child)
-{
-	if (start_process(child) != RFS_ERR_OK) {
-		step(child, SUPERVISE_EV_EXIT);
-		return;
-	}
-	child->started_raw_ns = clock_raw_ns();
-	log_info("%s started, pid %d", supervisor_names[child->which],
-		 (int)child->pid);
-	if (handouts_start(child->supervisor, child->which) != RFS_ERR_OK)
-		send_signal(child, SIGKILL); /* its exit is the event */
-}
-
-static void step(struct child *child, enum supervise_event event)
-{
-	struct supervisor *supervisor = child->supervisor;
-	enum supervise_state before = child->life.state;
-	unsigned int effects =
-		supervise_step(&child->life, event, running_ns(supervisor));
-
-	if (effects & SUPERVISE_DO_SPAWN)
-		spawn_effect(child);
-	if (effects & SUPERVISE_DO_TERM)
-		send_signal(child, SIGTERM);
-	if (effects & SUPERVISE_DO_ABORT) {
-		log_error("%s: no heartbeat; aborting it",
-			  supervisor_names[child->which]);
-		send_signal(child, SIGABRT);
-	}
-	if (effects & SUPERVISE_DO_KILL) {
-		log_warn("%s: does not stop; killing it",
-			 supervisor_names[child->which]);
-		send_signal(child, SIGKILL);
-		cgroups_kill(&supervisor->cgroups, child->which);
-	}
-	if (child->life.state != before) {
-		tell_health(supervisor);
-		handouts_status(supervisor);
-	}
-	arm(supervisor);
-}
 
 static void on_pulse(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	(void)loop;
 	(void)events;
-	running_ns(timer->data);
+	children_running_ns(timer->data);
 }
 
 static void on_endpoint_check(struct ev_loop *loop, ev_timer *timer, int events)
@@ -416,7 +55,7 @@ static void on_deadline(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	for (int i = 0; i < ORDER_CHILDREN; i++)
-		step(&supervisor->children[i], SUPERVISE_EV_TICK);
+		children_step(&supervisor->children[i], SUPERVISE_EV_TICK);
 }
 
 static struct child *child_of(struct supervisor *supervisor, pid_t pid)
@@ -439,7 +78,7 @@ static void take_ready(struct child *child)
 	if (child->which == ORDER_STORAGED)
 		pages_check_sealed(&child->supervisor->shift);
 	log_info("%s is ready", supervisor_names[child->which]);
-	step(child, SUPERVISE_EV_SAID_READY);
+	children_step(child, SUPERVISE_EV_SAID_READY);
 }
 
 static void take_refused(struct child *child, const char *calls)
@@ -475,7 +114,7 @@ static void on_notified(struct ev_loop *loop, ev_io *watcher, int events)
 		if (notify.ready)
 			take_ready(child);
 		if (notify.watchdog)
-			step(child, SUPERVISE_EV_HEARTBEAT);
+			children_step(child, SUPERVISE_EV_HEARTBEAT);
 		if (notify.members_index != 0 && child->which == ORDER_RAFTD)
 			members_changed(supervisor, notify.members_index);
 	}
@@ -499,53 +138,9 @@ static void on_stop(struct ev_loop *loop, ev_signal *watcher, int events)
 		/* A child that waits for its restart is not started any more.
 		 */
 		if (!supervise_runs(child->life.state))
-			step(child, SUPERVISE_EV_STOP);
+			children_step(child, SUPERVISE_EV_STOP);
 	}
-	stop_next(supervisor);
-}
-
-/* Daemons bind their ports at their start. One that runs is started again when
- * it has exited. */
-static void restart_at_new_endpoint(struct supervisor *supervisor)
-{
-	char text[ENDPOINT_TEXT_BYTES];
-
-	log_notice("this node moves to %s: restarting its daemons",
-		   endpoint_text(config_self(&supervisor->config), text));
-	for (int i = ORDER_CHILDREN; i-- > 0;) {
-		struct child *child = &supervisor->children[i];
-
-		step(child, SUPERVISE_EV_STOP);
-		if (supervisor_wants(supervisor, child->which))
-			step(child, SUPERVISE_EV_START);
-	}
-}
-
-enum rfs_err supervisor_install(struct supervisor *supervisor,
-				const struct config *fresh)
-{
-	const bool moves = !config_same_endpoint(
-		config_self(fresh), config_self(&supervisor->config));
-	const bool other_nodes =
-		memcmp(fresh->nodes_digest, supervisor->config.nodes_digest,
-		       sizeof(fresh->nodes_digest)) != 0;
-	int fd = handouts_make_config(fresh);
-
-	if (fd < 0)
-		return RFS_ERR_IO;
-	close(supervisor->config_fd);
-	supervisor->config_fd = fd;
-	supervisor->config = *fresh;
-	supervisor->config_generation++;
-	set_policy(supervisor);
-	log_set_level(fresh->log_level);
-	if (moves && !supervisor->stopping)
-		restart_at_new_endpoint(supervisor);
-	else
-		handouts_config(supervisor);
-	if (other_nodes && !supervisor->stopping)
-		probes_follow_peers(supervisor);
-	return RFS_ERR_OK;
+	children_stop_next(supervisor);
 }
 
 /* All reasons are logged; the first is also kept for the status. */
@@ -597,7 +192,7 @@ static bool reload(struct supervisor *supervisor)
 			      "with \"raftfs members\"");
 	supervisor->written = fresh;
 	members_overlay(supervisor, &fresh, config_self(&supervisor->config));
-	if (supervisor_install(supervisor, &fresh) != RFS_ERR_OK)
+	if (children_configure(supervisor, &fresh) != RFS_ERR_OK)
 		return refuse(supervisor, "not passed to the daemons",
 			      "out of memory or descriptors");
 	return true;
@@ -611,12 +206,12 @@ static void follow_config(struct supervisor *supervisor)
 		struct child *child = &supervisor->children[i];
 
 		if (!supervisor_wants(supervisor, child->which)) {
-			step(child, SUPERVISE_EV_STOP);
+			children_step(child, SUPERVISE_EV_STOP);
 			continue;
 		}
-		step(child, SUPERVISE_EV_RESUME);
+		children_step(child, SUPERVISE_EV_RESUME);
 		if (order_is_optional(child->which))
-			step(child, SUPERVISE_EV_START);
+			children_step(child, SUPERVISE_EV_START);
 	}
 }
 
@@ -646,7 +241,7 @@ static bool reload_and_tell(struct supervisor *supervisor)
 		log_error(
 			"reload refused: the old configuration stays in force");
 	}
-	tell_health(supervisor);
+	children_tell_health(supervisor);
 	handouts_status(supervisor);
 	if (started)
 		process_notify("READY=1");
@@ -841,7 +436,7 @@ static void init(struct supervisor *supervisor, const struct config *config,
 	pages_init_clock(&supervisor->clock);
 	pages_init_cons(&supervisor->cons);
 	pages_init_shift(&supervisor->shift);
-	set_policy(supervisor);
+	children_set_policy(supervisor);
 	for (int i = 0; i < ORDER_CHILDREN; i++) {
 		struct child *child = &supervisor->children[i];
 
@@ -869,7 +464,8 @@ int supervisor_run(const struct config *config, const struct node_key *key,
 	watch(&supervisor);
 	for (int i = 0; i < ORDER_CHILDREN; i++) {
 		if (supervisor_wants(&supervisor, (enum order_child)i))
-			step(&supervisor.children[i], SUPERVISE_EV_START);
+			children_step(&supervisor.children[i],
+				      SUPERVISE_EV_START);
 	}
 	probes_start(&supervisor);
 	if (started != NULL)

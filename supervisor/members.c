@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/os/log.h"
+#include "supervisor/children.h"
 
 static void warn_if_removed(struct supervisor *supervisor)
 {
@@ -86,7 +87,7 @@ void members_changed(struct supervisor *supervisor, uint64_t index)
 		return;
 	fresh = read_again(supervisor);
 	if (fresh != NULL &&
-	    supervisor_install(supervisor, fresh) != RFS_ERR_OK)
+	    children_configure(supervisor, fresh) != RFS_ERR_OK)
 		return; /* told; raftd says it again */
 	supervisor->members_index = index;
 	if (fresh != NULL)
@@ -104,7 +105,7 @@ void members_check_endpoint(struct supervisor *supervisor)
 		return;
 	fresh = read_again(supervisor);
 	if (fresh != NULL &&
-	    supervisor_install(supervisor, fresh) != RFS_ERR_OK)
+	    children_configure(supervisor, fresh) != RFS_ERR_OK)
 		log_warn("this node stays at its address for now");
 }
 

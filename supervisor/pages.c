@@ -99,7 +99,7 @@ enum rfs_err pages_renew(struct page_slot *slot)
 	return RFS_ERR_OK;
 }
 
-void pages_retire(struct page_slot *slot)
+void pages_supersede(struct page_slot *slot)
 {
 	if (slot->previous == NULL)
 		return;

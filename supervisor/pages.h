@@ -1,8 +1,8 @@
 /* The pages and the link: what children share, made new at a writer's start.
  *
  * A page's generations follow one another: pages_renew() makes the next, the
- * shell hands it out, pages_retire() then marks the one before as superseded,
- * so that whoever sees the mark already has the new one on its way.
+ * shell hands it out, pages_supersede() then marks the one before as
+ * superseded, so that whoever sees the mark already has the new one on its way.
  */
 #ifndef RAFTFS_SUPERVISOR_PAGES_H
 #define RAFTFS_SUPERVISOR_PAGES_H
@@ -31,7 +31,7 @@ void pages_fini(struct page_slot *slot);
 RFS_MUST_USE enum rfs_err pages_renew(struct page_slot *slot);
 
 /* Mark the generation before as superseded and forget it. */
-void pages_retire(struct page_slot *slot);
+void pages_supersede(struct page_slot *slot);
 
 /* The writer says it is ready: it should have sealed its page. Done for it,
  * with a warning, when it has not. */

@@ -95,11 +95,6 @@ extern const char *const supervisor_names[ORDER_CHILDREN]; /* "raftd" */
 int supervisor_run(const struct config *config, const struct node_key *key,
 		   void (*started)(void *ctx), void *ctx);
 
-/* Make this the configuration in force and hand it to the children. If it moves
- * this node, they are restarted instead. IO: told, nothing changed. */
-RFS_MUST_USE enum rfs_err supervisor_install(struct supervisor *supervisor,
-					     const struct config *fresh);
-
 /* Whether the configuration in force asks for this child. */
 bool supervisor_wants(const struct supervisor *supervisor,
 		      enum order_child which);

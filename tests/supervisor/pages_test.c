@@ -76,7 +76,7 @@ static void renewing_marks_the_old_only_when_retired(void **state)
 	assert_int_equal(pages_renew(&slot), RFS_ERR_OK);
 	assert_int_equal(slot.generation, 2);
 	assert_false(page_is_superseded(old));
-	pages_retire(&slot);
+	pages_supersede(&slot);
 	assert_true(page_is_superseded(old));
 	assert_int_equal(as_reader()->head.generation, 2);
 	assert_false(page_is_superseded(as_reader()));

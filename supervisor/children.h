@@ -1,0 +1,28 @@
+/* Starts, signals and reaps the daemons of a node. Loop thread only. */
+#ifndef RAFTFS_SUPERVISOR_CHILDREN_H
+#define RAFTFS_SUPERVISOR_CHILDREN_H
+
+#include "supervisor/supervisor.h"
+
+/* Give one event to the child's state machine, and carry out its effects. */
+void children_step(struct child *child, enum supervise_event event);
+
+/* While the node stops: stop the next child in order. Ends the loop when none
+ * is left. */
+void children_stop_next(struct supervisor *supervisor);
+
+/* Read the clock of the children's time limits (core/running.h). */
+int64_t children_running_ns(struct supervisor *supervisor);
+
+/* Take the limits for restarts and stops from the configuration in force. */
+void children_set_policy(struct supervisor *supervisor);
+
+/* Send the children's states to the init system; log a change of health. */
+void children_tell_health(struct supervisor *supervisor);
+
+/* Make this the configuration in force and hand it to the children. If it moves
+ * this node, they are restarted instead. IO: logged, nothing changed. */
+RFS_MUST_USE enum rfs_err children_configure(struct supervisor *supervisor,
+					     const struct config *fresh);
+
+#endif
