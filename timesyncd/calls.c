@@ -45,7 +45,7 @@ static void confine_paths(const struct config *config)
 	confine_files(paths);
 }
 
-void calls_confine(const struct config *config)
+void calls_confine_timesyncd(const struct config *config)
 {
 	bool adjusts = config->time_sync.discipline_system_clock ||
 		       config->time_sync.reference == CONFIG_REFERENCE_SYSTEM;

@@ -7,7 +7,7 @@
 /* Have all others refused, and all files outside data_dir/timesyncd. Call it
  * when the page and the control socket in run_dir are made. adjtimex(2) stays
  * if the configuration needs it. */
-void calls_confine(const struct config *config);
+void calls_confine_timesyncd(const struct config *config);
 
 /* The same for a follower, which has no supervisor: it reads the directory of
  * its configuration at a reload, and may wait by poll(2). */

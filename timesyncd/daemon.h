@@ -89,13 +89,10 @@ void standalone_look(struct daemon *daemon);
 
 /* Run until SIGTERM or the channel ends; exit code of the process. The first
  * batch of handouts has been taken: config, publish, watch are set. */
-int loop_run(struct daemon *daemon, const struct node_key *key);
+int daemon_run(struct daemon *daemon, const struct node_key *key);
 
 /* handouts.c; the context is the daemon. */
 extern const struct supervised_events daemon_supervised_events;
-
-/* Other settings count from now on, not from the next tick. */
-void loop_step_now(void *ctx);
 
 /* Answers CONTROL_STATUS and CONTROL_HISTORY; ctx is the daemon. */
 enum rfs_err control_answer_status(void *ctx,

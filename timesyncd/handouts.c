@@ -3,6 +3,7 @@
 
 #include "common/os/log.h"
 #include "timesyncd/daemon.h"
+#include "timesyncd/step.h"
 
 void daemon_settings(struct timesync_config *settings,
 		     const struct config *config)
@@ -105,6 +106,6 @@ static void stop(void *ctx)
 const struct supervised_events daemon_supervised_events = {
 	.reloaded = reload,
 	.handed = take,
-	.handed_all = loop_step_now,
+	.handed_all = step_now,
 	.left = stop,
 };

@@ -1,4 +1,4 @@
-/* The wiring: readiness into events, the core's effects into the world. */
+/* Opens the parts of timesyncd, and turns their callbacks into events. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -21,6 +21,7 @@
 #include "timesyncd/driftfile.h"
 #include "timesyncd/epochfile.h"
 #include "timesyncd/identity.h"
+#include "timesyncd/step.h"
 
 #define LOOK_S		   0.020
 /* While nothing is committed, and the kernel reports suspends. */
@@ -31,178 +32,10 @@
 /* The probes are loaded beside us at start, and may take a while. */
 #define PATHS_PATIENCE_NS (30 * NS_PER_SEC)
 
-/* -- the core ------------------------------------------------------------ */
-
-/* The core's story has told the log already. */
-static void tell_supervisor(struct daemon *daemon,
-			    const struct timesync_clock *clock)
-{
-	static const char *const names[] = { "unsynced", "holdover", "synced",
-					     "disrupted" };
-	const char *why =
-		shown_why(&daemon->shown, timesync_clock(daemon->timesync),
-			  timesync_why(daemon->timesync));
-	char line[192];
-
-	if (clock->quality == daemon->quality)
-		return;
-	daemon->quality = clock->quality;
-	snprintf(line, sizeof(line), "STATUS=%s, epoch %" PRIu64 "%s%s",
-		 names[clock->quality], clock->epoch, *why ? ": " : "", why);
-	process_notify(line);
-}
-
 /* Set by the handler of SIGTERM and SIGINT: nothing else wakes the loop. */
 static volatile sig_atomic_t stop_asked;
 
-static void look_at_clocks(struct daemon *daemon);
-static void look_at_mesh(struct daemon *daemon);
-
-static void steer_host_clock(struct daemon *daemon,
-			     const struct timesync_clock *clock)
-{
-	if (!daemon->steer.on)
-		return;
-	steer_follow(&daemon->steer, clock);
-	daemon->boundlog.of_wall = true;
-	daemon->boundlog.wall_rate_ppb =
-		sysclock_pace_ppb(&daemon->steer.sysclock);
-}
-
-/* Between two publications. */
-static void steer_now(struct daemon *daemon)
-{
-	const struct timesync_clock *clock = shown_clock(&daemon->shown);
-
-	if (!daemon->steer.on)
-		return;
-	steer_host_clock(daemon, clock);
-	boundlog_add(&daemon->boundlog, clock);
-}
-
-/* raftd's leases get the timeline; every other face shows cluster time. */
-static void show(struct daemon *daemon)
-{
-	const struct timesync_clock *timeline = timesync_clock(daemon->timesync);
-	const struct timesync_clock *clock =
-		shown_update(&daemon->shown, timeline);
-
-	publish_clocks(&daemon->publish, timeline, clock, daemon->last.slept_ns);
-	steer_host_clock(daemon, clock);
-	boundlog_add(&daemon->boundlog, clock);
-	tell_supervisor(daemon, clock);
-	tiers_shown(daemon->tiers);
-}
-
-static void ask(struct daemon *daemon, uint32_t id)
-{
-	if (reference_is_id(id))
-		references_ask(daemon->references, id,
-			       daemon->settings.timeout_ns);
-	else if (daemon->followed != NULL)
-		tiers_ask(daemon->tiers, id, daemon->settings.timeout_ns);
-	else
-		peers_ask(daemon->peers, id, daemon->settings.timeout_ns);
-}
-
-static void step(struct daemon *daemon, struct timesync_event *event)
-{
-	struct timesync_effects effects;
-	struct timesync_event next;
-
-	/* A break must be known before anything else is believed. */
-	if (event->type != TIMESYNC_EV_DISRUPTION)
-		look_at_clocks(daemon);
-	event->raw_ns = clock_raw_ns();
-	timesync_step(daemon->timesync, event, &effects);
-	if (effects.publish)
-		show(daemon);
-	for (uint32_t i = 0; i < effects.ask_count; i++)
-		ask(daemon, effects.ask[i]);
-
-	int64_t wait_ns = effects.deadline_ns - clock_raw_ns();
-
-	ev_now_update(daemon->loop);
-	daemon->tick.repeat = wait_ns > 0 ? (double)wait_ns / 1e9 : 1e-6;
-	ev_timer_again(daemon->loop, &daemon->tick);
-	if (tiers_stepped(daemon->tiers, &next))
-		step(daemon, &next);
-	if (daemon->meshed)
-		look_at_mesh(daemon);
-}
-
-/* Before it is used: what cannot be saved is assured by the wall clock. */
-static void remember_epoch(struct daemon *daemon)
-{
-	uint64_t epoch = daemon->carrier.epoch;
-
-	if (epoch <= daemon->epoch_saved)
-		return;
-	daemon->epoch_saved = epoch;
-	if (epochfile_save(daemon->epoch_path, epoch) != RFS_ERR_OK)
-		log_warn("continuing without an epoch file");
-}
-
-/* Every event of the carrier's makes a step, after which it is asked again;
- * each brings it nearer to having nothing to say. */
-static void look_at_mesh(struct daemon *daemon)
-{
-	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
-	uint32_t count = timesync_peers(daemon->timesync, views);
-	struct timesync_event event;
-
-	if (!carrier_step(&daemon->carrier, clock_raw_ns(), clock_wall_ns(),
-			  timesync_clock(daemon->timesync), views, count,
-			  &event))
-		return;
-	remember_epoch(daemon);
-	step(daemon, &event);
-}
-
-static void look_at_consensus(struct daemon *daemon)
-{
-	const struct timesync_clock *clock = timesync_clock(daemon->timesync);
-	struct timesync_event event;
-
-	/* Leaders carry a timeline only where there is no other. */
-	if (daemon->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER)
-		return;
-	if (watch_poll(&daemon->watch,
-		       publish_disruptions(&daemon->publish, clock), &event))
-		step(daemon, &event);
-}
-
-static void note_wall_step(struct daemon *daemon, const struct stamps *now)
-{
-	log_notice("the wall clock was set, by about %+.3f ms; cluster time is "
-		   "not affected",
-		   (double)((now->wall_ns - daemon->last.wall_ns) -
-			    (now->raw_ns - daemon->last.raw_ns)) /
-			   1e6);
-	steer_was_set(&daemon->steer);
-	steer_now(daemon);
-}
-
-static void look_at_clocks(struct daemon *daemon)
-{
-	struct timesync_event event = { .type = TIMESYNC_EV_DISRUPTION };
-	struct stamps now;
-	enum stamps_finding finding;
-
-	stamps_read(&now);
-	finding = stamps_compare(&daemon->last, &now);
-	if (finding == STAMPS_WALL_STEPPED)
-		note_wall_step(daemon, &now);
-	if (finding == STAMPS_WALL_SLEWED)
-		stamps_note_slew(&now);
-	/* The first reading stands until the next suspend: many that are each
-	 * too short to be seen add up. */
-	if (finding != STAMPS_RAW_DISRUPTED)
-		now.slept_ns = daemon->last.slept_ns;
-	daemon->last = now;
-	if (finding == STAMPS_RAW_DISRUPTED)
-		step(daemon, &event);
-}
+/* -- callbacks of the parts ---------------------------------------------- */
 
 /* Peers and NTP clients may ask right after a suspend, before the core knows of it.
  * They get the clock as it will be after that disruption. */
@@ -244,7 +77,7 @@ static void host_promised(void *ctx, const struct shiftline_promise *promise)
 
 	if (scale_learn(&daemon->shown.scale, timesync_clock(daemon->timesync),
 			promise))
-		show(daemon);
+		step_publish(daemon);
 }
 
 static uint32_t host_hears(void *ctx)
@@ -284,12 +117,12 @@ static void host_replied(void *ctx, const struct timesync_exchange *exchange)
 	count_round_trip(daemon, exchange);
 	paths_least(&daemon->paths, exchange->peer, &event.reply.tcp_rtt_ns,
 		    &event.reply.tcp_age_ns);
-	look_at_clocks(daemon);
-	look_at_consensus(daemon);
+	step_poll_clocks(daemon);
+	step_poll_consensus(daemon);
 	if (daemon->meshed)
 		carrier_heard(&daemon->carrier, exchange->peer,
 			      &exchange->server_clock, exchange->server_hears);
-	step(daemon, &event);
+	step_core(daemon, &event);
 }
 
 static void host_refined(void *ctx, const struct timesync_exchange *exchange)
@@ -298,7 +131,7 @@ static void host_refined(void *ctx, const struct timesync_exchange *exchange)
 	struct timesync_event event = { .type = TIMESYNC_EV_REFINED,
 					.reply = *exchange };
 
-	step(daemon, &event);
+	step_core(daemon, &event);
 }
 
 static bool host_wants_follow_up(void *ctx, uint32_t peer)
@@ -311,8 +144,8 @@ static bool host_wants_follow_up(void *ctx, uint32_t peer)
 static void host_followed_up(void *ctx,
 			     const struct timesync_exchange *exchange)
 {
-	step(ctx, &(struct timesync_event){.type = TIMESYNC_EV_FOLLOW_UP,
-					   .reply = *exchange});
+	step_core(ctx, &(struct timesync_event){.type = TIMESYNC_EV_FOLLOW_UP,
+						.reply = *exchange});
 }
 
 static void host_served(void *ctx, const struct timesync_exchange *exchange)
@@ -321,7 +154,7 @@ static void host_served(void *ctx, const struct timesync_exchange *exchange)
 	struct timesync_event event = { .type = TIMESYNC_EV_SERVED,
 					.reply = *exchange };
 
-	step(daemon, &event);
+	step_core(daemon, &event);
 }
 
 static void host_timed_out(void *ctx, uint32_t peer)
@@ -330,14 +163,14 @@ static void host_timed_out(void *ctx, uint32_t peer)
 	struct timesync_event event = { .type = TIMESYNC_EV_TIMEOUT,
 					.peer = peer };
 
-	step(daemon, &event);
+	step_core(daemon, &event);
 }
 
 static void host_refused(void *ctx, uint32_t peer, const char *why)
 {
-	step(ctx, &(struct timesync_event){ .type = TIMESYNC_EV_TIMEOUT,
-					    .refusal = why,
-					    .peer = peer });
+	step_core(ctx, &(struct timesync_event){.type = TIMESYNC_EV_TIMEOUT,
+						.refusal = why,
+						.peer = peer});
 }
 
 static void host_references_changed(void *ctx)
@@ -397,7 +230,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
-	step(daemon, &event);
+	step_core(daemon, &event);
 }
 
 static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
@@ -405,19 +238,19 @@ static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
 	struct daemon *daemon = timer->data;
 
 	(void)events;
-	look_at_clocks(daemon);
-	look_at_consensus(daemon);
+	step_poll_clocks(daemon);
+	step_poll_consensus(daemon);
 	if (daemon->meshed)
-		look_at_mesh(daemon);
+		step_poll_mesh(daemon);
 	if (demand_poll(&daemon->demand, daemon->watch.page,
 			daemon->last.raw_ns))
-		step(daemon,
-		     &(struct timesync_event){.type = TIMESYNC_EV_DEMAND,
-					      .busy = daemon->demand.busy});
+		step_core(daemon, &(struct timesync_event){
+					  .type = TIMESYNC_EV_DEMAND,
+					  .busy = daemon->demand.busy});
 	if (shown_look(&daemon->shown, timesync_clock(daemon->timesync)))
-		show(daemon);
+		step_publish(daemon);
 	if (daemon->steer.sysclock.hurry)
-		steer_now(daemon);
+		step_steer(daemon);
 	if (!ev_is_active(&daemon->breaks))
 		return;
 	timer->repeat = watch_is_calm(&daemon->watch) && !daemon->steer.on
@@ -433,7 +266,7 @@ static void on_break(struct ev_loop *loop, ev_io *io, int events)
 	(void)loop;
 	(void)events;
 	(void)!read(io->fd, &count, sizeof(count));
-	look_at_clocks(io->data);
+	step_poll_clocks(io->data);
 }
 
 /* Said once: what would have come, has come by then. */
@@ -496,11 +329,6 @@ static void catch_signals(void)
 	sigemptyset(&action.sa_mask);
 	sigaction(SIGTERM, &action, NULL);
 	sigaction(SIGINT, &action, NULL);
-}
-
-void loop_step_now(void *ctx)
-{
-	step(ctx, &(struct timesync_event){.type = TIMESYNC_EV_TICK});
 }
 
 /* -- life ---------------------------------------------------------------- */
@@ -615,7 +443,7 @@ static enum rfs_err open_tiers(struct daemon *daemon,
 		.seed = ~daemon->settings.seed,
 		.exchanges = *exchanges,
 		.shown = host_shown,
-		.tick = loop_step_now,
+		.tick = step_now,
 	};
 
 	daemon->tiers = tiers_new(&host);
@@ -665,8 +493,8 @@ static enum rfs_err open_all(struct daemon *daemon)
 	if (daemon->config.time_sync.discipline_system_clock)
 		steer_init(&daemon->steer, daemon->settings.max_slew_ppb,
 			   daemon->settings.story, NULL);
-	daemon->peers = peers_new(daemon->loop, &daemon->config, daemon->key,
-				  &host);
+	daemon->peers =
+		peers_open(daemon->loop, &daemon->config, daemon->key, &host);
 	if (daemon->peers == NULL || open_tiers(daemon, &host) != RFS_ERR_OK)
 		return RFS_ERR_IO;
 	if (open_outside(daemon) != RFS_ERR_OK)
@@ -695,7 +523,7 @@ static void close_all(struct daemon *daemon)
 	ntpserve_free(daemon->ntpserve);
 	references_free(daemon->references);
 	tiers_free(daemon->tiers);
-	peers_free(daemon->peers);
+	peers_close(daemon->peers);
 	timesync_free(daemon->timesync);
 	watch_fini(&daemon->watch);
 	shown_fini(&daemon->shown);
@@ -705,7 +533,7 @@ static void close_all(struct daemon *daemon)
 	boundlog_close(&daemon->boundlog);
 }
 
-int loop_run(struct daemon *daemon, const struct node_key *key)
+int daemon_run(struct daemon *daemon, const struct node_key *key)
 {
 	/* UTC is one epoch for ever, and nobody's: see core/reference.h. */
 	struct timesync_event utc = { .type = TIMESYNC_EV_EPOCH,
@@ -729,15 +557,15 @@ int loop_run(struct daemon *daemon, const struct node_key *key)
 			   config_self(&daemon->config)->time_port,
 			   peers_kernel_stamps(daemon->peers) ? "kernel" :
 								"user");
-		step(daemon, &first);
+		step_core(daemon, &first);
 		if (daemon->config.time_sync.reference !=
 		    CONFIG_REFERENCE_CLUSTER)
-			step(daemon, &utc);
+			step_core(daemon, &utc);
 		/* A page that says UNSYNCED is an answer too. */
-		show(daemon);
+		step_publish(daemon);
 		/* Alone it may run anywhere, even in a simulator. */
 		if (!daemon->alone)
-			calls_confine(&daemon->config);
+			calls_confine_timesyncd(&daemon->config);
 		else if (daemon->followed != NULL)
 			calls_confine_follower(&daemon->config);
 		process_notify("READY=1\nSTATUS=unsynced, just started");

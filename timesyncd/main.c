@@ -120,7 +120,7 @@ int main(int argc, char **argv)
 		return 1;
 	if (load_key(&daemon, options.foreground, &key) != RFS_ERR_OK)
 		return 1;
-	code = loop_run(&daemon, &key);
+	code = daemon_run(&daemon, &key);
 	keys_wipe(&key);
 	return code;
 }

@@ -925,9 +925,9 @@ enum rfs_err peers_configure(struct peers *peers, const struct config *config,
 	return RFS_ERR_OK;
 }
 
-struct peers *peers_new(struct ev_loop *loop, const struct config *config,
-			const struct node_key *key,
-			const struct peers_host *host)
+struct peers *peers_open(struct ev_loop *loop, const struct config *config,
+			 const struct node_key *key,
+			 const struct peers_host *host)
 {
 	const struct config_node *self = config_self(config);
 	struct peers *peers = calloc(1, sizeof(*peers));
@@ -945,7 +945,7 @@ struct peers *peers_new(struct ev_loop *loop, const struct config *config,
 		udp_open(self->address, self->time_port, &peers->kernel_stamps);
 	if (peers->fd < 0 ||
 	    peers_configure(peers, config, key) != RFS_ERR_OK) {
-		peers_free(peers);
+		peers_close(peers);
 		return NULL;
 	}
 	ev_io_init(&peers->readable, on_readable, peers->fd, EV_READ);
@@ -954,7 +954,7 @@ struct peers *peers_new(struct ev_loop *loop, const struct config *config,
 	return peers;
 }
 
-void peers_free(struct peers *peers)
+void peers_close(struct peers *peers)
 {
 	if (peers == NULL)
 		return;
@@ -972,9 +972,9 @@ void peers_share(struct peers *peers, const struct peers_guest *guest)
 	peers->guest = *guest;
 }
 
-void peers_send(struct peers *peers, const uint8_t *packet, size_t bytes,
-		const struct sockaddr_storage *to, socklen_t to_bytes,
-		bool stamped)
+void peers_send_packet(struct peers *peers, const uint8_t *packet, size_t bytes,
+		       const struct sockaddr_storage *to, socklen_t to_bytes,
+		       bool stamped)
 {
 	stamped &= peers->kernel_stamps;
 	if (!udp_send(peers->fd, packet, bytes, to, to_bytes, stamped))

@@ -63,10 +63,10 @@ struct peers_counters {
 
 /* Binds the node's time_port. NULL: logged. config and key are borrowed for
  * the call only. */
-struct peers *peers_new(struct ev_loop *loop, const struct config *config,
-			const struct node_key *key,
-			const struct peers_host *host);
-void peers_free(struct peers *peers);
+struct peers *peers_open(struct ev_loop *loop, const struct config *config,
+			 const struct node_key *key,
+			 const struct peers_host *host);
+void peers_close(struct peers *peers);
 
 /* Another list of nodes: who is still in it keeps its boot id and a request
  * under way, who is not is a stranger from now on, and of its request under way
@@ -93,9 +93,9 @@ struct peers_guest {
 			 int64_t raw_ns);
 };
 void peers_share(struct peers *peers, const struct peers_guest *guest);
-void peers_send(struct peers *peers, const uint8_t *packet, size_t bytes,
-		const struct sockaddr_storage *to, socklen_t to_bytes,
-		bool stamped);
+void peers_send_packet(struct peers *peers, const uint8_t *packet, size_t bytes,
+		       const struct sockaddr_storage *to, socklen_t to_bytes,
+		       bool stamped);
 
 const struct peers_counters *peers_counters(const struct peers *peers);
 

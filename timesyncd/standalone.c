@@ -14,6 +14,7 @@
 #include "common/os/process.h"
 #include "timesyncd/daemon.h"
 #include "timesyncd/sources.h"
+#include "timesyncd/step.h"
 
 static volatile sig_atomic_t reload_asked;
 
@@ -134,7 +135,7 @@ void standalone_look(struct daemon *daemon)
 		}
 		log_set_level(file->log_level);
 		daemon_supervised_events.reloaded(daemon, file);
-		loop_step_now(daemon);
+		step_now(daemon);
 	}
 	free(file);
 }

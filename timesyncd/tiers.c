@@ -127,7 +127,8 @@ static void send_packet(void *ctx, const uint8_t *packet, size_t bytes,
 {
 	const struct tiers *tiers = ctx;
 
-	peers_send(tiers->host.peers, packet, bytes, to, to_bytes, stamped);
+	peers_send_packet(tiers->host.peers, packet, bytes, to, to_bytes,
+			  stamped);
 }
 
 static bool on_arrived(void *ctx, const struct udp_datagram *datagram,

@@ -34,7 +34,7 @@ static void the_system_reference_can_be_read(void **state)
 
 	if (pid == 0) {
 		process_harden();
-		calls_confine(&config);
+		calls_confine_timesyncd(&config);
 		_exit(!reads_kernel_clock());
 	}
 	assert_int_equal(waitpid(pid, &status, 0), pid);
@@ -54,7 +54,7 @@ static int streams_with(bool nts)
 	if (pid == 0) {
 		config.time_sync.servers.list[0].nts = nts;
 		process_harden();
-		calls_confine(&config);
+		calls_confine_timesyncd(&config);
 		_exit((socket(AF_INET, SOCK_STREAM, 0) >= 0) |
 		      (socket(AF_UNIX, SOCK_STREAM, 0) >= 0) << 1 |
 		      (getpgid(0) >= 0) << 2);

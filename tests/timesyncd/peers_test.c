@@ -108,13 +108,13 @@ static void open_side(struct world *w, int i)
 					 .timed_out = take_timeout };
 
 	w->side[i].peers =
-		peers_new(w->loop, &w->config[i], &w->key[i], &host);
+		peers_open(w->loop, &w->config[i], &w->key[i], &host);
 	assert_non_null(w->side[i].peers);
 }
 
 static void close_side(struct world *w, int i)
 {
-	peers_free(w->side[i].peers);
+	peers_close(w->side[i].peers);
 	w->side[i].peers = NULL;
 }
 

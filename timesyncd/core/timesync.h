@@ -1,6 +1,6 @@
 /* The cluster clock, sans I/O: exchanges go in, a published clock comes out.
  *
- * The same object code runs in raftfs-timesyncd (driven by timesyncd/loop.c)
+ * The same object code runs in raftfs-timesyncd (driven by timesyncd/step.c)
  * and in the simulator (driven by tests/sim). It reads no clock, draws no
  * randomness but from its seed, and allocates only in timesync_new().
  *

@@ -1,0 +1,182 @@
+/* Steps the clock core: gives it an event, and carries out its effects. */
+#include "timesyncd/step.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "common/os/clock.h"
+#include "common/os/log.h"
+#include "common/os/process.h"
+#include "timesyncd/core/reference.h"
+#include "timesyncd/epochfile.h"
+
+/* The core's story has told the log already. */
+static void tell_supervisor(struct daemon *daemon,
+			    const struct timesync_clock *clock)
+{
+	static const char *const names[] = {"unsynced", "holdover", "synced",
+					    "disrupted"};
+	const char *why =
+		shown_why(&daemon->shown, timesync_clock(daemon->timesync),
+			  timesync_why(daemon->timesync));
+	char line[192];
+
+	if (clock->quality == daemon->quality)
+		return;
+	daemon->quality = clock->quality;
+	snprintf(line, sizeof(line), "STATUS=%s, epoch %" PRIu64 "%s%s",
+		 names[clock->quality], clock->epoch, *why ? ": " : "", why);
+	process_notify(line);
+}
+
+static void steer_host_clock(struct daemon *daemon,
+			     const struct timesync_clock *clock)
+{
+	if (!daemon->steer.on)
+		return;
+	steer_follow(&daemon->steer, clock);
+	daemon->boundlog.of_wall = true;
+	daemon->boundlog.wall_rate_ppb =
+		sysclock_pace_ppb(&daemon->steer.sysclock);
+}
+
+void step_steer(struct daemon *daemon)
+{
+	const struct timesync_clock *clock = shown_clock(&daemon->shown);
+
+	if (!daemon->steer.on)
+		return;
+	steer_host_clock(daemon, clock);
+	boundlog_add(&daemon->boundlog, clock);
+}
+
+/* raftd's leases get the timeline; every other face shows cluster time. */
+void step_publish(struct daemon *daemon)
+{
+	const struct timesync_clock *timeline =
+		timesync_clock(daemon->timesync);
+	const struct timesync_clock *clock =
+		shown_update(&daemon->shown, timeline);
+
+	publish_clocks(&daemon->publish, timeline, clock,
+		       daemon->last.slept_ns);
+	steer_host_clock(daemon, clock);
+	boundlog_add(&daemon->boundlog, clock);
+	tell_supervisor(daemon, clock);
+	tiers_shown(daemon->tiers);
+}
+
+static void ask(struct daemon *daemon, uint32_t id)
+{
+	if (reference_is_id(id))
+		references_ask(daemon->references, id,
+			       daemon->settings.timeout_ns);
+	else if (daemon->followed != NULL)
+		tiers_ask(daemon->tiers, id, daemon->settings.timeout_ns);
+	else
+		peers_ask(daemon->peers, id, daemon->settings.timeout_ns);
+}
+
+void step_core(struct daemon *daemon, struct timesync_event *event)
+{
+	struct timesync_effects effects;
+	struct timesync_event next;
+
+	/* A break must be known before anything else is believed. */
+	if (event->type != TIMESYNC_EV_DISRUPTION)
+		step_poll_clocks(daemon);
+	event->raw_ns = clock_raw_ns();
+	timesync_step(daemon->timesync, event, &effects);
+	if (effects.publish)
+		step_publish(daemon);
+	for (uint32_t i = 0; i < effects.ask_count; i++)
+		ask(daemon, effects.ask[i]);
+
+	int64_t wait_ns = effects.deadline_ns - clock_raw_ns();
+
+	ev_now_update(daemon->loop);
+	daemon->tick.repeat = wait_ns > 0 ? (double)wait_ns / 1e9 : 1e-6;
+	ev_timer_again(daemon->loop, &daemon->tick);
+	if (tiers_stepped(daemon->tiers, &next))
+		step_core(daemon, &next);
+	if (daemon->meshed)
+		step_poll_mesh(daemon);
+}
+
+/* Before it is used: what cannot be saved is assured by the wall clock. */
+static void remember_epoch(struct daemon *daemon)
+{
+	uint64_t epoch = daemon->carrier.epoch;
+
+	if (epoch <= daemon->epoch_saved)
+		return;
+	daemon->epoch_saved = epoch;
+	if (epochfile_save(daemon->epoch_path, epoch) != RFS_ERR_OK)
+		log_warn("continuing without an epoch file");
+}
+
+/* Every event of the carrier's makes a step, after which it is asked again;
+ * each brings it nearer to having nothing to say. */
+void step_poll_mesh(struct daemon *daemon)
+{
+	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
+	uint32_t count = timesync_peers(daemon->timesync, views);
+	struct timesync_event event;
+
+	if (!carrier_step(&daemon->carrier, clock_raw_ns(), clock_wall_ns(),
+			  timesync_clock(daemon->timesync), views, count,
+			  &event))
+		return;
+	remember_epoch(daemon);
+	step_core(daemon, &event);
+}
+
+void step_poll_consensus(struct daemon *daemon)
+{
+	const struct timesync_clock *clock = timesync_clock(daemon->timesync);
+	struct timesync_event event;
+
+	/* Leaders carry a timeline only where there is no other. */
+	if (daemon->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER)
+		return;
+	if (watch_poll(&daemon->watch,
+		       publish_disruptions(&daemon->publish, clock), &event))
+		step_core(daemon, &event);
+}
+
+static void note_wall_step(struct daemon *daemon, const struct stamps *now)
+{
+	log_notice("the wall clock was set, by about %+.3f ms; cluster time is "
+		   "not affected",
+		   (double)((now->wall_ns - daemon->last.wall_ns) -
+			    (now->raw_ns - daemon->last.raw_ns)) /
+			   1e6);
+	steer_was_set(&daemon->steer);
+	step_steer(daemon);
+}
+
+void step_poll_clocks(struct daemon *daemon)
+{
+	struct timesync_event event = {.type = TIMESYNC_EV_DISRUPTION};
+	struct stamps now;
+	enum stamps_finding finding;
+
+	stamps_read(&now);
+	finding = stamps_compare(&daemon->last, &now);
+	if (finding == STAMPS_WALL_STEPPED)
+		note_wall_step(daemon, &now);
+	if (finding == STAMPS_WALL_SLEWED)
+		stamps_note_slew(&now);
+	/* The first reading stands until the next suspend: many that are each
+	 * too short to be seen add up. */
+	if (finding != STAMPS_RAW_DISRUPTED)
+		now.slept_ns = daemon->last.slept_ns;
+	daemon->last = now;
+	if (finding == STAMPS_RAW_DISRUPTED)
+		step_core(daemon, &event);
+}
+
+void step_now(void *ctx)
+{
+	step_core(ctx, &(struct timesync_event){.type = TIMESYNC_EV_TICK});
+}

@@ -1,0 +1,27 @@
+/* The clock core as the rest of timesyncd drives it. Loop thread only. */
+#ifndef RAFTFS_TIMESYNCD_STEP_H
+#define RAFTFS_TIMESYNCD_STEP_H
+
+#include "timesyncd/daemon.h"
+
+/* Give the core one event, whose raw_ns is set here. Publishes the clock, sends
+ * requests and sets the timer as the core demands. */
+void step_core(struct daemon *daemon, struct timesync_event *event);
+
+/* Step at once, so that new settings need not wait for the next tick. ctx is
+ * the daemon. */
+void step_now(void *ctx);
+
+/* Write the clock to the pages, the host's clock, the log and the followers. */
+void step_publish(struct daemon *daemon);
+
+/* Steer the host's clock between two publications. */
+void step_steer(struct daemon *daemon);
+
+/* Each steps the core if it finds news: in the host's clocks (a suspend), on
+ * the consensus page, or of the time master where there is no raftd. */
+void step_poll_clocks(struct daemon *daemon);
+void step_poll_consensus(struct daemon *daemon);
+void step_poll_mesh(struct daemon *daemon);
+
+#endif
