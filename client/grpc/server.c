@@ -22,11 +22,18 @@
 #define LEAVE_S 4.0
 #define DAY_S	(24 * 60 * 60.)
 
+static const struct h2_method methods[] = {
+	{"/distributed_fs.TimeSyncService/GetTime", gettime_handle},
+	{"/distributed_fs.RaftStatusService/GetStatus", getstatus_handle},
+	{"/grpc.health.v1.Health/Check", health_handle},
+};
+
 struct server {
 	struct ev_loop *loop;
 	struct config config;
 	struct supervised *supervised; /* NULL: alone */
 	struct services services;
+	struct h2_service service;
 	struct callers *callers;
 	SSL_CTX *context;	      /* in force */
 	struct config context_config; /* that it was loaded by */
@@ -234,7 +241,9 @@ static enum rfs_err open_all(struct server *server)
 
 	if (err != RFS_ERR_OK)
 		return err;
-	server->callers = callers_new(server->loop, &server->services.service);
+	server->service = (struct h2_service){
+		methods, sizeof(methods) / sizeof(*methods), &server->services};
+	server->callers = callers_new(server->loop, &server->service);
 	if (server->callers == NULL)
 		return RFS_ERR_NOMEM;
 	err = load_certificates(server, &server->config);

@@ -1,16 +1,10 @@
-/* The table of methods, and what they share. */
+/* The state that the methods share: the clock page and the control sockets. */
 #include "client/grpc/services.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "proto/sockets.h"
-
-static const struct h2_method methods[] = {
-	{"/distributed_fs.TimeSyncService/GetTime", gettime_handle},
-	{"/distributed_fs.RaftStatusService/GetStatus", getstatus_handle},
-	{"/grpc.health.v1.Health/Check", health_handle},
-};
 
 enum rfs_err services_init(struct services *services, struct ev_loop *loop,
 			   const struct config *config)
@@ -20,8 +14,6 @@ enum rfs_err services_init(struct services *services, struct ev_loop *loop,
 		.raftd = inquiry_new(loop, config->run_dir, SOCKETS_RAFTD),
 		.timesyncd =
 			inquiry_new(loop, config->run_dir, SOCKETS_TIMESYNCD),
-		.service = {methods, sizeof(methods) / sizeof(*methods),
-			    services},
 	};
 	snprintf(services->clock_path, sizeof(services->clock_path),
 		 "%s/clock.page", config->run_dir);

@@ -19,7 +19,6 @@ struct services {
 	struct inquiry *raftd;
 	struct inquiry *timesyncd;
 	uint64_t answered;
-	struct h2_service service; /* its ctx is this struct */
 };
 
 /* NOMEM. A clock page that is not there is looked for at each call. */
