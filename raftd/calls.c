@@ -5,7 +5,7 @@
 
 #include "common/os/confine.h"
 
-void calls_confine_files(const struct config *config)
+void calls_confine_raftd_files(const struct config *config)
 {
 	/* All of data_dir: it replaces members.conf there. */
 	const struct confine_path paths[] = {
@@ -17,7 +17,7 @@ void calls_confine_files(const struct config *config)
 	confine_files(paths);
 }
 
-void calls_confine(void)
+void calls_confine_raftd(void)
 {
 	static const char *const all[] = {
 		/* the loop, and what wakes it */

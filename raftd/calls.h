@@ -5,9 +5,9 @@
 #include "common/os/config.h"
 
 /* Give up the files that it does not need. Call it before threads start. */
-void calls_confine_files(const struct config *config);
+void calls_confine_raftd_files(const struct config *config);
 
 /* From now on the kernel refuses all other calls. */
-void calls_confine(void);
+void calls_confine_raftd(void);
 
 #endif

@@ -288,7 +288,7 @@ void loop_run(struct loop *loop, struct supervised *supervised)
 	 * busy host a heartbeat that waits for the processor costs an election. */
 	process_wake_soon();
 	loop->guard = guard_new(loop->ev);
-	calls_confine();
+	calls_confine_raftd();
 	process_notify("READY=1");
 	ev_run(loop->ev, 0);
 	supervised_unwatch(supervised, loop->ev);

@@ -85,7 +85,7 @@ int main(int argc, char **argv)
 	}
 	if (supervised_start(&supervised, "raftd", &config, &key) != RFS_ERR_OK)
 		return EXIT_FAILURE;
-	calls_confine_files(&config);
+	calls_confine_raftd_files(&config);
 	status = serve(&config, &key, &supervised);
 	keys_wipe(&key);
 	return status;

@@ -5,7 +5,7 @@
 
 #include "common/os/confine.h"
 
-void calls_confine(void)
+void calls_confine_monitor(void)
 {
 	static const char *const all[] = {
 		/* the loop, and that of libmicrohttpd */

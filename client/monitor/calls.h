@@ -3,6 +3,6 @@
 #define RAFTFS_CLIENT_MONITOR_CALLS_H
 
 /* Give up all others: see confine_calls(). */
-void calls_confine(void);
+void calls_confine_monitor(void);
 
 #endif

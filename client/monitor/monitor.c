@@ -89,7 +89,7 @@ static void restart_interval(void)
 static void run_survey(struct work *work)
 {
 	(void)work;
-	survey_take(&monitor.survey);
+	survey_refresh(&monitor.survey);
 }
 
 static void on_surveyed(struct work *work)
@@ -283,7 +283,7 @@ int monitor_run(void)
 	if (monitor.pool == NULL)
 		return EXIT_FAILURE;
 	watch();
-	calls_confine();
+	calls_confine_monitor();
 	open_site();
 	notify("READY=1");
 	ev_run(monitor.loop, 0);

@@ -14,7 +14,7 @@ void survey_aim(struct survey *survey, const struct config *config)
 	collect_add_config(&survey->nodes, config);
 }
 
-void survey_take(struct survey *survey)
+void survey_refresh(struct survey *survey)
 {
 	survey->raw_ns = clock_raw_ns();
 	(void)collect_cluster(&survey->nodes);

@@ -16,7 +16,7 @@ struct survey {
 void survey_aim(struct survey *survey, const struct config *config);
 
 /* Ask and judge. Blocks for two seconds if a daemon hangs. */
-void survey_take(struct survey *survey);
+void survey_refresh(struct survey *survey);
 
 /* The series of `raftfs metrics`, and those of the verdict. */
 void survey_print_metrics(const struct survey *survey, FILE *out);
