@@ -106,6 +106,6 @@ static void stop(void *ctx)
 const struct supervised_events daemon_supervised_events = {
 	.reloaded = reload,
 	.handed = take,
-	.handed_all = step_now,
+	.handed_all = step_tick,
 	.left = stop,
 };

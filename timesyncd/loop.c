@@ -443,7 +443,7 @@ static enum rfs_err open_tiers(struct daemon *daemon,
 		.seed = ~daemon->settings.seed,
 		.exchanges = *exchanges,
 		.shown = host_shown,
-		.tick = step_now,
+		.tick = step_tick,
 	};
 
 	daemon->tiers = tiers_new(&host);

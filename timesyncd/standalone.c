@@ -135,7 +135,7 @@ void standalone_look(struct daemon *daemon)
 		}
 		log_set_level(file->log_level);
 		daemon_supervised_events.reloaded(daemon, file);
-		step_now(daemon);
+		step_tick(daemon);
 	}
 	free(file);
 }

@@ -176,7 +176,7 @@ void step_poll_clocks(struct daemon *daemon)
 		step_core(daemon, &event);
 }
 
-void step_now(void *ctx)
+void step_tick(void *ctx)
 {
 	step_core(ctx, &(struct timesync_event){.type = TIMESYNC_EV_TICK});
 }

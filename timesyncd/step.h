@@ -10,7 +10,7 @@ void step_core(struct daemon *daemon, struct timesync_event *event);
 
 /* Step at once, so that new settings need not wait for the next tick. ctx is
  * the daemon. */
-void step_now(void *ctx);
+void step_tick(void *ctx);
 
 /* Write the clock to the pages, the host's clock, the log and the followers. */
 void step_publish(struct daemon *daemon);
