@@ -1,5 +1,5 @@
-/* Shared by all commands of raftfs(1): the target, the exit codes, and how
- * a failure is told. */
+/* Shared by all commands of raftfs(1): global options, the connection, and
+ * error messages. */
 #ifndef RAFTFS_CLIENT_CLI_CLI_H
 #define RAFTFS_CLIENT_CLI_CLI_H
 
@@ -7,18 +7,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "client/cli/usage.h"
+#include "client/cli/output/exit_code.h"
 #include "client/lib/raftfs.h"
 #include "common/err.h"
-
-/* Exit codes, documented in raftfs(1). */
-enum cli_exit {
-	CLI_OK = 0,	/* done; status: healthy */
-	CLI_FAILED = 1, /* not done; status: degraded */
-	CLI_USAGE = 2,
-	CLI_NO_QUORUM = 3, /* no leader, or no majority */
-	CLI_UNREACHABLE = 4,
-};
 
 struct cli {
 	const char *where; /* -s, -d or -c; NULL: the default */
@@ -29,6 +20,17 @@ struct cli {
 	struct raftfs *fs; /* after cli_open() */
 	struct raftfs_who who;
 };
+
+/* One command: its own arguments from argv[0] (its name) on. */
+typedef int cli_command(struct cli *cli, int argc, char **argv);
+
+cli_command command_mute, command_unmute, command_probes;
+cli_command command_put, command_get, command_cat, command_ls, command_stat,
+	command_mkdir, command_rm, command_mv, command_cp, command_ln,
+	command_df, command_lock, command_watch, command_status, command_clock,
+	command_members, command_leader, command_log, command_metrics,
+	command_top, command_keygen, command_cluster, command_config,
+	command_backup, command_restore, command_quota, command_snapshot;
 
 /* Connect. CLI_OK, or the exit code after the reason was printed. */
 RFS_MUST_USE int cli_open(struct cli *cli);
@@ -47,11 +49,6 @@ int cli_fail_errno(const char *path);
 /* "raftfs: text" on stderr, then how to call it. Returns CLI_USAGE. */
 int cli_usage(const char *command, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
-
-/* Print text in which "raftfs " stands for this program, as the user can call
- * it: by its path if it is not found in PATH. argv0 is borrowed for ever. */
-void cli_set_program(const char *argv0);
-void cli_print_hint(const char *text);
 
 /* The worse of two exit codes: the first that is not CLI_OK. */
 static inline int cli_worst(int a, int b)

@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include "client/cli/cli.h"
+#include "client/cli/commands.h"
+#include "client/cli/output/hint.h"
 #include "client/cli/status/status.h"
 #include "client/cli/usage.h"
 #include "common/os/log.h"
@@ -84,7 +86,7 @@ int main(int argc, char **argv)
 	};
 	int status = parse_options(&cli, argc, argv);
 
-	cli_set_program(argv[0]);
+	hint_set_program(argv[0]);
 	if (status >= 0)
 		return status;
 	setlocale(LC_CTYPE, ""); /* which characters a terminal can show */
@@ -100,7 +102,7 @@ int main(int argc, char **argv)
 		usage_print(argc > 1 ? argv[1] : NULL, stdout);
 		return CLI_OK;
 	}
-	const struct usage_command *command = usage_find(argv[0]);
+	cli_command *command = commands_find(argv[0]);
 
 	/* At a remount the source is what the option fsname said. */
 	if (command == NULL && argc >= 2 &&
@@ -109,7 +111,7 @@ int main(int argc, char **argv)
 		return mount_for_fstab(argc, argv);
 	if (command == NULL)
 		return cli_usage(NULL, "there is no command \"%s\"", argv[0]);
-	status = command->run(&cli, argc, argv);
+	status = command(&cli, argc, argv);
 	raftfs_close(cli.fs);
 	if (cli_has_timed_out())
 		status = status_if_no_quorum(&cli, status);

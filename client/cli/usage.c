@@ -1,4 +1,4 @@
-/* Every command in one table. */
+/* The synopsis and purpose of each command. */
 #include "client/cli/usage.h"
 
 #include <string.h>
@@ -6,55 +6,54 @@
 #include "client/lib/raftfs.h"
 
 static const struct usage_command commands[] = {
-	{"put", command_put, "[-r] LOCAL... PATH",
+	{"put", "[-r] LOCAL... PATH",
 	 "copy files into the cluster; - is stdin"},
-	{"get", command_get, "[-r] [--at WHEN] PATH... LOCAL",
+	{"get", "[-r] [--at WHEN] PATH... LOCAL",
 	 "copy files out of the cluster; - is stdout"},
-	{"cat", command_cat, "[--at WHEN] PATH...", "write files to stdout"},
-	{"ls", command_ls, "[-al0] [--at WHEN] [PATH...]", "list directories"},
-	{"stat", command_stat, "[--at WHEN] PATH...",
-	 "show the attributes of files"},
-	{"mkdir", command_mkdir, "[-p] [-m MODE] PATH...", "make directories"},
-	{"rm", command_rm, "[-fr] PATH...", "remove names"},
-	{"mv", command_mv, "[-n] PATH... PATH", "rename, atomically"},
-	{"cp", command_cp, "[-r] PATH... PATH", "copy inside the cluster"},
-	{"ln", command_ln, "[-s] TARGET PATH", "make a link"},
-	{"df", command_df, "[PATH]",
-	 "show free space; with a path, that of its quota"},
-	{"quota", command_quota,
+	{"cat", "[--at WHEN] PATH...", "write files to stdout"},
+	{"ls", "[-al0] [--at WHEN] [PATH...]", "list directories"},
+	{"stat", "[--at WHEN] PATH...", "show the attributes of files"},
+	{"mkdir", "[-p] [-m MODE] PATH...", "make directories"},
+	{"rm", "[-fr] PATH...", "remove names"},
+	{"mv", "[-n] PATH... PATH", "rename, atomically"},
+	{"cp", "[-r] PATH... PATH", "copy inside the cluster"},
+	{"ln", "[-s] TARGET PATH", "make a link"},
+	{"df", "[PATH]", "show free space; with a path, that of its quota"},
+	{"quota",
 	 "[list [DIR|user=NAME]]\n"
 	 "	       set DIR|user=NAME [bytes=SIZE] [files=NUMBER]\n"
 	 "	       clear DIR|user=NAME",
 	 "limit the space and files of a directory or a user"},
-	{"watch", command_watch, "[--since POSITION] [--no-wait] [--json] PATH",
+	{"watch", "[--since POSITION] [--no-wait] [--json] PATH",
 	 "print each change below a path, made through any node"},
-	{"lock", command_lock, "[-ns] [-w TIME] PATH COMMAND [ARG...]",
+	{"lock", "[-ns] [-w TIME] PATH COMMAND [ARG...]",
 	 "run a command under a lock that holds in the whole cluster"},
-	{"snapshot", command_snapshot,
+	{"snapshot",
 	 "[list] | create NAME | remove NAME...\n"
 	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"
 	 "	       window [LENGTH [--step LENGTH] | off]\n"
 	 "	       WHEN: a NAME, or a time in the window",
 	 "keep earlier states of the tree, and bring files back"},
-	{"backup", command_backup,
+	{"backup",
 	 "[--since EARLIER] FILE\n"
 	 "	       verify FILE...",
 	 "write all files of one instant to a tar archive; - is stdout"},
-	{"restore", command_restore, "[--into DIR] FILE...",
+	{"restore", "[--into DIR] FILE...",
 	 "restore a backup and its increments into a new cluster"},
-	{"status", command_status, "[raft] [--json] [--watch]\n"
+	{"status",
+	 "[raft] [--json] [--watch]\n"
 	 "	       nodes | history",
 	 "show health, and the next command when something is wrong"},
-	{"mute", command_mute, "[[--for TIME] CODE [NODE]]",
+	{"mute", "[[--for TIME] CODE [NODE]]",
 	 "let a known fault not count in status; list such mutes"},
-	{"unmute", command_unmute, "CODE [NODE]", "let a fault count again"},
-	{"clock", command_clock,
+	{"unmute", "CODE [NODE]", "let a fault count again"},
+	{"clock",
 	 "[--json] [--watch]\n"
 	 "	       [tracking|sources|sourcestats|selectdata|tree]\n"
 	 "	       wait [--bound TIME] [--timeout TIME]\n"
 	 "	       history | plot [--svg FILE]",
 	 "show cluster time: quality, bound, peers, history"},
-	{"members", command_members,
+	{"members",
 	 "[--json]\n"
 	 "	       add NAME [--learner] DESCRIPTION\n"
 	 "	       replace OLD NAME DESCRIPTION\n"
@@ -65,31 +64,35 @@ static const struct usage_command commands[] = {
 	 "	       --raft-port P --storage-port P --time-port P --key KEY\n"
 	 "	       (update: only those that change)",
 	 "show the members and their progress; add, remove, replace"},
-	{"leader", command_leader, "[transfer [--force] NODE]",
+	{"leader", "[transfer [--force] NODE]",
 	 "show the leader, or transfer leadership"},
-	{"log", command_log, "[--since TIME] [--until TIME] [--follow]",
+	{"log", "[--since TIME] [--until TIME] [--follow]",
 	 "show committed changes with their time and client"},
-	{"top", command_top,
+	{"top",
 	 "[--batch] [--count N] [--interval TIME] [--sort COLUMN] [--json]",
 	 "show live rates and latencies of nodes, daemons and clients"},
-	{"metrics", command_metrics, "",
-	 "print metrics of this node's daemons for Prometheus"},
-	{"keygen", command_keygen, "FILE",
-	 "make a node key; prints the line for raftfs.conf"},
-	{"cluster", command_cluster,
+	{"metrics", "", "print metrics of this node's daemons for Prometheus"},
+	{"keygen", "FILE", "make a node key; prints the line for raftfs.conf"},
+	{"cluster",
 	 "up [--nodes N] [--dir D] [--base-port P]\n"
 	 "	       down|status [--dir D]\n"
 	 "	       kill NODE [DAEMON] | pause|resume|restart NODE "
 	 "[--dir D]\n"
 	 "	       add [NODE] | remove NODE [--dir D]",
 	 "run a cluster on this machine for trials and development"},
-	{"probes", command_probes, "[show|on|off]",
+	{"probes", "[show|on|off]",
 	 "draw what the eBPF probes measure, or switch the costly ones"},
-	{"config", command_config, "check [FILE] | show [-u] [FILE] | diff FILE FILE",
+	{"config", "check [FILE] | show [-u] [FILE] | diff FILE FILE",
 	 "check a configuration, show it with all defaults, compare two"},
 };
 
-const struct usage_command *usage_find(const char *name)
+const struct usage_command *usage_at(size_t index)
+{
+	return index < sizeof(commands) / sizeof(commands[0]) ? &commands[index]
+							      : NULL;
+}
+
+static const struct usage_command *usage_find(const char *name)
 {
 	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
 		if (strcmp(commands[i].name, name) == 0)

@@ -3,10 +3,10 @@
 all: $B/raftfs-monitor
 $B/client/monitor/assets.o: $(wildcard client/monitor/page/*)
 $B/monitor-shell.a: $(filter-out %/main.o,$(call objs,client/monitor))
-$B/raftfs-monitor: $B/client/monitor/main.o $B/monitor-shell.a $B/client-cli.a \
-		$B/client-lib.a $B/storaged-core.a $(BASE_LIBS)
+$B/raftfs-monitor: $B/client/monitor/main.o $B/monitor-shell.a \
+		$(call objs,client/cli/health client/cli/output) $B/client-lib.a $(BASE_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
-		$(filter %.a,$^) -Wl,--end-group $(LIBS) -lmicrohttpd -larchive
+		$(filter %.a,$^) -Wl,--end-group $(LIBS) -lmicrohttpd
 
 $(filter $B/tests/monitor/%,$(TEST_BIN)): $B/monitor-shell.a
 

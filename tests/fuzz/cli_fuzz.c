@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "client/cli/cli.h"
+#include "client/cli/commands.h"
 #include "client/cli/usage.h"
 #include "client/lib/when.h"
 #include "common/os/keys.h"
@@ -94,7 +95,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 		parse_word(words[i]);
 	if (never_ends(words))
 		return 0;
-	status = usage_find(words[0])->run(&cli, count, words);
+	status = commands_find(words[0])(&cli, count, words);
 	if (status < -1 || status > CLI_UNREACHABLE)
 		abort();
 	raftfs_close(cli.fs);

@@ -16,7 +16,9 @@
 #include "client/cli/admin/cluster_files.h"
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/admin/members.h"
+#include "client/cli/output/hint.h"
 #include "client/cli/status/status.h"
+#include "client/cli/target.h"
 #include "common/filetime.h"
 #include "common/os/clock.h"
 #include "common/os/ports.h"
@@ -128,7 +130,7 @@ static int first_not(const struct cluster *cluster, int only,
 	struct collect_nodes nodes;
 	int found = -1;
 
-	if (ask_find(cluster->cli, &nodes) != CLI_OK)
+	if (target_find(cluster->cli, &nodes) != CLI_OK)
 		return 0;
 	(void)collect_all(&nodes);
 	for (size_t i = 0; i < nodes.count && found < 0; i++)
@@ -223,7 +225,7 @@ static void show_pages(const struct cluster *cluster)
 	const char *heading = "status page, with /metrics below it:\n";
 	struct collect_nodes nodes;
 
-	if (ask_find(cluster->cli, &nodes) != CLI_OK)
+	if (target_find(cluster->cli, &nodes) != CLI_OK)
 		return;
 	(void)collect_all(&nodes);
 	for (size_t i = 0; i < nodes.count; i++) {
@@ -259,7 +261,7 @@ static void show_use(const struct cluster *cluster)
 		 "  raftfs cluster kill %s --dir %s\n"
 		 "  raftfs cluster down --dir %s\n",
 		 dir, dir, dir, cluster->configs[0].self, dir, dir);
-	cli_print_hint(try);
+	hint_print(try);
 }
 
 static int load(struct cluster *cluster)
@@ -375,8 +377,8 @@ static pid_t daemon_pid(const struct config *config, const char *daemon)
 
 	if (strcmp(daemon, "supervisor") == 0)
 		return cluster_process_find(config);
-	if (ask(config->run_dir, SOCKETS_SUPERVISOR, &request, &reply) ==
-		    RFS_ERR_OK &&
+	if (collect_one(config->run_dir, SOCKETS_SUPERVISOR, &request,
+			&reply) == RFS_ERR_OK &&
 	    reply->supervisor != NULL)
 		for (size_t i = 0; i < reply->supervisor->n_children; i++)
 			if (strcmp(reply->supervisor->children[i]->name,
@@ -455,7 +457,7 @@ static int ask_members(struct cluster *cluster, struct config_node *members,
 	DistributedFs__ControlReply *reply;
 	struct collect_nodes nodes;
 	enum rfs_err err;
-	int status = ask_find(cluster->cli, &nodes);
+	int status = target_find(cluster->cli, &nodes);
 
 	if (status != CLI_OK)
 		return status;

@@ -7,7 +7,7 @@
 #include "client/cli/output/json.h"
 #include "client/cli/health/health.h"
 #include "client/cli/admin/members.h"
-#include "client/cli/status/status.h"
+#include "client/cli/target.h"
 
 #define PATIENCE_MS 10000
 #define AGAIN_MS    2000 /* an attempt is over sooner; then ask once more */
@@ -49,7 +49,7 @@ static bool has_taken_over(const struct cli *cli,
 	if (members_ask(nodes, &request, cli->timeout_ns, &reply) ==
 		    RFS_ERR_OK &&
 	    reply->members != NULL)
-		member = members_find(reply->members, to);
+		member = members_named(reply->members, to);
 	leads = member != NULL && member->leader;
 	collect_free(reply);
 	return leads;
@@ -124,7 +124,7 @@ static int transfer(const struct cli *cli, const struct collect_nodes *nodes,
 		collect_free(reply);
 		return status;
 	}
-	member = members_find(reply->members, to);
+	member = members_named(reply->members, to);
 	status = member != NULL
 			 ? transfer_to(cli, nodes, member, force)
 			 : cli_usage("leader",
@@ -145,7 +145,7 @@ int command_leader(struct cli *cli, int argc, char **argv)
 		return cli_usage("leader", "leader: --force needs transfer");
 	if (argc != 0 && (argc != 2 || strcmp(argv[0], "transfer") != 0))
 		return cli_usage("leader", "leader: transfer: NODE is missing");
-	status = status_gather(cli, &nodes);
+	status = target_collect(cli, &nodes);
 	if (status != CLI_OK)
 		return status;
 	status = argc == 0 ? show_leader(cli, &nodes)

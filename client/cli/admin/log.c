@@ -19,6 +19,7 @@
 #include "client/cli/admin/log_time.h"
 #include "client/cli/admin/log_format.h"
 #include "client/cli/output/show.h"
+#include "client/cli/target.h"
 #include "client/lib/when.h"
 #include "common/os/clock.h"
 #include "common/units.h"
@@ -63,7 +64,8 @@ static DistributedFs__ControlReply *fetch(const struct collect_node *node,
 	request.from_index = from_index;
 	request.since_ns = INT64_MIN;
 	request.entries_max = entries_max;
-	if (ask(node->run_dir, SOCKETS_RAFTD, &request, &reply) == RFS_ERR_OK &&
+	if (collect_one(node->run_dir, SOCKETS_RAFTD, &request, &reply) ==
+		    RFS_ERR_OK &&
 	    reply->log != NULL)
 		return reply;
 	collect_free(reply);
@@ -285,7 +287,7 @@ static int64_t ask_now_ns(const struct collect_node *node)
 	int64_t now_ns = 0;
 
 	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS;
-	if (ask(node->run_dir, SOCKETS_TIMESYNCD, &request, &reply) ==
+	if (collect_one(node->run_dir, SOCKETS_TIMESYNCD, &request, &reply) ==
 		    RFS_ERR_OK &&
 	    reply->timesync != NULL)
 		now_ns = reply->timesync->cluster_ns;
@@ -373,7 +375,7 @@ static int run(const struct cli *cli, const struct log_options *options)
 {
 	struct log_reader reader = {.cli = cli};
 	struct collect_nodes nodes;
-	int status = ask_find(cli, &nodes);
+	int status = target_find(cli, &nodes);
 
 	if (status != CLI_OK)
 		return status;

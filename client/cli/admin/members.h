@@ -2,11 +2,12 @@
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_MEMBERS_H
 #define RAFTFS_CLIENT_CLI_ADMIN_MEMBERS_H
 
+#include "client/cli/cli.h"
 #include "client/cli/health/collect.h"
 
 /* One request that only a leader can answer (MEMBERS, CONFIGURE, TRANSFER), to
  * the first raftd of `nodes` that knows one. While there is no leader it is
- * asked again, for limit_ns at most. *reply as from ask(). */
+ * asked again, for limit_ns at most. *reply as from collect_one(). */
 RFS_MUST_USE enum rfs_err
 members_ask(const struct collect_nodes *nodes,
 	    const DistributedFs__ControlRequest *request, int64_t limit_ns,
@@ -14,7 +15,7 @@ members_ask(const struct collect_nodes *nodes,
 
 /* By name or number; NULL: not a member. */
 const DistributedFs__MemberStatus *
-members_find(const DistributedFs__MembersStatus *members, const char *name);
+members_named(const DistributedFs__MembersStatus *members, const char *name);
 
 /* Its name, or "?". */
 const char *members_name(const DistributedFs__MemberStatus *member);

@@ -14,7 +14,7 @@
 
 #include "client/cli/cli.h"
 #include "client/cli/admin/members.h"
-#include "client/cli/status/status.h"
+#include "client/cli/target.h"
 #include "common/os/clock.h"
 #include "common/os/config.h"
 #include "common/os/keys.h"
@@ -451,7 +451,7 @@ static int resolve(struct change *change,
 	const DistributedFs__MemberStatus *member;
 
 	if (change->replaces != NULL) {
-		member = members_find(members, change->replaces);
+		member = members_named(members, change->replaces);
 		if (member == NULL)
 			return no_such(change, change->replaces);
 		change->replaces_id = member->node;
@@ -463,7 +463,7 @@ static int resolve(struct change *change,
 			change->id = members->last_id + 1;
 		return CLI_OK;
 	}
-	member = members_find(members, change->name);
+	member = members_named(members, change->name);
 	if (member == NULL)
 		return no_such(change, change->name);
 	change->id = member->node;
@@ -549,7 +549,7 @@ static int run(struct change *change)
 
 static int run_with_nodes(struct change *change)
 {
-	int status = ask_find(change->cli, &change->nodes);
+	int status = target_find(change->cli, &change->nodes);
 
 	if (status != CLI_OK)
 		return status;

@@ -14,6 +14,7 @@
 #include "client/cli/admin/log.h"
 #include "client/cli/admin/members.h"
 #include "client/cli/output/show.h"
+#include "client/cli/target.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/sockets.h"
@@ -170,7 +171,8 @@ static enum rfs_err request(const struct rescue *rescue, uint32_t *ids,
 	request.given_up = ids;
 	request.n_given_up = count;
 	request.force = ids != NULL;
-	return ask(rescue->node->run_dir, SOCKETS_RAFTD, &request, reply);
+	return collect_one(rescue->node->run_dir, SOCKETS_RAFTD, &request,
+			   reply);
 }
 
 static bool is_done(const struct rescue *rescue)
@@ -180,8 +182,8 @@ static bool is_done(const struct rescue *rescue)
 	DistributedFs__ControlReply *reply;
 	bool done = false;
 
-	if (ask(rescue->node->run_dir, SOCKETS_RAFTD, &status, &reply) ==
-		    RFS_ERR_OK &&
+	if (collect_one(rescue->node->run_dir, SOCKETS_RAFTD, &status,
+			&reply) == RFS_ERR_OK &&
 	    reply->raft != NULL)
 		done = strcmp(reply->raft->role, "leader") == 0 &&
 		       strcmp(reply->raft->founding, "alone") != 0;
@@ -281,7 +283,7 @@ int members_rescue(struct cli *cli, int argc, char **argv)
 
 	if (status != CLI_OK)
 		return status == -1 ? CLI_OK : status;
-	status = ask_find(cli, &nodes);
+	status = target_find(cli, &nodes);
 	if (status != CLI_OK)
 		return status;
 	collect_all(&nodes);

@@ -8,8 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "client/cli/output/json.h"
-#include "client/cli/output/json_message.h"
+#include "client/cli/target.h"
 #include "common/units.h"
 
 typedef void clock_show(const struct collect_nodes *nodes);
@@ -33,25 +32,6 @@ static clock_show *find_view(const char *name)
 	return NULL;
 }
 
-void clock_print_json(const struct collect_nodes *nodes)
-{
-	struct json json;
-
-	json_init(&json, stdout);
-	json_open(&json, NULL, '{');
-	json_int(&json, "version", 1);
-	json_open(&json, "nodes", '[');
-	for (size_t i = 0; i < nodes->count; i++) {
-		json_open(&json, NULL, '{');
-		json_text(&json, "name", collect_name(&nodes->node[i]));
-		json_message(&json, "clock",
-			     (ProtobufCMessage *)clock_of(&nodes->node[i]));
-		json_close(&json, '}');
-	}
-	json_close(&json, ']');
-	json_close(&json, '}');
-}
-
 /* Healthy when every node that was asked is SYNCED. */
 static int verdict(const struct collect_nodes *nodes)
 {
@@ -65,7 +45,7 @@ static int verdict(const struct collect_nodes *nodes)
 static int look(const struct cli *cli, clock_show *show)
 {
 	struct collect_nodes nodes;
-	int status = ask_find_clocks(cli, &nodes);
+	int status = target_find_clocks(cli, &nodes);
 
 	if (status != CLI_OK)
 		return status;
@@ -116,7 +96,7 @@ static int run(const struct cli *cli, const char *what,
 
 	if (find_view(what) != NULL)
 		return look(cli, find_view(what));
-	status = ask_find_clocks(cli, &nodes);
+	status = target_find_clocks(cli, &nodes);
 	if (status != CLI_OK)
 		return status;
 	if (strcmp(what, "wait") == 0)

@@ -21,7 +21,7 @@ static DistributedFs__ControlReply *fetch(const struct collect_node *node)
 	DistributedFs__ControlReply *reply = NULL;
 
 	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_HISTORY;
-	if (ask(node->run_dir, SOCKETS_TIMESYNCD, &request, &reply) ==
+	if (collect_one(node->run_dir, SOCKETS_TIMESYNCD, &request, &reply) ==
 		    RFS_ERR_OK &&
 	    reply->history != NULL)
 		return reply;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/cli/clock/clock.h"
+#include "client/cli/output/json_message.h"
 #include "common/units.h"
 #include "shm/clockpage.h"
 
@@ -376,4 +377,23 @@ void clock_show_selectdata(const struct collect_nodes *nodes)
 	printf("  %-8s %-8s %-25s %12s %12s %10s  %s\n", "node", "source",
 	       "vote", "at least", "at most", "age", "why");
 	each_source(nodes, print_selection);
+}
+
+void clock_print_json(const struct collect_nodes *nodes)
+{
+	struct json json;
+
+	json_init(&json, stdout);
+	json_open(&json, NULL, '{');
+	json_int(&json, "version", 1);
+	json_open(&json, "nodes", '[');
+	for (size_t i = 0; i < nodes->count; i++) {
+		json_open(&json, NULL, '{');
+		json_text(&json, "name", collect_name(&nodes->node[i]));
+		json_message(&json, "clock",
+			     (ProtobufCMessage *)clock_of(&nodes->node[i]));
+		json_close(&json, '}');
+	}
+	json_close(&json, ']');
+	json_close(&json, '}');
 }

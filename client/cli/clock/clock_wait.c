@@ -22,7 +22,7 @@ static bool is_ready(const struct collect_node *node,
 	char is[24], wanted[24];
 	bool ready = false;
 
-	if (ask(node->run_dir, SOCKETS_TIMESYNCD, &request, &reply) ==
+	if (collect_one(node->run_dir, SOCKETS_TIMESYNCD, &request, &reply) ==
 	    RFS_ERR_OK)
 		clock = reply->timesync;
 	*answers |= clock != NULL;

@@ -303,7 +303,7 @@ static enum rfs_err share(struct content *c, struct output *out)
 	return RFS_ERR_OK;
 }
 
-enum rfs_err content_write(struct content *c, struct handle *to, bool yields)
+enum rfs_err content_copy_to(struct content *c, struct handle *to, bool yields)
 {
 	struct output out = {.to = to, .size = to->attr.size};
 	enum rfs_err err = RFS_ERR_NOTSUP;

@@ -31,7 +31,7 @@ void content_end(struct content *content);
 
 /* Read the whole file if it has at most one window; *data is NULL if it is
  * larger, or has holes and `keeps_holes` is set. *data is valid until the next
- * call. content_write() may follow in any case. */
+ * call. content_copy_to() may follow in any case. */
 RFS_MUST_USE enum rfs_err content_peek(struct content *content,
 				       bool keeps_holes, const uint8_t **data,
 				       size_t *bytes);
@@ -39,7 +39,7 @@ RFS_MUST_USE enum rfs_err content_peek(struct content *content,
 /* Make `to` equal to the source; to->attr.size must be up to date. Within the
  * cluster both files share the data. With `yields`, a signal ends the work
  * (interrupt.h). */
-RFS_MUST_USE enum rfs_err content_write(struct content *content,
-					struct handle *to, bool yields);
+RFS_MUST_USE enum rfs_err content_copy_to(struct content *content,
+					  struct handle *to, bool yields);
 
 #endif

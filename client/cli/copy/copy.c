@@ -92,7 +92,7 @@ static void write_stream(struct transfer *transfer, const struct handle *from,
 		err = handle_refuse(RFS_ERR_INVALID,
 				    "source and target are the same file");
 	else if (!content.has_failed)
-		err = content_write(&content, to, false);
+		err = content_copy_to(&content, to, false);
 	if (err == RFS_ERR_OK)
 		err = to->ops->flush(to);
 	if (err == RFS_ERR_OK)

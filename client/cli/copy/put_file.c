@@ -173,7 +173,7 @@ enum rfs_err store_overwrite(const struct handle *from, struct handle *to)
 		err = to->ops->set(to, &plain, RAFTFS_SET_MODE);
 	content_begin(&content, from, NULL);
 	if (err == RFS_ERR_OK)
-		err = content_write(&content, to, false);
+		err = content_copy_to(&content, to, false);
 	content_end(&content);
 	if (err == RFS_ERR_OK)
 		err = to->ops->flush(to);
@@ -293,7 +293,7 @@ static enum rfs_err store_by_draft(const struct put_file_order *order,
 	if (is_denied(err) && may_overwrite(order))
 		err = begin_elsewhere(&draft, &tmp, &as);
 	if (err == RFS_ERR_OK)
-		err = content_write(content, &draft.file, true);
+		err = content_copy_to(content, &draft.file, true);
 	if (err == RFS_ERR_OK)
 		err = finish_draft(order, &draft);
 	draft_end(&draft);

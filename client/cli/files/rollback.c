@@ -214,7 +214,7 @@ static enum rfs_err make_copy(const struct walk_item *item, struct draft *draft)
 	free(target);
 	content_begin(&content, then, NULL);
 	if (err == RFS_ERR_OK && S_ISREG(as.mode))
-		err = content_write(&content, &draft->file, true);
+		err = content_copy_to(&content, &draft->file, true);
 	content_end(&content);
 	return err == RFS_ERR_OK ? restore_attributes(then, &draft->file) : err;
 }

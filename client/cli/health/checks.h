@@ -19,6 +19,6 @@ checks_of_node checks_peers, checks_links, checks_time_links;
 checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
 
 /* checks_time.c: cluster time and file time. */
-checks_of_node checks_drift, checks_clock, checks_file_time;
+checks_of_node checks_drift, checks_clock_quality, checks_file_time;
 
 #endif

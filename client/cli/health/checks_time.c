@@ -87,7 +87,8 @@ void checks_drift(struct findings *found, const struct collect_node *node)
 	}
 }
 
-void checks_clock(struct findings *found, const struct collect_node *node)
+void checks_clock_quality(struct findings *found,
+			  const struct collect_node *node)
 {
 	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
 	const struct judge_fault *cause = find_cause(found->verdict);

@@ -1,15 +1,12 @@
-/* Finds the daemons to ask, and asks all of them at once. */
+/* Requests the status of many daemons at once, and reads their replies. */
 #include "client/cli/health/collect.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "client/lib/control.h"
-#include "client/lib/endpoints.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/activity.h"
@@ -23,9 +20,9 @@
  * within two seconds. */
 #define STATUS_LIMIT_NS (1800 * NS_PER_MS)
 
-enum rfs_err ask(const char *run_dir, const char *socket,
-		 const DistributedFs__ControlRequest *request,
-		 DistributedFs__ControlReply **reply)
+enum rfs_err collect_one(const char *run_dir, const char *socket,
+			 const DistributedFs__ControlRequest *request,
+			 DistributedFs__ControlReply **reply)
 {
 	return control_ask(run_dir, socket, request, LIMIT_NS, reply);
 }
@@ -38,8 +35,8 @@ void collect_free(DistributedFs__ControlReply *reply)
 
 /* --- whom --- */
 
-static void add_node(struct collect_nodes *nodes, const char *name,
-		     const char *run_dir)
+void collect_add_node(struct collect_nodes *nodes, const char *name,
+		      const char *run_dir)
 {
 	struct collect_node *node = &nodes->node[nodes->count++];
 
@@ -51,114 +48,9 @@ static void add_node(struct collect_nodes *nodes, const char *name,
 void collect_add_config(struct collect_nodes *nodes,
 			const struct config *config)
 {
-	add_node(nodes, config->self, config->run_dir);
+	collect_add_node(nodes, config->self, config->run_dir);
 	nodes->cluster_size = config->node_count;
 	memcpy(nodes->members, config->nodes, sizeof(nodes->members));
-}
-
-/* The directory of each socket named. */
-static int from_sockets(const char *list, struct collect_nodes *nodes)
-{
-	for (const char *at = list; nodes->count < CONFIG_NODES_MAX;) {
-		size_t bytes = strcspn(at, ",");
-		size_t dir = bytes;
-		char run_dir[CONFIG_PATH_MAX];
-
-		while (dir > 0 && at[dir - 1] != '/')
-			dir--;
-		if (dir >= sizeof(run_dir))
-			return cli_fail(list, RFS_ERR_NAMETOOLONG);
-		snprintf(run_dir, sizeof(run_dir), "%.*s",
-			 dir == 0 ? 1 : (int)dir, dir == 0 ? "." : at);
-		if (dir > 1)
-			run_dir[dir - 1] = '\0';
-		add_node(nodes, "", run_dir);
-		if (at[bytes] == '\0')
-			return CLI_OK;
-		at += bytes + 1;
-	}
-	return CLI_OK;
-}
-
-static int from_dir(const char *dir, struct collect_nodes *nodes)
-{
-	struct config *configs = calloc(CONFIG_NODES_MAX, sizeof(*configs));
-
-	if (configs == NULL)
-		return cli_fail(dir, RFS_ERR_NOMEM);
-	size_t count =
-		endpoints_cluster_configs(dir, &config_errors_print, configs);
-
-	for (size_t i = 0; i < count; i++)
-		collect_add_config(nodes, &configs[i]);
-	free(configs);
-	if (count == 0)
-		add_node(nodes, "", dir); /* a run directory, then */
-	return CLI_OK;
-}
-
-static int from_config(const char *path, struct collect_nodes *nodes)
-{
-	struct config *config = calloc(1, sizeof(*config));
-
-	if (config == NULL)
-		return cli_fail(path, RFS_ERR_NOMEM);
-	enum rfs_err err =
-		endpoints_node_config(path, &config_errors_print, config);
-
-	if (err == RFS_ERR_OK)
-		collect_add_config(nodes, config);
-	free(config);
-	return err == RFS_ERR_OK ? CLI_OK : CLI_FAILED;
-}
-
-int ask_find(const struct cli *cli, struct collect_nodes *nodes)
-{
-	const char *where = cli->where;
-	struct stat st;
-
-	nodes->count = 0;
-	nodes->cluster_size = 0;
-	nodes->detailed = false;
-	if (where == NULL)
-		where = getenv("RAFTFS_SOCKET");
-	if (where == NULL)
-		where = RAFTFS_CONF;
-	if (strchr(where, ',') != NULL)
-		return from_sockets(where, nodes);
-	if (stat(where, &st) != 0) {
-		size_t bytes = strlen(where);
-
-		if (bytes > 5 && strcmp(where + bytes - 5, ".sock") == 0)
-			return from_sockets(where, nodes);
-		fprintf(stderr, "raftfs: %s: %s\n", where,
-			errno == EACCES
-				? "permission denied"
-				: "no socket, configuration or cluster there");
-		return CLI_UNREACHABLE;
-	}
-	if (S_ISDIR(st.st_mode))
-		return from_dir(where, nodes);
-	if (S_ISSOCK(st.st_mode))
-		return from_sockets(where, nodes);
-	return from_config(where, nodes);
-}
-
-int ask_find_clocks(const struct cli *cli, struct collect_nodes *nodes)
-{
-	const char *where = cli->where ? cli->where : getenv("RAFTFS_SOCKET");
-	struct config *config = malloc(sizeof(*config));
-	bool follows = config != NULL &&
-		       config_load_any(where ? where : RAFTFS_CONF, NULL,
-				       config) == RFS_ERR_OK &&
-		       config->is_client;
-
-	if (follows) {
-		*nodes = (struct collect_nodes){.count = 0};
-		collect_add_config(nodes, config);
-	}
-	free(config);
-	return follows ? CLI_OK : ask_find(cli, nodes);
 }
 
 /* --- all of them --- */
@@ -324,7 +216,7 @@ static struct collect_node *reported_node(struct collect_nodes *nodes,
 			return &nodes->node[i];
 	if (nodes->count == CONFIG_NODES_MAX)
 		return NULL;
-	add_node(nodes, name, "");
+	collect_add_node(nodes, name, "");
 	node = &nodes->node[nodes->count - 1];
 	node->reported = true;
 	node->supervisor_err = RFS_ERR_CLOSED;

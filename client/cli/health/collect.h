@@ -1,4 +1,4 @@
-/* Ask a daemon's control socket; find whose there are. */
+/* Collects the status of daemons from their control sockets. */
 #ifndef RAFTFS_CLIENT_CLI_HEALTH_COLLECT_H
 #define RAFTFS_CLIENT_CLI_HEALTH_COLLECT_H
 
@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "client/cli/cli.h"
+#include "common/err.h"
 #include "common/os/config.h"
 #include "proto/control.pb-c.h"
 
@@ -14,9 +14,10 @@
  * DENIED: this user may not connect; TIMEDOUT: no answer; INVALID: not our
  * protocol; or what the daemon answered (reply is set then too, for its
  * reason). *reply is owned by the caller, NULL without an answer. */
-RFS_MUST_USE enum rfs_err ask(const char *run_dir, const char *socket,
-			      const DistributedFs__ControlRequest *request,
-			      DistributedFs__ControlReply **reply);
+RFS_MUST_USE enum rfs_err
+collect_one(const char *run_dir, const char *socket,
+	    const DistributedFs__ControlRequest *request,
+	    DistributedFs__ControlReply **reply);
 void collect_free(DistributedFs__ControlReply *reply);
 
 /* A node whose control sockets are on this host, and what its daemons say. */
@@ -48,16 +49,12 @@ struct collect_nodes {
 	bool detailed;	 /* ask for clients and processes too */
 };
 
-/* Add the node that this configuration is for; `nodes` must have room. */
+/* Add a node by its run directory, or the one that a configuration is for.
+ * `nodes` must have room. name: "" if it is not known. */
+void collect_add_node(struct collect_nodes *nodes, const char *name,
+		      const char *run_dir);
 void collect_add_config(struct collect_nodes *nodes,
 			const struct config *config);
-
-/* From -s, -d, -c or the default. CLI_OK, or said. */
-RFS_MUST_USE int ask_find(const struct cli *cli, struct collect_nodes *nodes);
-
-/* The same; the configuration may also be that of a follower of the clock. */
-RFS_MUST_USE int ask_find_clocks(const struct cli *cli,
-				 struct collect_nodes *nodes);
 
 /* Ask all four daemons of every node, all at once. False when nothing answered
  * at all. */

@@ -1,4 +1,4 @@
-/* metrics: every daemon's status, for Prometheus. */
+/* Turns the status of the daemons into series for Prometheus. */
 #include "client/cli/health/metrics.h"
 
 #include <inttypes.h>
@@ -6,8 +6,6 @@
 
 #include "client/cli/health/metrics_list.h"
 #include "client/cli/health/metrics_text.h"
-#include "client/cli/status/status.h"
-#include "client/lib/endpoints.h"
 #include "common/os/procinfo.h"
 #include "common/units.h"
 #include "proto/activity.h"
@@ -429,26 +427,15 @@ void metrics_print(const struct collect_nodes *nodes, FILE *out)
 	}
 }
 
-/* A follower of the clock runs only timesyncd. */
-static int print_follower(const struct cli *cli, FILE *out)
+void metrics_print_clock(const struct collect_node *node, FILE *out)
 {
-	struct collect_nodes nodes;
 	const char *last = "";
-	int status = ask_find_clocks(cli, &nodes);
 
-	if (status != CLI_OK)
-		return status;
-	if (!collect_all(&nodes)) {
-		fprintf(stderr, "raftfs: timesyncd does not answer in %s\n",
-			nodes.node[0].run_dir);
-		return CLI_UNREACHABLE;
-	}
 	metrics_text_head(out, "clock_quality",
 			  "1 for the present quality of the clock.");
-	print_quality(out, &nodes.node[0]);
+	print_quality(out, node);
 	for (size_t r = 0; r < metrics_row_count; r++) {
-		const struct sheet sheet = {out, &metrics_rows[r],
-					    &nodes.node[0]};
+		const struct sheet sheet = {out, &metrics_rows[r], node};
 
 		if (strncmp(sheet.row->name, "clock_", 6) != 0)
 			continue;
@@ -458,25 +445,4 @@ static int print_follower(const struct cli *cli, FILE *out)
 		last = sheet.row->name;
 		show_node(&sheet);
 	}
-	collect_nodes_free(&nodes);
-	return CLI_OK;
-}
-
-int command_metrics(struct cli *cli, int argc, char **argv)
-{
-	struct collect_nodes nodes;
-	int status = cli_options(cli, &argc, &argv, "", NULL, NULL);
-
-	if (status != CLI_OK)
-		return status;
-	if (argc != 0)
-		return cli_usage("metrics", "metrics: takes no operand");
-	if (endpoints_are_remote(cli->where))
-		return print_follower(cli, stdout);
-	status = status_gather_cluster(cli, &nodes);
-	if (status != CLI_OK)
-		return status;
-	metrics_print(&nodes, stdout);
-	collect_nodes_free(&nodes);
-	return CLI_OK;
 }

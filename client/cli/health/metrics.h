@@ -10,4 +10,7 @@
  * that did not answer is 0 in raftfs_up and missing in the rest. */
 void metrics_print(const struct collect_nodes *nodes, FILE *out);
 
+/* Only the series of the clock, for a host that runs nothing but timesyncd. */
+void metrics_print_clock(const struct collect_node *node, FILE *out);
+
 #endif

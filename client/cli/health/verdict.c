@@ -4,11 +4,21 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "client/cli/output/hint.h"
 #include "client/cli/output/json_message.h"
 
 static bool is_coloured(void)
 {
 	return isatty(STDOUT_FILENO) && getenv("NO_COLOR") == NULL;
+}
+
+void verdict_print_unreachable(const struct judge_verdict *verdict)
+{
+	const struct judge_fault *fault = &verdict->faults[0];
+
+	fprintf(stderr, "raftfs: %s\n  next:   %s\n  code:   %s (%s)\n",
+		verdict->line, fault->next, faults_kind(fault->code)->name,
+		faults_severity_name(fault->code));
 }
 
 void verdict_print(const struct judge_verdict *verdict)
@@ -30,7 +40,7 @@ void verdict_print(const struct judge_verdict *verdict)
 			continue;
 		printf("  fault:  %s\n  effect: %s\n  next:   ", fault->fault,
 		       fault->effect);
-		cli_print_hint(fault->next);
+		hint_print(fault->next);
 		printf("\n  code:   %s (%s)\n", faults_kind(fault->code)->name,
 		       faults_severity_name(fault->code));
 	}

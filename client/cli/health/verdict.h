@@ -6,6 +6,7 @@
 
 #include "client/cli/health/collect.h"
 #include "client/cli/health/faults.h"
+#include "client/cli/output/exit_code.h"
 #include "client/cli/output/json.h"
 #include "client/cli/health/releases.h"
 
@@ -40,6 +41,9 @@ struct judge_verdict {
 
 /* Print the line and the faults that are not muted to stdout. */
 void verdict_print(const struct judge_verdict *verdict);
+
+/* No daemon has answered: print the line and the first fault to stderr. */
+void verdict_print_unreachable(const struct judge_verdict *verdict);
 
 /* Write the document of `raftfs status --json`, as one line. */
 void verdict_json(FILE *out, const struct judge_verdict *verdict,

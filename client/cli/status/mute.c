@@ -4,8 +4,8 @@
 
 #include "client/cli/health/mutes.h"
 #include "client/cli/output/show.h"
-#include "client/cli/status/status.h"
 #include "client/cli/health/verdict.h"
+#include "client/cli/target.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/mute.h"
@@ -182,7 +182,7 @@ static int run(struct cli *cli, mute_action *action, const struct wish *wish)
 	int status = cli_open(cli);
 
 	if (status == CLI_OK)
-		status = status_gather_cluster(cli, &nodes);
+		status = target_collect_cluster(cli, &nodes);
 	if (status != CLI_OK)
 		return status;
 	status = action(cli, &nodes, wish);

@@ -12,6 +12,7 @@
 #include "client/cli/cli.h"
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/status/probes_draw.h"
+#include "client/cli/target.h"
 #include "client/lib/control.h"
 #include "common/os/clock.h"
 #include "proto/sockets.h"
@@ -194,6 +195,6 @@ int command_probes(struct cli *cli, int argc, char **argv)
 		      stderr);
 		return CLI_FAILED;
 	}
-	status = ask_find(cli, &nodes);
+	status = target_find(cli, &nodes);
 	return status == CLI_OK ? for_each_node(cli, verb, &nodes) : status;
 }

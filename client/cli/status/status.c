@@ -11,45 +11,11 @@
 #include "client/cli/status/status.h"
 #include "client/cli/status/status_history.h"
 #include "client/cli/status/status_nodes.h"
+#include "client/cli/target.h"
 #include "client/lib/session.h"
 #include "common/units.h"
 
 /* --- common --- */
-
-static void print_unreachable(const struct judge_verdict *verdict)
-{
-	const struct judge_fault *fault = &verdict->faults[0];
-
-	fprintf(stderr, "raftfs: %s\n  next:   %s\n  code:   %s (%s)\n",
-		verdict->line, fault->next, faults_kind(fault->code)->name,
-		faults_severity_name(fault->code));
-}
-
-static int gather(struct cli *cli, struct collect_nodes *nodes,
-		  bool (*ask_them)(struct collect_nodes *))
-{
-	struct judge_verdict verdict;
-	int status = ask_find(cli, nodes);
-
-	if (status != CLI_OK)
-		return status;
-	if (ask_them(nodes))
-		return CLI_OK;
-	health_check(nodes, "", &verdict);
-	print_unreachable(&verdict);
-	collect_nodes_free(nodes);
-	return CLI_UNREACHABLE;
-}
-
-int status_gather(struct cli *cli, struct collect_nodes *nodes)
-{
-	return gather(cli, nodes, collect_all);
-}
-
-int status_gather_cluster(struct cli *cli, struct collect_nodes *nodes)
-{
-	return gather(cli, nodes, collect_cluster);
-}
 
 /* How the commands that are suggested name the cluster. */
 static void target_text(const struct cli *cli, char *text, size_t bytes)
@@ -83,7 +49,7 @@ static void json_without_nodes(const struct cli *cli, enum cli_exit state,
 
 static int find_nodes(const struct cli *cli, struct collect_nodes *nodes)
 {
-	int status = ask_find(cli, nodes);
+	int status = target_find(cli, nodes);
 
 	if (status != CLI_OK)
 		json_without_nodes(
@@ -128,7 +94,7 @@ static int show_verdict(struct cli *cli, bool with_tables)
 	health_check(&nodes, target, &verdict);
 	begin_screen(cli);
 	if (verdict.exit == CLI_UNREACHABLE)
-		print_unreachable(&verdict);
+		verdict_print_unreachable(&verdict);
 	if (cli->json && with_tables) {
 		tables_json(&verdict, &nodes);
 	} else if (cli->json) {
@@ -169,7 +135,7 @@ int status_if_no_quorum(struct cli *cli, int status)
 	struct collect_nodes nodes;
 
 	if (endpoints_are_remote(cli->where) ||
-	    ask_find(cli, &nodes) != CLI_OK || !collect_cluster(&nodes))
+	    target_find(cli, &nodes) != CLI_OK || !collect_cluster(&nodes))
 		return status;
 	health_check(&nodes, "", &verdict);
 	collect_nodes_free(&nodes);
@@ -237,7 +203,7 @@ static int status_raft(struct cli *cli)
 
 	if (cli->json)
 		return status_show(cli);
-	status = status_gather(cli, &nodes);
+	status = target_collect(cli, &nodes);
 	if (status != CLI_OK)
 		return status;
 	begin_screen(cli);

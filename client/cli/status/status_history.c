@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "client/cli/cli.h"
 #include "client/cli/health/fault_history.h"
 #include "client/cli/output/quote.h"
 #include "client/cli/output/show.h"

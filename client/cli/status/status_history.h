@@ -4,7 +4,7 @@
 
 #include "client/cli/health/collect.h"
 
-/* nodes: from ask_find(); no daemon needs to run. Returns CLI_FAILED if the
+/* nodes: from target_find(); no daemon needs to run. Returns CLI_FAILED if the
  * history of a node cannot be read, after the reason was printed. */
 int status_history_show(const struct collect_nodes *nodes, bool as_json);
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "client/cli/status/status.h"
 #include "client/cli/status/top_rates.h"
 #include "client/cli/status/top_screen.h"
+#include "client/cli/target.h"
 #include "common/os/clock.h"
 #include "common/os/work.h"
 #include "common/units.h"
@@ -183,12 +183,12 @@ static bool take_option(void *ctx, int letter, const char *value)
 /* Fails as the other commands do if no daemon answers. */
 static int find_nodes(struct top *top)
 {
-	int status = status_gather(top->cli, &top->whom);
+	int status = target_collect(top->cli, &top->whom);
 
 	if (status != CLI_OK)
 		return status;
 	collect_nodes_free(&top->whom);
-	status = ask_find(top->cli, &top->whom);
+	status = target_find(top->cli, &top->whom);
 	top->whom.detailed = true;
 	return status;
 }

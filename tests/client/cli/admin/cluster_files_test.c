@@ -13,6 +13,7 @@
 #include "client/cli/health/collect.h"
 #include "client/cli/cli.h"
 #include "client/cli/admin/cluster_files.h"
+#include "client/cli/target.h"
 #include "client/lib/endpoints.h"
 #include "client/lib/raftfs.h"
 
@@ -152,7 +153,7 @@ static void nodes_that_do_not_run_are_found_and_silent(void **state)
 	struct collect_nodes *nodes = calloc(1, sizeof(*nodes));
 
 	assert_int_equal(cluster_files_make(s->dir, 3, 7200), CLI_OK);
-	assert_int_equal(ask_find(&cli, nodes), CLI_OK);
+	assert_int_equal(target_find(&cli, nodes), CLI_OK);
 	assert_int_equal(nodes->count, 3);
 	assert_string_equal(collect_name(&nodes->node[1]), "n2");
 	/* Nobody runs. */

@@ -49,10 +49,10 @@ static void a_member_is_found_by_name_or_number(void **state)
 
 	(void)state;
 	draw(&s);
-	assert_ptr_equal(members_find(&s.status, "n7"), &s.member[2]);
-	assert_ptr_equal(members_find(&s.status, "7"), &s.member[2]);
-	assert_null(members_find(&s.status, "n3"));
-	assert_null(members_find(&s.status, "07"));
+	assert_ptr_equal(members_named(&s.status, "n7"), &s.member[2]);
+	assert_ptr_equal(members_named(&s.status, "7"), &s.member[2]);
+	assert_null(members_named(&s.status, "n3"));
+	assert_null(members_named(&s.status, "07"));
 }
 
 static void what_a_member_is_has_one_word(void **state)

@@ -1,0 +1,10 @@
+/* Finds the function of a command by its name. */
+#ifndef RAFTFS_CLIENT_CLI_COMMANDS_H
+#define RAFTFS_CLIENT_CLI_COMMANDS_H
+
+#include "client/cli/cli.h"
+
+/* NULL: there is no command of that name. */
+cli_command *commands_find(const char *name);
+
+#endif

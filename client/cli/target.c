@@ -1,0 +1,142 @@
+/* Finds the nodes that a command is aimed at, and collects their status. */
+#include "client/cli/target.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/cli/health/health.h"
+#include "client/lib/endpoints.h"
+
+/* The directory of each socket named. */
+static int from_sockets(const char *list, struct collect_nodes *nodes)
+{
+	for (const char *at = list; nodes->count < CONFIG_NODES_MAX;) {
+		size_t bytes = strcspn(at, ",");
+		size_t dir = bytes;
+		char run_dir[CONFIG_PATH_MAX];
+
+		while (dir > 0 && at[dir - 1] != '/')
+			dir--;
+		if (dir >= sizeof(run_dir))
+			return cli_fail(list, RFS_ERR_NAMETOOLONG);
+		snprintf(run_dir, sizeof(run_dir), "%.*s",
+			 dir == 0 ? 1 : (int)dir, dir == 0 ? "." : at);
+		if (dir > 1)
+			run_dir[dir - 1] = '\0';
+		collect_add_node(nodes, "", run_dir);
+		if (at[bytes] == '\0')
+			return CLI_OK;
+		at += bytes + 1;
+	}
+	return CLI_OK;
+}
+
+static int from_dir(const char *dir, struct collect_nodes *nodes)
+{
+	struct config *configs = calloc(CONFIG_NODES_MAX, sizeof(*configs));
+
+	if (configs == NULL)
+		return cli_fail(dir, RFS_ERR_NOMEM);
+	size_t count =
+		endpoints_cluster_configs(dir, &config_errors_print, configs);
+
+	for (size_t i = 0; i < count; i++)
+		collect_add_config(nodes, &configs[i]);
+	free(configs);
+	if (count == 0)
+		collect_add_node(nodes, "", dir); /* a run directory, then */
+	return CLI_OK;
+}
+
+static int from_config(const char *path, struct collect_nodes *nodes)
+{
+	struct config *config = calloc(1, sizeof(*config));
+
+	if (config == NULL)
+		return cli_fail(path, RFS_ERR_NOMEM);
+	enum rfs_err err =
+		endpoints_node_config(path, &config_errors_print, config);
+
+	if (err == RFS_ERR_OK)
+		collect_add_config(nodes, config);
+	free(config);
+	return err == RFS_ERR_OK ? CLI_OK : CLI_FAILED;
+}
+
+int target_find(const struct cli *cli, struct collect_nodes *nodes)
+{
+	const char *where = cli->where;
+	struct stat st;
+
+	nodes->count = 0;
+	nodes->cluster_size = 0;
+	nodes->detailed = false;
+	if (where == NULL)
+		where = getenv("RAFTFS_SOCKET");
+	if (where == NULL)
+		where = RAFTFS_CONF;
+	if (strchr(where, ',') != NULL)
+		return from_sockets(where, nodes);
+	if (stat(where, &st) != 0) {
+		size_t bytes = strlen(where);
+
+		if (bytes > 5 && strcmp(where + bytes - 5, ".sock") == 0)
+			return from_sockets(where, nodes);
+		fprintf(stderr, "raftfs: %s: %s\n", where,
+			errno == EACCES
+				? "permission denied"
+				: "no socket, configuration or cluster there");
+		return CLI_UNREACHABLE;
+	}
+	if (S_ISDIR(st.st_mode))
+		return from_dir(where, nodes);
+	if (S_ISSOCK(st.st_mode))
+		return from_sockets(where, nodes);
+	return from_config(where, nodes);
+}
+
+int target_find_clocks(const struct cli *cli, struct collect_nodes *nodes)
+{
+	const char *where = cli->where ? cli->where : getenv("RAFTFS_SOCKET");
+	struct config *config = malloc(sizeof(*config));
+	bool follows = config != NULL &&
+		       config_load_any(where ? where : RAFTFS_CONF, NULL,
+				       config) == RFS_ERR_OK &&
+		       config->is_client;
+
+	if (follows) {
+		*nodes = (struct collect_nodes){.count = 0};
+		collect_add_config(nodes, config);
+	}
+	free(config);
+	return follows ? CLI_OK : target_find(cli, nodes);
+}
+
+static int gather(struct cli *cli, struct collect_nodes *nodes,
+		  bool (*ask_them)(struct collect_nodes *))
+{
+	struct judge_verdict verdict;
+	int status = target_find(cli, nodes);
+
+	if (status != CLI_OK)
+		return status;
+	if (ask_them(nodes))
+		return CLI_OK;
+	health_check(nodes, "", &verdict);
+	verdict_print_unreachable(&verdict);
+	collect_nodes_free(nodes);
+	return CLI_UNREACHABLE;
+}
+
+int target_collect(struct cli *cli, struct collect_nodes *nodes)
+{
+	return gather(cli, nodes, collect_all);
+}
+
+int target_collect_cluster(struct cli *cli, struct collect_nodes *nodes)
+{
+	return gather(cli, nodes, collect_cluster);
+}

@@ -1,0 +1,24 @@
+/* The nodes that -s, -d or -c name, for commands that use control sockets. */
+#ifndef RAFTFS_CLIENT_CLI_TARGET_H
+#define RAFTFS_CLIENT_CLI_TARGET_H
+
+#include "client/cli/cli.h"
+#include "client/cli/health/collect.h"
+
+/* From -s, -d, -c or the default. CLI_OK, or the exit code after the reason was
+ * printed. */
+RFS_MUST_USE int target_find(const struct cli *cli,
+			     struct collect_nodes *nodes);
+
+/* The same; the configuration may also be that of a follower of the clock. */
+RFS_MUST_USE int target_find_clocks(const struct cli *cli,
+				    struct collect_nodes *nodes);
+
+/* Find all daemons and ask them. CLI_OK, or the exit code after the reason was
+ * printed. Free the result with collect_nodes_free(). */
+RFS_MUST_USE int target_collect(struct cli *cli, struct collect_nodes *nodes);
+/* The same by collect_cluster(). */
+RFS_MUST_USE int target_collect_cluster(struct cli *cli,
+					struct collect_nodes *nodes);
+
+#endif
