@@ -11,9 +11,9 @@
 #include "raftd/greeting.h"
 #include "raftd/membersfile.h"
 
-void changes_init(struct changes *changes, const struct config *config,
-		  const struct raft *raft, struct storage *storage,
-		  struct work_pool *worker)
+void changes_setup(struct changes *changes, const struct config *config,
+		   const struct raft *raft, struct storage *storage,
+		   struct work_pool *worker)
 {
 	memset(changes, 0, sizeof(*changes));
 	changes->config = config;

@@ -44,9 +44,9 @@ struct changes {
 
 /* All pointers are borrowed for the life of *changes; changes->peers is set
  * later. */
-void changes_init(struct changes *changes, const struct config *config,
-		  const struct raft *raft, struct storage *storage,
-		  struct work_pool *worker);
+void changes_setup(struct changes *changes, const struct config *config,
+		   const struct raft *raft, struct storage *storage,
+		   struct work_pool *worker);
 
 /* Call it after each step. snapshot_index: a durable snapshot covers the log up
  * to here. */

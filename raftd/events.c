@@ -183,10 +183,11 @@ static void refuse_proposals(struct loop *loop,
 			     uint32_t count, enum rfs_err err)
 {
 	for (uint32_t i = 0; i < count; i++)
-		storage_proposed(loop->storage, &(struct raft_proposal_done){
-							.id = proposals[i].id,
-							.err = err,
-						});
+		storage_answer_proposal(loop->storage,
+					&(struct raft_proposal_done){
+						.id = proposals[i].id,
+						.err = err,
+					});
 }
 
 static void on_propose(void *ctx, const struct raft_proposal *proposals,

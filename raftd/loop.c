@@ -224,8 +224,8 @@ static enum rfs_err make_parts(struct loop *loop, const struct node_key *key)
 		return RFS_ERR_NOMEM;
 	compaction_installed(&loop->compaction, noted.at.index);
 	raft_view(loop->raft, &loop->view);
-	changes_init(&loop->changes, config, loop->raft, loop->storage,
-		     loop->worker);
+	changes_setup(&loop->changes, config, loop->raft, loop->storage,
+		      loop->worker);
 	loop->peers = peers_new(loop->ev, config, &loop->changes.roster, key,
 				loop->incarnation, &events_of_peers, loop);
 	if (loop->peers == NULL)
@@ -273,7 +273,7 @@ enum rfs_err loop_new(const struct config *config, const struct node_key *key,
 	return RFS_ERR_OK;
 }
 
-void loop_run(struct loop *loop, struct supervised *supervised)
+void loop_serve(struct loop *loop, struct supervised *supervised)
 {
 	supervised_attend(supervised, &events_of_supervisor, loop);
 	supervised_watch(supervised, loop->ev);

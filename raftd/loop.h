@@ -18,7 +18,7 @@ RFS_MUST_USE enum rfs_err loop_new(const struct config *config,
 
 /* Run until SIGTERM, SIGINT or the end of the supervisor, which is told READY at
  * once. */
-void loop_run(struct loop *loop, struct supervised *supervised);
+void loop_serve(struct loop *loop, struct supervised *supervised);
 
 /* Queued log records are made durable first. loop may be NULL. */
 void loop_free(struct loop *loop);

@@ -58,7 +58,7 @@ static int serve(const struct config *config, const struct node_key *key,
 						      "for the reason above");
 		return EXIT_FAILURE;
 	}
-	loop_run(loop, supervised);
+	loop_serve(loop, supervised);
 	loop_free(loop);
 	log_notice("stopped");
 	return EXIT_SUCCESS;

@@ -154,7 +154,8 @@ static void answer(struct loop *loop, const struct raft_effects *effects)
 		if (loop->configuring)
 			loop->configured = effects->proposals[i];
 		else
-			storage_proposed(loop->storage, &effects->proposals[i]);
+			storage_answer_proposal(loop->storage,
+						&effects->proposals[i]);
 	}
 	for (uint32_t i = 0; i < effects->read_count; i++)
 		storage_read_done(loop->storage, &effects->reads[i]);

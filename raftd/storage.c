@@ -149,7 +149,7 @@ static void on_propose(void *ctx, void *message)
 		};
 
 		frame_free(propose);
-		storage_proposed(storage, &refused);
+		storage_answer_proposal(storage, &refused);
 		return;
 	}
 	storage->proposed[storage->proposal_count] = propose;
@@ -162,8 +162,8 @@ static void on_propose(void *ctx, void *message)
 		hand_over_proposals(storage);
 }
 
-void storage_proposed(struct storage *storage,
-		      const struct raft_proposal_done *done)
+void storage_answer_proposal(struct storage *storage,
+			     const struct raft_proposal_done *done)
 {
 	DistributedFs__LocalProposeDone reply =
 		DISTRIBUTED_FS__LOCAL_PROPOSE_DONE__INIT;

@@ -28,7 +28,7 @@ struct storage;
 struct storage_events {
 	/* storaged is there; nothing is streamed before this returned. */
 	void (*attached)(void *ctx, uint64_t applied_index);
-	/* Answer each with storage_proposed(). */
+	/* Answer each with storage_answer_proposal(). */
 	void (*propose)(void *ctx, const struct raft_proposal *proposals,
 			uint32_t count);
 	/* Answer with storage_read_done(). */
@@ -70,8 +70,8 @@ void storage_ask(struct storage *storage, int64_t now_raw_ns);
 /* Since when it owes the answer; 0: it owes none. */
 int64_t storage_asked_raw_ns(const struct storage *storage);
 
-void storage_proposed(struct storage *storage,
-		      const struct raft_proposal_done *done);
+void storage_answer_proposal(struct storage *storage,
+			     const struct raft_proposal_done *done);
 void storage_read_done(struct storage *storage,
 		       const struct raft_read_done *done);
 

@@ -363,7 +363,7 @@ static enum rfs_err open_all(struct supervisor *supervisor)
 	snprintf(supervisor->notify_path, sizeof(supervisor->notify_path),
 		 "%s/%s", config->run_dir, NOTIFY_FILE);
 	supervisor->notify_fd =
-		notify_open(supervisor->notify_path, config->supervisor.user);
+		notify_listen(supervisor->notify_path, config->supervisor.user);
 	if (supervisor->notify_fd < 0)
 		return RFS_ERR_IO;
 	supervisor->loop = ev_loop_new(EVFLAG_NOENV);

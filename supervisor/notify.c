@@ -14,7 +14,7 @@
 
 #define DATAGRAM_MAX 2048
 
-int notify_open(const char *path, const char *user)
+int notify_listen(const char *path, const char *user)
 {
 	struct sockaddr_un where = { .sun_family = AF_UNIX };
 	const struct passwd *entry = user[0] != '\0' ? getpwnam(user) : NULL;

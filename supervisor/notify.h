@@ -29,7 +29,7 @@ struct notify {
 };
 
 /* A non-blocking socket bound to path, for user (may be ""). -1: logged. */
-int notify_open(const char *path, const char *user);
+int notify_listen(const char *path, const char *user);
 
 /* BUSY: none waiting. INVALID: one was dropped (no credentials, too long). */
 RFS_MUST_USE enum rfs_err notify_receive(int fd, struct notify *notify);

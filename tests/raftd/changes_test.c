@@ -132,7 +132,7 @@ static int setup(void **state)
 	make_raft(f);
 	f->worker = work_pool_new(f->ev, 1);
 	f->storage = storage_new(f->ev, &storage_events, f);
-	changes_init(&f->changes, &f->config, f->raft, f->storage, f->worker);
+	changes_setup(&f->changes, &f->config, f->raft, f->storage, f->worker);
 	f->peers = peers_new(f->ev, &f->config, &f->changes.roster, &f->key, 7,
 			     &peers_events, f);
 	assert_non_null(f->peers);

@@ -573,7 +573,7 @@ static struct node *node_make(struct cluster *cluster, uint32_t id)
 	return node;
 }
 
-struct cluster *cluster_new(const struct cluster_options *options)
+struct cluster *cluster_create(const struct cluster_options *options)
 {
 	struct cluster *cluster = calloc(1, sizeof(*cluster));
 
@@ -612,7 +612,7 @@ struct cluster *cluster_new(const struct cluster_options *options)
 	return cluster;
 }
 
-void cluster_free(struct cluster *cluster)
+void cluster_destroy(struct cluster *cluster)
 {
 	while (cluster->queue) {
 		struct coming *one = cluster->queue;

@@ -39,8 +39,8 @@ struct cluster_options {
 
 /* Aborts when memory is out, as all of these do. Node 1 is the first whose
  * election timeout passes, then 2, and so on. */
-struct cluster *cluster_new(const struct cluster_options *options);
-void cluster_free(struct cluster *cluster);
+struct cluster *cluster_create(const struct cluster_options *options);
+void cluster_destroy(struct cluster *cluster);
 
 int64_t cluster_now_ns(const struct cluster *cluster);
 void cluster_run(struct cluster *cluster, int64_t ns);

@@ -40,7 +40,7 @@ static void move_to(struct cluster *cluster, int64_t to_ns)
 
 static struct cluster *new_cluster(int64_t heartbeat_idle_ns)
 {
-	struct cluster *cluster = cluster_new(&(struct cluster_options){
+	struct cluster *cluster = cluster_create(&(struct cluster_options){
 		.node_count = 3,
 		.election_timeout_ns = 50 * MS,
 		.election_timeout_max_ns = 3 * NS_PER_SEC,
@@ -72,7 +72,7 @@ static int setup_idle(void **state)
 
 static int teardown(void **state)
 {
-	cluster_free(*state);
+	cluster_destroy(*state);
 	return 0;
 }
 
@@ -201,7 +201,7 @@ static void fail_over_takes_two_timeouts_at_most(void **state)
 /* Answers are 1.2 s apart, longer than a reader is usually missed after. */
 static void rare_answers_make_no_reader_absent(void **state)
 {
-	struct cluster *cluster = cluster_new(&(struct cluster_options){
+	struct cluster *cluster = cluster_create(&(struct cluster_options){
 		.node_count = 3,
 		.election_timeout_ns = 2 * NS_PER_SEC,
 		.lease_ns = 50 * MS,

@@ -14,7 +14,7 @@
 /* Node 1 leads, and a rest has just begun. */
 static int setup(void **state)
 {
-	struct cluster *cluster = cluster_new(&(struct cluster_options){
+	struct cluster *cluster = cluster_create(&(struct cluster_options){
 		.node_count = 3,
 		.election_timeout_ns = TIMEOUT_NS,
 		.heartbeat_idle_ns = REST_NS,
@@ -35,7 +35,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	cluster_free(*state);
+	cluster_destroy(*state);
 	return 0;
 }
 

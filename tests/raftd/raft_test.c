@@ -17,7 +17,7 @@
 
 static struct cluster *three_nodes(int64_t lease_ns)
 {
-	return cluster_new(&(struct cluster_options){
+	return cluster_create(&(struct cluster_options){
 		.node_count = 3,
 		.lease_ns = lease_ns,
 		.log_entries_max = 1024,
@@ -40,7 +40,7 @@ static void a_lease_read_sends_nothing(void **state)
 	assert_int_equal(cluster_messages(cluster), before);
 	assert_true(cluster_last_read(cluster, 1).by_lease);
 	assert_int_equal(cluster_last_read(cluster, 1).err, RFS_ERR_OK);
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 static void an_idle_cluster_appends_nothing(void **state)
@@ -55,7 +55,7 @@ static void an_idle_cluster_appends_nothing(void **state)
 	cluster_run(cluster, 5000 * MS);
 	assert_int_equal(cluster_view(cluster, 1).last_index, last);
 	assert_int_equal(cluster_view(cluster, 1).term, 1);
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 static void many_reads_share_a_round(void **state)
@@ -74,7 +74,7 @@ static void many_reads_share_a_round(void **state)
 			 100);
 	/* Two rounds, two followers, there and back; maybe one heartbeat. */
 	assert_true(cluster_messages(cluster) - before <= 12);
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 static void a_cut_off_leader_answers_no_read_by_quorum(void **state)
@@ -88,7 +88,7 @@ static void a_cut_off_leader_answers_no_read_by_quorum(void **state)
 	cluster_run(cluster, 1000 * MS);
 	assert_int_equal(cluster_last_read(cluster, 1).err,
 			 RFS_ERR_NOT_LEADER);
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 static void a_proposal_says_where_it_went(void **state)
@@ -116,7 +116,7 @@ static void a_proposal_says_where_it_went(void **state)
 	cluster_propose(cluster, 2, "not here");
 	assert_int_equal(cluster_last_proposal(cluster, 2).err,
 			 RFS_ERR_NOT_LEADER);
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 static void the_first_entry_of_a_term_hands_time_over(void **state)
@@ -149,7 +149,7 @@ static void the_first_entry_of_a_term_hands_time_over(void **state)
 	assert_int_equal(handover.new_ts_ns, second->stamp.ts_ns);
 	assert_int_equal(handover.old.high_ns, handover.new_ts_ns);
 	assert_true(second->stamp.ts_ns > first->stamp.ts_ns);
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 static struct raft *restarted(const struct raft_restart *restart)
@@ -473,12 +473,12 @@ static void a_dead_follower_costs_no_entries(void **state)
 	cluster_run(cluster, 200 * MS);
 	assert_int_equal(cluster_view(cluster, 1).commit_index,
 			 cluster_committed(cluster));
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 static void what_is_under_way_stays_within_the_window(void **state)
 {
-	struct cluster *cluster = cluster_new(&(struct cluster_options){
+	struct cluster *cluster = cluster_create(&(struct cluster_options){
 		.node_count = 3,
 		.log_entries_max = 1024,
 		.inflight_entries_max = 10,
@@ -499,7 +499,7 @@ static void what_is_under_way_stays_within_the_window(void **state)
 	}
 	cluster_run(cluster, 100 * MS);
 	assert_int_equal(cluster_view(cluster, 3).commit_index, 101);
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 static void a_large_command_travels_alone(void **state)
@@ -522,7 +522,7 @@ static void a_large_command_travels_alone(void **state)
 	assert_int_equal(raft_log_at(cluster_raft(cluster, 2), 5)->bytes,
 			 1000000);
 	free(text);
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 static void lost_messages_only_delay(void **state)
@@ -547,7 +547,7 @@ static void lost_messages_only_delay(void **state)
 		assert_int_equal(cluster_view(cluster, 3).commit_index,
 				 cluster_committed(cluster));
 		assert_true(cluster_committed(cluster) > 25);
-		cluster_free(cluster);
+		cluster_destroy(cluster);
 	}
 }
 
@@ -646,7 +646,7 @@ static void one_life_with_mishaps(uint64_t seed)
 	prng_seed(&prng, seed);
 
 	uint32_t node_count = prng_below(&prng, 2) ? 3 : 5;
-	struct cluster *cluster = cluster_new(&(struct cluster_options){
+	struct cluster *cluster = cluster_create(&(struct cluster_options){
 		.node_count = node_count,
 		.lease_ns = (int64_t)(1 + prng_below(&prng, 4)) * 100 * MS,
 		.log_entries_max = 16 + prng_below(&prng, 100),
@@ -676,7 +676,7 @@ static void one_life_with_mishaps(uint64_t seed)
 	for (uint32_t i = 1; i <= node_count; i++)
 		assert_int_equal(cluster_view(cluster, i).commit_index,
 				 cluster_committed(cluster));
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 static void mishaps_never_break_a_promise(void **state)
@@ -805,11 +805,10 @@ static void a_node_not_heard_yet_may_still_read(void **state)
  * could (thesis 4.2.2). It leads until that is committed, then hands over. */
 static void who_is_removed_stands_while_only_it_knows(void **state)
 {
-	struct cluster *cluster =
-		cluster_new(&(struct cluster_options){ .node_count = 2,
-						       .log_entries_max = 64,
-						       .inflight_entries_max =
-							       8 });
+	struct cluster *cluster = cluster_create(
+		&(struct cluster_options){.node_count = 2,
+					  .log_entries_max = 64,
+					  .inflight_entries_max = 8});
 	(void)state;
 
 	cluster_run(cluster, 300 * MS);
@@ -829,18 +828,17 @@ static void who_is_removed_stands_while_only_it_knows(void **state)
 	assert_int_equal(cluster_leader(cluster), 2);
 	assert_int_equal(cluster_view(cluster, 1).standing, RAFT_REMOVED);
 	assert_int_equal(raft_membership(cluster_raft(cluster, 2))->count, 1);
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 /* It holds the entry that removes it, and does not know that it is committed: it
  * has to ask. Those who know refuse, though its log is as good as theirs. */
 static void who_is_out_for_good_gets_no_pre_vote(void **state)
 {
-	struct cluster *cluster =
-		cluster_new(&(struct cluster_options){ .node_count = 4,
-						       .log_entries_max = 64,
-						       .inflight_entries_max =
-							       8 });
+	struct cluster *cluster = cluster_create(
+		&(struct cluster_options){.node_count = 4,
+					  .log_entries_max = 64,
+					  .inflight_entries_max = 8});
 	char *lines;
 	(void)state;
 
@@ -868,7 +866,7 @@ static void who_is_out_for_good_gets_no_pre_vote(void **state)
 	free(lines);
 	assert_true(cluster_leader(cluster) == 2 ||
 		    cluster_leader(cluster) == 3);
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 /* A cluster of one, asked; what was appended is durable, so committed. */
@@ -1083,7 +1081,7 @@ static void a_vote_tells_whom_its_voter_supported_before(void **state)
 /* Answers are asked for with every third heartbeat: rarer than an election. */
 static void a_learner_of_an_idle_cluster_is_promoted(void **state)
 {
-	struct cluster *cluster = cluster_new(&(struct cluster_options){
+	struct cluster *cluster = cluster_create(&(struct cluster_options){
 		.node_count = 3,
 		.election_timeout_ns = 50 * NS_PER_MS,
 		.lease_ns = 50 * NS_PER_MS,
@@ -1103,7 +1101,7 @@ static void a_learner_of_an_idle_cluster_is_promoted(void **state)
 	cluster_filling(cluster, 4, false);
 	cluster_run(cluster, NS_PER_SEC);
 	assert_int_equal(cluster_view(cluster, 4).standing, RAFT_VOTER);
-	cluster_free(cluster);
+	cluster_destroy(cluster);
 }
 
 int main(void)

@@ -57,8 +57,9 @@ static void on_propose(void *ctx, const struct raft_proposal *proposals,
 	for (uint32_t i = 0; i < count; i++) {
 		assert_int_equal(proposals[i].bytes, 3);
 		assert_memory_equal(proposals[i].data, "abc", 3);
-		storage_proposed(f->storage, &(struct raft_proposal_done){
-						     .id = proposals[i].id,
+		storage_answer_proposal(
+			f->storage,
+			&(struct raft_proposal_done){.id = proposals[i].id,
 						     .index = i + 1,
 						     .term = 1});
 	}

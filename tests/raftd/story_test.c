@@ -69,7 +69,7 @@ static uint32_t number(const char *line, const char *name, uint32_t missing)
 
 static struct cluster *command_cluster(const char *line)
 {
-	return cluster_new(&(struct cluster_options){
+	return cluster_create(&(struct cluster_options){
 		.node_count = number(line, "nodes", 3),
 		.lease_ns = number(line, "lease_ms", 0) * NS_PER_MS,
 		.log_entries_max = number(line, "log", 64),
@@ -273,7 +273,7 @@ static char *play(char *text)
 	}
 	fclose(out);
 	if (cluster)
-		cluster_free(cluster);
+		cluster_destroy(cluster);
 	return told;
 }
 

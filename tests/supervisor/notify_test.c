@@ -28,7 +28,7 @@ static int set_up(void **state)
 		return -1;
 	snprintf(path, sizeof(path), "%s/s", dir);
 	strcpy(un.sun_path, path);
-	server_fd = notify_open(path, "");
+	server_fd = notify_listen(path, "");
 	client_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	return server_fd >= 0 && client_fd >= 0 ? 0 : -1;
 }
