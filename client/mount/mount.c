@@ -1,4 +1,4 @@
-/* What all operations share, and the table of them. */
+/* Start and end of a FUSE session, and helpers of all operations. */
 #include "client/mount/mount.h"
 
 #include <errno.h>
@@ -87,7 +87,7 @@ double mount_attr_timeout_s(struct mount *mount, bool renew_only,
 		       : mount->attr_timeout_s;
 }
 
-static void mount_init(void *userdata, struct fuse_conn_info *conn)
+void mount_init(void *userdata, struct fuse_conn_info *conn)
 {
 	struct mount *mount = userdata;
 
@@ -122,7 +122,7 @@ static void mount_init(void *userdata, struct fuse_conn_info *conn)
 }
 
 /* commit_last() has run before. */
-static void mount_destroy(void *userdata)
+void mount_destroy(void *userdata)
 {
 	struct mount *mount = userdata;
 
@@ -133,45 +133,3 @@ static void mount_destroy(void *userdata)
 	locks_stop(&mount->locks);
 	deleg_stop(&mount->hold);
 }
-
-const struct fuse_lowlevel_ops mount_ops = {
-	.init = mount_init,
-	.destroy = mount_destroy,
-	.lookup = names_lookup,
-	.access = remotemount_access,
-	.getattr = attr_getattr,
-	.setattr = attr_setattr,
-	.readlink = names_readlink,
-	.mknod = names_mknod,
-	.mkdir = names_mkdir,
-	.unlink = names_unlink,
-	.rmdir = names_rmdir,
-	.symlink = names_symlink,
-	.rename = names_rename,
-	.link = names_link,
-	.open = data_open,
-	.read = data_read,
-	.write = data_write,
-	.flush = data_flush,
-	.release = data_release,
-	.fsync = data_fsync,
-	.opendir = dir_open,
-	.readdir = dir_read,
-	.readdirplus = dir_readplus,
-	.releasedir = dir_release,
-	.fsyncdir = dir_fsync,
-	.statfs = attr_statfs,
-	.setxattr = xattr_set,
-	.getxattr = xattr_get,
-	.listxattr = xattr_list,
-	.removexattr = xattr_remove,
-	.create = data_create,
-	.fallocate = data_fallocate,
-	.lseek = ranges_seek,
-	.copy_file_range = ranges_copy,
-	.forget = attr_forget,
-	.forget_multi = attr_forget_multi,
-	.getlk = lockops_getlk,
-	.setlk = lockops_setlk,
-	.flock = lockops_flock,
-};

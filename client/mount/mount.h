@@ -58,6 +58,10 @@ struct mount {
 /* Every operation; the mount is fuse_req_userdata(). */
 extern const struct fuse_lowlevel_ops mount_ops;
 
+/* FUSE's init and destroy; userdata is the mount. */
+void mount_init(void *userdata, struct fuse_conn_info *conn);
+void mount_destroy(void *userdata);
+
 static inline struct mount *mount_of(fuse_req_t req)
 {
 	const struct fuse_ctx *ctx = fuse_req_ctx(req);
