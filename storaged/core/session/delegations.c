@@ -4,7 +4,7 @@
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/tree/namespace.h"
-#include "storaged/core/session/sessions.h"
+#include "storaged/core/session/sessions_store.h"
 
 #define ENDED	   0u  /* in place of the session */
 #define REAP_BUSY  16u /* rows that one entry removes */

@@ -3,7 +3,7 @@
 #include "storaged/core/session/orphan_acks.h"
 
 #include "storaged/core/record/keys.h"
-#include "storaged/core/session/sessions.h"
+#include "storaged/core/session/sessions_store.h"
 
 static void save(struct kv *kv, uint64_t session, uint64_t index)
 {

@@ -1,4 +1,4 @@
-/* Session records and recorded answers. */
+/* The commands that open and end sessions, and recorded answers. */
 #include "storaged/core/session/sessions.h"
 
 #include <string.h>
@@ -12,64 +12,10 @@
 #include "storaged/core/session/orphans.h"
 #include "storaged/core/record/deferred.h"
 
-#define SESSION_HEAD_BYTES (4 + 4 * 8)
 #define ANSWER_MAX_BYTES   (4 + 8 + 8 + 1 + 8 + 8 + INODE_IMAGE_BYTES)
 
 #define ANSWER_EXISTED	1u
 #define ANSWER_HAS_ATTR 2u
-
-/* ---- session records ------------------------------------------------- */
-
-enum rfs_err sessions_decode(struct kv *kv, uint64_t number, struct bytes value,
-			     struct session *session)
-{
-	struct reader r;
-
-	if (value.bytes < SESSION_HEAD_BYTES ||
-	    value.bytes > SESSION_HEAD_BYTES + COMMAND_LABEL_MAX)
-		return kv_corrupt(kv);
-	reader_init(&r, value.data, value.bytes);
-	session->session = number;
-	session->node = reader_u32le(&r);
-	session->lease_ns = (int64_t)reader_u64le(&r);
-	session->opened_ts_ns = (int64_t)reader_u64le(&r);
-	session->renewed_ts_ns = (int64_t)reader_u64le(&r);
-	session->floor = reader_u64le(&r);
-	session->label_bytes = (uint32_t)reader_left(&r);
-	if (session->label_bytes)
-		memcpy(session->label, r.at, session->label_bytes);
-	return RFS_ERR_OK;
-}
-
-enum rfs_err sessions_load(struct kv *kv, uint64_t number,
-			   struct session *session)
-{
-	struct key key;
-	struct bytes value;
-	enum rfs_err err;
-
-	err = kv_get(kv, key_number(&key, KEY_SESSION, number), &value);
-	if (err)
-		return err == RFS_ERR_NOENT ? RFS_ERR_NO_SESSION : err;
-	return sessions_decode(kv, number, value, session);
-}
-
-static void session_save(struct kv *kv, const struct session *session)
-{
-	uint8_t image[SESSION_HEAD_BYTES + COMMAND_LABEL_MAX];
-	struct key key;
-	struct writer w;
-
-	writer_init(&w, image, sizeof(image));
-	writer_u32le(&w, session->node);
-	writer_u64le(&w, (uint64_t)session->lease_ns);
-	writer_u64le(&w, (uint64_t)session->opened_ts_ns);
-	writer_u64le(&w, (uint64_t)session->renewed_ts_ns);
-	writer_u64le(&w, session->floor);
-	writer_put(&w, session->label, session->label_bytes);
-	kv_put(kv, key_number(&key, KEY_SESSION, session->session),
-	       (struct bytes){image, writer_bytes(&w)});
-}
 
 /* ---- answers --------------------------------------------------------- */
 
@@ -188,7 +134,7 @@ void sessions_record(struct apply *a, struct session *session)
 		dirty = true;
 	}
 	if (dirty)
-		session_save(a->kv, session);
+		sessions_save(a->kv, session);
 }
 
 /* ---- session commands ------------------------------------------------ */
@@ -207,7 +153,7 @@ enum rfs_err sessions_open(struct apply *a)
 
 	if (session.label_bytes)
 		memcpy(session.label, command->name.data, session.label_bytes);
-	session_save(a->kv, &session);
+	sessions_save(a->kv, &session);
 	if (command->op == COMMAND_OPEN_KEEPER)
 		orphan_acks_add(a, session.session);
 	a->meta.session_count++;
@@ -218,18 +164,6 @@ enum rfs_err sessions_open(struct apply *a)
 enum rfs_err sessions_renew(struct apply *a)
 {
 	return sessions_extend(a, a->command->session);
-}
-
-enum rfs_err sessions_extend(struct apply *a, uint64_t number)
-{
-	struct session session;
-	enum rfs_err err = sessions_load(a->kv, number, &session);
-
-	if (err)
-		return err;
-	session.renewed_ts_ns = a->ts_ns;
-	session_save(a->kv, &session);
-	return RFS_ERR_OK;
 }
 
 static void session_end(struct apply *a, uint64_t session)

@@ -10,19 +10,9 @@
 
 #include "storaged/core/apply.h"
 #include "storaged/core/query.h"
+#include "storaged/core/session/sessions_store.h"
 
 #define SESSIONS_PRUNE 32u
-
-struct session {
-	uint64_t session;
-	uint32_t node;
-	int64_t lease_ns;
-	int64_t opened_ts_ns;
-	int64_t renewed_ts_ns;
-	uint64_t floor;
-	uint8_t label[COMMAND_LABEL_MAX];
-	uint32_t label_bytes;
-};
 
 /* Before a command with a seq: may it run?  OK: it may. Else *answered says
  * whether the first answer was put into the result; if not, the error is the
@@ -40,9 +30,6 @@ enum rfs_err sessions_renew(struct apply *a);
 enum rfs_err sessions_close(struct apply *a);
 enum rfs_err sessions_expire(struct apply *a);
 
-/* The lease of this session begins anew. NO_SESSION. */
-enum rfs_err sessions_extend(struct apply *a, uint64_t number);
-
 /* COMMAND_END_SESSION, COMMAND_END_OVERDUE. A session is over at once. What it
  * held open and its answers go with this entry or with later ones, a part at a
  * time: a file that stays, or an answer, counts 1, others more (orphans.h). */
@@ -52,12 +39,5 @@ enum rfs_err sessions_extend(struct apply *a, uint64_t number);
 enum rfs_err sessions_end(struct apply *a);
 enum rfs_err sessions_end_overdue(struct apply *a);
 void sessions_reap(struct apply *a, uint64_t session, uint32_t budget);
-
-/* Errors: NO_SESSION, CORRUPT, the engine's. */
-RFS_MUST_USE enum rfs_err sessions_load(struct kv *kv, uint64_t number,
-					struct session *session);
-RFS_MUST_USE enum rfs_err sessions_decode(struct kv *kv, uint64_t number,
-					  struct bytes value,
-					  struct session *session);
 
 #endif

@@ -1,0 +1,30 @@
+/* The record of a session, for the modules that sessions.c itself calls. */
+#ifndef RAFTFS_STORAGED_CORE_SESSION_SESSIONS_STORE_H
+#define RAFTFS_STORAGED_CORE_SESSION_SESSIONS_STORE_H
+
+#include "storaged/core/apply.h"
+
+struct session {
+	uint64_t session;
+	uint32_t node;
+	int64_t lease_ns;
+	int64_t opened_ts_ns;
+	int64_t renewed_ts_ns;
+	uint64_t floor;
+	uint8_t label[COMMAND_LABEL_MAX];
+	uint32_t label_bytes;
+};
+
+/* Errors: NO_SESSION, CORRUPT, the engine's. */
+RFS_MUST_USE enum rfs_err sessions_load(struct kv *kv, uint64_t number,
+					struct session *session);
+RFS_MUST_USE enum rfs_err sessions_decode(struct kv *kv, uint64_t number,
+					  struct bytes value,
+					  struct session *session);
+
+void sessions_save(struct kv *kv, const struct session *session);
+
+/* The lease of this session begins anew. NO_SESSION. */
+enum rfs_err sessions_extend(struct apply *a, uint64_t number);
+
+#endif
