@@ -25,7 +25,7 @@ static enum rfs_err change_run(struct raftfs *fs, struct call *call,
 	if (err == RFS_ERR_OK && attr != NULL && call->reply->attr == NULL)
 		err = RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK && attr != NULL)
-		convert_attr(call->reply->attr, attr);
+		convert_stat(call->reply->attr, attr);
 	call_fini(call);
 	return err;
 }

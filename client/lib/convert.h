@@ -6,7 +6,7 @@
 #include "client/lib/wire.h"
 
 /* from NULL gives zeros. */
-void convert_attr(const DistributedFs__FileAttr *from,
+void convert_stat(const DistributedFs__FileAttr *from,
 		  struct raftfs_attr *attr);
 
 /* Names longer than RAFTFS_NAME_MAX, empty or with '/': NAMETOOLONG, INVALID.

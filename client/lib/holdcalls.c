@@ -34,7 +34,7 @@ static enum rfs_err take_some(struct raftfs *fs, uint64_t dir, uint64_t *hold,
 		if (*hold == 0)
 			*hold = call.reply->raft_index;
 		*cookie = call.reply->value;
-		convert_attr(call.reply->attr, attr);
+		convert_stat(call.reply->attr, attr);
 	}
 	call_fini(&call);
 	return err;

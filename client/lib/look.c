@@ -18,7 +18,7 @@ static enum rfs_err run_for_attr(struct raftfs *fs, struct call *call,
 	if (err == RFS_ERR_OK && call->reply->attr == NULL)
 		err = RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK)
-		convert_attr(call->reply->attr, attr);
+		convert_stat(call->reply->attr, attr);
 	call_fini(call);
 	return err;
 }
@@ -84,7 +84,7 @@ static enum rfs_err fill_page(DistributedFs__FileReply *reply,
 		to->mode = from->mode;
 		to->cookie = from->cookie;
 		to->name = from->name;
-		convert_attr(from->attr, &to->attr);
+		convert_stat(from->attr, &to->attr);
 	}
 	page->count = reply->n_entries;
 	page->end = reply->end || reply->n_entries == 0;

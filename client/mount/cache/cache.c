@@ -116,7 +116,7 @@ static struct known_attr known_of(const DistributedFs__FileAttr *from)
 	struct known_attr known = {.xattr_bytes = from->xattr_bytes,
 				   .traits = from->traits};
 
-	convert_attr(from, &known.attr);
+	convert_stat(from, &known.attr);
 	return known;
 }
 
