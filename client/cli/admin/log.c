@@ -128,7 +128,7 @@ static const char *words_of(const DistributedFs__RaftLogEntry *entry,
 	if (command_decode(entry->command.data, entry->command.len, command) !=
 	    RFS_ERR_OK)
 		return "a command this program does not know";
-	return log_words(command, text);
+	return log_format_command(command, text);
 }
 
 static void print_text(const struct log_reader *reader,

@@ -1,5 +1,4 @@
-/* One phrase per command; exhaustive, so that a new command without words does
- * not compile. */
+/* Describes a command of the log in one line, for `raftfs log`. */
 #include "client/cli/admin/log_format.h"
 
 #include <inttypes.h>
@@ -151,168 +150,212 @@ static void say_steering(struct words *words, const struct command *command)
 		    order.cruise_ppb / 1e3);
 }
 
-static void say_command(struct words *words, const struct command *command)
+static void say_op(struct words *words, const struct command *command)
 {
-	const char *name = command_name(command->op);
-
-	switch (command->op) {
-	case COMMAND_NOOP:
-	case COMMAND_RENEW_SESSION:
-	case COMMAND_CLOSE_SESSION:
-	case COMMAND_END_SESSION:
-	case COMMAND_END_OVERDUE:
-	case COMMAND_ADOPT_BOUNDS:
-		say(words, "%s", name);
-		return;
-	case COMMAND_DATE_MOMENTS:
-		say(words, "date snapshots and the window by cluster time");
-		return;
-	case COMMAND_SHIFT_TIME:
-		say(words, "move cluster time to the stamp %+.3f s",
-		    (double)(int64_t)command->offset / 1e9);
-		return;
-	case COMMAND_STEER_TIME:
-		say_steering(words, command);
-		return;
-	case COMMAND_SECRET:
-		say(words, "make the secret that signs tickets");
-		return;
-	case COMMAND_SET_QUOTA:
-		say_quota(words, command);
-		return;
-	case COMMAND_OPEN_SESSION:
-	case COMMAND_OPEN_KEEPER:
-		say_session(words, command);
-		return;
-	case COMMAND_EXPIRE_SESSIONS:
-	case COMMAND_EXPIRE_GRANT:
-		say(words, "%s", name);
-		if (command->target != 0)
-			say(words, " %" PRIu64, command->target);
-		return;
-	case COMMAND_SETTLE:
-		say(words, "settle orphans up to entry %" PRIu64,
-		    command->target);
-		return;
-	case COMMAND_GRANT:
-		say(words, "grant %" PRIu64 " chunk ids to node %u",
-		    command->length, command->node);
-		return;
-	case COMMAND_CREATE:
-	case COMMAND_MKDIR:
-	case COMMAND_MKNOD:
-	case COMMAND_SYMLINK:
-	case COMMAND_PUT:
-		say_made(words, command);
-		return;
-	case COMMAND_LINK:
-		say_place(words, command);
-		say(words, " to %" PRIu64, command->target);
-		return;
-	case COMMAND_UNLINK:
-	case COMMAND_RMDIR:
-		say_place(words, command);
-		return;
-	case COMMAND_RENAME:
-		say_rename(words, command);
-		return;
-	case COMMAND_SETATTR:
-		say_attributes(words, command);
-		return;
-	case COMMAND_WRITE:
-		say_write(words, command);
-		return;
-	case COMMAND_WRITE_SET:
-		say_write_set(words, command);
-		return;
-	case COMMAND_SETXATTR:
-	case COMMAND_REMOVEXATTR:
-	case COMMAND_SET_ACL:
-		say(words, "%s ",
-		    command->flags & COMMAND_ACL_REMOVE ? "remove-acl" : name);
-		say_name(words, command->name);
-		say(words, " of %" PRIu64, command->ino);
-		if (command->op != COMMAND_REMOVEXATTR &&
-		    !(command->flags & COMMAND_ACL_REMOVE))
-			say(words, ", %zu bytes", command->data.bytes);
-		return;
-	case COMMAND_OPEN:
-	case COMMAND_RELEASE:
-	case COMMAND_LOCK:
-	case COMMAND_LOCK_BORROW:
-	case COMMAND_LOCK_RETURN:
-	case COMMAND_LOCK_RESET:
-		say(words, "%s %" PRIu64, name, command->ino);
-		return;
-	case COMMAND_HOLD:
-	case COMMAND_HOLD_LEASED:
-		say(words, "hold directory %" PRIu64, command->ino);
-		return;
-	case COMMAND_HOLD_NUMBERS:
-		say(words, "%" PRIu64 " inode numbers for hold %" PRIu64,
-		    command->length, command->target);
-		return;
-	case COMMAND_BATCH:
-		say(words, "%zu bytes of changes under hold %" PRIu64 "%s",
-		    command->data.bytes, command->target,
-		    command->flags & COMMAND_HOLD_END ? ", which ends" : "");
-		return;
-	case COMMAND_HOLD_RECALL:
-		say(words, "%s", name);
-		if (command->target != 0)
-			say(words, " of inode %" PRIu64, command->target);
-		return;
-	case COMMAND_MAKE_UNNAMED:
-		say(words, "%s for %" PRIu64 ", mode %04o, owner %u:%u", name,
-		    command->ino, command->mode & 07777u, command->uid,
-		    command->gid);
-		return;
-	case COMMAND_COPY:
-		say(words,
-		    "%s %" PRIu64 " bytes at %" PRIu64 " of %" PRIu64
-		    " to %" PRIu64 " at %" PRIu64,
-		    name, command->length, command->size_bytes, command->target,
-		    command->ino, command->offset);
-		return;
-	case COMMAND_SNAPSHOT:
-	case COMMAND_REMOVE_SNAPSHOT:
-		say(words, "%s ", name);
-		say_name(words, command->name);
-		return;
-	case COMMAND_SET_WINDOW:
-		say(words, "%s %.10g s, step %.10g s", name,
-		    (double)command->length / 1e9,
-		    (double)command->offset / 1e9);
-		return;
-	case COMMAND_COMPACT:
-		say(words,
-		    "%s map %" PRIu64 ": %" PRIu64 " bytes from %" PRIu64, name,
-		    command->target, command_content_bytes(command),
-		    command->offset);
-		return;
-	case COMMAND_ACCESSED:
-		say(words, "%s: %zu inodes", name,
-		    command->data.bytes /
-			    command_accessed_bytes(command->data));
-		return;
-	case COMMAND_FALLOCATE:
-		say(words, "%s %" PRIu64 ": %" PRIu64 " bytes at %" PRIu64,
-		    command->flags & COMMAND_PUNCH	? "punch"
-		    : command->flags & COMMAND_ZERO	? "zero"
-		    : command->flags & COMMAND_COLLAPSE ? "collapse"
-		    : command->flags & COMMAND_INSERT	? "insert"
-							: name,
-		    command->ino, command->length, command->offset);
-		return;
-	}
+	say(words, "%s", command_name(command->op));
 }
 
-const char *log_words(const struct command *command,
-		      char text[LOG_FORMAT_BYTES])
+static void say_dating(struct words *words, const struct command *command)
+{
+	(void)command;
+	say(words, "date snapshots and the window by cluster time");
+}
+
+static void say_shift(struct words *words, const struct command *command)
+{
+	say(words, "move cluster time to the stamp %+.3f s",
+	    (double)(int64_t)command->offset / 1e9);
+}
+
+static void say_secret(struct words *words, const struct command *command)
+{
+	(void)command;
+	say(words, "make the secret that signs tickets");
+}
+
+static void say_expiry(struct words *words, const struct command *command)
+{
+	say(words, "%s", command_name(command->op));
+	if (command->target != 0)
+		say(words, " %" PRIu64, command->target);
+}
+
+static void say_settle(struct words *words, const struct command *command)
+{
+	say(words, "settle orphans up to entry %" PRIu64, command->target);
+}
+
+static void say_grant(struct words *words, const struct command *command)
+{
+	say(words, "grant %" PRIu64 " chunk ids to node %u", command->length,
+	    command->node);
+}
+
+static void say_link(struct words *words, const struct command *command)
+{
+	say_place(words, command);
+	say(words, " to %" PRIu64, command->target);
+}
+
+static void say_xattr(struct words *words, const struct command *command)
+{
+	say(words, "%s ",
+	    command->flags & COMMAND_ACL_REMOVE ? "remove-acl"
+						: command_name(command->op));
+	say_name(words, command->name);
+	say(words, " of %" PRIu64, command->ino);
+	if (command->op != COMMAND_REMOVEXATTR &&
+	    !(command->flags & COMMAND_ACL_REMOVE))
+		say(words, ", %zu bytes", command->data.bytes);
+}
+
+static void say_inode(struct words *words, const struct command *command)
+{
+	say(words, "%s %" PRIu64, command_name(command->op), command->ino);
+}
+
+static void say_hold(struct words *words, const struct command *command)
+{
+	say(words, "hold directory %" PRIu64, command->ino);
+}
+
+static void say_hold_numbers(struct words *words, const struct command *command)
+{
+	say(words, "%" PRIu64 " inode numbers for hold %" PRIu64,
+	    command->length, command->target);
+}
+
+static void say_batch(struct words *words, const struct command *command)
+{
+	say(words, "%zu bytes of changes under hold %" PRIu64 "%s",
+	    command->data.bytes, command->target,
+	    command->flags & COMMAND_HOLD_END ? ", which ends" : "");
+}
+
+static void say_recall(struct words *words, const struct command *command)
+{
+	say(words, "%s", command_name(command->op));
+	if (command->target != 0)
+		say(words, " of inode %" PRIu64, command->target);
+}
+
+static void say_unnamed(struct words *words, const struct command *command)
+{
+	say(words, "%s for %" PRIu64 ", mode %04o, owner %u:%u",
+	    command_name(command->op), command->ino, command->mode & 07777u,
+	    command->uid, command->gid);
+}
+
+static void say_copy(struct words *words, const struct command *command)
+{
+	say(words,
+	    "%s %" PRIu64 " bytes at %" PRIu64 " of %" PRIu64 " to %" PRIu64
+	    " at %" PRIu64,
+	    command_name(command->op), command->length, command->size_bytes,
+	    command->target, command->ino, command->offset);
+}
+
+static void say_snapshot(struct words *words, const struct command *command)
+{
+	say(words, "%s ", command_name(command->op));
+	say_name(words, command->name);
+}
+
+static void say_window(struct words *words, const struct command *command)
+{
+	say(words, "%s %.10g s, step %.10g s", command_name(command->op),
+	    (double)command->length / 1e9, (double)command->offset / 1e9);
+}
+
+static void say_compact(struct words *words, const struct command *command)
+{
+	say(words, "%s map %" PRIu64 ": %" PRIu64 " bytes from %" PRIu64,
+	    command_name(command->op), command->target,
+	    command_content_bytes(command), command->offset);
+}
+
+static void say_accessed(struct words *words, const struct command *command)
+{
+	say(words, "%s: %zu inodes", command_name(command->op),
+	    command->data.bytes / command_accessed_bytes(command->data));
+}
+
+static void say_fallocate(struct words *words, const struct command *command)
+{
+	say(words, "%s %" PRIu64 ": %" PRIu64 " bytes at %" PRIu64,
+	    command->flags & COMMAND_PUNCH	? "punch"
+	    : command->flags & COMMAND_ZERO	? "zero"
+	    : command->flags & COMMAND_COLLAPSE ? "collapse"
+	    : command->flags & COMMAND_INSERT	? "insert"
+						: command_name(command->op),
+	    command->ino, command->length, command->offset);
+}
+
+typedef void say_fn(struct words *words, const struct command *command);
+
+/* log_format_test fails for a command that has no row. */
+static say_fn *const phrases[] = {
+	[COMMAND_NOOP] = say_op,
+	[COMMAND_RENEW_SESSION] = say_op,
+	[COMMAND_CLOSE_SESSION] = say_op,
+	[COMMAND_END_SESSION] = say_op,
+	[COMMAND_END_OVERDUE] = say_op,
+	[COMMAND_ADOPT_BOUNDS] = say_op,
+	[COMMAND_DATE_MOMENTS] = say_dating,
+	[COMMAND_SHIFT_TIME] = say_shift,
+	[COMMAND_STEER_TIME] = say_steering,
+	[COMMAND_SECRET] = say_secret,
+	[COMMAND_SET_QUOTA] = say_quota,
+	[COMMAND_OPEN_SESSION] = say_session,
+	[COMMAND_OPEN_KEEPER] = say_session,
+	[COMMAND_EXPIRE_SESSIONS] = say_expiry,
+	[COMMAND_EXPIRE_GRANT] = say_expiry,
+	[COMMAND_SETTLE] = say_settle,
+	[COMMAND_GRANT] = say_grant,
+	[COMMAND_CREATE] = say_made,
+	[COMMAND_MKDIR] = say_made,
+	[COMMAND_MKNOD] = say_made,
+	[COMMAND_SYMLINK] = say_made,
+	[COMMAND_PUT] = say_made,
+	[COMMAND_LINK] = say_link,
+	[COMMAND_UNLINK] = say_place,
+	[COMMAND_RMDIR] = say_place,
+	[COMMAND_RENAME] = say_rename,
+	[COMMAND_SETATTR] = say_attributes,
+	[COMMAND_WRITE] = say_write,
+	[COMMAND_WRITE_SET] = say_write_set,
+	[COMMAND_SETXATTR] = say_xattr,
+	[COMMAND_REMOVEXATTR] = say_xattr,
+	[COMMAND_SET_ACL] = say_xattr,
+	[COMMAND_OPEN] = say_inode,
+	[COMMAND_RELEASE] = say_inode,
+	[COMMAND_LOCK] = say_inode,
+	[COMMAND_LOCK_BORROW] = say_inode,
+	[COMMAND_LOCK_RETURN] = say_inode,
+	[COMMAND_LOCK_RESET] = say_inode,
+	[COMMAND_HOLD] = say_hold,
+	[COMMAND_HOLD_LEASED] = say_hold,
+	[COMMAND_HOLD_NUMBERS] = say_hold_numbers,
+	[COMMAND_BATCH] = say_batch,
+	[COMMAND_HOLD_RECALL] = say_recall,
+	[COMMAND_MAKE_UNNAMED] = say_unnamed,
+	[COMMAND_COPY] = say_copy,
+	[COMMAND_SNAPSHOT] = say_snapshot,
+	[COMMAND_REMOVE_SNAPSHOT] = say_snapshot,
+	[COMMAND_SET_WINDOW] = say_window,
+	[COMMAND_COMPACT] = say_compact,
+	[COMMAND_ACCESSED] = say_accessed,
+	[COMMAND_FALLOCATE] = say_fallocate,
+};
+
+const char *log_format_command(const struct command *command,
+			       char text[LOG_FORMAT_BYTES])
 {
 	struct words words = {text, LOG_FORMAT_BYTES};
 
 	text[0] = '\0';
-	say_command(&words, command);
+	if ((size_t)command->op < sizeof(phrases) / sizeof(phrases[0]) &&
+	    phrases[command->op] != NULL)
+		phrases[command->op](&words, command);
 	return text;
 }

@@ -9,7 +9,7 @@
 /* A command in words: 'create "a" in 1, mode 0644, owner 0:0'. The log does not
  * say whether it succeeded: that was decided when it was applied. Names are
  * quoted, bytes that are no printable ASCII as \xNN. Into text, returned. */
-const char *log_words(const struct command *command,
-		      char text[LOG_FORMAT_BYTES]);
+const char *log_format_command(const struct command *command,
+			       char text[LOG_FORMAT_BYTES]);
 
 #endif

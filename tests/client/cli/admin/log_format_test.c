@@ -18,7 +18,7 @@ static void assert_words(struct command command, const char *expected)
 {
 	char text[LOG_FORMAT_BYTES];
 
-	assert_string_equal(log_words(&command, text), expected);
+	assert_string_equal(log_format_command(&command, text), expected);
 }
 
 static void names_say_where_they_are(void **state)
@@ -71,7 +71,7 @@ static void the_longest_names_fit(void **state)
 	memset(odd, 1, sizeof(odd));
 	c.name = c.target_name = (struct bytes){(uint8_t *)odd, sizeof(odd)};
 	c.target = UINT64_MAX;
-	assert_true(strlen(log_words(&c, text)) > 8 * sizeof(odd));
+	assert_true(strlen(log_format_command(&c, text)) > 8 * sizeof(odd));
 }
 
 static void changes_say_how_much_and_where(void **state)
@@ -131,6 +131,25 @@ static void sessions_and_grants_have_words_too(void **state)
 		     "release 4");
 }
 
+static void every_command_has_a_description(void **state)
+{
+	char text[LOG_FORMAT_BYTES];
+	unsigned int known = 0;
+
+	(void)state;
+	for (unsigned int op = 0; op <= UINT8_MAX; op++) {
+		const struct command command = {.op = (enum command_op)op};
+		const bool is_known =
+			strcmp(command_name(command.op), "unknown") != 0;
+
+		if (is_known != (log_format_command(&command, text)[0] != '\0'))
+			fail_msg("op %u, %s: \"%s\"", op,
+				 command_name(command.op), text);
+		known += is_known;
+	}
+	assert_true(known > COMMAND_OPEN_KEEPER / 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -139,6 +158,7 @@ int main(void)
 		cmocka_unit_test(the_longest_names_fit),
 		cmocka_unit_test(changes_say_how_much_and_where),
 		cmocka_unit_test(sessions_and_grants_have_words_too),
+		cmocka_unit_test(every_command_has_a_description),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
