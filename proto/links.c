@@ -12,7 +12,6 @@
 #include "common/os/log.h"
 #include "common/os/ports.h"
 #include "proto/address.h"
-#include "proto/refusals.h"
 #include "proto/tls.h"
 
 #define REDIAL_MIN_SEC	0.05
@@ -73,10 +72,11 @@ static const struct config_node *fallback_of(const struct links *links,
 	return NULL;
 }
 
-void link_note_refusal(struct link *link, const char *why)
+void link_note_refusal(struct link *link, const char *code, const char *why)
 {
 	const char *kind = link->links->kind->name;
 
+	link->refused_code = code;
 	if (strcmp(link->refused, why) == 0)
 		return;
 	snprintf(link->refused, sizeof(link->refused), "%s", why);
@@ -157,12 +157,13 @@ static void on_dialled_closed(struct conn *conn, void *ctx, enum rfs_err why)
 		return;
 	}
 	if (why == RFS_ERR_DENIED)
-		link_note_refusal(link,
+		link_note_refusal(link, REFUSALS_CODE_OTHER,
 				  "TLS failed: the process at its address does "
 				  "not have the key configured for it, or does "
 				  "not accept ours");
 	if (why == RFS_ERR_VERSION)
-		link_note_refusal(link, REFUSALS_OTHER_VERSION);
+		link_note_refusal(link, REFUSALS_CODE_VERSION,
+				  REFUSALS_OTHER_VERSION);
 	link->failed = why;
 	dial_later(link);
 	if (!was_ready)
@@ -222,7 +223,7 @@ static void dial_at_once(struct link *link)
 
 void link_accepted(struct link *link)
 {
-	link_note_refusal(link, "");
+	link_note_refusal(link, REFUSALS_CODE_NONE, "");
 	log_info("%s %s: connected", link->links->kind->name, link->node.name);
 	if (link->on_fallback)
 		log_warn("%s %s: answers on %s port %u, not on %s port %u; run "
@@ -239,9 +240,10 @@ void link_accepted(struct link *link)
 	link->redial_sec = REDIAL_MIN_SEC;
 }
 
-void link_refused(struct link *link, const char *why, double again_sec)
+void link_refused(struct link *link, const char *code, const char *why,
+		  double again_sec)
 {
-	link_note_refusal(link, why);
+	link_note_refusal(link, code, why);
 	if (again_sec > 0.)
 		link->redial_sec = again_sec;
 	close_dialled(link);
@@ -307,7 +309,7 @@ static void welcome(struct link *link, struct inbound *in)
 	conn_limit_frames(in->conn, FRAME_BODY_BYTES_MAX);
 	in->link = link;
 	link->in = in;
-	link_note_refusal(link, "");
+	link_note_refusal(link, REFUSALS_CODE_NONE, "");
 	if (old != NULL)
 		close_inbound(old);
 	dial_at_once(link);
@@ -341,7 +343,7 @@ static void note_other_version(struct links *links, const struct conn *conn)
 	for (uint32_t i = 0; i < links->count; i++)
 		if (memcmp(links->list[i]->node.key, conn_peer_key(conn),
 			   sizeof(links->list[i]->node.key)) == 0)
-			link_note_refusal(links->list[i],
+			link_note_refusal(links->list[i], REFUSALS_CODE_VERSION,
 					  REFUSALS_OTHER_VERSION);
 }
 

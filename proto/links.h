@@ -25,6 +25,7 @@
 #include "common/os/keys.h"
 #include "proto/conn.h"
 #include "proto/control.pb-c.h"
+#include "proto/refusals.h"
 
 #define LINKS_MAX 32u
 #define LINKS_INBOUND_MAX                                                      \
@@ -44,6 +45,7 @@ struct link {
 	bool ready;			/* the peer accepted our hello */
 	struct inbound *in;		/* its newest connection; NULL: none */
 	char refused[LINK_REFUSED_MAX]; /* why the hello failed, or "" */
+	const char *refused_code;	/* with it: REFUSALS_CODE_*, static */
 	enum rfs_err failed;		/* how the last attempt to dial ended */
 	int64_t ready_raw_ns;		/* when `ready` last changed */
 	bool on_fallback;		/* `out` goes to the fallback address */
@@ -135,10 +137,11 @@ void link_status(const struct link *link, DistributedFs__LinkStatus *status);
 /* The peer answered the hello. again_sec: dial again after that time at first;
  * 0: as after any failure. */
 void link_accepted(struct link *link);
-void link_refused(struct link *link, const char *why, double again_sec);
+void link_refused(struct link *link, const char *code, const char *why,
+		  double again_sec);
 
 /* Keep the reason for the status, "" for none; it is logged when it is new. */
-void link_note_refusal(struct link *link, const char *why);
+void link_note_refusal(struct link *link, const char *code, const char *why);
 
 /* The peer is silent on link->out: take the link for lost. */
 void link_break(struct link *link);

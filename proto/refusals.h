@@ -1,8 +1,15 @@
-/* Words in the reasons why two nodes refuse each other. raftfs(1) derives fault
- * codes from them, also for daemons of other versions: they must not change. */
+/* Codes and texts for the reasons why two nodes refuse each other. */
 #ifndef RAFTFS_PROTO_REFUSALS_H
 #define RAFTFS_PROTO_REFUSALS_H
 
+/* The values of RaftPeer.refused_code. */
+#define REFUSALS_CODE_NONE     ""
+#define REFUSALS_CODE_OTHER    "other"
+#define REFUSALS_CODE_VERSION  "version"
+#define REFUSALS_CODE_LOST_LOG "lost_log"
+
+/* raftfs(1) of earlier releases knows no codes and looks for these words in the
+ * reason, so they must not change. */
 #define REFUSALS_OTHER_VERSION "it speaks another version of the protocol"
 #define REFUSALS_LOST_LOG      "has lost its log"
 

@@ -59,6 +59,7 @@ static void fill_peer(const struct loop *loop,
 	peer->disk_ns = view->disk_ns;
 	peer->unfit = (char *)raft_unfit_text(view->condition);
 	peer->refused = (char *)refused;
+	peer->refused_code = (char *)peers_refused_code(loop->peers, view->id);
 	peer->release = (char *)peers_release(loop->peers, view->id);
 	peer->learner = !view->voter;
 	peer->reads = view->reads;

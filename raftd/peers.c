@@ -123,12 +123,17 @@ static void keep_release(struct link *link, const char *release)
 	snprintf(peer->release, sizeof(peer->release), "%s", release);
 }
 
+static const char *refusal_code(bool forgotten)
+{
+	return forgotten ? REFUSALS_CODE_LOST_LOG : REFUSALS_CODE_OTHER;
+}
+
 static void on_refusal(struct link *link,
 		       const DistributedFs__PeerHelloReply *reply)
 {
 	struct peers *peers = link->ctx;
 
-	link_refused(link,
+	link_refused(link, refusal_code(reply->forgotten),
 		     reply->reason[0] != '\0' ? reply->reason
 					      : "refused without a reason",
 		     reply->removed_index != 0 ? REMOVED_SEC : 0.);
@@ -153,7 +158,7 @@ static void on_hello_reply(void *ctx, void *message)
 		on_refusal(link, reply);
 	} else if (greeting_has_forgotten(peers->roster, link->node.id,
 					  reply->fresh, why)) {
-		link_refused(link, why, 0.);
+		link_refused(link, REFUSALS_CODE_LOST_LOG, why, 0.);
 	} else {
 		link_accepted(link);
 		peer->incarnation = reply->incarnation;
@@ -211,7 +216,8 @@ static struct link *judge_hello(struct inbound *in,
 		return link;
 	}
 	if (link != NULL)
-		link_note_refusal(link, greeting.why);
+		link_note_refusal(link, refusal_code(greeting.forgotten),
+				  greeting.why);
 	else
 		log_info("peers: refused a connection: %s", greeting.why);
 	return NULL;
@@ -589,6 +595,14 @@ void peers_get_status(const struct peers *peers, uint32_t node, bool *connected,
 
 	*connected = link != NULL && link->ready;
 	*refused = link != NULL ? link->refused : "";
+}
+
+const char *peers_refused_code(const struct peers *peers, uint32_t node)
+{
+	const struct link *link = links_find(peers->links, node);
+
+	return link != NULL && link->refused[0] != '\0' ? link->refused_code
+							: REFUSALS_CODE_NONE;
 }
 
 const char *peers_release(const struct peers *peers, uint32_t node)

@@ -104,6 +104,8 @@ const struct links *peers_links(const struct peers *peers);
 /* *refused: why the hello was refused, or ""; valid until the next event. */
 void peers_get_status(const struct peers *peers, uint32_t node,
 		      bool *connected, const char **refused);
+/* The code for that reason: REFUSALS_CODE_*. */
+const char *peers_refused_code(const struct peers *peers, uint32_t node);
 
 /* The version that the node last ran, as it said; "": not known, or one
  * from before nodes told it. Valid until the next event. */

@@ -93,7 +93,8 @@ static void on_hello_reply(void *ctx, void *message)
 	if (peer->link.ready)
 		return;
 	if (reply->err != RFS_ERR_OK) {
-		link_refused(&peer->link, reply->reason, 0.);
+		link_refused(&peer->link, REFUSALS_CODE_OTHER, reply->reason,
+			     0.);
 		return;
 	}
 	peer->met = true;

@@ -71,7 +71,7 @@ static struct link *judge_hello(struct inbound *in,
 	if (!why)
 		return link;
 	if (link)
-		link_note_refusal(link, why);
+		link_note_refusal(link, REFUSALS_CODE_OTHER, why);
 	else
 		log_info("storaged of node %u refused: %s", hello->node, why);
 	return NULL;

@@ -59,7 +59,7 @@ static void on_answer(struct link *link, const struct frame *frame)
 	else if (frame->body_bytes == 0)
 		link_accepted(link);
 	else
-		link_refused(link, "refused", 0.);
+		link_refused(link, REFUSALS_CODE_OTHER, "refused", 0.);
 }
 
 static void on_lost(struct link *link, bool dialled)

@@ -430,6 +430,7 @@ static void who_leaves_the_roster_is_let_go_and_told(void **state)
 	turn_until(f, second_is_out);
 	assert_string_equal(why_refused(f, 1), "removed from the cluster "
 					       "(membership entry 44)");
+	assert_string_equal(peers_refused_code(f->side[1].peers, 1), "other");
 	peers_get_status(f->side[0].peers, 2, &connected, &refused);
 	assert_false(connected);
 }
@@ -453,8 +454,13 @@ static void a_voter_without_a_log_gets_no_link(void **state)
 	assert_false(is_connected(f, 0));
 	assert_false(is_connected(f, 1));
 	assert_non_null(strstr(why_refused(f, 0), "has lost its log"));
+	assert_string_equal(peers_refused_code(f->side[0].peers, 2),
+			    "lost_log");
+	assert_string_equal(peers_refused_code(f->side[1].peers, 1),
+			    "lost_log");
 	f->side[1].roster.fresh = false;
 	turn_until(f, both_connected);
+	assert_string_equal(peers_refused_code(f->side[0].peers, 2), "");
 }
 
 static bool second_is_fresh(struct fixture *f)
