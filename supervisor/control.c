@@ -76,6 +76,10 @@ enum rfs_err supervisor_answer(void *ctx,
 	status_reply.children = child_pointers;
 	status_reply.n_warnings = fill_warnings(supervisor);
 	status_reply.warnings = warning_pointers;
+	/* Without cgroups there is nothing to attach probes to. */
+	status_reply.probes_off = supervisor->cgroups.warning[0] != '\0'
+					  ? supervisor->cgroups.warning
+					  : supervisor->probes_warning;
 	status_reply.clock_generation = supervisor->clock.generation;
 	status_reply.cons_generation = supervisor->cons.generation;
 	status_reply.uptime_ns = now_ns - supervisor->started_ns;

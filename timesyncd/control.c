@@ -48,6 +48,7 @@ static void fill_row(DistributedFs__TimesyncPeer *row,
 	row->node = view->id;
 	row->reach = view->reach;
 	row->truechimer = view->truechimer;
+	row->falseticker = view->falseticker;
 	row->offset_ns = view->offset_ns;
 	row->delay_ns = view->delay_ns;
 	row->jitter_ns = view->jitter_ns;

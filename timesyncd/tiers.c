@@ -378,6 +378,7 @@ static void fill_candidate(struct tiers *tiers, uint32_t index,
 	row->delay_ns = c->rtt_ns;
 	row->age_ns = -1;
 	row->why = (char *)why_not(tiers, c);
+	row->falseticker = follower_is_shunned(c, clock_raw_ns());
 	for (size_t i = 0; i < status->n_peers; i++)
 		if (status->peers[i]->node == c->id)
 			*row = *status->peers[i];

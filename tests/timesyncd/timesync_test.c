@@ -306,6 +306,8 @@ static void a_lying_peer_is_named_and_moves_nobody(void **state)
 	assert_false(views[1].truechimer);
 	assert_string_equal(views[1].why,
 			    "falseticker: disagrees with the majority");
+	assert_true(views[1].falseticker);
+	assert_false(views[0].falseticker);
 	assert_true(views[0].truechimer);
 	assert_int_equal(mesh_clock(mesh, 1)->quality, TIMESYNC_HOLDOVER);
 	assert_int_equal(mesh_clock(mesh, 1)->disruptions, 0);

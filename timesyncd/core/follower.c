@@ -574,10 +574,15 @@ struct follower_offer follower_offer(const struct follower *f,
 	return offer;
 }
 
+bool follower_is_shunned(const struct follower_candidate *c, int64_t raw_ns)
+{
+	return raw_ns < c->shunned_until_ns;
+}
+
 const char *follower_why_not(const struct follower *f,
 			     const struct follower_candidate *c, int64_t raw_ns)
 {
-	if (raw_ns < c->shunned_until_ns)
+	if (follower_is_shunned(c, raw_ns))
 		return "falseticker: it disagreed with the other sources";
 	if (is_second_kind(f, c) && !f->second_kind)
 		return c->tag == 0 ? "not asked while a relay gives time"

@@ -135,6 +135,10 @@ const struct follower_candidate *
 follower_parent(const struct follower *follower,
 		const struct timesync *timesync);
 
+/* The candidate was a falseticker, and is not asked for a while. */
+bool follower_is_shunned(const struct follower_candidate *candidate,
+			 int64_t raw_ns);
+
 /* The reason why a candidate is not a source; static text. */
 const char *follower_why_not(const struct follower *follower,
 			     const struct follower_candidate *candidate,

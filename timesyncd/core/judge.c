@@ -46,6 +46,15 @@ static void hear(const struct timesync *t, int64_t raw_ns,
 	}
 }
 
+static const char falseticker[] = "falseticker: disagrees with the majority";
+static const char contradicted[] =
+	"falseticker: most nodes contradict this host's clock";
+
+bool judge_is_falseticker(const struct peer *peer)
+{
+	return peer->why == falseticker || peer->why == contradicted;
+}
+
 static const char *why_silent(const struct timesync *t, const struct peer *peer,
 			      int64_t raw_ns)
 {
@@ -73,9 +82,6 @@ static void name_voices(struct timesync *t, int64_t raw_ns,
 			const struct select_voice *voices,
 			uint32_t agreeing_mask)
 {
-	static const char falseticker[] =
-		"falseticker: disagrees with the majority";
-
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		struct peer *peer = &t->peers[i];
 		bool agrees = (agreeing_mask >> i & 1) != 0;
@@ -118,8 +124,7 @@ static void name_denied(struct timesync *t, int denied)
 					"clock: not following it");
 	t->denied = denied;
 	if (denied >= 0)
-		t->peers[denied].why = "falseticker: most nodes contradict "
-				       "this host's clock";
+		t->peers[denied].why = contradicted;
 }
 
 /* A reference is not asked within its gap, so silence for that long says

@@ -10,4 +10,7 @@
 
 void judge_clock(struct timesync *t, int64_t raw_ns);
 
+/* The last source selection has outvoted this peer. */
+bool judge_is_falseticker(const struct peer *peer);
+
 #endif

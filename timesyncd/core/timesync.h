@@ -232,6 +232,7 @@ struct timesync_peer_view {
 	uint32_t skew_ppb; /* one sigma of drift_ppb */
 	bool claims;
 	struct interval claim; /* for cluster time, less what is published */
+	bool falseticker;
 	const char *why; /* static text: why it does not count; "" if it does */
 };
 uint32_t timesync_peers(const struct timesync *timesync,

@@ -1,6 +1,7 @@
 /* What the core shows of itself: the clock in force, why, and each peer's row.
  */
 #include "common/units.h"
+#include "timesyncd/core/judge.h"
 #include "timesyncd/core/state.h"
 
 const struct timesync_clock *timesync_clock(const struct timesync *timesync)
@@ -86,6 +87,7 @@ static void fill_view(struct timesync_peer_view *view, const struct peer *peer)
 		.skew_ppb = corridor->drift_sigma_ppb < PPB
 				    ? (uint32_t)corridor->drift_sigma_ppb
 				    : PPB,
+		.falseticker = judge_is_falseticker(peer),
 		.why = peer->why,
 	};
 }

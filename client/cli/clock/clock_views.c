@@ -69,7 +69,7 @@ char clock_mark(const DistributedFs__TimesyncStatus *clock,
 {
 	if (peer->truechimer)
 		return peer->node == clock->leader ? '*' : '+';
-	if (strncmp(peer->why, "falseticker", 11) == 0)
+	if (peer->falseticker)
 		return 'x';
 	return peer->chosen ? '?' : '-';
 }

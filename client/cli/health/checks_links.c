@@ -28,31 +28,41 @@ static bool has_run_for(const struct collect_node *node, const char *daemon,
 	return child != NULL && child->uptime_ns > least_ns;
 }
 
-/* Why the raftds of the two nodes refuse each other; "" if they do not. */
-static const char *refusal(const struct collect_node *node, const char *peer)
+/* The node's view of a peer, if their raftds refuse each other; else NULL. */
+static const DistributedFs__RaftPeer *refusal(const struct collect_node *node,
+					      const char *peer)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
 
 	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++)
-		if (strcmp(raft->peers[i]->name, peer) == 0)
-			return raft->peers[i]->refused;
-	return "";
+		if (strcmp(raft->peers[i]->name, peer) == 0 &&
+		    raft->peers[i]->refused[0] != '\0')
+			return raft->peers[i];
+	return NULL;
+}
+
+/* An earlier release sends no code, and a later one may send an unknown one.
+ * Both get the general fault, whose text still gives the reason. */
+static enum fault_code fault_of(const DistributedFs__RaftPeer *refused)
+{
+	if (strcmp(refused->refused_code, REFUSALS_CODE_VERSION) == 0)
+		return FAULT_PROTOCOL_MISMATCH;
+	if (strcmp(refused->refused_code, REFUSALS_CODE_LOST_LOG) == 0)
+		return FAULT_LOG_MISSING;
+	return FAULT_LINK_REFUSED;
 }
 
 static void add_refused(struct findings *found, const struct collect_node *node,
-			const char *peer, const char *why)
+			const DistributedFs__RaftPeer *refused)
 {
-	enum fault_code code = FAULT_LINK_REFUSED;
+	const enum fault_code code = fault_of(refused);
+	const char *peer = refused->name;
 	struct judge_fault *fault;
 
-	if (strstr(why, REFUSALS_OTHER_VERSION) != NULL)
-		code = FAULT_PROTOCOL_MISMATCH;
-	if (strstr(why, REFUSALS_LOST_LOG) != NULL)
-		code = FAULT_LOG_MISSING;
 	fault = findings_add(found, code, peer);
 	SAY(fault->part, "%s", collect_name(node));
 	SAY(fault->fault, "%s: no connection to %s: %s", collect_name(node),
-	    peer, why);
+	    peer, refused->refused);
 	if (code == FAULT_PROTOCOL_MISMATCH)
 		SAY(fault->next,
 		    "on %s and %s: raftfs --version; upgrade the older one",
@@ -139,7 +149,7 @@ void checks_peers(struct findings *found, const struct collect_node *node)
 		if (other == NULL && peer->connected)
 			continue; /* its version sends no reports */
 		if (peer->refused[0] != '\0')
-			add_refused(found, node, peer->name, peer->refused);
+			add_refused(found, node, peer);
 		else if (other == NULL || other->supervisor == NULL)
 			add_unreachable(found, node, peer->name);
 	}
@@ -179,7 +189,8 @@ static void check_link(struct findings *found, const struct collect_node *from,
 {
 	const DistributedFs__LinkStatus *link =
 		collect_link(from, daemon, collect_name(to));
-	const char *refused = refusal(from, collect_name(to));
+	const DistributedFs__RaftPeer *refused =
+		refusal(from, collect_name(to));
 	bool only_asked = is_only_asked(found, from);
 
 	if (link == NULL || !collect_works(to, daemon))
@@ -192,11 +203,11 @@ static void check_link(struct findings *found, const struct collect_node *from,
 	if (!only_asked && (link->out_ns < REDIAL_NS ||
 			    !has_run_for(to, daemon, 2 * REDIAL_NS)))
 		return;
-	if (refused[0] == '\0')
+	if (refused == NULL)
 		add_port(found, from, daemon, link);
 	else if (!collect_is_alone(found->nodes) &&
 		 strcmp(daemon, "raftd") == 0)
-		add_refused(found, from, link->name, refused);
+		add_refused(found, from, refused);
 }
 
 /* Other checks explain why a node takes no part. */
@@ -208,7 +219,7 @@ static bool takes_part(const struct findings *found,
 	return findings_is_member(found, collect_name(node)) &&
 	       (raft == NULL || raft->standing_why[0] == '\0') &&
 	       (!node->reported ||
-		refusal(&found->nodes->node[0], node->name)[0] == '\0');
+		refusal(&found->nodes->node[0], node->name) == NULL);
 }
 
 void checks_links(struct findings *found, const struct collect_node *node)

@@ -33,22 +33,6 @@ static int fail(const struct target *target, const char *why)
 	return CLI_FAILED;
 }
 
-/* The first warning about probes names the cause. */
-static void note_why_off(const DistributedFs__SupervisorStatus *supervisor,
-			 struct target *target)
-{
-	for (size_t i = 0; i < supervisor->n_warnings; i++) {
-		const char *warning = supervisor->warnings[i];
-
-		if (strstr(warning, "network probes") == NULL &&
-		    strstr(warning, "probes are off") == NULL)
-			continue;
-		snprintf(target->why_off, sizeof(target->why_off), "%s",
-			 warning);
-		return;
-	}
-}
-
 static int find_supervisor(const struct cli *cli, const char *run_dir,
 			   struct target *target)
 {
@@ -63,7 +47,8 @@ static int find_supervisor(const struct cli *cli, const char *run_dir,
 		snprintf(target->name, sizeof(target->name), "%s",
 			 reply->supervisor->node);
 		target->supervisor = reply->supervisor->pid;
-		note_why_off(reply->supervisor, target);
+		snprintf(target->why_off, sizeof(target->why_off), "%s",
+			 reply->supervisor->probes_off);
 	} else {
 		fprintf(stderr, "raftfs: probes: no supervisor answers in %s\n",
 			run_dir);

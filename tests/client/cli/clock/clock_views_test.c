@@ -38,9 +38,9 @@ static void each_source_has_the_mark_of_its_vote(void **state)
 	peer.node = 3;
 	assert_int_equal(clock_mark(&clock, &peer), '+');
 	peer.truechimer = false;
-	peer.why = "falseticker: disagrees with the majority";
+	peer.falseticker = true;
 	assert_int_equal(clock_mark(&clock, &peer), 'x');
-	peer.why = "does not answer";
+	peer.falseticker = false;
 	peer.chosen = true;
 	assert_int_equal(clock_mark(&clock, &peer), '?');
 	peer.chosen = false;

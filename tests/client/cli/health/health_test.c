@@ -542,6 +542,7 @@ static void a_node_shut_out_elsewhere_is_not_counted(void **state)
 	s.nodes.node[2].raft_err = RFS_ERR_CLOSED;
 	s.peer[0][1].connected = false;
 	s.peer[0][1].refused = (char *)"n3 has lost its log";
+	s.peer[0][1].refused_code = (char *)"lost_log";
 	health_check(&s.nodes, "", &verdict);
 	assert_non_null(strstr(verdict.line, "degraded: 2 of 3 nodes"));
 	assert_int_equal(verdict.fault_count, 1);
@@ -568,6 +569,42 @@ static void one_node_speaks_for_its_peers(void **state)
 	assert_int_equal(verdict.exit, CLI_FAILED);
 	assert_string_equal(verdict.faults[0].fault,
 			    "n1: no connection to n3: wrong key");
+}
+
+static enum fault_code fault_of_refusal(const char *code, const char *text)
+{
+	struct judge_verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	s.nodes.count = 1;
+	s.peer[0][1].connected = false;
+	s.peer[0][1].refused = (char *)text;
+	s.peer[0][1].refused_code = (char *)code;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_FAILED);
+	assert_non_null(strstr(verdict.faults[0].fault, text));
+	return verdict.faults[0].code;
+}
+
+static void the_code_of_a_refusal_decides_and_not_its_text(void **state)
+{
+	(void)state;
+	assert_int_equal(fault_of_refusal("version", "any words"),
+			 FAULT_PROTOCOL_MISMATCH);
+	assert_int_equal(fault_of_refusal("lost_log", "any words"),
+			 FAULT_LOG_MISSING);
+	assert_int_equal(fault_of_refusal("other", "n3 has lost its log"),
+			 FAULT_LINK_REFUSED);
+}
+
+static void a_refusal_of_another_release_is_still_a_fault(void **state)
+{
+	(void)state;
+	assert_int_equal(fault_of_refusal("", "n3 has lost its log"),
+			 FAULT_LINK_REFUSED);
+	assert_int_equal(fault_of_refusal("a_later_code", "any words"),
+			 FAULT_LINK_REFUSED);
 }
 
 static void the_highest_term_names_the_leader(void **state)
@@ -787,6 +824,9 @@ int main(void)
 			a_held_child_a_bad_clock_and_a_full_disk_are_faults),
 		cmocka_unit_test(a_held_grpc_face_is_told_and_harms_nobody),
 		cmocka_unit_test(one_node_speaks_for_its_peers),
+		cmocka_unit_test(
+			the_code_of_a_refusal_decides_and_not_its_text),
+		cmocka_unit_test(a_refusal_of_another_release_is_still_a_fault),
 		cmocka_unit_test(the_highest_term_names_the_leader),
 		cmocka_unit_test(more_faults_than_fit_are_counted),
 		cmocka_unit_test(one_node_tells_what_the_others_report),
