@@ -45,7 +45,7 @@ static bool take(void *ctx, const struct handout *handout, int fd)
 			log_error("cannot take the shift page");
 		return false;
 	case HANDOUT_LINK:
-		raftd_link_set_link(s->consensus, fd);
+		raftd_link_set_link(s->raftd_link, fd);
 		return true;
 	case HANDOUT_STATUS:
 		reports_set_supervisor(s->reports, fd);

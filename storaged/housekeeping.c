@@ -50,7 +50,7 @@ struct housekeeping {
 	struct storaged *s;
 	struct ev_timer second;
 	struct ev_timer compacting;
-	uint64_t turns;
+	uint64_t ticks;
 	bool caught_up;
 	bool catching_up;
 	bool expiring_sessions;
@@ -89,32 +89,33 @@ static void watch_disk(struct storaged *s)
  * it holds and the state does not know is garbage, what it lacks is missing. */
 static void on_caught_up(void *ctx, enum rfs_err err)
 {
-	struct housekeeping *upkeep = ctx;
-	struct storaged *s = upkeep->s;
+	struct housekeeping *housekeeping = ctx;
+	struct storaged *s = housekeeping->s;
 
-	upkeep->catching_up = false;
+	housekeeping->catching_up = false;
 	if (err != RFS_ERR_OK)
 		return;
-	upkeep->caught_up = true;
+	housekeeping->caught_up = true;
 	log_info("caught up at %" PRIu64, state_applied(s->state));
-	chunk_gc_sweep(s->reclaim);
+	chunk_gc_sweep(s->chunk_gc);
 	backfill_walk(s->backfill);
-	chunk_ids_prepare(s->grants);
+	chunk_ids_prepare(s->chunk_ids);
 	wallclocks_tick(s->wallclocks);
 }
 
-static void catch_up(struct housekeeping *upkeep)
+static void catch_up(struct housekeeping *housekeeping)
 {
-	if (upkeep->caught_up || upkeep->catching_up ||
-	    !raftd_link_is_attached(upkeep->s->consensus))
+	if (housekeeping->caught_up || housekeeping->catching_up ||
+	    !raftd_link_is_attached(housekeeping->s->raftd_link))
 		return;
-	upkeep->catching_up = true;
-	read_barrier_pass(upkeep->s->gate, NULL, 0, on_caught_up, upkeep);
+	housekeeping->catching_up = true;
+	read_barrier_pass(housekeeping->s->read_barrier, NULL, 0, on_caught_up,
+			  housekeeping);
 }
 
-void housekeeping_restart(struct housekeeping *upkeep)
+void housekeeping_restart(struct housekeeping *housekeeping)
 {
-	upkeep->caught_up = false;
+	housekeeping->caught_up = false;
 }
 
 /* --- sessions --- */
@@ -133,17 +134,17 @@ static bool session_overdue(void *ctx, const struct query_session *session)
 	return !overdue->any;
 }
 
-static void expire_sessions(struct housekeeping *upkeep);
+static void expire_sessions(struct housekeeping *housekeeping);
 
 static void on_sessions_expired(void *ctx, enum rfs_err err,
 				const struct machine_result *result)
 {
-	struct housekeeping *upkeep = ctx;
+	struct housekeeping *housekeeping = ctx;
 
-	upkeep->expiring_sessions = false;
+	housekeeping->expiring_sessions = false;
 	if (err == RFS_ERR_OK && result->op == COMMAND_END_OVERDUE &&
 	    result->value == SESSIONS_OVERDUE_MAX)
-		expire_sessions(upkeep);
+		expire_sessions(housekeeping);
 }
 
 /* The stamp that this leader would give an entry now; on other nodes, that of
@@ -162,15 +163,15 @@ static int64_t log_now_ns(const struct storaged *s, int64_t last_ts_ns)
 	return now_ns > last_ts_ns ? now_ns : last_ts_ns;
 }
 
-static void expire_sessions(struct housekeeping *upkeep)
+static void expire_sessions(struct housekeeping *housekeeping)
 {
-	struct storaged *s = upkeep->s;
+	struct storaged *s = housekeeping->s;
 	struct command command = {.op = COMMAND_END_OVERDUE};
 	struct overdue overdue = {0};
 	struct query_state state;
 	struct kv kv;
 
-	if (upkeep->expiring_sessions ||
+	if (housekeeping->expiring_sessions ||
 	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = query_state(&kv, &state);
@@ -183,14 +184,14 @@ static void expire_sessions(struct housekeeping *upkeep)
 		return;
 	if (!cluster_all_apply(s->cluster, COMMAND_VERSION_QUOTA))
 		command.op = COMMAND_EXPIRE_SESSIONS;
-	upkeep->expiring_sessions = true;
-	submit_command(s->submit, &command, on_sessions_expired, upkeep);
+	housekeeping->expiring_sessions = true;
+	submit_command(s->submit, &command, on_sessions_expired, housekeeping);
 }
 
 /* --- grants --- */
 
 struct ending {
-	struct housekeeping *upkeep;
+	struct housekeeping *housekeeping;
 	bool leads;
 	int64_t now_ns;
 	uint64_t firsts[OVERDUE_MAX];
@@ -200,11 +201,11 @@ struct ending {
 static void on_grant_expired(void *ctx, enum rfs_err err,
 			     const struct machine_result *result)
 {
-	struct housekeeping *upkeep = ctx;
+	struct housekeeping *housekeeping = ctx;
 
 	(void)err;
 	(void)result;
-	upkeep->expiring_grants--;
+	housekeeping->expiring_grants--;
 }
 
 /* Our own that a run before this one left, or that is used up; anyone's that
@@ -212,9 +213,9 @@ static void on_grant_expired(void *ctx, enum rfs_err err,
 static bool grant_ended(void *ctx, const struct query_grant *grant)
 {
 	struct ending *ending = ctx;
-	struct storaged *s = ending->upkeep->s;
+	struct storaged *s = ending->housekeeping->s;
 	bool own = grant->node == storaged_self(s) &&
-		   !chunk_ids_in_use(s->grants, grant->first);
+		   !chunk_ids_in_use(s->chunk_ids, grant->first);
 	bool old = ending->leads &&
 		   units_add_sat(grant->ts_ns, GRANT_LIFE_NS) < ending->now_ns;
 
@@ -223,14 +224,14 @@ static bool grant_ended(void *ctx, const struct query_grant *grant)
 	return ending->count < OVERDUE_MAX;
 }
 
-static void expire_grants(struct housekeeping *upkeep, bool leads)
+static void expire_grants(struct housekeeping *housekeeping, bool leads)
 {
-	struct storaged *s = upkeep->s;
-	struct ending ending = {.upkeep = upkeep, .leads = leads};
+	struct storaged *s = housekeeping->s;
+	struct ending ending = {.housekeeping = housekeeping, .leads = leads};
 	struct query_state state;
 	struct kv kv;
 
-	if (!upkeep->caught_up || upkeep->expiring_grants > 0 ||
+	if (!housekeeping->caught_up || housekeeping->expiring_grants > 0 ||
 	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = query_state(&kv, &state);
@@ -243,24 +244,25 @@ static void expire_grants(struct housekeeping *upkeep, bool leads)
 		const struct command command = {.op = COMMAND_EXPIRE_GRANT,
 						.target = ending.firsts[i]};
 
-		upkeep->expiring_grants++;
-		submit_command(s->submit, &command, on_grant_expired, upkeep);
+		housekeeping->expiring_grants++;
+		submit_command(s->submit, &command, on_grant_expired,
+			       housekeeping);
 	}
 }
 
 /* --- trash --- */
 
-static void take_trash_out(struct housekeeping *upkeep);
+static void take_trash_out(struct housekeeping *housekeeping);
 
 static void on_trash_done(void *ctx, enum rfs_err err,
 			  const struct machine_result *result)
 {
-	struct housekeeping *upkeep = ctx;
+	struct housekeeping *housekeeping = ctx;
 
 	(void)result;
-	upkeep->taking_trash_out = false;
+	housekeeping->taking_trash_out = false;
 	if (err == RFS_ERR_OK)
-		take_trash_out(upkeep);
+		take_trash_out(housekeeping);
 }
 
 static bool has_trash(const struct storaged *s, const struct query_state *state)
@@ -273,14 +275,14 @@ static bool has_trash(const struct storaged *s, const struct query_state *state)
 /* Each entry takes a little of what was deleted apart, and frees locks of ended
  * sessions; while there are no others, one without a purpose of its own does.
  */
-static void take_trash_out(struct housekeeping *upkeep)
+static void take_trash_out(struct housekeeping *housekeeping)
 {
-	struct storaged *s = upkeep->s;
+	struct storaged *s = housekeeping->s;
 	const struct command command = {.op = COMMAND_NOOP};
 	struct query_state state;
 	struct kv kv;
 
-	if (upkeep->taking_trash_out || submit_waiting(s->submit) > 0 ||
+	if (housekeeping->taking_trash_out || submit_waiting(s->submit) > 0 ||
 	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
 		return;
 	const bool has_work = query_state(&kv, &state) == RFS_ERR_OK &&
@@ -288,8 +290,8 @@ static void take_trash_out(struct housekeeping *upkeep)
 	state_end_read(s->state, &kv);
 	if (!has_work)
 		return;
-	upkeep->taking_trash_out = true;
-	submit_command(s->submit, &command, on_trash_done, upkeep);
+	housekeeping->taking_trash_out = true;
+	submit_command(s->submit, &command, on_trash_done, housekeeping);
 }
 
 /* --- space to be had --- */
@@ -297,7 +299,7 @@ static void take_trash_out(struct housekeeping *upkeep)
 /* A checkpoint would free a good part of the data, and more than it writes. */
 static bool frees_much(struct storaged *s)
 {
-	const uint64_t bytes = chunk_gc_waiting_bytes(s->reclaim);
+	const uint64_t bytes = chunk_gc_waiting_bytes(s->chunk_gc);
 	struct query_state state;
 	struct kv kv;
 
@@ -314,17 +316,17 @@ static bool frees_much(struct storaged *s)
 
 /* Freed chunks go with a checkpoint: one is worth making for many of them or
  * much data, for any after a while, and at once when the disk is full. */
-static void want_checkpoint(struct housekeeping *upkeep)
+static void want_checkpoint(struct housekeeping *housekeeping)
 {
-	struct storaged *s = upkeep->s;
-	uint64_t waiting = chunk_gc_waiting(s->reclaim);
+	struct storaged *s = housekeeping->s;
+	uint64_t waiting = chunk_gc_waiting(s->chunk_gc);
 	int64_t last_ns = checkpoint_last_raw_ns(s->checkpoint);
 
 	if (last_ns == 0)
-		last_ns = upkeep->started_raw_ns;
+		last_ns = housekeeping->started_raw_ns;
 	int64_t age_ns = clock_raw_ns() - last_ns;
 
-	if (waiting == 0 || chunk_gc_is_held(s->reclaim) ||
+	if (waiting == 0 || chunk_gc_is_held(s->chunk_gc) ||
 	    checkpoint_is_running(s->checkpoint))
 		return;
 	if ((s->disk_full && age_ns > 2 * NS_PER_SEC) ||
@@ -337,87 +339,88 @@ static void want_checkpoint(struct housekeeping *upkeep)
 /* A compacted pack leaves with the next sync of the packs. */
 static void on_compact(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
-	struct housekeeping *upkeep = timer->data;
+	struct housekeeping *housekeeping = timer->data;
 
 	(void)events;
-	if (!packs_compact(upkeep->s->packs, COMPACT_BYTES))
+	if (!packs_compact(housekeeping->s->packs, COMPACT_BYTES))
 		ev_timer_stop(loop, timer);
 }
 
 /* --- the supervisor --- */
 
-static void tell_status(struct housekeeping *upkeep)
+static void tell_status(struct housekeeping *housekeeping)
 {
-	struct storaged *s = upkeep->s;
+	struct storaged *s = housekeeping->s;
 	char status[128];
 
 	process_notify("WATCHDOG=1");
 	refusals_tell();
 	/* Applied index left out: it would be another line each second. */
 	snprintf(status, sizeof(status), "STATUS=%s%s%s",
-		 raftd_link_is_attached(s->consensus) ? "attached to raftd"
-						      : "waiting for raftd",
-		 upkeep->caught_up ? ", caught up" : "",
+		 raftd_link_is_attached(s->raftd_link) ? "attached to raftd"
+						       : "waiting for raftd",
+		 housekeeping->caught_up ? ", caught up" : "",
 		 s->disk_full ? ", disk full" : "");
-	if (strcmp(status, upkeep->status) != 0)
+	if (strcmp(status, housekeeping->status) != 0)
 		process_notify(status);
-	memcpy(upkeep->status, status, sizeof(status));
+	memcpy(housekeeping->status, status, sizeof(status));
 }
 
 static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
-	struct housekeeping *upkeep = timer->data;
-	struct storaged *s = upkeep->s;
+	struct housekeeping *housekeeping = timer->data;
+	struct storaged *s = housekeeping->s;
 	bool leads = storaged_leader(s, NULL) == storaged_self(s);
 
 	(void)events;
-	tell_status(upkeep);
+	tell_status(housekeeping);
 	watch_disk(s);
-	catch_up(upkeep);
+	catch_up(housekeeping);
 	wallclocks_tick(s->wallclocks);
 	/* Clients renew every third of the timeout. */
-	if (grace_is_over(&upkeep->grace, leads, clock_raw_ns(),
+	if (grace_is_over(&housekeeping->grace, leads, clock_raw_ns(),
 			  s->config.storage.session_timeout_ns / 2))
-		expire_sessions(upkeep);
+		expire_sessions(housekeeping);
 	if (leads) {
 		dating_tick(s);
-		take_trash_out(upkeep);
+		take_trash_out(housekeeping);
 	}
-	if (++upkeep->turns % GRANTS_EVERY == 0)
-		expire_grants(upkeep, leads);
-	if (upkeep->turns == SETTLED_AFTER)
+	if (++housekeeping->ticks % GRANTS_EVERY == 0)
+		expire_grants(housekeeping, leads);
+	if (housekeeping->ticks == SETTLED_AFTER)
 		state_settled(s->state);
-	if (!ev_is_active(&upkeep->compacting))
-		ev_timer_again(loop, &upkeep->compacting);
+	if (!ev_is_active(&housekeeping->compacting))
+		ev_timer_again(loop, &housekeeping->compacting);
 	compactor_tick(s->compactor);
-	want_checkpoint(upkeep);
-	if (upkeep->turns % EMPTIED_EVERY == 0 && packs_has_emptied(s->packs))
+	want_checkpoint(housekeeping);
+	if (housekeeping->ticks % EMPTIED_EVERY == 0 &&
+	    packs_has_emptied(s->packs))
 		checkpoint_sync_packs(s->checkpoint);
-	state_scrub_tick(s->verify);
+	state_scrub_tick(s->state_scrub);
 }
 
 struct housekeeping *housekeeping_new(struct storaged *s)
 {
-	struct housekeeping *upkeep = calloc(1, sizeof(*upkeep));
+	struct housekeeping *housekeeping = calloc(1, sizeof(*housekeeping));
 
-	if (!upkeep)
+	if (!housekeeping)
 		return NULL;
-	upkeep->s = s;
-	upkeep->started_raw_ns = clock_raw_ns();
-	ev_timer_init(&upkeep->second, on_second, 0.1, SECOND);
-	upkeep->second.data = upkeep;
-	ev_timer_start(s->loop, &upkeep->second);
-	ev_init(&upkeep->compacting, on_compact);
-	upkeep->compacting.repeat = COMPACT_SEC;
-	upkeep->compacting.data = upkeep;
-	return upkeep;
+	housekeeping->s = s;
+	housekeeping->started_raw_ns = clock_raw_ns();
+	ev_timer_init(&housekeeping->second, on_second, 0.1, SECOND);
+	housekeeping->second.data = housekeeping;
+	ev_timer_start(s->loop, &housekeeping->second);
+	ev_init(&housekeeping->compacting, on_compact);
+	housekeeping->compacting.repeat = COMPACT_SEC;
+	housekeeping->compacting.data = housekeeping;
+	return housekeeping;
 }
 
-void housekeeping_free(struct housekeeping *upkeep)
+void housekeeping_free(struct housekeeping *housekeeping)
 {
-	if (!upkeep)
+	if (!housekeeping)
 		return;
-	ev_timer_stop(upkeep->s->loop, &upkeep->second);
-	ev_timer_stop(upkeep->s->loop, &upkeep->compacting);
-	free(upkeep);
+	ev_timer_stop(housekeeping->s->loop, &housekeeping->second);
+	ev_timer_stop(housekeeping->s->loop, &housekeeping->compacting);
+	free(housekeeping);
 }

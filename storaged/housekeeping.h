@@ -9,9 +9,9 @@
 struct housekeeping;
 
 struct housekeeping *housekeeping_new(struct storaged *s);
-void housekeeping_free(struct housekeeping *upkeep);
+void housekeeping_free(struct housekeeping *housekeeping);
 
 /* The state was replaced: catch up, sweep and backfill once more. */
-void housekeeping_restart(struct housekeeping *upkeep);
+void housekeeping_restart(struct housekeeping *housekeeping);
 
 #endif

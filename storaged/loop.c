@@ -51,8 +51,8 @@
 #include "storaged/time/wallclocks.h"
 #include "storaged/notify/watches.h"
 
-#define WORKERS	   4u
-#define PACK_BYTES (64 * MIB)
+#define WORKERS	      4u
+#define PACK_BYTES    (64 * MIB)
 #define ROOM_WAIT_SEC 5u
 #define STOP_LOOK_SEC 0.01
 
@@ -113,7 +113,7 @@ static void on_freed(void *ctx, uint64_t chunk, uint64_t index)
 {
 	struct storaged *s = ctx;
 
-	chunk_gc_freed(s->reclaim, chunk, index);
+	chunk_gc_freed(s->chunk_gc, chunk, index);
 }
 
 static void on_expired(void *ctx, uint64_t first, uint64_t count,
@@ -121,7 +121,7 @@ static void on_expired(void *ctx, uint64_t first, uint64_t count,
 {
 	struct storaged *s = ctx;
 
-	chunk_gc_expired(s->reclaim, first, count, index);
+	chunk_gc_expired(s->chunk_gc, first, count, index);
 }
 
 static void on_locks(void *ctx, uint64_t ino, uint64_t index)
@@ -135,11 +135,11 @@ static void on_applied(void *ctx, uint64_t index)
 {
 	struct storaged *s = ctx;
 
-	unapplied_applied(s->received, index);
+	unapplied_applied(s->unapplied, index);
 	mountpages_follow(s->mountpages);
 	submit_applied(s->submit, index);
-	read_barrier_look_again(s->gate);
-	raftd_link_tell_applied(s->consensus);
+	read_barrier_look_again(s->read_barrier);
+	raftd_link_tell_applied(s->raftd_link);
 	watches_wake(s->watches);
 }
 
@@ -147,7 +147,7 @@ static void on_undone(void *ctx)
 {
 	struct storaged *s = ctx;
 
-	read_barrier_undone(s->gate);
+	read_barrier_undone(s->read_barrier);
 }
 
 static void on_damaged(void *ctx)
@@ -183,8 +183,8 @@ static void on_entries(struct storaged *s, bool new_term)
 {
 	mountpages_follow(s->mountpages);
 	if (new_term)
-		read_barrier_retry(s->gate);
-	read_barrier_look_again(s->gate);
+		read_barrier_retry(s->read_barrier);
+	read_barrier_look_again(s->read_barrier);
 }
 
 static void on_members(struct storaged *s, const struct members *members)
@@ -196,7 +196,7 @@ static void on_snapshot_wanted(struct storaged *s, uint64_t full_index)
 {
 	checkpoint_want(s->checkpoint);
 	if (checkpoint_is_running(s->checkpoint))
-		throttle_begin(&s->pace, full_index, clock_raw_ns());
+		throttle_begin(&s->throttle, full_index, clock_raw_ns());
 }
 
 static void on_relay(struct storaged *s, const DistributedFs__Relay *message)
@@ -279,26 +279,31 @@ static void close_disk(struct storaged *s, bool clean)
 static bool make_parts(struct storaged *s)
 {
 	return (s->pool = work_pool_new(s->loop, WORKERS)) &&
-	       (s->reclaim = chunk_gc_new(s)) &&
+	       (s->chunk_gc = chunk_gc_new(s)) &&
 	       (s->putqueue = putqueue_new(s)) &&
 	       (s->checkpoint = checkpoint_new(s)) &&
-	       (s->verify = state_scrub_new(s)) && (s->batches = applier_new(s)) &&
-	       (s->consensus = raftd_link_new(s, &raftd_link_events)) &&
-	       (s->submit = submit_new(s)) && (s->received = unapplied_new(s)) &&
-	       (s->gate = read_barrier_new(s)) && (s->grants = chunk_ids_new(s)) &&
-	       (s->reach = ticketing_new(s)) && (s->fetch = fetch_new(s)) &&
+	       (s->state_scrub = state_scrub_new(s)) &&
+	       (s->applier = applier_new(s)) &&
+	       (s->raftd_link = raftd_link_new(s, &raftd_link_events)) &&
+	       (s->submit = submit_new(s)) &&
+	       (s->unapplied = unapplied_new(s)) &&
+	       (s->read_barrier = read_barrier_new(s)) &&
+	       (s->chunk_ids = chunk_ids_new(s)) &&
+	       (s->ticketing = ticketing_new(s)) && (s->fetch = fetch_new(s)) &&
 	       (s->relay = relay_new(s)) && (s->backfill = backfill_new(s)) &&
-	       (s->lacking = missing_new(s)) &&
+	       (s->missing = missing_new(s)) &&
 	       (s->reports = reports_new(s->loop, cluster_ask_status)) &&
 	       (s->cluster = cluster_new(s, &cluster_events)) &&
 	       (s->wallclocks = wallclocks_new(s)) &&
 	       (s->compactor = compactor_new(s)) &&
-	       (s->upkeep = housekeeping_new(s)) && (s->views = views_new(s)) &&
+	       (s->housekeeping = housekeeping_new(s)) &&
+	       (s->views = views_new(s)) &&
 	       (s->leadertime = leadertime_new(s)) &&
 	       (s->mountpages = mountpages_new(s)) &&
-	       (s->shares = user_limits_new(&s->config, admission_clients_max())) &&
+	       (s->user_limits =
+			user_limits_new(&s->config, admission_clients_max())) &&
 	       (s->meters = meters_new()) &&
-	       (s->turns = fair_queue_new(serve_turn)) &&
+	       (s->fair_queue = fair_queue_new(serve_turn)) &&
 	       (s->lockwatch = lockwatch_new(s)) &&
 	       (s->watches = watches_new(s)) && (s->recalls = recalls_new(s)) &&
 	       (s->serve = serve_new(s));
@@ -344,36 +349,36 @@ void loop_close(struct storaged *s, bool clean)
 	lockwatch_free(s->lockwatch);
 	serve_free(s->serve);
 	compactor_stop(s->compactor);
-	state_scrub_stop(s->verify);
+	state_scrub_stop(s->state_scrub);
 	work_pool_drain(s->pool);
 	relay_free(s);
-	raftd_link_free(s->consensus);
-	applier_free(s->batches);
+	raftd_link_free(s->raftd_link);
+	applier_free(s->applier);
 	cluster_free(s->cluster);
 	reports_free(s->reports);
 	fetch_free(s->fetch);
 	submit_free(s->submit);
 	recalls_free(s->recalls);
-	read_barrier_free(s->gate);
+	read_barrier_free(s->read_barrier);
 	watches_free(s->watches);
-	unapplied_free(s->received);
-	missing_free(s->lacking);
+	unapplied_free(s->unapplied);
+	missing_free(s->missing);
 	backfill_free(s->backfill);
-	ticketing_free(s->reach);
-	chunk_ids_free(s->grants);
-	housekeeping_free(s->upkeep);
+	ticketing_free(s->ticketing);
+	chunk_ids_free(s->chunk_ids);
+	housekeeping_free(s->housekeeping);
 	compactor_free(s->compactor);
 	wallclocks_free(s->wallclocks);
 	leadertime_free(s->leadertime);
 	checkpoint_free(s->checkpoint);
-	state_scrub_free(s->verify);
+	state_scrub_free(s->state_scrub);
 	putqueue_free(s->putqueue);
 	views_free(s->views);
 	mountpages_free(s->mountpages);
-	chunk_gc_free(s->reclaim);
+	chunk_gc_free(s->chunk_gc);
 	work_pool_free(s->pool);
-	fair_queue_free(s->turns);
-	user_limits_free(s->shares);
+	fair_queue_free(s->fair_queue);
+	user_limits_free(s->user_limits);
 	meters_free(s->meters);
 	close_disk(s, clean);
 }
@@ -415,8 +420,9 @@ static void on_stop(struct ev_loop *loop, struct ev_signal *watcher, int events)
 	(void)events;
 	if (ev_is_active(&running->stopping))
 		return;
-	running->stop_raw_ns = clock_raw_ns() +
-			       running->s->config.supervisor.stop_timeout_ns / 2;
+	running->stop_raw_ns =
+		clock_raw_ns() +
+		running->s->config.supervisor.stop_timeout_ns / 2;
 	ev_timer_start(loop, &running->stopping);
 }
 
@@ -470,15 +476,15 @@ static int run(struct running *running)
 
 int loop_run(struct storaged *s, struct supervised *supervised)
 {
-	struct running running = { .s = s, .supervised = supervised };
+	struct running running = {.s = s, .supervised = supervised};
 	int code = 1;
 
 	s->loop = ev_default_loop(EVFLAG_AUTO);
 	CHECK(s->loop != NULL);
 	if (loop_open(s) == RFS_ERR_OK)
 		code = run(&running);
-	/* An orderly end would send the answers that wait, and they may come from
-	 * a damaged state. */
+	/* An orderly end would send the answers that wait, and they may come
+	 * from a damaged state. */
 	if (s->failed)
 		_exit(code);
 	loop_close(s, code == 0);

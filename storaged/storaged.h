@@ -53,32 +53,32 @@ struct storaged {
 	struct snapshots *snapshots;
 	struct state *state;
 
-	struct applier *batches;
-	struct raftd_link *consensus;
+	struct applier *applier;
+	struct raftd_link *raftd_link;
 	struct cluster *cluster;
 	struct reports *reports;
 	struct submit *submit;
-	struct unapplied *received;
-	struct read_barrier *gate;
+	struct unapplied *unapplied;
+	struct read_barrier *read_barrier;
 	struct putqueue *putqueue;
-	struct chunk_ids *grants;
-	struct ticketing *reach;
+	struct chunk_ids *chunk_ids;
+	struct ticketing *ticketing;
 	struct fetch *fetch;
 	struct relay *relay;
 	struct backfill *backfill;
-	struct missing *lacking;
-	struct chunk_gc *reclaim;
+	struct missing *missing;
+	struct chunk_gc *chunk_gc;
 	struct compactor *compactor;
 	struct checkpoint *checkpoint;
-	struct state_scrub *verify;
-	struct housekeeping *upkeep;
+	struct state_scrub *state_scrub;
+	struct housekeeping *housekeeping;
 	struct wallclocks *wallclocks;
 	struct leadertime *leadertime;
 	struct views *views;
 	struct mountpages *mountpages;
 	struct meters *meters;
-	struct user_limits *shares;
-	struct fair_queue *turns;
+	struct user_limits *user_limits;
+	struct fair_queue *fair_queue;
 	struct lockwatch *lockwatch;
 	struct watches *watches;
 	struct recalls *recalls;
@@ -86,7 +86,7 @@ struct storaged {
 
 	struct control_server *control;
 	struct stall stall;
-	struct throttle pace;
+	struct throttle throttle;
 	uint32_t relayed; /* questions being answered: see serve_relay.c */
 
 	uint64_t time_told_index; /* these two: timetell.c */

@@ -172,7 +172,7 @@ static enum share_kind kind_of(const DistributedFs__FileRequest *asked)
 static bool may_keep(struct request *request, enum share_kind kind)
 {
 	struct share *share = request->client->share;
-	struct share *all = share_of_all(request->s->shares);
+	struct share *all = share_of_all(request->s->user_limits);
 	int64_t now_ns = clock_raw_ns();
 
 	if (!share_is_counted(share, kind))

@@ -33,28 +33,28 @@ struct fair_queue {
 
 struct fair_queue *fair_queue_new(void (*start)(struct turn *turn))
 {
-	struct fair_queue *turns = calloc(1, sizeof(*turns));
+	struct fair_queue *queue = calloc(1, sizeof(*queue));
 
-	if (turns)
-		turns->start = start;
-	return turns;
+	if (queue)
+		queue->start = start;
+	return queue;
 }
 
-void fair_queue_free(struct fair_queue *turns)
+void fair_queue_free(struct fair_queue *queue)
 {
-	for (uint32_t i = 0; turns && i < BUCKETS; i++)
-		while (turns->users[i]) {
-			struct fair_queue_user *user = turns->users[i];
+	for (uint32_t i = 0; queue && i < BUCKETS; i++)
+		while (queue->users[i]) {
+			struct fair_queue_user *user = queue->users[i];
 
-			turns->users[i] = user->next;
+			queue->users[i] = user->next;
 			free(user);
 		}
-	free(turns);
+	free(queue);
 }
 
-static struct fair_queue_user *user_of(struct fair_queue *turns, uint32_t uid)
+static struct fair_queue_user *user_of(struct fair_queue *queue, uint32_t uid)
 {
-	struct fair_queue_user **first = &turns->users[uid % BUCKETS];
+	struct fair_queue_user **first = &queue->users[uid % BUCKETS];
 	struct fair_queue_user *user = *first;
 
 	while (user && user->uid != uid)
@@ -70,11 +70,11 @@ static struct fair_queue_user *user_of(struct fair_queue *turns, uint32_t uid)
 	return user;
 }
 
-static bool is_alone(const struct fair_queue *turns,
+static bool is_alone(const struct fair_queue *queue,
 		     const struct fair_queue_user *user, int64_t now_ns)
 {
 	const struct latest *other =
-		turns->latest.user == user ? &turns->other : &turns->latest;
+		queue->latest.user == user ? &queue->other : &queue->latest;
 
 	return !other->user || now_ns - other->at_ns > ALONE_NS;
 }
@@ -89,7 +89,7 @@ static struct turn *take_first(struct fair_queue_user *user)
 	return turn;
 }
 
-static void start_some(struct fair_queue *turns, struct fair_queue_user *user,
+static void start_some(struct fair_queue *queue, struct fair_queue_user *user,
 		       int64_t now_ns)
 {
 	if (user->starting)
@@ -97,43 +97,43 @@ static void start_some(struct fair_queue *turns, struct fair_queue_user *user,
 	user->starting = true;
 	while (user->first &&
 	       (user->uid == 0 || user->under_way < FAIR_QUEUE_PER_USER ||
-		is_alone(turns, user, now_ns))) {
+		is_alone(queue, user, now_ns))) {
 		struct turn *turn = take_first(user);
 
 		user->under_way++;
 		turn->started = true;
-		turns->start(turn);
+		queue->start(turn);
 	}
 	user->starting = false;
 }
 
-void fair_queue_take(struct fair_queue *turns, struct turn *turn, uint32_t uid,
+void fair_queue_take(struct fair_queue *queue, struct turn *turn, uint32_t uid,
 		     int64_t now_ns)
 {
-	struct fair_queue_user *user = user_of(turns, uid);
+	struct fair_queue_user *user = user_of(queue, uid);
 
-	if (turns->latest.user != user)
-		turns->other = turns->latest;
-	turns->latest = (struct latest){user, now_ns};
+	if (queue->latest.user != user)
+		queue->other = queue->latest;
+	queue->latest = (struct latest){user, now_ns};
 	*turn = (struct turn){.user = user};
 	*user->last = turn;
 	user->last = &turn->next;
-	start_some(turns, user, now_ns);
+	start_some(queue, user, now_ns);
 }
 
-void fair_queue_end(struct fair_queue *turns, struct turn *turn, int64_t now_ns)
+void fair_queue_end(struct fair_queue *queue, struct turn *turn, int64_t now_ns)
 {
 	if (!turn->started)
 		return;
 	turn->started = false;
 	turn->user->under_way--;
-	start_some(turns, turn->user, now_ns);
+	start_some(queue, turn->user, now_ns);
 }
 
-struct turn *fair_queue_drop(struct fair_queue *turns)
+struct turn *fair_queue_drop(struct fair_queue *queue)
 {
 	for (uint32_t i = 0; i < BUCKETS; i++)
-		for (struct fair_queue_user *user = turns->users[i]; user;
+		for (struct fair_queue_user *user = queue->users[i]; user;
 		     user = user->next)
 			if (user->first)
 				return take_first(user);

@@ -21,16 +21,16 @@ struct turn {
 
 /* NULL: out of memory. `start` may end the turn before it returns. */
 struct fair_queue *fair_queue_new(void (*start)(struct turn *turn));
-void fair_queue_free(struct fair_queue *turns); /* may be NULL */
+void fair_queue_free(struct fair_queue *queue); /* may be NULL */
 
 /* Start it now, or when others of this user have ended. Root never waits. */
-void fair_queue_take(struct fair_queue *turns, struct turn *turn, uint32_t uid,
+void fair_queue_take(struct fair_queue *queue, struct turn *turn, uint32_t uid,
 		     int64_t now_ns);
 /* It has ended, or never began. */
-void fair_queue_end(struct fair_queue *turns, struct turn *turn,
+void fair_queue_end(struct fair_queue *queue, struct turn *turn,
 		    int64_t now_ns);
 
 /* Take out one that waits, whose turn will not come; NULL: there is none. */
-struct turn *fair_queue_drop(struct fair_queue *turns);
+struct turn *fair_queue_drop(struct fair_queue *queue);
 
 #endif

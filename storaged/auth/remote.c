@@ -147,7 +147,7 @@ void remote_identify(struct storaged *s, struct client *client,
 	};
 	remote->identity = identity_of(config);
 	client->remote = remote;
-	client->share = share_of_client(s->shares, config->name);
+	client->share = share_of_client(s->user_limits, config->name);
 	/* For turns and time limits, each client is one user who is not root.
 	 */
 	client->who.uid = UINT32_MAX - (uint32_t)(config - s->config.clients);
@@ -203,7 +203,7 @@ static uint64_t sign(const struct request *request, uint64_t ino,
 	writer_u64le(&w, ino);
 	if (receipt != NULL)
 		writer_put(&w, receipt, RECEIPT_BYTES);
-	return ticketing_sign(request->s->reach, text, writer_bytes(&w));
+	return ticketing_sign(request->s->ticketing, text, writer_bytes(&w));
 }
 
 static bool take_inode(const struct request *request, uint64_t *ino,
@@ -336,14 +336,14 @@ bool remote_admit(struct request *request)
 	    ((rule_of(asked) & CHANGES) || (asked->wanted & PERMISSIONS_WRITE)))
 		return refuse(request, RFS_ERR_ROFS,
 			      "the nodes allow this client only to read");
-	if (!ticketing_can_sign(request->s->reach))
+	if (!ticketing_can_sign(request->s->ticketing))
 		return refuse(request, RFS_ERR_BUSY,
 			      "the first remote client of a cluster is served "
 			      "once this node has met all others");
 	if (find_root(request) == RFS_ERR_OK)
 		return translate(request);
-	read_barrier_pass(request->s->gate, NULL, 0, on_fresh_without_root,
-			  request);
+	read_barrier_pass(request->s->read_barrier, NULL, 0,
+			  on_fresh_without_root, request);
 	return false;
 }
 

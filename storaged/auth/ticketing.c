@@ -22,18 +22,18 @@ struct ticketing {
 
 struct ticketing *ticketing_new(struct storaged *s)
 {
-	struct ticketing *reach = calloc(1, sizeof(*reach));
+	struct ticketing *ticketing = calloc(1, sizeof(*ticketing));
 
-	if (reach)
-		reach->s = s;
-	return reach;
+	if (ticketing)
+		ticketing->s = s;
+	return ticketing;
 }
 
-void ticketing_free(struct ticketing *reach)
+void ticketing_free(struct ticketing *ticketing)
 {
-	if (reach)
-		sodium_memzero(reach->secret, sizeof(reach->secret));
-	free(reach);
+	if (ticketing)
+		sodium_memzero(ticketing->secret, sizeof(ticketing->secret));
+	free(ticketing);
 }
 
 /* --- the secret --- */
@@ -41,61 +41,61 @@ void ticketing_free(struct ticketing *reach)
 static void on_made(void *ctx, enum rfs_err err,
 		    const struct machine_result *result)
 {
-	struct ticketing *reach = ctx;
+	struct ticketing *ticketing = ctx;
 
 	(void)result;
-	reach->asking = false;
+	ticketing->asking = false;
 	if (err != RFS_ERR_OK)
 		log_debug("secret: %s", rfs_err_text(err));
 }
 
-static void make_secret(struct ticketing *reach)
+static void make_secret(struct ticketing *ticketing)
 {
 	uint8_t secret[COMMAND_SECRET_BYTES];
 	const struct command command = {.op = COMMAND_SECRET,
 					.data = {secret, sizeof(secret)}};
 
-	if (reach->asking)
+	if (ticketing->asking)
 		return;
-	reach->asking = true;
+	ticketing->asking = true;
 	randombytes_buf(secret, sizeof(secret));
-	submit_command(reach->s->submit, &command, on_made, reach);
+	submit_command(ticketing->s->submit, &command, on_made, ticketing);
 	sodium_memzero(secret, sizeof(secret));
 }
 
-static bool all_know_tickets(const struct ticketing *reach)
+static bool all_know_tickets(const struct ticketing *ticketing)
 {
-	return cluster_all_apply(reach->s->cluster, COMMAND_VERSION_SECRET);
+	return cluster_all_apply(ticketing->s->cluster, COMMAND_VERSION_SECRET);
 }
 
-static void learn_secret(struct ticketing *reach)
+static void learn_secret(struct ticketing *ticketing)
 {
 	struct kv kv;
 
-	if (reach->known ||
-	    state_begin_read(reach->s->state, &kv) != RFS_ERR_OK)
+	if (ticketing->known ||
+	    state_begin_read(ticketing->s->state, &kv) != RFS_ERR_OK)
 		return;
-	enum rfs_err err = secret_get(&kv, reach->secret);
+	enum rfs_err err = secret_get(&kv, ticketing->secret);
 
-	state_end_read(reach->s->state, &kv);
-	reach->known = err == RFS_ERR_OK;
-	if (err == RFS_ERR_NOENT && all_know_tickets(reach))
-		make_secret(reach);
+	state_end_read(ticketing->s->state, &kv);
+	ticketing->known = err == RFS_ERR_OK;
+	if (err == RFS_ERR_NOENT && all_know_tickets(ticketing))
+		make_secret(ticketing);
 }
 
-bool ticketing_can_sign(struct ticketing *reach)
+bool ticketing_can_sign(struct ticketing *ticketing)
 {
-	learn_secret(reach);
-	return reach->known;
+	learn_secret(ticketing);
+	return ticketing->known;
 }
 
-uint64_t ticketing_sign(const struct ticketing *reach, const uint8_t *text,
+uint64_t ticketing_sign(const struct ticketing *ticketing, const uint8_t *text,
 			size_t bytes)
 {
 	uint8_t hash[crypto_shorthash_BYTES];
 	struct reader r;
 
-	crypto_shorthash(hash, text, bytes, reach->secret);
+	crypto_shorthash(hash, text, bytes, ticketing->secret);
 	reader_init(&r, hash, sizeof(hash));
 	uint64_t ticket = reader_u64le(&r);
 
@@ -105,7 +105,7 @@ uint64_t ticketing_sign(const struct ticketing *reach, const uint8_t *text,
 /* --- tickets --- */
 
 /* session 0: to address the inode; else to write to it. Never 0. */
-static uint64_t sign(const struct ticketing *reach,
+static uint64_t sign(const struct ticketing *ticketing,
 		     const struct command_user *who, uint64_t ino,
 		     uint64_t session)
 {
@@ -116,7 +116,7 @@ static uint64_t sign(const struct ticketing *reach,
 	writer_u32le(&w, who->uid);
 	writer_u64le(&w, ino);
 	writer_u64le(&w, session);
-	return ticketing_sign(reach, text, sizeof(text));
+	return ticketing_sign(ticketing, text, sizeof(text));
 }
 
 static bool was_reached(const struct reached *reached, uint64_t ino)
@@ -124,39 +124,40 @@ static bool was_reached(const struct reached *reached, uint64_t ino)
 	return reached && reached->ino[ino % TICKETING_KEPT] == ino;
 }
 
-static enum rfs_err check_one(const struct ticketing *reach,
+static enum rfs_err check_one(const struct ticketing *ticketing,
 			      const struct command_user *who,
 			      const struct reached *reached, uint64_t ino,
 			      uint64_t ticket)
 {
 	if (ino == 0 || ino == INODE_ROOT || was_reached(reached, ino))
 		return RFS_ERR_OK;
-	if (reach->known)
-		return ticket == sign(reach, who, ino, 0) ? RFS_ERR_OK
-							  : RFS_ERR_STALE;
+	if (ticketing->known)
+		return ticket == sign(ticketing, who, ino, 0) ? RFS_ERR_OK
+							      : RFS_ERR_STALE;
 	/* Another node knows it: this one lags behind. */
 	if (ticket != 0)
 		return RFS_ERR_BUSY;
-	return all_know_tickets(reach) ? RFS_ERR_STALE : RFS_ERR_OK;
+	return all_know_tickets(ticketing) ? RFS_ERR_STALE : RFS_ERR_OK;
 }
 
-enum rfs_err reach_check(struct ticketing *reach,
-			 const struct command_user *who,
-			 const struct reached *reached,
-			 const DistributedFs__FileRequest *asked)
+enum rfs_err ticketing_check(struct ticketing *ticketing,
+			     const struct command_user *who,
+			     const struct reached *reached,
+			     const DistributedFs__FileRequest *asked)
 {
 	if (who->uid == 0)
 		return RFS_ERR_OK;
-	learn_secret(reach);
+	learn_secret(ticketing);
 	enum rfs_err err =
-		check_one(reach, who, reached, asked->ino, asked->ticket);
+		check_one(ticketing, who, reached, asked->ino, asked->ticket);
 
 	return err ? err
-		   : check_one(reach, who, reached, asked->target_ino,
+		   : check_one(ticketing, who, reached, asked->target_ino,
 			       asked->target_ticket);
 }
 
-uint64_t ticketing_list(struct ticketing *reach, const struct command_user *who,
+uint64_t ticketing_list(struct ticketing *ticketing,
+			const struct command_user *who,
 			struct reached **reached, uint64_t ino)
 {
 	if (who->uid == 0)
@@ -166,28 +167,30 @@ uint64_t ticketing_list(struct ticketing *reach, const struct command_user *who,
 		CHECK(*reached != NULL);
 	}
 	(*reached)->ino[ino % TICKETING_KEPT] = ino;
-	return reach->known ? sign(reach, who, ino, 0) : 0;
+	return ticketing->known ? sign(ticketing, who, ino, 0) : 0;
 }
 
-void ticketing_show(struct ticketing *reach, const struct command_user *who,
+void ticketing_show(struct ticketing *ticketing, const struct command_user *who,
 		    struct reached **reached, DistributedFs__FileAttr *attr)
 {
-	attr->ticket = ticketing_list(reach, who, reached, attr->ino);
+	attr->ticket = ticketing_list(ticketing, who, reached, attr->ino);
 }
 
-uint64_t ticketing_writer(const struct ticketing *reach,
+uint64_t ticketing_writer(const struct ticketing *ticketing,
 			  const struct command_user *who, uint64_t ino,
 			  uint64_t session)
 {
-	return who->uid != 0 && reach->known ? sign(reach, who, ino, session)
-					     : 0;
+	return who->uid != 0 && ticketing->known
+		       ? sign(ticketing, who, ino, session)
+		       : 0;
 }
 
-bool ticketing_is_writer(const struct ticketing *reach,
+bool ticketing_is_writer(const struct ticketing *ticketing,
 			 const struct command_user *who,
 			 const DistributedFs__FileRequest *asked)
 {
 	return asked->writer_ticket != 0 && asked->session != 0 &&
-	       asked->writer_ticket ==
-		       ticketing_writer(reach, who, asked->ino, asked->session);
+	       asked->writer_ticket == ticketing_writer(ticketing, who,
+							asked->ino,
+							asked->session);
 }

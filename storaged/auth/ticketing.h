@@ -33,12 +33,12 @@ struct ticketing;
 
 /* NULL: no memory. */
 struct ticketing *ticketing_new(struct storaged *s);
-void ticketing_free(struct ticketing *reach);
+void ticketing_free(struct ticketing *ticketing);
 
 /* Does this node know the secret? If there is none, it has one made. */
-bool ticketing_can_sign(struct ticketing *reach);
+bool ticketing_can_sign(struct ticketing *ticketing);
 /* Never 0. Only once the secret is known. */
-uint64_t ticketing_sign(const struct ticketing *reach, const uint8_t *text,
+uint64_t ticketing_sign(const struct ticketing *ticketing, const uint8_t *text,
 			size_t bytes);
 
 /* The inodes that one connection reached; made by the first ticketing_show(),
@@ -49,24 +49,25 @@ struct reached {
 
 /* May who address what the request names? OK; STALE: look it up first; BUSY:
  * this node does not know the secret yet. */
-RFS_MUST_USE enum rfs_err reach_check(struct ticketing *reach,
-				      const struct command_user *who,
-				      const struct reached *reached,
-				      const DistributedFs__FileRequest *asked);
+RFS_MUST_USE enum rfs_err
+ticketing_check(struct ticketing *ticketing, const struct command_user *who,
+		const struct reached *reached,
+		const DistributedFs__FileRequest *asked);
 
 /* Who is shown these attributes, in answer to `asked`: put the ticket there. */
-void ticketing_show(struct ticketing *reach, const struct command_user *who,
+void ticketing_show(struct ticketing *ticketing, const struct command_user *who,
 		    struct reached **reached, DistributedFs__FileAttr *attr);
 
 /* The ticket for an inode that is listed without attributes. */
-uint64_t ticketing_list(struct ticketing *reach, const struct command_user *who,
+uint64_t ticketing_list(struct ticketing *ticketing,
+			const struct command_user *who,
 			struct reached **reached, uint64_t ino);
 
 /* The ticket to write to an inode in that session, and whether it is one. */
-uint64_t ticketing_writer(const struct ticketing *reach,
+uint64_t ticketing_writer(const struct ticketing *ticketing,
 			  const struct command_user *who, uint64_t ino,
 			  uint64_t session);
-bool ticketing_is_writer(const struct ticketing *reach,
+bool ticketing_is_writer(const struct ticketing *ticketing,
 			 const struct command_user *who,
 			 const DistributedFs__FileRequest *asked);
 

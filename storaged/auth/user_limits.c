@@ -15,7 +15,7 @@
 #define RECOUNT_ALL_NS (10 * NS_PER_SEC)
 
 struct share {
-	struct user_limits *shares;
+	struct user_limits *limits;
 	struct share *next;
 	uint32_t uid;
 	char client[CONFIG_NAME_MAX]; /* a remote one; else empty */
@@ -50,35 +50,35 @@ static const struct {
 struct user_limits *user_limits_new(const struct config *config,
 				    uint64_t clients_max)
 {
-	struct user_limits *shares = calloc(1, sizeof(*shares));
+	struct user_limits *limits = calloc(1, sizeof(*limits));
 
-	if (!shares)
+	if (!limits)
 		return NULL;
-	shares->config = config;
-	shares->clients_max = clients_max;
-	shares->all.shares = shares;
-	return shares;
+	limits->config = config;
+	limits->clients_max = clients_max;
+	limits->all.limits = limits;
+	return limits;
 }
 
-void user_limits_free(struct user_limits *shares)
+void user_limits_free(struct user_limits *limits)
 {
-	if (!shares)
+	if (!limits)
 		return;
 	for (uint32_t i = 0; i < BUCKETS; i++) {
-		while (shares->buckets[i]) {
-			struct share *share = shares->buckets[i];
+		while (limits->buckets[i]) {
+			struct share *share = limits->buckets[i];
 
-			shares->buckets[i] = share->next;
+			limits->buckets[i] = share->next;
 			free(share);
 		}
 	}
-	free(shares);
+	free(limits);
 }
 
-static struct share *find_or_add(struct user_limits *shares, uint32_t uid,
+static struct share *find_or_add(struct user_limits *limits, uint32_t uid,
 				 const char *client)
 {
-	struct share **bucket = &shares->buckets[uid % BUCKETS];
+	struct share **bucket = &limits->buckets[uid % BUCKETS];
 
 	for (struct share *share = *bucket; share; share = share->next)
 		if (share->uid == uid && strcmp(share->client, client) == 0)
@@ -87,7 +87,7 @@ static struct share *find_or_add(struct user_limits *shares, uint32_t uid,
 	struct share *made = calloc(1, sizeof(*made));
 
 	CHECK(made != NULL);
-	made->shares = shares;
+	made->limits = limits;
 	made->uid = uid;
 	snprintf(made->client, sizeof(made->client), "%s", client);
 	made->next = *bucket;
@@ -95,38 +95,38 @@ static struct share *find_or_add(struct user_limits *shares, uint32_t uid,
 	return made;
 }
 
-struct share *share_of(struct user_limits *shares, uint32_t uid)
+struct share *share_of(struct user_limits *limits, uint32_t uid)
 {
-	return find_or_add(shares, uid, "");
+	return find_or_add(limits, uid, "");
 }
 
-struct share *share_of_client(struct user_limits *shares, const char *name)
+struct share *share_of_client(struct user_limits *limits, const char *name)
 {
-	return find_or_add(shares, UINT32_MAX, name);
+	return find_or_add(limits, UINT32_MAX, name);
 }
 
-struct share *share_of_all(struct user_limits *shares)
+struct share *share_of_all(struct user_limits *limits)
 {
-	return &shares->all;
+	return &limits->all;
 }
 
-static struct config_limit limit_of(const struct user_limits *shares,
+static struct config_limit limit_of(const struct user_limits *limits,
 				    enum share_kind kind)
 {
 	struct config_limit limit;
 
 	switch (kind) {
 	case SHARE_CLIENTS:
-		limit = shares->config->storage.clients;
-		if (limit.total == 0 || limit.total > shares->clients_max)
-			limit.total = shares->clients_max;
+		limit = limits->config->storage.clients;
+		if (limit.total == 0 || limit.total > limits->clients_max)
+			limit.total = limits->clients_max;
 		return limit;
 	case SHARE_FLIGHT:
-		return shares->config->storage.flight;
+		return limits->config->storage.flight;
 	case SHARE_SESSIONS:
-		return shares->config->storage.sessions;
+		return limits->config->storage.sessions;
 	default:
-		return shares->config->storage.open_files;
+		return limits->config->storage.open_files;
 	}
 }
 
@@ -139,7 +139,7 @@ static bool exceeds(uint64_t count, uint64_t more, uint64_t limit)
 static uint64_t client_limit(const struct share *share, enum share_kind kind)
 {
 	const struct config_client *client =
-		share->client[0] ? config_client_named(share->shares->config,
+		share->client[0] ? config_client_named(share->limits->config,
 						       share->client)
 				 : NULL;
 
@@ -158,7 +158,7 @@ static uint64_t client_limit(const struct share *share, enum share_kind kind)
 /* One user alone never brings all others to their limit. */
 uint64_t share_limit(const struct share *share, enum share_kind kind)
 {
-	struct config_limit limit = limit_of(share->shares, kind);
+	struct config_limit limit = limit_of(share->limits, kind);
 	uint64_t own = client_limit(share, kind);
 
 	if (own > 0)
@@ -179,7 +179,7 @@ static bool exceeds_own(const struct share *share, enum share_kind kind,
 /* Up to where this user may bring the total. */
 static uint64_t total_for(const struct share *share, enum share_kind kind)
 {
-	uint64_t total = limit_of(share->shares, kind).total;
+	uint64_t total = limit_of(share->limits, kind).total;
 
 	return share->uid == 0 ? total : total - total / ROOTS_PART;
 }
@@ -188,7 +188,7 @@ bool share_allows(const struct share *share, enum share_kind kind,
 		  uint64_t more)
 {
 	return !exceeds_own(share, kind, more) &&
-	       !exceeds(share->shares->all.count[kind], more,
+	       !exceeds(share->limits->all.count[kind], more,
 			total_for(share, kind));
 }
 
@@ -203,7 +203,7 @@ static void count(uint64_t *counted, int64_t change)
 void share_add(struct share *share, enum share_kind kind, int64_t change)
 {
 	count(&share->count[kind], change);
-	count(&share->shares->all.count[kind], change);
+	count(&share->limits->all.count[kind], change);
 }
 
 uint64_t share_count(const struct share *share, enum share_kind kind)
@@ -220,7 +220,7 @@ bool share_is_due(const struct share *share, enum share_kind kind,
 		  int64_t now_raw_ns)
 {
 	int64_t every_ns =
-		share == &share->shares->all ? RECOUNT_ALL_NS : RECOUNT_NS;
+		share == &share->limits->all ? RECOUNT_ALL_NS : RECOUNT_NS;
 
 	return !share_is_counted(share, kind) ||
 	       now_raw_ns - share->counted_raw_ns[kind] >= every_ns;
@@ -229,7 +229,7 @@ bool share_is_due(const struct share *share, enum share_kind kind,
 void share_set(struct share *share, enum share_kind kind, uint64_t counted,
 	       int64_t now_raw_ns)
 {
-	if (share == &share->shares->all)
+	if (share == &share->limits->all)
 		share->count[kind] = counted;
 	else
 		share_add(share, kind, (int64_t)(counted - share->count[kind]));
@@ -263,11 +263,11 @@ void share_refuse(struct share *share, enum share_kind kind, uint64_t more,
 			 words[kind].what, words[kind].option,
 			 own ? "per_user" : "max",
 			 own ? words[kind].advice : "try again later");
-	share->shares->refused[kind]++;
+	share->limits->refused[kind]++;
 }
 
-uint64_t user_limits_refused(const struct user_limits *shares,
+uint64_t user_limits_refused(const struct user_limits *limits,
 			     enum share_kind kind)
 {
-	return shares->refused[kind];
+	return limits->refused[kind];
 }

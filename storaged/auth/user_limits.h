@@ -30,20 +30,20 @@ struct share; /* of one user, or of all */
  * clients_max is a further limit of all connections. NULL: out of memory. */
 struct user_limits *user_limits_new(const struct config *config,
 				    uint64_t clients_max);
-void user_limits_free(struct user_limits *shares); /* NULL is fine */
+void user_limits_free(struct user_limits *limits); /* NULL is fine */
 
 /* The user's share, until user_limits_free(): a user who leaves and comes back
  * finds the counts that it left behind. */
-struct share *share_of(struct user_limits *shares, uint32_t uid);
+struct share *share_of(struct user_limits *limits, uint32_t uid);
 
 /* The same for a remote client, which counts as one user who is not root. */
-struct share *share_of_client(struct user_limits *shares, const char *name);
+struct share *share_of_client(struct user_limits *limits, const char *name);
 
 /* The most that this user may have, unless it is root; 0: no limit. */
 uint64_t share_limit(const struct share *share, enum share_kind kind);
 
 /* The usage of all users together. Only for reading, and for share_set(). */
-struct share *share_of_all(struct user_limits *shares);
+struct share *share_of_all(struct user_limits *limits);
 
 /* May the user have so much more of this kind? */
 bool share_allows(const struct share *share, enum share_kind kind,
@@ -69,7 +69,7 @@ void share_set(struct share *share, enum share_kind kind, uint64_t count,
 #define SHARE_REASON_BYTES 160
 void share_refuse(struct share *share, enum share_kind kind, uint64_t more,
 		  char reason[SHARE_REASON_BYTES]);
-uint64_t user_limits_refused(const struct user_limits *shares,
+uint64_t user_limits_refused(const struct user_limits *limits,
 			     enum share_kind kind);
 
 #endif

@@ -173,7 +173,7 @@ static void set_whole(struct backfill *b, bool whole)
 	if (whole == b->whole)
 		return;
 	b->whole = whole;
-	raftd_link_set_filling(b->s->consensus, !whole);
+	raftd_link_set_filling(b->s->raftd_link, !whole);
 }
 
 /* A chunk that none of them has will not be found by a later walk either,

@@ -33,7 +33,7 @@ struct chunk_gc {
 /* A batch of large chunks on its way to a worker. */
 struct removal {
 	struct work work;
-	struct chunk_gc *reclaim;
+	struct chunk_gc *gc;
 	uint64_t *chunks;
 	size_t count;
 	uint64_t removed_bytes;
@@ -42,7 +42,7 @@ struct removal {
 /* Lists the files on a worker, then judges files and packs a slice a turn. */
 struct sweep {
 	struct work work;
-	struct chunk_gc *reclaim;
+	struct chunk_gc *gc;
 	uint64_t *chunks;
 	size_t count;
 	size_t capacity;
@@ -62,58 +62,59 @@ static void on_letting_go(struct ev_loop *loop, struct ev_timer *timer,
 
 struct chunk_gc *chunk_gc_new(struct storaged *s)
 {
-	struct chunk_gc *r = calloc(1, sizeof(*r));
+	struct chunk_gc *gc = calloc(1, sizeof(*gc));
 
-	if (!r)
+	if (!gc)
 		return NULL;
-	r->s = s;
-	r->held_index = UINT64_MAX;
-	ev_init(&r->letting_go, on_letting_go);
-	r->letting_go.repeat = TURN_SEC;
-	r->letting_go.data = r;
-	return r;
+	gc->s = s;
+	gc->held_index = UINT64_MAX;
+	ev_init(&gc->letting_go, on_letting_go);
+	gc->letting_go.repeat = TURN_SEC;
+	gc->letting_go.data = gc;
+	return gc;
 }
 
-uint64_t chunk_gc_waiting(const struct chunk_gc *r)
+uint64_t chunk_gc_waiting(const struct chunk_gc *gc)
 {
-	return r->count - (r->judged - r->kept);
+	return gc->count - (gc->judged - gc->kept);
 }
 
-uint64_t chunk_gc_waiting_bytes(const struct chunk_gc *r)
+uint64_t chunk_gc_waiting_bytes(const struct chunk_gc *gc)
 {
-	return r->waiting_bytes;
+	return gc->waiting_bytes;
 }
 
-uint64_t chunk_gc_file_bytes(const struct chunk_gc *r)
+uint64_t chunk_gc_file_bytes(const struct chunk_gc *gc)
 {
-	return r->file_bytes;
+	return gc->file_bytes;
 }
 
-void chunk_gc_count_file(struct chunk_gc *r, int64_t bytes)
+void chunk_gc_count_file(struct chunk_gc *gc, int64_t bytes)
 {
-	if (bytes < 0 && r->file_bytes < (uint64_t)-bytes)
-		r->file_bytes = 0;
+	if (bytes < 0 && gc->file_bytes < (uint64_t)-bytes)
+		gc->file_bytes = 0;
 	else
-		r->file_bytes += (uint64_t)bytes;
+		gc->file_bytes += (uint64_t)bytes;
 }
 
-void chunk_gc_freed(struct chunk_gc *r, uint64_t chunk, uint64_t index)
+void chunk_gc_freed(struct chunk_gc *gc, uint64_t chunk, uint64_t index)
 {
-	if (r->count == r->capacity) {
-		size_t capacity = r->capacity * 2 + 256;
-		struct freed *list = realloc(r->list, capacity * sizeof(*list));
+	if (gc->count == gc->capacity) {
+		size_t capacity = gc->capacity * 2 + 256;
+		struct freed *list =
+			realloc(gc->list, capacity * sizeof(*list));
 
 		if (!list)
 			return; /* garbage until the next sweep */
-		r->list = list;
-		r->capacity = capacity;
+		gc->list = list;
+		gc->capacity = capacity;
 	}
 	const uint32_t bytes = chunk & MACHINE_CHUNK_INLINE
-				       ? packs_record_bytes(r->s->packs, chunk)
+				       ? packs_record_bytes(gc->s->packs, chunk)
 				       : COMMAND_CHUNK_MAX_BYTES;
 
-	r->list[r->count++] = (struct freed){chunk, index, bytes};
-	r->waiting_bytes += bytes;
+	gc->list[gc->count++] = (struct freed){chunk, index, bytes};
+	gc->waiting_bytes += bytes;
 }
 
 static bool is_unknown(struct kv *kv, uint64_t chunk)
@@ -124,24 +125,24 @@ static bool is_unknown(struct kv *kv, uint64_t chunk)
 	       answer.state == QUERY_CHUNK_UNKNOWN;
 }
 
-void chunk_gc_expired(struct chunk_gc *r, uint64_t first, uint64_t count,
+void chunk_gc_expired(struct chunk_gc *gc, uint64_t first, uint64_t count,
 		      uint64_t index)
 {
 	struct kv kv;
 
-	if (state_begin_read(r->s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(gc->s->state, &kv) != RFS_ERR_OK)
 		return;
 	for (uint64_t i = 0; i < count; i++)
-		if (chunks_has(r->s->chunks, first + i) &&
+		if (chunks_has(gc->s->chunks, first + i) &&
 		    is_unknown(&kv, first + i))
-			chunk_gc_freed(r, first + i, index);
-	state_end_read(r->s->state, &kv);
+			chunk_gc_freed(gc, first + i, index);
+	state_end_read(gc->s->state, &kv);
 }
 
 static void removal_run(struct work *work)
 {
 	struct removal *removal = (struct removal *)work;
-	struct chunks *chunks = removal->reclaim->s->chunks;
+	struct chunks *chunks = removal->gc->s->chunks;
 
 	for (size_t i = 0; i < removal->count; i++) {
 		uint8_t sha256[HASH_BYTES];
@@ -158,12 +159,12 @@ static void removal_done(struct work *work)
 {
 	struct removal *removal = (struct removal *)work;
 
-	chunk_gc_count_file(removal->reclaim, -(int64_t)removal->removed_bytes);
+	chunk_gc_count_file(removal->gc, -(int64_t)removal->removed_bytes);
 	free(removal->chunks);
 	free(removal);
 }
 
-static void remove_files(struct chunk_gc *r, const uint64_t *chunks,
+static void remove_files(struct chunk_gc *gc, const uint64_t *chunks,
 			 size_t count)
 {
 	struct removal *removal = calloc(1, sizeof(*removal));
@@ -179,25 +180,26 @@ static void remove_files(struct chunk_gc *r, const uint64_t *chunks,
 	}
 	memcpy(removal->chunks, chunks, count * sizeof(*chunks));
 	removal->count = count;
-	removal->reclaim = r;
+	removal->gc = gc;
 	removal->work = (struct work){.run = removal_run, .done = removal_done};
-	work_submit(r->s->pool, &removal->work);
+	work_submit(gc->s->pool, &removal->work);
 }
 
 /* Asked once more before it is final: the state that is durable now must not
  * know the chunk. False: it stays on the list. */
-static bool let_go(struct chunk_gc *r, struct kv *kv, const struct freed *freed,
-		   uint64_t *files, size_t *file_count)
+static bool let_go(struct chunk_gc *gc, struct kv *kv,
+		   const struct freed *freed, uint64_t *files,
+		   size_t *file_count)
 {
-	if (freed->index > r->durable_index || freed->index > r->held_index)
+	if (freed->index > gc->durable_index || freed->index > gc->held_index)
 		return false;
-	r->waiting_bytes -= freed->bytes;
+	gc->waiting_bytes -= freed->bytes;
 	if (!is_unknown(kv, freed->chunk))
 		log_warn("chunk %016" PRIx64
 			 " was freed but still has a record",
 			 freed->chunk);
 	else if (freed->chunk & MACHINE_CHUNK_INLINE)
-		packs_delete(r->s->packs, freed->chunk);
+		packs_delete(gc->s->packs, freed->chunk);
 	else
 		files[(*file_count)++] = freed->chunk;
 	return true;
@@ -205,27 +207,27 @@ static bool let_go(struct chunk_gc *r, struct kv *kv, const struct freed *freed,
 
 /* A slice of the list: what is before `kept` stays, what is from `judged` on
  * has not been looked at. True once all was. */
-static bool let_slice_go(struct chunk_gc *r)
+static bool let_slice_go(struct chunk_gc *gc)
 {
 	uint64_t files[SLICE];
 	size_t file_count = 0;
 	struct kv kv;
 
-	if (state_begin_read(r->s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(gc->s->state, &kv) != RFS_ERR_OK)
 		return false;
-	for (int i = 0; i < SLICE && r->judged < r->count; i++) {
-		const struct freed freed = r->list[r->judged++];
+	for (int i = 0; i < SLICE && gc->judged < gc->count; i++) {
+		const struct freed freed = gc->list[gc->judged++];
 
-		if (!let_go(r, &kv, &freed, files, &file_count))
-			r->list[r->kept++] = freed;
+		if (!let_go(gc, &kv, &freed, files, &file_count))
+			gc->list[gc->kept++] = freed;
 	}
-	state_end_read(r->s->state, &kv);
-	remove_files(r, files, file_count);
-	if (r->judged < r->count)
+	state_end_read(gc->s->state, &kv);
+	remove_files(gc, files, file_count);
+	if (gc->judged < gc->count)
 		return false;
-	r->count = r->kept;
-	r->judged = 0;
-	r->kept = 0;
+	gc->count = gc->kept;
+	gc->judged = 0;
+	gc->kept = 0;
 	return true;
 }
 
@@ -237,25 +239,25 @@ static void on_letting_go(struct ev_loop *loop, struct ev_timer *timer,
 		ev_timer_stop(loop, timer);
 }
 
-void chunk_gc_hold(struct chunk_gc *r, uint64_t index)
+void chunk_gc_hold(struct chunk_gc *gc, uint64_t index)
 {
-	r->held_index = index;
+	gc->held_index = index;
 }
 
-bool chunk_gc_is_held(const struct chunk_gc *r)
+bool chunk_gc_is_held(const struct chunk_gc *gc)
 {
-	return r->held_index != UINT64_MAX;
+	return gc->held_index != UINT64_MAX;
 }
 
 /* Further ones while a list is being judged count for the rest of it; the next
  * checkpoint looks at those that stayed. */
-void chunk_gc_checkpoint(struct chunk_gc *r, uint64_t index)
+void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index)
 {
-	r->durable_index = index;
-	if (ev_is_active(&r->letting_go))
+	gc->durable_index = index;
+	if (ev_is_active(&gc->letting_go))
 		return;
-	if (!let_slice_go(r))
-		ev_timer_again(r->s->loop, &r->letting_go);
+	if (!let_slice_go(gc))
+		ev_timer_again(gc->s->loop, &gc->letting_go);
 }
 
 static bool sweep_note(void *ctx, uint64_t id, uint64_t file_bytes)
@@ -281,25 +283,25 @@ static void sweep_run(struct work *work)
 {
 	struct sweep *sweep = (struct sweep *)work;
 
-	chunks_each(sweep->reclaim->s->chunks, sweep_note, sweep);
+	chunks_each(sweep->gc->s->chunks, sweep_note, sweep);
 }
 
 /* Nothing is removed here: only noted, to go with the next checkpoint. */
 static void judge(void *ctx, uint64_t chunk)
 {
 	struct sweep *sweep = ctx;
-	struct chunk_gc *r = sweep->reclaim;
+	struct chunk_gc *gc = sweep->gc;
 
 	if (!is_unknown(sweep->kv, chunk))
 		return;
 	sweep->found++;
-	chunk_gc_freed(r, chunk, state_applied(r->s->state));
+	chunk_gc_freed(gc, chunk, state_applied(gc->s->state));
 }
 
 /* True once everything was looked at. */
 static bool judge_slice(struct sweep *sweep)
 {
-	struct chunk_gc *r = sweep->reclaim;
+	struct chunk_gc *gc = sweep->gc;
 	size_t end = sweep->judged + SLICE;
 
 	if (sweep->judged < sweep->count) {
@@ -307,19 +309,20 @@ static bool judge_slice(struct sweep *sweep)
 			judge(sweep, sweep->chunks[sweep->judged++]);
 		return false;
 	}
-	sweep->slot = packs_walk(r->s->packs, sweep->slot, SLICE, judge, sweep);
+	sweep->slot =
+		packs_walk(gc->s->packs, sweep->slot, SLICE, judge, sweep);
 	return sweep->slot == 0;
 }
 
 static void sweep_end(struct sweep *sweep)
 {
-	struct chunk_gc *r = sweep->reclaim;
+	struct chunk_gc *gc = sweep->gc;
 
 	if (sweep->found > 0)
 		log_info("sweep: found %zu chunks that no file uses",
 			 sweep->found);
-	ev_timer_stop(r->s->loop, &sweep->turn);
-	r->sweep = NULL;
+	ev_timer_stop(gc->s->loop, &sweep->turn);
+	gc->sweep = NULL;
 	free(sweep->chunks);
 	free(sweep);
 }
@@ -327,16 +330,16 @@ static void sweep_end(struct sweep *sweep)
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct sweep *sweep = timer->data;
-	struct chunk_gc *r = sweep->reclaim;
+	struct chunk_gc *gc = sweep->gc;
 	struct kv kv;
 
 	(void)loop;
 	(void)events;
-	if (state_begin_read(r->s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(gc->s->state, &kv) != RFS_ERR_OK)
 		return;
 	sweep->kv = &kv;
 	bool ended = judge_slice(sweep);
-	state_end_read(r->s->state, &kv);
+	state_end_read(gc->s->state, &kv);
 	if (ended)
 		sweep_end(sweep);
 }
@@ -345,32 +348,32 @@ static void sweep_listed(struct work *work)
 {
 	struct sweep *sweep = (struct sweep *)work;
 
-	sweep->reclaim->file_bytes = sweep->file_bytes;
+	sweep->gc->file_bytes = sweep->file_bytes;
 	ev_timer_init(&sweep->turn, on_turn, 0., TURN_SEC);
 	sweep->turn.data = sweep;
-	ev_timer_start(sweep->reclaim->s->loop, &sweep->turn);
+	ev_timer_start(sweep->gc->s->loop, &sweep->turn);
 }
 
-void chunk_gc_sweep(struct chunk_gc *r)
+void chunk_gc_sweep(struct chunk_gc *gc)
 {
-	struct sweep *sweep = r->sweep ? NULL : calloc(1, sizeof(*sweep));
+	struct sweep *sweep = gc->sweep ? NULL : calloc(1, sizeof(*sweep));
 
 	if (!sweep)
 		return;
-	r->sweep = sweep;
-	sweep->reclaim = r;
+	gc->sweep = sweep;
+	sweep->gc = gc;
 	ev_init(&sweep->turn, on_turn);
 	sweep->work = (struct work){.run = sweep_run, .done = sweep_listed};
-	work_submit(r->s->pool, &sweep->work);
+	work_submit(gc->s->pool, &sweep->work);
 }
 
-void chunk_gc_free(struct chunk_gc *r)
+void chunk_gc_free(struct chunk_gc *gc)
 {
-	if (!r)
+	if (!gc)
 		return;
-	if (r->sweep)
-		sweep_end(r->sweep);
-	ev_timer_stop(r->s->loop, &r->letting_go);
-	free(r->list);
-	free(r);
+	if (gc->sweep)
+		sweep_end(gc->sweep);
+	ev_timer_stop(gc->s->loop, &gc->letting_go);
+	free(gc->list);
+	free(gc);
 }

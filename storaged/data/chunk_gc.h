@@ -16,35 +16,35 @@
 struct chunk_gc;
 
 struct chunk_gc *chunk_gc_new(struct storaged *s);
-void chunk_gc_free(struct chunk_gc *reclaim);
+void chunk_gc_free(struct chunk_gc *gc);
 
 /* As state_events.freed and .expired. */
-void chunk_gc_freed(struct chunk_gc *reclaim, uint64_t chunk, uint64_t index);
-void chunk_gc_expired(struct chunk_gc *reclaim, uint64_t first, uint64_t count,
+void chunk_gc_freed(struct chunk_gc *gc, uint64_t chunk, uint64_t index);
+void chunk_gc_expired(struct chunk_gc *gc, uint64_t first, uint64_t count,
 		      uint64_t index);
 
 /* A checkpoint at index is durable. */
-void chunk_gc_checkpoint(struct chunk_gc *reclaim, uint64_t index);
+void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index);
 
 /* Keep chunks that were freed after index, until the next call; UINT64_MAX:
  * keep none. For views (backup_view.h). */
-void chunk_gc_hold(struct chunk_gc *reclaim, uint64_t index);
+void chunk_gc_hold(struct chunk_gc *gc, uint64_t index);
 
 /* Something is kept so: a checkpoint frees nothing until that ends. */
-bool chunk_gc_is_held(const struct chunk_gc *reclaim);
+bool chunk_gc_is_held(const struct chunk_gc *gc);
 
 /* Look through both stores for chunks the state does not know. Only once this
  * node has caught up with a read point: before, it may know too little. */
-void chunk_gc_sweep(struct chunk_gc *reclaim);
+void chunk_gc_sweep(struct chunk_gc *gc);
 
 /* Chunks that wait to go. */
-uint64_t chunk_gc_waiting(const struct chunk_gc *reclaim);
+uint64_t chunk_gc_waiting(const struct chunk_gc *gc);
 
 /* Their size; a chunk file counts as the largest that there can be. */
-uint64_t chunk_gc_waiting_bytes(const struct chunk_gc *reclaim);
+uint64_t chunk_gc_waiting_bytes(const struct chunk_gc *gc);
 
 /* Large chunks on this disk, as the sweep and the puts since counted them. */
-uint64_t chunk_gc_file_bytes(const struct chunk_gc *reclaim);
-void chunk_gc_count_file(struct chunk_gc *reclaim, int64_t bytes);
+uint64_t chunk_gc_file_bytes(const struct chunk_gc *gc);
+void chunk_gc_count_file(struct chunk_gc *gc, int64_t bytes);
 
 #endif

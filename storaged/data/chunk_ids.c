@@ -38,25 +38,25 @@ struct chunk_ids {
 
 struct chunk_ids *chunk_ids_new(struct storaged *s)
 {
-	struct chunk_ids *grants = calloc(1, sizeof(*grants));
+	struct chunk_ids *ids = calloc(1, sizeof(*ids));
 
-	if (grants)
-		grants->s = s;
-	return grants;
+	if (ids)
+		ids->s = s;
+	return ids;
 }
 
-void chunk_ids_free(struct chunk_ids *grants)
+void chunk_ids_free(struct chunk_ids *ids)
 {
-	free(grants);
+	free(ids);
 }
 
 static void on_granted(void *ctx, enum rfs_err err,
 		       const struct machine_result *result)
 {
-	struct chunk_ids *grants = ctx;
+	struct chunk_ids *ids = ctx;
 	struct block block = {0};
 
-	grants->asking = false;
+	ids->asking = false;
 	if (err == RFS_ERR_OK)
 		err = result->err;
 	if (err != RFS_ERR_OK) {
@@ -66,33 +66,33 @@ static void on_granted(void *ctx, enum rfs_err err,
 	block.first = result->value;
 	block.count = BLOCK_IDS;
 	block.since_raw_ns = clock_raw_ns();
-	if (grants->current.count == 0)
-		grants->current = block;
+	if (ids->current.count == 0)
+		ids->current = block;
 	else
-		grants->reserve = block;
+		ids->reserve = block;
 }
 
-void chunk_ids_prepare(struct chunk_ids *grants)
+void chunk_ids_prepare(struct chunk_ids *ids)
 {
 	struct command command = {.op = COMMAND_GRANT,
-				  .node = storaged_self(grants->s),
+				  .node = storaged_self(ids->s),
 				  .length = BLOCK_IDS};
 
-	if (grants->asking || grants->reserve.count > 0)
+	if (ids->asking || ids->reserve.count > 0)
 		return;
-	if (grants->current.count > 0 &&
-	    grants->current.count - grants->current.used >= LOW_IDS)
+	if (ids->current.count > 0 &&
+	    ids->current.count - ids->current.used >= LOW_IDS)
 		return;
-	grants->asking = true;
-	submit_command(grants->s->submit, &command, on_granted, grants);
+	ids->asking = true;
+	submit_command(ids->s->submit, &command, on_granted, ids);
 }
 
-static void retire(struct chunk_ids *grants, struct block *block)
+static void retire(struct chunk_ids *ids, struct block *block)
 {
 	if (block->count == 0)
 		return;
 	block->since_raw_ns = clock_raw_ns();
-	grants->settling[grants->settling_next++ % SETTLING_MAX] = *block;
+	ids->settling[ids->settling_next++ % SETTLING_MAX] = *block;
 	*block = (struct block){0};
 }
 
@@ -102,15 +102,15 @@ static bool is_spent(const struct block *block)
 	       clock_raw_ns() - block->since_raw_ns > BLOCK_LIFE_NS;
 }
 
-enum rfs_err grants_take(struct chunk_ids *grants, uint64_t *chunk)
+enum rfs_err chunk_ids_take(struct chunk_ids *ids, uint64_t *chunk)
 {
-	if (is_spent(&grants->current)) {
-		retire(grants, &grants->current);
-		grants->current = grants->reserve;
-		grants->reserve = (struct block){0};
+	if (is_spent(&ids->current)) {
+		retire(ids, &ids->current);
+		ids->current = ids->reserve;
+		ids->reserve = (struct block){0};
 	}
-	chunk_ids_prepare(grants);
-	struct block *current = &grants->current;
+	chunk_ids_prepare(ids);
+	struct block *current = &ids->current;
 
 	if (current->count == 0 || is_spent(current))
 		return RFS_ERR_BUSY;
@@ -119,23 +119,23 @@ enum rfs_err grants_take(struct chunk_ids *grants, uint64_t *chunk)
 	return RFS_ERR_OK;
 }
 
-void chunk_ids_forget(struct chunk_ids *grants)
+void chunk_ids_forget(struct chunk_ids *ids)
 {
-	retire(grants, &grants->current);
-	retire(grants, &grants->reserve);
+	retire(ids, &ids->current);
+	retire(ids, &ids->reserve);
 }
 
-bool chunk_ids_in_use(const struct chunk_ids *grants, uint64_t first)
+bool chunk_ids_in_use(const struct chunk_ids *ids, uint64_t first)
 {
 	int64_t now_ns = clock_raw_ns();
 
 	/* One just granted may not have been told to us yet. */
-	if (grants->asking ||
-	    (grants->current.count && grants->current.first == first) ||
-	    (grants->reserve.count && grants->reserve.first == first))
+	if (ids->asking ||
+	    (ids->current.count && ids->current.first == first) ||
+	    (ids->reserve.count && ids->reserve.first == first))
 		return true;
 	for (uint32_t i = 0; i < SETTLING_MAX; i++) {
-		const struct block *block = &grants->settling[i];
+		const struct block *block = &ids->settling[i];
 
 		if (block->count && block->first == first &&
 		    now_ns - block->since_raw_ns < SETTLE_NS)

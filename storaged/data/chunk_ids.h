@@ -10,19 +10,19 @@
 struct chunk_ids;
 
 struct chunk_ids *chunk_ids_new(struct storaged *s);
-void chunk_ids_free(struct chunk_ids *grants);
+void chunk_ids_free(struct chunk_ids *ids);
 
 /* The next id. BUSY: none here now, more were asked for; come back soon. */
-RFS_MUST_USE enum rfs_err grants_take(struct chunk_ids *grants,
-				      uint64_t *chunk);
+RFS_MUST_USE enum rfs_err chunk_ids_take(struct chunk_ids *ids,
+					 uint64_t *chunk);
 
 /* Ask for a supply before the first write needs it. */
-void chunk_ids_prepare(struct chunk_ids *grants);
+void chunk_ids_prepare(struct chunk_ids *ids);
 
 /* Forget the supply (the state says it is not ours any more). */
-void chunk_ids_forget(struct chunk_ids *grants);
+void chunk_ids_forget(struct chunk_ids *ids);
 
 /* May ids of the grant that starts there still be used here? */
-bool chunk_ids_in_use(const struct chunk_ids *grants, uint64_t first);
+bool chunk_ids_in_use(const struct chunk_ids *ids, uint64_t first);
 
 #endif

@@ -146,7 +146,7 @@ static enum waste_need least_need(struct compactor *c)
 	const uint64_t reserve_bytes = s->config.storage.reserve_bytes;
 	const struct afford_node self = {
 		.answers = true,
-		.keeps_freed = chunk_gc_is_held(s->reclaim),
+		.keeps_freed = chunk_gc_is_held(s->chunk_gc),
 		.disk_full = s->disk_full,
 		.free_bytes = disk_free_bytes(chunks_dir_fd(s->chunks)),
 	};
@@ -217,7 +217,7 @@ static void on_applied(void *ctx, enum rfs_err err,
 		return;
 	}
 	if (result->err == RFS_ERR_BUSY)
-		chunk_ids_forget(c->s->grants);
+		chunk_ids_forget(c->s->chunk_ids);
 	c->s->counters.compacted_bytes += result->value;
 	end_rewrite(c,
 		    result->err || result->value ? result->err : RFS_ERR_STALE);
@@ -310,7 +310,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	if (c->phase == SURVEYING && begin_rewrite(c))
 		return;
 	/* The log is filling up during a checkpoint. The next tick goes on. */
-	if (c->s->restoring || c->s->pace.full_index)
+	if (c->s->restoring || c->s->throttle.full_index)
 		return;
 	while (clock_raw_ns() < now_ns + SLICE_NS) {
 		if (!look(c, now_ns + SLICE_NS))

@@ -20,70 +20,71 @@ struct missing {
 	uint64_t last_file_count;
 };
 
-static void count_slice(struct missing *l, struct kv *kv)
+static void count_slice(struct missing *missing, struct kv *kv)
 {
 	int64_t until_raw_ns = clock_raw_ns() + SLICE_NS;
 	struct chunkmap_extent extent;
 
-	while (chunkmap_seek_any(kv, &l->map, l->offset, &extent) ==
+	while (chunkmap_seek_any(kv, &missing->map, missing->offset, &extent) ==
 	       RFS_ERR_OK) {
-		l->offset = extent.end;
-		if (backfill_lacks(l->s->backfill, extent.chunk)) {
-			l->file_count++;
-			l->map++;
-			l->offset = 0;
+		missing->offset = extent.end;
+		if (backfill_lacks(missing->s->backfill, extent.chunk)) {
+			missing->file_count++;
+			missing->map++;
+			missing->offset = 0;
 		}
 		if (clock_raw_ns() > until_raw_ns)
 			return;
 	}
-	l->last_file_count = l->file_count;
-	ev_timer_stop(l->s->loop, &l->next_slice);
+	missing->last_file_count = missing->file_count;
+	ev_timer_stop(missing->s->loop, &missing->next_slice);
 }
 
 static void on_slice(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
-	struct missing *l = timer->data;
+	struct missing *missing = timer->data;
 	struct kv kv;
 
 	(void)loop;
 	(void)events;
-	if (state_begin_read(l->s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(missing->s->state, &kv) != RFS_ERR_OK)
 		return;
-	count_slice(l, &kv);
-	state_end_read(l->s->state, &kv);
+	count_slice(missing, &kv);
+	state_end_read(missing->s->state, &kv);
 }
 
-uint64_t missing_files(struct missing *l, struct kv *kv)
+uint64_t missing_files(struct missing *missing, struct kv *kv)
 {
-	if (!backfill_has_work(l->s->backfill)) {
-		ev_timer_stop(l->s->loop, &l->next_slice);
-		l->last_file_count = 0;
+	if (!backfill_has_work(missing->s->backfill)) {
+		ev_timer_stop(missing->s->loop, &missing->next_slice);
+		missing->last_file_count = 0;
 		return 0;
 	}
-	if (!ev_is_active(&l->next_slice)) {
-		l->map = l->offset = l->file_count = 0;
-		ev_timer_again(l->s->loop, &l->next_slice);
-		count_slice(l, kv);
+	if (!ev_is_active(&missing->next_slice)) {
+		missing->map = missing->offset = missing->file_count = 0;
+		ev_timer_again(missing->s->loop, &missing->next_slice);
+		count_slice(missing, kv);
 	}
-	return l->file_count > l->last_file_count ? l->file_count
-						  : l->last_file_count;
+	return missing->file_count > missing->last_file_count
+		       ? missing->file_count
+		       : missing->last_file_count;
 }
 
 struct missing *missing_new(struct storaged *s)
 {
-	struct missing *l = calloc(1, sizeof(*l));
+	struct missing *missing = calloc(1, sizeof(*missing));
 
-	if (l == NULL)
+	if (missing == NULL)
 		return NULL;
-	l->s = s;
-	ev_timer_init(&l->next_slice, on_slice, 0., PAUSE_SEC);
-	l->next_slice.data = l;
-	return l;
+	missing->s = s;
+	ev_timer_init(&missing->next_slice, on_slice, 0., PAUSE_SEC);
+	missing->next_slice.data = missing;
+	return missing;
 }
 
-void missing_free(struct missing *l)
+void missing_free(struct missing *missing)
 {
-	if (l != NULL)
-		ev_timer_stop(l->s->loop, &l->next_slice);
-	free(l);
+	if (missing != NULL)
+		ev_timer_stop(missing->s->loop, &missing->next_slice);
+	free(missing);
 }

@@ -12,10 +12,10 @@
 struct missing;
 
 struct missing *missing_new(struct storaged *s); /* NULL: out of memory */
-void missing_free(struct missing *lacking);	 /* may be NULL */
+void missing_free(struct missing *missing);	 /* may be NULL */
 
 /* The last count, or the one under way if that is higher. May begin a new one
  * in the read transaction kv; a small tree is counted at once. */
-uint64_t missing_files(struct missing *lacking, struct kv *kv);
+uint64_t missing_files(struct missing *missing, struct kv *kv);
 
 #endif

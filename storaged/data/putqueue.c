@@ -44,7 +44,7 @@ static void group_done(struct work *work)
 		struct put *put = group->puts[i];
 
 		if (put->chunk.err == RFS_ERR_OK)
-			chunk_gc_count_file(queue->s->reclaim,
+			chunk_gc_count_file(queue->s->chunk_gc,
 					    put->chunk.bytes +
 						    CHUNKFILE_HEAD_BYTES);
 		put->done(put);

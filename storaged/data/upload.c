@@ -230,7 +230,7 @@ static void push_piece(struct piece *piece)
 	struct storaged *s = piece->upload->s;
 
 	if (piece->chunk == 0 &&
-	    grants_take(s->grants, &piece->chunk) != RFS_ERR_OK)
+	    chunk_ids_take(s->chunk_ids, &piece->chunk) != RFS_ERR_OK)
 		return;
 	for (uint32_t i = 0; i < s->members.count; i++) {
 		uint32_t node = s->members.list[i].node.id;

@@ -49,65 +49,66 @@ struct applier {
 	struct latency latency;
 };
 
-static void drop_arrived(struct applier *b, const struct arrived *until)
+static void drop_arrived(struct applier *applier, const struct arrived *until)
 {
-	while (b->first != until) {
-		struct arrived *arrived = b->first;
+	while (applier->first != until) {
+		struct arrived *arrived = applier->first;
 
-		b->first = arrived->next;
-		b->kept_bytes -= arrived->bytes;
+		applier->first = arrived->next;
+		applier->kept_bytes -= arrived->bytes;
 		frame_free(arrived->committed);
 		free(arrived);
 	}
-	if (!b->first)
-		b->last = &b->first;
+	if (!applier->first)
+		applier->last = &applier->first;
 }
 
 /* Start again at the oldest entry; what is in the state is skipped. */
-static void rewind_arrived(struct applier *b)
+static void rewind_arrived(struct applier *applier)
 {
-	uint64_t applied = state_applied(b->s->state);
+	uint64_t applied = state_applied(applier->s->state);
 
-	b->next = b->first;
-	b->next_entry = 0;
-	unapplied_forget(b->s->received);
-	for (struct arrived *arrived = b->first; arrived;
+	applier->next = applier->first;
+	applier->next_entry = 0;
+	unapplied_forget(applier->s->unapplied);
+	for (struct arrived *arrived = applier->first; arrived;
 	     arrived = arrived->next)
 		for (size_t i = 0; i < arrived->count; i++)
 			if (arrived->committed->entries[i]->index > applied)
-				unapplied_take(b->s->received, b->term,
+				unapplied_take(applier->s->unapplied,
+					       applier->term,
 					       arrived->committed->entries[i]);
 }
 
 /* A full disk may get room again. All other errors are final. */
-static void stall(struct applier *b, enum rfs_err err)
+static void stall(struct applier *applier, enum rfs_err err)
 {
 	if (err != RFS_ERR_NOSPC) {
-		storaged_fail(b->s, err);
+		storaged_fail(applier->s, err);
 		return;
 	}
-	state_abort(b->s->state);
-	rewind_arrived(b);
-	if (!b->stalled)
+	state_abort(applier->s->state);
+	rewind_arrived(applier);
+	if (!applier->stalled)
 		log_warn("no free space to apply entries; reads here wait "
 			 "until there is room");
-	b->stalled = true;
-	ev_timer_again(b->s->loop, &b->stall);
+	applier->stalled = true;
+	ev_timer_again(applier->s->loop, &applier->stall);
 }
 
-void applier_commit(struct applier *b)
+void applier_commit(struct applier *applier)
 {
-	ev_timer_stop(b->s->loop, &b->commit);
-	if (b->s->failed || state_uncommitted(b->s->state) == 0)
+	ev_timer_stop(applier->s->loop, &applier->commit);
+	if (applier->s->failed || state_uncommitted(applier->s->state) == 0)
 		return;
-	enum rfs_err err = state_commit(b->s->state);
+	enum rfs_err err = state_commit(applier->s->state);
 
 	if (err != RFS_ERR_OK) {
-		stall(b, err);
+		stall(applier, err);
 		return;
 	}
-	b->stalled = false;
-	drop_arrived(b, b->next);
+	applier->stalled = false;
+	drop_arrived(applier, applier->next);
 }
 
 static void on_commit(struct ev_loop *loop, struct ev_timer *timer, int events)
@@ -118,20 +119,20 @@ static void on_commit(struct ev_loop *loop, struct ev_timer *timer, int events)
 }
 
 /* Answer the requests that wait for these entries; the transaction goes on. */
-static void end_batch(struct applier *b)
+static void end_batch(struct applier *applier)
 {
-	PROBE1(apply_done, state_batch_count(b->s->state));
-	if (state_uncommitted(b->s->state) >= COMMIT_ENTRIES ||
-	    b->kept_bytes >= COMMIT_BYTES) {
-		applier_commit(b);
+	PROBE1(apply_done, state_batch_count(applier->s->state));
+	if (state_uncommitted(applier->s->state) >= COMMIT_ENTRIES ||
+	    applier->kept_bytes >= COMMIT_BYTES) {
+		applier_commit(applier);
 		return;
 	}
-	state_publish(b->s->state);
-	if (!ev_is_active(&b->commit))
-		ev_timer_again(b->s->loop, &b->commit);
+	state_publish(applier->s->state);
+	if (!ev_is_active(&applier->commit))
+		ev_timer_again(applier->s->loop, &applier->commit);
 }
 
-static enum rfs_err apply_one(struct applier *b,
+static enum rfs_err apply_one(struct applier *applier,
 			      const DistributedFs__LogEntry *from)
 {
 	struct machine_entry entry = {.index = from->index,
@@ -143,61 +144,63 @@ static enum rfs_err apply_one(struct applier *b,
 	if (from->kind == KIND_COMMAND)
 		entry.command = (struct bytes){.data = from->data.data,
 					       .bytes = from->data.len};
-	if (state_batch_count(b->s->state) == 0)
+	if (state_batch_count(applier->s->state) == 0)
 		PROBE1(apply_start, entry.index);
-	return state_apply(b->s->state, &entry);
+	return state_apply(applier->s->state, &entry);
 }
 
-static bool may_apply(struct applier *b)
+static bool may_apply(struct applier *applier)
 {
-	return b->next && !b->s->failed && !ev_is_active(&b->stall) &&
-	       !ev_is_active(&b->more) && !b->s->restoring &&
-	       b->next->committed->entries[b->next_entry]->index <=
-		       b->may_apply_to;
+	return applier->next && !applier->s->failed &&
+	       !ev_is_active(&applier->stall) &&
+	       !ev_is_active(&applier->more) && !applier->s->restoring &&
+	       applier->next->committed->entries[applier->next_entry]->index <=
+		       applier->may_apply_to;
 }
 
 /* Go on to the next frame that has entries to be applied. */
-static void skip_finished(struct applier *b)
+static void skip_finished(struct applier *applier)
 {
-	while (b->next && b->next_entry == b->next->count) {
-		b->next = b->next->next;
-		b->next_entry = 0;
+	while (applier->next && applier->next_entry == applier->next->count) {
+		applier->next = applier->next->next;
+		applier->next_entry = 0;
 	}
 }
 
-static bool batch_is_full(const struct applier *b, int64_t now_ns)
+static bool batch_is_full(const struct applier *applier, int64_t now_ns)
 {
-	return state_batch_count(b->s->state) >= BATCH_ENTRIES ||
-	       now_ns - b->batch_raw_ns >= BATCH_NS;
+	return state_batch_count(applier->s->state) >= BATCH_ENTRIES ||
+	       now_ns - applier->batch_raw_ns >= BATCH_NS;
 }
 
 /* After a full batch the loop handles its other events first. Otherwise many
  * slow entries, or a long log at start, would delay the heartbeat until the
  * supervisor aborts storaged, and the next start would meet the same entries.
  * Time decides only where a batch ends, not what entries do. */
-static void apply_arrived(struct applier *b)
+static void apply_arrived(struct applier *applier)
 {
 	int64_t now_ns = clock_raw_ns();
 
-	skip_finished(b);
-	while (may_apply(b)) {
+	skip_finished(applier);
+	while (may_apply(applier)) {
 		const int64_t began_ns = now_ns;
 
-		if (state_batch_count(b->s->state) == 0)
-			b->batch_raw_ns = began_ns;
+		if (state_batch_count(applier->s->state) == 0)
+			applier->batch_raw_ns = began_ns;
 		enum rfs_err err = apply_one(
-			b, b->next->committed->entries[b->next_entry]);
+			applier,
+			applier->next->committed->entries[applier->next_entry]);
 		if (err != RFS_ERR_OK) {
-			stall(b, err);
+			stall(applier, err);
 			return;
 		}
-		b->next_entry++;
-		skip_finished(b);
+		applier->next_entry++;
+		skip_finished(applier);
 		now_ns = clock_raw_ns();
-		latency_add(&b->latency, now_ns - began_ns);
-		if (batch_is_full(b, now_ns)) {
-			end_batch(b);
-			ev_idle_start(b->s->loop, &b->more);
+		latency_add(&applier->latency, now_ns - began_ns);
+		if (batch_is_full(applier, now_ns)) {
+			end_batch(applier);
+			ev_idle_start(applier->s->loop, &applier->more);
 		}
 	}
 }
@@ -213,28 +216,28 @@ static void on_more(struct ev_loop *loop, struct ev_idle *idle, int events)
 static void on_batch_end(struct ev_loop *loop, struct ev_prepare *prepare,
 			 int events)
 {
-	struct applier *b = prepare->data;
+	struct applier *applier = prepare->data;
 
 	(void)loop;
 	(void)events;
-	if (!b->s->failed && state_batch_count(b->s->state) > 0)
-		end_batch(b);
+	if (!applier->s->failed && state_batch_count(applier->s->state) > 0)
+		end_batch(applier);
 }
 
 static void on_stall_over(struct ev_loop *loop, struct ev_timer *timer,
 			  int events)
 {
-	struct applier *b = timer->data;
+	struct applier *applier = timer->data;
 
 	(void)events;
 	ev_timer_stop(loop, timer);
-	apply_arrived(b);
+	apply_arrived(applier);
 }
 
 /* Drop what came early and is void: the entries after `last`. */
-static void cut_arrived(struct applier *b, uint64_t last)
+static void cut_arrived(struct applier *applier, uint64_t last)
 {
-	struct arrived **link = &b->first;
+	struct arrived **link = &applier->first;
 	struct arrived *arrived;
 
 	while ((arrived = *link)) {
@@ -247,19 +250,19 @@ static void cut_arrived(struct applier *b, uint64_t last)
 			link = &arrived->next;
 			continue;
 		}
-		if (b->next == arrived)
-			b->next = NULL;
+		if (applier->next == arrived)
+			applier->next = NULL;
 		*link = arrived->next;
-		b->kept_bytes -= arrived->bytes;
+		applier->kept_bytes -= arrived->bytes;
 		frame_free(arrived->committed);
 		free(arrived);
 	}
-	b->last = link;
-	if (!b->next)
-		b->next_entry = 0;
+	applier->last = link;
+	if (!applier->next)
+		applier->next_entry = 0;
 }
 
-static void keep_arrived(struct applier *b,
+static void keep_arrived(struct applier *applier,
 			 DistributedFs__LocalCommitted *committed)
 {
 	struct arrived *arrived;
@@ -272,92 +275,95 @@ static void keep_arrived(struct applier *b,
 	CHECK(arrived != NULL);
 	*arrived = (struct arrived){.committed = committed,
 				    .count = committed->n_entries};
-	*b->last = arrived;
-	b->last = &arrived->next;
-	if (!b->next)
-		b->next = arrived;
+	*applier->last = arrived;
+	applier->last = &arrived->next;
+	if (!applier->next)
+		applier->next = arrived;
 	for (size_t i = 0; i < committed->n_entries; i++) {
 		arrived->bytes += committed->entries[i]->data.len;
-		unapplied_take(b->s->received, b->term, committed->entries[i]);
+		unapplied_take(applier->s->unapplied, applier->term,
+			       committed->entries[i]);
 	}
-	b->kept_bytes += arrived->bytes;
+	applier->kept_bytes += arrived->bytes;
 }
 
-bool applier_take(struct applier *b, DistributedFs__LocalCommitted *committed)
+bool applier_take(struct applier *applier,
+		  DistributedFs__LocalCommitted *committed)
 {
-	const bool new_term = committed->term != b->term;
+	const bool new_term = committed->term != applier->term;
 
 	if (new_term) {
-		b->term = committed->term;
-		cut_arrived(b, b->may_apply_to);
-		unapplied_cut(b->s->received, b->term, b->may_apply_to);
+		applier->term = committed->term;
+		cut_arrived(applier, applier->may_apply_to);
+		unapplied_cut(applier->s->unapplied, applier->term,
+			      applier->may_apply_to);
 	}
-	if (committed->commit_index > b->may_apply_to)
-		b->may_apply_to = committed->commit_index;
-	if (b->may_apply_to > b->commit_index)
-		b->commit_index = b->may_apply_to;
-	keep_arrived(b, committed);
-	apply_arrived(b);
+	if (committed->commit_index > applier->may_apply_to)
+		applier->may_apply_to = committed->commit_index;
+	if (applier->may_apply_to > applier->commit_index)
+		applier->commit_index = applier->may_apply_to;
+	keep_arrived(applier, committed);
+	apply_arrived(applier);
 	return new_term;
 }
 
-void applier_forget(struct applier *b)
+void applier_forget(struct applier *applier)
 {
-	applier_commit(b);
-	ev_idle_stop(b->s->loop, &b->more);
-	b->next = NULL;
-	b->next_entry = 0;
-	unapplied_forget(b->s->received);
-	drop_arrived(b, NULL);
-	b->may_apply_to = state_applied(b->s->state);
+	applier_commit(applier);
+	ev_idle_stop(applier->s->loop, &applier->more);
+	applier->next = NULL;
+	applier->next_entry = 0;
+	unapplied_forget(applier->s->unapplied);
+	drop_arrived(applier, NULL);
+	applier->may_apply_to = state_applied(applier->s->state);
 }
 
-uint64_t applier_commit_index(const struct applier *b)
+uint64_t applier_commit_index(const struct applier *applier)
 {
-	return b->commit_index;
+	return applier->commit_index;
 }
 
-const struct latency *applier_latency(const struct applier *b)
+const struct latency *applier_latency(const struct applier *applier)
 {
-	return &b->latency;
+	return &applier->latency;
 }
 
 struct applier *applier_new(struct storaged *s)
 {
-	struct applier *b = calloc(1, sizeof(*b));
+	struct applier *applier = calloc(1, sizeof(*applier));
 
-	if (!b)
+	if (!applier)
 		return NULL;
-	b->s = s;
-	b->last = &b->first;
-	b->may_apply_to = state_applied(s->state);
-	ev_init(&b->stall, on_stall_over);
-	b->stall.repeat = STALL_SEC;
-	b->stall.data = b;
-	ev_init(&b->commit, on_commit);
-	b->commit.repeat = COMMIT_SEC;
-	b->commit.data = b;
-	ev_idle_init(&b->more, on_more);
-	b->more.data = b;
+	applier->s = s;
+	applier->last = &applier->first;
+	applier->may_apply_to = state_applied(s->state);
+	ev_init(&applier->stall, on_stall_over);
+	applier->stall.repeat = STALL_SEC;
+	applier->stall.data = applier;
+	ev_init(&applier->commit, on_commit);
+	applier->commit.repeat = COMMIT_SEC;
+	applier->commit.data = applier;
+	ev_idle_init(&applier->more, on_more);
+	applier->more.data = applier;
 	/* An idle watcher of lower priority would wait until no other event is
 	 * pending, which may be never on a busy node. */
-	ev_set_priority(&b->more, EV_MAXPRI);
-	ev_prepare_init(&b->batch_end, on_batch_end);
-	b->batch_end.data = b;
+	ev_set_priority(&applier->more, EV_MAXPRI);
+	ev_prepare_init(&applier->batch_end, on_batch_end);
+	applier->batch_end.data = applier;
 	/* Before the connections' own prepare watchers, which send what the
 	 * batch produced. */
-	ev_set_priority(&b->batch_end, EV_MAXPRI);
-	ev_prepare_start(s->loop, &b->batch_end);
-	return b;
+	ev_set_priority(&applier->batch_end, EV_MAXPRI);
+	ev_prepare_start(s->loop, &applier->batch_end);
+	return applier;
 }
 
-void applier_free(struct applier *b)
+void applier_free(struct applier *applier)
 {
-	if (!b)
+	if (!applier)
 		return;
-	drop_arrived(b, NULL);
-	ev_prepare_stop(b->s->loop, &b->batch_end);
-	ev_timer_stop(b->s->loop, &b->stall);
-	ev_timer_stop(b->s->loop, &b->commit);
-	free(b);
+	drop_arrived(applier, NULL);
+	ev_prepare_stop(applier->s->loop, &applier->batch_end);
+	ev_timer_stop(applier->s->loop, &applier->stall);
+	ev_timer_stop(applier->s->loop, &applier->commit);
+	free(applier);
 }

@@ -14,25 +14,25 @@
 struct applier;
 
 struct applier *applier_new(struct storaged *s); /* NULL: out of memory */
-void applier_free(struct applier *batches);	 /* may be NULL */
+void applier_free(struct applier *applier);	 /* may be NULL */
 
 /* Take the next entries; owned from here on. The state's events (state.h)
  * report the results. True: a new term began, and earlier entries that were not
  * committed are void. */
-bool applier_take(struct applier *batches,
+bool applier_take(struct applier *applier,
 		  DistributedFs__LocalCommitted *committed);
 
 /* Commit what is applied, so that a copy of the state has it. */
-void applier_commit(struct applier *batches);
+void applier_commit(struct applier *applier);
 
 /* The same, and drop what is not applied: raftd sends it again over
  * the next link. */
-void applier_forget(struct applier *batches);
+void applier_forget(struct applier *applier);
 
 /* raftd last said the log is committed up to here. */
-uint64_t applier_commit_index(const struct applier *batches);
+uint64_t applier_commit_index(const struct applier *applier);
 
 /* How long it took to apply each entry. */
-const struct latency *applier_latency(const struct applier *b);
+const struct latency *applier_latency(const struct applier *applier);
 
 #endif

@@ -29,14 +29,14 @@ static void start_copy(struct checkpoint *cp);
 static void end_checkpoint(struct checkpoint *cp)
 {
 	cp->running = false;
-	throttle_end(&cp->s->pace);
+	throttle_end(&cp->s->throttle);
 	cp->last_raw_ns = clock_raw_ns();
 	if (cp->err == RFS_ERR_OK && cp->meta.index > 0) {
 		cp->newest = cp->meta;
 		log_info("checkpoint at %" PRIu64 ", %" PRIu64 " bytes",
 			 cp->meta.index, cp->meta.bytes);
-		raftd_link_tell_snapshot(cp->s->consensus, &cp->meta);
-		chunk_gc_checkpoint(cp->s->reclaim, cp->meta.index);
+		raftd_link_tell_snapshot(cp->s->raftd_link, &cp->meta);
+		chunk_gc_checkpoint(cp->s->chunk_gc, cp->meta.index);
 	} else if (cp->err != RFS_ERR_OK) {
 		log_warn("checkpoint: %s", rfs_err_text(cp->err));
 	}
@@ -104,7 +104,7 @@ static void copy_done(struct work *work)
  * fetched or copied. */
 static void start_copy(struct checkpoint *cp)
 {
-	applier_commit(cp->s->batches);
+	applier_commit(cp->s->applier);
 	if (cp->s->restoring || state_unkept_count(cp->s->state) > 0 ||
 	    packs_must_copy(cp->s->packs) ||
 	    state_applied(cp->s->state) <= cp->newest.index)
@@ -154,7 +154,7 @@ static void sync_done(struct work *work)
 
 	packs_sync_end(cp->s->packs, cp->sync, cp->err);
 	cp->running = false;
-	throttle_end(&cp->s->pace);
+	throttle_end(&cp->s->throttle);
 	if (cp->wanted)
 		start_copy(cp);
 }

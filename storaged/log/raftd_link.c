@@ -48,23 +48,23 @@ static void answer(struct question *question, enum rfs_err err, uint64_t index,
 
 /* Answer all open questions. Their owners may ask again at once and then learn
  * that there is no link. */
-static void lose_link(struct raftd_link *c)
+static void lose_link(struct raftd_link *raftd)
 {
 	struct question *question;
 
-	c->link = NULL;
-	c->attached = false;
-	applier_forget(c->s->batches);
-	while ((question = pending_take_any(&c->questions)))
+	raftd->link = NULL;
+	raftd->attached = false;
+	applier_forget(raftd->s->applier);
+	while ((question = pending_take_any(&raftd->questions)))
 		answer(question, RFS_ERR_CLOSED, 0, 0);
 }
 
-static void send_frame(struct raftd_link *c, enum frame_type type,
+static void send_frame(struct raftd_link *raftd, enum frame_type type,
 		       const ProtobufCMessage *message, int fd)
 {
-	if (!c->link)
+	if (!raftd->link)
 		return;
-	enum rfs_err err = conn_send(c->link, type, message, fd);
+	enum rfs_err err = conn_send(raftd->link, type, message, fd);
 	if (err != RFS_ERR_OK)
 		log_warn("raftd link: frame %d: %s", type, rfs_err_text(err));
 }
@@ -95,7 +95,7 @@ static bool get_meta(const DistributedFs__SnapshotMeta *from,
 	return true;
 }
 
-void raftd_link_tell_snapshot(struct raftd_link *c,
+void raftd_link_tell_snapshot(struct raftd_link *raftd,
 			      const struct snapshot_meta *meta)
 {
 	DistributedFs__LocalSnapshotTaken taken =
@@ -103,112 +103,115 @@ void raftd_link_tell_snapshot(struct raftd_link *c,
 	DistributedFs__SnapshotMeta image = DISTRIBUTED_FS__SNAPSHOT_META__INIT;
 	int fd;
 
-	if (!c->attached ||
-	    snapshots_open_file(c->s->snapshots, meta, &fd) != RFS_ERR_OK)
+	if (!raftd->attached ||
+	    snapshots_open_file(raftd->s->snapshots, meta, &fd) != RFS_ERR_OK)
 		return;
 	put_meta(meta, &image);
 	taken.meta = &image;
-	send_frame(c, FRAME_LOCAL_SNAPSHOT_TAKEN, &taken.base, fd);
+	send_frame(raftd, FRAME_LOCAL_SNAPSHOT_TAKEN, &taken.base, fd);
 	close(fd);
 }
 
-static void tell_filling(struct raftd_link *c)
+static void tell_filling(struct raftd_link *raftd)
 {
 	DistributedFs__LocalFilling filling =
 		DISTRIBUTED_FS__LOCAL_FILLING__INIT;
 
-	filling.filling = c->filling;
-	if (c->attached)
-		send_frame(c, FRAME_LOCAL_FILLING, &filling.base, -1);
+	filling.filling = raftd->filling;
+	if (raftd->attached)
+		send_frame(raftd, FRAME_LOCAL_FILLING, &filling.base, -1);
 }
 
-void raftd_link_set_filling(struct raftd_link *c, bool filling)
+void raftd_link_set_filling(struct raftd_link *raftd, bool filling)
 {
-	c->filling = filling;
-	tell_filling(c);
+	raftd->filling = filling;
+	tell_filling(raftd);
 }
 
 static void tell_time(struct storaged *s, uint64_t index, struct bytes point)
 {
-	struct raftd_link *c = s->consensus;
+	struct raftd_link *raftd = s->raftd_link;
 	DistributedFs__LocalApplied applied =
 		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
 
 	applied.time_index = index;
 	applied.time_point =
 		(ProtobufCBinaryData){point.bytes, (uint8_t *)point.data};
-	if (c->attached && conn_send_lazily(c->link, FRAME_LOCAL_APPLIED,
-					    &applied.base) == RFS_ERR_FULL)
+	if (raftd->attached &&
+	    conn_send_lazily(raftd->link, FRAME_LOCAL_APPLIED, &applied.base) ==
+		    RFS_ERR_FULL)
 		log_warn("raftd link: full");
 }
 
 /* raftd keeps no descriptor over a restart: the newest snapshot follows. */
-static void attach(struct raftd_link *c)
+static void attach(struct raftd_link *raftd)
 {
 	DistributedFs__LocalAttach attach = DISTRIBUTED_FS__LOCAL_ATTACH__INIT;
 	DistributedFs__SnapshotMeta image = DISTRIBUTED_FS__SNAPSHOT_META__INIT;
 	struct snapshot_meta meta;
 
-	if (!c->link || c->s->restoring)
+	if (!raftd->link || raftd->s->restoring)
 		return;
-	enum rfs_err err = snapshots_newest(c->s->snapshots, &meta);
+	enum rfs_err err = snapshots_newest(raftd->s->snapshots, &meta);
 	put_meta(&meta, &image);
-	attach.applied_index = state_applied(c->s->state);
+	attach.applied_index = state_applied(raftd->s->state);
 	attach.snapshot = &image;
 	attach.early = true;
-	send_frame(c, FRAME_LOCAL_ATTACH, &attach.base, -1);
-	c->attached = true;
-	c->told_applied = attach.applied_index;
+	send_frame(raftd, FRAME_LOCAL_ATTACH, &attach.base, -1);
+	raftd->attached = true;
+	raftd->told_applied = attach.applied_index;
 	log_info("raftd link: attached at %" PRIu64 ", snapshot %" PRIu64,
 		 attach.applied_index, meta.index);
-	tell_filling(c);
-	timetell_present(c->s, tell_time);
+	tell_filling(raftd);
+	timetell_present(raftd->s, tell_time);
 	if (err != RFS_ERR_OK)
 		return;
-	raftd_link_tell_snapshot(c, &meta);
-	timetell_checkpoint(c->s, &meta, tell_time);
+	raftd_link_tell_snapshot(raftd, &meta);
+	timetell_checkpoint(raftd->s, &meta, tell_time);
 }
 
-void raftd_link_tell_applied(struct raftd_link *c)
+void raftd_link_tell_applied(struct raftd_link *raftd)
 {
 	DistributedFs__LocalApplied applied =
 		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
 
-	applied.index = state_applied(c->s->state);
-	if (!c->attached || applied.index == c->told_applied)
+	applied.index = state_applied(raftd->s->state);
+	if (!raftd->attached || applied.index == raftd->told_applied)
 		return;
-	c->told_applied = applied.index;
-	timetell_applied(c->s, tell_time);
+	raftd->told_applied = applied.index;
+	timetell_applied(raftd->s, tell_time);
 	/* Nobody waits for it. */
-	if (conn_send_lazily(c->link, FRAME_LOCAL_APPLIED, &applied.base) ==
+	if (conn_send_lazily(raftd->link, FRAME_LOCAL_APPLIED, &applied.base) ==
 	    RFS_ERR_FULL)
 		log_warn("raftd link: full");
 }
 
-void raftd_link_tell_needed(struct raftd_link *c, int64_t now_raw_ns)
+void raftd_link_tell_needed(struct raftd_link *raftd, int64_t now_raw_ns)
 {
 	DistributedFs__LocalApplied applied =
 		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
 
-	if (!c->attached || now_raw_ns - c->needed_raw_ns < NEEDED_AGAIN_NS)
+	if (!raftd->attached ||
+	    now_raw_ns - raftd->needed_raw_ns < NEEDED_AGAIN_NS)
 		return;
-	c->needed_raw_ns = now_raw_ns;
+	raftd->needed_raw_ns = now_raw_ns;
 	applied.needed = true;
-	send_frame(c, FRAME_LOCAL_APPLIED, &applied.base, -1);
+	send_frame(raftd, FRAME_LOCAL_APPLIED, &applied.base, -1);
 }
 
 static void on_committed(void *ctx, void *message)
 {
-	struct raftd_link *c = ctx;
+	struct raftd_link *raftd = ctx;
 
-	c->events->entries(c->s, applier_take(c->s->batches, message));
+	raftd->events->entries(raftd->s,
+			       applier_take(raftd->s->applier, message));
 }
 
 static void on_propose_done(void *ctx, void *message)
 {
-	struct raftd_link *c = ctx;
+	struct raftd_link *raftd = ctx;
 	const DistributedFs__LocalProposeDone *done = message;
-	struct question *question = pending_take(&c->questions, done->id);
+	struct question *question = pending_take(&raftd->questions, done->id);
 
 	if (question)
 		answer(question, (enum rfs_err)done->err, done->index,
@@ -217,9 +220,9 @@ static void on_propose_done(void *ctx, void *message)
 
 static void on_read_done(void *ctx, void *message)
 {
-	struct raftd_link *c = ctx;
+	struct raftd_link *raftd = ctx;
 	const DistributedFs__LocalReadDone *done = message;
-	struct question *question = pending_take(&c->questions, done->id);
+	struct question *question = pending_take(&raftd->questions, done->id);
 
 	if (question)
 		answer(question, (enum rfs_err)done->err, done->index, 0);
@@ -227,55 +230,56 @@ static void on_read_done(void *ctx, void *message)
 
 static void on_snapshot_wanted(void *ctx, void *message)
 {
-	struct raftd_link *c = ctx;
+	struct raftd_link *raftd = ctx;
 	const DistributedFs__LocalSnapshotWanted *wanted = message;
 
-	c->events->snapshot_wanted(c->s, wanted->full_index);
+	raftd->events->snapshot_wanted(raftd->s, wanted->full_index);
 }
 
 static void on_restore(void *ctx, void *message)
 {
-	struct raftd_link *c = ctx;
+	struct raftd_link *raftd = ctx;
 	const DistributedFs__LocalRestore *restore = message;
-	int fd = conn_take_fd(c->link);
+	int fd = conn_take_fd(raftd->link);
 	struct snapshot_meta meta;
 
 	if (fd >= 0 && get_meta(restore->meta, &meta)) {
-		c->events->restore(c->s, &meta, fd);
+		raftd->events->restore(raftd->s, &meta, fd);
 		return;
 	}
 	if (fd >= 0)
 		close(fd);
-	raftd_link_restored(c, restore->meta ? restore->meta->index : 0,
+	raftd_link_restored(raftd, restore->meta ? restore->meta->index : 0,
 			    RFS_ERR_INVALID);
 }
 
-void raftd_link_restored(struct raftd_link *c, uint64_t index, enum rfs_err err)
+void raftd_link_restored(struct raftd_link *raftd, uint64_t index,
+			 enum rfs_err err)
 {
 	DistributedFs__LocalRestoreDone done =
 		DISTRIBUTED_FS__LOCAL_RESTORE_DONE__INIT;
 
-	if (!c->attached) { /* the link was replaced meanwhile */
-		attach(c);
+	if (!raftd->attached) { /* the link was replaced meanwhile */
+		attach(raftd);
 		return;
 	}
 	done.index = index;
 	done.err = err;
 	if (err == RFS_ERR_OK)
-		c->told_applied = state_applied(c->s->state);
-	send_frame(c, FRAME_LOCAL_RESTORE_DONE, &done.base, -1);
-	timetell_present(c->s, tell_time);
+		raftd->told_applied = state_applied(raftd->s->state);
+	send_frame(raftd, FRAME_LOCAL_RESTORE_DONE, &done.base, -1);
+	timetell_present(raftd->s, tell_time);
 }
 
 static void on_members(void *ctx, void *message)
 {
-	struct raftd_link *c = ctx;
+	struct raftd_link *raftd = ctx;
 	struct members members;
 
 	if (members_from_message(&members, message) != RFS_ERR_OK)
 		log_error("raftd link: malformed members");
 	else
-		c->events->members(c->s, &members);
+		raftd->events->members(raftd->s, &members);
 }
 
 /* raftd asks whether we hang. */
@@ -286,16 +290,17 @@ static void on_ping(void *ctx, void *message)
 
 static void on_relay(void *ctx, void *message)
 {
-	struct raftd_link *c = ctx;
+	struct raftd_link *raftd = ctx;
 
-	c->events->relay(c->s, message);
+	raftd->events->relay(raftd->s, message);
 }
 
-enum rfs_err consensus_relay(struct raftd_link *c,
-			     const DistributedFs__Relay *message)
+enum rfs_err raftd_link_relay(struct raftd_link *raftd,
+			      const DistributedFs__Relay *message)
 {
-	return c->attached ? conn_send(c->link, FRAME_RELAY, &message->base, -1)
-			   : RFS_ERR_CLOSED;
+	return raftd->attached
+		       ? conn_send(raftd->link, FRAME_RELAY, &message->base, -1)
+		       : RFS_ERR_CLOSED;
 }
 
 static const struct dispatch handlers[] = {
@@ -313,30 +318,30 @@ static const struct dispatch handlers[] = {
 
 static void on_frame(struct conn *link, void *ctx, const struct frame *frame)
 {
-	struct raftd_link *c = ctx;
+	struct raftd_link *raftd = ctx;
 
 	(void)link;
-	if (c->s->failed)
+	if (raftd->s->failed)
 		return;
-	enum rfs_err err = dispatch_frame(handlers, c, frame);
+	enum rfs_err err = dispatch_frame(handlers, raftd, frame);
 	if (err == RFS_ERR_OK)
 		return;
 	log_error("raftd link: frame of type %u: %s", frame->type,
 		  rfs_err_text(err));
 	/* The log would go on behind a gap. */
 	if (frame->type == FRAME_LOCAL_COMMITTED)
-		storaged_fail(c->s, RFS_ERR_IO);
+		storaged_fail(raftd->s, RFS_ERR_IO);
 }
 
 static void on_closed(struct conn *link, void *ctx, enum rfs_err why)
 {
-	struct raftd_link *c = ctx;
+	struct raftd_link *raftd = ctx;
 
-	if (link != c->link)
+	if (link != raftd->link)
 		return;
 	log_info("raftd link: %s", rfs_err_text(why));
-	lose_link(c);
-	c->events->detached(c->s);
+	lose_link(raftd);
+	raftd->events->detached(raftd->s);
 }
 
 static const struct conn_events link_events = {
@@ -347,49 +352,50 @@ static const struct conn_events link_events = {
 struct raftd_link *raftd_link_new(struct storaged *s,
 				  const struct raftd_link_events *events)
 {
-	struct raftd_link *c = calloc(1, sizeof(*c));
+	struct raftd_link *raftd = calloc(1, sizeof(*raftd));
 
-	if (!c)
+	if (!raftd)
 		return NULL;
-	c->s = s;
-	c->events = events;
-	c->filling = true;
-	return c;
+	raftd->s = s;
+	raftd->events = events;
+	raftd->filling = true;
+	return raftd;
 }
 
-void raftd_link_free(struct raftd_link *c)
+void raftd_link_free(struct raftd_link *raftd)
 {
-	if (!c)
+	if (!raftd)
 		return;
-	struct conn *link = c->link;
+	struct conn *link = raftd->link;
 
-	lose_link(c);
+	lose_link(raftd);
 	if (link)
 		conn_close(link);
-	pending_fini(&c->questions);
-	free(c);
+	pending_fini(&raftd->questions);
+	free(raftd);
 }
 
-void raftd_link_set_link(struct raftd_link *c, int fd)
+void raftd_link_set_link(struct raftd_link *raftd, int fd)
 {
-	struct conn *old = c->link;
+	struct conn *old = raftd->link;
 
 	if (old) {
-		lose_link(c);
+		lose_link(raftd);
 		conn_close(old);
 	}
-	c->link = conn_adopt(c->s->loop, fd, QUEUE_BYTES, &link_events, c);
-	if (!c->link)
+	raftd->link = conn_adopt(raftd->s->loop, fd, QUEUE_BYTES, &link_events,
+				 raftd);
+	if (!raftd->link)
 		log_error("raftd link: out of memory");
-	attach(c);
+	attach(raftd);
 }
 
-bool raftd_link_is_attached(const struct raftd_link *c)
+bool raftd_link_is_attached(const struct raftd_link *raftd)
 {
-	return c->attached && !c->s->restoring;
+	return raftd->attached && !raftd->s->restoring;
 }
 
-static enum rfs_err ask(struct raftd_link *c, enum frame_type type,
+static enum rfs_err ask(struct raftd_link *raftd, enum frame_type type,
 			const ProtobufCMessage *message, uint64_t *id,
 			const struct question *asked)
 {
@@ -398,31 +404,31 @@ static enum rfs_err ask(struct raftd_link *c, enum frame_type type,
 	if (!question)
 		return RFS_ERR_NOMEM;
 	*question = *asked;
-	*id = pending_add(&c->questions, question);
-	enum rfs_err err = conn_send(c->link, type, message, -1);
+	*id = pending_add(&raftd->questions, question);
+	enum rfs_err err = conn_send(raftd->link, type, message, -1);
 	if (err != RFS_ERR_OK) {
-		pending_take(&c->questions, *id);
+		pending_take(&raftd->questions, *id);
 		free(question);
 	}
 	return err;
 }
 
-enum rfs_err consensus_propose(struct raftd_link *c, struct bytes command,
-			       raftd_link_proposed *proposed, void *ctx)
+enum rfs_err raftd_link_propose(struct raftd_link *raftd, struct bytes command,
+				raftd_link_proposed *proposed, void *ctx)
 {
 	DistributedFs__LocalPropose propose =
 		DISTRIBUTED_FS__LOCAL_PROPOSE__INIT;
 	const struct question question = {.proposed = proposed, .ctx = ctx};
 
-	if (!raftd_link_is_attached(c))
+	if (!raftd_link_is_attached(raftd))
 		return RFS_ERR_CLOSED;
 	propose.data.data = (uint8_t *)command.data;
 	propose.data.len = command.bytes;
-	return ask(c, FRAME_LOCAL_PROPOSE, &propose.base, &propose.id,
+	return ask(raftd, FRAME_LOCAL_PROPOSE, &propose.base, &propose.id,
 		   &question);
 }
 
-enum rfs_err raftd_link_propose_for_peer(struct raftd_link *c,
+enum rfs_err raftd_link_propose_for_peer(struct raftd_link *raftd,
 					 struct bytes command,
 					 raftd_link_proposed *proposed,
 					 void *ctx)
@@ -432,17 +438,17 @@ enum rfs_err raftd_link_propose_for_peer(struct raftd_link *c,
 		command_decode(command.data, command.bytes, &decoded);
 
 	if (err == RFS_ERR_OK)
-		err = consensus_propose(c, command, proposed, ctx);
+		err = raftd_link_propose(raftd, command, proposed, ctx);
 	return err == RFS_ERR_CLOSED ? RFS_ERR_NOT_LEADER : err;
 }
 
-enum rfs_err consensus_read(struct raftd_link *c, raftd_link_read_point *done,
-			    void *ctx)
+enum rfs_err raftd_link_read(struct raftd_link *raftd,
+			     raftd_link_read_point *done, void *ctx)
 {
 	DistributedFs__LocalRead read = DISTRIBUTED_FS__LOCAL_READ__INIT;
 	const struct question question = {.read_point = done, .ctx = ctx};
 
-	if (!raftd_link_is_attached(c))
+	if (!raftd_link_is_attached(raftd))
 		return RFS_ERR_CLOSED;
-	return ask(c, FRAME_LOCAL_READ, &read.base, &read.id, &question);
+	return ask(raftd, FRAME_LOCAL_READ, &read.base, &read.id, &question);
 }

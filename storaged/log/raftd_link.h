@@ -42,58 +42,59 @@ struct raftd_link_events {
 /* NULL: out of memory. */
 struct raftd_link *raftd_link_new(struct storaged *s,
 				  const struct raftd_link_events *events);
-void raftd_link_free(struct raftd_link *consensus);
+void raftd_link_free(struct raftd_link *raftd);
 
 /* A new link; fd is owned from here on. The old one is closed. */
-void raftd_link_set_link(struct raftd_link *consensus, int fd);
-bool raftd_link_is_attached(const struct raftd_link *consensus);
+void raftd_link_set_link(struct raftd_link *raftd, int fd);
+bool raftd_link_is_attached(const struct raftd_link *raftd);
 
-/* Called once, never from inside consensus_propose(). OK: index and term of the
- * entry; NOT_LEADER, FULL, BUSY: it was not appended; CLOSED: it may have been.
+/* Called once, never from inside raftd_link_propose(). OK: index and term of
+ * the entry; NOT_LEADER, FULL, BUSY: it was not appended; CLOSED: it may have
+ * been.
  */
 typedef void raftd_link_proposed(void *ctx, enum rfs_err err, uint64_t index,
 				 uint64_t term);
 /* OK: the question is on its way, and proposed() will be called. CLOSED, FULL:
  * it is not, and will not be. */
-RFS_MUST_USE enum rfs_err consensus_propose(struct raftd_link *consensus,
-					    struct bytes command,
-					    raftd_link_proposed *proposed,
-					    void *ctx);
+RFS_MUST_USE enum rfs_err raftd_link_propose(struct raftd_link *raftd,
+					     struct bytes command,
+					     raftd_link_proposed *proposed,
+					     void *ctx);
 
 /* The same for a command that another node's storaged sent to this one, because
  * this node leads. INVALID: it is no command. Any result other than OK means
  * that it was certainly not appended. */
 RFS_MUST_USE enum rfs_err
-raftd_link_propose_for_peer(struct raftd_link *consensus, struct bytes command,
+raftd_link_propose_for_peer(struct raftd_link *raftd, struct bytes command,
 			    raftd_link_proposed *proposed, void *ctx);
 
 /* Ask for a read point: a state that has applied that index may answer all
  * requests that came before this call. Answered as above. */
 typedef void raftd_link_read_point(void *ctx, enum rfs_err err, uint64_t index);
-RFS_MUST_USE enum rfs_err consensus_read(struct raftd_link *consensus,
-					 raftd_link_read_point *done,
-					 void *ctx);
+RFS_MUST_USE enum rfs_err raftd_link_read(struct raftd_link *raftd,
+					  raftd_link_read_point *done,
+					  void *ctx);
 
 /* A checkpoint is durable: raftd may forget what it covers. */
-void raftd_link_tell_snapshot(struct raftd_link *consensus,
+void raftd_link_tell_snapshot(struct raftd_link *raftd,
 			      const struct snapshot_meta *meta);
 
 /* More entries are applied: raftd may send more. */
-void raftd_link_tell_applied(struct raftd_link *consensus);
+void raftd_link_tell_applied(struct raftd_link *raftd);
 
 /* A command went to the leader by another way, and its client waits here. */
-void raftd_link_tell_needed(struct raftd_link *consensus, int64_t now_raw_ns);
+void raftd_link_tell_needed(struct raftd_link *raftd, int64_t now_raw_ns);
 
 /* The end of what events.restore began. */
-void raftd_link_restored(struct raftd_link *consensus, uint64_t index,
+void raftd_link_restored(struct raftd_link *raftd, uint64_t index,
 			 enum rfs_err err);
 
 /* See LocalFilling; true at first. Told again at each attach. */
-void raftd_link_set_filling(struct raftd_link *consensus, bool filling);
+void raftd_link_set_filling(struct raftd_link *raftd, bool filling);
 
 /* To another node's storaged, by way of raftd. CLOSED: there is no link; or
  * FULL. */
-RFS_MUST_USE enum rfs_err consensus_relay(struct raftd_link *consensus,
-					  const DistributedFs__Relay *message);
+RFS_MUST_USE enum rfs_err raftd_link_relay(struct raftd_link *raftd,
+					   const DistributedFs__Relay *message);
 
 #endif

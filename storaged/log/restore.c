@@ -46,12 +46,12 @@ static void receive_snapshot(struct work *work)
  */
 static void tell_parts(struct storaged *s, const struct snapshot_meta *meta)
 {
-	applier_forget(s->batches);
+	applier_forget(s->applier);
 	checkpoint_received(s->checkpoint, meta);
 	mountpages_restored(s->mountpages);
 	submit_restart(s->submit);
-	read_barrier_look_again(s->gate);
-	housekeeping_restart(s->upkeep);
+	read_barrier_look_again(s->read_barrier);
+	housekeeping_restart(s->housekeeping);
 	backfill_restart(s->backfill);
 }
 
@@ -65,7 +65,7 @@ static void on_received(struct work *work)
 	packs_sync_end(s->packs, restore->sync, restore->sync_err);
 	s->restoring = false;
 	if (err == RFS_ERR_OK) {
-		state_scrub_stop(s->verify);
+		state_scrub_stop(s->state_scrub);
 		err = state_restore(s->state);
 		if (err == RFS_ERR_OK)
 			tell_parts(s, &restore->meta);
@@ -73,7 +73,7 @@ static void on_received(struct work *work)
 			storaged_fail(s, err);
 	}
 	if (!s->failed)
-		raftd_link_restored(s->consensus, restore->meta.index, err);
+		raftd_link_restored(s->raftd_link, restore->meta.index, err);
 	free(restore);
 }
 
@@ -101,12 +101,12 @@ void restore_start(struct storaged *s, const struct snapshot_meta *meta, int fd)
 	if (err != RFS_ERR_OK) {
 		close(fd);
 		free(restore);
-		raftd_link_restored(s->consensus, meta->index, err);
+		raftd_link_restored(s->raftd_link, meta->index, err);
 		return;
 	}
 	log_notice("state: replacing it by a snapshot at %" PRIu64,
 		   meta->index);
-	applier_forget(s->batches);
+	applier_forget(s->applier);
 	s->restoring = true;
 	work_submit(s->pool, &restore->work);
 }

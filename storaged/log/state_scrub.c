@@ -32,111 +32,112 @@ struct state_scrub {
 
 static bool go_on(void *ctx)
 {
-	struct state_scrub *v = ctx;
-	int64_t worked_us = (clock_raw_ns() - v->slice_raw_ns) / NS_PER_US;
+	struct state_scrub *scrub = ctx;
+	int64_t worked_us = (clock_raw_ns() - scrub->slice_raw_ns) / NS_PER_US;
 
 	if (worked_us > SLEEP_MAX_US)
 		worked_us = SLEEP_MAX_US;
 	usleep((useconds_t)worked_us * SLEEP_TIMES);
-	v->slice_raw_ns = clock_raw_ns();
-	return !atomic_load(&v->stop);
+	scrub->slice_raw_ns = clock_raw_ns();
+	return !atomic_load(&scrub->stop);
 }
 
-static void verify_run(struct work *work)
+static void scrub_run(struct work *work)
 {
-	struct state_scrub *v = (struct state_scrub *)work;
+	struct state_scrub *scrub = (struct state_scrub *)work;
 
-	atomic_store(&v->working, true);
-	v->slice_raw_ns = clock_raw_ns();
-	v->err = atomic_load(&v->stop)
-			 ? RFS_ERR_BUSY
-			 : lmdbscan_check(v->pin.fd, &v->pin.version, NULL,
-					  go_on, v);
-	atomic_store(&v->working, false);
+	atomic_store(&scrub->working, true);
+	scrub->slice_raw_ns = clock_raw_ns();
+	scrub->err =
+		atomic_load(&scrub->stop)
+			? RFS_ERR_BUSY
+			: lmdbscan_check(scrub->pin.fd, &scrub->pin.version,
+					 NULL, go_on, scrub);
+	atomic_store(&scrub->working, false);
 }
 
-static void unpin(struct state_scrub *v)
+static void unpin(struct state_scrub *scrub)
 {
-	if (v->pinned)
-		lmdbkv_unpin(&v->pin);
-	v->pinned = false;
+	if (scrub->pinned)
+		lmdbkv_unpin(&scrub->pin);
+	scrub->pinned = false;
 }
 
-static void verify_done(struct work *work)
+static void scrub_done(struct work *work)
 {
-	struct state_scrub *v = (struct state_scrub *)work;
+	struct state_scrub *scrub = (struct state_scrub *)work;
 	int64_t now_ns = clock_raw_ns();
-	int64_t rest_ns = (now_ns - v->begun_raw_ns) * REST_TIMES;
+	int64_t rest_ns = (now_ns - scrub->begun_raw_ns) * REST_TIMES;
 
-	unpin(v);
-	v->running = false;
-	v->due_raw_ns =
+	unpin(scrub);
+	scrub->running = false;
+	scrub->due_raw_ns =
 		now_ns + (rest_ns < REST_LEAST_NS ? REST_LEAST_NS : rest_ns);
 	/* One that was stopped may have read a file that was closed. */
-	if (atomic_load(&v->stop))
+	if (atomic_load(&scrub->stop))
 		return;
-	if (v->err == RFS_ERR_OK) {
-		v->count++;
-		v->last_raw_ns = now_ns;
-	} else if (v->err == RFS_ERR_CORRUPT) {
-		storaged_fail(v->s, v->err);
+	if (scrub->err == RFS_ERR_OK) {
+		scrub->count++;
+		scrub->last_raw_ns = now_ns;
+	} else if (scrub->err == RFS_ERR_CORRUPT) {
+		storaged_fail(scrub->s, scrub->err);
 	} else {
-		log_warn("state: not scanned: %s", rfs_err_text(v->err));
+		log_warn("state: not scanned: %s", rfs_err_text(scrub->err));
 	}
 }
 
-void state_scrub_tick(struct state_scrub *v)
+void state_scrub_tick(struct state_scrub *scrub)
 {
-	if (v->running || v->s->failed || v->s->restoring ||
-	    clock_raw_ns() < v->due_raw_ns)
+	if (scrub->running || scrub->s->failed || scrub->s->restoring ||
+	    clock_raw_ns() < scrub->due_raw_ns)
 		return;
-	enum rfs_err err = lmdbkv_pin(state_env(v->s->state), &v->pin);
+	enum rfs_err err = lmdbkv_pin(state_env(scrub->s->state), &scrub->pin);
 	if (err == RFS_ERR_CORRUPT)
-		storaged_fail(v->s, err);
+		storaged_fail(scrub->s, err);
 	if (err != RFS_ERR_OK)
 		return;
-	v->pinned = true;
-	v->running = true;
-	v->begun_raw_ns = clock_raw_ns();
-	atomic_store(&v->stop, false);
-	v->work = (struct work){.run = verify_run, .done = verify_done};
-	work_submit(v->s->pool, &v->work);
+	scrub->pinned = true;
+	scrub->running = true;
+	scrub->begun_raw_ns = clock_raw_ns();
+	atomic_store(&scrub->stop, false);
+	scrub->work = (struct work){.run = scrub_run, .done = scrub_done};
+	work_submit(scrub->s->pool, &scrub->work);
 }
 
-void state_scrub_stop(struct state_scrub *v)
+void state_scrub_stop(struct state_scrub *scrub)
 {
-	if (!v || !v->running)
+	if (!scrub || !scrub->running)
 		return;
-	atomic_store(&v->stop, true);
-	while (atomic_load(&v->working))
+	atomic_store(&scrub->stop, true);
+	while (atomic_load(&scrub->working))
 		usleep(500);
-	unpin(v);
+	unpin(scrub);
 }
 
-uint64_t state_scrub_count(const struct state_scrub *v)
+uint64_t state_scrub_count(const struct state_scrub *scrub)
 {
-	return v->count;
+	return scrub->count;
 }
 
-int64_t state_scrub_age_ns(const struct state_scrub *v)
+int64_t state_scrub_age_ns(const struct state_scrub *scrub)
 {
-	return clock_raw_ns() - v->last_raw_ns;
+	return clock_raw_ns() - scrub->last_raw_ns;
 }
 
 struct state_scrub *state_scrub_new(struct storaged *s)
 {
-	struct state_scrub *v = calloc(1, sizeof(*v));
+	struct state_scrub *scrub = calloc(1, sizeof(*scrub));
 
-	if (!v)
+	if (!scrub)
 		return NULL;
-	v->s = s;
-	v->count = 1;
-	v->last_raw_ns = clock_raw_ns();
-	v->due_raw_ns = v->last_raw_ns + REST_LEAST_NS;
-	return v;
+	scrub->s = s;
+	scrub->count = 1;
+	scrub->last_raw_ns = clock_raw_ns();
+	scrub->due_raw_ns = scrub->last_raw_ns + REST_LEAST_NS;
+	return scrub;
 }
 
-void state_scrub_free(struct state_scrub *v)
+void state_scrub_free(struct state_scrub *scrub)
 {
-	free(v);
+	free(scrub);
 }

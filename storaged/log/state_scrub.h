@@ -16,18 +16,18 @@ struct state_scrub;
 
 /* The state was scanned when it was opened. NULL: out of memory. */
 struct state_scrub *state_scrub_new(struct storaged *s);
-void state_scrub_free(struct state_scrub *verify);
+void state_scrub_free(struct state_scrub *scrub);
 
 /* Once a second: scan if it is time to. */
-void state_scrub_tick(struct state_scrub *verify);
+void state_scrub_tick(struct state_scrub *scrub);
 
 /* End a scan that is under way, before the state is replaced or closed. Waits
  * some milliseconds for the worker. NULL is fine. */
-void state_scrub_stop(struct state_scrub *verify);
+void state_scrub_stop(struct state_scrub *scrub);
 
 /* Scans that found the state sound, the one at the start included, and how long
  * ago the last of them ended. */
-uint64_t state_scrub_count(const struct state_scrub *verify);
-int64_t state_scrub_age_ns(const struct state_scrub *verify);
+uint64_t state_scrub_count(const struct state_scrub *scrub);
+int64_t state_scrub_age_ns(const struct state_scrub *scrub);
 
 #endif

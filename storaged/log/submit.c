@@ -186,10 +186,10 @@ static enum rfs_err send_to_leader(struct submit *submit,
 	if (leader == 0)
 		return RFS_ERR_NOT_LEADER;
 	if (leader == storaged_self(s))
-		return consensus_propose(s->consensus, image, on_proposed,
-					 attempt);
+		return raftd_link_propose(s->raftd_link, image, on_proposed,
+					  attempt);
 
-	raftd_link_tell_needed(s->consensus, clock_raw_ns());
+	raftd_link_tell_needed(s->raftd_link, clock_raw_ns());
 	enum rfs_err err = cluster_forward(s->cluster, leader, image,
 					   on_proposed, attempt);
 	/* Nothing was sent: the leader's storage port, or ours, is blocked. */
@@ -318,7 +318,7 @@ static int64_t first_wait_ns(struct submit *submit,
 {
 	if (sub->seq == 0)
 		return 0;
-	return throttle_delay_ns(&submit->s->pace,
+	return throttle_delay_ns(&submit->s->throttle,
 				 state_applied(submit->s->state),
 				 sub->since_raw_ns);
 }

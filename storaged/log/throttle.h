@@ -24,12 +24,12 @@ struct throttle {
 };
 
 /* A checkpoint runs, and the log waits for it. Only the first call counts. */
-void throttle_begin(struct throttle *pace, uint64_t full_index,
+void throttle_begin(struct throttle *throttle, uint64_t full_index,
 		    int64_t now_raw_ns);
-void throttle_end(struct throttle *pace);
+void throttle_end(struct throttle *throttle);
 
 /* Give a command its turn: how long it has to wait. */
-int64_t throttle_delay_ns(struct throttle *pace, uint64_t applied_index,
+int64_t throttle_delay_ns(struct throttle *throttle, uint64_t applied_index,
 			  int64_t now_raw_ns);
 
 #endif

@@ -28,140 +28,142 @@ struct unapplied {
 
 struct unapplied *unapplied_new(struct storaged *s)
 {
-	struct unapplied *received = calloc(1, sizeof(*received));
+	struct unapplied *unapplied = calloc(1, sizeof(*unapplied));
 
-	if (!received)
+	if (!unapplied)
 		return NULL;
-	received->s = s;
-	received->capacity = 1024;
-	received->ring = calloc(received->capacity, sizeof(*received->ring));
-	received->limbo = conflicts_new();
-	if (received->ring && received->limbo)
-		return received;
-	unapplied_free(received);
+	unapplied->s = s;
+	unapplied->capacity = 1024;
+	unapplied->ring = calloc(unapplied->capacity, sizeof(*unapplied->ring));
+	unapplied->limbo = conflicts_new();
+	if (unapplied->ring && unapplied->limbo)
+		return unapplied;
+	unapplied_free(unapplied);
 	return NULL;
 }
 
-void unapplied_free(struct unapplied *received)
+void unapplied_free(struct unapplied *unapplied)
 {
-	if (!received)
+	if (!unapplied)
 		return;
-	conflicts_free(received->limbo);
-	free(received->ring);
-	free(received);
+	conflicts_free(unapplied->limbo);
+	free(unapplied->ring);
+	free(unapplied);
 }
 
-static struct waiting *waiting_at(const struct unapplied *received, uint32_t at)
+static struct waiting *waiting_at(const struct unapplied *unapplied,
+				  uint32_t at)
 {
-	return &received->ring[(received->head + at) % received->capacity];
+	return &unapplied->ring[(unapplied->head + at) % unapplied->capacity];
 }
 
-static void grow(struct unapplied *received)
+static void grow(struct unapplied *unapplied)
 {
 	struct waiting *ring =
-		calloc(2 * (size_t)received->capacity, sizeof(*ring));
+		calloc(2 * (size_t)unapplied->capacity, sizeof(*ring));
 
 	CHECK(ring != NULL);
-	for (uint32_t i = 0; i < received->count; i++)
-		ring[i] = *waiting_at(received, i);
-	free(received->ring);
-	received->ring = ring;
-	received->head = 0;
-	received->capacity *= 2;
+	for (uint32_t i = 0; i < unapplied->count; i++)
+		ring[i] = *waiting_at(unapplied, i);
+	free(unapplied->ring);
+	unapplied->ring = ring;
+	unapplied->head = 0;
+	unapplied->capacity *= 2;
 }
 
-void unapplied_take(struct unapplied *received, uint64_t term,
+void unapplied_take(struct unapplied *unapplied, uint64_t term,
 		    const DistributedFs__LogEntry *entry)
 {
-	received->term = term;
-	received->last_index = entry->index;
-	received->made = false;
+	unapplied->term = term;
+	unapplied->last_index = entry->index;
+	unapplied->made = false;
 	if (entry->kind != KIND_COMMAND)
 		return;
-	if (received->count == received->capacity)
-		grow(received);
-	*waiting_at(received, received->count++) = (struct waiting){
+	if (unapplied->count == unapplied->capacity)
+		grow(unapplied);
+	*waiting_at(unapplied, unapplied->count++) = (struct waiting){
 		.index = entry->index,
 		.command = {.data = entry->data.data, .bytes = entry->data.len},
 	};
 }
 
-void unapplied_cut(struct unapplied *received, uint64_t term, uint64_t last)
+void unapplied_cut(struct unapplied *unapplied, uint64_t term, uint64_t last)
 {
-	received->term = term;
-	received->made = false;
-	if (received->last_index > last)
-		received->last_index = last;
-	while (received->count > 0 &&
-	       waiting_at(received, received->count - 1)->index > last)
-		received->count--;
+	unapplied->term = term;
+	unapplied->made = false;
+	if (unapplied->last_index > last)
+		unapplied->last_index = last;
+	while (unapplied->count > 0 &&
+	       waiting_at(unapplied, unapplied->count - 1)->index > last)
+		unapplied->count--;
 }
 
-void unapplied_applied(struct unapplied *received, uint64_t index)
+void unapplied_applied(struct unapplied *unapplied, uint64_t index)
 {
-	received->made = false;
-	while (received->count > 0 && waiting_at(received, 0)->index <= index) {
-		received->head = (received->head + 1) % received->capacity;
-		received->count--;
+	unapplied->made = false;
+	while (unapplied->count > 0 &&
+	       waiting_at(unapplied, 0)->index <= index) {
+		unapplied->head = (unapplied->head + 1) % unapplied->capacity;
+		unapplied->count--;
 	}
 }
 
-void unapplied_forget(struct unapplied *received)
+void unapplied_forget(struct unapplied *unapplied)
 {
-	if (!received)
+	if (!unapplied)
 		return;
-	received->made = false;
-	received->count = 0;
-	received->last_index = 0;
+	unapplied->made = false;
+	unapplied->count = 0;
+	unapplied->last_index = 0;
 }
 
-uint64_t unapplied_last(const struct unapplied *received, uint64_t *term)
+uint64_t unapplied_last(const struct unapplied *unapplied, uint64_t *term)
 {
-	*term = received->term;
-	return received->last_index;
+	*term = unapplied->term;
+	return unapplied->last_index;
 }
 
-void unapplied_each(const struct unapplied *received, uint64_t after,
+void unapplied_each(const struct unapplied *unapplied, uint64_t after,
 		    void (*each)(void *ctx, struct bytes command), void *ctx)
 {
-	uint32_t at = received->count;
+	uint32_t at = unapplied->count;
 
-	while (at > 0 && waiting_at(received, at - 1)->index > after)
+	while (at > 0 && waiting_at(unapplied, at - 1)->index > after)
 		at--;
-	for (; at < received->count; at++)
-		each(ctx, waiting_at(received, at)->command);
+	for (; at < unapplied->count; at++)
+		each(ctx, waiting_at(unapplied, at)->command);
 }
 
-bool unapplied_reaches(const struct unapplied *received, uint64_t term,
+bool unapplied_reaches(const struct unapplied *unapplied, uint64_t term,
 		       uint64_t index)
 {
-	return received->term == term && received->last_index >= index;
+	return unapplied->term == term && unapplied->last_index >= index;
 }
 
-static void make_set(struct unapplied *received, struct kv *kv)
+static void make_set(struct unapplied *unapplied, struct kv *kv)
 {
-	conflicts_begin(received->limbo, kv);
-	for (uint32_t i = 0; i < received->count; i++)
-		conflicts_add(received->limbo, kv,
-			      waiting_at(received, i)->command);
-	conflicts_end(received->limbo);
-	received->made = true;
+	conflicts_begin(unapplied->limbo, kv);
+	for (uint32_t i = 0; i < unapplied->count; i++)
+		conflicts_add(unapplied->limbo, kv,
+			      waiting_at(unapplied, i)->command);
+	conflicts_end(unapplied->limbo);
+	unapplied->made = true;
 }
 
-bool unapplied_may_change(struct unapplied *received, uint64_t term,
+bool unapplied_may_change(struct unapplied *unapplied, uint64_t term,
 			  uint64_t index, const struct conflicts_query *query)
 {
 	struct kv kv;
 
-	if (!unapplied_reaches(received, term, index) ||
-	    received->count > COMMANDS_MAX ||
-	    state_begin_read(received->s->state, &kv) != RFS_ERR_OK)
+	if (!unapplied_reaches(unapplied, term, index) ||
+	    unapplied->count > COMMANDS_MAX ||
+	    state_begin_read(unapplied->s->state, &kv) != RFS_ERR_OK)
 		return true;
-	if (!received->made)
-		make_set(received, &kv);
+	if (!unapplied->made)
+		make_set(unapplied, &kv);
 
-	bool answer = conflicts_may_change(received->limbo, &kv, query);
+	bool answer = conflicts_may_change(unapplied->limbo, &kv, query);
 
-	state_end_read(received->s->state, &kv);
+	state_end_read(unapplied->s->state, &kv);
 	return answer;
 }

@@ -18,37 +18,37 @@
 struct unapplied;
 
 struct unapplied *unapplied_new(struct storaged *s); /* NULL: no memory */
-void unapplied_free(struct unapplied *received);     /* may be NULL */
+void unapplied_free(struct unapplied *unapplied);    /* may be NULL */
 
 /* The entry after the last one, as raftd's log has it in this term. Its data is
  * borrowed until the entry is applied or cut off. */
-void unapplied_take(struct unapplied *received, uint64_t term,
+void unapplied_take(struct unapplied *unapplied, uint64_t term,
 		    const DistributedFs__LogEntry *entry);
 
 /* Another term began: entries after `last` are void. */
-void unapplied_cut(struct unapplied *received, uint64_t term, uint64_t last);
+void unapplied_cut(struct unapplied *unapplied, uint64_t term, uint64_t last);
 
 /* The state has applied entries up to here. */
-void unapplied_applied(struct unapplied *received, uint64_t index);
+void unapplied_applied(struct unapplied *unapplied, uint64_t index);
 
 /* The link broke, or a snapshot replaced the state: entries come again from the
  * state's last one on. May be NULL. */
-void unapplied_forget(struct unapplied *received);
+void unapplied_forget(struct unapplied *unapplied);
 
 /* The last entry that is here, and whose term's log it belongs to. */
-uint64_t unapplied_last(const struct unapplied *received, uint64_t *term);
+uint64_t unapplied_last(const struct unapplied *unapplied, uint64_t *term);
 
 /* The commands of entries after this index, in log order. */
-void unapplied_each(const struct unapplied *received, uint64_t after,
+void unapplied_each(const struct unapplied *unapplied, uint64_t after,
 		    void (*each)(void *ctx, struct bytes command), void *ctx);
 
 /* Are all entries after the state's last one up to index here, as they are in
  * the log of this term? */
-bool unapplied_reaches(const struct unapplied *received, uint64_t term,
+bool unapplied_reaches(const struct unapplied *unapplied, uint64_t term,
 		       uint64_t index);
 
 /* May one of them change the answer? True also when they are not all here. */
-bool unapplied_may_change(struct unapplied *received, uint64_t term,
+bool unapplied_may_change(struct unapplied *unapplied, uint64_t term,
 			  uint64_t index, const struct conflicts_query *query);
 
 #endif

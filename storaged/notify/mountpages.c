@@ -91,7 +91,7 @@ static void mark_received(struct mountpages *pages, uint64_t last)
 
 	if (state_begin_read(pages->s->state, &adding.kv) == RFS_ERR_OK) {
 		invalidation_begin(marks, &adding.kv);
-		unapplied_each(pages->s->received, marks->index, add_command,
+		unapplied_each(pages->s->unapplied, marks->index, add_command,
 			       &adding);
 		known = marks_end(marks, last);
 		state_end_read(pages->s->state, &adding.kv);
@@ -122,7 +122,7 @@ void mountpages_follow(struct mountpages *pages)
 {
 	uint64_t applied = state_applied(pages->s->state);
 	uint64_t term;
-	uint64_t last = unapplied_last(pages->s->received, &term);
+	uint64_t last = unapplied_last(pages->s->unapplied, &term);
 
 	if (!pages->used || state_batch_count(pages->s->state) > 0)
 		return;
@@ -146,7 +146,7 @@ void mountpages_follow(struct mountpages *pages)
 static void begin(struct mountpages *pages)
 {
 	uint64_t term;
-	uint64_t last = unapplied_last(pages->s->received, &term);
+	uint64_t last = unapplied_last(pages->s->unapplied, &term);
 	uint64_t applied = state_applied(pages->s->state);
 
 	pages->used = true;

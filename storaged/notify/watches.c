@@ -267,8 +267,9 @@ static enum rfs_err learn_cluster(struct watches *watches)
 
 	if (watches->cluster != 0)
 		return RFS_ERR_OK;
-	if (ticketing_can_sign(s->reach))
-		watches->cluster = ticketing_sign(s->reach, text, sizeof(text));
+	if (ticketing_can_sign(s->ticketing))
+		watches->cluster =
+			ticketing_sign(s->ticketing, text, sizeof(text));
 	else if (cluster_all_apply(s->cluster, COMMAND_VERSION_SECRET))
 		return RFS_ERR_BUSY;
 	return RFS_ERR_OK;
@@ -309,7 +310,7 @@ void watches_start(struct request *request)
 		 asked->cookie > journal_index_of(UINT64_MAX))
 		request_fail(request, RFS_ERR_RANGE, "no such position");
 	else
-		read_barrier_pass(request->s->gate, NULL,
+		read_barrier_pass(request->s->read_barrier, NULL,
 				  asked->flags ? 0 : FRESH_NS, on_fresh,
 				  request);
 }

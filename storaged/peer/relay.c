@@ -97,7 +97,7 @@ static enum rfs_err ask(struct storaged *s, DistributedFs__Relay *message,
 	    (asked->got && chunks_under_way(relay) >= RELAY_CHUNKS_MAX))
 		return RFS_ERR_FULL;
 	message->id = ++relay->last_id;
-	enum rfs_err err = consensus_relay(s->consensus, message);
+	enum rfs_err err = raftd_link_relay(s->raftd_link, message);
 	if (err != RFS_ERR_OK)
 		return err;
 	*question = *asked;

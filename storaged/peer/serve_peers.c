@@ -126,7 +126,7 @@ static void on_forward(void *ctx, void *message)
 	const struct bytes image = {.data = asked->command.data,
 				    .bytes = asked->command.len};
 	const struct storaged *s = in->ctx;
-	enum rfs_err err = raftd_link_propose_for_peer(s->consensus, image,
+	enum rfs_err err = raftd_link_propose_for_peer(s->raftd_link, image,
 						       forward_done, forward);
 	if (err != RFS_ERR_OK)
 		forward_done(forward, err, 0, 0);

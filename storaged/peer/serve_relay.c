@@ -27,7 +27,7 @@ static void served_end(struct served *served, DistributedFs__Relay *answer)
 	answer->answer = true;
 	served->s->relayed--;
 	/* Not sent: the asker's time limit ends it. */
-	if (consensus_relay(served->s->consensus, answer) != RFS_ERR_OK)
+	if (raftd_link_relay(served->s->raftd_link, answer) != RFS_ERR_OK)
 		log_debug("relay: no answer to node %u", answer->node);
 	free(served);
 }
@@ -72,7 +72,7 @@ void serve_relay(struct storaged *s, const DistributedFs__Relay *asked)
 	}
 	const struct bytes command = {.data = asked->command.data,
 				      .bytes = asked->command.len};
-	enum rfs_err err = raftd_link_propose_for_peer(s->consensus, command,
+	enum rfs_err err = raftd_link_propose_for_peer(s->raftd_link, command,
 						       propose_done, served);
 	if (err != RFS_ERR_OK)
 		propose_done(served, err, 0, 0);

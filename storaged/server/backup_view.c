@@ -58,7 +58,7 @@ static void hold_chunks(struct views *views)
 	for (struct backup_view *view = views->first; view; view = view->next)
 		if (!view->ended && view->index < index)
 			index = view->index;
-	chunk_gc_hold(views->s->reclaim, index);
+	chunk_gc_hold(views->s->chunk_gc, index);
 }
 
 static void end_all(struct views *views)
@@ -140,8 +140,8 @@ void backup_view_drop(struct client *client)
 	client->view = NULL;
 }
 
-enum rfs_err view_find(const struct request *request, struct backup_view **view,
-		       const char **reason)
+enum rfs_err backup_view_find(const struct request *request,
+			      struct backup_view **view, const char **reason)
 {
 	const struct client *client = request->client;
 
@@ -163,8 +163,8 @@ enum rfs_err view_find(const struct request *request, struct backup_view **view,
 	return RFS_ERR_OK;
 }
 
-enum rfs_err view_begin_read(struct storaged *s, struct backup_view *view,
-			     struct kv *kv)
+enum rfs_err backup_view_begin_read(struct storaged *s,
+				    struct backup_view *view, struct kv *kv)
 {
 	return view ? lmdbkv_begin_read(view->env, kv)
 		    : state_begin_read(s->state, kv);
@@ -381,5 +381,5 @@ void backup_view_open(struct request *request)
 	ev_init(&opening->look, on_look);
 	opening->look.repeat = LOOK_SEC;
 	opening->look.data = opening;
-	read_barrier_pass(s->gate, NULL, 0, on_fresh, opening);
+	read_barrier_pass(s->read_barrier, NULL, 0, on_fresh, opening);
 }

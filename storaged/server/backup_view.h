@@ -38,9 +38,9 @@ void backup_view_open(struct request *request);
 /* The view that a request names, in *view; NULL when it names none. STALE: it
  * is not open on this connection; NOSPC: it was ended, the disk was full.
  * *reason then says so. */
-RFS_MUST_USE enum rfs_err view_find(const struct request *request,
-				    struct backup_view **view,
-				    const char **reason);
+RFS_MUST_USE enum rfs_err backup_view_find(const struct request *request,
+					   struct backup_view **view,
+					   const char **reason);
 
 /* The client's connection is closed. */
 void backup_view_drop(struct client *client);
@@ -50,8 +50,9 @@ struct backup_view *backup_view_hold(struct backup_view *view);
 void backup_view_release(struct backup_view *view);
 
 /* Read from a view, or with NULL from the state as it is now. */
-RFS_MUST_USE enum rfs_err
-view_begin_read(struct storaged *s, struct backup_view *view, struct kv *kv);
+RFS_MUST_USE enum rfs_err backup_view_begin_read(struct storaged *s,
+						 struct backup_view *view,
+						 struct kv *kv);
 void backup_view_end_read(struct storaged *s, struct backup_view *view,
 			  struct kv *kv);
 

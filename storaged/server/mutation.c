@@ -78,7 +78,7 @@ static void reply_result(struct request *request,
 	    (result->op == COMMAND_CREATE || result->op == COMMAND_MKNOD ||
 	     result->op == COMMAND_PUT || result->op == COMMAND_MAKE_UNNAMED))
 		reply.writer_ticket =
-			ticketing_writer(request->s->reach, &request->who,
+			ticketing_writer(request->s->ticketing, &request->who,
 					 result->attr.ino, result->session);
 	/* A name that is too long is refused before it is logged. */
 	if (result->op == COMMAND_RENAME && result->err == RFS_ERR_NAMETOOLONG)
@@ -136,13 +136,13 @@ static void on_submitted(void *ctx, enum rfs_err err,
 		return;
 	}
 	if (result->err == RFS_ERR_BUSY && has_flag(request, STORED)) {
-		chunk_ids_forget(request->s->grants);
+		chunk_ids_forget(request->s->chunk_ids);
 		fail(request, RFS_ERR_NOT_STORED, NULL);
 		return;
 	}
 	if (result->err == RFS_ERR_BUSY && request->command->piece_count > 0 &&
 	    ++request->tries < TRIES_MAX) {
-		chunk_ids_forget(request->s->grants);
+		chunk_ids_forget(request->s->chunk_ids);
 		place_content(request);
 		return;
 	}
@@ -309,7 +309,7 @@ static void name_stored(struct request *request)
 
 static void perform(struct request *request)
 {
-	enum rfs_err err = room_for(request->s, request->command);
+	enum rfs_err err = space_for(request->s, request->command);
 
 	if (err != RFS_ERR_OK)
 		fail(request, err, NULL);
@@ -445,7 +445,7 @@ static enum rfs_err make_command(struct request *request)
 		if (command_has_seq(command->op)) {
 			command->user = request->who;
 			command->user.writes = ticketing_is_writer(
-				s->reach, &command->user, asked);
+				s->ticketing, &command->user, asked);
 		}
 		/* For other users both changes are checked one by one. */
 		if (command->op == COMMAND_WRITE_SET &&
@@ -511,5 +511,6 @@ void mutation_start(struct request *request)
 		 request->command->op != COMMAND_FALLOCATE)
 		perform_as_root(request);
 	else
-		read_barrier_pass(request->s->gate, NULL, 0, on_fresh, request);
+		read_barrier_pass(request->s->read_barrier, NULL, 0, on_fresh,
+				  request);
 }

@@ -50,7 +50,7 @@ static enum rfs_err look_attr(struct request *request, struct kv *kv,
 	 * ticket for the past. */
 	if (err == RFS_ERR_NOENT && !request->moment_bits &&
 	    !request->client->remote && snapshot_dirs_is_entrance(asked))
-		err = pastdirs_enter(kv, &inode);
+		err = snapshot_dirs_enter(kv, &inode);
 	if (err != RFS_ERR_OK)
 		return err;
 	convert_attr(&inode, attr);
@@ -150,7 +150,7 @@ static void give_tickets(struct request *request, struct listing *listing)
 		entry->ticket =
 			client->remote
 				? remote_ticket(request, entry->ino)
-				: ticketing_list(request->s->reach,
+				: ticketing_list(request->s->ticketing,
 						 &client->who, &client->reached,
 						 entry->ino);
 	}
@@ -578,7 +578,7 @@ static bool depends_on_moments(const DistributedFs__FileRequest *asked)
 	return pastino_is(asked->ino) || snapshot_dirs_is_entrance(asked);
 }
 
-static bool is_for_pastdirs(const DistributedFs__FileRequest *asked)
+static bool is_for_snapshot_dirs(const DistributedFs__FileRequest *asked)
 {
 	return asked->op == DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS ||
 	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT ||
@@ -593,10 +593,10 @@ static void look(struct request *request)
 	const char *reason;
 	struct backup_view *view;
 	struct kv kv;
-	enum rfs_err err = view_find(request, &view, &reason);
+	enum rfs_err err = backup_view_find(request, &view, &reason);
 
 	if (err == RFS_ERR_OK)
-		err = view_begin_read(s, view, &kv);
+		err = backup_view_begin_read(s, view, &kv);
 	if (err != RFS_ERR_OK) {
 		request_fail(request, err, reason);
 		return;
@@ -622,7 +622,7 @@ static void on_fresh(void *ctx, enum rfs_err err)
 
 	if (err != RFS_ERR_OK)
 		request_fail(request, err, NULL);
-	else if (is_for_pastdirs(request->message))
+	else if (is_for_snapshot_dirs(request->message))
 		snapshot_dirs_answer(request);
 	else
 		look(request);
@@ -686,12 +686,13 @@ void read_start(struct request *request)
 		     !depends_on_moments(request->message);
 
 	/* A view does not get staler: no gate. */
-	if (request->message->view != 0 && !is_for_pastdirs(request->message)) {
+	if (request->message->view != 0 &&
+	    !is_for_snapshot_dirs(request->message)) {
 		look(request);
 		return;
 	}
 	if (stale_ms > STALE_MAX_MS)
 		stale_ms = STALE_MAX_MS;
-	read_barrier_pass(request->s->gate, known ? &query : NULL,
+	read_barrier_pass(request->s->read_barrier, known ? &query : NULL,
 			  (int64_t)stale_ms * NS_PER_MS, on_fresh, request);
 }

@@ -32,7 +32,7 @@ struct list {
 
 /* One question to raftd and those it is asked for. */
 struct asking {
-	struct read_barrier *gate; /* NULL: the gate is gone */
+	struct read_barrier *barrier; /* NULL: the gate is gone */
 	struct list waiters;
 	int64_t since_raw_ns;
 };
@@ -84,7 +84,7 @@ static struct waiter *list_pop(struct list *list)
 	return waiter;
 }
 
-static void ask(struct read_barrier *gate);
+static void ask(struct read_barrier *barrier);
 
 static void answer_waiter(struct waiter *waiter, enum rfs_err err)
 {
@@ -98,72 +98,72 @@ static void answer_waiter(struct waiter *waiter, enum rfs_err err)
 /* The state lacks entries up to the read point, and none of them can change
  * this answer (R2, L4). A read point from raftd does not say of which term they
  * are. */
-static bool may_pass_early(struct read_barrier *gate,
+static bool may_pass_early(struct read_barrier *barrier,
 			   const struct waiter *waiter)
 {
 	return waiter->has_query && waiter->lease.term != 0 &&
-	       !unapplied_may_change(gate->s->received, waiter->lease.term,
+	       !unapplied_may_change(barrier->s->unapplied, waiter->lease.term,
 				     waiter->index, &waiter->query);
 }
 
-static void reach(struct read_barrier *gate, struct waiter *waiter,
-		  uint64_t index)
+static void reach_index(struct read_barrier *barrier, struct waiter *waiter,
+			uint64_t index)
 {
 	waiter->index = index;
-	if (state_applied(gate->s->state) >= index) {
-		if (waiter->since_boot_ns > gate->proved_boot_ns)
-			gate->proved_boot_ns = waiter->since_boot_ns;
+	if (state_applied(barrier->s->state) >= index) {
+		if (waiter->since_boot_ns > barrier->proved_boot_ns)
+			barrier->proved_boot_ns = waiter->since_boot_ns;
 		answer_waiter(waiter, RFS_ERR_OK);
-	} else if (may_pass_early(gate, waiter)) {
+	} else if (may_pass_early(barrier, waiter)) {
 		answer_waiter(waiter, RFS_ERR_OK);
 	} else {
-		list_push(&gate->reaching, waiter);
+		list_push(&barrier->reaching, waiter);
 	}
 }
 
 static void on_point(void *ctx, enum rfs_err err, uint64_t index)
 {
 	struct asking *asking = ctx;
-	struct read_barrier *gate = asking->gate;
+	struct read_barrier *barrier = asking->barrier;
 	struct list waiters;
 	struct waiter *waiter;
 
 	list_move(&asking->waiters, &waiters);
 	free(asking);
-	if (!gate)
+	if (!barrier)
 		return;
-	gate->asking = NULL;
+	barrier->asking = NULL;
 	/* Refused ones go back to the end of the queue; the turn asks again. */
 	while ((waiter = list_pop(&waiters))) {
 		if (err == RFS_ERR_OK) {
-			gate->s->counters.reads_by_raftd++;
+			barrier->s->counters.reads_by_raftd++;
 			waiter->lease = (struct lease_point){0};
-			reach(gate, waiter, index);
+			reach_index(barrier, waiter, index);
 		} else {
-			list_push(&gate->unasked, waiter);
+			list_push(&barrier->unasked, waiter);
 		}
 	}
-	if (err == RFS_ERR_OK && gate->unasked.first)
-		ask(gate);
+	if (err == RFS_ERR_OK && barrier->unasked.first)
+		ask(barrier);
 }
 
 /* One question for a read point covers all requests that wait now. */
-static void ask(struct read_barrier *gate)
+static void ask(struct read_barrier *barrier)
 {
-	if (gate->asking || !gate->unasked.first)
+	if (barrier->asking || !barrier->unasked.first)
 		return;
 	struct asking *asking = malloc(sizeof(*asking));
 	CHECK(asking != NULL);
-	asking->gate = gate;
+	asking->barrier = barrier;
 	asking->since_raw_ns = clock_raw_ns();
-	list_move(&gate->unasked, &asking->waiters);
-	if (consensus_read(gate->s->consensus, on_point, asking) !=
+	list_move(&barrier->unasked, &asking->waiters);
+	if (raftd_link_read(barrier->s->raftd_link, on_point, asking) !=
 	    RFS_ERR_OK) {
-		list_move(&asking->waiters, &gate->unasked);
+		list_move(&asking->waiters, &barrier->unasked);
 		free(asking);
 		return;
 	}
-	gate->asking = asking;
+	barrier->asking = asking;
 }
 
 static void drop_old(struct list *list, int64_t now_ns)
@@ -174,113 +174,115 @@ static void drop_old(struct list *list, int64_t now_ns)
 }
 
 /* No answer for long: the question is left to itself, its readers ask anew. */
-static void give_up_asking(struct read_barrier *gate, int64_t now_ns)
+static void give_up_asking(struct read_barrier *barrier, int64_t now_ns)
 {
-	struct asking *asking = gate->asking;
+	struct asking *asking = barrier->asking;
 	struct waiter *waiter;
 
 	if (!asking || now_ns - asking->since_raw_ns < 3 * NS_PER_SEC)
 		return;
-	gate->asking = NULL;
-	asking->gate = NULL;
+	barrier->asking = NULL;
+	asking->barrier = NULL;
 	while ((waiter = list_pop(&asking->waiters)))
-		list_push(&gate->unasked, waiter);
+		list_push(&barrier->unasked, waiter);
 }
 
 static void on_renewed(void *ctx, enum rfs_err err, uint64_t index)
 {
-	struct read_barrier *gate = ctx;
+	struct read_barrier *barrier = ctx;
 
 	(void)err;
 	(void)index;
-	gate->renewing = false;
+	barrier->renewing = false;
 }
 
 /* Rule E1: raftd extends a lease while reads flow, and does not see those that
  * are answered here. One question past the middle of a lease shows it; the
  * answer is of no interest. */
-static void renew(struct read_barrier *gate, const struct lease_point *lease)
+static void renew(struct read_barrier *barrier, const struct lease_point *lease)
 {
-	if (gate->renewing || lease->left_ns > lease->whole_ns / 2)
+	if (barrier->renewing || lease->left_ns > lease->whole_ns / 2)
 		return;
-	gate->renewing = consensus_read(gate->s->consensus, on_renewed, gate) ==
-			 RFS_ERR_OK;
+	barrier->renewing = raftd_link_read(barrier->s->raftd_link, on_renewed,
+					    barrier) == RFS_ERR_OK;
 }
 
 /* False: the waiter is still the caller's. */
-static bool pass_by_lease(struct read_barrier *gate, struct waiter *waiter)
+static bool pass_by_lease(struct read_barrier *barrier, struct waiter *waiter)
 {
 	struct lease_point lease;
 
-	if (!lease_check(gate->s->cons, gate->s->clock, &lease))
+	if (!lease_check(barrier->s->cons, barrier->s->clock, &lease))
 		return false;
-	renew(gate, &lease);
-	gate->s->counters.reads_by_lease++;
+	renew(barrier, &lease);
+	barrier->s->counters.reads_by_lease++;
 	waiter->lease = lease;
-	reach(gate, waiter, lease.read_index);
+	reach_index(barrier, waiter, lease.read_index);
 	return true;
 }
 
 /* Those who pass leave the list, but for the long way. */
-static void pass_all_by_lease(struct read_barrier *gate, struct list *list)
+static void pass_all_by_lease(struct read_barrier *barrier, struct list *list)
 {
 	struct list waiting;
 	struct waiter *waiter;
 
 	list_move(list, &waiting);
 	while ((waiter = list_pop(&waiting)))
-		if (!pass_by_lease(gate, waiter))
+		if (!pass_by_lease(barrier, waiter))
 			list_push(list, waiter);
 }
 
-void read_barrier_retry(struct read_barrier *gate)
+void read_barrier_retry(struct read_barrier *barrier)
 {
-	pass_all_by_lease(gate, &gate->unasked);
-	if (gate->asking)
-		pass_all_by_lease(gate, &gate->asking->waiters);
-	ask(gate);
+	pass_all_by_lease(barrier, &barrier->unasked);
+	if (barrier->asking)
+		pass_all_by_lease(barrier, &barrier->asking->waiters);
+	ask(barrier);
 }
 
 /* An entry that was not committed when the page was read may never be: another
  * leader's takes its place, perhaps much later. raftd names one that is. */
-static void ask_for_late(struct read_barrier *gate, int64_t now_ns)
+static void ask_for_late(struct read_barrier *barrier, int64_t now_ns)
 {
 	struct list waiting;
 	struct waiter *waiter;
 
-	list_move(&gate->reaching, &waiting);
+	list_move(&barrier->reaching, &waiting);
 	while ((waiter = list_pop(&waiting))) {
 		bool late = waiter->lease.term != 0 &&
 			    now_ns - waiter->since_raw_ns > LATE_NS;
 
-		list_push(late ? &gate->unasked : &gate->reaching, waiter);
+		list_push(late ? &barrier->unasked : &barrier->reaching,
+			  waiter);
 	}
 }
 
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
-	struct read_barrier *gate = timer->data;
+	struct read_barrier *barrier = timer->data;
 	int64_t now_ns = clock_raw_ns();
 
 	(void)events;
-	give_up_asking(gate, now_ns);
-	drop_old(&gate->unasked, now_ns);
-	drop_old(&gate->reaching, now_ns);
-	pass_all_by_lease(gate, &gate->unasked);
-	ask_for_late(gate, now_ns);
-	ask(gate);
-	if (!gate->unasked.first && !gate->asking && !gate->reaching.first)
+	give_up_asking(barrier, now_ns);
+	drop_old(&barrier->unasked, now_ns);
+	drop_old(&barrier->reaching, now_ns);
+	pass_all_by_lease(barrier, &barrier->unasked);
+	ask_for_late(barrier, now_ns);
+	ask(barrier);
+	if (!barrier->unasked.first && !barrier->asking &&
+	    !barrier->reaching.first)
 		ev_timer_stop(loop, timer);
 }
 
-void read_barrier_pass(struct read_barrier *gate,
+void read_barrier_pass(struct read_barrier *barrier,
 		       const struct conflicts_query *query, int64_t stale_ns,
 		       read_barrier_done *done, void *ctx)
 {
 	int64_t now_boot_ns = clock_boot_ns();
 
-	if (stale_ns > 0 && gate->proved_boot_ns > 0 &&
-	    now_boot_ns - gate->proved_boot_ns <= stale_ns) {
+	if (stale_ns > 0 && barrier->proved_boot_ns > 0 &&
+	    now_boot_ns - barrier->proved_boot_ns <= stale_ns) {
 		done(ctx, RFS_ERR_OK);
 		return;
 	}
@@ -294,65 +296,65 @@ void read_barrier_pass(struct read_barrier *gate,
 		waiter->query = *query;
 		waiter->has_query = true;
 	}
-	if (!ev_is_active(&gate->turn))
-		ev_timer_again(gate->s->loop, &gate->turn);
-	if (pass_by_lease(gate, waiter))
+	if (!ev_is_active(&barrier->turn))
+		ev_timer_again(barrier->s->loop, &barrier->turn);
+	if (pass_by_lease(barrier, waiter))
 		return;
-	list_push(&gate->unasked, waiter);
-	ask(gate);
+	list_push(&barrier->unasked, waiter);
+	ask(barrier);
 }
 
-void read_barrier_undone(struct read_barrier *gate)
+void read_barrier_undone(struct read_barrier *barrier)
 {
-	gate->proved_boot_ns = 0;
+	barrier->proved_boot_ns = 0;
 }
 
-void read_barrier_look_again(struct read_barrier *gate)
+void read_barrier_look_again(struct read_barrier *barrier)
 {
 	struct list waiting;
 	struct waiter *waiter;
 
-	list_move(&gate->reaching, &waiting);
+	list_move(&barrier->reaching, &waiting);
 	while ((waiter = list_pop(&waiting)))
-		reach(gate, waiter, waiter->index);
-	if (!gate->asking)
+		reach_index(barrier, waiter, waiter->index);
+	if (!barrier->asking)
 		return;
-	list_move(&gate->asking->waiters, &waiting);
+	list_move(&barrier->asking->waiters, &waiting);
 	while ((waiter = list_pop(&waiting)))
-		if (may_pass_early(gate, waiter))
+		if (may_pass_early(barrier, waiter))
 			answer_waiter(waiter, RFS_ERR_OK);
 		else
-			list_push(&gate->asking->waiters, waiter);
+			list_push(&barrier->asking->waiters, waiter);
 }
 
 struct read_barrier *read_barrier_new(struct storaged *s)
 {
-	struct read_barrier *gate = calloc(1, sizeof(*gate));
+	struct read_barrier *barrier = calloc(1, sizeof(*barrier));
 
-	if (!gate)
+	if (!barrier)
 		return NULL;
-	gate->s = s;
-	list_init(&gate->unasked);
-	list_init(&gate->reaching);
-	ev_timer_init(&gate->turn, on_turn, TURN_SEC, TURN_SEC);
-	gate->turn.data = gate;
-	return gate;
+	barrier->s = s;
+	list_init(&barrier->unasked);
+	list_init(&barrier->reaching);
+	ev_timer_init(&barrier->turn, on_turn, TURN_SEC, TURN_SEC);
+	barrier->turn.data = barrier;
+	return barrier;
 }
 
-void read_barrier_free(struct read_barrier *gate)
+void read_barrier_free(struct read_barrier *barrier)
 {
 	struct waiter *waiter;
 
-	if (!gate)
+	if (!barrier)
 		return;
-	if (gate->asking) {
-		while ((waiter = list_pop(&gate->asking->waiters)))
-			list_push(&gate->unasked, waiter);
-		gate->asking->gate = NULL;
+	if (barrier->asking) {
+		while ((waiter = list_pop(&barrier->asking->waiters)))
+			list_push(&barrier->unasked, waiter);
+		barrier->asking->barrier = NULL;
 	}
-	while ((waiter = list_pop(&gate->unasked)) ||
-	       (waiter = list_pop(&gate->reaching)))
+	while ((waiter = list_pop(&barrier->unasked)) ||
+	       (waiter = list_pop(&barrier->reaching)))
 		answer_waiter(waiter, RFS_ERR_CLOSED);
-	ev_timer_stop(gate->s->loop, &gate->turn);
-	free(gate);
+	ev_timer_stop(barrier->s->loop, &barrier->turn);
+	free(barrier);
 }

@@ -19,7 +19,7 @@ struct read_barrier;
 
 struct read_barrier *read_barrier_new(struct storaged *s);
 void read_barrier_free(
-	struct read_barrier *gate); /* who waits is told CLOSED */
+	struct read_barrier *barrier); /* who waits is told CLOSED */
 
 /* OK: the state as it is now contains everything acknowledged before the gate
  * was asked that the answer to the query depends on. NO_QUORUM: no read point
@@ -29,17 +29,17 @@ typedef void read_barrier_done(void *ctx, enum rfs_err err);
 /* query: what is to be answered, its name borrowed until done; NULL: something
  * that may depend on everything. stale_ns: 0, or how old an answer may be. done
  * may be called from inside. */
-void read_barrier_pass(struct read_barrier *gate,
+void read_barrier_pass(struct read_barrier *barrier,
 		       const struct conflicts_query *query, int64_t stale_ns,
 		       read_barrier_done *done, void *ctx);
 
 /* Another term began: those who wait may try again. */
-void read_barrier_retry(struct read_barrier *gate);
+void read_barrier_retry(struct read_barrier *barrier);
 
 /* The state went back a little: what it had proved about its age is void. */
-void read_barrier_undone(struct read_barrier *gate);
+void read_barrier_undone(struct read_barrier *barrier);
 
 /* The state went on, or entries came; unapplied.h was told before. */
-void read_barrier_look_again(struct read_barrier *gate);
+void read_barrier_look_again(struct read_barrier *barrier);
 
 #endif

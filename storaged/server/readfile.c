@@ -231,7 +231,7 @@ static enum rfs_err map(struct read_job *job)
 	const uint64_t ino = pastino_own(job->ino);
 	struct kv state, *kv;
 	struct past past;
-	enum rfs_err err = view_begin_read(job->s, job->view, &state);
+	enum rfs_err err = backup_view_begin_read(job->s, job->view, &state);
 
 	if (err != RFS_ERR_OK)
 		return err;

@@ -54,7 +54,7 @@ static void end_request(struct request *request)
 	client->requests--;
 	admission_end(request);
 	meter_end(&request->metered, now_ns);
-	fair_queue_end(request->s->turns, &request->turn, now_ns);
+	fair_queue_end(request->s->fair_queue, &request->turn, now_ns);
 	unref(client);
 	frame_free(request->message);
 	free(request);
@@ -70,7 +70,7 @@ static enum rfs_err send_reply(struct request *request,
 	if (client->remote)
 		remote_show(request, reply);
 	else if (reply->attr && client->who.uid != 0)
-		ticketing_show(request->s->reach, &client->who,
+		ticketing_show(request->s->ticketing, &client->who,
 			       &client->reached, reply->attr);
 	return client->conn ? conn_send(client->conn, FRAME_FILES_REPLY,
 					&reply->base, fd)
@@ -113,8 +113,8 @@ void request_fail(struct request *request, enum rfs_err err, const char *reason)
 static bool admit_local(struct request *request)
 {
 	struct client *client = request->client;
-	enum rfs_err err = reach_check(request->s->reach, &client->who,
-				       client->reached, request->message);
+	enum rfs_err err = ticketing_check(request->s->ticketing, &client->who,
+					   client->reached, request->message);
 
 	if (err != RFS_ERR_OK)
 		request_fail(request, err,
@@ -215,7 +215,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	else if (!admission_request(request))
 		return;
 	else if (takes_turn(message->op))
-		fair_queue_take(request->s->turns, &request->turn,
+		fair_queue_take(request->s->fair_queue, &request->turn,
 				client->who.uid, now_ns);
 	else
 		start(request);
@@ -294,7 +294,7 @@ static void on_accepted(void *ctx, int fd)
 		free(client);
 		return;
 	}
-	client->share = share_of(serve->s->shares, client->who.uid);
+	client->share = share_of(serve->s->user_limits, client->who.uid);
 	if (!admission_client(client->share, fd)) {
 		close(fd);
 		unref(client);
@@ -494,7 +494,7 @@ void serve_free(struct serve *serve)
 
 	if (!serve)
 		return;
-	while ((turn = fair_queue_drop(serve->s->turns)) != NULL)
+	while ((turn = fair_queue_drop(serve->s->fair_queue)) != NULL)
 		request_fail((struct request *)turn, RFS_ERR_CLOSED, NULL);
 	for (struct client *client = serve->first; client;) {
 		struct client *next = client->next;

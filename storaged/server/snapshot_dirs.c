@@ -438,7 +438,7 @@ static void give_name(struct answer *a, const char *name, uint64_t ino,
 	entry->ino = ino;
 	entry->mode = INODE_TYPE_DIR;
 	entry->cookie = cookie;
-	entry->ticket = ticketing_list(a->request->s->reach, &client->who,
+	entry->ticket = ticketing_list(a->request->s->ticketing, &client->who,
 				       &client->reached, ino);
 	a->entry_list[a->reply.n_entries++] = entry;
 }
@@ -548,7 +548,7 @@ bool snapshot_dirs_is_entrance(const DistributedFs__FileRequest *asked)
 	       asked->view == 0 && asks_for(asked, PASTINO_TOP_NAME);
 }
 
-enum rfs_err pastdirs_enter(struct kv *kv, struct inode *top)
+enum rfs_err snapshot_dirs_enter(struct kv *kv, struct inode *top)
 {
 	struct meta meta;
 	enum rfs_err err = meta_load(kv, &meta);

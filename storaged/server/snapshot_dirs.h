@@ -19,7 +19,7 @@
 bool snapshot_dirs_is_entrance(const DistributedFs__FileRequest *asked);
 
 /* Its answer where no such name is stored. NOENT: there is no past. */
-RFS_MUST_USE enum rfs_err pastdirs_enter(struct kv *kv, struct inode *top);
+RFS_MUST_USE enum rfs_err snapshot_dirs_enter(struct kv *kv, struct inode *top);
 
 /* Is it one of these directories or links? */
 bool snapshot_dirs_have(uint64_t ino);

@@ -60,7 +60,7 @@ static enum rfs_err find_room(const struct storaged *s, struct kv *kv,
 	return bytes > space_free_bytes(s) ? RFS_ERR_NOSPC : RFS_ERR_OK;
 }
 
-enum rfs_err room_for(const struct storaged *s, const struct command *command)
+enum rfs_err space_for(const struct storaged *s, const struct command *command)
 {
 	enum rfs_err err;
 	struct kv kv;

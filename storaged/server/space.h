@@ -15,8 +15,8 @@ uint64_t space_free_bytes(const struct storaged *s);
 /* Is there room now for the data that a FALLOCATE is made for? It reserves
  * nothing, so this is asked once, before the command, of a fresh state.
  * DQUOT; NOSPC. Other commands, and other errors: OK. */
-RFS_MUST_USE enum rfs_err room_for(const struct storaged *s,
-				   const struct command *command);
+RFS_MUST_USE enum rfs_err space_for(const struct storaged *s,
+				    const struct command *command);
 
 /* Answer OP_ROOM at once, from the state that this node has. */
 void space_answer(struct request *request);

@@ -61,13 +61,14 @@ static void fill_disk(struct storaged *s)
 	struct packs_usage packs;
 
 	packs_usage(s->packs, &packs);
-	status.chunk_bytes = packs.file_bytes + chunk_gc_file_bytes(s->reclaim);
+	status.chunk_bytes =
+		packs.file_bytes + chunk_gc_file_bytes(s->chunk_gc);
 	status.failed_syncs = packs.failed_syncs;
 	status.free_bytes = disk_free_bytes(chunks_dir_fd(s->chunks));
 	status.disk_full = s->disk_full;
 	status.compacted_bytes = s->counters.compacted_bytes;
 	status.compacting = compactor_has_work(s->compactor);
-	status.keeps_freed = chunk_gc_is_held(s->reclaim);
+	status.keeps_freed = chunk_gc_is_held(s->chunk_gc);
 }
 
 static void fill_state(const struct query_state *state)
@@ -79,34 +80,34 @@ static void fill_state(const struct query_state *state)
 	status.sessions = state->session_count;
 }
 
-static void fill_shares(struct user_limits *shares)
+static void fill_limits(struct user_limits *limits)
 {
-	status.flight_bytes = share_count(share_of_all(shares), SHARE_FLIGHT);
-	status.refused_clients = user_limits_refused(shares, SHARE_CLIENTS);
-	status.refused_flight = user_limits_refused(shares, SHARE_FLIGHT);
-	status.refused_sessions = user_limits_refused(shares, SHARE_SESSIONS);
-	status.refused_open_files = user_limits_refused(shares, SHARE_FILES);
+	status.flight_bytes = share_count(share_of_all(limits), SHARE_FLIGHT);
+	status.refused_clients = user_limits_refused(limits, SHARE_CLIENTS);
+	status.refused_flight = user_limits_refused(limits, SHARE_FLIGHT);
+	status.refused_sessions = user_limits_refused(limits, SHARE_SESSIONS);
+	status.refused_open_files = user_limits_refused(limits, SHARE_FILES);
 }
 
 static void fill(struct storaged *s, const struct query_state *state)
 {
 	distributed_fs__storage_status__init(&status);
 	status.node = s->config.self;
-	status.commit_index = applier_commit_index(s->batches);
+	status.commit_index = applier_commit_index(s->applier);
 	status.clients = serve_clients(s->serve);
 	status.reads_by_lease = s->counters.reads_by_lease;
 	status.reads_by_raftd = s->counters.reads_by_raftd;
 	status.writes = s->counters.writes;
 	status.chunks_fetched = s->counters.chunks_fetched;
 	status.chunks_bad = s->counters.chunks_bad;
-	fill_shares(s->shares);
+	fill_limits(s->user_limits);
 	status.confined = (char *)confine_text();
 	status.chunks_missing = backfill_missing(s->backfill);
-	status.state_scans = state_scrub_count(s->verify);
-	status.state_scan_age_ns = state_scrub_age_ns(s->verify);
+	status.state_scans = state_scrub_count(s->state_scrub);
+	status.state_scan_age_ns = state_scrub_age_ns(s->state_scrub);
 	status.state_rebuilds = state_rebuilds(s->state);
 	status.snapshot_index = checkpoint_newest(s->checkpoint)->index;
-	status.attached = raftd_link_is_attached(s->consensus);
+	status.attached = raftd_link_is_attached(s->raftd_link);
 	status.loop_stall_max_ns = s->stall.max_ns;
 	status.loop_stalls_long = s->stall.long_count;
 	fill_state(state);
@@ -120,7 +121,7 @@ static DistributedFs__Activity *own_activity(struct storaged *s, bool detailed)
 {
 	DistributedFs__Activity *activity = activity_begin();
 
-	activity->apply = activity_durations(applier_latency(s->batches));
+	activity->apply = activity_durations(applier_latency(s->applier));
 	meters_report(s->meters, detailed, activity);
 	if (detailed)
 		activity_add_processes(reports_supervisor(s->reports));
@@ -166,7 +167,7 @@ enum rfs_err control_reply(void *ctx,
 	err = query_state(&kv, &state);
 	if (err == RFS_ERR_OK) {
 		fill(s, &state);
-		status.files_lacking = missing_files(s->lacking, &kv);
+		status.files_lacking = missing_files(s->missing, &kv);
 		mutestatus_fill(&kv, &status);
 		reply->storage = &status;
 		reply->activity = own_activity(s, request->detailed);

@@ -187,7 +187,7 @@ static int64_t known_until_ns(struct wallclocks *clocks,
 	struct present now;
 
 	if (clocks->proposing || clocks->unsure ||
-	    !raftd_link_is_attached(s->consensus) ||
+	    !raftd_link_is_attached(s->raftd_link) ||
 	    !present_of(s, state, &now) ||
 	    conspage_read(s->cons, &cons) != RFS_ERR_OK ||
 	    cons.last_index > state->applied_index)

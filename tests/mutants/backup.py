@@ -2,7 +2,7 @@
 
 MUTANTS = {
     'view-keeps-chunks': ('storaged/data/chunk_gc.c',
-                          '|| freed->index > r->held_index)', ')'),
+                          '|| freed->index > gc->held_index)', ')'),
     'view-needs-all-data': ('storaged/server/backup_view.c',
                             'if (!is_whole(s)) {', 'if (false) {'),
     'view-of-this-connection': ('storaged/server/backup_view.c',

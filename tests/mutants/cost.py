@@ -2,7 +2,7 @@
 
 MUTANTS = {
     'batch-by-time': ('storaged/log/applier.c',
-                      '|| now_ns - b->batch_raw_ns >= BATCH_NS', ''),
+                      '|| now_ns - applier->batch_raw_ns >= BATCH_NS', ''),
     'rename-limit': ('storaged/core/tree/rename.c',
                      'limited ? RENAME_LEVELS_MAX : a->meta.inode_count',
                      'a->meta.inode_count'),

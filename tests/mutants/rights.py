@@ -71,10 +71,10 @@ PRIVILEGES = {
 
 REACH = {
     'reach-any-ticket': ('storaged/auth/ticketing.c',
-                         'return ticket == sign(reach, who, ino, 0)',
+                         'return ticket == sign(ticketing, who, ino, 0)',
                          'return ticket != 0'),
     'reach-target': ('storaged/auth/ticketing.c',
-                     'return err ? err : check_one(reach, who, reached, '
+                     'return err ? err : check_one(ticketing, who, reached, '
                      'asked->target_ino, asked->target_ticket);',
                      'return err;'),
     'reach-any-user': ('storaged/auth/ticketing.c', 'writer_u32le(&w, who->uid);',

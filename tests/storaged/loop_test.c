@@ -309,12 +309,12 @@ static void freed_chunks_go_with_the_next_checkpoint_and_not_before(
 	assert_int_equal(trio_put(trio, 1, "f", "second", 6), RFS_ERR_OK);
 	packs_usage(s->packs, &usage);
 	assert_int_equal(usage.records, 2);
-	assert_int_equal(chunk_gc_waiting(s->reclaim), 1);
+	assert_int_equal(chunk_gc_waiting(s->chunk_gc), 1);
 	checkpoint_want(s->checkpoint);
 	trio_until(trio, is_checkpointed);
 	packs_usage(s->packs, &usage);
 	assert_int_equal(usage.records, 1);
-	assert_int_equal(chunk_gc_waiting(s->reclaim), 0);
+	assert_int_equal(chunk_gc_waiting(s->chunk_gc), 0);
 	assert_reads(trio, 1, trio_find(trio, 1, "f"),
 		     (const uint8_t *)"second", 6);
 }

@@ -531,7 +531,7 @@ void trio_start(struct trio *trio, uint32_t number)
 			 0);
 	node->link = conn_adopt(trio->loop, pair[0], QUEUE_BYTES, &link_events,
 				node);
-	raftd_link_set_link(s->consensus, pair[1]);
+	raftd_link_set_link(s->raftd_link, pair[1]);
 	node->filling = true;
 	node->up = true;
 }

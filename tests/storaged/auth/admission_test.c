@@ -165,16 +165,18 @@ static void unfinished_requests_count_whole(void **state)
 	}
 	expect_refusal(trio, fds[3], 4, RFS_ERR_BUSY,
 		       "storage.flight_per_user");
-	assert_int_equal(share_count(share_of(trio->nodes[0].s.shares, GREEDY),
-				     SHARE_FLIGHT),
-			 3 * (FRAME_HEAD_BYTES + FRAME_BODY));
+	assert_int_equal(
+		share_count(share_of(trio->nodes[0].s.user_limits, GREEDY),
+			    SHARE_FLIGHT),
+		3 * (FRAME_HEAD_BYTES + FRAME_BODY));
 	for (int i = 0; i < CLIENTS; i++)
 		close(fds[i]);
 	while (serve_clients(trio->nodes[0].s.serve) > 1)
 		serve_root(trio);
-	assert_int_equal(share_count(share_of(trio->nodes[0].s.shares, GREEDY),
-				     SHARE_FLIGHT),
-			 0);
+	assert_int_equal(
+		share_count(share_of(trio->nodes[0].s.user_limits, GREEDY),
+			    SHARE_FLIGHT),
+		0);
 }
 
 static enum rfs_err ask(struct trio *trio, int fd,
@@ -220,9 +222,9 @@ static void unread_answers_hold_up_only_who_asked(void **state)
 	for (request.id = 1; request.id <= 50; request.id++) {
 		send_request(fd, &request);
 		serve_root(trio);
-		uint64_t held =
-			share_count(share_of(trio->nodes[0].s.shares, GREEDY),
-				    SHARE_FLIGHT);
+		uint64_t held = share_count(
+			share_of(trio->nodes[0].s.user_limits, GREEDY),
+			SHARE_FLIGHT);
 
 		most = held > most ? held : most;
 	}
@@ -320,7 +322,7 @@ static void a_client_that_neither_sends_nor_reads_is_dropped(void **state)
 	int idle_fd = connect_greedy(trio);
 
 	begin_request(fd, 1);
-	while (share_count(share_of(trio->nodes[0].s.shares, GREEDY),
+	while (share_count(share_of(trio->nodes[0].s.user_limits, GREEDY),
 			   SHARE_FLIGHT) == 0)
 		serve_root(trio);
 	trio->nodes[0].s.config.storage.session_timeout_ns = 10 * NS_PER_MS;

@@ -13,7 +13,7 @@
 #define OTHER  1001u
 
 static struct turn turn[MANY], other;
-static struct fair_queue *turns;
+static struct fair_queue *queue;
 static int started;
 static bool ends_at_once;
 
@@ -25,7 +25,7 @@ static void on_start(struct turn *of)
 	inside = true;
 	started++;
 	if (ends_at_once)
-		fair_queue_end(turns, of, 0);
+		fair_queue_end(queue, of, 0);
 	inside = false;
 }
 
@@ -34,21 +34,21 @@ static int begin(void **state)
 	(void)state;
 	started = 0;
 	ends_at_once = false;
-	turns = fair_queue_new(on_start);
-	return turns ? 0 : -1;
+	queue = fair_queue_new(on_start);
+	return queue ? 0 : -1;
 }
 
 static int end(void **state)
 {
 	(void)state;
-	fair_queue_free(turns);
+	fair_queue_free(queue);
 	return 0;
 }
 
 static void take(int from, int to, uint32_t uid, int64_t now_ns)
 {
 	for (int i = from; i < to; i++)
-		fair_queue_take(turns, &turn[i], uid, now_ns);
+		fair_queue_take(queue, &turn[i], uid, now_ns);
 }
 
 static void a_user_alone_never_waits(void **state)
@@ -61,24 +61,24 @@ static void a_user_alone_never_waits(void **state)
 static void beside_others_only_some_of_a_user_are_under_way(void **state)
 {
 	(void)state;
-	fair_queue_take(turns, &other, OTHER, 0);
+	fair_queue_take(queue, &other, OTHER, 0);
 	take(0, 100, GREEDY, 0);
 	assert_int_equal(started, 1 + FAIR_QUEUE_PER_USER);
-	fair_queue_end(turns, &other, 0);
-	fair_queue_take(turns, &other, OTHER, 0);
+	fair_queue_end(queue, &other, 0);
+	fair_queue_take(queue, &other, OTHER, 0);
 	assert_int_equal(started, 2 + FAIR_QUEUE_PER_USER);
 	assert_false(turn[FAIR_QUEUE_PER_USER].started);
-	fair_queue_end(turns, &turn[5], 0);
+	fair_queue_end(queue, &turn[5], 0);
 	assert_true(turn[FAIR_QUEUE_PER_USER].started);
 	assert_false(turn[FAIR_QUEUE_PER_USER + 1].started);
-	fair_queue_end(turns, &turn[6], 2 * NS_PER_SEC); /* alone again */
+	fair_queue_end(queue, &turn[6], 2 * NS_PER_SEC); /* alone again */
 	assert_int_equal(started, 2 + 100);
 }
 
 static void root_never_waits(void **state)
 {
 	(void)state;
-	fair_queue_take(turns, &other, OTHER, 0);
+	fair_queue_take(queue, &other, OTHER, 0);
 	take(0, 1000, 0, 0);
 	assert_int_equal(started, 1001);
 }
@@ -86,24 +86,24 @@ static void root_never_waits(void **state)
 static void many_that_end_at_once_need_no_stack(void **state)
 {
 	(void)state;
-	fair_queue_take(turns, &other, OTHER, 0);
+	fair_queue_take(queue, &other, OTHER, 0);
 	take(0, MANY, GREEDY, 0);
 	ends_at_once = true;
-	fair_queue_end(turns, &turn[0], 0);
+	fair_queue_end(queue, &turn[0], 0);
 	assert_int_equal(started, 1 + MANY);
 }
 
 static void what_waits_can_be_dropped(void **state)
 {
 	(void)state;
-	fair_queue_take(turns, &other, OTHER, 0);
+	fair_queue_take(queue, &other, OTHER, 0);
 	take(0, FAIR_QUEUE_PER_USER + 2, GREEDY, 0);
-	assert_ptr_equal(fair_queue_drop(turns), &turn[FAIR_QUEUE_PER_USER]);
-	fair_queue_end(turns, &turn[FAIR_QUEUE_PER_USER], 0);
+	assert_ptr_equal(fair_queue_drop(queue), &turn[FAIR_QUEUE_PER_USER]);
+	fair_queue_end(queue, &turn[FAIR_QUEUE_PER_USER], 0);
 	assert_int_equal(started, 1 + FAIR_QUEUE_PER_USER);
-	assert_ptr_equal(fair_queue_drop(turns),
+	assert_ptr_equal(fair_queue_drop(queue),
 			 &turn[FAIR_QUEUE_PER_USER + 1]);
-	assert_null(fair_queue_drop(turns));
+	assert_null(fair_queue_drop(queue));
 }
 
 int main(void)

@@ -140,7 +140,7 @@ static enum rfs_err reload(void)
 
 static bool can_sign(struct trio *all)
 {
-	return ticketing_can_sign(all->nodes[0].s.reach);
+	return ticketing_can_sign(all->nodes[0].s.ticketing);
 }
 
 static int set_up(void **state)

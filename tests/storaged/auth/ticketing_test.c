@@ -17,9 +17,9 @@ static const struct command_user root = {.uid = 0};
 static const struct command_user ann = {.uid = 1000, .gid = 1000};
 static const struct command_user bob = {.uid = 1001, .gid = 1001};
 
-static struct ticketing *reach_of(struct trio *trio, uint32_t node)
+static struct ticketing *ticketing_of(struct trio *trio, uint32_t node)
 {
-	return trio->nodes[node - 1].s.reach;
+	return trio->nodes[node - 1].s.ticketing;
 }
 
 static enum rfs_err ask(struct trio *trio, uint32_t node,
@@ -29,7 +29,7 @@ static enum rfs_err ask(struct trio *trio, uint32_t node,
 
 	request.ino = INO;
 	request.ticket = ticket;
-	return reach_check(reach_of(trio, node), who, NULL, &request);
+	return ticketing_check(ticketing_of(trio, node), who, NULL, &request);
 }
 
 static uint64_t ticket_for(struct trio *trio, uint32_t node,
@@ -37,7 +37,7 @@ static uint64_t ticket_for(struct trio *trio, uint32_t node,
 {
 	struct reached *reached = NULL;
 	uint64_t ticket =
-		ticketing_list(reach_of(trio, node), who, &reached, INO);
+		ticketing_list(ticketing_of(trio, node), who, &reached, INO);
 
 	free(reached);
 	return ticket;
@@ -92,11 +92,13 @@ static void both_inodes_of_a_request_need_one(void **state)
 
 	request.ino = 1; /* the root directory is everybody's */
 	request.target_ino = INO;
-	assert_int_equal(reach_check(reach_of(trio, 1), &ann, NULL, &request),
-			 RFS_ERR_STALE);
+	assert_int_equal(
+		ticketing_check(ticketing_of(trio, 1), &ann, NULL, &request),
+		RFS_ERR_STALE);
 	request.target_ticket = ticket_for(trio, 2, &ann);
-	assert_int_equal(reach_check(reach_of(trio, 1), &ann, NULL, &request),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		ticketing_check(ticketing_of(trio, 1), &ann, NULL, &request),
+		RFS_ERR_OK);
 }
 
 static void a_connection_without_tickets_may_use_what_it_was_shown(void **state)
@@ -107,15 +109,15 @@ static void a_connection_without_tickets_may_use_what_it_was_shown(void **state)
 	struct trio *trio = *state;
 
 	attr.ino = INO;
-	ticketing_show(reach_of(trio, 1), &ann, &reached, &attr);
+	ticketing_show(ticketing_of(trio, 1), &ann, &reached, &attr);
 	assert_int_equal(attr.ticket, ticket_for(trio, 1, &ann));
 	request.ino = INO;
 	assert_int_equal(
-		reach_check(reach_of(trio, 1), &ann, reached, &request),
+		ticketing_check(ticketing_of(trio, 1), &ann, reached, &request),
 		RFS_ERR_OK);
 	request.ino = INO + 1;
 	assert_int_equal(
-		reach_check(reach_of(trio, 1), &ann, reached, &request),
+		ticketing_check(ticketing_of(trio, 1), &ann, reached, &request),
 		RFS_ERR_STALE);
 	free(reached);
 }
@@ -129,15 +131,18 @@ only_the_session_that_made_a_file_writes_whatever_its_mode(void **state)
 	request.ino = INO;
 	request.session = 5;
 	request.writer_ticket =
-		ticketing_writer(reach_of(trio, 1), &ann, INO, 5);
-	assert_true(ticketing_is_writer(reach_of(trio, 2), &ann, &request));
-	assert_false(ticketing_is_writer(reach_of(trio, 2), &bob, &request));
+		ticketing_writer(ticketing_of(trio, 1), &ann, INO, 5);
+	assert_true(ticketing_is_writer(ticketing_of(trio, 2), &ann, &request));
+	assert_false(
+		ticketing_is_writer(ticketing_of(trio, 2), &bob, &request));
 	request.session = 6;
-	assert_false(ticketing_is_writer(reach_of(trio, 2), &ann, &request));
+	assert_false(
+		ticketing_is_writer(ticketing_of(trio, 2), &ann, &request));
 	/* The ticket to address it is none to write. */
 	request.session = 0;
 	request.writer_ticket = ticket_for(trio, 1, &ann);
-	assert_false(ticketing_is_writer(reach_of(trio, 2), &ann, &request));
+	assert_false(
+		ticketing_is_writer(ticketing_of(trio, 2), &ann, &request));
 }
 
 int main(void)

@@ -70,7 +70,7 @@ static void assert_content(struct fixture *f, uint64_t ino, const char *text)
 
 static bool is_told(struct trio *trio)
 {
-	return unapplied_reaches(trio->nodes[0].s.received, 1,
+	return unapplied_reaches(trio->nodes[0].s.unapplied, 1,
 				 trio->last_index + 1);
 }
 

@@ -130,7 +130,7 @@ static void data_deleted_since_stays_until_the_view_is_closed(void **state)
 	make_checkpoint(trio);
 	assert_int_equal(trio_put(trio, 1, "x", "1", 1), RFS_ERR_OK);
 	make_checkpoint(trio);
-	assert_true(chunk_gc_waiting(s->reclaim) >= 2);
+	assert_true(chunk_gc_waiting(s->chunk_gc) >= 2);
 	assert_reads(trio, view, small_ino, "text");
 	assert_int_equal(
 		ask(trio, DISTRIBUTED_FS__FILE_OP__OP_READ, view, large_ino),
@@ -146,7 +146,7 @@ static void data_deleted_since_stays_until_the_view_is_closed(void **state)
 		ask(trio, DISTRIBUTED_FS__FILE_OP__OP_GETATTR, view, small_ino),
 		RFS_ERR_NOENT);
 	/* The first "x" was replaced after the new view. */
-	assert_int_equal(chunk_gc_waiting(s->reclaim), 1);
+	assert_int_equal(chunk_gc_waiting(s->chunk_gc), 1);
 	free(large);
 }
 
@@ -246,14 +246,14 @@ static void a_disk_that_runs_full_ends_the_view(void **state)
 	uint64_t view;
 
 	assert_int_equal(open_view(trio, &view), RFS_ERR_OK);
-	assert_true(chunk_gc_is_held(s->reclaim));
+	assert_true(chunk_gc_is_held(s->chunk_gc));
 	s->config.storage.reserve_bytes = INT64_MAX;
 	/* It is looked at once a second. */
 	while (err == RFS_ERR_OK)
 		err = ask(trio, DISTRIBUTED_FS__FILE_OP__OP_GETATTR, view,
 			  INODE_ROOT);
 	assert_int_equal(err, RFS_ERR_NOSPC);
-	assert_false(chunk_gc_is_held(s->reclaim));
+	assert_false(chunk_gc_is_held(s->chunk_gc));
 }
 
 static void write_at(struct trio *trio, uint64_t ino, uint64_t offset)

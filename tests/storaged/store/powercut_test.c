@@ -66,17 +66,17 @@ static struct world {
 
 /* --- what a checkpoint needs around it --- */
 
-void applier_commit(struct applier *batches)
+void applier_commit(struct applier *applier)
 {
-	(void)batches;
+	(void)applier;
 	assert_int_equal(state_commit(w.s.state), RFS_ERR_OK);
 }
 
 /* raftd may forget the log up to here. */
-void raftd_link_tell_snapshot(struct raftd_link *consensus,
+void raftd_link_tell_snapshot(struct raftd_link *raftd,
 			      const struct snapshot_meta *meta)
 {
-	(void)consensus;
+	(void)raftd;
 	assert_true(meta->index <= w.last);
 	w.first = meta->index + 1;
 }
@@ -87,9 +87,9 @@ void storaged_fail(struct storaged *s, enum rfs_err why)
 	fail_msg("the state is given up: %s", rfs_err_text(why));
 }
 
-void chunk_gc_checkpoint(struct chunk_gc *reclaim, uint64_t index)
+void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index)
 {
-	(void)reclaim;
+	(void)gc;
 	(void)index;
 }
 
