@@ -17,6 +17,7 @@
 #include "proto/sockets.h"
 #include "storaged/auth/admission.h"
 #include "storaged/data/backfill.h"
+#include "storaged/data/upload.h"
 #include "storaged/log/applier.h"
 #include "storaged/calls.h"
 #include "storaged/log/checkpoint.h"
@@ -72,13 +73,12 @@ void storaged_fail(struct storaged *s, enum rfs_err why)
 
 uint32_t storaged_leader(const struct storaged *s, uint64_t *term)
 {
-	struct cons_sample cons;
+	return runtime_leader(&s->rt, term);
+}
 
-	if (!s->cons || conspage_read(s->cons, &cons) != RFS_ERR_OK)
-		return 0;
-	if (term)
-		*term = cons.term;
-	return cons.leader;
+static void on_fail(void *ctx, enum rfs_err why)
+{
+	storaged_fail(ctx, why);
 }
 
 /* --- what the state reports --- */
@@ -177,38 +177,75 @@ static const struct state_events state_events = {
 	.busy = on_busy,
 };
 
+/* --- what checkpoints report --- */
+
+static void on_checkpoint_commit(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	applier_commit(s->applier);
+}
+
+static void on_checkpoint_durable(void *ctx, const struct snapshot_meta *meta)
+{
+	struct storaged *s = ctx;
+
+	raftd_link_tell_snapshot(s->raftd_link, meta);
+	chunk_gc_checkpoint(s->chunk_gc, meta->index);
+}
+
+static const struct checkpoint_events checkpoint_events = {
+	.commit = on_checkpoint_commit,
+	.durable = on_checkpoint_durable,
+};
+
 /* --- what raftd and the other nodes report --- */
 
-static void on_entries(struct storaged *s, bool new_term)
+static void on_entries(void *ctx, bool new_term)
 {
+	struct storaged *s = ctx;
+
 	mountpages_follow(s->mountpages);
 	if (new_term)
 		read_barrier_retry(s->read_barrier);
 	read_barrier_look_again(s->read_barrier);
 }
 
-static void on_members(struct storaged *s, const struct members *members)
+static void on_members(void *ctx, const struct members *members)
 {
+	struct storaged *s = ctx;
+
 	cluster_set_members(s->cluster, members);
 }
 
-static void on_snapshot_wanted(struct storaged *s, uint64_t full_index)
+static void on_snapshot_wanted(void *ctx, uint64_t full_index)
 {
+	struct storaged *s = ctx;
+
 	checkpoint_want(s->checkpoint);
 	if (checkpoint_is_running(s->checkpoint))
 		throttle_begin(&s->throttle, full_index, clock_raw_ns());
 }
 
-static void on_relay(struct storaged *s, const DistributedFs__Relay *message)
+static void on_restore(void *ctx, const struct snapshot_meta *meta, int fd)
 {
+	restore_start(ctx, meta, fd);
+}
+
+static void on_relay(void *ctx, const DistributedFs__Relay *message)
+{
+	struct storaged *s = ctx;
+
 	if (message->answer)
 		relay_answered(s->relay, message);
 	else
 		serve_relay(s, message);
 }
 
-static void on_detached(struct storaged *s)
+static void on_detached(void *ctx)
 {
+	struct storaged *s = ctx;
+
 	serve_hang_up(s->serve);
 }
 
@@ -216,7 +253,7 @@ static const struct raftd_link_events raftd_link_events = {
 	.entries = on_entries,
 	.members = on_members,
 	.snapshot_wanted = on_snapshot_wanted,
-	.restore = restore_start,
+	.restore = on_restore,
 	.relay = on_relay,
 	.detached = on_detached,
 };
@@ -275,25 +312,176 @@ static void close_disk(struct storaged *s, bool clean)
 	s->chunks = NULL;
 }
 
-/* Inner parts first: a part may use those made before it. */
+/* From raftd's log to the state, and from the state to checkpoints. */
+static bool make_log(struct storaged *s)
+{
+	s->unapplied = unapplied_new(s->state);
+	if (!s->unapplied)
+		return false;
+	s->applier = applier_new(&(struct applier_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.unapplied = s->unapplied,
+		.restoring = &s->restoring,
+	});
+	if (!s->applier)
+		return false;
+	s->raftd_link = raftd_link_new(
+		&(struct raftd_link_deps){
+			.rt = &s->rt,
+			.pool = s->pool,
+			.state = s->state,
+			.snapshots = s->snapshots,
+			.applier = s->applier,
+			.restoring = &s->restoring,
+		},
+		&raftd_link_events, s);
+	if (!s->raftd_link)
+		return false;
+	s->checkpoint = checkpoint_new(
+		&(struct checkpoint_deps){
+			.rt = &s->rt,
+			.pool = s->pool,
+			.state = s->state,
+			.packs = s->packs,
+			.snapshots = s->snapshots,
+			.throttle = &s->throttle,
+			.restoring = &s->restoring,
+		},
+		&checkpoint_events, s);
+	if (!s->checkpoint)
+		return false;
+	s->state_scrub = state_scrub_new(&(struct state_scrub_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.restoring = &s->restoring,
+	});
+	return s->state_scrub != NULL;
+}
+
+static bool make_links(struct storaged *s)
+{
+	s->reports = reports_new(s->loop, cluster_ask_status);
+	if (!s->reports)
+		return false;
+	s->cluster = cluster_new(s, &cluster_events);
+	if (!s->cluster)
+		return false;
+	s->relay = relay_new(&(struct relay_deps){
+		.rt = &s->rt,
+		.raftd_link = s->raftd_link,
+	});
+	return s->relay != NULL;
+}
+
+/* The two ways of a request to the log: a change, and a read. */
+static bool make_ordering(struct storaged *s)
+{
+	s->submit = submit_new(&(struct submit_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.raftd_link = s->raftd_link,
+		.cluster = s->cluster,
+		.relay = s->relay,
+		.throttle = &s->throttle,
+	});
+	if (!s->submit)
+		return false;
+	s->read_barrier = read_barrier_new(&(struct read_barrier_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.unapplied = s->unapplied,
+		.raftd_link = s->raftd_link,
+		.counters = &s->counters,
+	});
+	return s->read_barrier != NULL;
+}
+
+static bool make_storing(struct storaged *s)
+{
+	s->chunk_gc = chunk_gc_new(&(struct chunk_gc_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.packs = s->packs,
+		.chunks = s->chunks,
+	});
+	if (!s->chunk_gc)
+		return false;
+	s->putqueue = putqueue_new(&(struct putqueue_deps){
+		.pool = s->pool,
+		.chunks = s->chunks,
+		.chunk_gc = s->chunk_gc,
+	});
+	if (!s->putqueue)
+		return false;
+	s->chunk_ids = chunk_ids_new(&(struct chunk_ids_deps){
+		.rt = &s->rt,
+		.submit = s->submit,
+	});
+	if (!s->chunk_ids)
+		return false;
+	s->uploads = uploads_new(&(struct upload_deps){
+		.rt = &s->rt,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.putqueue = s->putqueue,
+		.chunk_ids = s->chunk_ids,
+		.disk_full = &s->disk_full,
+	});
+	return s->uploads != NULL;
+}
+
+static bool make_fetching(struct storaged *s)
+{
+	s->fetch = fetch_new(&(struct fetch_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.relay = s->relay,
+		.putqueue = s->putqueue,
+		.counters = &s->counters,
+	});
+	if (!s->fetch)
+		return false;
+	s->readchunk = (struct readchunk_deps){
+		.pool = s->pool,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.fetch = s->fetch,
+	};
+	s->backfill = backfill_new(&(struct backfill_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.members = &s->members,
+		.raftd_link = s->raftd_link,
+		.cluster = s->cluster,
+		.fetch = s->fetch,
+		.disk_full = &s->disk_full,
+	});
+	if (!s->backfill)
+		return false;
+	s->missing = missing_new(&(struct missing_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.backfill = s->backfill,
+	});
+	return s->missing != NULL;
+}
+
+/* Lower parts first: a part receives those made before it. */
 static bool make_parts(struct storaged *s)
 {
-	return (s->pool = work_pool_new(s->loop, WORKERS)) &&
-	       (s->chunk_gc = chunk_gc_new(s)) &&
-	       (s->putqueue = putqueue_new(s)) &&
-	       (s->checkpoint = checkpoint_new(s)) &&
-	       (s->state_scrub = state_scrub_new(s)) &&
-	       (s->applier = applier_new(s)) &&
-	       (s->raftd_link = raftd_link_new(s, &raftd_link_events)) &&
-	       (s->submit = submit_new(s)) &&
-	       (s->unapplied = unapplied_new(s)) &&
-	       (s->read_barrier = read_barrier_new(s)) &&
-	       (s->chunk_ids = chunk_ids_new(s)) &&
-	       (s->ticketing = ticketing_new(s)) && (s->fetch = fetch_new(s)) &&
-	       (s->relay = relay_new(s)) && (s->backfill = backfill_new(s)) &&
-	       (s->missing = missing_new(s)) &&
-	       (s->reports = reports_new(s->loop, cluster_ask_status)) &&
-	       (s->cluster = cluster_new(s, &cluster_events)) &&
+	return (s->pool = work_pool_new(s->loop, WORKERS)) && make_log(s) &&
+	       make_links(s) && make_ordering(s) && make_storing(s) &&
+	       make_fetching(s) && (s->ticketing = ticketing_new(s)) &&
 	       (s->wallclocks = wallclocks_new(s)) &&
 	       (s->compactor = compactor_new(s)) &&
 	       (s->housekeeping = housekeeping_new(s)) &&
@@ -327,6 +515,15 @@ static enum rfs_err open_disk_with_room(struct storaged *s)
 
 enum rfs_err loop_open(struct storaged *s)
 {
+	s->rt = (struct runtime){
+		.loop = s->loop,
+		.config = &s->config,
+		.cons = &s->cons,
+		.clock = &s->clock,
+		.failed = &s->failed,
+		.on_fail = on_fail,
+		.ctx = s,
+	};
 	enum rfs_err err = open_disk_with_room(s);
 
 	if (err != RFS_ERR_OK) {
@@ -351,7 +548,7 @@ void loop_close(struct storaged *s, bool clean)
 	compactor_stop(s->compactor);
 	state_scrub_stop(s->state_scrub);
 	work_pool_drain(s->pool);
-	relay_free(s);
+	relay_stop(s->relay);
 	raftd_link_free(s->raftd_link);
 	applier_free(s->applier);
 	cluster_free(s->cluster);
@@ -365,7 +562,9 @@ void loop_close(struct storaged *s, bool clean)
 	missing_free(s->missing);
 	backfill_free(s->backfill);
 	ticketing_free(s->ticketing);
+	uploads_free(s->uploads);
 	chunk_ids_free(s->chunk_ids);
+	relay_free(s->relay);
 	housekeeping_free(s->housekeeping);
 	compactor_free(s->compactor);
 	wallclocks_free(s->wallclocks);

@@ -18,15 +18,15 @@
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
 #include "shm/shiftpage.h"
+#include "storaged/counters.h"
+#include "storaged/data/readchunk.h"
 #include "storaged/peer/members.h"
 #include "storaged/log/throttle.h"
+#include "storaged/runtime.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/snapshot.h"
 #include "storaged/store/state.h"
-
-/* An attempt to do something gives up after this. */
-#define STORAGED_PATIENCE_NS (12 * INT64_C(1000000000))
 
 struct control_server;
 struct reports;
@@ -47,6 +47,8 @@ struct storaged {
 	int cons_fd;
 	int clock_fd;
 
+	/* Everything from here on is set by loop_open(). */
+	struct runtime rt;
 	struct work_pool *pool;
 	struct packs *packs;
 	struct chunks *chunks;
@@ -63,7 +65,9 @@ struct storaged {
 	struct putqueue *putqueue;
 	struct chunk_ids *chunk_ids;
 	struct ticketing *ticketing;
+	struct uploads *uploads;
 	struct fetch *fetch;
+	struct readchunk_deps readchunk;
 	struct relay *relay;
 	struct backfill *backfill;
 	struct missing *missing;
@@ -89,9 +93,6 @@ struct storaged {
 	struct throttle throttle;
 	uint32_t relayed; /* questions being answered: see serve_relay.c */
 
-	uint64_t time_told_index; /* these two: timetell.c */
-	bool reads_checkpoint_time;
-
 	bool adopts_bounds; /* done, or under way: see mutation.c */
 	bool dates_moments; /* under way: see dating.c */
 	bool disk_full; /* free space below the reserve: see housekeeping.h */
@@ -99,14 +100,7 @@ struct storaged {
 			 * proposal may begin */
 	bool failed;	/* the state cannot go on: leave, not cleanly */
 
-	struct {
-		uint64_t reads_by_lease;
-		uint64_t reads_by_raftd;
-		uint64_t writes;
-		uint64_t chunks_fetched;
-		uint64_t chunks_bad;
-		uint64_t compacted_bytes;
-	} counters;
+	struct counters counters;
 };
 
 /* Stop the loop; the exit code says failure and the supervisor restarts us.

@@ -12,6 +12,10 @@
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/query.h"
 #include "storaged/data/fetch.h"
+#include "storaged/peer/members.h"
+#include "storaged/store/chunks.h"
+#include "storaged/store/packs.h"
+#include "storaged/store/state.h"
 
 #define TURN_SEC      0.05
 #define IDLE_SEC      1.0	      /* less than NAMED_WAIT_NS */
@@ -27,7 +31,7 @@ struct named {
 };
 
 struct backfill {
-	struct storaged *s;
+	struct backfill_deps deps;
 	struct ev_timer turn;
 	struct named *ring; /* in order of due time */
 	size_t first;
@@ -53,10 +57,10 @@ struct backfill {
 	bool peer_came; /* since the walk began */
 };
 
-static bool is_here(struct storaged *s, uint64_t chunk)
+static bool is_here(const struct backfill_deps *deps, uint64_t chunk)
 {
-	return chunk & MACHINE_CHUNK_INLINE ? packs_has(s->packs, chunk)
-					    : chunks_has(s->chunks, chunk);
+	return chunk & MACHINE_CHUNK_INLINE ? packs_has(deps->packs, chunk)
+					    : chunks_has(deps->chunks, chunk);
 }
 
 static void grow(struct backfill *b)
@@ -106,11 +110,11 @@ static void named_done(void *ctx, enum rfs_err err, const uint8_t *data,
 /* A full disk could not keep it: a walk finds it once there is room. */
 static void fetch_named(struct backfill *b, const struct command_piece *piece)
 {
-	if (b->s->disk_full) {
+	if (*b->deps.disk_full) {
 		b->incomplete = b->again = true;
 		return;
 	}
-	fetch_chunk(b->s->fetch, piece->chunk, piece->sha256, piece->bytes,
+	fetch_chunk(b->deps.fetch, piece->chunk, piece->sha256, piece->bytes,
 		    named_done, b);
 }
 
@@ -118,12 +122,12 @@ static void look_at_named(struct backfill *b)
 {
 	int64_t now_ns = clock_raw_ns();
 
-	while (b->count > 0 && fetch_active(b->s->fetch) < FETCHES_MAX) {
+	while (b->count > 0 && fetch_active(b->deps.fetch) < FETCHES_MAX) {
 		const struct named *named = &b->ring[b->first];
 
 		if (named->due_raw_ns > now_ns)
 			return;
-		if (!is_here(b->s, named->piece.chunk))
+		if (!is_here(&b->deps, named->piece.chunk))
 			fetch_named(b, &named->piece);
 		b->first = (b->first + 1) & (b->capacity - 1);
 		b->count--;
@@ -141,7 +145,7 @@ static void walk_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
 	b->failed += err != RFS_ERR_OK;
 	b->fetched += err == RFS_ERR_OK;
 	/* One ended: the next may begin at once. */
-	ev_feed_event(b->s->loop, &b->turn, EV_TIMER);
+	ev_feed_event(b->deps.rt->loop, &b->turn, EV_TIMER);
 }
 
 static bool walk_one(void *ctx, uint64_t chunk, const struct query_chunk *known)
@@ -152,18 +156,18 @@ static bool walk_one(void *ctx, uint64_t chunk, const struct query_chunk *known)
 		b->at_end = true;
 		return false;
 	}
-	if (fetch_active(b->s->fetch) >= FETCHES_MAX ||
+	if (fetch_active(b->deps.fetch) >= FETCHES_MAX ||
 	    b->seen >= STEP_CHUNKS ||
 	    (b->seen > 0 && clock_raw_ns() - b->turn_raw_ns > STEP_NS))
 		return false;
 	b->seen++;
 	b->cursor = chunk + 1;
-	if (is_here(b->s, chunk))
+	if (is_here(&b->deps, chunk))
 		return true;
 	b->missing++;
 	b->incomplete = true;
 	b->on_their_way++;
-	fetch_chunk(b->s->fetch, chunk, known->sha256, known->bytes,
+	fetch_chunk(b->deps.fetch, chunk, known->sha256, known->bytes,
 		    walk_fetched, b);
 	return true;
 }
@@ -173,21 +177,21 @@ static void set_whole(struct backfill *b, bool whole)
 	if (whole == b->whole)
 		return;
 	b->whole = whole;
-	raftd_link_set_filling(b->s->raftd_link, !whole);
+	raftd_link_set_filling(b->deps.raftd_link, !whole);
 }
 
 /* A chunk that none of them has will not be found by a later walk either,
  * unless a node returns with it: do not wait for ever. */
 static bool enough_were_asked(const struct backfill *b)
 {
-	const struct members *members = &b->s->members;
+	const struct members *members = b->deps.members;
 	uint32_t set = 0;
 
 	for (uint32_t i = 0; i < members->count; i++) {
 		uint32_t id = members->list[i].node.id;
 
-		if (id == storaged_self(b->s) ||
-		    cluster_is_connected(b->s->cluster, id))
+		if (id == runtime_self(b->deps.rt) ||
+		    cluster_is_connected(b->deps.cluster, id))
 			set |= UINT32_C(1) << i;
 	}
 	return !b->peer_came && members_decide(members, set);
@@ -203,18 +207,18 @@ static void end_walk(struct backfill *b)
 			   b->missing, b->failed);
 	/* Data lost during the walk may lie where it had already looked, or
 	 * beyond its end. */
-	if (state_unkept_count(b->s->state) > b->unkept) {
+	if (state_unkept_count(b->deps.state) > b->unkept) {
 		walk_again(b);
 		return;
 	}
 	if (b->failed > 0)
 		walk_again(b);
 	else
-		state_unkept_reset(b->s->state);
+		state_unkept_reset(b->deps.state);
 	/* The log may still have what no peer has. */
-	if (b->failed > 0 && b->caught_up && !b->s->disk_full &&
-	    enough_were_asked(b) && state_must_replay(b->s->state))
-		storaged_fail(b->s, RFS_ERR_CORRUPT);
+	if (b->failed > 0 && b->caught_up && !*b->deps.disk_full &&
+	    enough_were_asked(b) && state_must_replay(b->deps.state))
+		runtime_fail(b->deps.rt, RFS_ERR_CORRUPT);
 	if (b->caught_up && (b->failed == 0 || enough_were_asked(b)))
 		set_whole(b, true);
 }
@@ -224,13 +228,13 @@ static void walk(struct backfill *b)
 	uint64_t before = b->cursor;
 	struct kv kv;
 
-	if (state_begin_read(b->s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(b->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	b->seen = 0;
 	b->turn_raw_ns = clock_raw_ns();
 	enum rfs_err err = query_chunks(&kv, b->cursor, walk_one, b);
-	state_end_read(b->s->state, &kv);
-	if (b->cursor == before && fetch_active(b->s->fetch) < FETCHES_MAX)
+	state_end_read(b->deps.state, &kv);
+	if (b->cursor == before && fetch_active(b->deps.fetch) < FETCHES_MAX)
 		b->at_end = true;
 	if (err != RFS_ERR_OK || (b->at_end && b->on_their_way == 0))
 		end_walk(b);
@@ -238,10 +242,10 @@ static void walk(struct backfill *b)
 
 static bool may_walk(struct backfill *b)
 {
-	const struct members *members = &b->s->members;
+	const struct members *members = b->deps.members;
 
 	for (uint32_t i = 0; i < members->count; i++)
-		if (cluster_is_connected(b->s->cluster,
+		if (cluster_is_connected(b->deps.cluster,
 					 members->list[i].node.id))
 			return true;
 	return members->count == 1;
@@ -252,7 +256,7 @@ static bool may_walk(struct backfill *b)
  * never count as whole. */
 static uint64_t end_now(const struct backfill *b)
 {
-	return MACHINE_CHUNK_INLINE | (state_applied(b->s->state) + 1) << 8;
+	return MACHINE_CHUNK_INLINE | (state_applied(b->deps.state) + 1) << 8;
 }
 
 static void begin_walk(struct backfill *b)
@@ -263,7 +267,7 @@ static void begin_walk(struct backfill *b)
 	b->cursor = 0;
 	b->end = end_now(b);
 	b->at_end = false;
-	b->unkept = state_unkept_count(b->s->state);
+	b->unkept = state_unkept_count(b->deps.state);
 	b->missing = 0;
 	b->fetched = 0;
 	b->failed = 0;
@@ -274,7 +278,7 @@ static void pace_turns(struct backfill *b)
 	const bool has_work = b->walking || b->again || b->count > 0;
 
 	b->turn.repeat = has_work ? TURN_SEC : IDLE_SEC;
-	ev_timer_again(b->s->loop, &b->turn);
+	ev_timer_again(b->deps.rt->loop, &b->turn);
 }
 
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
@@ -284,8 +288,8 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	look_at_named(b);
-	if (!b->walking && !b->s->disk_full &&
-	    (b->again || state_unkept_count(b->s->state) > 0) &&
+	if (!b->walking && !*b->deps.disk_full &&
+	    (b->again || state_unkept_count(b->deps.state) > 0) &&
 	    clock_raw_ns() >= b->walk_not_before_ns && may_walk(b))
 		begin_walk(b);
 	if (b->walking)
@@ -327,16 +331,16 @@ uint64_t backfill_missing(const struct backfill *b)
 
 bool backfill_has_work(const struct backfill *b)
 {
-	return b->incomplete || b->again || b->s->disk_full ||
-	       state_unkept_count(b->s->state) > 0 ||
-	       fetch_active(b->s->fetch) > 0;
+	return b->incomplete || b->again || *b->deps.disk_full ||
+	       state_unkept_count(b->deps.state) > 0 ||
+	       fetch_active(b->deps.fetch) > 0;
 }
 
 bool backfill_lacks(const struct backfill *b, uint64_t chunk)
 {
 	int64_t now_ns = clock_raw_ns();
 
-	if (is_here(b->s, chunk))
+	if (is_here(&b->deps, chunk))
 		return false;
 	for (size_t i = b->count; i-- > 0;) {
 		const struct named *named =
@@ -350,16 +354,16 @@ bool backfill_lacks(const struct backfill *b, uint64_t chunk)
 	return true;
 }
 
-struct backfill *backfill_new(struct storaged *s)
+struct backfill *backfill_new(const struct backfill_deps *deps)
 {
 	struct backfill *b = calloc(1, sizeof(*b));
 
 	if (!b)
 		return NULL;
-	b->s = s;
+	b->deps = *deps;
 	ev_timer_init(&b->turn, on_turn, TURN_SEC, TURN_SEC);
 	b->turn.data = b;
-	ev_timer_start(s->loop, &b->turn);
+	ev_timer_start(deps->rt->loop, &b->turn);
 	return b;
 }
 
@@ -367,7 +371,7 @@ void backfill_free(struct backfill *b)
 {
 	if (!b)
 		return;
-	ev_timer_stop(b->s->loop, &b->turn);
+	ev_timer_stop(b->deps.rt->loop, &b->turn);
 	free(b->ring);
 	free(b);
 }

@@ -8,13 +8,26 @@
 #define RAFTFS_STORAGED_DATA_BACKFILL_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "storaged/core/command.h"
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 struct backfill;
 
-struct backfill *backfill_new(struct storaged *s);
+struct backfill_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct packs *packs;
+	struct chunks *chunks;
+	const struct members *members;
+	struct raftd_link *raftd_link;
+	struct cluster *cluster;
+	struct fetch *fetch;
+	const bool *disk_full;
+};
+
+struct backfill *backfill_new(const struct backfill_deps *deps);
 void backfill_free(struct backfill *backfill);
 
 /* As state_events.named. */

@@ -7,7 +7,11 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
+#include "common/os/work.h"
 #include "storaged/core/query.h"
+#include "storaged/store/chunks.h"
+#include "storaged/store/packs.h"
+#include "storaged/store/state.h"
 
 struct freed {
 	uint64_t chunk;
@@ -16,7 +20,7 @@ struct freed {
 };
 
 struct chunk_gc {
-	struct storaged *s;
+	struct chunk_gc_deps deps;
 	struct freed *list;
 	size_t count;
 	size_t capacity;
@@ -60,13 +64,13 @@ struct sweep {
 static void on_letting_go(struct ev_loop *loop, struct ev_timer *timer,
 			  int events);
 
-struct chunk_gc *chunk_gc_new(struct storaged *s)
+struct chunk_gc *chunk_gc_new(const struct chunk_gc_deps *deps)
 {
 	struct chunk_gc *gc = calloc(1, sizeof(*gc));
 
 	if (!gc)
 		return NULL;
-	gc->s = s;
+	gc->deps = *deps;
 	gc->held_index = UINT64_MAX;
 	ev_init(&gc->letting_go, on_letting_go);
 	gc->letting_go.repeat = TURN_SEC;
@@ -109,9 +113,10 @@ void chunk_gc_freed(struct chunk_gc *gc, uint64_t chunk, uint64_t index)
 		gc->list = list;
 		gc->capacity = capacity;
 	}
-	const uint32_t bytes = chunk & MACHINE_CHUNK_INLINE
-				       ? packs_record_bytes(gc->s->packs, chunk)
-				       : COMMAND_CHUNK_MAX_BYTES;
+	const uint32_t bytes =
+		chunk & MACHINE_CHUNK_INLINE
+			? packs_record_bytes(gc->deps.packs, chunk)
+			: COMMAND_CHUNK_MAX_BYTES;
 
 	gc->list[gc->count++] = (struct freed){chunk, index, bytes};
 	gc->waiting_bytes += bytes;
@@ -130,19 +135,19 @@ void chunk_gc_expired(struct chunk_gc *gc, uint64_t first, uint64_t count,
 {
 	struct kv kv;
 
-	if (state_begin_read(gc->s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(gc->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	for (uint64_t i = 0; i < count; i++)
-		if (chunks_has(gc->s->chunks, first + i) &&
+		if (chunks_has(gc->deps.chunks, first + i) &&
 		    is_unknown(&kv, first + i))
 			chunk_gc_freed(gc, first + i, index);
-	state_end_read(gc->s->state, &kv);
+	state_end_read(gc->deps.state, &kv);
 }
 
 static void removal_run(struct work *work)
 {
 	struct removal *removal = (struct removal *)work;
-	struct chunks *chunks = removal->gc->s->chunks;
+	struct chunks *chunks = removal->gc->deps.chunks;
 
 	for (size_t i = 0; i < removal->count; i++) {
 		uint8_t sha256[HASH_BYTES];
@@ -182,7 +187,7 @@ static void remove_files(struct chunk_gc *gc, const uint64_t *chunks,
 	removal->count = count;
 	removal->gc = gc;
 	removal->work = (struct work){.run = removal_run, .done = removal_done};
-	work_submit(gc->s->pool, &removal->work);
+	work_submit(gc->deps.pool, &removal->work);
 }
 
 /* Asked once more before it is final: the state that is durable now must not
@@ -199,7 +204,7 @@ static bool let_go(struct chunk_gc *gc, struct kv *kv,
 			 " was freed but still has a record",
 			 freed->chunk);
 	else if (freed->chunk & MACHINE_CHUNK_INLINE)
-		packs_delete(gc->s->packs, freed->chunk);
+		packs_delete(gc->deps.packs, freed->chunk);
 	else
 		files[(*file_count)++] = freed->chunk;
 	return true;
@@ -213,7 +218,7 @@ static bool let_slice_go(struct chunk_gc *gc)
 	size_t file_count = 0;
 	struct kv kv;
 
-	if (state_begin_read(gc->s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(gc->deps.state, &kv) != RFS_ERR_OK)
 		return false;
 	for (int i = 0; i < SLICE && gc->judged < gc->count; i++) {
 		const struct freed freed = gc->list[gc->judged++];
@@ -221,7 +226,7 @@ static bool let_slice_go(struct chunk_gc *gc)
 		if (!let_go(gc, &kv, &freed, files, &file_count))
 			gc->list[gc->kept++] = freed;
 	}
-	state_end_read(gc->s->state, &kv);
+	state_end_read(gc->deps.state, &kv);
 	remove_files(gc, files, file_count);
 	if (gc->judged < gc->count)
 		return false;
@@ -257,7 +262,7 @@ void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index)
 	if (ev_is_active(&gc->letting_go))
 		return;
 	if (!let_slice_go(gc))
-		ev_timer_again(gc->s->loop, &gc->letting_go);
+		ev_timer_again(gc->deps.rt->loop, &gc->letting_go);
 }
 
 static bool sweep_note(void *ctx, uint64_t id, uint64_t file_bytes)
@@ -283,7 +288,7 @@ static void sweep_run(struct work *work)
 {
 	struct sweep *sweep = (struct sweep *)work;
 
-	chunks_each(sweep->gc->s->chunks, sweep_note, sweep);
+	chunks_each(sweep->gc->deps.chunks, sweep_note, sweep);
 }
 
 /* Nothing is removed here: only noted, to go with the next checkpoint. */
@@ -295,7 +300,7 @@ static void judge(void *ctx, uint64_t chunk)
 	if (!is_unknown(sweep->kv, chunk))
 		return;
 	sweep->found++;
-	chunk_gc_freed(gc, chunk, state_applied(gc->s->state));
+	chunk_gc_freed(gc, chunk, state_applied(gc->deps.state));
 }
 
 /* True once everything was looked at. */
@@ -310,7 +315,7 @@ static bool judge_slice(struct sweep *sweep)
 		return false;
 	}
 	sweep->slot =
-		packs_walk(gc->s->packs, sweep->slot, SLICE, judge, sweep);
+		packs_walk(gc->deps.packs, sweep->slot, SLICE, judge, sweep);
 	return sweep->slot == 0;
 }
 
@@ -321,7 +326,7 @@ static void sweep_end(struct sweep *sweep)
 	if (sweep->found > 0)
 		log_info("sweep: found %zu chunks that no file uses",
 			 sweep->found);
-	ev_timer_stop(gc->s->loop, &sweep->turn);
+	ev_timer_stop(gc->deps.rt->loop, &sweep->turn);
 	gc->sweep = NULL;
 	free(sweep->chunks);
 	free(sweep);
@@ -335,11 +340,11 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
-	if (state_begin_read(gc->s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(gc->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	sweep->kv = &kv;
 	bool ended = judge_slice(sweep);
-	state_end_read(gc->s->state, &kv);
+	state_end_read(gc->deps.state, &kv);
 	if (ended)
 		sweep_end(sweep);
 }
@@ -351,7 +356,7 @@ static void sweep_listed(struct work *work)
 	sweep->gc->file_bytes = sweep->file_bytes;
 	ev_timer_init(&sweep->turn, on_turn, 0., TURN_SEC);
 	sweep->turn.data = sweep;
-	ev_timer_start(sweep->gc->s->loop, &sweep->turn);
+	ev_timer_start(sweep->gc->deps.rt->loop, &sweep->turn);
 }
 
 void chunk_gc_sweep(struct chunk_gc *gc)
@@ -364,7 +369,7 @@ void chunk_gc_sweep(struct chunk_gc *gc)
 	sweep->gc = gc;
 	ev_init(&sweep->turn, on_turn);
 	sweep->work = (struct work){.run = sweep_run, .done = sweep_listed};
-	work_submit(gc->s->pool, &sweep->work);
+	work_submit(gc->deps.pool, &sweep->work);
 }
 
 void chunk_gc_free(struct chunk_gc *gc)
@@ -373,7 +378,7 @@ void chunk_gc_free(struct chunk_gc *gc)
 		return;
 	if (gc->sweep)
 		sweep_end(gc->sweep);
-	ev_timer_stop(gc->s->loop, &gc->letting_go);
+	ev_timer_stop(gc->deps.rt->loop, &gc->letting_go);
 	free(gc->list);
 	free(gc);
 }

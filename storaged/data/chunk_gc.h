@@ -11,11 +11,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 struct chunk_gc;
 
-struct chunk_gc *chunk_gc_new(struct storaged *s);
+struct chunk_gc_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	struct state *state;
+	struct packs *packs;
+	struct chunks *chunks;
+};
+
+struct chunk_gc *chunk_gc_new(const struct chunk_gc_deps *deps);
 void chunk_gc_free(struct chunk_gc *gc);
 
 /* As state_events.freed and .expired. */

@@ -28,7 +28,7 @@ struct block {
 };
 
 struct chunk_ids {
-	struct storaged *s;
+	struct chunk_ids_deps deps;
 	struct block current;
 	struct block reserve;
 	struct block settling[SETTLING_MAX]; /* a ring */
@@ -36,12 +36,12 @@ struct chunk_ids {
 	bool asking;
 };
 
-struct chunk_ids *chunk_ids_new(struct storaged *s)
+struct chunk_ids *chunk_ids_new(const struct chunk_ids_deps *deps)
 {
 	struct chunk_ids *ids = calloc(1, sizeof(*ids));
 
 	if (ids)
-		ids->s = s;
+		ids->deps = *deps;
 	return ids;
 }
 
@@ -75,7 +75,7 @@ static void on_granted(void *ctx, enum rfs_err err,
 void chunk_ids_prepare(struct chunk_ids *ids)
 {
 	struct command command = {.op = COMMAND_GRANT,
-				  .node = storaged_self(ids->s),
+				  .node = runtime_self(ids->deps.rt),
 				  .length = BLOCK_IDS};
 
 	if (ids->asking || ids->reserve.count > 0)
@@ -84,7 +84,7 @@ void chunk_ids_prepare(struct chunk_ids *ids)
 	    ids->current.count - ids->current.used >= LOW_IDS)
 		return;
 	ids->asking = true;
-	submit_command(ids->s->submit, &command, on_granted, ids);
+	submit_command(ids->deps.submit, &command, on_granted, ids);
 }
 
 static void retire(struct chunk_ids *ids, struct block *block)

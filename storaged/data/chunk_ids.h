@@ -5,11 +5,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "storaged/storaged.h"
+#include "common/err.h"
+#include "storaged/runtime.h"
 
 struct chunk_ids;
 
-struct chunk_ids *chunk_ids_new(struct storaged *s);
+struct chunk_ids_deps {
+	const struct runtime *rt;
+	struct submit *submit;
+};
+
+struct chunk_ids *chunk_ids_new(const struct chunk_ids_deps *deps);
 void chunk_ids_free(struct chunk_ids *ids);
 
 /* The next id. BUSY: none here now, more were asked for; come back soon. */

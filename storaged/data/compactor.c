@@ -258,8 +258,9 @@ static void on_read(void *ctx, enum rfs_err err,
 	}
 	waste_command(&c->plan, c->sources, command);
 	if (!goes_inline(c)) {
-		c->upload = upload_start(c->s, UPLOAD_WHOLE, answer->data,
-					 answer->bytes, on_uploaded, c);
+		c->upload =
+			upload_start(c->s->uploads, UPLOAD_WHOLE, answer->data,
+				     answer->bytes, on_uploaded, c);
 		return;
 	}
 	command->data = (struct bytes){answer->data, answer->bytes};
@@ -360,7 +361,7 @@ void compactor_tick(struct compactor *c)
 		drop_agenda(c);
 	if (leads && !c->agenda && !c->stopped &&
 	    cluster_all_apply(s->cluster, COMMAND_VERSION_COMPACT)) {
-		c->agenda = agenda_new(upload_window_bytes(s), now_ns);
+		c->agenda = agenda_new(upload_window_bytes(&s->config), now_ns);
 		c->term = term;
 	}
 	if (!c->agenda)

@@ -23,10 +23,16 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
+#include "common/os/work.h"
+#include "storaged/counters.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/core/query.h"
 #include "storaged/data/putqueue.h"
+#include "storaged/peer/members.h"
 #include "storaged/peer/relay.h"
+#include "storaged/store/chunks.h"
+#include "storaged/store/packs.h"
+#include "storaged/store/state.h"
 
 #define SILENCE_SEC  1.0 /* then somebody else is asked as well */
 #define SILENCES_MAX 5u	 /* with nobody left to be asked */
@@ -76,7 +82,7 @@ struct job {
 };
 
 struct fetch {
-	struct storaged *s;
+	struct fetch_deps deps;
 	struct job *buckets[1u << BUCKET_BITS]; /* by chunk */
 	struct job *first_waiting;
 	struct job **last_waiting;
@@ -107,7 +113,7 @@ static void start_waiting(struct fetch *fetch)
 			fetch->last_waiting = &fetch->first_waiting;
 		job->started = true;
 		fetch->active++;
-		ev_timer_start(fetch->s->loop, &job->turn);
+		ev_timer_start(fetch->deps.rt->loop, &job->turn);
 	}
 }
 
@@ -121,7 +127,7 @@ static void end_job(struct job *job, enum rfs_err err)
 	*at = job->next;
 	fetch->active -= job->started;
 	if (err == RFS_ERR_OK)
-		fetch->s->counters.chunks_fetched++;
+		fetch->deps.counters->chunks_fetched++;
 	for (struct ask *ask = job->asks; ask; ask = ask->next)
 		ask->job = NULL;
 	while (job->waiters) {
@@ -131,7 +137,7 @@ static void end_job(struct job *job, enum rfs_err err)
 		waiter->done(waiter->ctx, err, job->data, job->bytes);
 		free(waiter);
 	}
-	ev_timer_stop(fetch->s->loop, &job->turn);
+	ev_timer_stop(fetch->deps.rt->loop, &job->turn);
 	free(job->data);
 	free(job);
 	start_waiting(fetch);
@@ -152,7 +158,7 @@ static void on_stored(struct put *put)
 
 static void machine_chunk(struct job *job)
 {
-	struct storaged *s = job->fetch->s;
+	const struct fetch_deps *deps = &job->fetch->deps;
 
 	job->put.chunk = (struct chunk_put){
 		.id = job->chunk, .data = job->data, .bytes = job->bytes};
@@ -163,15 +169,15 @@ static void machine_chunk(struct job *job)
 		uint8_t sha256[HASH_BYTES];
 		uint32_t bytes;
 
-		if (chunks_stat(s->chunks, job->chunk, &bytes, sha256) ==
+		if (chunks_stat(deps->chunks, job->chunk, &bytes, sha256) ==
 			    RFS_ERR_OK &&
 		    memcmp(sha256, job->sha256, HASH_BYTES) != 0)
-			chunks_delete(s->chunks, job->chunk);
-		putqueue_add(s->putqueue, &job->put);
+			chunks_delete(deps->chunks, job->chunk);
+		putqueue_add(deps->putqueue, &job->put);
 		return;
 	}
 	job->put.chunk.err =
-		packs_put(s->packs, job->chunk, job->data, job->bytes);
+		packs_put(deps->packs, job->chunk, job->data, job->bytes);
 	on_stored(&job->put);
 }
 
@@ -255,23 +261,23 @@ static void on_answer(void *ctx, enum rfs_err err, const void *data,
 	memcpy(job->data, data, bytes);
 	job->data_from = node;
 	job->work = (struct work){.run = check_run, .done = check_done};
-	work_submit(job->fetch->s->pool, &job->work);
+	work_submit(job->fetch->deps.pool, &job->work);
 }
 
 /* --- whom to ask --- */
 
 static bool ask(struct job *job, struct holder *holder, bool relayed)
 {
-	struct storaged *s = job->fetch->s;
+	const struct fetch_deps *deps = &job->fetch->deps;
 	struct ask *ask = malloc(sizeof(*ask));
 
 	CHECK(ask != NULL);
 	*ask = (struct ask){
 		.next = job->asks, .job = job, .node = holder->node};
-	enum rfs_err err =
-		relayed ? relay_get(s, holder->node, job->chunk, on_answer, ask)
-			: cluster_get(s->cluster, holder->node, job->chunk,
-				      on_answer, ask);
+	enum rfs_err err = relayed ? relay_get(deps->relay, holder->node,
+					       job->chunk, on_answer, ask)
+				   : cluster_get(deps->cluster, holder->node,
+						 job->chunk, on_answer, ask);
 	if (err != RFS_ERR_OK) {
 		free(ask);
 		/* Others are being relayed: the next turn tries again. */
@@ -286,14 +292,15 @@ static bool ask(struct job *job, struct holder *holder, bool relayed)
 /* Start at a peer that the chunk's number picks, to spread the load. */
 static bool ask_next(struct job *job, bool relayed)
 {
-	struct storaged *s = job->fetch->s;
-	uint32_t count = s->members.count;
+	const struct fetch_deps *deps = &job->fetch->deps;
+	uint32_t count = deps->members->count;
 
 	for (uint32_t i = 0; i < count; i++) {
 		uint32_t at = (uint32_t)((job->chunk + i) % count);
-		uint32_t node = s->members.list[at].node.id;
-		struct holder *holder =
-			node != storaged_self(s) ? holder_of(job, node) : NULL;
+		uint32_t node = deps->members->list[at].node.id;
+		struct holder *holder = node != runtime_self(deps->rt)
+						? holder_of(job, node)
+						: NULL;
 
 		if (!holder || holder->bad ||
 		    (relayed ? holder->relayed : holder->asked))
@@ -316,7 +323,7 @@ static bool all_are_bad(const struct job *job)
 
 static void ask_on(struct job *job)
 {
-	struct ev_loop *loop = job->fetch->s->loop;
+	struct ev_loop *loop = job->fetch->deps.rt->loop;
 	bool asked = ask_next(job, false);
 
 	if (job->wanted && (!asked || job->silences > 0))
@@ -404,11 +411,11 @@ void fetch_repair(struct fetch *fetch, uint64_t chunk)
 	struct query_chunk known;
 	struct kv kv;
 
-	fetch->s->counters.chunks_bad++;
-	if (state_begin_read(fetch->s->state, &kv) != RFS_ERR_OK)
+	fetch->deps.counters->chunks_bad++;
+	if (state_begin_read(fetch->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = query_chunk(&kv, chunk, &known);
-	state_end_read(fetch->s->state, &kv);
+	state_end_read(fetch->deps.state, &kv);
 	if (err == RFS_ERR_OK && known.state == QUERY_CHUNK_USED)
 		fetch_chunk(fetch, chunk, known.sha256, known.bytes, NULL,
 			    NULL);
@@ -419,12 +426,12 @@ uint32_t fetch_active(const struct fetch *fetch)
 	return fetch->active;
 }
 
-struct fetch *fetch_new(struct storaged *s)
+struct fetch *fetch_new(const struct fetch_deps *deps)
 {
 	struct fetch *fetch = calloc(1, sizeof(*fetch));
 
 	if (fetch) {
-		fetch->s = s;
+		fetch->deps = *deps;
 		fetch->last_waiting = &fetch->first_waiting;
 	}
 	return fetch;

@@ -8,14 +8,28 @@
 
 #include <stdint.h>
 
-#include "storaged/storaged.h"
+#include "common/err.h"
+#include "storaged/runtime.h"
 #include "storaged/store/hash.h"
 
 #define FETCH_ACTIVE_MAX 256u
 
 struct fetch;
 
-struct fetch *fetch_new(struct storaged *s);
+struct fetch_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	struct state *state;
+	struct packs *packs;
+	struct chunks *chunks;
+	const struct members *members;
+	struct cluster *cluster;
+	struct relay *relay;
+	struct putqueue *putqueue;
+	struct counters *counters;
+};
+
+struct fetch *fetch_new(const struct fetch_deps *deps);
 void fetch_free(struct fetch *fetch);
 
 /* OK: data is the chunk, borrowed for the call (and kept here too, if the disk

@@ -7,12 +7,13 @@
 #include "common/units.h"
 #include "storaged/data/backfill.h"
 #include "storaged/core/record/chunkmap.h"
+#include "storaged/store/state.h"
 
 #define SLICE_NS  (2 * NS_PER_MS)
 #define PAUSE_SEC 0.04
 
 struct missing {
-	struct storaged *s;
+	struct missing_deps deps;
 	struct ev_timer next_slice; /* active while a count is under way */
 	uint64_t map;		    /* where it continues */
 	uint64_t offset;
@@ -28,7 +29,7 @@ static void count_slice(struct missing *missing, struct kv *kv)
 	while (chunkmap_seek_any(kv, &missing->map, missing->offset, &extent) ==
 	       RFS_ERR_OK) {
 		missing->offset = extent.end;
-		if (backfill_lacks(missing->s->backfill, extent.chunk)) {
+		if (backfill_lacks(missing->deps.backfill, extent.chunk)) {
 			missing->file_count++;
 			missing->map++;
 			missing->offset = 0;
@@ -37,7 +38,7 @@ static void count_slice(struct missing *missing, struct kv *kv)
 			return;
 	}
 	missing->last_file_count = missing->file_count;
-	ev_timer_stop(missing->s->loop, &missing->next_slice);
+	ev_timer_stop(missing->deps.rt->loop, &missing->next_slice);
 }
 
 static void on_slice(struct ev_loop *loop, struct ev_timer *timer, int events)
@@ -47,22 +48,22 @@ static void on_slice(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
-	if (state_begin_read(missing->s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(missing->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	count_slice(missing, &kv);
-	state_end_read(missing->s->state, &kv);
+	state_end_read(missing->deps.state, &kv);
 }
 
 uint64_t missing_files(struct missing *missing, struct kv *kv)
 {
-	if (!backfill_has_work(missing->s->backfill)) {
-		ev_timer_stop(missing->s->loop, &missing->next_slice);
+	if (!backfill_has_work(missing->deps.backfill)) {
+		ev_timer_stop(missing->deps.rt->loop, &missing->next_slice);
 		missing->last_file_count = 0;
 		return 0;
 	}
 	if (!ev_is_active(&missing->next_slice)) {
 		missing->map = missing->offset = missing->file_count = 0;
-		ev_timer_again(missing->s->loop, &missing->next_slice);
+		ev_timer_again(missing->deps.rt->loop, &missing->next_slice);
 		count_slice(missing, kv);
 	}
 	return missing->file_count > missing->last_file_count
@@ -70,13 +71,13 @@ uint64_t missing_files(struct missing *missing, struct kv *kv)
 		       : missing->last_file_count;
 }
 
-struct missing *missing_new(struct storaged *s)
+struct missing *missing_new(const struct missing_deps *deps)
 {
 	struct missing *missing = calloc(1, sizeof(*missing));
 
 	if (missing == NULL)
 		return NULL;
-	missing->s = s;
+	missing->deps = *deps;
 	ev_timer_init(&missing->next_slice, on_slice, 0., PAUSE_SEC);
 	missing->next_slice.data = missing;
 	return missing;
@@ -85,6 +86,6 @@ struct missing *missing_new(struct storaged *s)
 void missing_free(struct missing *missing)
 {
 	if (missing != NULL)
-		ev_timer_stop(missing->s->loop, &missing->next_slice);
+		ev_timer_stop(missing->deps.rt->loop, &missing->next_slice);
 	free(missing);
 }

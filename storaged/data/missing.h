@@ -6,13 +6,22 @@
 #ifndef RAFTFS_STORAGED_DATA_MISSING_H
 #define RAFTFS_STORAGED_DATA_MISSING_H
 
+#include <stdint.h>
+
 #include "storaged/core/record/kv.h"
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 struct missing;
 
-struct missing *missing_new(struct storaged *s); /* NULL: out of memory */
-void missing_free(struct missing *missing);	 /* may be NULL */
+struct missing_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct backfill *backfill;
+};
+
+struct missing *
+missing_new(const struct missing_deps *deps); /* NULL: out of memory */
+void missing_free(struct missing *missing);   /* may be NULL */
 
 /* The last count, or the one under way if that is higher. May begin a new one
  * in the read transaction kv; a small tree is counted at once. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "common/os/work.h"
 #include "storaged/data/chunk_gc.h"
 
 #define GROUPS_MAX     2
@@ -20,7 +21,7 @@ struct group {
 };
 
 struct putqueue {
-	struct storaged *s;
+	struct putqueue_deps deps;
 	struct put *first;
 	struct put **last;
 	struct group groups[GROUPS_MAX];
@@ -32,7 +33,7 @@ static void group_run(struct work *work)
 {
 	struct group *group = (struct group *)work;
 
-	chunks_put(group->queue->s->chunks, group->chunks, group->count);
+	chunks_put(group->queue->deps.chunks, group->chunks, group->count);
 }
 
 static void group_done(struct work *work)
@@ -44,7 +45,7 @@ static void group_done(struct work *work)
 		struct put *put = group->puts[i];
 
 		if (put->chunk.err == RFS_ERR_OK)
-			chunk_gc_count_file(queue->s->chunk_gc,
+			chunk_gc_count_file(queue->deps.chunk_gc,
 					    put->chunk.bytes +
 						    CHUNKFILE_HEAD_BYTES);
 		put->done(put);
@@ -68,7 +69,7 @@ static void start_group(struct putqueue *queue, struct group *group)
 	group->busy = true;
 	group->work.run = group_run;
 	group->work.done = group_done;
-	work_submit(queue->s->pool, &group->work);
+	work_submit(queue->deps.pool, &group->work);
 }
 
 static void start_groups(struct putqueue *queue)
@@ -78,13 +79,13 @@ static void start_groups(struct putqueue *queue)
 			start_group(queue, &queue->groups[i]);
 }
 
-struct putqueue *putqueue_new(struct storaged *s)
+struct putqueue *putqueue_new(const struct putqueue_deps *deps)
 {
 	struct putqueue *queue = calloc(1, sizeof(*queue));
 
 	if (!queue)
 		return NULL;
-	queue->s = s;
+	queue->deps = *deps;
 	queue->last = &queue->first;
 	for (int i = 0; i < GROUPS_MAX; i++)
 		queue->groups[i].queue = queue;

@@ -2,10 +2,15 @@
 #ifndef RAFTFS_STORAGED_DATA_PUTQUEUE_H
 #define RAFTFS_STORAGED_DATA_PUTQUEUE_H
 
-#include "storaged/storaged.h"
 #include "storaged/store/chunks.h"
 
 struct putqueue;
+
+struct putqueue_deps {
+	struct work_pool *pool;
+	struct chunks *chunks;
+	struct chunk_gc *chunk_gc;
+};
 
 struct put {
 	struct chunk_put chunk; /* results in here when done() is called */
@@ -13,7 +18,7 @@ struct put {
 	struct put *next; /* the queue's */
 };
 
-struct putqueue *putqueue_new(struct storaged *s);
+struct putqueue *putqueue_new(const struct putqueue_deps *deps);
 void putqueue_free(struct putqueue *queue);
 
 /* put, and the data it names, stay put until done(), which comes from the

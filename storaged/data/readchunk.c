@@ -4,12 +4,16 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "common/os/work.h"
 #include "storaged/core/command.h"
+#include "storaged/core/machine.h"
 #include "storaged/data/fetch.h"
+#include "storaged/store/chunks.h"
+#include "storaged/store/packs.h"
 
 struct reading {
 	struct work work; /* first: a work is its reading */
-	struct storaged *s;
+	const struct readchunk_deps *deps;
 	readchunk_done *done;
 	void *ctx;
 	uint64_t chunk;
@@ -22,7 +26,7 @@ struct reading {
 static void answer(struct reading *reading)
 {
 	if (reading->err == RFS_ERR_CORRUPT)
-		fetch_repair(reading->s->fetch, reading->chunk);
+		fetch_repair(reading->deps->fetch, reading->chunk);
 	reading->done(reading->ctx, reading->err, reading->data,
 		      reading->err == RFS_ERR_OK ? reading->bytes : 0);
 	free(reading->data);
@@ -32,7 +36,7 @@ static void answer(struct reading *reading)
 static void read_chunk(struct work *work)
 {
 	struct reading *reading = (struct reading *)work;
-	struct chunks *chunks = reading->s->chunks;
+	struct chunks *chunks = reading->deps->chunks;
 	uint8_t sha256[HASH_BYTES];
 
 	if (reading->chunk & MACHINE_CHUNK_INLINE) {
@@ -58,7 +62,7 @@ static void on_read(struct work *work)
 /* True: it is all here, or never will be. */
 static bool read_packed(struct reading *reading)
 {
-	struct packs *packs = reading->s->packs;
+	struct packs *packs = reading->deps->packs;
 
 	reading->data = malloc(COMMAND_INLINE_MAX_BYTES);
 	CHECK(reading->data != NULL);
@@ -71,13 +75,13 @@ static bool read_packed(struct reading *reading)
 	return reading->err != RFS_ERR_OK;
 }
 
-void readchunk_start(struct storaged *s, uint64_t chunk, readchunk_done *done,
-		     void *ctx)
+void readchunk_start(const struct readchunk_deps *deps, uint64_t chunk,
+		     readchunk_done *done, void *ctx)
 {
 	struct reading *reading = calloc(1, sizeof(*reading));
 
 	CHECK(reading != NULL);
-	reading->s = s;
+	reading->deps = deps;
 	reading->chunk = chunk;
 	reading->done = done;
 	reading->ctx = ctx;
@@ -86,5 +90,5 @@ void readchunk_start(struct storaged *s, uint64_t chunk, readchunk_done *done,
 		return;
 	}
 	reading->work = (struct work){.run = read_chunk, .done = on_read};
-	work_submit(s->pool, &reading->work);
+	work_submit(deps->pool, &reading->work);
 }

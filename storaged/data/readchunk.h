@@ -5,7 +5,13 @@
 #include <stdint.h>
 
 #include "common/err.h"
-#include "storaged/storaged.h"
+
+struct readchunk_deps {
+	struct work_pool *pool;
+	struct packs *packs;
+	struct chunks *chunks;
+	struct fetch *fetch;
+};
 
 /* OK: the whole chunk, verified, borrowed for the call. NOENT: it is not here.
  * CORRUPT: the copy here is damaged; it is being replaced. NOMEM, IO. */
@@ -13,7 +19,7 @@ typedef void readchunk_done(void *ctx, enum rfs_err err, const uint8_t *data,
 			    uint32_t bytes);
 
 /* done is called once, perhaps from inside. */
-void readchunk_start(struct storaged *s, uint64_t chunk, readchunk_done *done,
-		     void *ctx);
+void readchunk_start(const struct readchunk_deps *deps, uint64_t chunk,
+		     readchunk_done *done, void *ctx);
 
 #endif

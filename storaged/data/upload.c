@@ -11,6 +11,7 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/data/putqueue.h"
+#include "storaged/peer/members.h"
 
 #define TURN_SEC 0.02
 
@@ -39,7 +40,7 @@ struct piece {
 };
 
 struct upload {
-	struct storaged *s;
+	const struct upload_deps *deps;
 	upload_done *done; /* NULL: told already */
 	void *ctx;
 	struct ev_timer turn;
@@ -48,6 +49,10 @@ struct upload {
 	uint32_t piece_count;
 	struct piece pieces[UPLOAD_PIECES_MAX];
 	uint8_t data[];
+};
+
+struct uploads {
+	struct upload_deps deps;
 };
 
 /* The copy that an answer belongs to. It keeps its place while it is SENT. */
@@ -78,7 +83,7 @@ static void end_upload(struct upload *upload, enum rfs_err err)
 		memcpy(pieces[i].sha256, piece->put.chunk.sha256, HASH_BYTES);
 	}
 	upload->done = NULL;
-	ev_timer_stop(upload->s->loop, &upload->turn);
+	ev_timer_stop(upload->deps->rt->loop, &upload->turn);
 	done(upload->ctx, err, pieces, upload->piece_count);
 }
 
@@ -86,7 +91,7 @@ static void end_upload(struct upload *upload, enum rfs_err err)
  * has left. NULL: all places are still waited for. */
 static struct copy *copy_of(struct piece *piece, uint32_t node)
 {
-	const struct members *members = &piece->upload->s->members;
+	const struct members *members = piece->upload->deps->members;
 	struct copy *place = NULL;
 
 	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++) {
@@ -113,7 +118,7 @@ static bool is_durable(const struct piece *piece, const struct copy *copy)
 /* Is it durable on enough nodes; may it still become so? *why: if not. */
 static bool is_stored(struct piece *piece, bool *hopeful, enum rfs_err *why)
 {
-	const struct members *members = &piece->upload->s->members;
+	const struct members *members = piece->upload->deps->members;
 	uint32_t durable = 0;
 	uint32_t open = 0;
 
@@ -167,8 +172,8 @@ static void on_local(struct put *put)
 
 	upload->outstanding--;
 	piece->hashed = put->chunk.err != RFS_ERR_NOMEM;
-	take_answer(copy_of(piece, storaged_self(upload->s)), put->chunk.err,
-		    put->chunk.sha256);
+	take_answer(copy_of(piece, runtime_self(upload->deps->rt)),
+		    put->chunk.err, put->chunk.sha256);
 	look_at_copies(upload);
 	maybe_free(upload);
 }
@@ -196,7 +201,7 @@ static void send_to_peer(struct piece *piece, struct copy *copy)
 	CHECK(ref != NULL);
 	*ref = (struct copy_ref){.piece = piece, .copy = copy};
 	enum rfs_err err =
-		cluster_put(upload->s->cluster, copy->node, piece->chunk,
+		cluster_put(upload->deps->cluster, copy->node, piece->chunk,
 			    piece->data, piece->bytes, on_peer, ref);
 	if (err != RFS_ERR_OK) {
 		free(ref);
@@ -211,7 +216,7 @@ static void store_here(struct piece *piece, struct copy *copy)
 {
 	struct upload *upload = piece->upload;
 
-	if (upload->s->disk_full) {
+	if (*upload->deps->disk_full) {
 		hash_bytes(piece->data, piece->bytes, piece->put.chunk.sha256);
 		piece->hashed = true;
 		take_answer(copy, RFS_ERR_NOSPC, NULL);
@@ -222,23 +227,23 @@ static void store_here(struct piece *piece, struct copy *copy)
 	piece->put.done = on_local;
 	copy->state = COPY_SENT;
 	upload->outstanding++;
-	putqueue_add(upload->s->putqueue, &piece->put);
+	putqueue_add(upload->deps->putqueue, &piece->put);
 }
 
 static void push_piece(struct piece *piece)
 {
-	struct storaged *s = piece->upload->s;
+	const struct upload_deps *deps = piece->upload->deps;
 
 	if (piece->chunk == 0 &&
-	    chunk_ids_take(s->chunk_ids, &piece->chunk) != RFS_ERR_OK)
+	    chunk_ids_take(deps->chunk_ids, &piece->chunk) != RFS_ERR_OK)
 		return;
-	for (uint32_t i = 0; i < s->members.count; i++) {
-		uint32_t node = s->members.list[i].node.id;
+	for (uint32_t i = 0; i < deps->members->count; i++) {
+		uint32_t node = deps->members->list[i].node.id;
 		struct copy *copy = copy_of(piece, node);
 
 		if (!copy || copy->state != COPY_NONE)
 			continue;
-		if (node == storaged_self(s))
+		if (node == runtime_self(deps->rt))
 			store_here(piece, copy);
 		else
 			send_to_peer(piece, copy);
@@ -262,9 +267,9 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	maybe_free(upload);
 }
 
-uint32_t upload_window_bytes(const struct storaged *s)
+uint32_t upload_window_bytes(const struct config *config)
 {
-	uint64_t window = s->config.storage.chunk_bytes;
+	uint64_t window = config->storage.chunk_bytes;
 
 	if (window < UPLOAD_WINDOW_MIN_BYTES)
 		return UPLOAD_WINDOW_MIN_BYTES;
@@ -274,7 +279,7 @@ uint32_t upload_window_bytes(const struct storaged *s)
 
 static void cut(struct upload *upload, uint64_t offset, size_t bytes)
 {
-	uint64_t window = upload_window_bytes(upload->s);
+	uint64_t window = upload_window_bytes(upload->deps->rt->config);
 	const uint8_t *at = upload->data;
 
 	if (offset == UPLOAD_WHOLE) {
@@ -298,7 +303,7 @@ static void cut(struct upload *upload, uint64_t offset, size_t bytes)
 	}
 }
 
-struct upload *upload_start(struct storaged *s, uint64_t offset,
+struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    const void *data, size_t bytes, upload_done *done,
 			    void *ctx)
 {
@@ -307,7 +312,7 @@ struct upload *upload_start(struct storaged *s, uint64_t offset,
 	CHECK(upload != NULL);
 	CHECK(bytes > 0);
 	memset(upload, 0, sizeof(*upload));
-	upload->s = s;
+	upload->deps = &uploads->deps;
 	upload->done = done;
 	upload->ctx = ctx;
 	upload->since_raw_ns = clock_raw_ns();
@@ -315,7 +320,7 @@ struct upload *upload_start(struct storaged *s, uint64_t offset,
 	cut(upload, offset, bytes);
 	ev_timer_init(&upload->turn, on_turn, TURN_SEC, TURN_SEC);
 	upload->turn.data = upload;
-	ev_timer_start(s->loop, &upload->turn);
+	ev_timer_start(upload->deps->rt->loop, &upload->turn);
 	for (uint32_t i = 0; i < upload->piece_count; i++)
 		push_piece(&upload->pieces[i]);
 	return upload;
@@ -325,4 +330,18 @@ void upload_abandon(struct upload *upload)
 {
 	end_upload(upload, RFS_ERR_CLOSED);
 	maybe_free(upload);
+}
+
+struct uploads *uploads_new(const struct upload_deps *deps)
+{
+	struct uploads *uploads = calloc(1, sizeof(*uploads));
+
+	if (uploads)
+		uploads->deps = *deps;
+	return uploads;
+}
+
+void uploads_free(struct uploads *uploads)
+{
+	free(uploads);
 }

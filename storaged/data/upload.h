@@ -7,14 +7,31 @@
 #ifndef RAFTFS_STORAGED_DATA_UPLOAD_H
 #define RAFTFS_STORAGED_DATA_UPLOAD_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/err.h"
 #include "storaged/core/command.h"
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 #define UPLOAD_PIECES_MAX	17u /* COMMAND_CHUNK_MAX_BYTES, unaligned */
 #define UPLOAD_WINDOW_MIN_BYTES (64u * 1024u)
+
+struct uploads; /* all of one node */
+
+struct upload_deps {
+	const struct runtime *rt;
+	const struct members *members;
+	struct cluster *cluster;
+	struct putqueue *putqueue;
+	struct chunk_ids *chunk_ids;
+	const bool *disk_full;
+};
+
+struct uploads *
+uploads_new(const struct upload_deps *deps); /* NULL: out of memory */
+void uploads_free(struct uploads *uploads);  /* may be NULL */
 
 /* OK: pieces are what the command may name. NOSPC, NO_QUORUM: nothing was or
  * will be proposed. */
@@ -27,7 +44,7 @@ typedef void upload_done(void *ctx, enum rfs_err err,
 /* offset is where in the file the data goes; data is copied. bytes from 1 to
  * COMMAND_CHUNK_MAX_BYTES. done is never called from inside. The result is
  * valid until done is called. */
-struct upload *upload_start(struct storaged *s, uint64_t offset,
+struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    const void *data, size_t bytes, upload_done *done,
 			    void *ctx);
 
@@ -35,6 +52,6 @@ struct upload *upload_start(struct storaged *s, uint64_t offset,
 void upload_abandon(struct upload *upload);
 
 /* Files are cut at multiples of this. */
-uint32_t upload_window_bytes(const struct storaged *s);
+uint32_t upload_window_bytes(const struct config *config);
 
 #endif

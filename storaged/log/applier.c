@@ -9,7 +9,9 @@
 #include "common/os/log.h"
 #include "common/os/probe.h"
 #include "common/units.h"
+#include "proto/conn.h"
 #include "storaged/log/unapplied.h"
+#include "storaged/store/state.h"
 
 #define BATCH_ENTRIES 512 /* a batch ends at this many entries ... */
 #define BATCH_NS      (10 * NS_PER_MS) /* ... or once it has taken this long */
@@ -31,7 +33,7 @@ struct arrived {
 };
 
 struct applier {
-	struct storaged *s;
+	struct applier_deps deps;
 	uint64_t commit_index;
 	uint64_t may_apply_to; /* commit index, as told over this link */
 	uint64_t term;	       /* of the last frame */
@@ -66,16 +68,16 @@ static void drop_arrived(struct applier *applier, const struct arrived *until)
 /* Start again at the oldest entry; what is in the state is skipped. */
 static void rewind_arrived(struct applier *applier)
 {
-	uint64_t applied = state_applied(applier->s->state);
+	uint64_t applied = state_applied(applier->deps.state);
 
 	applier->next = applier->first;
 	applier->next_entry = 0;
-	unapplied_forget(applier->s->unapplied);
+	unapplied_forget(applier->deps.unapplied);
 	for (struct arrived *arrived = applier->first; arrived;
 	     arrived = arrived->next)
 		for (size_t i = 0; i < arrived->count; i++)
 			if (arrived->committed->entries[i]->index > applied)
-				unapplied_take(applier->s->unapplied,
+				unapplied_take(applier->deps.unapplied,
 					       applier->term,
 					       arrived->committed->entries[i]);
 }
@@ -84,24 +86,25 @@ static void rewind_arrived(struct applier *applier)
 static void stall(struct applier *applier, enum rfs_err err)
 {
 	if (err != RFS_ERR_NOSPC) {
-		storaged_fail(applier->s, err);
+		runtime_fail(applier->deps.rt, err);
 		return;
 	}
-	state_abort(applier->s->state);
+	state_abort(applier->deps.state);
 	rewind_arrived(applier);
 	if (!applier->stalled)
 		log_warn("no free space to apply entries; reads here wait "
 			 "until there is room");
 	applier->stalled = true;
-	ev_timer_again(applier->s->loop, &applier->stall);
+	ev_timer_again(applier->deps.rt->loop, &applier->stall);
 }
 
 void applier_commit(struct applier *applier)
 {
-	ev_timer_stop(applier->s->loop, &applier->commit);
-	if (applier->s->failed || state_uncommitted(applier->s->state) == 0)
+	ev_timer_stop(applier->deps.rt->loop, &applier->commit);
+	if (*applier->deps.rt->failed ||
+	    state_uncommitted(applier->deps.state) == 0)
 		return;
-	enum rfs_err err = state_commit(applier->s->state);
+	enum rfs_err err = state_commit(applier->deps.state);
 
 	if (err != RFS_ERR_OK) {
 		stall(applier, err);
@@ -121,15 +124,15 @@ static void on_commit(struct ev_loop *loop, struct ev_timer *timer, int events)
 /* Answer the requests that wait for these entries; the transaction goes on. */
 static void end_batch(struct applier *applier)
 {
-	PROBE1(apply_done, state_batch_count(applier->s->state));
-	if (state_uncommitted(applier->s->state) >= COMMIT_ENTRIES ||
+	PROBE1(apply_done, state_batch_count(applier->deps.state));
+	if (state_uncommitted(applier->deps.state) >= COMMIT_ENTRIES ||
 	    applier->kept_bytes >= COMMIT_BYTES) {
 		applier_commit(applier);
 		return;
 	}
-	state_publish(applier->s->state);
+	state_publish(applier->deps.state);
 	if (!ev_is_active(&applier->commit))
-		ev_timer_again(applier->s->loop, &applier->commit);
+		ev_timer_again(applier->deps.rt->loop, &applier->commit);
 }
 
 static enum rfs_err apply_one(struct applier *applier,
@@ -144,16 +147,16 @@ static enum rfs_err apply_one(struct applier *applier,
 	if (from->kind == KIND_COMMAND)
 		entry.command = (struct bytes){.data = from->data.data,
 					       .bytes = from->data.len};
-	if (state_batch_count(applier->s->state) == 0)
+	if (state_batch_count(applier->deps.state) == 0)
 		PROBE1(apply_start, entry.index);
-	return state_apply(applier->s->state, &entry);
+	return state_apply(applier->deps.state, &entry);
 }
 
 static bool may_apply(struct applier *applier)
 {
-	return applier->next && !applier->s->failed &&
+	return applier->next && !*applier->deps.rt->failed &&
 	       !ev_is_active(&applier->stall) &&
-	       !ev_is_active(&applier->more) && !applier->s->restoring &&
+	       !ev_is_active(&applier->more) && !*applier->deps.restoring &&
 	       applier->next->committed->entries[applier->next_entry]->index <=
 		       applier->may_apply_to;
 }
@@ -169,7 +172,7 @@ static void skip_finished(struct applier *applier)
 
 static bool batch_is_full(const struct applier *applier, int64_t now_ns)
 {
-	return state_batch_count(applier->s->state) >= BATCH_ENTRIES ||
+	return state_batch_count(applier->deps.state) >= BATCH_ENTRIES ||
 	       now_ns - applier->batch_raw_ns >= BATCH_NS;
 }
 
@@ -185,7 +188,7 @@ static void apply_arrived(struct applier *applier)
 	while (may_apply(applier)) {
 		const int64_t began_ns = now_ns;
 
-		if (state_batch_count(applier->s->state) == 0)
+		if (state_batch_count(applier->deps.state) == 0)
 			applier->batch_raw_ns = began_ns;
 		enum rfs_err err = apply_one(
 			applier,
@@ -200,7 +203,7 @@ static void apply_arrived(struct applier *applier)
 		latency_add(&applier->latency, now_ns - began_ns);
 		if (batch_is_full(applier, now_ns)) {
 			end_batch(applier);
-			ev_idle_start(applier->s->loop, &applier->more);
+			ev_idle_start(applier->deps.rt->loop, &applier->more);
 		}
 	}
 }
@@ -220,7 +223,8 @@ static void on_batch_end(struct ev_loop *loop, struct ev_prepare *prepare,
 
 	(void)loop;
 	(void)events;
-	if (!applier->s->failed && state_batch_count(applier->s->state) > 0)
+	if (!*applier->deps.rt->failed &&
+	    state_batch_count(applier->deps.state) > 0)
 		end_batch(applier);
 }
 
@@ -281,7 +285,7 @@ static void keep_arrived(struct applier *applier,
 		applier->next = arrived;
 	for (size_t i = 0; i < committed->n_entries; i++) {
 		arrived->bytes += committed->entries[i]->data.len;
-		unapplied_take(applier->s->unapplied, applier->term,
+		unapplied_take(applier->deps.unapplied, applier->term,
 			       committed->entries[i]);
 	}
 	applier->kept_bytes += arrived->bytes;
@@ -295,7 +299,7 @@ bool applier_take(struct applier *applier,
 	if (new_term) {
 		applier->term = committed->term;
 		cut_arrived(applier, applier->may_apply_to);
-		unapplied_cut(applier->s->unapplied, applier->term,
+		unapplied_cut(applier->deps.unapplied, applier->term,
 			      applier->may_apply_to);
 	}
 	if (committed->commit_index > applier->may_apply_to)
@@ -310,12 +314,12 @@ bool applier_take(struct applier *applier,
 void applier_forget(struct applier *applier)
 {
 	applier_commit(applier);
-	ev_idle_stop(applier->s->loop, &applier->more);
+	ev_idle_stop(applier->deps.rt->loop, &applier->more);
 	applier->next = NULL;
 	applier->next_entry = 0;
-	unapplied_forget(applier->s->unapplied);
+	unapplied_forget(applier->deps.unapplied);
 	drop_arrived(applier, NULL);
-	applier->may_apply_to = state_applied(applier->s->state);
+	applier->may_apply_to = state_applied(applier->deps.state);
 }
 
 uint64_t applier_commit_index(const struct applier *applier)
@@ -328,15 +332,15 @@ const struct latency *applier_latency(const struct applier *applier)
 	return &applier->latency;
 }
 
-struct applier *applier_new(struct storaged *s)
+struct applier *applier_new(const struct applier_deps *deps)
 {
 	struct applier *applier = calloc(1, sizeof(*applier));
 
 	if (!applier)
 		return NULL;
-	applier->s = s;
+	applier->deps = *deps;
 	applier->last = &applier->first;
-	applier->may_apply_to = state_applied(s->state);
+	applier->may_apply_to = state_applied(deps->state);
 	ev_init(&applier->stall, on_stall_over);
 	applier->stall.repeat = STALL_SEC;
 	applier->stall.data = applier;
@@ -353,7 +357,7 @@ struct applier *applier_new(struct storaged *s)
 	/* Before the connections' own prepare watchers, which send what the
 	 * batch produced. */
 	ev_set_priority(&applier->batch_end, EV_MAXPRI);
-	ev_prepare_start(s->loop, &applier->batch_end);
+	ev_prepare_start(deps->rt->loop, &applier->batch_end);
 	return applier;
 }
 
@@ -362,8 +366,8 @@ void applier_free(struct applier *applier)
 	if (!applier)
 		return;
 	drop_arrived(applier, NULL);
-	ev_prepare_stop(applier->s->loop, &applier->batch_end);
-	ev_timer_stop(applier->s->loop, &applier->stall);
-	ev_timer_stop(applier->s->loop, &applier->commit);
+	ev_prepare_stop(applier->deps.rt->loop, &applier->batch_end);
+	ev_timer_stop(applier->deps.rt->loop, &applier->stall);
+	ev_timer_stop(applier->deps.rt->loop, &applier->commit);
 	free(applier);
 }

@@ -7,14 +7,25 @@
 #ifndef RAFTFS_STORAGED_LOG_APPLIER_H
 #define RAFTFS_STORAGED_LOG_APPLIER_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "common/latency.h"
 #include "proto/local.pb-c.h"
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 struct applier;
 
-struct applier *applier_new(struct storaged *s); /* NULL: out of memory */
-void applier_free(struct applier *applier);	 /* may be NULL */
+struct applier_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct unapplied *unapplied;
+	const bool *restoring;
+};
+
+struct applier *
+applier_new(const struct applier_deps *deps); /* NULL: out of memory */
+void applier_free(struct applier *applier);   /* may be NULL */
 
 /* Take the next entries; owned from here on. The state's events (state.h)
  * report the results. True: a new term began, and earlier entries that were not

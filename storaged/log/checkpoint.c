@@ -6,13 +6,16 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "storaged/log/applier.h"
-#include "storaged/log/raftd_link.h"
-#include "storaged/data/chunk_gc.h"
+#include "common/os/work.h"
+#include "storaged/log/throttle.h"
+#include "storaged/store/packs.h"
+#include "storaged/store/state.h"
 
 struct checkpoint {
 	struct work work; /* first: a work is its checkpoint */
-	struct storaged *s;
+	struct checkpoint_deps deps;
+	const struct checkpoint_events *events;
+	void *ctx;
 	bool running;
 	bool wanted;
 	bool lacks_data; /* the copy may name data that only the log has */
@@ -29,14 +32,13 @@ static void start_copy(struct checkpoint *cp);
 static void end_checkpoint(struct checkpoint *cp)
 {
 	cp->running = false;
-	throttle_end(&cp->s->throttle);
+	throttle_end(cp->deps.throttle);
 	cp->last_raw_ns = clock_raw_ns();
 	if (cp->err == RFS_ERR_OK && cp->meta.index > 0) {
 		cp->newest = cp->meta;
 		log_info("checkpoint at %" PRIu64 ", %" PRIu64 " bytes",
 			 cp->meta.index, cp->meta.bytes);
-		raftd_link_tell_snapshot(cp->s->raftd_link, &cp->meta);
-		chunk_gc_checkpoint(cp->s->chunk_gc, cp->meta.index);
+		cp->events->durable(cp->ctx, &cp->meta);
 	} else if (cp->err != RFS_ERR_OK) {
 		log_warn("checkpoint: %s", rfs_err_text(cp->err));
 	}
@@ -52,16 +54,16 @@ static void publish_run(struct work *work)
 	if (cp->err == RFS_ERR_OK && cp->lacks_data)
 		cp->err = RFS_ERR_BUSY;
 	if (cp->err == RFS_ERR_OK)
-		cp->err = snapshots_publish(cp->s->snapshots, &cp->meta);
+		cp->err = snapshots_publish(cp->deps.snapshots, &cp->meta);
 	if (cp->err != RFS_ERR_OK)
-		snapshots_discard_copy(cp->s->snapshots);
+		snapshots_discard_copy(cp->deps.snapshots);
 }
 
 static void publish_done(struct work *work)
 {
 	struct checkpoint *cp = (struct checkpoint *)work;
 
-	packs_sync_end(cp->s->packs, cp->sync, cp->err);
+	packs_sync_end(cp->deps.packs, cp->sync, cp->err);
 	end_checkpoint(cp);
 }
 
@@ -69,7 +71,7 @@ static void copy_run(struct work *work)
 {
 	struct checkpoint *cp = (struct checkpoint *)work;
 
-	cp->err = snapshots_copy(cp->s->snapshots, cp->env, &cp->meta);
+	cp->err = snapshots_copy(cp->deps.snapshots, cp->env, &cp->meta);
 }
 
 /* All data that the copy names was put into the packs before the copy was
@@ -78,14 +80,14 @@ static void copy_done(struct work *work)
 {
 	struct checkpoint *cp = (struct checkpoint *)work;
 
-	state_set_copying(cp->s->state, false);
+	state_set_copying(cp->deps.state, false);
 	/* The copy is damaged because the state is. */
 	if (cp->err == RFS_ERR_CORRUPT) {
 		cp->wanted = false;
-		storaged_fail(cp->s, cp->err);
+		runtime_fail(cp->deps.rt, cp->err);
 	}
 	if (cp->err == RFS_ERR_OK) {
-		cp->sync = packs_sync_begin(cp->s->packs);
+		cp->sync = packs_sync_begin(cp->deps.packs);
 		if (!cp->sync)
 			cp->err = RFS_ERR_NOMEM;
 	}
@@ -94,9 +96,9 @@ static void copy_done(struct work *work)
 		return;
 	}
 	/* The copy may include entries applied after start_copy(). */
-	cp->lacks_data = state_unkept_count(cp->s->state) > 0;
+	cp->lacks_data = state_unkept_count(cp->deps.state) > 0;
 	cp->work = (struct work){.run = publish_run, .done = publish_done};
-	work_submit(cp->s->pool, &cp->work);
+	work_submit(cp->deps.pool, &cp->work);
 }
 
 /* Data that an entry brought and that is not kept yet, or that a failed sync
@@ -104,27 +106,31 @@ static void copy_done(struct work *work)
  * fetched or copied. */
 static void start_copy(struct checkpoint *cp)
 {
-	applier_commit(cp->s->applier);
-	if (cp->s->restoring || state_unkept_count(cp->s->state) > 0 ||
-	    packs_must_copy(cp->s->packs) ||
-	    state_applied(cp->s->state) <= cp->newest.index)
+	cp->events->commit(cp->ctx);
+	if (*cp->deps.restoring || state_unkept_count(cp->deps.state) > 0 ||
+	    packs_must_copy(cp->deps.packs) ||
+	    state_applied(cp->deps.state) <= cp->newest.index)
 		return;
 	cp->wanted = false;
 	cp->running = true;
-	cp->env = state_env(cp->s->state);
-	state_set_copying(cp->s->state, true);
+	cp->env = state_env(cp->deps.state);
+	state_set_copying(cp->deps.state, true);
 	cp->work = (struct work){.run = copy_run, .done = copy_done};
-	work_submit(cp->s->pool, &cp->work);
+	work_submit(cp->deps.pool, &cp->work);
 }
 
-struct checkpoint *checkpoint_new(struct storaged *s)
+struct checkpoint *checkpoint_new(const struct checkpoint_deps *deps,
+				  const struct checkpoint_events *events,
+				  void *ctx)
 {
 	struct checkpoint *cp = calloc(1, sizeof(*cp));
 
 	if (!cp)
 		return NULL;
-	cp->s = s;
-	if (snapshots_newest(s->snapshots, &cp->newest) != RFS_ERR_OK)
+	cp->deps = *deps;
+	cp->events = events;
+	cp->ctx = ctx;
+	if (snapshots_newest(deps->snapshots, &cp->newest) != RFS_ERR_OK)
 		cp->newest.index = 0;
 	return cp;
 }
@@ -152,23 +158,23 @@ static void sync_done(struct work *work)
 {
 	struct checkpoint *cp = (struct checkpoint *)work;
 
-	packs_sync_end(cp->s->packs, cp->sync, cp->err);
+	packs_sync_end(cp->deps.packs, cp->sync, cp->err);
 	cp->running = false;
-	throttle_end(&cp->s->throttle);
+	throttle_end(cp->deps.throttle);
 	if (cp->wanted)
 		start_copy(cp);
 }
 
 void checkpoint_sync_packs(struct checkpoint *cp)
 {
-	if (cp->running || cp->s->restoring)
+	if (cp->running || *cp->deps.restoring)
 		return;
-	cp->sync = packs_sync_begin(cp->s->packs);
+	cp->sync = packs_sync_begin(cp->deps.packs);
 	if (!cp->sync)
 		return;
 	cp->running = true;
 	cp->work = (struct work){.run = sync_run, .done = sync_done};
-	work_submit(cp->s->pool, &cp->work);
+	work_submit(cp->deps.pool, &cp->work);
 }
 
 bool checkpoint_is_running(const struct checkpoint *cp)

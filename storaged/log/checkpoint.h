@@ -12,12 +12,32 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 #include "storaged/store/snapshot.h"
 
 struct checkpoint;
 
-struct checkpoint *checkpoint_new(struct storaged *s);
+struct checkpoint_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	struct state *state;
+	struct packs *packs;
+	struct snapshots *snapshots;
+	struct throttle *throttle;
+	const bool *restoring;
+};
+
+struct checkpoint_events {
+	/* A copy may begin: commit what is applied, so that the copy has it. */
+	void (*commit)(void *ctx);
+	/* This checkpoint is on disk. The log and the chunks that only older
+	 * states need may go. */
+	void (*durable)(void *ctx, const struct snapshot_meta *meta);
+};
+
+struct checkpoint *checkpoint_new(const struct checkpoint_deps *deps,
+				  const struct checkpoint_events *events,
+				  void *ctx);
 void checkpoint_free(struct checkpoint *checkpoint);
 
 /* Make one soon; one more after the one that is running. */

@@ -9,11 +9,14 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/work.h"
 #include "common/units.h"
+#include "proto/conn.h"
 #include "proto/dispatch.h"
 #include "storaged/log/applier.h"
 #include "storaged/core/command.h"
 #include "storaged/peer/pending.h"
+#include "storaged/store/state.h"
 #include "storaged/time/timetell.h"
 
 #define QUEUE_BYTES	(64 * MIB)
@@ -26,8 +29,10 @@ struct question {
 };
 
 struct raftd_link {
-	struct storaged *s;
+	struct raftd_link_deps deps;
 	const struct raftd_link_events *events;
+	void *ctx;
+	struct timetell time;
 	struct conn *link;
 	bool attached; /* we said where we stand; entries may come */
 	bool filling;
@@ -54,7 +59,7 @@ static void lose_link(struct raftd_link *raftd)
 
 	raftd->link = NULL;
 	raftd->attached = false;
-	applier_forget(raftd->s->applier);
+	applier_forget(raftd->deps.applier);
 	while ((question = pending_take_any(&raftd->questions)))
 		answer(question, RFS_ERR_CLOSED, 0, 0);
 }
@@ -104,7 +109,7 @@ void raftd_link_tell_snapshot(struct raftd_link *raftd,
 	int fd;
 
 	if (!raftd->attached ||
-	    snapshots_open_file(raftd->s->snapshots, meta, &fd) != RFS_ERR_OK)
+	    snapshots_open_file(raftd->deps.snapshots, meta, &fd) != RFS_ERR_OK)
 		return;
 	put_meta(meta, &image);
 	taken.meta = &image;
@@ -128,9 +133,9 @@ void raftd_link_set_filling(struct raftd_link *raftd, bool filling)
 	tell_filling(raftd);
 }
 
-static void tell_time(struct storaged *s, uint64_t index, struct bytes point)
+static void tell_time(void *ctx, uint64_t index, struct bytes point)
 {
-	struct raftd_link *raftd = s->raftd_link;
+	struct raftd_link *raftd = ctx;
 	DistributedFs__LocalApplied applied =
 		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
 
@@ -150,11 +155,11 @@ static void attach(struct raftd_link *raftd)
 	DistributedFs__SnapshotMeta image = DISTRIBUTED_FS__SNAPSHOT_META__INIT;
 	struct snapshot_meta meta;
 
-	if (!raftd->link || raftd->s->restoring)
+	if (!raftd->link || *raftd->deps.restoring)
 		return;
-	enum rfs_err err = snapshots_newest(raftd->s->snapshots, &meta);
+	enum rfs_err err = snapshots_newest(raftd->deps.snapshots, &meta);
 	put_meta(&meta, &image);
-	attach.applied_index = state_applied(raftd->s->state);
+	attach.applied_index = state_applied(raftd->deps.state);
 	attach.snapshot = &image;
 	attach.early = true;
 	send_frame(raftd, FRAME_LOCAL_ATTACH, &attach.base, -1);
@@ -163,11 +168,11 @@ static void attach(struct raftd_link *raftd)
 	log_info("raftd link: attached at %" PRIu64 ", snapshot %" PRIu64,
 		 attach.applied_index, meta.index);
 	tell_filling(raftd);
-	timetell_present(raftd->s, tell_time);
+	timetell_present(&raftd->time);
 	if (err != RFS_ERR_OK)
 		return;
 	raftd_link_tell_snapshot(raftd, &meta);
-	timetell_checkpoint(raftd->s, &meta, tell_time);
+	timetell_checkpoint(&raftd->time, &meta);
 }
 
 void raftd_link_tell_applied(struct raftd_link *raftd)
@@ -175,11 +180,11 @@ void raftd_link_tell_applied(struct raftd_link *raftd)
 	DistributedFs__LocalApplied applied =
 		DISTRIBUTED_FS__LOCAL_APPLIED__INIT;
 
-	applied.index = state_applied(raftd->s->state);
+	applied.index = state_applied(raftd->deps.state);
 	if (!raftd->attached || applied.index == raftd->told_applied)
 		return;
 	raftd->told_applied = applied.index;
-	timetell_applied(raftd->s, tell_time);
+	timetell_applied(&raftd->time);
 	/* Nobody waits for it. */
 	if (conn_send_lazily(raftd->link, FRAME_LOCAL_APPLIED, &applied.base) ==
 	    RFS_ERR_FULL)
@@ -203,8 +208,8 @@ static void on_committed(void *ctx, void *message)
 {
 	struct raftd_link *raftd = ctx;
 
-	raftd->events->entries(raftd->s,
-			       applier_take(raftd->s->applier, message));
+	raftd->events->entries(raftd->ctx,
+			       applier_take(raftd->deps.applier, message));
 }
 
 static void on_propose_done(void *ctx, void *message)
@@ -233,7 +238,7 @@ static void on_snapshot_wanted(void *ctx, void *message)
 	struct raftd_link *raftd = ctx;
 	const DistributedFs__LocalSnapshotWanted *wanted = message;
 
-	raftd->events->snapshot_wanted(raftd->s, wanted->full_index);
+	raftd->events->snapshot_wanted(raftd->ctx, wanted->full_index);
 }
 
 static void on_restore(void *ctx, void *message)
@@ -244,7 +249,7 @@ static void on_restore(void *ctx, void *message)
 	struct snapshot_meta meta;
 
 	if (fd >= 0 && get_meta(restore->meta, &meta)) {
-		raftd->events->restore(raftd->s, &meta, fd);
+		raftd->events->restore(raftd->ctx, &meta, fd);
 		return;
 	}
 	if (fd >= 0)
@@ -266,9 +271,9 @@ void raftd_link_restored(struct raftd_link *raftd, uint64_t index,
 	done.index = index;
 	done.err = err;
 	if (err == RFS_ERR_OK)
-		raftd->told_applied = state_applied(raftd->s->state);
+		raftd->told_applied = state_applied(raftd->deps.state);
 	send_frame(raftd, FRAME_LOCAL_RESTORE_DONE, &done.base, -1);
-	timetell_present(raftd->s, tell_time);
+	timetell_present(&raftd->time);
 }
 
 static void on_members(void *ctx, void *message)
@@ -279,7 +284,7 @@ static void on_members(void *ctx, void *message)
 	if (members_from_message(&members, message) != RFS_ERR_OK)
 		log_error("raftd link: malformed members");
 	else
-		raftd->events->members(raftd->s, &members);
+		raftd->events->members(raftd->ctx, &members);
 }
 
 /* raftd asks whether we hang. */
@@ -292,7 +297,7 @@ static void on_relay(void *ctx, void *message)
 {
 	struct raftd_link *raftd = ctx;
 
-	raftd->events->relay(raftd->s, message);
+	raftd->events->relay(raftd->ctx, message);
 }
 
 enum rfs_err raftd_link_relay(struct raftd_link *raftd,
@@ -321,7 +326,7 @@ static void on_frame(struct conn *link, void *ctx, const struct frame *frame)
 	struct raftd_link *raftd = ctx;
 
 	(void)link;
-	if (raftd->s->failed)
+	if (*raftd->deps.rt->failed)
 		return;
 	enum rfs_err err = dispatch_frame(handlers, raftd, frame);
 	if (err == RFS_ERR_OK)
@@ -330,7 +335,7 @@ static void on_frame(struct conn *link, void *ctx, const struct frame *frame)
 		  rfs_err_text(err));
 	/* The log would go on behind a gap. */
 	if (frame->type == FRAME_LOCAL_COMMITTED)
-		storaged_fail(raftd->s, RFS_ERR_IO);
+		runtime_fail(raftd->deps.rt, RFS_ERR_IO);
 }
 
 static void on_closed(struct conn *link, void *ctx, enum rfs_err why)
@@ -341,7 +346,7 @@ static void on_closed(struct conn *link, void *ctx, enum rfs_err why)
 		return;
 	log_info("raftd link: %s", rfs_err_text(why));
 	lose_link(raftd);
-	raftd->events->detached(raftd->s);
+	raftd->events->detached(raftd->ctx);
 }
 
 static const struct conn_events link_events = {
@@ -349,15 +354,25 @@ static const struct conn_events link_events = {
 	.closed = on_closed,
 };
 
-struct raftd_link *raftd_link_new(struct storaged *s,
-				  const struct raftd_link_events *events)
+struct raftd_link *raftd_link_new(const struct raftd_link_deps *deps,
+				  const struct raftd_link_events *events,
+				  void *ctx)
 {
 	struct raftd_link *raftd = calloc(1, sizeof(*raftd));
 
 	if (!raftd)
 		return NULL;
-	raftd->s = s;
+	raftd->deps = *deps;
 	raftd->events = events;
+	raftd->ctx = ctx;
+	raftd->time = (struct timetell){
+		.pool = deps->pool,
+		.state = deps->state,
+		.snapshots = deps->snapshots,
+		.restoring = deps->restoring,
+		.send = tell_time,
+		.ctx = raftd,
+	};
 	raftd->filling = true;
 	return raftd;
 }
@@ -383,8 +398,8 @@ void raftd_link_set_link(struct raftd_link *raftd, int fd)
 		lose_link(raftd);
 		conn_close(old);
 	}
-	raftd->link = conn_adopt(raftd->s->loop, fd, QUEUE_BYTES, &link_events,
-				 raftd);
+	raftd->link = conn_adopt(raftd->deps.rt->loop, fd, QUEUE_BYTES,
+				 &link_events, raftd);
 	if (!raftd->link)
 		log_error("raftd link: out of memory");
 	attach(raftd);
@@ -392,7 +407,7 @@ void raftd_link_set_link(struct raftd_link *raftd, int fd)
 
 bool raftd_link_is_attached(const struct raftd_link *raftd)
 {
-	return raftd->attached && !raftd->s->restoring;
+	return raftd->attached && !*raftd->deps.restoring;
 }
 
 static enum rfs_err ask(struct raftd_link *raftd, enum frame_type type,

@@ -12,36 +12,47 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/bytes.h"
 #include "common/err.h"
 #include "relay.pb-c.h"
-#include "storaged/storaged.h"
+#include "storaged/peer/members.h"
+#include "storaged/runtime.h"
 #include "storaged/store/snapshot.h"
 
 struct raftd_link;
+
+struct raftd_link_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	struct state *state;
+	struct snapshots *snapshots;
+	struct applier *applier;
+	const bool *restoring;
+};
 
 /* Messages of raftd that are not answers. Arguments are borrowed. */
 struct raftd_link_events {
 	/* Entries came, or more of them are committed; of another term than
 	 * before, if new_term. */
-	void (*entries)(struct storaged *s, bool new_term);
+	void (*entries)(void *ctx, bool new_term);
 	/* These nodes are the cluster from here on. */
-	void (*members)(struct storaged *s, const struct members *members);
+	void (*members)(void *ctx, const struct members *members);
 	/* The log has grown past its limit: make a checkpoint. */
-	void (*snapshot_wanted)(struct storaged *s, uint64_t full_index);
+	void (*snapshot_wanted)(void *ctx, uint64_t full_index);
 	/* Replace the state by the snapshot in the file fd, which the callee
 	 * owns. Answer with raftd_link_restored(). */
-	void (*restore)(struct storaged *s, const struct snapshot_meta *meta,
-			int fd);
+	void (*restore)(void *ctx, const struct snapshot_meta *meta, int fd);
 	/* A message from another node's storaged. */
-	void (*relay)(struct storaged *s, const DistributedFs__Relay *message);
+	void (*relay)(void *ctx, const DistributedFs__Relay *message);
 	/* The link broke: nothing can be committed or read here until the next
 	 * one. */
-	void (*detached)(struct storaged *s);
+	void (*detached)(void *ctx);
 };
 
 /* NULL: out of memory. */
-struct raftd_link *raftd_link_new(struct storaged *s,
-				  const struct raftd_link_events *events);
+struct raftd_link *raftd_link_new(const struct raftd_link_deps *deps,
+				  const struct raftd_link_events *events,
+				  void *ctx);
 void raftd_link_free(struct raftd_link *raftd);
 
 /* A new link; fd is owned from here on. The old one is closed. */

@@ -7,7 +7,9 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/work.h"
 #include "common/units.h"
+#include "storaged/store/state.h"
 
 #define REST_LEAST_NS (10 * NS_PER_SEC) /* between two scans, */
 #define REST_TIMES    100		/* or so many times what one took */
@@ -16,7 +18,7 @@
 
 struct state_scrub {
 	struct work work; /* first: a work is its verify */
-	struct storaged *s;
+	struct state_scrub_deps deps;
 	struct lmdbkv_pin pin;
 	bool pinned;
 	bool running;	     /* from submission until its end is told */
@@ -80,7 +82,7 @@ static void scrub_done(struct work *work)
 		scrub->count++;
 		scrub->last_raw_ns = now_ns;
 	} else if (scrub->err == RFS_ERR_CORRUPT) {
-		storaged_fail(scrub->s, scrub->err);
+		runtime_fail(scrub->deps.rt, scrub->err);
 	} else {
 		log_warn("state: not scanned: %s", rfs_err_text(scrub->err));
 	}
@@ -88,12 +90,13 @@ static void scrub_done(struct work *work)
 
 void state_scrub_tick(struct state_scrub *scrub)
 {
-	if (scrub->running || scrub->s->failed || scrub->s->restoring ||
-	    clock_raw_ns() < scrub->due_raw_ns)
+	if (scrub->running || *scrub->deps.rt->failed ||
+	    *scrub->deps.restoring || clock_raw_ns() < scrub->due_raw_ns)
 		return;
-	enum rfs_err err = lmdbkv_pin(state_env(scrub->s->state), &scrub->pin);
+	enum rfs_err err =
+		lmdbkv_pin(state_env(scrub->deps.state), &scrub->pin);
 	if (err == RFS_ERR_CORRUPT)
-		storaged_fail(scrub->s, err);
+		runtime_fail(scrub->deps.rt, err);
 	if (err != RFS_ERR_OK)
 		return;
 	scrub->pinned = true;
@@ -101,7 +104,7 @@ void state_scrub_tick(struct state_scrub *scrub)
 	scrub->begun_raw_ns = clock_raw_ns();
 	atomic_store(&scrub->stop, false);
 	scrub->work = (struct work){.run = scrub_run, .done = scrub_done};
-	work_submit(scrub->s->pool, &scrub->work);
+	work_submit(scrub->deps.pool, &scrub->work);
 }
 
 void state_scrub_stop(struct state_scrub *scrub)
@@ -124,13 +127,13 @@ int64_t state_scrub_age_ns(const struct state_scrub *scrub)
 	return clock_raw_ns() - scrub->last_raw_ns;
 }
 
-struct state_scrub *state_scrub_new(struct storaged *s)
+struct state_scrub *state_scrub_new(const struct state_scrub_deps *deps)
 {
 	struct state_scrub *scrub = calloc(1, sizeof(*scrub));
 
 	if (!scrub)
 		return NULL;
-	scrub->s = s;
+	scrub->deps = *deps;
 	scrub->count = 1;
 	scrub->last_raw_ns = clock_raw_ns();
 	scrub->due_raw_ns = scrub->last_raw_ns + REST_LEAST_NS;

@@ -8,14 +8,22 @@
 #ifndef RAFTFS_STORAGED_LOG_STATE_SCRUB_H
 #define RAFTFS_STORAGED_LOG_STATE_SCRUB_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 struct state_scrub;
 
+struct state_scrub_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	struct state *state;
+	const bool *restoring;
+};
+
 /* The state was scanned when it was opened. NULL: out of memory. */
-struct state_scrub *state_scrub_new(struct storaged *s);
+struct state_scrub *state_scrub_new(const struct state_scrub_deps *deps);
 void state_scrub_free(struct state_scrub *scrub);
 
 /* Once a second: scan if it is time to. */

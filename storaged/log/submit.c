@@ -18,9 +18,11 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "storaged/log/throttle.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/peer/relay.h"
+#include "storaged/store/state.h"
 
 #define TURN_SEC	0.02
 #define ASKED_MAX_NS	(3 * NS_PER_SEC)
@@ -64,7 +66,7 @@ struct recent {
 };
 
 struct submit {
-	struct storaged *s;
+	struct submit_deps deps;
 	struct ev_timer turn;
 	struct submission *first;
 	struct submission *buckets[BUCKETS];
@@ -166,7 +168,7 @@ static void on_proposed(void *ctx, enum rfs_err err, uint64_t index,
 		sub->index = index;
 		sub->term = term;
 		set_progress(sub, APPENDED);
-		if (state_applied(submit->s->state) >= index)
+		if (state_applied(submit->deps.state) >= index)
 			settle_applied(submit, sub);
 		return;
 	}
@@ -179,22 +181,23 @@ static enum rfs_err send_to_leader(struct submit *submit,
 				   struct submission *sub,
 				   struct attempt *attempt)
 {
-	struct storaged *s = submit->s;
+	const struct submit_deps *deps = &submit->deps;
 	const struct bytes image = {.data = sub->image, .bytes = sub->bytes};
-	uint32_t leader = storaged_leader(s, NULL);
+	uint32_t leader = runtime_leader(deps->rt, NULL);
 
 	if (leader == 0)
 		return RFS_ERR_NOT_LEADER;
-	if (leader == storaged_self(s))
-		return raftd_link_propose(s->raftd_link, image, on_proposed,
+	if (leader == runtime_self(deps->rt))
+		return raftd_link_propose(deps->raftd_link, image, on_proposed,
 					  attempt);
 
-	raftd_link_tell_needed(s->raftd_link, clock_raw_ns());
-	enum rfs_err err = cluster_forward(s->cluster, leader, image,
+	raftd_link_tell_needed(deps->raftd_link, clock_raw_ns());
+	enum rfs_err err = cluster_forward(deps->cluster, leader, image,
 					   on_proposed, attempt);
 	/* Nothing was sent: the leader's storage port, or ours, is blocked. */
 	if (err == RFS_ERR_CLOSED)
-		err = relay_forward(s, leader, image, on_proposed, attempt);
+		err = relay_forward(deps->relay, leader, image, on_proposed,
+				    attempt);
 	return err;
 }
 
@@ -222,7 +225,7 @@ static void try_one(struct submit *submit, struct submission *sub)
 static bool leader_changed(struct submit *submit)
 {
 	uint64_t term = 0;
-	uint32_t leader = storaged_leader(submit->s, &term);
+	uint32_t leader = runtime_leader(submit->deps.rt, &term);
 
 	if (leader == 0 ||
 	    (leader == submit->leader && term == submit->leader_term))
@@ -272,13 +275,13 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 		ev_timer_stop(loop, timer);
 }
 
-struct submit *submit_new(struct storaged *s)
+struct submit *submit_new(const struct submit_deps *deps)
 {
 	struct submit *submit = calloc(1, sizeof(*submit));
 
 	if (!submit)
 		return NULL;
-	submit->s = s;
+	submit->deps = *deps;
 	ev_timer_init(&submit->turn, on_turn, TURN_SEC, TURN_SEC);
 	submit->turn.data = submit;
 	return submit;
@@ -294,7 +297,7 @@ void submit_free(struct submit *submit)
 		end_submission(submit, sub, RFS_ERR_UNKNOWN, NULL);
 		sub = next;
 	}
-	ev_timer_stop(submit->s->loop, &submit->turn);
+	ev_timer_stop(submit->deps.rt->loop, &submit->turn);
 	free(submit);
 }
 
@@ -318,8 +321,8 @@ static int64_t first_wait_ns(struct submit *submit,
 {
 	if (sub->seq == 0)
 		return 0;
-	return throttle_delay_ns(&submit->s->throttle,
-				 state_applied(submit->s->state),
+	return throttle_delay_ns(submit->deps.throttle,
+				 state_applied(submit->deps.state),
 				 sub->since_raw_ns);
 }
 
@@ -354,7 +357,7 @@ void submit_command_after(struct submit *submit, const struct command *command,
 	}
 	if (!ev_is_active(&submit->turn)) {
 		leader_changed(submit);
-		ev_timer_again(submit->s->loop, &submit->turn);
+		ev_timer_again(submit->deps.rt->loop, &submit->turn);
 	}
 	const int64_t wait_ns = delay_ns + first_wait_ns(submit, sub);
 

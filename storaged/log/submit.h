@@ -12,12 +12,22 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/err.h"
 #include "storaged/core/machine.h"
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 struct submit;
 
-struct submit *submit_new(struct storaged *s);
+struct submit_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct raftd_link *raftd_link;
+	struct cluster *cluster;
+	struct relay *relay;
+	struct throttle *throttle;
+};
+
+struct submit *submit_new(const struct submit_deps *deps);
 void submit_free(struct submit *submit); /* every answer is UNKNOWN */
 
 /* OK: *result is the answer, errors of the command included. NO_QUORUM: it was

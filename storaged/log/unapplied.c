@@ -13,7 +13,7 @@
 #define COMMANDS_MAX 256u
 
 struct unapplied {
-	struct storaged *s;
+	struct state *state;
 	struct conflicts *limbo; /* meaningful if made */
 	bool made;
 	uint64_t term;	     /* of the log that the entries belong to */
@@ -26,13 +26,13 @@ struct unapplied {
 	uint32_t capacity, head, count;
 };
 
-struct unapplied *unapplied_new(struct storaged *s)
+struct unapplied *unapplied_new(struct state *state)
 {
 	struct unapplied *unapplied = calloc(1, sizeof(*unapplied));
 
 	if (!unapplied)
 		return NULL;
-	unapplied->s = s;
+	unapplied->state = state;
 	unapplied->capacity = 1024;
 	unapplied->ring = calloc(unapplied->capacity, sizeof(*unapplied->ring));
 	unapplied->limbo = conflicts_new();
@@ -157,13 +157,13 @@ bool unapplied_may_change(struct unapplied *unapplied, uint64_t term,
 
 	if (!unapplied_reaches(unapplied, term, index) ||
 	    unapplied->count > COMMANDS_MAX ||
-	    state_begin_read(unapplied->s->state, &kv) != RFS_ERR_OK)
+	    state_begin_read(unapplied->state, &kv) != RFS_ERR_OK)
 		return true;
 	if (!unapplied->made)
 		make_set(unapplied, &kv);
 
 	bool answer = conflicts_may_change(unapplied->limbo, &kv, query);
 
-	state_end_read(unapplied->s->state, &kv);
+	state_end_read(unapplied->state, &kv);
 	return answer;
 }

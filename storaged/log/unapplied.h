@@ -13,12 +13,12 @@
 
 #include "peer.pb-c.h"
 #include "storaged/core/coherence/conflicts.h"
-#include "storaged/storaged.h"
+#include "storaged/store/state.h"
 
 struct unapplied;
 
-struct unapplied *unapplied_new(struct storaged *s); /* NULL: no memory */
-void unapplied_free(struct unapplied *unapplied);    /* may be NULL */
+struct unapplied *unapplied_new(struct state *state); /* NULL: no memory */
+void unapplied_free(struct unapplied *unapplied);     /* may be NULL */
 
 /* The entry after the last one, as raftd's log has it in this term. Its data is
  * borrowed until the entry is applied or cut off. */

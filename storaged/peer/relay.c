@@ -22,10 +22,11 @@ struct question {
 };
 
 struct relay {
-	struct storaged *s;
+	struct relay_deps deps;
 	struct question questions[RELAY_QUESTIONS_MAX];
 	uint64_t last_id;
 	struct ev_timer look;
+	bool stopped;
 };
 
 static void end(struct question *question, const DistributedFs__Relay *answer)
@@ -84,12 +85,10 @@ static uint32_t chunks_under_way(const struct relay *relay)
 	return count;
 }
 
-static enum rfs_err ask(struct storaged *s, DistributedFs__Relay *message,
+static enum rfs_err ask(struct relay *relay, DistributedFs__Relay *message,
 			const struct question *asked)
 {
-	struct relay *relay = s->relay;
-
-	if (!relay)
+	if (relay->stopped)
 		return RFS_ERR_CLOSED;
 	struct question *question = find(relay, 0);
 
@@ -97,7 +96,7 @@ static enum rfs_err ask(struct storaged *s, DistributedFs__Relay *message,
 	    (asked->got && chunks_under_way(relay) >= RELAY_CHUNKS_MAX))
 		return RFS_ERR_FULL;
 	message->id = ++relay->last_id;
-	enum rfs_err err = raftd_link_relay(s->raftd_link, message);
+	enum rfs_err err = raftd_link_relay(relay->deps.raftd_link, message);
 	if (err != RFS_ERR_OK)
 		return err;
 	*question = *asked;
@@ -105,11 +104,11 @@ static enum rfs_err ask(struct storaged *s, DistributedFs__Relay *message,
 	question->node = message->node;
 	question->until_raw_ns = clock_raw_ns() + LIMIT_NS;
 	if (!ev_is_active(&relay->look))
-		ev_timer_again(s->loop, &relay->look);
+		ev_timer_again(relay->deps.rt->loop, &relay->look);
 	return RFS_ERR_OK;
 }
 
-enum rfs_err relay_get(struct storaged *s, uint32_t node, uint64_t chunk,
+enum rfs_err relay_get(struct relay *relay, uint32_t node, uint64_t chunk,
 		       cluster_get_done *done, void *ctx)
 {
 	const struct question question = {.got = done, .ctx = ctx};
@@ -117,10 +116,10 @@ enum rfs_err relay_get(struct storaged *s, uint32_t node, uint64_t chunk,
 
 	message.node = node;
 	message.chunk = chunk;
-	return ask(s, &message, &question);
+	return ask(relay, &message, &question);
 }
 
-enum rfs_err relay_forward(struct storaged *s, uint32_t node,
+enum rfs_err relay_forward(struct relay *relay, uint32_t node,
 			   struct bytes command, raftd_link_proposed *proposed,
 			   void *ctx)
 {
@@ -130,7 +129,7 @@ enum rfs_err relay_forward(struct storaged *s, uint32_t node,
 	message.node = node;
 	message.command.data = (uint8_t *)command.data;
 	message.command.len = command.bytes;
-	return ask(s, &message, &question);
+	return ask(relay, &message, &question);
 }
 
 void relay_answered(struct relay *relay, const DistributedFs__Relay *answer)
@@ -144,13 +143,13 @@ void relay_answered(struct relay *relay, const DistributedFs__Relay *answer)
 
 /* --- life --- */
 
-struct relay *relay_new(struct storaged *s)
+struct relay *relay_new(const struct relay_deps *deps)
 {
 	struct relay *relay = calloc(1, sizeof(*relay));
 
 	if (!relay)
 		return NULL;
-	relay->s = s;
+	relay->deps = *deps;
 	/* Answers to a run before this one find no question. */
 	relay->last_id = (uint64_t)clock_raw_ns();
 	ev_timer_init(&relay->look, on_look, LOOK_SEC, LOOK_SEC);
@@ -158,16 +157,18 @@ struct relay *relay_new(struct storaged *s)
 	return relay;
 }
 
-void relay_free(struct storaged *s)
+void relay_stop(struct relay *relay)
 {
-	struct relay *relay = s->relay;
-
 	if (!relay)
 		return;
-	s->relay = NULL; /* nobody asks anew from inside */
+	relay->stopped = true; /* first: nobody asks anew from inside */
 	for (uint32_t i = 0; i < RELAY_QUESTIONS_MAX; i++)
 		if (relay->questions[i].id != 0)
 			fail(&relay->questions[i]);
-	ev_timer_stop(s->loop, &relay->look);
+	ev_timer_stop(relay->deps.rt->loop, &relay->look);
+}
+
+void relay_free(struct relay *relay)
+{
 	free(relay);
 }

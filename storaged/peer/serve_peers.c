@@ -17,6 +17,7 @@
 #include "storaged/core/query.h"
 #include "storaged/data/readchunk.h"
 #include "storaged/data/putqueue.h"
+#include "storaged/storaged.h"
 
 #define HELD_BYTES_MAX (64 * MIB) /* being stored for one connection */
 
@@ -241,7 +242,8 @@ static void on_chunk_get(void *ctx, void *message)
 	CHECK(sending != NULL);
 	*sending = (struct sending){.in = in, .id = asked->id};
 	inbound_hold(in, 0);
-	readchunk_start(in->ctx, asked->chunk, chunk_read, sending);
+	readchunk_start(&((struct storaged *)in->ctx)->readchunk, asked->chunk,
+			chunk_read, sending);
 }
 
 /* --- the status --- */

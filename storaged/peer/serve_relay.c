@@ -67,7 +67,7 @@ void serve_relay(struct storaged *s, const DistributedFs__Relay *asked)
 				  .chunk = asked->chunk};
 	s->relayed++;
 	if (asked->chunk != 0) {
-		readchunk_start(s, asked->chunk, read_done, served);
+		readchunk_start(&s->readchunk, asked->chunk, read_done, served);
 		return;
 	}
 	const struct bytes command = {.data = asked->command.data,

@@ -245,8 +245,8 @@ static void place_content(struct request *request)
 		submit(request);
 		return;
 	}
-	upload_start(s, command->offset, data->data, data->len, on_uploaded,
-		     request);
+	upload_start(s->uploads, command->offset, data->data, data->len,
+		     on_uploaded, request);
 }
 
 /* --- data stored before the command that names it --- */
@@ -289,8 +289,8 @@ static void store(struct request *request)
 	else if (data->len == 0)
 		request_reply(request, &reply);
 	else
-		upload_start(request->s, UPLOAD_WHOLE, data->data, data->len,
-			     on_stored, request);
+		upload_start(request->s->uploads, UPLOAD_WHOLE, data->data,
+			     data->len, on_stored, request);
 }
 
 static void name_stored(struct request *request)

@@ -5,6 +5,7 @@
 #include "storaged/core/record/quota_usage.h"
 #include "storaged/core/record/deferred.h"
 #include "storaged/log/submit.h"
+#include "storaged/storaged.h"
 
 #define QUOTAS_MAX 1024u /* in one answer */
 #define KIND_SHIFT 56	 /* a cookie is kind and number */

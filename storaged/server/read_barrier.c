@@ -7,8 +7,10 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "shm/lease.h"
+#include "storaged/counters.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/log/unapplied.h"
+#include "storaged/store/state.h"
 
 #define TURN_SEC 0.02
 #define LATE_NS	 (20 * NS_PER_MS)
@@ -38,7 +40,7 @@ struct asking {
 };
 
 struct read_barrier {
-	struct storaged *s;
+	struct read_barrier_deps deps;
 	struct ev_timer turn;
 	struct list unasked;
 	struct asking *asking; /* NULL: none on its way */
@@ -102,15 +104,16 @@ static bool may_pass_early(struct read_barrier *barrier,
 			   const struct waiter *waiter)
 {
 	return waiter->has_query && waiter->lease.term != 0 &&
-	       !unapplied_may_change(barrier->s->unapplied, waiter->lease.term,
-				     waiter->index, &waiter->query);
+	       !unapplied_may_change(barrier->deps.unapplied,
+				     waiter->lease.term, waiter->index,
+				     &waiter->query);
 }
 
 static void reach_index(struct read_barrier *barrier, struct waiter *waiter,
 			uint64_t index)
 {
 	waiter->index = index;
-	if (state_applied(barrier->s->state) >= index) {
+	if (state_applied(barrier->deps.state) >= index) {
 		if (waiter->since_boot_ns > barrier->proved_boot_ns)
 			barrier->proved_boot_ns = waiter->since_boot_ns;
 		answer_waiter(waiter, RFS_ERR_OK);
@@ -136,7 +139,7 @@ static void on_point(void *ctx, enum rfs_err err, uint64_t index)
 	/* Refused ones go back to the end of the queue; the turn asks again. */
 	while ((waiter = list_pop(&waiters))) {
 		if (err == RFS_ERR_OK) {
-			barrier->s->counters.reads_by_raftd++;
+			barrier->deps.counters->reads_by_raftd++;
 			waiter->lease = (struct lease_point){0};
 			reach_index(barrier, waiter, index);
 		} else {
@@ -157,7 +160,7 @@ static void ask(struct read_barrier *barrier)
 	asking->barrier = barrier;
 	asking->since_raw_ns = clock_raw_ns();
 	list_move(&barrier->unasked, &asking->waiters);
-	if (raftd_link_read(barrier->s->raftd_link, on_point, asking) !=
+	if (raftd_link_read(barrier->deps.raftd_link, on_point, asking) !=
 	    RFS_ERR_OK) {
 		list_move(&asking->waiters, &barrier->unasked);
 		free(asking);
@@ -203,8 +206,8 @@ static void renew(struct read_barrier *barrier, const struct lease_point *lease)
 {
 	if (barrier->renewing || lease->left_ns > lease->whole_ns / 2)
 		return;
-	barrier->renewing = raftd_link_read(barrier->s->raftd_link, on_renewed,
-					    barrier) == RFS_ERR_OK;
+	barrier->renewing = raftd_link_read(barrier->deps.raftd_link,
+					    on_renewed, barrier) == RFS_ERR_OK;
 }
 
 /* False: the waiter is still the caller's. */
@@ -212,10 +215,11 @@ static bool pass_by_lease(struct read_barrier *barrier, struct waiter *waiter)
 {
 	struct lease_point lease;
 
-	if (!lease_check(barrier->s->cons, barrier->s->clock, &lease))
+	if (!lease_check(*barrier->deps.rt->cons, *barrier->deps.rt->clock,
+			 &lease))
 		return false;
 	renew(barrier, &lease);
-	barrier->s->counters.reads_by_lease++;
+	barrier->deps.counters->reads_by_lease++;
 	waiter->lease = lease;
 	reach_index(barrier, waiter, lease.read_index);
 	return true;
@@ -297,7 +301,7 @@ void read_barrier_pass(struct read_barrier *barrier,
 		waiter->has_query = true;
 	}
 	if (!ev_is_active(&barrier->turn))
-		ev_timer_again(barrier->s->loop, &barrier->turn);
+		ev_timer_again(barrier->deps.rt->loop, &barrier->turn);
 	if (pass_by_lease(barrier, waiter))
 		return;
 	list_push(&barrier->unasked, waiter);
@@ -327,13 +331,13 @@ void read_barrier_look_again(struct read_barrier *barrier)
 			list_push(&barrier->asking->waiters, waiter);
 }
 
-struct read_barrier *read_barrier_new(struct storaged *s)
+struct read_barrier *read_barrier_new(const struct read_barrier_deps *deps)
 {
 	struct read_barrier *barrier = calloc(1, sizeof(*barrier));
 
 	if (!barrier)
 		return NULL;
-	barrier->s = s;
+	barrier->deps = *deps;
 	list_init(&barrier->unasked);
 	list_init(&barrier->reaching);
 	ev_timer_init(&barrier->turn, on_turn, TURN_SEC, TURN_SEC);
@@ -355,6 +359,6 @@ void read_barrier_free(struct read_barrier *barrier)
 	while ((waiter = list_pop(&barrier->unasked)) ||
 	       (waiter = list_pop(&barrier->reaching)))
 		answer_waiter(waiter, RFS_ERR_CLOSED);
-	ev_timer_stop(barrier->s->loop, &barrier->turn);
+	ev_timer_stop(barrier->deps.rt->loop, &barrier->turn);
 	free(barrier);
 }

@@ -13,11 +13,19 @@
 
 #include "common/err.h"
 #include "storaged/core/coherence/conflicts.h"
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 struct read_barrier;
 
-struct read_barrier *read_barrier_new(struct storaged *s);
+struct read_barrier_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct unapplied *unapplied;
+	struct raftd_link *raftd_link;
+	struct counters *counters;
+};
+
+struct read_barrier *read_barrier_new(const struct read_barrier_deps *deps);
 void read_barrier_free(
 	struct read_barrier *barrier); /* who waits is told CLOSED */
 

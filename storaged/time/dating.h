@@ -4,6 +4,7 @@
 #define RAFTFS_STORAGED_TIME_DATING_H
 
 #include "storaged/log/submit.h"
+#include "storaged/storaged.h"
 
 /* True: this command makes a moment and must wait until done is called. */
 bool dating_before(struct storaged *s, const struct command *command,

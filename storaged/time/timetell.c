@@ -4,39 +4,41 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/os/work.h"
 #include "storaged/core/record/meta.h"
+#include "storaged/store/state.h"
 
 #define EVERY_ENTRIES 64u
 
 struct reading {
 	struct work work; /* first: a work is its reading */
-	struct storaged *s;
-	timetell_send *send;
+	struct timetell *tell;
 	struct snapshot_meta meta;
 	size_t bytes; /* 0: the checkpoint is gone or damaged */
 	uint8_t image[1024];
 };
 
-void timetell_present(struct storaged *s, timetell_send *send)
+void timetell_present(struct timetell *tell)
 {
 	struct bytes image;
 	struct meta meta;
 	struct kv kv;
 
-	if (s->restoring || state_begin_read(s->state, &kv) != RFS_ERR_OK)
+	if (*tell->restoring ||
+	    state_begin_read(tell->state, &kv) != RFS_ERR_OK)
 		return;
 	if (meta_image(&kv, &image) == RFS_ERR_OK &&
 	    meta_decode(image, &meta) == RFS_ERR_OK) {
-		s->time_told_index = meta.applied_index;
-		send(s, meta.applied_index, image);
+		tell->told_index = meta.applied_index;
+		tell->send(tell->ctx, meta.applied_index, image);
 	}
-	state_end_read(s->state, &kv);
+	state_end_read(tell->state, &kv);
 }
 
-void timetell_applied(struct storaged *s, timetell_send *send)
+void timetell_applied(struct timetell *tell)
 {
-	if (state_applied(s->state) >= s->time_told_index + EVERY_ENTRIES)
-		timetell_present(s, send);
+	if (state_applied(tell->state) >= tell->told_index + EVERY_ENTRIES)
+		timetell_present(tell);
 }
 
 static void read_checkpoint(struct work *work)
@@ -46,7 +48,7 @@ static void read_checkpoint(struct work *work)
 	struct bytes image;
 	struct kv kv;
 
-	if (snapshots_open_checked(reading->s->snapshots, &reading->meta,
+	if (snapshots_open_checked(reading->tell->snapshots, &reading->meta,
 				   &env) != RFS_ERR_OK)
 		return;
 	if (lmdbkv_begin_read(env, &kv) == RFS_ERR_OK) {
@@ -65,16 +67,17 @@ static void on_read(struct work *work)
 	struct reading *reading = (struct reading *)work;
 
 	if (reading->bytes > 0)
-		reading->send(reading->s, reading->meta.index,
-			      (struct bytes){reading->image, reading->bytes});
-	reading->s->reads_checkpoint_time = false;
+		reading->tell->send(
+			reading->tell->ctx, reading->meta.index,
+			(struct bytes){reading->image, reading->bytes});
+	reading->tell->reads_checkpoint = false;
 	free(reading);
 }
 
-void timetell_checkpoint(struct storaged *s, const struct snapshot_meta *meta,
-			 timetell_send *send)
+void timetell_checkpoint(struct timetell *tell,
+			 const struct snapshot_meta *meta)
 {
-	if (s->reads_checkpoint_time || meta->index == s->time_told_index)
+	if (tell->reads_checkpoint || meta->index == tell->told_index)
 		return;
 	struct reading *reading = malloc(sizeof(*reading));
 
@@ -82,9 +85,8 @@ void timetell_checkpoint(struct storaged *s, const struct snapshot_meta *meta,
 		return;
 	*reading = (struct reading){
 		.work = {.run = read_checkpoint, .done = on_read},
-		.s = s,
-		.send = send,
+		.tell = tell,
 		.meta = *meta};
-	s->reads_checkpoint_time = true;
-	work_submit(s->pool, &reading->work);
+	tell->reads_checkpoint = true;
+	work_submit(tell->pool, &reading->work);
 }

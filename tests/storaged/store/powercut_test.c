@@ -16,14 +16,14 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "common/os/work.h"
 #include "common/units.h"
-#include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
-#include "storaged/log/raftd_link.h"
 #include "storaged/core/query.h"
-#include "storaged/data/chunk_gc.h"
-#include "storaged/storaged.h"
+#include "storaged/log/throttle.h"
+#include "storaged/store/chunks.h"
 #include "storaged/store/hash.h"
+#include "storaged/store/state.h"
 #include "tests/storaged/packload.h"
 #include "tests/storaged/scratch.h"
 #include "tests/storaged/shadowcalls.h"
@@ -53,7 +53,13 @@ struct entry {
 static struct world {
 	char dir[64];
 	uint64_t seed;
-	struct storaged s;
+	struct daemon {
+		struct packs *packs;
+		struct chunks *chunks;
+		struct snapshots *snapshots;
+		struct state *state;
+		struct checkpoint *checkpoint;
+	} s;
 	struct entry log[LOG_MAX];
 	uint64_t last;	/* index of the last entry: all are acknowledged */
 	uint64_t first; /* the log before it was given up for a snapshot */
@@ -66,31 +72,45 @@ static struct world {
 
 /* --- what a checkpoint needs around it --- */
 
-void applier_commit(struct applier *applier)
+static void on_commit(void *ctx)
 {
-	(void)applier;
+	(void)ctx;
 	assert_int_equal(state_commit(w.s.state), RFS_ERR_OK);
 }
 
 /* raftd may forget the log up to here. */
-void raftd_link_tell_snapshot(struct raftd_link *raftd,
-			      const struct snapshot_meta *meta)
+static void on_durable(void *ctx, const struct snapshot_meta *meta)
 {
-	(void)raftd;
+	(void)ctx;
 	assert_true(meta->index <= w.last);
 	w.first = meta->index + 1;
 }
 
-void storaged_fail(struct storaged *s, enum rfs_err why)
+static void on_fail(void *ctx, enum rfs_err why)
 {
-	(void)s;
+	(void)ctx;
 	fail_msg("the state is given up: %s", rfs_err_text(why));
 }
 
-void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index)
+static struct checkpoint *new_checkpoint(void)
 {
-	(void)gc;
-	(void)index;
+	static const struct checkpoint_events events = {
+		.commit = on_commit,
+		.durable = on_durable,
+	};
+	static const struct runtime rt = {.on_fail = on_fail};
+	static const bool restoring = false;
+	static struct throttle throttle;
+	const struct checkpoint_deps deps = {
+		.rt = &rt,
+		.state = w.s.state,
+		.packs = w.s.packs,
+		.snapshots = w.s.snapshots,
+		.throttle = &throttle,
+		.restoring = &restoring,
+	};
+
+	return checkpoint_new(&deps, &events, NULL);
 }
 
 void work_submit(struct work_pool *pool, struct work *work)
@@ -311,7 +331,7 @@ static void close_disk(bool clean)
 	state_close(w.s.state, clean);
 	snapshots_close(w.s.snapshots);
 	packs_close(w.s.packs);
-	w.s = (struct storaged){0};
+	w.s = (struct daemon){0};
 }
 
 /* The supervisor starts it again when the disk refuses. */
@@ -323,7 +343,7 @@ static void start(void)
 		close_disk(false);
 		assert_true(++tries < 3);
 	}
-	w.s.checkpoint = checkpoint_new(&w.s);
+	w.s.checkpoint = new_checkpoint();
 	assert_non_null(w.s.checkpoint);
 	/* raftd is told of the newest snapshot that is found. */
 	const struct snapshot_meta *newest = checkpoint_newest(w.s.checkpoint);

@@ -1,0 +1,16 @@
+/* Totals since the start of storaged, for the status. */
+#ifndef RAFTFS_STORAGED_COUNTERS_H
+#define RAFTFS_STORAGED_COUNTERS_H
+
+#include <stdint.h>
+
+struct counters {
+	uint64_t reads_by_lease;
+	uint64_t reads_by_raftd;
+	uint64_t writes;
+	uint64_t chunks_fetched;
+	uint64_t chunks_bad;
+	uint64_t compacted_bytes;
+};
+
+#endif

@@ -1,0 +1,75 @@
+/* The surroundings that nearly every module of storaged needs: the loop, the
+ * configuration, the pages, and a way to fail.
+ *
+ * Everything else comes to a module in its own `struct X_deps`. X_new() copies
+ * that struct; a module without state borrows it until its work is done. The
+ * modules that it names must live longer. A module reports to those above it
+ * through callbacks.
+ *
+ * Everything runs on the loop's thread unless a header says otherwise.
+ */
+#ifndef RAFTFS_STORAGED_RUNTIME_H
+#define RAFTFS_STORAGED_RUNTIME_H
+
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/err.h"
+#include "common/os/config.h"
+#include "shm/clockpage.h"
+#include "shm/conspage.h"
+
+/* An attempt to do something gives up after this. */
+#define STORAGED_PATIENCE_NS (12 * INT64_C(1000000000))
+
+struct runtime {
+	struct ev_loop *loop;
+	const struct config *config; /* a reload changes it in place */
+	/* The supervisor replaces a page at any time, so these say where the
+	 * current one is named. That name may be NULL. */
+	const struct conspage *const *cons;
+	const struct clockpage *const *clock;
+	const bool *failed; /* runtime_fail() was called */
+	void (*on_fail)(void *ctx, enum rfs_err why);
+	void *ctx;
+};
+
+/* The state cannot go on. The loop stops, and the supervisor restarts storaged.
+ * After CORRUPT or INVALID, the next start rebuilds the state. */
+static inline void runtime_fail(const struct runtime *rt, enum rfs_err why)
+{
+	rt->on_fail(rt->ctx, why);
+}
+
+static inline uint32_t runtime_self(const struct runtime *rt)
+{
+	return config_self(rt->config)->id;
+}
+
+/* False: there is no such page, or its writer is gone. */
+static inline bool runtime_read_cons(const struct runtime *rt,
+				     struct cons_sample *sample)
+{
+	return *rt->cons && conspage_read(*rt->cons, sample) == RFS_ERR_OK;
+}
+
+static inline bool runtime_read_clock(const struct runtime *rt,
+				      struct clock_sample *sample)
+{
+	return *rt->clock && clockpage_read(*rt->clock, sample) == RFS_ERR_OK;
+}
+
+/* The leader by the consensus page; 0: not known. term may be NULL. */
+static inline uint32_t runtime_leader(const struct runtime *rt, uint64_t *term)
+{
+	struct cons_sample cons;
+
+	if (!runtime_read_cons(rt, &cons))
+		return 0;
+	if (term)
+		*term = cons.term;
+	return cons.leader;
+}
+
+#endif
