@@ -12,24 +12,21 @@
 #include "common/os/process.h"
 #include "common/os/refusals.h"
 #include "common/units.h"
-#include "storaged/data/backfill.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/peer/cluster.h"
-#include "storaged/data/compactor.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/session/locks.h"
 #include "storaged/core/query.h"
 #include "storaged/core/session/sessions.h"
-#include "storaged/time/dating.h"
 #include "storaged/server/read_barrier.h"
+#include "storaged/store/chunks.h"
+#include "storaged/store/packs.h"
+#include "storaged/store/state.h"
 #include "storaged/time/grace.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/data/chunk_gc.h"
-#include "storaged/server/serve.h"
 #include "storaged/store/disk.h"
 #include "storaged/log/submit.h"
-#include "storaged/log/state_scrub.h"
-#include "storaged/time/wallclocks.h"
 
 #define SECOND		   1.0
 #define GRANTS_EVERY	   60u /* seconds */
@@ -47,7 +44,9 @@
 #define OVERDUE_MAX	   32u
 
 struct housekeeping {
-	struct storaged *s;
+	struct housekeeping_deps deps;
+	const struct housekeeping_events *events;
+	void *ctx;
 	struct ev_timer second;
 	struct ev_timer compacting;
 	uint64_t ticks;
@@ -63,18 +62,18 @@ struct housekeeping {
 
 /* --- disk space --- */
 
-static void watch_disk(struct storaged *s)
+static void watch_disk(const struct housekeeping_deps *deps)
 {
-	uint64_t free_bytes = disk_free_bytes(chunks_dir_fd(s->chunks));
-	uint64_t reserve = s->config.storage.reserve_bytes;
+	uint64_t free_bytes = disk_free_bytes(chunks_dir_fd(deps->chunks));
+	uint64_t reserve = deps->rt->config->storage.reserve_bytes;
 	char text[24];
 
 	/* A little more than the reserve ends it, so that it does not flap. */
-	bool full = s->disk_full ? free_bytes < reserve + reserve / 8
-				 : free_bytes < reserve;
-	if (full == s->disk_full)
+	bool full = *deps->disk_full ? free_bytes < reserve + reserve / 8
+				     : free_bytes < reserve;
+	if (full == *deps->disk_full)
 		return;
-	s->disk_full = full;
+	*deps->disk_full = full;
 	units_format_size(free_bytes, text, sizeof(text));
 	if (full)
 		log_warn("disk full: %s left; no more file data is accepted",
@@ -90,27 +89,24 @@ static void watch_disk(struct storaged *s)
 static void on_caught_up(void *ctx, enum rfs_err err)
 {
 	struct housekeeping *housekeeping = ctx;
-	struct storaged *s = housekeeping->s;
+	const struct housekeeping_deps *deps = &housekeeping->deps;
 
 	housekeeping->catching_up = false;
 	if (err != RFS_ERR_OK)
 		return;
 	housekeeping->caught_up = true;
-	log_info("caught up at %" PRIu64, state_applied(s->state));
-	chunk_gc_sweep(s->chunk_gc);
-	backfill_walk(s->backfill);
-	chunk_ids_prepare(s->chunk_ids);
-	wallclocks_tick(s->wallclocks);
+	log_info("caught up at %" PRIu64, state_applied(deps->state));
+	housekeeping->events->caught_up(housekeeping->ctx);
 }
 
 static void catch_up(struct housekeeping *housekeeping)
 {
 	if (housekeeping->caught_up || housekeeping->catching_up ||
-	    !raftd_link_is_attached(housekeeping->s->raftd_link))
+	    !raftd_link_is_attached(housekeeping->deps.raftd_link))
 		return;
 	housekeeping->catching_up = true;
-	read_barrier_pass(housekeeping->s->read_barrier, NULL, 0, on_caught_up,
-			  housekeeping);
+	read_barrier_pass(housekeeping->deps.read_barrier, NULL, 0,
+			  on_caught_up, housekeeping);
 }
 
 void housekeeping_restart(struct housekeeping *housekeeping)
@@ -150,11 +146,12 @@ static void on_sessions_expired(void *ctx, enum rfs_err err,
 /* The stamp that this leader would give an entry now; on other nodes, that of
  * the last entry. The clock page does not tell: it may show an external
  * reference. */
-static int64_t log_now_ns(const struct storaged *s, int64_t last_ts_ns)
+static int64_t log_now_ns(const struct housekeeping_deps *deps,
+			  int64_t last_ts_ns)
 {
 	struct cons_sample cons;
 
-	if (!s->cons || conspage_read(s->cons, &cons) != RFS_ERR_OK ||
+	if (!runtime_read_cons(deps->rt, &cons) ||
 	    cons.role != CONSPAGE_LEADER || cons.epoch == 0)
 		return last_ts_ns;
 	const int64_t now_ns =
@@ -165,27 +162,28 @@ static int64_t log_now_ns(const struct storaged *s, int64_t last_ts_ns)
 
 static void expire_sessions(struct housekeeping *housekeeping)
 {
-	struct storaged *s = housekeeping->s;
+	const struct housekeeping_deps *deps = &housekeeping->deps;
 	struct command command = {.op = COMMAND_END_OVERDUE};
 	struct overdue overdue = {0};
 	struct query_state state;
 	struct kv kv;
 
 	if (housekeeping->expiring_sessions ||
-	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = query_state(&kv, &state);
 	if (err == RFS_ERR_OK) {
-		overdue.now_ns = log_now_ns(s, state.ts_ns);
+		overdue.now_ns = log_now_ns(deps, state.ts_ns);
 		err = query_sessions(&kv, session_overdue, &overdue);
 	}
-	state_end_read(s->state, &kv);
+	state_end_read(deps->state, &kv);
 	if (err != RFS_ERR_OK || !overdue.any)
 		return;
-	if (!cluster_all_apply(s->cluster, COMMAND_VERSION_QUOTA))
+	if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))
 		command.op = COMMAND_EXPIRE_SESSIONS;
 	housekeeping->expiring_sessions = true;
-	submit_command(s->submit, &command, on_sessions_expired, housekeeping);
+	submit_command(deps->submit, &command, on_sessions_expired,
+		       housekeeping);
 }
 
 /* --- grants --- */
@@ -213,9 +211,9 @@ static void on_grant_expired(void *ctx, enum rfs_err err,
 static bool grant_ended(void *ctx, const struct query_grant *grant)
 {
 	struct ending *ending = ctx;
-	struct storaged *s = ending->housekeeping->s;
-	bool own = grant->node == storaged_self(s) &&
-		   !chunk_ids_in_use(s->chunk_ids, grant->first);
+	const struct housekeeping_deps *deps = &ending->housekeeping->deps;
+	bool own = grant->node == runtime_self(deps->rt) &&
+		   !chunk_ids_in_use(deps->chunk_ids, grant->first);
 	bool old = ending->leads &&
 		   units_add_sat(grant->ts_ns, GRANT_LIFE_NS) < ending->now_ns;
 
@@ -226,26 +224,26 @@ static bool grant_ended(void *ctx, const struct query_grant *grant)
 
 static void expire_grants(struct housekeeping *housekeeping, bool leads)
 {
-	struct storaged *s = housekeeping->s;
+	const struct housekeeping_deps *deps = &housekeeping->deps;
 	struct ending ending = {.housekeeping = housekeeping, .leads = leads};
 	struct query_state state;
 	struct kv kv;
 
 	if (!housekeeping->caught_up || housekeeping->expiring_grants > 0 ||
-	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = query_state(&kv, &state);
 	if (err == RFS_ERR_OK) {
-		ending.now_ns = log_now_ns(s, state.ts_ns);
+		ending.now_ns = log_now_ns(deps, state.ts_ns);
 		err = query_grants(&kv, grant_ended, &ending);
 	}
-	state_end_read(s->state, &kv);
+	state_end_read(deps->state, &kv);
 	for (uint32_t i = 0; err == RFS_ERR_OK && i < ending.count; i++) {
 		const struct command command = {.op = COMMAND_EXPIRE_GRANT,
 						.target = ending.firsts[i]};
 
 		housekeeping->expiring_grants++;
-		submit_command(s->submit, &command, on_grant_expired,
+		submit_command(deps->submit, &command, on_grant_expired,
 			       housekeeping);
 	}
 }
@@ -265,11 +263,12 @@ static void on_trash_done(void *ctx, enum rfs_err err,
 		take_trash_out(housekeeping);
 }
 
-static bool has_trash(const struct storaged *s, const struct query_state *state)
+static bool has_trash(const struct housekeeping_deps *deps,
+		      const struct query_state *state)
 {
 	return state->trash_count > 0 ||
 	       (state->history_work_ns != 0 &&
-		state->history_work_ns < log_now_ns(s, state->ts_ns));
+		state->history_work_ns < log_now_ns(deps, state->ts_ns));
 }
 
 /* Each entry takes a little of what was deleted apart, and frees locks of ended
@@ -277,39 +276,41 @@ static bool has_trash(const struct storaged *s, const struct query_state *state)
  */
 static void take_trash_out(struct housekeeping *housekeeping)
 {
-	struct storaged *s = housekeeping->s;
+	const struct housekeeping_deps *deps = &housekeeping->deps;
 	const struct command command = {.op = COMMAND_NOOP};
 	struct query_state state;
 	struct kv kv;
 
-	if (housekeeping->taking_trash_out || submit_waiting(s->submit) > 0 ||
-	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+	if (housekeeping->taking_trash_out ||
+	    submit_waiting(deps->submit) > 0 ||
+	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
-	const bool has_work = query_state(&kv, &state) == RFS_ERR_OK &&
-			      (has_trash(s, &state) || locks_need_reaping(&kv));
-	state_end_read(s->state, &kv);
+	const bool has_work =
+		query_state(&kv, &state) == RFS_ERR_OK &&
+		(has_trash(deps, &state) || locks_need_reaping(&kv));
+	state_end_read(deps->state, &kv);
 	if (!has_work)
 		return;
 	housekeeping->taking_trash_out = true;
-	submit_command(s->submit, &command, on_trash_done, housekeeping);
+	submit_command(deps->submit, &command, on_trash_done, housekeeping);
 }
 
 /* --- space to be had --- */
 
 /* A checkpoint would free a good part of the data, and more than it writes. */
-static bool frees_much(struct storaged *s)
+static bool frees_much(const struct housekeeping_deps *deps)
 {
-	const uint64_t bytes = chunk_gc_waiting_bytes(s->chunk_gc);
+	const uint64_t bytes = chunk_gc_waiting_bytes(deps->chunk_gc);
 	struct query_state state;
 	struct kv kv;
 
 	if (bytes < RECLAIM_MUCH_BYTES ||
-	    bytes < checkpoint_newest(s->checkpoint)->bytes ||
-	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+	    bytes < checkpoint_newest(deps->checkpoint)->bytes ||
+	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return false;
 	enum rfs_err err = query_state(&kv, &state);
 
-	state_end_read(s->state, &kv);
+	state_end_read(deps->state, &kv);
 	return err == RFS_ERR_OK &&
 	       bytes >= state.chunk_bytes / RECLAIM_MUCH_SHARE;
 }
@@ -318,22 +319,22 @@ static bool frees_much(struct storaged *s)
  * much data, for any after a while, and at once when the disk is full. */
 static void want_checkpoint(struct housekeeping *housekeeping)
 {
-	struct storaged *s = housekeeping->s;
-	uint64_t waiting = chunk_gc_waiting(s->chunk_gc);
-	int64_t last_ns = checkpoint_last_raw_ns(s->checkpoint);
+	const struct housekeeping_deps *deps = &housekeeping->deps;
+	uint64_t waiting = chunk_gc_waiting(deps->chunk_gc);
+	int64_t last_ns = checkpoint_last_raw_ns(deps->checkpoint);
 
 	if (last_ns == 0)
 		last_ns = housekeeping->started_raw_ns;
 	int64_t age_ns = clock_raw_ns() - last_ns;
 
-	if (waiting == 0 || chunk_gc_is_held(s->chunk_gc) ||
-	    checkpoint_is_running(s->checkpoint))
+	if (waiting == 0 || chunk_gc_is_held(deps->chunk_gc) ||
+	    checkpoint_is_running(deps->checkpoint))
 		return;
-	if ((s->disk_full && age_ns > 2 * NS_PER_SEC) ||
+	if ((*deps->disk_full && age_ns > 2 * NS_PER_SEC) ||
 	    (waiting >= RECLAIM_MANY && age_ns > RECLAIM_MANY_NS) ||
-	    (age_ns > RECLAIM_MUCH_NS && frees_much(s)) ||
+	    (age_ns > RECLAIM_MUCH_NS && frees_much(deps)) ||
 	    age_ns > RECLAIM_ANY_NS)
-		checkpoint_want(s->checkpoint);
+		checkpoint_want(deps->checkpoint);
 }
 
 /* A compacted pack leaves with the next sync of the packs. */
@@ -342,7 +343,7 @@ static void on_compact(struct ev_loop *loop, struct ev_timer *timer, int events)
 	struct housekeeping *housekeeping = timer->data;
 
 	(void)events;
-	if (!packs_compact(housekeeping->s->packs, COMPACT_BYTES))
+	if (!packs_compact(housekeeping->deps.packs, COMPACT_BYTES))
 		ev_timer_stop(loop, timer);
 }
 
@@ -350,17 +351,17 @@ static void on_compact(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 static void tell_status(struct housekeeping *housekeeping)
 {
-	struct storaged *s = housekeeping->s;
+	const struct housekeeping_deps *deps = &housekeeping->deps;
 	char status[128];
 
 	process_notify("WATCHDOG=1");
 	refusals_tell();
 	/* Applied index left out: it would be another line each second. */
 	snprintf(status, sizeof(status), "STATUS=%s%s%s",
-		 raftd_link_is_attached(s->raftd_link) ? "attached to raftd"
-						       : "waiting for raftd",
+		 raftd_link_is_attached(deps->raftd_link) ? "attached to raftd"
+							  : "waiting for raftd",
 		 housekeeping->caught_up ? ", caught up" : "",
-		 s->disk_full ? ", disk full" : "");
+		 *deps->disk_full ? ", disk full" : "");
 	if (strcmp(status, housekeeping->status) != 0)
 		process_notify(status);
 	memcpy(housekeeping->status, status, sizeof(status));
@@ -369,47 +370,47 @@ static void tell_status(struct housekeeping *housekeeping)
 static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct housekeeping *housekeeping = timer->data;
-	struct storaged *s = housekeeping->s;
-	bool leads = storaged_leader(s, NULL) == storaged_self(s);
+	const struct housekeeping_deps *deps = &housekeeping->deps;
+	bool leads = runtime_leader(deps->rt, NULL) == runtime_self(deps->rt);
 
 	(void)events;
 	tell_status(housekeeping);
-	watch_disk(s);
+	watch_disk(deps);
 	catch_up(housekeeping);
-	wallclocks_tick(s->wallclocks);
+	housekeeping->events->tick(housekeeping->ctx, leads);
 	/* Clients renew every third of the timeout. */
 	if (grace_is_over(&housekeeping->grace, leads, clock_raw_ns(),
-			  s->config.storage.session_timeout_ns / 2))
+			  deps->rt->config->storage.session_timeout_ns / 2))
 		expire_sessions(housekeeping);
-	if (leads) {
-		dating_tick(s);
+	if (leads)
 		take_trash_out(housekeeping);
-	}
 	if (++housekeeping->ticks % GRANTS_EVERY == 0)
 		expire_grants(housekeeping, leads);
 	if (housekeeping->ticks == SETTLED_AFTER)
-		state_settled(s->state);
+		state_settled(deps->state);
 	if (!ev_is_active(&housekeeping->compacting))
 		ev_timer_again(loop, &housekeeping->compacting);
-	compactor_tick(s->compactor);
 	want_checkpoint(housekeeping);
 	if (housekeeping->ticks % EMPTIED_EVERY == 0 &&
-	    packs_has_emptied(s->packs))
-		checkpoint_sync_packs(s->checkpoint);
-	state_scrub_tick(s->state_scrub);
+	    packs_has_emptied(deps->packs))
+		checkpoint_sync_packs(deps->checkpoint);
 }
 
-struct housekeeping *housekeeping_new(struct storaged *s)
+struct housekeeping *housekeeping_new(const struct housekeeping_deps *deps,
+				      const struct housekeeping_events *events,
+				      void *ctx)
 {
 	struct housekeeping *housekeeping = calloc(1, sizeof(*housekeeping));
 
 	if (!housekeeping)
 		return NULL;
-	housekeeping->s = s;
+	housekeeping->deps = *deps;
+	housekeeping->events = events;
+	housekeeping->ctx = ctx;
 	housekeeping->started_raw_ns = clock_raw_ns();
 	ev_timer_init(&housekeeping->second, on_second, 0.1, SECOND);
 	housekeeping->second.data = housekeeping;
-	ev_timer_start(s->loop, &housekeeping->second);
+	ev_timer_start(deps->rt->loop, &housekeeping->second);
 	ev_init(&housekeeping->compacting, on_compact);
 	housekeeping->compacting.repeat = COMPACT_SEC;
 	housekeeping->compacting.data = housekeeping;
@@ -420,7 +421,7 @@ void housekeeping_free(struct housekeeping *housekeeping)
 {
 	if (!housekeeping)
 		return;
-	ev_timer_stop(housekeeping->s->loop, &housekeeping->second);
-	ev_timer_stop(housekeeping->s->loop, &housekeeping->compacting);
+	ev_timer_stop(housekeeping->deps.rt->loop, &housekeeping->second);
+	ev_timer_stop(housekeeping->deps.rt->loop, &housekeeping->compacting);
 	free(housekeeping);
 }

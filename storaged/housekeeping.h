@@ -4,11 +4,38 @@
 #ifndef RAFTFS_STORAGED_HOUSEKEEPING_H
 #define RAFTFS_STORAGED_HOUSEKEEPING_H
 
-#include "storaged/storaged.h"
+#include <stdbool.h>
+
+#include "storaged/runtime.h"
 
 struct housekeeping;
 
-struct housekeeping *housekeeping_new(struct storaged *s);
+struct housekeeping_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct packs *packs;
+	struct chunks *chunks;
+	struct raftd_link *raftd_link;
+	struct checkpoint *checkpoint;
+	struct cluster *cluster;
+	struct submit *submit;
+	struct read_barrier *read_barrier;
+	struct chunk_gc *chunk_gc;
+	struct chunk_ids *chunk_ids;
+	bool *disk_full; /* written here alone */
+};
+
+struct housekeeping_events {
+	/* The state has all that was acknowledged before this start, or before
+	 * the last housekeeping_restart(). */
+	void (*caught_up)(void *ctx);
+	/* Once a second, for the tasks of other modules. */
+	void (*tick)(void *ctx, bool leads);
+};
+
+struct housekeeping *housekeeping_new(const struct housekeeping_deps *deps,
+				      const struct housekeeping_events *events,
+				      void *ctx);
 void housekeeping_free(struct housekeeping *housekeeping);
 
 /* The state was replaced: catch up, sweep and backfill once more. */

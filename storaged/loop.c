@@ -24,12 +24,15 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/data/compactor.h"
 #include "storaged/log/raftd_link.h"
+#include "storaged/server/mutation.h"
+#include "storaged/server/readfile.h"
 #include "storaged/status/control.h"
 #include "storaged/data/fetch.h"
 #include "storaged/server/read_barrier.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/handouts.h"
 #include "storaged/data/missing.h"
+#include "storaged/time/dating.h"
 #include "storaged/time/leadertime.h"
 #include "storaged/notify/lockwatch.h"
 #include "storaged/status/meters.h"
@@ -57,10 +60,12 @@
 #define ROOM_WAIT_SEC 5u
 #define STOP_LOOK_SEC 0.01
 
-/* --- what all parts may ask --- */
+/* --- any module --- */
 
-void storaged_fail(struct storaged *s, enum rfs_err why)
+static void on_fail(void *ctx, enum rfs_err why)
 {
+	struct storaged *s = ctx;
+
 	if (s->failed)
 		return;
 	log_error("cannot continue with this state: %s", rfs_err_text(why));
@@ -69,16 +74,6 @@ void storaged_fail(struct storaged *s, enum rfs_err why)
 		state_condemn(s->state);
 	s->failed = true;
 	ev_break(s->loop, EVBREAK_ALL);
-}
-
-uint32_t storaged_leader(const struct storaged *s, uint64_t *term)
-{
-	return runtime_leader(&s->rt, term);
-}
-
-static void on_fail(void *ctx, enum rfs_err why)
-{
-	storaged_fail(ctx, why);
 }
 
 /* --- what the state reports --- */
@@ -152,7 +147,7 @@ static void on_undone(void *ctx)
 
 static void on_damaged(void *ctx)
 {
-	storaged_fail(ctx, RFS_ERR_CORRUPT);
+	on_fail(ctx, RFS_ERR_CORRUPT);
 }
 
 /* One entry may take longer than the supervisor waits for a heartbeat, e.g. the
@@ -229,7 +224,20 @@ static void on_snapshot_wanted(void *ctx, uint64_t full_index)
 
 static void on_restore(void *ctx, const struct snapshot_meta *meta, int fd)
 {
-	restore_start(ctx, meta, fd);
+	struct storaged *s = ctx;
+
+	restore_start(&s->restore, meta, fd);
+}
+
+static void on_restored(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	mountpages_restored(s->mountpages);
+	submit_restart(s->submit);
+	read_barrier_look_again(s->read_barrier);
+	housekeeping_restart(s->housekeeping);
+	backfill_restart(s->backfill);
 }
 
 static void on_relay(void *ctx, const DistributedFs__Relay *message)
@@ -239,7 +247,7 @@ static void on_relay(void *ctx, const DistributedFs__Relay *message)
 	if (message->answer)
 		relay_answered(s->relay, message);
 	else
-		serve_relay(s, message);
+		serve_relay_answer(s->serve_relay, message);
 }
 
 static void on_detached(void *ctx)
@@ -258,16 +266,70 @@ static const struct raftd_link_events raftd_link_events = {
 	.detached = on_detached,
 };
 
-static void on_peer_connected(struct storaged *s)
+static void on_peer_connected(void *ctx)
 {
+	struct storaged *s = ctx;
+
 	backfill_peer_came(s->backfill);
+}
+
+static bool on_remote_client(void *ctx, struct conn *conn,
+			     const struct frame *frame)
+{
+	struct storaged *s = ctx;
+
+	return serve_remote(s->serve, conn, frame);
+}
+
+static struct link *on_peer_hello(void *ctx, struct inbound *in,
+				  const struct frame *frame)
+{
+	struct storaged *s = ctx;
+
+	return serve_peers_hello(&s->serve_peers, in, frame);
+}
+
+static void on_peer_request(void *ctx, struct inbound *in,
+			    const struct frame *frame)
+{
+	struct storaged *s = ctx;
+
+	serve_peers_frame(&s->serve_peers, in, frame);
 }
 
 static const struct cluster_events cluster_events = {
 	.connected = on_peer_connected,
-	.take_client = serve_remote,
-	.hello = serve_peers_hello,
-	.asked = serve_peers_frame,
+	.take_client = on_remote_client,
+	.hello = on_peer_hello,
+	.asked = on_peer_request,
+};
+
+/* --- what housekeeping reports --- */
+
+static void on_caught_up(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	chunk_gc_sweep(s->chunk_gc);
+	backfill_walk(s->backfill);
+	chunk_ids_prepare(s->chunk_ids);
+	wallclocks_tick(s->wallclocks);
+}
+
+static void on_tick(void *ctx, bool leads)
+{
+	struct storaged *s = ctx;
+
+	wallclocks_tick(s->wallclocks);
+	if (leads)
+		dating_tick(s->dating);
+	compactor_tick(s->compactor);
+	state_scrub_tick(s->state_scrub);
+}
+
+static const struct housekeeping_events housekeeping_events = {
+	.caught_up = on_caught_up,
+	.tick = on_tick,
 };
 
 /* --- opening and closing --- */
@@ -357,7 +419,23 @@ static bool make_log(struct storaged *s)
 		.state = s->state,
 		.restoring = &s->restoring,
 	});
-	return s->state_scrub != NULL;
+	if (!s->state_scrub)
+		return false;
+	s->restore = (struct restore_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.packs = s->packs,
+		.snapshots = s->snapshots,
+		.applier = s->applier,
+		.raftd_link = s->raftd_link,
+		.checkpoint = s->checkpoint,
+		.state_scrub = s->state_scrub,
+		.restoring = &s->restoring,
+		.restored = on_restored,
+		.ctx = s,
+	};
+	return true;
 }
 
 static bool make_links(struct storaged *s)
@@ -365,7 +443,15 @@ static bool make_links(struct storaged *s)
 	s->reports = reports_new(s->loop, cluster_ask_status);
 	if (!s->reports)
 		return false;
-	s->cluster = cluster_new(s, &cluster_events);
+	s->cluster = cluster_new(
+		&(struct cluster_deps){
+			.rt = &s->rt,
+			.key = &s->key,
+			.state = s->state,
+			.members = &s->members,
+			.reports = s->reports,
+		},
+		&cluster_events, s);
 	if (!s->cluster)
 		return false;
 	s->relay = relay_new(&(struct relay_deps){
@@ -455,6 +541,17 @@ static bool make_fetching(struct storaged *s)
 		.chunks = s->chunks,
 		.fetch = s->fetch,
 	};
+	s->readfile = readfile_new(&(struct readfile_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.fetch = s->fetch,
+		.counters = &s->counters,
+	});
+	if (!s->readfile)
+		return false;
 	s->backfill = backfill_new(&(struct backfill_deps){
 		.rt = &s->rt,
 		.state = s->state,
@@ -477,24 +574,282 @@ static bool make_fetching(struct storaged *s)
 }
 
 /* Lower parts first: a part receives those made before it. */
+static bool make_compactor(struct storaged *s)
+{
+	s->compactor = compactor_new(&(struct compactor_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.chunks = s->chunks,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.submit = s->submit,
+		.chunk_gc = s->chunk_gc,
+		.chunk_ids = s->chunk_ids,
+		.uploads = s->uploads,
+		.readfile = s->readfile,
+		.throttle = &s->throttle,
+		.counters = &s->counters,
+		.disk_full = &s->disk_full,
+		.restoring = &s->restoring,
+	});
+	return s->compactor != NULL;
+}
+
+static bool make_time(struct storaged *s)
+{
+	s->wallclocks = wallclocks_new(&(struct wallclocks_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.members = &s->members,
+		.raftd_link = s->raftd_link,
+		.cluster = s->cluster,
+		.submit = s->submit,
+		.shift = &s->shift,
+		.restoring = &s->restoring,
+	});
+	if (!s->wallclocks)
+		return false;
+	s->leadertime = leadertime_new(&(struct leadertime_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.cluster = s->cluster,
+		.wallclocks = s->wallclocks,
+	});
+	if (!s->leadertime)
+		return false;
+	s->dating = dating_new(&(struct dating_deps){
+		.state = s->state,
+		.cluster = s->cluster,
+		.submit = s->submit,
+	});
+	return s->dating != NULL;
+}
+
+static bool make_auth(struct storaged *s)
+{
+	s->ticketing = ticketing_new(&(struct ticketing_deps){
+		.state = s->state,
+		.cluster = s->cluster,
+		.submit = s->submit,
+	});
+	if (!s->ticketing)
+		return false;
+	s->user_limits = user_limits_new(&s->config, admission_clients_max());
+	s->fair_queue = fair_queue_new(serve_turn);
+	s->meters = meters_new();
+	return s->user_limits && s->fair_queue && s->meters;
+}
+
+static bool make_notify(struct storaged *s)
+{
+	s->recalls = recalls_new(&(struct recalls_deps){
+		.state = s->state,
+		.submit = s->submit,
+	});
+	if (!s->recalls)
+		return false;
+	s->lockwatch = lockwatch_new(&(struct lockwatch_deps){
+		.rt = &s->rt,
+		.state = s->state,
+	});
+	if (!s->lockwatch)
+		return false;
+	s->watches = watches_new(&(struct watches_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.cluster = s->cluster,
+		.read_barrier = s->read_barrier,
+		.ticketing = s->ticketing,
+	});
+	if (!s->watches)
+		return false;
+	s->mountpages = mountpages_new(&(struct mountpages_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.unapplied = s->unapplied,
+		.cons_fd = &s->cons_fd,
+		.clock_fd = &s->clock_fd,
+	});
+	return s->mountpages != NULL;
+}
+
+static bool make_operations(struct storaged *s)
+{
+	s->space = (struct space_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.chunks = s->chunks,
+		.disk_full = &s->disk_full,
+	};
+	s->quotas = (struct quotas_deps){
+		.cluster = s->cluster,
+		.submit = s->submit,
+	};
+	s->snapshot_dirs = (struct snapshot_dirs_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.submit = s->submit,
+		.leadertime = s->leadertime,
+		.ticketing = s->ticketing,
+	};
+	s->reads = (struct read_deps){
+		.state = s->state,
+		.cluster = s->cluster,
+		.read_barrier = s->read_barrier,
+		.readfile = s->readfile,
+		.ticketing = s->ticketing,
+		.recalls = s->recalls,
+		.lockwatch = s->lockwatch,
+		.space = &s->space,
+		.snapshot_dirs = &s->snapshot_dirs,
+	};
+	s->mutations = mutations_new(&(struct mutation_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.cluster = s->cluster,
+		.submit = s->submit,
+		.read_barrier = s->read_barrier,
+		.chunk_ids = s->chunk_ids,
+		.uploads = s->uploads,
+		.dating = s->dating,
+		.ticketing = s->ticketing,
+		.recalls = s->recalls,
+		.space = &s->space,
+		.counters = &s->counters,
+		.disk_full = &s->disk_full,
+	});
+	if (!s->mutations)
+		return false;
+	s->views = views_new(&(struct views_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.snapshots = s->snapshots,
+		.checkpoint = s->checkpoint,
+		.read_barrier = s->read_barrier,
+		.chunk_gc = s->chunk_gc,
+		.backfill = s->backfill,
+		.recalls = s->recalls,
+		.disk_full = &s->disk_full,
+		.restoring = &s->restoring,
+	});
+	return s->views != NULL;
+}
+
+static bool make_server(struct storaged *s)
+{
+	s->router = (struct router_deps){
+		.reads = &s->reads,
+		.mutations = s->mutations,
+		.views = s->views,
+		.watches = s->watches,
+		.mountpages = s->mountpages,
+		.quotas = &s->quotas,
+		.space = &s->space,
+	};
+	s->serve = serve_new(&(struct serve_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.read_barrier = s->read_barrier,
+		.ticketing = s->ticketing,
+		.user_limits = s->user_limits,
+		.fair_queue = s->fair_queue,
+		.meters = s->meters,
+		.router = &s->router,
+	});
+	return s->serve != NULL;
+}
+
+static void make_control(struct storaged *s)
+{
+	s->control = (struct control_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.wallclocks = s->wallclocks,
+		.counters = &s->counters,
+		.stall = &s->stall,
+		.log =
+			{
+				.applier = s->applier,
+				.raftd_link = s->raftd_link,
+				.state_scrub = s->state_scrub,
+				.checkpoint = s->checkpoint,
+			},
+		.data =
+			{
+				.packs = s->packs,
+				.chunks = s->chunks,
+				.chunk_gc = s->chunk_gc,
+				.backfill = s->backfill,
+				.compactor = s->compactor,
+				.missing = s->missing,
+				.disk_full = &s->disk_full,
+			},
+		.clients =
+			{
+				.serve = s->serve,
+				.meters = s->meters,
+				.user_limits = s->user_limits,
+			},
+		.peers =
+			{
+				.members = &s->members,
+				.cluster = s->cluster,
+				.reports = s->reports,
+			},
+	};
+}
+
+static bool make_peer_server(struct storaged *s)
+{
+	s->serve_peers = (struct serve_peers_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.members = &s->members,
+		.raftd_link = s->raftd_link,
+		.putqueue = s->putqueue,
+		.readchunk = &s->readchunk,
+		.control = &s->control,
+		.disk_full = &s->disk_full,
+	};
+	s->serve_relay = serve_relay_new(&(struct serve_relay_deps){
+		.raftd_link = s->raftd_link,
+		.readchunk = &s->readchunk,
+	});
+	return s->serve_relay != NULL;
+}
+
+static bool make_housekeeping(struct storaged *s)
+{
+	s->housekeeping = housekeeping_new(
+		&(struct housekeeping_deps){
+			.rt = &s->rt,
+			.state = s->state,
+			.packs = s->packs,
+			.chunks = s->chunks,
+			.raftd_link = s->raftd_link,
+			.checkpoint = s->checkpoint,
+			.cluster = s->cluster,
+			.submit = s->submit,
+			.read_barrier = s->read_barrier,
+			.chunk_gc = s->chunk_gc,
+			.chunk_ids = s->chunk_ids,
+			.disk_full = &s->disk_full,
+		},
+		&housekeeping_events, s);
+	return s->housekeeping != NULL;
+}
+
+/* Lower parts first: a part receives those made before it. */
 static bool make_parts(struct storaged *s)
 {
-	return (s->pool = work_pool_new(s->loop, WORKERS)) && make_log(s) &&
-	       make_links(s) && make_ordering(s) && make_storing(s) &&
-	       make_fetching(s) && (s->ticketing = ticketing_new(s)) &&
-	       (s->wallclocks = wallclocks_new(s)) &&
-	       (s->compactor = compactor_new(s)) &&
-	       (s->housekeeping = housekeeping_new(s)) &&
-	       (s->views = views_new(s)) &&
-	       (s->leadertime = leadertime_new(s)) &&
-	       (s->mountpages = mountpages_new(s)) &&
-	       (s->user_limits =
-			user_limits_new(&s->config, admission_clients_max())) &&
-	       (s->meters = meters_new()) &&
-	       (s->fair_queue = fair_queue_new(serve_turn)) &&
-	       (s->lockwatch = lockwatch_new(s)) &&
-	       (s->watches = watches_new(s)) && (s->recalls = recalls_new(s)) &&
-	       (s->serve = serve_new(s));
+	s->pool = work_pool_new(s->loop, WORKERS);
+	if (!s->pool || !make_log(s) || !make_links(s) || !make_ordering(s) ||
+	    !make_storing(s) || !make_fetching(s) || !make_compactor(s) ||
+	    !make_time(s) || !make_auth(s) || !make_notify(s) ||
+	    !make_operations(s) || !make_server(s))
+		return false;
+	make_control(s);
+	return make_peer_server(s) && make_housekeeping(s);
 }
 
 /* A state that has to be restored needs room. To exit would change nothing,
@@ -579,6 +934,10 @@ void loop_close(struct storaged *s, bool clean)
 	fair_queue_free(s->fair_queue);
 	user_limits_free(s->user_limits);
 	meters_free(s->meters);
+	serve_relay_free(s->serve_relay);
+	mutations_free(s->mutations);
+	dating_free(s->dating);
+	readfile_free(s->readfile);
 	close_disk(s, clean);
 }
 
@@ -649,7 +1008,7 @@ static void stop_watchers(struct running *running)
 	ev_signal_stop(loop, &running->term);
 	ev_signal_stop(loop, &running->interrupt);
 	supervised_unwatch(running->supervised, loop);
-	control_server_free(running->s->control);
+	control_server_free(running->s->control.server);
 }
 
 static int run(struct running *running)
@@ -659,8 +1018,9 @@ static int run(struct running *running)
 
 	snprintf(path, sizeof(path), "%s/%s", s->config.run_dir,
 		 SOCKETS_STORAGED);
-	s->control = control_server_new(s->loop, path, control_reply, s);
-	if (!s->control)
+	s->control.server =
+		control_server_new(s->loop, path, control_reply, &s->control);
+	if (!s->control.server)
 		return 1;
 	start_watchers(running);
 	stall_start(&s->stall, s->loop);

@@ -10,6 +10,7 @@
 #include "storaged/notify/changelist.h"
 #include "storaged/core/session/usage.h"
 #include "storaged/server/readfile.h"
+#include "storaged/store/state.h"
 
 #define CLIENTS_LEAST	 8u
 #define REQUEST_BYTES	 4096u /* what is kept about any request */
@@ -112,7 +113,7 @@ static uint64_t answer_bytes(const DistributedFs__FileRequest *asked)
 		return asked->length < READFILE_MAX_BYTES ? asked->length
 							  : READFILE_MAX_BYTES;
 	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
-		return (uint64_t)read_entries_max(asked) * ENTRY_BYTES;
+		return (uint64_t)request_entries_max(asked) * ENTRY_BYTES;
 	case DISTRIBUTED_FS__FILE_OP__OP_WATCH:
 		return CHANGELIST_BYTES;
 	default:
@@ -123,32 +124,34 @@ static uint64_t answer_bytes(const DistributedFs__FileRequest *asked)
 /* --- sessions and open files --- */
 
 /* Count the usage of one user again, or of all users (label.data is NULL). */
-static void count_again(struct storaged *s, struct share *share,
+static void count_again(const struct admission_deps *deps, struct share *share,
 			struct bytes label, int64_t now_ns)
 {
-	const struct config_limit *files = &s->config.storage.open_files;
+	const struct config_limit *files =
+		&deps->rt->config->storage.open_files;
 	struct usage usage;
 	struct kv kv;
 
-	if (state_begin_read(s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = usage_count(
 		&kv, label,
 		label.data ? share_limit(share, SHARE_FILES) : files->total,
 		&usage);
 
-	state_end_read(s->state, &kv);
+	state_end_read(deps->state, &kv);
 	if (err != RFS_ERR_OK)
 		return;
 	share_set(share, SHARE_SESSIONS, usage.sessions, now_ns);
 	share_set(share, SHARE_FILES, usage.open_files, now_ns);
 }
 
-static void count_user(struct request *request, int64_t now_ns)
+static void count_user(const struct admission_deps *deps,
+		       struct request *request, int64_t now_ns)
 {
 	char *text = request->client->label;
 
-	count_again(request->s, request->client->share,
+	count_again(deps, request->client->share,
 		    (struct bytes){(uint8_t *)text, strlen(text)}, now_ns);
 }
 
@@ -169,28 +172,30 @@ static enum share_kind kind_of(const DistributedFs__FileRequest *asked)
 	}
 }
 
-static bool may_keep(struct request *request, enum share_kind kind)
+static bool may_keep(const struct admission_deps *deps, struct request *request,
+		     enum share_kind kind)
 {
 	struct share *share = request->client->share;
-	struct share *all = share_of_all(request->s->user_limits);
+	struct share *all = share_of_all(deps->user_limits);
 	int64_t now_ns = clock_raw_ns();
 
 	if (!share_is_counted(share, kind))
-		count_user(request, now_ns);
+		count_user(deps, request, now_ns);
 	if (share_allows(share, kind, 1))
 		return true;
 	if (share_is_due(share, kind, now_ns))
-		count_user(request, now_ns);
+		count_user(deps, request, now_ns);
 	if (share_allows(share, kind, 1))
 		return true;
 	if (share_is_due(all, kind, now_ns))
-		count_again(request->s, all, (struct bytes){0}, now_ns);
+		count_again(deps, all, (struct bytes){0}, now_ns);
 	return share_allows(share, kind, 1);
 }
 
 /* --- requests --- */
 
-bool admission_request(struct request *request)
+bool admission_request(const struct admission_deps *deps,
+		       struct request *request)
 {
 	struct share *share = request->client->share;
 	enum share_kind kind = kind_of(request->message);
@@ -207,19 +212,13 @@ bool admission_request(struct request *request)
 	share_add(share, SHARE_FLIGHT, (int64_t)request->held_bytes);
 	if (kind == SHARE_KINDS)
 		return true;
-	if (!may_keep(request, kind)) {
+	if (!may_keep(deps, request, kind)) {
 		share_refuse(share, kind, 1, reason);
 		request_fail(request, RFS_ERR_LIMIT, reason);
 		return false;
 	}
 	share_add(share, kind, 1);
 	return true;
-}
-
-void admission_end(struct request *request)
-{
-	share_add(request->client->share, SHARE_FLIGHT,
-		  -(int64_t)request->held_bytes);
 }
 
 void admission_result(struct client *client,

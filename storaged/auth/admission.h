@@ -12,8 +12,18 @@
 #ifndef RAFTFS_STORAGED_AUTH_ADMISSION_H
 #define RAFTFS_STORAGED_AUTH_ADMISSION_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "storaged/core/machine.h"
+#include "storaged/runtime.h"
 #include "storaged/server/request.h"
+
+struct admission_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct user_limits *user_limits;
+};
 
 /* How many connections there may be at all: half of the descriptors that this
  * process may have. The others are for peers, disk and heartbeat. */
@@ -29,10 +39,10 @@ bool admission_connection(struct share *share, char reason[SHARE_REASON_BYTES]);
 bool admission_frame(struct client *client, const struct frame *frame,
 		     uint32_t arrived_bytes);
 
-/* Count a whole request until request_reply() calls admission_end(). False: it
- * was refused, and answered. */
-bool admission_request(struct request *request);
-void admission_end(struct request *request);
+/* Count a whole request until it is answered. False: it was refused, and
+ * answered. */
+bool admission_request(const struct admission_deps *deps,
+		       struct request *request);
 
 /* The change was applied: sessions and files may have been closed. */
 void admission_result(struct client *client,

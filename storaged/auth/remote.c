@@ -12,9 +12,13 @@
 #include "storaged/core/auth/permissions.h"
 #include "storaged/server/read_barrier.h"
 #include "storaged/auth/receipts.h"
+#include "storaged/store/state.h"
 
 #define OP(name)	     DISTRIBUTED_FS__FILE_OP__OP_##name
 #define SIGNED_RECEIPT_BYTES (RECEIPT_BYTES + sizeof(uint64_t))
+
+static void remote_show(const struct request *request,
+			DistributedFs__FileReply *reply);
 
 /* --- what is allowed --- */
 
@@ -132,12 +136,13 @@ static uint64_t identity_of(const struct config_client *config)
 	return reader_u64le(&r);
 }
 
-void remote_identify(struct storaged *s, struct client *client,
+void remote_identify(const struct remote_deps *deps, struct client *client,
 		     const struct config_client *config)
 {
 	struct remote *remote = malloc(sizeof(*remote));
 
 	CHECK(remote != NULL);
+	remote->deps = *deps;
 	remote->config = *config;
 	remote->users = (struct export_users){
 		.squashes_root = config->squash != CONFIG_SQUASH_NONE,
@@ -147,10 +152,12 @@ void remote_identify(struct storaged *s, struct client *client,
 	};
 	remote->identity = identity_of(config);
 	client->remote = remote;
-	client->share = share_of_client(s->user_limits, config->name);
+	client->translate = remote_show;
+	client->share = share_of_client(deps->user_limits, config->name);
 	/* For turns and time limits, each client is one user who is not root.
 	 */
-	client->who.uid = UINT32_MAX - (uint32_t)(config - s->config.clients);
+	client->who.uid =
+		UINT32_MAX - (uint32_t)(config - deps->rt->config->clients);
 	client->who.gid = config->anon_gid;
 	/* A session remembers answers, so it must not pass to another export.
 	 */
@@ -170,7 +177,7 @@ bool remote_is_current(const struct remote *remote, const struct config *config)
 	       now->anon_gid == old->anon_gid;
 }
 
-void remote_welcome(struct storaged *s, struct conn *conn,
+void remote_welcome(const struct runtime *rt, struct conn *conn,
 		    const struct remote *remote, enum rfs_err err,
 		    const char *reason)
 {
@@ -179,7 +186,7 @@ void remote_welcome(struct storaged *s, struct conn *conn,
 	welcome.err = err;
 	welcome.reason = (char *)reason;
 	if (remote != NULL) {
-		welcome.leads = storaged_leader(s, NULL) == storaged_self(s);
+		welcome.leads = runtime_leader(rt, NULL) == runtime_self(rt);
 		welcome.path = (char *)remote->config.allow.path;
 		welcome.writes = remote->config.allow.writes;
 		welcome.squashes_all = remote->users.squashes_others;
@@ -203,7 +210,8 @@ static uint64_t sign(const struct request *request, uint64_t ino,
 	writer_u64le(&w, ino);
 	if (receipt != NULL)
 		writer_put(&w, receipt, RECEIPT_BYTES);
-	return ticketing_sign(request->s->ticketing, text, writer_bytes(&w));
+	return ticketing_sign(request->client->remote->deps.ticketing, text,
+			      writer_bytes(&w));
 }
 
 static bool take_inode(const struct request *request, uint64_t *ino,
@@ -252,7 +260,7 @@ static enum rfs_err find_root(struct request *request)
 	const struct client *client = request->client;
 	uint64_t *session = &request->message->session;
 	struct kv kv;
-	enum rfs_err err = state_begin_read(request->s->state, &kv);
+	enum rfs_err err = state_begin_read(client->remote->deps.state, &kv);
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -261,7 +269,7 @@ static enum rfs_err find_root(struct request *request)
 	if (*session != 0 &&
 	    access_owns_session(&kv, client->label, *session) == RFS_ERR_DENIED)
 		*session = UINT64_MAX; /* as if it had expired */
-	state_end_read(request->s->state, &kv);
+	state_end_read(client->remote->deps.state, &kv);
 	return err;
 }
 
@@ -336,13 +344,13 @@ bool remote_admit(struct request *request)
 	    ((rule_of(asked) & CHANGES) || (asked->wanted & PERMISSIONS_WRITE)))
 		return refuse(request, RFS_ERR_ROFS,
 			      "the nodes allow this client only to read");
-	if (!ticketing_can_sign(request->s->ticketing))
+	if (!ticketing_can_sign(request->client->remote->deps.ticketing))
 		return refuse(request, RFS_ERR_BUSY,
 			      "the first remote client of a cluster is served "
 			      "once this node has met all others");
 	if (find_root(request) == RFS_ERR_OK)
 		return translate(request);
-	read_barrier_pass(request->s->read_barrier, NULL, 0,
+	read_barrier_pass(request->client->remote->deps.read_barrier, NULL, 0,
 			  on_fresh_without_root, request);
 	return false;
 }
@@ -414,7 +422,9 @@ static void show_inode(const struct request *request, uint64_t *ino)
 		*ino = INODE_ROOT;
 }
 
-void remote_show(const struct request *request, DistributedFs__FileReply *reply)
+/* Data that this adds to the reply is valid until the next call. */
+static void remote_show(const struct request *request,
+			DistributedFs__FileReply *reply)
 {
 	static uint8_t receipt[SIGNED_RECEIPT_BYTES];
 	struct writer w;

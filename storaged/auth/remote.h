@@ -13,18 +13,32 @@
 #ifndef RAFTFS_STORAGED_AUTH_REMOTE_H
 #define RAFTFS_STORAGED_AUTH_REMOTE_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "storaged/core/auth/export.h"
+#include "storaged/runtime.h"
 #include "storaged/server/request.h"
+
+struct remote_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct read_barrier *read_barrier;
+	struct ticketing *ticketing;
+	struct user_limits *user_limits;
+};
 
 /* Of one connection. */
 struct remote {
+	struct remote_deps deps;
 	struct config_client config;
 	struct export_users users;
 	uint64_t identity; /* a hash of key and path */
 };
 
-/* Sets client->remote, to be freed with free(), its user, label and share. */
-void remote_identify(struct storaged *s, struct client *client,
+/* Sets client->remote, to be freed with free(), its user, label, share and
+ * translate(). */
+void remote_identify(const struct remote_deps *deps, struct client *client,
 		     const struct config_client *config);
 
 /* Does this configuration still give the client the same rights? */
@@ -32,7 +46,7 @@ bool remote_is_current(const struct remote *remote,
 		       const struct config *config);
 
 /* Answer the hello. remote NULL: the client is refused with err and reason. */
-void remote_welcome(struct storaged *s, struct conn *conn,
+void remote_welcome(const struct runtime *rt, struct conn *conn,
 		    const struct remote *remote, enum rfs_err err,
 		    const char *reason);
 
@@ -45,9 +59,5 @@ RFS_MUST_USE enum rfs_err remote_check(struct request *request, struct kv *kv);
 
 /* For an inode that is listed. */
 uint64_t remote_ticket(const struct request *request, uint64_t ino);
-
-/* Data that it adds to the reply is valid until the next call. */
-void remote_show(const struct request *request,
-		 DistributedFs__FileReply *reply);
 
 #endif

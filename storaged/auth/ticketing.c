@@ -10,22 +10,23 @@
 #include "storaged/core/record/inode.h"
 #include "storaged/core/auth/secret.h"
 #include "storaged/log/submit.h"
+#include "storaged/store/state.h"
 
 _Static_assert(COMMAND_SECRET_BYTES == crypto_shorthash_KEYBYTES, "one size");
 
 struct ticketing {
-	struct storaged *s;
+	struct ticketing_deps deps;
 	bool known; /* the secret: it never changes */
 	bool asking;
 	uint8_t secret[COMMAND_SECRET_BYTES];
 };
 
-struct ticketing *ticketing_new(struct storaged *s)
+struct ticketing *ticketing_new(const struct ticketing_deps *deps)
 {
 	struct ticketing *ticketing = calloc(1, sizeof(*ticketing));
 
 	if (ticketing)
-		ticketing->s = s;
+		ticketing->deps = *deps;
 	return ticketing;
 }
 
@@ -59,13 +60,14 @@ static void make_secret(struct ticketing *ticketing)
 		return;
 	ticketing->asking = true;
 	randombytes_buf(secret, sizeof(secret));
-	submit_command(ticketing->s->submit, &command, on_made, ticketing);
+	submit_command(ticketing->deps.submit, &command, on_made, ticketing);
 	sodium_memzero(secret, sizeof(secret));
 }
 
 static bool all_know_tickets(const struct ticketing *ticketing)
 {
-	return cluster_all_apply(ticketing->s->cluster, COMMAND_VERSION_SECRET);
+	return cluster_all_apply(ticketing->deps.cluster,
+				 COMMAND_VERSION_SECRET);
 }
 
 static void learn_secret(struct ticketing *ticketing)
@@ -73,11 +75,11 @@ static void learn_secret(struct ticketing *ticketing)
 	struct kv kv;
 
 	if (ticketing->known ||
-	    state_begin_read(ticketing->s->state, &kv) != RFS_ERR_OK)
+	    state_begin_read(ticketing->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = secret_get(&kv, ticketing->secret);
 
-	state_end_read(ticketing->s->state, &kv);
+	state_end_read(ticketing->deps.state, &kv);
 	ticketing->known = err == RFS_ERR_OK;
 	if (err == RFS_ERR_NOENT && all_know_tickets(ticketing))
 		make_secret(ticketing);

@@ -25,14 +25,19 @@
 #include "common/err.h"
 #include "proto/files.pb-c.h"
 #include "storaged/core/command.h"
-#include "storaged/storaged.h"
 
 #define TICKETING_KEPT 512u
 
 struct ticketing;
 
+struct ticketing_deps {
+	struct state *state;
+	struct cluster *cluster;
+	struct submit *submit;
+};
+
 /* NULL: no memory. */
-struct ticketing *ticketing_new(struct storaged *s);
+struct ticketing *ticketing_new(const struct ticketing_deps *deps);
 void ticketing_free(struct ticketing *ticketing);
 
 /* Does this node know the secret? If there is none, it has one made. */

@@ -9,15 +9,20 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "storaged/counters.h"
+#include "storaged/log/throttle.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/core/compaction/afford.h"
 #include "storaged/core/compaction/agenda.h"
 #include "storaged/data/chunk_ids.h"
+#include "storaged/peer/members.h"
 #include "storaged/server/readfile.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/log/submit.h"
 #include "storaged/data/upload.h"
+#include "storaged/store/state.h"
 
 #define SLICE_NS      (2 * NS_PER_MS)  /* of looking, */
 #define SLICE_REST_NS (18 * NS_PER_MS) /* then a rest */
@@ -37,7 +42,7 @@ struct report {
 };
 
 struct compactor {
-	struct storaged *s;
+	struct compactor_deps deps;
 	struct agenda *agenda; /* NULL: this node does not compact */
 	uint64_t term;	       /* of the agenda */
 	struct ev_timer turn;
@@ -58,10 +63,10 @@ struct compactor {
 
 static void turn_after(struct compactor *c, int64_t ns)
 {
-	ev_timer_stop(c->s->loop, &c->turn);
+	ev_timer_stop(c->deps.rt->loop, &c->turn);
 	ev_timer_set(&c->turn, (double)ns / NS_PER_SEC, 0.);
 	if (!c->stopped)
-		ev_timer_start(c->s->loop, &c->turn);
+		ev_timer_start(c->deps.rt->loop, &c->turn);
 }
 
 /* --- asking the members --- */
@@ -76,7 +81,7 @@ static struct report *report_of(struct compactor *c, uint32_t node)
 		if (report->node == node)
 			return report;
 		if (!report->asked &&
-		    !members_find(&c->s->members, report->node))
+		    !members_find(c->deps.members, report->node))
 			unused = report;
 	}
 	if (unused)
@@ -119,19 +124,20 @@ static void on_report(void *ctx, const DistributedFs__StorageStatus *status)
 /* True: some answers are worth waiting for. */
 static bool survey(struct compactor *c)
 {
-	struct storaged *s = c->s;
+	const struct compactor_deps *deps = &c->deps;
 	bool asked = false;
 
 	c->surveyed_raw_ns = clock_raw_ns();
-	for (uint32_t i = 0; i < s->members.count; i++) {
-		const uint32_t node = s->members.list[i].node.id;
-		struct report *report =
-			node == storaged_self(s) ? NULL : report_of(c, node);
+	for (uint32_t i = 0; i < deps->members->count; i++) {
+		const uint32_t node = deps->members->list[i].node.id;
+		struct report *report = node == runtime_self(deps->rt)
+						? NULL
+						: report_of(c, node);
 
 		if (!report)
 			continue;
 		if (!report->asked &&
-		    cluster_report(s->cluster, node, on_report, report) ==
+		    cluster_report(deps->cluster, node, on_report, report) ==
 			    RFS_ERR_OK)
 			asked = report->asked = true;
 		else
@@ -142,28 +148,29 @@ static bool survey(struct compactor *c)
 
 static enum waste_need least_need(struct compactor *c)
 {
-	struct storaged *s = c->s;
-	const uint64_t reserve_bytes = s->config.storage.reserve_bytes;
+	const struct compactor_deps *deps = &c->deps;
+	const uint64_t reserve_bytes = deps->rt->config->storage.reserve_bytes;
 	const struct afford_node self = {
 		.answers = true,
-		.keeps_freed = chunk_gc_is_held(s->chunk_gc),
-		.disk_full = s->disk_full,
-		.free_bytes = disk_free_bytes(chunks_dir_fd(s->chunks)),
+		.keeps_freed = chunk_gc_is_held(deps->chunk_gc),
+		.disk_full = *deps->disk_full,
+		.free_bytes = disk_free_bytes(chunks_dir_fd(deps->chunks)),
 	};
 	struct afford_node nodes[CONFIG_NODES_MAX];
 	uint32_t open = 0;
 
-	for (uint32_t i = 0; i < s->members.count; i++) {
-		const uint32_t node = s->members.list[i].node.id;
-		const struct report *report =
-			node == storaged_self(s) ? NULL : report_of(c, node);
+	for (uint32_t i = 0; i < deps->members->count; i++) {
+		const uint32_t node = deps->members->list[i].node.id;
+		const struct report *report = node == runtime_self(deps->rt)
+						      ? NULL
+						      : report_of(c, node);
 
 		nodes[i] = report ? report->said : self;
 		if (nodes[i].answers && !nodes[i].disk_full)
 			open |= UINT32_C(1) << i;
 	}
-	return afford_least(nodes, s->members.count,
-			    members_decide(&s->members, open), reserve_bytes);
+	return afford_least(nodes, deps->members->count,
+			    members_decide(deps->members, open), reserve_bytes);
 }
 
 /* --- rewriting --- */
@@ -171,15 +178,15 @@ static enum waste_need least_need(struct compactor *c)
 /* Were clients served since the last call? */
 static bool take_demand(struct compactor *c)
 {
-	const uint64_t demand = c->changes + c->s->counters.reads_by_lease +
-				c->s->counters.reads_by_raftd;
+	const uint64_t demand = c->changes + c->deps.counters->reads_by_lease +
+				c->deps.counters->reads_by_raftd;
 	bool any = demand != c->seen_demand;
 
 	c->seen_demand = demand;
 	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++)
 		any |= c->reports[i].said.answers &&
 		       c->reports[i].has_readers &&
-		       members_find(&c->s->members, c->reports[i].node);
+		       members_find(c->deps.members, c->reports[i].node);
 	return any;
 }
 
@@ -217,8 +224,8 @@ static void on_applied(void *ctx, enum rfs_err err,
 		return;
 	}
 	if (result->err == RFS_ERR_BUSY)
-		chunk_ids_forget(c->s->chunk_ids);
-	c->s->counters.compacted_bytes += result->value;
+		chunk_ids_forget(c->deps.chunk_ids);
+	c->deps.counters->compacted_bytes += result->value;
 	end_rewrite(c,
 		    result->err || result->value ? result->err : RFS_ERR_STALE);
 }
@@ -235,14 +242,14 @@ static void on_uploaded(void *ctx, enum rfs_err err,
 	}
 	c->command.pieces[0] = pieces[0];
 	c->command.piece_count = count;
-	submit_command(c->s->submit, &c->command, on_applied, c);
+	submit_command(c->deps.submit, &c->command, on_applied, c);
 }
 
 /* The log takes data also when disks are full, so the space comes back. */
 static bool goes_inline(struct compactor *c)
 {
 	return c->plan.bytes <= WASTE_INLINE_MAX_BYTES &&
-	       (c->plan.bytes <= c->s->config.storage.inline_max_bytes ||
+	       (c->plan.bytes <= c->deps.rt->config->storage.inline_max_bytes ||
 		least_need(c) >= WASTE_HOLLOW);
 }
 
@@ -258,14 +265,14 @@ static void on_read(void *ctx, enum rfs_err err,
 	}
 	waste_command(&c->plan, c->sources, command);
 	if (!goes_inline(c)) {
-		c->upload =
-			upload_start(c->s->uploads, UPLOAD_WHOLE, answer->data,
-				     answer->bytes, on_uploaded, c);
+		c->upload = upload_start(c->deps.uploads, UPLOAD_WHOLE,
+					 answer->data, answer->bytes,
+					 on_uploaded, c);
 		return;
 	}
 	command->data = (struct bytes){answer->data, answer->bytes};
 	hash_bytes(answer->data, answer->bytes, command->sha256);
-	submit_command(c->s->submit, command, on_applied, c);
+	submit_command(c->deps.submit, command, on_applied, c);
 }
 
 /* --- looking --- */
@@ -277,13 +284,13 @@ static bool look(struct compactor *c, int64_t until_raw_ns)
 	int64_t now_ns = clock_raw_ns();
 	struct kv kv;
 
-	if (state_begin_read(c->s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(c->deps.state, &kv) != RFS_ERR_OK)
 		return false;
 	do {
 		err = agenda_step(c->agenda, &kv, now_ns, &c->plan);
 		now_ns = clock_raw_ns();
 	} while (!err && c->plan.need == WASTE_NONE && now_ns < until_raw_ns);
-	state_end_read(c->s->state, &kv);
+	state_end_read(c->deps.state, &kv);
 	return err == RFS_ERR_OK;
 }
 
@@ -297,7 +304,8 @@ static bool begin_rewrite(struct compactor *c)
 	}
 	c->phase = REWRITING;
 	c->began_raw_ns = clock_raw_ns();
-	readfile_gather(c->s, c->plan.parts, c->plan.count, on_read, c);
+	readfile_gather(c->deps.readfile, c->plan.parts, c->plan.count, on_read,
+			c);
 	return true;
 }
 
@@ -311,7 +319,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	if (c->phase == SURVEYING && begin_rewrite(c))
 		return;
 	/* The log is filling up during a checkpoint. The next tick goes on. */
-	if (c->s->restoring || c->s->throttle.full_index)
+	if (*c->deps.restoring || c->deps.throttle->full_index)
 		return;
 	while (clock_raw_ns() < now_ns + SLICE_NS) {
 		if (!look(c, now_ns + SLICE_NS))
@@ -335,7 +343,7 @@ static void drop_agenda(struct compactor *c)
 {
 	agenda_free(c->agenda);
 	c->agenda = NULL;
-	ev_timer_stop(c->s->loop, &c->turn);
+	ev_timer_stop(c->deps.rt->loop, &c->turn);
 	if (c->phase == SURVEYING)
 		c->phase = LOOKING;
 }
@@ -352,16 +360,18 @@ void compactor_changes(struct compactor *c,
 
 void compactor_tick(struct compactor *c)
 {
-	struct storaged *s = c->s;
+	const struct compactor_deps *deps = &c->deps;
 	const int64_t now_ns = clock_raw_ns();
 	uint64_t term = 0;
-	const bool leads = storaged_leader(s, &term) == storaged_self(s);
+	const bool leads =
+		runtime_leader(deps->rt, &term) == runtime_self(deps->rt);
 
 	if (!leads || term != c->term)
 		drop_agenda(c);
 	if (leads && !c->agenda && !c->stopped &&
-	    cluster_all_apply(s->cluster, COMMAND_VERSION_COMPACT)) {
-		c->agenda = agenda_new(upload_window_bytes(&s->config), now_ns);
+	    cluster_all_apply(deps->cluster, COMMAND_VERSION_COMPACT)) {
+		c->agenda = agenda_new(upload_window_bytes(deps->rt->config),
+				       now_ns);
 		c->term = term;
 	}
 	if (!c->agenda)
@@ -383,13 +393,13 @@ bool compactor_has_work(const struct compactor *c)
 		agenda_has_postponed(c->agenda));
 }
 
-struct compactor *compactor_new(struct storaged *s)
+struct compactor *compactor_new(const struct compactor_deps *deps)
 {
 	struct compactor *c = calloc(1, sizeof(*c));
 
 	if (!c)
 		return NULL;
-	c->s = s;
+	c->deps = *deps;
 	ev_init(&c->turn, on_turn);
 	c->turn.data = c;
 	return c;

@@ -6,11 +6,31 @@
 #ifndef RAFTFS_STORAGED_DATA_COMPACTOR_H
 #define RAFTFS_STORAGED_DATA_COMPACTOR_H
 
-#include "storaged/storaged.h"
+#include <stdbool.h>
+
+#include "storaged/core/machine.h"
+#include "storaged/runtime.h"
 
 struct compactor;
 
-struct compactor *compactor_new(struct storaged *s);
+struct compactor_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct chunks *chunks;
+	const struct members *members;
+	struct cluster *cluster;
+	struct submit *submit;
+	struct chunk_gc *chunk_gc;
+	struct chunk_ids *chunk_ids;
+	struct uploads *uploads;
+	struct readfile *readfile;
+	const struct throttle *throttle;
+	struct counters *counters;
+	const bool *disk_full;
+	const bool *restoring;
+};
+
+struct compactor *compactor_new(const struct compactor_deps *deps);
 /* Begin nothing more. Both take NULL. */
 void compactor_stop(struct compactor *compactor);
 /* Once no answer of a worker, a peer or the log can come. */

@@ -19,9 +19,9 @@ struct missing_deps {
 	struct backfill *backfill;
 };
 
-struct missing *
-missing_new(const struct missing_deps *deps); /* NULL: out of memory */
-void missing_free(struct missing *missing);   /* may be NULL */
+/* NULL: out of memory. */
+struct missing *missing_new(const struct missing_deps *deps);
+void missing_free(struct missing *missing); /* may be NULL */
 
 /* The last count, or the one under way if that is higher. May begin a new one
  * in the read transaction kv; a small tree is counted at once. */

@@ -29,9 +29,9 @@ struct upload_deps {
 	const bool *disk_full;
 };
 
-struct uploads *
-uploads_new(const struct upload_deps *deps); /* NULL: out of memory */
-void uploads_free(struct uploads *uploads);  /* may be NULL */
+/* NULL: out of memory. */
+struct uploads *uploads_new(const struct upload_deps *deps);
+void uploads_free(struct uploads *uploads); /* may be NULL */
 
 /* OK: pieces are what the command may name. NOSPC, NO_QUORUM: nothing was or
  * will be proposed. */

@@ -23,9 +23,9 @@ struct applier_deps {
 	const bool *restoring;
 };
 
-struct applier *
-applier_new(const struct applier_deps *deps); /* NULL: out of memory */
-void applier_free(struct applier *applier);   /* may be NULL */
+/* NULL: out of memory. */
+struct applier *applier_new(const struct applier_deps *deps);
+void applier_free(struct applier *applier); /* may be NULL */
 
 /* Take the next entries; owned from here on. The state's events (state.h)
  * report the results. True: a new term began, and earlier entries that were not

@@ -1,4 +1,5 @@
-/* s->restoring keeps checkpoints and scans away from the state meanwhile. */
+/* The flag `restoring` keeps checkpoints and scans away from the state
+ * meanwhile. */
 #include "storaged/log/restore.h"
 
 #include <inttypes.h>
@@ -7,19 +8,17 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
-#include "storaged/data/backfill.h"
+#include "common/os/work.h"
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/raftd_link.h"
-#include "storaged/server/read_barrier.h"
-#include "storaged/notify/mountpages.h"
-#include "storaged/log/submit.h"
-#include "storaged/housekeeping.h"
 #include "storaged/log/state_scrub.h"
+#include "storaged/store/packs.h"
+#include "storaged/store/state.h"
 
 struct restore {
 	struct work work; /* first: a work is its restore */
-	struct storaged *s;
+	const struct restore_deps *deps;
 	int fd;
 	struct snapshot_meta meta;
 	struct packs_sync *sync;
@@ -30,83 +29,81 @@ struct restore {
 static void receive_snapshot(struct work *work)
 {
 	struct restore *restore = (struct restore *)work;
-	struct storaged *s = restore->s;
+	const struct restore_deps *deps = restore->deps;
 
 	/* raftd gives the log up for this snapshot: what it names of our packs
 	 * should be durable by then. What is not, peers have, as all that was
 	 * written while this node was away. */
 	restore->sync_err = packs_sync_run(restore->sync);
 	restore->err =
-		snapshots_receive(s->snapshots, restore->fd, &restore->meta);
+		snapshots_receive(deps->snapshots, restore->fd, &restore->meta);
 	if (restore->err == RFS_ERR_OK)
-		restore->err = state_stage(s->state, restore->meta.index);
+		restore->err = state_stage(deps->state, restore->meta.index);
 }
 
 /* Requests that waited for entries which the snapshot replaced must ask again.
  */
-static void tell_parts(struct storaged *s, const struct snapshot_meta *meta)
+static void tell_restored(const struct restore_deps *deps,
+			  const struct snapshot_meta *meta)
 {
-	applier_forget(s->applier);
-	checkpoint_received(s->checkpoint, meta);
-	mountpages_restored(s->mountpages);
-	submit_restart(s->submit);
-	read_barrier_look_again(s->read_barrier);
-	housekeeping_restart(s->housekeeping);
-	backfill_restart(s->backfill);
+	applier_forget(deps->applier);
+	checkpoint_received(deps->checkpoint, meta);
+	deps->restored(deps->ctx);
 }
 
 static void on_received(struct work *work)
 {
 	struct restore *restore = (struct restore *)work;
-	struct storaged *s = restore->s;
+	const struct restore_deps *deps = restore->deps;
 	enum rfs_err err = restore->err;
 
 	close(restore->fd);
-	packs_sync_end(s->packs, restore->sync, restore->sync_err);
-	s->restoring = false;
+	packs_sync_end(deps->packs, restore->sync, restore->sync_err);
+	*deps->restoring = false;
 	if (err == RFS_ERR_OK) {
-		state_scrub_stop(s->state_scrub);
-		err = state_restore(s->state);
+		state_scrub_stop(deps->state_scrub);
+		err = state_restore(deps->state);
 		if (err == RFS_ERR_OK)
-			tell_parts(s, &restore->meta);
+			tell_restored(deps, &restore->meta);
 		else
-			storaged_fail(s, err);
+			runtime_fail(deps->rt, err);
 	}
-	if (!s->failed)
-		raftd_link_restored(s->raftd_link, restore->meta.index, err);
+	if (!*deps->rt->failed)
+		raftd_link_restored(deps->raftd_link, restore->meta.index, err);
 	free(restore);
 }
 
 static enum rfs_err begin(struct restore *restore)
 {
-	struct storaged *s = restore->s;
+	const struct restore_deps *deps = restore->deps;
 
-	if (s->restoring || checkpoint_is_running(s->checkpoint))
+	if (*deps->restoring || checkpoint_is_running(deps->checkpoint))
 		return RFS_ERR_BUSY;
-	restore->sync = packs_sync_begin(s->packs);
+	restore->sync = packs_sync_begin(deps->packs);
 	return restore->sync ? RFS_ERR_OK : RFS_ERR_NOMEM;
 }
 
-void restore_start(struct storaged *s, const struct snapshot_meta *meta, int fd)
+void restore_start(const struct restore_deps *deps,
+		   const struct snapshot_meta *meta, int fd)
 {
 	struct restore *restore = malloc(sizeof(*restore));
 
 	CHECK(restore != NULL);
 	*restore = (struct restore){
 		.work = {.run = receive_snapshot, .done = on_received},
-		.s = s,
+		.deps = deps,
 		.fd = fd,
 		.meta = *meta};
 	enum rfs_err err = begin(restore);
 	if (err != RFS_ERR_OK) {
 		close(fd);
 		free(restore);
-		raftd_link_restored(s->raftd_link, meta->index, err);
+		raftd_link_restored(deps->raftd_link, meta->index, err);
 		return;
 	}
 	log_notice("state: replacing it by a snapshot at %" PRIu64,
 		   meta->index);
-	applier_forget(s->applier);
-	s->restoring = true;
-	work_submit(s->pool, &restore->work);
+	applier_forget(deps->applier);
+	*deps->restoring = true;
+	work_submit(deps->pool, &restore->work);
 }

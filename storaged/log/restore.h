@@ -6,12 +6,31 @@
 #ifndef RAFTFS_STORAGED_LOG_RESTORE_H
 #define RAFTFS_STORAGED_LOG_RESTORE_H
 
-#include "storaged/storaged.h"
+#include <stdbool.h>
+
+#include "storaged/runtime.h"
 #include "storaged/store/snapshot.h"
+
+struct restore_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	struct state *state;
+	struct packs *packs;
+	struct snapshots *snapshots;
+	struct applier *applier;
+	struct raftd_link *raftd_link;
+	struct checkpoint *checkpoint;
+	struct state_scrub *state_scrub;
+	bool *restoring; /* written here alone */
+	/* The state has skipped entries: requests that waited for them must
+	 * ask again. */
+	void (*restored)(void *ctx);
+	void *ctx;
+};
 
 /* As raftd_link_events.restore; ends with raftd_link_restored(). BUSY there: a
  * checkpoint reads the state, or another restore is under way. */
-void restore_start(struct storaged *s, const struct snapshot_meta *meta,
-		   int fd);
+void restore_start(const struct restore_deps *deps,
+		   const struct snapshot_meta *meta, int fd);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/locks.h"
+#include "storaged/store/state.h"
 
 #define EVENTS	   256u
 #define ANSWER_SEC 1.0
@@ -16,7 +17,7 @@ struct question {
 };
 
 struct lockwatch {
-	struct storaged *s;
+	struct lockwatch_deps deps;
 	struct question *first; /* newest first */
 	struct ev_timer turn;
 	struct event {
@@ -74,10 +75,10 @@ static bool answer_if_recalled(struct request *request, struct kv *kv)
 /* False: there is nothing to tell yet. */
 static bool answer_if_known(struct lockwatch *watch, struct request *request)
 {
-	uint64_t index = state_applied(watch->s->state);
+	uint64_t index = state_applied(watch->deps.state);
 	struct kv kv;
 
-	if (state_begin_read(watch->s->state, &kv) != RFS_ERR_OK) {
+	if (state_begin_read(watch->deps.state, &kv) != RFS_ERR_OK) {
 		request_fail(request, RFS_ERR_IO, NULL);
 		return true;
 	}
@@ -85,7 +86,7 @@ static bool answer_if_known(struct lockwatch *watch, struct request *request)
 	    DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_HOLDS) {
 		bool answered = answer_if_recalled(request, &kv);
 
-		state_end_read(watch->s->state, &kv);
+		state_end_read(watch->deps.state, &kv);
 		return answered;
 	}
 	uint64_t ino = locks_recalled(&kv, request->message->session);
@@ -93,7 +94,7 @@ static bool answer_if_known(struct lockwatch *watch, struct request *request)
 	bool known = recalled ||
 		     find_event(watch, &kv, request->message, &ino, &index);
 
-	state_end_read(watch->s->state, &kv);
+	state_end_read(watch->deps.state, &kv);
 	if (known)
 		answer(request, ino,
 		       recalled ? request->message->cookie : index, recalled);
@@ -121,7 +122,7 @@ void lockwatch_event(struct lockwatch *watch, uint64_t ino, uint64_t index)
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct lockwatch *watch = timer->data;
-	uint64_t index = state_applied(watch->s->state);
+	uint64_t index = state_applied(watch->deps.state);
 
 	(void)events;
 	for (struct question **at = &watch->first; *at != NULL;) {
@@ -152,11 +153,11 @@ void lockwatch_start(struct lockwatch *watch, struct request *request)
 	*question = (struct question){
 		.next = watch->first,
 		.request = request,
-		.since = ev_now(watch->s->loop),
+		.since = ev_now(watch->deps.rt->loop),
 	};
 	watch->first = question;
 	if (!ev_is_active(&watch->turn))
-		ev_timer_again(watch->s->loop, &watch->turn);
+		ev_timer_again(watch->deps.rt->loop, &watch->turn);
 }
 
 /* A lock of another session comes first, because a client knows its own. */
@@ -221,13 +222,13 @@ enum rfs_err lockwatch_look(const struct request *request, struct kv *kv,
 	return err == RFS_ERR_CORRUPT ? RFS_ERR_INVALID : err;
 }
 
-struct lockwatch *lockwatch_new(struct storaged *s)
+struct lockwatch *lockwatch_new(const struct lockwatch_deps *deps)
 {
 	struct lockwatch *watch = calloc(1, sizeof(*watch));
 
 	if (watch == NULL)
 		return NULL;
-	watch->s = s;
+	watch->deps = *deps;
 	ev_timer_init(&watch->turn, on_turn, 0.2, 0.2);
 	watch->turn.data = watch;
 	return watch;
@@ -244,6 +245,6 @@ void lockwatch_free(struct lockwatch *watch)
 		request_fail(question->request, RFS_ERR_CLOSED, NULL);
 		free(question);
 	}
-	ev_timer_stop(watch->s->loop, &watch->turn);
+	ev_timer_stop(watch->deps.rt->loop, &watch->turn);
 	free(watch);
 }

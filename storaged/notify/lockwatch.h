@@ -10,12 +10,20 @@
 #ifndef RAFTFS_STORAGED_NOTIFY_LOCKWATCH_H
 #define RAFTFS_STORAGED_NOTIFY_LOCKWATCH_H
 
+#include <stdint.h>
+
+#include "storaged/runtime.h"
 #include "storaged/server/request.h"
 
 struct lockwatch;
 
+struct lockwatch_deps {
+	const struct runtime *rt;
+	struct state *state;
+};
+
 /* NULL: out of memory. */
-struct lockwatch *lockwatch_new(struct storaged *s);
+struct lockwatch *lockwatch_new(const struct lockwatch_deps *deps);
 
 /* Open questions fail. NULL may be given. */
 void lockwatch_free(struct lockwatch *watch);

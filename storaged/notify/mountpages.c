@@ -9,9 +9,10 @@
 #include "storaged/core/query.h"
 #include "storaged/log/unapplied.h"
 #include "storaged/server/request.h"
+#include "storaged/store/state.h"
 
 struct mountpages {
-	struct storaged *s;
+	struct mountpages_deps deps;
 	struct coherence_page *page;
 	int fd;
 	bool used; /* somebody has the page; no marks are made before */
@@ -28,13 +29,13 @@ static void mark(void *ctx, uint64_t hash, uint64_t index)
 	coherence_mark(pages->page, hash, index);
 }
 
-struct mountpages *mountpages_new(struct storaged *s)
+struct mountpages *mountpages_new(const struct mountpages_deps *deps)
 {
 	struct mountpages *pages = calloc(1, sizeof(*pages));
 
 	if (!pages)
 		return NULL;
-	pages->s = s;
+	pages->deps = *deps;
 	pages->marks = (struct invalidation){
 		.mark = mark,
 		.ctx = pages,
@@ -89,12 +90,12 @@ static void mark_received(struct mountpages *pages, uint64_t last)
 	struct adding adding = {.marks = marks};
 	bool known = false;
 
-	if (state_begin_read(pages->s->state, &adding.kv) == RFS_ERR_OK) {
+	if (state_begin_read(pages->deps.state, &adding.kv) == RFS_ERR_OK) {
 		invalidation_begin(marks, &adding.kv);
-		unapplied_each(pages->s->unapplied, marks->index, add_command,
+		unapplied_each(pages->deps.unapplied, marks->index, add_command,
 			       &adding);
 		known = marks_end(marks, last);
-		state_end_read(pages->s->state, &adding.kv);
+		state_end_read(pages->deps.state, &adding.kv);
 	}
 	if (!known)
 		coherence_begin(pages->page, last);
@@ -104,27 +105,27 @@ static void mark_received(struct mountpages *pages, uint64_t last)
 /* With an external reference the clock page shows UTC, which needs no shift. */
 static void publish_time(struct mountpages *pages)
 {
-	struct storaged *s = pages->s;
+	const struct mountpages_deps *deps = &pages->deps;
 	struct query_state state;
 	struct kv kv;
 
 	pages->time_shifted = false;
-	if (s->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER ||
-	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+	if (deps->rt->config->time_sync.reference != CONFIG_REFERENCE_CLUSTER ||
+	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
 	if (query_state(&kv, &state) == RFS_ERR_OK)
 		coherence_set_time(pages->page, state.filetime, state.ts_ns);
-	state_end_read(s->state, &kv);
+	state_end_read(deps->state, &kv);
 }
 
 /* Inside a batch, the state that can be read is behind the marks. */
 void mountpages_follow(struct mountpages *pages)
 {
-	uint64_t applied = state_applied(pages->s->state);
+	uint64_t applied = state_applied(pages->deps.state);
 	uint64_t term;
-	uint64_t last = unapplied_last(pages->s->unapplied, &term);
+	uint64_t last = unapplied_last(pages->deps.unapplied, &term);
 
-	if (!pages->used || state_batch_count(pages->s->state) > 0)
+	if (!pages->used || state_batch_count(pages->deps.state) > 0)
 		return;
 	if (pages->time_shifted)
 		publish_time(pages);
@@ -146,8 +147,8 @@ void mountpages_follow(struct mountpages *pages)
 static void begin(struct mountpages *pages)
 {
 	uint64_t term;
-	uint64_t last = unapplied_last(pages->s->unapplied, &term);
-	uint64_t applied = state_applied(pages->s->state);
+	uint64_t last = unapplied_last(pages->deps.unapplied, &term);
+	uint64_t applied = state_applied(pages->deps.state);
 
 	pages->used = true;
 	pages->time_shifted = true;
@@ -168,9 +169,9 @@ static int fd_of(const struct mountpages *pages, uint64_t which)
 {
 	switch (which) {
 	case DISTRIBUTED_FS__PAGE_KIND__PAGE_CLOCK:
-		return pages->s->clock_fd;
+		return *pages->deps.clock_fd;
 	case DISTRIBUTED_FS__PAGE_KIND__PAGE_CONSENSUS:
-		return pages->s->cons_fd;
+		return *pages->deps.cons_fd;
 	case DISTRIBUTED_FS__PAGE_KIND__PAGE_COHERENCE:
 		return pages->fd;
 	default:
@@ -179,10 +180,9 @@ static int fd_of(const struct mountpages *pages, uint64_t which)
 }
 
 /* A page that its writer has not sealed yet could be written by a reader. */
-void mountpages_answer(struct request *request)
+void mountpages_answer(struct mountpages *pages, struct request *request)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	struct mountpages *pages = request->s->mountpages;
 	int fd = fd_of(pages, request->message->cookie);
 
 	if (request->client->who.uid != 0)

@@ -8,13 +8,22 @@
 
 #include <stdint.h>
 
-#include "storaged/storaged.h"
+#include "storaged/core/machine.h"
+#include "storaged/runtime.h"
 
 struct mountpages;
 struct request;
 
+struct mountpages_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct unapplied *unapplied;
+	const int *cons_fd; /* of the handed-out pages; 0: none */
+	const int *clock_fd;
+};
+
 /* NULL: out of memory, or the page could not be made (logged). */
-struct mountpages *mountpages_new(struct storaged *s);
+struct mountpages *mountpages_new(const struct mountpages_deps *deps);
 void mountpages_free(struct mountpages *pages); /* may be NULL */
 
 /* As state_events.changes. */
@@ -31,6 +40,6 @@ void mountpages_restored(struct mountpages *pages);
 /* Answer OP_PAGE. PERM to all but root and the user that storaged runs as: a
  * cached answer is not judged by permissions again. BUSY: there is no such page
  * at this moment. */
-void mountpages_answer(struct request *request);
+void mountpages_answer(struct mountpages *pages, struct request *request);
 
 #endif

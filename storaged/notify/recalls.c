@@ -6,11 +6,12 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/log/submit.h"
+#include "storaged/store/state.h"
 
 #define AGAIN_NS NS_PER_SEC
 
 struct recalls {
-	struct storaged *s;
+	struct recalls_deps deps;
 	bool asking;
 	int64_t asked_raw_ns;
 	/* Most of the time there are no holds, and a look costs nothing. */
@@ -41,13 +42,13 @@ static void recall(struct recalls *recalls, uint64_t ino, bool recalled)
 		return;
 	recalls->asked_raw_ns = now_ns;
 	recalls->asking = true;
-	submit_command(recalls->s->submit, &command, on_recalled, recalls);
+	submit_command(recalls->deps.submit, &command, on_recalled, recalls);
 }
 
 bool recalls_in_way(struct recalls *recalls, struct kv *kv,
 		    const struct delegations_ask *ask)
 {
-	uint64_t index = state_applied(recalls->s->state);
+	uint64_t index = state_applied(recalls->deps.state);
 	bool recalled = false;
 
 	if (recalls->looked_index != index) {
@@ -70,12 +71,12 @@ bool recalls_older(struct recalls *recalls, struct kv *kv, uint64_t index)
 	return any;
 }
 
-struct recalls *recalls_new(struct storaged *s)
+struct recalls *recalls_new(const struct recalls_deps *deps)
 {
 	struct recalls *recalls = calloc(1, sizeof(*recalls));
 
 	if (recalls)
-		recalls->s = s;
+		recalls->deps = *deps;
 	return recalls;
 }
 

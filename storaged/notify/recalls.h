@@ -6,14 +6,20 @@
 #define RAFTFS_STORAGED_NOTIFY_RECALLS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "storaged/core/session/delegations.h"
-#include "storaged/storaged.h"
 
 struct recalls;
 
-struct recalls *recalls_new(struct storaged *s); /* NULL: out of memory */
-void recalls_free(struct recalls *recalls);	 /* after submit; may be NULL */
+struct recalls_deps {
+	struct state *state;
+	struct submit *submit;
+};
+
+/* NULL: out of memory. */
+struct recalls *recalls_new(const struct recalls_deps *deps);
+void recalls_free(struct recalls *recalls); /* after submit; may be NULL */
 
 /* Does another session hold any of this? Then it is being recalled. kv: the
  * state as it is now; its cursor moves. */

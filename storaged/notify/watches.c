@@ -13,6 +13,7 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/server/read_barrier.h"
 #include "storaged/auth/ticketing.h"
+#include "storaged/store/state.h"
 
 #define SOON_SEC     0.002 /* changes of this time share an answer */
 #define TICK_SEC     0.1
@@ -30,7 +31,7 @@ struct waiter {
 };
 
 struct watches {
-	struct storaged *s;
+	struct watches_deps deps;
 	struct list waiters;
 	size_t waiter_count;
 	size_t due_count; /* so many, from the first on, need a turn */
@@ -40,14 +41,15 @@ struct watches {
 	uint64_t cluster; /* raftfs_watch_cluster(); 0: not known yet */
 };
 
-static struct journal_filter sight_of(const struct request *request,
+static struct journal_filter sight_of(const struct watches *watches,
+				      const struct request *request,
 				      struct kv *kv)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 
 	return (struct journal_filter){
 		.kv = kv,
-		.index = request->s->watches->index,
+		.index = watches->index,
 		.user = &request->who,
 		.dir = asked->ino,
 		.name = {asked->name.data, asked->name.len}};
@@ -63,9 +65,10 @@ static uint64_t position_of(const DistributedFs__FileRequest *asked)
 	return journal_position(asked->cookie, (uint32_t)asked->offset);
 }
 
-static void refuse(struct request *request, enum rfs_err err)
+static void refuse(const struct watches *watches, struct request *request,
+		   enum rfs_err err)
 {
-	const struct journal *journal = state_journal(request->s->state);
+	const struct journal *journal = state_journal(watches->deps.state);
 	char reason[REASON_BYTES] = "";
 
 	if (err == RFS_ERR_FORGOTTEN)
@@ -90,8 +93,9 @@ static void refuse(struct request *request, enum rfs_err err)
 static enum rfs_err collect(struct watches *watches, struct waiter *waiter,
 			    struct kv *kv, struct changelist *list)
 {
-	const struct journal *journal = state_journal(watches->s->state);
-	const struct journal_filter sight = sight_of(waiter->request, kv);
+	const struct journal *journal = state_journal(watches->deps.state);
+	const struct journal_filter sight =
+		sight_of(watches, waiter->request, kv);
 	const int64_t end_raw_ns = clock_raw_ns() + TURN_NS;
 	struct journal_filter_path *path = &watches->paths[0],
 				   *to = &watches->paths[1];
@@ -130,17 +134,17 @@ static bool try_answer(struct watches *watches, struct waiter *waiter)
 	struct changelist list = {.cluster = watches->cluster};
 	bool answered = true;
 	struct kv kv;
-	enum rfs_err err = state_begin_read(watches->s->state, &kv);
+	enum rfs_err err = state_begin_read(watches->deps.state, &kv);
 
 	if (!err) {
 		err = collect(watches, waiter, &kv, &list);
 		if (kv.failed)
 			err = kv.failed;
-		state_end_read(watches->s->state, &kv);
+		state_end_read(watches->deps.state, &kv);
 	}
 	list.complete = err == RFS_ERR_OK;
 	if (err && err != RFS_ERR_BUSY)
-		refuse(waiter->request, err);
+		refuse(watches, waiter->request, err);
 	else if (list.count > 0 || clock_raw_ns() >= waiter->until_raw_ns)
 		changelist_reply(&list, waiter->request, waiter->position);
 	else
@@ -169,7 +173,7 @@ static void serve_first(struct watches *watches)
 static void plan_turn(struct watches *watches, double after_sec)
 {
 	watches->turn.repeat = after_sec;
-	ev_timer_again(watches->s->loop, &watches->turn);
+	ev_timer_again(watches->deps.rt->loop, &watches->turn);
 }
 
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
@@ -208,11 +212,12 @@ static enum rfs_err enqueue(struct watches *watches, struct request *request)
 {
 	const uint32_t asked_ms = request->message->count;
 	const int64_t wait_ms = asked_ms < WAIT_MAX_MS ? asked_ms : WAIT_MAX_MS;
-	struct storaged *s = watches->s;
+	const struct watches_deps *deps = &watches->deps;
 
 	if (!watches->index)
-		watches->index = nameindex_new(state_journal(s->state),
-					       s->config.storage.watch_bytes);
+		watches->index =
+			nameindex_new(state_journal(deps->state),
+				      deps->rt->config->storage.watch_bytes);
 	struct waiter *waiter = watches->index ? malloc(sizeof(*waiter)) : NULL;
 
 	if (!waiter)
@@ -228,22 +233,23 @@ static enum rfs_err enqueue(struct watches *watches, struct request *request)
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err begin_watch(struct request *request)
+static enum rfs_err begin_watch(const struct watches *watches,
+				struct request *request)
 {
 	const DistributedFs__FileRequest *asked = request->message;
-	struct state *state = request->s->state;
+	struct state *state = watches->deps.state;
 	const struct journal *journal = state_journal(state);
 	const bool resumes =
 		asked->flags == DISTRIBUTED_FS__WATCH_FLAG__WATCH_SINCE;
 	const uint64_t position =
 		resumes ? position_of(asked) : end_of(journal);
-	struct changelist none = {.cluster = request->s->watches->cluster};
+	struct changelist none = {.cluster = watches->cluster};
 	struct kv kv;
 	enum rfs_err err = state_begin_read(state, &kv);
 
 	if (err)
 		return err;
-	const struct journal_filter sight = sight_of(request, &kv);
+	const struct journal_filter sight = sight_of(watches, request, &kv);
 
 	err = sight_check(&sight);
 	state_end_read(state, &kv);
@@ -263,14 +269,14 @@ static enum rfs_err begin_watch(struct request *request)
 static enum rfs_err learn_cluster(struct watches *watches)
 {
 	static const uint8_t text[] = "watch";
-	struct storaged *s = watches->s;
+	const struct watches_deps *deps = &watches->deps;
 
 	if (watches->cluster != 0)
 		return RFS_ERR_OK;
-	if (ticketing_can_sign(s->ticketing))
+	if (ticketing_can_sign(deps->ticketing))
 		watches->cluster =
-			ticketing_sign(s->ticketing, text, sizeof(text));
-	else if (cluster_all_apply(s->cluster, COMMAND_VERSION_SECRET))
+			ticketing_sign(deps->ticketing, text, sizeof(text));
+	else if (cluster_all_apply(deps->cluster, COMMAND_VERSION_SECRET))
 		return RFS_ERR_BUSY;
 	return RFS_ERR_OK;
 }
@@ -278,7 +284,7 @@ static enum rfs_err learn_cluster(struct watches *watches)
 static void on_fresh(void *ctx, enum rfs_err err)
 {
 	struct request *request = ctx;
-	struct watches *watches = request->s->watches;
+	struct watches *watches = request->owner;
 	const uint64_t cluster = request->message->cluster;
 
 	if (!err && !request->client->conn)
@@ -293,35 +299,36 @@ static void on_fresh(void *ctx, enum rfs_err err)
 		return;
 	}
 	if (!err)
-		err = request->message->flags ? begin_watch(request)
+		err = request->message->flags ? begin_watch(watches, request)
 					      : enqueue(watches, request);
 	if (err)
-		refuse(request, err);
+		refuse(watches, request, err);
 }
 
-void watches_start(struct request *request)
+void watches_start(struct watches *watches, struct request *request)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 
+	request->owner = watches;
 	if (asked->ino == 0 || asked->name.len > INODE_NAME_MAX ||
 	    asked->flags > DISTRIBUTED_FS__WATCH_FLAG__WATCH_SINCE)
-		refuse(request, RFS_ERR_INVALID);
+		refuse(watches, request, RFS_ERR_INVALID);
 	else if (asked->offset > COMMAND_PARTS_MAX ||
 		 asked->cookie > journal_index_of(UINT64_MAX))
 		request_fail(request, RFS_ERR_RANGE, "no such position");
 	else
-		read_barrier_pass(request->s->read_barrier, NULL,
+		read_barrier_pass(watches->deps.read_barrier, NULL,
 				  asked->flags ? 0 : FRESH_NS, on_fresh,
 				  request);
 }
 
-struct watches *watches_new(struct storaged *s)
+struct watches *watches_new(const struct watches_deps *deps)
 {
 	struct watches *watches = calloc(1, sizeof(*watches));
 
 	if (!watches)
 		return NULL;
-	watches->s = s;
+	watches->deps = *deps;
 	list_init(&watches->waiters);
 	ev_init(&watches->turn, on_turn);
 	watches->turn.data = watches;
@@ -340,7 +347,7 @@ void watches_free(struct watches *watches)
 		request_fail(waiter->request, RFS_ERR_CLOSED, NULL);
 		free(waiter);
 	}
-	ev_timer_stop(watches->s->loop, &watches->turn);
+	ev_timer_stop(watches->deps.rt->loop, &watches->turn);
 	nameindex_free(watches->index);
 	free(watches);
 }

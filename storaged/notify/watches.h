@@ -10,16 +10,26 @@
 #ifndef RAFTFS_STORAGED_NOTIFY_WATCHES_H
 #define RAFTFS_STORAGED_NOTIFY_WATCHES_H
 
+#include "storaged/runtime.h"
 #include "storaged/server/request.h"
 
 struct watches;
 
-struct watches *watches_new(struct storaged *s); /* NULL: out of memory */
+struct watches_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct cluster *cluster;
+	struct read_barrier *read_barrier;
+	struct ticketing *ticketing;
+};
+
+/* NULL: out of memory. */
+struct watches *watches_new(const struct watches_deps *deps);
 
 /* Requests that wait fail. NULL may be given. */
 void watches_free(struct watches *watches);
 
-void watches_start(struct request *request);
+void watches_start(struct watches *watches, struct request *request);
 
 /* Entries were applied. */
 void watches_wake(struct watches *watches);

@@ -10,6 +10,7 @@
 #include "proto/dispatch.h"
 #include "proto/reports.h"
 #include "proto/storage.pb-c.h"
+#include "storaged/peer/members.h"
 #include "storaged/peer/pending.h"
 #include "storaged/store/state.h"
 
@@ -32,8 +33,9 @@ struct peer {
 };
 
 struct cluster {
-	struct storaged *s;
+	struct cluster_deps deps;
 	const struct cluster_events *events;
+	void *ctx;
 	struct links_kind kind;
 	struct links *links;
 };
@@ -73,12 +75,13 @@ static void fail_questions(struct peer *peer)
 
 static void send_hello(struct link *link)
 {
-	struct storaged *s = link->ctx;
+	const struct cluster *cluster = link->ctx;
+	const struct cluster_deps *deps = &cluster->deps;
 	DistributedFs__StoreHello hello = DISTRIBUTED_FS__STORE_HELLO__INIT;
 
-	hello.node = storaged_self(s);
-	hello.config_digest.data = s->config.digest;
-	hello.config_digest.len = sizeof(s->config.digest);
+	hello.node = runtime_self(deps->rt);
+	hello.config_digest.data = (uint8_t *)deps->rt->config->digest;
+	hello.config_digest.len = sizeof(deps->rt->config->digest);
 	if (conn_send(link->out, FRAME_STORE_HELLO, &hello.base, -1) !=
 	    RFS_ERR_OK)
 		log_warn("storaged %s: hello not sent", link->node.name);
@@ -87,7 +90,7 @@ static void send_hello(struct link *link)
 static void on_hello_reply(void *ctx, void *message)
 {
 	struct peer *peer = ctx;
-	struct storaged *s = peer->link.ctx;
+	const struct cluster *cluster = peer->link.ctx;
 	const DistributedFs__StoreHelloReply *reply = message;
 
 	if (peer->link.ready)
@@ -101,7 +104,7 @@ static void on_hello_reply(void *ctx, void *message)
 	peer->command_version = reply->command_version;
 	peer->reports = reply->reports;
 	link_accepted(&peer->link);
-	s->cluster->events->connected(s);
+	cluster->events->connected(cluster->ctx);
 }
 
 static void on_forward_done(void *ctx, void *message)
@@ -147,10 +150,10 @@ static void on_get_done(void *ctx, void *message)
 static void on_control_done(void *ctx, void *message)
 {
 	struct peer *peer = ctx;
-	const struct storaged *s = peer->link.ctx;
+	const struct cluster *cluster = peer->link.ctx;
 	const DistributedFs__PeerControlDone *done = message;
 
-	if (reports_take(s->reports, peer->link.node.id, done))
+	if (reports_take(cluster->deps.reports, peer->link.node.id, done))
 		return;
 	struct question *question = pending_take(&peer->questions, done->id);
 
@@ -181,12 +184,12 @@ static void on_answer(struct link *link, const struct frame *frame)
 
 static void on_lost(struct link *link, bool dialled)
 {
-	const struct storaged *s = link->ctx;
+	const struct cluster *cluster = link->ctx;
 
 	if (!dialled)
 		return;
 	fail_questions((struct peer *)link);
-	reports_lost(s->reports, link->node.id);
+	reports_lost(cluster->deps.reports, link->node.id);
 }
 
 static void on_removed(struct link *link)
@@ -197,32 +200,56 @@ static void on_removed(struct link *link)
 	pending_fini(&peer->questions);
 }
 
+/* --- accepted connections --- */
+
+static bool on_client(void *ctx, struct conn *conn, const struct frame *frame)
+{
+	const struct cluster *cluster = ctx;
+
+	return cluster->events->take_client(cluster->ctx, conn, frame);
+}
+
+static struct link *on_hello(struct inbound *in, const struct frame *frame)
+{
+	const struct cluster *cluster = in->ctx;
+
+	return cluster->events->hello(cluster->ctx, in, frame);
+}
+
+static void on_request(struct inbound *in, const struct frame *frame)
+{
+	const struct cluster *cluster = in->ctx;
+
+	cluster->events->asked(cluster->ctx, in, frame);
+}
+
 /* --- members --- */
 
 void cluster_set_members(struct cluster *cluster, const struct members *members)
 {
-	struct storaged *s = cluster->s;
+	const struct cluster_deps *deps = &cluster->deps;
 	struct config_node nodes[CONFIG_NODES_MAX];
 	uint32_t count = 0;
 
-	s->members = *members;
+	*deps->members = *members;
 	/* The members refuse a node that is none of them. */
-	if (members_find(members, storaged_self(s)))
+	if (members_find(members, runtime_self(deps->rt)))
 		for (; count < members->count; count++)
 			nodes[count] = members->list[count].node;
 	links_set(cluster->links, nodes, count);
 }
 
-struct cluster *cluster_new(struct storaged *s,
-			    const struct cluster_events *events)
+struct cluster *cluster_new(const struct cluster_deps *deps,
+			    const struct cluster_events *events, void *ctx)
 {
 	struct cluster *cluster = calloc(1, sizeof(*cluster));
 	struct members members;
 
 	if (!cluster)
 		return NULL;
-	cluster->s = s;
+	cluster->deps = *deps;
 	cluster->events = events;
+	cluster->ctx = ctx;
 	cluster->kind = (struct links_kind){
 		.name = "storaged",
 		.link_bytes = sizeof(struct peer),
@@ -232,17 +259,18 @@ struct cluster *cluster_new(struct storaged *s,
 		.greet = send_hello,
 		.answer = on_answer,
 		.lost = on_lost,
-		.take_client = events->take_client,
-		.hello = events->hello,
-		.frame = events->asked,
+		.take_client = on_client,
+		.hello = on_hello,
+		.frame = on_request,
 	};
-	cluster->links = links_new(s->loop, &cluster->kind,
-				   config_self(&s->config), &s->key, s);
+	cluster->links =
+		links_new(deps->rt->loop, &cluster->kind,
+			  config_self(deps->rt->config), deps->key, cluster);
 	if (!cluster->links) {
 		free(cluster);
 		return NULL;
 	}
-	members_from_config(&members, &s->config);
+	members_from_config(&members, deps->rt->config);
 	cluster_set_members(cluster, &members);
 	return cluster;
 }
@@ -269,7 +297,7 @@ bool cluster_all_apply(const struct cluster *cluster, uint32_t command_version)
 {
 	const struct peer *peer;
 
-	if (state_format(cluster->s->state) >= command_version)
+	if (state_format(cluster->deps.state) >= command_version)
 		return true;
 	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
 		if (!peer->met)

@@ -14,28 +14,36 @@
 #include "proto/forward.pb-c.h"
 #include "proto/links.h"
 #include "storaged/log/raftd_link.h"
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 struct cluster;
 
+struct cluster_deps {
+	const struct runtime *rt;
+	const struct node_key *key;
+	struct state *state;
+	struct members *members;
+	struct reports *reports;
+};
+
 struct cluster_events {
 	/* One more peer can be asked from now on. */
-	void (*connected)(struct storaged *s);
-	/* Frames from peers, as in struct links_kind; in->ctx is the storaged.
-	 */
+	void (*connected)(void *ctx);
+	/* Frames from peers, as in struct links_kind. */
 	bool (*take_client)(void *ctx, struct conn *conn,
 			    const struct frame *frame);
-	struct link *(*hello)(struct inbound *in, const struct frame *frame);
-	void (*asked)(struct inbound *in, const struct frame *frame);
+	struct link *(*hello)(void *ctx, struct inbound *in,
+			      const struct frame *frame);
+	void (*asked)(void *ctx, struct inbound *in, const struct frame *frame);
 };
 
 /* Listens on this node's storage port and begins to dial the nodes of the
  * configuration. NULL: cannot listen, out of memory (logged). */
-struct cluster *cluster_new(struct storaged *s,
-			    const struct cluster_events *events);
+struct cluster *cluster_new(const struct cluster_deps *deps,
+			    const struct cluster_events *events, void *ctx);
 void cluster_free(struct cluster *cluster);
 
-/* Replace s->members. Before the loop sleeps, new members are dialled, and
+/* Replace *deps.members. Before the loop sleeps, new members are dialled, and
  * links to nodes that left or changed are closed; questions to them end with
  * CLOSED. */
 void cluster_set_members(struct cluster *cluster,

@@ -13,13 +13,20 @@
 #include "proto/forward.pb-c.h"
 #include "proto/storage.pb-c.h"
 #include "storaged/log/raftd_link.h"
+#include "storaged/peer/members.h"
 #include "storaged/status/control.h"
 #include "storaged/core/query.h"
 #include "storaged/data/readchunk.h"
 #include "storaged/data/putqueue.h"
-#include "storaged/storaged.h"
+#include "storaged/store/state.h"
 
 #define HELD_BYTES_MAX (64 * MIB) /* being stored for one connection */
+
+/* The context of a handler. */
+struct call {
+	const struct serve_peers_deps *deps;
+	struct inbound *in;
+};
 
 static void reply(struct inbound *in, enum frame_type type,
 		  const ProtobufCMessage *message)
@@ -33,30 +40,32 @@ static void reply(struct inbound *in, enum frame_type type,
 
 /* --- hello --- */
 
-static const char *refusal(struct storaged *s, struct conn *conn,
+static const char *refusal(const struct serve_peers_deps *deps,
+			   struct conn *conn,
 			   const DistributedFs__StoreHello *hello)
 {
-	const struct member *member = members_find(&s->members, hello->node);
+	const struct member *member = members_find(deps->members, hello->node);
 
-	if (!member || hello->node == storaged_self(s))
+	if (!member || hello->node == runtime_self(deps->rt))
 		return "not a node of this cluster";
 	if (memcmp(member->node.key, conn_peer_key(conn), KEY_PUBLIC_BYTES) !=
 	    0)
 		return "the key is another node's";
-	if (hello->config_digest.len != sizeof(s->config.digest) ||
-	    memcmp(hello->config_digest.data, s->config.digest,
-		   sizeof(s->config.digest)) != 0)
+	if (hello->config_digest.len != sizeof(deps->rt->config->digest) ||
+	    memcmp(hello->config_digest.data, deps->rt->config->digest,
+		   sizeof(deps->rt->config->digest)) != 0)
 		return "the configurations differ (cluster, "
 		       "time_sync.max_rate_ppm, storage.chunk)";
 	return NULL;
 }
 
-static struct link *judge_hello(struct inbound *in,
+static struct link *judge_hello(const struct serve_peers_deps *deps,
+				struct inbound *in,
 				const DistributedFs__StoreHello *hello)
 {
 	DistributedFs__StoreHelloReply answer =
 		DISTRIBUTED_FS__STORE_HELLO_REPLY__INIT;
-	const char *why = refusal(in->ctx, in->conn, hello);
+	const char *why = refusal(deps, in->conn, hello);
 	struct link *link = links_find(in->links, hello->node);
 
 	/* Between a change of members and the links that follow from it. */
@@ -78,7 +87,8 @@ static struct link *judge_hello(struct inbound *in,
 	return NULL;
 }
 
-struct link *serve_peers_hello(struct inbound *in, const struct frame *frame)
+struct link *serve_peers_hello(const struct serve_peers_deps *deps,
+			       struct inbound *in, const struct frame *frame)
 {
 	struct link *link = NULL;
 	DistributedFs__StoreHello *hello = NULL;
@@ -87,7 +97,7 @@ struct link *serve_peers_hello(struct inbound *in, const struct frame *frame)
 		hello = (DistributedFs__StoreHello *)frame_unpack(
 			frame, &distributed_fs__store_hello__descriptor);
 	if (hello)
-		link = judge_hello(in, hello);
+		link = judge_hello(deps, in, hello);
 	frame_free(hello);
 	return link;
 }
@@ -117,7 +127,8 @@ static void forward_done(void *ctx, enum rfs_err err, uint64_t index,
 
 static void on_forward(void *ctx, void *message)
 {
-	struct inbound *in = ctx;
+	const struct call *call = ctx;
+	struct inbound *in = call->in;
 	const DistributedFs__StoreForward *asked = message;
 	struct forward *forward = malloc(sizeof(*forward));
 
@@ -126,9 +137,8 @@ static void on_forward(void *ctx, void *message)
 	inbound_hold(in, 0);
 	const struct bytes image = {.data = asked->command.data,
 				    .bytes = asked->command.len};
-	const struct storaged *s = in->ctx;
-	enum rfs_err err = raftd_link_propose_for_peer(s->raftd_link, image,
-						       forward_done, forward);
+	enum rfs_err err = raftd_link_propose_for_peer(
+		call->deps->raftd_link, image, forward_done, forward);
 	if (err != RFS_ERR_OK)
 		forward_done(forward, err, 0, 0);
 }
@@ -165,25 +175,25 @@ static void arrival_stored(struct put *put)
 
 /* A chunk is only taken in under a grant this node has applied: then no sweep
  * can mistake it for one that was freed, and none comes back after that. */
-static enum rfs_err may_store(struct inbound *in,
+static enum rfs_err may_store(const struct serve_peers_deps *deps,
+			      struct inbound *in,
 			      const DistributedFs__ChunkPut *asked)
 {
-	struct storaged *s = in->ctx;
 	struct query_chunk known;
 	struct kv kv;
 
 	if (asked->chunk & MACHINE_CHUNK_INLINE || asked->data.len == 0 ||
 	    asked->data.len > COMMAND_CHUNK_MAX_BYTES)
 		return RFS_ERR_INVALID;
-	if (s->disk_full)
+	if (*deps->disk_full)
 		return RFS_ERR_NOSPC;
 	if (in->held_bytes > HELD_BYTES_MAX)
 		return RFS_ERR_BUSY;
-	enum rfs_err err = state_begin_read(s->state, &kv);
+	enum rfs_err err = state_begin_read(deps->state, &kv);
 	if (err != RFS_ERR_OK)
 		return err;
 	err = query_chunk(&kv, asked->chunk, &known);
-	state_end_read(s->state, &kv);
+	state_end_read(deps->state, &kv);
 	if (err == RFS_ERR_OK && known.state == QUERY_CHUNK_UNKNOWN)
 		err = RFS_ERR_BUSY;
 	return err;
@@ -191,14 +201,15 @@ static enum rfs_err may_store(struct inbound *in,
 
 static void on_chunk_put(void *ctx, void *message)
 {
-	struct inbound *in = ctx;
+	const struct call *call = ctx;
+	struct inbound *in = call->in;
 	DistributedFs__ChunkPut *asked = message;
 	struct arrival *arrival = calloc(1, sizeof(*arrival));
 
 	CHECK(arrival != NULL);
 	arrival->in = in;
 	arrival->asked = asked;
-	enum rfs_err err = may_store(in, asked);
+	enum rfs_err err = may_store(call->deps, in, asked);
 	inbound_hold(in, asked->data.len);
 	if (err != RFS_ERR_OK) {
 		arrival_answer(arrival, err);
@@ -208,7 +219,7 @@ static void on_chunk_put(void *ctx, void *message)
 	arrival->put.chunk.data = asked->data.data;
 	arrival->put.chunk.bytes = (uint32_t)asked->data.len;
 	arrival->put.done = arrival_stored;
-	putqueue_add(((struct storaged *)in->ctx)->putqueue, &arrival->put);
+	putqueue_add(call->deps->putqueue, &arrival->put);
 }
 
 /* --- chunks to send --- */
@@ -235,30 +246,32 @@ static void chunk_read(void *ctx, enum rfs_err err, const uint8_t *data,
 
 static void on_chunk_get(void *ctx, void *message)
 {
-	struct inbound *in = ctx;
+	const struct call *call = ctx;
+	struct inbound *in = call->in;
 	const DistributedFs__ChunkGet *asked = message;
 	struct sending *sending = malloc(sizeof(*sending));
 
 	CHECK(sending != NULL);
 	*sending = (struct sending){.in = in, .id = asked->id};
 	inbound_hold(in, 0);
-	readchunk_start(&((struct storaged *)in->ctx)->readchunk, asked->chunk,
-			chunk_read, sending);
+	readchunk_start(call->deps->readchunk, asked->chunk, chunk_read,
+			sending);
 }
 
 /* --- the status --- */
 
 static void on_control(void *ctx, void *message)
 {
-	struct inbound *in = ctx;
+	const struct call *call = ctx;
+	struct inbound *in = call->in;
 	const DistributedFs__PeerControl *asked = message;
 	DistributedFs__PeerControlDone done =
 		DISTRIBUTED_FS__PEER_CONTROL_DONE__INIT;
 	DistributedFs__ControlReply answer =
 		DISTRIBUTED_FS__CONTROL_REPLY__INIT;
 
-	control_report(in->ctx, asked->request && asked->request->detailed,
-		       &answer);
+	control_report(call->deps->control,
+		       asked->request && asked->request->detailed, &answer);
 	done.id = asked->id;
 	done.reply = &answer;
 	reply(in, FRAME_STORE_CONTROL_DONE, &done.base);
@@ -274,9 +287,11 @@ static const struct dispatch handlers[] = {
 	DISPATCH_END,
 };
 
-void serve_peers_frame(struct inbound *in, const struct frame *frame)
+void serve_peers_frame(const struct serve_peers_deps *deps, struct inbound *in,
+		       const struct frame *frame)
 {
-	enum rfs_err err = dispatch_frame(handlers, in, frame);
+	struct call call = {deps, in};
+	enum rfs_err err = dispatch_frame(handlers, &call, frame);
 
 	if (err != RFS_ERR_OK)
 		log_warn("storaged %s: frame of type %u: %s",

@@ -11,8 +11,13 @@
 /* Answers being made: more questions are dropped. */
 #define SERVED_MAX 256u
 
+struct serve_relay {
+	struct serve_relay_deps deps;
+	uint32_t served_count;
+};
+
 struct served {
-	struct storaged *s;
+	struct serve_relay *server;
 	uint32_t node;
 	uint64_t id;
 	uint64_t chunk;
@@ -25,9 +30,10 @@ static void served_end(struct served *served, DistributedFs__Relay *answer)
 	answer->id = served->id;
 	answer->chunk = served->chunk;
 	answer->answer = true;
-	served->s->relayed--;
+	served->server->served_count--;
 	/* Not sent: the asker's time limit ends it. */
-	if (raftd_link_relay(served->s->raftd_link, answer) != RFS_ERR_OK)
+	if (raftd_link_relay(served->server->deps.raftd_link, answer) !=
+	    RFS_ERR_OK)
 		log_debug("relay: no answer to node %u", answer->node);
 	free(served);
 }
@@ -54,26 +60,42 @@ static void propose_done(void *ctx, enum rfs_err err, uint64_t index,
 	served_end(ctx, &answer);
 }
 
-void serve_relay(struct storaged *s, const DistributedFs__Relay *asked)
+void serve_relay_answer(struct serve_relay *server,
+			const DistributedFs__Relay *asked)
 {
-	if (s->relayed == SERVED_MAX)
+	if (server->served_count == SERVED_MAX)
 		return;
 	struct served *served = malloc(sizeof(*served));
 
 	CHECK(served != NULL);
-	*served = (struct served){.s = s,
+	*served = (struct served){.server = server,
 				  .node = asked->node,
 				  .id = asked->id,
 				  .chunk = asked->chunk};
-	s->relayed++;
+	server->served_count++;
 	if (asked->chunk != 0) {
-		readchunk_start(&s->readchunk, asked->chunk, read_done, served);
+		readchunk_start(server->deps.readchunk, asked->chunk, read_done,
+				served);
 		return;
 	}
 	const struct bytes command = {.data = asked->command.data,
 				      .bytes = asked->command.len};
-	enum rfs_err err = raftd_link_propose_for_peer(s->raftd_link, command,
-						       propose_done, served);
+	enum rfs_err err = raftd_link_propose_for_peer(
+		server->deps.raftd_link, command, propose_done, served);
 	if (err != RFS_ERR_OK)
 		propose_done(served, err, 0, 0);
+}
+
+struct serve_relay *serve_relay_new(const struct serve_relay_deps *deps)
+{
+	struct serve_relay *server = calloc(1, sizeof(*server));
+
+	if (server)
+		server->deps = *deps;
+	return server;
+}
+
+void serve_relay_free(struct serve_relay *server)
+{
+	free(server);
 }

@@ -4,8 +4,19 @@
 #define RAFTFS_STORAGED_PEER_SERVE_RELAY_H
 
 #include "relay.pb-c.h"
-#include "storaged/storaged.h"
 
-void serve_relay(struct storaged *s, const DistributedFs__Relay *asked);
+struct serve_relay;
+
+struct serve_relay_deps {
+	struct raftd_link *raftd_link;
+	const struct readchunk_deps *readchunk;
+};
+
+/* NULL: out of memory. */
+struct serve_relay *serve_relay_new(const struct serve_relay_deps *deps);
+void serve_relay_free(struct serve_relay *server); /* may be NULL */
+
+void serve_relay_answer(struct serve_relay *server,
+			const DistributedFs__Relay *asked);
 
 #endif

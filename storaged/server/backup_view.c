@@ -16,6 +16,8 @@
 #include "storaged/notify/recalls.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/server/request.h"
+#include "storaged/store/snapshot.h"
+#include "storaged/store/state.h"
 
 #define LOOK_SEC     0.02 /* for the checkpoint */
 #define FAILURES_MAX 3u	  /* checkpoints */
@@ -32,14 +34,14 @@ struct backup_view {
 };
 
 struct views {
-	struct storaged *s;
+	struct views_deps deps;
 	struct backup_view *first;
 	struct ev_timer watch; /* active while there are views */
 };
 
 /* An OP_OPEN_VIEW that waits for its checkpoint. */
 struct opening {
-	struct storaged *s;
+	struct views *views;
 	struct request *request;
 	struct ev_timer look;
 	uint64_t index; /* the view must contain this entry */
@@ -58,7 +60,7 @@ static void hold_chunks(struct views *views)
 	for (struct backup_view *view = views->first; view; view = view->next)
 		if (!view->ended && view->index < index)
 			index = view->index;
-	chunk_gc_hold(views->s->chunk_gc, index);
+	chunk_gc_hold(views->deps.chunk_gc, index);
 }
 
 static void end_all(struct views *views)
@@ -78,19 +80,19 @@ static void on_watch(struct ev_loop *loop, struct ev_timer *timer, int events)
 	struct views *views = timer->data;
 
 	(void)events;
-	if (views->s->disk_full)
+	if (*views->deps.disk_full)
 		end_all(views);
 	if (!views->first)
 		ev_timer_stop(loop, timer);
 }
 
-struct views *views_new(struct storaged *s)
+struct views *views_new(const struct views_deps *deps)
 {
 	struct views *views = calloc(1, sizeof(*views));
 
 	if (!views)
 		return NULL;
-	views->s = s;
+	views->deps = *deps;
 	ev_init(&views->watch, on_watch);
 	views->watch.repeat = WATCH_SEC;
 	views->watch.data = views;
@@ -115,7 +117,7 @@ void views_free(struct views *views)
 		return;
 	while (views->first)
 		free_view(views->first);
-	ev_timer_stop(views->s->loop, &views->watch);
+	ev_timer_stop(views->deps.rt->loop, &views->watch);
 	free(views);
 }
 
@@ -163,33 +165,33 @@ enum rfs_err backup_view_find(const struct request *request,
 	return RFS_ERR_OK;
 }
 
-enum rfs_err backup_view_begin_read(struct storaged *s,
+enum rfs_err backup_view_begin_read(struct state *state,
 				    struct backup_view *view, struct kv *kv)
 {
 	return view ? lmdbkv_begin_read(view->env, kv)
-		    : state_begin_read(s->state, kv);
+		    : state_begin_read(state, kv);
 }
 
-void backup_view_end_read(struct storaged *s, struct backup_view *view,
+void backup_view_end_read(struct state *state, struct backup_view *view,
 			  struct kv *kv)
 {
 	if (view)
 		lmdbkv_end_read(view->env, kv);
 	else
-		state_end_read(s->state, kv);
+		state_end_read(state, kv);
 }
 
-uint64_t backup_view_index(const struct storaged *s,
+uint64_t backup_view_index(const struct state *state,
 			   const struct backup_view *view)
 {
-	return view ? view->index : state_applied(s->state);
+	return view ? view->index : state_applied(state);
 }
 
 /* --- opening --- */
 
 static void opening_end(struct opening *opening)
 {
-	ev_timer_stop(opening->s->loop, &opening->look);
+	ev_timer_stop(opening->views->deps.rt->loop, &opening->look);
 	free(opening);
 }
 
@@ -201,11 +203,11 @@ static void refuse(struct opening *opening, enum rfs_err err,
 }
 
 /* Data that peers may delete before it was fetched cannot be promised. */
-static bool is_whole(const struct storaged *s)
+static bool is_whole(const struct views_deps *deps)
 {
-	return !s->restoring && backfill_is_whole(s->backfill) &&
-	       backfill_missing(s->backfill) == 0 &&
-	       state_unkept_count(s->state) == 0;
+	return !*deps->restoring && backfill_is_whole(deps->backfill) &&
+	       backfill_missing(deps->backfill) == 0 &&
+	       state_unkept_count(deps->state) == 0;
 }
 
 static enum rfs_err describe(struct backup_view *view,
@@ -233,7 +235,7 @@ static enum rfs_err make_view(struct views *views,
 	if (!view)
 		return RFS_ERR_NOMEM;
 	enum rfs_err err =
-		snapshots_open_env(views->s->snapshots, meta, &view->env);
+		snapshots_open_env(views->deps.snapshots, meta, &view->env);
 	if (err != RFS_ERR_OK) {
 		free(view);
 		return err;
@@ -249,14 +251,14 @@ static enum rfs_err make_view(struct views *views,
 		backup_view_release(view);
 		return err;
 	}
-	ev_timer_again(views->s->loop, &views->watch);
+	ev_timer_again(views->deps.rt->loop, &views->watch);
 	*out = view;
 	return RFS_ERR_OK;
 }
 
 static void give_view(struct opening *opening)
 {
-	struct storaged *s = opening->s;
+	const struct views_deps *deps = &opening->views->deps;
 	struct client *client = opening->request->client;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	struct query_state state;
@@ -266,8 +268,9 @@ static void give_view(struct opening *opening)
 		refuse(opening, RFS_ERR_CLOSED, NULL);
 		return;
 	}
-	enum rfs_err err = make_view(s->views, checkpoint_newest(s->checkpoint),
-				     &view, &state);
+	enum rfs_err err =
+		make_view(opening->views, checkpoint_newest(deps->checkpoint),
+			  &view, &state);
 	if (err != RFS_ERR_OK) {
 		refuse(opening, err, "the checkpoint cannot be opened");
 		return;
@@ -279,8 +282,8 @@ static void give_view(struct opening *opening)
 	reply.ts_ns = filetime_at(state.filetime, state.ts_ns, state.ts_ns);
 	reply.stamp_ns = state.ts_ns;
 	reply.files = state.inode_count;
-	reply.data.data = (uint8_t *)s->config.cluster_id;
-	reply.data.len = strlen(s->config.cluster_id);
+	reply.data.data = (uint8_t *)deps->rt->config->cluster_id;
+	reply.data.len = strlen(deps->rt->config->cluster_id);
 	request_reply(opening->request, &reply);
 	opening_end(opening);
 }
@@ -289,16 +292,16 @@ static void give_view(struct opening *opening)
  * meanwhile have nothing older. */
 static enum rfs_err look_at_holds(struct opening *opening)
 {
-	struct storaged *s = opening->s;
+	const struct views_deps *deps = &opening->views->deps;
 	struct kv kv;
-	enum rfs_err err = state_begin_read(s->state, &kv);
+	enum rfs_err err = state_begin_read(deps->state, &kv);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	opening->complete = !recalls_older(s->recalls, &kv, opening->index);
-	state_end_read(s->state, &kv);
+	opening->complete = !recalls_older(deps->recalls, &kv, opening->index);
+	state_end_read(deps->state, &kv);
 	if (opening->complete)
-		opening->index = state_applied(s->state);
+		opening->index = state_applied(deps->state);
 	return RFS_ERR_OK;
 }
 
@@ -307,7 +310,7 @@ static enum rfs_err look_at_holds(struct opening *opening)
 static void on_look(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct opening *opening = timer->data;
-	struct checkpoint *checkpoint = opening->s->checkpoint;
+	struct checkpoint *checkpoint = opening->views->deps.checkpoint;
 	bool running = checkpoint_is_running(checkpoint);
 
 	(void)loop;
@@ -350,13 +353,13 @@ static void on_fresh(void *ctx, enum rfs_err err)
 		refuse(opening, err, NULL);
 		return;
 	}
-	opening->index = state_applied(opening->s->state);
-	ev_timer_again(opening->s->loop, &opening->look);
+	opening->index = state_applied(opening->views->deps.state);
+	ev_timer_again(opening->views->deps.rt->loop, &opening->look);
 }
 
-void backup_view_open(struct request *request)
+void backup_view_open(struct views *views, struct request *request)
 {
-	struct storaged *s = request->s;
+	const struct views_deps *deps = &views->deps;
 
 	if (request->client->who.uid != 0) {
 		request_fail(request, RFS_ERR_PERM,
@@ -364,22 +367,22 @@ void backup_view_open(struct request *request)
 			     "may read everything");
 		return;
 	}
-	if (s->disk_full) {
+	if (*deps->disk_full) {
 		request_fail(request, RFS_ERR_NOSPC,
 			     "this node's disk is full: a view would keep "
 			     "deleted data on it");
 		return;
 	}
-	if (!is_whole(s)) {
+	if (!is_whole(deps)) {
 		request_fail(request, RFS_ERR_NOT_WHOLE, NULL);
 		return;
 	}
 	struct opening *opening = calloc(1, sizeof(*opening));
 	CHECK(opening != NULL);
-	opening->s = s;
+	opening->views = views;
 	opening->request = request;
 	ev_init(&opening->look, on_look);
 	opening->look.repeat = LOOK_SEC;
 	opening->look.data = opening;
-	read_barrier_pass(s->read_barrier, NULL, 0, on_fresh, opening);
+	read_barrier_pass(deps->read_barrier, NULL, 0, on_fresh, opening);
 }

@@ -19,21 +19,35 @@
 
 #include "common/err.h"
 #include "storaged/core/record/kv.h"
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 struct client;
 struct request;
 struct backup_view;
+struct state;
 struct views;
 
+struct views_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct snapshots *snapshots;
+	struct checkpoint *checkpoint;
+	struct read_barrier *read_barrier;
+	struct chunk_gc *chunk_gc;
+	struct backfill *backfill;
+	struct recalls *recalls;
+	const bool *disk_full;
+	const bool *restoring;
+};
+
 /* NULL: out of memory. */
-struct views *views_new(struct storaged *s);
+struct views *views_new(const struct views_deps *deps);
 /* No request may be under way. NULL is fine. */
 void views_free(struct views *views);
 
 /* Answer OP_OPEN_VIEW. Refused: PERM to all but root and the user that storaged
  * runs as; NOT_WHOLE while this node lacks data. Replaces the client's view. */
-void backup_view_open(struct request *request);
+void backup_view_open(struct views *views, struct request *request);
 
 /* The view that a request names, in *view; NULL when it names none. STALE: it
  * is not open on this connection; NOSPC: it was ended, the disk was full.
@@ -50,14 +64,14 @@ struct backup_view *backup_view_hold(struct backup_view *view);
 void backup_view_release(struct backup_view *view);
 
 /* Read from a view, or with NULL from the state as it is now. */
-RFS_MUST_USE enum rfs_err backup_view_begin_read(struct storaged *s,
+RFS_MUST_USE enum rfs_err backup_view_begin_read(struct state *state,
 						 struct backup_view *view,
 						 struct kv *kv);
-void backup_view_end_read(struct storaged *s, struct backup_view *view,
+void backup_view_end_read(struct state *state, struct backup_view *view,
 			  struct kv *kv);
 
 /* The log index that answers from there stand at. */
-uint64_t backup_view_index(const struct storaged *s,
+uint64_t backup_view_index(const struct state *state,
 			   const struct backup_view *view);
 
 #endif

@@ -1,5 +1,7 @@
 /* Requests that change something: check the permission, store large data on a
  * majority, then put the command into the log and answer with its result. */
+#include "storaged/server/mutation.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,9 +10,11 @@
 #include "common/pastino.h"
 #include "common/units.h"
 #include "storaged/auth/admission.h"
+#include "storaged/counters.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/server/convert.h"
 #include "storaged/core/record/meta.h"
+#include "storaged/store/state.h"
 #include "storaged/time/dating.h"
 #include "storaged/server/read_barrier.h"
 #include "storaged/data/chunk_ids.h"
@@ -31,8 +35,20 @@
 #define WAIT_MAX_NS   (2 * NS_PER_SEC)
 #define WAIT_PAUSE_NS (100 * NS_PER_MS)
 
+struct mutations {
+	struct mutation_deps deps;
+	bool adopts_bounds; /* done, or under way */
+};
+
 static void place_content(struct request *request);
 static submit_done on_submitted;
+
+static const struct mutation_deps *deps_of(const struct request *request)
+{
+	const struct mutations *mutations = request->owner;
+
+	return &mutations->deps;
+}
 
 static void end_change(struct request *request)
 {
@@ -49,6 +65,8 @@ static void fail(struct request *request, enum rfs_err err, const char *reason)
 static void reply_result(struct request *request,
 			 const struct machine_result *result)
 {
+	const struct mutation_deps *deps = deps_of(request);
+	const int64_t timeout_ns = deps->rt->config->storage.session_timeout_ns;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	DistributedFs__FileAttr attr = DISTRIBUTED_FS__FILE_ATTR__INIT;
 
@@ -66,19 +84,16 @@ static void reply_result(struct request *request,
 	reply.n_dirs = result->dir_count;
 	reply.keeps_files = result->op == COMMAND_OPEN_KEEPER;
 	if (result->op == COMMAND_BATCH)
-		reply.value = request->s->disk_full;
+		reply.value = *deps->disk_full;
 	if (command_opens_session(result->op))
-		reply.session_timeout_ms =
-			(uint64_t)(request->s->config.storage
-					   .session_timeout_ns /
-				   NS_PER_MS);
+		reply.session_timeout_ms = (uint64_t)(timeout_ns / NS_PER_MS);
 	if (reply.err != RFS_ERR_OK)
 		reply.reason = (char *)rfs_err_text(result->err);
 	if (result->err == RFS_ERR_OK && !result->existed &&
 	    (result->op == COMMAND_CREATE || result->op == COMMAND_MKNOD ||
 	     result->op == COMMAND_PUT || result->op == COMMAND_MAKE_UNNAMED))
 		reply.writer_ticket =
-			ticketing_writer(request->s->ticketing, &request->who,
+			ticketing_writer(deps->ticketing, &request->who,
 					 result->attr.ino, result->session);
 	/* A name that is too long is refused before it is logged. */
 	if (result->op == COMMAND_RENAME && result->err == RFS_ERR_NAMETOOLONG)
@@ -109,7 +124,7 @@ static void submit_again(struct request *request, enum machine_wait wait)
 			     : "an earlier change of this range of the file is "
 			       "still being completed");
 	else
-		submit_command_after(request->s->submit, request->command,
+		submit_command_after(deps_of(request)->submit, request->command,
 				     for_room ? WAIT_PAUSE_NS : 0, on_submitted,
 				     request);
 }
@@ -136,44 +151,45 @@ static void on_submitted(void *ctx, enum rfs_err err,
 		return;
 	}
 	if (result->err == RFS_ERR_BUSY && has_flag(request, STORED)) {
-		chunk_ids_forget(request->s->chunk_ids);
+		chunk_ids_forget(deps_of(request)->chunk_ids);
 		fail(request, RFS_ERR_NOT_STORED, NULL);
 		return;
 	}
 	if (result->err == RFS_ERR_BUSY && request->command->piece_count > 0 &&
 	    ++request->tries < TRIES_MAX) {
-		chunk_ids_forget(request->s->chunk_ids);
+		chunk_ids_forget(deps_of(request)->chunk_ids);
 		place_content(request);
 		return;
 	}
-	request->s->counters.writes += result->err == RFS_ERR_OK;
+	deps_of(request)->counters->writes += result->err == RFS_ERR_OK;
 	reply_result(request, result);
 }
 
 static void on_adopted(void *ctx, enum rfs_err err,
 		       const struct machine_result *result)
 {
-	struct storaged *s = ctx;
+	struct mutations *mutations = ctx;
 
 	(void)result;
-	s->adopts_bounds = err == RFS_ERR_OK;
+	mutations->adopts_bounds = err == RFS_ERR_OK;
 }
 
 /* The bounded rules begin with the first change that finds all nodes ready. */
-static void adopt_bounds(struct storaged *s)
+static void adopt_bounds(struct mutations *mutations)
 {
 	static const struct command command = {.op = COMMAND_ADOPT_BOUNDS};
+	const struct mutation_deps *deps = &mutations->deps;
 	struct meta meta;
 	struct kv kv;
 
-	if (s->adopts_bounds ||
-	    !cluster_all_apply(s->cluster, COMMAND_VERSION_BOUNDS) ||
-	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+	if (mutations->adopts_bounds ||
+	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_BOUNDS) ||
+	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
-	s->adopts_bounds = meta_load(&kv, &meta) == RFS_ERR_OK;
-	state_end_read(s->state, &kv);
-	if (s->adopts_bounds && !meta.bounded)
-		submit_command(s->submit, &command, on_adopted, s);
+	mutations->adopts_bounds = meta_load(&kv, &meta) == RFS_ERR_OK;
+	state_end_read(deps->state, &kv);
+	if (mutations->adopts_bounds && !meta.bounded)
+		submit_command(deps->submit, &command, on_adopted, mutations);
 }
 
 static void on_dated(void *ctx, enum rfs_err err,
@@ -185,21 +201,22 @@ static void on_dated(void *ctx, enum rfs_err err,
 	if (err)
 		on_submitted(request, RFS_ERR_NO_QUORUM, NULL);
 	else
-		submit_command(request->s->submit, request->command,
+		submit_command(deps_of(request)->submit, request->command,
 			       on_submitted, request);
 }
 
 static void submit(struct request *request)
 {
 	struct command *command = request->command;
-	struct storaged *s = request->s;
+	const struct mutation_deps *deps = deps_of(request);
 
 	if (command->seq > 0)
-		adopt_bounds(s);
-	command->prunes = command->seq > 0 &&
-			  cluster_all_apply(s->cluster, COMMAND_VERSION_PRUNES);
-	if (!dating_before(s, command, on_dated, request))
-		submit_command(s->submit, command, on_submitted, request);
+		adopt_bounds(request->owner);
+	command->prunes =
+		command->seq > 0 &&
+		cluster_all_apply(deps->cluster, COMMAND_VERSION_PRUNES);
+	if (!dating_before(deps->dating, command, on_dated, request))
+		submit_command(deps->submit, command, on_submitted, request);
 }
 
 static void fail_upload(struct request *request, enum rfs_err err)
@@ -228,7 +245,7 @@ static void on_uploaded(void *ctx, enum rfs_err err,
  * is stored on a majority of disks first, like large data. */
 static void place_content(struct request *request)
 {
-	struct storaged *s = request->s;
+	const struct mutation_deps *deps = deps_of(request);
 	struct command *command = request->command;
 	const ProtobufCBinaryData *data = &request->message->data;
 
@@ -237,15 +254,15 @@ static void place_content(struct request *request)
 		submit(request);
 		return;
 	}
-	if (data->len <= s->config.storage.inline_max_bytes &&
-	    data->len <= COMMAND_INLINE_MAX_BYTES && !s->disk_full) {
+	if (data->len <= deps->rt->config->storage.inline_max_bytes &&
+	    data->len <= COMMAND_INLINE_MAX_BYTES && !*deps->disk_full) {
 		command->data.data = data->data;
 		command->data.bytes = data->len;
 		hash_bytes(data->data, data->len, command->sha256);
 		submit(request);
 		return;
 	}
-	upload_start(s->uploads, command->offset, data->data, data->len,
+	upload_start(deps->uploads, command->offset, data->data, data->len,
 		     on_uploaded, request);
 }
 
@@ -289,8 +306,8 @@ static void store(struct request *request)
 	else if (data->len == 0)
 		request_reply(request, &reply);
 	else
-		upload_start(request->s->uploads, UPLOAD_WHOLE, data->data,
-			     data->len, on_stored, request);
+		upload_start(deps_of(request)->uploads, UPLOAD_WHOLE,
+			     data->data, data->len, on_stored, request);
 }
 
 static void name_stored(struct request *request)
@@ -309,7 +326,7 @@ static void name_stored(struct request *request)
 
 static void perform(struct request *request)
 {
-	enum rfs_err err = space_for(request->s, request->command);
+	enum rfs_err err = space_for(deps_of(request)->space, request->command);
 
 	if (err != RFS_ERR_OK)
 		fail(request, err, NULL);
@@ -324,26 +341,27 @@ static void perform(struct request *request)
 static void on_fresh(void *ctx, enum rfs_err err)
 {
 	struct request *request = ctx;
+	const struct mutation_deps *deps = deps_of(request);
 	struct kv kv;
 
 	if (err == RFS_ERR_OK)
-		err = state_begin_read(request->s->state, &kv);
+		err = state_begin_read(deps->state, &kv);
 	if (err == RFS_ERR_OK) {
 		const struct delegations_ask ask =
 			delegations_ask_of(request->command);
 
-		err = recalls_in_way(request->s->recalls, &kv, &ask)
+		err = recalls_in_way(deps->recalls, &kv, &ask)
 			      ? RFS_ERR_BUSY
 			      : remote_check(request, &kv);
 		if (err == RFS_ERR_OK)
 			err = access_change(&kv, &request->who,
 					    request->client->label,
 					    request->command);
-		state_end_read(request->s->state, &kv);
+		state_end_read(deps->state, &kv);
 	}
 	/* A node of an earlier version would stop at a command with a user.
 	 * Until all can apply one, the look above decides alone. */
-	if (!cluster_all_apply(request->s->cluster, COMMAND_VERSION_USER))
+	if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_USER))
 		request->command->user = (struct command_user){.uid = 0};
 	if (err != RFS_ERR_OK)
 		fail(request, err, NULL);
@@ -359,9 +377,9 @@ static void perform_as_root(struct request *request)
 	bool fits = true;
 
 	if (request->command->op == COMMAND_SETXATTR &&
-	    state_begin_read(request->s->state, &kv) == RFS_ERR_OK) {
+	    state_begin_read(deps_of(request)->state, &kv) == RFS_ERR_OK) {
 		fits = access_type_fits(&kv, request->command);
-		state_end_read(request->s->state, &kv);
+		state_end_read(deps_of(request)->state, &kv);
 	}
 	if (fits)
 		perform(request);
@@ -388,10 +406,11 @@ static bool drops_privileges(const struct request *request)
 static enum rfs_err may_hold(const struct request *request)
 {
 	if (request->who.uid != 0 ||
-	    !cluster_all_apply(request->s->cluster,
+	    !cluster_all_apply(deps_of(request)->cluster,
 			       command_version(request->command)))
 		return RFS_ERR_NOTSUP;
-	return request->s->disk_full && request->command->op != COMMAND_BATCH
+	return *deps_of(request)->disk_full &&
+			       request->command->op != COMMAND_BATCH
 		       ? RFS_ERR_NOSPC
 		       : RFS_ERR_OK;
 }
@@ -399,7 +418,7 @@ static enum rfs_err may_hold(const struct request *request)
 static enum rfs_err make_command(struct request *request)
 {
 	const DistributedFs__FileRequest *asked = request->message;
-	struct storaged *s = request->s;
+	const struct mutation_deps *deps = deps_of(request);
 	struct command *command = request->command;
 	const char *label = request->client->label;
 
@@ -414,43 +433,46 @@ static enum rfs_err make_command(struct request *request)
 		if (drops_privileges(request))
 			command->flags |= COMMAND_KILLPRIV;
 		if (err == RFS_ERR_OK && command->op >= COMMAND_LOCK &&
-		    !cluster_all_apply(s->cluster, COMMAND_VERSION_LOCKS))
+		    !cluster_all_apply(deps->cluster, COMMAND_VERSION_LOCKS))
 			return RFS_ERR_NOTSUP;
-		if (cluster_all_apply(s->cluster, COMMAND_VERSION_LINUX_LOCKS))
+		if (cluster_all_apply(deps->cluster,
+				      COMMAND_VERSION_LINUX_LOCKS))
 			command->linux_locks = command->op == COMMAND_LOCK;
 		else if (err == RFS_ERR_OK && command->op == COMMAND_LOCK_RESET)
 			return RFS_ERR_NOTSUP;
 		if (err == RFS_ERR_OK && command->op >= COMMAND_HOLD &&
 		    command->op <= COMMAND_HOLD_LEASED)
 			return may_hold(request);
-		if (!cluster_all_apply(s->cluster, COMMAND_VERSION_ACL)) {
+		if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_ACL)) {
 			command->masked = 0;
 			if (err == RFS_ERR_OK &&
 			    command_version(command) >= COMMAND_VERSION_ACL)
 				return RFS_ERR_NOTSUP;
 		}
 		if (err == RFS_ERR_OK && command->op >= COMMAND_SNAPSHOT &&
-		    !cluster_all_apply(s->cluster, COMMAND_VERSION_HISTORY))
+		    !cluster_all_apply(deps->cluster, COMMAND_VERSION_HISTORY))
 			return RFS_ERR_NOTSUP;
 		if (command->op == COMMAND_ACCESSED &&
 		    command_has_read_times(command->data) &&
-		    !cluster_all_apply(s->cluster, COMMAND_VERSION_READ_TIMES))
+		    !cluster_all_apply(deps->cluster,
+				       COMMAND_VERSION_READ_TIMES))
 			return RFS_ERR_NOTSUP;
 		if (command->op == COMMAND_CLOSE_SESSION &&
-		    cluster_all_apply(s->cluster, COMMAND_VERSION_QUOTA))
+		    cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))
 			command->op = COMMAND_END_SESSION;
 		command->depth_limited =
 			command->op == COMMAND_RENAME &&
-			cluster_all_apply(s->cluster, COMMAND_VERSION_DEPTH);
+			cluster_all_apply(deps->cluster, COMMAND_VERSION_DEPTH);
 		if (command_has_seq(command->op)) {
 			command->user = request->who;
 			command->user.writes = ticketing_is_writer(
-				s->ticketing, &command->user, asked);
+				deps->ticketing, &command->user, asked);
 		}
 		/* For other users both changes are checked one by one. */
 		if (command->op == COMMAND_WRITE_SET &&
 		    (request->who.uid != 0 ||
-		     !cluster_all_apply(s->cluster, COMMAND_VERSION_WRITE_SET)))
+		     !cluster_all_apply(deps->cluster,
+					COMMAND_VERSION_WRITE_SET)))
 			return RFS_ERR_INVALID;
 		return err;
 	}
@@ -458,10 +480,10 @@ static enum rfs_err make_command(struct request *request)
 	command->op = COMMAND_OPEN_SESSION;
 	if ((asked->flags &
 	     DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES) &&
-	    cluster_applies(s->cluster, COMMAND_VERSION_KEEPERS))
+	    cluster_applies(deps->cluster, COMMAND_VERSION_KEEPERS))
 		command->op = COMMAND_OPEN_KEEPER;
-	command->node = storaged_self(s);
-	command->lease_ns = s->config.storage.session_timeout_ns;
+	command->node = runtime_self(deps->rt);
+	command->lease_ns = deps->rt->config->storage.session_timeout_ns;
 	command->name.data = (const uint8_t *)label;
 	command->name.bytes = strlen(label);
 	return command_check(command);
@@ -474,8 +496,9 @@ static bool would_change_past(const DistributedFs__FileRequest *asked)
 		asked->op != DISTRIBUTED_FS__FILE_OP__OP_COPY);
 }
 
-void mutation_start(struct request *request)
+void mutation_start(struct mutations *mutations, struct request *request)
 {
+	request->owner = mutations;
 	if (would_change_past(request->message)) {
 		fail(request, RFS_ERR_ROFS, NULL);
 		return;
@@ -511,6 +534,20 @@ void mutation_start(struct request *request)
 		 request->command->op != COMMAND_FALLOCATE)
 		perform_as_root(request);
 	else
-		read_barrier_pass(request->s->read_barrier, NULL, 0, on_fresh,
-				  request);
+		read_barrier_pass(deps_of(request)->read_barrier, NULL, 0,
+				  on_fresh, request);
+}
+
+struct mutations *mutations_new(const struct mutation_deps *deps)
+{
+	struct mutations *mutations = calloc(1, sizeof(*mutations));
+
+	if (mutations)
+		mutations->deps = *deps;
+	return mutations;
+}
+
+void mutations_free(struct mutations *mutations)
+{
+	free(mutations);
 }

@@ -5,7 +5,6 @@
 #include "storaged/core/record/quota_usage.h"
 #include "storaged/core/record/deferred.h"
 #include "storaged/log/submit.h"
-#include "storaged/storaged.h"
 
 #define QUOTAS_MAX 1024u /* in one answer */
 #define KIND_SHIFT 56	 /* a cookie is kind and number */
@@ -30,7 +29,7 @@ static void on_set(void *ctx, enum rfs_err err,
 	request_reply(request, &reply);
 }
 
-void quotas_set(struct request *request)
+void quotas_set(const struct quotas_deps *deps, struct request *request)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 	const struct command command = {
@@ -49,13 +48,13 @@ void quotas_set(struct request *request)
 	else if (command.target == 0)
 		request_fail(request, RFS_ERR_INVALID,
 			     "root cannot have a quota");
-	else if (!cluster_all_apply(request->s->cluster, COMMAND_VERSION_QUOTA))
+	else if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))
 		request_fail(request, RFS_ERR_NOTSUP,
 			     "a node is down or runs an earlier release: "
 			     "quotas can be set once this node has met all "
 			     "others");
 	else
-		submit_command(request->s->submit, &command, on_set, request);
+		submit_command(deps->submit, &command, on_set, request);
 }
 
 /* --- showing --- */

@@ -3,12 +3,19 @@
 #ifndef RAFTFS_STORAGED_SERVER_QUOTAS_H
 #define RAFTFS_STORAGED_SERVER_QUOTAS_H
 
+#include <stdint.h>
+
 #include "storaged/core/record/kv.h"
 #include "storaged/server/request.h"
 
+struct quotas_deps {
+	struct cluster *cluster;
+	struct submit *submit;
+};
+
 /* Answer OP_SET_QUOTA. PERM for all but root; NOTSUP until every node of the
  * cluster was met and applies the command. */
-void quotas_set(struct request *request);
+void quotas_set(const struct quotas_deps *deps, struct request *request);
 
 /* Answer OP_QUOTAS from this state; on an error nothing was answered. Users
  * other than root are shown their own quota, and those of directories they

@@ -1,4 +1,6 @@
 /* Requests that only look: through the gate, then one answer from one state. */
+#include "storaged/server/read.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,14 +22,17 @@
 #include "storaged/auth/remote.h"
 #include "storaged/server/request.h"
 #include "storaged/server/space.h"
-#include "storaged/store/disk.h"
 #include "storaged/server/backup_view.h"
+#include "storaged/store/state.h"
 
-#define ENTRIES_DEFAULT 256u
-#define ENTRIES_MAX	2048u
 #define STALE_MAX_MS	60000u
 #define MAP_EXTENTS_MAX 4096u
 #define PASSES_MAX	4096u /* names of other times, for one listing */
+
+static const struct read_deps *deps_of(const struct request *request)
+{
+	return request->owner;
+}
 
 static struct bytes view(ProtobufCBinaryData field)
 {
@@ -121,13 +126,6 @@ static bool wants_attr(const DistributedFs__FileRequest *asked)
 	return asked->flags & DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
 }
 
-uint32_t read_entries_max(const DistributedFs__FileRequest *asked)
-{
-	uint32_t max = asked->count ? asked->count : ENTRIES_DEFAULT;
-
-	return max > ENTRIES_MAX ? ENTRIES_MAX : max;
-}
-
 /* A user who may list a directory but not search it sees only names and inode
  * numbers. */
 static bool may_search(const struct request *request, struct kv *kv)
@@ -150,7 +148,7 @@ static void give_tickets(struct request *request, struct listing *listing)
 		entry->ticket =
 			client->remote
 				? remote_ticket(request, entry->ino)
-				: ticketing_list(request->s->ticketing,
+				: ticketing_list(deps_of(request)->ticketing,
 						 &client->who, &client->reached,
 						 entry->ino);
 	}
@@ -162,7 +160,7 @@ static bool is_in_way(struct request *request, struct kv *kv, uint64_t ino,
 	const struct delegations_ask ask = {
 		.session = request->message->session, .ino = ino, .name = name};
 
-	return recalls_in_way(request->s->recalls, kv, &ask);
+	return recalls_in_way(deps_of(request)->recalls, kv, &ask);
 }
 
 /* Attributes of a subdirectory, say, that another client holds. */
@@ -187,7 +185,7 @@ static enum rfs_err look_dir(struct request *request, struct kv *kv,
 		.kv = kv,
 		.moment_bits = request->moment_bits,
 		.with_attr = wants_attr(asked) && searches,
-		.max = read_entries_max(asked),
+		.max = request_entries_max(asked),
 	};
 	bool end = false;
 
@@ -234,7 +232,7 @@ static enum rfs_err look_orphans(struct request *request, struct kv *kv)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	struct listing listing = {.kv = kv, .max = read_entries_max(asked)};
+	struct listing listing = {.kv = kv, .max = request_entries_max(asked)};
 	struct query_state state;
 	enum rfs_err err = query_state(kv, &state);
 
@@ -308,9 +306,8 @@ static enum rfs_err look_space(struct request *request, struct kv *kv,
 	struct query_state state;
 	enum rfs_err err = query_state(kv, &state);
 
-	reply->total_bytes =
-		disk_total_bytes(chunks_dir_fd(request->s->chunks));
-	reply->free_bytes = space_free_bytes(request->s);
+	reply->total_bytes = space_total_bytes(deps_of(request)->space);
+	reply->free_bytes = space_free_bytes(deps_of(request)->space);
 	reply->files = state.inode_count;
 	quotas_narrow(kv, request->message->ino, reply);
 	return err;
@@ -326,7 +323,7 @@ static void read_failed(struct request *request, enum rfs_err err)
 			     "no node has a sound copy of the data");
 		return;
 	}
-	cluster_tell_silent(request->s->cluster, silent, sizeof(silent));
+	cluster_tell_silent(deps_of(request)->cluster, silent, sizeof(silent));
 	snprintf(reason, sizeof(reason),
 		 "the data is not on this node, and %s %s not answer",
 		 *silent ? silent : "the nodes that have it",
@@ -449,7 +446,8 @@ static void start_read(struct request *request, struct backup_view *view,
 		.lend_holes = request->message->lend_holes,
 	};
 
-	readfile_start(request->s, &question, read_done, request);
+	readfile_start(deps_of(request)->readfile, &question, read_done,
+		       request);
 }
 
 /* Operations that fill one reply; the others end the request themselves. index:
@@ -587,7 +585,7 @@ static bool is_for_snapshot_dirs(const DistributedFs__FileRequest *asked)
 
 static void look(struct request *request)
 {
-	struct storaged *s = request->s;
+	const struct read_deps *deps = deps_of(request);
 	const DistributedFs__FileRequest *asked = request->message;
 	bool reads = asked->op == DISTRIBUTED_FS__FILE_OP__OP_READ;
 	const char *reason;
@@ -596,18 +594,19 @@ static void look(struct request *request)
 	enum rfs_err err = backup_view_find(request, &view, &reason);
 
 	if (err == RFS_ERR_OK)
-		err = backup_view_begin_read(s, view, &kv);
+		err = backup_view_begin_read(deps->state, view, &kv);
 	if (err != RFS_ERR_OK) {
 		request_fail(request, err, reason);
 		return;
 	}
-	uint64_t index =
-		depends_on_moments(asked) ? 0 : backup_view_index(s, view);
+	uint64_t index = depends_on_moments(asked)
+				 ? 0
+				 : backup_view_index(deps->state, view);
 
 	err = pastino_is(asked->ino) && reads_inode(asked)
 		      ? look_past(request, &kv)
 		      : look_present(request, &kv, index);
-	backup_view_end_read(s, view, &kv);
+	backup_view_end_read(deps->state, view, &kv);
 	if (err != RFS_ERR_OK)
 		answer_error(request, err, index);
 	else if (reads)
@@ -623,7 +622,7 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	if (err != RFS_ERR_OK)
 		request_fail(request, err, NULL);
 	else if (is_for_snapshot_dirs(request->message))
-		snapshot_dirs_answer(request);
+		snapshot_dirs_answer(deps_of(request)->snapshot_dirs, request);
 	else
 		look(request);
 }
@@ -639,7 +638,7 @@ static bool limbo_query_of(const DistributedFs__FileRequest *asked,
 		.length = asked->length,
 		.with_attr = wants_attr(asked),
 		.cookie = asked->cookie,
-		.count = read_entries_max(asked),
+		.count = request_entries_max(asked),
 	};
 	switch (asked->op) {
 	case DISTRIBUTED_FS__FILE_OP__OP_LOOKUP:
@@ -668,18 +667,19 @@ static bool limbo_query_of(const DistributedFs__FileRequest *asked,
 	}
 }
 
-void read_start(struct request *request)
+void read_start(struct read_deps *deps, struct request *request)
 {
 	uint32_t stale_ms = request->message->stale_ms;
 	struct conflicts_query query;
 
+	request->owner = deps;
 	/* The client settles only what the answering state shows. */
 	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_ORPHANS) {
 		look(request);
 		return;
 	}
 	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_LOCK_EVENTS) {
-		lockwatch_start(request->s->lockwatch, request);
+		lockwatch_start(deps->lockwatch, request);
 		return;
 	}
 	bool known = limbo_query_of(request->message, &query) &&
@@ -693,6 +693,6 @@ void read_start(struct request *request)
 	}
 	if (stale_ms > STALE_MAX_MS)
 		stale_ms = STALE_MAX_MS;
-	read_barrier_pass(request->s->read_barrier, known ? &query : NULL,
+	read_barrier_pass(deps->read_barrier, known ? &query : NULL,
 			  (int64_t)stale_ms * NS_PER_MS, on_fresh, request);
 }

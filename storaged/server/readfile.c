@@ -11,13 +11,18 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/work.h"
 #include "common/pastino.h"
 #include "common/units.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/record/shown.h"
 #include "storaged/core/query.h"
+#include "storaged/counters.h"
 #include "storaged/data/fetch.h"
 #include "storaged/server/backup_view.h"
+#include "storaged/store/chunks.h"
+#include "storaged/store/packs.h"
+#include "storaged/store/state.h"
 
 #define TRIES_MAX 20
 #define AGAIN_SEC 0.1
@@ -34,7 +39,7 @@ struct stretch {
 
 struct read_job {
 	struct work work; /* first: a work is its job */
-	struct storaged *s;
+	const struct readfile_deps *deps;
 	struct backup_view *view; /* held; NULL: the state */
 	readfile_done *done;
 	void *ctx;
@@ -60,6 +65,10 @@ struct read_job {
 	size_t capacity;
 };
 
+struct readfile {
+	struct readfile_deps deps;
+};
+
 static void map_and_read(struct read_job *job);
 
 static void end_read(struct read_job *job, enum rfs_err err)
@@ -72,7 +81,7 @@ static void end_read(struct read_job *job, enum rfs_err err)
 	};
 
 	job->done(job->ctx, err, err == RFS_ERR_OK ? &answer : NULL);
-	ev_timer_stop(job->s->loop, &job->again);
+	ev_timer_stop(job->deps->rt->loop, &job->again);
 	backup_view_release(job->view);
 	if (job->loan)
 		close(job->loan->fd);
@@ -215,8 +224,9 @@ static bool lend(struct read_job *job)
 	const struct query_extent *extent = &job->lent;
 	struct readfile_loan *loan = job->loan;
 
-	if (loan && chunks_lend(job->s->chunks, extent->chunk, extent->sha256,
-				&loan->file, &loan->fd) == RFS_ERR_OK) {
+	if (loan &&
+	    chunks_lend(job->deps->chunks, extent->chunk, extent->sha256,
+			&loan->file, &loan->fd) == RFS_ERR_OK) {
 		job->count = 0; /* nothing is left to read */
 		return true;
 	}
@@ -231,7 +241,8 @@ static enum rfs_err map(struct read_job *job)
 	const uint64_t ino = pastino_own(job->ino);
 	struct kv state, *kv;
 	struct past past;
-	enum rfs_err err = backup_view_begin_read(job->s, job->view, &state);
+	enum rfs_err err =
+		backup_view_begin_read(job->deps->state, job->view, &state);
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -249,7 +260,7 @@ static enum rfs_err map(struct read_job *job)
 		prepare_loan(job, kv);
 		prepare_loan_with_holes(job, kv);
 	}
-	backup_view_end_read(job->s, job->view, &state);
+	backup_view_end_read(job->deps->state, job->view, &state);
 	return err;
 }
 
@@ -285,7 +296,7 @@ static void fill_run(struct stretch *first, enum rfs_err err,
 static bool begin_packed(struct stretch *stretch, uint8_t *whole)
 {
 	const struct query_extent *extent = &stretch->extent;
-	struct packs *packs = stretch->job->s->packs;
+	struct packs *packs = stretch->job->deps->packs;
 	uint32_t bytes = 0;
 	enum rfs_err err = packs_get(packs, extent->chunk, whole,
 				     extent->chunk_bytes, &bytes);
@@ -344,7 +355,7 @@ static enum rfs_err read_chunk_file(const struct stretch *stretch,
 			close(opened->fd);
 		opened->chunk = 0;
 		enum rfs_err err =
-			chunks_lend(stretch->job->s->chunks, extent->chunk,
+			chunks_lend(stretch->job->deps->chunks, extent->chunk,
 				    extent->sha256, &opened->file, &opened->fd);
 
 		if (err != RFS_ERR_OK)
@@ -399,7 +410,7 @@ static void try_again(struct read_job *job)
 	}
 	/* At once the first time: most likely the file changed meanwhile. */
 	ev_timer_set(&job->again, job->tries == 1 ? 0. : AGAIN_SEC, 0.);
-	ev_timer_start(job->s->loop, &job->again);
+	ev_timer_start(job->deps->rt->loop, &job->again);
 }
 
 static void fetched(void *ctx, enum rfs_err err, const uint8_t *data,
@@ -430,13 +441,14 @@ static void fetch_rest(struct read_job *job)
 		if (stretch->err == RFS_ERR_OK)
 			continue;
 		if (stretch->err != RFS_ERR_NOENT) {
-			job->s->counters.chunks_bad++;
+			job->deps->counters->chunks_bad++;
 			log_warn("chunk %016" PRIx64 ": %s; asking a peer",
 				 extent->chunk, rfs_err_text(stretch->err));
 		}
 		job->fetching++;
-		fetch_for_reader(job->s->fetch, extent->chunk, extent->sha256,
-				 extent->chunk_bytes, fetched, stretch);
+		fetch_for_reader(job->deps->fetch, extent->chunk,
+				 extent->sha256, extent->chunk_bytes, fetched,
+				 stretch);
 	}
 	if (--job->fetching == 0)
 		try_again(job);
@@ -460,7 +472,7 @@ static void read_stretches(struct read_job *job)
 		return;
 	}
 	job->work = (struct work){.run = read_files, .done = files_read};
-	work_submit(job->s->pool, &job->work);
+	work_submit(job->deps->pool, &job->work);
 }
 
 static void map_and_read(struct read_job *job)
@@ -480,13 +492,13 @@ static void on_again(struct ev_loop *loop, struct ev_timer *timer, int events)
 	map_and_read(timer->data);
 }
 
-static struct read_job *new_job(struct storaged *s, readfile_done *done,
+static struct read_job *new_job(struct readfile *readfile, readfile_done *done,
 				void *ctx)
 {
 	struct read_job *job = calloc(1, sizeof(*job));
 
 	CHECK(job != NULL);
-	job->s = s;
+	job->deps = &readfile->deps;
 	job->done = done;
 	job->ctx = ctx;
 	job->since_raw_ns = clock_raw_ns();
@@ -495,11 +507,11 @@ static struct read_job *new_job(struct storaged *s, readfile_done *done,
 	return job;
 }
 
-void readfile_start(struct storaged *s,
+void readfile_start(struct readfile *readfile,
 		    const struct readfile_question *question,
 		    readfile_done *done, void *ctx)
 {
-	struct read_job *job = new_job(s, done, ctx);
+	struct read_job *job = new_job(readfile, done, ctx);
 
 	job->view = backup_view_hold(question->view);
 	job->ino = question->ino;
@@ -512,14 +524,29 @@ void readfile_start(struct storaged *s,
 	map_and_read(job);
 }
 
-void readfile_gather(struct storaged *s, const struct query_extent *extents,
-		     uint32_t count, readfile_done *done, void *ctx)
+void readfile_gather(struct readfile *readfile,
+		     const struct query_extent *extents, uint32_t count,
+		     readfile_done *done, void *ctx)
 {
-	struct read_job *job = new_job(s, done, ctx);
+	struct read_job *job = new_job(readfile, done, ctx);
 
 	job->length = READFILE_MAX_BYTES;
 	for (uint32_t i = 0; i < count; i++)
 		add_stretch(job, &extents[i]);
 	job->length = job->bytes;
 	read_stretches(job);
+}
+
+struct readfile *readfile_new(const struct readfile_deps *deps)
+{
+	struct readfile *readfile = calloc(1, sizeof(*readfile));
+
+	if (readfile)
+		readfile->deps = *deps;
+	return readfile;
+}
+
+void readfile_free(struct readfile *readfile)
+{
+	free(readfile);
 }

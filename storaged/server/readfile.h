@@ -8,11 +8,27 @@
 
 #include "common/err.h"
 #include "storaged/core/query.h"
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 #include "storaged/store/chunkfile.h"
 
 #define READFILE_MAX_BYTES (1024u * 1024u)
 #define READFILE_HOLES_MAX 512u /* in a loan */
+
+struct readfile;
+
+struct readfile_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	struct state *state;
+	struct packs *packs;
+	struct chunks *chunks;
+	struct fetch *fetch;
+	struct counters *counters;
+};
+
+/* NULL: out of memory. */
+struct readfile *readfile_new(const struct readfile_deps *deps);
+void readfile_free(struct readfile *readfile); /* may be NULL */
 
 /* All that was asked for, in a chunk of this node. */
 struct readfile_loan {
@@ -53,14 +69,15 @@ struct readfile_question {
 };
 
 /* The gate was passed before. done may be called from inside. */
-void readfile_start(struct storaged *s,
+void readfile_start(struct readfile *readfile,
 		    const struct readfile_question *question,
 		    readfile_done *done, void *ctx);
 
 /* The bytes of these extents end to end, at most READFILE_MAX_BYTES; the answer
  * has no inode. One attempt: IO also if a chunk was deleted meanwhile. done may
  * be called from inside. */
-void readfile_gather(struct storaged *s, const struct query_extent *extents,
-		     uint32_t count, readfile_done *done, void *ctx);
+void readfile_gather(struct readfile *readfile,
+		     const struct query_extent *extents, uint32_t count,
+		     readfile_done *done, void *ctx);
 
 #endif

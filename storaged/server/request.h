@@ -1,15 +1,18 @@
-/* A client and its request, between serve.c, read.c and mutation.c. */
+/* A client and its request, on the way from serve.c to the module that answers.
+ */
 #ifndef RAFTFS_STORAGED_SERVER_REQUEST_H
 #define RAFTFS_STORAGED_SERVER_REQUEST_H
 
+#include "proto/conn.h"
 #include "proto/files.pb-c.h"
 #include "storaged/auth/access.h"
 #include "storaged/core/command.h"
 #include "storaged/status/meters.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/auth/user_limits.h"
-#include "storaged/storaged.h"
 #include "storaged/auth/fair_queue.h"
+
+struct request;
 
 struct client {
 	struct serve *serve;
@@ -18,9 +21,14 @@ struct client {
 	struct command_user who;
 	char label[ACCESS_LABEL_BYTES]; /* of its sessions */
 	struct remote *remote;		/* NULL: on the unix socket */
-	struct reached *reached;	/* or NULL */
-	uint64_t session;		/* that it named last; 0: none */
-	bool buffers;			/* as its last request said */
+	/* Rewrites each reply to a remote client; else NULL. */
+	void (*translate)(const struct request *request,
+			  DistributedFs__FileReply *reply);
+	struct fair_queue *fair_queue;
+	struct ticketing *ticketing;
+	struct reached *reached; /* or NULL */
+	uint64_t session;	 /* that it named last; 0: none */
+	bool buffers;		 /* as its last request said */
 	bool knows_of_stop;
 	uint32_t refs; /* the connection, and its requests */
 	uint32_t requests;
@@ -34,7 +42,7 @@ struct client {
 
 struct request {
 	struct turn turn; /* first: a turn is its request */
-	struct storaged *s;
+	void *owner; /* the module that carries it out, for its callbacks */
 	struct client *client;
 	DistributedFs__FileRequest *message; /* owned */
 	struct command_user who; /* the client, or a user of a remote one */
@@ -65,10 +73,9 @@ void request_fail(struct request *request, enum rfs_err err,
 		  const char *reason);
 
 /* The most names that a listing gives at once. */
-uint32_t read_entries_max(const DistributedFs__FileRequest *asked);
+uint32_t request_entries_max(const DistributedFs__FileRequest *asked);
 
-/* Carry a request through to its answer. */
-void read_start(struct request *request);
-void mutation_start(struct request *request);
+/* Give up one of client->refs. The last one frees the client. */
+void request_release_client(struct client *client);
 
 #endif

@@ -1,5 +1,4 @@
-/* Receives requests of clients, and passes them to read.c (reads) or mutation.c
- * (changes). A request outlives its connection; its answer is then dropped. */
+/* Accepts clients, admits their requests, and passes these to router.c. */
 #include "storaged/server/serve.h"
 
 #include <stdio.h>
@@ -13,107 +12,32 @@
 #include "common/units.h"
 #include "proto/sockets.h"
 #include "storaged/auth/admission.h"
-#include "storaged/server/convert.h"
 #include "storaged/core/query.h"
-#include "storaged/notify/mountpages.h"
-#include "storaged/server/quotas.h"
 #include "storaged/auth/remote.h"
 #include "storaged/server/request.h"
-#include "storaged/server/space.h"
 #include "storaged/server/backup_view.h"
-#include "storaged/notify/watches.h"
+#include "storaged/server/router.h"
+#include "storaged/store/state.h"
 
 #define REQUESTS_MAX 1024u /* of one client at a time */
 #define SOCKET_MODE  0666
 #define TELL_SEC     0.5
 
 struct serve {
-	struct storaged *s;
+	struct serve_deps deps;
+	struct admission_deps admission;
+	struct remote_deps remote;
 	struct listener *listener;
 	struct ev_timer tell;
 	struct client *first;
 	uint32_t count;
 };
 
-static void unref(struct client *client)
-{
-	if (--client->refs > 0)
-		return;
-	access_forget(&client->who);
-	meter_close(client->meter);
-	free(client->reached);
-	free(client->remote);
-	free(client);
-}
-
-static void end_request(struct request *request)
-{
-	struct client *client = request->client;
-	int64_t now_ns = clock_raw_ns();
-
-	client->requests--;
-	admission_end(request);
-	meter_end(&request->metered, now_ns);
-	fair_queue_end(request->s->fair_queue, &request->turn, now_ns);
-	unref(client);
-	frame_free(request->message);
-	free(request);
-}
-
-static enum rfs_err send_reply(struct request *request,
-			       DistributedFs__FileReply *reply, int fd)
-{
-	struct client *client = request->client;
-
-	reply->id = request->message->id;
-	meter_reply(&request->metered, reply);
-	if (client->remote)
-		remote_show(request, reply);
-	else if (reply->attr && client->who.uid != 0)
-		ticketing_show(request->s->ticketing, &client->who,
-			       &client->reached, reply->attr);
-	return client->conn ? conn_send(client->conn, FRAME_FILES_REPLY,
-					&reply->base, fd)
-			    : RFS_ERR_CLOSED;
-}
-
-void request_reply_fd(struct request *request, DistributedFs__FileReply *reply,
-		      int fd)
-{
-	/* There is room: the queue has no limit but the user's share. */
-	(void)!send_reply(request, reply, fd);
-	end_request(request);
-}
-
-void request_reply(struct request *request, DistributedFs__FileReply *reply)
-{
-	request_reply_fd(request, reply, -1);
-}
-
-bool request_try_reply_fd(struct request *request,
-			  DistributedFs__FileReply *reply, int fd)
-{
-	if (send_reply(request, reply, fd) == RFS_ERR_FULL)
-		return false;
-	end_request(request);
-	return true;
-}
-
-void request_fail(struct request *request, enum rfs_err err, const char *reason)
-{
-	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-
-	CHECK(err != RFS_ERR_OK);
-	reply.err = err;
-	reply.reason = (char *)(reason ? reason : rfs_err_text(err));
-	request_reply(request, &reply);
-}
-
 /* False: it is refused, and answered. */
 static bool admit_local(struct request *request)
 {
 	struct client *client = request->client;
-	enum rfs_err err = ticketing_check(request->s->ticketing, &client->who,
+	enum rfs_err err = ticketing_check(client->ticketing, &client->who,
 					   client->reached, request->message);
 
 	if (err != RFS_ERR_OK)
@@ -127,40 +51,10 @@ static bool admit_local(struct request *request)
 
 static void start(struct request *request)
 {
-	if (request->client->remote ? !remote_admit(request)
-				    : !admit_local(request))
-		return;
-	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_OPEN_VIEW) {
-		backup_view_open(request);
-		return;
-	}
-	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_WATCH) {
-		watches_start(request);
-		return;
-	}
-	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_PAGE) {
-		mountpages_answer(request);
-		return;
-	}
-	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_SET_QUOTA) {
-		quotas_set(request);
-		return;
-	}
-	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_ROOM) {
-		space_answer(request);
-		return;
-	}
-	switch (convert_class_of(request->message->op)) {
-	case CONVERT_READ:
-		read_start(request);
-		return;
-	case CONVERT_CHANGE:
-		mutation_start(request);
-		return;
-	case CONVERT_BAD:
-		request_fail(request, RFS_ERR_INVALID, "no such operation");
-		return;
-	}
+	const struct client *client = request->client;
+
+	if (client->remote ? remote_admit(request) : admit_local(request))
+		router_start(client->serve->deps.router, request);
 }
 
 void serve_turn(struct turn *turn)
@@ -198,7 +92,6 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 		return;
 	request = calloc(1, sizeof(*request));
 	CHECK(request != NULL);
-	request->s = client->serve->s;
 	request->client = client;
 	request->who = client->who;
 	request->message = message;
@@ -212,10 +105,10 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	if (client->requests > REQUESTS_MAX)
 		request_fail(request, RFS_ERR_BUSY,
 			     "too many requests at a time from one client");
-	else if (!admission_request(request))
+	else if (!admission_request(&client->serve->admission, request))
 		return;
 	else if (takes_turn(message->op))
-		fair_queue_take(request->s->fair_queue, &request->turn,
+		fair_queue_take(client->fair_queue, &request->turn,
 				client->who.uid, now_ns);
 	else
 		start(request);
@@ -248,7 +141,7 @@ static void forget(struct client *client)
 	share_add(client->share, SHARE_CLIENTS, -1);
 	client->conn = NULL;
 	backup_view_drop(client);
-	unref(client);
+	request_release_client(client);
 }
 
 static void on_closed(struct conn *conn, void *ctx, enum rfs_err why)
@@ -271,6 +164,8 @@ static struct client *new_client(struct serve *serve)
 
 	CHECK(client != NULL);
 	client->serve = serve;
+	client->fair_queue = serve->deps.fair_queue;
+	client->ticketing = serve->deps.ticketing;
 	client->refs = 1;
 	return client;
 }
@@ -294,27 +189,27 @@ static void on_accepted(void *ctx, int fd)
 		free(client);
 		return;
 	}
-	client->share = share_of(serve->s->user_limits, client->who.uid);
+	client->share = share_of(serve->deps.user_limits, client->who.uid);
 	if (!admission_client(client->share, fd)) {
 		close(fd);
-		unref(client);
+		request_release_client(client);
 		return;
 	}
-	client->conn = conn_adopt(serve->s->loop, fd, SIZE_MAX, &client_events,
-				  client);
+	client->conn = conn_adopt(serve->deps.rt->loop, fd, SIZE_MAX,
+				  &client_events, client);
 	if (!client->conn) {
 		share_add(client->share, SHARE_CLIENTS, -1);
-		unref(client);
+		request_release_client(client);
 		return;
 	}
 	access_label(&client->who, client->label);
-	client->meter = meter_open_local(serve->s->meters, fd);
+	client->meter = meter_open_local(serve->deps.meters, fd);
 	add_client(serve, client);
 }
 
 /* --- remote clients --- */
 
-static void refuse_stranger(struct storaged *s, struct conn *conn)
+static void refuse_stranger(const struct runtime *rt, struct conn *conn)
 {
 	char key[KEY_TEXT_BYTES];
 	char reason[KEY_TEXT_BYTES + 64];
@@ -323,42 +218,43 @@ static void refuse_stranger(struct storaged *s, struct conn *conn)
 	snprintf(reason, sizeof(reason), "no client section has the key %s",
 		 key);
 	log_notice("remote client refused: %s", reason);
-	remote_welcome(s, conn, NULL, RFS_ERR_DENIED, reason);
+	remote_welcome(rt, conn, NULL, RFS_ERR_DENIED, reason);
 }
 
-bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame)
+bool serve_remote(struct serve *serve, struct conn *conn,
+		  const struct frame *frame)
 {
-	struct storaged *s = ctx;
+	const struct serve_deps *deps = &serve->deps;
 	const struct config_client *config =
-		config_client_by_key(&s->config, conn_peer_key(conn));
+		config_client_by_key(deps->rt->config, conn_peer_key(conn));
 	char reason[SHARE_REASON_BYTES];
 
 	if (frame->type != FRAME_FILES_HELLO)
 		return false;
 	if (!config) {
-		refuse_stranger(s, conn);
+		refuse_stranger(deps->rt, conn);
 		return false;
 	}
 	if (config->allow.path[0] == '\0') {
-		remote_welcome(s, conn, NULL, RFS_ERR_DENIED,
+		remote_welcome(deps->rt, conn, NULL, RFS_ERR_DENIED,
 			       "the nodes give this client time, but no files: "
 			       "its section says allow = \"none\"");
 		return false;
 	}
-	struct client *client = new_client(s->serve);
+	struct client *client = new_client(serve);
 
-	remote_identify(s, client, config);
+	remote_identify(&serve->remote, client, config);
 	if (!admission_connection(client->share, reason)) {
-		remote_welcome(s, conn, NULL, RFS_ERR_LIMIT, reason);
-		unref(client);
+		remote_welcome(deps->rt, conn, NULL, RFS_ERR_LIMIT, reason);
+		request_release_client(client);
 		return false;
 	}
 	client->conn = conn;
-	client->meter = meter_open_remote(s->meters, config->name);
+	client->meter = meter_open_remote(deps->meters, config->name);
 	conn_hand_over(conn, SIZE_MAX, &client_events, client);
 	conn_limit_frames(conn, FRAME_BODY_BYTES_MAX);
-	add_client(s->serve, client);
-	remote_welcome(s, conn, client->remote, RFS_ERR_OK, "");
+	add_client(serve, client);
+	remote_welcome(deps->rt, conn, client->remote, RFS_ERR_OK, "");
 	log_info("client %s: connected", config->name);
 	return true;
 }
@@ -369,7 +265,7 @@ void serve_reloaded(struct serve *serve)
 	     client = next) {
 		next = client->next;
 		if (!client->remote ||
-		    remote_is_current(client->remote, &serve->s->config))
+		    remote_is_current(client->remote, serve->deps.rt->config))
 			continue;
 		log_notice("client %s: removed or changed; disconnected",
 			   client->remote->config.name);
@@ -397,7 +293,7 @@ static bool is_stuck(struct client *client, int64_t now_ns, int64_t limit_ns)
 /* If the client continues, its library connects and asks again. */
 static void drop_stuck(struct serve *serve)
 {
-	int64_t limit_ns = serve->s->config.storage.session_timeout_ns;
+	int64_t limit_ns = serve->deps.rt->config->storage.session_timeout_ns;
 	int64_t now_ns = clock_raw_ns();
 
 	for (struct client *client = serve->first, *next; client;
@@ -461,30 +357,43 @@ static void on_tell(struct ev_loop *loop, struct ev_timer *timer, int events)
 	(void)events;
 	drop_stuck(serve);
 	if (!serve->first ||
-	    state_begin_read(serve->s->state, &kv) != RFS_ERR_OK)
+	    state_begin_read(serve->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	tell_keepers(serve, &kv);
-	state_end_read(serve->s->state, &kv);
+	state_end_read(serve->deps.state, &kv);
 }
 
-struct serve *serve_new(struct storaged *s)
+struct serve *serve_new(const struct serve_deps *deps)
 {
 	struct serve *serve = calloc(1, sizeof(*serve));
 	char path[CONFIG_PATH_MAX + 32];
 
 	if (!serve)
 		return NULL;
-	serve->s = s;
-	snprintf(path, sizeof(path), "%s/%s", s->config.run_dir, SOCKETS_FILES);
-	serve->listener =
-		listener_unix(s->loop, path, SOCKET_MODE, on_accepted, serve);
+	serve->deps = *deps;
+	serve->admission = (struct admission_deps){
+		.rt = deps->rt,
+		.state = deps->state,
+		.user_limits = deps->user_limits,
+	};
+	serve->remote = (struct remote_deps){
+		.rt = deps->rt,
+		.state = deps->state,
+		.read_barrier = deps->read_barrier,
+		.ticketing = deps->ticketing,
+		.user_limits = deps->user_limits,
+	};
+	snprintf(path, sizeof(path), "%s/%s", deps->rt->config->run_dir,
+		 SOCKETS_FILES);
+	serve->listener = listener_unix(deps->rt->loop, path, SOCKET_MODE,
+					on_accepted, serve);
 	if (!serve->listener) {
 		free(serve);
 		return NULL;
 	}
 	ev_timer_init(&serve->tell, on_tell, TELL_SEC, TELL_SEC);
 	serve->tell.data = serve;
-	ev_timer_start(s->loop, &serve->tell);
+	ev_timer_start(deps->rt->loop, &serve->tell);
 	return serve;
 }
 
@@ -494,7 +403,7 @@ void serve_free(struct serve *serve)
 
 	if (!serve)
 		return;
-	while ((turn = fair_queue_drop(serve->s->fair_queue)) != NULL)
+	while ((turn = fair_queue_drop(serve->deps.fair_queue)) != NULL)
 		request_fail((struct request *)turn, RFS_ERR_CLOSED, NULL);
 	for (struct client *client = serve->first; client;) {
 		struct client *next = client->next;
@@ -502,10 +411,10 @@ void serve_free(struct serve *serve)
 		conn_close(client->conn);
 		client->conn = NULL;
 		backup_view_drop(client);
-		unref(client);
+		request_release_client(client);
 		client = next;
 	}
-	ev_timer_stop(serve->s->loop, &serve->tell);
+	ev_timer_stop(serve->deps.rt->loop, &serve->tell);
 	listener_free(serve->listener);
 	free(serve);
 }

@@ -5,16 +5,28 @@
 #ifndef RAFTFS_STORAGED_SERVER_SERVE_H
 #define RAFTFS_STORAGED_SERVER_SERVE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/conn.h"
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 struct serve;
 struct turn;
 
+struct serve_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct read_barrier *read_barrier;
+	struct ticketing *ticketing;
+	struct user_limits *user_limits;
+	struct fair_queue *fair_queue;
+	struct meters *meters;
+	const struct router_deps *router;
+};
+
 /* NULL: logged. */
-struct serve *serve_new(struct storaged *s);
+struct serve *serve_new(const struct serve_deps *deps);
 void serve_free(struct serve *serve);
 
 /* This node's raftd is gone: clients that wait for an answer are hung up on.
@@ -27,8 +39,9 @@ void serve_hang_up(struct serve *serve);
  * many mounts are not done yet. */
 uint32_t serve_announce_stop(struct serve *serve);
 
-/* As links_kind.take_client, with the struct storaged as ctx. */
-bool serve_remote(void *ctx, struct conn *conn, const struct frame *frame);
+/* As links_kind.take_client. */
+bool serve_remote(struct serve *serve, struct conn *conn,
+		  const struct frame *frame);
 
 /* Disconnect the remote clients whose rights have changed. */
 void serve_reloaded(struct serve *serve);

@@ -15,6 +15,7 @@
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/snapshot/timetravel.h"
+#include "storaged/store/state.h"
 #include "storaged/time/leadertime.h"
 #include "storaged/log/submit.h"
 
@@ -25,6 +26,7 @@
 #define BY_TAG "moment-"
 
 struct answer {
+	const struct snapshot_dirs_deps *deps;
 	struct request *request;
 	const DistributedFs__FileRequest *asked;
 	struct kv kv;
@@ -185,16 +187,16 @@ static enum rfs_err give_target(struct answer *a)
  * no such clock. */
 static bool read_clock(const struct answer *a, struct interval *now)
 {
-	const struct storaged *s = a->request->s;
+	const struct snapshot_dirs_deps *deps = a->deps;
 	const struct meta *meta = &a->meta;
 	struct clock_sample clock;
 
-	if (!s->clock || clockpage_read(s->clock, &clock) != RFS_ERR_OK)
+	if (!runtime_read_clock(deps->rt, &clock))
 		return false;
 	*now = clock_sample_at(&clock, clock_raw_ns());
 	if (interval_is_empty(*now))
 		return false;
-	if (s->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER)
+	if (deps->rt->config->time_sync.reference != CONFIG_REFERENCE_CLUSTER)
 		return true;
 	now->low_ns = filetime_at(meta->filetime, meta->ts_ns, now->low_ns);
 	now->high_ns = filetime_at(meta->filetime, meta->ts_ns, now->high_ns);
@@ -204,13 +206,13 @@ static bool read_clock(const struct answer *a, struct interval *now)
 /* People take times from the system clock. -1: not known. */
 static int64_t clock_error_ns(const struct answer *a)
 {
-	const struct storaged *s = a->request->s;
+	const struct snapshot_dirs_deps *deps = a->deps;
 	const int64_t before_ns = clock_wall_ns();
 	struct interval now;
 
-	if (s->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER ||
+	if (deps->rt->config->time_sync.reference != CONFIG_REFERENCE_CLUSTER ||
 	    !read_clock(a, &now))
-		return leadertime_errors(s->leadertime).system_ns;
+		return leadertime_errors(deps->leadertime).system_ns;
 	const int64_t ahead_ns = units_add_sat(now.high_ns, -before_ns);
 	const int64_t behind_ns = units_add_sat(clock_wall_ns(), -now.low_ns);
 
@@ -285,7 +287,7 @@ static enum rfs_err find_by_time(struct answer *a, int64_t *at_ns)
 static void give_accuracy(struct answer *a, DistributedFs__Snapshot *to)
 {
 	const struct leadertime_errors errors =
-		leadertime_errors(a->request->s->leadertime);
+		leadertime_errors(a->deps->leadertime);
 	const int64_t error_ns = clock_error_ns(a);
 	struct timetravel_answer *found = &a->found;
 	/* Up to this size, the offset of then is part of the errors of now. */
@@ -438,7 +440,7 @@ static void give_name(struct answer *a, const char *name, uint64_t ino,
 	entry->ino = ino;
 	entry->mode = INODE_TYPE_DIR;
 	entry->cookie = cookie;
-	entry->ticket = ticketing_list(a->request->s->ticketing, &client->who,
+	entry->ticket = ticketing_list(a->deps->ticketing, &client->who,
 				       &client->reached, ino);
 	a->entry_list[a->reply.n_entries++] = entry;
 }
@@ -490,6 +492,8 @@ static enum rfs_err fill(struct answer *a)
 	}
 }
 
+static void answer_request(struct request *request);
+
 static void on_entry(void *ctx, enum rfs_err err,
 		     const struct machine_result *result)
 {
@@ -500,14 +504,15 @@ static void on_entry(void *ctx, enum rfs_err err,
 	if (err)
 		request_fail(request, RFS_ERR_NO_QUORUM, NULL);
 	else
-		snapshot_dirs_answer(request);
+		answer_request(request);
 }
 
-void snapshot_dirs_answer(struct request *request)
+static void answer_request(struct request *request)
 {
 	static const struct command noop = {.op = COMMAND_NOOP};
-	struct storaged *s = request->s;
+	const struct snapshot_dirs_deps *deps = request->owner;
 	struct answer a = {
+		.deps = deps,
 		.request = request,
 		.asked = request->message,
 		.reply = DISTRIBUTED_FS__FILE_REPLY__INIT,
@@ -515,9 +520,9 @@ void snapshot_dirs_answer(struct request *request)
 
 	if (a.asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT &&
 	    a.asked->name.len == 0 &&
-	    leadertime_await(s->leadertime, request, snapshot_dirs_answer))
+	    leadertime_await(deps->leadertime, request, answer_request))
 		return;
-	enum rfs_err err = state_begin_read(s->state, &a.kv);
+	enum rfs_err err = state_begin_read(deps->state, &a.kv);
 
 	a.reply.snapshots = a.snapshot_list;
 	a.reply.entries = a.entry_list;
@@ -525,14 +530,21 @@ void snapshot_dirs_answer(struct request *request)
 		err = meta_load(&a.kv, &a.meta);
 		if (!err)
 			err = fill(&a);
-		state_end_read(s->state, &a.kv);
+		state_end_read(deps->state, &a.kv);
 	}
 	if (a.needs_entry)
-		submit_command(s->submit, &noop, on_entry, request);
+		submit_command(deps->submit, &noop, on_entry, request);
 	else if (err)
 		request_fail(request, err, a.text[0] ? a.text : NULL);
 	else
 		request_reply(request, &a.reply);
+}
+
+void snapshot_dirs_answer(struct snapshot_dirs_deps *deps,
+			  struct request *request)
+{
+	request->owner = deps;
+	answer_request(request);
 }
 
 bool snapshot_dirs_have(uint64_t ino)

@@ -13,7 +13,20 @@
 #ifndef RAFTFS_STORAGED_SERVER_SNAPSHOT_DIRS_H
 #define RAFTFS_STORAGED_SERVER_SNAPSHOT_DIRS_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "storaged/core/record/inode.h"
+#include "storaged/runtime.h"
 #include "storaged/server/request.h"
+
+struct snapshot_dirs_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct submit *submit;
+	struct leadertime *leadertime;
+	struct ticketing *ticketing;
+};
 
 /* Is it a look-up of /.raftfs? */
 bool snapshot_dirs_is_entrance(const DistributedFs__FileRequest *asked);
@@ -26,6 +39,7 @@ bool snapshot_dirs_have(uint64_t ino);
 
 /* Answer a read of one of them, OP_SNAPSHOTS or OP_FIND_MOMENT, after the gate.
  */
-void snapshot_dirs_answer(struct request *request);
+void snapshot_dirs_answer(struct snapshot_dirs_deps *deps,
+			  struct request *request);
 
 #endif

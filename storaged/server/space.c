@@ -5,14 +5,22 @@
 
 #include "storaged/core/record/quota_usage.h"
 #include "storaged/core/record/shown.h"
+#include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
+#include "storaged/store/state.h"
 
 #define EXTENTS_MAX 4096u /* looked at for one request */
 
-uint64_t space_free_bytes(const struct storaged *s)
+uint64_t space_total_bytes(const struct space_deps *deps)
 {
-	const uint64_t reserve = s->config.storage.reserve_bytes;
-	const uint64_t free_bytes = disk_free_bytes(chunks_dir_fd(s->chunks));
+	return disk_total_bytes(chunks_dir_fd(deps->chunks));
+}
+
+uint64_t space_free_bytes(const struct space_deps *deps)
+{
+	const uint64_t reserve = deps->rt->config->storage.reserve_bytes;
+	const uint64_t free_bytes =
+		disk_free_bytes(chunks_dir_fd(deps->chunks));
 
 	return free_bytes > reserve ? free_bytes - reserve : 0;
 }
@@ -38,7 +46,7 @@ static uint64_t missing_bytes(struct kv *kv, const struct inode *inode,
 	return at < end ? missing + end - at : missing;
 }
 
-static enum rfs_err find_room(const struct storaged *s, struct kv *kv,
+static enum rfs_err find_room(const struct space_deps *deps, struct kv *kv,
 			      const struct command *command)
 {
 	struct inode inode;
@@ -57,20 +65,21 @@ static enum rfs_err find_room(const struct storaged *s, struct kv *kv,
 	    ledger_room_soon(kv, QUOTA_USAGE_USER, inode.uid, 0, bytes,
 			     meta.ts_ns) == RFS_ERR_DQUOT)
 		return RFS_ERR_DQUOT;
-	return bytes > space_free_bytes(s) ? RFS_ERR_NOSPC : RFS_ERR_OK;
+	return bytes > space_free_bytes(deps) ? RFS_ERR_NOSPC : RFS_ERR_OK;
 }
 
-enum rfs_err space_for(const struct storaged *s, const struct command *command)
+enum rfs_err space_for(const struct space_deps *deps,
+		       const struct command *command)
 {
 	enum rfs_err err;
 	struct kv kv;
 
 	if (command->op != COMMAND_FALLOCATE ||
 	    (command->flags & (COMMAND_PUNCH | COMMAND_ZERO)) ||
-	    state_begin_read(s->state, &kv) != RFS_ERR_OK)
+	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return RFS_ERR_OK;
-	err = find_room(s, &kv, command);
-	state_end_read(s->state, &kv);
+	err = find_room(deps, &kv, command);
+	state_end_read(deps->state, &kv);
 	return err;
 }
 
@@ -90,19 +99,18 @@ static uint64_t quota_left_bytes(struct kv *kv, enum quota_usage_kind kind,
 	return ledger.bytes_max - ledger.bytes;
 }
 
-void space_answer(struct request *request)
+void space_answer(const struct space_deps *deps, struct request *request)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	struct storaged *s = request->s;
 	struct inode inode;
 	struct kv kv;
-	const enum rfs_err err = state_begin_read(s->state, &kv);
+	const enum rfs_err err = state_begin_read(deps->state, &kv);
 
 	if (err != RFS_ERR_OK) {
 		request_fail(request, err, NULL);
 		return;
 	}
-	reply.free_bytes = s->disk_full ? 0 : space_free_bytes(s);
+	reply.free_bytes = *deps->disk_full ? 0 : space_free_bytes(deps);
 	if (inode_load(&kv, request->message->ino, &inode) == RFS_ERR_OK) {
 		const uint64_t of_dir =
 			quota_left_bytes(&kv, QUOTA_USAGE_DIR, inode.quota);
@@ -111,6 +119,6 @@ void space_answer(struct request *request)
 
 		reply.free_bytes = MIN(reply.free_bytes, MIN(of_dir, of_user));
 	}
-	state_end_read(s->state, &kv);
+	state_end_read(deps->state, &kv);
 	request_reply(request, &reply);
 }

@@ -5,8 +5,10 @@
 
 #include "common/check.h"
 #include "common/os/confine.h"
+#include "common/os/stall.h"
 #include "proto/activity.h"
 #include "proto/reports.h"
+#include "storaged/counters.h"
 #include "storaged/data/backfill.h"
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
@@ -21,9 +23,11 @@
 #include "storaged/data/chunk_gc.h"
 #include "storaged/server/serve.h"
 #include "storaged/auth/user_limits.h"
-#include "storaged/storaged.h"
+#include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/log/state_scrub.h"
+#include "storaged/store/packs.h"
+#include "storaged/store/state.h"
 #include "storaged/time/wallclocks.h"
 
 /* The reply points to these until the next one. */
@@ -33,42 +37,42 @@ static DistributedFs__LinkStatus link_statuses[LINKS_MAX];
 static DistributedFs__LinkStatus *links[LINKS_MAX];
 static uint8_t digest[HASH_BYTES];
 
-static void fill_peers(const struct storaged *s)
+static void fill_peers(const struct control_peers *peers)
 {
 	status.peers_connected = connected;
-	for (uint32_t i = 0; i < s->members.count; i++) {
-		uint32_t id = s->members.list[i].node.id;
+	for (uint32_t i = 0; i < peers->members->count; i++) {
+		uint32_t id = peers->members->list[i].node.id;
 
-		if (cluster_is_connected(s->cluster, id))
+		if (cluster_is_connected(peers->cluster, id))
 			connected[status.n_peers_connected++] = id;
 	}
 }
 
-static void fill_links(const struct storaged *s)
+static void fill_links(const struct control_peers *peers)
 {
 	const struct link *link;
 
 	status.links = links;
-	for (uint32_t i = 0; (link = links_at(cluster_links(s->cluster), i));
-	     i++) {
+	for (uint32_t i = 0;
+	     (link = links_at(cluster_links(peers->cluster), i)); i++) {
 		link_status(link, &link_statuses[i]);
 		links[status.n_links++] = &link_statuses[i];
 	}
 }
 
-static void fill_disk(struct storaged *s)
+static void fill_data(const struct control_data *data)
 {
 	struct packs_usage packs;
 
-	packs_usage(s->packs, &packs);
+	packs_usage(data->packs, &packs);
 	status.chunk_bytes =
-		packs.file_bytes + chunk_gc_file_bytes(s->chunk_gc);
+		packs.file_bytes + chunk_gc_file_bytes(data->chunk_gc);
 	status.failed_syncs = packs.failed_syncs;
-	status.free_bytes = disk_free_bytes(chunks_dir_fd(s->chunks));
-	status.disk_full = s->disk_full;
-	status.compacted_bytes = s->counters.compacted_bytes;
-	status.compacting = compactor_has_work(s->compactor);
-	status.keeps_freed = chunk_gc_is_held(s->chunk_gc);
+	status.free_bytes = disk_free_bytes(chunks_dir_fd(data->chunks));
+	status.disk_full = *data->disk_full;
+	status.chunks_missing = backfill_missing(data->backfill);
+	status.compacting = compactor_has_work(data->compactor);
+	status.keeps_freed = chunk_gc_is_held(data->chunk_gc);
 }
 
 static void fill_state(const struct query_state *state)
@@ -80,8 +84,11 @@ static void fill_state(const struct query_state *state)
 	status.sessions = state->session_count;
 }
 
-static void fill_limits(struct user_limits *limits)
+static void fill_clients(const struct control_clients *clients)
 {
+	struct user_limits *limits = clients->user_limits;
+
+	status.clients = serve_clients(clients->serve);
 	status.flight_bytes = share_count(share_of_all(limits), SHARE_FLIGHT);
 	status.refused_clients = user_limits_refused(limits, SHARE_CLIENTS);
 	status.refused_flight = user_limits_refused(limits, SHARE_FLIGHT);
@@ -89,42 +96,54 @@ static void fill_limits(struct user_limits *limits)
 	status.refused_open_files = user_limits_refused(limits, SHARE_FILES);
 }
 
-static void fill(struct storaged *s, const struct query_state *state)
+static void fill_counters(const struct counters *counters)
 {
-	distributed_fs__storage_status__init(&status);
-	status.node = s->config.self;
-	status.commit_index = applier_commit_index(s->applier);
-	status.clients = serve_clients(s->serve);
-	status.reads_by_lease = s->counters.reads_by_lease;
-	status.reads_by_raftd = s->counters.reads_by_raftd;
-	status.writes = s->counters.writes;
-	status.chunks_fetched = s->counters.chunks_fetched;
-	status.chunks_bad = s->counters.chunks_bad;
-	fill_limits(s->user_limits);
-	status.confined = (char *)confine_text();
-	status.chunks_missing = backfill_missing(s->backfill);
-	status.state_scans = state_scrub_count(s->state_scrub);
-	status.state_scan_age_ns = state_scrub_age_ns(s->state_scrub);
-	status.state_rebuilds = state_rebuilds(s->state);
-	status.snapshot_index = checkpoint_newest(s->checkpoint)->index;
-	status.attached = raftd_link_is_attached(s->raftd_link);
-	status.loop_stall_max_ns = s->stall.max_ns;
-	status.loop_stalls_long = s->stall.long_count;
-	fill_state(state);
-	wallclocks_report(s->wallclocks, state, &status);
-	fill_disk(s);
-	fill_peers(s);
-	fill_links(s);
+	status.reads_by_lease = counters->reads_by_lease;
+	status.reads_by_raftd = counters->reads_by_raftd;
+	status.writes = counters->writes;
+	status.chunks_fetched = counters->chunks_fetched;
+	status.chunks_bad = counters->chunks_bad;
+	status.compacted_bytes = counters->compacted_bytes;
 }
 
-static DistributedFs__Activity *own_activity(struct storaged *s, bool detailed)
+static void fill_log(const struct control_log *log)
+{
+	status.commit_index = applier_commit_index(log->applier);
+	status.state_scans = state_scrub_count(log->state_scrub);
+	status.state_scan_age_ns = state_scrub_age_ns(log->state_scrub);
+	status.snapshot_index = checkpoint_newest(log->checkpoint)->index;
+	status.attached = raftd_link_is_attached(log->raftd_link);
+}
+
+static void fill(const struct control_deps *deps,
+		 const struct query_state *state)
+{
+	distributed_fs__storage_status__init(&status);
+	status.node = (char *)deps->rt->config->self;
+	status.confined = (char *)confine_text();
+	status.state_rebuilds = state_rebuilds(deps->state);
+	status.loop_stall_max_ns = deps->stall->max_ns;
+	status.loop_stalls_long = deps->stall->long_count;
+	fill_counters(deps->counters);
+	fill_clients(&deps->clients);
+	fill_log(&deps->log);
+	fill_state(state);
+	wallclocks_report(deps->wallclocks, state, &status);
+	fill_data(&deps->data);
+	fill_peers(&deps->peers);
+	fill_links(&deps->peers);
+}
+
+static DistributedFs__Activity *own_activity(const struct control_deps *deps,
+					     bool detailed)
 {
 	DistributedFs__Activity *activity = activity_begin();
 
-	activity->apply = activity_durations(applier_latency(s->applier));
-	meters_report(s->meters, detailed, activity);
+	activity->apply =
+		activity_durations(applier_latency(deps->log.applier));
+	meters_report(deps->clients.meters, detailed, activity);
 	if (detailed)
-		activity_add_processes(reports_supervisor(s->reports));
+		activity_add_processes(reports_supervisor(deps->peers.reports));
 	return activity;
 }
 
@@ -153,32 +172,33 @@ enum rfs_err control_reply(void *ctx,
 			   const DistributedFs__ControlRequest *request,
 			   DistributedFs__ControlReply *reply)
 {
-	struct storaged *s = ctx;
+	const struct control_deps *deps = ctx;
 	struct query_state state;
 	struct kv kv;
 	enum rfs_err err;
 
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CLUSTER)
-		return reports_gather(s->reports, cluster_links(s->cluster),
-				      s->control, request->detailed);
-	err = state_begin_read(s->state, &kv);
+		return reports_gather(deps->peers.reports,
+				      cluster_links(deps->peers.cluster),
+				      deps->server, request->detailed);
+	err = state_begin_read(deps->state, &kv);
 	if (err != RFS_ERR_OK)
 		return err;
 	err = query_state(&kv, &state);
 	if (err == RFS_ERR_OK) {
-		fill(s, &state);
-		status.files_lacking = missing_files(s->missing, &kv);
+		fill(deps, &state);
+		status.files_lacking = missing_files(deps->data.missing, &kv);
 		mutestatus_fill(&kv, &status);
 		reply->storage = &status;
-		reply->activity = own_activity(s, request->detailed);
+		reply->activity = own_activity(deps, request->detailed);
 	}
 	if (err == RFS_ERR_OK &&
 	    request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DIGEST)
 		err = make_digest(&kv);
-	state_end_read(s->state, &kv);
+	state_end_read(deps->state, &kv);
 	switch (request->kind) {
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CHECKPOINT:
-		checkpoint_want(s->checkpoint);
+		checkpoint_want(deps->log.checkpoint);
 		return err;
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS:
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DIGEST:
@@ -188,17 +208,17 @@ enum rfs_err control_reply(void *ctx,
 	}
 }
 
-void control_report(struct storaged *s, bool detailed,
+void control_report(struct control_deps *deps, bool detailed,
 		    DistributedFs__ControlReply *reply)
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
 
 	request.detailed = detailed;
-	control_reply_settle(reply, control_reply(s, &request, reply));
+	control_reply_settle(reply, control_reply(deps, &request, reply));
 	if (!detailed)
 		reply->activity = NULL;
-	reply->supervisor = reports_supervisor(s->reports);
-	reply->raft = pagestatus_raft(s);
-	reply->timesync = pagestatus_clock(s);
+	reply->supervisor = reports_supervisor(deps->peers.reports);
+	reply->raft = pagestatus_raft(deps->rt, deps->peers.members);
+	reply->timesync = pagestatus_clock(deps->rt);
 }

@@ -2,17 +2,62 @@
 #ifndef RAFTFS_STORAGED_STATUS_CONTROL_H
 #define RAFTFS_STORAGED_STATUS_CONTROL_H
 
-#include "proto/control_server.h"
-#include "storaged/storaged.h"
+#include <stdbool.h>
 
-/* ctx is the struct storaged. */
+#include "proto/control_server.h"
+#include "storaged/runtime.h"
+
+/* The status reads from many modules; they are grouped by subject. */
+struct control_log {
+	const struct applier *applier;
+	const struct raftd_link *raftd_link;
+	const struct state_scrub *state_scrub;
+	struct checkpoint *checkpoint;
+};
+
+struct control_data {
+	struct packs *packs;
+	struct chunks *chunks;
+	const struct chunk_gc *chunk_gc;
+	const struct backfill *backfill;
+	const struct compactor *compactor;
+	struct missing *missing;
+	const bool *disk_full;
+};
+
+struct control_clients {
+	const struct serve *serve;
+	struct meters *meters;
+	struct user_limits *user_limits;
+};
+
+struct control_peers {
+	const struct members *members;
+	const struct cluster *cluster;
+	struct reports *reports;
+};
+
+struct control_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct wallclocks *wallclocks;
+	const struct counters *counters;
+	const struct stall *stall;
+	struct control_log log;
+	struct control_data data;
+	struct control_clients clients;
+	struct control_peers peers;
+	struct control_server *server; /* the one that calls control_reply() */
+};
+
+/* As control_answer; ctx is the struct control_deps. */
 enum rfs_err control_reply(void *ctx,
 			   const DistributedFs__ControlRequest *request,
 			   DistributedFs__ControlReply *reply);
 
 /* For another node: this storaged's status, and what the supervisor and the
  * pages say of the other daemons here. Valid until the next call of either. */
-void control_report(struct storaged *s, bool detailed,
+void control_report(struct control_deps *deps, bool detailed,
 		    DistributedFs__ControlReply *reply);
 
 #endif

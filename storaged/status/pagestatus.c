@@ -8,17 +8,18 @@ static DistributedFs__RaftPeer peer[CONFIG_NODES_MAX];
 static DistributedFs__RaftPeer *peers[CONFIG_NODES_MAX];
 static DistributedFs__TimesyncStatus timesync;
 
-static void fill_members(const struct storaged *s)
+static void fill_members(const struct runtime *rt,
+			 const struct members *members)
 {
-	const struct member *self = members_find(&s->members, storaged_self(s));
+	const struct member *self = members_find(members, runtime_self(rt));
 
-	raft.members_index = s->members.index;
+	raft.members_index = members->index;
 	raft.standing = (char *)(self == NULL  ? "removed"
 				 : self->voter ? "voter"
 					       : "learner");
 	raft.peers = peers;
-	for (uint32_t i = 0; i < s->members.count; i++) {
-		const struct member *member = &s->members.list[i];
+	for (uint32_t i = 0; i < members->count; i++) {
+		const struct member *member = &members->list[i];
 		DistributedFs__RaftPeer *to = &peer[raft.n_peers];
 
 		if (member == self)
@@ -31,7 +32,8 @@ static void fill_members(const struct storaged *s)
 	}
 }
 
-DistributedFs__RaftStatus *pagestatus_raft(const struct storaged *s)
+DistributedFs__RaftStatus *pagestatus_raft(const struct runtime *rt,
+					   const struct members *members)
 {
 	static const char *const roles[] = {
 		[CONSPAGE_FOLLOWER] = "follower",
@@ -42,24 +44,24 @@ DistributedFs__RaftStatus *pagestatus_raft(const struct storaged *s)
 	const struct member *leader;
 	struct cons_sample sample;
 
-	if (s->cons == NULL || conspage_read(s->cons, &sample) != RFS_ERR_OK)
+	if (!runtime_read_cons(rt, &sample))
 		return NULL;
 	distributed_fs__raft_status__init(&raft);
 	raft.from_page = true;
-	raft.node = (char *)s->config.self;
+	raft.node = (char *)rt->config->self;
 	raft.role = (char *)roles[sample.role];
 	raft.term = sample.term;
 	raft.leader = sample.leader;
-	leader = members_find(&s->members, sample.leader);
+	leader = members_find(members, sample.leader);
 	if (leader != NULL)
 		raft.leader_name = (char *)leader->node.name;
 	raft.commit_index = sample.commit_index;
 	raft.lease_valid = sample.lease_valid;
-	fill_members(s);
+	fill_members(rt, members);
 	return &raft;
 }
 
-DistributedFs__TimesyncStatus *pagestatus_clock(const struct storaged *s)
+DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt)
 {
 	static const char *const qualities[] = {
 		[CLOCK_UNSYNCED] = "UNSYNCED",
@@ -70,13 +72,13 @@ DistributedFs__TimesyncStatus *pagestatus_clock(const struct storaged *s)
 	struct clock_sample sample;
 	struct interval now;
 
-	if (s->clock == NULL || clockpage_read(s->clock, &sample) != RFS_ERR_OK)
+	if (!runtime_read_clock(rt, &sample))
 		return NULL;
 	now = clock_sample_at(&sample, clock_raw_ns());
 	if (now.low_ns > now.high_ns && sample.quality != CLOCK_DISRUPTED)
 		sample.quality = CLOCK_UNSYNCED;
 	distributed_fs__timesync_status__init(&timesync);
-	timesync.node = (char *)s->config.self;
+	timesync.node = (char *)rt->config->self;
 	timesync.quality = (char *)qualities[sample.quality];
 	if (now.low_ns <= now.high_ns)
 		timesync.bound_ns = (now.high_ns - now.low_ns) / 2;

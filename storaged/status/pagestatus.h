@@ -7,11 +7,13 @@
 #define RAFTFS_STORAGED_STATUS_PAGESTATUS_H
 
 #include "proto/control.pb-c.h"
-#include "storaged/storaged.h"
+#include "storaged/peer/members.h"
+#include "storaged/runtime.h"
 
 /* With from_page set: control.proto says which fields it has. */
-DistributedFs__RaftStatus *pagestatus_raft(const struct storaged *s);
+DistributedFs__RaftStatus *pagestatus_raft(const struct runtime *rt,
+					   const struct members *members);
 /* Only node, quality and bound_ns. */
-DistributedFs__TimesyncStatus *pagestatus_clock(const struct storaged *s);
+DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt);
 
 #endif

@@ -3,15 +3,28 @@
 #ifndef RAFTFS_STORAGED_TIME_DATING_H
 #define RAFTFS_STORAGED_TIME_DATING_H
 
+#include <stdbool.h>
+
 #include "storaged/log/submit.h"
-#include "storaged/storaged.h"
+
+struct dating;
+
+struct dating_deps {
+	struct state *state;
+	struct cluster *cluster;
+	struct submit *submit;
+};
+
+/* NULL: out of memory. */
+struct dating *dating_new(const struct dating_deps *deps);
+void dating_free(struct dating *dating); /* may be NULL */
 
 /* True: this command makes a moment and must wait until done is called. */
-bool dating_before(struct storaged *s, const struct command *command,
+bool dating_before(struct dating *dating, const struct command *command,
 		   submit_done *done, void *ctx);
 
 /* For a window that an earlier release has set. Call on the leader, about once
  * a second. */
-void dating_tick(struct storaged *s);
+void dating_tick(struct dating *dating);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "common/os/clock.h"
 #include "storaged/peer/cluster.h"
+#include "storaged/store/state.h"
 #include "storaged/time/wallclocks.h"
 
 #define FRESH_NS     NS_PER_SEC
@@ -21,7 +22,7 @@ struct waiter {
 };
 
 struct leadertime {
-	struct storaged *s;
+	struct leadertime_deps deps;
 	struct waiter *waiters;
 	struct ev_timer patience; /* active: requests may wait */
 	bool asking;
@@ -47,7 +48,7 @@ static void take_status(struct leadertime *time,
 			const DistributedFs__StorageStatus *status)
 {
 	const struct interval before = time->asked_utc;
-	const struct interval after = wallclocks_reference(time->s);
+	const struct interval after = wallclocks_reference(time->deps.rt);
 	struct leadertime_errors *errors = &time->errors;
 
 	if (!status || status->file_time_ns <= 0)
@@ -63,7 +64,7 @@ static void take_status(struct leadertime *time,
 			distance_ns(its_ns, before.low_ns, after.high_ns);
 		is_wrong |= distance_ns(its_ns, after.low_ns, before.high_ns) >
 			    REFERENCE_WIDE_NS;
-	} else if (time->s->config.time_sync.reference ==
+	} else if (time->deps.rt->config->time_sync.reference ==
 			   CONFIG_REFERENCE_CLUSTER &&
 		   status->file_time_error_ns > 0) {
 		errors->reference_ns = status->file_time_error_ns;
@@ -74,7 +75,7 @@ static void take_status(struct leadertime *time,
 
 static void end_wait(struct leadertime *time)
 {
-	ev_timer_stop(time->s->loop, &time->patience);
+	ev_timer_stop(time->deps.rt->loop, &time->patience);
 	time->ended_raw_ns = clock_raw_ns();
 	for (struct waiter *waiter = time->waiters, *next; waiter;
 	     waiter = next) {
@@ -104,35 +105,36 @@ static void ask_self(struct leadertime *time)
 {
 	DistributedFs__StorageStatus status =
 		DISTRIBUTED_FS__STORAGE_STATUS__INIT;
-	struct storaged *s = time->s;
+	const struct leadertime_deps *deps = &time->deps;
 	struct query_state state;
 	struct kv kv;
 
-	if (state_begin_read(s->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = query_state(&kv, &state);
 
-	state_end_read(s->state, &kv);
+	state_end_read(deps->state, &kv);
 	if (err == RFS_ERR_OK)
-		wallclocks_report(s->wallclocks, &state, &status);
+		wallclocks_report(deps->wallclocks, &state, &status);
 	take_status(time, &status);
 }
 
 static void ask(struct leadertime *time)
 {
-	struct storaged *s = time->s;
-	const uint32_t leader = storaged_leader(s, NULL);
+	const struct leadertime_deps *deps = &time->deps;
+	const uint32_t leader = runtime_leader(deps->rt, NULL);
 
 	time->errors = unknown;
 	time->asked_raw_ns = clock_raw_ns();
 	time->asked_wall_ns = clock_wall_ns();
-	time->asked_utc = wallclocks_reference(s);
-	if (leader == storaged_self(s)) {
+	time->asked_utc = wallclocks_reference(deps->rt);
+	if (leader == runtime_self(deps->rt)) {
 		ask_self(time);
-	} else if (leader != 0 && cluster_report(s->cluster, leader, on_answer,
-						 time) == RFS_ERR_OK) {
+	} else if (leader != 0 &&
+		   cluster_report(deps->cluster, leader, on_answer, time) ==
+			   RFS_ERR_OK) {
 		time->asking = true;
-		ev_timer_again(s->loop, &time->patience);
+		ev_timer_again(deps->rt->loop, &time->patience);
 	}
 }
 
@@ -167,13 +169,13 @@ struct leadertime_errors leadertime_errors(const struct leadertime *time)
 	return errors;
 }
 
-struct leadertime *leadertime_new(struct storaged *s)
+struct leadertime *leadertime_new(const struct leadertime_deps *deps)
 {
 	struct leadertime *time = calloc(1, sizeof(*time));
 
 	if (!time)
 		return NULL;
-	time->s = s;
+	time->deps = *deps;
 	time->errors = unknown;
 	ev_timer_init(&time->patience, on_impatient, 0, PATIENCE_SEC);
 	time->patience.data = time;
@@ -183,6 +185,6 @@ struct leadertime *leadertime_new(struct storaged *s)
 void leadertime_free(struct leadertime *time)
 {
 	if (time)
-		ev_timer_stop(time->s->loop, &time->patience);
+		ev_timer_stop(time->deps.rt->loop, &time->patience);
 	free(time);
 }

@@ -3,7 +3,10 @@
 #ifndef RAFTFS_STORAGED_TIME_LEADERTIME_H
 #define RAFTFS_STORAGED_TIME_LEADERTIME_H
 
-#include "storaged/server/request.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "storaged/runtime.h"
 
 /* Bounds for the present; -1: not known. */
 struct leadertime_errors {
@@ -15,9 +18,17 @@ struct leadertime_errors {
 };
 
 struct leadertime;
+struct request;
+
+struct leadertime_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct cluster *cluster;
+	struct wallclocks *wallclocks;
+};
 
 /* NULL: out of memory. Free it after the cluster, which calls back. */
-struct leadertime *leadertime_new(struct storaged *s);
+struct leadertime *leadertime_new(const struct leadertime_deps *deps);
 void leadertime_free(struct leadertime *time); /* may be NULL */
 
 /* True: the leader is being asked, and resume() is called within a second.

@@ -11,6 +11,8 @@
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/time/wallsteer.h"
 #include "storaged/log/submit.h"
+#include "storaged/peer/members.h"
+#include "storaged/store/state.h"
 
 #define ROUND_EVERY_NS (16 * NS_PER_SEC)
 /* 2024-01-01. A clock that shows less has not been set since its boot. */
@@ -29,7 +31,7 @@ struct question {
 };
 
 struct wallclocks {
-	struct storaged *s;
+	struct wallclocks_deps deps;
 	int64_t wall_offset_ns; /* wall minus raw at the last reading */
 	bool set_back;
 	bool proposing;
@@ -67,35 +69,37 @@ struct present {
 
 /* --- this node's clocks --- */
 
-static bool has_reference(const struct storaged *s)
+static bool has_reference(const struct runtime *rt)
 {
-	return s->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER;
+	return rt->config->time_sync.reference != CONFIG_REFERENCE_CLUSTER;
 }
 
-static bool read_state(struct storaged *s, struct query_state *state)
+static bool read_state(const struct wallclocks_deps *deps,
+		       struct query_state *state)
 {
 	struct kv kv;
 
-	if (s->restoring || state_begin_read(s->state, &kv) != RFS_ERR_OK)
+	if (*deps->restoring ||
+	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return false;
 	enum rfs_err err = query_state(&kv, state);
 
-	state_end_read(s->state, &kv);
+	state_end_read(deps->state, &kv);
 	return err == RFS_ERR_OK;
 }
 
 /* A host's clock that timesyncd steers only repeats file time. Its vote would
  * keep up any error of the rate. */
-static bool is_steered(struct storaged *s, int64_t wall_ns)
+static bool is_steered(const struct wallclocks_deps *deps, int64_t wall_ns)
 {
 	struct clock_sample sample;
 	struct query_state state;
 	struct interval now;
 
-	if (!s->config.time_sync.discipline_system_clock || has_reference(s))
+	if (!deps->rt->config->time_sync.discipline_system_clock ||
+	    has_reference(deps->rt))
 		return false;
-	if (!s->clock || clockpage_read(s->clock, &sample) != RFS_ERR_OK ||
-	    !read_state(s, &state))
+	if (!runtime_read_clock(deps->rt, &sample) || !read_state(deps, &state))
 		return true;
 	now = clock_sample_at(&sample, clock_raw_ns());
 	return interval_is_empty(now) ||
@@ -103,23 +107,22 @@ static bool is_steered(struct storaged *s, int64_t wall_ns)
 		     wall_ns) <= STEERED_NS;
 }
 
-struct interval wallclocks_reference(const struct storaged *s)
+struct interval wallclocks_reference(const struct runtime *rt)
 {
 	struct clock_sample sample;
 
-	if (!has_reference(s) || !s->clock ||
-	    clockpage_read(s->clock, &sample) != RFS_ERR_OK)
+	if (!has_reference(rt) || !runtime_read_clock(rt, &sample))
 		return (struct interval){1, 0};
 	return clock_sample_at(&sample, clock_raw_ns());
 }
 
 /* With an external reference, the clock page knows UTC better than the host.
  * 0: unknown. */
-static int64_t read_utc_ns(const struct storaged *s)
+static int64_t read_utc_ns(const struct runtime *rt)
 {
-	if (!has_reference(s))
+	if (!has_reference(rt))
 		return clock_wall_ns();
-	const struct interval now = wallclocks_reference(s);
+	const struct interval now = wallclocks_reference(rt);
 
 	if (interval_is_empty(now))
 		return 0;
@@ -129,31 +132,30 @@ static int64_t read_utc_ns(const struct storaged *s)
 /* 0: this node abstains. */
 static int64_t read_wall_ns(struct wallclocks *clocks)
 {
-	const int64_t wall_ns = read_utc_ns(clocks->s);
+	const int64_t wall_ns = read_utc_ns(clocks->deps.rt);
 	const int64_t offset_ns = wall_ns - clock_raw_ns();
 
 	if (wall_ns < WALL_LEAST_NS)
 		return 0;
 	/* Clock pages follow a reference that steps back, and so must files. */
 	if (offset_ns < clocks->wall_offset_ns - NS_PER_SEC &&
-	    !has_reference(clocks->s))
+	    !has_reference(clocks->deps.rt))
 		clocks->set_back = true;
 	clocks->wall_offset_ns = offset_ns;
-	if (!clocks->s->config.time_sync.follow_wall_clock ||
-	    is_steered(clocks->s, wall_ns))
+	if (!clocks->deps.rt->config->time_sync.follow_wall_clock ||
+	    is_steered(&clocks->deps, wall_ns))
 		return 0;
 	return wall_ns;
 }
 
 /* False: this node does not lead, or has applied no entry of its epoch yet. */
-static bool present_of(const struct storaged *s,
+static bool present_of(const struct runtime *rt,
 		       const struct query_state *state, struct present *now)
 {
 	struct cons_sample cons;
 
-	if (!s->cons || conspage_read(s->cons, &cons) != RFS_ERR_OK ||
-	    cons.role != CONSPAGE_LEADER || cons.epoch == 0 ||
-	    cons.epoch != state->epoch)
+	if (!runtime_read_cons(rt, &cons) || cons.role != CONSPAGE_LEADER ||
+	    cons.epoch == 0 || cons.epoch != state->epoch)
 		return false;
 	now->epoch = cons.epoch;
 	now->raw_ns = clock_raw_ns();
@@ -163,11 +165,12 @@ static bool present_of(const struct storaged *s,
 	return true;
 }
 
-static bool read_present(struct storaged *s, struct present *now)
+static bool read_present(const struct wallclocks_deps *deps,
+			 struct present *now)
 {
 	struct query_state state;
 
-	return read_state(s, &state) && present_of(s, &state, now);
+	return read_state(deps, &state) && present_of(deps->rt, &state, now);
 }
 
 static int64_t file_ns(const struct present *now)
@@ -182,27 +185,27 @@ static int64_t file_ns(const struct present *now)
 static int64_t known_until_ns(struct wallclocks *clocks,
 			      const struct query_state *state)
 {
-	struct storaged *s = clocks->s;
+	const struct wallclocks_deps *deps = &clocks->deps;
 	struct cons_sample cons;
 	struct present now;
 
 	if (clocks->proposing || clocks->unsure ||
-	    !raftd_link_is_attached(s->raftd_link) ||
-	    !present_of(s, state, &now) ||
-	    conspage_read(s->cons, &cons) != RFS_ERR_OK ||
+	    !raftd_link_is_attached(deps->raftd_link) ||
+	    !present_of(deps->rt, state, &now) ||
+	    !runtime_read_cons(deps->rt, &cons) ||
 	    cons.last_index > state->applied_index)
 		return state->ts_ns;
 	return now.ts_ns;
 }
 
 /* A leader of an earlier release promises nothing, but makes no line either. */
-static bool is_led_by_older(const struct storaged *s, uint64_t epoch)
+static bool is_led_by_older(const struct wallclocks_deps *deps, uint64_t epoch)
 {
 	uint64_t term = 0;
-	const uint32_t leader = storaged_leader(s, &term);
+	const uint32_t leader = runtime_leader(deps->rt, &term);
 
 	return leader != 0 && term == epoch &&
-	       cluster_is_older(s->cluster, leader, COMMAND_VERSION_STEER);
+	       cluster_is_older(deps->cluster, leader, COMMAND_VERSION_STEER);
 }
 
 /* Without a line, clock pages show the stamps, as those of earlier releases do.
@@ -217,10 +220,10 @@ static void promise(struct wallclocks *clocks, const struct query_state *state)
 	};
 
 	if (promise.line.serial == 0 &&
-	    is_led_by_older(clocks->s, state->epoch))
+	    is_led_by_older(&clocks->deps, state->epoch))
 		promise.until_ts_ns = INT64_MAX;
-	if (clocks->s->shift)
-		shiftpage_write(clocks->s->shift, &promise);
+	if (*clocks->deps.shift)
+		shiftpage_write(*clocks->deps.shift, &promise);
 }
 
 /* --- deciding --- */
@@ -239,7 +242,7 @@ static void on_applied(void *ctx, enum rfs_err err,
 static void propose(struct wallclocks *clocks, const struct command *command)
 {
 	clocks->proposing = true;
-	submit_command(clocks->s->submit, command, on_applied, clocks);
+	submit_command(clocks->deps.submit, command, on_applied, clocks);
 }
 
 static void tell_step(int64_t by_ns)
@@ -292,7 +295,7 @@ static void decide_order(struct wallclocks *clocks, const struct present *now)
 		.count = clocks->round.vote_count,
 		.voter_count = clocks->round.voter_count,
 		.ts_ns = clocks->round.began_ts_ns,
-		.of_reference = has_reference(clocks->s),
+		.of_reference = has_reference(clocks->deps.rt),
 		.floor_ns = now->raw_ns - clocks->later_raw_ns < UNDO_NS
 				    ? clocks->found_ns
 				    : INT64_MAX,
@@ -311,7 +314,7 @@ static void adopt_shift(struct wallclocks *clocks, const struct present *now)
 
 	if (!clocks->proposing && time->line.serial == 0 &&
 	    (time->shift_ns != 0 || time->target_ns != 0) &&
-	    cluster_all_apply(clocks->s->cluster, COMMAND_VERSION_STEER))
+	    cluster_all_apply(clocks->deps.cluster, COMMAND_VERSION_STEER))
 		propose_order(clocks, now,
 			      &(struct filetime_order){.move = FILETIME_BEND});
 }
@@ -323,7 +326,7 @@ static void decide(struct wallclocks *clocks)
 		round->votes, round->vote_count, round->voter_count);
 	struct present now;
 
-	if (clocks->proposing || !read_present(clocks->s, &now) ||
+	if (clocks->proposing || !read_present(&clocks->deps, &now) ||
 	    now.epoch != round->epoch)
 		return;
 	if (filetime_is_shift(most.low_ns) && filetime_is_shift(most.high_ns)) {
@@ -331,7 +334,7 @@ static void decide(struct wallclocks *clocks)
 		clocks->measured_ts_ns = round->began_ts_ns;
 		clocks->measured = most;
 	}
-	if (cluster_all_apply(clocks->s->cluster, COMMAND_VERSION_STEER))
+	if (cluster_all_apply(clocks->deps.cluster, COMMAND_VERSION_STEER))
 		decide_order(clocks, &now);
 	else
 		decide_target(clocks, &now);
@@ -343,7 +346,7 @@ static void add_vote(struct wallclocks *clocks, int64_t wall_ns, bool set_back)
 	struct round *round = &clocks->round;
 	struct present now;
 
-	if (wall_ns <= 0 || !read_present(clocks->s, &now) ||
+	if (wall_ns <= 0 || !read_present(&clocks->deps, &now) ||
 	    now.epoch != round->epoch)
 		return;
 	const int64_t low_ns = wall_ns - now.ts_ns;
@@ -380,12 +383,12 @@ static void ask(struct wallclocks *clocks, uint32_t node)
 {
 	struct question *question = question_to(clocks, 0);
 
-	if (node == storaged_self(clocks->s)) {
+	if (node == runtime_self(clocks->deps.rt)) {
 		const int64_t wall_ns = read_wall_ns(clocks);
 
 		add_vote(clocks, wall_ns, clocks->set_back);
 	} else if (question && !question_to(clocks, node) &&
-		   cluster_report(clocks->s->cluster, node, on_answer,
+		   cluster_report(clocks->deps.cluster, node, on_answer,
 				  question) == RFS_ERR_OK) {
 		*question = (struct question){clocks, node,
 					      clocks->round.began_raw_ns};
@@ -394,7 +397,7 @@ static void ask(struct wallclocks *clocks, uint32_t node)
 
 static void begin_round(struct wallclocks *clocks, const struct present *now)
 {
-	const struct members *members = &clocks->s->members;
+	const struct members *members = clocks->deps.members;
 
 	if (clocks->round.epoch != now->epoch)
 		clocks->steer = (struct wallsteer){0};
@@ -412,23 +415,23 @@ void wallclocks_tick(struct wallclocks *clocks)
 {
 	const struct round *round = &clocks->round;
 	const int64_t wall_ns = read_wall_ns(clocks);
-	struct storaged *s = clocks->s;
+	const struct wallclocks_deps *deps = &clocks->deps;
 	struct query_state state;
 	struct present now;
 
-	if (!read_state(s, &state))
+	if (!read_state(deps, &state))
 		return;
 	if (state.epoch != clocks->found_epoch && clocks->later_raw_ns == 0)
 		clocks->later_raw_ns = clock_raw_ns();
 	promise(clocks, &state);
-	if (!present_of(s, &state, &now) ||
-	    !cluster_all_apply(s->cluster, COMMAND_VERSION_FILETIME))
+	if (!present_of(deps->rt, &state, &now) ||
+	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_FILETIME))
 		return;
 	/* An entry that comes after the order settles its fate. */
 	if (clocks->unsure && !clocks->proposing)
 		propose(clocks, &(struct command){.op = COMMAND_NOOP});
 	adopt_shift(clocks, &now);
-	if (!s->config.time_sync.follow_wall_clock)
+	if (!deps->rt->config->time_sync.follow_wall_clock)
 		return;
 	/* Voters that have not answered by now are not waited for. */
 	decide(clocks);
@@ -449,9 +452,9 @@ static void on_readable(struct ev_loop *loop, ev_timer *timer, int events)
 	struct query_state state;
 
 	(void)events;
-	if (read_state(clocks->s, &state) &&
+	if (read_state(&clocks->deps, &state) &&
 	    state.applied_index < clocks->shifted_index &&
-	    state_batch_count(clocks->s->state) > 0)
+	    state_batch_count(clocks->deps.state) > 0)
 		return;
 	ev_timer_stop(loop, timer);
 	wallclocks_tick(clocks);
@@ -463,7 +466,7 @@ void wallclocks_shifted(struct wallclocks *clocks, uint64_t index)
 		return;
 	clocks->shifted_index = index;
 	if (!ev_is_active(&clocks->readable))
-		ev_timer_again(clocks->s->loop, &clocks->readable);
+		ev_timer_again(clocks->deps.rt->loop, &clocks->readable);
 }
 
 /* The clocks were read after the round began, and have drifted by rho since. */
@@ -471,7 +474,8 @@ static int64_t error_ns(const struct wallclocks *clocks,
 			const struct present *now)
 {
 	const int64_t rho_ppb =
-		(int64_t)(clocks->s->config.time_sync.max_rate_ppm * 1000);
+		(int64_t)(clocks->deps.rt->config->time_sync.max_rate_ppm *
+			  1000);
 	const int64_t ahead_ns = now->time.shift_ns - clocks->measured.low_ns;
 	const int64_t behind_ns = clocks->measured.high_ns - now->time.shift_ns;
 
@@ -485,10 +489,10 @@ static int64_t error_ns(const struct wallclocks *clocks,
 
 /* The votes are the middles of clock pages, and lack their bounds. The page is
  * read a little after `now`. */
-static int64_t reference_error_ns(const struct storaged *s,
+static int64_t reference_error_ns(const struct runtime *rt,
 				  const struct present *now)
 {
-	const struct interval utc = wallclocks_reference(s);
+	const struct interval utc = wallclocks_reference(rt);
 
 	if (interval_is_empty(utc))
 		return 0;
@@ -507,25 +511,26 @@ void wallclocks_report(struct wallclocks *clocks,
 
 	status->wall_ns = read_wall_ns(clocks);
 	status->wall_set_back = clocks->set_back;
-	if (!present_of(clocks->s, state, &now))
+	if (!present_of(clocks->deps.rt, state, &now))
 		return;
 	status->file_time_ns = file_ns(&now);
 	status->file_time_ahead_ns = file_ns(&now) - clock_wall_ns();
 	status->file_time_error_ns =
-		has_reference(clocks->s) ? reference_error_ns(clocks->s, &now)
-					 : error_ns(clocks, &now);
+		has_reference(clocks->deps.rt)
+			? reference_error_ns(clocks->deps.rt, &now)
+			: error_ns(clocks, &now);
 }
 
-struct wallclocks *wallclocks_new(struct storaged *s)
+struct wallclocks *wallclocks_new(const struct wallclocks_deps *deps)
 {
 	struct wallclocks *clocks = calloc(1, sizeof(*clocks));
 	struct query_state state;
 
 	if (!clocks)
 		return NULL;
-	clocks->s = s;
+	clocks->deps = *deps;
 	clocks->found_ns = INT64_MAX;
-	if (read_state(s, &state)) {
+	if (read_state(deps, &state)) {
 		clocks->found_epoch = state.epoch;
 		clocks->found_ns =
 			filetime_at(state.filetime, state.ts_ns, state.ts_ns);
@@ -538,6 +543,6 @@ struct wallclocks *wallclocks_new(struct storaged *s)
 void wallclocks_free(struct wallclocks *clocks)
 {
 	if (clocks)
-		ev_timer_stop(clocks->s->loop, &clocks->readable);
+		ev_timer_stop(clocks->deps.rt->loop, &clocks->readable);
 	free(clocks);
 }

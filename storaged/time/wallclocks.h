@@ -4,15 +4,29 @@
 #ifndef RAFTFS_STORAGED_TIME_WALLCLOCKS_H
 #define RAFTFS_STORAGED_TIME_WALLCLOCKS_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "proto/control.pb-c.h"
 #include "storaged/core/query.h"
-#include "storaged/storaged.h"
+#include "storaged/runtime.h"
 
 struct wallclocks;
 
+struct wallclocks_deps {
+	const struct runtime *rt;
+	struct state *state;
+	const struct members *members;
+	struct raftd_link *raftd_link;
+	struct cluster *cluster;
+	struct submit *submit;
+	struct shiftpage *const *shift; /* *shift may be NULL */
+	const bool *restoring;
+};
+
 /* NULL: out of memory. Free it after the cluster and submit, which call back.
  */
-struct wallclocks *wallclocks_new(struct storaged *s);
+struct wallclocks *wallclocks_new(const struct wallclocks_deps *deps);
 void wallclocks_free(struct wallclocks *clocks); /* may be NULL */
 
 /* Call at least once a second. */
@@ -23,7 +37,7 @@ void wallclocks_tick(struct wallclocks *clocks);
 void wallclocks_shifted(struct wallclocks *clocks, uint64_t index);
 
 /* UTC by this node's clock page. Empty: there is no reference, or no bound. */
-struct interval wallclocks_reference(const struct storaged *s);
+struct interval wallclocks_reference(const struct runtime *rt);
 
 /* Fill in this node's wall clock and, on the leader, file time. */
 void wallclocks_report(struct wallclocks *clocks,

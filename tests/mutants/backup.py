@@ -4,7 +4,7 @@ MUTANTS = {
     'view-keeps-chunks': ('storaged/data/chunk_gc.c',
                           '|| freed->index > gc->held_index)', ')'),
     'view-needs-all-data': ('storaged/server/backup_view.c',
-                            'if (!is_whole(s)) {', 'if (false) {'),
+                            'if (!is_whole(deps)) {', 'if (false) {'),
     'view-of-this-connection': ('storaged/server/backup_view.c',
                                 'if (!client->view || client->view->index != '
                                 'request->message->view) {',
@@ -13,12 +13,12 @@ MUTANTS = {
                          'return view ? lmdbkv_begin_read(view->env, kv)',
                          'return false ? lmdbkv_begin_read(view->env, kv)'),
     'view-recalls-holds': ('storaged/server/backup_view.c',
-                           'opening->complete = !recalls_older(s->recalls, '
+                           'opening->complete = !recalls_older(deps->recalls, '
                            '&kv, opening->index);',
                            'opening->complete = true;'),
     'view-after-holds': ('storaged/server/backup_view.c',
                          'if (opening->complete) '
-                         'opening->index = state_applied(s->state);',
+                         'opening->index = state_applied(deps->state);',
                          ''),
 }
 

@@ -17,7 +17,7 @@ MUTANTS = {
                              'request->bytes'),
     'share-known-sessions': ('storaged/auth/admission.c',
                              'if (!share_is_counted(share, kind)) '
-                             'count_user(request, now_ns);', ''),
+                             'count_user(deps, request, now_ns);', ''),
     'turns-of-a-user': ('storaged/auth/fair_queue.c',
                         'user->under_way < FAIR_QUEUE_PER_USER', 'true'),
     'turns-no-recursion': ('storaged/auth/fair_queue.c',

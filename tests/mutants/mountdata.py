@@ -4,7 +4,7 @@ MUTANTS = {
     'stored-grants-kept': ('storaged/server/mutation.c',
                            'if (result->err == RFS_ERR_BUSY && '
                            'has_flag(request, STORED)) { '
-                           'chunk_ids_forget(request->s->chunk_ids);',
+                           'chunk_ids_forget(deps_of(request)->chunk_ids);',
                            'if (result->err == RFS_ERR_BUSY && '
                            'has_flag(request, STORED)) {'),
     'stored-unchecked': ('storaged/auth/receipts.c',

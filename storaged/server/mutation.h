@@ -1,0 +1,35 @@
+/* Carries out requests that change something. */
+#ifndef RAFTFS_STORAGED_SERVER_MUTATION_H
+#define RAFTFS_STORAGED_SERVER_MUTATION_H
+
+#include <stdbool.h>
+
+#include "storaged/runtime.h"
+#include "storaged/server/request.h"
+
+struct mutations;
+
+struct mutation_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct cluster *cluster;
+	struct submit *submit;
+	struct read_barrier *read_barrier;
+	struct chunk_ids *chunk_ids;
+	struct uploads *uploads;
+	struct dating *dating;
+	struct ticketing *ticketing;
+	struct recalls *recalls;
+	const struct space_deps *space;
+	struct counters *counters;
+	const bool *disk_full;
+};
+
+/* NULL: out of memory. */
+struct mutations *mutations_new(const struct mutation_deps *deps);
+void mutations_free(struct mutations *mutations); /* may be NULL */
+
+/* Carry the request through to its answer. */
+void mutation_start(struct mutations *mutations, struct request *request);
+
+#endif

@@ -1,0 +1,22 @@
+/* Answers requests that change nothing: lookups, attributes, listings, data. */
+#ifndef RAFTFS_STORAGED_SERVER_READ_H
+#define RAFTFS_STORAGED_SERVER_READ_H
+
+#include "storaged/server/request.h"
+
+struct read_deps {
+	struct state *state;
+	struct cluster *cluster;
+	struct read_barrier *read_barrier;
+	struct readfile *readfile;
+	struct ticketing *ticketing;
+	struct recalls *recalls;
+	struct lockwatch *lockwatch;
+	const struct space_deps *space;
+	struct snapshot_dirs_deps *snapshot_dirs;
+};
+
+/* Carry the request through to its answer; deps is borrowed until then. */
+void read_start(struct read_deps *deps, struct request *request);
+
+#endif

@@ -1,0 +1,50 @@
+/* Five operations have a module of their own; the others read or change. */
+#include "storaged/server/router.h"
+
+#include "storaged/notify/mountpages.h"
+#include "storaged/notify/watches.h"
+#include "storaged/server/backup_view.h"
+#include "storaged/server/convert.h"
+#include "storaged/server/mutation.h"
+#include "storaged/server/quotas.h"
+#include "storaged/server/read.h"
+#include "storaged/server/space.h"
+
+static void start_by_class(const struct router_deps *deps,
+			   struct request *request)
+{
+	switch (convert_class_of(request->message->op)) {
+	case CONVERT_READ:
+		read_start(deps->reads, request);
+		return;
+	case CONVERT_CHANGE:
+		mutation_start(deps->mutations, request);
+		return;
+	case CONVERT_BAD:
+		request_fail(request, RFS_ERR_INVALID, "no such operation");
+		return;
+	}
+}
+
+void router_start(const struct router_deps *deps, struct request *request)
+{
+	switch (request->message->op) {
+	case DISTRIBUTED_FS__FILE_OP__OP_OPEN_VIEW:
+		backup_view_open(deps->views, request);
+		return;
+	case DISTRIBUTED_FS__FILE_OP__OP_WATCH:
+		watches_start(deps->watches, request);
+		return;
+	case DISTRIBUTED_FS__FILE_OP__OP_PAGE:
+		mountpages_answer(deps->mountpages, request);
+		return;
+	case DISTRIBUTED_FS__FILE_OP__OP_SET_QUOTA:
+		quotas_set(deps->quotas, request);
+		return;
+	case DISTRIBUTED_FS__FILE_OP__OP_ROOM:
+		space_answer(deps->space, request);
+		return;
+	default:
+		start_by_class(deps, request);
+	}
+}

@@ -1,0 +1,20 @@
+/* Passes an admitted request to the module that answers its operation. */
+#ifndef RAFTFS_STORAGED_SERVER_ROUTER_H
+#define RAFTFS_STORAGED_SERVER_ROUTER_H
+
+#include "storaged/server/request.h"
+
+struct router_deps {
+	struct read_deps *reads;
+	struct mutations *mutations;
+	struct views *views;
+	struct watches *watches;
+	struct mountpages *mountpages;
+	const struct quotas_deps *quotas;
+	const struct space_deps *space;
+};
+
+/* The request is answered, perhaps from inside. */
+void router_start(const struct router_deps *deps, struct request *request);
+
+#endif
