@@ -170,10 +170,11 @@ $(SHIMS): $B/%.so: tests/system/shim/%.c
 # The simulator: whole clusters of the same cores from one seed. Its parts are
 # an archive, so that tests of them can link it.
 all: $B/raftfs-sim
-$B/tests-sim.a: $(filter-out %/main.o %_test.o,$(call tree_objs,tests/sim))
+$B/tests-sim.a: $(filter-out %/main.o %_test.o,$(call tree_objs,tests/sim)) \
+		$B/tests/storaged/memkv.o
 $(filter $B/tests/sim/%,$(TEST_BIN)): $B/tests-sim.a
 $B/raftfs-sim: $B/tests/sim/main.o $B/tests-sim.a $B/raftd-core.a \
-		$B/timesyncd-core.a $B/common.a
+		$B/timesyncd-core.a $B/storaged-core.a $B/shm.a $B/common-os.a $B/common.a
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group -lisal -lm
 

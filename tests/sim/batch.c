@@ -245,7 +245,7 @@ static void print_speed(const struct batch *batch)
 		printf("figure sim.speed %.0f x\n", simulated_s / core_s);
 }
 
-bool batch_run(struct batch *batch)
+bool batch_run_seeds(struct batch *batch)
 {
 	struct sim_result *scratch = shared(sizeof(*scratch));
 	bool sound;

@@ -31,6 +31,6 @@ extern const char *const batch_scenario_names[SCENARIO_COUNT];
 
 /* Run them all and say how it went; true when every seed held, replayed, and a
  * set that is large enough exercised every rule. */
-bool batch_run(struct batch *batch);
+bool batch_run_seeds(struct batch *batch);
 
 #endif

@@ -127,7 +127,7 @@ static void begin(struct world *world, uint32_t slot, bool read)
 			world_chance(world, 0.5) ? KV_APPEND : KV_PUT;
 		client->command.value = ++world->clients->values;
 	}
-	client->op = history_begin(world->history, client->command.key);
+	client->op = history_op_begin(world->history, client->command.key);
 	client->number = ++world->clients->operations;
 	record(world, 0, "begin %" PRIu64 " %u %s", client->number,
 	       client->command.key, read ? "get" : "put");

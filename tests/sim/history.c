@@ -80,7 +80,7 @@ void history_committed(struct history *history, uint32_t key, uint64_t position,
 	history->count++;
 }
 
-struct history_op history_begin(const struct history *history, uint32_t key)
+struct history_op history_op_begin(const struct history *history, uint32_t key)
 {
 	CHECK(key < history->key_count);
 	return (struct history_op){key, history->finished[key]};

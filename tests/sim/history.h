@@ -37,7 +37,7 @@ void history_committed(struct history *history, uint32_t key, uint64_t position,
 		       uint64_t state);
 
 /* An operation begins; call in order of time. */
-struct history_op history_begin(const struct history *history, uint32_t key);
+struct history_op history_op_begin(const struct history *history, uint32_t key);
 
 /* It ended: a write that left the key in `state`, or a read that returned it
  * (0: never written). NULL when all is well, else static text saying why the

@@ -67,7 +67,7 @@ static bool accepts(const struct op *ops, const unsigned int *order,
 	for (int instant = 0; instant < 2 * OPS; instant++)
 		for (unsigned int i = 0; i < OPS; i++) {
 			if (ops[i].begin == instant)
-				handles[i] = history_begin(history, 0);
+				handles[i] = history_op_begin(history, 0);
 			if (ops[i].end != instant || ops[i].open)
 				continue;
 			if ((ops[i].read ? history_read_done
@@ -179,13 +179,13 @@ static void agrees_with_exhaustive_search(void **state)
 static void a_stale_read_is_caught(void **state)
 {
 	struct history *history = history_new(2);
-	struct history_op write = history_begin(history, 1);
+	struct history_op write = history_op_begin(history, 1);
 
 	(void)state;
 	history_committed(history, 1, 7, 0x11);
 	assert_null(history_write_done(history, &write, 0x11));
 
-	struct history_op read = history_begin(history, 1);
+	struct history_op read = history_op_begin(history, 1);
 
 	assert_non_null(history_read_done(history, &read, 0));
 	history_free(history);
@@ -194,13 +194,13 @@ static void a_stale_read_is_caught(void **state)
 static void a_read_older_than_another_read_is_caught(void **state)
 {
 	struct history *history = history_new(1);
-	struct history_op first = history_begin(history, 0), second;
+	struct history_op first = history_op_begin(history, 0), second;
 
 	(void)state;
 	history_committed(history, 0, 1, 0x11);
 	history_committed(history, 0, 2, 0x22); /* its writer never heard */
 	assert_null(history_read_done(history, &first, 0x22));
-	second = history_begin(history, 0);
+	second = history_op_begin(history, 0);
 	assert_non_null(history_read_done(history, &second, 0x11));
 	history_free(history);
 }
@@ -208,8 +208,8 @@ static void a_read_older_than_another_read_is_caught(void **state)
 static void overlapping_reads_may_disagree(void **state)
 {
 	struct history *history = history_new(1);
-	struct history_op first = history_begin(history, 0);
-	struct history_op second = history_begin(history, 0);
+	struct history_op first = history_op_begin(history, 0);
+	struct history_op second = history_op_begin(history, 0);
 
 	(void)state;
 	history_committed(history, 0, 1, 0x11);
@@ -221,7 +221,7 @@ static void overlapping_reads_may_disagree(void **state)
 static void a_lost_write_is_caught(void **state)
 {
 	struct history *history = history_new(1);
-	struct history_op write = history_begin(history, 0);
+	struct history_op write = history_op_begin(history, 0);
 
 	(void)state;
 	assert_non_null(history_write_done(history, &write, 0x11));
@@ -231,7 +231,7 @@ static void a_lost_write_is_caught(void **state)
 static void a_value_never_committed_is_caught(void **state)
 {
 	struct history *history = history_new(2);
-	struct history_op read = history_begin(history, 0);
+	struct history_op read = history_op_begin(history, 0);
 
 	(void)state;
 	history_committed(history, 1, 1, 0x11);
@@ -244,13 +244,13 @@ static void a_value_never_committed_is_caught(void **state)
 static void a_write_before_its_time_is_caught(void **state)
 {
 	struct history *history = history_new(1);
-	struct history_op first = history_begin(history, 0), second;
+	struct history_op first = history_op_begin(history, 0), second;
 
 	(void)state;
 	history_committed(history, 0, 1, 0x22);
 	history_committed(history, 0, 2, 0x11);
 	assert_null(history_write_done(history, &first, 0x11));
-	second = history_begin(history, 0);
+	second = history_op_begin(history, 0);
 	assert_non_null(history_write_done(history, &second, 0x22));
 	history_free(history);
 }

@@ -151,5 +151,5 @@ int main(int argc, char **argv)
 
 	parse(&batch, argc, argv);
 	setvbuf(stdout, NULL, _IOFBF, 1 << 16);
-	return batch_run(&batch) ? 0 : 1;
+	return batch_run_seeds(&batch) ? 0 : 1;
 }

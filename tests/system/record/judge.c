@@ -205,7 +205,7 @@ static void replay(struct judge *judge, struct history *history,
 		const char *why;
 
 		if (!moments[i].end) {
-			*moments[i].op = history_begin(history, record->key);
+			*moments[i].op = history_op_begin(history, record->key);
 			continue;
 		}
 		why = record->kind == RECORD_PUT
