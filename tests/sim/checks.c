@@ -9,7 +9,6 @@
 #include "tests/sim/changes.h"
 #include "tests/sim/history.h"
 #include "tests/sim/record.h"
-#include "tests/sim/storage.h"
 #include "tests/sim/timeline.h"
 #include "timesyncd/core/reference.h"
 
@@ -29,6 +28,8 @@ struct checks {
 	uint64_t term_count;
 	uint64_t *state_digests; /* of the state machine, by index */
 	uint64_t state_last, state_capacity;
+	uint32_t sequences[REGISTERS_IDENTITIES]; /* last that took effect */
+	uint64_t sizes[REGISTERS_COUNT];
 	uint32_t last_leader;
 	uint64_t command_last; /* newest committed command */
 };
@@ -418,11 +419,20 @@ static bool page_lets_read(const struct world *world, const struct node *node)
 	       node_raw(world, node) < node->page.lease_until_raw_ns;
 }
 
+/* The last entry that may matter to a read by this page's lease. */
+static uint64_t page_read_index(const struct consensus_page *page)
+{
+	if (page->role != RAFT_LEADER)
+		return page->received_index;
+	return page->limbo_index > page->commit_index ? page->limbo_index
+						      : page->commit_index;
+}
+
 static void check_exclusive(struct world *world, const struct node *node)
 {
 	/* What it has received and not applied is left to the keys (R2, L4),
 	 * and so to the histories. */
-	uint64_t seen = storage_read_index(&node->page);
+	uint64_t seen = page_read_index(&node->page);
 
 	/* An entry that changes no state makes no read stale. */
 	if (world->clock_rule_broken || !page_lets_read(world, node) ||
@@ -596,59 +606,94 @@ void checks_clock(struct world *world, struct node *node)
 	timeline_read(world, node, told);
 }
 
-static void record_state(struct world *world, const struct kv *kv)
+static void record_state(struct world *world, const struct replica *replica)
 {
 	struct checks *checks = world->checks;
 
-	if (kv->applied >= checks->state_capacity) {
+	if (replica->applied >= checks->state_capacity) {
 		checks->state_capacity = checks->state_capacity * 2 + 4096;
 		checks->state_digests =
 			realloc(checks->state_digests,
 				checks->state_capacity * sizeof(uint64_t));
 		CHECK(checks->state_digests);
 	}
-	CHECK(kv->applied == checks->state_last + 1);
-	checks->state_digests[kv->applied] = kv->digest;
-	checks->state_last = kv->applied;
+	CHECK(replica->applied == checks->state_last + 1);
+	checks->state_digests[replica->applied] = replica->digest;
+	checks->state_last = replica->applied;
+}
+
+/* The history gets the state that the write should leave, by a model of its
+ * own. Clients then compare it with the answers of the file core. */
+static void check_write(struct world *world, const struct node *node,
+			const struct fact *fact,
+			const struct register_write *write,
+			const struct machine_result *result)
+{
+	struct checks *checks = world->checks;
+	const bool is_new =
+		write->sequence > checks->sequences[write->identity];
+	uint64_t *size = &checks->sizes[write->key];
+
+	if (is_new != (result->err == RFS_ERR_OK && !result->duplicate))
+		world_violate(world, node->id, "exactly-once",
+			      "entry %" PRIu64 ", write %u.%u, is %s: %s%s",
+			      fact->index, write->identity, write->sequence,
+			      is_new ? "new" : "a repetition",
+			      rfs_err_name(result->err),
+			      result->duplicate ? ", duplicate" : "");
+	if (!is_new)
+		return;
+	checks->sequences[write->identity] = write->sequence;
+	*size = (write->appends ? *size : 0) + sizeof(*write);
+
+	const uint64_t state = registers_state(fact->index, *size);
+
+	history_committed(world->history, write->key, fact->index, state);
+	record(world, 0, "applied %" PRIu64 " %u %" PRIu64, fact->index,
+	       write->key, state);
 }
 
 void checks_applied(struct world *world, struct node *node,
-		    const struct kv_outcome *outcome)
+		    const struct fact *fact, enum rfs_err err,
+		    const struct machine_result *result)
 {
-	const struct kv *kv = &node->storage.kv;
+	struct register_write write;
 
-	if (kv->applied <= world->checks->state_last) {
-		checks_snapshot(world, node, kv);
+	if (err != RFS_ERR_OK)
+		world_violate(world, node->id, "state-safety",
+			      "the file core refuses entry %" PRIu64 ": %s",
+			      fact->index, rfs_err_name(err));
+	CHECK(err == RFS_ERR_OK);
+	if (fact->index <= world->checks->state_last) {
+		checks_snapshot(world, node);
 		return;
 	}
-	record_state(world, kv);
-	if (!outcome->command || outcome->duplicate)
-		return;
-	history_committed(world->history, outcome->what.key, kv->applied,
-			  outcome->result);
-	record(world, 0, "applied %" PRIu64 " %u %" PRIu64, kv->applied,
-	       outcome->what.key, outcome->result);
+	record_state(world, &node->storage.replica);
+	if (fact->kind == RAFT_ENTRY_COMMAND &&
+	    registers_decode((struct bytes){fact->data, fact->bytes}, &write))
+		check_write(world, node, fact, &write, result);
 }
 
-void checks_snapshot(struct world *world, struct node *node,
-		     const struct kv *kv)
+void checks_snapshot(struct world *world, struct node *node)
 {
-	if (kv->applied == 0)
+	const struct replica *replica = &node->storage.replica;
+
+	if (replica->applied == 0)
 		return;
-	if (kv->applied > world->checks->state_last ||
-	    world->checks->state_digests[kv->applied] != kv->digest)
+	if (replica->applied > world->checks->state_last ||
+	    world->checks->state_digests[replica->applied] != replica->digest)
 		world_violate(world, node->id, "state-safety",
 			      "state after entry %" PRIu64
 			      " differs between nodes",
-			      kv->applied);
+			      replica->applied);
 }
 
 bool checks_converged(struct world *world)
 {
-	const struct node *first = NULL;
+	struct node *first = NULL;
 
 	for (uint32_t i = 0; i < world->node_count; i++) {
-		const struct node *node = &world->nodes[i];
+		struct node *node = &world->nodes[i];
 		const struct raft_view *view = &node->host.view;
 
 		if (!changes_takes_part(world, node))
@@ -660,10 +705,11 @@ bool checks_converged(struct world *world)
 		    view->term != first->host.view.term ||
 		    view->last_index != first->host.view.last_index ||
 		    view->commit_index != view->last_index ||
-		    node->storage.kv.applied != view->commit_index ||
+		    node->storage.replica.applied != view->commit_index ||
 		    node->disk.queue_count != 0 || node->disk.floor.index != 0 ||
 		    factlog_last(&node->disk.log) != view->last_index ||
-		    node->storage.kv.digest != first->storage.kv.digest)
+		    replica_hash(&node->storage.replica) !=
+			    replica_hash(&first->storage.replica))
 			return false;
 	}
 	return true;

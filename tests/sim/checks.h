@@ -4,7 +4,9 @@
  *			   its log holds
  *  2 log-matching        same index and term: same entry, same entries before
  *  3 leader-completeness a new leader holds all that was committed before
- *  4 state-safety        all state machines apply the same entries in order
+ *  4 state-safety        all state machines apply the same entries in order,
+ *			   with the same results, and end with the same records
+ *    exactly-once        a write takes effect once, however often it is logged
  *  5 committed-durable   what is committed is on a quorum of disks, and those
  *                        that lose it are never one; never truncated. A
  *                        damaged disk keeps its promise by its floor
@@ -62,11 +64,12 @@ void checks_crashed(struct world *world, struct node *node);
 /* The clock page, now; call only while it is usable. */
 void checks_clock(struct world *world, struct node *node);
 
-/* storaged applied one entry, or put a snapshot in place. */
+/* storaged applied one entry, with this outcome of store_apply(); or it put a
+ * snapshot in place. */
 void checks_applied(struct world *world, struct node *node,
-		    const struct kv_outcome *outcome);
-void checks_snapshot(struct world *world, struct node *node,
-		     const struct kv *kv);
+		    const struct fact *fact, enum rfs_err err,
+		    const struct machine_result *result);
+void checks_snapshot(struct world *world, struct node *node);
 
 /* Last phase: do all nodes agree on everything? */
 bool checks_converged(struct world *world);

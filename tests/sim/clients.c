@@ -19,7 +19,8 @@ struct client {
 	uint64_t token, attempts;
 	uint32_t timeouts; /* in a row */
 	bool read;
-	struct kv_command command;
+	uint64_t session; /* 0: none yet */
+	struct register_op asked;
 	struct history_op op;
 	uint64_t number; /* of the operation, in the trace */
 };
@@ -27,8 +28,8 @@ struct client {
 struct clients {
 	struct client slots[NODE_CLIENTS];
 	uint32_t identities; /* given out */
-	uint64_t values;     /* given out */
 	uint64_t operations; /* begun */
+	uint64_t inos[REGISTERS_COUNT]; /* as answers told; 0: not known */
 	bool stopped;
 	uint32_t hint; /* node index that led last, as far as clients know */
 };
@@ -92,16 +93,16 @@ static void attempt(struct world *world, uint32_t slot)
 	client->token = ((uint64_t)(slot + 1) << 48) | ++client->attempts;
 	*request = (struct request){.client = slot,
 				    .token = client->token,
-				    .read = client->read,
-				    .command = client->command};
+				    .op = client->asked};
+	request->op.session = client->session;
+	if (!client->read && client->session == 0)
+		request->op.kind = REGISTER_OPEN_SESSION;
 	world_trace(world, 0,
 		    "client %u.%u asks node %u: %s key %u (attempt %" PRIu64
 		    ")",
-		    client->identity, client->command.sequence, index + 1,
-		    client->read			? "get"
-		    : client->command.kind == KV_APPEND ? "append"
-							: "put",
-		    client->command.key, client->attempts);
+		    client->identity, client->asked.sequence, index + 1,
+		    registers_kind_name(request->op.kind), client->asked.key,
+		    client->attempts);
 	world_post(world, clients_delay(world),
 		   (struct event){.kind = EVENT_STORE_REQUEST,
 				  .node = index,
@@ -112,6 +113,24 @@ static void attempt(struct world *world, uint32_t slot)
 				  .a = client->token});
 }
 
+static void draw(struct world *world, struct client *client)
+{
+	struct register_op *op = &client->asked;
+
+	op->identity = client->identity;
+	op->key = (uint32_t)world_between(world, 0, REGISTERS_COUNT - 1);
+	op->ino = world->clients->inos[op->key];
+
+	const bool by_ino = op->ino != 0 && world_chance(world, 0.5);
+
+	if (client->read) {
+		op->kind = by_ino ? REGISTER_READ : REGISTER_LOOKUP;
+		return;
+	}
+	op->kind = by_ino ? REGISTER_APPEND : REGISTER_PUT;
+	op->sequence = ++client->sequence;
+}
+
 static void begin(struct world *world, uint32_t slot, bool read)
 {
 	struct client *client = &world->clients->slots[slot];
@@ -119,18 +138,11 @@ static void begin(struct world *world, uint32_t slot, bool read)
 	client->read = read;
 	client->busy = true;
 	client->timeouts = 0;
-	client->command.identity = client->identity;
-	client->command.key = (uint32_t)world_between(world, 0, KV_KEYS - 1);
-	if (!read) {
-		client->command.sequence = ++client->sequence;
-		client->command.kind =
-			world_chance(world, 0.5) ? KV_APPEND : KV_PUT;
-		client->command.value = ++world->clients->values;
-	}
-	client->op = history_op_begin(world->history, client->command.key);
+	draw(world, client);
+	client->op = history_op_begin(world->history, client->asked.key);
 	client->number = ++world->clients->operations;
 	record(world, 0, "begin %" PRIu64 " %u %s", client->number,
-	       client->command.key, read ? "get" : "put");
+	       client->asked.key, read ? "get" : "put");
 	attempt(world, slot);
 }
 
@@ -156,22 +168,40 @@ static void finish(struct world *world, struct client *client, uint64_t state)
 		world_violate(world, 0, "linearizability",
 			      "client %u, %s key %u, state %" PRIx64 ": %s",
 			      client->identity, client->read ? "get" : "write",
-			      client->command.key, state, why);
+			      client->asked.key, state, why);
 	if (!client->read)
 		world_cover(world, COVER_WRITES);
 	client->busy = false;
 	client->done = true;
 }
 
+static void take_answer(struct world *world, uint32_t slot,
+			const struct register_answer *answer)
+{
+	struct client *client = &world->clients->slots[slot];
+
+	if (!client->read && client->session == 0) {
+		client->session = answer->state;
+		attempt(world, slot);
+		return;
+	}
+	if (answer->ino != 0)
+		world->clients->inos[client->asked.key] = answer->ino;
+	finish(world, client, answer->state);
+	wake(world, slot, think_ns(world));
+}
+
 void clients_reply(struct world *world, struct event *event)
 {
 	struct client *client = &world->clients->slots[event->node];
+	const struct storage_reply reply =
+		*(const struct storage_reply *)event->payload;
 
+	world_drop(event);
 	if (!client->busy || client->token != event->a)
 		return;
-	if (event->c == ANSWER_OK) {
-		finish(world, client, event->b);
-		wake(world, event->node, think_ns(world));
+	if (reply.ok) {
+		take_answer(world, event->node, &reply.answer);
 		return;
 	}
 	if (client->pinned < 0)
@@ -189,6 +219,7 @@ static void give_up(struct world *world, uint32_t slot)
 	client->busy = false;
 	client->identity = world->clients->identities++;
 	client->sequence = 0;
+	client->session = 0;
 	wake(world, slot, world_exponential(world, 50 * NS_PER_MS));
 }
 
@@ -204,7 +235,7 @@ void clients_timeout(struct world *world, struct event *event)
 		clients->hint = (uint32_t)world_between(
 			world, 0, world->node_count - 1);
 	if (!client->probe && client->timeouts > 2 &&
-	    clients->identities < KV_IDENTITIES - NODE_CLIENTS &&
+	    clients->identities < REGISTERS_IDENTITIES - NODE_CLIENTS &&
 	    world_chance(world, 0.1)) {
 		give_up(world, event->node);
 		return;
@@ -229,7 +260,7 @@ void clients_probe(struct world *world)
 		};
 		if (client->done)
 			continue;
-		CHECK(client->identity < KV_IDENTITIES);
+		CHECK(client->identity < REGISTERS_IDENTITIES);
 		begin(world, CLIENTS_COUNT + i, i > 0);
 	}
 }

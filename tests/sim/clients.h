@@ -1,8 +1,9 @@
 /* Clients: one operation at a time each, retried until it has an answer.
  *
- * A write whose outcome is unknown is retried with the same identity and
- * sequence. Some clients give up for ever: their write stays open, and they
- * come back under a new identity. Cuts between nodes do not concern clients:
+ * A client opens a session before its first write. A write whose outcome is
+ * unknown is retried with the same session and sequence number. Some clients
+ * give up for ever: their write stays open, and they come back with a new
+ * session. Cuts between nodes do not concern clients:
  * a deposed leader still hears them.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENTS_H

@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/network.h"
+#include "tests/sim/pages.h"
 #include "tests/sim/timeline.h"
 #include "timesyncd/core/reference.h"
 
@@ -84,6 +85,7 @@ static void write_page(struct world *world, struct node *node,
 	node->clock_page = *clock;
 	node->clock_page.disruptions += node->timing.disruptions_base;
 	node->clock_page_slept_ns = node->timing.slept_ns;
+	pages_write_clock(node);
 	if (clock->quality == before)
 		goto out;
 	world_trace(world, node->id,
@@ -237,10 +239,11 @@ void clock_host_disrupt(struct world *world, struct node *node, int64_t jump_ns)
 	timeline_leap(world, jump_ns);
 	/* The marker is seen before anyone reads the clock again. */
 	node->clock_page.quality = TIMESYNC_DISRUPTED;
-	if (!node->timing.timesync) {
+	if (!node->timing.timesync)
 		node->clock_page.disruptions++;
+	pages_write_clock(node);
+	if (!node->timing.timesync)
 		return;
-	}
 	node->timing.tick_at_ns = INT64_MAX;
 	step(world, node, &event);
 	/* The mark hid from write_page() that this is news. */

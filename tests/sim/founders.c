@@ -2,11 +2,11 @@
 #include "tests/sim/founders.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "tests/sim/changes.h"
 #include "tests/sim/record.h"
 #include "tests/sim/rot.h"
+#include "tests/sim/storage.h"
 
 #define ALL_PROCS ((1u << PROC_COUNT) - 1)
 
@@ -75,7 +75,7 @@ void founders_lose_disk(struct world *world, struct node *node,
 	disks_init(&node->disk);
 	node->founding = (struct raft_founding){.phase = RAFT_FRESH};
 	node->time.memo = (struct raft_memo){0};
-	memset(&node->storage, 0, sizeof(node->storage));
+	storage_wipe(node);
 	node->host.commit_index = 0; /* storaged may start before raftd */
 	factlog_reset(&node->host.log, NULL);
 }

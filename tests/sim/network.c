@@ -178,21 +178,22 @@ bool network_arrives(struct world *world, struct event *event)
 
 void network_send_snapshot(struct world *world, uint32_t from, uint32_t to,
 			   const struct raft_snapshot_meta *meta,
-			   const struct kv *kv)
+			   struct bytes image)
 {
-	struct snapshot_body *body = malloc(sizeof(*body));
+	struct snapshot_body *body = malloc(sizeof(*body) + image.bytes);
 	int64_t after = 4 * delay(world, from, to);
 
 	CHECK(body);
 	after += world_between(world, NS_PER_MS, 200 * NS_PER_MS);
 	*body = (struct snapshot_body){
 		.meta = *meta,
-		.kv = *kv,
 		.from = from,
 		.to = to,
 		.generation = world->network->streams[from][to].generation,
 		.incarnation = world->nodes[from].procs[PROC_RAFTD].incarnation,
+		.bytes = image.bytes,
 	};
+	memcpy(body->image, image.data, image.bytes);
 	world_cover(world, COVER_SNAPSHOTS_SENT);
 	world_post(world, after,
 		   (struct event){.kind = EVENT_STORE_SNAPSHOT,

@@ -8,9 +8,9 @@
 #ifndef RAFTFS_TESTS_SIM_NETWORK_H
 #define RAFTFS_TESTS_SIM_NETWORK_H
 
+#include "common/bytes.h"
 #include "raftd/core/raft.h"
 #include "tests/sim/facts.h"
-#include "tests/sim/kv.h"
 #include "tests/sim/world.h"
 #include "timesyncd/core/timesync.h"
 
@@ -29,10 +29,11 @@ struct flight {
 /* A snapshot body at the end of its stream. */
 struct snapshot_body {
 	struct raft_snapshot_meta meta;
-	struct kv kv;
 	uint32_t from, to;
 	uint32_t generation;
 	uint32_t incarnation; /* of the sending raftd */
+	size_t bytes;
+	uint8_t image[];
 };
 
 /* A clock request or its reply. */
@@ -77,7 +78,7 @@ bool network_arrives(struct world *world, struct event *event);
 /* Stream a snapshot; arrives as EVENT_STORE_SNAPSHOT. */
 void network_send_snapshot(struct world *world, uint32_t from, uint32_t to,
 			   const struct raft_snapshot_meta *meta,
-			   const struct kv *kv);
+			   struct bytes image);
 
 /* A datagram leaves; payload passes to the network. */
 void network_send_packet(struct world *world, enum event_kind kind,

@@ -8,6 +8,7 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/clock_host.h"
 #include "tests/sim/network.h"
+#include "tests/sim/pages.h"
 #include "tests/sim/raft_host.h"
 #include "tests/sim/settings.h"
 #include "tests/sim/storage.h"
@@ -29,6 +30,7 @@ struct node *node_add(struct world *world)
 	node->id = node->index + 1;
 	node->lease_file_ns = settings_file_ns(world);
 	clocks_init(world, &node->clock);
+	pages_boot(node);
 	disks_init(&node->disk);
 	if (node->index < world->options.node_count)
 		node->founding.phase = RAFT_FRESH;
@@ -42,8 +44,11 @@ struct node *node_add(struct world *world)
 
 void node_add_all(struct world *world)
 {
-	world->nodes = calloc(SIM_NODES_MAX, sizeof(struct node));
+	const size_t bytes = SIM_NODES_MAX * sizeof(struct node);
+
+	world->nodes = aligned_alloc(_Alignof(struct node), bytes);
 	CHECK(world->nodes);
+	memset(world->nodes, 0, bytes);
 	while (world->node_count < world->options.node_count)
 		node_add(world);
 }
@@ -172,6 +177,7 @@ void node_reboot(struct world *world, struct node *node, int64_t after_ns)
 	memset(&node->clock_page, 0, sizeof(node->clock_page));
 	node->clock_page_slept_ns = 0;
 	memset(&node->page, 0, sizeof(node->page));
+	pages_boot(node);
 }
 
 void node_pause(struct world *world, struct node *node, enum proc proc,

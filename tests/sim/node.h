@@ -10,9 +10,12 @@
 #define RAFTFS_TESTS_SIM_NODE_H
 
 #include "raftd/core/raft.h"
+#include "shm/clockpage.h"
+#include "shm/conspage.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/disks.h"
-#include "tests/sim/kv.h"
+#include "tests/sim/registers.h"
+#include "tests/sim/replica.h"
 #include "tests/sim/world.h"
 #include "timesyncd/core/timesync.h"
 
@@ -73,7 +76,8 @@ struct raft_host {
 	int64_t idle_at_ns;
 	struct gathered {
 		uint64_t token;
-		struct kv_command command;
+		uint32_t bytes;
+		uint8_t image[FACT_BYTES];
 	} gathered[NODE_PROPOSALS_MAX];
 	uint32_t gathered_count;
 	struct {
@@ -132,28 +136,31 @@ enum request_state {
 struct request {
 	uint32_t client; /* slot */
 	uint64_t token;	 /* of this attempt; unique */
-	bool read;
-	struct kv_command command; /* read: only key counts */
+	struct register_op op;
 	enum request_state state;
 	uint64_t index, term;
 };
 
+/* Entries that came before they were committed: those in (after, last]. */
+struct early_set {
+	uint64_t term;
+	uint64_t after;
+	const struct fact *last; /* NULL: none came since the start */
+};
+
 struct storage {
-	struct kv kv;
+	struct replica replica;
 	struct request requests[NODE_CLIENTS]; /* by client slot */
-	/* Entries that came before they were committed. */
-	struct early_set {
-		uint64_t term;
-		uint64_t after, last; /* 0, 0: none came since the start */
-		uint64_t keys; /* bits: which those commands write */
-	} early;
+	struct early_set early;
 	struct stored_snapshot {
 		struct raft_snapshot_meta meta; /* index 0: none */
-		struct kv kv;
+		struct bytes image;		/* owned */
 	} snapshots[NODE_SNAPSHOTS]; /* durable; newest first */
 };
 
 struct node {
+	struct conspage shared_cons; /* these two: pages.h */
+	struct clockpage shared_clock;
 	struct world *world;
 	uint32_t index;
 	uint32_t id; /* index + 1 */

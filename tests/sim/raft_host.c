@@ -13,6 +13,7 @@
 #include "tests/sim/founders.h"
 #include "tests/sim/narrate.h"
 #include "tests/sim/network.h"
+#include "tests/sim/pages.h"
 #include "tests/sim/record.h"
 #include "tests/sim/rot.h"
 #include "tests/sim/settings.h"
@@ -110,6 +111,7 @@ static void schedule(struct world *world, struct node *node)
 void raft_host_start(struct world *world, struct node *node)
 {
 	rot_open(world, node);
+	pages_start_raftd(node);
 
 	struct raft_host *host = &node->host;
 	struct raft_config config = config_of(world, node);
@@ -170,6 +172,7 @@ void raft_host_stop(struct world *world, struct node *node)
 	host->raft = NULL;
 	host->view.role = RAFT_FOLLOWER;
 	/* The supervisor has reaped it: nobody extends this lease any more. */
+	pages_revoke(node);
 	node->page.lease_valid = false;
 	node->page.role = RAFT_FOLLOWER;
 	if (host->hard_in_flight && world_chance(world, 0.5)) {
@@ -184,7 +187,7 @@ void raft_host_stop(struct world *world, struct node *node)
 	checks_crashed(world, node);
 }
 
-/* What storaged knows of entries before they are committed: their keys. */
+/* storaged gets entries before they are committed. */
 static void tell_early(struct world *world, struct node *node)
 {
 	const struct raft_view *view = &node->host.view;
@@ -201,17 +204,9 @@ static void tell_early(struct world *world, struct node *node)
 	CHECK(set);
 	*set = (struct early_set){.term = view->term,
 				  .after = view->commit_index,
-				  .last = view->early_index};
-	for (uint64_t i = view->commit_index + 1; i <= view->early_index; i++) {
-		const struct raft_entry *entry =
-			raft_log_at(node->host.raft, i);
-		struct kv_command command;
-
-		if (entry->kind != RAFT_ENTRY_COMMAND)
-			continue;
-		memcpy(&command, entry->data, sizeof(command));
-		set->keys |= UINT64_C(1) << command.key;
-	}
+				  .last = factlog_at(&node->host.log,
+						     view->early_index)};
+	CHECK(set->last);
 	/* storaged may see the page long before this. */
 	if (world_chance(world, 0.3))
 		after_ns += world_exponential(world, 20 * NS_PER_MS);
@@ -242,6 +237,7 @@ static void publish(struct world *world, struct node *node)
 		.epoch_raw_ns = view->epoch_raw_ns,
 		.epoch_ts_ns = view->epoch_ts_ns,
 	};
+	pages_write_consensus(node);
 	if (page->lease_valid)
 		world_cover(world, COVER_LEASES_SHOWN);
 	tell_early(world, node);
@@ -350,7 +346,7 @@ static void send_one(struct world *world, struct node *node,
 	node->host.streaming[to] = true;
 	if (snapshot)
 		network_send_snapshot(world, node->index, to, &snapshot->meta,
-				      &snapshot->kv);
+				      snapshot->image);
 	else
 		node_post(world, node->index, PROC_RAFTD, NS_PER_MS,
 			  (struct event){.kind = EVENT_RAFT_SNAPSHOT_FAILED,
@@ -672,8 +668,8 @@ void raft_host_flush(struct world *world, struct event *event)
 	for (uint32_t i = 0; i < host->gathered_count; i++)
 		proposals[i] = (struct raft_proposal){
 			.id = host->gathered[i].token,
-			.data = &host->gathered[i].command,
-			.bytes = sizeof(host->gathered[i].command),
+			.data = host->gathered[i].image,
+			.bytes = host->gathered[i].bytes,
 		};
 	propose.propose.proposals = proposals;
 	propose.propose.count = host->gathered_count;

@@ -108,7 +108,7 @@ static void describe(char *text, size_t size, const struct raft_entry *entry)
 {
 	struct raft_handover over;
 	struct raft_lease lease;
-	struct kv_command what;
+	struct register_write what;
 
 	switch (entry->kind) {
 	case RAFT_ENTRY_NOOP:
@@ -120,10 +120,12 @@ static void describe(char *text, size_t size, const struct raft_entry *entry)
 			 over.new_ts_ns);
 		return;
 	case RAFT_ENTRY_COMMAND:
-		CHECK(entry->bytes == sizeof(what));
-		memcpy(&what, entry->data, sizeof(what));
-		snprintf(text, size, "command %u %u %u", what.key,
-			 what.identity, what.sequence);
+		if (registers_decode((struct bytes){entry->data, entry->bytes},
+				     &what))
+			snprintf(text, size, "command %u %u %u", what.key,
+				 what.identity, what.sequence);
+		else
+			snprintf(text, size, "other");
 		return;
 	case RAFT_ENTRY_EXTEND:
 		snprintf(text, size, "extend");

@@ -160,7 +160,7 @@ void run_seed(const struct sim_options *options, struct sim_result *result)
 	checks_init(world);
 	timeline_init(world);
 	network_init(world);
-	world->history = history_new(KV_KEYS);
+	world->history = history_new(REGISTERS_COUNT);
 	node_add_all(world);
 	if (options->scenario == SCENARIO_BEYOND_RHO)
 		break_clock_rule(world);

@@ -3,11 +3,13 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/check.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/clients.h"
 #include "tests/sim/network.h"
+#include "tests/sim/pages.h"
 #include "tests/sim/record.h"
 
 void storage_start(struct world *world, struct node *node)
@@ -18,15 +20,21 @@ void storage_start(struct world *world, struct node *node)
 		storage->requests[i].state = REQUEST_NONE;
 	storage->early = (struct early_set){0};
 	/* Its database survived, or is as old as its last snapshot. */
-	if (world_chance(world, 0.5)) {
-		if (storage->snapshots[0].meta.index)
-			storage->kv = storage->snapshots[0].kv;
-		else
-			storage->kv = (struct kv){0};
-	}
+	if (world_chance(world, 0.5))
+		replica_load(&storage->replica, storage->snapshots[0].image);
 	node_post(world, node->index, PROC_STORAGED, NODE_IPC_NS,
 		  (struct event){.kind = EVENT_STORE_COMMITTED,
 				 .a = node->host.commit_index});
+}
+
+void storage_wipe(struct node *node)
+{
+	struct storage *storage = &node->storage;
+
+	replica_load(&storage->replica, (struct bytes){0});
+	for (uint32_t i = 0; i < NODE_SNAPSHOTS; i++)
+		free((void *)storage->snapshots[i].image.data);
+	memset(storage, 0, sizeof(*storage));
 }
 
 const struct stored_snapshot *storage_snapshot(const struct node *node,
@@ -38,52 +46,100 @@ const struct stored_snapshot *storage_snapshot(const struct node *node,
 	return NULL;
 }
 
+/* answer NULL: try again. */
 static void reply(struct world *world, struct node *node,
-		  struct request *request, enum answer answer, uint64_t digest)
+		  struct request *request, const struct register_answer *answer)
 {
+	struct storage_reply *sent = calloc(1, sizeof(*sent));
+
+	CHECK(sent);
+	if (answer)
+		*sent = (struct storage_reply){true, *answer};
 	request->state = REQUEST_NONE;
 	world_trace(world, node->id, "reply to client %u: %s %" PRIx64,
-		    request->client, answer == ANSWER_OK ? "ok" : "try again",
-		    digest);
+		    request->client, answer ? "ok" : "try again",
+		    sent->answer.state);
 	world_post(world, clients_delay(world),
 		   (struct event){.kind = EVENT_CLIENT_REPLY,
 				  .node = request->client,
 				  .a = request->token,
-				  .b = digest,
-				  .c = answer});
+				  .b = sent->answer.state,
+				  .payload = sent});
 }
 
-/* The page may be older than the process: who wrote it is not asked. */
-static bool lease_holds(struct world *world, struct node *node)
+static void reply_from_state(struct world *world, struct node *node,
+			     struct request *request)
 {
-	const struct consensus_page *page = &node->page;
+	struct kv kv;
 
-	return page->lease_valid &&
-	       page->lease_disruptions == node->clock_page.disruptions &&
-	       page->lease_slept_ns == node->clock.slept_ns &&
-	       node_raw(world, node) < page->lease_until_raw_ns;
+	replica_begin_read(&node->storage.replica, &kv);
+
+	const struct register_answer answer = registers_read(&kv, &request->op);
+
+	replica_end_read(&node->storage.replica);
+	reply(world, node, request, &answer);
 }
 
-uint64_t storage_read_index(const struct consensus_page *page)
+/* Add the commands after index `after` up to `last`, in log order. */
+static void add_commands(struct conflicts *conflicts, struct kv *kv,
+			 uint64_t after, const struct fact *last)
 {
-	if (page->role != RAFT_LEADER)
-		return page->received_index;
-	return page->limbo_index > page->commit_index ? page->limbo_index
-						      : page->commit_index;
+	const uint64_t count = last->index - after;
+	const struct fact **row = calloc(count, sizeof(struct fact *));
+
+	CHECK(row);
+	for (uint64_t i = count; i-- > 0; last = last->previous)
+		row[i] = last;
+	for (uint64_t i = 0; i < count; i++)
+		if (row[i]->kind == RAFT_ENTRY_COMMAND)
+			conflicts_add(
+				conflicts, kv,
+				(struct bytes){row[i]->data, row[i]->bytes});
+	free((void *)row);
 }
 
-/* R2, L4: does no entry that the state lacks, and others may have committed,
- * write the key? */
-static bool is_settled(const struct node *node, uint32_t key)
+static bool may_change(struct storage *storage, const struct register_op *op)
 {
-	const struct early_set *set = &node->storage.early;
-	uint64_t applied = node->storage.kv.applied;
-	uint64_t index = storage_read_index(&node->page);
+	static struct conflicts *conflicts; /* scratch, for all nodes */
+	const struct conflicts_query query = registers_query(op);
+	struct kv kv;
 
-	if (applied >= index)
+	if (!conflicts)
+		conflicts = conflicts_new();
+	CHECK(conflicts);
+	replica_begin_read(&storage->replica, &kv);
+	conflicts_begin(conflicts, &kv);
+	if (storage->early.last &&
+	    storage->early.last->index > storage->replica.applied)
+		add_commands(conflicts, &kv, storage->replica.applied,
+			     storage->early.last);
+	conflicts_end(conflicts);
+
+	const bool answer = conflicts_may_change(conflicts, &kv, &query);
+
+	replica_end_read(&storage->replica);
+	return answer;
+}
+
+/* Does it know all entries that the state lacks up to the read index? */
+static bool knows_entries(const struct storage *storage,
+			  const struct lease_point *lease)
+{
+	const struct early_set *set = &storage->early;
+
+	return set->last && set->term == lease->term &&
+	       set->last->index >= lease->read_index &&
+	       storage->replica.applied >= set->after;
+}
+
+/* R2, L4: can no entry that the state lacks, and others may have committed,
+ * change the answer? */
+static bool is_settled(struct storage *storage, const struct lease_point *lease,
+		       const struct register_op *op)
+{
+	if (storage->replica.applied >= lease->read_index)
 		return true;
-	return set->term == node->page.term && set->last >= index &&
-	       applied >= set->after && (set->keys >> key & 1) == 0;
+	return knows_entries(storage, lease) && !may_change(storage, op);
 }
 
 void storage_early(struct world *world, struct event *event)
@@ -95,11 +151,11 @@ void storage_early(struct world *world, struct event *event)
 }
 
 static void cover_read(struct world *world, const struct node *node,
-		       uint32_t key)
+		       const struct lease_point *lease, uint32_t key)
 {
 	const struct consensus_page *page = &node->page;
 	const struct fact *last = facts_committed(world, page->commit_index);
-	bool past = node->storage.kv.applied < storage_read_index(page);
+	bool past = node->storage.replica.applied < lease->read_index;
 
 	if (page->role != RAFT_LEADER) {
 		world_cover(world, COVER_READS_READER);
@@ -107,7 +163,7 @@ static void cover_read(struct world *world, const struct node *node,
 			world_cover(world, COVER_READS_PAST_RECEIVED);
 		record(world, node->id,
 		       "reader-read %" PRIu64 " %" PRIu64 " %" PRIu64 " %u",
-		       node->storage.kv.applied, page->received_index,
+		       node->storage.replica.applied, page->received_index,
 		       page->term, key);
 		return;
 	}
@@ -117,30 +173,29 @@ static void cover_read(struct world *world, const struct node *node,
 	if (last && last->term != page->term)
 		world_cover(world, COVER_READS_INHERITED);
 	record(world, node->id, "lease-read %" PRIu64 " %u %" PRIu64,
-	       page->commit_index, key, node->storage.kv.applied);
+	       page->commit_index, key, node->storage.replica.applied);
 }
 
 static void start_read(struct world *world, struct node *node,
 		       struct request *request)
 {
-	bool holds = lease_holds(world, node);
+	struct lease_point lease;
+	bool holds = pages_check_lease(world, node, &lease);
 
 	/* Or else the lease would only be renewed when it is over. */
 	if (holds && node->page.role != RAFT_LEADER && world_chance(world, 0.2))
 		holds = false;
-	if (holds && is_settled(node, request->command.key)) {
-		cover_read(world, node, request->command.key);
+	if (holds && is_settled(&node->storage, &lease, &request->op)) {
+		cover_read(world, node, &lease, request->op.key);
 		world_trace(world, node->id,
 			    "read by lease at %" PRIu64 ", received %" PRIu64,
-			    node->storage.kv.applied,
-			    storage_read_index(&node->page));
-		reply(world, node, request, ANSWER_OK,
-		      node->storage.kv.keys[request->command.key]);
+			    node->storage.replica.applied, lease.read_index);
+		reply_from_state(world, node, request);
 		return;
 	}
 	if (holds && world_chance(world, 0.5)) {
 		request->state = REQUEST_READING;
-		request->index = storage_read_index(&node->page);
+		request->index = lease.read_index;
 		return;
 	}
 	request->state = REQUEST_ASKED;
@@ -151,19 +206,11 @@ static void start_read(struct world *world, struct node *node,
 static void start_write(struct world *world, struct node *node,
 			struct request *request)
 {
-	const struct kv *kv = &node->storage.kv;
-	const struct kv_command *command = &request->command;
-	struct gathered *proposal;
+	struct gathered *proposal = calloc(1, sizeof(*proposal));
 
-	if (kv->last[command->identity].sequence >= command->sequence) {
-		world_cover(world, COVER_DUPLICATES);
-		reply(world, node, request, ANSWER_OK,
-		      kv->last[command->identity].result);
-		return;
-	}
-	proposal = malloc(sizeof(*proposal));
 	CHECK(proposal);
-	*proposal = (struct gathered){request->token, *command};
+	proposal->token = request->token;
+	proposal->bytes = registers_encode(&request->op, proposal->image);
 	request->state = REQUEST_PROPOSED;
 	node_post(world, node->index, PROC_RAFTD, NODE_IPC_NS,
 		  (struct event){.kind = EVENT_RAFT_PROPOSE,
@@ -179,8 +226,8 @@ void storage_request(struct world *world, struct event *event)
 	*request = *asked;
 	world_drop(event);
 	if (!node->procs[PROC_RAFTD].alive)
-		reply(world, node, request, ANSWER_TRY_AGAIN, 0);
-	else if (request->read)
+		reply(world, node, request, NULL);
+	else if (registers_is_read(request->op.kind))
 		start_read(world, node, request);
 	else
 		start_write(world, node, request);
@@ -201,33 +248,55 @@ static struct request *request_of(struct node *node, uint64_t token,
 static void try_read(struct world *world, struct node *node,
 		     struct request *request)
 {
-	if (node->storage.kv.applied < request->index)
+	if (node->storage.replica.applied < request->index)
 		return;
 	if (node->page.role != RAFT_LEADER)
 		world_cover(world, COVER_READS_FOLLOWER);
-	reply(world, node, request, ANSWER_OK,
-	      node->storage.kv.keys[request->command.key]);
+	reply_from_state(world, node, request);
 }
 
-/* An appended write is decided once its index is applied: it took effect if
- * the committed entry there is of the term it was appended in. */
+/* Its index was applied and no result has answered it: another entry took its
+ * place, or the result came before raftd's answer or inside a snapshot. */
 static void try_write(struct world *world, struct node *node,
 		      struct request *request)
 {
-	const struct kv *kv = &node->storage.kv;
-	const struct fact *fact;
+	if (node->storage.replica.applied >= request->index)
+		reply(world, node, request, NULL);
+}
 
-	if (kv->applied < request->index)
+/* A write is known by (session, seq), whoever proposed it; the opening of a
+ * session by its place in the log. */
+static bool is_result_of(const struct request *request, const struct fact *fact,
+			 const struct machine_result *result)
+{
+	if (request->op.kind == REGISTER_OPEN_SESSION)
+		return request->state == REQUEST_APPENDED &&
+		       request->index == fact->index &&
+		       request->term == fact->term;
+	return (request->state == REQUEST_PROPOSED ||
+		request->state == REQUEST_APPENDED) &&
+	       request->op.session == result->session &&
+	       request->op.sequence == result->seq;
+}
+
+static void answer_writer(struct world *world, struct node *node,
+			  const struct fact *fact,
+			  const struct machine_result *result)
+{
+	if (fact->kind != RAFT_ENTRY_COMMAND || result->err != RFS_ERR_OK)
 		return;
-	fact = facts_committed(world, request->index);
-	CHECK(fact);
-	if (fact->term == request->term &&
-	    kv->last[request->command.identity].sequence ==
-		    request->command.sequence)
-		reply(world, node, request, ANSWER_OK,
-		      kv->last[request->command.identity].result);
-	else
-		reply(world, node, request, ANSWER_TRY_AGAIN, 0);
+	for (uint32_t i = 0; i < NODE_CLIENTS; i++) {
+		struct request *request = &node->storage.requests[i];
+
+		if (!is_result_of(request, fact, result))
+			continue;
+
+		const struct register_answer answer = registers_result(result);
+
+		if (result->duplicate)
+			world_cover(world, COVER_DUPLICATES);
+		reply(world, node, request, &answer);
+	}
 }
 
 static void answer_waiting(struct world *world, struct node *node)
@@ -242,24 +311,27 @@ static void answer_waiting(struct world *world, struct node *node)
 	}
 }
 
-static void keep_snapshot(struct node *node, const struct kv *kv,
+/* Takes the image. */
+static void keep_snapshot(struct node *node, struct bytes image,
 			  const struct raft_snapshot_meta *meta)
 {
 	struct storage *storage = &node->storage;
 
+	free((void *)storage->snapshots[1].image.data);
 	storage->snapshots[1] = storage->snapshots[0];
 	storage->snapshots[0].meta = *meta;
-	storage->snapshots[0].kv = *kv;
+	storage->snapshots[0].image = image;
 }
 
 static void take_snapshot(struct world *world, struct node *node)
 {
 	struct storage *storage = &node->storage;
-	const struct fact *fact = facts_committed(world, storage->kv.applied);
+	const struct fact *fact =
+		facts_committed(world, storage->replica.applied);
 	struct raft_snapshot_meta meta = {
 		.index = fact->index, .term = fact->term, .stamp = fact->stamp};
 
-	keep_snapshot(node, &storage->kv, &meta);
+	keep_snapshot(node, replica_save(&storage->replica), &meta);
 	node_post(world, node->index, PROC_RAFTD,
 		  world_exponential(world, 5 * NS_PER_MS),
 		  (struct event){.kind = EVENT_RAFT_SNAPSHOT_TAKEN,
@@ -271,17 +343,21 @@ void storage_committed(struct world *world, struct event *event)
 	struct node *node = &world->nodes[event->node];
 	struct storage *storage = &node->storage;
 
-	while (storage->kv.applied < event->a) {
+	while (storage->replica.applied < event->a) {
 		const struct fact *fact =
-			facts_committed(world, storage->kv.applied + 1);
-		struct kv_outcome outcome;
+			facts_committed(world, storage->replica.applied + 1);
+		struct machine_result result;
 
 		CHECK(fact);
-		kv_apply(&storage->kv, fact, &outcome);
-		checks_applied(world, node, &outcome);
+
+		enum rfs_err err =
+			replica_apply(&storage->replica, fact, &result);
+
+		checks_applied(world, node, fact, err, &result);
+		answer_writer(world, node, fact, &result);
 	}
 	answer_waiting(world, node);
-	if (storage->kv.applied >=
+	if (storage->replica.applied >=
 	    storage->snapshots[0].meta.index + world->profile.snapshot_every)
 		take_snapshot(world, node);
 }
@@ -294,7 +370,7 @@ void storage_proposed(struct world *world, struct event *event)
 	if (!request)
 		return;
 	if (event->b == 0) {
-		reply(world, node, request, ANSWER_TRY_AGAIN, 0);
+		reply(world, node, request, NULL);
 		return;
 	}
 	request->state = REQUEST_APPENDED;
@@ -311,7 +387,7 @@ void storage_read(struct world *world, struct event *event)
 	if (!request)
 		return;
 	if (event->c != RFS_ERR_OK) {
-		reply(world, node, request, ANSWER_TRY_AGAIN, 0);
+		reply(world, node, request, NULL);
 		return;
 	}
 	request->state = REQUEST_READING;
@@ -355,6 +431,25 @@ static void body_failed(struct world *world, const struct snapshot_body *body)
 					 .a = body->to + 1});
 }
 
+static void install(struct world *world, struct node *node,
+		    const struct snapshot_body *body)
+{
+	struct storage *storage = &node->storage;
+	uint8_t *copy;
+
+	if (body->meta.index > storage->replica.applied) {
+		replica_load(&storage->replica,
+			     (struct bytes){body->image, body->bytes});
+		checks_snapshot(world, node);
+	}
+	if (body->meta.index <= storage->snapshots[0].meta.index)
+		return;
+	copy = malloc(body->bytes);
+	CHECK(copy);
+	memcpy(copy, body->image, body->bytes);
+	keep_snapshot(node, (struct bytes){copy, body->bytes}, &body->meta);
+}
+
 void storage_body(struct world *world, struct event *event)
 {
 	struct node *node = &world->nodes[event->node];
@@ -371,12 +466,7 @@ void storage_body(struct world *world, struct event *event)
 		return;
 	}
 	body_ended(world, body);
-	if (body->meta.index > storage->kv.applied) {
-		checks_snapshot(world, node, &body->kv);
-		storage->kv = body->kv;
-	}
-	if (body->meta.index > storage->snapshots[0].meta.index)
-		keep_snapshot(node, &body->kv, &body->meta);
+	install(world, node, body);
 	world_cover(world, COVER_SNAPSHOTS_INSTALLED);
 	node_post(world, node->index, PROC_RAFTD,
 		  world_exponential(world, NS_PER_MS),

@@ -1,20 +1,20 @@
-/* storaged: the state machine, reads by lease from the two pages, proposals
- * and read points from raftd, snapshots. */
+/* storaged in the Raft scenarios: a thin host around the real file core and the
+ * real lease check. It proposes, reads by lease or by read index, and keeps
+ * checkpoints. */
 #ifndef RAFTFS_TESTS_SIM_STORAGE_H
 #define RAFTFS_TESTS_SIM_STORAGE_H
 
 #include "tests/sim/node.h"
 
-enum answer {
-	ANSWER_OK = 0,	  /* digest of the key's state */
-	ANSWER_TRY_AGAIN, /* did not happen here; ask another node */
+struct storage_reply {
+	bool ok; /* false: no answer here; ask another node */
+	struct register_answer answer;
 };
 
-/* The last entry that may matter to a read by this page's lease; the same as
- * conspage_read_index(). */
-uint64_t storage_read_index(const struct consensus_page *page);
-
 void storage_start(struct world *world, struct node *node);
+
+/* Its disk is lost. */
+void storage_wipe(struct node *node);
 
 /* The durable snapshot at that index, or NULL. */
 const struct stored_snapshot *storage_snapshot(const struct node *node,

@@ -1,4 +1,4 @@
-/* The event queue, chance, digest and trace of one simulated world. */
+/* The event queue, digest and trace of one simulated world. */
 #include "tests/sim/world.h"
 
 #include <stdarg.h>
@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <math.h>
 
 #include "common/check.h"
 #include "tests/sim/events.h"
@@ -101,23 +100,6 @@ void world_run_until(struct world *world, int64_t until_ns)
 		events_serve(world, &event);
 	}
 	world->now_ns = until_ns;
-}
-
-bool world_chance(struct world *world, double probability)
-{
-	return probability > 0 && prng_unit(&world->prng) < probability;
-}
-
-int64_t world_between(struct world *world, int64_t low, int64_t high)
-{
-	CHECK(low <= high);
-	return low +
-	       (int64_t)prng_below(&world->prng, (uint64_t)(high - low) + 1);
-}
-
-int64_t world_exponential(struct world *world, int64_t mean)
-{
-	return (int64_t)(-log(1.0 - prng_unit(&world->prng)) * (double)mean);
 }
 
 void world_digest(struct world *world, uint64_t value)

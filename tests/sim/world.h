@@ -13,8 +13,9 @@
  *
  * Files: world (queue, story), clocks, network, disks, facts (entries and
  * what was committed), coverage (which rules were exercised), node (processes,
- * crash, restart), raft_host, clock_host, storage + kv (state machine and
- * reads), changes (members come and go), founders (that lose their disk),
+ * crash, restart), raft_host, clock_host, pages, storage + replica (a thin host
+ * around storaged/core), registers (its commands and queries),
+ * changes (members come and go), founders (that lose their disk),
  * clients, history (linearizability), checks and timeline (invariants),
  * record (trace for
  * tests/replay), narrate (messages in the story), faults, cuts, rot, schedules
@@ -113,7 +114,7 @@ enum event_kind {
 	EVENT_CLOCK_WANDER,
 	EVENT_CLOCK_LOOK, /* for a suspend */
 	EVENT_CLIENT_NEXT,    /* node: client */
-	EVENT_CLIENT_REPLY,   /* node: client, a: token, b: digest, c: answer */
+	EVENT_CLIENT_REPLY,   /* node: client, a: token, payload: reply */
 	EVENT_CLIENT_TIMEOUT, /* node: client, a: token */
 	EVENT_PROC_RESUME,    /* a: proc */
 	EVENT_PROC_RESTART,   /* a: proc mask */

@@ -1,0 +1,36 @@
+/* One node's state in the Raft scenarios: the real storaged/core on a
+ * key-value store in memory. All zero is an empty state. */
+#ifndef RAFTFS_TESTS_SIM_REPLICA_H
+#define RAFTFS_TESTS_SIM_REPLICA_H
+
+#include <stdint.h>
+
+#include "storaged/core/machine.h"
+
+struct fact;
+
+struct replica {
+	struct memkv *memkv; /* NULL: not used yet */
+	uint64_t applied;
+	uint64_t digest; /* of the results of all entries, in order */
+};
+
+/* Apply the entry at replica->applied + 1. Returns what store_apply() does. */
+RFS_MUST_USE enum rfs_err replica_apply(struct replica *replica,
+					const struct fact *fact,
+					struct machine_result *result);
+
+/* A transaction that only reads. */
+void replica_begin_read(struct replica *replica, struct kv *kv);
+void replica_end_read(struct replica *replica);
+
+/* A hash of every record. */
+uint64_t replica_hash(struct replica *replica);
+
+/* A checkpoint of the state; the caller frees its data. */
+struct bytes replica_save(struct replica *replica);
+
+/* Replace the state by a checkpoint, or by nothing if that has no bytes. */
+void replica_load(struct replica *replica, struct bytes checkpoint);
+
+#endif
