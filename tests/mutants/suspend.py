@@ -4,8 +4,8 @@ MUTANTS = {
     # The simulator lets raftd and storaged run before timesyncd has noticed.
     'suspend-raft': ('raftd/core/raft.c',
                      'raft->now.disruptions || slept', 'raft->now.disruptions'),
-    'suspend-page': ('tests/sim/storage.c',
-                     'page->lease_slept_ns == node->clock.slept_ns &&', ''),
+    'suspend-page': ('shm/lease.c',
+                     'cons->lease_valid && !slept &&', 'cons->lease_valid &&'),
     'suspend-lease': ('shm/lease.c',
                       'cons->lease_valid && !slept &&',
                       'cons->lease_valid &&'),
