@@ -71,6 +71,18 @@ static inline bool session_is_behind(const struct raftfs *fs, uint64_t ino)
 	return fs->is_behind != NULL && fs->is_behind(fs->before_ctx, ino);
 }
 
+/* How long the cluster keeps a session that is not renewed. */
+static inline int64_t session_life_ns(const struct raftfs *fs)
+{
+	return fs->life_ns;
+}
+
+/* The session of this program's locks on the file; 0: it has none. */
+static inline uint64_t session_file_fence(struct raftfs *fs, uint64_t ino)
+{
+	return fences_get(&fs->fences, ino);
+}
+
 /* Set this thread's raftfs_reason(). */
 void session_set_reason(const char *reason);
 
