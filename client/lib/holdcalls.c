@@ -55,7 +55,7 @@ enum rfs_err holdcalls_take(struct raftfs *fs, uint64_t dir, uint64_t *hold,
 int64_t holdcalls_session_ns(struct raftfs *fs)
 {
 	pthread_mutex_lock(&fs->opening);
-	const int64_t life_ns = fs->life_ns;
+	const int64_t life_ns = session_life_ns(fs);
 
 	pthread_mutex_unlock(&fs->opening);
 	return life_ns;

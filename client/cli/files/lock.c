@@ -102,7 +102,7 @@ static void catch_signals(void)
 static struct job_limits limits_of(struct raftfs *fs, uint64_t session)
 {
 	const int64_t end_ns = session_end_boot_ns(fs, session);
-	const int64_t life_ns = fs->life_ns;
+	const int64_t life_ns = session_life_ns(fs);
 
 	return (struct job_limits){
 		.term_boot_ns = end_ns - MIN(life_ns / 4, TERM_BEFORE_NS),
@@ -116,13 +116,13 @@ static enum rfs_err renew_if_short(struct raftfs *fs, uint64_t session)
 	const int64_t left_ns =
 		session_end_boot_ns(fs, session) - clock_boot_ns();
 
-	return left_ns > fs->life_ns / 2 ? RFS_ERR_OK
-					 : session_renew(fs, session);
+	return left_ns > session_life_ns(fs) / 2 ? RFS_ERR_OK
+						 : session_renew(fs, session);
 }
 
 static int run(struct cli *cli, const char *path, uint64_t ino, char **command)
 {
-	const uint64_t session = fences_get(&cli->fs->fences, ino);
+	const uint64_t session = session_file_fence(cli->fs, ino);
 	enum rfs_err err = renew_if_short(cli->fs, session);
 	enum job_state state;
 	struct job job;
