@@ -63,8 +63,8 @@ static void add_doubt(const struct locks_of *of)
 	struct session_doubt *doubt = malloc(sizeof(*doubt));
 
 	CHECK(doubt != NULL);
-	if (fences_get(&fs->fences, of->ino) != 0)
-		(void)!fences_set(&fs->fences, of->ino, FENCES_SHUT);
+	if (session_file_fence(fs, of->ino) != 0)
+		(void)!session_fence_file(fs, of->ino, FENCES_SHUT);
 	pthread_mutex_lock(&fs->doubting);
 	*doubt = (struct session_doubt){fs->doubts, of->ino, of->session};
 	fs->doubts = doubt;
@@ -92,7 +92,7 @@ static enum rfs_err convert(struct attempt *attempt)
 	err = locks_release(of, &attempt->lock);
 	if (err != RFS_ERR_OK)
 		return err;
-	fences_remove(&of->fs->fences, of->ino);
+	(void)!session_fence_file(of->fs, of->ino, 0);
 	return RFS_ERR_LOCKED;
 }
 
@@ -109,7 +109,7 @@ static enum rfs_err ask(struct attempt *attempt)
 		err = session_open(fs, &of->session);
 	if (err != RFS_ERR_OK)
 		return err;
-	if (fences_get(&fs->fences, of->ino) == of->session)
+	if (session_file_fence(fs, of->ino) == of->session)
 		err = convert(attempt);
 	else
 		err = locks_take(of, &attempt->lock,
@@ -185,7 +185,7 @@ enum rfs_err raftfs_lock(struct raftfs *fs, uint64_t ino, bool exclusive,
 		err = give_up(&attempt, err);
 	if (err != RFS_ERR_OK)
 		return err;
-	err = fences_set(&fs->fences, ino, attempt.of.session);
+	err = session_fence_file(fs, ino, attempt.of.session);
 	if (err != RFS_ERR_OK)
 		add_doubt(&attempt.of);
 	return err;
@@ -194,12 +194,12 @@ enum rfs_err raftfs_lock(struct raftfs *fs, uint64_t ino, bool exclusive,
 enum rfs_err raftfs_unlock(struct raftfs *fs, uint64_t ino)
 {
 	const struct lock lock = whole_file(true);
-	const struct locks_of of = {fs, ino, fences_get(&fs->fences, ino)};
+	const struct locks_of of = {fs, ino, session_file_fence(fs, ino)};
 	enum rfs_err err =
 		of.session != 0 ? locks_release(&of, &lock) : RFS_ERR_OK;
 
 	if (locks_is_outage(err))
 		add_doubt(&of);
-	fences_remove(&fs->fences, ino);
+	(void)!session_fence_file(fs, ino, 0);
 	return err == RFS_ERR_NO_SESSION ? RFS_ERR_OK : err;
 }

@@ -32,7 +32,6 @@ static enum rfs_err open_at(const struct endpoints *endpoints,
 	fs->timeout_ns = RAFTFS_TIMEOUT_NS;
 	pthread_mutex_init(&fs->opening, NULL);
 	tickets_init(&fs->tickets);
-	fences_init(&fs->fences);
 	pthread_mutex_init(&fs->doubting, NULL);
 	session_prefer_leader(fs);
 	*out = fs;
@@ -105,7 +104,7 @@ enum rfs_err raftfs_connect(struct raftfs *fs)
 const char *raftfs_endpoint(const struct raftfs *fs)
 {
 	/* GCC 12 reads an atomic object plainly if it is an array's index. */
-	const size_t index = fs->channel.endpoint_index;
+	const size_t index = fs->channel.inflight.node;
 
 	return fs->channel.endpoints.path[index];
 }

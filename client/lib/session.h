@@ -4,7 +4,8 @@
  * renews it at a third of its life, moves writes behind that nobody waits for,
  * and follows the leader when another node has become it. A session that
  * expired all the same is replaced; requests that never got through are sent
- * again under the new one, the others end UNKNOWN.
+ * again under the new one, the others end UNKNOWN. The decisions are those of
+ * core/exchange.h and core/session_lease.h.
  */
 #ifndef RAFTFS_CLIENT_LIB_SESSION_H
 #define RAFTFS_CLIENT_LIB_SESSION_H
@@ -14,7 +15,7 @@
 #include <stdint.h>
 
 #include "client/lib/channel.h"
-#include "client/lib/fences.h"
+#include "client/lib/core/fences.h"
 #include "client/lib/raftfs.h"
 #include "client/lib/tickets.h"
 
@@ -28,7 +29,7 @@ struct session_doubt {
 struct raftfs {
 	struct channel channel;
 	struct tickets tickets;
-	struct fences fences;
+	struct fences fences; /* under channel.lock */
 	pthread_mutex_t doubting;
 	struct session_doubt *doubts; /* filelock.c's, under doubting */
 	/* Called by the keeper thread while the session is fresh. May be NULL. */
@@ -41,12 +42,10 @@ struct raftfs {
 	bool keeper_started;	 /* under opening */
 	pthread_t keeper;
 	int stop_fd;	 /* eventfd: keeper, stop */
-	_Atomic int64_t life_ns; /* of the session */
 	uint32_t flags;	 /* enum SessionFlag: of every session opened */
 	_Atomic bool keeps_files; /* the session in use does */
 	/* Called by the keeper thread, twice a second. NULL: nothing to do. */
 	void (*_Atomic turn)(struct raftfs *fs);
-	_Atomic int64_t renewed_boot_ns; /* the session, last */
 	struct keep *keep; /* keep.c's */
 	/* Set by a mount that has answered changes and not sent them yet
 	 * (client/mount/delegation/deleg.h), before any call; else NULL. before_call
@@ -74,13 +73,7 @@ static inline bool session_is_behind(const struct raftfs *fs, uint64_t ino)
 /* How long the cluster keeps a session that is not renewed. */
 static inline int64_t session_life_ns(const struct raftfs *fs)
 {
-	return fs->life_ns;
-}
-
-/* The session of this program's locks on the file; 0: it has none. */
-static inline uint64_t session_file_fence(struct raftfs *fs, uint64_t ino)
-{
-	return fences_get(&fs->fences, ino);
+	return fs->channel.inflight.session.life_ns;
 }
 
 /* Set this thread's raftfs_reason(). */
@@ -98,8 +91,13 @@ uint64_t session_in_use(struct raftfs *fs);
 
 /* Changes that this thread begins from now on happen in this session, or fail
  * with IO: they rely on locks that it had when their data was written. 0: the
- * present fence of their file decides (fences.h). */
+ * present fence of their file decides (core/fences.h). */
 void session_fence(uint64_t session);
+
+/* fences_get() and fences_set() from any thread; session 0 removes the fence. */
+uint64_t session_file_fence(struct raftfs *fs, uint64_t ino);
+RFS_MUST_USE enum rfs_err session_fence_file(struct raftfs *fs, uint64_t ino,
+					     uint64_t session);
 
 /* Is this still the session in use? It asks the cluster only if the session was
  * not renewed in time. NO_SESSION: it has ended. Other errors: nobody knows. */

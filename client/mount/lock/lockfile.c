@@ -25,7 +25,7 @@ void lockfile_init(struct lockfile *file, struct raftfs *fs, uint64_t ino,
 
 void lockfile_fini(struct lockfile *file)
 {
-	fences_remove(&file->of.fs->fences, file->of.ino);
+	(void)!session_fence_file(file->of.fs, file->of.ino, 0);
 	locktable_fini(&file->table);
 }
 
@@ -75,7 +75,6 @@ static void before_yielding(struct lockfile *file, const struct lock *range)
 /* After each change of the file's state, before a program hears of it. */
 static void publish(struct lockfile *file)
 {
-	struct fences *fences = &file->of.fs->fences;
 	const bool has_locks = file->table.count > 0;
 
 	if (file->mode == LOCKFILE_ALONE && !has_locks)
@@ -88,10 +87,8 @@ static void publish(struct lockfile *file)
 	if (fence == file->fence)
 		return;
 	file->fence = fence;
-	if (fence == 0)
-		fences_remove(fences, file->of.ino);
-	else
-		CHECK(fences_set(fences, file->of.ino, fence) == RFS_ERR_OK);
+	CHECK(session_fence_file(file->of.fs, file->of.ino, fence) ==
+	      RFS_ERR_OK);
 }
 
 /* --- faults --- */

@@ -1,0 +1,47 @@
+/* A request in the session of its client: opening a session for it, checking
+ * its fences, starting over in a new session, and naming its outcome.
+ *
+ *	START -+-> SESSION --+
+ *	       |<------------+
+ *	       +-> LOOKUP (only while a lock is lost; once for each name)
+ *	       +-> ROOM (only while too much is in flight)
+ *	       +-> ANSWER --> NOTHING
+ *	       |     | the session had ended, and no attempt got through
+ *	       +-- DISCARD
+ *
+ * Each step returns the host's next task, and the next step gets its result:
+ *
+ *	SESSION  open a session, unless there is one by now
+ *	LOOKUP   look up the name of exchange_name(); the result is the inode
+ *	ROOM     wait for inflight_has_room(); TIMEDOUT at the call's deadline
+ *	ANSWER   the call is in flight: send it, and wait until it is DONE
+ *	DISCARD  free call->reply
+ *	NOTHING  call->err is the outcome; any step may lead here
+ *
+ * An error other than UNKNOWN means that a mutation has not happened, and never
+ * will.
+ */
+#ifndef RAFTFS_CLIENT_LIB_CORE_EXCHANGE_H
+#define RAFTFS_CLIENT_LIB_CORE_EXCHANGE_H
+
+#include "client/lib/core/fences.h"
+#include "client/lib/core/inflight.h"
+
+struct exchange_event {
+	enum rfs_err err; /* of SESSION, LOOKUP or ROOM */
+	uint64_t ino;	  /* of LOOKUP */
+	int64_t now_ns;	  /* raw */
+};
+
+/* Bind a mutation to the session of the locks on its file, unless it has a
+ * fence. Call this when the program makes the change, before any wait. */
+void exchange_bind(const struct fences *fences, struct call *call);
+
+enum call_need exchange_step(struct inflight *inflight,
+			     const struct fences *fences, struct call *call,
+			     const struct exchange_event *event);
+
+/* Make a new call the lookup that `call` needs. */
+void exchange_name(const struct call *call, struct call *lookup);
+
+#endif

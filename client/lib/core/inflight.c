@@ -1,0 +1,397 @@
+/* Calls in flight over one link at a time. The model is in inflight.h. */
+#include "client/lib/core/inflight.h"
+
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "common/check.h"
+#include "common/units.h"
+
+#define BACKOFF_MIN_NS	  (2 * NS_PER_MS)
+#define BACKOFF_MAX_NS	  (100 * NS_PER_MS)
+#define REFUSED_ROTATE_NS NS_PER_SEC /* then ask another node */
+/* With a silent node; doubled each time, so that in the end one has the time
+ * to find out and say that there is no quorum. */
+#define PATIENCE_MIN_NS (3 * NS_PER_SEC)
+#define PATIENCE_MAX_NS (15 * NS_PER_SEC)
+#define NODES_IN_TIME	3 /* so many are asked within a call's time limit */
+#define AVOID_NS	(10 * NS_PER_SEC)
+
+void inflight_init(struct inflight *inflight, size_t node_count, bool remote)
+{
+	CHECK(node_count <= INFLIGHT_NODES_MAX);
+	*inflight = (struct inflight){
+		.next_id = 1,
+		.node_count = node_count,
+		.remote = remote,
+		.patience_ns = PATIENCE_MIN_NS,
+	};
+	session_lease_init(&inflight->session);
+}
+
+static int64_t longer_backoff_ns(int64_t backoff_ns)
+{
+	return backoff_ns == 0 ? BACKOFF_MIN_NS
+			       : MIN(2 * backoff_ns, BACKOFF_MAX_NS);
+}
+
+static bool is_unanswered(const struct call *call)
+{
+	return call->state == CALL_SENT || call->state == CALL_SENDING;
+}
+
+/* --- beginning and ending --- */
+
+bool inflight_has_room(const struct inflight *inflight, const struct call *call)
+{
+	return inflight->call_count < INFLIGHT_CALLS_MAX &&
+	       (inflight->call_bytes == 0 ||
+		inflight->call_bytes + call->request.data.len <=
+			INFLIGHT_BYTES_MAX);
+}
+
+void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns)
+{
+	call->begun_ns = now_ns;
+	call->state = CALL_WAITING;
+	call->err = RFS_ERR_OK;
+	call->expired = false;
+	call->retry_ns = now_ns;
+	call->backoff_ns = 0;
+	call->request.id = inflight->next_id++;
+	if (call->request.session == 0)
+		call->request.session = inflight->session.id;
+	if (call->mutation)
+		call->request.seq = inflight->session.next_seq++;
+	DL_APPEND(inflight->calls, call);
+	inflight->call_count++;
+	inflight->call_bytes += call->request.data.len;
+}
+
+/* Done is out of flight: an answer not yet fetched holds up nobody. */
+static void end_call(struct inflight *inflight, struct call *call,
+		     enum rfs_err err)
+{
+	DL_DELETE(inflight->calls, call);
+	DL_APPEND(inflight->ended, call);
+	inflight->call_count--;
+	inflight->call_bytes -= call->request.data.len;
+	call->state = CALL_DONE;
+	call->err = err;
+}
+
+struct call *inflight_take_ended(struct inflight *inflight)
+{
+	return DL_SHIFT(inflight->ended);
+}
+
+/* The outcome of a call whose time limit has come: what is known, no more. */
+static enum rfs_err outcome_at_limit(const struct inflight *inflight,
+				     const struct call *call)
+{
+	if (call->mutation && call->maybe_done)
+		return RFS_ERR_UNKNOWN;
+	if (!inflight->connected)
+		return RFS_ERR_CLOSED;
+	if (call->err == RFS_ERR_OK || call->err == RFS_ERR_UNKNOWN)
+		return RFS_ERR_TIMEDOUT;
+	return call->err;
+}
+
+bool inflight_expire(struct inflight *inflight, int64_t now_ns)
+{
+	bool half_sent = false;
+	struct call *call, *next;
+
+	DL_FOREACH_SAFE (inflight->calls, call, next) {
+		if (now_ns < call->deadline_ns)
+			continue;
+		half_sent |= call->state == CALL_SENDING;
+		call->maybe_done |= is_unanswered(call);
+		call->expired = true;
+		end_call(inflight, call, outcome_at_limit(inflight, call));
+	}
+	return half_sent;
+}
+
+void inflight_refuse_all(struct inflight *inflight, enum rfs_err err,
+			 const char *reason)
+{
+	while (inflight->calls != NULL) {
+		struct call *call = inflight->calls;
+		const bool unknown = call->mutation && call->maybe_done;
+
+		snprintf(call->reason, sizeof(call->reason), "%s", reason);
+		end_call(inflight, call, unknown ? RFS_ERR_UNKNOWN : err);
+	}
+}
+
+/* --- sending --- */
+
+/* Answers to all seqs below this one are here: the node may forget them. */
+static uint64_t lowest_unacknowledged(const struct inflight *inflight,
+				      uint64_t session)
+{
+	uint64_t lowest = inflight->session.next_seq;
+	const struct call *call;
+
+	DL_FOREACH (inflight->calls, call)
+		if (call->mutation && call->request.session == session &&
+		    call->request.seq < lowest)
+			lowest = call->request.seq;
+	return lowest;
+}
+
+struct call *inflight_next_send(struct inflight *inflight,
+				const struct call *after, int64_t now_ns)
+{
+	struct call *call;
+
+	if (!inflight->connected || inflight->sending != NULL)
+		return NULL;
+	DL_FOREACH (after != NULL ? after->next : inflight->calls, call) {
+		if (call->state != CALL_WAITING || call->retry_ns > now_ns)
+			continue;
+		call->request.acked_below =
+			lowest_unacknowledged(inflight, call->request.session);
+		call->state = CALL_SENDING;
+		inflight->sending = call;
+		return call;
+	}
+	return NULL;
+}
+
+void inflight_wrote(struct inflight *inflight, bool progressed, bool whole,
+		    int64_t now_ns)
+{
+	if (inflight->silent_ns == 0 || progressed)
+		inflight->silent_ns = now_ns;
+	if (!whole)
+		return;
+	inflight->sending->state = CALL_SENT;
+	inflight->sending = NULL;
+}
+
+/* --- receiving --- */
+
+struct call *inflight_find(const struct inflight *inflight, uint64_t id)
+{
+	struct call *call;
+
+	DL_FOREACH (inflight->calls, call)
+		if (call->request.id == id && call->state == CALL_SENT)
+			return call;
+	return NULL;
+}
+
+static bool is_try_again(const struct call *call, enum rfs_err err)
+{
+	switch (err) {
+	case RFS_ERR_BUSY:
+		return !call->takes_busy;
+	case RFS_ERR_FULL:
+	case RFS_ERR_NOT_LEADER:
+	case RFS_ERR_NO_QUORUM:
+	case RFS_ERR_TIMEDOUT:
+	case RFS_ERR_UNKNOWN:
+	case RFS_ERR_CLOSED:
+		return true;
+	default:
+		return false;
+	}
+}
+
+static void retry_later(struct call *call, enum rfs_err err, int64_t now_ns)
+{
+	if (err == RFS_ERR_UNKNOWN || err == RFS_ERR_CLOSED)
+		call->maybe_done = true;
+	call->err = err;
+	call->state = CALL_WAITING;
+	call->backoff_ns = longer_backoff_ns(call->backoff_ns);
+	call->retry_ns = now_ns + call->backoff_ns;
+}
+
+bool inflight_answered(struct inflight *inflight, struct call *call,
+		       int64_t now_ns)
+{
+	const enum rfs_err err = (enum rfs_err)call->reply->err;
+	const char *reason = call->reply->reason;
+
+	if (err != RFS_ERR_OK && reason != NULL && reason[0] != '\0')
+		snprintf(call->reason, sizeof(call->reason), "%s", reason);
+	if (is_try_again(call, err)) {
+		if (inflight->refused_ns == 0)
+			inflight->refused_ns = now_ns;
+		retry_later(call, err, now_ns);
+		return false;
+	}
+	inflight->refused_ns = 0;
+	if (err == RFS_ERR_NO_SESSION &&
+	    call->request.session == inflight->session.id)
+		inflight->session.id = 0;
+	end_call(inflight, call, err);
+	return true;
+}
+
+void inflight_heard(struct inflight *inflight, int64_t now_ns)
+{
+	const size_t node = inflight->node;
+	const struct call *call;
+
+	inflight->patience_ns = PATIENCE_MIN_NS;
+	inflight->avoid_ns[node] = 0;
+	inflight->silent_ns = 0;
+	DL_FOREACH (inflight->calls, call)
+		if (is_unanswered(call)) {
+			inflight->silent_ns = now_ns;
+			return;
+		}
+}
+
+/* --- the link --- */
+
+bool inflight_may_connect(const struct inflight *inflight, int64_t now_ns)
+{
+	return !inflight->connected && now_ns >= inflight->connect_ns;
+}
+
+bool inflight_avoids(const struct inflight *inflight, size_t node,
+		     int64_t now_ns)
+{
+	return inflight->avoid_ns[node] > now_ns;
+}
+
+void inflight_connect_order(const struct inflight *inflight, int64_t now_ns,
+			    size_t order[INFLIGHT_NODES_MAX])
+{
+	const size_t count = inflight->node_count;
+
+	for (size_t i = 0; i < 2 * count; i++) {
+		const size_t node = (inflight->node + i) % count;
+
+		if (inflight_avoids(inflight, node, now_ns) == (i >= count))
+			*order++ = node;
+	}
+}
+
+void inflight_connected(struct inflight *inflight, size_t node)
+{
+	inflight->node = node;
+	inflight->connected = true;
+	inflight->connect_backoff_ns = 0;
+}
+
+void inflight_connect_failed(struct inflight *inflight, int64_t now_ns)
+{
+	inflight->connect_backoff_ns =
+		longer_backoff_ns(inflight->connect_backoff_ns);
+	inflight->connect_ns = now_ns + inflight->connect_backoff_ns;
+}
+
+void inflight_link_lost(struct inflight *inflight, int64_t now_ns)
+{
+	struct call *call;
+
+	inflight->connected = false;
+	inflight->sending = NULL;
+	inflight->refused_ns = 0;
+	inflight->silent_ns = 0;
+	DL_FOREACH (inflight->calls, call) {
+		if (!is_unanswered(call))
+			continue;
+		call->maybe_done = true;
+		call->state = CALL_WAITING;
+		call->retry_ns = now_ns;
+	}
+	inflight->node = (inflight->node + 1) % inflight->node_count;
+	inflight->connect_ns = now_ns;
+	inflight->connect_backoff_ns = 0;
+}
+
+bool inflight_may_move(const struct inflight *inflight, size_t node,
+		       int64_t now_ns)
+{
+	return inflight->calls == NULL && node < inflight->node_count &&
+	       node != inflight->node &&
+	       !inflight_avoids(inflight, node, now_ns);
+}
+
+/* --- nodes that do not serve --- */
+
+/* At most this long with one node, so that each call in flight has the time to
+ * ask others. */
+static int64_t share_ns(const struct inflight *inflight, int64_t most_ns)
+{
+	const struct call *call;
+
+	DL_FOREACH (inflight->calls, call)
+		most_ns = MIN(most_ns, (call->deadline_ns - call->begun_ns) /
+					       NODES_IN_TIME);
+	return most_ns;
+}
+
+/* When to leave a node that has been silent, or has refused, since then. */
+static int64_t leave_after_ns(const struct inflight *inflight, int64_t since_ns,
+			      int64_t most_ns)
+{
+	if (since_ns == 0 || inflight->node_count < 2)
+		return INT64_MAX;
+	return since_ns + share_ns(inflight, most_ns);
+}
+
+static int64_t leave_silent_ns(const struct inflight *inflight)
+{
+	return leave_after_ns(inflight, inflight->silent_ns,
+			      inflight->patience_ns);
+}
+
+static int64_t leave_ns(const struct inflight *inflight)
+{
+	const int64_t silent_ns = leave_silent_ns(inflight);
+	const int64_t refusing_ns = leave_after_ns(
+		inflight, inflight->refused_ns, REFUSED_ROTATE_NS);
+
+	return MIN(silent_ns, refusing_ns);
+}
+
+bool inflight_must_leave(const struct inflight *inflight, int64_t now_ns)
+{
+	return now_ns >= leave_ns(inflight);
+}
+
+void inflight_leave(struct inflight *inflight, int64_t now_ns)
+{
+	const bool silent = now_ns >= leave_silent_ns(inflight);
+	const size_t node = inflight->node;
+
+	/* Remote nodes are not asked in turn: the same one might win again. */
+	if (silent || inflight->remote)
+		inflight->avoid_ns[node] = now_ns + AVOID_NS;
+	if (silent)
+		inflight->patience_ns =
+			MIN(2 * inflight->patience_ns, PATIENCE_MAX_NS);
+}
+
+/* --- timers --- */
+
+int64_t inflight_due_ns(const struct inflight *inflight, int64_t until_ns)
+{
+	const bool can_send = inflight->connected && inflight->sending == NULL;
+	const int64_t leaves_ns = leave_ns(inflight);
+	int64_t due_ns = MIN(until_ns, leaves_ns);
+	const struct call *call;
+
+	DL_FOREACH (inflight->calls, call) {
+		due_ns = MIN(due_ns, call->deadline_ns);
+		if (call->state == CALL_WAITING && can_send)
+			due_ns = MIN(due_ns, call->retry_ns);
+	}
+	return inflight->connected ? due_ns : MIN(due_ns, inflight->connect_ns);
+}
+
+bool inflight_is_urgent(const struct inflight *inflight,
+			const struct call *call)
+{
+	return call->state != CALL_SENT ||
+	       share_ns(inflight, PATIENCE_MIN_NS) < PATIENCE_MIN_NS;
+}

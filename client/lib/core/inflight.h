@@ -1,0 +1,134 @@
+/* The calls in flight of one client: numbering, resending, time limits, and the
+ * choice of a node.
+ *
+ * The host (client/lib/channel.c, or the simulator) owns the link. It reports
+ * events with the functions below, and takes the effects: calls to send
+ * (inflight_next_send()), calls that have ended (inflight_take_ended()), and
+ * the next time to look (inflight_due_ns()). Times are of the raw clock.
+ *
+ * Exactly once: a mutation keeps its (session, seq) over every resend, on any
+ * node. maybe_done remembers that an attempt may have got through unanswered;
+ * such a call can end only by an answer or as RFS_ERR_UNKNOWN.
+ *
+ * Of several nodes one is asked at a time. When it stays silent, or only
+ * refuses, another one is asked the same: after some seconds, and within a
+ * third of the time limit of any call in flight. A silence lasts from the first
+ * request that was not answered, also when the caller has given that one up and
+ * asked again. A silent node is avoided for a while.
+ */
+#ifndef RAFTFS_CLIENT_LIB_CORE_INFLIGHT_H
+#define RAFTFS_CLIENT_LIB_CORE_INFLIGHT_H
+
+#include <stddef.h>
+
+#include "client/lib/core/call.h"
+#include "client/lib/core/session_lease.h"
+
+#define INFLIGHT_CALLS_MAX 128u
+#define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
+#define INFLIGHT_NODES_MAX 9
+
+struct inflight {
+	struct session_lease session;
+
+	struct call *calls; /* oldest first */
+	struct call *ended; /* the host has not taken them yet */
+	struct call *sending;
+	size_t call_count;
+	size_t call_bytes;
+	uint64_t next_id;
+
+	size_t node_count;
+	bool remote;	     /* all nodes are dialled at once */
+	_Atomic size_t node; /* may be read without the host's lock */
+	bool connected;
+	int64_t connect_ns; /* not before */
+	int64_t connect_backoff_ns;
+	int64_t refused_ns;  /* since when only refusals; 0: no */
+	int64_t silent_ns;   /* since when this node owes an answer; 0: none */
+	int64_t patience_ns; /* with a silent node, while there are others */
+	int64_t avoid_ns[INFLIGHT_NODES_MAX]; /* it was silent: not before */
+};
+
+void inflight_init(struct inflight *inflight, size_t node_count, bool remote);
+
+/* --- calls --- */
+
+bool inflight_has_room(const struct inflight *inflight,
+		       const struct call *call);
+
+/* There must be room. A mutation needs a session, and takes its next seq. */
+void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns);
+
+/* A call that is DONE, each once; NULL: none. The host takes them all before it
+ * lets the owner of a call see it. */
+struct call *inflight_take_ended(struct inflight *inflight);
+
+/* End the calls whose time limit has come. True: one was half sent, and its
+ * bytes may go away with it, so the host must drop the link. */
+bool inflight_expire(struct inflight *inflight, int64_t now_ns);
+
+/* When there is something to do though nothing arrives; until_ns at most. */
+int64_t inflight_due_ns(const struct inflight *inflight, int64_t until_ns);
+
+/* Does a call that was just added bring that time forward? */
+bool inflight_is_urgent(const struct inflight *inflight,
+			const struct call *call);
+
+/* --- sending --- */
+
+/* The next call to send, ready to be encoded; NULL: none. It becomes
+ * inflight->sending. after: the call that was just sent, or NULL. */
+struct call *inflight_next_send(struct inflight *inflight,
+				const struct call *after, int64_t now_ns);
+
+/* The link was offered the rest of that call. progressed: it took a further
+ * part of a long request. whole: it has all of it. */
+void inflight_wrote(struct inflight *inflight, bool progressed, bool whole,
+		    int64_t now_ns);
+
+/* --- receiving --- */
+
+/* The call that waits for this answer. NULL: it has ended, or is sent again. */
+struct call *inflight_find(const struct inflight *inflight, uint64_t id);
+
+/* call->reply has arrived. False: the call will be sent again, and the host
+ * frees the reply. */
+bool inflight_answered(struct inflight *inflight, struct call *call,
+		       int64_t now_ns);
+
+/* Bytes have arrived. Call this after their answers. */
+void inflight_heard(struct inflight *inflight, int64_t now_ns);
+
+/* The node does not serve this client. To ask it, or another one, again at once
+ * would not help: a limit is reached, or the key is not accepted. */
+void inflight_refuse_all(struct inflight *inflight, enum rfs_err err,
+			 const char *reason);
+
+/* --- the link --- */
+
+bool inflight_may_connect(const struct inflight *inflight, int64_t now_ns);
+bool inflight_avoids(const struct inflight *inflight, size_t node,
+		     int64_t now_ns);
+
+/* All nodes, in the order in which to try them. */
+void inflight_connect_order(const struct inflight *inflight, int64_t now_ns,
+			    size_t order[INFLIGHT_NODES_MAX]);
+void inflight_connected(struct inflight *inflight, size_t node);
+
+/* Every node was tried. */
+void inflight_connect_failed(struct inflight *inflight, int64_t now_ns);
+
+/* The link broke, or the host has dropped it. */
+void inflight_link_lost(struct inflight *inflight, int64_t now_ns);
+
+/* Has this node been silent, or only refused, for too long? Then the host calls
+ * inflight_leave() and drops the link. */
+bool inflight_must_leave(const struct inflight *inflight, int64_t now_ns);
+void inflight_leave(struct inflight *inflight, int64_t now_ns);
+
+/* Can the client change to this node without disturbing a call? */
+bool inflight_may_move(const struct inflight *inflight, size_t node,
+		       int64_t now_ns);
+
+#endif

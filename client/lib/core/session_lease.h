@@ -1,0 +1,51 @@
+/* The session that a client uses, and how long the client may count on it.
+ *
+ *	         OPEN_SESSION               NO_SESSION from a node
+ *	none  ---------------->  in use  -------------------------> none
+ *	                          |   ^
+ *	                          +---+  RENEW_SESSION, at a third of its life
+ *
+ * A session stays in use after its lease has run out, because only the cluster
+ * knows whether it has ended. Times are of CLOCK_BOOTTIME: sessions also expire
+ * while a machine is suspended.
+ */
+#ifndef RAFTFS_CLIENT_LIB_CORE_SESSION_LEASE_H
+#define RAFTFS_CLIENT_LIB_CORE_SESSION_LEASE_H
+
+#include "client/lib/core/call.h"
+#include "common/units.h"
+
+/* The time limit of a periodic renewal; raftfs_close() may wait for it. */
+#define SESSION_LEASE_RENEW_LIMIT_NS (2 * NS_PER_SEC)
+
+struct session_lease {
+	uint64_t id; /* 0: none */
+	uint64_t next_seq;
+	_Atomic int64_t life_ns; /* may be read without the host's lock */
+	int64_t renewed_boot_ns;
+};
+
+void session_lease_init(struct session_lease *lease);
+
+/* Make a new call renew this session, or open one if `session` is 0. */
+void session_lease_ask(struct call *call, uint64_t session, int64_t boot_ns);
+
+/* Such a call has succeeded. A session that it has opened replaces the one in
+ * use. */
+void session_lease_granted(struct session_lease *lease,
+			   const struct call *call);
+
+/* The cluster does not end this session before that time. 0: it is not in use.
+ */
+int64_t session_lease_end_ns(const struct session_lease *lease,
+			     uint64_t session);
+
+/* The session in use, if it cannot have ended; else 0. */
+uint64_t session_lease_valid(const struct session_lease *lease,
+			     int64_t boot_ns);
+
+/* The session to renew now; 0: none. Ask after each session_lease_tick_ns(). */
+uint64_t session_lease_due(const struct session_lease *lease, int64_t boot_ns);
+int64_t session_lease_tick_ns(const struct session_lease *lease);
+
+#endif
