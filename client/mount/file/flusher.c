@@ -1,93 +1,83 @@
-/* A thread between an eventfd and a time limit. */
+/* A thread that sleeps between its turns. */
 #include "client/mount/file/flusher.h"
 
-#include <errno.h>
-#include <limits.h>
-#include <poll.h>
+#include <signal.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
+#include "client/mount/condwait.h"
 #include "common/os/log.h"
-#include "common/units.h"
 
-void flusher_init(struct flusher *writeback, flusher_turn *turn, void *ctx)
+void flusher_init(struct flusher *flusher, flusher_turn *turn, void *ctx)
 {
-	memset(writeback, 0, sizeof(*writeback));
-	writeback->turn = turn;
-	writeback->ctx = ctx;
-	writeback->wake_fd = -1;
-	pthread_mutex_init(&writeback->lock, NULL);
+	*flusher = (struct flusher){.turn = turn, .ctx = ctx};
+	pthread_mutex_init(&flusher->lock, NULL);
+	pthread_cond_init(&flusher->changed, NULL);
 }
 
-/* Rounded up: a turn that comes too early finds nothing due. */
-static int poll_ms(int64_t wait_ns)
+static void sleep_for(struct flusher *flusher, int64_t wait_ns)
 {
-	int64_t ms = wait_ns / NS_PER_MS + 1;
+	const int64_t until_raw_ns =
+		wait_ns < 0 ? INT64_MAX
+			    : units_add_sat(clock_raw_ns(), wait_ns);
 
-	if (wait_ns < 0)
-		return -1;
-	return ms < INT_MAX ? (int)ms : INT_MAX;
+	pthread_mutex_lock(&flusher->lock);
+	while (!flusher->woken && !flusher->stopping &&
+	       condwait_until(&flusher->changed, &flusher->lock, until_raw_ns))
+		continue;
+	flusher->woken = false;
+	pthread_mutex_unlock(&flusher->lock);
 }
 
 static void *run(void *arg)
 {
-	struct flusher *writeback = arg;
-	struct pollfd wake = {.fd = writeback->wake_fd, .events = POLLIN};
-	uint64_t count;
+	struct flusher *flusher = arg;
 
-	while (!writeback->stopping) {
-		int64_t wait_ns = writeback->turn(writeback->ctx);
-
-		if (poll(&wake, 1, poll_ms(wait_ns)) > 0)
-			(void)!read(wake.fd, &count, sizeof(count));
-	}
+	for (sleep_for(flusher, 0); !flusher->stopping;)
+		sleep_for(flusher, flusher->turn(flusher->ctx));
 	return NULL;
 }
 
-/* Without the thread, data waits until the program or a look asks for it. */
-static bool start(struct flusher *writeback)
+/* The signals that end the mount must reach its main thread. */
+static bool start(struct flusher *flusher)
 {
-	writeback->wake_fd = eventfd(0, EFD_CLOEXEC);
-	if (writeback->wake_fd < 0) {
-		log_warn("write-back: eventfd: %s", strerror(errno));
-		return false;
-	}
-	int failed = pthread_create(&writeback->thread, NULL, run, writeback);
+	sigset_t ending, before;
 
-	if (failed == 0)
-		return true;
-	log_warn("write-back: cannot start a thread: %s", strerror(failed));
-	close(writeback->wake_fd);
-	writeback->wake_fd = -1;
-	return false;
+	sigemptyset(&ending);
+	sigaddset(&ending, SIGHUP);
+	sigaddset(&ending, SIGINT);
+	sigaddset(&ending, SIGTERM);
+	pthread_sigmask(SIG_BLOCK, &ending, &before);
+	const int failed = pthread_create(&flusher->thread, NULL, run, flusher);
+
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	if (failed != 0)
+		log_warn("cannot start a background thread: %s",
+			 strerror(failed));
+	return failed == 0;
 }
 
-bool flusher_wake(struct flusher *writeback)
+bool flusher_wake(struct flusher *flusher)
 {
-	const uint64_t one = 1;
+	pthread_mutex_lock(&flusher->lock);
+	if (!flusher->started && !flusher->stopping)
+		flusher->started = start(flusher);
+	const bool comes = flusher->started && !flusher->stopping;
 
-	pthread_mutex_lock(&writeback->lock);
-	if (!writeback->started && !writeback->stopping)
-		writeback->started = start(writeback);
-	if (writeback->started)
-		(void)!write(writeback->wake_fd, &one, sizeof(one));
-	const bool comes = writeback->started && !writeback->stopping;
-
-	pthread_mutex_unlock(&writeback->lock);
+	flusher->woken = true;
+	pthread_cond_signal(&flusher->changed);
+	pthread_mutex_unlock(&flusher->lock);
 	return comes;
 }
 
-void flusher_stop(struct flusher *writeback)
+void flusher_stop(struct flusher *flusher)
 {
-	writeback->stopping = true;
-	flusher_wake(writeback);
-	if (!writeback->started)
-		return;
-	pthread_join(writeback->thread, NULL);
-	pthread_mutex_lock(&writeback->lock);
-	writeback->started = false;
-	close(writeback->wake_fd);
-	writeback->wake_fd = -1;
-	pthread_mutex_unlock(&writeback->lock);
+	pthread_mutex_lock(&flusher->lock);
+	const bool started = flusher->started;
+
+	flusher->started = false;
+	flusher->stopping = true;
+	pthread_cond_signal(&flusher->changed);
+	pthread_mutex_unlock(&flusher->lock);
+	if (started)
+		pthread_join(flusher->thread, NULL);
 }
