@@ -1,4 +1,4 @@
-/* Keys and configurations of a local cluster. */
+/* Writes and reads the keys and configurations of a local cluster. */
 #include "client/cli/admin/cluster_files.h"
 
 #include <errno.h>

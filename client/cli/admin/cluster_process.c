@@ -1,4 +1,4 @@
-/* Processes of a local cluster. */
+/* Starts, finds and signals the supervisors of a local cluster. */
 #include "client/cli/admin/cluster_process.h"
 
 #include <dirent.h>

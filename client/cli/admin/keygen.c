@@ -1,4 +1,5 @@
-/* keygen and config: what is done before there is a cluster. */
+/* keygen and config: make a node key; check, show and compare configurations.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

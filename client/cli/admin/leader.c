@@ -1,4 +1,4 @@
-/* leader: who leads, and to let another one. */
+/* leader: shows the leader, or transfers leadership to another node. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

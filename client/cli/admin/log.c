@@ -1,4 +1,4 @@
-/* raftfs log: what was committed, when and how surely, by whom.
+/* log: lists committed entries with their time, error bound and client.
  *
  * A raftd answers in pages from its memory; any node's will do, for what is
  * committed is the same everywhere. A session is named by the index of the

@@ -1,4 +1,4 @@
-/* A command of the log in words. */
+/* Describes a command of the log in one line. */
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_LOG_FORMAT_H
 #define RAFTFS_CLIENT_CLI_ADMIN_LOG_FORMAT_H
 

@@ -1,4 +1,4 @@
-/* Follows entries from a point, or interpolates between two points. */
+/* Computes the cluster time of log entries from known points. */
 #include "client/cli/admin/log_time.h"
 
 #include "storaged/core/time/entrytime.h"

@@ -1,4 +1,4 @@
-/* The members of the cluster, as its leader tells by way of any node. */
+/* Requests about the members, which any node forwards to the leader. */
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_MEMBERS_H
 #define RAFTFS_CLIENT_CLI_ADMIN_MEMBERS_H
 

@@ -1,4 +1,5 @@
-/* members add, remove, replace, promote, update: one change, seen through.
+/* members add, remove, replace, promote, update: requests one change of the
+ * membership, and waits until it is complete.
  *
  * Any node is asked; it asks the leader. What was asked for is there for good
  * once the entry it became is committed and no two sets rule any more; until

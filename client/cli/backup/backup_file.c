@@ -1,4 +1,5 @@
-/* Buffers, a running CRC-64, and the name that comes last. */
+/* Buffered I/O of a backup file with a running CRC-64. A new file gets its name
+ * only when it is complete. */
 #include "client/cli/backup/backup_file.h"
 
 #include <errno.h>

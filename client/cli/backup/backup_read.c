@@ -1,4 +1,4 @@
-/* Walk, plan, read. */
+/* Walks a checkpoint of the cluster, and reads its files in parallel. */
 #include "client/cli/backup/backup_read.h"
 
 #include <pthread.h>

@@ -1,4 +1,5 @@
-/* Backups that belong together. */
+/* Opens a full backup with its incremental ones, and checks that they belong
+ * together. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

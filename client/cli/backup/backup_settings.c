@@ -1,4 +1,5 @@
-/* Quotas, the window and snapshots, into a backup and out of it. */
+/* Saves quotas, the retention period and snapshots in a backup, and restores
+ * them. */
 #include "client/cli/backup/backup_settings.h"
 
 #include <inttypes.h>

@@ -1,5 +1,4 @@
-/* raftfs backup verify: is every byte as it was written, and is everything
- * there that the manifest lists? */
+/* backup verify: checks an archive against its checksums and its manifest. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

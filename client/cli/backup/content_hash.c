@@ -1,4 +1,4 @@
-/* By OpenSSL. */
+/* Hashes the data extents of a file with OpenSSL's SHA-256. */
 #include "client/cli/backup/content_hash.h"
 
 #include <openssl/evp.h>

@@ -1,4 +1,4 @@
-/* Manifests as text: written line by line, parsed as a whole. */
+/* Writes a manifest line by line, and parses a whole one. */
 #include "client/cli/backup/manifest.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-/* Tasks in a pool, as many at a time as memory allows. */
+/* Creates the files of a restore in a thread pool, within a memory limit. */
 #include "client/cli/backup/restore_make.h"
 
 #include <semaphore.h>

@@ -1,4 +1,5 @@
-/* The mark on the target directory, and who may enter it. */
+/* Records the stage of a restore on its target directory, and restricts access
+ * to that directory meanwhile. */
 #include "client/cli/backup/restore_target.h"
 
 #include <inttypes.h>

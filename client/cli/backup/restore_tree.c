@@ -1,4 +1,4 @@
-/* Sorted arrays of pointers, and bsearch(). */
+/* Indexes the names of a manifest in sorted arrays, for binary search. */
 #include "client/cli/backup/restore_tree.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* A ustar header, and pax records for what does not fit into it. */
+/* Encodes a ustar header, and pax records for the values that do not fit it. */
 #include "client/cli/backup/tar_head.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-/* libarchive over the bytes of backup_file.h, anew for each member. */
+/* Reads the members of a backup with libarchive, which starts anew for each. */
 #include "client/cli/backup/tar_in.h"
 
 #include <archive.h>

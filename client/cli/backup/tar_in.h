@@ -1,4 +1,4 @@
-/* The way back: the manifest of a backup, and the contents that it lists.
+/* Reads a backup's tar archive: the manifest, and the contents that it lists.
  *
  * The manifest says where each member begins, and the end of the file says
  * where the manifest does. No member is found by way of another, so damage to

@@ -1,4 +1,4 @@
-/* Headers, data and padding, one member after the other. */
+/* Writes the members of a tar archive: header, data and padding. */
 #include "client/cli/backup/tar_out.h"
 
 #include <stdio.h>

@@ -1,5 +1,4 @@
-/* clock: cluster time as each node has it, what each peer contributes, and how
- * it came to be so. */
+/* clock: parses the options, and runs the chosen view of cluster time. */
 #include "client/cli/clock/clock.h"
 
 #include <getopt.h>

@@ -1,4 +1,4 @@
-/* clock history, clock plot: what each timesyncd remembers of its clock. */
+/* clock history, clock plot: show the past of each timesyncd's clock. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* The tables of "raftfs clock". */
+/* Prints the tables of "raftfs clock", and its JSON. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

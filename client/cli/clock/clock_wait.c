@@ -1,4 +1,4 @@
-/* clock wait: for scripts, until time can be relied on. */
+/* clock wait: waits until the clocks are synchronised, for scripts. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

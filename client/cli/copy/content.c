@@ -1,4 +1,4 @@
-/* Reading by a map of the data, and writing what is not zero. */
+/* Copies the data extents of a file, and skips holes and zeros. */
 #include "client/cli/copy/content.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* put, get, cp and cat: one copy, between different sides. */
+/* put, get, cp and cat: copy files to, from and within the cluster. */
 #include <search.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* Files without a name, or with a temporary one. */
+/* Creates files without a name or with a temporary one, and publishes them. */
 #include "client/cli/copy/draft.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-/* A signal handler and two counts of delays. */
+/* Defers fatal signals while files are being replaced. */
 #include "client/cli/copy/interrupt.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* Resolving paths, and the rule for symbolic links. */
+/* Resolves paths to handles, and refuses unsafe symbolic links. */
 #include "client/cli/copy/place.h"
 
 #include <grp.h>

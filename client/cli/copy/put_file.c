@@ -1,4 +1,5 @@
-/* The three ways to replace a file, and the attributes of a copy. */
+/* Creates or replaces one file in one of three ways, and sets its attributes.
+ */
 #include "client/cli/copy/put_file.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* Counts, the progress line and the summary. */
+/* Counts copied files, and prints the progress line and the summary. */
 #include "client/cli/copy/transfer.h"
 
 #include <inttypes.h>

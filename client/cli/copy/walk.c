@@ -1,4 +1,5 @@
-/* Items in a pool. A directory stays open until all below it is done. */
+/* Walks two trees in a thread pool. A directory stays open until all below it
+ * is done. */
 #include "client/cli/copy/walk.h"
 
 #include <stdio.h>

@@ -1,4 +1,5 @@
-/* Finding a moment, and saying how exact it is. */
+/* Finds the snapshot or recovery point that --at names, and reports how exact
+ * it is. */
 #include "client/cli/files/at.h"
 
 #include <stdio.h>

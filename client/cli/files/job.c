@@ -1,4 +1,4 @@
-/* The guard of a job, and the messages between it and raftfs lock. */
+/* Runs the command of raftfs lock under a guard process, which can kill it. */
 #include "client/cli/files/job.h"
 
 #include <dirent.h>

@@ -1,4 +1,4 @@
-/* ls: directories, in name order. */
+/* ls: lists directories in name order. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* Pages of a directory, gathered and sorted. */
+/* Reads all pages of a directory, and sorts the entries. */
 #include "client/cli/files/listing.h"
 
 #include <stdlib.h>

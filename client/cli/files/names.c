@@ -1,4 +1,4 @@
-/* stat mkdir mv ln df: one or a few names at a time. */
+/* stat, mkdir, mv, ln and df: the commands on single names. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* raftfs quota: what directories and users may use, and what they do. */
+/* quota: lists, sets and clears the quotas of directories and users. */
 #include <errno.h>
 #include <inttypes.h>
 #include <pwd.h>

@@ -1,4 +1,4 @@
-/* A walk with an earlier tree as its source, and the present one as target. */
+/* Restores an earlier tree by walking it beside the present one. */
 #include "client/cli/files/rollback.h"
 
 #include <inttypes.h>

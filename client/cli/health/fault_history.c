@@ -1,5 +1,5 @@
-/* A table of episodes. The files are its image: a record never moves, and each
- * has a checksum, so readers need no lock. */
+/* Keeps the episodes of faults in a table, and in two files. A record never
+ * moves, and each has a checksum, so readers need no lock. */
 #include "client/cli/health/fault_history.h"
 
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-/* Is it well, and if not: the fault, its effect, and what to do next.
+/* Checks the health of a cluster: each fault, its effect, and the next step.
  *
  * Pure: from what the daemons said to a verdict, so that every case can be
  * tested without a cluster.

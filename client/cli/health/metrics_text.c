@@ -1,4 +1,4 @@
-/* Heads, labels and histograms as text. */
+/* Writes heads, labels and histograms in the text format of Prometheus. */
 #include "client/cli/health/metrics_text.h"
 
 #include <fnmatch.h>

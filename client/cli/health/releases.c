@@ -1,4 +1,4 @@
-/* One entry for each node, then those of one version together. */
+/* Groups the nodes by the release that they run. */
 #include "client/cli/health/releases.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* A verdict as text and as JSON. */
+/* Prints the result of a health check as text or JSON. */
 #include "client/cli/health/verdict.h"
 
 #include <stdlib.h>

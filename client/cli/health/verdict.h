@@ -1,4 +1,4 @@
-/* The result of judging a cluster, and its two forms of output. */
+/* The result of a health check, and its two forms of output. */
 #ifndef RAFTFS_CLIENT_CLI_HEALTH_VERDICT_H
 #define RAFTFS_CLIENT_CLI_HEALTH_VERDICT_H
 

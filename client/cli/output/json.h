@@ -1,4 +1,4 @@
-/* JSON out, one value after the other; commas and escapes are its business. */
+/* A streaming JSON writer, which inserts commas and escapes strings. */
 #ifndef RAFTFS_CLIENT_CLI_OUTPUT_JSON_H
 #define RAFTFS_CLIENT_CLI_OUTPUT_JSON_H
 

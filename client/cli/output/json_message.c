@@ -1,4 +1,4 @@
-/* Reflection over protobuf-c descriptors. */
+/* Writes protobuf messages as JSON by walking their descriptors. */
 #include "client/cli/output/json_message.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* Scaling, and the two ways to draw. */
+/* Scales curves, and draws them with characters or as SVG. */
 #include "client/cli/output/plot.h"
 
 #include <math.h>

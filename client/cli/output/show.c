@@ -1,4 +1,4 @@
-/* Attributes as text and JSON. */
+/* Formats file attributes as text and JSON. */
 #include "client/cli/output/show.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* How a file's attributes look to people and to programs. */
+/* Formats file attributes, times and durations for people and for programs. */
 #ifndef RAFTFS_CLIENT_CLI_OUTPUT_SHOW_H
 #define RAFTFS_CLIENT_CLI_OUTPUT_SHOW_H
 

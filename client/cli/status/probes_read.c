@@ -1,4 +1,4 @@
-/* Calls bpf(2) directly, so that clients do not depend on libbpf. */
+/* Reads the probes' maps by bpf(2), so that clients do not depend on libbpf. */
 #include "client/cli/status/probes_read.h"
 
 #include <errno.h>

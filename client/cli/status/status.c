@@ -1,4 +1,5 @@
-/* status: the cluster as its daemons tell it. */
+/* status: collects the daemons' status, and prints the health of the cluster.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* The verdict on a cluster, printed. */
+/* Prints the health of a cluster, for other commands than `raftfs status`. */
 #ifndef RAFTFS_CLIENT_CLI_STATUS_STATUS_H
 #define RAFTFS_CLIENT_CLI_STATUS_STATUS_H
 

@@ -1,4 +1,4 @@
-/* Prints the episodes of each node. */
+/* status history: prints the faults that each node has recorded. */
 #include "client/cli/status/status_history.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* Rows are collected once, and printed as text or JSON. */
+/* status nodes: builds the rows, and prints them as text or JSON. */
 #include "client/cli/status/status_nodes.h"
 
 #include <inttypes.h>

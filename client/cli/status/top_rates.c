@@ -1,4 +1,4 @@
-/* Differences of totals, for each node, daemon and client. */
+/* Computes rates from the totals of each node, daemon and client. */
 #include "client/cli/status/top_rates.h"
 
 #include <math.h>

@@ -1,4 +1,4 @@
-/* Draws by ECMA-48 sequences on the alternate screen. */
+/* Draws raftfs top with ECMA-48 sequences on the alternate screen. */
 #include "client/cli/status/top_screen.h"
 
 #include <signal.h>
