@@ -118,7 +118,7 @@ int target_find_clocks(const struct cli *cli, struct collect_nodes *nodes)
 static int gather(struct cli *cli, struct collect_nodes *nodes,
 		  bool (*ask_them)(struct collect_nodes *))
 {
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	int status = target_find(cli, nodes);
 
 	if (status != CLI_OK)

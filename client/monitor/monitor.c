@@ -42,7 +42,7 @@ static struct {
 
 	bool recording; /* a thread owns the next three */
 	struct fault_history *history;
-	struct judge_verdict recorded;
+	struct verdict recorded;
 	int64_t recorded_wall_ns;
 
 	ev_timer interval;

@@ -59,11 +59,11 @@ static void print_link(struct json *json, const struct collect_node *node,
 	json_close(json, '}');
 }
 
-static bool is_silent(const struct judge_verdict *verdict, const char *node,
+static bool is_silent(const struct verdict *verdict, const char *node,
 		      const char *daemon)
 {
 	for (size_t i = 0; i < verdict->fault_count; i++) {
-		const struct judge_fault *fault = &verdict->faults[i];
+		const struct verdict_fault *fault = &verdict->faults[i];
 
 		if (fault->code == FAULT_DAEMON_SILENT &&
 		    strcmp(fault->node, node) == 0 &&
@@ -74,7 +74,7 @@ static bool is_silent(const struct judge_verdict *verdict, const char *node,
 }
 
 static void print_daemons(struct json *json, const struct collect_node *node,
-			  const struct judge_verdict *verdict)
+			  const struct verdict *verdict)
 {
 	const DistributedFs__SupervisorStatus *status =
 		collect_supervisor(node);

@@ -22,7 +22,7 @@ void survey_refresh(struct survey *survey)
 }
 
 /* Several parts of a node may have one fault; a series must occur only once. */
-static bool is_repeated(const struct judge_fault *faults, size_t at)
+static bool is_repeated(const struct verdict_fault *faults, size_t at)
 {
 	for (size_t i = 0; i < at; i++)
 		if (faults[i].code == faults[at].code &&
@@ -33,7 +33,7 @@ static bool is_repeated(const struct judge_fault *faults, size_t at)
 
 void survey_print_metrics(const struct survey *survey, FILE *out)
 {
-	const struct judge_verdict *verdict = &survey->verdict;
+	const struct verdict *verdict = &survey->verdict;
 
 	metrics_print(&survey->nodes, out);
 	metrics_text_head(out, "healthy",
@@ -44,7 +44,7 @@ void survey_print_metrics(const struct survey *survey, FILE *out)
 	metrics_text_head(out, "fault",
 			  "1: a present fault of that node; 0: it is muted.");
 	for (size_t i = 0; i < verdict->fault_count; i++) {
-		const struct judge_fault *fault = &verdict->faults[i];
+		const struct verdict_fault *fault = &verdict->faults[i];
 
 		if (is_repeated(verdict->faults, i))
 			continue;

@@ -8,7 +8,7 @@
 /* Empty when zeroed. */
 struct survey {
 	struct collect_nodes nodes; /* this node is the first */
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	int64_t raw_ns; /* when it began */
 };
 

@@ -9,7 +9,7 @@
 #define RESTART_RECENT_NS (600 * NS_PER_SEC)
 
 /* The command for a local cluster, else what to do there. */
-static void advise(const struct findings *found, struct judge_fault *fault,
+static void advise(const struct findings *found, struct verdict_fault *fault,
 		   const char *name, const char *verb, const char *elsewhere)
 {
 	if (strncmp(found->target, "-d ", 3) == 0)
@@ -19,7 +19,8 @@ static void advise(const struct findings *found, struct judge_fault *fault,
 		SAY(fault->next, "%s raftfs-supervisor on %s", elsewhere, name);
 }
 
-static void advise_log(const struct findings *found, struct judge_fault *fault)
+static void advise_log(const struct findings *found,
+		       struct verdict_fault *fault)
 {
 	if (strncmp(found->target, "-d ", 3) == 0)
 		SAY(fault->next, "tail %s/%s/log", found->target + 3,
@@ -33,7 +34,7 @@ static void advise_log(const struct findings *found, struct judge_fault *fault)
 void checks_supervisor(struct findings *found, const struct collect_node *node)
 {
 	const char *name = collect_name(node);
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 
 	/* checks_peers() judges the nodes that were not asked directly. */
 	if (node->reported || node->supervisor != NULL ||
@@ -81,11 +82,11 @@ child_at(const struct collect_node *node, size_t i)
 							: NULL;
 }
 
-static struct judge_fault *add(struct findings *found, enum fault_code code,
-			       const struct collect_node *node,
-			       const DistributedFs__ChildStatus *child)
+static struct verdict_fault *add(struct findings *found, enum fault_code code,
+				 const struct collect_node *node,
+				 const DistributedFs__ChildStatus *child)
 {
-	struct judge_fault *fault =
+	struct verdict_fault *fault =
 		findings_add(found, code, collect_name(node));
 
 	SAY(fault->part, "%s", child->name);
@@ -97,7 +98,7 @@ static void add_not_ready(struct findings *found, enum fault_code code,
 			  const struct collect_node *node,
 			  const DistributedFs__ChildStatus *child)
 {
-	struct judge_fault *fault = add(found, code, node, child);
+	struct verdict_fault *fault = add(found, code, node, child);
 	bool says_why = is_in(child, "starting") && child->status[0] != '\0';
 
 	SAY(fault->fault, "%s: %s is %s%s%s (%u restarts%s%s)",
@@ -142,7 +143,7 @@ void checks_daemons(struct findings *found, const struct collect_node *node)
 		} else if (!is_in(child, "ready")) {
 			add_not_ready(found, FAULT_DAEMON_DOWN, node, child);
 		} else if (is_silent(node, child)) {
-			struct judge_fault *fault =
+			struct verdict_fault *fault =
 				add(found, FAULT_DAEMON_SILENT, node, child);
 
 			SAY(fault->fault, "%s: %s runs but does not answer",
@@ -165,7 +166,7 @@ void checks_restarts(struct findings *found, const struct collect_node *node)
 	const DistributedFs__ChildStatus *child;
 
 	for (size_t i = 0; (child = child_at(node, i)) != NULL; i++) {
-		struct judge_fault *fault;
+		struct verdict_fault *fault;
 		char age[SHOW_SPAN_BYTES];
 
 		if (child->restarts == 0 || !is_in(child, "ready") ||
@@ -185,7 +186,7 @@ void checks_sandboxes(struct findings *found, const struct collect_node *node)
 	const DistributedFs__ChildStatus *child;
 
 	for (size_t i = 0; (child = child_at(node, i)) != NULL; i++) {
-		struct judge_fault *fault;
+		struct verdict_fault *fault;
 
 		if (child->refused_calls[0] == '\0')
 			continue;

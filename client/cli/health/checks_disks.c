@@ -12,7 +12,7 @@ void checks_lost_log(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
 	const char *name = collect_name(node);
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 
 	if (raft == NULL || strcmp(raft->founding, "lost") != 0)
 		return;
@@ -28,7 +28,7 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
 	const char *name = collect_name(node);
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 	char took[24];
 
 	if (collect_disk_is_full(node)) {
@@ -64,7 +64,7 @@ void checks_storage(struct findings *found, const struct collect_node *node)
 	uint64_t commit =
 		found->leader == NULL ? 0 : found->leader->commit_index;
 	const char *name = collect_name(node);
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 
 	if (storage == NULL)
 		return;
@@ -101,7 +101,7 @@ void checks_disk_errors(struct findings *found, const struct collect_node *node)
 	uint64_t in_data =
 		storage == NULL ? 0
 				: storage->chunks_bad + storage->failed_syncs;
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 
 	if (in_log == 0 && in_data == 0)
 		return;

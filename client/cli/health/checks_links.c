@@ -57,7 +57,7 @@ static void add_refused(struct findings *found, const struct collect_node *node,
 {
 	const enum fault_code code = fault_of(refused);
 	const char *peer = refused->name;
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 
 	fault = findings_add(found, code, peer);
 	SAY(fault->part, "%s", collect_name(node));
@@ -102,7 +102,7 @@ static void add_unreachable(struct findings *found,
 		collect_link(node, "storaged", peer);
 	const struct collect_node *other = collect_named(found->nodes, peer);
 	enum fault_code code = FAULT_NODE_DOWN;
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 	char ports[256] = "";
 
 	/* While our own links have not timed out, those of others prove
@@ -165,7 +165,7 @@ void checks_peers(struct findings *found, const struct collect_node *node)
 static void add_port(struct findings *found, const struct collect_node *node,
 		     const char *daemon, const DistributedFs__LinkStatus *link)
 {
-	struct judge_fault *fault =
+	struct verdict_fault *fault =
 		findings_add(found, FAULT_LINK_DOWN, link->name);
 
 	SAY(fault->part, "%s %s", collect_name(node), daemon);
@@ -244,7 +244,7 @@ void checks_time_links(struct findings *found, const struct collect_node *node)
 		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
 		const struct collect_node *to =
 			collect_named(found->nodes, peer->name);
-		struct judge_fault *fault;
+		struct verdict_fault *fault;
 
 		if (!peer->chosen || peer->time_port == 0 ||
 		    peer->timeouts < 2 || (peer->reach & RECENT_POLLS) != 0)

@@ -9,7 +9,7 @@
 #include "common/units.h"
 
 /* A fault that was found before, and can take a source from the clocks. */
-static const struct judge_fault *find_cause(const struct judge_verdict *verdict)
+static const struct verdict_fault *find_cause(const struct verdict *verdict)
 {
 	for (size_t i = 0; i < verdict->fault_count; i++) {
 		switch (verdict->faults[i].code) {
@@ -51,8 +51,7 @@ static bool is_own_drift(const DistributedFs__TimesyncStatus *clock,
 	return seen->time_port == 0 || (alike > 1 && 2 * alike > heard);
 }
 
-static bool has_drift_fault(const struct judge_verdict *verdict,
-			    const char *node)
+static bool has_drift_fault(const struct verdict *verdict, const char *node)
 {
 	for (size_t i = 0; i < verdict->fault_count; i++)
 		if (verdict->faults[i].code == FAULT_CLOCK_DRIFT &&
@@ -69,7 +68,7 @@ void checks_drift(struct findings *found, const struct collect_node *node)
 		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
 		bool own = is_own_drift(clock, peer);
 		const char *name = own ? collect_name(node) : peer->name;
-		struct judge_fault *fault;
+		struct verdict_fault *fault;
 
 		if (!drifts(peer) || has_drift_fault(found->verdict, name))
 			continue;
@@ -91,9 +90,9 @@ void checks_clock_quality(struct findings *found,
 			  const struct collect_node *node)
 {
 	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
-	const struct judge_fault *cause = find_cause(found->verdict);
+	const struct verdict_fault *cause = find_cause(found->verdict);
 	char first[160] = "";
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 
 	/* A node without a log has no leader whose time it could follow. */
 	if (clock == NULL || strcmp(clock->quality, "SYNCED") == 0 ||
@@ -121,7 +120,7 @@ void checks_file_time(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	char exact[24], rough[SHOW_SPAN_BYTES];
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 
 	/* Only the leader's storaged reports file time. */
 	if (storage == NULL || storage->file_time_ns == 0)

@@ -68,7 +68,7 @@ struct question {
 	int64_t wall_ns;
 };
 
-static void *ask_one(void *arg)
+static void *run_request(void *arg)
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
@@ -88,9 +88,9 @@ static void *ask_one(void *arg)
 	return NULL;
 }
 
-static void ask_begin(struct question *question,
-		      const struct collect_nodes *nodes, size_t at,
-		      const char *socket, DistributedFs__ControlKind kind)
+static void begin_request(struct question *question,
+			  const struct collect_nodes *nodes, size_t at,
+			  const char *socket, DistributedFs__ControlKind kind)
 {
 	*question = (struct question){
 		.run_dir = nodes->node[at].run_dir,
@@ -98,14 +98,14 @@ static void ask_begin(struct question *question,
 		.kind = kind,
 		.detailed = nodes->detailed,
 	};
-	question->asked =
-		pthread_create(&question->thread, NULL, ask_one, question) == 0;
+	question->asked = pthread_create(&question->thread, NULL, run_request,
+					 question) == 0;
 	if (!question->asked)
-		ask_one(question);
+		run_request(question);
 }
 
-static DistributedFs__ControlReply *ask_end(struct question *question,
-					    bool *any)
+static DistributedFs__ControlReply *end_request(struct question *question,
+						bool *any)
 {
 	if (question->asked)
 		pthread_join(question->thread, NULL);
@@ -120,20 +120,22 @@ bool collect_all(struct collect_nodes *nodes)
 
 	nodes->wall_ns = clock_wall_ns();
 	for (size_t i = 0; i < nodes->count; i++) {
-		ask_begin(&questions[i][0], nodes, i, SOCKETS_SUPERVISOR,
-			  STATUS);
-		ask_begin(&questions[i][1], nodes, i, SOCKETS_TIMESYNCD,
-			  STATUS);
-		ask_begin(&questions[i][2], nodes, i, SOCKETS_RAFTD, STATUS);
-		ask_begin(&questions[i][3], nodes, i, SOCKETS_STORAGED, STATUS);
+		begin_request(&questions[i][0], nodes, i, SOCKETS_SUPERVISOR,
+			      STATUS);
+		begin_request(&questions[i][1], nodes, i, SOCKETS_TIMESYNCD,
+			      STATUS);
+		begin_request(&questions[i][2], nodes, i, SOCKETS_RAFTD,
+			      STATUS);
+		begin_request(&questions[i][3], nodes, i, SOCKETS_STORAGED,
+			      STATUS);
 	}
 	for (size_t i = 0; i < nodes->count; i++) {
 		struct collect_node *node = &nodes->node[i];
 
-		node->supervisor = ask_end(&questions[i][0], &any);
-		node->timesync = ask_end(&questions[i][1], &any);
-		node->raft = ask_end(&questions[i][2], &any);
-		node->storage = ask_end(&questions[i][3], &any);
+		node->supervisor = end_request(&questions[i][0], &any);
+		node->timesync = end_request(&questions[i][1], &any);
+		node->raft = end_request(&questions[i][2], &any);
+		node->storage = end_request(&questions[i][3], &any);
 		node->supervisor_err = questions[i][0].err;
 		node->timesync_wall_ns = questions[i][1].wall_ns;
 	}
@@ -252,11 +254,11 @@ bool collect_cluster(struct collect_nodes *nodes)
 
 	if (nodes->count != 1)
 		return collect_all(nodes);
-	ask_begin(&raftd, nodes, 0, SOCKETS_RAFTD, CLUSTER);
-	ask_begin(&storaged, nodes, 0, SOCKETS_STORAGED, CLUSTER);
+	begin_request(&raftd, nodes, 0, SOCKETS_RAFTD, CLUSTER);
+	begin_request(&storaged, nodes, 0, SOCKETS_STORAGED, CLUSTER);
 	any = collect_all(nodes);
-	by_raftd = ask_end(&raftd, &any);
-	by_storaged = ask_end(&storaged, &any);
+	by_raftd = end_request(&raftd, &any);
+	by_storaged = end_request(&storaged, &any);
 	take_reports(nodes, by_raftd, take_raftd);
 	take_reports(nodes, by_storaged, take_storaged);
 	collect_free(by_raftd);

@@ -20,7 +20,7 @@ struct record {
 };
 _Static_assert(offsetof(struct record, episode) == 16, "file format");
 _Static_assert(sizeof(struct record) == 512, "one sector");
-_Static_assert(FAULT_HISTORY_MAX > JUDGE_FAULTS_MAX, "room for a verdict");
+_Static_assert(FAULT_HISTORY_MAX > VERDICT_FAULTS_MAX, "room for a verdict");
 
 enum copy { COPY_RUN, COPY_DATA, COPIES };
 
@@ -156,7 +156,7 @@ void fault_history_free(struct fault_history *history)
 /* --- recording --- */
 
 static bool is_about(const struct fault_episode *episode,
-		     const struct judge_fault *fault)
+		     const struct verdict_fault *fault)
 {
 	return episode->ended_wall_ns == 0 &&
 	       strcmp(episode->code, faults_kind(fault->code)->name) == 0 &&
@@ -165,7 +165,7 @@ static bool is_about(const struct fault_episode *episode,
 }
 
 static bool lasts(const struct fault_episode *episode,
-		  const struct judge_verdict *verdict)
+		  const struct verdict *verdict)
 {
 	for (size_t i = 0; i < verdict->fault_count; i++)
 		if (is_about(episode, &verdict->faults[i]))
@@ -174,7 +174,7 @@ static bool lasts(const struct fault_episode *episode,
 }
 
 static bool is_recorded(const struct fault_history *history,
-			const struct judge_fault *fault)
+			const struct verdict_fault *fault)
 {
 	for (size_t i = 0; i < history->count; i++)
 		if (is_about(&history->order[i]->episode, fault))
@@ -194,7 +194,7 @@ static struct record *make_room(struct fault_history *history)
 }
 
 static void begin(struct fault_history *history,
-		  const struct judge_fault *fault, int64_t wall_ns)
+		  const struct verdict_fault *fault, int64_t wall_ns)
 {
 	uint64_t last = history->count == 0
 				? 0
@@ -213,7 +213,7 @@ static void begin(struct fault_history *history,
 }
 
 void fault_history_record(struct fault_history *history,
-			  const struct judge_verdict *verdict, int64_t wall_ns)
+			  const struct verdict *verdict, int64_t wall_ns)
 {
 	for (size_t i = 0; i < history->count; i++) {
 		struct fault_episode *episode = &history->order[i]->episode;

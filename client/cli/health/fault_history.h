@@ -23,7 +23,7 @@ struct fault_episode {
 	int64_t ended_wall_ns; /* 0: it lasts */
 	char code[32]; /* a later version may have written an unknown one */
 	char node[CONFIG_NAME_MAX];
-	char part[JUDGE_PART_MAX];
+	char part[VERDICT_PART_MAX];
 	char fault[368]; /* the text when it began */
 };
 
@@ -42,7 +42,7 @@ void fault_history_free(struct fault_history *history); /* may be NULL */
 /* Begin an episode for each new fault, and end those of faults that are gone.
  */
 void fault_history_record(struct fault_history *history,
-			  const struct judge_verdict *verdict, int64_t wall_ns);
+			  const struct verdict *verdict, int64_t wall_ns);
 
 /* The i-th episode, oldest first; NULL after the last. Valid until the next
  * record. */

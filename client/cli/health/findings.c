@@ -15,17 +15,17 @@ void findings_say(char *to, size_t bytes, const char *format, ...)
 	va_end(args);
 }
 
-struct judge_fault *findings_add(struct findings *found, enum fault_code code,
-				 const char *node)
+struct verdict_fault *findings_add(struct findings *found, enum fault_code code,
+				   const char *node)
 {
-	struct judge_verdict *verdict = found->verdict;
-	struct judge_fault *fault = &found->overflow;
+	struct verdict *verdict = found->verdict;
+	struct verdict_fault *fault = &found->overflow;
 
-	if (verdict->fault_count < JUDGE_FAULTS_MAX)
+	if (verdict->fault_count < VERDICT_FAULTS_MAX)
 		fault = &verdict->faults[verdict->fault_count++];
 	else
 		verdict->faults_dropped++;
-	*fault = (struct judge_fault){
+	*fault = (struct verdict_fault){
 		.code = code,
 		.effect = faults_kind(code)->effect,
 		.muted = mutes_cover(found->nodes, code, node),

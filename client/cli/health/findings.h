@@ -9,20 +9,20 @@ struct findings {
 	const struct collect_nodes *nodes;
 	const char *target;
 	char raftfs[CONFIG_PATH_MAX + 16]; /* "raftfs -d run", for advice */
-	struct judge_verdict *verdict;
+	struct verdict *verdict;
 	uint32_t size;	/* of the cluster: its voters */
 	uint32_t alive; /* those known to take part in consensus */
 	const DistributedFs__RaftStatus *newest; /* by its members; or NULL */
 	const DistributedFs__RaftStatus *leader;
 	const char *leader_name;
 	bool degraded; /* by a fault that is neither a notice nor muted */
-	struct judge_fault overflow;
+	struct verdict_fault overflow;
 };
 
 /* Add a fault of that node ("": of the cluster); the caller writes its texts.
  * Never NULL: a fault that does not fit is only counted. */
-struct judge_fault *findings_add(struct findings *found, enum fault_code code,
-				 const char *node);
+struct verdict_fault *findings_add(struct findings *found, enum fault_code code,
+				   const char *node);
 
 /* False for a node that was removed or is not added yet. */
 bool findings_is_member(const struct findings *found, const char *node);

@@ -114,7 +114,7 @@ static bool is_blind(const struct findings *found)
 static void look_for_leader(struct findings *found)
 {
 	const char *asked = collect_name(&found->nodes->node[0]);
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 
 	if (found->leader != NULL)
 		return;
@@ -144,7 +144,7 @@ static void look_for_founders(struct findings *found)
 	for (size_t i = 0; i < found->nodes->count; i++) {
 		const DistributedFs__RaftStatus *raft =
 			collect_raft(&found->nodes->node[i]);
-		struct judge_fault *fault;
+		struct verdict_fault *fault;
 
 		if (raft == NULL || strcmp(raft->founding, "waits") != 0)
 			continue;
@@ -219,7 +219,7 @@ static void file_time_summary(const struct findings *found, char text[64])
  * idle one is no fault. */
 static void summarize(struct findings *found)
 {
-	struct judge_verdict *verdict = found->verdict;
+	struct verdict *verdict = found->verdict;
 	const DistributedFs__RaftStatus *leader = found->leader;
 	char clock[64], file_time[64];
 
@@ -257,13 +257,13 @@ static void summarize(struct findings *found)
 }
 
 /* The line names each code that is muted at present, once. */
-static void summarize_mutes(struct judge_verdict *verdict)
+static void summarize_mutes(struct verdict *verdict)
 {
 	bool named[FAULT_CODES] = {false};
 	const char *before = "; muted: ";
 
 	for (size_t i = 0; i < verdict->fault_count; i++) {
-		const struct judge_fault *fault = &verdict->faults[i];
+		const struct verdict_fault *fault = &verdict->faults[i];
 		size_t used = strlen(verdict->line);
 
 		if (!fault->muted || named[fault->code])
@@ -281,7 +281,7 @@ static bool judge_unanswered(struct findings *found)
 {
 	const struct collect_nodes *nodes = found->nodes;
 	const struct collect_node *first = &nodes->node[0];
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 
 	for (size_t i = 0; i < nodes->count; i++)
 		if (collect_has_answered(&nodes->node[i]))
@@ -326,7 +326,7 @@ static bool judge_outsider(struct findings *found)
 {
 	const struct collect_node *node = &found->nodes->node[0];
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
-	struct judge_fault *fault;
+	struct verdict_fault *fault;
 	bool removed;
 
 	if (!collect_is_alone(found->nodes) || raft == NULL ||
@@ -362,7 +362,7 @@ static checks_of_node *const checks[] = {
 };
 
 void health_check(const struct collect_nodes *nodes, const char *target,
-		  struct judge_verdict *verdict)
+		  struct verdict *verdict)
 {
 	struct findings found = {.nodes = nodes,
 				 .target = target,

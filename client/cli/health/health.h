@@ -13,7 +13,7 @@
  * default; it is put into the commands to run next. If no daemon has answered,
  * the verdict says why, with CLI_UNREACHABLE. */
 void health_check(const struct collect_nodes *nodes, const char *target,
-		  struct judge_verdict *verdict);
+		  struct verdict *verdict);
 
 /* The freshest view of who leads: the raftd that says so itself, else what
  * the others say at the highest term. NULL: nobody. */

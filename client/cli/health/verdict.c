@@ -12,16 +12,16 @@ static bool is_coloured(void)
 	return isatty(STDOUT_FILENO) && getenv("NO_COLOR") == NULL;
 }
 
-void verdict_print_unreachable(const struct judge_verdict *verdict)
+void verdict_print_unreachable(const struct verdict *verdict)
 {
-	const struct judge_fault *fault = &verdict->faults[0];
+	const struct verdict_fault *fault = &verdict->faults[0];
 
 	fprintf(stderr, "raftfs: %s\n  next:   %s\n  code:   %s (%s)\n",
 		verdict->line, fault->next, faults_kind(fault->code)->name,
 		faults_severity_name(fault->code));
 }
 
-void verdict_print(const struct judge_verdict *verdict)
+void verdict_print(const struct verdict *verdict)
 {
 	const char *colour = "";
 	const char *plain = "";
@@ -34,7 +34,7 @@ void verdict_print(const struct judge_verdict *verdict)
 	}
 	printf("%s%s%s\n", colour, verdict->line, plain);
 	for (size_t i = 0; i < verdict->fault_count; i++) {
-		const struct judge_fault *fault = &verdict->faults[i];
+		const struct verdict_fault *fault = &verdict->faults[i];
 
 		if (fault->muted)
 			continue;
@@ -79,7 +79,7 @@ static void reported_json(struct json *json, const struct collect_node *node)
 	json_close(json, '}');
 }
 
-static void fault_json(struct json *json, const struct judge_fault *fault)
+static void fault_json(struct json *json, const struct verdict_fault *fault)
 {
 	json_open(json, NULL, '{');
 	json_text(json, "fault", fault->fault);
@@ -92,7 +92,7 @@ static void fault_json(struct json *json, const struct judge_fault *fault)
 	json_close(json, '}');
 }
 
-void verdict_json_open(struct json *json, const struct judge_verdict *verdict)
+void verdict_json_open(struct json *json, const struct verdict *verdict)
 {
 	static const char *const states[] = {
 		[CLI_OK] = "healthy",
@@ -114,7 +114,7 @@ void verdict_json_open(struct json *json, const struct judge_verdict *verdict)
 	json_uint(json, "more_faults", verdict->faults_dropped);
 }
 
-void verdict_json(FILE *out, const struct judge_verdict *verdict,
+void verdict_json(FILE *out, const struct verdict *verdict,
 		  const struct collect_nodes *nodes)
 {
 	struct json json;

@@ -10,47 +10,47 @@
 #include "client/cli/output/json.h"
 #include "client/cli/health/releases.h"
 
-#define JUDGE_FAULTS_MAX 32
-#define JUDGE_TEXT_MAX	 384
-#define JUDGE_PART_MAX	 48
+#define VERDICT_FAULTS_MAX 32
+#define VERDICT_TEXT_MAX   384
+#define VERDICT_PART_MAX   48
 
 /* The schema of all JSON of `status`. New keys do not change it. */
 #define VERDICT_JSON_VERSION 1
 
 /* Code, node and part identify a fault; its text may change while it lasts. */
-struct judge_fault {
+struct verdict_fault {
 	enum fault_code code;
 	char node[CONFIG_NAME_MAX]; /* "": the cluster; of a link: its far end
 				     */
-	char part[JUDGE_PART_MAX];  /* "raftd", a link: "n1 raftd"; or "" */
+	char part[VERDICT_PART_MAX]; /* "raftd", a link: "n1 raftd"; or "" */
 	bool muted;
-	char fault[JUDGE_TEXT_MAX];
+	char fault[VERDICT_TEXT_MAX];
 	const char *effect; /* static */
-	char next[JUDGE_TEXT_MAX + CONFIG_PATH_MAX];
+	char next[VERDICT_TEXT_MAX + CONFIG_PATH_MAX];
 };
 
-struct judge_verdict {
+struct verdict {
 	enum cli_exit exit; /* CLI_OK healthy, CLI_FAILED degraded, ... */
-	char line[JUDGE_TEXT_MAX]; /* the one line */
+	char line[VERDICT_TEXT_MAX]; /* the one line */
 	/* An upgrade is under way: which node runs which version. Else "". */
 	char versions[RELEASES_TEXT_MAX];
-	struct judge_fault faults[JUDGE_FAULTS_MAX]; /* causes first */
+	struct verdict_fault faults[VERDICT_FAULTS_MAX]; /* causes first */
 	size_t fault_count;
 	size_t faults_dropped;
 };
 
 /* Print the line and the faults that are not muted to stdout. */
-void verdict_print(const struct judge_verdict *verdict);
+void verdict_print(const struct verdict *verdict);
 
 /* No daemon has answered: print the line and the first fault to stderr. */
-void verdict_print_unreachable(const struct judge_verdict *verdict);
+void verdict_print_unreachable(const struct verdict *verdict);
 
 /* Write the document of `raftfs status --json`, as one line. */
-void verdict_json(FILE *out, const struct judge_verdict *verdict,
+void verdict_json(FILE *out, const struct verdict *verdict,
 		  const struct collect_nodes *nodes);
 
 /* Begin a document with version, state, line and faults. The caller adds its
  * own keys and closes it. */
-void verdict_json_open(struct json *json, const struct judge_verdict *verdict);
+void verdict_json_open(struct json *json, const struct verdict *verdict);
 
 #endif

@@ -41,7 +41,7 @@ static void json_without_nodes(const struct cli *cli, enum cli_exit state,
 			       const char *line)
 {
 	const struct collect_nodes none = {.count = 0};
-	struct judge_verdict verdict = {.exit = state};
+	struct verdict verdict = {.exit = state};
 
 	snprintf(verdict.line, sizeof(verdict.line), "%s", line);
 	if (cli->json)
@@ -70,7 +70,7 @@ static void begin_screen(const struct cli *cli)
 	fflush(stdout);
 }
 
-static void tables_json(const struct judge_verdict *verdict,
+static void tables_json(const struct verdict *verdict,
 			const struct collect_nodes *nodes)
 {
 	struct json json;
@@ -83,7 +83,7 @@ static void tables_json(const struct judge_verdict *verdict,
 
 static int show_verdict(struct cli *cli, bool with_tables)
 {
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct collect_nodes nodes;
 	char target[CONFIG_PATH_MAX + 8];
 	int status = find_nodes(cli, &nodes);
@@ -132,7 +132,7 @@ static int status_history(struct cli *cli)
 
 int status_if_no_quorum(struct cli *cli, int status)
 {
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct collect_nodes nodes;
 
 	if (endpoints_are_remote(cli->where) ||
@@ -235,7 +235,7 @@ static int ask_as_remote(struct cli *cli, char *line, size_t bytes)
 
 static int status_remote(struct cli *cli)
 {
-	char line[JUDGE_TEXT_MAX] = "remote client: no node serves it";
+	char line[VERDICT_TEXT_MAX] = "remote client: no node serves it";
 	int status = ask_as_remote(cli, line, sizeof(line));
 
 	json_without_nodes(cli, (enum cli_exit)status, line);

@@ -47,12 +47,12 @@ static int teardown(void **state)
 /* Each letter is a node whose disk is full. */
 static void record(const char *nodes, int64_t wall_ns)
 {
-	struct judge_verdict verdict = {.fault_count = strlen(nodes)};
+	struct verdict verdict = {.fault_count = strlen(nodes)};
 
 	for (size_t i = 0; i < verdict.fault_count; i++) {
 		verdict.faults[i].code = FAULT_DISK_FULL;
 		verdict.faults[i].node[0] = nodes[i];
-		memset(verdict.faults[i].fault, 'x', JUDGE_TEXT_MAX - 1);
+		memset(verdict.faults[i].fault, 'x', VERDICT_TEXT_MAX - 1);
 	}
 	fault_history_record(history, &verdict, wall_ns);
 }

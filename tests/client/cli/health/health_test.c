@@ -100,7 +100,7 @@ static void remove_node(struct scene *s, size_t i, enum rfs_err err)
 static void a_healthy_cluster_takes_one_line(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -116,7 +116,7 @@ static void a_healthy_cluster_takes_one_line(void **state)
 static void a_dead_node_is_named_with_the_command_that_helps(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -134,7 +134,7 @@ static void a_dead_node_is_named_with_the_command_that_helps(void **state)
 static void who_was_removed_is_not_missed(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -154,7 +154,7 @@ static void who_was_removed_is_not_missed(void **state)
 static void a_learner_is_no_voter(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -178,7 +178,7 @@ static void a_learner_is_no_voter(void **state)
 static void a_node_that_is_out_says_so_and_nothing_else(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -202,7 +202,7 @@ static void a_node_that_is_out_says_so_and_nothing_else(void **state)
 static void a_node_that_lost_its_log_is_not_counted(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -227,7 +227,7 @@ static void a_node_that_lost_its_log_is_not_counted(void **state)
 static void founders_that_wait_are_told_once(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -248,7 +248,7 @@ static void founders_that_wait_are_told_once(void **state)
 static void a_silent_node_is_told_from_a_dead_one(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -261,7 +261,7 @@ static void a_silent_node_is_told_from_a_dead_one(void **state)
 static void a_log_with_holes_is_told_with_what_helps(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -283,7 +283,7 @@ static void a_log_with_holes_is_told_with_what_helps(void **state)
 static void a_minority_is_no_quorum_whatever_it_says(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -298,7 +298,7 @@ static void a_minority_is_no_quorum_whatever_it_says(void **state)
 static void a_clock_in_holdover_names_the_likely_cause(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -336,7 +336,7 @@ static void every_node_names_the_clock_that_drifts(void **state)
 	(void)state;
 	static const int32_t seen_ppm[3][2] = {
 		{0, 150}, {150, 0}, {-150, -150}};
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	/* The view of each node alone, then of all three. */
@@ -358,7 +358,7 @@ static void every_node_names_the_clock_that_drifts(void **state)
 static void a_drift_against_a_reference_is_the_nodes_own(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -378,7 +378,7 @@ static void a_drift_against_a_reference_is_the_nodes_own(void **state)
 static void an_election_is_no_quorum_for_now(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -395,7 +395,7 @@ static void an_election_is_no_quorum_for_now(void **state)
 static void a_held_child_a_bad_clock_and_a_full_disk_are_faults(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -417,7 +417,7 @@ static void a_held_grpc_face_is_told_and_harms_nobody(void **state)
 {
 	DistributedFs__ChildStatus grpc = DISTRIBUTED_FS__CHILD_STATUS__INIT;
 	DistributedFs__ChildStatus *children[4];
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	(void)state;
@@ -447,7 +447,7 @@ static void draw_reported(struct scene *s)
 static void one_node_tells_what_the_others_report(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw_reported(&s);
@@ -473,7 +473,7 @@ static void one_node_tells_what_the_others_report(void **state)
 static void a_quorum_is_known_while_the_raftd_here_is_down(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw_reported(&s);
@@ -489,7 +489,7 @@ static void a_port_that_is_blocked_is_named(void **state)
 {
 	DistributedFs__LinkStatus link = DISTRIBUTED_FS__LINK_STATUS__INIT;
 	DistributedFs__LinkStatus *links[] = {&link};
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	(void)state;
@@ -516,7 +516,7 @@ static void a_port_that_is_blocked_is_named(void **state)
 static void a_node_that_no_daemon_reaches_is_one_fault(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw_reported(&s);
@@ -533,7 +533,7 @@ static void a_node_that_no_daemon_reaches_is_one_fault(void **state)
 static void a_node_shut_out_elsewhere_is_not_counted(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw_reported(&s);
@@ -554,7 +554,7 @@ static void a_node_shut_out_elsewhere_is_not_counted(void **state)
 static void one_node_speaks_for_its_peers(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -573,7 +573,7 @@ static void one_node_speaks_for_its_peers(void **state)
 
 static enum fault_code fault_of_refusal(const char *code, const char *text)
 {
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -625,7 +625,7 @@ static void the_highest_term_names_the_leader(void **state)
 static void more_faults_than_fit_are_counted(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -640,14 +640,14 @@ static void more_faults_than_fit_are_counted(void **state)
 	s.clocks[1].quality = (char *)"UNSYNCED";
 	s.clocks[2].quality = (char *)"UNSYNCED";
 	health_check(&s.nodes, "", &verdict);
-	assert_int_equal(verdict.fault_count, JUDGE_FAULTS_MAX);
+	assert_int_equal(verdict.fault_count, VERDICT_FAULTS_MAX);
 	assert_int_equal(verdict.faults_dropped, 4);
 }
 
 static void an_upgrade_under_way_is_told_and_is_no_fault(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -666,7 +666,7 @@ static void an_upgrade_under_way_is_told_and_is_no_fault(void **state)
 static void one_node_knows_the_versions_of_those_it_hears(void **state)
 {
 	(void)state;
-	struct judge_verdict verdict;
+	struct verdict verdict;
 	struct scene s;
 
 	draw(&s);
@@ -680,7 +680,7 @@ static void one_node_knows_the_versions_of_those_it_hears(void **state)
 
 static void expect_none(const struct scene *s)
 {
-	struct judge_verdict verdict;
+	struct verdict verdict;
 
 	health_check(&s->nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, 0);
@@ -689,7 +689,7 @@ static void expect_none(const struct scene *s)
 static void expect_only(const struct scene *s, enum fault_code code,
 			const char *node, enum cli_exit exit)
 {
-	struct judge_verdict verdict;
+	struct verdict verdict;
 
 	health_check(&s->nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, 1);
