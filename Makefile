@@ -184,9 +184,15 @@ sim: $B/raftfs-sim
 	$B/raftfs-sim --seeds $(SEEDS)
 
 # Every rule deleted once: the simulator must notice each time.
-.PHONY: mutants
+.PHONY: mutants check-mutants
 mutants: $B/raftfs-sim unit
 	@B=$B CC='$(CC)' python3 tests/sim/mutants.py
+
+# A part of them; the same for the same SEED.
+SAMPLE ?= 48
+SEED   ?= 1
+check-mutants:
+	@B=$B CC='$(CC)' nice -n 10 python3 tests/sim/mutants.py --sample $(SAMPLE) $(SEED)
 
 clean:
 	rm -rf $B

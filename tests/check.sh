@@ -107,7 +107,7 @@ long_computes() {
 	fi
 	build build-tsan-mount "$B/tsan" SAN=thread CFLAGS='-O1 -g' "$B/tsan/raftfs-mount" &&
 		start_in_modes tsan "${SANITIZED[@]}"
-	build build-clang "$B/clang" CC=clang all
+	build build-clang "$B/clang" CC=clang CFLAGS=-O0 all
 }
 
 full_waits() { :; }

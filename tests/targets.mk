@@ -16,6 +16,7 @@ help:
 	@echo 'make sim-soak MINUTES=N                 new seeds, that long or to a failure'
 	@echo 'make sim-speed                          simulated time per time of one core'
 	@echo 'make mutants                            each rule deleted must be noticed'
+	@echo 'make check-mutants SAMPLE=N SEED=N     so many of them'
 	@echo 'make replay                            its traces, judged by a second model'
 	@echo 'make conform SUITES=NAMES               public suites on two mounts'
 	@echo 'make fuzz SECONDS=N                     each fuzz target that long'

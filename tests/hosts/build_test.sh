@@ -73,7 +73,7 @@ must "apt finds what they need" fill_cache "$HOSTS/fresh"
 if git cat-file -e "$OLD^{commit}" 2>/dev/null; then
 	must "make package of $OLD" on 0 "git clone --no-checkout /srv/raftfs.git old; cd old
 		git checkout $OLD
-		DEB_CFLAGS_APPEND='-Wno-error -g0' DEB_BUILD_OPTIONS=noautodbgsym make package"
+		DEB_CFLAGS_APPEND='-Wno-error -g0 -O1' DEB_BUILD_OPTIONS=noautodbgsym make package"
 	must "its packages are there" keep_packages old old
 fi
 must "the host powers off" shut_down 0 poweroff

@@ -395,13 +395,13 @@ def without(name):
     return text
 
 
-def program_of(name):
+def program_of(name: str) -> str:
     """The program that must notice a mutant."""
     asked = ASKED.get(name)
     return f'{B}/tests/{test_path(asked)}' if isinstance(asked, str) else f'{B}/raftfs-sim'
 
 
-def command_for(target, source):
+def command_for(target: str, source: str) -> list[str]:
     """The command by which make would build the target if that source were newer."""
     out = subprocess.run([*MAKE, '-n', 'V=1', '-W', source, target], check=True,
                          capture_output=True, text=True).stdout.replace('\\\n', ' ')
@@ -499,6 +499,11 @@ def judge(name):
     return verdict
 
 
+def sample(count: int, seed: str) -> list[str]:
+    """Each mutant draws its own lot, so a new one displaces one other at most."""
+    return sorted(MUTANTS, key=lambda name: random.Random(f'{seed} {name}').random())[:count]
+
+
 def main():
     """Run the named mutants, or all."""
     add_tables()
@@ -514,7 +519,7 @@ def main():
         return 1 if missing or lost else 0
     names = sys.argv[1:] or list(MUTANTS)
     if names[0] == '--sample':
-        names = random.Random(names[2]).sample(sorted(MUTANTS), int(names[1]))
+        names = sample(int(names[1]), names[2])
     if not sound(names):
         print('0 passed, 1 failed')
         return 1
