@@ -47,7 +47,7 @@ install-bin: $(PROGRAMS) $(DAEMON_BINS) $(SHARED) $$(if $$(HAVE_BPF),$B/raftfs-b
 	$(INSTALL) -m 755 $(DAEMON_BINS) $(filter %/raftfs-bpf,$^) \
 		$(DESTDIR)$(PREFIX)/sbin
 	$(INSTALL) -d $(D_HELPERS)
-	for helper in mount.raftfs umount.fuse.raftfs; do \
+	for helper in mount.raftfs umount.fuse umount.fuse.raftfs; do \
 		$(in_place) contrib/$$helper >$(D_HELPERS)/$$helper && \
 		chmod 755 $(D_HELPERS)/$$helper || exit 1; \
 	done
@@ -75,6 +75,7 @@ install-man:
 			$(D_MAN)/man$${page##*.}/$${page#man/} || exit 1; \
 	done
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.raftfs.8
+	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuse.8
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuse.raftfs.8
 
 # The scripts for other inits than systemd are for copying.

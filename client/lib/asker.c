@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "client/lib/raftfs.h"
@@ -115,26 +116,33 @@ void asker_name(DistributedFs__FileRequest *request)
 	groups->len = writer_bytes(&w);
 }
 
-bool asker_is_umount(void)
+/* The program may lie in this very mount, so the kernel must not ask it. */
+static bool identify(const char *path, struct statx *file)
 {
-	char path[32];
-	char name[16] = "";
+	return statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_INO, file) == 0;
+}
 
-	if (!other.is_set)
-		return false;
-	snprintf(path, sizeof(path), "/proc/%d/comm", (int)other.pid);
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
+static bool is_file(const struct statx *file, const char *path)
+{
+	struct statx other_file;
 
-	if (fd < 0)
-		return false;
-	(void)!read(fd, name, sizeof(name) - 1);
-	close(fd);
-	return strcmp(name, "umount\n") == 0;
+	return identify(path, &other_file) &&
+	       file->stx_ino == other_file.stx_ino &&
+	       file->stx_dev_major == other_file.stx_dev_major &&
+	       file->stx_dev_minor == other_file.stx_dev_minor;
 }
 
 bool asker_is_unmounting(const DistributedFs__FileRequest *request)
 {
-	return request->ino == RAFTFS_ROOT_INO &&
-	       request->op == DISTRIBUTED_FS__FILE_OP__OP_GETATTR &&
-	       asker_is_umount();
+	char path[32];
+	struct statx program;
+
+	if (!other.is_set || request->ino != RAFTFS_ROOT_INO ||
+	    (request->op != DISTRIBUTED_FS__FILE_OP__OP_GETATTR &&
+	     request->op != DISTRIBUTED_FS__FILE_OP__OP_STATFS))
+		return false;
+	snprintf(path, sizeof(path), "/proc/%d/exe", (int)other.pid);
+	return identify(path, &program) &&
+	       (is_file(&program, ASKER_UMOUNT) ||
+		is_file(&program, "/proc/self/exe"));
 }

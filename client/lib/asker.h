@@ -19,11 +19,12 @@ pid_t asker_thread(void);
 /* Fill in the caller. Its groups are allocated; call_fini() frees them. */
 void asker_name(DistributedFs__FileRequest *request);
 
-/* Is the program for which this thread asks named umount? */
-bool asker_is_umount(void);
+#define ASKER_UMOUNT "/bin/umount"
 
-/* Is this the look that umount(8) takes at the mount point? It unmounts also
- * when that fails, so the request need not wait long for a node. */
+/* Does the request ask about the mount point, for a process that executes the
+ * file ASKER_UMOUNT or the mount's own program (the helper)? They unmount also
+ * when it fails, so it need not wait long for a node. Only a time limit may
+ * depend on this: a process that cannot be seen waits like any other. */
 bool asker_is_unmounting(const DistributedFs__FileRequest *request);
 
 #endif

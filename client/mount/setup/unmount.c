@@ -10,16 +10,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "client/lib/asker.h"
 #include "client/mount/setup/mountctl.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
 
-#define UMOUNT	      "/bin/umount"
 #define EXIT_USAGE    2
 #define FORCED_NS     (5 * NS_PER_SEC)	 /* -f waits no longer */
 #define FSYNC_NS      (60 * NS_PER_SEC)	 /* systemd gives an unmount 90 s */
@@ -66,8 +65,9 @@ static bool run_umount(const struct order *order)
 	const pid_t child = fork();
 
 	if (child == 0) {
-		execl(UMOUNT, "umount", order->flags, "--", order->path, NULL);
-		perror("raftfs-mount: " UMOUNT);
+		execl(ASKER_UMOUNT, "umount", order->flags, "--", order->path,
+		      NULL);
+		perror("raftfs-mount: " ASKER_UMOUNT);
 		_exit(EXIT_FAILURE);
 	}
 	return await_child(child, INT64_MAX) == 0;
@@ -95,14 +95,13 @@ static bool take_verdict(const struct order *order, struct mountctl_link *link)
 	return true;
 }
 
-/* For a program named umount, open(2) waits only a second for a node:
+/* For this program, open(2) waits only a second for a node:
  * asker_is_unmounting(). A node that runs but is slow gets more tries. */
 static int open_root(const char *path)
 {
 	int fd;
 	int tries = OPEN_TRIES;
 
-	prctl(PR_SET_NAME, "umount");
 	do {
 		fd = open(path, O_RDONLY | O_DIRECTORY);
 	} while (fd < 0 && errno != ECONNRESET && errno != ENOTCONN &&

@@ -33,6 +33,8 @@ for helper in mount.raftfs umount.fuse.raftfs; do
 		grep -q '"/usr/bin/raftfs-mount"' "$D/usr/sbin/$helper"
 	ok "$helper is where util-linux looks, and knows its program" $?
 done
+"$D/usr/sbin/umount.fuse" -V | grep -q "^umount.fuse [0-9]"
+ok "so is umount.fuse" $?
 
 # --- the gRPC server, where it was built, and what its clients compile
 if [ -x "$B/raftfs-grpc" ]; then

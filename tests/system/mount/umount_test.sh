@@ -66,6 +66,22 @@ for flag in -c -l -f; do
 	ok "umount $flag commits" $?
 done
 
+ln -s "$M" "$P/link"
+attach commit=300 && fill linked && umount "$P/link/" && ! is_mounted "$M" && has_all linked
+ok "so does umount by a symbolic link" $?
+
+cp "$(command -v stat)" "$P/bin/umount"
+attach commit=0 && "$P/bin/umount" -f "$M" >/dev/null && umount "$M"
+ok "a program that is only named umount is served like any other" $?
+
+# A FUSE mount whose server never answers.
+unmount_other() { # type
+	mount -i -t "$1" -o fd=5,rootmode=40000,user_id=0,group_id=0 none "$P/bound" &&
+		timeout -s KILL 60 umount -l "$P/bound" && ! is_mounted "$P/bound"
+} 5<>/dev/fuse
+unmount_other fuse && unmount_other fuse.other
+ok "other FUSE file systems are unmounted as without the helpers" $?
+
 attach commit=300 && fill busy && exec 5<"$M/busy"
 ! umount "$M" 2>"$W/errors" && grep -q busy "$W/errors" && is_mounted "$M" &&
 	exec 5<&- && has_all busy
