@@ -25,13 +25,13 @@ MUTANTS = {
                      'if (!holds_have(a->kv, hold, command->ino) ||',
                      'if ('),
     # H2: the cluster comes to the same.
-    'hold-subdirectory': ('client/mount/delegation/deleg_tree.c',
+    'hold-subdirectory': ('client/mount/core/deleg_tree.c',
                           'if (*dir == 0 && command->op >= COMMAND_UNLINK)',
                           'if (*dir != 0)'),
-    'hold-loop': ('client/mount/delegation/deleg_tree.c',
+    'hold-loop': ('client/mount/core/deleg_tree.c',
                   'return renames && may_loop(tree, command) ?',
                   'return renames && may_loop(tree, command) && false ?'),
-    'hold-merge': ('client/mount/delegation/outbox.c',
+    'hold-merge': ('client/mount/core/outbox.c',
                    'write->offset + write->bytes == command->offset &&', ''),
     # H3: in order, once, and nothing after what failed.
     'hold-once': ('storaged/core/batch.c',
@@ -43,11 +43,11 @@ MUTANTS = {
     'hold-failed': ('storaged/core/batch.c',
                     'delegations_fail(a, a->command->target);', '(void)a;'),
     # H4: adopted attributes are those of the cluster.
-    'hold-adopt-names': ('client/mount/delegation/deleg_tree.c',
+    'hold-adopt-names': ('client/mount/core/deleg_tree.c',
                          'inode.nlink != 1 || attr->nlink != 1)', 'false)'),
-    'hold-adopt-size': ('client/mount/delegation/deleg_tree.c',
+    'hold-adopt-size': ('client/mount/core/deleg_tree.c',
                         '!(command->set_mask & COMMAND_SET_SIZE) &&', ''),
-    'hold-adopt-gone': ('client/mount/delegation/deleg_tree.c',
+    'hold-adopt-gone': ('client/mount/core/deleg_tree.c',
                         'if (away && gone)', 'if (false)'),
     # H5: the kernel keeps no attributes that the mount has lost track of.
     'hold-lent-place': ('client/mount/delegation/dir_attr_leases.c',

@@ -19,12 +19,12 @@
 #include <stdint.h>
 
 #include "client/mount/cache/cache.h"
-#include "client/mount/file/errseq.h"
+#include "client/mount/core/errseq.h"
 #include "client/mount/file/files.h"
-#include "client/mount/delegation/deleg_tree.h"
+#include "client/mount/core/deleg_tree.h"
 #include "client/mount/delegation/deleg_lease.h"
 #include "client/mount/delegation/dir_attr_leases.h"
-#include "client/mount/delegation/outbox.h"
+#include "client/mount/core/outbox.h"
 
 #define HOLD_NUMBERS 4096u /* inode numbers asked for at a time */
 

@@ -28,7 +28,7 @@
 #include "client/lib/append.h"
 #include "client/lib/change.h"
 #include "client/lib/raftfs.h"
-#include "client/mount/file/errseq.h"
+#include "client/mount/core/errseq.h"
 #include "client/mount/file/record.h"
 
 #define WRITE_BUFFER_WIDTH 8u

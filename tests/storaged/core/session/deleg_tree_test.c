@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/mount/delegation/deleg_tree.h"
-#include "client/mount/delegation/outbox.h"
+#include "client/mount/core/deleg_tree.h"
+#include "client/mount/core/outbox.h"
 #include "common/prng.h"
 #include "tests/storaged/testfs.h"
 

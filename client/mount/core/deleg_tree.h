@@ -10,8 +10,8 @@
  * content in the cluster alone: they are away. Here are their type and number
  * of names. The attributes of such a file can be adopted, and then change here.
  */
-#ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_TREE_H
-#define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_TREE_H
+#ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_TREE_H
+#define RAFTFS_CLIENT_MOUNT_CORE_DELEG_TREE_H
 
 #include <stdbool.h>
 #include <stddef.h>

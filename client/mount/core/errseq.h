@@ -6,8 +6,8 @@
  * Only the latest failure is kept, and how many there were. A place is one
  * reader's position among them: one for each description.
  */
-#ifndef RAFTFS_CLIENT_MOUNT_FILE_ERRSEQ_H
-#define RAFTFS_CLIENT_MOUNT_FILE_ERRSEQ_H
+#ifndef RAFTFS_CLIENT_MOUNT_CORE_ERRSEQ_H
+#define RAFTFS_CLIENT_MOUNT_CORE_ERRSEQ_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -3,8 +3,8 @@
  *
  * Writes that follow one another in a file become one. One thread at a time.
  */
-#ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_OUTBOX_H
-#define RAFTFS_CLIENT_MOUNT_DELEGATION_OUTBOX_H
+#ifndef RAFTFS_CLIENT_MOUNT_CORE_OUTBOX_H
+#define RAFTFS_CLIENT_MOUNT_CORE_OUTBOX_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* An ordered key-value store in memory: what storaged/core works on in the
  * mount's own copy of the tree (deleg_tree.h). One thread at a time.
  */
-#ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_MEMTABLE_H
-#define RAFTFS_CLIENT_MOUNT_DELEGATION_MEMTABLE_H
+#ifndef RAFTFS_CLIENT_MOUNT_CORE_MEMTABLE_H
+#define RAFTFS_CLIENT_MOUNT_CORE_MEMTABLE_H
 
 #include <stddef.h>
 

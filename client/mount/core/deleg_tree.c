@@ -1,10 +1,10 @@
 /* Records of storaged/core, and three kinds of our own. */
-#include "client/mount/delegation/deleg_tree.h"
+#include "client/mount/core/deleg_tree.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/mount/delegation/memtable.h"
+#include "client/mount/core/memtable.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/query.h"

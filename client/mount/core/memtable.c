@@ -1,6 +1,6 @@
 /* A skip list (Pugh, 1990): a quarter of the records of one level is in the
  * next one as well. */
-#include "client/mount/delegation/memtable.h"
+#include "client/mount/core/memtable.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* A list of batches, of which the last one is filled. */
-#include "client/mount/delegation/outbox.h"
+#include "client/mount/core/outbox.h"
 
 #include <openssl/sha.h>
 #include <stdlib.h>
