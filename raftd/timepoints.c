@@ -4,58 +4,46 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/list.h"
+
 struct timepoint {
-	struct timepoint *next;
+	struct timepoint *prev, *next;
 	uint64_t index;
 	size_t bytes;
 	uint8_t image[];
 };
 
-static void drop_first(struct timepoints *points)
-{
-	struct timepoint *first = points->first;
-
-	points->first = first->next;
-	free(first);
-}
-
 void timepoints_fini(struct timepoints *points)
 {
 	while (points->first)
-		drop_first(points);
-	points->last = NULL;
+		free(DL_SHIFT(points->first));
 }
 
 static void prune(struct timepoints *points, uint64_t first_index)
 {
 	while (points->first && points->first->next &&
 	       points->first->next->index < first_index)
-		drop_first(points);
+		free(DL_SHIFT(points->first));
 }
 
 void timepoints_add(struct timepoints *points, uint64_t first_index,
 		    uint64_t index, struct bytes image)
 {
-	struct timepoint **place = &points->first;
+	struct timepoint *before = DL_LAST(points->first);
 
-	if (points->last && points->last->index < index)
-		place = &points->last->next;
-	while (*place && (*place)->index < index)
-		place = &(*place)->next;
+	while (before && before->index > index)
+		before = before == points->first ? NULL : before->prev;
 	if (image.bytes > TIMEPOINTS_BYTES_MAX ||
-	    (*place && (*place)->index == index))
+	    (before && before->index == index))
 		return;
 	struct timepoint *point = malloc(sizeof(*point) + image.bytes);
 
 	if (!point)
 		return;
-	point->next = *place;
 	point->index = index;
 	point->bytes = image.bytes;
 	memcpy(point->image, image.data, image.bytes);
-	*place = point;
-	if (!point->next)
-		points->last = point;
+	DL_APPEND_ELEM(points->first, before, point);
 	prune(points, first_index);
 }
 
@@ -66,7 +54,8 @@ size_t timepoints_choose(struct timepoints *points, uint64_t first_index,
 
 	prune(points, first_index);
 	for (const struct timepoint *point = points->first; point;
-	     point = count == 2 && point->next ? points->last : point->next)
+	     point = count == 2 && point->next ? DL_LAST(points->first)
+					       : point->next)
 		chosen[count++] = (struct bytes){point->image, point->bytes};
 	return count;
 }

@@ -17,7 +17,7 @@
 
 /* In order of their index. All zero: empty. */
 struct timepoints {
-	struct timepoint *first, *last;
+	struct timepoint *first;
 };
 
 void timepoints_fini(struct timepoints *points);

@@ -22,7 +22,7 @@
 #define GOODBYE_NS (100 * NS_PER_MS)
 
 struct caller {
-	struct list_node node;
+	struct caller_link link;
 	struct ev_loop *loop;
 	const struct caller_host *host;
 	struct h2_host h2_host;
@@ -422,12 +422,8 @@ int64_t caller_active_ns(const struct caller *caller)
 	return caller->active_ns;
 }
 
-struct list_node *caller_node(struct caller *caller)
+struct caller_link *caller_link(struct caller *caller)
 {
-	return &caller->node;
-}
-
-struct caller *caller_of(struct list_node *node)
-{
-	return list_entry(node, struct caller, node);
+	caller->link.caller = caller;
+	return &caller->link;
 }

@@ -12,7 +12,6 @@
 #include <stdbool.h>
 
 #include "client/grpc/h2.h"
-#include "common/list.h"
 
 #define CALLER_HANDSHAKE_NS (5 * INT64_C(1000000000))
 #define CALLER_STALL_NS	    (10 * INT64_C(1000000000)) /* to read what is sent */
@@ -42,8 +41,11 @@ void caller_leave(struct caller *caller);
 bool caller_is_known(const struct caller *caller); /* its handshake is done */
 int64_t caller_active_ns(const struct caller *caller); /* raw; last heard of */
 
-/* For who keeps it, in a list of theirs. */
-struct list_node *caller_node(struct caller *caller);
-struct caller *caller_of(struct list_node *node);
+/* Its place in a list of the owner (common/list.h). */
+struct caller_link {
+	struct caller_link *prev, *next;
+	struct caller *caller;
+};
+struct caller_link *caller_link(struct caller *caller);
 
 #endif

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "client/grpc/caller.h"
+#include "common/list.h"
 #include "common/os/log.h"
 #include "proto/conn.h"
 
@@ -14,7 +15,7 @@ struct callers {
 	struct caller_host host;
 	SSL_CTX *context;
 	struct listener *door;
-	struct list all;
+	struct caller_link *all;
 	struct callers_counters counters;
 	ev_timer empty; /* fires when all have left */
 	void (*gone)(void *ctx);
@@ -23,7 +24,9 @@ struct callers {
 
 static void forget(struct callers *callers, struct caller *caller)
 {
-	list_remove(caller_node(caller));
+	struct caller_link *link = caller_link(caller);
+
+	DL_DELETE(callers->all, link);
 	callers->counters.present--;
 	if (callers->gone != NULL && callers->counters.present == 0)
 		ev_timer_start(callers->loop, &callers->empty);
@@ -54,10 +57,10 @@ static void on_empty(struct ev_loop *loop, ev_timer *timer, int events)
 static struct caller *least_missed(const struct callers *callers)
 {
 	struct caller *least = NULL;
-	struct list_node *at;
+	struct caller_link *at;
 
-	list_for_each (at, &callers->all) {
-		struct caller *caller = caller_of(at);
+	DL_FOREACH (callers->all, at) {
+		struct caller *caller = at->caller;
 
 		if (least == NULL ||
 		    caller_is_known(caller) < caller_is_known(least) ||
@@ -81,6 +84,7 @@ static void on_accepted(void *ctx, int fd)
 {
 	struct callers *callers = ctx;
 	struct caller *caller;
+	struct caller_link *link;
 
 	if (callers->counters.present == CALLERS_MAX)
 		make_room(callers);
@@ -90,7 +94,8 @@ static void on_accepted(void *ctx, int fd)
 		log_warn("out of memory for another client");
 		return;
 	}
-	list_append(&callers->all, caller_node(caller));
+	link = caller_link(caller);
+	DL_APPEND(callers->all, link);
 	callers->counters.present++;
 	callers->counters.came++;
 }
@@ -105,7 +110,6 @@ struct callers *callers_new(struct ev_loop *loop,
 	callers->loop = loop;
 	callers->service = service;
 	callers->host = (struct caller_host){callers, on_gone};
-	list_init(&callers->all);
 	ev_timer_init(&callers->empty, on_empty, 0., 0.);
 	callers->empty.data = callers;
 	return callers;
@@ -113,13 +117,13 @@ struct callers *callers_new(struct ev_loop *loop,
 
 void callers_free(struct callers *callers)
 {
-	struct list_node *at, *next;
+	struct caller_link *at, *next;
 
 	if (callers == NULL)
 		return;
 	listener_free(callers->door);
-	list_for_each_safe (at, next, &callers->all)
-		caller_free(caller_of(at));
+	DL_FOREACH_SAFE (callers->all, at, next)
+		caller_free(at->caller);
 	ev_timer_stop(callers->loop, &callers->empty);
 	SSL_CTX_free(callers->context);
 	free(callers);
@@ -147,14 +151,14 @@ enum rfs_err callers_listen(struct callers *callers, const char *address,
 
 void callers_leave(struct callers *callers, void (*gone)(void *ctx), void *ctx)
 {
-	struct list_node *at, *next;
+	struct caller_link *at, *next;
 
 	listener_free(callers->door);
 	callers->door = NULL;
 	callers->gone = gone;
 	callers->gone_ctx = ctx;
-	list_for_each_safe (at, next, &callers->all) {
-		struct caller *caller = caller_of(at);
+	DL_FOREACH_SAFE (callers->all, at, next) {
+		struct caller *caller = at->caller;
 
 		if (caller_is_known(caller)) {
 			caller_leave(caller);

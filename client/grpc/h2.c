@@ -19,6 +19,7 @@
 #include "client/grpc/envelope.h"
 #include "client/grpc/fields.h"
 #include "common/check.h"
+#include "common/list.h"
 #include "common/units.h"
 
 #define REASON_MAX 256
@@ -31,7 +32,7 @@ struct h2 {
 	nghttp2_session *session;
 	const struct h2_service *service;
 	const struct h2_host *host;
-	struct list calls;
+	struct h2_call *calls;
 	uint32_t call_count;
 	const uint8_t *rest; /* of what nghttp2 gave last, not taken yet */
 	size_t rest_bytes;
@@ -39,7 +40,7 @@ struct h2 {
 };
 
 struct h2_call {
-	struct list_node node; /* in h2->calls */
+	struct h2_call *prev, *next; /* in h2->calls */
 	struct h2 *h2;
 	int32_t stream;
 	int64_t deadline_ns;
@@ -56,7 +57,8 @@ struct h2_call {
 	size_t fields_bytes;
 	struct envelope envelope;
 
-	struct list_node parked; /* next is NULL: it is not */
+	struct h2_call **parked_in; /* NULL: it is not parked */
+	struct h2_call *parked_prev, *parked_next;
 	void (*resume)(struct h2_call *call, void *ctx, const void *answer);
 
 	uint8_t *reply; /* envelope and message */
@@ -77,21 +79,23 @@ static struct h2_call *call_new(struct h2 *h2, int32_t stream)
 	call->received_ns = h2->host->raw_ns(h2->host->ctx);
 	call->deadline_ns = units_add_sat(call->received_ns, H2_CALL_NS_MAX);
 	envelope_init(&call->envelope);
-	list_append(&h2->calls, &call->node);
+	DL_APPEND(h2->calls, call);
 	h2->call_count++;
 	return call;
 }
 
 static void unpark(struct h2_call *call)
 {
-	if (call->parked.next != NULL)
-		list_remove(&call->parked);
+	if (call->parked_in == NULL)
+		return;
+	DL_DELETE2(*call->parked_in, call, parked_prev, parked_next);
+	call->parked_in = NULL;
 }
 
 static void call_free(struct h2_call *call)
 {
 	unpark(call);
-	list_remove(&call->node);
+	DL_DELETE(call->h2->calls, call);
 	call->h2->call_count--;
 	free(call->reply);
 	free(call);
@@ -226,24 +230,24 @@ int64_t h2_call_rtt_ns(const struct h2_call *call)
 	return call->h2->host->rtt_ns(call->h2->host->ctx);
 }
 
-void h2_call_park(struct h2_call *call, struct list *list,
+void h2_call_park(struct h2_call *call, struct h2_call **list,
 		  void (*resume)(struct h2_call *call, void *ctx,
 				 const void *answer))
 {
 	CHECK(!call->answered);
-	CHECK(call->parked.next == NULL);
+	CHECK(call->parked_in == NULL);
 	call->resume = resume;
-	list_append(list, &call->parked);
+	call->parked_in = list;
+	DL_APPEND2(*list, call, parked_prev, parked_next);
 }
 
-bool h2_call_resume(struct list *list, const void *answer)
+bool h2_call_resume(struct h2_call **list, const void *answer)
 {
-	struct h2_call *call;
+	struct h2_call *call = *list;
 
-	if (list_is_empty(list))
+	if (call == NULL)
 		return false;
-	call = list_entry(list->head.next, struct h2_call, parked);
-	list_remove(&call->parked);
+	unpark(call);
 	call->resume(call, call->h2->service->ctx, answer);
 	return true;
 }
@@ -531,7 +535,6 @@ struct h2 *h2_new(const struct h2_service *service, const struct h2_host *host)
 		return NULL;
 	h2->service = service;
 	h2->host = host;
-	list_init(&h2->calls);
 	h2->session = new_session(h2);
 	if (h2->session == NULL ||
 	    nghttp2_submit_settings(h2->session, NGHTTP2_FLAG_NONE, settings,
@@ -545,12 +548,12 @@ struct h2 *h2_new(const struct h2_service *service, const struct h2_host *host)
 
 void h2_free(struct h2 *h2)
 {
-	struct list_node *at, *next;
+	struct h2_call *call, *next;
 
 	if (h2 == NULL)
 		return;
-	list_for_each_safe (at, next, &h2->calls)
-		call_free(list_entry(at, struct h2_call, node));
+	DL_FOREACH_SAFE (h2->calls, call, next)
+		call_free(call);
 	nghttp2_session_del(h2->session);
 	free(h2);
 }
@@ -593,30 +596,23 @@ size_t h2_send(struct h2 *h2, uint8_t *buffer, size_t size)
 int64_t h2_deadline_ns(const struct h2 *h2)
 {
 	int64_t earliest_ns = INT64_MAX;
-	struct list_node *at;
+	struct h2_call *call;
 
-	list_for_each (at, &h2->calls) {
-		const struct h2_call *call =
-			list_entry(at, struct h2_call, node);
-
+	DL_FOREACH (h2->calls, call)
 		if (!call->answered && call->deadline_ns < earliest_ns)
 			earliest_ns = call->deadline_ns;
-	}
 	return earliest_ns;
 }
 
 void h2_tick(struct h2 *h2)
 {
 	int64_t now_ns = h2->host->raw_ns(h2->host->ctx);
-	struct list_node *at;
+	struct h2_call *call;
 
 	/* Refusing frees nothing: streams close while frames go out. */
-	list_for_each (at, &h2->calls) {
-		struct h2_call *call = list_entry(at, struct h2_call, node);
-
+	DL_FOREACH (h2->calls, call)
 		if (!call->answered && call->deadline_ns <= now_ns)
 			refuse_late(call);
-	}
 }
 
 void h2_announce_goaway(struct h2 *h2)

@@ -16,7 +16,6 @@
 
 #include "client/grpc/code.h"
 #include "common/err.h"
-#include "common/list.h"
 
 #define H2_CALLS_MAX	    100u /* at once; more are refused as REFUSED_STREAM */
 #define H2_FIELDS_BYTES_MAX 8192u /* of header fields in one request */
@@ -82,13 +81,13 @@ void h2_call_reply(struct h2_call *call, const ProtobufCMessage *reply);
 void h2_call_refuse(struct h2_call *call, enum code code, const char *format,
 		    ...) __attribute__((format(printf, 3, 4)));
 
-/* Wait in `list` until the owner of the list takes it out with
+/* Wait in `list` (NULL at first) until the owner of the list takes it out with
  * h2_call_resume(); it also leaves by itself when it ends before. */
-void h2_call_park(struct h2_call *call, struct list *list,
+void h2_call_park(struct h2_call *call, struct h2_call **list,
 		  void (*resume)(struct h2_call *call, void *ctx,
 				 const void *answer));
 
 /* Take the first call out of the list and let it answer. False: none there. */
-bool h2_call_resume(struct list *list, const void *answer);
+bool h2_call_resume(struct h2_call **list, const void *answer);
 
 #endif

@@ -18,7 +18,7 @@ struct inquiry {
 	struct ev_loop *loop;
 	char path[CONFIG_PATH_MAX + 32];
 	struct conn *conn; /* NULL: nothing is under way */
-	struct list waiting;
+	struct h2_call *waiting;
 	ev_timer limit; /* of what is under way */
 	ev_timer next;	/* when the next may be asked */
 	int64_t asked_ns;
@@ -102,7 +102,7 @@ static void on_next(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)events;
 	/* The clients that asked may be gone. */
-	if (list_is_empty(&inquiry->waiting))
+	if (inquiry->waiting == NULL)
 		return;
 	inquiry->asked_ns = clock_raw_ns();
 	if (ask(inquiry) == RFS_ERR_OK)
@@ -131,7 +131,6 @@ struct inquiry *inquiry_new(struct ev_loop *loop, const char *run_dir,
 	inquiry->loop = loop;
 	snprintf(inquiry->path, sizeof(inquiry->path), "%s/%s", run_dir,
 		 socket);
-	list_init(&inquiry->waiting);
 	ev_timer_init(&inquiry->limit, on_limit, 0., 0.);
 	inquiry->limit.data = inquiry;
 	ev_timer_init(&inquiry->next, on_next, 0., 0.);

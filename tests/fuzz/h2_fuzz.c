@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 
 struct fuzz {
 	struct h2 *h2;
-	struct list parked;
+	struct h2_call *parked;
 	int64_t now_ns;
 };
 
@@ -132,7 +132,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 	const struct h2_host host = {&fuzz, fuzz_now, fuzz_rtt,
 				     fuzz_wants_send};
 
-	list_init(&fuzz.parked);
 	fuzz.h2 = h2_new(&service, &host);
 	if (fuzz.h2 == NULL)
 		return 0;
@@ -142,6 +141,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 		begin_call(&fuzz);
 	converse(&fuzz, data, bytes);
 	h2_free(fuzz.h2);
-	CHECK(list_is_empty(&fuzz.parked));
+	CHECK(fuzz.parked == NULL);
 	return 0;
 }

@@ -36,7 +36,7 @@ struct scene {
 	struct h2_service service;
 	struct h2_host host;
 	nghttp2_session *client;
-	struct list parked;
+	struct h2_call *parked;
 	int64_t now_ns;
 	int handled;
 	struct seen seen[STREAMS];
@@ -291,7 +291,6 @@ static int set_up(void **state)
 	scene->service = (struct h2_service){methods, 2, scene};
 	scene->host =
 		(struct h2_host){scene, test_now, test_rtt, test_wants_send};
-	list_init(&scene->parked);
 	scene->h2 = h2_new(&scene->service, &scene->host);
 	assert_non_null(scene->h2);
 	nghttp2_session_callbacks_new(&callbacks);
@@ -316,7 +315,7 @@ static int tear_down(void **state)
 	nghttp2_session_del(scene->client);
 	h2_free(scene->h2);
 	/* Whoever was parked has left the list by himself. */
-	assert_true(list_is_empty(&scene->parked));
+	assert_null(scene->parked);
 	free(scene);
 	return 0;
 }
@@ -504,7 +503,7 @@ static void a_call_its_client_gave_up_is_forgotten(void **state)
 				  NGHTTP2_CANCEL);
 	converse(scene);
 	assert_int_equal(h2_calls(scene->h2), 0);
-	assert_true(list_is_empty(&scene->parked));
+	assert_null(scene->parked);
 }
 
 static void calls_beyond_the_limit_wait_at_the_client(void **state)

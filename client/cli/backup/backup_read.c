@@ -12,6 +12,7 @@
 #include "client/cli/backup/ordered_pool.h"
 #include "client/cli/backup/tar_out.h"
 #include "common/check.h"
+#include "common/list.h"
 #include "storaged/core/record/inode.h"
 
 #define THREADS	   16u
@@ -450,8 +451,7 @@ static void later(struct backup_read *read, char *path,
 	dir->path = path;
 	dir->attr = *attr;
 	dir->xattr_bytes = xattr_bytes;
-	dir->next = read->dirs;
-	read->dirs = dir;
+	LL_PREPEND(read->dirs, dir);
 }
 
 static bool walk_page(struct backup_read *read, const struct dir *dir,
@@ -514,7 +514,7 @@ static void *walk(void *arg)
 	while (read->dirs != NULL) {
 		struct dir *dir = read->dirs;
 
-		read->dirs = dir->next;
+		LL_DELETE(read->dirs, dir);
 		if (!read->failed)
 			(void)!walk_dir(read, dir);
 		free(dir->path);
