@@ -1,7 +1,8 @@
 /* All modules of this daemon, and the few values that several of them share.
  *
  * Only the files that wire the modules together know this struct: main.c,
- * loop.c and handouts.c. A module receives what it uses; see runtime.h.
+ * loop.c, parts.c, wiring.c and handouts.c. A module receives what it uses; see
+ * runtime.h.
  */
 #ifndef RAFTFS_STORAGED_STORAGED_H
 #define RAFTFS_STORAGED_STORAGED_H

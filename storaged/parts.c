@@ -1,0 +1,567 @@
+/* One function for each group of modules. Each initializer shows all that a
+ * module can reach. */
+#include "storaged/parts.h"
+
+#include "proto/reports.h"
+#include "storaged/auth/admission.h"
+#include "storaged/auth/fair_queue.h"
+#include "storaged/auth/ticketing.h"
+#include "storaged/auth/user_limits.h"
+#include "storaged/data/backfill.h"
+#include "storaged/data/chunk_gc.h"
+#include "storaged/data/chunk_ids.h"
+#include "storaged/data/compactor.h"
+#include "storaged/data/fetch.h"
+#include "storaged/data/missing.h"
+#include "storaged/data/putqueue.h"
+#include "storaged/data/upload.h"
+#include "storaged/housekeeping.h"
+#include "storaged/log/applier.h"
+#include "storaged/log/checkpoint.h"
+#include "storaged/log/raftd_link.h"
+#include "storaged/log/state_scrub.h"
+#include "storaged/log/submit.h"
+#include "storaged/log/unapplied.h"
+#include "storaged/notify/lockwatch.h"
+#include "storaged/notify/mountpages.h"
+#include "storaged/notify/recalls.h"
+#include "storaged/notify/watches.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/peer/relay.h"
+#include "storaged/peer/serve_relay.h"
+#include "storaged/server/backup_view.h"
+#include "storaged/server/mutation.h"
+#include "storaged/server/read_barrier.h"
+#include "storaged/server/readfile.h"
+#include "storaged/server/serve.h"
+#include "storaged/status/meters.h"
+#include "storaged/time/dating.h"
+#include "storaged/time/leadertime.h"
+#include "storaged/time/wallclocks.h"
+#include "storaged/wiring.h"
+
+#define WORKERS 4u
+
+/* From raftd's log to the state, and from the state to checkpoints. */
+static bool make_log(struct storaged *s)
+{
+	s->unapplied = unapplied_new(s->state);
+	if (!s->unapplied)
+		return false;
+	s->applier = applier_new(&(struct applier_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.unapplied = s->unapplied,
+		.restoring = &s->restoring,
+	});
+	if (!s->applier)
+		return false;
+	s->raftd_link = raftd_link_new(
+		&(struct raftd_link_deps){
+			.rt = &s->rt,
+			.pool = s->pool,
+			.state = s->state,
+			.snapshots = s->snapshots,
+			.applier = s->applier,
+			.restoring = &s->restoring,
+		},
+		&wiring_raftd_link, s);
+	if (!s->raftd_link)
+		return false;
+	s->checkpoint = checkpoint_new(
+		&(struct checkpoint_deps){
+			.rt = &s->rt,
+			.pool = s->pool,
+			.state = s->state,
+			.packs = s->packs,
+			.snapshots = s->snapshots,
+			.throttle = &s->throttle,
+			.restoring = &s->restoring,
+		},
+		&wiring_checkpoint, s);
+	if (!s->checkpoint)
+		return false;
+	s->state_scrub = state_scrub_new(&(struct state_scrub_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.restoring = &s->restoring,
+	});
+	if (!s->state_scrub)
+		return false;
+	s->restore = (struct restore_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.packs = s->packs,
+		.snapshots = s->snapshots,
+		.applier = s->applier,
+		.raftd_link = s->raftd_link,
+		.checkpoint = s->checkpoint,
+		.state_scrub = s->state_scrub,
+		.restoring = &s->restoring,
+		.restored = wiring_restored,
+		.ctx = s,
+	};
+	return true;
+}
+
+static bool make_links(struct storaged *s)
+{
+	s->reports = reports_new(s->loop, cluster_ask_status);
+	if (!s->reports)
+		return false;
+	s->cluster = cluster_new(
+		&(struct cluster_deps){
+			.rt = &s->rt,
+			.key = &s->key,
+			.state = s->state,
+			.members = &s->members,
+			.reports = s->reports,
+		},
+		&wiring_cluster, s);
+	if (!s->cluster)
+		return false;
+	s->relay = relay_new(&(struct relay_deps){
+		.rt = &s->rt,
+		.raftd_link = s->raftd_link,
+	});
+	return s->relay != NULL;
+}
+
+/* The two ways of a request to the log: a change, and a read. */
+static bool make_ordering(struct storaged *s)
+{
+	s->submit = submit_new(&(struct submit_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.raftd_link = s->raftd_link,
+		.cluster = s->cluster,
+		.relay = s->relay,
+		.throttle = &s->throttle,
+	});
+	if (!s->submit)
+		return false;
+	s->read_barrier = read_barrier_new(&(struct read_barrier_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.unapplied = s->unapplied,
+		.raftd_link = s->raftd_link,
+		.counters = &s->counters,
+	});
+	return s->read_barrier != NULL;
+}
+
+static bool make_storing(struct storaged *s)
+{
+	s->chunk_gc = chunk_gc_new(&(struct chunk_gc_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.packs = s->packs,
+		.chunks = s->chunks,
+	});
+	if (!s->chunk_gc)
+		return false;
+	s->putqueue = putqueue_new(&(struct putqueue_deps){
+		.pool = s->pool,
+		.chunks = s->chunks,
+		.chunk_gc = s->chunk_gc,
+	});
+	if (!s->putqueue)
+		return false;
+	s->chunk_ids = chunk_ids_new(&(struct chunk_ids_deps){
+		.rt = &s->rt,
+		.submit = s->submit,
+	});
+	if (!s->chunk_ids)
+		return false;
+	s->uploads = uploads_new(&(struct upload_deps){
+		.rt = &s->rt,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.putqueue = s->putqueue,
+		.chunk_ids = s->chunk_ids,
+		.disk_full = &s->disk_full,
+	});
+	return s->uploads != NULL;
+}
+
+static bool make_fetching(struct storaged *s)
+{
+	s->fetch = fetch_new(&(struct fetch_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.relay = s->relay,
+		.putqueue = s->putqueue,
+		.counters = &s->counters,
+	});
+	if (!s->fetch)
+		return false;
+	s->readchunk = (struct readchunk_deps){
+		.pool = s->pool,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.fetch = s->fetch,
+	};
+	s->readfile = readfile_new(&(struct readfile_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.fetch = s->fetch,
+		.counters = &s->counters,
+	});
+	if (!s->readfile)
+		return false;
+	s->backfill = backfill_new(&(struct backfill_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.members = &s->members,
+		.raftd_link = s->raftd_link,
+		.cluster = s->cluster,
+		.fetch = s->fetch,
+		.disk_full = &s->disk_full,
+	});
+	if (!s->backfill)
+		return false;
+	s->missing = missing_new(&(struct missing_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.backfill = s->backfill,
+	});
+	return s->missing != NULL;
+}
+
+/* Lower parts first: a part receives those made before it. */
+static bool make_compactor(struct storaged *s)
+{
+	s->compactor = compactor_new(&(struct compactor_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.chunks = s->chunks,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.submit = s->submit,
+		.chunk_gc = s->chunk_gc,
+		.chunk_ids = s->chunk_ids,
+		.uploads = s->uploads,
+		.readfile = s->readfile,
+		.throttle = &s->throttle,
+		.counters = &s->counters,
+		.disk_full = &s->disk_full,
+		.restoring = &s->restoring,
+	});
+	return s->compactor != NULL;
+}
+
+static bool make_time(struct storaged *s)
+{
+	s->wallclocks = wallclocks_new(&(struct wallclocks_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.members = &s->members,
+		.raftd_link = s->raftd_link,
+		.cluster = s->cluster,
+		.submit = s->submit,
+		.shift = &s->shift,
+		.restoring = &s->restoring,
+	});
+	if (!s->wallclocks)
+		return false;
+	s->leadertime = leadertime_new(&(struct leadertime_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.cluster = s->cluster,
+		.wallclocks = s->wallclocks,
+	});
+	if (!s->leadertime)
+		return false;
+	s->dating = dating_new(&(struct dating_deps){
+		.state = s->state,
+		.cluster = s->cluster,
+		.submit = s->submit,
+	});
+	return s->dating != NULL;
+}
+
+static bool make_auth(struct storaged *s)
+{
+	s->ticketing = ticketing_new(&(struct ticketing_deps){
+		.state = s->state,
+		.cluster = s->cluster,
+		.submit = s->submit,
+	});
+	if (!s->ticketing)
+		return false;
+	s->user_limits = user_limits_new(&s->config, admission_clients_max());
+	s->fair_queue = fair_queue_new(serve_turn);
+	s->meters = meters_new();
+	return s->user_limits && s->fair_queue && s->meters;
+}
+
+static bool make_notify(struct storaged *s)
+{
+	s->recalls = recalls_new(&(struct recalls_deps){
+		.state = s->state,
+		.submit = s->submit,
+	});
+	if (!s->recalls)
+		return false;
+	s->lockwatch = lockwatch_new(&(struct lockwatch_deps){
+		.rt = &s->rt,
+		.state = s->state,
+	});
+	if (!s->lockwatch)
+		return false;
+	s->watches = watches_new(&(struct watches_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.cluster = s->cluster,
+		.read_barrier = s->read_barrier,
+		.ticketing = s->ticketing,
+	});
+	if (!s->watches)
+		return false;
+	s->mountpages = mountpages_new(&(struct mountpages_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.unapplied = s->unapplied,
+		.cons_fd = &s->cons_fd,
+		.clock_fd = &s->clock_fd,
+	});
+	return s->mountpages != NULL;
+}
+
+static bool make_operations(struct storaged *s)
+{
+	s->space = (struct space_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.chunks = s->chunks,
+		.disk_full = &s->disk_full,
+	};
+	s->quotas = (struct quotas_deps){
+		.cluster = s->cluster,
+		.submit = s->submit,
+	};
+	s->snapshot_dirs = (struct snapshot_dirs_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.submit = s->submit,
+		.leadertime = s->leadertime,
+		.ticketing = s->ticketing,
+	};
+	s->reads = (struct read_deps){
+		.state = s->state,
+		.cluster = s->cluster,
+		.read_barrier = s->read_barrier,
+		.readfile = s->readfile,
+		.ticketing = s->ticketing,
+		.recalls = s->recalls,
+		.lockwatch = s->lockwatch,
+		.space = &s->space,
+		.snapshot_dirs = &s->snapshot_dirs,
+	};
+	s->mutations = mutations_new(&(struct mutation_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.cluster = s->cluster,
+		.submit = s->submit,
+		.read_barrier = s->read_barrier,
+		.chunk_ids = s->chunk_ids,
+		.uploads = s->uploads,
+		.dating = s->dating,
+		.ticketing = s->ticketing,
+		.recalls = s->recalls,
+		.space = &s->space,
+		.counters = &s->counters,
+		.disk_full = &s->disk_full,
+	});
+	if (!s->mutations)
+		return false;
+	s->views = views_new(&(struct views_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.snapshots = s->snapshots,
+		.checkpoint = s->checkpoint,
+		.read_barrier = s->read_barrier,
+		.chunk_gc = s->chunk_gc,
+		.backfill = s->backfill,
+		.recalls = s->recalls,
+		.disk_full = &s->disk_full,
+		.restoring = &s->restoring,
+	});
+	return s->views != NULL;
+}
+
+static bool make_server(struct storaged *s)
+{
+	s->router = (struct router_deps){
+		.reads = &s->reads,
+		.mutations = s->mutations,
+		.views = s->views,
+		.watches = s->watches,
+		.mountpages = s->mountpages,
+		.quotas = &s->quotas,
+		.space = &s->space,
+	};
+	s->serve = serve_new(&(struct serve_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.read_barrier = s->read_barrier,
+		.ticketing = s->ticketing,
+		.user_limits = s->user_limits,
+		.fair_queue = s->fair_queue,
+		.meters = s->meters,
+		.router = &s->router,
+	});
+	return s->serve != NULL;
+}
+
+static void make_control(struct storaged *s)
+{
+	s->control = (struct control_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.wallclocks = s->wallclocks,
+		.counters = &s->counters,
+		.stall = &s->stall,
+		.log =
+			{
+				.applier = s->applier,
+				.raftd_link = s->raftd_link,
+				.state_scrub = s->state_scrub,
+				.checkpoint = s->checkpoint,
+			},
+		.data =
+			{
+				.packs = s->packs,
+				.chunks = s->chunks,
+				.chunk_gc = s->chunk_gc,
+				.backfill = s->backfill,
+				.compactor = s->compactor,
+				.missing = s->missing,
+				.disk_full = &s->disk_full,
+			},
+		.clients =
+			{
+				.serve = s->serve,
+				.meters = s->meters,
+				.user_limits = s->user_limits,
+			},
+		.peers =
+			{
+				.members = &s->members,
+				.cluster = s->cluster,
+				.reports = s->reports,
+			},
+	};
+}
+
+static bool make_peer_server(struct storaged *s)
+{
+	s->serve_peers = (struct serve_peers_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.members = &s->members,
+		.raftd_link = s->raftd_link,
+		.putqueue = s->putqueue,
+		.readchunk = &s->readchunk,
+		.control = &s->control,
+		.disk_full = &s->disk_full,
+	};
+	s->serve_relay = serve_relay_new(&(struct serve_relay_deps){
+		.raftd_link = s->raftd_link,
+		.readchunk = &s->readchunk,
+	});
+	return s->serve_relay != NULL;
+}
+
+static bool make_housekeeping(struct storaged *s)
+{
+	s->housekeeping = housekeeping_new(
+		&(struct housekeeping_deps){
+			.rt = &s->rt,
+			.state = s->state,
+			.packs = s->packs,
+			.chunks = s->chunks,
+			.raftd_link = s->raftd_link,
+			.checkpoint = s->checkpoint,
+			.cluster = s->cluster,
+			.submit = s->submit,
+			.read_barrier = s->read_barrier,
+			.chunk_gc = s->chunk_gc,
+			.chunk_ids = s->chunk_ids,
+			.disk_full = &s->disk_full,
+		},
+		&wiring_housekeeping, s);
+	return s->housekeeping != NULL;
+}
+
+/* Lower modules first: a module receives those made before it. */
+bool parts_make(struct storaged *s)
+{
+	s->pool = work_pool_new(s->loop, WORKERS);
+	if (!s->pool || !make_log(s) || !make_links(s) || !make_ordering(s) ||
+	    !make_storing(s) || !make_fetching(s) || !make_compactor(s) ||
+	    !make_time(s) || !make_auth(s) || !make_notify(s) ||
+	    !make_operations(s) || !make_server(s))
+		return false;
+	make_control(s);
+	return make_peer_server(s) && make_housekeeping(s);
+}
+
+/* First stop new requests, then finish running work. Then free each part before
+ * those that it may still call. */
+void parts_free(struct storaged *s)
+{
+	lockwatch_free(s->lockwatch);
+	serve_free(s->serve);
+	compactor_stop(s->compactor);
+	state_scrub_stop(s->state_scrub);
+	work_pool_drain(s->pool);
+	relay_stop(s->relay);
+	raftd_link_free(s->raftd_link);
+	applier_free(s->applier);
+	cluster_free(s->cluster);
+	reports_free(s->reports);
+	fetch_free(s->fetch);
+	submit_free(s->submit);
+	recalls_free(s->recalls);
+	read_barrier_free(s->read_barrier);
+	watches_free(s->watches);
+	unapplied_free(s->unapplied);
+	missing_free(s->missing);
+	backfill_free(s->backfill);
+	ticketing_free(s->ticketing);
+	uploads_free(s->uploads);
+	chunk_ids_free(s->chunk_ids);
+	relay_free(s->relay);
+	housekeeping_free(s->housekeeping);
+	compactor_free(s->compactor);
+	wallclocks_free(s->wallclocks);
+	leadertime_free(s->leadertime);
+	checkpoint_free(s->checkpoint);
+	state_scrub_free(s->state_scrub);
+	putqueue_free(s->putqueue);
+	views_free(s->views);
+	mountpages_free(s->mountpages);
+	chunk_gc_free(s->chunk_gc);
+	work_pool_free(s->pool);
+	fair_queue_free(s->fair_queue);
+	user_limits_free(s->user_limits);
+	meters_free(s->meters);
+	serve_relay_free(s->serve_relay);
+	mutations_free(s->mutations);
+	dating_free(s->dating);
+	readfile_free(s->readfile);
+}

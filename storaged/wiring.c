@@ -1,0 +1,302 @@
+/* One function for each event; it calls the modules that must know. */
+#include "storaged/wiring.h"
+
+#include "common/os/clock.h"
+#include "common/os/log.h"
+#include "common/os/process.h"
+#include "storaged/data/backfill.h"
+#include "storaged/data/chunk_gc.h"
+#include "storaged/data/chunk_ids.h"
+#include "storaged/data/compactor.h"
+#include "storaged/housekeeping.h"
+#include "storaged/log/applier.h"
+#include "storaged/log/checkpoint.h"
+#include "storaged/log/raftd_link.h"
+#include "storaged/log/restore.h"
+#include "storaged/log/state_scrub.h"
+#include "storaged/log/submit.h"
+#include "storaged/log/throttle.h"
+#include "storaged/log/unapplied.h"
+#include "storaged/notify/lockwatch.h"
+#include "storaged/notify/mountpages.h"
+#include "storaged/notify/watches.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/peer/relay.h"
+#include "storaged/peer/serve_peers.h"
+#include "storaged/peer/serve_relay.h"
+#include "storaged/server/read_barrier.h"
+#include "storaged/server/serve.h"
+#include "storaged/time/dating.h"
+#include "storaged/time/wallclocks.h"
+
+/* --- any module --- */
+
+void wiring_fail(void *ctx, enum rfs_err why)
+{
+	struct storaged *s = ctx;
+
+	if (s->failed)
+		return;
+	log_error("cannot continue with this state: %s", rfs_err_text(why));
+	/* The next start would find the same damage. */
+	if (why == RFS_ERR_CORRUPT || why == RFS_ERR_INVALID)
+		state_condemn(s->state);
+	s->failed = true;
+	ev_break(s->loop, EVBREAK_ALL);
+}
+
+/* --- what the state reports --- */
+
+static void on_changes(void *ctx, const struct machine_effects *effects,
+		       uint64_t index)
+{
+	struct storaged *s = ctx;
+
+	mountpages_changes(s->mountpages, effects, index);
+	compactor_changes(s->compactor, effects);
+	if (effects->time_shifted)
+		wallclocks_shifted(s->wallclocks, index);
+}
+
+static void on_result(void *ctx, const struct machine_result *result,
+		      uint64_t index, uint64_t term)
+{
+	struct storaged *s = ctx;
+
+	submit_result(s->submit, result, index, term);
+}
+
+static void on_named(void *ctx, const struct command_piece *piece)
+{
+	struct storaged *s = ctx;
+
+	backfill_named(s->backfill, piece);
+}
+
+static void on_freed(void *ctx, uint64_t chunk, uint64_t index)
+{
+	struct storaged *s = ctx;
+
+	chunk_gc_freed(s->chunk_gc, chunk, index);
+}
+
+static void on_expired(void *ctx, uint64_t first, uint64_t count,
+		       uint64_t index)
+{
+	struct storaged *s = ctx;
+
+	chunk_gc_expired(s->chunk_gc, first, count, index);
+}
+
+static void on_locks(void *ctx, uint64_t ino, uint64_t index)
+{
+	struct storaged *s = ctx;
+
+	lockwatch_event(s->lockwatch, ino, index);
+}
+
+static void on_applied(void *ctx, uint64_t index)
+{
+	struct storaged *s = ctx;
+
+	unapplied_applied(s->unapplied, index);
+	mountpages_follow(s->mountpages);
+	submit_applied(s->submit, index);
+	read_barrier_look_again(s->read_barrier);
+	raftd_link_tell_applied(s->raftd_link);
+	watches_wake(s->watches);
+}
+
+static void on_undone(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	read_barrier_undone(s->read_barrier);
+}
+
+static void on_damaged(void *ctx)
+{
+	wiring_fail(ctx, RFS_ERR_CORRUPT);
+}
+
+/* One entry may take longer than the supervisor waits for a heartbeat, e.g. the
+ * end of a session with millions of open files. It is in the log, so to abort
+ * storaged would not help: the next start has to apply it as well. */
+static void on_busy(void *ctx)
+{
+	(void)ctx;
+	process_notify("WATCHDOG=1");
+}
+
+const struct state_events wiring_state = {
+	.changes = on_changes,
+	.result = on_result,
+	.named = on_named,
+	.freed = on_freed,
+	.expired = on_expired,
+	.locks = on_locks,
+	.applied = on_applied,
+	.undone = on_undone,
+	.damaged = on_damaged,
+	.busy = on_busy,
+};
+
+/* --- what checkpoints report --- */
+
+static void on_checkpoint_commit(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	applier_commit(s->applier);
+}
+
+static void on_checkpoint_durable(void *ctx, const struct snapshot_meta *meta)
+{
+	struct storaged *s = ctx;
+
+	raftd_link_tell_snapshot(s->raftd_link, meta);
+	chunk_gc_checkpoint(s->chunk_gc, meta->index);
+}
+
+const struct checkpoint_events wiring_checkpoint = {
+	.commit = on_checkpoint_commit,
+	.durable = on_checkpoint_durable,
+};
+
+/* --- what raftd and the other nodes report --- */
+
+static void on_entries(void *ctx, bool new_term)
+{
+	struct storaged *s = ctx;
+
+	mountpages_follow(s->mountpages);
+	if (new_term)
+		read_barrier_retry(s->read_barrier);
+	read_barrier_look_again(s->read_barrier);
+}
+
+static void on_members(void *ctx, const struct members *members)
+{
+	struct storaged *s = ctx;
+
+	cluster_set_members(s->cluster, members);
+}
+
+static void on_snapshot_wanted(void *ctx, uint64_t full_index)
+{
+	struct storaged *s = ctx;
+
+	checkpoint_want(s->checkpoint);
+	if (checkpoint_is_running(s->checkpoint))
+		throttle_begin(&s->throttle, full_index, clock_raw_ns());
+}
+
+static void on_restore(void *ctx, const struct snapshot_meta *meta, int fd)
+{
+	struct storaged *s = ctx;
+
+	restore_start(&s->restore, meta, fd);
+}
+
+void wiring_restored(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	mountpages_restored(s->mountpages);
+	submit_restart(s->submit);
+	read_barrier_look_again(s->read_barrier);
+	housekeeping_restart(s->housekeeping);
+	backfill_restart(s->backfill);
+}
+
+static void on_relay(void *ctx, const DistributedFs__Relay *message)
+{
+	struct storaged *s = ctx;
+
+	if (message->answer)
+		relay_answered(s->relay, message);
+	else
+		serve_relay_answer(s->serve_relay, message);
+}
+
+static void on_detached(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	serve_hang_up(s->serve);
+}
+
+const struct raftd_link_events wiring_raftd_link = {
+	.entries = on_entries,
+	.members = on_members,
+	.snapshot_wanted = on_snapshot_wanted,
+	.restore = on_restore,
+	.relay = on_relay,
+	.detached = on_detached,
+};
+
+static void on_peer_connected(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	backfill_peer_came(s->backfill);
+}
+
+static bool on_remote_client(void *ctx, struct conn *conn,
+			     const struct frame *frame)
+{
+	struct storaged *s = ctx;
+
+	return serve_remote(s->serve, conn, frame);
+}
+
+static struct link *on_peer_hello(void *ctx, struct inbound *in,
+				  const struct frame *frame)
+{
+	struct storaged *s = ctx;
+
+	return serve_peers_hello(&s->serve_peers, in, frame);
+}
+
+static void on_peer_request(void *ctx, struct inbound *in,
+			    const struct frame *frame)
+{
+	struct storaged *s = ctx;
+
+	serve_peers_frame(&s->serve_peers, in, frame);
+}
+
+const struct cluster_events wiring_cluster = {
+	.connected = on_peer_connected,
+	.take_client = on_remote_client,
+	.hello = on_peer_hello,
+	.asked = on_peer_request,
+};
+
+/* --- what housekeeping reports --- */
+
+static void on_caught_up(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	chunk_gc_sweep(s->chunk_gc);
+	backfill_walk(s->backfill);
+	chunk_ids_prepare(s->chunk_ids);
+	wallclocks_tick(s->wallclocks);
+}
+
+static void on_tick(void *ctx, bool leads)
+{
+	struct storaged *s = ctx;
+
+	wallclocks_tick(s->wallclocks);
+	if (leads)
+		dating_tick(s->dating);
+	compactor_tick(s->compactor);
+	state_scrub_tick(s->state_scrub);
+}
+
+const struct housekeeping_events wiring_housekeeping = {
+	.caught_up = on_caught_up,
+	.tick = on_tick,
+};
