@@ -17,6 +17,7 @@ struct faults {
 	uint32_t weights[32];
 	int64_t mean_gap_ns;
 	uint64_t commit_seen;
+	int64_t rest_until_ns;
 };
 
 #define RAFTD	  (1u << PROC_RAFTD)
@@ -546,7 +547,7 @@ void faults_strike(struct world *world, struct event *event)
 	strike_later(world);
 	for (uint32_t i = 0; i < KINDS; i++)
 		total += faults->weights[i];
-	if (total == 0)
+	if (total == 0 || world->now_ns < faults->rest_until_ns)
 		return;
 	drawn = (uint32_t)world_between(world, 0, total - 1);
 	for (uint32_t i = 0; i < KINDS; i++) {
@@ -556,6 +557,11 @@ void faults_strike(struct world *world, struct event *event)
 		}
 		drawn -= faults->weights[i];
 	}
+}
+
+void faults_rest(struct world *world, int64_t duration_ns)
+{
+	world->faults->rest_until_ns = world->now_ns + duration_ns;
 }
 
 void faults_heal(struct world *world, struct event *event)

@@ -7,6 +7,9 @@
 /* Choose which kinds of fault this seed sees; start striking. */
 void faults_init(struct world *world);
 
+/* Draw no fault for so long: one that was aimed needs the time. */
+void faults_rest(struct world *world, int64_t duration_ns);
+
 /* End of the fault phase: undo everything, restart everybody. */
 void faults_end(struct world *world);
 

@@ -194,6 +194,15 @@ void node_pause(struct world *world, struct node *node, enum proc proc,
 		  (struct event){.kind = EVENT_PROC_RESUME, .a = proc});
 }
 
+void node_wake(struct world *world, struct node *node, enum proc proc)
+{
+	if (node->procs[proc].paused_until_ns <= world->now_ns)
+		return;
+	node->procs[proc].paused_until_ns = world->now_ns;
+	node_post(world, node->index, proc, 0,
+		  (struct event){.kind = EVENT_PROC_RESUME, .a = proc});
+}
+
 void node_resume(struct world *world, struct event *event)
 {
 	struct node *node = &world->nodes[event->node];
@@ -239,14 +248,8 @@ void node_heal_all(struct world *world)
 		node->disk.fails = node->disk.misdirects = false;
 		node->suspended_until_ns = 0;
 		node_start(world, node, ALL_PROCS);
-		for (uint32_t proc = 0; proc < PROC_COUNT; proc++) {
-			if (node->procs[proc].paused_until_ns <= world->now_ns)
-				continue;
-			node->procs[proc].paused_until_ns = world->now_ns;
-			node_post(world, i, (enum proc)proc, 0,
-				  (struct event){.kind = EVENT_PROC_RESUME,
-						 .a = proc});
-		}
+		for (uint32_t proc = 0; proc < PROC_COUNT; proc++)
+			node_wake(world, node, (enum proc)proc);
 	}
 }
 

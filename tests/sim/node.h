@@ -205,6 +205,8 @@ void node_reboot(struct world *world, struct node *node, int64_t after_ns);
 /* Stop a process for a while; then it goes on with what waited. */
 void node_pause(struct world *world, struct node *node, enum proc proc,
 		int64_t duration_ns);
+/* End a pause now, if there is one. */
+void node_wake(struct world *world, struct node *node, enum proc proc);
 void node_resume(struct world *world, struct event *event);
 void node_restart(struct world *world, struct event *event);
 

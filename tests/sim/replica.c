@@ -51,7 +51,8 @@ void replica_end_read(struct replica *replica)
 }
 
 enum rfs_err replica_apply(struct replica *replica, const struct fact *fact,
-			   struct machine_result *result)
+			   struct machine_result *result,
+			   struct machine_effects *effects)
 {
 	struct machine_entry entry = {
 		.index = fact->index,
@@ -60,7 +61,6 @@ enum rfs_err replica_apply(struct replica *replica, const struct fact *fact,
 		.ts_ns = fact->stamp.ts_ns,
 		.members = fact->kind == RAFT_ENTRY_CONFIG,
 	};
-	struct machine_effects effects;
 	struct kv kv;
 
 	if (fact->kind == RAFT_ENTRY_COMMAND)
@@ -68,14 +68,14 @@ enum rfs_err replica_apply(struct replica *replica, const struct fact *fact,
 	begin(replica, &kv);
 
 	enum rfs_err err =
-		store_apply(the_store(), &kv, &entry, result, &effects);
+		store_apply(the_store(), &kv, &entry, result, effects);
 
 	if (err != RFS_ERR_OK) {
 		memkv_abort(replica->memkv);
 		return err;
 	}
 	memkv_commit(replica->memkv);
-	CHECK(!effects.replayed && effects.next_part == 0);
+	CHECK(!effects->replayed && effects->next_part == 0);
 
 	const uint64_t outcome[] = {fact->term,
 				    (uint64_t)result->err,
@@ -84,7 +84,7 @@ enum rfs_err replica_apply(struct replica *replica, const struct fact *fact,
 				    result->attr.ino,
 				    result->attr.size_bytes,
 				    (uint64_t)result->attr.mtime_ns,
-				    effects.freed_count};
+				    effects->freed_count};
 
 	replica->applied = fact->index;
 	for (size_t i = 0; i < sizeof(outcome) / sizeof(outcome[0]); i++)

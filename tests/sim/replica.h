@@ -18,7 +18,8 @@ struct replica {
 /* Apply the entry at replica->applied + 1. Returns what store_apply() does. */
 RFS_MUST_USE enum rfs_err replica_apply(struct replica *replica,
 					const struct fact *fact,
-					struct machine_result *result);
+					struct machine_result *result,
+					struct machine_effects *effects);
 
 /* A transaction that only reads. */
 void replica_begin_read(struct replica *replica, struct kv *kv);

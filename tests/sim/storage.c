@@ -347,11 +347,12 @@ void storage_committed(struct world *world, struct event *event)
 		const struct fact *fact =
 			facts_committed(world, storage->replica.applied + 1);
 		struct machine_result result;
+		struct machine_effects effects;
 
 		CHECK(fact);
 
-		enum rfs_err err =
-			replica_apply(&storage->replica, fact, &result);
+		enum rfs_err err = replica_apply(&storage->replica, fact,
+						 &result, &effects);
 
 		checks_applied(world, node, fact, err, &result);
 		answer_writer(world, node, fact, &result);
