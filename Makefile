@@ -75,6 +75,10 @@ $B/supervisor-shell.a $B/client-cli.a: $B/bpf/pins.o
 # What a person touches: the library, the command, the mount.
 all: $B/raftfs $B/raftfs-mount $B/raftfs-bench $B/libraftfs.so $B/libraftfs-clock.so
 $B/client-lib.a:  $(call tree_objs,client/lib)
+pure: $B/client/lib-core.pure $B/client/mount-core.pure
+$B/client/lib-core.a:   $(call tree_objs,client/lib/core)
+$B/client/mount-core.a: $(call tree_objs,client/mount/core)
+$B/client/mount-core.pure: $B/client/lib-core.a $B/storaged-core.a
 $B/client-cli.a:  $(filter-out %/main.o,$(call tree_objs,client/cli))
 $B/client-mount.a: $(filter-out %/main.o,$(call tree_objs,client/mount))
 $B/client-bench.a: $(filter-out %/main.o,$(call objs,client/bench))
@@ -117,10 +121,11 @@ $B/libraftfs.so $B/libraftfs-clock.so:
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -shared -Wl,-soname,$(@F).0 -o $@ $(filter %.o,$^) \
 		-Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(LIBS)
 
-# Link a core with nothing but common/; whatever is still undefined is I/O.
+# Link a core with nothing but common/ and lower cores; whatever is still undefined is I/O.
 PURE := memcpy|memmove|memset|memcmp|memchr|strlen|strcmp|strncmp|strchr|strnlen|qsort|bsearch|snprintf|vsnprintf|malloc|calloc|realloc|free|abort|__assert_fail|__stack_chk_fail|__memcpy_chk|__memset_chk|__memmove_chk|__snprintf_chk|__vsnprintf_chk|sqrt|exp|erfc|fabs|floor|ceil|llround|lround|round|crc32_iscsi|strtoll|strtoull|strtod|__errno_location|__divti3|__udivti3|__modti3|__umodti3|_GLOBAL_OFFSET_TABLE_
 $B/%-core.pure: $B/%-core.a $B/common.a
-	@$(LD) -r -o $@ --whole-archive $< --no-whole-archive $B/common.a
+	@$(LD) -r -o $@ --whole-archive $< --no-whole-archive \
+		--start-group $(filter-out $<,$^) --end-group
 	@if nm -u $@ | awk '{print $$2}' | grep -vxE '$(PURE)'; then \
 		echo "$*/core reaches outside common/ (names above)"; \
 		rm -f $@; exit 1; fi

@@ -505,7 +505,7 @@ static void a_write_under_a_lock_ends_with_its_session(void **state)
 		RFS_ERR_OK);
 	/* As after a long pause: the library has opened another session. */
 	pthread_mutex_lock(&scene->fs->channel.lock);
-	scene->fs->channel.session++;
+	scene->fs->channel.inflight.session.id++;
 	pthread_mutex_unlock(&scene->fs->channel.lock);
 	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
 			 RFS_ERR_IO);
