@@ -11,6 +11,7 @@
 #include "client/lib/answer.h"
 #include "client/lib/asker.h"
 #include "client/lib/control.h"
+#include "client/lib/core/applock.h"
 #include "client/lib/core/exchange.h"
 #include "common/os/clock.h"
 #include "common/units.h"
@@ -464,8 +465,5 @@ void session_close(struct raftfs *fs)
 	}
 	if (session_in_use(fs) != 0)
 		close_session(fs, session_in_use(fs));
-	for (struct session_doubt *next; fs->doubts; fs->doubts = next) {
-		next = fs->doubts->next;
-		free(fs->doubts);
-	}
+	applock_free_doubts(&fs->doubts);
 }

@@ -19,19 +19,12 @@
 #include "client/lib/raftfs.h"
 #include "client/lib/tickets.h"
 
-/* A file where the session may have a lock that the program does not know. */
-struct session_doubt {
-	struct session_doubt *next;
-	uint64_t ino;
-	uint64_t session;
-};
-
 struct raftfs {
 	struct channel channel;
 	struct tickets tickets;
 	struct fences fences; /* under channel.lock */
 	pthread_mutex_t doubting;
-	struct session_doubt *doubts; /* filelock.c's, under doubting */
+	struct applock_doubt *doubts; /* filelock.c's, under doubting */
 	/* Called by the keeper thread while the session is fresh. May be NULL. */
 	void (*_Atomic end_doubts)(struct raftfs *fs);
 	_Atomic int64_t timeout_ns;

@@ -2,12 +2,13 @@
 #include "client/mount/lock/locks.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <signal.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "client/lib/asker.h"
+#include "client/lib/locks.h"
 #include "client/lib/session.h"
 #include "client/mount/condwait.h"
 #include "common/check.h"
@@ -26,7 +27,7 @@
  * description. A process flushes before the file is released; other owners end
  * with it. */
 struct locker {
-	struct locker *next;
+	struct locker *prev, *next;
 	uint64_t owner;
 	uint64_t handle;
 	enum lock_kind kind;
@@ -45,7 +46,7 @@ struct request {
 
 /* All but `file` is under locks->lock. */
 struct locks_entry {
-	struct locks_entry *next;
+	struct table_link link;
 	struct locks *locks;
 	struct locker *lockers;
 	struct lockfile_request *incoming; /* oldest first */
@@ -83,39 +84,42 @@ static bool spawn(pthread_t *thread, void *(*run)(void *arg), void *arg)
 
 /* --- entries, under locks->lock --- */
 
-static struct locks_entry **place_of(struct locks *locks, uint64_t ino)
+static struct locks_entry *find(struct locks *locks, uint64_t ino)
 {
-	struct locks_entry **at = &locks->bucket[ino % LOCKS_BUCKETS];
-
-	while (*at != NULL && (*at)->file.of.ino != ino)
-		at = &(*at)->next;
-	return at;
+	return table_find(&locks->entries, ino);
 }
 
 /* NULL: out of memory. */
 static struct locks_entry *find_or_add(struct locks *locks, uint64_t ino)
 {
-	struct locks_entry **at = place_of(locks, ino);
+	struct locks_entry *entry = find(locks, ino);
 
-	if (*at != NULL || (*at = calloc(1, sizeof(**at))) == NULL)
-		return *at;
-	(*at)->locks = locks;
-	pthread_cond_init(&(*at)->woken, NULL);
-	lockfile_init(&(*at)->file, locks->fs, ino, &locks->writer);
+	if (entry != NULL || (entry = calloc(1, sizeof(*entry))) == NULL)
+		return entry;
+	lockfile_init(&entry->file, ino);
+	if (!table_add(&locks->entries, entry, &entry->link,
+		       &entry->file.ino)) {
+		free(entry);
+		return NULL;
+	}
+	entry->locks = locks;
+	pthread_cond_init(&entry->woken, NULL);
 	start(locks);
 	if (locks->count++ == 0)
 		pthread_cond_broadcast(&locks->changed);
-	return *at;
+	return entry;
 }
 
 static void remove_entry(struct locks_entry *entry)
 {
-	*place_of(entry->locks, entry->file.of.ino) = entry->next;
-	entry->locks->count--;
-	for (struct locker *next; entry->lockers; entry->lockers = next) {
-		next = entry->lockers->next;
-		free(entry->lockers);
-	}
+	struct locks *locks = entry->locks;
+
+	table_remove(&locks->entries, entry);
+	locks->count--;
+	while (entry->lockers != NULL)
+		free(DL_SHIFT(entry->lockers));
+	if (entry->file.fence != 0)
+		(void)!session_fence_file(locks->fs, entry->file.ino, 0);
 	lockfile_fini(&entry->file);
 	pthread_cond_destroy(&entry->woken);
 	free(entry);
@@ -141,34 +145,28 @@ static void kick(struct locks_entry *entry)
 /* The thread that has taken the entry is done with it; it may be freed. */
 static void put_down(struct locks_entry *entry)
 {
+	const int64_t now_ns = clock_raw_ns();
+
 	entry->taken = false;
 	if (entry->kicked || entry->file.requests != NULL)
 		kick(entry);
-	else if (lockfile_is_unused(&entry->file))
+	else if (lockfile_is_unused(&entry->file, now_ns))
 		remove_entry(entry);
 	else
-		entry->due_raw_ns = lockfile_due_raw_ns(&entry->file);
-}
-
-static void append(struct lockfile_request **list,
-		   struct lockfile_request *requests)
-{
-	while (*list != NULL)
-		list = &(*list)->next;
-	*list = requests;
+		entry->due_raw_ns = lockfile_due_raw_ns(&entry->file, now_ns);
 }
 
 /* --- owners, under locks->lock --- */
 
-static struct locker **find_locker(struct locks_entry *entry,
-				   const struct lock *lock)
+static struct locker *find_locker(const struct locks_entry *entry,
+				  const struct lock *lock)
 {
-	struct locker **at = &entry->lockers;
+	struct locker *locker;
 
-	while (*at &&
-	       ((*at)->owner != lock->owner || (*at)->kind != lock->kind))
-		at = &(*at)->next;
-	return at;
+	DL_FOREACH (entry->lockers, locker)
+		if (locker->owner == lock->owner && locker->kind == lock->kind)
+			break;
+	return locker;
 }
 
 /* The latest handle counts: the kernel reuses the id of an owner before the
@@ -176,26 +174,31 @@ static struct locker **find_locker(struct locks_entry *entry,
 static struct locker *note_locker(const struct request *request)
 {
 	const struct lock *lock = &request->base.lock;
-	struct locker **at = find_locker(request->entry, lock);
+	struct locker *locker = find_locker(request->entry, lock);
 
-	if (*at == NULL)
-		*at = calloc(1, sizeof(**at));
-	CHECK(*at != NULL);
-	(*at)->owner = lock->owner;
-	(*at)->kind = lock->kind;
-	(*at)->handle = request->handle;
-	return *at;
+	if (locker == NULL) {
+		locker = calloc(1, sizeof(*locker));
+		CHECK(locker != NULL);
+		locker->owner = lock->owner;
+		locker->kind = lock->kind;
+		DL_APPEND(request->entry->lockers, locker);
+	}
+	locker->handle = request->handle;
+	return locker;
 }
 
 static bool may_have_ranges(struct locks *locks, const struct lock *lock)
 {
-	for (size_t b = 0; b < LOCKS_BUCKETS && lock->kind == LOCK_RANGE; b++)
-		for (struct locks_entry *e = locks->bucket[b]; e; e = e->next) {
-			const struct locker *locker = *find_locker(e, lock);
+	const struct locks_entry *entry;
 
-			if (locker != NULL && locker->was_granted)
-				return true;
-		}
+	if (lock->kind != LOCK_RANGE)
+		return false;
+	table_for_each (&locks->entries, entry) {
+		const struct locker *locker = find_locker(entry, lock);
+
+		if (locker != NULL && locker->was_granted)
+			return true;
+	}
 	return false;
 }
 
@@ -209,27 +212,13 @@ static void on_interrupt(fuse_req_t req, void *data)
 	struct locks *locks = request->locks;
 
 	pthread_mutex_lock(&locks->lock);
-	const bool abandons =
-		atomic_fetch_or(&request->base.state, LOCKFILE_SIGNALLED) ==
-		LOCKFILE_WAITS;
+	const bool abandons = lockfile_signal(&request->base);
 
 	if (abandons)
 		kick(request->entry);
 	pthread_mutex_unlock(&locks->lock);
 	if (abandons)
 		fuse_reply_err(req, EINTR);
-}
-
-/* Only a request that waits can be interrupted. True: it was before. */
-static bool begin_to_wait(struct request *request)
-{
-	if (!request->base.has_waited ||
-	    atomic_fetch_or(&request->base.state, LOCKFILE_WAITS) !=
-		    LOCKFILE_SIGNALLED)
-		return false;
-	fuse_req_interrupt_func(request->req, NULL, NULL);
-	fuse_reply_err(request->req, EINTR);
-	return true;
 }
 
 static void reply_found(fuse_req_t req, const struct lockfile_request *test)
@@ -301,28 +290,61 @@ static void finish(struct request *request, uint64_t ino)
 
 /* --- rounds --- */
 
-/* One step for each request. After a release the older ones come first again,
- * so that a program which locks in a loop does not overtake them. */
-static void step_all(struct locks_entry *entry)
+static void log_notes(struct lockfile *file)
 {
+	if (file->notes & LOCKFILE_NOTE_MAY_STAY)
+		log_warn("inode %" PRIu64 ": a lock may stay until the session "
+			 "ends, because a node runs an earlier release",
+			 file->ino);
+	if (file->notes & LOCKFILE_NOTE_NOT_RETURNED)
+		log_warn("inode %" PRIu64 ": cannot return its locks: %s",
+			 file->ino, rfs_err_text(file->return_err));
+	if (file->notes & LOCKFILE_NOTE_FOREIGN_INDEX)
+		log_error(
+			"inode %" PRIu64 ": lock refused: a SQLite database "
+			"in WAL mode is open through another mount, and would "
+			"lose commits; use one mount, or journal_mode=DELETE",
+			file->ino);
+	file->notes = 0;
+}
+
+static void meet_need(struct locks_entry *entry, enum lockfile_need need)
+{
+	struct locks *locks = entry->locks;
 	struct lockfile *file = &entry->file;
-	struct lockfile_request **at = &file->requests;
+	struct request *request = (struct request *)file->request;
 
-	while (*at != NULL) {
-		struct request *request = (struct request *)*at;
-		const struct fuse_ctx *asker = &request->asker;
+	if (request != NULL && request->req != NULL)
+		asker_set(request->asker.uid, request->asker.gid,
+			  request->asker.pid);
+	if (need == LOCKFILE_NEEDS_CALL) {
+		locks_run(locks->fs, &file->call);
+	} else if (need == LOCKFILE_NEEDS_WRITE) {
+		locks->writer.write(locks->writer.ctx, file->ino);
+	} else if (need == LOCKFILE_NEEDS_FENCE) {
+		CHECK(session_fence_file(locks->fs, file->ino, file->fence) ==
+		      RFS_ERR_OK);
+	} else if (need == LOCKFILE_NEEDS_ANSWER) {
+		CHECK(request != NULL);
+		finish(request, file->ino);
+	} else {
+		CHECK(request != NULL);
+		fuse_req_interrupt_func(request->req, NULL, NULL);
+		fuse_reply_err(request->req, EINTR);
+	}
+}
 
-		if (request->req != NULL)
-			asker_set(asker->uid, asker->gid, asker->pid);
-		file->freed = false;
-		if (lockfile_step(file, *at)) {
-			*at = (*at)->next;
-			finish(request, file->of.ino);
-		} else if (!begin_to_wait(request)) {
-			at = &(*at)->next;
-		}
-		if (file->freed)
-			at = &file->requests;
+/* The round that has begun, to its end. Without locks->lock. */
+static void drive(struct locks_entry *entry)
+{
+	for (;;) {
+		const enum lockfile_need need =
+			lockfile_step(&entry->file, clock_raw_ns());
+
+		log_notes(&entry->file);
+		if (need == LOCKFILE_NEEDS_NOTHING)
+			return;
+		meet_need(entry, need);
 	}
 }
 
@@ -331,12 +353,12 @@ static void make_round(struct locks_entry *entry)
 {
 	struct locks *locks = entry->locks;
 
-	append(&entry->file.requests, entry->incoming);
+	DL_CONCAT(entry->file.requests, entry->incoming);
 	entry->incoming = NULL;
 	entry->kicked = false;
 	pthread_mutex_unlock(&locks->lock);
-	lockfile_tend(&entry->file);
-	step_all(entry);
+	lockfile_begin_round(&entry->file);
+	drive(entry);
 	pthread_mutex_lock(&locks->lock);
 	pthread_cond_broadcast(&locks->served);
 }
@@ -350,7 +372,8 @@ static void *run_entry(void *arg)
 	while (!locks->stopping && (entry->kicked || entry->file.requests)) {
 		if (!entry->kicked)
 			wait_until(locks, &entry->woken,
-				   lockfile_due_raw_ns(&entry->file));
+				   lockfile_due_raw_ns(&entry->file,
+						       clock_raw_ns()));
 		if (!locks->stopping)
 			make_round(entry);
 	}
@@ -374,6 +397,7 @@ static struct request *new_request(struct locks *locks,
 	request->base.lock = asked->lock;
 	request->base.blocks = asked->blocks;
 	request->base.begun_raw_ns = clock_raw_ns();
+	request->base.timeout_ns = locks->fs->timeout_ns;
 	return request;
 }
 
@@ -385,12 +409,15 @@ static bool submit(struct request *request)
 	struct locks *locks = entry->locks;
 	bool ended = false;
 	const bool is_quick = !entry->taken && !entry->kicked &&
-			      lockfile_is_quick(&entry->file, &request->base);
+			      lockfile_is_quick(&entry->file, &request->base,
+						raftfs_session(locks->fs));
 
 	if (is_quick) {
 		entry->taken = true;
 		pthread_mutex_unlock(&locks->lock);
-		ended = lockfile_step(&entry->file, &request->base);
+		lockfile_begin_quick(&entry->file, &request->base);
+		drive(entry);
+		ended = request->base.ended;
 		pthread_mutex_lock(&locks->lock);
 	}
 	if (ended) {
@@ -399,7 +426,7 @@ static bool submit(struct request *request)
 		request->base.has_ranges =
 			request->base.blocks &&
 			may_have_ranges(locks, &request->base.lock);
-		append(&entry->incoming, &request->base);
+		DL_APPEND(entry->incoming, &request->base);
 		kick(entry);
 	}
 	if (is_quick)
@@ -420,7 +447,7 @@ void locks_ask(struct locks *locks, fuse_req_t req, uint64_t ino,
 		fuse_req_interrupt_func(req, on_interrupt, request);
 	pthread_mutex_lock(&locks->lock);
 	request->entry = asked->op == LOCKFILE_RELEASE
-				 ? *place_of(locks, ino)
+				 ? find(locks, ino)
 				 : find_or_add(locks, ino);
 	if (request->entry != NULL && asked->op == LOCKFILE_TAKE)
 		note_locker(request);
@@ -438,17 +465,16 @@ static struct locker *take_closing(struct locks_entry *entry,
 				   const struct fuse_file_info *fi,
 				   bool is_last)
 {
-	for (struct locker **at = &entry->lockers; *at; at = &(*at)->next) {
-		struct locker *locker = *at;
+	struct locker *locker;
 
+	DL_FOREACH (entry->lockers, locker)
 		if (is_last ? locker->handle == fi->fh
 			    : locker->owner == fi->lock_owner &&
 				      locker->kind == LOCK_RANGE) {
-			*at = locker->next;
-			return locker;
+			DL_DELETE(entry->lockers, locker);
+			break;
 		}
-	}
-	return NULL;
+	return locker;
 }
 
 /* Under locks->lock, which may be given up meanwhile. */
@@ -489,7 +515,7 @@ void locks_close(struct locks *locks, uint64_t ino,
 	if (locks->count == 0)
 		return;
 	pthread_mutex_lock(&locks->lock);
-	while ((entry = *place_of(locks, ino)) != NULL &&
+	while ((entry = find(locks, ino)) != NULL &&
 	       (locker = take_closing(entry, fi, is_last)) != NULL) {
 		if (locker->was_granted)
 			end_owner(entry, locker, !is_last);
@@ -505,18 +531,18 @@ void locks_close(struct locks *locks, uint64_t ino,
 void locks_lose(struct locks *locks)
 {
 	const uint64_t session = session_in_use(locks->fs);
+	struct locks_entry *entry;
 	unsigned int lost = 0;
 
 	pthread_mutex_lock(&locks->lock);
-	for (size_t b = 0; b < LOCKS_BUCKETS; b++)
-		for (struct locks_entry *e = locks->bucket[b]; e; e = e->next) {
-			const uint64_t held_in = e->file.held_in;
+	table_for_each (&locks->entries, entry) {
+		const uint64_t held_in = entry->file.held_in;
 
-			lost += held_in != 0 && held_in != session;
-			e->due_raw_ns = 0;
-			if (e->taken)
-				kick(e);
-		}
+		lost += held_in != 0 && held_in != session;
+		entry->due_raw_ns = 0;
+		if (entry->taken)
+			kick(entry);
+	}
 	pthread_cond_broadcast(&locks->changed);
 	pthread_mutex_unlock(&locks->lock);
 	if (lost > 0)
@@ -532,7 +558,7 @@ uint64_t locks_session(struct locks *locks, uint64_t ino)
 	if (locks->count == 0)
 		return 0;
 	pthread_mutex_lock(&locks->lock);
-	const struct locks_entry *entry = *place_of(locks, ino);
+	const struct locks_entry *entry = find(locks, ino);
 	const uint64_t session = entry != NULL ? entry->file.held_in : 0;
 
 	pthread_mutex_unlock(&locks->lock);
@@ -554,26 +580,24 @@ bool locks_are_lost(struct locks *locks, uint64_t ino)
 
 /* --- files without requests, and events --- */
 
-static struct locks_entry *find_due(struct locks_entry *entry, int64_t now_ns)
-{
-	while (entry != NULL && (entry->taken || entry->due_raw_ns > now_ns))
-		entry = entry->next;
-	return entry;
-}
-
-/* Under locks->lock, which is given up meanwhile. */
+/* Under locks->lock, which is given up meanwhile. Any entry may go then, so the
+ * table itself is rotated. */
 static void sweep(struct locks *locks)
 {
 	const int64_t now_ns = clock_raw_ns();
-	struct locks_entry *entry;
 
-	for (size_t b = 0; b < LOCKS_BUCKETS; b++)
-		while (!locks->stopping &&
-		       (entry = find_due(locks->bucket[b], now_ns)) != NULL) {
-			entry->taken = true;
-			make_round(entry);
-			put_down(entry);
-		}
+	for (size_t left = locks->count; left > 0 && !locks->stopping; left--) {
+		struct locks_entry *entry = table_first(&locks->entries);
+
+		if (entry == NULL)
+			return;
+		table_move_last(&locks->entries, entry);
+		if (entry->taken || entry->due_raw_ns > now_ns)
+			continue;
+		entry->taken = true;
+		make_round(entry);
+		put_down(entry);
+	}
 }
 
 /* Returns idle tables and ends doubts, one file after the other. */
@@ -597,7 +621,7 @@ static void *run_sweeper(void *arg)
 /* Under locks->lock. The node repeats a recall until the table is returned. */
 static void take_event(struct locks *locks, const struct locks_event *event)
 {
-	struct locks_entry *entry = *place_of(locks, event->ino);
+	struct locks_entry *entry = find(locks, event->ino);
 	const int64_t until_ns = clock_raw_ns() + RECALL_NS;
 
 	if (entry == NULL || (!event->recalled && !entry->taken))
@@ -607,7 +631,7 @@ static void take_event(struct locks *locks, const struct locks_event *event)
 	kick(entry);
 	while (entry != NULL && entry->file.recalled && !locks->stopping &&
 	       wait_until(locks, &locks->served, until_ns))
-		entry = *place_of(locks, event->ino);
+		entry = find(locks, event->ino);
 }
 
 /* Listens to the cluster while there are locks. */
@@ -659,12 +683,11 @@ void locks_init(struct locks *locks, struct raftfs *fs)
 /* The end of the session takes the locks out of the cluster. */
 static void discard(struct locks_entry *entry)
 {
-	append(&entry->file.requests, entry->incoming);
+	DL_CONCAT(entry->file.requests, entry->incoming);
 	while (entry->file.requests != NULL) {
 		struct request *request =
-			(struct request *)entry->file.requests;
+			(struct request *)DL_SHIFT(entry->file.requests);
 
-		entry->file.requests = request->base.next;
 		if (request->req != NULL && lockfile_claim(&request->base))
 			fuse_reply_err(request->req, EINTR);
 		free(request);
@@ -674,14 +697,15 @@ static void discard(struct locks_entry *entry)
 
 void locks_stop(struct locks *locks)
 {
+	struct locks_entry *entry;
+
 	pthread_mutex_lock(&locks->lock);
 	const bool started = locks->started;
 
 	locks->stopping = true;
 	pthread_cond_broadcast(&locks->changed);
-	for (size_t b = 0; b < LOCKS_BUCKETS; b++)
-		for (struct locks_entry *e = locks->bucket[b]; e; e = e->next)
-			pthread_cond_signal(&e->woken);
+	table_for_each (&locks->entries, entry)
+		pthread_cond_signal(&entry->woken);
 	while (locks->threads > 0)
 		pthread_cond_wait(&locks->served, &locks->lock);
 	pthread_mutex_unlock(&locks->lock);
@@ -690,8 +714,8 @@ void locks_stop(struct locks *locks)
 	pthread_join(locks->sweeper, NULL);
 	pthread_join(locks->listener, NULL);
 	pthread_mutex_lock(&locks->lock);
-	for (size_t b = 0; b < LOCKS_BUCKETS; b++)
-		while (locks->bucket[b] != NULL)
-			discard(locks->bucket[b]);
+	table_for_each (&locks->entries, entry)
+		discard(entry);
+	table_fini(&locks->entries);
 	pthread_mutex_unlock(&locks->lock);
 }

@@ -1,8 +1,8 @@
 /* flock(2) and fcntl(2) locks of the mount, valid in the whole cluster.
  *
  * The requests of a file are served in order, by one thread at a time;
- * lockfile.h says how. A FUSE worker serves a request itself only if that needs
- * no waiting. Otherwise the file gets a thread until its last request has
+ * core/lockfile.h says how. A FUSE worker serves a request itself only if that
+ * needs no waiting. Otherwise the file gets a thread until its last request has
  * ended. So programs that wait occupy no worker, and a worker is left for the
  * WRITE requests of a mapping when a lock is given up.
  */
@@ -17,22 +17,27 @@
 #include <pthread.h>
 #include <stdbool.h>
 
-#include "client/mount/lock/lockfile.h"
+#include "client/lib/raftfs.h"
+#include "client/mount/core/lockfile.h"
+#include "common/table.h"
 
-#define LOCKS_BUCKETS 1024u
-
-struct locks_entry;
+/* Brings all that was written to the file, also through mappings, into the
+ * cluster. It waits for WRITE requests, so no FUSE worker may call it. */
+struct locks_writer {
+	void (*write)(void *ctx, uint64_t ino);
+	void *ctx;
+};
 
 struct locks {
 	struct raftfs *fs;
 	/* These two are set before the first request. */
-	struct lockfile_writer writer;
+	struct locks_writer writer;
 	/* Answers a request that has got its lock. It must not wait for other
 	 * FUSE requests. */
 	void (*reply_granted)(fuse_req_t req, uint64_t ino);
 
-	pthread_mutex_t lock; /* the rest; not held in calls */
-	struct locks_entry *bucket[LOCKS_BUCKETS];
+	pthread_mutex_t lock;	/* the rest; not held in calls */
+	struct table entries;	/* by inode number */
 	_Atomic size_t count;	/* files with an entry */
 	pthread_cond_t changed; /* the first entry, a new session, the end */
 	pthread_cond_t served;	/* a close, a recall, the end of a thread */

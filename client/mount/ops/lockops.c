@@ -69,7 +69,7 @@ static void reply_granted(fuse_req_t req, uint64_t ino)
 void lockops_init(struct mount *mount)
 {
 	locks_init(&mount->locks, mount->fs);
-	mount->locks.writer = (struct lockfile_writer){write_mapped, mount};
+	mount->locks.writer = (struct locks_writer){write_mapped, mount};
 	mount->locks.reply_granted = reply_granted;
 }
 

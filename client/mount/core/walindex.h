@@ -9,15 +9,18 @@
  * a name: its version number in the first bytes, locks on bytes 120 to 127, and
  * a lock on byte 128 for as long as a connection is open.
  */
-#ifndef RAFTFS_CLIENT_MOUNT_LOCK_WALINDEX_H
-#define RAFTFS_CLIENT_MOUNT_LOCK_WALINDEX_H
+#ifndef RAFTFS_CLIENT_MOUNT_CORE_WALINDEX_H
+#define RAFTFS_CLIENT_MOUNT_CORE_WALINDEX_H
 
-#include "client/lib/locks.h"
+#include "common/locktable.h"
 
-/* Is this a lock of an index that another client has open? Locks of other bytes
- * cost no request. Errors: as locks_test(). */
-RFS_MUST_USE enum rfs_err walindex_is_foreign(const struct locks_of *of,
-					      const struct lock *lock,
-					      bool *foreign);
+/* Is this a lock on the bytes that SQLite locks in an index? */
+bool walindex_is_lock(const struct lock *lock);
+
+/* A lock that conflicts with that of any open connection. */
+struct lock walindex_connection_lock(void);
+
+/* Does an index begin with these four bytes? */
+bool walindex_is_magic(uint32_t first_bytes);
 
 #endif

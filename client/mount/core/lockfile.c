@@ -1,0 +1,827 @@
+/* Taking and releasing the locks of one file, here or in the cluster.
+ *
+ * A round is cut into stages at each task of the host. then() puts a stage on
+ * the plan, which is a stack. Each stage gets the result of the one before it,
+ * or of the call that this one has asked for. A stage asks for one task at
+ * most, and returns right after that. Within a section, later stages stand
+ * first.
+ */
+#include "client/mount/core/lockfile.h"
+
+#include <stdatomic.h>
+#include <sys/param.h>
+
+#include "client/mount/core/walindex.h"
+#include "common/check.h"
+
+#define KEEP_NS	     (5 * NS_PER_SEC) /* a delegation without locks */
+#define CONTENDED_NS NS_PER_SEC	      /* none after others wanted the file */
+#define LOOK_NS	     NS_PER_SEC	      /* in case an event was missed */
+#define RETRY_MIN_NS (2 * NS_PER_MS)
+#define RETRY_MAX_NS (250 * NS_PER_MS)
+
+/* A request with both bits has been answered with EINTR. */
+#define WAITS	  1u /* a signal may end it */
+#define SIGNALLED 2u
+#define ABANDONED (WAITS | SIGNALLED)
+
+typedef enum rfs_err stage(struct lockfile *file, enum rfs_err err);
+
+void lockfile_init(struct lockfile *file, uint64_t ino)
+{
+	*file = (struct lockfile){.ino = ino};
+}
+
+void lockfile_fini(struct lockfile *file)
+{
+	locktable_fini(&file->table);
+}
+
+bool lockfile_signal(struct lockfile_request *request)
+{
+	return atomic_fetch_or(&request->signal_state, SIGNALLED) == WAITS;
+}
+
+bool lockfile_claim(struct lockfile_request *request)
+{
+	unsigned int state = WAITS;
+
+	return atomic_compare_exchange_strong(&request->signal_state, &state,
+					      0) ||
+	       state != ABANDONED;
+}
+
+static void then(struct lockfile *file, stage *next)
+{
+	CHECK(file->plan_count < LOCKFILE_PLAN_MAX);
+	file->plan[file->plan_count++] = next;
+}
+
+static bool decides_here(const struct lockfile *file)
+{
+	return file->mode != LOCKFILE_CLUSTER;
+}
+
+static bool has_exclusive(const struct lockfile *file, const struct lock *lock)
+{
+	return locktable_find_own(&file->table, lock, true) != NULL;
+}
+
+static bool has_any(const struct lockfile *file, const struct lock *lock)
+{
+	return locktable_find_own(&file->table, lock, false) != NULL;
+}
+
+static struct lockfile_request *first_queued(const struct lockfile *file)
+{
+	struct lockfile_request *request;
+
+	DL_FOREACH (file->requests, request)
+		if (request->ticket != 0)
+			break;
+	return request;
+}
+
+static void forget_tickets(struct lockfile *file)
+{
+	struct lockfile_request *request;
+
+	DL_FOREACH (file->requests, request)
+		request->ticket = 0;
+}
+
+/* --- data under locks --- */
+
+static void write_out(struct lockfile *file)
+{
+	file->need = LOCKFILE_NEEDS_WRITE;
+	file->unwritten = false;
+}
+
+/* The owner is about to lose exclusive locks in this range. The next owner on
+ * this mount shares the pages, so under a delegation they can wait (F21). */
+static void before_yielding(struct lockfile *file, const struct lock *range)
+{
+	if (!has_exclusive(file, range))
+		return;
+	if (file->mode == LOCKFILE_BORROWED)
+		file->unwritten = true;
+	else if (file->mode == LOCKFILE_CLUSTER)
+		write_out(file);
+}
+
+/* After each change of the file's state, before a program hears of it. */
+static void publish(struct lockfile *file)
+{
+	const bool has_locks = file->table.count > 0;
+
+	if (file->mode == LOCKFILE_ALONE && !has_locks)
+		file->mode = LOCKFILE_CLUSTER;
+	const uint64_t session =
+		file->mode == LOCKFILE_ALONE ? 0 : file->session;
+	const uint64_t fence = has_locks || file->unwritten ? session : 0;
+
+	file->held_in = has_locks ? session : 0;
+	if (fence == file->fence)
+		return;
+	file->fence = fence;
+	file->need = LOCKFILE_NEEDS_FENCE;
+}
+
+/* --- calls --- */
+
+/* Mapped changes meet the fence now, and are dropped. Waiting requests have
+ * nothing to lose, and ask again in the next session. */
+static void lose_session(struct lockfile *file)
+{
+	forget_tickets(file);
+	file->mode = LOCKFILE_CLUSTER;
+	file->in_doubt = false;
+	file->lost = file->table.count > 0;
+	if (!file->lost)
+		file->session = 0;
+	if (file->unwritten)
+		write_out(file);
+}
+
+/* Every result of a call passes here. */
+static enum rfs_err heard(struct lockfile *file, enum rfs_err err)
+{
+	if (err == RFS_ERR_NO_SESSION)
+		lose_session(file);
+	else if (lockcall_is_outage(err))
+		file->outage = err;
+	return err;
+}
+
+/* lock: NULL if the operation has none. */
+static enum rfs_err ask(struct lockfile *file, enum lockcall_op op,
+			const struct lock *lock, stage *answered)
+{
+	file->call = (struct lockcall){.op = op,
+				       .next = op,
+				       .ino = file->ino,
+				       .session = file->session,
+				       .table = &file->table};
+	if (lock != NULL)
+		file->call.lock = *lock;
+	file->need = LOCKFILE_NEEDS_CALL;
+	then(file, answered);
+	then(file, heard);
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err ask_about(struct lockfile *file, enum lockcall_op op,
+			      uint64_t ticket, stage *answered)
+{
+	const struct lock queued = {.ticket = ticket};
+
+	return ask(file, op, &queued, answered);
+}
+
+/* --- doubts --- */
+
+/* The cluster may have granted this lock. If it is shared, the exclusive locks
+ * of its owner in that range may be shared by now. */
+static void doubt_about(struct lockfile *file, const struct lock *lock)
+{
+	const struct lock *held;
+
+	file->in_doubt = true;
+	while (!lock->exclusive &&
+	       (held = locktable_find_own(&file->table, lock, true)) != NULL) {
+		struct lock part = *lock;
+
+		part.first = MAX(held->first, lock->first);
+		part.last = MIN(held->last, lock->last);
+		if (locktable_take(&file->table, &part) != RFS_ERR_OK)
+			return;
+	}
+}
+
+static enum rfs_err doubt_ended(struct lockfile *file, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK && err != RFS_ERR_NOENT)
+		return err;
+	forget_tickets(file);
+	file->in_doubt = false;
+	return RFS_ERR_OK;
+}
+
+/* One after the other. */
+static enum rfs_err cancel_tickets(struct lockfile *file, enum rfs_err err)
+{
+	if (lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION)
+		return err;
+	if (file->call.op == LOCKCALL_CANCEL)
+		first_queued(file)->ticket = 0;
+	const struct lockfile_request *request = first_queued(file);
+
+	if (request != NULL)
+		return ask_about(file, LOCKCALL_CANCEL, request->ticket,
+				 cancel_tickets);
+	file->notes |= LOCKFILE_NOTE_MAY_STAY;
+	return RFS_ERR_OK;
+}
+
+/* A cluster of an earlier version can only end a delegation and known requests.
+ */
+static enum rfs_err restated(struct lockfile *file, enum rfs_err err)
+{
+	return lockcall_is_old_cluster(err)
+		       ? ask(file, LOCKCALL_RETURN, NULL, cancel_tickets)
+		       : err;
+}
+
+static enum rfs_err end_doubt(struct lockfile *file, enum rfs_err err)
+{
+	const struct lockfile_request *request;
+
+	if (err != RFS_ERR_OK || !file->in_doubt)
+		return err;
+	DL_FOREACH (file->requests, request)
+		if (request->ticket != 0)
+			doubt_about(file, &request->lock);
+	then(file, doubt_ended);
+	return ask(file, LOCKCALL_RESET, NULL, restated);
+}
+
+static enum rfs_err opened(struct lockfile *file, enum rfs_err err)
+{
+	if (err == RFS_ERR_OK)
+		file->session = file->call.session;
+	return err;
+}
+
+/* `ready` gets OK if the cluster can be asked and the table can be trusted. */
+static enum rfs_err get_ready(struct lockfile *file, stage *ready)
+{
+	then(file, ready);
+	if (file->lost)
+		return RFS_ERR_IO;
+	if (file->mode == LOCKFILE_ALONE)
+		return RFS_ERR_OK;
+	if (file->outage != RFS_ERR_OK)
+		return file->outage;
+	if (file->session == 0)
+		return ask(file, LOCKCALL_OPEN, NULL, opened);
+	return ask(file, LOCKCALL_CONFIRM, NULL, end_doubt);
+}
+
+/* --- the delegation --- */
+
+/* After a command that takes or returns it. */
+static void doubt_delegation(struct lockfile *file, enum rfs_err err)
+{
+	if (err != RFS_ERR_UNKNOWN)
+		return;
+	file->in_doubt = true;
+	file->mode = LOCKFILE_CLUSTER;
+}
+
+/* A refusal is no error: the lock is then asked for in the cluster. */
+static enum rfs_err borrowed(struct lockfile *file, enum rfs_err err)
+{
+	const bool is_first = file->call.op == LOCKCALL_BORROW;
+
+	doubt_delegation(file, err);
+	if (lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION)
+		return err;
+	if (err == RFS_ERR_OK && (is_first || file->call.value != 0))
+		file->mode = LOCKFILE_BORROWED;
+	else if (is_first && lockcall_is_old_cluster(err))
+		file->mode = LOCKFILE_ALONE;
+	else
+		file->borrow_raw_ns = file->now_ns + CONTENDED_NS;
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err try_to_borrow(struct lockfile *file)
+{
+	if (decides_here(file) || first_queued(file) != NULL ||
+	    file->now_ns < file->borrow_raw_ns)
+		return RFS_ERR_OK;
+	return ask(file,
+		   file->table.count == 0 ? LOCKCALL_BORROW
+					  : LOCKCALL_RESET_BORROW,
+		   NULL, borrowed);
+}
+
+static enum rfs_err returned(struct lockfile *file, enum rfs_err err)
+{
+	doubt_delegation(file, err);
+	/* INVALID: the delegation has ended with the file. */
+	if (err == RFS_ERR_OK ||
+	    (err == RFS_ERR_INVALID && file->table.count == 0)) {
+		file->mode = LOCKFILE_CLUSTER;
+		file->borrow_raw_ns = file->now_ns + CONTENDED_NS;
+		return RFS_ERR_OK;
+	}
+	file->notes |= LOCKFILE_NOTE_NOT_RETURNED;
+	file->return_err = err;
+	return err;
+}
+
+static enum rfs_err send_table(struct lockfile *file, enum rfs_err err)
+{
+	(void)err;
+	return ask(file, LOCKCALL_RETURN, NULL, returned);
+}
+
+static enum rfs_err give_back(struct lockfile *file)
+{
+	then(file, send_table);
+	if (file->unwritten)
+		write_out(file);
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err return_if_wanted(struct lockfile *file, enum rfs_err err)
+{
+	const bool is_idle = file->table.count == 0 && file->requests == NULL &&
+			     file->now_ns - file->used_raw_ns >= KEEP_NS;
+
+	if (err == RFS_ERR_OK && file->mode == LOCKFILE_BORROWED &&
+	    (file->was_recalled || is_idle))
+		return give_back(file);
+	return err;
+}
+
+/* --- releasing; `lock` is always that of file->request --- */
+
+/* The cluster has changed locks of this owner. That may have taken away one
+ * which it had granted to another thread, and which the table lacks so far. */
+static void mind_tickets(struct lockfile *file, const struct lock *changed)
+{
+	const struct lockfile_request *r;
+
+	DL_FOREACH (file->requests, r)
+		if (r->ticket != 0 && r->lock.owner == changed->owner &&
+		    r->lock.kind == changed->kind &&
+		    r->lock.first <= changed->last &&
+		    changed->first <= r->lock.last)
+			file->in_doubt = true;
+}
+
+/* If the cluster does not hear it now, it does when the doubt ends. */
+static enum rfs_err released_there(struct lockfile *file, enum rfs_err err)
+{
+	if (err == RFS_ERR_OK)
+		mind_tickets(file, &file->request->lock);
+	else if (err != RFS_ERR_NO_SESSION)
+		file->in_doubt = true;
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err release_there(struct lockfile *file)
+{
+	if (file->in_doubt || file->outage != RFS_ERR_OK)
+		return released_there(file, RFS_ERR_UNKNOWN);
+	return ask(file, LOCKCALL_RELEASE, &file->request->lock,
+		   released_there);
+}
+
+static enum rfs_err release_here(struct lockfile *file, enum rfs_err err)
+{
+	(void)err;
+	const enum rfs_err released =
+		locktable_release(&file->table, &file->request->lock);
+
+	if (released != RFS_ERR_OK)
+		return released;
+	file->freed = true;
+	if (file->lost)
+		lose_session(file);
+	else if (!decides_here(file))
+		return release_there(file);
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err release(struct lockfile *file)
+{
+	const struct lock *lock = &file->request->lock;
+
+	if (!has_any(file, lock))
+		return RFS_ERR_OK;
+	then(file, release_here);
+	if (file->lost)
+		write_out(file);
+	else
+		before_yielding(file, lock);
+	return RFS_ERR_OK;
+}
+
+/* The cluster has granted a lock that nobody wants any more. */
+static enum rfs_err undo(struct lockfile *file)
+{
+	if (!has_any(file, &file->request->lock))
+		return release_there(file);
+	doubt_about(file, &file->request->lock);
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err withdrawn(struct lockfile *file, enum rfs_err err)
+{
+	if (err == RFS_ERR_OK && file->call.value == 0)
+		return undo(file);
+	if (err != RFS_ERR_OK && err != RFS_ERR_NO_SESSION)
+		doubt_about(file, &file->request->lock);
+	return err;
+}
+
+static enum rfs_err withdraw(struct lockfile *file)
+{
+	const uint64_t ticket = file->request->ticket;
+
+	file->request->ticket = 0;
+	if (file->outage != RFS_ERR_OK)
+		return withdrawn(file, file->outage);
+	return ask_about(file, LOCKCALL_CANCEL, ticket, withdrawn);
+}
+
+/* --- taking --- */
+
+static enum rfs_err refuse_again(struct lockfile *file, enum rfs_err err)
+{
+	(void)err;
+	return file->request->err;
+}
+
+/* The request stays refused, whatever the stages after this call return. */
+static void keep_refusal(struct lockfile *file, enum rfs_err err)
+{
+	file->request->err = err;
+	then(file, refuse_again);
+}
+
+/* LOCKED also for an abandoned request, which the next round ends. */
+static enum rfs_err take_here(struct lockfile *file)
+{
+	const struct lock *lock = &file->request->lock;
+
+	if (locktable_conflict(&file->table, lock) != NULL ||
+	    !lockfile_claim(file->request))
+		return RFS_ERR_LOCKED;
+	file->freed |= !lock->exclusive && has_exclusive(file, lock);
+	return locktable_take(&file->table, lock);
+}
+
+static enum rfs_err accept_grant(struct lockfile *file)
+{
+	file->request->ticket = 0;
+	const enum rfs_err err = take_here(file);
+
+	if (err == RFS_ERR_OK)
+		return err;
+	keep_refusal(file, err);
+	return undo(file);
+}
+
+static enum rfs_err polled(struct lockfile *file, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK)
+		return err;
+	return file->call.value != 0 ? RFS_ERR_LOCKED : accept_grant(file);
+}
+
+static enum rfs_err taken_there(struct lockfile *file, enum rfs_err err)
+{
+	struct lockfile_request *request = file->request;
+
+	if (err == RFS_ERR_UNKNOWN)
+		doubt_about(file, &request->lock);
+	if (err != RFS_ERR_OK)
+		return err;
+	if (file->call.op == LOCKCALL_WAIT)
+		request->ticket = file->call.value;
+	if (request->ticket != 0)
+		return RFS_ERR_LOCKED;
+	mind_tickets(file, &request->lock);
+	return accept_grant(file);
+}
+
+static bool converts(const struct lockfile *file)
+{
+	const struct lock *lock = &file->request->lock;
+
+	return lock->kind == LOCK_FILE && has_any(file, lock);
+}
+
+static enum rfs_err take_there(struct lockfile *file)
+{
+	const bool waits = file->request->blocks && !converts(file);
+
+	return ask(file, waits ? LOCKCALL_WAIT : LOCKCALL_TAKE,
+		   &file->request->lock, taken_there);
+}
+
+static enum rfs_err read_index(struct lockfile *file, enum rfs_err err)
+{
+	if (lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION)
+		return err;
+	if (err != RFS_ERR_OK || !walindex_is_magic((uint32_t)file->call.value))
+		return take_there(file);
+	if (!file->warned)
+		file->notes |= LOCKFILE_NOTE_FOREIGN_INDEX;
+	file->warned = true;
+	return RFS_ERR_NO_LOCKS;
+}
+
+static enum rfs_err tested_index(struct lockfile *file, enum rfs_err err)
+{
+	const struct lock *other = &file->call.in_way;
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (file->call.value == 0 || other->session == file->session ||
+	    !walindex_is_lock(other))
+		return take_there(file);
+	return ask(file, LOCKCALL_READ_MAGIC, NULL, read_index);
+}
+
+/* As flock(2) says, a conversion that cannot happen at once gives up the old
+ * lock. Otherwise two holders that both convert would wait for each other. */
+static enum rfs_err yield_if_refused(struct lockfile *file, enum rfs_err err)
+{
+	if (err != RFS_ERR_LOCKED)
+		return err;
+	keep_refusal(file, err);
+	return release(file);
+}
+
+static enum rfs_err decide(struct lockfile *file, enum rfs_err err)
+{
+	(void)err;
+	if (converts(file))
+		then(file, yield_if_refused);
+	if (decides_here(file))
+		return take_here(file);
+	if (!walindex_is_lock(&file->request->lock))
+		return take_there(file);
+	const struct lock connection = walindex_connection_lock();
+
+	return ask(file, LOCKCALL_TEST, &connection, tested_index);
+}
+
+static enum rfs_err write_if_shared(struct lockfile *file, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK)
+		return err;
+	then(file, decide);
+	if (!file->request->lock.exclusive)
+		before_yielding(file, &file->request->lock);
+	return err;
+}
+
+/* Only an owner that has ranges and waits for another can be part of a circle.
+ * The cluster finds circles, because it sees the waits of all mounts. */
+static enum rfs_err avoid_deadlock(struct lockfile *file, enum rfs_err err)
+{
+	const struct lockfile_request *request = file->request;
+
+	if (err == RFS_ERR_OK && file->mode == LOCKFILE_BORROWED &&
+	    request->blocks && request->has_ranges &&
+	    locktable_conflict(&file->table, &request->lock) != NULL)
+		return give_back(file);
+	return err;
+}
+
+static enum rfs_err take(struct lockfile *file, enum rfs_err err)
+{
+	const uint64_t ticket = file->request->ticket;
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (ticket != 0)
+		return ask_about(file, LOCKCALL_POLL, ticket, polled);
+	then(file, write_if_shared);
+	then(file, avoid_deadlock);
+	return try_to_borrow(file);
+}
+
+/* --- testing --- */
+
+static enum rfs_err tested(struct lockfile *file, enum rfs_err err)
+{
+	file->request->found = err == RFS_ERR_OK && file->call.value != 0;
+	if (file->request->found)
+		file->request->lock = file->call.in_way;
+	return lockcall_is_old_cluster(err) ? RFS_ERR_OK : err;
+}
+
+/* The mount's own table first: it has the processes of this host. */
+static enum rfs_err test(struct lockfile *file, enum rfs_err err)
+{
+	struct lockfile_request *request = file->request;
+
+	if (err != RFS_ERR_OK)
+		return err;
+	const struct lock *here =
+		locktable_conflict(&file->table, &request->lock);
+
+	request->found = here != NULL;
+	if (here != NULL)
+		request->lock = *here;
+	if (here != NULL || decides_here(file))
+		return RFS_ERR_OK;
+	return ask(file, LOCKCALL_TEST, &request->lock, tested);
+}
+
+/* --- one attempt of a request --- */
+
+/* The holder of the delegation is silent, and may have any lock. */
+static void assume_locked(struct lockfile_request *request)
+{
+	request->err = RFS_ERR_LOCKED;
+	if (request->op != LOCKFILE_TEST)
+		return;
+	request->err = RFS_ERR_OK;
+	request->found = true;
+	request->lock = (struct lock){.last = LOCKTABLE_END, .exclusive = true};
+}
+
+/* A request that has begun to wait does so through outages and new sessions. */
+static bool has_ended(struct lockfile_request *request, int64_t now_ns)
+{
+	const enum rfs_err err = request->err;
+
+	if (err == RFS_ERR_NO_SESSION || lockcall_is_outage(err))
+		return !request->has_waited &&
+		       now_ns - request->begun_raw_ns >= request->timeout_ns;
+	if (err != RFS_ERR_LOCKED && err != RFS_ERR_BUSY)
+		return true;
+	request->has_waited = request->blocks;
+	if (err == RFS_ERR_LOCKED)
+		return !request->blocks;
+	if (request->lent_raw_ns == 0)
+		request->lent_raw_ns = now_ns;
+	if (request->blocks ||
+	    now_ns - request->lent_raw_ns < LOCKCALL_RECALL_NS)
+		return false;
+	assume_locked(request);
+	return true;
+}
+
+static enum rfs_err end_attempt(struct lockfile *file, enum rfs_err err)
+{
+	if (file->request->op != LOCKFILE_TEST)
+		file->used_raw_ns = file->now_ns;
+	publish(file);
+	return err;
+}
+
+static enum rfs_err attempted(struct lockfile *file, enum rfs_err err)
+{
+	struct lockfile_request *request = file->request;
+
+	request->err = err;
+	request->ended = request->ended || has_ended(request, file->now_ns);
+	then(file, end_attempt);
+	return request->ended && request->ticket != 0 ? withdraw(file) : err;
+}
+
+static enum rfs_err attempt(struct lockfile *file, enum rfs_err err)
+{
+	struct lockfile_request *request = file->request;
+
+	(void)err;
+	file->freed = false;
+	request->ended = request->signal_state == ABANDONED;
+	then(file, attempted);
+	if (request->ended)
+		return RFS_ERR_LOCKED;
+	if (request->op == LOCKFILE_RELEASE)
+		return release(file);
+	return get_ready(file, request->op == LOCKFILE_TAKE ? take : test);
+}
+
+/* --- rounds --- */
+
+static stage serve_next;
+
+/* Only a request that waits can be interrupted. After a release the older
+ * requests come first again, so that a program which locks in a loop does not
+ * overtake them. */
+static enum rfs_err served(struct lockfile *file, enum rfs_err err)
+{
+	struct lockfile_request *request = file->request;
+
+	file->upcoming = request->next;
+	if (request->ended) {
+		DL_DELETE(file->requests, request);
+		file->need = LOCKFILE_NEEDS_ANSWER;
+	} else if (request->has_waited &&
+		   atomic_fetch_or(&request->signal_state, WAITS) ==
+			   SIGNALLED) {
+		file->upcoming = request;
+		file->need = LOCKFILE_NEEDS_INTERRUPT;
+	}
+	if (file->freed)
+		file->upcoming = file->requests;
+	then(file, serve_next);
+	return err;
+}
+
+static enum rfs_err serve_next(struct lockfile *file, enum rfs_err err)
+{
+	file->request = file->upcoming;
+	if (file->request != NULL) {
+		then(file, served);
+		then(file, attempt);
+	}
+	return err;
+}
+
+static enum rfs_err tended(struct lockfile *file, enum rfs_err err)
+{
+	if (file->was_recalled)
+		file->recalled = false;
+	file->upcoming = file->requests;
+	then(file, serve_next);
+	publish(file);
+	return err;
+}
+
+static enum rfs_err tend(struct lockfile *file, enum rfs_err err)
+{
+	file->was_recalled = file->recalled;
+	file->outage = RFS_ERR_OK;
+	then(file, tended);
+	return file->session != 0 ? get_ready(file, return_if_wanted) : err;
+}
+
+void lockfile_begin_round(struct lockfile *file)
+{
+	CHECK(file->plan_count == 0);
+	file->request = NULL;
+	then(file, tend);
+}
+
+bool lockfile_is_quick(const struct lockfile *file,
+		       const struct lockfile_request *request,
+		       uint64_t valid_session)
+{
+	if (file->mode != LOCKFILE_BORROWED || file->recalled ||
+	    file->outage != RFS_ERR_OK || valid_session != file->session)
+		return false;
+	return !request->blocks ||
+	       locktable_conflict(&file->table, &request->lock) == NULL;
+}
+
+void lockfile_begin_quick(struct lockfile *file,
+			  struct lockfile_request *request)
+{
+	CHECK(file->plan_count == 0);
+	file->request = request;
+	then(file, attempt);
+}
+
+enum lockfile_need lockfile_step(struct lockfile *file, int64_t now_ns)
+{
+	if (file->need == LOCKFILE_NEEDS_CALL)
+		file->result = file->call.err;
+	file->need = LOCKFILE_NEEDS_NOTHING;
+	file->now_ns = now_ns;
+	while (file->need == LOCKFILE_NEEDS_NOTHING && file->plan_count > 0) {
+		stage *next = file->plan[--file->plan_count];
+
+		file->result = next(file, file->result);
+	}
+	return file->need;
+}
+
+/* --- between rounds --- */
+
+/* No event tells of a returned delegation, or of the end of an outage. */
+static int64_t pause_ns(const struct lockfile *file,
+			const struct lockfile_request *request, int64_t now_ns)
+{
+	if (request->ticket != 0 ||
+	    (decides_here(file) && request->err == RFS_ERR_LOCKED))
+		return LOOK_NS;
+	return MIN(RETRY_MIN_NS + (now_ns - request->begun_raw_ns) / 4,
+		   RETRY_MAX_NS);
+}
+
+int64_t lockfile_due_raw_ns(const struct lockfile *file, int64_t now_ns)
+{
+	const struct lockfile_request *request;
+	int64_t due_ns = INT64_MAX;
+
+	if (file->in_doubt)
+		due_ns = now_ns + RETRY_MAX_NS;
+	else if (file->requests == NULL && file->table.count == 0)
+		due_ns = file->mode == LOCKFILE_BORROWED
+				 ? file->used_raw_ns + KEEP_NS
+				 : file->borrow_raw_ns;
+	DL_FOREACH (file->requests, request)
+		due_ns = MIN(due_ns, now_ns + pause_ns(file, request, now_ns));
+	return MAX(due_ns, now_ns + RETRY_MIN_NS);
+}
+
+bool lockfile_is_unused(const struct lockfile *file, int64_t now_ns)
+{
+	return file->requests == NULL && file->table.count == 0 &&
+	       !decides_here(file) && !file->in_doubt &&
+	       now_ns >= file->borrow_raw_ns;
+}
