@@ -30,8 +30,8 @@ MUTANTS = {
     'lock-fence-name': ('client/lib/core/exchange.c',
                         '!fences_any_shut(fences, call->checked_in))',
                         'true)'),
-    'lock-doubt': ('client/lib/filelock.c',
-                   'if (err == RFS_ERR_UNKNOWN) add_doubt(of);', ''),
+    'lock-doubt': ('client/lib/core/applock.c',
+                   'if (err == RFS_ERR_UNKNOWN) doubt(step);', ''),
     'lock-fence': ('client/mount/file/write_buffer.c',
                    'session_fence(behind->session);', ''),
 }
