@@ -202,7 +202,7 @@ static void on_exited(struct ev_loop *loop, ev_io *watcher, int events)
 		return;
 	/* Before anything else: no lease outlives its raftd. */
 	if (child->which == ORDER_RAFTD)
-		pages_revoke(&child->supervisor->cons);
+		pages_revoke_lease(&child->supervisor->cons);
 	describe_exit(&info, child->last_exit, sizeof(child->last_exit));
 	forget_process(child);
 	child->refused[0] = '\0';

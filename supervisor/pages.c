@@ -117,7 +117,7 @@ void pages_check_sealed(const struct page_slot *slot)
 		log_warn("page %s: cannot be sealed", slot->name);
 }
 
-void pages_revoke(struct page_slot *cons)
+void pages_revoke_lease(struct page_slot *cons)
 {
 	if (cons->map != NULL)
 		conspage_revoke(cons->map);

@@ -38,7 +38,7 @@ void pages_supersede(struct page_slot *slot);
 void pages_check_sealed(const struct page_slot *slot);
 
 /* raftd has been reaped: nothing in the consensus page may be relied on. */
-void pages_revoke(struct page_slot *cons);
+void pages_revoke_lease(struct page_slot *cons);
 
 /* The last content of a revoked page: the incarnation of its raftd, and the
  * term that it led when it died (0: none, or it died while writing). */

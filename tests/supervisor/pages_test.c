@@ -94,7 +94,7 @@ static void revoking_voids_what_readers_see(void **state)
 	assert_int_equal(page_seal(slot.fd), RFS_ERR_OK);
 	conspage_write(writer, &sample);
 	assert_int_equal(conspage_read(reader, &got), RFS_ERR_OK);
-	pages_revoke(&slot);
+	pages_revoke_lease(&slot);
 	assert_int_equal(conspage_read(reader, &got), RFS_ERR_STALE);
 	page_unmap(writer);
 	page_unmap(reader);
@@ -120,7 +120,7 @@ static void a_dead_leaders_term_is_told_and_no_others(void **state)
 	(void)state;
 	last_words(0, 0); /* nothing was ever written */
 	conspage_write(writer, &sample);
-	pages_revoke(&slot);
+	pages_revoke_lease(&slot);
 	last_words(42, 7);
 	sample.role = CONSPAGE_FOLLOWER;
 	conspage_write(writer, &sample);
