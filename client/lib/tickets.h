@@ -14,34 +14,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/table.h"
 #include "proto/files.pb-c.h"
 
 #define TICKETS_KEPT 262144u
 
-struct ticket {
-	uint64_t ino; /* 0: a free slot */
-	uint64_t ticket;
-	uint64_t writer; /* 0: none */
-};
-
-/* A hash table with open addressing. */
-struct tickets_table {
-	struct ticket *slots;
-	size_t capacity; /* a power of two, or 0 */
-	size_t count;
-};
-
-struct tickets_set {
-	struct tickets_table recent;
-	struct tickets_table older; /* what was used goes to `recent` */
-};
-
 struct tickets {
 	pthread_mutex_t lock;
-	/* Apart, because a walk returns to a directory after all files below.
-	 */
-	struct tickets_set files;
-	struct tickets_set dirs;
+	/* By inode number, the last used last. Apart, because a walk returns to
+	 * a directory after all files below. */
+	struct table files;
+	struct table dirs;
 	_Atomic size_t known; /* 0: never saw one */
 };
 

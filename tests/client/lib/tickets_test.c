@@ -77,7 +77,7 @@ static void root_gets_none_and_keeps_none(void **state)
 
 	learn(tickets, 7, 0, 0);
 	assert_int_equal(tickets->known, 0);
-	assert_null(tickets->files.recent.slots);
+	assert_null(tickets->files.anchor);
 }
 
 static void what_is_in_use_outlives_any_number_of_others(void **state)
@@ -93,7 +93,7 @@ static void what_is_in_use_outlives_any_number_of_others(void **state)
 	}
 	assert_int_equal(request_of(tickets, 7, 0).writer_ticket, 71);
 	assert_int_equal(request_of(tickets, 8, 0).ticket, 0);
-	assert_true(tickets->files.recent.count <= TICKETS_KEPT);
+	assert_true(table_count(&tickets->files) <= TICKETS_KEPT);
 }
 
 static void files_do_not_push_out_a_directory(void **state)
