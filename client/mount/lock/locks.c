@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "client/lib/asker.h"
 #include "client/lib/locks.h"
@@ -19,8 +18,6 @@
 #define RECALL_NS NS_PER_SEC /* then the listener asks for events again */
 /* A close waits for its release, but occupies a worker: not for ever. */
 #define CLOSE_NS (5 * NS_PER_SEC)
-#define RETRY_US 200000
-#define AGAIN_US 10000
 
 /* An owner that has asked for locks of a file, and through which open file. The
  * kernel does not say whether an owner is a process or an open file
@@ -105,8 +102,10 @@ static struct locks_entry *find_or_add(struct locks *locks, uint64_t ino)
 	entry->locks = locks;
 	pthread_cond_init(&entry->woken, NULL);
 	start(locks);
-	if (locks->count++ == 0)
+	if (locks->count++ == 0) {
 		pthread_cond_broadcast(&locks->changed);
+		recall_listener_wake(&locks->listener);
+	}
 	return entry;
 }
 
@@ -618,49 +617,30 @@ static void *run_sweeper(void *arg)
 	return NULL;
 }
 
-/* Under locks->lock. The node repeats a recall until the table is returned. */
-static void take_event(struct locks *locks, const struct locks_event *event)
+static bool has_entries(void *ctx)
 {
-	struct locks_entry *entry = find(locks, event->ino);
-	const int64_t until_ns = clock_raw_ns() + RECALL_NS;
+	const struct locks *locks = ctx;
 
-	if (entry == NULL || (!event->recalled && !entry->taken))
-		return;
-	if (event->recalled)
-		entry->file.recalled = true;
-	kick(entry);
-	while (entry != NULL && entry->file.recalled && !locks->stopping &&
-	       wait_until(locks, &locks->served, until_ns))
-		entry = find(locks, event->ino);
+	return locks->count > 0;
 }
 
-/* Listens to the cluster while there are locks. */
-static void *run_listener(void *arg)
+/* The node repeats a recall until the delegation is returned. */
+static void take_notice(void *ctx, const struct recall_notice *notice)
 {
-	struct locks *locks = arg;
-	struct locks_event event = {.index = 0};
+	struct locks *locks = ctx;
+	const int64_t until_ns = clock_raw_ns() + RECALL_NS;
 
 	pthread_mutex_lock(&locks->lock);
-	while (!locks->stopping) {
-		if (locks->count == 0) {
-			pthread_cond_wait(&locks->changed, &locks->lock);
-			continue;
-		}
-		const uint64_t recalled = event.recalled ? event.ino : 0;
+	struct locks_entry *entry = find(locks, notice->object);
 
-		pthread_mutex_unlock(&locks->lock);
-		const enum rfs_err err = locks_next_event(locks->fs, &event);
-
-		if (err != RFS_ERR_OK)
-			usleep(RETRY_US);
-		else if (event.recalled && event.ino == recalled)
-			usleep(AGAIN_US);
-		pthread_mutex_lock(&locks->lock);
-		if (err == RFS_ERR_OK)
-			take_event(locks, &event);
-	}
+	if (entry != NULL && notice->recalled)
+		entry->file.recalled = true;
+	if (entry != NULL && (notice->recalled || entry->taken))
+		kick(entry);
+	while (entry != NULL && entry->file.recalled && !locks->stopping &&
+	       wait_until(locks, &locks->served, until_ns))
+		entry = find(locks, notice->object);
 	pthread_mutex_unlock(&locks->lock);
-	return NULL;
 }
 
 static void start(struct locks *locks)
@@ -668,13 +648,16 @@ static void start(struct locks *locks)
 	if (locks->started)
 		return;
 	CHECK(spawn(&locks->sweeper, run_sweeper, locks));
-	CHECK(spawn(&locks->listener, run_listener, locks));
 	locks->started = true;
 }
 
 void locks_init(struct locks *locks, struct raftfs *fs)
 {
+	static const struct recall_listener_ops ops = {has_entries,
+						       take_notice};
+
 	*locks = (struct locks){.fs = fs};
+	recall_listener_init(&locks->listener, fs, RECALL_LOCKS, &ops, locks);
 	pthread_mutex_init(&locks->lock, NULL);
 	pthread_cond_init(&locks->changed, NULL);
 	pthread_cond_init(&locks->served, NULL);
@@ -712,7 +695,7 @@ void locks_stop(struct locks *locks)
 	if (!started)
 		return;
 	pthread_join(locks->sweeper, NULL);
-	pthread_join(locks->listener, NULL);
+	recall_listener_stop(&locks->listener);
 	pthread_mutex_lock(&locks->lock);
 	table_for_each (&locks->entries, entry)
 		discard(entry);

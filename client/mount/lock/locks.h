@@ -19,6 +19,7 @@
 
 #include "client/lib/raftfs.h"
 #include "client/mount/core/lockfile.h"
+#include "client/mount/recall_listener.h"
 #include "common/table.h"
 
 /* Brings all that was written to the file, also through mappings, into the
@@ -45,7 +46,7 @@ struct locks {
 	bool started;
 	bool stopping;
 	pthread_t sweeper;
-	pthread_t listener;
+	struct recall_listener listener; /* while there are entries */
 };
 
 void locks_init(struct locks *locks, struct raftfs *fs);
