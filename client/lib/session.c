@@ -391,13 +391,6 @@ static bool drive(struct raftfs *fs, struct call *call, enum call_need until)
 	return need == CALL_NEEDS_NOTHING;
 }
 
-/* A sync point asks for nothing but what is new. */
-static bool may_be_stale(const struct call *call)
-{
-	return !call->mutation &&
-	       call->request.op != DISTRIBUTED_FS__FILE_OP__OP_SYNC_POINT;
-}
-
 static int64_t deadline_of(const struct raftfs *fs, const struct call *call)
 {
 	return asker_is_unmounting(&call->request)
@@ -421,7 +414,7 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 	const enum rfs_err passed = let_pass(fs, call);
 
 	call->deadline_ns = deadline_of(fs, call);
-	if (may_be_stale(call))
+	if (exchange_may_be_stale(call))
 		call->request.stale_ms = fs->stale_ms;
 	if (!call->mutation)
 		call->request.view = fs->view;

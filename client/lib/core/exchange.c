@@ -13,6 +13,12 @@ static enum call_need end_with(struct call *call, enum rfs_err err)
 	return CALL_NEEDS_NOTHING;
 }
 
+/* A sync point asks for nothing but what is new. */
+bool exchange_may_be_stale(const struct call *call)
+{
+	return !call->mutation && call->request.op != OP(SYNC_POINT);
+}
+
 /* --- fences --- */
 
 /* Pins change nothing that a lock protects, and must work in the next session.

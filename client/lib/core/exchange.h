@@ -37,6 +37,9 @@ struct exchange_event {
  * fence. Call this when the program makes the change, before any wait. */
 void exchange_bind(const struct fences *fences, struct call *call);
 
+/* May the staleness that the program allows for reads apply to this call? */
+bool exchange_may_be_stale(const struct call *call);
+
 enum call_need exchange_step(struct inflight *inflight,
 			     const struct fences *fences, struct call *call,
 			     const struct exchange_event *event);
