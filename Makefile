@@ -140,25 +140,23 @@ TEST_LIBS := $(DAEMONS:%=$B/%-shell.a) $(DAEMONS:%=$B/%-core.a) \
 part_of = $(word 2,$(subst /, ,$(1)))
 $(foreach p,$(sort $(foreach t,$(TEST_SRC),$(call part_of,$(t)))),$(eval \
 	$B/tests/$(p)/helpers.a: $(filter-out %_test.o %/main.o,$(call objs,tests/$(p)))))
-# Two daemons may have functions of one name: a test gets those of its own.
 $(TEST_BIN): $B/%: $B/%.o $B/tests/$$(call part_of,$$*)/helpers.a $(TEST_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $< -Wl,--start-group \
-		$(filter $B/$(call part_of,$*)-%.a,$^) $(filter %.a,$^) \
-		-Wl,--end-group -lcmocka -lfuse3 -larchive $(LIBS)
+		$(filter %.a,$^) -Wl,--end-group -lcmocka -lfuse3 -larchive $(LIBS)
 
 # These count what is allocated.
 $B/tests/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
 $B/tests/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
+# This one runs the work of threads by itself.
+$B/tests/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit
 
-# Load programs for benchmarks and system tests: one file, one program. Most are
-# clients: of two functions of one name they get the client library's.
+# Load programs for benchmarks and system tests: one file, one program.
 LOAD_BIN := $(patsubst %.c,$B/%,$(filter-out $(GRPC_OFF),\
 	$(wildcard tests/bench/*.c tests/system/programs/*.c)))
 all: $(LOAD_BIN)
 $(LOAD_BIN): $B/%: $B/%.o $(TEST_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $< -Wl,--start-group \
-		$(filter $B/client-%.a,$^) $(filter %.a,$^) -Wl,--end-group -lfuse3 -larchive \
-		$(LIBS)
+		$(filter %.a,$^) -Wl,--end-group -lfuse3 -larchive $(LIBS)
 
 # The one load program that has parts.
 $B/tests/bench/raftload: $B/tests/bench/raft/helpers.a

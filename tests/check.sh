@@ -86,6 +86,7 @@ short_computes() {
 	compute step pure "${MAKE[@]}" pure
 	compute step tidy "${MAKE[@]}" tidy
 	compute step tidy-test python3 tests/tidy_test.py
+	compute step linkcheck-test python3 tests/linkcheck_test.py
 	compute step runner-test python3 tests/runner_test.py
 	compute step mutants-apply python3 tests/sim/mutants.py --find
 }

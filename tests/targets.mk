@@ -70,8 +70,9 @@ check-arm64:
 	@sh tests/deps.sh $(BUILD_DEPS) $(ARM64_DEPS)
 	@B=$B bash tests/arm64/run.sh $(filter %-dev,$(BUILD_DEPS))
 
-tidy:
-	@python3 tests/tidy.py
+# linkcheck.py builds objects with a make of its own, so it waits for other goals that do.
+tidy: | $(filter all unit pure,$(MAKECMDGOALS))
+	@python3 tests/tidy.py; status=$$?; B=$B python3 tests/linkcheck.py && exit $$status
 
 # `make check` asks for this list, and runs each as a job.
 LINTERS := lint-c lint-sh lint-py lint-format lint-man lint-symbols

@@ -113,7 +113,10 @@ static struct checkpoint *new_checkpoint(void)
 	return checkpoint_new(&deps, &events, NULL);
 }
 
-void work_submit(struct work_pool *pool, struct work *work)
+/* The linker puts this in place of work_submit(). */
+void __wrap_work_submit(struct work_pool *pool, struct work *work);
+
+void __wrap_work_submit(struct work_pool *pool, struct work *work)
 {
 	(void)pool;
 	assert_true(w.queued < 8);
