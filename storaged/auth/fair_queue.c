@@ -5,16 +5,16 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "common/list.h"
+#include "common/table.h"
 #include "common/units.h"
 
 #define ALONE_NS NS_PER_SEC /* after the last change of somebody else */
-#define BUCKETS	 256u
 
 struct fair_queue_user {
-	struct fair_queue_user *next;
-	struct turn *first;
-	struct turn **last;
-	uint32_t uid;
+	struct table_link link;
+	uint64_t uid;
+	struct turn *waiting;
 	uint32_t under_way;
 	bool starting;
 };
@@ -26,7 +26,7 @@ struct latest {
 
 struct fair_queue {
 	void (*start)(struct turn *turn);
-	struct fair_queue_user *users[BUCKETS]; /* by uid */
+	struct table users; /* by uid */
 	struct latest latest;
 	struct latest other; /* the latest change of another user than that */
 };
@@ -42,31 +42,26 @@ struct fair_queue *fair_queue_new(void (*start)(struct turn *turn))
 
 void fair_queue_free(struct fair_queue *queue)
 {
-	for (uint32_t i = 0; queue && i < BUCKETS; i++)
-		while (queue->users[i]) {
-			struct fair_queue_user *user = queue->users[i];
+	struct fair_queue_user *user;
 
-			queue->users[i] = user->next;
-			free(user);
-		}
+	if (!queue)
+		return;
+	while ((user = table_shift(&queue->users)))
+		free(user);
+	table_fini(&queue->users);
 	free(queue);
 }
 
 static struct fair_queue_user *user_of(struct fair_queue *queue, uint32_t uid)
 {
-	struct fair_queue_user **first = &queue->users[uid % BUCKETS];
-	struct fair_queue_user *user = *first;
+	struct fair_queue_user *user = table_find(&queue->users, uid);
 
-	while (user && user->uid != uid)
-		user = user->next;
 	if (user)
 		return user;
 	user = calloc(1, sizeof(*user));
 	CHECK(user != NULL);
 	user->uid = uid;
-	user->last = &user->first;
-	user->next = *first;
-	*first = user;
+	CHECK(table_add(&queue->users, user, &user->link, &user->uid));
 	return user;
 }
 
@@ -79,26 +74,16 @@ static bool is_alone(const struct fair_queue *queue,
 	return !other->user || now_ns - other->at_ns > ALONE_NS;
 }
 
-static struct turn *take_first(struct fair_queue_user *user)
-{
-	struct turn *turn = user->first;
-
-	user->first = turn->next;
-	if (!user->first)
-		user->last = &user->first;
-	return turn;
-}
-
 static void start_some(struct fair_queue *queue, struct fair_queue_user *user,
 		       int64_t now_ns)
 {
 	if (user->starting)
 		return; /* one ended at once: the loop below goes on */
 	user->starting = true;
-	while (user->first &&
+	while (user->waiting &&
 	       (user->uid == 0 || user->under_way < FAIR_QUEUE_PER_USER ||
 		is_alone(queue, user, now_ns))) {
-		struct turn *turn = take_first(user);
+		struct turn *turn = DL_SHIFT(user->waiting);
 
 		user->under_way++;
 		turn->started = true;
@@ -116,8 +101,7 @@ void fair_queue_take(struct fair_queue *queue, struct turn *turn, uint32_t uid,
 		queue->other = queue->latest;
 	queue->latest = (struct latest){user, now_ns};
 	*turn = (struct turn){.user = user};
-	*user->last = turn;
-	user->last = &turn->next;
+	DL_APPEND(user->waiting, turn);
 	start_some(queue, user, now_ns);
 }
 
@@ -132,10 +116,10 @@ void fair_queue_end(struct fair_queue *queue, struct turn *turn, int64_t now_ns)
 
 struct turn *fair_queue_drop(struct fair_queue *queue)
 {
-	for (uint32_t i = 0; i < BUCKETS; i++)
-		for (struct fair_queue_user *user = queue->users[i]; user;
-		     user = user->next)
-			if (user->first)
-				return take_first(user);
+	struct fair_queue_user *user;
+
+	table_for_each (&queue->users, user)
+		if (user->waiting)
+			return DL_SHIFT(user->waiting);
 	return NULL;
 }

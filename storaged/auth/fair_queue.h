@@ -14,7 +14,7 @@ struct fair_queue_user;
 
 /* Part of what waits. Zero: it takes no turn. */
 struct turn {
-	struct turn *next;
+	struct turn *prev, *next;
 	struct fair_queue_user *user;
 	bool started;
 };

@@ -7,17 +7,18 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/os/keyhash.h"
+#include "common/table.h"
 #include "common/units.h"
 
-#define BUCKETS	       256u
 #define ROOTS_PART     8u /* root alone may take the last eighth of a total */
 #define RECOUNT_NS     NS_PER_SEC
 #define RECOUNT_ALL_NS (10 * NS_PER_SEC)
 
 struct share {
 	struct user_limits *limits;
-	struct share *next;
-	uint32_t uid;
+	struct table_link link;
+	uint64_t uid;
 	char client[CONFIG_NAME_MAX]; /* a remote one; else empty */
 	uint64_t count[SHARE_KINDS];
 	int64_t counted_raw_ns[SHARE_KINDS]; /* 0: never */
@@ -26,8 +27,9 @@ struct share {
 struct user_limits {
 	const struct config *config;
 	uint64_t clients_max;
-	struct share all; /* uid unused */
-	struct share *buckets[BUCKETS];
+	struct share all;     /* uid unused */
+	struct table users;   /* by uid */
+	struct table clients; /* remote ones, by name */
 	uint64_t refused[SHARE_KINDS];
 };
 
@@ -60,49 +62,59 @@ struct user_limits *user_limits_new(const struct config *config,
 	return limits;
 }
 
+static void free_shares(struct table *table)
+{
+	struct share *share;
+
+	while ((share = table_shift(table)))
+		free(share);
+	table_fini(table);
+}
+
 void user_limits_free(struct user_limits *limits)
 {
 	if (!limits)
 		return;
-	for (uint32_t i = 0; i < BUCKETS; i++) {
-		while (limits->buckets[i]) {
-			struct share *share = limits->buckets[i];
-
-			limits->buckets[i] = share->next;
-			free(share);
-		}
-	}
+	free_shares(&limits->users);
+	free_shares(&limits->clients);
 	free(limits);
 }
 
-static struct share *find_or_add(struct user_limits *limits, uint32_t uid,
-				 const char *client)
+static struct share *new_share(struct user_limits *limits, uint32_t uid)
 {
-	struct share **bucket = &limits->buckets[uid % BUCKETS];
+	struct share *share = calloc(1, sizeof(*share));
 
-	for (struct share *share = *bucket; share; share = share->next)
-		if (share->uid == uid && strcmp(share->client, client) == 0)
-			return share;
-
-	struct share *made = calloc(1, sizeof(*made));
-
-	CHECK(made != NULL);
-	made->limits = limits;
-	made->uid = uid;
-	snprintf(made->client, sizeof(made->client), "%s", client);
-	made->next = *bucket;
-	*bucket = made;
-	return made;
+	CHECK(share != NULL);
+	share->limits = limits;
+	share->uid = uid;
+	return share;
 }
 
 struct share *share_of(struct user_limits *limits, uint32_t uid)
 {
-	return find_or_add(limits, uid, "");
+	struct share *share = table_find(&limits->users, uid);
+
+	if (share)
+		return share;
+	share = new_share(limits, uid);
+	CHECK(table_add(&limits->users, share, &share->link, &share->uid));
+	return share;
 }
 
 struct share *share_of_client(struct user_limits *limits, const char *name)
 {
-	return find_or_add(limits, UINT32_MAX, name);
+	const size_t bytes = strnlen(name, CONFIG_NAME_MAX - 1);
+	const uint64_t hash = keyhash(name, bytes);
+	struct share *share =
+		table_find_key(&limits->clients, name, bytes, hash);
+
+	if (share)
+		return share;
+	share = new_share(limits, UINT32_MAX);
+	memcpy(share->client, name, bytes);
+	CHECK(table_add_key(&limits->clients, share, &share->link,
+			    share->client, bytes, hash));
+	return share;
 }
 
 struct share *share_of_all(struct user_limits *limits)
@@ -249,7 +261,7 @@ void share_refuse(struct share *share, enum share_kind kind, uint64_t more,
 	else
 		snprintf(amount, sizeof(amount), "%" PRIu64, limit);
 	if (own)
-		snprintf(whose, sizeof(whose), "uid %" PRIu32, share->uid);
+		snprintf(whose, sizeof(whose), "uid %" PRIu64, share->uid);
 	if (own && share->client[0])
 		snprintf(reason, SHARE_REASON_BYTES,
 			 "client %s may have %s %s (client.%s): %s",

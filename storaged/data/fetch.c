@@ -22,8 +22,10 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "common/os/log.h"
 #include "common/os/work.h"
+#include "common/table.h"
 #include "storaged/counters.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/core/query.h"
@@ -36,12 +38,11 @@
 
 #define SILENCE_SEC  1.0 /* then somebody else is asked as well */
 #define SILENCES_MAX 5u	 /* with nobody left to be asked */
-#define BUCKET_BITS  12u
 
 struct waiter {
 	fetch_done *done;
 	void *ctx;
-	struct waiter *next;
+	struct waiter *prev, *next;
 };
 
 struct holder {
@@ -53,7 +54,7 @@ struct holder {
 
 /* A question under way; it may outlive its job. */
 struct ask {
-	struct ask *next;
+	struct ask *prev, *next;
 	struct job *job; /* NULL: ended */
 	uint32_t node;
 };
@@ -63,8 +64,8 @@ struct job {
 	struct work work; /* first: a work is its job */
 	struct put put;
 	struct fetch *fetch;
-	struct job *next; /* in its bucket */
-	struct job *next_waiting;
+	struct table_link link;
+	struct job *prev, *next; /* until it is started */
 	bool started;
 	uint64_t chunk;
 	uint8_t sha256[HASH_BYTES];
@@ -83,9 +84,8 @@ struct job {
 
 struct fetch {
 	struct fetch_deps deps;
-	struct job *buckets[1u << BUCKET_BITS]; /* by chunk */
-	struct job *first_waiting;
-	struct job **last_waiting;
+	struct table jobs; /* by chunk */
+	struct job *waiting;
 	uint32_t active; /* started */
 };
 
@@ -96,21 +96,11 @@ static struct job *job_of_put(struct put *put)
 	return (struct job *)((char *)put - offsetof(struct job, put));
 }
 
-/* Numbers of chunks differ in any of their bits: the product mixes them. */
-static struct job **bucket_of(struct fetch *fetch, uint64_t chunk)
-{
-	return &fetch->buckets[chunk * UINT64_C(0x9E3779B97F4A7C15) >>
-			       (64 - BUCKET_BITS)];
-}
-
 static void start_waiting(struct fetch *fetch)
 {
-	while (fetch->first_waiting && fetch->active < FETCH_ACTIVE_MAX) {
-		struct job *job = fetch->first_waiting;
+	while (fetch->waiting && fetch->active < FETCH_ACTIVE_MAX) {
+		struct job *job = DL_SHIFT(fetch->waiting);
 
-		fetch->first_waiting = job->next_waiting;
-		if (!fetch->first_waiting)
-			fetch->last_waiting = &fetch->first_waiting;
 		job->started = true;
 		fetch->active++;
 		ev_timer_start(fetch->deps.rt->loop, &job->turn);
@@ -120,20 +110,16 @@ static void start_waiting(struct fetch *fetch)
 static void end_job(struct job *job, enum rfs_err err)
 {
 	struct fetch *fetch = job->fetch;
-	struct job **at = bucket_of(fetch, job->chunk);
+	struct waiter *waiter;
+	struct ask *ask;
 
-	while (*at != job)
-		at = &(*at)->next;
-	*at = job->next;
+	table_remove(&fetch->jobs, job);
 	fetch->active -= job->started;
 	if (err == RFS_ERR_OK)
 		fetch->deps.counters->chunks_fetched++;
-	for (struct ask *ask = job->asks; ask; ask = ask->next)
+	DL_FOREACH (job->asks, ask)
 		ask->job = NULL;
-	while (job->waiters) {
-		struct waiter *waiter = job->waiters;
-
-		job->waiters = waiter->next;
+	while ((waiter = DL_SHIFT(job->waiters))) {
 		waiter->done(waiter->ctx, err, job->data, job->bytes);
 		free(waiter);
 	}
@@ -223,13 +209,8 @@ static struct job *end_ask(struct ask *ask)
 {
 	struct job *job = ask->job;
 
-	if (job) {
-		struct ask **at = &job->asks;
-
-		while (*at != ask)
-			at = &(*at)->next;
-		*at = ask->next;
-	}
+	if (job)
+		DL_DELETE(job->asks, ask);
 	free(ask);
 	return job;
 }
@@ -272,8 +253,7 @@ static bool ask(struct job *job, struct holder *holder, bool relayed)
 	struct ask *ask = malloc(sizeof(*ask));
 
 	CHECK(ask != NULL);
-	*ask = (struct ask){
-		.next = job->asks, .job = job, .node = holder->node};
+	*ask = (struct ask){.job = job, .node = holder->node};
 	enum rfs_err err = relayed ? relay_get(deps->relay, holder->node,
 					       job->chunk, on_answer, ask)
 				   : cluster_get(deps->cluster, holder->node,
@@ -285,7 +265,7 @@ static bool ask(struct job *job, struct holder *holder, bool relayed)
 	}
 	if (relayed)
 		holder->relayed = true;
-	job->asks = ask;
+	DL_PREPEND(job->asks, ask);
 	return true;
 }
 
@@ -355,17 +335,14 @@ static struct job *job_new(struct fetch *fetch, uint64_t chunk,
 			   const uint8_t sha256[HASH_BYTES], uint32_t bytes)
 {
 	struct job *job = calloc(1, sizeof(*job));
-	struct job **bucket = bucket_of(fetch, chunk);
 
 	CHECK(job != NULL);
 	job->fetch = fetch;
 	job->chunk = chunk;
 	job->bytes = bytes;
 	memcpy(job->sha256, sha256, HASH_BYTES);
-	job->next = *bucket;
-	*bucket = job;
-	*fetch->last_waiting = job;
-	fetch->last_waiting = &job->next_waiting;
+	CHECK(table_add(&fetch->jobs, job, &job->link, &job->chunk));
+	DL_APPEND(fetch->waiting, job);
 	ev_timer_init(&job->turn, on_turn, 0., 0.);
 	job->turn.data = job;
 	start_waiting(fetch);
@@ -376,19 +353,16 @@ static struct job *find_or_make(struct fetch *fetch, uint64_t chunk,
 				const uint8_t sha256[HASH_BYTES],
 				uint32_t bytes, fetch_done *done, void *ctx)
 {
-	struct job *job = *bucket_of(fetch, chunk);
+	struct job *job = table_find(&fetch->jobs, chunk);
 
-	while (job && job->chunk != chunk)
-		job = job->next;
 	if (!job)
 		job = job_new(fetch, chunk, sha256, bytes);
 	if (!done)
 		return job;
 	struct waiter *waiter = malloc(sizeof(*waiter));
 	CHECK(waiter != NULL);
-	*waiter =
-		(struct waiter){.done = done, .ctx = ctx, .next = job->waiters};
-	job->waiters = waiter;
+	*waiter = (struct waiter){.done = done, .ctx = ctx};
+	DL_PREPEND(job->waiters, waiter);
 	return job;
 }
 
@@ -430,22 +404,21 @@ struct fetch *fetch_new(const struct fetch_deps *deps)
 {
 	struct fetch *fetch = calloc(1, sizeof(*fetch));
 
-	if (fetch) {
+	if (fetch)
 		fetch->deps = *deps;
-		fetch->last_waiting = &fetch->first_waiting;
-	}
 	return fetch;
 }
 
 /* After the cluster and the workers ended: no answer can come any more. */
 void fetch_free(struct fetch *fetch)
 {
+	struct job *job;
+
 	if (!fetch)
 		return;
-	fetch->first_waiting = NULL;
-	fetch->last_waiting = &fetch->first_waiting;
-	for (uint32_t i = 0; i < 1u << BUCKET_BITS; i++)
-		while (fetch->buckets[i])
-			end_job(fetch->buckets[i], RFS_ERR_CLOSED);
+	fetch->waiting = NULL;
+	while ((job = table_first(&fetch->jobs)))
+		end_job(job, RFS_ERR_CLOSED);
+	table_fini(&fetch->jobs);
 	free(fetch);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "common/os/work.h"
 #include "storaged/data/chunk_gc.h"
 
@@ -22,8 +23,7 @@ struct group {
 
 struct putqueue {
 	struct putqueue_deps deps;
-	struct put *first;
-	struct put **last;
+	struct put *waiting;
 	struct group groups[GROUPS_MAX];
 };
 
@@ -57,15 +57,12 @@ static void group_done(struct work *work)
 static void start_group(struct putqueue *queue, struct group *group)
 {
 	group->count = 0;
-	while (queue->first && group->count < GROUP_PUTS_MAX) {
-		struct put *put = queue->first;
+	while (queue->waiting && group->count < GROUP_PUTS_MAX) {
+		struct put *put = DL_SHIFT(queue->waiting);
 
-		queue->first = put->next;
 		group->puts[group->count] = put;
 		group->chunks[group->count++] = &put->chunk;
 	}
-	if (!queue->first)
-		queue->last = &queue->first;
 	group->busy = true;
 	group->work.run = group_run;
 	group->work.done = group_done;
@@ -74,7 +71,7 @@ static void start_group(struct putqueue *queue, struct group *group)
 
 static void start_groups(struct putqueue *queue)
 {
-	for (int i = 0; i < GROUPS_MAX && queue->first; i++)
+	for (int i = 0; i < GROUPS_MAX && queue->waiting; i++)
 		if (!queue->groups[i].busy)
 			start_group(queue, &queue->groups[i]);
 }
@@ -86,7 +83,6 @@ struct putqueue *putqueue_new(const struct putqueue_deps *deps)
 	if (!queue)
 		return NULL;
 	queue->deps = *deps;
-	queue->last = &queue->first;
 	for (int i = 0; i < GROUPS_MAX; i++)
 		queue->groups[i].queue = queue;
 	return queue;
@@ -100,8 +96,6 @@ void putqueue_free(struct putqueue *queue)
 void putqueue_add(struct putqueue *queue, struct put *put)
 {
 	CHECK(put->done != NULL);
-	put->next = NULL;
-	*queue->last = put;
-	queue->last = &put->next;
+	DL_APPEND(queue->waiting, put);
 	start_groups(queue);
 }

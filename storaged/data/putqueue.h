@@ -15,7 +15,7 @@ struct putqueue_deps {
 struct put {
 	struct chunk_put chunk; /* results in here when done() is called */
 	void (*done)(struct put *put);
-	struct put *next; /* the queue's */
+	struct put *prev, *next; /* the queue's */
 };
 
 struct putqueue *putqueue_new(const struct putqueue_deps *deps);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/probe.h"
@@ -26,7 +27,7 @@
 /* A frame with entries that are not in a committed batch yet. raftd sends only
  * so much before it hears that some are applied. */
 struct arrived {
-	struct arrived *next;
+	struct arrived *prev, *next;
 	DistributedFs__LocalCommitted *committed;
 	size_t count; /* of its entries; the rest is void */
 	size_t bytes;
@@ -39,8 +40,7 @@ struct applier {
 	uint64_t term;	       /* of the last frame */
 	struct ev_prepare batch_end;
 	struct arrived *first; /* oldest */
-	struct arrived **last;
-	struct arrived *next; /* to be applied, at next_entry; NULL: none */
+	struct arrived *next;  /* to be applied, at next_entry; NULL: none */
 	size_t next_entry;
 	int64_t batch_raw_ns;	/* when the open batch began */
 	struct ev_idle more;	/* active: the loop's next turn goes on */
@@ -51,30 +51,35 @@ struct applier {
 	struct latency latency;
 };
 
+static void drop_one(struct applier *applier, struct arrived *arrived)
+{
+	DL_DELETE(applier->first, arrived);
+	applier->kept_bytes -= arrived->bytes;
+	frame_free(arrived->committed);
+	free(arrived);
+}
+
 static void drop_arrived(struct applier *applier, const struct arrived *until)
 {
-	while (applier->first != until) {
-		struct arrived *arrived = applier->first;
+	struct arrived *arrived, *next;
 
-		applier->first = arrived->next;
-		applier->kept_bytes -= arrived->bytes;
-		frame_free(arrived->committed);
-		free(arrived);
+	DL_FOREACH_SAFE (applier->first, arrived, next) {
+		if (arrived == until)
+			return;
+		drop_one(applier, arrived);
 	}
-	if (!applier->first)
-		applier->last = &applier->first;
 }
 
 /* Start again at the oldest entry; what is in the state is skipped. */
 static void rewind_arrived(struct applier *applier)
 {
 	uint64_t applied = state_applied(applier->deps.state);
+	struct arrived *arrived;
 
 	applier->next = applier->first;
 	applier->next_entry = 0;
 	unapplied_forget(applier->deps.unapplied);
-	for (struct arrived *arrived = applier->first; arrived;
-	     arrived = arrived->next)
+	DL_FOREACH (applier->first, arrived)
 		for (size_t i = 0; i < arrived->count; i++)
 			if (arrived->committed->entries[i]->index > applied)
 				unapplied_take(applier->deps.unapplied,
@@ -241,27 +246,20 @@ static void on_stall_over(struct ev_loop *loop, struct ev_timer *timer,
 /* Drop what came early and is void: the entries after `last`. */
 static void cut_arrived(struct applier *applier, uint64_t last)
 {
-	struct arrived **link = &applier->first;
-	struct arrived *arrived;
+	struct arrived *arrived, *next;
 
-	while ((arrived = *link)) {
+	DL_FOREACH_SAFE (applier->first, arrived, next) {
 		DistributedFs__LogEntry **entries = arrived->committed->entries;
 
 		while (arrived->count > 0 &&
 		       entries[arrived->count - 1]->index > last)
 			arrived->count--;
-		if (arrived->count > 0) {
-			link = &arrived->next;
+		if (arrived->count > 0)
 			continue;
-		}
 		if (applier->next == arrived)
 			applier->next = NULL;
-		*link = arrived->next;
-		applier->kept_bytes -= arrived->bytes;
-		frame_free(arrived->committed);
-		free(arrived);
+		drop_one(applier, arrived);
 	}
-	applier->last = link;
 	if (!applier->next)
 		applier->next_entry = 0;
 }
@@ -279,8 +277,7 @@ static void keep_arrived(struct applier *applier,
 	CHECK(arrived != NULL);
 	*arrived = (struct arrived){.committed = committed,
 				    .count = committed->n_entries};
-	*applier->last = arrived;
-	applier->last = &arrived->next;
+	DL_APPEND(applier->first, arrived);
 	if (!applier->next)
 		applier->next = arrived;
 	for (size_t i = 0; i < committed->n_entries; i++) {
@@ -339,7 +336,6 @@ struct applier *applier_new(const struct applier_deps *deps)
 	if (!applier)
 		return NULL;
 	applier->deps = *deps;
-	applier->last = &applier->first;
 	applier->may_apply_to = state_applied(deps->state);
 	ev_init(&applier->stall, on_stall_over);
 	applier->stall.repeat = STALL_SEC;

@@ -23,6 +23,7 @@
 #define NEEDED_AGAIN_NS (100 * NS_PER_MS) /* less than RAFT_IDLE_AFTER_NS */
 
 struct question {
+	struct pending_link link;
 	raftd_link_proposed *proposed; /* one of the two */
 	raftd_link_read_point *read_point;
 	void *ctx;
@@ -419,7 +420,7 @@ static enum rfs_err ask(struct raftd_link *raftd, enum frame_type type,
 	if (!question)
 		return RFS_ERR_NOMEM;
 	*question = *asked;
-	*id = pending_add(&raftd->questions, question);
+	*id = pending_add(&raftd->questions, question, &question->link);
 	enum rfs_err err = conn_send(raftd->link, type, message, -1);
 	if (err != RFS_ERR_OK) {
 		pending_take(&raftd->questions, *id);

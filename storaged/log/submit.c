@@ -15,8 +15,11 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "common/os/clock.h"
+#include "common/os/keyhash.h"
 #include "common/os/log.h"
+#include "common/table.h"
 #include "common/units.h"
 #include "storaged/log/throttle.h"
 #include "storaged/peer/cluster.h"
@@ -28,17 +31,21 @@
 #define ASKED_MAX_NS	(3 * NS_PER_SEC)
 #define APPENDED_MAX_NS (4 * NS_PER_SEC)
 #define AGAIN_NS	(15 * NS_PER_MS) /* after a refusal */
-#define BUCKETS		1024u
 #define RECENT		256u
 
 enum progress { IDLE, ASKED, APPENDED };
 
-struct submission {
-	struct submission *next; /* all, newest first */
-	struct submission **prev_next;
-	struct submission *same; /* in the bucket of (session, seq) */
+struct key {
 	uint64_t session;
-	uint64_t seq;
+	uint64_t seq; /* 0: the command has none */
+};
+
+struct submission {
+	struct submission *prev, *next;
+	struct key key;
+	bool indexed; /* by its key */
+	struct table_link link;
+	struct submission *repeats; /* with the same key */
 	submit_done *done;
 	void *ctx;
 	int64_t since_raw_ns;
@@ -68,29 +75,46 @@ struct recent {
 struct submit {
 	struct submit_deps deps;
 	struct ev_timer turn;
-	struct submission *first;
-	struct submission *buckets[BUCKETS];
+	struct submission *all; /* newest first */
+	struct table by_seq;
 	uint64_t count;
 	uint64_t leader_term;
 	uint32_t leader;
 	struct recent recent[RECENT]; /* by index modulo RECENT */
 };
 
-static struct submission **bucket_of(struct submit *submit, uint64_t session,
-				     uint64_t seq)
+static struct submission *find(const struct submit *submit,
+			       const struct key *key, uint64_t hash)
 {
-	uint64_t mixed = session * UINT64_C(0x9e3779b97f4a7c15) + seq;
-
-	return &submit->buckets[mixed % BUCKETS];
+	return table_find_key(&submit->by_seq, key, sizeof(*key), hash);
 }
 
-static void unlink_bucket(struct submit *submit, struct submission *sub)
+/* A client may repeat a command that still waits. The first such submission is
+ * in the table, and the others hang on it. */
+static void index_submission(struct submit *submit, struct submission *sub)
 {
-	struct submission **at = bucket_of(submit, sub->session, sub->seq);
+	const uint64_t hash = keyhash(&sub->key, sizeof(sub->key));
+	struct submission *first = find(submit, &sub->key, hash);
 
-	while (*at != sub)
-		at = &(*at)->same;
-	*at = sub->same;
+	if (first)
+		LL_PREPEND2(first->repeats, sub, repeats);
+	else
+		CHECK(table_add_key(&submit->by_seq, sub, &sub->link, &sub->key,
+				    sizeof(sub->key), hash));
+}
+
+static void unindex_submission(struct submit *submit, struct submission *sub)
+{
+	const uint64_t hash = keyhash(&sub->key, sizeof(sub->key));
+	struct submission *first = find(submit, &sub->key, hash);
+
+	if (first != sub) {
+		LL_DELETE2(first->repeats, sub, repeats);
+		return;
+	}
+	table_remove(&submit->by_seq, sub);
+	if (sub->repeats)
+		index_submission(submit, sub->repeats);
 }
 
 static void drop_attempt(struct submission *sub)
@@ -104,11 +128,9 @@ static void end_submission(struct submit *submit, struct submission *sub,
 			   enum rfs_err err,
 			   const struct machine_result *result)
 {
-	if (sub->seq > 0)
-		unlink_bucket(submit, sub);
-	*sub->prev_next = sub->next;
-	if (sub->next)
-		sub->next->prev_next = sub->prev_next;
+	if (sub->indexed)
+		unindex_submission(submit, sub);
+	DL_DELETE(submit->all, sub);
 	submit->count--;
 	drop_attempt(sub);
 	sub->done(sub->ctx, err, result);
@@ -141,7 +163,8 @@ static const struct recent *recent_at(struct submit *submit, uint64_t index,
 static void settle_applied(struct submit *submit, struct submission *sub)
 {
 	const struct recent *recent =
-		sub->seq > 0 ? NULL : recent_at(submit, sub->index, sub->term);
+		sub->key.seq > 0 ? NULL
+				 : recent_at(submit, sub->index, sub->term);
 
 	if (recent) {
 		const struct machine_result result = recent->result;
@@ -263,14 +286,11 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	struct submit *submit = timer->data;
 	int64_t now_ns = clock_raw_ns();
 	bool changed = leader_changed(submit);
+	struct submission *sub, *next;
 
 	(void)events;
-	for (struct submission *sub = submit->first; sub;) {
-		struct submission *next = sub->next;
-
+	DL_FOREACH_SAFE (submit->all, sub, next)
 		turn_one(submit, sub, now_ns, changed);
-		sub = next;
-	}
 	if (submit->count == 0)
 		ev_timer_stop(loop, timer);
 }
@@ -289,15 +309,14 @@ struct submit *submit_new(const struct submit_deps *deps)
 
 void submit_free(struct submit *submit)
 {
+	struct submission *sub, *next;
+
 	if (!submit)
 		return;
-	for (struct submission *sub = submit->first; sub;) {
-		struct submission *next = sub->next;
-
+	DL_FOREACH_SAFE (submit->all, sub, next)
 		end_submission(submit, sub, RFS_ERR_UNKNOWN, NULL);
-		sub = next;
-	}
 	ev_timer_stop(submit->deps.rt->loop, &submit->turn);
+	table_fini(&submit->by_seq);
 	free(submit);
 }
 
@@ -319,7 +338,7 @@ static struct submission *encode(const struct command *command)
 static int64_t first_wait_ns(struct submit *submit,
 			     const struct submission *sub)
 {
-	if (sub->seq == 0)
+	if (sub->key.seq == 0)
 		return 0;
 	return throttle_delay_ns(submit->deps.throttle,
 				 state_applied(submit->deps.state),
@@ -337,24 +356,15 @@ void submit_command_after(struct submit *submit, const struct command *command,
 {
 	struct submission *sub = encode(command);
 
-	sub->session = command->session;
-	sub->seq = command->seq;
+	sub->key = (struct key){command->session, command->seq};
 	sub->done = done;
 	sub->ctx = ctx;
 	sub->since_raw_ns = clock_raw_ns();
-	sub->next = submit->first;
-	sub->prev_next = &submit->first;
-	if (sub->next)
-		sub->next->prev_next = &sub->next;
-	submit->first = sub;
+	DL_PREPEND(submit->all, sub);
 	submit->count++;
-	if (sub->seq > 0) {
-		struct submission **bucket =
-			bucket_of(submit, sub->session, sub->seq);
-
-		sub->same = *bucket;
-		*bucket = sub;
-	}
+	sub->indexed = sub->key.seq > 0;
+	if (sub->indexed)
+		index_submission(submit, sub);
 	if (!ev_is_active(&submit->turn)) {
 		leader_changed(submit);
 		ev_timer_again(submit->deps.rt->loop, &submit->turn);
@@ -366,18 +376,23 @@ void submit_command_after(struct submit *submit, const struct command *command,
 		try_one(submit, sub);
 }
 
+/* A callback may submit the same command again; that one is not answered. */
 static void result_by_seq(struct submit *submit,
 			  const struct machine_result *result)
 {
-	struct submission *sub =
-		*bucket_of(submit, result->session, result->seq);
+	const struct key key = {result->session, result->seq};
+	struct submission *first, *sub, *repeat;
 
-	while (sub) {
-		struct submission *same = sub->same;
-
-		if (sub->session == result->session && sub->seq == result->seq)
-			end_submission(submit, sub, RFS_ERR_OK, result);
-		sub = same;
+	if (!submit->all)
+		return;
+	first = find(submit, &key, keyhash(&key, sizeof(key)));
+	if (!first)
+		return;
+	table_remove(&submit->by_seq, first);
+	for (sub = first; sub; sub = repeat) {
+		repeat = sub->repeats;
+		sub->indexed = false;
+		end_submission(submit, sub, RFS_ERR_OK, result);
 	}
 }
 
@@ -385,13 +400,12 @@ static void result_by_place(struct submit *submit,
 			    const struct machine_result *result, uint64_t index,
 			    uint64_t term)
 {
-	for (struct submission *sub = submit->first; sub;) {
-		struct submission *next = sub->next;
+	struct submission *sub, *next;
 
-		if (sub->seq == 0 && sub->progress == APPENDED &&
+	DL_FOREACH_SAFE (submit->all, sub, next) {
+		if (sub->key.seq == 0 && sub->progress == APPENDED &&
 		    sub->index == index && sub->term == term)
 			end_submission(submit, sub, RFS_ERR_OK, result);
-		sub = next;
 	}
 	submit->recent[index % RECENT] = (struct recent){
 		.index = index, .term = term, .result = *result};
@@ -410,20 +424,21 @@ void submit_result(struct submit *submit, const struct machine_result *result,
  * lost: another entry took their place. */
 void submit_applied(struct submit *submit, uint64_t index)
 {
-	for (struct submission *sub = submit->first; sub;) {
-		struct submission *next = sub->next;
+	struct submission *sub, *next;
 
+	DL_FOREACH_SAFE (submit->all, sub, next) {
 		if (sub->progress == APPENDED && sub->index <= index) {
 			go_idle(sub, 0);
 			try_one(submit, sub);
 		}
-		sub = next;
 	}
 }
 
 void submit_restart(struct submit *submit)
 {
-	for (struct submission *sub = submit->first; sub; sub = sub->next)
+	struct submission *sub;
+
+	DL_FOREACH (submit->all, sub)
 		if (sub->progress != IDLE) {
 			sub->handed_out = true;
 			go_idle(sub, 0);

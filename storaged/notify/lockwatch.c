@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "common/list.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/locks.h"
 #include "storaged/store/state.h"
@@ -11,7 +12,7 @@
 #define ANSWER_SEC 1.0
 
 struct question {
-	struct question *next;
+	struct question *prev, *next;
 	struct request *request;
 	ev_tstamp since;
 };
@@ -103,18 +104,16 @@ static bool answer_if_known(struct lockwatch *watch, struct request *request)
 
 void lockwatch_event(struct lockwatch *watch, uint64_t ino, uint64_t index)
 {
+	struct question *question, *next;
+
 	watch->events[watch->event_count++ % EVENTS] = (struct event){
 		.index = index,
 		.ino = ino,
 	};
-	for (struct question **at = &watch->first; *at != NULL;) {
-		struct question *question = *at;
-
+	DL_FOREACH_SAFE (watch->first, question, next) {
 		if (answer_if_known(watch, question->request)) {
-			*at = question->next;
+			DL_DELETE(watch->first, question);
 			free(question);
-		} else {
-			at = &question->next;
 		}
 	}
 }
@@ -123,16 +122,13 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct lockwatch *watch = timer->data;
 	uint64_t index = state_applied(watch->deps.state);
+	struct question *question, *next;
 
 	(void)events;
-	for (struct question **at = &watch->first; *at != NULL;) {
-		struct question *question = *at;
-
-		if (ev_now(loop) - question->since < ANSWER_SEC) {
-			at = &question->next;
+	DL_FOREACH_SAFE (watch->first, question, next) {
+		if (ev_now(loop) - question->since < ANSWER_SEC)
 			continue;
-		}
-		*at = question->next;
+		DL_DELETE(watch->first, question);
 		answer(question->request, 0, index, false);
 		free(question);
 	}
@@ -151,11 +147,10 @@ void lockwatch_start(struct lockwatch *watch, struct request *request)
 		return;
 	}
 	*question = (struct question){
-		.next = watch->first,
 		.request = request,
 		.since = ev_now(watch->deps.rt->loop),
 	};
-	watch->first = question;
+	DL_PREPEND(watch->first, question);
 	if (!ev_is_active(&watch->turn))
 		ev_timer_again(watch->deps.rt->loop, &watch->turn);
 }
@@ -236,12 +231,11 @@ struct lockwatch *lockwatch_new(const struct lockwatch_deps *deps)
 
 void lockwatch_free(struct lockwatch *watch)
 {
+	struct question *question;
+
 	if (watch == NULL)
 		return;
-	while (watch->first != NULL) {
-		struct question *question = watch->first;
-
-		watch->first = question->next;
+	while ((question = DL_SHIFT(watch->first)) != NULL) {
 		request_fail(question->request, RFS_ERR_CLOSED, NULL);
 		free(question);
 	}

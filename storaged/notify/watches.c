@@ -24,7 +24,7 @@
 #define REASON_BYTES 160
 
 struct waiter {
-	struct list_node node;
+	struct waiter *prev, *next;
 	struct request *request;
 	uint64_t position; /* the journal was searched up to here */
 	int64_t until_raw_ns;
@@ -32,7 +32,7 @@ struct waiter {
 
 struct watches {
 	struct watches_deps deps;
-	struct list waiters;
+	struct waiter *waiters;
 	size_t waiter_count;
 	size_t due_count; /* so many, from the first on, need a turn */
 	struct ev_timer turn;
@@ -157,16 +157,14 @@ static bool try_answer(struct watches *watches, struct waiter *waiter)
 
 static void serve_first(struct watches *watches)
 {
-	struct waiter *waiter =
-		list_entry(watches->waiters.head.next, struct waiter, node);
+	struct waiter *waiter = DL_SHIFT(watches->waiters);
 
-	list_remove(&waiter->node);
 	watches->due_count--;
 	if (try_answer(watches, waiter)) {
 		watches->waiter_count--;
 		free(waiter);
 	} else {
-		list_append(&watches->waiters, &waiter->node);
+		DL_APPEND(watches->waiters, waiter);
 	}
 }
 
@@ -227,7 +225,7 @@ static enum rfs_err enqueue(struct watches *watches, struct request *request)
 		.position = position_of(request->message),
 		.until_raw_ns = clock_raw_ns() + wait_ms * NS_PER_MS,
 	};
-	list_append(&watches->waiters, &waiter->node);
+	DL_APPEND(watches->waiters, waiter);
 	watches->waiter_count++;
 	watches_wake(watches);
 	return RFS_ERR_OK;
@@ -329,7 +327,6 @@ struct watches *watches_new(const struct watches_deps *deps)
 	if (!watches)
 		return NULL;
 	watches->deps = *deps;
-	list_init(&watches->waiters);
 	ev_init(&watches->turn, on_turn);
 	watches->turn.data = watches;
 	return watches;
@@ -337,13 +334,11 @@ struct watches *watches_new(const struct watches_deps *deps)
 
 void watches_free(struct watches *watches)
 {
-	struct list_node *at, *following;
+	struct waiter *waiter;
 
 	if (!watches)
 		return;
-	list_for_each_safe (at, following, &watches->waiters) {
-		struct waiter *waiter = list_entry(at, struct waiter, node);
-
+	while ((waiter = DL_SHIFT(watches->waiters))) {
 		request_fail(waiter->request, RFS_ERR_CLOSED, NULL);
 		free(waiter);
 	}

@@ -17,6 +17,7 @@
 #define QUEUE_BYTES (64 * MIB)
 
 struct question {
+	struct pending_link link;
 	raftd_link_proposed *proposed; /* one of the four */
 	cluster_put_done *put_done;
 	cluster_get_done *get_done;
@@ -363,7 +364,7 @@ static enum rfs_err ask(struct cluster *cluster, uint32_t node,
 	if (!question)
 		return RFS_ERR_NOMEM;
 	*question = *asked;
-	*id = pending_add(&peer->questions, question);
+	*id = pending_add(&peer->questions, question, &question->link);
 	enum rfs_err err = conn_send(peer->link.out, type, message, -1);
 	if (err != RFS_ERR_OK) {
 		pending_take(&peer->questions, *id);

@@ -1,28 +1,31 @@
-/* Questions on their way: numbers handed out, answers matched. */
+/* Requests that wait for a reply: hands out their ids, and finds them again. */
 #ifndef RAFTFS_STORAGED_PEER_PENDING_H
 #define RAFTFS_STORAGED_PEER_PENDING_H
 
-#include <stddef.h>
 #include <stdint.h>
 
-/* Zero-initialised is empty. Numbers rise and are never used twice. */
+#include "common/table.h"
+
+/* Zero-initialised is empty. Ids rise and are never used twice. */
 struct pending {
-	uint64_t next;
-	struct pending_slot {
-		uint64_t id; /* 0: free */
-		void *item;
-	} *slots;
-	size_t slot_count; /* a power of two, or 0 */
-	size_t used;
+	uint64_t last_id;
+	struct table items;
 };
 
-/* item is kept, not looked at, and not NULL. Returns its number, from 1. */
-uint64_t pending_add(struct pending *pending, void *item);
+/* Part of each item, always at the same offset. */
+struct pending_link {
+	struct table_link link;
+	uint64_t id;
+};
 
-/* Take it out; NULL when that number is not (or no longer) here. */
+/* The item is borrowed until it is taken. Returns its id, from 1. */
+uint64_t pending_add(struct pending *pending, void *item,
+		     struct pending_link *link);
+
+/* Take it out; NULL when that id is not (or no longer) here. */
 void *pending_take(struct pending *pending, uint64_t id);
 
-/* Take out any one; NULL when none is left. */
+/* Take out the oldest one; NULL when none is left. */
 void *pending_take_any(struct pending *pending);
 
 /* Only when empty. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "common/os/log.h"
 #include "storaged/data/backfill.h"
 #include "storaged/log/checkpoint.h"
@@ -26,7 +27,7 @@
 
 struct backup_view {
 	struct views *views;
-	struct backup_view *next;
+	struct backup_view *prev, *next;
 	struct lmdbkv *env;
 	uint64_t index;
 	uint32_t refs; /* the client, and the reads under way */
@@ -56,8 +57,9 @@ struct opening {
 static void hold_chunks(struct views *views)
 {
 	uint64_t index = UINT64_MAX;
+	struct backup_view *view;
 
-	for (struct backup_view *view = views->first; view; view = view->next)
+	DL_FOREACH (views->first, view)
 		if (!view->ended && view->index < index)
 			index = view->index;
 	chunk_gc_hold(views->deps.chunk_gc, index);
@@ -65,7 +67,9 @@ static void hold_chunks(struct views *views)
 
 static void end_all(struct views *views)
 {
-	for (struct backup_view *view = views->first; view; view = view->next) {
+	struct backup_view *view;
+
+	DL_FOREACH (views->first, view) {
 		if (!view->ended)
 			log_warn("disk full: view at %" PRIu64
 				 " ended to free its space",
@@ -101,11 +105,7 @@ struct views *views_new(const struct views_deps *deps)
 
 static void free_view(struct backup_view *view)
 {
-	struct backup_view **at = &view->views->first;
-
-	while (*at != view)
-		at = &(*at)->next;
-	*at = view->next;
+	DL_DELETE(view->views->first, view);
 	hold_chunks(view->views);
 	lmdbkv_close(view->env);
 	free(view);
@@ -113,10 +113,12 @@ static void free_view(struct backup_view *view)
 
 void views_free(struct views *views)
 {
+	struct backup_view *view, *next;
+
 	if (!views)
 		return;
-	while (views->first)
-		free_view(views->first);
+	DL_FOREACH_SAFE (views->first, view, next)
+		free_view(view);
 	ev_timer_stop(views->deps.rt->loop, &views->watch);
 	free(views);
 }
@@ -243,8 +245,7 @@ static enum rfs_err make_view(struct views *views,
 	view->views = views;
 	view->index = meta->index;
 	view->refs = 1;
-	view->next = views->first;
-	views->first = view;
+	DL_PREPEND(views->first, view);
 	hold_chunks(views);
 	err = describe(view, state);
 	if (err != RFS_ERR_OK) {

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "shm/lease.h"
@@ -16,7 +17,7 @@
 #define LATE_NS	 (20 * NS_PER_MS)
 
 struct waiter {
-	struct waiter *next;
+	struct waiter *prev, *next;
 	read_barrier_done *done;
 	void *ctx;
 	int64_t since_raw_ns;
@@ -27,66 +28,34 @@ struct waiter {
 	struct lease_point lease; /* what that rests on; all 0: raftd's word */
 };
 
-struct list {
-	struct waiter *first;
-	struct waiter **last;
-};
-
 /* One question to raftd and those it is asked for. */
 struct asking {
 	struct read_barrier *barrier; /* NULL: the gate is gone */
-	struct list waiters;
+	struct waiter *waiters;
 	int64_t since_raw_ns;
 };
 
 struct read_barrier {
 	struct read_barrier_deps deps;
 	struct ev_timer turn;
-	struct list unasked;
+	struct waiter *unasked;
 	struct asking *asking; /* NULL: none on its way */
 	bool renewing;
-	struct list reaching;
+	struct waiter *reaching;
 	/* Everything acknowledged before this instant is in the state. */
 	int64_t proved_boot_ns;
 };
 
-static void list_init(struct list *list)
-{
-	list->first = NULL;
-	list->last = &list->first;
-}
-
-static void list_push(struct list *list, struct waiter *waiter)
-{
-	waiter->next = NULL;
-	*list->last = waiter;
-	list->last = &waiter->next;
-}
-
-/* All of from to the empty list to. */
-static void list_move(struct list *from, struct list *to)
-{
-	list_init(to);
-	if (from->first) {
-		to->first = from->first;
-		to->last = from->last;
-	}
-	list_init(from);
-}
-
-static struct waiter *list_pop(struct list *list)
-{
-	struct waiter *waiter = list->first;
-
-	if (waiter) {
-		list->first = waiter->next;
-		if (!list->first)
-			list->last = &list->first;
-	}
-	return waiter;
-}
-
 static void ask(struct read_barrier *barrier);
+
+/* The list is empty afterwards. */
+static struct waiter *take_all(struct waiter **list)
+{
+	struct waiter *all = *list;
+
+	*list = NULL;
+	return all;
+}
 
 static void answer_waiter(struct waiter *waiter, enum rfs_err err)
 {
@@ -120,7 +89,7 @@ static void reach_index(struct read_barrier *barrier, struct waiter *waiter,
 	} else if (may_pass_early(barrier, waiter)) {
 		answer_waiter(waiter, RFS_ERR_OK);
 	} else {
-		list_push(&barrier->reaching, waiter);
+		DL_APPEND(barrier->reaching, waiter);
 	}
 }
 
@@ -128,66 +97,63 @@ static void on_point(void *ctx, enum rfs_err err, uint64_t index)
 {
 	struct asking *asking = ctx;
 	struct read_barrier *barrier = asking->barrier;
-	struct list waiters;
+	struct waiter *waiters = asking->waiters;
 	struct waiter *waiter;
 
-	list_move(&asking->waiters, &waiters);
 	free(asking);
 	if (!barrier)
 		return;
 	barrier->asking = NULL;
 	/* Refused ones go back to the end of the queue; the turn asks again. */
-	while ((waiter = list_pop(&waiters))) {
+	while ((waiter = DL_SHIFT(waiters))) {
 		if (err == RFS_ERR_OK) {
 			barrier->deps.counters->reads_by_raftd++;
 			waiter->lease = (struct lease_point){0};
 			reach_index(barrier, waiter, index);
 		} else {
-			list_push(&barrier->unasked, waiter);
+			DL_APPEND(barrier->unasked, waiter);
 		}
 	}
-	if (err == RFS_ERR_OK && barrier->unasked.first)
+	if (err == RFS_ERR_OK && barrier->unasked)
 		ask(barrier);
 }
 
 /* One question for a read point covers all requests that wait now. */
 static void ask(struct read_barrier *barrier)
 {
-	if (barrier->asking || !barrier->unasked.first)
+	if (barrier->asking || !barrier->unasked)
 		return;
 	struct asking *asking = malloc(sizeof(*asking));
 	CHECK(asking != NULL);
 	asking->barrier = barrier;
 	asking->since_raw_ns = clock_raw_ns();
-	list_move(&barrier->unasked, &asking->waiters);
+	asking->waiters = take_all(&barrier->unasked);
 	if (raftd_link_read(barrier->deps.raftd_link, on_point, asking) !=
 	    RFS_ERR_OK) {
-		list_move(&asking->waiters, &barrier->unasked);
+		barrier->unasked = asking->waiters;
 		free(asking);
 		return;
 	}
 	barrier->asking = asking;
 }
 
-static void drop_old(struct list *list, int64_t now_ns)
+static void drop_old(struct waiter **list, int64_t now_ns)
 {
-	while (list->first &&
-	       now_ns - list->first->since_raw_ns > STORAGED_PATIENCE_NS)
-		answer_waiter(list_pop(list), RFS_ERR_NO_QUORUM);
+	while (*list && now_ns - (*list)->since_raw_ns > STORAGED_PATIENCE_NS)
+		answer_waiter(DL_SHIFT(*list), RFS_ERR_NO_QUORUM);
 }
 
 /* No answer for long: the question is left to itself, its readers ask anew. */
 static void give_up_asking(struct read_barrier *barrier, int64_t now_ns)
 {
 	struct asking *asking = barrier->asking;
-	struct waiter *waiter;
 
 	if (!asking || now_ns - asking->since_raw_ns < 3 * NS_PER_SEC)
 		return;
 	barrier->asking = NULL;
 	asking->barrier = NULL;
-	while ((waiter = list_pop(&asking->waiters)))
-		list_push(&barrier->unasked, waiter);
+	DL_CONCAT(barrier->unasked, asking->waiters);
+	asking->waiters = NULL;
 }
 
 static void on_renewed(void *ctx, enum rfs_err err, uint64_t index)
@@ -226,15 +192,15 @@ static bool pass_by_lease(struct read_barrier *barrier, struct waiter *waiter)
 }
 
 /* Those who pass leave the list, but for the long way. */
-static void pass_all_by_lease(struct read_barrier *barrier, struct list *list)
+static void pass_all_by_lease(struct read_barrier *barrier,
+			      struct waiter **list)
 {
-	struct list waiting;
+	struct waiter *waiting = take_all(list);
 	struct waiter *waiter;
 
-	list_move(list, &waiting);
-	while ((waiter = list_pop(&waiting)))
+	while ((waiter = DL_SHIFT(waiting)))
 		if (!pass_by_lease(barrier, waiter))
-			list_push(list, waiter);
+			DL_APPEND(*list, waiter);
 }
 
 void read_barrier_retry(struct read_barrier *barrier)
@@ -249,16 +215,17 @@ void read_barrier_retry(struct read_barrier *barrier)
  * leader's takes its place, perhaps much later. raftd names one that is. */
 static void ask_for_late(struct read_barrier *barrier, int64_t now_ns)
 {
-	struct list waiting;
+	struct waiter *waiting = take_all(&barrier->reaching);
 	struct waiter *waiter;
 
-	list_move(&barrier->reaching, &waiting);
-	while ((waiter = list_pop(&waiting))) {
+	while ((waiter = DL_SHIFT(waiting))) {
 		bool late = waiter->lease.term != 0 &&
 			    now_ns - waiter->since_raw_ns > LATE_NS;
 
-		list_push(late ? &barrier->unasked : &barrier->reaching,
-			  waiter);
+		if (late)
+			DL_APPEND(barrier->unasked, waiter);
+		else
+			DL_APPEND(barrier->reaching, waiter);
 	}
 }
 
@@ -274,8 +241,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	pass_all_by_lease(barrier, &barrier->unasked);
 	ask_for_late(barrier, now_ns);
 	ask(barrier);
-	if (!barrier->unasked.first && !barrier->asking &&
-	    !barrier->reaching.first)
+	if (!barrier->unasked && !barrier->asking && !barrier->reaching)
 		ev_timer_stop(loop, timer);
 }
 
@@ -304,7 +270,7 @@ void read_barrier_pass(struct read_barrier *barrier,
 		ev_timer_again(barrier->deps.rt->loop, &barrier->turn);
 	if (pass_by_lease(barrier, waiter))
 		return;
-	list_push(&barrier->unasked, waiter);
+	DL_APPEND(barrier->unasked, waiter);
 	ask(barrier);
 }
 
@@ -315,20 +281,19 @@ void read_barrier_undone(struct read_barrier *barrier)
 
 void read_barrier_look_again(struct read_barrier *barrier)
 {
-	struct list waiting;
+	struct waiter *waiting = take_all(&barrier->reaching);
 	struct waiter *waiter;
 
-	list_move(&barrier->reaching, &waiting);
-	while ((waiter = list_pop(&waiting)))
+	while ((waiter = DL_SHIFT(waiting)))
 		reach_index(barrier, waiter, waiter->index);
 	if (!barrier->asking)
 		return;
-	list_move(&barrier->asking->waiters, &waiting);
-	while ((waiter = list_pop(&waiting)))
+	waiting = take_all(&barrier->asking->waiters);
+	while ((waiter = DL_SHIFT(waiting)))
 		if (may_pass_early(barrier, waiter))
 			answer_waiter(waiter, RFS_ERR_OK);
 		else
-			list_push(&barrier->asking->waiters, waiter);
+			DL_APPEND(barrier->asking->waiters, waiter);
 }
 
 struct read_barrier *read_barrier_new(const struct read_barrier_deps *deps)
@@ -338,8 +303,6 @@ struct read_barrier *read_barrier_new(const struct read_barrier_deps *deps)
 	if (!barrier)
 		return NULL;
 	barrier->deps = *deps;
-	list_init(&barrier->unasked);
-	list_init(&barrier->reaching);
 	ev_timer_init(&barrier->turn, on_turn, TURN_SEC, TURN_SEC);
 	barrier->turn.data = barrier;
 	return barrier;
@@ -352,12 +315,12 @@ void read_barrier_free(struct read_barrier *barrier)
 	if (!barrier)
 		return;
 	if (barrier->asking) {
-		while ((waiter = list_pop(&barrier->asking->waiters)))
-			list_push(&barrier->unasked, waiter);
+		DL_CONCAT(barrier->unasked, barrier->asking->waiters);
+		barrier->asking->waiters = NULL;
 		barrier->asking->barrier = NULL;
 	}
-	while ((waiter = list_pop(&barrier->unasked)) ||
-	       (waiter = list_pop(&barrier->reaching)))
+	while ((waiter = DL_SHIFT(barrier->unasked)) ||
+	       (waiter = DL_SHIFT(barrier->reaching)))
 		answer_waiter(waiter, RFS_ERR_CLOSED);
 	ev_timer_stop(barrier->deps.rt->loop, &barrier->turn);
 	free(barrier);

@@ -16,7 +16,7 @@ struct request;
 
 struct client {
 	struct serve *serve;
-	struct client *next;
+	struct client *prev, *next;
 	struct conn *conn; /* NULL: gone */
 	struct command_user who;
 	char label[ACCESS_LABEL_BYTES]; /* of its sessions */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
@@ -132,11 +133,7 @@ static void on_held(struct conn *conn, void *ctx, int64_t change_bytes)
 
 static void forget(struct client *client)
 {
-	struct client **at = &client->serve->first;
-
-	while (*at != client)
-		at = &(*at)->next;
-	*at = client->next;
+	DL_DELETE(client->serve->first, client);
 	client->serve->count--;
 	share_add(client->share, SHARE_CLIENTS, -1);
 	client->conn = NULL;
@@ -174,8 +171,7 @@ static void add_client(struct serve *serve, struct client *client)
 {
 	conn_refuse_fds(client->conn);
 	client->moved_raw_ns = clock_raw_ns();
-	client->next = serve->first;
-	serve->first = client;
+	DL_PREPEND(serve->first, client);
 	serve->count++;
 }
 
@@ -261,9 +257,9 @@ bool serve_remote(struct serve *serve, struct conn *conn,
 
 void serve_reloaded(struct serve *serve)
 {
-	for (struct client *client = serve->first, *next; client;
-	     client = next) {
-		next = client->next;
+	struct client *client, *next;
+
+	DL_FOREACH_SAFE (serve->first, client, next) {
 		if (!client->remote ||
 		    remote_is_current(client->remote, serve->deps.rt->config))
 			continue;
@@ -295,10 +291,9 @@ static void drop_stuck(struct serve *serve)
 {
 	int64_t limit_ns = serve->deps.rt->config->storage.session_timeout_ns;
 	int64_t now_ns = clock_raw_ns();
+	struct client *client, *next;
 
-	for (struct client *client = serve->first, *next; client;
-	     client = next) {
-		next = client->next;
+	DL_FOREACH_SAFE (serve->first, client, next) {
 		if (!is_stuck(client, now_ns, limit_ns))
 			continue;
 		log_notice("%s%s neither sends nor reads: disconnected",
@@ -332,13 +327,13 @@ static void tell_keepers(struct serve *serve, struct kv *kv)
 {
 	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	struct query_state state;
+	struct client *client;
 	uint64_t settled;
 
 	if (query_state(kv, &state) != RFS_ERR_OK || !has_orphans_after(kv, 0))
 		return;
 	notice.orphans_index = state.applied_index;
-	for (struct client *client = serve->first; client;
-	     client = client->next)
+	DL_FOREACH (serve->first, client)
 		if (client->session != 0 &&
 		    conn_queued_bytes(client->conn) == 0 &&
 		    query_settled(kv, client->session, &settled) ==
@@ -400,19 +395,17 @@ struct serve *serve_new(const struct serve_deps *deps)
 void serve_free(struct serve *serve)
 {
 	struct turn *turn;
+	struct client *client, *next;
 
 	if (!serve)
 		return;
 	while ((turn = fair_queue_drop(serve->deps.fair_queue)) != NULL)
 		request_fail((struct request *)turn, RFS_ERR_CLOSED, NULL);
-	for (struct client *client = serve->first; client;) {
-		struct client *next = client->next;
-
+	DL_FOREACH_SAFE (serve->first, client, next) {
 		conn_close(client->conn);
 		client->conn = NULL;
 		backup_view_drop(client);
 		request_release_client(client);
-		client = next;
 	}
 	ev_timer_stop(serve->deps.rt->loop, &serve->tell);
 	listener_free(serve->listener);
@@ -421,9 +414,9 @@ void serve_free(struct serve *serve)
 
 void serve_hang_up(struct serve *serve)
 {
-	for (struct client *client = serve->first, *next; client;
-	     client = next) {
-		next = client->next;
+	struct client *client, *next;
+
+	DL_FOREACH_SAFE (serve->first, client, next) {
 		/* Reads of a view need no raftd. */
 		if (client->requests == 0 || client->view)
 			continue;
@@ -435,11 +428,11 @@ void serve_hang_up(struct serve *serve)
 uint32_t serve_announce_stop(struct serve *serve)
 {
 	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct client *client;
 	uint32_t awaited = 0;
 
 	notice.node_stops = true;
-	for (struct client *client = serve->first; client;
-	     client = client->next) {
+	DL_FOREACH (serve->first, client) {
 		if (client->buffers && !client->knows_of_stop)
 			client->knows_of_stop =
 				conn_send(client->conn, FRAME_FILES_REPLY,

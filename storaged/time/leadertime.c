@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "common/list.h"
 #include "common/os/clock.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/store/state.h"
@@ -16,7 +17,7 @@
 #define REFERENCE_WIDE_NS (500 * NS_PER_MS)
 
 struct waiter {
-	struct waiter *next;
+	struct waiter *prev, *next;
 	struct request *request;
 	void (*resume)(struct request *request);
 };
@@ -75,11 +76,11 @@ static void take_status(struct leadertime *time,
 
 static void end_wait(struct leadertime *time)
 {
+	struct waiter *waiter;
+
 	ev_timer_stop(time->deps.rt->loop, &time->patience);
 	time->ended_raw_ns = clock_raw_ns();
-	for (struct waiter *waiter = time->waiters, *next; waiter;
-	     waiter = next) {
-		time->waiters = next = waiter->next;
+	while ((waiter = DL_SHIFT(time->waiters))) {
 		waiter->resume(waiter->request);
 		free(waiter);
 	}
@@ -150,8 +151,8 @@ bool leadertime_await(struct leadertime *time, struct request *request,
 
 	if (!waiter)
 		return false;
-	*waiter = (struct waiter){time->waiters, request, resume};
-	time->waiters = waiter;
+	*waiter = (struct waiter){.request = request, .resume = resume};
+	DL_PREPEND(time->waiters, waiter);
 	return true;
 }
 
