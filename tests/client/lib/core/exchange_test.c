@@ -1,0 +1,156 @@
+/* Requests of the library's core against scripted answers: sequence numbers,
+ * outcomes, and the lease of the session. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "client/lib/core/exchange.h"
+
+#define TEST(name) cmocka_unit_test_setup(name, set_up)
+
+#define SESSION 7u
+#define LIFE_NS (60 * NS_PER_SEC)
+#define NOW_NS	(10 * NS_PER_SEC)
+
+static struct inflight inflight;
+static const struct fences no_fences;
+
+static void open_session(uint64_t session, int64_t asked_ns)
+{
+	DistributedFs__FileReply reply = {
+		.session = session, .session_timeout_ms = LIFE_NS / NS_PER_MS};
+	struct call call = {.reply = &reply};
+
+	session_lease_ask(&call, 0, asked_ns);
+	session_lease_granted(&inflight.session, &call);
+}
+
+static int set_up(void **state)
+{
+	(void)state;
+	inflight_init(&inflight, 3, false);
+	inflight_connected(&inflight, 0);
+	open_session(SESSION, 0);
+	return 0;
+}
+
+static enum call_need step(struct call *call)
+{
+	const struct exchange_event event = {.now_ns = NOW_NS};
+
+	return exchange_step(&inflight, &no_fences, call, &event);
+}
+
+static void send_call(struct call *call)
+{
+	assert_ptr_equal(inflight_next_send(&inflight, NULL, 2 * NOW_NS), call);
+	inflight_wrote(&inflight, false, true, NOW_NS);
+}
+
+static void begin(struct call *call)
+{
+	*call = (struct call){.mutation = true, .deadline_ns = 3 * NOW_NS};
+	assert_int_equal(step(call), CALL_NEEDS_ANSWER);
+	send_call(call);
+}
+
+static void resend_elsewhere(struct call *call)
+{
+	inflight_link_lost(&inflight, NOW_NS);
+	inflight_connected(&inflight, 1);
+	send_call(call);
+}
+
+/* index: of the log; 0: the node refuses by itself. */
+static enum call_need answer(struct call *call, enum rfs_err err,
+			     uint64_t index)
+{
+	static DistributedFs__FileReply reply;
+
+	reply = (DistributedFs__FileReply){.err = err, .raft_index = index};
+	call->reply = &reply;
+	assert_true(inflight_answered(&inflight, call, NOW_NS));
+	assert_ptr_equal(inflight_take_ended(&inflight), call);
+	return step(call);
+}
+
+static void a_resend_keeps_its_seq_and_is_not_acknowledged(void **state)
+{
+	struct call first, second, third;
+
+	(void)state;
+	begin(&first);
+	begin(&second);
+	answer(&second, RFS_ERR_OK, 9);
+	resend_elsewhere(&first);
+	begin(&third);
+	assert_int_equal(first.request.seq, 1);
+	assert_int_equal(third.request.seq, 3);
+	assert_int_equal(third.request.acked_below, 1);
+	answer(&first, RFS_ERR_OK, 10);
+	resend_elsewhere(&third);
+	assert_int_equal(third.request.acked_below, 3);
+}
+
+static void only_an_attempt_that_got_nowhere_starts_over(void **state)
+{
+	struct call unheard, refused;
+
+	(void)state;
+	begin(&unheard);
+	resend_elsewhere(&unheard);
+	begin(&refused);
+	assert_int_equal(answer(&unheard, RFS_ERR_NO_SESSION, 9),
+			 CALL_NEEDS_NOTHING);
+	assert_int_equal(unheard.err, RFS_ERR_UNKNOWN);
+	assert_int_equal(answer(&refused, RFS_ERR_NO_SESSION, 10),
+			 CALL_NEEDS_DISCARD);
+	assert_int_equal(step(&refused), CALL_NEEDS_SESSION);
+	open_session(SESSION + 1, NOW_NS);
+	assert_int_equal(step(&refused), CALL_NEEDS_ANSWER);
+	assert_int_equal(refused.request.session, SESSION + 1);
+	assert_int_equal(refused.request.seq, 1);
+}
+
+static void a_call_waits_while_too_much_is_in_flight(void **state)
+{
+	struct call large, next = {.mutation = true, .request.data.len = 1};
+
+	(void)state;
+	large = (struct call){.request.data.len = INFLIGHT_BYTES_MAX};
+	assert_int_equal(step(&large), CALL_NEEDS_ANSWER);
+	send_call(&large);
+	assert_int_equal(step(&next), CALL_NEEDS_ROOM);
+	answer(&large, RFS_ERR_OK, 9);
+	open_session(SESSION + 1, NOW_NS);
+	assert_int_equal(step(&next), CALL_NEEDS_ANSWER);
+	assert_int_equal(next.request.session, SESSION + 1);
+}
+
+static void a_late_renewal_does_not_extend_the_next_session(void **state)
+{
+	struct call renewal = {.mutation = false};
+
+	(void)state;
+	session_lease_ask(&renewal, SESSION, 2 * NOW_NS);
+	open_session(SESSION + 1, NOW_NS);
+	session_lease_granted(&inflight.session, &renewal);
+	assert_int_equal(session_lease_valid(&inflight.session, LIFE_NS),
+			 SESSION + 1);
+	assert_int_equal(
+		session_lease_valid(&inflight.session, NOW_NS + LIFE_NS), 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_resend_keeps_its_seq_and_is_not_acknowledged),
+		TEST(only_an_attempt_that_got_nowhere_starts_over),
+		TEST(a_call_waits_while_too_much_is_in_flight),
+		TEST(a_late_renewal_does_not_extend_the_next_session),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,226 @@
+/* A mount's lock table against scripted answers: the order of its tasks, and
+ * the cases that the simulator lacks: clusters of earlier releases, and SQLite.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "client/mount/core/lockfile.h"
+
+#define SESSION 7u
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+/* Step, and require this task. */
+#define NEEDS(file, need)                                                      \
+	assert_int_equal(lockfile_step(file, NS_PER_SEC), LOCKFILE_NEEDS_##need)
+
+/* Step, require this call, and give it a result. */
+#define CALLS(file, name, result, number)                                      \
+	do {                                                                   \
+		NEEDS(file, CALL);                                             \
+		assert_int_equal((file)->call.op, LOCKCALL_##name);            \
+		(file)->call.session = SESSION;                                \
+		(file)->call.err = RFS_ERR_##result;                           \
+		(file)->call.value = number;                                   \
+	} while (0)
+
+static int set_up(void **state)
+{
+	static struct lockfile file;
+
+	lockfile_init(&file, 5);
+	*state = &file;
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	lockfile_fini(*state);
+	return 0;
+}
+
+static void ask(struct lockfile *file, struct lockfile_request *request,
+		enum lockfile_op op, uint64_t byte)
+{
+	*request = (struct lockfile_request){
+		.op = op,
+		.lock = {.owner = 1,
+			 .first = byte,
+			 .last = byte,
+			 .exclusive = true},
+		.timeout_ns = 60 * NS_PER_SEC,
+	};
+	DL_APPEND(file->requests, request);
+	lockfile_begin_round(file);
+}
+
+static void ends_with(struct lockfile *file, enum rfs_err err)
+{
+	NEEDS(file, ANSWER);
+	assert_int_equal(file->request->err, err);
+	NEEDS(file, NOTHING);
+}
+
+static void take_under_delegation(struct lockfile *file)
+{
+	static struct lockfile_request request;
+
+	ask(file, &request, LOCKFILE_TAKE, 0);
+	CALLS(file, OPEN, OK, 0);
+	CALLS(file, BORROW, OK, 0);
+	NEEDS(file, FENCE);
+	assert_int_equal(file->fence, SESSION);
+	ends_with(file, RFS_ERR_OK);
+}
+
+static void a_delegation_is_written_out_before_it_is_returned(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request = {.op = LOCKFILE_RELEASE,
+					   .lock.owner = 1};
+
+	take_under_delegation(file);
+	assert_false(lockfile_is_quick(file, &request, 0));
+	assert_true(lockfile_is_quick(file, &request, SESSION));
+	lockfile_begin_quick(file, &request);
+	NEEDS(file, NOTHING);
+	assert_true(request.ended);
+	assert_int_equal(file->fence, SESSION);
+
+	file->recalled = true;
+	lockfile_begin_round(file);
+	CALLS(file, CONFIRM, OK, 0);
+	NEEDS(file, WRITE);
+	CALLS(file, RETURN, OK, 0);
+	NEEDS(file, FENCE);
+	assert_int_equal(file->fence, 0);
+	NEEDS(file, NOTHING);
+	assert_false(file->recalled);
+}
+
+static void lost_locks_keep_their_fence_until_they_are_released(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request;
+
+	take_under_delegation(file);
+	ask(file, &request, LOCKFILE_TAKE, 1);
+	CALLS(file, CONFIRM, NO_SESSION, 0);
+	ends_with(file, RFS_ERR_IO);
+	ask(file, &request, LOCKFILE_RELEASE, 0);
+	NEEDS(file, WRITE);
+	assert_int_equal(file->fence, SESSION);
+	NEEDS(file, FENCE);
+	assert_int_equal(file->fence, 0);
+	ends_with(file, RFS_ERR_OK);
+}
+
+static void without_locks_in_the_cluster_the_mount_decides(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request;
+
+	ask(file, &request, LOCKFILE_TAKE, 0);
+	CALLS(file, OPEN, OK, 0);
+	CALLS(file, BORROW, NOTSUP, 0);
+	ends_with(file, RFS_ERR_OK);
+	assert_int_equal(file->held_in, 0);
+	ask(file, &request, LOCKFILE_RELEASE, 0);
+	ends_with(file, RFS_ERR_OK);
+	assert_true(lockfile_is_unused(file, NS_PER_SEC));
+}
+
+static void an_old_cluster_ends_a_doubt_ticket_by_ticket(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request first, second;
+
+	ask(file, &first, LOCKFILE_TAKE, 0);
+	second = first;
+	first.ticket = 11;
+	second.ticket = 12;
+	DL_APPEND(file->requests, &second);
+	file->session = SESSION;
+	file->in_doubt = true;
+	CALLS(file, CONFIRM, OK, 0);
+	CALLS(file, RESET, NOTSUP, 0);
+	CALLS(file, RETURN, INVALID, 0);
+	CALLS(file, CANCEL, OK, 1);
+	assert_int_equal(file->call.lock.ticket, 11);
+	CALLS(file, CANCEL, OK, 1);
+	assert_int_equal(file->call.lock.ticket, 12);
+	CALLS(file, CONFIRM, TIMEDOUT, 0);
+	NEEDS(file, NOTHING);
+	assert_false(file->in_doubt);
+	assert_int_equal(first.ticket | second.ticket, 0);
+	assert_int_equal(file->notes, LOCKFILE_NOTE_MAY_STAY);
+}
+
+static void ask_for_index(struct lockfile *file, uint32_t magic)
+{
+	static struct lockfile_request request;
+
+	ask(file, &request, LOCKFILE_TAKE, 120);
+	CALLS(file, OPEN, OK, 0);
+	CALLS(file, BORROW, LOCKED, 0);
+	CALLS(file, TEST, OK, 1);
+	file->call.in_way = file->call.lock;
+	file->call.in_way.session = SESSION + 1;
+	CALLS(file, READ_MAGIC, OK, magic);
+}
+
+static void the_wal_index_of_another_mount_is_refused(void **state)
+{
+	struct lockfile *file = *state;
+
+	ask_for_index(file, 3007000);
+	ends_with(file, RFS_ERR_NO_LOCKS);
+	assert_int_equal(file->notes, LOCKFILE_NOTE_FOREIGN_INDEX);
+}
+
+static void the_same_bytes_of_another_file_are_granted(void **state)
+{
+	struct lockfile *file = *state;
+
+	ask_for_index(file, 1);
+	CALLS(file, TAKE, OK, 0);
+	NEEDS(file, FENCE);
+	ends_with(file, RFS_ERR_OK);
+}
+
+static void a_grant_that_comes_after_a_signal_is_released(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request;
+
+	ask(file, &request, LOCKFILE_TAKE, 0);
+	request.blocks = true;
+	assert_false(lockfile_signal(&request));
+	CALLS(file, OPEN, OK, 0);
+	CALLS(file, BORROW, LOCKED, 0);
+	CALLS(file, WAIT, OK, 11);
+	NEEDS(file, INTERRUPT);
+	CALLS(file, CANCEL, OK, 0);
+	CALLS(file, RELEASE, OK, 0);
+	NEEDS(file, ANSWER);
+	assert_false(lockfile_claim(&request));
+	NEEDS(file, NOTHING);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_delegation_is_written_out_before_it_is_returned),
+		TEST(lost_locks_keep_their_fence_until_they_are_released),
+		TEST(without_locks_in_the_cluster_the_mount_decides),
+		TEST(an_old_cluster_ends_a_doubt_ticket_by_ticket),
+		TEST(the_wal_index_of_another_mount_is_refused),
+		TEST(the_same_bytes_of_another_file_are_granted),
+		TEST(a_grant_that_comes_after_a_signal_is_released),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
