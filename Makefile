@@ -176,10 +176,13 @@ all: $B/raftfs-sim
 $B/tests-sim.a: $(filter-out %/main.o %_test.o,$(call tree_objs,tests/sim)) \
 		$B/tests/storaged/memkv.o
 $(filter $B/tests/sim/%,$(TEST_BIN)): $B/tests-sim.a
-$B/raftfs-sim: $B/tests/sim/main.o $B/tests-sim.a $B/raftd-core.a \
-		$B/timesyncd-core.a $B/storaged-core.a $B/shm.a $B/common-os.a $B/common.a
+$B/raftfs-sim: $B/tests/sim/main.o $B/tests-sim.a $B/raftd-shell.a $B/raftd-core.a \
+		$B/timesyncd-core.a $B/storaged-shell.a $B/storaged-core.a $(BASE_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
-		$(filter %.a,$^) -Wl,--end-group -lisal -lm
+		$(filter %.a,$^) -Wl,--end-group $(LIBS)
+# It takes the place of the loop, the network and the disk: tests/sim/daemon/replace.h.
+$B/raftfs-sim $(filter $B/tests/sim/%,$(TEST_BIN)): private LIBS += $(shell \
+	sed -n 's/^REPLACE(\([a-z0-9_]*\), .*);$$/-Wl,--wrap=\1/p' tests/sim/daemon/*.c)
 
 .PHONY: all deps unit sim pure tidy lint system check check-full run clean help
 unit: $(TEST_BIN)

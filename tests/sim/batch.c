@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "tests/sim/daemon/volume.h"
 #include "tests/sim/run.h"
 
 const char *const batch_scenario_names[SCENARIO_COUNT] = {
@@ -28,6 +29,9 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_BEYOND_RHO] = "beyond-rho",
 	[SCENARIO_FOUNDERS] = "founders",
 	[SCENARIO_TIMELINE] = "timeline",
+	[SCENARIO_FILES] = "files",
+	[SCENARIO_LOCKS] = "locks",
+	[SCENARIO_DELEGATIONS] = "delegations",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)
@@ -43,7 +47,11 @@ static struct sim_options options_of(const struct batch *batch, uint64_t seed)
 		options.scenario = (enum sim_scenario)batch->scenario;
 	else if (seed % 3 == 0)
 		options.scenario =
-			(enum sim_scenario)(seed / 3 % SCENARIO_COUNT);
+			(enum sim_scenario)(seed / 3 % SCENARIO_FILES);
+	else if (seed % 6 == 1)
+		options.scenario = (enum sim_scenario)(
+			SCENARIO_FILES +
+			seed / 6 % (SCENARIO_COUNT - SCENARIO_FILES));
 	return options;
 }
 
@@ -87,6 +95,7 @@ static bool finish(pid_t pid, const struct sim_result *result)
 
 	if (waitpid(pid, &status, 0) != pid)
 		return false;
+	volume_remove_scratch(result->scratch);
 	return WIFEXITED(status) && WEXITSTATUS(status) == 0 &&
 	       result->finished;
 }

@@ -86,12 +86,12 @@ static uint32_t choose_node(struct world *world, const struct client *client)
 static void attempt(struct world *world, uint32_t slot)
 {
 	struct client *client = &world->clients->slots[slot];
-	struct request *request = calloc(1, sizeof(*request));
+	struct host_request *request = calloc(1, sizeof(*request));
 	uint32_t index = choose_node(world, client);
 
 	CHECK(request);
 	client->token = ((uint64_t)(slot + 1) << 48) | ++client->attempts;
-	*request = (struct request){.client = slot,
+	*request = (struct host_request){.client = slot,
 				    .token = client->token,
 				    .op = client->asked};
 	request->op.session = client->session;

@@ -5,6 +5,7 @@
 #include "tests/sim/changes.h"
 #include "tests/sim/clients.h"
 #include "tests/sim/clock_host.h"
+#include "tests/sim/daemon/task.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/node.h"
 #include "tests/sim/raft_host.h"
@@ -59,6 +60,7 @@ static const struct row rows[EVENT_COUNT] = {
 	[EVENT_FAULT] = {faults_strike, PROC_NONE, false},
 	[EVENT_HEAL] = {faults_heal, PROC_NONE, false},
 	[EVENT_SCHEDULE] = {schedules_look, PROC_NONE, false},
+	[EVENT_TASK] = {task_serve, PROC_NONE, false},
 	[EVENT_SUSPEND_END] = {faults_suspend_end, PROC_NONE, false},
 };
 

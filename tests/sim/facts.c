@@ -70,7 +70,7 @@ static const struct fact *facts_add(struct world *world, uint32_t node,
 				    const struct raft_entry *entry,
 				    const struct fact *previous)
 {
-	struct fact *fact = calloc(1, sizeof(*fact));
+	struct fact *fact = calloc(1, sizeof(*fact) + entry->bytes);
 
 	CHECK(fact);
 	if (entry->index > 1 && (entry->stamp.ts_ns <= previous->stamp.ts_ns ||
@@ -84,7 +84,6 @@ static const struct fact *facts_add(struct world *world, uint32_t node,
 			      (long long)entry->stamp.ts_ns,
 			      (unsigned long long)previous->stamp.epoch,
 			      (long long)previous->stamp.ts_ns);
-	CHECK(entry->bytes <= FACT_BYTES);
 	*fact = (struct fact){.index = entry->index,
 			      .term = entry->term,
 			      .stamp = entry->stamp,

@@ -11,7 +11,7 @@
 
 #include "raftd/core/raft.h"
 
-#define FACT_BYTES 208 /* the largest: a membership, without about */
+#define FACT_BYTES 208 /* the most in Raft scenarios: a membership */
 
 struct world;
 
@@ -21,12 +21,12 @@ struct fact {
 	struct raft_stamp stamp;
 	enum raft_entry_kind kind;
 	uint32_t bytes;
-	uint8_t data[FACT_BYTES];
 	const struct fact *previous; /* NULL: index 1 */
 	/* The newest of their kinds up to here, or NULL. */
 	const struct fact *config;
 	const struct fact *lease;
 	const struct fact *first; /* of a term */
+	uint8_t data[];
 };
 
 struct facts {

@@ -479,6 +479,14 @@ static const struct {
 };
 #define KINDS (sizeof(kinds) / sizeof(kinds[0]))
 
+/* A raw clock that leaps would shorten sessions, which no client can survive.
+ * Streams that reorder are for the Raft core alone. */
+static bool suits_storaged(uint32_t kind)
+{
+	return kinds[kind].strike != disrupt &&
+	       kinds[kind].strike != wild_network;
+}
+
 static void strike_later(struct world *world)
 {
 	world_post(world,
@@ -497,9 +505,12 @@ void faults_init(struct world *world)
 	world->faults = faults;
 	faults->mean_gap_ns =
 		world_between(world, 1, 6) * world->profile.election_max_ns;
+	if (world->daemons)
+		faults->mean_gap_ns *= 3; /* daemon/mishaps.c strikes too */
 	for (uint32_t i = 0; i < KINDS; i++)
-		if (scenario == SCENARIO_MIXED
-			    ? world_chance(world, 0.65)
+		if (scenario == SCENARIO_MIXED || world->daemons
+			    ? world_chance(world, 0.65) &&
+				      (!world->daemons || suits_storaged(i))
 			    : (kinds[i].scenarios >> scenario) & 1)
 			faults->weights[i] = kinds[i].weight;
 	world->faults_on =
@@ -562,6 +573,11 @@ void faults_strike(struct world *world, struct event *event)
 void faults_rest(struct world *world, int64_t duration_ns)
 {
 	world->faults->rest_until_ns = world->now_ns + duration_ns;
+}
+
+bool faults_are_resting(const struct world *world)
+{
+	return world->now_ns < world->faults->rest_until_ns;
 }
 
 void faults_heal(struct world *world, struct event *event)

@@ -9,6 +9,7 @@ void faults_init(struct world *world);
 
 /* Draw no fault for so long: one that was aimed needs the time. */
 void faults_rest(struct world *world, int64_t duration_ns);
+bool faults_are_resting(const struct world *world);
 
 /* End of the fault phase: undo everything, restart everybody. */
 void faults_end(struct world *world);

@@ -51,6 +51,8 @@ static bool is_last_disk(const struct world *world, const struct node *node)
 bool founders_can_spare_disk(const struct world *world,
 			     const struct node *node)
 {
+	if (world->daemons)
+		return false; /* no operator replaces a node there */
 	if (node->index >= world->options.node_count || node->lost ||
 	    node->disk_lost || rot_is_damaged(&node->disk))
 		return false;

@@ -20,7 +20,7 @@ void network_init(struct world *world)
 	world->network = network;
 }
 
-static int64_t delay(struct world *world, uint32_t from, uint32_t to)
+int64_t network_delay(struct world *world, uint32_t from, uint32_t to)
 {
 	const struct network *network = world->network;
 	int64_t ns = network->delay_ns[from][to] +
@@ -109,7 +109,7 @@ static bool hostile(struct world *world, const struct flight *flight)
 					 &flight->message, flight->facts);
 
 	twin->doubled = true;
-	world_post(world, delay(world, flight->from, flight->to) * 4,
+	world_post(world, network_delay(world, flight->from, flight->to) * 4,
 		   (struct event){.kind = EVENT_RAFT_MESSAGE,
 				  .node = flight->to,
 				  .payload = twin});
@@ -123,7 +123,7 @@ void network_send_raft(struct world *world, uint32_t from, uint32_t to,
 	struct network *network = world->network;
 	struct stream *stream = &network->streams[from][to];
 	struct event event = {.kind = EVENT_RAFT_MESSAGE, .node = to};
-	int64_t after = delay(world, from, to);
+	int64_t after = network_delay(world, from, to);
 
 	if (message->lazy)
 		after += 2 * NS_PER_MS;
@@ -181,7 +181,7 @@ void network_send_snapshot(struct world *world, uint32_t from, uint32_t to,
 			   struct bytes image)
 {
 	struct snapshot_body *body = malloc(sizeof(*body) + image.bytes);
-	int64_t after = 4 * delay(world, from, to);
+	int64_t after = 4 * network_delay(world, from, to);
 
 	CHECK(body);
 	after += world_between(world, NS_PER_MS, 200 * NS_PER_MS);
@@ -222,11 +222,13 @@ void network_send_packet(struct world *world, enum event_kind kind,
 		CHECK(twin);
 		*twin = *packet;
 		event.payload = twin;
-		world_post(world, delay(world, packet->from, packet->to) * 2,
+		world_post(world,
+			   network_delay(world, packet->from, packet->to) * 2,
 			   event);
 	}
 	event.payload = packet;
-	world_post(world, delay(world, packet->from, packet->to), event);
+	world_post(world, network_delay(world, packet->from, packet->to),
+		   event);
 }
 
 bool network_cut(struct world *world,
@@ -258,7 +260,7 @@ static void release(struct world *world, uint32_t from, uint32_t to)
 	struct stream *stream = &world->network->streams[from][to];
 
 	for (uint32_t i = 0; i < stream->held_count; i++) {
-		int64_t after = delay(world, from, to);
+		int64_t after = network_delay(world, from, to);
 
 		if (world->now_ns + after <= stream->last_delivery_ns)
 			after = stream->last_delivery_ns - world->now_ns + 1;

@@ -66,6 +66,9 @@ struct network {
 
 void network_init(struct world *world);
 
+/* Draw the time that one message takes between two nodes. */
+int64_t network_delay(struct world *world, uint32_t from, uint32_t to);
+
 /* A message of a core's effects leaves; copied. */
 void network_send_raft(struct world *world, uint32_t from, uint32_t to,
 		       const struct raft_message *message,

@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/clock_host.h"
+#include "tests/sim/daemon/daemons.h"
 #include "tests/sim/network.h"
 #include "tests/sim/pages.h"
 #include "tests/sim/raft_host.h"
@@ -95,8 +96,10 @@ void node_start(struct world *world, struct node *node, uint32_t procs)
 			raft_host_start(world, node);
 		else if (proc == PROC_TIMESYNCD)
 			clock_host_start(world, node);
-		else
+		else if (!world->daemons)
 			storage_start(world, node);
+		if (world->daemons)
+			daemons_start(node, (enum proc)proc);
 	}
 }
 
@@ -109,6 +112,8 @@ static void stop(struct world *world, struct node *node, enum proc proc)
 	process->alive = false;
 	process->incarnation++;
 	drop_deferred(process);
+	if (world->daemons)
+		daemons_stop(node, proc);
 	if (proc == PROC_RAFTD)
 		raft_host_stop(world, node);
 	else if (proc == PROC_TIMESYNCD)
@@ -170,6 +175,8 @@ void node_reboot(struct world *world, struct node *node, int64_t after_ns)
 	world_cover(world, COVER_REBOOTS);
 	memset(&node->page, 0, sizeof(node->page)); /* no last words */
 	node_crash(world, node, ALL_PROCS, after_ns);
+	if (world->daemons)
+		daemons_cut_power(node);
 	clocks_reboot(world, &node->clock);
 	node->suspended_until_ns = 0;
 	node->timing.boot++;

@@ -133,7 +133,7 @@ enum request_state {
 	REQUEST_READING,  /* read: waits for index to be applied */
 };
 
-struct request {
+struct host_request {
 	uint32_t client; /* slot */
 	uint64_t token;	 /* of this attempt; unique */
 	struct register_op op;
@@ -148,9 +148,9 @@ struct early_set {
 	const struct fact *last; /* NULL: none came since the start */
 };
 
-struct storage {
+struct storage_host {
 	struct replica replica;
-	struct request requests[NODE_CLIENTS]; /* by client slot */
+	struct host_request requests[NODE_CLIENTS]; /* by client slot */
 	struct early_set early;
 	struct stored_snapshot {
 		struct raft_snapshot_meta meta; /* index 0: none */
@@ -181,7 +181,7 @@ struct node {
 	struct raft_host host;
 	struct clock_host timing;
 	struct time_host time;
-	struct storage storage;
+	struct storage_host storage;
 };
 
 /* The nodes it begins with, not started yet. */

@@ -9,6 +9,7 @@
 #include "common/check.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/daemon/raftd_side.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/founders.h"
 #include "tests/sim/narrate.h"
@@ -240,7 +241,8 @@ static void publish(struct world *world, struct node *node)
 	pages_write_consensus(node);
 	if (page->lease_valid)
 		world_cover(world, COVER_LEASES_SHOWN);
-	tell_early(world, node);
+	if (!world->daemons)
+		tell_early(world, node);
 	if (moved)
 		node_post(world, node->index, PROC_TIMESYNCD,
 			  world_exponential(world, NS_PER_MS),
@@ -344,7 +346,9 @@ static void send_one(struct world *world, struct node *node,
 		return;
 	snapshot = storage_snapshot(node, message->snapshot.index);
 	node->host.streaming[to] = true;
-	if (snapshot)
+	if (world->daemons)
+		raftd_side_send_snapshot(node, to);
+	else if (snapshot)
 		network_send_snapshot(world, node->index, to, &snapshot->meta,
 				      snapshot->image);
 	else
@@ -358,6 +362,13 @@ static void tell_storage(struct world *world, struct node *node,
 {
 	struct raft_host *host = &node->host;
 
+	if (world->daemons) {
+		host->commit_index = effects->commit_index;
+		for (uint32_t i = 0; i < effects->read_count; i++)
+			checks_read(world, node, &effects->reads[i]);
+		raftd_side_tell(node);
+		return;
+	}
 	if (effects->commit_index > host->commit_index) {
 		host->commit_index = effects->commit_index;
 		node_post(world, node->index, PROC_STORAGED, NODE_IPC_NS,
@@ -697,44 +708,52 @@ void raft_host_rtt(struct world *world, struct event *event)
 	step(world, &world->nodes[event->node], &rtt);
 }
 
+void raft_host_note_snapshot(struct world *world, struct node *node,
+			     const struct raft_snapshot_meta *meta,
+			     bool installed)
+{
+	struct raft_event about = {.type = RAFT_EV_SNAPSHOT_TAKEN};
+	struct raft_membership membership;
+	struct raft_window window;
+
+	membership = changes_by(world, NULL,
+				facts_committed(world, meta->index));
+	if (installed)
+		about.type = RAFT_EV_SNAPSHOT_INSTALLED;
+	window = settings_window(facts_committed(world, meta->index));
+	if (about.type == RAFT_EV_SNAPSHOT_TAKEN) {
+		changes_check_at(world, node, meta->index,
+				 &membership);
+		settings_check_at(world, node, meta->index, &window);
+	}
+	if (meta->index > node->disk.snapshot.index) {
+		node->disk.snapshot = *meta;
+		node->disk.snapshot_knows =
+			(about.type == RAFT_EV_SNAPSHOT_INSTALLED &&
+			 meta->index > node->host.view.commit_index) ||
+			changes_known_at(node, meta->index);
+		record(world, node->id, "snapshot %" PRIu64 " %" PRIu64,
+		       meta->index, meta->term);
+	}
+	if (about.type == RAFT_EV_SNAPSHOT_INSTALLED && window.lease.index > 0)
+		world_cover(world, COVER_SETTINGS_INSTALLED);
+	about.snapshot = *meta;
+	about.membership = &membership;
+	about.window = &window;
+	world_trace(world, node->id, "snapshot %" PRIu64 " %s",
+		    meta->index,
+		    installed ? "installed" : "taken");
+	step(world, node, &about);
+}
+
 void raft_host_snapshot(struct world *world, struct event *event)
 {
 	struct node *node = &world->nodes[event->node];
 	const struct stored_snapshot *snapshot =
 		storage_snapshot(node, event->a);
-	struct raft_event about = {.type = RAFT_EV_SNAPSHOT_TAKEN};
-	struct raft_membership membership;
-	struct raft_window window;
 
-	if (!snapshot)
-		return; /* a newer one has taken its place */
-	membership = changes_by(world, NULL,
-				facts_committed(world, snapshot->meta.index));
-	if (event->kind == EVENT_RAFT_SNAPSHOT_INSTALLED)
-		about.type = RAFT_EV_SNAPSHOT_INSTALLED;
-	window = settings_window(facts_committed(world, snapshot->meta.index));
-	if (about.type == RAFT_EV_SNAPSHOT_TAKEN) {
-		changes_check_at(world, node, snapshot->meta.index,
-				 &membership);
-		settings_check_at(world, node, snapshot->meta.index, &window);
-	}
-	if (snapshot->meta.index > node->disk.snapshot.index) {
-		node->disk.snapshot = snapshot->meta;
-		node->disk.snapshot_knows =
-			(about.type == RAFT_EV_SNAPSHOT_INSTALLED &&
-			 snapshot->meta.index > node->host.view.commit_index) ||
-			changes_known_at(node, snapshot->meta.index);
-		record(world, node->id, "snapshot %" PRIu64 " %" PRIu64,
-		       snapshot->meta.index, snapshot->meta.term);
-	}
-	if (about.type == RAFT_EV_SNAPSHOT_INSTALLED && window.lease.index > 0)
-		world_cover(world, COVER_SETTINGS_INSTALLED);
-	about.snapshot = snapshot->meta;
-	about.membership = &membership;
-	about.window = &window;
-	world_trace(world, node->id, "snapshot %" PRIu64 " %s",
-		    snapshot->meta.index,
-		    event->kind == EVENT_RAFT_SNAPSHOT_INSTALLED ? "installed"
-								 : "taken");
-	step(world, node, &about);
+	if (snapshot) /* else a newer one has taken its place */
+		raft_host_note_snapshot(
+			world, node, &snapshot->meta,
+			event->kind == EVENT_RAFT_SNAPSHOT_INSTALLED);
 }

@@ -25,6 +25,11 @@ void raft_host_read(struct world *world, struct event *event);
 void raft_host_rtt(struct world *world, struct event *event);
 void raft_host_snapshot(struct world *world, struct event *event);
 
+/* storaged has taken this snapshot, or has installed it. */
+void raft_host_note_snapshot(struct world *world, struct node *node,
+			     const struct raft_snapshot_meta *meta,
+			     bool installed);
+
 /* One step by an event that somebody else made. */
 void raft_host_event(struct world *world, struct node *node,
 		     struct raft_event *event);

@@ -6,6 +6,7 @@
 #include "tests/sim/changes.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/clients.h"
+#include "tests/sim/daemon/phases.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/founders.h"
 #include "tests/sim/history.h"
@@ -54,6 +55,8 @@ static void draw_profile(struct world *world)
 		profile->external = world_chance(world, 0.15);
 	profile->inflight_entries = 64;
 	schedules_profile(world);
+	if (world->options.scenario >= SCENARIO_FILES)
+		phases_profile(world);
 	profile->lease_longest_ns = profile->lease_ns;
 }
 
@@ -141,6 +144,19 @@ static void recover(struct world *world)
 	expect(world, converged, limit_ns, "equal logs");
 }
 
+static void run_raft_scenario(struct world *world)
+{
+	record_open(world);
+	founders_start(world);
+	clients_init(world);
+	faults_init(world);
+	changes_init(world);
+	settings_init(world);
+	world_run_until(world, world->options.duration_ns);
+	recover(world);
+	record_close(world);
+}
+
 void run_seed(const struct sim_options *options, struct sim_result *result)
 {
 	struct world *world = world_new(options, result);
@@ -166,15 +182,10 @@ void run_seed(const struct sim_options *options, struct sim_result *result)
 		break_clock_rule(world);
 	if (options->scenario == SCENARIO_MIXED && world_chance(world, 0.1))
 		take_clocks(world);
-	record_open(world);
-	founders_start(world);
-	clients_init(world);
-	faults_init(world);
-	changes_init(world);
-	settings_init(world);
-	world_run_until(world, options->duration_ns);
-	recover(world);
-	record_close(world);
+	if (options->scenario >= SCENARIO_FILES)
+		phases_run(world);
+	else
+		run_raft_scenario(world);
 	result->digest = world->digest;
 	result->finished = true;
 }

@@ -14,7 +14,7 @@
 
 void storage_start(struct world *world, struct node *node)
 {
-	struct storage *storage = &node->storage;
+	struct storage_host *storage = &node->storage;
 
 	for (uint32_t i = 0; i < NODE_CLIENTS; i++)
 		storage->requests[i].state = REQUEST_NONE;
@@ -29,7 +29,7 @@ void storage_start(struct world *world, struct node *node)
 
 void storage_wipe(struct node *node)
 {
-	struct storage *storage = &node->storage;
+	struct storage_host *storage = &node->storage;
 
 	replica_load(&storage->replica, (struct bytes){0});
 	for (uint32_t i = 0; i < NODE_SNAPSHOTS; i++)
@@ -48,7 +48,8 @@ const struct stored_snapshot *storage_snapshot(const struct node *node,
 
 /* answer NULL: try again. */
 static void reply(struct world *world, struct node *node,
-		  struct request *request, const struct register_answer *answer)
+		  struct host_request *request,
+		  const struct register_answer *answer)
 {
 	struct storage_reply *sent = calloc(1, sizeof(*sent));
 
@@ -68,7 +69,7 @@ static void reply(struct world *world, struct node *node,
 }
 
 static void reply_from_state(struct world *world, struct node *node,
-			     struct request *request)
+			     struct host_request *request)
 {
 	struct kv kv;
 
@@ -98,7 +99,8 @@ static void add_commands(struct conflicts *conflicts, struct kv *kv,
 	free((void *)row);
 }
 
-static bool may_change(struct storage *storage, const struct register_op *op)
+static bool may_change(struct storage_host *storage,
+		       const struct register_op *op)
 {
 	static struct conflicts *conflicts; /* scratch, for all nodes */
 	const struct conflicts_query query = registers_query(op);
@@ -122,7 +124,7 @@ static bool may_change(struct storage *storage, const struct register_op *op)
 }
 
 /* Does it know all entries that the state lacks up to the read index? */
-static bool knows_entries(const struct storage *storage,
+static bool knows_entries(const struct storage_host *storage,
 			  const struct lease_point *lease)
 {
 	const struct early_set *set = &storage->early;
@@ -134,7 +136,8 @@ static bool knows_entries(const struct storage *storage,
 
 /* R2, L4: can no entry that the state lacks, and others may have committed,
  * change the answer? */
-static bool is_settled(struct storage *storage, const struct lease_point *lease,
+static bool is_settled(struct storage_host *storage,
+		       const struct lease_point *lease,
 		       const struct register_op *op)
 {
 	if (storage->replica.applied >= lease->read_index)
@@ -144,7 +147,7 @@ static bool is_settled(struct storage *storage, const struct lease_point *lease,
 
 void storage_early(struct world *world, struct event *event)
 {
-	struct storage *storage = &world->nodes[event->node].storage;
+	struct storage_host *storage = &world->nodes[event->node].storage;
 
 	storage->early = *(struct early_set *)event->payload;
 	world_drop(event);
@@ -177,7 +180,7 @@ static void cover_read(struct world *world, const struct node *node,
 }
 
 static void start_read(struct world *world, struct node *node,
-		       struct request *request)
+		       struct host_request *request)
 {
 	struct lease_point lease;
 	bool holds = pages_check_lease(world, node, &lease);
@@ -204,7 +207,7 @@ static void start_read(struct world *world, struct node *node,
 }
 
 static void start_write(struct world *world, struct node *node,
-			struct request *request)
+			struct host_request *request)
 {
 	struct gathered *proposal = calloc(1, sizeof(*proposal));
 
@@ -220,8 +223,8 @@ static void start_write(struct world *world, struct node *node,
 void storage_request(struct world *world, struct event *event)
 {
 	struct node *node = &world->nodes[event->node];
-	const struct request *asked = event->payload;
-	struct request *request = &node->storage.requests[asked->client];
+	const struct host_request *asked = event->payload;
+	struct host_request *request = &node->storage.requests[asked->client];
 
 	*request = *asked;
 	world_drop(event);
@@ -233,11 +236,11 @@ void storage_request(struct world *world, struct event *event)
 		start_write(world, node, request);
 }
 
-static struct request *request_of(struct node *node, uint64_t token,
-				  enum request_state state)
+static struct host_request *request_of(struct node *node, uint64_t token,
+				       enum request_state state)
 {
 	for (uint32_t i = 0; i < NODE_CLIENTS; i++) {
-		struct request *request = &node->storage.requests[i];
+		struct host_request *request = &node->storage.requests[i];
 
 		if (request->state == state && request->token == token)
 			return request;
@@ -246,7 +249,7 @@ static struct request *request_of(struct node *node, uint64_t token,
 }
 
 static void try_read(struct world *world, struct node *node,
-		     struct request *request)
+		     struct host_request *request)
 {
 	if (node->storage.replica.applied < request->index)
 		return;
@@ -258,7 +261,7 @@ static void try_read(struct world *world, struct node *node,
 /* Its index was applied and no result has answered it: another entry took its
  * place, or the result came before raftd's answer or inside a snapshot. */
 static void try_write(struct world *world, struct node *node,
-		      struct request *request)
+		      struct host_request *request)
 {
 	if (node->storage.replica.applied >= request->index)
 		reply(world, node, request, NULL);
@@ -266,7 +269,8 @@ static void try_write(struct world *world, struct node *node,
 
 /* A write is known by (session, seq), whoever proposed it; the opening of a
  * session by its place in the log. */
-static bool is_result_of(const struct request *request, const struct fact *fact,
+static bool is_result_of(const struct host_request *request,
+			 const struct fact *fact,
 			 const struct machine_result *result)
 {
 	if (request->op.kind == REGISTER_OPEN_SESSION)
@@ -286,7 +290,7 @@ static void answer_writer(struct world *world, struct node *node,
 	if (fact->kind != RAFT_ENTRY_COMMAND || result->err != RFS_ERR_OK)
 		return;
 	for (uint32_t i = 0; i < NODE_CLIENTS; i++) {
-		struct request *request = &node->storage.requests[i];
+		struct host_request *request = &node->storage.requests[i];
 
 		if (!is_result_of(request, fact, result))
 			continue;
@@ -302,7 +306,7 @@ static void answer_writer(struct world *world, struct node *node,
 static void answer_waiting(struct world *world, struct node *node)
 {
 	for (uint32_t i = 0; i < NODE_CLIENTS; i++) {
-		struct request *request = &node->storage.requests[i];
+		struct host_request *request = &node->storage.requests[i];
 
 		if (request->state == REQUEST_READING)
 			try_read(world, node, request);
@@ -315,7 +319,7 @@ static void answer_waiting(struct world *world, struct node *node)
 static void keep_snapshot(struct node *node, struct bytes image,
 			  const struct raft_snapshot_meta *meta)
 {
-	struct storage *storage = &node->storage;
+	struct storage_host *storage = &node->storage;
 
 	free((void *)storage->snapshots[1].image.data);
 	storage->snapshots[1] = storage->snapshots[0];
@@ -325,7 +329,7 @@ static void keep_snapshot(struct node *node, struct bytes image,
 
 static void take_snapshot(struct world *world, struct node *node)
 {
-	struct storage *storage = &node->storage;
+	struct storage_host *storage = &node->storage;
 	const struct fact *fact =
 		facts_committed(world, storage->replica.applied);
 	struct raft_snapshot_meta meta = {
@@ -341,7 +345,7 @@ static void take_snapshot(struct world *world, struct node *node)
 void storage_committed(struct world *world, struct event *event)
 {
 	struct node *node = &world->nodes[event->node];
-	struct storage *storage = &node->storage;
+	struct storage_host *storage = &node->storage;
 
 	while (storage->replica.applied < event->a) {
 		const struct fact *fact =
@@ -366,7 +370,8 @@ void storage_committed(struct world *world, struct event *event)
 void storage_proposed(struct world *world, struct event *event)
 {
 	struct node *node = &world->nodes[event->node];
-	struct request *request = request_of(node, event->a, REQUEST_PROPOSED);
+	struct host_request *request =
+		request_of(node, event->a, REQUEST_PROPOSED);
 
 	if (!request)
 		return;
@@ -383,7 +388,8 @@ void storage_proposed(struct world *world, struct event *event)
 void storage_read(struct world *world, struct event *event)
 {
 	struct node *node = &world->nodes[event->node];
-	struct request *request = request_of(node, event->a, REQUEST_ASKED);
+	struct host_request *request =
+		request_of(node, event->a, REQUEST_ASKED);
 
 	if (!request)
 		return;
@@ -435,7 +441,7 @@ static void body_failed(struct world *world, const struct snapshot_body *body)
 static void install(struct world *world, struct node *node,
 		    const struct snapshot_body *body)
 {
-	struct storage *storage = &node->storage;
+	struct storage_host *storage = &node->storage;
 	uint8_t *copy;
 
 	if (body->meta.index > storage->replica.applied) {
@@ -454,7 +460,7 @@ static void install(struct world *world, struct node *node,
 void storage_body(struct world *world, struct event *event)
 {
 	struct node *node = &world->nodes[event->node];
-	struct storage *storage = &node->storage;
+	struct storage_host *storage = &node->storage;
 	struct snapshot_body *body = event->payload;
 
 	if (!body_arrived(world, body)) {

@@ -51,6 +51,9 @@ enum sim_scenario {
 	SCENARIO_FORGET,     /* another */
 	SCENARIO_FOUNDERS,   /* start late, lose their disks, and crash */
 	SCENARIO_TIMELINE,   /* a quiet log; clock daemons and nodes restart */
+	SCENARIO_FILES,	     /* these run the real storaged: daemon/port.h */
+	SCENARIO_LOCKS,
+	SCENARIO_DELEGATIONS,
 	SCENARIO_COUNT
 };
 
@@ -60,6 +63,7 @@ struct sim_result {
 	bool violated;
 	uint64_t digest;
 	uint64_t coverage[COVER_COUNT];
+	char scratch[96]; /* a directory to be removed, or "" */
 };
 
 struct sim_options {
@@ -124,6 +128,7 @@ enum event_kind {
 	EVENT_HEAL,	   /* a: partition number */
 	EVENT_SUSPEND_END, /* a: raw reading it began at */
 	EVENT_SCHEDULE,
+	EVENT_TASK, /* daemon/task.h */
 	EVENT_COUNT
 };
 
@@ -147,6 +152,7 @@ struct faults;
 struct schedule;
 struct changes;
 struct timeline_checks;
+struct daemons;
 
 /* Drawn once per seed: what this cluster looks like. */
 struct world_profile {
@@ -191,6 +197,7 @@ struct world {
 	struct schedule *schedule;
 	struct changes *changes;
 	struct timeline_checks *timeline;
+	struct daemons *daemons; /* NULL: storage.c stands for storaged */
 	int64_t reference_ahead_ns; /* the external one has stepped by so much */
 
 	FILE *record; /* NULL: no trace is kept */

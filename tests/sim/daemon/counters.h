@@ -1,0 +1,28 @@
+/* The rows of tests/sim/coverage.h for nodes that run the real storaged. */
+#ifndef RAFTFS_TESTS_SIM_DAEMON_COUNTERS_H
+#define RAFTFS_TESTS_SIM_DAEMON_COUNTERS_H
+
+#define DAEMON_COVERAGE_MAP(X)                                                 \
+	X(CHUNKS_PUT, "chunks sent to peers", false)                           \
+	X(CHUNKS_FETCHED, "chunks that peers asked for", false)                \
+	X(CHUNKS_GARBLED, "chunks garbled between nodes", false)               \
+	X(CHUNKS_ROTTEN, "chunk files that went bad", false)                   \
+	X(RELAYS, "messages of storaged by way of raftd", true)                \
+	X(CHECKPOINTS, "checkpoints told to raftd", true)                      \
+	X(CHECKPOINTS_RESTORED, "peers' checkpoints restored", true)           \
+	X(STORAGED_BEHIND, "storageds behind their own log", false)            \
+	X(STORAGED_STOPS, "orderly stops of storaged", true)                   \
+	X(STORAGED_EXITS, "storageds that gave up", false)                     \
+	X(STORAGED_WIPED, "directories of storaged lost", false)               \
+	X(TAILS_LOST, "files shortened by a power cut", true)                  \
+	X(DELETES_UNDONE, "deleted chunks back after a power cut", false)      \
+	X(WRITES_REFUSED, "storaged's writes to a full disk", false)           \
+	X(SYNCS_REFUSED, "storaged's syncs that failed", false)                \
+	X(WIRES_RESET, "storaged's connections reset", true)                   \
+	X(WIRES_TIMED_OUT, "storaged's connections timed out", true)           \
+	X(LONG_FAULTS, "faults as long as a session or longer", true)          \
+	X(CLIENTS_FROZEN, "clients frozen", false)                             \
+	X(CLIENTS_SUSPENDED, "clients suspended", false)                       \
+	X(CLIENTS_CUT_OFF, "clients cut off", false)
+
+#endif

@@ -1,0 +1,61 @@
+/* Nodes that run the real storaged, in the scenarios of port.h.
+ *
+ *	ports --wires-- storaged --wire-- raftd/storage.c -- raft_host.c
+ *	                 |   |  \-- pages --/
+ *	            volume  wires to the other storageds
+ *
+ * Files: daemons (starts and stops storaged), raftd_side (raftd's end of the
+ * local link), task and evloop (processes and libev), wire (sockets), workers
+ * (threads), volume (disk), replace.h (how these take the place of the real
+ * ones), port (clients), inspect (views for invariants), mishaps (faults),
+ * phases (the course of a seed), workloads (the clients of each scenario).
+ */
+#ifndef RAFTFS_TESTS_SIM_DAEMON_DAEMONS_H
+#define RAFTFS_TESTS_SIM_DAEMON_DAEMONS_H
+
+#include "common/os/config.h"
+#include "tests/sim/daemon/task.h"
+#include "tests/sim/daemon/volume.h"
+
+struct phases;
+struct port;
+struct raftd_side;
+struct storaged;
+
+struct daemon {
+	struct task *task;	   /* of storaged; NULL: it is down */
+	struct storaged *storaged; /* the same */
+	struct raftd_side *raftd;  /* NULL: it is down */
+	struct volume volume;
+	int64_t port_blocked_until_ns; /* the storage port, both ways */
+	int64_t link_slow_until_ns;    /* between raftd and storaged */
+};
+
+struct daemons {
+	struct config config; /* without `self` and the directories */
+	struct daemon nodes[SIM_NODES_MAX];
+	struct phases *phases;
+	struct port *ports;	   /* all that ever were */
+	int64_t garbling_until_ns; /* chunks between nodes may be damaged */
+};
+
+static inline struct daemon *daemon_of(const struct node *node)
+{
+	return &node->world->daemons->nodes[node->index];
+}
+
+/* Draw the configuration and make the disks; no process has started yet. */
+void daemons_init(struct world *world);
+
+/* node.c has started or stopped a process. */
+void daemons_start(struct node *node, enum proc proc);
+void daemons_stop(struct node *node, enum proc proc);
+
+/* The machine has lost power, and its processes are stopped. */
+void daemons_cut_power(struct node *node);
+
+/* Stop a running storaged as SIGTERM does, and start it again after_ns later.
+ */
+void daemons_restart(struct node *node, int64_t after_ns);
+
+#endif

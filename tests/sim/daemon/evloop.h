@@ -1,0 +1,23 @@
+/* libev's loop for a task: timers on its raw clock, I/O on wires (wire.h), and
+ * prepare, check and idle watchers. Callbacks come in libev's order: by
+ * priority, and timers before I/O. */
+#ifndef RAFTFS_TESTS_SIM_DAEMON_EVLOOP_H
+#define RAFTFS_TESTS_SIM_DAEMON_EVLOOP_H
+
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct task;
+
+/* Never NULL. */
+struct ev_loop *evloop_new(struct task *task);
+
+struct task *evloop_task(const struct ev_loop *loop);
+
+/* One iteration, from the return of poll() to its next call. *next_raw_ns: when
+ * there is more to do; INT64_MAX: not without input. False: ev_break() was
+ * called. */
+bool evloop_iterate(struct ev_loop *loop, int64_t *next_raw_ns);
+
+#endif

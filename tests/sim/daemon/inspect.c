@@ -1,0 +1,176 @@
+/* The port_node_...() functions of port.h. They run outside of any task, so
+ * they meet no fault of the disk and draw no chance. */
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "storaged/storaged.h"
+#include "tests/sim/daemon/daemons.h"
+#include "tests/sim/daemon/port.h"
+
+struct ids {
+	uint64_t *list;
+	size_t count, capacity;
+};
+
+static struct storaged *storaged_at(const struct world *world, uint32_t node)
+{
+	return world->daemons->nodes[node].storaged;
+}
+
+bool port_node_is_up(const struct world *world, uint32_t node)
+{
+	return storaged_at(world, node) != NULL;
+}
+
+bool port_node_is_caught_up(const struct world *world, uint32_t node)
+{
+	return port_node_is_up(world, node) &&
+	       state_applied(storaged_at(world, node)->state) ==
+		       world->facts->committed_last;
+}
+
+bool port_node_begin_read(struct world *world, uint32_t node, struct kv *kv)
+{
+	return port_node_is_up(world, node) &&
+	       state_begin_read(storaged_at(world, node)->state, kv) ==
+		       RFS_ERR_OK;
+}
+
+void port_node_end_read(struct world *world, uint32_t node, struct kv *kv)
+{
+	state_end_read(storaged_at(world, node)->state, kv);
+}
+
+/* A node that is down has its store opened for the moment. That removes only
+ * the leftovers that its next start would remove. */
+static void path_of(const struct world *world, uint32_t node, const char *store,
+		    char path[CONFIG_PATH_MAX])
+{
+	snprintf(path, CONFIG_PATH_MAX, "%s/storaged/%s",
+		 world->daemons->nodes[node].volume.path, store);
+}
+
+uint64_t port_node_checkpoint(struct world *world, uint32_t node)
+{
+	const struct storaged *s = storaged_at(world, node);
+	struct task *before = task_enter(NULL);
+	struct snapshots *snapshots = s ? s->snapshots : NULL;
+	struct snapshot_meta meta;
+	char path[CONFIG_PATH_MAX];
+
+	path_of(world, node, "snapshots", path);
+	if ((!s && snapshots_open(path, &snapshots) != RFS_ERR_OK) ||
+	    snapshots_newest(snapshots, &meta) != RFS_ERR_OK)
+		meta.index = 0;
+	if (!s)
+		snapshots_close(snapshots);
+	task_enter(before);
+	return meta.index;
+}
+
+/* NULL: its disk is empty. */
+static struct chunks *open_chunks(const struct world *world, uint32_t node)
+{
+	const struct storaged *s = storaged_at(world, node);
+	struct chunks *chunks;
+	char path[CONFIG_PATH_MAX];
+
+	if (s)
+		return s->chunks;
+	path_of(world, node, "chunks", path);
+	return chunks_open(path, &chunks) == RFS_ERR_OK ? chunks : NULL;
+}
+
+static void close_chunks(const struct world *world, uint32_t node,
+			 struct chunks *chunks)
+{
+	if (!storaged_at(world, node))
+		chunks_close(chunks);
+}
+
+static void add_id(void *ctx, uint64_t id)
+{
+	struct ids *ids = ctx;
+
+	if (ids->count == ids->capacity) {
+		ids->capacity = ids->capacity * 2 + 256;
+		ids->list = realloc(ids->list, ids->capacity * sizeof(id));
+		CHECK(ids->list);
+	}
+	ids->list[ids->count++] = id;
+}
+
+static bool add_file(void *ctx, uint64_t id, uint64_t file_bytes)
+{
+	(void)file_bytes;
+	add_id(ctx, id);
+	return true;
+}
+
+static int by_id(const void *a, const void *b)
+{
+	const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+void port_node_chunks(struct world *world, uint32_t node,
+		      void (*call)(void *ctx, uint64_t id, bool packed),
+		      void *ctx)
+{
+	const struct storaged *s = storaged_at(world, node);
+	struct task *before = task_enter(NULL);
+	struct chunks *chunks = open_chunks(world, node);
+	struct ids ids = {.count = 0};
+
+	if (chunks)
+		chunks_each(chunks, add_file, &ids);
+	close_chunks(world, node, chunks);
+	for (size_t slot = 0;
+	     s && (slot = packs_walk(s->packs, slot, 4096, add_id, &ids)) != 0;)
+		continue;
+	task_enter(before);
+	if (ids.count > 0)
+		qsort(ids.list, ids.count, sizeof(*ids.list), by_id);
+	for (size_t i = 0; i < ids.count; i++)
+		call(ctx, ids.list[i], ids.list[i] & MACHINE_CHUNK_INLINE);
+	free(ids.list);
+}
+
+static enum rfs_err read_file(const struct world *world, uint32_t node,
+			      uint64_t id, void *data, uint32_t size,
+			      uint32_t *bytes)
+{
+	struct chunks *chunks = open_chunks(world, node);
+	uint8_t sha256[HASH_BYTES];
+	enum rfs_err err =
+		chunks ? chunks_stat(chunks, id, bytes, sha256) : RFS_ERR_NOENT;
+
+	if (err == RFS_ERR_OK)
+		err = *bytes > size
+			      ? RFS_ERR_CORRUPT
+			      : chunks_read(chunks, id, NULL, 0, *bytes, data);
+	close_chunks(world, node, chunks);
+	return err;
+}
+
+enum rfs_err port_node_read_chunk(struct world *world, uint32_t node,
+				  uint64_t id, void *data, uint32_t size,
+				  uint32_t *bytes)
+{
+	const struct storaged *s = storaged_at(world, node);
+	struct task *before = task_enter(NULL);
+	enum rfs_err err = RFS_ERR_NOENT;
+
+	if (!(id & MACHINE_CHUNK_INLINE))
+		err = read_file(world, node, id, data, size, bytes);
+	else if (s)
+		err = packs_get(s->packs, id, data, size, bytes);
+	task_enter(before);
+	return err;
+}
+
+int64_t port_node_damaged_ns(const struct world *world, uint32_t node)
+{
+	return world->daemons->nodes[node].volume.damaged_ns;
+}

@@ -1,0 +1,166 @@
+/* The interface between simulated clients and nodes that run the real storaged.
+ *
+ * A scenario of this folder runs workloads, in these phases:
+ *
+ *	start()   faults strike nodes, network and clients, for half of
+ *--minutes calm()    everything is repaired, until done() holds for all
+ * workloads then a rest that is longer than every timeout, with checkpoints
+ *	finish()  all nodes are up and have applied the whole log
+ *
+ * A port is one client process, with a clock, timers and connections. All
+ * callbacks come from the world's queue, never from inside a port_...() call,
+ * and any port_...() call is allowed in them. Inside a callback,
+ * clock_raw_ns(), clock_boot_ns() and clock_slept_ns() read the port's clock,
+ * and log lines go to the story. Chance must come from world_chance() and its
+ * siblings.
+ *
+ * Nodes are named by index, from 0 to world->node_count - 1. As in the whole
+ * simulator, nothing needs to be freed at the end.
+ */
+#ifndef RAFTFS_TESTS_SIM_DAEMON_PORT_H
+#define RAFTFS_TESTS_SIM_DAEMON_PORT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/err.h"
+#include "common/os/config.h"
+#include "proto/files.pb-c.h"
+#include "storaged/core/record/kv.h"
+#include "tests/sim/world.h"
+
+/* --- workloads --- */
+
+/* One kind of client. The table in workloads.c lists those of the scenarios
+ * `files`, `locks` and `delegations`. Every hook but start() may be NULL. */
+struct workload {
+	const char *name;
+	/* Make ports. The nodes are starting; no leader is elected yet. Returns
+	 * the ctx of the other hooks. */
+	void *(*start)(struct world *world);
+	/* The faults have ended: complete what was begun, release what is
+	 * held, and begin nothing but final probes. */
+	void (*calm)(struct world *world, void *ctx);
+	/* Polled after calm(). `liveness` is violated unless it becomes true.
+	 */
+	bool (*done)(struct world *world, void *ctx);
+	/* Check the final state with the functions under "nodes" below. */
+	void (*finish)(struct world *world, void *ctx);
+	/* For invariants of disks. Called a few times a second in all phases,
+	 * and after each power cut and each loss of a disk. */
+	void (*inspect)(struct world *world, void *ctx);
+};
+
+/* The configuration of all nodes; it is drawn from the seed. Clients need
+ * storage.session_timeout_ns (5 to 20 s) and storage.inline_max_bytes (at most
+ * 1 KiB): larger writes are uploaded as chunks, in windows of 64 KiB. */
+const struct config *port_config(const struct world *world);
+
+/* --- client processes --- */
+
+struct port;
+struct port_conn;
+
+struct port_options {
+	const char *name; /* for the story; copied */
+	uint32_t uid;	  /* as storaged sees it; also the gid */
+	bool spared;	  /* the scenario neither freezes it nor cuts it off */
+};
+
+/* Never NULL. The rate of its clock is within the scenario's rho. */
+struct port *port_new(struct world *world, const struct port_options *options);
+
+/* The process dies: its connections close, its timers are void, and no callback
+ * follows. The port stays valid for the functions that only read. */
+void port_kill(struct port *port);
+
+/* CLOCK_MONOTONIC_RAW, which a suspend stops, and CLOCK_BOOTTIME. */
+int64_t port_raw_ns(const struct port *port);
+int64_t port_boot_ns(const struct port *port);
+
+/* Call once, when port_raw_ns() has advanced by after_ns (>= 0). Returns a
+ * number for port_cancel(), never 0. */
+uint64_t port_after(struct port *port, int64_t after_ns,
+		    void (*call)(void *ctx), void *ctx);
+
+/* Does nothing for 0, or for a timer that has fired. */
+void port_cancel(struct port *port, uint64_t timer);
+
+/* The scenario applies the next three faults to all ports that are not spared,
+ * for up to several session timeouts. A workload may add its own at a critical
+ * moment, while world->faults_on. Durations are true time.
+ *
+ * freeze   as SIGSTOP: callbacks wait, and the clocks continue
+ * suspend  the same, but port_raw_ns() stands still
+ * cut_off  frames wait in both directions, and new connections are refused;
+ *          an old connection may break on one side long before the other */
+void port_freeze(struct port *port, int64_t duration_ns);
+void port_suspend(struct port *port, int64_t duration_ns);
+void port_cut_off(struct port *port, int64_t duration_ns);
+
+/* Frozen or suspended. For invariants only: a real client cannot know it. */
+bool port_is_frozen(const struct port *port);
+
+/* --- connections --- */
+
+struct port_events {
+	/* An answer, or a notice (id 0); borrowed for the call. A descriptor
+	 * that came with it is closed. */
+	void (*reply)(void *ctx, struct port_conn *conn,
+		      const DistributedFs__FileReply *reply);
+	/* The last callback; conn is freed when it returns. refused: storaged
+	 * never accepted the connection, so it has seen no request. Otherwise
+	 * any request may have arrived. Not called after port_close(). */
+	void (*closed)(void *ctx, struct port_conn *conn, bool refused);
+};
+
+/* Connect to files.sock of any node. Never NULL: a failure is reported by
+ * closed(). Requests may be sent at once. events is borrowed for its life. */
+struct port_conn *port_connect(struct port *port, uint32_t node,
+			       const struct port_events *events, void *ctx);
+
+/* Send one FRAME_FILES_REQUEST; the request is packed before this returns.
+ * Frames arrive in order, or the connection breaks. */
+void port_send(struct port_conn *conn,
+	       const DistributedFs__FileRequest *request);
+
+/* Close and free. Requests that were sent may still arrive. */
+void port_close(struct port_conn *conn);
+
+/* --- nodes, for invariants --- */
+
+/* Its storaged runs; it may be paused. */
+bool port_node_is_up(const struct world *world, uint32_t node);
+
+/* It is up and has applied every committed entry. */
+bool port_node_is_caught_up(const struct world *world, uint32_t node);
+
+/* Read the applied state of a node; false: it is not up. End the read before
+ * the callback or hook returns. One read of a node at a time. */
+bool port_node_begin_read(struct world *world, uint32_t node, struct kv *kv);
+void port_node_end_read(struct world *world, uint32_t node, struct kv *kv);
+
+/* The index of the newest checkpoint on its disk; 0: none. Also if it is down.
+ */
+uint64_t port_node_checkpoint(struct world *world, uint32_t node);
+
+/* Call for each chunk of a node, by ascending id. packed: it came in a log
+ * entry and is in a pack; such chunks are listed only while the node is up. The
+ * others are durable files. */
+void port_node_chunks(struct world *world, uint32_t node,
+		      void (*call)(void *ctx, uint64_t id, bool packed),
+		      void *ctx);
+
+/* The content of a chunk that port_node_chunks() lists; *bytes is at most size.
+ * NOENT; CORRUPT: its own checksums do not match. */
+RFS_MUST_USE enum rfs_err port_node_read_chunk(struct world *world,
+					       uint32_t node, uint64_t id,
+					       void *data, uint32_t size,
+					       uint32_t *bytes);
+
+/* The true time at which the node last lost its disk or had a chunk damaged on
+ * it; 0: never. The scenario does that to one node of a seed, at any time. Any
+ * node may also hold a wrong copy of a chunk that was garbled on its way. */
+int64_t port_node_damaged_ns(const struct world *world, uint32_t node);
+
+#endif

@@ -1,0 +1,28 @@
+/* The part of raftd that serves storaged: the product's raftd/storage.c,
+ * compaction.c and relay.c around the Raft core of raft_host.c. Raft snapshots
+ * are storaged's real checkpoints. Their transfer is a model of
+ * raftd/transfer.h in which a file arrives whole or not at all. */
+#ifndef RAFTFS_TESTS_SIM_DAEMON_RAFTD_SIDE_H
+#define RAFTFS_TESTS_SIM_DAEMON_RAFTD_SIDE_H
+
+#include "tests/sim/daemon/task.h"
+
+struct raftd_side;
+
+/* After raft_host_start(), and when the process has died. */
+struct raftd_side *raftd_side_new(struct node *node);
+void raftd_side_end(struct raftd_side *side);
+
+/* Make a new link to that storaged. Returns storaged's end. */
+int raftd_side_link(struct raftd_side *side, struct task *storaged);
+
+/* Tell storaged the effects of the step that is being carried out. */
+void raftd_side_tell(struct node *node);
+
+/* The core wants the node with index `to` to have its snapshot. */
+void raftd_side_send_snapshot(struct node *node, uint32_t to);
+
+/* Ask storaged for a checkpoint, as the log's scrubber may at any time. */
+void raftd_side_want_checkpoint(struct node *node);
+
+#endif

@@ -1,0 +1,367 @@
+/* The system calls of storaged/store that tell of the disk, or can fail. */
+#include "tests/sim/daemon/volume.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <inttypes.h>
+#include <lmdb.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "common/check.h"
+#include "tests/sim/daemon/daemons.h"
+#include "tests/sim/daemon/replace.h"
+
+#define BLOCK_BYTES  4096
+#define TOTAL_BLOCKS (1u << 20)
+#define PATH_BYTES   256
+#define CHUNK_SUFFIX ".chunk"
+
+struct synced {
+	struct table_link link;
+	uint64_t ino;
+	off_t bytes;
+};
+
+/* --- walking --- */
+
+static int by_name(const FTSENT **a, const FTSENT **b)
+{
+	return strcmp((*a)->fts_name, (*b)->fts_name);
+}
+
+/* In the order of names, and a directory after its content. */
+static void walk(const char *path, void (*call)(void *ctx, const FTSENT *entry),
+		 void *ctx)
+{
+	char *const roots[] = {(char *)path, NULL};
+	FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, by_name);
+	const FTSENT *entry;
+
+	CHECK(tree);
+	while ((entry = fts_read(tree)))
+		if (entry->fts_info != FTS_D)
+			call(ctx, entry);
+	fts_close(tree);
+}
+
+static void remove_entry(void *ctx, const FTSENT *entry)
+{
+	(void)ctx;
+	remove(entry->fts_path);
+}
+
+static bool is_chunk(const char *name)
+{
+	const char *dot = strrchr(name, '.');
+
+	return dot && strcmp(dot, CHUNK_SUFFIX) == 0;
+}
+
+/* --- for the simulator --- */
+
+static void make_scratch(struct sim_result *result)
+{
+	const char *const parents[] = {"/dev/shm", getenv("TMPDIR"), "/tmp"};
+
+	for (size_t i = 0; i < sizeof(parents) / sizeof(parents[0]); i++) {
+		if (!parents[i])
+			continue;
+		snprintf(result->scratch, sizeof(result->scratch),
+			 "%s/raftfs-sim.XXXXXX", parents[i]);
+		if (mkdtemp(result->scratch))
+			return;
+	}
+	result->scratch[0] = '\0';
+	perror("raftfs-sim: cannot make a scratch directory");
+	_exit(2);
+}
+
+void volume_init(struct volume *volume, struct node *node)
+{
+	struct sim_result *result = node->world->result;
+
+	if (result->scratch[0] == '\0')
+		make_scratch(result);
+	snprintf(volume->path, sizeof(volume->path), "%s/n%u", result->scratch,
+		 node->id);
+	CHECK(mkdir(volume->path, 0700) == 0);
+}
+
+void volume_remove_scratch(const char *path)
+{
+	if (path[0] != '\0')
+		walk(path, remove_entry, NULL);
+}
+
+struct striking {
+	struct volume *volume;
+	struct world *world;
+	uint32_t seen;
+	char chosen[PATH_BYTES];
+};
+
+/* A deleted chunk waits in the node's directory, with ':' for each '/' of its
+ * path. */
+static void undo_delete(struct striking *cut, const FTSENT *entry)
+{
+	char path[PATH_BYTES];
+	char *colon;
+
+	snprintf(path, sizeof(path), "%s/storaged/chunks/%s", cut->volume->path,
+		 entry->fts_name);
+	while ((colon = strchr(path + strlen(cut->volume->path), ':')))
+		*colon = '/';
+	if (world_chance(cut->world, 0.1) && link(entry->fts_path, path) == 0)
+		world_cover(cut->world, COVER_DELETES_UNDONE);
+	unlink(entry->fts_path);
+}
+
+static void lose_tail(void *ctx, const FTSENT *entry)
+{
+	struct striking *cut = ctx;
+
+	if (entry->fts_info != FTS_F)
+		return;
+	if (entry->fts_level == 1) {
+		undo_delete(cut, entry);
+		return;
+	}
+	const struct synced *synced =
+		table_find(&cut->volume->synced, entry->fts_statp->st_ino);
+	const off_t least = synced ? synced->bytes : 0;
+	const off_t bytes = entry->fts_statp->st_size;
+
+	if (bytes <= least)
+		return;
+	const off_t kept = world_chance(cut->world, 0.5)
+				   ? least
+				   : world_between(cut->world, least, bytes);
+
+	CHECK(truncate(entry->fts_path, kept) == 0);
+	world_cover(cut->world, COVER_TAILS_LOST);
+}
+
+void volume_cut_power(struct volume *volume, struct world *world)
+{
+	walk(volume->path, lose_tail,
+	     &(struct striking){.volume = volume, .world = world});
+}
+
+void volume_wipe(struct volume *volume, struct world *world)
+{
+	walk(volume->path, remove_entry, NULL);
+	CHECK(mkdir(volume->path, 0700) == 0);
+	volume->damaged_ns = world->now_ns;
+}
+
+static void choose_chunk(void *ctx, const FTSENT *entry)
+{
+	struct striking *rot = ctx;
+
+	if (entry->fts_level > 1 && is_chunk(entry->fts_name) &&
+	    world_between(rot->world, 0, rot->seen++) == 0)
+		snprintf(rot->chosen, sizeof(rot->chosen), "%s",
+			 entry->fts_path);
+}
+
+bool volume_damage_chunk(struct volume *volume, struct world *world)
+{
+	struct striking rot = {.volume = volume, .world = world};
+	uint8_t byte;
+
+	walk(volume->path, choose_chunk, &rot);
+	if (rot.seen == 0)
+		return false;
+	const int fd = open(rot.chosen, O_RDWR | O_CLOEXEC);
+
+	CHECK(fd >= 0);
+	const off_t last = lseek(fd, 0, SEEK_END) - 1;
+	const off_t at = world_chance(world, 0.3) ? 0 : last;
+
+	CHECK(pread(fd, &byte, 1, at) == 1);
+	byte++;
+	CHECK(pwrite(fd, &byte, 1, at) == 1);
+	close(fd);
+	volume->damaged_ns = world->now_ns;
+	return true;
+}
+
+/* --- for the product --- */
+
+REPLACE(fsync, sync_file);
+REPLACE(fdatasync, sync_file_data);
+REPLACE(mdb_env_sync, sync_state);
+REPLACE(mdb_txn_commit, commit_state);
+REPLACE(openat, open_file);
+REPLACE(unlinkat, delete_file);
+REPLACE(pwrite, write_file);
+REPLACE(preadv2, read_without_waiting);
+REPLACE(fstatvfs, report_space);
+REPLACE(fopen, open_stream);
+ORIGINAL(mdb_txn_commit, real_commit);
+ORIGINAL(openat, real_openat);
+ORIGINAL(unlinkat, real_unlinkat);
+ORIGINAL(pwrite, real_pwrite);
+ORIGINAL(fopen, real_fopen);
+
+/* NULL: the caller is no storaged. */
+static struct volume *own_volume(void)
+{
+	const struct task *task = task_current();
+
+	if (!task || !task->node || task != daemon_of(task->node)->task)
+		return NULL;
+	return &daemon_of(task->node)->volume;
+}
+
+static bool is_full(struct volume *volume)
+{
+	if (!volume || volume->full_until_ns <= task_current()->world->now_ns)
+		return false;
+	world_cover(task_current()->world, COVER_WRITES_REFUSED);
+	volume->had_errors = true;
+	errno = ENOSPC;
+	return true;
+}
+
+static void note_length(struct volume *volume, int fd)
+{
+	struct stat st;
+
+	CHECK(fstat(fd, &st) == 0);
+	struct synced *synced = table_find(&volume->synced, st.st_ino);
+
+	if (!synced) {
+		synced = calloc(1, sizeof(*synced));
+		CHECK(synced);
+		synced->ino = st.st_ino;
+		CHECK(table_add(&volume->synced, synced, &synced->link,
+				&synced->ino));
+	}
+	synced->bytes = st.st_size;
+}
+
+int sync_file(int fd)
+{
+	struct volume *volume = own_volume();
+
+	if (!volume)
+		return 0;
+	if (!volume->fails_sync) {
+		note_length(volume, fd);
+		return 0;
+	}
+	world_cover(task_current()->world, COVER_SYNCS_REFUSED);
+	volume->fails_sync = false;
+	volume->had_errors = true;
+	errno = EIO;
+	return -1;
+}
+
+int sync_file_data(int fd)
+{
+	return sync_file(fd);
+}
+
+int sync_state(MDB_env *env, int force)
+{
+	int fd;
+
+	(void)force;
+	CHECK(mdb_env_get_fd(env, &fd) == MDB_SUCCESS);
+	return sync_file(fd) == 0 ? MDB_SUCCESS : errno;
+}
+
+int commit_state(MDB_txn *txn)
+{
+	if (!is_full(own_volume()))
+		return real_commit(txn);
+	mdb_txn_abort(txn);
+	return ENOSPC;
+}
+
+/* A new file may get the inode number of one that was synced. */
+int open_file(int dir_fd, const char *name, int flags, ...)
+{
+	struct volume *volume = own_volume();
+	va_list args;
+
+	va_start(args, flags);
+	const mode_t mode = flags & O_CREAT ? va_arg(args, mode_t) : 0;
+
+	va_end(args);
+	const int fd = real_openat(dir_fd, name, flags, mode);
+
+	if (volume && fd >= 0 && flags & O_CREAT && lseek(fd, 0, SEEK_END) == 0)
+		note_length(volume, fd);
+	if (fd >= 0 && flags & O_CREAT)
+		lseek(fd, 0, SEEK_SET);
+	return fd;
+}
+
+int delete_file(int dir_fd, const char *name, int flags)
+{
+	const struct volume *volume = own_volume();
+	char path[PATH_BYTES];
+	char *slash;
+
+	if (!volume || !is_chunk(name))
+		return real_unlinkat(dir_fd, name, flags);
+	snprintf(path, sizeof(path), "%s/%s", volume->path, name);
+	while ((slash = strchr(path + strlen(volume->path) + 1, '/')))
+		*slash = ':';
+	return renameat(dir_fd, name, AT_FDCWD, path);
+}
+
+ssize_t write_file(int fd, const void *data, size_t bytes, off_t offset)
+{
+	struct volume *volume = own_volume();
+	struct stat st;
+
+	if (volume && volume->full_until_ns > 0 && fstat(fd, &st) == 0 &&
+	    offset + (off_t)bytes > st.st_size && is_full(volume))
+		return -1;
+	return real_pwrite(fd, data, bytes, offset);
+}
+
+/* Some records are not in the page cache. */
+ssize_t read_without_waiting(int fd, const struct iovec *parts, int count,
+			     off_t offset, int flags)
+{
+	CHECK(flags == RWF_NOWAIT);
+	if (!own_volume() || !world_chance(task_current()->world, 0.1))
+		return preadv(fd, parts, count, offset);
+	errno = EAGAIN;
+	return -1;
+}
+
+int report_space(int fd, struct statvfs *space)
+{
+	const struct volume *volume = own_volume();
+
+	(void)fd;
+	CHECK(volume);
+	*space = (struct statvfs){.f_frsize = BLOCK_BYTES,
+				  .f_blocks = TOTAL_BLOCKS};
+	if (volume->low_until_ns <= task_current()->world->now_ns)
+		space->f_bavail = TOTAL_BLOCKS / 2;
+	return 0;
+}
+
+FILE *open_stream(const char *restrict path, const char *restrict mode)
+{
+	static char boot_id[24];
+
+	if (!own_volume() || !strstr(path, "boot_id"))
+		return real_fopen(path, mode);
+	snprintf(boot_id, sizeof(boot_id), "%" PRIx64,
+		 task_current()->node->timing.boot);
+	return fmemopen(boot_id, strlen(boot_id), "r");
+}

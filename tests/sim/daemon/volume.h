@@ -1,0 +1,39 @@
+/* The disk of one storaged: a scratch directory, preferably in memory, beneath
+ * the product's storaged/store and LMDB.
+ *
+ * A sync only notes the length of its file. A power cut shortens each file to a
+ * random length from there on, brings deleted chunks back, and changes the boot
+ * id. Other changes of directories are durable at once;
+ * tests/storaged/powercut_test.c judges those.
+ */
+#ifndef RAFTFS_TESTS_SIM_DAEMON_VOLUME_H
+#define RAFTFS_TESTS_SIM_DAEMON_VOLUME_H
+
+#include "common/table.h"
+#include "tests/sim/node.h"
+
+struct volume {
+	char path[128];	       /* the node's data_dir */
+	struct table synced;   /* lengths of files, by inode */
+	int64_t slow_ns;       /* added to the mean time of jobs */
+	int64_t low_until_ns;  /* less than storage.reserve is free */
+	int64_t full_until_ns; /* no file can grow */
+	bool fails_sync;       /* the next one, with EIO */
+	bool had_errors;       /* a call has failed */
+	int64_t damaged_ns;    /* see port_node_damaged_ns() */
+};
+
+/* Make the directory of a node, below one that is made for the seed. */
+void volume_init(struct volume *volume, struct node *node);
+
+/* Remove the directory of a seed whose process has ended; "" is none. */
+void volume_remove_scratch(const char *path);
+
+/* These two only while its storaged is down. */
+void volume_cut_power(struct volume *volume, struct world *world);
+void volume_wipe(struct volume *volume, struct world *world);
+
+/* Change one byte in one chunk file. False: there is none. */
+bool volume_damage_chunk(struct volume *volume, struct world *world);
+
+#endif

@@ -1,0 +1,29 @@
+/* One list for each scenario. */
+#include "tests/sim/daemon/workloads.h"
+
+#include "common/check.h"
+
+/* Plain clients against the model of files. */
+static const struct workload *const files[WORKLOADS_MAX + 1] = {
+	NULL,
+};
+
+/* The library's sessions and locks. */
+static const struct workload *const locks[WORKLOADS_MAX + 1] = {
+	NULL,
+};
+
+/* The mount's directory delegations. */
+static const struct workload *const delegations[WORKLOADS_MAX + 1] = {
+	NULL,
+};
+
+const struct workload *const *workloads_of(enum sim_scenario scenario)
+{
+	if (scenario == SCENARIO_FILES)
+		return files;
+	if (scenario == SCENARIO_LOCKS)
+		return locks;
+	CHECK(scenario == SCENARIO_DELEGATIONS);
+	return delegations;
+}
