@@ -555,7 +555,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 		status = EXIT_FAILURE;
 	lockops_init(&mount);
 	mount.orphans.locks = &mount.locks;
-	atime_init(&mount.accessed, &mount.cache, &mount.inodes);
+	atime_init(&mount.accessed, &mount.cache, &mount.files);
 	follow_flags(&mount, options->flags);
 	if (status == EXIT_SUCCESS && options->inotify)
 		status = open_notify(options, &notify);

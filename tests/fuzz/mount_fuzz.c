@@ -37,18 +37,18 @@ struct shape {
 	size_t fixed_bytes;
 	size_t names;
 	enum handle_use uses;
-	size_t handle_at;  /* in the fixed part */
+	size_t handle_at;      /* in the fixed part */
 	enum handle_use gives; /* in its answer, */
-	size_t given_at;   /* there */
-	bool is_sized;	   /* of the answer or of the data: */
+	size_t given_at;       /* there */
+	bool is_sized;	       /* of the answer or of the data: */
 	size_t size_at;
 	bool has_data;
 };
 
-#define IN(type)      .fixed_bytes = sizeof(struct type)
+#define IN(type) .fixed_bytes = sizeof(struct type)
 #define ON(kind, type)                                                         \
 	IN(type), .uses = HANDLE_##kind, .handle_at = offsetof(struct type, fh)
-#define SIZED(type)   .is_sized = true, .size_at = offsetof(struct type, size)
+#define SIZED(type) .is_sized = true, .size_at = offsetof(struct type, size)
 
 static const struct shape shapes[] = {
 	{.opcode = FUSE_LOOKUP, .names = 1},
@@ -64,24 +64,36 @@ static const struct shape shapes[] = {
 	{.opcode = FUSE_RENAME2, IN(fuse_rename2_in), .names = 2},
 	{.opcode = FUSE_LINK, IN(fuse_link_in), .names = 1},
 	{.opcode = FUSE_OPEN, IN(fuse_open_in), .gives = HANDLE_FILE},
-	{.opcode = FUSE_CREATE, IN(fuse_create_in), .names = 1,
-	 .gives = HANDLE_FILE, .given_at = sizeof(struct fuse_entry_out)},
+	{.opcode = FUSE_CREATE,
+	 IN(fuse_create_in),
+	 .names = 1,
+	 .gives = HANDLE_FILE,
+	 .given_at = sizeof(struct fuse_entry_out)},
 	{.opcode = FUSE_READ, ON(FILE, fuse_read_in), SIZED(fuse_read_in)},
-	{.opcode = FUSE_WRITE, ON(FILE, fuse_write_in), SIZED(fuse_write_in),
+	{.opcode = FUSE_WRITE,
+	 ON(FILE, fuse_write_in),
+	 SIZED(fuse_write_in),
 	 .has_data = true},
 	{.opcode = FUSE_FLUSH, ON(FILE, fuse_flush_in)},
 	{.opcode = FUSE_FSYNC, ON(FILE, fuse_fsync_in)},
 	{.opcode = FUSE_FALLOCATE, ON(FILE, fuse_fallocate_in)},
 	{.opcode = FUSE_OPENDIR, IN(fuse_open_in), .gives = HANDLE_DIR},
 	{.opcode = FUSE_READDIR, ON(DIR, fuse_read_in), SIZED(fuse_read_in)},
-	{.opcode = FUSE_READDIRPLUS, ON(DIR, fuse_read_in),
+	{.opcode = FUSE_READDIRPLUS,
+	 ON(DIR, fuse_read_in),
 	 SIZED(fuse_read_in)},
 	{.opcode = FUSE_STATFS},
-	{.opcode = FUSE_SETXATTR, .fixed_bytes = FUSE_COMPAT_SETXATTR_IN_SIZE,
-	 .names = 1, SIZED(fuse_setxattr_in), .has_data = true},
-	{.opcode = FUSE_GETXATTR, IN(fuse_getxattr_in), .names = 1,
+	{.opcode = FUSE_SETXATTR,
+	 .fixed_bytes = FUSE_COMPAT_SETXATTR_IN_SIZE,
+	 .names = 1,
+	 SIZED(fuse_setxattr_in),
+	 .has_data = true},
+	{.opcode = FUSE_GETXATTR,
+	 IN(fuse_getxattr_in),
+	 .names = 1,
 	 SIZED(fuse_getxattr_in)},
-	{.opcode = FUSE_LISTXATTR, IN(fuse_getxattr_in),
+	{.opcode = FUSE_LISTXATTR,
+	 IN(fuse_getxattr_in),
 	 SIZED(fuse_getxattr_in)},
 	{.opcode = FUSE_REMOVEXATTR, .names = 1},
 };
@@ -160,9 +172,8 @@ static enum fake_verdict answer(void *ctx,
 {
 	/* None that is asked again until the time limit. */
 	static const enum rfs_err errs[] = {
-		RFS_ERR_NOENT,	 RFS_ERR_EXIST, RFS_ERR_NOTDIR,
-		RFS_ERR_INVALID, RFS_ERR_IO,	RFS_ERR_RANGE,
-		RFS_ERR_CORRUPT, RFS_ERR_NODATA};
+		RFS_ERR_NOENT, RFS_ERR_EXIST, RFS_ERR_NOTDIR,  RFS_ERR_INVALID,
+		RFS_ERR_IO,    RFS_ERR_RANGE, RFS_ERR_CORRUPT, RFS_ERR_NODATA};
 	static DistributedFs__FileAttr attr;
 	static ProtobufCBinaryData names[2];
 	static uint8_t data[512];
@@ -231,8 +242,10 @@ static ssize_t on_answer(int fd, struct iovec *parts, int count, void *data)
 		abort();
 	answers++;
 	if (asked != NULL && asked->gives && head->error == 0)
-		keep_handle(((const struct fuse_open_out *)(const void *)(image +
-				sizeof(*head) + asked->given_at))->fh);
+		keep_handle(((const struct fuse_open_out
+				      *)(const void *)(image + sizeof(*head) +
+						       asked->given_at))
+				    ->fh);
 	return (ssize_t)bytes;
 }
 
@@ -320,8 +333,8 @@ static void close_handle(enum handle_use kind, uint64_t handle)
 	struct {
 		struct fuse_in_header head;
 		struct fuse_release_in in;
-	} request = {.head = {.opcode = kind == HANDLE_FILE ? FUSE_RELEASE :
-							      FUSE_RELEASEDIR,
+	} request = {.head = {.opcode = kind == HANDLE_FILE ? FUSE_RELEASE
+							    : FUSE_RELEASEDIR,
 			      .unique = 7,
 			      .nodeid = 1},
 		     .in = {.fh = handle}};
@@ -363,16 +376,16 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 
 	(void)argc;
 	(void)argv;
-	log_set_level((enum log_level)-1);
+	log_set_level((enum log_level) - 1);
 	fake_start(&fake, answer, NULL);
 	inodes_init(&mount.inodes);
 	files_init(&mount.files, &mount.inodes);
 	page_cache_init(&mount.pages, &mount.inodes, drop_nothing, NULL);
 	page_cache_stop(&mount.pages); /* no answer comes from another thread */
-	atime_init(&mount.accessed, &mount.cache, &mount.inodes);
+	atime_init(&mount.accessed, &mount.cache, &mount.files);
 	mount.accessed.rule = ATIME_NEVER;
-	session = fuse_session_new(&args, &mount_ops, sizeof(mount_ops),
-				   &mount);
+	session =
+		fuse_session_new(&args, &mount_ops, sizeof(mount_ops), &mount);
 	fuse_opt_free_args(&args);
 	if (raftfs_open(fake.path, &mount.fs) != RFS_ERR_OK ||
 	    session == NULL ||
@@ -390,8 +403,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 	input.left = bytes;
 	pthread_mutex_unlock(&input.lock);
 	while (input.left > 0)
-		ask(&shapes[take_byte() % (sizeof(shapes) /
-					   sizeof(shapes[0]))]);
+		ask(&shapes[take_byte() %
+			    (sizeof(shapes) / sizeof(shapes[0]))]);
 	close_all();
 	return 0;
 }

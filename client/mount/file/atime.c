@@ -83,37 +83,28 @@ static void tell(struct atime *accessed)
 	free(reads);
 }
 
-static int64_t turn(void *ctx)
+static void flush(void *accessed, const uint64_t *keys, size_t count)
 {
-	struct atime *accessed = ctx;
-
-	pthread_mutex_lock(&accessed->lock);
-	const uint32_t count = accessed->count;
-	const int64_t left_ns =
-		accessed->since_raw_ns + DELAY_NS - clock_raw_ns();
-
-	pthread_mutex_unlock(&accessed->lock);
-	if (count == 0)
-		return -1;
-	if (left_ns > 0)
-		return left_ns;
+	(void)keys;
+	(void)count;
 	tell(accessed);
-	return -1;
 }
 
 void atime_init(struct atime *accessed, struct cache *cache,
-		struct inodes *inodes)
+		struct files *files)
 {
 	accessed->fs = cache->fs;
 	accessed->node = &cache->pages;
-	accessed->inodes = inodes;
+	accessed->inodes = files->inodes;
+	accessed->flushes = &files->flushes;
+	accessed->flush.kind = FLUSH_ATIME;
 	pthread_mutex_init(&accessed->lock, NULL);
-	flusher_init(&accessed->writer, turn, accessed);
+	flush_queue_serve(accessed->flushes, FLUSH_ATIME, flush, accessed);
 }
 
 void atime_stop(struct atime *accessed)
 {
-	flusher_stop(&accessed->writer);
+	flush_queue_stop(accessed->flushes, FLUSH_ATIME);
 	tell(accessed);
 }
 
@@ -185,8 +176,6 @@ static bool enter(struct atime *accessed, struct inodes_entry *entry,
 		entry->read_version = read->version;
 		entry->read_ns = read->read_ns;
 	}
-	if (begins)
-		accessed->since_raw_ns = clock_raw_ns();
 	pthread_mutex_unlock(&accessed->lock);
 	return begins;
 }
@@ -221,10 +210,11 @@ void atime_note(struct atime *accessed, const struct raftfs_attr *attr)
 
 	if (entry == NULL)
 		return;
-	const bool wake = is_due(rule, attr, shown_ns(entry, attr), now_ns) &&
-			  enter(accessed, entry, &read);
+	const bool begins = is_due(rule, attr, shown_ns(entry, attr), now_ns) &&
+			    enter(accessed, entry, &read);
 
 	inodes_unlock(accessed->inodes, entry);
-	if (wake)
-		flusher_wake(&accessed->writer);
+	if (begins)
+		flush_queue_add(accessed->flushes, &accessed->flush,
+				clock_raw_ns() + DELAY_NS);
 }

@@ -14,7 +14,7 @@
 
 #include "client/mount/cache/cache.h"
 #include "client/mount/cache/inodes.h"
-#include "client/mount/file/flusher.h"
+#include "client/mount/file/files.h"
 
 /* While so many inodes wait for the cluster, reads of others set no time. */
 #define ATIME_WAITING_MAX (1u << 20)
@@ -38,18 +38,18 @@ struct atime {
 	struct nodepages *node; /* for the time */
 	struct inodes *inodes;
 	_Atomic enum atime_rule rule; /* a remount changes it */
-	pthread_mutex_t lock; /* the next four; taken after an entry's lock */
+	pthread_mutex_t lock; /* the next three; taken after an entry's lock */
 	struct atime_inode *waiting; /* these outlive a FORGET */
 	uint32_t count;
 	uint32_t room;
-	int64_t since_raw_ns; /* when the first of them was read */
 	/* When the cluster last refused, or did not answer. */
 	_Atomic int64_t refused_raw_ns;
-	struct flusher writer;
+	struct flush_queue *flushes;
+	struct flush_item flush;
 };
 
 void atime_init(struct atime *accessed, struct cache *cache,
-		struct inodes *inodes);
+		struct files *files);
 
 /* A program has read this. Any thread. */
 void atime_note(struct atime *accessed, const struct raftfs_attr *attr);

@@ -1,4 +1,4 @@
-/* The table of open inodes. */
+/* The table of open inodes, and the write-back of their buffers. */
 #include "client/mount/file/files.h"
 
 #include <stdatomic.h>
@@ -11,25 +11,23 @@
 
 #define LAST_TRY_NS (10 * NS_PER_MS) /* when another file had no answer */
 
-static flusher_turn write_back;
+static flush_run write_back;
 
 void files_init(struct files *files, struct inodes *inodes)
 {
-	*files = (struct files){.inodes = inodes, .writer_sleeps = true};
+	*files = (struct files){.inodes = inodes};
 	pthread_mutex_init(&files->lock, NULL);
-	flusher_init(&files->writeback, write_back, files);
+	flush_queue_init(&files->flushes);
+	flush_queue_serve(&files->flushes, FLUSH_DATA, write_back, files);
+}
+
+void files_fini(struct files *files)
+{
+	CHECK(files->count == 0);
+	table_fini(&files->by_ino);
 }
 
 /* --- the table --- */
-
-static struct file **slot_of(struct files *files, uint64_t ino)
-{
-	struct file **slot = &files->bucket[ino % FILES_BUCKETS];
-
-	while (*slot != NULL && (*slot)->ino != ino)
-		slot = &(*slot)->next;
-	return slot;
-}
 
 static bool has_untold(const struct file *file)
 {
@@ -62,18 +60,22 @@ static void take_over_untold(struct files *files, struct file *file)
 	file->reported = file->behind.failures.count;
 }
 
-static struct file *add(struct files *files, struct file **slot,
-			struct raftfs *fs, uint64_t ino)
+static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino)
 {
 	struct file *file = calloc(1, sizeof(*file));
 
 	if (file == NULL)
 		return NULL;
 	file->ino = ino;
+	if (!table_add(&files->by_ino, file, &file->in_table, &file->ino)) {
+		free(file);
+		return NULL;
+	}
+	file->flush.kind = FLUSH_DATA;
+	file->flush.key = ino;
 	pthread_mutex_init(&file->lock, NULL);
 	write_buffer_init(&file->behind, fs, ino);
 	take_over_untold(files, file);
-	*slot = file;
 	files->count++;
 	return file;
 }
@@ -86,9 +88,10 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 	if (handle == NULL)
 		return NULL;
 	pthread_mutex_lock(&files->lock);
-	struct file **slot = slot_of(files, ino);
-	struct file *file = *slot != NULL ? *slot : add(files, slot, fs, ino);
+	struct file *file = table_find(&files->by_ino, ino);
 
+	if (file == NULL)
+		file = add(files, fs, ino);
 	if (file != NULL && file->opens++ == 0)
 		file->behind.seen_index = seen_index;
 	handle->number = ++files->handles_made;
@@ -112,17 +115,6 @@ static void destroy(struct raftfs *fs, struct file *file)
 	free(file);
 }
 
-/* Under files->lock. */
-static void leave_waiting(struct file *file)
-{
-	if (!file->waits)
-		return;
-	*file->waiting_link = file->waiting_next;
-	if (file->waiting_next != NULL)
-		file->waiting_next->waiting_link = file->waiting_link;
-	file->waits = false;
-}
-
 /* True: the file had a failure that is reported only now. */
 static bool take_unreported(struct file *file)
 {
@@ -136,12 +128,9 @@ static bool take_out_if_unused(struct files *files, struct file *file)
 {
 	if (file->opens > 0 || file->users > 0)
 		return false;
-	struct file **slot = slot_of(files, file->ino);
-
-	CHECK(*slot == file);
-	*slot = file->next;
+	table_remove(&files->by_ino, file);
 	files->count--;
-	leave_waiting(file);
+	flush_queue_remove(&files->flushes, &file->flush);
 	keep_untold(files, file);
 	files->unreported += take_unreported(file);
 	return true;
@@ -187,7 +176,7 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 bool files_is_open(struct files *files, uint64_t ino)
 {
 	pthread_mutex_lock(&files->lock);
-	const bool found = *slot_of(files, ino) != NULL;
+	const bool found = table_find(&files->by_ino, ino) != NULL;
 
 	pthread_mutex_unlock(&files->lock);
 	return found;
@@ -198,7 +187,7 @@ static struct file *use(struct files *files, uint64_t ino)
 	if (files->count == 0)
 		return NULL;
 	pthread_mutex_lock(&files->lock);
-	struct file *file = *slot_of(files, ino);
+	struct file *file = table_find(&files->by_ino, ino);
 
 	if (file != NULL)
 		file->users++;
@@ -221,97 +210,51 @@ static void unuse(struct files *files, struct file *file)
 
 /* --- writing back --- */
 
-/* Under files->lock. */
-static void enter_waiting(struct files *files, struct file *file)
+/* After a failure the kernel's pages are dropped at once. INT64_MAX: never. */
+static int64_t due_raw_ns(struct file *file)
 {
-	file->waiting_next = files->waiting;
-	file->waiting_link = &files->waiting;
-	if (files->waiting != NULL)
-		files->waiting->waiting_link = &file->waiting_next;
-	files->waiting = file;
-	file->waits = true;
-}
-
-/* Have the thread come by: after FILES_DELAY_NS, or at once. */
-static void call_writer(struct files *files, struct file *file, bool at_once)
-{
-	pthread_mutex_lock(&files->lock);
-	if (!file->waits)
-		enter_waiting(files, file);
-	bool wake = at_once || files->writer_sleeps;
-
-	files->writer_sleeps = false;
-	pthread_mutex_unlock(&files->lock);
-	if (wake)
-		flusher_wake(&files->writeback);
-}
-
-/* How long until this file is due; 0: it is; -1: nothing waits. */
-static int64_t due_in_ns(struct file *file, int64_t now_ns)
-{
+	if (write_buffer_failures(&file->behind) != file->forgotten)
+		return 0;
 	const int64_t due_ns =
 		write_buffer_due_raw_ns(&file->behind, FILES_DELAY_NS);
 
-	if (write_buffer_failures(&file->behind) != file->forgotten)
-		return 0;
-	if (due_ns == 0)
-		return -1;
-	return due_ns > now_ns ? due_ns - now_ns : 0;
+	return due_ns != 0 ? due_ns : INT64_MAX;
 }
 
-/* Every file that is due, in use until unuse(). *wait_ns: when the next one is,
- * or -1. */
-static struct file *take_due(struct files *files, int64_t *wait_ns)
+static void queue_flush(struct files *files, struct file *file)
 {
-	const int64_t now_ns = clock_raw_ns();
-	struct file *due = NULL;
-	struct file *next;
+	flush_queue_add(&files->flushes, &file->flush, due_raw_ns(file));
+}
 
-	*wait_ns = -1;
-	pthread_mutex_lock(&files->lock);
-	for (struct file *file = files->waiting; file != NULL; file = next) {
-		next = file->waiting_next;
-		/* A later write puts it into the list again. */
-		leave_waiting(file);
-		int64_t left_ns = due_in_ns(file, now_ns);
+/* NULL: the file is closed, or a program has flushed it and written again. */
+static struct file *use_if_due(struct files *files, uint64_t ino)
+{
+	struct file *file = use(files, ino);
 
-		if (left_ns == 0) {
-			file->users++;
-			file->due_next = due;
-			due = file;
-		} else if (left_ns > 0) {
-			enter_waiting(files, file);
-			if (*wait_ns < 0 || left_ns < *wait_ns)
-				*wait_ns = left_ns;
-		}
-	}
-	files->writer_sleeps = due == NULL && *wait_ns < 0;
-	pthread_mutex_unlock(&files->lock);
-	return due;
+	if (file == NULL || due_raw_ns(file) <= clock_raw_ns())
+		return file;
+	queue_flush(files, file);
+	unuse(files, file);
+	return NULL;
 }
 
 /* All are sent before the first answer is waited for. */
-static int64_t write_back(void *ctx)
+static void write_back(void *ctx, const uint64_t *inos, size_t count)
 {
 	struct files *files = ctx;
-	struct file *due;
-	struct file *next;
-	int64_t wait_ns;
+	struct file *due[FLUSH_QUEUE_ROUND_MAX];
 
-	while ((due = take_due(files, &wait_ns)) != NULL) {
-		for (struct file *file = due; file != NULL;
-		     file = file->due_next)
-			write_buffer_push(&file->behind);
-		for (struct file *file = due; file != NULL; file = next) {
-			next = file->due_next;
-			write_buffer_settle(&file->behind);
-			forget_unwritten(files, file);
-			if (write_buffer_since(&file->behind) != 0)
-				call_writer(files, file, false);
-			unuse(files, file);
-		}
+	for (size_t i = 0; i < count; i++)
+		if ((due[i] = use_if_due(files, inos[i])) != NULL)
+			write_buffer_push(&due[i]->behind);
+	for (size_t i = 0; i < count; i++) {
+		if (due[i] == NULL)
+			continue;
+		write_buffer_settle(&due[i]->behind);
+		forget_unwritten(files, due[i]);
+		queue_flush(files, due[i]);
+		unuse(files, due[i]);
 	}
-	return wait_ns;
 }
 
 enum rfs_err files_write(struct files *files, struct handle *handle,
@@ -321,8 +264,8 @@ enum rfs_err files_write(struct files *files, struct handle *handle,
 	enum rfs_err err =
 		write_buffer_write(&file->behind, &handle->told, write);
 
-	if (!file->waits)
-		call_writer(files, file, false);
+	if (!file->flush.is_queued)
+		queue_flush(files, file);
 	return err;
 }
 
@@ -351,7 +294,7 @@ enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
 	if (*wrote)
 		err = write_buffer_drain(&file->behind);
 	if (err != RFS_ERR_OK)
-		call_writer(files, file, true);
+		queue_flush(files, file);
 	unuse(files, file);
 	return err;
 }
@@ -391,7 +334,7 @@ enum rfs_err files_set(struct files *files, uint64_t ino,
 	if (write_buffer_since(&file->behind) != 0)
 		err = behind_set(&file->behind, set, attr, done);
 	if (err != RFS_ERR_OK)
-		call_writer(files, file, true);
+		queue_flush(files, file);
 	unuse(files, file);
 	return err;
 }
@@ -448,7 +391,7 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 		const enum rfs_err err = write_buffer_drain(&file->behind);
 
 		if (err != RFS_ERR_OK)
-			call_writer(files, file, true);
+			queue_flush(files, file);
 		if (is_no_answer(err))
 			answered = false;
 		if (!answered && ending)
@@ -473,7 +416,7 @@ unsigned int files_drain_all(struct files *files)
 {
 	unsigned int lost;
 
-	flusher_stop(&files->writeback);
+	flush_queue_stop(&files->flushes, FLUSH_DATA);
 	(void)drain_each(files, true, &lost);
 	if (lost > 0)
 		log_warn("the mount ends; in %u open files the latest writes "
@@ -525,27 +468,30 @@ void files_forget_pin(struct files *files, uint64_t ino)
 
 size_t files_list(struct files *files, uint64_t **inos)
 {
+	const struct file *file;
 	size_t count = 0;
 
 	pthread_mutex_lock(&files->lock);
 	*inos = calloc(files->count + 1, sizeof(**inos));
-	for (size_t b = 0; b < FILES_BUCKETS && *inos != NULL; b++)
-		for (struct file *f = files->bucket[b]; f != NULL; f = f->next)
-			(*inos)[count++] = f->ino;
+	if (*inos != NULL)
+		table_for_each (&files->by_ino, file)
+			(*inos)[count++] = file->ino;
 	pthread_mutex_unlock(&files->lock);
 	return count;
 }
 
 size_t files_seen(struct files *files, struct files_seen **seen)
 {
+	const struct file *file;
 	size_t count = 0;
 
 	pthread_mutex_lock(&files->lock);
 	*seen = calloc(files->count + 1, sizeof(**seen));
-	for (size_t b = 0; b < FILES_BUCKETS && *seen != NULL; b++)
-		for (struct file *f = files->bucket[b]; f != NULL; f = f->next)
+	if (*seen != NULL)
+		table_for_each (&files->by_ino, file)
 			(*seen)[count++] = (struct files_seen){
-				.ino = f->ino, .index = f->behind.seen_index};
+				.ino = file->ino,
+				.index = file->behind.seen_index};
 	pthread_mutex_unlock(&files->lock);
 	return count;
 }
@@ -553,7 +499,7 @@ size_t files_seen(struct files *files, struct files_seen **seen)
 bool files_has_seen(struct files *files, uint64_t ino, uint64_t index)
 {
 	pthread_mutex_lock(&files->lock);
-	const struct file *file = *slot_of(files, ino);
+	const struct file *file = table_find(&files->by_ino, ino);
 	const bool seen = file != NULL && index <= file->behind.seen_index;
 
 	pthread_mutex_unlock(&files->lock);

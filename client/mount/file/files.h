@@ -10,9 +10,8 @@
 #include "client/mount/file/write_buffer.h"
 #include "client/mount/file/headroom.h"
 #include "client/mount/cache/inodes.h"
-#include "client/mount/file/flusher.h"
-
-#define FILES_BUCKETS 1024u
+#include "client/mount/file/flush_queue.h"
+#include "common/table.h"
 
 /* Written data waits this long at most before it is sent: half of the second
  * that is promised, the rest is for the cluster. */
@@ -21,13 +20,10 @@
 /* One open inode; all its descriptions share it. */
 struct file {
 	uint64_t ino;
-	unsigned int opens; /* under files.lock, as are the next five */
+	unsigned int opens; /* under files.lock, as are the next two */
 	unsigned int users; /* looking at it without an open description */
-	struct file *next;
-	struct file *waiting_next;
-	struct file **waiting_link;
-	_Atomic bool waits;    /* it is in the list files.waiting */
-	struct file *due_next; /* the write-back thread's */
+	struct table_link in_table;
+	struct flush_item flush;
 	struct write_buffer behind;
 	struct headroom headroom;
 	_Atomic uint64_t forgotten; /* failures whose pages are dropped */
@@ -51,15 +47,13 @@ struct handle {
 struct files {
 	struct inodes *inodes;
 	pthread_mutex_t lock;
-	struct file *bucket[FILES_BUCKETS];
+	struct table by_ino;
 	_Atomic unsigned int count;
 	uint64_t handles_made; /* under lock */
 
-	struct file *waiting;	    /* under lock, as is the next */
-	_Atomic bool writer_sleeps; /* until it is woken */
 	/* Closed files in which a write failed after the last flush. */
 	_Atomic unsigned int unreported;
-	struct flusher writeback;
+	struct flush_queue flushes; /* of the whole mount */
 
 	/* Make the kernel drop the pages it holds of an inode: they show data
 	 * that was never written. Called without locks; may wait for reads and
@@ -69,6 +63,8 @@ struct files {
 };
 
 void files_init(struct files *files, struct inodes *inodes);
+/* After files_drain_all(), and when no file is open. */
+void files_fini(struct files *files);
 
 /* One more description of ino. If it is the first, the kernel has seen changes
  * up to seen_index, 0 if that is not known. NULL: out of memory. */

@@ -58,6 +58,7 @@ static int tear_down(void **state)
 	/* The write-back thread may have been at a file when it was closed. */
 	(void)files_drain_all(&scene->files);
 	assert_int_equal(scene->files.count, 0);
+	files_fini(&scene->files);
 	inodes_fini(&inodes);
 	raftfs_close(scene->fs);
 	fake_stop(&scene->fake);
@@ -99,8 +100,7 @@ static void all_handles_of_an_inode_share_one_file(void **state)
 	struct handle *a = open_file(s);
 	struct handle *b = open_file(s);
 	/* The same bucket, another inode. */
-	struct handle *c =
-		files_open(&s->files, s->fs, s->ino + FILES_BUCKETS, 0);
+	struct handle *c = files_open(&s->files, s->fs, s->ino + 1024, 0);
 
 	assert_ptr_not_equal(a, b);
 	assert_ptr_equal(a->file, b->file);
@@ -242,8 +242,9 @@ static void the_end_of_the_mount_does_not_wait_for_ever(void **state)
 	struct scene *s = *state;
 	struct handle *handles[3];
 
-	s->files.forget_pages = NULL;	   /* it would count one inode only */
-	flusher_stop(&s->files.writeback); /* nothing is written before */
+	s->files.forget_pages = NULL; /* it would count one inode only */
+	/* Nothing is written before the end. */
+	flush_queue_stop(&s->files.flushes, FLUSH_DATA);
 	for (int i = 0; i < 3; i++) {
 		const struct raftfs_new as = {.mode = 0644};
 		const char name[] = {(char)('a' + i), '\0'};
@@ -276,7 +277,8 @@ static void data_is_written_back_though_nobody_asks(void **state)
 	for (int i = 0; i < 2; i++) {
 		put(s, file, "abc");
 		await_writes(s, i + 1);
-		while (!s->files.writer_sleeps)
+		while (file->file->flush.is_queued ||
+		       files_wait(&s->files, s->ino))
 			usleep(1000);
 	}
 	assert_int_equal(s->tree.writes, 2);
