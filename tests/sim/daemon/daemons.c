@@ -1,6 +1,7 @@
 /* The supervisor's work for storaged: configuration, pages, link, restarts. */
 #include "tests/sim/daemon/daemons.h"
 
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -62,6 +63,9 @@ void daemons_init(struct world *world)
 
 	CHECK(daemons && world->node_count <= CONFIG_NODES_MAX);
 	world->daemons = daemons;
+	/* A storaged touches little of its large tables, and a dead one keeps
+	 * them. As mappings of their own they need not be cleared. */
+	mallopt(M_MMAP_THRESHOLD, 128 * KIB);
 	draw_config(world, &daemons->config);
 	for (uint32_t i = 0; i < world->node_count; i++)
 		volume_init(&daemons->nodes[i].volume, &world->nodes[i]);
