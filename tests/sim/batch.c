@@ -52,6 +52,9 @@ static struct sim_options options_of(const struct batch *batch, uint64_t seed)
 		options.scenario = (enum sim_scenario)(
 			SCENARIO_FILES +
 			seed / 6 % (SCENARIO_COUNT - SCENARIO_FILES));
+	/* A node with the real storaged costs much more. */
+	if (!batch->nodes && options.scenario >= SCENARIO_FILES)
+		options.node_count = seed % 5 == 0 ? 5 : 3;
 	return options;
 }
 
