@@ -1,0 +1,639 @@
+/* The host of the library's cores in the simulator. It decides nothing. */
+#include "tests/sim/client/library.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+
+#define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
+
+#define WAKE_UP_NS     (50 * NS_PER_US)
+#define UNREACHABLE_NS (200 * NS_PER_MS)
+#define CLOSE_LIMIT_NS NS_PER_SEC
+
+struct request {
+	struct call call; /* first: callers see this */
+	struct library *library;
+	struct exchange_event event;
+	void (*done)(void *ctx, struct call *call);
+	void *ctx;
+};
+
+/* A blocked thread. */
+struct library_task {
+	struct library_task *prev, *next;
+	struct library *library;
+	struct lockcall *lockcall;
+	struct lockcall doubt; /* of a settler */
+	struct applock *applock;
+	int64_t limit_ns; /* of each call */
+	int64_t deadline_ns;
+	enum rfs_err *err;
+	void (*done)(void *ctx);
+	void *ctx;
+};
+
+static int64_t raw_ns(const struct library *library)
+{
+	return port_raw_ns(library->port);
+}
+
+static void wake(struct library *library, void (*call)(void *ctx), void *ctx)
+{
+	const int64_t delay_ns = world_exponential(library->world, WAKE_UP_NS);
+
+	port_after(library->port, delay_ns, call, ctx);
+}
+
+static struct library_task *task_new(struct library_task task)
+{
+	struct library_task *made = malloc(sizeof(*made));
+
+	CHECK(made != NULL);
+	*made = task;
+	return made;
+}
+
+static void task_end(struct library_task *task)
+{
+	wake(task->library, task->done, task->ctx);
+	free(task);
+}
+
+/* --- the link, as channel.c --- */
+
+static void pump(struct library *library);
+static void step_request(void *ctx);
+
+static void drop_reply(struct call *call)
+{
+	distributed_fs__file_reply__free_unpacked(call->reply, NULL);
+	call->reply = NULL;
+}
+
+static void take_reply(struct library *library,
+		       const DistributedFs__FileReply *reply)
+{
+	struct call *call = inflight_find(&library->inflight, reply->id);
+
+	if (call == NULL)
+		return;
+	const size_t bytes = distributed_fs__file_reply__get_packed_size(reply);
+	uint8_t *packed = malloc(bytes);
+
+	CHECK(packed != NULL);
+	distributed_fs__file_reply__pack(reply, packed);
+	call->reply = distributed_fs__file_reply__unpack(NULL, bytes, packed);
+	free(packed);
+	world_trace(library->world, 0, "%s: op %d of %ju, seq %ju.%ju: %s",
+		    library->options.name, call->request.op,
+		    (uintmax_t)call->request.ino,
+		    (uintmax_t)call->request.session,
+		    (uintmax_t)call->request.seq, rfs_err_name(reply->err));
+	if (!inflight_answered(&library->inflight, call, raw_ns(library)))
+		drop_reply(call);
+}
+
+static void on_reply(void *ctx, struct port_conn *conn,
+		     const DistributedFs__FileReply *reply)
+{
+	struct library *library = ctx;
+
+	(void)conn;
+	take_reply(library, reply);
+	inflight_heard(&library->inflight, raw_ns(library));
+	pump(library);
+}
+
+static void on_closed(void *ctx, struct port_conn *conn, bool refused)
+{
+	struct library *library = ctx;
+
+	(void)conn;
+	library->conn = NULL;
+	if (refused)
+		library->unreachable_ns = raw_ns(library) + UNREACHABLE_NS;
+	inflight_link_lost(&library->inflight, raw_ns(library));
+	pump(library);
+}
+
+static uint32_t node_of(const struct library *library, size_t endpoint)
+{
+	return (uint32_t)((library->options.first_node + endpoint) %
+			  library->world->node_count);
+}
+
+/* connect(2) to a unix socket fails at once if nobody listens. */
+static void connect_any(struct library *library, int64_t now_ns)
+{
+	static const struct port_events events = {on_reply, on_closed};
+	struct inflight *inflight = &library->inflight;
+	size_t order[INFLIGHT_NODES_MAX];
+
+	inflight_connect_order(inflight, now_ns, order);
+	for (size_t i = 0; i < inflight->node_count; i++) {
+		const uint32_t node = node_of(library, order[i]);
+
+		if (now_ns < library->unreachable_ns ||
+		    !port_node_is_up(library->world, node))
+			continue;
+		library->conn =
+			port_connect(library->port, node, &events, library);
+		inflight_connected(inflight, order[i]);
+		return;
+	}
+	inflight_connect_failed(inflight, now_ns);
+}
+
+static void send_due(struct library *library, int64_t now_ns)
+{
+	DistributedFs__FileReply busy = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct inflight *inflight = &library->inflight;
+	struct call *call;
+
+	busy.err = RFS_ERR_BUSY;
+	while ((call = inflight_next_send(inflight, NULL, now_ns)) != NULL) {
+		inflight_wrote(inflight, false, true, now_ns);
+		if (!call->mutation || !library->world->faults_on ||
+		    !world_chance(library->world,
+				  library->options.busy_chance)) {
+			port_send(library->conn, &call->request);
+			continue;
+		}
+		busy.id = call->request.id;
+		take_reply(library, &busy);
+		inflight_heard(inflight, now_ns);
+	}
+}
+
+static void on_due(void *ctx)
+{
+	pump(ctx);
+}
+
+static void pump(struct library *library)
+{
+	struct inflight *inflight = &library->inflight;
+	const int64_t now_ns = raw_ns(library);
+	struct call *call;
+
+	if (inflight_must_leave(inflight, now_ns)) {
+		inflight_leave(inflight, now_ns);
+		port_close(library->conn);
+		library->conn = NULL;
+		inflight_link_lost(inflight, now_ns);
+	}
+	if (inflight->calls != NULL && inflight_may_connect(inflight, now_ns))
+		connect_any(library, now_ns);
+	send_due(library, now_ns);
+	CHECK(!inflight_expire(inflight, now_ns));
+	while ((call = inflight_take_ended(inflight)) != NULL)
+		wake(library, step_request, call);
+	port_cancel(library->port, library->timer);
+	if (inflight->calls == NULL)
+		return;
+	const int64_t due_ns = inflight_due_ns(inflight, INT64_MAX);
+
+	library->timer =
+		port_after(library->port, due_ns > now_ns ? due_ns - now_ns : 0,
+			   on_due, library);
+}
+
+/* --- opening and renewing, as session.c --- */
+
+struct call *library_call(struct library *library, DistributedFs__FileOp op)
+{
+	struct request *request = calloc(1, sizeof(*request));
+
+	CHECK(request != NULL);
+	distributed_fs__file_request__init(&request->call.request);
+	request->call.request.op = op;
+	request->library = library;
+	return &request->call;
+}
+
+static void run_plain(struct call *call,
+		      void (*done)(void *ctx, struct call *call), void *ctx)
+{
+	struct request *request = (struct request *)call;
+
+	request->done = done;
+	request->ctx = ctx;
+	wake(request->library, step_request, request);
+}
+
+static void ask_for_lease(struct library_task *task, uint64_t session,
+			  void (*done)(void *ctx, struct call *call))
+{
+	struct call *call = library_call(task->library, OP(NONE));
+
+	session_lease_ask(call, session, port_boot_ns(task->library->port));
+	call->deadline_ns = task->deadline_ns;
+	run_plain(call, done, task);
+}
+
+static void on_opened(void *ctx, struct call *call)
+{
+	struct library_task *task = ctx;
+	struct library *library = task->library;
+	const struct session_lease *lease = &library->inflight.session;
+
+	if (call->err == RFS_ERR_OK)
+		session_lease_granted(&library->inflight.session, call);
+	if (call->err == RFS_ERR_OK && library->options.opened != NULL)
+		library->options.opened(library->options.ctx, lease->id);
+	do {
+		*library->openers->err = call->err;
+		task_end(DL_SHIFT(library->openers));
+	} while (library->openers != NULL && lease->id != 0);
+	if (library->openers != NULL)
+		ask_for_lease(library->openers, 0, on_opened);
+}
+
+/* Of `task`: library, deadline_ns, err, done and ctx. */
+static void ensure_session(struct library_task task)
+{
+	struct library *library = task.library;
+	struct library_task *made = task_new(task);
+
+	*task.err = RFS_ERR_OK;
+	if (library->inflight.session.id != 0) {
+		task_end(made);
+		return;
+	}
+	DL_APPEND(library->openers, made);
+	if (library->openers == made)
+		ask_for_lease(made, 0, on_opened);
+}
+
+static void on_renewed(void *ctx, struct call *call)
+{
+	struct library_task *task = ctx;
+
+	if (call->err == RFS_ERR_OK)
+		session_lease_granted(&task->library->inflight.session, call);
+	*task->err = call->err;
+	task_end(task);
+}
+
+static void renew(struct library_task task, uint64_t session)
+{
+	*task.err = RFS_ERR_NO_SESSION;
+	if (session != 0 && session == task.library->inflight.session.id)
+		ask_for_lease(task_new(task), session, on_renewed);
+	else
+		task_end(task_new(task));
+}
+
+uint64_t library_session(const struct library *library)
+{
+	return session_lease_valid(&library->inflight.session,
+				   port_boot_ns(library->port));
+}
+
+/* --- requests, as session.c --- */
+
+static void on_looked_up(void *ctx, struct call *lookup)
+{
+	struct request *request = ctx;
+
+	request->event.err = lookup->err;
+	if (lookup->err == RFS_ERR_OK)
+		request->event.ino = lookup->reply->attr->ino;
+	step_request(request);
+}
+
+static void step_request(void *ctx)
+{
+	struct request *request = ctx;
+	struct library *library = request->library;
+	struct call *call = &request->call, *lookup;
+
+	request->event.now_ns = raw_ns(library);
+	const enum call_need need = exchange_step(
+		&library->inflight, &library->fences, call, &request->event);
+
+	request->event = (struct exchange_event){.err = RFS_ERR_OK};
+	if (need == CALL_NEEDS_SESSION) {
+		ensure_session(
+			(struct library_task){.library = library,
+					      .deadline_ns = call->deadline_ns,
+					      .err = &request->event.err,
+					      .done = step_request,
+					      .ctx = request});
+	} else if (need == CALL_NEEDS_LOOKUP) {
+		lookup = library_call(library, OP(NONE));
+		exchange_name(call, lookup);
+		run_plain(lookup, on_looked_up, request);
+	} else if (need == CALL_NEEDS_ANSWER) {
+		pump(library);
+	} else if (need == CALL_NEEDS_DISCARD) {
+		drop_reply(call);
+		wake(library, step_request, request);
+	} else {
+		/* No workload has so many threads that it needs room. */
+		CHECK(need == CALL_NEEDS_NOTHING);
+		request->done(request->ctx, call);
+		drop_reply(call);
+		free(request);
+	}
+}
+
+void library_run(struct call *call, void (*done)(void *ctx, struct call *call),
+		 void *ctx)
+{
+	const struct library *library = ((struct request *)call)->library;
+
+	if (call->mutation)
+		exchange_bind(&library->fences, call);
+	if (call->deadline_ns == 0)
+		call->deadline_ns =
+			raw_ns(library) + library->options.timeout_ns;
+	if (exchange_may_be_stale(call))
+		call->request.stale_ms = library->options.stale_ms;
+	run_plain(call, done, ctx);
+}
+
+/* --- operations on locks, as locks.c --- */
+
+static void run_lockcall(struct library_task *task);
+
+static void step_lockcall(struct library_task *task, enum rfs_err err,
+			  const struct call *call)
+{
+	if (lockcall_step(task->lockcall, err, call,
+			  task->library->inflight.session.id))
+		task_end(task);
+	else
+		run_lockcall(task);
+}
+
+static void on_lock_answer(void *ctx, struct call *call)
+{
+	step_lockcall(ctx, call->err, call);
+}
+
+static void on_session_answer(void *ctx)
+{
+	struct library_task *task = ctx;
+	struct lockcall *lockcall = task->lockcall;
+
+	if (lockcall->next == LOCKCALL_OPEN)
+		lockcall->session = task->library->inflight.session.id;
+	if (lockcall->err == RFS_ERR_OK && lockcall->session == 0)
+		run_lockcall(task);
+	else
+		step_lockcall(task, lockcall->err, NULL);
+}
+
+static void run_lockcall(struct library_task *task)
+{
+	struct library *library = task->library;
+	struct lockcall *lockcall = task->lockcall;
+	const struct library_task part = {
+		.library = library,
+		.deadline_ns = raw_ns(library) + task->limit_ns,
+		.err = &lockcall->err,
+		.done = on_session_answer,
+		.ctx = task,
+	};
+
+	if (lockcall->next == LOCKCALL_OPEN) {
+		ensure_session(part);
+	} else if (lockcall->next != LOCKCALL_CONFIRM) {
+		struct call *call = library_call(library, OP(NONE));
+
+		CHECK(lockcall_fill(lockcall, call) == RFS_ERR_OK);
+		call->deadline_ns = part.deadline_ns;
+		library_run(call, on_lock_answer, task);
+	} else if (library_session(library) != lockcall->session) {
+		renew(part, lockcall->session);
+	} else {
+		lockcall->err = RFS_ERR_OK;
+		wake(library, on_session_answer, task);
+	}
+}
+
+void library_lockcall(struct library *library, struct lockcall *lockcall,
+		      void (*done)(void *ctx), void *ctx)
+{
+	run_lockcall(task_new(
+		(struct library_task){.library = library,
+				      .lockcall = lockcall,
+				      .limit_ns = library->options.timeout_ns,
+				      .done = done,
+				      .ctx = ctx}));
+}
+
+/* --- locks of programs, as filelock.c --- */
+
+static void on_doubt_answer(void *ctx);
+
+/* The first settler has the mutex of the doubts. A task with an applock only
+ * adds a doubt. */
+static void settle_next(struct library *library)
+{
+	struct library_task *task;
+
+	while ((task = library->settlers) != NULL) {
+		if (task->applock != NULL) {
+			applock_add_doubt(&library->doubts, task->applock);
+		} else if (*task->err == RFS_ERR_OK &&
+			   applock_next_doubt(library->doubts, &task->doubt)) {
+			run_lockcall(task_new((struct library_task){
+				.library = library,
+				.lockcall = &task->doubt,
+				.limit_ns = task->limit_ns,
+				.done = on_doubt_answer,
+				.ctx = task}));
+			return;
+		}
+		task_end(DL_SHIFT(library->settlers));
+	}
+}
+
+static void on_doubt_answer(void *ctx)
+{
+	struct library_task *task = ctx;
+
+	*task->err =
+		applock_doubt_answered(&task->library->doubts, &task->doubt);
+	settle_next(task->library);
+}
+
+static void settle(struct library_task task)
+{
+	struct library *library = task.library;
+	struct library_task *made = task_new(task);
+
+	if (task.err != NULL)
+		*task.err = RFS_ERR_OK;
+	DL_APPEND(library->settlers, made);
+	if (library->settlers == made)
+		settle_next(library);
+}
+
+struct locking {
+	struct library_task task;
+	enum applock_need need;
+};
+
+static void step_applock(void *ctx);
+
+static void meet_applock_need(void *ctx)
+{
+	struct locking *locking = ctx;
+	struct library *library = locking->task.library;
+	struct applock *applock = locking->task.applock;
+
+	switch (locking->need) {
+	case APPLOCK_NEEDS_NOTHING:
+		task_end(&locking->task);
+		break;
+	case APPLOCK_NEEDS_SETTLE:
+		settle((struct library_task){.library = library,
+					     .limit_ns = applock->timeout_ns,
+					     .err = &applock->call.err,
+					     .done = step_applock,
+					     .ctx = locking});
+		break;
+	case APPLOCK_NEEDS_CALL:
+		library_lockcall(library, &applock->call, step_applock,
+				 locking);
+		break;
+	case APPLOCK_NEEDS_PAUSE:
+		port_after(library->port, applock->pause_ns, step_applock,
+			   locking);
+		break;
+	}
+}
+
+static void step_applock(void *ctx)
+{
+	struct locking *locking = ctx;
+	struct library *library = locking->task.library;
+	struct applock *applock = locking->task.applock;
+
+	locking->need =
+		applock_step(applock, &library->fences, raw_ns(library));
+	if (applock->in_doubt)
+		settle((struct library_task){.library = library,
+					     .applock = applock,
+					     .done = meet_applock_need,
+					     .ctx = locking});
+	else
+		meet_applock_need(locking);
+}
+
+void library_applock(struct library *library, struct applock *applock,
+		     void (*done)(void *ctx), void *ctx)
+{
+	struct locking *locking = calloc(1, sizeof(*locking));
+
+	CHECK(locking != NULL);
+	locking->task = (struct library_task){.library = library,
+					      .applock = applock,
+					      .done = done,
+					      .ctx = ctx};
+	applock->timeout_ns = library->options.timeout_ns;
+	step_applock(locking);
+}
+
+/* --- the keeper thread, as session.c --- */
+
+static void keep_session(void *ctx);
+
+static struct library_task keeper_task(struct library *library,
+				       void (*done)(void *ctx))
+{
+	return (struct library_task){
+		.library = library,
+		.limit_ns = SESSION_LEASE_RENEW_LIMIT_NS,
+		.deadline_ns = raw_ns(library) + SESSION_LEASE_RENEW_LIMIT_NS,
+		.err = &library->keeper_err,
+		.done = done,
+		.ctx = library,
+	};
+}
+
+static void keeper_sleep(void *ctx)
+{
+	struct library *library = ctx;
+
+	port_after(library->port,
+		   session_lease_tick_ns(&library->inflight.session),
+		   keep_session, library);
+}
+
+static void keeper_reopen(void *ctx)
+{
+	struct library *library = ctx;
+
+	if (library->options.keeps_session && !library->closed)
+		ensure_session(keeper_task(library, keeper_sleep));
+	else
+		keeper_sleep(library);
+}
+
+static void keeper_settle(void *ctx)
+{
+	struct library *library = ctx;
+
+	if (library->keeper_err == RFS_ERR_OK && library->settlers == NULL)
+		settle(keeper_task(library, keeper_reopen));
+	else
+		keeper_reopen(library);
+}
+
+static void on_session_closed(void *ctx, struct call *call)
+{
+	const struct library *library = ctx;
+
+	(void)call;
+	port_kill(library->port);
+}
+
+static void keep_session(void *ctx)
+{
+	struct library *library = ctx;
+	const struct session_lease *lease = &library->inflight.session;
+	const uint64_t due =
+		session_lease_due(lease, port_boot_ns(library->port));
+
+	library->keeper_err = RFS_ERR_OK;
+	if (library->closed && lease->id != 0) {
+		struct call *call = library_call(library, OP(CLOSE_SESSION));
+
+		call->deadline_ns = raw_ns(library) + CLOSE_LIMIT_NS;
+		run_plain(call, on_session_closed, library);
+	} else if (library->closed) {
+		port_kill(library->port);
+	} else if (due != 0) {
+		renew(keeper_task(library, keeper_settle), due);
+	} else {
+		keeper_settle(library);
+	}
+}
+
+struct library *library_new(struct world *world,
+			    const struct library_options *options)
+{
+	const struct port_options port = {.name = options->name,
+					  .spared = options->spared};
+	struct library *library = calloc(1, sizeof(*library));
+
+	CHECK(library != NULL);
+	library->world = world;
+	library->options = *options;
+	library->port = port_new(world, &port);
+	inflight_init(&library->inflight,
+		      options->one_node ? 1 : world->node_count, false);
+	keeper_sleep(library);
+	return library;
+}
+
+void library_close(struct library *library)
+{
+	library->closed = true;
+}

@@ -1,0 +1,78 @@
+/* libraftfs in a simulated process: the cores of client/lib/core on a port.
+ *
+ * This is the counterpart of channel.c, session.c, locks.c and filelock.c in
+ * client/lib. Where those block a thread, these functions take a callback. It
+ * always comes from the world's queue, after the delay of a thread's wake-up.
+ */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_LIBRARY_H
+#define RAFTFS_TESTS_SIM_CLIENT_LIBRARY_H
+
+#include "client/lib/core/applock.h"
+#include "client/lib/core/exchange.h"
+#include "tests/sim/daemon/port.h"
+
+struct library_options {
+	const char *name;   /* must stay */
+	bool spared;	    /* as in port_options */
+	int64_t timeout_ns; /* raftfs_set_timeout() */
+	uint32_t stale_ms;  /* raftfs_set_staleness() */
+	uint32_t first_node;
+	bool one_node; /* it knows no other, like a mount on that node */
+	/* The chance that a node refuses a change with BUSY, as it does when
+	 * the user has too much in flight. */
+	double busy_chance;
+	/* As raftfs_keep_files(): the keeper replaces a session that has ended.
+	 */
+	bool keeps_session;
+	/* Called after each new session. May be NULL. */
+	void (*opened)(void *ctx, uint64_t session);
+	void *ctx;
+};
+
+struct library_task;
+
+struct library {
+	struct world *world;
+	struct port *port;
+	struct library_options options;
+	struct inflight inflight; /* .session is the lease */
+	struct fences fences;
+	struct applock_doubt *doubts;
+
+	struct port_conn *conn;
+	uint64_t timer;
+	int64_t unreachable_ns;	       /* connections fail until then */
+	struct library_task *openers;  /* the first one opens the session */
+	struct library_task *settlers; /* the first one ends the doubts */
+	enum rfs_err keeper_err;
+	bool closed;
+};
+
+/* A process that runs as root. Never NULL. port_kill() ends it. */
+struct library *library_new(struct world *world,
+			    const struct library_options *options);
+
+/* raftfs_close(), at the next tick of the keeper; then the process ends. */
+void library_close(struct library *library);
+
+/* raftfs_session(). */
+uint64_t library_session(const struct library *library);
+
+/* A call for library_run(); never NULL. Fill in request, mutation and fence. */
+struct call *library_call(struct library *library, DistributedFs__FileOp op);
+
+/* session_run(). A deadline that is set stays. The call is freed when done()
+ * returns; its outcome is call->err. */
+void library_run(struct call *call, void (*done)(void *ctx, struct call *call),
+		 void *ctx);
+
+/* locks_run(). LOCKCALL_OPEN and _CONFIRM serve as session_open() and
+ * session_confirm(). */
+void library_lockcall(struct library *library, struct lockcall *lockcall,
+		      void (*done)(void *ctx), void *ctx);
+
+/* raftfs_lock() or raftfs_unlock(). */
+void library_applock(struct library *library, struct applock *applock,
+		     void (*done)(void *ctx), void *ctx);
+
+#endif
