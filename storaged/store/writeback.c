@@ -1,4 +1,7 @@
-/* A skip list in order of keys, and a hash table over it. */
+/* The record cache: a skip list in order of keys, and buckets over it.
+ *
+ * The buckets are not common/table.h, with which applying an entry takes 4 to
+ * 7 % more instructions (tests/bench/stateload.c under cachegrind). */
 #include "storaged/store/writeback.h"
 
 #include <endian.h>
@@ -7,8 +10,9 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/list.h"
+#include "common/skiplist.h"
 
-#define LEVELS	    10
 #define BUCKETS	    16384u /* a power of 2 */
 #define GRAVES	    64u	   /* deletions that wait for a put of the same key */
 #define RECORD_COST 32u	   /* of two allocations */
@@ -25,11 +29,10 @@ struct probe {
 /* One key. Without is_there it says that the transaction has none such. */
 struct record {
 	struct probe name;
-	struct record *chain; /* of the bucket */
+	struct record *next; /* in its bucket */
 	uint8_t *value;
 	uint32_t value_bytes;
 	uint32_t value_room;
-	uint8_t levels;
 	bool is_there;
 	bool is_stored; /* the store below has the key */
 	bool is_guess;	/* ... or not: it was put without a look */
@@ -37,7 +40,7 @@ struct record {
 	bool is_buried; /* in graves */
 	/* The store below has no key between this one and the next here. */
 	bool gap_known;
-	struct record *next[]; /* `levels` of them; the key follows */
+	uint8_t key[];
 };
 
 struct writeback {
@@ -46,7 +49,7 @@ struct writeback {
 	size_t limit_bytes;
 	size_t bytes;
 	uint64_t seed;	      /* of hashes: users choose names */
-	struct record *first; /* before all keys; of all levels */
+	struct record *first; /* the head of the list */
 	struct record *graves[GRAVES];
 	uint32_t grave_count;
 	/* Of the last seek: what the writer found, or where both cursors of a
@@ -124,42 +127,14 @@ static struct bytes value_of(const struct record *record)
 
 /* ---- the list and the table ------------------------------------------ */
 
-/* A quarter of the records reach each further level. */
-static uint8_t levels_of(uint64_t hash)
+static void release(void *record)
 {
-	uint8_t levels = 1;
-
-	for (hash >>= 32; levels < LEVELS && (hash & 3) == 0; hash >>= 2)
-		levels++;
-	return levels;
-}
-
-static struct record *record_new(const struct probe *name, uint8_t levels)
-{
-	size_t head = sizeof(struct record) + levels * sizeof(struct record *);
-	struct record *record = malloc(head + name->key.bytes);
-
-	if (!record)
-		return NULL;
-	memset(record, 0, head);
-	record->name = *name;
-	record->name.key.data = (uint8_t *)record + head;
-	record->levels = levels;
-	if (name->key.bytes > 0)
-		memcpy((uint8_t *)record + head, name->key.data,
-		       name->key.bytes);
-	return record;
-}
-
-static void record_free(struct record *record)
-{
-	free(record->value);
-	free(record);
+	free(((struct record *)record)->value);
 }
 
 static size_t cost(const struct record *record)
 {
-	return sizeof(*record) + record->levels * sizeof(struct record *) +
+	return sizeof(*record) + skiplist_overhead_bytes(record) +
 	       record->name.key.bytes + record->value_room + RECORD_COST;
 }
 
@@ -169,57 +144,55 @@ static struct record *find(const struct writeback *w, const struct probe *name)
 
 	while (record && (record->name.hash != name->hash ||
 			  compare(&record->name, name) != 0))
-		record = record->chain;
+		record = record->next;
 	return record;
 }
 
-/* The last record below the key, on each level. */
-static void search(const struct writeback *w, const struct probe *name,
-		   struct record *before[LEVELS])
+static bool is_below(const void *record, const void *name)
 {
-	struct record *record = w->first;
+	return compare(&((const struct record *)record)->name, name) < 0;
+}
 
-	for (int level = LEVELS - 1; level >= 0; level--) {
-		while (record->next[level] &&
-		       compare(&record->next[level]->name, name) < 0)
-			record = record->next[level];
-		before[level] = record;
-	}
+/* Returns the last record below the key. */
+static struct record *search(const struct writeback *w,
+			     const struct probe *name,
+			     struct skiplist_path *path)
+{
+	skiplist_search(w->first, name, is_below, path);
+	return path->before[0];
 }
 
 static struct record *insert(struct writeback *w, const struct probe *name,
-			     struct record *before[LEVELS])
+			     const struct skiplist_path *path)
 {
-	struct record *record = record_new(name, levels_of(name->hash));
+	const struct record *before = path->before[0];
+	const size_t bytes = name->key.bytes;
+	struct record *record = skiplist_insert(path, sizeof(*record) + bytes,
+						name->hash >> 32);
 
 	if (!record)
 		return NULL;
-	for (int level = 0; level < record->levels; level++) {
-		record->next[level] = before[level]->next[level];
-		before[level]->next[level] = record;
-	}
-	record->gap_known = before[0]->gap_known;
-	record->chain = w->buckets[name->hash % BUCKETS];
-	w->buckets[name->hash % BUCKETS] = record;
+	*record =
+		(struct record){.name = *name, .gap_known = before->gap_known};
+	record->name.key.data = memcpy(record->key, name->key.data, bytes);
+	LL_PREPEND(w->buckets[name->hash % BUCKETS], record);
 	w->bytes += cost(record);
 	return record;
 }
 
-/* The store below has no such key. */
-static void take_out(struct writeback *w, struct record *record,
-		     struct record *before[LEVELS])
+/* The record that the path leads to. The store below has no such key. */
+static void take_out(struct writeback *w, const struct skiplist_path *path)
 {
-	struct record **link = &w->buckets[record->name.hash % BUCKETS];
+	struct record *before = path->before[0];
+	struct record *record = skiplist_next(before);
+	struct record **bucket = &w->buckets[record->name.hash % BUCKETS];
 
 	CHECK(!record->is_buried);
-	while (*link != record)
-		link = &(*link)->chain;
-	*link = record->chain;
-	for (int level = 0; level < record->levels; level++)
-		before[level]->next[level] = record->next[level];
-	before[0]->gap_known = before[0]->gap_known && record->gap_known;
+	LL_DELETE(*bucket, record);
+	before->gap_known = before->gap_known && record->gap_known;
 	w->bytes -= cost(record);
-	record_free(record);
+	release(record);
+	skiplist_remove(path);
 }
 
 /* value may be a view of any record, this one too. */
@@ -249,10 +222,10 @@ static enum rfs_err set_value(struct writeback *w, struct record *record,
 static enum rfs_err add_stored(struct writeback *w, const struct probe *name,
 			       struct bytes value)
 {
-	struct record *before[LEVELS];
+	struct skiplist_path path;
 
-	search(w, name, before);
-	struct record *record = insert(w, name, before);
+	search(w, name, &path);
+	struct record *record = insert(w, name, &path);
 
 	if (!record)
 		return RFS_ERR_NOMEM;
@@ -267,7 +240,7 @@ static enum rfs_err learn_gap(struct writeback *w, struct record *record,
 			      enum rfs_err err, struct bytes found,
 			      struct bytes value)
 {
-	const struct record *next = record->next[0];
+	const struct record *next = skiplist_next(record);
 	struct probe name;
 
 	if (err != RFS_ERR_OK && err != RFS_ERR_NOENT)
@@ -289,7 +262,7 @@ static enum rfs_err reach(struct writeback *w, struct bytes key, bool replaces,
 			  struct record **out)
 {
 	struct probe name;
-	struct record *before[LEVELS];
+	struct skiplist_path path;
 	struct bytes found = {.data = NULL};
 	struct bytes value = {.data = NULL};
 
@@ -298,18 +271,19 @@ static enum rfs_err reach(struct writeback *w, struct bytes key, bool replaces,
 	*out = find(w, &name);
 	if (*out)
 		return RFS_ERR_OK;
-	search(w, &name, before);
-	if (before[0]->gap_known || replaces) {
-		*out = insert(w, &name, before);
+	const struct record *before = search(w, &name, &path);
+
+	if (before->gap_known || replaces) {
+		*out = insert(w, &name, &path);
 		if (!*out)
 			return RFS_ERR_NOMEM;
-		(*out)->is_stored = (*out)->is_guess = !before[0]->gap_known;
+		(*out)->is_stored = (*out)->is_guess = !before->gap_known;
 		return RFS_ERR_OK;
 	}
 	enum rfs_err err = w->below->seek(w->txn, key, &found, &value);
 	if (err != RFS_ERR_OK && err != RFS_ERR_NOENT)
 		return err;
-	*out = insert(w, &name, before);
+	*out = insert(w, &name, &path);
 	if (!*out)
 		return RFS_ERR_NOMEM;
 	if (err != RFS_ERR_OK || found.bytes != key.bytes ||
@@ -324,7 +298,7 @@ static enum rfs_err reach(struct writeback *w, struct bytes key, bool replaces,
 /* Carry out the deletions that wait. */
 static enum rfs_err dig(struct writeback *w)
 {
-	struct record *before[LEVELS];
+	struct skiplist_path path;
 	enum rfs_err err = RFS_ERR_OK;
 
 	while (w->grave_count > 0) {
@@ -338,23 +312,22 @@ static enum rfs_err dig(struct writeback *w)
 			err = RFS_ERR_OK;
 		if (err != RFS_ERR_OK)
 			continue;
-		search(w, &record->name, before);
-		take_out(w, record, before);
+		search(w, &record->name, &path);
+		take_out(w, &path);
 	}
 	return err == RFS_ERR_NOENT ? RFS_ERR_CORRUPT : err;
 }
 
 enum rfs_err writeback_flush(struct writeback *w)
 {
-	struct record *before[LEVELS];
+	struct skiplist_path path;
 	struct record *record;
 	enum rfs_err err = dig(w);
 
-	for (int level = 0; level < LEVELS; level++)
-		before[level] = w->first;
-	while (err == RFS_ERR_OK && (record = before[0]->next[0])) {
+	skiplist_rewind(w->first, &path);
+	while (err == RFS_ERR_OK && (record = skiplist_next(path.before[0]))) {
 		if (!record->is_there) {
-			take_out(w, record, before);
+			take_out(w, &path);
 			continue;
 		}
 		if (record->is_dirty)
@@ -363,8 +336,7 @@ enum rfs_err writeback_flush(struct writeback *w)
 		record->is_dirty = false;
 		record->is_stored = true;
 		record->is_guess = false;
-		for (int level = 0; level < record->levels; level++)
-			before[level] = record;
+		skiplist_pass(&path);
 	}
 	if (err == RFS_ERR_OK && w->bytes > w->limit_bytes / 8)
 		writeback_forget(w);
@@ -373,13 +345,7 @@ enum rfs_err writeback_flush(struct writeback *w)
 
 void writeback_forget(struct writeback *w)
 {
-	struct record *next;
-
-	for (struct record *record = w->first->next[0]; record; record = next) {
-		next = record->next[0];
-		record_free(record);
-	}
-	memset(w->first->next, 0, LEVELS * sizeof(struct record *));
+	skiplist_clear(w->first, release);
 	memset(w->buckets, 0, sizeof(w->buckets));
 	w->first->gap_known = false;
 	w->grave_count = 0;
@@ -419,7 +385,7 @@ static enum rfs_err op_put(void *txn, struct bytes key, struct bytes value)
 static enum rfs_err op_del(void *txn, struct bytes key)
 {
 	struct writeback *w = txn;
-	struct record *before[LEVELS];
+	struct skiplist_path path;
 	struct record *record;
 	enum rfs_err err = reach(w, key, false, &record);
 
@@ -429,8 +395,8 @@ static enum rfs_err op_del(void *txn, struct bytes key)
 		return RFS_ERR_NOENT;
 	record->is_there = false;
 	if (!record->is_stored) {
-		search(w, &record->name, before);
-		take_out(w, record, before);
+		search(w, &record->name, &path);
+		take_out(w, &path);
 		return RFS_ERR_OK;
 	}
 	if (record->is_buried)
@@ -462,7 +428,7 @@ static enum rfs_err next_there(struct writeback *w, struct record *record,
 			if (err != RFS_ERR_OK)
 				return err;
 		}
-		record = record->next[0];
+		record = skiplist_next(record);
 		if (!record)
 			return RFS_ERR_NOENT;
 	} while (!record->is_there);
@@ -557,7 +523,7 @@ static enum rfs_err merge(struct writeback *w, struct bytes *found,
 		}
 		if (!record)
 			return RFS_ERR_NOENT;
-		w->at = record->next[0];
+		w->at = skiplist_next(record);
 		if (order == 0)
 			w->below_used = true;
 		if (record->is_there) {
@@ -575,7 +541,7 @@ static enum rfs_err read_seek(void *txn, struct bytes key, struct bytes *found,
 			      struct bytes *value)
 {
 	struct writeback *w = txn;
-	struct record *before[LEVELS];
+	struct skiplist_path path;
 	struct probe name;
 	enum rfs_err err = note_below(
 		w, w->below->seek(w->txn, key, &w->below_key, &w->below_value));
@@ -583,8 +549,7 @@ static enum rfs_err read_seek(void *txn, struct bytes key, struct bytes *found,
 	if (err != RFS_ERR_OK)
 		return err;
 	probe_init(&name, w->seed, key);
-	search(w, &name, before);
-	w->at = before[0]->next[0];
+	w->at = skiplist_next(search(w, &name, &path));
 	return merge(w, found, value);
 }
 
@@ -616,7 +581,7 @@ enum rfs_err writeback_new(const struct kv_ops *below, void *txn,
 	w->txn = txn;
 	w->limit_bytes = limit_bytes;
 	randombytes_buf(&w->seed, sizeof(w->seed));
-	w->first = record_new(&(struct probe){.hash = 0}, LEVELS);
+	w->first = skiplist_new(sizeof(*w->first));
 	if (!w->first) {
 		free(w);
 		return RFS_ERR_NOMEM;
@@ -629,7 +594,6 @@ void writeback_free(struct writeback *w)
 {
 	if (!w)
 		return;
-	writeback_forget(w);
-	record_free(w->first);
+	skiplist_free(w->first, release);
 	free(w);
 }

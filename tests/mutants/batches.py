@@ -7,7 +7,7 @@ MUTANTS = {
     'undone-is-not-applied': ('storaged/store/state.c',
                               '\tstate->applied = state->committed;\n}', '}'),
     'memory-gap-ends-at-record': ('storaged/store/writeback.c',
-                                  'before[0]->gap_known && record->gap_known',
+                                  'before->gap_known && record->gap_known',
                                   'true'),
     'memory-gap-is-learned': ('storaged/store/writeback.c',
                               'if (!next || compare(&next->name, &name) > 0)',
@@ -16,7 +16,7 @@ MUTANTS = {
                              'err = w->below->del(w->txn, record->name.key);',
                              'err = RFS_ERR_OK;'),
     'memory-guess-may-be-stored': ('storaged/store/writeback.c',
-                                   '= !before[0]->gap_known;', '= false;'),
+                                   '= !before->gap_known;', '= false;'),
     'memory-forgets-on-abort': ('storaged/store/lmdbkv.c',
                                 '\twriteback_forget(env->memory);\n'
                                 '\tdrop_cursors(&env->write);',

@@ -1,39 +1,31 @@
-/* A skip list (Pugh, 1990): a quarter of the records of one level is in the
- * next one as well. */
+/* The operations of a key-value store on a skip list. */
 #include "client/mount/core/memtable.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/prng.h"
-
-#define LEVELS 12u
+#include "common/skiplist.h"
 
 struct record {
 	uint8_t *value;
 	uint32_t value_bytes;
 	uint16_t key_bytes;
-	uint16_t levels;
-	struct record *next[]; /* on each level; the key follows */
+	uint8_t key[];
 };
 
 struct memtable {
-	struct record *first[LEVELS];
+	void *list;
 	struct record *cursor;
 	struct prng prng;
 	size_t bytes;
 };
 
-static uint8_t *key_of(struct record *record)
-{
-	return (uint8_t *)&record->next[record->levels];
-}
-
-static int compare(struct record *record, struct bytes key)
+static int compare(const struct record *record, struct bytes key)
 {
 	const size_t shared =
 		record->key_bytes < key.bytes ? record->key_bytes : key.bytes;
-	const int order = memcmp(key_of(record), key.data, shared);
+	const int order = memcmp(record->key, key.data, shared);
 
 	if (order != 0)
 		return order;
@@ -41,25 +33,27 @@ static int compare(struct record *record, struct bytes key)
 	       (record->key_bytes < key.bytes);
 }
 
-/* The first record that is not before key. links: what points at it, or past
- * it, on each level; may be NULL. */
-static struct record *find(struct memtable *store, struct bytes key,
-			   struct record **links[LEVELS])
+static bool is_below(const void *record, const void *key)
 {
-	struct record **next = store->first;
-
-	for (size_t level = LEVELS; level-- > 0;) {
-		while (next[level] != NULL && compare(next[level], key) < 0)
-			next = next[level]->next;
-		if (links != NULL)
-			links[level] = &next[level];
-	}
-	return next[0];
+	return compare(record, *(const struct bytes *)key) < 0;
 }
 
-static bool is_found(struct record *record, struct bytes key)
+/* The first record that is not before key. */
+static struct record *find(struct memtable *store, struct bytes key,
+			   struct skiplist_path *path)
+{
+	return skiplist_search(store->list, &key, is_below, path);
+}
+
+static bool is_found(const struct record *record, struct bytes key)
 {
 	return record != NULL && compare(record, key) == 0;
+}
+
+static size_t cost(const struct record *record)
+{
+	return skiplist_overhead_bytes(record) + sizeof(*record) +
+	       record->key_bytes + record->value_bytes;
 }
 
 static struct bytes value_of(const struct record *record)
@@ -69,7 +63,8 @@ static struct bytes value_of(const struct record *record)
 
 static enum rfs_err get(void *txn, struct bytes key, struct bytes *value)
 {
-	struct record *record = find(txn, key, NULL);
+	struct skiplist_path path;
+	struct record *record = find(txn, key, &path);
 
 	if (!is_found(record, key))
 		return RFS_ERR_NOENT;
@@ -78,26 +73,16 @@ static enum rfs_err get(void *txn, struct bytes key, struct bytes *value)
 }
 
 static struct record *add(struct memtable *store, struct bytes key,
-			  struct record **links[LEVELS])
+			  const struct skiplist_path *path)
 {
-	uint16_t levels = 1;
-
-	while (levels < LEVELS && prng_below(&store->prng, 4) == 0)
-		levels++;
-	const size_t bytes = sizeof(struct record) +
-			     levels * sizeof(struct record *) + key.bytes;
-	struct record *record = calloc(1, bytes);
+	struct record *record = skiplist_insert(
+		path, sizeof(*record) + key.bytes, prng_next(&store->prng));
 
 	if (record == NULL)
 		return NULL;
-	record->levels = levels;
-	record->key_bytes = (uint16_t)key.bytes;
-	memcpy(key_of(record), key.data, key.bytes);
-	for (size_t level = 0; level < levels; level++) {
-		record->next[level] = *links[level];
-		*links[level] = record;
-	}
-	store->bytes += bytes;
+	*record = (struct record){.key_bytes = (uint16_t)key.bytes};
+	memcpy(record->key, key.data, key.bytes);
+	store->bytes += cost(record);
 	return record;
 }
 
@@ -105,12 +90,12 @@ static struct record *add(struct memtable *store, struct bytes key,
 static enum rfs_err put(void *txn, struct bytes key, struct bytes value)
 {
 	struct memtable *store = txn;
-	struct record **links[LEVELS];
-	struct record *record = find(store, key, links);
+	struct skiplist_path path;
+	struct record *record = find(store, key, &path);
 	uint8_t *copy = malloc(value.bytes + 1);
 
 	if (copy != NULL && !is_found(record, key))
-		record = add(store, key, links);
+		record = add(store, key, &path);
 	if (copy == NULL || record == NULL) {
 		free(copy);
 		return RFS_ERR_NOMEM;
@@ -125,26 +110,22 @@ static enum rfs_err put(void *txn, struct bytes key, struct bytes value)
 	return RFS_ERR_OK;
 }
 
-static void discard(struct record *record)
+static void release(void *record)
 {
-	free(record->value);
-	free(record);
+	free(((struct record *)record)->value);
 }
 
 static enum rfs_err del(void *txn, struct bytes key)
 {
 	struct memtable *store = txn;
-	struct record **links[LEVELS];
-	struct record *record = find(store, key, links);
+	struct skiplist_path path;
+	struct record *record = find(store, key, &path);
 
 	if (!is_found(record, key))
 		return RFS_ERR_NOENT;
-	for (size_t level = 0; level < record->levels; level++)
-		*links[level] = record->next[level];
-	store->bytes -= sizeof(*record) +
-			record->levels * sizeof(struct record *) +
-			record->key_bytes + record->value_bytes;
-	discard(record);
+	store->bytes -= cost(record);
+	release(record);
+	skiplist_remove(&path);
 	return RFS_ERR_OK;
 }
 
@@ -155,7 +136,7 @@ static enum rfs_err give(struct memtable *store, struct bytes *found,
 
 	if (record == NULL)
 		return RFS_ERR_NOENT;
-	*found = (struct bytes){key_of(record), record->key_bytes};
+	*found = (struct bytes){record->key, record->key_bytes};
 	*value = value_of(record);
 	return RFS_ERR_OK;
 }
@@ -164,8 +145,9 @@ static enum rfs_err seek(void *txn, struct bytes key, struct bytes *found,
 			 struct bytes *value)
 {
 	struct memtable *store = txn;
+	struct skiplist_path path;
 
-	store->cursor = find(store, key, NULL);
+	store->cursor = find(store, key, &path);
 	return give(store, found, value);
 }
 
@@ -174,7 +156,7 @@ static enum rfs_err next(void *txn, struct bytes *found, struct bytes *value)
 	struct memtable *store = txn;
 
 	if (store->cursor != NULL)
-		store->cursor = store->cursor->next[0];
+		store->cursor = skiplist_next(store->cursor);
 	return give(store, found, value);
 }
 
@@ -195,22 +177,21 @@ struct memtable *memtable_new(void)
 {
 	struct memtable *store = calloc(1, sizeof(*store));
 
-	if (store != NULL)
-		prng_seed(&store->prng, 1);
-	return store;
+	if (store == NULL)
+		return NULL;
+	prng_seed(&store->prng, 1);
+	store->list = skiplist_new(0);
+	if (store->list != NULL)
+		return store;
+	free(store);
+	return NULL;
 }
 
 void memtable_free(struct memtable *store)
 {
-	struct record *next;
-
 	if (store == NULL)
 		return;
-	for (struct record *record = store->first[0]; record != NULL;
-	     record = next) {
-		next = record->next[0];
-		discard(record);
-	}
+	skiplist_free(store->list, release);
 	free(store);
 }
 

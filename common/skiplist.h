@@ -1,0 +1,80 @@
+/* The skip list (Pugh, 1990): items in the order of their keys.
+ *
+ * The list allocates the items, because their links lie in front of them and
+ * differ in number. An item is aligned for pointers and 64-bit numbers. A list
+ * is its head: an item without a key that comes before all others.
+ *
+ * A change needs a path: the last item before the place, on each level. Any
+ * other change makes a path invalid. Not thread-safe.
+ */
+#ifndef RAFTFS_COMMON_SKIPLIST_H
+#define RAFTFS_COMMON_SKIPLIST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define SKIPLIST_LEVELS                                                        \
+	10 /* each has a quarter of the items of the one below */
+
+struct skiplist_path {
+	void *before[SKIPLIST_LEVELS];
+};
+
+/* The head, zeroed. NULL: out of memory. */
+void *skiplist_new(size_t head_bytes);
+
+/* Free all items but the head; release() gets each of them first. */
+void skiplist_clear(void *head, void (*release)(void *item));
+/* The same, and the head too, without release(). NULL is allowed. */
+void skiplist_free(void *head, void (*release)(void *item));
+
+/* An item's link to the next one on a level. Its number of levels lies between
+ * the links and the item. */
+static inline void **skiplist_link(const void *item, size_t level)
+{
+	return (void **)((const uint64_t *)item - 1) - 1 - level;
+}
+
+/* NULL: the item is the last one. */
+static inline void *skiplist_next(const void *item)
+{
+	return *skiplist_link(item, 0);
+}
+
+/* The path to the first item that is not below the key. Returns that item, or
+ * NULL. Inline, so that is_below() is no call. */
+static inline __attribute__((always_inline)) void *
+skiplist_search(void *head, const void *key,
+		bool (*is_below)(const void *item, const void *key),
+		struct skiplist_path *path)
+{
+	void *item = head;
+	void *next = NULL;
+
+	for (size_t level = SKIPLIST_LEVELS; level-- > 0;) {
+		while ((next = *skiplist_link(item, level)) != NULL &&
+		       is_below(next, key))
+			item = next;
+		path->before[level] = item;
+	}
+	return next;
+}
+
+/* The path to the first item; and one step further, past the item it leads to.
+ */
+void skiplist_rewind(void *head, struct skiplist_path *path);
+void skiplist_pass(struct skiplist_path *path);
+
+/* A new item at the end of the path, not initialized. The low 18 bits of
+ * `random` choose its levels. NULL: out of memory. */
+void *skiplist_insert(const struct skiplist_path *path, size_t item_bytes,
+		      uint64_t random);
+
+/* Free the item that the path leads to. The path leads to the next one then. */
+void skiplist_remove(const struct skiplist_path *path);
+
+/* The memory that the list has added to an item. */
+size_t skiplist_overhead_bytes(const void *item);
+
+#endif
