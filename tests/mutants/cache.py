@@ -44,8 +44,8 @@ MUTANTS = {
     # The inode table.
     'inodes-counted': ('client/mount/cache/inodes.c', 'entry->lookups++;',
                        'entry->lookups = 1;'),
-    'inodes-own-entry': ('client/mount/cache/inodes.c', '(*link)->ino != ino',
-                         '(*link)->ino % 4096 != ino % 4096'),
+    'inodes-own-entry': ('client/mount/cache/inodes.c', 'entry->ino = ino;',
+                         'entry->ino = ino % 4096;'),
     # The kernel's pages.
     'pages-setattr': ('client/mount/cache/page_cache.c', 'known->unnoticed = true;',
                       'known->unnoticed = false;'),

@@ -1,34 +1,41 @@
-/* Hash tables with a list by use, one of each per part. */
+/* The cache's storage: for each part one hash table, in the order of use. */
 #include "client/mount/cache/cachestore.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define PARTS	     16u
-#define BUCKETS_MIN  64u
-#define ITEM_BYTES   512u /* of memory for each bucket */
-#define MALLOC_BYTES 16u  /* that malloc() adds to an item */
+#include "common/os/keyhash.h"
+#include "common/table.h"
+
+#define PARTS	    16u
+#define EXTRA_BYTES 32u /* of malloc() and a bucket, for each item */
+
+/* A key as one string of bytes, which ends with the name. */
+struct packed {
+	uint64_t ino;
+	uint32_t kind;
+	char name[CACHESTORE_NAME_MAX];
+};
+
+struct place {
+	struct part *part;
+	uint64_t hash;
+	size_t key_bytes;
+	struct packed key;
+};
 
 struct item {
-	struct item *next;  /* in its bucket */
-	struct item *newer; /* in the list by use */
-	struct item *older;
-	uint64_t hash;
-	uint64_t ino;
+	struct table_link in_table;
 	uint64_t index;
-	uint32_t kind;
-	uint32_t name_bytes;
-	size_t value_bytes;
-	uint8_t data[]; /* value, then name */
+	uint32_t key_bytes;
+	uint32_t value_bytes;
+	uint8_t data[]; /* key, then value */
 };
 
 struct part {
 	pthread_mutex_t lock;
-	struct item **buckets;
-	size_t bucket_mask;
-	struct item *newest;
-	struct item *oldest;
+	struct table items; /* least recently used first */
 	size_t bytes;
 } __attribute__((aligned(64)));
 
@@ -40,197 +47,151 @@ struct cachestore {
 struct cachestore *cachestore_new(size_t bytes_max)
 {
 	struct cachestore *store = aligned_alloc(64, sizeof(struct cachestore));
-	size_t buckets = BUCKETS_MIN;
 
 	if (store == NULL)
 		return NULL;
 	memset(store, 0, sizeof(*store));
 	store->part_bytes_max = bytes_max / PARTS;
-	while (buckets < store->part_bytes_max / ITEM_BYTES)
-		buckets *= 2;
-	for (size_t i = 0; i < PARTS; i++) {
-		struct part *part = &store->parts[i];
-
-		pthread_mutex_init(&part->lock, NULL);
-		part->bucket_mask = buckets - 1;
-		part->buckets = calloc(buckets, sizeof(struct item *));
-		if (part->buckets == NULL) {
-			cachestore_free(store);
-			return NULL;
-		}
-	}
+	for (size_t i = 0; i < PARTS; i++)
+		pthread_mutex_init(&store->parts[i].lock, NULL);
 	return store;
 }
 
 void cachestore_free(struct cachestore *store)
 {
+	struct item *item;
+
 	if (store == NULL)
 		return;
 	for (size_t i = 0; i < PARTS; i++) {
-		struct item *item = store->parts[i].newest;
-
-		while (item != NULL) {
-			struct item *older = item->older;
-
+		table_for_each (&store->parts[i].items, item)
 			free(item);
-			item = older;
-		}
-		free(store->parts[i].buckets);
+		table_fini(&store->parts[i].items);
 	}
 	free(store);
 }
 
-/* The top four bits choose the part, the low ones the bucket. */
-static struct part *part_of(struct cachestore *store, uint64_t hash)
+/* The top four bits of the hash choose the part, the low ones the bucket. Users
+ * choose names, and could find many with one key->hash. False: the name is too
+ * long to be kept. */
+static bool locate(struct cachestore *store, const struct cachestore_key *key,
+		   struct place *place)
 {
-	return &store->parts[hash >> 60];
-}
-
-static struct item **find(struct part *part, const struct cachestore_key *key)
-{
-	struct item **at = &part->buckets[key->hash & part->bucket_mask];
-
-	for (; *at != NULL; at = &(*at)->next) {
-		const struct item *item = *at;
-
-		if (item->hash == key->hash && item->ino == key->ino &&
-		    item->kind == key->kind &&
-		    item->name_bytes == key->name_bytes &&
-		    (key->name_bytes == 0 ||
-		     memcmp(item->data + item->value_bytes, key->name,
-			    key->name_bytes) == 0))
-			break;
+	if (key->name_bytes > CACHESTORE_NAME_MAX)
+		return false;
+	place->key.ino = key->ino;
+	place->key.kind = key->kind;
+	place->key_bytes = offsetof(struct packed, name) + key->name_bytes;
+	place->hash = key->hash;
+	if (key->name_bytes > 0) {
+		memcpy(place->key.name, key->name, key->name_bytes);
+		place->hash = keyhash(&place->key, place->key_bytes);
 	}
-	return at;
+	place->part = &store->parts[place->hash >> 60];
+	return true;
 }
 
-static size_t cost(size_t value_bytes, size_t name_bytes)
+static struct item *find(const struct place *place)
 {
-	return sizeof(struct item) + MALLOC_BYTES + value_bytes + name_bytes;
+	return table_find_key(&place->part->items, &place->key,
+			      place->key_bytes, place->hash);
 }
 
-static void unlist(struct part *part, struct item *item)
+static size_t cost(size_t key_bytes, size_t value_bytes)
 {
-	if (item->newer != NULL)
-		item->newer->older = item->older;
-	else
-		part->newest = item->older;
-	if (item->older != NULL)
-		item->older->newer = item->newer;
-	else
-		part->oldest = item->newer;
+	return sizeof(struct item) + EXTRA_BYTES + key_bytes + value_bytes;
 }
 
-static void list_newest(struct part *part, struct item *item)
+static void drop(struct part *part, struct item *item)
 {
-	item->newer = NULL;
-	item->older = part->newest;
-	if (part->newest != NULL)
-		part->newest->newer = item;
-	else
-		part->oldest = item;
-	part->newest = item;
-}
-
-static void drop(struct part *part, struct item **at)
-{
-	struct item *item = *at;
-
-	*at = item->next;
-	unlist(part, item);
-	part->bytes -= cost(item->value_bytes, item->name_bytes);
+	table_remove(&part->items, item);
+	part->bytes -= cost(item->key_bytes, item->value_bytes);
 	free(item);
 }
 
-static void drop_oldest(struct part *part)
-{
-	struct item **at =
-		&part->buckets[part->oldest->hash & part->bucket_mask];
-
-	while (*at != part->oldest)
-		at = &(*at)->next;
-	drop(part, at);
-}
-
-static struct item *make(const struct cachestore_key *key, uint64_t index,
+static struct item *make(const struct place *place, uint64_t index,
 			 const void *value, size_t bytes)
 {
-	struct item *item =
-		malloc(sizeof(struct item) + bytes + key->name_bytes);
+	struct item *item = malloc(sizeof(*item) + place->key_bytes + bytes);
 
 	if (item == NULL)
 		return NULL;
-	item->hash = key->hash;
-	item->ino = key->ino;
 	item->index = index;
-	item->kind = key->kind;
-	item->name_bytes = key->name_bytes;
-	item->value_bytes = bytes;
+	item->key_bytes = (uint32_t)place->key_bytes;
+	item->value_bytes = (uint32_t)bytes;
+	memcpy(item->data, &place->key, place->key_bytes);
 	if (bytes > 0)
-		memcpy(item->data, value, bytes);
-	if (key->name_bytes > 0)
-		memcpy(item->data + bytes, key->name, key->name_bytes);
+		memcpy(item->data + place->key_bytes, value, bytes);
 	return item;
+}
+
+/* Under the part's lock. False: the item stays the caller's. */
+static bool keep(struct cachestore *store, const struct place *place,
+		 struct item *item)
+{
+	const size_t wanted = cost(item->key_bytes, item->value_bytes);
+	struct part *part = place->part;
+	struct item *known = find(place);
+
+	if (known != NULL && known->index > item->index)
+		return false;
+	if (known != NULL)
+		drop(part, known);
+	while (part->bytes + wanted > store->part_bytes_max)
+		drop(part, table_first(&part->items));
+	if (!table_add_key(&part->items, item, &item->in_table, item->data,
+			   item->key_bytes, place->hash))
+		return false;
+	part->bytes += wanted;
+	return true;
 }
 
 void cachestore_put(struct cachestore *store, const struct cachestore_key *key,
 		    uint64_t index, const void *value, size_t bytes)
 {
-	struct part *part = part_of(store, key->hash);
-	size_t wanted = cost(bytes, key->name_bytes);
+	struct place place;
 
-	if (wanted > store->part_bytes_max / 2)
+	if (!locate(store, key, &place) || bytes > UINT32_MAX ||
+	    cost(place.key_bytes, bytes) > store->part_bytes_max / 2)
 		return;
-	struct item *item = make(key, index, value, bytes);
+	struct item *item = make(&place, index, value, bytes);
 
 	if (item == NULL)
 		return;
-	pthread_mutex_lock(&part->lock);
-	struct item **at = find(part, key);
+	pthread_mutex_lock(&place.part->lock);
+	const bool kept = keep(store, &place, item);
 
-	if (*at != NULL && (*at)->index > index) {
-		pthread_mutex_unlock(&part->lock);
+	pthread_mutex_unlock(&place.part->lock);
+	if (!kept)
 		free(item);
-		return;
-	}
-	if (*at != NULL)
-		drop(part, at);
-	while (part->bytes + wanted > store->part_bytes_max)
-		drop_oldest(part);
-	at = &part->buckets[key->hash & part->bucket_mask];
-	item->next = *at;
-	*at = item;
-	list_newest(part, item);
-	part->bytes += wanted;
-	pthread_mutex_unlock(&part->lock);
 }
 
-/* Locked: under part->lock. NULL: not there. */
-static struct item *use(struct part *part, const struct cachestore_key *key)
+/* Under the part's lock. NULL: not there. */
+static struct item *use(const struct place *place)
 {
-	struct item *item = *find(part, key);
+	struct item *item = find(place);
 
-	if (item != NULL && item != part->newest) {
-		unlist(part, item);
-		list_newest(part, item);
-	}
+	if (item != NULL)
+		table_move_last(&place->part->items, item);
 	return item;
 }
 
 bool cachestore_get(struct cachestore *store, const struct cachestore_key *key,
 		    uint64_t *index, void *value, size_t bytes)
 {
-	struct part *part = part_of(store, key->hash);
+	struct place place;
 
-	pthread_mutex_lock(&part->lock);
-	const struct item *item = use(part, key);
+	if (!locate(store, key, &place))
+		return false;
+	pthread_mutex_lock(&place.part->lock);
+	const struct item *item = use(&place);
 	bool found = item != NULL && item->value_bytes == bytes;
 
 	if (found) {
-		memcpy(value, item->data, bytes);
+		memcpy(value, item->data + item->key_bytes, bytes);
 		*index = item->index;
 	}
-	pthread_mutex_unlock(&part->lock);
+	pthread_mutex_unlock(&place.part->lock);
 	return found;
 }
 
@@ -238,33 +199,37 @@ void *cachestore_copy(struct cachestore *store,
 		      const struct cachestore_key *key, uint64_t *index,
 		      size_t *bytes)
 {
-	struct part *part = part_of(store, key->hash);
+	struct place place;
 	void *copy = NULL;
 
-	pthread_mutex_lock(&part->lock);
-	const struct item *item = use(part, key);
+	if (!locate(store, key, &place))
+		return NULL;
+	pthread_mutex_lock(&place.part->lock);
+	const struct item *item = use(&place);
 
 	if (item != NULL)
-		copy = malloc(item->value_bytes + 1);
+		copy = malloc((size_t)item->value_bytes + 1);
 	if (copy != NULL) {
-		memcpy(copy, item->data, item->value_bytes);
+		memcpy(copy, item->data + item->key_bytes, item->value_bytes);
 		*bytes = item->value_bytes;
 		*index = item->index;
 	}
-	pthread_mutex_unlock(&part->lock);
+	pthread_mutex_unlock(&place.part->lock);
 	return copy;
 }
 
 void cachestore_drop(struct cachestore *store, const struct cachestore_key *key)
 {
-	struct part *part = part_of(store, key->hash);
+	struct place place;
 
-	pthread_mutex_lock(&part->lock);
-	struct item **at = find(part, key);
+	if (!locate(store, key, &place))
+		return;
+	pthread_mutex_lock(&place.part->lock);
+	struct item *item = find(&place);
 
-	if (*at != NULL)
-		drop(part, at);
-	pthread_mutex_unlock(&part->lock);
+	if (item != NULL)
+		drop(place.part, item);
+	pthread_mutex_unlock(&place.part->lock);
 }
 
 size_t cachestore_bytes(struct cachestore *store)

@@ -14,6 +14,8 @@
 
 #include "common/err.h"
 
+#define CACHESTORE_NAME_MAX 255u /* a value with a longer name is not kept */
+
 struct cachestore;
 
 struct cachestore_key {
@@ -21,7 +23,7 @@ struct cachestore_key {
 	uint32_t name_bytes;
 	uint64_t ino;
 	const void *name; /* borrowed; NULL with 0 bytes */
-	uint64_t hash;	  /* of ino and name, well spread */
+	uint64_t hash; /* of ino, well spread; used here only without a name */
 };
 
 /* At most so many bytes, with what it takes to manage them. NULL: out of

@@ -1,11 +1,9 @@
-/* Hash tables with chains, which grow and shrink with the kernel's cache. */
+/* The inode table: one hash table and one lock for each part. */
 #include "client/mount/cache/inodes.h"
 
 #include <stdlib.h>
 
 #include "common/treehash.h"
-
-#define BUCKETS_MIN 16u
 
 void inodes_init(struct inodes *inodes)
 {
@@ -29,81 +27,37 @@ void inodes_fini(struct inodes *inodes)
 		struct inodes_part *part = &inodes->parts[i];
 		struct inodes_entry *entry;
 
-		for (size_t b = 0; b < part->bucket_count; b++)
-			while ((entry = part->buckets[b]) != NULL) {
-				part->buckets[b] = entry->next;
-				free_entry(entry);
-			}
-		free(part->buckets);
+		table_for_each (&part->entries, entry)
+			free_entry(entry);
+		table_fini(&part->entries);
 		pthread_mutex_destroy(&part->lock);
 	}
 }
 
+/* The low bits of the hash choose the bucket. */
 static struct inodes_part *part_of(struct inodes *inodes, uint64_t ino)
 {
-	return &inodes->parts[treehash_inode(ino) % INODES_PARTS];
-}
-
-static size_t bucket_of(uint64_t ino, size_t bucket_count)
-{
-	return (size_t)(treehash_inode(ino) / INODES_PARTS) &
-	       (bucket_count - 1);
-}
-
-/* The part must have buckets. */
-static struct inodes_entry **link_to(struct inodes_part *part, uint64_t ino)
-{
-	struct inodes_entry **link =
-		&part->buckets[bucket_of(ino, part->bucket_count)];
-
-	while (*link != NULL && (*link)->ino != ino)
-		link = &(*link)->next;
-	return link;
+	return &inodes->parts[(treehash_inode(ino) >> 32) % INODES_PARTS];
 }
 
 static struct inodes_entry *find(struct inodes_part *part, uint64_t ino)
 {
-	return part->count > 0 ? *link_to(part, ino) : NULL;
-}
-
-/* Without memory the old buckets stay, and their chains get longer. */
-static void resize(struct inodes_part *part, size_t bucket_count)
-{
-	struct inodes_entry **buckets =
-		calloc(bucket_count, sizeof(struct inodes_entry *));
-	struct inodes_entry *entry;
-
-	if (buckets == NULL)
-		return;
-	for (size_t b = 0; b < part->bucket_count; b++)
-		while ((entry = part->buckets[b]) != NULL) {
-			const size_t to = bucket_of(entry->ino, bucket_count);
-
-			part->buckets[b] = entry->next;
-			entry->next = buckets[to];
-			buckets[to] = entry;
-		}
-	free(part->buckets);
-	part->buckets = buckets;
-	part->bucket_count = bucket_count;
+	return table_find(&part->entries, ino);
 }
 
 static struct inodes_entry *add(struct inodes_part *part, uint64_t ino,
 				bool is_dir)
 {
-	if (part->count >= part->bucket_count)
-		resize(part, part->bucket_count > 0 ? 2 * part->bucket_count
-						    : BUCKETS_MIN);
-	struct inodes_entry *entry =
-		part->bucket_count > 0 ? calloc(1, sizeof(*entry)) : NULL;
+	struct inodes_entry *entry = calloc(1, sizeof(*entry));
 
 	if (entry == NULL)
 		return NULL;
 	entry->ino = ino;
 	entry->is_dir = is_dir;
-	*link_to(part, ino) = entry;
-	part->count++;
-	return entry;
+	if (table_add(&part->entries, entry, &entry->in_table, &entry->ino))
+		return entry;
+	free(entry);
+	return NULL;
 }
 
 bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
@@ -128,12 +82,8 @@ bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
 
 static void take_out(struct inodes_part *part, struct inodes_entry *entry)
 {
-	*link_to(part, entry->ino) = entry->next;
+	table_remove(&part->entries, entry);
 	free_entry(entry);
-	part->count--;
-	if (part->bucket_count > BUCKETS_MIN &&
-	    part->count < part->bucket_count / 4)
-		resize(part, part->bucket_count / 2);
 }
 
 void inodes_forget(struct inodes *inodes, uint64_t ino, uint64_t lookups)
@@ -206,7 +156,7 @@ size_t inodes_total(struct inodes *inodes)
 
 	for (size_t i = 0; i < INODES_PARTS; i++) {
 		pthread_mutex_lock(&inodes->parts[i].lock);
-		total += inodes->parts[i].count;
+		total += table_count(&inodes->parts[i].entries);
 		pthread_mutex_unlock(&inodes->parts[i].lock);
 	}
 	return total;

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "client/lib/raftfs.h"
+#include "common/table.h"
 
 #define INODES_PARTS 64u
 
@@ -46,7 +47,7 @@ struct inodes_dir {
 
 /* A new entry is zero, but for the first five members. */
 struct inodes_entry {
-	struct inodes_entry *next;
+	struct table_link in_table;
 	uint64_t ino;
 	uint64_t lookups;
 	uint64_t parent; /* the directory in which it was found last */
@@ -64,9 +65,7 @@ struct inodes_entry {
 struct inodes {
 	struct inodes_part {
 		_Alignas(64) pthread_mutex_t lock;
-		struct inodes_entry **buckets;
-		size_t bucket_count; /* 0, or a power of two */
-		size_t count;
+		struct table entries;
 	} parts[INODES_PARTS];
 	struct inodes_entry root;
 };

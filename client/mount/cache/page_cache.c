@@ -4,8 +4,10 @@
 
 #include <stdlib.h>
 
+#include "common/list.h"
+
 struct refresh {
-	struct list_node node;
+	struct refresh *prev, *next;
 	uint64_t ino;
 	uint64_t version;
 	page_cache_done *done;
@@ -143,14 +145,9 @@ static void perform(struct page_cache *pages, const struct refresh *refresh)
 
 static struct refresh *take_next(struct page_cache *pages)
 {
-	struct refresh *refresh = NULL;
-
 	pthread_mutex_lock(&pages->lock);
-	if (!list_is_empty(&pages->waiting)) {
-		refresh = list_entry(pages->waiting.head.next, struct refresh,
-				     node);
-		list_remove(&refresh->node);
-	}
+	struct refresh *refresh = DL_SHIFT(pages->waiting);
+
 	pthread_mutex_unlock(&pages->lock);
 	return refresh;
 }
@@ -184,7 +181,7 @@ void page_cache_refresh(struct page_cache *pages, uint64_t ino,
 	}
 	*refresh = asked;
 	pthread_mutex_lock(&pages->lock);
-	list_append(&pages->waiting, &refresh->node);
+	DL_APPEND(pages->waiting, refresh);
 	pthread_mutex_unlock(&pages->lock);
 	if (!flusher_wake(&pages->dropper))
 		(void)perform_all(pages);
@@ -196,7 +193,6 @@ void page_cache_init(struct page_cache *pages, struct inodes *inodes,
 	*pages =
 		(struct page_cache){.inodes = inodes, .drop = drop, .ctx = ctx};
 	pthread_mutex_init(&pages->lock, NULL);
-	list_init(&pages->waiting);
 	flusher_init(&pages->dropper, perform_all, pages);
 }
 

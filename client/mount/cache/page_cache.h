@@ -19,7 +19,6 @@
 
 #include "client/mount/cache/inodes.h"
 #include "client/mount/file/flusher.h"
-#include "common/list.h"
 
 #define PAGE_CACHE_VERSION_UNKNOWN UINT64_MAX
 
@@ -31,7 +30,7 @@ struct page_cache {
 	void (*drop)(void *ctx, uint64_t ino);
 	void *ctx;
 	pthread_mutex_t lock;
-	struct list waiting; /* under lock; at most one for each request */
+	struct refresh *waiting; /* under lock; at most one for each request */
 	struct flusher dropper;
 };
 

@@ -104,8 +104,6 @@ static void no_entry_takes_the_place_of_another(void **state)
 		inodes_forget(&inodes, i << 16, 1);
 	}
 	assert_int_equal(inodes_total(&inodes), 0);
-	for (size_t i = 0; i < INODES_PARTS; i++)
-		assert_in_range(inodes.parts[i].bucket_count, 0, 16);
 }
 
 static void *count_and_forget(void *lost)
