@@ -5,10 +5,11 @@
 #include <stdalign.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "proto/block.h"
 
 struct part {
-	struct part *next;
+	struct part *prev, *next;
 	size_t capacity;
 	size_t used;
 	alignas(max_align_t) uint8_t bytes[];
@@ -16,8 +17,7 @@ struct part {
 
 /* The memory of one message that is being unpacked. */
 struct arena {
-	struct part *first;
-	struct part *last;
+	struct part *parts;
 };
 
 static struct part *part_take(size_t bytes)
@@ -27,26 +27,23 @@ static struct part *part_take(size_t bytes)
 
 	if (part == NULL)
 		return NULL;
-	part->next = NULL;
 	part->capacity = capacity - sizeof(*part);
 	part->used = 0;
 	return part;
 }
 
-static void give_back(struct part *part)
+static void give_back(struct part *parts)
 {
-	while (part != NULL) {
-		struct part *next = part->next;
+	struct part *part;
 
+	while ((part = DL_SHIFT(parts)) != NULL)
 		block_give(part);
-		part = next;
-	}
 }
 
 static void *allocate(void *ctx, size_t bytes)
 {
 	struct arena *arena = ctx;
-	struct part *last = arena->last;
+	struct part *last = DL_LAST(arena->parts);
 	void *at;
 
 	bytes = (bytes + alignof(max_align_t) - 1) &
@@ -54,10 +51,10 @@ static void *allocate(void *ctx, size_t bytes)
 	if (last->capacity - last->used < bytes) {
 		size_t twice = 2 * last->capacity;
 
-		last->next = part_take(bytes > twice ? bytes : twice);
-		if (last->next == NULL)
+		last = part_take(bytes > twice ? bytes : twice);
+		if (last == NULL)
 			return NULL;
-		arena->last = last = last->next;
+		DL_APPEND(arena->parts, last);
 	}
 	at = last->bytes + last->used;
 	last->used += bytes;
@@ -74,25 +71,26 @@ static void forget(void *ctx, void *piece)
 void *arena_unpack(const ProtobufCMessageDescriptor *descriptor,
 		   const uint8_t *body, size_t bytes)
 {
-	struct arena arena;
+	struct arena arena = {.parts = NULL};
 	ProtobufCAllocator allocator = {
 		.alloc = allocate,
 		.free = forget,
 		.allocator_data = &arena,
 	};
+	struct part *first;
 	void *message;
 
 	/* Most messages are mostly bytes, which are copied. */
-	arena.first = part_take(bytes + bytes / 2 + descriptor->sizeof_message);
-	arena.last = arena.first;
-	if (arena.first == NULL)
+	first = part_take(bytes + bytes / 2 + descriptor->sizeof_message);
+	if (first == NULL)
 		return NULL;
+	DL_APPEND(arena.parts, first);
 	message =
 		protobuf_c_message_unpack(descriptor, &allocator, bytes, body);
 	if (message == NULL)
-		give_back(arena.first);
+		give_back(first);
 	else /* its own piece is the first that protobuf-c asks for */
-		CHECK(message == arena.first->bytes);
+		CHECK(message == first->bytes);
 	return message;
 }
 

@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <stdlib.h>
 
+#include "common/list.h"
+
 #define CLASS_MIN 6u  /* 64 bytes */
 #define CLASS_MAX 24u /* 16 MiB */
 
@@ -43,7 +45,7 @@ static struct block *take_kept(unsigned int class)
 	pthread_mutex_lock(&pool.mutex);
 	block = pool.head[class];
 	if (block != NULL) {
-		pool.head[class] = block->next;
+		LL_DELETE(pool.head[class], block);
 		pool.count[class]--;
 	}
 	pthread_mutex_unlock(&pool.mutex);
@@ -101,8 +103,7 @@ void block_give(void *bytes)
 	block = block_of(bytes);
 	pthread_mutex_lock(&pool.mutex);
 	if (is_kept(block->class)) {
-		block->next = pool.head[block->class];
-		pool.head[block->class] = block;
+		LL_PREPEND(pool.head[block->class], block);
 		pool.count[block->class]++;
 		block = NULL;
 	}

@@ -14,36 +14,34 @@ struct control_server {
 	struct listener *listener;
 	control_answer *answer;
 	void *ctx;
-	struct list clients;
-	struct list questions;		    /* held ones */
+	struct control_client *clients;
+	struct control_question *questions; /* held ones */
 	struct control_client *answering;   /* whose request is looked at */
 	struct control_question *held;	    /* made of it; NULL: it is answered */
 };
 
 struct control_client {
-	struct list_node node;
+	struct control_client *prev, *next;
 	struct control_server *server;
 	struct conn *conn;
 };
 
 /* A request whose answer is still to come. */
 struct control_question {
-	struct list_node node;
+	struct control_question *prev, *next;
+	struct control_server *server;
 	struct control_client *client; /* NULL: gone */
 };
 
 static void drop(struct control_client *client)
 {
-	struct list_node *at, *next;
+	struct control_question *question;
 
-	list_for_each_safe(at, next, &client->server->questions) {
-		struct control_question *question =
-			list_entry(at, struct control_question, node);
-
+	DL_FOREACH(client->server->questions, question) {
 		if (question->client == client)
 			question->client = NULL;
 	}
-	list_remove(&client->node);
+	DL_DELETE(client->server->clients, client);
 	free(client);
 }
 
@@ -97,7 +95,8 @@ struct control_question *control_server_hold(struct control_server *server)
 	if (!question)
 		return NULL;
 	question->client = server->answering;
-	list_append(&server->questions, &question->node);
+	question->server = server;
+	DL_APPEND(server->questions, question);
 	server->held = question;
 	return question;
 }
@@ -107,7 +106,7 @@ void control_question_answer(struct control_question *question,
 {
 	struct control_client *client = question->client;
 
-	list_remove(&question->node);
+	DL_DELETE(question->server->questions, question);
 	free(question);
 	if (client &&
 	    conn_send(client->conn, FRAME_CONTROL_REPLY, &reply->base, -1) !=
@@ -136,7 +135,7 @@ static void on_client(void *ctx, int fd)
 	}
 	client->server = server;
 	client->conn = conn;
-	list_append(&server->clients, &client->node);
+	DL_APPEND(server->clients, client);
 }
 
 struct control_server *control_server_new(struct ev_loop *loop,
@@ -150,8 +149,6 @@ struct control_server *control_server_new(struct ev_loop *loop,
 	server->loop = loop;
 	server->answer = answer;
 	server->ctx = ctx;
-	list_init(&server->clients);
-	list_init(&server->questions);
 	server->listener = listener_unix(loop, path, 0660, on_client, server);
 	if (!server->listener) {
 		free(server);
@@ -162,21 +159,17 @@ struct control_server *control_server_new(struct ev_loop *loop,
 
 void control_server_free(struct control_server *server)
 {
-	struct list_node *at, *next;
+	struct control_client *client, *next;
+	struct control_question *question;
 
 	if (!server)
 		return;
-	list_for_each_safe(at, next, &server->clients) {
-		struct control_client *client =
-			list_entry(at, struct control_client, node);
-
+	DL_FOREACH_SAFE(server->clients, client, next) {
 		conn_close(client->conn);
 		drop(client);
 	}
-	list_for_each_safe(at, next, &server->questions) {
-		list_remove(at);
-		free(list_entry(at, struct control_question, node));
-	}
+	while ((question = DL_SHIFT(server->questions)))
+		free(question);
 	listener_free(server->listener);
 	free(server);
 }

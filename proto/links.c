@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/ports.h"
@@ -269,11 +270,8 @@ static void free_unless_held(struct inbound *in)
 static void forget_inbound(struct inbound *in)
 {
 	struct links *links = in->links;
-	struct inbound **at = &links->inbound;
 
-	while (*at != in)
-		at = &(*at)->next;
-	*at = in->next;
+	DL_DELETE(links->inbound, in);
 	links->inbound_count--;
 	if (in->link != NULL)
 		conn_add_traffic(in->conn, &in->link->sent_bytes,
@@ -392,8 +390,7 @@ static void on_accepted(void *ctx, int fd)
 	ev_timer_init(&in->patience, on_patience_ended, HELLO_SEC, 0.);
 	in->patience.data = in;
 	ev_timer_start(links->ev, &in->patience);
-	in->next = links->inbound;
-	links->inbound = in;
+	DL_PREPEND(links->inbound, in);
 	links->inbound_count++;
 }
 

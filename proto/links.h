@@ -65,7 +65,7 @@ struct inbound {
 	size_t held_bytes; /* of inbound_hold() */
 	unsigned int holds;
 	ev_timer patience;
-	struct inbound *next;
+	struct inbound *prev, *next;
 };
 
 struct links_kind {

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/tsc.h"
 #include "common/units.h"
@@ -216,7 +217,7 @@ void rfsclock_close(struct rfsclock *clock)
 	while (clock->old != NULL) {
 		struct old_page *old = clock->old;
 
-		clock->old = old->next;
+		LL_DELETE(clock->old, old);
 		page_unmap(old->page);
 		free(old);
 	}
@@ -243,8 +244,7 @@ static void replace_page(struct rfsclock *clock)
 		return;
 	}
 	old->page = atomic_load(&clock->page);
-	old->next = clock->old;
-	clock->old = old;
+	LL_PREPEND(clock->old, old);
 	withdraw(clock);
 	atomic_store(&clock->page, page);
 }

@@ -30,11 +30,11 @@ struct resolver {
 	bool conf_told, hosts_told; /* that the file is out of reach */
 	ev_io sockets[SOCKETS_MAX];
 	ev_timer timeout;
-	struct list lookups;
+	struct resolver_lookup *lookups;
 };
 
 struct resolver_lookup {
-	struct list_node link;
+	struct resolver_lookup *prev, *next;
 	struct resolver *resolver;
 	void (*done)(void *ctx, const struct resolver_answer *answer);
 	void *ctx;
@@ -245,7 +245,7 @@ static void on_delivery(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
-	list_remove(&lookup->link);
+	DL_DELETE(lookup->resolver->lookups, lookup);
 	if (lookup->done != NULL)
 		lookup->done(lookup->ctx, &lookup->answer);
 	free(lookup);
@@ -278,7 +278,7 @@ resolver_lookup(struct resolver *resolver, const char *host,
 	lookup->ctx = ctx;
 	ev_timer_init(&lookup->delivery, on_delivery, 0, 0);
 	lookup->delivery.data = lookup;
-	list_append(&resolver->lookups, &lookup->link);
+	DL_APPEND(resolver->lookups, lookup);
 	if (!take_numeric(&lookup->answer, host))
 		status = follow_conf(resolver);
 	if (lookup->answer.count > 0 || status != ARES_SUCCESS) {
@@ -307,7 +307,6 @@ struct resolver *resolver_new(struct ev_loop *loop)
 	if (resolver == NULL)
 		return NULL;
 	resolver->loop = loop;
-	list_init(&resolver->lookups);
 	ev_init(&resolver->timeout, on_timeout);
 	resolver->timeout.data = resolver;
 	return resolver;
@@ -315,17 +314,14 @@ struct resolver *resolver_new(struct ev_loop *loop)
 
 void resolver_free(struct resolver *resolver)
 {
-	struct list_node *at, *following;
+	struct resolver_lookup *lookup;
 
 	if (resolver == NULL)
 		return;
 	if (resolver->channel != NULL)
 		ares_destroy(resolver->channel);
 	ev_timer_stop(resolver->loop, &resolver->timeout);
-	list_for_each_safe (at, following, &resolver->lookups) {
-		struct resolver_lookup *lookup =
-			list_entry(at, struct resolver_lookup, link);
-
+	while ((lookup = DL_SHIFT(resolver->lookups)) != NULL) {
 		ev_timer_stop(resolver->loop, &lookup->delivery);
 		free(lookup);
 	}

@@ -1,4 +1,8 @@
-/* A hash table with the place of each record of the pack store. */
+/* The index of the pack store: the place of each record, by its id.
+ *
+ * It has an entry for each small file of the cluster, and is built at each
+ * start. So the places lie in one array and not in common/table.h, which needs
+ * more than twice the memory and time for a million of them. */
 #ifndef RAFTFS_STORAGED_STORE_PACKINDEX_H
 #define RAFTFS_STORAGED_STORE_PACKINDEX_H
 

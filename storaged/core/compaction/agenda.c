@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "common/list.h"
+#include "common/table.h"
 #include "storaged/core/record/chunkmap.h"
 
 #define CHECK_NS NS_PER_SEC /* a waiting file is checked so often */
@@ -13,8 +14,8 @@
 #define SCAN_STEP_NS INT64_C(100000)
 
 struct file {
-	struct list_node node;	      /* in one of the three lists */
-	struct file *same;	      /* in its bucket */
+	struct table_link in_table;
+	struct file *prev, *next;     /* in one of the two queues */
 	struct machine_range changed; /* for the next pass; empty: nothing */
 	struct machine_range pass;    /* what is left of it */
 	int64_t quiet_ns;	      /* unless it changes again */
@@ -24,10 +25,8 @@ struct file {
 
 struct agenda {
 	uint32_t window_bytes;
-	struct list unused;
-	struct list waiting; /* in order of check_ns */
-	struct list passing; /* they take turns */
-	uint32_t fresh;	     /* files from here on were never used */
+	struct file *waiting; /* in order of check_ns */
+	struct file *passing; /* they take turns */
 
 	bool scanning;
 	bool scans_next; /* the scan and the passes take turns */
@@ -44,8 +43,7 @@ struct agenda {
 	int64_t repaid_ns;  /* the allowance is whole again then */
 	int64_t thrifty_ns; /* until then it is not used */
 
-	struct file *buckets[AGENDA_FILES_MAX];
-	struct file files[AGENDA_FILES_MAX];
+	struct table files; /* by map */
 };
 
 struct agenda *agenda_new(uint32_t window_bytes, int64_t now_ns)
@@ -55,9 +53,6 @@ struct agenda *agenda_new(uint32_t window_bytes, int64_t now_ns)
 	if (!agenda)
 		return NULL;
 	agenda->window_bytes = window_bytes;
-	list_init(&agenda->unused);
-	list_init(&agenda->waiting);
-	list_init(&agenda->passing);
 	agenda->missed = true;
 	agenda->scan_ns = now_ns + AGENDA_QUIET_NS;
 	return agenda;
@@ -65,48 +60,41 @@ struct agenda *agenda_new(uint32_t window_bytes, int64_t now_ns)
 
 void agenda_free(struct agenda *agenda)
 {
+	struct file *file;
+
+	if (!agenda)
+		return;
+	table_for_each (&agenda->files, file)
+		free(file);
+	table_fini(&agenda->files);
 	free(agenda);
 }
 
 /* --- files --- */
 
-static struct file *first_of(const struct list *list)
-{
-	return list_is_empty(list)
-		       ? NULL
-		       : list_entry(list->head.next, struct file, node);
-}
-
-static struct file **place_of(struct agenda *agenda, uint64_t map)
-{
-	struct file **at = &agenda->buckets[map % AGENDA_FILES_MAX];
-
-	while (*at && (*at)->changed.map != map)
-		at = &(*at)->same;
-	return at;
-}
-
 static void let_wait(struct agenda *agenda, struct file *file, int64_t now_ns)
 {
 	file->check_ns = now_ns + CHECK_NS;
-	list_append(&agenda->waiting, &file->node);
+	DL_APPEND(agenda->waiting, file);
 }
 
-/* NULL: the table is full. */
+/* NULL: the table is full, or there is no memory. */
 static struct file *add_file(struct agenda *agenda, uint64_t map,
 			     int64_t now_ns)
 {
-	struct file *file = first_of(&agenda->unused);
+	struct file *file = table_count(&agenda->files) < AGENDA_FILES_MAX
+				    ? malloc(sizeof(*file))
+				    : NULL;
 
-	if (file)
-		list_remove(&file->node);
-	else if (agenda->fresh < AGENDA_FILES_MAX)
-		file = &agenda->files[agenda->fresh++];
-	else
+	if (!file)
 		return NULL;
 	*file = (struct file){.changed = {map, UINT64_MAX, 0},
 			      .latest_ns = now_ns + AGENDA_BUSY_NS};
-	*place_of(agenda, map) = file;
+	if (!table_add(&agenda->files, file, &file->in_table,
+		       &file->changed.map)) {
+		free(file);
+		return NULL;
+	}
 	let_wait(agenda, file, now_ns);
 	return file;
 }
@@ -121,7 +109,7 @@ static void widen(struct file *file, uint64_t from, uint64_t to)
 static void look_later(struct agenda *agenda, struct machine_range range,
 		       int64_t now_ns, int64_t quiet_ns)
 {
-	struct file *file = *place_of(agenda, range.map);
+	struct file *file = table_find(&agenda->files, range.map);
 
 	if (!file)
 		file = add_file(agenda, range.map, now_ns);
@@ -152,9 +140,8 @@ static void begin_passes(struct agenda *agenda, int64_t now_ns)
 {
 	struct file *file;
 
-	while ((file = first_of(&agenda->waiting)) &&
-	       file->check_ns <= now_ns) {
-		list_remove(&file->node);
+	while ((file = agenda->waiting) && file->check_ns <= now_ns) {
+		DL_DELETE(agenda->waiting, file);
 		if (now_ns < MIN(file->quiet_ns, file->latest_ns)) {
 			let_wait(agenda, file, now_ns);
 			continue;
@@ -163,7 +150,7 @@ static void begin_passes(struct agenda *agenda, int64_t now_ns)
 		file->pass.from -= file->pass.from % agenda->window_bytes;
 		file->changed.from = UINT64_MAX;
 		file->changed.to = 0;
-		list_append(&agenda->passing, &file->node);
+		DL_APPEND(agenda->passing, file);
 	}
 }
 
@@ -174,23 +161,23 @@ static void end_pass(struct agenda *agenda, struct file *file, int64_t now_ns)
 		let_wait(agenda, file, now_ns);
 		return;
 	}
-	*place_of(agenda, file->changed.map) = file->same;
-	list_append(&agenda->unused, &file->node);
+	table_remove(&agenda->files, file);
+	free(file);
 }
 
 static enum rfs_err step_pass(struct agenda *agenda, struct kv *kv,
 			      int64_t now_ns, struct waste_plan *plan)
 {
-	struct file *file = first_of(&agenda->passing);
+	struct file *file = agenda->passing;
 	enum rfs_err err =
 		waste_look(kv, file->pass, agenda->window_bytes, plan);
 
-	list_remove(&file->node);
+	DL_DELETE(agenda->passing, file);
 	if (err == RFS_ERR_NOENT) {
 		end_pass(agenda, file, now_ns);
 		return err;
 	}
-	list_append(&agenda->passing, &file->node);
+	DL_APPEND(agenda->passing, file);
 	if (!err)
 		file->pass.from = plan->range.to;
 	return err;
@@ -249,7 +236,7 @@ static enum rfs_err step_scan(struct agenda *agenda, struct kv *kv,
 static bool may_mend_seams(struct agenda *agenda, const struct waste_plan *plan,
 			   int64_t now_ns)
 {
-	struct file *file = *place_of(agenda, plan->range.map);
+	struct file *file = table_find(&agenda->files, plan->range.map);
 
 	if (file && now_ns < file->quiet_ns) {
 		widen(file, plan->range.from, plan->range.to);
@@ -269,7 +256,7 @@ enum rfs_err agenda_step(struct agenda *agenda, struct kv *kv, int64_t now_ns,
 
 	begin_passes(agenda, now_ns);
 	begin_scan(agenda, now_ns);
-	const bool passes = !list_is_empty(&agenda->passing);
+	const bool passes = agenda->passing != NULL;
 
 	agenda->scans_next = !agenda->scans_next;
 	if (agenda->scanning && (agenda->scans_next || !passes))
@@ -325,6 +312,6 @@ bool agenda_has_postponed(const struct agenda *agenda)
 bool agenda_has_work(const struct agenda *agenda)
 {
 	return agenda->scanning || wants_scan(agenda) ||
-	       agenda->lacked_allowance || !list_is_empty(&agenda->waiting) ||
-	       !list_is_empty(&agenda->passing);
+	       agenda->lacked_allowance || agenda->waiting != NULL ||
+	       agenda->passing != NULL;
 }

@@ -1,9 +1,13 @@
-/* A hash table of facts by inode, and a stack of directories to list. The table
- * never grows, so that no step takes long. */
+/* The name index: facts by inode, and a stack of directories to list.
+ *
+ * The buckets are not common/table.h. An inode has many facts, a link of that
+ * table would halve the names that fit into watch_memory, and no step may take
+ * as long as growing a table does. */
 #include "storaged/core/journal/nameindex.h"
 
 #include <stdlib.h>
 
+#include "common/list.h"
 #include "common/treehash.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/query.h"
@@ -91,8 +95,7 @@ static struct fact *add_fact(struct nameindex *index, enum fact_kind kind,
 		index->overflowed = true;
 		return NULL;
 	}
-	*fact = (struct fact){.next = *bucket,
-			      .ino = ino,
+	*fact = (struct fact){.ino = ino,
 			      .until = FOR_EVER,
 			      .value = value,
 			      .kind = (uint8_t)kind,
@@ -100,7 +103,7 @@ static struct fact *add_fact(struct nameindex *index, enum fact_kind kind,
 	if (name.bytes > 0)
 		memcpy(fact->name, name.data, name.bytes);
 	index->bytes += cost_of(name.bytes);
-	*bucket = fact;
+	LL_PREPEND(*bucket, fact);
 	return fact;
 }
 
@@ -164,16 +167,17 @@ static void push_listing(struct nameindex *index, uint64_t dir, uint64_t cookie)
 		index->overflowed = true;
 		return;
 	}
-	*listing = (struct listing){index->listings, dir, cookie};
-	index->listings = listing;
+	*listing = (struct listing){.dir = dir, .cookie = cookie};
+	LL_PREPEND(index->listings, listing);
 }
 
 static struct listing pop_listing(struct nameindex *index)
 {
-	const struct listing listing = *index->listings;
+	struct listing *top = index->listings;
+	const struct listing listing = *top;
 
-	free(index->listings);
-	index->listings = listing.next;
+	LL_DELETE(index->listings, top);
+	free(top);
 	return listing;
 }
 
