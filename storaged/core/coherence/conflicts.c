@@ -245,12 +245,96 @@ static void touch_accessed(struct conflicts *limbo)
 	}
 }
 
-static void touch_all_of(struct conflicts *limbo, struct kv *kv)
+/* Commands that make, remove or move a name. */
+static void touch_directory(struct conflicts *limbo, struct kv *kv)
+{
+	const struct command *command = &limbo->command;
+
+	switch (command->op) {
+	case COMMAND_CREATE:
+	case COMMAND_MKDIR:
+	case COMMAND_MKNOD:
+	case COMMAND_SYMLINK:
+		touch_made(limbo, kv);
+		return;
+	case COMMAND_MAKE_UNNAMED:
+		limbo->makes = true;
+		return;
+	case COMMAND_PUT:
+		touch_put(limbo, kv);
+		return;
+	case COMMAND_LINK:
+		touch_name(limbo, kv, command->ino, command->name);
+		touch(limbo, command->target, TOUCH_STAT);
+		return;
+	case COMMAND_UNLINK:
+	case COMMAND_RMDIR:
+		touch_name(limbo, kv, command->ino, command->name);
+		return;
+	case COMMAND_RENAME:
+		limbo->makes |= (command->flags & COMMAND_WHITEOUT) != 0;
+		touch_name(limbo, kv, command->ino, command->name);
+		touch_name(limbo, kv, command->target, command->target_name);
+		return;
+	default:
+		limbo->everything = true;
+	}
+}
+
+/* Commands that change an inode and no name. */
+static void touch_inode(struct conflicts *limbo, struct kv *kv)
 {
 	const struct command *command = &limbo->command;
 	bool moves;
 
 	switch (command->op) {
+	case COMMAND_SETATTR:
+		touch_attributes(limbo, kv);
+		return;
+	case COMMAND_WRITE:
+		touch_write(limbo, kv);
+		return;
+	case COMMAND_WRITE_SET:
+		touch_write(limbo, kv);
+		touch_attributes(limbo, kv);
+		return;
+	case COMMAND_FALLOCATE:
+		moves = command->flags & (COMMAND_COLLAPSE | COMMAND_INSERT);
+		touch_content(limbo, kv, command->offset,
+			      moves ? UINT64_MAX
+				    : command->offset + command->length);
+		return;
+	case COMMAND_COPY:
+		touch_content(limbo, kv, command->offset,
+			      command->offset + command->length);
+		return;
+	case COMMAND_ACCESSED:
+		touch_accessed(limbo);
+		return;
+	case COMMAND_SETXATTR:
+	case COMMAND_REMOVEXATTR:
+		touch(limbo, command->ino, TOUCH_STAT | TOUCH_XATTR);
+		return;
+	case COMMAND_SET_ACL:
+		touch(limbo, command->ino,
+		      TOUCH_STAT | TOUCH_XATTR | TOUCH_ACCESS);
+		return;
+	case COMMAND_RELEASE:
+		touch_released(limbo, kv);
+		return;
+	case COMMAND_SET_QUOTA: /* the ctime of the directory */
+		if (!(command->flags & COMMAND_QUOTA_USER))
+			touch(limbo, command->target, TOUCH_STAT);
+		return;
+	default:
+		limbo->everything = true;
+	}
+}
+
+/* The switch has no default, so that the compiler reports a new command. */
+static void touch_all_of(struct conflicts *limbo, struct kv *kv)
+{
+	switch (limbo->command.op) {
 	case COMMAND_NOOP:
 	case COMMAND_OPEN_SESSION:
 	case COMMAND_OPEN_KEEPER:
@@ -285,10 +369,6 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_BATCH:
 		touch_parts(limbo, kv);
 		return;
-	case COMMAND_SET_QUOTA: /* the ctime of the directory */
-		if (!(command->flags & COMMAND_QUOTA_USER))
-			touch(limbo, command->target, TOUCH_STAT);
-		return;
 	case COMMAND_CLOSE_SESSION:
 	case COMMAND_EXPIRE_SESSIONS:
 	case COMMAND_END_SESSION:
@@ -300,60 +380,26 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_MKDIR:
 	case COMMAND_MKNOD:
 	case COMMAND_SYMLINK:
-		touch_made(limbo, kv);
-		return;
 	case COMMAND_MAKE_UNNAMED:
-		limbo->makes = true;
-		return;
 	case COMMAND_PUT:
-		touch_put(limbo, kv);
-		return;
 	case COMMAND_LINK:
-		touch_name(limbo, kv, command->ino, command->name);
-		touch(limbo, command->target, TOUCH_STAT);
-		return;
 	case COMMAND_UNLINK:
 	case COMMAND_RMDIR:
-		touch_name(limbo, kv, command->ino, command->name);
-		return;
 	case COMMAND_RENAME:
-		limbo->makes |= (command->flags & COMMAND_WHITEOUT) != 0;
-		touch_name(limbo, kv, command->ino, command->name);
-		touch_name(limbo, kv, command->target, command->target_name);
+		touch_directory(limbo, kv);
 		return;
 	case COMMAND_SETATTR:
-		touch_attributes(limbo, kv);
-		return;
 	case COMMAND_WRITE:
-		touch_write(limbo, kv);
-		return;
 	case COMMAND_WRITE_SET:
-		touch_write(limbo, kv);
-		touch_attributes(limbo, kv);
-		return;
 	case COMMAND_FALLOCATE:
-		moves = command->flags & (COMMAND_COLLAPSE | COMMAND_INSERT);
-		touch_content(limbo, kv, command->offset,
-			      moves ? UINT64_MAX
-				    : command->offset + command->length);
-		return;
 	case COMMAND_COPY:
-		touch_content(limbo, kv, command->offset,
-			      command->offset + command->length);
-		return;
 	case COMMAND_ACCESSED:
-		touch_accessed(limbo);
-		return;
 	case COMMAND_SETXATTR:
 	case COMMAND_REMOVEXATTR:
-		touch(limbo, command->ino, TOUCH_STAT | TOUCH_XATTR);
-		return;
 	case COMMAND_SET_ACL:
-		touch(limbo, command->ino,
-		      TOUCH_STAT | TOUCH_XATTR | TOUCH_ACCESS);
-		return;
 	case COMMAND_RELEASE:
-		touch_released(limbo, kv);
+	case COMMAND_SET_QUOTA:
+		touch_inode(limbo, kv);
 		return;
 	}
 	limbo->everything = true;
