@@ -1,9 +1,12 @@
 /* A walk over the pages of an LMDB file that believes none of them. */
 #include "storaged/store/lmdbscan.h"
 
+#include <byteswap.h>
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <lmdb.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,10 +17,12 @@
 
 #define META_MAGIC	 0xbeefc0deu
 #define META_VERSION	 1u
+#define PATCH_MAX 69 /* 0.9.70 and later are branches for development */
 #define META_BYTES	 152u /* page head and struct MDB_meta */
 #define PAGE_HEAD_BYTES	 16u
 #define NODE_HEAD_BYTES	 8u
 #define PAGE_BYTES_MAX	 (64u * 1024)
+#define PAGE_BYTES_MIN 512u
 #define DEPTH_MAX	 32u
 #define GO_ON_EVERY	 256u /* pages */
 #define NODE_BIGDATA	 1u   /* the value is on pages of its own */
@@ -69,6 +74,56 @@ static uint64_t get64(const uint8_t *at)
 	return get32(at) | (uint64_t)get32(at + 4) << 32;
 }
 
+/* --- formats --- */
+
+enum rfs_err lmdbscan_knows_library(void)
+{
+	int major, minor, patch;
+
+	mdb_version(&major, &minor, &patch);
+	if (sizeof(size_t) != 8 || BYTE_ORDER != LITTLE_ENDIAN) {
+		log_error("state: cannot check LMDB files on this machine: a "
+			  "node needs a 64-bit, little-endian processor");
+		return RFS_ERR_NOTSUP;
+	}
+	if (major == 0 && minor == 9 && patch <= PATCH_MAX)
+		return RFS_ERR_OK;
+	log_error("state: cannot check the files of LMDB %d.%d.%d: install a "
+		  "release 0.9 of liblmdb, or a newer raftfs",
+		  major, minor, patch);
+	return RFS_ERR_NOTSUP;
+}
+
+/* The magic number and the version that follow the head of a page. */
+static uint64_t read_signature(int fd, uint64_t offset)
+{
+	uint8_t bytes[8];
+
+	return disk_read(fd, bytes, sizeof(bytes), offset) == RFS_ERR_OK
+		       ? get64(bytes)
+		       : 0;
+}
+
+/* Damage must be repaired and a sound file must be left alone, so one page is no
+ * proof. Both meta pages must have the same unknown signature, or have it behind
+ * a page head of another size, as other word sizes give. */
+static bool is_foreign(int fd)
+{
+	for (uint32_t head = 8; head <= 2 * PAGE_HEAD_BYTES; head += 4) {
+		const uint64_t found = read_signature(fd, head);
+		const uint32_t magic = (uint32_t)found;
+
+		if (magic != META_MAGIC && magic != bswap_32(META_MAGIC))
+			continue;
+		if (head == PAGE_HEAD_BYTES && magic == META_MAGIC && found >> 32 == META_VERSION)
+			return false;
+		for (uint32_t page = PAGE_BYTES_MIN; page <= PAGE_BYTES_MAX; page *= 2)
+			if (read_signature(fd, page + head) == found)
+				return true;
+	}
+	return false;
+}
+
 /* --- meta pages --- */
 
 static struct lmdbscan_tree get_tree(const uint8_t *db)
@@ -93,7 +148,7 @@ static enum rfs_err read_meta(int fd, uint64_t offset,
 					      .last_page = get64(meta + 120),
 					      .txnid = get64(meta + 128) };
 	if (!(get16(page + 10) & PAGE_META) || get32(meta) != META_MAGIC ||
-	    get32(meta + 4) != META_VERSION || version->page_bytes < 512 ||
+	    get32(meta + 4) != META_VERSION || version->page_bytes < PAGE_BYTES_MIN ||
 	    version->page_bytes > PAGE_BYTES_MAX ||
 	    version->free.depth > DEPTH_MAX || version->main.depth > DEPTH_MAX)
 		return RFS_ERR_CORRUPT;
@@ -108,6 +163,12 @@ enum rfs_err lmdbscan_find(int fd, uint64_t txnid,
 
 	if (err == RFS_ERR_OK)
 		err = read_meta(fd, version->page_bytes, &other);
+	if (err == RFS_ERR_CORRUPT && is_foreign(fd)) {
+		log_error("state: a file was written by an unknown version of "
+			  "LMDB, or with another word size or byte order: run "
+			  "the node with the LMDB and machine type that wrote it");
+		return RFS_ERR_NOTSUP;
+	}
 	if (err != RFS_ERR_OK) {
 		log_error("state: meta page: %s", rfs_err_text(err));
 		return err;

@@ -7,7 +7,9 @@
  * Pages of the free list must not be in use. So a flipped bit anywhere but in
  * free space is found, and so is a page that a lost write left old.
  *
- * The format is that of LMDB 0.9 on 64-bit machines (mdb.c, "Page Structures").
+ * The format is that of LMDB 0.9 on 64-bit, little-endian machines (mdb.c,
+ * "Page Structures"). Any other is refused with NOTSUP, never with CORRUPT,
+ * which would make the node discard a sound file.
  *
  * Blocks; any thread.
  */
@@ -37,8 +39,12 @@ struct lmdbscan_version {
 	struct lmdbscan_tree main;
 };
 
+/* Does the loaded LMDB write that format? Ask before any file is touched.
+ * NOTSUP (logged). */
+RFS_MUST_USE enum rfs_err lmdbscan_knows_library(void);
+
 /* The version of that transaction; 0: the newest. NOENT: it is not among the
- * last two; CORRUPT, IO (logged). */
+ * last two; NOTSUP, CORRUPT, IO (logged). */
 RFS_MUST_USE enum rfs_err lmdbscan_find(int fd, uint64_t txnid,
 					struct lmdbscan_version *version);
 

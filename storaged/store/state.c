@@ -244,8 +244,10 @@ static enum rfs_err reach_newest_snapshot(struct state *state)
 static enum rfs_err open_or_start_over(struct state *state)
 {
 	bool exists = faccessat(state->dir_fd, "state.mdb", F_OK, 0) == 0;
-	enum rfs_err err;
+	enum rfs_err err = lmdbscan_knows_library();
 
+	if (err != RFS_ERR_OK)
+		return err;
 	if (exists && mark_allows(state)) {
 		/* Before LMDB maps it and the first answer is given. */
 		err = lmdbscan_file(state->path);

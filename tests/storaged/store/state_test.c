@@ -5,6 +5,8 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <fcntl.h>
+#include <lmdb.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -94,6 +96,92 @@ static void a_state_of_a_newer_version_is_refused_and_kept(void **state)
 	statedir_open(d);
 	assert_true(statedir_has(d, "a"));
 	assert_int_equal(state_rebuilds(d->state), 0);
+}
+
+static int lmdb_minor = 9;
+static int lmdb_patch = 24;
+
+/* Takes the place of the library's. */
+char *mdb_version(int *major, int *minor, int *patch)
+{
+	*major = 0;
+	*minor = lmdb_minor;
+	*patch = lmdb_patch;
+	return NULL;
+}
+
+static void assert_refused(struct statedir *d)
+{
+	assert_int_equal(statedir_try_open(d), RFS_ERR_NOTSUP);
+	statedir_close(d, false);
+}
+
+static void an_unknown_lmdb_is_refused_before_any_file_changes(void **state)
+{
+	struct statedir *d = *state;
+
+	statedir_mkdir(d, "a");
+	statedir_close(d, true);
+	lmdb_minor = 10;
+	assert_refused(d);
+	lmdb_minor = 9;
+	lmdb_patch = 90;
+	assert_refused(d);
+	lmdb_patch = 24;
+	statedir_open(d);
+	assert_true(statedir_has(d, "a"));
+	assert_int_equal(state_rebuilds(d->state), 0);
+}
+
+/* Bytes 12 to 23 of a meta page. */
+static void sign(struct statedir *d, long page, const char signature[12])
+{
+	char path[128];
+
+	snprintf(path, sizeof(path), "%s/state.mdb", d->dir);
+	const int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+	assert_int_equal(
+		pwrite(fd, signature, 12, page * sysconf(_SC_PAGESIZE) + 12),
+		12);
+	close(fd);
+}
+
+#define OURS	      "\0\0\0\0\xde\xc0\xef\xbe\1\0\0\0"
+#define OTHER_VERSION "\0\0\0\0\xde\xc0\xef\xbe\3\0\0\0"
+#define OF_32_BITS    "\xde\xc0\xef\xbe\1\0\0\0\0\0\0\0"
+#define OTHER_ORDER   "\0\0\0\0\xbe\xef\xc0\xde\0\0\0\1"
+
+static void a_file_of_an_unknown_lmdb_is_refused_and_kept(void **state)
+{
+	static const char *const others[] = {OTHER_VERSION, OF_32_BITS,
+					     OTHER_ORDER};
+	struct statedir *d = *state;
+
+	statedir_mkdir(d, "a");
+	statedir_close(d, true);
+	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
+		sign(d, 0, others[i]);
+		sign(d, 1, others[i]);
+		assert_refused(d);
+	}
+	sign(d, 0, OURS);
+	sign(d, 1, OURS);
+	statedir_open(d);
+	assert_true(statedir_has(d, "a"));
+	assert_int_equal(state_rebuilds(d->state), 0);
+}
+
+static void another_version_in_one_meta_page_is_damage(void **state)
+{
+	struct statedir *d = *state;
+
+	for (long page = 0; page < 2; page++) {
+		statedir_close(d, true);
+		sign(d, page, OTHER_VERSION);
+		statedir_open(d);
+		assert_int_equal(state_rebuilds(d->state), page + 1);
+	}
 }
 
 /* Publish a directory and lose the transaction by `lose`: the same entry comes
@@ -413,6 +501,9 @@ int main(void)
 		STATE_TEST(one_entry_that_takes_long_reports_that_it_goes_on),
 		STATE_TEST(the_newest_format_in_use_survives_a_restart),
 		STATE_TEST(a_state_of_a_newer_version_is_refused_and_kept),
+		STATE_TEST(an_unknown_lmdb_is_refused_before_any_file_changes),
+		STATE_TEST(a_file_of_an_unknown_lmdb_is_refused_and_kept),
+		STATE_TEST(another_version_in_one_meta_page_is_damage),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
