@@ -48,7 +48,7 @@ static struct sim_options options_of(const struct batch *batch, uint64_t seed)
 	else if (seed % 3 == 0)
 		options.scenario =
 			(enum sim_scenario)(seed / 3 % SCENARIO_FILES);
-	else if (seed % 6 == 1)
+	else if (seed % 6 == 1 && !options.record) /* they have no trace */
 		options.scenario = (enum sim_scenario)(
 			SCENARIO_FILES +
 			seed / 6 % (SCENARIO_COUNT - SCENARIO_FILES));
