@@ -1,4 +1,5 @@
-/* Ids of this process, or of another one from /proc. */
+/* The credentials of a request: those of this process, or of a mount's caller.
+ */
 #include "client/lib/asker.h"
 
 #include <fcntl.h>
@@ -13,13 +14,13 @@
 #include "client/lib/wire.h"
 #include "common/bytes.h"
 
-#define GROUPS_LINE "Groups:"
-
 static _Thread_local struct {
 	bool is_set;
 	uid_t uid;
 	gid_t gid;
 	pid_t pid;
+	asker_groups *groups; /* NULL: it has none */
+	void *groups_ctx;
 } other;
 
 void asker_set(uid_t uid, gid_t gid, pid_t pid)
@@ -28,6 +29,13 @@ void asker_set(uid_t uid, gid_t gid, pid_t pid)
 	other.uid = uid;
 	other.gid = gid;
 	other.pid = pid;
+	other.groups = NULL;
+}
+
+void asker_set_groups(asker_groups *groups, void *ctx)
+{
+	other.groups = groups;
+	other.groups_ctx = ctx;
 }
 
 pid_t asker_thread(void)
@@ -47,39 +55,16 @@ static void write_own_groups(struct writer *w)
 	free(groups);
 }
 
-static void write_numbers(struct writer *w, const char *text)
+static void write_other_groups(struct writer *w)
 {
-	for (uint32_t i = 0; i < WIRE_GROUPS_MAX; i++) {
-		char *end;
-		const unsigned long number = strtoul(text, &end, 10);
+	gid_t groups[WIRE_GROUPS_MAX];
+	const int count = other.groups != NULL
+				  ? other.groups(other.groups_ctx,
+						 WIRE_GROUPS_MAX, groups)
+				  : 0;
 
-		if (end == text)
-			return;
-		writer_u32le(w, (uint32_t)number);
-		text = end;
-	}
-}
-
-/* FUSE does not pass them. A process that cannot be seen has none. */
-static void write_groups_of(struct writer *w, pid_t pid)
-{
-	char path[32];
-	char *line = NULL;
-	size_t bytes = 0;
-
-	snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
-	FILE *status = fopen(path, "re");
-
-	if (status == NULL)
-		return;
-	while (getline(&line, &bytes, status) > 0) {
-		if (strncmp(line, GROUPS_LINE, strlen(GROUPS_LINE)) == 0) {
-			write_numbers(w, line + strlen(GROUPS_LINE));
-			break;
-		}
-	}
-	free(line);
-	fclose(status);
+	for (int i = 0; i < count && i < (int)WIRE_GROUPS_MAX; i++)
+		writer_u32le(w, groups[i]);
 }
 
 static bool needs_groups(const DistributedFs__FileRequest *request)
@@ -110,7 +95,7 @@ void asker_name(DistributedFs__FileRequest *request)
 		return;
 	writer_init(&w, groups->data, bytes);
 	if (other.is_set)
-		write_groups_of(&w, other.pid);
+		write_other_groups(&w);
 	else
 		write_own_groups(&w);
 	groups->len = writer_bytes(&w);

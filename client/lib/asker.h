@@ -9,8 +9,14 @@
 
 #include "proto/files.pb-c.h"
 
-/* From now on this thread asks for that process. */
+/* From now on this thread asks for that process, without its groups. */
 void asker_set(uid_t uid, gid_t gid, pid_t pid);
+
+/* How to get the groups, if a request needs them; NULL: it has none. The
+ * function stores at most `room`, and returns how many there are, or a negative
+ * number. ctx must be valid until the next call of this or of asker_set(). */
+typedef int asker_groups(void *ctx, int room, gid_t *groups);
+void asker_set_groups(asker_groups *groups, void *ctx);
 
 /* The id of the thread that this one asks for. 0: none, or it cannot be seen.
  */

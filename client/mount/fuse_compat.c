@@ -15,6 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/lib/asker.h"
+
 /* Both carry a struct fuse_create_in and a name, and have the same answer. */
 static void translate(void *request, size_t bytes)
 {
@@ -34,6 +36,7 @@ static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 	ssize_t bytes = read(fd, buffer, room);
 
 	(void)userdata;
+	asker_set_groups(NULL, NULL); /* also after a reply by another thread */
 	if (bytes > 0)
 		translate(buffer, (size_t)bytes);
 	/* The unmount came while the kernel copied a request. libfuse takes
@@ -54,8 +57,10 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 	ssize_t bytes = -1;
 
 	(void)userdata;
-	if (head->unique != 0)
+	if (head->unique != 0) {
+		asker_set_groups(NULL, NULL);
 		return writev(fd, parts, count);
+	}
 	pthread_rwlock_rdlock(&notifying);
 	if (closing)
 		errno = ENODEV;
@@ -93,7 +98,7 @@ static int clone_device(int session_fd)
 }
 #endif
 
-bool fuse_compat_translate(struct fuse_session *session)
+bool fuse_compat_install(struct fuse_session *session)
 {
 	const int fd = fuse_session_fd(session);
 	struct fuse_custom_io io = {

@@ -10,7 +10,7 @@ struct fuse_session;
  * This hands it to every version as one to create FUSE_COMPAT_UNNAMED, which no
  * file can be called. For a session that is mounted; false: out of memory. */
 #define FUSE_COMPAT_UNNAMED "/"
-bool fuse_compat_translate(struct fuse_session *session);
+bool fuse_compat_install(struct fuse_session *session);
 
 /* Before the unmount closes the session's descriptor. Other threads still run,
  * and must not write to a file that gets its number. */

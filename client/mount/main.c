@@ -474,8 +474,11 @@ static int mount_and_serve(struct fuse_args *args,
 		fuse_session_unmount(session);
 		goto handlers;
 	}
-	if (!fuse_compat_translate(session))
-		log_warn("out of memory: programs cannot use O_TMPFILE");
+	if (!fuse_compat_install(session)) {
+		fprintf(stderr, "raftfs-mount: out of memory\n");
+		fuse_session_unmount(session);
+		goto handlers;
+	}
 	readahead_init(&mount->readahead, options->mountpoint);
 	list_settings(options, true, ctl.settings);
 	mountctl_open(&ctl, options->mountpoint, fuse_session_fd(session));

@@ -62,11 +62,19 @@ extern const struct fuse_lowlevel_ops mount_ops;
 void mount_init(void *userdata, struct fuse_conn_info *conn);
 void mount_destroy(void *userdata);
 
+static inline int mount_groups_of(void *req, int room, gid_t *groups)
+{
+	return fuse_req_getgroups(req, room, groups);
+}
+
+/* Also makes the request's caller the user that this thread acts for. The reply
+ * frees the request, so fuse_compat.c then withdraws its groups. */
 static inline struct mount *mount_of(fuse_req_t req)
 {
 	const struct fuse_ctx *ctx = fuse_req_ctx(req);
 
 	asker_set(ctx->uid, ctx->gid, ctx->pid);
+	asker_set_groups(mount_groups_of, req);
 	return fuse_req_userdata(req);
 }
 
