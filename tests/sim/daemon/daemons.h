@@ -17,6 +17,7 @@
 #include "tests/sim/daemon/task.h"
 #include "tests/sim/daemon/volume.h"
 
+struct mishaps;
 struct phases;
 struct port;
 struct raftd_side;
@@ -34,6 +35,7 @@ struct daemon {
 struct daemons {
 	struct config config; /* without `self` and the directories */
 	struct daemon nodes[SIM_NODES_MAX];
+	struct mishaps *mishaps;
 	struct phases *phases;
 	struct port *ports;	   /* all that ever were */
 	int64_t garbling_until_ns; /* chunks between nodes may be damaged */

@@ -19,6 +19,7 @@
 
 #define STORAGED      (1u << PROC_STORAGED)
 #define KINDS_MAX     24
+#define JOB_KINDS_MAX 32
 #define GARBLE_CHANCE 0.3
 
 struct mishaps {
@@ -26,6 +27,10 @@ struct mishaps {
 	uint32_t weights[KINDS_MAX], total_weight;
 	int64_t mean_gap_ns;
 	struct node *unlucky; /* the only node whose disk loses data */
+	struct {
+		void (*run)(struct work *work);
+		uint32_t count;
+	} jobs[JOB_KINDS_MAX];
 };
 
 static struct node *some_node(struct world *world)
@@ -114,6 +119,38 @@ static void cut_power(struct mishaps *m)
 			node_reboot(world, &world->nodes[i],
 				    duration_ns + world_between(world, 0,
 								NS_PER_SEC));
+}
+
+static void strike_after_job(void *ctx)
+{
+	struct node *node = ctx;
+	struct world *world = node->world;
+	const int64_t down_ns = world_exponential(world, 300 * NS_PER_MS);
+
+	world_cover(world, COVER_JOBS_STRUCK);
+	world_trace(world, node->id, "struck just after a job");
+	if (world_chance(world, 0.5))
+		node_crash(world, node, STORAGED, down_ns);
+	else
+		node_reboot(world, node, down_ns);
+}
+
+/* The more often a kind of job has run, the smaller its chance. So a restore is
+ * hit about as often as the thousands of writes are. */
+void mishaps_at_job(struct node *node, void (*run)(struct work *work))
+{
+	struct world *world = node->world;
+	struct mishaps *m = world->daemons->mishaps;
+	uint32_t kind = 0;
+
+	if (!world->faults_on || faults_are_resting(world))
+		return;
+	for (; m->jobs[kind].run && m->jobs[kind].run != run; kind++)
+		CHECK(kind + 1 < JOB_KINDS_MAX);
+	m->jobs[kind].run = run;
+	if (world_chance(world,
+			 20 * world->profile.snipe / ++m->jobs[kind].count))
+		task_post_outside(world, 0, strike_after_job, node);
 }
 
 /* --- the network --- */
@@ -314,6 +351,7 @@ void mishaps_init(struct world *world)
 	struct mishaps *m = calloc(1, sizeof(*m));
 
 	CHECK(m);
+	world->daemons->mishaps = m;
 	m->world = world;
 	m->mean_gap_ns = world_between(world, 2, 8) * NS_PER_SEC;
 	m->unlucky = some_node(world);

@@ -3,10 +3,15 @@
 #ifndef RAFTFS_TESTS_SIM_DAEMON_MISHAPS_H
 #define RAFTFS_TESTS_SIM_DAEMON_MISHAPS_H
 
-#include "tests/sim/world.h"
+#include "common/os/work.h"
+#include "tests/sim/node.h"
 
 /* Choose the kinds of this seed, and strike while world->faults_on. */
 void mishaps_init(struct world *world);
+
+/* A worker is about to call `run`. storaged may die, or the power may fail,
+ * just after that: before its loop hears of the result. */
+void mishaps_at_job(struct node *node, void (*run)(struct work *work));
 
 /* Undo those that last. Damage to a disk stays. */
 void mishaps_end(struct world *world);

@@ -100,10 +100,19 @@ static void calm_down(struct world *world, const struct phases *phases)
 			       workloads[i]->name);
 }
 
-/* Freed chunks go with the next checkpoint, and that needs a new entry. */
+/* Chunks of uploads that failed stay as long as their id range, which a restart
+ * ends. But a restart also sweeps, and would hide chunks that were forgotten:
+ * so half of the seeds have one. Freed chunks go with the next checkpoint, and
+ * that needs a new entry. */
 static void rest(struct world *world)
 {
+	const bool restarts = world_chance(world, 0.5);
+
 	world_trace(world, 0, "the cluster rests");
+	for (uint32_t i = 0; restarts && i < world->node_count; i++) {
+		daemons_restart(&world->nodes[i], 0);
+		world_run_until(world, world->now_ns + NS_PER_SEC);
+	}
 	world_run_until(world, world->now_ns + REST_NS);
 	expect(world, probe_is_done, probe_start(world),
 	       "a session on every node");

@@ -14,7 +14,7 @@
 
 struct volume {
 	char path[128];	       /* the node's data_dir */
-	struct table stored; /* ids of all chunks that were ever put */
+	struct table stored;   /* ids of all chunks that were ever put */
 	struct table synced;   /* lengths of files, by inode */
 	int64_t slow_ns;       /* added to the mean time of jobs */
 	int64_t low_until_ns;  /* less than storage.reserve is free */

@@ -7,6 +7,7 @@
 #include "common/list.h"
 #include "common/os/work.h"
 #include "tests/sim/daemon/daemons.h"
+#include "tests/sim/daemon/mishaps.h"
 #include "tests/sim/daemon/replace.h"
 
 struct job {
@@ -63,6 +64,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 		return;
 	}
 	job->has_run = true;
+	mishaps_at_job(job->pool->task->node, job->work->run);
 	job->work->run(job->work);
 	wait_for_disk(job);
 }
