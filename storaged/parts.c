@@ -199,6 +199,7 @@ static bool make_fetching(struct storaged *s)
 		.cluster = s->cluster,
 		.relay = s->relay,
 		.putqueue = s->putqueue,
+		.chunk_gc = s->chunk_gc,
 		.counters = &s->counters,
 	});
 	if (!s->fetch)

@@ -9,6 +9,7 @@
 #include "common/os/log.h"
 #include "common/os/work.h"
 #include "storaged/core/query.h"
+#include "storaged/core/record/meta.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/state.h"
@@ -141,6 +142,30 @@ void chunk_gc_expired(struct chunk_gc *gc, uint64_t first, uint64_t count,
 		if (chunks_has(gc->deps.chunks, first + i) &&
 		    is_unknown(&kv, first + i))
 			chunk_gc_freed(gc, first + i, index);
+	state_end_read(gc->deps.state, &kv);
+}
+
+/* A state that went back does not know later ids yet, and must not judge them.
+ */
+static bool was_issued(struct kv *kv, uint64_t chunk)
+{
+	struct meta meta;
+
+	if (meta_load(kv, &meta) != RFS_ERR_OK)
+		return false;
+	return chunk & MACHINE_CHUNK_INLINE ? (chunk & ~MACHINE_CHUNK_INLINE) >>
+						      8 <= meta.applied_index
+					    : chunk < meta.next_chunk;
+}
+
+void chunk_gc_stored(struct chunk_gc *gc, uint64_t chunk)
+{
+	struct kv kv;
+
+	if (state_begin_read(gc->deps.state, &kv) != RFS_ERR_OK)
+		return;
+	if (is_unknown(&kv, chunk) && was_issued(&kv, chunk))
+		chunk_gc_freed(gc, chunk, state_applied(gc->deps.state));
 	state_end_read(gc->deps.state, &kv);
 }
 

@@ -31,6 +31,10 @@ void chunk_gc_freed(struct chunk_gc *gc, uint64_t chunk, uint64_t index);
 void chunk_gc_expired(struct chunk_gc *gc, uint64_t first, uint64_t count,
 		      uint64_t index);
 
+/* A fetch or an upload has stored this chunk. The entry that freed it may have
+ * been applied meanwhile, and its deletion be over: then it is noted again. */
+void chunk_gc_stored(struct chunk_gc *gc, uint64_t chunk);
+
 /* A checkpoint at index is durable. */
 void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index);
 

@@ -29,6 +29,7 @@
 #include "storaged/counters.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/core/query.h"
+#include "storaged/data/chunk_gc.h"
 #include "storaged/data/putqueue.h"
 #include "storaged/peer/members.h"
 #include "storaged/peer/relay.h"
@@ -164,6 +165,8 @@ static void machine_chunk(struct job *job)
 	}
 	job->put.chunk.err =
 		packs_put(deps->packs, job->chunk, job->data, job->bytes);
+	if (job->put.chunk.err == RFS_ERR_OK)
+		chunk_gc_stored(deps->chunk_gc, job->chunk);
 	on_stored(&job->put);
 }
 

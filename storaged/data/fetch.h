@@ -26,6 +26,7 @@ struct fetch_deps {
 	struct cluster *cluster;
 	struct relay *relay;
 	struct putqueue *putqueue;
+	struct chunk_gc *chunk_gc;
 	struct counters *counters;
 };
 

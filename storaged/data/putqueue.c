@@ -44,10 +44,12 @@ static void group_done(struct work *work)
 	for (uint32_t i = 0; i < group->count; i++) {
 		struct put *put = group->puts[i];
 
-		if (put->chunk.err == RFS_ERR_OK)
+		if (put->chunk.err == RFS_ERR_OK) {
 			chunk_gc_count_file(queue->deps.chunk_gc,
 					    put->chunk.bytes +
 						    CHUNKFILE_HEAD_BYTES);
+			chunk_gc_stored(queue->deps.chunk_gc, put->chunk.id);
+		}
 		put->done(put);
 	}
 	group->busy = false;
