@@ -10,6 +10,7 @@
 
 #include "raftd/core/raft.h"
 #include "tests/sim/daemon/counters.h"
+#include "tests/sim/files/counters.h"
 
 struct world;
 struct node;
@@ -23,6 +24,7 @@ struct node;
 	X(WRITES, "client writes", true)                                       \
 	X(RETRIES, "client retries of unknown outcomes", true)                 \
 	X(DUPLICATES, "retries answered exactly-once", true)                   \
+	FILES_COVERAGE_MAP(X)                                                  \
 	X(READS_LEASE, "reads by local lease", true)                           \
 	X(READS_INHERITED, "reads by inherited lease", true)                   \
 	X(READS_READER, "reads by a reader lease (L4)", true)                   \

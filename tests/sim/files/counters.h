@@ -1,0 +1,19 @@
+/* The rows of tests/sim/coverage.h for the plain clients of storaged. */
+#ifndef RAFTFS_TESTS_SIM_FILES_COUNTERS_H
+#define RAFTFS_TESTS_SIM_FILES_COUNTERS_H
+
+#define FILES_COVERAGE_MAP(X)                                                  \
+	X(FILE_CHANGES, "changes of files compared with the model", true)      \
+	X(FILE_READS, "reads of files compared with the model", true)          \
+	X(FILE_PAST_READS, "reads of snapshots compared with the model", true) \
+	X(FILE_RETRIES, "requests repeated without a clear outcome", true)     \
+	X(FILE_DUPLICATES, "changes that were logged again", true)             \
+	X(FILE_UNKNOWN, "replies that the outcome is unknown", true)           \
+	X(FILE_REFUSALS, "replies that a change did not happen", true)         \
+	X(FILE_LATE_READS, "reads behind an outdated read index", true)        \
+	X(FILE_DEPOSALS, "leaders deposed while sessions were opened", true)   \
+	X(FILE_GARBLINGS, "uploads garbled beside a blocked peer", true)       \
+	X(CHUNKS_UPLOADED, "uploaded chunks found on a majority", true)        \
+	X(CHUNKS_DELETED, "deletions of chunks checked", true)
+
+#endif

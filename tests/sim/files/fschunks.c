@@ -1,0 +1,368 @@
+/* A list of the chunks that the log has named, with the nodes that have each.
+ */
+#include "tests/sim/files/fschunks.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "common/pastino.h"
+#include "storaged/core/query.h"
+#include "storaged/core/snapshot/past.h"
+#include "storaged/store/hash.h"
+#include "tests/sim/daemon/port.h"
+#include "tests/sim/node.h"
+
+#define CHUNKS_MAX (1u << 16)
+/* storaged uploads for at most 12 s, and then submits for at most 12 s. */
+#define UPLOAD_AGE_MAX_NS (25 * NS_PER_SEC)
+
+struct chunk {
+	uint64_t id;
+	uint64_t freed_index; /* 0: in use */
+	int64_t named_ns;
+	uint32_t holders; /* bits of the nodes that had a valid copy */
+	bool is_new;
+	uint8_t sha256[HASH_BYTES];
+};
+
+struct ids {
+	uint32_t count;
+	uint64_t ids[CHUNKS_MAX];
+};
+
+struct fschunks {
+	struct world *world;
+	bool has_new;
+	uint32_t count;
+	/* As they were at the last inspection. */
+	int64_t damaged_ns[SIM_NODES_MAX];
+	uint32_t incarnations[SIM_NODES_MAX];
+	struct chunk list[CHUNKS_MAX];
+	struct ids listed, needed; /* of the node that is being checked */
+	uint8_t data[COMMAND_CHUNK_MAX_BYTES];
+};
+
+struct fschunks *fschunks_new(struct world *world)
+{
+	struct fschunks *chunks = calloc(1, sizeof(*chunks));
+
+	CHECK(chunks);
+	chunks->world = world;
+	return chunks;
+}
+
+static void add_id(struct ids *ids, uint64_t id)
+{
+	CHECK(ids->count < CHUNKS_MAX);
+	ids->ids[ids->count++] = id;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+	const uint64_t left = *(const uint64_t *)a,
+		       right = *(const uint64_t *)b;
+
+	return (left > right) - (left < right);
+}
+
+static bool has_id(const struct ids *sorted, uint64_t id)
+{
+	return bsearch(&id, sorted->ids, sorted->count, sizeof(id),
+		       compare_ids) != NULL;
+}
+
+static void on_listed(void *ctx, uint64_t id, bool packed)
+{
+	(void)packed;
+	add_id(ctx, id);
+}
+
+static void list_node(struct fschunks *chunks, uint32_t node)
+{
+	chunks->listed.count = 0;
+	port_node_chunks(chunks->world, node, on_listed, &chunks->listed);
+}
+
+/* --- the log --- */
+
+static struct chunk *find(struct fschunks *chunks, uint64_t id)
+{
+	for (uint32_t i = chunks->count; i-- > 0;)
+		if (chunks->list[i].id == id)
+			return &chunks->list[i];
+	return NULL;
+}
+
+static void note_named(struct fschunks *chunks, struct kv *kv, uint64_t id)
+{
+	struct query_chunk known;
+
+	CHECK(query_chunk(kv, id, &known) == RFS_ERR_OK);
+	if (known.state != QUERY_CHUNK_USED || find(chunks, id))
+		return;
+	CHECK(chunks->count < CHUNKS_MAX);
+	struct chunk *chunk = &chunks->list[chunks->count++];
+
+	*chunk = (struct chunk){
+		.id = id, .named_ns = chunks->world->now_ns, .is_new = true};
+	memcpy(chunk->sha256, known.sha256, HASH_BYTES);
+	chunks->has_new = true;
+	world_trace(chunks->world, 0, "chunk %016" PRIx64 " is named", id);
+}
+
+void fschunks_applied(struct fschunks *chunks, struct kv *kv, uint64_t index,
+		      const struct command *command,
+		      const struct machine_effects *effects)
+{
+	for (uint32_t i = 0; i < command->piece_count; i++)
+		note_named(chunks, kv, command->pieces[i].chunk);
+	if (effects->has_stored)
+		note_named(chunks, kv, effects->stored.chunk);
+	for (size_t i = 0; i < effects->freed_count; i++) {
+		struct chunk *chunk = find(chunks, effects->freed[i]);
+
+		world_trace(chunks->world, 0,
+			    "entry %" PRIu64 " frees chunk %016" PRIx64, index,
+			    effects->freed[i]);
+		if (chunk)
+			chunk->freed_index = index;
+	}
+	if (effects->expired_count > 0)
+		world_trace(chunks->world, 0,
+			    "entry %" PRIu64
+			    " ends the chunk ids from %016" PRIx64,
+			    index, effects->expired_chunk);
+}
+
+/* --- the disks --- */
+
+static bool has_valid_copy(struct fschunks *chunks, uint32_t node,
+			   const struct chunk *chunk)
+{
+	uint8_t sha256[HASH_BYTES];
+	uint32_t bytes;
+
+	if (port_node_read_chunk(chunks->world, node, chunk->id, chunks->data,
+				 sizeof(chunks->data), &bytes) != RFS_ERR_OK)
+		return false;
+	hash_bytes(chunks->data, bytes, sha256);
+	return memcmp(sha256, chunk->sha256, HASH_BYTES) == 0;
+}
+
+/* The log has the data of a packed chunk, so F1 is about the others. */
+static bool needs_majority(const struct chunk *chunk)
+{
+	return !chunk->freed_index && !(chunk->id & MACHINE_CHUNK_INLINE);
+}
+
+static void check_majority(struct fschunks *chunks, const struct chunk *chunk)
+{
+	struct world *world = chunks->world;
+	uint32_t count = 0;
+
+	for (uint32_t node = 0; node < world->node_count; node++) {
+		const int64_t damaged_ns = port_node_damaged_ns(world, node);
+
+		count += chunk->holders >> node & 1 ||
+			 (damaged_ns > 0 &&
+			  damaged_ns > chunk->named_ns - UPLOAD_AGE_MAX_NS);
+	}
+	if (chunk->holders == 0 || 2 * count <= world->node_count)
+		world_violate(world, 0, "chunk-majority",
+			      "chunk %016" PRIx64 " is in use, and only the "
+			      "nodes %x have a valid copy",
+			      chunk->id, chunk->holders);
+}
+
+void fschunks_check_new(struct fschunks *chunks)
+{
+	for (uint32_t i = 0; chunks->has_new && i < chunks->count; i++) {
+		struct chunk *chunk = &chunks->list[i];
+		const bool checks = chunk->is_new && needs_majority(chunk);
+
+		chunk->is_new = false;
+		if (!checks)
+			continue;
+		for (uint32_t node = 0; node < chunks->world->node_count;
+		     node++)
+			if (has_valid_copy(chunks, node, chunk))
+				chunk->holders |= 1u << node;
+		world_cover(chunks->world, COVER_CHUNKS_UPLOADED);
+		check_majority(chunks, chunk);
+	}
+	chunks->has_new = false;
+}
+
+static void check_deletion(struct world *world, uint32_t node,
+			   const struct chunk *chunk)
+{
+	const uint64_t checkpoint = port_node_checkpoint(world, node);
+
+	world_cover(world, COVER_CHUNKS_DELETED);
+	world_trace(world, node + 1, "chunk %016" PRIx64 " is gone", chunk->id);
+	if (chunk->freed_index == 0 || chunk->freed_index > checkpoint)
+		world_violate(world, node + 1, "chunk-kept",
+			      "chunk %016" PRIx64 " is gone; entry %" PRIu64
+			      " frees it, and the checkpoint is at %" PRIu64,
+			      chunk->id, chunk->freed_index, checkpoint);
+}
+
+/* A power cut may take packed chunks: the node gets them from its log again. */
+static void inspect_node(struct fschunks *chunks, uint32_t node)
+{
+	struct world *world = chunks->world;
+	const uint32_t incarnation =
+		world->nodes[node].procs[PROC_STORAGED].incarnation;
+	const int64_t damaged_ns = port_node_damaged_ns(world, node);
+	const bool was_damaged = damaged_ns != chunks->damaged_ns[node];
+	const bool has_stopped = incarnation != chunks->incarnations[node] ||
+				 !port_node_is_up(world, node);
+	const uint32_t bit = 1u << node;
+
+	chunks->damaged_ns[node] = damaged_ns;
+	chunks->incarnations[node] = incarnation;
+	list_node(chunks, node);
+	for (uint32_t i = 0; i < chunks->count; i++) {
+		struct chunk *chunk = &chunks->list[i];
+		const bool is_listed = has_id(&chunks->listed, chunk->id);
+
+		if (was_damaged ||
+		    (has_stopped && chunk->id & MACHINE_CHUNK_INLINE))
+			chunk->holders &= ~bit;
+		if (!is_listed && chunk->holders & bit) {
+			chunk->holders &= ~bit;
+			check_deletion(world, node, chunk);
+		} else if (is_listed && !(chunk->holders & bit) &&
+			   has_valid_copy(chunks, node, chunk)) {
+			chunk->holders |= bit;
+		}
+	}
+}
+
+void fschunks_inspect(struct fschunks *chunks)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t node = 0; node < chunks->world->node_count; node++)
+		inspect_node(chunks, node);
+	for (uint32_t i = 0; i < chunks->count; i++) {
+		const struct chunk *chunk = &chunks->list[i];
+
+		if (needs_majority(chunk))
+			check_majority(chunks, chunk);
+		if (!chunk->freed_index || chunk->holders)
+			chunks->list[kept++] = *chunk;
+	}
+	chunks->count = kept;
+}
+
+/* --- the end --- */
+
+struct audit {
+	struct fschunks *chunks;
+	uint32_t node;
+	uint64_t ino;
+	struct bytes content; /* by the model */
+	uint64_t end;	      /* of the extents so far */
+};
+
+static bool audit_extent(void *ctx, const struct query_extent *extent)
+{
+	struct audit *audit = ctx;
+	struct fschunks *chunks = audit->chunks;
+	const uint8_t *data = chunks->data + extent->chunk_offset;
+	enum rfs_err err = RFS_ERR_OK;
+	uint32_t bytes;
+
+	audit->end = extent->offset + extent->length;
+	if (audit->end > audit->content.bytes)
+		return false;
+	if (extent->chunk == 0) {
+		memset(chunks->data, 0, extent->chunk_offset + extent->length);
+	} else {
+		add_id(&chunks->needed, extent->chunk);
+		err = port_node_read_chunk(chunks->world, audit->node,
+					   extent->chunk, chunks->data,
+					   sizeof(chunks->data), &bytes);
+	}
+	if (err != RFS_ERR_OK || memcmp(audit->content.data + extent->offset,
+					data, extent->length) != 0)
+		world_violate(chunks->world, audit->node + 1, "chunk-missing",
+			      "inode %" PRIx64 " at %" PRIu64
+			      ", chunk %016" PRIx64 ": %s",
+			      audit->ino, extent->offset, extent->chunk,
+			      err ? rfs_err_name(err) : "other bytes");
+	return true;
+}
+
+static void audit_tree(struct fschunks *chunks, uint32_t node,
+		       struct kv *present, const struct fs_tree *tree,
+		       uint64_t moment_bits)
+{
+	for (uint32_t i = 0; i < tree->count; i++) {
+		const struct fs_inode *file = &tree->inodes[i];
+		struct audit audit = {chunks, node, file->ino | moment_bits,
+				      file->content, 0};
+		struct past past;
+		struct kv *kv;
+
+		if (file->is_dir || file->nlink == 0)
+			continue;
+		enum rfs_err err = past_open(&past, present, audit.ino, &kv);
+
+		if (err == RFS_ERR_OK)
+			err = query_map(kv, file->ino, 0, INODE_SIZE_MAX,
+					audit_extent, &audit);
+		if (err != RFS_ERR_OK || audit.end != file->content.bytes)
+			world_violate(chunks->world, node + 1, "chunk-missing",
+				      "inode %" PRIx64 ": %s, %" PRIu64
+				      " bytes instead of %zu",
+				      audit.ino, rfs_err_name(err), audit.end,
+				      file->content.bytes);
+	}
+}
+
+static void check_nothing_left(struct fschunks *chunks, uint32_t node,
+			       struct kv *kv)
+{
+	qsort(chunks->needed.ids, chunks->needed.count, sizeof(uint64_t),
+	      compare_ids);
+	for (uint32_t i = 0; i < chunks->listed.count; i++) {
+		const uint64_t id = chunks->listed.ids[i];
+		struct query_chunk known;
+
+		CHECK(query_chunk(kv, id, &known) == RFS_ERR_OK);
+		if (!has_id(&chunks->needed, id) &&
+		    known.state != QUERY_CHUNK_GRANTED)
+			world_violate(chunks->world, node + 1, "chunk-left",
+				      "no file needs chunk %016" PRIx64
+				      ", which has %s record",
+				      id,
+				      known.state == QUERY_CHUNK_USED ? "a"
+								      : "no");
+	}
+}
+
+void fschunks_finish(struct fschunks *chunks, const struct fs_tree *tree)
+{
+	struct world *world = chunks->world;
+
+	for (uint32_t node = 0; node < world->node_count; node++) {
+		struct kv kv;
+
+		chunks->needed.count = 0;
+		list_node(chunks, node);
+		CHECK(port_node_begin_read(world, node, &kv));
+		audit_tree(chunks, node, &kv, tree, 0);
+		for (uint32_t i = 0; i < FS_SNAPSHOTS; i++)
+			if (tree->snapshots[i].tree)
+				audit_tree(chunks, node, &kv,
+					   tree->snapshots[i].tree,
+					   pastino_make(tree->snapshots[i].tag,
+							0));
+		check_nothing_left(chunks, node, &kv);
+		port_node_end_read(world, node, &kv);
+	}
+}

@@ -1,0 +1,41 @@
+/* A plain client of storaged: one operation at a time, on a port of its own.
+ *
+ * It opens a session before its first change. It repeats a request on any node,
+ * with the same sequence number, until it has an answer. It may give up a
+ * change that all attempts refused, and must give one up when its session has
+ * ended. Every outcome is passed to fsorder.h.
+ *
+ *  data-readable  no read fails with an I/O error
+ */
+#ifndef RAFTFS_TESTS_SIM_FILES_FSCLIENT_H
+#define RAFTFS_TESTS_SIM_FILES_FSCLIENT_H
+
+#include "tests/sim/daemon/port.h"
+#include "tests/sim/files/fsorder.h"
+
+struct fsclient;
+
+struct fsclient_plan {
+	uint32_t node;	 /* of the first attempt */
+	bool stays;	 /* all attempts go there */
+	bool is_patient; /* waits until storaged itself gives up */
+	/* succeeded: it has an answer, and that is no error. */
+	void (*done)(void *ctx, const struct fs_op *op, bool succeeded);
+	void *ctx;
+};
+
+struct fsclient *fsclient_new(struct world *world, struct fsorder *order,
+			      const struct port_options *options);
+
+struct port *fsclient_port(const struct fsclient *client);
+bool fsclient_is_busy(const struct fsclient *client);
+
+/* The node of its last attempt. */
+uint32_t fsclient_node(const struct fsclient *client);
+
+/* Begin an operation; op NULL: only open a new session. The client must not be
+ * busy. plan->done may be NULL, and is never called from inside. */
+void fsclient_call(struct fsclient *client, const struct fs_op *op,
+		   const struct fsclient_plan *plan);
+
+#endif

@@ -1,0 +1,26 @@
+/* Draws the next operation of a client.
+ *
+ * Targets come from the newest committed tree, so that most operations succeed
+ * and concurrent ones collide. Many reads ask about the last change that was
+ * acknowledged, because only such a read can show that it is stale.
+ */
+#ifndef RAFTFS_TESTS_SIM_FILES_FSDRAW_H
+#define RAFTFS_TESTS_SIM_FILES_FSDRAW_H
+
+#include "tests/sim/files/fsmodel.h"
+#include "tests/sim/world.h"
+
+#define FSDRAW_WHOLE (1u << 20) /* a length that reads all of any file */
+
+/* The data of the operation is valid for the rest of the run. */
+struct fs_op fsdraw_change(struct world *world, const struct fs_tree *tree);
+
+/* A put whose data is uploaded before it is proposed. */
+struct fs_op fsdraw_upload(struct world *world, const struct fs_tree *tree);
+
+struct fs_op fsdraw_read(struct world *world, const struct fs_tree *tree);
+
+/* A read whose answer this change, which has succeeded, has altered. */
+struct fs_op fsdraw_read_after(struct world *world, const struct fs_op *change);
+
+#endif

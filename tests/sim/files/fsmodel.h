@@ -1,0 +1,104 @@
+/* A small model of the file system: the answer that each operation must get.
+ *
+ * It follows POSIX and proto/files.proto, and shares no code with storaged. A
+ * tree is a value: a change makes a new tree, and the old one stays valid. So a
+ * snapshot is a pointer. Nothing is ever freed.
+ */
+#ifndef RAFTFS_TESTS_SIM_FILES_FSMODEL_H
+#define RAFTFS_TESTS_SIM_FILES_FSMODEL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/bytes.h"
+#include "common/err.h"
+
+#define FS_ROOT	     UINT64_C(1)
+#define FS_NAMES     4 /* in each directory: "a", "b", ... */
+#define FS_SNAPSHOTS 2 /* named in the same way */
+
+#define FS_EXCLUSIVE (1u << 0) /* CREATE, PUT; RENAME: does not replace */
+#define FS_EXCHANGE  (1u << 1) /* RENAME */
+#define FS_APPEND    (1u << 0) /* WRITE */
+
+/* In brackets: the fields of struct fs_op that the operation uses. */
+enum fs_kind {
+	FS_CREATE = 0,	    /* [ino name flags] */
+	FS_PUT,		    /* [ino name flags data] */
+	FS_MKDIR,	    /* [ino name] */
+	FS_LINK,	    /* [ino name other: the file] */
+	FS_UNLINK,	    /* [ino name] */
+	FS_RMDIR,	    /* [ino name] */
+	FS_RENAME,	    /* [ino name other other_name flags] */
+	FS_WRITE,	    /* [ino offset flags data] */
+	FS_TRUNCATE,	    /* [ino length] */
+	FS_SNAPSHOT,	    /* [name] */
+	FS_REMOVE_SNAPSHOT, /* [name] */
+	/* Reads. Their ino may be a number of the past: common/pastino.h. */
+	FS_LOOKUP,	  /* [ino name] */
+	FS_GETATTR,	  /* [ino] */
+	FS_READDIR,	  /* [ino] */
+	FS_READ,	  /* [ino offset length] */
+	FS_FIND_SNAPSHOT, /* [name] */
+	FS_KINDS
+};
+
+struct fs_op {
+	enum fs_kind kind;
+	uint64_t ino, other;
+	uint32_t name, other_name;
+	uint32_t flags;
+	uint64_t offset, length;
+	struct bytes data; /* not empty */
+};
+
+/* Fields that an operation does not answer are 0. */
+struct fs_answer {
+	enum rfs_err err;
+	uint64_t ino;
+	bool is_dir;
+	uint32_t nlink; /* these two: of a file */
+	uint64_t size_bytes;
+	struct bytes data;
+	uint64_t names[FS_NAMES];
+};
+
+struct fs_inode {
+	uint64_t ino;
+	bool is_dir;
+	uint32_t nlink;		  /* names that it has */
+	uint64_t names[FS_NAMES]; /* of a directory; 0: no such name */
+	struct bytes content;
+};
+
+struct fs_tree {
+	struct fs_snapshot {
+		const struct fs_tree *tree; /* NULL: none of this name */
+		uint64_t tag;
+	} snapshots[FS_SNAPSHOTS];
+	uint32_t count;
+	struct fs_inode inodes[]; /* the root is the first */
+};
+
+static inline bool fsmodel_is_read(enum fs_kind kind)
+{
+	return kind >= FS_LOOKUP;
+}
+
+const struct fs_tree *fsmodel_empty(void);
+
+/* NULL: no such inode. */
+const struct fs_inode *fsmodel_find(const struct fs_tree *tree, uint64_t ino);
+
+/* Returns the tree after a change. The file system chooses the number of a new
+ * inode and the tag of a new snapshot: the caller passes it as `number`. */
+const struct fs_tree *fsmodel_change(const struct fs_tree *tree,
+				     const struct fs_op *op, uint64_t number,
+				     struct fs_answer *answer);
+
+struct fs_answer fsmodel_read(const struct fs_tree *tree,
+			      const struct fs_op *op);
+
+bool fsmodel_same(const struct fs_answer *a, const struct fs_answer *b);
+
+#endif

@@ -1,0 +1,65 @@
+/* Checks that all file operations together are linearizable, while they happen.
+ *
+ * The committed log proposes the order of the changes: a replica of its own
+ * applies it and tells at which entry a request took effect. The model then
+ * carries out what the client asked for, not what the log holds. So a wrong
+ * proposal cannot hide a fault; it can only make a correct answer look wrong.
+ *
+ * Each change makes a version of the tree. An operation notes, when it begins,
+ * the newest version that any finished operation has seen. A read must match a
+ * version from that one on. It takes the oldest, which leaves later reads the
+ * most freedom, so the check is exact.
+ *
+ *  file-linearizability  every answer is the model's, in one order for all
+ * names snapshot-unchanged    the same, for a read of a snapshot
+ *  file-exactly-once     a change takes effect at one entry
+ *  false-refusal         a change that was answered "did not happen" never does
+ *  own-session           a new session was made for this request, and is given
+ *                        to no other
+ */
+#ifndef RAFTFS_TESTS_SIM_FILES_FSORDER_H
+#define RAFTFS_TESTS_SIM_FILES_FSORDER_H
+
+#include "tests/sim/files/fschunks.h"
+#include "tests/sim/files/fsmodel.h"
+#include "tests/sim/world.h"
+
+struct fsorder;
+
+/* One operation of a client, through all its attempts. */
+struct fs_call {
+	struct fs_op op;
+	uint64_t session, seq; /* of a change */
+	uint32_t floor;	       /* version */
+	bool refused;
+	uint64_t index;	  /* of the entry where it took effect; 0: none yet */
+	uint32_t version; /* that it made there */
+	struct fs_answer expected;
+};
+
+/* chunks is told of the chunks that the log names and frees. */
+struct fsorder *fsorder_new(struct world *world, struct fschunks *chunks);
+
+/* Follow the log to its last committed entry. Returns the tree there. */
+const struct fs_tree *fsorder_present(struct fsorder *order);
+
+/* Before the first attempt. The call is valid for the rest of the run. */
+struct fs_call *fsorder_begin(struct fsorder *order, const struct fs_op *op,
+			      uint64_t session, uint64_t seq);
+
+/* A node has answered. raft_index: as in the reply. */
+void fsorder_answered(struct fsorder *order, struct fs_call *call,
+		      uint32_t node, const struct fs_answer *answer,
+		      uint64_t raft_index);
+
+/* All attempts of a change were answered "did not happen", the last one with
+ * err. With `final`, no further attempt follows. */
+void fsorder_refused(struct fsorder *order, struct fs_call *call, uint32_t node,
+		     enum rfs_err err, bool final);
+
+/* A node has answered OPEN_SESSION. The log was committed up to after_index
+ * when the request was sent. */
+void fsorder_session(struct fsorder *order, uint32_t node, uint64_t session,
+		     uint64_t after_index);
+
+#endif

@@ -1,0 +1,29 @@
+/* Operations and answers of the model, as messages and as text. */
+#ifndef RAFTFS_TESTS_SIM_FILES_FSWIRE_H
+#define RAFTFS_TESTS_SIM_FILES_FSWIRE_H
+
+#include "proto/files.pb-c.h"
+#include "tests/sim/files/fsmodel.h"
+
+struct fswire_request {
+	DistributedFs__FileRequest message; /* without id, session and seq */
+	DistributedFs__FileAttr attr;
+};
+
+struct fswire_text {
+	char text[120];
+};
+
+struct bytes fswire_name(uint32_t name);
+
+void fswire_encode(const struct fs_op *op, struct fswire_request *request);
+
+/* The answer's data is borrowed from the reply. A reply that is malformed gives
+ * the error VERSION, which the model never answers. */
+struct fs_answer fswire_decode(const struct fs_op *op,
+			       const DistributedFs__FileReply *reply);
+
+struct fswire_text fswire_op_text(const struct fs_op *op);
+struct fswire_text fswire_answer_text(const struct fs_answer *answer);
+
+#endif
