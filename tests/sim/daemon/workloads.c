@@ -2,9 +2,11 @@
 #include "tests/sim/daemon/workloads.h"
 
 #include "common/check.h"
+#include "tests/sim/files/fsload.h"
 
 /* Plain clients against the model of files. */
 static const struct workload *const files[WORKLOADS_MAX + 1] = {
+	&fsload_workload,
 	NULL,
 };
 
