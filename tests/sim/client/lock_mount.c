@@ -1,0 +1,318 @@
+/* The host of a mount's lock tables in the simulator. It decides nothing. */
+#include "tests/sim/client/lock_mount.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/mount/core/recall.h"
+#include "common/check.h"
+
+#define SWEEP_NS  NS_PER_SEC
+#define RECALL_NS (100 * NS_PER_MS) /* the listener waits for the return */
+#define DIRTY_MAX 1024u
+
+struct entry {
+	struct lock_mount *mount;
+	bool exists;
+	bool taken;
+	bool kicked;
+	uint64_t timer;
+	struct lockfile_request *incoming;
+	struct lockfile_request *quick;
+	struct lockfile file;
+	uint32_t dirty[DIRTY_MAX]; /* changes; the first ones are being written
+				    */
+	size_t dirty_count;
+	size_t writing_count;
+};
+
+struct lock_mount {
+	struct lock_checks *checks;
+	struct library *library;
+	struct entry entries[LOCK_FILES];
+	struct recall recall;
+	bool listens;
+};
+
+static int64_t raw_ns(const struct lock_mount *mount)
+{
+	return port_raw_ns(mount->library->port);
+}
+
+/* --- rounds --- */
+
+static void drive(void *ctx);
+
+static void make_round(void *ctx)
+{
+	struct entry *entry = ctx;
+
+	entry->taken = true;
+	entry->kicked = false;
+	DL_CONCAT(entry->file.requests, entry->incoming);
+	entry->incoming = NULL;
+	lockfile_begin_round(&entry->file);
+	drive(entry);
+}
+
+static void plan_round(struct entry *entry, int64_t after_ns)
+{
+	struct port *port = entry->mount->library->port;
+
+	port_cancel(port, entry->timer);
+	entry->timer = port_after(port, after_ns, make_round, entry);
+}
+
+static void kick(struct entry *entry)
+{
+	entry->kicked = true;
+	if (!entry->taken)
+		plan_round(entry, 0);
+}
+
+static void forget(struct entry *entry)
+{
+	struct library *library = entry->mount->library;
+
+	if (entry->dirty_count > 0)
+		world_violate(library->world, 0, "left behind",
+			      "%s has not written change %u of inode %" PRIu64,
+			      library->options.name, entry->dirty[0],
+			      entry->file.ino);
+	fences_remove(&library->fences, entry->file.ino);
+	lockfile_fini(&entry->file);
+	entry->exists = false;
+}
+
+/* A file without requests has no thread, and waits for the sweeper. */
+static void put_down(struct entry *entry)
+{
+	const int64_t now_ns = raw_ns(entry->mount);
+	const int64_t due_ns = lockfile_due_raw_ns(&entry->file, now_ns);
+
+	entry->taken = false;
+	if (entry->kicked)
+		kick(entry);
+	else if (lockfile_is_unused(&entry->file, now_ns))
+		forget(entry);
+	else if (entry->file.requests != NULL)
+		plan_round(entry, due_ns - now_ns);
+	else if (due_ns != INT64_MAX)
+		plan_round(entry,
+			   due_ns - now_ns +
+				   world_between(entry->mount->checks->world, 0,
+						 SWEEP_NS));
+}
+
+static void finish(struct entry *entry, struct lockfile_request *base)
+{
+	struct lock_mount_request *request = (struct lock_mount_request *)base;
+
+	if (lockfile_claim(base))
+		request->answer(request->ctx, base, entry->file.held_in);
+	free(request);
+}
+
+static void end_round(struct entry *entry)
+{
+	struct lockfile_request *quick = entry->quick;
+
+	entry->quick = NULL;
+	if (quick != NULL && quick->ended) {
+		finish(entry, quick);
+	} else if (quick != NULL) {
+		DL_APPEND(entry->incoming, quick);
+		entry->kicked = true;
+	}
+	put_down(entry);
+}
+
+static void on_written(void *ctx, struct call *call)
+{
+	struct entry *entry = ctx;
+
+	for (size_t i = 0; i < entry->writing_count; i++)
+		lock_checks_reported(entry->mount->checks, entry->dirty[i],
+				     call);
+	entry->dirty_count -= entry->writing_count;
+	memmove(entry->dirty, entry->dirty + entry->writing_count,
+		entry->dirty_count * sizeof(entry->dirty[0]));
+	drive(entry);
+}
+
+static void write_dirty(struct entry *entry)
+{
+	struct lock_mount *mount = entry->mount;
+
+	entry->writing_count = entry->dirty_count;
+	library_run(lock_checks_append(mount->checks, mount->library,
+				       entry->dirty, entry->dirty_count),
+		    on_written, entry);
+}
+
+/* True: the task goes on, and drive() follows when it has ended. */
+static bool meet_need(struct entry *entry, enum lockfile_need need)
+{
+	struct library *library = entry->mount->library;
+	struct lockfile *file = &entry->file;
+	struct lock_mount_request *request =
+		(struct lock_mount_request *)file->request;
+
+	switch (need) {
+	case LOCKFILE_NEEDS_CALL:
+		library_lockcall(library, &file->call, drive, entry);
+		return true;
+	case LOCKFILE_NEEDS_WRITE:
+		if (entry->dirty_count == 0)
+			return false;
+		write_dirty(entry);
+		return true;
+	case LOCKFILE_NEEDS_FENCE:
+		if (file->fence == 0)
+			fences_remove(&library->fences, file->ino);
+		else
+			CHECK(fences_set(&library->fences, file->ino,
+					 file->fence) == RFS_ERR_OK);
+		return false;
+	case LOCKFILE_NEEDS_ANSWER:
+		finish(entry, file->request);
+		return false;
+	case LOCKFILE_NEEDS_INTERRUPT:
+		request->answer(request->ctx, NULL, 0);
+		return false;
+	default:
+		end_round(entry);
+		return true;
+	}
+}
+
+static void drive(void *ctx)
+{
+	struct entry *entry = ctx;
+
+	while (!meet_need(entry,
+			  lockfile_step(&entry->file, raw_ns(entry->mount))))
+		continue;
+}
+
+/* --- recalls --- */
+
+static void poll_node(void *ctx);
+
+static void on_notice(void *ctx, struct call *call)
+{
+	struct lock_mount *mount = ctx;
+	struct recall_notice notice;
+	int64_t pause_ns =
+		recall_heard(&mount->recall, call->err, call->reply, &notice);
+
+	for (uint32_t file = 0; file < LOCK_FILES; file++) {
+		struct entry *entry = &mount->entries[file];
+
+		if (!entry->exists || entry->file.ino != notice.object)
+			continue;
+		if (notice.recalled)
+			entry->file.recalled = true;
+		if (notice.recalled || entry->taken ||
+		    entry->file.requests != NULL)
+			kick(entry);
+	}
+	if (notice.recalled)
+		pause_ns += RECALL_NS;
+	port_after(mount->library->port, pause_ns, poll_node, mount);
+}
+
+static void poll_node(void *ctx)
+{
+	struct lock_mount *mount = ctx;
+
+	mount->listens = false;
+	for (uint32_t file = 0; file < LOCK_FILES; file++)
+		mount->listens |= mount->entries[file].exists;
+	if (!mount->listens)
+		return;
+	struct call *call =
+		library_call(mount->library, DISTRIBUTED_FS__FILE_OP__OP_NONE);
+
+	recall_request(&mount->recall, &call->request);
+	call->deadline_ns = raw_ns(mount) + RECALL_POLL_LIMIT_NS;
+	library_run(call, on_notice, mount);
+}
+
+/* --- requests --- */
+
+struct lock_mount *lock_mount_new(struct lock_checks *checks,
+				  struct library *library)
+{
+	struct lock_mount *mount = calloc(1, sizeof(*mount));
+
+	CHECK(mount != NULL);
+	mount->checks = checks;
+	mount->library = library;
+	mount->recall.kind = RECALL_LOCKS;
+	for (uint32_t file = 0; file < LOCK_FILES; file++)
+		mount->entries[file].mount = mount;
+	return mount;
+}
+
+struct lock_mount_request *
+lock_mount_ask(struct lock_mount *mount, const struct lock_mount_request *asked)
+{
+	struct lock_mount_request *request = malloc(sizeof(*request));
+	struct entry *entry = &mount->entries[asked->file];
+	struct library *library = mount->library;
+
+	CHECK(request != NULL);
+	*request = *asked;
+	request->base.begun_raw_ns = raw_ns(mount);
+	request->base.timeout_ns = library->options.timeout_ns;
+	if (!entry->exists)
+		lockfile_init(&entry->file, mount->checks->inos[asked->file]);
+	entry->exists = true;
+	if (!mount->listens)
+		poll_node(mount);
+	if (entry->taken || entry->kicked ||
+	    !lockfile_is_quick(&entry->file, &request->base,
+			       library_session(library))) {
+		DL_APPEND(entry->incoming, &request->base);
+		kick(entry);
+		return request;
+	}
+	entry->taken = true;
+	entry->quick = &request->base;
+	lockfile_begin_quick(&entry->file, &request->base);
+	port_cancel(library->port, entry->timer);
+	port_after(library->port, 0, drive, entry);
+	return request;
+}
+
+void lock_mount_signal(struct lock_mount *mount,
+		       struct lock_mount_request *request)
+{
+	if (!lockfile_signal(&request->base))
+		return;
+	kick(&mount->entries[request->file]);
+	request->answer(request->ctx, NULL, 0);
+}
+
+void lock_mount_write(struct lock_mount *mount, uint32_t change)
+{
+	struct entry *entry =
+		&mount->entries[mount->checks->changes[change].file];
+
+	CHECK(entry->dirty_count < DIRTY_MAX);
+	entry->dirty[entry->dirty_count++] = change;
+}
+
+void lock_mount_reopened(struct lock_mount *mount)
+{
+	for (uint32_t file = 0; file < LOCK_FILES; file++)
+		if (mount->entries[file].exists)
+			kick(&mount->entries[file]);
+}
+
+bool lock_mount_knows(const struct lock_mount *mount, uint32_t file)
+{
+	return mount->entries[file].exists;
+}

@@ -1,0 +1,41 @@
+/* Threads of simulated programs that lock files and change them.
+ *
+ * A locker takes a lock, does a few things under it, and releases it. It goes
+ * on changing the file when its lock is lost, as a program that cannot know. A
+ * writer appends to the file that nobody locks.
+ */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_LOCK_PROGRAM_H
+#define RAFTFS_TESTS_SIM_CLIENT_LOCK_PROGRAM_H
+
+#include "tests/sim/client/lock_mount.h"
+
+extern const char *const lock_program_file_names[LOCK_FILES];
+
+struct lock_program {
+	/* Set before lock_program_start(). */
+	struct lock_checks *checks;
+	struct library *library;
+	struct lock_mount *mount; /* NULL: it calls raftfs_lock() */
+	bool only_writes;
+	uint64_t owner;
+	uint32_t home_file; /* it prefers this one */
+	int64_t think_ns;
+
+	bool stopping; /* set: end after the present work */
+	bool stopped;
+	bool busy; /* with claim.file */
+
+	struct lock_claim claim;
+	bool must_release;
+	uint32_t steps_left;
+	struct lock wanted;
+	uint64_t in_way; /* when a test began */
+	struct applock applock;
+	struct lock_mount_request *request;
+	uint64_t alarm;
+	uint32_t change;
+};
+
+void lock_program_start(struct lock_program *program);
+
+#endif

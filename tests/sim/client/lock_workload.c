@@ -1,0 +1,315 @@
+/* The processes that lock files, from the first to the final reading. */
+#include "tests/sim/client/lock_workload.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/raftfs.h"
+#include "common/check.h"
+#include "tests/sim/client/lock_program.h"
+
+#define PROCESSES     4u /* at a time; every other one is a mount */
+#define PROCESSES_MAX 16u
+#define PROGRAMS      4u
+#define KILL_EVERY_NS (20 * NS_PER_SEC)
+#define RETRY_NS      (100 * NS_PER_MS)
+
+struct client_process {
+	struct lock_run *run;
+	char name[16];
+	struct library *library;
+	struct lock_mount *mount; /* NULL: a program with libraftfs */
+	struct lock_program programs[PROGRAMS];
+	bool ended;
+};
+
+struct lock_run {
+	struct world *world;
+	struct lock_checks checks;
+	struct library *auditor; /* makes the files, and reads them at last */
+	struct lockcall first_lock;
+	uint32_t made_count;
+	uint32_t read_count;
+	struct client_process processes[PROCESSES_MAX];
+	uint32_t process_count;
+	bool ready; /* for locks */
+	bool calm;
+	bool reads;
+};
+
+/* --- processes --- */
+
+static void on_opened(void *ctx, uint64_t session)
+{
+	struct client_process *process = ctx;
+
+	lock_checks_opened(&process->run->checks, session);
+	if (process->mount != NULL)
+		lock_mount_reopened(process->mount);
+}
+
+/* Time limits are shorter and longer than a session. */
+static struct library *new_library(struct client_process *process,
+				   bool is_mount)
+{
+	struct world *world = process->run->world;
+	const int64_t life_ns = port_config(world)->storage.session_timeout_ns;
+	struct library_options options = {.name = process->name,
+					  .keeps_session = is_mount,
+					  .opened = on_opened,
+					  .ctx = process};
+
+	options.timeout_ns =
+		world_chance(world, 0.6)
+			? world_between(world, 100 * NS_PER_MS, NS_PER_SEC)
+			: world_between(world, life_ns / 2, 3 * life_ns);
+	options.stale_ms = world_chance(world, 0.3) ? 60000 : 0;
+	options.first_node =
+		(uint32_t)world_between(world, 0, world->node_count - 1);
+	options.one_node = world_chance(world, 0.3);
+	options.busy_chance = world_chance(world, 0.3) ? 0.05 : 0;
+	return library_new(world, &options);
+}
+
+/* All threads of a program with libraftfs are one owner, so only one locks. */
+static void start_process(struct lock_run *run, bool is_mount)
+{
+	struct client_process *process = &run->processes[run->process_count++];
+	struct world *world = run->world;
+	const uint32_t lockers = is_mount ? PROGRAMS - 1 : 1;
+	const uint32_t home_file = (uint32_t)world_between(
+		world, 0, is_mount ? LOCK_RANGE_FILE : LOCK_WHOLE_FILES - 1);
+
+	process->run = run;
+	snprintf(process->name, sizeof(process->name), "%s%u",
+		 is_mount ? "mount" : "app", run->process_count);
+	process->library = new_library(process, is_mount);
+	if (is_mount)
+		process->mount = lock_mount_new(&run->checks, process->library);
+	for (uint32_t i = 0; i < PROGRAMS; i++) {
+		process->programs[i] = (struct lock_program){
+			.checks = &run->checks,
+			.library = process->library,
+			.mount = process->mount,
+			.only_writes = i >= lockers,
+			.owner = i + 1,
+			.home_file = home_file,
+			.think_ns = world_between(world, 100, 1500) * NS_PER_MS,
+		};
+		if (i >= lockers)
+			process->programs[i].think_ns *= 3;
+		lock_program_start(&process->programs[i]);
+	}
+}
+
+static void kill_one(void *ctx)
+{
+	struct lock_run *run = ctx;
+	struct world *world = run->world;
+	struct client_process *process = &run->processes[world_between(
+		world, 0, run->process_count - 1)];
+
+	if (run->calm || run->process_count == PROCESSES_MAX)
+		return;
+	if (!process->ended && world->faults_on) {
+		world_trace(world, 0, "%s is killed", process->name);
+		port_kill(process->library->port);
+		process->ended = true;
+		for (uint32_t i = 0; i < PROGRAMS; i++)
+			lock_checks_dropped(&run->checks,
+					    &process->programs[i].claim);
+		start_process(run, process->mount != NULL);
+	}
+	port_after(run->auditor->port, world_exponential(world, KILL_EVERY_NS),
+		   kill_one, run);
+}
+
+/* Has the process a lock, a request or a doubt on this file? */
+static bool knows(const struct client_process *process, uint32_t file)
+{
+	const struct lock_program *locker = &process->programs[0];
+
+	if (process->mount != NULL)
+		return lock_mount_knows(process->mount, file);
+	return (locker->busy && locker->claim.file == file) ||
+	       process->library->doubts != NULL;
+}
+
+static bool is_at_rest(const struct client_process *process)
+{
+	for (uint32_t i = 0; i < PROGRAMS; i++)
+		if (!process->programs[i].stopped)
+			return false;
+	for (uint32_t file = 0; file < LOCK_FREE_FILE; file++)
+		if (knows(process, file))
+			return false;
+	return true;
+}
+
+/* --- the files --- */
+
+static void make_file(void *ctx);
+
+static void on_locks_used(void *ctx)
+{
+	struct lock_run *run = ctx;
+
+	if (run->first_lock.err != RFS_ERR_OK) {
+		port_after(run->auditor->port, RETRY_NS, make_file, run);
+		return;
+	}
+	run->ready = true;
+	if (run->calm)
+		return;
+	for (uint32_t i = 0; i < PROCESSES; i++)
+		start_process(run, i % 2 == 0);
+	port_after(run->auditor->port,
+		   world_exponential(run->world, KILL_EVERY_NS), kill_one, run);
+}
+
+static void on_made(void *ctx, struct call *call)
+{
+	static const struct locktable none;
+	struct lock_run *run = ctx;
+
+	if (call->err == RFS_ERR_OK && run->made_count < LOCK_FILES)
+		run->checks.inos[run->made_count++] = call->reply->attr->ino;
+	if (call->err != RFS_ERR_OK || run->made_count < LOCK_FILES) {
+		port_after(run->auditor->port, RETRY_NS, make_file, run);
+		return;
+	}
+	/* Until the cluster has applied a command about locks, a node that has
+	 * not met all others refuses them, and mounts decide alone. */
+	run->first_lock = (struct lockcall){.op = LOCKCALL_RESET,
+					    .next = LOCKCALL_RESET,
+					    .ino = run->checks.inos[0],
+					    .session = call->request.session,
+					    .table = &none};
+	library_lockcall(run->auditor, &run->first_lock, on_locks_used, run);
+}
+
+static void make_file(void *ctx)
+{
+	struct lock_run *run = ctx;
+	const char *name =
+		lock_program_file_names[run->made_count % LOCK_FILES];
+	struct call *call =
+		library_call(run->auditor, DISTRIBUTED_FS__FILE_OP__OP_CREATE);
+
+	call->mutation = true;
+	call->request.ino = RAFTFS_ROOT_INO;
+	call->request.name =
+		(ProtobufCBinaryData){strlen(name), (uint8_t *)name};
+	call->request.mode = 0644;
+	library_run(call, on_made, run);
+}
+
+static void read_file(void *ctx);
+
+static void on_read(void *ctx, struct call *call)
+{
+	struct lock_run *run = ctx;
+
+	if (call->err == RFS_ERR_OK)
+		lock_checks_content(&run->checks, run->read_count++,
+				    &call->reply->data);
+	if (run->read_count < LOCK_FILES)
+		port_after(run->auditor->port, RETRY_NS, read_file, run);
+	else
+		library_close(run->auditor);
+}
+
+static void read_file(void *ctx)
+{
+	struct lock_run *run = ctx;
+	struct call *call =
+		library_call(run->auditor, DISTRIBUTED_FS__FILE_OP__OP_READ);
+
+	call->request.ino = run->checks.inos[run->read_count];
+	call->request.length = 2 * LOCK_CHANGES_MAX * sizeof(uint32_t);
+	library_run(call, on_read, run);
+}
+
+/* --- phases --- */
+
+static void *start(struct world *world)
+{
+	static const struct library_options auditor = {
+		.name = "auditor",
+		.spared = true,
+		.timeout_ns = 3 * NS_PER_SEC,
+	};
+	struct lock_run *run = calloc(1, sizeof(*run));
+
+	CHECK(run != NULL);
+	run->world = world;
+	run->checks.world = world;
+	run->auditor = library_new(world, &auditor);
+	port_after(run->auditor->port, RETRY_NS, make_file, run);
+	return run;
+}
+
+static void inspect(struct world *world, void *ctx)
+{
+	struct lock_run *run = ctx;
+
+	(void)world;
+	lock_checks_holders(&run->checks);
+	for (uint32_t i = 0; i < run->process_count; i++) {
+		const struct client_process *process = &run->processes[i];
+
+		for (uint32_t file = 0; file < LOCK_FREE_FILE; file++)
+			if (!process->ended && !knows(process, file))
+				lock_checks_forgotten(&run->checks,
+						      process->library, file);
+	}
+}
+
+static void calm(struct world *world, void *ctx)
+{
+	struct lock_run *run = ctx;
+
+	(void)world;
+	run->calm = true;
+	for (uint32_t i = 0; i < run->process_count; i++)
+		for (uint32_t j = 0; j < PROGRAMS; j++)
+			run->processes[i].programs[j].stopping = true;
+}
+
+/* Sessions stay open until all are at rest: their end would hide leftovers. */
+static bool done(struct world *world, void *ctx)
+{
+	struct lock_run *run = ctx;
+
+	if (run->reads || !run->ready)
+		return run->read_count == LOCK_FILES;
+	for (uint32_t i = 0; i < run->process_count; i++)
+		if (!run->processes[i].ended && !is_at_rest(&run->processes[i]))
+			return false;
+	inspect(world, run);
+	for (uint32_t i = 0; i < run->process_count; i++) {
+		run->processes[i].ended = true;
+		library_close(run->processes[i].library);
+	}
+	run->reads = true;
+	port_after(run->auditor->port, NS_PER_SEC, read_file, run);
+	return false;
+}
+
+static void finish(struct world *world, void *ctx)
+{
+	const struct lock_run *run = ctx;
+
+	(void)world;
+	lock_checks_finish(&run->checks);
+}
+
+const struct workload lock_workload = {
+	.name = "locks",
+	.start = start,
+	.calm = calm,
+	.done = done,
+	.finish = finish,
+	.inspect = inspect,
+};
