@@ -46,7 +46,8 @@ bool applock_next_doubt(const struct applock_doubt *doubts,
 enum rfs_err applock_doubt_answered(struct applock_doubt **doubts,
 				    const struct lockcall *call)
 {
-	if (lockcall_is_outage(call->err))
+	if (lockcall_is_outage(call->err) || call->err == RFS_ERR_BUSY ||
+	    call->err == RFS_ERR_NOMEM)
 		return call->err;
 	free(DL_SHIFT(*doubts));
 	return RFS_ERR_OK;
@@ -189,9 +190,10 @@ static enum applock_need cancelled(const struct step *step, enum rfs_err err)
 	return end_with(step, granted ? RFS_ERR_OK : applock->err);
 }
 
+/* The program cannot try again, because the fence goes in any case. */
 static enum applock_need released(const struct step *step, enum rfs_err err)
 {
-	if (lockcall_is_outage(err))
+	if (err != RFS_ERR_OK && err != RFS_ERR_NO_SESSION)
 		doubt(step);
 	fences_remove(step->fences, step->applock->ino);
 	step->applock->err = err == RFS_ERR_NO_SESSION ? RFS_ERR_OK : err;

@@ -25,6 +25,7 @@ struct node {
 	_Atomic uint64_t session; /* the only one that is alive */
 	_Atomic bool mute;	  /* to commands */
 	_Atomic int lent;	  /* so many lock commands are BUSY */
+	_Atomic int busy;	  /* so many commands of any kind are */
 	_Atomic bool shared;	  /* another program has a shared lock */
 	_Atomic int changes;	  /* of LOCKED_INO that have landed */
 	_Atomic int resets;
@@ -66,6 +67,9 @@ static enum fake_verdict answer(void *ctx,
 		return FAKE_SILENT;
 	} else if (request->session != node->session) {
 		reply->err = RFS_ERR_NO_SESSION;
+	} else if (node->busy > 0) {
+		node->busy--;
+		reply->err = RFS_ERR_BUSY;
 	} else if (request->op == OP(LOCK)) {
 		answer_lock(node, request->flags, reply);
 	} else if (request->op == OP(LOCK_RESET)) {
@@ -163,6 +167,19 @@ static void a_request_without_an_answer_is_taken_back_later(void **state)
 	assert_int_not_equal(node->resets, 0);
 }
 
+static void a_release_that_is_refused_is_repeated_later(void **state)
+{
+	struct node *node = *state;
+
+	assert_int_equal(raftfs_lock(node->fs, LOCKED_INO, true, 0),
+			 RFS_ERR_OK);
+	node->busy = 2; /* the release, and the first attempt to repeat it */
+	assert_int_equal(raftfs_unlock(node->fs, LOCKED_INO), RFS_ERR_BUSY);
+	for (int i = 0; i < 3000 && node->resets == 0; i++)
+		usleep(10000);
+	assert_int_not_equal(node->resets, 0);
+}
+
 static void a_wait_for_a_borrower_outlasts_the_time_limit(void **state)
 {
 	struct node *node = *state;
@@ -202,6 +219,7 @@ int main(void)
 		TEST(no_change_lands_after_the_lock_is_lost),
 		TEST(nor_does_a_change_of_its_names),
 		TEST(a_request_without_an_answer_is_taken_back_later),
+		TEST(a_release_that_is_refused_is_repeated_later),
 		TEST(a_wait_for_a_borrower_outlasts_the_time_limit),
 		TEST(a_silent_borrower_counts_as_a_holder),
 		TEST(a_conversion_that_waits_gives_up_the_shared_lock),
