@@ -496,20 +496,19 @@ static bool would_change_past(const DistributedFs__FileRequest *asked)
 		asked->op != DISTRIBUTED_FS__FILE_OP__OP_COPY);
 }
 
-void mutation_start(struct mutations *mutations, struct request *request)
+static read_barrier_done on_caught_up;
+
+/* A state that lags may not show a format that the cluster uses already. A mount
+ * that believed such a refusal would grant locks by itself (F16). */
+static void start_command(struct request *request, bool is_fresh)
 {
-	request->owner = mutations;
-	if (would_change_past(request->message)) {
-		fail(request, RFS_ERR_ROFS, NULL);
-		return;
-	}
-	if (has_flag(request, STORE)) {
-		store(request);
-		return;
-	}
-	request->command = malloc(sizeof(*request->command));
-	CHECK(request->command != NULL);
 	enum rfs_err err = make_command(request);
+
+	if (err == RFS_ERR_NOTSUP && !is_fresh) {
+		read_barrier_pass(deps_of(request)->read_barrier, NULL, 0,
+				  on_caught_up, request);
+		return;
+	}
 	if (err == RFS_ERR_OK && convert_has_content(request->message) &&
 	    request->message->data.len > COMMAND_CHUNK_MAX_BYTES)
 		err = RFS_ERR_FBIG;
@@ -536,6 +535,30 @@ void mutation_start(struct mutations *mutations, struct request *request)
 	else
 		read_barrier_pass(deps_of(request)->read_barrier, NULL, 0,
 				  on_fresh, request);
+}
+
+static void on_caught_up(void *ctx, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK)
+		fail(ctx, err, NULL);
+	else
+		start_command(ctx, true);
+}
+
+void mutation_start(struct mutations *mutations, struct request *request)
+{
+	request->owner = mutations;
+	if (would_change_past(request->message)) {
+		fail(request, RFS_ERR_ROFS, NULL);
+		return;
+	}
+	if (has_flag(request, STORE)) {
+		store(request);
+		return;
+	}
+	request->command = malloc(sizeof(*request->command));
+	CHECK(request->command != NULL);
+	start_command(request, false);
 }
 
 struct mutations *mutations_new(const struct mutation_deps *deps)

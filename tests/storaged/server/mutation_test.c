@@ -182,6 +182,23 @@ static void an_acl_waits_until_all_nodes_are_known_to_apply_it(void **state)
 	assert_int_equal(trio->reply->attr->mode & 0777, 0750);
 }
 
+/* Only a state that is up to date shows which formats are in use. */
+static void a_format_is_refused_only_after_a_read_barrier(void **state)
+{
+	struct trio *trio = *state;
+
+	trio_stop(trio, 3);
+	trio_stop(trio, 2);
+	trio_start(trio, 2);
+	/* The first attempt may share the read index of the node's start. */
+	for (int i = 0; i < 3; i++) {
+		const uint32_t before = trio->reads;
+
+		assert_int_equal(set_acl(trio, 2), RFS_ERR_NOTSUP);
+		assert_true(i == 0 || trio->reads > before);
+	}
+}
+
 int main(void)
 {
 #define OF_THREE(test) cmocka_unit_test_setup_teardown(test, three, end)
@@ -191,6 +208,7 @@ int main(void)
 		OF_THREE(what_is_no_receipt_is_refused),
 		OF_THREE(an_empty_piece_asks_whether_the_node_can_store),
 		OF_THREE(an_acl_waits_until_all_nodes_are_known_to_apply_it),
+		OF_THREE(a_format_is_refused_only_after_a_read_barrier),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
