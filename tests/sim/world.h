@@ -19,7 +19,8 @@
  * clients, history (linearizability), checks and timeline (invariants),
  * record (trace for
  * tests/replay), narrate (messages in the story), faults, cuts, rot, schedules
- * (what goes wrong), run (one seed), batch (a set of them), main.
+ * (what goes wrong), run (one seed), batch (a set of them), main. In daemon/,
+ * the real storaged takes the place of storage.c.
  */
 #ifndef RAFTFS_TESTS_SIM_WORLD_H
 #define RAFTFS_TESTS_SIM_WORLD_H
