@@ -122,8 +122,9 @@ void callers_free(struct callers *callers)
 	if (callers == NULL)
 		return;
 	listener_free(callers->door);
-	DL_FOREACH_SAFE (callers->all, at, next)
+	DL_FOREACH_SAFE (callers->all, at, next) {
 		caller_free(at->caller);
+	}
 	ev_timer_stop(callers->loop, &callers->empty);
 	SSL_CTX_free(callers->context);
 	free(callers);

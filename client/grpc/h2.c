@@ -552,8 +552,9 @@ void h2_free(struct h2 *h2)
 
 	if (h2 == NULL)
 		return;
-	DL_FOREACH_SAFE (h2->calls, call, next)
+	DL_FOREACH_SAFE (h2->calls, call, next) {
 		call_free(call);
+	}
 	nghttp2_session_del(h2->session);
 	free(h2);
 }

@@ -9,7 +9,7 @@
 #include "common/units.h"
 #include "proto/sockets.h"
 
-#define RETRY_NS    (100 * NS_PER_MS)
+#define RETRY_NS (100 * NS_PER_MS)
 
 /* Another node, or another moment, may know better. */
 static bool may_pass(enum rfs_err err)

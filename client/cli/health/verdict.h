@@ -20,8 +20,8 @@
 /* Code, node and part identify a fault; its text may change while it lasts. */
 struct verdict_fault {
 	enum fault_code code;
-	char node[CONFIG_NAME_MAX]; /* "": the cluster; of a link: its far end
-				     */
+	char node[CONFIG_NAME_MAX];  /* "": the cluster; of a link: its far end
+				      */
 	char part[VERDICT_PART_MAX]; /* "raftd", a link: "n1 raftd"; or "" */
 	bool muted;
 	char fault[VERDICT_TEXT_MAX];

@@ -12,7 +12,7 @@
 #include "storaged/core/session/orphans.h"
 #include "storaged/core/record/deferred.h"
 
-#define ANSWER_MAX_BYTES   (4 + 8 + 8 + 1 + 8 + 8 + INODE_IMAGE_BYTES)
+#define ANSWER_MAX_BYTES (4 + 8 + 8 + 1 + 8 + 8 + INODE_IMAGE_BYTES)
 
 #define ANSWER_EXISTED	1u
 #define ANSWER_HAS_ATTR 2u
