@@ -101,7 +101,7 @@ lint-c: $(PROTO_HDR)
 	@cppcheck --quiet --error-exitcode=1 --enable=warning,portability \
 		--inline-suppr --std=c11 -j 2 -I. -I$B -I$B/proto \
 		--suppress=missingIncludeSystem --suppress=normalCheckLevelMaxBranches \
-		--suppressions-list=tests/cppcheck.txt $(LINT_C)
+		--library=tests/cppcheck.cfg --suppressions-list=tests/cppcheck.txt $(LINT_C)
 
 lint-format:
 	@sh tests/lint-format.sh $B
