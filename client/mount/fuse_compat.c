@@ -1,4 +1,5 @@
-/* Reading for libfuse, with one request translated. */
+/* Custom I/O for libfuse on /dev/fuse: what differs between its versions, and
+ * the order of notifications and the unmount. */
 #include "client/mount/fuse_compat.h"
 
 /* For clone_fd in struct fuse_custom_io, where libfuse has it. */
@@ -17,6 +18,7 @@
 
 #include "client/lib/asker.h"
 
+#if FUSE_VERSION < FUSE_MAKE_VERSION(3, 17)
 /* Both carry a struct fuse_create_in and a name, and have the same answer. */
 static void translate(void *request, size_t bytes)
 {
@@ -30,6 +32,7 @@ static void translate(void *request, size_t bytes)
 	head.opcode = FUSE_CREATE;
 	memcpy(request, &head, sizeof(head));
 }
+#endif
 
 static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 {
@@ -37,8 +40,10 @@ static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 
 	(void)userdata;
 	asker_set_groups(NULL, NULL); /* also after a reply by another thread */
+#if FUSE_VERSION < FUSE_MAKE_VERSION(3, 17)
 	if (bytes > 0)
 		translate(buffer, (size_t)bytes);
+#endif
 	/* The unmount came while the kernel copied a request. libfuse takes
 	 * only ENODEV for a normal end. */
 	if (bytes < 0 && errno == ECONNABORTED)

@@ -1,4 +1,5 @@
-/* Requests of the kernel on their way to libfuse. */
+/* The layer between /dev/fuse and libfuse. It hides the differences between
+ * libfuse 3.14 and 3.17. */
 #ifndef RAFTFS_CLIENT_MOUNT_FUSE_COMPAT_H
 #define RAFTFS_CLIENT_MOUNT_FUSE_COMPAT_H
 
@@ -6,10 +7,11 @@
 
 struct fuse_session;
 
-/* libfuse before 3.17 knows no request for a file without a name (O_TMPFILE).
- * This hands it to every version as one to create FUSE_COMPAT_UNNAMED, which no
- * file can be called. For a session that is mounted; false: out of memory. */
+/* libfuse before 3.17 has no operation for O_TMPFILE. There, the request
+ * arrives as one to create this name, which no file can have. */
 #define FUSE_COMPAT_UNNAMED "/"
+
+/* For a session that is mounted. False: out of memory. */
 bool fuse_compat_install(struct fuse_session *session);
 
 /* Before the unmount closes the session's descriptor. Other threads still run,

@@ -146,6 +146,8 @@ void data_forget_pages(void *ctx, uint64_t ino);
 void data_forget_open(void *ctx);
 void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, struct fuse_file_info *fi);
+void data_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode,
+		  struct fuse_file_info *fi);
 void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 	       struct fuse_file_info *fi);

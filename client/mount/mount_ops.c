@@ -33,6 +33,9 @@ const struct fuse_lowlevel_ops mount_ops = {
 	.listxattr = xattr_list,
 	.removexattr = xattr_remove,
 	.create = data_create,
+#if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 17)
+	.tmpfile = data_tmpfile,
+#endif
 	.fallocate = data_fallocate,
 	.lseek = ranges_seek,
 	.copy_file_range = ranges_copy,

@@ -117,15 +117,16 @@ static enum rfs_err make_unnamed(struct mount *mount, uint64_t parent,
 	return err == RFS_ERR_INVALID ? RFS_ERR_NOTSUP : err;
 }
 
-void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
-		 mode_t mode, struct fuse_file_info *fi)
+/* name: NULL for O_TMPFILE. */
+static void create(fuse_req_t req, fuse_ino_t parent, const char *name,
+		   mode_t mode, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
 	const struct raftfs_new asked = {.mode = mode};
 	uint32_t masked;
 	const struct raftfs_new as = mount_new(req, &asked, &masked);
 	struct raftfs_attr attr;
-	const bool unnamed = strcmp(name, FUSE_COMPAT_UNNAMED) == 0;
+	const bool unnamed = name == NULL;
 	enum rfs_err err =
 		unnamed ? make_unnamed(mount, parent, masked, &as, fi, &attr)
 			: make_named(mount, parent, name, masked, &as, fi,
@@ -150,6 +151,21 @@ void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 	give_handle(mount, fi, handle);
 	if (!reply_create(req, parent, &attr, fi))
 		files_close(&mount->files, mount->fs, handle);
+}
+
+void data_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode,
+		  struct fuse_file_info *fi)
+{
+	create(req, parent, NULL, mode, fi);
+}
+
+void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
+		 mode_t mode, struct fuse_file_info *fi)
+{
+	if (strcmp(name, FUSE_COMPAT_UNNAMED) == 0)
+		data_tmpfile(req, parent, mode, fi);
+	else
+		create(req, parent, name, mode, fi);
 }
 
 /* Tell the kernel to keep the pages that it read earlier, if they are still the
