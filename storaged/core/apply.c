@@ -1,4 +1,4 @@
-/* Small steps that all commands share. */
+/* The steps that all commands share while they are applied. */
 #include "storaged/core/apply.h"
 
 #include <stdlib.h>

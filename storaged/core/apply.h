@@ -1,5 +1,5 @@
-/* What every command's code is handed: the entry being applied, the state it
- * is applied to, and where its answer and duties go.
+/* The context of one command: the entry being applied, the state it is applied
+ * to, and the place for its result and effects.
  *
  * The rule that keeps a refused command harmless: each command first reads and
  * decides, and only when nothing can refuse it any more does it write.  An

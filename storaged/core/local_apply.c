@@ -1,4 +1,4 @@
-/* The runners of the commands that a batch takes. */
+/* Applies the commands that a batch may contain to a client's own store. */
 #include "storaged/core/local_apply.h"
 
 #include <string.h>

@@ -1,8 +1,6 @@
-/* A command on a client's own copy of what it holds (delegations.h): the rules
- * of the state machine, without sessions and without a log. What a client
- * answered by them, the cluster comes to as well when the command arrives in a
- * batch.
- */
+/* Applies a command to a client's copy of its delegated directories
+ * (delegations.h), by the rules of the state machine but without sessions or
+ * log. The cluster gets the same result when the command arrives in a batch. */
 #ifndef RAFTFS_STORAGED_CORE_LOCAL_APPLY_H
 #define RAFTFS_STORAGED_CORE_LOCAL_APPLY_H
 

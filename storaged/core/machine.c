@@ -1,4 +1,5 @@
-/* One entry: is it next, what is it, may it run, run it, record it. */
+/* Applies one entry: checks its index, decodes and validates its command, runs
+ * it, and records the result. */
 #include "storaged/core/machine.h"
 
 #include <stdlib.h>

@@ -1,4 +1,5 @@
-/* One kind of value for each kind of answer. */
+/* The mount's cache of replies: one kind of value for each kind of request, and
+ * the proof that it is still valid. */
 #include "client/mount/cache/cache.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
-/* Keeps answers of the cluster, and gives them again as long as they are
- * certainly still right (rules M1 and M2, shm/coherence.h).
+/* The mount's cache of the cluster's replies. It repeats a reply only while
+ * that is certainly still right (rules M1 and M2, shm/coherence.h).
  *
  * Kept are attributes, names, absent names, listings, link targets, and
  * extended attributes. Every call answers what the cluster would answer at this

@@ -1,6 +1,6 @@
-/* Answers kept in bounded memory: values by (kind, inode, name), each with the
- * log index of the state that gave it. Whether one is still right is not
- * decided here.
+/* The cache's storage, in bounded memory: values by (kind, inode, name), each
+ * with the log index of the state that gave it. cache.h decides whether one is
+ * still valid.
  *
  * Thread-safe; the store is divided, so that threads seldom meet at one lock.
  * When a part is full, the values used least recently go.

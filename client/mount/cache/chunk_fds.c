@@ -1,4 +1,5 @@
-/* A table of counted references; a newer loan takes the place of an older. */
+/* The cache of chunk descriptors: counted references, where a newer one
+ * replaces an older. */
 #include "client/mount/cache/chunk_fds.h"
 
 #include <stdlib.h>

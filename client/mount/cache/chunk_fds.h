@@ -1,5 +1,6 @@
-/* The chunks that the node has lent to this mount (client/lib/lent.h), so that
- * later reads need only know that the file has not changed.
+/* The chunk descriptors that the node has passed to this mount
+ * (client/lib/lent.h). With them, later reads need only know that the file has
+ * not changed.
  *
  * One that nobody has read for a while is given back: its file takes space
  * after the cluster has deleted it.

@@ -1,4 +1,5 @@
-/* A thread that sleeps until entries come. */
+/* The thread that invalidates the kernel's pages. It sleeps until log entries
+ * arrive. */
 #include "client/mount/cache/invalidate.h"
 
 #include <stdlib.h>

@@ -1,4 +1,5 @@
-/* Telling the kernel of files that are open here and were changed elsewhere.
+/* Invalidates the kernel's pages of files that are open here and were changed
+ * elsewhere.
  *
  * The kernel asks for the attributes before each read(2), but not when a
  * program looks at a mapped file. So a thread follows the marks of the

@@ -1,4 +1,5 @@
-/* Getting the pages, and the order in which they are read. */
+/* Gets the node's shared pages, and reads them in the order that the lease
+ * check needs. */
 #include "client/mount/cache/nodepages.h"
 
 #include <errno.h>

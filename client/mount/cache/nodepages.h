@@ -1,5 +1,5 @@
-/* The shared pages of the node that this mount talks to: may an answer that was
- * given earlier be given again (rules M1 and M2, shm/coherence.h)?
+/* The shared pages of this mount's node. They tell whether a cached reply is
+ * still valid (rules M1 and M2, shm/coherence.h).
  *
  * A thread of its own asks the node for the pages, and again when one of them
  * was replaced or storaged has ended. Meanwhile, and with a node that hands out

@@ -1,5 +1,5 @@
-/* The version that the kernel has of each file, and the thread that drops
- * pages. */
+/* Tracks the version of each file in the kernel's page cache, and drops old
+ * pages on a thread of its own. */
 #include "client/mount/cache/page_cache.h"
 
 #include <stdlib.h>

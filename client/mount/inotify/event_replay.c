@@ -1,4 +1,4 @@
-/* The thread and its system calls. */
+/* The thread that replays changes as system calls on the mount. */
 #include "client/mount/inotify/event_replay.h"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
-/* Answers the requests of an echo (event_replay.h), and passes all others on.
- */
+/* Replies to the requests of the replaying thread (event_replay.h), and passes
+ * all others on. */
 #include <string.h>
 #include <unistd.h>
 

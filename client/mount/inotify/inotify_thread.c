@@ -1,4 +1,5 @@
-/* Follows the watch, and picks the changes that a program may wait for. */
+/* The thread that watches the tree, and selects the changes that a program may
+ * wait for. */
 #include "client/mount/inotify/inotify_thread.h"
 
 #include <signal.h>

@@ -1,7 +1,6 @@
 /* Option inotify: a thread watches the tree, and has the changes of other
- * clients echoed (event_replay.h). It has its own connection, so that no
- * request of a program shares one with a request that waits.
- */
+ * clients replayed (event_replay.h). It has its own connection, so that no
+ * request of a program shares one with a request that waits. */
 #ifndef RAFTFS_CLIENT_MOUNT_INOTIFY_INOTIFY_THREAD_H
 #define RAFTFS_CLIENT_MOUNT_INOTIFY_INOTIFY_THREAD_H
 

@@ -1,4 +1,4 @@
-/* Attributes of inodes and of the whole. */
+/* FUSE operations on attributes: getattr, setattr, forget and statfs. */
 #include <errno.h>
 #include <sys/statvfs.h>
 

@@ -1,4 +1,5 @@
-/* The same change as a command and as a call. */
+/* Makes each change either as a command under the delegation or as a request to
+ * the cluster. */
 #include "client/mount/ops/changes.h"
 
 #include <string.h>

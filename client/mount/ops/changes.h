@@ -1,5 +1,5 @@
-/* Changes of names and attributes: under the mount's hold if that is possible
- * (deleg.h), else by libraftfs, whose calls these are. */
+/* Changes of names and attributes: under the mount's delegation if possible
+ * (deleg.h), else by the libraftfs calls of the same names. */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_CHANGES_H
 #define RAFTFS_CLIENT_MOUNT_OPS_CHANGES_H
 

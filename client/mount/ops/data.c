@@ -1,4 +1,5 @@
-/* Open files: their contents. */
+/* FUSE operations on open files: create, open, read, write, sync and release.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/falloc.h>

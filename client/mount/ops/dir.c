@@ -1,4 +1,4 @@
-/* Open directories.
+/* FUSE operations on open directories.
  *
  * A handle holds the names read so far; the kernel's offsets are places in that
  * list, so seeking back inside one handle is exact. Reading from offset 0

@@ -1,4 +1,4 @@
-/* Operations on names. */
+/* FUSE operations that look up, make, move and remove names. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

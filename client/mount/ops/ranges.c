@@ -1,4 +1,5 @@
-/* Ranges of open files: finding data and holes, and copying without data. */
+/* FUSE operations on ranges of open files: lseek for data and holes, and
+ * copy_file_range. */
 #include <errno.h>
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-/* Replies with attributes. */
+/* Sends the replies that carry inodes or attributes. */
 #include "client/mount/ops/reply.h"
 
 #include <errno.h>

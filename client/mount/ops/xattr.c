@@ -1,4 +1,4 @@
-/* Extended attributes.
+/* FUSE operations on extended attributes.
  *
  * The kernel asks for security.capability before every write. What is written
  * costs a program its capabilities, so while written data waits there are none.

@@ -1,4 +1,5 @@
-/* libfuse reports in two ways: by fuse_log(), and by perror(3). */
+/* Detaches the mount's process, and sends libfuse's messages to syslog. libfuse
+ * reports by fuse_log() and by perror(3). */
 #include "client/mount/setup/background.h"
 
 #include <stdio.h>

@@ -1,4 +1,5 @@
-/* Going to the background, where standard error is /dev/null. */
+/* Moves the mount's process to the background, where standard error is
+ * /dev/null. */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_BACKGROUND_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_BACKGROUND_H
 

@@ -1,4 +1,4 @@
-/* sysfs: /sys/class/bdi/MAJOR:MINOR/read_ahead_kb. */
+/* Sets the kernel's read-ahead in /sys/class/bdi/MAJOR:MINOR/read_ahead_kb. */
 #include "client/mount/setup/readahead.h"
 
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-/* How far the kernel reads ahead in the mounted tree.
+/* The size of the kernel's read-ahead in the mounted tree.
  *
  * For a FUSE file system that is 128 KiB at first: one request at a time. Root
  * can have more through sysfs, but not before the kernel and the mount have

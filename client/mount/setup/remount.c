@@ -1,4 +1,5 @@
-/* Checks the options, then changes the flags between two commits. */
+/* Remounting: checks the options, then changes the flags between two commits.
+ */
 #include "client/mount/setup/remount.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* Access control lists. */
+/* Encoding, validating and evaluating POSIX access control lists. */
 #include "storaged/core/auth/acl.h"
 
 #include <string.h>

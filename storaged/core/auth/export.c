@@ -1,4 +1,4 @@
-/* Paths, ancestors and squashed users. */
+/* Exports: finding their directory, and mapping (squashing) their users. */
 #include "storaged/core/auth/export.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* Permission bits, sticky directories, ownership, set-gid. */
+/* Permission checks: mode bits, sticky directories, ownership, set-gid. */
 #include "storaged/core/auth/permissions.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* ACLs and file capabilities. */
+/* The commands that set and remove ACLs and file capabilities. */
 #include "storaged/core/auth/privileges.h"
 
 #include <string.h>

@@ -1,6 +1,5 @@
-/* Changing what gives or takes rights beside the mode: ACLs, and the
- * capabilities that a program gets from its file (capabilities(7)). What ACLs
- * mean: acl.h. */
+/* Changes of ACLs and of file capabilities (capabilities(7)), which grant
+ * rights beside the mode. acl.h evaluates ACLs. */
 #ifndef RAFTFS_STORAGED_CORE_AUTH_PRIVILEGES_H
 #define RAFTFS_STORAGED_CORE_AUTH_PRIVILEGES_H
 

@@ -1,4 +1,4 @@
-/* One record. */
+/* Storing and loading the record of the cluster's secret. */
 #include "storaged/core/auth/secret.h"
 
 #include <string.h>

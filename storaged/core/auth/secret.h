@@ -1,6 +1,6 @@
-/* The secret of the cluster, known to all storaged and to nobody else: they
- * sign with it what another node must believe (storaged/auth/ticketing.h). Made
- * once, by the first COMMAND_SECRET. */
+/* The secret of the cluster, known only to the storageds. They sign tickets
+ * with it, which other nodes verify (storaged/auth/ticketing.h). The first
+ * COMMAND_SECRET makes it. */
 #ifndef RAFTFS_STORAGED_CORE_AUTH_SECRET_H
 #define RAFTFS_STORAGED_CORE_AUTH_SECRET_H
 

@@ -1,4 +1,5 @@
-/* One rule per command: what it may touch; one per query: what it rests on.
+/* The rules of the conflict set: what each command may change, and what each
+ * query depends on.
  *
  * Both are exhaustive switches without a default, so that a new command or
  * query that has no rule does not compile.

@@ -1,11 +1,11 @@
-/* Limbo: commands that may be committed, or not, and the answers that do not
- * depend on them (rule R2, docs/SAFETY.md).
+/* The conflict set: everything that unapplied commands may change. A reply that
+ * depends on none of it need not wait for them (rule R2, docs/SAFETY.md).
  *
  * A new leader that reads by an inherited lease knows that the log is committed
  * up to some index c, and that nothing after the end of its log at election, L,
- * is. What lies between is in limbo. An answer that is the same after every
- * prefix of these commands may be given from the state at c; this is the set
- * of what they may change, and the question whether an answer lies outside.
+ * is. The entries between are the limbo region. An answer that is the same
+ * after every prefix of these commands may be given from the state at c; this
+ * is the set of what they may change, and the test for an answer outside it.
  *
  * Conservative everywhere: "may change" may be said too often, never too
  * seldom. A command that will be refused counts as if it were carried out, and

@@ -1,4 +1,5 @@
-/* Two sources of marks: the effects of an entry, and the rules of limbo. */
+/* Change indexes from two sources: the effects of an applied entry, and the
+ * conflict set of a received one. */
 #include "storaged/core/coherence/invalidation.h"
 
 #include "common/treehash.h"

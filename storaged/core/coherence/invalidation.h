@@ -1,12 +1,12 @@
-/* Marks: for each inode and each name, the log index of the latest entry that
- * may change it. Who keeps an answer compares them with the index of the state
- * that gave it (rule M1, docs/SAFETY.md).
+/* Cache invalidation: each inode and each name has a change index ("mark"),
+ * that of the latest entry that may change it. A cache compares it with the
+ * index of the state that gave a reply (rule M1, docs/SAFETY.md).
  *
  * An entry that is received before it is applied is marked twice, because what
  * it changes is not certain yet:
  *
- *	received  by the rules of conflicts.h, from the state as it is. A name
- * that an entry in between makes, or gives to another inode, is not seen.
+ *	received  by the rules of conflicts.h, from the state as it is. This
+ *	          misses a name that an entry in between makes or moves.
  *	applied   exactly, and with the index of the last entry received by then
  *
  * So what an entry in between changed counts as changed by all that were

@@ -1,4 +1,5 @@
-/* A copy takes space before the old chunk gives any back. */
+/* The limit on compaction by free space: a copy takes space before the old
+ * chunk frees any. */
 #include "storaged/core/compaction/afford.h"
 
 #include <sys/param.h>

@@ -1,4 +1,4 @@
-/* How much compaction the cluster can afford now (rule F25). */
+/* Decides how much compaction the cluster can afford now (rule F25). */
 #ifndef RAFTFS_STORAGED_CORE_COMPACTION_AFFORD_H
 #define RAFTFS_STORAGED_CORE_COMPACTION_AFFORD_H
 

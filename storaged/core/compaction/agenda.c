@@ -1,4 +1,5 @@
-/* A table of files by their map, two queues through it, and a scan. */
+/* The schedule of compaction: a table of changed files, two queues through it,
+ * and a scan of all files. */
 #include "storaged/core/compaction/agenda.h"
 
 #include <stdlib.h>

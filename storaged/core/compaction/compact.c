@@ -1,4 +1,5 @@
-/* One walk over the sources and the extents that are there now. */
+/* Applies COMMAND_COMPACT, in one walk over its sources and the present
+ * extents. */
 #include "storaged/core/compaction/compact.h"
 
 #include <sys/param.h>

@@ -1,4 +1,6 @@
-/* The state has no way from a chunk to its extents. So the uses of a chunk are
+/* Finds the waste in a window of a file.
+ *
+ * The state has no way from a chunk to its extents. So the uses of a chunk are
  * counted near the window, and those elsewhere are taken to be of the same
  * size. If no window has a need, each chunk is about as large as the sum of its
  * extents, or smaller: some of them are at most as large as the mean. */

@@ -1,4 +1,6 @@
-/* A ring of records, and a ring of their offsets for binary search. Offsets
+/* Storage of the change journal.
+ *
+ * A ring of records, and a ring of their offsets for binary search. Offsets
  * only grow; a record never wraps around the end of the ring. */
 #include "storaged/core/journal/journal.h"
 

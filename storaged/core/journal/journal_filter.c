@@ -1,4 +1,5 @@
-/* Climbs from a changed name to the watched directory. */
+/* Filters the journal for one watcher, by climbing from each changed name to
+ * the watched directory. */
 #include "storaged/core/journal/journal_filter.h"
 
 #include "storaged/core/auth/acl.h"

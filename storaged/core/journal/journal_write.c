@@ -1,4 +1,4 @@
-/* From commands to journal records. */
+/* Turns applied commands into journal records. */
 #include "storaged/core/journal/journal_write.h"
 
 #include "storaged/core/auth/acl.h"

@@ -1,4 +1,4 @@
-/* Extents and chunk records.
+/* Reading and changing the records of extents and chunks.
  *
  * Order inside one change: chunks of the new content are counted first, then
  * old extents are cut away, then new ones are placed.  So a chunk that is on

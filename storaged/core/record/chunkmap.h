@@ -1,4 +1,4 @@
-/* Which chunk holds which stretch of a file, and how many stretches hold a
+/* The chunk map: the extents of each file, and the reference count of each
  * chunk.
  *
  * A map is the set of extents of one content: non-overlapping stretches, each

@@ -1,4 +1,4 @@
-/* Items lie in the order of their kinds. */
+/* The records of deferred work, sorted by kind. */
 #include "storaged/core/record/deferred.h"
 
 #include "storaged/core/record/keys.h"

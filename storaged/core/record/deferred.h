@@ -1,4 +1,5 @@
-/* Work that one entry leaves to those after it, so that none takes long.
+/* Deferred work: an entry leaves long tasks to later entries, so that none
+ * takes long.
  *
  * Each item has a kind and a number. Every later entry does a little of one
  * item; which one depends on its log index alone (F4), and in turn each kind is

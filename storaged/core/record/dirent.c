@@ -1,4 +1,4 @@
-/* Directory entries, both records of each. */
+/* Directory entries. Each has two records: by name and by cookie. */
 #include "storaged/core/record/dirent.h"
 
 #include "storaged/core/record/keys.h"

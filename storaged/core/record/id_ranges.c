@@ -1,5 +1,5 @@
-/* Grant records: keyed by the last id, so that the first key at or after an id
- * is the only grant that can hold it. */
+/* The records of chunk id ranges. The key is the last id, so the first key at
+ * or after an id is the only range that can contain it. */
 #include "storaged/core/record/id_ranges.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
-/* Grants: blocks of chunk ids lent to a node for data it stores beforehand.
+/* Chunk id ranges ("grants"): a node gets one for the data that it stores
+ * before it proposes the command.
  *
  * Each id of a grant can be named for the first time once (F2): the record
  * remembers which were.  When the last one was, or when an entry expires the

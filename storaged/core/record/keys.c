@@ -1,4 +1,4 @@
-/* Building keys and taking them apart. */
+/* Encoding and decoding the keys of the state. */
 #include "storaged/core/record/keys.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* The lent transaction, with its failures remembered. */
+/* Calls the host's key-value transaction, and remembers its first failure. */
 #include "storaged/core/record/kv.h"
 
 static enum rfs_err kv_note(struct kv *kv, enum rfs_err err)

@@ -1,5 +1,5 @@
-/* The one record about the state as a whole: how far the log was applied,
- * where numbers were handed out to, and totals. */
+/* The meta record of the state: the applied index, the next numbers to assign,
+ * and totals. */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_META_H
 #define RAFTFS_STORAGED_CORE_RECORD_META_H
 

@@ -1,4 +1,4 @@
-/* Quota records, and the bookings that keep them right. */
+/* Quota records, and the accounting that keeps their usage exact. */
 #include "storaged/core/record/quota_usage.h"
 
 #include <string.h>

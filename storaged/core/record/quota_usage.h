@@ -1,4 +1,4 @@
-/* The ledger: what each quota allows, and what counts against it.
+/* Quota accounting: the limits of each quota, and its usage.
  *
  * An inode counts for at most one directory quota, whose number it carries
  * (inode.quota), and for the quota of its owner, if there is one. Its file and

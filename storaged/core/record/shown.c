@@ -1,4 +1,5 @@
-/* A file with a remap has three zones: before it, in it, and after it. */
+/* Reads a file's extents during a remap, in three zones: before it, in it, and
+ * after it. */
 #include "storaged/core/record/shown.h"
 
 /* Offsets [from, to) of the file show the map `shift` bytes further on. */

@@ -1,4 +1,5 @@
-/* One record for each hold, and one for each row of inode numbers in it. */
+/* The records of directory delegations: one for each, and one for each range of
+ * inode numbers in it. */
 #include "storaged/core/session/delegations.h"
 
 #include "storaged/core/record/dirent.h"

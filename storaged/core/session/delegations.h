@@ -1,14 +1,14 @@
-/* Holds: directories and files that one session has for itself.
+/* Directory delegations ("holds"): directories and files that only one session
+ * may use.
  *
  * While it holds them, a client may change them without asking, answer its
  * programs at once, and send the commands later, many in one entry (batch.h).
- * So nobody else may look at them or change them. Whoever wants to has the hold
- * recalled first:
+ * So another session may read or change them only after a recall:
  *
- *	        HOLD             another session's command, or a RECALL for its
- * read (none) ------> held -----------------------------------------> recalled
- *	   ^______________________ BATCH with HOLD_END, the end of the session,
- * or silence for DELEGATIONS_SILENCE_NS
+ *	none -> held      HOLD
+ *	held -> recalled  another session's command, or a RECALL for its read
+ *	any  -> none      BATCH with HOLD_END, the end of the session, or
+ *	                  silence for DELEGATIONS_SILENCE_NS after a recall
  *
  * A leased hold (HOLD_LEASED) also promises how long it lasts at least, so that
  * a holder that is cut off can stop in time: delegations_lease_ns().

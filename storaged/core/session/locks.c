@@ -1,5 +1,5 @@
-/* One record for each file that has locks, and one for each session and file,
- * by which the locks of an ended session are found. */
+/* The records of file locks: one for each locked file, and one for each session
+ * and file, which finds the locks of an ended session. */
 #include "storaged/core/session/locks.h"
 
 #include <stdlib.h>

@@ -1,5 +1,6 @@
-/* Two records for each keeping session: one to find what it has settled, one
- * in the order of that, so that the last of them is found at once. */
+/* The records of acknowledged orphans. Each tracking session has two: one by
+ * session, and one by acknowledged index, which finds the slowest session at
+ * once. */
 #include "storaged/core/session/orphan_acks.h"
 
 #include "storaged/core/record/keys.h"

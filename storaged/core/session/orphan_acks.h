@@ -1,4 +1,5 @@
-/* Keeping sessions: they have files open that the log knows nothing of.
+/* Acknowledgements of orphans, by sessions that track their open files without
+ * log entries ("keeping sessions").
  *
  * A mount opens and closes files without a log entry. Instead, an inode that
  * loses its last name stays until each keeping session of that moment has

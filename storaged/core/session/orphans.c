@@ -1,4 +1,4 @@
-/* Pins, and the end of inodes. */
+/* Open references to inodes, and the deletion of inodes without a name. */
 #include "storaged/core/session/orphans.h"
 
 #include "storaged/core/record/chunkmap.h"

@@ -1,4 +1,4 @@
-/* The commands that open and end sessions, and recorded answers. */
+/* The records of sessions and of their stored results. */
 #include "storaged/core/session/sessions.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
-/* Sessions: who asked what; a retry gets the first answer; expiry by log time.
+/* Client sessions: a retried command gets its first result, and a silent
+ * session expires by the time in the log.
  *
  * A session record keeps its floor: answers to lower seqs were acknowledged
  * and are gone.  A command that prunes moves the floor at once, so most answers

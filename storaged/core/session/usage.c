@@ -1,4 +1,4 @@
-/* A walk over session records, and over the pins of those that count. */
+/* Counts sessions and open references by a walk over their records. */
 #include "storaged/core/session/usage.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
-/* The life of moments. */
+/* Begins and ends recovery points, for snapshots and for the retention period.
+ */
 #include "storaged/core/snapshot/history.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
-/* Snapshots and the window: when moments begin and end (docs/SNAPSHOTS.md).
+/* Snapshots and the retention period: when recovery points ("moments") begin
+ * and end (docs/SNAPSHOTS.md).
  *
  * A snapshot is a moment with a name. While there is a window, each step of
  * time in which the tree changed ends with a moment as well.

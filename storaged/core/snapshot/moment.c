@@ -1,4 +1,4 @@
-/* Records of moments, and the keys that lead to them. */
+/* The records of recovery points, and their indexes. */
 #include "storaged/core/snapshot/moment.h"
 
 #include <string.h>

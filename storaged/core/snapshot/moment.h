@@ -1,4 +1,5 @@
-/* Moments: earlier states of the tree that can still be read.
+/* Recovery points ("moments"): earlier states of the tree that can still be
+ * read.
  *
  * A moment is identified by a stamp, because stamps never go back. Users see
  * its cluster time. This file has its records; history.h decides when one

@@ -1,5 +1,5 @@
-/* A walk merges the present keys with those that have undo records, and passes
- * the ones that had no value at the moment. */
+/* Reads the tree at a recovery point. A walk merges the present keys with those
+ * that have undo records, and skips those that had no value then. */
 #include "storaged/core/snapshot/past.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
-/* The tree at a moment, as a read transaction for query.h and permissions.h.
+/* The tree at a recovery point, as a read transaction for query.h and
+ * permissions.h.
  *
  * Inside it, inodes have their own numbers (pastino_own()). A walk ends with
  * the inode or map where it began. Other records, such as those of chunks, are

@@ -1,4 +1,5 @@
-/* Walks the eras from the newest back, and bisects each by stamps. */
+/* Finds a recovery point by time: walks the eras from the newest back, and
+ * bisects each by stamps. */
 #include "storaged/core/snapshot/timetravel.h"
 
 #include "storaged/core/time/entrytime.h"

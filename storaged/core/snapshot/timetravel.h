@@ -1,4 +1,4 @@
-/* From a cluster time to the moment that stands for it (rules V3, V5, V6).
+/* Finds the recovery point that stands for a cluster time (rules V3, V5, V6).
  *
  * Cluster time rises with the stamps, except where it was set back. So moments
  * fall into eras (moment.h), and a time can occur in several of them. The later

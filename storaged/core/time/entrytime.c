@@ -1,4 +1,5 @@
-/* The shift at each entry, and the commands that steer it. */
+/* Computes cluster time's shift at each entry, and applies the commands that
+ * steer it. */
 #include "storaged/core/time/entrytime.h"
 
 #include <stdlib.h>

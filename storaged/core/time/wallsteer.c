@@ -1,4 +1,4 @@
-/* From rounds of votes to a rate, a slew or a step. */
+/* Turns rounds of wall clock votes into a rate, a slew or a step. */
 #include "storaged/core/time/wallsteer.h"
 
 #include <stdlib.h>

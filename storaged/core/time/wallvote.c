@@ -1,4 +1,4 @@
-/* The range of shifts that no majority of wall clocks contradicts. */
+/* Computes the range of shifts that no majority of wall clocks contradicts. */
 #include "storaged/core/time/wallvote.h"
 
 /* `needed` clocks are surely at or after the low end, and as many at or before

@@ -1,4 +1,5 @@
-/* Attributes, size, data, holes. */
+/* Applies the commands that change an inode's attributes, size, data or holes.
+ */
 #include "storaged/core/tree/content.h"
 
 #include "common/pastino.h"

@@ -1,4 +1,4 @@
-/* Changing what an inode is and holds: attributes, size, data, holes. */
+/* The commands that change an inode's attributes, size, data or holes. */
 #ifndef RAFTFS_STORAGED_CORE_TREE_CONTENT_H
 #define RAFTFS_STORAGED_CORE_TREE_CONTENT_H
 

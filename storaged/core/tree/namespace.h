@@ -1,5 +1,5 @@
-/* The tree: making, linking and removing names; the file operations that
- * need no name are in attr.h and content.h, renaming in rename.h.
+/* The commands that make, link and remove names. Renaming is in rename.h;
+ * commands that need no name are in content.h.
  *
  * Errors as POSIX has them, each with nothing done. Common to all: NOENT, no
  * such parent (or it was removed); NOTDIR, the parent is no directory.

@@ -1,4 +1,4 @@
-/* Setting quotas, asking them, and counting what was there before. */
+/* Sets and checks quotas, and counts the files that existed before a quota. */
 #include "storaged/core/tree/quota.h"
 
 #include <string.h>
