@@ -255,8 +255,9 @@ static void write_some(void)
 	for (uint64_t i = 0; i < count && w.last + 1 < LOG_MAX; i++) {
 		uint32_t file = (uint32_t)draw(FILES);
 
-		w.log[++w.last] = (struct entry){.file = file,
-						 .version = (uint32_t)w.last};
+		w.last++;
+		w.log[w.last] = (struct entry){.file = file,
+					       .version = (uint32_t)w.last};
 		assert_int_equal(apply(w.last), RFS_ERR_OK);
 	}
 	assert_int_equal(state_commit(w.s.state), RFS_ERR_OK);
