@@ -19,6 +19,7 @@
 
 #include "client/lib/raftfs.h"
 #include "common/table.h"
+#include "client/mount/core/holder_acquire.h"
 
 #define INODES_PARTS 64u
 
@@ -38,9 +39,7 @@ struct inodes_pages {
 /* Of a directory. */
 struct inodes_dir {
 	struct raftfs_attr *removed; /* its last attributes, owned: orphans.h */
-	int64_t since_raw_ns;	     /* these three: deleg_acquire.c */
-	int64_t not_before_ns;
-	uint32_t changes;
+	struct holder_heat heat;
 	bool lent;	/* these two: dir_attr_leases.h */
 	bool may_renew; /* ends with any FORGET */
 };

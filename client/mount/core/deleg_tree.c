@@ -1,4 +1,4 @@
-/* Records of storaged/core, and three kinds of our own. */
+/* The held tree as records of storaged/core, plus three kinds of its own. */
 #include "client/mount/core/deleg_tree.h"
 
 #include <stdlib.h>
@@ -433,9 +433,9 @@ static void keep_data(struct deleg_tree *tree, uint64_t ino,
 	make_room(tree);
 }
 
-enum rfs_err heldtree_do(struct deleg_tree *tree,
-			 const struct deleg_tree_change *what,
-			 struct raftfs_attr *attr, uint64_t *change)
+enum rfs_err deleg_tree_do(struct deleg_tree *tree,
+			   const struct deleg_tree_change *what,
+			   struct raftfs_attr *attr, uint64_t *change)
 {
 	const struct rehearsal rehearsal = {
 		.command = what->command,
@@ -467,8 +467,8 @@ enum rfs_err heldtree_do(struct deleg_tree *tree,
 
 /* --- looking --- */
 
-enum rfs_err heldtree_lookup(struct deleg_tree *tree, uint64_t dir,
-			     const char *name, uint64_t *ino)
+enum rfs_err deleg_tree_lookup(struct deleg_tree *tree, uint64_t dir,
+			       const char *name, uint64_t *ino)
 {
 	const struct bytes view = text(name);
 	struct dirent_place place;
@@ -490,16 +490,19 @@ void deleg_tree_getattr(struct deleg_tree *tree, uint64_t ino,
 	attr_of(tree, &inode, attr);
 }
 
-enum rfs_err heldtree_readlink(struct deleg_tree *tree, uint64_t ino,
-			       char **target)
+enum rfs_err deleg_tree_readlink(struct deleg_tree *tree, uint64_t ino,
+				 char **target)
 {
 	struct bytes value;
 	enum rfs_err err = query_readlink(&tree->kv, ino, &value);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	*target = strndup((const char *)value.data, value.bytes);
-	return *target != NULL ? RFS_ERR_OK : RFS_ERR_NOMEM;
+	*target = calloc(1, value.bytes + 1);
+	if (*target == NULL)
+		return RFS_ERR_NOMEM;
+	memcpy(*target, value.data, value.bytes);
+	return RFS_ERR_OK;
 }
 
 struct reading {
@@ -527,9 +530,9 @@ static bool read_extent(void *ctx, const struct query_extent *extent)
 	return true;
 }
 
-enum rfs_err heldtree_read(struct deleg_tree *tree, uint64_t ino,
-			   uint64_t offset, void *data, size_t bytes,
-			   size_t *got)
+enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
+			     uint64_t offset, void *data, size_t bytes,
+			     size_t *got)
 {
 	struct reading reading = {.tree = tree, .to = data};
 	enum rfs_err err =

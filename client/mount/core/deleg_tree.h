@@ -62,7 +62,7 @@ void deleg_tree_disown(struct deleg_tree *tree, uint64_t ino);
 enum deleg_tree_verdict {
 	DELEG_TREE_LEAVE =
 		0,     /* nothing of it is held, or what it changes is away */
-	DELEG_TREE_DO, /* heldtree_do() can */
+	DELEG_TREE_DO, /* deleg_tree_do() can */
 	DELEG_TREE_WANTS,  /* can, if directory *dir is held as well */
 	DELEG_TREE_CANNOT, /* the hold must end first */
 };
@@ -80,10 +80,10 @@ struct deleg_tree_change {
 	void (*changed)(void *ctx, uint64_t ino);
 	void *ctx;
 };
-RFS_MUST_USE enum rfs_err heldtree_do(struct deleg_tree *tree,
-				      const struct deleg_tree_change *what,
-				      struct raftfs_attr *attr,
-				      uint64_t *change);
+RFS_MUST_USE enum rfs_err deleg_tree_do(struct deleg_tree *tree,
+					const struct deleg_tree_change *what,
+					struct raftfs_attr *attr,
+					uint64_t *change);
 
 /* The copy could not be read or written: it is of no use any more. */
 bool deleg_tree_is_broken(const struct deleg_tree *tree);
@@ -94,18 +94,19 @@ void deleg_tree_settled(struct deleg_tree *tree);
 /* --- looking --- */
 
 /* dir is held. mode: the type bits. NOENT. */
-RFS_MUST_USE enum rfs_err heldtree_lookup(struct deleg_tree *tree, uint64_t dir,
-					  const char *name, uint64_t *ino);
+RFS_MUST_USE enum rfs_err deleg_tree_lookup(struct deleg_tree *tree,
+					    uint64_t dir, const char *name,
+					    uint64_t *ino);
 
 /* The inode is HERE or adopted. */
 void deleg_tree_getattr(struct deleg_tree *tree, uint64_t ino,
 			struct raftfs_attr *attr);
 /* The rest is for inodes that are HERE. As raftfs_readlink(), raftfs_read(). */
-RFS_MUST_USE enum rfs_err heldtree_readlink(struct deleg_tree *tree,
-					    uint64_t ino, char **target);
-RFS_MUST_USE enum rfs_err heldtree_read(struct deleg_tree *tree, uint64_t ino,
-					uint64_t offset, void *data,
-					size_t bytes, size_t *got);
+RFS_MUST_USE enum rfs_err deleg_tree_readlink(struct deleg_tree *tree,
+					      uint64_t ino, char **target);
+RFS_MUST_USE enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
+					  uint64_t offset, void *data,
+					  size_t bytes, size_t *got);
 /* Every name, with its inode and type. */
 RFS_MUST_USE enum rfs_err
 deleg_tree_list(struct deleg_tree *tree, uint64_t dir,

@@ -1,4 +1,4 @@
-/* A list of batches, of which the last one is filled. */
+/* Encoding held changes into batches, and merging consecutive writes. */
 #include "client/mount/core/outbox.h"
 
 #include <openssl/sha.h>
@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "storaged/core/batch.h"
 
 #define BATCH_BYTES_MAX COMMAND_INLINE_MAX_BYTES
@@ -31,15 +32,13 @@ static void discard(struct outbatch *batch)
 
 void outbox_fini(struct outbox *outbox)
 {
-	struct outbatch *next;
+	struct outbatch *batch;
 
-	for (struct outbatch *batch = outbox->first; batch; batch = next) {
-		next = batch->next;
+	while ((batch = DL_SHIFT(outbox->batches)) != NULL)
 		discard(batch);
-	}
 	free(outbox->image);
 	free(outbox->write.data);
-	*outbox = (struct outbox){.first = NULL};
+	*outbox = (struct outbox){.batches = NULL};
 }
 
 /* --- batches --- */
@@ -56,11 +55,7 @@ static struct outbatch *add_batch(struct outbox *outbox, int64_t raw_ns)
 		return NULL;
 	}
 	batch->since_raw_ns = raw_ns;
-	if (outbox->last != NULL)
-		outbox->last->next = batch;
-	else
-		outbox->first = batch;
-	outbox->last = batch;
+	DL_APPEND(outbox->batches, batch);
 	return batch;
 }
 
@@ -74,7 +69,7 @@ static bool has_room(const struct outbatch *batch, size_t bytes)
 static enum rfs_err put(struct outbox *outbox, const struct outchange *change)
 {
 	struct command command = *change->command;
-	struct outbatch *batch = outbox->last;
+	struct outbatch *batch = DL_LAST(outbox->batches);
 	struct writer w;
 	size_t bytes;
 
@@ -179,32 +174,32 @@ enum rfs_err outbox_add(struct outbox *outbox, const struct outchange *change)
 
 bool outbox_is_empty(const struct outbox *outbox)
 {
-	return outbox->first == NULL && outbox->write.bytes == 0;
+	return outbox->batches == NULL && outbox->write.bytes == 0;
 }
 
 uint64_t outbox_count(const struct outbox *outbox)
 {
 	uint64_t count = outbox->write.bytes > 0;
 
-	for (const struct outbatch *b = outbox->first; b != NULL; b = b->next)
+	for (const struct outbatch *b = outbox->batches; b != NULL; b = b->next)
 		count += b->parts;
 	return count;
 }
 
 bool outbox_has_full(const struct outbox *outbox)
 {
-	return outbox->first != NULL && outbox->first->next != NULL;
+	return outbox->batches != NULL && outbox->batches->next != NULL;
 }
 
 bool outbox_has_begun(const struct outbox *outbox)
 {
-	return outbox->first != NULL && outbox->first->closed;
+	return outbox->batches != NULL && outbox->batches->closed;
 }
 
 int64_t outbox_since(const struct outbox *outbox)
 {
-	if (outbox->first != NULL)
-		return outbox->first->since_raw_ns;
+	if (outbox->batches != NULL)
+		return outbox->batches->since_raw_ns;
 	return outbox->write.bytes > 0 ? outbox->write.since_raw_ns : 0;
 }
 
@@ -212,19 +207,16 @@ const struct outbatch *outbox_next(struct outbox *outbox, bool all)
 {
 	if (all && put_write(outbox) != RFS_ERR_OK)
 		return NULL;
-	if (outbox->first == NULL || (!all && !outbox_has_full(outbox)))
+	if (outbox->batches == NULL || (!all && !outbox_has_full(outbox)))
 		return NULL;
-	outbox->first->closed = true;
-	return outbox->first;
+	outbox->batches->closed = true;
+	return outbox->batches;
 }
 
 void outbox_sent(struct outbox *outbox)
 {
-	struct outbatch *batch = outbox->first;
+	struct outbatch *batch = DL_SHIFT(outbox->batches);
 
-	outbox->first = batch->next;
-	if (outbox->first == NULL)
-		outbox->last = NULL;
 	outbox->bytes -= batch->bytes;
 	discard(batch);
 }

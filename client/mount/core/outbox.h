@@ -16,7 +16,7 @@
 
 /* One entry of the log. */
 struct outbatch {
-	struct outbatch *next;
+	struct outbatch *prev, *next;
 	uint8_t *data;
 	size_t bytes;
 	uint32_t parts;
@@ -26,9 +26,8 @@ struct outbatch {
 };
 
 struct outbox {
-	uint64_t session; /* whose commands they are */
-	struct outbatch *first;
-	struct outbatch *last; /* takes more */
+	uint64_t session;	  /* whose commands they are */
+	struct outbatch *batches; /* oldest first; the last one takes more */
 	size_t bytes;
 	uint8_t *image; /* memory for the work */
 	/* The latest write, which may grow. */

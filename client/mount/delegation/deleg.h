@@ -2,18 +2,13 @@
  * programs get their answers from here, and the cluster gets the changes later,
  * in order (rules H1 to H9, docs/SAFETY.md).
  *
- * There are two ways for a change:
- *	held	 carried out in the heldtree, answered, put into the outbox
- *	outside	 by libraftfs, after all held ones are in the cluster, so that
- *		 their order stays
- *
- * Data of files that are away (deleg_tree.h) goes outside, too. Nobody takes a
- * directory while a change of names is under way outside.
+ * The decisions are those of core/holder.h. These functions drive it for the
+ * FUSE workers; all are thread-safe.
  *
  * An operation need not know of holds to be right. Every call of libraftfs
  * first waits for the held changes that it depends on (raftfs.before_call), and
- * the cache gives no answer that lacks them (H7). The looks below only save
- * that.
+ * the cache gives no answer that lacks them (H7). The reads below only save
+ * that wait.
  *
  * If the cluster does not hear of the mount for too long, the hold is lost, and
  * with it what was not sent. Changes then fail until that is reported (H9).

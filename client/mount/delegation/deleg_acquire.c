@@ -1,57 +1,12 @@
-/* A hold on the cluster's side first, then all names. */
+/* The steps of an acquire as calls of libraftfs. The inode table keeps each
+ * directory's count of recent changes. */
 #include "client/mount/delegation/deleg_acquire.h"
 
-#include "client/lib/holdcalls.h"
-#include "client/lib/session.h"
-#include "client/mount/delegation/deleg_flush.h"
-#include "common/os/clock.h"
+#include "client/lib/convert.h"
+#include "client/mount/core/holder_acquire.h"
 #include "common/os/log.h"
-#include "common/units.h"
-#include "storaged/core/session/delegations.h"
 
-#define RECENT_NS      (10 * NS_PER_SEC)
-#define REFUSED_NS     (30 * NS_PER_SEC)
-#define CHANGES_ENOUGH 2u
-#define PAGES_MAX      64u
-
-/* --- is it worth it? --- */
-
-/* The cluster must know all earlier changes, and none may be lost. */
-static bool may_take(const struct deleg_state *hold)
-{
-	return hold->state != HOLD_ENDING && hold->lost_changes == 0;
-}
-
-static bool is_worth(struct deleg_state *hold, uint64_t dir)
-{
-	struct inodes_entry *entry = inodes_lock_dir(hold->inodes, dir);
-
-	if (entry == NULL)
-		return false;
-	struct inodes_dir *recent = &entry->dir;
-	const int64_t now_ns = clock_raw_ns();
-
-	if (now_ns - recent->since_raw_ns > RECENT_NS) {
-		recent->since_raw_ns = now_ns;
-		recent->changes = 0;
-	}
-	recent->changes++;
-	const bool is_busy = recent->changes >= CHANGES_ENOUGH &&
-			     now_ns >= recent->not_before_ns;
-
-	inodes_unlock(hold->inodes, entry);
-	return is_busy && now_ns >= hold->not_before_ns && !hold->stopping &&
-	       may_take(hold) && !hold->fs->channel.node_stops &&
-	       raftfs_keeps_files(hold->fs);
-}
-
-static bool is_held(struct deleg_state *hold, uint64_t dir)
-{
-	uint64_t change;
-
-	return hold->state == HOLD_ACTIVE &&
-	       deleg_tree_place(hold->tree, dir, &change) == DELEG_TREE_HERE;
-}
+/* --- choosing --- */
 
 /* The directory whose hold would make such changes local; 0: none. */
 static uint64_t dir_of(struct deleg_state *hold, const struct command *command)
@@ -77,175 +32,120 @@ uint64_t deleg_acquire_choose(struct deleg_state *hold,
 			      const struct command *command)
 {
 	const uint64_t dir = dir_of(hold, command);
+	struct inodes_entry *entry =
+		dir != 0 ? inodes_lock_dir(hold->inodes, dir) : NULL;
 
-	return dir != 0 && !is_held(hold, dir) && is_worth(hold, dir) ? dir : 0;
+	if (entry == NULL)
+		return 0;
+	const bool pays = holder_acquire_pays(
+		&hold->holder, deleg_state_now(hold), dir, &entry->dir.heat);
+
+	inodes_unlock(hold->inodes, entry);
+	return pays && !hold->fs->channel.node_stops &&
+			       raftfs_keeps_files(hold->fs)
+		       ? dir
+		       : 0;
 }
 
-static void refuse(struct deleg_state *hold, uint64_t dir)
+static void cool(struct deleg_state *hold, struct holder_now now, uint64_t dir)
 {
 	struct inodes_entry *entry = inodes_lock_dir(hold->inodes, dir);
 
 	if (entry == NULL)
 		return;
-	entry->dir.not_before_ns = clock_raw_ns() + REFUSED_NS;
+	holder_acquire_cool(&entry->dir.heat, now);
 	inodes_unlock(hold->inodes, entry);
 }
 
-/* --- taking --- */
+/* --- acquiring --- */
 
-/* A directory on its way into the tree. */
-struct taking {
-	uint64_t number; /* of the hold */
-	uint64_t first;	 /* inode number, of a new hold */
-	struct deleg_lease lease;
-	struct raftfs_attr dir;
-	struct raftfs_page pages[PAGES_MAX];
-	size_t count;
-};
-
-static enum rfs_err read_names(struct deleg_state *hold, struct taking *taking)
+static void send_request(struct raftfs *fs, struct holder_acquire *acquire,
+			 struct call *call)
 {
-	uint64_t cookie = 0;
-	bool end = taking->dir.size == 0;
+	struct holder_answer answer = {.err = session_run(fs, call)};
 
-	while (!end) {
-		struct raftfs_page *page = &taking->pages[taking->count];
-
-		if (taking->count == PAGES_MAX)
-			return RFS_ERR_FULL;
-		enum rfs_err err = raftfs_readdir(hold->fs, taking->dir.ino,
-						  cookie, true, page);
-
-		if (err != RFS_ERR_OK)
-			return err;
-		cache_keep_page(hold->cache, taking->dir.ino, page);
-		taking->count++;
-		end = page->end;
-		if (page->count > 0)
-			cookie = page->entries[page->count - 1].cookie;
-	}
-	return RFS_ERR_OK;
+	answer.reply = call->reply;
+	answer.session = call->request.session;
+	answer.session_ns = session_life_ns(fs);
+	if (answer.err == RFS_ERR_OK)
+		convert_stat(call->reply->attr, &answer.attr);
+	holder_acquire_heard(acquire, &answer);
 }
 
-static enum rfs_err ask(struct deleg_state *hold, uint64_t dir,
-			struct taking *taking)
+static void read_page(struct deleg_state *hold, struct holder_acquire *acquire)
 {
-	const bool is_new = taking->number == 0;
+	struct raftfs_page page;
+	const enum rfs_err err = raftfs_readdir(hold->fs, acquire->dir,
+						acquire->cookie, true, &page);
 
-	taking->lease.start = deleg_lease_now();
-	enum rfs_err err =
-		holdcalls_take(hold->fs, dir, &taking->number, &taking->dir);
-
-	taking->lease.whole_ns =
-		delegations_lease_ns(holdcalls_session_ns(hold->fs));
-	if (err == RFS_ERR_OK && is_new)
-		err = holdcalls_numbers(hold->fs, taking->number, HOLD_NUMBERS,
-					&taking->first);
-	return err == RFS_ERR_OK ? read_names(hold, taking) : err;
+	if (err == RFS_ERR_OK)
+		cache_keep_page(hold->cache, acquire->dir, &page);
+	holder_acquire_read(acquire, err, &page);
 }
 
-static void add(struct deleg_tree *tree, const struct taking *taking)
+/* False: there is no more step. */
+static bool take_step(struct deleg_state *hold, struct holder_acquire *acquire)
 {
-	deleg_tree_add_dir(tree, &taking->dir);
-	for (size_t p = 0; p < taking->count; p++)
-		for (size_t i = 0; i < taking->pages[p].count; i++)
-			deleg_tree_add_name(tree, taking->dir.ino,
-					    &taking->pages[p].entries[i]);
-}
+	enum holder_acquire_step step;
+	struct call call;
 
-static bool begin(struct deleg_state *hold, const struct taking *taking)
-{
-	const uint64_t session = raftfs_session(hold->fs);
-	struct deleg_tree *tree = deleg_tree_new(hold->change);
-
-	if (tree == NULL)
-		return false;
-	if (session == 0 || hold->fs->channel.node_stops ||
-	    taking->number <= hold->returned ||
-	    !outbox_init(&hold->outbox, session)) {
-		deleg_tree_free(tree);
-		return false;
-	}
-	deleg_state_begin(hold, taking->number, tree, &taking->lease);
-	if (hold->ts_ns < taking->dir.ctime_ns)
-		hold->ts_ns = taking->dir.ctime_ns;
-	hold->next_ino = taking->first;
-	hold->end_ino = taking->first + HOLD_NUMBERS;
-	return true;
-}
-
-/* Under the lock. */
-static bool enter(struct deleg_state *hold, const struct taking *taking)
-{
-	if (hold->state == HOLD_NONE && taking->first != 0 &&
-	    !begin(hold, taking))
-		return false;
-	if (hold->state != HOLD_ACTIVE || hold->number != taking->number)
-		return false;
-	add(hold->tree, taking);
-	if (deleg_tree_is_broken(hold->tree))
-		deleg_state_begin_end(hold);
-	return hold->state == HOLD_ACTIVE;
-}
-
-static bool take(struct deleg_state *hold, uint64_t dir)
-{
-	struct taking taking = {.count = 0};
-
-	pthread_mutex_lock(&hold->lock);
-	taking.number = hold->state == HOLD_ACTIVE ? hold->number : 0;
-	const bool is_new = taking.number == 0;
-	const bool taken_meanwhile = is_held(hold, dir);
-	const bool may = may_take(hold);
-
-	pthread_mutex_unlock(&hold->lock);
-	if (taken_meanwhile || !may)
-		return taken_meanwhile;
-	enum rfs_err err = ask(hold, dir, &taking);
-
-	pthread_mutex_lock(&hold->lock);
-	const bool taken = err == RFS_ERR_OK && enter(hold, &taking);
-
-	pthread_mutex_unlock(&hold->lock);
-	for (size_t p = 0; p < taking.count; p++)
-		raftfs_page_free(&taking.pages[p]);
-	if (!taken && is_new && taking.number != 0)
-		deleg_flush_give_back(hold, taking.number, 0);
-	if (err != RFS_ERR_OK)
-		log_debug("directory %llu cannot be held: %s",
-			  (unsigned long long)dir, rfs_err_text(err));
-	if (!taken)
-		refuse(hold, dir);
-	return taken;
+	deleg_state_call_init(&call);
+	deleg_state_lock(hold);
+	while ((step = holder_acquire_next(&hold->holder, deleg_state_now(hold),
+					   acquire, &call.request)) ==
+	       HOLDER_ACQUIRE_WAIT)
+		(void)deleg_state_wait(hold, INT64_MAX);
+	deleg_state_unlock(hold);
+	if (step == HOLDER_ACQUIRE_SEND)
+		send_request(hold->fs, acquire, &call);
+	else if (step == HOLDER_ACQUIRE_READ)
+		read_page(hold, acquire);
+	call_fini(&call);
+	return step != HOLDER_ACQUIRE_END;
 }
 
 bool deleg_acquire_take(struct deleg_state *hold, uint64_t dir)
 {
-	pthread_rwlock_wrlock(&hold->outside);
-	deleg_flush_start(hold);
-	bool taken = take(hold, dir);
+	struct holder_acquire acquire;
 
-	pthread_rwlock_unlock(&hold->outside);
-	return taken;
+	if (!flush_queue_start(&hold->files->flushes, FLUSH_HELD))
+		return false;
+	deleg_state_lock(hold);
+	holder_acquire_begin(&hold->holder, &acquire, dir);
+	deleg_state_unlock(hold);
+	while (take_step(hold, &acquire))
+		continue;
+	deleg_state_lock(hold);
+	const struct holder_now now = deleg_state_now(hold);
+	const uint64_t session =
+		hold->fs->channel.node_stops ? 0 : raftfs_session(hold->fs);
+	const enum holder_acquired acquired =
+		holder_acquire_end(&hold->holder, now, &acquire, session);
+
+	if (acquired == HOLDER_REFUSED)
+		cool(hold, now, dir);
+	deleg_state_unlock(hold);
+	for (size_t p = 0; p < acquire.page_count; p++)
+		raftfs_page_free(&acquire.pages[p]);
+	if (acquire.err != RFS_ERR_OK)
+		log_debug("directory %llu cannot be held: %s",
+			  (unsigned long long)dir, rfs_err_text(acquire.err));
+	return acquired == HOLDER_HELD;
 }
 
 void deleg_acquire_numbers(struct deleg_state *hold)
 {
-	uint64_t first;
+	struct call call;
 
-	pthread_mutex_lock(&hold->lock);
-	const uint64_t number = hold->number;
+	deleg_state_call_init(&call);
+	deleg_state_lock(hold);
+	holder_acquire_numbers(&hold->holder, &call.request);
+	deleg_state_unlock(hold);
+	const enum rfs_err err = session_run(hold->fs, &call);
 
-	pthread_mutex_unlock(&hold->lock);
-	enum rfs_err err =
-		holdcalls_numbers(hold->fs, number, HOLD_NUMBERS, &first);
-
-	pthread_mutex_lock(&hold->lock);
-	if (hold->number == number && err == RFS_ERR_OK) {
-		hold->next_ino = first;
-		hold->end_ino = first + HOLD_NUMBERS;
-	} else if (hold->number == number) {
-		deleg_state_begin_end(hold);
-	}
-	pthread_mutex_unlock(&hold->lock);
+	deleg_state_lock(hold);
+	holder_acquire_numbers_heard(&hold->holder, &call.request, err,
+				     call.reply);
+	deleg_state_unlock(hold);
+	call_fini(&call);
 }

@@ -1,4 +1,6 @@
-/* Taking hold of a directory: when it is worth it, and how. */
+/* Drives core/holder_acquire.h in the thread of the program that makes a
+ * change.
+ */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_ACQUIRE_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_ACQUIRE_H
 
@@ -9,11 +11,11 @@
 uint64_t deleg_acquire_choose(struct deleg_state *hold,
 			      const struct command *command);
 
-/* Without locks. False: it is not held. Waits for changes under way outside,
+/* Without the lock. False: it is not held. Waits for changes under way outside,
  * and for the cluster; for no other client. */
 bool deleg_acquire_take(struct deleg_state *hold, uint64_t dir);
 
-/* Without locks: more inode numbers, or the end of the hold. */
+/* Without the lock: more inode numbers, or the end of the hold. */
 void deleg_acquire_numbers(struct deleg_state *hold);
 
 #endif

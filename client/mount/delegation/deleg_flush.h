@@ -1,17 +1,12 @@
-/* Two threads of a hold: one sends what waits in the outbox, when it is due,
- * full or asked for, and renews the lease; the other learns that somebody wants
- * what is held. */
+/* Drives core/holder_flush.h: a thread of the flush queue sends the holder's
+ * batches, and a recall listener hears that another client wants the hold. */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_FLUSH_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_FLUSH_H
 
 #include "client/mount/delegation/deleg_state.h"
 
-/* Not before fork(2). Again does no harm. */
-void deleg_flush_start(struct deleg_state *hold);
-
-/* End a hold that nothing is known of here. done: parts that it has had. */
-void deleg_flush_give_back(struct deleg_state *hold, uint64_t number,
-			   uint64_t done);
+/* The threads start with the first hold. */
+void deleg_flush_init(struct deleg_state *hold);
 
 /* Send everything, end the hold, and the threads. */
 void deleg_flush_stop(struct deleg_state *hold);

@@ -136,8 +136,8 @@ static int set_up(void **state)
 	assert_int_equal(make_dir(scene, "held"), RFS_ERR_OK);
 	assert_int_equal(scene->changes, 1);
 	pthread_mutex_lock(&scene->hold.lock);
-	assert_int_equal(scene->hold.lease.whole_ns, 9 * NS_PER_SEC);
-	scene->hold.lease.whole_ns = HOUR_NS;
+	assert_int_equal(scene->hold.holder.lease.whole_ns, 9 * NS_PER_SEC);
+	scene->hold.holder.lease.whole_ns = HOUR_NS;
 	pthread_mutex_unlock(&scene->hold.lock);
 	*state = scene;
 	return 0;
@@ -173,8 +173,8 @@ static int tear_down(void **state)
 static void age_lease(struct scene *scene, int64_t raw_ns, int64_t slept_ns)
 {
 	pthread_mutex_lock(&scene->hold.lock);
-	scene->hold.lease.start.raw_ns -= raw_ns;
-	scene->hold.lease.start.slept_ns -= slept_ns;
+	scene->hold.holder.lease.start.raw_ns -= raw_ns;
+	scene->hold.slept_ns -= slept_ns;
 	pthread_mutex_unlock(&scene->hold.lock);
 }
 
@@ -301,7 +301,7 @@ static void a_suspend_ends_the_lease(void **state)
 static int64_t lease_start_ns(struct scene *scene)
 {
 	pthread_mutex_lock(&scene->hold.lock);
-	const int64_t start_ns = scene->hold.lease.start.raw_ns;
+	const int64_t start_ns = scene->hold.holder.lease.start.raw_ns;
 
 	pthread_mutex_unlock(&scene->hold.lock);
 	return start_ns;
@@ -313,7 +313,7 @@ static void the_lease_is_renewed_without_a_commit(void **state)
 	const int64_t before_ns = clock_raw_ns();
 
 	age_lease(scene, HOUR_NS / 2, 0);
-	pthread_cond_broadcast(&scene->hold.changed);
+	flush_queue_add(&scene->files.flushes, &scene->hold.flush, 0);
 	for (int i = 0; i < 2000 && lease_start_ns(scene) < before_ns; i++)
 		usleep(10000);
 	assert_true(lease_start_ns(scene) >= before_ns);
@@ -331,7 +331,8 @@ static void the_lease_counts_from_the_first_attempt(void **state)
 	while (asked_ns == 0) {
 		assert_int_equal(holding_sync(&scene->hold), RFS_ERR_TIMEDOUT);
 		pthread_mutex_lock(&scene->hold.lock);
-		asked_ns = scene->hold.asked.raw_ns;
+		if (scene->hold.holder.is_repeating)
+			asked_ns = scene->hold.holder.first_try.raw_ns;
 		pthread_mutex_unlock(&scene->hold.lock);
 	}
 	for (int i = 0; i < 3; i++)
@@ -345,7 +346,7 @@ static void await_end(struct scene *scene)
 {
 	assert_true(deleg_give_up(&scene->hold));
 	pthread_mutex_lock(&scene->hold.lock);
-	while (scene->hold.state != HOLD_NONE)
+	while (scene->hold.holder.state != HOLDER_NONE)
 		pthread_cond_wait(&scene->hold.changed, &scene->hold.lock);
 	pthread_mutex_unlock(&scene->hold.lock);
 }
@@ -357,9 +358,8 @@ static void a_hold_given_back_while_it_is_taken_does_not_begin(void **state)
 	await_end(scene);
 	scene->wanted = 8;
 	pthread_mutex_lock(&scene->hold.lock);
-	scene->hold.stray = true; /* the listener stays awake */
-	pthread_cond_broadcast(&scene->hold.changed);
-	pthread_mutex_unlock(&scene->hold.lock);
+	holder_return_unused(&scene->hold.holder, 0); /* it keeps listening */
+	deleg_state_unlock(&scene->hold);
 	assert_false(deleg_acquire_take(&scene->hold, DIR));
 	assert_int_equal(scene->wanted, 0);
 	assert_false(deleg_has(&scene->hold, DIR));

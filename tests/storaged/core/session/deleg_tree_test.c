@@ -164,7 +164,7 @@ static enum rfs_err carry_out(struct mounted *m, const struct command *command)
 		.raw_ns = 1,
 	};
 	struct raftfs_attr attr;
-	enum rfs_err err = heldtree_do(m->tree, &what, &attr, &change.change);
+	enum rfs_err err = deleg_tree_do(m->tree, &what, &attr, &change.change);
 
 	assert_false(deleg_tree_is_broken(m->tree));
 	if (err != RFS_ERR_OK)
@@ -274,7 +274,7 @@ static void same_content(struct mounted *m, uint64_t ino)
 	size_t got;
 
 	assert_int_equal(
-		heldtree_read(m->tree, ino, 0, here, BUFFER_BYTES, &got),
+		deleg_tree_read(m->tree, ino, 0, here, BUFFER_BYTES, &got),
 		RFS_ERR_OK);
 	assert_int_equal(testfs_read(m->fs, ino, 0, there, BUFFER_BYTES), got);
 	assert_memory_equal(here, there, got);
@@ -288,8 +288,8 @@ static void same_names(struct mounted *m, uint64_t dir)
 	for (size_t i = 0; i < NAMES; i++) {
 		enum rfs_err err = testfs_lookup(m->fs, dir, names[i], &inode);
 
-		assert_int_equal(heldtree_lookup(m->tree, dir, names[i], &ino),
-				 err);
+		assert_int_equal(
+			deleg_tree_lookup(m->tree, dir, names[i], &ino), err);
 		if (err == RFS_ERR_OK)
 			assert_int_equal(ino, inode.ino);
 	}

@@ -1,0 +1,198 @@
+/* The holder's side of a directory delegation (a hold): its states, its lease,
+ * and the changes that the cluster does not have yet. The rules are H1 to H9 of
+ * docs/SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
+ *
+ *	            second change in a directory
+ *	NONE ------------------------------------> ACTIVE
+ *	  ^                                          | recalled, idle, lease
+ * over, |  all changes are committed, or lost      v in the way of a change
+ *	  +--------------------------------------- ENDING
+ *
+ * Programs are answered from the tree only while the hold is ACTIVE.
+ *
+ * Pure; one thread at a time. client/mount/delegation and the simulator drive
+ * it. After each step the driver carries out holder_take_effects(), before it
+ * answers a program or sends a request. The other steps are in holder_ops.h
+ * (programs), holder_acquire.h and holder_flush.h (the cluster).
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_CORE_HOLDER_H
+#define RAFTFS_CLIENT_MOUNT_CORE_HOLDER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "client/mount/core/deleg_tree.h"
+#include "client/mount/core/errseq.h"
+#include "client/mount/core/outbox.h"
+#include "client/mount/core/recall.h"
+#include "proto/files.pb-c.h"
+
+/* Read the clock first and the count afterwards, so that no suspend is missed.
+ * For a program, read them after its request has come. */
+struct holder_now {
+	int64_t raw_ns;
+	uint64_t suspend_count; /* the raw clock stands still in a suspend */
+};
+
+/* The cluster keeps the hold at least this long (H8). */
+struct holder_lease {
+	struct holder_now start; /* before the last request that succeeded */
+	int64_t whole_ns;
+};
+
+enum holder_state { HOLDER_NONE = 0, HOLDER_ACTIVE, HOLDER_ENDING };
+
+enum holder_effect {
+	HOLDER_WAKE = 1 << 0,	/* programs that wait must try again */
+	HOLDER_FLUSH = 1 << 1,	/* call holder_flush_next() soon */
+	HOLDER_LISTEN = 1 << 2, /* holder_listens() has become true */
+	HOLDER_REVOKE = 1 << 3, /* take attributes back from the kernel (H5) */
+	HOLDER_LEASE_OVER = 1 << 4, /* the rest is for the log */
+	HOLDER_LOST = 1 << 5,	    /* lost_changes, because of loss_err */
+	HOLDER_REPORTED = 1 << 6,   /* reported_changes */
+};
+
+/* A hold that the cluster may keep, and that is not in use here. */
+struct holder_return {
+	uint64_t number; /* 0: none */
+	uint64_t done;
+};
+
+struct holder {
+	int64_t commit_ns;
+	/* Called for each inode that a held change changes. May be NULL. */
+	void (*changed)(void *ctx, uint64_t ino);
+	void *changed_ctx;
+	unsigned int effects;
+
+	enum holder_state state;
+	uint64_t number; /* of the hold */
+	struct holder_lease lease;
+	struct deleg_tree *tree;
+	uint64_t next_ino;
+	uint64_t end_ino;
+	int64_t ts_ns; /* of the last change */
+	int64_t taken_raw_ns;
+	int64_t used_raw_ns;
+	uint64_t disowned_count; /* calls of holder_disown() */
+	bool stopping;
+
+	/* Changes are numbered through all holds. */
+	struct outbox outbox;
+	uint64_t change;    /* the last one made here */
+	uint64_t committed; /* the last one that is in the cluster */
+	uint64_t wanted;    /* to be sent now, up to this one */
+	uint64_t done;	    /* parts that the cluster has had under this hold */
+
+	struct holder_flight {
+		enum {
+			HOLDER_SENT_NOTHING = 0,
+			HOLDER_SENT_BATCH,
+			HOLDER_SENT_RETURN,
+		} kind;
+		const struct outbatch *batch; /* NULL: an empty one */
+		bool ends;
+		uint64_t number;
+	} flight;
+	bool is_repeating;	     /* the last batch had no answer */
+	struct holder_now first_try; /* of that batch */
+	int64_t retry_raw_ns;
+
+	/* Acquiring excludes changes, as a writer-preferring rwlock does. */
+	unsigned int outside_count;  /* changes that the cluster is making */
+	unsigned int acquirer_count; /* waiting or at work */
+	bool is_acquiring;
+	int64_t not_before_raw_ns;
+	struct recall_pause pause;
+
+	struct holder_return to_return;
+	uint64_t returned; /* no hold up to this number may begin here */
+	bool has_stray; /* the cluster may keep a hold that is unknown here */
+
+	struct errseq losses;
+	enum rfs_err loss_err;
+	/* Not reported yet. Meanwhile there is no hold, and no change (H9). */
+	uint64_t lost_changes;
+	uint64_t reported_changes;
+};
+
+/* A change waits for at most commit_ns, if the cluster answers. */
+void holder_init(struct holder *holder, int64_t commit_ns);
+
+/* Returns bits of enum holder_effect, and clears them. */
+RFS_MUST_USE unsigned int holder_take_effects(struct holder *holder);
+
+/* --- states --- */
+
+/* Is the lease of the present hold still running? */
+bool holder_has_lease(const struct holder *holder, struct holder_now now);
+
+/* May a program be answered from the tree now? Every use of the tree for a
+ * program asks this first. A hold whose lease is over begins to end here. */
+bool holder_is_active(struct holder *holder, struct holder_now now);
+
+/* A program that was told to wait tries again at HOLDER_WAKE, or at this time.
+ */
+int64_t holder_wait_until_raw_ns(const struct holder *holder);
+
+/* Stop using the tree, flush, and return the hold. */
+void holder_begin_end(struct holder *holder);
+
+/* The same, for good. From now on a batch without an answer is lost. */
+void holder_stop(struct holder *holder);
+
+/* Is nothing left to send, and nothing in flight? */
+bool holder_is_idle(const struct holder *holder);
+
+/* For holder_acquire.c and holder_flush.c: have an unused hold returned, or
+ * else listen for its recall. Number 0: it is not known. */
+void holder_return_unused(struct holder *holder, uint64_t number);
+
+/* --- the order of held changes and other requests (H3, H7) --- */
+
+/* Are all changes up to this one in the cluster, or lost? */
+bool holder_is_settled(const struct holder *holder, uint64_t change);
+
+/* The last change that the cluster needs to answer about this inode. */
+uint64_t holder_change_of(struct holder *holder, uint64_t ino);
+
+/* Does the cluster lack changes of this inode? */
+bool holder_is_behind(struct holder *holder, uint64_t ino);
+
+/* Have all changes so far sent. Returns the last; wait until it is settled. */
+uint64_t holder_sync(struct holder *holder);
+
+/* Every request that is not the holder's own passes a barrier. */
+struct holder_barrier {
+	uint64_t change; /* wait until it is settled, or the time is over */
+	uint64_t loss_count;
+	bool changes_tree;
+};
+struct holder_barrier
+holder_barrier_begin(struct holder *holder,
+		     const DistributedFs__FileRequest *request, bool mutation);
+
+/* TIMEDOUT, HOLD_LOST: the request must not be sent. */
+RFS_MUST_USE enum rfs_err
+holder_barrier_end(const struct holder *holder,
+		   const struct holder_barrier *barrier);
+
+/* --- lost changes (H9) --- */
+
+/* Losses are reported as in errseq.h, to each file or directory that was open
+ * at the time. Returns the position of one that is opened now. */
+uint64_t holder_tell_from_now(const struct holder *holder);
+
+/* take: for fsync, which also fails, on any description, if nobody has heard of
+ * a loss yet. After that, changes work again. HOLD_LOST. */
+RFS_MUST_USE enum rfs_err holder_report(struct holder *holder, uint64_t *told,
+					bool take);
+
+/* HOLD_LOST: an fsync of this description would fail. */
+RFS_MUST_USE enum rfs_err holder_may_write(const struct holder *holder,
+					   uint64_t told);
+
+/* How many changes were lost that neither fsync nor this call has reported. */
+uint64_t holder_take_lost(struct holder *holder);
+
+#endif
