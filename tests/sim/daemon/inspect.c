@@ -100,13 +100,6 @@ static void add_id(void *ctx, uint64_t id)
 	ids->list[ids->count++] = id;
 }
 
-static bool add_file(void *ctx, uint64_t id, uint64_t file_bytes)
-{
-	(void)file_bytes;
-	add_id(ctx, id);
-	return true;
-}
-
 static int by_id(const void *a, const void *b)
 {
 	const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
@@ -124,7 +117,8 @@ void port_node_chunks(struct world *world, uint32_t node,
 	struct ids ids = {.count = 0};
 
 	if (chunks)
-		chunks_each(chunks, add_file, &ids);
+		chunk_cache_each(&world->daemons->nodes[node].volume.chunks,
+				 chunks, add_id, &ids);
 	close_chunks(world, node, chunks);
 	for (size_t slot = 0;
 	     s && (slot = packs_walk(s->packs, slot, 4096, add_id, &ids)) != 0;)

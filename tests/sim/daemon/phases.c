@@ -14,7 +14,7 @@
 #include "tests/sim/founders.h"
 #include "tests/sim/settings.h"
 
-#define INSPECT_NS (500 * NS_PER_MS)
+#define INSPECT_NS NS_PER_SEC
 #define POLL_NS	   (50 * NS_PER_MS)
 #define LIMIT_NS   (180 * NS_PER_SEC) /* for anything, once it is calm */
 /* storaged ends the chunk id ranges of its earlier lives once a minute. That is

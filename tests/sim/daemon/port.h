@@ -46,7 +46,7 @@ struct workload {
 	bool (*done)(struct world *world, void *ctx);
 	/* Check the final state with the functions under "nodes" below. */
 	void (*finish)(struct world *world, void *ctx);
-	/* For invariants of disks. Called a few times a second in all phases,
+	/* For invariants of disks. Called once a second in all phases,
 	 * and after each power cut and each loss of a disk. */
 	void (*inspect)(struct world *world, void *ctx);
 };

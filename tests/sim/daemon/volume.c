@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "common/check.h"
-#include "storaged/store/chunks.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/replace.h"
 
@@ -28,11 +27,6 @@ struct synced {
 	struct table_link link;
 	uint64_t ino;
 	off_t bytes;
-};
-
-struct stored {
-	struct table_link link;
-	uint64_t id;
 };
 
 /* --- walking --- */
@@ -156,12 +150,14 @@ static void lose_tail(void *ctx, const FTSENT *entry)
 
 void volume_cut_power(struct volume *volume, struct world *world)
 {
+	chunk_cache_forget(&volume->chunks);
 	walk(volume->path, lose_tail,
 	     &(struct striking){.volume = volume, .world = world});
 }
 
 void volume_wipe(struct volume *volume, struct world *world)
 {
+	chunk_cache_forget(&volume->chunks);
 	walk(volume->path, remove_entry, NULL);
 	CHECK(mkdir(volume->path, 0700) == 0);
 	volume->damaged_ns = world->now_ns;
@@ -211,10 +207,6 @@ REPLACE(pwrite, write_file);
 REPLACE(preadv2, read_without_waiting);
 REPLACE(fstatvfs, report_space);
 REPLACE(fopen, open_stream);
-REPLACE(chunks_put, put_chunks);
-REPLACE(chunks_has, has_chunk);
-ORIGINAL(chunks_put, real_chunks_put);
-ORIGINAL(chunks_has, real_chunks_has);
 ORIGINAL(mdb_txn_commit, real_commit);
 ORIGINAL(openat, real_openat);
 ORIGINAL(unlinkat, real_unlinkat);
@@ -374,29 +366,4 @@ FILE *open_stream(const char *restrict path, const char *restrict mode)
 	snprintf(boot_id, sizeof(boot_id), "%" PRIx64,
 		 task_current()->node->timing.boot);
 	return fmemopen(boot_id, strlen(boot_id), "r");
-}
-
-void put_chunks(struct chunks *chunks, struct chunk_put *const *puts,
-		uint32_t count)
-{
-	struct table *table = &own_volume()->stored;
-
-	for (uint32_t i = 0; i < count; i++) {
-		if (table_find(table, puts[i]->id))
-			continue;
-		struct stored *stored = calloc(1, sizeof(*stored));
-
-		CHECK(stored);
-		stored->id = puts[i]->id;
-		CHECK(table_add(table, stored, &stored->link, &stored->id));
-	}
-	real_chunks_put(chunks, puts, count);
-}
-
-/* For speed only. After each restart of a storaged, all nodes look for each id
- * of its range: that was half of the time of a seed. */
-bool has_chunk(struct chunks *chunks, uint64_t id)
-{
-	return table_find(&own_volume()->stored, id) &&
-	       real_chunks_has(chunks, id);
 }

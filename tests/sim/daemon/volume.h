@@ -10,11 +10,12 @@
 #define RAFTFS_TESTS_SIM_DAEMON_VOLUME_H
 
 #include "common/table.h"
+#include "tests/sim/daemon/chunk_cache.h"
 #include "tests/sim/node.h"
 
 struct volume {
-	char path[128];	       /* the node's data_dir */
-	struct table stored;   /* ids of all chunks that were ever put */
+	char path[128]; /* the node's data_dir */
+	struct chunk_cache chunks;
 	struct table synced;   /* lengths of files, by inode */
 	int64_t slow_ns;       /* added to the mean time of jobs */
 	int64_t low_until_ns;  /* less than storage.reserve is free */

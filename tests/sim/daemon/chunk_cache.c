@@ -1,0 +1,86 @@
+/* Sits between storaged and its chunk store. */
+#include "tests/sim/daemon/chunk_cache.h"
+
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "tests/sim/daemon/daemons.h"
+#include "tests/sim/daemon/replace.h"
+
+struct cached {
+	struct table_link link;
+	uint64_t id;
+	bool is_known, is_here;
+};
+
+REPLACE(chunks_put, put_chunks);
+REPLACE(chunks_delete, delete_chunk);
+REPLACE(chunks_has, has_chunk);
+ORIGINAL(chunks_put, real_chunks_put);
+ORIGINAL(chunks_delete, real_chunks_delete);
+ORIGINAL(chunks_has, real_chunks_has);
+
+static struct table *own_ids(void)
+{
+	return &daemon_of(task_current()->node)->volume.chunks.ids;
+}
+
+static void note_change(uint64_t id)
+{
+	struct cached *cached = table_find(own_ids(), id);
+
+	if (!cached) {
+		cached = calloc(1, sizeof(*cached));
+		CHECK(cached);
+		cached->id = id;
+		CHECK(table_add(own_ids(), cached, &cached->link, &cached->id));
+	}
+	cached->is_known = false;
+}
+
+static bool is_here(struct cached *cached, struct chunks *chunks)
+{
+	if (!cached->is_known)
+		cached->is_here = real_chunks_has(chunks, cached->id);
+	cached->is_known = true;
+	return cached->is_here;
+}
+
+void put_chunks(struct chunks *chunks, struct chunk_put *const *puts,
+		uint32_t count)
+{
+	real_chunks_put(chunks, puts, count);
+	for (uint32_t i = 0; i < count; i++)
+		note_change(puts[i]->id);
+}
+
+void delete_chunk(struct chunks *chunks, uint64_t id)
+{
+	real_chunks_delete(chunks, id);
+	note_change(id);
+}
+
+bool has_chunk(struct chunks *chunks, uint64_t id)
+{
+	struct cached *cached = table_find(own_ids(), id);
+
+	return cached && is_here(cached, chunks);
+}
+
+void chunk_cache_forget(struct chunk_cache *cache)
+{
+	struct cached *cached;
+
+	table_for_each (&cache->ids, cached)
+		cached->is_known = false;
+}
+
+void chunk_cache_each(struct chunk_cache *cache, struct chunks *chunks,
+		      void (*call)(void *ctx, uint64_t id), void *ctx)
+{
+	struct cached *cached;
+
+	table_for_each (&cache->ids, cached)
+		if (is_here(cached, chunks))
+			call(ctx, cached->id);
+}

@@ -1,0 +1,24 @@
+/* Remembers which chunk files a disk has, for speed only. The invariants list
+ * them again and again, and after a restart of any storaged all nodes look for
+ * each id of its range. That took more time than all the rest of a seed.
+ *
+ * The disk is asked again about a chunk after each put and each delete of it.
+ */
+#ifndef RAFTFS_TESTS_SIM_DAEMON_CHUNK_CACHE_H
+#define RAFTFS_TESTS_SIM_DAEMON_CHUNK_CACHE_H
+
+#include "common/table.h"
+#include "storaged/store/chunks.h"
+
+struct chunk_cache {
+	struct table ids; /* all that were ever put */
+};
+
+/* Files have come or gone, and not by storaged. */
+void chunk_cache_forget(struct chunk_cache *cache);
+
+/* Call for each chunk file of `chunks`, the store on that disk. */
+void chunk_cache_each(struct chunk_cache *cache, struct chunks *chunks,
+		      void (*call)(void *ctx, uint64_t id), void *ctx);
+
+#endif
