@@ -521,48 +521,69 @@ bool parts_make(struct storaged *s)
 	return make_peer_server(s) && make_housekeeping(s);
 }
 
-/* First stop new requests, then finish running work. Then free each part before
- * those that it may still call. */
-void parts_free(struct storaged *s)
+/* A module that ends its requests calls back into others. So all requests end
+ * before any module that such a callback can reach is freed. */
+static void end_requests(struct storaged *s)
 {
-	lockwatch_free(s->lockwatch);
+	/* Clients learn that their polls end; then no new request comes. */
+	lockwatch_stop(s->lockwatch);
 	serve_free(s->serve);
 	compactor_stop(s->compactor);
 	state_scrub_stop(s->state_scrub);
-	work_pool_drain(s->pool);
+
+	/* A change must not go on to its next step once the workers are gone.
+	 */
+	read_barrier_stop(s->read_barrier);
+	views_stop(s->views);
+	uploads_stop(s->uploads);
 	relay_stop(s->relay);
-	raftd_link_free(s->raftd_link);
-	applier_free(s->applier);
-	cluster_free(s->cluster);
-	reports_free(s->reports);
+	cluster_stop(s->cluster);
+	submit_stop(s->submit);
+
+	/* Both may commit entries, which the state reports to many modules. */
+	work_pool_drain(s->pool);
+	raftd_link_stop(s->raftd_link);
+
+	/* No event reaches these any more. */
 	fetch_free(s->fetch);
-	submit_free(s->submit);
-	recalls_free(s->recalls);
-	read_barrier_free(s->read_barrier);
+	readfile_free(s->readfile);
 	watches_free(s->watches);
-	unapplied_free(s->unapplied);
-	missing_free(s->missing);
-	backfill_free(s->backfill);
-	ticketing_free(s->ticketing);
-	uploads_free(s->uploads);
-	chunk_ids_free(s->chunk_ids);
-	relay_free(s->relay);
+}
+
+/* Upper modules first. */
+void parts_free(struct storaged *s)
+{
+	end_requests(s);
 	housekeeping_free(s->housekeeping);
-	compactor_free(s->compactor);
-	wallclocks_free(s->wallclocks);
-	leadertime_free(s->leadertime);
-	checkpoint_free(s->checkpoint);
-	state_scrub_free(s->state_scrub);
-	putqueue_free(s->putqueue);
+	serve_relay_free(s->serve_relay);
 	views_free(s->views);
+	mutations_free(s->mutations);
 	mountpages_free(s->mountpages);
-	chunk_gc_free(s->chunk_gc);
-	work_pool_free(s->pool);
+	lockwatch_free(s->lockwatch);
+	recalls_free(s->recalls);
+	meters_free(s->meters);
 	fair_queue_free(s->fair_queue);
 	user_limits_free(s->user_limits);
-	meters_free(s->meters);
-	serve_relay_free(s->serve_relay);
-	mutations_free(s->mutations);
+	ticketing_free(s->ticketing);
 	dating_free(s->dating);
-	readfile_free(s->readfile);
+	leadertime_free(s->leadertime);
+	wallclocks_free(s->wallclocks);
+	compactor_free(s->compactor);
+	missing_free(s->missing);
+	backfill_free(s->backfill);
+	uploads_free(s->uploads);
+	chunk_ids_free(s->chunk_ids);
+	putqueue_free(s->putqueue);
+	chunk_gc_free(s->chunk_gc);
+	read_barrier_free(s->read_barrier);
+	submit_free(s->submit);
+	relay_free(s->relay);
+	cluster_free(s->cluster);
+	reports_free(s->reports);
+	state_scrub_free(s->state_scrub);
+	checkpoint_free(s->checkpoint);
+	raftd_link_free(s->raftd_link);
+	applier_free(s->applier);
+	unapplied_free(s->unapplied);
+	work_pool_free(s->pool);
 }

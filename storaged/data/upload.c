@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "storaged/peer/cluster.h"
@@ -40,6 +41,8 @@ struct piece {
 };
 
 struct upload {
+	struct upload *prev, *next; /* until done is called */
+	struct uploads *uploads;
 	const struct upload_deps *deps;
 	upload_done *done; /* NULL: told already */
 	void *ctx;
@@ -53,6 +56,7 @@ struct upload {
 
 struct uploads {
 	struct upload_deps deps;
+	struct upload *under_way;
 };
 
 /* The copy that an answer belongs to. It keeps its place while it is SENT. */
@@ -83,6 +87,7 @@ static void end_upload(struct upload *upload, enum rfs_err err)
 		memcpy(pieces[i].sha256, piece->put.chunk.sha256, HASH_BYTES);
 	}
 	upload->done = NULL;
+	DL_DELETE(upload->uploads->under_way, upload);
 	ev_timer_stop(upload->deps->rt->loop, &upload->turn);
 	done(upload->ctx, err, pieces, upload->piece_count);
 }
@@ -312,7 +317,9 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 	CHECK(upload != NULL);
 	CHECK(bytes > 0);
 	memset(upload, 0, sizeof(*upload));
+	upload->uploads = uploads;
 	upload->deps = &uploads->deps;
+	DL_APPEND(uploads->under_way, upload);
 	upload->done = done;
 	upload->ctx = ctx;
 	upload->since_raw_ns = clock_raw_ns();
@@ -339,6 +346,16 @@ struct uploads *uploads_new(const struct upload_deps *deps)
 	if (uploads)
 		uploads->deps = *deps;
 	return uploads;
+}
+
+void uploads_stop(struct uploads *uploads)
+{
+	struct upload *upload, *next;
+
+	if (!uploads)
+		return;
+	DL_FOREACH_SAFE (uploads->under_way, upload, next)
+		upload_abandon(upload);
 }
 
 void uploads_free(struct uploads *uploads)

@@ -31,7 +31,10 @@ struct upload_deps {
 
 /* NULL: out of memory. */
 struct uploads *uploads_new(const struct upload_deps *deps);
-void uploads_free(struct uploads *uploads); /* may be NULL */
+/* Abandon all uploads. Start no more afterwards. Both take NULL. */
+void uploads_stop(struct uploads *uploads);
+/* Once no answer of a worker or a peer can come. */
+void uploads_free(struct uploads *uploads);
 
 /* OK: pieces are what the command may name. NOSPC, NO_QUORUM: nothing was or
  * will be proposed. */

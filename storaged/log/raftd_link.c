@@ -378,7 +378,7 @@ struct raftd_link *raftd_link_new(const struct raftd_link_deps *deps,
 	return raftd;
 }
 
-void raftd_link_free(struct raftd_link *raftd)
+void raftd_link_stop(struct raftd_link *raftd)
 {
 	if (!raftd)
 		return;
@@ -387,6 +387,12 @@ void raftd_link_free(struct raftd_link *raftd)
 	lose_link(raftd);
 	if (link)
 		conn_close(link);
+}
+
+void raftd_link_free(struct raftd_link *raftd)
+{
+	if (!raftd)
+		return;
 	pending_fini(&raftd->questions);
 	free(raftd);
 }

@@ -53,7 +53,10 @@ struct raftd_link_events {
 struct raftd_link *raftd_link_new(const struct raftd_link_deps *deps,
 				  const struct raftd_link_events *events,
 				  void *ctx);
-void raftd_link_free(struct raftd_link *raftd);
+/* Commit what is applied and close the link. Open requests end with CLOSED, and
+ * so do later ones. Both take NULL. */
+void raftd_link_stop(struct raftd_link *raftd);
+void raftd_link_free(struct raftd_link *raftd); /* after the stop */
 
 /* A new link; fd is owned from here on. The old one is closed. */
 void raftd_link_set_link(struct raftd_link *raftd, int fd);

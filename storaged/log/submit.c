@@ -307,7 +307,7 @@ struct submit *submit_new(const struct submit_deps *deps)
 	return submit;
 }
 
-void submit_free(struct submit *submit)
+void submit_stop(struct submit *submit)
 {
 	struct submission *sub, *next;
 
@@ -316,6 +316,13 @@ void submit_free(struct submit *submit)
 	DL_FOREACH_SAFE (submit->all, sub, next)
 		end_submission(submit, sub, RFS_ERR_UNKNOWN, NULL);
 	ev_timer_stop(submit->deps.rt->loop, &submit->turn);
+}
+
+void submit_free(struct submit *submit)
+{
+	if (!submit)
+		return;
+	CHECK(submit->count == 0);
 	table_fini(&submit->by_seq);
 	free(submit);
 }

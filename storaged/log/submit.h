@@ -28,7 +28,10 @@ struct submit_deps {
 };
 
 struct submit *submit_new(const struct submit_deps *deps);
-void submit_free(struct submit *submit); /* every answer is UNKNOWN */
+/* Commands that wait end with UNKNOWN. Submit no more afterwards. Both take
+ * NULL. */
+void submit_stop(struct submit *submit);
+void submit_free(struct submit *submit); /* after the stop */
 
 /* OK: *result is the answer, errors of the command included. NO_QUORUM: it was
  * never handed to anybody, it did not and will not happen. UNKNOWN: it may. */

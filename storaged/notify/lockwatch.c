@@ -229,7 +229,7 @@ struct lockwatch *lockwatch_new(const struct lockwatch_deps *deps)
 	return watch;
 }
 
-void lockwatch_free(struct lockwatch *watch)
+void lockwatch_stop(struct lockwatch *watch)
 {
 	struct question *question;
 
@@ -240,5 +240,9 @@ void lockwatch_free(struct lockwatch *watch)
 		free(question);
 	}
 	ev_timer_stop(watch->deps.rt->loop, &watch->turn);
+}
+
+void lockwatch_free(struct lockwatch *watch)
+{
 	free(watch);
 }

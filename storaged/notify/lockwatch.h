@@ -25,8 +25,9 @@ struct lockwatch_deps {
 /* NULL: out of memory. */
 struct lockwatch *lockwatch_new(const struct lockwatch_deps *deps);
 
-/* Open questions fail. NULL may be given. */
-void lockwatch_free(struct lockwatch *watch);
+/* Open questions fail. Start no more afterwards. Both take NULL. */
+void lockwatch_stop(struct lockwatch *watch);
+void lockwatch_free(struct lockwatch *watch); /* after the stop */
 
 /* Locks of this file changed with the entry at index, which is applied; 0:
  * holds were recalled. */

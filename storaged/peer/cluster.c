@@ -39,6 +39,7 @@ struct cluster {
 	void *ctx;
 	struct links_kind kind;
 	struct links *links;
+	bool stopped;
 };
 
 static struct peer *peer_at(const struct cluster *cluster, uint32_t i)
@@ -276,6 +277,17 @@ struct cluster *cluster_new(const struct cluster_deps *deps,
 	return cluster;
 }
 
+void cluster_stop(struct cluster *cluster)
+{
+	struct peer *peer;
+
+	if (!cluster)
+		return;
+	cluster->stopped = true; /* first: nobody asks anew from inside */
+	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
+		fail_questions(peer);
+}
+
 void cluster_free(struct cluster *cluster)
 {
 	if (!cluster)
@@ -358,7 +370,7 @@ static enum rfs_err ask(struct cluster *cluster, uint32_t node,
 {
 	struct peer *peer = peer_of(cluster, node);
 
-	if (!peer || !peer->link.ready)
+	if (cluster->stopped || !peer || !peer->link.ready)
 		return RFS_ERR_CLOSED;
 	struct question *question = malloc(sizeof(*question));
 	if (!question)

@@ -37,11 +37,13 @@ struct backup_view {
 struct views {
 	struct views_deps deps;
 	struct backup_view *first;
+	struct opening *openings;
 	struct ev_timer watch; /* active while there are views */
 };
 
 /* An OP_OPEN_VIEW that waits for its checkpoint. */
 struct opening {
+	struct opening *prev, *next;
 	struct views *views;
 	struct request *request;
 	struct ev_timer look;
@@ -194,6 +196,7 @@ uint64_t backup_view_index(const struct state *state,
 static void opening_end(struct opening *opening)
 {
 	ev_timer_stop(opening->views->deps.rt->loop, &opening->look);
+	DL_DELETE(opening->views->openings, opening);
 	free(opening);
 }
 
@@ -385,5 +388,16 @@ void backup_view_open(struct views *views, struct request *request)
 	ev_init(&opening->look, on_look);
 	opening->look.repeat = LOOK_SEC;
 	opening->look.data = opening;
+	DL_APPEND(views->openings, opening);
 	read_barrier_pass(deps->read_barrier, NULL, 0, on_fresh, opening);
+}
+
+void views_stop(struct views *views)
+{
+	struct opening *opening, *next;
+
+	if (!views)
+		return;
+	DL_FOREACH_SAFE (views->openings, opening, next)
+		refuse(opening, RFS_ERR_CLOSED, NULL);
 }

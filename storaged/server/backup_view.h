@@ -42,6 +42,9 @@ struct views_deps {
 
 /* NULL: out of memory. */
 struct views *views_new(const struct views_deps *deps);
+/* After read_barrier_stop(): requests for a view end with CLOSED. NULL is fine.
+ */
+void views_stop(struct views *views);
 /* No request may be under way. NULL is fine. */
 void views_free(struct views *views);
 

@@ -308,7 +308,7 @@ struct read_barrier *read_barrier_new(const struct read_barrier_deps *deps)
 	return barrier;
 }
 
-void read_barrier_free(struct read_barrier *barrier)
+void read_barrier_stop(struct read_barrier *barrier)
 {
 	struct waiter *waiter;
 
@@ -318,10 +318,15 @@ void read_barrier_free(struct read_barrier *barrier)
 		DL_CONCAT(barrier->unasked, barrier->asking->waiters);
 		barrier->asking->waiters = NULL;
 		barrier->asking->barrier = NULL;
+		barrier->asking = NULL;
 	}
 	while ((waiter = DL_SHIFT(barrier->unasked)) ||
 	       (waiter = DL_SHIFT(barrier->reaching)))
 		answer_waiter(waiter, RFS_ERR_CLOSED);
 	ev_timer_stop(barrier->deps.rt->loop, &barrier->turn);
+}
+
+void read_barrier_free(struct read_barrier *barrier)
+{
 	free(barrier);
 }

@@ -26,8 +26,9 @@ struct read_barrier_deps {
 };
 
 struct read_barrier *read_barrier_new(const struct read_barrier_deps *deps);
-void read_barrier_free(
-	struct read_barrier *barrier); /* who waits is told CLOSED */
+/* Reads that wait end with CLOSED. Pass no more afterwards. Both take NULL. */
+void read_barrier_stop(struct read_barrier *barrier);
+void read_barrier_free(struct read_barrier *barrier); /* after the stop */
 
 /* OK: the state as it is now contains everything acknowledged before the gate
  * was asked that the answer to the query depends on. NO_QUORUM: no read point

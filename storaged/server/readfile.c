@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/work.h"
@@ -38,7 +39,9 @@ struct stretch {
 };
 
 struct read_job {
-	struct work work; /* first: a work is its job */
+	struct work work;	      /* first: a work is its job */
+	struct read_job *prev, *next; /* while `again` runs */
+	struct readfile *readfile;
 	const struct readfile_deps *deps;
 	struct backup_view *view; /* held; NULL: the state */
 	readfile_done *done;
@@ -67,6 +70,7 @@ struct read_job {
 
 struct readfile {
 	struct readfile_deps deps;
+	struct read_job *pausing; /* before another try */
 };
 
 static void map_and_read(struct read_job *job);
@@ -411,6 +415,7 @@ static void try_again(struct read_job *job)
 	/* At once the first time: most likely the file changed meanwhile. */
 	ev_timer_set(&job->again, job->tries == 1 ? 0. : AGAIN_SEC, 0.);
 	ev_timer_start(job->deps->rt->loop, &job->again);
+	DL_APPEND(job->readfile->pausing, job);
 }
 
 static void fetched(void *ctx, enum rfs_err err, const uint8_t *data,
@@ -487,9 +492,12 @@ static void map_and_read(struct read_job *job)
 
 static void on_again(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
+	struct read_job *job = timer->data;
+
 	(void)loop;
 	(void)events;
-	map_and_read(timer->data);
+	DL_DELETE(job->readfile->pausing, job);
+	map_and_read(job);
 }
 
 static struct read_job *new_job(struct readfile *readfile, readfile_done *done,
@@ -498,6 +506,7 @@ static struct read_job *new_job(struct readfile *readfile, readfile_done *done,
 	struct read_job *job = calloc(1, sizeof(*job));
 
 	CHECK(job != NULL);
+	job->readfile = readfile;
 	job->deps = &readfile->deps;
 	job->done = done;
 	job->ctx = ctx;
@@ -548,5 +557,11 @@ struct readfile *readfile_new(const struct readfile_deps *deps)
 
 void readfile_free(struct readfile *readfile)
 {
+	struct read_job *job;
+
+	if (!readfile)
+		return;
+	while ((job = DL_SHIFT(readfile->pausing)))
+		end_read(job, RFS_ERR_CLOSED);
 	free(readfile);
 }

@@ -28,7 +28,9 @@ struct readfile_deps {
 
 /* NULL: out of memory. */
 struct readfile *readfile_new(const struct readfile_deps *deps);
-void readfile_free(struct readfile *readfile); /* may be NULL */
+/* After the workers and fetch: reads that are left end with CLOSED. May be
+ * NULL. */
+void readfile_free(struct readfile *readfile);
 
 /* All that was asked for, in a chunk of this node. */
 struct readfile_loan {

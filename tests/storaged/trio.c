@@ -371,7 +371,7 @@ static bool is_change(DistributedFs__FileOp op)
 	return op >= DISTRIBUTED_FS__FILE_OP__OP_CREATE;
 }
 
-enum rfs_err trio_ask(struct trio *trio, uint32_t number,
+void trio_send(struct trio *trio, uint32_t number,
 		      DistributedFs__FileRequest *request)
 {
 	struct trio_node *node = &trio->nodes[number - 1];
@@ -398,6 +398,12 @@ enum rfs_err trio_ask(struct trio *trio, uint32_t number,
 	assert_int_equal(conn_send(node->client, FRAME_FILES_REQUEST,
 				   &request->base, -1),
 			 RFS_ERR_OK);
+}
+
+enum rfs_err trio_ask(struct trio *trio, uint32_t number,
+		      DistributedFs__FileRequest *request)
+{
+	trio_send(trio, number, request);
 	trio_until(trio, is_answered);
 	assert_int_equal(trio->reply->id, request->id);
 	return (enum rfs_err)trio->reply->err;

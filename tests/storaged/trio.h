@@ -107,6 +107,9 @@ bool trio_all_applied(struct trio *trio);
  * seq unless they have one. */
 enum rfs_err trio_ask(struct trio *trio, uint32_t node,
 		      DistributedFs__FileRequest *request);
+/* The same without waiting. */
+void trio_send(struct trio *trio, uint32_t node,
+	       DistributedFs__FileRequest *request);
 enum rfs_err trio_put(struct trio *trio, uint32_t node, const char *name,
 		      const void *data, size_t bytes);
 /* The inode of a name in the root; 0 when there is none. */
