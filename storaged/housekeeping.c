@@ -1,5 +1,6 @@
-/* One timer, a list of chores. What goes through the log is proposed by the
- * leader's storaged alone, and decided by the log's time at apply. */
+/* Runs the periodic tasks on one timer. Those that go through the log are
+ * proposed by the leader's storaged alone, and decided by the log's time at
+ * apply. */
 #include "storaged/housekeeping.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
-/* Credentials of a connection, sessions and their owners. */
+/* Reads the credentials of a connection, and checks permissions and the owners
+ * of sessions. */
 #include "storaged/auth/access.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
-/* From requests to amounts, and from refusals to answers. */
+/* Computes what a request costs, checks it against the user's limits, and
+ * answers refusals. */
 #include "storaged/auth/admission.h"
 
 #include <string.h>

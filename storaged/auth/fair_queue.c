@@ -1,5 +1,5 @@
-/* A turn waits only while others of its user are under way: their end starts
- * it. */
+/* Queues the changes of each user. A change waits only while others of its user
+ * are under way; their end starts it. */
 #include "storaged/auth/fair_queue.h"
 
 #include <stdlib.h>

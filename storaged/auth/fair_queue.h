@@ -1,6 +1,6 @@
-/* Lets users take turns. While several users change something, only so many
- * changes of one of them are under way at a time, and its others wait in order.
- * So a change waits behind a few of each user, however many one user sends. */
+/* A fair queue for changes. While several users change something, only so many
+ * changes of one user are under way at a time, and the others wait in order. So
+ * a change waits behind a few of each user, however many one user sends. */
 #ifndef RAFTFS_STORAGED_AUTH_FAIR_QUEUE_H
 #define RAFTFS_STORAGED_AUTH_FAIR_QUEUE_H
 

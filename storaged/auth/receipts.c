@@ -1,4 +1,4 @@
-/* A piece of a command as bytes. */
+/* Encodes a stored piece as a receipt, and decodes receipts into a command. */
 #include "storaged/auth/receipts.h"
 
 #include <string.h>

@@ -154,7 +154,8 @@ void remote_identify(const struct remote_deps *deps, struct client *client,
 	client->remote = remote;
 	client->translate = remote_show;
 	client->share = share_of_client(deps->user_limits, config->name);
-	/* For turns and time limits, each client is one user who is not root.
+	/* For the fair queue and time limits, each client is one user who is
+	 * not root.
 	 */
 	client->who.uid =
 		UINT32_MAX - (uint32_t)(config - deps->rt->config->clients);

@@ -2,8 +2,8 @@
  *
  * Its requests take the same way as local ones, with three more steps:
  *
- *	remote_admit	before the gate: refuse, or rewrite as a local request
- *	remote_check	behind the gate: what depends on the current state
+ *	remote_admit	before the read barrier: refuse, or make it local
+ *	remote_check	behind it: the checks that need the current state
  *	remote_show	rewrite the answer
  *
  * Operations and fields of requests are refused unless remote.c lists them.

@@ -1,4 +1,5 @@
-/* Tickets and what connections reached. */
+/* Signs and checks tickets, and remembers the inodes that a connection has
+ * looked up. */
 #include "storaged/auth/ticketing.h"
 
 #include <sodium.h>

@@ -1,4 +1,5 @@
-/* One small record for each user who was ever connected, and one for all. */
+/* Counts usage in one record for each user who was ever connected, and one for
+ * all. */
 #include "storaged/auth/user_limits.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
-/* A timer that turns: look at what is due, take some steps of the walk. */
+/* Finds missing chunks on a timer: among those of recent entries, and by a walk
+ * over all. */
 #include "storaged/data/backfill.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
-/* A list in order of index; deletes of files go to a worker. */
+/* Lists freed chunks in log order, and deletes those that a checkpoint covers.
+ * A worker deletes the files. */
 #include "storaged/data/chunk_gc.h"
 
 #include <inttypes.h>

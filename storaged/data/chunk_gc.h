@@ -46,7 +46,7 @@ void chunk_gc_hold(struct chunk_gc *gc, uint64_t index);
 bool chunk_gc_is_held(const struct chunk_gc *gc);
 
 /* Look through both stores for chunks the state does not know. Only once this
- * node has caught up with a read point: before, it may know too little. */
+ * node has caught up with a read index: before, it may know too little. */
 void chunk_gc_sweep(struct chunk_gc *gc);
 
 /* Chunks that wait to go. */

@@ -1,5 +1,5 @@
-/* One block in use, one in reserve, and those used up a moment ago, whose last
- * ids may still be on their way into the log. */
+/* Hands out chunk ids from one range, keeps another in reserve, and remembers
+ * those just used up: their last ids may still be on their way into the log. */
 #include "storaged/data/chunk_ids.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
-/* This node's supply of chunk ids: blocks the log granted, used once each. */
+/* This node's supply of chunk ids. The log grants ranges of them; each id is
+ * used once. */
 #ifndef RAFTFS_STORAGED_DATA_CHUNK_IDS_H
 #define RAFTFS_STORAGED_DATA_CHUNK_IDS_H
 

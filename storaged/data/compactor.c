@@ -1,4 +1,4 @@
-/* One window at a time:
+/* Rewrites one window of a file at a time:
  *
  *	look --> [ask the members] --> read --> [upload] --> propose --> rest
  */

@@ -1,5 +1,5 @@
-/* Ask peers until one has a sound copy; check on a worker; store; tell whoever
- * waits.
+/* Requests a chunk from peers until one has a valid copy, verifies it on a
+ * worker, stores it, and tells the waiters.
  *
  *	ask a peer ----> answer ----> check hash ----> store ----> tell
  *	  ^  ^ |	   |	    (worker)

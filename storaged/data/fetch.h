@@ -1,4 +1,4 @@
-/* Chunks this node should have and has not, from peers.
+/* Fetches chunks that this node lacks from its peers.
  *
  * A peer's copy is judged by the hash in the replicated state, never by the
  * peer's word. What proves sound is stored here before it is handed on.

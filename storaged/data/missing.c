@@ -1,4 +1,4 @@
-/* A walk over the extents; a map belongs to one file. */
+/* Walks over all extents, and counts the files that name a missing chunk. */
 #include "storaged/data/missing.h"
 
 #include <stdlib.h>

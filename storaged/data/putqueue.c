@@ -1,4 +1,4 @@
-/* Two groups may be on their way at a time: while one waits for the disk, the
+/* Writes chunks in groups, two at a time: while one waits for the disk, the
  * next is written. */
 #include "storaged/data/putqueue.h"
 

@@ -1,4 +1,4 @@
-/* Chunks waiting to become durable: whatever waits is synced as one group. */
+/* Makes chunks durable on this disk. All that wait are synced as one group. */
 #ifndef RAFTFS_STORAGED_DATA_PUTQUEUE_H
 #define RAFTFS_STORAGED_DATA_PUTQUEUE_H
 

@@ -1,4 +1,5 @@
-/* Small chunks come from the packs, at once where the disk is not needed. */
+/* Reads a chunk file on a worker. Small chunks come from the packs, at once if
+ * the disk is not needed. */
 #include "storaged/data/readchunk.h"
 
 #include <stdlib.h>

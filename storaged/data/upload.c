@@ -1,5 +1,5 @@
-/* Pieces times nodes: a small table of who holds what, driven by answers and a
- * timer that sends again what was not accepted. */
+/* Tracks the copy of each piece on each node. Replies update that table, and a
+ * timer sends again what was not accepted. */
 #include "storaged/data/upload.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
-/* Entries wait in the frames that brought them until their batch is committed.
- */
+/* Applies entries in batches. They wait in the frames that brought them until
+ * their batch is committed. */
 #include "storaged/log/applier.h"
 
 #include <stdlib.h>

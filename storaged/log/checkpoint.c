@@ -1,4 +1,5 @@
-/* Four steps, two on a worker; one checkpoint at a time. */
+/* Makes one checkpoint at a time, in four steps; two of them run on a
+ * worker. */
 #include "storaged/log/checkpoint.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-/* Frames of local.proto, one handler each. */
+/* Sends and handles the frames of local.proto. */
 #include "storaged/log/raftd_link.h"
 
 #include <inttypes.h>

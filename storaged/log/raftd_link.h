@@ -82,7 +82,7 @@ RFS_MUST_USE enum rfs_err
 raftd_link_propose_for_peer(struct raftd_link *raftd, struct bytes command,
 			    raftd_link_proposed *proposed, void *ctx);
 
-/* Ask for a read point: a state that has applied that index may answer all
+/* Ask for a read index: a state that has applied that index may answer all
  * requests that came before this call. Answered as above. */
 typedef void raftd_link_read_point(void *ctx, enum rfs_err err, uint64_t index);
 RFS_MUST_USE enum rfs_err raftd_link_read(struct raftd_link *raftd,

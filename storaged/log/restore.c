@@ -1,5 +1,5 @@
-/* The flag `restoring` keeps checkpoints and scans away from the state
- * meanwhile. */
+/* Stages a received checkpoint on a worker, then replaces the state. The flag
+ * `restoring` keeps checkpoints and scans away meanwhile. */
 #include "storaged/log/restore.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
-/* A pinned version, a worker that scans it, and when to do so again. */
+/* Pins a version of the state, scans it on a worker, and plans the next
+ * scan. */
 #include "storaged/log/state_scrub.h"
 
 #include <stdatomic.h>

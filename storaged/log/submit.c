@@ -1,4 +1,4 @@
-/* A submission's life:
+/* Proposes a command again and again until it is applied here. Its states:
  *
  *	IDLE -> ASKED -> APPENDED -> (applied here) -> done
  *	  ^_______|_________|  refused, lost, overtaken, too long

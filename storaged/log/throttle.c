@@ -1,4 +1,4 @@
-/* Gives commands turns at growing distances. */
+/* Delays commands at growing intervals. */
 #include "storaged/log/throttle.h"
 
 #include <sys/param.h>

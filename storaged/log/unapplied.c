@@ -1,5 +1,5 @@
-/* A queue of borrowed entries, and the set of what they touch, made when a
- * reader asks for the first time after the queue or the state changed. */
+/* Queues the unapplied entries, which are borrowed. Their conflict set is built
+ * when a reader first asks after the queue or the state changed. */
 #include "storaged/log/unapplied.h"
 
 #include <stdlib.h>

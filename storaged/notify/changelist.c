@@ -1,4 +1,4 @@
-/* From journal records and their paths to messages. */
+/* Builds the messages of a watch from journal records and their paths. */
 #include "storaged/notify/changelist.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* Open questions, and a ring of what happened last. */
+/* Keeps the open polls of clients, and a ring of the latest lock events. */
 #include "storaged/notify/lockwatch.h"
 
 #include <stdlib.h>

@@ -1,4 +1,5 @@
-/* Bringing the coherence page up to date, and handing out descriptors. */
+/* Keeps the coherence page up to date, and hands out the descriptors of
+ * pages. */
 #include "storaged/notify/mountpages.h"
 
 #include <stdlib.h>

@@ -1,4 +1,5 @@
-/* One recall at a time: whoever finds another hold in the way asks again. */
+/* Proposes one recall at a time. A request that meets another delegation is
+ * repeated by its client. */
 #include "storaged/notify/recalls.h"
 
 #include <stdlib.h>

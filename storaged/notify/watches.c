@@ -1,5 +1,5 @@
-/* Requests wait in a queue. A timer gives them turns of bounded length, so that
- * no write waits long for a watcher. */
+/* Serves waiting watch requests in order, in time slices of bounded length, so
+ * that no write waits long for a watcher. */
 #include "storaged/notify/watches.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-/* Questions to the other nodes' storaged, and their answers. */
+/* Sends requests to the other nodes' storaged, and matches their replies. */
 #include "storaged/peer/cluster.h"
 
 #include <stdio.h>

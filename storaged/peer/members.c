@@ -1,4 +1,5 @@
-/* Conversion, look-up, and the two majorities. */
+/* Builds the list of members, and decides whether a set of them is a
+ * majority. */
 #include "storaged/peer/members.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* A counter and a table. */
+/* Keeps the open requests in a table by id. */
 #include "storaged/peer/pending.h"
 
 #include "common/check.h"

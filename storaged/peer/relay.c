@@ -1,4 +1,4 @@
-/* Questions with their time limits. */
+/* Sends requests by way of raftd, and ends those whose time is over. */
 #include "storaged/peer/relay.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
-/* One function for each kind of question. Most answers take a disk or the log,
- * and hold their connection meanwhile (inbound_hold()). */
+/* Answers the requests of peers. Most answers wait for a disk or the log, and
+ * hold their connection meanwhile (inbound_hold()). */
 #include "storaged/peer/serve_peers.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
-/* The answer goes back the way the question came. */
+/* Reads the chunk or proposes the command, and sends the reply back by way of
+ * raftd. */
 #include "storaged/peer/serve_relay.h"
 
 #include <stdlib.h>

@@ -1,5 +1,6 @@
-/* A view is opened in three steps: the gate says which index contains all that
- * was acknowledged, a checkpoint reaches that index, its file is opened. */
+/* Opens a view in three steps: the read barrier gives an index that contains
+ * all acknowledged changes, a checkpoint reaches that index, and its file is
+ * opened. */
 #include "storaged/server/backup_view.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
-/* Field by field; what an operation does not use is left zero. */
+/* Copies between messages and commands. Fields that an operation does not use
+ * stay zero. */
 #include "storaged/server/convert.h"
 
 #include <string.h>

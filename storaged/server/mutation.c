@@ -1,5 +1,5 @@
-/* Requests that change something: check the permission, store large data on a
- * majority, then put the command into the log and answer with its result. */
+/* Carries out a change: checks the permission, stores large data on a majority,
+ * puts the command into the log, and answers with its result. */
 #include "storaged/server/mutation.h"
 
 #include <stdlib.h>
@@ -498,8 +498,8 @@ static bool would_change_past(const DistributedFs__FileRequest *asked)
 
 static read_barrier_done on_caught_up;
 
-/* A state that lags may not show a format that the cluster uses already. A mount
- * that believed such a refusal would grant locks by itself (F16). */
+/* A state that lags may not show a format that the cluster uses already. A
+ * mount that believed such a refusal would grant locks by itself (F16). */
 static void start_command(struct request *request, bool is_fresh)
 {
 	enum rfs_err err = make_command(request);

@@ -1,4 +1,4 @@
-/* Between requests, the one command, and the ledger. */
+/* Turns a request into COMMAND_SET_QUOTA, and usage records into replies. */
 #include "storaged/server/quotas.h"
 
 #include "storaged/peer/cluster.h"

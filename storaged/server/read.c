@@ -1,4 +1,4 @@
-/* Requests that only look: through the gate, then one answer from one state. */
+/* Carries out a read: passes the read barrier, then answers from one state. */
 #include "storaged/server/read.h"
 
 #include <stdio.h>
@@ -484,7 +484,7 @@ static enum rfs_err answer(struct request *request, struct kv *kv,
 	case DISTRIBUTED_FS__FILE_OP__OP_STATFS:
 		err = look_space(request, kv, &reply);
 		break;
-	default: /* SYNC_POINT: the gate was all */
+	default: /* SYNC_POINT: the read barrier was all */
 		err = RFS_ERR_OK;
 	}
 	if (err == RFS_ERR_OK) {
@@ -627,7 +627,8 @@ static void on_fresh(void *ctx, enum rfs_err err)
 		look(request);
 }
 
-/* The state that the answer depends on, for the gate. False: on anything. */
+/* The state that the answer depends on, for the read barrier. False: on
+ * anything. */
 static bool limbo_query_of(const DistributedFs__FileRequest *asked,
 			   struct conflicts_query *query)
 {
@@ -685,7 +686,7 @@ void read_start(struct read_deps *deps, struct request *request)
 	bool known = limbo_query_of(request->message, &query) &&
 		     !depends_on_moments(request->message);
 
-	/* A view does not get staler: no gate. */
+	/* A view does not get staler: no read barrier. */
 	if (request->message->view != 0 &&
 	    !is_for_snapshot_dirs(request->message)) {
 		look(request);

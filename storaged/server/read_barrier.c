@@ -1,4 +1,5 @@
-/* Two lists: those without a read point yet, and those waiting to reach it. */
+/* Keeps waiting reads in two lists: those without a read index, and those that
+ * wait until it is applied. */
 #include "storaged/server/read_barrier.h"
 
 #include <stdlib.h>
@@ -24,13 +25,13 @@ struct waiter {
 	int64_t since_boot_ns;
 	struct conflicts_query query;
 	bool has_query;
-	uint64_t index;		  /* once it has a read point */
+	uint64_t index;		  /* once it has a read index */
 	struct lease_point lease; /* what that rests on; all 0: raftd's word */
 };
 
 /* One question to raftd and those it is asked for. */
 struct asking {
-	struct read_barrier *barrier; /* NULL: the gate is gone */
+	struct read_barrier *barrier; /* NULL: the barrier is gone */
 	struct waiter *waiters;
 	int64_t since_raw_ns;
 };
@@ -66,8 +67,8 @@ static void answer_waiter(struct waiter *waiter, enum rfs_err err)
 	done(ctx, err);
 }
 
-/* The state lacks entries up to the read point, and none of them can change
- * this answer (R2, L4). A read point from raftd does not say of which term they
+/* The state lacks entries up to the read index, and none of them can change
+ * this answer (R2, L4). A read index from raftd does not say of which term they
  * are. */
 static bool may_pass_early(struct read_barrier *barrier,
 			   const struct waiter *waiter)
@@ -118,7 +119,7 @@ static void on_point(void *ctx, enum rfs_err err, uint64_t index)
 		ask(barrier);
 }
 
-/* One question for a read point covers all requests that wait now. */
+/* One question for a read index covers all requests that wait now. */
 static void ask(struct read_barrier *barrier)
 {
 	if (barrier->asking || !barrier->unasked)

@@ -1,6 +1,7 @@
-/* The gate before every read: is the state here fresh enough to answer from?
+/* The read barrier: a read waits here until this node's state is fresh enough
+ * to answer from.
  *
- * By lease (two pages, no message) or by a read point from raftd, shared by
+ * By lease (two pages, no message) or by a read index from raftd, shared by
  * all reads that wait at that moment; then until the state has applied it.
  *
  * Commands that this node has received and not applied hold back only the
@@ -30,9 +31,9 @@ struct read_barrier *read_barrier_new(const struct read_barrier_deps *deps);
 void read_barrier_stop(struct read_barrier *barrier);
 void read_barrier_free(struct read_barrier *barrier); /* after the stop */
 
-/* OK: the state as it is now contains everything acknowledged before the gate
- * was asked that the answer to the query depends on. NO_QUORUM: no read point
- * could be had. */
+/* OK: the state as it is now contains everything acknowledged before the
+ * barrier was asked that the answer to the query depends on. NO_QUORUM: no read
+ * index could be had. */
 typedef void read_barrier_done(void *ctx, enum rfs_err err);
 
 /* query: what is to be answered, its name borrowed until done; NULL: something

@@ -1,5 +1,5 @@
-/* Map, read what is here, fetch what is not; if a chunk went away meanwhile
- * (overwritten, its last copy reclaimed), map again. */
+/* Maps a range of a file to chunks, reads those that are here, and fetches the
+ * rest. If a chunk was deleted meanwhile, it maps again. */
 #include "storaged/server/readfile.h"
 
 #include <inttypes.h>

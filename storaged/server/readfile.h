@@ -70,7 +70,7 @@ struct readfile_question {
 	bool lend_holes; /* also one with holes */
 };
 
-/* The gate was passed before. done may be called from inside. */
+/* The read barrier was passed before. done may be called from inside. */
 void readfile_start(struct readfile *readfile,
 		    const struct readfile_question *question,
 		    readfile_done *done, void *ctx);

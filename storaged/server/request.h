@@ -1,5 +1,4 @@
-/* A client and its request, on the way from serve.c to the module that answers.
- */
+/* A client and its request, as all modules that answer requests see them. */
 #ifndef RAFTFS_STORAGED_SERVER_REQUEST_H
 #define RAFTFS_STORAGED_SERVER_REQUEST_H
 

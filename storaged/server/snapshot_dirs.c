@@ -1,4 +1,5 @@
-/* Answers made from the records of moments. */
+/* Answers reads of /.raftfs from the records of snapshots and recovery
+ * points. */
 #include "storaged/server/snapshot_dirs.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
-/* The directories that lead to the past. They are not stored.
+/* The directories that lead to snapshots and recovery points. They are not
+ * stored.
  *
  *	/.raftfs			not listed; a stored name comes first
  *	/.raftfs/snapshots/NAME		the root of a snapshot
@@ -37,7 +38,8 @@ RFS_MUST_USE enum rfs_err snapshot_dirs_enter(struct kv *kv, struct inode *top);
 /* Is it one of these directories or links? */
 bool snapshot_dirs_have(uint64_t ino);
 
-/* Answer a read of one of them, OP_SNAPSHOTS or OP_FIND_MOMENT, after the gate.
+/* Answer a read of one of them, OP_SNAPSHOTS or OP_FIND_MOMENT, after the read
+ * barrier.
  */
 void snapshot_dirs_answer(struct snapshot_dirs_deps *deps,
 			  struct request *request);

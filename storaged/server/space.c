@@ -1,4 +1,5 @@
-/* Free bytes, and whether a file has room in them. */
+/* Computes the free bytes of the disk and of quotas, and whether a file fits
+ * into them. */
 #include "storaged/server/space.h"
 
 #include <sys/param.h>

@@ -1,4 +1,5 @@
-/* Status, a checkpoint on demand, and the digest of the whole state. */
+/* Answers the control socket: the status, a checkpoint on demand, and the
+ * digest of the state. */
 #include "storaged/status/control.h"
 
 #include <openssl/evp.h>

@@ -1,4 +1,5 @@
-/* A table of meters. Each counts directly in the message that reports it. */
+/* Keeps a table of meters. Each counts directly in the message that reports
+ * it. */
 #include "storaged/status/meters.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* Attributes of the root directory become messages. */
+/* Reads the mutes from the attributes of the root directory. */
 #include "storaged/status/mutestatus.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* Two pages become two messages. */
+/* Turns the consensus page and the clock page into status messages. */
 #include "storaged/status/pagestatus.h"
 
 #include "common/os/clock.h"

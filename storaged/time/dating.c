@@ -1,4 +1,5 @@
-/* The two occasions for COMMAND_DATE_MOMENTS. */
+/* Proposes COMMAND_DATE_MOMENTS before a command that needs it, or on the
+ * leader's tick. */
 #include "storaged/time/dating.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* Leading without a gap. */
+/* Measures how long this node has led without a gap. */
 #include "storaged/time/grace.h"
 
 bool grace_is_over(struct grace *grace, bool leads, int64_t raw_ns,

@@ -1,4 +1,5 @@
-/* One question at a time; its answer serves all requests of the next second. */
+/* Asks the leader for its time, one request at a time. The reply serves all
+ * clients of the next second. */
 #include "storaged/time/leadertime.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
-/* Rounds of questions for the voters' wall clocks, the resulting entry, and
- * the promise that follows from it. */
+/* Polls the voters' wall clocks in rounds, proposes the resulting entry, and
+ * writes the shift page. */
 #include "storaged/time/wallclocks.h"
 
 #include <stdlib.h>
