@@ -9,6 +9,7 @@
 #define RAFTFS_TESTS_SIM_COVERAGE_H
 
 #include "raftd/core/raft.h"
+#include "tests/sim/client/deleg_counters.h"
 #include "tests/sim/daemon/counters.h"
 #include "tests/sim/files/counters.h"
 
@@ -111,6 +112,7 @@ struct node;
 	X(HANDOVERS, "timelines handed over", true)                            \
 	X(LEASES_SHOWN, "leases shown on a page", true)                        \
 	DAEMON_COVERAGE_MAP(X)                                                 \
+	DELEG_COVERAGE_MAP(X)                                                  \
 	X(OUTAGES, "outages of all machines", true)                            \
 	X(COLD_STARTS, "timelines opened after a reboot of their quorum", true) \
 	X(TIME_LOST, "timelines that began behind after a reboot", false)      \

@@ -2,6 +2,7 @@
 #include "tests/sim/daemon/workloads.h"
 
 #include "common/check.h"
+#include "tests/sim/client/deleg_workload.h"
 #include "tests/sim/files/fsload.h"
 
 /* Plain clients against the model of files. */
@@ -17,6 +18,7 @@ static const struct workload *const locks[WORKLOADS_MAX + 1] = {
 
 /* The mount's directory delegations. */
 static const struct workload *const delegations[WORKLOADS_MAX + 1] = {
+	&deleg_workload,
 	NULL,
 };
 

@@ -1,0 +1,18 @@
+/* The rows of tests/sim/coverage.h for mounts that hold directories. */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_COUNTERS_H
+#define RAFTFS_TESTS_SIM_CLIENT_DELEG_COUNTERS_H
+
+#define DELEG_COVERAGE_MAP(X)                                                  \
+	X(HOLDS, "holds begun", true)                                          \
+	X(HOLDS_JOINED, "directories added to a hold", true)                   \
+	X(HELD_ANSWERS, "answers from a held tree", true)                      \
+	X(HOLDS_RECALLED, "recalls of a hold in use", true)                    \
+	X(STRAY_HOLDS_RECALLED, "recalls of a hold not in use", false)         \
+	X(HOLD_LEASES_OVER, "leases of holds that ran out", true)              \
+	X(BATCHES_REPEATED, "batches repeated by a holder", true)              \
+	X(HOLD_LOSSES, "holds lost with changes", false)                       \
+	X(HELD_CHANGES_LOST, "held changes that never took effect", false)     \
+	X(HOLDERS_KILLED, "mounts with -o commit killed", false)               \
+	X(HOLDERS_UNMOUNTED, "mounts with -o commit unmounted", false)
+
+#endif

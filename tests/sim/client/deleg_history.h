@@ -1,0 +1,123 @@
+/* The record of what programs did and saw under delegations, and its checks.
+ *
+ * Each change leaves a mark that stays: a name, an owner, a group, four bytes
+ * of content. A last reading of all objects then tells which changes took
+ * effect. Events are ordered by a counter, so the order is that of true time.
+ *
+ *	stale-read	a read misses no change that took effect and that was
+ *			acknowledged or seen before the read began (H1, H7, H8)
+ *	phantom		no read shows a change that was refused, or shows it
+ * twice durable		a change that the cluster acknowledged, or that
+ * another client saw, took effect prefix		after a held change is
+ * lost, no later change of its mount takes effect until the loss is reported
+ * (H3, H9) synced		nor does an fsync or an unmount succeed until
+ * then; on a description that was open, not before its own has failed
+ */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_HISTORY_H
+#define RAFTFS_TESTS_SIM_CLIENT_DELEG_HISTORY_H
+
+#include "client/lib/raftfs.h"
+#include "tests/sim/world.h"
+
+#define DELEG_OBJECTS_MAX 400u
+#define DELEG_CHANGES_MAX 1200u
+#define DELEG_SYNCS_MAX	  1000u
+#define DELEG_APPENDS_MAX 24u /* to one object */
+
+enum deleg_kind {
+	DELEG_MAKE = 0, /* its number becomes the owner */
+	DELEG_CHOWN,	/* its number becomes the group */
+	DELEG_APPEND,	/* of its number */
+	DELEG_MOVE,
+	DELEG_REMOVE,
+	DELEG_KINDS,
+};
+
+/* A file or directory with a name that no other has. */
+struct deleg_object {
+	char name[8];
+	char new_name[8];
+	uint64_t dir;
+	uint64_t new_dir;
+	bool is_dir;
+	/* The only kind of change that follows; once, except for appends.
+	 * MAKE: several clients compete for the name. */
+	enum deleg_kind destiny;
+	uint32_t later_count; /* of those changes */
+	struct deleg_change *changes;
+};
+
+struct deleg_change {
+	struct deleg_change *prev, *next; /* of its object */
+	uint32_t number;		  /* from 1 */
+	enum deleg_kind kind;
+	const char *client;
+	uint64_t begun, ended; /* UINT64_MAX: not yet, as the next two */
+	uint64_t known;	       /* acknowledged or seen */
+	uint64_t committed;    /* the same, and it cannot be lost */
+	uint64_t missed;       /* when the last read began that missed it */
+	const char *missed_by;
+	enum rfs_err err; /* UNKNOWN until it has ended */
+	bool was_held;
+	enum { DELEG_UNSURE = 0, DELEG_PRESENT, DELEG_ABSENT } fate;
+};
+
+/* An fsync or an unmount that has succeeded, or has reported a loss. */
+struct deleg_sync {
+	const char *client;
+	uint64_t opened; /* the description; it tells them apart */
+	uint64_t begun, ended;
+	bool reported;
+};
+
+struct deleg_history {
+	struct world *world;
+	uint64_t clock;
+	struct deleg_object objects[DELEG_OBJECTS_MAX];
+	uint32_t object_count;
+	struct deleg_change changes[DELEG_CHANGES_MAX];
+	uint32_t change_count;
+	struct deleg_sync syncs[DELEG_SYNCS_MAX];
+	uint32_t sync_count;
+};
+
+static inline uint64_t deleg_history_now(struct deleg_history *history)
+{
+	return ++history->clock;
+}
+
+/* client: its name, always at the same address. There must be room. */
+struct deleg_change *deleg_history_begin(struct deleg_history *history,
+					 struct deleg_object *object,
+					 enum deleg_kind kind,
+					 const char *client);
+void deleg_history_end(struct deleg_history *history,
+		       struct deleg_object *object, struct deleg_change *change,
+		       enum rfs_err err, bool was_held);
+
+/* A read that has ended now. */
+struct deleg_read {
+	struct deleg_object *object;
+	const char *client;
+	uint64_t begun;
+	bool is_final; /* no change can take effect any more */
+};
+
+/* attr NULL: there is no such name. */
+void deleg_history_saw_name(struct deleg_history *history,
+			    const struct deleg_read *read,
+			    const struct raftfs_attr *attr);
+void deleg_history_saw_new_name(struct deleg_history *history,
+				const struct deleg_read *read, bool found);
+void deleg_history_saw_data(struct deleg_history *history,
+			    const struct deleg_read *read, const uint8_t *data,
+			    size_t bytes);
+
+/* `ended` is set here. There must be room. */
+void deleg_history_synced(struct deleg_history *history,
+			  struct deleg_sync sync);
+
+/* After the final read of each object. */
+void deleg_history_check(struct deleg_history *history);
+
+#endif

@@ -1,0 +1,810 @@
+/* The holder's host in the simulator: its threads as chains of callbacks. */
+#include "tests/sim/client/deleg_mount.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/convert.h"
+#include "client/mount/core/holder_flush.h"
+#include "common/check.h"
+#include "common/os/clock.h"
+#include "storaged/core/query.h"
+#include "storaged/core/session/delegations.h"
+
+#define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
+
+#define WAKE_UP_NS   (50 * NS_PER_US)
+#define PAGE_ENTRIES 32u /* few, so that a directory has several pages */
+#define WALL_NS	     (INT64_C(1700000000) * NS_PER_SEC)
+
+struct heat {
+	struct table_link link;
+	uint64_t dir;
+	struct holder_heat heat;
+};
+
+static struct world *world_of(const struct deleg_mount *mount)
+{
+	return mount->library->world;
+}
+
+static const char *name_of(const struct deleg_mount *mount)
+{
+	return mount->library->options.name;
+}
+
+static struct holder_now now_of(struct deleg_mount *mount)
+{
+	const struct port *port = mount->library->port;
+	const int64_t slept_ns = port_boot_ns(port) - port_raw_ns(port);
+
+	if (slept_ns - mount->slept_ns > CLOCK_SLEEP_UNSEEN_NS) {
+		mount->slept_ns = slept_ns;
+		mount->suspend_count++;
+	}
+	return (struct holder_now){port_raw_ns(port), mount->suspend_count};
+}
+
+static uint64_t soon(struct deleg_mount *mount, void (*call)(void *ctx),
+		     void *ctx)
+{
+	return port_after(mount->library->port,
+			  world_exponential(world_of(mount), WAKE_UP_NS), call,
+			  ctx);
+}
+
+/* Returns 0 for INT64_MAX. */
+static uint64_t at_time(struct deleg_mount *mount, int64_t raw_ns,
+			void (*call)(void *ctx), void *ctx)
+{
+	struct port *port = mount->library->port;
+	const int64_t now_ns = port_raw_ns(port);
+
+	if (raw_ns == INT64_MAX)
+		return 0;
+	return port_after(port, raw_ns > now_ns ? raw_ns - now_ns : 0, call,
+			  ctx);
+}
+
+/* --- checks --- */
+
+static bool has_ended_on(struct deleg_mount *mount, uint32_t node)
+{
+	const struct holder *holder = &mount->holder;
+	struct query_state state;
+	uint64_t done;
+	struct kv kv;
+
+	if (!port_node_begin_read(world_of(mount), node, &kv))
+		return false;
+	const bool ended =
+		query_state(&kv, &state) == RFS_ERR_OK &&
+		state.applied_index >= holder->number &&
+		holds_check(&kv, holder->number, holder->outbox.session,
+			    &done) == RFS_ERR_HOLD_LOST;
+
+	port_node_end_read(world_of(mount), node, &kv);
+	return ended;
+}
+
+/* Also of a frozen mount: it may continue at this instant. */
+static bool would_answer(struct deleg_mount *mount, uint64_t ino)
+{
+	uint64_t change;
+
+	return mount->holder.state == HOLDER_ACTIVE &&
+	       holder_has_lease(&mount->holder, now_of(mount)) &&
+	       deleg_tree_place(mount->holder.tree, ino, &change) ==
+		       DELEG_TREE_HERE;
+}
+
+static void answered_from_tree(struct deleg_op *op, uint64_t ino)
+{
+	struct deleg_mount *mount = op->mount, *other;
+	struct world *world = world_of(mount);
+
+	op->was_held = true;
+	mount->has_lent |= mount->holder.state == HOLDER_ACTIVE;
+	world_cover(world, COVER_HELD_ANSWERS);
+	DL_FOREACH (*mount->all, other)
+		if (other != mount && would_answer(other, ino))
+			world_violate(world, 0, "one-holder",
+				      "%s and %s hold inode %" PRIu64,
+				      name_of(mount), name_of(other), ino);
+	for (uint32_t node = 0; node < world->node_count; node++)
+		if (has_ended_on(mount, node))
+			world_violate(world, node + 1, "stale-holder",
+				      "%s answers under hold %" PRIu64
+				      ", which has ended",
+				      name_of(mount), mount->holder.number);
+}
+
+/* The repetition of a last batch finds no hold. */
+static void check_loss(struct deleg_mount *mount, enum rfs_err err)
+{
+	const struct holder *holder = &mount->holder;
+
+	if (holder->flight.kind != HOLDER_SENT_BATCH)
+		return;
+	if (err == RFS_ERR_EXIST || err == RFS_ERR_NOENT ||
+	    err == RFS_ERR_NOTEMPTY || err == RFS_ERR_INVALID)
+		world_violate(world_of(mount), 0, "same-result",
+			      "the cluster refuses a held change of %s: %s",
+			      name_of(mount), rfs_err_name(err));
+	if (err == RFS_ERR_HOLD_LOST &&
+	    holder_has_lease(holder, now_of(mount)) &&
+	    !(holder->state == HOLDER_ENDING && holder->is_repeating))
+		world_violate(world_of(mount), 0, "early-loss",
+			      "%s loses hold %" PRIu64 " during its lease",
+			      name_of(mount), holder->number);
+}
+
+/* --- effects, as deleg_state.c --- */
+
+static void flush(void *ctx);
+static void poll_for_recalls(void *ctx);
+
+static void wake_waiters(struct deleg_mount *mount)
+{
+	struct deleg_op *op;
+
+	while ((op = DL_SHIFT(mount->waiters)) != NULL) {
+		port_cancel(mount->library->port, op->timer);
+		soon(mount, op->resume, op);
+	}
+}
+
+static void carry_out(struct deleg_mount *mount)
+{
+	const unsigned int effects = holder_take_effects(&mount->holder);
+	struct world *world = world_of(mount);
+
+	if (effects & HOLDER_LEASE_OVER) {
+		world_cover(world, COVER_HOLD_LEASES_OVER);
+		world_trace(world, 0, "%s: the lease is over", name_of(mount));
+	}
+	if (effects & HOLDER_LOST) {
+		world_cover(world, COVER_HOLD_LOSSES);
+		world_trace(world, 0, "%s loses %" PRIu64 " changes",
+			    name_of(mount), mount->holder.lost_changes);
+	}
+	if (effects & HOLDER_REVOKE)
+		mount->has_lent = false;
+	if ((effects & HOLDER_FLUSH) && !mount->is_flushing) {
+		port_cancel(mount->library->port, mount->flush_timer);
+		mount->flush_timer = soon(mount, flush, mount);
+	}
+	if ((effects & HOLDER_LISTEN) && !mount->is_polling) {
+		mount->is_polling = true;
+		soon(mount, poll_for_recalls, mount);
+	}
+	if (effects & HOLDER_WAKE)
+		wake_waiters(mount);
+}
+
+static void on_wait_over(void *ctx)
+{
+	struct deleg_op *op = ctx;
+
+	DL_DELETE(op->mount->waiters, op);
+	op->resume(op);
+}
+
+static void wait_until(struct deleg_op *op, int64_t raw_ns,
+		       void (*resume)(void *op))
+{
+	carry_out(op->mount);
+	op->resume = resume;
+	op->timer = at_time(op->mount, raw_ns, on_wait_over, op);
+	DL_APPEND(op->mount->waiters, op);
+}
+
+static void finish(struct deleg_op *op, enum rfs_err err)
+{
+	carry_out(op->mount);
+	op->err = err;
+	op->done(op);
+}
+
+/* The process may stop between a decision and its request, or its answer. */
+static void maybe_stall(struct deleg_mount *mount, double chance)
+{
+	struct world *world = world_of(mount);
+
+	if (!world->faults_on || !world_chance(world, chance))
+		return;
+	const int64_t duration_ns =
+		world_between(world, NS_PER_SEC, 2 * DELEGATIONS_SILENCE_NS);
+	void (*const stalls[])(struct port *, int64_t) = {
+		port_freeze, port_suspend, port_cut_off};
+
+	stalls[world_between(world, 0, 2)](mount->library->port, duration_ns);
+}
+
+static struct call *holder_call(struct deleg_mount *mount)
+{
+	struct call *call = library_call(mount->library, OP(NONE));
+
+	call->mutation = true;
+	return call;
+}
+
+/* --- flushes and recalls, as deleg_flush.c --- */
+
+static void on_flushed(void *ctx, struct call *call)
+{
+	struct deleg_mount *mount = ctx;
+
+	check_loss(mount, call->err);
+	(void)holder_flush_heard(&mount->holder, now_of(mount), call->err,
+				 call->reply);
+	flush(mount);
+}
+
+static void flush(void *ctx)
+{
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	struct deleg_mount *mount = ctx;
+	struct holder *holder = &mount->holder;
+	int64_t due_ns;
+
+	mount->is_flushing = true;
+	const bool sends =
+		holder_flush_next(holder, now_of(mount), &request, &due_ns);
+
+	carry_out(mount);
+	if (!sends) {
+		mount->is_flushing = false;
+		mount->flush_timer = at_time(mount, due_ns, flush, mount);
+		return;
+	}
+	if (request.flags != 0 && request.target_ino == holder->number &&
+	    mount->has_lent && !holder->stopping)
+		world_violate(world_of(mount), 0, "kernel-attrs",
+			      "%s returns a hold that its kernel relies on",
+			      name_of(mount));
+	if (holder->is_repeating)
+		world_cover(world_of(mount), COVER_BATCHES_REPEATED);
+	struct call *call = holder_call(mount);
+
+	call->request = request;
+	library_run(call, on_flushed, mount);
+	maybe_stall(mount, 0.005);
+}
+
+static void on_polled(void *ctx, struct call *call)
+{
+	struct deleg_mount *mount = ctx;
+	struct recall_notice notice;
+	const int64_t pause_ns =
+		recall_heard(&mount->recall, call->err, call->reply, &notice);
+
+	if (notice.object != 0) {
+		world_cover(world_of(mount),
+			    notice.object == mount->holder.number
+				    ? COVER_HOLDS_RECALLED
+				    : COVER_STRAY_HOLDS_RECALLED);
+		holder_recalled(&mount->holder, now_of(mount), notice.object);
+		carry_out(mount);
+	}
+	port_after(mount->library->port, pause_ns, poll_for_recalls, mount);
+}
+
+static void poll_for_recalls(void *ctx)
+{
+	struct deleg_mount *mount = ctx;
+
+	mount->is_polling = holder_listens(&mount->holder);
+	if (!mount->is_polling)
+		return;
+	struct call *call = library_call(mount->library, OP(NONE));
+
+	recall_request(&mount->recall, &call->request);
+	call->deadline_ns = now_of(mount).raw_ns + RECALL_POLL_LIMIT_NS;
+	library_run(call, on_polled, mount);
+}
+
+/* --- other requests, as before_call() in deleg.c --- */
+
+static void set_deadline(struct deleg_op *op)
+{
+	op->deadline_ns = now_of(op->mount).raw_ns +
+			  op->mount->library->options.timeout_ns;
+}
+
+/* True: resume() is called later. */
+static bool waits_for_barrier(struct deleg_op *op, void (*resume)(void *op))
+{
+	if (holder_is_settled(&op->mount->holder, op->barrier.change) ||
+	    now_of(op->mount).raw_ns >= op->deadline_ns)
+		return false;
+	wait_until(op, op->deadline_ns, resume);
+	return true;
+}
+
+static void pass_barrier(void *ctx)
+{
+	struct deleg_op *op = ctx;
+	struct call *call = op->call;
+
+	if (waits_for_barrier(op, pass_barrier))
+		return;
+	carry_out(op->mount);
+	call->err = holder_barrier_end(&op->mount->holder, &op->barrier);
+	if (call->err == RFS_ERR_OK) {
+		library_run(call, op->answered, op);
+		return;
+	}
+	op->answered(op, call);
+	free(call);
+}
+
+/* A request about op->command.ino and its name. */
+static struct call *op_call(struct deleg_op *op, DistributedFs__FileOp kind)
+{
+	struct call *call = library_call(op->mount->library, kind);
+	const struct bytes name = op->command.name;
+
+	call->request.ino = op->command.ino;
+	call->request.name =
+		(ProtobufCBinaryData){name.bytes, (uint8_t *)name.data};
+	return call;
+}
+
+static void run(struct deleg_op *op, struct call *call,
+		void (*answered)(void *op, struct call *call))
+{
+	op->call = call;
+	op->answered = answered;
+	op->barrier = holder_barrier_begin(&op->mount->holder, &call->request,
+					   call->mutation);
+	set_deadline(op);
+	pass_barrier(op);
+}
+
+/* --- acquiring, as deleg_acquire.c --- */
+
+static void try_change(void *ctx);
+static void step_acquire(void *ctx);
+
+static struct holder_heat *heat_of(struct deleg_mount *mount, uint64_t dir)
+{
+	struct heat *heat = table_find(&mount->heats, dir);
+
+	if (heat != NULL)
+		return &heat->heat;
+	heat = calloc(1, sizeof(*heat));
+	CHECK(heat != NULL);
+	heat->dir = dir;
+	CHECK(table_add(&mount->heats, heat, &heat->link, &heat->dir));
+	return &heat->heat;
+}
+
+static void on_acquire_answer(void *ctx, struct call *call)
+{
+	struct deleg_op *op = ctx;
+	struct holder_answer answer = {
+		.err = call->err,
+		.reply = call->reply,
+		.session = call->request.session,
+		.session_ns = op->mount->library->inflight.session.life_ns,
+	};
+
+	if (call->err == RFS_ERR_OK)
+		convert_stat(call->reply->attr, &answer.attr);
+	holder_acquire_heard(&op->acquire, &answer);
+	step_acquire(op);
+}
+
+static void on_page(void *ctx, struct call *call)
+{
+	const DistributedFs__FileReply *reply = call->reply;
+	struct raftfs_page page = {.count = 0};
+	struct deleg_op *op = ctx;
+
+	if (call->err == RFS_ERR_OK) {
+		page.count = reply->n_entries;
+		page.end = reply->end || page.count == 0;
+		page.entries = calloc(page.count + 1, sizeof(*page.entries));
+		CHECK(page.entries != NULL);
+	}
+	for (size_t i = 0; i < page.count; i++) {
+		const DistributedFs__DirEntry *from = reply->entries[i];
+
+		page.entries[i] =
+			(struct raftfs_entry){.ino = from->ino,
+					      .mode = from->mode,
+					      .cookie = from->cookie,
+					      .name = strdup(from->name)};
+		convert_stat(from->attr, &page.entries[i].attr);
+	}
+	holder_acquire_read(&op->acquire, call->err, &page);
+	step_acquire(op);
+}
+
+static void end_acquire(struct deleg_op *op)
+{
+	struct deleg_mount *mount = op->mount;
+	struct holder_acquire *acquire = &op->acquire;
+	const enum holder_acquired acquired =
+		holder_acquire_end(&mount->holder, now_of(mount), acquire,
+				   library_session(mount->library));
+
+	world_trace(world_of(mount), 0, "%s %s %" PRIu64 " under %" PRIu64,
+		    name_of(mount), acquired == HOLDER_HELD ? "holds" : "lacks",
+		    acquire->dir, acquire->number);
+	if (acquired == HOLDER_HELD)
+		world_cover(world_of(mount),
+			    acquire->is_new ? COVER_HOLDS : COVER_HOLDS_JOINED);
+	if (acquired == HOLDER_REFUSED)
+		holder_acquire_cool(heat_of(mount, acquire->dir),
+				    now_of(mount));
+	for (size_t p = 0; p < acquire->page_count; p++) {
+		for (size_t i = 0; i < acquire->pages[p].count; i++)
+			free((char *)acquire->pages[p].entries[i].name);
+		free(acquire->pages[p].entries);
+	}
+	op->change.was_refused = acquired != HOLDER_HELD;
+	carry_out(mount);
+	soon(mount, try_change, op);
+}
+
+static void step_acquire(void *ctx)
+{
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	struct deleg_op *op = ctx;
+	struct deleg_mount *mount = op->mount;
+	struct call *call;
+
+	switch (holder_acquire_next(&mount->holder, now_of(mount), &op->acquire,
+				    &request)) {
+	case HOLDER_ACQUIRE_WAIT:
+		wait_until(op, INT64_MAX, step_acquire);
+		break;
+	case HOLDER_ACQUIRE_SEND:
+		call = holder_call(mount);
+		call->request = request;
+		library_run(call, on_acquire_answer, op);
+		maybe_stall(mount, 0.01);
+		break;
+	case HOLDER_ACQUIRE_READ:
+		call = library_call(mount->library, OP(READDIR));
+		call->request.ino = op->acquire.dir;
+		call->request.cookie = op->acquire.cookie;
+		call->request.count = PAGE_ENTRIES;
+		call->request.flags =
+			DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
+		run(op, call, on_page);
+		break;
+	case HOLDER_ACQUIRE_END:
+		end_acquire(op);
+		break;
+	}
+}
+
+static void on_numbers(void *ctx, struct call *call)
+{
+	struct deleg_op *op = ctx;
+
+	holder_acquire_numbers_heard(&op->mount->holder, &call->request,
+				     call->err, call->reply);
+	try_change(op);
+}
+
+/* --- changes, as deleg.c and client/mount/ops --- */
+
+static bool is_open(const struct deleg_mount *mount, uint64_t ino)
+{
+	const struct deleg_op *op;
+
+	DL_FOREACH2 (mount->writers, op, next_writer)
+		if (op->command.ino == ino)
+			return true;
+	return false;
+}
+
+static bool acquire_pays(struct deleg_op *op)
+{
+	struct deleg_mount *mount = op->mount;
+
+	op->change.dir = op->dir;
+	return mount->holder.commit_ns != 0 && op->change.may_acquire &&
+	       !is_open(mount, op->command.ino) &&
+	       holder_acquire_pays(&mount->holder, now_of(mount), op->dir,
+				   heat_of(mount, op->dir));
+}
+
+static void on_changed_outside(void *ctx, struct call *call)
+{
+	struct deleg_op *op = ctx;
+
+	if (op->command.op == COMMAND_SETATTR)
+		holder_disown(&op->mount->holder, op->command.ino);
+	holder_leave(&op->mount->holder);
+	finish(op, call->err);
+}
+
+/* Commands and requests have the same numbers, flags and masks. */
+static void change_outside(struct deleg_op *op)
+{
+	const struct command *command = &op->command;
+	struct call *call = op_call(op, (DistributedFs__FileOp)command->op);
+	DistributedFs__FileRequest *request = &call->request;
+
+	call->mutation = true;
+	request->flags = command->flags;
+	request->mode = command->mode;
+	request->uid = command->uid;
+	request->target_ino = command->target;
+	request->target_name =
+		(ProtobufCBinaryData){command->target_name.bytes,
+				      (uint8_t *)command->target_name.data};
+	if (command->op == COMMAND_SETATTR) {
+		distributed_fs__file_attr__init(&op->wanted);
+		op->wanted.gid = command->gid;
+		request->attr = &op->wanted;
+		request->attr_mask = command->set_mask;
+	}
+	run(op, call, on_changed_outside);
+}
+
+static void try_change(void *ctx)
+{
+	struct deleg_op *op = ctx;
+	struct deleg_mount *mount = op->mount;
+	struct holder *holder = &mount->holder;
+	enum holder_step step =
+		holder_change(holder, now_of(mount), &op->change);
+	struct call *call;
+
+	if (step == HOLDER_OUTSIDE && acquire_pays(op)) {
+		holder_leave(holder);
+		step = HOLDER_ACQUIRE;
+	}
+	carry_out(mount);
+	switch (step) {
+	case HOLDER_DONE:
+		answered_from_tree(op, op->command.ino);
+		maybe_stall(mount, 0.02);
+		finish(op, op->change.err);
+		break;
+	case HOLDER_OUTSIDE:
+		change_outside(op);
+		break;
+	case HOLDER_WAIT:
+		wait_until(op, holder_wait_until_raw_ns(holder), try_change);
+		break;
+	case HOLDER_ACQUIRE:
+		holder_acquire_begin(holder, &op->acquire, op->change.dir);
+		step_acquire(op);
+		break;
+	case HOLDER_NUMBERS:
+		call = holder_call(mount);
+		holder_acquire_numbers(holder, &call->request);
+		library_run(call, on_numbers, op);
+		break;
+	}
+}
+
+static void begin_change(struct deleg_op *op)
+{
+	op->change = (struct holder_change){
+		.command = &op->command,
+		.wall_ns = WALL_NS + world_of(op->mount)->now_ns,
+	};
+}
+
+/* No run makes thousands of files, so their numbers are used up here. */
+void deleg_mount_change(struct deleg_op *op)
+{
+	struct holder *holder = &op->mount->holder;
+
+	if (world_chance(world_of(op->mount), 0.02))
+		holder->next_ino = holder->end_ino;
+	begin_change(op);
+	try_change(op);
+}
+
+static void close_file(struct deleg_op *op, enum rfs_err err)
+{
+	DL_DELETE2(op->mount->writers, op, prev_writer, next_writer);
+	finish(op, err);
+}
+
+static void on_written_outside(void *op, struct call *call)
+{
+	close_file(op, call->err);
+}
+
+static void try_write(void *ctx)
+{
+	struct deleg_op *op = ctx;
+	struct holder *holder = &op->mount->holder;
+	const struct bytes data = op->command.data;
+	const enum holder_step step =
+		holder_write(holder, now_of(op->mount), &op->change);
+
+	if (step == HOLDER_WAIT) {
+		wait_until(op, holder_wait_until_raw_ns(holder), try_write);
+	} else if (step == HOLDER_DONE) {
+		answered_from_tree(op, op->command.ino);
+		close_file(op, op->change.err);
+	} else {
+		struct call *call = op_call(op, OP(WRITE));
+
+		call->mutation = true;
+		call->request.flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
+		call->request.data =
+			(ProtobufCBinaryData){data.bytes, (uint8_t *)data.data};
+		run(op, call, on_written_outside);
+	}
+}
+
+/* Some appends go to the cluster, as large ones do. */
+void deleg_mount_append(struct deleg_op *op)
+{
+	struct deleg_mount *mount = op->mount;
+	const enum rfs_err err = holder_may_write(&mount->holder, *op->told);
+
+	DL_APPEND2(mount->writers, op, prev_writer, next_writer);
+	holder_disown(&mount->holder, op->command.ino);
+	if (err != RFS_ERR_OK) {
+		close_file(op, err);
+		return;
+	}
+	if (world_chance(world_of(mount), 0.1))
+		holder_send_away(&mount->holder, now_of(mount),
+				 op->command.ino);
+	begin_change(op);
+	op->change.appends = true;
+	try_write(op);
+}
+
+/* --- reads --- */
+
+static void step_lookup(struct deleg_op *op);
+
+static void on_looked_up(void *ctx, struct call *call)
+{
+	struct deleg_op *op = ctx;
+	struct holder_lookup *lookup = &op->lookup;
+
+	lookup->err = call->err;
+	if (call->err == RFS_ERR_OK)
+		convert_stat(call->reply->attr, &lookup->attr);
+	op->attr = lookup->attr;
+	if (lookup->step == HOLDER_LOOKUP_NAME ||
+	    lookup->step == HOLDER_LOOKUP_ATTR)
+		step_lookup(op);
+	else if (lookup->step == HOLDER_LOOKUP_AGAIN &&
+		 call->err == RFS_ERR_NOENT)
+		finish(op, RFS_ERR_STALE); /* the kernel would look again */
+	else
+		finish(op, call->err);
+}
+
+static void step_lookup(struct deleg_op *op)
+{
+	struct deleg_mount *mount = op->mount;
+	struct holder_lookup *lookup = &op->lookup;
+	const bool is_first = lookup->step == HOLDER_LOOKUP_DONE;
+	const enum holder_lookup_step step =
+		holder_lookup(&mount->holder, now_of(mount), lookup);
+
+	if (step == HOLDER_LOOKUP_DONE) {
+		if (is_first)
+			answered_from_tree(op, lookup->dir);
+		op->attr = lookup->attr;
+		finish(op, lookup->err);
+	} else if (step == HOLDER_LOOKUP_PLAIN || step == HOLDER_LOOKUP_NAME) {
+		run(op, op_call(op, OP(LOOKUP)), on_looked_up);
+	} else {
+		struct call *call = library_call(mount->library, OP(GETATTR));
+
+		call->request.ino = lookup->ino;
+		lookup->is_open = is_open(mount, lookup->ino);
+		run(op, call, on_looked_up);
+	}
+}
+
+void deleg_mount_lookup(struct deleg_op *op)
+{
+	op->lookup = (struct holder_lookup){
+		.dir = op->command.ino,
+		.name = (const char *)op->command.name.data};
+	step_lookup(op);
+}
+
+static void on_read(void *ctx, struct call *call)
+{
+	struct deleg_op *op = ctx;
+
+	if (call->err == RFS_ERR_OK && call->reply->data.len > 0) {
+		op->data_bytes = call->reply->data.len;
+		CHECK(op->data_bytes <= sizeof(op->data));
+		memcpy(op->data, call->reply->data.data, op->data_bytes);
+	}
+	finish(op, call->err);
+}
+
+void deleg_mount_read(struct deleg_op *op)
+{
+	struct holder *holder = &op->mount->holder;
+	const uint64_t ino = op->command.ino;
+
+	if (holder_has(holder, now_of(op->mount), ino)) {
+		answered_from_tree(op, ino);
+		finish(op, deleg_tree_read(holder->tree, ino, 0, op->data,
+					   sizeof(op->data), &op->data_bytes));
+		return;
+	}
+	struct call *call = op_call(op, OP(READ));
+
+	call->request.length = sizeof(op->data);
+	run(op, call, on_read);
+}
+
+/* --- fsync, beginning and end --- */
+
+static void end_fsync(void *ctx)
+{
+	struct deleg_op *op = ctx;
+	struct holder *holder = &op->mount->holder;
+
+	if (waits_for_barrier(op, end_fsync))
+		return;
+	finish(op, holder_is_settled(holder, op->barrier.change)
+			   ? holder_report(holder, op->told, true)
+			   : RFS_ERR_TIMEDOUT);
+}
+
+void deleg_mount_fsync(struct deleg_op *op)
+{
+	op->barrier.change = holder_sync(&op->mount->holder);
+	set_deadline(op);
+	end_fsync(op);
+}
+
+static void end_unmount(void *ctx)
+{
+	struct deleg_op *op = ctx;
+	struct deleg_mount *mount = op->mount;
+
+	if (!holder_is_idle(&mount->holder)) {
+		wait_until(op, INT64_MAX, end_unmount);
+		return;
+	}
+	DL_DELETE(*mount->all, mount);
+	library_close(mount->library);
+	finish(op, holder_take_lost(&mount->holder) > 0 ? RFS_ERR_HOLD_LOST
+							: RFS_ERR_OK);
+}
+
+void deleg_mount_unmount(struct deleg_op *op)
+{
+	holder_stop(&op->mount->holder);
+	end_unmount(op);
+}
+
+struct deleg_mount *deleg_mount_new(struct deleg_mount **all,
+				    struct library *library, int64_t commit_ns)
+{
+	struct deleg_mount *mount = calloc(1, sizeof(*mount));
+
+	CHECK(mount != NULL);
+	mount->all = all;
+	mount->library = library;
+	mount->recall.kind = RECALL_HOLDS;
+	mount->slept_ns =
+		port_boot_ns(library->port) - port_raw_ns(library->port);
+	holder_init(&mount->holder, commit_ns);
+	DL_APPEND(*all, mount);
+	return mount;
+}
+
+void deleg_mount_kill(struct deleg_mount *mount)
+{
+	port_kill(mount->library->port);
+	DL_DELETE(*mount->all, mount);
+}

@@ -1,0 +1,86 @@
+/* A simulated mount with -o commit. It drives client/mount/core/holder.h and
+ * recall.h as client/mount/delegation does, on a simulated libraftfs. Where the
+ * mount blocks a thread, these functions take a callback.
+ *
+ * It checks each answer that comes from the held tree:
+ *	stale-holder	no node has applied the end of that hold (H8)
+ *	one-holder	no other mount would answer for that inode now (H1)
+ * and each end of a hold:
+ *	same-result	the cluster refuses no held change (H2)
+ *	early-loss	no hold is lost during its lease (H8)
+ *	kernel-attrs	the kernel has dropped lent attributes before (H5)
+ */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_MOUNT_H
+#define RAFTFS_TESTS_SIM_CLIENT_DELEG_MOUNT_H
+
+#include "client/mount/core/holder_acquire.h"
+#include "client/mount/core/holder_ops.h"
+#include "common/table.h"
+#include "tests/sim/client/library.h"
+
+#define DELEG_OP_DATA_MAX 128u
+
+struct deleg_op;
+
+struct deleg_mount {
+	struct deleg_mount *prev, *next; /* all that live */
+	struct deleg_mount **all;
+	struct library *library;
+	struct holder holder;
+	struct recall recall;
+	struct table heats;
+	struct deleg_op *waiters; /* for HOLDER_WAKE */
+	struct deleg_op *writers; /* they have a file open */
+	int64_t slept_ns;
+	uint64_t suspend_count;
+	uint64_t flush_timer;
+	bool is_flushing;
+	bool is_polling;
+	bool has_lent; /* attributes to the kernel */
+};
+
+/* One system call. The caller sets the first group and zeroes the rest. */
+struct deleg_op {
+	struct deleg_mount *mount;
+	/* A read uses ino and name only. dir: where ino was looked up. */
+	struct command command;
+	uint64_t dir;
+	uint64_t *told; /* of the description, for a write and for fsync */
+	void (*done)(struct deleg_op *op);
+
+	enum rfs_err err;
+	bool was_held; /* the tree has answered */
+	struct raftfs_attr attr;
+	uint8_t data[DELEG_OP_DATA_MAX];
+	size_t data_bytes;
+
+	struct deleg_op *prev, *next, *prev_writer, *next_writer;
+	void (*resume)(void *op);
+	uint64_t timer;
+	int64_t deadline_ns;
+	struct holder_change change;
+	struct holder_lookup lookup;
+	struct holder_acquire acquire;
+	struct holder_barrier barrier;
+	struct call *call; /* behind the barrier */
+	void (*answered)(void *op, struct call *call);
+	DistributedFs__FileAttr wanted;
+};
+
+/* commit_ns 0: it holds nothing. It joins the list *all. */
+struct deleg_mount *deleg_mount_new(struct deleg_mount **all,
+				    struct library *library, int64_t commit_ns);
+void deleg_mount_kill(struct deleg_mount *mount);
+
+/* op->done() may be called before these return. */
+void deleg_mount_change(struct deleg_op *op);
+void deleg_mount_append(struct deleg_op *op); /* open, write, close */
+void deleg_mount_lookup(struct deleg_op *op);
+void deleg_mount_read(struct deleg_op *op);
+void deleg_mount_fsync(struct deleg_op *op);
+
+/* No other operation is under way. HOLD_LOST: it names a loss. The process ends
+ * after op->done(). */
+void deleg_mount_unmount(struct deleg_op *op);
+
+#endif

@@ -1,0 +1,16 @@
+/* The workload of the scenario `delegations`: mounts with -o commit and plain
+ * clients change and read the same few directories. Mounts are also killed and
+ * unmounted, and new ones take their place.
+ *
+ * deleg_mount.h and deleg_history.h list the invariants. One more is checked
+ * here: hold-left	once all is quiet, every hold is returned when it is
+ *			recalled, and need not be broken; then none remains
+ */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_WORKLOAD_H
+#define RAFTFS_TESTS_SIM_CLIENT_DELEG_WORKLOAD_H
+
+#include "tests/sim/daemon/port.h"
+
+extern const struct workload deleg_workload;
+
+#endif
