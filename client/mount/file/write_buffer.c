@@ -1,4 +1,5 @@
-/* Gathering, sending and settling the writes of one inode. */
+/* The write buffer of one inode: merging writes, sending them, and their
+ * errors. */
 #include "client/mount/file/write_buffer.h"
 
 #include <stdlib.h>
@@ -76,6 +77,17 @@ static void note_own_change(struct write_buffer *behind)
 		behind->seen_index = answer->index;
 }
 
+static void end_request(struct write_buffer *behind,
+			struct write_buffer_sent *sent, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK)
+		failed(behind, err);
+	else
+		note_own_change(behind);
+	*sent = (struct write_buffer_sent){.state = WRITE_BUFFER_FREE};
+	pthread_cond_broadcast(&behind->changed);
+}
+
 static void fetch(struct write_buffer *behind, struct write_buffer_sent *sent)
 {
 	sent->state = WRITE_BUFFER_FETCHING;
@@ -87,12 +99,7 @@ static void fetch(struct write_buffer *behind, struct write_buffer_sent *sent)
 	append_free(sent->large);
 	free(sent->data);
 	lock_after_sending(behind);
-	if (err != RFS_ERR_OK)
-		failed(behind, err);
-	else
-		note_own_change(behind);
-	*sent = (struct write_buffer_sent){.state = WRITE_BUFFER_FREE};
-	pthread_cond_broadcast(&behind->changed);
+	end_request(behind, sent, err);
 }
 
 /* Until request `number`, which is or was in this place, has ended. */
@@ -124,6 +131,19 @@ static void settle_until(struct write_buffer *behind, uint64_t last)
 }
 
 /* --- sending --- */
+
+static void begin_sending(struct write_buffer *behind, int64_t since_raw_ns)
+{
+	CHECK(!behind->sending);
+	behind->sending = true;
+	behind->sending_since_raw_ns = since_raw_ns;
+}
+
+static void end_sending(struct write_buffer *behind)
+{
+	behind->sending = false;
+	pthread_cond_broadcast(&behind->changed);
+}
 
 /* Only the cluster knows the offset of an append. */
 static bool conflict(const struct write_buffer_sent *a,
@@ -174,9 +194,7 @@ static void send_next(struct write_buffer *behind,
 {
 	struct write_buffer_sent *sent = place_of(behind, ++behind->number);
 
-	CHECK(!behind->sending);
-	behind->sending = true;
-	behind->sending_since_raw_ns = next.since_raw_ns;
+	begin_sending(behind, next.since_raw_ns);
 	next.number = behind->number;
 	next.state = WRITE_BUFFER_SENDING;
 	if (next.number > WRITE_BUFFER_WIDTH)
@@ -191,13 +209,11 @@ static void send_next(struct write_buffer *behind,
 	*sent = next;
 	sent->state = WRITE_BUFFER_SENT;
 	if (err != RFS_ERR_OK) {
-		failed(behind, err);
 		append_free(sent->large);
 		free(sent->data);
-		*sent = (struct write_buffer_sent){.state = WRITE_BUFFER_FREE};
+		end_request(behind, sent, err);
 	}
-	behind->sending = false;
-	pthread_cond_broadcast(&behind->changed);
+	end_sending(behind);
 }
 
 static bool holds_data(const struct write_buffer *behind)
@@ -206,7 +222,7 @@ static bool holds_data(const struct write_buffer *behind)
 }
 
 /* Others may fill a new buffer meanwhile. */
-static void send_all(struct write_buffer *behind)
+static struct write_buffer_sent take_buffer(struct write_buffer *behind)
 {
 	const struct write_buffer_sent next = {
 		.large = behind->large,
@@ -221,7 +237,12 @@ static void send_all(struct write_buffer *behind)
 	behind->data = NULL;
 	behind->bytes = 0;
 	behind->record_at = 0;
-	send_next(behind, next, behind->who);
+	return next;
+}
+
+static void send_all(struct write_buffer *behind)
+{
+	send_next(behind, take_buffer(behind), behind->who);
 }
 
 /* Bytes in the buffer before the latest record. */
@@ -430,16 +451,14 @@ static bool gather(struct write_buffer *behind)
 	uint8_t *data = behind->data;
 	enum rfs_err err = RFS_ERR_OK;
 
-	behind->sending = true;
-	behind->sending_since_raw_ns = behind->since_raw_ns;
+	begin_sending(behind, behind->since_raw_ns);
 	pthread_mutex_unlock(&behind->lock);
 	if (large == NULL)
 		err = append_new(behind->fs, behind->who, behind->ino, &large);
 	if (err == RFS_ERR_OK)
 		err = append_add(large, data, RAFTFS_WINDOW_BYTES);
 	pthread_mutex_lock(&behind->lock);
-	behind->sending = false;
-	pthread_cond_broadcast(&behind->changed);
+	end_sending(behind);
 	if (err != RFS_ERR_OK) {
 		log_warn("inode %llu: an append of more than 1 MiB is divided: "
 			 "%s",
@@ -713,27 +732,19 @@ static enum rfs_err write_alone(struct write_buffer *behind,
 	return pending != NULL ? raftfs_write_end(pending) : RFS_ERR_NOMEM;
 }
 
-/* Take the buffer, as send_all() does; nothing else is in flight. If the two
- * cannot be done together, each has its own result. */
+/* Nothing else is in flight. If data and attributes cannot be committed
+ * together, each has its own result. */
 static enum rfs_err send_with_attributes(struct write_buffer *behind,
 					 const struct change_set *set,
 					 struct raftfs_attr *attr, bool *done)
 {
 	struct write_buffer_sent *sent = place_of(behind, ++behind->number);
 	const struct raftfs_who who = behind->who;
-	const struct write_buffer_sent next = {
-		.state = WRITE_BUFFER_FETCHING,
-		.number = behind->number,
-		.data = behind->data,
-		.offset = behind->offset,
-		.bytes = behind->bytes,
-		.since_raw_ns = behind->since_raw_ns,
-	};
+	struct write_buffer_sent next = take_buffer(behind);
 
+	next.state = WRITE_BUFFER_FETCHING;
+	next.number = behind->number;
 	*sent = next;
-	behind->data = NULL;
-	behind->bytes = 0;
-	behind->record_at = 0;
 	unlock_to_send(behind);
 	enum rfs_err err =
 		change_write_set(behind->fs, behind->ino, next.offset,
@@ -744,12 +755,7 @@ static enum rfs_err send_with_attributes(struct write_buffer *behind,
 		err = write_alone(behind, &next, who);
 	free(next.data);
 	lock_after_sending(behind);
-	if (err != RFS_ERR_OK)
-		failed(behind, err);
-	else
-		note_own_change(behind);
-	*sent = (struct write_buffer_sent){.state = WRITE_BUFFER_FREE};
-	pthread_cond_broadcast(&behind->changed);
+	end_request(behind, sent, err);
 	return err;
 }
 
@@ -761,8 +767,7 @@ static void send_with_late(struct write_buffer *behind)
 	bool done;
 
 	behind->late = (struct change_set){.set = 0};
-	behind->sending = true;
-	behind->sending_since_raw_ns = behind->since_raw_ns;
+	begin_sending(behind, behind->since_raw_ns);
 	(void)send_with_attributes(behind, &late, &attr, &done);
 	if (!done) {
 		unlock_to_send(behind);
@@ -774,8 +779,7 @@ static void send_with_late(struct write_buffer *behind)
 		if (err != RFS_ERR_OK)
 			failed(behind, err);
 	}
-	behind->sending = false;
-	pthread_cond_broadcast(&behind->changed);
+	end_sending(behind);
 }
 
 bool write_buffer_set_late(struct write_buffer *behind,
