@@ -1,5 +1,5 @@
-/* Writes of one file that failed after their program had gone on: who has been
- * told of them. As Linux does since 4.13 (errseq_t, lib/errseq.c): every open
+/* Errors of write-back, and which open files have been told of them. As
+ * Linux does since 4.13 (errseq_t, lib/errseq.c): every open
  * file description that was there at the time is told once, by fsync(2) or
  * close(2), whoever else has been told.
  *

@@ -1,4 +1,4 @@
-/* Marks in the inode table, and the list of those that were set. */
+/* Marks directories whose attributes the kernel has, and revokes them. */
 #include "client/mount/delegation/dir_attr_leases.h"
 
 /* Returns whether it was lent before. */

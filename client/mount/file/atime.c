@@ -1,4 +1,4 @@
-/* Inodes that were read, until the cluster is told. */
+/* Collects the access times of reads, and sends them in batches. */
 #include "client/mount/file/atime.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* Asking the node for room, and spending the answer. */
+/* Requests a file's free space from the node, and counts writes against it. */
 #include "client/mount/file/headroom.h"
 
 #include <stdatomic.h>

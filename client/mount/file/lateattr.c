@@ -1,4 +1,4 @@
-/* Of each attribute, the latest value counts. */
+/* Merges changes of attributes; the latest value of each counts. */
 #include "client/mount/file/lateattr.h"
 
 #include <sys/stat.h>

@@ -1,4 +1,5 @@
-/* Answering the cluster's questions about inodes without a name. */
+/* Pins open files that have lost their last name, and acknowledges the others.
+ */
 #include "client/mount/file/orphans.h"
 
 #include <stdlib.h>

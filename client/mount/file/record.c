@@ -1,4 +1,4 @@
-/* The rule of record.h. */
+/* Decides whether a FUSE write continues an appending write(2). */
 #include "client/mount/file/record.h"
 
 #include <unistd.h>

@@ -1,4 +1,4 @@
-/* Write-behind of one open inode: small sequential writes become few large
+/* The write buffer of one open inode: small sequential writes become few large
  * ones, several in flight at a time.
  *
  *	write ---> buffer (<= 1 MiB) ---> up to WRITE_BUFFER_WIDTH in flight

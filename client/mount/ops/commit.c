@@ -1,4 +1,4 @@
-/* The hold comes first, because data of open files waits for it. */
+/* Flushes the whole mount: the hold first, because file data waits for it. */
 #include "client/mount/ops/commit.h"
 
 #include <inttypes.h>
