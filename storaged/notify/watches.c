@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/check.h"
 #include "common/list.h"
 #include "common/os/clock.h"
 #include "common/units.h"
@@ -159,6 +160,7 @@ static void serve_first(struct watches *watches)
 {
 	struct waiter *waiter = DL_SHIFT(watches->waiters);
 
+	CHECK(waiter != NULL);
 	watches->due_count--;
 	if (try_answer(watches, waiter)) {
 		watches->waiter_count--;

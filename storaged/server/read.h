@@ -1,4 +1,8 @@
-/* Answers requests that change nothing: lookups, attributes, listings, data. */
+/* Answers requests that change nothing: lookups, attributes, listings, data.
+ *
+ * A read passes the read barrier first, unless it reads a backup view or polls
+ * for orphans or lock events. Its answer comes from one version of the state.
+ */
 #ifndef RAFTFS_STORAGED_SERVER_READ_H
 #define RAFTFS_STORAGED_SERVER_READ_H
 
@@ -16,7 +20,8 @@ struct read_deps {
 	struct snapshot_dirs_deps *snapshot_dirs;
 };
 
-/* Carry the request through to its answer; deps is borrowed until then. */
+/* Carry the request through to its answer, which may be sent from inside. deps
+ * is borrowed until then. */
 void read_start(struct read_deps *deps, struct request *request);
 
 #endif

@@ -7,7 +7,9 @@
 #include "proto/control_server.h"
 #include "storaged/runtime.h"
 
-/* The status reads from many modules; they are grouped by subject. */
+/* The status reads from many modules; they are grouped by subject. It changes
+ * nothing, except that it may begin a checkpoint or a count of missing files.
+ */
 struct control_log {
 	const struct applier *applier;
 	const struct raftd_link *raftd_link;
@@ -50,7 +52,8 @@ struct control_deps {
 	struct control_server *server; /* the one that calls control_reply() */
 };
 
-/* As control_answer; ctx is the struct control_deps. */
+/* As control_answer; ctx is the struct control_deps. The reply points to static
+ * memory. NOTSUP: an unknown kind of request. */
 enum rfs_err control_reply(void *ctx,
 			   const DistributedFs__ControlRequest *request,
 			   DistributedFs__ControlReply *reply);
