@@ -281,11 +281,24 @@ def check_fault_codes(files):
             finding(FAULTS, 1, f"{code} is not in the bash completion")
 
 
+def check_wiring(files):
+    """Only the files that wire storaged together know all its modules."""
+    wiring = {"storaged/" + name for name in
+              ("storaged", "main", "loop", "parts", "wiring", "handouts")}
+    for path in files:
+        if path.startswith("storaged/") and path.endswith((".c", ".h")) and \
+                path[:-2] not in wiring and \
+                re.search(r"\bstruct storaged\b", text_of(path)):
+            finding(path, 1, "a module receives its dependencies, not struct "
+                    "storaged: see storaged/runtime.h")
+
+
 def main():
     files = tracked()
     rows = permissions()
     check_cycles(check_includes(files, rows))
     check_module_cycles(files, rows)
+    check_wiring(files)
     check_first_lines(files)
     check_contracts(files)
     check_statuses(files)
