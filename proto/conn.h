@@ -2,7 +2,7 @@
  * The process must ignore SIGPIPE (process_harden() does).
  *
  * Non-blocking throughout; every call and callback is on the thread that runs
- * the loop. Over TLS both ends prove their node key (5-security: no CA, the
+ * the loop. Over TLS both ends prove their node key (there is no CA: the
  * pinned Ed25519 key of the expected node is the whole verification). Over a
  * unix socket a frame may carry one descriptor.
  */

@@ -4,7 +4,7 @@
  * raftd is the only writer of the body (seqlock as in shm/clockpage.h). The
  * supervisor writes one field of the head, `revoked`, once it has reaped raftd.
  *
- * Lease check (rules R1 and L4, SAFETY.md): read this page, then the clock page,
+ * Lease check (rules G3 and L4, SAFETY.md): read this page, then the clock page,
  * both BEFORE reading any state:
  *	lease_valid && !revoked && !superseded
  *	&& raw now < lease_until_raw_ns
@@ -110,7 +110,7 @@ RFS_MUST_USE enum rfs_err conspage_read(const struct conspage *page,
 
 /* The last log entry that may matter to a read by the lease shown here.
  *   leader      the last committed one; while it reads by an earlier leader's
- *		 lease, the last one that it inherited (R2)
+ *		 lease, the last one that it inherited (G4)
  *   other node  the last one received: the leader lets nobody see an entry
  *		 before every node with a reader lease has it (L2, L4) */
 static inline uint64_t conspage_read_index(const struct cons_sample *sample)

@@ -1,4 +1,4 @@
-/* Rules R1 and L4 over the two pages. */
+/* Rules G3 and L4 over the two pages. */
 #include "shm/lease.h"
 
 #include "common/os/clock.h"

@@ -1,4 +1,4 @@
-/* May this node answer a read by itself, right now (rules R1, R2, L4)?
+/* May this node answer a read by itself, right now (rules G3, G4, L4)?
  *
  * Looks at the consensus page, then at the clock page, before any state is
  * read; the read linearizes at this look. docs/SAFETY.md, shm/conspage.h.

@@ -88,7 +88,7 @@ static bool append_repeats_committed(const struct raft *raft,
 }
 
 /* An entry of the epoch our clock is in cannot come from the future. Counted;
- * the entry stands: its leader may always append (W1). */
+ * the entry stands: its leader may always append (G1). */
 static void append_judge_stamp(struct raft *raft, const struct raft_entry *e)
 {
 	const struct raft_now *now = &raft->now;

@@ -23,7 +23,7 @@ bool election_may_stand(const struct raft *raft)
 		 raft->commit_index < raft->membership.index));
 }
 
-/* R2: the last command that an earlier leader may or may not have committed. */
+/* G4: the last command that an earlier leader may or may not have committed. */
 static uint64_t limbo_find_last_command(const struct raft *raft)
 {
 	for (uint64_t i = log_last_index(&raft->log); i > raft->commit_index;
@@ -205,7 +205,7 @@ void election_peer_lost(struct raft *raft, uint32_t peer)
 	}
 }
 
-/* Kept for C1 (replicate.c). The leader we follow is a reason to stand. */
+/* Kept for G2 (replicate.c). The leader we follow is a reason to stand. */
 void election_death(struct raft *raft, uint32_t node, uint64_t term_led)
 {
 	struct peer *dead = peer_find(raft, node);

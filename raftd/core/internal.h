@@ -208,7 +208,7 @@ struct raft {
 	/* Leading. */
 	struct timeline timeline;
 	uint64_t term_first_index;   /* our first entry, a NOOP */
-	uint64_t limbo_last_command; /* R2: unsettled until commit passes it */
+	uint64_t limbo_last_command; /* G4: unsettled until commit passes it */
 	bool c1_settled;	     /* every inherited lease is over */
 	uint64_t relinquished_index; /* no lease from entries up to here; 0 */
 	int64_t c1_deadline_raw_ns;  /* when it will be; RAFT_NEVER: not asked */
@@ -483,11 +483,11 @@ int64_t reads_deadline_ns(const struct raft *raft);
 
 /* reads_lease.c */
 bool reads_own_term_committed(const struct raft *raft);
-/* R1: may this leader read at its commit index, and how long? */
+/* G3: may this leader read at its commit index, and how long? */
 bool reads_lease_until(const struct raft *raft, int64_t *until_raw_ns);
 /* When it may not: why. */
 const char *reads_why_no_lease(const struct raft *raft);
-/* R2: the last command inherited and not settled, whose effects such a read
+/* G4: the last command inherited and not settled, whose effects such a read
  * must not depend on, nor on any before it; 0: none. */
 uint64_t reads_limbo(const struct raft *raft);
 

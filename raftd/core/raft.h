@@ -43,7 +43,7 @@ struct raft_stamp {
 enum raft_entry_kind {
 	RAFT_ENTRY_NOOP = 0,	/* first entry of a term; data: hand-over record */
 	RAFT_ENTRY_COMMAND = 1, /* a client's command, opaque */
-	RAFT_ENTRY_EXTEND = 2,	/* renews the lease (rule E1); data: absent.c */
+	RAFT_ENTRY_EXTEND = 2,	/* renews the lease (rule G6); data: absent.c */
 	RAFT_ENTRY_RELINQUISH = 3, /* no data: gives the lease up (I10) */
 	RAFT_ENTRY_CONFIG = 4, /* data: a whole membership, by its image */
 	RAFT_ENTRY_LEASE = 5, /* data: how long leases last from here on */
@@ -713,9 +713,9 @@ struct raft_heartbeat {
 };
 
 /* What the consensus page and `raftfs status` show. lease_until_raw_ns is the
- * last instant on this node's raw clock at which a local read is allowed, by R1
- * and R2 on the leader, by L4 elsewhere; shm/conspage.h has the check. Who reads by it without asking sends a RAFT_EV_READ once less than
- * half of D is left, so that the lease is renewed while reads flow (E1). */
+ * last instant on this node's raw clock at which a local read is allowed, by G3
+ * and G4 on the leader, by L4 elsewhere; shm/conspage.h has the check. Who reads by it without asking sends a RAFT_EV_READ once less than
+ * half of D is left, so that the lease is renewed while reads flow (G6). */
 struct raft_view {
 	enum raft_role role;
 	uint64_t term;
@@ -799,10 +799,10 @@ struct raft_view {
 		uint64_t reads_by_lease;
 		uint64_t reads_by_quorum;
 		uint64_t stamps_disagreed; /* leader's stamp outside our interval */
-		uint64_t commits_waited_lease; /* C1 held a commit back */
+		uint64_t commits_waited_lease; /* G2 held a commit back */
 		uint64_t reader_leases;	  /* granted (L1) */
 		uint64_t commits_waited_reader; /* L2 held a commit back */
-		uint64_t leases_given_up; /* C1 did not wait: I10 or I11 */
+		uint64_t leases_given_up; /* G2 did not wait: I10 or I11 */
 		uint64_t handed_over; /* by own decision, as handed_over says */
 		uint64_t repairs; /* floors reached again */
 	} counters;

@@ -1,14 +1,14 @@
 /* Linearizable reads: by lease at no message, else by ReadIndex.
  *
- *   R1  a leader whose last committed entry is surely younger than the D of
+ *   G3  a leader whose last committed entry is surely younger than the D of
  *	 that entry answers at its commit index; it may be an earlier leader's
- *   R2  in that last case only what no unsettled inherited command may change:
+ *   G4  in that last case only what no unsettled inherited command may change:
  *	 who knows which (storaged) sees the lease and how far limbo reaches;
  *	 a read asked here, whose keys we cannot know, waits
- *   F1  otherwise a quorum must answer a round begun after the read arrived,
+ *   G5  otherwise a quorum must answer a round begun after the read arrived,
  *	 and an entry of our own term must be committed (thesis 6.4)
  *   I10 once the lease is given up only entries after that give a new one
- *   E1  a read that finds the lease past its half, and nothing in flight,
+ *   G6  a read that finds the lease past its half, and nothing in flight,
  *	 renews it by an entry; an idle cluster appends nothing
  *
  * Reads wait in the order they came. Their rounds never fall along the queue,
@@ -27,7 +27,7 @@ static void reads_assign(struct raft *raft, struct read *read)
 	read->round = raft->round + 1;
 }
 
-/* E1 */
+/* G6 */
 static void reads_extend(struct raft *raft)
 {
 	uint64_t commit = raft->commit_index;

@@ -1,5 +1,5 @@
 /* The leader's lease: may it answer a read without a message, and until when?
- * The rules R1, R2 and I10 are listed in reads.c. */
+ * The rules G3, G4 and I10 are listed in reads.c. */
 #include "raftd/core/internal.h"
 
 bool reads_own_term_committed(const struct raft *raft)

@@ -102,7 +102,7 @@ static bool readers_are_gone(struct raft *raft, uint64_t granted_term)
 
 /* Nobody can read by the lease of the last inherited entry any more. Its
  * leader has committed an entry of its own, so its predecessors' leases were
- * over by then (C1). That says nothing of leaders in between, who may read by
+ * over by then (G2). That says nothing of leaders in between, who may read by
  * an inherited lease and have left nothing in our log; hence P: there was none.
  * Either no term lies between, or none of our voters supported anybody after
  * that term; and a leader needs a quorum too. */
@@ -126,7 +126,7 @@ static void commit_need_not_wait(struct raft *raft, uint64_t last)
 	raft->c1_settled = true;
 }
 
-/* C1: nothing commits before every inherited entry is older than its own D. */
+/* G2: nothing commits before every inherited entry is older than its own D. */
 static bool commit_lease_settled(struct raft *raft)
 {
 	uint64_t last = raft->term_first_index - 1;

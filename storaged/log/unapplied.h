@@ -3,7 +3,7 @@
  *
  * Every entry passes here once, in log order, as soon as it comes from raftd. A
  * reader that may answer by a lease learns here whether one of them can change
- * its answer (R2, L4; shm/conspage.h).
+ * its answer (G4, L4; shm/conspage.h).
  */
 #ifndef RAFTFS_STORAGED_LOG_UNAPPLIED_H
 #define RAFTFS_STORAGED_LOG_UNAPPLIED_H

@@ -68,7 +68,7 @@ static void answer_waiter(struct waiter *waiter, enum rfs_err err)
 }
 
 /* The state lacks entries up to the read index, and none of them can change
- * this answer (R2, L4). A read index from raftd does not say of which term they
+ * this answer (G4, L4). A read index from raftd does not say of which term they
  * are. */
 static bool may_pass_early(struct read_barrier *barrier,
 			   const struct waiter *waiter)
@@ -166,7 +166,7 @@ static void on_renewed(void *ctx, enum rfs_err err, uint64_t index)
 	barrier->renewing = false;
 }
 
-/* Rule E1: raftd extends a lease while reads flow, and does not see those that
+/* Rule G6: raftd extends a lease while reads flow, and does not see those that
  * are answered here. One question past the middle of a lease shows it; the
  * answer is of no interest. */
 static void renew(struct read_barrier *barrier, const struct lease_point *lease)

@@ -61,7 +61,7 @@ static const struct entry *youngest(const struct model *model,
 	return found;
 }
 
-/* C1, when a leader commits for the first time in its term. */
+/* G2, when a leader commits for the first time in its term. */
 void lease_commit(struct model *model, const struct node *node)
 {
 	struct term *term = term_of(model, node->leads);
@@ -76,7 +76,7 @@ void lease_commit(struct model *model, const struct node *node)
 	if (!young)
 		return;
 	if (!given_up(model, node, last)) {
-		broken(model, "C1",
+		broken(model, "G2",
 		       "leader of term %llu commits; entry %llu of term %llu "
 		       "is %lld ns old, its D %lld ns, and nobody gave its "
 		       "lease up",
@@ -148,7 +148,7 @@ static bool gave_up(struct model *model, const struct node *node,
 	return false;
 }
 
-/* R2: a command on the key after it, of another term, that may be committed. */
+/* G4: a command on the key after it, of another term, that may be committed. */
 static bool in_limbo(struct model *model, const struct node *node,
 		     uint64_t commit, uint64_t key)
 {
@@ -188,7 +188,7 @@ void on_lease_read(struct model *model, struct line *line)
 	if (entry->lease_ns == 0 ||
 	    model->now_ns - entry->made_ns >
 		    longest_ns(model, entry->lease_ns))
-		broken(model, "R1",
+		broken(model, "G3",
 		       "reads by entry %llu of term %llu, %lld ns old; its D "
 		       "is %lld ns",
 		       U(commit), U(entry->term),
@@ -206,7 +206,7 @@ void on_lease_read(struct model *model, struct line *line)
 		return;
 	model->counts.inherited_reads++;
 	if (in_limbo(model, node, applied, key))
-		broken(model, "R2",
+		broken(model, "G4",
 		       "leader of term %llu reads key %llu at %llu, beside "
 		       "commands that may be committed",
 		       U(node->leads), U(key), U(commit));

@@ -20,12 +20,12 @@
  *  commit-differs	all nodes commit the same entries
  *  stamp		stamps rise; those of a term follow its leader's clock
  *  hand-over		a new timeline is not behind what it knew of the old
- *  C1			no commit while an older entry is younger than its own
+ *  G2			no commit while an older entry is younger than its own
  *			D, but for a lease given up or dead with P and K
  *  setting		which says of the entries before it no less than that
  *  late-leader		nobody leads in a term that P said nobody can have led
- *  R1			no lease read from an entry older than its own D
- *  R2			nor with an unsettled command of another term after it
+ *  G3			no lease read from an entry older than its own D
+ *  G4			nor with an unsettled command of another term after it
  *  I10			nor once the lease was given up
  *  lease-stale		nor beside a newer commit
  *  L1			no read by a reader lease without a committed entry that

@@ -179,7 +179,7 @@ static void sees_commits_that_may_not_be(void **state)
 	skip_to = 26;
 	inserted(33, "commit-term", "235 2 commit 2");
 	skip_from = skip_to = STORY;
-	inserted(38, "C1", "400 2 commit 3");
+	inserted(38, "G2", "400 2 commit 3");
 	inserted(38, "commit-majority", "310 3 truncate 3",
 		 "1100000 2 commit 3");
 }
@@ -214,11 +214,11 @@ static void takes_a_dead_lease_for_over_only_with_p_and_k(void **state)
 		fail_msg("%s", told(38, "400 2 commit 3", dies));
 	skip_from = 25; /* K: node 2 knows no commit of term 1 */
 	skip_to = 26;
-	expect_rule(33, NULL, dies_early, "C1");
+	expect_rule(33, NULL, dies_early, "G2");
 	skip_from = skip_to = STORY;
 	inserted(26, "late-leader", TERM_3, "180 1 stop", "190 2 commit 3",
 		 "195 3 lead 2");
-	inserted(26, "C1", TERM_3, "180 1 stop", "185 3 lead 2",
+	inserted(26, "G2", TERM_3, "180 1 stop", "185 3 lead 2",
 		 "190 2 commit 3");
 }
 
@@ -226,9 +226,9 @@ static void sees_reads_that_lease_rules_forbid(void **state)
 {
 	(void)state;
 	forged(21, "110 1 lease-read 1 4 1", "lease-stale");
-	inserted(38, "R1", "1099990 2 lease-read 2 4 2");
+	inserted(38, "G3", "1099990 2 lease-read 2 4 2");
 	/* A command of term 1 beyond the commit index, when node 2 leads. */
-	inserted(26, "R2", "152 1 append 3 1 1 530 60 1030 command 4 8 1",
+	inserted(26, "G4", "152 1 append 3 1 1 530 60 1030 command 4 8 1",
 		 "153 2 append 3 1 1 530 60 1030 command 4 8 1",
 		 "160 2 hard 2 2", "160 2 stand 2 3 1", "170 3 hard 2 2",
 		 "170 3 vote 2 2", "180 2 lead 2", "190 2 lease-read 2 3 2",
@@ -248,7 +248,7 @@ static void judges_every_entry_by_its_own_setting(void **state)
 {
 	(void)state;
 	/* Turned off, a read needs the quorum though the entry is new. */
-	inserted(26, "R1", "152 1 append 3 1 1 530 60 1030 setting 0 1000000",
+	inserted(26, "G3", "152 1 append 3 1 1 530 60 1030 setting 0 1000000",
 		 "153 2 append 3 1 1 530 60 1030 setting 0 1000000",
 		 "154 1 durable 3", "154 2 durable 3", "155 1 commit 3",
 		 "156 1 lease-read 3 4 3");
@@ -257,7 +257,7 @@ static void judges_every_entry_by_its_own_setting(void **state)
 		 "152 1 append 3 1 1 530 60 1030 setting 100 999999");
 	/* The last entry is long older than 100 ns, those before are not
 	 * older than 1 ms. */
-	inserted(26, "C1", SHORTENED, "160 2 hard 2 2", "160 2 stand 2 3 1",
+	inserted(26, "G2", SHORTENED, "160 2 hard 2 2", "160 2 stand 2 3 1",
 		 "161 3 hard 2 2", "161 3 vote 2 2", "162 2 lead 2",
 		 "163 2 append 4 2 2 900 163 5000 first 1 600 900 900",
 		 "164 2 durable 4",

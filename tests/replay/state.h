@@ -41,7 +41,7 @@ struct entry {
 struct term {
 	uint32_t leader;
 	bool dead;	       /* that leader's raftd died since */
-	bool settled;	       /* C1 is behind it */
+	bool settled;	       /* G2 is behind it */
 	uint64_t skipped_from; /* it did not wait for the lease of that term,
 				* so nobody leads in between; 0: none */
 	uint64_t inherited;    /* last entry of the leader's log when elected */

@@ -1,4 +1,4 @@
-/* Rule R1: every condition that must forbid a local read does. */
+/* Rule G3: every condition that must forbid a local read does. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

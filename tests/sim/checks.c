@@ -430,7 +430,7 @@ static uint64_t page_read_index(const struct consensus_page *page)
 
 static void check_exclusive(struct world *world, const struct node *node)
 {
-	/* What it has received and not applied is left to the keys (R2, L4),
+	/* What it has received and not applied is left to the keys (G4, L4),
 	 * and so to the histories. */
 	uint64_t seen = page_read_index(&node->page);
 

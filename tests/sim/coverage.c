@@ -49,12 +49,12 @@ static void cover_c1(struct world *world, struct node *node,
 	const struct raft_counters *counters = &host->view.counters;
 
 	if (counters->commits_waited_lease > host->c1_waits_seen) {
-		world_cover(world, COVER_C1_WAITS);
+		world_cover(world, COVER_G2_WAITS);
 		host->c1_waited_term = host->view.term;
 		if (relinquished(node))
 			world_cover(world, COVER_GIFTS_REFUSED);
 		if (outlasted(node))
-			world_cover(world, COVER_C1_OUTLASTED);
+			world_cover(world, COVER_G2_OUTLASTED);
 	}
 	host->c1_waits_seen = counters->commits_waited_lease;
 	if (counters->leases_given_up > host->given_up_seen)

@@ -36,22 +36,22 @@ struct node;
 	X(READS_EVENT_LEASE, "reads by lease inside raft", false)              \
 	X(READS_QUORUM, "reads by quorum", true)                               \
 	X(READS_FOLLOWER, "reads on followers", true)                          \
-	X(C1_WAITS, "commits that waited for a lease (C1)", true)              \
+	X(G2_WAITS, "commits that waited for a lease (G2)", true)              \
 	X(C1_BY_DURATION, "such waits counted without a clock (I6)", true)     \
 	X(I10_SKIPS, "commits that need not wait: lease given up", true)       \
 	X(I11_SKIPS, "commits that need not wait: lease died", true)           \
 	X(GIFTS_REFUSED, "waits though the lease was given up (P)", true)      \
-	X(C1_OUTLASTED, "such waits for a lease longer than the last (C1)",    \
+	X(G2_OUTLASTED, "such waits for a lease longer than the last (G2)",    \
 	  true)                                                                \
 	X(SETTINGS, "lease settings made by leaders (I8)", true)               \
 	X(SETTINGS_OFF, "such that turn leases off", true)                     \
 	X(SETTINGS_OUTLASTED, "such that a longer lease outlasts", true)       \
 	X(SETTINGS_UNDONE, "lease settings that a truncation took back", true) \
 	X(SETTINGS_INSTALLED, "snapshots that brought one (I9)", true)         \
-	X(LIMBO_PARKS, "reads parked in limbo (R2)", true)                     \
-	X(LIMBO_READS, "reads past a limbo that cannot change them (R2)", true) \
-	X(TERM_PARKS, "reads parked until the term commits (F1)", true)        \
-	X(EXTENSIONS, "leases renewed by an entry (E1)", true)                 \
+	X(LIMBO_PARKS, "reads parked in limbo (G4)", true)                     \
+	X(LIMBO_READS, "reads past a limbo that cannot change them (G4)", true) \
+	X(TERM_PARKS, "reads parked until the term commits (G5)", true)        \
+	X(EXTENSIONS, "leases renewed by an entry (G6)", true)                 \
 	X(RELINQUISHED, "leases given up by an entry (I10)", true)             \
 	X(I7_STEP_DOWNS, "leaders whose own clock broke (I7)", true)           \
 	X(TIMEOUTS_TCP, "steps that went by round trips of TCP", true)          \

@@ -36,30 +36,30 @@ BATCHES = ((1, 10), (11, 30), (41, 60), (101, 100))
 LIMIT_S = 300
 
 MUTANTS = {
-    # Leases (LeaseGuard): 2-consensus rules by their names.
-    'c1': ('raftd/core/replicate.c',
+    # Leases (LeaseGuard): the rules of docs/SAFETY.md by their numbers.
+    'g2': ('raftd/core/replicate.c',
            'if (commit_lease_settled(raft)) raft_set_commit',
            'raft_set_commit'),
-    'r1': ('raftd/core/lease.c',
+    'g3': ('raftd/core/lease.c',
            'units_add_sat(created_raw_ns, duration_ns - 1)',
            'units_add_sat(created_raw_ns, duration_ns * 2)'),
-    'r2': ('raftd/core/reads_lease.c',
+    'g4': ('raftd/core/reads_lease.c',
            'raft->limbo_last_command <= raft->commit_index)',
            'raft->limbo_last_command != UINT64_MAX)'),
-    'r2-key': ('storaged/core/coherence/conflicts.c',
+    'g4-key': ('storaged/core/coherence/conflicts.c',
                'if (common && t->from < to && from < t->to) return true;', ''),
-    'r2-set': ('tests/sim/storage.c',
+    'g4-set': ('tests/sim/storage.c',
                'return knows_entries(storage, lease) &&', 'return'),
     'rho': ('raftd/core/lease.c',
             'units_add_sat(ns, 2 * lease_skew_ns(clock, ns))',
             'units_add_sat(ns, 0 * lease_skew_ns(clock, ns))'),
-    'f1-quorum': ('raftd/core/reads.c',
+    'g5-quorum': ('raftd/core/reads.c',
                   'raft->reads[count].round <= confirmed',
                   'confirmed + 1 > 0'),
-    'f1-round': ('raftd/core/reads.c',
+    'g5-round': ('raftd/core/reads.c',
                  'read->round = raft->round + 1;',
                  'read->round = raft->round;'),
-    'f1-own-term': ('raftd/core/reads.c',
+    'g5-own-term': ('raftd/core/reads.c',
                     'if (!reads_own_term_committed(raft)) return; for',
                     'for'),
     'i6': ('raftd/core/lease.c',
@@ -118,7 +118,7 @@ MUTANTS = {
                    ''),
     'p-forgotten': ('raftd/core/raft.c',
                     'raft->supported_term = restart->supported_term;', ''),
-    'e1': ('raftd/core/reads.c',
+    'g6': ('raftd/core/reads.c',
            'if (duration_ns == 0 || !raft->now.usable || '
            'raft->transfer_to != RAFT_NOBODY || '
            '!reads_own_term_committed(raft) || commit !=',

@@ -134,7 +134,7 @@ static bool knows_entries(const struct storage_host *storage,
 	       storage->replica.applied >= set->after;
 }
 
-/* R2, L4: can no entry that the state lacks, and others may have committed,
+/* G4, L4: can no entry that the state lacks, and others may have committed,
  * change the answer? */
 static bool is_settled(struct storage_host *storage,
 		       const struct lease_point *lease,

@@ -47,7 +47,7 @@ static void want(struct nodepages *pages)
 }
 
 /* raftd renews a lease while storaged asks for it, and storaged does so for its
- * readers (rule E1). So in the second half of a lease, a question now and then
+ * readers (rule G6). So in the second half of a lease, a question now and then
  * goes to storaged though the answer is known. */
 static bool must_renew(struct nodepages *pages, const struct lease_point *lease)
 {

@@ -71,7 +71,7 @@ struct player {
 	uint64_t asked_head, asked_tail;
 	struct state *state;
 
-	/* Entries that came before they were committed (R2, L4), and how many
+	/* Entries that came before they were committed (G4, L4), and how many
 	 * of them write a key. */
 	struct early *early, **early_end;
 	uint64_t term, last_index, commit_index;

@@ -1,4 +1,4 @@
-/* R2 by keys. First a promise, by random trees, commands and questions: what is
+/* G4 by keys. First a promise, by random trees, commands and questions: what is
  * said not to change is the same after every prefix of the commands in limbo.
  * Then, by hand, that enough is said not to change. */
 #include <setjmp.h>
