@@ -74,6 +74,11 @@ install-man:
 		$(INSTALL) -D -m 644 $$page \
 			$(D_MAN)/man$${page##*.}/$${page#man/} || exit 1; \
 	done
+	for page in $(notdir $(wildcard man/*.3)); do \
+		for name in $$(sed -n 's/^\.Nm \([a-z]*_[a-z_]*\).*/\1/p' man/$$page); do \
+			ln -sf $$page $(D_MAN)/man3/$$name.3 || exit 1; \
+		done; \
+	done
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.raftfs.8
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuse.8
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuse.raftfs.8

@@ -175,7 +175,7 @@ const struct metrics_row metrics_rows[] = {
 	STORAGE("applied_index", "storage_applied_index",
 		"Last entry applied to the tree."),
 	STORAGE("files", "storage_files", "Inodes in the tree."),
-	STORAGE("bytes", "storage_bytes", "Logical size of all files."),
+	STORAGE("bytes", "storage_bytes", "Size of the chunks in use."),
 	STORAGE("chunks", "storage_chunks", "Chunks of data in use."),
 	STORAGE("chunk_bytes", "storage_chunk_bytes",
 		"Size of the chunks on this disk."),

@@ -89,7 +89,11 @@ for lib in libraftfs libraftfs-clock; do
 done
 
 # --- manuals
+diff <(declared raftfs.h rfsclock.h) <(find -L "$D/usr/share/man/man3" -type f \
+	-name '*_*.3' -printf '%f\n' | sed 's/\.3$//' | sort)
+ok "each function of the libraries has a manual under its name" $?
 for page in "$D"/usr/share/man/man*/*; do
+	[[ $page != */man3/*_* ]] || continue
 	section=${page##*.}
 	[ "$(basename "$(dirname "$page")")" = "man$section" ] &&
 		mandoc -T utf8 "$page" >"$W/page" && [ -s "$W/page" ]
