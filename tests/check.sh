@@ -85,6 +85,7 @@ short_computes() {
 	compute tally replay "${MAKE[@]}" replay
 	compute step pure "${MAKE[@]}" pure
 	compute step tidy "${MAKE[@]}" tidy
+	compute step docs python3 tests/docs.py
 	compute step tidy-test python3 tests/tidy_test.py
 	compute step linkcheck-test python3 tests/linkcheck_test.py
 	compute step runner-test python3 tests/runner_test.py

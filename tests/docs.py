@@ -1,0 +1,215 @@
+#!/usr/bin/env python3
+"""Compare the lists in the documentation with the code that they describe.
+
+    python3 tests/docs.py [ROOT]
+
+Each check is a function that yields its findings. Prints them; exit 1 if any.
+"""
+import collections
+import fnmatch
+import os
+import pathlib
+import re
+import sys
+
+os.chdir(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parents[1])
+TOPS = ("bpf client common contrib docs man proto raftd shm storaged supervisor "
+        "tests timesyncd").split()
+FILES = sorted(str(path) for top in TOPS for path in pathlib.Path(top).rglob("*")
+               if path.is_file())
+
+
+def read(pattern):
+    """The text of all files that match. A check must not pass for lack of them."""
+    paths = fnmatch.filter(FILES, pattern)
+    if not paths:
+        sys.exit(f"docs.py: there is no {pattern}")
+    return "".join(pathlib.Path(path).read_text("utf-8") for path in paths)
+
+
+def find(regex, text):
+    """All matches. A check must not pass because a table has changed its form."""
+    found = re.findall(regex, text, re.M)
+    if not found:
+        sys.exit(f"docs.py: nothing matches {regex}")
+    return found
+
+
+def differences(page, listed, actual):
+    listed, actual = set(listed), set(actual)
+    for item in sorted(actual - listed):
+        yield f"{page}: lacks {item}"
+    for item in sorted(listed - actual):
+        yield f"{page}: has {item}, but the code does not"
+
+
+def table(page, head):
+    """The rows of the Markdown table whose first line begins with head."""
+    return find(rf"^{re.escape(head)}.*\n\|-.*\n((?:\|.*\n)+)", read(page))[0]
+
+
+def check_library():
+    """libraftfs(3) has each prototype, the errors of each, and their errno."""
+    page = "man/libraftfs.3"
+    text = read(page)
+    headers = read("client/lib/raftfs.h") + read("common/err.h")
+    code = re.sub(r"/\*.*?\*/|RFS_MUST_USE", "", headers, flags=re.S)
+    declared = find(r"^ ?([a-z][\w \n*]*?)\b((?:raftfs|rfs_err)_\w+)\(([^;{]*)\);", code)
+    items = find(r'^\.It (?:Ft (.*?) (?:Ns )?)?Fn (\w+) "(.*)"\n((?:(?!\.It|\.El).*\n)*)', text)
+
+    def prototype(kind, name, arguments):
+        return " ".join(f"{kind} {name}({arguments})".split())
+
+    yield from differences(
+        page, [prototype(kind or "enum rfs_err", name, arguments.replace('" "', ", "))
+               for kind, name, arguments, _ in items],
+        [prototype(*function) for function in declared])
+    yield from differences(page + ": NAME", find(r"^\.Nm (\w+_\w+)", text),
+                           [name for _, name, _ in declared])
+    for kind, name, _, body in items:
+        if not kind and "Errors:" not in body and name != "rfs_err_from_errno":
+            yield f"{page}: {name} has no list of errors"
+    errnos = dict(find(r"X\(([A-Z_]+), \d+, (\w+),", headers))
+    named = re.findall(r"\w+", " ".join(find(r"^\.Er (.*)", text)))
+    yield from differences(page + ": ERRORS", find(r"^\.It Er (\w+) Ta Er (\w+)", text),
+                           [(name, errnos.get(name, "?")) for name in named])
+
+
+def check_metrics():
+    code = read("client/cli/*metrics*.c") + read("client/monitor/*.c")
+    rows = find(r'^\t(?:[A-Z_]+\(|\{METRICS_\w+,\s+)"\w+",\s+"(\w+)"', code)
+    others = find(r'metrics_text_head\(\s*[\w>-]+,\s+"(\w+)"', code)
+    yield from differences("docs/METRICS.md",
+                           find(r"^\| `raftfs_(\w+)`", read("docs/METRICS.md")), rows + others)
+
+
+def check_formats():
+    """FILES.md has each op with its number, each command version and each key."""
+    page = "docs/FILES.md"
+    header = read("storaged/core/*command.h")
+    numbers = dict(find(r"^\t(COMMAND_\w+) = (\d+),", header))
+    names = find(r'\[(COMMAND_\w+)\] = \{\s*"([a-z-]+)"', read("storaged/core/*command.c"))
+    yield from differences(page, find(r"(?:^\||,) (\d+ [a-z-]+)(?=,| \|)", table(page, "| op |")),
+                           [f"{numbers[op]} {name}" for op, name in names])
+    newest = int(find(r"^#define COMMAND_VERSION\s+(\d+)", header)[0])
+    yield from differences(page + ": command versions",
+                           find(r"^\| (\d+) \|", table(page, "| version | commands")),
+                           [str(version + 1) for version in range(newest)])
+    newest = int(find(r"^#define META_VERSION\s+(\d+)", read("storaged/core/*meta.c"))[0])
+    yield from differences(page + ": meta versions",
+                           find(r"^\| (\d+) \|", table(page, "| meta version |")),
+                           [str(version + 1) for version in range(newest)])
+    keys = table(page, "| key |") + table("docs/SNAPSHOTS.md", "| key |")
+    yield from differences(page + ": keys",
+                           find(r"`(\w)`", " ".join(find(r"^\|([^|]*)", keys))),
+                           find(r"^\tKEY_\w+ = '(\w)'", read("storaged/core/*keys.h")))
+
+
+def schema():
+    """Each option as (section, name, marks), with the marks of raftfs.conf(5)."""
+    rows = find(r"config_options\[\] = \{\n((?:.*\n)*?)\};", read("common/os/config_schema.c"))[0]
+    for macro, row in find(r"^\t(\w*)[({]((?:.|\n\t[\t ])*)[)}],$", rows):
+        words = re.findall(r"\w+", row)
+        section = {"TOP": "", "NODE": "node", "CLIENT": "client"}.get(macro)
+        section, name = words[:2] if section is None else (section, words[0])
+        marks = [mark for mark in ("required", "agreed", "fixed")
+                 if f"OPTION_{mark.upper()}" in words]
+        default = re.search(r'"([^"]*)"$', row)
+        if default:
+            marks.append(default[1] or "none")
+        yield section, name, " ".join(marks or ["required"])
+
+
+def check_options():
+    """raftfs.conf(5) has each option with its marks and default; the sample names it."""
+    page = "man/raftfs.conf.5"
+    listed = []
+    for title, text in find(r"^\.Ss (This node|Sections? \w+).*\n((?:(?!\.S[sh]).*\n)*)",
+                            read(page)):
+        section = "" if title == "This node" else title.split()[1]
+        for names, label in re.findall(r"^\.It Cm (.*?)(?: Pq (.*))?$", text, re.M):
+            marks, _, defaults = label.replace("defaults:", "default:").partition("default: ")
+            values = defaults.split(", ")
+            for at, name in enumerate(names.split(" , ")):
+                value = values[at] if at < len(values) else "?"
+                listed.append((section, name,
+                               " ".join(re.findall(r"\w+", marks) + value.split())))
+    yield from differences(page, listed, schema())
+    sample = find(r"(\w+)\s*=", read("contrib/raftfs.conf"))
+    for section, name, _ in schema():
+        if name not in sample:
+            yield f"contrib/raftfs.conf: lacks {section} {name}"
+
+
+RULE = r"(?:[RU]-|[BCDEFGHILMRVWX])\d{1,2}[a-c]?"
+
+
+def comments():
+    """Each source file with its comments."""
+    for path in FILES:
+        if path.endswith((".c", ".h", ".proto")):
+            regex = r"(?s:/\*.*?\*/)|(?<!\S)// .*"
+        elif path.endswith((".py", ".sh", ".mk")) or path.startswith("tests/stories/"):
+            regex = r'(?m:^\s*""")(?s:.*?)"""|(?<!\S)# .*'
+        else:
+            continue
+        yield path, "\n".join(re.findall(regex, pathlib.Path(path).read_text("utf-8")))
+
+
+def check_rules():
+    """A number names one rule, and each cited rule exists."""
+    rules = find(rf"\*\*({RULE})\*\*", read("docs/SAFETY.md"))
+    counts = collections.Counter(rule.replace("-", "") for rule in rules)
+    for rule in rules:
+        if counts[rule.replace("-", "")] > 1:
+            yield f"docs/SAFETY.md: {rule} is the number of two rules, or nearly so"
+    pages = [(path, read(path)) for path in fnmatch.filter(FILES, "docs/*.md")]
+    for path, text in pages + list(comments()):
+        for rule in sorted(set(re.findall(rf"(?<![\w%-])({RULE})\b", text)) - set(rules)):
+            yield f"{path}: SAFETY.md has no rule {rule}"
+
+
+def check_evidence():
+    """The mutants, stories and checks of the simulator that SAFETY.md names exist."""
+    text = read("docs/SAFETY.md")
+    mutants = find(r"""^\s+['"]([\w-]+)['"]:""",
+                   read("tests/mutants/*.py") + read("tests/sim/mutants.py"))
+    checks = find(r'"([a-z0-9-]+)"', read("tests/sim/*.[ch]"))
+    for kind, known in (("mutants?", mutants), ("sim", checks)):
+        for names in find(rf"\b{kind}\s((?:`[^`]+`(?:,\s)?)+)", text):
+            for name in find(r"`([^`]+)`", names):
+                if not fnmatch.filter(known, name):
+                    yield f"docs/SAFETY.md: the tests have no `{name}`"
+    for story in find(r"stories/[\w/*]+", text):
+        if not fnmatch.filter(FILES, f"tests/{story}*"):
+            yield f"docs/SAFETY.md: there is no {story}"
+
+
+# Files of the kernel and of libraries, and placeholders.
+FOREIGN = ("fs/*", "lib/*", "linux/*", "netinet/*", "sys/*", "sched.h", "mdb.c",
+           "NAME_*", "X_*", "*/X_*")
+
+
+def check_cited_files():
+    """A file that a comment names exists; its first folders may be left out."""
+    known = {path[at:] for path in FILES
+             for at in [0] + [slash.end() for slash in re.finditer("/", path)]}
+    known |= {"README.md"}
+    for path, text in comments():
+        cited = re.findall(r"(?<![\w/.*$<-])((?:[a-z_]+/)*[A-Za-z_][\w-]+(?:\.bpf)?"
+                           r"\.(?:[ch]|sh|py|proto|md))(?![\w/*-]|\.\w)", text)
+        for name in sorted(set(cited) - known):
+            if not any(fnmatch.fnmatchcase(name, pattern) for pattern in FOREIGN):
+                yield f"{path}: there is no {name}"
+
+
+def main():
+    checks = (check_library, check_metrics, check_formats, check_options, check_rules,
+              check_evidence, check_cited_files)
+    findings = [finding for check in checks for finding in check()]
+    for finding in findings:
+        print(finding)
+    return 1 if findings else 0
+
+
+sys.exit(main())
