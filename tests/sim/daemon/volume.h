@@ -4,7 +4,7 @@
  * A sync only notes the length of its file. A power cut shortens each file to a
  * random length from there on, brings deleted chunks back, and changes the boot
  * id. Other changes of directories are durable at once;
- * tests/storaged/powercut_test.c judges those.
+ * storaged/store/powercut_test.c judges those.
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_VOLUME_H
 #define RAFTFS_TESTS_SIM_DAEMON_VOLUME_H
