@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "tests/sim/daemon/task.h"
+
 void pages_boot(struct node *node)
 {
 	memset(&node->shared_clock, 0, sizeof(node->shared_clock));
@@ -72,15 +74,13 @@ void pages_write_clock(struct node *node)
 bool pages_check_lease(struct world *world, struct node *node,
 		       struct lease_point *point)
 {
-	struct cons_sample cons;
-	struct clock_sample clock;
+	/* The product reads the clocks of the current task. */
+	struct task reader = {
+		.world = world, .node = node, .clock = &node->clock};
+	struct task *before = task_enter(&reader);
+	const bool holds =
+		lease_check(&node->shared_cons, &node->shared_clock, point);
 
-	if (conspage_read(&node->shared_cons, &cons) != RFS_ERR_OK ||
-	    clockpage_read(&node->shared_clock, &clock) != RFS_ERR_OK ||
-	    !lease_holds(&cons, &clock, node_raw(world, node),
-			 cons.lease_slept_ns != node->clock.slept_ns))
-		return false;
-	*point = (struct lease_point){.read_index = conspage_read_index(&cons),
-				      .term = cons.term};
-	return true;
+	task_enter(before);
+	return holds;
 }

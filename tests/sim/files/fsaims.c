@@ -209,7 +209,7 @@ static void on_turn(void *ctx)
 	int64_t after_ns = 100 * NS_PER_MS;
 
 	if (!fsaims_is_busy(aims) && world->faults_on && choose_nodes(aims)) {
-		if (aims->may_strand && world_chance(world, 0.2))
+		if (aims->may_strand && world_chance(world, 0.7))
 			strand(aims);
 		else
 			turns[aims->turn++ %
@@ -229,7 +229,7 @@ struct fsaims *fsaims_new(struct world *world, struct fsorder *order)
 	aims->world = world;
 	aims->order = order;
 	aims->port = port_new(world, &options);
-	aims->may_strand = world_chance(world, 0.4);
+	aims->may_strand = world_chance(world, 0.6);
 	for (uint32_t i = 0; i < CLIENTS; i++)
 		aims->clients[i] = fsclient_new(world, order, &options);
 	port_after(aims->port, NS_PER_SEC, on_turn, aims);

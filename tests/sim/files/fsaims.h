@@ -1,13 +1,14 @@
 /* Faults that are aimed at one rule of storaged each, with clients of their
  * own. Random faults rarely meet these moments. One runs at a time, while
- * world->faults_on, and the random faults rest meanwhile.
+ * world->faults_on. The random faults rest during the first two.
  *
- *  strand  a node forwards a change, and hears nothing until it gives up
- *  depose  sessions are opened on a leader that is cut off, and on its
- * successor delay   a node's raftd stops while it waits for a read index; a
- * change is acknowledged elsewhere, and the node is asked about it garble  the
- * data of an upload is damaged on its way to the peers overtake  changes free
- * chunks while a node makes a checkpoint
+ *  strand    a node forwards a change, and hears nothing until it gives up
+ *  depose    sessions are opened on a leader that is cut off, and on its
+ *            successor
+ *  delay     a node's raftd stops while it waits for a read index; a change
+ *            is acknowledged elsewhere, and the node is asked about it
+ *  garble    the data of an upload is damaged on its way to the peers
+ *  overtake  changes free chunks while a node makes a checkpoint
  */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSAIMS_H
 #define RAFTFS_TESTS_SIM_FILES_FSAIMS_H

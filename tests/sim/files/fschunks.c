@@ -23,6 +23,7 @@ struct chunk {
 	uint64_t freed_index; /* 0: in use */
 	int64_t named_ns;
 	uint32_t holders; /* bits of the nodes that had a valid copy */
+	uint32_t listers; /* and of those that have any copy */
 	bool is_new;
 	uint8_t sha256[HASH_BYTES];
 };
@@ -228,6 +229,8 @@ static void inspect_node(struct fschunks *chunks, uint32_t node)
 		struct chunk *chunk = &chunks->list[i];
 		const bool is_listed = has_id(&chunks->listed, chunk->id);
 
+		chunk->listers = is_listed ? chunk->listers | bit
+					   : chunk->listers & ~bit;
 		if (was_damaged ||
 		    (has_stopped && chunk->id & MACHINE_CHUNK_INLINE))
 			chunk->holders &= ~bit;
@@ -259,6 +262,25 @@ void fschunks_inspect(struct fschunks *chunks)
 }
 
 /* --- the end --- */
+
+bool fschunks_are_everywhere(struct fschunks *chunks, bool is_due)
+{
+	const uint32_t all = (1u << chunks->world->node_count) - 1;
+
+	for (uint32_t i = 0; i < chunks->count; i++) {
+		const struct chunk *chunk = &chunks->list[i];
+
+		if (chunk->freed_index || chunk->listers == all)
+			continue;
+		if (is_due)
+			world_violate(chunks->world, 0, "chunk-missing",
+				      "the nodes %x have not fetched chunk "
+				      "%016" PRIx64,
+				      all & ~chunk->listers, chunk->id);
+		return is_due;
+	}
+	return true;
+}
 
 struct audit {
 	struct fschunks *chunks;

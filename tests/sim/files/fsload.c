@@ -10,6 +10,8 @@
 #include "tests/sim/files/fsdraw.h"
 
 #define USERS 4
+/* After the faults: several times any timeout of a client or of storaged. */
+#define BACKFILL_NS (90 * NS_PER_SEC)
 
 struct user {
 	struct fsload *load;
@@ -32,7 +34,7 @@ struct fsload {
 	struct fsaims *aims;
 	struct user users[USERS];
 	struct probe probes[SIM_NODES_MAX];
-	int64_t think_ns, inspected_ns;
+	int64_t think_ns, calm_ns, inspected_ns;
 	bool has_changed;
 	struct fs_op last_change; /* that succeeded */
 	bool is_calm, is_probing;
@@ -165,8 +167,8 @@ static void calm(struct world *world, void *ctx)
 {
 	struct fsload *load = ctx;
 
-	(void)world;
 	load->is_calm = true;
+	load->calm_ns = world->now_ns;
 }
 
 static bool done(struct world *world, void *ctx)
@@ -178,6 +180,13 @@ static bool done(struct world *world, void *ctx)
 	for (uint32_t i = 0; i < USERS; i++)
 		if (fsclient_is_busy(load->users[i].client))
 			return false;
+	/* A read would fetch what a node has failed to fetch by itself. */
+	if (!load->is_probing &&
+	    (load->inspected_ns <= load->calm_ns ||
+	     !fschunks_are_everywhere(load->chunks,
+				      world->now_ns >
+					      load->calm_ns + BACKFILL_NS)))
+		return false;
 	if (!load->is_probing)
 		start_probes(load);
 	for (uint32_t i = 0; i < world->node_count; i++)
@@ -191,7 +200,7 @@ static void inspect(struct world *world, void *ctx)
 	struct fsload *load = ctx;
 
 	/* Listing the disks is costly, and little happens during the rest. */
-	if (load->is_calm &&
+	if (load->is_probing &&
 	    world->now_ns < load->inspected_ns + 10 * NS_PER_SEC)
 		return;
 	load->inspected_ns = world->now_ns;

@@ -10,8 +10,8 @@
  * version from that one on. It takes the oldest, which leaves later reads the
  * most freedom, so the check is exact.
  *
- *  file-linearizability  every answer is the model's, in one order for all
- * names snapshot-unchanged    the same, for a read of a snapshot
+ *  file-linearizability  every answer is the model's, in one order
+ *  snapshot-unchanged    the same, for a read of a snapshot
  *  file-exactly-once     a change takes effect at one entry
  *  false-refusal         a change that was answered "did not happen" never does
  *  own-session           a new session was made for this request, and is given

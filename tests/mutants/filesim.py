@@ -1,0 +1,26 @@
+"""Rules of storaged's shell. The simulator's scenario `files` must notice each."""
+
+MUTANTS = {
+    # A read joins a request for a read index that was already sent.
+    'barrier-joins': ('storaged/server/read_barrier.c',
+                      'return; DL_APPEND(barrier->unasked, waiter); ask(barrier);',
+                      'return; if (barrier->asking) { DL_APPEND(barrier->asking->waiters, waiter); return; } '
+                      'DL_APPEND(barrier->unasked, waiter); ask(barrier);'),
+    # Chunks are deleted before a checkpoint covers the entry that freed them.
+    'gc-early': ('storaged/data/chunk_gc.c', 'freed->index > gc->durable_index ||', ''),
+    'upload-any-hash': ('storaged/data/upload.c',
+                        '&& memcmp(copy->sha256, piece->put.chunk.sha256, HASH_BYTES) == 0', ''),
+    'submit-denies': ('storaged/log/submit.c', '? RFS_ERR_UNKNOWN : RFS_ERR_NO_QUORUM',
+                      '? RFS_ERR_NO_QUORUM : RFS_ERR_NO_QUORUM'),
+    'submit-any-term': ('storaged/log/submit.c', 'sub->index == index && sub->term == term',
+                        'sub->index == index'),
+    # Chunks that arrive after their deletion.
+    'gc-late-file': ('storaged/data/putqueue.c',
+                     'chunk_gc_stored(queue->deps.chunk_gc, put->chunk.id);', ''),
+    'fetch-any-hash': ('storaged/data/fetch.c', 'if (job->checked == RFS_ERR_OK) {', 'if (true) {'),
+    'backfill-none': ('storaged/data/backfill.c', 'if (named->due_raw_ns > now_ns) return; if (',
+                      'if (named->due_raw_ns > now_ns) return; if (false && '),
+    'past-is-present': ('storaged/core/snapshot/past.c', '*kv = &past->kv;', ''),
+}
+
+ASKED = dict.fromkeys(MUTANTS, ['--scenario', 'files'])
