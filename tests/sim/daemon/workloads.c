@@ -4,6 +4,7 @@
 #include "common/check.h"
 #include "tests/sim/client/deleg_workload.h"
 #include "tests/sim/files/fsload.h"
+#include "tests/sim/client/lock_workload.h"
 
 /* Plain clients against the model of files. */
 static const struct workload *const files[WORKLOADS_MAX + 1] = {
@@ -13,6 +14,7 @@ static const struct workload *const files[WORKLOADS_MAX + 1] = {
 
 /* The library's sessions and locks. */
 static const struct workload *const locks[WORKLOADS_MAX + 1] = {
+	&lock_workload,
 	NULL,
 };
 
