@@ -414,10 +414,7 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 	const enum rfs_err passed = let_pass(fs, call);
 
 	call->deadline_ns = deadline_of(fs, call);
-	if (exchange_may_be_stale(call))
-		call->request.stale_ms = fs->stale_ms;
-	if (!call->mutation)
-		call->request.view = fs->view;
+	exchange_allow_old(call, fs->stale_ms, fs->view);
 	identify(fs, call);
 	call->need = CALL_NEEDS_START;
 	call->err = passed;

@@ -13,10 +13,15 @@ static enum call_need end_with(struct call *call, enum rfs_err err)
 	return CALL_NEEDS_NOTHING;
 }
 
-/* A sync point asks for nothing but what is new. */
-bool exchange_may_be_stale(const struct call *call)
+/* A state from before a request for a lock lacks its ticket, which would count
+ * as a grant. A sync point asks for nothing but what is new. */
+void exchange_allow_old(struct call *call, uint32_t stale_ms, uint64_t view)
 {
-	return !call->mutation && call->request.op != OP(SYNC_POINT);
+	if (call->mutation || call->request.op == OP(LOCKS))
+		return;
+	call->request.view = view;
+	if (call->request.op != OP(SYNC_POINT))
+		call->request.stale_ms = stale_ms;
 }
 
 /* --- fences --- */

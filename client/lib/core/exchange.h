@@ -37,8 +37,8 @@ struct exchange_event {
  * fence. Call this when the program makes the change, before any wait. */
 void exchange_bind(const struct fences *fences, struct call *call);
 
-/* May the staleness that the program allows for reads apply to this call? */
-bool exchange_may_be_stale(const struct call *call);
+/* Apply the program's staleness and view to a read that may have them. */
+void exchange_allow_old(struct call *call, uint32_t stale_ms, uint64_t view);
 
 enum call_need exchange_step(struct inflight *inflight,
 			     const struct fences *fences, struct call *call,

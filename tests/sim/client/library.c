@@ -350,8 +350,7 @@ void library_run(struct call *call, void (*done)(void *ctx, struct call *call),
 	if (call->deadline_ns == 0)
 		call->deadline_ns =
 			raw_ns(library) + library->options.timeout_ns;
-	if (exchange_may_be_stale(call))
-		call->request.stale_ms = library->options.stale_ms;
+	exchange_allow_old(call, library->options.stale_ms, 0);
 	run_plain(call, done, ctx);
 }
 

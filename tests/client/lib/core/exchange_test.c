@@ -143,6 +143,20 @@ static void a_late_renewal_does_not_extend_the_next_session(void **state)
 		session_lease_valid(&inflight.session, NOW_NS + LIFE_NS), 0);
 }
 
+static void locks_are_never_read_from_an_old_state(void **state)
+{
+	struct call read = {.request.op = DISTRIBUTED_FS__FILE_OP__OP_READ};
+	struct call poll = {.request.op = DISTRIBUTED_FS__FILE_OP__OP_LOCKS};
+
+	(void)state;
+	exchange_allow_old(&read, 1000, 9);
+	assert_int_equal(read.request.stale_ms, 1000);
+	assert_int_equal(read.request.view, 9);
+	exchange_allow_old(&poll, 1000, 9);
+	assert_int_equal(poll.request.stale_ms, 0);
+	assert_int_equal(poll.request.view, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -150,6 +164,7 @@ int main(void)
 		TEST(only_an_attempt_that_got_nowhere_starts_over),
 		TEST(a_call_waits_while_too_much_is_in_flight),
 		TEST(a_late_renewal_does_not_extend_the_next_session),
+		TEST(locks_are_never_read_from_an_old_state),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
