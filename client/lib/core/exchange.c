@@ -133,13 +133,26 @@ static enum call_need looked_up(struct inflight *inflight,
 /* --- on the way back --- */
 
 /* These refusals come before the node looks for the answer to an earlier
- * attempt. The export of a remote client may have changed since then. */
+ * attempt. The export of a remote client may have changed since then. A lack of
+ * resources counts unless it is the recorded answer, which has a log index. */
 static bool hides_first_answer(const struct inflight *inflight,
 			       const struct call *call)
 {
-	return call->err == RFS_ERR_NO_SESSION ||
-	       (inflight->remote &&
-		(call->err == RFS_ERR_ROFS || call->err == RFS_ERR_STALE));
+	switch (call->err) {
+	case RFS_ERR_NO_SESSION:
+		return true;
+	case RFS_ERR_ROFS:
+	case RFS_ERR_STALE:
+		return inflight->remote;
+	case RFS_ERR_NOSPC:
+	case RFS_ERR_DQUOT:
+	case RFS_ERR_LIMIT:
+	case RFS_ERR_NOMEM:
+	case RFS_ERR_IO:
+		return call->reply == NULL || call->reply->raft_index == 0;
+	default:
+		return false;
+	}
 }
 
 static enum call_need answered(const struct inflight *inflight,

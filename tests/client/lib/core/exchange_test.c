@@ -157,6 +157,24 @@ static void locks_are_never_read_from_an_old_state(void **state)
 	assert_int_equal(poll.request.view, 0);
 }
 
+static void a_full_node_does_not_speak_for_an_earlier_attempt(void **state)
+{
+	struct call call;
+
+	(void)state;
+	begin(&call);
+	resend_elsewhere(&call);
+	answer(&call, RFS_ERR_NOSPC, 0);
+	assert_int_equal(call.err, RFS_ERR_UNKNOWN);
+	begin(&call);
+	resend_elsewhere(&call);
+	answer(&call, RFS_ERR_DQUOT, 9);
+	assert_int_equal(call.err, RFS_ERR_DQUOT);
+	begin(&call);
+	answer(&call, RFS_ERR_NOSPC, 0);
+	assert_int_equal(call.err, RFS_ERR_NOSPC);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -165,6 +183,7 @@ int main(void)
 		TEST(a_call_waits_while_too_much_is_in_flight),
 		TEST(a_late_renewal_does_not_extend_the_next_session),
 		TEST(locks_are_never_read_from_an_old_state),
+		TEST(a_full_node_does_not_speak_for_an_earlier_attempt),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
