@@ -65,8 +65,9 @@ struct call {
 
 	/* inflight.c */
 	enum call_state state;
-	bool expired;	  /* its time limit has ended it */
-	int64_t begun_ns; /* when it was put in flight */
+	bool expired;	    /* its time limit has ended it */
+	int64_t begun_ns;   /* when it was put in flight */
+	uint64_t after_seq; /* it must acknowledge this one; 0: any */
 	int64_t retry_ns;
 	int64_t backoff_ns;
 	struct call *prev, *next;

@@ -58,6 +58,7 @@ void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns)
 	call->expired = false;
 	call->retry_ns = now_ns;
 	call->backoff_ns = 0;
+	call->after_seq = call->fence != 0 ? inflight->session.given_up_seq : 0;
 	call->request.id = inflight->next_id++;
 	if (call->request.session == 0)
 		call->request.session = inflight->session.id;
@@ -72,6 +73,12 @@ void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns)
 static void end_call(struct inflight *inflight, struct call *call,
 		     enum rfs_err err)
 {
+	struct session_lease *session = &inflight->session;
+
+	if (call->maybe_done && err != RFS_ERR_OK &&
+	    call->request.session == session->id)
+		session->given_up_seq =
+			MAX(session->given_up_seq, call->request.seq);
 	DL_DELETE(inflight->calls, call);
 	DL_APPEND(inflight->ended, call);
 	inflight->call_count--;
@@ -142,6 +149,22 @@ static uint64_t lowest_unacknowledged(const struct inflight *inflight,
 	return lowest;
 }
 
+/* Only its retry_ns keeps the call from being sent. */
+static bool is_ready(const struct inflight *inflight, const struct call *call)
+{
+	const struct call *older;
+
+	if (call->state != CALL_WAITING)
+		return false;
+	for (older = inflight->calls; call->after_seq != 0 && older != call;
+	     older = older->next)
+		if (older->mutation &&
+		    older->request.session == call->request.session &&
+		    older->request.seq < call->after_seq)
+			return false;
+	return true;
+}
+
 struct call *inflight_next_send(struct inflight *inflight,
 				const struct call *after, int64_t now_ns)
 {
@@ -150,7 +173,7 @@ struct call *inflight_next_send(struct inflight *inflight,
 	if (!inflight->connected || inflight->sending != NULL)
 		return NULL;
 	DL_FOREACH (after != NULL ? after->next : inflight->calls, call) {
-		if (call->state != CALL_WAITING || call->retry_ns > now_ns)
+		if (!is_ready(inflight, call) || call->retry_ns > now_ns)
 			continue;
 		call->request.acked_below =
 			lowest_unacknowledged(inflight, call->request.session);
@@ -383,7 +406,7 @@ int64_t inflight_due_ns(const struct inflight *inflight, int64_t until_ns)
 
 	DL_FOREACH (inflight->calls, call) {
 		due_ns = MIN(due_ns, call->deadline_ns);
-		if (call->state == CALL_WAITING && can_send)
+		if (can_send && is_ready(inflight, call))
 			due_ns = MIN(due_ns, call->retry_ns);
 	}
 	return inflight->connected ? due_ns : MIN(due_ns, inflight->connect_ns);

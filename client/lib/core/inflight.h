@@ -10,6 +10,11 @@
  * node. maybe_done remembers that an attempt may have got through unanswered;
  * such a call can end only by an answer or as RFS_ERR_UNKNOWN.
  *
+ * A mutation that was given up may still take effect, until a later one has
+ * acknowledged its seq. Lock commands and changes under a lock must not be
+ * overtaken by it, so they wait for the calls that keep it unacknowledged
+ * (F20).
+ *
  * Of several nodes one is asked at a time. When it stays silent, or only
  * refuses, another one is asked the same: after some seconds, and within a
  * third of the time limit of any call in flight. A silence lasts from the first

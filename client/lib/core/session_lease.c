@@ -30,6 +30,7 @@ static void adopt(struct session_lease *lease, const struct call *call)
 
 	lease->id = call->reply->session;
 	lease->next_seq = 1;
+	lease->given_up_seq = 0;
 	lease->life_ns =
 		life_ns > 0 ? MAX(life_ns, LIFE_MIN_NS) : LIFE_DEFAULT_NS;
 	lease->renewed_boot_ns = call->asked_boot_ns;

@@ -21,6 +21,7 @@
 struct session_lease {
 	uint64_t id; /* 0: none */
 	uint64_t next_seq;
+	uint64_t given_up_seq;	 /* the highest that may still take effect */
 	_Atomic int64_t life_ns; /* may be read without the host's lock */
 	int64_t renewed_boot_ns;
 };

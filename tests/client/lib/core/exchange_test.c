@@ -175,6 +175,26 @@ static void a_full_node_does_not_speak_for_an_earlier_attempt(void **state)
 	assert_int_equal(call.err, RFS_ERR_NOSPC);
 }
 
+static void a_lock_command_acknowledges_what_was_given_up(void **state)
+{
+	struct call older, lost;
+	struct call reset = {
+		.mutation = true, .fence = SESSION, .deadline_ns = 4 * NOW_NS};
+
+	(void)state;
+	begin(&older);
+	begin(&lost);
+	lost.deadline_ns = NOW_NS;
+	assert_false(inflight_expire(&inflight, NOW_NS));
+	assert_ptr_equal(inflight_take_ended(&inflight), &lost);
+	assert_int_equal(step(&reset), CALL_NEEDS_ANSWER);
+	assert_null(inflight_next_send(&inflight, NULL, NOW_NS));
+	assert_true(inflight_due_ns(&inflight, INT64_MAX) > NOW_NS);
+	answer(&older, RFS_ERR_OK, 9);
+	send_call(&reset);
+	assert_true(reset.request.acked_below > lost.request.seq);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -184,6 +204,7 @@ int main(void)
 		TEST(a_late_renewal_does_not_extend_the_next_session),
 		TEST(locks_are_never_read_from_an_old_state),
 		TEST(a_full_node_does_not_speak_for_an_earlier_attempt),
+		TEST(a_lock_command_acknowledges_what_was_given_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
