@@ -5,7 +5,10 @@
 
 #define LIFE_DEFAULT_NS (10 * NS_PER_SEC) /* a node that does not say */
 #define LIFE_MIN_NS	NS_PER_SEC
-#define TICK_MAX_NS	(500 * NS_PER_MS)
+/* The client's clock and cluster time may differ by one part in so many: twice
+ * the default max_rate_ppm, and what NTP may slew, with room to spare. */
+#define DRIFT_PARTS 500
+#define TICK_MAX_NS (500 * NS_PER_MS)
 
 void session_lease_init(struct session_lease *lease)
 {
@@ -50,7 +53,10 @@ int64_t session_lease_end_ns(const struct session_lease *lease,
 {
 	if (session == 0 || session != lease->id)
 		return 0;
-	return units_add_sat(lease->renewed_boot_ns, lease->life_ns);
+	const int64_t life_ns = lease->life_ns;
+
+	return units_add_sat(lease->renewed_boot_ns,
+			     life_ns - life_ns / DRIFT_PARTS);
 }
 
 uint64_t session_lease_valid(const struct session_lease *lease, int64_t boot_ns)

@@ -195,6 +195,19 @@ static void a_lock_command_acknowledges_what_was_given_up(void **state)
 	assert_true(reset.request.acked_below > lost.request.seq);
 }
 
+static void a_slow_clock_does_not_outlast_the_session(void **state)
+{
+	const int64_t slow_by_ns = LIFE_NS / 1000;
+
+	(void)state;
+	assert_int_equal(
+		session_lease_valid(&inflight.session, LIFE_NS - slow_by_ns),
+		0);
+	assert_int_equal(
+		session_lease_valid(&inflight.session, LIFE_NS - NS_PER_SEC),
+		SESSION);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -205,6 +218,7 @@ int main(void)
 		TEST(locks_are_never_read_from_an_old_state),
 		TEST(a_full_node_does_not_speak_for_an_earlier_attempt),
 		TEST(a_lock_command_acknowledges_what_was_given_up),
+		TEST(a_slow_clock_does_not_outlast_the_session),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
