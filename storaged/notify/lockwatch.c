@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "common/list.h"
-#include "storaged/core/session/delegations.h"
 #include "storaged/core/session/locks.h"
+#include "storaged/notify/recalls.h"
 #include "storaged/store/state.h"
 
 #define EVENTS	   256u
@@ -27,17 +27,6 @@ struct lockwatch {
 	} events[EVENTS]; /* a ring */
 	uint64_t event_count;
 };
-
-static void answer(struct request *request, uint64_t ino, uint64_t index,
-		   bool recalled)
-{
-	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-
-	reply.locks_ino = ino;
-	reply.raft_index = index;
-	reply.locks_lent = recalled;
-	request_reply(request, &reply);
-}
 
 /* The oldest event after the index that the client has seen. Who
  * waits looks again every second, so forgotten events cost time only. */
@@ -61,45 +50,34 @@ static bool find_event(const struct lockwatch *watch, struct kv *kv,
 	return false;
 }
 
-static bool answer_if_recalled(struct request *request, struct kv *kv)
-{
-	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-
-	reply.value =
-		holds_recalled(kv, request->message->session, &reply.locks_ino);
-	if (reply.value == 0)
-		return false;
-	request_reply(request, &reply);
-	return true;
-}
-
 /* False: there is nothing to tell yet. */
 static bool answer_if_known(struct lockwatch *watch, struct request *request)
 {
-	uint64_t index = state_applied(watch->deps.state);
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	const DistributedFs__FileRequest *poll = request->message;
 	struct kv kv;
 
 	if (state_begin_read(watch->deps.state, &kv) != RFS_ERR_OK) {
 		request_fail(request, RFS_ERR_IO, NULL);
 		return true;
 	}
-	if (request->message->flags &
-	    DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_HOLDS) {
-		bool answered = answer_if_recalled(request, &kv);
-
-		state_end_read(watch->deps.state, &kv);
-		return answered;
-	}
-	uint64_t ino = locks_recalled(&kv, request->message->session);
-	bool recalled = ino != 0;
-	bool known = recalled ||
-		     find_event(watch, &kv, request->message, &ino, &index);
+	const bool known = recalls_pending(&kv, poll, &reply) ||
+			   (!recalls_is_for_holds(poll) &&
+			    find_event(watch, &kv, poll, &reply.locks_ino,
+				       &reply.raft_index));
 
 	state_end_read(watch->deps.state, &kv);
 	if (known)
-		answer(request, ino,
-		       recalled ? request->message->cookie : index, recalled);
+		request_reply(request, &reply);
 	return known;
+}
+
+static void answer_no_news(struct request *request, uint64_t index)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+
+	reply.raft_index = index;
+	request_reply(request, &reply);
 }
 
 void lockwatch_event(struct lockwatch *watch, uint64_t ino, uint64_t index)
@@ -129,7 +107,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 		if (ev_now(loop) - question->since < ANSWER_SEC)
 			continue;
 		DL_DELETE(watch->first, question);
-		answer(question->request, 0, index, false);
+		answer_no_news(question->request, index);
 		free(question);
 	}
 	if (watch->first == NULL)

@@ -1,11 +1,11 @@
-/* Proposes one recall at a time. A request that meets another delegation is
- * repeated by its client. */
+/* Proposes recalls for reads, one at a time, and reports recalls to holders. */
 #include "storaged/notify/recalls.h"
 
 #include <stdlib.h>
 
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "storaged/core/session/locks.h"
 #include "storaged/log/submit.h"
 #include "storaged/store/state.h"
 
@@ -70,6 +70,21 @@ bool recalls_older(struct recalls *recalls, struct kv *kv, uint64_t index)
 	if (any)
 		recall(recalls, 0, true);
 	return any;
+}
+
+/* A recall of locks passes over no event, so the poll keeps its place. */
+bool recalls_pending(struct kv *kv, const DistributedFs__FileRequest *poll,
+		     DistributedFs__FileReply *reply)
+{
+	if (recalls_is_for_holds(poll)) {
+		reply->value =
+			holds_recalled(kv, poll->session, &reply->locks_ino);
+		return reply->value != 0;
+	}
+	reply->locks_ino = locks_recalled(kv, poll->session);
+	reply->locks_lent = reply->locks_ino != 0;
+	reply->raft_index = poll->cookie;
+	return reply->locks_lent;
 }
 
 struct recalls *recalls_new(const struct recalls_deps *deps)

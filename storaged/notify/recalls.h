@@ -1,6 +1,10 @@
-/* Nobody looks at what another session holds (core/session/delegations.h), on
- * any node: it is recalled first (rule H1, docs/SAFETY.md). Meanwhile the
- * answer is BUSY, and the client's library asks again.
+/* Recalls of delegations: of holds (core/session/delegations.h), and of lock
+ * tables (core/session/locks.h).
+ *
+ * A command of another session marks the delegation as recalled when it is
+ * applied. A read has no entry, so this module proposes one for it (rule H1,
+ * docs/SAFETY.md). Either gets BUSY, and the client's library sends it again.
+ * The holder's poll names the delegation until it is returned.
  */
 #ifndef RAFTFS_STORAGED_NOTIFY_RECALLS_H
 #define RAFTFS_STORAGED_NOTIFY_RECALLS_H
@@ -8,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "proto/files.pb-c.h"
 #include "storaged/core/session/delegations.h"
 
 struct recalls;
@@ -29,5 +34,16 @@ RFS_MUST_USE bool recalls_in_way(struct recalls *recalls, struct kv *kv,
 /* Is there a hold that began up to this index? Then all are being recalled. */
 RFS_MUST_USE bool recalls_older(struct recalls *recalls, struct kv *kv,
 				uint64_t index);
+
+/* For a poll (OP_LOCK_EVENTS): is its session to return a delegation of the
+ * kind that it names? Then *reply is filled in. */
+RFS_MUST_USE bool recalls_pending(struct kv *kv,
+				  const DistributedFs__FileRequest *poll,
+				  DistributedFs__FileReply *reply);
+
+static inline bool recalls_is_for_holds(const DistributedFs__FileRequest *poll)
+{
+	return poll->flags & DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_HOLDS;
+}
 
 #endif
