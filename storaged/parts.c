@@ -537,7 +537,7 @@ static void end_requests(struct storaged *s)
 	views_stop(s->views);
 	uploads_stop(s->uploads);
 	relay_stop(s->relay);
-	cluster_stop(s->cluster);
+	cluster_stop_asking(s->cluster);
 	submit_stop(s->submit);
 
 	/* Both may commit entries, which the state reports to many modules. */

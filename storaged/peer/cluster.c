@@ -277,7 +277,7 @@ struct cluster *cluster_new(const struct cluster_deps *deps,
 	return cluster;
 }
 
-void cluster_stop(struct cluster *cluster)
+void cluster_stop_asking(struct cluster *cluster)
 {
 	struct peer *peer;
 

@@ -42,7 +42,7 @@ struct cluster_events {
 struct cluster *cluster_new(const struct cluster_deps *deps,
 			    const struct cluster_events *events, void *ctx);
 /* Open questions end with CLOSED, and so do later ones. Both take NULL. */
-void cluster_stop(struct cluster *cluster);
+void cluster_stop_asking(struct cluster *cluster);
 void cluster_free(struct cluster *cluster);
 
 /* Replace *deps.members. Before the loop sleeps, new members are dialled, and
