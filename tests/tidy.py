@@ -288,7 +288,8 @@ def check_wiring(files):
     for path in files:
         if path.startswith("storaged/") and path.endswith((".c", ".h")) and \
                 path[:-2] not in wiring and \
-                re.search(r"\bstruct storaged\b", text_of(path)):
+                re.search(r"\bstruct storaged\b",
+                          pathlib.Path(path).read_text(encoding="utf-8")):
             finding(path, 1, "a module receives its dependencies, not struct "
                     "storaged: see storaged/runtime.h")
 
