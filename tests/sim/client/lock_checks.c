@@ -225,19 +225,41 @@ void lock_checks_opened(struct lock_checks *checks, uint64_t session)
 	checks->sessions[checks->session_count++] = session;
 }
 
+/* Read the committed state. False: no node has it now. */
+static bool begin_read(struct world *world, uint32_t *node, struct kv *kv)
+{
+	for (*node = 0; *node < world->node_count; ++*node)
+		if (port_node_is_caught_up(world, *node))
+			return port_node_begin_read(world, *node, kv);
+	return false;
+}
+
+uint64_t lock_checks_ended_session(const struct lock_checks *checks,
+				   const struct library *library)
+{
+	const uint64_t session = library->inflight.session.id;
+	struct query_session alive;
+	uint32_t node;
+	struct kv kv;
+
+	if (!begin_read(checks->world, &node, &kv))
+		return 0;
+	const enum rfs_err err = query_session(&kv, session, &alive);
+
+	port_node_end_read(checks->world, node, &kv);
+	return err == RFS_ERR_NO_SESSION ? session : 0;
+}
+
 void lock_checks_forgotten(const struct lock_checks *checks,
 			   const struct library *library, uint32_t file)
 {
 	struct world *world = checks->world;
 	const uint64_t session = library->inflight.session.id;
 	struct query_session alive;
-	uint32_t node = 0;
+	uint32_t node;
 	struct kv kv;
 
-	while (node < world->node_count && !port_node_is_caught_up(world, node))
-		node++;
-	if (session == 0 || node == world->node_count ||
-	    !port_node_begin_read(world, node, &kv))
+	if (session == 0 || !begin_read(world, &node, &kv))
 		return;
 	const bool left = locks_concern(&kv, session, checks->inos[file]) &&
 			  query_session(&kv, session, &alive) == RFS_ERR_OK;

@@ -1,14 +1,18 @@
 /* The invariants of sessions and locks, as programs see them.
  *
  *  two holders   no two programs believe, at one instant of true time, that
- * they have conflicting locks (F16). A program believes it while its library's
- * lease runs and the file's fence has that session. lock test     F_GETLK finds
- * a lock that was held for all of its duration fenced        changes under
- * exclusive locks take effect in the order of the grants, also those of a
- * program that has lost its lock (F19) exactly once  no change takes effect
- * twice outcome       OK means that it took effect. Any error but UNKNOWN means
- * that it never does. left behind   a session has nothing on a file that its
- * process has forgotten (F20). In the end there is no lock and no session.
+ *                they have conflicting locks (F16). A program believes it
+ *                while its library's lease runs and the file's fence has that
+ *                session. No lock is granted in a session that had ended
+ *                before the request.
+ *  lock test     F_GETLK finds a lock that was held for all of its duration
+ *  fenced        changes under exclusive locks take effect in the order of the
+ *                grants, also those of a program that has lost its lock (F19)
+ *  exactly once  no change takes effect twice
+ *  outcome       OK means that it took effect. Any error but UNKNOWN means
+ *                that it never does. No lock is refused without a cause.
+ *  left behind   a session has nothing on a file that its process has
+ *                forgotten (F20). In the end there is no lock and no session.
  *
  * A change appends its number to a file, so the files show what took effect.
  */
@@ -100,6 +104,10 @@ void lock_checks_content(struct lock_checks *checks, uint32_t file,
 			 const ProtobufCBinaryData *content);
 
 void lock_checks_opened(struct lock_checks *checks, uint64_t session);
+
+/* The session that the library uses, if the cluster has ended it; else 0. */
+uint64_t lock_checks_ended_session(const struct lock_checks *checks,
+				   const struct library *library);
 
 /* The process has no lock, request or doubt on this file. */
 void lock_checks_forgotten(const struct lock_checks *checks,

@@ -7,8 +7,7 @@
 #include "client/lib/raftfs.h"
 #include "common/check.h"
 
-#define STEP_NS	     (30 * NS_PER_MS)
-#define STALL_CHANCE 0.03
+#define STEP_NS (30 * NS_PER_MS)
 
 const char *const lock_program_file_names[LOCK_FILES] = {
 	"locked-0", "locked-1", "locked-ranges", "locked-never"};
@@ -42,17 +41,18 @@ static void end_work(struct lock_program *program)
 }
 
 /* The scenario's faults rarely meet the moments that matter. */
-static void maybe_stall(const struct lock_program *program)
+static void maybe_stall(struct lock_program *program, double chance)
 {
 	static void (*const stalls[])(struct port *, int64_t) = {
 		port_freeze, port_suspend, port_cut_off};
 	struct world *world = world_of(program);
 	const int64_t life_ns = port_config(world)->storage.session_timeout_ns;
 
-	if (!world->faults_on || !world_chance(world, STALL_CHANCE))
+	if (!world->faults_on || !world_chance(world, chance))
 		return;
 	const int64_t kind = world_between(world, 0, 2);
 
+	program->steps_left += 8; /* after the loss of its lock */
 	stalls[kind](program->library->port,
 		     world_between(world, life_ns / 4, 2 * life_ns));
 }
@@ -87,14 +87,21 @@ static void taken(struct lock_program *program, enum rfs_err err,
 		    program->library->options.name, program->owner,
 		    lock->exclusive ? "exclusive" : "shared", ino_of(program),
 		    lock->first, rfs_err_name(err));
-	if (lockcall_is_old_cluster(err))
+	/* A mount refuses with IO while locks of the file are lost. */
+	if (lockcall_is_old_cluster(err) ||
+	    (err == RFS_ERR_IO && program->mount == NULL))
 		world_violate(world_of(program), 0, "outcome",
 			      "a lock is refused with %s", rfs_err_name(err));
+	if (err == RFS_ERR_OK && session == program->ended_session)
+		world_violate(world_of(program), 0, "two holders",
+			      "%s grants a lock in session %" PRIu64
+			      ", which had ended before the request",
+			      program->library->options.name, session);
 	if (err == RFS_ERR_OK) {
 		program->must_release = true;
 		lock_checks_granted(program->checks, &program->claim, lock,
 				    session);
-		maybe_stall(program);
+		maybe_stall(program, lock->exclusive ? 0.06 : 0.01);
 	}
 	later(program, STEP_NS, next_step);
 }
@@ -164,6 +171,8 @@ static void take(struct lock_program *program)
 	const bool may_yield = program->wanted.kind == LOCK_FILE &&
 			       (program->mount != NULL || wait_ns > 0);
 
+	program->ended_session =
+		lock_checks_ended_session(program->checks, program->library);
 	lock_checks_asks(program->checks, &program->claim, &program->wanted,
 			 may_yield);
 	if (program->mount == NULL) {
@@ -179,7 +188,7 @@ static void take(struct lock_program *program)
 	if (program->mount != NULL && wait_ns > 0 && wait_ns != INT64_MAX)
 		program->alarm = port_after(program->library->port, wait_ns,
 					    on_alarm, program);
-	maybe_stall(program);
+	maybe_stall(program, 0.015);
 }
 
 static void on_unlocked(void *ctx)
@@ -339,7 +348,7 @@ static void begin_work(void *ctx)
 	program->steps_left = (uint32_t)world_between(world, 1, 4);
 	if (program->only_writes) {
 		change_file(program, 0);
-		maybe_stall(program);
+		maybe_stall(program, 0.015);
 	} else if (program->mount != NULL && world_chance(world, 0.15)) {
 		test(program);
 	} else {

@@ -29,7 +29,8 @@ struct lock_program {
 	bool must_release;
 	uint32_t steps_left;
 	struct lock wanted;
-	uint64_t in_way; /* when a test began */
+	uint64_t in_way;	/* when a test began */
+	uint64_t ended_session; /* when a request began */
 	struct applock applock;
 	struct lock_mount_request *request;
 	uint64_t alarm;
