@@ -1,4 +1,4 @@
-"""Rules of storaged's shell. The simulator's scenario `files` must notice each."""
+"""Rules of storaged's shell. The simulator's scenario `files` must notice their removal."""
 
 MUTANTS = {
     # A read joins a request for a read index that was already sent.
@@ -17,6 +17,7 @@ MUTANTS = {
     # Chunks that arrive after their deletion.
     'gc-late-file': ('storaged/data/putqueue.c',
                      'chunk_gc_stored(queue->deps.chunk_gc, put->chunk.id);', ''),
+    'gc-late-behind': ('storaged/data/chunk_gc.c', '&& was_issued(&kv, chunk)', ''),
     'fetch-any-hash': ('storaged/data/fetch.c', 'if (job->checked == RFS_ERR_OK) {', 'if (true) {'),
     'backfill-none': ('storaged/data/backfill.c', 'if (named->due_raw_ns > now_ns) return; if (',
                       'if (named->due_raw_ns > now_ns) return; if (false && '),
@@ -24,3 +25,4 @@ MUTANTS = {
 }
 
 ASKED = dict.fromkeys(MUTANTS, ['--scenario', 'files'])
+ASKED['gc-late-behind'] = 'storaged/data/chunk_gc_test'

@@ -5,7 +5,7 @@ MUTANTS = {
     'suspend-raft': ('raftd/core/raft.c',
                      'raft->now.disruptions || slept', 'raft->now.disruptions'),
     'suspend-page': ('shm/lease.c',
-                     'cons->lease_valid && !slept &&', 'cons->lease_valid &&'),
+                     'clock_slept_since(cons.lease_slept_ns)', 'false'),
     'suspend-lease': ('shm/lease.c',
                       'cons->lease_valid && !slept &&',
                       'cons->lease_valid &&'),
