@@ -221,7 +221,9 @@ enum holder_acquired holder_acquire_end(struct holder *holder,
 						     : HOLDER_NOT_NOW;
 	if (acquire->is_new) {
 		is_good = is_good && begin_hold(holder, now, acquire, session);
-		if (!is_good && acquire->number != 0)
+		/* A grant without an answer may have made a hold, too. */
+		if (!is_good &&
+		    (acquire->number != 0 || acquire->err == RFS_ERR_UNKNOWN))
 			holder_return_unused(holder, acquire->number);
 	}
 	return is_good && add_to_tree(holder, acquire) ? HOLDER_HELD

@@ -1,0 +1,209 @@
+/* The steps of a holder at moments that threads and a real node seldom give.
+ * deleg_test runs them with threads, and the simulator with a whole cluster. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "client/mount/core/holder_acquire.h"
+#include "client/mount/core/holder_flush.h"
+#include "client/mount/core/holder_ops.h"
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define OP(name)   DISTRIBUTED_FS__FILE_OP__OP_##name
+
+#define DIR	  2u
+#define SESSION	  5u
+#define HOLD	  7u
+#define FIRST_INO 100u
+
+struct scene {
+	struct holder holder;
+	struct holder_acquire acquire;
+	struct holder_now now;
+	DistributedFs__FileRequest request;
+	DistributedFs__FileReply reply;
+	int64_t due_raw_ns;
+};
+
+static int set_up(void **state)
+{
+	struct scene *scene = calloc(1, sizeof(*scene));
+
+	holder_init(&scene->holder, 4 * NS_PER_SEC);
+	distributed_fs__file_reply__init(&scene->reply);
+	scene->now.raw_ns = 100 * NS_PER_SEC;
+	*state = scene;
+	return 0;
+}
+
+static bool sends(struct scene *scene)
+{
+	distributed_fs__file_request__init(&scene->request);
+	return holder_flush_next(&scene->holder, scene->now, &scene->request,
+				 &scene->due_raw_ns);
+}
+
+static void hear(struct scene *scene, enum rfs_err err)
+{
+	(void)holder_flush_heard(&scene->holder, scene->now, err,
+				 &scene->reply);
+}
+
+static int tear_down(void **state)
+{
+	struct scene *scene = *state;
+
+	holder_stop(&scene->holder);
+	while (sends(scene))
+		hear(scene, RFS_ERR_OK);
+	assert_true(holder_is_idle(&scene->holder));
+	free(scene);
+	return 0;
+}
+
+static enum holder_acquire_step step(struct scene *scene)
+{
+	distributed_fs__file_request__init(&scene->request);
+	return holder_acquire_next(&scene->holder, scene->now, &scene->acquire,
+				   &scene->request);
+}
+
+/* DIR is empty. err: of the grant. session: in use at the end. */
+static enum holder_acquired acquire(struct scene *scene, enum rfs_err err,
+				    uint64_t session)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	const struct holder_answer answer = {
+		.err = err,
+		.reply = &reply,
+		.attr = {.ino = DIR, .mode = S_IFDIR | 0755, .nlink = 2},
+		.session = SESSION,
+		.session_ns = 60 * NS_PER_SEC,
+	};
+
+	reply.raft_index = HOLD;
+	holder_acquire_begin(&scene->holder, &scene->acquire, DIR);
+	while (step(scene) == HOLDER_ACQUIRE_SEND) {
+		reply.value =
+			scene->request.op == OP(HOLD_NUMBERS) ? FIRST_INO : 0;
+		holder_acquire_heard(&scene->acquire, &answer);
+	}
+	return holder_acquire_end(&scene->holder, scene->now, &scene->acquire,
+				  session);
+}
+
+static enum holder_step make_dir(struct scene *scene)
+{
+	const struct command command = {.op = COMMAND_MKDIR,
+					.ino = DIR,
+					.name = {(const uint8_t *)"d", 1},
+					.mode = 0755};
+	struct holder_change change = {.command = &command, .file_ns = 1};
+
+	return holder_change(&scene->holder, scene->now, &change);
+}
+
+static void assert_returns(struct scene *scene, uint64_t done)
+{
+	assert_true(sends(scene));
+	assert_int_equal(scene->request.target_ino, HOLD);
+	assert_int_equal(scene->request.offset, done);
+	assert_int_equal(scene->request.flags, COMMAND_HOLD_END);
+}
+
+static void a_change_is_sent_after_half_of_the_commit_time(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), HOLDER_HELD);
+	assert_int_equal(make_dir(scene), HOLDER_DONE);
+	assert_false(sends(scene));
+	assert_int_equal(scene->due_raw_ns - scene->now.raw_ns, 2 * NS_PER_SEC);
+	scene->now.raw_ns = scene->due_raw_ns;
+	assert_true(sends(scene));
+	assert_true(scene->request.data.len > 0);
+	hear(scene, RFS_ERR_OK);
+	assert_false(holder_is_behind(&scene->holder, DIR));
+}
+
+static void a_grant_without_an_answer_is_returned_when_recalled(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_LOCKED, SESSION),
+			 HOLDER_REFUSED);
+	assert_false(holder_listens(&scene->holder));
+	assert_int_equal(acquire(scene, RFS_ERR_UNKNOWN, SESSION),
+			 HOLDER_REFUSED);
+	assert_true(holder_take_effects(&scene->holder) & HOLDER_LISTEN);
+	assert_true(holder_listens(&scene->holder));
+	holder_recalled(&scene->holder, scene->now, HOLD);
+	assert_returns(scene, 0);
+	hear(scene, RFS_ERR_OK);
+}
+
+/* The cluster ignores an end that names fewer parts than it has had. */
+static void a_return_is_repeated_with_the_parts_that_were_done(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), HOLDER_HELD);
+	assert_int_equal(make_dir(scene), HOLDER_DONE);
+	(void)holder_sync(&scene->holder);
+	assert_true(sends(scene));
+	hear(scene, RFS_ERR_OK);
+	scene->now.raw_ns += 4 * NS_PER_SEC;
+	assert_true(sends(scene));
+	hear(scene, RFS_ERR_IO);
+	assert_returns(scene, 1);
+	hear(scene, RFS_ERR_TIMEDOUT);
+	holder_recalled(&scene->holder, scene->now, HOLD);
+	assert_false(sends(scene));
+	scene->now.raw_ns = scene->due_raw_ns;
+	assert_returns(scene, 1);
+	hear(scene, RFS_ERR_OK);
+	assert_true(holder_is_idle(&scene->holder));
+}
+
+static void a_hold_of_an_earlier_session_does_not_begin(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION + 1),
+			 HOLDER_REFUSED);
+	assert_false(holder_has(&scene->holder, scene->now, DIR));
+	assert_returns(scene, 0);
+	hear(scene, RFS_ERR_HOLD_LOST);
+}
+
+static void an_acquire_and_changes_outside_exclude_one_another(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(make_dir(scene), HOLDER_OUTSIDE);
+	holder_acquire_begin(&scene->holder, &scene->acquire, DIR);
+	assert_int_equal(step(scene), HOLDER_ACQUIRE_WAIT);
+	assert_int_equal(make_dir(scene), HOLDER_WAIT);
+	assert_false(holder_enter(&scene->holder));
+	holder_leave(&scene->holder);
+	assert_int_equal(holder_take_effects(&scene->holder), HOLDER_WAKE);
+	assert_int_equal(step(scene), HOLDER_ACQUIRE_SEND);
+	assert_int_equal(make_dir(scene), HOLDER_WAIT);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_change_is_sent_after_half_of_the_commit_time),
+		TEST(a_grant_without_an_answer_is_returned_when_recalled),
+		TEST(a_return_is_repeated_with_the_parts_that_were_done),
+		TEST(a_hold_of_an_earlier_session_does_not_begin),
+		TEST(an_acquire_and_changes_outside_exclude_one_another),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
