@@ -83,6 +83,25 @@ static void kind_and_name_tell_values_apart(void **state)
 	free(text);
 }
 
+/* In one part, a third of them would not fit. */
+static void names_chosen_for_one_hash_are_spread(void **state)
+{
+	char value[300] = "value";
+	uint64_t index;
+	uint32_t name;
+	const struct cachestore_key key = {.kind = 1,
+					   .ino = 7,
+					   .name = &name,
+					   .name_bytes = sizeof(name),
+					   .hash = 1};
+
+	for (name = 0; name < 1000; name++)
+		cachestore_put(*state, &key, 1, value, sizeof(value));
+	for (name = 0; name < 1000; name++)
+		assert_true(cachestore_get(*state, &key, &index, value,
+					   sizeof(value)));
+}
+
 static void memory_is_bounded_and_what_is_used_stays(void **state)
 {
 	const struct cachestore_key used = key_of(1);
@@ -121,6 +140,7 @@ int main(void)
 		TEST(a_value_is_found_with_its_index),
 		TEST(an_older_answer_does_not_replace_a_newer_one),
 		TEST(kind_and_name_tell_values_apart),
+		TEST(names_chosen_for_one_hash_are_spread),
 		TEST(memory_is_bounded_and_what_is_used_stays),
 		TEST(a_value_that_would_displace_most_others_is_not_kept),
 	};
