@@ -366,7 +366,9 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
-	if (state_begin_read(gc->deps.state, &kv) != RFS_ERR_OK)
+	/* An older state does not know the chunks of later entries. */
+	if (state_went_back(gc->deps.state) ||
+	    state_begin_read(gc->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	sweep->kv = &kv;
 	bool ended = judge_slice(sweep);

@@ -299,7 +299,9 @@ static enum rfs_err look_at_holds(struct opening *opening)
 {
 	const struct views_deps *deps = &opening->views->deps;
 	struct kv kv;
-	enum rfs_err err = state_begin_read(deps->state, &kv);
+	enum rfs_err err = state_went_back(deps->state)
+				   ? RFS_ERR_NOT_WHOLE
+				   : state_begin_read(deps->state, &kv);
 
 	if (err != RFS_ERR_OK)
 		return err;

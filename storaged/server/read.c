@@ -410,6 +410,15 @@ static bool reply_loan(struct request *request, DistributedFs__FileReply *reply,
 	return request_try_reply_fd(request, reply, loan->fd);
 }
 
+static void on_fresh_for_data(void *ctx, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK)
+		request_fail(ctx, err, NULL);
+	else
+		start_read(ctx, NULL, false);
+}
+
+/* A read that starts again needs the barrier again: see state_went_back(). */
 static void read_done(void *ctx, enum rfs_err err,
 		      const struct readfile_answer *answer)
 {
@@ -426,7 +435,8 @@ static void read_done(void *ctx, enum rfs_err err,
 	reply.attr = &attr;
 	if (answer->loan) {
 		if (!reply_loan(request, &reply, answer->loan))
-			start_read(request, NULL, false);
+			read_barrier_pass(deps_of(request)->read_barrier, NULL,
+					  0, on_fresh_for_data, request);
 		return;
 	}
 	reply.data.data = (uint8_t *)answer->data;

@@ -497,7 +497,12 @@ static void on_again(struct ev_loop *loop, struct ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	DL_DELETE(job->readfile->pausing, job);
-	map_and_read(job);
+	if (job->view || !state_went_back(job->deps->state)) {
+		map_and_read(job);
+		return;
+	}
+	job->unreached = true; /* another node can answer */
+	try_again(job);
 }
 
 static struct read_job *new_job(struct readfile *readfile, readfile_done *done,

@@ -63,6 +63,7 @@ struct state {
 	struct journal *journal; /* both NULL: none is kept */
 	struct journalfile *journalfile;
 	uint64_t applied;
+	uint64_t applied_before; /* the highest from which it went back */
 	uint32_t format; /* of commands: format.h */
 	unsigned int rebuilds;
 	bool replayed; /* this process began from a snapshot or from nothing */
@@ -327,8 +328,15 @@ const struct journal *state_journal(struct state *state)
 	return state->journal;
 }
 
+static void may_go_back(struct state *state)
+{
+	if (state->applied > state->applied_before)
+		state->applied_before = state->applied;
+}
+
 static void drop_txn(struct state *state)
 {
+	may_go_back(state);
 	if (state->txn_open)
 		lmdbkv_abort(state->env, &state->txn);
 	state->txn_open = false;
@@ -646,6 +654,11 @@ uint64_t state_applied(const struct state *state)
 	return state->applied;
 }
 
+bool state_went_back(const struct state *state)
+{
+	return state->applied < state->applied_before;
+}
+
 enum rfs_err state_begin_read(struct state *state, struct kv *kv)
 {
 	if (!state->txn_open)
@@ -687,7 +700,12 @@ enum rfs_err state_restore(struct state *state)
 		log_errno("state: rename %s", state->staged_path);
 		return RFS_ERR_IO;
 	}
-	return open_env(state);
+	may_go_back(state);
+	enum rfs_err err = open_env(state);
+
+	if (state_went_back(state) && state->events->undone)
+		state->events->undone(state->ctx);
+	return err;
 }
 
 uint32_t state_format(const struct state *state)

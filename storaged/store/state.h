@@ -52,9 +52,8 @@ struct state_events {
 	void (*locks)(void *ctx, uint64_t ino, uint64_t index);
 	/* Last: everything up to index is applied. */
 	void (*applied)(void *ctx, uint64_t index);
-	/* The transaction with batches that were told of failed: the state is
-	 * older again, and their entries have to be applied again. May be
-	 * NULL. */
+	/* The state is older again, and entries that were reported have to be
+	 * applied again: see state_went_back(). May be NULL. */
 	void (*undone)(void *ctx);
 	/* Not of a batch: a read found the state damaged, at its end. What it
 	 * gave must not leave this node. May be NULL. */
@@ -110,6 +109,11 @@ uint32_t state_uncommitted(const struct state *state);
 
 /* The state answers from here: the last batch that was published. */
 uint64_t state_applied(const struct state *state);
+
+/* The state is older than it has been: a transaction with published batches
+ * failed, or an older snapshot was restored. Work that passed the read barrier
+ * earlier must not use it until this is false again. */
+bool state_went_back(const struct state *state);
 
 /* Begin to read the applied state. One reader at a time, on this thread; apply
  * nothing meanwhile. */
