@@ -234,6 +234,8 @@ static void on_reply(void *ctx, struct port_conn *conn,
 		lose_attempt(client);
 	else if (!client->call)
 		take_session(client, reply);
+	else if (err == RFS_ERR_IO && !fsmodel_is_read(client->op.kind))
+		take_refusal(client, err); /* an upload met a failing sync */
 	else if (!is_refusal(err))
 		take_answer(client, reply);
 	else if (fsmodel_is_read(client->op.kind))
