@@ -146,6 +146,7 @@ static void lose_tail(void *ctx, const FTSENT *entry)
 
 	CHECK(truncate(entry->fts_path, kept) == 0);
 	world_cover(cut->world, COVER_TAILS_LOST);
+	cut->volume->had_errors |= strstr(entry->fts_name, ".pack") != NULL;
 }
 
 void volume_cut_power(struct volume *volume, struct world *world)

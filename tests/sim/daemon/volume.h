@@ -21,7 +21,7 @@ struct volume {
 	int64_t low_until_ns;  /* less than storage.reserve is free */
 	int64_t full_until_ns; /* no file can grow */
 	bool fails_sync;       /* the next one, with EIO */
-	bool had_errors;       /* a call has failed */
+	bool had_errors;       /* a call failed, or a pack was torn */
 	int64_t damaged_ns;    /* see port_node_damaged_ns() */
 };
 
