@@ -622,7 +622,8 @@ void faults_after_send(struct world *world, struct node *node,
 	uint32_t procs;
 
 	schedules_after_send(world, node, message);
-	if (!world->faults_on || !world_chance(world, chance))
+	if (!world->faults_on || faults_are_resting(world) ||
+	    !world_chance(world, chance))
 		return;
 	world_trace(world, node->id, "struck just after sending");
 	/* It gave its lease up, and may never hear that it was taken at its

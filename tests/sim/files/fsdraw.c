@@ -13,14 +13,12 @@
 #define WINDOW_BYTES (64 * KIB)
 
 static const uint32_t weights[FS_KINDS] = {
-	[FS_CREATE] = 5,	  [FS_PUT] = 24,
-	[FS_MKDIR] = 3,		  [FS_LINK] = 3,
-	[FS_UNLINK] = 7,	  [FS_RMDIR] = 2,
-	[FS_RENAME] = 14,	  [FS_WRITE] = 30,
-	[FS_TRUNCATE] = 8,	  [FS_SNAPSHOT] = 3,
-	[FS_LOOKUP] = 20,	  [FS_GETATTR] = 10,
-	[FS_REMOVE_SNAPSHOT] = 1, [FS_READDIR] = 15,
-	[FS_READ] = 50,		  [FS_FIND_SNAPSHOT] = 3,
+	[FS_CREATE] = 5,   [FS_PUT] = 24,     [FS_MKDIR] = 3,
+	[FS_LINK] = 3,	   [FS_UNLINK] = 7,   [FS_RMDIR] = 2,
+	[FS_RENAME] = 14,  [FS_WRITE] = 30,   [FS_TRUNCATE] = 8,
+	[FS_PUNCH] = 3,	   [FS_COPY] = 6,     [FS_SNAPSHOT] = 3,
+	[FS_LOOKUP] = 20,  [FS_GETATTR] = 10, [FS_REMOVE_SNAPSHOT] = 1,
+	[FS_READDIR] = 15, [FS_READ] = 50,    [FS_FIND_SNAPSHOT] = 3,
 };
 
 static uint32_t below(struct world *world, uint64_t limit)
@@ -68,6 +66,21 @@ draw_inode(struct world *world, const struct fs_tree *tree, bool is_dir)
 			return inode;
 }
 
+/* Of the present or of a snapshot. *ino is its number there. */
+static const struct fs_inode *draw_any_time(struct world *world,
+					    const struct fs_tree *tree,
+					    bool is_dir, uint64_t *ino)
+{
+	const struct fs_snapshot *snapshot =
+		&tree->snapshots[below(world, FS_SNAPSHOTS)];
+	const bool is_past = snapshot->tree && world_chance(world, 0.4);
+	const struct fs_inode *inode =
+		draw_inode(world, is_past ? snapshot->tree : tree, is_dir);
+
+	*ino = is_past ? pastino_make(snapshot->tag, inode->ino) : inode->ino;
+	return inode;
+}
+
 static struct bytes draw_data(struct world *world, bool is_large)
 {
 	const uint64_t limit = port_config(world)->storage.inline_max_bytes;
@@ -102,6 +115,17 @@ static void draw_content(struct world *world, const struct fs_tree *tree,
 		op->length = world_chance(world, 0.2) ? 0 : near;
 		return;
 	}
+	if (op->kind == FS_COPY) {
+		const struct fs_inode *source =
+			draw_any_time(world, tree, false, &op->other);
+
+		op->other_offset = below(world, source->content.bytes + 10);
+	}
+	if (op->kind != FS_WRITE) {
+		op->offset = near;
+		op->length = 1 + below(world, 2 * KIB);
+		return;
+	}
 	op->data = draw_data(world, world_chance(world, 0.35));
 	if (world_chance(world, 0.3))
 		op->flags = FS_APPEND;
@@ -121,7 +145,7 @@ struct fs_op fsdraw_change(struct world *world, const struct fs_tree *tree)
 		op.kind = FS_RMDIR;
 	if (op.kind == FS_SNAPSHOT || op.kind == FS_REMOVE_SNAPSHOT)
 		op.name = below(world, FS_SNAPSHOTS);
-	else if (op.kind == FS_WRITE || op.kind == FS_TRUNCATE)
+	else if (fsmodel_changes_content(op.kind))
 		draw_content(world, tree, &op);
 	else
 		draw_place(world, tree, &op.ino, &op.name);
@@ -150,20 +174,15 @@ struct fs_op fsdraw_upload(struct world *world, const struct fs_tree *tree)
 struct fs_op fsdraw_read(struct world *world, const struct fs_tree *tree)
 {
 	struct fs_op op = {.kind = draw_kind(world, FS_LOOKUP, FS_KINDS)};
-	const uint32_t which = below(world, FS_SNAPSHOTS);
-	const struct fs_snapshot *snapshot = &tree->snapshots[which];
-	uint64_t moment_bits = 0;
 
-	if (op.kind == FS_FIND_SNAPSHOT)
-		return (struct fs_op){.kind = op.kind, .name = which};
-	if (snapshot->tree && world_chance(world, 0.4)) {
-		moment_bits = pastino_make(snapshot->tag, 0);
-		tree = snapshot->tree;
+	if (op.kind == FS_FIND_SNAPSHOT) {
+		op.name = below(world, FS_SNAPSHOTS);
+		return op;
 	}
-	const struct fs_inode *inode = draw_inode(
-		world, tree, op.kind == FS_LOOKUP || op.kind == FS_READDIR);
+	const struct fs_inode *inode = draw_any_time(
+		world, tree, op.kind == FS_LOOKUP || op.kind == FS_READDIR,
+		&op.ino);
 
-	op.ino = inode->ino | moment_bits;
 	op.name = below(world, FS_NAMES);
 	op.length = FSDRAW_WHOLE;
 	if (op.kind == FS_READ && world_chance(world, 0.4)) {
@@ -184,6 +203,8 @@ struct fs_op fsdraw_read_after(struct world *world, const struct fs_op *change)
 	switch (change->kind) {
 	case FS_WRITE:
 	case FS_TRUNCATE:
+	case FS_PUNCH:
+	case FS_COPY:
 		op.kind = other_way ? FS_GETATTR : FS_READ;
 		break;
 	case FS_SNAPSHOT:

@@ -9,7 +9,8 @@
 #include "tests/sim/files/fsclient.h"
 #include "tests/sim/files/fsdraw.h"
 
-#define USERS 4
+#define USERS	 4
+#define QUIET_NS (18 * NS_PER_SEC)
 /* After the faults: several times any timeout of a client or of storaged. */
 #define BACKFILL_NS (90 * NS_PER_SEC)
 
@@ -35,6 +36,7 @@ struct fsload {
 	struct user users[USERS];
 	struct probe probes[SIM_NODES_MAX];
 	int64_t think_ns, calm_ns, inspected_ns;
+	bool has_quiet_spells;
 	bool has_changed;
 	struct fs_op last_change; /* that succeeded */
 	bool is_calm, is_probing;
@@ -53,6 +55,13 @@ static void on_user_done(void *ctx, const struct fs_op *op, bool succeeded)
 	think(user);
 }
 
+/* storaged compacts only files that have not changed for 10 s. */
+static bool only_reads(const struct fsload *load)
+{
+	return load->has_quiet_spells &&
+	       load->world->now_ns / QUIET_NS % 2 == 1;
+}
+
 static void on_user_wakes(void *ctx)
 {
 	struct user *user = ctx;
@@ -67,7 +76,7 @@ static void on_user_wakes(void *ctx)
 		return;
 	const struct fs_tree *tree = fsorder_present(load->order);
 
-	if (world_chance(world, 0.5))
+	if (!only_reads(load) && world_chance(world, 0.5))
 		op = fsdraw_change(world, tree);
 	else if (load->has_changed && world_chance(world, 0.5))
 		op = fsdraw_read_after(world, &load->last_change);
@@ -104,6 +113,7 @@ static void *start(struct world *world)
 	load->chunks = fschunks_new(world);
 	load->order = fsorder_new(world, load->chunks);
 	load->aims = fsaims_new(world, load->order);
+	load->has_quiet_spells = world_chance(world, 0.5);
 	load->think_ns = world_between(world, 300, 900) * NS_PER_MS;
 	for (uint32_t i = 0; i < USERS; i++) {
 		const struct port_options options = {.name = names[i],

@@ -13,6 +13,7 @@ struct change {
 	struct fs_tree *tree; /* has room for one more inode */
 	const struct fs_op *op;
 	uint64_t number;
+	uint64_t copied;
 	uint64_t subject; /* whose attributes the answer has; 0: none */
 };
 
@@ -63,7 +64,31 @@ static struct fs_answer attributes(const struct fs_inode *inode,
 				  .size_bytes = inode->content.bytes};
 }
 
+/* The tree that an inode number belongs to. NULL: its snapshot is gone. */
+static const struct fs_tree *tree_of(const struct fs_tree *present,
+				     uint64_t ino)
+{
+	if (!pastino_is(ino))
+		return present;
+	for (uint32_t i = 0; i < FS_SNAPSHOTS; i++)
+		if (present->snapshots[i].tree &&
+		    present->snapshots[i].tag == pastino_tag(ino))
+			return present->snapshots[i].tree;
+	return NULL;
+}
+
 /* --- content --- */
+
+static struct bytes part_of(struct bytes content, uint64_t offset,
+			    uint64_t length)
+{
+	if (offset >= content.bytes)
+		return (struct bytes){0};
+	const uint64_t left = content.bytes - offset;
+
+	return (struct bytes){content.data + offset,
+			      left < length ? left : length};
+}
 
 /* Cut or extend the file with zeros, then put data at offset. */
 static void rewrite(struct fs_inode *file, uint64_t size_bytes, uint64_t offset,
@@ -86,6 +111,50 @@ static struct fs_inode *edit(struct change *c, uint64_t ino)
 	return (struct fs_inode *)fsmodel_find(c->tree, ino);
 }
 
+static void write_at(struct fs_inode *file, uint64_t offset, struct bytes data)
+{
+	const uint64_t size = file->content.bytes, end = offset + data.bytes;
+
+	if (data.bytes > 0)
+		rewrite(file, end > size ? end : size, offset, data);
+}
+
+static void punch(struct fs_inode *file, const struct fs_op *op)
+{
+	const size_t bytes =
+		part_of(file->content, op->offset, op->length).bytes;
+	uint8_t *zeros = calloc(1, bytes + 1);
+
+	CHECK(zeros);
+	write_at(file, op->offset, (struct bytes){zeros, bytes});
+	free(zeros);
+}
+
+/* As copy_file_range(2): it may copy less than it could, but not nothing. */
+static enum rfs_err copy(struct change *c, struct fs_inode *file)
+{
+	const struct fs_op *op = c->op;
+	const struct fs_tree *tree = tree_of(c->before, op->other);
+	const struct fs_inode *source =
+		tree ? fsmodel_find(tree, pastino_own(op->other)) : NULL;
+	enum rfs_err err = check_kind(source, false);
+
+	if (err)
+		return err;
+	struct bytes data =
+		part_of(source->content, op->other_offset, op->length);
+
+	if (op->other == op->ino &&
+	    op->other_offset < op->offset + data.bytes &&
+	    op->offset < op->other_offset + data.bytes)
+		return RFS_ERR_INVALID;
+	if (c->number > 0 && c->number < data.bytes)
+		data.bytes = c->number;
+	write_at(file, op->offset, data);
+	c->copied = data.bytes;
+	return RFS_ERR_OK;
+}
+
 static enum rfs_err change_content(struct change *c)
 {
 	const struct fs_op *op = c->op;
@@ -94,15 +163,18 @@ static enum rfs_err change_content(struct change *c)
 
 	if (err)
 		return err;
-	const uint64_t size = file->content.bytes;
-	const uint64_t offset = op->flags & FS_APPEND ? size : op->offset;
-	const uint64_t end = offset + op->data.bytes;
-
+	c->subject = op->ino;
+	if (op->kind == FS_COPY)
+		return copy(c, file);
 	if (op->kind == FS_TRUNCATE)
 		rewrite(file, op->length, 0, (struct bytes){0});
+	else if (op->kind == FS_PUNCH)
+		punch(file, op);
 	else
-		rewrite(file, end > size ? end : size, offset, op->data);
-	c->subject = op->ino;
+		write_at(file,
+			 op->flags & FS_APPEND ? file->content.bytes
+					       : op->offset,
+			 op->data);
 	return RFS_ERR_OK;
 }
 
@@ -244,7 +316,7 @@ const struct fs_tree *fsmodel_change(const struct fs_tree *tree,
 				     const struct fs_op *op, uint64_t number,
 				     struct fs_answer *answer)
 {
-	struct change c = {tree, allocate(tree->count + 1), op, number, 0};
+	struct change c = {tree, allocate(tree->count + 1), op, number, 0, 0};
 	enum rfs_err err;
 
 	CHECK(!fsmodel_is_read(op->kind));
@@ -254,7 +326,7 @@ const struct fs_tree *fsmodel_change(const struct fs_tree *tree,
 			c.tree->inodes[c.tree->count++] = tree->inodes[i];
 	if (op->kind == FS_SNAPSHOT || op->kind == FS_REMOVE_SNAPSHOT)
 		err = change_snapshot(&c);
-	else if (op->kind == FS_WRITE || op->kind == FS_TRUNCATE)
+	else if (fsmodel_changes_content(op->kind))
 		err = change_content(&c);
 	else
 		err = change_name(&c);
@@ -265,20 +337,11 @@ const struct fs_tree *fsmodel_change(const struct fs_tree *tree,
 	}
 	if (c.subject)
 		*answer = attributes(fsmodel_find(c.tree, c.subject), 0);
+	answer->copied = c.copied;
 	return c.tree;
 }
 
 /* --- reads --- */
-
-static struct bytes part_of(struct bytes content, const struct fs_op *op)
-{
-	if (op->offset >= content.bytes)
-		return (struct bytes){0};
-	const uint64_t left = content.bytes - op->offset;
-
-	return (struct bytes){content.data + op->offset,
-			      left < op->length ? left : op->length};
-}
 
 static struct fs_answer read_tree(const struct fs_tree *tree,
 				  const struct fs_op *op)
@@ -296,7 +359,7 @@ static struct fs_answer read_tree(const struct fs_tree *tree,
 	if (op->kind == FS_LOOKUP)
 		return attributes(fsmodel_find(tree, inode->names[op->name]),
 				  moment_bits);
-	answer.data = part_of(inode->content, op);
+	answer.data = part_of(inode->content, op->offset, op->length);
 	for (uint32_t i = 0; i < FS_NAMES; i++)
 		if (inode->names[i])
 			answer.names[i] = inode->names[i] | moment_bits;
@@ -314,19 +377,16 @@ struct fs_answer fsmodel_read(const struct fs_tree *tree,
 						 : NULL,
 				  pastino_make(snapshot->tag, 0));
 	}
-	if (!pastino_is(op->ino))
-		return read_tree(tree, op);
-	for (uint32_t i = 0; i < FS_SNAPSHOTS; i++)
-		if (tree->snapshots[i].tree &&
-		    tree->snapshots[i].tag == pastino_tag(op->ino))
-			return read_tree(tree->snapshots[i].tree, op);
-	return (struct fs_answer){.err = RFS_ERR_STALE};
+	tree = tree_of(tree, op->ino);
+	return tree ? read_tree(tree, op)
+		    : (struct fs_answer){.err = RFS_ERR_STALE};
 }
 
 bool fsmodel_same(const struct fs_answer *a, const struct fs_answer *b)
 {
 	return a->err == b->err && a->ino == b->ino && a->is_dir == b->is_dir &&
 	       a->nlink == b->nlink && a->size_bytes == b->size_bytes &&
+	       a->copied == b->copied &&
 	       memcmp(a->names, b->names, sizeof(a->names)) == 0 &&
 	       a->data.bytes == b->data.bytes &&
 	       (a->data.bytes == 0 ||

@@ -32,6 +32,8 @@ enum fs_kind {
 	FS_RENAME,	    /* [ino name other other_name flags] */
 	FS_WRITE,	    /* [ino offset flags data] */
 	FS_TRUNCATE,	    /* [ino length] */
+	FS_PUNCH,	    /* [ino offset length] */
+	FS_COPY,	    /* [ino offset length other other_offset] */
 	FS_SNAPSHOT,	    /* [name] */
 	FS_REMOVE_SNAPSHOT, /* [name] */
 	/* Reads. Their ino may be a number of the past: common/pastino.h. */
@@ -48,7 +50,7 @@ struct fs_op {
 	uint64_t ino, other;
 	uint32_t name, other_name;
 	uint32_t flags;
-	uint64_t offset, length;
+	uint64_t offset, other_offset, length;
 	struct bytes data; /* not empty */
 };
 
@@ -59,6 +61,7 @@ struct fs_answer {
 	bool is_dir;
 	uint32_t nlink; /* these two: of a file */
 	uint64_t size_bytes;
+	uint64_t copied;
 	struct bytes data;
 	uint64_t names[FS_NAMES];
 };
@@ -85,13 +88,19 @@ static inline bool fsmodel_is_read(enum fs_kind kind)
 	return kind >= FS_LOOKUP;
 }
 
+static inline bool fsmodel_changes_content(enum fs_kind kind)
+{
+	return kind >= FS_WRITE && kind <= FS_COPY;
+}
+
 const struct fs_tree *fsmodel_empty(void);
 
 /* NULL: no such inode. */
 const struct fs_inode *fsmodel_find(const struct fs_tree *tree, uint64_t ino);
 
 /* Returns the tree after a change. The file system chooses the number of a new
- * inode and the tag of a new snapshot: the caller passes it as `number`. */
+ * inode, the tag of a new snapshot, and how much a copy does at once: the
+ * caller passes that as `number`. */
 const struct fs_tree *fsmodel_change(const struct fs_tree *tree,
 				     const struct fs_op *op, uint64_t number,
 				     struct fs_answer *answer);

@@ -68,6 +68,8 @@ static uint64_t number_made(struct fsorder *order, const struct fs_op *op,
 	struct moment moment;
 	struct kv kv;
 
+	if (op->kind == FS_COPY)
+		return result->value;
 	if (op->kind != FS_SNAPSHOT)
 		return result->attr.ino;
 	replica_begin_read(&order->replica, &kv);
@@ -124,6 +126,9 @@ static void follow(struct fsorder *order, const struct fact *fact)
 	else
 		CHECK(command_decode(fact->data, fact->bytes, &command) ==
 		      RFS_ERR_OK);
+	if (command.op == COMMAND_COMPACT && result.value > 0 &&
+	    order->world->faults_on)
+		world_cover(order->world, COVER_FILE_COMPACTIONS);
 	if (command_opens_session(command.op)) {
 		CHECK(order->session_count < CALLS_MAX);
 		order->sessions[order->session_count++] =

@@ -1,6 +1,7 @@
 /* One table for the kinds; the fields have the same meaning on both sides. */
 #include "tests/sim/files/fswire.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -24,6 +25,8 @@ static const struct {
 	[FS_RENAME] = {"rename", OP(RENAME), true, false},
 	[FS_WRITE] = {"write", OP(WRITE), false, true},
 	[FS_TRUNCATE] = {"truncate", OP(SETATTR), false, true},
+	[FS_PUNCH] = {"punch", OP(FALLOCATE), false, true},
+	[FS_COPY] = {"copy", OP(COPY), false, true},
 	[FS_SNAPSHOT] = {"snapshot", OP(SNAPSHOT), true, false},
 	[FS_REMOVE_SNAPSHOT] = {"remove-snapshot", OP(REMOVE_SNAPSHOT), true,
 				false},
@@ -58,14 +61,17 @@ void fswire_encode(const struct fs_op *op, struct fswire_request *request)
 	message->target_ino = op->other;
 	message->flags = op->flags;
 	message->offset = op->offset;
+	message->source_offset = op->other_offset;
 	message->data = field(op->data);
 	message->mode = 0755;
 	if (kinds[op->kind].has_name)
 		message->name = field(fswire_name(op->name));
 	if (op->kind == FS_RENAME)
 		message->target_name = field(fswire_name(op->other_name));
-	if (op->kind == FS_READ)
+	if (op->kind == FS_READ || op->kind == FS_PUNCH || op->kind == FS_COPY)
 		message->length = op->length;
+	if (op->kind == FS_PUNCH)
+		message->flags = FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE;
 	if (op->kind != FS_TRUNCATE)
 		return;
 	distributed_fs__file_attr__init(&request->attr);
@@ -105,6 +111,7 @@ struct fs_answer fswire_decode(const struct fs_op *op,
 		return answer;
 	if (!attr)
 		return (struct fs_answer){.err = RFS_ERR_VERSION};
+	answer.copied = reply->copied;
 	answer.ino = attr->ino;
 	answer.is_dir = S_ISDIR(attr->mode);
 	answer.nlink = answer.is_dir ? 0 : attr->nlink;
