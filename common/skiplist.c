@@ -31,6 +31,7 @@ static void *item_new(size_t levels, size_t item_bytes)
 	uint64_t *item = (void *)(memory + front_bytes(levels));
 
 	item[-1] = levels;
+	/* cppcheck-suppress memleak ; the item lies inside the memory */
 	return item;
 }
 

@@ -11,6 +11,7 @@
 #include <limits.h>
 #include <stdlib.h>
 
+#include "common/check.h"
 #include "common/treehash.h"
 
 #define BUCKETS_KEPT 1024u /* so many are never given back */
@@ -133,6 +134,7 @@ static void shrink(struct table *table)
 
 static void take_out(struct table_link *anchor, struct table_link *link)
 {
+	CHECK(link->hh.prev != NULL); /* at least the anchor is before it */
 	HASH_DELETE(hh, anchor, link);
 }
 
