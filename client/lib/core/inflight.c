@@ -289,12 +289,13 @@ void inflight_connect_order(const struct inflight *inflight, int64_t now_ns,
 {
 	const size_t count = inflight->node_count;
 
-	for (size_t i = 0; i < 2 * count; i++) {
-		const size_t node = (inflight->node + i) % count;
+	for (int avoided = 0; avoided <= 1; avoided++)
+		for (size_t i = 0; i < count; i++) {
+			const size_t node = (inflight->node + i) % count;
 
-		if (inflight_avoids(inflight, node, now_ns) == (i >= count))
-			*order++ = node;
-	}
+			if (inflight_avoids(inflight, node, now_ns) == avoided)
+				*order++ = node;
+		}
 }
 
 void inflight_connected(struct inflight *inflight, size_t node)

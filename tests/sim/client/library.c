@@ -57,6 +57,7 @@ static struct library_task *task_new(struct library_task task)
 
 static void task_end(struct library_task *task)
 {
+	CHECK(task != NULL);
 	wake(task->library, task->done, task->ctx);
 	free(task);
 }
