@@ -495,8 +495,14 @@ enum rfs_err lmdbscan_check(int fd, const struct lmdbscan_version *version,
 	off_t end = lseek(fd, 0, SEEK_END);
 	enum rfs_err err = RFS_ERR_NOMEM;
 
-	if (end < 0 || version->last_page > (uint64_t)end / version->page_bytes)
+	/* LMDB does not write pages that their own transaction has freed, so the
+	 * last ones may lie behind the end. Each takes 8 bytes in the free tree. */
+	if (end < 0 || version->last_page > (uint64_t)end / 8) {
+		log_error("state: the file is too short for its %" PRIu64
+			  " pages",
+			  version->last_page + 1);
 		return RFS_ERR_CORRUPT;
+	}
 	scan.used = calloc(1, version->last_page / 8 + 1);
 	scan.levels = malloc((size_t)DEPTH_MAX * version->page_bytes);
 	if (scan.used && scan.levels)

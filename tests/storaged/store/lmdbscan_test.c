@@ -244,6 +244,22 @@ static void a_lost_write_is_found(void **state)
 	close(fd);
 }
 
+static void only_pages_in_use_must_be_in_the_file(void **state)
+{
+	struct fixture *f = *state;
+	struct lmdbscan_version version;
+	const int fd = open(f->path, O_RDWR | O_CLOEXEC);
+
+	assert_int_equal(lmdbscan_find(fd, 0, &version), RFS_ERR_OK);
+	version.last_page += 2;
+	assert_int_equal(lmdbscan_check(fd, &version, NULL, NULL, NULL),
+			 RFS_ERR_OK);
+	assert_int_equal(ftruncate(fd, (off_t)(version.main.root * version.page_bytes)), 0);
+	assert_int_equal(lmdbscan_check(fd, &version, NULL, NULL, NULL),
+			 RFS_ERR_CORRUPT);
+	close(fd);
+}
+
 int main(void)
 {
 #define SCAN_TEST(name)                                                        \
@@ -252,6 +268,7 @@ int main(void)
 		SCAN_TEST(a_sound_file_passes),
 		SCAN_TEST(any_flipped_bit_that_misleads_a_reader_is_found),
 		SCAN_TEST(a_lost_write_is_found),
+		SCAN_TEST(only_pages_in_use_must_be_in_the_file),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
