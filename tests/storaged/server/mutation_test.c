@@ -164,6 +164,19 @@ static enum rfs_err set_acl(struct trio *trio, uint32_t node)
 	return trio_ask(trio, node, &request);
 }
 
+/* The length of the log would not tell: a node that starts proposes a grant. */
+static bool log_has(const struct trio *trio, enum command_op op)
+{
+	struct command command;
+
+	for (uint64_t i = 1; i <= trio->last_index; i++)
+		if (command_decode(trio->log[i].data, trio->log[i].bytes,
+				   &command) == RFS_ERR_OK &&
+		    command.op == op)
+			return true;
+	return false;
+}
+
 /* An absent node may run an earlier release, which would stop at the entry. */
 static void an_acl_waits_until_all_nodes_are_known_to_apply_it(void **state)
 {
@@ -172,14 +185,13 @@ static void an_acl_waits_until_all_nodes_are_known_to_apply_it(void **state)
 	trio_stop(trio, 3);
 	trio_stop(trio, 2);
 	trio_start(trio, 2);
-	const uint64_t before = trio->last_index;
-
 	assert_int_equal(set_acl(trio, 2), RFS_ERR_NOTSUP);
-	assert_int_equal(trio->last_index, before);
+	assert_false(log_has(trio, COMMAND_SET_ACL));
 	trio_start(trio, 3);
 	trio_until(trio, trio_all_connected);
 	assert_int_equal(set_acl(trio, 2), RFS_ERR_OK);
 	assert_int_equal(trio->reply->attr->mode & 0777, 0750);
+	assert_true(log_has(trio, COMMAND_SET_ACL));
 }
 
 /* Only a state that is up to date shows which formats are in use. */
