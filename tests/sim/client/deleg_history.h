@@ -19,8 +19,8 @@
 #include "client/lib/raftfs.h"
 #include "tests/sim/world.h"
 
-#define DELEG_OBJECTS_MAX 400u
-#define DELEG_CHANGES_MAX 1200u
+#define DELEG_OBJECTS_MAX 600u
+#define DELEG_CHANGES_MAX 1500u
 #define DELEG_SYNCS_MAX	  1000u
 #define DELEG_APPENDS_MAX 24u /* to one object */
 

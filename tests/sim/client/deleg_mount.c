@@ -15,6 +15,7 @@
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 #define WAKE_UP_NS   (50 * NS_PER_US)
+#define PREEMPTED_NS (20 * NS_PER_MS)
 #define PAGE_ENTRIES 32u /* few, so that a directory has several pages */
 #define WALL_NS	     (INT64_C(1700000000) * NS_PER_SEC)
 
@@ -52,6 +53,18 @@ static uint64_t soon(struct deleg_mount *mount, void (*call)(void *ctx),
 	return port_after(mount->library->port,
 			  world_exponential(world_of(mount), WAKE_UP_NS), call,
 			  ctx);
+}
+
+/* A thread may lose its CPU for longer than a request takes. */
+static void preempt(struct deleg_mount *mount, void (*call)(void *ctx),
+		    void *ctx)
+{
+	struct world *world = world_of(mount);
+	const int64_t mean_ns =
+		world_chance(world, 0.5) ? PREEMPTED_NS : WAKE_UP_NS;
+
+	port_after(mount->library->port, world_exponential(world, mean_ns),
+		   call, ctx);
 }
 
 /* Returns 0 for INT64_MAX. */
@@ -107,7 +120,7 @@ static void answered_from_tree(struct deleg_op *op, uint64_t ino)
 	op->was_held = true;
 	mount->has_lent |= mount->holder.state == HOLDER_ACTIVE;
 	world_cover(world, COVER_HELD_ANSWERS);
-	DL_FOREACH (*mount->all, other)
+	DL_FOREACH (mount->group->mounts, other)
 		if (other != mount && would_answer(other, ino))
 			world_violate(world, 0, "one-holder",
 				      "%s and %s hold inode %" PRIu64,
@@ -128,7 +141,8 @@ static void check_loss(struct deleg_mount *mount, enum rfs_err err)
 	if (holder->flight.kind != HOLDER_SENT_BATCH)
 		return;
 	if (err == RFS_ERR_EXIST || err == RFS_ERR_NOENT ||
-	    err == RFS_ERR_NOTEMPTY || err == RFS_ERR_INVALID)
+	    err == RFS_ERR_NOTEMPTY || err == RFS_ERR_INVALID ||
+	    (err == RFS_ERR_NOSPC && !holder->stopping))
 		world_violate(world_of(mount), 0, "same-result",
 			      "the cluster refuses a held change of %s: %s",
 			      name_of(mount), rfs_err_name(err));
@@ -138,6 +152,22 @@ static void check_loss(struct deleg_mount *mount, enum rfs_err err)
 		world_violate(world_of(mount), 0, "early-loss",
 			      "%s loses hold %" PRIu64 " during its lease",
 			      name_of(mount), holder->number);
+}
+
+void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv)
+{
+	const struct holder *holder = &mount->holder;
+	const uint64_t session = mount->library->inflight.session.id;
+	uint64_t wanted;
+	const uint64_t number = holds_recalled(kv, session, &wanted);
+
+	if (number == 0 || mount->is_polling || holder->stopping ||
+	    holder->is_acquiring || number == holder->to_return.number ||
+	    (number == holder->number && holder->state == HOLDER_ENDING))
+		return;
+	world_violate(world_of(mount), 0, "hold-left",
+		      "%s does not attend to the recall of hold %" PRIu64,
+		      name_of(mount), number);
 }
 
 /* --- effects, as deleg_state.c --- */
@@ -207,19 +237,35 @@ static void finish(struct deleg_op *op, enum rfs_err err)
 	op->done(op);
 }
 
-/* The process may stop between a decision and its request, or its answer. */
+/* For about as long as a session, or as a recalled holder may be silent. */
+static void stall(void *ctx)
+{
+	void (*const stalls[])(struct port *, int64_t) = {
+		port_freeze, port_suspend, port_cut_off};
+	struct deleg_mount *mount = ctx;
+	struct world *world = world_of(mount);
+	const int64_t limit_ns =
+		world_chance(world, 0.7)
+			? port_config(world)->storage.session_timeout_ns
+			: DELEGATIONS_SILENCE_NS;
+	const int64_t duration_ns =
+		world_between(world, limit_ns * 3 / 4, 2 * limit_ns);
+
+	if (!mount->group->stalls || world->now_ns < mount->stalled_until_ns)
+		return;
+	mount->stalled_until_ns = world->now_ns + duration_ns;
+	stalls[world_between(world, 0, 2)](mount->library->port, duration_ns);
+}
+
+/* The stall comes before the next request, or between it and its answer. */
 static void maybe_stall(struct deleg_mount *mount, double chance)
 {
 	struct world *world = world_of(mount);
 
-	if (!world->faults_on || !world_chance(world, chance))
-		return;
-	const int64_t duration_ns =
-		world_between(world, NS_PER_SEC, 2 * DELEGATIONS_SILENCE_NS);
-	void (*const stalls[])(struct port *, int64_t) = {
-		port_freeze, port_suspend, port_cut_off};
-
-	stalls[world_between(world, 0, 2)](mount->library->port, duration_ns);
+	if (world_chance(world, chance))
+		port_after(mount->library->port,
+			   world_exponential(world, world->profile.disk_ns),
+			   stall, mount);
 }
 
 static struct call *holder_call(struct deleg_mount *mount)
@@ -270,7 +316,7 @@ static void flush(void *ctx)
 
 	call->request = request;
 	library_run(call, on_flushed, mount);
-	maybe_stall(mount, 0.005);
+	maybe_stall(mount, 0.015);
 }
 
 static void on_polled(void *ctx, struct call *call)
@@ -377,6 +423,10 @@ static struct holder_heat *heat_of(struct deleg_mount *mount, uint64_t dir)
 	heat = calloc(1, sizeof(*heat));
 	CHECK(heat != NULL);
 	heat->dir = dir;
+	/* As after a change that has failed. So empty directories are held,
+	 * too. */
+	heat->heat = (struct holder_heat){.since_raw_ns = now_of(mount).raw_ns,
+					  .changes = 1};
 	CHECK(table_add(&mount->heats, heat, &heat->link, &heat->dir));
 	return &heat->heat;
 }
@@ -466,7 +516,7 @@ static void step_acquire(void *ctx)
 		call = holder_call(mount);
 		call->request = request;
 		library_run(call, on_acquire_answer, op);
-		maybe_stall(mount, 0.01);
+		maybe_stall(mount, 0.02);
 		break;
 	case HOLDER_ACQUIRE_READ:
 		call = library_call(mount->library, OP(READDIR));
@@ -526,8 +576,9 @@ static void on_changed_outside(void *ctx, struct call *call)
 }
 
 /* Commands and requests have the same numbers, flags and masks. */
-static void change_outside(struct deleg_op *op)
+static void change_outside(void *ctx)
 {
+	struct deleg_op *op = ctx;
 	const struct command *command = &op->command;
 	struct call *call = op_call(op, (DistributedFs__FileOp)command->op);
 	DistributedFs__FileRequest *request = &call->request;
@@ -570,7 +621,7 @@ static void try_change(void *ctx)
 		finish(op, op->change.err);
 		break;
 	case HOLDER_OUTSIDE:
-		change_outside(op);
+		preempt(mount, change_outside, op);
 		break;
 	case HOLDER_WAIT:
 		wait_until(op, holder_wait_until_raw_ns(holder), try_change);
@@ -595,15 +646,43 @@ static void begin_change(struct deleg_op *op)
 	};
 }
 
-/* No run makes thousands of files, so their numbers are used up here. */
+/* Changes without a mark, enough for more than one batch. */
+static void fill_batch(struct deleg_mount *mount, uint64_t dir)
+{
+	const struct command chmod = {.op = COMMAND_SETATTR,
+				      .ino = dir,
+				      .set_mask = COMMAND_SET_MODE,
+				      .mode = 0755};
+	struct holder *holder = &mount->holder;
+
+	for (uint32_t i = 0; i <= COMMAND_PARTS_MAX; i++) {
+		struct holder_change change = {.command = &chmod,
+					       .wall_ns = WALL_NS};
+
+		if (!holder_has(holder, now_of(mount), dir) ||
+		    holder_change(holder, now_of(mount), &change) !=
+			    HOLDER_DONE)
+			return;
+	}
+}
+
+/* No run makes thousands of changes, so batches are filled and inode numbers
+ * are used up here. A remount then ends the hold, as deleg_give_up() does. */
 void deleg_mount_change(struct deleg_op *op)
 {
-	struct holder *holder = &op->mount->holder;
+	struct deleg_mount *mount = op->mount;
+	const bool is_flood = world_chance(world_of(mount), 0.01);
 
-	if (world_chance(world_of(op->mount), 0.02))
-		holder->next_ino = holder->end_ino;
+	if (is_flood)
+		fill_batch(mount, op->dir);
+	if (world_chance(world_of(mount), 0.02))
+		mount->holder.next_ino = mount->holder.end_ino;
 	begin_change(op);
 	try_change(op);
+	if (is_flood && world_chance(world_of(mount), 0.5)) {
+		holder_begin_end(&mount->holder);
+		carry_out(mount);
+	}
 }
 
 static void close_file(struct deleg_op *op, enum rfs_err err)
@@ -775,7 +854,7 @@ static void end_unmount(void *ctx)
 		wait_until(op, INT64_MAX, end_unmount);
 		return;
 	}
-	DL_DELETE(*mount->all, mount);
+	DL_DELETE(mount->group->mounts, mount);
 	library_close(mount->library);
 	finish(op, holder_take_lost(&mount->holder) > 0 ? RFS_ERR_HOLD_LOST
 							: RFS_ERR_OK);
@@ -787,24 +866,24 @@ void deleg_mount_unmount(struct deleg_op *op)
 	end_unmount(op);
 }
 
-struct deleg_mount *deleg_mount_new(struct deleg_mount **all,
+struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 				    struct library *library, int64_t commit_ns)
 {
 	struct deleg_mount *mount = calloc(1, sizeof(*mount));
 
 	CHECK(mount != NULL);
-	mount->all = all;
+	mount->group = group;
 	mount->library = library;
 	mount->recall.kind = RECALL_HOLDS;
 	mount->slept_ns =
 		port_boot_ns(library->port) - port_raw_ns(library->port);
 	holder_init(&mount->holder, commit_ns);
-	DL_APPEND(*all, mount);
+	DL_APPEND(group->mounts, mount);
 	return mount;
 }
 
 void deleg_mount_kill(struct deleg_mount *mount)
 {
 	port_kill(mount->library->port);
-	DL_DELETE(*mount->all, mount);
+	DL_DELETE(mount->group->mounts, mount);
 }

@@ -9,6 +9,8 @@
  *	same-result	the cluster refuses no held change (H2)
  *	early-loss	no hold is lost during its lease (H8)
  *	kernel-attrs	the kernel has dropped lent attributes before (H5)
+ * and each recall that is pending:
+ *	hold-left	the mount listens for it, or is returning that hold
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_MOUNT_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_MOUNT_H
@@ -22,9 +24,16 @@
 
 struct deleg_op;
 
+struct deleg_group {
+	struct deleg_mount *mounts; /* all that live */
+	bool stalls; /* they freeze, suspend or are cut off at critical moments
+		      */
+};
+
 struct deleg_mount {
-	struct deleg_mount *prev, *next; /* all that live */
-	struct deleg_mount **all;
+	struct deleg_mount *prev, *next;
+	struct deleg_group *group;
+	int64_t stalled_until_ns; /* true time */
 	struct library *library;
 	struct holder holder;
 	struct recall recall;
@@ -67,10 +76,13 @@ struct deleg_op {
 	DistributedFs__FileAttr wanted;
 };
 
-/* commit_ns 0: it holds nothing. It joins the list *all. */
-struct deleg_mount *deleg_mount_new(struct deleg_mount **all,
+/* commit_ns 0: it holds nothing. */
+struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 				    struct library *library, int64_t commit_ns);
 void deleg_mount_kill(struct deleg_mount *mount);
+
+/* kv: a state that has every committed entry. */
+void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv);
 
 /* op->done() may be called before these return. */
 void deleg_mount_change(struct deleg_op *op);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define RECENT	       12u /* programs prefer so many of the latest objects */
+#define BEAT_NS	       (500 * NS_PER_MS)
 #define RETRY_NS       (100 * NS_PER_MS)
 #define RESERVED_SYNCS 200u /* for the last ones */
 
@@ -37,15 +38,30 @@ static struct deleg_op *new_op(struct deleg_program *program,
 	return &program->op;
 }
 
-/* Calls come in bursts. */
+/* Calls come in bursts. Those of different programs begin at the same instants,
+ * or they would seldom overlap. */
 static void think(struct deleg_program *program)
 {
 	struct world *world = world_of(program);
-	const int64_t mean_ns =
-		world_chance(world, 0.5) ? NS_PER_MS : program->think_ns;
+	int64_t pause_ns = world_exponential(world, NS_PER_MS);
 
-	port_after(program->mount->library->port,
-		   world_exponential(world, mean_ns), begin_next, program);
+	if (world_chance(world, 0.4)) {
+		const int64_t end_ns =
+			world->now_ns +
+			world_exponential(world, program->think_ns);
+
+		pause_ns += end_ns + BEAT_NS - end_ns % BEAT_NS - world->now_ns;
+	}
+	port_after(program->mount->library->port, pause_ns, begin_next,
+		   program);
+}
+
+/* A crash now shows whether the cluster has all earlier changes. */
+static void confirmed(struct deleg_program *program)
+{
+	if (!outbox_is_empty(&program->mount->holder.outbox) &&
+	    world_chance(world_of(program), 0.3))
+		program->crash_soon(program->crash_ctx);
 }
 
 /* --- changes --- */
@@ -56,6 +72,8 @@ static void on_changed(struct deleg_op *op)
 
 	deleg_history_end(program->history, program->read.object,
 			  program->change, op->err, op->was_held);
+	if (op->err == RFS_ERR_OK && !op->was_held)
+		confirmed(program);
 	think(program);
 }
 
@@ -281,6 +299,8 @@ static void on_synced(struct deleg_op *op)
 	struct deleg_program *program = (struct deleg_program *)op;
 
 	record_sync(program, op->err);
+	if (op->err == RFS_ERR_OK)
+		confirmed(program);
 	if (program->must_stop && op->err == RFS_ERR_OK)
 		program->stopped = true;
 	else

@@ -18,6 +18,8 @@ struct deleg_program {
 	double stray_chance;  /* of going to another one */
 	double sync_chance;
 	int64_t think_ns;
+	void (*crash_soon)(void *ctx); /* a good moment to kill the mount */
+	void *crash_ctx;
 	bool must_stop; /* after a last fsync that succeeds */
 	bool skips_last_sync;
 

@@ -11,15 +11,17 @@
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 #define HOLDERS	      3u /* at a time, beside one plain client */
-#define PROCESSES_MAX 12u
+#define PROCESSES_MAX 16u
 #define PROGRAMS      2u
 #define END_EVERY_NS  (20 * NS_PER_SEC)
+#define OVERTIME_NS   (40 * NS_PER_SEC)
 #define TICK_NS	      (100 * NS_PER_MS)
 /* After it, the sessions of dead mounts have ended, and no request is under
  * way. Beside the session's own timeout. */
 #define QUIET_NS (15 * NS_PER_SEC)
 
 struct mount_process {
+	struct deleg_run *run;
 	char name[16];
 	struct deleg_mount *mount;
 	struct deleg_program programs[PROGRAMS];
@@ -29,7 +31,7 @@ struct mount_process {
 struct deleg_run {
 	struct world *world;
 	struct deleg_history history;
-	struct deleg_mount *mounts;
+	struct deleg_group group;
 	struct deleg_program auditor; /* also makes the directories */
 	uint64_t dirs[DELEG_DIRS];
 	uint32_t dir_count;
@@ -38,7 +40,6 @@ struct deleg_run {
 	double stray_chance;
 	struct mount_process processes[PROCESSES_MAX];
 	uint32_t process_count;
-	bool calm;
 	enum { WORKING = 0, RECALLING, AUDITING } phase;
 	int64_t since_ns; /* of the last recall */
 };
@@ -49,6 +50,8 @@ static struct library *auditor_of(const struct deleg_run *run)
 }
 
 /* --- mounts --- */
+
+static void crash_soon(void *ctx);
 
 /* Time limits are shorter and longer than a lease. */
 static struct library *new_library(struct world *world, const char *name)
@@ -76,10 +79,11 @@ static void start_process(struct deleg_run *run, bool holds)
 	const uint64_t home =
 		run->dirs[world_between(world, 0, DELEG_DIRS - 1)];
 
+	process->run = run;
 	snprintf(process->name, sizeof(process->name), "%s%u",
 		 holds ? "holder" : "plain", run->process_count);
 	process->mount =
-		deleg_mount_new(&run->mounts, new_library(world, process->name),
+		deleg_mount_new(&run->group, new_library(world, process->name),
 				holds ? commit_ns : 0);
 	for (uint32_t i = 0; i < PROGRAMS; i++) {
 		struct deleg_program *program = &process->programs[i];
@@ -90,6 +94,8 @@ static void start_process(struct deleg_run *run, bool holds)
 			.dirs = run->dirs,
 			.home = home,
 			.stray_chance = holds ? run->stray_chance : 1,
+			.crash_soon = crash_soon,
+			.crash_ctx = process,
 			.sync_chance = holds ? 0.04 : 0,
 		};
 		program->think_ns = world_between(world, 300, 1500) *
@@ -127,11 +133,14 @@ static void unmount(void *ctx)
 	deleg_program_unmount(&process->programs[0]);
 }
 
-static void replace(struct deleg_run *run, struct mount_process *process)
+static void replace(struct mount_process *process, bool kills)
 {
+	struct deleg_run *run = process->run;
 	struct world *world = run->world;
-	const bool kills = world_chance(world, 0.5);
 
+	if (process->state != RUNS || !run->group.stalls ||
+	    run->process_count == PROCESSES_MAX)
+		return;
 	world_trace(world, 0, "%s is %s", process->name,
 		    kills ? "killed" : "unmounted");
 	world_cover(world,
@@ -146,6 +155,18 @@ static void replace(struct deleg_run *run, struct mount_process *process)
 	start_process(run, true);
 }
 
+static void crash(void *process)
+{
+	replace(process, true);
+}
+
+static void crash_soon(void *ctx)
+{
+	struct mount_process *process = ctx;
+
+	port_after(auditor_of(process->run)->port, 0, crash, process);
+}
+
 static void replace_one(void *ctx)
 {
 	struct deleg_run *run = ctx;
@@ -153,10 +174,9 @@ static void replace_one(void *ctx)
 	struct mount_process *process = &run->processes[world_between(
 		world, 1, run->process_count - 1)];
 
-	if (run->calm || run->process_count == PROCESSES_MAX)
+	if (!run->group.stalls)
 		return;
-	if (process->state == RUNS && world->faults_on)
-		replace(run, process);
+	replace(process, world_chance(world, 0.4));
 	port_after(auditor_of(run)->port,
 		   world_exponential(world, END_EVERY_NS), replace_one, run);
 }
@@ -175,7 +195,7 @@ static void on_dir(void *ctx, struct call *call)
 		port_after(auditor_of(run)->port, TICK_NS, make_dir, run);
 		return;
 	}
-	if (run->calm)
+	if (!run->group.stalls)
 		return;
 	for (uint32_t i = 0; i <= HOLDERS; i++)
 		start_process(run, i > 0);
@@ -211,25 +231,50 @@ static void *start(struct world *world)
 
 	CHECK(run != NULL);
 	run->world = run->history.world = world;
+	run->group.stalls = true;
 	run->stray_chance = stray_chances[world_between(world, 0, 2)];
 	run->auditor.history = &run->history;
 	run->auditor.mount =
-		deleg_mount_new(&run->mounts, library_new(world, &options), 0);
+		deleg_mount_new(&run->group, library_new(world, &options), 0);
 	port_after(auditor_of(run)->port, 0, make_dir, run);
 	return run;
 }
 
+static void inspect(struct world *world, void *ctx)
+{
+	const struct deleg_run *run = ctx;
+	const struct deleg_mount *mount;
+	uint32_t node = 0;
+	struct kv kv;
+
+	while (node < world->node_count && !port_node_is_caught_up(world, node))
+		node++;
+	if (node == world->node_count ||
+	    !port_node_begin_read(world, node, &kv))
+		return;
+	DL_FOREACH (run->group.mounts, mount)
+		deleg_mount_check_recalls(mount, &kv);
+	port_node_end_read(world, node, &kv);
+}
+
 /* --- the end --- */
 
-static void calm(struct world *world, void *ctx)
+static void stop_all(void *ctx)
 {
 	struct deleg_run *run = ctx;
 
-	(void)world;
-	run->calm = true;
+	run->group.stalls = false;
 	for (uint32_t i = 0; i < run->process_count; i++)
 		if (run->processes[i].state == RUNS)
 			stop_programs(&run->processes[i], false);
+}
+
+/* Each new leader restarts the times after which a hold is broken. So mounts go
+ * on, with their own faults, for a while in a cluster that has none. */
+static void calm(struct world *world, void *ctx)
+{
+	(void)world;
+	port_after(auditor_of(ctx)->port, OVERTIME_NS, stop_all, ctx);
 }
 
 static bool is_at_rest(const struct deleg_run *run)
@@ -239,10 +284,11 @@ static bool is_at_rest(const struct deleg_run *run)
 
 		if (process->state != ENDED &&
 		    (process->state == STOPS_PROGRAMS ||
+		     run->world->now_ns < process->mount->stalled_until_ns ||
 		     !have_stopped(process)))
 			return false;
 	}
-	return run->dir_count == DELEG_DIRS;
+	return run->dir_count == DELEG_DIRS && !run->group.stalls;
 }
 
 static void on_all_recalled(void *ctx, struct call *call)
@@ -286,8 +332,8 @@ static bool done(struct world *world, void *ctx)
 		return false;
 	deleg_history_check(&run->history);
 	/* Sessions that go on would only cost time. */
-	while (run->mounts != NULL)
-		deleg_mount_kill(run->mounts);
+	while (run->group.mounts != NULL)
+		deleg_mount_kill(run->group.mounts);
 	return true;
 }
 
@@ -311,4 +357,5 @@ const struct workload deleg_workload = {
 	.calm = calm,
 	.done = done,
 	.finish = finish,
+	.inspect = inspect,
 };

@@ -2,9 +2,9 @@
  * clients change and read the same few directories. Mounts are also killed and
  * unmounted, and new ones take their place.
  *
- * deleg_mount.h and deleg_history.h list the invariants. One more is checked
- * here: hold-left	once all is quiet, every hold is returned when it is
- *			recalled, and need not be broken; then none remains
+ * deleg_mount.h and deleg_history.h list the invariants. hold-left is also
+ * checked here: once all is quiet, a recall of all holds needs to break none,
+ * and none remains.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_WORKLOAD_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_WORKLOAD_H

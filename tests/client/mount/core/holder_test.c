@@ -27,6 +27,7 @@ struct scene {
 	DistributedFs__FileRequest request;
 	DistributedFs__FileReply reply;
 	int64_t due_raw_ns;
+	int64_t session_ns;
 };
 
 static int set_up(void **state)
@@ -36,6 +37,7 @@ static int set_up(void **state)
 	holder_init(&scene->holder, 4 * NS_PER_SEC);
 	distributed_fs__file_reply__init(&scene->reply);
 	scene->now.raw_ns = 100 * NS_PER_SEC;
+	scene->session_ns = 60 * NS_PER_SEC;
 	*state = scene;
 	return 0;
 }
@@ -82,7 +84,7 @@ static enum holder_acquired acquire(struct scene *scene, enum rfs_err err,
 		.reply = &reply,
 		.attr = {.ino = DIR, .mode = S_IFDIR | 0755, .nlink = 2},
 		.session = SESSION,
-		.session_ns = 60 * NS_PER_SEC,
+		.session_ns = scene->session_ns,
 	};
 
 	reply.raft_index = HOLD;
@@ -128,6 +130,18 @@ static void a_change_is_sent_after_half_of_the_commit_time(void **state)
 	assert_true(scene->request.data.len > 0);
 	hear(scene, RFS_ERR_OK);
 	assert_false(holder_is_behind(&scene->holder, DIR));
+}
+
+static void a_short_session_shortens_the_lease(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->session_ns = 4 * NS_PER_SEC;
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), HOLDER_HELD);
+	scene->now.raw_ns += 3 * NS_PER_SEC - 1;
+	assert_true(holder_has(&scene->holder, scene->now, DIR));
+	scene->now.raw_ns++;
+	assert_false(holder_has(&scene->holder, scene->now, DIR));
 }
 
 static void a_grant_without_an_answer_is_returned_when_recalled(void **state)
@@ -199,6 +213,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_change_is_sent_after_half_of_the_commit_time),
+		TEST(a_short_session_shortens_the_lease),
 		TEST(a_grant_without_an_answer_is_returned_when_recalled),
 		TEST(a_return_is_repeated_with_the_parts_that_were_done),
 		TEST(a_hold_of_an_earlier_session_does_not_begin),

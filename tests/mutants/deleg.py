@@ -1,0 +1,71 @@
+"""Rules H1 to H9 in the simulator's scenario delegations."""
+
+CORE = 'client/mount/core/'
+
+MUTANTS = {
+    # H1: another client's access recalls the hold, and no second one is granted.
+    'deleg-change-passes': ('storaged/core/session/delegations.c',
+                            'return held ? RFS_ERR_HELD : RFS_ERR_OK;',
+                            'return RFS_ERR_OK;'),
+    'deleg-read-passes': ('storaged/notify/recalls.c',
+                          'return ino != 0;', 'return false;'),
+    'deleg-granted-twice': ('storaged/core/session/delegations.c',
+                            'if (a->meta.hold_count && is_taken(a, &takings))',
+                            'if (false)'),
+    # H2: the tree has every change of the directory.
+    'deleg-acquire-early': (CORE + 'holder_acquire.c',
+                            '|| holder->outside_count > 0', ''),
+    'deleg-change-overtakes': (CORE + 'holder_ops.c',
+                               '|| holder->acquirer_count > 0)', ')'),
+    # H3: changes reach the cluster in order, and all of them.
+    'deleg-barrier-change': (CORE + 'holder.c',
+                             'mutation || request->ino == 0', 'request->ino == 0'),
+    'deleg-sync-early': (CORE + 'holder_flush.c',
+                         'holder->committed = flight->batch->change;',
+                         'holder->committed = holder->change;'),
+    'deleg-end-early': (CORE + 'holder_flush.c', 'batch->next == NULL &&', ''),
+    'deleg-batch-dropped': (CORE + 'holder_flush.c',
+                            'holder->is_repeating |= flight.kind == HOLDER_SENT_BATCH;',
+                            'if (flight.kind == HOLDER_SENT_BATCH) '
+                            'batch_arrived(holder, &flight);'),
+    # H4: adopted attributes are those of the cluster.
+    'deleg-adopted-open': (CORE + 'holder_ops.c',
+                           'deleg_tree_disown(holder->tree, ino);', '(void)ino;'),
+    # H5: the kernel drops attributes before the hold ends.
+    'deleg-no-revoke': (CORE + 'holder.c',
+                        'holder->effects |= HOLDER_REVOKE;', '(void)0;'),
+    # H7: a read waits for the changes of its inode.
+    'deleg-barrier-read': (CORE + 'holder.c',
+                           ': holder_change_of(holder, request->ino);', ': 0;'),
+    # H8: the holder stops in time.
+    'deleg-lease-over': (CORE + 'holder.c',
+                         'now.raw_ns < end_raw_ns(&holder->lease) &&', ''),
+    'deleg-lease-suspend': (CORE + 'holder.c',
+                            'now.suspend_count == holder->lease.start.suspend_count',
+                            'true'),
+    'deleg-lease-from-answer': (CORE + 'holder_flush.c',
+                                'batch_arrived(holder, &flight);',
+                                'batch_arrived(holder, &flight); holder->lease.start = now;'),
+    'deleg-lease-session': (CORE + 'holder_acquire.c',
+                            'lease_ns(answer->session_ns)', 'lease_ns(INT64_MAX)'),
+    # H9: a loss is reported, and nothing follows it before.
+    'deleg-loss-silent': (CORE + 'holder_flush.c',
+                          'if (!outbox_is_empty(&holder->outbox)) { errseq_add',
+                          'if (false) { errseq_add'),
+    'deleg-loss-change': (CORE + 'holder.c',
+                          '(holder->lost_changes > 0 || holder->losses.count',
+                          '(holder->losses.count'),
+    'deleg-loss-acquire': (CORE + 'holder_acquire.c',
+                           '&& holder->lost_changes == 0;', ';'),
+    'deleg-loss-open': (CORE + 'holder_flush.c',
+                        'errseq_add(&holder->losses, RFS_ERR_HOLD_LOST);', ''),
+    # No hold is left behind.
+    'deleg-deaf': (CORE + 'holder_acquire.c',
+                   'HOLDER_FLUSH | HOLDER_LISTEN;', 'HOLDER_FLUSH;'),
+    'deleg-grant-unknown': (CORE + 'holder_acquire.c',
+                            '|| acquire->err == RFS_ERR_UNKNOWN', ''),
+}
+
+ASKED: dict[str, object] = {name: ['--scenario', 'delegations'] for name in MUTANTS}
+# A leader waits longer than a session's timeout before it ends one, which hides this.
+ASKED['deleg-lease-session'] = 'client/mount/core/holder_test'
