@@ -3,10 +3,10 @@
 #define RAFTFS_TESTS_SIM_DAEMON_COUNTERS_H
 
 #define DAEMON_COVERAGE_MAP(X)                                                 \
-	X(CHUNKS_PUT, "chunks sent to peers", false)                           \
-	X(CHUNKS_FETCHED, "chunks that peers asked for", false)                \
+	X(CHUNKS_PUT, "chunks sent to peers", true)                            \
+	X(CHUNKS_FETCHED, "chunks that peers asked for", true)                 \
 	X(CHUNKS_GARBLED, "chunks garbled between nodes", false)               \
-	X(CHUNKS_ROTTEN, "chunk files that went bad", false)                   \
+	X(CHUNKS_ROTTEN, "chunks that went bad on a disk", false)              \
 	X(RELAYS, "messages of storaged by way of raftd", true)                \
 	X(CHECKPOINTS, "checkpoints told to raftd", true)                      \
 	X(CHECKPOINTS_RESTORED, "peers' checkpoints restored", true)           \

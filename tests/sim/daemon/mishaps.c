@@ -276,7 +276,7 @@ static void damage_chunk(struct mishaps *m)
 	if (!volume_damage_chunk(&daemon_of(m->unlucky)->volume, m->world))
 		return;
 	world_cover(m->world, COVER_CHUNKS_ROTTEN);
-	world_trace(m->world, m->unlucky->id, "a chunk file is damaged");
+	world_trace(m->world, m->unlucky->id, "a chunk is damaged");
 }
 
 /* raftd's log stays. */

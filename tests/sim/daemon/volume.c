@@ -21,6 +21,7 @@
 #define BLOCK_BYTES  4096
 #define TOTAL_BLOCKS (1u << 20)
 #define PATH_BYTES   256
+#define PACK_SUFFIX  ".pack"
 #define CHUNK_SUFFIX ".chunk"
 
 struct synced {
@@ -57,11 +58,11 @@ static void remove_entry(void *ctx, const FTSENT *entry)
 	remove(entry->fts_path);
 }
 
-static bool is_chunk(const char *name)
+static bool has_suffix(const char *name, const char *suffix)
 {
 	const char *dot = strrchr(name, '.');
 
-	return dot && strcmp(dot, CHUNK_SUFFIX) == 0;
+	return dot && strcmp(dot, suffix) == 0;
 }
 
 /* --- for the simulator --- */
@@ -103,6 +104,7 @@ void volume_remove_scratch(const char *path)
 struct striking {
 	struct volume *volume;
 	struct world *world;
+	const char *suffix; /* of the files to choose from */
 	uint32_t seen;
 	char chosen[PATH_BYTES];
 };
@@ -146,7 +148,7 @@ static void lose_tail(void *ctx, const FTSENT *entry)
 
 	CHECK(truncate(entry->fts_path, kept) == 0);
 	world_cover(cut->world, COVER_TAILS_LOST);
-	cut->volume->had_errors |= strstr(entry->fts_name, ".pack") != NULL;
+	cut->volume->had_errors |= has_suffix(entry->fts_name, PACK_SUFFIX);
 }
 
 void volume_cut_power(struct volume *volume, struct world *world)
@@ -164,11 +166,12 @@ void volume_wipe(struct volume *volume, struct world *world)
 	volume->damaged_ns = world->now_ns;
 }
 
-static void choose_chunk(void *ctx, const FTSENT *entry)
+static void choose_file(void *ctx, const FTSENT *entry)
 {
 	struct striking *rot = ctx;
 
-	if (entry->fts_level > 1 && is_chunk(entry->fts_name) &&
+	if (entry->fts_level > 1 && has_suffix(entry->fts_name, rot->suffix) &&
+	    entry->fts_statp->st_size > 0 &&
 	    world_between(rot->world, 0, rot->seen++) == 0)
 		snprintf(rot->chosen, sizeof(rot->chosen), "%s",
 			 entry->fts_path);
@@ -176,17 +179,21 @@ static void choose_chunk(void *ctx, const FTSENT *entry)
 
 bool volume_damage_chunk(struct volume *volume, struct world *world)
 {
-	struct striking rot = {.volume = volume, .world = world};
+	const bool packed = world_chance(world, 0.5);
+	struct striking rot = {.volume = volume,
+			       .world = world,
+			       .suffix = packed ? PACK_SUFFIX : CHUNK_SUFFIX};
 	uint8_t byte;
 
-	walk(volume->path, choose_chunk, &rot);
+	walk(volume->path, choose_file, &rot);
 	if (rot.seen == 0)
 		return false;
 	const int fd = open(rot.chosen, O_RDWR | O_CLOEXEC);
 
 	CHECK(fd >= 0);
 	const off_t last = lseek(fd, 0, SEEK_END) - 1;
-	const off_t at = world_chance(world, 0.3) ? 0 : last;
+	/* The newest records of a pack are most likely in use. */
+	const off_t at = last - world_exponential(world, 2 * KIB) % (last + 1);
 
 	CHECK(pread(fd, &byte, 1, at) == 1);
 	byte++;
@@ -205,6 +212,7 @@ REPLACE(mdb_txn_commit, commit_state);
 REPLACE(openat, open_file);
 REPLACE(unlinkat, delete_file);
 REPLACE(pwrite, write_file);
+REPLACE(copy_file_range, copy_range);
 REPLACE(preadv2, read_without_waiting);
 REPLACE(fstatvfs, report_space);
 REPLACE(fopen, open_stream);
@@ -212,6 +220,7 @@ ORIGINAL(mdb_txn_commit, real_commit);
 ORIGINAL(openat, real_openat);
 ORIGINAL(unlinkat, real_unlinkat);
 ORIGINAL(pwrite, real_pwrite);
+ORIGINAL(copy_file_range, real_copy_range);
 ORIGINAL(fopen, real_fopen);
 
 /* NULL: the caller is no storaged. */
@@ -315,7 +324,7 @@ int delete_file(int dir_fd, const char *name, int flags)
 	char path[PATH_BYTES];
 	char *slash;
 
-	if (!volume || !is_chunk(name))
+	if (!volume || !has_suffix(name, CHUNK_SUFFIX))
 		return real_unlinkat(dir_fd, name, flags);
 	snprintf(path, sizeof(path), "%s/%s", volume->path, name);
 	while ((slash = strchr(path + strlen(volume->path) + 1, '/')))
@@ -332,6 +341,14 @@ ssize_t write_file(int fd, const void *data, size_t bytes, off_t offset)
 	    offset + (off_t)bytes > st.st_size && is_full(volume))
 		return -1;
 	return real_pwrite(fd, data, bytes, offset);
+}
+
+ssize_t copy_range(int from, off64_t *from_at, int to, off64_t *to_at,
+		   size_t bytes, unsigned int flags)
+{
+	if (is_full(own_volume()))
+		return -1;
+	return real_copy_range(from, from_at, to, to_at, bytes, flags);
 }
 
 /* Some records are not in the page cache. */

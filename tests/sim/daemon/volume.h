@@ -35,7 +35,7 @@ void volume_remove_scratch(const char *path);
 void volume_cut_power(struct volume *volume, struct world *world);
 void volume_wipe(struct volume *volume, struct world *world);
 
-/* Change one byte in one chunk file. False: there is none. */
+/* Change one byte in one chunk file or pack. False: there is none. */
 bool volume_damage_chunk(struct volume *volume, struct world *world);
 
 #endif
