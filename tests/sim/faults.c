@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "tests/sim/clock_host.h"
 #include "tests/sim/cuts.h"
+#include "tests/sim/daemon/daemons.h"
 #include "tests/sim/founders.h"
 #include "tests/sim/network.h"
 #include "tests/sim/rot.h"
@@ -481,8 +482,10 @@ static const struct {
 
 /* A raw clock that leaps would shorten sessions, which no client can survive.
  * Streams that reorder are for the Raft core alone. */
-static bool suits_storaged(uint32_t kind)
+static bool suits_storaged(const struct world *world, uint32_t kind)
 {
+	if (kinds[kind].strike == rot || kinds[kind].strike == misdirect)
+		return !world->daemons->unlucky;
 	return kinds[kind].strike != disrupt &&
 	       kinds[kind].strike != wild_network;
 }
@@ -510,7 +513,7 @@ void faults_init(struct world *world)
 	for (uint32_t i = 0; i < KINDS; i++)
 		if (scenario == SCENARIO_MIXED || world->daemons
 			    ? world_chance(world, 0.65) &&
-				      (!world->daemons || suits_storaged(i))
+				      (!world->daemons || suits_storaged(world, i))
 			    : (kinds[i].scenarios >> scenario) & 1)
 			faults->weights[i] = kinds[i].weight;
 	world->faults_on =

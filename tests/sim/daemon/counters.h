@@ -13,6 +13,7 @@
 	X(STORAGED_BEHIND, "storageds behind their own log", false)            \
 	X(STORAGED_STOPS, "orderly stops of storaged", true)                   \
 	X(JOBS_STRUCK, "storageds that died right after a job", true)          \
+	X(LEADERS_UNFIT, "leaders that became unfit to lead", true)            \
 	X(STORAGED_EXITS, "storageds that gave up", false)                     \
 	X(STORAGED_WIPED, "directories of storaged lost", false)               \
 	X(TAILS_LOST, "files shortened by a power cut", true)                  \

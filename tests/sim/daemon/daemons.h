@@ -37,7 +37,10 @@ struct daemons {
 	struct daemon nodes[SIM_NODES_MAX];
 	struct mishaps *mishaps;
 	struct phases *phases;
-	struct port *ports;	   /* all that ever were */
+	struct port *ports; /* all that ever were */
+	/* The only node whose storaged loses data. NULL: Raft logs may instead.
+	 * Both together would be damage on a majority. */
+	struct node *unlucky;
 	int64_t garbling_until_ns; /* chunks between nodes may be damaged */
 };
 

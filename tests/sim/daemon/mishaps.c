@@ -26,7 +26,6 @@ struct mishaps {
 	struct world *world;
 	uint32_t weights[KINDS_MAX], total_weight;
 	int64_t mean_gap_ns;
-	struct node *unlucky; /* the only node whose disk loses data */
 	struct {
 		void (*run)(struct work *work);
 		uint32_t count;
@@ -273,19 +272,23 @@ static void fail_sync(struct mishaps *m)
 
 static void damage_chunk(struct mishaps *m)
 {
-	if (!volume_damage_chunk(&daemon_of(m->unlucky)->volume, m->world))
+	struct node *node = m->world->daemons->unlucky;
+
+	if (!volume_damage_chunk(&daemon_of(node)->volume, m->world))
 		return;
 	world_cover(m->world, COVER_CHUNKS_ROTTEN);
-	world_trace(m->world, m->unlucky->id, "a chunk is damaged");
+	world_trace(m->world, node->id, "a chunk is damaged");
 }
 
 /* raftd's log stays. */
 static void wipe_disk(struct mishaps *m)
 {
-	node_crash(m->world, m->unlucky, STORAGED, some_time(m->world) / 4);
+	struct node *node = m->world->daemons->unlucky;
+
+	node_crash(m->world, node, STORAGED, some_time(m->world) / 4);
 	world_cover(m->world, COVER_STORAGED_WIPED);
-	world_trace(m->world, m->unlucky->id, "storaged's directory is lost");
-	volume_wipe(&daemon_of(m->unlucky)->volume, m->world);
+	world_trace(m->world, node->id, "storaged's directory is lost");
+	volume_wipe(&daemon_of(node)->volume, m->world);
 	phases_inspect_soon(m->world);
 }
 
@@ -354,13 +357,12 @@ void mishaps_init(struct world *world)
 	world->daemons->mishaps = m;
 	m->world = world;
 	m->mean_gap_ns = world_between(world, 2, 8) * NS_PER_SEC;
-	m->unlucky = some_node(world);
 	for (uint32_t i = 0; i < KINDS; i++) {
 		const bool loses_data = kinds[i].strike == damage_chunk ||
 					kinds[i].strike == wipe_disk;
 
 		if (world_chance(world, 0.65) &&
-		    (world->node_count >= 3 || !loses_data))
+		    (world->daemons->unlucky || !loses_data))
 			m->weights[i] = kinds[i].weight;
 		m->total_weight += m->weights[i];
 	}

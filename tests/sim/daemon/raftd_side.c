@@ -9,6 +9,7 @@
 
 #include "common/check.h"
 #include "raftd/compaction.h"
+#include "raftd/condition.h"
 #include "raftd/relay.h"
 #include "raftd/storage.h"
 #include "storaged/store/hash.h"
@@ -18,7 +19,8 @@
 #include "tests/sim/network.h"
 #include "tests/sim/raft_host.h"
 
-#define ASK_EVERY_NS NS_PER_SEC
+#define CHECK_EVERY_NS (250 * NS_PER_MS)
+#define ASK_EVERY_NS   NS_PER_SEC
 
 struct snapshot_file {
 	struct raft_snapshot_meta at; /* index 0: none */
@@ -33,6 +35,8 @@ struct raftd_side {
 	struct storage *storage;
 	int new_link_fd;
 	struct compaction compaction;
+	struct condition condition;
+	uint32_t unfit;		       /* as the core was told */
 	struct snapshot_file newest;   /* the log stands on it */
 	struct snapshot_file offered;  /* not known as committed yet */
 	struct snapshot_file incoming; /* storaged is to restore it */
@@ -324,13 +328,22 @@ static void end_transfer(void *ctx)
 	free(transfer);
 }
 
+/* raftd sends storaged's newest, also if it does not know it as committed.
+ * After its start it has none until storaged has attached. NULL: none. */
+static const struct snapshot_file *file_to_send(const struct raftd_side *side)
+{
+	if (side->offered.at.index > side->node->disk.snapshot.index)
+		return &side->offered;
+	return side->newest.at.index > 0 ? &side->newest : NULL;
+}
+
 static void start_transfer(struct raftd_side *from, struct node *to, bool asked)
 {
 	struct transfer *transfer = malloc(sizeof(*transfer));
 
 	CHECK(transfer);
-	*transfer = (struct transfer){from, to, from->newest, asked};
-	transfer->file.fd = dup(from->newest.fd);
+	*transfer = (struct transfer){from, to, *file_to_send(from), asked};
+	transfer->file.fd = dup(transfer->file.fd);
 	CHECK(transfer->file.fd >= 0);
 	world_cover(to->world, COVER_SNAPSHOTS_SENT);
 	task_post_outside(to->world,
@@ -338,12 +351,11 @@ static void start_transfer(struct raftd_side *from, struct node *to, bool asked)
 			  end_transfer, transfer);
 }
 
-/* After its start, raftd has no file until storaged has attached. */
 void raftd_side_send_snapshot(struct node *node, uint32_t to)
 {
 	struct raftd_side *side = daemon_of(node)->raftd;
 
-	if (side->newest.at.index > 0)
+	if (file_to_send(side))
 		start_transfer(side, &node->world->nodes[to], false);
 	else
 		report_failure(node, &node->world->nodes[to]);
@@ -360,8 +372,8 @@ static void ask_for_snapshot(void *ctx)
 	side->asking = side->behind_index > 0;
 	if (!side->asking)
 		return;
-	if (from && from != side && from->newest.at.index > 0 &&
-	    is_useful(side, from->newest.at.index))
+	if (from && from != side && file_to_send(from) &&
+	    is_useful(side, file_to_send(from)->at.index))
 		start_transfer(from, side->node, true);
 	task_post(side->task, ASK_EVERY_NS, ask_for_snapshot, side);
 }
@@ -439,6 +451,36 @@ enum rfs_err send_to_peer(struct peers *peers, uint32_t id,
 
 /* --- life --- */
 
+/* As check_condition() in raftd/loop.c, but only a leader pings its storaged.
+ */
+static void check_condition(void *ctx)
+{
+	struct raftd_side *side = ctx;
+	struct node *node = side->node;
+	const int64_t now_ns = task_raw_ns(side->task);
+	const struct condition_facts facts = {
+		.disk_full = node->disk.full_until_ns > node->world->now_ns,
+		.served = storage_serving(side->storage) &&
+			  side->behind_index == 0,
+		.commit_index = node->host.view.commit_index,
+		.applied_index = storage_applied(side->storage),
+		.asked_raw_ns = storage_asked_raw_ns(side->storage),
+	};
+	const uint32_t unfit = condition_note(&side->condition, &facts, now_ns);
+
+	task_post(side->task, CHECK_EVERY_NS, check_condition, side);
+	if (node->host.view.role == RAFT_LEADER)
+		storage_ask(side->storage, now_ns);
+	if (unfit == side->unfit)
+		return;
+	if (unfit && node->host.view.role == RAFT_LEADER)
+		world_cover(node->world, COVER_LEADERS_UNFIT);
+	world_trace(node->world, node->id, "unfit to lead: %x", unfit);
+	side->unfit = unfit;
+	post(side, (struct raft_event){.type = RAFT_EV_HOST, .unfit = unfit},
+	     0);
+}
+
 static const struct storage_events events_of_storaged = {
 	.attached = on_attached,
 	.propose = on_propose,
@@ -502,6 +544,8 @@ struct raftd_side *raftd_side_new(struct node *node)
 	CHECK(side->storage);
 	compaction_installed(&side->compaction, node->disk.snapshot.index);
 	storage_stream(side->storage, node->host.raft, &node->host.view);
+	condition_init(&side->condition, task_raw_ns(side->task));
+	task_post(side->task, CHECK_EVERY_NS, check_condition, side);
 	return side;
 }
 

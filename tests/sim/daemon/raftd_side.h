@@ -1,6 +1,6 @@
 /* The part of raftd that serves storaged: the product's raftd/storage.c,
- * compaction.c and relay.c around the Raft core of raft_host.c. Raft snapshots
- * are storaged's real checkpoints. Their transfer is a model of
+ * compaction.c, condition.c and relay.c around the Raft core of raft_host.c.
+ * Raft snapshots are storaged's real checkpoints. Their transfer is a model of
  * raftd/transfer.h in which a file arrives whole or not at all. */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_RAFTD_SIDE_H
 #define RAFTFS_TESTS_SIM_DAEMON_RAFTD_SIDE_H

@@ -236,7 +236,9 @@ static void inspect_node(struct fschunks *chunks, uint32_t node)
 			chunk->holders &= ~bit;
 		if (!is_listed && chunk->holders & bit) {
 			chunk->holders &= ~bit;
-			check_deletion(world, node, chunk);
+			/* A damaged record is dropped when it is found. */
+			if (!damaged_ns || !(chunk->id & MACHINE_CHUNK_INLINE))
+				check_deletion(world, node, chunk);
 		} else if (is_listed && !(chunk->holders & bit) &&
 			   has_valid_copy(chunks, node, chunk)) {
 			chunk->holders |= bit;
