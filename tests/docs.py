@@ -174,7 +174,7 @@ def check_evidence():
     text = read("docs/SAFETY.md")
     mutants = find(r"""^\s+['"]([\w-]+)['"]:""",
                    read("tests/mutants/*.py") + read("tests/sim/mutants.py"))
-    checks = find(r'"([a-z0-9-]+)"', read("tests/sim/*.[ch]"))
+    checks = find(r'"([a-z][a-z0-9 -]*)"', read("tests/sim/*.[ch]"))
     for kind, known in (("mutants?", mutants), ("sim", checks)):
         for names in find(rf"\b{kind}\s((?:`[^`]+`(?:,\s)?)+)", text):
             for name in find(r"`([^`]+)`", names):
