@@ -96,6 +96,19 @@ static void take_reply(struct library *library,
 		drop_reply(call);
 }
 
+static bool strikes(const struct library *library, double chance)
+{
+	return library->world->faults_on && chance > 0 &&
+	       world_chance(library->world, chance);
+}
+
+static void drop_link(struct library *library)
+{
+	port_close(library->conn);
+	library->conn = NULL;
+	inflight_link_lost(&library->inflight, raw_ns(library));
+}
+
 static void on_reply(void *ctx, struct port_conn *conn,
 		     const DistributedFs__FileReply *reply)
 {
@@ -104,6 +117,8 @@ static void on_reply(void *ctx, struct port_conn *conn,
 	(void)conn;
 	take_reply(library, reply);
 	inflight_heard(&library->inflight, raw_ns(library));
+	if (strikes(library, library->options.break_chance))
+		drop_link(library);
 	pump(library);
 }
 
@@ -147,24 +162,36 @@ static void connect_any(struct library *library, int64_t now_ns)
 	inflight_connect_failed(inflight, now_ns);
 }
 
+/* The answer of a node that refuses the call by itself; OK: it does not. */
+static enum rfs_err draw_refusal(const struct library *library,
+				 const struct call *call)
+{
+	if (call->mutation && strikes(library, library->options.busy_chance))
+		return RFS_ERR_BUSY;
+	if (call->request.op == OP(WRITE) && call->maybe_done &&
+	    strikes(library, library->options.full_chance))
+		return RFS_ERR_NOSPC;
+	return RFS_ERR_OK;
+}
+
 static void send_due(struct library *library, int64_t now_ns)
 {
-	DistributedFs__FileReply busy = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	DistributedFs__FileReply refusal = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	struct inflight *inflight = &library->inflight;
 	struct call *call;
 
-	busy.err = RFS_ERR_BUSY;
 	while ((call = inflight_next_send(inflight, NULL, now_ns)) != NULL) {
 		inflight_wrote(inflight, false, true, now_ns);
-		if (!call->mutation || !library->world->faults_on ||
-		    !world_chance(library->world,
-				  library->options.busy_chance)) {
-			port_send(library->conn, &call->request);
+		refusal.id = call->request.id;
+		refusal.err = draw_refusal(library, call);
+		if (refusal.err != RFS_ERR_OK) {
+			take_reply(library, &refusal);
+			inflight_heard(inflight, now_ns);
 			continue;
 		}
-		busy.id = call->request.id;
-		take_reply(library, &busy);
-		inflight_heard(inflight, now_ns);
+		port_send(library->conn, &call->request);
+		if (strikes(library, library->options.break_chance))
+			drop_link(library);
 	}
 }
 
@@ -181,9 +208,7 @@ static void pump(struct library *library)
 
 	if (inflight_must_leave(inflight, now_ns)) {
 		inflight_leave(inflight, now_ns);
-		port_close(library->conn);
-		library->conn = NULL;
-		inflight_link_lost(inflight, now_ns);
+		drop_link(library);
 	}
 	if (inflight->calls != NULL && inflight_may_connect(inflight, now_ns))
 		connect_any(library, now_ns);

@@ -21,6 +21,11 @@ struct library_options {
 	/* The chance that a node refuses a change with BUSY, as it does when
 	 * the user has too much in flight. */
 	double busy_chance;
+	/* The chance that a write is sent again to a node without space. */
+	double full_chance;
+	/* The chance that the connection breaks after a request or an answer.
+	 */
+	double break_chance;
 	/* As raftfs_keep_files(): the keeper replaces a session that has ended.
 	 */
 	bool keeps_session;

@@ -68,7 +68,9 @@ static struct library *new_library(struct client_process *process,
 	options.first_node =
 		(uint32_t)world_between(world, 0, world->node_count - 1);
 	options.one_node = world_chance(world, 0.3);
-	options.busy_chance = world_chance(world, 0.3) ? 0.05 : 0;
+	options.busy_chance = world_chance(world, 0.4) ? 0.05 : 0;
+	options.full_chance = 0.2;
+	options.break_chance = world_chance(world, 0.5) ? 0.05 : 0;
 	return library_new(world, &options);
 }
 
