@@ -17,6 +17,7 @@ MUTANTS = {
                             '|| holder->outside_count > 0', ''),
     'deleg-change-overtakes': (CORE + 'holder_ops.c',
                                '|| holder->acquirer_count > 0)', ')'),
+    'deleg-log-full': (CORE + 'holder_flush.c', 'case RFS_ERR_NOSPC:', ''),
     # H3: changes reach the cluster in order, and all of them.
     'deleg-barrier-change': (CORE + 'holder.c',
                              'mutation || request->ino == 0', 'request->ino == 0'),
@@ -69,3 +70,5 @@ MUTANTS = {
 ASKED: dict[str, object] = {name: ['--scenario', 'delegations'] for name in MUTANTS}
 # A leader waits longer than a session's timeout before it ends one, which hides this.
 ASKED['deleg-lease-session'] = 'client/mount/core/holder_test'
+# Few seeds have a batch meet a leader whose log is full.
+ASKED['deleg-log-full'] = 'client/mount/core/holder_test'

@@ -126,7 +126,9 @@ bool holder_flush_next(struct holder *holder, struct holder_now now,
 
 /* --- answers --- */
 
-static bool is_no_answer(enum rfs_err err)
+/* NOSPC comes from a leader whose log is full. After a part that has failed,
+ * the repetition gets HOLD_LOST. */
+static bool is_worth_repeating(enum rfs_err err)
 {
 	switch (err) {
 	case RFS_ERR_UNKNOWN:
@@ -136,6 +138,7 @@ static bool is_no_answer(enum rfs_err err)
 	case RFS_ERR_BUSY:
 	case RFS_ERR_FULL:
 	case RFS_ERR_NOMEM:
+	case RFS_ERR_NOSPC:
 		return true;
 	default:
 		return false;
@@ -210,7 +213,7 @@ bool holder_flush_heard(struct holder *holder, struct holder_now now,
 
 	CHECK(flight.kind != HOLDER_SENT_NOTHING);
 	holder->flight.kind = HOLDER_SENT_NOTHING;
-	if (is_no_answer(err) && !holder->stopping) {
+	if (is_worth_repeating(err) && !holder->stopping) {
 		holder->is_repeating |= flight.kind == HOLDER_SENT_BATCH;
 		holder->retry_raw_ns = now.raw_ns + AGAIN_NS;
 		return false;

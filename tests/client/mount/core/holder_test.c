@@ -132,6 +132,22 @@ static void a_change_is_sent_after_half_of_the_commit_time(void **state)
 	assert_false(holder_is_behind(&scene->holder, DIR));
 }
 
+static void a_leader_with_a_full_disk_loses_no_change(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), HOLDER_HELD);
+	assert_int_equal(make_dir(scene), HOLDER_DONE);
+	(void)holder_sync(&scene->holder);
+	assert_true(sends(scene));
+	hear(scene, RFS_ERR_NOSPC);
+	assert_int_equal(holder_take_lost(&scene->holder), 0);
+	scene->now.raw_ns += NS_PER_SEC;
+	assert_true(sends(scene));
+	assert_true(scene->request.data.len > 0);
+	hear(scene, RFS_ERR_OK);
+}
+
 static void a_short_session_shortens_the_lease(void **state)
 {
 	struct scene *scene = *state;
@@ -213,6 +229,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_change_is_sent_after_half_of_the_commit_time),
+		TEST(a_leader_with_a_full_disk_loses_no_change),
 		TEST(a_short_session_shortens_the_lease),
 		TEST(a_grant_without_an_answer_is_returned_when_recalled),
 		TEST(a_return_is_repeated_with_the_parts_that_were_done),
