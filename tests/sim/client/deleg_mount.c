@@ -141,8 +141,7 @@ static void check_loss(struct deleg_mount *mount, enum rfs_err err)
 	if (holder->flight.kind != HOLDER_SENT_BATCH)
 		return;
 	if (err == RFS_ERR_EXIST || err == RFS_ERR_NOENT ||
-	    err == RFS_ERR_NOTEMPTY || err == RFS_ERR_INVALID ||
-	    (err == RFS_ERR_NOSPC && !holder->stopping))
+	    err == RFS_ERR_NOTEMPTY || err == RFS_ERR_INVALID)
 		world_violate(world_of(mount), 0, "same-result",
 			      "the cluster refuses a held change of %s: %s",
 			      name_of(mount), rfs_err_name(err));
@@ -283,8 +282,12 @@ static void on_flushed(void *ctx, struct call *call)
 	struct deleg_mount *mount = ctx;
 
 	check_loss(mount, call->err);
-	(void)holder_flush_heard(&mount->holder, now_of(mount), call->err,
-				 call->reply);
+	if (holder_flush_heard(&mount->holder, now_of(mount), call->err,
+			       call->reply) &&
+	    call->err != RFS_ERR_HOLD_LOST && !mount->holder.stopping)
+		world_violate(world_of(mount), 0, "early-loss",
+			      "%s gives up a hold that the cluster keeps: %s",
+			      name_of(mount), rfs_err_name(call->err));
 	flush(mount);
 }
 
@@ -559,6 +562,9 @@ static bool acquire_pays(struct deleg_op *op)
 	struct deleg_mount *mount = op->mount;
 
 	op->change.dir = op->dir;
+	/* The kernel may forget a directory, and its count goes with it. */
+	if (world_chance(world_of(mount), 0.3))
+		heat_of(mount, op->dir)->changes = 0;
 	return mount->holder.commit_ns != 0 && op->change.may_acquire &&
 	       !is_open(mount, op->command.ino) &&
 	       holder_acquire_pays(&mount->holder, now_of(mount), op->dir,
@@ -571,6 +577,12 @@ static void on_changed_outside(void *ctx, struct call *call)
 
 	if (op->command.op == COMMAND_SETATTR)
 		holder_disown(&op->mount->holder, op->command.ino);
+	else if (call->err == RFS_ERR_OK &&
+		 would_answer(op->mount, op->command.ino))
+		world_violate(world_of(op->mount), 0, "same-result",
+			      "%s has acquired %" PRIu64
+			      " during a change of it",
+			      name_of(op->mount), op->command.ino);
 	holder_leave(&op->mount->holder);
 	finish(op, call->err);
 }

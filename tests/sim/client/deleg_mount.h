@@ -6,7 +6,8 @@
  *	stale-holder	no node has applied the end of that hold (H8)
  *	one-holder	no other mount would answer for that inode now (H1)
  * and each end of a hold:
- *	same-result	the cluster refuses no held change (H2)
+ *	same-result	the cluster refuses no held change, and the tree
+ *			misses none that the cluster makes (H2)
  *	early-loss	no hold is lost during its lease (H8)
  *	kernel-attrs	the kernel has dropped lent attributes before (H5)
  * and each recall that is pending:
