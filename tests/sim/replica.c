@@ -35,7 +35,7 @@ static struct machine *the_store(void)
 static void begin(struct replica *replica, struct kv *kv)
 {
 	if (!replica->memkv)
-		replica->memkv = memkv_new();
+		replica->memkv = memkv_new_plain();
 	memkv_begin(replica->memkv, kv);
 }
 
@@ -70,11 +70,9 @@ enum rfs_err replica_apply(struct replica *replica, const struct fact *fact,
 	enum rfs_err err =
 		store_apply(the_store(), &kv, &entry, result, effects);
 
-	if (err != RFS_ERR_OK) {
-		memkv_abort(replica->memkv);
-		return err;
-	}
 	memkv_commit(replica->memkv);
+	if (err != RFS_ERR_OK)
+		return err;
 	CHECK(!effects->replayed && effects->next_part == 0);
 
 	const uint64_t outcome[] = {fact->term,

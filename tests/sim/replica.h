@@ -15,7 +15,8 @@ struct replica {
 	uint64_t digest; /* of the results of all entries, in order */
 };
 
-/* Apply the entry at replica->applied + 1. Returns what store_apply() does. */
+/* Apply the entry at replica->applied + 1. After an error the state is void.
+ * Returns what store_apply() does. */
 RFS_MUST_USE enum rfs_err replica_apply(struct replica *replica,
 					const struct fact *fact,
 					struct machine_result *result,

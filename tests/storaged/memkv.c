@@ -1,6 +1,7 @@
 /* A sorted array of records, a list of copies lent, and an undo list. */
 #include "tests/storaged/memkv.h"
 
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,6 +32,7 @@ struct memkv {
 	size_t lent_count;
 	size_t lent_capacity;
 
+	bool is_plain;
 	bool cursor_valid;
 	size_t cursor;
 
@@ -63,6 +65,8 @@ static void lent_end(struct memkv *memkv)
 
 static struct bytes lend(struct memkv *memkv, const void *data, size_t bytes)
 {
+	if (memkv->is_plain)
+		return (struct bytes){ data, bytes };
 	if (memkv->lent_count == memkv->lent_capacity) {
 		memkv->lent_capacity = 2 * memkv->lent_capacity + 16;
 		memkv->lent = must(realloc(memkv->lent,
@@ -73,14 +77,33 @@ static struct bytes lend(struct memkv *memkv, const void *data, size_t bytes)
 	return (struct bytes){ memkv->lent[memkv->lent_count++], bytes };
 }
 
-static int compare(const struct record *record, struct bytes key)
+static uint64_t number_at(const uint8_t *at)
+{
+	uint64_t number;
+
+	memcpy(&number, at, sizeof(number));
+	return be64toh(number);
+}
+
+/* As memcmp(), and faster for keys that are a letter and numbers. */
+static inline int compare(const struct record *record, struct bytes key)
 {
 	size_t shared = record->key_bytes < key.bytes ? record->key_bytes :
 							key.bytes;
-	int order = memcmp(record->key, key.data, shared);
+	size_t at = 1;
 
-	if (order)
-		return order;
+	if (record->key[0] != key.data[0])
+		return record->key[0] - key.data[0];
+	for (; at + 8 <= shared; at += 8) {
+		const uint64_t left = number_at(record->key + at);
+		const uint64_t right = number_at(key.data + at);
+
+		if (left != right)
+			return left < right ? -1 : 1;
+	}
+	for (; at < shared; at++)
+		if (record->key[at] != key.data[at])
+			return record->key[at] - key.data[at];
 	return (record->key_bytes > key.bytes) -
 	       (record->key_bytes < key.bytes);
 }
@@ -195,16 +218,23 @@ static enum rfs_err op_put(void *txn, struct bytes key, struct bytes value)
 		return RFS_ERR_IO;
 	memkv->writes++;
 	memkv->cursor_valid = false;
+	at = find(memkv, key);
+	if (memkv->is_plain && is_at(memkv, at, key) &&
+	    memkv->records[at].value_bytes == value.bytes && value.bytes > 0) {
+		memmove(memkv->records[at].value, value.data, value.bytes);
+		return RFS_ERR_OK;
+	}
 	record = (struct record){ copy_of(key.data, key.bytes), key.bytes,
 				  copy_of(value.data, value.bytes),
 				  value.bytes };
-	at = find(memkv, key);
 	if (is_at(memkv, at, key)) {
 		remember(memkv, memkv->records[at]);
 		memkv->records[at] = record;
 	} else {
-		remember(memkv, (struct record){ copy_of(key.data, key.bytes),
-						 key.bytes, NULL, 0 });
+		if (!memkv->is_plain)
+			remember(memkv,
+				 (struct record){ copy_of(key.data, key.bytes),
+						  key.bytes, NULL, 0 });
 		insert_at(memkv, at, record);
 	}
 	lent_end(memkv);
@@ -284,6 +314,14 @@ struct memkv *memkv_new(void)
 	return memkv;
 }
 
+struct memkv *memkv_new_plain(void)
+{
+	struct memkv *memkv = memkv_new();
+
+	memkv->is_plain = true;
+	return memkv;
+}
+
 static void record_free(struct record *record)
 {
 	free(record->key);
@@ -326,6 +364,7 @@ void memkv_commit(struct memkv *memkv)
 
 void memkv_abort(struct memkv *memkv)
 {
+	CHECK(!memkv->is_plain);
 	while (memkv->undo_count > 0) {
 		struct record before =
 			memkv->undo[--memkv->undo_count].before;

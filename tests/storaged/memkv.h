@@ -16,6 +16,8 @@
 struct memkv;
 
 struct memkv *memkv_new(void);
+/* A faster one for the simulator: views are no copies, and it cannot abort. */
+struct memkv *memkv_new_plain(void);
 void memkv_free(struct memkv *memkv);
 
 /* One transaction at a time. memkv_abort() undoes every write since. */
