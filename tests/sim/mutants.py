@@ -351,7 +351,7 @@ ASKED = {
         'i8-past-forgotten i8-off-at-once i11-other-leader prevote-any-log '
         'prevote-beside-a-leader check-quorum unfit-successor unfit-again '
         'unfit-all-slow unfit-one-contradicts unfit-no-clock unfit-unreported '
-        'repair-not-told repair-not-heard e1 i7-ages i10-not-its-own '
+        'repair-not-told repair-not-heard g6 i7-ages i10-not-its-own '
         'k').split(), 'story_test'),
     **dict.fromkeys((
         'younger-margin i9-records i5-younger').split(), 'lease_test'),
