@@ -53,6 +53,7 @@ struct submission {
 	int64_t not_before_ns;
 	enum progress progress;
 	bool handed_out; /* someone may have appended it */
+	bool copied;	 /* and it was sent again after that */
 	struct attempt *attempt;
 	uint64_t index;
 	uint64_t term;
@@ -235,6 +236,7 @@ static void try_one(struct submit *submit, struct submission *sub)
 	sub->attempt = attempt;
 	enum rfs_err err = send_to_leader(submit, sub, attempt);
 	if (err == RFS_ERR_OK) {
+		sub->copied = sub->handed_out;
 		set_progress(sub, ASKED);
 		return;
 	}
@@ -383,6 +385,14 @@ void submit_command_after(struct submit *submit, const struct command *command,
 		try_one(submit, sub);
 }
 
+/* BUSY and HELD are not recorded, so another copy may still take effect. */
+static bool is_open_after(const struct submission *sub,
+			  const struct machine_result *result)
+{
+	return sub->copied &&
+	       (result->err == RFS_ERR_BUSY || result->err == RFS_ERR_HELD);
+}
+
 /* A callback may submit the same command again; that one is not answered. */
 static void result_by_seq(struct submit *submit,
 			  const struct machine_result *result)
@@ -399,7 +409,10 @@ static void result_by_seq(struct submit *submit,
 	for (sub = first; sub; sub = repeat) {
 		repeat = sub->repeats;
 		sub->indexed = false;
-		end_submission(submit, sub, RFS_ERR_OK, result);
+		if (is_open_after(sub, result))
+			end_submission(submit, sub, RFS_ERR_UNKNOWN, NULL);
+		else
+			end_submission(submit, sub, RFS_ERR_OK, result);
 	}
 }
 

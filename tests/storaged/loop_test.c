@@ -163,6 +163,30 @@ static void what_the_log_lost_is_proposed_again(void **state)
 	assert_int_not_equal(trio_find(trio, 1, "f"), 0);
 }
 
+static enum rfs_err borrow_locks(struct trio *trio)
+{
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+
+	request.op = DISTRIBUTED_FS__FILE_OP__OP_LOCK_BORROW;
+	request.ino = 1;
+	return trio_ask(trio, 2, &request);
+}
+
+/* The copy that seemed lost might follow, and find the file free. */
+static void busy_is_no_outcome_of_what_was_proposed_twice(void **state)
+{
+	struct trio *trio = *state;
+	DistributedFs__FileRequest open = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+
+	trio_until(trio, trio_all_connected);
+	assert_int_equal(borrow_locks(trio), RFS_ERR_OK);
+	open.op = DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION;
+	assert_int_equal(trio_ask(trio, 2, &open), RFS_ERR_OK);
+	trio->session = trio->reply->session;
+	trio->lose_entries = 8; /* the nodes propose some of their own */
+	assert_int_equal(borrow_locks(trio), RFS_ERR_UNKNOWN);
+}
+
 static void a_session_is_opened_though_the_log_loses_it_first(void **state)
 {
 	struct trio *trio = *state;
@@ -367,6 +391,7 @@ int main(void)
 		THREE(the_same_request_twice_is_one_change),
 		THREE(renames_have_a_depth_limit_once_all_nodes_are_known_to_apply_it),
 		THREE(what_the_log_lost_is_proposed_again),
+		THREE(busy_is_no_outcome_of_what_was_proposed_twice),
 		THREE(a_session_is_opened_though_the_log_loses_it_first),
 		THREE(a_change_waits_for_a_leader_and_then_happens),
 		THREE(under_a_lease_the_leader_answers_without_asking),
