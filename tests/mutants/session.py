@@ -1,0 +1,71 @@
+"""Sessions and locks of clients: the simulator's scenario `locks` must notice."""
+
+INFLIGHT = 'client/lib/core/inflight.c'
+EXCHANGE = 'client/lib/core/exchange.c'
+LEASE = 'client/lib/core/session_lease.c'
+LOCKCALL = 'client/lib/core/lockcall.c'
+APPLOCK = 'client/lib/core/applock.c'
+LOCKFILE = 'client/mount/core/lockfile.c'
+
+MUTANTS = {
+    # A change takes effect at most once, and its outcome is true.
+    'session-same-seq': (INFLIGHT, 'call->retry_ns = now_ns; } inflight->node =',
+                         'if (call->mutation) call->request.seq = inflight->session.next_seq++; '
+                         'call->retry_ns = now_ns; } inflight->node ='),
+    'session-acknowledged': (INFLIGHT, 'lowest_unacknowledged(inflight, call->request.session);',
+                             'call->request.seq;'),
+    'session-unknown-link': (INFLIGHT, 'continue; call->maybe_done = true;', 'continue;'),
+    'session-unknown-limit': (INFLIGHT, 'call->maybe_done |= is_unanswered(call);', ''),
+    'session-start-over': (EXCHANGE, 'if (call->maybe_done && hides_first_answer(inflight, call))',
+                           'if (false)'),
+    'session-full-node': (EXCHANGE, 'return call->reply == NULL || call->reply->raft_index == 0;',
+                          'return false;'),
+    'session-busy-copy': ('storaged/log/submit.c', 'if (is_open_after(sub, result))', 'if (false)'),
+    # The lease, and the next session.
+    'session-lease': (LEASE, 'boot_ns < session_lease_end_ns(lease, lease->id) ?', 'true ?'),
+    'session-replaced': (INFLIGHT, 'inflight->session.id = 0;', ';'),
+    # F19.
+    'session-fence': (EXCHANGE, 'call->fence = fences_get(fences, call->request.ino);', ';'),
+    'session-fence-name': (EXCHANGE, 'is_shut(fences, call, event->ino))', 'false)'),
+    # Refusals and waiting.
+    'session-lagging-node': ('storaged/server/mutation.c', 'err == RFS_ERR_NOTSUP && !is_fresh', 'false'),
+    'lockcall-ticket': (LOCKCALL, 'call->request.cookie = lockcall->lock.ticket;', ';'),
+    'lockcall-session': (LOCKCALL, 'if (in_use != lockcall->session)', 'if (false)'),
+    'lockcall-stale': (EXCHANGE, 'call->mutation || call->request.op == OP(LOCKS)', 'call->mutation'),
+    # F20 in the library.
+    'session-overtaken': (INFLIGHT, 'call->fence != 0 ? inflight->session.given_up_seq : 0;', '0;'),
+    'applock-refused': (APPLOCK, 'if (err != RFS_ERR_OK && err != RFS_ERR_NO_SESSION)',
+                        'if (lockcall_is_outage(err))'),
+    'applock-cancel': (APPLOCK, 'if (applock->ticket != 0) return ask(applock, LOCKCALL_CANCEL,',
+                       'if (false) return ask(applock, LOCKCALL_CANCEL,'),
+    'applock-late-grant': (APPLOCK, 'granted ? RFS_ERR_OK : applock->err', 'applock->err'),
+    'applock-doubt': (APPLOCK, 'step->applock->in_doubt = true;', ''),
+    # F16, F20 and F21 in the mount.
+    'lockfile-confirm': (LOCKFILE, 'return ask(file, LOCKCALL_CONFIRM, NULL, end_doubt);',
+                         'return end_doubt(file, RFS_ERR_OK);'),
+    'lockfile-recall': (LOCKFILE, '(file->was_recalled || is_idle))', 'false)'),
+    'lockfile-returned': (LOCKFILE, 'file->mode = LOCKFILE_CLUSTER; file->borrow_raw_ns =',
+                          'file->borrow_raw_ns ='),
+    'lockfile-return-unknown': (LOCKFILE, 'if (err != RFS_ERR_UNKNOWN) return;', 'return;'),
+    'lockfile-lost': (LOCKFILE, 'file->lost = file->table.count > 0;', ''),
+    'lockfile-fence': (LOCKFILE, 'has_locks || file->unwritten ? session', 'has_locks ? session'),
+    'lockfile-take-unknown': (LOCKFILE, 'if (err == RFS_ERR_UNKNOWN) doubt_about(file, &request->lock);',
+                              ''),
+    'lockfile-release-unknown': (LOCKFILE, 'else if (err != RFS_ERR_NO_SESSION) file->in_doubt = true;',
+                                 ''),
+    'lockfile-withdraw': (LOCKFILE, 'request->ended && request->ticket != 0 ?', 'false ?'),
+    'lockfile-undo': (LOCKFILE, 'file->call.value == 0) return undo(file);',
+                      'file->call.value == 0) return err;'),
+    'lockfile-write-release': (LOCKFILE, 'else if (file->mode == LOCKFILE_CLUSTER) write_out(file);', ''),
+    'lockfile-write-return': (LOCKFILE, 'then(file, send_table); if (file->unwritten)',
+                              'then(file, send_table); if (false)'),
+}
+
+ASKED: dict[str, object] = dict.fromkeys(MUTANTS, ['--scenario', 'locks'])
+# The simulator kills these too, but needs too many seeds for a sample in CI.
+ASKED |= {
+    'lockcall-stale': 'client/lib/core/exchange_test',
+    'session-overtaken': 'client/lib/core/exchange_test',
+    'session-busy-copy': 'storaged/loop_test',
+    'session-lagging-node': 'storaged/server/mutation_test',
+}
