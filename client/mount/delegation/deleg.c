@@ -31,7 +31,7 @@ static enum rfs_err settle_all(struct deleg_state *hold)
 		      session_deadline_ns(hold->fs));
 }
 
-enum rfs_err holding_sync(struct deleg_state *hold)
+enum rfs_err deleg_sync(struct deleg_state *hold)
 {
 	if (!hold->is_enabled)
 		return RFS_ERR_OK;
@@ -405,7 +405,7 @@ uint64_t deleg_tell_from_now(struct deleg_state *hold)
 	return told;
 }
 
-enum rfs_err holding_report(struct deleg_state *hold, uint64_t *told, bool take)
+enum rfs_err deleg_report(struct deleg_state *hold, uint64_t *told, bool take)
 {
 	if (!hold->is_enabled)
 		return RFS_ERR_OK;
@@ -416,7 +416,7 @@ enum rfs_err holding_report(struct deleg_state *hold, uint64_t *told, bool take)
 	return err;
 }
 
-enum rfs_err holding_may_write(struct deleg_state *hold, const uint64_t *told)
+enum rfs_err deleg_may_write(struct deleg_state *hold, const uint64_t *told)
 {
 	if (!hold->is_enabled)
 		return RFS_ERR_OK;

@@ -82,19 +82,19 @@ bool deleg_lend(struct deleg_state *hold, bool renew_only,
 		struct raftfs_attr *attr);
 
 /* Wait until everything done so far is in the cluster, or lost: to confirm it
- * to a program, call holding_report() afterwards. TIMEDOUT. */
-RFS_MUST_USE enum rfs_err holding_sync(struct deleg_state *hold);
+ * to a program, call deleg_report() afterwards. TIMEDOUT. */
+RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *hold);
 
 /* Lost changes are reported as in errseq.h, to each file or directory that
  * was open at the time; *told is its place. take: for fsync, which also fails,
  * on any descriptor, if nobody has heard of a loss yet. After that, changes
  * work again. HOLD_LOST. */
 uint64_t deleg_tell_from_now(struct deleg_state *hold);
-RFS_MUST_USE enum rfs_err holding_report(struct deleg_state *hold,
-					 uint64_t *told, bool take);
+RFS_MUST_USE enum rfs_err deleg_report(struct deleg_state *hold, uint64_t *told,
+				       bool take);
 /* Before each write. HOLD_LOST: an fsync of this description would fail. */
-RFS_MUST_USE enum rfs_err holding_may_write(struct deleg_state *hold,
-					    const uint64_t *told);
+RFS_MUST_USE enum rfs_err deleg_may_write(struct deleg_state *hold,
+					  const uint64_t *told);
 /* How many changes were lost that neither fsync nor this call has reported. */
 uint64_t deleg_take_lost(struct deleg_state *hold);
 

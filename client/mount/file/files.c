@@ -272,7 +272,8 @@ enum rfs_err files_write(struct files *files, struct handle *handle,
 enum rfs_err files_report(struct files *files, struct handle *handle, bool take)
 {
 	struct file *file = handle->file;
-	enum rfs_err err = behind_report(&file->behind, &handle->told, take);
+	enum rfs_err err =
+		write_buffer_report(&file->behind, &handle->told, take);
 
 	if (err != RFS_ERR_OK)
 		(void)take_unreported(file);
@@ -332,7 +333,7 @@ enum rfs_err files_set(struct files *files, uint64_t ino,
 	if (file == NULL)
 		return RFS_ERR_OK;
 	if (write_buffer_since(&file->behind) != 0)
-		err = behind_set(&file->behind, set, attr, done);
+		err = write_buffer_set(&file->behind, set, attr, done);
 	if (err != RFS_ERR_OK)
 		queue_flush(files, file);
 	unuse(files, file);

@@ -41,7 +41,7 @@ struct handle {
 	bool direct;   /* opened with direct_io */
 	bool writable; /* only then close(2) tells of failed writes */
 	struct write_buffer_told told;
-	uint64_t told_held; /* as holding_report() has it */
+	uint64_t told_held; /* as deleg_report() has it */
 };
 
 struct files {
@@ -84,8 +84,8 @@ RFS_MUST_USE enum rfs_err files_write(struct files *files,
 				      struct handle *handle,
 				      const struct write_buffer_write *write);
 
-/* As behind_report(): for fsync (take) and flush. Before it tells of a failure
- * the kernel has dropped what could not be written. */
+/* As write_buffer_report(): for fsync (take) and flush. Before it tells of a
+ * failure the kernel has dropped what could not be written. */
 RFS_MUST_USE enum rfs_err files_report(struct files *files,
 				       struct handle *handle, bool take);
 

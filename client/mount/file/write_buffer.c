@@ -810,9 +810,9 @@ static bool is_in_flight(const struct write_buffer *behind)
 	return false;
 }
 
-enum rfs_err behind_set(struct write_buffer *behind,
-			const struct change_set *set, struct raftfs_attr *attr,
-			bool *done)
+enum rfs_err write_buffer_set(struct write_buffer *behind,
+			      const struct change_set *set,
+			      struct raftfs_attr *attr, bool *done)
 {
 	enum rfs_err err = RFS_ERR_OK;
 
@@ -839,8 +839,8 @@ void write_buffer_tell_from_now(struct write_buffer *behind,
 	pthread_mutex_unlock(&behind->lock);
 }
 
-enum rfs_err behind_report(struct write_buffer *behind,
-			   struct write_buffer_told *told, bool take)
+enum rfs_err write_buffer_report(struct write_buffer *behind,
+				 struct write_buffer_told *told, bool take)
 {
 	enum rfs_err err;
 

@@ -154,9 +154,10 @@ void write_buffer_settle(struct write_buffer *behind);
 /* Commit what waits in the buffer together with attributes that are set now, in
  * one step. *done false: they still have to be set, after write_buffer_drain().
  */
-RFS_MUST_USE enum rfs_err behind_set(struct write_buffer *behind,
-				     const struct change_set *set,
-				     struct raftfs_attr *attr, bool *done);
+RFS_MUST_USE enum rfs_err write_buffer_set(struct write_buffer *behind,
+					   const struct change_set *set,
+					   struct raftfs_attr *attr,
+					   bool *done);
 
 /* Let a change of attributes wait with the data; NULL: only look. *attr comes
  * from the cluster, and gets all that waits. False: no attributes wait, or this
@@ -173,9 +174,9 @@ enum rfs_err write_buffer_drain(struct write_buffer *behind);
  * it now (fsync); otherwise it will hear it again (the flush that comes with
  * each close(2), also by a child that ends and knows nothing of the writes).
  * Only fsync tells of a failure that is older than the description. */
-RFS_MUST_USE enum rfs_err behind_report(struct write_buffer *behind,
-					struct write_buffer_told *told,
-					bool take);
+RFS_MUST_USE enum rfs_err write_buffer_report(struct write_buffer *behind,
+					      struct write_buffer_told *told,
+					      bool take);
 
 /* How many writes have failed so far. */
 uint64_t write_buffer_failures(struct write_buffer *behind);

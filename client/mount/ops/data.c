@@ -95,7 +95,7 @@ static enum rfs_err make_named(struct mount *mount, uint64_t parent,
 static void hand_over(struct mount *mount, uint64_t ino)
 {
 	deleg_send_away(&mount->hold, ino);
-	(void)!holding_sync(&mount->hold);
+	(void)!deleg_sync(&mount->hold);
 }
 
 /* For O_TMPFILE. With O_EXCL the file never gets a name. */
@@ -473,11 +473,11 @@ static enum rfs_err write_open(struct mount *mount, struct handle *handle,
 
 static enum rfs_err commit_held(struct mount *mount, struct handle *handle)
 {
-	const enum rfs_err err = holding_sync(&mount->hold);
+	const enum rfs_err err = deleg_sync(&mount->hold);
 
 	return err != RFS_ERR_OK
 		       ? err
-		       : holding_report(&mount->hold, &handle->told_held, true);
+		       : deleg_report(&mount->hold, &handle->told_held, true);
 }
 
 void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
@@ -499,7 +499,7 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 	enum rfs_err err =
 		locks_are_lost(&mount->locks, ino)
 			? RFS_ERR_IO
-			: holding_may_write(&mount->hold, &handle->told_held);
+			: deleg_may_write(&mount->hold, &handle->told_held);
 
 	if (err == RFS_ERR_OK && !write_held(mount, ino, &write, &err))
 		err = write_open(mount, handle, &write);
@@ -537,7 +537,7 @@ void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	else /* The next owner of a lock must see what was written under it. */
 		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
 	if (err == RFS_ERR_OK)
-		err = holding_report(&mount->hold, &handle->told_held, false);
+		err = deleg_report(&mount->hold, &handle->told_held, false);
 	locks_close(&mount->locks, ino, fi, false);
 	mount_reply(req, "flush", ino, of_handle(err));
 }
@@ -556,7 +556,7 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	if (err == RFS_ERR_OK)
 		err = commit_held(mount, handle);
 	else /* One failed fsync reports a lost hold, whatever failed first. */
-		(void)!holding_report(&mount->hold, &handle->told_held, true);
+		(void)!deleg_report(&mount->hold, &handle->told_held, true);
 	mount_reply(req, "fsync", ino, of_handle(err));
 }
 

@@ -52,7 +52,7 @@ struct dir {
 	uint64_t cookie;
 	uint64_t index; /* of the answer that began the list; 0: unknown */
 	bool end;
-	uint64_t told_held; /* as holding_report() has it */
+	uint64_t told_held; /* as deleg_report() has it */
 };
 
 static struct dir *dir_of(const struct fuse_file_info *fi)
@@ -111,13 +111,12 @@ void dir_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	       struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
-	enum rfs_err err = holding_sync(&mount->hold);
+	enum rfs_err err = deleg_sync(&mount->hold);
 
 	/* Other names are committed when the call that made them returns. */
 	(void)datasync;
 	if (err == RFS_ERR_OK)
-		err = holding_report(&mount->hold, &dir_of(fi)->told_held,
-				     true);
+		err = deleg_report(&mount->hold, &dir_of(fi)->told_held, true);
 	mount_reply(req, "fsyncdir", ino, err);
 }
 

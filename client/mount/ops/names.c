@@ -43,7 +43,7 @@ static enum rfs_err lookup_unlisted(struct mount *mount, uint64_t parent,
 {
 	if (parent != RAFTFS_ROOT_INO || strcmp(name, PASTINO_TOP_NAME) != 0)
 		return RFS_ERR_NOENT;
-	enum rfs_err err = holding_sync(&mount->hold);
+	enum rfs_err err = deleg_sync(&mount->hold);
 
 	return err != RFS_ERR_OK ? err
 				 : raftfs_lookup(mount->fs, parent, name, attr);

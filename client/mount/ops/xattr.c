@@ -78,7 +78,7 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 	}
 	deleg_enter(&mount->hold, ino);
 	/* drops_set_gid() must see a chmod that was made under the hold. */
-	enum rfs_err err = holding_sync(&mount->hold);
+	enum rfs_err err = deleg_sync(&mount->hold);
 
 	if (err == RFS_ERR_OK && drops_set_gid(req, ino, name))
 		how |= DISTRIBUTED_FS__XATTR_FLAG__XATTR_DROP_SGID;

@@ -181,15 +181,15 @@ static void age_lease(struct scene *scene, int64_t raw_ns, int64_t slept_ns)
 static void lose_hold(struct scene *scene)
 {
 	scene->batch_err = RFS_ERR_HOLD_LOST;
-	assert_int_equal(holding_sync(&scene->hold), RFS_ERR_OK);
+	assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_OK);
 }
 
 static enum rfs_err sync_new_descriptor(struct scene *scene)
 {
 	uint64_t told = deleg_tell_from_now(&scene->hold);
 
-	assert_int_equal(holding_sync(&scene->hold), RFS_ERR_OK);
-	return holding_report(&scene->hold, &told, true);
+	assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_OK);
+	return deleg_report(&scene->hold, &told, true);
 }
 
 /* --- H7 --- */
@@ -329,16 +329,16 @@ static void the_lease_counts_from_the_first_attempt(void **state)
 
 	stop_batches(scene);
 	while (asked_ns == 0) {
-		assert_int_equal(holding_sync(&scene->hold), RFS_ERR_TIMEDOUT);
+		assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_TIMEDOUT);
 		pthread_mutex_lock(&scene->hold.lock);
 		if (scene->hold.holder.is_repeating)
 			asked_ns = scene->hold.holder.first_try.raw_ns;
 		pthread_mutex_unlock(&scene->hold.lock);
 	}
 	for (int i = 0; i < 3; i++)
-		assert_int_equal(holding_sync(&scene->hold), RFS_ERR_TIMEDOUT);
+		assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_TIMEDOUT);
 	resume_batches(scene);
-	assert_int_equal(holding_sync(&scene->hold), RFS_ERR_OK);
+	assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_OK);
 	assert_int_equal(lease_start_ns(scene), asked_ns);
 }
 
@@ -387,12 +387,12 @@ static void changes_fail_until_an_fsync_has_reported_the_loss(void **state)
 
 	for (int i = 0; i < 3; i++)
 		assert_int_equal(make_dir(scene, "after"), RFS_ERR_HOLD_LOST);
-	assert_int_equal(holding_may_write(&scene->hold, &opened_later),
+	assert_int_equal(deleg_may_write(&scene->hold, &opened_later),
 			 RFS_ERR_HOLD_LOST);
 	assert_int_equal(scene->changes, 1);
 	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_HOLD_LOST);
 	scene->batch_err = RFS_ERR_OK;
-	assert_int_equal(holding_may_write(&scene->hold, &opened_later),
+	assert_int_equal(deleg_may_write(&scene->hold, &opened_later),
 			 RFS_ERR_OK);
 	assert_int_equal(make_dir(scene, "after"), RFS_ERR_OK);
 	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_OK);
@@ -417,11 +417,11 @@ static void each_open_description_hears_of_the_loss_itself(void **state)
 
 	lose_hold(scene);
 	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_HOLD_LOST);
-	assert_int_equal(holding_may_write(&scene->hold, &told),
+	assert_int_equal(deleg_may_write(&scene->hold, &told),
 			 RFS_ERR_HOLD_LOST);
-	assert_int_equal(holding_report(&scene->hold, &told, true),
+	assert_int_equal(deleg_report(&scene->hold, &told, true),
 			 RFS_ERR_HOLD_LOST);
-	assert_int_equal(holding_may_write(&scene->hold, &told), RFS_ERR_OK);
+	assert_int_equal(deleg_may_write(&scene->hold, &told), RFS_ERR_OK);
 }
 
 static void reading_and_closing_work_and_report_nothing(void **state)
@@ -434,7 +434,7 @@ static void reading_and_closing_work_and_report_nothing(void **state)
 	assert_int_equal(raftfs_getattr(scene->fs, DIR, &attr), RFS_ERR_OK);
 	assert_int_equal(raftfs_pin(scene->fs, ELSEWHERE), RFS_ERR_OK);
 	assert_int_equal(raftfs_unpin(scene->fs, ELSEWHERE), RFS_ERR_OK);
-	assert_int_equal(holding_report(&scene->hold, &told, false),
+	assert_int_equal(deleg_report(&scene->hold, &told, false),
 			 RFS_ERR_HOLD_LOST);
 	assert_int_equal(deleg_take_lost(&scene->hold), 1);
 	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_OK);

@@ -350,15 +350,17 @@ static void every_description_is_told_of_a_failure_once(void **state)
 	write_buffer_tell_from_now(behind, &other);
 	fail_a_write(scene);
 	/* A child that ends closes its copy of the descriptor. */
-	assert_int_equal(behind_report(behind, &scene->told, false),
+	assert_int_equal(write_buffer_report(behind, &scene->told, false),
 			 RFS_ERR_NOSPC);
-	assert_int_equal(behind_report(behind, &scene->told, true),
+	assert_int_equal(write_buffer_report(behind, &scene->told, true),
 			 RFS_ERR_NOSPC);
-	assert_int_equal(behind_report(behind, &scene->told, true), RFS_ERR_OK);
-	assert_int_equal(behind_report(behind, &scene->told, false),
+	assert_int_equal(write_buffer_report(behind, &scene->told, true),
 			 RFS_ERR_OK);
-	assert_int_equal(behind_report(behind, &other, true), RFS_ERR_NOSPC);
-	assert_int_equal(behind_report(behind, &other, true), RFS_ERR_OK);
+	assert_int_equal(write_buffer_report(behind, &scene->told, false),
+			 RFS_ERR_OK);
+	assert_int_equal(write_buffer_report(behind, &other, true),
+			 RFS_ERR_NOSPC);
+	assert_int_equal(write_buffer_report(behind, &other, true), RFS_ERR_OK);
 }
 
 static void a_later_description_hears_only_what_nobody_was_told(void **state)
@@ -368,14 +370,16 @@ static void a_later_description_hears_only_what_nobody_was_told(void **state)
 	struct write_buffer_told later;
 
 	fail_a_write(scene);
-	assert_int_equal(behind_report(behind, &scene->told, false),
+	assert_int_equal(write_buffer_report(behind, &scene->told, false),
 			 RFS_ERR_NOSPC);
 	write_buffer_tell_from_now(behind, &later);
-	assert_int_equal(behind_report(behind, &later, false), RFS_ERR_OK);
-	assert_int_equal(behind_report(behind, &later, true), RFS_ERR_NOSPC);
+	assert_int_equal(write_buffer_report(behind, &later, false),
+			 RFS_ERR_OK);
+	assert_int_equal(write_buffer_report(behind, &later, true),
+			 RFS_ERR_NOSPC);
 	write_buffer_tell_from_now(behind, &later);
-	assert_int_equal(behind_report(behind, &later, true), RFS_ERR_OK);
-	assert_int_equal(behind_report(behind, &scene->told, true),
+	assert_int_equal(write_buffer_report(behind, &later, true), RFS_ERR_OK);
+	assert_int_equal(write_buffer_report(behind, &scene->told, true),
 			 RFS_ERR_NOSPC);
 }
 
@@ -396,8 +400,9 @@ static void a_writer_is_told_by_its_next_write_and_can_go_on(void **state)
 						    .bytes = 3,
 					    }),
 			 RFS_ERR_OK);
-	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
-			 RFS_ERR_NOSPC);
+	assert_int_equal(
+		write_buffer_report(&scene->behind, &scene->told, true),
+		RFS_ERR_NOSPC);
 	assert_memory_equal(scene->tree.inode[scene->ino].data, "ghijkl", 6);
 }
 
@@ -427,8 +432,9 @@ static void a_write_through_fails_itself_and_only_once(void **state)
 	assert_int_equal(append_through(scene, 100, 100, 0), RFS_ERR_DQUOT);
 	/* This one ends at a page boundary, as if more of it came. */
 	assert_int_equal(append_through(scene, 100, 3996, 0), RFS_ERR_DQUOT);
-	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		write_buffer_report(&scene->behind, &scene->told, true),
+		RFS_ERR_OK);
 }
 
 static void a_record_stays_whole_when_it_is_written_through(void **state)
@@ -483,8 +489,9 @@ static void a_write_beyond_the_largest_file_is_refused_at_once(void **state)
 			 RFS_ERR_FBIG);
 	assert_int_equal(put(scene, UINT64_MAX - 1, "abc"), RFS_ERR_FBIG);
 	assert_int_equal(write_buffer_since(&scene->behind), 0);
-	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		write_buffer_report(&scene->behind, &scene->told, true),
+		RFS_ERR_OK);
 }
 
 static void a_write_under_a_lock_ends_with_its_session(void **state)
@@ -507,8 +514,9 @@ static void a_write_under_a_lock_ends_with_its_session(void **state)
 	pthread_mutex_lock(&scene->fs->channel.lock);
 	scene->fs->channel.inflight.session.id++;
 	pthread_mutex_unlock(&scene->fs->channel.lock);
-	assert_int_equal(behind_report(&scene->behind, &scene->told, true),
-			 RFS_ERR_IO);
+	assert_int_equal(
+		write_buffer_report(&scene->behind, &scene->told, true),
+		RFS_ERR_IO);
 	assert_memory_equal(scene->tree.inode[scene->ino].data, "old", 3);
 	assert_int_equal(put(scene, 0, "any"), RFS_ERR_OK);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
