@@ -1,7 +1,7 @@
-/* Errors of write-back, and which open files have been told of them. As
- * Linux does since 4.13 (errseq_t, lib/errseq.c): every open
- * file description that was there at the time is told once, by fsync(2) or
- * close(2), whoever else has been told.
+/* Errors of write-back, and which open files have been told of them. As in
+ * Linux since 4.13 (errseq_t, lib/errseq.c), every open file description that
+ * was there at the time is told once, by fsync(2) or close(2), whoever else has
+ * been told.
  *
  * Only the latest failure is kept, and how many there were. A place is one
  * reader's position among them: one for each description.

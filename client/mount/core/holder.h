@@ -2,11 +2,12 @@
  * and the changes that the cluster does not have yet. The rules are H1 to H9 of
  * docs/SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
  *
- *	            second change in a directory
- *	NONE ------------------------------------> ACTIVE
- *	  ^                                          | recalled, idle, lease
- * over, |  all changes are committed, or lost      v in the way of a change
- *	  +--------------------------------------- ENDING
+ *	       second change in a directory
+ *	NONE --------------------------------> ACTIVE
+ *	  ^                                      | recalled, idle,
+ *	  |                                      | lease over, or in
+ *	  |  all changes committed, or lost      v the way of a change
+ *	  +----------------------------------- ENDING
  *
  * Programs are answered from the tree only while the hold is ACTIVE.
  *

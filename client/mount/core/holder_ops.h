@@ -2,8 +2,7 @@
  *
  * A change takes one of two ways:
  *	held	 carried out in the tree, answered, put into the outbox
- *	outside	 made by the cluster, behind the barrier, so that the order
- * stays
+ *	outside	 made by the cluster, after all held ones
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_HOLDER_OPS_H
 #define RAFTFS_CLIENT_MOUNT_CORE_HOLDER_OPS_H

@@ -4,14 +4,19 @@
  * of content. A last reading of all objects then tells which changes took
  * effect. Events are ordered by a counter, so the order is that of true time.
  *
- *	stale-read	a read misses no change that took effect and that was
- *			acknowledged or seen before the read began (H1, H7, H8)
- *	phantom		no read shows a change that was refused, or shows it
- * twice durable		a change that the cluster acknowledged, or that
- * another client saw, took effect prefix		after a held change is
- * lost, no later change of its mount takes effect until the loss is reported
- * (H3, H9) synced		nor does an fsync or an unmount succeed until
- * then; on a description that was open, not before its own has failed
+ * stale-read: a read misses no change that took effect, and that was
+ * acknowledged or seen before the read began (H1, H7, H8).
+ *
+ * phantom: no read shows a change that was refused, or shows one twice.
+ *
+ * durable: a change that the cluster acknowledged, or that another client saw,
+ * took effect.
+ *
+ * prefix: after a held change is lost, no later change of its mount takes
+ * effect until the loss is reported (H3, H9).
+ *
+ * synced: nor does an fsync or an unmount succeed until then. On a description
+ * that was open, none succeeds before its own fsync has failed.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_HISTORY_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_HISTORY_H

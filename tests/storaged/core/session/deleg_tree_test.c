@@ -1,5 +1,5 @@
 /* Answers of a mount under a hold agree with the later state of the cluster:
- * the same changes, in a heldtree and, by batches of an outbox, in a state of
+ * the same changes, in a held tree and, by batches of an outbox, in a state of
  * the cluster. */
 #include <setjmp.h>
 #include <stdarg.h>
