@@ -72,9 +72,11 @@ static struct wire *add_wire(struct world *world, struct node *node,
 			     struct task *owner)
 {
 	struct wire *wire = malloc(sizeof(*wire));
+	struct wire **more =
+		realloc(wires, (wire_count + 1) * sizeof(struct wire *));
 
-	wires = realloc(wires, (wire_count + 1) * sizeof(struct wire *));
-	CHECK(wire && wires);
+	CHECK(wire && more);
+	wires = more;
 	*wire = (struct wire){.fd = FIRST_FD + (int)wire_count,
 			      .world = world,
 			      .node = node,
