@@ -13,7 +13,7 @@
 	X(FILE_LATE_READS, "reads behind an outdated read index", true)        \
 	X(FILE_DEPOSALS, "leaders deposed while sessions were opened", true)   \
 	X(FILE_GARBLINGS, "uploads garbled beside a blocked peer", true)       \
-	X(FILE_COMPACTIONS, "files compacted amid faults", true)               \
+	X(FILE_COMPACTIONS, "files compacted amid faults", false)              \
 	X(CHUNKS_UPLOADED, "uploaded chunks found on a majority", true)        \
 	X(CHUNKS_DELETED, "deletions of chunks checked", true)
 

@@ -202,8 +202,8 @@ static bool choose_nodes(struct fsaims *aims)
 
 static void on_turn(void *ctx)
 {
-	static void (*const turns[])(struct fsaims * aims) = {
-		delay, overtake, depose, delay, garble};
+	static void (*const turns[])(struct fsaims *) = {delay, overtake,
+							 depose, delay, garble};
 	struct fsaims *aims = ctx;
 	struct world *world = aims->world;
 	int64_t after_ns = 100 * NS_PER_MS;

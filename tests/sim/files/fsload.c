@@ -138,6 +138,7 @@ static void probe_next(void *ctx, const struct fs_op *last, bool succeeded)
 
 	(void)last;
 	(void)succeeded;
+	CHECK(present);
 	for (; probe->tree <= FS_SNAPSHOTS; probe->tree++, probe->inode = 0) {
 		const struct fs_snapshot from =
 			probe->tree ? present->snapshots[probe->tree - 1]

@@ -103,7 +103,8 @@ static void rewrite(struct fs_inode *file, uint64_t size_bytes, uint64_t offset,
 		       old.bytes < size_bytes ? old.bytes : size_bytes);
 	if (data.bytes > 0)
 		memcpy(content + offset, data.data, data.bytes);
-	file->content = (struct bytes){content, size_bytes};
+	file->content.data = content;
+	file->content.bytes = size_bytes;
 }
 
 static struct fs_inode *edit(struct change *c, uint64_t ino)
@@ -137,10 +138,9 @@ static enum rfs_err copy(struct change *c, struct fs_inode *file)
 	const struct fs_tree *tree = tree_of(c->before, op->other);
 	const struct fs_inode *source =
 		tree ? fsmodel_find(tree, pastino_own(op->other)) : NULL;
-	enum rfs_err err = check_kind(source, false);
 
-	if (err)
-		return err;
+	if (!source || source->is_dir)
+		return check_kind(source, false);
 	struct bytes data =
 		part_of(source->content, op->other_offset, op->length);
 
