@@ -254,7 +254,9 @@ static void only_pages_in_use_must_be_in_the_file(void **state)
 	version.last_page += 2;
 	assert_int_equal(lmdbscan_check(fd, &version, NULL, NULL, NULL),
 			 RFS_ERR_OK);
-	assert_int_equal(ftruncate(fd, (off_t)(version.main.root * version.page_bytes)), 0);
+	assert_int_equal(
+		ftruncate(fd, (off_t)(version.main.root * version.page_bytes)),
+		0);
 	assert_int_equal(lmdbscan_check(fd, &version, NULL, NULL, NULL),
 			 RFS_ERR_CORRUPT);
 	close(fd);
