@@ -15,15 +15,12 @@
 #include "tests/sim/node.h"
 
 #define CHUNKS_MAX (1u << 16)
-/* storaged uploads for at most 12 s, and then submits for at most 12 s. */
-#define UPLOAD_AGE_MAX_NS (25 * NS_PER_SEC)
 
 struct chunk {
 	uint64_t id;
 	uint64_t freed_index; /* 0: in use */
-	int64_t named_ns;
-	uint32_t holders; /* bits of the nodes that had a valid copy */
-	uint32_t listers; /* and of those that have any copy */
+	uint32_t holders;     /* bits of the nodes that had a valid copy */
+	uint32_t listers;     /* and of those that have any copy */
 	bool is_new;
 	uint8_t sha256[HASH_BYTES];
 };
@@ -106,8 +103,7 @@ static void note_named(struct fschunks *chunks, struct kv *kv, uint64_t id)
 	CHECK(chunks->count < CHUNKS_MAX);
 	struct chunk *chunk = &chunks->list[chunks->count++];
 
-	*chunk = (struct chunk){
-		.id = id, .named_ns = chunks->world->now_ns, .is_new = true};
+	*chunk = (struct chunk){.id = id, .is_new = true};
 	memcpy(chunk->sha256, known.sha256, HASH_BYTES);
 	chunks->has_new = true;
 	world_trace(chunks->world, 0, "chunk %016" PRIx64 " is named", id);
@@ -163,13 +159,11 @@ static void check_majority(struct fschunks *chunks, const struct chunk *chunk)
 	struct world *world = chunks->world;
 	uint32_t count = 0;
 
-	for (uint32_t node = 0; node < world->node_count; node++) {
-		const int64_t damaged_ns = port_node_damaged_ns(world, node);
-
+	/* A damaged disk may have had it: an entry can be committed at any time
+	 * after its upload. */
+	for (uint32_t node = 0; node < world->node_count; node++)
 		count += chunk->holders >> node & 1 ||
-			 (damaged_ns > 0 &&
-			  damaged_ns > chunk->named_ns - UPLOAD_AGE_MAX_NS);
-	}
+			 port_node_damaged_ns(world, node) > 0;
 	if (chunk->holders == 0 || 2 * count <= world->node_count)
 		world_violate(world, 0, "chunk-majority",
 			      "chunk %016" PRIx64 " is in use, and only the "
