@@ -24,5 +24,5 @@ MUTANTS = {
     'past-is-present': ('storaged/core/snapshot/past.c', '*kv = &past->kv;', ''),
 }
 
-ASKED = {**dict.fromkeys(MUTANTS, ['--scenario', 'files']),
-         'gc-late-behind': 'storaged/data/chunk_gc_test'}
+ASKED = {name: 'storaged/data/chunk_gc_test' if name == 'gc-late-behind' else ['--scenario', 'files']
+         for name in MUTANTS}
