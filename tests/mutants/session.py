@@ -66,6 +66,7 @@ ASKED: dict[str, object] = dict.fromkeys(MUTANTS, ['--scenario', 'locks'])
 ASKED |= {
     'lockcall-stale': 'client/lib/core/exchange_test',
     'session-overtaken': 'client/lib/core/exchange_test',
+    'applock-late-grant': 'client/lib/core/applock_test',
     'session-busy-copy': 'storaged/loop_test',
     'session-lagging-node': 'storaged/server/mutation_test',
 }
