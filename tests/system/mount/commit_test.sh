@@ -30,13 +30,13 @@ mkdir "$W/m1/seen" "$W/m1/"{killed,stopped,led,left}
 # --- files that existed before the hold
 mkdir "$W/m3/"{modes,old} "$W/old"
 touch "$W/m3/modes/"{1..300}
-before=$(entries .)
+before=$(entries 'by session')
 chmod 600 "$W/m2/modes/"{1..300}
 [ "$(find "$W/m3/modes" -perm 600 | wc -l)" = 300 ]
 ok "another node sees each chmod" $?
 [ "$(entries 'of changes under hold')" -gt 0 ]
 ok "they were made under a hold" $?
-[ $(($(entries .) - before)) -lt 300 ]
+[ $(($(entries 'by session') - before)) -lt 300 ]
 ok "many changes went into one entry of the log" $?
 python3 tests/system/mount/old_files.py "$W/m1/old" "$W/m3/old" "$W/old"
 ok "old files change as on a local disk" $?
