@@ -1,4 +1,4 @@
-"""Rules for a state that went back: state_went_back()."""
+"""Rule F30, for a state that went back: state_went_back()."""
 
 MUTANTS = {
     'back-read': ('storaged/server/readfile.c', 'job->view || !state_went_back(job->deps->state)', 'true'),
