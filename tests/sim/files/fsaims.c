@@ -100,7 +100,9 @@ static void delay_end(void *ctx)
 {
 	struct fsaims *aims = ctx;
 
-	node_wake(aims->world, aims->target, PROC_RAFTD);
+	/* A machine that was suspended meanwhile must sleep on. */
+	if (aims->target->suspended_until_ns <= aims->world->now_ns)
+		node_wake(aims->world, aims->target, PROC_RAFTD);
 }
 
 static void delay_read(void *ctx, const struct fs_op *change, bool succeeded)

@@ -305,6 +305,11 @@ static bool audit_extent(void *ctx, const struct query_extent *extent)
 					   extent->chunk, chunks->data,
 					   sizeof(chunks->data), &bytes);
 	}
+	/* Only a read from the disk finds a record that was damaged on purpose,
+	 * and the last reads may have come from the cache of the packs. */
+	if (err == RFS_ERR_CORRUPT && extent->chunk & MACHINE_CHUNK_INLINE &&
+	    port_node_damaged_ns(chunks->world, audit->node) > 0)
+		return true;
 	if (err != RFS_ERR_OK || memcmp(audit->content.data + extent->offset,
 					data, extent->length) != 0)
 		world_violate(chunks->world, audit->node + 1, "chunk-missing",
