@@ -1,6 +1,7 @@
 /* The link to this node's storaged. */
 #include "raftd/storage.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -584,6 +585,10 @@ struct storage *storage_new(struct ev_loop *ev,
 	storage->ev = ev;
 	storage->events = events;
 	storage->ctx = ctx;
+	/* The leader may still answer a read of the previous raftd, with an old
+	 * index. Its id must not be that of a new read. */
+	randombytes_buf(&storage->next_read, sizeof(storage->next_read));
+	storage->next_read >>= 1;
 	for (uint32_t i = 0; i < RAFT_ENTRIES_MAX; i++)
 		storage->entries[i] = &storage->entry[i];
 	ev_check_init(&storage->end_of_iteration, on_end_of_iteration);

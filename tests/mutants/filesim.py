@@ -22,7 +22,8 @@ MUTANTS = {
     'backfill-none': ('storaged/data/backfill.c', 'if (named->due_raw_ns > now_ns) return; if (',
                       'if (named->due_raw_ns > now_ns) return; if (false && '),
     'past-is-present': ('storaged/core/snapshot/past.c', '*kv = &past->kv;', ''),
+    'read-id-reused': ('raftd/storage.c', 'storage->next_read >>= 1;', 'storage->next_read = 0;'),
 }
 
-ASKED = {name: 'storaged/data/chunk_gc_test' if name == 'gc-late-behind' else ['--scenario', 'files']
-         for name in MUTANTS}
+UNIT_TESTS = {'gc-late-behind': 'storaged/data/chunk_gc_test', 'read-id-reused': 'raftd/storage_test'}
+ASKED = {name: UNIT_TESTS.get(name, ['--scenario', 'files']) for name in MUTANTS}

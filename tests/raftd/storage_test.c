@@ -311,6 +311,26 @@ static void a_read_of_an_old_link_is_not_answered_on_the_new(void **state)
 	assert_int_equal(f->read_answered, 0);
 }
 
+static uint64_t id_of_first_read(struct fixture *f)
+{
+	DistributedFs__LocalRead read = DISTRIBUTED_FS__LOCAL_READ__INIT;
+
+	attach(f, 0);
+	tell(f, FRAME_LOCAL_READ, &read);
+	turn(f);
+	return f->read_id;
+}
+
+/* The leader's answer to a read of the old raftd may reach the new one. */
+static void a_restarted_raftd_uses_other_ids_for_reads(void **state)
+{
+	const uint64_t before = id_of_first_read(*state);
+
+	assert_int_equal(teardown(state), 0);
+	assert_int_equal(setup(state), 0);
+	assert_int_not_equal(id_of_first_read(*state), before);
+}
+
 static void who_does_not_attach_first_is_sent_away(void **state)
 {
 	struct fixture *f = *state;
@@ -487,6 +507,7 @@ int main(void)
 		TEST(what_fits_no_frame_is_refused_at_once),
 		TEST(a_read_is_answered_under_its_own_id),
 		TEST(a_read_of_an_old_link_is_not_answered_on_the_new),
+		TEST(a_restarted_raftd_uses_other_ids_for_reads),
 		TEST(who_does_not_attach_first_is_sent_away),
 		TEST(entries_come_in_order_and_not_too_many_at_once),
 		TEST(what_data_storaged_lacks_is_told),

@@ -539,8 +539,11 @@ struct raftd_side *raftd_side_new(struct node *node)
 	side->node = node;
 	side->task = task_new(node->world, node, &node->procs[PROC_RAFTD],
 			      &node->clock, "raftd");
+	struct task *before = task_enter(side->task);
+
 	side->storage =
 		storage_new(side->task->loop, &events_of_storaged, side);
+	task_enter(before);
 	CHECK(side->storage);
 	compaction_installed(&side->compaction, node->disk.snapshot.index);
 	storage_stream(side->storage, node->host.raft, &node->host.view);
