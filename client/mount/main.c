@@ -328,7 +328,7 @@ static int open_notify(const struct options *options, struct inotify_thread *not
 				"ro or attr_timeout\n");
 		return EXIT_USAGE;
 	}
-	if (notify_open(notify, options->where) == RFS_ERR_OK)
+	if (inotify_thread_open(notify, options->where) == RFS_ERR_OK)
 		return EXIT_SUCCESS;
 	fprintf(stderr, "raftfs-mount: inotify: %s\n", raftfs_reason());
 	return EXIT_FAILURE;

@@ -85,8 +85,8 @@ static enum rfs_err need(struct kv *kv, const struct command_user *who,
 	if (err != RFS_ERR_OK)
 		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 	if (request->op != DISTRIBUTED_FS__FILE_OP__OP_GETXATTR)
-		return rights_allow(kv, who, &inode, wanted);
-	return rights_get_xattr(
+		return permissions_allow(kv, who, &inode, wanted);
+	return permissions_get_xattr(
 		kv, who, &inode,
 		(struct bytes){request->name.data, request->name.len});
 }
@@ -144,7 +144,7 @@ enum rfs_err access_change(struct kv *kv, const struct command_user *who,
 	enum rfs_err err = access_owns_session(kv, label, command->session);
 
 	return err == RFS_ERR_OK && command_has_seq(command->op)
-		       ? store_foresee(kv, command)
+		       ? machine_foresee(kv, command)
 		       : err;
 }
 

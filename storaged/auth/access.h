@@ -31,7 +31,7 @@ access_read(struct kv *kv, const struct command_user *who,
 	    const DistributedFs__FileRequest *request);
 
 /* Whether a change may succeed. DENIED: the uid or session of another user;
- * NO_SESSION; ACCESS, PERM: as store_foresee(). */
+ * NO_SESSION; ACCESS, PERM: as machine_foresee(). */
 RFS_MUST_USE enum rfs_err access_change(struct kv *kv,
 					const struct command_user *who,
 					const char *label,

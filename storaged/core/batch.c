@@ -66,8 +66,8 @@ static bool has_remains(struct kv *kv, uint64_t ino)
 {
 	struct bytes value;
 
-	return trash_get(kv, DEFERRED_MAP, ino, &value) == RFS_ERR_OK ||
-	       trash_get(kv, DEFERRED_XATTRS, ino, &value) == RFS_ERR_OK;
+	return deferred_get(kv, DEFERRED_MAP, ino, &value) == RFS_ERR_OK ||
+	       deferred_get(kv, DEFERRED_XATTRS, ino, &value) == RFS_ERR_OK;
 }
 
 /* A number of the hold that no inode has. */
@@ -75,7 +75,7 @@ static bool is_free(struct apply *a, uint64_t hold, uint64_t ino)
 {
 	struct inode inode;
 
-	return ino != 0 && holds_have(a->kv, hold, ino) &&
+	return ino != 0 && delegations_have(a->kv, hold, ino) &&
 	       inode_load(a->kv, ino, &inode) == RFS_ERR_NOENT &&
 	       !(a->meta.bounded && has_remains(a->kv, ino));
 }
@@ -88,7 +88,7 @@ static bool has_named(struct apply *a, uint64_t hold, uint64_t dir,
 
 	return name.bytes == 0 ||
 	       dirent_find(a->kv, dir, name, &place) != RFS_ERR_OK ||
-	       holds_have(a->kv, hold, place.ino);
+	       delegations_have(a->kv, hold, place.ino);
 }
 
 /* Others would not notice what a client changes without holding it. */
@@ -98,8 +98,9 @@ static enum rfs_err check(struct apply *a, uint64_t hold,
 {
 	if (!batch_takes(command))
 		return RFS_ERR_INVALID;
-	if (!holds_have(a->kv, hold, command->ino) ||
-	    (command->target && !holds_have(a->kv, hold, command->target)) ||
+	if (!delegations_have(a->kv, hold, command->ino) ||
+	    (command->target &&
+	     !delegations_have(a->kv, hold, command->target)) ||
 	    !has_named(a, hold, command->ino, command->name) ||
 	    !has_named(a, hold, command->target, command->target_name))
 		return RFS_ERR_HOLD_LOST;
@@ -191,8 +192,8 @@ enum rfs_err batch_run(struct apply *a)
 	uint64_t done;
 	enum rfs_err err = command->user.uid != 0
 				   ? RFS_ERR_PERM
-				   : holds_check(a->kv, command->target,
-						 command->session, &done);
+				   : delegations_check(a->kv, command->target,
+						       command->session, &done);
 
 	if (err == RFS_ERR_HOLD_LOST && (command->flags & COMMAND_HOLD_END))
 		delegations_give_back(a, command->target, command->session);

@@ -1,7 +1,7 @@
 /* Commands: every change the file system knows, as one log entry each.
  *
  * A proposer fills a struct command, checks it, encodes it and proposes the
- * image; store_apply() decodes it on every node.  The image is little-endian,
+ * image; machine_apply() decodes it on every node.  The image is little-endian,
  * versioned, and has exactly one meaning: docs/FILES.md.
  *
  * A command of a session carries (session, seq): applied once however often it

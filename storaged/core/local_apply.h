@@ -15,8 +15,8 @@ struct rehearsal {
 
 /* kv holds the inodes and names that the command concerns. freed: memory for
  * the work, zero at first; its chunks are the caller's to free. result and
- * effects: as of store_apply(). OK: the command was carried out, or refused by
- * result->err. Else the copy is of no use any more. */
+ * effects: as of machine_apply(). OK: the command was carried out, or refused
+ * by result->err. Else the copy is of no use any more. */
 RFS_MUST_USE enum rfs_err
 local_apply(struct kv *kv, const struct rehearsal *what, struct freed *freed,
 	    struct machine_result *result, struct machine_effects *effects);

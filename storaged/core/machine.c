@@ -35,7 +35,7 @@ struct machine {
 	struct journal *journal;
 };
 
-enum rfs_err store_new(struct machine **store)
+enum rfs_err machine_new(struct machine **store)
 {
 	struct machine *made = calloc(1, sizeof(*made));
 
@@ -136,9 +136,9 @@ static enum rfs_err run(struct apply *a)
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (a->command->op == COMMAND_SET_QUOTA)
-		err = holds_need_none(a);
+		err = delegations_need_none(a);
 	else if (a->meta.hold_count && command_has_seq(a->command->op))
-		err = holds_admit(a);
+		err = delegations_admit(a);
 	return err ? err : run_as_is(a);
 }
 
@@ -301,7 +301,7 @@ static const struct kv_ops look_ops = {
 	.next = look_next,
 };
 
-enum rfs_err store_foresee(struct kv *kv, const struct command *command)
+enum rfs_err machine_foresee(struct kv *kv, const struct command *command)
 {
 	struct kv look = {.ops = &look_ops, .txn = kv};
 	struct machine_effects effects = {.changed_count = 0};
@@ -339,10 +339,10 @@ enum rfs_err store_foresee(struct kv *kv, const struct command *command)
 
 /* ---- applying -------------------------------------------------------- */
 
-enum rfs_err store_apply(struct machine *store, struct kv *kv,
-			 const struct machine_entry *entry,
-			 struct machine_result *result,
-			 struct machine_effects *effects)
+enum rfs_err machine_apply(struct machine *store, struct kv *kv,
+			   const struct machine_entry *entry,
+			   struct machine_result *result,
+			   struct machine_effects *effects)
 {
 	struct apply a = {
 		.kv = kv,

@@ -161,10 +161,11 @@ struct machine_effects {
 struct machine;
 
 /* NOMEM. Owned by the caller. */
-RFS_MUST_USE enum rfs_err store_new(struct machine **store);
+RFS_MUST_USE enum rfs_err machine_new(struct machine **store);
 void machine_free(struct machine *store); /* NULL may be given */
 
-/* From now on store_apply() records changes in this journal; it is borrowed. */
+/* From now on machine_apply() records changes in this journal; it is borrowed.
+ */
 void machine_set_journal(struct machine *store, struct journal *journal);
 
 /* Apply the entry inside a write transaction that nobody else uses.
@@ -194,17 +195,17 @@ void machine_set_journal(struct machine *store, struct journal *journal);
  * BUSY, but the command may stay as it is; the rest    as POSIX has it,
  * recorded as the answer to this seq.
  */
-RFS_MUST_USE enum rfs_err store_apply(struct machine *store, struct kv *kv,
-				      const struct machine_entry *entry,
-				      struct machine_result *result,
-				      struct machine_effects *effects);
+RFS_MUST_USE enum rfs_err machine_apply(struct machine *store, struct kv *kv,
+					const struct machine_entry *entry,
+					struct machine_result *result,
+					struct machine_effects *effects);
 
 /* Would the rights of its user refuse this command now? ACCESS, PERM, DENIED:
  * yes. OK: no, or another error would come first, or it was answered before.
  * For a refusal before any data is stored; what counts is the state in which
  * the command is applied. Changes nothing; kv may be a read transaction.
  * Content may be missing. Else: the state cannot be read. */
-RFS_MUST_USE enum rfs_err store_foresee(struct kv *kv,
-					const struct command *command);
+RFS_MUST_USE enum rfs_err machine_foresee(struct kv *kv,
+					  const struct command *command);
 
 #endif

@@ -287,7 +287,7 @@ enum rfs_err query_chunk(struct kv *kv, uint64_t chunk,
 	err = chunkmap_chunk(kv, chunk, answer);
 	if (err != RFS_ERR_NOENT)
 		return err;
-	err = grants_check(kv, chunk);
+	err = id_ranges_check(kv, chunk);
 	if (err == RFS_ERR_OK)
 		answer->state = QUERY_CHUNK_GRANTED;
 	return walked(err);
@@ -382,7 +382,7 @@ enum rfs_err query_session(struct kv *kv, uint64_t session,
 
 enum rfs_err query_settled(struct kv *kv, uint64_t session, uint64_t *index)
 {
-	return keepers_settled(kv, session, index);
+	return orphan_acks_settled(kv, session, index);
 }
 
 enum rfs_err query_orphans(struct kv *kv, uint64_t after,
@@ -423,7 +423,7 @@ enum rfs_err query_grants(struct kv *kv,
 
 	err = kv_seek(kv, key_number(&key, KEY_GRANT, 0), &found, &value);
 	while (!err && key_is_number(found, KEY_GRANT, &last)) {
-		err = grants_decode(kv, last, value, &grant);
+		err = id_ranges_decode(kv, last, value, &grant);
 		if (err)
 			return err;
 		if (!each(ctx, &grant))

@@ -95,7 +95,7 @@ static void mark_received(struct mountpages *pages, uint64_t last)
 		invalidation_begin(marks, &adding.kv);
 		unapplied_each(pages->deps.unapplied, marks->index, add_command,
 			       &adding);
-		known = marks_end(marks, last);
+		known = invalidation_end(marks, last);
 		state_end_read(pages->deps.state, &adding.kv);
 	}
 	if (!known)

@@ -53,10 +53,10 @@ bool recalls_in_way(struct recalls *recalls, struct kv *kv,
 	bool recalled = false;
 
 	if (recalls->looked_index != index) {
-		recalls->any = holds_any(kv);
+		recalls->any = delegations_any(kv);
 		recalls->looked_index = index;
 	}
-	uint64_t ino = recalls->any ? holds_find(kv, ask, &recalled) : 0;
+	uint64_t ino = recalls->any ? delegations_find(kv, ask, &recalled) : 0;
 
 	if (ino != 0)
 		recall(recalls, ino, recalled);
@@ -65,7 +65,7 @@ bool recalls_in_way(struct recalls *recalls, struct kv *kv,
 
 bool recalls_older(struct recalls *recalls, struct kv *kv, uint64_t index)
 {
-	const bool any = holds_older(kv, index);
+	const bool any = delegations_older(kv, index);
 
 	if (any)
 		recall(recalls, 0, true);
@@ -77,8 +77,8 @@ bool recalls_pending(struct kv *kv, const DistributedFs__FileRequest *poll,
 		     DistributedFs__FileReply *reply)
 {
 	if (recalls_is_for_holds(poll)) {
-		reply->value =
-			holds_recalled(kv, poll->session, &reply->locks_ino);
+		reply->value = delegations_recalled(kv, poll->session,
+						    &reply->locks_ino);
 		return reply->value != 0;
 	}
 	reply->locks_ino = locks_recalled(kv, poll->session);

@@ -124,7 +124,7 @@ static enum rfs_err collect(struct watches *watches, struct waiter *waiter,
 	if (err)
 		return err;
 	waiter->position = end_of(journal);
-	if (list->count == 0 && sight_check(&sight) == RFS_ERR_NOENT)
+	if (list->count == 0 && journal_filter_check(&sight) == RFS_ERR_NOENT)
 		return RFS_ERR_NOENT;
 	return RFS_ERR_OK;
 }
@@ -251,7 +251,7 @@ static enum rfs_err begin_watch(const struct watches *watches,
 		return err;
 	const struct journal_filter sight = sight_of(watches, request, &kv);
 
-	err = sight_check(&sight);
+	err = journal_filter_check(&sight);
 	state_end_read(state, &kv);
 	if (err)
 		return err;

@@ -93,7 +93,7 @@ static enum rfs_err show_one(struct listing *listing, struct kv *kv,
 
 	if (err)
 		return err;
-	err = ledger_of(kv, &inode, &ledger);
+	err = quota_usage_of(kv, &inode, &ledger);
 	if (!err)
 		show(listing, &ledger);
 	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
@@ -103,7 +103,7 @@ static enum rfs_err show_user(struct listing *listing, struct kv *kv,
 			      uint32_t uid)
 {
 	struct quota_usage ledger;
-	enum rfs_err err = ledger_load(kv, QUOTA_USAGE_USER, uid, &ledger);
+	enum rfs_err err = quota_usage_load(kv, QUOTA_USAGE_USER, uid, &ledger);
 
 	if (!err)
 		show(listing, &ledger);
@@ -124,9 +124,9 @@ static enum rfs_err show_all(struct listing *listing, struct kv *kv,
 	}
 	for (; kind <= QUOTA_USAGE_USER; kind++, number = 0) {
 		while (listing->count < QUOTAS_MAX) {
-			enum rfs_err err =
-				ledger_seek(kv, (enum quota_usage_kind)kind,
-					    number, &ledger);
+			enum rfs_err err = quota_usage_seek(
+				kv, (enum quota_usage_kind)kind, number,
+				&ledger);
 
 			if (err == RFS_ERR_NOENT)
 				break;
@@ -172,7 +172,7 @@ void quotas_narrow(struct kv *kv, uint64_t ino, DistributedFs__FileReply *reply)
 	struct inode inode;
 
 	if (ino == 0 || inode_load(kv, ino, &inode) != RFS_ERR_OK ||
-	    ledger_of(kv, &inode, &ledger) != RFS_ERR_OK)
+	    quota_usage_of(kv, &inode, &ledger) != RFS_ERR_OK)
 		return;
 	if (ledger.bytes_max > 0) {
 		uint64_t left = ledger.bytes_max > ledger.bytes

@@ -135,7 +135,8 @@ static bool may_search(const struct request *request, struct kv *kv)
 
 	return who->uid == 0 ||
 	       (query_getattr(kv, request->message->ino, &dir) == RFS_ERR_OK &&
-		rights_allow(kv, who, &dir, PERMISSIONS_SEARCH) == RFS_ERR_OK);
+		permissions_allow(kv, who, &dir, PERMISSIONS_SEARCH) ==
+			RFS_ERR_OK);
 }
 
 static void give_tickets(struct request *request, struct listing *listing)

@@ -61,10 +61,10 @@ static enum rfs_err find_room(const struct space_deps *deps, struct kv *kv,
 
 	/* Files that are leaving do not count: the writes will wait for them.
 	 */
-	if (ledger_room_soon(kv, QUOTA_USAGE_DIR, inode.quota, 0, bytes,
-			     meta.ts_ns) == RFS_ERR_DQUOT ||
-	    ledger_room_soon(kv, QUOTA_USAGE_USER, inode.uid, 0, bytes,
-			     meta.ts_ns) == RFS_ERR_DQUOT)
+	if (quota_usage_room_soon(kv, QUOTA_USAGE_DIR, inode.quota, 0, bytes,
+				  meta.ts_ns) == RFS_ERR_DQUOT ||
+	    quota_usage_room_soon(kv, QUOTA_USAGE_USER, inode.uid, 0, bytes,
+				  meta.ts_ns) == RFS_ERR_DQUOT)
 		return RFS_ERR_DQUOT;
 	return bytes > space_free_bytes(deps) ? RFS_ERR_NOSPC : RFS_ERR_OK;
 }
@@ -91,7 +91,7 @@ static uint64_t quota_left_bytes(struct kv *kv, enum quota_usage_kind kind,
 	struct quota_usage ledger;
 
 	if (number == 0 ||
-	    ledger_load(kv, kind, number, &ledger) != RFS_ERR_OK ||
+	    quota_usage_load(kv, kind, number, &ledger) != RFS_ERR_OK ||
 	    ledger.bytes_max == 0)
 		return UINT64_MAX;
 	if (quota_usage_is_counting(&ledger) ||

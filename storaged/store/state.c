@@ -297,7 +297,7 @@ enum rfs_err state_open(const char *dir, uint64_t map_bytes,
 	read_boot_id(state->boot_id);
 	enum rfs_err err = disk_open_dir(AT_FDCWD, dir, &state->dir_fd);
 	if (err == RFS_ERR_OK)
-		err = store_new(&state->store);
+		err = machine_new(&state->store);
 	if (err == RFS_ERR_OK)
 		err = open_or_start_over(state);
 	if (err == RFS_ERR_OK)
@@ -529,7 +529,7 @@ static enum rfs_err apply_part(struct state *state,
 {
 	struct machine_result result;
 	enum rfs_err err =
-		store_apply(state->store, &state->txn, entry, &result, effects);
+		machine_apply(state->store, &state->txn, entry, &result, effects);
 
 	if (err != RFS_ERR_OK || effects->replayed)
 		return err;

@@ -16,8 +16,8 @@ MUTANTS = {
                        'units_add_sat(next_ns > next.ts_ns ? next_ns : next.ts_ns,',
                        'units_add_sat(first_ns + 0 * next_ns,'),
     'history-holds': ('storaged/core/snapshot/history.c',
-                      'holds_older(a->kv, command->offset)',
-                      'holds_older(a->kv, 0)'),
+                      'delegations_older(a->kv, command->offset)',
+                      'delegations_older(a->kv, 0)'),
 }
 
 ASKED = {name: 'storaged/core/snapshot/history_test' for name in MUTANTS}

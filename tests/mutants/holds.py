@@ -22,7 +22,7 @@ MUTANTS = {
                          'case COMMAND_BATCH: touch_parts(limbo, kv);',
                          'case COMMAND_BATCH: (void)touch_parts;'),
     'hold-outside': ('storaged/core/batch.c',
-                     'if (!holds_have(a->kv, hold, command->ino) ||',
+                     'if (!delegations_have(a->kv, hold, command->ino) ||',
                      'if ('),
     # H2: the cluster comes to the same.
     'hold-subdirectory': ('client/mount/core/deleg_tree.c',

@@ -4,7 +4,7 @@ KEEPERS = 'storaged/core/session/orphan_acks_test'
 
 MUTANTS = {
     'orphan-unsettled': ('storaged/core/session/orphans.c',
-                         'keepers_have_settled(a->kv, a->index)', 'true'),
+                         'orphan_acks_have_settled(a->kv, a->index)', 'true'),
     'orphan-release': ('storaged/core/session/orphans.c',
                        '|| is_unsettled(a->kv, ino)', ''),
     'orphan-pinned': ('storaged/core/session/orphans.c',

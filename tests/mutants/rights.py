@@ -4,9 +4,9 @@ RIGHTS = 'storaged/core/auth/permissions_test'
 
 MUTANTS = {
     'rights-put-over': ('storaged/core/tree/namespace.c',
-                        'if (!err) err = rights_put(a->kv, command, &inode);', ''),
+                        'if (!err) err = permissions_put(a->kv, command, &inode);', ''),
     'rights-remove': ('storaged/core/tree/namespace.c',
-                      'return err ? err : rights_remove(a->kv, '
+                      'return err ? err : permissions_remove(a->kv, '
                       '&a->command->user, parent, inode);', 'return err;'),
     'rights-sticky': ('storaged/core/auth/permissions.c',
                       '(parent->mode & STICKY) && !owns(user, parent) &&',
@@ -33,16 +33,16 @@ MUTANTS = {
                                'privileges_drop_caps(a, &inode); } '
                                'if (command->flags'),
     'rights-link': ('storaged/core/tree/namespace.c',
-                    'err = rights_link(a->kv, user, inode);', 'err = RFS_ERR_OK;'),
+                    'err = permissions_link(a->kv, user, inode);', 'err = RFS_ERR_OK;'),
     'rights-exchange': ('storaged/core/tree/rename.c',
-                        'return r->to.exists ? rights_remove(a->kv, user, '
+                        'return r->to.exists ? permissions_remove(a->kv, user, '
                         'r->to.parent, &r->to.inode) :',
                         'return r->to.exists ? RFS_ERR_OK :'),
     'rights-exchange-moves': ('storaged/core/tree/rename.c',
-                              'err = rights_move(a->kv, user, &r->to.inode);',
+                              'err = permissions_move(a->kv, user, &r->to.inode);',
                               'err = RFS_ERR_OK;'),
     'rights-xattr': ('storaged/core/tree/xattr.c',
-                     'return rights_set_xattr(a->kv, &command->user, inode, '
+                     'return permissions_set_xattr(a->kv, &command->user, inode, '
                      'command->name);',
                      'return RFS_ERR_OK;'),
 }

@@ -64,7 +64,7 @@ void checks_crashed(struct world *world, struct node *node);
 /* The clock page, now; call only while it is usable. */
 void checks_clock(struct world *world, struct node *node);
 
-/* storaged applied one entry, with this outcome of store_apply(); or it put a
+/* storaged applied one entry, with this outcome of machine_apply(); or it put a
  * snapshot in place. */
 void checks_applied(struct world *world, struct node *node,
 		    const struct fact *fact, enum rfs_err err,

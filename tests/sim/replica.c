@@ -28,7 +28,7 @@ static struct machine *the_store(void)
 	static struct machine *store;
 
 	if (!store)
-		CHECK(store_new(&store) == RFS_ERR_OK);
+		CHECK(machine_new(&store) == RFS_ERR_OK);
 	return store;
 }
 
@@ -68,7 +68,7 @@ enum rfs_err replica_apply(struct replica *replica, const struct fact *fact,
 	begin(replica, &kv);
 
 	enum rfs_err err =
-		store_apply(the_store(), &kv, &entry, result, effects);
+		machine_apply(the_store(), &kv, &entry, result, effects);
 
 	memkv_commit(replica->memkv);
 	if (err != RFS_ERR_OK)

@@ -16,7 +16,7 @@ struct replica {
 };
 
 /* Apply the entry at replica->applied + 1. After an error the state is void.
- * Returns what store_apply() does. */
+ * Returns what machine_apply() does. */
 RFS_MUST_USE enum rfs_err replica_apply(struct replica *replica,
 					const struct fact *fact,
 					struct machine_result *result,

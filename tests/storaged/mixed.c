@@ -74,7 +74,7 @@ uint64_t mixed_past(struct mixed *m, uint64_t ino)
 static bool is_held(struct mixed *m, uint64_t ino)
 {
 	struct kv kv = testfs_begin_read(m->fs);
-	const bool held = holds_have(&kv, m->client->hold, ino);
+	const bool held = delegations_have(&kv, m->client->hold, ino);
 
 	testfs_end_read(m->fs);
 	return held;
@@ -471,7 +471,7 @@ static bool has_hold(struct mixed *m, const struct mixed_client *client,
 {
 	struct kv kv = testfs_begin_read(m->fs);
 	enum rfs_err err =
-		holds_check(&kv, client->hold, client->session, done);
+		delegations_check(&kv, client->hold, client->session, done);
 
 	testfs_end_read(m->fs);
 	return err == RFS_ERR_OK;

@@ -144,7 +144,7 @@ next_part:
 		struct kv kv;
 
 		memkv_begin(fs->memkv[i], &kv);
-		assert_int_equal(store_apply(fs->store[i], &kv, &entry,
+		assert_int_equal(machine_apply(fs->store[i], &kv, &entry,
 					     &results[i], &effects[i]),
 				 RFS_ERR_OK);
 		fs->writes = memkv_writes(fs->memkv[i]);
@@ -201,7 +201,7 @@ struct testfs *testfs_new(void)
 	fs->ts_ns = 1000;
 	for (int i = 0; i < 2; i++) {
 		fs->memkv[i] = memkv_new();
-		assert_int_equal(store_new(&fs->store[i]), RFS_ERR_OK);
+		assert_int_equal(machine_new(&fs->store[i]), RFS_ERR_OK);
 	}
 	assert_int_equal(testfs_apply(fs, &open), RFS_ERR_OK);
 	fs->session = fs->result.value;
@@ -558,12 +558,12 @@ static void tally_owned(struct tally *t, uint8_t kind, uint64_t first,
 
 	if ((kind == 'x' || kind == 'p' || kind == 'h') &&
 	    (kind == 'h' ||
-	     trash_get(t->kv, DEFERRED_SESSION, first, &value) != RFS_ERR_OK))
+	     deferred_get(t->kv, DEFERRED_SESSION, first, &value) != RFS_ERR_OK))
 		assert_int_equal(query_session(t->kv, first, &session),
 				 RFS_ERR_OK);
 	if (kind == 'l' || kind == 'o' ||
 	    (kind == 'a' &&
-	     trash_get(t->kv, DEFERRED_XATTRS, first, &value) != RFS_ERR_OK))
+	     deferred_get(t->kv, DEFERRED_XATTRS, first, &value) != RFS_ERR_OK))
 		assert_int_equal(inode_load(t->kv, first, &inode), RFS_ERR_OK);
 	if (kind == 'p')
 		assert_int_equal(inode_load(t->kv, second, &inode),

@@ -213,7 +213,7 @@ static void expect(struct model *m, enum rfs_err err)
 
 	ahead.session = m->fs->session;
 	ahead.seq = m->fs->seq + 1;
-	assert_int_equal(store_foresee(&kv, &ahead),
+	assert_int_equal(machine_foresee(&kv, &ahead),
 			 REFUSED(err) ? err : RFS_ERR_OK);
 	testfs_end_read(m->fs);
 	assert_int_equal(testfs_apply(m->fs, &m->command), err);

@@ -47,7 +47,8 @@ static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
 /* Another user's directory keeps its mode and times, as with cp(1). */
 static enum rfs_err leave_dir(struct walk *walk, struct walk_item *item)
 {
-	enum rfs_err err = store_attributes(&item->to, &item->from.attr, true);
+	enum rfs_err err =
+		put_file_attributes(&item->to, &item->from.attr, true);
 
 	(void)walk;
 	return err == RFS_ERR_PERM && item->to.attr.uid != item->to.who.uid
@@ -70,7 +71,7 @@ static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 
 	if (S_ISDIR(item->from.attr.mode))
 		return enter_dir(walk, item);
-	enum rfs_err err = store_file(&order);
+	enum rfs_err err = put_file_run(&order);
 
 	item->source_failed = order.source_failed;
 	copy->transfer.done_files += err == RFS_ERR_OK;
@@ -127,7 +128,7 @@ static enum rfs_err open_stream(const struct place *to,
 	if (handle_is_same(from, &to->file))
 		return handle_copy(&to->file, stream);
 	if (handle_is_open(&to->dir))
-		err = store_check_sticky(&to->dir, &to->file);
+		err = put_file_check_sticky(&to->dir, &to->file);
 	return err == RFS_ERR_OK
 		       ? handle_reopen(&to->file, HANDLE_WRITE, stream)
 		       : err;

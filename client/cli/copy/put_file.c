@@ -28,8 +28,9 @@ uint32_t put_file_mode(const struct raftfs_attr *from,
 	       ((copy->gid == from->gid ? mode : copy->mode) & S_ISGID);
 }
 
-enum rfs_err store_attributes(struct handle *copy,
-			      const struct raftfs_attr *from, bool copies_times)
+enum rfs_err put_file_attributes(struct handle *copy,
+				 const struct raftfs_attr *from,
+				 bool copies_times)
 {
 	struct raftfs_attr want = *from;
 	uint32_t set = 0;
@@ -69,7 +70,7 @@ static enum rfs_err set_attributes(const struct put_file_order *order,
 				   struct handle *file)
 {
 	const struct raftfs_attr want = wanted(order);
-	enum rfs_err err = store_attributes(file, &want, is_dated(order));
+	enum rfs_err err = put_file_attributes(file, &want, is_dated(order));
 
 	return err == RFS_ERR_PERM && file->attr.uid != file->who.uid
 		       ? RFS_ERR_OK
@@ -160,7 +161,7 @@ static enum rfs_err put_whole(const struct put_file_order *order,
 
 /* --- overwrite --- */
 
-enum rfs_err store_overwrite(const struct handle *from, struct handle *to)
+enum rfs_err put_file_overwrite(const struct handle *from, struct handle *to)
 {
 	const struct raftfs_attr plain = {.mode = to->attr.mode & ~SET_ID};
 	struct content content;
@@ -198,7 +199,7 @@ static enum rfs_err overwrite_old(const struct put_file_order *order,
 		err = handle_refuse(RFS_ERR_STALE,
 				    "it was replaced meanwhile; try again");
 	if (err == RFS_ERR_OK)
-		err = store_overwrite(complete, &old);
+		err = put_file_overwrite(complete, &old);
 	if (err == RFS_ERR_OK)
 		err = set_attributes(order, &old);
 	handle_close(&old);
@@ -308,8 +309,8 @@ static enum rfs_err store_by_draft(const struct put_file_order *order,
 
 /* --- choosing --- */
 
-enum rfs_err store_check_sticky(const struct handle *dir,
-				const struct handle *old)
+enum rfs_err put_file_check_sticky(const struct handle *dir,
+				   const struct handle *old)
 {
 	if (dir->fs != NULL || !(dir->attr.mode & S_ISVTX) ||
 	    !(dir->attr.mode & S_IWOTH) || old->attr.uid == dir->who.uid ||
@@ -326,8 +327,9 @@ static enum rfs_err store_regular(struct put_file_order *order)
 	const uint8_t *data = NULL;
 	struct content content;
 	size_t bytes = 0;
-	enum rfs_err err = has_old ? store_check_sticky(order->dir, order->old)
-				   : RFS_ERR_OK;
+	enum rfs_err err =
+		has_old ? put_file_check_sticky(order->dir, order->old)
+			: RFS_ERR_OK;
 
 	content_begin(&content, order->from, order->done_bytes);
 	if (err == RFS_ERR_OK && order->dir->fs != NULL &&
@@ -341,7 +343,7 @@ static enum rfs_err store_regular(struct put_file_order *order)
 	return err;
 }
 
-enum rfs_err store_file(struct put_file_order *order)
+enum rfs_err put_file_run(struct put_file_order *order)
 {
 	const uint32_t old =
 		handle_is_open(order->old) ? order->old->attr.mode : 0;

@@ -29,7 +29,7 @@ struct put_file_order {
 	bool source_failed;	      /* a result: which side the error is of */
 };
 
-RFS_MUST_USE enum rfs_err store_file(struct put_file_order *order);
+RFS_MUST_USE enum rfs_err put_file_run(struct put_file_order *order);
 
 /* The permissions of `from` for a copy with the owner in `copy`. As with cp -p,
  * set-id bits stay only with the owner and group that they were meant for. */
@@ -37,18 +37,18 @@ uint32_t put_file_mode(const struct raftfs_attr *from,
 		       const struct raftfs_attr *copy);
 
 /* Set that mode, and perhaps the times, where they differ. */
-RFS_MUST_USE enum rfs_err store_attributes(struct handle *copy,
-					   const struct raftfs_attr *from,
-					   bool copies_times);
+RFS_MUST_USE enum rfs_err put_file_attributes(struct handle *copy,
+					      const struct raftfs_attr *from,
+					      bool copies_times);
 
 /* Give `to` the content of `from` in place, without set-id bits. Signals wait
  * for the end. Lack of room is found before anything changes, if possible. */
-RFS_MUST_USE enum rfs_err store_overwrite(const struct handle *from,
-					  struct handle *to);
+RFS_MUST_USE enum rfs_err put_file_overwrite(const struct handle *from,
+					     struct handle *to);
 
 /* ACCESS if another user could have put `old` into a directory such as /tmp to
  * receive the data. Linux has that rule for open(2): fs.protected_regular. */
-RFS_MUST_USE enum rfs_err store_check_sticky(const struct handle *dir,
-					     const struct handle *old);
+RFS_MUST_USE enum rfs_err put_file_check_sticky(const struct handle *dir,
+						const struct handle *old);
 
 #endif

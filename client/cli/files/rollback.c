@@ -258,10 +258,10 @@ static enum rfs_err overwrite(struct rollback *r, struct walk_item *item)
 	    now->attr.mode != item->from.attr.mode)
 		err = now->ops->set(now, &writable, RAFTFS_SET_MODE);
 	if (err == RFS_ERR_OK)
-		err = store_overwrite(&item->from, now);
+		err = put_file_overwrite(&item->from, now);
 	if (err == RFS_ERR_DQUOT && has_data_in_holes(item) &&
 	    now->ops->set(now, &empty, RAFTFS_SET_SIZE) == RFS_ERR_OK)
-		err = store_overwrite(&item->from, now);
+		err = put_file_overwrite(&item->from, now);
 	if (err == RFS_ERR_OK)
 		err = restore_attributes(&item->from, now);
 	if (err == RFS_ERR_OK)

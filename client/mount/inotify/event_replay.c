@@ -172,7 +172,7 @@ static void *run(void *arg)
 	}
 }
 
-bool echo_start(struct event_replay *echo, const char *mountpoint)
+bool event_replay_start(struct event_replay *echo, const char *mountpoint)
 {
 	echo->mountpoint = mountpoint;
 	sem_init(&echo->asked, 0, 0);

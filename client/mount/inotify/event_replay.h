@@ -29,7 +29,8 @@ struct event_replay {
 };
 
 /* Not before fork(2). mountpoint is borrowed. False: there is no thread. */
-RFS_MUST_USE bool echo_start(struct event_replay *echo, const char *mountpoint);
+RFS_MUST_USE bool event_replay_start(struct event_replay *echo,
+				     const char *mountpoint);
 void event_replay_stop(struct event_replay *echo);
 
 /* Returns when the events are raised, or cannot be. Paths are from the root.

@@ -74,7 +74,8 @@ static void *run(void *arg)
 	return NULL;
 }
 
-enum rfs_err notify_open(struct inotify_thread *notify, const char *where)
+enum rfs_err inotify_thread_open(struct inotify_thread *notify,
+				 const char *where)
 {
 	enum rfs_err err = raftfs_open(where, &notify->fs);
 
@@ -103,7 +104,7 @@ void inotify_thread_start(struct inotify_thread *notify, struct mount *mount,
 	notify->mount = mount;
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, &before);
-	if (echo_start(&notify->mount->echo, mountpoint)) {
+	if (event_replay_start(&notify->mount->echo, mountpoint)) {
 		notify->started =
 			pthread_create(&notify->thread, NULL, run, notify) == 0;
 		if (!notify->started)

@@ -17,11 +17,11 @@ struct inotify_thread {
 };
 
 /* Changes count from here on. Errors: raftfs_open(), raftfs_watch_open(). */
-RFS_MUST_USE enum rfs_err notify_open(struct inotify_thread *notify,
-				      const char *where);
+RFS_MUST_USE enum rfs_err inotify_thread_open(struct inotify_thread *notify,
+					      const char *where);
 void inotify_thread_close(struct inotify_thread *notify);
 
-/* Not before fork(2). Does nothing without notify_open(). */
+/* Not before fork(2). Does nothing without inotify_thread_open(). */
 void inotify_thread_start(struct inotify_thread *notify, struct mount *mount,
 			  const char *mountpoint);
 

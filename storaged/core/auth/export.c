@@ -89,7 +89,7 @@ static bool allows(struct kv *kv, const struct export_users *users,
 {
 	const struct command_user user = export_user(users, uid, gid, NULL, 0);
 
-	return rights_allow(kv, &user, file, wanted) == RFS_ERR_OK;
+	return permissions_allow(kv, &user, file, wanted) == RFS_ERR_OK;
 }
 
 bool export_could_open(struct kv *kv, const struct export_users *users,

@@ -35,8 +35,8 @@ bool permissions_allow_by(const struct acl *acl,
 	return (bits & wanted) == wanted;
 }
 
-enum rfs_err rights_allow(struct kv *kv, const struct command_user *user,
-			  const struct inode *inode, uint32_t wanted)
+enum rfs_err permissions_allow(struct kv *kv, const struct command_user *user,
+			       const struct inode *inode, uint32_t wanted)
 {
 	struct acl acl;
 
@@ -52,18 +52,18 @@ enum rfs_err rights_allow(struct kv *kv, const struct command_user *user,
 
 /* ---- names ----------------------------------------------------------- */
 
-enum rfs_err rights_add(struct kv *kv, const struct command_user *user,
-			const struct inode *parent)
+enum rfs_err permissions_add(struct kv *kv, const struct command_user *user,
+			     const struct inode *parent)
 {
-	return rights_allow(kv, user, parent,
-			    PERMISSIONS_WRITE | PERMISSIONS_SEARCH);
+	return permissions_allow(kv, user, parent,
+				 PERMISSIONS_WRITE | PERMISSIONS_SEARCH);
 }
 
-enum rfs_err rights_remove(struct kv *kv, const struct command_user *user,
-			   const struct inode *parent,
-			   const struct inode *victim)
+enum rfs_err permissions_remove(struct kv *kv, const struct command_user *user,
+				const struct inode *parent,
+				const struct inode *victim)
 {
-	enum rfs_err err = rights_add(kv, user, parent);
+	enum rfs_err err = permissions_add(kv, user, parent);
 
 	if (err)
 		return err;
@@ -83,8 +83,8 @@ static bool is_device(const struct command *command)
 		(type == INODE_TYPE_CHAR && command->rdev != 0));
 }
 
-enum rfs_err rights_make(struct kv *kv, const struct command *command,
-			 const struct inode *parent)
+enum rfs_err permissions_make(struct kv *kv, const struct command *command,
+			      const struct inode *parent)
 {
 	const struct command_user *user = &command->user;
 
@@ -93,15 +93,15 @@ enum rfs_err rights_make(struct kv *kv, const struct command *command,
 	if (command->uid != user->uid ||
 	    !command_user_is_in(user, command->gid))
 		return RFS_ERR_DENIED;
-	enum rfs_err err = rights_add(kv, user, parent);
+	enum rfs_err err = permissions_add(kv, user, parent);
 
 	return !err && is_device(command) ? RFS_ERR_PERM : err;
 }
 
 /* As fs.protected_hardlinks = 1: a name keeps a file alive, with its set-id
  * bits, after its owner has removed it. */
-enum rfs_err rights_link(struct kv *kv, const struct command_user *user,
-			 const struct inode *inode)
+enum rfs_err permissions_link(struct kv *kv, const struct command_user *user,
+			      const struct inode *inode)
 {
 	const uint32_t runs_as_group = INODE_SETGID | INODE_GROUP_EXEC;
 
@@ -110,34 +110,36 @@ enum rfs_err rights_link(struct kv *kv, const struct command_user *user,
 	if (!inode_is(inode, INODE_TYPE_REGULAR) ||
 	    (inode->mode & INODE_SETUID) ||
 	    (inode->mode & runs_as_group) == runs_as_group ||
-	    rights_allow(kv, user, inode, PERMISSIONS_READ | PERMISSIONS_WRITE))
+	    permissions_allow(kv, user, inode,
+			      PERMISSIONS_READ | PERMISSIONS_WRITE))
 		return RFS_ERR_PERM;
 	return RFS_ERR_OK;
 }
 
-enum rfs_err rights_move(struct kv *kv, const struct command_user *user,
-			 const struct inode *moved)
+enum rfs_err permissions_move(struct kv *kv, const struct command_user *user,
+			      const struct inode *moved)
 {
 	if (!inode_is(moved, INODE_TYPE_DIR))
 		return RFS_ERR_OK;
-	return rights_allow(kv, user, moved, PERMISSIONS_WRITE);
+	return permissions_allow(kv, user, moved, PERMISSIONS_WRITE);
 }
 
 /* ---- content and attributes ------------------------------------------ */
 
-enum rfs_err rights_write(struct kv *kv, const struct command_user *user,
-			  const struct inode *inode)
+enum rfs_err permissions_write(struct kv *kv, const struct command_user *user,
+			       const struct inode *inode)
 {
-	return user->writes ? RFS_ERR_OK
-			    : rights_allow(kv, user, inode, PERMISSIONS_WRITE);
+	return user->writes
+		       ? RFS_ERR_OK
+		       : permissions_allow(kv, user, inode, PERMISSIONS_WRITE);
 }
 
-enum rfs_err rights_open(struct kv *kv, const struct command_user *user,
-			 const struct inode *inode)
+enum rfs_err permissions_open(struct kv *kv, const struct command_user *user,
+			      const struct inode *inode)
 {
-	if (rights_write(kv, user, inode) == RFS_ERR_OK)
+	if (permissions_write(kv, user, inode) == RFS_ERR_OK)
 		return RFS_ERR_OK;
-	return rights_allow(kv, user, inode, PERMISSIONS_READ);
+	return permissions_allow(kv, user, inode, PERMISSIONS_READ);
 }
 
 /* Whoever may write may set both times to now, as touch(1) does, or change the
@@ -154,13 +156,13 @@ static enum rfs_err may_set_times(struct kv *kv, const struct command *command,
 		return RFS_ERR_PERM;
 	if (!(mask & now) || (mask & COMMAND_SET_SIZE))
 		return RFS_ERR_OK;
-	return (mask & now) == now ? rights_allow(kv, &command->user, inode,
-						  PERMISSIONS_WRITE)
+	return (mask & now) == now ? permissions_allow(kv, &command->user,
+						       inode, PERMISSIONS_WRITE)
 				   : RFS_ERR_PERM;
 }
 
-enum rfs_err rights_setattr(struct kv *kv, const struct command *command,
-			    const struct inode *inode)
+enum rfs_err permissions_setattr(struct kv *kv, const struct command *command,
+				 const struct inode *inode)
 {
 	const struct command_user *user = &command->user;
 	uint32_t mask = command->set_mask;
@@ -169,7 +171,7 @@ enum rfs_err rights_setattr(struct kv *kv, const struct command *command,
 	if (is_root(user))
 		return RFS_ERR_OK;
 	if (mask & COMMAND_SET_SIZE)
-		err = rights_write(kv, user, inode);
+		err = permissions_write(kv, user, inode);
 	if (err)
 		return err;
 	if ((mask & (COMMAND_SET_UID | COMMAND_SET_GID | COMMAND_SET_MODE)) &&
@@ -183,11 +185,11 @@ enum rfs_err rights_setattr(struct kv *kv, const struct command *command,
 	return may_set_times(kv, command, inode);
 }
 
-enum rfs_err rights_put(struct kv *kv, const struct command *command,
-			const struct inode *inode)
+enum rfs_err permissions_put(struct kv *kv, const struct command *command,
+			     const struct inode *inode)
 {
 	enum rfs_err err =
-		rights_allow(kv, &command->user, inode, PERMISSIONS_WRITE);
+		permissions_allow(kv, &command->user, inode, PERMISSIONS_WRITE);
 
 	if (err)
 		return err;
@@ -212,8 +214,9 @@ bool permissions_type_takes_xattr(uint32_t mode, struct bytes name)
 	       type == INODE_TYPE_DIR;
 }
 
-enum rfs_err rights_set_xattr(struct kv *kv, const struct command_user *user,
-			      const struct inode *inode, struct bytes name)
+enum rfs_err permissions_set_xattr(struct kv *kv,
+				   const struct command_user *user,
+				   const struct inode *inode, struct bytes name)
 {
 	if (is_root(user))
 		return RFS_ERR_OK;
@@ -227,18 +230,19 @@ enum rfs_err rights_set_xattr(struct kv *kv, const struct command_user *user,
 		return RFS_ERR_PERM;
 	return is_in(name, "system.")
 		       ? RFS_ERR_OK
-		       : rights_allow(kv, user, inode, PERMISSIONS_WRITE);
+		       : permissions_allow(kv, user, inode, PERMISSIONS_WRITE);
 }
 
-enum rfs_err rights_get_xattr(struct kv *kv, const struct command_user *user,
-			      const struct inode *inode, struct bytes name)
+enum rfs_err permissions_get_xattr(struct kv *kv,
+				   const struct command_user *user,
+				   const struct inode *inode, struct bytes name)
 {
 	if (is_root(user) || is_in(name, "security.") || is_in(name, "system."))
 		return RFS_ERR_OK;
 	if (is_in(name, "trusted.") ||
 	    !permissions_type_takes_xattr(inode->mode, name))
 		return RFS_ERR_NODATA;
-	return rights_allow(kv, user, inode, PERMISSIONS_READ);
+	return permissions_allow(kv, user, inode, PERMISSIONS_READ);
 }
 
 bool permissions_hide_xattr(const struct command_user *user, struct bytes name)

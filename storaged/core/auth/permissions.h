@@ -26,10 +26,10 @@
 #define PERMISSIONS_SEARCH 1u
 
 /* Do the owner, group or other bits, or the ACL, allow all that is wanted? */
-RFS_MUST_USE enum rfs_err rights_allow(struct kv *kv,
-				       const struct command_user *user,
-				       const struct inode *inode,
-				       uint32_t wanted);
+RFS_MUST_USE enum rfs_err permissions_allow(struct kv *kv,
+					    const struct command_user *user,
+					    const struct inode *inode,
+					    uint32_t wanted);
 
 /* The same with the access ACL at hand, for a user who is not root. */
 struct acl;
@@ -39,52 +39,52 @@ bool permissions_allow_by(const struct acl *acl,
 
 /* Names. First the parent must be searchable; then a new name needs rights_add,
  * a name that goes or means something else rights_remove. */
-RFS_MUST_USE enum rfs_err rights_add(struct kv *kv,
-				     const struct command_user *user,
-				     const struct inode *parent);
-RFS_MUST_USE enum rfs_err rights_remove(struct kv *kv,
-					const struct command_user *user,
-					const struct inode *parent,
-					const struct inode *victim);
-/* A new inode: rights_add(), and no device. DENIED: it would belong to another
- * user, or to a group that is not the user's. */
-RFS_MUST_USE enum rfs_err rights_make(struct kv *kv,
-				      const struct command *command,
-				      const struct inode *parent);
+RFS_MUST_USE enum rfs_err permissions_add(struct kv *kv,
+					  const struct command_user *user,
+					  const struct inode *parent);
+RFS_MUST_USE enum rfs_err permissions_remove(struct kv *kv,
+					     const struct command_user *user,
+					     const struct inode *parent,
+					     const struct inode *victim);
+/* A new inode: permissions_add(), and no device. DENIED: it would belong to
+ * another user, or to a group that is not the user's. */
+RFS_MUST_USE enum rfs_err permissions_make(struct kv *kv,
+					   const struct command *command,
+					   const struct inode *parent);
 /* Another name for inode. */
-RFS_MUST_USE enum rfs_err rights_link(struct kv *kv,
-				      const struct command_user *user,
-				      const struct inode *inode);
+RFS_MUST_USE enum rfs_err permissions_link(struct kv *kv,
+					   const struct command_user *user,
+					   const struct inode *inode);
 /* A directory that gets another parent has its ".." rewritten. */
-RFS_MUST_USE enum rfs_err rights_move(struct kv *kv,
-				      const struct command_user *user,
-				      const struct inode *moved);
+RFS_MUST_USE enum rfs_err permissions_move(struct kv *kv,
+					   const struct command_user *user,
+					   const struct inode *moved);
 
 /* WRITE, FALLOCATE. */
-RFS_MUST_USE enum rfs_err rights_write(struct kv *kv,
-				       const struct command_user *user,
-				       const struct inode *inode);
+RFS_MUST_USE enum rfs_err permissions_write(struct kv *kv,
+					    const struct command_user *user,
+					    const struct inode *inode);
 /* OPEN, and CREATE with a pin of a file that is there. */
-RFS_MUST_USE enum rfs_err rights_open(struct kv *kv,
-				      const struct command_user *user,
-				      const struct inode *inode);
+RFS_MUST_USE enum rfs_err permissions_open(struct kv *kv,
+					   const struct command_user *user,
+					   const struct inode *inode);
 /* SETATTR, and PUT on a file that is there. */
-RFS_MUST_USE enum rfs_err rights_setattr(struct kv *kv,
-					 const struct command *command,
-					 const struct inode *inode);
-RFS_MUST_USE enum rfs_err rights_put(struct kv *kv,
-				     const struct command *command,
-				     const struct inode *inode);
+RFS_MUST_USE enum rfs_err permissions_setattr(struct kv *kv,
+					      const struct command *command,
+					      const struct inode *inode);
+RFS_MUST_USE enum rfs_err permissions_put(struct kv *kv,
+					  const struct command *command,
+					  const struct inode *inode);
 
 /* Extended attributes: NODATA for those that this user cannot see. */
-RFS_MUST_USE enum rfs_err rights_set_xattr(struct kv *kv,
-					   const struct command_user *user,
-					   const struct inode *inode,
-					   struct bytes name);
-RFS_MUST_USE enum rfs_err rights_get_xattr(struct kv *kv,
-					   const struct command_user *user,
-					   const struct inode *inode,
-					   struct bytes name);
+RFS_MUST_USE enum rfs_err permissions_set_xattr(struct kv *kv,
+						const struct command_user *user,
+						const struct inode *inode,
+						struct bytes name);
+RFS_MUST_USE enum rfs_err permissions_get_xattr(struct kv *kv,
+						const struct command_user *user,
+						const struct inode *inode,
+						struct bytes name);
 /* Is the name left out of this user's listings? */
 bool permissions_hide_xattr(const struct command_user *user, struct bytes name);
 

@@ -34,8 +34,8 @@ static enum rfs_err take_away(struct apply *a, struct inode *inode,
 static enum rfs_err set_caps(struct apply *a, struct inode *inode)
 {
 	const struct command *command = a->command;
-	enum rfs_err err =
-		rights_set_xattr(a->kv, &command->user, inode, command->name);
+	enum rfs_err err = permissions_set_xattr(a->kv, &command->user, inode,
+						 command->name);
 
 	if (err)
 		return err;
@@ -67,7 +67,8 @@ static enum rfs_err new_acl(struct apply *a, const struct inode *inode,
 		return RFS_ERR_NOTSUP;
 	if (trait == INODE_HAS_DEFAULT_ACL && !inode_is(inode, INODE_TYPE_DIR))
 		return acl->count ? RFS_ERR_ACCESS : RFS_ERR_OK;
-	return rights_set_xattr(a->kv, &command->user, inode, command->name);
+	return permissions_set_xattr(a->kv, &command->user, inode,
+				     command->name);
 }
 
 /* An access ACL sets the mode. Returns whether it says more than that. */

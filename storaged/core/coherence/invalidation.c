@@ -40,7 +40,7 @@ static void mark(void *ctx, uint64_t hash)
 	marks->mark(marks->ctx, hash, marks->index);
 }
 
-bool marks_end(struct invalidation *marks, uint64_t last)
+bool invalidation_end(struct invalidation *marks, uint64_t last)
 {
 	marks->index = last;
 	return conflicts_each(marks->limbo, mark, marks);

@@ -46,6 +46,6 @@ void invalidation_applied(struct invalidation *marks,
 void invalidation_begin(struct invalidation *marks, struct kv *kv);
 void invalidation_add(struct invalidation *marks, struct kv *kv,
 		      struct bytes command);
-RFS_MUST_USE bool marks_end(struct invalidation *marks, uint64_t last);
+RFS_MUST_USE bool invalidation_end(struct invalidation *marks, uint64_t last);
 
 #endif

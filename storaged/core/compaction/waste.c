@@ -286,8 +286,9 @@ enum rfs_err waste_look(struct kv *kv, struct machine_range range,
 	for (uint32_t i = 0; i < l.count; i++)
 		plan_extent(&l, &l.extents[i]);
 	plan->need = need_of(&l);
-	if (plan->need && (!trash_get(kv, DEFERRED_MAP, range.map, &value) ||
-			   !trash_get(kv, DEFERRED_REMAP, range.map, &value)))
+	if (plan->need &&
+	    (!deferred_get(kv, DEFERRED_MAP, range.map, &value) ||
+	     !deferred_get(kv, DEFERRED_REMAP, range.map, &value)))
 		plan->need = WASTE_NONE;
 	return kv->failed;
 }

@@ -34,7 +34,8 @@ static bool was_allowed(const struct journal_filter *sight, uint64_t dir,
 
 	if (!then)
 		return !inode_load(sight->kv, dir, &inode) &&
-		       !rights_allow(sight->kv, sight->user, &inode, wanted);
+		       !permissions_allow(sight->kv, sight->user, &inode,
+					  wanted);
 	inode = (struct inode){
 		.mode = then->mode, .uid = then->uid, .gid = then->gid};
 	return !acl_decode(journal_name(then), &acl) &&
@@ -79,14 +80,14 @@ static bool was_visible(const struct journal_filter *sight,
 	return was_reachable(sight, position);
 }
 
-enum rfs_err sight_check(const struct journal_filter *sight)
+enum rfs_err journal_filter_check(const struct journal_filter *sight)
 {
 	struct inode dir;
 	enum rfs_err err = namespace_load_dir(sight->kv, sight->dir, &dir);
 
 	return err ? err
-		   : rights_allow(sight->kv, sight->user, &dir,
-				  rights_needed(sight));
+		   : permissions_allow(sight->kv, sight->user, &dir,
+				       rights_needed(sight));
 }
 
 /* --- paths --- */

@@ -40,6 +40,7 @@ bool journal_filter_see(const struct journal_filter *sight,
 			struct journal_filter_path *to);
 
 /* May the user begin to watch now? Needs no index. NOENT, NOTDIR, ACCESS. */
-RFS_MUST_USE enum rfs_err sight_check(const struct journal_filter *sight);
+RFS_MUST_USE enum rfs_err
+journal_filter_check(const struct journal_filter *sight);
 
 #endif

@@ -566,7 +566,7 @@ static enum rfs_err piece_check(struct apply *a,
 		 * any more. */
 		if (piece->chunk < a->meta.stale_below)
 			return RFS_ERR_BUSY;
-		err = grants_check(a->kv, piece->chunk);
+		err = id_ranges_check(a->kv, piece->chunk);
 		return err == RFS_ERR_NOENT ? RFS_ERR_BUSY : err;
 	}
 	if (err)

@@ -12,8 +12,8 @@ static struct bytes item(struct key *key, enum deferred_kind kind,
 			  (uint64_t)kind << KIND_SHIFT | number);
 }
 
-enum rfs_err trash_get(struct kv *kv, enum deferred_kind kind, uint64_t number,
-		       struct bytes *value)
+enum rfs_err deferred_get(struct kv *kv, enum deferred_kind kind,
+			  uint64_t number, struct bytes *value)
 {
 	struct key key;
 

@@ -35,8 +35,8 @@ void deferred_put(struct kv *kv, struct meta *meta, enum deferred_kind kind,
 void deferred_del(struct kv *kv, struct meta *meta, enum deferred_kind kind,
 		  uint64_t number);
 /* NOENT: there is no such item. */
-RFS_MUST_USE enum rfs_err trash_get(struct kv *kv, enum deferred_kind kind,
-				    uint64_t number, struct bytes *value);
+RFS_MUST_USE enum rfs_err deferred_get(struct kv *kv, enum deferred_kind kind,
+				       uint64_t number, struct bytes *value);
 
 /* Is there any of this kind? */
 bool deferred_has(struct kv *kv, enum deferred_kind kind);

@@ -20,8 +20,8 @@ static size_t bits_bytes(uint32_t count)
 	return (count + 7) / 8;
 }
 
-enum rfs_err grants_decode(struct kv *kv, uint64_t last, struct bytes value,
-			   struct query_grant *grant)
+enum rfs_err id_ranges_decode(struct kv *kv, uint64_t last, struct bytes value,
+			      struct query_grant *grant)
 {
 	struct reader r;
 	uint64_t span;
@@ -52,7 +52,7 @@ static enum rfs_err grant_find(struct kv *kv, uint64_t chunk,
 		return err;
 	if (!key_is_number(found, KEY_GRANT, &grant->last))
 		return RFS_ERR_NOENT;
-	err = grants_decode(kv, grant->last, value, &grant->about);
+	err = id_ranges_decode(kv, grant->last, value, &grant->about);
 	if (err)
 		return err;
 	if (chunk < grant->about.first)
@@ -126,7 +126,7 @@ static bool grant_bit(const struct grant *grant, uint64_t chunk)
 	return grant->bits[n / 8] & (1u << n % 8);
 }
 
-enum rfs_err grants_check(struct kv *kv, uint64_t chunk)
+enum rfs_err id_ranges_check(struct kv *kv, uint64_t chunk)
 {
 	struct grant grant;
 	enum rfs_err err = grant_find(kv, chunk, &grant);

@@ -18,14 +18,14 @@ enum rfs_err id_ranges_make(struct apply *a);
 enum rfs_err id_ranges_expire(struct apply *a);
 
 /* OK: this id may be named for the first time. NOENT: it may not (any more). */
-RFS_MUST_USE enum rfs_err grants_check(struct kv *kv, uint64_t chunk);
+RFS_MUST_USE enum rfs_err id_ranges_check(struct kv *kv, uint64_t chunk);
 
-/* It was. Only after grants_check() said OK. */
+/* It was. Only after id_ranges_check() said OK. */
 void id_ranges_use(struct apply *a, uint64_t chunk);
 
 /* The grant in a record; INVALID key or value is CORRUPT. */
-RFS_MUST_USE enum rfs_err grants_decode(struct kv *kv, uint64_t last,
-					struct bytes value,
-					struct query_grant *grant);
+RFS_MUST_USE enum rfs_err id_ranges_decode(struct kv *kv, uint64_t last,
+					   struct bytes value,
+					   struct query_grant *grant);
 
 #endif

@@ -33,8 +33,8 @@ static enum rfs_err decode(struct kv *kv, enum quota_usage_kind kind,
 	return RFS_ERR_OK;
 }
 
-enum rfs_err ledger_load(struct kv *kv, enum quota_usage_kind kind,
-			 uint64_t number, struct quota_usage *ledger)
+enum rfs_err quota_usage_load(struct kv *kv, enum quota_usage_kind kind,
+			      uint64_t number, struct quota_usage *ledger)
 {
 	struct key key;
 	struct bytes value;
@@ -73,8 +73,8 @@ void quota_usage_erase(struct kv *kv, const struct quota_usage *ledger)
 	kv_del(kv, key_pair(&key, KEY_QUOTA, ledger->kind, ledger->number));
 }
 
-enum rfs_err ledger_seek(struct kv *kv, enum quota_usage_kind kind,
-			 uint64_t number, struct quota_usage *ledger)
+enum rfs_err quota_usage_seek(struct kv *kv, enum quota_usage_kind kind,
+			      uint64_t number, struct quota_usage *ledger)
 {
 	struct key key;
 	struct bytes found, value;
@@ -94,12 +94,12 @@ bool quota_usage_is_counting(const struct quota_usage *ledger)
 	       (ledger->kind == QUOTA_USAGE_USER ? UINT64_MAX : 0);
 }
 
-enum rfs_err ledger_of(struct kv *kv, const struct inode *inode,
-		       struct quota_usage *ledger)
+enum rfs_err quota_usage_of(struct kv *kv, const struct inode *inode,
+			    struct quota_usage *ledger)
 {
 	if (inode->quota == 0)
 		return RFS_ERR_NOENT;
-	return ledger_load(kv, QUOTA_USAGE_DIR, inode->quota, ledger);
+	return quota_usage_load(kv, QUOTA_USAGE_DIR, inode->quota, ledger);
 }
 
 /* ---- bookings -------------------------------------------------------- */
@@ -174,7 +174,7 @@ static void book(struct apply *a, enum quota_usage_kind kind, uint64_t number,
 	struct quota_usage ledger;
 
 	if (number == 0 || memcmp(&old, &now, sizeof(old)) == 0 ||
-	    ledger_load(a->kv, kind, number, &ledger) != RFS_ERR_OK)
+	    quota_usage_load(a->kv, kind, number, &ledger) != RFS_ERR_OK)
 		return;
 	if (kind == QUOTA_USAGE_USER && ino >= ledger.uncounted)
 		return;
@@ -241,16 +241,16 @@ static bool exceeds(uint64_t used, uint64_t more, uint64_t max)
 	return more > 0 && max > 0 && (used > max || more > max - used);
 }
 
-enum rfs_err ledger_room_soon(struct kv *kv, enum quota_usage_kind kind,
-			      uint64_t number, uint64_t files, uint64_t bytes,
-			      int64_t ts_ns)
+enum rfs_err quota_usage_room_soon(struct kv *kv, enum quota_usage_kind kind,
+				   uint64_t number, uint64_t files,
+				   uint64_t bytes, int64_t ts_ns)
 {
 	struct quota_usage ledger;
 	enum rfs_err err;
 
 	if (number == 0)
 		return RFS_ERR_OK;
-	err = ledger_load(kv, kind, number, &ledger);
+	err = quota_usage_load(kv, kind, number, &ledger);
 	if (err)
 		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 	if (ts_ns - ledger.leaving_ts_ns <= QUOTA_USAGE_PATIENCE_NS) {
@@ -263,8 +263,8 @@ enum rfs_err ledger_room_soon(struct kv *kv, enum quota_usage_kind kind,
 		       : RFS_ERR_OK;
 }
 
-enum rfs_err ledger_room(struct kv *kv, enum quota_usage_kind kind,
-			 uint64_t number, uint64_t files, uint64_t bytes)
+enum rfs_err quota_usage_room(struct kv *kv, enum quota_usage_kind kind,
+			      uint64_t number, uint64_t files, uint64_t bytes)
 {
-	return ledger_room_soon(kv, kind, number, files, bytes, INT64_MAX);
+	return quota_usage_room_soon(kv, kind, number, files, bytes, INT64_MAX);
 }

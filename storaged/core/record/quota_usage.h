@@ -52,23 +52,26 @@ struct quota_usage {
 };
 
 /* NOENT: there is no such quota. */
-RFS_MUST_USE enum rfs_err ledger_load(struct kv *kv, enum quota_usage_kind kind,
-				      uint64_t number,
-				      struct quota_usage *ledger);
+RFS_MUST_USE enum rfs_err quota_usage_load(struct kv *kv,
+					   enum quota_usage_kind kind,
+					   uint64_t number,
+					   struct quota_usage *ledger);
 void quota_usage_save(struct kv *kv, const struct quota_usage *ledger);
 void quota_usage_erase(struct kv *kv, const struct quota_usage *ledger);
 
 /* The first one of this kind from that number on. NOENT. */
-RFS_MUST_USE enum rfs_err ledger_seek(struct kv *kv, enum quota_usage_kind kind,
-				      uint64_t number,
-				      struct quota_usage *ledger);
+RFS_MUST_USE enum rfs_err quota_usage_seek(struct kv *kv,
+					   enum quota_usage_kind kind,
+					   uint64_t number,
+					   struct quota_usage *ledger);
 
 /* Is something still to be counted? */
 bool quota_usage_is_counting(const struct quota_usage *ledger);
 
 /* The directory quota that an inode counts for. NOENT: none. */
-RFS_MUST_USE enum rfs_err ledger_of(struct kv *kv, const struct inode *inode,
-				    struct quota_usage *ledger);
+RFS_MUST_USE enum rfs_err quota_usage_of(struct kv *kv,
+					 const struct inode *inode,
+					 struct quota_usage *ledger);
 
 /* The inode's record is about to be replaced by this one, or erased. */
 void quota_usage_book_change(struct apply *a, const struct inode *inode);
@@ -85,16 +88,17 @@ void quota_usage_add(const struct apply *a, struct quota_usage *ledger,
 uint64_t quota_usage_bytes(const struct meta *meta, const struct inode *inode);
 
 /* Is there room for so much more? DQUOT: no. */
-RFS_MUST_USE enum rfs_err ledger_room(struct kv *kv, enum quota_usage_kind kind,
-				      uint64_t number, uint64_t files,
-				      uint64_t bytes);
+RFS_MUST_USE enum rfs_err quota_usage_room(struct kv *kv,
+					   enum quota_usage_kind kind,
+					   uint64_t number, uint64_t files,
+					   uint64_t bytes);
 
 /* The same question for the time when the leaving files have gone. They count
  * as staying if they have not changed for QUOTA_USAGE_PATIENCE_NS before ts_ns.
  */
-RFS_MUST_USE enum rfs_err ledger_room_soon(struct kv *kv,
-					   enum quota_usage_kind kind,
-					   uint64_t number, uint64_t files,
-					   uint64_t bytes, int64_t ts_ns);
+RFS_MUST_USE enum rfs_err quota_usage_room_soon(struct kv *kv,
+						enum quota_usage_kind kind,
+						uint64_t number, uint64_t files,
+						uint64_t bytes, int64_t ts_ns);
 
 #endif

@@ -119,7 +119,7 @@ static bool overlaps(struct kv *kv, uint64_t hold, const struct run *wanted)
 	       run.first <= wanted->last;
 }
 
-bool holds_have(struct kv *kv, uint64_t hold, uint64_t ino)
+bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino)
 {
 	return overlaps(kv, hold, &(struct run){ino, ino});
 }
@@ -261,7 +261,7 @@ static bool is_indifferent(enum command_op op)
 	}
 }
 
-enum rfs_err holds_admit(struct apply *a)
+enum rfs_err delegations_admit(struct apply *a)
 {
 	const struct delegations_ask ask = delegations_ask_of(a->command);
 	uint64_t inos[CONCERNED];
@@ -276,7 +276,7 @@ enum rfs_err holds_admit(struct apply *a)
 	return held ? RFS_ERR_HELD : RFS_ERR_OK;
 }
 
-enum rfs_err holds_need_none(struct apply *a)
+enum rfs_err delegations_need_none(struct apply *a)
 {
 	return a->meta.hold_count && claim(a, &(struct run){0, UINT64_MAX - 1})
 		       ? RFS_ERR_BUSY
@@ -351,9 +351,10 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 	if (a->meta.quota_count > 0 || dir->xattr_bytes > 0 ||
 	    dir->size_bytes > DELEGATIONS_DIR_MAX || a->command->user.uid != 0)
 		return RFS_ERR_NOTSUP;
-	return a->command->target ? holds_check(a->kv, a->command->target,
-						a->command->session, &done)
-				  : RFS_ERR_OK;
+	return a->command->target
+		       ? delegations_check(a->kv, a->command->target,
+					   a->command->session, &done)
+		       : RFS_ERR_OK;
 }
 
 /* A hold is for who is alone there, so it recalls no other. */
@@ -405,8 +406,8 @@ enum rfs_err delegations_take_numbers(struct apply *a)
 	const struct command *command = a->command;
 	const uint64_t first = a->meta.next_ino;
 	uint64_t done;
-	enum rfs_err err =
-		holds_check(a->kv, command->target, command->session, &done);
+	enum rfs_err err = delegations_check(a->kv, command->target,
+					     command->session, &done);
 
 	if (err)
 		return err;
@@ -416,8 +417,8 @@ enum rfs_err delegations_take_numbers(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-enum rfs_err holds_check(struct kv *kv, uint64_t hold, uint64_t session,
-			 uint64_t *done)
+enum rfs_err delegations_check(struct kv *kv, uint64_t hold, uint64_t session,
+			       uint64_t *done)
 {
 	struct hold found;
 
@@ -504,14 +505,14 @@ void delegations_reap(struct apply *a)
 
 /* --- asking --- */
 
-bool holds_any(struct kv *kv)
+bool delegations_any(struct kv *kv)
 {
 	struct hold hold;
 
 	return next_hold(kv, 0, &hold);
 }
 
-bool holds_older(struct kv *kv, uint64_t index)
+bool delegations_older(struct kv *kv, uint64_t index)
 {
 	struct hold hold = {.number = 0};
 
@@ -521,8 +522,8 @@ bool holds_older(struct kv *kv, uint64_t index)
 	return false;
 }
 
-uint64_t holds_find(struct kv *kv, const struct delegations_ask *ask,
-		    bool *recalled)
+uint64_t delegations_find(struct kv *kv, const struct delegations_ask *ask,
+			  bool *recalled)
 {
 	uint64_t inos[CONCERNED];
 
@@ -539,7 +540,7 @@ uint64_t holds_find(struct kv *kv, const struct delegations_ask *ask,
 	return 0;
 }
 
-uint64_t holds_recalled(struct kv *kv, uint64_t session, uint64_t *wanted)
+uint64_t delegations_recalled(struct kv *kv, uint64_t session, uint64_t *wanted)
 {
 	struct hold hold = {.number = 0};
 

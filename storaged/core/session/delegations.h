@@ -73,29 +73,29 @@ struct delegations_ask delegations_ask_of(const struct command *command);
 
 /* The first of these inodes that another session holds; 0: none. *recalled: it
  * has been asked for it. */
-RFS_MUST_USE uint64_t holds_find(struct kv *kv,
-				 const struct delegations_ask *ask,
-				 bool *recalled);
+RFS_MUST_USE uint64_t delegations_find(struct kv *kv,
+				       const struct delegations_ask *ask,
+				       bool *recalled);
 
 /* Is there any hold? One that has not ended, and began up to this index? */
-RFS_MUST_USE bool holds_any(struct kv *kv);
-RFS_MUST_USE bool holds_older(struct kv *kv, uint64_t index);
+RFS_MUST_USE bool delegations_any(struct kv *kv);
+RFS_MUST_USE bool delegations_older(struct kv *kv, uint64_t index);
 
 /* May the command go on? HELD: it concerns what another session holds, which is
  * recalled now. Only while there are holds (meta.hold_count). */
-RFS_MUST_USE enum rfs_err holds_admit(struct apply *a);
+RFS_MUST_USE enum rfs_err delegations_admit(struct apply *a);
 
 /* BUSY: there are holds, which are recalled now. */
-RFS_MUST_USE enum rfs_err holds_need_none(struct apply *a);
+RFS_MUST_USE enum rfs_err delegations_need_none(struct apply *a);
 
 /* HOLD_LOST: the session does not have this hold any more. *done: the commands
  * that it has had. */
-RFS_MUST_USE enum rfs_err holds_check(struct kv *kv, uint64_t hold,
-				      uint64_t session, uint64_t *done);
+RFS_MUST_USE enum rfs_err delegations_check(struct kv *kv, uint64_t hold,
+					    uint64_t session, uint64_t *done);
 void delegations_did(struct apply *a, uint64_t hold, uint64_t done);
 
 /* Is the inode part of the hold? */
-RFS_MUST_USE bool holds_have(struct kv *kv, uint64_t hold, uint64_t ino);
+RFS_MUST_USE bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino);
 
 void delegations_end(struct apply *a, uint64_t hold);
 /* A part of a batch has failed: the hold takes no more. A leased one keeps
@@ -110,7 +110,7 @@ void delegations_reap(struct apply *a);
 
 /* The hold that this session is to return, and the inode that somebody wants
  * (0: any). 0: none. */
-RFS_MUST_USE uint64_t holds_recalled(struct kv *kv, uint64_t session,
-				     uint64_t *wanted);
+RFS_MUST_USE uint64_t delegations_recalled(struct kv *kv, uint64_t session,
+					   uint64_t *wanted);
 
 #endif

@@ -290,7 +290,7 @@ enum rfs_err locks_change(struct apply *a)
 	enum rfs_err err = inode_load(a->kv, a->command->ino, &inode);
 
 	if (err == RFS_ERR_OK)
-		err = rights_open(a->kv, &a->command->user, &inode);
+		err = permissions_open(a->kv, &a->command->user, &inode);
 	if (err != RFS_ERR_OK)
 		return err;
 	if (!read_lock(a->command, &lock))
@@ -311,7 +311,7 @@ enum rfs_err locks_borrow(struct apply *a)
 	enum rfs_err err = inode_load(a->kv, ino, &inode);
 
 	if (err == RFS_ERR_OK)
-		err = rights_open(a->kv, &a->command->user, &inode);
+		err = permissions_open(a->kv, &a->command->user, &inode);
 	if (err != RFS_ERR_OK)
 		return err;
 	err = locks_load(a->kv, ino, &record);

@@ -20,7 +20,8 @@ static void save(struct kv *kv, uint64_t session, uint64_t index)
 	       (struct bytes){0});
 }
 
-enum rfs_err keepers_settled(struct kv *kv, uint64_t session, uint64_t *index)
+enum rfs_err orphan_acks_settled(struct kv *kv, uint64_t session,
+				 uint64_t *index)
 {
 	struct key key;
 	struct bytes value;
@@ -45,7 +46,7 @@ void orphan_acks_remove(struct apply *a, uint64_t session)
 	struct key key;
 	uint64_t index;
 
-	if (keepers_settled(a->kv, session, &index) != RFS_ERR_OK)
+	if (orphan_acks_settled(a->kv, session, &index) != RFS_ERR_OK)
 		return;
 	kv_del(a->kv, key_number(&key, KEY_KEEPER, session));
 	kv_del(a->kv, key_pair(&key, KEY_SETTLED, index, session));
@@ -61,7 +62,7 @@ enum rfs_err orphan_acks_settle(struct apply *a)
 
 	if (err)
 		return err;
-	err = keepers_settled(a->kv, session, &index);
+	err = orphan_acks_settled(a->kv, session, &index);
 	if (err)
 		return err == RFS_ERR_NOENT ? RFS_ERR_INVALID : err;
 	if (target >= a->index)
@@ -73,7 +74,7 @@ enum rfs_err orphan_acks_settle(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-bool keepers_have_settled(struct kv *kv, uint64_t index)
+bool orphan_acks_have_settled(struct kv *kv, uint64_t index)
 {
 	struct key key;
 	struct bytes found, value;

@@ -25,10 +25,10 @@ void orphan_acks_remove(struct apply *a, uint64_t session);
 enum rfs_err orphan_acks_settle(struct apply *a);
 
 /* Has every keeping session settled this index? True when there is none. */
-RFS_MUST_USE bool keepers_have_settled(struct kv *kv, uint64_t index);
+RFS_MUST_USE bool orphan_acks_have_settled(struct kv *kv, uint64_t index);
 
 /* Up to where a session has settled. NOENT: it keeps no files open. */
-RFS_MUST_USE enum rfs_err keepers_settled(struct kv *kv, uint64_t session,
-					  uint64_t *index);
+RFS_MUST_USE enum rfs_err orphan_acks_settled(struct kv *kv, uint64_t session,
+					      uint64_t *index);
 
 #endif

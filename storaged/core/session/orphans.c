@@ -75,7 +75,7 @@ static bool is_unsettled(struct kv *kv, uint64_t ino)
 
 void orphans_drop(struct apply *a, struct inode *inode)
 {
-	bool settled = keepers_have_settled(a->kv, a->index);
+	bool settled = orphan_acks_have_settled(a->kv, a->index);
 
 	apply_changed(a, inode->ino);
 	if (settled && inode->pins == 0) {
@@ -149,7 +149,7 @@ enum rfs_err orphans_open(struct apply *a)
 	enum rfs_err err = inode_load(a->kv, a->command->ino, &inode);
 
 	if (!err)
-		err = rights_open(a->kv, &a->command->user, &inode);
+		err = permissions_open(a->kv, &a->command->user, &inode);
 	if (err)
 		return err;
 	orphans_pin(a, &inode);
@@ -251,7 +251,7 @@ static bool find_settled(struct kv *kv, uint64_t *index, uint64_t *part,
 		return false;
 	if (!orphans_decode(kv, value, ino))
 		return false;
-	return keepers_have_settled(kv, *index);
+	return orphan_acks_have_settled(kv, *index);
 }
 
 bool orphans_can_reap(struct kv *kv)

@@ -257,8 +257,8 @@ enum rfs_err history_snapshot(struct apply *a)
 		return RFS_ERR_FULL;
 	/* V4. Newer holds do not count, or busy clients could delay it for
 	 * ever. */
-	if (holds_older(a->kv, command->offset) &&
-	    holds_need_none(a) != RFS_ERR_OK)
+	if (delegations_older(a->kv, command->offset) &&
+	    delegations_need_none(a) != RFS_ERR_OK)
 		return RFS_ERR_HELD;
 	moment = present(a);
 	memcpy(moment.name, command->name.data, command->name.bytes);

@@ -11,7 +11,7 @@ void entrytime_advance(struct apply *a, const struct machine_entry *entry);
 enum rfs_err entrytime_shift(struct apply *a);
 enum rfs_err entrytime_steer(struct apply *a);
 
-/* Move *meta past the next entry as store_apply() would, but only as far as
+/* Move *meta past the next entry as machine_apply() would, but only as far as
  * time is concerned. So a reader of the log learns the cluster time of each
  * entry. */
 void entrytime_follow(struct meta *meta, const struct machine_entry *entry);

@@ -29,7 +29,7 @@ static enum rfs_err load_regular(struct apply *a, struct inode *inode)
 
 	if (!err)
 		err = check_regular(inode);
-	return err ? err : rights_write(a->kv, &a->command->user, inode);
+	return err ? err : permissions_write(a->kv, &a->command->user, inode);
 }
 
 /* ---- setattr --------------------------------------------------------- */
@@ -118,7 +118,7 @@ enum rfs_err content_setattr(struct apply *a)
 		if (err)
 			return err;
 	}
-	err = rights_setattr(a->kv, command, &inode);
+	err = permissions_setattr(a->kv, command, &inode);
 	if (!err)
 		err = quota_may_own(a, &inode);
 	if (!err)
@@ -202,7 +202,7 @@ enum rfs_err content_write_set(struct apply *a)
 	enum rfs_err err = load_regular(a, &inode);
 
 	if (!err)
-		err = rights_setattr(a->kv, a->command, &inode);
+		err = permissions_setattr(a->kv, a->command, &inode);
 	if (!err)
 		err = quota_may_own(a, &inode);
 	if (!err)
@@ -297,8 +297,8 @@ static enum rfs_err load_source(struct apply *a, struct kv *kv,
 	if (!err)
 		err = check_regular(source);
 	return err ? err
-		   : rights_allow(kv, &a->command->user, source,
-				  PERMISSIONS_READ);
+		   : permissions_allow(kv, &a->command->user, source,
+				       PERMISSIONS_READ);
 }
 
 static bool overlaps(const struct command *command, uint64_t bytes)
@@ -414,7 +414,8 @@ static void note_access(struct apply *a, uint64_t ino, uint64_t version,
 
 	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK ||
 	    inode.version != version || inode.atime_ns >= read_ns ||
-	    rights_allow(a->kv, &a->command->user, &inode, PERMISSIONS_READ))
+	    permissions_allow(a->kv, &a->command->user, &inode,
+			      PERMISSIONS_READ))
 		return;
 	inode.atime_ns = read_ns;
 	inode_save(a->kv, &inode);

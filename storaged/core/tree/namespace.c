@@ -160,7 +160,7 @@ static enum rfs_err create_found(struct apply *a,
 	if (inode_is(&inode, INODE_TYPE_DIR))
 		return RFS_ERR_ISDIR;
 	if (a->command->flags & COMMAND_PIN) {
-		err = rights_open(a->kv, &a->command->user, &inode);
+		err = permissions_open(a->kv, &a->command->user, &inode);
 		if (err)
 			return err;
 		orphans_pin(a, &inode);
@@ -179,8 +179,8 @@ static enum rfs_err find_place(struct apply *a, struct inode *parent,
 	enum rfs_err err = namespace_load_dir(a->kv, a->command->ino, parent);
 
 	if (!err)
-		err = rights_allow(a->kv, &a->command->user, parent,
-				   PERMISSIONS_SEARCH);
+		err = permissions_allow(a->kv, &a->command->user, parent,
+					PERMISSIONS_SEARCH);
 	if (err)
 		return err;
 	err = dirent_find(a->kv, parent->ino, a->command->name, place);
@@ -202,7 +202,7 @@ enum rfs_err namespace_make(struct apply *a)
 		return err;
 	if (place.ino)
 		return create_found(a, &place);
-	err = rights_make(a->kv, command, &parent);
+	err = permissions_make(a->kv, command, &parent);
 	if (!err)
 		err = quota_may_make(a, &parent);
 	if (err)
@@ -224,7 +224,7 @@ enum rfs_err namespace_make_unnamed(struct apply *a)
 	enum rfs_err err = namespace_load_dir(a->kv, a->command->ino, &parent);
 
 	if (!err)
-		err = rights_make(a->kv, a->command, &parent);
+		err = permissions_make(a->kv, a->command, &parent);
 	if (!err)
 		err = quota_may_make(a, &parent);
 	if (err)
@@ -258,7 +258,7 @@ static enum rfs_err put_found(struct apply *a, const struct dirent_place *place)
 		return RFS_ERR_EXIST;
 	err = apply_load(a, place->ino, &inode);
 	if (!err)
-		err = rights_put(a->kv, command, &inode);
+		err = permissions_put(a->kv, command, &inode);
 	if (!err)
 		err = quota_may_replace(a, &inode);
 	if (err)
@@ -301,7 +301,7 @@ enum rfs_err namespace_put(struct apply *a)
 		return err;
 	if (place.ino)
 		return put_found(a, &place);
-	err = rights_make(a->kv, command, &parent);
+	err = permissions_make(a->kv, command, &parent);
 	if (!err)
 		err = quota_may_make(a, &parent);
 	if (err)
@@ -324,8 +324,8 @@ static enum rfs_err may_link(struct apply *a, const struct inode *parent,
 
 	if (exists)
 		return RFS_ERR_EXIST;
-	err = rights_link(a->kv, user, inode);
-	return err ? err : rights_add(a->kv, user, parent);
+	err = permissions_link(a->kv, user, inode);
+	return err ? err : permissions_add(a->kv, user, parent);
 }
 
 enum rfs_err namespace_link(struct apply *a)
@@ -373,7 +373,8 @@ static enum rfs_err find_named(struct apply *a, struct inode *parent,
 		return RFS_ERR_NOENT;
 	err = apply_load(a, place->ino, inode);
 	return err ? err
-		   : rights_remove(a->kv, &a->command->user, parent, inode);
+		   : permissions_remove(a->kv, &a->command->user, parent,
+					inode);
 }
 
 static void name_gone(struct apply *a, struct inode *parent,

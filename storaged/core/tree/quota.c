@@ -26,7 +26,7 @@ static bool has_names(const struct inode *inode)
 static enum rfs_err own_quota(struct kv *kv, const struct inode *dir,
 			      struct quota_usage *ledger)
 {
-	enum rfs_err err = ledger_of(kv, dir, ledger);
+	enum rfs_err err = quota_usage_of(kv, dir, ledger);
 
 	return !err && ledger->ino != dir->ino ? RFS_ERR_NOENT : err;
 }
@@ -36,7 +36,7 @@ static uint64_t quota_of(struct kv *kv, const struct inode *inode)
 {
 	struct quota_usage ledger;
 
-	return ledger_of(kv, inode, &ledger) ? 0 : inode->quota;
+	return quota_usage_of(kv, inode, &ledger) ? 0 : inode->quota;
 }
 
 /* ---- counting -------------------------------------------------------- */
@@ -67,7 +67,7 @@ static void add_uncounted(struct kv *kv, uint64_t quota, int64_t change)
 {
 	struct quota_usage ledger;
 
-	if (ledger_load(kv, QUOTA_USAGE_DIR, quota, &ledger) != RFS_ERR_OK)
+	if (quota_usage_load(kv, QUOTA_USAGE_DIR, quota, &ledger) != RFS_ERR_OK)
 		return;
 	ledger.uncounted += (uint64_t)change;
 	quota_usage_save(kv, &ledger);
@@ -79,7 +79,7 @@ static void count_later(struct apply *a, const struct inode *dir)
 	struct walk walk;
 	struct bytes value;
 
-	if (trash_get(a->kv, DEFERRED_DIR, dir->ino, &value) == RFS_ERR_OK) {
+	if (deferred_get(a->kv, DEFERRED_DIR, dir->ino, &value) == RFS_ERR_OK) {
 		walk_read(value, &walk);
 		add_uncounted(a->kv, walk.quota, -1);
 	}
@@ -144,7 +144,8 @@ void quota_count_user(struct apply *a, uint64_t uid, uint32_t limit)
 	struct inode inode;
 	struct key key;
 	struct bytes found, value;
-	enum rfs_err err = ledger_load(a->kv, QUOTA_USAGE_USER, uid, &ledger);
+	enum rfs_err err =
+		quota_usage_load(a->kv, QUOTA_USAGE_USER, uid, &ledger);
 
 	if (err)
 		return;
@@ -208,8 +209,8 @@ static enum rfs_err set_user(struct apply *a)
 	bool clears = a->command->flags & COMMAND_QUOTA_CLEAR;
 	struct quota_usage ledger;
 	struct bytes value;
-	enum rfs_err err = ledger_load(a->kv, QUOTA_USAGE_USER,
-				       a->command->target, &ledger);
+	enum rfs_err err = quota_usage_load(a->kv, QUOTA_USAGE_USER,
+					    a->command->target, &ledger);
 
 	if (a->command->target == 0 || a->command->target > UINT32_MAX)
 		return RFS_ERR_INVALID;
@@ -220,7 +221,7 @@ static enum rfs_err set_user(struct apply *a)
 	if (clears) {
 		quota_usage_erase(a->kv, &ledger);
 		a->meta.quota_count--;
-		if (trash_get(a->kv, DEFERRED_USER, ledger.number, &value) ==
+		if (deferred_get(a->kv, DEFERRED_USER, ledger.number, &value) ==
 		    RFS_ERR_OK)
 			deferred_del(a->kv, &a->meta, DEFERRED_USER,
 				     ledger.number);
@@ -301,10 +302,11 @@ static enum rfs_err room_for(struct apply *a, uint64_t quota, uint64_t uid,
 			     uint64_t files, uint64_t bytes)
 {
 	enum rfs_err err =
-		ledger_room(a->kv, QUOTA_USAGE_DIR, quota, files, bytes);
+		quota_usage_room(a->kv, QUOTA_USAGE_DIR, quota, files, bytes);
 
 	return err ? err
-		   : ledger_room(a->kv, QUOTA_USAGE_USER, uid, files, bytes);
+		   : quota_usage_room(a->kv, QUOTA_USAGE_USER, uid, files,
+				      bytes);
 }
 
 /* Every refusal for lack of room is decided here. Only the log's time ends the
@@ -316,11 +318,11 @@ static enum rfs_err ask(struct apply *a, uint64_t quota, uint64_t uid,
 
 	if (err != RFS_ERR_DQUOT)
 		return err;
-	err = ledger_room_soon(a->kv, QUOTA_USAGE_DIR, quota, files, bytes,
-			       a->ts_ns);
+	err = quota_usage_room_soon(a->kv, QUOTA_USAGE_DIR, quota, files, bytes,
+				    a->ts_ns);
 	if (!err)
-		err = ledger_room_soon(a->kv, QUOTA_USAGE_USER, uid, files,
-				       bytes, a->ts_ns);
+		err = quota_usage_room_soon(a->kv, QUOTA_USAGE_USER, uid, files,
+					    bytes, a->ts_ns);
 	return err ? err : apply_wait(a, MACHINE_WAIT_ROOM);
 }
 
@@ -449,7 +451,7 @@ static bool same_side(struct apply *a, const struct inode *inode,
 
 	return a->meta.quota_count == 0 ||
 	       quota_of(a->kv, inode) == quota_of(a->kv, parent) ||
-	       (ledger_of(a->kv, parent, &ledger) == RFS_ERR_OK &&
+	       (quota_usage_of(a->kv, parent, &ledger) == RFS_ERR_OK &&
 		quota_usage_is_counting(&ledger));
 }
 

@@ -26,8 +26,8 @@ struct rename {
 
 static enum rfs_err side_find(struct apply *a, struct side *side)
 {
-	enum rfs_err err = rights_allow(a->kv, &a->command->user, side->parent,
-					PERMISSIONS_SEARCH);
+	enum rfs_err err = permissions_allow(a->kv, &a->command->user,
+					     side->parent, PERMISSIONS_SEARCH);
 
 	if (err)
 		return err;
@@ -126,13 +126,13 @@ static enum rfs_err check_names(const struct apply *a, const struct rename *r)
 {
 	const struct command_user *user = &a->command->user;
 	enum rfs_err err =
-		rights_remove(a->kv, user, r->from.parent, &r->from.inode);
+		permissions_remove(a->kv, user, r->from.parent, &r->from.inode);
 
 	if (err)
 		return err;
-	return r->to.exists
-		       ? rights_remove(a->kv, user, r->to.parent, &r->to.inode)
-		       : rights_add(a->kv, user, r->to.parent);
+	return r->to.exists ? permissions_remove(a->kv, user, r->to.parent,
+						 &r->to.inode)
+			    : permissions_add(a->kv, user, r->to.parent);
 }
 
 static enum rfs_err check_kinds(const struct rename *r)
@@ -149,10 +149,10 @@ static enum rfs_err check_new_parents(const struct apply *a,
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (r->from.parent != r->to.parent)
-		err = rights_move(a->kv, user, &r->from.inode);
+		err = permissions_move(a->kv, user, &r->from.inode);
 	if (!err && r->from.parent != r->to.parent &&
 	    (a->command->flags & COMMAND_EXCHANGE))
-		err = rights_move(a->kv, user, &r->to.inode);
+		err = permissions_move(a->kv, user, &r->to.inode);
 	return err;
 }
 

@@ -70,7 +70,8 @@ static enum rfs_err load(struct apply *a, struct inode *inode)
 		return err;
 	if (inode->traits & acl_trait(command->name))
 		return RFS_ERR_NOTSUP;
-	return rights_set_xattr(a->kv, &command->user, inode, command->name);
+	return permissions_set_xattr(a->kv, &command->user, inode,
+				     command->name);
 }
 
 enum rfs_err xattr_check_flags(struct apply *a)

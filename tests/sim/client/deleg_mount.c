@@ -94,8 +94,8 @@ static bool has_ended_on(struct deleg_mount *mount, uint32_t node)
 	const bool ended =
 		query_state(&kv, &state) == RFS_ERR_OK &&
 		state.applied_index >= holder->number &&
-		holds_check(&kv, holder->number, holder->outbox.session,
-			    &done) == RFS_ERR_HOLD_LOST;
+		delegations_check(&kv, holder->number, holder->outbox.session,
+				  &done) == RFS_ERR_HOLD_LOST;
 
 	port_node_end_read(world_of(mount), node, &kv);
 	return ended;
@@ -158,7 +158,7 @@ void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv)
 	const struct holder *holder = &mount->holder;
 	const uint64_t session = mount->library->inflight.session.id;
 	uint64_t wanted;
-	const uint64_t number = holds_recalled(kv, session, &wanted);
+	const uint64_t number = delegations_recalled(kv, session, &wanted);
 
 	if (number == 0 || mount->is_polling || holder->stopping ||
 	    holder->is_acquiring || number == holder->to_return.number ||

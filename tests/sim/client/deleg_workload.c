@@ -344,7 +344,7 @@ static void finish(struct world *world, void *ctx)
 	(void)ctx;
 	for (uint32_t node = 0; node < world->node_count; node++) {
 		CHECK(port_node_begin_read(world, node, &kv));
-		if (holds_older(&kv, UINT64_MAX))
+		if (delegations_older(&kv, UINT64_MAX))
 			world_violate(world, node + 1, "hold-left",
 				      "has a hold at the end");
 		port_node_end_read(world, node, &kv);

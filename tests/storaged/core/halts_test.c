@@ -95,7 +95,7 @@ static void check_ledgers(struct mixed *m, enum quota_usage_kind kind)
 	for (;;) {
 		struct kv kv = testfs_begin_read(m->fs);
 		enum rfs_err err =
-			ledger_seek(&kv, kind, ledger.number + 1, &ledger);
+			quota_usage_seek(&kv, kind, ledger.number + 1, &ledger);
 
 		testfs_end_read(m->fs);
 		if (err)

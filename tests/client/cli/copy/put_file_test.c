@@ -60,7 +60,7 @@ static enum rfs_err store_at(const char *path, struct place *to)
 		to->dir.ops = &ops;
 	if (faults.before_store != NULL)
 		shell(faults.before_store);
-	enum rfs_err err = store_file(&order);
+	enum rfs_err err = put_file_run(&order);
 
 	assert_int_equal(order.source_failed, err == RFS_ERR_IO);
 	handle_close(&from);

@@ -81,7 +81,7 @@ static void a_put_does_not_replace_a_file_made_meanwhile(void **state)
 	struct kv kv = testfs_begin_read(fs);
 
 	put.session = fs->session;
-	assert_int_equal(store_foresee(&kv, &put), RFS_ERR_OK);
+	assert_int_equal(machine_foresee(&kv, &put), RFS_ERR_OK);
 	testfs_end_read(fs);
 	uint64_t roots = make(fs, COMMAND_CREATE, tmp, "f", 0600, 0, 0);
 
@@ -130,9 +130,9 @@ static void a_retry_is_not_foreseen_to_fail(void **state)
 	assert_int_equal(testfs_apply(fs, &put), RFS_ERR_OK);
 	struct kv kv = testfs_begin_read(fs);
 
-	assert_int_equal(store_foresee(&kv, &put), RFS_ERR_OK);
+	assert_int_equal(machine_foresee(&kv, &put), RFS_ERR_OK);
 	put.seq++;
-	assert_int_equal(store_foresee(&kv, &put), RFS_ERR_ACCESS);
+	assert_int_equal(machine_foresee(&kv, &put), RFS_ERR_ACCESS);
 	testfs_end_read(fs);
 	put.seq--;
 	assert_int_equal(testfs_apply(fs, &put), RFS_ERR_OK);
@@ -151,7 +151,7 @@ static void nothing_is_changed_by_foreseeing(void **state)
 	mkdir.seq = fs->seq + 1;
 	struct kv kv = testfs_begin_read(fs);
 
-	assert_int_equal(store_foresee(&kv, &mkdir), RFS_ERR_OK);
+	assert_int_equal(machine_foresee(&kv, &mkdir), RFS_ERR_OK);
 	testfs_end_read(fs);
 	assert_int_equal(testfs_lookup(fs, dir, "new", &found), RFS_ERR_NOENT);
 }
@@ -285,9 +285,9 @@ attributes_of_root_are_hidden_and_user_ones_bound_to_types(void **state)
 	assert_int_equal(testfs_getattr(fs, file, &attr), RFS_ERR_OK);
 	struct kv kv = testfs_begin_read(fs);
 
-	assert_int_equal(
-		rights_get_xattr(&kv, &ann, &attr, testfs_text("trusted.a")),
-		RFS_ERR_NODATA);
+	assert_int_equal(permissions_get_xattr(&kv, &ann, &attr,
+					       testfs_text("trusted.a")),
+			 RFS_ERR_NODATA);
 	testfs_end_read(fs);
 	assert_true(permissions_hide_xattr(&ann, testfs_text("trusted.a")));
 	assert_false(permissions_hide_xattr(&ann, testfs_text("user.a")));

@@ -163,7 +163,7 @@ static void receive(struct world *w, uint32_t count)
 		invalidation_add(&w->marks, &kv,
 				 (struct bytes){image, w->bytes[w->ahead]});
 	}
-	if (!marks_end(&w->marks, w->drawn.fs->index + w->ahead))
+	if (!invalidation_end(&w->marks, w->drawn.fs->index + w->ahead))
 		w->begin = w->marks.index;
 	testfs_end_read(w->drawn.fs);
 }

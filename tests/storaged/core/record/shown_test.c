@@ -285,7 +285,7 @@ static void check_quota(struct play *p)
 	struct inode source;
 
 	assert_int_equal(inode_load(&kv, p->source, &source), RFS_ERR_OK);
-	assert_int_equal(ledger_of(&kv, &file, &ledger), RFS_ERR_OK);
+	assert_int_equal(quota_usage_of(&kv, &file, &ledger), RFS_ERR_OK);
 	testfs_end_read(p->fs);
 	assert_int_equal(ledger.bytes,
 			 file.allocated_bytes + source.allocated_bytes);

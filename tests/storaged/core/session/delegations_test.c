@@ -147,7 +147,7 @@ static bool in_way(const struct client *client, uint64_t ino)
 	const struct delegations_ask ask = {.session = client->session,
 					    .ino = ino};
 	bool recalled;
-	uint64_t held = holds_find(&kv, &ask, &recalled);
+	uint64_t held = delegations_find(&kv, &ask, &recalled);
 
 	testfs_end_read(client->fs);
 	return held != 0;
@@ -157,7 +157,7 @@ static uint64_t recalled_for(const struct client *client)
 {
 	struct kv kv = testfs_begin_read(client->fs);
 	uint64_t wanted = 0;
-	uint64_t number = holds_recalled(&kv, client->session, &wanted);
+	uint64_t number = delegations_recalled(&kv, client->session, &wanted);
 
 	testfs_end_read(client->fs);
 	return number ? wanted : 0;
@@ -167,7 +167,7 @@ static uint64_t recalled_for(const struct client *client)
 static bool is_held(struct testfs *fs, uint64_t index)
 {
 	struct kv kv = testfs_begin_read(fs);
-	bool held = holds_older(&kv, index);
+	bool held = delegations_older(&kv, index);
 
 	testfs_end_read(fs);
 	return held;

@@ -76,7 +76,7 @@ static struct quota_usage quota_at(struct testfs *fs, uint64_t ino)
 	struct kv kv = testfs_begin_read(fs);
 
 	assert_int_equal(inode_load(&kv, ino, &inode), RFS_ERR_OK);
-	assert_int_equal(ledger_of(&kv, &inode, &ledger), RFS_ERR_OK);
+	assert_int_equal(quota_usage_of(&kv, &inode, &ledger), RFS_ERR_OK);
 	testfs_end_read(fs);
 	return ledger;
 }
@@ -102,7 +102,8 @@ static void check_sums(struct testfs *fs)
 	for (int kind = QUOTA_USAGE_DIR; kind <= QUOTA_USAGE_USER; kind++) {
 		struct quota_usage l = {.number = 0};
 
-		while (ledger_seek(&kv, kind, l.number, &l) == RFS_ERR_OK) {
+		while (quota_usage_seek(&kv, kind, l.number, &l) ==
+		       RFS_ERR_OK) {
 			uint64_t files = 0, bytes = 0;
 
 			for (uint64_t ino = 1; ino < 2000; ino++) {
@@ -548,7 +549,7 @@ static void add_tree(struct sum *sum, uint64_t top)
 
 		assert_int_equal(inode_load(sum->kv, ino, &inode), RFS_ERR_OK);
 		if (ino != top && inode_is(&inode, INODE_TYPE_DIR) &&
-		    ledger_of(sum->kv, &inode, &ledger) == RFS_ERR_OK &&
+		    quota_usage_of(sum->kv, &inode, &ledger) == RFS_ERR_OK &&
 		    ledger.ino == ino)
 			continue;
 		sum->files++;
@@ -565,7 +566,8 @@ static void check_trees(struct testfs *fs)
 	struct kv kv = testfs_begin_read(fs);
 	struct quota_usage l = {.number = 0};
 
-	while (ledger_seek(&kv, QUOTA_USAGE_DIR, l.number, &l) == RFS_ERR_OK) {
+	while (quota_usage_seek(&kv, QUOTA_USAGE_DIR, l.number, &l) ==
+	       RFS_ERR_OK) {
 		struct sum sum = {.kv = &kv};
 
 		assert_false(quota_usage_is_counting(&l));
