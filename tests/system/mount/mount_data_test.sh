@@ -31,12 +31,12 @@ extra_conf='raft {
 	segment = 8MiB
 }
 storage {
-	reserve = 8MiB
+	reserve = 400MiB
 	map = 1GiB
 }'
 world 3
 for n in 2 3; do
-	mount -t tmpfs -o size=400m,mode=700 raftfs-test "$W/n$n/data" || exit 1
+	mount -t tmpfs -o size=800m,mode=700 raftfs-test "$W/n$n/data" || exit 1
 	mounts+=("$W/n$n/data")
 done
 start 1 2 3
@@ -109,14 +109,14 @@ head -c 3000000 /dev/zero >"$W/zeros"
 cp "$W/zeros" "$W/m2/zeros" && damage "$W/n1/data" && cmp "$W/zeros" "$W/m1/zeros"
 ok "damage on the node of the mount reaches no reader" $?
 
-for n in 2 3; do
-	head -c 500000000 /dev/zero >"$W/n$n/data/ballast" 2>/dev/null
-done
+# A disk no larger than the reserve stays full, whatever its node deletes.
+resize() { mount -o "remount,size=$1" "$W/n2/data" && mount -o "remount,size=$1" "$W/n3/data"; }
+resize 400m
 says_full() { status_of "$1" | grep -qE '"disk_full": *true'; }
 wait_until 60 says_full 2 && wait_until 60 says_full 3
 ok "two of three disks are full" $?
 check written without-room full
-rm -f "$W"/n[23]/data/ballast
+resize 800m
 wait_until 60 for_each has_room 2 3
 ok "they have room again" $?
 
