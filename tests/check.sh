@@ -101,13 +101,13 @@ long_waits() {
 # From 50 seeds on, the simulator also demands that each rule was exercised.
 long_computes() {
 	compute tally sim-seeds "$B/raftfs-sim" --seeds "$SEEDS"
-	if build build-asan "$B/asan" SAN=address,undefined CFLAGS='-O1 -g' \
+	if build build-asan "$B/asan" SAN=address,undefined CFLAGS='-O1 -g1' \
 		unit "$B/asan/raftfs-sim" "$B/asan/raftfs-mount"; then
 		start_in_modes asan "${SANITIZED[@]}"
 		unit unit-asan "$B/asan"
 		compute tally sim-asan "$B/asan/raftfs-sim" --seeds 12
 	fi
-	build build-tsan-mount "$B/tsan" SAN=thread CFLAGS='-O1 -g' "$B/tsan/raftfs-mount" &&
+	build build-tsan-mount "$B/tsan" SAN=thread CFLAGS='-O1 -g1' "$B/tsan/raftfs-mount" &&
 		start_in_modes tsan "${SANITIZED[@]}"
 	build build-clang "$B/clang" CC=clang CFLAGS=-O0 all
 }
@@ -120,7 +120,7 @@ mount_modes() { LIMIT_S=$((4 * IDLE_LIMIT_S)) tally mount-modes "${MAKE[@]}" che
 full_computes() {
 	compute step lint-deep "${MAKE[@]}" LINT_DEPTH=deep lint-c
 	export TSAN_OPTIONS="suppressions=$PWD/tests/tsan.txt"
-	build build-tsan "$B/tsan" SAN=thread CFLAGS='-O1 -g' unit && unit unit-tsan "$B/tsan"
+	build build-tsan "$B/tsan" SAN=thread CFLAGS='-O1 -g1' unit && unit unit-tsan "$B/tsan"
 	compute tally fuzz "${MAKE[@]}" SECONDS=20 fuzz
 	compute tally sim-long "$B/raftfs-sim" --seed 100000 --seeds 2000
 }

@@ -149,7 +149,7 @@ check-mount: all $(addprefix mount-,$(filter asan tsan,$(subst -, ,$(modes))))
 mount-asan: SANITIZERS := address,undefined
 mount-tsan: SANITIZERS := thread
 mount-asan mount-tsan: mount-%:
-	@$(MAKE) --no-print-directory B=$B/$* SAN=$(SANITIZERS) CFLAGS='-O1 -g' $B/$*/raftfs-mount
+	@$(MAKE) --no-print-directory B=$B/$* SAN=$(SANITIZERS) CFLAGS='-O1 -g1' $B/$*/raftfs-mount
 
 # Public suites and real programs on two mounts: docs/CONFORMANCE.md.
 .PHONY: conform
