@@ -4,7 +4,7 @@ MODEL = 'storaged/core/model_test'
 
 MUTANTS = {
     'copy-refs': ('storaged/core/record/chunkmap.c',
-                  'chunk_ref(a, found[i].chunk);', ''),
+                  'chunk_ref(a, found[i].chunk);', '(void)found;'),
     'copy-overlap': ('storaged/core/tree/content.c',
                      'if (overlaps(command, bytes)) return RFS_ERR_INVALID;',
                      '(void)overlaps;'),
