@@ -77,7 +77,7 @@ void applock_add_doubt(struct applock_doubt **doubts,
 bool applock_next_doubt(const struct applock_doubt *doubts,
 			struct lockcall *call);
 
-/* That operation has run. An error: the doubt stays. */
+/* The operation has run. An error: the doubt stays. */
 enum rfs_err applock_doubt_answered(struct applock_doubt **doubts,
 				    const struct lockcall *call);
 

@@ -24,7 +24,7 @@ bool holder_flush_heard(struct holder *holder, struct holder_now now,
 /* Must a poll for recalls be open (recall.h)? */
 bool holder_listens(const struct holder *holder);
 
-/* That poll has named a hold. */
+/* The poll has named a hold. */
 void holder_recalled(struct holder *holder, struct holder_now now,
 		     uint64_t number);
 

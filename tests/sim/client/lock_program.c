@@ -1,4 +1,4 @@
-/* What simulated programs do with locks, step by step. */
+/* Simulated programs that use locks, step by step. */
 #include "tests/sim/client/lock_program.h"
 
 #include <inttypes.h>
