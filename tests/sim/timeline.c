@@ -183,14 +183,14 @@ static void check_made_up(struct world *world, const struct node *node,
 	}
 }
 
-/* An epoch that no reader saw can be ahead of the next one. Its leader's vote
- * then overrules the candidate's exchange, and brings the delay of that vote.
- */
-static bool passed_hidden(const struct timeline_checks *t,
-			  const struct node *node, uint64_t epoch)
+/* An older epoch can be ahead: no reader saw it, or its oscillator is faster.
+ * A voter that still follows it overrules the candidate's own exchange, and
+ * brings the delay of its answer. */
+static bool is_overtaken(const struct timeline_checks *t,
+			 const struct node *node, uint64_t epoch)
 {
 	for (uint64_t i = 0; i < epoch; i++)
-		if (t->epochs[i].leader && !t->epochs[i].shown &&
+		if (t->epochs[i].leader &&
 		    truth_ns(&t->epochs[i], node) >
 			    truth_ns(&t->epochs[epoch], node))
 			return true;
@@ -223,7 +223,7 @@ static void check_lead(struct world *world, const struct node *node,
 			" ns",
 			lead_ns);
 	if (time->timed_epoch != before || t->leaps_ns != 0 ||
-	    passed_hidden(t, node, before) ||
+	    is_overtaken(t, node, before) ||
 	    time->timed.disruptions != view->lease_disruptions ||
 	    time->timed.slept_ns != view->lease_slept_ns)
 		return;
