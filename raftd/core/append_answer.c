@@ -5,7 +5,7 @@
 
 #include <sys/param.h>
 
-/* What our disk holds of this leader's log. */
+/* The last index of this leader's log that is on our disk. */
 uint64_t append_match(const struct raft *raft)
 {
 	return MIN(raft->durable_index, raft->verified_index);

@@ -286,8 +286,8 @@ bool peer_is_served(const struct raft *raft, uint32_t at);
 
 /* configure.c */
 void configure_request(struct raft *raft, const struct raft_configure *request);
-/* What a leader has to do by itself: the second half of a joint change, a
- * learner to be promoted, its own removal. */
+/* A leader takes these steps by itself: the second half of a joint change, the
+ * promotion of a learner, its own removal. */
 void configure_advance(struct raft *raft);
 
 /* configure_log.c */

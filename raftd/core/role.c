@@ -120,7 +120,7 @@ void become_follower(struct raft *raft, uint64_t term, uint32_t leader)
 		raft_story(raft, "follows %u  term %llu", leader,
 			   (unsigned long long)term);
 	raft->leader = leader;
-	/* What is committed is in every later leader's log. */
+	/* Committed entries are in every later leader's log. */
 	raft->verified_index = raft->commit_index;
 	raft->leader_round = 0;
 	raft->answered_match = 0;

@@ -430,8 +430,8 @@ static uint64_t page_read_index(const struct consensus_page *page)
 
 static void check_exclusive(struct world *world, const struct node *node)
 {
-	/* What it has received and not applied is left to the keys (G4, L4),
-	 * and so to the histories. */
+	/* Unapplied entries are left to the conflict set (G4, L4), and so to
+	 * the histories. */
 	uint64_t seen = page_read_index(&node->page);
 
 	/* An entry that changes no state makes no read stale. */

@@ -1,4 +1,4 @@
-/* What clients saw, one line an operation: written by
+/* The clients' history, one line an operation: written by
  * tests/system/programs/history.c while it happens, read by the judge.
  *
  *	KIND OUTCOME CLIENT KEY STATE VERSION BEGIN_NS END_NS
