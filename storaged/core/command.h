@@ -32,7 +32,7 @@
 #define COMMAND_SOURCE_BYTES	 20u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 15u
+#define COMMAND_VERSION 16u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
