@@ -92,9 +92,13 @@ int main(int argc, char **argv)
 	fflush(stdout);
 	for (;;) {
 		struct pollfd wait = {.fd = fd, .events = POLLIN};
+		int64_t left_ns = frames[first].due_ns - clock_raw_ns();
+		struct timespec left = {0};
 
-		/* A frame that is due goes out a millisecond late at most. */
-		if (poll(&wait, 1, count > 0 ? 1 : -1) == 1)
+		if (left_ns > 0)
+			left = (struct timespec){left_ns / NS_PER_SEC,
+						 left_ns % NS_PER_SEC};
+		if (ppoll(&wait, 1, count > 0 ? &left : NULL, NULL) == 1)
 			take_in(fd, delay_ns);
 		let_out(fd);
 	}
