@@ -16,14 +16,6 @@ try_until() { # seconds command...
 	done
 }
 
-# raftfs itself, in another directory and without OPTIONS.
-start_default() {
-	mkdir "$D/default"
-	"$B/raftfs-mount" "$node_socket" "$D/default"
-	mkdir "$D/default/default"
-	mount --bind "$D/default/default" "$D/mnt/default"
-}
-
 # Replica 3. GlusterFS keeps its state at fixed places: ours are mounted there.
 start_gluster() {
 	local place

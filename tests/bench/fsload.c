@@ -1,11 +1,12 @@
 /* Work on a directory through the kernel's file calls, for `make bench-fs`.
  *
- *	fsload DIR prepare		files that the other works need, once
- *	fsload DIR WORK SECONDS		prints how often a second it was done
+ *	fsload DIR prepare [WORK...]	files that these works need, or all
+ * works fsload DIR WORK SECONDS		prints how often a second it was done
  *	fsload DIR write|read|first MIB	prints MiB a second; first: nothing of
  *					the file is in the cache of this mount
  *
- * WORK: stat list open randread create create8 rename unlink mkdir chmod sync.
+ * WORK: stat list open randread create create8 rename unlink mkdir chmod sync
+ * shared.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -171,6 +172,19 @@ static void step_chmod(struct worker *worker)
 	     "chmod", path);
 }
 
+/* Changes and looks in a directory that a second process changes too. */
+static void step_shared(struct worker *worker)
+{
+	char path[PATH_BYTES];
+	struct stat st;
+
+	(void)worker;
+	snprintf(path, sizeof(path), "%s/shared/f%d", top, (int)getpid());
+	make_file(path, 0);
+	must(stat(path, &st) == 0, "stat", path);
+	must(unlink(path) == 0, "unlink", path);
+}
+
 static void step_sync(struct worker *worker)
 {
 	static int fd = -1;
@@ -200,6 +214,7 @@ static const struct work works[] = {
 	{"create", step_create, 1}, {"create8", step_create, 8},
 	{"rename", step_rename, 1}, {"mkdir", step_mkdir, 1},
 	{"chmod", step_chmod, 1},   {"sync", step_sync, 1},
+	{"shared", step_shared, 1},
 };
 
 static void (*step)(struct worker *worker);
@@ -295,25 +310,50 @@ static double sequential_mib_s(const char *name, const char *work, long mib)
 	return (double)mib * 1e9 / (double)(clock_raw_ns() - start_ns);
 }
 
-static void prepare(void)
+/* `asked` ends with NULL; if it is empty, all works are asked for. */
+static bool is_asked(char **asked, const char *work)
+{
+	for (char **name = asked; *name; name++)
+		if (strcmp(*name, work) == 0)
+			return true;
+	return !*asked;
+}
+
+static bool exists(const char *name)
 {
 	char path[PATH_BYTES];
 
+	snprintf(path, sizeof(path), "%s/%s", top, name);
+	return access(path, F_OK) == 0;
+}
+
+static void fill_dir(const char *name, unsigned int files, size_t bytes)
+{
+	char path[PATH_BYTES];
+
+	if (exists(name))
+		return;
+	snprintf(path, sizeof(path), "%s/%s", top, name);
+	make_dir(path);
+	for (unsigned int i = 0; i < files; i++) {
+		snprintf(path, sizeof(path), "%s/%s/f%u", top, name, i);
+		make_file(path, bytes);
+	}
+}
+
+static void prepare(char **asked)
+{
 	make_dir(top);
-	for (size_t i = 0; i < 3; i++) {
-		snprintf(path, sizeof(path), "%s/%s", top,
-			 (const char *[]){"known", "listed", "new"}[i]);
-		make_dir(path);
-	}
-	for (unsigned int i = 0; i < KNOWN_FILES; i++) {
-		known_path(path, i);
-		make_file(path, BLOCK_BYTES);
-	}
-	for (unsigned int i = 0; i < LISTED; i++) {
-		snprintf(path, sizeof(path), "%s/listed/f%u", top, i);
-		make_file(path, 0);
-	}
-	(void)sequential_mib_s("random", "write", RANDOM_MIB);
+	fill_dir("new", 0, 0);
+	fill_dir("shared", 0, 0);
+	if (is_asked(asked, "stat") || is_asked(asked, "open") ||
+	    is_asked(asked, "chmod"))
+		fill_dir("known", KNOWN_FILES, BLOCK_BYTES);
+	if (is_asked(asked, "list"))
+		fill_dir("listed", LISTED, 0);
+	if ((is_asked(asked, "randread") || is_asked(asked, "sync")) &&
+	    !exists("random"))
+		(void)sequential_mib_s("random", "write", RANDOM_MIB);
 }
 
 int main(int argc, char **argv)
@@ -324,8 +364,8 @@ int main(int argc, char **argv)
 
 	if (argc > 1)
 		top = argv[1];
-	if (argc == 3 && strcmp(name, "prepare") == 0) {
-		prepare();
+	if (strcmp(name, "prepare") == 0) {
+		prepare(argv + 3);
 		return 0;
 	}
 	if (amount > 0 && strcmp(name, "unlink") == 0)
@@ -338,8 +378,9 @@ int main(int argc, char **argv)
 		if (amount > 0 && strcmp(name, works[i].name) == 0)
 			value = rate_of(&works[i], amount);
 	if (value <= 0) {
-		fprintf(stderr, "usage: fsload DIR prepare | fsload DIR WORK "
-				"SECONDS | fsload DIR write|read|first MIB\n");
+		fprintf(stderr,
+			"usage: fsload DIR prepare [WORK...] | DIR WORK "
+			"SECONDS | DIR write|read|first MIB\n");
 		return 2;
 	}
 	printf("%.2f\n", value);

@@ -1,11 +1,11 @@
 # Passes lines "figure NAME VALUE" on, and says after each whether it reaches its
 # target. The first pattern of targets.txt that matches NAME counts.
 #
-#	awk -v options=MOUNT_OPTIONS -f targets.awk targets.txt -
+#	awk -f targets.awk targets.txt -
 NR == FNR {
-	if (!/^#/) {
+	if (NF && !/^#/) {
 		pattern[++count] = "^" $1 "$"
-		least[count] = options ~ /commit=[1-9]/ ? $3 : $2
+		least[count] = $2
 	}
 	next
 }
@@ -13,6 +13,6 @@ NR == FNR {
 	print
 	for (i = 1; i <= count && $2 !~ pattern[i]; i++)
 		continue
-	if (i <= count && least[i] != "-")
+	if (i <= count)
 		print "target", $2, least[i], ($3 >= least[i] ? "reached" : "missed")
 }
