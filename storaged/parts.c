@@ -180,6 +180,7 @@ static bool make_storing(struct storaged *s)
 		.rt = &s->rt,
 		.members = &s->members,
 		.cluster = s->cluster,
+		.pool = s->pool,
 		.putqueue = s->putqueue,
 		.chunk_ids = s->chunk_ids,
 		.disk_full = &s->disk_full,

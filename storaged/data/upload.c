@@ -4,11 +4,13 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/work.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/data/putqueue.h"
@@ -36,7 +38,12 @@ struct piece {
 	uint64_t chunk; /* 0: no id yet */
 	const uint8_t *data;
 	uint32_t bytes;
-	bool hashed;
+	struct work describing; /* writes the next three */
+	uint8_t sha256[HASH_BYTES];
+	uint8_t head[CHUNKFILE_HEAD_BYTES];
+	size_t head_bytes;
+	bool described;
+	bool tried_here; /* this node's disk has taken or refused it */
 	struct copy copies[CONFIG_NODES_MAX]; /* in no order */
 };
 
@@ -50,8 +57,7 @@ struct upload {
 	int64_t since_raw_ns;
 	uint32_t outstanding; /* answers that will still come */
 	uint32_t piece_count;
-	struct piece pieces[UPLOAD_PIECES_MAX];
-	uint8_t data[];
+	struct piece pieces[]; /* and after them the data */
 };
 
 struct uploads {
@@ -76,7 +82,7 @@ static void maybe_free(struct upload *upload)
 
 static void end_upload(struct upload *upload, enum rfs_err err)
 {
-	struct command_piece pieces[UPLOAD_PIECES_MAX];
+	struct command_piece pieces[UPLOAD_PIECES_MAX] = {0};
 	upload_done *done = upload->done;
 
 	for (uint32_t i = 0; i < upload->piece_count; i++) {
@@ -84,7 +90,8 @@ static void end_upload(struct upload *upload, enum rfs_err err)
 
 		pieces[i].chunk = piece->chunk;
 		pieces[i].bytes = piece->bytes;
-		memcpy(pieces[i].sha256, piece->put.chunk.sha256, HASH_BYTES);
+		if (piece->described)
+			memcpy(pieces[i].sha256, piece->sha256, HASH_BYTES);
 	}
 	upload->done = NULL;
 	DL_DELETE(upload->uploads->under_way, upload);
@@ -113,11 +120,13 @@ static struct copy *copy_of(struct piece *piece, uint32_t node)
 	return place;
 }
 
-/* A copy whose hash differs is no copy, and says something about that disk. */
+/* A copy whose hash differs is no copy, and says something about that disk. No
+ * copy counts before this node's disk has answered: the data stays in memory
+ * until then, so writers must not get ahead of that disk. */
 static bool is_durable(const struct piece *piece, const struct copy *copy)
 {
-	return piece->hashed && copy->state == COPY_DURABLE &&
-	       memcmp(copy->sha256, piece->put.chunk.sha256, HASH_BYTES) == 0;
+	return piece->tried_here && copy->state == COPY_DURABLE &&
+	       memcmp(copy->sha256, piece->sha256, HASH_BYTES) == 0;
 }
 
 /* Is it durable on enough nodes; may it still become so? *why: if not. */
@@ -176,7 +185,7 @@ static void on_local(struct put *put)
 	struct upload *upload = piece->upload;
 
 	upload->outstanding--;
-	piece->hashed = put->chunk.err != RFS_ERR_NOMEM;
+	piece->tried_here = true;
 	take_answer(copy_of(piece, runtime_self(upload->deps->rt)),
 		    put->chunk.err, put->chunk.sha256);
 	look_at_copies(upload);
@@ -205,9 +214,10 @@ static void send_to_peer(struct piece *piece, struct copy *copy)
 
 	CHECK(ref != NULL);
 	*ref = (struct copy_ref){.piece = piece, .copy = copy};
-	enum rfs_err err =
-		cluster_put(upload->deps->cluster, copy->node, piece->chunk,
-			    piece->data, piece->bytes, on_peer, ref);
+	enum rfs_err err = cluster_put(
+		upload->deps->cluster, copy->node, piece->chunk,
+		(struct bytes){piece->head, piece->head_bytes},
+		(struct bytes){piece->data, piece->bytes}, on_peer, ref);
 	if (err != RFS_ERR_OK) {
 		free(ref);
 		return;
@@ -216,32 +226,32 @@ static void send_to_peer(struct piece *piece, struct copy *copy)
 	upload->outstanding++;
 }
 
-/* A full disk here leaves it to the others; the hash is still ours to make. */
+/* A full disk here leaves it to the others. */
 static void store_here(struct piece *piece, struct copy *copy)
 {
 	struct upload *upload = piece->upload;
 
 	if (*upload->deps->disk_full) {
-		hash_bytes(piece->data, piece->bytes, piece->put.chunk.sha256);
-		piece->hashed = true;
+		piece->tried_here = true;
 		take_answer(copy, RFS_ERR_NOSPC, NULL);
 		return;
 	}
 	piece->put.chunk = (struct chunk_put){
-		.id = piece->chunk, .data = piece->data, .bytes = piece->bytes};
+		.id = piece->chunk,
+		.data = piece->data,
+		.bytes = piece->bytes,
+		.head = {piece->head, piece->head_bytes},
+	};
 	piece->put.done = on_local;
 	copy->state = COPY_SENT;
 	upload->outstanding++;
 	putqueue_add(upload->deps->putqueue, &piece->put);
 }
 
-static void push_piece(struct piece *piece)
+static void send_copies(struct piece *piece)
 {
 	const struct upload_deps *deps = piece->upload->deps;
 
-	if (piece->chunk == 0 &&
-	    chunk_ids_take(deps->chunk_ids, &piece->chunk) != RFS_ERR_OK)
-		return;
 	for (uint32_t i = 0; i < deps->members->count; i++) {
 		uint32_t node = deps->members->list[i].node.id;
 		struct copy *copy = copy_of(piece, node);
@@ -253,6 +263,50 @@ static void push_piece(struct piece *piece)
 		else
 			send_to_peer(piece, copy);
 	}
+}
+
+static struct piece *piece_of(struct work *work)
+{
+	return (void *)((char *)work - offsetof(struct piece, describing));
+}
+
+static void describe(struct work *work)
+{
+	struct piece *piece = piece_of(work);
+	struct chunkfile file;
+
+	chunkfile_describe(&file, piece->chunk, piece->data, piece->bytes);
+	memcpy(piece->sha256, file.sha256, HASH_BYTES);
+	piece->head_bytes = chunkfile_encode(&file, piece->head);
+}
+
+static void on_described(struct work *work)
+{
+	struct piece *piece = piece_of(work);
+	struct upload *upload = piece->upload;
+
+	upload->outstanding--;
+	piece->described = true;
+	if (upload->done)
+		send_copies(piece);
+	maybe_free(upload);
+}
+
+/* The block sums cover the chunk's id, so the id comes first. */
+static void push_piece(struct piece *piece)
+{
+	struct upload *upload = piece->upload;
+
+	if (piece->described) {
+		send_copies(piece);
+		return;
+	}
+	if (piece->chunk != 0 ||
+	    chunk_ids_take(upload->deps->chunk_ids, &piece->chunk) != RFS_ERR_OK)
+		return;
+	piece->describing = (struct work){.run = describe, .done = on_described};
+	upload->outstanding++;
+	work_submit(upload->deps->pool, &piece->describing);
 }
 
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
@@ -282,23 +336,25 @@ uint32_t upload_window_bytes(const struct config *config)
 						: COMMAND_CHUNK_MAX_BYTES;
 }
 
-static void cut(struct upload *upload, uint64_t offset, size_t bytes)
+/* A copy of the data, cut into pieces at the multiples of window. */
+static struct upload *upload_new(uint64_t offset, uint64_t window,
+				 const void *data, size_t bytes)
 {
-	uint64_t window = upload_window_bytes(upload->deps->rt->config);
-	const uint8_t *at = upload->data;
+	const uint64_t count = howmany(offset % window + bytes, window);
+	const size_t fixed = sizeof(struct upload) + count * sizeof(struct piece);
 
-	if (offset == UPLOAD_WHOLE) {
-		window = COMMAND_CHUNK_MAX_BYTES;
-		offset = 0;
-	}
+	CHECK(bytes > 0);
+	CHECK(count <= UPLOAD_PIECES_MAX);
+	struct upload *upload = malloc(fixed + bytes);
+
+	CHECK(upload != NULL);
+	memset(upload, 0, fixed);
+	const uint8_t *at = memcpy((uint8_t *)upload + fixed, data, bytes);
 
 	while (bytes > 0) {
 		struct piece *piece = &upload->pieces[upload->piece_count++];
-		uint64_t part = window - offset % window;
+		const uint64_t part = MIN(window - offset % window, bytes);
 
-		if (part > bytes)
-			part = bytes;
-		CHECK(upload->piece_count <= UPLOAD_PIECES_MAX);
 		piece->upload = upload;
 		piece->data = at;
 		piece->bytes = (uint32_t)part;
@@ -306,25 +362,25 @@ static void cut(struct upload *upload, uint64_t offset, size_t bytes)
 		offset += part;
 		bytes -= part;
 	}
+	return upload;
 }
 
 struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    const void *data, size_t bytes, upload_done *done,
 			    void *ctx)
 {
-	struct upload *upload = malloc(sizeof(*upload) + bytes);
+	const uint32_t window = upload_window_bytes(uploads->deps.rt->config);
+	struct upload *upload =
+		offset == UPLOAD_WHOLE
+			? upload_new(0, COMMAND_CHUNK_MAX_BYTES, data, bytes)
+			: upload_new(offset, window, data, bytes);
 
-	CHECK(upload != NULL);
-	CHECK(bytes > 0);
-	memset(upload, 0, sizeof(*upload));
 	upload->uploads = uploads;
 	upload->deps = &uploads->deps;
 	DL_APPEND(uploads->under_way, upload);
 	upload->done = done;
 	upload->ctx = ctx;
 	upload->since_raw_ns = clock_raw_ns();
-	memcpy(upload->data, data, bytes);
-	cut(upload, offset, bytes);
 	ev_timer_init(&upload->turn, on_turn, TURN_SEC, TURN_SEC);
 	upload->turn.data = upload;
 	ev_timer_start(upload->deps->rt->loop, &upload->turn);

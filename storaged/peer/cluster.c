@@ -400,15 +400,17 @@ enum rfs_err cluster_forward(struct cluster *cluster, uint32_t node,
 }
 
 enum rfs_err cluster_put(struct cluster *cluster, uint32_t node, uint64_t chunk,
-			 const void *data, uint32_t bytes,
+			 struct bytes head, struct bytes data,
 			 cluster_put_done *done, void *ctx)
 {
 	DistributedFs__ChunkPut put = DISTRIBUTED_FS__CHUNK_PUT__INIT;
 	const struct question question = {.put_done = done, .ctx = ctx};
 
 	put.chunk = chunk;
-	put.data.data = (uint8_t *)data;
-	put.data.len = bytes;
+	put.head.data = (uint8_t *)head.data;
+	put.head.len = head.bytes;
+	put.data.data = (uint8_t *)data.data;
+	put.data.len = data.bytes;
 	return ask(cluster, node, FRAME_STORE_CHUNK_PUT, &put.base, &put.id,
 		   &question);
 }

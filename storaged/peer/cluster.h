@@ -88,13 +88,13 @@ RFS_MUST_USE enum rfs_err cluster_forward(struct cluster *cluster,
 					  raftd_link_proposed *proposed,
 					  void *ctx);
 
-/* Have it store a chunk durably; sha256 is what it computed, valid if OK.
- * BUSY: it does not know the grant yet. NOSPC, IO. */
+/* Have it store a chunk durably; head is as in struct chunk_put. sha256 is that
+ * of its copy, valid if OK. BUSY: it does not know the grant yet. NOSPC, IO. */
 typedef void cluster_put_done(void *ctx, enum rfs_err err,
 			      const uint8_t *sha256);
 RFS_MUST_USE enum rfs_err cluster_put(struct cluster *cluster, uint32_t node,
-				      uint64_t chunk, const void *data,
-				      uint32_t bytes, cluster_put_done *done,
+				      uint64_t chunk, struct bytes head,
+				      struct bytes data, cluster_put_done *done,
 				      void *ctx);
 
 /* Have it send a chunk; data is not verified here, and borrowed for the call.

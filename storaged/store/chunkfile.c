@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/blocksum.h"
-#include "common/bytes.h"
 #include "common/check.h"
 #include "common/crc32c.h"
 
@@ -51,8 +50,8 @@ static uint32_t head_sum(const uint8_t *head, uint32_t blocks)
 	return crc32c(sum, head + FIXED_BYTES, (size_t)blocks * 4);
 }
 
-void chunkfile_encode(const struct chunkfile *file,
-		      uint8_t head[CHUNKFILE_HEAD_BYTES])
+size_t chunkfile_encode(const struct chunkfile *file,
+			uint8_t head[CHUNKFILE_HEAD_BYTES])
 {
 	struct writer w;
 	uint32_t blocks = blocks_of(file->bytes);
@@ -74,6 +73,7 @@ void chunkfile_encode(const struct chunkfile *file,
 	writer_u32le(&w, head_sum(head, blocks));
 	CHECK(!w.bad);
 	CHECK(writer_bytes(&w) == FIXED_BYTES);
+	return FIXED_BYTES + (size_t)blocks * 4;
 }
 
 enum rfs_err chunkfile_decode(const uint8_t head[CHUNKFILE_HEAD_BYTES],
@@ -120,4 +120,18 @@ enum rfs_err chunkfile_check(const struct chunkfile *file, uint32_t first,
 		block++;
 	}
 	return RFS_ERR_OK;
+}
+
+enum rfs_err chunkfile_adopt(struct chunkfile *file, struct bytes head,
+			     uint64_t id, const void *data, uint32_t bytes)
+{
+	uint8_t whole[CHUNKFILE_HEAD_BYTES] = {0};
+
+	if (head.bytes == 0 || head.bytes > sizeof(whole))
+		return RFS_ERR_CORRUPT;
+	memcpy(whole, head.data, head.bytes);
+	if (chunkfile_decode(whole, id, file) != RFS_ERR_OK ||
+	    file->bytes != bytes)
+		return RFS_ERR_CORRUPT;
+	return chunkfile_check(file, 0, data, bytes);
 }

@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "common/blocksum.h"
+#include "common/bytes.h"
 #include "common/err.h"
 #include "storaged/store/hash.h"
 
@@ -35,8 +36,9 @@ struct chunkfile {
 void chunkfile_describe(struct chunkfile *file, uint64_t id, const void *data,
 			uint32_t bytes);
 
-void chunkfile_encode(const struct chunkfile *file,
-		      uint8_t head[CHUNKFILE_HEAD_BYTES]);
+/* Returns the length of the head without the zeros that follow the table. */
+size_t chunkfile_encode(const struct chunkfile *file,
+			uint8_t head[CHUNKFILE_HEAD_BYTES]);
 
 /* CORRUPT: not a sound head, or that of another chunk. */
 RFS_MUST_USE enum rfs_err
@@ -48,5 +50,12 @@ chunkfile_decode(const uint8_t head[CHUNKFILE_HEAD_BYTES], uint64_t id,
 RFS_MUST_USE enum rfs_err chunkfile_check(const struct chunkfile *file,
 					  uint32_t first, const void *data,
 					  size_t bytes);
+
+/* Fill *file from a head that was made elsewhere, with or without its zeros.
+ * The SHA-256 is taken from the head, not computed. CORRUPT: the head is not
+ * sound, or id, length or the sum of a block are not those of this data. */
+RFS_MUST_USE enum rfs_err chunkfile_adopt(struct chunkfile *file,
+					  struct bytes head, uint64_t id,
+					  const void *data, uint32_t bytes);
 
 #endif

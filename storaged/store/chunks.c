@@ -288,7 +288,9 @@ static void put_write(struct chunks *chunks, struct chunk_put *put,
 		put->err = RFS_ERR_NOMEM;
 		return;
 	}
-	chunkfile_describe(file, put->id, put->data, put->bytes);
+	if (chunkfile_adopt(file, put->head, put->id, put->data, put->bytes) !=
+	    RFS_ERR_OK)
+		chunkfile_describe(file, put->id, put->data, put->bytes);
 	memcpy(put->sha256, file->sha256, HASH_BYTES);
 	put->err = already_here(chunks, put);
 	if (put->err == RFS_ERR_NOENT)

@@ -30,6 +30,9 @@ struct chunk_put {
 	uint64_t id;
 	const void *data; /* borrowed until chunks_put() returns */
 	uint32_t bytes;	  /* 1..CHUNKFILE_DATA_MAX */
+	/* Optional, borrowed: the head that was made for this data. It saves
+	 * the SHA-256 if chunkfile_adopt() accepts it, else it is ignored. */
+	struct bytes head;
 	/* results */
 	enum rfs_err err; /* OK: durable. EXIST: another content holds this
 			   * id. IO, NOSPC. */
