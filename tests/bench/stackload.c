@@ -1,5 +1,5 @@
-/* Load on a node's files.sock for `make bench-stack`, as etcdload.c puts it on
- * etcd: by the native protocol, from one thread.
+/* Load on a node's files.sock by the native protocol, from one thread. It takes
+ * less processor time than raftfs-bench(1), so it shows the limits of a node.
  *
  *	stackload SOCKET put|create|lread CLIENTS CONNECTIONS SECONDS BYTES
  *
