@@ -301,10 +301,11 @@ static void push_piece(struct piece *piece)
 		send_copies(piece);
 		return;
 	}
-	if (piece->chunk != 0 ||
-	    chunk_ids_take(upload->deps->chunk_ids, &piece->chunk) != RFS_ERR_OK)
+	if (piece->chunk != 0 || chunk_ids_take(upload->deps->chunk_ids,
+						&piece->chunk) != RFS_ERR_OK)
 		return;
-	piece->describing = (struct work){.run = describe, .done = on_described};
+	piece->describing =
+		(struct work){.run = describe, .done = on_described};
 	upload->outstanding++;
 	work_submit(upload->deps->pool, &piece->describing);
 }
@@ -341,7 +342,8 @@ static struct upload *upload_new(uint64_t offset, uint64_t window,
 				 const void *data, size_t bytes)
 {
 	const uint64_t count = howmany(offset % window + bytes, window);
-	const size_t fixed = sizeof(struct upload) + count * sizeof(struct piece);
+	const size_t fixed =
+		sizeof(struct upload) + count * sizeof(struct piece);
 
 	CHECK(bytes > 0);
 	CHECK(count <= UPLOAD_PIECES_MAX);

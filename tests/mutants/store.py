@@ -21,6 +21,9 @@ MUTANTS = {
     'chunk-directory-may-vanish': (
         'storaged/store/chunks.c', 'if (err != RFS_ERR_OK || atomic_load('
         '&chunks->durable_dirs[number / 8]) & bit)', ''),
+    'chunk-head-is-believed': (
+        'storaged/store/chunkfile.c', 'return chunkfile_check(file, 0, data, bytes);',
+        'return RFS_ERR_OK;'),
     'unkept-data-is-forgotten': (
         'storaged/store/state.c', 'state->unkept > 0 ? "lacking" : "running"',
         '"running"'),
@@ -51,6 +54,7 @@ MUTANTS = {
 
 ASKED = {name: 'storaged/store/powercut_test' for name in MUTANTS}
 ASKED.update({
+    'chunk-head-is-believed': 'storaged/store/chunks_test',
     'state-value-is-not-verified': 'storaged/store/lmdbscan_test',
     'state-absence-is-not-verified': 'storaged/store/lmdbscan_test',
     'state-totals-are-not-compared': 'storaged/store/lmdbscan_test',

@@ -167,6 +167,55 @@ static void putting_again_heals_a_damaged_chunk(void **state)
 	assert_memory_equal(f->got, f->data, BYTES);
 }
 
+/* The head's hash is all sevens, so a result with that hash shows that none was
+ * computed. */
+static bool is_head_believed(struct fixture *f, uint64_t id, uint32_t bytes,
+			     struct bytes head)
+{
+	struct chunk_put one = {
+		.id = id, .data = f->data, .bytes = bytes, .head = head};
+	struct chunk_put *const all[] = {&one};
+	uint8_t sha256[HASH_BYTES];
+
+	chunks_put(f->chunks, all, 1);
+	assert_int_equal(one.err, RFS_ERR_OK);
+	assert_int_equal(
+		chunks_read(f->chunks, id, one.sha256, 0, bytes, f->got),
+		RFS_ERR_OK);
+	assert_memory_equal(f->got, f->data, bytes);
+	chunks_delete(f->chunks, id);
+	hash_bytes(f->data, bytes, sha256);
+	if (memcmp(one.sha256, sha256, HASH_BYTES) == 0)
+		return false;
+	memset(sha256, 7, HASH_BYTES);
+	assert_memory_equal(one.sha256, sha256, HASH_BYTES);
+	return true;
+}
+
+static void a_head_is_believed_only_for_its_own_data(void **state)
+{
+	struct fixture *f = *state;
+	uint8_t image[CHUNKFILE_HEAD_BYTES + 1] = {0};
+	struct chunkfile file;
+
+	chunkfile_describe(&file, 9, f->data, BYTES);
+	memset(file.sha256, 7, HASH_BYTES);
+	const struct bytes head = {image, chunkfile_encode(&file, image)};
+	const struct bytes cut = {image, head.bytes - 4};
+	const struct bytes too_long = {image, sizeof(image)};
+
+	assert_true(is_head_believed(f, 9, BYTES, head));
+	assert_false(is_head_believed(f, 10, BYTES, head));
+	assert_false(is_head_believed(f, 9, 2 * CHUNKFILE_BLOCK_BYTES, head));
+	assert_false(is_head_believed(f, 9, BYTES, cut));
+	assert_false(is_head_believed(f, 9, BYTES, too_long));
+	image[30] ^= 1; /* in the hash */
+	assert_false(is_head_believed(f, 9, BYTES, head));
+	image[30] ^= 1;
+	f->data[BYTES - 1] ^= 1;
+	assert_false(is_head_believed(f, 9, BYTES, head));
+}
+
 static bool count_one(void *ctx, uint64_t id, uint64_t file_bytes)
 {
 	uint64_t *sum = ctx;
@@ -208,6 +257,7 @@ int main(void)
 		STORE_TEST(a_chunk_under_another_chunks_name_is_corrupt),
 		STORE_TEST(the_same_again_is_fine_and_other_content_is_refused),
 		STORE_TEST(putting_again_heals_a_damaged_chunk),
+		STORE_TEST(a_head_is_believed_only_for_its_own_data),
 		STORE_TEST(a_walk_meets_every_chunk_and_no_leftover),
 	};
 
