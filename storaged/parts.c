@@ -22,6 +22,7 @@
 #include "storaged/log/state_scrub.h"
 #include "storaged/log/submit.h"
 #include "storaged/log/unapplied.h"
+#include "storaged/notify/lease_timer.h"
 #include "storaged/notify/lockwatch.h"
 #include "storaged/notify/mountpages.h"
 #include "storaged/notify/recalls.h"
@@ -318,6 +319,13 @@ static bool make_notify(struct storaged *s)
 	});
 	if (!s->recalls)
 		return false;
+	s->lease_timer = lease_timer_new(&(struct lease_timer_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.submit = s->submit,
+	});
+	if (!s->lease_timer)
+		return false;
 	s->lockwatch = lockwatch_new(&(struct lockwatch_deps){
 		.rt = &s->rt,
 		.state = s->state,
@@ -561,6 +569,7 @@ void parts_free(struct storaged *s)
 	mutations_free(s->mutations);
 	mountpages_free(s->mountpages);
 	lockwatch_free(s->lockwatch);
+	lease_timer_free(s->lease_timer);
 	recalls_free(s->recalls);
 	meters_free(s->meters);
 	fair_queue_free(s->fair_queue);

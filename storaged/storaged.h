@@ -101,6 +101,7 @@ struct storaged {
 	struct meters *meters;
 
 	struct recalls *recalls;
+	struct lease_timer *lease_timer;
 	struct lockwatch *lockwatch;
 	struct watches *watches;
 	struct mountpages *mountpages;

@@ -17,6 +17,7 @@
 #include "storaged/log/submit.h"
 #include "storaged/log/throttle.h"
 #include "storaged/log/unapplied.h"
+#include "storaged/notify/lease_timer.h"
 #include "storaged/notify/lockwatch.h"
 #include "storaged/notify/mountpages.h"
 #include "storaged/notify/watches.h"
@@ -93,6 +94,7 @@ static void on_locks(void *ctx, uint64_t ino, uint64_t index)
 	struct storaged *s = ctx;
 
 	lockwatch_event(s->lockwatch, ino, index);
+	lease_timer_wake(s->lease_timer);
 }
 
 static void on_applied(void *ctx, uint64_t index)
@@ -293,6 +295,7 @@ static void on_tick(void *ctx, bool leads)
 	if (leads)
 		dating_tick(s->dating);
 	compactor_tick(s->compactor);
+	lease_timer_wake(s->lease_timer);
 	state_scrub_tick(s->state_scrub);
 }
 

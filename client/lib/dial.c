@@ -171,6 +171,7 @@ static enum rfs_err take_result(struct dial *dial, struct attempt *best)
 	snprintf(export->allow.path, sizeof(export->allow.path), "%s",
 		 best->welcome->path);
 	export->allow.writes = best->welcome->writes;
+	export->trusts_root = best->welcome->trusts_root;
 	export->squashes_all = best->welcome->squashes_all;
 	dial->link = best->link;
 	link_init(&best->link);

@@ -16,6 +16,7 @@
 struct dial_export {
 	struct config_allow allow;
 	bool squashes_all;
+	bool trusts_root;
 };
 
 struct dial {

@@ -10,6 +10,7 @@
 #include "common/check.h"
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
+#include "storaged/core/session/leases.h"
 #include "storaged/server/read_barrier.h"
 #include "storaged/auth/receipts.h"
 #include "storaged/store/state.h"
@@ -50,6 +51,9 @@ static const uint8_t rules[] = {
 	[OP(LOCK_EVENTS)] = ALLOWED,
 	[OP(LOCK_RETURN)] = ALLOWED,
 	[OP(LOCK_RESET)] = ALLOWED,
+	[OP(LEASES)] = ALLOWED,
+	[OP(LEASE)] = ALLOWED,
+	[OP(LEASE_RETURN)] = ALLOWED,
 	[OP(READ)] = ALLOWED | ON_OPEN_FILE,
 	[OP(MAP)] = ALLOWED | ON_OPEN_FILE,
 	[OP(OPEN)] = ALLOWED | ON_OPEN_FILE,
@@ -191,6 +195,7 @@ void remote_welcome(const struct runtime *rt, struct conn *conn,
 		welcome.path = (char *)remote->config.allow.path;
 		welcome.writes = remote->config.allow.writes;
 		welcome.squashes_all = remote->users.squashes_others;
+		welcome.trusts_root = !remote->users.squashes_root;
 	}
 	(void)!conn_send(conn, FRAME_FILES_WELCOME, &welcome.base, -1);
 }
@@ -243,6 +248,38 @@ static bool take_receipts(const struct request *request)
 		memmove(data->data + i * RECEIPT_BYTES, receipt, RECEIPT_BYTES);
 	}
 	data->len = count * RECEIPT_BYTES;
+	return true;
+}
+
+/* Turn inodes with tickets into runs. A wrong ticket asks for the root, which the
+ * client may have anyway. A return needs no tickets. */
+static bool take_runs(const struct request *request)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	struct reader r;
+	struct writer w;
+
+	if (asked->op != OP(LEASE) && asked->op != OP(LEASES) &&
+	    asked->op != OP(LEASE_RETURN))
+		return true;
+	if (asked->data.len % COMMAND_RUN_BYTES != 0 ||
+	    asked->data.len / COMMAND_RUN_BYTES > COMMAND_RUNS_MAX)
+		return false;
+	reader_init(&r, asked->data.data, asked->data.len);
+	writer_init(&w, asked->data.data, asked->data.len);
+	while (reader_left(&r) > 0) {
+		struct hold_run run = leases_read_run(&r);
+
+		if (asked->op != OP(LEASE_RETURN)) {
+			if (!take_inode(request, &run.first, run.last))
+				run.first = request->root;
+			run.last = run.first;
+		} else if (run.last == INODE_ROOT) {
+			run.first = run.last = request->root;
+		}
+		writer_u64le(&w, run.first);
+		writer_u64le(&w, run.last);
+	}
 	return true;
 }
 
@@ -327,6 +364,8 @@ static bool translate(struct request *request)
 	    (asked->flags & DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED) &&
 	    !take_receipts(request))
 		return refuse(request, RFS_ERR_NOT_STORED, NULL);
+	if (!take_runs(request))
+		return refuse(request, RFS_ERR_INVALID, NULL);
 	if (asked->ino == request->root && looks_at_parent(asked))
 		asked->name.len = 1; /* "." */
 	asked->lend = false;
@@ -439,6 +478,10 @@ static void remote_show(const struct request *request,
 	for (size_t i = 0; i < reply->n_dirs; i++)
 		show_inode(request, &reply->dirs[i]->ino);
 	show_inode(request, &reply->locks_ino);
+	for (size_t i = 0; i < reply->n_versions; i++) {
+		show_inode(request, &reply->stretches[2 * i]);
+		reply->stretches[2 * i + 1] = reply->stretches[2 * i] + 1;
+	}
 	if (request->message->op != OP(WRITE) ||
 	    reply->data.len != RECEIPT_BYTES)
 		return;

@@ -145,6 +145,10 @@ static const struct shape shapes[] = {
 	[COMMAND_HOLD_RECALL] = { "recall-hold", F_TARGET, 0, 0 },
 	[COMMAND_HOLD_LEASED] = { "hold-leased",
 				  F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0 },
+	[COMMAND_LEASE] = { "lease", F_ONCE | F_DATA, 0, 0 },
+	[COMMAND_LEASE_RETURN] = { "return-lease", F_ONCE | F_FLAGS | F_DATA,
+				   COMMAND_HOLD_END, 0 },
+	[COMMAND_LEASE_BREAK] = { "break-lease", F_OFFSET, 0, 0 },
 	[COMMAND_SET_ACL] = { "set-acl", F_ENTRY | F_FLAGS | F_DATA,
 			      COMMAND_XCREATE | COMMAND_XREPLACE |
 				      COMMAND_ACL_REMOVE | COMMAND_ACL_DROP_SGID,
@@ -215,6 +219,10 @@ static uint8_t version_of(enum command_op op)
 		return COMMAND_VERSION_HOLDS;
 	case COMMAND_HOLD_LEASED:
 		return COMMAND_VERSION_LEASED;
+	case COMMAND_LEASE:
+	case COMMAND_LEASE_RETURN:
+	case COMMAND_LEASE_BREAK:
+		return COMMAND_VERSION_LEASES;
 	case COMMAND_SET_ACL:
 	case COMMAND_MAKE_UNNAMED:
 	case COMMAND_COPY:
@@ -533,6 +541,27 @@ static enum rfs_err check_accessed(struct bytes inodes)
 		       : RFS_ERR_INVALID;
 }
 
+enum rfs_err command_check_runs(struct bytes runs)
+{
+	uint64_t left = COMMAND_NUMBERS_MAX;
+	struct reader r;
+
+	if (runs.bytes % COMMAND_RUN_BYTES != 0 ||
+	    runs.bytes / COMMAND_RUN_BYTES > COMMAND_RUNS_MAX)
+		return RFS_ERR_INVALID;
+	reader_init(&r, runs.data, runs.bytes);
+	while (reader_left(&r) > 0) {
+		const uint64_t first = reader_u64le(&r);
+		const uint64_t last = reader_u64le(&r);
+
+		if (first == 0 || first > last || last - first >= left ||
+		    last > INT64_MAX)
+			return RFS_ERR_INVALID;
+		left -= last - first + 1;
+	}
+	return RFS_ERR_OK;
+}
+
 static enum rfs_err check_fallocate(const struct command *command)
 {
 	switch (command->flags) {
@@ -616,6 +645,9 @@ static enum rfs_err check_op(const struct command *command)
 		return check_fallocate(command);
 	case COMMAND_COPY:
 		return check_copy(command);
+	case COMMAND_LEASE:
+	case COMMAND_LEASE_RETURN:
+		return command_check_runs(command->data);
 	case COMMAND_ACCESSED:
 		return check_accessed(command->data);
 	case COMMAND_COMPACT:

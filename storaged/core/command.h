@@ -30,6 +30,8 @@
 #define COMMAND_NUMBERS_MAX	 65536u
 #define COMMAND_SOURCES_MAX	 512u /* of a COMPACT */
 #define COMMAND_SOURCE_BYTES	 20u
+#define COMMAND_RUNS_MAX	 4096u /* of a LEASE or LEASE_RETURN */
+#define COMMAND_RUN_BYTES	 16u
 
 /* The newest format. A node that is handed a newer one stops. */
 #define COMMAND_VERSION 16u
@@ -56,6 +58,7 @@
 #define COMMAND_VERSION_BOUNDS 14u /* ADOPT_BOUNDS */
 #define COMMAND_VERSION_LINUX_LOCKS 14u /* command.linux_locks, LOCK_RESET */
 #define COMMAND_VERSION_DATED 15u /* DATE_MOMENTS */
+#define COMMAND_VERSION_LEASES 16u /* LEASE, LEASE_RETURN, LEASE_BREAK */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -205,6 +208,14 @@ enum command_op {
 	COMMAND_HOLD_RECALL = 73,
 	/* As HOLD, for a holder that counts on a lease. */
 	COMMAND_HOLD_LEASED = 74,
+
+	/* Leases: leases.h. data is runs of inode numbers: command_check_runs(). */
+	/* [data] Add those that exist, and that no other session holds. LIMIT */
+	COMMAND_LEASE = 75,
+	COMMAND_LEASE_RETURN = 76, /* [data, flags: HOLD_END] */
+	/* [offset: a log index] End the leases that are recalled since then or
+	 * earlier. No session, no seq. */
+	COMMAND_LEASE_BREAK = 77,
 
 	/* [ino name data flags: ACL_REMOVE ACL_DROP_SGID, or as SETXATTR] SETXATTR
 	 * and REMOVEXATTR of an ACL, or of the capabilities of a program: from
@@ -388,6 +399,10 @@ uint8_t command_format(struct bytes image);
 
 /* The rule for names in a directory: OK, INVALID, NAMETOOLONG as above. */
 RFS_MUST_USE enum rfs_err command_check_name(struct bytes name);
+
+/* Runs of inode numbers: the first and the last of each, as u64. INVALID: too
+ * many, one is empty, or together they have more than COMMAND_NUMBERS_MAX. */
+RFS_MUST_USE enum rfs_err command_check_runs(struct bytes runs);
 
 /* Does this op belong to a session; is it applied once by (session, seq)? */
 bool command_has_session(enum command_op op);

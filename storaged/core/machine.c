@@ -15,6 +15,7 @@
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/orphan_acks.h"
+#include "storaged/core/session/leases.h"
 #include "storaged/core/session/locks.h"
 #include "storaged/core/tree/namespace.h"
 #include "storaged/core/journal/journal_write.h"
@@ -107,6 +108,9 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_BATCH] = batch_run,
 	[COMMAND_HOLD_RECALL] = delegations_recall,
 	[COMMAND_HOLD_LEASED] = delegations_take,
+	[COMMAND_LEASE] = leases_take,
+	[COMMAND_LEASE_RETURN] = leases_return,
+	[COMMAND_LEASE_BREAK] = leases_break,
 	[COMMAND_SET_ACL] = privileges_set,
 	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,
 	[COMMAND_COPY] = content_copy,
@@ -139,6 +143,8 @@ static enum rfs_err run(struct apply *a)
 		err = delegations_need_none(a);
 	else if (a->meta.hold_count && command_has_seq(a->command->op))
 		err = delegations_admit(a);
+	if (!err && a->command->op == COMMAND_SET_QUOTA)
+		err = delegations_admit_quota(a);
 	return err ? err : run_as_is(a);
 }
 
@@ -231,7 +237,7 @@ static void apply_entry(struct apply *a, const struct machine_entry *entry,
 	orphans_reap(a, idle ? ORPHANS_REAP_IDLE : ORPHANS_REAP_BUSY);
 	reap_some(a, idle);
 	locks_reap(a, 1);
-	delegations_reap(a);
+	hold_records_reap(a);
 	if (has_history)
 		end_history(a, undo, idle);
 

@@ -5,6 +5,7 @@
 
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "storaged/core/session/leases.h"
 #include "storaged/core/session/locks.h"
 #include "storaged/log/submit.h"
 #include "storaged/store/state.h"
@@ -76,6 +77,13 @@ bool recalls_older(struct recalls *recalls, struct kv *kv, uint64_t index)
 bool recalls_pending(struct kv *kv, const DistributedFs__FileRequest *poll,
 		     DistributedFs__FileReply *reply)
 {
+	struct hold lease;
+
+	if (poll->flags & DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_LEASE) {
+		if (leases_find(kv, poll->session, &lease) && lease.recalled)
+			reply->value = lease.number;
+		return reply->value != 0;
+	}
 	if (recalls_is_for_holds(poll)) {
 		reply->value = delegations_recalled(kv, poll->session,
 						    &reply->locks_ino);

@@ -39,6 +39,8 @@ SAME(HOLD);
 SAME(HOLD_NUMBERS);
 SAME(BATCH);
 SAME(HOLD_LEASED);
+SAME(LEASE);
+SAME(LEASE_RETURN);
 SAME(MAKE_UNNAMED);
 SAME(COPY);
 SAME(ACCESSED);
@@ -71,6 +73,7 @@ enum convert_class convert_class_of(DistributedFs__FileOp op)
 		return CONVERT_CHANGE;
 	if (op == DISTRIBUTED_FS__FILE_OP__OP_ORPHANS ||
 	    op == DISTRIBUTED_FS__FILE_OP__OP_LOCKS ||
+	    op == DISTRIBUTED_FS__FILE_OP__OP_LEASES ||
 	    op == DISTRIBUTED_FS__FILE_OP__OP_LOCK_EVENTS)
 		return CONVERT_READ;
 	if (op >= DISTRIBUTED_FS__FILE_OP__OP_LOCK &&
@@ -79,7 +82,8 @@ enum convert_class convert_class_of(DistributedFs__FileOp op)
 	if (op >= DISTRIBUTED_FS__FILE_OP__OP_HOLD &&
 	    op <= DISTRIBUTED_FS__FILE_OP__OP_BATCH)
 		return CONVERT_CHANGE;
-	if (op == DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED)
+	if (op >= DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED &&
+	    op <= DISTRIBUTED_FS__FILE_OP__OP_LEASE_RETURN)
 		return CONVERT_CHANGE;
 	if (op >= DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED &&
 	    op <= DISTRIBUTED_FS__FILE_OP__OP_ACCESSED)
@@ -221,6 +225,8 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 	case COMMAND_LOCK:
 	case COMMAND_LOCK_RETURN:
 	case COMMAND_LOCK_RESET:
+	case COMMAND_LEASE:
+	case COMMAND_LEASE_RETURN:
 		command->flags = request->flags;
 		command->data = view(request->data);
 		return RFS_ERR_OK;

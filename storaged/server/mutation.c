@@ -415,6 +415,17 @@ static enum rfs_err may_hold(const struct request *request)
 		       : RFS_ERR_OK;
 }
 
+/* Tickets limit a remote client to its own inodes. Other users could delay any
+ * writer. */
+static enum rfs_err may_lease(const struct request *request)
+{
+	return (request->who.uid == 0 || request->client->remote) &&
+			       cluster_all_apply(deps_of(request)->cluster,
+						 COMMAND_VERSION_LEASES)
+		       ? RFS_ERR_OK
+		       : RFS_ERR_NOTSUP;
+}
+
 static enum rfs_err make_command(struct request *request)
 {
 	const DistributedFs__FileRequest *asked = request->message;
@@ -443,6 +454,9 @@ static enum rfs_err make_command(struct request *request)
 		if (err == RFS_ERR_OK && command->op >= COMMAND_HOLD &&
 		    command->op <= COMMAND_HOLD_LEASED)
 			return may_hold(request);
+		if (err == RFS_ERR_OK && (command->op == COMMAND_LEASE ||
+					  command->op == COMMAND_LEASE_RETURN))
+			return may_lease(request);
 		if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_ACL)) {
 			command->masked = 0;
 			if (err == RFS_ERR_OK &&

@@ -15,6 +15,7 @@
 #include "storaged/core/auth/permissions.h"
 #include "storaged/server/read_barrier.h"
 #include "storaged/server/snapshot_dirs.h"
+#include "storaged/server/lease_reads.h"
 #include "storaged/server/quotas.h"
 #include "storaged/server/readfile.h"
 #include "storaged/notify/recalls.h"
@@ -490,6 +491,8 @@ static enum rfs_err answer(struct request *request, struct kv *kv,
 	case DISTRIBUTED_FS__FILE_OP__OP_LOCKS:
 		err = lockwatch_look(request, kv, &reply);
 		break;
+	case DISTRIBUTED_FS__FILE_OP__OP_LEASES:
+		return lease_reads_answer(request, kv, index);
 	case DISTRIBUTED_FS__FILE_OP__OP_QUOTAS:
 		return quotas_list(request, kv);
 	case DISTRIBUTED_FS__FILE_OP__OP_STATFS:

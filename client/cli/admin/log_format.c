@@ -239,6 +239,19 @@ static void say_recall(struct words *words, const struct command *command)
 		say(words, " of inode %" PRIu64, command->target);
 }
 
+static void say_lease(struct words *words, const struct command *command)
+{
+	say(words, "%s, %zu ranges of inodes%s", command_name(command->op),
+	    command->data.bytes / COMMAND_RUN_BYTES,
+	    command->flags & COMMAND_HOLD_END ? "; it ends" : "");
+}
+
+static void say_break(struct words *words, const struct command *command)
+{
+	say(words, "break the leases that were recalled up to entry %" PRIu64,
+	    command->offset);
+}
+
 static void say_unnamed(struct words *words, const struct command *command)
 {
 	say(words, "%s for %" PRIu64 ", mode %04o, owner %u:%u",
@@ -338,6 +351,9 @@ static say_fn *const phrases[] = {
 	[COMMAND_HOLD_NUMBERS] = say_hold_numbers,
 	[COMMAND_BATCH] = say_batch,
 	[COMMAND_HOLD_RECALL] = say_recall,
+	[COMMAND_LEASE] = say_lease,
+	[COMMAND_LEASE_RETURN] = say_lease,
+	[COMMAND_LEASE_BREAK] = say_break,
 	[COMMAND_MAKE_UNNAMED] = say_unnamed,
 	[COMMAND_COPY] = say_copy,
 	[COMMAND_SNAPSHOT] = say_snapshot,

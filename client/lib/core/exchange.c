@@ -17,7 +17,8 @@ static enum call_need end_with(struct call *call, enum rfs_err err)
  * as a grant. A sync point asks for nothing but what is new. */
 void exchange_allow_old(struct call *call, uint32_t stale_ms, uint64_t view)
 {
-	if (call->mutation || call->request.op == OP(LOCKS))
+	if (call->mutation || call->request.op == OP(LOCKS) ||
+	    call->request.op == OP(LEASES))
 		return;
 	call->request.view = view;
 	if (call->request.op != OP(SYNC_POINT))

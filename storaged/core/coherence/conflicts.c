@@ -353,6 +353,9 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_LOCK_RESET:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_HOLD_RECALL:
+	case COMMAND_LEASE:
+	case COMMAND_LEASE_RETURN:
+	case COMMAND_LEASE_BREAK:
 		return; /* no query here shows sessions, grants, pins or locks
 			 */
 	case COMMAND_DATE_MOMENTS:

@@ -1,150 +1,34 @@
-/* The records of directory delegations: one for each, and one for each range of
- * inode numbers in it. */
+/* Grants, recalls and ends exclusive holds, and admits commands past both kinds.
+ */
 #include "storaged/core/session/delegations.h"
+
+#include <sys/param.h>
 
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
-#include "storaged/core/tree/namespace.h"
+#include "storaged/core/session/leases.h"
 #include "storaged/core/session/sessions_store.h"
+#include "storaged/core/tree/namespace.h"
 
-#define ENDED	   0u  /* in place of the session */
-#define REAP_BUSY  16u /* rows that one entry removes */
-#define RUNS_MAX   128u
-#define HOLD_BYTES 33u
+#define RUNS_MAX 128u
 
-/* Bits of the record. */
-#define RECALLED 1u
-#define LEASED	 2u
-#define FAILED	 4u
-
-struct hold {
-	uint64_t number; /* the log index that made it */
-	uint64_t session;
-	bool recalled;
-	bool leased;
-	bool failed;
-	uint64_t wanted;     /* the inode that it was recalled for */
-	int64_t heard_ts_ns; /* of the holder, since it was recalled */
-	uint64_t done;	     /* commands carried out under it */
-};
-
-/* Inode numbers that follow one another. */
-struct run {
-	uint64_t first;
-	uint64_t last;
-};
-
-/* --- records --- */
-
-static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
-			   struct hold *hold)
+/* The next exclusive hold after *hold that has not ended. */
+static bool next_hold(struct kv *kv, struct hold *hold)
 {
-	struct reader r;
-
-	if (value.bytes != HOLD_BYTES)
-		return kv_corrupt(kv);
-	reader_init(&r, value.data, value.bytes);
-	hold->number = number;
-	hold->session = reader_u64le(&r);
-	const uint8_t bits = reader_u8(&r);
-
-	hold->recalled = bits & RECALLED;
-	hold->leased = bits & LEASED;
-	hold->failed = bits & FAILED;
-	hold->wanted = reader_u64le(&r);
-	hold->heard_ts_ns = (int64_t)reader_u64le(&r);
-	hold->done = reader_u64le(&r);
-	return RFS_ERR_OK;
-}
-
-static void save(struct apply *a, const struct hold *hold)
-{
-	uint8_t image[HOLD_BYTES];
-	struct key key;
-	struct writer w;
-
-	writer_init(&w, image, sizeof(image));
-	writer_u64le(&w, hold->session);
-	writer_u8(&w, (uint8_t)((hold->recalled ? RECALLED : 0) |
-				(hold->leased ? LEASED : 0) |
-				(hold->failed ? FAILED : 0)));
-	writer_u64le(&w, hold->wanted);
-	writer_u64le(&w, (uint64_t)hold->heard_ts_ns);
-	writer_u64le(&w, hold->done);
-	kv_put(a->kv, key_number(&key, KEY_HOLD, hold->number),
-	       (struct bytes){image, sizeof(image)});
-}
-
-/* The first hold from this number on. */
-static bool next_hold(struct kv *kv, uint64_t number, struct hold *hold)
-{
-	struct bytes found, value;
-	struct key key;
-
-	return kv_seek(kv, key_number(&key, KEY_HOLD, number), &found,
-		       &value) == RFS_ERR_OK &&
-	       key_is_number(found, KEY_HOLD, &number) &&
-	       decode(kv, number, value, hold) == RFS_ERR_OK;
+	while (hold_records_next(kv, hold))
+		if (!hold->shared && hold->session != HOLD_ENDED)
+			return true;
+	return false;
 }
 
 static bool find_hold(struct kv *kv, uint64_t number, struct hold *hold)
 {
-	return next_hold(kv, number, hold) && hold->number == number;
-}
-
-/* The first row that ends at ino or later. */
-static bool find_run(struct kv *kv, uint64_t hold, uint64_t ino,
-		     struct run *run)
-{
-	struct bytes found, value;
-	struct reader r;
-	struct key key;
-
-	if (kv_seek(kv, key_pair(&key, KEY_HELD, hold, ino), &found, &value) !=
-		    RFS_ERR_OK ||
-	    !key_is_pair(found, KEY_HELD, hold, &run->last))
-		return false;
-	reader_init(&r, value.data, value.bytes);
-	run->first = reader_u64le(&r);
-	if (r.bad)
-		kv_corrupt(kv);
-	return !r.bad;
-}
-
-static bool overlaps(struct kv *kv, uint64_t hold, const struct run *wanted)
-{
-	struct run run;
-
-	return find_run(kv, hold, wanted->first, &run) &&
-	       run.first <= wanted->last;
+	return hold_records_find(kv, number, hold) && !hold->shared;
 }
 
 bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino)
 {
-	return overlaps(kv, hold, &(struct run){ino, ino});
-}
-
-/* Rows never overlap; neighbours become one. */
-static void add_run(struct apply *a, uint64_t hold, struct run run)
-{
-	uint8_t image[8];
-	struct run next;
-	struct key key;
-	struct writer w;
-
-	while (find_run(a->kv, hold, run.first > 0 ? run.first - 1 : 0,
-			&next) &&
-	       next.first <= run.last + 1) {
-		kv_del(a->kv, key_pair(&key, KEY_HELD, hold, next.last));
-		if (next.first < run.first)
-			run.first = next.first;
-		if (next.last > run.last)
-			run.last = next.last;
-	}
-	writer_init(&w, image, sizeof(image));
-	writer_u64le(&w, run.first);
-	kv_put(a->kv, key_pair(&key, KEY_HELD, hold, run.last),
-	       (struct bytes){image, sizeof(image)});
+	return hold_records_overlap(kv, hold, &(struct hold_run){ino, ino});
 }
 
 /* --- recalling --- */
@@ -161,7 +45,7 @@ static bool recall(struct apply *a, struct hold *hold, uint64_t wanted)
 	hold->recalled = true;
 	hold->wanted = wanted;
 	hold->heard_ts_ns = a->ts_ns;
-	save(a, hold);
+	hold_records_save(a, hold);
 	a->effects->holds_recalled = true;
 	return true;
 }
@@ -170,36 +54,60 @@ void delegations_enter_epoch(struct apply *a)
 {
 	struct hold hold = {.number = 0};
 
-	while (a->meta.hold_count && next_hold(a->kv, hold.number + 1, &hold)) {
+	while (a->meta.hold_count && next_hold(a->kv, &hold)) {
 		if (!hold.leased)
 			continue;
 		hold.heard_ts_ns = a->ts_ns;
-		save(a, &hold);
+		hold_records_save(a, &hold);
 		(void)sessions_extend(a, hold.session);
 	}
 }
 
 /* The next hold after *hold that another session than this one has of these
  * numbers. */
-static bool next_in_way(struct kv *kv, uint64_t session, const struct run *run,
+static bool next_in_way(struct kv *kv, uint64_t session, const struct hold_run *run,
 			struct hold *hold)
 {
-	while (next_hold(kv, hold->number + 1, hold))
-		if (hold->session != ENDED && hold->session != session &&
-		    overlaps(kv, hold->number, run))
+	while (next_hold(kv, hold))
+		if (hold->session != session &&
+		    hold_records_overlap(kv, hold->number, run))
 			return true;
 	return false;
 }
 
 /* Recall what other sessions hold of these numbers. True: there is something.
  */
-static bool claim(struct apply *a, const struct run *run)
+static bool claim(struct apply *a, const struct hold_run *run)
 {
 	struct hold hold = {.number = 0};
 	bool found = false;
 
 	while (next_in_way(a->kv, a->command->session, run, &hold))
 		found |= recall(a, &hold, run->first);
+	return found;
+}
+
+/* The same for leases, before the inodes of these runs change. */
+static bool claim_leases(struct apply *a, const struct hold_run *runs,
+			 size_t count)
+{
+	struct hold lease = {.number = 0};
+	struct hold_run row;
+	bool found = false;
+
+	while (hold_records_next(a->kv, &lease)) {
+		if (!lease.shared || lease.session == a->command->session)
+			continue;
+		for (size_t i = 0; i < count; i++) {
+			if (!hold_records_run(a->kv, lease.number, runs[i].first,
+					      &row) ||
+			    row.first > runs[i].last)
+				continue;
+			leases_recall(a, &lease, MAX(row.first, runs[i].first));
+			found = true;
+			break;
+		}
+	}
 	return found;
 }
 
@@ -255,6 +163,8 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:
+	case COMMAND_LEASE:
+	case COMMAND_LEASE_RETURN:
 		return true;
 	default:
 		return false;
@@ -264,7 +174,9 @@ static bool is_indifferent(enum command_op op)
 enum rfs_err delegations_admit(struct apply *a)
 {
 	const struct delegations_ask ask = delegations_ask_of(a->command);
+	struct hold_run changed[CONCERNED];
 	uint64_t inos[CONCERNED];
+	size_t count = 0;
 	bool held = false;
 
 	if (is_indifferent(a->command->op))
@@ -272,13 +184,29 @@ enum rfs_err delegations_admit(struct apply *a)
 	concerned(a->kv, &ask, inos);
 	for (size_t i = 0; i < CONCERNED; i++)
 		held |= inos[i] != 0 &&
-			claim(a, &(struct run){inos[i], inos[i]});
+			claim(a, &(struct hold_run){inos[i], inos[i]});
+	if (a->command->op == COMMAND_COPY)
+		inos[1] = 0; /* the source is only read */
+	for (size_t i = 0; i < CONCERNED; i++)
+		if (inos[i] != 0)
+			changed[count++] = (struct hold_run){inos[i], inos[i]};
+	held |= claim_leases(a, changed, count);
 	return held ? RFS_ERR_HELD : RFS_ERR_OK;
+}
+
+enum rfs_err delegations_admit_quota(struct apply *a)
+{
+	const struct hold_run dir = {a->command->target, a->command->target};
+
+	return a->meta.hold_count && !(a->command->flags & COMMAND_QUOTA_USER) &&
+			       claim_leases(a, &dir, 1)
+		       ? RFS_ERR_BUSY
+		       : RFS_ERR_OK;
 }
 
 enum rfs_err delegations_need_none(struct apply *a)
 {
-	return a->meta.hold_count && claim(a, &(struct run){0, UINT64_MAX - 1})
+	return a->meta.hold_count && claim(a, &(struct hold_run){0, UINT64_MAX - 1})
 		       ? RFS_ERR_BUSY
 		       : RFS_ERR_OK;
 }
@@ -286,7 +214,7 @@ enum rfs_err delegations_need_none(struct apply *a)
 enum rfs_err delegations_recall(struct apply *a)
 {
 	const uint64_t ino = a->command->target;
-	const struct run run = {ino, ino ? ino : UINT64_MAX - 1};
+	const struct hold_run run = {ino, ino ? ino : UINT64_MAX - 1};
 
 	a->result->value = a->meta.hold_count && claim(a, &run);
 	return RFS_ERR_OK;
@@ -296,7 +224,7 @@ enum rfs_err delegations_recall(struct apply *a)
 
 /* The files of a directory that the hold gets. */
 struct takings {
-	struct run runs[RUNS_MAX];
+	struct hold_run runs[RUNS_MAX];
 	size_t count;
 	uint64_t cookie; /* of the last name looked at; 0: that was all */
 };
@@ -304,7 +232,7 @@ struct takings {
 /* False: no room. */
 static bool take(struct takings *takings, uint64_t ino)
 {
-	struct run *last = &takings->runs[takings->count - 1];
+	struct hold_run *last = &takings->runs[takings->count - 1];
 
 	if (ino == last->last + 1) {
 		last->last = ino;
@@ -312,7 +240,7 @@ static bool take(struct takings *takings, uint64_t ino)
 	}
 	if (takings->count == RUNS_MAX)
 		return false;
-	takings->runs[takings->count++] = (struct run){ino, ino};
+	takings->runs[takings->count++] = (struct hold_run){ino, ino};
 	return true;
 }
 
@@ -357,7 +285,7 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 		       : RFS_ERR_OK;
 }
 
-/* A hold is for who is alone there, so it recalls no other. */
+/* A hold is for who is alone there, so it recalls no other exclusive one. */
 static bool is_taken(struct apply *a, const struct takings *takings)
 {
 	for (size_t i = 0; i < takings->count; i++) {
@@ -387,14 +315,16 @@ enum rfs_err delegations_take(struct apply *a)
 		return err;
 	if (a->meta.hold_count && is_taken(a, &takings))
 		return RFS_ERR_LOCKED;
+	if (a->meta.hold_count && claim_leases(a, takings.runs, takings.count))
+		return RFS_ERR_LOCKED;
 	if (hold.number == 0) {
 		hold.number = a->index;
 		hold.leased = a->command->op == COMMAND_HOLD_LEASED;
 		a->meta.hold_count++;
-		save(a, &hold);
+		hold_records_save(a, &hold);
 	}
 	for (size_t i = 0; i < takings.count; i++)
-		add_run(a, hold.number, takings.runs[i]);
+		(void)hold_records_add(a, hold.number, takings.runs[i]);
 	a->effects->changed_all = true;
 	a->result->value = takings.cookie;
 	apply_answer(a, &dir);
@@ -412,7 +342,7 @@ enum rfs_err delegations_take_numbers(struct apply *a)
 	if (err)
 		return err;
 	a->meta.next_ino += command->length;
-	add_run(a, command->target, (struct run){first, a->meta.next_ino - 1});
+	(void)hold_records_add(a, command->target, (struct hold_run){first, a->meta.next_ino - 1});
 	a->result->value = first;
 	return RFS_ERR_OK;
 }
@@ -439,16 +369,14 @@ void delegations_did(struct apply *a, uint64_t hold, uint64_t done)
 	}
 	found.done = done;
 	found.heard_ts_ns = a->ts_ns;
-	save(a, &found);
+	hold_records_save(a, &found);
 }
 
 /* --- ends --- */
 
 void delegations_end(struct apply *a, uint64_t hold)
 {
-	const struct hold ended = {.number = hold, .session = ENDED};
-
-	save(a, &ended);
+	hold_records_end(a, hold);
 }
 
 void delegations_fail(struct apply *a, uint64_t hold)
@@ -460,7 +388,7 @@ void delegations_fail(struct apply *a, uint64_t hold)
 		return;
 	}
 	found.failed = true;
-	save(a, &found);
+	hold_records_save(a, &found);
 }
 
 void delegations_give_back(struct apply *a, uint64_t hold, uint64_t session)
@@ -471,35 +399,18 @@ void delegations_give_back(struct apply *a, uint64_t hold, uint64_t session)
 		delegations_end(a, hold);
 }
 
+/* A kernel keeps what was lent beyond the death of its mount (K6). */
 void delegations_end_session(struct apply *a, uint64_t session)
 {
 	struct hold hold = {.number = 0};
 
-	while (a->meta.hold_count && next_hold(a->kv, hold.number + 1, &hold))
-		if (hold.session == session)
+	while (a->meta.hold_count && hold_records_next(a->kv, &hold)) {
+		if (hold.session != session)
+			continue;
+		if (hold.shared)
+			leases_recall(a, &hold, 0);
+		else
 			delegations_end(a, hold.number);
-}
-
-void delegations_reap(struct apply *a)
-{
-	struct hold hold = {.number = 0};
-	struct run run;
-	struct key key;
-
-	if (a->meta.hold_count == 0)
-		return;
-	while (next_hold(a->kv, hold.number + 1, &hold))
-		if (hold.session == ENDED)
-			break;
-	if (hold.number == 0 || hold.session != ENDED)
-		return;
-	for (uint32_t i = 0; i < REAP_BUSY; i++) {
-		if (!find_run(a->kv, hold.number, 0, &run)) {
-			kv_del(a->kv, key_number(&key, KEY_HOLD, hold.number));
-			a->meta.hold_count--;
-			return;
-		}
-		kv_del(a->kv, key_pair(&key, KEY_HELD, hold.number, run.last));
 	}
 }
 
@@ -507,19 +418,14 @@ void delegations_reap(struct apply *a)
 
 bool delegations_any(struct kv *kv)
 {
-	struct hold hold;
-
-	return next_hold(kv, 0, &hold);
+	return delegations_older(kv, UINT64_MAX);
 }
 
 bool delegations_older(struct kv *kv, uint64_t index)
 {
 	struct hold hold = {.number = 0};
 
-	while (next_hold(kv, hold.number + 1, &hold) && hold.number <= index)
-		if (hold.session != ENDED)
-			return true;
-	return false;
+	return next_hold(kv, &hold) && hold.number <= index;
 }
 
 uint64_t delegations_find(struct kv *kv, const struct delegations_ask *ask,
@@ -529,7 +435,7 @@ uint64_t delegations_find(struct kv *kv, const struct delegations_ask *ask,
 
 	concerned(kv, ask, inos);
 	for (size_t i = 0; i < CONCERNED; i++) {
-		const struct run run = {inos[i], inos[i]};
+		const struct hold_run run = {inos[i], inos[i]};
 		struct hold hold = {.number = 0};
 
 		if (inos[i] == 0 || !next_in_way(kv, ask->session, &run, &hold))
@@ -544,7 +450,7 @@ uint64_t delegations_recalled(struct kv *kv, uint64_t session, uint64_t *wanted)
 {
 	struct hold hold = {.number = 0};
 
-	while (next_hold(kv, hold.number + 1, &hold)) {
+	while (next_hold(kv, &hold)) {
 		if (hold.session != session || !hold.recalled)
 			continue;
 		*wanted = hold.wanted;

@@ -81,9 +81,13 @@ RFS_MUST_USE uint64_t delegations_find(struct kv *kv,
 RFS_MUST_USE bool delegations_any(struct kv *kv);
 RFS_MUST_USE bool delegations_older(struct kv *kv, uint64_t index);
 
-/* May the command go on? HELD: it concerns what another session holds, which is
- * recalled now. Only while there are holds (meta.hold_count). */
+/* May the command go on? HELD: it concerns what another session holds or
+ * leases, which is recalled now. Only while there are holds (meta.hold_count). */
 RFS_MUST_USE enum rfs_err delegations_admit(struct apply *a);
+
+/* The same for SET_QUOTA, which has no session and changes the ctime of its
+ * directory. BUSY: that is leased. */
+RFS_MUST_USE enum rfs_err delegations_admit_quota(struct apply *a);
 
 /* BUSY: there are holds, which are recalled now. */
 RFS_MUST_USE enum rfs_err delegations_need_none(struct apply *a);
@@ -104,9 +108,6 @@ void delegations_fail(struct apply *a, uint64_t hold);
 /* End the hold if this session has it, also one that has failed. */
 void delegations_give_back(struct apply *a, uint64_t hold, uint64_t session);
 void delegations_end_session(struct apply *a, uint64_t session);
-
-/* Remove a little of what ended holds leave. */
-void delegations_reap(struct apply *a);
 
 /* The hold that this session is to return, and the inode that somebody wants
  * (0: any). 0: none. */

@@ -1,0 +1,187 @@
+/* Encodes holds, and keeps their rows ordered and apart. */
+#include "storaged/core/session/hold_records.h"
+
+#include "storaged/core/record/keys.h"
+
+#define REAP_BUSY  16u /* rows that one entry removes */
+#define HOLD_BYTES 33u
+
+/* Bits of the record. */
+#define RECALLED 1u
+#define LEASED	 2u
+#define FAILED	 4u
+#define SHARED	 8u
+
+static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
+			   struct hold *hold)
+{
+	struct reader r;
+
+	if (value.bytes != HOLD_BYTES)
+		return kv_corrupt(kv);
+	reader_init(&r, value.data, value.bytes);
+	hold->number = number;
+	hold->session = reader_u64le(&r);
+	const uint8_t bits = reader_u8(&r);
+
+	hold->recalled = bits & RECALLED;
+	hold->leased = bits & LEASED;
+	hold->failed = bits & FAILED;
+	hold->shared = bits & SHARED;
+	hold->wanted = reader_u64le(&r);
+	hold->heard_ts_ns = (int64_t)reader_u64le(&r);
+	hold->done = reader_u64le(&r);
+	return RFS_ERR_OK;
+}
+
+void hold_records_save(struct apply *a, const struct hold *hold)
+{
+	uint8_t image[HOLD_BYTES];
+	struct key key;
+	struct writer w;
+
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, hold->session);
+	writer_u8(&w, (uint8_t)((hold->recalled ? RECALLED : 0) |
+				(hold->leased ? LEASED : 0) |
+				(hold->failed ? FAILED : 0) |
+				(hold->shared ? SHARED : 0)));
+	writer_u64le(&w, hold->wanted);
+	writer_u64le(&w, (uint64_t)hold->heard_ts_ns);
+	writer_u64le(&w, hold->done);
+	kv_put(a->kv, key_number(&key, KEY_HOLD, hold->number),
+	       (struct bytes){image, sizeof(image)});
+}
+
+bool hold_records_next(struct kv *kv, struct hold *hold)
+{
+	struct bytes found, value;
+	struct key key;
+	uint64_t number;
+
+	return kv_seek(kv, key_number(&key, KEY_HOLD, hold->number + 1), &found,
+		       &value) == RFS_ERR_OK &&
+	       key_is_number(found, KEY_HOLD, &number) &&
+	       decode(kv, number, value, hold) == RFS_ERR_OK;
+}
+
+bool hold_records_find(struct kv *kv, uint64_t number, struct hold *hold)
+{
+	hold->number = number - 1;
+	return hold_records_next(kv, hold) && hold->number == number;
+}
+
+bool hold_records_run(struct kv *kv, uint64_t hold, uint64_t ino,
+		      struct hold_run *run)
+{
+	struct bytes found, value;
+	struct reader r;
+	struct key key;
+
+	if (kv_seek(kv, key_pair(&key, KEY_HELD, hold, ino), &found, &value) !=
+		    RFS_ERR_OK ||
+	    !key_is_pair(found, KEY_HELD, hold, &run->last))
+		return false;
+	reader_init(&r, value.data, value.bytes);
+	run->first = reader_u64le(&r);
+	if (r.bad)
+		kv_corrupt(kv);
+	return !r.bad;
+}
+
+bool hold_records_overlap(struct kv *kv, uint64_t hold,
+			  const struct hold_run *wanted)
+{
+	struct hold_run run;
+
+	return hold_records_run(kv, hold, wanted->first, &run) &&
+	       run.first <= wanted->last;
+}
+
+static void put_row(struct apply *a, uint64_t hold, struct hold_run run)
+{
+	uint8_t image[8];
+	struct key key;
+	struct writer w;
+
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, run.first);
+	kv_put(a->kv, key_pair(&key, KEY_HELD, hold, run.last),
+	       (struct bytes){image, sizeof(image)});
+}
+
+static void delete_row(struct apply *a, uint64_t hold, struct hold_run run)
+{
+	struct key key;
+
+	kv_del(a->kv, key_pair(&key, KEY_HELD, hold, run.last));
+}
+
+/* Rows never overlap; neighbours become one. */
+int64_t hold_records_add(struct apply *a, uint64_t hold, struct hold_run run)
+{
+	struct hold_run next;
+	int64_t growth = 1;
+
+	while (hold_records_run(a->kv, hold, run.first > 0 ? run.first - 1 : 0,
+				&next) &&
+	       next.first <= run.last + 1) {
+		delete_row(a, hold, next);
+		growth--;
+		if (next.first < run.first)
+			run.first = next.first;
+		if (next.last > run.last)
+			run.last = next.last;
+	}
+	put_row(a, hold, run);
+	return growth;
+}
+
+int64_t hold_records_remove(struct apply *a, uint64_t hold, struct hold_run run)
+{
+	struct hold_run row;
+	int64_t growth = 0;
+
+	while (hold_records_run(a->kv, hold, run.first, &row) &&
+	       row.first <= run.last) {
+		delete_row(a, hold, row);
+		growth += (row.first < run.first) + (row.last > run.last) - 1;
+		if (row.first < run.first)
+			put_row(a, hold,
+				(struct hold_run){row.first, run.first - 1});
+		if (row.last > run.last)
+			put_row(a, hold,
+				(struct hold_run){run.last + 1, row.last});
+	}
+	return growth;
+}
+
+void hold_records_end(struct apply *a, uint64_t hold)
+{
+	const struct hold ended = {.number = hold, .session = HOLD_ENDED};
+
+	hold_records_save(a, &ended);
+}
+
+void hold_records_reap(struct apply *a)
+{
+	struct hold hold = {.number = 0};
+	struct hold_run run;
+	struct key key;
+
+	if (a->meta.hold_count == 0)
+		return;
+	while (hold_records_next(a->kv, &hold))
+		if (hold.session == HOLD_ENDED)
+			break;
+	if (hold.number == 0 || hold.session != HOLD_ENDED)
+		return;
+	for (uint32_t i = 0; i < REAP_BUSY; i++) {
+		if (!hold_records_run(a->kv, hold.number, 0, &run)) {
+			kv_del(a->kv, key_number(&key, KEY_HOLD, hold.number));
+			a->meta.hold_count--;
+			return;
+		}
+		delete_row(a, hold.number, run);
+	}
+}

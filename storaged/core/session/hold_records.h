@@ -1,0 +1,57 @@
+/* The records of holds, which are exclusive (delegations.h) or shared
+ * (leases.h): one record for each hold, and one row for each range of inode
+ * numbers in it. */
+#ifndef RAFTFS_STORAGED_CORE_SESSION_HOLD_RECORDS_H
+#define RAFTFS_STORAGED_CORE_SESSION_HOLD_RECORDS_H
+
+#include "storaged/core/apply.h"
+
+#define HOLD_ENDED 0u /* in place of the session */
+
+struct hold {
+	uint64_t number; /* the log index that made it */
+	uint64_t session;
+	bool shared; /* a lease: others may read */
+	bool recalled;
+	bool leased; /* exclusive, and it lasts delegations_lease_ns() */
+	bool failed;
+	uint64_t wanted; /* the inode that it was recalled for; 0: all */
+	union {
+		int64_t heard_ts_ns;   /* of the holder, since the recall */
+		uint64_t recall_index; /* if shared */
+	};
+	union {
+		uint64_t done;	    /* commands carried out under it */
+		uint64_t row_count; /* if shared */
+	};
+};
+
+/* Inode numbers that follow one another. */
+struct hold_run {
+	uint64_t first;
+	uint64_t last;
+};
+
+void hold_records_save(struct apply *a, const struct hold *hold);
+
+/* The hold after *hold, by number; start with number 0. */
+bool hold_records_next(struct kv *kv, struct hold *hold);
+bool hold_records_find(struct kv *kv, uint64_t number, struct hold *hold);
+
+/* The first row of a hold that ends at ino or later. */
+bool hold_records_run(struct kv *kv, uint64_t hold, uint64_t ino,
+		      struct hold_run *run);
+bool hold_records_overlap(struct kv *kv, uint64_t hold,
+			  const struct hold_run *wanted);
+
+/* Both return by how much the number of rows has grown. */
+int64_t hold_records_add(struct apply *a, uint64_t hold, struct hold_run run);
+int64_t hold_records_remove(struct apply *a, uint64_t hold,
+			    struct hold_run run);
+
+/* The rows of an ended hold stay until hold_records_reap() has removed them, a
+ * few with each entry. */
+void hold_records_end(struct apply *a, uint64_t hold);
+void hold_records_reap(struct apply *a);
+
+#endif

@@ -1,0 +1,78 @@
+/* Intersects the runs of a request with the rows of a lease. */
+#include "storaged/server/lease_reads.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "storaged/core/query.h"
+#include "storaged/core/session/leases.h"
+
+/* Later parts are left out, and the client does not use them. */
+#define PARTS_MAX ((size_t)COMMAND_RUNS_MAX)
+
+struct parts {
+	uint64_t stretches[2 * PARTS_MAX];
+	uint64_t versions[PARTS_MAX];
+	size_t count;
+};
+
+static void add_parts(struct parts *parts, struct kv *kv, uint64_t lease,
+		      struct hold_run run, uint64_t index)
+{
+	struct hold_run row;
+	struct inode inode;
+
+	while (parts->count < PARTS_MAX && run.first <= run.last &&
+	       hold_records_run(kv, lease, run.first, &row) &&
+	       row.first <= run.last) {
+		const uint64_t first = MAX(row.first, run.first);
+		const uint64_t last = MIN(row.last, run.last);
+		const bool single = first == last &&
+				    query_getattr(kv, first, &inode) == RFS_ERR_OK;
+
+		parts->stretches[2 * parts->count] = first;
+		parts->stretches[2 * parts->count + 1] = last + 1;
+		parts->versions[parts->count++] = single ? inode.version : index;
+		run.first = last + 1;
+	}
+}
+
+enum rfs_err lease_reads_answer(struct request *request, struct kv *kv,
+				uint64_t index)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct hold lease;
+	struct reader r;
+
+	if (request->who.uid != 0 && request->client->remote == NULL)
+		return RFS_ERR_NOTSUP;
+	if (command_check_runs((struct bytes){asked->data.data,
+					      asked->data.len}) != RFS_ERR_OK)
+		return RFS_ERR_INVALID;
+	struct parts *parts = malloc(sizeof(*parts));
+
+	if (parts == NULL)
+		return RFS_ERR_NOMEM;
+	parts->count = 0;
+	if (leases_find(kv, asked->session, &lease)) {
+		reply.value = lease.number;
+		reply.lease_recalled = lease.recalled;
+		reply.locks_ino = lease.wanted;
+		reader_init(&r, asked->data.data, asked->data.len);
+		while (reader_left(&r) > 0)
+			add_parts(parts, kv, lease.number, leases_read_run(&r),
+				  index);
+	}
+	reply.stretches = parts->stretches;
+	reply.n_stretches = 2 * parts->count;
+	reply.versions = parts->versions;
+	reply.n_versions = parts->count;
+	reply.raft_index = index;
+	const enum rfs_err err = kv->failed;
+
+	if (err == RFS_ERR_OK)
+		request_reply(request, &reply);
+	free(parts);
+	return err;
+}
