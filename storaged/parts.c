@@ -2,9 +2,11 @@
  * module can reach. */
 #include "storaged/parts.h"
 
+#include "common/os/clock.h"
 #include "proto/reports.h"
 #include "storaged/auth/admission.h"
 #include "storaged/auth/fair_queue.h"
+#include "storaged/auth/remote_holds.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/auth/user_limits.h"
 #include "storaged/data/backfill.h"
@@ -326,6 +328,15 @@ static bool make_notify(struct storaged *s)
 	});
 	if (!s->lease_timer)
 		return false;
+	s->remote_holds = remote_holds_new(&(struct remote_holds_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.recalls = s->recalls,
+		.disk_full = &s->disk_full,
+		.now_raw_ns = clock_raw_ns,
+	});
+	if (!s->remote_holds)
+		return false;
 	s->lockwatch = lockwatch_new(&(struct lockwatch_deps){
 		.rt = &s->rt,
 		.state = s->state,
@@ -432,6 +443,7 @@ static bool make_server(struct storaged *s)
 		.user_limits = s->user_limits,
 		.fair_queue = s->fair_queue,
 		.meters = s->meters,
+		.remote_holds = s->remote_holds,
 		.router = &s->router,
 	});
 	return s->serve != NULL;
@@ -570,6 +582,7 @@ void parts_free(struct storaged *s)
 	mountpages_free(s->mountpages);
 	lockwatch_free(s->lockwatch);
 	lease_timer_free(s->lease_timer);
+	remote_holds_free(s->remote_holds);
 	recalls_free(s->recalls);
 	meters_free(s->meters);
 	fair_queue_free(s->fair_queue);

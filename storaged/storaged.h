@@ -102,6 +102,7 @@ struct storaged {
 
 	struct recalls *recalls;
 	struct lease_timer *lease_timer;
+	struct remote_holds *remote_holds;
 	struct lockwatch *lockwatch;
 	struct watches *watches;
 	struct mountpages *mountpages;

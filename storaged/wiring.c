@@ -4,6 +4,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "storaged/auth/remote_holds.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_ids.h"
@@ -93,6 +94,7 @@ static void on_locks(void *ctx, uint64_t ino, uint64_t index)
 {
 	struct storaged *s = ctx;
 
+	remote_holds_recalled(s->remote_holds);
 	lockwatch_event(s->lockwatch, ino, index);
 	lease_timer_wake(s->lease_timer);
 }

@@ -140,7 +140,7 @@ system: all
 	@B=$B bash tests/system/run.sh
 
 # The mount's tests in the modes of tests/system/lib/modes.sh.
-MOUNT_MODES := default commit attr_writeback attr_timeout remote asan tsan asan-commit tsan-commit
+MOUNT_MODES := default commit attr_writeback attr_timeout remote remote-commit asan tsan asan-commit tsan-commit
 modes = $(or $(MODES),$(MOUNT_MODES))
 .PHONY: check-mount mount-asan mount-tsan
 check-mount: all $(addprefix mount-,$(filter asan tsan,$(subst -, ,$(modes))))

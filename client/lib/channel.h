@@ -83,7 +83,7 @@ void channel_unlock(struct channel *channel);
  * that do something else before they wait for the answer. */
 void channel_flush(struct channel *channel, struct call *call);
 
-/* The program keeps changes back. A node on this machine that is about to stop
+/* The program keeps changes back. A node that is about to stop
  * then waits for channel_flushed(), for a limited time. on_node_stops() is
  * called under the channel's lock, by the thread that pumps. */
 void channel_buffers(struct channel *channel, void (*on_node_stops)(void *ctx),

@@ -173,6 +173,8 @@ static enum rfs_err take_result(struct dial *dial, struct attempt *best)
 	export->allow.writes = best->welcome->writes;
 	export->trusts_root = best->welcome->trusts_root;
 	export->squashes_all = best->welcome->squashes_all;
+	export->anon_uid = best->welcome->anon_uid;
+	export->anon_gid = best->welcome->anon_gid;
 	dial->link = best->link;
 	link_init(&best->link);
 	return RFS_ERR_OK;

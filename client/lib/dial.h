@@ -17,6 +17,9 @@ struct dial_export {
 	struct config_allow allow;
 	bool squashes_all;
 	bool trusts_root;
+	/* Zero from a node that gives remote clients no holds. */
+	uint32_t anon_uid;
+	uint32_t anon_gid;
 };
 
 struct dial {

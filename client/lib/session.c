@@ -69,6 +69,13 @@ int64_t session_deadline_ns(const struct raftfs *fs)
 			     limit_ns != 0 ? limit_ns : fs->timeout_ns);
 }
 
+int64_t session_file_ns(const struct raftfs *fs)
+{
+	const int64_t offset_ns = fs->file_offset_ns;
+
+	return offset_ns != 0 ? clock_raw_ns() + offset_ns : 0;
+}
+
 /* Under channel.lock. */
 static struct session_lease *lease_of(struct raftfs *fs)
 {
@@ -433,6 +440,8 @@ enum rfs_err session_end(struct raftfs *fs, struct call *call)
 		session_set_reason(call->reason);
 	else
 		tickets_learn(&fs->tickets, call->reply);
+	if (call->err == RFS_ERR_OK && call->mutation && call->reply->ts_ns)
+		fs->file_offset_ns = call->reply->ts_ns - clock_raw_ns();
 	return call->err;
 }
 

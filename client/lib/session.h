@@ -46,6 +46,8 @@ struct raftfs {
 	enum rfs_err (*before_call)(void *ctx, const struct call *call);
 	bool (*is_behind)(void *ctx, uint64_t ino);
 	void *before_ctx;
+	/* File time less the raw clock, by the last answer to a change. */
+	_Atomic int64_t file_offset_ns;
 	/* As in FileRequest; set before any call. */
 	bool mounted;
 	bool kernel_checked;
@@ -68,6 +70,10 @@ static inline int64_t session_life_ns(const struct raftfs *fs)
 {
 	return fs->channel.inflight.session.life_ns;
 }
+
+/* The time of files for a client without a node's pages. It is behind by the
+ * duration of the last change, but not before that change. 0: not known. */
+int64_t session_file_ns(const struct raftfs *fs);
 
 /* Set this thread's raftfs_reason(). */
 void session_set_reason(const char *reason);

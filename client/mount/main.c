@@ -226,16 +226,12 @@ static int connect_cluster(const struct options *options, struct raftfs **fs)
 	return EXIT_UNREACHABLE;
 }
 
-static int check_remote(struct mount *mount, int64_t commit_ns)
+static int check_remote(struct mount *mount)
 {
-	if (remotemount_init(mount) != RFS_ERR_OK) {
-		fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
-		return EXIT_UNREACHABLE;
-	}
-	if (!mount->remote || commit_ns == 0)
+	if (remotemount_init(mount) == RFS_ERR_OK)
 		return EXIT_SUCCESS;
-	fprintf(stderr, "raftfs-mount: commit= works only on a node\n");
-	return EXIT_USAGE;
+	fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
+	return EXIT_UNREACHABLE;
 }
 
 static int read_cache_size(const struct options *options, uint64_t *bytes)
@@ -547,7 +543,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	mount.attr_writeback = options->attr_writeback && commit_ns == 0;
 	status = connect_cluster(options, &mount.fs);
 	if (status == EXIT_SUCCESS)
-		status = check_remote(&mount, commit_ns);
+		status = check_remote(&mount);
 	cache_init(&mount.cache, mount.fs,
 		   mount.remote ? 0 : options->cache_bytes);
 	if (status == EXIT_SUCCESS)

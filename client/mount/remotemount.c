@@ -12,12 +12,14 @@ static enum rfs_err ask(struct mount *mount, uint64_t ino, int wanted,
 			uint64_t *version)
 {
 	struct call call;
+	enum rfs_err err;
 
+	if (deleg_permits(&mount->hold, ino, (uint32_t)wanted, &err))
+		return err;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETATTR);
 	call.request.ino = ino;
 	call.request.wanted = (uint32_t)wanted;
-	enum rfs_err err = session_run(mount->fs, &call);
-
+	err = session_run(mount->fs, &call);
 	if (err == RFS_ERR_OK && call.reply->attr != NULL)
 		*version = call.reply->attr->version;
 	call_fini(&call);

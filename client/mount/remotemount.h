@@ -1,6 +1,6 @@
 /* The special rules of a mount on a remote client.
  *
- * It has no pages of a node, so it keeps no answers and holds no directories.
+ * It has no pages of a node, so it keeps no answers.
  * The node checks permissions too, because it may count the caller as another
  * user than this kernel does.
  */
@@ -13,7 +13,8 @@
  * the client's directory cannot be used: see raftfs_reason(). */
 RFS_MUST_USE enum rfs_err remotemount_init(struct mount *mount);
 
-/* May the caller open the file with these flags? *version: of the file. */
+/* May the caller open the file with these flags? *version: of the file; it
+ * stays as it is if the file is held. */
 RFS_MUST_USE enum rfs_err remotemount_open(struct mount *mount, uint64_t ino,
 					   int flags, uint64_t *version);
 

@@ -13,6 +13,9 @@
 #include "storaged/core/session/leases.h"
 #include "storaged/server/read_barrier.h"
 #include "storaged/auth/receipts.h"
+#include "storaged/auth/remote_batch.h"
+#include "storaged/auth/remote_holds.h"
+#include "storaged/core/session/delegations.h"
 #include "storaged/store/state.h"
 
 #define OP(name)	     DISTRIBUTED_FS__FILE_OP__OP_##name
@@ -27,6 +30,7 @@ enum rule {
 	ALLOWED = 1,
 	CHANGES = 2,	  /* not in a read-only export */
 	ON_OPEN_FILE = 4, /* a mount sends it only for a file that is open */
+	ON_HOLD = 64,	  /* target_ino is the number of a hold */
 };
 
 /* An operation belongs here only if it names inodes by `ino` and `target_ino`
@@ -75,10 +79,17 @@ static const uint8_t rules[] = {
 	[OP(WRITE)] = ALLOWED | CHANGES | ON_OPEN_FILE,
 	[OP(FALLOCATE)] = ALLOWED | CHANGES | ON_OPEN_FILE,
 	[OP(COPY)] = ALLOWED | CHANGES | ON_OPEN_FILE,
+	[OP(HOLD_LEASED)] = ALLOWED | CHANGES | ON_HOLD,
+	[OP(HOLD_NUMBERS)] = ALLOWED | CHANGES | ON_HOLD,
+	[OP(BATCH)] = ALLOWED | CHANGES | ON_HOLD, /* remote_batch.h */
 };
 
 static unsigned int rule_of(const DistributedFs__FileRequest *asked)
 {
+	/* A client that may write no longer can still give its hold back. */
+	if (asked->op == OP(BATCH) && asked->data.len == 0 &&
+	    asked->flags == COMMAND_HOLD_END)
+		return ALLOWED | ON_HOLD;
 	return (size_t)asked->op < sizeof(rules) ? rules[asked->op] : 0;
 }
 
@@ -155,14 +166,14 @@ void remote_identify(const struct remote_deps *deps, struct client *client,
 		.anon_gid = config->anon_gid,
 	};
 	remote->identity = identity_of(config);
+	remote->section = (size_t)(config - deps->rt->config->clients);
 	client->remote = remote;
 	client->translate = remote_show;
 	client->share = share_of_client(deps->user_limits, config->name);
 	/* For the fair queue and time limits, each client is one user who is
 	 * not root.
 	 */
-	client->who.uid =
-		UINT32_MAX - (uint32_t)(config - deps->rt->config->clients);
+	client->who.uid = UINT32_MAX - (uint32_t)remote->section;
 	client->who.gid = config->anon_gid;
 	/* A session remembers answers, so it must not pass to another export.
 	 */
@@ -196,6 +207,8 @@ void remote_welcome(const struct runtime *rt, struct conn *conn,
 		welcome.writes = remote->config.allow.writes;
 		welcome.squashes_all = remote->users.squashes_others;
 		welcome.trusts_root = !remote->users.squashes_root;
+		welcome.anon_uid = remote->users.anon_uid;
+		welcome.anon_gid = remote->users.anon_gid;
 	}
 	(void)!conn_send(conn, FRAME_FILES_WELCOME, &welcome.base, -1);
 }
@@ -357,7 +370,8 @@ static bool translate(struct request *request)
 	if (asked->op == OP(STATFS) && asked->ino == 0)
 		asked->ino = INODE_ROOT;
 	if (!take_inode(request, &asked->ino, asked->ticket) ||
-	    !take_inode(request, &asked->target_ino, asked->target_ticket))
+	    (!(rule_of(asked) & ON_HOLD) &&
+	     !take_inode(request, &asked->target_ino, asked->target_ticket)))
 		return refuse(request, RFS_ERR_STALE,
 			      "look it up again by its path");
 	if (asked->op == OP(WRITE) &&
@@ -425,6 +439,64 @@ static bool is_open(const struct request *request, struct kv *kv)
 						: PERMISSIONS_READ);
 }
 
+/* A client may keep others out only of a directory that it may change. */
+static enum rfs_err check_growth(const struct request *request, struct kv *kv)
+{
+	const struct remote *remote = request->client->remote;
+	const struct command *command = request->command;
+	struct inode dir;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (command->op == COMMAND_HOLD_LEASED) {
+		err = query_getattr(kv, command->ino, &dir);
+		if (err == RFS_ERR_OK)
+			err = permissions_allow(kv, &request->who, &dir,
+						PERMISSIONS_READ |
+							PERMISSIONS_WRITE |
+							PERMISSIONS_SEARCH);
+	}
+	return err ? err
+		   : remote_holds_may_grow(remote->deps.holds, kv,
+					   remote->section,
+					   request->client->label, command);
+}
+
+static enum rfs_err check_batch(const struct request *request, struct kv *kv)
+{
+	const struct remote *remote = request->client->remote;
+	const struct command *command = request->command;
+	struct remote_batch batch = {
+		.users = &remote->users,
+		.root = request->root,
+		.session = command->session,
+		.hold = command->target,
+	};
+	enum rfs_err err = RFS_ERR_OK;
+	uint64_t done;
+
+	if (command->data.bytes > 0)
+		err = delegations_check(kv, batch.hold, batch.session, &done);
+	if (err == RFS_ERR_OK)
+		err = remote_batch_take(&batch, kv, request->message->data);
+	return err ? err
+		   : remote_holds_may_send(remote->deps.holds, kv, command,
+					   &batch);
+}
+
+/* The commands of holds have no user: these checks take its place. */
+static enum rfs_err check_hold(struct request *request, struct kv *kv)
+{
+	enum rfs_err err = access_owns_session(kv, request->client->label,
+					       request->message->session);
+
+	if (err == RFS_ERR_OK)
+		err = request->command->op == COMMAND_BATCH
+			      ? check_batch(request, kv)
+			      : check_growth(request, kv);
+	request->who = (struct command_user){.uid = 0};
+	return err;
+}
+
 enum rfs_err remote_check(struct request *request, struct kv *kv)
 {
 	const struct client *client = request->client;
@@ -437,8 +509,11 @@ enum rfs_err remote_check(struct request *request, struct kv *kv)
 		    RFS_ERR_OK ||
 	    root != request->root)
 		return RFS_ERR_BUSY;
-	if (has_left(request, kv, asked->ino) ||
-	    has_left(request, kv, asked->target_ino))
+	if (has_left(request, kv, asked->ino))
+		return RFS_ERR_STALE;
+	if (rule_of(asked) & ON_HOLD)
+		return check_hold(request, kv);
+	if (has_left(request, kv, asked->target_ino))
 		return RFS_ERR_STALE;
 	request->is_open = is_open(request, kv);
 	if (request->command == NULL)
@@ -462,6 +537,15 @@ static void show_inode(const struct request *request, uint64_t *ino)
 		*ino = INODE_ROOT;
 }
 
+static void show_new_inodes(const struct request *request,
+			    DistributedFs__FileReply *reply)
+{
+	remote_batch_list_new(request->message->data, reply);
+	for (size_t i = 0; i < reply->n_entries; i++)
+		reply->entries[i]->ticket =
+			remote_ticket(request, reply->entries[i]->ino);
+}
+
 /* Data that this adds to the reply is valid until the next call. */
 static void remote_show(const struct request *request,
 			DistributedFs__FileReply *reply)
@@ -482,6 +566,8 @@ static void remote_show(const struct request *request,
 		show_inode(request, &reply->stretches[2 * i]);
 		reply->stretches[2 * i + 1] = reply->stretches[2 * i] + 1;
 	}
+	if (request->message->op == OP(BATCH) && reply->err == RFS_ERR_OK)
+		show_new_inodes(request, reply);
 	if (request->message->op != OP(WRITE) ||
 	    reply->data.len != RECEIPT_BYTES)
 		return;

@@ -9,6 +9,7 @@
  * Operations and fields of requests are refused unless remote.c lists them.
  * The client calls the root of its export inode 1. It needs a ticket for every
  * other inode, also as root; a ticket is good for one client and one root.
+ * remote_batch.h and remote_holds.h have the rules for its holds.
  */
 #ifndef RAFTFS_STORAGED_AUTH_REMOTE_H
 #define RAFTFS_STORAGED_AUTH_REMOTE_H
@@ -26,6 +27,7 @@ struct remote_deps {
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;
 	struct user_limits *user_limits;
+	struct remote_holds *holds;
 };
 
 /* Of one connection. */
@@ -34,6 +36,7 @@ struct remote {
 	struct config_client config;
 	struct export_users users;
 	uint64_t identity; /* a hash of key and path */
+	size_t section;	   /* its place in the configuration, when it came */
 };
 
 /* Sets client->remote, to be freed with free(), its user, label, share and
@@ -54,7 +57,8 @@ void remote_welcome(const struct runtime *rt, struct conn *conn,
 bool remote_admit(struct request *request);
 
 /* OK for a local client. BUSY: the path of the export means another directory
- * by now; STALE: a directory has left the export; NO_SESSION. */
+ * by now; STALE: a directory has left the export; NO_SESSION; for the commands
+ * of holds, the errors of remote_batch.h and remote_holds.h. */
 RFS_MUST_USE enum rfs_err remote_check(struct request *request, struct kv *kv);
 
 /* For an inode that is listed. */

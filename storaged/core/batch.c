@@ -45,8 +45,7 @@ bool batch_takes(const struct command *command)
 	case COMMAND_SETATTR:
 	case COMMAND_WRITE:
 	case COMMAND_WRITE_SET:
-		return command->user.uid == 0 &&
-		       !(command->flags & COMMAND_PIN &&
+		return !(command->flags & COMMAND_PIN &&
 			 command->op == COMMAND_CREATE) &&
 		       !(command->flags & COMMAND_WHITEOUT &&
 			 command->op == COMMAND_RENAME);
@@ -70,11 +69,18 @@ static bool has_remains(struct kv *kv, uint64_t ino)
 	       deferred_get(kv, DEFERRED_XATTRS, ino, &value) == RFS_ERR_OK;
 }
 
+static bool is_remote(const struct command *batch)
+{
+	return batch->flags & COMMAND_HOLD_REMOTE;
+}
+
 /* A number of the hold that no inode has. */
 static bool is_free(struct apply *a, uint64_t hold, uint64_t ino)
 {
 	struct inode inode;
 
+	if (is_remote(a->command) && !delegations_is_unused(a->kv, hold, ino))
+		return false;
 	return ino != 0 && delegations_have(a->kv, hold, ino) &&
 	       inode_load(a->kv, ino, &inode) == RFS_ERR_NOENT &&
 	       !(a->meta.bounded && has_remains(a->kv, ino));
@@ -96,7 +102,8 @@ static enum rfs_err check(struct apply *a, uint64_t hold,
 			  const struct command *command,
 			  const struct batch_part *part)
 {
-	if (!batch_takes(command))
+	if (!batch_takes(command) ||
+	    (command->user.uid != 0 && !is_remote(a->command)))
 		return RFS_ERR_INVALID;
 	if (!delegations_have(a->kv, hold, command->ino) ||
 	    (command->target &&
@@ -132,6 +139,8 @@ static enum rfs_err run_part(struct apply *a, const struct batch_part *part)
 	a->file_ns = file_ns;
 	a->new_ino = 0;
 	a->result->has_attr = false;
+	if (err == RFS_ERR_OK && part->new_ino != 0 && is_remote(batch))
+		delegations_use(a, batch->target, part->new_ino);
 	return err;
 }
 

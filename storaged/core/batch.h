@@ -10,6 +10,10 @@
  * acknowledged it already, so the first part that fails ends the batch, and the
  * hold takes no more: nothing may happen after something that did not.
  *
+ * With COMMAND_HOLD_REMOTE the client is not trusted. Its parts may have a
+ * user, whose permissions then count. A new inode needs a number that no inode
+ * has had, because others may still name a removed file by its number.
+ *
  * A batch without parts renews the holder's lease (delegations.h).
  */
 #ifndef RAFTFS_STORAGED_CORE_BATCH_H

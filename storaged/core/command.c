@@ -141,7 +141,7 @@ static const struct shape shapes[] = {
 	[COMMAND_HOLD_NUMBERS] = { "hold-numbers", F_ONCE | F_TARGET | F_LENGTH,
 				   0, 0 },
 	[COMMAND_BATCH] = { "batch", F_ONCE | F_TARGET | F_FLAGS | F_OFFSET | F_DATA,
-			    COMMAND_HOLD_END, 0 },
+			    COMMAND_HOLD_END | COMMAND_HOLD_REMOTE, 0 },
 	[COMMAND_HOLD_RECALL] = { "recall-hold", F_TARGET, 0, 0 },
 	[COMMAND_HOLD_LEASED] = { "hold-leased",
 				  F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0 },
@@ -162,6 +162,8 @@ static const struct shape shapes[] = {
 				   F_OFFSET | F_LENGTH,
 			   COMMAND_KILLPRIV, 0 },
 	[COMMAND_ACCESSED] = { "accessed", F_ONCE | F_DATA, 0, 0 },
+	[COMMAND_HOLD_UNUSED] = { "hold-unused", F_ONCE | F_TARGET | F_LENGTH, 0,
+				  0 },
 	[COMMAND_SNAPSHOT] = { "snapshot", F_ONCE | F_NAME | F_OFFSET, 0, 0 },
 	[COMMAND_REMOVE_SNAPSHOT] = { "remove-snapshot", F_ONCE | F_NAME, 0, 0 },
 	[COMMAND_SET_WINDOW] = { "set-window", F_ONCE | F_OFFSET | F_LENGTH, 0,
@@ -228,6 +230,8 @@ static uint8_t version_of(enum command_op op)
 	case COMMAND_COPY:
 	case COMMAND_ACCESSED:
 		return COMMAND_VERSION_ACL;
+	case COMMAND_HOLD_UNUSED:
+		return COMMAND_VERSION_REMOTE;
 	case COMMAND_SNAPSHOT:
 	case COMMAND_REMOVE_SNAPSHOT:
 	case COMMAND_SET_WINDOW:
@@ -259,6 +263,9 @@ uint8_t command_version(const struct command *command)
 	     (command->flags & COMMAND_WHITEOUT)) ||
 	    (command->op == COMMAND_FALLOCATE && (command->flags & moves)))
 		return COMMAND_VERSION_ACL;
+	if (command->op == COMMAND_BATCH &&
+	    (command->flags & COMMAND_HOLD_REMOTE))
+		return COMMAND_VERSION_REMOTE;
 	if (command->linux_locks)
 		return COMMAND_VERSION_LINUX_LOCKS;
 	if (command->depth_limited)
@@ -284,6 +291,8 @@ static bool may_have_version(enum command_op op, uint8_t version)
 		       version == COMMAND_VERSION_ACL;
 	case COMMAND_FALLOCATE:
 		return version == COMMAND_VERSION_ACL;
+	case COMMAND_BATCH:
+		return version == COMMAND_VERSION_REMOTE;
 	case COMMAND_LOCK:
 		return version == COMMAND_VERSION_LINUX_LOCKS;
 	default:
@@ -621,6 +630,7 @@ static enum rfs_err check_op(const struct command *command)
 		return command->data.bytes == COMMAND_SECRET_BYTES
 			       ? RFS_ERR_OK
 			       : RFS_ERR_INVALID;
+	case COMMAND_HOLD_UNUSED:
 	case COMMAND_HOLD_NUMBERS:
 		return command->length >= 1 &&
 				       command->length <= COMMAND_NUMBERS_MAX

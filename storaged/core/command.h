@@ -54,6 +54,7 @@
 #define COMMAND_VERSION_STEER 15u /* STEER_TIME */
 #define COMMAND_VERSION_PRUNES 13u /* command.prunes: this byte, then an image */
 #define COMMAND_VERSION_LEASED 14u /* HOLD_LEASED */
+#define COMMAND_VERSION_REMOTE 16u /* HOLD_UNUSED, BATCH with HOLD_REMOTE */
 #define COMMAND_VERSION_COMPACT 14u
 #define COMMAND_VERSION_BOUNDS 14u /* ADOPT_BOUNDS */
 #define COMMAND_VERSION_LINUX_LOCKS 14u /* command.linux_locks, LOCK_RESET */
@@ -232,6 +233,8 @@ enum command_op {
 	COMMAND_COPY = 82,
 	/* [data: inode u64 and version u64 of each] they were read */
 	COMMAND_ACCESSED = 83,
+	/* As HOLD_NUMBERS, for batches with HOLD_REMOTE (batch.h). */
+	COMMAND_HOLD_UNUSED = 84,
 
 	/* Snapshots and the window: history.h. PERM: not root. */
 	/* [name, offset: holds that began up to this log index end first]
@@ -276,6 +279,7 @@ enum command_op {
 #define COMMAND_LOCK_BORROWS (1u << 0) /* LOCK_RESET */
 #define COMMAND_HOLD_END    (1u << 0) /* BATCH: then the hold ends */
 #define COMMAND_STEP_BACK   (1u << 0)
+#define COMMAND_HOLD_REMOTE (1u << 4) /* BATCH: of a remote client */
 #define COMMAND_QUOTA_USER  (1u << 0)
 #define COMMAND_QUOTA_CLEAR (1u << 1)
 

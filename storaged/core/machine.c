@@ -115,6 +115,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,
 	[COMMAND_COPY] = content_copy,
 	[COMMAND_ACCESSED] = content_accessed,
+	[COMMAND_HOLD_UNUSED] = delegations_take_numbers,
 	[COMMAND_SNAPSHOT] = history_snapshot,
 	[COMMAND_REMOVE_SNAPSHOT] = history_remove_snapshot,
 	[COMMAND_SET_WINDOW] = history_set_window,

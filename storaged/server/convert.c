@@ -394,7 +394,8 @@ void convert_result(const struct machine_result *result,
 	if (result->op == COMMAND_LOCK || result->op == COMMAND_LOCK_RESET)
 		reply->ticket = result->value;
 	if (result->op == COMMAND_HOLD || result->op == COMMAND_HOLD_NUMBERS ||
-	    result->op == COMMAND_HOLD_LEASED)
+	    result->op == COMMAND_HOLD_LEASED ||
+	    result->op == COMMAND_HOLD_UNUSED)
 		reply->value = result->value;
 	if (result->op == COMMAND_COPY)
 		reply->copied = result->value;

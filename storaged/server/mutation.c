@@ -338,6 +338,13 @@ static void perform(struct request *request)
 		submit(request);
 }
 
+static bool is_of_hold(const struct command *command)
+{
+	return command->op == COMMAND_HOLD_UNUSED ||
+	       (command->op >= COMMAND_HOLD &&
+		command->op <= COMMAND_HOLD_LEASED);
+}
+
 static void on_fresh(void *ctx, enum rfs_err err)
 {
 	struct request *request = ctx;
@@ -350,7 +357,9 @@ static void on_fresh(void *ctx, enum rfs_err err)
 		const struct delegations_ask ask =
 			delegations_ask_of(request->command);
 
-		err = recalls_in_way(deps->recalls, &kv, &ask)
+		/* A hold recalls no other. */
+		err = !is_of_hold(request->command) &&
+				      recalls_in_way(deps->recalls, &kv, &ask)
 			      ? RFS_ERR_BUSY
 			      : remote_check(request, &kv);
 		if (err == RFS_ERR_OK)
@@ -405,9 +414,17 @@ static bool drops_privileges(const struct request *request)
 /* While there is room, what is sent under a hold fits into the reserve. */
 static enum rfs_err may_hold(const struct request *request)
 {
-	if (request->who.uid != 0 ||
+	struct command *command = request->command;
+	const bool is_remote = request->client->remote != NULL;
+
+	if (is_remote && command->op == COMMAND_HOLD_NUMBERS)
+		command->op = COMMAND_HOLD_UNUSED;
+	if (is_remote && command->op == COMMAND_BATCH)
+		command->flags |= COMMAND_HOLD_REMOTE;
+	if ((request->who.uid != 0 && !is_remote) ||
 	    !cluster_all_apply(deps_of(request)->cluster,
-			       command_version(request->command)))
+			       is_remote ? COMMAND_VERSION_REMOTE
+					 : command_version(command)))
 		return RFS_ERR_NOTSUP;
 	return *deps_of(request)->disk_full &&
 			       request->command->op != COMMAND_BATCH
@@ -451,8 +468,7 @@ static enum rfs_err make_command(struct request *request)
 			command->linux_locks = command->op == COMMAND_LOCK;
 		else if (err == RFS_ERR_OK && command->op == COMMAND_LOCK_RESET)
 			return RFS_ERR_NOTSUP;
-		if (err == RFS_ERR_OK && command->op >= COMMAND_HOLD &&
-		    command->op <= COMMAND_HOLD_LEASED)
+		if (err == RFS_ERR_OK && is_of_hold(command))
 			return may_hold(request);
 		if (err == RFS_ERR_OK && (command->op == COMMAND_LEASE ||
 					  command->op == COMMAND_LEASE_RETURN))

@@ -100,7 +100,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	meter_begin(&request->metered, client->meter, message, now_ns);
 	if (message->session != 0)
 		client->session = message->session;
-	client->buffers = message->buffers && !client->remote;
+	client->buffers = message->buffers;
 	client->refs++;
 	client->requests++;
 	if (client->requests > REQUESTS_MAX)
@@ -376,6 +376,7 @@ struct serve *serve_new(const struct serve_deps *deps)
 		.state = deps->state,
 		.read_barrier = deps->read_barrier,
 		.ticketing = deps->ticketing,
+		.holds = deps->remote_holds,
 		.user_limits = deps->user_limits,
 	};
 	snprintf(path, sizeof(path), "%s/%s", deps->rt->config->run_dir,

@@ -22,6 +22,7 @@ struct serve_deps {
 	struct user_limits *user_limits;
 	struct fair_queue *fair_queue;
 	struct meters *meters;
+	struct remote_holds *remote_holds;
 	const struct router_deps *router;
 };
 
@@ -34,8 +35,8 @@ void serve_free(struct serve *serve);
  * again, under the same ids. Not from inside a client's request. */
 void serve_hang_up(struct serve *serve);
 
-/* The node is going to stop. Mounts on this machine are told to send what they
- * keep back; all clients are served as before. Call it repeatedly. Returns how
+/* The node is going to stop. Mounts that keep changes back are told to send
+ * them; all clients are served as before. Call it repeatedly. Returns how
  * many mounts are not done yet. */
 uint32_t serve_announce_stop(struct serve *serve);
 

@@ -313,7 +313,8 @@ static void draw_hold(struct mixed *m, struct command *c)
 	c->length = 4;
 	if (c->op == COMMAND_HOLD_RECALL)
 		c->target = one_in(m, 2) ? c->ino : 0;
-	else if (c->op == COMMAND_HOLD_NUMBERS || one_in(m, 2))
+	else if (c->op == COMMAND_HOLD_NUMBERS ||
+		 c->op == COMMAND_HOLD_UNUSED || one_in(m, 2))
 		c->target = m->client->hold;
 }
 
@@ -420,6 +421,7 @@ static const struct choice {
 	{COMMAND_HOLD, 3, draw_hold},
 	{COMMAND_HOLD_LEASED, 3, draw_hold},
 	{COMMAND_HOLD_NUMBERS, 6, draw_hold},
+	{COMMAND_HOLD_UNUSED, 6, draw_hold},
 	{COMMAND_HOLD_RECALL, 1, draw_hold},
 	{COMMAND_BATCH, 24, draw_batch},
 };
@@ -488,6 +490,7 @@ static void draw_batch(struct mixed *m, struct command *c)
 		c->offset = below(m, c->offset + 2);
 	c->target = client->hold;
 	c->flags = one_in(m, 6) ? COMMAND_HOLD_END : 0;
+	c->flags |= one_in(m, 4) ? COMMAND_HOLD_REMOTE : 0;
 	writer_init(&w, parts, sizeof(parts));
 	m->in_batch = true;
 	for (uint64_t left = below(m, 5); left > 0; left--) {
@@ -537,7 +540,7 @@ static void learn(struct mixed *m, const struct command *c)
 	if ((c->op == COMMAND_HOLD || c->op == COMMAND_HOLD_LEASED) &&
 	    !c->target)
 		client->hold = result->raft_index;
-	if (c->op == COMMAND_HOLD_NUMBERS)
+	if (c->op == COMMAND_HOLD_NUMBERS || c->op == COMMAND_HOLD_UNUSED)
 		client->next_ino = result->value;
 	if (c->op == COMMAND_LOCK && c->flags == COMMAND_LOCK_WAIT)
 		m->ticket = result->value;

@@ -356,6 +356,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_LEASE_BREAK] = say_break,
 	[COMMAND_MAKE_UNNAMED] = say_unnamed,
 	[COMMAND_COPY] = say_copy,
+	[COMMAND_HOLD_UNUSED] = say_hold_numbers,
 	[COMMAND_SNAPSHOT] = say_snapshot,
 	[COMMAND_REMOVE_SNAPSHOT] = say_snapshot,
 	[COMMAND_SET_WINDOW] = say_window,

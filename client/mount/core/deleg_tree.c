@@ -63,6 +63,11 @@ size_t deleg_tree_bytes(const struct deleg_tree *tree)
 	return memtable_bytes(tree->store);
 }
 
+struct kv *deleg_tree_records(struct deleg_tree *tree)
+{
+	return &tree->kv;
+}
+
 bool deleg_tree_is_broken(const struct deleg_tree *tree)
 {
 	return tree->kv.failed != RFS_ERR_OK;

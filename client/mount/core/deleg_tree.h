@@ -85,6 +85,9 @@ RFS_MUST_USE enum rfs_err deleg_tree_do(struct deleg_tree *tree,
 					struct raftfs_attr *attr,
 					uint64_t *change);
 
+/* For the functions of storaged/core that only read. */
+struct kv *deleg_tree_records(struct deleg_tree *tree);
+
 /* The copy could not be read or written: it is of no use any more. */
 bool deleg_tree_is_broken(const struct deleg_tree *tree);
 

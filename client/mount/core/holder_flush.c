@@ -55,14 +55,15 @@ static bool send_return(struct holder *holder,
 }
 
 /* If a last batch gets no answer, its repetition finds no hold, and its changes
- * count as lost. So the end goes separately when the cluster is slow. */
+ * count as lost. So the end goes separately when the cluster is slow, and
+ * from a remote mount, whose node looks for the hold at each attempt. */
 static bool ends_with(const struct holder *holder, struct holder_now now,
 		      const struct outbatch *batch)
 {
 	return holder->state == HOLDER_ENDING &&
 	       (batch == NULL ||
 		(batch->next == NULL && !holder->is_repeating &&
-		 holder_has_lease(holder, now)));
+		 !holder->is_remote && holder_has_lease(holder, now)));
 }
 
 /* A batch is sent again as it is until there is an answer: the cluster knows

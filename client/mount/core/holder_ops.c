@@ -9,6 +9,8 @@
 #include "common/filetime.h"
 
 #define WAITING_BYTES_MAX (16u * 1024 * 1024)
+/* A remote mount has a limited time to send this much after a recall. */
+#define REMOTE_WAITING_BYTES_MAX (4u * 1024 * 1024)
 
 bool holder_has(struct holder *holder, struct holder_now now, uint64_t ino)
 {
@@ -76,7 +78,9 @@ static enum holder_step perform(struct holder *holder, struct holder_now now,
 static bool lacks_room(struct holder *holder, struct holder_now now)
 {
 	return holder_is_active(holder, now) &&
-	       holder->outbox.bytes > WAITING_BYTES_MAX;
+	       holder->outbox.bytes > (holder->is_remote
+					       ? REMOTE_WAITING_BYTES_MAX
+					       : WAITING_BYTES_MAX);
 }
 
 enum holder_step holder_change(struct holder *holder, struct holder_now now,

@@ -107,6 +107,7 @@ static enum rfs_err put_write(struct outbox *outbox)
 	struct outwrite *write = &outbox->write;
 	struct command command = {
 		.op = COMMAND_WRITE,
+		.user = write->user,
 		.ino = write->ino,
 		.offset = write->offset,
 		.data = {write->data, write->bytes},
@@ -131,6 +132,8 @@ static enum rfs_err put_write(struct outbox *outbox)
 static bool goes_on(const struct outwrite *write, const struct command *command)
 {
 	return write->bytes > 0 && write->ino == command->ino &&
+	       write->user.uid == command->user.uid &&
+	       write->user.gid == command->user.gid &&
 	       write->offset + write->bytes == command->offset &&
 	       write->bytes + command->data.bytes <= OUTBOX_WRITE_BYTES_MAX;
 }
@@ -147,6 +150,7 @@ static enum rfs_err add_write(struct outbox *outbox,
 		if (err != RFS_ERR_OK)
 			return err;
 		write->ino = command->ino;
+		write->user = command->user;
 		write->offset = command->offset;
 		write->since_raw_ns = change->raw_ns;
 	}
@@ -163,6 +167,7 @@ enum rfs_err outbox_add(struct outbox *outbox, const struct outchange *change)
 	const struct command *command = change->command;
 
 	if (command->op == COMMAND_WRITE && command->flags == 0 &&
+	    command->user.groups.bytes == 0 &&
 	    command->data.bytes <= OUTBOX_WRITE_BYTES_MAX)
 		return add_write(outbox, change);
 	enum rfs_err err = put_write(outbox);

@@ -35,6 +35,7 @@ struct outbox {
 		uint8_t *data;
 		size_t bytes; /* 0: there is none */
 		uint64_t ino;
+		struct command_user user; /* without groups */
 		uint64_t offset;
 		uint64_t change;
 		int64_t ts_ns;

@@ -2,14 +2,18 @@
  */
 #include "client/mount/delegation/deleg.h"
 
+#include <stdlib.h>
+
 #include "client/lib/answer.h"
 #include "client/lib/session.h"
 #include "client/mount/core/holder_ops.h"
 #include "client/mount/delegation/deleg_acquire.h"
 #include "client/mount/delegation/deleg_flush.h"
+#include "client/mount/delegation/deleg_user.h"
 #include "client/mount/file/orphans.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "storaged/core/auth/permissions.h"
 
 #define GIVE_UP_NS (500 * NS_PER_MS) /* for the end of an empty hold */
 
@@ -125,13 +129,22 @@ try_change(struct deleg_state *hold, struct holder_change *change,
 	   enum holder_step (*try)(struct holder *, struct holder_now,
 				   struct holder_change *))
 {
+	const struct command *asked = change->command;
+	struct deleg_user user;
+
 	for (;;) {
-		change->file_ns = nodepages_file_ns(&hold->cache->pages);
+		change->file_ns =
+			hold->holder.is_remote
+				? session_file_ns(hold->fs)
+				: nodepages_file_ns(&hold->cache->pages);
 		if (change->file_ns == 0)
 			change->wall_ns = clock_wall_ns();
+		change->command = deleg_user_command(hold, asked, &user);
 		const enum holder_step step =
 			try(&hold->holder, deleg_state_now(hold), change);
 
+		change->command = asked;
+		free(user.groups);
 		if (step != HOLDER_WAIT)
 			return step;
 		(void)deleg_state_wait(hold,
@@ -255,10 +268,17 @@ void deleg_disown(struct deleg_state *hold, uint64_t ino)
 static enum holder_lookup_step look_up(struct deleg_state *hold,
 				       struct holder_lookup *lookup)
 {
-	deleg_state_lock(hold);
-	const enum holder_lookup_step step =
-		holder_lookup(&hold->holder, deleg_state_now(hold), lookup);
+	enum holder_lookup_step step = HOLDER_LOOKUP_DONE;
 
+	deleg_state_lock(hold);
+	const struct holder_now now = deleg_state_now(hold);
+
+	if (hold->holder.is_remote &&
+	    holder_has(&hold->holder, now, lookup->dir) &&
+	    !deleg_user_may(hold, lookup->dir, PERMISSIONS_SEARCH))
+		lookup->err = RFS_ERR_ACCESS;
+	else
+		step = holder_lookup(&hold->holder, now, lookup);
 	deleg_state_unlock(hold);
 	return step;
 }
@@ -325,6 +345,16 @@ bool deleg_has(struct deleg_state *hold, uint64_t ino)
 	return true;
 }
 
+bool deleg_permits(struct deleg_state *hold, uint64_t ino, uint32_t wanted,
+		   enum rfs_err *err)
+{
+	if (lock_tree(hold, ino) == NULL)
+		return false;
+	*err = deleg_user_may(hold, ino, wanted) ? RFS_ERR_OK : RFS_ERR_ACCESS;
+	deleg_state_unlock(hold);
+	return true;
+}
+
 /* An inode that gets an extended attribute is sent away. */
 bool deleg_lacks_xattrs(struct deleg_state *hold, uint64_t ino)
 {
@@ -365,7 +395,9 @@ bool deleg_list(struct deleg_state *hold, uint64_t dir,
 
 	if (tree == NULL)
 		return false;
-	const enum rfs_err err = deleg_tree_list(tree, dir, each, ctx);
+	const enum rfs_err err = deleg_user_may(hold, dir, PERMISSIONS_READ)
+					 ? deleg_tree_list(tree, dir, each, ctx)
+					 : RFS_ERR_ACCESS;
 
 	deleg_state_unlock(hold);
 	return err == RFS_ERR_OK;

@@ -64,6 +64,8 @@ bool deleg_lookup(struct deleg_state *hold, uint64_t dir, const char *name,
 		  struct raftfs_attr *attr, enum rfs_err *err);
 bool deleg_getattr(struct deleg_state *hold, uint64_t ino,
 		   struct raftfs_attr *attr);
+bool deleg_permits(struct deleg_state *hold, uint64_t ino, uint32_t wanted,
+		   enum rfs_err *err); /* wanted: as in access(2) */
 bool deleg_lacks_xattrs(struct deleg_state *hold, uint64_t ino);
 bool deleg_readlink(struct deleg_state *hold, uint64_t ino, char **target,
 		    enum rfs_err *err);

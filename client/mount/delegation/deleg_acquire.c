@@ -4,6 +4,7 @@
 
 #include "client/lib/convert.h"
 #include "client/mount/core/holder_acquire.h"
+#include "client/mount/delegation/remote_refusal.h"
 #include "common/os/log.h"
 
 /* --- choosing --- */
@@ -122,7 +123,8 @@ bool deleg_acquire_take(struct deleg_state *hold, uint64_t dir)
 	const enum holder_acquired acquired =
 		holder_acquire_end(&hold->holder, now, &acquire, session);
 
-	if (acquired == HOLDER_REFUSED)
+	/* HELD is for a moment, after a recall (remote_holds.h). */
+	if (acquired == HOLDER_REFUSED && acquire.err != RFS_ERR_HELD)
 		cool(hold, now, dir);
 	deleg_state_unlock(hold);
 	for (size_t p = 0; p < acquire.page_count; p++)
@@ -130,6 +132,8 @@ bool deleg_acquire_take(struct deleg_state *hold, uint64_t dir)
 	if (acquire.err != RFS_ERR_OK)
 		log_debug("directory %llu cannot be held: %s",
 			  (unsigned long long)dir, rfs_err_text(acquire.err));
+	if (hold->holder.is_remote)
+		remote_refusal_log(dir, acquire.err);
 	return acquired == HOLDER_HELD;
 }
 

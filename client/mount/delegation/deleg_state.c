@@ -26,6 +26,7 @@ void deleg_state_init(struct deleg_state *hold, struct cache *cache,
 	pthread_mutex_init(&hold->lock, NULL);
 	pthread_cond_init(&hold->changed, NULL);
 	holder_init(&hold->holder, commit_ns);
+	hold->holder.is_remote = session_is_remote(hold->fs);
 	hold->holder.changed = on_changed;
 	hold->holder.changed_ctx = &hold->lent;
 }

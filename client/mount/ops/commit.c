@@ -68,7 +68,7 @@ static void wake_committer(void *ctx)
 void commit_when_node_stops(struct mount *mount)
 {
 	flusher_init(&mount->committer, commit_for_node, mount);
-	if (!mount->remote)
+	if (!mount->remote || mount->hold.is_enabled)
 		channel_buffers(&mount->fs->channel, wake_committer, mount);
 }
 

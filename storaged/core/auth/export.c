@@ -83,6 +83,25 @@ struct command_user export_user(const struct export_users *users, uint32_t uid,
 	return user;
 }
 
+bool export_admits(const struct export_users *users,
+		   const struct command_user *user)
+{
+	struct reader r;
+
+	if (export_uid(users, user->uid) != user->uid)
+		return false;
+	if (user->uid == 0)
+		return true;
+	reader_init(&r, user->groups.data, user->groups.bytes);
+	while (reader_left(&r) >= sizeof(uint32_t)) {
+		const uint32_t gid = reader_u32le(&r);
+
+		if (export_gid(users, gid) != gid)
+			return false;
+	}
+	return export_gid(users, user->gid) == user->gid;
+}
+
 static bool allows(struct kv *kv, const struct export_users *users,
 		   uint32_t uid, uint32_t gid, const struct inode *file,
 		   uint32_t wanted)

@@ -33,6 +33,10 @@ struct command_user export_user(const struct export_users *users, uint32_t uid,
 				uint32_t gid, uint8_t *groups,
 				size_t groups_bytes);
 
+/* May the client act as this user: would export_user() leave it as it is? */
+bool export_admits(const struct export_users *users,
+		   const struct command_user *user);
+
 /* Could a user that the client may act as open this file for `wanted`
  * (permissions.h)? The owner always can, after chmod. So to serve an open file
  * by this rule gives the client nothing that it could not get by naming a user.

@@ -351,6 +351,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_LOCK_BORROW:
 	case COMMAND_LOCK_RETURN:
 	case COMMAND_LOCK_RESET:
+	case COMMAND_HOLD_UNUSED:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_HOLD_RECALL:
 	case COMMAND_LEASE:

@@ -12,6 +12,10 @@
 
 #define RUNS_MAX 128u
 
+/* A number from HOLD_UNUSED is in the rows a second time, with this added,
+ * until an inode gets it. */
+#define UNUSED_BASE (UINT64_C(1) << 62)
+
 /* The next exclusive hold after *hold that has not ended. */
 static bool next_hold(struct kv *kv, struct hold *hold)
 {
@@ -161,6 +165,7 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_ACCESSED: /* whoever read it was admitted */
 	case COMMAND_HOLD:     /* has its own rule */
 	case COMMAND_HOLD_LEASED:
+	case COMMAND_HOLD_UNUSED:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:
 	case COMMAND_LEASE:
@@ -342,9 +347,31 @@ enum rfs_err delegations_take_numbers(struct apply *a)
 	if (err)
 		return err;
 	a->meta.next_ino += command->length;
-	(void)hold_records_add(a, command->target, (struct hold_run){first, a->meta.next_ino - 1});
+	(void)hold_records_add(a, command->target,
+			       (struct hold_run){first, a->meta.next_ino - 1});
+	if (command->op == COMMAND_HOLD_UNUSED)
+		(void)hold_records_add(
+			a, command->target,
+			(struct hold_run){UNUSED_BASE + first,
+					  UNUSED_BASE + a->meta.next_ino - 1});
 	a->result->value = first;
 	return RFS_ERR_OK;
+}
+
+bool delegations_is_unused(struct kv *kv, uint64_t hold, uint64_t ino)
+{
+	return ino < UNUSED_BASE &&
+	       delegations_have(kv, hold, UNUSED_BASE + ino);
+}
+
+void delegations_use(struct apply *a, uint64_t hold, uint64_t ino)
+{
+	struct hold_run run;
+
+	if (!hold_records_run(a->kv, hold, UNUSED_BASE + ino, &run))
+		return;
+	run.last = UNUSED_BASE + ino;
+	(void)hold_records_remove(a, hold, run);
 }
 
 enum rfs_err delegations_check(struct kv *kv, uint64_t hold, uint64_t session,
@@ -419,6 +446,11 @@ void delegations_end_session(struct apply *a, uint64_t session)
 bool delegations_any(struct kv *kv)
 {
 	return delegations_older(kv, UINT64_MAX);
+}
+
+bool delegations_next(struct kv *kv, struct hold *hold)
+{
+	return next_hold(kv, hold);
 }
 
 bool delegations_older(struct kv *kv, uint64_t index)

@@ -77,6 +77,11 @@ RFS_MUST_USE uint64_t delegations_find(struct kv *kv,
 				       const struct delegations_ask *ask,
 				       bool *recalled);
 
+/* The next exclusive hold after *hold that has not ended; start with number 0.
+ */
+struct hold;
+RFS_MUST_USE bool delegations_next(struct kv *kv, struct hold *hold);
+
 /* Is there any hold? One that has not ended, and began up to this index? */
 RFS_MUST_USE bool delegations_any(struct kv *kv);
 RFS_MUST_USE bool delegations_older(struct kv *kv, uint64_t index);
@@ -100,6 +105,12 @@ void delegations_did(struct apply *a, uint64_t hold, uint64_t done);
 
 /* Is the inode part of the hold? */
 RFS_MUST_USE bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino);
+
+/* Is the number from HOLD_UNUSED, and has no inode had it yet? Numbers are used
+ * in ascending order: those that were skipped may count as used. */
+RFS_MUST_USE bool delegations_is_unused(struct kv *kv, uint64_t hold,
+					uint64_t ino);
+void delegations_use(struct apply *a, uint64_t hold, uint64_t ino);
 
 void delegations_end(struct apply *a, uint64_t hold);
 /* A part of a batch has failed: the hold takes no more. A leased one keeps

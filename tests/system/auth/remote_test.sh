@@ -56,8 +56,7 @@ ok "9 MB go there and back" $?
 [ "$(remote ls /..)" = large ] && remote status | grep -q 'serves /ci, read-write'
 ok "the nodes decide about the directory, not the client's file" $?
 fails_with "on a node" remote members && fails_with "on a node" remote backup "$W/tar" &&
-	fails_with "on a node" remote quota &&
-	fails_with "on a node" in_node 4 "$B/raftfs-mount" -o commit=5 "$conf" "$m"
+	fails_with "on a node" remote quota
 ok "what needs a node says so" $?
 configure 'allow = rw:/ squash = none'
 wait_until 20 rfs 1 snapshot create one && fails_with "no such" remote ls /.raftfs &&

@@ -136,7 +136,7 @@ ok "restore rolls the whole tree back, and leaves unchanged files alone" $?
 
 "$MOUNT" -o commit=30 "$W/n3/run/files.sock" "$W/late"
 mkdir "$W/late/many" && (cd "$W/late/many" && seq 4300 | xargs touch) &&
-	[ -d "$W/late/.raftfs" ] && touch "$W/late/many/last" &&
+	{ in_mode remote || [ -d "$W/late/.raftfs" ]; } && touch "$W/late/many/last" &&
 	rfs 1 snapshot create full && [ "$(rfs 2 ls --at full /many | wc -l)" = 4301 ]
 ok "a snapshot has what a mount with commit= had not sent yet" $?
 (cd "$W/late/many" && seq 4300 | xargs rm && seq 3 | xargs touch) &&

@@ -56,6 +56,10 @@ install_helpers() {
 	chmod 755 "$P"/sbin/*
 	mount -t overlay -o "lowerdir=$P/sbin:/usr/sbin" none /usr/sbin &&
 		own_devices && start_syslog || exit 2
+	if in_mode remote; then
+		mount() { beside_mount mount "$@"; }
+		umount() { beside_mount umount "$@"; }
+	fi
 }
 
 logged() { wait_until 10 grep -qE "$1" "$W/syslog"; }

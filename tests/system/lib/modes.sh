@@ -18,6 +18,8 @@
 #	not_promised MODE WHY WHAT...    in that mode, results that begin with the pattern
 #	                                 WHAT may fail; call it before them
 #	in_mode MODE...                  one of them is on; for steps that would hang
+#	beside_mount COMMAND...          run it in the network namespace of a mount of node 1:
+#	                                 the helpers of mount(8) find its process only there
 #	outwait_kernel                   with attr_timeout, wait until the kernel asks again;
 #	                                 promise.h has the same for programs
 
@@ -35,6 +37,10 @@ not_promised() { # mode why what...
 	local what
 	in_mode "$1" || return 0
 	for what in "${@:3}"; do unpromised[$what]="with $1, $2"; done
+}
+
+beside_mount() { # command...
+	if in_mode remote; then in_node 1 "$@"; else "$@"; fi
 }
 
 outwait_kernel() { ! in_mode attr_timeout || sleep 1.1; }

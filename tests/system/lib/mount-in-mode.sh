@@ -31,15 +31,15 @@ become_remote() {
 
 for mode in ${MOUNT_MODE//-/ }; do
 	case $mode in
-	commit) has_option 'commit=|attr_writeback' || is_remote || options+=(-o commit=5) ;;
+	commit) has_option 'commit=|attr_writeback' || options+=(-o commit=5) ;;
 	attr_writeback) options+=(-o attr_writeback) ;;
 	attr_timeout)
 		[ -e "$W/mode.first" ] || echo "$directory" >"$W/mode.first"
 		[ "$(<"$W/mode.first")" != "$directory" ] || has_option 'attr_timeout=|inotify' ||
 			options+=(-o attr_timeout=1)
 		;;
-	# These options work only on a node.
-	remote) has_option 'commit=[1-9]|inotify' || is_remote || become_remote ;;
+	# inotify works only on a node.
+	remote) has_option inotify || is_remote || become_remote ;;
 	asan | tsan) program=$B/$mode/raftfs-mount ;;
 	esac
 done

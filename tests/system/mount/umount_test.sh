@@ -118,8 +118,7 @@ lazily_while_open() { # name [command to run it with...]
 	P
 	[ "$(rfs 1 cat "/$1")" = data ] && rfs 1 stat "/$1" | grep -qE '604|rw----r--'
 }
-not_promised remote "the helper runs in another network namespace" "umount -l commits data"
-attach attr_writeback && lazily_while_open open
+attach attr_writeback && lazily_while_open open beside_mount
 ok "umount -l commits data and attributes of open files" $?
 
 # The helper must be in the client's network namespace, too.
@@ -150,7 +149,7 @@ kill_mount
 
 start_empty
 attach commit=300,timeout=10min && fill idle && sync "$M/idle" && crash 1
-timeout 60 umount "$M" && ! is_mounted "$M"
+beside_mount timeout 60 umount "$M" && ! is_mounted "$M"
 ok "with nothing to commit, umount does not wait for a node" $?
 wait_until 10 process_ended "$pid"
 ok "nor does the mount's process" $?

@@ -1,0 +1,31 @@
+/* The user that a program counts as under the hold of a remote mount.
+ *
+ * On a node, the kernel's check of permissions is the only one. The node of a
+ * remote mount checks too, with the user that the export makes of the caller
+ * (storaged/core/auth/export.h). Under a hold the mount makes that check
+ * itself, by the same code, so that programs get the same answers (H2).
+ *
+ * The caller is the one that this thread serves (client/lib/asker.h). All
+ * functions need the lock of deleg_state.h.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_USER_H
+#define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_USER_H
+
+#include "client/mount/delegation/deleg_state.h"
+
+struct deleg_user {
+	struct command command;
+	uint8_t *groups; /* the caller frees them, also after `asked` came back
+			  */
+};
+
+/* The command as the node would make it: `asked` itself, or room->command. If
+ * the copy lacks what its permissions depend on, the change will go outside. */
+const struct command *deleg_user_command(struct deleg_state *hold,
+					 const struct command *asked,
+					 struct deleg_user *room);
+
+/* May the caller do this (permissions.h) to an inode that holder_has()? */
+bool deleg_user_may(struct deleg_state *hold, uint64_t ino, uint32_t wanted);
+
+#endif

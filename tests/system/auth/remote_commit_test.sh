@@ -1,0 +1,91 @@
+#!/usr/bin/env bash
+# A remote mount with -o commit: its users get the answers of a mount without the
+# option, its hold survives a node, and it loses the hold when it is cut off.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+
+needs_fuse
+world 4 3
+conf=$W/n4/raftfs.conf
+m=$W/m plain=$W/plain
+mkdir "$m" "$plain"
+mounts+=("$m" "$plain")
+
+for n in 1 2 3; do
+	extra_conf="storage { session_timeout = 10s }
+		client root { $(cat "$W/n4/key.line") allow = rw:/ci }" node_conf $n >"$W/n$n/raftfs.conf"
+done
+sed 's/^self.*/self = root/; s|/n1/node.key|/n4/node.key|' "$W/n1/raftfs.conf" >"$conf"
+start 1 2 3
+wait_until 60 serving
+mount_tree "$W/n1/run/files.sock" "$W/node" commit=0
+install -d -m 1777 "$W/node/ci" "$W/node/ci/"{held,sync}
+record_log 3
+in_node 4 "$B/raftfs-mount" -f -o commit=300 "$conf" "$m" 2>"$W/mount.log" &
+in_node 4 "$B/raftfs-mount" "$conf" "$plain"
+wait_until 20 mountpoint -q "$m"
+
+as() { setpriv --reuid "$1" --regid "$1" --groups "$2" sh -c "$3"; } # uid groups commands
+# Prints what three users are told; root is squashed.
+work() { # directory
+	cd "$1" || return 1
+	as 1000 50 'mkdir -m 700 own; echo a >own/f; mkdir -m 2770 staff; chgrp 50 staff
+		chmod 2770 staff; echo a >staff/f; chmod 664 staff/f; echo a >suid; chmod 4777 suid
+		(umask 222; echo a >object; exec 3>short; echo abc >&3); ln object link; mkfifo fifo
+		for i in $(seq 50); do echo "$i" >own/"$i"; done; mv own/1 own/2; rm own/3'
+	as 1001 50 'echo b >>staff/f; touch staff/f; ln staff/f staff/g; mkdir staff/d; rm object
+		ls own; chmod 777 staff; install -m 2755 /dev/null staff/x'
+	as 1002 51 'ls staff; ln object mine'
+	as 0 0 'echo c >roots; chown 0 roots; mknod device c 1 3; cat own/f; ls own; rm link
+		echo c >>staff/f; chmod 600 object; echo c >>object; mkdir -m 500 shut; touch shut/f'
+}
+results() { # directory on a node
+	(cd "$1" && find . -printf '%p %M %U:%G %n %s\n' | sort && grep -rD skip . . | sort)
+}
+is_held() { # new directory
+	local before
+	before=$(entries 'hold directory')
+	mkdir -p "$1" && touch "$1/"w{1..3} && rm "$1/"w{1..3} &&
+		[ "$(entries 'hold directory')" -gt "$before" ]
+}
+take() { D=d$((++taken)) && mkdir -m 777 "$W/node/ci/$D" && is_held "$m/$D"; }
+taken=0
+
+wait_until 30 take
+ok "a directory is held" $?
+(work "$plain/sync") >"$W/told.sync" 2>&1
+before=$(entries ' own\b| create ')
+(work "$m/held") >"$W/told.held" 2>&1
+made=$(($(entries ' own\b| create ') - before))
+diff "$W/told.sync" "$W/told.held" && grep -q 'device.*not permitted' "$W/told.held"
+ok "users are refused the same with and without a hold" $?
+if grep -q 'not confirmed' "$W/mount.log"; then
+	skip "ordinary users make files under the hold" "the host is too busy"
+else
+	[ "$made" -lt 10 ]
+	ok "ordinary users make files under the hold: $made entries for 60 files" $?
+fi
+diff <(results "$W/node/ci/sync") <(results "$W/node/ci/held") && sync "$m"
+ok "a node sees the same tree at once, and nothing is lost" $?
+
+# Its users may make files there, but not list them.
+is_explained() {
+	mkdir -m 733 "$W/node/ci/drop$((++taken))" && touch "$m/drop$taken/"w{1..3} &&
+		[ "$(grep -c 'commit= has no effect.*may not read' "$W/mount.log")" = 1 ]
+}
+wait_until 30 is_explained && is_explained
+ok "the log says once why a directory is not held" $?
+
+wait_until 30 take
+exec 3>"$m/$D/open"
+touch "$m/$D/"f{1..20}
+n=$(in_node 4 ss -Htnp state established | grep "pid=$(pgrep -P $$ -f 'commit=300' | tail -n 1)," |
+	grep -om 1 '[123]:7102' | head -c 1)
+crash "${n:=1}"
+echo text >&3 && sync "$m/$D/open" && [ "$(rfs $((n % 3 + 1)) ls "/ci/$D" | wc -l)" = 21 ]
+ok "the hold survives the node that gave it" $?
+n=$((n % 3 + 1))
+echo more >&3 && [ "$(rfs $n cat "/ci/$D/open" | xargs)" = "text more" ] && echo end >&3 &&
+	[ "$(stat -L -c %s /dev/fd/3)" = 14 ]
+ok "a file that was made under the hold stays open after it" $?
+exec 3>&-
