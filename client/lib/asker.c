@@ -43,6 +43,11 @@ pid_t asker_thread(void)
 	return other.pid;
 }
 
+uid_t asker_uid(void)
+{
+	return other.is_set ? other.uid : geteuid();
+}
+
 static void write_own_groups(struct writer *w)
 {
 	int count = getgroups(0, NULL);
@@ -86,7 +91,7 @@ void asker_name(DistributedFs__FileRequest *request)
 	const size_t bytes = WIRE_GROUPS_MAX * sizeof(uint32_t);
 	struct writer w;
 
-	request->caller_uid = other.is_set ? other.uid : geteuid();
+	request->caller_uid = asker_uid();
 	request->caller_gid = other.is_set ? other.gid : getegid();
 	if (groups->data != NULL || !needs_groups(request))
 		return;

@@ -22,6 +22,9 @@ void asker_set_groups(asker_groups *groups, void *ctx);
  */
 pid_t asker_thread(void);
 
+/* The user for whom this thread asks. */
+uid_t asker_uid(void);
+
 /* Fill in the caller. Its groups are allocated; call_fini() frees them. */
 void asker_name(DistributedFs__FileRequest *request);
 

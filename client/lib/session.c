@@ -22,7 +22,7 @@
 
 static _Thread_local char last_reason[CHANNEL_REASON_MAX];
 static _Thread_local uint64_t fence;
-/* In place of the program's time limit, while the keeper must not wait long. */
+/* In place of the program's time limit, while a thread must not wait long. */
 static _Thread_local int64_t limit_ns;
 
 void session_fence(uint64_t session)
@@ -61,6 +61,11 @@ void session_set_reason(const char *reason)
 const char *raftfs_reason(void)
 {
 	return last_reason;
+}
+
+void session_limit(int64_t within_ns)
+{
+	limit_ns = within_ns;
 }
 
 int64_t session_deadline_ns(const struct raftfs *fs)
@@ -414,6 +419,12 @@ static enum rfs_err let_pass(struct raftfs *fs, struct call *call)
 	return fs->before_call(fs->before_ctx, call);
 }
 
+static void tell_ended(struct raftfs *fs, const struct call *call)
+{
+	if (call->mutation && fs->after_change != NULL)
+		fs->after_change(fs->change_ctx, call);
+}
+
 enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 {
 	if (call->mutation)
@@ -425,8 +436,11 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 	identify(fs, call);
 	call->need = CALL_NEEDS_START;
 	call->err = passed;
+	if (call->mutation && fs->before_change != NULL)
+		fs->before_change(fs->change_ctx, call);
 	if (passed == RFS_ERR_OK && !drive(fs, call, CALL_NEEDS_ANSWER))
 		return RFS_ERR_OK;
+	tell_ended(fs, call);
 	answer_take(NULL);
 	session_set_reason(call->reason);
 	return call->err;
@@ -435,6 +449,7 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 enum rfs_err session_end(struct raftfs *fs, struct call *call)
 {
 	(void)drive(fs, call, CALL_NEEDS_NOTHING);
+	tell_ended(fs, call);
 	answer_take(call->reply);
 	if (call->err != RFS_ERR_OK)
 		session_set_reason(call->reason);

@@ -48,6 +48,11 @@ struct raftfs {
 	void *before_ctx;
 	/* File time less the raw clock, by the last answer to a change. */
 	_Atomic int64_t file_offset_ns;
+	/* Set by a mount with a lease (client/mount/lease/own.h), before any call;
+	 * else NULL. They run before a mutation is first sent, and at its end. */
+	void (*before_change)(void *ctx, const struct call *call);
+	void (*after_change)(void *ctx, const struct call *call);
+	void *change_ctx;
 	/* As in FileRequest; set before any call. */
 	bool mounted;
 	bool kernel_checked;
@@ -123,6 +128,10 @@ void session_flushed(struct raftfs *fs);
 
 /* With several nodes known, talk to the one that leads. */
 void session_prefer_leader(struct raftfs *fs);
+
+/* Calls of this thread get this time limit instead of the program's. 0: they no
+ * longer do. */
+void session_limit(int64_t within_ns);
 
 /* Time limit for a call that starts now. */
 int64_t session_deadline_ns(const struct raftfs *fs);

@@ -108,6 +108,15 @@ static const struct ticket *look_up(struct tickets *tickets, uint64_t ino)
 	return ticket != NULL ? ticket : &none;
 }
 
+uint64_t tickets_get(struct tickets *tickets, uint64_t ino)
+{
+	pthread_mutex_lock(&tickets->lock);
+	const uint64_t ticket = look_up(tickets, ino)->ticket;
+
+	pthread_mutex_unlock(&tickets->lock);
+	return ticket;
+}
+
 void tickets_show(struct tickets *tickets, DistributedFs__FileRequest *request)
 {
 	if (tickets->known == 0)

@@ -35,6 +35,9 @@ void tickets_fini(struct tickets *tickets);
 void tickets_learn(struct tickets *tickets,
 		   const DistributedFs__FileReply *reply);
 
+/* 0: there is none. */
+uint64_t tickets_get(struct tickets *tickets, uint64_t ino);
+
 /* Put those of the inodes that the request names into it. */
 void tickets_show(struct tickets *tickets, DistributedFs__FileRequest *request);
 

@@ -34,12 +34,51 @@ static void translate(void *request, size_t bytes)
 }
 #endif
 
+static _Thread_local struct detour {
+	fuse_compat_writer *writer; /* NULL: none */
+	void *ctx;
+} reply_detour, notice_detour;
+
+static ssize_t write_through(struct detour *detour, int fd, struct iovec *parts,
+			     int count)
+{
+	const struct detour once = *detour;
+
+	detour->writer = NULL;
+	return once.writer != NULL ? once.writer(once.ctx, fd, parts, count)
+				   : writev(fd, parts, count);
+}
+
+void fuse_compat_reply_through(fuse_compat_writer *writer, void *ctx)
+{
+	reply_detour = (struct detour){writer, ctx};
+}
+
+int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
+				fuse_compat_writer *writer, void *ctx)
+{
+	notice_detour = (struct detour){writer, ctx};
+	const int result =
+		fuse_lowlevel_notify_inval_inode(session, ino, -1, 0);
+
+	notice_detour.writer = NULL;
+	return -result;
+}
+
+void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
+			   const char *name)
+{
+	(void)fuse_lowlevel_notify_inval_entry(session, dir, name,
+					       strlen(name));
+}
+
 static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 {
 	ssize_t bytes = read(fd, buffer, room);
 
 	(void)userdata;
 	asker_set_groups(NULL, NULL); /* also after a reply by another thread */
+	reply_detour.writer = NULL;
 #if FUSE_VERSION < FUSE_MAKE_VERSION(3, 17)
 	if (bytes > 0)
 		translate(buffer, (size_t)bytes);
@@ -64,13 +103,13 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 	(void)userdata;
 	if (head->unique != 0) {
 		asker_set_groups(NULL, NULL);
-		return writev(fd, parts, count);
+		return write_through(&reply_detour, fd, parts, count);
 	}
 	pthread_rwlock_rdlock(&notifying);
 	if (closing)
 		errno = ENODEV;
 	else
-		bytes = writev(fd, parts, count);
+		bytes = write_through(&notice_detour, fd, parts, count);
 	pthread_rwlock_unlock(&notifying);
 	return bytes;
 }

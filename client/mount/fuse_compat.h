@@ -4,6 +4,9 @@
 #define RAFTFS_CLIENT_MOUNT_FUSE_COMPAT_H
 
 #include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+#include <sys/uio.h>
 
 struct fuse_session;
 
@@ -13,6 +16,22 @@ struct fuse_session;
 
 /* For a session that is mounted. False: out of memory. */
 bool fuse_compat_install(struct fuse_session *session);
+
+/* In place of writev(2). parts[0] is the header. */
+typedef ssize_t fuse_compat_writer(void *ctx, int fd, struct iovec *parts,
+				   int count);
+
+/* The next reply of this thread is written by that function. */
+void fuse_compat_reply_through(fuse_compat_writer *writer, void *ctx);
+
+/* Make the kernel drop the attributes of an inode, and none of its pages. It
+ * does not block. Returns 0 or an errno. */
+int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
+				fuse_compat_writer *writer, void *ctx);
+
+/* Make the kernel drop a name. It waits for the directory's lock. */
+void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
+			   const char *name);
 
 /* Before the unmount closes the session's descriptor. Other threads still run,
  * and must not write to a file that gets its number. */

@@ -16,6 +16,8 @@
 #include "client/mount/setup/mountctl.h"
 #include "client/mount/setup/mountflags.h"
 #include "client/mount/inotify/inotify_thread.h"
+#include "client/mount/lease/gate.h"
+#include "client/mount/lease/own.h"
 #include "client/mount/remotemount.h"
 #include "client/mount/setup/remount.h"
 #include "client/mount/fuse_compat.h"
@@ -46,6 +48,7 @@ struct options {
 	int inotify;
 	int attr_writeback;
 	int sync_dio;
+	int lease; /* 1: lease; -1: nolease; 0: neither was given */
 	int has_attr_timeout;
 	int wait; /* for a node that is still starting */
 	unsigned long flags; /* of mount(2) */
@@ -72,6 +75,8 @@ static const struct fuse_opt option_table[] = {
 	{"commit=%s", offsetof(struct options, commit), 0},
 	{"attr_writeback", offsetof(struct options, attr_writeback), 1},
 	{"sync_dio", offsetof(struct options, sync_dio), 1},
+	{"lease", offsetof(struct options, lease), 1},
+	{"nolease", offsetof(struct options, lease), -1},
 	{"inotify", offsetof(struct options, inotify), 1},
 	{"_netdev", offsetof(struct options, wait), 1},
 	FUSE_OPT_END,
@@ -143,6 +148,10 @@ static void usage(FILE *out)
 		"committed\n"
 		"  -f                  stay in the foreground\n"
 		"  -d                  foreground, and show every request\n"
+		"  -o lease            let the kernel keep attributes and names "
+		"until\n"
+		"                      another host changes them (default: "
+		"nolease)\n"
 		"  -o attr_timeout=S   let the kernel keep attributes and "
 		"names S seconds\n"
 		"                      (0: every look asks the cluster)\n"
@@ -276,8 +285,20 @@ static int read_timeout(const struct options *options, int64_t *timeout_ns)
 	return EXIT_USAGE;
 }
 
+/* The kernel must see every look for inotify, and attr_timeout needs no lease. */
+static void read_lease(struct options *options)
+{
+	if (options->lease <= 0 ||
+	    (!options->inotify && options->attr_timeout_s <= 0))
+		return;
+	fprintf(stderr, "raftfs-mount: lease has no effect with %s\n",
+		options->inotify ? "inotify" : "attr_timeout");
+	options->lease = -1;
+}
+
 static int read_values(struct options *options)
 {
+	read_lease(options);
 	int status = read_cache_size(options, &options->cache_bytes);
 
 	if (status == EXIT_SUCCESS)
@@ -309,8 +330,11 @@ static void list_settings(const struct options *options, bool all,
 	if (all || options->has_attr_timeout)
 		snprintf(attr_timeout, sizeof(attr_timeout), "attr_timeout=%g,",
 			 options->attr_timeout_s);
-	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s", commit,
+	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s", commit,
 		 timeout, cache, attr_timeout,
+		 options->lease > 0	    ? "lease,"
+		 : all || options->lease < 0 ? "nolease,"
+					     : "",
 		 options->attr_writeback ? "attr_writeback," : "",
 		 options->sync_dio ? "sync_dio," : "",
 		 options->inotify ? "inotify," : "",
@@ -434,6 +458,27 @@ static bool has_device(void)
 	return false;
 }
 
+static bool start_leases(struct mount *mount)
+{
+	const struct leases_deps deps = {
+		.fs = mount->fs,
+		.inodes = &mount->inodes,
+		.files = &mount->files,
+		.cache = &mount->cache,
+		.hold = &mount->hold,
+		.session = mount->session,
+		.has_gate = !mount->anonymous,
+	};
+
+	if (!leases_init(&mount->leases, &deps))
+		return false;
+	gate_init(&mount->leases);
+	own_init(&mount->leases);
+	if (mount->remote)
+		remotemount_share(mount);
+	return true;
+}
+
 static int mount_and_serve(struct fuse_args *args,
 			   const struct options *options, struct mount *mount,
 			   struct inotify_thread *notify)
@@ -444,6 +489,8 @@ static int mount_and_serve(struct fuse_args *args,
 
 	if (options->inotify)
 		event_replay_ops(&ops);
+	if (options->lease > 0)
+		leased_ops(&ops);
 	struct fuse_session *session =
 		fuse_session_new(args, &ops, sizeof(ops), mount);
 
@@ -470,7 +517,8 @@ static int mount_and_serve(struct fuse_args *args,
 		fuse_session_unmount(session);
 		goto handlers;
 	}
-	if (!fuse_compat_install(session)) {
+	if (!fuse_compat_install(session) ||
+	    (options->lease > 0 && !start_leases(mount))) {
 		fprintf(stderr, "raftfs-mount: out of memory\n");
 		fuse_session_unmount(session);
 		goto handlers;
@@ -479,6 +527,8 @@ static int mount_and_serve(struct fuse_args *args,
 	list_settings(options, true, ctl.settings);
 	mountctl_open(&ctl, options->mountpoint, fuse_session_fd(session));
 	status = serve(mount, notify, &ctl, options);
+	leases_stop(&mount->leases);
+	gate_stop(&mount->leases);
 	fuse_compat_end_notifications();
 	fuse_session_unmount(session);
 	finish(mount, &ctl, status);
@@ -487,6 +537,7 @@ handlers:
 	fuse_remove_signal_handlers(session);
 destroy:
 	fuse_session_destroy(session);
+	leases_fini(&mount->leases);
 	return status;
 }
 
@@ -545,7 +596,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	if (status == EXIT_SUCCESS)
 		status = check_remote(&mount);
 	cache_init(&mount.cache, mount.fs,
-		   mount.remote ? 0 : options->cache_bytes);
+		   mount.remote && options->lease <= 0 ? 0 : options->cache_bytes);
 	if (status == EXIT_SUCCESS)
 		deleg_init(&mount.hold, &mount.cache, &mount.files, commit_ns);
 	if (status == EXIT_SUCCESS &&

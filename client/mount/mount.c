@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "client/mount/lease/gate.h"
 #include "common/os/log.h"
 
 #define BACKGROUND_MAX 64u /* requests of read-ahead on their way */
@@ -82,6 +83,7 @@ double mount_attr_timeout_s(struct mount *mount, bool renew_only,
 			    struct raftfs_attr *attr)
 {
 	return mount->attr_timeout_s < DIR_ATTR_LEASES_SEC &&
+			       !mount->leases.is_enabled &&
 			       deleg_lend(&mount->hold, renew_only, attr)
 		       ? DIR_ATTR_LEASES_SEC
 		       : mount->attr_timeout_s;
@@ -100,8 +102,11 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	if (mount->sync_dio)
 		conn->want &= ~(unsigned int)FUSE_CAP_ASYNC_DIO;
 	/* Attributes that may not be kept are not worth sending. */
-	if (mount->attr_timeout_s <= 0)
+	if (mount->attr_timeout_s <= 0 && !mount->leases.is_enabled)
 		conn->want &= ~(unsigned int)FUSE_CAP_READDIRPLUS;
+	/* The target of a symbolic link never changes. */
+	if (mount->leases.is_enabled)
+		conn->want |= conn->capable & (unsigned int)FUSE_CAP_CACHE_SYMLINKS;
 	/* The kernel checks ACLs. A default ACL replaces the umask, so that is
 	 * applied here. */
 	conn->want |= conn->capable &
@@ -131,5 +136,6 @@ void mount_destroy(void *userdata)
 	page_cache_stop(&mount->pages);
 	atime_stop(&mount->accessed);
 	locks_stop(&mount->locks);
+	gate_fini(&mount->leases);
 	deleg_stop(&mount->hold);
 }

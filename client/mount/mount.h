@@ -2,11 +2,11 @@
  *
  * Inode numbers are those of the cluster. The kernel asks for names and
  * attributes at every look, and gets them from the cache (cache.h) or from the
- * cluster. The pages of files are cached by the kernel alone, and that is
- * checked at every read: the kernel asks for the attributes and drops its pages
- * when mtime or size moved; where that is not enough, the version decides
- * (page_cache.h). Writes may wait in an open file (write_buffer.h) until
- * anything looks at it.
+ * cluster; with -o lease it keeps them (lease/leases.h). The pages of files are
+ * cached by the kernel alone, and that is checked at every read: the kernel
+ * asks for the attributes and drops its pages when mtime or size moved; where
+ * that is not enough, the version decides (page_cache.h). Writes may wait in an
+ * open file (write_buffer.h) until anything looks at it.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_MOUNT_H
 #define RAFTFS_CLIENT_MOUNT_MOUNT_H
@@ -25,6 +25,7 @@
 #include "client/mount/inotify/event_replay.h"
 #include "client/mount/file/files.h"
 #include "client/mount/delegation/deleg.h"
+#include "client/mount/lease/lend.h"
 #include "client/mount/lock/locks.h"
 #include "client/mount/cache/chunk_fds.h"
 #include "client/mount/file/orphans.h"
@@ -40,6 +41,7 @@ struct mount {
 	struct event_replay echo;
 	struct files files;
 	struct deleg_state hold;
+	struct leases leases;
 	struct locks locks;
 	struct fuse_session *session; /* for what the kernel is told unasked */
 	struct orphans orphans;
@@ -57,6 +59,9 @@ struct mount {
 
 /* Every operation; the mount is fuse_req_userdata(). */
 extern const struct fuse_lowlevel_ops mount_ops;
+
+/* Put those of -o lease in their places. */
+void leased_ops(struct fuse_lowlevel_ops *ops);
 
 /* FUSE's init and destroy; userdata is the mount. */
 void mount_init(void *userdata, struct fuse_conn_info *conn);
@@ -142,7 +147,7 @@ void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 
 /* files.forget_pages and pages.drop, with the mount as ctx. */
 void data_forget_pages(void *ctx, uint64_t ino);
-/* hold.lost: the same for all open files. */
+/* hold.lost: the same for all open files, and for all that is lent. */
 void data_forget_open(void *ctx);
 void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, struct fuse_file_info *fi);

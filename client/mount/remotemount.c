@@ -39,6 +39,37 @@ enum rfs_err remotemount_init(struct mount *mount)
 	return ask(mount, RAFTFS_ROOT_INO, F_OK, &version);
 }
 
+/* The kernel's check counts unless the node takes the caller for somebody else,
+ * or squashes the caller's group 0. */
+static bool allows(void *ctx, const struct raftfs_attr *attr, bool has_acl,
+		   int wanted)
+{
+	const struct mount *mount = ctx;
+	const uint32_t for_all = (uint32_t)wanted * 0111u;
+	const uid_t uid = asker_uid();
+
+	if (!has_acl && (attr->mode & for_all) == for_all)
+		return true;
+	return !mount->anonymous && uid != 0 &&
+	       (uid == attr->uid || (attr->gid != 0 && !has_acl));
+}
+
+void remotemount_share(struct mount *mount)
+{
+	mount->cache.judge = (struct cache_judge){
+		.proves = lend_proves,
+		.proves_ctx = &mount->leases,
+		.allows = mount->fs->channel.export.trusts_root ? NULL : allows,
+		.allows_ctx = mount,
+	};
+}
+
+bool remotemount_hides(struct mount *mount, uint64_t dir)
+{
+	return mount->cache.judge.allows != NULL &&
+	       !cache_is_public(&mount->cache, dir);
+}
+
 enum rfs_err remotemount_open(struct mount *mount, uint64_t ino, int flags,
 			      uint64_t *version)
 {
@@ -48,7 +79,12 @@ enum rfs_err remotemount_open(struct mount *mount, uint64_t ino, int flags,
 		wanted |= R_OK;
 	if ((flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC))
 		wanted |= W_OK;
-	return ask(mount, ino, flags & OPEN_FOR_EXEC ? X_OK : wanted, version);
+	if (flags & OPEN_FOR_EXEC)
+		wanted = X_OK;
+	if ((!(wanted & W_OK) || mount->fs->channel.export.allow.writes) &&
+	    cache_allows(&mount->cache, ino, wanted, version))
+		return RFS_ERR_OK;
+	return ask(mount, ino, wanted, version);
 }
 
 void remotemount_access(fuse_req_t req, fuse_ino_t ino, int mask)

@@ -13,6 +13,13 @@
  * the client's directory cannot be used: see raftfs_reason(). */
 RFS_MUST_USE enum rfs_err remotemount_init(struct mount *mount);
 
+/* Let the lease prove the cache's answers. */
+void remotemount_share(struct mount *mount);
+
+/* Might the node refuse a lookup in this directory that the kernel allows? The
+ * kernel lets root pass, and the node may squash root. */
+bool remotemount_hides(struct mount *mount, uint64_t dir);
+
 /* May the caller open the file with these flags? *version: of the file; it
  * stays as it is if the file is held. */
 RFS_MUST_USE enum rfs_err remotemount_open(struct mount *mount, uint64_t ino,

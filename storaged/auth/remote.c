@@ -264,8 +264,8 @@ static bool take_receipts(const struct request *request)
 	return true;
 }
 
-/* Turn inodes with tickets into runs. A wrong ticket asks for the root, which the
- * client may have anyway. A return needs no tickets. */
+/* Turn inodes with tickets into runs. A wrong ticket asks for the root, which
+ * the client may have anyway. A return needs no tickets. */
 static bool take_runs(const struct request *request)
 {
 	const DistributedFs__FileRequest *asked = request->message;

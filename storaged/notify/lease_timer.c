@@ -1,4 +1,5 @@
-/* Notes at each tick how far the log is applied, while any lease is recalled. */
+/* Notes at each tick how far the log is applied, while any lease is recalled.
+ */
 #include "storaged/notify/lease_timer.h"
 
 #include <stdlib.h>

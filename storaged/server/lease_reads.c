@@ -27,12 +27,14 @@ static void add_parts(struct parts *parts, struct kv *kv, uint64_t lease,
 	       row.first <= run.last) {
 		const uint64_t first = MAX(row.first, run.first);
 		const uint64_t last = MIN(row.last, run.last);
-		const bool single = first == last &&
-				    query_getattr(kv, first, &inode) == RFS_ERR_OK;
+		const bool single =
+			first == last &&
+			query_getattr(kv, first, &inode) == RFS_ERR_OK;
 
 		parts->stretches[2 * parts->count] = first;
 		parts->stretches[2 * parts->count + 1] = last + 1;
-		parts->versions[parts->count++] = single ? inode.version : index;
+		parts->versions[parts->count++] =
+			single ? inode.version : index;
 		run.first = last + 1;
 	}
 }

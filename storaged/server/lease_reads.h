@@ -1,5 +1,5 @@
-/* Answers OP_LEASES: the state of a session's lease, and which of some inodes it
- * has. A mount renews its trust in the lease with this read (rule K3). */
+/* Answers OP_LEASES: the state of a session's lease, and which of some inodes
+ * it has. A mount renews its trust in the lease with this read (rule K3). */
 #ifndef RAFTFS_STORAGED_SERVER_LEASE_READS_H
 #define RAFTFS_STORAGED_SERVER_LEASE_READS_H
 

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/lib/answer.h"
 #include "client/lib/convert.h"
@@ -28,13 +29,6 @@ struct known_attr {
 	uint32_t traits; /* enum Trait */
 };
 
-/* What an answer rests on: a mark, and the index since which it must not have
- * moved. */
-struct rest {
-	uint64_t hash;
-	uint64_t index;
-};
-
 void cache_init(struct cache *cache, struct raftfs *fs, size_t bytes_max)
 {
 	cache->fs = fs;
@@ -47,7 +41,7 @@ void cache_init(struct cache *cache, struct raftfs *fs, size_t bytes_max)
 
 void cache_start(struct cache *cache)
 {
-	if (cache->store != NULL)
+	if (cache->store != NULL && cache->judge.proves == NULL)
 		nodepages_start(&cache->pages);
 }
 
@@ -92,12 +86,18 @@ static struct cachestore_key key_of_name(enum kind kind, uint64_t ino,
 }
 
 /* Rules M1 and M2: may an answer that rests on all these be given now? */
-static bool still_right(struct cache *cache, const struct rest *rests,
+static bool still_right(struct cache *cache, const struct cache_rest *rests,
 			size_t count)
 {
 	struct nodepages_stripe *stripe;
 	bool right = true;
 
+	if (cache->judge.proves != NULL) {
+		right = cache->judge.proves(cache->judge.proves_ctx, rests,
+					    count);
+		nodepages_note(&cache->pages, right);
+		return right;
+	}
 	if (!nodepages_begin(&cache->pages, &stripe))
 		return false;
 	for (size_t i = 0; i < count; i++)
@@ -156,10 +156,11 @@ static void keep_name(struct cache *cache, uint64_t index, uint64_t dir,
 }
 
 static bool find_attr(struct cache *cache, uint64_t ino,
-		      struct known_attr *known, struct rest *rest)
+		      struct known_attr *known, struct cache_rest *rest)
 {
 	const struct cachestore_key key = key_of_inode(KIND_ATTR, ino);
 
+	rest->ino = ino;
 	rest->hash = key.hash;
 	return cachestore_get(cache->store, &key, &rest->index, known,
 			      sizeof(*known));
@@ -181,20 +182,78 @@ static bool find_name(struct cache *cache, const struct cachestore_key *key,
 
 /* --- names and attributes --- */
 
+static bool attr_known(struct cache *cache, uint64_t ino,
+		       struct known_attr *known)
+{
+	struct cache_rest rest;
+
+	if (cache->store == NULL || session_is_behind(cache->fs, ino))
+		return false;
+	if (!find_attr(cache, ino, known, &rest)) {
+		nodepages_note(&cache->pages, false);
+		return false;
+	}
+	return still_right(cache, &rest, 1);
+}
+
+static bool is_allowed(struct cache *cache, const struct known_attr *known,
+		       int wanted)
+{
+	return cache->judge.allows == NULL ||
+	       cache->judge.allows(cache->judge.allows_ctx, &known->attr,
+				   known->traits &
+					   DISTRIBUTED_FS__TRAIT__TRAIT_ACL,
+				   wanted);
+}
+
+bool cache_allows(struct cache *cache, uint64_t ino, int wanted,
+		  uint64_t *version)
+{
+	struct known_attr known;
+
+	if (!attr_known(cache, ino, &known) ||
+	    !is_allowed(cache, &known, wanted))
+		return false;
+	*version = known.attr.version;
+	return true;
+}
+
+bool cache_is_public(struct cache *cache, uint64_t dir)
+{
+	struct known_attr known;
+
+	return attr_known(cache, dir, &known) &&
+	       (known.attr.mode & 0111) == 0111 &&
+	       !(known.traits & DISTRIBUTED_FS__TRAIT__TRAIT_ACL);
+}
+
+bool cache_known_name(struct cache *cache, uint64_t parent, const char *name,
+		      uint64_t *ino)
+{
+	const struct cachestore_key key = key_of_name(KIND_NAME, parent, name);
+	struct cache_rest rest = {.ino = parent, .hash = key.hash};
+
+	return cache->store != NULL && !session_is_behind(cache->fs, parent) &&
+	       find_name(cache, &key, ino, &rest.index) &&
+	       still_right(cache, &rest, 1);
+}
+
 static bool lookup_known(struct cache *cache, uint64_t parent, const char *name,
 			 struct raftfs_attr *attr, enum rfs_err *err)
 {
 	const struct cachestore_key key = key_of_name(KIND_NAME, parent, name);
-	struct rest rests[2] = {{.hash = key.hash}};
+	struct cache_rest rests[2] = {{.ino = parent, .hash = key.hash}};
 	struct known_attr known;
 	uint64_t ino;
 
 	if (!find_name(cache, &key, &ino, &rests[0].index) ||
 	    (ino != 0 && !find_attr(cache, ino, &known, &rests[1]))) {
-		nodepages_missed(&cache->pages);
+		nodepages_note(&cache->pages, false);
 		return false;
 	}
-	if (!still_right(cache, rests, ino != 0 ? 2 : 1))
+	if (!still_right(cache, rests, ino != 0 ? 2 : 1) ||
+	    (cache->judge.allows != NULL &&
+	     !cache_allows(cache, parent, X_OK, &(uint64_t){0})))
 		return false;
 	if (ino != 0)
 		*attr = known.attr;
@@ -220,20 +279,6 @@ enum rfs_err cache_lookup(struct cache *cache, uint64_t parent,
 		keep_name(cache, answer->index, parent, name, 0);
 	}
 	return err;
-}
-
-static bool attr_known(struct cache *cache, uint64_t ino,
-		       struct known_attr *known)
-{
-	struct rest rest;
-
-	if (cache->store == NULL || session_is_behind(cache->fs, ino))
-		return false;
-	if (!find_attr(cache, ino, known, &rest)) {
-		nodepages_missed(&cache->pages);
-		return false;
-	}
-	return still_right(cache, &rest, 1);
 }
 
 static enum rfs_err look_at(struct cache *cache, uint64_t ino,
@@ -280,7 +325,8 @@ bool cache_known(struct cache *cache, uint64_t parent, const char *name,
 static void *value_known(struct cache *cache, const struct cachestore_key *key,
 			 size_t *bytes)
 {
-	struct rest rests[2] = {{.hash = treehash_inode(key->ino)}};
+	struct cache_rest rests[2] = {
+		{.ino = key->ino, .hash = treehash_inode(key->ino)}};
 	struct known_attr known;
 
 	if (cache->store == NULL || session_is_behind(cache->fs, key->ino))
@@ -289,11 +335,11 @@ static void *value_known(struct cache *cache, const struct cachestore_key *key,
 		cachestore_copy(cache->store, key, &rests[0].index, bytes);
 
 	if (value == NULL || !find_attr(cache, key->ino, &known, &rests[1])) {
-		nodepages_missed(&cache->pages);
+		nodepages_note(&cache->pages, false);
 		free(value);
 		return NULL;
 	}
-	if (still_right(cache, rests, 2))
+	if (is_allowed(cache, &known, R_OK) && still_right(cache, rests, 2))
 		return value;
 	free(value);
 	return NULL;

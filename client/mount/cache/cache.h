@@ -1,5 +1,6 @@
 /* The mount's cache of the cluster's replies. It repeats a reply only while
- * that is certainly still right (rules M1 and M2, shm/coherence.h).
+ * that is certainly still right (rules M1 and M2, shm/coherence.h). On a remote
+ * mount the lease proves that (K14).
  *
  * Kept are attributes, names, absent names, listings, link targets, and
  * extended attributes. Every call answers what the cluster would answer at this
@@ -22,7 +23,26 @@
 
 #define CACHE_BYTES_DEFAULT (64u * 1024 * 1024)
 
+/* An answer rests on an object that must not have changed since a log index. */
+struct cache_rest {
+	uint64_t ino;  /* the inode, or the directory of the name */
+	uint64_t hash; /* common/treehash.h */
+	uint64_t index;
+};
+
+/* In place of the node's pages, for a remote mount. */
+struct cache_judge {
+	bool (*proves)(void *ctx, const struct cache_rest *rests, size_t count);
+	void *proves_ctx;
+	/* Would the node surely allow the present caller this, as in access(2)?
+	 */
+	bool (*allows)(void *ctx, const struct raftfs_attr *attr, bool has_acl,
+		       int wanted);
+	void *allows_ctx;
+};
+
 struct cache {
+	struct cache_judge judge; /* zero: the pages decide */
 	struct raftfs *fs;
 	struct cachestore *store; /* NULL: nothing is kept */
 	size_t bytes_max;
@@ -52,6 +72,14 @@ RFS_MUST_USE enum rfs_err cache_getattr(struct cache *cache, uint64_t ino,
 /* cache_lookup() without a question. False: absent, or not known. */
 RFS_MUST_USE bool cache_known(struct cache *cache, uint64_t parent,
 			      const char *name, struct raftfs_attr *attr);
+/* The same for the name alone; *ino 0: it is absent. */
+RFS_MUST_USE bool cache_known_name(struct cache *cache, uint64_t parent,
+				   const char *name, uint64_t *ino);
+/* Without a question: does the judge allow it? *version: of the inode. */
+RFS_MUST_USE bool cache_allows(struct cache *cache, uint64_t ino, int wanted,
+			       uint64_t *version);
+/* Without a question: may every user search this directory? */
+RFS_MUST_USE bool cache_is_public(struct cache *cache, uint64_t dir);
 RFS_MUST_USE enum rfs_err cache_readlink(struct cache *cache, uint64_t ino,
 					 char **target);
 RFS_MUST_USE enum rfs_err cache_getxattr(struct cache *cache, uint64_t ino,

@@ -20,6 +20,7 @@
 #include "client/lib/raftfs.h"
 #include "common/table.h"
 #include "client/mount/core/holder_acquire.h"
+#include "client/mount/core/lessee.h"
 
 #define INODES_PARTS 64u
 
@@ -40,8 +41,9 @@ struct inodes_pages {
 struct inodes_dir {
 	struct raftfs_attr *removed; /* its last attributes, owned: orphans.h */
 	struct holder_heat heat;
-	bool lent;	/* these two: dir_attr_leases.h */
-	bool may_renew; /* ends with any FORGET */
+	int64_t name_until_raw_ns; /* its name is lent: lease/lend.c */
+	bool lent;		   /* these two: dir_attr_leases.h */
+	bool may_renew;		   /* ends with any FORGET */
 };
 
 /* A new entry is zero, but for the first five members. */
@@ -55,6 +57,7 @@ struct inodes_entry {
 	uint32_t read_place; /* these three: atime.h */
 	uint64_t read_version;
 	int64_t read_ns;
+	struct lessee_seen seen;
 	union {
 		struct inodes_pages pages; /* unless is_dir */
 		struct inodes_dir dir;

@@ -101,12 +101,12 @@ void nodepages_end(struct nodepages_stripe *stripe, bool given)
 	pthread_mutex_unlock(&stripe->lock);
 }
 
-void nodepages_missed(struct nodepages *pages)
+void nodepages_note(struct nodepages *pages, bool given)
 {
 	struct nodepages_stripe *mine = stripe_of_thread(pages);
 
 	pthread_mutex_lock(&mine->lock);
-	nodepages_end(mine, false);
+	nodepages_end(mine, given);
 }
 
 struct nodepages_counts nodepages_count(struct nodepages *pages)

@@ -88,8 +88,8 @@ int64_t nodepages_file_ns(struct nodepages *pages);
 
 void nodepages_end(struct nodepages_stripe *stripe, bool given);
 
-/* There was no answer to look at. */
-void nodepages_missed(struct nodepages *pages);
+/* Count an answer or a question that the pages did not decide. */
+void nodepages_note(struct nodepages *pages, bool given);
 
 struct nodepages_counts {
 	uint64_t given;

@@ -13,6 +13,8 @@ void recall_request(const struct recall *recall,
 	request->op = DISTRIBUTED_FS__FILE_OP__OP_LOCK_EVENTS;
 	if (recall->kind == RECALL_HOLDS)
 		request->flags = DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_HOLDS;
+	else if (recall->kind == RECALL_LEASE)
+		request->flags = DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_LEASE;
 	else
 		request->cookie = recall->index;
 }
@@ -26,7 +28,7 @@ int64_t recall_heard(struct recall *recall, enum rfs_err err,
 	*notice = (struct recall_notice){.object = 0};
 	if (err != RFS_ERR_OK)
 		return RETRY_NS;
-	if (recall->kind == RECALL_HOLDS) {
+	if (recall->kind != RECALL_LOCKS) {
 		notice->object = reply->value;
 		notice->recalled = reply->value != 0;
 	} else {
@@ -34,6 +36,9 @@ int64_t recall_heard(struct recall *recall, enum rfs_err err,
 		notice->recalled = reply->locks_lent;
 		recall->index = reply->raft_index;
 	}
+	/* A lease keeps its number, and its listener waits for each return. */
+	if (recall->kind == RECALL_LEASE)
+		return 0;
 	recall->recalled = notice->recalled ? notice->object : 0;
 	return before != 0 && before == recall->recalled ? REPEATED_NS : 0;
 }

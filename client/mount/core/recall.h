@@ -1,4 +1,4 @@
-/* The holder's side of a recall, for lock delegations and for holds.
+/* The holder's side of a recall, for lock delegations, holds and leases.
  *
  * A session that has a delegation keeps one poll open (OP_LOCK_EVENTS). Its
  * node answers when another session wants the delegation, or with nothing after
@@ -23,7 +23,7 @@
 /* The time limit of a poll. */
 #define RECALL_POLL_LIMIT_NS (5 * NS_PER_SEC)
 
-enum recall_kind { RECALL_LOCKS = 0, RECALL_HOLDS };
+enum recall_kind { RECALL_LOCKS = 0, RECALL_HOLDS, RECALL_LEASE };
 
 struct recall_notice {
 	/* The inode of a lock table, or the number of a hold. 0: no news. */

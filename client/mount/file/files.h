@@ -38,8 +38,10 @@ struct handle {
 	uint64_t number; /* 1, 2, ... in this mount */
 	/* Of the file when this description read it; for access times. */
 	_Atomic uint64_t read_version;
-	bool direct;   /* opened with direct_io */
-	bool writable; /* only then close(2) tells of failed writes */
+	_Atomic bool
+		is_read; /* by read(2); else its READs may be for a mapping */
+	bool direct;	 /* opened with direct_io */
+	bool writable;	 /* only then close(2) tells of failed writes */
 	struct write_buffer_told told;
 	uint64_t told_held; /* as deleg_report() has it */
 };

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <sys/statvfs.h>
 
+#include "client/mount/lease/gate.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/reply.h"
 #include "common/units.h"
@@ -34,23 +35,41 @@ static bool set_late(struct mount *mount, uint64_t ino,
 	       files_set_late(&mount->files, ino, change, attr);
 }
 
+static void answer_at_gate(void *req, const struct raftfs_attr *attr)
+{
+	if (attr != NULL)
+		reply_getattr(req, attr, 0, NULL);
+	else
+		fuse_reply_err(req, EIO);
+}
+
 void attr_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
 	struct raftfs_attr attr;
+	struct lend lend;
 
 	if (set_late(mount, ino, NULL, &attr)) {
 		reply_getattr(req, &attr, 0, fi);
 		return;
 	}
 	files_show(&mount->files, ino);
+	lend_begin(&lend, &mount->leases, DEADLINE_ATTR);
 	enum rfs_err err = mount_getattr(mount, ino, &attr);
 
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "getattr", ino, err);
 		return;
 	}
-	const double timeout_s = mount_attr_timeout_s(mount, false, &attr);
+	if (!gate_pass(&lend, &attr, fuse_req_ctx(req)->pid, answer_at_gate,
+		       req))
+		return;
+	if (fi != NULL && S_ISREG(attr.mode))
+		((struct handle *)(uintptr_t)fi->fh)->is_read = true;
+	const double timeout_s =
+		mount->leases.is_enabled
+			? lend_attr(&lend, &attr)
+			: mount_attr_timeout_s(mount, false, &attr);
 
 	reply_getattr(req, &attr, timeout_s, fi);
 }

@@ -286,6 +286,7 @@ void data_forget_open(void *ctx)
 	uint64_t *inos;
 	size_t count = files_list(&mount->files, &inos);
 
+	leases_reset(&mount->leases);
 	for (size_t i = 0; i < count; i++)
 		data_forget_pages(mount, inos[i]);
 	free(inos);
@@ -407,6 +408,9 @@ void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 	}
 	/* If a write fails, what is there instead is read. */
 	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
+	if (!handle_of(fi)->is_read && !handle_of(fi)->direct &&
+	    !pastino_is(ino))
+		leases_await(&mount->leases, ino);
 	enum rfs_err err = read_part(mount, &part);
 
 	if (err != RFS_ERR_OK) {

@@ -7,16 +7,18 @@
  * The kernel asks for names alone, then for each name's attributes. Reading
  * them from the cluster together answers those questions beforehand.
  *
- * With attr_timeout the kernel sends READDIR or READDIRPLUS, in any order
- * within one listing. It keeps the entries of READDIRPLUS as if it had looked
- * them up, so only a name that is known to be current gets attributes.
+ * With attr_timeout or a lease the kernel sends READDIR or READDIRPLUS, in any
+ * order within one listing. It keeps the entries of READDIRPLUS as if it had
+ * looked them up, so only a name that is known to be current gets attributes.
  */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/answer.h"
+#include "client/lib/session.h"
 #include "client/mount/ops/reply.h"
+#include "client/mount/remotemount.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/core/query.h"
@@ -332,6 +334,8 @@ struct fill {
 	bool plus;
 	uint64_t *counted; /* plus: the inodes that went with attributes */
 	size_t counted_count;
+	struct lend lend;
+	bool is_private; /* as in struct lend_entry */
 };
 
 static size_t bytes_for(const struct fill *fill, const char *name)
@@ -400,6 +404,45 @@ static double find_attr(const struct fill *fill, const struct dir *dir,
 	return find_in_page(mount, &dir->latest, index, attr);
 }
 
+/* Under a lease, only an answer that is right now will do. */
+static bool prepare_lent(struct fill *fill, const char *name, uint64_t ino,
+			 struct fuse_entry_param *entry)
+{
+	struct mount *mount = fill->mount;
+	struct raftfs_attr attr;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (files_is_open(&mount->files, ino))
+		return false;
+	if (!deleg_lookup(&mount->hold, fill->ino, name, &attr, &err) &&
+	    (deleg_getattr(&mount->hold, ino, &attr) ||
+	     session_is_behind(mount->fs, fill->ino) ||
+	     !cache_known(&mount->cache, fill->ino, name, &attr)))
+		return false;
+	return err == RFS_ERR_OK && attr.ino == ino &&
+	       reply_prepare_lent(mount, &fill->lend,
+				  &(struct lend_entry){fill->ino, name,
+						       fill->is_private, &attr},
+				  entry);
+}
+
+/* True: *entry has attributes, and is counted. */
+static bool prepare_plus(struct fill *fill, const struct dir *dir, size_t index,
+			 struct fuse_entry_param *entry)
+{
+	const struct dir_entry *listed = &dir->entries[index];
+	struct raftfs_attr attr = {.ino = 0};
+
+	if (fill->mount->leases.is_enabled)
+		return prepare_lent(fill, dir->names + listed->name,
+				    listed->ino, entry);
+	const double timeout_s = find_attr(fill, dir, index, &attr);
+
+	return timeout_s > 0 && attr.ino == listed->ino && attr.mode != 0 &&
+	       reply_prepare_entry(fill->mount, fill->ino, &attr, timeout_s,
+				   entry);
+}
+
 /* False: it does not fit any more. */
 static bool put_entry(struct fill *fill, const struct dir *dir, size_t index)
 {
@@ -407,17 +450,11 @@ static bool put_entry(struct fill *fill, const struct dir *dir, size_t index)
 	const char *name = dir->names + listed->name;
 	struct fuse_entry_param entry = {
 		.attr = {.st_ino = listed->ino, .st_mode = listed->mode}};
-	struct raftfs_attr attr = {.ino = 0};
 
 	if (!fits(fill, name))
 		return false;
-	const double timeout_s =
-		fill->plus ? find_attr(fill, dir, index, &attr) : 0;
-
-	if (timeout_s > 0 && attr.ino == listed->ino && attr.mode != 0 &&
-	    reply_prepare_entry(fill->mount, fill->ino, &attr, timeout_s,
-				&entry))
-		fill->counted[fill->counted_count++] = attr.ino;
+	if (fill->plus && prepare_plus(fill, dir, index, &entry))
+		fill->counted[fill->counted_count++] = listed->ino;
 	put(fill, name, &entry, index + DOTS + 1);
 	return true;
 }
@@ -480,6 +517,9 @@ static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
 				       sizeof(*fill->counted));
 	if (fill->buffer == NULL || (fill->plus && fill->counted == NULL))
 		return RFS_ERR_NOMEM;
+	lend_begin(&fill->lend, &fill->mount->leases, DEADLINE_LISTING);
+	fill->is_private =
+		fill->plus && remotemount_hides(fill->mount, fill->ino);
 	pthread_mutex_lock(&dir->lock);
 	if (offset == 0) {
 		forget(dir);

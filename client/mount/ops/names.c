@@ -6,6 +6,7 @@
 
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/reply.h"
+#include "client/mount/remotemount.h"
 #include "common/pastino.h"
 
 static void answer_entry(fuse_req_t req, const char *what, uint64_t parent,
@@ -53,15 +54,28 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	struct mount *mount = mount_of(req);
 	struct raftfs_attr attr;
+	struct lend lend;
 	enum rfs_err err;
 
+	lend_begin(&lend, &mount->leases, DEADLINE_ENTRY);
 	if (!deleg_lookup(&mount->hold, parent, name, &attr, &err))
 		err = cache_lookup(&mount->cache, parent, name, &attr);
 	else if (err == RFS_ERR_NOENT)
 		err = lookup_unlisted(mount, parent, name, &attr);
 	if (err == RFS_ERR_OK)
 		err = mount_fresh(mount, &attr);
-	answer_entry(req, "lookup", parent, err, &attr);
+	if (mount->leases.is_enabled &&
+	    (err == RFS_ERR_OK || err == RFS_ERR_NOENT))
+		reply_lent_entry(
+			req, &lend,
+			&(struct lend_entry){
+				.dir = parent,
+				.name = name,
+				.is_private = remotemount_hides(mount, parent),
+				.attr = err == RFS_ERR_OK ? &attr : NULL,
+			});
+	else
+		answer_entry(req, "lookup", parent, err, &attr);
 }
 
 void names_mknod(fuse_req_t req, fuse_ino_t parent, const char *name,

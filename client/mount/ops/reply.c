@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "client/mount/fuse_compat.h"
+
 /* Attributes as the kernel gets them. */
 struct told {
 	fuse_req_t req;
@@ -78,6 +80,37 @@ void reply_entry(fuse_req_t req, uint64_t parent,
 		inodes_forget(&mount->inodes, attr->ino, 1);
 }
 
+bool reply_prepare_lent(struct mount *mount, struct lend *lend,
+			const struct lend_entry *name,
+			struct fuse_entry_param *entry)
+{
+	if (!count(mount, name->dir, name->attr))
+		return false;
+	const struct lend_timeouts lent = lend_entry(lend, name);
+
+	fill(mount, name->attr, lent.attr_s, lent.name_s, entry);
+	return true;
+}
+
+void reply_lent_entry(fuse_req_t req, struct lend *lend,
+		      const struct lend_entry *name)
+{
+	struct mount *mount = fuse_req_userdata(req);
+	struct fuse_entry_param entry = {.ino = 0};
+
+	if (name->attr == NULL) {
+		entry.entry_timeout = lend_entry(lend, name).name_s;
+		if (entry.entry_timeout > 0)
+			fuse_reply_entry(req, &entry);
+		else
+			fuse_reply_err(req, ENOENT);
+	} else if (!reply_prepare_lent(mount, lend, name, &entry)) {
+		fuse_reply_err(req, ENOMEM);
+	} else if (fuse_reply_entry(req, &entry) != 0) {
+		inodes_forget(&mount->inodes, name->attr->ino, 1);
+	}
+}
+
 bool reply_create(fuse_req_t req, uint64_t parent,
 		  const struct raftfs_attr *attr,
 		  const struct fuse_file_info *fi)
@@ -116,6 +149,9 @@ static void send_after_drop(struct mount *mount, const struct raftfs_attr *attr,
 		return;
 	}
 	*copy = *told;
+	/* Another thread may write it, and it lends nothing. */
+	copy->timeout_s = 0;
+	fuse_compat_reply_through(NULL, NULL);
 	page_cache_refresh(&mount->pages, attr->ino, attr->version, send_told,
 			   copy);
 }

@@ -12,6 +12,15 @@
 void reply_entry(fuse_req_t req, uint64_t parent,
 		 const struct raftfs_attr *attr);
 
+/* For a LOOKUP under a lease. name->attr NULL: the name is absent. */
+void reply_lent_entry(fuse_req_t req, struct lend *lend,
+		      const struct lend_entry *name);
+
+/* As reply_prepare_entry(), under a lease. */
+RFS_MUST_USE bool reply_prepare_lent(struct mount *mount, struct lend *lend,
+				     const struct lend_entry *name,
+				     struct fuse_entry_param *entry);
+
 /* False: the kernel did not get the description, and will not release it. */
 RFS_MUST_USE bool reply_create(fuse_req_t req, uint64_t parent,
 			       const struct raftfs_attr *attr,

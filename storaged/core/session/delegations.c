@@ -1,4 +1,5 @@
-/* Grants, recalls and ends exclusive holds, and admits commands past both kinds.
+/* Grants, recalls and ends exclusive holds, and admits commands past both
+ * kinds.
  */
 #include "storaged/core/session/delegations.h"
 
@@ -69,8 +70,8 @@ void delegations_enter_epoch(struct apply *a)
 
 /* The next hold after *hold that another session than this one has of these
  * numbers. */
-static bool next_in_way(struct kv *kv, uint64_t session, const struct hold_run *run,
-			struct hold *hold)
+static bool next_in_way(struct kv *kv, uint64_t session,
+			const struct hold_run *run, struct hold *hold)
 {
 	while (next_hold(kv, hold))
 		if (hold->session != session &&
@@ -103,8 +104,8 @@ static bool claim_leases(struct apply *a, const struct hold_run *runs,
 		if (!lease.shared || lease.session == a->command->session)
 			continue;
 		for (size_t i = 0; i < count; i++) {
-			if (!hold_records_run(a->kv, lease.number, runs[i].first,
-					      &row) ||
+			if (!hold_records_run(a->kv, lease.number,
+					      runs[i].first, &row) ||
 			    row.first > runs[i].last)
 				continue;
 			leases_recall(a, &lease, MAX(row.first, runs[i].first));
@@ -203,7 +204,8 @@ enum rfs_err delegations_admit_quota(struct apply *a)
 {
 	const struct hold_run dir = {a->command->target, a->command->target};
 
-	return a->meta.hold_count && !(a->command->flags & COMMAND_QUOTA_USER) &&
+	return a->meta.hold_count &&
+			       !(a->command->flags & COMMAND_QUOTA_USER) &&
 			       claim_leases(a, &dir, 1)
 		       ? RFS_ERR_BUSY
 		       : RFS_ERR_OK;
@@ -211,7 +213,8 @@ enum rfs_err delegations_admit_quota(struct apply *a)
 
 enum rfs_err delegations_need_none(struct apply *a)
 {
-	return a->meta.hold_count && claim(a, &(struct hold_run){0, UINT64_MAX - 1})
+	return a->meta.hold_count &&
+			       claim(a, &(struct hold_run){0, UINT64_MAX - 1})
 		       ? RFS_ERR_BUSY
 		       : RFS_ERR_OK;
 }

@@ -87,7 +87,8 @@ RFS_MUST_USE bool delegations_any(struct kv *kv);
 RFS_MUST_USE bool delegations_older(struct kv *kv, uint64_t index);
 
 /* May the command go on? HELD: it concerns what another session holds or
- * leases, which is recalled now. Only while there are holds (meta.hold_count). */
+ * leases, which is recalled now. Only while there are holds (meta.hold_count).
+ */
 RFS_MUST_USE enum rfs_err delegations_admit(struct apply *a);
 
 /* The same for SET_QUOTA, which has no session and changes the ctime of its

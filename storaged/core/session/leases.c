@@ -45,7 +45,8 @@ void leases_recall(struct apply *a, struct hold *lease, uint64_t wanted)
 	a->effects->holds_recalled = true;
 }
 
-/* Take the numbers of an exclusive hold out of the runs that were just added. */
+/* Take the numbers of an exclusive hold out of the runs that were just added.
+ */
 static void leave_held(struct apply *a, struct hold *lease, uint64_t hold)
 {
 	struct hold_run held;
@@ -112,8 +113,9 @@ enum rfs_err leases_return(struct apply *a)
 		return RFS_ERR_OK;
 	}
 	if (lease.wanted != 0 &&
-	    !hold_records_overlap(a->kv, lease.number,
-				  &(struct hold_run){lease.wanted, lease.wanted}))
+	    !hold_records_overlap(
+		    a->kv, lease.number,
+		    &(struct hold_run){lease.wanted, lease.wanted}))
 		lease.recalled = false;
 	hold_records_save(a, &lease);
 	return RFS_ERR_OK;

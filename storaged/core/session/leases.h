@@ -5,10 +5,10 @@
  * their attributes.
  *
  *	none -> held      LEASE
- *	held -> recalled  another session's command or HOLD; the end of the session
- *	recalled -> held  LEASE_RETURN of the inode that is wanted
- *	any  -> none      LEASE_RETURN with HOLD_END
- *	recalled -> none  LEASE_BREAK, LEASES_BREAK_NS after the recall
+ *	held -> recalled  another session's command or HOLD; the end of the
+ * session recalled -> held  LEASE_RETURN of the inode that is wanted any  ->
+ * none      LEASE_RETURN with HOLD_END recalled -> none  LEASE_BREAK,
+ * LEASES_BREAK_NS after the recall
  *
  * A lease has no end time. A holder that has read it without a recall may count
  * on it for LEASES_TIMEOUT_NS + LEASES_MARGIN_NS from the start of that read.

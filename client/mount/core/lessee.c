@@ -1,0 +1,295 @@
+/* Decides what is wanted and what may be lent, and follows own changes. */
+#include "client/mount/core/lessee.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "client/mount/core/lessee_blocks.h"
+#include "common/pastino.h"
+#include "common/treehash.h"
+
+#define SETTLE_NS (10 * NS_PER_MS)
+/* After a recall, the command that caused it is sent again within 100 ms. */
+#define TURN_NS (150 * NS_PER_MS)
+
+struct lessee *lessee_new(bool singly)
+{
+	struct lessee *lessee = calloc(1, sizeof(*lessee));
+
+	if (lessee == NULL)
+		return NULL;
+	lessee->singly = singly;
+	lessee->confirmed_ns = lessee->asked_ns = INT64_MIN / 2;
+	lessee->checked_ns = lessee->used_ns = INT64_MIN / 2;
+	return lessee;
+}
+
+void lessee_free(struct lessee *lessee)
+{
+	struct lessee_block *block;
+
+	if (lessee == NULL)
+		return;
+	table_for_each (&lessee->blocks, block)
+		free(block);
+	table_fini(&lessee->blocks);
+	free(lessee);
+}
+
+/* --- wanting (K2) --- */
+
+static struct lessee_block *need_block(struct lessee *lessee, uint64_t ino)
+{
+	struct lessee_block *block = lessee_block_of(lessee, ino);
+
+	if (block != NULL || pastino_is(ino) || lessee->must_end)
+		return block;
+	if (table_count(&lessee->blocks) == LESSEE_BLOCKS_MAX) {
+		lessee_reset(lessee);
+		return NULL;
+	}
+	block = calloc(1, sizeof(*block));
+	if (block == NULL)
+		return NULL;
+	block->number = ino / LESSEE_BLOCK;
+	block->returned_tick = lessee->tick;
+	if (table_add(&lessee->blocks, block, &block->in_table, &block->number))
+		return block;
+	free(block);
+	return NULL;
+}
+
+static void use(struct lessee *lessee, int64_t now_ns)
+{
+	lessee->used_ns = now_ns;
+	lessee->is_idle = false;
+}
+
+static bool is_contested(const struct lessee_block *block,
+			 const struct lessee_look *look,
+			 const struct lessee_seen *seen)
+{
+	const int64_t pause_ns =
+		block->recalled_ino == look->ino ? LESSEE_QUIET_NS : TURN_NS;
+
+	return look->now_ns < block->recalled_ns + pause_ns ||
+	       (seen->foreign_ns != 0 &&
+		look->now_ns < seen->foreign_ns + LESSEE_QUIET_NS);
+}
+
+static void want(struct lessee *lessee, const struct lessee_look *look,
+		 const struct lessee_seen *seen)
+{
+	struct lessee_block *block = need_block(lessee, look->ino);
+
+	if (block == NULL || lessee_bit(block->leased, look->ino) ||
+	    (block->recalled_ino != 0 && is_contested(block, look, seen)))
+		return;
+	if (block->recalled_ino != 0 || lessee->singly)
+		lessee_set(block->wanted, look->ino);
+	else
+		memset(block->wanted, 0xff, sizeof(block->wanted));
+	lessee->wants = true;
+}
+
+static const struct lessee_slot *slot_of(const struct lessee *lessee,
+					 uint64_t hash)
+{
+	return &lessee->slots[hash % LESSEE_SLOTS];
+}
+
+static uint64_t own_index(const struct lessee *lessee, uint64_t hash)
+{
+	return MAX(slot_of(lessee, hash)->index, lessee->floor_index);
+}
+
+bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
+		struct lessee_seen *seen)
+{
+	if (!seen->is_known)
+		*seen = (struct lessee_seen){.is_known = true,
+					     .version = look->version,
+					     .told_version = look->version,
+					     .told_ns = INT64_MIN / 2};
+	if (look->version > seen->version &&
+	    look->version > own_index(lessee, treehash_inode(look->ino)))
+		seen->foreign_ns = look->now_ns;
+	seen->version = look->version;
+	if (look->version != seen->told_version && look->is_getattr) {
+		seen->told_version = look->version;
+		seen->told_ns = look->now_ns;
+	}
+	use(lessee, look->now_ns);
+	want(lessee, look, seen);
+	return look->version == 0 ||
+	       (look->version == seen->told_version &&
+		look->now_ns >= seen->told_ns + SETTLE_NS);
+}
+
+void lessee_hurry(struct lessee *lessee, const struct lessee_look *look)
+{
+	struct lessee_block *block = need_block(lessee, look->ino);
+
+	use(lessee, look->now_ns);
+	if (block == NULL || lessee_bit(block->leased, look->ino) ||
+	    (block->recalled_ino == look->ino &&
+	     look->version <= block->returned_index &&
+	     look->now_ns < block->recalled_ns + TURN_NS))
+		return;
+	lessee_set(block->wanted, look->ino);
+	lessee->wants = lessee->hurries = true;
+}
+
+/* --- lending (K3) --- */
+
+/* NULL unless the inode is leased, and the lease was confirmed in time. */
+static struct lessee_block *trusted_block(const struct lessee *lessee,
+					  uint64_t ino, int64_t now_ns)
+{
+	struct lessee_block *block = lessee_block_of(lessee, ino);
+
+	return block != NULL && lessee_bit(block->leased, ino) &&
+			       now_ns < lessee->confirmed_ns + LEASES_TIMEOUT_NS
+		       ? block
+		       : NULL;
+}
+
+int64_t lessee_left_ns(const struct lessee *lessee, uint64_t ino, uint64_t tick,
+		       int64_t now_ns)
+{
+	const struct lessee_block *block = trusted_block(lessee, ino, now_ns);
+
+	return block != NULL && block->granted_tick <= tick
+		       ? lessee->confirmed_ns + LEASES_TIMEOUT_NS - now_ns
+		       : 0;
+}
+
+bool lessee_has_kept(const struct lessee *lessee, uint64_t ino, uint64_t tick,
+		     int64_t now_ns)
+{
+	const struct lessee_block *block = trusted_block(lessee, ino, now_ns);
+
+	return block != NULL && block->returned_tick <= tick;
+}
+
+bool lessee_is_unchanged(const struct lessee *lessee, uint64_t hash,
+			 uint64_t tick)
+{
+	const struct lessee_slot *slot = slot_of(lessee, hash);
+
+	return slot->changing == 0 && slot->tick <= tick;
+}
+
+int64_t lessee_lend(struct lessee *lessee, const struct lessee_look *look)
+{
+	const int64_t left_ns =
+		lessee_left_ns(lessee, look->ino, look->tick, look->now_ns);
+
+	if (left_ns == 0 ||
+	    !lessee_is_unchanged(lessee, treehash_inode(look->ino), look->tick))
+		return 0;
+	lessee_set(lessee_block_of(lessee, look->ino)->lent, look->ino);
+	return left_ns;
+}
+
+bool lessee_proves(struct lessee *lessee, uint64_t ino, uint64_t hash,
+		   uint64_t index, int64_t now_ns)
+{
+	const struct lessee_block *block = trusted_block(lessee, ino, now_ns);
+
+	return block != NULL && index >= block->since_index &&
+	       slot_of(lessee, hash)->changing == 0 &&
+	       index >= own_index(lessee, hash);
+}
+
+/* --- taking back (K5) --- */
+
+uint64_t lessee_first_lent(const struct lessee *lessee, struct hold_run run)
+{
+	const struct lessee_block *block = NULL;
+
+	for (uint64_t ino = run.first; ino <= run.last; ino++) {
+		if (ino == run.first || ino % LESSEE_BLOCK == 0)
+			block = lessee_block_of(lessee, ino);
+		if (block != NULL && lessee_bit(block->lent, ino))
+			return ino;
+	}
+	return 0;
+}
+
+void lessee_taken_back(struct lessee *lessee, uint64_t ino)
+{
+	struct lessee_block *block = lessee_block_of(lessee, ino);
+
+	if (block != NULL)
+		lessee_clear(block->lent, ino);
+}
+
+int64_t lessee_lapse_ns(const struct lessee *lessee)
+{
+	return lessee->confirmed_ns + LEASES_TIMEOUT_NS + LEASES_MARGIN_NS;
+}
+
+/* The search goes on where the last one ended. */
+bool lessee_lent_block(struct lessee *lessee, struct hold_run *run)
+{
+	for (size_t left = table_count(&lessee->blocks); left > 0; left--) {
+		struct lessee_block *block = table_first(&lessee->blocks);
+
+		table_move_last(&lessee->blocks, block);
+		if (!lessee_any(block->lent))
+			continue;
+		run->first = block->number * LESSEE_BLOCK;
+		run->last = run->first + LESSEE_BLOCK - 1;
+		return true;
+	}
+	return false;
+}
+
+/* --- own changes (K12) --- */
+
+void lessee_change_begin(struct lessee *lessee, uint64_t hash)
+{
+	lessee->slots[hash % LESSEE_SLOTS].changing++;
+}
+
+void lessee_change_end(struct lessee *lessee, uint64_t hash, uint64_t index)
+{
+	struct lessee_slot *slot = &lessee->slots[hash % LESSEE_SLOTS];
+
+	lessee->newest_index = MAX(lessee->newest_index, index);
+	slot->changing--;
+	slot->tick = ++lessee->tick;
+	slot->index = lessee->newest_index;
+}
+
+void lessee_changed_all(struct lessee *lessee, uint64_t index)
+{
+	lessee->newest_index = MAX(lessee->newest_index, index);
+	lessee->floor_index = lessee->newest_index;
+}
+
+unsigned int lessee_naming_begin(struct lessee *lessee)
+{
+	lessee->naming[lessee->phase]++;
+	return lessee->phase;
+}
+
+void lessee_naming_end(struct lessee *lessee, unsigned int phase)
+{
+	lessee->naming[phase]--;
+}
+
+void lessee_reset(struct lessee *lessee)
+{
+	struct lessee_block *block;
+
+	lessee->reset_tick = ++lessee->tick;
+	table_for_each (&lessee->blocks, block) {
+		memset(block->leased, 0, sizeof(block->leased));
+		block->returned_tick = lessee->tick;
+	}
+	lessee->granted_count = 0;
+	lessee->must_end = true;
+}

@@ -1,0 +1,37 @@
+/* The bits of a lease's blocks, for lessee.c and lessee_steps.c. */
+#ifndef RAFTFS_CLIENT_MOUNT_CORE_LESSEE_BLOCKS_H
+#define RAFTFS_CLIENT_MOUNT_CORE_LESSEE_BLOCKS_H
+
+#include "client/mount/core/lessee.h"
+
+/* NULL: nothing in it was wanted yet. */
+static inline struct lessee_block *lessee_block_of(const struct lessee *lessee,
+						   uint64_t ino)
+{
+	return table_find(&lessee->blocks, ino / LESSEE_BLOCK);
+}
+
+static inline bool lessee_bit(const uint64_t *bits, uint64_t ino)
+{
+	return bits[ino % LESSEE_BLOCK / 64] >> ino % 64 & 1;
+}
+
+static inline void lessee_set(uint64_t *bits, uint64_t ino)
+{
+	bits[ino % LESSEE_BLOCK / 64] |= UINT64_C(1) << ino % 64;
+}
+
+static inline void lessee_clear(uint64_t *bits, uint64_t ino)
+{
+	bits[ino % LESSEE_BLOCK / 64] &= ~(UINT64_C(1) << ino % 64);
+}
+
+static inline bool lessee_any(const uint64_t *bits)
+{
+	for (size_t i = 0; i < LESSEE_WORDS; i++)
+		if (bits[i] != 0)
+			return true;
+	return false;
+}
+
+#endif

@@ -1,0 +1,334 @@
+/* The requests of a lease, the most urgent first: end, return, check, ask. */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "client/mount/core/lessee_blocks.h"
+#include "storaged/core/record/inode.h"
+
+#define CONFIRM_NS (LEASES_TIMEOUT_NS / 5)
+#define ASK_NS	   (50 * NS_PER_MS)
+#define IDLE_NS	   (10 * NS_PER_SEC)
+#define RETRY_NS   (100 * NS_PER_MS)
+#define REFUSED_NS (5 * NS_PER_SEC) /* the cluster grants no leases */
+
+/* So that any block fits into what is left of a step. */
+#define STEP_BLOCKS (COMMAND_NUMBERS_MAX / LESSEE_BLOCK)
+#define STEP_RUNS   (COMMAND_RUNS_MAX - LESSEE_BLOCK)
+
+void lessee_heard(struct lessee *lessee)
+{
+	lessee->must_check = true;
+}
+
+/* --- what is due --- */
+
+static bool has_grant(const struct lessee *lessee)
+{
+	return lessee->granted_count > 0 && lessee->naming[!lessee->phase] == 0;
+}
+
+/* A lease that nobody uses needs no confirmation. */
+static int64_t check_ns(const struct lessee *lessee)
+{
+	if (lessee->must_check || has_grant(lessee))
+		return INT64_MIN;
+	return lessee->may_have &&
+			       lessee->checked_ns <
+				       lessee->used_ns + LEASES_TIMEOUT_NS * 3
+		       ? lessee->checked_ns + CONFIRM_NS
+		       : INT64_MAX;
+}
+
+static int64_t ask_ns(const struct lessee *lessee)
+{
+	if (!lessee->wants || lessee->granted_count > 0 ||
+	    lessee->naming[!lessee->phase] > 0)
+		return INT64_MAX;
+	return lessee->hurries ? INT64_MIN : lessee->asked_ns + ASK_NS;
+}
+
+static int64_t idle_ns(const struct lessee *lessee)
+{
+	return lessee->may_have && !lessee->is_idle ? lessee->used_ns + IDLE_NS
+						    : INT64_MAX;
+}
+
+int64_t lessee_due_ns(const struct lessee *lessee)
+{
+	const int64_t checks_ns = check_ns(lessee);
+	const int64_t asks_ns = ask_ns(lessee);
+	const int64_t idles_ns = idle_ns(lessee);
+	const int64_t due_ns = lessee->must_end || lessee->recalled_ino != 0
+				       ? INT64_MIN
+				       : MIN(checks_ns, MIN(asks_ns, idles_ns));
+
+	return MAX(due_ns, lessee->resting_until_ns);
+}
+
+/* --- beginning a step --- */
+
+/* A remote client's root has another number in the cluster, so it stands alone.
+ */
+static void add_runs(struct lessee_step *step, const struct lessee_block *block,
+		     const uint64_t *bits, bool singly)
+{
+	const uint64_t first = block->number * LESSEE_BLOCK;
+
+	for (uint64_t ino = MAX(first, 1); ino < first + LESSEE_BLOCK; ino++) {
+		struct hold_run *last =
+			&step->runs[MAX(step->run_count, 1) - 1];
+
+		if (!lessee_bit(bits, ino))
+			continue;
+		if (!singly && step->run_count > 0 && last->last == ino - 1 &&
+		    last->last != INODE_ROOT)
+			last->last = ino;
+		else
+			step->runs[step->run_count++] =
+				(struct hold_run){ino, ino};
+	}
+}
+
+static void begin_ask(struct lessee *lessee, struct lessee_step *step)
+{
+	struct lessee_block *block;
+	size_t block_count = 0;
+
+	lessee->wants = lessee->hurries = false;
+	table_for_each (&lessee->blocks, block) {
+		if (!lessee_any(block->wanted))
+			continue;
+		if (step->run_count > STEP_RUNS ||
+		    block_count++ == STEP_BLOCKS) {
+			lessee->wants = true;
+			break;
+		}
+		for (size_t i = 0; i < LESSEE_WORDS; i++) {
+			block->wanted[i] &= ~block->leased[i];
+			block->asked[i] |= block->wanted[i];
+		}
+		add_runs(step, block, block->wanted, lessee->singly);
+		memset(block->wanted, 0, sizeof(block->wanted));
+	}
+	if (step->run_count == 0)
+		return;
+	step->kind = LESSEE_ASK;
+	lessee->asked_ns = step->began_ns;
+}
+
+static void begin_check(struct lessee *lessee, struct lessee_step *step)
+{
+	step->kind = LESSEE_CHECK;
+	lessee->must_check = false;
+	lessee->checked_ns = step->began_ns;
+	if (!has_grant(lessee))
+		return;
+	step->run_count = lessee->granted_count;
+	memcpy(step->runs, lessee->granted,
+	       step->run_count * sizeof(*step->runs));
+	lessee->granted_count = 0;
+}
+
+/* All but the open files. From here on none of it is lent. */
+static void give_up(struct lessee *lessee, struct lessee_block *block,
+		    struct lessee_open open, struct lessee_step *step)
+{
+	uint64_t going[LESSEE_WORDS];
+
+	memcpy(going, block->asked, sizeof(going));
+	for (size_t i = 0; i < open.count; i++)
+		if (open.inos[i] / LESSEE_BLOCK == block->number)
+			lessee_clear(going, open.inos[i]);
+	if (step->recalled_ino != 0)
+		lessee_set(going, step->recalled_ino);
+	for (size_t i = 0; i < LESSEE_WORDS; i++) {
+		block->wanted[i] &= ~going[i];
+		block->asked[i] &= ~going[i];
+		block->leased[i] &= ~going[i];
+	}
+	block->returned_tick = ++lessee->tick;
+	add_runs(step, block, going, false);
+	step->kind = LESSEE_RETURN;
+}
+
+static void begin_end(struct lessee *lessee, struct lessee_step *step)
+{
+	lessee_reset(lessee);
+	step->kind = LESSEE_END;
+	step->began_tick = lessee->tick;
+}
+
+static void begin_return(struct lessee *lessee, struct lessee_open open,
+			 struct lessee_step *step)
+{
+	struct lessee_block *block =
+		lessee_block_of(lessee, lessee->recalled_ino);
+
+	if (block == NULL) {
+		begin_end(lessee, step);
+		return;
+	}
+	step->recalled_ino = block->recalled_ino = lessee->recalled_ino;
+	block->recalled_ns = step->began_ns;
+	block->returned_index = UINT64_MAX;
+	lessee->recalled_ino = 0;
+	give_up(lessee, block, open, step);
+}
+
+static void begin_idle(struct lessee *lessee, struct lessee_open open,
+		       struct lessee_step *step)
+{
+	struct lessee_block *block;
+	size_t block_count = 0;
+
+	if (open.count == 0) {
+		begin_end(lessee, step);
+		return;
+	}
+	table_for_each (&lessee->blocks, block) {
+		const size_t before = step->run_count;
+
+		if (before > STEP_RUNS || block_count == STEP_BLOCKS)
+			return;
+		if (lessee_any(block->asked))
+			give_up(lessee, block, open, step);
+		block_count += step->run_count > before;
+	}
+	lessee->is_idle = true;
+	if (step->run_count == 0)
+		step->kind = LESSEE_WAIT;
+}
+
+void lessee_next(struct lessee *lessee, int64_t now_ns, struct lessee_open open,
+		 struct lessee_step *step)
+{
+	step->kind = LESSEE_WAIT;
+	step->recalled_ino = 0;
+	step->run_count = 0;
+	step->began_ns = now_ns;
+	step->began_tick = lessee->tick;
+	if (now_ns < lessee_due_ns(lessee))
+		step->kind = LESSEE_WAIT;
+	else if (lessee->must_end)
+		begin_end(lessee, step);
+	else if (lessee->recalled_ino != 0)
+		begin_return(lessee, open, step);
+	else if (now_ns >= check_ns(lessee))
+		begin_check(lessee, step);
+	else if (now_ns >= ask_ns(lessee))
+		begin_ask(lessee, step);
+	else
+		begin_idle(lessee, open, step);
+	step->until_ns = lessee_due_ns(lessee);
+}
+
+/* --- ending a step --- */
+
+static void asked(struct lessee *lessee, const struct lessee_step *step)
+{
+	lessee->may_have = true;
+	lessee->granted_count = step->run_count;
+	memcpy(lessee->granted, step->runs,
+	       step->run_count * sizeof(*step->runs));
+	lessee->phase = !lessee->phase;
+}
+
+static void adopt(struct lessee *lessee, struct hold_run run, uint64_t version)
+{
+	struct lessee_block *block = NULL;
+
+	for (uint64_t ino = run.first; ino <= run.last; ino++) {
+		if (ino == run.first || ino % LESSEE_BLOCK == 0)
+			block = lessee_block_of(lessee, ino);
+		if (block == NULL || !lessee_bit(block->asked, ino))
+			continue;
+		lessee_set(block->leased, ino);
+		block->granted_tick = lessee->tick;
+		block->since_index = MAX(block->since_index, version);
+	}
+}
+
+static void checked(struct lessee *lessee, const struct lessee_step *step,
+		    const struct lessee_answer *answer)
+{
+	const bool is_broken =
+		answer->number == 0 ||
+		(lessee->number != 0 && answer->number != lessee->number);
+
+	if (is_broken || (answer->recalled && answer->wanted == 0)) {
+		lessee_reset(lessee);
+		return;
+	}
+	lessee->number = answer->number;
+	if (answer->recalled)
+		lessee->recalled_ino = answer->wanted;
+	else
+		lessee->confirmed_ns = step->began_ns;
+	lessee->tick += answer->count > 0;
+	for (size_t i = 0; i < answer->count; i++)
+		adopt(lessee,
+		      (struct hold_run){answer->stretches[2 * i],
+					answer->stretches[2 * i + 1] - 1},
+		      answer->versions[i]);
+}
+
+static void returned(struct lessee *lessee, const struct lessee_step *step,
+		     const struct lessee_answer *answer)
+{
+	struct lessee_block *block =
+		lessee_block_of(lessee, step->recalled_ino);
+
+	if (step->recalled_ino != 0 && block != NULL)
+		block->returned_index = answer->index;
+	lessee->must_check = true;
+}
+
+/* A change that was given up during the step may overtake its command. */
+static void ended(struct lessee *lessee, const struct lessee_step *step)
+{
+	struct lessee_block *block;
+
+	table_for_each (&lessee->blocks, block)
+		free(block);
+	table_fini(&lessee->blocks);
+	lessee->may_have = lessee->must_check = false;
+	lessee->wants = lessee->hurries = false;
+	lessee->number = lessee->recalled_ino = 0;
+	lessee->confirmed_ns = INT64_MIN / 2;
+	lessee->must_end = lessee->reset_tick > step->began_tick;
+}
+
+static void failed(struct lessee *lessee, const struct lessee_step *step,
+		   enum rfs_err err, int64_t now_ns)
+{
+	const bool is_refused = lessee_is_refusal(err);
+
+	lessee->resting_until_ns =
+		now_ns + (is_refused ? REFUSED_NS : RETRY_NS);
+	if (is_refused && !lessee->may_have) {
+		ended(lessee, step);
+	} else if (step->kind == LESSEE_CHECK) {
+		lessee->must_check = true;
+	} else {
+		lessee->may_have = true;
+		lessee_reset(lessee);
+	}
+}
+
+void lessee_done(struct lessee *lessee, const struct lessee_step *step,
+		 const struct lessee_answer *answer, int64_t now_ns)
+{
+	if (answer->err != RFS_ERR_OK)
+		failed(lessee, step, answer->err, now_ns);
+	else if (step->kind == LESSEE_END)
+		ended(lessee, step);
+	else if (lessee->must_end)
+		lessee->may_have = true;
+	else if (step->kind == LESSEE_ASK)
+		asked(lessee, step);
+	else if (step->kind == LESSEE_CHECK)
+		checked(lessee, step, answer);
+	else
+		returned(lessee, step, answer);
+}

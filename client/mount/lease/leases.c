@@ -1,0 +1,431 @@
+/* The thread that carries out the steps of core/lessee.h. */
+#include "client/mount/lease/leases.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "client/lib/session.h"
+#include "client/mount/condwait.h"
+#include "client/mount/fuse_compat.h"
+#include "client/mount/lease/deadline.h"
+#include "common/os/keyhash.h"
+#include "common/os/log.h"
+
+#define CALL_LIMIT_NS (2 * NS_PER_SEC)
+#define LAST_LIMIT_NS (500 * NS_PER_MS)
+#define HEARD_NS      (100 * NS_PER_MS)
+#define FORGET_US     200u /* between two drops of an inode that is on its way */
+
+#define AWAIT_NS      (300 * NS_PER_MS)
+#define AWAIT_LOOK_NS NS_PER_MS
+/* A READ has locked its pages, for which a drop may wait. */
+#define AWAIT_DROP_NS (5 * NS_PER_MS)
+#define DROPS_MAX     8
+
+void leases_unlock(struct leases *leases)
+{
+	const int64_t due_ns = lessee_due_ns(leases->lessee);
+	const bool wakes = due_ns < leases->due_ns && !leases->is_stepping;
+
+	if (wakes)
+		leases->due_ns = due_ns;
+	pthread_mutex_unlock(&leases->lock);
+	if (wakes)
+		(void)flusher_wake(&leases->thread);
+}
+
+/* --- taking back (K5) --- */
+
+static ssize_t write_drop(void *ctx, int fd, struct iovec *parts, int count)
+{
+	return deadline_write(fd, parts, count, DEADLINE_DROP,
+			      *(const int64_t *)ctx);
+}
+
+/* ENOENT for an inode that the kernel should have: a reply with it, or a
+ * FORGET, is on its way. */
+static void drop_attributes(struct leases *leases, uint64_t ino,
+			    int64_t until_ns, bool retries)
+{
+	while (clock_boot_ns() < until_ns &&
+	       inodes_has(leases->deps.inodes, ino) &&
+	       fuse_compat_drop_attributes(leases->deps.session, ino,
+					   write_drop, &until_ns) == ENOENT &&
+	       retries)
+		usleep(FORGET_US);
+}
+
+static void take_back_until(struct leases *leases, struct hold_run run,
+			    int64_t until_ns)
+{
+	while ((run.first = lessee_first_lent(leases->lessee, run)) != 0) {
+		const bool retries = !leases->is_stopping;
+
+		leases_unlock(leases);
+		drop_attributes(leases, run.first, until_ns, retries);
+		leases_lock(leases);
+		lessee_taken_back(leases->lessee, run.first++);
+	}
+}
+
+void leases_take_back(struct leases *leases, struct hold_run run)
+{
+	take_back_until(leases, run, lessee_lapse_ns(leases->lessee));
+}
+
+static void take_all_back(struct leases *leases, int64_t until_ns)
+{
+	struct hold_run run;
+
+	while (lessee_lent_block(leases->lessee, &run))
+		take_back_until(leases, run, until_ns);
+}
+
+void leases_pause(struct leases *leases)
+{
+	if (!leases->is_enabled)
+		return;
+	leases_lock(leases);
+	leases->pauses++;
+	take_all_back(leases, clock_boot_ns() + LEASES_BREAK_NS);
+	leases_unlock(leases);
+}
+
+void leases_resume(struct leases *leases)
+{
+	if (!leases->is_enabled)
+		return;
+	leases_lock(leases);
+	leases->pauses--;
+	leases_unlock(leases);
+}
+
+void leases_reset(struct leases *leases)
+{
+	if (!leases->is_enabled)
+		return;
+	leases_pause(leases);
+	leases_lock(leases);
+	lessee_reset(leases->lessee);
+	leases->pauses--;
+	leases_unlock(leases);
+}
+
+/* --- pages of mapped files --- */
+
+/* A drop voids a reply to GETATTR that is under way. That is harmless only if
+ * the kernel has these attributes already, or if no read(2) waits for them. */
+static bool may_drop_pages(struct leases *leases, uint64_t ino)
+{
+	struct raftfs_attr attr;
+	struct inodes_entry *entry;
+
+	if (!files_is_open(leases->deps.files, ino) ||
+	    session_is_behind(leases->deps.fs, ino) ||
+	    cache_getattr(leases->deps.cache, ino, &attr) != RFS_ERR_OK ||
+	    (entry = inodes_lock_file(leases->deps.inodes, ino)) == NULL)
+		return false;
+	const bool may = entry->seen.is_mapped ||
+			 entry->pages.told_version == attr.version;
+
+	inodes_unlock(leases->deps.inodes, entry);
+	return may;
+}
+
+/* Under the lock, which is given up meanwhile. */
+static void drop_pages(struct leases *leases, uint64_t ino)
+{
+	struct files *files = leases->deps.files;
+
+	leases_unlock(leases);
+	const bool drops = may_drop_pages(leases, ino);
+
+	leases_lock(leases);
+	leases->is_refilled = drops;
+	for (int i = 0; i < DROPS_MAX && leases->is_refilled; i++) {
+		leases->dropping_ino = ino;
+		leases->is_refilled = false;
+		leases_unlock(leases);
+		files->forget_pages(files->forget_ctx, ino);
+		leases_lock(leases);
+	}
+	leases->dropping_ino = 0;
+}
+
+/* Under the lock. */
+static bool may_fill(struct leases *leases, uint64_t ino, int64_t waited_ns)
+{
+	if (leases->dropping_ino == ino && waited_ns >= AWAIT_DROP_NS) {
+		leases->is_refilled = true;
+		return true;
+	}
+	return waited_ns >= AWAIT_NS ||
+	       leases->lessee->resting_until_ns > clock_boot_ns() ||
+	       lessee_left_ns(leases->lessee, ino, UINT64_MAX, clock_boot_ns());
+}
+
+static void note_mapped(struct leases *leases, uint64_t ino)
+{
+	struct inodes_entry *entry = inodes_lock(leases->deps.inodes, ino);
+
+	if (entry == NULL)
+		return;
+	entry->seen.is_mapped = true;
+	inodes_unlock(leases->deps.inodes, entry);
+}
+
+void leases_await(struct leases *leases, uint64_t ino)
+{
+	const int64_t began_ns = clock_raw_ns();
+	struct raftfs_attr attr;
+
+	if (!leases->is_enabled)
+		return;
+	leases_lock(leases);
+	while (!may_fill(leases, ino, clock_raw_ns() - began_ns)) {
+		leases_unlock(leases);
+		note_mapped(leases, ino);
+		if (cache_getattr(leases->deps.cache, ino, &attr) != RFS_ERR_OK)
+			return;
+		leases_lock(leases);
+		lessee_hurry(leases->lessee,
+			     &(struct lessee_look){.ino = ino,
+						   .version = attr.version,
+						   .now_ns = clock_boot_ns()});
+		leases_unlock(leases);
+		leases_lock(leases);
+		if (!may_fill(leases, ino, 0))
+			(void)condwait_until(&leases->stepped, &leases->lock,
+					     clock_raw_ns() + AWAIT_LOOK_NS);
+	}
+	leases_unlock(leases);
+}
+
+/* --- steps --- */
+
+static void write_runs(struct leases *leases, struct writer *w)
+{
+	const struct lessee_step *step = leases->step;
+	struct raftfs *fs = leases->deps.fs;
+	const bool by_ticket =
+		session_is_remote(fs) && step->kind != LESSEE_RETURN;
+
+	for (size_t i = 0; i < step->run_count; i++) {
+		const struct hold_run *run = &step->runs[i];
+
+		writer_u64le(w, run->first);
+		writer_u64le(w, by_ticket
+					? tickets_get(&fs->tickets, run->first)
+					: run->last);
+	}
+}
+
+/* The caller frees call->request.data. */
+static enum rfs_err send_step(struct leases *leases, struct call *call)
+{
+	const struct lessee_step *step = leases->step;
+	struct raftfs *fs = leases->deps.fs;
+	ProtobufCBinaryData *data = &call->request.data;
+	struct writer w;
+
+	call_init(call, step->kind == LESSEE_CHECK
+				? DISTRIBUTED_FS__FILE_OP__OP_LEASES
+			: step->kind == LESSEE_ASK
+				? DISTRIBUTED_FS__FILE_OP__OP_LEASE
+				: DISTRIBUTED_FS__FILE_OP__OP_LEASE_RETURN);
+	call->first = true;
+	call->mutation = step->kind != LESSEE_CHECK;
+	call->request.flags = step->kind == LESSEE_END ? COMMAND_HOLD_END : 0;
+	data->len = step->run_count * COMMAND_RUN_BYTES;
+	data->data = malloc(data->len + 1);
+	if (data->data == NULL)
+		return RFS_ERR_NOMEM;
+	writer_init(&w, data->data, data->len);
+	write_runs(leases, &w);
+	const enum rfs_err err =
+		call->mutation ? session_open(fs, &call->fence) : RFS_ERR_OK;
+
+	return err != RFS_ERR_OK ? err : session_run(fs, call);
+}
+
+static struct lessee_answer answer_of(const struct call *call, enum rfs_err err)
+{
+	const DistributedFs__FileReply *reply = call->reply;
+
+	if (err != RFS_ERR_OK)
+		return (struct lessee_answer){.err = err};
+	return (struct lessee_answer){
+		.index = reply->raft_index,
+		.number = reply->value,
+		.recalled = reply->lease_recalled,
+		.wanted = reply->locks_ino,
+		.count = MIN(reply->n_versions, reply->n_stretches / 2),
+		.stretches = reply->stretches,
+		.versions = reply->versions,
+	};
+}
+
+static void warn_if_refused(struct leases *leases, enum rfs_err err)
+{
+	if (!lessee_is_refusal(err) || leases->has_warned)
+		return;
+	leases->has_warned = true;
+	log_warn("lease has no effect for now: it needs release 0.5.0 on all "
+		 "nodes, and on a node a mount by root");
+}
+
+/* Under the lock, which is given up meanwhile. */
+static void carry_out(struct leases *leases)
+{
+	const struct lessee_step *step = leases->step;
+	struct call call;
+
+	if (step->kind == LESSEE_END)
+		take_all_back(leases, lessee_lapse_ns(leases->lessee));
+	for (size_t i = 0; step->kind == LESSEE_RETURN && i < step->run_count;
+	     i++)
+		leases_take_back(leases, step->runs[i]);
+	if (step->recalled_ino != 0)
+		drop_pages(leases, step->recalled_ino);
+	leases_unlock(leases);
+	const enum rfs_err err = send_step(leases, &call);
+	const struct lessee_answer answer = answer_of(&call, err);
+
+	leases_lock(leases);
+	lessee_done(leases->lessee, step, &answer, clock_boot_ns());
+	warn_if_refused(leases, err);
+	free(call.request.data.data);
+	call_fini(&call);
+}
+
+/* False: nothing is due. */
+static bool take_step(struct leases *leases)
+{
+	uint64_t *inos = NULL;
+	struct lessee_open open = {.count = 0};
+
+	if (leases->is_stopping ||
+	    clock_boot_ns() < lessee_due_ns(leases->lessee))
+		return false;
+	open.count = files_list(leases->deps.files, &inos);
+	open.inos = inos;
+	lessee_next(leases->lessee, clock_boot_ns(), open, leases->step);
+	free(inos);
+	if (leases->step->kind != LESSEE_WAIT)
+		carry_out(leases);
+	if (leases->step->kind == LESSEE_ASK)
+		recall_listener_wake(&leases->listener);
+	pthread_cond_broadcast(&leases->stepped);
+	return true;
+}
+
+static int64_t turn(void *ctx)
+{
+	struct leases *leases = ctx;
+
+	session_limit(CALL_LIMIT_NS);
+	leases_lock(leases);
+	leases->is_stepping = true;
+	while (take_step(leases))
+		continue;
+	leases->is_stepping = false;
+	const int64_t due_ns = leases->due_ns =
+		leases->is_stopping ? INT64_MAX : lessee_due_ns(leases->lessee);
+	const int64_t now_ns = clock_boot_ns();
+
+	pthread_cond_broadcast(&leases->stepped);
+	pthread_mutex_unlock(&leases->lock);
+	if (due_ns == INT64_MAX)
+		return -1;
+	return due_ns > now_ns ? due_ns - now_ns : 0;
+}
+
+/* --- the listener --- */
+
+static bool listens(void *ctx)
+{
+	struct leases *leases = ctx;
+
+	leases_lock(leases);
+	const bool may_have = leases->lessee->may_have && !leases->is_stopping;
+
+	leases_unlock(leases);
+	return may_have;
+}
+
+/* The node would repeat the recall at once, so wait until it is answered. */
+static void heard(void *ctx, const struct recall_notice *notice)
+{
+	struct leases *leases = ctx;
+	const int64_t until_raw_ns = clock_raw_ns() + HEARD_NS;
+
+	(void)notice;
+	leases_lock(leases);
+	lessee_heard(leases->lessee);
+	leases_unlock(leases);
+	leases_lock(leases);
+	while ((leases->lessee->must_check || leases->is_stepping) &&
+	       condwait_until(&leases->stepped, &leases->lock, until_raw_ns))
+		continue;
+	leases_unlock(leases);
+}
+
+static const struct recall_listener_ops listener_ops = {listens, heard};
+
+/* --- beginning and end --- */
+
+bool leases_init(struct leases *leases, const struct leases_deps *deps)
+{
+	*leases = (struct leases){.deps = *deps, .due_ns = INT64_MAX};
+	leases->lessee = lessee_new(session_is_remote(deps->fs));
+	leases->step = malloc(sizeof(*leases->step));
+	if (leases->lessee == NULL || leases->step == NULL) {
+		lessee_free(leases->lessee);
+		free(leases->step);
+		return false;
+	}
+	leases->names.lessee = leases->lessee;
+	leases->names.hash = keyhash;
+	pthread_mutex_init(&leases->lock, NULL);
+	pthread_cond_init(&leases->stepped, NULL);
+	flusher_init(&leases->thread, turn, leases);
+	recall_listener_init(&leases->listener, deps->fs, RECALL_LEASE,
+			     &listener_ops, leases);
+	leases->is_enabled = true;
+	return true;
+}
+
+void leases_stop(struct leases *leases)
+{
+	if (!leases->is_enabled)
+		return;
+	leases_lock(leases);
+	leases->is_stopping = true;
+	leases_unlock(leases);
+	leases_pause(leases);
+}
+
+void leases_fini(struct leases *leases)
+{
+	if (!leases->is_enabled)
+		return;
+	flusher_stop(&leases->thread);
+	session_limit(LAST_LIMIT_NS);
+	leases_lock(leases);
+	leases->is_stepping = true;
+	lessee_reset(leases->lessee);
+	lessee_next(leases->lessee, INT64_MAX, (struct lessee_open){.count = 0},
+		    leases->step);
+	if (leases->lessee->may_have)
+		carry_out(leases);
+	leases_unlock(leases);
+	session_limit(0);
+	recall_listener_stop(&leases->listener);
+	leases->is_enabled = false;
+	leases->deps.fs->before_change = leases->deps.fs->after_change = NULL;
+	lent_names_fini(&leases->names);
+	lessee_free(leases->lessee);
+	free(leases->step);
+}

@@ -1,0 +1,190 @@
+/* Asks the cores what a reply may lend, with what the inode table remembers. */
+#include "client/mount/lease/lend.h"
+
+#include <sys/param.h>
+#include <sys/stat.h>
+
+#include "client/lib/session.h"
+#include "client/mount/fuse_compat.h"
+#include "common/pastino.h"
+
+void lend_begin(struct lend *lend, struct leases *leases,
+		enum deadline_kind kind)
+{
+	*lend = (struct lend){.leases = leases, .kind = kind};
+	if (!leases->is_enabled)
+		return;
+	leases_lock(leases);
+	lend->tick = leases->lessee->tick;
+	pthread_mutex_unlock(&leases->lock);
+}
+
+static ssize_t write_reply(void *ctx, int fd, struct iovec *parts, int count)
+{
+	const struct lend *lend = ctx;
+
+	return deadline_write(fd, parts, count, lend->kind, lend->deadline_ns);
+}
+
+static double promise(struct lend *lend, int64_t timeout_ns,
+		      struct lent_now now)
+{
+	if (timeout_ns > 0 && lend->deadline_ns == 0) {
+		lend->deadline_ns = now.lease_ns + LESSEE_REPLY_NS;
+		fuse_compat_reply_through(write_reply, lend);
+	}
+	return (double)timeout_ns / (double)NS_PER_SEC;
+}
+
+/* Call before the lock: a write-back that ends later advances the tick. */
+static bool is_lendable(struct leases *leases, const struct raftfs_attr *attr)
+{
+	return attr->nlink > 0 && !files_wait(leases->deps.files, attr->ino);
+}
+
+/* Under the lock, as are the next ones. */
+static int64_t lend_attributes(const struct lend *lend,
+			       const struct raftfs_attr *attr, bool lendable,
+			       struct lent_now now)
+{
+	struct leases *leases = lend->leases;
+	const struct lessee_look look = {
+		.tick = lend->tick,
+		.ino = attr->ino,
+		.version = attr->version,
+		.is_getattr = lend->kind == DEADLINE_ATTR,
+		.now_ns = now.lease_ns,
+	};
+	struct inodes_entry *entry =
+		inodes_lock(leases->deps.inodes, attr->ino);
+
+	if (entry == NULL)
+		return 0;
+	const bool is_settled = lessee_see(leases->lessee, &look, &entry->seen);
+
+	inodes_unlock(leases->deps.inodes, entry);
+	if (!is_settled || !lendable || leases->pauses > 0 ||
+	    (S_ISDIR(attr->mode) &&
+	     lent_names_gate(&leases->names, &look, 0, now) != NULL))
+		return 0;
+	return lessee_lend(leases->lessee, &look);
+}
+
+double lend_attr(struct lend *lend, const struct raftfs_attr *attr)
+{
+	struct leases *leases = lend->leases;
+	const bool lendable = is_lendable(leases, attr);
+
+	leases_lock(leases);
+	const struct lent_now now = leases_now();
+	const int64_t timeout_ns = lend_attributes(lend, attr, lendable, now);
+
+	leases_unlock(leases);
+	return promise(lend, timeout_ns, now);
+}
+
+/* Without a gate the kernel seldom asks about a directory, so want it here. */
+static struct lessee_seen see_parent(struct leases *leases, uint64_t dir,
+				     struct lent_now now)
+{
+	struct inodes_entry *entry = inodes_lock(leases->deps.inodes, dir);
+	struct lessee_seen seen = {.is_known = false};
+
+	if (entry == NULL)
+		return seen;
+	if (!leases->deps.has_gate)
+		(void)lessee_see(
+			leases->lessee,
+			&(struct lessee_look){.ino = dir,
+					      .version = entry->seen.version,
+					      .now_ns = now.lease_ns},
+			&entry->seen);
+	seen = entry->seen;
+	inodes_unlock(leases->deps.inodes, entry);
+	return seen;
+}
+
+/* The kernel has one entry for a directory, and moves it with its timeout to
+ * the name under which it finds the directory. */
+static void follow_directory(struct leases *leases,
+			     const struct lent_lookup *lookup,
+			     int64_t until_raw_ns)
+{
+	struct inodes_entry *entry =
+		inodes_lock_dir(leases->deps.inodes, lookup->ino);
+
+	if (entry == NULL)
+		return;
+	until_raw_ns = MAX(until_raw_ns, entry->dir.name_until_raw_ns);
+	entry->dir.name_until_raw_ns = until_raw_ns;
+	inodes_unlock(leases->deps.inodes, entry);
+	if (until_raw_ns > lookup->now.raw_ns &&
+	    !lent_names_note(&leases->names, lookup, until_raw_ns))
+		lessee_reset(leases->lessee);
+}
+
+static int64_t lend_name(const struct lend *lend,
+			 const struct lend_entry *entry, struct lent_now now)
+{
+	struct leases *leases = lend->leases;
+	const struct raftfs_attr *attr = entry->attr;
+	const struct lessee_seen dir = see_parent(leases, entry->dir, now);
+	const struct lent_lookup lookup = {
+		.tick = lend->tick,
+		.dir = entry->dir,
+		.dir_version = dir.version,
+		.name = entry->name,
+		.ino = attr != NULL ? attr->ino : 0,
+		.now = now,
+	};
+	/* In a busy directory, an absent name is about to be made. */
+	const bool is_quiet = dir.version != 0 &&
+			      now.lease_ns >= dir.told_ns + LESSEE_QUIET_NS;
+	int64_t timeout_ns = 0, until_raw_ns = 0;
+
+	if (leases->deps.has_gate && leases->pauses == 0 &&
+	    !entry->is_private && !pastino_is(lookup.ino) &&
+	    (attr != NULL || is_quiet))
+		timeout_ns =
+			lent_names_lend(&leases->names, &lookup, &until_raw_ns);
+	if (attr != NULL && S_ISDIR(attr->mode))
+		follow_directory(leases, &lookup, until_raw_ns);
+	return timeout_ns;
+}
+
+struct lend_timeouts lend_entry(struct lend *lend,
+				const struct lend_entry *entry)
+{
+	struct leases *leases = lend->leases;
+	const struct raftfs_attr *attr = entry->attr;
+	const bool lendable = attr != NULL && is_lendable(leases, attr);
+
+	leases_lock(leases);
+	const struct lent_now now = leases_now();
+	const int64_t name_ns = lend_name(lend, entry, now);
+	const int64_t attr_ns =
+		attr != NULL ? lend_attributes(lend, attr, lendable, now) : 0;
+
+	leases_unlock(leases);
+	return (struct lend_timeouts){.attr_s = promise(lend, attr_ns, now),
+				      .name_s = promise(lend, name_ns, now)};
+}
+
+/* A reply from the cache brings no ticket, so the library must still have it.
+ */
+bool lend_proves(void *ctx, const struct cache_rest *rests, size_t count)
+{
+	struct leases *leases = ctx;
+	const uint64_t subject = rests[count - 1].ino;
+	bool proven = subject == RAFTFS_ROOT_INO ||
+		      tickets_get(&leases->deps.fs->tickets, subject) != 0;
+
+	leases_lock(leases);
+	const int64_t now_ns = clock_boot_ns();
+
+	for (size_t i = 0; i < count && proven; i++)
+		proven = lessee_proves(leases->lessee, rests[i].ino,
+				       rests[i].hash, rests[i].index, now_ns);
+	pthread_mutex_unlock(&leases->lock);
+	return proven;
+}

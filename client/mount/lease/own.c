@@ -1,0 +1,187 @@
+/* Brackets each change: once for its FUSE request, and once for its command. */
+#include "client/mount/lease/own.h"
+
+#include <errno.h>
+#include <linux/fuse.h>
+#include <string.h>
+
+#include "client/lib/session.h"
+#include "client/mount/delegation/deleg.h"
+#include "client/mount/fuse_compat.h"
+#include "client/mount/lease/gate.h"
+#include "common/treehash.h"
+
+#define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
+
+/* --- commands --- */
+
+static bool changes_inodes(const DistributedFs__FileRequest *request)
+{
+	return request->op == OP(COPY) ||
+	       (request->op >= OP(CREATE) && request->op <= OP(PUT) &&
+		request->op != OP(OPEN) && request->op != OP(RELEASE));
+}
+
+/* The source of a copy is only read. */
+static uint64_t target_of(const DistributedFs__FileRequest *request)
+{
+	return request->op == OP(COPY) ? 0 : request->target_ino;
+}
+
+static void before_command(void *ctx, const struct call *call)
+{
+	struct leases *leases = ctx;
+	const uint64_t inos[] = {call->request.ino, target_of(&call->request)};
+
+	if (!changes_inodes(&call->request))
+		return;
+	leases_lock(leases);
+	for (size_t i = 0; i < 2 && inos[i] != 0; i++) {
+		lessee_change_begin(leases->lessee, treehash_inode(inos[i]));
+		leases_take_back(leases, (struct hold_run){inos[i], inos[i]});
+	}
+	leases_unlock(leases);
+}
+
+static void after_command(void *ctx, const struct call *call)
+{
+	struct leases *leases = ctx;
+	const uint64_t inos[] = {call->request.ino, target_of(&call->request)};
+	const uint64_t index =
+		call->reply != NULL ? call->reply->raft_index : 0;
+	const bool is_batch = call->request.op == OP(BATCH);
+
+	if (!is_batch && !changes_inodes(&call->request))
+		return;
+	leases_lock(leases);
+	if (is_batch)
+		lessee_changed_all(leases->lessee, index);
+	for (size_t i = 0; i < 2 && inos[i] != 0 && !is_batch; i++)
+		lessee_change_end(leases->lessee, treehash_inode(inos[i]),
+				  index);
+	if (call->err == RFS_ERR_UNKNOWN)
+		lessee_reset(leases->lessee);
+	leases_unlock(leases);
+}
+
+void own_init(struct leases *leases)
+{
+	struct raftfs *fs = leases->deps.fs;
+
+	fs->change_ctx = leases;
+	fs->before_change = before_command;
+	fs->after_change = after_command;
+}
+
+/* --- requests --- */
+
+static size_t place_count(const struct own *own)
+{
+	return (size_t)(own->places[0].dir != 0) + (own->places[1].dir != 0);
+}
+
+static void begin_hash(struct own *own, uint64_t hash)
+{
+	own->hashes[own->hash_count++] = hash;
+	lessee_change_begin(own->leases->lessee, hash);
+}
+
+static void begin_inode(struct own *own, uint64_t ino)
+{
+	if (ino == 0)
+		return;
+	begin_hash(own, treehash_inode(ino));
+	leases_take_back(own->leases, (struct hold_run){ino, ino});
+}
+
+static void follow_names(struct own *own)
+{
+	struct leases *leases = own->leases;
+
+	if (place_count(own) == 1)
+		lent_names_forget(&leases->names, own->places[0]);
+	else if (place_count(own) == 2 &&
+		 !lent_names_move(&leases->names, own->places[0],
+				  own->places[1], own->exchanges, own->thread,
+				  leases_now()))
+		lessee_reset(leases->lessee);
+}
+
+/* The change ends before its reply, because the program's next request can
+ * overtake this thread. */
+static ssize_t write_reply(void *ctx, int fd, struct iovec *parts, int count)
+{
+	struct own *own = ctx;
+	struct leases *leases = own->leases;
+	const struct fuse_out_header *head = parts[0].iov_base;
+	const size_t places = place_count(own);
+
+	leases_lock(leases);
+	for (size_t i = 0; i < own->hash_count; i++)
+		lessee_change_end(leases->lessee, own->hashes[i], 0);
+	if (own->unnames)
+		lessee_naming_end(leases->lessee, own->phase);
+	if (head->error == 0)
+		follow_names(own);
+	const uint64_t numbers = leases->names.numbers;
+
+	leases_unlock(leases);
+	const ssize_t bytes = writev(fd, parts, count);
+	const int failure = errno;
+
+	if (places == 0)
+		return bytes;
+	leases_lock(leases);
+	for (size_t i = 0; i < places; i++)
+		lent_names_change_end(&leases->names, own->places[i].dir,
+				      numbers, clock_raw_ns());
+	gate_wake(leases);
+	leases_unlock(leases);
+	errno = failure;
+	return bytes;
+}
+
+static enum rfs_err find_named(struct leases *leases, struct lent_place place,
+			       uint64_t *ino)
+{
+	struct raftfs_attr attr;
+	enum rfs_err err;
+
+	if (!deleg_lookup(leases->deps.hold, place.dir, place.name, &attr,
+			  &err))
+		err = cache_lookup(leases->deps.cache, place.dir, place.name,
+				   &attr);
+	*ino = err == RFS_ERR_OK ? attr.ino : 0;
+	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+}
+
+enum rfs_err own_begin(struct leases *leases, struct own *own)
+{
+	const size_t places = place_count(own);
+	uint64_t named[2] = {0, 0};
+	enum rfs_err err = RFS_ERR_OK;
+
+	own->leases = leases;
+	own->hash_count = 0;
+	if (own->unnames) {
+		leases_lock(leases);
+		own->phase = lessee_naming_begin(leases->lessee);
+		leases_unlock(leases);
+	}
+	for (size_t i = 0; i < places && own->unnames && err == RFS_ERR_OK; i++)
+		err = find_named(leases, own->places[i], &named[i]);
+	leases_lock(leases);
+	begin_inode(own, own->ino);
+	for (size_t i = 0; i < places; i++) {
+		const struct lent_place *place = &own->places[i];
+
+		begin_hash(own, treehash_name(place->dir, place->name,
+					      strlen(place->name)));
+		lent_names_change_begin(&leases->names, *place, own->thread);
+		begin_inode(own, place->dir);
+		begin_inode(own, named[i]);
+	}
+	leases_unlock(leases);
+	fuse_compat_reply_through(write_reply, own);
+	return err;
+}
