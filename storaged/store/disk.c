@@ -10,6 +10,11 @@
 
 #include "common/os/log.h"
 
+/* Linux cuts longer advice to the read-ahead size of the device. */
+#define PREFETCH_BYTES ((off_t)128 * 1024)
+/* With more under way, syncs of the log would wait behind these reads. */
+#define PREFETCH_AHEAD_BYTES (32 * PREFETCH_BYTES)
+
 enum rfs_err disk_open_dir(int dir_fd, const char *name, int *fd)
 {
 	bool made = mkdirat(dir_fd, name, 0700) == 0;
@@ -134,4 +139,20 @@ uint64_t disk_free_bytes(int fd)
 uint64_t disk_total_bytes(int fd)
 {
 	return blocks_of(fd, true);
+}
+
+void disk_prefetch(int fd)
+{
+	struct stat st;
+	uint8_t byte;
+
+	if (fstat(fd, &st) != 0)
+		return;
+	for (off_t at = 0; at < st.st_size; at += PREFETCH_BYTES) {
+		(void)posix_fadvise(fd, at, PREFETCH_BYTES,
+				    POSIX_FADV_WILLNEED);
+		if (at >= PREFETCH_AHEAD_BYTES &&
+		    pread(fd, &byte, 1, at - PREFETCH_AHEAD_BYTES) < 0)
+			return;
+	}
 }

@@ -36,4 +36,9 @@ RFS_MUST_USE enum rfs_err disk_replace(int dir_fd, const char *name,
 uint64_t disk_free_bytes(int fd);
 uint64_t disk_total_bytes(int fd);
 
+/* Bring a whole file into the page cache, in order. A tree that is walked
+ * otherwise waits for the disk once for each page. Blocks; errors are left for
+ * the reads that follow. */
+void disk_prefetch(int fd);
+
 #endif

@@ -531,7 +531,7 @@ enum rfs_err lmdbscan_file(const char *path)
 
 	if (fd < 0)
 		return rfs_err_from_errno(errno);
-	posix_fadvise(fd, 0, 0, POSIX_FADV_WILLNEED);
+	disk_prefetch(fd);
 	enum rfs_err err = lmdbscan_find(fd, 0, &version);
 	if (err == RFS_ERR_OK)
 		err = lmdbscan_check(fd, &version, NULL, NULL, NULL);
