@@ -35,6 +35,7 @@
 #define GRANT_LIFE_NS	   (24 * 3600 * NS_PER_SEC)
 #define RECLAIM_MANY	   256u
 #define RECLAIM_MANY_NS	   (30 * NS_PER_SEC)
+#define RECLAIM_MANY_RATE  (8 * MIB) /* of checkpoints, a second */
 #define RECLAIM_MUCH_BYTES (256 * KIB)
 #define RECLAIM_MUCH_SHARE 16u /* of the data in use */
 #define RECLAIM_MUCH_NS	   (10 * NS_PER_SEC)
@@ -316,6 +317,16 @@ static bool frees_much(const struct housekeeping_deps *deps)
 	       bytes >= state.chunk_bytes / RECLAIM_MUCH_SHARE;
 }
 
+/* Many small chunks are worth a large checkpoint only after a longer time. */
+static bool frees_many(const struct housekeeping_deps *deps, int64_t age_ns)
+{
+	return chunk_gc_waiting(deps->chunk_gc) >= RECLAIM_MANY &&
+	       age_ns > RECLAIM_MANY_NS &&
+	       (uint64_t)(age_ns / NS_PER_SEC) >=
+		       checkpoint_newest(deps->checkpoint)->bytes /
+			       RECLAIM_MANY_RATE;
+}
+
 /* Freed chunks go with a checkpoint: one is worth making for many of them or
  * much data, for any after a while, and at once when the disk is full. */
 static void want_checkpoint(struct housekeeping *housekeeping)
@@ -332,7 +343,7 @@ static void want_checkpoint(struct housekeeping *housekeeping)
 	    checkpoint_is_running(deps->checkpoint))
 		return;
 	if ((*deps->disk_full && age_ns > 2 * NS_PER_SEC) ||
-	    (waiting >= RECLAIM_MANY && age_ns > RECLAIM_MANY_NS) ||
+	    frees_many(deps, age_ns) ||
 	    (age_ns > RECLAIM_MUCH_NS && frees_much(deps)) ||
 	    age_ns > RECLAIM_ANY_NS)
 		checkpoint_want(deps->checkpoint);

@@ -190,7 +190,7 @@ static void on_snapshot_wanted(void *ctx, uint64_t full_index)
 {
 	struct storaged *s = ctx;
 
-	checkpoint_want(s->checkpoint);
+	checkpoint_want_any(s->checkpoint);
 	if (checkpoint_is_running(s->checkpoint))
 		throttle_begin(&s->throttle, full_index, clock_raw_ns());
 }

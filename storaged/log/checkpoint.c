@@ -18,7 +18,9 @@ struct checkpoint {
 	const struct checkpoint_events *events;
 	void *ctx;
 	bool running;
+	bool making; /* it runs, and is more than a sync of the packs */
 	bool wanted;
+	bool wanted_if_failed;
 	bool lacks_data; /* the copy may name data that only the log has */
 	struct lmdbkv *env;
 	struct packs_sync *sync;
@@ -32,7 +34,9 @@ static void start_copy(struct checkpoint *cp);
 
 static void end_checkpoint(struct checkpoint *cp)
 {
-	cp->running = false;
+	cp->running = cp->making = false;
+	cp->wanted |= cp->wanted_if_failed && cp->err != RFS_ERR_OK;
+	cp->wanted_if_failed = false;
 	throttle_end(cp->deps.throttle);
 	cp->last_raw_ns = clock_raw_ns();
 	if (cp->err == RFS_ERR_OK && cp->meta.index > 0) {
@@ -84,7 +88,7 @@ static void copy_done(struct work *work)
 	state_set_copying(cp->deps.state, false);
 	/* The copy is damaged because the state is. */
 	if (cp->err == RFS_ERR_CORRUPT) {
-		cp->wanted = false;
+		cp->wanted = cp->wanted_if_failed = false;
 		runtime_fail(cp->deps.rt, cp->err);
 	}
 	if (cp->err == RFS_ERR_OK) {
@@ -113,7 +117,7 @@ static void start_copy(struct checkpoint *cp)
 	    state_applied(cp->deps.state) <= cp->newest.index)
 		return;
 	cp->wanted = false;
-	cp->running = true;
+	cp->running = cp->making = true;
 	cp->env = state_env(cp->deps.state);
 	state_set_copying(cp->deps.state, true);
 	cp->work = (struct work){.run = copy_run, .done = copy_done};
@@ -146,6 +150,14 @@ void checkpoint_want(struct checkpoint *cp)
 	cp->wanted = true;
 	if (!cp->running)
 		start_copy(cp);
+}
+
+void checkpoint_want_any(struct checkpoint *cp)
+{
+	if (cp->making)
+		cp->wanted_if_failed = true;
+	else
+		checkpoint_want(cp);
 }
 
 static void sync_run(struct work *work)

@@ -42,6 +42,9 @@ void checkpoint_free(struct checkpoint *checkpoint);
 
 /* Make one soon; one more after the one that is running. */
 void checkpoint_want(struct checkpoint *checkpoint);
+/* The same, but the one that is running will do. raftd repeats its request
+ * while it waits, and a long checkpoint would be followed by a needless one. */
+void checkpoint_want_any(struct checkpoint *checkpoint);
 bool checkpoint_is_running(const struct checkpoint *checkpoint);
 
 /* Only sync the packs, so that those which were emptied go. It counts as
