@@ -1,4 +1,4 @@
-/* The log in memory: one sliding array of entries over one ring of bytes.
+/* The log in memory: one sliding array of entries over a chain of blocks.
  *
  * The array is twice as long as what it may hold. Compaction moves first_slot
  * up. Once more slots are free in front than are in use, the entries move back
@@ -9,38 +9,115 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
+#include "common/list.h"
+#include "common/units.h"
+
+#define BLOCK_BYTES_MAX (16 * MIB)
+
+/* One append slides so many entries. A million at once would stall the caller
+ * for about as long as an election timeout. */
+#define SLIDE_ENTRIES 64
+
+/* Payloads from position `start` on, up to the start of the next block. */
+struct log_block {
+	struct log_block *prev, *next;
+	uint64_t start;
+	uint8_t *data;
+};
+
+/* One allocation: these blocks, and behind them their data. */
+struct log_arena {
+	struct log_arena *next;
+	struct log_block blocks[];
+};
+
+/* The C library moves a large array by its page tables, without a copy. */
+static bool log_grow_slots(struct log *log, uint64_t count)
+{
+	struct raft_entry *entries =
+		realloc(log->entries, count * sizeof(*entries));
+	if (entries)
+		log->entries = entries;
+	int64_t *received =
+		realloc(log->received_raw_ns, count * sizeof(*received));
+	if (received)
+		log->received_raw_ns = received;
+	uint64_t *position = realloc(log->position, count * sizeof(*position));
+	if (position)
+		log->position = position;
+	return entries && received && position;
+}
+
+/* A block is left only for a payload that does not fit. So any two blocks in a
+ * row, the oldest aside, hold more than block_bytes together. */
+static bool log_grow_blocks(struct log *log, uint64_t bytes)
+{
+	const uint64_t wanted = 2 * howmany(bytes, log->block_bytes);
+
+	if (wanted <= log->block_count)
+		return true;
+	const uint64_t count = wanted - log->block_count;
+	struct log_arena *arena =
+		malloc(sizeof(*arena) +
+		       count * (sizeof(struct log_block) + log->block_bytes));
+
+	if (!arena)
+		return false;
+	uint8_t *data = (uint8_t *)(arena->blocks + count);
+
+	/* At the end of the spares: used memory is taken before fresh. */
+	for (uint64_t i = 0; i < count; i++) {
+		arena->blocks[i].data = data + i * log->block_bytes;
+		DL_APPEND(log->spare, &arena->blocks[i]);
+	}
+	LL_PREPEND(log->arenas, arena);
+	log->block_count = wanted;
+	return true;
+}
+
+enum rfs_err log_grow(struct log *log, uint64_t entries_max, uint64_t bytes_max)
+{
+	const uint64_t capacity = entries_max + LOG_RESERVE_ENTRIES;
+
+	if (!log_grow_blocks(log, bytes_max + LOG_RESERVE_BYTES))
+		return RFS_ERR_NOMEM;
+	if (capacity > log->capacity) {
+		if (!log_grow_slots(log, 2 * capacity))
+			return RFS_ERR_NOMEM;
+		log->slot_count = 2 * capacity;
+		log->capacity = capacity;
+		log->entries_max = entries_max;
+	}
+	log->bytes_max = MAX(log->bytes_max, bytes_max);
+	return RFS_ERR_OK;
+}
 
 enum rfs_err log_setup(struct log *log, uint64_t entries_max, uint64_t bytes_max)
 {
 	*log = (struct log){
-		.capacity = entries_max + LOG_RESERVE_ENTRIES,
-		.entries_max = entries_max,
-		.bytes_max = bytes_max,
-		.ring_bytes = bytes_max + LOG_RESERVE_BYTES,
+		.block_bytes =
+			MIN(bytes_max + LOG_RESERVE_BYTES, BLOCK_BYTES_MAX),
 		.received_floor_raw_ns = INT64_MIN,
 	};
-	log->slot_count = 2 * log->capacity;
-	log->entries = calloc(log->slot_count, sizeof(*log->entries));
-	log->received_raw_ns =
-		calloc(log->slot_count, sizeof(*log->received_raw_ns));
-	log->ring_start = calloc(log->slot_count, sizeof(*log->ring_start));
-	log->ring = malloc(log->ring_bytes);
-	if (!log->entries || !log->received_raw_ns || !log->ring_start ||
-	    !log->ring) {
+	enum rfs_err err = log_grow(log, entries_max, bytes_max);
+
+	if (err != RFS_ERR_OK)
 		log_fini(log);
-		return RFS_ERR_NOMEM;
-	}
-	return RFS_ERR_OK;
+	return err;
 }
 
 void log_fini(struct log *log)
 {
+	struct log_arena *arena, *next;
+
+	LL_FOREACH_SAFE (log->arenas, arena, next)
+		free(arena);
 	free(log->entries);
 	free(log->received_raw_ns);
-	free(log->ring_start);
-	free(log->ring);
+	free(log->position);
 	*log = (struct log){ 0 };
 }
 
@@ -106,78 +183,101 @@ struct raft_stamp log_stamp_at(const struct log *log, uint64_t index)
 	return log->entries[log_slot(log, index)].stamp;
 }
 
-static uint64_t log_ring_position(const struct log *log, uint64_t index)
+static uint64_t log_position(const struct log *log, uint64_t index)
 {
 	if (index == log_last_index(log) + 1)
-		return log->ring_tail;
-	return log->ring_start[log_slot(log, index)];
+		return log->tail;
+	return log->position[log_slot(log, index)];
 }
 
 uint64_t log_bytes_between(const struct log *log, uint64_t from, uint64_t to)
 {
-	return log_ring_position(log, to) - log_ring_position(log, from);
+	return log_position(log, to) - log_position(log, from);
 }
 
 bool log_has_room(const struct log *log, uint32_t bytes)
 {
 	return log->count < log->entries_max &&
-	       log->ring_tail - log->ring_head + bytes <= log->bytes_max;
+	       log->tail - log->head + bytes <= log->bytes_max;
 }
 
-/* A payload never wraps: one that would not fit before the end starts over. */
-static bool log_ring_place(const struct log *log, uint32_t bytes,
-			   uint64_t *start)
+/* Memory for the next payload, which lies in one block. */
+static uint8_t *log_place(struct log *log, uint32_t bytes)
 {
-	uint64_t at = log->ring_tail;
-	uint64_t to_end = log->ring_bytes - at % log->ring_bytes;
+	struct log_block *block = DL_LAST(log->blocks);
 
-	if (bytes > to_end)
-		at += to_end;
-	if (at + bytes - log->ring_head > log->ring_bytes)
-		return false;
-	*start = at;
-	return true;
+	if (block && log->tail - block->start + bytes <= log->block_bytes)
+		return block->data + (log->tail - block->start);
+	block = DL_SHIFT(log->spare);
+	CHECK(block != NULL);
+	block->start = log->tail;
+	DL_APPEND(log->blocks, block);
+	return block->data;
 }
 
-/* Bring what is held back to the start of the array. */
-static void log_slide(struct log *log)
+static void log_retire(struct log *log, struct log_block *block)
 {
-	uint64_t from = log->first_slot;
+	DL_DELETE(log->blocks, block);
+	DL_PREPEND(log->spare, block);
+}
 
-	memmove(log->entries, log->entries + from,
-		log->count * sizeof(*log->entries));
-	memmove(log->received_raw_ns, log->received_raw_ns + from,
-		log->count * sizeof(*log->received_raw_ns));
-	memmove(log->ring_start, log->ring_start + from,
-		log->count * sizeof(*log->ring_start));
-	log->first_slot = 0;
+/* Head or tail has moved: retire the blocks that hold nothing between them. */
+static void log_trim_blocks(struct log *log)
+{
+	while (log->blocks && (log->head == log->tail ||
+			       log->blocks->prev->start >= log->tail))
+		log_retire(log, log->blocks->prev);
+	while (log->blocks && log->blocks->next &&
+	       log->blocks->next->start <= log->head)
+		log_retire(log, log->blocks);
+}
+
+/* Copy up to `most` further entries to the start of the array, which must be
+ * free for all of them. The copies take over when they are complete. */
+static void log_slide(struct log *log, uint64_t most)
+{
+	const uint64_t count = MIN(most, log->count - log->slid);
+	const uint64_t to = log->slid;
+	const uint64_t from = log->first_slot + to;
+
+	memcpy(log->entries + to, log->entries + from,
+	       count * sizeof(*log->entries));
+	memcpy(log->received_raw_ns + to, log->received_raw_ns + from,
+	       count * sizeof(*log->received_raw_ns));
+	memcpy(log->position + to, log->position + from,
+	       count * sizeof(*log->position));
+	log->slid += count;
+	if (log->slid == log->count)
+		log->first_slot = log->slid = 0;
 }
 
 enum rfs_err log_append(struct log *log, const struct raft_entry *entry,
 			int64_t raw_ns)
 {
-	uint64_t start;
+	uint8_t *data = NULL;
 
 	CHECK(entry->index == log_last_index(log) + 1);
 	CHECK(entry->term >= log_last_term(log));
-	if (log->count == 0) /* nothing held: the ring may start over */
-		log->ring_head = log->ring_tail = 0;
-	if (log->count == log->capacity ||
-	    !log_ring_place(log, entry->bytes, &start))
+	if (log->count == log->capacity || entry->bytes > log->block_bytes ||
+	    log->tail - log->head + entry->bytes >
+		    log->bytes_max + LOG_RESERVE_BYTES)
 		return RFS_ERR_FULL;
+	if (entry->bytes) {
+		data = log_place(log, entry->bytes);
+		memcpy(data, entry->data, entry->bytes);
+	}
+	const bool at_end = log->first_slot + log->count == log->slot_count;
+
 	if (log->first_slot > log->count)
-		log_slide(log);
+		log_slide(log, at_end ? log->count : SLIDE_ENTRIES);
 
 	uint64_t slot = log->first_slot + log->count;
-	uint8_t *data = log->ring + start % log->ring_bytes;
 
-	if (entry->bytes)
-		memcpy(data, entry->data, entry->bytes);
 	log->entries[slot] = *entry;
-	log->entries[slot].data = entry->bytes ? data : NULL;
+	log->entries[slot].data = data;
 	log->received_raw_ns[slot] = raw_ns;
-	log->ring_start[slot] = start;
-	log->ring_tail = start + entry->bytes;
+	log->position[slot] = log->tail;
+	log->tail += entry->bytes;
 	log->count++;
 	return RFS_ERR_OK;
 }
@@ -187,8 +287,10 @@ void log_truncate(struct log *log, uint64_t from)
 	CHECK(from > log->base.index);
 	if (from > log_last_index(log))
 		return;
-	log->ring_tail = log_ring_position(log, from);
+	log->tail = log_position(log, from);
 	log->count = from - log->base.index - 1;
+	log->slid = MIN(log->slid, log->count);
+	log_trim_blocks(log);
 }
 
 void log_compact(struct log *log, uint64_t index)
@@ -199,7 +301,7 @@ void log_compact(struct log *log, uint64_t index)
 
 	uint64_t slot = log_slot(log, index);
 
-	log->ring_head = log_ring_position(log, index + 1);
+	log->head = log_position(log, index + 1);
 	log->base_received_raw_ns = log->received_raw_ns[slot];
 	log->count -= index - log->base.index;
 	log->base = (struct raft_snapshot_meta){
@@ -210,6 +312,8 @@ void log_compact(struct log *log, uint64_t index)
 	log->first_slot = slot + 1;
 	if (log->count == 0)
 		log->first_slot = 0;
+	log->slid = 0;
+	log_trim_blocks(log);
 }
 
 void log_reset(struct log *log, const struct raft_snapshot_meta *base,
@@ -219,7 +323,9 @@ void log_reset(struct log *log, const struct raft_snapshot_meta *base,
 	log->base_received_raw_ns = raw_ns;
 	log->count = 0;
 	log->first_slot = 0;
-	log->ring_head = log->ring_tail;
+	log->slid = 0;
+	log->head = log->tail;
+	log_trim_blocks(log);
 }
 
 uint64_t log_agreement(const struct log *log, uint64_t limit, uint64_t term)

@@ -125,6 +125,12 @@ void raft_free(struct raft *raft)
 	free(raft);
 }
 
+enum rfs_err raft_grow_log(struct raft *raft, uint64_t entries_max,
+			   uint64_t bytes_max)
+{
+	return log_grow(&raft->log, entries_max, bytes_max);
+}
+
 static enum rfs_err raft_propose_one(struct raft *raft,
 				     const struct raft_proposal *proposal)
 {

@@ -644,7 +644,12 @@ struct raft *raft_new(const struct raft_config *config,
 		      const struct raft_now *now);
 void raft_free(struct raft *raft);
 
-/* Cannot fail: capacity was fixed by raft_new(), and a message that makes no
+/* Raise log_entries_max and log_bytes_max; a lower value is ignored. Entries
+ * that were handed out become invalid, as by a step. NOMEM: nothing is raised. */
+RFS_MUST_USE enum rfs_err raft_grow_log(struct raft *raft, uint64_t entries_max,
+					uint64_t bytes_max);
+
+/* Cannot fail: it allocates nothing, and a message that makes no
  * sense is counted and dropped, as if the network had lost it. */
 void raft_step(struct raft *raft, const struct raft_event *event,
 	       struct raft_effects *effects);

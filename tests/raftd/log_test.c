@@ -8,6 +8,8 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "common/prng.h"
+#include "common/units.h"
 #include "raftd/core/log.h"
 
 static void append_text(struct log *log, uint64_t index, uint64_t term,
@@ -168,7 +170,7 @@ static void a_payload_larger_than_the_memory_is_refused(void **state)
 	log_fini(&log);
 }
 
-/* A log that lives long wraps its ring and slides its array many times. */
+/* A log that lives long reuses its blocks and slides its array many times. */
 static void entries_survive_wrapping_and_sliding(void **state)
 {
 	struct log log = filled(0);
@@ -196,6 +198,185 @@ static void entries_survive_wrapping_and_sliding(void **state)
 				 1 + (old->index * 7919) % (sizeof(text) - 1));
 		assert_int_equal(data[0], 'a' + (int)(old->index % 26));
 		assert_int_equal(data[old->bytes - 1], data[0]);
+	}
+	log_fini(&log);
+}
+
+static void a_grown_log_takes_more_and_keeps_what_it_had(void **state)
+{
+	struct log log = filled(64);
+	(void)state;
+
+	assert_false(log_has_room(&log, 7));
+	assert_int_equal(log_grow(&log, 100000, 0), RFS_ERR_OK);
+	assert_true(log_has_room(&log, 7));
+	assert_false(log_has_room(&log, 4096));
+	assert_int_equal(log_grow(&log, 1, MIB), RFS_ERR_OK);
+	for (uint64_t i = 65; i <= 100000; i++) {
+		assert_true(log_has_room(&log, 7));
+		append_text(&log, i, 99, "another");
+	}
+	assert_false(log_has_room(&log, 7));
+	assert_memory_equal(log_at(&log, 64)->data, "payload", 7);
+	assert_int_equal(log_received_raw_ns(&log, 64), 6400);
+	log_fini(&log);
+}
+
+/* Payloads of just over half a block waste the most. */
+static void the_limit_is_reached_with_payloads_of_any_size(void **state)
+{
+	const uint32_t bytes = 8 * MIB + 1;
+	struct raft_entry entry = {
+		.term = 1, .data = calloc(1, bytes), .bytes = bytes};
+	struct log log;
+	(void)state;
+
+	assert_int_equal(log_setup(&log, 64, 16 * MIB), RFS_ERR_OK);
+	assert_int_equal(log_grow(&log, 64, 5 * bytes), RFS_ERR_OK);
+	for (entry.index = 1; entry.index <= 5; entry.index++)
+		assert_int_equal(log_append(&log, &entry, 0), RFS_ERR_OK);
+	assert_int_equal(log_append(&log, &entry, 0), RFS_ERR_FULL);
+	free((void *)entry.data);
+	log_fini(&log);
+}
+
+/* Each round begins in the first block and reaches into the second. */
+static void truncation_gives_blocks_back(void **state)
+{
+	const uint32_t bytes = LOG_RESERVE_BYTES / 2;
+	struct raft_entry entry = {
+		.term = 1, .data = calloc(1, bytes), .bytes = bytes};
+	struct log log = filled(0);
+	(void)state;
+
+	assert_int_equal(log_grow(&log, 64, 4 * bytes), RFS_ERR_OK);
+	append_text(&log, 1, 1, "stays");
+	for (int round = 0; round < 20; round++) {
+		for (entry.index = 2; entry.index <= 4; entry.index++)
+			assert_int_equal(log_append(&log, &entry, 0),
+					 RFS_ERR_OK);
+		log_truncate(&log, 2);
+	}
+	assert_memory_equal(log_at(&log, 1)->data, "stays", 5);
+	free((void *)entry.data);
+	log_fini(&log);
+}
+
+static void one_append_slides_few_entries(void **state)
+{
+	struct log log = filled(1000);
+	(void)state;
+
+	log_compact(&log, 600);
+	const struct raft_entry *first = log_at(&log, 601);
+
+	append_text(&log, 1001, 999, "payload");
+	assert_ptr_equal(log_at(&log, 601), first);
+	for (uint64_t i = 1002; i < 1010; i++)
+		append_text(&log, i, 999, "payload");
+	assert_ptr_equal(log_at(&log, 601), log.entries);
+	log_fini(&log);
+}
+
+/* Compaction starts the slide again, so this one never ends by itself. */
+static void a_log_that_is_cut_at_each_append_stays_in_its_array(void **state)
+{
+	struct log log = filled(1000);
+	(void)state;
+
+	for (uint64_t i = 1001; i < 5000; i++) {
+		log_compact(&log, i - 500);
+		append_text(&log, i, 999, "payload");
+		assert_true(log.first_slot + log.count <= log.slot_count);
+		assert_int_equal(log_at(&log, i - 499)->index, i - 499);
+	}
+	log_fini(&log);
+}
+
+#define DRAWN_STEPS	60000
+#define DRAWN_BYTES_MAX 4096
+
+/* Each appended entry has its own number, so that a stale copy shows. */
+static struct {
+	uint64_t number;
+	uint32_t bytes;
+} drawn[DRAWN_STEPS + 1];
+
+static void fill_payload(uint8_t *data, uint64_t index)
+{
+	memset(data, (int)drawn[index].number, drawn[index].bytes);
+}
+
+static void append_drawn(struct log *log, struct prng *prng, uint64_t number)
+{
+	uint8_t data[DRAWN_BYTES_MAX];
+	const uint32_t bytes =
+		prng_below(prng, 8) ? prng_below(prng, sizeof(data)) : 0;
+	const struct raft_entry entry = {.index = log_last_index(log) + 1,
+					 .term = number,
+					 .data = data,
+					 .bytes = bytes};
+
+	if (!log_has_room(log, bytes))
+		return;
+	drawn[entry.index].number = number;
+	drawn[entry.index].bytes = bytes;
+	fill_payload(data, entry.index);
+	assert_int_equal(log_append(log, &entry, (int64_t)number), RFS_ERR_OK);
+}
+
+static void assert_holds_drawn(const struct log *log)
+{
+	uint8_t data[DRAWN_BYTES_MAX];
+
+	for (uint64_t i = log_first_index(log); i <= log_last_index(log); i++) {
+		const struct raft_entry *entry = log_at(log, i);
+
+		assert_int_equal(entry->term, drawn[i].number);
+		assert_int_equal(entry->bytes, drawn[i].bytes);
+		assert_int_equal(log_received_raw_ns(log, i), drawn[i].number);
+		assert_int_equal(log_bytes_between(log, i, i + 1),
+				 entry->bytes);
+		fill_payload(data, i);
+		assert_true(entry->bytes == 0 ||
+			    memcmp(entry->data, data, entry->bytes) == 0);
+	}
+}
+
+/* Cuts come in bursts, so that some meet a slide that is under way. */
+static void any_order_of_changes_keeps_every_entry(void **state)
+{
+	struct log log = filled(0);
+	struct prng prng;
+	(void)state;
+
+	prng_seed(&prng, 1);
+	for (uint64_t step = 1; step <= DRAWN_STEPS; step++) {
+		const uint64_t some =
+			log_first_index(&log) + prng_below(&prng, log.count + 1);
+		const struct raft_snapshot_meta base = {.index = some - 1};
+		const bool cuts = step % 1000 < 12;
+
+		if (step % 1000 == 20)
+			assert_int_equal(log_grow(&log, step / 8, step * 128),
+					 RFS_ERR_OK);
+		switch (cuts ? prng_below(&prng, 60) / 4 : UINT64_MAX) {
+		case 0:
+		case 1:
+			log_compact(&log, some - 1);
+			break;
+		case 2:
+			log_truncate(&log, some);
+			break;
+		case 3:
+			if (prng_below(&prng, 8) == 0)
+				log_reset(&log, &base, 0);
+			break;
+		default:
+			append_drawn(&log, &prng, step);
+		}
+		if (cuts || step % 100 == 0)
+			assert_holds_drawn(&log);
 	}
 	log_fini(&log);
 }
@@ -243,6 +424,12 @@ int main(void)
 		cmocka_unit_test(
 			agreement_is_the_last_entry_of_that_term_or_older),
 		cmocka_unit_test(nothing_is_older_than_the_floor),
+		cmocka_unit_test(a_grown_log_takes_more_and_keeps_what_it_had),
+		cmocka_unit_test(the_limit_is_reached_with_payloads_of_any_size),
+		cmocka_unit_test(truncation_gives_blocks_back),
+		cmocka_unit_test(one_append_slides_few_entries),
+		cmocka_unit_test(a_log_that_is_cut_at_each_append_stays_in_its_array),
+		cmocka_unit_test(any_order_of_changes_keeps_every_entry),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
