@@ -146,6 +146,7 @@ $(TEST_BIN): $B/%: $B/%.o $B/tests/$$(call part_of,$$*)/helpers.a $(TEST_LIBS)
 
 # These count what is allocated.
 $B/tests/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
+$B/tests/raftd/compaction_test: LIBS += -Wl,--wrap=realloc
 $B/tests/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 # This one runs the work of threads by itself.
 $B/tests/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit

@@ -13,10 +13,38 @@
  * the log may have so many times raft.snapshot_after_entries. */
 #define STRETCH 4u
 
-uint64_t compaction_entries_max(const struct config *config)
+#define SNAPSHOT_PER_SHARE 4u
+#define MEMORY_PER_SHARE   32u
+/* Small entries are counted as this size, which is about their memory. */
+#define SHARE_ENTRY_BYTES 160u
+/* Two of these shares take the entries that come while a snapshot is made. */
+#define SHARES_PER_LOG 3u
+
+uint64_t compaction_entries_max(const struct config *config,
+				uint64_t share_bytes)
 {
-	return 2 * config->raft.snapshot_after_entries * STRETCH +
-	       SLACK_ENTRIES;
+	return MAX(2 * config->raft.snapshot_after_entries * STRETCH +
+			   SLACK_ENTRIES,
+		   SHARES_PER_LOG * share_bytes / SHARE_ENTRY_BYTES);
+}
+
+uint64_t compaction_bytes_max(const struct config *config, uint64_t share_bytes)
+{
+	return MAX(config_log_bytes(config), SHARES_PER_LOG * share_bytes);
+}
+
+void compaction_make_room(struct compaction *compaction,
+			  const struct config *config, struct raft *raft)
+{
+	uint64_t share = MIN(compaction->snapshot_bytes / SNAPSHOT_PER_SHARE,
+			     compaction->memory_bytes / MEMORY_PER_SHARE);
+
+	if (config->raft.log_bytes_max > 0 ||
+	    share <= config->raft.snapshot_after_bytes)
+		share = 0;
+	if (raft_grow_log(raft, compaction_entries_max(config, share),
+			  compaction_bytes_max(config, share)) == RFS_ERR_OK)
+		compaction->share_bytes = share;
 }
 
 uint64_t compaction_full_index(const struct compaction *compaction,
@@ -26,20 +54,23 @@ uint64_t compaction_full_index(const struct compaction *compaction,
 		compaction->counted_index - compaction->snapshot_index;
 	const uint64_t entry_bytes =
 		MAX(compaction->log_bytes / MAX(counted, 1), ENTRY_HEAD_BYTES);
+	const uint64_t share = compaction->share_bytes;
 
 	return compaction->snapshot_index +
-	       MIN(compaction_entries_max(config),
-		   config->raft.log_bytes_max / entry_bytes);
+	       MIN(compaction_entries_max(config, share),
+		   compaction_bytes_max(config, share) / entry_bytes);
 }
 
 bool compaction_is_due(struct compaction *compaction,
 		       const struct config *config, const struct raft *raft,
 		       uint64_t commit_index, int64_t now_raw_ns)
 {
+	const uint64_t share = compaction->share_bytes;
 	uint64_t entries_max = config->raft.snapshot_after_entries;
 
 	if (compaction->snapshot_bytes > config->raft.snapshot_after_bytes)
 		entries_max *= STRETCH;
+	entries_max = MAX(entries_max, share / SHARE_ENTRY_BYTES);
 	while (compaction->counted_index < commit_index) {
 		const struct raft_entry *entry =
 			raft_log_at(raft, ++compaction->counted_index);
@@ -48,7 +79,8 @@ bool compaction_is_due(struct compaction *compaction,
 			compaction->log_bytes +=
 				entry->bytes + ENTRY_HEAD_BYTES;
 	}
-	if (compaction->log_bytes < config->raft.snapshot_after_bytes &&
+	if (compaction->log_bytes <
+		    MAX(config->raft.snapshot_after_bytes, share) &&
 	    commit_index - compaction->snapshot_index < entries_max)
 		return false;
 	return compaction->wanted_raw_ns == 0 ||
@@ -62,10 +94,10 @@ bool compaction_take_offer(struct compaction *compaction, uint64_t commit_index,
 	    compaction->offered.index > commit_index)
 		return false;
 	*meta = compaction->offered;
-	*compaction = (struct compaction){.snapshot_bytes =
-						  compaction->snapshot_bytes,
-					  .snapshot_index = meta->index,
-					  .counted_index = meta->index};
+	compaction->snapshot_index = compaction->counted_index = meta->index;
+	compaction->log_bytes = 0;
+	compaction->wanted_raw_ns = 0;
+	compaction->offered.index = 0;
 	return true;
 }
 

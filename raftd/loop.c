@@ -223,6 +223,7 @@ static enum rfs_err make_parts(struct loop *loop, const struct node_key *key)
 	if (loop->hardstate_writer == NULL)
 		return RFS_ERR_NOMEM;
 	compaction_installed(&loop->compaction, noted.at.index);
+	loop->compaction.snapshot_bytes = noted.bytes;
 	raft_view(loop->raft, &loop->view);
 	changes_setup(&loop->changes, config, loop->raft, loop->storage,
 		      loop->worker);
@@ -273,8 +274,10 @@ enum rfs_err loop_new(const struct config *config, const struct node_key *key,
 	return RFS_ERR_OK;
 }
 
-void loop_serve(struct loop *loop, struct supervised *supervised)
+void loop_serve(struct loop *loop, struct supervised *supervised,
+		uint64_t memory_bytes)
 {
+	loop->compaction.memory_bytes = memory_bytes;
 	supervised_attend(supervised, &events_of_supervisor, loop);
 	supervised_watch(supervised, loop->ev);
 	step_arm(loop);

@@ -17,8 +17,9 @@ RFS_MUST_USE enum rfs_err loop_new(const struct config *config,
 				   struct loop **loop);
 
 /* Run until SIGTERM, SIGINT or the end of the supervisor, which is told READY at
- * once. */
-void loop_serve(struct loop *loop, struct supervised *supervised);
+ * once. memory_bytes limits how far the log grows (compaction.h). */
+void loop_serve(struct loop *loop, struct supervised *supervised,
+		uint64_t memory_bytes);
 
 /* Queued log records are made durable first. loop may be NULL. */
 void loop_free(struct loop *loop);

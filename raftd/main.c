@@ -8,6 +8,7 @@
 #include "common/os/config.h"
 #include "common/os/keys.h"
 #include "common/os/log.h"
+#include "common/os/memory.h"
 #include "common/os/process.h"
 #include "raftd/calls.h"
 #include "raftd/loop.h"
@@ -45,7 +46,7 @@ static enum rfs_err open_when_there_is_room(const struct config *config,
 }
 
 static int serve(const struct config *config, const struct node_key *key,
-		 struct supervised *supervised)
+		 struct supervised *supervised, uint64_t memory_bytes)
 {
 	struct loop *loop;
 	enum rfs_err err = open_when_there_is_room(config, key, &loop);
@@ -58,7 +59,7 @@ static int serve(const struct config *config, const struct node_key *key,
 						      "for the reason above");
 		return EXIT_FAILURE;
 	}
-	loop_serve(loop, supervised);
+	loop_serve(loop, supervised, memory_bytes);
 	loop_free(loop);
 	log_notice("stopped");
 	return EXIT_SUCCESS;
@@ -85,8 +86,10 @@ int main(int argc, char **argv)
 	}
 	if (supervised_start(&supervised, "raftd", &config, &key) != RFS_ERR_OK)
 		return EXIT_FAILURE;
+	const uint64_t memory_bytes = memory_limit_bytes("");
+
 	calls_confine_raftd_files(&config);
-	status = serve(&config, &key, &supervised);
+	status = serve(&config, &key, &supervised, memory_bytes);
 	keys_wipe(&key);
 	return status;
 }

@@ -185,8 +185,8 @@ static void fill_config(const struct loop *loop, struct raft_config *raft)
 	raft->holdover_ns = config->time_sync.void_after_ns;
 	raft->inflight_entries_max = INFLIGHT_ENTRIES_MAX;
 	raft->inflight_bytes_max = INFLIGHT_BYTES_MAX;
-	raft->log_entries_max = compaction_entries_max(config);
-	raft->log_bytes_max = config->raft.log_bytes_max;
+	raft->log_entries_max = compaction_entries_max(config, 0);
+	raft->log_bytes_max = compaction_bytes_max(config, 0);
 	randombytes_buf(&raft->seed, sizeof(raft->seed));
 	/* Each line costs its formatting, heard or not. */
 	if (config->log_level >= LOG_LEVEL_DEBUG)

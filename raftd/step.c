@@ -165,6 +165,7 @@ static void want_snapshot(struct loop *loop)
 {
 	int64_t now_ns = clock_raw_ns();
 
+	compaction_make_room(&loop->compaction, loop->config, loop->raft);
 	if (!compaction_is_due(&loop->compaction, loop->config, loop->raft,
 			       loop->view.commit_index, now_ns) ||
 	    !storage_attached(loop->storage))

@@ -153,7 +153,7 @@ struct config {
 		uint64_t snapshot_after_bytes;	 /* of log since the last one */
 		uint64_t snapshot_after_entries;
 		int64_t scrub_interval_ns; /* of the log; 0: never */
-		uint64_t log_bytes_max; /* in memory; beyond it: back-pressure */
+		uint64_t log_bytes_max; /* in memory; 0: config_log_bytes() */
 	} raft;
 
 	struct {
@@ -251,6 +251,9 @@ const struct config_node *config_self(const struct config *config);
 /* metrics.port; if that is 0, the number of this node's time_port, which
  * timesyncd uses only for UDP. Not for a client. */
 uint16_t config_metrics_port(const struct config *config);
+
+/* raft.log_bytes_max; if that is 0, the limit of a log that has not grown. */
+uint64_t config_log_bytes(const struct config *config);
 
 /* timesyncd needs TCP and certificates: a server has NTS, or nts_ca is set. */
 bool config_uses_nts(const struct config *config);

@@ -387,9 +387,12 @@ static void check_together(struct config_source *source,
 		       config->raft.election_timeout_min_ns,
 	       "raft", "heartbeat_min",
 	       "must be below raft.election_timeout_min");
+	demand(source, config_log_bytes(config) >= MIB, "raft", "log_bytes_max",
+	       "must be 0, or 1MiB or more");
 	demand(source,
-	       config->raft.snapshot_after_bytes < config->raft.log_bytes_max,
-	       "raft", "snapshot_after", "must be below raft.log_bytes_max");
+	       config->raft.snapshot_after_bytes < config_log_bytes(config),
+	       "raft", "snapshot_after",
+	       "must be below raft.log_bytes_max, or 192MiB if that is 0");
 	demand(source,
 	       config->storage.inline_max_bytes <= config->storage.chunk_bytes,
 	       "storage", "inline_max", "must not exceed storage.chunk");

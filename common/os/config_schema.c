@@ -133,8 +133,8 @@ const struct option config_options[] = {
 	OPT(raft, "snapshot_after_entries", snapshot_after_entries, OPTION_U64,
 	    0, 10, 1e12, "100000"),
 	OPT(raft, "scrub_interval", scrub_interval_ns, D, 0, 0, 30 * DAY, "1h"),
-	OPT(raft, "log_bytes_max", log_bytes_max, S, OPTION_FIXED, 0x1p20,
-	    0x1p40, "192MiB"),
+	OPT(raft, "log_bytes_max", log_bytes_max, S, OPTION_FIXED, 0, 0x1p40,
+	    "0"),
 
 	OPT(storage, "inline_max", inline_max_bytes, S, OPTION_AGREED, 0,
 	    0x1p18, "64KiB"),

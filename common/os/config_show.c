@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/os/config_schema.h"
+#include "common/units.h"
 
 const struct config_node *config_self(const struct config *config)
 {
@@ -18,6 +19,12 @@ uint16_t config_metrics_port(const struct config *config)
 {
 	return config->metrics.port != 0 ? config->metrics.port
 					 : config_self(config)->time_port;
+}
+
+uint64_t config_log_bytes(const struct config *config)
+{
+	return config->raft.log_bytes_max != 0 ? config->raft.log_bytes_max
+					       : 192 * MIB;
 }
 
 const struct config_node *config_node(const struct config *config, uint32_t id)

@@ -7,6 +7,7 @@
 
 #include "common/units.h"
 #include "raftd/compaction.h"
+#include "raftd/core/internal.h"
 
 #define ENTRIES	    10
 #define ENTRY_BYTES 1000
@@ -93,7 +94,96 @@ static void the_log_is_full_by_its_bytes_or_its_entries(void **state)
 			 50 + 1024);
 	config.raft.log_bytes_max = GIB;
 	assert_int_equal(compaction_full_index(&compaction, &config),
-			 50 + compaction_entries_max(&config));
+			 50 + compaction_entries_max(&config, 0));
+}
+
+#define FILE_BYTES   240 /* in a snapshot */
+#define CREATE_BYTES 110
+
+static const struct config by_default = {
+	.raft = {.snapshot_after_bytes = 64 * MIB,
+		 .snapshot_after_entries = 100000},
+};
+
+/* Entries until a snapshot of that many files is followed by the next. The log
+ * must have room for as many again, which come while it is made. */
+static uint64_t entries_until_due(const struct config *config, uint64_t files,
+				  uint64_t memory_bytes, uint64_t entry_bytes)
+{
+	struct raft *raft = raft_with_log();
+	struct compaction compaction = {.snapshot_bytes = files * FILE_BYTES,
+					.memory_bytes = memory_bytes};
+
+	compaction_make_room(&compaction, config, raft);
+	do {
+		compaction.counted_index += 1000;
+		compaction.log_bytes += 1000 * entry_bytes;
+	} while (!compaction_is_due(&compaction, config, raft,
+				    compaction.counted_index, 1));
+	const uint64_t full = compaction_full_index(&compaction, config);
+
+	assert_true(full >= 2 * compaction.counted_index);
+	assert_true(raft->log.entries_max >= full);
+	assert_true(raft->log.bytes_max >= full * entry_bytes);
+	raft_free(raft);
+	return compaction.counted_index;
+}
+
+static void snapshots_cost_the_same_for_each_entry_at_any_size(void **state)
+{
+	(void)state;
+	for (uint64_t files = 2000000; files <= 18000000; files *= 3) {
+		assert_in_range(entries_until_due(&by_default, files, 64 * GIB,
+						  CREATE_BYTES),
+				files / 3, files / 2);
+		assert_in_range(entries_until_due(&by_default, files, 64 * GIB,
+						  4 * KIB) *
+					4 * KIB,
+				files * FILE_BYTES / 4, files * FILE_BYTES / 3);
+	}
+}
+
+static void the_log_grows_only_as_memory_and_options_allow(void **state)
+{
+	struct config limited = by_default;
+
+	(void)state;
+	limited.raft.log_bytes_max = 192 * MIB;
+	assert_int_equal(
+		entries_until_due(&limited, 10000000, 64 * GIB, CREATE_BYTES),
+		400000);
+	assert_int_equal(
+		entries_until_due(&by_default, 10000000, GIB, CREATE_BYTES),
+		400000);
+	assert_int_equal(
+		entries_until_due(&by_default, 100000, 64 * GIB, CREATE_BYTES),
+		100000);
+}
+
+static bool out_of_memory;
+void *__real_realloc(void *old, size_t bytes);
+void *__wrap_realloc(void *old, size_t bytes);
+
+void *__wrap_realloc(void *old, size_t bytes)
+{
+	return out_of_memory ? NULL : __real_realloc(old, bytes);
+}
+
+/* Otherwise the log would be full before it is due, and stay so. */
+static void a_log_that_cannot_grow_is_due_as_before(void **state)
+{
+	struct raft *raft = raft_with_log();
+	struct compaction compaction = {.snapshot_bytes = 2 * GIB,
+					.memory_bytes = 64 * GIB,
+					.counted_index = 400000};
+
+	(void)state;
+	out_of_memory = true;
+	compaction_make_room(&compaction, &by_default, raft);
+	out_of_memory = false;
+	assert_true(
+		compaction_is_due(&compaction, &by_default, raft, 400000, 1));
+	raft_free(raft);
 }
 
 static void storaged_is_asked_again_after_a_while(void **state)
@@ -145,6 +235,11 @@ int main(void)
 		cmocka_unit_test(storaged_is_asked_again_after_a_while),
 		cmocka_unit_test(a_snapshot_counts_once_it_is_committed),
 		cmocka_unit_test(an_older_snapshot_changes_nothing),
+		cmocka_unit_test(
+			snapshots_cost_the_same_for_each_entry_at_any_size),
+		cmocka_unit_test(
+			the_log_grows_only_as_memory_and_options_allow),
+		cmocka_unit_test(a_log_that_cannot_grow_is_due_as_before),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,21 @@
+"""Rule D8, for a log that grows with the checkpoints."""
+
+LOG = 'raftd/core/log.c'
+DUE = 'raftd/compaction.c'
+CHECKPOINT = 'storaged/log/checkpoint.c'
+
+MUTANTS = {
+    'grow-block-in-use': (LOG, 'log->blocks->next->start <= log->head', 'log->blocks->start <= log->head'),
+    'grow-block-cut': (LOG, 'log->blocks->prev->start >= log->tail', 'false'),
+    'grow-few-blocks': (LOG, '2 * howmany(', 'howmany('),
+    'grow-slide-cut': (LOG, 'log->slid = MIN(log->slid, log->count);', ''),
+    'grow-slide-compacted': (LOG, 'log->first_slot = 0; log->slid = 0; log_trim_blocks(log);',
+                             'log->first_slot = 0; log_trim_blocks(log);'),
+    'grow-slide-end': (LOG, 'at_end ? log->count : SLIDE_ENTRIES', 'at_end * 0 + SLIDE_ENTRIES'),
+    'grow-without-room': (DUE, '== RFS_ERR_OK) compaction->share_bytes', '!= RFS_ERR_IO) compaction->share_bytes'),
+    'grow-past-option': (DUE, 'config->raft.log_bytes_max > 0 ||', ''),
+    'grow-request-lost': (CHECKPOINT, 'cp->wanted |= cp->wanted_if_failed && cp->err != RFS_ERR_OK;', ''),
+}
+
+ASKED = {name: {LOG: 'raftd/log_test', DUE: 'raftd/compaction_test', CHECKPOINT: 'storaged/log/checkpoint_test'}[file]
+         for name, (file, _, _) in MUTANTS.items()}
