@@ -78,6 +78,7 @@ struct loop {
 	/* Watchers. */
 	ev_io deadline; /* a timerfd */
 	int64_t armed_raw_ns;
+	ev_prepare rearm; /* never started: each step feeds it */
 	struct guard *guard; /* NULL: none */
 	ev_signal term, interrupt;
 	ev_timer heartbeat; /* to the supervisor */

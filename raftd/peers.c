@@ -26,7 +26,7 @@
 #define QUEUE_BYTES	  (16 * MIB)
 #define REMOVED_SEC	  30.0 /* a removed node asks seldom */
 #define MESSAGE_BYTES_MAX (FRAME_BODY_BYTES_MAX - 4096)
-#define FIRST_PRIORITY	  (EV_MINPRI + 2) /* before our own disk begins */
+#define LINK_PRIORITY	  (EV_MINPRI + 3) /* before storaged and our disk */
 
 struct peer {
 	struct link link; /* first: proto/links.h makes both */
@@ -61,30 +61,12 @@ struct peers {
 
 /* ---- greeting ---- */
 
-/* The peers that are sent to first are a majority together with our own disk.
- */
-static bool is_first(const struct peers *peers, uint32_t node)
-{
-	const struct roster *roster = peers->roster;
-	uint32_t self = config_self(peers->config)->id;
-	uint32_t before = 0;
-
-	for (uint32_t i = 0; i < roster->count; i++) {
-		if (roster->nodes[i].id == node)
-			break;
-		before += roster->nodes[i].id != self;
-	}
-	return before < roster->count / 2;
-}
-
 static void send_hello(struct link *link)
 {
 	struct peers *peers = link->ctx;
 	DistributedFs__PeerHello hello;
 
-	conn_set_priority(link->out, is_first(peers, link->node.id)
-					     ? FIRST_PRIORITY
-					     : EV_MINPRI);
+	conn_set_priority(link->out, LINK_PRIORITY);
 	greeting_hello(peers->config, peers->roster, peers->incarnation,
 		       &hello);
 	if (conn_send(link->out, FRAME_PEER_HELLO, &hello.base, -1) !=

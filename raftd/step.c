@@ -70,6 +70,14 @@ static void on_deadline(struct ev_loop *ev, ev_io *io, int revents)
 		arm(loop, raft_deadline_ns(loop->raft));
 }
 
+/* After the messages of this turn have left: they do not wait for the timer. */
+static void on_rearm(struct ev_loop *ev, ev_prepare *watcher, int revents)
+{
+	(void)revents;
+	(void)ev;
+	step_arm(watcher->data);
+}
+
 void step_arm(struct loop *loop)
 {
 	arm(loop, raft_deadline_ns(loop->raft));
@@ -90,12 +98,16 @@ enum rfs_err step_start(struct loop *loop)
 	 * meanwhile before it acts on what it seemed to miss. */
 	ev_set_priority(&loop->deadline, EV_MINPRI);
 	ev_io_start(loop->ev, &loop->deadline);
+	ev_prepare_init(&loop->rearm, on_rearm);
+	loop->rearm.data = loop;
+	ev_set_priority(&loop->rearm, EV_MINPRI);
 	return RFS_ERR_OK;
 }
 
 void step_stop(struct loop *loop)
 {
 	ev_io_stop(loop->ev, &loop->deadline);
+	ev_clear_pending(loop->ev, &loop->rearm);
 	close(loop->deadline.fd);
 }
 
@@ -131,8 +143,8 @@ static void write_log(struct loop *loop, const struct raft_effects *effects)
 		PROBE3(append, effects->append[0].index, effects->append_count,
 		       loop->view.role == RAFT_LEADER ? loop->view.term : 0);
 	disk_append(loop->disk, effects->append, effects->append_count);
-	/* With messages to send, peers' disks start first (peers.c). */
-	if (effects->send_count == 0)
+	/* A leader's entries have further to go to the disks of its peers. */
+	if (effects->send_count == 0 || loop->view.role != RAFT_LEADER)
 		disk_begin(loop->disk);
 }
 
@@ -200,7 +212,7 @@ static void carry_out(struct loop *loop, const struct raft_effects *effects)
 	answer(loop, effects);
 	if (effects->compact_to > 0)
 		disk_compact(loop->disk, effects->compact_to);
-	arm(loop, effects->deadline_raw_ns);
+	ev_feed_event(loop->ev, &loop->rearm, EV_PREPARE);
 	expect_wake_up(loop, effects->deadline_raw_ns);
 
 	if (loop->view.commit_index != was->commit_index) {
