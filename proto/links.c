@@ -415,6 +415,14 @@ enum rfs_err inbound_send(struct inbound *in, enum frame_type type,
 	return conn_send(in->conn, type, message, -1);
 }
 
+enum rfs_err inbound_send_lazily(struct inbound *in, enum frame_type type,
+				 const ProtobufCMessage *message)
+{
+	if (in->conn == NULL)
+		return RFS_ERR_CLOSED;
+	return conn_send_lazily(in->conn, type, message);
+}
+
 /* ---- the list of peers ---- */
 
 struct link *links_at(const struct links *links, uint32_t i)

@@ -154,5 +154,9 @@ void inbound_release(struct inbound *in, size_t bytes);
 /* As conn_send(). CLOSED: the connection is gone. */
 RFS_MUST_USE enum rfs_err inbound_send(struct inbound *in, enum frame_type type,
 				       const ProtobufCMessage *message);
+/* As conn_send_lazily(), otherwise the same. */
+RFS_MUST_USE enum rfs_err inbound_send_lazily(struct inbound *in,
+					      enum frame_type type,
+					      const ProtobufCMessage *message);
 
 #endif

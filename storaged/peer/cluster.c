@@ -386,7 +386,7 @@ static enum rfs_err ask(struct cluster *cluster, uint32_t node,
 }
 
 enum rfs_err cluster_forward(struct cluster *cluster, uint32_t node,
-			     struct bytes command,
+			     struct bytes command, bool numbered,
 			     raftd_link_proposed *proposed, void *ctx)
 {
 	DistributedFs__StoreForward forward =
@@ -395,6 +395,7 @@ enum rfs_err cluster_forward(struct cluster *cluster, uint32_t node,
 
 	forward.command.data = (uint8_t *)command.data;
 	forward.command.len = command.bytes;
+	forward.numbered = numbered;
 	return ask(cluster, node, FRAME_STORE_FORWARD, &forward.base,
 		   &forward.id, &question);
 }

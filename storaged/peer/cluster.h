@@ -82,9 +82,11 @@ void cluster_tell_silent(const struct cluster *cluster, char *text,
  * called, once, from the loop; err CLOSED there: no answer came. CLOSED, FULL:
  * nothing was sent and nothing will be called. */
 
-/* Have that node's raftd append a command; as raftd_link_propose(). */
+/* Have that node's raftd append a command; as raftd_link_propose(). numbered:
+ * the command has a seq, and an OK may come some milliseconds late. */
 RFS_MUST_USE enum rfs_err cluster_forward(struct cluster *cluster,
 					  uint32_t node, struct bytes command,
+					  bool numbered,
 					  raftd_link_proposed *proposed,
 					  void *ctx);
 

@@ -107,6 +107,7 @@ struct link *serve_peers_hello(const struct serve_peers_deps *deps,
 struct forward {
 	struct inbound *in;
 	uint64_t id;
+	bool numbered;
 };
 
 static void forward_done(void *ctx, enum rfs_err err, uint64_t index,
@@ -120,7 +121,13 @@ static void forward_done(void *ctx, enum rfs_err err, uint64_t index,
 	done.err = err;
 	done.index = index;
 	done.term = term;
-	reply(forward->in, FRAME_STORE_FORWARD_DONE, &done.base);
+	/* The sender is applying the entry by now, and need not be disturbed.
+	 * If the answer is lost, it asks again after a while. */
+	if (err == RFS_ERR_OK && forward->numbered)
+		(void)!inbound_send_lazily(
+			forward->in, FRAME_STORE_FORWARD_DONE, &done.base);
+	else
+		reply(forward->in, FRAME_STORE_FORWARD_DONE, &done.base);
 	inbound_release(forward->in, 0);
 	free(forward);
 }
@@ -133,7 +140,8 @@ static void on_forward(void *ctx, void *message)
 	struct forward *forward = malloc(sizeof(*forward));
 
 	CHECK(forward != NULL);
-	*forward = (struct forward){.in = in, .id = asked->id};
+	*forward = (struct forward){
+		.in = in, .id = asked->id, .numbered = asked->numbered};
 	inbound_hold(in, 0);
 	const struct bytes image = {.data = asked->command.data,
 				    .bytes = asked->command.len};
