@@ -141,18 +141,22 @@ uint64_t disk_total_bytes(int fd)
 	return blocks_of(fd, true);
 }
 
-void disk_prefetch(int fd)
+bool disk_prefetch(int fd, bool (*go_on)(void *ctx), void *ctx)
 {
 	struct stat st;
 	uint8_t byte;
 
 	if (fstat(fd, &st) != 0)
-		return;
+		return true;
 	for (off_t at = 0; at < st.st_size; at += PREFETCH_BYTES) {
 		(void)posix_fadvise(fd, at, PREFETCH_BYTES,
 				    POSIX_FADV_WILLNEED);
-		if (at >= PREFETCH_AHEAD_BYTES &&
-		    pread(fd, &byte, 1, at - PREFETCH_AHEAD_BYTES) < 0)
-			return;
+		if (at < PREFETCH_AHEAD_BYTES)
+			continue;
+		if (pread(fd, &byte, 1, at - PREFETCH_AHEAD_BYTES) < 0)
+			break;
+		if (go_on && at % PREFETCH_AHEAD_BYTES == 0 && !go_on(ctx))
+			return false;
 	}
+	return true;
 }

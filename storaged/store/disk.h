@@ -38,7 +38,8 @@ uint64_t disk_total_bytes(int fd);
 
 /* Bring a whole file into the page cache, in order. A tree that is walked
  * otherwise waits for the disk once for each page. Blocks; errors are left for
- * the reads that follow. */
-void disk_prefetch(int fd);
+ * the reads that follow. go_on, if not NULL, is called every few MiB. False: it
+ * said to stop. */
+bool disk_prefetch(int fd, bool (*go_on)(void *ctx), void *ctx);
 
 #endif

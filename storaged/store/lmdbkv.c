@@ -693,7 +693,7 @@ enum rfs_err lmdbkv_copy(struct lmdbkv *env, const char *path)
 	mdb_filehandle_t fd;
 
 	if (mdb_env_get_fd(env->env, &fd) == MDB_SUCCESS)
-		disk_prefetch(fd);
+		disk_prefetch(fd, NULL, NULL);
 	int code = lmdbcopy_packed(env->env, env->dbi, path);
 
 	return code == MDB_SUCCESS ? RFS_ERR_OK : write_failed(env, code, path);

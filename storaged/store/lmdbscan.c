@@ -503,6 +503,8 @@ enum rfs_err lmdbscan_check(int fd, const struct lmdbscan_version *version,
 			  version->last_page + 1);
 		return RFS_ERR_CORRUPT;
 	}
+	if (!disk_prefetch(fd, go_on, ctx))
+		return RFS_ERR_BUSY;
 	scan.used = calloc(1, version->last_page / 8 + 1);
 	scan.levels = malloc((size_t)DEPTH_MAX * version->page_bytes);
 	if (scan.used && scan.levels)
@@ -531,7 +533,6 @@ enum rfs_err lmdbscan_file(const char *path)
 
 	if (fd < 0)
 		return rfs_err_from_errno(errno);
-	disk_prefetch(fd);
 	enum rfs_err err = lmdbscan_find(fd, 0, &version);
 	if (err == RFS_ERR_OK)
 		err = lmdbscan_check(fd, &version, NULL, NULL, NULL);
