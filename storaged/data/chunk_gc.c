@@ -176,12 +176,8 @@ static void removal_run(struct work *work)
 	struct chunks *chunks = removal->gc->deps.chunks;
 
 	for (size_t i = 0; i < removal->count; i++) {
-		uint8_t sha256[HASH_BYTES];
-		uint32_t bytes = 0;
-
-		if (chunks_stat(chunks, removal->chunks[i], &bytes, sha256) ==
-		    RFS_ERR_OK)
-			removal->removed_bytes += bytes + CHUNKFILE_HEAD_BYTES;
+		removal->removed_bytes +=
+			chunks_file_bytes(chunks, removal->chunks[i]);
 		chunks_delete(chunks, removal->chunks[i]);
 	}
 }

@@ -228,6 +228,7 @@ static void on_chunk_put(void *ctx, void *message)
 	arrival->put.chunk.bytes = (uint32_t)asked->data.len;
 	arrival->put.chunk.head =
 		(struct bytes){asked->head.data, asked->head.len};
+	arrival->put.chunk.uncached = true;
 	arrival->put.done = arrival_stored;
 	putqueue_add(call->deps->putqueue, &arrival->put);
 }

@@ -14,6 +14,7 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
+#include "storaged/store/direct.h"
 #include "storaged/store/disk.h"
 
 #define DIRS (256u * 4096u)
@@ -22,6 +23,7 @@ struct chunks {
 	int dir_fd;
 	int tmp_fd;
 	_Atomic uint64_t tmp_next;
+	struct direct direct;
 	/* Directories whose own names this process has made durable: one that
 	 * is found may stem from a process that died before it could. */
 	_Atomic uint8_t durable_dirs[DIRS / 8];
@@ -85,6 +87,7 @@ void chunks_close(struct chunks *chunks)
 	if (chunks->tmp_fd >= 0)
 		close(chunks->tmp_fd);
 	close(chunks->dir_fd);
+	direct_fini(&chunks->direct);
 	free(chunks);
 }
 
@@ -214,6 +217,16 @@ bool chunks_has(struct chunks *chunks, uint64_t id)
 	return faccessat(chunks->dir_fd, path, F_OK, 0) == 0;
 }
 
+uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id)
+{
+	char path[PATH_BYTES];
+	struct stat st;
+
+	path_file(id, path);
+	return fstatat(chunks->dir_fd, path, &st, 0) == 0 ? (uint64_t)st.st_size
+							  : 0;
+}
+
 void chunks_delete(struct chunks *chunks, uint64_t id)
 {
 	char path[PATH_BYTES];
@@ -268,7 +281,15 @@ static enum rfs_err write_aside(struct chunks *chunks,
 	if (aside->fd < 0)
 		return rfs_err_from_errno(errno);
 	chunkfile_encode(file, head);
-	enum rfs_err err = disk_write(aside->fd, head, sizeof(head), 0);
+	enum rfs_err err = RFS_ERR_NOTSUP;
+
+	if (put->uncached)
+		err = direct_write(&chunks->direct, aside->fd,
+				   (struct bytes){head, sizeof(head)},
+				   (struct bytes){put->data, put->bytes});
+	if (err != RFS_ERR_NOTSUP)
+		return err;
+	err = disk_write(aside->fd, head, sizeof(head), 0);
 	if (err == RFS_ERR_OK)
 		err = disk_write(aside->fd, put->data, put->bytes,
 				 CHUNKFILE_HEAD_BYTES);

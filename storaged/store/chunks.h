@@ -33,6 +33,7 @@ struct chunk_put {
 	/* Optional, borrowed: the head that was made for this data. It saves
 	 * the SHA-256 if chunkfile_adopt() accepts it, else it is ignored. */
 	struct bytes head;
+	bool uncached; /* no reader is expected soon: keep it out of the cache */
 	/* results */
 	enum rfs_err err; /* OK: durable. EXIST: another content holds this
 			   * id. IO, NOSPC. */
@@ -70,6 +71,9 @@ RFS_MUST_USE enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id,
 
 /* There is a file of that name; says nothing about its content. */
 bool chunks_has(struct chunks *chunks, uint64_t id);
+
+/* The length of that file, without reading it; 0: there is none. */
+uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id);
 
 /* Forget a chunk; nothing happens when it is not here. Not synced: an undone
  * delete leaves garbage, never harm. */
