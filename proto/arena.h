@@ -15,7 +15,17 @@
 void *arena_unpack(const ProtobufCMessageDescriptor *descriptor,
 		   const uint8_t *body, size_t bytes);
 
-/* Only for what arena_unpack() returned; may be NULL. Threads: any. */
+/* The same for a body that lies in a block; block may be NULL. The data of a
+ * `bytes` field that is most of a large message is not copied: the message
+ * holds the block, and nobody else may write to it from now on. */
+#define ARENA_IN_PLACE_BYTES (256u * 1024)
+void *arena_unpack_in(void *block, const ProtobufCMessageDescriptor *descriptor,
+		      const uint8_t *body, size_t bytes);
+
+/* The block that the message holds for such a field, or NULL. */
+void *arena_held_block(const void *message);
+
+/* Only for what these functions returned; may be NULL. Threads: any. */
 void arena_free(void *message);
 
 #endif

@@ -27,6 +27,7 @@ _Static_assert((size_t)1 << CLASS_MAX == 4 * BLOCK_KEEP_BYTES, "as promised");
 struct block {
 	struct block *next; /* in the pool */
 	unsigned int class;
+	unsigned int holders; /* under the mutex */
 	alignas(max_align_t) uint8_t bytes[];
 };
 
@@ -71,6 +72,7 @@ void *block_take(size_t bytes, size_t *capacity)
 	if (block == NULL)
 		return NULL;
 	block->class = class;
+	block->holders = 1;
 	*capacity = ((size_t)1 << class) - sizeof(struct block);
 	return block->bytes;
 }
@@ -84,6 +86,13 @@ static struct block *block_of(const void *bytes)
 size_t block_capacity(const void *bytes)
 {
 	return ((size_t)1 << block_of(bytes)->class) - sizeof(struct block);
+}
+
+void block_hold(void *bytes)
+{
+	pthread_mutex_lock(&pool.mutex);
+	block_of(bytes)->holders++;
+	pthread_mutex_unlock(&pool.mutex);
 }
 
 /* Under the mutex. */
@@ -102,7 +111,9 @@ void block_give(void *bytes)
 		return;
 	block = block_of(bytes);
 	pthread_mutex_lock(&pool.mutex);
-	if (is_kept(block->class)) {
+	if (--block->holders > 0) {
+		block = NULL;
+	} else if (is_kept(block->class)) {
 		LL_PREPEND(pool.head[block->class], block);
 		pool.count[block->class]++;
 		block = NULL;

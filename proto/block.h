@@ -20,6 +20,9 @@ void *block_take(size_t bytes, size_t *capacity);
 /* Of a block that was taken. */
 size_t block_capacity(const void *bytes);
 
+/* The block needs one more block_give() before it is free. Threads: any. */
+void block_hold(void *bytes);
+
 /* May be NULL. Threads: any. */
 void block_give(void *bytes);
 

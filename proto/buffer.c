@@ -48,15 +48,24 @@ void buffer_commit(struct buffer *b, size_t bytes)
 	b->end += bytes;
 }
 
+void *buffer_spent_block(const struct buffer *b, size_t bytes)
+{
+	return bytes == buffer_bytes(b) && b->capacity > BUFFER_BYTES_KEEP
+		       ? b->data
+		       : NULL;
+}
+
 void buffer_consume(struct buffer *b, size_t bytes)
 {
 	CHECK(buffer_bytes(b) >= bytes);
+	void *spent = buffer_spent_block(b, bytes);
+
 	b->start += bytes;
 	if (b->start < b->end)
 		return;
 	b->start = b->end = 0;
-	if (b->capacity > BUFFER_BYTES_KEEP) {
-		block_give(b->data);
+	if (spent) {
+		block_give(spent);
 		b->data = NULL;
 		b->capacity = 0;
 	}

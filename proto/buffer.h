@@ -21,6 +21,10 @@ void buffer_commit(struct buffer *b, size_t bytes);
 void buffer_consume(struct buffer *b, size_t bytes);
 void buffer_fini(struct buffer *b);
 
+/* The buffer's block (proto/block.h), if consuming so many bytes will give it
+ * back: a caller that holds it then keeps these bytes. Else NULL. */
+void *buffer_spent_block(const struct buffer *b, size_t bytes);
+
 static inline size_t buffer_bytes(const struct buffer *b)
 {
 	return b->end - b->start;

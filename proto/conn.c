@@ -31,6 +31,7 @@
 #include "proto/address.h"
 #include "proto/arena.h"
 #include "proto/buffer.h"
+#include "proto/outqueue.h"
 #include "proto/tls.h"
 
 #define READ_BYTES	  (64u * 1024)
@@ -66,7 +67,7 @@ struct conn {
 	struct ev_timer lazy; /* runs while only what may wait is queued */
 
 	struct buffer in;
-	struct buffer out;
+	struct outqueue out;
 	uint32_t body_bytes_max; /* of frames that come in */
 	size_t queue_max_bytes;
 	uint64_t sent_total; /* stream position of the front of `out` */
@@ -109,14 +110,14 @@ static void conn_free(struct conn *conn)
 	ERR_clear_error();
 	close(conn->fd);
 	buffer_fini(&conn->in);
-	buffer_fini(&conn->out);
+	outqueue_fini(&conn->out);
 	free(conn);
 }
 
 /* Keep the owner's count of this connection's memory right. */
 static void tell_held(struct conn *conn)
 {
-	size_t bytes = conn->begun_bytes + buffer_bytes(&conn->out);
+	size_t bytes = conn->begun_bytes + outqueue_bytes(&conn->out);
 	int64_t change = (int64_t)bytes - (int64_t)conn->held_bytes;
 
 	if (change == 0 || conn->closing || !conn->events->held)
@@ -192,7 +193,7 @@ static enum rfs_err ssl_failure(struct conn *conn, int result,
 /* Write on a unix socket up to the next descriptor, or with it. */
 static ssize_t unix_write(struct conn *conn, size_t bytes)
 {
-	struct iovec iov = { (void *)buffer_front(&conn->out), bytes };
+	struct iovec iov = { (void *)outqueue_front(&conn->out).data, bytes };
 	struct msghdr msg = { .msg_iov = &iov, .msg_iovlen = 1 };
 	union {
 		struct cmsghdr align;
@@ -236,8 +237,9 @@ static ssize_t unix_write(struct conn *conn, size_t bytes)
 static enum rfs_err write_some(struct conn *conn, size_t bytes, size_t *sent)
 {
 	if (conn->ssl) {
-		int result = SSL_write_ex(conn->ssl, buffer_front(&conn->out),
-					  bytes, sent);
+		int result = SSL_write_ex(conn->ssl,
+					  outqueue_front(&conn->out).data, bytes,
+					  sent);
 
 		if (result != 1)
 			return ssl_failure(conn, result, "write");
@@ -262,13 +264,14 @@ static void set_cork(const struct conn *conn, int on)
 
 static void flush_out(struct conn *conn, size_t bytes_max)
 {
-	const bool corked = conn->ssl && buffer_bytes(&conn->out) >= READ_BYTES;
+	const bool corked =
+		conn->ssl && outqueue_bytes(&conn->out) >= READ_BYTES;
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (corked)
 		set_cork(conn, 1);
-	while (err == RFS_ERR_OK && buffer_bytes(&conn->out) > 0) {
-		size_t bytes = buffer_bytes(&conn->out);
+	while (err == RFS_ERR_OK && outqueue_bytes(&conn->out) > 0) {
+		size_t bytes = outqueue_front(&conn->out).bytes;
 		size_t sent = 0;
 
 		if (bytes_max == 0)
@@ -280,7 +283,7 @@ static void flush_out(struct conn *conn, size_t bytes_max)
 		if (err != RFS_ERR_OK)
 			break;
 		bytes_max -= sent;
-		buffer_consume(&conn->out, sent);
+		outqueue_consume(&conn->out, sent);
 		conn->sent_total += sent;
 	}
 	if (corked)
@@ -303,7 +306,7 @@ static void flush_out(struct conn *conn, size_t bytes_max)
 static void tell_drained(struct conn *conn)
 {
 	if (!conn->full || conn->broken ||
-	    buffer_bytes(&conn->out) > conn->queue_max_bytes / 2)
+	    outqueue_bytes(&conn->out) > conn->queue_max_bytes / 2)
 		return;
 	conn->full = false;
 	if (conn->events->drained) {
@@ -516,6 +519,8 @@ static void deliver(struct conn *conn)
 		frame.type = head.type;
 		frame.body = buffer_front(&conn->in) + FRAME_HEAD_BYTES;
 		frame.body_bytes = head.body_bytes;
+		frame.block = buffer_spent_block(
+			&conn->in, FRAME_HEAD_BYTES + head.body_bytes);
 		conn->begun_bytes = 0;
 		tell_held(conn);
 		conn->depth++;
@@ -802,14 +807,15 @@ static enum rfs_err mark_fd(struct conn *conn, int fd)
 	if (copy < 0)
 		return RFS_ERR_FULL;
 	conn->out_fds[conn->out_fd_count++] = (struct fd_mark){
-		.at = conn->sent_total + buffer_bytes(&conn->out),
+		.at = conn->sent_total + outqueue_bytes(&conn->out),
 		.fd = copy,
 	};
 	return RFS_ERR_OK;
 }
 
 static enum rfs_err queue_frame(struct conn *conn, enum frame_type type,
-				const ProtobufCMessage *message, int fd)
+				const ProtobufCMessage *message, int fd,
+				const struct loan *loan)
 {
 	size_t body = message ? protobuf_c_message_get_packed_size(message) : 0;
 	struct frame_head head = { .body_bytes = (uint32_t)body,
@@ -819,15 +825,11 @@ static enum rfs_err queue_frame(struct conn *conn, enum frame_type type,
 	CHECK(body <= FRAME_BODY_BYTES_MAX);
 	if (conn->broken || conn->closing)
 		return RFS_ERR_CLOSED;
-	if (buffer_bytes(&conn->out) + body > conn->queue_max_bytes &&
-	    buffer_bytes(&conn->out) > 0) {
+	if (outqueue_bytes(&conn->out) + body > conn->queue_max_bytes &&
+	    outqueue_bytes(&conn->out) > 0) {
 		conn->full = true;
 		return RFS_ERR_FULL;
 	}
-	uint8_t *at = buffer_reserve(&conn->out, FRAME_HEAD_BYTES + body);
-
-	if (!at)
-		return RFS_ERR_FULL;
 	if (fd >= 0) {
 		enum rfs_err err = mark_fd(conn, fd);
 
@@ -835,10 +837,11 @@ static enum rfs_err queue_frame(struct conn *conn, enum frame_type type,
 			return err;
 		head.version |= FRAME_WITH_FD;
 	}
-	frame_head_encode(&head, at);
-	if (message)
-		protobuf_c_message_pack(message, at + FRAME_HEAD_BYTES);
-	buffer_commit(&conn->out, FRAME_HEAD_BYTES + body);
+	if (!outqueue_add(&conn->out, &head, message, loan)) {
+		if (fd >= 0)
+			close(conn->out_fds[--conn->out_fd_count].fd);
+		return RFS_ERR_FULL;
+	}
 	tell_held(conn);
 	return RFS_ERR_OK;
 }
@@ -846,7 +849,18 @@ static enum rfs_err queue_frame(struct conn *conn, enum frame_type type,
 enum rfs_err conn_send(struct conn *conn, enum frame_type type,
 		       const ProtobufCMessage *message, int fd)
 {
-	enum rfs_err err = queue_frame(conn, type, message, fd);
+	enum rfs_err err = queue_frame(conn, type, message, fd, NULL);
+
+	if (err == RFS_ERR_OK)
+		flush_soon(conn);
+	return err;
+}
+
+enum rfs_err conn_send_lent(struct conn *conn, enum frame_type type,
+			    const ProtobufCMessage *message,
+			    const struct loan *loan)
+{
+	enum rfs_err err = queue_frame(conn, type, message, -1, loan);
 
 	if (err == RFS_ERR_OK)
 		flush_soon(conn);
@@ -856,7 +870,7 @@ enum rfs_err conn_send(struct conn *conn, enum frame_type type,
 enum rfs_err conn_send_lazily(struct conn *conn, enum frame_type type,
 			      const ProtobufCMessage *message)
 {
-	enum rfs_err err = queue_frame(conn, type, message, -1);
+	enum rfs_err err = queue_frame(conn, type, message, -1, NULL);
 
 	if (err != RFS_ERR_OK || ev_is_active(&conn->flush) ||
 	    ev_is_active(&conn->lazy))
@@ -911,7 +925,7 @@ void conn_resume(struct conn *conn)
 
 size_t conn_queued_bytes(const struct conn *conn)
 {
-	return buffer_bytes(&conn->out);
+	return outqueue_bytes(&conn->out);
 }
 
 uint64_t conn_moved_bytes(const struct conn *conn)
@@ -953,7 +967,8 @@ int conn_fd(const struct conn *conn)
 ProtobufCMessage *frame_unpack(const struct frame *frame,
 			       const ProtobufCMessageDescriptor *descriptor)
 {
-	return arena_unpack(descriptor, frame->body, frame->body_bytes);
+	return arena_unpack_in(frame->block, descriptor, frame->body,
+			       frame->body_bytes);
 }
 
 void frame_free(void *message)

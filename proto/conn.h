@@ -26,6 +26,7 @@ struct frame {
 	uint16_t type;
 	const uint8_t *body;
 	uint32_t body_bytes;
+	void *block; /* for arena_unpack_in(); may be NULL */
 };
 
 #define CONN_BEGUN_BYTES 16u
@@ -97,6 +98,14 @@ const uint8_t *conn_peer_key(const struct conn *conn);
  * back. Frames are written in batches at the end of the loop iteration. */
 RFS_MUST_USE enum rfs_err conn_send(struct conn *conn, enum frame_type type,
 				    const ProtobufCMessage *message, int fd);
+
+/* Like conn_send(), but the data of `loan` (proto/outqueue.h) is not copied.
+ * loan may be NULL. */
+struct loan;
+RFS_MUST_USE enum rfs_err conn_send_lent(struct conn *conn,
+					 enum frame_type type,
+					 const ProtobufCMessage *message,
+					 const struct loan *loan);
 
 /* The same for what nobody waits for: it leaves with the next message that is
  * sent, at the latest CONN_LAZY_MS later. The order of all of them is kept. */

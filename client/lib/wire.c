@@ -10,12 +10,11 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "proto/field.h"
 
 #define REQUEST_DATA_FIELD 21u
 #define REPLY_ID_FIELD	   1u
 #define REPLY_DATA_FIELD   4u
-
-enum wire_type { WIRE_VARINT = 0, WIRE_64 = 1, WIRE_BYTES = 2, WIRE_32 = 5 };
 
 static size_t put_varint(uint8_t *at, uint64_t value)
 {
@@ -64,75 +63,13 @@ void wire_encode(const DistributedFs__FileRequest *request,
 	parts[1].iov_len = request->data.len;
 }
 
-/* One field of a message: where it starts, its number and its payload. */
-struct field {
-	const uint8_t *start;
-	uint32_t number;
-	uint32_t type;
-	uint64_t value; /* varint; WIRE_BYTES: the payload's length */
-	const uint8_t *payload;
-	const uint8_t *end;
-};
-
-static bool get_varint(const uint8_t **at, const uint8_t *end, uint64_t *value)
-{
-	*value = 0;
-	for (unsigned int shift = 0; shift < 64 && *at < end; shift += 7) {
-		uint8_t byte = *(*at)++;
-
-		*value |= (uint64_t)(byte & 0x7f) << shift;
-		if (byte < 0x80)
-			return true;
-	}
-	return false;
-}
-
-static bool next_field(const uint8_t *at, const uint8_t *end,
-		       struct field *field)
-{
-	uint64_t tag;
-
-	field->start = at;
-	if (!get_varint(&at, end, &tag))
-		return false;
-	field->number = (uint32_t)(tag >> 3);
-	field->type = (uint32_t)(tag & 7);
-	field->value = 0;
-	switch (field->type) {
-	case WIRE_VARINT:
-		if (!get_varint(&at, end, &field->value))
-			return false;
-		break;
-	case WIRE_64:
-		field->value = 8;
-		break;
-	case WIRE_32:
-		field->value = 4;
-		break;
-	case WIRE_BYTES:
-		if (!get_varint(&at, end, &field->value))
-			return false;
-		break;
-	default:
-		return false;
-	}
-	field->payload = at;
-	field->end = at;
-	if (field->type == WIRE_VARINT)
-		return true;
-	if (field->value > (uint64_t)(end - at))
-		return false;
-	field->end = at + field->value;
-	return true;
-}
-
 static bool find_field(const uint8_t *body, size_t bytes, uint32_t number,
 		       uint32_t type, struct field *field)
 {
 	const uint8_t *end = body + bytes;
 
 	for (const uint8_t *at = body; at < end; at = field->end) {
-		if (!next_field(at, end, field))
+		if (!field_read(at, end, field))
 			return false;
 		if (field->number == number && field->type == type)
 			return true;

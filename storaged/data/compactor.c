@@ -266,7 +266,7 @@ static void on_read(void *ctx, enum rfs_err err,
 	waste_command(&c->plan, c->sources, command);
 	if (!goes_inline(c)) {
 		c->upload = upload_start(c->deps.uploads, UPLOAD_WHOLE,
-					 answer->data, answer->bytes,
+					 answer->data, answer->bytes, NULL,
 					 on_uploaded, c);
 		return;
 	}

@@ -11,6 +11,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/work.h"
+#include "proto/block.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/data/putqueue.h"
@@ -57,7 +58,8 @@ struct upload {
 	int64_t since_raw_ns;
 	uint32_t outstanding; /* answers that will still come */
 	uint32_t piece_count;
-	struct piece pieces[]; /* and after them the data */
+	void *block; /* holds the data of all pieces */
+	struct piece pieces[];
 };
 
 struct uploads {
@@ -77,6 +79,7 @@ static void maybe_free(struct upload *upload)
 {
 	if (upload->done || upload->outstanding > 0)
 		return;
+	block_give(upload->block);
 	free(upload);
 }
 
@@ -217,7 +220,8 @@ static void send_to_peer(struct piece *piece, struct copy *copy)
 	enum rfs_err err = cluster_put(
 		upload->deps->cluster, copy->node, piece->chunk,
 		(struct bytes){piece->head, piece->head_bytes},
-		(struct bytes){piece->data, piece->bytes}, on_peer, ref);
+		&(struct loan){upload->block, {piece->data, piece->bytes}},
+		on_peer, ref);
 	if (err != RFS_ERR_OK) {
 		free(ref);
 		return;
@@ -337,21 +341,37 @@ uint32_t upload_window_bytes(const struct config *config)
 						: COMMAND_CHUNK_MAX_BYTES;
 }
 
-/* A copy of the data, cut into pieces at the multiples of window. */
+/* The upload may outlast its caller: the last copies are still being stored.
+ * Returns the data's place in upload->block. */
+static const uint8_t *keep_data(struct upload *upload, const void *data,
+				size_t bytes, void *block)
+{
+	size_t capacity;
+
+	if (block &&
+	    (uintptr_t)data - (uintptr_t)block < block_capacity(block)) {
+		block_hold(block);
+		upload->block = block;
+		return data;
+	}
+	upload->block = block_take(bytes, &capacity);
+	CHECK(upload->block != NULL);
+	return memcpy(upload->block, data, bytes);
+}
+
+/* The data is cut into pieces at the multiples of window. */
 static struct upload *upload_new(uint64_t offset, uint64_t window,
-				 const void *data, size_t bytes)
+				 const void *data, size_t bytes, void *block)
 {
 	const uint64_t count = howmany(offset % window + bytes, window);
-	const size_t fixed =
-		sizeof(struct upload) + count * sizeof(struct piece);
 
 	CHECK(bytes > 0);
 	CHECK(count <= UPLOAD_PIECES_MAX);
-	struct upload *upload = malloc(fixed + bytes);
+	struct upload *upload =
+		calloc(1, sizeof(*upload) + count * sizeof(struct piece));
 
 	CHECK(upload != NULL);
-	memset(upload, 0, fixed);
-	const uint8_t *at = memcpy((uint8_t *)upload + fixed, data, bytes);
+	const uint8_t *at = keep_data(upload, data, bytes, block);
 
 	while (bytes > 0) {
 		struct piece *piece = &upload->pieces[upload->piece_count++];
@@ -368,14 +388,15 @@ static struct upload *upload_new(uint64_t offset, uint64_t window,
 }
 
 struct upload *upload_start(struct uploads *uploads, uint64_t offset,
-			    const void *data, size_t bytes, upload_done *done,
-			    void *ctx)
+			    const void *data, size_t bytes, void *block,
+			    upload_done *done, void *ctx)
 {
 	const uint32_t window = upload_window_bytes(uploads->deps.rt->config);
 	struct upload *upload =
 		offset == UPLOAD_WHOLE
-			? upload_new(0, COMMAND_CHUNK_MAX_BYTES, data, bytes)
-			: upload_new(offset, window, data, bytes);
+			? upload_new(0, COMMAND_CHUNK_MAX_BYTES, data, bytes,
+				     block)
+			: upload_new(offset, window, data, bytes, block);
 
 	upload->uploads = uploads;
 	upload->deps = &uploads->deps;

@@ -46,12 +46,14 @@ typedef void upload_done(void *ctx, enum rfs_err err,
 /* In place of the offset: do not cut, this is one piece. */
 #define UPLOAD_WHOLE UINT64_MAX
 
-/* offset is where in the file the data goes; data is copied. bytes from 1 to
- * COMMAND_CHUNK_MAX_BYTES. done is never called from inside. The result is
- * valid until done is called. */
+/* offset is where in the file the data goes. bytes from 1 to
+ * COMMAND_CHUNK_MAX_BYTES. If the data lies in `block` (proto/block.h; may be
+ * NULL), the block is held and the data must not change any more; otherwise it
+ * is copied. done is never called from inside. The result is valid until done
+ * is called. */
 struct upload *upload_start(struct uploads *uploads, uint64_t offset,
-			    const void *data, size_t bytes, upload_done *done,
-			    void *ctx);
+			    const void *data, size_t bytes, void *block,
+			    upload_done *done, void *ctx);
 
 /* Call done now, with CLOSED. */
 void upload_abandon(struct upload *upload);

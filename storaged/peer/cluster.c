@@ -363,10 +363,12 @@ void cluster_tell_silent(const struct cluster *cluster, char *text, size_t size)
 	}
 }
 
-/* Number the question, then send it; *id is a field of message. */
+/* Number the question, then send it; *id is a field of message. loan may be
+ * NULL. */
 static enum rfs_err ask(struct cluster *cluster, uint32_t node,
 			enum frame_type type, const ProtobufCMessage *message,
-			uint64_t *id, const struct question *asked)
+			uint64_t *id, const struct question *asked,
+			const struct loan *loan)
 {
 	struct peer *peer = peer_of(cluster, node);
 
@@ -377,7 +379,7 @@ static enum rfs_err ask(struct cluster *cluster, uint32_t node,
 		return RFS_ERR_NOMEM;
 	*question = *asked;
 	*id = pending_add(&peer->questions, question, &question->link);
-	enum rfs_err err = conn_send(peer->link.out, type, message, -1);
+	enum rfs_err err = conn_send_lent(peer->link.out, type, message, loan);
 	if (err != RFS_ERR_OK) {
 		pending_take(&peer->questions, *id);
 		free(question);
@@ -397,11 +399,11 @@ enum rfs_err cluster_forward(struct cluster *cluster, uint32_t node,
 	forward.command.len = command.bytes;
 	forward.numbered = numbered;
 	return ask(cluster, node, FRAME_STORE_FORWARD, &forward.base,
-		   &forward.id, &question);
+		   &forward.id, &question, NULL);
 }
 
 enum rfs_err cluster_put(struct cluster *cluster, uint32_t node, uint64_t chunk,
-			 struct bytes head, struct bytes data,
+			 struct bytes head, const struct loan *data,
 			 cluster_put_done *done, void *ctx)
 {
 	DistributedFs__ChunkPut put = DISTRIBUTED_FS__CHUNK_PUT__INIT;
@@ -410,10 +412,10 @@ enum rfs_err cluster_put(struct cluster *cluster, uint32_t node, uint64_t chunk,
 	put.chunk = chunk;
 	put.head.data = (uint8_t *)head.data;
 	put.head.len = head.bytes;
-	put.data.data = (uint8_t *)data.data;
-	put.data.len = data.bytes;
+	put.data.data = (uint8_t *)data->data.data;
+	put.data.len = data->data.bytes;
 	return ask(cluster, node, FRAME_STORE_CHUNK_PUT, &put.base, &put.id,
-		   &question);
+		   &question, data);
 }
 
 enum rfs_err cluster_get(struct cluster *cluster, uint32_t node, uint64_t chunk,
@@ -424,7 +426,7 @@ enum rfs_err cluster_get(struct cluster *cluster, uint32_t node, uint64_t chunk,
 
 	get.chunk = chunk;
 	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
-		   &question);
+		   &question, NULL);
 }
 
 enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
@@ -434,5 +436,5 @@ enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
 	const struct question question = {.report_done = done, .ctx = ctx};
 
 	return ask(cluster, node, FRAME_STORE_CONTROL, &control.base,
-		   &control.id, &question);
+		   &control.id, &question, NULL);
 }

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "proto/outqueue.h"
 #include "proto/forward.pb-c.h"
 #include "proto/links.h"
 #include "storaged/log/raftd_link.h"
@@ -96,8 +97,8 @@ typedef void cluster_put_done(void *ctx, enum rfs_err err,
 			      const uint8_t *sha256);
 RFS_MUST_USE enum rfs_err cluster_put(struct cluster *cluster, uint32_t node,
 				      uint64_t chunk, struct bytes head,
-				      struct bytes data, cluster_put_done *done,
-				      void *ctx);
+				      const struct loan *data,
+				      cluster_put_done *done, void *ctx);
 
 /* Have it send a chunk; data is not verified here, and borrowed for the call.
  * NOENT: it has none. CORRUPT: it has a damaged one. */

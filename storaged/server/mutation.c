@@ -9,6 +9,7 @@
 #include "common/os/clock.h"
 #include "common/pastino.h"
 #include "common/units.h"
+#include "proto/arena.h"
 #include "storaged/auth/admission.h"
 #include "storaged/counters.h"
 #include "storaged/peer/cluster.h"
@@ -263,7 +264,7 @@ static void place_content(struct request *request)
 		return;
 	}
 	upload_start(deps->uploads, command->offset, data->data, data->len,
-		     on_uploaded, request);
+		     arena_held_block(request->message), on_uploaded, request);
 }
 
 /* --- data stored before the command that names it --- */
@@ -307,7 +308,9 @@ static void store(struct request *request)
 		request_reply(request, &reply);
 	else
 		upload_start(deps_of(request)->uploads, UPLOAD_WHOLE,
-			     data->data, data->len, on_stored, request);
+			     data->data, data->len,
+			     arena_held_block(request->message), on_stored,
+			     request);
 }
 
 static void name_stored(struct request *request)

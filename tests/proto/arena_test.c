@@ -10,6 +10,8 @@
 
 #include "local.pb-c.h"
 #include "proto/arena.h"
+#include "proto/block.h"
+#include "proto/storage.pb-c.h"
 
 #define ENTRIES 500
 
@@ -107,11 +109,78 @@ static void what_is_no_message_gives_none(void **state)
 	arena_free(NULL);
 }
 
+/* A ChunkPut of large data and then `tail`, in a block that is given back and
+ * used again before the message is looked at. */
+static void *unpack_large(const ProtobufCMessageDescriptor *descriptor,
+			  const char *tail, size_t tail_bytes)
+{
+	static uint8_t data[ARENA_IN_PLACE_BYTES];
+	DistributedFs__ChunkPut put = DISTRIBUTED_FS__CHUNK_PUT__INIT;
+	size_t capacity;
+	uint8_t *block = block_take(sizeof(data) + 100, &capacity);
+
+	memset(data, 'd', sizeof(data));
+	put.chunk = 77;
+	put.data = (ProtobufCBinaryData){sizeof(data), data};
+	const size_t bytes = distributed_fs__chunk_put__pack(&put, block);
+
+	memcpy(block + bytes, tail, tail_bytes);
+	void *message =
+		arena_unpack_in(block, descriptor, block, bytes + tail_bytes);
+
+	block_give(block);
+	block = block_take(capacity, &capacity);
+	memset(block, 0xee, capacity);
+	block_give(block);
+	return message;
+}
+
+static void large_data_stays_in_its_block(void **state)
+{
+	DistributedFs__ChunkPut *put = unpack_large(
+		&distributed_fs__chunk_put__descriptor, "\x22\x01h", 3);
+	const uint8_t *block = arena_held_block(put);
+
+	(void)state;
+	assert_non_null(block);
+	assert_in_range(put->data.data - block, 1, 100);
+	assert_int_equal(put->chunk, 77);
+	assert_int_equal(put->head.len, 1);
+	assert_int_equal(put->head.data[0], 'h');
+	assert_int_equal(put->data.len, ARENA_IN_PLACE_BYTES);
+	for (size_t i = 0; i < put->data.len; i++)
+		assert_int_equal(put->data.data[i], 'd');
+	arena_free(put);
+}
+
+static void odd_large_messages_unpack_as_small_ones_do(void **state)
+{
+	const ProtobufCMessageDescriptor *descriptor =
+		&distributed_fs__chunk_put__descriptor;
+	/* The field comes again, empty. */
+	DistributedFs__ChunkPut *put = unpack_large(descriptor, "\x1a\x00", 2);
+	DistributedFs__ChunkGet *get =
+		unpack_large(&distributed_fs__chunk_get__descriptor, "", 0);
+
+	(void)state;
+	assert_int_equal(put->data.len, 0);
+	assert_null(arena_held_block(put));
+	arena_free(put);
+	assert_int_equal(get->base.n_unknown_fields, 1);
+	assert_null(arena_held_block(get));
+	arena_free(get);
+	/* A field that is cut short; a number where the head's bytes belong. */
+	assert_null(unpack_large(descriptor, "\x22\x05h", 3));
+	assert_null(unpack_large(descriptor, "\x20\x01", 2));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_message_of_many_pieces_is_whole),
 		cmocka_unit_test(many_empty_pieces_fit_too),
+		cmocka_unit_test(large_data_stays_in_its_block),
+		cmocka_unit_test(odd_large_messages_unpack_as_small_ones_do),
 		cmocka_unit_test(what_is_no_message_gives_none),
 	};
 

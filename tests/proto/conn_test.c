@@ -13,7 +13,10 @@
 #include <unistd.h>
 
 #include "common/os/log.h"
+#include "proto/arena.h"
+#include "proto/block.h"
 #include "proto/conn.h"
+#include "proto/outqueue.h"
 #include "proto/peer.pb-c.h"
 #include "proto/tls.h"
 #include "tests/ports.h"
@@ -29,6 +32,7 @@ struct end {
 	size_t last_bytes;
 	int fd_of[8]; /* by offset; -1: none came with that frame */
 	bool echo;
+	DistributedFs__SnapshotChunk **kept; /* by offset; NULL: none are */
 	struct end *flood; /* each frame makes this one write another */
 	uint32_t refuse_from; /* larger bodies may not be kept; 0: all may */
 	int begun;
@@ -83,7 +87,10 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 		assert_int_equal(conn_send(conn, FRAME_PEER_SNAPSHOT_CHUNK,
 					   &chunk->base, -1),
 				 RFS_ERR_OK);
-	frame_free(chunk);
+	if (end->kept)
+		end->kept[chunk->offset] = chunk;
+	else
+		frame_free(chunk);
 	if (end->flood) {
 		write_frame(end->flood);
 		assert_true(end->frames < 1000);
@@ -227,6 +234,46 @@ static void frames_arrive_whole_and_in_order(void **state)
 	assert_int_equal(w->b.frames, 3);
 	assert_int_equal(w->b.last_offset, 3);
 	assert_int_equal(w->b.last_bytes, 5);
+}
+
+#define LENT_BYTES 300000
+
+/* Later frames must not overwrite the data of those that are still in use. */
+static void lent_data_arrives_and_stays_without_a_copy(void **state)
+{
+	struct world *w = *state;
+	DistributedFs__SnapshotChunk *kept[3];
+
+	w->b.kept = kept;
+	w->b.want_frames = 3;
+	for (int i = 0; i < 3; i++) {
+		DistributedFs__SnapshotChunk chunk =
+			DISTRIBUTED_FS__SNAPSHOT_CHUNK__INIT;
+		size_t capacity;
+		uint8_t *block = block_take(LENT_BYTES, &capacity);
+		const struct loan loan = { block, { block, LENT_BYTES } };
+
+		memset(block, 'a' + i, LENT_BYTES);
+		chunk.offset = (uint64_t)i;
+		chunk.data = (ProtobufCBinaryData){ LENT_BYTES, block };
+		assert_int_equal(conn_send_lent(w->a.conn,
+						FRAME_PEER_SNAPSHOT_CHUNK,
+						&chunk.base, &loan),
+				 RFS_ERR_OK);
+		block_give(block);
+	}
+	assert_true(w->a.held > 3 * LENT_BYTES);
+	assert_int_equal(send_chunk(&w->a, 3, LENT_BYTES, -1), RFS_ERR_FULL);
+	run(w->loop);
+	assert_int_equal(w->b.frames, 3);
+	assert_int_equal(w->a.held, 0);
+	for (int i = 0; i < 3; i++) {
+		assert_non_null(arena_held_block(kept[i]));
+		assert_int_equal(kept[i]->data.len, LENT_BYTES);
+		for (size_t at = 0; at < LENT_BYTES; at++)
+			assert_int_equal(kept[i]->data.data[at], 'a' + i);
+		frame_free(kept[i]);
+	}
 }
 
 static void on_shortly(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -617,6 +664,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(
 			frames_arrive_whole_and_in_order, unix_pair, tear_down),
+		cmocka_unit_test_setup_teardown(
+			lent_data_arrives_and_stays_without_a_copy, unix_pair,
+			tear_down),
 		cmocka_unit_test_setup_teardown(
 			a_descriptor_arrives_with_its_own_frame, unix_pair,
 			tear_down),

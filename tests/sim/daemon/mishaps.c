@@ -236,6 +236,23 @@ enum rfs_err send_garbled(struct conn *conn, enum frame_type type,
 	return err;
 }
 
+REPLACE(conn_send_lent, lend_garbled);
+ORIGINAL(conn_send_lent, lend_frame);
+
+/* Lent data is shared with other copies, so only a copy of it is garbled. */
+enum rfs_err lend_garbled(struct conn *conn, enum frame_type type,
+			  const ProtobufCMessage *message,
+			  const struct loan *loan)
+{
+	struct world *world = task_current()->world;
+
+	if (world->daemons->garbling_until_ns > world->now_ns)
+		return send_garbled(conn, type, message, -1);
+	if (type == FRAME_STORE_CHUNK_PUT)
+		world_cover(world, COVER_CHUNKS_PUT);
+	return lend_frame(conn, type, message, loan);
+}
+
 /* --- disks --- */
 
 static void slow_disk(struct mishaps *m)

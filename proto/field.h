@@ -1,0 +1,24 @@
+/* Walks over the fields of a packed protobuf message without unpacking it, so
+ * that large data can stay where it is. Pure functions; any thread. */
+#ifndef RAFTFS_PROTO_FIELD_H
+#define RAFTFS_PROTO_FIELD_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum wire_type { WIRE_VARINT = 0, WIRE_64 = 1, WIRE_BYTES = 2, WIRE_32 = 5 };
+
+/* One field of a message: where it starts, its number and its payload. */
+struct field {
+	const uint8_t *start;
+	uint32_t number;
+	uint32_t type;
+	uint64_t value; /* varint; WIRE_BYTES: the payload's length */
+	const uint8_t *payload;
+	const uint8_t *end;
+};
+
+/* The field that begins at `at`. False: it is malformed or passes `end`. */
+bool field_read(const uint8_t *at, const uint8_t *end, struct field *field);
+
+#endif

@@ -1,0 +1,46 @@
+/* The bytes that a connection has yet to send. Small ones are copied; large
+ * data may stay in its block (proto/block.h), which is held until it has left.
+ */
+#ifndef RAFTFS_PROTO_OUTQUEUE_H
+#define RAFTFS_PROTO_OUTQUEUE_H
+
+#include <protobuf-c/protobuf-c.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/bytes.h"
+#include "proto/buffer.h"
+#include "proto/frame.h"
+
+/* All zero is an empty queue. */
+struct outqueue {
+	struct buffer copied;
+	uint64_t copied_sent; /* position of the front of `copied` */
+	struct outqueue_loan *loans;
+	size_t lent_bytes;
+};
+
+/* The value of one `bytes` field of a message, and the block that it lies in.
+ * It must not change while anybody holds the block. */
+struct loan {
+	void *block;
+	struct bytes data;
+};
+
+/* Append a frame; message may be NULL if it has no body. loan may be NULL.
+ * False: memory is out, and nothing was appended. */
+bool outqueue_add(struct outqueue *queue, const struct frame_head *head,
+		  const ProtobufCMessage *message, const struct loan *loan);
+
+size_t outqueue_bytes(const struct outqueue *queue);
+
+/* The next bytes that lie together, valid until the queue changes. Of a queue
+ * that is not empty. */
+struct bytes outqueue_front(const struct outqueue *queue);
+/* At most the length of the front. */
+void outqueue_consume(struct outqueue *queue, size_t bytes);
+
+void outqueue_fini(struct outqueue *queue);
+
+#endif
