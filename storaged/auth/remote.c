@@ -10,6 +10,7 @@
 #include "common/check.h"
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
+#include "storaged/core/record/quota_usage.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/server/read_barrier.h"
 #include "storaged/auth/receipts.h"
@@ -81,6 +82,7 @@ static const uint8_t rules[] = {
 	[OP(COPY)] = ALLOWED | CHANGES | ON_OPEN_FILE,
 	[OP(HOLD_LEASED)] = ALLOWED | CHANGES | ON_HOLD,
 	[OP(HOLD_NUMBERS)] = ALLOWED | CHANGES | ON_HOLD,
+	[OP(RESERVE)] = ALLOWED | CHANGES | ON_HOLD,
 	[OP(BATCH)] = ALLOWED | CHANGES | ON_HOLD, /* remote_batch.h */
 };
 
@@ -132,6 +134,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.caller_groups = asked->caller_groups;
 	allowed.mounted = asked->mounted;
 	allowed.kernel_checked = asked->kernel_checked;
+	allowed.reserves = asked->reserves;
 	allowed.wanted = asked->wanted;
 	return protobuf_c_message_get_packed_size(&allowed.base) ==
 	       protobuf_c_message_get_packed_size(&asked->base);
@@ -439,6 +442,21 @@ static bool is_open(const struct request *request, struct kv *kv)
 						: PERMISSIONS_READ);
 }
 
+/* A directory quota must lie in the export, or contain it. The owner of a file
+ * there may be any user. */
+static bool may_reserve(const struct request *request, struct kv *kv)
+{
+	const uint64_t number = request->command->offset;
+	struct quota_usage ledger;
+	struct inode root;
+
+	return (request->command->flags & COMMAND_QUOTA_USER) ||
+	       quota_usage_load(kv, QUOTA_USAGE_DIR, number, &ledger) ||
+	       !has_left(request, kv, ledger.ino) ||
+	       (query_getattr(kv, request->root, &root) == RFS_ERR_OK &&
+		root.quota == number);
+}
+
 /* A client may keep others out only of a directory that it may change. */
 static enum rfs_err check_growth(const struct request *request, struct kv *kv)
 {
@@ -447,7 +465,10 @@ static enum rfs_err check_growth(const struct request *request, struct kv *kv)
 	struct inode dir;
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (command->op == COMMAND_HOLD_LEASED) {
+	if (command->op == COMMAND_RESERVE && !may_reserve(request, kv))
+		return RFS_ERR_STALE;
+	if (command->op == COMMAND_HOLD_LEASED ||
+	    command->op == COMMAND_HOLD_RESERVING) {
 		err = query_getattr(kv, command->ino, &dir);
 		if (err == RFS_ERR_OK)
 			err = permissions_allow(kv, &request->who, &dir,

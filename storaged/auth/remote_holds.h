@@ -49,7 +49,8 @@ void remote_holds_free(struct remote_holds *holds); /* may be NULL */
 /* An entry that may have recalled a hold is applied. */
 void remote_holds_recalled(struct remote_holds *holds);
 
-/* May the client of this section and label send a HOLD_LEASED or HOLD_UNUSED?
+/* May the client of this section and label add a directory, numbers or a
+ * reservation to a hold?
  * HELD: one of its holds is recalled, or just was; LIMIT: it has too many, or
  * wants too many numbers; BUSY: it asks too often. */
 RFS_MUST_USE enum rfs_err remote_holds_may_grow(struct remote_holds *holds,

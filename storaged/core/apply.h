@@ -32,10 +32,14 @@ struct apply {
 	struct journal *journal; /* or NULL */
 	uint64_t awaited_ino;	 /* MACHINE_WAIT_REMAP: the file */
 	uint32_t discard_count;	 /* see apply_may_discard() */
+	/* MACHINE_WAIT_ROOM: the quotas whose holds must end; 0: none. */
+	uint64_t awaited_quota;
+	uint64_t awaited_uid;
 
 	/* Of a part of a BATCH (batch.h); otherwise 0. */
 	uint32_t part;	  /* its number, from 0 */
 	uint64_t new_ino; /* of the inode that it makes */
+	bool is_prepaid;  /* reservations have room for it: reservations.h */
 	/* For batch.c: where the part begins, memory for its command, and who
 	 * carries a command out. */
 	size_t part_at;

@@ -3,6 +3,7 @@
 
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/reservations.h"
 #include "storaged/core/record/deferred.h"
 
 bool batch_next(struct bytes data, size_t *at, struct batch_part *part)
@@ -134,7 +135,7 @@ static enum rfs_err run_part(struct apply *a, const struct batch_part *part)
 	a->file_ns = part->ts_ns;
 	a->new_ino = part->new_ino;
 	a->effects->command = part->image;
-	err = a->run(a);
+	err = reservations_run_part(a, batch->target);
 	a->command = batch;
 	a->file_ns = file_ns;
 	a->new_ino = 0;

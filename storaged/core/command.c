@@ -149,6 +149,12 @@ static const struct shape shapes[] = {
 	[COMMAND_LEASE_RETURN] = { "return-lease", F_ONCE | F_FLAGS | F_DATA,
 				   COMMAND_HOLD_END, 0 },
 	[COMMAND_LEASE_BREAK] = { "break-lease", F_OFFSET, 0, 0 },
+	[COMMAND_HOLD_RESERVING] = { "hold-reserving",
+				     F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0 },
+	[COMMAND_RESERVE] = { "reserve",
+			      F_ONCE | F_TARGET | F_FLAGS | F_SIZE | F_OFFSET |
+				      F_LENGTH,
+			      COMMAND_QUOTA_USER, 0 },
 	[COMMAND_SET_ACL] = { "set-acl", F_ENTRY | F_FLAGS | F_DATA,
 			      COMMAND_XCREATE | COMMAND_XREPLACE |
 				      COMMAND_ACL_REMOVE | COMMAND_ACL_DROP_SGID,
@@ -242,6 +248,9 @@ static uint8_t version_of(enum command_op op)
 		return COMMAND_VERSION_BOUNDS;
 	case COMMAND_DATE_MOMENTS:
 		return COMMAND_VERSION_DATED;
+	case COMMAND_HOLD_RESERVING:
+	case COMMAND_RESERVE:
+		return COMMAND_VERSION_RESERVE;
 	default:
 		return COMMAND_VERSION_FIRST;
 	}

@@ -60,6 +60,7 @@
 #define COMMAND_VERSION_LINUX_LOCKS 14u /* command.linux_locks, LOCK_RESET */
 #define COMMAND_VERSION_DATED 15u /* DATE_MOMENTS */
 #define COMMAND_VERSION_LEASES 16u /* LEASE, LEASE_RETURN, LEASE_BREAK */
+#define COMMAND_VERSION_RESERVE 16u /* HOLD_RESERVING, RESERVE */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -209,6 +210,14 @@ enum command_op {
 	COMMAND_HOLD_RECALL = 73,
 	/* As HOLD, for a holder that counts on a lease. */
 	COMMAND_HOLD_LEASED = 74,
+	/* As HOLD_LEASED, for a holder that knows quotas and extended attributes:
+	 * reservations.h. NOTSUP -> value = enum reservations_obstacle */
+	COMMAND_HOLD_RESERVING = 78,
+	/* [target: hold, offset: the number of a quota, or with QUOTA_USER a uid;
+	 * size_bytes and length: bytes and files that are needed, flags:
+	 * QUOTA_USER] -> value = what was added to the hold's reservation. DQUOT;
+	 * NOSPC: the hold has too many; HOLD_LOST */
+	COMMAND_RESERVE = 79,
 
 	/* Leases: leases.h. data is runs of inode numbers: command_check_runs(). */
 	/* [data] Add those that exist, and that no other session holds. LIMIT */

@@ -20,6 +20,7 @@
 #include "storaged/core/tree/namespace.h"
 #include "storaged/core/journal/journal_write.h"
 #include "storaged/core/session/orphans.h"
+#include "storaged/core/session/reservations.h"
 #include "storaged/core/auth/privileges.h"
 #include "storaged/core/tree/quota.h"
 #include "storaged/core/reap.h"
@@ -111,6 +112,8 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_LEASE] = leases_take,
 	[COMMAND_LEASE_RETURN] = leases_return,
 	[COMMAND_LEASE_BREAK] = leases_break,
+	[COMMAND_HOLD_RESERVING] = reservations_take_hold,
+	[COMMAND_RESERVE] = reservations_make,
 	[COMMAND_SET_ACL] = privileges_set,
 	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,
 	[COMMAND_COPY] = content_copy,
@@ -146,7 +149,13 @@ static enum rfs_err run(struct apply *a)
 		err = delegations_admit(a);
 	if (!err && a->command->op == COMMAND_SET_QUOTA)
 		err = delegations_admit_quota(a);
-	return err ? err : run_as_is(a);
+	if (!err)
+		err = reservations_admit_move(a);
+	if (!err)
+		err = run_as_is(a);
+	if (a->result->wait == MACHINE_WAIT_ROOM)
+		reservations_recall(a);
+	return err;
 }
 
 /* A command of a session, once. */

@@ -41,6 +41,7 @@ SAME(BATCH);
 SAME(HOLD_LEASED);
 SAME(LEASE);
 SAME(LEASE_RETURN);
+SAME(RESERVE);
 SAME(MAKE_UNNAMED);
 SAME(COPY);
 SAME(ACCESSED);
@@ -84,6 +85,8 @@ enum convert_class convert_class_of(DistributedFs__FileOp op)
 		return CONVERT_CHANGE;
 	if (op >= DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED &&
 	    op <= DISTRIBUTED_FS__FILE_OP__OP_LEASE_RETURN)
+		return CONVERT_CHANGE;
+	if (op == DISTRIBUTED_FS__FILE_OP__OP_RESERVE)
 		return CONVERT_CHANGE;
 	if (op >= DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED &&
 	    op <= DISTRIBUTED_FS__FILE_OP__OP_ACCESSED)
@@ -237,6 +240,13 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		return RFS_ERR_OK;
 	case COMMAND_HOLD_NUMBERS:
 		command->target = request->target_ino;
+		command->length = request->length;
+		return RFS_ERR_OK;
+	case COMMAND_RESERVE:
+		command->target = request->target_ino;
+		command->flags = request->flags;
+		command->offset = request->cookie;
+		command->size_bytes = request->offset;
 		command->length = request->length;
 		return RFS_ERR_OK;
 	case COMMAND_BATCH:
@@ -395,7 +405,9 @@ void convert_result(const struct machine_result *result,
 		reply->ticket = result->value;
 	if (result->op == COMMAND_HOLD || result->op == COMMAND_HOLD_NUMBERS ||
 	    result->op == COMMAND_HOLD_LEASED ||
-	    result->op == COMMAND_HOLD_UNUSED)
+	    result->op == COMMAND_HOLD_UNUSED ||
+	    result->op == COMMAND_HOLD_RESERVING ||
+	    result->op == COMMAND_RESERVE)
 		reply->value = result->value;
 	if (result->op == COMMAND_COPY)
 		reply->copied = result->value;

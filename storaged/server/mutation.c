@@ -15,6 +15,7 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/server/convert.h"
 #include "storaged/core/record/meta.h"
+#include "storaged/core/session/hold_terms.h"
 #include "storaged/store/state.h"
 #include "storaged/time/dating.h"
 #include "storaged/server/read_barrier.h"
@@ -63,6 +64,26 @@ static void fail(struct request *request, enum rfs_err err, const char *reason)
 	request_fail(request, err, reason);
 }
 
+/* The state may be newer than the result, but only the holder can change the
+ * terms. After UNKNOWN the client asks again. */
+static void add_terms(const struct request *request, uint64_t dir,
+		      DistributedFs__FileReply *reply)
+{
+	const struct remote *remote = request->client->remote;
+	const bool for_root = remote == NULL || !remote->users.squashes_root;
+	struct state *state = deps_of(request)->state;
+	struct kv kv;
+	enum rfs_err err = state_begin_read(state, &kv);
+
+	if (err == RFS_ERR_OK) {
+		err = hold_terms_encode(&kv, dir, for_root, &reply->terms.data,
+					&reply->terms.len);
+		state_end_read(state, &kv);
+	}
+	if (err != RFS_ERR_OK)
+		reply->err = err == RFS_ERR_NOENT ? err : RFS_ERR_UNKNOWN;
+}
+
 static void reply_result(struct request *request,
 			 const struct machine_result *result)
 {
@@ -99,8 +120,12 @@ static void reply_result(struct request *request,
 	/* A name that is too long is refused before it is logged. */
 	if (result->op == COMMAND_RENAME && result->err == RFS_ERR_NAMETOOLONG)
 		reply.reason = "the directory would be too many levels deep";
+	if (result->op == COMMAND_HOLD_RESERVING && result->err == RFS_ERR_OK &&
+	    result->value == 0)
+		add_terms(request, result->attr.ino, &reply);
 	end_change(request);
 	request_reply(request, &reply);
+	free(reply.terms.data);
 }
 
 static bool has_flag(const struct request *request, uint32_t flag)
@@ -121,7 +146,8 @@ static void submit_again(struct request *request, enum machine_wait wait)
 	if (now_ns - request->waits_since_raw_ns > WAIT_MAX_NS)
 		fail(request, RFS_ERR_BUSY,
 		     for_room
-			     ? "the quota is full until removed files are gone"
+			     ? "the quota is full until removed files are gone "
+			       "and mounts have returned their reservations"
 			     : "an earlier change of this range of the file is "
 			       "still being completed");
 	else
@@ -344,6 +370,8 @@ static void perform(struct request *request)
 static bool is_of_hold(const struct command *command)
 {
 	return command->op == COMMAND_HOLD_UNUSED ||
+	       command->op == COMMAND_HOLD_RESERVING ||
+	       command->op == COMMAND_RESERVE ||
 	       (command->op >= COMMAND_HOLD &&
 		command->op <= COMMAND_HOLD_LEASED);
 }
@@ -471,6 +499,9 @@ static enum rfs_err make_command(struct request *request)
 			command->linux_locks = command->op == COMMAND_LOCK;
 		else if (err == RFS_ERR_OK && command->op == COMMAND_LOCK_RESET)
 			return RFS_ERR_NOTSUP;
+		if (command->op == COMMAND_HOLD_LEASED && asked->reserves &&
+		    cluster_all_apply(deps->cluster, COMMAND_VERSION_RESERVE))
+			command->op = COMMAND_HOLD_RESERVING;
 		if (err == RFS_ERR_OK && is_of_hold(command))
 			return may_hold(request);
 		if (err == RFS_ERR_OK && (command->op == COMMAND_LEASE ||

@@ -94,10 +94,11 @@ static uint64_t quota_left_bytes(struct kv *kv, enum quota_usage_kind kind,
 	    quota_usage_load(kv, kind, number, &ledger) != RFS_ERR_OK ||
 	    ledger.bytes_max == 0)
 		return UINT64_MAX;
-	if (quota_usage_is_counting(&ledger) ||
-	    ledger.bytes >= ledger.bytes_max)
+	const uint64_t taken_bytes = ledger.bytes + ledger.reserved.bytes;
+
+	if (quota_usage_is_counting(&ledger) || taken_bytes >= ledger.bytes_max)
 		return 0;
-	return ledger.bytes_max - ledger.bytes;
+	return ledger.bytes_max - taken_bytes;
 }
 
 void space_answer(const struct space_deps *deps, struct request *request)

@@ -29,7 +29,7 @@ MUTANTS = {
                          'quota_usage_book_end(a, ino);', ''),
     'quota-of-parent': ('storaged/core/tree/quota.c',
                         'return a->meta.quota_count ? '
-                        'quota_of(a->kv, parent) : 0;', 'return 0;'),
+                        'quota_usage_number(a->kv, parent) : 0;', 'return 0;'),
     'quota-border': ('storaged/core/tree/quota.c',
                      'inode->nlink > 1)) return RFS_ERR_XDEV;',
                      'inode->nlink > 1)) return RFS_ERR_OK;'),

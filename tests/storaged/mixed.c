@@ -318,6 +318,18 @@ static void draw_hold(struct mixed *m, struct command *c)
 		c->target = m->client->hold;
 }
 
+static void draw_reserve(struct mixed *m, struct command *c)
+{
+	struct inode dir = {.quota = 0};
+
+	(void)testfs_getattr(m->fs, pick(m, INODE_TYPE_DIR), &dir);
+	c->target = m->client->hold;
+	c->flags = ONE_OF(m, 0, COMMAND_QUOTA_USER);
+	c->offset = c->flags ? 1 + below(m, 2) : dir.quota;
+	c->size_bytes = one_in(m, 9) ? UINT64_MAX : ONE_OF(m, 0, 1, 3000);
+	c->length = one_in(m, 9) ? UINT64_MAX : below(m, 2);
+}
+
 static void draw_quota(struct mixed *m, struct command *c)
 {
 	c->flags = ONE_OF(m, 0, COMMAND_QUOTA_USER);
@@ -420,6 +432,8 @@ static const struct choice {
 	{COMMAND_LOCK_RESET, 4, draw_locks},
 	{COMMAND_HOLD, 3, draw_hold},
 	{COMMAND_HOLD_LEASED, 3, draw_hold},
+	{COMMAND_HOLD_RESERVING, 3, draw_hold},
+	{COMMAND_RESERVE, 12, draw_reserve},
 	{COMMAND_HOLD_NUMBERS, 6, draw_hold},
 	{COMMAND_HOLD_UNUSED, 6, draw_hold},
 	{COMMAND_HOLD_RECALL, 1, draw_hold},
@@ -537,7 +551,8 @@ static void learn(struct mixed *m, const struct command *c)
 
 	if (command_opens_session(c->op))
 		*client = (struct mixed_client){.session = result->value};
-	if ((c->op == COMMAND_HOLD || c->op == COMMAND_HOLD_LEASED) &&
+	if ((c->op == COMMAND_HOLD || c->op == COMMAND_HOLD_LEASED ||
+	     c->op == COMMAND_HOLD_RESERVING) &&
 	    !c->target)
 		client->hold = result->raft_index;
 	if (c->op == COMMAND_HOLD_NUMBERS || c->op == COMMAND_HOLD_UNUSED)
@@ -583,7 +598,8 @@ static void open_session(struct mixed *m)
 /* Of every directory that can be held, with numbers. */
 static void take_hold(struct mixed *m)
 {
-	const enum command_op op = ONE_OF(m, COMMAND_HOLD, COMMAND_HOLD_LEASED);
+	const enum command_op op = ONE_OF(m, COMMAND_HOLD, COMMAND_HOLD_LEASED,
+					  COMMAND_HOLD_RESERVING);
 	struct inode dir = {.ino = 0};
 	struct command c;
 

@@ -225,6 +225,13 @@ static void say_hold_numbers(struct words *words, const struct command *command)
 	    command->length, command->target);
 }
 
+static void say_reserve(struct words *words, const struct command *command)
+{
+	say(words, "room in the quota %s %" PRIu64 " for hold %" PRIu64,
+	    command->flags & COMMAND_QUOTA_USER ? "of user" : "from entry",
+	    command->offset, command->target);
+}
+
 static void say_batch(struct words *words, const struct command *command)
 {
 	say(words, "%zu bytes of changes under hold %" PRIu64 "%s",
@@ -348,6 +355,8 @@ static say_fn *const phrases[] = {
 	[COMMAND_LOCK_RESET] = say_inode,
 	[COMMAND_HOLD] = say_hold,
 	[COMMAND_HOLD_LEASED] = say_hold,
+	[COMMAND_HOLD_RESERVING] = say_hold,
+	[COMMAND_RESERVE] = say_reserve,
 	[COMMAND_HOLD_NUMBERS] = say_hold_numbers,
 	[COMMAND_BATCH] = say_batch,
 	[COMMAND_HOLD_RECALL] = say_recall,

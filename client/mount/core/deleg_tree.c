@@ -1,19 +1,22 @@
-/* The held tree as records of storaged/core, plus three kinds of its own. */
+/* The held tree as records of storaged/core, plus four kinds of its own. */
 #include "client/mount/core/deleg_tree.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/mount/core/deleg_room.h"
 #include "client/mount/core/memtable.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/query.h"
 #include "storaged/core/local_apply.h"
+#include "storaged/core/session/hold_terms.h"
 
 /* Of the host: KV_HOST_PREFIX. */
 #define KEY_AWAY    ((enum key_kind)0xf1) /* inode -> the last change of it */
 #define KEY_DATA    ((enum key_kind)0xf2) /* chunk -> inode, data */
 #define KEY_ADOPTED ((enum key_kind)0xf3) /* inode -> struct adopted */
+#define KEY_CUT	    ((enum key_kind)0xf4) /* inode: it has lost data */
 
 #define GONE_MAX 4096u
 #define ANY	 ((struct bytes){(const uint8_t *)"?", 1})
@@ -22,6 +25,7 @@ struct deleg_tree {
 	struct memtable *store;
 	struct kv kv;
 	struct freed freed;
+	struct deleg_room room;
 	uint64_t changes;
 	size_t data_bytes;
 	size_t gone; /* records of inodes that exist no more */
@@ -45,6 +49,7 @@ struct deleg_tree *deleg_tree_new(uint64_t changes)
 		return NULL;
 	}
 	tree->kv = memtable_open(tree->store);
+	tree->room.kv = &tree->kv;
 	tree->changes = changes;
 	return tree;
 }
@@ -225,10 +230,14 @@ static struct inode inode_of(const struct raftfs_attr *attr)
 	};
 }
 
-void deleg_tree_add_dir(struct deleg_tree *tree, const struct raftfs_attr *dir)
+void deleg_tree_add_dir(struct deleg_tree *tree, const struct raftfs_attr *dir,
+			struct bytes terms)
 {
-	const struct inode inode = inode_of(dir);
+	struct inode inode = inode_of(dir);
 
+	tree->room.has_user_quotas |=
+		hold_terms_adopt(&tree->kv, terms, &inode);
+	tree->room.has_dir_quotas |= inode.quota != 0;
 	inode_save(&tree->kv, &inode);
 }
 
@@ -264,10 +273,11 @@ void deleg_tree_add_name(struct deleg_tree *tree, uint64_t dir,
 		   (struct bytes){(const uint8_t *)entry->name,
 				  strlen(entry->name)},
 		   &inode);
-	if (!inode_is(&inode, INODE_TYPE_DIR))
-		add_file(tree, &inode);
 	if (inode_load(&tree->kv, dir, &parent) != RFS_ERR_OK)
 		return;
+	inode.quota = parent.quota;
+	if (!inode_is(&inode, INODE_TYPE_DIR))
+		add_file(tree, &inode);
 	parent.size_bytes++;
 	inode_save(&tree->kv, &parent);
 }
@@ -313,6 +323,23 @@ static bool may_loop(struct deleg_tree *tree, const struct command *command)
 				   command->target_name));
 }
 
+static uint64_t quota_of(struct deleg_tree *tree, uint64_t ino)
+{
+	struct inode inode;
+
+	return inode_load(&tree->kv, ino, &inode) == RFS_ERR_OK ? inode.quota
+								: 0;
+}
+
+/* The cluster decides about a link or rename into another quota. */
+static bool crosses_border(struct deleg_tree *tree,
+			   const struct command *command)
+{
+	return tree->room.has_dir_quotas &&
+	       (command->op == COMMAND_LINK || command->op == COMMAND_RENAME) &&
+	       quota_of(tree, command->ino) != quota_of(tree, command->target);
+}
+
 /* Both directories, and directories that get or lose a name. */
 static enum deleg_tree_verdict judge_names(struct deleg_tree *tree,
 					   const struct command *command,
@@ -331,6 +358,8 @@ static enum deleg_tree_verdict judge_names(struct deleg_tree *tree,
 		*dir = unheld_dir(tree, command->target, command->target_name);
 	if (*dir != 0)
 		return DELEG_TREE_WANTS;
+	if (crosses_border(tree, command))
+		return DELEG_TREE_CANNOT;
 	return renames && may_loop(tree, command) ? DELEG_TREE_CANNOT
 						  : DELEG_TREE_DO;
 }
@@ -359,6 +388,75 @@ enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 	    exists(tree, command->ino) != exists(tree, command->target))
 		return DELEG_TREE_CANNOT;
 	return judge_names(tree, command, dir);
+}
+
+/* --- quotas --- */
+
+/* Of an adopted file only the blocks and the size are known. A file that has
+ * lost data here may keep dead extents in the cluster for a while (struct
+ * inode_remap), which count for its new owner. */
+static uint64_t unseen_bytes(struct deleg_tree *tree, uint64_t ino)
+{
+	struct adopted adopted;
+	struct bytes value;
+	struct key key;
+
+	if (find_adopted(tree, ino, &adopted))
+		return adopted.block_count * 512 + INODE_SYMLINK_MAX +
+		       (uint64_t)INODE_XATTRS_MAX_BYTES;
+	return kv_get(&tree->kv, key_number(&key, KEY_CUT, ino), &value) ==
+			       RFS_ERR_OK
+		       ? (uint64_t)DELEG_TREE_FILE_BYTES_MAX
+		       : 0;
+}
+
+/* Before the change: note a file that it overwrites or truncates. */
+static void note_cut(struct deleg_tree *tree, const struct command *command)
+{
+	const uint64_t from = command->op == COMMAND_WRITE ? command->offset
+			      : command->set_mask & COMMAND_SET_SIZE
+				      ? command->size_bytes
+				      : UINT64_MAX;
+	struct inode inode;
+	struct key key;
+
+	if (tree->room.has_user_quotas &&
+	    inode_load(&tree->kv, command->ino, &inode) == RFS_ERR_OK &&
+	    from < inode.size_bytes)
+		kv_put(&tree->kv, key_number(&key, KEY_CUT, inode.ino), ANY);
+}
+
+static struct reservation_price price_of(struct deleg_tree *tree,
+					 const struct command *command)
+{
+	struct deleg_room_change change = {.command = command};
+
+	if (tree->room.has_user_quotas && command->op == COMMAND_SETATTR)
+		change.unseen_bytes = unseen_bytes(tree, command->ino);
+	return deleg_room_price(&tree->room, &change);
+}
+
+bool deleg_tree_lacks_room(struct deleg_tree *tree,
+			   const struct command *command,
+			   struct reservation *lack)
+{
+	const struct reservation_price price = price_of(tree, command);
+
+	return deleg_room_lacks(&tree->room, &price, lack);
+}
+
+void deleg_tree_add_room(struct deleg_tree *tree,
+			 const struct reservation *lack, uint64_t value)
+{
+	deleg_room_add(&tree->room, lack, value);
+}
+
+/* The copy has no records of quotas, so the rules leave this number out. */
+static void inherit_quota(struct deleg_tree *tree, uint64_t dir,
+			  struct inode *inode)
+{
+	inode->quota = quota_of(tree, dir);
+	inode_save(&tree->kv, inode);
 }
 
 /* --- changing --- */
@@ -448,14 +546,20 @@ enum rfs_err deleg_tree_do(struct deleg_tree *tree,
 		.ts_ns = what->ts_ns,
 		.new_ino = what->new_ino,
 	};
+	const struct reservation_price price = price_of(tree, what->command);
 	struct machine_result result;
 	struct machine_effects effects;
+
+	note_cut(tree, what->command);
 	enum rfs_err err = local_apply(&tree->kv, &rehearsal, &tree->freed,
 				       &result, &effects);
 
 	if (err != RFS_ERR_OK || result.err != RFS_ERR_OK)
 		return err != RFS_ERR_OK ? err : result.err;
 	*change = ++tree->changes;
+	deleg_room_pay(&tree->room, &price);
+	if (what->new_ino != 0 && !result.existed && tree->room.has_dir_quotas)
+		inherit_quota(tree, what->command->ino, &result.attr);
 	for (size_t i = 0; i < effects.changed_count; i++) {
 		note_changed(tree, effects.changed[i]);
 		if (what->changed != NULL)
@@ -547,6 +651,59 @@ enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
 		err = tree->kv.failed;
 	*got = reading.got;
 	return err;
+}
+
+/* An empty buffer asks for the size. */
+static enum rfs_err fit(size_t found_bytes, size_t bytes, size_t *got)
+{
+	if (bytes > 0 && found_bytes > bytes)
+		return RFS_ERR_RANGE;
+	*got = found_bytes;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err deleg_tree_getxattr(struct deleg_tree *tree, uint64_t ino,
+				 const char *name, void *value, size_t bytes,
+				 size_t *got)
+{
+	struct bytes found;
+	enum rfs_err err = query_getxattr(&tree->kv, ino, text(name), &found);
+
+	if (err == RFS_ERR_OK)
+		err = fit(found.bytes, bytes, got);
+	if (err == RFS_ERR_OK && bytes > 0)
+		memcpy(value, found.data, found.bytes);
+	return err;
+}
+
+struct xattr_names {
+	char *names;
+	size_t room_bytes;
+	size_t bytes; /* also of those that do not fit */
+};
+
+static bool list_xattr(void *ctx, struct bytes name)
+{
+	struct xattr_names *list = ctx;
+
+	if (list->bytes + name.bytes < list->room_bytes) {
+		memcpy(list->names + list->bytes, name.data, name.bytes);
+		list->names[list->bytes + name.bytes] = '\0';
+	}
+	list->bytes += name.bytes + 1;
+	return true;
+}
+
+enum rfs_err deleg_tree_listxattr(struct deleg_tree *tree, uint64_t ino,
+				  char *names, size_t bytes, size_t *got)
+{
+	struct xattr_names list = {.room_bytes = bytes};
+
+	list.names = names;
+	const enum rfs_err err =
+		query_listxattr(&tree->kv, ino, list_xattr, &list);
+
+	return err == RFS_ERR_OK ? fit(list.bytes, bytes, got) : err;
 }
 
 struct listing {

@@ -19,6 +19,7 @@
 
 #include "client/lib/raftfs.h"
 #include "storaged/core/command.h"
+#include "storaged/core/record/reservation.h"
 
 /* Larger files are away, and so are the oldest ones when all have so much. */
 #define DELEG_TREE_FILE_BYTES_MAX (512u * 1024)
@@ -31,8 +32,10 @@ struct deleg_tree *deleg_tree_new(uint64_t changes);
 void deleg_tree_free(struct deleg_tree *tree);
 size_t deleg_tree_bytes(const struct deleg_tree *tree);
 
-/* A directory that is held from now on, then each of its names. */
-void deleg_tree_add_dir(struct deleg_tree *tree, const struct raftfs_attr *dir);
+/* A directory that is held from now on, then each of its names. terms:
+ * storaged/core/session/hold_terms.h. */
+void deleg_tree_add_dir(struct deleg_tree *tree, const struct raftfs_attr *dir,
+			struct bytes terms);
 void deleg_tree_add_name(struct deleg_tree *tree, uint64_t dir,
 			 const struct raftfs_entry *entry);
 
@@ -69,6 +72,14 @@ enum deleg_tree_verdict {
 enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 					 const struct command *command,
 					 uint64_t *dir);
+
+/* Before deleg_tree_do(). True: the hold must reserve *lack in a quota first.
+ * The value of the cluster's answer goes to deleg_tree_add_room(). */
+bool deleg_tree_lacks_room(struct deleg_tree *tree,
+			   const struct command *command,
+			   struct reservation *lack);
+void deleg_tree_add_room(struct deleg_tree *tree,
+			 const struct reservation *lack, uint64_t value);
 
 /* Carry it out, as change number *change, one more than the last. An error: it
  * is refused, nothing changed. attr: of the subject; may be NULL. */
@@ -110,6 +121,14 @@ RFS_MUST_USE enum rfs_err deleg_tree_readlink(struct deleg_tree *tree,
 RFS_MUST_USE enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
 					  uint64_t offset, void *data,
 					  size_t bytes, size_t *got);
+/* As raftfs_getxattr() and raftfs_listxattr(). */
+RFS_MUST_USE enum rfs_err deleg_tree_getxattr(struct deleg_tree *tree,
+					      uint64_t ino, const char *name,
+					      void *value, size_t bytes,
+					      size_t *got);
+RFS_MUST_USE enum rfs_err deleg_tree_listxattr(struct deleg_tree *tree,
+					       uint64_t ino, char *names,
+					       size_t bytes, size_t *got);
 /* Every name, with its inode and type. */
 RFS_MUST_USE enum rfs_err
 deleg_tree_list(struct deleg_tree *tree, uint64_t dir,

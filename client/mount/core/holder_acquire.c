@@ -1,13 +1,17 @@
 /* The steps by which a directory becomes part of a hold. */
 #include "client/mount/core/holder_acquire.h"
 
+#include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "common/units.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/reservations.h"
 
 #define RECENT_NS      (10 * NS_PER_SEC)
 #define REFUSED_NS     (30 * NS_PER_SEC)
+#define QUOTA_NS       (2 * NS_PER_SEC) /* its state changes sooner */
 #define CHANGES_ENOUGH 2u
 #define NUMBERS	       4096u /* inode numbers requested at a time */
 
@@ -43,9 +47,14 @@ bool holder_acquire_pays(struct holder *holder, struct holder_now now,
 	       may_acquire(holder);
 }
 
-void holder_acquire_cool(struct holder_heat *heat, struct holder_now now)
+void holder_acquire_cool(struct holder_heat *heat, struct holder_now now,
+			 enum holder_obstacle obstacle)
 {
-	heat->not_before_raw_ns = now.raw_ns + REFUSED_NS;
+	const bool is_quota =
+		obstacle == HOLDER_COUNTING || obstacle == HOLDER_QUOTA_FULL;
+
+	heat->not_before_raw_ns =
+		now.raw_ns + (is_quota ? QUOTA_NS : REFUSED_NS);
 }
 
 /* --- requests --- */
@@ -97,6 +106,7 @@ holder_acquire_next(struct holder *holder, struct holder_now now,
 		request->ino = acquire->dir;
 		request->target_ino = acquire->number;
 		request->cookie = acquire->cookie;
+		request->reserves = true;
 		return HOLDER_ACQUIRE_SEND;
 	case HOLDER_NUMBERING:
 		request_numbers(acquire->number, request);
@@ -116,6 +126,20 @@ static void list_names(struct holder_acquire *acquire)
 		acquire->attr.size > 0 ? HOLDER_LISTING : HOLDER_COMPLETE;
 }
 
+static void keep_terms(struct holder_acquire *acquire,
+		       ProtobufCBinaryData terms)
+{
+	if (terms.len == 0)
+		return;
+	acquire->terms = malloc(terms.len);
+	if (acquire->terms == NULL) {
+		acquire->err = RFS_ERR_NOMEM;
+		return;
+	}
+	memcpy(acquire->terms, terms.data, terms.len);
+	acquire->terms_bytes = terms.len;
+}
+
 /* Each request gets some files of the directory; cookie 0: that was all. */
 static void granted(struct holder_acquire *acquire,
 		    const struct holder_answer *answer)
@@ -130,16 +154,58 @@ static void granted(struct holder_acquire *acquire,
 	acquire->cookie = answer->reply->value;
 	if (acquire->cookie != 0)
 		return;
+	keep_terms(acquire, answer->reply->terms);
 	if (acquire->is_new)
 		acquire->stage = HOLDER_NUMBERING;
 	else
 		list_names(acquire);
 }
 
+/* Of NOTSUP. A node that refuses without an entry names no log index. */
+static enum holder_obstacle unsupported(const DistributedFs__FileReply *reply)
+{
+	if (reply == NULL || reply->raft_index == 0)
+		return HOLDER_NOT_OFFERED;
+	switch (reply->value) {
+	case RESERVATIONS_TOO_MANY_NAMES:
+		return HOLDER_TOO_MANY_NAMES;
+	case RESERVATIONS_COUNTING:
+		return HOLDER_COUNTING;
+	case RESERVATIONS_FOREIGN_FILE:
+		return HOLDER_FOREIGN_FILE;
+	default:
+		return HOLDER_OLD_CLUSTER;
+	}
+}
+
+static enum holder_obstacle obstacle_of(const struct holder_answer *answer)
+{
+	switch (answer->err) {
+	case RFS_ERR_NOTSUP:
+		return unsupported(answer->reply);
+	case RFS_ERR_PERM: /* nodes of earlier releases */
+	case RFS_ERR_INVALID:
+		return HOLDER_NOT_OFFERED;
+	case RFS_ERR_LOCKED:
+		return HOLDER_SHARED;
+	case RFS_ERR_NOSPC:
+		return HOLDER_DISK_FULL;
+	case RFS_ERR_ROFS:
+		return HOLDER_READ_ONLY;
+	case RFS_ERR_ACCESS:
+		return HOLDER_NO_ACCESS;
+	case RFS_ERR_LIMIT:
+		return HOLDER_TOO_MANY_MOUNTS;
+	default:
+		return HOLDER_NO_OBSTACLE;
+	}
+}
+
 void holder_acquire_heard(struct holder_acquire *acquire,
 			  const struct holder_answer *answer)
 {
 	acquire->err = answer->err;
+	acquire->obstacle = obstacle_of(answer);
 	if (answer->err != RFS_ERR_OK)
 		return;
 	if (acquire->stage == HOLDER_GRANTING) {
@@ -159,10 +225,12 @@ void holder_acquire_read(struct holder_acquire *acquire, enum rfs_err err,
 	acquire->pages[acquire->page_count++] = *page;
 	if (page->count > 0)
 		acquire->cookie = page->entries[page->count - 1].cookie;
-	if (page->end)
+	if (page->end) {
 		acquire->stage = HOLDER_COMPLETE;
-	else if (acquire->page_count == HOLDER_PAGES_MAX)
+	} else if (acquire->page_count == HOLDER_PAGES_MAX) {
 		acquire->err = RFS_ERR_FULL;
+		acquire->obstacle = HOLDER_TOO_MANY_NAMES;
+	}
 }
 
 /* --- the result --- */
@@ -196,7 +264,9 @@ static bool add_to_tree(struct holder *holder,
 {
 	if (holder->state != HOLDER_ACTIVE || holder->number != acquire->number)
 		return false;
-	deleg_tree_add_dir(holder->tree, &acquire->attr);
+	deleg_tree_add_dir(
+		holder->tree, &acquire->attr,
+		(struct bytes){acquire->terms, acquire->terms_bytes});
 	for (size_t p = 0; p < acquire->page_count; p++)
 		for (size_t i = 0; i < acquire->pages[p].count; i++)
 			deleg_tree_add_name(holder->tree, acquire->dir,
@@ -208,7 +278,7 @@ static bool add_to_tree(struct holder *holder,
 
 enum holder_acquired holder_acquire_end(struct holder *holder,
 					struct holder_now now,
-					const struct holder_acquire *acquire,
+					struct holder_acquire *acquire,
 					uint64_t session)
 {
 	bool is_good = acquire->err == RFS_ERR_OK;
@@ -226,8 +296,10 @@ enum holder_acquired holder_acquire_end(struct holder *holder,
 		    (acquire->number != 0 || acquire->err == RFS_ERR_UNKNOWN))
 			holder_return_unused(holder, acquire->number);
 	}
-	return is_good && add_to_tree(holder, acquire) ? HOLDER_HELD
-						       : HOLDER_REFUSED;
+	is_good = is_good && add_to_tree(holder, acquire);
+	free(acquire->terms);
+	acquire->terms = NULL;
+	return is_good ? HOLDER_HELD : HOLDER_REFUSED;
 }
 
 /* --- more inode numbers --- */

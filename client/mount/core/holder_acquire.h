@@ -24,8 +24,27 @@ struct holder_heat {
 bool holder_acquire_pays(struct holder *holder, struct holder_now now,
 			 uint64_t dir, struct holder_heat *heat);
 
-/* For a directory that was refused. */
-void holder_acquire_cool(struct holder_heat *heat, struct holder_now now);
+/* Why changes that could be held are synchronous. */
+enum holder_obstacle {
+	HOLDER_NO_OBSTACLE = 0, /* none that lasts, such as an outage */
+	HOLDER_NOT_OFFERED,	/* to this client, or by this node */
+	HOLDER_OLD_CLUSTER,	/* it has no HOLD_RESERVING */
+	HOLDER_TOO_MANY_NAMES,
+	HOLDER_COUNTING,
+	HOLDER_FOREIGN_FILE,
+	HOLDER_SHARED,
+	HOLDER_DISK_FULL,
+	HOLDER_QUOTA_FULL,
+	HOLDER_XATTR,
+	HOLDER_READ_ONLY, /* these three: only of a remote client */
+	HOLDER_NO_ACCESS,
+	HOLDER_TOO_MANY_MOUNTS,
+	HOLDER_OBSTACLES,
+};
+
+/* For a directory that was refused, or whose quota has no room to reserve. */
+void holder_acquire_cool(struct holder_heat *heat, struct holder_now now,
+			 enum holder_obstacle obstacle);
 
 enum holder_acquire_step {
 	HOLDER_ACQUIRE_WAIT = 0, /* for HOLDER_WAKE */
@@ -46,12 +65,15 @@ struct holder_acquire {
 		HOLDER_NEEDLESS,
 	} stage;
 	enum rfs_err err;
-	bool is_new;	  /* else it joins the present hold */
-	uint64_t number;  /* of the hold */
-	uint64_t session; /* in which it was granted */
+	enum holder_obstacle obstacle; /* behind err */
+	bool is_new;		       /* else it joins the present hold */
+	uint64_t number;	       /* of the hold */
+	uint64_t session;	       /* in which it was granted */
 	uint64_t first_ino;
 	struct holder_lease lease;
 	struct raftfs_attr attr;
+	uint8_t *terms; /* until holder_acquire_end() */
+	size_t terms_bytes;
 	/* The driver frees them after holder_acquire_end(). */
 	struct raftfs_page pages[HOLDER_PAGES_MAX];
 	size_t page_count;
@@ -67,7 +89,7 @@ holder_acquire_next(struct holder *holder, struct holder_now now,
 		    struct holder_acquire *acquire,
 		    DistributedFs__FileRequest *request);
 
-/* All but err counts only with RFS_ERR_OK. */
+/* reply may be NULL after an error. The rest counts only with RFS_ERR_OK. */
 struct holder_answer {
 	enum rfs_err err;
 	const DistributedFs__FileReply *reply;
@@ -92,7 +114,7 @@ enum holder_acquired {
  * 0. */
 enum holder_acquired holder_acquire_end(struct holder *holder,
 					struct holder_now now,
-					const struct holder_acquire *acquire,
+					struct holder_acquire *acquire,
 					uint64_t session);
 
 /* More inode numbers, after HOLDER_NUMBERS (holder_ops.h). Without them the

@@ -83,6 +83,42 @@ static bool lacks_room(struct holder *holder, struct holder_now now)
 					       : WAITING_BYTES_MAX);
 }
 
+static bool lacks_reservation(struct holder *holder,
+			      const struct command *command,
+			      struct holder_change *change)
+{
+	change->number = holder->number;
+	return deleg_tree_lacks_room(holder->tree, command, &change->lack);
+}
+
+void holder_reserve(const struct holder_change *change,
+		    DistributedFs__FileRequest *request)
+{
+	const struct reservation *lack = &change->lack;
+
+	request->op = DISTRIBUTED_FS__FILE_OP__OP_RESERVE;
+	request->target_ino = change->number;
+	request->flags =
+		lack->kind == QUOTA_USAGE_USER ? COMMAND_QUOTA_USER : 0;
+	request->cookie = lack->number;
+	request->offset = lack->bytes;
+	request->length = lack->files;
+}
+
+/* A reservation ends with its hold, also one whose answer was lost. */
+void holder_reserve_heard(struct holder *holder, struct holder_change *change,
+			  enum rfs_err err,
+			  const DistributedFs__FileReply *reply)
+{
+	if (holder->number != change->number)
+		return;
+	change->is_unreserved = err != RFS_ERR_OK;
+	if (err == RFS_ERR_OK)
+		deleg_tree_add_room(holder->tree, &change->lack, reply->value);
+	if (deleg_tree_is_broken(holder->tree))
+		holder_begin_end(holder);
+}
+
 enum holder_step holder_change(struct holder *holder, struct holder_now now,
 			       struct holder_change *change)
 {
@@ -93,6 +129,12 @@ enum holder_step holder_change(struct holder *holder, struct holder_now now,
 	if (holder->state == HOLDER_ACTIVE)
 		verdict = deleg_tree_judge(holder->tree, change->command,
 					   &change->dir);
+	if (verdict == DELEG_TREE_DO &&
+	    lacks_reservation(holder, change->command, change)) {
+		if (!change->is_unreserved)
+			return HOLDER_RESERVE;
+		verdict = DELEG_TREE_CANNOT;
+	}
 	if (verdict == DELEG_TREE_DO)
 		return holder->next_ino == holder->end_ino
 			       ? HOLDER_NUMBERS
@@ -124,8 +166,12 @@ enum holder_step holder_write(struct holder *holder, struct holder_now now,
 	}
 	if (command.offset <= DELEG_TREE_FILE_BYTES_MAX &&
 	    command.data.bytes <= DELEG_TREE_FILE_BYTES_MAX - command.offset &&
-	    command.data.bytes <= OUTBOX_WRITE_BYTES_MAX)
-		return perform(holder, now, &command, change);
+	    command.data.bytes <= OUTBOX_WRITE_BYTES_MAX) {
+		if (!lacks_reservation(holder, &command, change))
+			return perform(holder, now, &command, change);
+		if (!change->is_unreserved)
+			return HOLDER_RESERVE;
+	}
 	deleg_tree_send_away(holder->tree, command.ino);
 	return HOLDER_OUTSIDE;
 }

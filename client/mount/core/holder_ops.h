@@ -17,6 +17,7 @@ enum holder_step {
 	HOLDER_WAIT,	/* see holder_wait_until_raw_ns() */
 	HOLDER_ACQUIRE, /* acquire dir, then try again */
 	HOLDER_NUMBERS, /* holder_acquire_numbers(), then try again */
+	HOLDER_RESERVE, /* holder_reserve(), then try again */
 };
 
 struct holder_change {
@@ -29,16 +30,28 @@ struct holder_change {
 
 	enum rfs_err err;
 	uint64_t dir;
-	bool may_acquire; /* OUTSIDE: see holder_acquire_pays() */
+	bool may_acquire;	 /* OUTSIDE: see holder_acquire_pays() */
+	struct reservation lack; /* RESERVE: for hold `number` */
+	uint64_t number;
+	bool is_unreserved; /* that has failed: the cluster decides */
 };
 
 /* A change of names or attributes. OUTSIDE includes holder_enter(). */
 enum holder_step holder_change(struct holder *holder, struct holder_now now,
 			       struct holder_change *change);
 
-/* A write: DONE, WAIT, or OUTSIDE without holder_enter(). */
+/* A write: DONE, WAIT, RESERVE, or OUTSIDE without holder_enter(). */
 enum holder_step holder_write(struct holder *holder, struct holder_now now,
 			      struct holder_change *change);
+
+/* Room in a quota (H10), after HOLDER_RESERVE. *request was
+ * initialized; it is a mutation that passes no barrier. reply counts only with
+ * RFS_ERR_OK. */
+void holder_reserve(const struct holder_change *change,
+		    DistributedFs__FileRequest *request);
+void holder_reserve_heard(struct holder *holder, struct holder_change *change,
+			  enum rfs_err err,
+			  const DistributedFs__FileReply *reply);
 
 /* No directory is acquired between these two. False: wait for HOLDER_WAKE. */
 RFS_MUST_USE bool holder_enter(struct holder *holder);

@@ -3,19 +3,22 @@
 #include "client/mount/delegation/deleg.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/lib/answer.h"
 #include "client/lib/session.h"
 #include "client/mount/core/holder_ops.h"
 #include "client/mount/delegation/deleg_acquire.h"
 #include "client/mount/delegation/deleg_flush.h"
+#include "client/mount/delegation/deleg_obstacle.h"
 #include "client/mount/delegation/deleg_user.h"
 #include "client/mount/file/orphans.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/core/auth/permissions.h"
 
-#define GIVE_UP_NS (500 * NS_PER_MS) /* for the end of an empty hold */
+#define USER_XATTRS "user."	      /* they need the permission to read */
+#define GIVE_UP_NS  (500 * NS_PER_MS) /* for the end of an empty hold */
 
 /* --- waiting for the cluster: rules H3, H7 and H9 --- */
 
@@ -191,6 +194,8 @@ bool deleg_change(struct deleg_state *hold, const struct command *command,
 			return false;
 		if (step == HOLDER_NUMBERS)
 			deleg_acquire_numbers(hold);
+		else if (step == HOLDER_RESERVE)
+			deleg_acquire_room(hold, &change);
 		else
 			change.was_refused =
 				!deleg_acquire_take(hold, change.dir);
@@ -224,14 +229,18 @@ bool deleg_write(struct deleg_state *hold, const struct deleg_write *write,
 	struct holder_change change = {.command = &command,
 				       .appends = write->append};
 
-	deleg_state_lock(hold);
-	const bool done =
-		try_change(hold, &change, holder_write) == HOLDER_DONE;
+	for (;;) {
+		deleg_state_lock(hold);
+		const enum holder_step step =
+			try_change(hold, &change, holder_write);
 
-	deleg_state_unlock(hold);
-	if (done)
-		*err = change.err;
-	return done;
+		deleg_state_unlock(hold);
+		if (step == HOLDER_DONE)
+			*err = change.err;
+		if (step != HOLDER_RESERVE)
+			return step == HOLDER_DONE;
+		deleg_acquire_room(hold, &change);
+	}
 }
 
 void deleg_send_away(struct deleg_state *hold, uint64_t ino)
@@ -250,6 +259,8 @@ void deleg_enter(struct deleg_state *hold, uint64_t ino)
 	deleg_state_lock(hold);
 	while (!holder_enter(&hold->holder))
 		(void)deleg_state_wait(hold, INT64_MAX);
+	if (holder_has(&hold->holder, deleg_state_now(hold), ino))
+		deleg_obstacle_tell(hold, HOLDER_XATTR, ino);
 	holder_send_away(&hold->holder, deleg_state_now(hold), ino);
 	deleg_state_unlock(hold);
 }
@@ -355,10 +366,34 @@ bool deleg_permits(struct deleg_state *hold, uint64_t ino, uint32_t wanted,
 	return true;
 }
 
-/* An inode that gets an extended attribute is sent away. */
-bool deleg_lacks_xattrs(struct deleg_state *hold, uint64_t ino)
+bool deleg_getxattr(struct deleg_state *hold, uint64_t ino, const char *name,
+		    void *value, size_t bytes, size_t *got, enum rfs_err *err)
 {
-	return deleg_has(hold, ino);
+	struct deleg_tree *tree = lock_tree(hold, ino);
+
+	if (tree == NULL)
+		return false;
+	const bool is_shown =
+		strncmp(name, USER_XATTRS, strlen(USER_XATTRS)) != 0 ||
+		deleg_user_may(hold, ino, PERMISSIONS_READ);
+
+	*err = is_shown
+		       ? deleg_tree_getxattr(tree, ino, name, value, bytes, got)
+		       : RFS_ERR_ACCESS;
+	deleg_state_unlock(hold);
+	return true;
+}
+
+bool deleg_listxattr(struct deleg_state *hold, uint64_t ino, char *names,
+		     size_t bytes, size_t *got, enum rfs_err *err)
+{
+	struct deleg_tree *tree = lock_tree(hold, ino);
+
+	if (tree == NULL)
+		return false;
+	*err = deleg_tree_listxattr(tree, ino, names, bytes, got);
+	deleg_state_unlock(hold);
+	return true;
 }
 
 bool deleg_readlink(struct deleg_state *hold, uint64_t ino, char **target,

@@ -52,7 +52,8 @@ bool deleg_write(struct deleg_state *hold, const struct deleg_write *write,
 /* Something that only the cluster can do is going to happen to the inode. */
 void deleg_send_away(struct deleg_state *hold, uint64_t ino);
 
-/* The same, and no directory is taken until deleg_leave(). */
+/* The same for a change of its extended attributes. No directory is taken until
+ * deleg_leave(). */
 void deleg_enter(struct deleg_state *hold, uint64_t ino);
 
 /* The file was opened, or changed outside while it may not have been open. Call
@@ -66,7 +67,10 @@ bool deleg_getattr(struct deleg_state *hold, uint64_t ino,
 		   struct raftfs_attr *attr);
 bool deleg_permits(struct deleg_state *hold, uint64_t ino, uint32_t wanted,
 		   enum rfs_err *err); /* wanted: as in access(2) */
-bool deleg_lacks_xattrs(struct deleg_state *hold, uint64_t ino);
+bool deleg_getxattr(struct deleg_state *hold, uint64_t ino, const char *name,
+		    void *value, size_t bytes, size_t *got, enum rfs_err *err);
+bool deleg_listxattr(struct deleg_state *hold, uint64_t ino, char *names,
+		     size_t bytes, size_t *got, enum rfs_err *err);
 bool deleg_readlink(struct deleg_state *hold, uint64_t ino, char **target,
 		    enum rfs_err *err);
 bool deleg_read(struct deleg_state *hold, uint64_t ino, uint64_t offset,

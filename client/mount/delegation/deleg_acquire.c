@@ -4,7 +4,7 @@
 
 #include "client/lib/convert.h"
 #include "client/mount/core/holder_acquire.h"
-#include "client/mount/delegation/remote_refusal.h"
+#include "client/mount/delegation/deleg_obstacle.h"
 #include "common/os/log.h"
 
 /* --- choosing --- */
@@ -42,19 +42,24 @@ uint64_t deleg_acquire_choose(struct deleg_state *hold,
 		&hold->holder, deleg_state_now(hold), dir, &entry->dir.heat);
 
 	inodes_unlock(hold->inodes, entry);
-	return pays && !hold->fs->channel.node_stops &&
-			       raftfs_keeps_files(hold->fs)
-		       ? dir
-		       : 0;
+	if (!pays || hold->fs->channel.node_stops)
+		return 0;
+	if (raftfs_keeps_files(hold->fs))
+		return dir;
+	deleg_obstacle_tell(hold, HOLDER_NOT_OFFERED, dir);
+	return 0;
 }
 
-static void cool(struct deleg_state *hold, struct holder_now now, uint64_t dir)
+static void cool(struct deleg_state *hold, uint64_t dir,
+		 enum holder_obstacle obstacle)
 {
-	struct inodes_entry *entry = inodes_lock_dir(hold->inodes, dir);
+	const struct holder_now now = deleg_state_now(hold);
+	struct inodes_entry *entry =
+		dir != 0 ? inodes_lock_dir(hold->inodes, dir) : NULL;
 
 	if (entry == NULL)
 		return;
-	holder_acquire_cool(&entry->dir.heat, now);
+	holder_acquire_cool(&entry->dir.heat, now, obstacle);
 	inodes_unlock(hold->inodes, entry);
 }
 
@@ -125,15 +130,14 @@ bool deleg_acquire_take(struct deleg_state *hold, uint64_t dir)
 
 	/* HELD is for a moment, after a recall (remote_holds.h). */
 	if (acquired == HOLDER_REFUSED && acquire.err != RFS_ERR_HELD)
-		cool(hold, now, dir);
+		cool(hold, dir, acquire.obstacle);
+	deleg_obstacle_tell(hold, acquire.obstacle, dir);
 	deleg_state_unlock(hold);
 	for (size_t p = 0; p < acquire.page_count; p++)
 		raftfs_page_free(&acquire.pages[p]);
 	if (acquire.err != RFS_ERR_OK)
 		log_debug("directory %llu cannot be held: %s",
 			  (unsigned long long)dir, rfs_err_text(acquire.err));
-	if (hold->holder.is_remote)
-		remote_refusal_log(dir, acquire.err);
 	return acquired == HOLDER_HELD;
 }
 
@@ -150,6 +154,27 @@ void deleg_acquire_numbers(struct deleg_state *hold)
 	deleg_state_lock(hold);
 	holder_acquire_numbers_heard(&hold->holder, &call.request, err,
 				     call.reply);
+	deleg_state_unlock(hold);
+	call_fini(&call);
+}
+
+/* Without room, a change of names or attributes ends the hold. The directory is
+ * not taken again at once, so that the mount's other directories stay held. */
+void deleg_acquire_room(struct deleg_state *hold, struct holder_change *change)
+{
+	const struct command *command = change->command;
+	struct call call;
+
+	deleg_state_call_init(&call);
+	holder_reserve(change, &call.request);
+	const enum rfs_err err = session_run(hold->fs, &call);
+
+	deleg_state_lock(hold);
+	holder_reserve_heard(&hold->holder, change, err, call.reply);
+	if (err == RFS_ERR_DQUOT)
+		deleg_obstacle_tell(hold, HOLDER_QUOTA_FULL, command->ino);
+	if (err == RFS_ERR_DQUOT && command->op != COMMAND_WRITE)
+		cool(hold, dir_of(hold, command), HOLDER_QUOTA_FULL);
 	deleg_state_unlock(hold);
 	call_fini(&call);
 }

@@ -4,6 +4,7 @@
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_ACQUIRE_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_ACQUIRE_H
 
+#include "client/mount/core/holder_ops.h"
 #include "client/mount/delegation/deleg_state.h"
 
 /* Under the lock: this change is about to go outside. Returns the directory
@@ -17,5 +18,8 @@ bool deleg_acquire_take(struct deleg_state *hold, uint64_t dir);
 
 /* Without the lock: more inode numbers, or the end of the hold. */
 void deleg_acquire_numbers(struct deleg_state *hold);
+
+/* Without the lock: the step HOLDER_RESERVE. */
+void deleg_acquire_room(struct deleg_state *hold, struct holder_change *change);
 
 #endif

@@ -30,8 +30,6 @@ _Static_assert((int)DISTRIBUTED_FS__FILE_OP__OP_MKDIR == (int)COMMAND_MKDIR,
 _Static_assert((int)DISTRIBUTED_FS__FILE_OP__OP_MKNOD == (int)COMMAND_MKNOD,
 	       "one number");
 
-/* Only a default ACL needs the masked permissions, and a directory that has one
- * is never held. */
 enum rfs_err changes_make(struct mount *mount, enum command_op op,
 			  uint64_t parent, const char *name, uint32_t masked,
 			  const struct raftfs_new *as, struct raftfs_attr *attr)
@@ -41,6 +39,7 @@ enum rfs_err changes_make(struct mount *mount, enum command_op op,
 
 	command.flags = op == COMMAND_CREATE ? COMMAND_EXCL : 0;
 	command.mode = op == COMMAND_MKNOD ? as->mode : as->mode & 07777;
+	command.masked = masked;
 	command.rdev = op == COMMAND_MKNOD ? as->rdev : 0;
 	if (deleg_change(&mount->hold, &command, attr, &err))
 		return err;

@@ -130,6 +130,7 @@ void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
 {
 	struct mount *mount = mount_of(req);
 	char *value = NULL;
+	enum rfs_err err;
 	size_t got;
 
 	if (ino == FUSE_ROOT_ID && strcmp(name, COUNTS) == 0) {
@@ -146,17 +147,13 @@ void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
 		fuse_reply_err(req, ENODATA);
 		return;
 	}
-	if (deleg_lacks_xattrs(&mount->hold, ino)) {
-		fuse_reply_err(req, ENODATA);
-		return;
-	}
 	if (bytes > 0 && (value = malloc(bytes)) == NULL) {
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
-	enum rfs_err err =
-		cache_getxattr(&mount->cache, ino, name, value, bytes, &got);
-
+	if (!deleg_getxattr(&mount->hold, ino, name, value, bytes, &got, &err))
+		err = cache_getxattr(&mount->cache, ino, name, value, bytes,
+				     &got);
 	if (err == RFS_ERR_NOENT && is_removed_dir(mount, ino))
 		err = RFS_ERR_NODATA;
 	if (err != RFS_ERR_OK)
@@ -191,16 +188,16 @@ void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 	struct mount *mount = mount_of(req);
 	char *names = malloc(XATTR_LIST_MAX);
 	size_t got = 0;
+	enum rfs_err err;
 
 	if (names == NULL) {
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
-	enum rfs_err err = deleg_lacks_xattrs(&mount->hold, ino)
-				   ? RFS_ERR_OK
-				   : cache_listxattr(&mount->cache, ino, names,
-						     XATTR_LIST_MAX, &got);
-
+	if (!deleg_listxattr(&mount->hold, ino, names, XATTR_LIST_MAX, &got,
+			     &err))
+		err = cache_listxattr(&mount->cache, ino, names, XATTR_LIST_MAX,
+				      &got);
 	if (err == RFS_ERR_NOENT && is_removed_dir(mount_of(req), ino)) {
 		err = RFS_ERR_OK;
 		got = 0;

@@ -109,6 +109,23 @@ enum rfs_err acl_load(struct kv *kv, const struct inode *inode, uint64_t trait,
 	return err;
 }
 
+uint64_t acl_inherited_bytes(struct kv *kv, const struct inode *dir,
+			     enum command_op op)
+{
+	uint8_t image[ACL_IMAGE_MAX_BYTES];
+	struct acl acl;
+	bool more;
+
+	if (op == COMMAND_SYMLINK ||
+	    acl_load(kv, dir, INODE_HAS_DEFAULT_ACL, &acl) || acl.count == 0)
+		return 0;
+	const size_t bytes = acl_encode(&acl, image);
+
+	(void)acl_to_mode(&acl, &more);
+	return (more ? strlen(ACL_ACCESS_NAME) + bytes : 0) +
+	       (op == COMMAND_MKDIR ? strlen(ACL_DEFAULT_NAME) + bytes : 0);
+}
+
 size_t acl_encode(const struct acl *acl, uint8_t image[ACL_IMAGE_MAX_BYTES])
 {
 	struct writer w;

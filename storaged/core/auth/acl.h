@@ -64,6 +64,11 @@ uint64_t acl_trait(struct bytes name);
 RFS_MUST_USE enum rfs_err acl_load(struct kv *kv, const struct inode *inode,
 				   uint64_t trait, struct acl *acl);
 
+/* The bytes of the extended attributes that an inode inherits when op makes it
+ * in this directory: see privileges_inherit(). */
+uint64_t acl_inherited_bytes(struct kv *kv, const struct inode *dir,
+			     enum command_op op);
+
 /* Returns the bytes used. */
 size_t acl_encode(const struct acl *acl, uint8_t image[ACL_IMAGE_MAX_BYTES]);
 

@@ -352,6 +352,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_LOCK_RETURN:
 	case COMMAND_LOCK_RESET:
 	case COMMAND_HOLD_UNUSED:
+	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_HOLD_RECALL:
 	case COMMAND_LEASE:
@@ -366,6 +367,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 		return; /* reads of the past wait for all commands */
 	case COMMAND_COMPACT:
 		return; /* the same bytes, in another chunk */
+	case COMMAND_HOLD_RESERVING:
 	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD:
 		/* Once it is committed, changes there need no entry. */

@@ -11,38 +11,39 @@
 
 /* The letters are for ever. */
 enum key_kind {
-	KEY_ENDED = 'E',     /* time of a moment: moment.h */
-	KEY_MOMENT = 'M',    /* time, inverted */
-	KEY_NAMED = 'N',     /* time */
-	KEY_SNAPSHOT = 'S',  /* 0, name */
-	KEY_TAG = 'T',	     /* tag of a moment */
-	KEY_UNDO = 'U',	     /* key, time: undo.c */
-	KEY_UNDO_OF = 'V',   /* time, key */
-	KEY_WINDOW = 'W',    /* time */
-	KEY_XATTR = 'a',     /* inode, name */
-	KEY_HELD = 'b',	     /* hold, last inode of a range: delegations.h */
-	KEY_COOKIE = 'c',    /* directory, cookie */
-	KEY_NAME = 'd',	     /* directory, name */
-	KEY_EXTENT = 'e',    /* map, end of the extent */
-	KEY_LOCKS = 'f',     /* inode */
-	KEY_GRANT = 'g',     /* last chunk id of it */
-	KEY_KEEPER = 'h',    /* session */
-	KEY_INODE = 'i',     /* inode */
-	KEY_SETTLED = 'j',   /* log index, session */
-	KEY_CHUNK = 'k',     /* chunk id */
-	KEY_SYMLINK = 'l',   /* inode */
-	KEY_META = 'm',	     /* nothing: there is one */
-	KEY_HOLD = 'n',	     /* hold */
-	KEY_ORPHAN = 'o',    /* inode */
-	KEY_PIN = 'p',	     /* session, inode */
-	KEY_QUOTA = 'q',     /* kind, number: quota_usage.h */
-	KEY_SECRET = 'r',    /* nothing: there is one */
-	KEY_SESSION = 's',   /* session */
-	KEY_TRASH = 't',     /* kind and number: deferred.h */
-	KEY_UNSETTLED = 'u', /* log index; also part, in a batch */
-	KEY_RECALL = 'v',    /* session, inode */
-	KEY_LOCKER = 'w',    /* session, inode; 0, session that ended */
-	KEY_ANSWER = 'x',    /* session, seq */
+	KEY_ENDED = 'E',       /* time of a moment: moment.h */
+	KEY_MOMENT = 'M',      /* time, inverted */
+	KEY_NAMED = 'N',       /* time */
+	KEY_SNAPSHOT = 'S',    /* 0, name */
+	KEY_TAG = 'T',	       /* tag of a moment */
+	KEY_UNDO = 'U',	       /* key, time: undo.c */
+	KEY_UNDO_OF = 'V',     /* time, key */
+	KEY_WINDOW = 'W',      /* time */
+	KEY_XATTR = 'a',       /* inode, name */
+	KEY_HELD = 'b',	       /* hold, last inode of a range: delegations.h */
+	KEY_COOKIE = 'c',      /* directory, cookie */
+	KEY_NAME = 'd',	       /* directory, name */
+	KEY_EXTENT = 'e',      /* map, end of the extent */
+	KEY_LOCKS = 'f',       /* inode */
+	KEY_GRANT = 'g',       /* last chunk id of it */
+	KEY_KEEPER = 'h',      /* session */
+	KEY_INODE = 'i',       /* inode */
+	KEY_SETTLED = 'j',     /* log index, session */
+	KEY_CHUNK = 'k',       /* chunk id */
+	KEY_SYMLINK = 'l',     /* inode */
+	KEY_META = 'm',	       /* nothing: there is one */
+	KEY_HOLD = 'n',	       /* hold */
+	KEY_ORPHAN = 'o',      /* inode */
+	KEY_PIN = 'p',	       /* session, inode */
+	KEY_QUOTA = 'q',       /* kind, number: quota_usage.h */
+	KEY_SECRET = 'r',      /* nothing: there is one */
+	KEY_SESSION = 's',     /* session */
+	KEY_TRASH = 't',       /* kind and number: deferred.h */
+	KEY_UNSETTLED = 'u',   /* log index; also part, in a batch */
+	KEY_RECALL = 'v',      /* session, inode */
+	KEY_LOCKER = 'w',      /* session, inode; 0, session that ended */
+	KEY_ANSWER = 'x',      /* session, seq */
+	KEY_RESERVATION = 'y', /* hold, quota: reservation.h */
 };
 
 #define KEYS_HEAD_BYTES 9u  /* letter, number */

@@ -7,6 +7,8 @@
 
 #define LEDGER_IMAGE_BYTES (6 * 8)
 #define LEAVING_BYTES	   (3 * 8) /* after the image, while something leaves */
+#define RESERVED_BYTES	   (4 * 8) /* after both, while there are reservations */
+#define RECORD_BYTES	   (LEDGER_IMAGE_BYTES + LEAVING_BYTES + RESERVED_BYTES)
 
 static enum rfs_err decode(struct kv *kv, enum quota_usage_kind kind,
 			   uint64_t number, struct bytes value,
@@ -15,7 +17,8 @@ static enum rfs_err decode(struct kv *kv, enum quota_usage_kind kind,
 	struct reader r;
 
 	if (value.bytes != LEDGER_IMAGE_BYTES &&
-	    value.bytes != LEDGER_IMAGE_BYTES + LEAVING_BYTES)
+	    value.bytes != LEDGER_IMAGE_BYTES + LEAVING_BYTES &&
+	    value.bytes != RECORD_BYTES)
 		return kv_corrupt(kv);
 	reader_init(&r, value.data, value.bytes);
 	*ledger = (struct quota_usage){.kind = kind, .number = number};
@@ -29,6 +32,12 @@ static enum rfs_err decode(struct kv *kv, enum quota_usage_kind kind,
 		ledger->leaving_bytes = reader_u64le(&r);
 		ledger->leaving_files = reader_u64le(&r);
 		ledger->leaving_ts_ns = (int64_t)reader_u64le(&r);
+	}
+	if (reader_left(&r) > 0) {
+		ledger->reserved.bytes = reader_u64le(&r);
+		ledger->reserved.files = reader_u64le(&r);
+		ledger->reserved.hold_count = reader_u64le(&r);
+		ledger->reserved.closed_until_ts_ns = (int64_t)reader_u64le(&r);
 	}
 	return RFS_ERR_OK;
 }
@@ -46,7 +55,10 @@ enum rfs_err quota_usage_load(struct kv *kv, enum quota_usage_kind kind,
 
 void quota_usage_save(struct kv *kv, const struct quota_usage *ledger)
 {
-	uint8_t image[LEDGER_IMAGE_BYTES + LEAVING_BYTES];
+	const struct quota_usage_reserved *reserved = &ledger->reserved;
+	const bool reserves =
+		reserved->hold_count > 0 || reserved->closed_until_ts_ns != 0;
+	uint8_t image[RECORD_BYTES];
 	struct key key;
 	struct writer w;
 
@@ -57,10 +69,16 @@ void quota_usage_save(struct kv *kv, const struct quota_usage *ledger)
 	writer_u64le(&w, ledger->bytes);
 	writer_u64le(&w, ledger->files);
 	writer_u64le(&w, ledger->uncounted);
-	if (ledger->leaving_bytes || ledger->leaving_files) {
+	if (ledger->leaving_bytes || ledger->leaving_files || reserves) {
 		writer_u64le(&w, ledger->leaving_bytes);
 		writer_u64le(&w, ledger->leaving_files);
 		writer_u64le(&w, (uint64_t)ledger->leaving_ts_ns);
+	}
+	if (reserves) {
+		writer_u64le(&w, reserved->bytes);
+		writer_u64le(&w, reserved->files);
+		writer_u64le(&w, reserved->hold_count);
+		writer_u64le(&w, (uint64_t)reserved->closed_until_ts_ns);
 	}
 	kv_put(kv, key_pair(&key, KEY_QUOTA, ledger->kind, ledger->number),
 	       (struct bytes){image, writer_bytes(&w)});
@@ -100,6 +118,13 @@ enum rfs_err quota_usage_of(struct kv *kv, const struct inode *inode,
 	if (inode->quota == 0)
 		return RFS_ERR_NOENT;
 	return quota_usage_load(kv, QUOTA_USAGE_DIR, inode->quota, ledger);
+}
+
+uint64_t quota_usage_number(struct kv *kv, const struct inode *inode)
+{
+	struct quota_usage ledger;
+
+	return quota_usage_of(kv, inode, &ledger) ? 0 : inode->quota;
 }
 
 /* ---- bookings -------------------------------------------------------- */
@@ -241,30 +266,57 @@ static bool exceeds(uint64_t used, uint64_t more, uint64_t max)
 	return more > 0 && max > 0 && (used > max || more > max - used);
 }
 
+/* A quota that does not exist has no limits. */
+static enum rfs_err load_limits(struct kv *kv, enum quota_usage_kind kind,
+				uint64_t number, struct quota_usage *ledger)
+{
+	*ledger = (struct quota_usage){.kind = kind};
+	const enum rfs_err err =
+		number ? quota_usage_load(kv, kind, number, ledger)
+		       : RFS_ERR_OK;
+
+	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+}
+
+static enum rfs_err fits(const struct quota_usage *ledger, uint64_t files,
+			 uint64_t bytes)
+{
+	return exceeds(ledger->files, files, ledger->files_max) ||
+			       exceeds(ledger->bytes, bytes, ledger->bytes_max)
+		       ? RFS_ERR_DQUOT
+		       : RFS_ERR_OK;
+}
+
 enum rfs_err quota_usage_room_soon(struct kv *kv, enum quota_usage_kind kind,
 				   uint64_t number, uint64_t files,
 				   uint64_t bytes, int64_t ts_ns)
 {
 	struct quota_usage ledger;
-	enum rfs_err err;
+	const enum rfs_err err = load_limits(kv, kind, number, &ledger);
 
-	if (number == 0)
-		return RFS_ERR_OK;
-	err = quota_usage_load(kv, kind, number, &ledger);
-	if (err)
-		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 	if (ts_ns - ledger.leaving_ts_ns <= QUOTA_USAGE_PATIENCE_NS) {
 		ledger.files -= ledger.leaving_files;
 		ledger.bytes -= ledger.leaving_bytes;
 	}
-	return exceeds(ledger.files, files, ledger.files_max) ||
-			       exceeds(ledger.bytes, bytes, ledger.bytes_max)
-		       ? RFS_ERR_DQUOT
-		       : RFS_ERR_OK;
+	return err ? err : fits(&ledger, files, bytes);
 }
 
 enum rfs_err quota_usage_room(struct kv *kv, enum quota_usage_kind kind,
 			      uint64_t number, uint64_t files, uint64_t bytes)
 {
-	return quota_usage_room_soon(kv, kind, number, files, bytes, INT64_MAX);
+	struct quota_usage ledger;
+	const enum rfs_err err = load_limits(kv, kind, number, &ledger);
+
+	ledger.files += ledger.reserved.files;
+	ledger.bytes += ledger.reserved.bytes;
+	return err ? err : fits(&ledger, files, bytes);
+}
+
+bool quota_usage_has_holds(struct kv *kv, enum quota_usage_kind kind,
+			   uint64_t number)
+{
+	struct quota_usage ledger;
+
+	return load_limits(kv, kind, number, &ledger) == RFS_ERR_OK &&
+	       ledger.reserved.hold_count > 0;
 }

@@ -49,6 +49,13 @@ struct quota_usage {
 	uint64_t leaving_bytes;
 	uint64_t leaving_files;
 	int64_t leaving_ts_ns; /* when they last changed */
+	/* Room that holds have set aside, beside the used: reservation.h. */
+	struct quota_usage_reserved {
+		uint64_t bytes;
+		uint64_t files;
+		uint64_t hold_count; /* also those with an empty reservation */
+		int64_t closed_until_ts_ns; /* nothing is reserved before */
+	} reserved;
 };
 
 /* NOENT: there is no such quota. */
@@ -73,6 +80,9 @@ RFS_MUST_USE enum rfs_err quota_usage_of(struct kv *kv,
 					 const struct inode *inode,
 					 struct quota_usage *ledger);
 
+/* Its number; 0: none, also if that quota has ended. */
+uint64_t quota_usage_number(struct kv *kv, const struct inode *inode);
+
 /* The inode's record is about to be replaced by this one, or erased. */
 void quota_usage_book_change(struct apply *a, const struct inode *inode);
 void quota_usage_book_end(struct apply *a, uint64_t ino);
@@ -87,15 +97,19 @@ void quota_usage_add(const struct apply *a, struct quota_usage *ledger,
 /* The bytes that the inode needs in a quota. */
 uint64_t quota_usage_bytes(const struct meta *meta, const struct inode *inode);
 
-/* Is there room for so much more? DQUOT: no. */
+/* Is there room for so much more, beside what is reserved? DQUOT: no. */
 RFS_MUST_USE enum rfs_err quota_usage_room(struct kv *kv,
 					   enum quota_usage_kind kind,
 					   uint64_t number, uint64_t files,
 					   uint64_t bytes);
 
-/* The same question for the time when the leaving files have gone. They count
- * as staying if they have not changed for QUOTA_USAGE_PATIENCE_NS before ts_ns.
- */
+/* Do holds have reservations in this quota? */
+bool quota_usage_has_holds(struct kv *kv, enum quota_usage_kind kind,
+			   uint64_t number);
+
+/* The question of room for the time when reservations have ended and the
+ * leaving files have gone. Those count as staying if they have not changed for
+ * QUOTA_USAGE_PATIENCE_NS before ts_ns. */
 RFS_MUST_USE enum rfs_err quota_usage_room_soon(struct kv *kv,
 						enum quota_usage_kind kind,
 						uint64_t number, uint64_t files,

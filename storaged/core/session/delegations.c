@@ -7,6 +7,7 @@
 
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
+#include "storaged/core/record/reservation.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/sessions_store.h"
 #include "storaged/core/tree/namespace.h"
@@ -167,6 +168,8 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_HOLD:     /* has its own rule */
 	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD_UNUSED:
+	case COMMAND_HOLD_RESERVING:
+	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:
 	case COMMAND_LEASE:
@@ -228,6 +231,26 @@ enum rfs_err delegations_recall(struct apply *a)
 	return RFS_ERR_OK;
 }
 
+void delegations_recall_one(struct apply *a, uint64_t hold)
+{
+	struct hold found;
+
+	if (find_hold(a->kv, hold, &found))
+		(void)recall(a, &found, 0);
+}
+
+bool delegations_recall_own(struct apply *a, uint64_t ino)
+{
+	struct hold hold = {.number = 0};
+	bool found = false;
+
+	while (next_hold(a->kv, &hold))
+		if (hold.session == a->command->session &&
+		    delegations_have(a->kv, hold.number, ino))
+			found |= recall(a, &hold, ino);
+	return found;
+}
+
 /* --- taking --- */
 
 /* The files of a directory that the hold gets. */
@@ -282,9 +305,9 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 {
 	uint64_t done;
 
-	/* Attributes such as default ACLs may decide what a new file is like.
-	 */
-	if (a->meta.quota_count > 0 || dir->xattr_bytes > 0 ||
+	/* Only a holder that reserves knows quotas and default ACLs. */
+	if ((a->command->op != COMMAND_HOLD_RESERVING &&
+	     (a->meta.quota_count > 0 || dir->xattr_bytes > 0)) ||
 	    dir->size_bytes > DELEGATIONS_DIR_MAX || a->command->user.uid != 0)
 		return RFS_ERR_NOTSUP;
 	return a->command->target
@@ -327,7 +350,7 @@ enum rfs_err delegations_take(struct apply *a)
 		return RFS_ERR_LOCKED;
 	if (hold.number == 0) {
 		hold.number = a->index;
-		hold.leased = a->command->op == COMMAND_HOLD_LEASED;
+		hold.leased = a->command->op != COMMAND_HOLD;
 		a->meta.hold_count++;
 		hold_records_save(a, &hold);
 	}
@@ -407,6 +430,7 @@ void delegations_did(struct apply *a, uint64_t hold, uint64_t done)
 void delegations_end(struct apply *a, uint64_t hold)
 {
 	hold_records_end(a, hold);
+	reservation_release_all(a->kv, hold);
 }
 
 void delegations_fail(struct apply *a, uint64_t hold)

@@ -18,8 +18,8 @@
  *
  * A hold is a set of inode numbers: directories, the files in them, and numbers
  * for new inodes. A recall is for all of it, because what the client did must
- * enter the log in order anyway. Holds and quotas exclude one another: with a
- * quota, something that was acknowledged could fail later.
+ * enter the log in order anyway. With quotas, a holder reserves room:
+ * reservations.h.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_DELEGATIONS_H
 #define RAFTFS_STORAGED_CORE_SESSION_DELEGATIONS_H
@@ -97,6 +97,12 @@ RFS_MUST_USE enum rfs_err delegations_admit_quota(struct apply *a);
 
 /* BUSY: there are holds, which are recalled now. */
 RFS_MUST_USE enum rfs_err delegations_need_none(struct apply *a);
+
+/* Recall a hold that has not ended, whoever has it. */
+void delegations_recall_one(struct apply *a, uint64_t hold);
+
+/* Recall what the command's own session holds of the inode. False: nothing. */
+bool delegations_recall_own(struct apply *a, uint64_t ino);
 
 /* HOLD_LOST: the session does not have this hold any more. *done: the commands
  * that it has had. */

@@ -1,8 +1,6 @@
 /* Sets and checks quotas, and counts the files that existed before a quota. */
 #include "storaged/core/tree/quota.h"
 
-#include <string.h>
-
 #include "storaged/core/auth/acl.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
@@ -29,14 +27,6 @@ static enum rfs_err own_quota(struct kv *kv, const struct inode *dir,
 	enum rfs_err err = quota_usage_of(kv, dir, ledger);
 
 	return !err && ledger->ino != dir->ino ? RFS_ERR_NOENT : err;
-}
-
-/* The quota that the inode counts for; 0: none, also if its quota has ended. */
-static uint64_t quota_of(struct kv *kv, const struct inode *inode)
-{
-	struct quota_usage ledger;
-
-	return quota_usage_of(kv, inode, &ledger) ? 0 : inode->quota;
 }
 
 /* ---- counting -------------------------------------------------------- */
@@ -126,7 +116,7 @@ void quota_count_dir(struct apply *a, uint64_t ino, struct bytes value,
 
 	walk_read(value, &walk);
 	if (inode_load(a->kv, ino, &dir) == RFS_ERR_OK &&
-	    quota_of(a->kv, &dir) == walk.quota) {
+	    quota_usage_number(a->kv, &dir) == walk.quota) {
 		while (limit > 0 && count_name(a, ino, &walk))
 			limit--;
 		if (limit == 0) {
@@ -257,7 +247,7 @@ static enum rfs_err clear_dir(struct apply *a, struct inode *dir,
 		return err;
 	quota_usage_erase(a->kv, ledger);
 	a->meta.quota_count--;
-	assign(a, dir, quota_of(a->kv, &parent));
+	assign(a, dir, quota_usage_number(a->kv, &parent));
 	return RFS_ERR_OK;
 }
 
@@ -301,12 +291,31 @@ enum rfs_err quota_set(struct apply *a)
 static enum rfs_err room_for(struct apply *a, uint64_t quota, uint64_t uid,
 			     uint64_t files, uint64_t bytes)
 {
-	enum rfs_err err =
+	if (a->is_prepaid)
+		return RFS_ERR_OK;
+	const enum rfs_err err =
 		quota_usage_room(a->kv, QUOTA_USAGE_DIR, quota, files, bytes);
 
 	return err ? err
 		   : quota_usage_room(a->kv, QUOTA_USAGE_USER, uid, files,
 				      bytes);
+}
+
+/* OK: the quota has room, or may have it after a wait. A holder may have freed
+ * room that the log does not show yet, so its hold ends before any refusal:
+ * *awaited gets the number. */
+static enum rfs_err may_get_room(struct apply *a, enum quota_usage_kind kind,
+				 uint64_t number, uint64_t files,
+				 uint64_t bytes, uint64_t *awaited)
+{
+	if (quota_usage_room(a->kv, kind, number, files, bytes) ==
+		    RFS_ERR_DQUOT &&
+	    quota_usage_has_holds(a->kv, kind, number)) {
+		*awaited = number;
+		return RFS_ERR_OK;
+	}
+	return quota_usage_room_soon(a->kv, kind, number, files, bytes,
+				     a->ts_ns);
 }
 
 /* Every refusal for lack of room is decided here. Only the log's time ends the
@@ -318,31 +327,20 @@ static enum rfs_err ask(struct apply *a, uint64_t quota, uint64_t uid,
 
 	if (err != RFS_ERR_DQUOT)
 		return err;
-	err = quota_usage_room_soon(a->kv, QUOTA_USAGE_DIR, quota, files, bytes,
-				    a->ts_ns);
+	err = may_get_room(a, QUOTA_USAGE_DIR, quota, files, bytes,
+			   &a->awaited_quota);
 	if (!err)
-		err = quota_usage_room_soon(a->kv, QUOTA_USAGE_USER, uid, files,
-					    bytes, a->ts_ns);
+		err = may_get_room(a, QUOTA_USAGE_USER, uid, files, bytes,
+				   &a->awaited_uid);
 	return err ? err : apply_wait(a, MACHINE_WAIT_ROOM);
 }
 
-/* The ACLs that a new inode gets: see privileges_inherit(). */
+/* The ACLs that a new inode gets. */
 static uint64_t inherited_bytes(struct apply *a, const struct inode *parent)
 {
-	const enum command_op op = a->command->op;
-	uint8_t image[ACL_IMAGE_MAX_BYTES];
-	struct acl acl;
-	bool more;
-
-	if (!a->meta.bounded || op == COMMAND_SYMLINK || op == COMMAND_RENAME ||
-	    acl_load(a->kv, parent, INODE_HAS_DEFAULT_ACL, &acl) ||
-	    acl.count == 0)
-		return 0;
-	const size_t bytes = acl_encode(&acl, image);
-
-	(void)acl_to_mode(&acl, &more);
-	return (more ? strlen(ACL_ACCESS_NAME) + bytes : 0) +
-	       (op == COMMAND_MKDIR ? strlen(ACL_DEFAULT_NAME) + bytes : 0);
+	return a->meta.bounded && a->command->op != COMMAND_RENAME
+		       ? acl_inherited_bytes(a->kv, parent, a->command->op)
+		       : 0;
 }
 
 enum rfs_err quota_may_make(struct apply *a, const struct inode *parent)
@@ -450,7 +448,8 @@ static bool same_side(struct apply *a, const struct inode *inode,
 	struct quota_usage ledger;
 
 	return a->meta.quota_count == 0 ||
-	       quota_of(a->kv, inode) == quota_of(a->kv, parent) ||
+	       quota_usage_number(a->kv, inode) ==
+		       quota_usage_number(a->kv, parent) ||
 	       (quota_usage_of(a->kv, parent, &ledger) == RFS_ERR_OK &&
 		quota_usage_is_counting(&ledger));
 }
@@ -480,7 +479,7 @@ enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
 
 uint64_t quota_inherit(struct apply *a, const struct inode *parent)
 {
-	return a->meta.quota_count ? quota_of(a->kv, parent) : 0;
+	return a->meta.quota_count ? quota_usage_number(a->kv, parent) : 0;
 }
 
 void quota_move(struct apply *a, struct inode *inode,
@@ -493,8 +492,8 @@ void quota_move(struct apply *a, struct inode *inode,
 	    (inode_is(inode, INODE_TYPE_DIR) &&
 	     own_quota(a->kv, inode, &own) == RFS_ERR_OK))
 		return;
-	quota = quota_of(a->kv, parent);
-	if (quota == quota_of(a->kv, inode))
+	quota = quota_usage_number(a->kv, parent);
+	if (quota == quota_usage_number(a->kv, inode))
 		return;
 	inode->quota = quota;
 	if (quota && has_names(inode))

@@ -10,6 +10,8 @@
 	X(STRAY_HOLDS_RECALLED, "recalls of a hold not in use", false)         \
 	X(HOLD_LEASES_OVER, "leases of holds that ran out", true)              \
 	X(BATCHES_REPEATED, "batches repeated by a holder", true)              \
+	X(RESERVATIONS, "reservations in quotas", false)                       \
+	X(RESERVATIONS_REFUSED, "reservations refused", false)                 \
 	X(HOLD_LOSSES, "holds lost with changes", false)                       \
 	X(HELD_CHANGES_LOST, "held changes that never took effect", false)     \
 	X(HOLDERS_KILLED, "mounts with -o commit killed", false)               \

@@ -491,8 +491,8 @@ static void end_acquire(struct deleg_op *op)
 		world_cover(world_of(mount),
 			    acquire->is_new ? COVER_HOLDS : COVER_HOLDS_JOINED);
 	if (acquired == HOLDER_REFUSED)
-		holder_acquire_cool(heat_of(mount, acquire->dir),
-				    now_of(mount));
+		holder_acquire_cool(heat_of(mount, acquire->dir), now_of(mount),
+				    acquire->obstacle);
 	for (size_t p = 0; p < acquire->page_count; p++) {
 		for (size_t i = 0; i < acquire->pages[p].count; i++)
 			free((char *)acquire->pages[p].entries[i].name);
@@ -543,6 +543,33 @@ static void on_numbers(void *ctx, struct call *call)
 	holder_acquire_numbers_heard(&op->mount->holder, &call->request,
 				     call->err, call->reply);
 	try_change(op);
+}
+
+static void on_reserved(void *ctx, struct call *call)
+{
+	struct deleg_op *op = ctx;
+	struct deleg_mount *mount = op->mount;
+
+	holder_reserve_heard(&mount->holder, &op->change, call->err,
+			     call->reply);
+	if (call->err == RFS_ERR_OK && call->reply->value != UINT64_MAX)
+		world_cover(world_of(mount), COVER_RESERVATIONS);
+	if (call->err == RFS_ERR_DQUOT)
+		world_cover(world_of(mount), COVER_RESERVATIONS_REFUSED);
+	if (call->err == RFS_ERR_DQUOT && op->command.op != COMMAND_WRITE)
+		holder_acquire_cool(heat_of(mount, op->dir), now_of(mount),
+				    HOLDER_QUOTA_FULL);
+	op->resume(op);
+}
+
+static void reserve(struct deleg_op *op, void (*resume)(void *op))
+{
+	struct call *call = holder_call(op->mount);
+
+	op->resume = resume;
+	holder_reserve(&op->change, &call->request);
+	library_run(call, on_reserved, op);
+	maybe_stall(op->mount, 0.01);
 }
 
 /* --- changes, as deleg.c and client/mount/ops --- */
@@ -647,6 +674,9 @@ static void try_change(void *ctx)
 		holder_acquire_numbers(holder, &call->request);
 		library_run(call, on_numbers, op);
 		break;
+	case HOLDER_RESERVE:
+		reserve(op, try_change);
+		break;
 	}
 }
 
@@ -718,6 +748,8 @@ static void try_write(void *ctx)
 
 	if (step == HOLDER_WAIT) {
 		wait_until(op, holder_wait_until_raw_ns(holder), try_write);
+	} else if (step == HOLDER_RESERVE) {
+		reserve(op, try_write);
 	} else if (step == HOLDER_DONE) {
 		answered_from_tree(op, op->command.ino);
 		close_file(op, op->change.err);

@@ -12,7 +12,7 @@
 
 #include "common/pastino.h"
 #include "storaged/core/snapshot/history.h"
-#include "storaged/core/record/quota_usage.h"
+#include "storaged/core/record/reservation.h"
 #include "storaged/core/session/locks.h"
 #include "tests/storaged/mixed.h"
 
@@ -88,6 +88,24 @@ static void check_ledger(struct mixed *m, const struct quota_usage *ledger)
 		assert_false(quota_usage_is_counting(ledger));
 }
 
+static void check_reserved(struct mixed *m, const struct quota_usage *ledger)
+{
+	struct reservation left = {ledger->kind, ledger->number, 0, 0};
+	struct quota_usage_reserved sum = {.hold_count = 0};
+	struct kv kv = testfs_begin_read(m->fs);
+	uint64_t hold = 0;
+
+	while (reservation_next_hold(&kv, &hold)) {
+		sum.hold_count += reservation_load(&kv, hold, &left);
+		sum.files += left.files;
+		sum.bytes += left.bytes;
+	}
+	testfs_end_read(m->fs);
+	assert_int_equal(ledger->reserved.hold_count, sum.hold_count);
+	assert_int_equal(ledger->reserved.files, sum.files);
+	assert_int_equal(ledger->reserved.bytes, sum.bytes);
+}
+
 static void check_ledgers(struct mixed *m, enum quota_usage_kind kind)
 {
 	struct quota_usage ledger = {.number = 0};
@@ -101,6 +119,7 @@ static void check_ledgers(struct mixed *m, enum quota_usage_kind kind)
 		if (err)
 			return;
 		check_ledger(m, &ledger);
+		check_reserved(m, &ledger);
 	}
 }
 

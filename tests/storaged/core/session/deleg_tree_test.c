@@ -107,7 +107,7 @@ static void take(struct mounted *m, uint64_t dir)
 	struct loading loading = {.m = m, .kv = &kv, .dir = dir};
 	bool end;
 
-	deleg_tree_add_dir(m->tree, &attr);
+	deleg_tree_add_dir(m->tree, &attr, (struct bytes){0});
 	assert_int_equal(query_readdir(&kv, dir, 0, load_name, &loading, &end),
 			 RFS_ERR_OK);
 	testfs_end_read(m->fs);

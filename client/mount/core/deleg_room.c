@@ -1,0 +1,77 @@
+/* Prices of held changes, and what is left of each reservation. */
+#include "client/mount/core/deleg_room.h"
+
+#include <sys/param.h>
+
+#include "storaged/core/session/reservations.h"
+
+#define HOLD 0u /* the store has the records of one hold */
+
+struct reservation_price
+deleg_room_price(const struct deleg_room *room,
+		 const struct deleg_room_change *change)
+{
+	struct reservation_price price = {.count = 0};
+
+	if (!room->has_dir_quotas && !room->has_user_quotas)
+		return price;
+	const struct reservation_price all =
+		reservation_price_of(room->kv, change->command);
+
+	for (size_t i = 0; i < all.count; i++) {
+		struct reservation amount = all.amounts[i];
+
+		/* A new owner pays for all that the inode has. */
+		if (amount.files > 0)
+			amount.bytes += change->unseen_bytes;
+		if (amount.kind == QUOTA_USAGE_DIR || room->has_user_quotas)
+			price.amounts[price.count++] = amount;
+	}
+	return price;
+}
+
+bool deleg_room_lacks(const struct deleg_room *room,
+		      const struct reservation_price *price,
+		      struct reservation *lack)
+{
+	for (size_t i = 0; i < price->count; i++) {
+		struct reservation left = price->amounts[i];
+
+		if (reservation_covers(room->kv, HOLD, &price->amounts[i]))
+			continue;
+		(void)reservation_load(room->kv, HOLD, &left);
+		*lack = price->amounts[i];
+		lack->files -= MIN(lack->files, left.files);
+		lack->bytes -= MIN(lack->bytes, left.bytes);
+		return true;
+	}
+	return false;
+}
+
+void deleg_room_pay(struct deleg_room *room,
+		    const struct reservation_price *price)
+{
+	for (size_t i = 0; i < price->count; i++) {
+		struct reservation left = price->amounts[i];
+
+		(void)reservation_load(room->kv, HOLD, &left);
+		left.files -= price->amounts[i].files;
+		left.bytes -= price->amounts[i].bytes;
+		reservation_save(room->kv, HOLD, &left);
+	}
+}
+
+void deleg_room_add(struct deleg_room *room, const struct reservation *lack,
+		    uint64_t value)
+{
+	const uint64_t files = value >> RESERVATIONS_BYTES_BITS;
+	const uint64_t bytes = value & RESERVATIONS_ANY_BYTES;
+	struct reservation left = *lack;
+
+	(void)reservation_load(room->kv, HOLD, &left);
+	left.files = files == RESERVATIONS_ANY_FILES ? UINT64_MAX
+						     : left.files + files;
+	left.bytes = bytes == RESERVATIONS_ANY_BYTES ? UINT64_MAX
+						     : left.bytes + bytes;
+	reservation_save(room->kv, HOLD, &left);
+}

@@ -1,0 +1,66 @@
+/* Quotas under holds (delegations.h); rules H10 and H11 of docs/SAFETY.md.
+ *
+ * A holder answers a change before the cluster has it, so the change must not
+ * meet a full quota later. The holder therefore reserves room first (RESERVE),
+ * and pays for each change from it (record/reservation.h). Other commands can
+ * use only the room that is neither used nor reserved. A reservation ends with
+ * its hold.
+ *
+ * A reservation never causes DQUOT. A command that lacks room waits
+ * (MACHINE_WAIT_ROOM) and recalls every hold with a reservation in that quota.
+ * A holder also takes an empty reservation before it frees room, so that it is
+ * recalled as well. A holder that gets no reservation leaves the change to the
+ * cluster, which decides by the exact usage.
+ *
+ * No quota is set, changed or cleared while there is a hold, and no hold begins
+ * while a quota is being counted. So the limits, and the quota of each held
+ * directory, stay as the holder knows them (hold_terms.h).
+ */
+#ifndef RAFTFS_STORAGED_CORE_SESSION_RESERVATIONS_H
+#define RAFTFS_STORAGED_CORE_SESSION_RESERVATIONS_H
+
+#include "storaged/core/record/reservation.h"
+
+/* One RESERVE gets half of the free room up to these limits, or more if the
+ * holder needs more at once. */
+#define RESERVATIONS_STEP_FILES 4096u
+#define RESERVATIONS_STEP_BYTES (UINT64_C(32) << 20)
+
+#define RESERVATIONS_MAX 256u /* of one hold */
+
+/* A quota grants nothing for so long after a command has waited for its
+ * reservations. Otherwise holders could starve that command. */
+#define RESERVATIONS_PAUSE_NS INT64_C(1000000000)
+
+/* The value of a RESERVE has the files above the bytes. All ones in a field:
+ * the quota does not limit that, or there is no such quota. */
+#define RESERVATIONS_BYTES_BITS 48
+#define RESERVATIONS_ANY_BYTES	((UINT64_C(1) << RESERVATIONS_BYTES_BITS) - 1)
+#define RESERVATIONS_ANY_FILES	(UINT64_MAX >> RESERVATIONS_BYTES_BITS)
+
+/* The value of a HOLD_RESERVING that is refused with NOTSUP. For ever. */
+enum reservations_obstacle {
+	RESERVATIONS_OTHER = 0,
+	RESERVATIONS_TOO_MANY_NAMES = 1,
+	RESERVATIONS_COUNTING = 2,
+	RESERVATIONS_FOREIGN_FILE = 3, /* it counts for another quota */
+};
+
+/* COMMAND_HOLD_RESERVING and COMMAND_RESERVE: see command.h. */
+enum rfs_err reservations_take_hold(struct apply *a);
+enum rfs_err reservations_make(struct apply *a);
+
+/* Run the part of a batch that a->command is. If the hold's reservations cover
+ * its price, they pay for it and no quota refuses it. */
+enum rfs_err reservations_run_part(struct apply *a, uint64_t hold);
+
+/* May the command go on? HELD: it would move an inode that its own session
+ * holds to another quota, of which the holder would not know. That hold is
+ * recalled now. */
+RFS_MUST_USE enum rfs_err reservations_admit_move(struct apply *a);
+
+/* The command waits for room: recall the holds with reservations in
+ * a->awaited_quota and a->awaited_uid. */
+void reservations_recall(struct apply *a);
+
+#endif
