@@ -242,6 +242,13 @@ static enum rfs_err go_on_sending(struct channel *channel, int64_t now_ns)
 	return err;
 }
 
+/* A node that gives remote clients no holds refuses their requests with it. */
+static bool announces_buffers(const struct channel *channel)
+{
+	return channel->on_node_stops != NULL && !channel->flushed &&
+	       (channel->endpoints.tls == NULL || channel->export.gives_holds);
+}
+
 /* Send every call that is due, as far as the socket takes them. */
 static void send_due(struct channel *channel, int64_t now_ns)
 {
@@ -253,8 +260,7 @@ static void send_due(struct channel *channel, int64_t now_ns)
 		err = go_on_sending(channel, now_ns);
 	while (err == RFS_ERR_OK &&
 	       (call = inflight_next_send(inflight, call, now_ns)) != NULL) {
-		call->request.buffers =
-			channel->on_node_stops != NULL && !channel->flushed;
+		call->request.buffers = announces_buffers(channel);
 		wire_encode(&call->request, channel->head, channel->parts);
 		channel->sent_bytes = 0;
 		err = go_on_sending(channel, now_ns);

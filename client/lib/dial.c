@@ -173,6 +173,7 @@ static enum rfs_err take_result(struct dial *dial, struct attempt *best)
 	export->allow.writes = best->welcome->writes;
 	export->trusts_root = best->welcome->trusts_root;
 	export->squashes_all = best->welcome->squashes_all;
+	export->gives_holds = best->welcome->anon_uid != 0;
 	export->anon_uid = best->welcome->anon_uid;
 	export->anon_gid = best->welcome->anon_gid;
 	dial->link = best->link;

@@ -17,7 +17,7 @@ struct dial_export {
 	struct config_allow allow;
 	bool squashes_all;
 	bool trusts_root;
-	/* Zero from a node that gives remote clients no holds. */
+	bool gives_holds; /* else the node is too old to name the next two */
 	uint32_t anon_uid;
 	uint32_t anon_gid;
 };

@@ -136,6 +136,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.kernel_checked = asked->kernel_checked;
 	allowed.reserves = asked->reserves;
 	allowed.wanted = asked->wanted;
+	allowed.buffers = asked->buffers;
 	return protobuf_c_message_get_packed_size(&allowed.base) ==
 	       protobuf_c_message_get_packed_size(&asked->base);
 }
