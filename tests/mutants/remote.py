@@ -2,6 +2,8 @@
 
 REMOTE = 'storaged/auth/remote.c'
 EXPORT = 'storaged/core/auth/export.c'
+PARTS = 'storaged/auth/remote_batch.c'
+HOLDS = 'storaged/auth/remote_holds.c'
 
 MUTANTS = {
     'remote-ticket': (REMOTE, 'ticket == sign(request, *ino, NULL)',
@@ -17,6 +19,20 @@ MUTANTS = {
                       'reader_u32le(&r)'),
     'remote-open': (EXPORT, 'export_uid(users, file->uid) == file->uid',
                     'true'),
+    'remote-hold-rights': (REMOTE, 'command->op == COMMAND_HOLD_LEASED',
+                           'false'),
+    'remote-part-user': (PARTS, '!export_admits(batch->users, &command->user) ||',
+                         ''),
+    'remote-part-open': (PARTS, 'command->user.writes &&', 'false &&'),
+    'remote-part-chunk': (PARTS, 'return command->piece_count == 0;',
+                          'return true;'),
+    'remote-part-ticket': (PARTS, 'part->new_ino != 0 &&', 'false &&'),
+    'remote-part-number': ('storaged/core/batch.c',
+                           'is_remote(a->command) && !delegations_is_unused',
+                           'false && !delegations_is_unused'),
+    'remote-hold-left': (HOLDS, '|| parts->has_left', ''),
+    'remote-hold-overdue': (HOLDS, '> REMOTE_HOLDS_RETURN_NS', '< 0'),
+    'remote-hold-turn': (HOLDS, '<= REMOTE_HOLDS_PAUSE_NS', '<= 0'),
 }
 
 ASKED = {name: 'storaged/auth/remote_test' for name in MUTANTS}

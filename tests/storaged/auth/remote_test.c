@@ -10,8 +10,13 @@
 #include <string.h>
 
 #include "proto/tls.h"
+#include "storaged/auth/remote_holds.h"
 #include "storaged/auth/ticketing.h"
+#include "storaged/core/batch.h"
+#include "storaged/core/query.h"
+#include "storaged/core/session/delegations.h"
 #include "storaged/server/serve.h"
+#include "storaged/store/hash.h"
 #include "tests/storaged/trio.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
@@ -354,6 +359,522 @@ static void a_reload_revokes_a_key(void **state)
 	assert_int_equal(reload(), RFS_ERR_DENIED);
 }
 
+/* --- holds --- */
+
+static const struct command_user ann = {.uid = ANN, .gid = ANN};
+static uint64_t hold, next_ino, parts_done;
+static uint8_t parts[COMMAND_INLINE_MAX_BYTES];
+static size_t part_bytes;
+
+static enum rfs_err ask_for_hold(struct handle dir, uint64_t joined)
+{
+	prepare(OP(HOLD_LEASED), dir, "");
+	request.target_ino = joined;
+	return send_remote();
+}
+
+static enum rfs_err ask_for_numbers(uint64_t count)
+{
+	prepare(OP(HOLD_NUMBERS), (struct handle){0}, "");
+	request.target_ino = hold;
+	request.length = count;
+	return send_remote();
+}
+
+static void take_hold(struct handle dir)
+{
+	assert_int_equal(ask_for_hold(dir, 0), RFS_ERR_OK);
+	hold = reply->raft_index;
+	parts_done = 0;
+	assert_int_equal(ask_for_numbers(16), RFS_ERR_OK);
+	next_ino = reply->value;
+}
+
+static void squash(enum config_squash how)
+{
+	section->squash = how;
+	assert_int_equal(reload(), RFS_ERR_OK);
+}
+
+/* The next batch has this one part. */
+static void put_part(struct command command, uint64_t new_ino, int64_t ts_ns)
+{
+	static uint8_t image[COMMAND_IMAGE_MAX_BYTES];
+	struct batch_part part = {new_ino, ts_ns, {image, 0}};
+	struct writer w;
+
+	command.session = session;
+	command.seq = command.acked_below = 1;
+	assert_int_equal(command_encode(&command, image, sizeof(image),
+					&part.image.bytes),
+			 RFS_ERR_OK);
+	writer_init(&w, parts, sizeof(parts));
+	batch_put(&w, &part);
+	part_bytes = writer_bytes(&w);
+}
+
+static enum rfs_err send_batch(uint32_t flags)
+{
+	prepare(OP(BATCH), (struct handle){0}, "");
+	request.target_ino = hold;
+	request.offset = parts_done;
+	request.flags = flags;
+	request.data = (ProtobufCBinaryData){part_bytes, parts};
+	const enum rfs_err err = send_remote();
+
+	parts_done += err == RFS_ERR_OK && part_bytes > 0;
+	part_bytes = 0;
+	return err;
+}
+
+static enum rfs_err send_part(struct command command)
+{
+	const bool makes =
+		command.op >= COMMAND_CREATE && command.op <= COMMAND_SYMLINK;
+
+	put_part(command, makes ? next_ino++ : 0, 0);
+	return send_batch(0);
+}
+
+/* A part that fails in the state machine spoils its hold. */
+static enum rfs_err send_in_own_hold(struct command command)
+{
+	take_hold(top);
+	const enum rfs_err err = send_part(command);
+
+	assert_true(send_batch(COMMAND_HOLD_END) != RFS_ERR_CLOSED);
+	return err;
+}
+
+static struct command named(enum command_op op, struct command_user user,
+			    const char *name)
+{
+	return (struct command){
+		.op = op,
+		.user = user,
+		.ino = 1,
+		.name = {(const uint8_t *)name, strlen(name)},
+		.uid = user.uid,
+		.gid = user.gid,
+	};
+}
+
+static struct command writing(uint64_t ino, struct command_user user,
+			      size_t bytes)
+{
+	static const uint8_t data[250000];
+	struct command command = {.op = COMMAND_WRITE,
+				  .user = user,
+				  .ino = ino,
+				  .data = {data, bytes}};
+
+	hash_bytes(data, bytes, command.sha256);
+	return command;
+}
+
+static bool is_recalled(struct trio *all)
+{
+	struct state *state = all->nodes[0].s.state;
+	uint64_t wanted;
+	struct kv kv;
+
+	assert_int_equal(state_begin_read(state, &kv), RFS_ERR_OK);
+	const bool recalled =
+		delegations_recalled(&kv, session, &wanted) == hold;
+
+	state_end_read(state, &kv);
+	return recalled;
+}
+
+static void recall_export(void)
+{
+	prepare(OP(CREATE), ci, "other");
+	assert_int_equal(trio_ask(trio, 1, &request), RFS_ERR_BUSY);
+	trio_until(trio, is_recalled);
+}
+
+static void a_batch_changes_the_export_and_gives_tickets(void **state)
+{
+	(void)state;
+	take_hold(top);
+	assert_int_equal(send_part(named(COMMAND_MKDIR, ann, "new")),
+			 RFS_ERR_OK);
+	assert_int_equal(reply->n_entries, 1);
+	const struct handle made = {reply->entries[0]->ino,
+				    reply->entries[0]->ticket};
+
+	assert_int_equal(ask(OP(GETATTR), made, ""), RFS_ERR_OK);
+	assert_int_equal(reply->attr->uid, ANN);
+	assert_int_equal(get(OP(LOOKUP), top, "new").ino, made.ino);
+	assert_int_equal(trio_find(trio, 1, "new"), 0);
+}
+
+static void a_hold_needs_a_ticket_and_all_permissions(void **state)
+{
+	const struct handle dir = get(OP(LOOKUP), top, "dir");
+	const uint32_t modes[] = {0755, 0733, 0766};
+
+	(void)state;
+	squash(CONFIG_SQUASH_ROOT);
+	assert_int_equal(ask_for_hold((struct handle){dir.ino, 1}, 0),
+			 RFS_ERR_STALE);
+	for (size_t i = 0; i < sizeof(modes) / sizeof(*modes); i++) {
+		const char name[] = {(char)('a' + i), '\0'};
+
+		prepare(OP(MKDIR), ci, name);
+		request.mode = modes[i];
+		send_local();
+		assert_int_equal(ask_for_hold(get(OP(LOOKUP), top, name), 0),
+				 RFS_ERR_ACCESS);
+	}
+	assert_int_equal(ask_for_hold(dir, 0), RFS_ERR_OK);
+}
+
+static void a_batch_stays_in_its_hold(void **state)
+{
+	struct command link = named(COMMAND_LINK, ann, "link");
+
+	(void)state;
+	take_hold(top);
+	link.target = outside.ino;
+	assert_int_equal(send_part(link), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send_part(writing(outside.ino, ann, 1)),
+			 RFS_ERR_HOLD_LOST);
+	assert_int_equal(send_part(writing(ci.ino + 1, ann, 1)),
+			 RFS_ERR_HOLD_LOST); /* dir */
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")), RFS_ERR_OK);
+}
+
+/* The cluster repeats its answer to a part that it has had, whatever it is now.
+ */
+static void a_repeated_batch_gives_no_foreign_ticket(void **state)
+{
+	(void)state;
+	take_hold(top);
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")), RFS_ERR_OK);
+	parts_done = 0;
+	next_ino = outside.ino;
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")),
+			 RFS_ERR_HOLD_LOST);
+	assert_int_equal(reply->n_entries, 0);
+}
+
+static void a_client_may_say_that_it_keeps_changes_back(void **state)
+{
+	(void)state;
+	prepare(OP(GETATTR), top, "");
+	request.buffers = true;
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	assert_int_equal(serve_announce_stop(trio->nodes[0].s.serve), 1);
+}
+
+static void holds_of_others_cannot_be_used(void **state)
+{
+	(void)state;
+	prepare(OP(HOLD_LEASED), ci, "");
+	send_local();
+	hold = trio->reply->raft_index;
+	assert_int_equal(send_part(writing(ci.ino, ann, 1)), RFS_ERR_HOLD_LOST);
+	assert_int_equal(ask_for_numbers(1), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_HOLD_LOST);
+	session = trio->session;
+	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_NO_SESSION);
+}
+
+static void no_inode_number_is_used_twice(void **state)
+{
+	const struct command create = named(COMMAND_CREATE, ann, "f");
+	const struct command remove = named(COMMAND_UNLINK, ann, "f");
+	const struct handle old = file_of("f", ANN, ANN, 0600);
+
+	(void)state;
+	take_hold(top);
+	assert_int_equal(send_part(remove), RFS_ERR_OK);
+	next_ino = old.ino;
+	assert_int_equal(send_part(create), RFS_ERR_INVALID);
+	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_HOLD_LOST);
+	take_hold(top);
+	assert_int_equal(send_part(create), RFS_ERR_OK);
+	assert_int_equal(send_part(remove), RFS_ERR_OK);
+	next_ino--;
+	assert_int_equal(send_part(create), RFS_ERR_INVALID);
+}
+
+static void a_part_has_no_user_that_is_squashed(void **state)
+{
+	const uint8_t group_0[4] = {0};
+	const struct command_user anon = {.uid = ANON, .gid = ANON};
+	const struct command_user refused[] = {
+		{.uid = 0},
+		{.uid = ANN, .gid = 0},
+		{.uid = ANN, .gid = ANN, .groups = {group_0, 4}},
+	};
+
+	(void)state;
+	take_hold(top);
+	squash(CONFIG_SQUASH_ROOT);
+	for (size_t i = 0; i < sizeof(refused) / sizeof(*refused); i++)
+		assert_int_equal(
+			send_part(named(COMMAND_CREATE, refused[i], "f")),
+			RFS_ERR_PERM);
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")), RFS_ERR_OK);
+	squash(CONFIG_SQUASH_ALL);
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "g")),
+			 RFS_ERR_PERM);
+	assert_int_equal(send_part(named(COMMAND_CREATE, anon, "g")),
+			 RFS_ERR_OK);
+}
+
+static void a_part_has_only_the_rights_of_its_user(void **state)
+{
+	struct command for_root = named(COMMAND_CREATE, ann, "f");
+	struct command device = named(COMMAND_MKNOD, ann, "f");
+	struct command set = {.op = COMMAND_SETATTR,
+			      .user = ann,
+			      .ino = file_of("roots", 0, 0, 0777).ino,
+			      .set_mask = COMMAND_SET_MODE,
+			      .mode = 06777};
+	const struct handle anns = file_of("anns", ANN, 0, 0777);
+
+	(void)state;
+	squash(CONFIG_SQUASH_ROOT);
+	for_root.uid = 0;
+	assert_int_equal(send_in_own_hold(for_root), RFS_ERR_DENIED);
+	device.mode = INODE_TYPE_BLOCK | 0666;
+	assert_int_equal(send_in_own_hold(device), RFS_ERR_PERM);
+	assert_int_equal(send_in_own_hold(set), RFS_ERR_PERM);
+	set.ino = anns.ino;
+	assert_int_equal(send_in_own_hold(set), RFS_ERR_OK);
+	get(OP(GETATTR), anns, "");
+	assert_int_equal(reply->attr->mode & 07777, 04777);
+}
+
+static void a_part_writes_only_what_could_be_open(void **state)
+{
+	const struct command_user writer = {ANN, ANN, .writes = true};
+	const struct handle roots = file_of("roots", 0, 0, 0644);
+	const struct handle anns = file_of("anns", ANN, ANN, 0);
+
+	(void)state;
+	squash(CONFIG_SQUASH_ROOT);
+	take_hold(top);
+	assert_int_equal(send_part(writing(roots.ino, writer, 1)), RFS_ERR_PERM);
+	assert_int_equal(send_part(writing(anns.ino, writer, 1)), RFS_ERR_OK);
+}
+
+static void a_part_brings_its_own_sound_data(void **state)
+{
+	struct command write = writing(file_of("f", 0, 0, 0666).ino, ann, 1);
+
+	(void)state;
+	take_hold(top);
+	write.sha256[0] ^= 1;
+	assert_int_equal(send_part(write), RFS_ERR_INVALID);
+	write.data.bytes = 0;
+	write.piece_count = 1;
+	write.pieces[0] = (struct command_piece){.chunk = 1, .bytes = 1};
+	assert_int_equal(send_part(write), RFS_ERR_INVALID);
+}
+
+static void a_malformed_batch_stays_out_of_the_log(void **state)
+{
+	(void)state;
+	take_hold(top);
+	assert_int_equal(send_part(named(COMMAND_SETXATTR, ann, "user.a")),
+			 RFS_ERR_INVALID);
+	put_part(named(COMMAND_CREATE, ann, "f"), next_ino, 0);
+	part_bytes--;
+	assert_int_equal(send_batch(0), RFS_ERR_INVALID);
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")), RFS_ERR_OK);
+}
+
+static void the_time_of_a_part_is_near_that_of_the_cluster(void **state)
+{
+	const struct handle file = file_of("f", 0, 0, 0666);
+	const int64_t made_ns = reply->attr->ctime_ns;
+
+	(void)state;
+	take_hold(top);
+	put_part(writing(file.ino, ann, 1), 0, INT64_MIN);
+	assert_int_equal(send_batch(0), RFS_ERR_OK);
+	get(OP(GETATTR), file, "");
+	assert_true(reply->attr->ctime_ns >= made_ns - REMOTE_BATCH_PAST_NS);
+	put_part(writing(file.ino, ann, 1), 0, INT64_MAX);
+	assert_int_equal(send_batch(0), RFS_ERR_OK);
+	const int64_t sent_ns = reply->ts_ns;
+
+	get(OP(GETATTR), file, "");
+	assert_true(reply->attr->ctime_ns <= sent_ns + REMOTE_BATCH_FUTURE_NS);
+}
+
+static void a_read_only_client_only_gives_its_hold_back(void **state)
+{
+	(void)state;
+	take_hold(top);
+	section->allow.writes = false;
+	assert_int_equal(reload(), RFS_ERR_OK);
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")),
+			 RFS_ERR_ROFS);
+	put_part(named(COMMAND_CREATE, ann, "f"), next_ino, 0);
+	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_ROFS);
+	assert_int_equal(send_batch(0), RFS_ERR_ROFS);
+	assert_int_equal(ask_for_numbers(1), RFS_ERR_ROFS);
+	assert_int_equal(ask_for_hold(top, 0), RFS_ERR_ROFS);
+	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_OK);
+}
+
+static void a_hold_that_left_the_export_is_recalled(void **state)
+{
+	const struct handle below =
+		get(OP(MKDIR), get(OP(LOOKUP), top, "dir"), "below");
+	struct command create = named(COMMAND_CREATE, ann, "f");
+
+	(void)state;
+	take_hold(below);
+	prepare(OP(RENAME), ci, "dir");
+	request.target_ino = 1;
+	send_local();
+	assert_false(is_recalled(trio));
+	assert_int_equal(ask_for_hold(below, hold), RFS_ERR_STALE);
+	create.ino = below.ino;
+	assert_int_equal(send_part(create), RFS_ERR_OK);
+	trio_until(trio, is_recalled);
+}
+
+static void a_full_disk_recalls_the_hold(void **state)
+{
+	(void)state;
+	take_hold(top);
+	trio->nodes[0].s.config.storage.reserve_bytes = UINT64_MAX / 2;
+	trio->nodes[0].s.disk_full = true;
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")), RFS_ERR_OK);
+	trio_until(trio, is_recalled);
+}
+
+static void a_recalled_hold_takes_limited_data(void **state)
+{
+	const struct command write =
+		writing(file_of("f", 0, 0, 0666).ino, ann, 250000);
+
+	(void)state;
+	take_hold(top);
+	recall_export();
+	for (uint64_t i = 0; i < REMOTE_HOLDS_RETURN_BYTES / 251000; i++)
+		assert_int_equal(send_part(write), RFS_ERR_OK);
+	assert_int_equal(send_part(write), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send_batch(0), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_OK);
+}
+
+static void a_recalled_client_gets_no_directory(void **state)
+{
+	const struct handle dir = get(OP(LOOKUP), top, "dir");
+
+	(void)state;
+	take_hold(top);
+	recall_export();
+	assert_int_equal(ask_for_hold(dir, hold), RFS_ERR_HELD);
+	assert_int_equal(ask_for_hold(dir, 0), RFS_ERR_HELD);
+}
+
+static void a_client_has_few_holds_and_numbers(void **state)
+{
+	(void)state;
+	take_hold(top);
+	assert_int_equal(ask_for_numbers(REMOTE_HOLDS_NUMBERS_MAX + 1),
+			 RFS_ERR_LIMIT);
+	for (uint32_t i = 1; i < REMOTE_HOLDS_MAX; i++)
+		assert_int_equal(ask_for_hold(top, 0), RFS_ERR_OK);
+	assert_int_equal(ask_for_hold(top, 0), RFS_ERR_LIMIT);
+}
+
+/* --- the limits in time: on the node's state, with a clock of the test --- */
+
+static struct remote_holds *limits;
+static int64_t limits_raw_ns;
+
+static int64_t limits_clock(void)
+{
+	return limits_raw_ns;
+}
+
+static void begin_limits(void)
+{
+	struct storaged *s = &trio->nodes[0].s;
+
+	limits_raw_ns = NS_PER_SEC;
+	limits = remote_holds_new(&(struct remote_holds_deps){
+		&s->rt, s->state, s->recalls, &s->disk_full, limits_clock});
+}
+
+static enum rfs_err allows_after(int64_t pause_ns, enum command_op op)
+{
+	const struct command command = {
+		.op = op, .session = session, .target = hold, .length = 1};
+	struct state *state = trio->nodes[0].s.state;
+	char label[ACCESS_LABEL_BYTES] = "";
+	struct query_session found;
+	struct kv kv;
+
+	limits_raw_ns += pause_ns;
+	assert_int_equal(state_begin_read(state, &kv), RFS_ERR_OK);
+	assert_int_equal(query_session(&kv, session, &found), RFS_ERR_OK);
+	memcpy(label, found.label.data, found.label.bytes);
+	const enum rfs_err err =
+		op == COMMAND_BATCH
+			? remote_holds_may_send(limits, &kv, &command,
+						&(struct remote_batch){0})
+			: remote_holds_may_grow(limits, &kv, 0, label, &command);
+
+	state_end_read(state, &kv);
+	return err;
+}
+
+static void a_recalled_hold_is_renewed_for_a_limited_time(void **state)
+{
+	(void)state;
+	take_hold(top);
+	begin_limits();
+	assert_int_equal(allows_after(9 * REMOTE_HOLDS_RETURN_NS, COMMAND_BATCH),
+			 RFS_ERR_OK);
+	recall_export();
+	remote_holds_recalled(limits);
+	assert_int_equal(allows_after(REMOTE_HOLDS_RETURN_NS, COMMAND_BATCH),
+			 RFS_ERR_OK);
+	assert_int_equal(allows_after(1, COMMAND_BATCH), RFS_ERR_HOLD_LOST);
+	remote_holds_free(limits);
+}
+
+static void others_get_their_turn_after_a_recall(void **state)
+{
+	(void)state;
+	take_hold(top);
+	begin_limits();
+	recall_export();
+	remote_holds_recalled(limits);
+	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_OK);
+	assert_int_equal(allows_after(0, COMMAND_HOLD_LEASED), RFS_ERR_HELD);
+	assert_int_equal(allows_after(REMOTE_HOLDS_PAUSE_NS, COMMAND_HOLD_LEASED),
+			 RFS_ERR_HELD);
+	assert_int_equal(allows_after(1, COMMAND_HOLD_LEASED), RFS_ERR_OK);
+	remote_holds_free(limits);
+}
+
+static void numbers_are_given_at_a_limited_rate(void **state)
+{
+	uint32_t given = 0;
+
+	(void)state;
+	begin_limits();
+	while (given < 99 && allows_after(0, COMMAND_HOLD_UNUSED) == RFS_ERR_OK)
+		given++;
+	assert_in_range(given, 20, 50);
+	assert_int_equal(allows_after(0, COMMAND_HOLD_UNUSED), RFS_ERR_BUSY);
+	assert_int_equal(allows_after(NS_PER_SEC, COMMAND_HOLD_UNUSED),
+			 RFS_ERR_OK);
+	remote_holds_free(limits);
+}
+
 int main(void)
 {
 #define REMOTE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -370,6 +891,28 @@ int main(void)
 		REMOTE(a_changed_receipt_is_refused),
 		REMOTE(limits_change_without_a_new_connection),
 		REMOTE(a_reload_revokes_a_key),
+		REMOTE(a_batch_changes_the_export_and_gives_tickets),
+		REMOTE(a_hold_needs_a_ticket_and_all_permissions),
+		REMOTE(a_batch_stays_in_its_hold),
+		REMOTE(a_repeated_batch_gives_no_foreign_ticket),
+		REMOTE(a_client_may_say_that_it_keeps_changes_back),
+		REMOTE(holds_of_others_cannot_be_used),
+		REMOTE(no_inode_number_is_used_twice),
+		REMOTE(a_part_has_no_user_that_is_squashed),
+		REMOTE(a_part_has_only_the_rights_of_its_user),
+		REMOTE(a_part_writes_only_what_could_be_open),
+		REMOTE(a_part_brings_its_own_sound_data),
+		REMOTE(a_malformed_batch_stays_out_of_the_log),
+		REMOTE(the_time_of_a_part_is_near_that_of_the_cluster),
+		REMOTE(a_read_only_client_only_gives_its_hold_back),
+		REMOTE(a_hold_that_left_the_export_is_recalled),
+		REMOTE(a_full_disk_recalls_the_hold),
+		REMOTE(a_recalled_hold_takes_limited_data),
+		REMOTE(a_recalled_client_gets_no_directory),
+		REMOTE(a_client_has_few_holds_and_numbers),
+		REMOTE(a_recalled_hold_is_renewed_for_a_limited_time),
+		REMOTE(others_get_their_turn_after_a_recall),
+		REMOTE(numbers_are_given_at_a_limited_rate),
 	};
 
 	signal(SIGPIPE, SIG_IGN);
