@@ -41,6 +41,9 @@ struct inodes_pages {
 struct inodes_dir {
 	struct raftfs_attr *removed; /* its last attributes, owned: orphans.h */
 	struct holder_heat heat;
+	int64_t listed_raw_ns; /* its entries were lent: ops/dir.c */
+	uint64_t absent_tick;  /* these two: lease/lend.c */
+	uint8_t absent_left;
 	int64_t name_until_raw_ns; /* its name is lent: lease/lend.c */
 	bool lent;		   /* these two: dir_attr_leases.h */
 	bool may_renew;		   /* ends with any FORGET */

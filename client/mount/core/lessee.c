@@ -104,6 +104,23 @@ static uint64_t own_index(const struct lessee *lessee, uint64_t hash)
 	return MAX(slot_of(lessee, hash)->index, lessee->floor_index);
 }
 
+/* A thread that asks again has taken its last reply. */
+static bool is_settled(const struct lessee_look *look, struct lessee_seen *seen)
+{
+	if (look->version == seen->told_version) {
+		if (look->caller != 0 && look->caller == seen->told_caller)
+			seen->told_caller = -1;
+		return seen->told_caller < 0 ||
+		       look->now_ns >= seen->told_ns + SETTLE_NS;
+	}
+	if (look->is_getattr) {
+		seen->told_version = look->version;
+		seen->told_ns = look->now_ns;
+		seen->told_caller = look->caller;
+	}
+	return false;
+}
+
 bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		struct lessee_seen *seen)
 {
@@ -116,15 +133,9 @@ bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 	    look->version > own_index(lessee, treehash_inode(look->ino)))
 		seen->foreign_ns = look->now_ns;
 	seen->version = look->version;
-	if (look->version != seen->told_version && look->is_getattr) {
-		seen->told_version = look->version;
-		seen->told_ns = look->now_ns;
-	}
 	use(lessee, look->now_ns);
 	want(lessee, look, seen);
-	return look->version == 0 ||
-	       (look->version == seen->told_version &&
-		look->now_ns >= seen->told_ns + SETTLE_NS);
+	return is_settled(look, seen) || look->version == 0;
 }
 
 void lessee_hurry(struct lessee *lessee, const struct lessee_look *look)

@@ -67,7 +67,9 @@ struct lessee_seen {
 	uint64_t version;   /* of the latest look */
 	int64_t foreign_ns; /* when it showed a change of another session */
 	uint64_t told_version;
-	int64_t told_ns; /* when the kernel got told_version */
+	int64_t told_ns;     /* when the kernel got told_version */
+	int32_t told_caller; /* by a GETATTR of this thread; -1: it has taken it
+			      */
 };
 
 enum lessee_kind {
@@ -127,6 +129,7 @@ struct lessee_look {
 	uint64_t ino;
 	uint64_t version; /* 0: the inode is held by this session */
 	bool is_getattr;  /* the kernel certainly takes the values */
+	int32_t caller;	  /* the thread of a GETATTR; 0: not known */
 	int64_t now_ns;
 };
 

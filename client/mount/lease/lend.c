@@ -4,9 +4,13 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
+#include "client/lib/asker.h"
 #include "client/lib/session.h"
 #include "client/mount/fuse_compat.h"
 #include "common/pastino.h"
+#include "common/treehash.h"
+
+#define ABSENT_FIRST 2u
 
 void lend_begin(struct lend *lend, struct leases *leases,
 		enum deadline_kind kind)
@@ -53,6 +57,7 @@ static int64_t lend_attributes(const struct lend *lend,
 		.ino = attr->ino,
 		.version = attr->version,
 		.is_getattr = lend->kind == DEADLINE_ATTR,
+		.caller = lend->kind == DEADLINE_ATTR ? asker_thread() : 0,
 		.now_ns = now.lease_ns,
 	};
 	struct inodes_entry *entry =
@@ -123,6 +128,26 @@ static void follow_directory(struct leases *leases,
 		lessee_reset(leases->lessee);
 }
 
+/* The first absent names after a change are probably about to be made, and that
+ * would shut the gate. */
+static bool stays_absent(struct leases *leases, uint64_t dir)
+{
+	struct inodes_entry *entry = inodes_lock_dir(leases->deps.inodes, dir);
+
+	if (entry == NULL)
+		return false;
+	if (!lessee_is_unchanged(leases->lessee, treehash_inode(dir),
+				 entry->dir.absent_tick)) {
+		entry->dir.absent_tick = leases->lessee->tick;
+		entry->dir.absent_left = ABSENT_FIRST;
+	}
+	const bool stays = entry->dir.absent_left == 0;
+
+	entry->dir.absent_left -= !stays;
+	inodes_unlock(leases->deps.inodes, entry);
+	return stays;
+}
+
 static int64_t lend_name(const struct lend *lend,
 			 const struct lend_entry *entry, struct lent_now now)
 {
@@ -137,14 +162,11 @@ static int64_t lend_name(const struct lend *lend,
 		.ino = attr != NULL ? attr->ino : 0,
 		.now = now,
 	};
-	/* In a busy directory, an absent name is about to be made. */
-	const bool is_quiet = dir.version != 0 &&
-			      now.lease_ns >= dir.told_ns + LESSEE_QUIET_NS;
 	int64_t timeout_ns = 0, until_raw_ns = 0;
 
 	if (leases->deps.has_gate && leases->pauses == 0 &&
 	    !entry->is_private && !pastino_is(lookup.ino) &&
-	    (attr != NULL || is_quiet))
+	    (attr != NULL || stays_absent(leases, entry->dir)))
 		timeout_ns =
 			lent_names_lend(&leases->names, &lookup, &until_raw_ns);
 	if (attr != NULL && S_ISDIR(attr->mode))

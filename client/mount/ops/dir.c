@@ -29,6 +29,10 @@
 /* What a name with its attributes takes in the cache, roughly. */
 #define KNOWN_BYTES 400u
 
+/* The kernel asks for the first page of every listing with attributes. They are
+ * lent again only after this time. */
+#define RELEND_NS (LEASES_TIMEOUT_NS / 5 * 3)
+
 struct dir_entry {
 	uint64_t ino;
 	uint32_t mode; /* type bits at least */
@@ -335,7 +339,9 @@ struct fill {
 	uint64_t *counted; /* plus: the inodes that went with attributes */
 	size_t counted_count;
 	struct lend lend;
-	bool is_private; /* as in struct lend_entry */
+	bool is_private;  /* as in struct lend_entry */
+	bool is_repeated; /* the kernel should still have the attributes */
+	size_t lent_count;
 };
 
 static size_t bytes_for(const struct fill *fill, const char *name)
@@ -412,7 +418,7 @@ static bool prepare_lent(struct fill *fill, const char *name, uint64_t ino,
 	struct raftfs_attr attr;
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (files_is_open(&mount->files, ino))
+	if (fill->is_repeated || files_is_open(&mount->files, ino))
 		return false;
 	if (!deleg_lookup(&mount->hold, fill->ino, name, &attr, &err) &&
 	    (deleg_getattr(&mount->hold, ino, &attr) ||
@@ -455,6 +461,7 @@ static bool put_entry(struct fill *fill, const struct dir *dir, size_t index)
 		return false;
 	if (fill->plus && prepare_plus(fill, dir, index, &entry))
 		fill->counted[fill->counted_count++] = listed->ino;
+	fill->lent_count += entry.entry_timeout > 0 && entry.attr_timeout > 0;
 	put(fill, name, &entry, index + DOTS + 1);
 	return true;
 }
@@ -504,8 +511,34 @@ static void send_filled(const struct fill *fill)
 		inodes_forget(&fill->mount->inodes, fill->counted[i], 1);
 }
 
+/* Returns when the first page was last lent. is_lent: it has just been. */
+static int64_t note_listed(const struct fill *fill, bool is_lent)
+{
+	struct inodes *inodes = &fill->mount->inodes;
+	struct inodes_entry *entry = inodes_lock_dir(inodes, fill->ino);
+
+	if (entry == NULL)
+		return 0;
+	const int64_t listed_raw_ns = entry->dir.listed_raw_ns;
+
+	if (is_lent)
+		entry->dir.listed_raw_ns = clock_raw_ns();
+	inodes_unlock(inodes, entry);
+	return listed_raw_ns;
+}
+
+static void begin_lending(struct fill *fill, off_t offset)
+{
+	lend_begin(&fill->lend, &fill->mount->leases, DEADLINE_LISTING);
+	fill->is_private = remotemount_hides(fill->mount, fill->ino);
+	fill->is_repeated =
+		offset == 0 &&
+		clock_raw_ns() < note_listed(fill, false) + RELEND_NS;
+}
+
 static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
 {
+	const bool lends = fill->plus && fill->mount->leases.is_enabled;
 	struct raftfs_attr gone;
 
 	/* A local file system shows not even "." there. */
@@ -517,9 +550,8 @@ static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
 				       sizeof(*fill->counted));
 	if (fill->buffer == NULL || (fill->plus && fill->counted == NULL))
 		return RFS_ERR_NOMEM;
-	lend_begin(&fill->lend, &fill->mount->leases, DEADLINE_LISTING);
-	fill->is_private =
-		fill->plus && remotemount_hides(fill->mount, fill->ino);
+	if (lends)
+		begin_lending(fill, offset);
 	pthread_mutex_lock(&dir->lock);
 	if (offset == 0) {
 		forget(dir);
@@ -528,6 +560,8 @@ static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
 	enum rfs_err err = fill_from(fill, dir, (size_t)offset);
 
 	pthread_mutex_unlock(&dir->lock);
+	if (lends && offset == 0 && fill->lent_count > fill->counted_count / 2)
+		(void)note_listed(fill, true);
 	return err;
 }
 
