@@ -21,9 +21,9 @@
  * for about as long as an election timeout. */
 #define SLIDE_ENTRIES 64
 
-/* Payloads from position `start` on, up to the start of the next block. */
+/* Payloads from position `start` on, up to the start of the next newer block. */
 struct log_block {
-	struct log_block *prev, *next;
+	struct log_block *next;
 	uint64_t start;
 	uint8_t *data;
 };
@@ -68,11 +68,12 @@ static bool log_grow_blocks(struct log *log, uint64_t bytes)
 		return false;
 	uint8_t *data = (uint8_t *)(arena->blocks + count);
 
+	for (uint64_t i = 0; i < count; i++)
+		arena->blocks[i] = (struct log_block){
+			.next = i + 1 < count ? &arena->blocks[i + 1] : NULL,
+			.data = data + i * log->block_bytes};
 	/* At the end of the spares: used memory is taken before fresh. */
-	for (uint64_t i = 0; i < count; i++) {
-		arena->blocks[i].data = data + i * log->block_bytes;
-		DL_APPEND(log->spare, &arena->blocks[i]);
-	}
+	LL_CONCAT(log->spare, arena->blocks);
 	LL_PREPEND(log->arenas, arena);
 	log->block_count = wanted;
 	return true;
@@ -204,32 +205,35 @@ bool log_has_room(const struct log *log, uint32_t bytes)
 /* Memory for the next payload, which lies in one block. */
 static uint8_t *log_place(struct log *log, uint32_t bytes)
 {
-	struct log_block *block = DL_LAST(log->blocks);
+	struct log_block *block = log->blocks;
 
 	if (block && log->tail - block->start + bytes <= log->block_bytes)
 		return block->data + (log->tail - block->start);
-	block = DL_SHIFT(log->spare);
+	block = log->spare;
 	CHECK(block != NULL);
+	log->spare = block->next;
 	block->start = log->tail;
-	DL_APPEND(log->blocks, block);
+	LL_PREPEND(log->blocks, block);
 	return block->data;
 }
 
-static void log_retire(struct log *log, struct log_block *block)
-{
-	DL_DELETE(log->blocks, block);
-	DL_PREPEND(log->spare, block);
-}
-
-/* Head or tail has moved: retire the blocks that hold nothing between them. */
+/* Head or tail has moved: the blocks that hold nothing between them are spare.
+ */
 static void log_trim_blocks(struct log *log)
 {
-	while (log->blocks && (log->head == log->tail ||
-			       log->blocks->prev->start >= log->tail))
-		log_retire(log, log->blocks->prev);
-	while (log->blocks && log->blocks->next &&
-	       log->blocks->next->start <= log->head)
-		log_retire(log, log->blocks);
+	uint64_t end = log->tail;
+
+	for (struct log_block **link = &log->blocks; *link;) {
+		struct log_block *block = *link;
+
+		if (MAX(block->start, log->head) < end) {
+			link = &block->next;
+		} else {
+			*link = block->next;
+			LL_PREPEND(log->spare, block);
+		}
+		end = MIN(end, block->start);
+	}
 }
 
 /* Copy up to `most` further entries to the start of the array, which must be

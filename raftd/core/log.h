@@ -30,7 +30,7 @@ struct log {
 	uint64_t entries_max; /* for commands */
 	uint64_t bytes_max;
 
-	struct log_block *blocks; /* oldest first; none is empty */
+	struct log_block *blocks; /* newest first; none is empty */
 	struct log_block *spare;
 	struct log_arena *arenas; /* the memory of both */
 	uint64_t block_count;

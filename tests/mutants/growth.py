@@ -5,8 +5,8 @@ DUE = 'raftd/compaction.c'
 CHECKPOINT = 'storaged/log/checkpoint.c'
 
 MUTANTS = {
-    'grow-block-in-use': (LOG, 'log->blocks->next->start <= log->head', 'log->blocks->start <= log->head'),
-    'grow-block-cut': (LOG, 'log->blocks->prev->start >= log->tail', 'false'),
+    'grow-block-in-use': (LOG, 'MAX(block->start, log->head) < end', 'block->start >= log->head && block->start < end'),
+    'grow-block-cut': (LOG, 'uint64_t end = log->tail;', 'uint64_t end = UINT64_MAX;'),
     'grow-few-blocks': (LOG, '2 * howmany(', 'howmany('),
     'grow-slide-cut': (LOG, 'log->slid = MIN(log->slid, log->count);', ''),
     'grow-slide-compacted': (LOG, 'log->first_slot = 0; log->slid = 0; log_trim_blocks(log);',
