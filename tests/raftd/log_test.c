@@ -255,6 +255,8 @@ static void truncation_gives_blocks_back(void **state)
 		for (entry.index = 2; entry.index <= 4; entry.index++)
 			assert_int_equal(log_append(&log, &entry, 0),
 					 RFS_ERR_OK);
+		assert_ptr_equal(log_at(&log, 2)->data,
+				 (const char *)log_at(&log, 1)->data + 5);
 		log_truncate(&log, 2);
 	}
 	assert_memory_equal(log_at(&log, 1)->data, "stays", 5);
