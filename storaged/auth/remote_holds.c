@@ -13,6 +13,7 @@
 #include "storaged/core/query.h"
 #include "storaged/core/session/hold_records.h"
 #include "storaged/notify/recalls.h"
+#include "storaged/store/hash.h"
 #include "storaged/store/state.h"
 
 #define LOOK_SEC 0.05
@@ -34,8 +35,9 @@ struct recalled {
 	int64_t seen_raw_ns;  /* when it was last known not to have ended */
 	bool has_ended;
 	bool is_logged;
-	uint64_t offset; /* of the last batch that is counted in bytes */
-	uint64_t bytes;
+	uint64_t bytes;	 /* of its batches since the recall */
+	uint64_t offset; /* these two: of the last one that is counted */
+	uint8_t hash[HASH_BYTES];
 };
 
 struct remote_holds {
@@ -64,7 +66,7 @@ static struct recalled *add(struct remote_holds *holds, struct kv *kv,
 	CHECK(recalled != NULL);
 	recalled->number = hold->number;
 	recalled->session = hold->session;
-	recalled->epoch = recalled->offset = UINT64_MAX;
+	recalled->epoch = UINT64_MAX;
 	if (query_session(kv, hold->session, &session) == RFS_ERR_OK)
 		memcpy(recalled->label, session.label.data,
 		       MIN(session.label.bytes, ACCESS_LABEL_BYTES));
@@ -197,14 +199,19 @@ enum rfs_err remote_holds_may_grow(struct remote_holds *holds, struct kv *kv,
 				       : pay(holds, section, NUMBERS_COST_NS);
 }
 
-/* A batch that is sent again counts once. */
+/* A batch that is sent again counts once. The offset alone does not tell: a
+ * batch with an old offset may have new parts at its end. */
 static bool is_overdue(struct recalled *recalled, const struct command *batch,
 		       int64_t now_ns)
 {
-	if (batch->offset != recalled->offset && batch->data.bytes > 0) {
-		recalled->offset = batch->offset;
+	uint8_t hash[HASH_BYTES];
+
+	hash_bytes(batch->data.data, batch->data.bytes, hash);
+	if (batch->offset != recalled->offset ||
+	    memcmp(hash, recalled->hash, HASH_BYTES) != 0)
 		recalled->bytes += batch->data.bytes;
-	}
+	recalled->offset = batch->offset;
+	memcpy(recalled->hash, hash, HASH_BYTES);
 	return now_ns - recalled->since_raw_ns > REMOTE_HOLDS_RETURN_NS ||
 	       recalled->bytes > REMOTE_HOLDS_RETURN_BYTES;
 }

@@ -542,7 +542,8 @@ static void a_batch_stays_in_its_hold(void **state)
 			 RFS_ERR_HOLD_LOST);
 	assert_int_equal(send_part(writing(ci.ino + 1, ann, 1)),
 			 RFS_ERR_HOLD_LOST); /* dir */
-	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")), RFS_ERR_OK);
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")),
+			 RFS_ERR_OK);
 }
 
 /* The cluster repeats its answer to a part that it has had, whatever it is now.
@@ -551,7 +552,8 @@ static void a_repeated_batch_gives_no_foreign_ticket(void **state)
 {
 	(void)state;
 	take_hold(top);
-	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")), RFS_ERR_OK);
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")),
+			 RFS_ERR_OK);
 	parts_done = 0;
 	next_ino = outside.ino;
 	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")),
@@ -617,7 +619,8 @@ static void a_part_has_no_user_that_is_squashed(void **state)
 		assert_int_equal(
 			send_part(named(COMMAND_CREATE, refused[i], "f")),
 			RFS_ERR_PERM);
-	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")), RFS_ERR_OK);
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")),
+			 RFS_ERR_OK);
 	squash(CONFIG_SQUASH_ALL);
 	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "g")),
 			 RFS_ERR_PERM);
@@ -658,7 +661,8 @@ static void a_part_writes_only_what_could_be_open(void **state)
 	(void)state;
 	squash(CONFIG_SQUASH_ROOT);
 	take_hold(top);
-	assert_int_equal(send_part(writing(roots.ino, writer, 1)), RFS_ERR_PERM);
+	assert_int_equal(send_part(writing(roots.ino, writer, 1)),
+			 RFS_ERR_PERM);
 	assert_int_equal(send_part(writing(anns.ino, writer, 1)), RFS_ERR_OK);
 }
 
@@ -685,7 +689,8 @@ static void a_malformed_batch_stays_out_of_the_log(void **state)
 	put_part(named(COMMAND_CREATE, ann, "f"), next_ino, 0);
 	part_bytes--;
 	assert_int_equal(send_batch(0), RFS_ERR_INVALID);
-	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")), RFS_ERR_OK);
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")),
+			 RFS_ERR_OK);
 }
 
 static void the_time_of_a_part_is_near_that_of_the_cluster(void **state)
@@ -747,7 +752,8 @@ static void a_full_disk_recalls_the_hold(void **state)
 	take_hold(top);
 	trio->nodes[0].s.config.storage.reserve_bytes = UINT64_MAX / 2;
 	trio->nodes[0].s.disk_full = true;
-	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")), RFS_ERR_OK);
+	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")),
+			 RFS_ERR_OK);
 	trio_until(trio, is_recalled);
 }
 
@@ -764,6 +770,23 @@ static void a_recalled_hold_takes_limited_data(void **state)
 	assert_int_equal(send_part(write), RFS_ERR_HOLD_LOST);
 	assert_int_equal(send_batch(0), RFS_ERR_HOLD_LOST);
 	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_OK);
+}
+
+static void a_batch_counts_again_only_with_other_content(void **state)
+{
+	const uint64_t ino = file_of("f", 0, 0, 0666).ino;
+	const uint64_t count = REMOTE_HOLDS_RETURN_BYTES / 240000 + 1;
+	enum rfs_err err = RFS_ERR_OK;
+
+	(void)state;
+	take_hold(top);
+	recall_export();
+	for (uint64_t i = 0; i < count; i++, parts_done = 0)
+		assert_int_equal(send_part(writing(ino, ann, 250000)),
+				 RFS_ERR_OK);
+	for (uint64_t i = 0; i < count; i++, parts_done = 0)
+		err = send_part(writing(ino, ann, 240000 + i));
+	assert_int_equal(err, RFS_ERR_HOLD_LOST);
 }
 
 static void a_recalled_client_gets_no_directory(void **state)
@@ -824,7 +847,8 @@ static enum rfs_err allows_after(int64_t pause_ns, enum command_op op)
 		op == COMMAND_BATCH
 			? remote_holds_may_send(limits, &kv, &command,
 						&(struct remote_batch){0})
-			: remote_holds_may_grow(limits, &kv, 0, label, &command);
+			: remote_holds_may_grow(limits, &kv, 0, label,
+						&command);
 
 	state_end_read(state, &kv);
 	return err;
@@ -835,8 +859,9 @@ static void a_recalled_hold_is_renewed_for_a_limited_time(void **state)
 	(void)state;
 	take_hold(top);
 	begin_limits();
-	assert_int_equal(allows_after(9 * REMOTE_HOLDS_RETURN_NS, COMMAND_BATCH),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		allows_after(9 * REMOTE_HOLDS_RETURN_NS, COMMAND_BATCH),
+		RFS_ERR_OK);
 	recall_export();
 	remote_holds_recalled(limits);
 	assert_int_equal(allows_after(REMOTE_HOLDS_RETURN_NS, COMMAND_BATCH),
@@ -854,8 +879,9 @@ static void others_get_their_turn_after_a_recall(void **state)
 	remote_holds_recalled(limits);
 	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_OK);
 	assert_int_equal(allows_after(0, COMMAND_HOLD_LEASED), RFS_ERR_HELD);
-	assert_int_equal(allows_after(REMOTE_HOLDS_PAUSE_NS, COMMAND_HOLD_LEASED),
-			 RFS_ERR_HELD);
+	assert_int_equal(
+		allows_after(REMOTE_HOLDS_PAUSE_NS, COMMAND_HOLD_LEASED),
+		RFS_ERR_HELD);
 	assert_int_equal(allows_after(1, COMMAND_HOLD_LEASED), RFS_ERR_OK);
 	remote_holds_free(limits);
 }
@@ -908,6 +934,7 @@ int main(void)
 		REMOTE(a_hold_that_left_the_export_is_recalled),
 		REMOTE(a_full_disk_recalls_the_hold),
 		REMOTE(a_recalled_hold_takes_limited_data),
+		REMOTE(a_batch_counts_again_only_with_other_content),
 		REMOTE(a_recalled_client_gets_no_directory),
 		REMOTE(a_client_has_few_holds_and_numbers),
 		REMOTE(a_recalled_hold_is_renewed_for_a_limited_time),

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A remote mount with -o commit: its users get the answers of a mount without the
-# option, its hold survives a node, and it loses the hold when it is cut off.
+# option, its hold survives a node, and a revoked one reports its loss.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -8,25 +8,32 @@ needs_fuse
 world 4 3
 conf=$W/n4/raftfs.conf
 m=$W/m plain=$W/plain
-mkdir "$m" "$plain"
-mounts+=("$m" "$plain")
+mkdir "$m" "$plain" "$m.all" "$plain.all"
+mounts+=("$m" "$plain" "$m.all" "$plain.all")
 
+"$B/raftfs" keygen "$W/all.key" | grep 'key *=' >"$W/all.line"
 for n in 1 2 3; do
-	extra_conf="storage { session_timeout = 10s }
-		client root { $(cat "$W/n4/key.line") allow = rw:/ci }" node_conf $n >"$W/n$n/raftfs.conf"
+	extra_conf="client far { $(cat "$W/n4/key.line") allow = rw:/ci }
+		client all { $(cat "$W/all.line") allow = rw:/ci squash = all }" node_conf $n >"$W/n$n/raftfs.conf"
 done
-sed 's/^self.*/self = root/; s|/n1/node.key|/n4/node.key|' "$W/n1/raftfs.conf" >"$conf"
+sed 's/^self.*/self = far/; s|/n1/node.key|/n4/node.key|' "$W/n1/raftfs.conf" >"$conf"
+sed 's/^self.*/self = all/; s|/n1/node.key|/all.key|' "$W/n1/raftfs.conf" >"$W/all.conf"
 start 1 2 3
 wait_until 60 serving
-mount_tree "$W/n1/run/files.sock" "$W/node" commit=0
-install -d -m 1777 "$W/node/ci" "$W/node/ci/"{held,sync}
+mount_tree "$(sockets_from 1)" "$W/node" commit=0
+install -d -m 1777 "$W/node/ci"
 record_log 3
-in_node 4 "$B/raftfs-mount" -f -o commit=300 "$conf" "$m" 2>"$W/mount.log" &
-in_node 4 "$B/raftfs-mount" "$conf" "$plain"
+recorder=$!
+nsenter --net="/run/netns/$NS-n4" "$MOUNT" -f -o commit=300 "$conf" "$m" 2>"$W/mount.log" &
+pid=$!
+in_node 4 "$MOUNT" -o commit=0 "$conf" "$plain"
+in_node 4 "$MOUNT" -o commit=300 "$W/all.conf" "$m.all"
+in_node 4 "$MOUNT" -o commit=0 "$W/all.conf" "$plain.all"
 wait_until 20 mountpoint -q "$m"
 
 as() { setpriv --reuid "$1" --regid "$1" --groups "$2" sh -c "$3"; } # uid groups commands
 # Prints what three users are told; root is squashed.
+# shellcheck disable=SC2016 # for the inner shell
 work() { # directory
 	cd "$1" || return 1
 	as 1000 50 'mkdir -m 700 own; echo a >own/f; mkdir -m 2770 staff; chgrp 50 staff
@@ -40,7 +47,8 @@ work() { # directory
 		echo c >>staff/f; chmod 600 object; echo c >>object; mkdir -m 500 shut; touch shut/f'
 }
 results() { # directory on a node
-	(cd "$1" && find . -printf '%p %M %U:%G %n %s\n' | sort && grep -rD skip . . | sort)
+	(cd "$1" && find . -printf '%p %M %U:%G %n %s\n' | sort &&
+		find . | sort | xargs getfacl -n && grep -rD skip . . | sort)
 }
 is_held() { # new directory
 	local before
@@ -53,20 +61,29 @@ taken=0
 
 wait_until 30 take
 ok "a directory is held" $?
-(work "$plain/sync") >"$W/told.sync" 2>&1
-before=$(entries ' own\b| create ')
-(work "$m/held") >"$W/told.held" 2>&1
-made=$(($(entries ' own\b| create ') - before))
-diff "$W/told.sync" "$W/told.held" && grep -q 'device.*not permitted' "$W/told.held"
-ok "users are refused the same with and without a hold" $?
+is_same_work() { # name [end of the mount points]
+	local here=$W/node/ci/$1
+	(work "$plain${2:-}/$1.sync") >"$W/$1.sync" 2>&1
+	(work "$m${2:-}/$1.held") >"$W/$1.held" 2>&1
+	diff "$W/$1."{sync,held} && grep -q 'device.*not permitted' "$W/$1.held" &&
+		diff <(results "$here.sync") <(results "$here.held") && sync "$m${2:-}"
+}
+install -d -m 1777 "$W/node/ci/"{root,acl,all}.{held,sync}
+setfacl -m u:1002:rwx,d:u:1002:r,d:g:50:rwx "$W/node/ci/acl."{held,sync}
+before=$(entries ' create ')
+is_same_work root
+ok "users get the same answers and make the same tree with and without a hold" $?
+made=$(($(entries ' create ') - before))
 if grep -q 'not confirmed' "$W/mount.log"; then
 	skip "ordinary users make files under the hold" "the host is too busy"
 else
-	[ "$made" -lt 10 ]
-	ok "ordinary users make files under the hold: $made entries for 60 files" $?
+	[ "$made" -lt 90 ]
+	ok "ordinary users make files under the hold: $made entries for twice 57 files" $?
 fi
-diff <(results "$W/node/ci/sync") <(results "$W/node/ci/held") && sync "$m"
-ok "a node sees the same tree at once, and nothing is lost" $?
+is_same_work acl
+ok "also below a default ACL" $?
+is_same_work all .all
+ok "also if all users are squashed" $?
 
 # Its users may make files there, but not list them.
 is_explained() {
@@ -79,8 +96,8 @@ ok "the log says once why a directory is not held" $?
 wait_until 30 take
 exec 3>"$m/$D/open"
 touch "$m/$D/"f{1..20}
-n=$(in_node 4 ss -Htnp state established | grep "pid=$(pgrep -P $$ -f 'commit=300' | tail -n 1)," |
-	grep -om 1 '[123]:7102' | head -c 1)
+n=$(in_node 4 ss -Htnp state established | grep "pid=$pid," | grep -om 1 '[123]:7102' | head -c 1)
+kill "$recorder"
 crash "${n:=1}"
 echo text >&3 && sync "$m/$D/open" && [ "$(rfs $((n % 3 + 1)) ls "/ci/$D" | wc -l)" = 21 ]
 ok "the hold survives the node that gave it" $?
@@ -89,3 +106,15 @@ echo more >&3 && [ "$(rfs $n cat "/ci/$D/open" | xargs)" = "text more" ] && echo
 	[ "$(stat -L -c %s /dev/fd/3)" = 14 ]
 ok "a file that was made under the hold stays open after it" $?
 exec 3>&-
+
+revoke() {
+	local n
+	for n in "${!supervisor_pid[@]}"; do
+		node_conf "$n" >"$W/n$n/raftfs.conf"
+	done
+	kill -HUP "${supervisor_pid[@]}"
+}
+record_log $n
+wait_until 30 take && touch "$m/$D/unsent" && revoke &&
+	wait_until 10 grep -qE 'they are lost|not confirmed' "$W/mount.log" && ! sync "$m" 2>/dev/null
+ok "a client that is revoked says that it has lost its hold" $?

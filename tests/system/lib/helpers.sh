@@ -56,6 +56,7 @@ install_helpers() {
 	chmod 755 "$P"/sbin/*
 	mount -t overlay -o "lowerdir=$P/sbin:/usr/sbin" none /usr/sbin &&
 		own_devices && start_syslog || exit 2
+	# shellcheck disable=SC2317 # the test calls them
 	if in_mode remote; then
 		mount() { beside_mount mount "$@"; }
 		umount() { beside_mount umount "$@"; }
