@@ -7,6 +7,8 @@
 #
 # 0 leaves a part out. Names: scale.Nm.* is measured while the Nth million of
 # files is made. *_mib is memory without mapped files, which the kernel can drop.
+# scale.creates.ratio_1m compares the last three millions with the first: at the
+# default size, they have about the average share of a checkpoint.
 set -euo pipefail
 # shellcheck source=tests/bench/alone.sh
 . "$(dirname "$0")/alone.sh"
@@ -14,7 +16,10 @@ FILES=${FILES:-10000000}
 GIB=${GIB:-64}
 socket=$D/n1/run/files.sock
 
-figure() { echo "figure scale.$1 $2"; }
+figure() {
+	echo "figure scale.$1 $2" |
+		awk -f tests/bench/targets.awk tests/bench/targets.txt -
+}
 now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
 bytes_of() { du -scB1 "$@" | tail -n 1 | cut -f 1; }
 
@@ -38,8 +43,24 @@ timed() { # name command...
 	figure "$1_ms" $(($(now_ms) - start))
 }
 
+ratio_1m() { # rate of each million...
+	printf '%s\n' "${@:2}" | tail -n 3 |
+		awk -v first="$1" '{ time += first / $1 } END { printf "%.2f", NR / time }'
+}
+
+# As after a power cut: from the last checkpoint and the log.
+rebuild() {
+	rm "$D/n1/data/storaged/state.mdb"
+	cluster up --nodes 1 || true # it may give up waiting
+	for _ in $(seq 600); do
+		! rfs stat / 2>/dev/null || return 0
+		sleep 1
+	done
+	return 1
+}
+
 many_files() {
-	local files=0 million=0 made before start
+	local files=0 million=0 made before start rates=()
 	cluster up --nodes 1
 	while [ $files -lt "$FILES" ]; do
 		before=$files
@@ -49,18 +70,21 @@ many_files() {
 			made=$(load create 256 32 2 ops)
 			files=$((files + made))
 		done
-		figure "${million}m.creates_s" \
-			$(((files - before) * 1000 / ($(now_ms) - start)))
+		rates+=($(((files - before) * 1000 / ($(now_ms) - start))))
+		figure "${million}m.creates_s" "${rates[-1]}"
 		figure "${million}m.read_us" "$(load lread 1 1 0.3 p50_us)"
 		figure "${million}m.write_us" "$(load put 1 1 0.3 p50_us)"
 		memory "${million}m" raftd storaged
 	done
+	[ $million = 1 ] || figure creates.ratio_1m "$(ratio_1m "${rates[@]}")"
 	figure files $files
 	timed ls rfs ls /
 	cluster down
 	figure file.state_bytes $(($(bytes_of "$D/n1/data/storaged/state.mdb") / files))
 	figure file.disk_bytes $(($(bytes_of "$D/n1/data") / files))
 	timed restart cluster up --nodes 1
+	cluster down
+	timed rebuild rebuild
 	timed new_node cluster add n2
 	remove_cluster
 }
