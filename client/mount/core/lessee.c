@@ -143,11 +143,15 @@ void lessee_hurry(struct lessee *lessee, const struct lessee_look *look)
 	struct lessee_block *block = need_block(lessee, look->ino);
 
 	use(lessee, look->now_ns);
-	if (block == NULL || lessee_bit(block->leased, look->ino) ||
-	    (block->recalled_ino == look->ino &&
-	     look->version <= block->returned_index &&
-	     look->now_ns < block->recalled_ns + TURN_NS))
+	if (block == NULL || lessee_bit(block->leased, look->ino))
 		return;
+	if (block->recalled_ino == look->ino &&
+	    look->version <= block->returned_index) {
+		if (look->now_ns <
+		    block->recalled_ns + (TURN_NS << block->missed_turns))
+			return;
+		block->turn_is_missed = true;
+	}
 	lessee_set(block->wanted, look->ino);
 	lessee->wants = lessee->hurries = true;
 }

@@ -51,6 +51,10 @@ struct lessee_block {
 	uint64_t recalled_ino;
 	uint64_t returned_index;
 	int64_t recalled_ns;
+	/* lessee_hurry() has asked again before the change came; and how often
+	 * that has happened in a row. */
+	bool turn_is_missed;
+	unsigned int missed_turns;
 };
 
 /* Own changes of the inodes and names that share a hash (common/treehash.h). */
@@ -139,7 +143,8 @@ bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		struct lessee_seen *seen);
 
 /* A program waits for this inode. It is asked for at once, unless the change
- * that recalled it has not had its turn. */
+ * that recalled it has not had its turn. The turn doubles each time that it is
+ * missed: otherwise a few mounts could keep a writer out in turns. */
 void lessee_hurry(struct lessee *lessee, const struct lessee_look *look);
 
 /* For how long no other session can change the inode, if it has been leased

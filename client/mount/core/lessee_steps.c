@@ -12,6 +12,8 @@
 #define RETRY_NS   (100 * NS_PER_MS)
 #define REFUSED_NS (5 * NS_PER_SEC) /* the cluster grants no leases */
 
+#define MISSED_TURNS_MAX 3u /* the longest turn is 1.2 s */
+
 /* So that any block fits into what is left of a step. */
 #define STEP_BLOCKS (COMMAND_NUMBERS_MAX / LESSEE_BLOCK)
 #define STEP_RUNS   (COMMAND_RUNS_MAX - LESSEE_BLOCK)
@@ -169,6 +171,12 @@ static void begin_return(struct lessee *lessee, struct lessee_open open,
 		begin_end(lessee, step);
 		return;
 	}
+	block->missed_turns =
+		block->turn_is_missed &&
+				block->recalled_ino == lessee->recalled_ino
+			? MIN(block->missed_turns + 1, MISSED_TURNS_MAX)
+			: 0;
+	block->turn_is_missed = false;
 	step->recalled_ino = block->recalled_ino = lessee->recalled_ino;
 	block->recalled_ns = step->began_ns;
 	block->returned_index = UINT64_MAX;

@@ -18,7 +18,9 @@
 #define HEARD_NS      (100 * NS_PER_MS)
 #define FORGET_US     200u /* between two drops of an inode that is on its way */
 
-#define AWAIT_NS      (300 * NS_PER_MS)
+/* Longer than a writer's longest turn: pages that are read without the lease
+ * would stay after its change. */
+#define AWAIT_NS      (2 * NS_PER_SEC)
 #define AWAIT_LOOK_NS NS_PER_MS
 /* A READ has locked its pages, for which a drop may wait. */
 #define AWAIT_DROP_NS (5 * NS_PER_MS)
