@@ -1,8 +1,8 @@
 /* Work on a directory through the kernel's file calls, for `make bench-fs`.
  *
- *	fsload DIR prepare [WORK...]	files that these works need, or all
- * works fsload DIR WORK SECONDS		prints how often a second it was
- * done fsload DIR write|read|first MIB	prints MiB a second; first: nothing of
+ *	fsload DIR prepare [WORK...]	make the files of these or all works
+ *	fsload DIR WORK SECONDS		prints how often a second it was done
+ *	fsload DIR write|read|first MIB	prints MiB a second; first: nothing of
  *					the file is in the cache of this mount
  *
  * WORK: stat list open randread create create8 rename unlink mkdir chmod sync
