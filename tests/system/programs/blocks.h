@@ -1,0 +1,44 @@
+/* A recall takes back the leases of a whole block of inode numbers. Files that
+ * are to be recalled one by one need a block each. */
+#ifndef RAFTFS_TESTS_SYSTEM_PROGRAMS_BLOCKS_H
+#define RAFTFS_TESTS_SYSTEM_PROGRAMS_BLOCKS_H
+
+#include "client/lib/session.h"
+#include "storaged/core/command.h"
+
+#define BLOCK_INODES 1024
+
+/* Returns the log index, or 0. */
+static inline uint64_t blocks_commit(struct raftfs *fs, struct call *call)
+{
+	uint64_t index = 0;
+
+	call->mutation = true;
+	if (session_run(fs, call) == RFS_ERR_OK)
+		index = call->reply->raft_index;
+	call_fini(call);
+	return index;
+}
+
+/* Use up a block of numbers in three commits: a delegation of some empty
+ * directory reserves them. */
+static inline bool blocks_skip(struct raftfs *fs, uint64_t empty_dir)
+{
+	struct call call;
+	uint64_t hold;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLD);
+	call.request.ino = empty_dir;
+	hold = blocks_commit(fs, &call);
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLD_NUMBERS);
+	call.request.target_ino = hold;
+	call.request.length = BLOCK_INODES;
+	if (blocks_commit(fs, &call) == 0)
+		return false;
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_BATCH);
+	call.request.target_ino = hold;
+	call.request.flags = COMMAND_HOLD_END;
+	return blocks_commit(fs, &call) != 0;
+}
+
+#endif
