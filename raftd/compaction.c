@@ -101,10 +101,12 @@ bool compaction_take_offer(struct compaction *compaction, uint64_t commit_index,
 	return true;
 }
 
-void compaction_installed(struct compaction *compaction, uint64_t index)
+void compaction_installed(struct compaction *compaction, uint64_t index,
+			  uint64_t bytes)
 {
 	if (index <= compaction->snapshot_index)
 		return;
+	compaction->snapshot_bytes = bytes;
 	compaction->snapshot_index = index;
 	compaction->log_bytes = 0;
 	if (compaction->counted_index < index)

@@ -50,7 +50,8 @@ uint64_t compaction_full_index(const struct compaction *compaction,
 bool compaction_take_offer(struct compaction *compaction, uint64_t commit_index,
 			   struct raft_snapshot_meta *meta);
 
-/* A snapshot from a peer replaced the log up to index. */
-void compaction_installed(struct compaction *compaction, uint64_t index);
+/* A snapshot from a peer replaced the log up to index. bytes: its size. */
+void compaction_installed(struct compaction *compaction, uint64_t index,
+			  uint64_t bytes);
 
 #endif

@@ -282,6 +282,7 @@ static void on_taken(void *ctx, const struct raft_snapshot_meta *meta)
 }
 
 static void on_installed(void *ctx, const struct raft_snapshot_meta *meta,
+			 uint64_t bytes,
 			 const struct raft_membership *membership,
 			 const struct raft_window *window)
 {
@@ -298,7 +299,7 @@ static void on_installed(void *ctx, const struct raft_snapshot_meta *meta,
 		loop->installed = *membership;
 	if (window != NULL)
 		loop->installed_window = *window;
-	compaction_installed(&loop->compaction, meta->index);
+	compaction_installed(&loop->compaction, meta->index, bytes);
 	step_post(loop, &event);
 }
 

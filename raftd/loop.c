@@ -222,8 +222,7 @@ static enum rfs_err make_parts(struct loop *loop, const struct node_key *key)
 		loop->ev, loop->hardstate_file, step_hardstate_written, loop);
 	if (loop->hardstate_writer == NULL)
 		return RFS_ERR_NOMEM;
-	compaction_installed(&loop->compaction, noted.at.index);
-	loop->compaction.snapshot_bytes = noted.bytes;
+	compaction_installed(&loop->compaction, noted.at.index, noted.bytes);
 	raft_view(loop->raft, &loop->view);
 	changes_setup(&loop->changes, config, loop->raft, loop->storage,
 		      loop->worker);

@@ -38,6 +38,7 @@ struct transfer_events {
 	void (*taken)(void *ctx, const struct raft_snapshot_meta *meta);
 	/* storaged runs on a received one, and it is noted durably. */
 	void (*installed)(void *ctx, const struct raft_snapshot_meta *meta,
+			  uint64_t bytes,
 			  const struct raft_membership *membership,
 			  const struct raft_window *window);
 	/* The members at that index, and what the log said about leases:

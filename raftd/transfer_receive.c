@@ -293,6 +293,7 @@ static void finish_restored(struct transfer *transfer)
 	static struct raft_membership membership;
 	struct raft_snapshot_meta at = transfer->in.meta.at;
 	struct raft_window window = transfer->in.meta.window;
+	const uint64_t bytes = transfer->in.meta.bytes;
 
 	snapfile_membership(&transfer->in.meta, &membership);
 	/* The file has no name any more, yet can be sent on. */
@@ -301,7 +302,7 @@ static void finish_restored(struct transfer *transfer)
 				     dup(transfer->in.fd));
 	transfer_receive_forget(transfer);
 	transfer->behind_index = 0;
-	transfer->events->installed(transfer->ctx, &at,
+	transfer->events->installed(transfer->ctx, &at, bytes,
 				    membership.count > 0 ? &membership : NULL,
 				    &window);
 }

@@ -219,9 +219,11 @@ static void an_older_snapshot_changes_nothing(void **state)
 	struct compaction compaction = {.snapshot_index = 7, .log_bytes = 99};
 
 	(void)state;
-	compaction_installed(&compaction, 7);
+	compaction_installed(&compaction, 7, MIB);
 	assert_int_equal(compaction.log_bytes, 99);
-	compaction_installed(&compaction, 9);
+	assert_int_equal(compaction.snapshot_bytes, 0);
+	compaction_installed(&compaction, 9, GIB);
+	assert_int_equal(compaction.snapshot_bytes, GIB);
 	assert_int_equal(compaction.log_bytes, 0);
 	assert_int_equal(compaction.counted_index, 9);
 }

@@ -255,7 +255,7 @@ static void note_restored(void *ctx)
 		move_file(&side->incoming, &side->newest);
 	forget_file(&side->incoming);
 	side->behind_index = 0;
-	compaction_installed(&side->compaction, at.index);
+	compaction_installed(&side->compaction, at.index, side->newest.bytes);
 	world_cover(node->world, COVER_CHECKPOINTS_RESTORED);
 	raft_host_note_snapshot(node->world, node, &at, true);
 }
@@ -545,7 +545,7 @@ struct raftd_side *raftd_side_new(struct node *node)
 		storage_new(side->task->loop, &events_of_storaged, side);
 	task_enter(before);
 	CHECK(side->storage);
-	compaction_installed(&side->compaction, node->disk.snapshot.index);
+	compaction_installed(&side->compaction, node->disk.snapshot.index, 0);
 	storage_stream(side->storage, node->host.raft, &node->host.view);
 	condition_init(&side->condition, task_raw_ns(side->task));
 	task_post(side->task, CHECK_EVERY_NS, check_condition, side);
