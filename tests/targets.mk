@@ -26,6 +26,7 @@ help:
 	@echo 'make bench-scale FILES=N GIB=N          very many files, and a very large one'
 	@echo 'make bench-storm MINUTES=N              elections while the host is too busy'
 	@echo 'make bench-hierarchy                   the clock on 100 daemons in three tiers'
+	@echo 'make bench-races                       rare races of the kernel, with leases and without'
 	@echo 'make bench-idle                        cost and fail-over of an idle cluster'
 	@echo 'make bench-compact                     space and reads after compaction'
 	@echo 'make install DESTDIR=D PREFIX=/usr     by the FHS'
@@ -140,7 +141,8 @@ system: all
 	@B=$B bash tests/system/run.sh
 
 # The mount's tests in the modes of tests/system/lib/modes.sh.
-MOUNT_MODES := default commit attr_writeback attr_timeout remote remote-commit asan tsan asan-commit tsan-commit
+MOUNT_MODES := default commit attr_writeback attr_timeout remote remote-commit \
+	lease lease-commit remote-lease asan tsan asan-commit tsan-commit asan-lease tsan-lease
 modes = $(or $(MODES),$(MOUNT_MODES))
 .PHONY: check-mount mount-asan mount-tsan
 check-mount: all $(addprefix mount-,$(filter asan tsan,$(subst -, ,$(modes))))
