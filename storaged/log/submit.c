@@ -216,9 +216,9 @@ static enum rfs_err send_to_leader(struct submit *submit,
 					  attempt);
 
 	raftd_link_tell_needed(deps->raftd_link, clock_raw_ns());
-	enum rfs_err err = cluster_forward(deps->cluster, leader, image,
-					   sub->key.seq > 0, on_proposed,
-					   attempt);
+	enum rfs_err err =
+		cluster_forward(deps->cluster, leader, image, sub->key.seq > 0,
+				on_proposed, attempt);
 	/* Nothing was sent: the leader's storage port, or ours, is blocked. */
 	if (err == RFS_ERR_CLOSED)
 		err = relay_forward(deps->relay, leader, image, on_proposed,

@@ -85,11 +85,9 @@ void cluster_tell_silent(const struct cluster *cluster, char *text,
 
 /* Have that node's raftd append a command; as raftd_link_propose(). numbered:
  * the command has a seq, and an OK may come some milliseconds late. */
-RFS_MUST_USE enum rfs_err cluster_forward(struct cluster *cluster,
-					  uint32_t node, struct bytes command,
-					  bool numbered,
-					  raftd_link_proposed *proposed,
-					  void *ctx);
+RFS_MUST_USE enum rfs_err
+cluster_forward(struct cluster *cluster, uint32_t node, struct bytes command,
+		bool numbered, raftd_link_proposed *proposed, void *ctx);
 
 /* Have it store a chunk durably; head is as in struct chunk_put. sha256 is that
  * of its copy, valid if OK. BUSY: it does not know the grant yet. NOSPC, IO. */

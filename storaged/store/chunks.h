@@ -33,7 +33,8 @@ struct chunk_put {
 	/* Optional, borrowed: the head that was made for this data. It saves
 	 * the SHA-256 if chunkfile_adopt() accepts it, else it is ignored. */
 	struct bytes head;
-	bool uncached; /* no reader is expected soon: keep it out of the cache */
+	bool uncached; /* no reader is expected soon: keep it out of the cache
+			*/
 	/* results */
 	enum rfs_err err; /* OK: durable. EXIST: another content holds this
 			   * id. IO, NOSPC. */

@@ -12,6 +12,7 @@
 #define RECENT_NS      (10 * NS_PER_SEC)
 #define REFUSED_NS     (30 * NS_PER_SEC)
 #define QUOTA_NS       (2 * NS_PER_SEC) /* its state changes sooner */
+#define LEASED_NS      (10 * NS_PER_MS)
 #define CHANGES_ENOUGH 2u
 #define NUMBERS	       4096u /* inode numbers requested at a time */
 
@@ -54,7 +55,9 @@ void holder_acquire_cool(struct holder_heat *heat, struct holder_now now,
 		obstacle == HOLDER_COUNTING || obstacle == HOLDER_QUOTA_FULL;
 
 	heat->not_before_raw_ns =
-		now.raw_ns + (is_quota ? QUOTA_NS : REFUSED_NS);
+		now.raw_ns + (obstacle == HOLDER_LEASED ? LEASED_NS
+			      : is_quota		? QUOTA_NS
+							: REFUSED_NS);
 }
 
 /* --- requests --- */
@@ -187,7 +190,10 @@ static enum holder_obstacle obstacle_of(const struct holder_answer *answer)
 	case RFS_ERR_INVALID:
 		return HOLDER_NOT_OFFERED;
 	case RFS_ERR_LOCKED:
-		return HOLDER_SHARED;
+		return answer->reply != NULL && answer->reply->value ==
+							DELEGATIONS_LEASED
+			       ? HOLDER_LEASED
+			       : HOLDER_SHARED;
 	case RFS_ERR_NOSPC:
 		return HOLDER_DISK_FULL;
 	case RFS_ERR_ROFS:

@@ -33,6 +33,7 @@ enum holder_obstacle {
 	HOLDER_COUNTING,
 	HOLDER_FOREIGN_FILE,
 	HOLDER_SHARED,
+	HOLDER_LEASED, /* for a moment: other mounts are returning leases */
 	HOLDER_DISK_FULL,
 	HOLDER_QUOTA_FULL,
 	HOLDER_XATTR,

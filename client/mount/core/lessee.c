@@ -138,6 +138,14 @@ bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 	return is_settled(look, seen) || look->version == 0;
 }
 
+void lessee_expect(struct lessee *lessee, uint64_t ino, int64_t now_ns)
+{
+	if (!lessee->singly)
+		want(lessee,
+		     &(struct lessee_look){.ino = ino, .now_ns = now_ns},
+		     &(struct lessee_seen){.is_known = false});
+}
+
 void lessee_hurry(struct lessee *lessee, const struct lessee_look *look)
 {
 	struct lessee_block *block = need_block(lessee, look->ino);
@@ -206,6 +214,21 @@ int64_t lessee_lend(struct lessee *lessee, const struct lessee_look *look)
 		return 0;
 	lessee_set(lessee_block_of(lessee, look->ino)->lent, look->ino);
 	return left_ns;
+}
+
+bool lessee_is_taken(const struct lessee_seen *seen, int32_t caller,
+		     int64_t now_ns)
+{
+	return (caller != 0 && caller == seen->lent_caller) ||
+	       now_ns >= seen->lent_ns + LEASES_MARGIN_NS;
+}
+
+void lessee_note_lent(const struct lessee_look *look, struct lessee_seen *seen)
+{
+	seen->lent_caller = lessee_is_taken(seen, look->caller, look->now_ns)
+				    ? look->caller
+				    : 0;
+	seen->lent_ns = look->now_ns;
 }
 
 bool lessee_proves(struct lessee *lessee, uint64_t ino, uint64_t hash,

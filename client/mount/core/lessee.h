@@ -74,6 +74,9 @@ struct lessee_seen {
 	int64_t told_ns;     /* when the kernel got told_version */
 	int32_t told_caller; /* by a GETATTR of this thread; -1: it has taken it
 			      */
+	int64_t lent_ns;
+	int32_t lent_caller; /* of all replies that may be under way; 0: several
+			      */
 };
 
 enum lessee_kind {
@@ -133,7 +136,7 @@ struct lessee_look {
 	uint64_t ino;
 	uint64_t version; /* 0: the inode is held by this session */
 	bool is_getattr;  /* the kernel certainly takes the values */
-	int32_t caller;	  /* the thread of a GETATTR; 0: not known */
+	int32_t caller;	  /* the thread that asks; 0: not known */
 	int64_t now_ns;
 };
 
@@ -146,6 +149,9 @@ bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
  * that recalled it has not had its turn. The turn doubles each time that it is
  * missed: otherwise a few mounts could keep a writer out in turns. */
 void lessee_hurry(struct lessee *lessee, const struct lessee_look *look);
+
+/* New inodes from this number on will be in use soon. */
+void lessee_expect(struct lessee *lessee, uint64_t ino, int64_t now_ns);
 
 /* For how long no other session can change the inode, if it has been leased
  * since `tick`. 0: it has not. */
@@ -161,6 +167,14 @@ bool lessee_is_unchanged(const struct lessee *lessee, uint64_t hash,
 /* The timeout for a reply with these attributes (K3). If it is not 0, they
  * count as lent. */
 int64_t lessee_lend(struct lessee *lessee, const struct lessee_look *look);
+
+/* A reply to this look lends the attributes. */
+void lessee_note_lent(const struct lessee_look *look, struct lessee_seen *seen);
+
+/* Has the kernel taken every reply that lent them, when `caller` changes the
+ * inode? Then it notes that change by itself. */
+bool lessee_is_taken(const struct lessee_seen *seen, int32_t caller,
+		     int64_t now_ns);
 
 /* Is an answer from the state at `index` still right? It is about an object
  * with this hash, which changes only together with the inode (K14). */

@@ -38,7 +38,7 @@ void deleg_obstacle_tell(struct deleg_state *hold,
 {
 	const unsigned int bit = 1u << obstacle;
 
-	if (obstacle == HOLDER_NO_OBSTACLE || (hold->told_obstacles & bit))
+	if (reasons[obstacle] == NULL || (hold->told_obstacles & bit))
 		return;
 	hold->told_obstacles |= bit;
 	log_notice("commit= has no effect on changes of inode %" PRIu64

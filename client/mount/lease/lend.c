@@ -1,6 +1,7 @@
 /* Asks the cores what a reply may lend, with what the inode table remembers. */
 #include "client/mount/lease/lend.h"
 
+#include <linux/fuse.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 
@@ -11,6 +12,7 @@
 #include "common/treehash.h"
 
 #define ABSENT_FIRST 2u
+#define MADE_NS	     (4 * NS_PER_MS)
 
 void lend_begin(struct lend *lend, struct leases *leases,
 		enum deadline_kind kind)
@@ -23,10 +25,12 @@ void lend_begin(struct lend *lend, struct leases *leases,
 	pthread_mutex_unlock(&leases->lock);
 }
 
-static ssize_t write_reply(void *ctx, int fd, struct iovec *parts, int count)
+ssize_t lend_write(void *ctx, int fd, struct iovec *parts, int count)
 {
 	const struct lend *lend = ctx;
 
+	if (lend->deadline_ns == 0)
+		return writev(fd, parts, count);
 	return deadline_write(fd, parts, count, lend->kind, lend->deadline_ns);
 }
 
@@ -35,7 +39,7 @@ static double promise(struct lend *lend, int64_t timeout_ns,
 {
 	if (timeout_ns > 0 && lend->deadline_ns == 0) {
 		lend->deadline_ns = now.lease_ns + LESSEE_REPLY_NS;
-		fuse_compat_reply_through(write_reply, lend);
+		fuse_compat_reply_through(lend_write, lend);
 	}
 	return (double)timeout_ns / (double)NS_PER_SEC;
 }
@@ -57,7 +61,7 @@ static int64_t lend_attributes(const struct lend *lend,
 		.ino = attr->ino,
 		.version = attr->version,
 		.is_getattr = lend->kind == DEADLINE_ATTR,
-		.caller = lend->kind == DEADLINE_ATTR ? asker_thread() : 0,
+		.caller = asker_thread(),
 		.now_ns = now.lease_ns,
 	};
 	struct inodes_entry *entry =
@@ -65,14 +69,18 @@ static int64_t lend_attributes(const struct lend *lend,
 
 	if (entry == NULL)
 		return 0;
-	const bool is_settled = lessee_see(leases->lessee, &look, &entry->seen);
+	const bool may_lend =
+		lessee_see(leases->lessee, &look, &entry->seen) && lendable &&
+		leases->pauses == 0 &&
+		(!S_ISDIR(attr->mode) ||
+		 lent_names_gate(&leases->names, &look, 0, now) == NULL);
+	const int64_t timeout_ns =
+		may_lend ? lessee_lend(leases->lessee, &look) : 0;
 
+	if (timeout_ns > 0)
+		lessee_note_lent(&look, &entry->seen);
 	inodes_unlock(leases->deps.inodes, entry);
-	if (!is_settled || !lendable || leases->pauses > 0 ||
-	    (S_ISDIR(attr->mode) &&
-	     lent_names_gate(&leases->names, &look, 0, now) != NULL))
-		return 0;
-	return lessee_lend(leases->lessee, &look);
+	return timeout_ns;
 }
 
 double lend_attr(struct lend *lend, const struct raftfs_attr *attr)
@@ -190,6 +198,36 @@ struct lend_timeouts lend_entry(struct lend *lend,
 	leases_unlock(leases);
 	return (struct lend_timeouts){.attr_s = promise(lend, attr_ns, now),
 				      .name_s = promise(lend, name_ns, now)};
+}
+
+/* A drop can miss the attributes of such a reply, so they are lent only for the
+ * permission check that follows it. The name is safe, because the kernel has
+ * the directory's lock. */
+void lend_made(struct lend *lend, struct lent_place place, uint64_t tick,
+	       struct fuse_entry_out *reply)
+{
+	struct leases *leases = lend->leases;
+	const struct lent_now now = leases_now();
+	const struct raftfs_attr attr = {.ino = reply->nodeid,
+					 .mode = reply->attr.mode};
+	const struct lend_entry entry = {
+		.dir = place.dir,
+		.name = place.name,
+		.is_private = leases->deps.cache->judge.allows != NULL,
+		.attr = &attr,
+	};
+
+	lessee_expect(leases->lessee, attr.ino + LESSEE_BLOCK, now.lease_ns);
+	lend->tick = tick;
+	const int64_t attr_ns = lend_attributes(lend, &attr, true, now);
+
+	lend->tick = leases->lessee->tick;
+	const int64_t name_ns = lend_name(lend, &entry, now);
+
+	reply->attr_valid_nsec = (uint32_t)MIN(attr_ns, MADE_NS);
+	reply->entry_valid_nsec = (uint32_t)MIN(name_ns, NS_PER_SEC - 1);
+	if (attr_ns > 0 || name_ns > 0)
+		lend->deadline_ns = now.lease_ns + LESSEE_REPLY_NS;
 }
 
 /* A reply from the cache brings no ticket, so the library must still have it.

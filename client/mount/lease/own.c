@@ -86,12 +86,29 @@ static void begin_hash(struct own *own, uint64_t hash)
 	lessee_change_begin(own->leases->lessee, hash);
 }
 
-static void begin_inode(struct own *own, uint64_t ino)
+static bool is_taken(const struct own *own, uint64_t ino)
+{
+	struct inodes *inodes = own->leases->deps.inodes;
+	struct inodes_entry *entry = inodes_lock(inodes, ino);
+
+	if (entry == NULL)
+		return true;
+	const bool taken =
+		lessee_is_taken(&entry->seen, own->thread, clock_boot_ns());
+
+	inodes_unlock(inodes, entry);
+	return taken;
+}
+
+/* in_command: before_command() takes it back if the change leaves this mount.
+ * Until then the kernel may keep the permissions, which saves a GETATTR. */
+static void begin_inode(struct own *own, uint64_t ino, bool in_command)
 {
 	if (ino == 0)
 		return;
 	begin_hash(own, treehash_inode(ino));
-	leases_take_back(own->leases, (struct hold_run){ino, ino});
+	if (!in_command || !is_taken(own, ino))
+		leases_take_back(own->leases, (struct hold_run){ino, ino});
 }
 
 static void follow_names(struct own *own)
@@ -115,6 +132,11 @@ static ssize_t write_reply(void *ctx, int fd, struct iovec *parts, int count)
 	struct leases *leases = own->leases;
 	const struct fuse_out_header *head = parts[0].iov_base;
 	const size_t places = place_count(own);
+	struct fuse_entry_out *made =
+		own->makes && count > 1 ? parts[1].iov_base : NULL;
+	const bool is_held =
+		made != NULL && deleg_has(leases->deps.hold, made->nodeid);
+	struct lend lend = {.leases = leases, .kind = DEADLINE_ENTRY};
 
 	leases_lock(leases);
 	for (size_t i = 0; i < own->hash_count; i++)
@@ -123,10 +145,12 @@ static ssize_t write_reply(void *ctx, int fd, struct iovec *parts, int count)
 		lessee_naming_end(leases->lessee, own->phase);
 	if (head->error == 0)
 		follow_names(own);
+	if (is_held)
+		lend_made(&lend, own->places[0], own->tick, made);
 	const uint64_t numbers = leases->names.numbers;
 
 	leases_unlock(leases);
-	const ssize_t bytes = writev(fd, parts, count);
+	const ssize_t bytes = lend_write(&lend, fd, parts, count);
 	const int failure = errno;
 
 	if (places == 0)
@@ -171,15 +195,16 @@ enum rfs_err own_begin(struct leases *leases, struct own *own)
 	for (size_t i = 0; i < places && own->unnames && err == RFS_ERR_OK; i++)
 		err = find_named(leases, own->places[i], &named[i]);
 	leases_lock(leases);
-	begin_inode(own, own->ino);
+	own->tick = leases->lessee->tick;
+	begin_inode(own, own->ino, true);
 	for (size_t i = 0; i < places; i++) {
 		const struct lent_place *place = &own->places[i];
 
 		begin_hash(own, treehash_name(place->dir, place->name,
 					      strlen(place->name)));
 		lent_names_change_begin(&leases->names, *place, own->thread);
-		begin_inode(own, place->dir);
-		begin_inode(own, named[i]);
+		begin_inode(own, place->dir, true);
+		begin_inode(own, named[i], false);
 	}
 	leases_unlock(leases);
 	fuse_compat_reply_through(write_reply, own);

@@ -20,12 +20,14 @@ struct own {
 	struct lent_place places[2]; /* dir 0: none. Two are a rename */
 	bool unnames;		     /* the names may exist */
 	bool exchanges;
+	bool makes; /* the reply has the entry of a new inode */
 	pid_t thread;
 
 	struct leases *leases;
 	uint64_t hashes[OWN_HASHES_MAX];
 	size_t hash_count;
 	unsigned int phase;
+	uint64_t tick;
 };
 
 /* The change ends with this thread's next reply, so *own must live until then.

@@ -58,28 +58,32 @@ static void leased_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
 static void leased_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 			  mode_t mode, struct fuse_file_info *fi)
 {
-	if (begin(req, &(struct own){.places = {{parent, name}}}))
+	if (begin(req,
+		  &(struct own){.places = {{parent, name}}, .makes = true}))
 		data_create(req, parent, name, mode, fi);
 }
 
 static void leased_mknod(fuse_req_t req, fuse_ino_t parent, const char *name,
 			 mode_t mode, dev_t rdev)
 {
-	if (begin(req, &(struct own){.places = {{parent, name}}}))
+	if (begin(req,
+		  &(struct own){.places = {{parent, name}}, .makes = true}))
 		names_mknod(req, parent, name, mode, rdev);
 }
 
 static void leased_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name,
 			 mode_t mode)
 {
-	if (begin(req, &(struct own){.places = {{parent, name}}}))
+	if (begin(req,
+		  &(struct own){.places = {{parent, name}}, .makes = true}))
 		names_mkdir(req, parent, name, mode);
 }
 
 static void leased_symlink(fuse_req_t req, const char *target,
 			   fuse_ino_t parent, const char *name)
 {
-	if (begin(req, &(struct own){.places = {{parent, name}}}))
+	if (begin(req,
+		  &(struct own){.places = {{parent, name}}, .makes = true}))
 		names_symlink(req, target, parent, name);
 }
 

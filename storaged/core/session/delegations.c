@@ -346,8 +346,11 @@ enum rfs_err delegations_take(struct apply *a)
 		return err;
 	if (a->meta.hold_count && is_taken(a, &takings))
 		return RFS_ERR_LOCKED;
-	if (a->meta.hold_count && claim_leases(a, takings.runs, takings.count))
+	if (a->meta.hold_count &&
+	    claim_leases(a, takings.runs, takings.count)) {
+		a->result->value = DELEGATIONS_LEASED;
 		return RFS_ERR_LOCKED;
+	}
 	if (hold.number == 0) {
 		hold.number = a->index;
 		hold.leased = a->command->op != COMMAND_HOLD;

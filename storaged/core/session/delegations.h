@@ -29,6 +29,9 @@
 /* So many files one HOLD looks at, at most. */
 #define DELEGATIONS_NAMES_MAX 1024u
 
+/* The value of a HOLD that is LOCKED only by leases, which are recalled now. */
+#define DELEGATIONS_LEASED 1u
+
 /* A client has to know all names: with more of them a directory is not held. */
 #define DELEGATIONS_DIR_MAX 16384u
 
