@@ -12,6 +12,7 @@
 	X(BATCHES_REPEATED, "batches repeated by a holder", true)              \
 	X(RESERVATIONS, "reservations in quotas", false)                       \
 	X(RESERVATIONS_REFUSED, "reservations refused", false)                 \
+	X(QUOTA_REFUSALS, "changes refused by a quota", false)                 \
 	X(HOLD_LOSSES, "holds lost with changes", false)                       \
 	X(HELD_CHANGES_LOST, "held changes that never took effect", false)     \
 	X(HOLDERS_KILLED, "mounts with -o commit killed", false)               \

@@ -10,6 +10,7 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "storaged/core/query.h"
+#include "storaged/core/record/dirent.h"
 #include "storaged/core/session/delegations.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
@@ -141,7 +142,8 @@ static void check_loss(struct deleg_mount *mount, enum rfs_err err)
 	if (holder->flight.kind != HOLDER_SENT_BATCH)
 		return;
 	if (err == RFS_ERR_EXIST || err == RFS_ERR_NOENT ||
-	    err == RFS_ERR_NOTEMPTY || err == RFS_ERR_INVALID)
+	    err == RFS_ERR_NOTEMPTY || err == RFS_ERR_INVALID ||
+	    err == RFS_ERR_DQUOT || err == RFS_ERR_XDEV)
 		world_violate(world_of(mount), 0, "same-result",
 			      "the cluster refuses a held change of %s: %s",
 			      name_of(mount), rfs_err_name(err));
@@ -151,6 +153,30 @@ static void check_loss(struct deleg_mount *mount, enum rfs_err err)
 		world_violate(world_of(mount), 0, "early-loss",
 			      "%s loses hold %" PRIu64 " during its lease",
 			      name_of(mount), holder->number);
+}
+
+bool deleg_begin_read(struct world *world, uint32_t *node, struct kv *kv)
+{
+	for (*node = 0; *node < world->node_count; ++*node)
+		if (port_node_is_caught_up(world, *node))
+			return port_node_begin_read(world, *node, kv);
+	return false;
+}
+
+bool deleg_mount_withholds(const struct deleg_group *group, struct kv *kv,
+			   uint64_t dir, const char *name)
+{
+	const struct bytes text = {(const uint8_t *)name, strlen(name)};
+	struct dirent_place place;
+	struct deleg_mount *mount;
+	uint64_t ino;
+
+	DL_FOREACH (group->mounts, mount)
+		if (would_answer(mount, dir) &&
+		    deleg_tree_lookup(mount->holder.tree, dir, name, &ino) ==
+			    RFS_ERR_NOENT)
+			return dirent_find(kv, dir, text, &place) == RFS_ERR_OK;
+	return false;
 }
 
 void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv)

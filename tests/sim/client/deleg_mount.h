@@ -82,7 +82,14 @@ struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 				    struct library *library, int64_t commit_ns);
 void deleg_mount_kill(struct deleg_mount *mount);
 
-/* kv: a state that has every committed entry. */
+/* Begin to read a state that has every committed entry. False: no node has. */
+bool deleg_begin_read(struct world *world, uint32_t *node, struct kv *kv);
+
+/* Does such a state have a name that a mount with a valid hold has removed? */
+bool deleg_mount_withholds(const struct deleg_group *group, struct kv *kv,
+			   uint64_t dir, const char *name);
+
+/* kv: such a state. */
 void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv);
 
 /* op->done() may be called before these return. */

@@ -72,6 +72,9 @@ static void on_changed(struct deleg_op *op)
 
 	deleg_history_end(program->history, program->read.object,
 			  program->change, op->err, op->was_held);
+	if (op->err == RFS_ERR_DQUOT)
+		deleg_quotas_refused(program->quotas, program->read.object,
+				     program->change);
 	if (op->err == RFS_ERR_OK && !op->was_held)
 		confirmed(program);
 	think(program);

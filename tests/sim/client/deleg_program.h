@@ -5,6 +5,7 @@
 
 #include "tests/sim/client/deleg_history.h"
 #include "tests/sim/client/deleg_mount.h"
+#include "tests/sim/client/deleg_quotas.h"
 
 #define DELEG_DIRS 4u
 
@@ -12,6 +13,7 @@
 struct deleg_program {
 	struct deleg_op op; /* first: its callback finds the program by it */
 	struct deleg_history *history;
+	const struct deleg_quotas *quotas;
 	struct deleg_mount *mount;
 	const uint64_t *dirs; /* DELEG_DIRS inodes */
 	uint64_t home;	      /* one of them */

@@ -32,6 +32,7 @@ struct deleg_run {
 	struct world *world;
 	struct deleg_history history;
 	struct deleg_group group;
+	struct deleg_quotas quotas;
 	struct deleg_program auditor; /* also makes the directories */
 	uint64_t dirs[DELEG_DIRS];
 	uint32_t dir_count;
@@ -90,6 +91,7 @@ static void start_process(struct deleg_run *run, bool holds)
 
 		*program = (struct deleg_program){
 			.history = &run->history,
+			.quotas = &run->quotas,
 			.mount = process->mount,
 			.dirs = run->dirs,
 			.home = home,
@@ -199,6 +201,7 @@ static void on_dir(void *ctx, struct call *call)
 		return;
 	for (uint32_t i = 0; i <= HOLDERS; i++)
 		start_process(run, i > 0);
+	deleg_quotas_start(&run->quotas);
 	port_after(auditor_of(run)->port,
 		   world_exponential(run->world, END_EVERY_NS), replace_one,
 		   run);
@@ -236,22 +239,23 @@ static void *start(struct world *world)
 	run->auditor.history = &run->history;
 	run->auditor.mount =
 		deleg_mount_new(&run->group, library_new(world, &options), 0);
+	run->quotas = (struct deleg_quotas){.history = &run->history,
+					    .admin = run->auditor.mount,
+					    .dirs = run->dirs};
 	port_after(auditor_of(run)->port, 0, make_dir, run);
 	return run;
 }
 
 static void inspect(struct world *world, void *ctx)
 {
-	const struct deleg_run *run = ctx;
+	struct deleg_run *run = ctx;
 	const struct deleg_mount *mount;
-	uint32_t node = 0;
+	uint32_t node;
 	struct kv kv;
 
-	while (node < world->node_count && !port_node_is_caught_up(world, node))
-		node++;
-	if (node == world->node_count ||
-	    !port_node_begin_read(world, node, &kv))
+	if (!deleg_begin_read(world, &node, &kv))
 		return;
+	deleg_quotas_inspect(&run->quotas, &kv);
 	DL_FOREACH (run->group.mounts, mount)
 		deleg_mount_check_recalls(mount, &kv);
 	port_node_end_read(world, node, &kv);

@@ -14,6 +14,8 @@
 #include "client/mount/core/deleg_tree.h"
 #include "client/mount/core/outbox.h"
 #include "common/prng.h"
+#include "storaged/core/auth/acl.h"
+#include "storaged/core/session/hold_terms.h"
 #include "tests/storaged/testfs.h"
 
 #define TEST(name)                                                             \
@@ -42,6 +44,7 @@ struct mounted {
 	size_t count;
 	size_t changes;
 	size_t taken;
+	size_t unreserved; /* changes that found no room */
 };
 
 static struct raftfs_attr attr_of(const struct inode *inode)
@@ -53,6 +56,7 @@ static struct raftfs_attr attr_of(const struct inode *inode)
 		.uid = inode->uid,
 		.gid = inode->gid,
 		.size = inode->size_bytes,
+		.blocks = (inode->allocated_bytes + 511) / 512,
 		.atime_ns = inode->atime_ns,
 		.mtime_ns = inode->mtime_ns,
 		.ctime_ns = inode->ctime_ns,
@@ -91,7 +95,7 @@ static bool load_name(void *ctx, const struct query_name *found)
 static void take(struct mounted *m, uint64_t dir)
 {
 	struct command command = {
-		.op = COMMAND_HOLD, .ino = dir, .target = m->hold};
+		.op = COMMAND_HOLD_RESERVING, .ino = dir, .target = m->hold};
 
 	enum rfs_err err = testfs_apply(m->fs, &command);
 
@@ -105,9 +109,14 @@ static void take(struct mounted *m, uint64_t dir)
 	struct raftfs_attr attr = attr_of(&m->fs->result.attr);
 	struct kv kv = testfs_begin_read(m->fs);
 	struct loading loading = {.m = m, .kv = &kv, .dir = dir};
+	uint8_t *terms;
+	size_t bytes;
 	bool end;
 
-	deleg_tree_add_dir(m->tree, &attr, (struct bytes){0});
+	assert_int_equal(hold_terms_encode(&kv, dir, true, &terms, &bytes),
+			 RFS_ERR_OK);
+	deleg_tree_add_dir(m->tree, &attr, (struct bytes){terms, bytes});
+	free(terms);
 	assert_int_equal(query_readdir(&kv, dir, 0, load_name, &loading, &end),
 			 RFS_ERR_OK);
 	testfs_end_read(m->fs);
@@ -205,13 +214,41 @@ static void adopt(struct mounted *m, uint64_t ino)
 	assert_true(attr.nlink == 1 || !deleg_tree_is_adopted(m->tree, ino));
 }
 
+/* False: the mount would leave the change to the cluster. */
+static bool reserve(struct mounted *m, const struct command *command)
+{
+	struct reservation lack;
+
+	while (deleg_tree_lacks_room(m->tree, command, &lack)) {
+		struct command asking = {
+			.op = COMMAND_RESERVE,
+			.target = m->hold,
+			.flags = lack.kind == QUOTA_USAGE_USER
+					 ? COMMAND_QUOTA_USER
+					 : 0,
+			.offset = lack.number,
+			.size_bytes = lack.bytes,
+			.length = lack.files,
+		};
+
+		if (testfs_apply(m->fs, &asking) != RFS_ERR_OK) {
+			assert_int_equal(m->fs->result.err, RFS_ERR_DQUOT);
+			m->unreserved++;
+			return false;
+		}
+		deleg_tree_add_room(m->tree, &lack, m->fs->result.value);
+	}
+	return true;
+}
+
 static void change(struct mounted *m, const struct command *command)
 {
 	uint64_t dir;
 
 	switch (deleg_tree_judge(m->tree, command, &dir)) {
 	case DELEG_TREE_DO:
-		(void)carry_out(m, command);
+		if (reserve(m, command))
+			(void)carry_out(m, command);
 		return;
 	case DELEG_TREE_WANTS:
 		take(m, dir);
@@ -238,8 +275,12 @@ static struct command draw(struct mounted *m, uint8_t data[DATA_BYTES])
 
 	if (command.op <= COMMAND_RENAME)
 		command.name = testfs_text(names[below(m, NAMES)]);
-	if (command.op == COMMAND_CREATE || command.op == COMMAND_MKDIR)
+	if (command.op == COMMAND_CREATE || command.op == COMMAND_MKDIR) {
 		command.mode = 0755;
+		command.masked = below(m, 2) ? 0022 : 0;
+	}
+	if (command.op <= COMMAND_SYMLINK)
+		command.uid = (uint32_t)below(m, 3);
 	if (command.op == COMMAND_CREATE)
 		command.flags = COMMAND_EXCL;
 	if (command.op == COMMAND_SYMLINK)
@@ -256,7 +297,10 @@ static struct command draw(struct mounted *m, uint8_t data[DATA_BYTES])
 		command.data = (struct bytes){data, 1 + below(m, DATA_BYTES)};
 		testfs_sha256(data, command.data.bytes, command.sha256);
 	}
-	if (command.op == COMMAND_SETATTR && below(m, 2)) {
+	if (command.op == COMMAND_SETATTR && below(m, 3) == 0) {
+		command.set_mask = COMMAND_SET_UID;
+		command.uid = (uint32_t)below(m, 3);
+	} else if (command.op == COMMAND_SETATTR && below(m, 2)) {
 		command.set_mask = COMMAND_SET_MODE;
 		command.mode = 0600;
 	} else if (command.op == COMMAND_SETATTR) {
@@ -295,9 +339,55 @@ static void same_names(struct mounted *m, uint64_t dir)
 	}
 }
 
+static void same_xattrs(struct mounted *m, uint64_t ino)
+{
+	static const char *const xattrs[] = {ACL_ACCESS_NAME, ACL_DEFAULT_NAME,
+					     "user.a"};
+	struct kv kv = testfs_begin_read(m->fs);
+	size_t bytes, list_bytes = 0;
+	struct bytes there;
+	char here[100];
+
+	for (size_t i = 0; i < sizeof(xattrs) / sizeof(xattrs[0]); i++) {
+		const enum rfs_err err = query_getxattr(
+			&kv, ino, testfs_text(xattrs[i]), &there);
+
+		assert_int_equal(deleg_tree_getxattr(m->tree, ino, xattrs[i],
+						     here, sizeof(here),
+						     &bytes),
+				 err);
+		if (err != RFS_ERR_OK)
+			continue;
+		assert_int_equal(bytes, there.bytes);
+		assert_memory_equal(here, there.data, bytes);
+		assert_int_equal(deleg_tree_getxattr(m->tree, ino, xattrs[i],
+						     here, 1, &bytes),
+				 RFS_ERR_RANGE);
+		list_bytes += strlen(xattrs[i]) + 1;
+	}
+	testfs_end_read(m->fs);
+	assert_int_equal(
+		deleg_tree_listxattr(m->tree, ino, here, sizeof(here), &bytes),
+		RFS_ERR_OK);
+	assert_int_equal(bytes, list_bytes);
+}
+
+static void within_limits(struct mounted *m, enum quota_usage_kind kind)
+{
+	struct kv kv = testfs_begin_read(m->fs);
+	struct quota_usage q = {.number = 0};
+
+	while (quota_usage_seek(&kv, kind, q.number + 1, &q) == RFS_ERR_OK) {
+		assert_in_range(q.files + q.reserved.files, 0, q.files_max);
+		assert_in_range(q.bytes + q.reserved.bytes, 0, q.bytes_max);
+	}
+	testfs_end_read(m->fs);
+}
+
 static void same_attr(const struct raftfs_attr *here, const struct inode *there)
 {
 	assert_int_equal(here->mode, there->mode);
+	assert_int_equal(here->uid, there->uid);
 	assert_int_equal(here->nlink, there->nlink);
 	assert_int_equal(here->size, there->size_bytes);
 	assert_int_equal(here->atime_ns, there->atime_ns);
@@ -312,6 +402,8 @@ static size_t compare(struct mounted *m)
 	uint64_t since;
 	size_t here = 0;
 
+	within_limits(m, QUOTA_USAGE_DIR);
+	within_limits(m, QUOTA_USAGE_USER);
 	for (size_t i = 0; i < m->count; i++) {
 		const uint64_t ino = m->inos[i];
 		const bool adopted = deleg_tree_is_adopted(m->tree, ino);
@@ -324,6 +416,8 @@ static size_t compare(struct mounted *m)
 		assert_int_equal(testfs_getattr(m->fs, ino, &inode),
 				 RFS_ERR_OK);
 		same_attr(&attr, &inode);
+		if (!adopted)
+			same_xattrs(m, ino);
 		if (inode_is(&inode, INODE_TYPE_DIR))
 			same_names(m, ino);
 		if (inode_is(&inode, INODE_TYPE_REGULAR) && !adopted)
@@ -345,8 +439,53 @@ static uint64_t make(struct mounted *m, enum command_op op, uint64_t dir,
 	return ino;
 }
 
+static void run(struct mounted *m, struct command command)
+{
+	assert_int_equal(testfs_apply(m->fs, &command), RFS_ERR_OK);
+}
+
+static void limit(struct mounted *m, uint32_t flags, uint64_t target,
+		  uint64_t bytes)
+{
+	run(m, (struct command){.op = COMMAND_SET_QUOTA,
+				.flags = flags,
+				.target = target,
+				.size_bytes = bytes + below(m, 6000),
+				.length = 8 + below(m, 20)});
+}
+
+/* Two nested quotas, two of users, and a default ACL. User 2 has room for a
+ * file whose extended attributes the mount does not know. */
+static void restrict_tree(struct mounted *m, uint64_t top, uint64_t inner)
+{
+	static struct acl acl = {5,
+				 {{ACL_OWNER, 7, UINT32_MAX},
+				  {ACL_USER, 6, 9},
+				  {ACL_OWNING_GROUP, 5, UINT32_MAX},
+				  {ACL_MASK, 7, UINT32_MAX},
+				  {ACL_OTHER, 2, UINT32_MAX}}};
+	uint8_t image[ACL_IMAGE_MAX_BYTES];
+
+	run(m, (struct command){.op = COMMAND_ADOPT_BOUNDS});
+	run(m, (struct command){.op = COMMAND_SET_ACL,
+				.ino = top,
+				.name = testfs_text(ACL_DEFAULT_NAME),
+				.data = {image, acl_encode(&acl, image)}});
+	for (size_t i = 0; i < m->count; i++)
+		run(m, (struct command){.op = COMMAND_SETXATTR,
+					.ino = m->inos[i],
+					.name = testfs_text("user.a"),
+					.data = testfs_text("value")});
+	limit(m, 0, top, 500);
+	limit(m, 0, inner, 500);
+	limit(m, COMMAND_QUOTA_USER, 1, 500);
+	limit(m, COMMAND_QUOTA_USER, 2, 300000);
+	while (testfs_state(m->fs).trash_count > 0)
+		run(m, (struct command){.op = COMMAND_NOOP});
+}
+
 /* What is there before: a directory with files, of which one has a name
- * elsewhere, and others in it. */
+ * elsewhere, and others in it. Even seeds have quotas and ACLs. */
 static struct mounted *mount(struct testfs *fs, uint64_t seed)
 {
 	struct mounted *m = calloc(1, sizeof(*m));
@@ -359,9 +498,12 @@ static struct mounted *mount(struct testfs *fs, uint64_t seed)
 	uint64_t file = make(m, COMMAND_CREATE, top, "b");
 
 	make(m, COMMAND_CREATE, sub, "c");
-	make(m, COMMAND_MKDIR, sub, "d");
+	const uint64_t inner = make(m, COMMAND_MKDIR, sub, "d");
+
 	assert_int_equal(testfs_link(fs, sub, "e", file), RFS_ERR_OK);
 	assert_int_equal(testfs_symlink(fs, top, "f", "nowhere"), RFS_ERR_OK);
+	if (seed % 2 == 0)
+		restrict_tree(m, top, inner);
 	m->tree = deleg_tree_new(0);
 	assert_non_null(m->tree);
 	assert_true(outbox_init(&m->outbox, fs->session));
@@ -381,7 +523,7 @@ static void unmount(struct mounted *m)
 static void what_was_answered_happens(void **state)
 {
 	static uint8_t data[DATA_BYTES];
-	size_t here = 0, changes = 0, taken = 0;
+	size_t here = 0, changes = 0, taken = 0, unreserved = 0;
 
 	(void)state;
 	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
@@ -403,12 +545,38 @@ static void what_was_answered_happens(void **state)
 		here += compare(m);
 		changes += m->changes;
 		taken += m->taken;
+		unreserved += m->unreserved;
 		unmount(m);
 		testfs_free(fs);
 	}
 	assert_true(here > 1000);
 	assert_true(changes > 2000);
 	assert_true(taken > 2 * SEEDS);
+	assert_true(unreserved > SEEDS);
+}
+
+/* The cluster removes many extents in steps, and counts them until then. */
+static void a_new_owner_pays_for_data_that_was_cut_off(void **state)
+{
+	static uint8_t data[DATA_BYTES];
+	struct mounted *m = mount(*state, 2);
+	const uint64_t ino = m->next_ino;
+	const struct command write = {
+		.op = COMMAND_WRITE, .ino = ino, .data = {data, 1}};
+	const struct command chown = {.op = COMMAND_SETATTR,
+				      .ino = ino,
+				      .set_mask = COMMAND_SET_UID,
+				      .uid = 1};
+
+	change(m, &(struct command){.op = COMMAND_CREATE,
+				    .ino = m->inos[0],
+				    .name = testfs_text("new")});
+	change(m, &write);
+	assert_true(reserve(m, &chown));
+	change(m, &write);
+	assert_false(reserve(m, &chown));
+	assert_int_equal(m->changes, 3);
+	unmount(m);
 }
 
 /* --- the outbox --- */
@@ -519,6 +687,7 @@ int main(void)
 		cmocka_unit_test(what_was_answered_happens),
 		cmocka_unit_test(writes_that_follow_one_another_are_one),
 		cmocka_unit_test(a_full_batch_does_not_wait),
+		TEST(a_new_owner_pays_for_data_that_was_cut_off),
 		TEST(old_data_makes_room_for_new),
 	};
 

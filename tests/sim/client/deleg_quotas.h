@@ -1,0 +1,39 @@
+/* Quotas in the scenario delegations: half of the seeds set, raise and lower
+ * them while mounts hold directories.
+ *
+ * quota-exceeded: usage never grows beyond a limit, and no more is reserved
+ * than is free (H10).
+ *
+ * false-quota: a new file is refused only if its directory's quota is full,
+ * with all removals that were acknowledged before (H11).
+ */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_QUOTAS_H
+#define RAFTFS_TESTS_SIM_CLIENT_DELEG_QUOTAS_H
+
+#include "storaged/core/record/quota_usage.h"
+#include "tests/sim/client/deleg_history.h"
+#include "tests/sim/client/deleg_mount.h"
+
+#define DELEG_QUOTA_DIRS 3u /* the first so many may get one */
+
+/* The caller sets the first group and zeroes the rest. */
+struct deleg_quotas {
+	struct deleg_history *history;
+	struct deleg_mount *admin; /* sets them while its group stalls */
+	const uint64_t *dirs;
+
+	uint64_t least_files[DELEG_QUOTA_DIRS]; /* of all limits asked for */
+	struct quota_usage seen[DELEG_QUOTA_DIRS];
+};
+
+void deleg_quotas_start(struct deleg_quotas *quotas);
+
+/* kv: a state that has every committed entry. */
+void deleg_quotas_inspect(struct deleg_quotas *quotas, struct kv *kv);
+
+/* This change has just been refused with DQUOT. */
+void deleg_quotas_refused(const struct deleg_quotas *quotas,
+			  const struct deleg_object *object,
+			  const struct deleg_change *change);
+
+#endif
