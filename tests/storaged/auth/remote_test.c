@@ -712,6 +712,35 @@ static void the_time_of_a_part_is_near_that_of_the_cluster(void **state)
 	assert_true(reply->attr->ctime_ns <= sent_ns + REMOTE_BATCH_FUTURE_NS);
 }
 
+/* Watchers are told the session, and a rename may climb the whole tree. */
+static void a_part_gets_its_session_and_the_depth_limit(void **state)
+{
+	struct command command = named(COMMAND_RENAME, ann, "f");
+	const uint64_t own = session;
+	struct batch_part part;
+	size_t at = 0;
+
+	(void)state;
+	file_of("f", ANN, ANN, 0600);
+	take_hold(top);
+	command.target = 1;
+	command.target_name = (struct bytes){(const uint8_t *)"g", 1};
+	session = trio->session;
+	put_part(command, 0, 0);
+	session = own;
+	assert_int_equal(send_batch(0), RFS_ERR_OK);
+	assert_int_equal(command_decode(trio->log[reply->raft_index].data,
+					trio->log[reply->raft_index].bytes,
+					&command),
+			 RFS_ERR_OK);
+	assert_true(batch_next(command.data, &at, &part));
+	assert_int_equal(
+		command_decode(part.image.data, part.image.bytes, &command),
+		RFS_ERR_OK);
+	assert_int_equal(command.session, own);
+	assert_true(command.depth_limited);
+}
+
 static void a_read_only_client_only_gives_its_hold_back(void **state)
 {
 	(void)state;
@@ -930,6 +959,7 @@ int main(void)
 		REMOTE(a_part_brings_its_own_sound_data),
 		REMOTE(a_malformed_batch_stays_out_of_the_log),
 		REMOTE(the_time_of_a_part_is_near_that_of_the_cluster),
+		REMOTE(a_part_gets_its_session_and_the_depth_limit),
 		REMOTE(a_read_only_client_only_gives_its_hold_back),
 		REMOTE(a_hold_that_left_the_export_is_recalled),
 		REMOTE(a_full_disk_recalls_the_hold),

@@ -11,6 +11,7 @@
 #include "client/mount/core/holder_acquire.h"
 #include "client/mount/core/holder_flush.h"
 #include "client/mount/core/holder_ops.h"
+#include "storaged/core/batch.h"
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define OP(name)   DISTRIBUTED_FS__FILE_OP__OP_##name
@@ -225,6 +226,55 @@ static void an_acquire_and_changes_outside_exclude_one_another(void **state)
 	assert_int_equal(make_dir(scene), HOLDER_WAIT);
 }
 
+/* Its node would refuse the repetition of a batch that has ended the hold. */
+static void a_remote_hold_ends_after_its_last_changes(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->holder.is_remote = true;
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), HOLDER_HELD);
+	assert_int_equal(make_dir(scene), HOLDER_DONE);
+	holder_recalled(&scene->holder, scene->now, HOLD);
+	assert_true(sends(scene));
+	assert_int_equal(scene->request.flags, 0);
+	hear(scene, RFS_ERR_OK);
+	assert_returns(scene, 1);
+	hear(scene, RFS_ERR_OK);
+}
+
+static void writes_become_one_only_for_one_user(void **state)
+{
+	const uint32_t uids[] = {7, 7, 8};
+	struct command write = {.op = COMMAND_WRITE,
+				.ino = FIRST_INO,
+				.data = {(const uint8_t *)"x", 1}};
+	struct batch_part part;
+	struct outbox outbox;
+	size_t at = 0;
+
+	(void)state;
+	assert_true(outbox_init(&outbox, SESSION));
+	for (; write.offset < 3; write.offset++) {
+		write.user.uid = uids[write.offset];
+		assert_int_equal(
+			outbox_add(&outbox,
+				   &(struct outchange){.command = &write}),
+			RFS_ERR_OK);
+	}
+	const struct outbatch *batch = outbox_next(&outbox, true);
+
+	assert_int_equal(batch->parts, 2);
+	for (uint32_t uid = 7; uid <= 8; uid++) {
+		assert_true(batch_next(
+			(struct bytes){batch->data, batch->bytes}, &at, &part));
+		assert_int_equal(command_decode(part.image.data,
+						part.image.bytes, &write),
+				 RFS_ERR_OK);
+		assert_int_equal(write.user.uid, uid);
+	}
+	outbox_fini(&outbox);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -235,6 +285,8 @@ int main(void)
 		TEST(a_return_is_repeated_with_the_parts_that_were_done),
 		TEST(a_hold_of_an_earlier_session_does_not_begin),
 		TEST(an_acquire_and_changes_outside_exclude_one_another),
+		TEST(a_remote_hold_ends_after_its_last_changes),
+		TEST(writes_become_one_only_for_one_user),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
