@@ -1,0 +1,95 @@
+/* Shared by the programs of `make bench-races`. */
+#ifndef RAFTFS_TESTS_BENCH_RACES_H
+#define RAFTFS_TESTS_BENCH_RACES_H
+
+#include <pthread.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/os/clock.h"
+#include "common/units.h"
+#include "tests/system/programs/blocks.h"
+#include "tests/system/programs/kernelknows.h"
+
+#define WARM_MAX_NS (20 * NS_PER_SEC)
+
+/* The same directory or file, through both mounts. */
+struct both {
+	int here; /* the mount under test */
+	int there;
+};
+
+static inline void must(bool done, const char *doing)
+{
+	if (done)
+		return;
+	fprintf(stderr, "%s: cannot %s: %s\n", program_invocation_short_name,
+		doing, strerror(errno));
+	exit(1);
+}
+
+static inline int must_open(int at, const char *path, int flags)
+{
+	int fd = openat(at, path, flags, 0644);
+
+	must(fd >= 0, "open a file");
+	return fd;
+}
+
+static inline pthread_t start_thread(void *(*run)(void *), void *arg)
+{
+	pthread_t thread;
+
+	errno = pthread_create(&thread, NULL, run, arg);
+	must(errno == 0, "start a thread");
+	return thread;
+}
+
+/* races.sh keeps the mounts on processor 0. */
+static inline void stay_on(int processor)
+{
+	cpu_set_t set;
+
+	CPU_ZERO(&set);
+	CPU_SET(processor, &set);
+	must(sched_setaffinity(0, sizeof(set), &set) == 0,
+	     "choose a processor");
+}
+
+/* The next file begins a block of inode numbers that no recall has touched. */
+static inline void begin_block(const char *node, int dir)
+{
+	static struct raftfs *fs;
+	static struct stat empty;
+
+	if (fs == NULL)
+		must(mkdirat(dir, "empty", 0755) == 0 &&
+			     fstatat(dir, "empty", &empty, 0) == 0 &&
+			     raftfs_open(node, &fs) == RFS_ERR_OK,
+		     "reach the node");
+	errno = EIO;
+	must(blocks_skip(fs, empty.st_ino), "skip inode numbers");
+}
+
+/* Look at `path` below each of `fds` until the kernel knows them all at once,
+ * or nine in ten if they are many. */
+static inline void await_lent(const int *fds, int count, const char *path)
+{
+	const int64_t until_ns = clock_raw_ns() + WARM_MAX_NS;
+
+	for (;; usleep(20000)) {
+		int known = 0;
+
+		for (int i = 0; i < count; i++)
+			known += kernel_knows(fds[i], path);
+		if (known >= count - count / 100 * 10)
+			return;
+		errno = ETIMEDOUT;
+		must(clock_raw_ns() < until_ns, "get leases");
+	}
+}
+
+#endif
