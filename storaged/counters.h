@@ -11,6 +11,7 @@ struct counters {
 	uint64_t chunks_fetched;
 	uint64_t chunks_bad;
 	uint64_t compacted_bytes;
+	uint64_t leases_broken;
 };
 
 #endif

@@ -325,6 +325,7 @@ static bool make_notify(struct storaged *s)
 		.rt = &s->rt,
 		.state = s->state,
 		.submit = s->submit,
+		.counters = &s->counters,
 	});
 	if (!s->lease_timer)
 		return false;

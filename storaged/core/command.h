@@ -224,7 +224,7 @@ enum command_op {
 	COMMAND_LEASE = 75,
 	COMMAND_LEASE_RETURN = 76, /* [data, flags: HOLD_END] */
 	/* [offset: a log index] End the leases that are recalled since then or
-	 * earlier. No session, no seq. */
+	 * earlier. No session, no seq. Value: how many have ended. */
 	COMMAND_LEASE_BREAK = 77,
 
 	/* [ino name data flags: ACL_REMOVE ACL_DROP_SGID, or as SETXATTR] SETXATTR

@@ -2,10 +2,13 @@
  */
 #include "storaged/notify/lease_timer.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "common/os/clock.h"
+#include "common/os/log.h"
 #include "storaged/core/session/leases.h"
+#include "storaged/core/session/sessions_store.h"
 #include "storaged/log/submit.h"
 #include "storaged/store/state.h"
 
@@ -48,13 +51,35 @@ static uint64_t overdue_index(const struct lease_timer *timer, int64_t now_ns)
 	return index;
 }
 
+static void log_overdue(struct state *state, uint64_t index)
+{
+	struct hold lease = {.number = 0};
+	struct session session;
+	struct kv kv;
+
+	if (state_begin_read(state, &kv) != RFS_ERR_OK)
+		return;
+	while (leases_next_overdue(&kv, index, &lease))
+		if (sessions_load(&kv, lease.session, &session) == RFS_ERR_OK)
+			log_notice("breaking the lease of session %" PRIu64
+				   " (%.*s, opened at node %" PRIu32
+				   "): its mount does not answer a recall",
+				   lease.session, (int)session.label_bytes,
+				   (const char *)session.label, session.node);
+		else
+			log_notice("breaking the lease of session %" PRIu64
+				   ", which has ended without returning it",
+				   lease.session);
+	state_end_read(state, &kv);
+}
+
 static void on_broken(void *ctx, enum rfs_err err,
 		      const struct machine_result *result)
 {
 	struct lease_timer *timer = ctx;
 
-	(void)err;
-	(void)result;
+	if (err == RFS_ERR_OK)
+		timer->deps.counters->leases_broken += result->value;
 	timer->breaking = false;
 }
 
@@ -78,6 +103,7 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *tick, int events)
 	    runtime_leader(deps->rt, NULL) != runtime_self(deps->rt))
 		return;
 	timer->breaking = true;
+	log_overdue(deps->state, command.offset);
 	submit_command(deps->submit, &command, on_broken, timer);
 }
 

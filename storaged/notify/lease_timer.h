@@ -9,6 +9,7 @@
 #ifndef RAFTFS_STORAGED_NOTIFY_LEASE_TIMER_H
 #define RAFTFS_STORAGED_NOTIFY_LEASE_TIMER_H
 
+#include "storaged/counters.h"
 #include "storaged/runtime.h"
 
 struct lease_timer;
@@ -17,6 +18,7 @@ struct lease_timer_deps {
 	const struct runtime *rt;
 	struct state *state;
 	struct submit *submit;
+	struct counters *counters;
 };
 
 /* NULL: out of memory. */

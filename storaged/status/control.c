@@ -105,6 +105,7 @@ static void fill_counters(const struct counters *counters)
 	status.chunks_fetched = counters->chunks_fetched;
 	status.chunks_bad = counters->chunks_bad;
 	status.compacted_bytes = counters->compacted_bytes;
+	status.leases_broken = counters->leases_broken;
 }
 
 static void fill_log(const struct control_log *log)

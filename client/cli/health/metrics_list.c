@@ -189,6 +189,9 @@ const struct metrics_row metrics_rows[] = {
 	STORAGE("compacted_bytes", "storage_compacted_bytes_total",
 		"Data that this node rewrote as the leader, to free space or "
 		"to join extents."),
+	STORAGE("leases_broken", "storage_leases_broken_total",
+		"Leases of mounts that this node ended as the leader, because "
+		"a recall got no answer."),
 	STORAGE("state_scans", "storage_state_scans_total",
 		"Scans of the whole state that found it sound."),
 	STORAGE("state_scan_age_ns", "storage_state_scan_age_seconds",

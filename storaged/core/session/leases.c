@@ -121,13 +121,22 @@ enum rfs_err leases_return(struct apply *a)
 	return RFS_ERR_OK;
 }
 
+bool leases_next_overdue(struct kv *kv, uint64_t index, struct hold *lease)
+{
+	while (hold_records_next(kv, lease))
+		if (lease->shared && lease->recalled &&
+		    lease->recall_index <= index)
+			return true;
+	return false;
+}
+
 enum rfs_err leases_break(struct apply *a)
 {
 	struct hold lease = {.number = 0};
 
-	while (hold_records_next(a->kv, &lease))
-		if (lease.shared && lease.recalled &&
-		    lease.recall_index <= a->command->offset)
-			hold_records_end(a, lease.number);
+	while (leases_next_overdue(a->kv, a->command->offset, &lease)) {
+		hold_records_end(a, lease.number);
+		a->result->value++;
+	}
 	return RFS_ERR_OK;
 }

@@ -5,10 +5,10 @@
  * their attributes.
  *
  *	none -> held      LEASE
- *	held -> recalled  another session's command or HOLD; the end of the
- * session recalled -> held  LEASE_RETURN of the inode that is wanted any  ->
- * none      LEASE_RETURN with HOLD_END recalled -> none  LEASE_BREAK,
- * LEASES_BREAK_NS after the recall
+ *	held -> recalled  another session's command or HOLD; the session's end
+ *	recalled -> held  LEASE_RETURN of the inode that is wanted
+ *	any -> none       LEASE_RETURN with HOLD_END
+ *	recalled -> none  LEASE_BREAK, LEASES_BREAK_NS after the recall
  *
  * A lease has no end time. A holder that has read it without a recall may count
  * on it for LEASES_TIMEOUT_NS + LEASES_MARGIN_NS from the start of that read.
@@ -42,6 +42,10 @@ struct hold_run leases_read_run(struct reader *r);
 /* False: the session has no lease. */
 RFS_MUST_USE bool leases_find(struct kv *kv, uint64_t session,
 			      struct hold *lease);
+
+/* The next lease after *lease with an unanswered recall up to this index. */
+RFS_MUST_USE bool leases_next_overdue(struct kv *kv, uint64_t index,
+				      struct hold *lease);
 
 /* The log index of the oldest recall that is not answered; 0: none. */
 RFS_MUST_USE uint64_t leases_oldest_recall(struct kv *kv);
