@@ -11,6 +11,8 @@ D_INCLUDE  = $(DESTDIR)$(PREFIX)/include/raftfs
 D_COMPLETE = $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 # mount(8) looks for its helpers there, whatever the prefix.
 D_HELPERS  = $(DESTDIR)/usr/sbin
+# systemd-sleep(8) has one directory of hooks, whatever the prefix.
+D_SLEEP    = $(DESTDIR)/usr/lib/systemd/system-sleep
 # systemd reads units, and ld.so libraries, from some prefixes only.
 IN_USR    := $(filter /usr /usr/local,$(PREFIX))
 D_SYSTEMD  = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib/systemd/system,/etc/systemd/system)
@@ -99,7 +101,7 @@ install-doc:
 .PHONY: install-systemd
 install-doc: install-systemd
 install-systemd:
-	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC)
+	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC) $(D_SLEEP)
 	for unit in raftfs.service raftfs-mounts.service raftfs-follower.service; do \
 		$(in_place) contrib/systemd/$$unit >$(D_SYSTEMD)/$$unit || exit 1; \
 	done
@@ -108,6 +110,8 @@ install-systemd:
 		chmod 755 $(D_SYSTEMD)-generators/$$script || exit 1; \
 	done
 	$(INSTALL) -m 755 contrib/systemd/unmount-at-shutdown $(D_LIBEXEC)
+	$(in_place) contrib/systemd/sleep-hook >$(D_SLEEP)/raftfs
+	chmod 755 $(D_SLEEP)/raftfs
 
 # A tarball of what git knows, and Debian packages built from it. An unpacked
 # release has no git.

@@ -21,7 +21,9 @@
 #include "client/mount/remotemount.h"
 #include "client/mount/setup/remount.h"
 #include "client/mount/fuse_compat.h"
+#include "client/mount/setup/sleep_hook.h"
 #include "client/mount/setup/unmount.h"
+#include "client/mount/setup/watcher.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
@@ -49,6 +51,7 @@ struct options {
 	int attr_writeback;
 	int sync_dio;
 	int lease; /* 1: lease; -1: nolease; 0: neither was given */
+	int nosuspend;
 	int has_attr_timeout;
 	int wait; /* for a node that is still starting */
 	unsigned long flags; /* of mount(2) */
@@ -77,6 +80,7 @@ static const struct fuse_opt option_table[] = {
 	{"sync_dio", offsetof(struct options, sync_dio), 1},
 	{"lease", offsetof(struct options, lease), 1},
 	{"nolease", offsetof(struct options, lease), -1},
+	{"nosuspend", offsetof(struct options, nosuspend), 1},
 	{"inotify", offsetof(struct options, inotify), 1},
 	{"_netdev", offsetof(struct options, wait), 1},
 	FUSE_OPT_END,
@@ -144,14 +148,19 @@ static void usage(FILE *out)
 		"usage: raftfs-mount [-dfhV] [-o option[,option]] "
 		"SOCKET|CLUSTERDIR|CONF MOUNTPOINT\n"
 		"       raftfs-mount -u [-flnrv] MOUNTPOINT\n"
+		"       raftfs-mount --sleep pre|post\n"
 		"  -u                  unmount, and wait until everything is "
 		"committed\n"
+		"  --sleep             tell all mounts of a suspend; for the "
+		"sleep hook\n"
 		"  -f                  stay in the foreground\n"
 		"  -d                  foreground, and show every request\n"
 		"  -o lease            let the kernel keep attributes and names "
 		"until\n"
 		"                      another host changes them (default: "
 		"nolease)\n"
+		"  -o nosuspend        with lease: this host needs no sleep "
+		"hook\n"
 		"  -o attr_timeout=S   let the kernel keep attributes and "
 		"names S seconds\n"
 		"                      (0: every look asks the cluster)\n"
@@ -330,11 +339,12 @@ static void list_settings(const struct options *options, bool all,
 	if (all || options->has_attr_timeout)
 		snprintf(attr_timeout, sizeof(attr_timeout), "attr_timeout=%g,",
 			 options->attr_timeout_s);
-	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s", commit,
+	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s", commit,
 		 timeout, cache, attr_timeout,
 		 options->lease > 0	    ? "lease,"
 		 : all || options->lease < 0 ? "nolease,"
 					     : "",
+		 options->nosuspend ? "nosuspend," : "",
 		 options->attr_writeback ? "attr_writeback," : "",
 		 options->sync_dio ? "sync_dio," : "",
 		 options->inotify ? "inotify," : "",
@@ -371,6 +381,15 @@ static void answer_caller(void *ctx, const char *request,
 	} else if (strncmp(request, MOUNTCTL_FLAGS, word) == 0) {
 		follow_flags(mount, strtoul(request + word, NULL, 10));
 		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_DONE);
+	} else if (strncmp(request, MOUNTCTL_PAUSE, strlen(MOUNTCTL_PAUSE)) ==
+		   0) {
+		char *rest;
+		const int64_t stamp_ns =
+			strtoll(request + strlen(MOUNTCTL_PAUSE), &rest, 10);
+
+		suspend_order(&mount->suspend, stamp_ns,
+			      strtoll(rest, NULL, 10));
+		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_DONE);
 	} else {
 		snprintf(reply, MOUNTCTL_TEXT_BYTES,
 			 MOUNTCTL_FAILED "the mount's process is too old for "
@@ -392,6 +411,32 @@ static void mask_ending_signals(int how)
 	pthread_sigmask(how, &ending, NULL);
 }
 
+/* Rule K13. False: a suspend could leave old attributes in the kernel. */
+static bool may_lend(const struct options *options, const struct mountctl *ctl)
+{
+	const char *promise = getenv("RAFTFS_NOSUSPEND");
+
+	if (options->nosuspend || (promise != NULL && *promise != '\0'))
+		return true;
+	const char *why = sleep_hook_why_missed(ctl->listen_fd >= 0);
+
+	if (why != NULL)
+		log_warn("lease: the kernel keeps nothing, because this host "
+			 "can suspend and %s; if it never suspends, add "
+			 "-o nosuspend",
+			 why);
+	return why == NULL;
+}
+
+static void guard_leases(struct mount *mount, const struct mountctl *ctl,
+			 const struct options *options)
+{
+	if (!may_lend(options, ctl))
+		leases_pause(&mount->leases);
+	suspend_start(&mount->suspend, &mount->leases);
+	watcher_start(options->mountpoint);
+}
+
 static int serve(struct mount *mount, struct inotify_thread *notify,
 		 struct mountctl *ctl, const struct options *options)
 {
@@ -399,14 +444,20 @@ static int serve(struct mount *mount, struct inotify_thread *notify,
 
 	if (config == NULL)
 		return EXIT_FAILURE;
-	if (options->foreground || options->debug
-		    ? fuse_daemonize(true) != 0
-		    : !background_enter(options->mountpoint))
+	const bool stays = options->foreground || options->debug;
+
+	/* The warning goes to the user now, and later to the log. */
+	if (!stays && mount->leases.is_enabled)
+		(void)may_lend(options, ctl);
+	if (stays ? fuse_daemonize(true) != 0
+		  : !background_enter(options->mountpoint))
 		return EXIT_FAILURE;
 	fuse_loop_cfg_set_clone_fd(config, 1);
 	fuse_loop_cfg_set_max_threads(config, THREADS_MAX);
 	fuse_loop_cfg_set_idle_threads(config, THREADS_MAX);
 	mask_ending_signals(SIG_BLOCK);
+	if (mount->leases.is_enabled)
+		guard_leases(mount, ctl, options);
 	commit_when_node_stops(mount);
 	inotify_thread_start(notify, mount, options->mountpoint);
 	mountctl_start(ctl);
@@ -531,7 +582,9 @@ static int mount_and_serve(struct fuse_args *args,
 	gate_stop(&mount->leases);
 	fuse_compat_end_notifications();
 	fuse_session_unmount(session);
+	watcher_stop();
 	finish(mount, &ctl, status);
+	suspend_stop(&mount->suspend);
 	inotify_thread_stop(notify);
 handlers:
 	fuse_remove_signal_handlers(session);
@@ -650,5 +703,9 @@ int main(int argc, char **argv)
 {
 	if (argc > 1 && strcmp(argv[1], "-u") == 0)
 		return unmount_main(argc - 1, argv + 1);
+	if (argc > 1 && strcmp(argv[1], "--sleep") == 0)
+		return sleep_hook_main(argc - 1, argv + 1);
+	if (argc > 0 && strcmp(argv[0], WATCHER_NAME) == 0)
+		return watcher_main(argc, argv);
 	return mount_main(argc, argv);
 }

@@ -26,6 +26,7 @@
 #include "client/mount/file/files.h"
 #include "client/mount/delegation/deleg.h"
 #include "client/mount/lease/lend.h"
+#include "client/mount/lease/suspend.h"
 #include "client/mount/lock/locks.h"
 #include "client/mount/cache/chunk_fds.h"
 #include "client/mount/file/orphans.h"
@@ -42,6 +43,7 @@ struct mount {
 	struct files files;
 	struct deleg_state hold;
 	struct leases leases;
+	struct suspend suspend;
 	struct locks locks;
 	struct fuse_session *session; /* for what the kernel is told unasked */
 	struct orphans orphans;

@@ -82,6 +82,12 @@ static void sweep(struct lent_names *lent, int64_t now_raw_ns)
 	}
 }
 
+size_t lent_names_count(struct lent_names *lent, int64_t now_raw_ns)
+{
+	expire(lent, now_raw_ns);
+	return table_count(&lent->names);
+}
+
 void lent_names_fini(struct lent_names *lent)
 {
 	void *item;

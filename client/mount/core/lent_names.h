@@ -78,6 +78,9 @@ struct lent_now {
 
 void lent_names_fini(struct lent_names *lent);
 
+/* Forgets the names that have expired, and counts the others. */
+size_t lent_names_count(struct lent_names *lent, int64_t now_raw_ns);
+
 struct lent_lookup {
 	uint64_t tick; /* the look */
 	uint64_t dir;

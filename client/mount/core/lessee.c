@@ -241,6 +241,16 @@ bool lessee_proves(struct lessee *lessee, uint64_t ino, uint64_t hash,
 	       index >= own_index(lessee, hash);
 }
 
+size_t lessee_leased_blocks(const struct lessee *lessee)
+{
+	const struct lessee_block *block;
+	size_t count = 0;
+
+	table_for_each (&lessee->blocks, block)
+		count += lessee_any(block->leased);
+	return count;
+}
+
 /* --- taking back (K5) --- */
 
 uint64_t lessee_first_lent(const struct lessee *lessee, struct hold_run run)

@@ -181,6 +181,9 @@ bool lessee_is_taken(const struct lessee_seen *seen, int32_t caller,
 bool lessee_proves(struct lessee *lessee, uint64_t ino, uint64_t hash,
 		   uint64_t index, int64_t now_ns);
 
+/* The number of blocks with a leased inode. */
+size_t lessee_leased_blocks(const struct lessee *lessee);
+
 /* --- taking back (K5) --- */
 
 /* The first inode of the run that is lent; 0: none. */

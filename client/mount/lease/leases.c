@@ -72,9 +72,18 @@ static void take_back_until(struct leases *leases, struct hold_run run,
 	}
 }
 
+/* The kernel's timeouts have stood still in a suspend, unlike the lessee's. */
+static int64_t lapse_ns(const struct leases *leases)
+{
+	return clock_slept_since(leases->slept_ns)
+		       ? clock_boot_ns() + LEASES_BREAK_NS
+		       : lessee_lapse_ns(leases->lessee);
+}
+
 void leases_take_back(struct leases *leases, struct hold_run run)
 {
-	take_back_until(leases, run, lessee_lapse_ns(leases->lessee));
+	if (lessee_first_lent(leases->lessee, run) != 0)
+		take_back_until(leases, run, lapse_ns(leases));
 }
 
 static void take_all_back(struct leases *leases, int64_t until_ns)
@@ -104,6 +113,24 @@ void leases_resume(struct leases *leases)
 	leases_unlock(leases);
 }
 
+bool leases_drop_if_slept(struct leases *leases)
+{
+	const int64_t slept_ns = clock_slept_ns();
+	struct hold_run run;
+	bool had_lent = false;
+
+	leases_lock(leases);
+	if (clock_slept_since(leases->slept_ns)) {
+		had_lent = lessee_lent_block(leases->lessee, &run);
+		leases->pauses++;
+		take_all_back(leases, lapse_ns(leases));
+		leases->pauses--;
+		leases->slept_ns = slept_ns;
+	}
+	leases_unlock(leases);
+	return had_lent;
+}
+
 void leases_reset(struct leases *leases)
 {
 	if (!leases->is_enabled)
@@ -113,6 +140,19 @@ void leases_reset(struct leases *leases)
 	lessee_reset(leases->lessee);
 	leases->pauses--;
 	leases_unlock(leases);
+}
+
+struct leases_counts leases_count(struct leases *leases)
+{
+	struct leases_counts counts = {.blocks = 0};
+
+	if (!leases->is_enabled)
+		return counts;
+	leases_lock(leases);
+	counts.blocks = lessee_leased_blocks(leases->lessee);
+	counts.names = lent_names_count(&leases->names, clock_raw_ns());
+	leases_unlock(leases);
+	return counts;
 }
 
 /* --- pages of mapped files --- */
@@ -285,7 +325,7 @@ static void carry_out(struct leases *leases)
 	struct call call;
 
 	if (step->kind == LESSEE_END)
-		take_all_back(leases, lessee_lapse_ns(leases->lessee));
+		take_all_back(leases, lapse_ns(leases));
 	for (size_t i = 0; step->kind == LESSEE_RETURN && i < step->run_count;
 	     i++)
 		leases_take_back(leases, step->runs[i]);
@@ -388,6 +428,7 @@ bool leases_init(struct leases *leases, const struct leases_deps *deps)
 		free(leases->step);
 		return false;
 	}
+	leases->slept_ns = clock_slept_ns();
 	leases->names.lessee = leases->lessee;
 	leases->names.hash = keyhash;
 	pthread_mutex_init(&leases->lock, NULL);

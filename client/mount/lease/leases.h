@@ -8,6 +8,7 @@
  *	lend.c        timeouts of replies, and proofs for a remote mount's cache
  *	gate.c        requests that wait until a directory's names are right
  *	own.c         changes made through this mount
+ *	suspend.c     suspends of the host
  *
  * All functions are thread-safe, and do nothing unless leases->is_enabled.
  */
@@ -51,6 +52,7 @@ struct leases {
 	int64_t due_ns; /* the thread comes back by then */
 	bool is_stepping;
 	unsigned int pauses;
+	int64_t slept_ns; /* clock_slept_ns() before anything was lent */
 	bool is_stopping;
 	bool has_warned;
 	uint64_t dropping_ino; /* the thread drops its pages */
@@ -73,12 +75,23 @@ void leases_fini(struct leases *leases);
 void leases_pause(struct leases *leases);
 void leases_resume(struct leases *leases);
 
+/* Drop all attributes if the host was suspended since the last call. True: some
+ * were lent. */
+bool leases_drop_if_slept(struct leases *leases);
+
 /* Programs have seen changes that are lost. */
 void leases_reset(struct leases *leases);
 
 /* Before a READ for a mapping: wait a moment until the file is leased, so that
  * the pages are dropped before it changes. */
 void leases_await(struct leases *leases, uint64_t ino);
+
+struct leases_counts {
+	size_t blocks; /* that have a leased inode */
+	size_t names;  /* that the kernel may still have */
+};
+
+struct leases_counts leases_count(struct leases *leases);
 
 /* --- for the files of this folder --- */
 

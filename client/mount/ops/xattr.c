@@ -103,13 +103,15 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 static void answer_counts(fuse_req_t req, size_t bytes)
 {
 	struct cache_counts counts = cache_count(&mount_of(req)->cache);
-	char text[160];
+	struct leases_counts leased = leases_count(&mount_of(req)->leases);
+	char text[256];
 	int length = snprintf(
 		text, sizeof(text),
 		"hits=%" PRIu64 " misses=%" PRIu64 " bytes=%zu bytes_max=%zu"
-		" inodes=%zu\n",
+		" inodes=%zu leased_blocks=%zu lent_names=%zu\n",
 		counts.hits, counts.misses, counts.bytes, counts.bytes_max,
-		inodes_total(&mount_of(req)->inodes));
+		inodes_total(&mount_of(req)->inodes), leased.blocks,
+		leased.names);
 
 	if (bytes == 0)
 		fuse_reply_xattr(req, (size_t)length);

@@ -21,7 +21,11 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
-#define NAME_FORMAT	"raftfs-mount/%u:%u/"
+#define NAME_START	"raftfs-mount/"
+#define NAME_FORMAT	NAME_START "%u:%u/"
+#define SOCKETS		"/proc/net/unix"
+#define LISTENING	" 00010000 " /* the flags in a line of SOCKETS */
+#define LINE_BYTES	512
 #define TIMEOUT_SETTING ",timeout="
 #define GREETING_NS	(10 * NS_PER_SEC)
 #define ACCEPT_AGAIN_US 100000
@@ -234,19 +238,44 @@ static int64_t answer_limit_ns(const char *settings)
 	return 2 * MIN(timeout_ms, INT_MAX) * NS_PER_MS + GREETING_NS;
 }
 
-static enum mountctl_found greet(const char *name, uid_t owner,
-				 struct mountctl_link *link)
+/* -1: no connection. */
+static int dial(const char *name)
 {
 	struct sockaddr_un address;
 	const socklen_t bytes = make_address(&address, name);
+	const int fd = socket(AF_UNIX,
+			      SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	if (fd < 0 || connect(fd, (struct sockaddr *)&address, bytes) == 0)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+/* The name of the next listener in SOCKETS; it lies in `line`. prefix: " @" and
+ * the start of the name. NULL: there is no other. */
+static const char *next_name(FILE *sockets, const char *prefix,
+			     char line[LINE_BYTES])
+{
+	while (fgets(line, LINE_BYTES, sockets)) {
+		const char *name = strstr(line, prefix);
+
+		line[strcspn(line, "\n")] = '\0';
+		if (name != NULL && strstr(line, LISTENING) != NULL)
+			return name + strlen(" @");
+	}
+	return NULL;
+}
+
+static enum mountctl_found greet(const char *name, uid_t owner,
+				 struct mountctl_link *link)
+{
 	enum mountctl_found found = MOUNTCTL_ABSENT;
 
-	link->fd = socket(AF_UNIX,
-			  SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	link->fd = dial(name);
 	if (link->fd < 0)
 		return found;
-	if (connect(link->fd, (struct sockaddr *)&address, bytes) == 0 &&
-	    is_trusted(link->fd, owner)) {
+	if (is_trusted(link->fd, owner)) {
 		if (!await_input(link->fd, GREETING_NS))
 			found = MOUNTCTL_SILENT;
 		else if (receive_text(link->fd, link->settings))
@@ -262,22 +291,19 @@ static enum mountctl_found greet(const char *name, uid_t owner,
 enum mountctl_found mountctl_connect(const struct mountinfo *info,
 				     struct mountctl_link *link)
 {
-	FILE *sockets = fopen("/proc/net/unix", "re");
+	FILE *sockets = fopen(SOCKETS, "re");
 	enum mountctl_found found = MOUNTCTL_ABSENT;
 	char prefix[64];
-	char line[512];
+	char line[LINE_BYTES];
+	const char *name;
 
 	if (sockets == NULL)
 		return found;
 	snprintf(prefix, sizeof(prefix), " @" NAME_FORMAT, major(info->device),
 		 minor(info->device));
-	while (found == MOUNTCTL_ABSENT && fgets(line, sizeof(line), sockets)) {
-		const char *name = strstr(line, prefix);
-
-		line[strcspn(line, "\n")] = '\0';
-		if (name != NULL)
-			found = greet(name + strlen(" @"), info->owner, link);
-	}
+	while (found == MOUNTCTL_ABSENT &&
+	       (name = next_name(sockets, prefix, line)) != NULL)
+		found = greet(name, info->owner, link);
 	fclose(sockets);
 	return found;
 }
@@ -289,6 +315,44 @@ bool mountctl_ask(const struct mountctl_link *link, const char *request,
 	send_text(link->fd, request);
 	return await_input(link->fd, link->limit_ns) &&
 	       receive_text(link->fd, reply);
+}
+
+/* The first packet is the greeting, and the second the answer. */
+static void ask_until(const char *name, const char *request, int64_t end_raw_ns)
+{
+	char text[MOUNTCTL_TEXT_BYTES];
+	const int fd = dial(name);
+
+	if (fd < 0)
+		return;
+	send_text(fd, request);
+	for (int i = 0; i < 2; i++)
+		if (!await_input(fd, end_raw_ns - clock_raw_ns()) ||
+		    !receive_text(fd, text))
+			break;
+	close(fd);
+}
+
+static bool ask_each(const char *request, int64_t end_raw_ns)
+{
+	FILE *sockets = fopen(SOCKETS, "re");
+	char line[LINE_BYTES];
+	const char *name;
+
+	if (sockets == NULL)
+		return false;
+	while ((name = next_name(sockets, " @" NAME_START, line)) != NULL)
+		ask_until(name, request, end_raw_ns);
+	fclose(sockets);
+	return true;
+}
+
+/* The first pass waits for nobody, so that a silent process does not use up the
+ * time of the others. */
+bool mountctl_ask_all(const char *request, int64_t limit_ns)
+{
+	return ask_each(request, 0) &&
+	       (limit_ns == 0 || ask_each(request, clock_raw_ns() + limit_ns));
 }
 
 void mountctl_await_exit(const struct mountctl_link *link, int64_t limit_ns)

@@ -1,6 +1,6 @@
-/* The control socket of a mount's process, for unmounting and remounting.
+/* The control socket of a mount's process, for unmounts, remounts and suspends.
  *
- * Linux tells a FUSE server of neither, and umount(2) does not wait for it.
+ * Linux tells a FUSE server of none, and umount(2) does not wait for it.
  * The socket is abstract, "raftfs-mount/MAJOR:MINOR/RANDOM", so every user has
  * one and nothing is left behind. The random part keeps other users from taking
  * the name; callers find it in /proc/net/unix. Each side trusts only root and
@@ -12,6 +12,8 @@
  *	caller:  "commit"
  *	process: "committed", or "failed " and what is not committed
  *	caller:  "flags " and those of mount(2) after a remount, in decimal
+ *	process: "done"
+ *	caller:  "pause STAMP NS", the arguments of suspend_order()
  *	process: "done"
  *
  * When the file system is gone, the process sends every caller its last words
@@ -33,6 +35,7 @@
 #define MOUNTCTL_COMMIT	   "commit"
 #define MOUNTCTL_COMMITTED "committed"
 #define MOUNTCTL_FLAGS	   "flags "
+#define MOUNTCTL_PAUSE	   "pause "
 #define MOUNTCTL_DONE	   "done"
 #define MOUNTCTL_ENDED	   "ended"
 #define MOUNTCTL_FAILED	   "failed "
@@ -97,6 +100,11 @@ enum mountctl_found mountctl_connect(const struct mountinfo *info,
 /* False: the process has died, or gave no answer within link->limit_ns. */
 bool mountctl_ask(const struct mountctl_link *link, const char *request,
 		  char reply[MOUNTCTL_TEXT_BYTES]);
+
+/* Send the request to the mounts of all users in this network namespace. It may
+ * arrive twice. Returns when all have answered, or after limit_ns; a stopped
+ * process gets the request when it continues. False: they cannot be listed. */
+bool mountctl_ask_all(const char *request, int64_t limit_ns);
 
 /* Wait until the process has exited, at most so long. */
 void mountctl_await_exit(const struct mountctl_link *link, int64_t limit_ns);

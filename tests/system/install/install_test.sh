@@ -35,6 +35,9 @@ for helper in mount.raftfs umount.fuse.raftfs; do
 done
 "$D/usr/sbin/umount.fuse" -V | grep -q "^umount.fuse [0-9]"
 ok "so is umount.fuse" $?
+hook=$D/usr/lib/systemd/system-sleep/raftfs
+[ -x "$hook" ] && grep -q '"/usr/bin/raftfs-mount"' "$hook"
+ok "the sleep hook is where systemd looks, and knows its program" $?
 
 # --- the gRPC server, where it was built, and what its clients compile
 if [ -x "$B/raftfs-grpc" ]; then

@@ -25,6 +25,7 @@
 #	                                 promise.h has the same for programs
 
 export MOUNT_MODE=${MOUNT_MODE:-default}
+export RAFTFS_NOSUSPEND=1 # -o lease must work without an installed sleep hook
 MOUNT=$B/raftfs-mount
 declare -A unpromised=() # start of a result: reason
 
