@@ -198,6 +198,9 @@ static int run(struct running *running)
 		return 1;
 	start_watchers(running);
 	stall_start(&s->stall, s->loop);
+	/* Each request waits for this thread. The workers run already, and
+	 * keep their long slices. */
+	process_wake_soon();
 	calls_confine();
 	process_notify("READY=1\nSTATUS=serving");
 	ev_run(s->loop, 0);

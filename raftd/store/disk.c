@@ -13,6 +13,7 @@
 #include "common/latency.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/process.h"
 #include "common/units.h"
 #include "raftd/store/synctime.h"
 #include "raftd/store/wal_state.h"
@@ -274,6 +275,8 @@ static void *run(void *ctx)
 	struct batch batch = { 0 };
 	bool marked = false, stop = false;
 
+	/* A commit wakes this thread three times, for microseconds each. */
+	process_wake_soon();
 	while (!stop) {
 		pthread_mutex_lock(&disk->mutex);
 		synctime_end(&disk->synctime, clock_raw_ns());

@@ -6,11 +6,13 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "raftd/store/disk.h"
@@ -263,6 +265,41 @@ static void a_full_disk_is_told_and_got_over(void **state)
 	assert_true(f->log.entry_count >= 14);
 }
 
+static bool has_reported(struct fixture *f)
+{
+	return f->report_count > 0;
+}
+
+/* In nanoseconds; 0: this kernel has no slices for single threads. */
+static uint64_t slice_of(pid_t thread)
+{
+	uint64_t attributes[6] = { 0 }; /* struct sched_attr */
+
+	if (syscall(SYS_sched_getattr, thread, attributes, sizeof(attributes),
+		    0) != 0)
+		return 0;
+	return attributes[3];
+}
+
+static void the_writer_has_shorter_slices_than_others(void **state)
+{
+	struct fixture *f = *state;
+	const uint64_t usual_ns = slice_of(0);
+	unsigned int shorter = 0;
+	struct dirent *entry;
+	DIR *threads;
+
+	open_disk(f);
+	append(f, 1, 1, 100);
+	turn_until(f, has_reported);
+	threads = opendir("/proc/self/task");
+	assert_non_null(threads);
+	while ((entry = readdir(threads)) != NULL)
+		shorter += slice_of(atoi(entry->d_name)) < usual_ns;
+	closedir(threads);
+	assert_int_equal(shorter, usual_ns > 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -272,6 +309,7 @@ int main(void)
 		TEST(what_is_queued_is_written_before_the_end),
 		TEST(nothing_truncated_is_reported),
 		TEST(compacted_segments_leave),
+		TEST(the_writer_has_shorter_slices_than_others),
 		TEST(a_full_disk_is_told_and_got_over),
 	};
 
