@@ -70,8 +70,11 @@ static inline void begin_block(const char *node, int dir)
 			     fstatat(dir, "empty", &empty, 0) == 0 &&
 			     raftfs_open(node, &fs) == RFS_ERR_OK,
 		     "reach the node");
-	errno = EIO;
-	must(blocks_skip(fs, empty.st_ino), "skip inode numbers");
+	if (!blocks_skip(fs, empty.st_ino)) {
+		fprintf(stderr, "cannot skip inode numbers: %s\n",
+			raftfs_reason());
+		exit(1);
+	}
 }
 
 /* Look at `path` below each of `fds` until the kernel knows them all at once,

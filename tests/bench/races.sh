@@ -52,7 +52,10 @@ once() { # race option
 	wait "${pid[@]}"
 }
 
-# The nodes must run while the second processor is taken away.
+# The nodes must commit while the second processor is taken away, and a disk may need it.
+mkdir -p "$D"
+mount -t tmpfs none "$D"
+D=$D/cluster
 taskset -c 0 "$B/raftfs" cluster up --nodes 3 --dir "$D" >/dev/null
 mkdir "$D/mnt"
 mount -t tmpfs none "$D/mnt" # so that its unmount at the end takes both mounts along

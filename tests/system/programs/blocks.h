@@ -3,6 +3,8 @@
 #ifndef RAFTFS_TESTS_SYSTEM_PROGRAMS_BLOCKS_H
 #define RAFTFS_TESTS_SYSTEM_PROGRAMS_BLOCKS_H
 
+#include <unistd.h>
+
 #include "client/lib/session.h"
 #include "storaged/core/command.h"
 
@@ -25,11 +27,15 @@ static inline uint64_t blocks_commit(struct raftfs *fs, struct call *call)
 static inline bool blocks_skip(struct raftfs *fs, uint64_t empty_dir)
 {
 	struct call call;
-	uint64_t hold;
+	uint64_t hold = 0;
 
-	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLD);
-	call.request.ino = empty_dir;
-	hold = blocks_commit(fs, &call);
+	/* A new cluster grants none until the node has met all others. */
+	for (int tries = 0; hold == 0 && tries < 300; tries++) {
+		usleep(tries > 0 ? 100000 : 0);
+		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLD);
+		call.request.ino = empty_dir;
+		hold = blocks_commit(fs, &call);
+	}
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLD_NUMBERS);
 	call.request.target_ino = hold;
 	call.request.length = BLOCK_INODES;
