@@ -97,6 +97,7 @@ install-doc:
 			>$(D_DOC)/init/$$(echo $$kind | tr / -) || exit 1; \
 	done
 	$(INSTALL) -m 644 contrib/completion/raftfs.bash $(D_COMPLETE)/raftfs
+	ln -sf raftfs $(D_COMPLETE)/raftfs-mount
 
 .PHONY: install-systemd
 install-doc: install-systemd

@@ -1,4 +1,5 @@
 # Completion of raftfs(1) for bash: commands, options, nodes, paths of the tree.
+# Also of raftfs-mount(8).
 
 _raftfs_target() {
 	# The options before the command that name a cluster.
@@ -162,4 +163,25 @@ _raftfs() {
 	esac
 }
 
+# Bash completes paths where this function offers nothing.
+_raftfs_mount() {
+	local cur=${COMP_WORDS[COMP_CWORD]} before=
+	COMPREPLY=()
+	case ${COMP_WORDS[COMP_CWORD - 1]} in
+	--sleep) mapfile -t COMPREPLY < <(compgen -W 'pre post' -- "$cur") ;;
+	-o)
+		[[ $cur != *,* ]] || before=${cur%,*},
+		mapfile -t COMPREPLY < <(compgen -P "$before" -W 'lease nolease nosuspend
+			commit= cache= timeout= attr_timeout= attr_writeback sync_dio
+			inotify remount ro noatime _netdev' -- "${cur##*,}")
+		[[ ${COMPREPLY[*]} != *= ]] || compopt -o nospace
+		;;
+	*)
+		[[ $cur != -* ]] ||
+			mapfile -t COMPREPLY < <(compgen -W '-d -f -h -o -u -V --sleep' -- "$cur")
+		;;
+	esac
+}
+
 complete -F _raftfs raftfs
+complete -o default -F _raftfs_mount raftfs-mount
