@@ -86,7 +86,7 @@ static void leave_block(struct raftfs *fs, uint64_t empty_dir)
 static void plant(int top, const char *node)
 {
 	struct raftfs *fs = NULL;
-	struct stat empty;
+	struct stat empty = {0};
 
 	must(mkdirat(top, "empty", 0755) == 0 &&
 		     fstatat(top, "empty", &empty, 0) == 0,
