@@ -16,6 +16,8 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
+static _Atomic unsigned int in_flight; /* requests of all files */
+
 void write_buffer_init(struct write_buffer *behind, struct raftfs *fs,
 		       uint64_t ino)
 {
@@ -31,6 +33,8 @@ void write_buffer_fini(struct write_buffer *behind)
 	CHECK(write_buffer_since(behind) == 0);
 	free(behind->data);
 	behind->data = NULL;
+	free(behind->sent);
+	behind->sent = NULL;
 	pthread_cond_destroy(&behind->changed);
 	pthread_mutex_destroy(&behind->lock);
 }
@@ -85,6 +89,7 @@ static void end_request(struct write_buffer *behind,
 	else
 		note_own_change(behind);
 	*sent = (struct write_buffer_sent){.state = WRITE_BUFFER_FREE};
+	in_flight--;
 	pthread_cond_broadcast(&behind->changed);
 }
 
@@ -199,8 +204,11 @@ static void send_next(struct write_buffer *behind,
 	next.state = WRITE_BUFFER_SENDING;
 	if (next.number > WRITE_BUFFER_WIDTH)
 		settle(behind, sent, next.number - WRITE_BUFFER_WIDTH);
+	if (next.number > WRITE_BUFFER_SHARE && in_flight >= WRITE_BUFFER_WIDTH)
+		settle_until(behind, next.number - WRITE_BUFFER_SHARE);
 	settle_conflicts(behind, &next);
 	CHECK(sent->state == WRITE_BUFFER_FREE);
+	in_flight++;
 	*sent = next;
 	unlock_to_send(behind);
 	enum rfs_err err = hand_over(behind, &next, who);
@@ -395,9 +403,12 @@ static bool joins(const struct write_buffer *behind,
 static enum rfs_err start_buffer(struct write_buffer *behind,
 				 const struct write_buffer_write *write)
 {
+	if (behind->sent == NULL)
+		behind->sent =
+			calloc(WRITE_BUFFER_WIDTH, sizeof(*behind->sent));
 	if (behind->data == NULL)
 		behind->data = malloc(RAFTFS_WINDOW_BYTES);
-	if (behind->data == NULL)
+	if (behind->sent == NULL || behind->data == NULL)
 		return RFS_ERR_NOMEM;
 	if (behind->large != NULL)
 		return RFS_ERR_OK;
@@ -672,7 +683,7 @@ static int64_t sent_since_raw_ns(const struct write_buffer *behind)
 
 	if (behind->sending)
 		keep_older(&oldest_ns, behind->sending_since_raw_ns);
-	for (size_t i = 0; i < WRITE_BUFFER_WIDTH; i++)
+	for (size_t i = 0; behind->sent && i < WRITE_BUFFER_WIDTH; i++)
 		if (behind->sent[i].state != WRITE_BUFFER_FREE)
 			keep_older(&oldest_ns, behind->sent[i].since_raw_ns);
 	return oldest_ns;
@@ -744,6 +755,7 @@ static enum rfs_err send_with_attributes(struct write_buffer *behind,
 
 	next.state = WRITE_BUFFER_FETCHING;
 	next.number = behind->number;
+	in_flight++;
 	*sent = next;
 	unlock_to_send(behind);
 	enum rfs_err err =

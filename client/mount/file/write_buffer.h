@@ -31,7 +31,12 @@
 #include "client/mount/core/errseq.h"
 #include "client/mount/file/record.h"
 
-#define WRITE_BUFFER_WIDTH 8u
+/* A file has more than its share in flight only while all files together have
+ * less than WRITE_BUFFER_WIDTH. Several writers keep the cluster busy anyway,
+ * and more requests would only reach the node's limits
+ * (storage.flight_per_user). */
+#define WRITE_BUFFER_WIDTH 16u
+#define WRITE_BUFFER_SHARE 8u
 
 enum write_buffer_state {
 	WRITE_BUFFER_FREE = 0,
@@ -77,8 +82,9 @@ struct write_buffer {
 	bool sending; /* one at a time, so that they go in order */
 	int64_t sending_since_raw_ns;
 	uint64_t number; /* of the latest request */
-	struct write_buffer_sent
-		sent[WRITE_BUFFER_WIDTH]; /* a ring, by number */
+	/* A ring of WRITE_BUFFER_WIDTH, by number; NULL until the first write.
+	 */
+	struct write_buffer_sent *sent;
 	struct errseq failures;
 	uint64_t session; /* of the latest write */
 

@@ -127,6 +127,37 @@ static void a_gap_starts_another_write(void **state)
 			    "abc\0\0\0\0\0\0\0def", 13);
 }
 
+/* Gaps make each write a request. Returns how many are in flight afterwards. */
+static unsigned int scatter(struct write_buffer *behind)
+{
+	struct write_buffer_write write = {.data = "x", .bytes = 1};
+	struct write_buffer_told told;
+	unsigned int count = 0;
+
+	write_buffer_tell_from_now(behind, &told);
+	for (; write.offset < 100; write.offset += 2)
+		assert_int_equal(write_buffer_write(behind, &told, &write),
+				 RFS_ERR_OK);
+	for (size_t i = 0; i < WRITE_BUFFER_WIDTH; i++)
+		count += behind->sent[i].state != WRITE_BUFFER_FREE;
+	return count;
+}
+
+static void only_a_lone_writer_exceeds_its_share(void **state)
+{
+	struct scene *scene = *state;
+	struct write_buffer other;
+
+	write_buffer_init(&other, scene->fs, scene->ino);
+	assert_int_equal(scatter(&scene->behind), WRITE_BUFFER_WIDTH);
+	assert_int_equal(scatter(&other), WRITE_BUFFER_SHARE);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(write_buffer_drain(&other), RFS_ERR_OK);
+	assert_int_equal(scatter(&other), WRITE_BUFFER_WIDTH);
+	assert_int_equal(write_buffer_drain(&other), RFS_ERR_OK);
+	write_buffer_fini(&other);
+}
+
 static void the_later_of_two_overlapping_writes_wins(void **state)
 {
 	struct scene *scene = *state;
@@ -530,6 +561,7 @@ int main(void)
 		IN_SCENE(nothing_is_sent_before_it_must_be),
 		IN_SCENE(a_write_under_a_lock_ends_with_its_session),
 		IN_SCENE(a_gap_starts_another_write),
+		IN_SCENE(only_a_lone_writer_exceeds_its_share),
 		IN_SCENE(the_later_of_two_overlapping_writes_wins),
 		IN_SCENE(writes_are_cut_at_windows),
 		IN_SCENE(an_appended_record_is_never_divided),
