@@ -87,6 +87,7 @@ ROUNDS=${ROUNDS:-5}
 EACH=${EACH:-1}
 RTT_MS=${RTT_MS:-1}
 MIB=${MIB:-256}
+export RAFTFS_NOSUSPEND=1 # no sleep hook reaches these namespaces
 # shellcheck source=tests/bench/fs_peers.sh
 . tests/bench/fs_peers.sh
 # shellcheck source=tests/bench/fs_remote.sh

@@ -22,6 +22,7 @@ RACES=${RACES:-late-lookup late-stopped late-unlink aimed stat read write}
 OPTIONS=${OPTIONS:-lease nolease}
 ROUNDS=${ROUNDS:-3}
 EACH=${EACH:-20}
+export RAFTFS_NOSUSPEND=1 # no sleep hook reaches these namespaces
 declare -A pid=()
 
 mount_on() { # node here|there option
