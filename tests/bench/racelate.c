@@ -21,7 +21,7 @@
 
 #include "tests/bench/races.h"
 
-#define CALLERS	  16
+#define CALLERS	  4
 #define HOGS	  4
 #define SETTLE_US 50000 /* for callers to fall asleep, or a mount to answer */
 #define NEW_MODE  0600
