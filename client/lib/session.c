@@ -96,6 +96,16 @@ uint64_t session_in_use(struct raftfs *fs)
 	return session;
 }
 
+bool session_export(struct raftfs *fs, struct dial_export *export)
+{
+	pthread_mutex_lock(&fs->channel.lock);
+	const bool is_known = fs->channel.inflight.connected;
+
+	*export = fs->channel.export;
+	pthread_mutex_unlock(&fs->channel.lock);
+	return is_known;
+}
+
 enum rfs_err session_run_plain(struct raftfs *fs, struct call *call)
 {
 	return channel_run(&fs->channel, call);

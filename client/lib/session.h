@@ -90,6 +90,19 @@ uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns);
 /* The session in use, which is opened if there is none. */
 RFS_MUST_USE enum rfs_err session_open(struct raftfs *fs, uint64_t *session);
 
+/* The rights of a remote client, which a reload of the nodes can change. False: it
+ * has no connection, so they are not known. */
+RFS_MUST_USE bool session_export(struct raftfs *fs, struct dial_export *export);
+
+/* Might the node take a caller for another user? */
+static inline bool session_squashes(struct raftfs *fs)
+{
+	struct dial_export export;
+
+	return session_is_remote(fs) &&
+	       !(session_export(fs, &export) && export.trusts_root);
+}
+
 /* 0: none. It may have expired unnoticed. */
 uint64_t session_in_use(struct raftfs *fs);
 

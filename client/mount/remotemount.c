@@ -47,10 +47,16 @@ static bool allows(void *ctx, const struct raftfs_attr *attr, bool has_acl,
 	const struct mount *mount = ctx;
 	const uint32_t for_all = (uint32_t)wanted * 0111u;
 	const uid_t uid = asker_uid();
+	struct dial_export export;
 
+	if (!session_export(mount->fs, &export) ||
+	    ((wanted & W_OK) && !export.allow.writes))
+		return false;
+	if (export.trusts_root && !mount->anonymous)
+		return true;
 	if (!has_acl && (attr->mode & for_all) == for_all)
 		return true;
-	return !mount->anonymous && uid != 0 &&
+	return !mount->anonymous && !export.squashes_all && uid != 0 &&
 	       (uid == attr->uid || (attr->gid != 0 && !has_acl));
 }
 
@@ -59,7 +65,7 @@ void remotemount_share(struct mount *mount)
 	mount->cache.judge = (struct cache_judge){
 		.proves = lend_proves,
 		.proves_ctx = &mount->leases,
-		.allows = mount->fs->channel.export.trusts_root ? NULL : allows,
+		.allows = allows,
 		.allows_ctx = mount,
 	};
 }
@@ -67,6 +73,7 @@ void remotemount_share(struct mount *mount)
 bool remotemount_hides(struct mount *mount, uint64_t dir)
 {
 	return mount->cache.judge.allows != NULL &&
+	       session_squashes(mount->fs) &&
 	       !cache_is_public(&mount->cache, dir);
 }
 
@@ -81,8 +88,7 @@ enum rfs_err remotemount_open(struct mount *mount, uint64_t ino, int flags,
 		wanted |= W_OK;
 	if (flags & OPEN_FOR_EXEC)
 		wanted = X_OK;
-	if ((!(wanted & W_OK) || mount->fs->channel.export.allow.writes) &&
-	    cache_allows(&mount->cache, ino, wanted, version))
+	if (cache_allows(&mount->cache, ino, wanted, version))
 		return RFS_ERR_OK;
 	return ask(mount, ino, wanted, version);
 }

@@ -204,7 +204,7 @@ struct lend_timeouts lend_entry(struct lend *lend,
  * permission check that follows it. The name is safe, because the kernel has
  * the directory's lock. */
 void lend_made(struct lend *lend, struct lent_place place, uint64_t tick,
-	       struct fuse_entry_out *reply)
+	       bool is_private, struct fuse_entry_out *reply)
 {
 	struct leases *leases = lend->leases;
 	const struct lent_now now = leases_now();
@@ -213,7 +213,7 @@ void lend_made(struct lend *lend, struct lent_place place, uint64_t tick,
 	const struct lend_entry entry = {
 		.dir = place.dir,
 		.name = place.name,
-		.is_private = leases->deps.cache->judge.allows != NULL,
+		.is_private = is_private,
 		.attr = &attr,
 	};
 

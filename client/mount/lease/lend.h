@@ -43,7 +43,7 @@ double lend_attr(struct lend *lend, const struct raftfs_attr *attr);
  * held. tick: from before the change. Write the reply with lend_write(). */
 struct fuse_entry_out;
 void lend_made(struct lend *lend, struct lent_place place, uint64_t tick,
-	       struct fuse_entry_out *reply);
+	       bool is_private, struct fuse_entry_out *reply);
 
 /* A fuse_compat_writer, with the lend as ctx. */
 ssize_t lend_write(void *ctx, int fd, struct iovec *parts, int count);

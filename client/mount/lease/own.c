@@ -136,6 +136,7 @@ static ssize_t write_reply(void *ctx, int fd, struct iovec *parts, int count)
 		own->makes && count > 1 ? parts[1].iov_base : NULL;
 	const bool is_held =
 		made != NULL && deleg_has(leases->deps.hold, made->nodeid);
+	const bool is_private = is_held && session_squashes(leases->deps.fs);
 	struct lend lend = {.leases = leases, .kind = DEADLINE_ENTRY};
 
 	leases_lock(leases);
@@ -146,7 +147,7 @@ static ssize_t write_reply(void *ctx, int fd, struct iovec *parts, int count)
 	if (head->error == 0)
 		follow_names(own);
 	if (is_held)
-		lend_made(&lend, own->places[0], own->tick, made);
+		lend_made(&lend, own->places[0], own->tick, is_private, made);
 	const uint64_t numbers = leases->names.numbers;
 
 	leases_unlock(leases);

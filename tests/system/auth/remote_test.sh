@@ -105,7 +105,8 @@ looks_cost_one_request() {
 	[ $sent -ge 500 ] && [ $sent -le 550 ]
 }
 not_promised attr_timeout "the kernel answers most" "a look is one round trip"
-! in_mode attr_timeout && wait_until 10 looks_cost_one_request
+not_promised lease "the kernel answers" "a look is one round trip"
+! in_mode attr_timeout lease && wait_until 10 looks_cost_one_request
 ok "a look is one round trip: $sent requests to open a file and look 500 times" $?
 flock "$m/turn" sh -c "! '$B/raftfs' -s '$W/n2/run/files.sock' lock -n /ci/turn true" 2>/dev/null &&
 	wait_until 10 rfs 2 lock -n /ci/turn true
