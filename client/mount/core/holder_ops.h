@@ -44,9 +44,8 @@ enum holder_step holder_change(struct holder *holder, struct holder_now now,
 enum holder_step holder_write(struct holder *holder, struct holder_now now,
 			      struct holder_change *change);
 
-/* Room in a quota (H10), after HOLDER_RESERVE. *request was
- * initialized; it is a mutation that passes no barrier. reply counts only with
- * RFS_ERR_OK. */
+/* Room in a quota (H10), after HOLDER_RESERVE. *request was initialized; it is
+ * a mutation that passes no barrier. reply counts only with RFS_ERR_OK. */
 void holder_reserve(const struct holder_change *change,
 		    DistributedFs__FileRequest *request);
 void holder_reserve_heard(struct holder *holder, struct holder_change *change,

@@ -275,6 +275,27 @@ static void writes_become_one_only_for_one_user(void **state)
 	outbox_fini(&outbox);
 }
 
+static void a_refusal_that_lasts_has_a_reason(void **state)
+{
+	static const struct {
+		enum rfs_err err;
+		enum holder_obstacle obstacle;
+	} refusals[] = {
+		{RFS_ERR_NOTSUP, HOLDER_OLD_CLUSTER},
+		{RFS_ERR_PERM, HOLDER_NOT_OFFERED},
+		{RFS_ERR_LOCKED, HOLDER_SHARED},
+		{RFS_ERR_NOSPC, HOLDER_DISK_FULL},
+		{RFS_ERR_TIMEDOUT, HOLDER_NO_OBSTACLE},
+	};
+	struct scene *scene = *state;
+
+	for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++) {
+		assert_int_equal(acquire(scene, refusals[i].err, SESSION),
+				 HOLDER_REFUSED);
+		assert_int_equal(scene->acquire.obstacle, refusals[i].obstacle);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -287,6 +308,7 @@ int main(void)
 		TEST(an_acquire_and_changes_outside_exclude_one_another),
 		TEST(a_remote_hold_ends_after_its_last_changes),
 		TEST(writes_become_one_only_for_one_user),
+		TEST(a_refusal_that_lasts_has_a_reason),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
