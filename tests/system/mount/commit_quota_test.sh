@@ -7,6 +7,7 @@
 needs_fuse
 
 USER_ID=1001
+CHANGE=' (create|mkdir|write|setattr|changes under hold) ' # entries of the log
 HELD=$W/held   # commit=30, so that only a recall sends its changes
 PLAIN=$W/plain # commit=0, on another node
 
@@ -94,7 +95,7 @@ unpack() { # DIR
 		mkdir masked && touch masked/file && as_user cat d1/3 >/dev/null)
 }
 unpack "$PLAIN/same"
-before=$(entries 'by session')
+before=$(entries "$CHANGE")
 unpack "$HELD/team"
 ok "tar unpacks below a default ACL" $?
 rights "$HELD/team" >"$W/rights-held"
@@ -105,7 +106,7 @@ grep -q "^user:$USER_ID:rwx" "$W/rights" && cmp "$W/rights" "$W/rights-held"
 ok "the mount shows the ACLs that the cluster gives" $?
 rights "$PLAIN/team" | cmp "$W/rights" -
 ok "and so does another node" $?
-count=$(($(entries 'by session') - before))
+count=$(($(entries "$CHANGE") - before))
 [ "$count" -lt 100 ]
 ok "232 files took few entries of the log ($count)" $?
 setfacl -m d:u:1003:r-- "$HELD/team" && touch "$HELD/team/"{x,y,z} &&
