@@ -18,7 +18,7 @@ static bool load(const struct deleg_quotas *quotas, struct kv *kv, uint32_t at,
 {
 	struct inode dir;
 
-	return inode_load(kv, quotas->dirs[at], &dir) == RFS_ERR_OK &&
+	return inode_load(kv, quotas->tops[at], &dir) == RFS_ERR_OK &&
 	       quota_usage_of(kv, &dir, ledger) == RFS_ERR_OK;
 }
 
@@ -41,13 +41,13 @@ static void limit_dir(struct deleg_quotas *quotas,
 		      DistributedFs__FileRequest *request)
 {
 	struct world *world = world_of(quotas);
-	const int64_t at = world_between(world, 0, DELEG_QUOTA_DIRS - 1);
+	const int64_t at = world_between(world, 0, quotas->top_count - 1);
 	const struct quota_usage *seen = &quotas->seen[at];
 	const int64_t files =
 		(int64_t)seen->files + world_between(world, -2, 48);
 	uint64_t *least = &quotas->least_files[at];
 
-	request->ino = quotas->dirs[at];
+	request->ino = quotas->tops[at];
 	request->length = (uint64_t)MAX(files, 1);
 	request->offset = seen->bytes + (uint64_t)world_between(world, 0, 160);
 	*least = *least ? MIN(*least, request->length) : request->length;
@@ -77,7 +77,14 @@ static void set_one(void *ctx)
 void deleg_quotas_start(struct deleg_quotas *quotas)
 {
 	if (world_chance(world_of(quotas), 0.5))
-		set_one(quotas);
+		return;
+	const bool is_shared = world_chance(world_of(quotas), 0.7);
+
+	quotas->top_count = is_shared ? 1 : DELEG_QUOTA_DIRS;
+	for (uint32_t at = 0; at < quotas->top_count; at++)
+		quotas->tops[at] =
+			is_shared ? RAFTFS_ROOT_INO : quotas->dirs[at];
+	set_one(quotas);
 }
 
 /* --- checks --- */
@@ -94,7 +101,7 @@ void deleg_quotas_inspect(struct deleg_quotas *quotas, struct kv *kv)
 {
 	struct quota_usage now;
 
-	for (uint32_t at = 0; at < DELEG_QUOTA_DIRS; at++) {
+	for (uint32_t at = 0; at < quotas->top_count; at++) {
 		struct quota_usage *seen = &quotas->seen[at];
 
 		if (!load(quotas, kv, at, &now))
@@ -115,8 +122,13 @@ void deleg_quotas_inspect(struct deleg_quotas *quotas, struct kv *kv)
 	}
 }
 
-/* Changes that may have taken a file out of the directory after the refusal. */
-static uint64_t late_removals(const struct deleg_history *history, uint64_t dir,
+static bool lies_in(const struct deleg_object *object, uint64_t top)
+{
+	return top == RAFTFS_ROOT_INO || top == object->dir;
+}
+
+/* Changes that may have taken a file out of the quota after the refusal. */
+static uint64_t late_removals(const struct deleg_history *history, uint64_t top,
 			      const struct deleg_change *refused)
 {
 	const struct deleg_change *change;
@@ -124,7 +136,7 @@ static uint64_t late_removals(const struct deleg_history *history, uint64_t dir,
 
 	for (uint32_t i = 0; i < history->object_count; i++)
 		DL_FOREACH (history->objects[i].changes, change)
-			count += history->objects[i].dir == dir &&
+			count += lies_in(&history->objects[i], top) &&
 				 change->kind >= DELEG_MOVE &&
 				 (change->ended > refused->begun ||
 				  change->err == RFS_ERR_UNKNOWN);
@@ -133,7 +145,7 @@ static uint64_t late_removals(const struct deleg_history *history, uint64_t dir,
 
 /* Removals that were acknowledged before, and that wait in an outbox. */
 static bool has_held_removal(const struct deleg_quotas *quotas, struct kv *kv,
-			     uint64_t dir, const struct deleg_change *refused)
+			     uint64_t top, const struct deleg_change *refused)
 {
 	const struct deleg_history *history = quotas->history;
 	const struct deleg_change *change;
@@ -142,12 +154,12 @@ static bool has_held_removal(const struct deleg_quotas *quotas, struct kv *kv,
 		const struct deleg_object *object = &history->objects[i];
 
 		DL_FOREACH (object->changes, change)
-			if (object->dir == dir &&
+			if (lies_in(object, top) &&
 			    change->kind == DELEG_REMOVE && change->was_held &&
 			    change->err == RFS_ERR_OK &&
 			    change->ended < refused->begun &&
-			    deleg_mount_withholds(quotas->admin->group, kv, dir,
-						  object->name))
+			    deleg_mount_withholds(quotas->admin->group, kv,
+						  object->dir, object->name))
 				return true;
 	}
 	return false;
@@ -163,14 +175,15 @@ void deleg_quotas_refused(const struct deleg_quotas *quotas,
 	struct kv kv;
 
 	world_cover(world, COVER_QUOTA_REFUSALS);
-	while (at < DELEG_QUOTA_DIRS && quotas->dirs[at] != object->dir)
+	while (at < quotas->top_count && !lies_in(object, quotas->tops[at]))
 		at++;
 	if (change->kind != DELEG_MAKE || !deleg_begin_read(world, &node, &kv))
 		return;
-	if (at == DELEG_QUOTA_DIRS || !load(quotas, &kv, at, &ledger) ||
-	    ledger.files + late_removals(quotas->history, object->dir, change) <
+	if (at == quotas->top_count || !load(quotas, &kv, at, &ledger) ||
+	    ledger.files + late_removals(quotas->history, quotas->tops[at],
+					 change) <
 		    quotas->least_files[at] ||
-	    has_held_removal(quotas, &kv, object->dir, change))
+	    has_held_removal(quotas, &kv, quotas->tops[at], change))
 		world_violate(world, 0, "false-quota",
 			      "%s cannot make %s, although there is room",
 			      change->client, object->name);

@@ -1,5 +1,6 @@
 /* Quotas in the scenario delegations: half of the seeds set, raise and lower
- * them while mounts hold directories.
+ * them while mounts hold directories. Either the root has one, which all mounts
+ * share, or some of the directories have their own.
  *
  * quota-exceeded: usage never grows beyond a limit, and no more is reserved
  * than is free (H10).
@@ -14,7 +15,7 @@
 #include "tests/sim/client/deleg_history.h"
 #include "tests/sim/client/deleg_mount.h"
 
-#define DELEG_QUOTA_DIRS 3u /* the first so many may get one */
+#define DELEG_QUOTA_DIRS 3u /* the first so many may have their own */
 
 /* The caller sets the first group and zeroes the rest. */
 struct deleg_quotas {
@@ -22,6 +23,8 @@ struct deleg_quotas {
 	struct deleg_mount *admin; /* sets them while its group stalls */
 	const uint64_t *dirs;
 
+	uint64_t tops[DELEG_QUOTA_DIRS]; /* directories with a quota */
+	uint32_t top_count;
 	uint64_t least_files[DELEG_QUOTA_DIRS]; /* of all limits asked for */
 	struct quota_usage seen[DELEG_QUOTA_DIRS];
 };
