@@ -115,8 +115,9 @@ for program in "$D"/usr/bin/* "$D"/usr/sbin/*; do
 done
 bash -n "$D/usr/share/bash-completion/completions/raftfs"
 ok "the completion is shell" $?
-[ "$(bash -c '. "$0"; COMP_WORDS=(raftfs-mount -o ro,le) COMP_CWORD=2; _raftfs_mount
-	echo "${COMPREPLY[*]}"' "$D/usr/share/bash-completion/completions/raftfs-mount")" = ro,lease ]
+offered=$(bash -c '. "$0"; COMP_WORDS=(raftfs-mount -o ro,le) COMP_CWORD=2; _raftfs_mount
+	echo "${COMPREPLY[*]}"' "$D/usr/share/bash-completion/completions/raftfs-mount")
+[ "$offered" = ro,lease ]
 ok "it completes a list of mount options" $?
 grep -rlE '@[A-Z]+@' "$D/usr/lib/pkgconfig" "$D/usr/lib/systemd" \
 	"$D/usr/share"
