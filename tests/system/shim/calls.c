@@ -124,7 +124,10 @@ ssize_t send(int fd, const void *from, size_t bytes, int flags)
 {
 	REAL(send);
 	note("give", (ssize_t)bytes);
-	return real(fd, from, bytes, flags);
+	ssize_t n = real(fd, from, bytes, flags);
+
+	note("gave", n);
+	return n;
 }
 
 ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
