@@ -67,7 +67,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 			continue;
 		if (!protobuf_c_message_check(message))
 			abort();
-		protobuf_c_message_free_unpacked(message, NULL);
+		frame_free(message);
 	}
 }
 
