@@ -20,10 +20,8 @@ MUTANTS = {
                     '&stripe)) return proved; proved = true;'),
     # What an answer rests on.
     'cache-name': ('client/mount/cache/cache.c',
-                   'struct rest rests[2] = {{.hash = key.hash}}; struct '
-                   'known_attr known; uint64_t ino;',
-                   'struct rest rests[2] = {{.hash = 0}}; struct known_attr '
-                   'known; uint64_t ino;'),
+                   'rests[2] = {{.ino = parent, .hash = key.hash}};',
+                   'rests[2] = {{.ino = parent, .hash = 0}};'),
     'cache-unnamed': ('client/mount/cache/cache.c', '&& from->nlink > 0', ''),
     'cache-empty': ('client/mount/cache/cache.c', '&& from->size == 0', ''),
     'cache-moved': ('client/mount/cache/cache.c', '&& answer->attr.nlink == 1', ''),
