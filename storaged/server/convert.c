@@ -215,8 +215,9 @@ static void take_acl(const DistributedFs__FileRequest *request,
 }
 
 /* core/command.h lists the fields that each operation uses. */
-static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
-				struct command *command)
+static enum rfs_err
+take_session_fields(const DistributedFs__FileRequest *request,
+		    struct command *command)
 {
 	switch (command->op) {
 	case COMMAND_RENEW_SESSION:
@@ -258,6 +259,15 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 	case COMMAND_SETTLE:
 		command->target = request->cookie;
 		return RFS_ERR_OK;
+	default:
+		return RFS_ERR_INVALID;
+	}
+}
+
+static enum rfs_err take_name_fields(const DistributedFs__FileRequest *request,
+				     struct command *command)
+{
+	switch (command->op) {
 	case COMMAND_CREATE:
 	case COMMAND_PUT:
 		command->name = view(request->name);
@@ -297,6 +307,15 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		command->target_name = view(request->target_name);
 		command->flags = request->flags;
 		return RFS_ERR_OK;
+	default:
+		return take_session_fields(request, command);
+	}
+}
+
+static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
+				struct command *command)
+{
+	switch (command->op) {
 	case COMMAND_SETATTR:
 		command->flags = request->flags;
 		take_attr(request, command);
@@ -347,7 +366,7 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		command->flags = request->flags;
 		return RFS_ERR_OK;
 	default:
-		return RFS_ERR_INVALID;
+		return take_name_fields(request, command);
 	}
 }
 
