@@ -44,7 +44,7 @@ work_git_commit() {
 work_git_status() {
 	local start count
 	[ -d "$1/repository/.git" ] || work_git_commit "$1" >/dev/null
-	in_repository "$1" status --porcelain >/dev/null
+	for _ in 1 2 3; do in_repository "$1" status --porcelain >/dev/null; done # warms
 	start=$(now_us)
 	for ((count = 0; count < 3 || ${EPOCHREALTIME/./} - start < 500000; count++)); do
 		in_repository "$1" status --porcelain >/dev/null
@@ -96,10 +96,6 @@ once() { # work system
 	*:first | *:read)
 		[ -e "$directory/large" ] || "$load" "$directory" write "$MIB" >/dev/null
 		"$load" "$directory" "$1" "$MIB"
-		;;
-	*:stat | *:list | *:open)
-		"$load" "$directory" "$1" 0.3 >/dev/null # warms the caches
-		"$load" "$directory" "$1" "$EACH"
 		;;
 	*) "$load" "$directory" "$1" "$EACH" ;;
 	esac

@@ -28,6 +28,7 @@
 #define KNOWN_FILES 1000u
 #define LISTED	    10000u
 #define RANDOM_MIB  64u
+#define WARM_PASSES 3
 #define WORKERS_MAX 8
 #define PATH_BYTES  512
 
@@ -39,6 +40,7 @@ struct worker {
 	int64_t until_ns;
 	long done;
 	struct prng prng;
+	bool is_warming; /* it takes the known files in order */
 };
 
 static void die(const char *doing, const char *path)
@@ -74,6 +76,12 @@ static void known_path(char path[PATH_BYTES], uint64_t number)
 		 (unsigned long long)number);
 }
 
+static uint64_t pick_known(struct worker *worker)
+{
+	return worker->is_warming ? (uint64_t)worker->done % KNOWN_FILES
+				  : prng_below(&worker->prng, KNOWN_FILES);
+}
+
 /* --- one step of each work; each is an operation that a program waits for ---
  */
 
@@ -82,7 +90,7 @@ static void step_stat(struct worker *worker)
 	char path[PATH_BYTES];
 	struct stat st;
 
-	known_path(path, prng_below(&worker->prng, KNOWN_FILES));
+	known_path(path, pick_known(worker));
 	must(stat(path, &st) == 0, "stat", path);
 }
 
@@ -110,7 +118,7 @@ static void step_open(struct worker *worker)
 {
 	char path[PATH_BYTES], data[BLOCK_BYTES];
 
-	known_path(path, prng_below(&worker->prng, KNOWN_FILES));
+	known_path(path, pick_known(worker));
 	int fd = open(path, O_RDONLY);
 
 	must(fd >= 0, "open", path);
@@ -231,9 +239,23 @@ static void *run_worker(void *arg)
 	return NULL;
 }
 
+/* A mount leases a file after the first look, and lends it at a later one. */
+static void warm_up(const struct work *work)
+{
+	const bool takes_known =
+		work->step == step_stat || work->step == step_open;
+	const long pass = takes_known ? KNOWN_FILES : work->step == step_list;
+	struct worker worker = {.is_warming = true};
+
+	for (; worker.done < WARM_PASSES * pass; worker.done++)
+		work->step(&worker);
+}
+
 static double rate_of(const struct work *work, double seconds)
 {
 	static struct worker pool[WORKERS_MAX];
+
+	warm_up(work);
 	int64_t start_ns = clock_raw_ns();
 	long total = 0;
 
