@@ -6,6 +6,8 @@
 . "$(dirname "$0")/../system/lib/lib.sh"
 # shellcheck source=tests/hosts/writers.sh
 . tests/hosts/writers.sh
+# shellcheck source=tests/hosts/suspend.sh
+. tests/hosts/suspend.sh
 
 # The only host is this machine.
 on() { (cd /root && sh -ec "$2"); }
@@ -33,6 +35,7 @@ ok "a power-off during writes loses nothing: an automount with commit=5" $?
 journalctl --quiet --no-pager >"$W/journal" && grep -q 'Stopped.*writer' "$W/journal" &&
 	! grep -E 'ordering cycle|sandbox refused|not confined|probe.* off' "$W/journal"
 ok "sandboxes, probes and the order of the units work" $?
+check_lease_guards /etc/raftfs/raftfs.conf
 systemctl stop mnt.automount mnt.mount && dpkg --purge raftfs raftfs-client >/dev/null 2>&1
 ok "the packages are purged" $?
 
