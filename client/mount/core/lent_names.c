@@ -187,8 +187,9 @@ static void are_right(const struct lent_names *lent, struct lent_dir *dir,
 					 look->now_ns) > 0;
 }
 
-static void cast_doubt(struct lent_dir *dir)
+static void cast_doubt(const struct lent_names *lent, struct lent_dir *dir)
 {
+	dir->doubt_number = lent->numbers;
 	dir->was_leased = false;
 	dir->version = 0;
 }
@@ -238,7 +239,7 @@ bool lent_names_note(struct lent_names *lent, const struct lent_lookup *lookup,
 	struct lent_dir *dir = record(lent, place, lookup->ino, until_raw_ns);
 
 	if (dir != NULL)
-		cast_doubt(dir);
+		cast_doubt(lent, dir);
 	return dir != NULL;
 }
 
@@ -282,9 +283,21 @@ struct lent_waiter lent_names_wait(const struct lent_names *lent,
 		.look = *look,
 		.doubts = is_in_doubt(lent, dir, look->version, now),
 		.change_number = dir->change_number,
+		.doubt_number = dir->doubt_number,
 		.expired_raw_ns = MAX(dir->until_raw_ns,
 				      now.raw_ns + LENT_NAMES_CALLER_NS),
 	};
+}
+
+bool lent_names_wait_anew(const struct lent_dir *dir,
+			  struct lent_waiter *waiter)
+{
+	if (waiter->doubt_number == dir->doubt_number)
+		return false;
+	waiter->doubt_number = dir->doubt_number;
+	waiter->doubts = true;
+	waiter->expired_raw_ns = MAX(waiter->expired_raw_ns, dir->until_raw_ns);
+	return true;
 }
 
 /* A later change has had the lock, so the earlier one is over. */
@@ -390,7 +403,7 @@ static bool put_down(struct lent_names *lent, struct lent_place place,
 	if (dir == NULL)
 		return false;
 	if (!carried->is_sure)
-		cast_doubt(dir);
+		cast_doubt(lent, dir);
 	dir->version = 0;
 	shut(lent, dir, changer);
 	return true;

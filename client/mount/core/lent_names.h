@@ -50,7 +50,8 @@ struct lent_dir {
 	 * 0. */
 	uint64_t tick;
 	uint64_t version;
-	bool was_leased; /* at that tick */
+	bool was_leased;       /* at that tick */
+	uint64_t doubt_number; /* of the last name that came in doubt */
 
 	/* An own change: INT64_MAX until its reply is written. 0: none. */
 	int64_t shut_until_raw_ns;
@@ -115,6 +116,7 @@ struct lent_waiter {
 	bool doubts; /* a round must compare the names, not only wait for the
 			lock */
 	uint64_t change_number;
+	uint64_t doubt_number;
 	int64_t expired_raw_ns;
 };
 
@@ -123,6 +125,11 @@ struct lent_waiter lent_names_wait(const struct lent_names *lent,
 				   struct lent_dir *dir,
 				   const struct lessee_look *look,
 				   struct lent_now now);
+
+/* Call before each decision about a waiter. True: a rename has brought a name
+ * in doubt, so no round that has begun until now lets it pass. */
+RFS_MUST_USE bool lent_names_wait_anew(const struct lent_dir *dir,
+				       struct lent_waiter *waiter);
 
 /* When it passes, unless a round that began after it came ends earlier. */
 int64_t lent_names_pass_raw_ns(const struct lent_names *lent,
