@@ -568,6 +568,23 @@ static void show_new_inodes(const struct request *request,
 			remote_ticket(request, reply->entries[i]->ino);
 }
 
+/* A rename above the export can make another directory inode 1, and recalls
+ * nothing. Then the client must see another lease, and forget what it has read
+ * of inode 1. */
+static void show_lease(const struct request *request,
+		       DistributedFs__FileReply *reply)
+{
+	if (reply->value != 0)
+		reply->value ^=
+			remote_ticket(request, INODE_ROOT) | UINT64_C(1) << 63;
+	for (size_t i = 0; i < reply->n_versions; i++) {
+		if (reply->stretches[2 * i] == request->root)
+			reply->versions[i] = reply->raft_index;
+		show_inode(request, &reply->stretches[2 * i]);
+		reply->stretches[2 * i + 1] = reply->stretches[2 * i] + 1;
+	}
+}
+
 /* Data that this adds to the reply is valid until the next call. */
 static void remote_show(const struct request *request,
 			DistributedFs__FileReply *reply)
@@ -584,10 +601,8 @@ static void remote_show(const struct request *request,
 	for (size_t i = 0; i < reply->n_dirs; i++)
 		show_inode(request, &reply->dirs[i]->ino);
 	show_inode(request, &reply->locks_ino);
-	for (size_t i = 0; i < reply->n_versions; i++) {
-		show_inode(request, &reply->stretches[2 * i]);
-		reply->stretches[2 * i + 1] = reply->stretches[2 * i] + 1;
-	}
+	if (request->message->op == OP(LEASES))
+		show_lease(request, reply);
 	if (request->message->op == OP(BATCH) && reply->err == RFS_ERR_OK)
 		show_new_inodes(request, reply);
 	if (request->message->op != OP(WRITE) ||

@@ -315,6 +315,29 @@ static void open_files_have_a_limit(void **state)
 	close(fd);
 }
 
+/* Another user could delay any writer. */
+static void on_a_node_only_root_has_a_lease(void **state)
+{
+	const DistributedFs__FileOp ops[] = {
+		DISTRIBUTED_FS__FILE_OP__OP_LEASE,
+		DISTRIBUTED_FS__FILE_OP__OP_LEASES,
+		DISTRIBUTED_FS__FILE_OP__OP_LEASE_RETURN,
+	};
+	uint8_t root_run[COMMAND_RUN_BYTES] = {[0] = 1, [8] = 1};
+	struct trio *trio = *state;
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	int fd = connect_greedy(trio);
+
+	request.session = open_session(trio, fd, 1, RFS_ERR_OK);
+	request.data = (ProtobufCBinaryData){sizeof(root_run), root_run};
+	for (size_t i = 0; i < sizeof(ops) / sizeof(*ops); i++) {
+		request.op = ops[i];
+		request.id = request.seq = i + 2;
+		assert_int_equal(ask(trio, fd, &request), RFS_ERR_NOTSUP);
+	}
+	close(fd);
+}
+
 static void a_client_that_neither_sends_nor_reads_is_dropped(void **state)
 {
 	struct trio *trio = *state;
@@ -337,6 +360,8 @@ static void a_client_that_neither_sends_nor_reads_is_dropped(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(on_a_node_only_root_has_a_lease,
+						one, end),
 		cmocka_unit_test_setup_teardown(
 			connections_beyond_the_limit_are_told_so, one, end),
 		cmocka_unit_test_setup_teardown(unfinished_requests_count_whole,

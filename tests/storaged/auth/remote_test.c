@@ -930,6 +930,114 @@ static void numbers_are_given_at_a_limited_rate(void **state)
 	remote_holds_free(limits);
 }
 
+/* --- leases --- */
+
+static uint8_t run_image[COMMAND_RUN_BYTES];
+
+/* For OP_LEASE and OP_LEASES, `last` is the ticket. */
+static void prepare_run(DistributedFs__FileOp op, uint64_t first, uint64_t last)
+{
+	struct writer w;
+
+	writer_init(&w, run_image, sizeof(run_image));
+	writer_u64le(&w, first);
+	writer_u64le(&w, last);
+	prepare(op, (struct handle){0}, "");
+	request.data = (ProtobufCBinaryData){sizeof(run_image), run_image};
+}
+
+static enum rfs_err send_run(DistributedFs__FileOp op, uint64_t first,
+			     uint64_t last)
+{
+	prepare_run(op, first, last);
+	return send_remote();
+}
+
+/* As root on the node sees it. */
+static bool is_leased(uint64_t ino)
+{
+	prepare_run(OP(LEASES), ino, ino);
+	request.session = session;
+	send_local();
+	return trio->reply->n_versions == 1;
+}
+
+static void a_lease_needs_a_ticket_for_each_inode(void **state)
+{
+	const struct handle dir = get(OP(LOOKUP), top, "dir");
+
+	(void)state;
+	assert_int_equal(send_run(OP(LEASE), outside.ino, dir.ticket), 0);
+	assert_int_equal(send_run(OP(LEASE), outside.ino, dir.ino), 0);
+	assert_false(is_leased(outside.ino) || is_leased(dir.ino));
+	assert_int_equal(send_run(OP(LEASE), dir.ino, dir.ticket), 0);
+	assert_true(is_leased(dir.ino));
+	assert_int_equal(send_run(OP(LEASES), dir.ino, dir.ticket), 0);
+	assert_int_equal(reply->stretches[0], dir.ino);
+	assert_int_equal(send_run(OP(LEASE_RETURN), dir.ino, dir.ino), 0);
+	assert_false(is_leased(dir.ino));
+}
+
+static void the_export_is_leased_as_inode_1(void **state)
+{
+	(void)state;
+	assert_int_equal(send_run(OP(LEASE), 1, 0), RFS_ERR_OK);
+	assert_true(is_leased(ci.ino));
+	assert_false(is_leased(1));
+	prepare(OP(CREATE), ci, "new");
+	assert_int_equal(trio_ask(trio, 1, &request), RFS_ERR_BUSY);
+	assert_int_equal(send_run(OP(LEASES), 1, 0), RFS_ERR_OK);
+	assert_true(reply->lease_recalled);
+	assert_int_equal(reply->locks_ino, 1);
+	assert_int_equal(reply->stretches[0], 1);
+	assert_int_equal(reply->stretches[1], 2);
+	assert_int_equal(send_run(OP(LEASE_RETURN), 1, 1), RFS_ERR_OK);
+	assert_false(is_leased(ci.ino));
+}
+
+static void malformed_runs_are_refused(void **state)
+{
+	const DistributedFs__FileOp ops[] = {OP(LEASE), OP(LEASES),
+					     OP(LEASE_RETURN)};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(ops) / sizeof(*ops); i++) {
+		prepare_run(ops[i], 1, 1);
+		request.data.len--;
+		assert_int_equal(send_remote(), RFS_ERR_INVALID);
+		assert_int_equal(send_run(ops[i], 0, 0), RFS_ERR_INVALID);
+	}
+	assert_int_equal(send_run(OP(LEASE_RETURN), 3, 2), RFS_ERR_INVALID);
+}
+
+static void another_root_shows_as_another_lease(void **state)
+{
+	(void)state;
+	prepare(OP(MKDIR), top, "next");
+	const struct handle next = send_local();
+
+	prepare(OP(MKDIR), next, "dir");
+	send_local();
+	strcpy(section->allow.path, "/ci/dir");
+	assert_int_equal(reload(), RFS_ERR_OK);
+	session = 0;
+	assert_int_equal(ask(OP(OPEN_SESSION), top, ""), RFS_ERR_OK);
+	session = reply->session;
+	assert_int_equal(send_run(OP(LEASE), 1, 0), RFS_ERR_OK);
+	assert_int_equal(send_run(OP(LEASES), 1, 0), RFS_ERR_OK);
+	const uint64_t number = reply->value, index = reply->raft_index;
+
+	prepare(OP(RENAME), top, "ci");
+	request.target_ino = 1;
+	request.target_name = (ProtobufCBinaryData){4, (uint8_t *)"next"};
+	request.flags = COMMAND_EXCHANGE;
+	send_local();
+	assert_int_equal(send_run(OP(LEASE), 1, 0), RFS_ERR_OK);
+	assert_int_equal(send_run(OP(LEASES), 1, 0), RFS_ERR_OK);
+	assert_int_not_equal(reply->value, number);
+	assert_true(reply->versions[0] > index);
+}
+
 int main(void)
 {
 #define REMOTE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -946,6 +1054,10 @@ int main(void)
 		REMOTE(a_changed_receipt_is_refused),
 		REMOTE(limits_change_without_a_new_connection),
 		REMOTE(a_reload_revokes_a_key),
+		REMOTE(a_lease_needs_a_ticket_for_each_inode),
+		REMOTE(the_export_is_leased_as_inode_1),
+		REMOTE(malformed_runs_are_refused),
+		REMOTE(another_root_shows_as_another_lease),
 		REMOTE(a_batch_changes_the_export_and_gives_tickets),
 		REMOTE(a_hold_needs_a_ticket_and_all_permissions),
 		REMOTE(a_batch_stays_in_its_hold),
