@@ -76,7 +76,25 @@ static void fill(struct testfs *fs, const uint8_t *step,
 		content[0] = step[11];
 }
 
-static void one(struct testfs *fs, const uint8_t *step)
+/* Two runs, or what is left of them. The first session leases nothing, so that
+ * its changes recall. */
+static void make_lease(const uint8_t *step, uint64_t lessee,
+		       DistributedFs__FileRequest *request)
+{
+	static uint8_t runs[2 * COMMAND_RUN_BYTES];
+	struct writer w;
+
+	writer_init(&w, runs, sizeof(runs));
+	for (size_t i = 2; i < 6; i++)
+		writer_u64le(&w, step[i] < 240 ? step[i] % 9 : place(step[i]));
+	request->op = step[0] % 2 ? DISTRIBUTED_FS__FILE_OP__OP_LEASE
+				  : DISTRIBUTED_FS__FILE_OP__OP_LEASE_RETURN;
+	request->session = lessee;
+	request->data =
+		(ProtobufCBinaryData){step[6] % (sizeof(runs) + 1), runs};
+}
+
+static void one(struct testfs *fs, uint64_t lessee, const uint8_t *step)
 {
 	static struct command command;
 	static uint8_t image[COMMAND_IMAGE_MAX_BYTES];
@@ -85,6 +103,8 @@ static void one(struct testfs *fs, const uint8_t *step)
 	size_t used;
 
 	fill(fs, step, &request, &attr);
+	if (step[0] >= 240)
+		make_lease(step, lessee, &request);
 	if (convert_class_of(request.op) != CONVERT_CHANGE ||
 	    convert_command(&request, &command) != RFS_ERR_OK)
 		return;
@@ -107,9 +127,14 @@ static void one(struct testfs *fs, const uint8_t *step)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 {
 	struct testfs *fs = testfs_new();
+	struct command open = {.op = COMMAND_OPEN_SESSION,
+			       .lease_ns = INT64_MAX};
+
+	(void)testfs_apply(fs, &open);
+	const uint64_t lessee = fs->result.value;
 
 	for (size_t i = 0; i < STEPS_MAX && (i + 1) * STEP_BYTES <= bytes; i++)
-		one(fs, data + i * STEP_BYTES);
+		one(fs, lessee, data + i * STEP_BYTES);
 	testfs_free(fs);
 	return 0;
 }

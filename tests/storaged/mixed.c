@@ -330,6 +330,23 @@ static void draw_reserve(struct mixed *m, struct command *c)
 	c->length = one_in(m, 9) ? UINT64_MAX : below(m, 2);
 }
 
+/* Few inodes, so that most other commands pass. */
+static void draw_lease(struct mixed *m, struct command *c)
+{
+	struct writer w;
+
+	writer_init(&w, m->data, sizeof(m->data));
+	for (uint64_t left = below(m, 3); left > 0; left--) {
+		const uint64_t first = pick(m, ANY_TYPE);
+
+		writer_u64le(&w, first);
+		writer_u64le(&w, first + below(m, one_in(m, 4) ? 100 : 2));
+	}
+	c->data = (struct bytes){m->data, writer_bytes(&w)};
+	if (c->op == COMMAND_LEASE_RETURN)
+		c->flags = ONE_OF(m, 0, COMMAND_HOLD_END);
+}
+
 static void draw_quota(struct mixed *m, struct command *c)
 {
 	c->flags = ONE_OF(m, 0, COMMAND_QUOTA_USER);
@@ -438,6 +455,9 @@ static const struct choice {
 	{COMMAND_HOLD_UNUSED, 6, draw_hold},
 	{COMMAND_HOLD_RECALL, 1, draw_hold},
 	{COMMAND_BATCH, 24, draw_batch},
+	{COMMAND_LEASE, 2, draw_lease},
+	{COMMAND_LEASE_RETURN, 6, draw_lease},
+	{COMMAND_LEASE_BREAK, 8, draw_other},
 };
 
 static const struct choice *choose(struct mixed *m)

@@ -52,6 +52,9 @@ static const enum command_op all_ops[] = {
 	COMMAND_HOLD_NUMBERS,
 	COMMAND_BATCH,
 	COMMAND_HOLD_RECALL,
+	COMMAND_LEASE,
+	COMMAND_LEASE_RETURN,
+	COMMAND_LEASE_BREAK,
 	COMMAND_SET_ACL,
 	COMMAND_MAKE_UNNAMED,
 	COMMAND_COPY,
@@ -100,6 +103,20 @@ static void fill_namespace(struct command *command)
 		command->target_name = testfs_text("other");
 }
 
+/* Valid until the next call. */
+static struct bytes runs_of(uint64_t first, uint64_t last, size_t count)
+{
+	static uint8_t runs[(COMMAND_RUNS_MAX + 1) * COMMAND_RUN_BYTES];
+	struct writer w;
+
+	writer_init(&w, runs, sizeof(runs));
+	while (count-- > 0) {
+		writer_u64le(&w, first);
+		writer_u64le(&w, last);
+	}
+	return (struct bytes){runs, writer_bytes(&w)};
+}
+
 static void make_sound(enum command_op op, struct command *command)
 {
 	memset(command, 0, sizeof(*command));
@@ -109,6 +126,10 @@ static void make_sound(enum command_op op, struct command *command)
 		fill_namespace(command);
 	else if (op == COMMAND_PUT)
 		fill_namespace(command);
+	else if (op == COMMAND_LEASE || op == COMMAND_LEASE_RETURN)
+		command->data = runs_of(5, 9, 2);
+	else if (op == COMMAND_LEASE_BREAK)
+		command->offset = 65;
 	else if ((op > COMMAND_RENAME && op < COMMAND_SETTLE) ||
 		 op == COMMAND_WRITE_SET || op == COMMAND_SET_ACL ||
 		 op == COMMAND_MAKE_UNNAMED || op == COMMAND_COPY)
@@ -407,6 +428,9 @@ static void a_command_has_the_format_that_brought_it(void **state)
 			version = COMMAND_VERSION_HOLDS;
 		if (all_ops[i] >= COMMAND_SET_ACL)
 			version = COMMAND_VERSION_ACL;
+		if (all_ops[i] >= COMMAND_LEASE &&
+		    all_ops[i] <= COMMAND_LEASE_BREAK)
+			version = COMMAND_VERSION_LEASES;
 		assert_int_equal(image[0], version);
 		image[0] = version == 1 ? 2 : 1;
 		assert_int_equal(command_decode(image, bytes, &out),
@@ -787,10 +811,46 @@ static void every_op_has_a_name(void **state)
 	assert_string_equal(command_name((enum command_op) - 1), "unknown");
 }
 
+static void the_runs_of_a_lease_are_checked(void **state)
+{
+	static const struct {
+		uint64_t first, last;
+		size_t count;
+		bool is_sound;
+	} cases[] = {
+		{1, 1, 0, true},
+		{1, 1, COMMAND_RUNS_MAX, true},
+		{1, 1, COMMAND_RUNS_MAX + 1, false},
+		{1, COMMAND_NUMBERS_MAX / 2, 2, true},
+		{1, COMMAND_NUMBERS_MAX / 2 + 1, 2, false},
+		{0, 1, 1, false},
+		{2, 1, 1, false},
+		{INT64_MAX, INT64_MAX, 1, true},
+		{UINT64_MAX, UINT64_MAX, 1, false},
+	};
+	struct command command;
+
+	(void)state;
+	for (enum command_op op = COMMAND_LEASE; op <= COMMAND_LEASE_RETURN;
+	     op++) {
+		make_sound(op, &command);
+		command.data.bytes--;
+		assert_int_equal(command_check(&command), RFS_ERR_INVALID);
+		for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+			command.data = runs_of(cases[i].first, cases[i].last,
+					       cases[i].count);
+			assert_int_equal(command_check(&command),
+					 cases[i].is_sound ? RFS_ERR_OK
+							   : RFS_ERR_INVALID);
+		}
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_was_encoded_is_decoded),
+		cmocka_unit_test(the_runs_of_a_lease_are_checked),
 		cmocka_unit_test(
 			only_a_rename_may_be_written_in_the_format_with_a_depth_limit),
 		cmocka_unit_test(

@@ -191,6 +191,7 @@ static void remove_all(struct mixed *m)
 
 	while ((n = next_number(m, KEY_SESSION, 0)))
 		RUN(m, .op = COMMAND_END_SESSION, .session = n);
+	RUN(m, .op = COMMAND_LEASE_BREAK, .offset = m->fs->index);
 	RUN(m, .op = COMMAND_OPEN_SESSION, .lease_ns = INT64_MAX);
 	m->fs->session = m->fs->result.value;
 	remove_names(m, INODE_ROOT);
