@@ -32,6 +32,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_FILES] = "files",
 	[SCENARIO_LOCKS] = "locks",
 	[SCENARIO_DELEGATIONS] = "delegations",
+	[SCENARIO_LEASES] = "leases",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)

@@ -10,6 +10,7 @@
 
 #include "raftd/core/raft.h"
 #include "tests/sim/client/deleg_counters.h"
+#include "tests/sim/client/lease_counters.h"
 #include "tests/sim/daemon/counters.h"
 #include "tests/sim/files/counters.h"
 
@@ -114,6 +115,7 @@ struct node;
 	X(LEASES_SHOWN, "leases shown on a page", true)                        \
 	DAEMON_COVERAGE_MAP(X)                                                 \
 	DELEG_COVERAGE_MAP(X)                                                  \
+	LEASE_COVERAGE_MAP(X)                                                  \
 	X(OUTAGES, "outages of all machines", true)                            \
 	X(COLD_STARTS, "timelines opened after a reboot of their quorum", true) \
 	X(TIME_LOST, "timelines that began behind after a reboot", false)      \

@@ -55,6 +55,7 @@ enum sim_scenario {
 	SCENARIO_FILES,	     /* these run the real storaged: daemon/port.h */
 	SCENARIO_LOCKS,
 	SCENARIO_DELEGATIONS,
+	SCENARIO_LEASES,
 	SCENARIO_COUNT
 };
 

@@ -87,6 +87,7 @@ static void take_reply(struct library *library,
 	distributed_fs__file_reply__pack(reply, packed);
 	call->reply = distributed_fs__file_reply__unpack(NULL, bytes, packed);
 	free(packed);
+	tickets_learn(&library->tickets, reply);
 	world_trace(library->world, 0, "%s: op %d of %ju, seq %ju.%ju: %s",
 		    library->options.name, call->request.op,
 		    (uintmax_t)call->request.ino,
@@ -293,6 +294,16 @@ static void ensure_session(struct library_task task)
 		ask_for_lease(made, 0, on_opened);
 }
 
+void library_open(struct library *library, int64_t deadline_ns,
+		  enum rfs_err *err, void (*done)(void *ctx), void *ctx)
+{
+	ensure_session((struct library_task){.library = library,
+					     .deadline_ns = deadline_ns,
+					     .err = err,
+					     .done = done,
+					     .ctx = ctx});
+}
+
 static void on_renewed(void *ctx, struct call *call)
 {
 	struct library_task *task = ctx;
@@ -342,12 +353,8 @@ static void step_request(void *ctx)
 
 	request->event = (struct exchange_event){.err = RFS_ERR_OK};
 	if (need == CALL_NEEDS_SESSION) {
-		ensure_session(
-			(struct library_task){.library = library,
-					      .deadline_ns = call->deadline_ns,
-					      .err = &request->event.err,
-					      .done = step_request,
-					      .ctx = request});
+		library_open(library, call->deadline_ns, &request->event.err,
+			     step_request, request);
 	} else if (need == CALL_NEEDS_LOOKUP) {
 		lookup = library_call(library, OP(NONE));
 		exchange_name(call, lookup);
@@ -369,8 +376,9 @@ static void step_request(void *ctx)
 void library_run(struct call *call, void (*done)(void *ctx, struct call *call),
 		 void *ctx)
 {
-	const struct library *library = ((struct request *)call)->library;
+	struct library *library = ((struct request *)call)->library;
 
+	tickets_show(&library->tickets, &call->request);
 	if (call->mutation)
 		exchange_bind(&library->fences, call);
 	if (call->deadline_ns == 0)
@@ -645,7 +653,8 @@ struct library *library_new(struct world *world,
 			    const struct library_options *options)
 {
 	const struct port_options port = {.name = options->name,
-					  .spared = options->spared};
+					  .spared = options->spared,
+					  .remote = options->remote};
 	struct library *library = calloc(1, sizeof(*library));
 
 	CHECK(library != NULL);
@@ -653,7 +662,9 @@ struct library *library_new(struct world *world,
 	library->options = *options;
 	library->port = port_new(world, &port);
 	inflight_init(&library->inflight,
-		      options->one_node ? 1 : world->node_count, false);
+		      options->one_node ? 1 : world->node_count,
+		      options->remote);
+	tickets_init(&library->tickets);
 	keeper_sleep(library);
 	return library;
 }

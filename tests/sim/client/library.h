@@ -9,11 +9,13 @@
 
 #include "client/lib/core/applock.h"
 #include "client/lib/core/exchange.h"
+#include "client/lib/tickets.h"
 #include "tests/sim/daemon/port.h"
 
 struct library_options {
 	const char *name;   /* must stay */
 	bool spared;	    /* as in port_options */
+	bool remote;	    /* the same */
 	int64_t timeout_ns; /* raftfs_set_timeout() */
 	uint32_t stale_ms;  /* raftfs_set_staleness() */
 	uint32_t first_node;
@@ -42,6 +44,7 @@ struct library {
 	struct library_options options;
 	struct inflight inflight; /* .session is the lease */
 	struct fences fences;
+	struct tickets tickets;
 	struct applock_doubt *doubts;
 
 	struct port_conn *conn;
@@ -62,6 +65,11 @@ void library_close(struct library *library);
 
 /* raftfs_session(). */
 uint64_t library_session(const struct library *library);
+
+/* session_open(). With *err OK the session is inflight.session.id, unless it
+ * has ended again. */
+void library_open(struct library *library, int64_t deadline_ns,
+		  enum rfs_err *err, void (*done)(void *ctx), void *ctx);
 
 /* A call for library_run(); never NULL. Fill in request, mutation and fence. */
 struct call *library_call(struct library *library, DistributedFs__FileOp op);

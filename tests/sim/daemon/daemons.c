@@ -10,6 +10,7 @@
 #include "storaged/loop.h"
 #include "storaged/server/serve.h"
 #include "tests/sim/daemon/phases.h"
+#include "tests/sim/daemon/port.h"
 #include "tests/sim/daemon/raftd_side.h"
 #include "tests/sim/daemon/wire.h"
 
@@ -38,6 +39,13 @@ static void draw_config(struct world *world, struct config *config)
 	const struct config_limit ample = {1u << 30, 1u << 30};
 
 	describe_nodes(world, config);
+	config->client_count = world->options.scenario == SCENARIO_LEASES;
+	config->clients[0] = (struct config_client){
+		.name = "remote",
+		.key = {0xff},
+		.allow = {.writes = true, .path = "/" PORT_EXPORT},
+		.squash = CONFIG_SQUASH_NONE,
+	};
 	config->time_sync.max_rate_ppm = world->profile.rho_ppb / 1000.;
 	config->time_sync.reference = CONFIG_REFERENCE_CLUSTER;
 	config->raft.lease_ns = world->profile.lease_ns;

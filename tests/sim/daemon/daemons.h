@@ -17,6 +17,7 @@
 #include "tests/sim/daemon/task.h"
 #include "tests/sim/daemon/volume.h"
 
+struct machine_entry;
 struct mishaps;
 struct phases;
 struct port;
@@ -42,6 +43,8 @@ struct daemons {
 	 * Both together would be damage on a majority. */
 	struct node *unlucky;
 	int64_t garbling_until_ns; /* chunks between nodes may be damaged */
+	void (*applied)(void *ctx, const struct machine_entry *entry);
+	void *applied_ctx;
 };
 
 static inline struct daemon *daemon_of(const struct node *node)

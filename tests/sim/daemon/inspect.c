@@ -6,6 +6,7 @@
 #include "storaged/storaged.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/port.h"
+#include "tests/sim/daemon/replace.h"
 
 struct ids {
 	uint64_t *list;
@@ -39,6 +40,29 @@ bool port_node_begin_read(struct world *world, uint32_t node, struct kv *kv)
 void port_node_end_read(struct world *world, uint32_t node, struct kv *kv)
 {
 	state_end_read(storaged_at(world, node)->state, kv);
+}
+
+void port_node_on_apply(struct world *world,
+			void (*call)(void *ctx,
+				     const struct machine_entry *entry),
+			void *ctx)
+{
+	world->daemons->applied = call;
+	world->daemons->applied_ctx = ctx;
+}
+
+REPLACE(state_apply, apply_and_tell);
+ORIGINAL(state_apply, apply_only);
+
+enum rfs_err apply_and_tell(struct state *state,
+			    const struct machine_entry *entry)
+{
+	const struct daemons *daemons = task_current()->world->daemons;
+	const enum rfs_err err = apply_only(state, entry);
+
+	if (daemons->applied)
+		daemons->applied(daemons->applied_ctx, entry);
+	return err;
 }
 
 /* A node that is down has its store opened for the moment. That removes only

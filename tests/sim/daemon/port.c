@@ -17,6 +17,9 @@ struct port {
 	struct sim_clock clock;
 	uint32_t uid;
 	bool spared;
+	bool remote;
+	void (*sleep_hook)(void *ctx);
+	void *sleep_ctx;
 	bool suspended;
 	int64_t suspended_raw_ns;
 	struct table timers; /* by number */
@@ -53,6 +56,7 @@ struct port *port_new(struct world *world, const struct port_options *options)
 	CHECK(port);
 	port->uid = options->uid;
 	port->spared = options->spared;
+	port->remote = options->remote;
 	clocks_init(world, &port->clock);
 	port->task = task_new(world, NULL, &port->process, &port->clock,
 			      options->name ? options->name : "client");
@@ -64,6 +68,17 @@ void port_kill(struct port *port)
 {
 	port->task->dead = true;
 	wire_close_all(port->task);
+}
+
+void port_set_rate(struct port *port, int64_t rate_ppb)
+{
+	clocks_set_rate(&port->clock, port->task->world->now_ns, rate_ppb);
+}
+
+void port_before_suspend(struct port *port, void (*call)(void *ctx), void *ctx)
+{
+	port->sleep_hook = call;
+	port->sleep_ctx = ctx;
 }
 
 int64_t port_raw_ns(const struct port *port)
@@ -170,6 +185,8 @@ void port_freeze(struct port *port, int64_t duration_ns)
 void port_suspend(struct port *port, int64_t duration_ns)
 {
 	narrate_fault(port, COVER_CLIENTS_SUSPENDED, "suspended", duration_ns);
+	if (port->sleep_hook)
+		port->sleep_hook(port->sleep_ctx);
 	port->suspended_raw_ns = port_raw_ns(port);
 	port->suspended = true;
 	stop_for(port, duration_ns);
@@ -227,6 +244,10 @@ static void on_frame(struct conn *from, void *ctx, const struct frame *frame)
 {
 	struct port_conn *conn = ctx;
 	struct task *task = conn->port->task;
+
+	/* A node that refuses the client also closes the connection. */
+	if (frame->type == FRAME_FILES_WELCOME)
+		return;
 	ProtobufCMessage *reply =
 		frame_unpack(frame, &distributed_fs__file_reply__descriptor);
 
@@ -264,10 +285,12 @@ struct port_conn *port_connect(struct port *port, uint32_t node,
 
 	CHECK(conn && node < port->task->world->node_count);
 	*conn = (struct port_conn){.port = port, .events = events, .ctx = ctx};
-	conn->fd = wire_connect(port->task, node, port->uid);
+	conn->fd = wire_connect(port->task, node, port->uid, port->remote);
 	conn->conn = conn_adopt(port->task->loop, conn->fd, SIZE_MAX,
 				&conn_events, conn);
 	CHECK(conn->conn);
+	if (port->remote)
+		(void)!conn_send(conn->conn, FRAME_FILES_HELLO, NULL, -1);
 	task_wake(port->task);
 	return conn;
 }

@@ -32,7 +32,8 @@
 /* --- workloads --- */
 
 /* One kind of client. The table in workloads.c lists those of the scenarios
- * `files`, `locks` and `delegations`. Every hook but start() may be NULL. */
+ * `files`, `locks`, `delegations` and `leases`. Every hook but start() may be
+ * NULL. */
 struct workload {
 	const char *name;
 	/* Make ports. The nodes are starting; no leader is elected yet. Returns
@@ -65,7 +66,11 @@ struct port_options {
 	const char *name; /* for the story; copied */
 	uint32_t uid;	  /* as storaged sees it; also the gid */
 	bool spared;	  /* the scenario neither freezes it nor cuts it off */
+	bool remote;	  /* the client to which PORT_EXPORT is exported */
 };
+
+/* A name in the root. The remote client may write there, also as root. */
+#define PORT_EXPORT "export"
 
 /* Never NULL. The rate of its clock is within the scenario's rho. */
 struct port *port_new(struct world *world, const struct port_options *options);
@@ -73,6 +78,13 @@ struct port *port_new(struct world *world, const struct port_options *options);
 /* The process dies: its connections close, its timers are void, and no callback
  * follows. The port stays valid for the functions that only read. */
 void port_kill(struct port *port);
+
+/* Its clock gains so much from now on, which may be beyond rho. */
+void port_set_rate(struct port *port, int64_t rate_ppb);
+
+/* Call before each suspend, as a sleep hook of its host. Unlike the other
+ * callbacks it comes from inside port_suspend(). */
+void port_before_suspend(struct port *port, void (*call)(void *ctx), void *ctx);
 
 /* CLOCK_MONOTONIC_RAW, which a suspend stops, and CLOCK_BOOTTIME. */
 int64_t port_raw_ns(const struct port *port);
@@ -114,8 +126,9 @@ struct port_events {
 	void (*closed)(void *ctx, struct port_conn *conn, bool refused);
 };
 
-/* Connect to files.sock of any node. Never NULL: a failure is reported by
- * closed(). Requests may be sent at once. events is borrowed for its life. */
+/* Connect to files.sock of any node, or as a remote client to its storage port.
+ * Never NULL: a failure is reported by closed(). Requests may be sent at once.
+ * events is borrowed for its life. */
 struct port_conn *port_connect(struct port *port, uint32_t node,
 			       const struct port_events *events, void *ctx);
 
@@ -139,6 +152,13 @@ bool port_node_is_caught_up(const struct world *world, uint32_t node);
  * the callback or hook returns. One read of a node at a time. */
 bool port_node_begin_read(struct world *world, uint32_t node, struct kv *kv);
 void port_node_end_read(struct world *world, uint32_t node, struct kv *kv);
+
+/* Call whenever a node has applied an entry. One hook for each world. */
+struct machine_entry;
+void port_node_on_apply(struct world *world,
+			void (*call)(void *ctx,
+				     const struct machine_entry *entry),
+			void *ctx);
 
 /* The index of the newest checkpoint on its disk; 0: none. Also if it is down.
  */

@@ -40,6 +40,7 @@ struct wire {
 	struct task *owner; /* NULL: no listener has got it */
 	struct wire *peer;
 	uint32_t uid; /* of the owner */
+	bool remote;  /* the end of a remote client */
 	bool accepted, closed;
 	bool ended;	 /* the peer has closed it: read what has arrived */
 	bool broken;	 /* reset or timed out: read nothing */
@@ -202,8 +203,10 @@ static void break_wire(struct wire *wire)
 
 static struct listener *listener_for(const struct wire *wire)
 {
-	return &(wire->peer->node ? peer_listeners
-				  : client_listeners)[wire->node->index];
+	const bool by_port = wire->peer->node || wire->peer->remote;
+
+	return &(by_port ? peer_listeners
+			 : client_listeners)[wire->node->index];
 }
 
 static void accept_wire(void *ctx)
@@ -266,12 +269,13 @@ void wire_pair(struct task *a, struct task *b, int *a_fd, int *b_fd)
 	*b_fd = wire->peer->fd;
 }
 
-int wire_connect(struct task *client, uint32_t node, uint32_t uid)
+int wire_connect(struct task *client, uint32_t node, uint32_t uid, bool remote)
 {
 	struct world *world = client->world;
 	struct wire *wire = add_stream(client, &world->nodes[node]);
 
 	wire->uid = uid;
+	wire->remote = remote;
 	wire->patient = world_chance(world, 0.5);
 	wire->peer->patient = world_chance(world, 0.5);
 	if (is_cut(wire))
@@ -564,6 +568,8 @@ struct conn *accept_peer(struct ev_loop *loop, struct tls *tls, int fd,
 const uint8_t *get_peer_key(const struct conn *conn)
 {
 	const struct wire *far = wire_of(conn_fd(conn))->peer;
+	const struct config *config = &far->world->daemons->config;
 
-	return far->world->daemons->config.nodes[far->node->index].key;
+	return far->remote ? config->clients[0].key
+			   : config->nodes[far->node->index].key;
 }

@@ -14,9 +14,9 @@
 /* A socket pair between two processes of a node. */
 void wire_pair(struct task *a, struct task *b, int *a_fd, int *b_fd);
 
-/* Connect a client to files.sock of a node. If nobody listens there, the stream
- * ends at once. */
-int wire_connect(struct task *client, uint32_t node, uint32_t uid);
+/* Connect a client to files.sock of a node, or a remote one to its storage
+ * port. If nobody listens there, the stream ends at once. */
+int wire_connect(struct task *client, uint32_t node, uint32_t uid, bool remote);
 
 /* Did the other side accept this connection? Also after it was closed. */
 bool wire_was_accepted(int fd);

@@ -3,6 +3,7 @@
 
 #include "common/check.h"
 #include "tests/sim/client/deleg_workload.h"
+#include "tests/sim/client/lease_workload.h"
 #include "tests/sim/files/fsload.h"
 #include "tests/sim/client/lock_workload.h"
 
@@ -24,12 +25,20 @@ static const struct workload *const delegations[WORKLOADS_MAX + 1] = {
 	NULL,
 };
 
+/* Mounts that lend to their kernels. */
+static const struct workload *const leases[WORKLOADS_MAX + 1] = {
+	&lease_workload,
+	NULL,
+};
+
 const struct workload *const *workloads_of(enum sim_scenario scenario)
 {
 	if (scenario == SCENARIO_FILES)
 		return files;
 	if (scenario == SCENARIO_LOCKS)
 		return locks;
+	if (scenario == SCENARIO_LEASES)
+		return leases;
 	CHECK(scenario == SCENARIO_DELEGATIONS);
 	return delegations;
 }

@@ -1,0 +1,31 @@
+/* A thread on a mount with a lease. It calls stat(2) on paths of two steps, and
+ * now and then changes what it has found.
+ *
+ * The invariant `stale-look`: the name and the attributes that a call gives
+ * were right at some moment during that call.
+ */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_LEASE_PROGRAM_H
+#define RAFTFS_TESTS_SIM_CLIENT_LEASE_PROGRAM_H
+
+#include "tests/sim/client/lease_mount.h"
+
+/* The caller sets the first group and zeroes the rest. */
+struct lease_program {
+	struct lease_mount *mount;
+	int32_t thread;
+	uint32_t home; /* the directory of most of its paths */
+	int64_t think_ns;
+	double change_chance;
+
+	uint64_t since; /* the log index at the start of the call */
+	uint32_t place;
+	struct lease_attr found;
+	uint64_t file; /* the last regular one that it found */
+	struct lease_request request;
+	struct lease_command command;
+};
+
+/* It runs until its mount is dead. */
+void lease_program_start(struct lease_program *program);
+
+#endif
