@@ -129,12 +129,14 @@ static void write_reply(void *ctx)
 		take_reply, change);
 }
 
+/* A holder that loses its hold also resets the lease: the batch may have had
+ * an earlier attempt. */
 static void end_call(struct change *change, const struct call *call)
 {
 	struct lease_mount *mount = change->mount;
 
 	change->err = call->err;
-	if (call->err == RFS_ERR_UNKNOWN) {
+	if (call->err == RFS_ERR_UNKNOWN || call->err == RFS_ERR_HOLD_LOST) {
 		world_cover(mount->world, COVER_LEASE_DOUBTS);
 		lessee_reset(mount->lessee);
 		lease_mount_wake(mount);
