@@ -2,9 +2,9 @@
  *
  * A scenario of this folder runs workloads, in these phases:
  *
- *	start()   faults strike nodes, network and clients, for half of
- *--minutes calm()    everything is repaired, until done() holds for all
- * workloads then a rest that is longer than every timeout, with checkpoints
+ *	start()   faults strike everything, for half of --minutes
+ *	calm()    all is repaired, until done() holds for all workloads
+ *	          then a rest longer than every timeout, with checkpoints
  *	finish()  all nodes are up and have applied the whole log
  *
  * A port is one client process, with a clock, timers and connections. All
