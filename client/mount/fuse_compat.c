@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <fuse3/fuse_lowlevel.h>
 #include <linux/fuse.h>
+#include <poll.h>
 #include <pthread.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -110,6 +111,11 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 		errno = ENODEV;
 	else
 		bytes = write_through(&notice_detour, fd, parts, count);
+	/* After an unmount, Linux 6.1 says ENOENT and 7.3 says EINVAL. libfuse
+	 * would log the latter, once for each inode. */
+	if (bytes < 0 && errno == EINVAL &&
+	    poll(&(struct pollfd){.fd = fd}, 1, 0) > 0)
+		errno = ENOENT;
 	pthread_rwlock_unlock(&notifying);
 	return bytes;
 }

@@ -3,17 +3,16 @@
 # that lack it, and the watcher of a mount that dies. Also what operators see of leases.
 # The mounts and the hook run in the network namespace of node 1, so the hook reaches no
 # mount of another test.
-# shellcheck source=tests/system/lib/lib.sh
-. "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/helpers.sh
+. "$(dirname "$0")/../lib/helpers.sh"
 
-needs_fuse
 ulimit -c 0
 M=$W/m
 pid=
 
 mount_lease() { # [command...]
 	mkdir -p "$M"
-	(exec nsenter --net="/run/netns/$NS-n1" "$@" "$B/raftfs-mount" -f -o "lease${more:-}" \
+	(exec nsenter --net="/run/netns/$NS-n1" "$@" "$B/raftfs-mount" -f -o lease \
 		"$W/n1/run/files.sock" "$M") 2>"$W/mount.log" &
 	pid=$!
 	wait_until 20 grep -q " $M " "/proc/$pid/mountinfo"
@@ -91,6 +90,8 @@ lends && ! process_ended "$child"
 ok "signals of others do not end it or the connection" $?
 umount -i "$M" && wait "$pid" && [ ! -e "/proc/$child" ]
 ok "it ends with an unmount" $?
+! grep 'writing device' "$W/mount.log"
+ok "the drops after an unmount log no error" $?
 
 for signal in KILL ABRT; do
 	mount_lease && lends && child=$(watcher)
