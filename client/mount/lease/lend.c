@@ -200,30 +200,34 @@ struct lend_timeouts lend_entry(struct lend *lend,
 				      .name_s = promise(lend, name_ns, now)};
 }
 
-/* A drop can miss the attributes of such a reply, so they are lent only for the
- * permission check that follows it. The name is safe, because the kernel has
- * the directory's lock. */
-void lend_made(struct lend *lend, struct lent_place place, uint64_t tick,
-	       bool is_private, struct fuse_entry_out *reply)
+/* The name is safe, because the kernel has the directory's lock. A drop can
+ * miss the attributes of such a reply, so only those of a held inode are lent,
+ * for the permission check that follows. */
+void lend_made(struct lend *lend, const struct lend_made *made,
+	       struct fuse_entry_out *reply)
 {
 	struct leases *leases = lend->leases;
 	const struct lent_now now = leases_now();
 	const struct raftfs_attr attr = {.ino = reply->nodeid,
 					 .mode = reply->attr.mode};
 	const struct lend_entry entry = {
-		.dir = place.dir,
-		.name = place.name,
-		.is_private = is_private,
+		.dir = made->place.dir,
+		.name = made->place.name,
+		.is_private = made->is_private,
 		.attr = &attr,
 	};
+	int64_t attr_ns = 0, name_ns = 0;
 
-	lessee_expect(leases->lessee, attr.ino + LESSEE_BLOCK, now.lease_ns);
-	lend->tick = tick;
-	const int64_t attr_ns = lend_attributes(lend, &attr, true, now);
-
+	lend->tick = made->tick;
+	if (made->is_held) {
+		lessee_expect(leases->lessee, attr.ino + LESSEE_BLOCK,
+			      now.lease_ns);
+		attr_ns = lend_attributes(lend, &attr, true, now);
+	}
 	lend->tick = leases->lessee->tick;
-	const int64_t name_ns = lend_name(lend, &entry, now);
-
+	if (lessee_left_ns(leases->lessee, entry.dir, made->tick,
+			   now.lease_ns) > 0)
+		name_ns = lend_name(lend, &entry, now);
 	reply->attr_valid_nsec = (uint32_t)MIN(attr_ns, MADE_NS);
 	reply->entry_valid_nsec = (uint32_t)MIN(name_ns, NS_PER_SEC - 1);
 	if (attr_ns > 0 || name_ns > 0)

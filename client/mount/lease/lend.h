@@ -39,11 +39,18 @@ struct lend_timeouts lend_entry(struct lend *lend,
 /* For GETATTR, after gate_pass(). */
 double lend_attr(struct lend *lend, const struct raftfs_attr *attr);
 
-/* Under the lock, for the reply that gives the kernel a new inode which is
- * held. tick: from before the change. Write the reply with lend_write(). */
+struct lend_made {
+	struct lent_place place;
+	uint64_t tick; /* from before the change */
+	bool is_held;
+	bool is_private; /* as in struct lend_entry */
+};
+
+/* Under the lock, for the reply that gives the kernel a new inode. Write the
+ * reply with lend_write(). */
 struct fuse_entry_out;
-void lend_made(struct lend *lend, struct lent_place place, uint64_t tick,
-	       bool is_private, struct fuse_entry_out *reply);
+void lend_made(struct lend *lend, const struct lend_made *made,
+	       struct fuse_entry_out *reply);
 
 /* A fuse_compat_writer, with the lend as ctx. */
 ssize_t lend_write(void *ctx, int fd, struct iovec *parts, int count);

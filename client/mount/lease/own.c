@@ -132,11 +132,16 @@ static ssize_t write_reply(void *ctx, int fd, struct iovec *parts, int count)
 	struct leases *leases = own->leases;
 	const struct fuse_out_header *head = parts[0].iov_base;
 	const size_t places = place_count(own);
-	struct fuse_entry_out *made =
+	struct fuse_entry_out *entry =
 		own->makes && count > 1 ? parts[1].iov_base : NULL;
-	const bool is_held =
-		made != NULL && deleg_has(leases->deps.hold, made->nodeid);
-	const bool is_private = is_held && session_squashes(leases->deps.fs);
+	const struct lend_made made = {
+		.place = own->places[0],
+		.tick = own->tick,
+		.is_held = entry != NULL &&
+			   deleg_has(leases->deps.hold, entry->nodeid),
+		.is_private =
+			entry != NULL && session_squashes(leases->deps.fs),
+	};
 	struct lend lend = {.leases = leases, .kind = DEADLINE_ENTRY};
 
 	leases_lock(leases);
@@ -146,8 +151,8 @@ static ssize_t write_reply(void *ctx, int fd, struct iovec *parts, int count)
 		lessee_naming_end(leases->lessee, own->phase);
 	if (head->error == 0)
 		follow_names(own);
-	if (is_held)
-		lend_made(&lend, own->places[0], own->tick, is_private, made);
+	if (entry != NULL)
+		lend_made(&lend, &made, entry);
 	const uint64_t numbers = leases->names.numbers;
 
 	leases_unlock(leases);
@@ -172,6 +177,9 @@ static enum rfs_err find_named(struct leases *leases, struct lent_place place,
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
+	if (!deleg_has(leases->deps.hold, place.dir) &&
+	    cache_known_name(leases->deps.cache, place.dir, place.name, ino))
+		return RFS_ERR_OK;
 	if (!deleg_lookup(leases->deps.hold, place.dir, place.name, &attr,
 			  &err))
 		err = cache_lookup(leases->deps.cache, place.dir, place.name,

@@ -2,7 +2,9 @@
  * change (lease/own.h). */
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 
+#include "client/mount/fuse_compat.h"
 #include "client/mount/lease/own.h"
 #include "client/mount/mount.h"
 
@@ -58,8 +60,9 @@ static void leased_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
 static void leased_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 			  mode_t mode, struct fuse_file_info *fi)
 {
-	if (begin(req,
-		  &(struct own){.places = {{parent, name}}, .makes = true}))
+	struct own own = {.places = {{parent, name}}, .makes = true};
+
+	if (strcmp(name, FUSE_COMPAT_UNNAMED) == 0 || begin(req, &own))
 		data_create(req, parent, name, mode, fi);
 }
 
