@@ -97,6 +97,7 @@ GATE: Table = {
     'lease-round-late': (NAMES, 'if (name->number > numbers)', 'if (false)'),
     'lease-wait-anew': (NAMES, 'dir->doubt_number = lent->numbers;', ''),
     'lease-gate-own': (NAMES, 'shut(lent, name->dir, changer);', ';'),
+    'lease-gate-rename': (NAMES, 'dir->changer = changer;', 'dir->changer = changer; dir->change_count++;'),
     'lease-gate-caller': (NAMES, '= now_raw_ns + LENT_NAMES_CALLER_NS;', '= now_raw_ns;'),
     'lease-gate-free': (NAMES, 'if (dir->change_number <= numbers)', 'if (true)'),
 }

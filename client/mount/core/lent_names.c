@@ -282,7 +282,7 @@ struct lent_waiter lent_names_wait(const struct lent_names *lent,
 	return (struct lent_waiter){
 		.look = *look,
 		.doubts = is_in_doubt(lent, dir, look->version, now),
-		.change_number = dir->change_number,
+		.change_count = dir->change_count,
 		.doubt_number = dir->doubt_number,
 		.expired_raw_ns = MAX(dir->until_raw_ns,
 				      now.raw_ns + LENT_NAMES_CALLER_NS),
@@ -308,7 +308,7 @@ int64_t lent_names_pass_raw_ns(const struct lent_names *lent,
 {
 	const bool doubts = waiter->doubts &&
 			    is_in_doubt(lent, dir, waiter->look.version, now);
-	const int64_t shut_raw_ns = dir->change_number == waiter->change_number
+	const int64_t shut_raw_ns = dir->change_count == waiter->change_count
 					    ? dir->shut_until_raw_ns
 					    : 0;
 
@@ -356,8 +356,10 @@ void lent_names_change_begin(struct lent_names *lent, struct lent_place place,
 {
 	struct lent_name *name = find(lent, place);
 
-	if (name != NULL)
-		shut(lent, name->dir, changer);
+	if (name == NULL)
+		return;
+	name->dir->change_count++;
+	shut(lent, name->dir, changer);
 }
 
 void lent_names_forget(struct lent_names *lent, struct lent_place place)

@@ -57,6 +57,7 @@ struct lent_dir {
 	int64_t shut_until_raw_ns;
 	int32_t changer;	/* its thread */
 	uint64_t change_number; /* of lent_names.numbers */
+	uint64_t change_count;	/* begun; a rename shuts the gate twice */
 
 	unsigned int users; /* the host's; it keeps the record */
 	bool has_round;	    /* the host's */
@@ -115,7 +116,7 @@ struct lent_waiter {
 	struct lessee_look look;
 	bool doubts; /* a round must compare the names, not only wait for the
 			lock */
-	uint64_t change_number;
+	uint64_t change_count;
 	uint64_t doubt_number;
 	int64_t expired_raw_ns;
 };

@@ -273,6 +273,26 @@ static void the_changer_or_a_free_lock_opens_it_earlier(void **state)
 	assert_null(changed_gate());
 }
 
+static void a_waiter_passes_with_the_next_change_but_not_before(void **state)
+{
+	const struct lessee_look look = look_at(DIR);
+
+	(void)state;
+	assert_true(lends(a) && lends(b));
+	lent_names_change_begin(&lent, a, CHANGER);
+	lent_names_change_begin(&lent, b, CHANGER);
+	struct lent_dir *dir = changed_gate();
+	const struct lent_waiter waiter =
+		lent_names_wait(&lent, dir, &look, now());
+
+	assert_true(lent_names_move(&lent, a, b, false, CHANGER, now()));
+	end_change(DIR);
+	assert_int_equal(lent_names_pass_raw_ns(&lent, dir, &waiter, now()),
+			 now().raw_ns + LENT_NAMES_CALLER_NS);
+	lent_names_change_begin(&lent, b, CHANGER);
+	assert_int_equal(lent_names_pass_raw_ns(&lent, dir, &waiter, now()), 0);
+}
+
 static void a_rename_carries_the_record(void **state)
 {
 	(void)state;
@@ -323,6 +343,7 @@ static void a_waiter_waits_anew_for_a_doubtful_name(void **state)
 
 	assert_false(waiter.doubts || lent_names_wait_anew(dir, &waiter));
 	assert_true(lent_names_move(&lent, a, far, false, CHANGER, now()));
+	end_change(FAR_DIR);
 	assert_true(lent_names_wait_anew(dir, &waiter));
 	assert_false(lent_names_wait_anew(dir, &waiter));
 	assert_int_equal(lent_names_pass_raw_ns(&lent, dir, &waiter, now()),
@@ -419,6 +440,7 @@ int main(void)
 		TEST(names_outlast_a_suspend_and_a_late_caller),
 		TEST(an_own_change_shuts_the_gate_until_its_reply_is_taken),
 		TEST(the_changer_or_a_free_lock_opens_it_earlier),
+		TEST(a_waiter_passes_with_the_next_change_but_not_before),
 		TEST(a_rename_carries_the_record),
 		TEST(an_exchange_carries_both),
 		TEST(a_doubtful_name_carries_its_doubt),
