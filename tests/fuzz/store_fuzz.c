@@ -114,6 +114,8 @@ static void one(struct testfs *fs, uint64_t lessee, const uint8_t *step)
 		testfs_sha256(request.data.data, request.data.len,
 			      command.sha256);
 	}
+	/* As mutation.c sets it. A whiteout cannot be encoded without it. */
+	command.depth_limited = command.op == COMMAND_RENAME;
 	if (command_check(&command) != RFS_ERR_OK ||
 	    command_encode(&command, image, sizeof(image), &used) != RFS_ERR_OK)
 		abort();
