@@ -96,6 +96,7 @@ GATE: Table = {
     'lease-name-relent': (NAMES, '&& found->number == number', ''),
     'lease-round-late': (NAMES, 'if (name->number > numbers)', 'if (false)'),
     'lease-wait-anew': (NAMES, 'dir->doubt_number = lent->numbers;', ''),
+    'lease-wait-reset': (NAMES, '&& waiter->reset_tick == lent->lessee->reset_tick', ''),
     'lease-gate-own': (NAMES, 'shut(lent, name->dir, changer);', ';'),
     'lease-gate-rename': (NAMES, 'dir->changer = changer;', 'dir->changer = changer; dir->change_count++;'),
     'lease-gate-caller': (NAMES, '= now_raw_ns + LENT_NAMES_CALLER_NS;', '= now_raw_ns;'),

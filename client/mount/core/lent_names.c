@@ -284,17 +284,21 @@ struct lent_waiter lent_names_wait(const struct lent_names *lent,
 		.doubts = is_in_doubt(lent, dir, look->version, now),
 		.change_count = dir->change_count,
 		.doubt_number = dir->doubt_number,
+		.reset_tick = lent->lessee->reset_tick,
 		.expired_raw_ns = MAX(dir->until_raw_ns,
 				      now.raw_ns + LENT_NAMES_CALLER_NS),
 	};
 }
 
-bool lent_names_wait_anew(const struct lent_dir *dir,
+bool lent_names_wait_anew(const struct lent_names *lent,
+			  const struct lent_dir *dir,
 			  struct lent_waiter *waiter)
 {
-	if (waiter->doubt_number == dir->doubt_number)
+	if (waiter->doubt_number == dir->doubt_number &&
+	    waiter->reset_tick == lent->lessee->reset_tick)
 		return false;
 	waiter->doubt_number = dir->doubt_number;
+	waiter->reset_tick = lent->lessee->reset_tick;
 	waiter->doubts = true;
 	waiter->expired_raw_ns = MAX(waiter->expired_raw_ns, dir->until_raw_ns);
 	return true;

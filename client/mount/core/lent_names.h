@@ -118,6 +118,7 @@ struct lent_waiter {
 			lock */
 	uint64_t change_count;
 	uint64_t doubt_number;
+	uint64_t reset_tick;
 	int64_t expired_raw_ns;
 };
 
@@ -128,8 +129,10 @@ struct lent_waiter lent_names_wait(const struct lent_names *lent,
 				   struct lent_now now);
 
 /* Call before each decision about a waiter. True: a rename has brought a name
- * in doubt, so no round that has begun until now lets it pass. */
-RFS_MUST_USE bool lent_names_wait_anew(const struct lent_dir *dir,
+ * in doubt, or the change that it waits for has an unknown outcome. So no round
+ * that has begun until now lets it pass. */
+RFS_MUST_USE bool lent_names_wait_anew(const struct lent_names *lent,
+				       const struct lent_dir *dir,
 				       struct lent_waiter *waiter);
 
 /* When it passes, unless a round that began after it came ends earlier. */

@@ -151,7 +151,8 @@ static int64_t keep_gates(void *ctx)
 	const struct lent_now now = leases_now();
 
 	DL_FOREACH_SAFE (leases->waiters, waiter, next) {
-		if (lent_names_wait_anew(waiter->dir, &waiter->rule)) {
+		if (lent_names_wait_anew(&leases->names, waiter->dir,
+					 &waiter->rule)) {
 			waiter->round = NULL;
 			waiter->had_round = waiter->passes = false;
 		}

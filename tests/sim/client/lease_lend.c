@@ -270,7 +270,8 @@ static void keep_gates(void *ctx)
 			end_round(mount, round);
 	}
 	DL_FOREACH_SAFE (mount->waiters, request, next) {
-		if (lent_names_wait_anew(request->gate, &request->waiter)) {
+		if (lent_names_wait_anew(&mount->names, request->gate,
+					 &request->waiter)) {
 			request->round = NULL;
 			request->had_round = request->passes = false;
 		}

@@ -341,13 +341,32 @@ static void a_waiter_waits_anew_for_a_doubtful_name(void **state)
 	struct lent_dir *dir = gate(FAR_DIR, TEST_VERSION, READER);
 	struct lent_waiter waiter = lent_names_wait(&lent, dir, &look, now());
 
-	assert_false(waiter.doubts || lent_names_wait_anew(dir, &waiter));
+	assert_false(waiter.doubts ||
+		     lent_names_wait_anew(&lent, dir, &waiter));
 	assert_true(lent_names_move(&lent, a, far, false, CHANGER, now()));
 	end_change(FAR_DIR);
-	assert_true(lent_names_wait_anew(dir, &waiter));
-	assert_false(lent_names_wait_anew(dir, &waiter));
+	assert_true(lent_names_wait_anew(&lent, dir, &waiter));
+	assert_false(lent_names_wait_anew(&lent, dir, &waiter));
 	assert_int_equal(lent_names_pass_raw_ns(&lent, dir, &waiter, now()),
 			 expired_raw_ns);
+}
+
+static void a_waiter_waits_anew_after_an_unknown_outcome(void **state)
+{
+	const struct lessee_look look = look_of(DIR, TEST_VERSION + 1);
+
+	(void)state;
+	assert_true(lends(a));
+	lent_names_change_begin(&lent, a, CHANGER);
+	struct lent_dir *dir = changed_gate();
+	struct lent_waiter waiter = lent_names_wait(&lent, dir, &look, now());
+
+	lessee_reset(lessee);
+	end_change(DIR);
+	assert_true(lent_names_wait_anew(&lent, dir, &waiter));
+	assert_false(lent_names_wait_anew(&lent, dir, &waiter));
+	assert_int_equal(lent_names_pass_raw_ns(&lent, dir, &waiter, now()),
+			 now().raw_ns + LEASES_TIMEOUT_NS + LEASES_MARGIN_NS);
 }
 
 /* --- random courses --- */
@@ -445,6 +464,7 @@ int main(void)
 		TEST(an_exchange_carries_both),
 		TEST(a_doubtful_name_carries_its_doubt),
 		TEST(a_waiter_waits_anew_for_a_doubtful_name),
+		TEST(a_waiter_waits_anew_after_an_unknown_outcome),
 		TEST(records_stay_consistent_and_end_with_their_names),
 	};
 
