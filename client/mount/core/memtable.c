@@ -1,11 +1,15 @@
 /* The operations of a key-value store on a skip list. */
 #include "client/mount/core/memtable.h"
 
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/prng.h"
 #include "common/skiplist.h"
+#include "common/treehash.h"
+
+#define RECENT 256u
 
 struct record {
 	uint8_t *value;
@@ -17,18 +21,28 @@ struct record {
 struct memtable {
 	void *list;
 	struct record *cursor;
+	struct record
+		*recent[RECENT]; /* by a hash of the key; saves searches */
 	struct prng prng;
 	size_t bytes;
 };
 
+/* Keys are short, so a call of memcmp() would cost more than the comparison. */
 static int compare(const struct record *record, struct bytes key)
 {
 	const size_t shared =
 		record->key_bytes < key.bytes ? record->key_bytes : key.bytes;
-	const int order = memcmp(record->key, key.data, shared);
+	size_t at = 0;
 
-	if (order != 0)
-		return order;
+	for (uint64_t left, right; at + 8 <= shared; at += 8) {
+		memcpy(&left, record->key + at, 8);
+		memcpy(&right, key.data + at, 8);
+		if (left != right)
+			return be64toh(left) < be64toh(right) ? -1 : 1;
+	}
+	for (; at < shared; at++)
+		if (record->key[at] != key.data[at])
+			return record->key[at] < key.data[at] ? -1 : 1;
 	return (record->key_bytes > key.bytes) -
 	       (record->key_bytes < key.bytes);
 }
@@ -61,13 +75,21 @@ static struct bytes value_of(const struct record *record)
 	return (struct bytes){record->value, record->value_bytes};
 }
 
+static struct record **recent_of(struct memtable *store, struct bytes key)
+{
+	return &store->recent[treehash_name(0, key.data, key.bytes) % RECENT];
+}
+
 static enum rfs_err get(void *txn, struct bytes key, struct bytes *value)
 {
+	struct record **recent = recent_of(txn, key);
 	struct skiplist_path path;
-	struct record *record = find(txn, key, &path);
+	struct record *record =
+		is_found(*recent, key) ? *recent : find(txn, key, &path);
 
 	if (!is_found(record, key))
 		return RFS_ERR_NOENT;
+	*recent = record;
 	*value = value_of(record);
 	return RFS_ERR_OK;
 }
@@ -123,6 +145,7 @@ static enum rfs_err del(void *txn, struct bytes key)
 
 	if (!is_found(record, key))
 		return RFS_ERR_NOENT;
+	*recent_of(store, key) = NULL;
 	store->bytes -= cost(record);
 	release(record);
 	skiplist_remove(&path);
