@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "client/lib/asker.h"
+#include "common/os/process.h"
 
 #if FUSE_VERSION < FUSE_MAKE_VERSION(3, 17)
 /* Both carry a struct fuse_create_in and a name, and have the same answer. */
@@ -75,6 +76,12 @@ void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
 
 static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 {
+	static _Thread_local bool is_prepared;
+
+	/* A program waits for each request, and most take microseconds. */
+	if (!is_prepared)
+		process_wake_soon();
+	is_prepared = true;
 	ssize_t bytes = read(fd, buffer, room);
 
 	(void)userdata;
