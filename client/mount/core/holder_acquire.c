@@ -252,6 +252,7 @@ static bool begin_hold(struct holder *holder, struct holder_now now,
 		deleg_tree_free(tree);
 		return false;
 	}
+	holder->outbox.background_bytes = holder->background_bytes;
 	holder->state = HOLDER_ACTIVE;
 	holder->number = acquire->number;
 	holder->lease = acquire->lease;

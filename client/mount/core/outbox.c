@@ -193,7 +193,8 @@ uint64_t outbox_count(const struct outbox *outbox)
 
 bool outbox_has_full(const struct outbox *outbox)
 {
-	return outbox->batches != NULL && outbox->batches->next != NULL;
+	return outbox->batches != NULL && outbox->batches->next != NULL &&
+	       outbox->bytes > outbox->background_bytes;
 }
 
 bool outbox_has_begun(const struct outbox *outbox)

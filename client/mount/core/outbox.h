@@ -26,6 +26,7 @@ struct outbatch {
 };
 
 struct outbox {
+	size_t background_bytes;  /* full batches wait while there is no more */
 	uint64_t session;	  /* whose commands they are */
 	struct outbatch *batches; /* oldest first; the last one takes more */
 	size_t bytes;
@@ -64,7 +65,7 @@ bool outbox_is_empty(const struct outbox *outbox);
 /* How many changes wait; writes that became one count once. */
 uint64_t outbox_count(const struct outbox *outbox);
 
-/* Is there a batch that takes no more? */
+/* Is there a batch that takes no more, and should it be sent? */
 bool outbox_has_full(const struct outbox *outbox);
 
 /* Was a batch given by outbox_next(), and not yet called sent? */

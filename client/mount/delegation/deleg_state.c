@@ -7,6 +7,10 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 
+/* On a node, the commit takes processor time from the program. So a burst of
+ * this size is sent only when it is due. */
+#define BACKGROUND_BYTES ((size_t)8 * 1024 * 1024)
+
 static void on_changed(void *lent, uint64_t ino)
 {
 	dir_attr_leases_changed(lent, ino);
@@ -27,6 +31,8 @@ void deleg_state_init(struct deleg_state *hold, struct cache *cache,
 	pthread_cond_init(&hold->changed, NULL);
 	holder_init(&hold->holder, commit_ns);
 	hold->holder.is_remote = session_is_remote(hold->fs);
+	hold->holder.background_bytes =
+		hold->holder.is_remote ? 0 : BACKGROUND_BYTES;
 	hold->holder.changed = on_changed;
 	hold->holder.changed_ctx = &hold->lent;
 }
