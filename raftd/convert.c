@@ -86,7 +86,6 @@ static void convert_append(const struct raft_message *m,
 	to->commit_index = m->append.commit_index;
 	to->round = m->append.round;
 	to->rank = m->append.rank;
-	to->awaited = m->append.awaited;
 	to->rest_ns = m->append.rest_ns;
 	to->interval_ns = m->append.interval_ns;
 	for (uint32_t i = 0; i < m->append.count; i++) {
@@ -207,7 +206,6 @@ static enum rfs_err parse_append(const DistributedFs__RaftMessage *in,
 	m->append.commit_index = in->commit_index;
 	m->append.round = in->round;
 	m->append.rank = in->rank;
-	m->append.awaited = in->awaited;
 	m->append.rest_ns = in->rest_ns;
 	m->append.interval_ns = in->interval_ns;
 	m->append.entries = entries;

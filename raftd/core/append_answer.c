@@ -30,13 +30,11 @@ struct raft_message *append_answer(struct raft *raft, bool accepted)
 	return reply;
 }
 
-struct raft_message *append_accept(struct raft *raft)
+void append_accept(struct raft *raft)
 {
-	struct raft_message *reply = append_answer(raft, true);
-
 	raft->answered_match = append_match(raft);
-	reply->append_reply.match_index = raft->answered_match;
-	return reply;
+	append_answer(raft, true)->append_reply.match_index =
+		raft->answered_match;
 }
 
 void append_answer_durable(struct raft *raft)

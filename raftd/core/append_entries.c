@@ -214,10 +214,8 @@ void append_receive(struct raft *raft, const struct raft_message *m)
 		raft->verified_index = last;
 	raft_set_commit(raft, min_u64(m->append.commit_index, last));
 	if (new_round || append_match(raft) > raft->answered_match ||
-	    nothing_new)
+	    nothing_new || readers_owes_receipt(raft))
 		append_accept(raft);
-	else if (readers_owes_receipt(raft))
-		append_accept(raft)->lazy = m->append.awaited;
 }
 
 /* From our append to its word that it is durable there: what our own disk is
@@ -226,7 +224,6 @@ static void append_note_disk(struct raft *raft, struct peer *peer,
 			     uint64_t match)
 {
 	if (match >= raft->term_first_index &&
-	    match != peer->progress.held_index &&
 	    match >= log_first_index(&raft->log))
 		fitness_note_disk(&peer->disk,
 				  raft->now.raw_ns -

@@ -148,19 +148,13 @@ static uint32_t distance(const struct raft *raft, uint32_t position)
 	return raft->peers[position].id - raft->config.self;
 }
 
-/* A spare (pace.c) will soon lack entries again, and then cannot be elected. */
-static bool is_fresh(const struct raft *raft, uint32_t position)
-{
-	const struct progress *p = &raft->peers[position].progress;
-
-	return p->match_index >= raft->commit_index && !p->paced;
-}
-
 /* Does a go before b? By use, clock, disk and log. */
 static bool goes_before(const struct raft *raft, uint32_t a, uint32_t b)
 {
+	uint64_t commit = raft->commit_index;
 	bool useful_a = is_eligible(raft, a), useful_b = is_eligible(raft, b);
-	bool fresh_a = is_fresh(raft, a), fresh_b = is_fresh(raft, b);
+	bool fresh_a = raft->peers[a].progress.match_index >= commit;
+	bool fresh_b = raft->peers[b].progress.match_index >= commit;
 	uint32_t disk_a = disk_class(fitness_peer_disk_ns(raft, a));
 	uint32_t disk_b = disk_class(fitness_peer_disk_ns(raft, b));
 

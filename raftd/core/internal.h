@@ -21,7 +21,6 @@
  *   protocol	append_entries request_vote configure timeout_now election
  *		replicate install_snapshot reads rescue lease_records
  *   answers	idle_wake append_answer idle replicate_round heartbeat fitness
- *		pace
  *   log	founding raft_append configure_log
  *   role	role reads_queue readers reads_lease
  *   state	raft_effects setting absent slots rtt present repair peer, and
@@ -88,12 +87,8 @@ struct progress {
 	bool probe_waits;      /* for its answer, or the next round */
 	bool round_due;	       /* owes it a message: a heartbeat, a round */
 	uint64_t sent_commit;  /* what it was last told */
-	int64_t batch_raw_ns;  /* when it last got entries (pace.c) */
-	uint64_t held_index;   /* the last entry that was held back */
 	uint64_t acked_round;
 	uint32_t rank; /* its place in line, as of the last heartbeat */
-	bool paced;    /* entries were held back since the last heartbeat */
-	bool awaited;  /* commits wait for its disk (pace.c) */
 	bool absent;   /* as our newest record says (absent.c) */
 	bool idle;     /* as its last message says (idle.h) */
 	int64_t patience_ns, bound_ns; /* likewise (heartbeat.h) */
@@ -220,7 +215,6 @@ struct raft {
 	uint64_t absent_own_index; /* this term's newest record; 0: none */
 	int64_t readers_deadline_raw_ns; /* a commit waits for a lease that ends
 					  * then (L2); RAFT_NEVER: none does */
-	int64_t pace_deadline_raw_ns; /* entries gather until then (pace.c) */
 	int64_t heartbeat_deadline_raw_ns;
 	uint32_t heartbeats; /* since the present round began */
 	uint64_t round;
@@ -403,7 +397,7 @@ void append_reply_receive(struct raft *raft,
 /* append_answer.c */
 uint64_t append_match(const struct raft *raft);
 /* Tell the leader what is durable: in any case, or if that is news to it. */
-struct raft_message *append_accept(struct raft *raft);
+void append_accept(struct raft *raft);
 void append_answer_durable(struct raft *raft);
 /* An answer to the leader, to be completed. */
 struct raft_message *append_answer(struct raft *raft, bool accepted);
@@ -440,14 +434,6 @@ void replicate_start(struct raft *raft);
 void replicate_heartbeat(struct raft *raft);
 void replicate_advance_commit(struct raft *raft);
 void replicate_flush(struct raft *raft);
-
-/* pace.c; `at` is a position in raft.peers, and sets are bits by position. */
-/* The followers that commits need not wait for. */
-uint32_t pace_spares(const struct raft *raft);
-/* Does a commit wait for the disk of this member while the spares are late? */
-bool pace_awaits(const struct raft *raft, uint32_t spares, uint32_t at);
-/* True: the unsent entries of this follower wait. Else send them now. */
-bool pace_holds(struct raft *raft, uint32_t spares, uint32_t at);
 
 /* replicate_round.c */
 /* A round begins after so many heartbeats at the latest. */

@@ -103,7 +103,6 @@ struct raft *raft_new(const struct raft_config *config,
 	raft->c1_deadline_raw_ns = RAFT_NEVER;
 	raft->transfer_deadline_raw_ns = RAFT_NEVER;
 	raft->readers_deadline_raw_ns = RAFT_NEVER;
-	raft->pace_deadline_raw_ns = RAFT_NEVER;
 	prng_seed(&raft->prng, config->seed);
 	prng_seed(&raft->reader_prng, ~config->seed);
 	readers_begin_session(raft);
@@ -497,7 +496,6 @@ int64_t raft_deadline_ns(const struct raft *raft)
 	if (raft->idle.phase != IDLE_RESTING)
 		due_ns = earlier(due_ns, election_quorum_deadline_ns(raft));
 	due_ns = earlier(due_ns, raft->c1_deadline_raw_ns);
-	due_ns = earlier(due_ns, raft->pace_deadline_raw_ns);
 	due_ns = earlier(due_ns, raft->readers_deadline_raw_ns);
 	return earlier(due_ns, raft->transfer_deadline_raw_ns);
 }

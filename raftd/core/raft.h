@@ -336,8 +336,6 @@ struct raft_message {
 					* leader is lost, from 1; 0: none */
 			int64_t rest_ns; /* the next one may be so much late */
 			int64_t interval_ns; /* of heartbeats; 0: not told */
-			bool awaited; /* the commit waits for the receiver's
-				       * disk, so a receipt need not hurry */
 		} append;
 		struct {
 			bool accepted;
@@ -809,7 +807,6 @@ struct raft_view {
 		uint64_t commits_waited_lease; /* G2 held a commit back */
 		uint64_t reader_leases;	  /* granted (L1) */
 		uint64_t commits_waited_reader; /* L2 held a commit back */
-		uint64_t entries_held;		/* for a spare (U-11) */
 		uint64_t leases_given_up; /* G2 did not wait: I10 or I11 */
 		uint64_t handed_over; /* by own decision, as handed_over says */
 		uint64_t repairs; /* floors reached again */

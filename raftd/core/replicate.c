@@ -39,8 +39,6 @@ void replicate_heartbeat(struct raft *raft)
 		raft->peers[i].progress.round_due = true;
 		raft->peers[i].progress.rank = fitness_rank(raft, i);
 	}
-	for (uint32_t i = 0; i < raft->peer_count; i++)
-		raft->peers[i].progress.paced = false;
 }
 
 /* I10: the term ended with its leader giving up the lease, as its last word.
@@ -240,7 +238,6 @@ static void send_append(struct raft *raft, uint32_t to, struct progress *p,
 	m->append.commit_index = raft->commit_index;
 	m->append.round = raft->round;
 	m->append.rank = p->rank;
-	m->append.awaited = p->awaited;
 	m->append.rest_ns = idle_rest_ns(raft);
 	present_answer_follower(raft, m);
 	m->append.interval_ns = raft->heartbeat.interval_ns;
@@ -298,9 +295,6 @@ static void flush_stream(struct raft *raft, uint32_t to, struct progress *p)
 
 void replicate_flush(struct raft *raft)
 {
-	const uint32_t spares = pace_spares(raft);
-
-	raft->pace_deadline_raw_ns = RAFT_NEVER;
 	for (uint32_t i = 0; i < raft->peer_count; i++) {
 		struct progress *p = &raft->peers[i].progress;
 		uint32_t to = raft->peers[i].id;
@@ -309,7 +303,6 @@ void replicate_flush(struct raft *raft)
 			continue;
 		CHECK(p->next_index > p->match_index);
 		CHECK(p->next_index <= log_last_index(&raft->log) + 1);
-		p->awaited = pace_awaits(raft, spares, i);
 		if (p->state != PROGRESS_SNAPSHOT &&
 		    p->next_index < log_first_index(&raft->log)) {
 			p->state = PROGRESS_SNAPSHOT;
@@ -319,7 +312,7 @@ void replicate_flush(struct raft *raft)
 			flush_snapshot(raft, to, p);
 		else if (p->state == PROGRESS_PROBE)
 			flush_probe(raft, to, p);
-		else if (!pace_holds(raft, spares, i))
+		else
 			flush_stream(raft, to, p);
 	}
 }

@@ -72,7 +72,6 @@ static void entries_survive(void **state)
 			    .previous_term = 4,
 			    .commit_index = 9,
 			    .round = 1000,
-			    .awaited = true,
 			    .entries = sent,
 			    .count = 2 },
 	};
@@ -83,7 +82,6 @@ static void entries_survive(void **state)
 	assert_int_equal(round_trip(&m, &parsed, &got), RFS_ERR_OK);
 	assert_int_equal(got.append.previous_index, 10);
 	assert_int_equal(got.append.round, 1000);
-	assert_true(got.append.awaited);
 	assert_int_equal(got.append.count, 2);
 	assert_int_equal(got.append.entries[0].stamp.ts_ns, -5);
 	assert_memory_equal(got.append.entries[0].data, "hello", 5);

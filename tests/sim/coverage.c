@@ -166,9 +166,6 @@ void coverage_step(struct world *world, struct node *node,
 				world_cover(world, COVER_RELINQUISHED);
 	}
 	cover_readers(world, &node->host.view.counters, &before->counters);
-	if (node->host.view.counters.entries_held >
-	    before->counters.entries_held)
-		world_cover(world, COVER_SPARE_WAITS);
 	cover_roles(world, node, before);
 	cover_round_trips(world, node);
 	for (uint32_t i = 0; i < effects->send_count; i++)

@@ -33,7 +33,6 @@ struct node;
 	X(READS_PAST_RECEIVED, "such past entries that cannot change them",     \
 	  true)                                                                \
 	X(READER_WAITS, "commits that waited for a reader (L2)", true)          \
-	X(SPARE_WAITS, "entries held back for a spare (U-11)", false)           \
 	X(READER_LEASES, "reader leases granted (L1)", true)                    \
 	X(READS_EVENT_LEASE, "reads by lease inside raft", false)              \
 	X(READS_QUORUM, "reads by quorum", true)                               \
