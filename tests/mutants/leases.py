@@ -60,7 +60,7 @@ ASKING: Table = {
     'lease-kept': (LESSEE, '&& block->returned_tick <= tick', ''),
     'lease-own-under-way': (LESSEE, 'slot->changing == 0 && slot->tick', 'slot->tick'),
     'lease-own-ended': (LESSEE, '&& slot->tick <= tick', ''),
-    'lease-proof-old': (LESSEE, '&& index >= block->since_index', ''),
+    'lease-proof-old': (LESSEE, '&& index >= inode->since_index', ''),
     'lease-proof-changing': (LESSEE, 'slot_of(lessee, hash)->changing == 0 &&', ''),
     'lease-proof-own': (LESSEE, 'slot->index = lessee->newest_index;', 'slot->index = index;'),
     'lease-proof-batch': (LESSEE, 'lessee->floor_index = lessee->newest_index;', ''),

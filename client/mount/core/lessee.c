@@ -234,9 +234,10 @@ void lessee_note_lent(const struct lessee_look *look, struct lessee_seen *seen)
 bool lessee_proves(struct lessee *lessee, uint64_t ino, uint64_t hash,
 		   uint64_t index, int64_t now_ns)
 {
-	const struct lessee_block *block = trusted_block(lessee, ino, now_ns);
+	const struct lessee_slot *inode = slot_of(lessee, treehash_inode(ino));
 
-	return block != NULL && index >= block->since_index &&
+	return trusted_block(lessee, ino, now_ns) != NULL &&
+	       index >= inode->since_index &&
 	       slot_of(lessee, hash)->changing == 0 &&
 	       index >= own_index(lessee, hash);
 }

@@ -44,8 +44,6 @@ struct lessee_block {
 	uint64_t lent[LESSEE_WORDS];
 	uint64_t granted_tick;
 	uint64_t returned_tick;
-	uint64_t since_index; /* no other session has changed a leased one since
-			       */
 
 	/* Of the latest recall. recalled_ino 0: there was none. */
 	uint64_t recalled_ino;
@@ -57,11 +55,14 @@ struct lessee_block {
 	unsigned int missed_turns;
 };
 
-/* Own changes of the inodes and names that share a hash (common/treehash.h). */
+/* Changes of the inodes and names that share a hash (common/treehash.h). */
 struct lessee_slot {
-	uint32_t changing;
-	uint64_t tick;	/* when the last one ended */
-	uint64_t index; /* of the log; none is later */
+	uint32_t changing; /* these three: of own changes */
+	uint64_t tick;	   /* when the last one ended */
+	uint64_t index;	   /* of the log; none is later */
+	/* No other session has changed such an inode since, while it is leased.
+	 */
+	uint64_t since_index;
 };
 
 /* The host keeps one for each inode that the kernel has. Zero at first. */

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "client/mount/core/lessee_blocks.h"
+#include "common/treehash.h"
 #include "storaged/core/record/inode.h"
 
 #define CONFIRM_NS (LEASES_TIMEOUT_NS / 5)
@@ -247,13 +248,16 @@ static void adopt(struct lessee *lessee, struct hold_run run, uint64_t version)
 	struct lessee_block *block = NULL;
 
 	for (uint64_t ino = run.first; ino <= run.last; ino++) {
+		struct lessee_slot *slot =
+			&lessee->slots[treehash_inode(ino) % LESSEE_SLOTS];
+
 		if (ino == run.first || ino % LESSEE_BLOCK == 0)
 			block = lessee_block_of(lessee, ino);
 		if (block == NULL || !lessee_bit(block->asked, ino))
 			continue;
 		lessee_set(block->leased, ino);
 		block->granted_tick = lessee->tick;
-		block->since_index = MAX(block->since_index, version);
+		slot->since_index = MAX(slot->since_index, version);
 	}
 }
 

@@ -199,6 +199,27 @@ static void an_answer_from_before_a_change_is_not_proven(void **state)
 	assert_false(proves(TEST_VERSION - 1));
 }
 
+static void a_newer_neighbour_leaves_a_proof_alone(void **state)
+{
+	const uint64_t stretch[] = {FILE_INO + 1, FILE_INO + 2};
+
+	(void)state;
+	lessee->singly = true;
+	lease(FILE_INO);
+	see(FILE_INO + 1);
+	now_ns += 100 * NS_PER_MS;
+	succeed(LESSEE_ASK);
+	assert_int_equal(next(), LESSEE_CHECK);
+	lessee_done(lessee, &step,
+		    &(struct lessee_answer){.number = TEST_LEASE,
+					    .count = 1,
+					    .stretches = stretch,
+					    .versions = &(uint64_t){50}},
+		    now_ns);
+	assert_true(lend(FILE_INO + 1) > 0);
+	assert_true(proves(TEST_VERSION));
+}
+
 /* --- own changes --- */
 
 static void an_own_change_voids_looks_and_proofs(void **state)
@@ -503,6 +524,7 @@ int main(void)
 		TEST(new_attributes_settle_before_they_are_lent),
 		TEST(only_the_thread_that_was_told_settles_them_early),
 		TEST(an_answer_from_before_a_change_is_not_proven),
+		TEST(a_newer_neighbour_leaves_a_proof_alone),
 		TEST(an_own_change_voids_looks_and_proofs),
 		TEST(a_change_without_an_index_counts_as_the_newest),
 		TEST(a_batch_voids_all_older_proofs),
