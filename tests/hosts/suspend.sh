@@ -2,7 +2,7 @@
 # It suspends the machine, so only the virtual machine may call check_lease_guards.
 # shellcheck shell=bash
 
-probe() { timeout 300 python3 tests/hosts/suspend.py "$@"; }
+probe() { timeout 300 python3 tests/hosts/sleeper.py "$@"; }
 
 mount_lease() { # configuration directory
 	mkdir -p "$2" && mount -t raftfs -o lease "$1" "$2" &&
