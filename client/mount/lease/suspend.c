@@ -62,7 +62,8 @@ static int end_pause_if_due(struct suspend *suspend)
  * would have to tick, and would notice a short suspend late. */
 static bool await_next_resume(int fd)
 {
-	const struct itimerspec never = {.it_value = {INT64_MAX / NS_PER_SEC}};
+	const struct itimerspec never = {.it_value.tv_sec =
+						 INT64_MAX / NS_PER_SEC};
 
 	return timerfd_settime(fd, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET,
 			       &never, NULL) == 0 ||
