@@ -134,7 +134,7 @@ const struct option config_options[] = {
 	    0, 10, 1e12, "100000"),
 	OPT(raft, "scrub_interval", scrub_interval_ns, D, 0, 0, 30 * DAY, "1h"),
 	OPT(raft, "log_bytes_max", log_bytes_max, S, OPTION_FIXED, 0, 0x1p40,
-	    "0"),
+	    "192MiB"),
 
 	OPT(storage, "inline_max", inline_max_bytes, S, OPTION_AGREED, 0,
 	    0x1p18, "64KiB"),

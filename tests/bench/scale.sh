@@ -3,6 +3,7 @@
 # large file. The default sizes need 75 GiB of disk space.
 #
 #	FILES=10000000	empty files in one directory, made by 256 clients
+#	LOG_MAX=0	raft.log_bytes_max for them; 0 lets the log grow
 #	GIB=64		size of the file that is written and read through a mount
 #
 # 0 leaves a part out. Names: scale.Nm.* is measured while the Nth million of
@@ -61,6 +62,9 @@ rebuild() {
 
 many_files() {
 	local files=0 million=0 made before start rates=()
+	cluster up --nodes 1
+	cluster down
+	echo "raft { log_bytes_max = ${LOG_MAX:-0} }" >>"$D/n1/raftfs.conf"
 	cluster up --nodes 1
 	while [ $files -lt "$FILES" ]; do
 		before=$files

@@ -310,8 +310,9 @@ static void options_that_contradict_each_other_are_refused(void **state)
 		"raft.election_timeout_max");
 	refuses(HEAD NODES "raft {\n log_bytes_max = 512KiB\n}",
 		"a.conf:28: raft.log_bytes_max: must be 0, or 1MiB or more");
-	refuses(HEAD NODES "raft {\n snapshot_after = 192MiB\n}",
-		"a.conf:28: raft.snapshot_after: must be below "
+	refuses(HEAD NODES
+		"raft {\n log_bytes_max = 0\n snapshot_after = 192MiB\n}",
+		"a.conf:29: raft.snapshot_after: must be below "
 		"raft.log_bytes_max, or 192MiB if that is 0");
 	refuses(HEAD NODES "supervisor {\n watchdog = 2s\n}",
 		"a.conf:28: supervisor.watchdog: must be 0, or at least 3 s: "

@@ -7,6 +7,7 @@
 
 extra_conf='raft {
 	segment = 8MiB
+	log_bytes_max = 0
 	snapshot_after = 64KiB
 	snapshot_after_entries = 100
 }
