@@ -124,6 +124,11 @@ static bool is_settled(const struct lessee_look *look, struct lessee_seen *seen)
 bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		struct lessee_seen *seen)
 {
+	/* The kernel checks the permissions of a file that was just made here.
+	 * Many such files are removed before anybody looks again. */
+	const bool is_made = !seen->is_known && look->is_getattr &&
+			     look->version == lessee->newest_index;
+
 	if (!seen->is_known)
 		*seen = (struct lessee_seen){.is_known = true,
 					     .version = look->version,
@@ -134,7 +139,8 @@ bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		seen->foreign_ns = look->now_ns;
 	seen->version = look->version;
 	use(lessee, look->now_ns);
-	want(lessee, look, seen);
+	if (!is_made || look->version == 0)
+		want(lessee, look, seen);
 	return is_settled(look, seen) || look->version == 0;
 }
 

@@ -6,6 +6,10 @@
 
 #include "client/mount/fuse_compat.h"
 
+/* The C library reads a directory in parts of st_blksize, and Linux 7.3
+ * allocates a buffer of that size for each. */
+#define LISTING_BYTES 32768
+
 /* Attributes as the kernel gets them. */
 struct told {
 	fuse_req_t req;
@@ -23,6 +27,8 @@ static enum page_cache_state tell(struct mount *mount,
 
 	atime_show(&mount->accessed, &shown);
 	raftfs_attr_stat(&shown, st);
+	if (mount->leases.is_enabled && S_ISDIR(attr->mode))
+		st->st_blksize = LISTING_BYTES;
 	/* The next read must ask. For a closed file, the next open decides. */
 	if (state != PAGE_CACHE_RIGHT && *timeout_s > 0 &&
 	    files_is_open(&mount->files, attr->ino))
