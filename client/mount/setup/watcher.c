@@ -52,7 +52,7 @@ int watcher_main(int argc, char **argv)
 
 /* --- the mount's process --- */
 
-/* Where fusectl is not mounted, root can make a mount that is in no directory.
+/* Root can mount fusectl without a directory, if the host has not mounted it.
  */
 static int open_in_own_fusectl(const char *name)
 {
