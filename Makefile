@@ -144,6 +144,8 @@ $(TEST_BIN): $B/%: $B/%.o $B/tests/$$(call part_of,$$*)/helpers.a $(TEST_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $< -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group -lcmocka -lfuse3 -larchive $(LIBS)
 
+# It sees which options each command accepts.
+$B/tests/client/cli/usage_test: LIBS += -Wl,--wrap=getopt_long
 # These count what is allocated.
 $B/tests/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
 $B/tests/raftd/compaction_test: LIBS += -Wl,--wrap=realloc

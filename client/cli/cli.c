@@ -91,14 +91,31 @@ bool cli_flag(void *ctx, int letter, const char *value)
 	return true;
 }
 
-/* "clock: --bound soon: not a valid value", then how to call it. */
-static int wrong_option(const char *command, const char *word,
+/* "clock: --bound soon: not a valid value", then how to call it. `option` is
+ * the long form, if that was typed. */
+static int wrong_option(const char *command, const char *word, int letter,
 			const struct option *option)
 {
-	if (option != NULL && optarg != NULL)
+	if (letter != '?' && optarg != NULL && option != NULL)
 		return cli_usage(command, "%s: --%s %s: not a valid value",
 				 command, option->name, optarg);
+	if (letter != '?' && optarg != NULL)
+		return cli_usage(command, "%s: -%c %s: not a valid value",
+				 command, letter, optarg);
+	/* Within "-zl", getopt has not yet passed the word. */
+	if (letter == '?' && optopt > ' ' && strncmp(word, "--", 2) != 0)
+		return cli_usage(command, "%s: cannot use -%c", command,
+				 optopt);
 	return cli_usage(command, "%s: cannot use %s", command, word);
+}
+
+/* -h is help, unless the table gives that letter to another option. */
+static bool is_help(int letter, const struct option *longs)
+{
+	for (; longs->name != NULL; longs++)
+		if (longs->val == letter)
+			return strcmp(longs->name, "help") == 0;
+	return letter == 'h';
 }
 
 int cli_long_options(struct cli *cli, const char *command, int *argc,
@@ -111,8 +128,8 @@ int cli_long_options(struct cli *cli, const char *command, int *argc,
 	opterr = 0;
 	while (index = -1, (letter = getopt_long(*argc, *argv, letters, longs,
 						 &index)) != -1) {
-		if (letter == 'h') {
-			usage_print(command, stdout);
+		if (is_help(letter, longs)) {
+			usage_help(command);
 			return -1; /* done, and nothing is wrong */
 		}
 		if (letter == 'j')
@@ -122,9 +139,8 @@ int cli_long_options(struct cli *cli, const char *command, int *argc,
 		else if (letter == '?' || take == NULL ||
 			 !take(ctx, letter, optarg))
 			return wrong_option(command, (*argv)[optind - 1],
-					    letter != '?' && index >= 0
-						    ? &longs[index]
-						    : NULL);
+					    letter,
+					    index >= 0 ? &longs[index] : NULL);
 	}
 	*argc -= optind;
 	*argv += optind;

@@ -65,8 +65,9 @@ typedef bool cli_take(void *ctx, int letter, const char *value);
 RFS_MUST_USE int cli_options(struct cli *cli, int *argc, char ***argv,
 			     const char *letters, cli_take *take, void *ctx);
 
-/* The same with a table of long options for getopt_long(3), in which 'h' is
- * help and 'j' is JSON. */
+/* The same with a table of long options for getopt_long(3), in which 'j' is
+ * JSON, '@' is --at, and the option named "help" prints the help. The result is
+ * -1 then, which main() turns into CLI_OK. */
 RFS_MUST_USE int cli_long_options(struct cli *cli, const char *command,
 				  int *argc, char ***argv, const char *letters,
 				  const struct option *longs, cli_take *take,

@@ -99,7 +99,7 @@ int main(int argc, char **argv)
 		return CLI_USAGE;
 	}
 	if (strcmp(argv[0], "help") == 0) {
-		usage_print(argc > 1 ? argv[1] : NULL, stdout);
+		usage_help(argc > 1 ? argv[1] : NULL);
 		return CLI_OK;
 	}
 	cli_command *command = commands_find(argv[0]);

@@ -1,58 +1,164 @@
-/* The synopsis and purpose of each command. */
+/* The synopsis, purpose, options and examples of each command. */
 #include "client/cli/usage.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "client/lib/raftfs.h"
 
+#define TERM_COLUMNS 24
+#define LINE_COLUMNS 79
+
+#define OPTION_JSON "--json\tprint JSON\n"
+#define OPTION_AT                                                              \
+	"--at WHEN\tread a snapshot by its name, or the tree of a time such "  \
+	"as -10min\n"
+
 static const struct usage_command commands[] = {
-	{"put", "[-r] LOCAL... PATH",
-	 "copy files into the cluster; - is stdin"},
+	{"put", "[-r] LOCAL... PATH", "copy files into the cluster; - is stdin",
+	 "-r, --recursive\tcopy directories, with modes, times and symbolic "
+	 "links\n",
+	 "raftfs put report.pdf /\n"
+	 "raftfs put -r photos /photos\n"
+	 "echo hello | raftfs put - /hello\n"},
 	{"get", "[-r] [--at WHEN] PATH... LOCAL",
-	 "copy files out of the cluster; - is stdout"},
-	{"cat", "[--at WHEN] PATH...", "write files to stdout"},
-	{"ls", "[-al0] [--at WHEN] [PATH...]", "list directories"},
-	{"stat", "[--at WHEN] PATH...", "show the attributes of files"},
-	{"mkdir", "[-p] [-m MODE] PATH...", "make directories"},
-	{"rm", "[-fr] PATH...", "remove names"},
-	{"mv", "[-n] PATH... PATH", "rename, atomically"},
-	{"cp", "[-r] PATH... PATH", "copy inside the cluster"},
-	{"ln", "[-s] TARGET PATH", "make a link"},
-	{"df", "[PATH]", "show free space; with a path, that of its quota"},
+	 "copy files out of the cluster; - is stdout",
+	 "-r, --recursive\tcopy directories, with modes, times and symbolic "
+	 "links\n" OPTION_AT,
+	 "raftfs get /report.pdf .\n"
+	 "raftfs get -r /photos copy\n"},
+	{"cat", "[--at WHEN] PATH...", "write files to stdout", OPTION_AT,
+	 "raftfs cat /hello\n"
+	 "raftfs cat --at monday /hello\n"},
+	{"ls", "[-al0] [--at WHEN] [PATH...]", "list directories",
+	 "-l\tshow mode, links, owner, group, size and time\n"
+	 "-a\tinclude names that begin with a dot\n"
+	 "-0\tend each name with NUL instead of a newline\n" OPTION_AT
+		 OPTION_JSON,
+	 "raftfs ls -l /photos\n"},
+	{"stat", "[--at WHEN] PATH...", "show the attributes of files",
+	 OPTION_AT OPTION_JSON, "raftfs stat /hello\n"},
+	{"mkdir", "[-p] [-m MODE] PATH...", "make directories",
+	 "-p, --parents\talso make missing parents; accept a directory that "
+	 "exists\n"
+	 "-m MODE\tpermissions in octal; 755 by default\n",
+	 "raftfs mkdir -p -m 750 /projects/web\n"},
+	{"rm", "[-fr] PATH...", "remove names",
+	 "-r, --recursive\tremove directories with their content\n"
+	 "-f, --force\tignore names that do not exist\n",
+	 "raftfs rm -r /projects/web\n"},
+	{"mv", "[-n] PATH... PATH", "rename, atomically",
+	 "-n\tnever replace a file\n", "raftfs mv /report.pdf /projects/\n"},
+	{"cp", "[-r] PATH... PATH", "copy inside the cluster",
+	 "-r, --recursive\tcopy directories, with modes, times and symbolic "
+	 "links\n",
+	 "raftfs cp -r /photos /photos.old\n"},
+	{"ln", "[-s] TARGET PATH", "make a link",
+	 "-s\tmake a symbolic link instead of a hard link\n",
+	 "raftfs ln -s photos /pictures\n"},
+	{"df", "[PATH]", "show free space; with a path, that of its quota",
+	 OPTION_JSON, "raftfs df /projects\n"},
 	{"quota",
 	 "[list [DIR|user=NAME]]\n"
 	 "	       set DIR|user=NAME [bytes=SIZE] [files=NUMBER]\n"
 	 "	       clear DIR|user=NAME",
-	 "limit the space and files of a directory or a user"},
+	 "limit the space and files of a directory or a user",
+	 "list\tshow limits and usage\n"
+	 "set\tlimit a directory with all below it, or all that a user "
+	 "owns\n"
+	 "clear\tremove the limits\n"
+	 "bytes=SIZE\tthe most data, such as 10GiB\n"
+	 "files=NUMBER\tthe most files and directories\n" OPTION_JSON,
+	 "raftfs quota set /projects bytes=10GiB files=100000\n"
+	 "raftfs quota list\n"},
 	{"watch", "[--since POSITION] [--no-wait] [--json] PATH",
-	 "print each change below a path, made through any node"},
+	 "print each change below a path, made through any node",
+	 "--since POSITION\tcontinue after this position, the first word of "
+	 "a line\n"
+	 "--no-wait\tend after the changes made so far\n"
+	 "--json\tprint one object a line\n",
+	 "raftfs watch /projects\n"},
 	{"lock", "[-ns] [-w TIME] PATH COMMAND [ARG...]",
-	 "run a command under a lock that holds in the whole cluster"},
+	 "run a command under a lock that holds in the whole cluster",
+	 "-n\tfail at once if another program has the lock\n"
+	 "-w TIME\twait for the lock at most so long\n"
+	 "-s\ttake a shared lock\n"
+	 "COMMAND\truns with the lock, and gives the exit status\n",
+	 "raftfs lock -w 10s /nightly.lock sleep 1\n"},
 	{"snapshot",
 	 "[list] | create NAME | remove NAME...\n"
 	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"
 	 "	       window [LENGTH [--step LENGTH] | off]\n"
 	 "	       WHEN: a NAME, or a time in the window",
-	 "keep earlier states of the tree, and bring files back"},
+	 "keep earlier states of the tree, and bring files back",
+	 "list\tshow the snapshots, oldest first\n"
+	 "create, remove\tkeep the whole tree under a name, or give it up\n"
+	 "restore\tmake PATH, or the whole tree, what it was; later changes "
+	 "are lost\n"
+	 "--keep\trestore: do not remove newer names\n"
+	 "--to NEW\trestore: leave PATH alone, and make NEW\n"
+	 "window\tshow or set for how long every earlier tree is kept\n"
+	 "--step LENGTH\twindow: time between two kept trees; 1s by "
+	 "default\n" OPTION_JSON,
+	 "raftfs snapshot create tuesday\n"
+	 "raftfs snapshot restore --to /photos.monday monday /photos\n"
+	 "raftfs snapshot window 24h\n"},
 	{"backup",
 	 "[--since EARLIER] FILE\n"
 	 "	       verify FILE...",
-	 "write all files of one instant to a tar archive; - is stdout"},
+	 "write all files of one instant to a tar archive; - is stdout",
+	 "--since EARLIER\tstore only the content that changed since this "
+	 "backup\n"
+	 "verify\tcheck every byte of backups; needs no cluster\n",
+	 "raftfs backup full.tar\n"
+	 "raftfs backup --since full.tar more.tar\n"
+	 "raftfs backup verify full.tar more.tar\n"},
 	{"restore", "[--into DIR] FILE...",
-	 "restore a backup and its increments into a new cluster"},
+	 "restore a backup and its increments into a new cluster",
+	 "--into DIR\trestore into this new or empty directory; without it "
+	 "the whole tree must be empty\n",
+	 "raftfs restore --into /restored full.tar more.tar\n"},
 	{"status",
 	 "[raft] [--json] [--watch]\n"
 	 "	       nodes | history",
-	 "show health, and the next command when something is wrong"},
+	 "show health, and the next command when something is wrong",
+	 "nodes\tadd tables of the nodes and of their links\n"
+	 "history\tshow recent faults, and how long they lasted\n"
+	 "raft\tshow the timeouts and leases in force, with reasons\n"
+	 "--watch\trepeat every second\n" OPTION_JSON,
+	 "raftfs status\n"
+	 "raftfs status nodes --watch\n"},
 	{"mute", "[[--for TIME] CODE [NODE]]",
-	 "let a known fault not count in status; list such mutes"},
-	{"unmute", "CODE [NODE]", "let a fault count again"},
+	 "let a known fault not count in status; list such mutes",
+	 "--for TIME\tend the mute after this time; else it lasts until "
+	 "unmute\n"
+	 "CODE\tof a fault, as status prints it\n"
+	 "NODE\tmute it only for this node\n" OPTION_JSON,
+	 "raftfs mute --for 2h NODE_DOWN n1\n"
+	 "raftfs mute\n"},
+	{"unmute", "CODE [NODE]", "let a fault count again",
+	 "CODE\tof a muted fault; raftfs mute lists them\n"
+	 "NODE\tend only the mute for this node\n",
+	 "raftfs unmute NODE_DOWN n1\n"},
 	{"clock",
 	 "[--json] [--watch]\n"
 	 "	       [tracking|sources|sourcestats|selectdata|tree]\n"
 	 "	       wait [--bound TIME] [--timeout TIME]\n"
 	 "	       history | plot [--svg FILE]",
-	 "show cluster time: quality, bound, peers, history"},
+	 "show cluster time: quality, bound, peers, history",
+	 "tracking\tshow the parts of the error bound, and the drift\n"
+	 "sources\tshow each source, and the reason for its state\n"
+	 "sourcestats\tshow the exchanges, drift and jitter of each source\n"
+	 "selectdata\tshow the vote and interval of each source\n"
+	 "tree\tshow each node and follower below its best source\n"
+	 "wait\twait until every node is SYNCED\n"
+	 "--bound TIME\twait: also until no error bound is larger\n"
+	 "--timeout TIME\twait: fail after this time\n"
+	 "history, plot\tprint or draw what timesyncd has recorded\n"
+	 "--svg FILE\tplot: draw into this file\n"
+	 "--watch\trepeat every second\n" OPTION_JSON,
+	 "raftfs clock sources\n"
+	 "raftfs clock wait --bound 50ms --timeout 30s\n"},
 	{"members",
 	 "[--json]\n"
 	 "	       add NAME [--learner] DESCRIPTION\n"
@@ -63,27 +169,101 @@ static const struct usage_command commands[] = {
 	 "	       DESCRIPTION: --config FILE, or [--id N] --address A\n"
 	 "	       --raft-port P --storage-port P --time-port P --key KEY\n"
 	 "	       (update: only those that change)",
-	 "show the members and their progress; add, remove, replace"},
+	 "show the members and their progress; add, remove, replace",
+	 "add\tadd a node; it votes when it has caught up\n"
+	 "replace\tadd NAME, and remove OLD when NAME votes\n"
+	 "remove, promote\tremove a member; let a learner vote\n"
+	 "update\tchange the address, ports or key of a member\n"
+	 "rescue\tshow what this node holds after a majority is lost for "
+	 "good\n"
+	 "--learner\tadd: the node gets all data, but no vote\n"
+	 "--config FILE\tread the description from the node's own "
+	 "raftfs.conf\n"
+	 "--id N\tthe node's number; the next free one by default\n"
+	 "--address A\twhere the other nodes reach it\n"
+	 "--raft-port P\tthe port of its raftd\n"
+	 "--storage-port P\tthe port of its storaged\n"
+	 "--time-port P\tthe port of its timesyncd\n"
+	 "--key KEY\tits public key, as raftfs keygen prints it\n"
+	 "--no-wait\tend when the change has begun\n"
+	 "--timeout TIME\twait at most so long; the change continues\n"
+	 "--give-up NAME,...\trescue: go on alone as a new cluster; name all"
+	 " other members\n"
+	 "--json\tprint the list of members as JSON\n",
+	 "raftfs members\n"
+	 "raftfs members add n4 --config n4.conf\n"
+	 "raftfs members remove n2 --timeout 1min\n"
+	 "raftfs members rescue\n"},
 	{"leader", "[transfer [--force] NODE]",
-	 "show the leader, or transfer leadership"},
+	 "show the leader, or transfer leadership",
+	 "transfer NODE\thand leadership to this node, and wait until it "
+	 "leads\n"
+	 "-f, --force\taccept a node with a slow disk or an unusable "
+	 "clock\n" OPTION_JSON,
+	 "raftfs leader\n"
+	 "raftfs leader transfer n2\n"},
 	{"log", "[--since TIME] [--until TIME] [--follow]",
-	 "show committed changes with their time and client"},
+	 "show committed changes with their time and client",
+	 "--since TIME\tbegin at this time: 2026-11-22T14:03:05Z, -5min or "
+	 "now\n"
+	 "--until TIME\tend at this time\n"
+	 "-f, --follow\tcontinue with new entries\n"
+	 "--json\tprint one object a line\n",
+	 "raftfs log --since -5min\n"},
 	{"top",
 	 "[--batch] [--count N] [--interval TIME] [--sort COLUMN] [--json]",
-	 "show live rates and latencies of nodes, daemons and clients"},
-	{"metrics", "", "print metrics of this node's daemons for Prometheus"},
-	{"keygen", "FILE", "make a node key; prints the line for raftfs.conf"},
+	 "show live rates and latencies of nodes, daemons and clients",
+	 "-b, --batch\tprint one report after the other; the default in a "
+	 "pipe\n"
+	 "-n, --count N\tend after so many reports\n"
+	 "-i, --interval TIME\ttime between reports; 2s by default\n"
+	 "-o, --sort COLUMN\tsort by the column with this title, such as "
+	 "cpu\n"
+	 "--json\tprint one object a line\n",
+	 "raftfs top\n"
+	 "raftfs top --count 1 --interval 200ms --sort mem\n"},
+	{"metrics", "", "print metrics of this node's daemons for Prometheus",
+	 "", "raftfs metrics\n"},
+	{"keygen", "FILE", "make a node key; prints the line for raftfs.conf",
+	 "FILE\tgets the secret key; it must not exist\n",
+	 "raftfs keygen node.key\n"},
 	{"cluster",
 	 "up [--nodes N] [--dir D] [--base-port P]\n"
 	 "	       down|status [--dir D]\n"
 	 "	       kill NODE [DAEMON] | pause|resume|restart NODE "
 	 "[--dir D]\n"
 	 "	       add [NODE] | remove NODE [--dir D]",
-	 "run a cluster on this machine for trials and development"},
+	 "run a cluster on this machine for trials and development",
+	 "up\tmake the cluster if it is missing, and start its nodes\n"
+	 "down, status\tstop all nodes; show their health\n"
+	 "kill\tsend SIGKILL to raftd, or to timesyncd, storaged or "
+	 "supervisor\n"
+	 "pause, resume\tstop and continue the processes of a node\n"
+	 "restart\tstop a node in order, and start it again\n"
+	 "add, remove\tchange the members of the local cluster\n"
+	 "--dir D\tthe cluster's directory; ./raftfs-cluster by default\n"
+	 "--nodes N\tup: how many nodes; 3 by default\n"
+	 "--base-port P\tup: the first port; 7100 by default\n"
+	 "--json\tstatus: print JSON\n",
+	 "raftfs cluster up --nodes 3 --dir /tmp/c\n"
+	 "raftfs cluster kill n1 --dir /tmp/c\n"
+	 "raftfs cluster down --dir /tmp/c\n"},
 	{"probes", "[show|on|off]",
-	 "draw what the eBPF probes measure, or switch the costly ones"},
+	 "draw what the eBPF probes measure, or switch the costly ones",
+	 "show\tdraw the measurements of the nodes on this host; needs "
+	 "root\n"
+	 "on, off\tstart or stop the probes for writes and for the cost of "
+	 "daemons\n" OPTION_JSON,
+	 "raftfs probes on\n"
+	 "raftfs probes show\n"},
 	{"config", "check [FILE] | show [-u] [FILE] | diff FILE FILE",
-	 "check a configuration, show it with all defaults, compare two"},
+	 "check a configuration, show it with all defaults, compare two",
+	 "check\treport every error with its line\n"
+	 "show\tprint the configuration with all defaults\n"
+	 "diff\tshow the options in which two nodes differ\n"
+	 "-u\tshow: print units such as 60s and 1MiB, also in a pipe\n",
+	 "raftfs config check\n"
+	 "raftfs config show -u /etc/raftfs/raftfs.conf\n"},
 };
 
 const struct usage_command *usage_at(size_t index)
@@ -119,6 +299,47 @@ void usage_print(const char *name, FILE *out)
 	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
 		fprintf(out, "  %-8s %s\n", commands[i].name,
 			commands[i].purpose);
+	fprintf(out, "\n\"raftfs help COMMAND\" explains its options, with "
+		     "examples.\n");
 	fprintf(out, "\nexit: 0 done, healthy; 1 failed, degraded; 2 usage; "
 		     "3 no quorum; 4 cannot connect\n");
+}
+
+/* Prints one line of usage_command.options, and returns the next. */
+static const char *print_option(const char *line)
+{
+	const int term = (int)strcspn(line, "\t");
+	int column = printf("  %-*.*s ", TERM_COLUMNS - 4, term, line);
+
+	for (line += term; *line != '\n';) {
+		const int word = (int)strcspn(++line, " \n");
+
+		if (column + 1 + word > LINE_COLUMNS)
+			column = printf("\n%*s", TERM_COLUMNS - 1, "") - 1;
+		column += printf(" %.*s", word, line);
+		line += word;
+	}
+	printf("\n");
+	return line + 1;
+}
+
+void usage_help(const char *name)
+{
+	const struct usage_command *command =
+		name != NULL ? usage_find(name) : NULL;
+
+	usage_print(name, stdout);
+	if (command == NULL)
+		return;
+	printf("\n%c%s.\n\n", toupper(command->purpose[0]),
+	       command->purpose + 1);
+	for (const char *line = command->options; *line != '\0';)
+		line = print_option(line);
+	print_option("--help\tprint this text\n");
+	printf("\nExamples:\n");
+	for (const char *line = command->examples; *line != '\0';
+	     line = strchr(line, '\n') + 1)
+		printf("  %.*s\n", (int)strcspn(line, "\n"), line);
+	printf("\n\"raftfs --help\" has the options that select a cluster. "
+	       "More: man raftfs\n");
 }

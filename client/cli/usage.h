@@ -8,12 +8,18 @@ struct usage_command {
 	const char *name;
 	const char *operands;
 	const char *purpose;
+	/* Lines of "TERM\tMEANING\n", for each option and subcommand. */
+	const char *options;
+	const char *examples; /* lines for a shell, each ended by \n */
 };
 
 /* In the order of the help text. NULL: past the last one. */
 const struct usage_command *usage_at(size_t index);
 
-/* One command's lines, or with NULL all of them. */
+/* One command's synopsis, or with NULL the list of all commands. */
 void usage_print(const char *name, FILE *out);
+
+/* The same on stdout, and then the command's options and examples. */
+void usage_help(const char *name);
 
 #endif

@@ -19,6 +19,7 @@
 #include "client/cli/output/hint.h"
 #include "client/cli/status/status.h"
 #include "client/cli/target.h"
+#include "client/cli/usage.h"
 #include "common/filetime.h"
 #include "common/os/clock.h"
 #include "common/os/ports.h"
@@ -567,8 +568,8 @@ static int parse(struct cluster *cluster, int *argc, char ***argv)
 			cluster->cli->json = true;
 			break;
 		case 'h':
-			return cli_usage("cluster",
-					 "cluster: run a local cluster");
+			usage_help("cluster");
+			return -1; /* as cli_options() */
 		default:
 			return cli_usage("cluster", "cluster: cannot use %s",
 					 (*argv)[optind - 1]);

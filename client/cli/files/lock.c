@@ -25,28 +25,17 @@ struct lock_options {
 	int64_t wait_ns;
 };
 
-static bool take_options(int argc, char **argv, struct lock_options *options)
+static bool take_option(void *ctx, int letter, const char *value)
 {
-	int c;
+	struct lock_options *options = ctx;
 
-	optind = 0;
-	while ((c = getopt(argc, argv, "+nsw:")) != -1) {
-		switch (c) {
-		case 'n':
-			options->wait_ns = 0;
-			break;
-		case 's':
-			options->shared = true;
-			break;
-		case 'w':
-			if (units_parse_duration(optarg, &options->wait_ns) ==
-			    RFS_ERR_OK)
-				break;
-			return false;
-		default:
-			return false;
-		}
-	}
+	if (letter == 'w')
+		return units_parse_duration(value, &options->wait_ns) ==
+		       RFS_ERR_OK;
+	if (letter == 'n')
+		options->wait_ns = 0;
+	else
+		options->shared = true;
 	return true;
 }
 
@@ -149,13 +138,17 @@ static int run(struct cli *cli, const char *path, uint64_t ino, char **command)
 
 int command_lock(struct cli *cli, int argc, char **argv)
 {
+	static const struct option longs[] = {
+		{"help", no_argument, NULL, 'h'},
+		{NULL, 0, NULL, 0},
+	};
 	struct lock_options options = {.wait_ns = INT64_MAX};
 	uint64_t ino;
+	int status = cli_long_options(cli, "lock", &argc, &argv,
+				      "+hnsw:", longs, take_option, &options);
 
-	if (!take_options(argc, argv, &options))
-		return cli_usage("lock", "lock: bad option");
-	argv += optind;
-	argc -= optind;
+	if (status != CLI_OK)
+		return status;
 	if (argc >= 2 && strcmp(argv[1], "--") == 0) {
 		argv[1] = argv[0];
 		argv++;
@@ -164,8 +157,7 @@ int command_lock(struct cli *cli, int argc, char **argv)
 	if (argc < 2)
 		return cli_usage("lock",
 				 "lock: a path and a command are needed");
-	int status = cli_open(cli);
-
+	status = cli_open(cli);
 	if (status != CLI_OK)
 		return status;
 	enum rfs_err err = find_file(cli, argv[0], &ino);
