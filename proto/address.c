@@ -10,6 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/os/host.h"
+
 #define SILENCE_MAX_MS 5000
 #define IDLE_SEC       2 /* then TCP probes the peer */
 
@@ -33,6 +35,20 @@ bool address_parse(const char *text, uint16_t port,
 		return true;
 	}
 	return false;
+}
+
+bool address_split(const char *text, uint16_t default_port, char *host,
+		   size_t host_bytes, uint16_t *port)
+{
+	char found[HOST_BYTES];
+	uint16_t found_port = default_port;
+
+	if (host_split(text, found, &found_port) != NULL ||
+	    strlen(found) >= host_bytes)
+		return false;
+	strcpy(host, found);
+	*port = found_port;
+	return true;
 }
 
 bool address_unix(const char *path, struct sockaddr_un *where)

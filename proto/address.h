@@ -13,6 +13,12 @@
 bool address_parse(const char *text, uint16_t port,
 		   struct sockaddr_storage *where, socklen_t *bytes);
 
+/* "HOST", "HOST:PORT", "[IPV6]:PORT" or a bare IPv6 address; HOST may be a
+ * name. The host comes back as host_canonical() spells it. False: the text is
+ * malformed, or its host does not fit; nothing is written then. */
+bool address_split(const char *text, uint16_t default_port, char *host,
+		   size_t host_bytes, uint16_t *port);
+
 /* False with errno: the path is too long. */
 bool address_unix(const char *path, struct sockaddr_un *where);
 

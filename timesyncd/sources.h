@@ -24,7 +24,7 @@ struct source {
 	uint32_t tag; /* of its name */
 	bool is_relay, is_self;
 	char name[CONFIG_NAME_MAX];
-	char address[64];
+	char address[HOST_BYTES];
 	uint16_t port;
 	const char *refusal; /* static text; NULL: none since its last answer */
 	struct shiftline_promise promise; /* of that answer; epoch 0: none */

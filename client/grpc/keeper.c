@@ -21,7 +21,7 @@
 struct request {
 	enum { LOAD_CONFIG, LOAD_CREDENTIALS } kind;
 	struct config_grpc grpc;
-	char node_address[64];
+	char node_address[HOST_BYTES];
 	enum log_level log_level;
 };
 

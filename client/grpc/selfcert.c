@@ -18,7 +18,7 @@
 #include "common/os/process.h"
 
 #define PATH_BYTES  (CONFIG_PATH_MAX + 32)
-#define NAMES_BYTES 320
+#define NAMES_BYTES (2 * HOST_BYTES + 96)
 
 void selfcert_fini(struct selfcert *own)
 {
@@ -34,13 +34,19 @@ static bool is_loopback(const char *address)
 	return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0;
 }
 
+static const char *type_of(const char *host)
+{
+	return host_is_numeric(host) ? "IP" : "DNS";
+}
+
 /* As openssl-x509v3_config(5) words them. */
 static void list_names(const struct config *config, char names[NAMES_BYTES])
 {
 	const struct config_node *self = config_self(config);
 
-	snprintf(names, NAMES_BYTES, "DNS:%s,IP:%s,IP:%s%s", self->name,
-		 self->address, config->grpc.address,
+	snprintf(names, NAMES_BYTES, "DNS:%s,%s:%s,%s:%s%s", self->name,
+		 type_of(self->address), self->address,
+		 type_of(config->grpc.address), config->grpc.address,
 		 is_loopback(config->grpc.address) ? ",DNS:localhost" : "");
 }
 
@@ -100,15 +106,21 @@ static X509 *issue(const struct config *config, EVP_PKEY *key)
 	return NULL;
 }
 
+static bool covers(X509 *certificate, const char *host)
+{
+	return host_is_numeric(host)
+		       ? X509_check_ip_asc(certificate, host, 0) == 1
+		       : X509_check_host(certificate, host, 0, 0, NULL) == 1;
+}
+
 static bool fits(const struct config *config, const struct selfcert *own)
 {
 	const struct config_node *self = config_self(config);
 
 	return X509_check_private_key(own->certificate, own->key) == 1 &&
 	       X509_check_host(own->certificate, self->name, 0, 0, NULL) == 1 &&
-	       X509_check_ip_asc(own->certificate, self->address, 0) == 1 &&
-	       X509_check_ip_asc(own->certificate, config->grpc.address, 0) ==
-		       1;
+	       covers(own->certificate, self->address) &&
+	       covers(own->certificate, config->grpc.address);
 }
 
 /* ---- files ---- */

@@ -184,7 +184,7 @@ static void tell_status(struct server *server, const char *first)
 	char status[sizeof(server->status)];
 
 	snprintf(status, sizeof(status),
-		 "STATUS=%s port %u: %u clients, %" PRIu64
+		 "STATUS=%.45s port %u: %u clients, %" PRIu64
 		 " calls answered, %" PRIu64 " connections refused",
 		 server->config.grpc.address, server->config.grpc.port,
 		 counters.present, server->services.answered, counters.refused);

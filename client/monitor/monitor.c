@@ -161,7 +161,7 @@ static void report_site(const char *obstacle)
 		snprintf(status, sizeof(status), "STATUS=%s", site->url);
 	else
 		snprintf(status, sizeof(status),
-			 "STATUS=cannot listen on %s port %u: %s",
+			 "STATUS=cannot listen on %.45s port %u: %s",
 			 site->address, site->port, obstacle);
 	if (strcmp(status, monitor.status) == 0)
 		return;

@@ -8,7 +8,7 @@
 #include "common/os/config.h"
 
 struct site {
-	char address[64]; /* numeric, canonical */
+	char address[HOST_BYTES]; /* numeric, canonical */
 	uint16_t port;
 	char url[96]; /* "http://[::1]:7103/" */
 };

@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/os/host.h"
 #include "common/os/log.h"
 
 #define CONFIG_NODES_MAX 9
@@ -26,11 +27,16 @@
 #define CONFIG_SERVERS_MAX 4
 #define CONFIG_CLIENTS_MAX 128
 
-/* node "n1" { id = 1  address = "127.0.0.1"  raft_port = 7101 ... key = "..." } */
+/* The ports of a node whose section leaves them out. */
+#define CONFIG_RAFT_PORT    7101
+#define CONFIG_STORAGE_PORT 7102
+#define CONFIG_TIME_PORT    7103
+
+/* node "n1" { id = 1  address = "n1.example"  key = "..." } */
 struct config_node {
 	char name[CONFIG_NAME_MAX];
 	uint32_t id; /* 1.. unique */
-	char address[64]; /* numeric IPv4 or IPv6 */
+	char address[HOST_BYTES]; /* see host_canonical() */
 	uint16_t raft_port;    /* TCP, and UDP for death notices */
 	uint16_t storage_port; /* TCP */
 	uint16_t time_port;    /* UDP */
@@ -65,7 +71,7 @@ struct config_client {
 	uint64_t sessions;
 	uint64_t open_files;
 	/* A relay serves time there; "" and 0: this client is no relay. */
-	char address[64];
+	char address[HOST_BYTES];
 	uint16_t time_port;
 };
 
@@ -77,7 +83,7 @@ enum config_reference {
 };
 
 struct config_server {
-	char address[CONFIG_PATH_MAX]; /* canonical, or a name in lower case */
+	char address[HOST_BYTES]; /* see host_canonical() */
 	uint16_t port;		       /* 123, or 4460 for NTS, if not given */
 	bool numeric, pool, nts;
 };
@@ -172,7 +178,7 @@ struct config {
 
 	/* The gRPC server. PEM files; client_ca: who may connect. */
 	struct config_grpc {
-		char address[64];
+		char address[HOST_BYTES];
 		uint16_t port; /* TCP; 0: off */
 		char certificate[CONFIG_PATH_MAX]; /* empty: one of its own */
 		char key[CONFIG_PATH_MAX];
@@ -182,7 +188,7 @@ struct config {
 	/* raftfs-monitor: fault history, and HTTP. */
 	struct {
 		bool enabled;
-		char address[64];
+		char address[HOST_BYTES];
 		uint16_t port;	     /* see config_metrics_port() */
 		int64_t interval_ns; /* between surveys while nobody asks */
 	} metrics;

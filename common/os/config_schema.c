@@ -1,7 +1,6 @@
 /* The table of options, and their values as text and back. */
 #include "common/os/config_schema.h"
 
-#include <arpa/inet.h>
 #include <ctype.h>
 #include <inttypes.h>
 #include <math.h>
@@ -30,6 +29,12 @@
 	{                                                                      \
 		CONFIG_NODE_SECTION, #name, kind, OPTION_REQUIRED,             \
 			MEMBER(config_node, name), min, max, NULL              \
+	}
+#define TEXT_OF(number) #number
+#define NODE_PORT(name, def)                                                   \
+	{                                                                      \
+		CONFIG_NODE_SECTION, #name, OPTION_PORT, 0,                    \
+			MEMBER(config_node, name), 1, 65535, TEXT_OF(def)      \
 	}
 #define CLIENT(name, kind, flags, min, max, def)                               \
 	{                                                                      \
@@ -61,9 +66,9 @@ const struct option config_options[] = {
 
 	NODE(id, OPTION_U32, 1, 1e6),
 	NODE(address, OPTION_ADDRESS, 0, 0),
-	NODE(raft_port, OPTION_PORT, 1, 65535),
-	NODE(storage_port, OPTION_PORT, 1, 65535),
-	NODE(time_port, OPTION_PORT, 1, 65535),
+	NODE_PORT(raft_port, CONFIG_RAFT_PORT),
+	NODE_PORT(storage_port, CONFIG_STORAGE_PORT),
+	NODE_PORT(time_port, CONFIG_TIME_PORT),
 	NODE(key, OPTION_KEY, 0, 0),
 
 	CLIENT(key, OPTION_KEY, OPTION_REQUIRED, 0, 0, NULL),
@@ -314,21 +319,17 @@ static bool parse_string(const struct option *option, const char *text,
 static bool parse_address(const struct option *option, const char *text,
 			  char *place, char *reason)
 {
-	uint8_t raw[16];
-	static const uint8_t zero[16];
-	int family = strchr(text, ':') != NULL ? AF_INET6 : AF_INET;
+	char host[HOST_BYTES] = "";
 
-	if (text[0] == '\0' && (option->flags & OPTION_EMPTY)) {
-		memset(place, 0, option->bytes);
-		return true;
-	}
-	if (inet_pton(family, text, raw) != 1)
-		return fail(reason, "must be a numeric IPv4 or IPv6 address");
+	if ((text[0] != '\0' || !(option->flags & OPTION_EMPTY)) &&
+	    !host_canonical(text, host))
+		return fail(reason, "must be a host name, or an IPv4 or IPv6 "
+				    "address, without a port");
 	if (!(option->flags & OPTION_ANY) &&
-	    memcmp(raw, zero, family == AF_INET6 ? 16 : 4) == 0)
+	    (strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0))
 		return fail(reason, "must be an address peers can reach");
-	memset(place, 0, option->bytes);
-	CHECK(inet_ntop(family, raw, place, (socklen_t)option->bytes) != NULL);
+	CHECK(option->bytes == sizeof(host));
+	memcpy(place, host, sizeof(host));
 	return true;
 }
 

@@ -1,15 +1,11 @@
 /* Words of time_sync.servers: a scheme, a host and a port. */
 #include "common/os/config_servers.h"
 
-#include <arpa/inet.h>
-#include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define NTP_PORT   123
 #define NTSKE_PORT 4460
-#define LABEL_MAX  63
 
 /* By nts and pool. */
 static const char *const schemes[2][2] = {{"", "pool://"},
@@ -34,89 +30,21 @@ static char *take_scheme(char *word, struct config_server *server)
 	return word;
 }
 
-/* Cuts "HOST", "HOST:PORT" or "[IPV6]:PORT" and returns the host. NULL: a
- * bracket is wrong. */
-static char *cut_port(char *text, char **port_text)
-{
-	char *colon = strchr(text, ':');
-	char *end = strchr(text, ']');
-
-	*port_text = NULL;
-	if (text[0] == '[') {
-		if (end == NULL || (end[1] != '\0' && end[1] != ':'))
-			return NULL;
-		*port_text = end[1] == ':' ? end + 2 : NULL;
-		*end = '\0';
-		return text + 1;
-	}
-	if (colon != NULL && strchr(colon + 1, ':') == NULL) {
-		*colon = '\0';
-		*port_text = colon + 1;
-	}
-	return text;
-}
-
-static bool take_port(const char *text, uint16_t *port)
-{
-	char *end;
-	unsigned long value = strtoul(text, &end, 10);
-
-	*port = (uint16_t)value;
-	return isdigit((unsigned char)text[0]) && *end == '\0' && value >= 1 &&
-	       value <= UINT16_MAX;
-}
-
-static bool take_address(const char *host, struct config_server *server)
-{
-	int family = strchr(host, ':') != NULL ? AF_INET6 : AF_INET;
-	uint8_t raw[16];
-
-	return inet_pton(family, host, raw) == 1 &&
-	       inet_ntop(family, raw, server->address,
-			 sizeof(server->address)) != NULL;
-}
-
-/* RFC 1123. A last label of digits makes it a mistyped address. */
-static bool take_name(const char *host, struct config_server *server)
-{
-	static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-_";
-	const char *label = server->address;
-
-	snprintf(server->address, sizeof(server->address), "%s", host);
-	for (char *at = server->address; *at != '\0'; at++)
-		*at = (char)tolower((unsigned char)*at);
-	for (;;) {
-		size_t length = strspn(label, letters);
-		const char *end = label + length;
-
-		if (length == 0 || length > LABEL_MAX || label[0] == '-' ||
-		    (end[0] != '\0' && end[0] != '.'))
-			return false;
-		if (end[0] == '\0' || end[1] == '\0')
-			return strspn(label, "0123456789") < length;
-		label = end + 1;
-	}
-}
-
 /* Returns the fault; NULL: none. */
 static const char *parse_server(const char *word, struct config_server *server)
 {
 	char copy[CONFIG_PATH_MAX];
-	char *host, *port_text;
+	const char *host, *fault;
 
 	snprintf(copy, sizeof(copy), "%s", word);
 	host = take_scheme(copy, server);
 	if (strstr(host, "://") != NULL)
 		return "may begin with nts://, pool:// or nts-pool://";
-	host = cut_port(host, &port_text);
-	server->numeric = host != NULL && take_address(host, server);
-	if (!server->numeric && (host == NULL || strchr(word, '[') != NULL ||
-				 !take_name(host, server)))
-		return "must be a host name or an address, with an optional "
-		       ":PORT ([ADDRESS]:PORT for IPv6)";
 	server->port = default_port(server);
-	if (port_text != NULL && !take_port(port_text, &server->port))
-		return "the port must be 1 to 65535";
+	fault = host_split(host, server->address, &server->port);
+	if (fault != NULL)
+		return fault;
+	server->numeric = host_is_numeric(server->address);
 	if (server->pool && server->numeric)
 		return "a pool needs a name, not an address";
 	return NULL;

@@ -173,7 +173,7 @@ bool ports_of_node_are_free(const struct config_node *self, int64_t until_ns,
 	bool all_free = true;
 
 	for (size_t i = 0; i < sizeof(ports) / sizeof(ports[0]); i++) {
-		char holder[300], text[600];
+		char holder[300], text[800];
 
 		if (becomes_free(self->address, ports[i].port, ports[i].type,
 				 until_ns))

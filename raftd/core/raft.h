@@ -122,7 +122,7 @@ RFS_MUST_USE enum rfs_err raft_window_decode(const void *image, size_t bytes,
  * agree to everything, and, as soon as that is committed, the voters alone.
  * Learners get the log and count nowhere.
  */
-#define RAFT_ABOUT_MAX 192
+#define RAFT_ABOUT_MAX 344
 struct raft_member {
 	uint32_t id;
 	bool voter;	   /* in the set that is, or is to be, in force */

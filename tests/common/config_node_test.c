@@ -43,8 +43,11 @@ static void each_part_of_a_description_is_looked_at(void **state)
 			    "id: must be from 1 to 1000000");
 	node = n1;
 	strcpy(node.address, "host.example");
+	assert_null(config_node_fault(&node));
+	strcpy(node.address, "10.0.0.256");
 	assert_string_equal(config_node_fault(&node),
-			    "address: must be a numeric IPv4 or IPv6 address");
+			    "address: must be a host name, or an IPv4 or IPv6 "
+			    "address, without a port");
 	node = n1;
 	node.time_port = 0;
 	assert_string_equal(config_node_fault(&node),

@@ -258,7 +258,7 @@ static void what_is_required_is_named(void **state)
 	refuses("self = n1\n\ncluster {\n}\n" NODES,
 		"a.conf:3: cluster.id: required, but not set");
 	refuses(HEAD "node n2 { id = 1 }",
-		"a.conf:3: node \"n2\".raft_port: required, but not set");
+		"a.conf:3: node \"n2\".key: required, but not set");
 	refuses(HEAD, "a.conf:1: node: required: one section per node");
 	refuses("", "a.conf:1: node: required: one section per node");
 }
@@ -291,9 +291,9 @@ static void values_out_of_range_name_the_range(void **state)
 	refuses(HEAD "node n1 {\n key = \"short\"\n}",
 		"a.conf:4: node \"n1\".key: must be a public key as printed by "
 		"raftfs keygen (44 characters)");
-	refuses(HEAD "node n1 {\n address = example.org\n}",
-		"a.conf:4: node \"n1\".address: must be a numeric IPv4 or IPv6 "
-		"address");
+	refuses(HEAD "node n1 {\n address = \"example.org:7101\"\n}",
+		"a.conf:4: node \"n1\".address: must be a host name, or an IPv4 "
+		"or IPv6 address, without a port");
 	refuses(HEAD "node n1 {\n address = 0.0.0.0\n}",
 		"a.conf:4: node \"n1\".address: must be an address peers can "
 		"reach");

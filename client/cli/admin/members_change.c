@@ -81,11 +81,27 @@ out:
 	return status;
 }
 
+static void fill_ports(struct config_node *node, const struct config_node *from)
+{
+	if (node->raft_port == 0)
+		node->raft_port = from->raft_port;
+	if (node->storage_port == 0)
+		node->storage_port = from->storage_port;
+	if (node->time_port == 0)
+		node->time_port = from->time_port;
+}
+
 static int check_description(struct change *change)
 {
-	struct config_node node = change->node;
+	static const struct config_node defaults = {
+		.raft_port = CONFIG_RAFT_PORT,
+		.storage_port = CONFIG_STORAGE_PORT,
+		.time_port = CONFIG_TIME_PORT,
+	};
+	struct config_node node;
 	const char *fault;
 
+	fill_ports(&change->node, &defaults);
 	snprintf(change->node.name, sizeof(change->node.name), "%s",
 		 change->name);
 	node = change->node;
@@ -120,6 +136,9 @@ static bool take_field(struct change *change, int letter, const char *value)
 		node->id = (uint32_t)id;
 		return *end == '\0' && id > 0 && id <= UINT32_MAX;
 	case 'a':
+		if (host_canonical(value, node->address))
+			return true;
+		/* check_description() says what is wrong with it. */
 		return *value != '\0' &&
 		       snprintf(node->address, sizeof(node->address), "%s",
 				value) < (int)sizeof(node->address);
@@ -434,12 +453,7 @@ static int complete_description(struct change *change,
 		return check_description(change);
 	if (node->address[0] == '\0')
 		memcpy(node->address, present.address, sizeof(node->address));
-	if (node->raft_port == 0)
-		node->raft_port = present.raft_port;
-	if (node->storage_port == 0)
-		node->storage_port = present.storage_port;
-	if (node->time_port == 0)
-		node->time_port = present.time_port;
+	fill_ports(node, &present);
 	if (memcmp(node->key, no_key, sizeof(no_key)) == 0)
 		memcpy(node->key, present.key, sizeof(node->key));
 	return check_description(change);

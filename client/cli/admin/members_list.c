@@ -106,7 +106,7 @@ static void index_text(uint64_t index, char text[24])
 static void print_row(const struct row *row)
 {
 	char commit[24], match[24], applied[24], rtt[24] = "-";
-	char address[80] = "-";
+	char address[HOST_BYTES + 16] = "-";
 	uint64_t log = row->raft != NULL ? row->raft->last_index : 0;
 
 	if (row->seen != NULL && row->seen->match_index > 0)

@@ -102,7 +102,7 @@ refused 3 'there is no member "n8"' remove n8
 ok "a member there is none of" $?
 refused 3 "n2 is already a voter" promote n2
 ok "a vote for who has one" $?
-refused 3 "n4: address: must be a numeric" add n4 --address here \
+refused 3 "n4: address: must be a host name" add n4 --address 10.0.0.256 \
 	--raft-port 1 --storage-port 2 --time-port 3 --key "$key4"
 ok "an address that is none" $?
 list_is 2 "$three"

@@ -1,0 +1,22 @@
+/* Hosts as people write them: a name or a numeric address, perhaps with a port.
+ * Only text is handled here; resolver.h finds the addresses of a name. */
+#ifndef RAFTFS_COMMON_OS_HOST_H
+#define RAFTFS_COMMON_OS_HOST_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define HOST_BYTES 256 /* the longest name of the DNS fits */
+
+/* The text is an IPv4 or IPv6 address. */
+bool host_is_numeric(const char *text);
+
+/* The one spelling of a host: an address as inet_ntop() prints it, a name in
+ * lower case. False: the text is neither. */
+bool host_canonical(const char *text, char host[HOST_BYTES]);
+
+/* "HOST", "HOST:PORT", "[IPV6]", "[IPV6]:PORT" or a bare IPv6 address. *port
+ * stays as it is if the text has none. Returns the fault; NULL: none. */
+const char *host_split(const char *text, char host[HOST_BYTES], uint16_t *port);
+
+#endif
