@@ -7,7 +7,7 @@
 
 #include "common/os/log.h"
 #include "common/os/process.h"
-#include "raftd/convert.h"
+#include "proto/member.h"
 #include "raftd/greeting.h"
 #include "raftd/membersfile.h"
 
@@ -248,7 +248,7 @@ void changes_tell_storaged(struct changes *changes)
 		if (node == NULL)
 			continue;
 		distributed_fs__local_member__init(to);
-		convert_node(node, &about[message.n_members]);
+		member_describe(node, &about[message.n_members]);
 		to->id = from->id;
 		to->voter = from->voter;
 		to->voter_before = from->voter_before;

@@ -8,7 +8,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "raftd/convert.h"
+#include "proto/member.h"
 #include "raftd/loop_state.h"
 #include "raftd/step.h"
 
@@ -77,7 +77,7 @@ static void fill_member(const struct loop *loop, const struct raft_view *view,
 	distributed_fs__member_status__init(status);
 	status->node = member->id;
 	if (node != NULL) {
-		convert_node(node, about);
+		member_describe(node, about);
 		status->about = about;
 	}
 	status->voter = member->voter;
@@ -177,7 +177,7 @@ static enum rfs_err take_about(const struct loop *loop,
 		return refuse(
 			RFS_ERR_INVALID,
 			"the address, ports and key of the node are missing");
-	if (convert_parse_node(change->about, configure->node, &node) !=
+	if (member_parse(change->about, configure->node, &node) !=
 	    RFS_ERR_OK)
 		return refuse(RFS_ERR_INVALID,
 			      "malformed description of a node");

@@ -35,12 +35,6 @@ RFS_MUST_USE enum rfs_err
 convert_parse(const DistributedFs__RaftMessage *in, uint32_t from, uint32_t to,
 	      struct raft_entry entries[RAFT_ENTRIES_MAX],
 	      struct raft_message *m);
-/* A node's description; *out borrows from node. */
-void convert_node(const struct config_node *node, DistributedFs__Member *out);
-/* INVALID: too long for a node's; whether it makes sense is the caller's. */
-RFS_MUST_USE enum rfs_err convert_parse_node(const DistributedFs__Member *in,
-					     uint32_t id,
-					     struct config_node *node);
 void convert_parse_meta(const DistributedFs__SnapshotMeta *in,
 			struct raft_snapshot_meta *meta);
 

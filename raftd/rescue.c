@@ -7,7 +7,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "raftd/convert.h"
+#include "proto/member.h"
 #include "raftd/loop_state.h"
 #include "raftd/step.h"
 
@@ -111,7 +111,7 @@ static void describe(const struct loop *loop)
 
 		if (id == config_self(loop->config)->id || node == NULL)
 			continue;
-		convert_node(node, &answer.about[status->n_others]);
+		member_describe(node, &answer.about[status->n_others]);
 		answer.others[status->n_others] =
 			&answer.about[status->n_others];
 		answer.ids[status->n_others++] = id;

@@ -5,7 +5,7 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
-#include "raftd/convert.h"
+#include "proto/member.h"
 
 /* The first that is added under an id is the newest. */
 static void add(struct roster *roster, const struct config_node *node)
@@ -151,7 +151,7 @@ void roster_about(const struct config_node *node, struct raft_member *member)
 	DistributedFs__Member image;
 	size_t bytes;
 
-	convert_node(node, &image);
+	member_describe(node, &image);
 	bytes = distributed_fs__member__get_packed_size(&image);
 	CHECK(bytes <= RAFT_ABOUT_MAX);
 	member->id = node->id;
@@ -168,7 +168,7 @@ enum rfs_err roster_parse(const struct raft_member *member,
 
 	if (image == NULL)
 		return err;
-	err = convert_parse_node(image, member->id, node);
+	err = member_parse(image, member->id, node);
 	distributed_fs__member__free_unpacked(image, NULL);
 	if (err == RFS_ERR_OK && config_node_fault(node) != NULL)
 		err = RFS_ERR_INVALID;
