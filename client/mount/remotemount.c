@@ -39,6 +39,19 @@ enum rfs_err remotemount_init(struct mount *mount)
 	return ask(mount, RAFTFS_ROOT_INO, F_OK, &version);
 }
 
+enum rfs_err remotemount_fetch_ticket(struct mount *mount, uint64_t ino)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETATTR);
+	call.request.ino = ino;
+	call.request.by_number = true;
+	const enum rfs_err err = session_run(mount->fs, &call);
+
+	call_fini(&call);
+	return err;
+}
+
 /* The kernel's check counts unless the node takes the caller for somebody else,
  * or squashes the caller's group 0. */
 static bool allows(void *ctx, const struct raftfs_attr *attr, bool has_acl,

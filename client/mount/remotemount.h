@@ -27,4 +27,9 @@ bool remotemount_hides(struct mount *mount, uint64_t dir);
 RFS_MUST_USE enum rfs_err remotemount_open(struct mount *mount, uint64_t ino,
 					   int flags, uint64_t *version);
 
+/* For an inode that was not reached by name. STALE: this client gets none that
+ * way (rule X2). */
+RFS_MUST_USE enum rfs_err remotemount_fetch_ticket(struct mount *mount,
+						   uint64_t ino);
+
 #endif

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/pastino.h"
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/record/quota_usage.h"
@@ -136,6 +137,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.kernel_checked = asked->kernel_checked;
 	allowed.reserves = asked->reserves;
 	allowed.wanted = asked->wanted;
+	allowed.by_number = asked->by_number;
 	allowed.buffers = asked->buffers;
 	return protobuf_c_message_get_packed_size(&allowed.base) ==
 	       protobuf_c_message_get_packed_size(&asked->base);
@@ -367,12 +369,26 @@ static bool looks_at_parent(const DistributedFs__FileRequest *asked)
 	       memcmp(asked->name.data, "..", 2) == 0;
 }
 
+/* Root of a client that has the whole tree can reach every inode that has a
+ * name, so a number shows it nothing new. No record says whether a file is
+ * inside a smaller export. */
+static bool may_ask_by_number(const struct request *request)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+
+	return asked->by_number && asked->op == OP(GETATTR) &&
+	       request->root == INODE_ROOT && !pastino_is(asked->ino) &&
+	       !request->client->remote->users.squashes_root;
+}
+
 static bool translate(struct request *request)
 {
 	DistributedFs__FileRequest *asked = request->message;
 
 	if (asked->op == OP(STATFS) && asked->ino == 0)
 		asked->ino = INODE_ROOT;
+	if (may_ask_by_number(request))
+		asked->ticket = sign(request, asked->ino, NULL);
 	if (!take_inode(request, &asked->ino, asked->ticket) ||
 	    (!(rule_of(asked) & ON_HOLD) &&
 	     !take_inode(request, &asked->target_ino, asked->target_ticket)))
@@ -422,6 +438,13 @@ static bool has_left(const struct request *request, struct kv *kv, uint64_t ino)
 	       inode_is(&dir, INODE_TYPE_DIR) &&
 	       (dir.nlink > 0 || looks_at_parent(request->message)) &&
 	       !export_contains(kv, request->root, &dir);
+}
+
+static bool is_nameless(struct kv *kv, uint64_t ino)
+{
+	struct inode inode;
+
+	return query_getattr(kv, ino, &inode) == RFS_ERR_OK && inode.nlink == 0;
 }
 
 /* Permissions count when a file is opened. Later the mount reads ahead and
@@ -531,7 +554,8 @@ enum rfs_err remote_check(struct request *request, struct kv *kv)
 		    RFS_ERR_OK ||
 	    root != request->root)
 		return RFS_ERR_BUSY;
-	if (has_left(request, kv, asked->ino))
+	if (has_left(request, kv, asked->ino) ||
+	    (asked->by_number && is_nameless(kv, asked->ino)))
 		return RFS_ERR_STALE;
 	if (rule_of(asked) & ON_HOLD)
 		return check_hold(request, kv);

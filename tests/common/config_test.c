@@ -292,7 +292,8 @@ static void values_out_of_range_name_the_range(void **state)
 		"a.conf:4: node \"n1\".key: must be a public key as printed by "
 		"raftfs keygen (44 characters)");
 	refuses(HEAD "node n1 {\n address = \"example.org:7101\"\n}",
-		"a.conf:4: node \"n1\".address: must be a host name, or an IPv4 "
+		"a.conf:4: node \"n1\".address: must be a host name, or an "
+		"IPv4 "
 		"or IPv6 address, without a port");
 	refuses(HEAD "node n1 {\n address = 0.0.0.0\n}",
 		"a.conf:4: node \"n1\".address: must be an address peers can "

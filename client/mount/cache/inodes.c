@@ -74,7 +74,8 @@ bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
 		entry = add(part, ino, is_dir);
 	if (entry != NULL) {
 		entry->lookups++;
-		entry->parent = parent;
+		if (parent != 0)
+			entry->parent = parent;
 	}
 	pthread_mutex_unlock(&part->lock);
 	return entry != NULL;

@@ -78,8 +78,8 @@ struct inodes {
 void inodes_init(struct inodes *inodes);
 void inodes_fini(struct inodes *inodes);
 
-/* Call before a reply that gives the kernel this inode, by a name in `parent`.
- * False: out of memory. */
+/* Call before a reply that gives the kernel this inode, by a name in `parent`,
+ * or with 0 by a file handle. False: out of memory. */
 RFS_MUST_USE bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
 			       uint64_t parent);
 /* For a FORGET, and with 1 for a reply that the kernel did not take. */

@@ -1,8 +1,14 @@
 /* FUSE operations on open directories.
  *
- * A handle holds the names read so far; the kernel's offsets are places in that
- * list, so seeking back inside one handle is exact. Reading from offset 0
- * (opendir, rewinddir) starts a new look at the cluster, or at the cache.
+ * An open directory holds the names read so far, so seeking back in it is
+ * exact. Reading from offset 0 (opendir, rewinddir) starts a new look at the
+ * cluster, or at the cache.
+ *
+ * An NFS server opens the directory anew for each part of a listing, perhaps on
+ * another node. So an offset must keep its meaning when other names come and
+ * go: it is the cluster's cookie of the name before. Names in a held directory
+ * have no cookies yet. Such a listing is ordered by a hash of the names, and
+ * its offsets are those hashes; any mount can continue it from a whole listing.
  *
  * The kernel asks for names alone, then for each name's attributes. Reading
  * them from the cluster together answers those questions beforehand.
@@ -20,11 +26,15 @@
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
 #include "common/os/clock.h"
+#include "common/treehash.h"
 #include "common/units.h"
 #include "storaged/core/query.h"
 #include "storaged/core/machine.h"
 
 #define DOTS 2u /* "." and ".." come first */
+
+/* Marks an offset that is a hash. Cookies are smaller. */
+#define HASHED (UINT64_C(1) << 62)
 
 /* What a name with its attributes takes in the cache, roughly. */
 #define KNOWN_BYTES 400u
@@ -34,6 +44,7 @@
 #define RELEND_NS (LEASES_TIMEOUT_NS / 5 * 3)
 
 struct dir_entry {
+	uint64_t offset; /* continues after this name; rises in a list */
 	uint64_t ino;
 	uint32_t mode; /* type bits at least */
 	uint32_t name; /* where it begins in names */
@@ -55,8 +66,10 @@ struct dir {
 	char *names; /* each ended by NUL */
 	size_t name_bytes;
 	struct dir_attrs latest;
-	uint64_t cookie;
-	uint64_t index; /* of the answer that began the list; 0: unknown */
+	uint64_t after;	 /* the list begins after this cookie */
+	uint64_t cookie; /* the next page does */
+	bool is_hashed;	 /* the list is whole, and its offsets are HASHED */
+	uint64_t index;	 /* of the answer that began the list; 0: unknown */
 	bool end;
 	uint64_t told_held; /* as deleg_report() has it */
 };
@@ -76,7 +89,9 @@ static void forget(struct dir *dir)
 	dir->latest = (struct dir_attrs){.attrs = NULL};
 	dir->count = 0;
 	dir->name_bytes = 0;
+	dir->after = 0;
 	dir->cookie = 0;
+	dir->is_hashed = false;
 	dir->index = 0;
 	dir->end = false;
 }
@@ -146,6 +161,7 @@ static void add(struct dir *dir, const struct raftfs_entry *from)
 	size_t bytes = strlen(from->name) + 1;
 
 	dir->entries[dir->count++] = (struct dir_entry){
+		.offset = from->cookie + DOTS,
 		.ino = from->ino,
 		.mode = from->mode,
 		.name = (uint32_t)dir->name_bytes,
@@ -243,14 +259,43 @@ static void add_held(void *ctx, const struct raftfs_entry *entry)
 		add(gathering->dir, entry);
 }
 
+static int compare_offsets(const void *a, const void *b)
+{
+	const struct dir_entry *first = a, *second = b;
+
+	return (first->offset > second->offset) -
+	       (first->offset < second->offset);
+}
+
+/* Offsets stay below INT64_MAX, which some programs take for the end. */
+static void order_by_hash(struct dir *dir)
+{
+	for (size_t i = 0; i < dir->count; i++) {
+		const char *name = dir->names + dir->entries[i].name;
+
+		dir->entries[i].offset =
+			HASHED | treehash_name(0, name, strlen(name)) >> 3;
+	}
+	if (dir->count > 0)
+		qsort(dir->entries, dir->count, sizeof(*dir->entries),
+		      compare_offsets);
+	dir->latest.count = 0;
+	dir->is_hashed = true;
+}
+
 static bool take_held(struct mount *mount, uint64_t ino, struct dir *dir)
 {
 	struct gathering gathering = {.dir = dir};
 
 	if (!deleg_list(&mount->hold, ino, add_held, &gathering))
 		return false;
-	dir->end = !gathering.failed;
-	return dir->end;
+	if (gathering.failed) {
+		forget(dir);
+		return false;
+	}
+	dir->end = true;
+	order_by_hash(dir);
+	return true;
 }
 
 /* --- reading --- */
@@ -296,7 +341,7 @@ static enum rfs_err read_page(struct mount *mount, uint64_t ino,
 
 	if (with_attr)
 		cache_keep_page(&mount->cache, ino, &page);
-	if (dir->cookie == 0)
+	if (dir->cookie == dir->after)
 		dir->index = answer_last()->index;
 	else if (dir->index != 0)
 		drop_newer(&page, dir->index);
@@ -306,7 +351,7 @@ static enum rfs_err read_page(struct mount *mount, uint64_t ino,
 	if (err == RFS_ERR_OK && with_attr && mount->attr_timeout_s > 0)
 		keep_attrs(dir, &page, &asked);
 	raftfs_page_free(&page);
-	if (err == RFS_ERR_OK && dir->end)
+	if (err == RFS_ERR_OK && dir->end && dir->after == 0)
 		keep_listing(mount, ino, dir);
 	return err;
 }
@@ -315,9 +360,6 @@ static enum rfs_err read_page(struct mount *mount, uint64_t ino,
 static enum rfs_err read_up_to(struct mount *mount, uint64_t ino,
 			       struct dir *dir, size_t index, bool plus)
 {
-	if (dir->count == 0 && !dir->end &&
-	    (take_held(mount, ino, dir) || take_listing(mount, ino, dir)))
-		return RFS_ERR_OK;
 	while (index >= dir->count && !dir->end) {
 		enum rfs_err err = read_page(mount, ino, dir, plus);
 
@@ -325,6 +367,54 @@ static enum rfs_err read_up_to(struct mount *mount, uint64_t ino,
 			return err;
 	}
 	return RFS_ERR_OK;
+}
+
+/* Does the list have the names that follow this offset, or its next page? */
+static bool continues(const struct dir *dir, uint64_t offset)
+{
+	if (dir->count == 0 && !dir->end)
+		return false;
+	if (offset == DOTS)
+		return dir->after == 0;
+	if (dir->is_hashed || offset >= HASHED)
+		return dir->is_hashed && offset >= HASHED;
+	return offset - DOTS >= dir->after &&
+	       (dir->end || offset - DOTS <= dir->cookie);
+}
+
+static enum rfs_err begin_at(struct mount *mount, uint64_t ino, struct dir *dir,
+			     uint64_t offset)
+{
+	const bool is_hashed = offset >= HASHED;
+
+	forget(dir);
+	if ((offset == DOTS || is_hashed) && take_held(mount, ino, dir))
+		return RFS_ERR_OK;
+	if (!take_listing(mount, ino, dir) && !is_hashed)
+		dir->after = dir->cookie = offset - DOTS;
+	if (!is_hashed)
+		return RFS_ERR_OK;
+	const enum rfs_err err = read_up_to(mount, ino, dir, SIZE_MAX, false);
+
+	if (err == RFS_ERR_OK)
+		order_by_hash(dir);
+	return err;
+}
+
+/* The first entry after the offset, or the end of the list. */
+static size_t index_after(const struct dir *dir, uint64_t offset)
+{
+	size_t low = 0, high = dir->count;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (dir->entries[middle].offset <= offset)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
 }
 
 /* The kernel's buffer, being filled. */
@@ -359,7 +449,7 @@ static bool fits(const struct fill *fill, const char *name)
 
 /* It fits. entry->ino 0: the kernel takes only number and type. */
 static void put(struct fill *fill, const char *name,
-		const struct fuse_entry_param *entry, size_t next)
+		const struct fuse_entry_param *entry, uint64_t next)
 {
 	char *to = fill->buffer + fill->used;
 	const size_t left = fill->bytes - fill->used;
@@ -462,34 +552,43 @@ static bool put_entry(struct fill *fill, const struct dir *dir, size_t index)
 	if (fill->plus && prepare_plus(fill, dir, index, &entry))
 		fill->counted[fill->counted_count++] = listed->ino;
 	fill->lent_count += entry.entry_timeout > 0 && entry.attr_timeout > 0;
-	put(fill, name, &entry, index + DOTS + 1);
+	put(fill, name, &entry, listed->offset);
 	return true;
 }
 
-static enum rfs_err fill_from(struct fill *fill, struct dir *dir, size_t at)
+static enum rfs_err fill_names(struct fill *fill, struct dir *dir,
+			       uint64_t offset)
+{
+	enum rfs_err err =
+		continues(dir, offset)
+			? RFS_ERR_OK
+			: begin_at(fill->mount, fill->ino, dir, offset);
+
+	for (size_t at = index_after(dir, offset); err == RFS_ERR_OK; at++) {
+		err = read_up_to(fill->mount, fill->ino, dir, at, fill->plus);
+		if (at >= dir->count || !put_entry(fill, dir, at))
+			break;
+	}
+	return err;
+}
+
+static enum rfs_err fill_from(struct fill *fill, struct dir *dir,
+			      uint64_t offset)
 {
 	const struct fuse_entry_param self = {
 		.attr = {.st_ino = fill->ino, .st_mode = S_IFDIR}};
 
-	for (; at < DOTS; at++) {
-		const char *name = at == 0 ? "." : "..";
+	for (; offset < DOTS; offset++) {
+		const char *name = offset == 0 ? "." : "..";
 
 		if (!fits(fill, name))
 			return RFS_ERR_OK;
-		put(fill, name, &self, at + 1);
+		put(fill, name, &self, offset + 1);
 	}
-	for (;; at++) {
-		enum rfs_err err = read_up_to(fill->mount, fill->ino, dir,
-					      at - DOTS, fill->plus);
+	const enum rfs_err err = fill_names(fill, dir, offset);
 
-		/* What is there already is an answer. */
-		if (err != RFS_ERR_OK)
-			return fill->used > 0 ? RFS_ERR_OK : err;
-		if (at - DOTS >= dir->count)
-			return RFS_ERR_OK;
-		if (!put_entry(fill, dir, at - DOTS))
-			return RFS_ERR_OK;
-	}
+	/* What is there already is an answer. */
+	return fill->used > 0 ? RFS_ERR_OK : err;
 }
 
 static void note_access(struct mount *mount, uint64_t ino)
@@ -557,7 +656,7 @@ static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
 		forget(dir);
 		note_access(fill->mount, fill->ino);
 	}
-	enum rfs_err err = fill_from(fill, dir, (size_t)offset);
+	enum rfs_err err = fill_from(fill, dir, (uint64_t)offset);
 
 	pthread_mutex_unlock(&dir->lock);
 	if (lends && offset == 0 && fill->lent_count > fill->counted_count / 2)

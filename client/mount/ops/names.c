@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/mount/ops/changes.h"
+#include "client/mount/ops/exports.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
 #include "common/pastino.h"
@@ -57,6 +58,8 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	struct lend lend;
 	enum rfs_err err;
 
+	if (exports_lookup(req, parent, name))
+		return;
 	lend_begin(&lend, &mount->leases, DEADLINE_ENTRY);
 	if (!deleg_lookup(&mount->hold, parent, name, &attr, &err))
 		err = cache_lookup(&mount->cache, parent, name, &attr);

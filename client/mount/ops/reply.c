@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "client/mount/fuse_compat.h"
+#include "common/pastino.h"
 
 /* The C library reads a directory in parts of st_blksize, and Linux 7.3
  * allocates a buffer of that size for each. */
@@ -51,6 +52,9 @@ static void fill(struct mount *mount, const struct raftfs_attr *attr,
 {
 	*entry = (struct fuse_entry_param){
 		.ino = attr->ino,
+		/* Only numbers of the past are used again, with their tag. */
+		.generation =
+			pastino_is(attr->ino) ? (uint32_t)attr->version : 0,
 		.attr_timeout = attr_timeout_s,
 		.entry_timeout = entry_timeout_s,
 	};
