@@ -122,12 +122,13 @@ static bool is_file(const struct statx *file, const char *path)
 	       file->stx_dev_minor == other_file.stx_dev_minor;
 }
 
-bool asker_is_unmounting(const DistributedFs__FileRequest *request)
+bool asker_is_unmounting(const DistributedFs__FileRequest *request,
+			 uint64_t root)
 {
 	char path[32];
 	struct statx program;
 
-	if (!other.is_set || request->ino != RAFTFS_ROOT_INO ||
+	if (!other.is_set || request->ino != root ||
 	    (request->op != DISTRIBUTED_FS__FILE_OP__OP_GETATTR &&
 	     request->op != DISTRIBUTED_FS__FILE_OP__OP_STATFS))
 		return false;

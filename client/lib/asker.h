@@ -34,6 +34,7 @@ void asker_name(DistributedFs__FileRequest *request);
  * file ASKER_UMOUNT or the mount's own program (the helper)? They unmount also
  * when it fails, so it need not wait long for a node. Only a time limit may
  * depend on this: a process that cannot be seen waits like any other. */
-bool asker_is_unmounting(const DistributedFs__FileRequest *request);
+bool asker_is_unmounting(const DistributedFs__FileRequest *request,
+			 uint64_t root);
 
 #endif

@@ -54,7 +54,7 @@ static enum rfs_err walk_start(struct walk *walk, struct raftfs *fs,
 	if (bytes >= sizeof(walk->rest))
 		return RFS_ERR_NAMETOOLONG;
 	walk->fs = fs;
-	walk->way[0] = fs->root != 0 ? fs->root : RAFTFS_ROOT_INO;
+	walk->way[0] = session_root(fs);
 	walk->depth = 0;
 	walk->attr = (struct raftfs_attr){.ino = 0};
 	walk->links = 0;

@@ -415,7 +415,7 @@ static bool drive(struct raftfs *fs, struct call *call, enum call_need until)
 
 static int64_t deadline_of(const struct raftfs *fs, const struct call *call)
 {
-	return asker_is_unmounting(&call->request)
+	return asker_is_unmounting(&call->request, session_root(fs))
 		       ? clock_raw_ns() + UMOUNT_LIMIT_NS
 		       : session_deadline_ns(fs);
 }

@@ -58,6 +58,11 @@ struct raftfs {
 	bool kernel_checked;
 };
 
+static inline uint64_t session_root(const struct raftfs *fs)
+{
+	return fs->root != 0 ? fs->root : RAFTFS_ROOT_INO;
+}
+
 static inline bool session_is_remote(const struct raftfs *fs)
 {
 	return fs->channel.endpoints.tls != NULL;

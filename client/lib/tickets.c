@@ -65,13 +65,26 @@ static void keep(struct tickets *tickets, uint64_t ino, uint32_t mode,
 	struct table *table = S_ISDIR(mode) ? &tickets->dirs : &tickets->files;
 	struct ticket *ticket = use(table, ino);
 
-	if (ticket == NULL)
+	if (ticket == NULL) {
+		(void)use(table, tickets->pinned);
 		ticket = add(table, ino);
+	}
 	if (ticket == NULL)
 		return;
 	ticket->ticket = value;
 	if (writer != 0)
 		ticket->writer = writer;
+}
+
+void tickets_pin(struct tickets *tickets, uint64_t dir, uint64_t ticket)
+{
+	pthread_mutex_lock(&tickets->lock);
+	tickets->pinned = dir;
+	if (ticket != 0) {
+		tickets->known = 1;
+		keep(tickets, dir, S_IFDIR, ticket, 0);
+	}
+	pthread_mutex_unlock(&tickets->lock);
 }
 
 static bool has_ticket(const DistributedFs__FileReply *reply)

@@ -25,6 +25,7 @@ struct tickets {
 	 * a directory after all files below. */
 	struct table files;
 	struct table dirs;
+	uint64_t pinned;      /* a directory that is never forgotten; 0: none */
 	_Atomic size_t known; /* 0: never saw one */
 };
 
@@ -34,6 +35,9 @@ void tickets_fini(struct tickets *tickets);
 /* Take the tickets out of an answer. Without memory they are forgotten. */
 void tickets_learn(struct tickets *tickets,
 		   const DistributedFs__FileReply *reply);
+
+/* Never forget the ticket of this directory. ticket: 0 if none is known yet. */
+void tickets_pin(struct tickets *tickets, uint64_t dir, uint64_t ticket);
 
 /* 0: there is none. */
 uint64_t tickets_get(struct tickets *tickets, uint64_t ino);

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "client/lib/asker.h"
+#include "client/mount/subdir.h"
 #include "common/os/process.h"
 
 #if FUSE_VERSION < FUSE_MAKE_VERSION(3, 17)
@@ -60,18 +61,24 @@ int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
 				fuse_compat_writer *writer, void *ctx)
 {
 	notice_detour = (struct detour){writer, ctx};
-	const int result =
-		fuse_lowlevel_notify_inval_inode(session, ino, -1, 0);
+	const int result = fuse_lowlevel_notify_inval_inode(
+		session, subdir_node_id(ino), -1, 0);
 
 	notice_detour.writer = NULL;
 	return -result;
 }
 
+void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino)
+{
+	(void)fuse_lowlevel_notify_inval_inode(session, subdir_node_id(ino), 0,
+					       0);
+}
+
 void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
 			   const char *name)
 {
-	(void)fuse_lowlevel_notify_inval_entry(session, dir, name,
-					       strlen(name));
+	(void)fuse_lowlevel_notify_inval_entry(session, subdir_node_id(dir),
+					       name, strlen(name));
 }
 
 static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
@@ -87,6 +94,8 @@ static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 	(void)userdata;
 	asker_set_groups(NULL, NULL); /* also after a reply by another thread */
 	reply_detour.writer = NULL;
+	if (bytes > 0)
+		subdir_translate_request(buffer, (size_t)bytes);
 #if FUSE_VERSION < FUSE_MAKE_VERSION(3, 17)
 	if (bytes > 0)
 		translate(buffer, (size_t)bytes);

@@ -1,5 +1,6 @@
 /* The layer between /dev/fuse and libfuse. It hides the differences between
- * libfuse 3.14 and 3.17. */
+ * libfuse 3.14 and 3.17. All notifications go through it, because their node
+ * ids are translated (subdir.h). */
 #ifndef RAFTFS_CLIENT_MOUNT_FUSE_COMPAT_H
 #define RAFTFS_CLIENT_MOUNT_FUSE_COMPAT_H
 
@@ -28,6 +29,9 @@ void fuse_compat_reply_through(fuse_compat_writer *writer, void *ctx);
  * does not block. Returns 0 or an errno. */
 int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
 				fuse_compat_writer *writer, void *ctx);
+
+/* Make the kernel drop attributes and pages. It waits for requests. */
+void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino);
 
 /* Make the kernel drop a name. It waits for the directory's lock. */
 void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,

@@ -42,6 +42,7 @@ struct options {
 	char *timeout;
 	char *cache;
 	char *commit;
+	char *subdir; /* NULL: the root that the connection sees */
 	double attr_timeout_s;
 	int foreground;
 	int help;
@@ -76,6 +77,7 @@ static const struct fuse_opt option_table[] = {
 	{"timeout=%s", offsetof(struct options, timeout), 0},
 	{"cache=%s", offsetof(struct options, cache), 0},
 	{"commit=%s", offsetof(struct options, commit), 0},
+	{"subdir=%s", offsetof(struct options, subdir), 0},
 	{"attr_writeback", offsetof(struct options, attr_writeback), 1},
 	{"sync_dio", offsetof(struct options, sync_dio), 1},
 	{"lease", offsetof(struct options, lease), 1},
@@ -155,6 +157,7 @@ static void usage(FILE *out)
 		"sleep hook\n"
 		"  -f                  stay in the foreground\n"
 		"  -d                  foreground, and show every request\n"
+		"  -o subdir=PATH      mount this directory of the tree (/)\n"
 		"  -o lease            let the kernel keep attributes and names "
 		"until\n"
 		"                      another host changes them (default: "
@@ -244,6 +247,22 @@ static int connect_cluster(const struct options *options, struct raftfs **fs)
 	return EXIT_UNREACHABLE;
 }
 
+static int enter_subdir(const char *path, struct mount *mount)
+{
+	const enum rfs_err err = subdir_enter(mount->fs, path);
+	const int eno = rfs_err_errno(err);
+	const bool is_refused = eno == ENOENT || eno == ENOTDIR ||
+				eno == EACCES || eno == ELOOP ||
+				eno == ENAMETOOLONG || eno == EINVAL;
+
+	mount->inodes.root.ino = subdir_root();
+	if (err == RFS_ERR_OK)
+		return EXIT_SUCCESS;
+	fprintf(stderr, "raftfs-mount: cannot mount the directory %s: %s\n",
+		path, *raftfs_reason() ? raftfs_reason() : strerror(eno));
+	return is_refused ? EXIT_FAILURE : EXIT_UNREACHABLE;
+}
+
 static int check_remote(struct mount *mount)
 {
 	if (remotemount_init(mount) == RFS_ERR_OK)
@@ -308,6 +327,11 @@ static void read_lease(struct options *options)
 static int read_values(struct options *options)
 {
 	read_lease(options);
+	/* An unset variable in a script must not mount the whole tree. */
+	if (options->subdir != NULL && *options->subdir == '\0') {
+		fprintf(stderr, "raftfs-mount: subdir= needs a path\n");
+		return EXIT_USAGE;
+	}
 	int status = read_cache_size(options, &options->cache_bytes);
 
 	if (status == EXIT_SUCCESS)
@@ -326,6 +350,7 @@ static void list_settings(const struct options *options, bool all,
 	char timeout[40] = "";
 	char cache[40] = "";
 	char attr_timeout[40] = "";
+	char subdir[MOUNTCTL_TEXT_BYTES / 2] = "";
 
 	if (all || options->commit != NULL)
 		snprintf(commit, sizeof(commit), "commit=%" PRId64 ",",
@@ -339,8 +364,11 @@ static void list_settings(const struct options *options, bool all,
 	if (all || options->has_attr_timeout)
 		snprintf(attr_timeout, sizeof(attr_timeout), "attr_timeout=%g,",
 			 options->attr_timeout_s);
-	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s", commit,
-		 timeout, cache, attr_timeout,
+	if (all || options->subdir != NULL)
+		snprintf(subdir, sizeof(subdir), "subdir=%.1000s,",
+			 options->subdir != NULL ? options->subdir : "/");
+	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s%s", commit,
+		 timeout, cache, attr_timeout, subdir,
 		 options->lease > 0	    ? "lease,"
 		 : all || options->lease < 0 ? "nolease,"
 					     : "",
@@ -351,14 +379,15 @@ static void list_settings(const struct options *options, bool all,
 		 options->others != NULL ? options->others : "");
 }
 
-static int open_notify(const struct options *options, struct inotify_thread *notify)
+static int open_notify(const struct options *options, struct raftfs *fs,
+		       struct inotify_thread *notify)
 {
 	if ((options->flags & MS_RDONLY) || options->attr_timeout_s > 0) {
 		fprintf(stderr, "raftfs-mount: inotify cannot be combined with "
 				"ro or attr_timeout\n");
 		return EXIT_USAGE;
 	}
-	if (inotify_thread_open(notify, options->where) == RFS_ERR_OK)
+	if (inotify_thread_open(notify, options->where, fs) == RFS_ERR_OK)
 		return EXIT_SUCCESS;
 	fprintf(stderr, "raftfs-mount: inotify: %s\n", raftfs_reason());
 	return EXIT_FAILURE;
@@ -646,6 +675,9 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	/* A hold combines these changes itself. */
 	mount.attr_writeback = options->attr_writeback && commit_ns == 0;
 	status = connect_cluster(options, &mount.fs);
+	/* Before check_remote(): no kernel has checked this path. */
+	if (status == EXIT_SUCCESS && options->subdir != NULL)
+		status = enter_subdir(options->subdir, &mount);
 	if (status == EXIT_SUCCESS)
 		status = check_remote(&mount);
 	cache_init(&mount.cache, mount.fs,
@@ -661,7 +693,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	atime_init(&mount.accessed, &mount.cache, &mount.files);
 	follow_flags(&mount, options->flags);
 	if (status == EXIT_SUCCESS && options->inotify)
-		status = open_notify(options, &notify);
+		status = open_notify(options, mount.fs, &notify);
 	if (status == EXIT_SUCCESS)
 		status = mount_and_serve(args, options, &mount, &notify);
 	inotify_thread_close(&notify);
@@ -691,6 +723,7 @@ out:
 	free(options.where);
 	free(options.cache);
 	free(options.commit);
+	free(options.subdir);
 	log_set_node(NULL);
 	free(options.mountpoint);
 	free(options.others);

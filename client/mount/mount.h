@@ -33,6 +33,7 @@
 #include "client/mount/cache/page_cache.h"
 #include "client/mount/setup/readahead.h"
 #include "client/mount/cache/invalidate.h"
+#include "client/mount/subdir.h"
 
 struct mount {
 	struct inodes inodes;

@@ -32,6 +32,7 @@ void inodes_fini(struct inodes *inodes)
 		table_fini(&part->entries);
 		pthread_mutex_destroy(&part->lock);
 	}
+	free(inodes->root.dir.removed);
 }
 
 /* The low bits of the hash choose the bucket. */
@@ -65,7 +66,7 @@ bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
 {
 	struct inodes_part *part = part_of(inodes, ino);
 
-	if (ino == RAFTFS_ROOT_INO)
+	if (ino == inodes->root.ino)
 		return true;
 	pthread_mutex_lock(&part->lock);
 	struct inodes_entry *entry = find(part, ino);
@@ -109,7 +110,7 @@ struct inodes_entry *inodes_lock(struct inodes *inodes, uint64_t ino)
 
 	pthread_mutex_lock(&part->lock);
 	struct inodes_entry *entry =
-		ino == RAFTFS_ROOT_INO ? &inodes->root : find(part, ino);
+		ino == inodes->root.ino ? &inodes->root : find(part, ino);
 
 	if (entry == NULL)
 		pthread_mutex_unlock(&part->lock);

@@ -72,7 +72,7 @@ struct inodes {
 		_Alignas(64) pthread_mutex_t lock;
 		struct table entries;
 	} parts[INODES_PARTS];
-	struct inodes_entry root;
+	struct inodes_entry root; /* of the mount: subdir.h */
 };
 
 void inodes_init(struct inodes *inodes);

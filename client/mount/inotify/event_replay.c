@@ -9,6 +9,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "client/mount/subdir.h"
+
 struct target {
 	int dir_fd; /* -1: not reached */
 	const char *name;
@@ -125,7 +127,7 @@ static bool is_recognized(struct event_replay *echo, int root_fd)
 	echo->recognized = false;
 	return statx(root_fd, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC,
 		     STATX_BASIC_STATS, &st) == 0 &&
-	       st.stx_ino == RAFTFS_ROOT_INO && echo->recognized;
+	       st.stx_ino == subdir_root() && echo->recognized;
 }
 
 /* The root is opened each time, because a descriptor keeps the mount busy. */

@@ -34,8 +34,8 @@ static enum rfs_err follow(struct inotify_thread *notify)
 	struct raftfs_change change;
 
 	if (notify->watch == NULL)
-		return raftfs_watch_open(notify->fs, RAFTFS_ROOT_INO, NULL,
-					 NULL, &notify->watch);
+		return raftfs_watch_open(notify->fs, subdir_root(), NULL, NULL,
+					 &notify->watch);
 	enum rfs_err err =
 		raftfs_watch_next(notify->watch, NS_PER_SEC, &change);
 
@@ -75,13 +75,15 @@ static void *run(void *arg)
 }
 
 enum rfs_err inotify_thread_open(struct inotify_thread *notify,
-				 const char *where)
+				 const char *where, struct raftfs *mount_fs)
 {
 	enum rfs_err err = raftfs_open(where, &notify->fs);
 
-	if (err == RFS_ERR_OK)
-		err = raftfs_watch_open(notify->fs, RAFTFS_ROOT_INO, NULL, NULL,
-					&notify->watch);
+	if (err != RFS_ERR_OK)
+		return err;
+	subdir_share(mount_fs, notify->fs);
+	err = raftfs_watch_open(notify->fs, subdir_root(), NULL, NULL,
+				&notify->watch);
 	if (err == RFS_ERR_OK)
 		raftfs_set_timeout(notify->fs, TIMEOUT_NS);
 	return err;

@@ -18,7 +18,8 @@ struct inotify_thread {
 
 /* Changes count from here on. Errors: raftfs_open(), raftfs_watch_open(). */
 RFS_MUST_USE enum rfs_err inotify_thread_open(struct inotify_thread *notify,
-					      const char *where);
+					      const char *where,
+					      struct raftfs *mount_fs);
 void inotify_thread_close(struct inotify_thread *notify);
 
 /* Not before fork(2). Does nothing without inotify_thread_open(). */

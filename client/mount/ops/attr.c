@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <sys/statvfs.h>
 
+#include "client/mount/fuse_compat.h"
 #include "client/mount/lease/gate.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/reply.h"
@@ -97,8 +98,7 @@ void attr_drop(void *ctx, uint64_t ino)
 {
 	struct mount *mount = ctx;
 
-	/* Before the first byte: it drops attributes, and no pages. */
-	(void)fuse_lowlevel_notify_inval_inode(mount->session, ino, -1, 0);
+	(void)fuse_compat_drop_attributes(mount->session, ino, NULL, NULL);
 }
 
 /* The kernel asks for "now" as a time and a bit that makes it now; the

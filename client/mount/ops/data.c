@@ -276,8 +276,7 @@ void data_forget_pages(void *ctx, uint64_t ino)
 {
 	struct mount *mount = ctx;
 
-	/* NOENT: the kernel has forgotten the inode by itself. */
-	(void)fuse_lowlevel_notify_inval_inode(mount->session, ino, 0, 0);
+	fuse_compat_drop_pages(mount->session, ino);
 }
 
 void data_forget_open(void *ctx)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "client/mount/fuse_compat.h"
+#include "client/mount/subdir.h"
 #include "common/pastino.h"
 
 /* The C library reads a directory in parts of st_blksize, and Linux 7.3
@@ -51,7 +52,7 @@ static void fill(struct mount *mount, const struct raftfs_attr *attr,
 		 struct fuse_entry_param *entry)
 {
 	*entry = (struct fuse_entry_param){
-		.ino = attr->ino,
+		.ino = subdir_node_id(attr->ino),
 		/* Only numbers of the past are used again, with their tag. */
 		.generation =
 			pastino_is(attr->ino) ? (uint32_t)attr->version : 0,

@@ -135,7 +135,7 @@ void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
 	enum rfs_err err;
 	size_t got;
 
-	if (ino == FUSE_ROOT_ID && strcmp(name, COUNTS) == 0) {
+	if (ino == subdir_root() && strcmp(name, COUNTS) == 0) {
 		answer_counts(req, bytes);
 		return;
 	}

@@ -107,6 +107,18 @@ static void files_do_not_push_out_a_directory(void **state)
 	assert_int_equal(request_of(*state, 7, 0).ticket, 70);
 }
 
+static void a_pinned_directory_outlives_any_number_of_others(void **state)
+{
+	DistributedFs__FileAttr dir = {.mode = S_IFDIR, .ticket = 1};
+	const DistributedFs__FileReply reply = {.attr = &dir};
+
+	tickets_pin(*state, 7, 70);
+	for (dir.ino = 100; dir.ino < 100 + 2 * TICKETS_KEPT; dir.ino++)
+		tickets_learn(*state, &reply);
+	assert_int_equal(request_of(*state, 7, 0).ticket, 70);
+	assert_int_equal(request_of(*state, 100, 0).ticket, 0);
+}
+
 int main(void)
 {
 #define TICKETS_TEST(name)                                                     \
@@ -116,6 +128,7 @@ int main(void)
 		TICKETS_TEST(
 			a_ticket_to_write_stays_when_the_file_is_looked_up),
 		TICKETS_TEST(files_do_not_push_out_a_directory),
+		TICKETS_TEST(a_pinned_directory_outlives_any_number_of_others),
 		TICKETS_TEST(root_gets_none_and_keeps_none),
 		TICKETS_TEST(what_is_in_use_outlives_any_number_of_others),
 	};

@@ -1,0 +1,36 @@
+/* -o subdir: the directory that the mount shows as its root.
+ *
+ * The kernel calls its root node 1. All other code of the mount uses the
+ * cluster's number for that directory, so node ids are translated where they
+ * pass /dev/fuse: requests and notifications in fuse_compat.c, replies in
+ * ops/reply.c. Programs see the cluster's number, as in a bind mount.
+ *
+ * A process has one mount, so the root is global. It is set before any thread
+ * starts.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_SUBDIR_H
+#define RAFTFS_CLIENT_MOUNT_SUBDIR_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "client/lib/raftfs.h"
+
+/* Make the directory the root of the mount and of this connection. The path is
+ * walked once, as the user of the process. NOTDIR, or an error of
+ * raftfs_walk(). */
+RFS_MUST_USE enum rfs_err subdir_enter(struct raftfs *fs, const char *path);
+
+/* Let a further connection address the root. */
+void subdir_share(struct raftfs *from, struct raftfs *to);
+
+/* RAFTFS_ROOT_INO without the option. */
+uint64_t subdir_root(void);
+
+/* The kernel's node id for an inode. */
+uint64_t subdir_node_id(uint64_t ino);
+
+/* Replace the root's node id in a request that was read from /dev/fuse. */
+void subdir_translate_request(void *request, size_t bytes);
+
+#endif
