@@ -51,11 +51,13 @@ static void fill(struct mount *mount, const struct raftfs_attr *attr,
 		 double attr_timeout_s, double entry_timeout_s,
 		 struct fuse_entry_param *entry)
 {
+	const uint64_t node_id = subdir_node_id(attr->ino);
+
 	*entry = (struct fuse_entry_param){
-		.ino = subdir_node_id(attr->ino),
+		.ino = node_id,
 		/* Only numbers of the past are used again, with their tag. */
 		.generation =
-			pastino_is(attr->ino) ? (uint32_t)attr->version : 0,
+			pastino_is(node_id) ? (uint32_t)attr->version : 0,
 		.attr_timeout = attr_timeout_s,
 		.entry_timeout = entry_timeout_s,
 	};

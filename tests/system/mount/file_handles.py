@@ -211,6 +211,11 @@ def show() -> None:
     print('stale' if is_stale(here, handle) else read_handle(here, handle).decode())
 
 
+def find() -> None:
+    handle = sys.stdin.buffer.read()
+    print('stale' if is_stale(here, handle) else os.readlink(f'/proc/self/fd/{open_handle(here, handle)}'))
+
+
 case, here, there = sys.argv[1:]
 own = f'{case}.{os.getpid()}'
 globals()[case]()
