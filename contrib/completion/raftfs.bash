@@ -173,7 +173,7 @@ _raftfs_mount() {
 		[[ $cur != *,* ]] || before=${cur%,*},
 		mapfile -t COMPREPLY < <(compgen -P "$before" -W 'lease nolease nosuspend
 			commit= cache= timeout= attr_timeout= attr_writeback sync_dio
-			inotify remount ro noatime _netdev' -- "${cur##*,}")
+			subdir= inotify remount ro noatime _netdev' -- "${cur##*,}")
 		[[ ${COMPREPLY[*]} != *= ]] || compopt -o nospace
 		;;
 	*)
