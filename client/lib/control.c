@@ -3,37 +3,24 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/link.h"
 #include "common/os/clock.h"
 #include "common/units.h"
-#include "proto/frame.h"
 #include "proto/sockets.h"
 
 /* Short: it is only a preference. */
 #define LEADER_LIMIT_NS (50 * NS_PER_MS)
 
-static enum rfs_err send_request(struct link *link,
-				 const DistributedFs__ControlRequest *request,
-				 int64_t until_ns)
+static enum rfs_err send_frame(struct link *link, const struct iovec *frame,
+			       int64_t until_ns)
 {
-	uint8_t image[FRAME_HEAD_BYTES + 64];
-	const struct frame_head head = {
-		.body_bytes = (uint32_t)
-			distributed_fs__control_request__get_packed_size(
-				request),
-		.type = FRAME_CONTROL_REQUEST,
-		.version = FRAME_VERSION,
-	};
-	const struct iovec part = {image, FRAME_HEAD_BYTES + head.body_bytes};
 	size_t offset = 0;
 
-	frame_head_encode(&head, image);
-	distributed_fs__control_request__pack(request,
-					      image + FRAME_HEAD_BYTES);
 	for (;;) {
-		enum rfs_err err = link_send(link, &part, 1, &offset);
+		enum rfs_err err = link_send(link, frame, 1, &offset);
 		int64_t left_ns = until_ns - clock_raw_ns();
 
 		if (err != RFS_ERR_BUSY)
@@ -44,15 +31,35 @@ static enum rfs_err send_request(struct link *link,
 	}
 }
 
-static enum rfs_err receive_reply(struct link *link, int64_t until_ns,
-				  DistributedFs__ControlReply **reply)
+enum rfs_err control_send(struct link *link, enum frame_type type,
+			  const ProtobufCMessage *message, int64_t until_ns)
+{
+	const size_t bytes = protobuf_c_message_get_packed_size(message);
+	const struct frame_head head = {.body_bytes = (uint32_t)bytes,
+					.type = (uint16_t)type,
+					.version = FRAME_VERSION};
+	uint8_t *image = malloc(FRAME_HEAD_BYTES + bytes);
+
+	if (image == NULL)
+		return RFS_ERR_NOMEM;
+	frame_head_encode(&head, image);
+	protobuf_c_message_pack(message, image + FRAME_HEAD_BYTES);
+	enum rfs_err err = send_frame(
+		link, &(struct iovec){image, FRAME_HEAD_BYTES + bytes},
+		until_ns);
+
+	free(image);
+	return err;
+}
+
+enum rfs_err control_receive(struct link *link, enum frame_type wanted,
+			     int64_t until_ns, struct bytes *body)
 {
 	uint16_t type;
-	uint8_t *body;
-	size_t bytes;
+	uint8_t *data;
 
 	for (;;) {
-		enum rfs_err err = link_frame(link, &type, &body, &bytes);
+		enum rfs_err err = link_frame(link, &type, &data, &body->bytes);
 		int64_t left_ns = until_ns - clock_raw_ns();
 
 		if (err == RFS_ERR_OK)
@@ -66,12 +73,22 @@ static enum rfs_err receive_reply(struct link *link, int64_t until_ns,
 		if (err != RFS_ERR_OK && err != RFS_ERR_BUSY)
 			return err;
 	}
-	if (type != FRAME_CONTROL_REPLY)
-		return RFS_ERR_INVALID;
-	*reply = distributed_fs__control_reply__unpack(NULL, bytes, body);
-	if (*reply == NULL)
-		return RFS_ERR_INVALID;
-	return (enum rfs_err)(*reply)->err;
+	body->data = data;
+	return type == wanted ? RFS_ERR_OK : RFS_ERR_INVALID;
+}
+
+static enum rfs_err receive_reply(struct link *link, int64_t until_ns,
+				  DistributedFs__ControlReply **reply)
+{
+	struct bytes body;
+	enum rfs_err err =
+		control_receive(link, FRAME_CONTROL_REPLY, until_ns, &body);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	*reply = distributed_fs__control_reply__unpack(NULL, body.bytes,
+						       body.data);
+	return *reply != NULL ? (enum rfs_err)(*reply)->err : RFS_ERR_INVALID;
 }
 
 enum rfs_err control_ask(const char *run_dir, const char *socket,
@@ -92,7 +109,8 @@ enum rfs_err control_ask(const char *run_dir, const char *socket,
 	if (err != RFS_ERR_OK && errno == EACCES)
 		err = RFS_ERR_DENIED;
 	if (err == RFS_ERR_OK)
-		err = send_request(&link, request, until_ns);
+		err = control_send(&link, FRAME_CONTROL_REQUEST, &request->base,
+				   until_ns);
 	if (err == RFS_ERR_OK)
 		err = receive_reply(&link, until_ns, reply);
 	link_fini(&link);

@@ -6,8 +6,11 @@
 #include <stdint.h>
 
 #include "client/lib/endpoints.h"
+#include "client/lib/link.h"
+#include "common/bytes.h"
 #include "common/err.h"
 #include "proto/control.pb-c.h"
+#include "proto/frame.h"
 
 /* One request, one reply; blocks for at most limit_ns. CLOSED: nobody listens;
  * TIMEDOUT: no answer; INVALID, VERSION: not our protocol; or what the daemon
@@ -17,6 +20,15 @@ RFS_MUST_USE enum rfs_err
 control_ask(const char *run_dir, const char *socket,
 	    const DistributedFs__ControlRequest *request, int64_t limit_ns,
 	    DistributedFs__ControlReply **reply);
+
+/* The two halves of such an exchange, on any link. Both block until until_ns of
+ * the raw clock at most. *body is valid as long as the link is not used. */
+RFS_MUST_USE enum rfs_err control_send(struct link *link, enum frame_type type,
+				       const ProtobufCMessage *message,
+				       int64_t until_ns);
+RFS_MUST_USE enum rfs_err control_receive(struct link *link,
+					  enum frame_type wanted,
+					  int64_t until_ns, struct bytes *body);
 
 /* The endpoint whose node leads by its own word: the nearest to every write,
  * and the one that reads by lease. endpoints->count: none says so. Blocks for
