@@ -64,6 +64,9 @@ enum frame_type {
 	FRAME_FILES_REPLY,
 	FRAME_FILES_HELLO = 420, /* of a remote client; no body */
 	FRAME_FILES_WELCOME,
+	/* enroll.proto: a host that joins to storaged */
+	FRAME_JOIN_REQUEST = 440,
+	FRAME_JOIN_REPLY,
 	/* control.proto: raftfs(1) to any daemon */
 	FRAME_CONTROL_REQUEST = 500,
 	FRAME_CONTROL_REPLY,

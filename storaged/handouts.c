@@ -6,7 +6,7 @@
 #include "common/os/log.h"
 #include "proto/reports.h"
 #include "storaged/log/raftd_link.h"
-#include "storaged/server/serve.h"
+#include "storaged/wiring.h"
 
 /* True: the descriptor is kept in *kept, for mounts. */
 static bool take_page(int fd, uint32_t magic, uint32_t version,
@@ -61,7 +61,8 @@ static void reload(void *ctx, const struct config *fresh)
 	struct storaged *s = ctx;
 
 	s->config = *fresh;
-	serve_reloaded(s->serve);
+	roll_init(&s->roll, &s->config, s->state);
+	wiring_follow_clients(s);
 	log_notice("configuration reloaded");
 }
 

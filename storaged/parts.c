@@ -17,6 +17,7 @@
 #include "storaged/data/missing.h"
 #include "storaged/data/putqueue.h"
 #include "storaged/data/upload.h"
+#include "storaged/enroll/joins.h"
 #include "storaged/housekeeping.h"
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
@@ -313,6 +314,30 @@ static bool make_auth(struct storaged *s)
 	return s->user_limits && s->fair_queue && s->meters;
 }
 
+static bool make_enrolling(struct storaged *s)
+{
+	roll_init(&s->roll, &s->config, s->state);
+	s->inviting = (struct inviting){
+		.rt = &s->rt,
+		.state = s->state,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.submit = s->submit,
+		.read_barrier = s->read_barrier,
+		.ticketing = s->ticketing,
+		.roll = &s->roll,
+	};
+	s->joins = joins_new(&(struct joins_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.submit = s->submit,
+		.read_barrier = s->read_barrier,
+		.ticketing = s->ticketing,
+		.roll = &s->roll,
+	});
+	return s->joins != NULL;
+}
+
 static bool make_notify(struct storaged *s)
 {
 	s->recalls = recalls_new(&(struct recalls_deps){
@@ -480,6 +505,7 @@ static void make_control(struct storaged *s)
 				.serve = s->serve,
 				.meters = s->meters,
 				.user_limits = s->user_limits,
+				.inviting = &s->inviting,
 			},
 		.peers =
 			{
@@ -536,9 +562,10 @@ bool parts_make(struct storaged *s)
 	s->pool = work_pool_new(s->loop, WORKERS);
 	if (!s->pool || !make_log(s) || !make_links(s) || !make_ordering(s) ||
 	    !make_storing(s) || !make_fetching(s) || !make_compactor(s) ||
-	    !make_time(s) || !make_auth(s) || !make_notify(s) ||
-	    !make_operations(s) || !make_server(s))
+	    !make_time(s) || !make_auth(s) || !make_enrolling(s) ||
+	    !make_notify(s) || !make_operations(s) || !make_server(s))
 		return false;
+	wiring_follow_clients(s);
 	make_control(s);
 	return make_peer_server(s) && make_housekeeping(s);
 }
@@ -550,6 +577,8 @@ static void end_requests(struct storaged *s)
 	/* Clients learn that their polls end; then no new request comes. */
 	lockwatch_stop(s->lockwatch);
 	serve_free(s->serve);
+	s->inviting.has_stopped = true;
+	joins_stop(s->joins);
 	compactor_stop(s->compactor);
 	state_scrub_stop(s->state_scrub);
 
@@ -588,6 +617,7 @@ void parts_free(struct storaged *s)
 	meters_free(s->meters);
 	fair_queue_free(s->fair_queue);
 	user_limits_free(s->user_limits);
+	joins_free(s->joins);
 	ticketing_free(s->ticketing);
 	dating_free(s->dating);
 	leadertime_free(s->leadertime);

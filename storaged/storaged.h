@@ -17,8 +17,10 @@
 #include "common/os/work.h"
 #include "proto/conn.h"
 #include "shm/shiftpage.h"
+#include "storaged/auth/roll.h"
 #include "storaged/counters.h"
 #include "storaged/data/readchunk.h"
+#include "storaged/enroll/inviting.h"
 #include "storaged/log/restore.h"
 #include "storaged/log/throttle.h"
 #include "storaged/peer/members.h"
@@ -96,6 +98,9 @@ struct storaged {
 	struct dating *dating;
 
 	struct ticketing *ticketing;
+	struct roll roll;
+	struct inviting inviting;
+	struct joins *joins;
 	struct user_limits *user_limits;
 	struct fair_queue *fair_queue;
 	struct meters *meters;

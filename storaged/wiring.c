@@ -9,6 +9,7 @@
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/data/compactor.h"
+#include "storaged/enroll/joins.h"
 #include "storaged/housekeeping.h"
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
@@ -47,6 +48,12 @@ void wiring_fail(void *ctx, enum rfs_err why)
 	ev_break(s->loop, EVBREAK_ALL);
 }
 
+void wiring_follow_clients(struct storaged *s)
+{
+	if (roll_follow(&s->roll))
+		serve_reloaded(s->serve);
+}
+
 /* --- what the state reports --- */
 
 static void on_changes(void *ctx, const struct machine_effects *effects,
@@ -56,6 +63,7 @@ static void on_changes(void *ctx, const struct machine_effects *effects,
 
 	mountpages_changes(s->mountpages, effects, index);
 	compactor_changes(s->compactor, effects);
+	s->roll.is_outdated |= effects->clients_changed;
 	if (effects->time_shifted)
 		wallclocks_shifted(s->wallclocks, index);
 }
@@ -103,6 +111,7 @@ static void on_applied(void *ctx, uint64_t index)
 {
 	struct storaged *s = ctx;
 
+	wiring_follow_clients(s); /* before any waiting request goes on */
 	unapplied_applied(s->unapplied, index);
 	mountpages_follow(s->mountpages);
 	submit_applied(s->submit, index);
@@ -206,6 +215,8 @@ void wiring_restored(void *ctx)
 {
 	struct storaged *s = ctx;
 
+	s->roll.is_outdated = true;
+	wiring_follow_clients(s);
 	mountpages_restored(s->mountpages);
 	submit_restart(s->submit);
 	read_barrier_look_again(s->read_barrier);
@@ -251,7 +262,9 @@ static bool on_remote_client(void *ctx, struct conn *conn,
 {
 	struct storaged *s = ctx;
 
-	return serve_remote(s->serve, conn, frame);
+	return frame->type == FRAME_JOIN_REQUEST
+		       ? joins_take(s->joins, conn, frame)
+		       : serve_remote(s->serve, conn, frame);
 }
 
 static struct link *on_peer_hello(void *ctx, struct inbound *in,

@@ -21,4 +21,7 @@ void wiring_fail(void *ctx, enum rfs_err why);
 /* As restore_deps.restored. */
 void wiring_restored(void *ctx);
 
+/* Tell all that depend on the remote clients, if the roll has changed. */
+void wiring_follow_clients(struct storaged *s);
+
 #endif

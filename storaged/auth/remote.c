@@ -193,7 +193,9 @@ bool remote_is_current(const struct remote *remote, const struct config *config)
 	const struct config_client *now =
 		config_client_named(config, old->name);
 
-	return now != NULL && identity_of(now) == remote->identity &&
+	return now != NULL &&
+	       memcmp(now->key, old->key, sizeof(now->key)) == 0 &&
+	       strcmp(now->allow.path, old->allow.path) == 0 &&
 	       now->allow.writes == old->allow.writes &&
 	       now->squash == old->squash && now->anon_uid == old->anon_uid &&
 	       now->anon_gid == old->anon_gid;
@@ -550,6 +552,8 @@ enum rfs_err remote_check(struct request *request, struct kv *kv)
 
 	if (client->remote == NULL)
 		return RFS_ERR_OK;
+	if (!remote_is_current(client->remote, client->remote->deps.rt->config))
+		return RFS_ERR_CLOSED;
 	if (export_find_root(kv, client->remote->config.allow.path, &root) !=
 		    RFS_ERR_OK ||
 	    root != request->root)

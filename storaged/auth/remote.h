@@ -57,8 +57,9 @@ void remote_welcome(const struct runtime *rt, struct conn *conn,
 bool remote_admit(struct request *request);
 
 /* OK for a local client. BUSY: the path of the export means another directory
- * by now; STALE: a directory has left the export; NO_SESSION; for the commands
- * of holds, the errors of remote_batch.h and remote_holds.h. */
+ * by now; CLOSED: the client was removed or changed; STALE: a directory has
+ * left the export; NO_SESSION; for the commands of holds, the errors of
+ * remote_batch.h and remote_holds.h. */
 RFS_MUST_USE enum rfs_err remote_check(struct request *request, struct kv *kv);
 
 /* For an inode that is listed. */

@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
+#include "proto/token.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/core/record/inode.h"
 #include "storaged/core/auth/secret.h"
@@ -89,6 +90,15 @@ static void learn_secret(struct ticketing *ticketing)
 bool ticketing_can_sign(struct ticketing *ticketing)
 {
 	learn_secret(ticketing);
+	return ticketing->known;
+}
+
+bool ticketing_cluster_key(struct ticketing *ticketing, struct node_key *key)
+{
+	const struct bytes secret = {ticketing->secret, COMMAND_SECRET_BYTES};
+
+	if (ticketing_can_sign(ticketing))
+		token_cluster_key(secret, key);
 	return ticketing->known;
 }
 

@@ -178,6 +178,9 @@ static const struct shape shapes[] = {
 			      F_TARGET | F_OFFSET | F_CONTENT | F_SOURCES, 0, 0 },
 	[COMMAND_ADOPT_BOUNDS] = { "adopt-bounds", 0, 0, 0 },
 	[COMMAND_DATE_MOMENTS] = { "date-moments", 0, 0, 0 },
+	[COMMAND_INVITE] = { "invite", F_NAME | F_DATA | F_LEASE, 0, 0 },
+	[COMMAND_REDEEM] = { "redeem", F_DATA | F_NODE, 0, 0 },
+	[COMMAND_REVOKE] = { "revoke", F_NAME | F_TARGET, 0, 0 },
 };
 
 static const struct shape *shape_of(enum command_op op)
@@ -251,6 +254,10 @@ static uint8_t version_of(enum command_op op)
 	case COMMAND_HOLD_RESERVING:
 	case COMMAND_RESERVE:
 		return COMMAND_VERSION_RESERVE;
+	case COMMAND_INVITE:
+	case COMMAND_REDEEM:
+	case COMMAND_REVOKE:
+		return COMMAND_VERSION_INVITE;
 	default:
 		return COMMAND_VERSION_FIRST;
 	}
@@ -609,6 +616,20 @@ static enum rfs_err check_setattr(const struct command *command)
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err check_invitation(const struct command *command)
+{
+	const size_t bytes = command->data.bytes;
+	const size_t rights_max = command->name.bytes ? COMMAND_RIGHTS_MAX : 0;
+	bool sound = command->name.bytes <= COMMAND_CLIENT_NAME_MAX;
+
+	if (command->op == COMMAND_INVITE)
+		sound &= command->lease_ns > 0 && bytes >= COMMAND_KEY_BYTES &&
+			 bytes <= COMMAND_KEY_BYTES + rights_max;
+	if (command->op == COMMAND_REDEEM)
+		sound &= bytes == 2 * (size_t)COMMAND_KEY_BYTES;
+	return sound ? RFS_ERR_OK : RFS_ERR_INVALID;
+}
+
 /* What is left to say about each op once names and modes are sound. */
 static enum rfs_err check_op(const struct command *command)
 {
@@ -671,6 +692,10 @@ static enum rfs_err check_op(const struct command *command)
 		return check_accessed(command->data);
 	case COMMAND_COMPACT:
 		return check_compact(command);
+	case COMMAND_INVITE:
+	case COMMAND_REDEEM:
+	case COMMAND_REVOKE:
+		return check_invitation(command);
 	case COMMAND_WRITE_SET:
 		err = check_setattr(command);
 		if (err)
@@ -692,7 +717,8 @@ static bool names_an_entry(const struct command *command)
 	       command->op != COMMAND_OPEN_KEEPER &&
 	       command->op != COMMAND_SETXATTR &&
 	       command->op != COMMAND_REMOVEXATTR &&
-	       command->op != COMMAND_SET_ACL;
+	       command->op != COMMAND_SET_ACL &&
+	       command->op != COMMAND_INVITE && command->op != COMMAND_REVOKE;
 }
 
 enum rfs_err command_check(const struct command *command)

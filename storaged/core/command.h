@@ -32,9 +32,12 @@
 #define COMMAND_SOURCE_BYTES	 20u
 #define COMMAND_RUNS_MAX	 4096u /* of a LEASE or LEASE_RETURN */
 #define COMMAND_RUN_BYTES	 16u
+#define COMMAND_KEY_BYTES	 32u /* Ed25519, public */
+#define COMMAND_CLIENT_NAME_MAX	 31u
+#define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 16u
+#define COMMAND_VERSION 17u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -61,6 +64,7 @@
 #define COMMAND_VERSION_DATED 15u /* DATE_MOMENTS */
 #define COMMAND_VERSION_LEASES 16u /* LEASE, LEASE_RETURN, LEASE_BREAK */
 #define COMMAND_VERSION_RESERVE 16u /* HOLD_RESERVING, RESERVE */
+#define COMMAND_VERSION_INVITE	17u /* INVITE, REDEEM, REVOKE */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -263,6 +267,17 @@ enum command_op {
 	/* [] Later moments are dated by cluster time instead of their stamps. No
 	 * session, no seq. */
 	COMMAND_DATE_MOMENTS = 125,
+
+	/* Invitations and clients: invitations.h. No session, no seq. */
+	/* [name: of a client, empty: for a node; data: the invitation's key, then
+	 * the rights of a client; lease_ns: its lifetime] EXIST FULL */
+	COMMAND_INVITE = 130,
+	/* [data: the invitation's key, then the host's; node: its id, 0: a client]
+	 * NOENT STALE DENIED EXIST */
+	COMMAND_REDEEM = 131,
+	/* [name: of a client, empty: all unused invitations of nodes; target: only
+	 * if made up to this log index] -> value = how many */
+	COMMAND_REVOKE = 132,
 };
 
 /* Flags; which op takes which: see above. Values are for ever. */

@@ -21,6 +21,7 @@
 #include "storaged/core/journal/journal_write.h"
 #include "storaged/core/session/orphans.h"
 #include "storaged/core/session/reservations.h"
+#include "storaged/core/auth/invitations.h"
 #include "storaged/core/auth/privileges.h"
 #include "storaged/core/tree/quota.h"
 #include "storaged/core/reap.h"
@@ -125,6 +126,9 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_COMPACT] = compact_apply,
 	[COMMAND_ADOPT_BOUNDS] = bounds_adopt,
 	[COMMAND_DATE_MOMENTS] = history_date_moments,
+	[COMMAND_INVITE] = invitations_make,
+	[COMMAND_REDEEM] = invitations_redeem,
+	[COMMAND_REVOKE] = invitations_revoke,
 };
 
 static enum rfs_err run_as_is(struct apply *a)

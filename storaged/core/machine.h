@@ -120,6 +120,9 @@ struct machine_effects {
 	/* File time changed its course: tell mounts. */
 	bool time_shifted;
 
+	/* A client has come or gone: clients.h. */
+	bool clients_changed;
+
 	bool has_stored;
 	struct machine_chunk stored;
 

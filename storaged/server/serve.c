@@ -208,11 +208,11 @@ static void on_accepted(void *ctx, int fd)
 static void refuse_stranger(const struct runtime *rt, struct conn *conn)
 {
 	char key[KEY_TEXT_BYTES];
-	char reason[KEY_TEXT_BYTES + 64];
+	char reason[KEY_TEXT_BYTES + 80];
 
 	keys_public_text(conn_peer_key(conn), key);
-	snprintf(reason, sizeof(reason), "no client section has the key %s",
-		 key);
+	snprintf(reason, sizeof(reason),
+		 "no client section has the key %s, and no added client", key);
 	log_notice("remote client refused: %s", reason);
 	remote_welcome(rt, conn, NULL, RFS_ERR_DENIED, reason);
 }

@@ -11,6 +11,7 @@
 #include "proto/reports.h"
 #include "storaged/counters.h"
 #include "storaged/data/backfill.h"
+#include "storaged/enroll/inviting.h"
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/peer/cluster.h"
@@ -183,6 +184,10 @@ enum rfs_err control_reply(void *ctx,
 		return reports_gather(deps->peers.reports,
 				      cluster_links(deps->peers.cluster),
 				      deps->server, request->detailed);
+	if (inviting_takes(request->kind)) {
+		inviting_answer(deps->clients.inviting, deps->server, request);
+		return RFS_ERR_OK;
+	}
 	err = state_begin_read(deps->state, &kv);
 	if (err != RFS_ERR_OK)
 		return err;

@@ -31,6 +31,7 @@ struct control_clients {
 	const struct serve *serve;
 	struct meters *meters;
 	struct user_limits *user_limits;
+	struct inviting *inviting;
 };
 
 struct control_peers {

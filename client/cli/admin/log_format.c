@@ -311,6 +311,27 @@ static void say_fallocate(struct words *words, const struct command *command)
 	    command->ino, command->length, command->offset);
 }
 
+static void say_invitation(struct words *words, const struct command *command)
+{
+	say(words, "%s ", command_name(command->op));
+	if (command->name.bytes > 0) {
+		say(words, "client ");
+		say_name(words, command->name);
+	} else {
+		say(words, command->op == COMMAND_INVITE
+				   ? "a node"
+				   : "the unused tokens for nodes");
+	}
+}
+
+static void say_redeem(struct words *words, const struct command *command)
+{
+	if (command->node != 0)
+		say(words, "redeem a token for node id %u", command->node);
+	else
+		say(words, "redeem the token of a client");
+}
+
 typedef void say_fn(struct words *words, const struct command *command);
 
 /* log_format_test fails for a command that has no row. */
@@ -325,6 +346,9 @@ static say_fn *const phrases[] = {
 	[COMMAND_SHIFT_TIME] = say_shift,
 	[COMMAND_STEER_TIME] = say_steering,
 	[COMMAND_SECRET] = say_secret,
+	[COMMAND_INVITE] = say_invitation,
+	[COMMAND_REDEEM] = say_redeem,
+	[COMMAND_REVOKE] = say_invitation,
 	[COMMAND_SET_QUOTA] = say_quota,
 	[COMMAND_OPEN_SESSION] = say_session,
 	[COMMAND_OPEN_KEEPER] = say_session,

@@ -365,6 +365,13 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_REMOVE_SNAPSHOT:
 	case COMMAND_SET_WINDOW:
 		return; /* reads of the past wait for all commands */
+	case COMMAND_INVITE:
+	case COMMAND_REDEEM:
+		return;
+	case COMMAND_REVOKE:
+		/* Once it is committed, the client gets no answer. */
+		limbo->everything = true;
+		return;
 	case COMMAND_COMPACT:
 		return; /* the same bytes, in another chunk */
 	case COMMAND_HOLD_RESERVING:

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "storaged/core/record/kv.h"
 
 _Static_assert(KEYS_MAX_BYTES == 1 + 8 + 255, "letter, number, name");
 
@@ -93,4 +94,16 @@ bool key_is_named(struct bytes key, enum key_kind kind, uint64_t number,
 		return false;
 	*name = (struct bytes){key.data + 9, key.bytes - 9};
 	return true;
+}
+
+bool key_next_named(struct kv *kv, enum key_kind kind, struct bytes after,
+		    struct bytes *name, struct bytes *value)
+{
+	struct key key;
+	struct bytes from = key_named(&key, kind, 0, after), found;
+
+	CHECK(from.bytes < sizeof(key.data));
+	key.data[from.bytes++] = 0;
+	return kv_seek(kv, from, &found, value) == RFS_ERR_OK &&
+	       key_is_named(found, kind, 0, name);
 }

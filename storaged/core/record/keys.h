@@ -11,7 +11,9 @@
 
 /* The letters are for ever. */
 enum key_kind {
+	KEY_CLIENT = 'C',      /* 0, name: clients.h */
 	KEY_ENDED = 'E',       /* time of a moment: moment.h */
+	KEY_INVITATION = 'I',  /* 0, its public key: invitations.h */
 	KEY_MOMENT = 'M',      /* time, inverted */
 	KEY_NAMED = 'N',       /* time */
 	KEY_SNAPSHOT = 'S',    /* 0, name */
@@ -74,5 +76,11 @@ bool key_is_any_pair(struct bytes key, enum key_kind kind, uint64_t *first,
 		     uint64_t *second);
 bool key_is_named(struct bytes key, enum key_kind kind, uint64_t number,
 		  struct bytes *name);
+
+/* Of the keys (kind, 0, name): the first whose name sorts behind `after`. Views
+ * as from kv_seek(). False: there is none, or the engine has failed. */
+struct kv;
+bool key_next_named(struct kv *kv, enum key_kind kind, struct bytes after,
+		    struct bytes *name, struct bytes *value);
 
 #endif

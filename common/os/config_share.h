@@ -1,0 +1,28 @@
+/* The parts of a configuration that travel to other hosts. */
+#ifndef RAFTFS_COMMON_OS_CONFIG_SHARE_H
+#define RAFTFS_COMMON_OS_CONFIG_SHARE_H
+
+#include <stdio.h>
+
+#include "common/os/config.h"
+
+/* Print the sections for a host that joins: all options that concern the
+ * cluster and differ from their defaults. Places, users and listening ports of
+ * this host are left out, and so are the options outside of sections. */
+void config_share_print(const struct config *config, FILE *out);
+
+/* A client with this name, and defaults for all else. False: it is no name. */
+RFS_MUST_USE bool config_share_new_client(struct config_client *client,
+					  const char *name);
+
+/* Set one option of a client section from its text. Returns the fault, valid
+ * until the next call; NULL: none. */
+const char *config_share_set(struct config_client *client, const char *option,
+			     const char *text);
+
+/* The text of one option, without quotes. */
+#define CONFIG_SHARE_VALUE_BYTES (CONFIG_PATH_MAX + 8)
+void config_share_get(const struct config_client *client, const char *option,
+		      char text[CONFIG_SHARE_VALUE_BYTES]);
+
+#endif

@@ -1,0 +1,49 @@
+/* Tokens, with which a host joins a cluster.
+ *
+ *	node1.TEXT or client1.TEXT
+ *	TEXT: base64url of the pin (16 bytes), the secret (16) and a checksum
+ * (4)
+ *
+ * The pin is a hash of the cluster's key, which every node derives from the
+ * cluster's secret. The token's secret is the seed of the invitation's key; it
+ * never leaves the host. Both ends sign the two keys of their TLS connection,
+ * so a signature is useless on any other connection.
+ */
+#ifndef RAFTFS_PROTO_TOKEN_H
+#define RAFTFS_PROTO_TOKEN_H
+
+#include <stdbool.h>
+
+#include "common/bytes.h"
+#include "common/os/keys.h"
+
+#define TOKEN_PIN_BYTES	   16
+#define TOKEN_SECRET_BYTES 16
+#define TOKEN_TEXT_BYTES   64 /* with the NUL */
+
+struct token {
+	bool for_client;
+	uint8_t pin[TOKEN_PIN_BYTES];
+	uint8_t secret[TOKEN_SECRET_BYTES];
+};
+
+void token_format(const struct token *token, char text[TOKEN_TEXT_BYTES]);
+
+/* White space around the token is ignored. Returns the fault; NULL: none. */
+const char *token_parse(struct bytes text, struct token *token);
+
+/* Wipe both keys with keys_wipe(). */
+void token_invitation_key(const struct token *token, struct node_key *key);
+void token_cluster_key(struct bytes cluster_secret, struct node_key *key);
+
+void token_pin(const uint8_t cluster_key[KEY_PUBLIC_BYTES],
+	       uint8_t pin[TOKEN_PIN_BYTES]);
+
+/* The text that the invitation's key and the cluster's key sign. */
+struct token_meeting {
+	uint8_t pin[TOKEN_PIN_BYTES];
+	uint8_t host[KEY_PUBLIC_BYTES]; /* that joins */
+	uint8_t node[KEY_PUBLIC_BYTES]; /* that answers */
+};
+
+#endif

@@ -1,0 +1,15 @@
+/* The answer to "raftfs client list". */
+#ifndef RAFTFS_STORAGED_ENROLL_CLIENT_LIST_H
+#define RAFTFS_STORAGED_ENROLL_CLIENT_LIST_H
+
+#include "storaged/auth/roll.h"
+#include "storaged/runtime.h"
+
+/* The sections of raftfs.conf, then the clients of the state by name. *reply
+ * points to static memory until the next call. */
+RFS_MUST_USE enum rfs_err client_list_fill(const struct runtime *rt,
+					   const struct roll *roll,
+					   struct kv *kv,
+					   DistributedFs__EnrollReply *reply);
+
+#endif

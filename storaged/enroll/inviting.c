@@ -1,0 +1,277 @@
+/* Makes and revokes invitations, and lists the clients. */
+#include "storaged/enroll/inviting.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "proto/token.h"
+#include "storaged/auth/roll.h"
+#include "storaged/auth/ticketing.h"
+#include "storaged/core/auth/invitations.h"
+#include "storaged/core/query.h"
+#include "storaged/enroll/client_list.h"
+#include "storaged/log/submit.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/peer/members.h"
+#include "storaged/server/read_barrier.h"
+#include "storaged/store/state.h"
+
+#define CONTROL(name) DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
+
+struct task {
+	struct inviting *inviting;
+	struct control_question *question;
+	DistributedFs__ControlKind kind;
+	char client[CONFIG_NAME_MAX];
+	int64_t lifetime_ns;
+	uint8_t data[COMMAND_KEY_BYTES + COMMAND_RIGHTS_MAX]; /* of INVITE */
+	size_t data_bytes;
+	DistributedFs__EnrollReply answer;
+	uint8_t pin[TOKEN_PIN_BYTES];
+	char reason[256];
+};
+
+static void finish(struct task *task, enum rfs_err err)
+{
+	DistributedFs__ControlReply reply = DISTRIBUTED_FS__CONTROL_REPLY__INIT;
+
+	reply.reason = task->reason;
+	reply.enroll = err ? NULL : &task->answer;
+	control_reply_settle(&reply, err);
+	if (!task->inviting->has_stopped)
+		control_question_answer(task->question, &reply);
+	free(task);
+}
+
+static enum rfs_err refuse(struct task *task, enum rfs_err err,
+			   const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+
+static enum rfs_err refuse(struct task *task, enum rfs_err err,
+			   const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(task->reason, sizeof(task->reason), format, args);
+	va_end(args);
+	return err;
+}
+
+static struct bytes name_of(const struct task *task)
+{
+	return (struct bytes){(const uint8_t *)task->client,
+			      strlen(task->client)};
+}
+
+static void on_applied(void *ctx, enum rfs_err err,
+		       const struct machine_result *result)
+{
+	struct task *task = ctx;
+
+	if (err == RFS_ERR_OK) {
+		err = result->err;
+		task->answer.revoked = result->value;
+	}
+	if (err == RFS_ERR_EXIST)
+		refuse(task, err,
+		       "this client has joined; to change it, first run: "
+		       "raftfs client remove %s",
+		       task->client);
+	if (err == RFS_ERR_FULL)
+		refuse(task, err,
+		       "a cluster keeps at most %u clients, and %u tokens "
+		       "until a day after they expire",
+		       CLIENTS_MAX, INVITATIONS_MAX);
+	finish(task, err);
+}
+
+/* --- INVITE --- */
+
+static enum rfs_err check_releases(struct task *task)
+{
+	const struct inviting *inviting = task->inviting;
+
+	for (uint32_t i = 0; i < inviting->members->count; i++) {
+		const struct config_node *node =
+			&inviting->members->list[i].node;
+
+		if (cluster_is_older(inviting->cluster, node->id,
+				     COMMAND_VERSION_INVITE))
+			return refuse(task, RFS_ERR_NOTSUP,
+				      "tokens need release 0.6.0 on all nodes; "
+				      "upgrade %s",
+				      node->name);
+	}
+	if (cluster_all_apply(inviting->cluster, COMMAND_VERSION_INVITE))
+		return RFS_ERR_OK;
+	return refuse(task, RFS_ERR_BUSY,
+		      "the first token of a cluster needs a link to each "
+		      "node; see: raftfs status");
+}
+
+static enum rfs_err check_client(struct task *task)
+{
+	const struct inviting *inviting = task->inviting;
+
+	if (inviting->roll->config->client_count == CONFIG_CLIENTS_MAX)
+		return refuse(task, RFS_ERR_FULL,
+			      "the cluster has %d clients, the maximum: remove "
+			      "one first",
+			      CONFIG_CLIENTS_MAX);
+	for (uint32_t i = 0; i < inviting->members->count; i++)
+		if (strcmp(inviting->members->list[i].node.name,
+			   task->client) == 0)
+			return refuse(task, RFS_ERR_EXIST,
+				      "a node has this name; choose another");
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err prepare_invite(struct task *task, struct command *command)
+{
+	enum rfs_err err = check_releases(task);
+	struct node_key key;
+
+	if (err == RFS_ERR_OK && task->client[0] != '\0')
+		err = check_client(task);
+	if (err != RFS_ERR_OK)
+		return err;
+	if (!ticketing_cluster_key(task->inviting->ticketing, &key))
+		return refuse(task, RFS_ERR_BUSY,
+			      "the cluster is making its key");
+	token_pin(key.public_key, task->pin);
+	keys_wipe(&key);
+	task->answer.pin = (ProtobufCBinaryData){sizeof(task->pin), task->pin};
+	*command = (struct command){
+		.op = COMMAND_INVITE,
+		.name = name_of(task),
+		.data = {task->data, task->data_bytes},
+		.lease_ns = task->lifetime_ns,
+	};
+	return command_check(command);
+}
+
+/* --- REVOKE --- */
+
+static enum rfs_err prepare_revoke(struct task *task, struct kv *kv,
+				   struct command *command)
+{
+	struct client_record client;
+	struct query_state state;
+	enum rfs_err err = query_state(kv, &state);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	*command = (struct command){
+		.op = COMMAND_REVOKE,
+		.name = name_of(task),
+		.target = state.applied_index,
+	};
+	if (task->client[0] == '\0')
+		return check_releases(task);
+	err = clients_load(kv, command->name, &client);
+	return err == RFS_ERR_NOENT ? refuse(task, err,
+					     "there is no such client; see: "
+					     "raftfs client list")
+				    : err;
+}
+
+/* --- all of them --- */
+
+static enum rfs_err prepare(struct task *task, struct command *command)
+{
+	const struct inviting *inviting = task->inviting;
+	struct kv kv;
+	enum rfs_err err;
+
+	if (task->kind == CONTROL(INVITE))
+		return prepare_invite(task, command);
+	err = state_begin_read(inviting->state, &kv);
+	if (err != RFS_ERR_OK)
+		return err;
+	err = task->kind == CONTROL(REVOKE)
+		      ? prepare_revoke(task, &kv, command)
+		      : client_list_fill(inviting->rt, inviting->roll, &kv,
+					 &task->answer);
+	state_end_read(inviting->state, &kv);
+	return err;
+}
+
+static void on_fresh(void *ctx, enum rfs_err err)
+{
+	struct task *task = ctx;
+	struct command command;
+
+	if (err == RFS_ERR_OK)
+		err = prepare(task, &command);
+	/* A section also hides a client of the state, which can still go. */
+	if (roll_section(task->inviting->roll, task->client) &&
+	    (task->kind == CONTROL(INVITE) || err == RFS_ERR_NOENT))
+		err = refuse(
+			task, RFS_ERR_EXIST,
+			"raftfs.conf has a section for this client; remove "
+			"it on all nodes, and reload them");
+	if (err != RFS_ERR_OK || task->kind == CONTROL(CLIENTS))
+		finish(task, err);
+	else
+		submit_command(task->inviting->submit, &command, on_applied,
+			       task);
+}
+
+static enum rfs_err take_request(struct task *task,
+				 const DistributedFs__EnrollRequest *asked)
+{
+	struct config_client client;
+	const char *fault;
+
+	if (asked == NULL || strlen(asked->client) >= sizeof(task->client))
+		return RFS_ERR_INVALID;
+	strcpy(task->client, asked->client);
+	if (task->kind != CONTROL(INVITE))
+		return RFS_ERR_OK;
+	if (asked->invitation.len != COMMAND_KEY_BYTES)
+		return RFS_ERR_INVALID;
+	task->lifetime_ns = asked->lifetime_ns;
+	memcpy(task->data, asked->invitation.data, COMMAND_KEY_BYTES);
+	task->data_bytes = COMMAND_KEY_BYTES;
+	if (task->client[0] == '\0')
+		return RFS_ERR_OK;
+	fault = roll_parse(task->client, asked->rights, &client);
+	if (fault != NULL)
+		return refuse(task, RFS_ERR_INVALID, "%s", fault);
+	if (distributed_fs__client_rights__get_packed_size(asked->rights) >
+	    COMMAND_RIGHTS_MAX)
+		return RFS_ERR_RANGE;
+	task->data_bytes += distributed_fs__client_rights__pack(
+		asked->rights, task->data + COMMAND_KEY_BYTES);
+	return RFS_ERR_OK;
+}
+
+bool inviting_takes(DistributedFs__ControlKind kind)
+{
+	return kind == CONTROL(INVITE) || kind == CONTROL(REVOKE) ||
+	       kind == CONTROL(CLIENTS);
+}
+
+void inviting_answer(struct inviting *inviting, struct control_server *server,
+		     const DistributedFs__ControlRequest *request)
+{
+	struct task *task = calloc(1, sizeof(*task));
+
+	CHECK(task != NULL);
+	task->inviting = inviting;
+	task->kind = request->kind;
+	distributed_fs__enroll_reply__init(&task->answer);
+	task->question = control_server_hold(server);
+	CHECK(task->question != NULL);
+	enum rfs_err err = take_request(task, request->enroll);
+
+	if (err != RFS_ERR_OK)
+		finish(task, err);
+	else
+		read_barrier_pass(inviting->read_barrier, NULL, 0, on_fresh,
+				  task);
+}

@@ -1,0 +1,226 @@
+/* The refusals of a join, and its answer. */
+#include "storaged/enroll/join_rules.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "common/os/config_share.h"
+#include "proto/member.h"
+
+static enum rfs_err refuse(struct join_case *join, enum rfs_err err,
+			   const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+
+static enum rfs_err refuse(struct join_case *join, enum rfs_err err,
+			   const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(join->reason, sizeof(join->reason), format, args);
+	va_end(args);
+	return err;
+}
+
+enum rfs_err join_rules_explain(struct join_case *join, enum rfs_err err)
+{
+	const char *what = NULL;
+
+	if (err == RFS_ERR_DENIED)
+		what = "was already used";
+	if (err == RFS_ERR_STALE)
+		what = "has expired or was revoked";
+	if (err == RFS_ERR_NOENT)
+		what = "is not known: it was withdrawn, or expired long ago";
+	if (what != NULL)
+		return refuse(
+			join, err,
+			"the token %s; for a new one run \"raftfs %s\" on "
+			"a node",
+			what, join->is_node ? "invite" : "client add");
+	if (err == RFS_ERR_EXIST)
+		return refuse(join, err,
+			      "this host is a client under another name; first "
+			      "run \"raftfs client remove\" on a node");
+	return err;
+}
+
+/* --- the place among the members --- */
+
+static enum rfs_err take_members(struct join_case *join,
+				 const DistributedFs__MembersStatus *status)
+{
+	struct config_members *members = &join->members;
+
+	if (status->n_members > CONFIG_NODES_MAX)
+		return RFS_ERR_INVALID;
+	members->count = (uint32_t)status->n_members;
+	for (uint32_t i = 0; i < members->count; i++)
+		if (status->members[i]->about == NULL ||
+		    member_parse(status->members[i]->about,
+				 status->members[i]->node, &members->nodes[i]))
+			return refuse(join, RFS_ERR_BUSY,
+				      "the members are changing");
+	return RFS_ERR_OK;
+}
+
+static bool has_id(const struct config_members *members, uint32_t id)
+{
+	for (uint32_t i = 0; i < members->count; i++)
+		if (members->nodes[i].id == id)
+			return true;
+	return false;
+}
+
+static enum rfs_err check_clashes(struct join_case *join,
+				  const struct config *config)
+{
+	const struct config_node *node = &join->node;
+	const char *fault = config_node_fault(node);
+
+	if (fault != NULL)
+		return refuse(join, RFS_ERR_INVALID, "%s", fault);
+	if (config_client_named(config, node->name) != NULL ||
+	    config_client_by_key(config, node->key) != NULL)
+		return refuse(join, RFS_ERR_EXIST,
+			      "a client has the name %s or this host's key; "
+			      "see \"raftfs client list\" on a node",
+			      node->name);
+	for (uint32_t i = 0; i < join->members.count; i++) {
+		const struct config_node *other = &join->members.nodes[i];
+
+		fault = config_node_clash(other, node);
+		if (fault != NULL)
+			return refuse(join, RFS_ERR_EXIST,
+				      "the member %s already has this %s; use "
+				      "%s, or run \"raftfs members remove %s\" "
+				      "on a node",
+				      other->name, fault,
+				      strcmp(fault, "name")
+					      ? "--address or --port"
+					      : "--name",
+				      other->name);
+	}
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err place_new(struct join_case *join,
+			      const struct config *config, uint32_t last_id)
+{
+	const uint32_t meant = join->invitation.node;
+
+	if (join->is_configured)
+		return refuse(join, RFS_ERR_EXIST,
+			      "this host has the configuration of a node, but "
+			      "is no member; see JOINING in raftfs(7)");
+	/* Ids are never used again, so its node has come and gone. */
+	if (meant != 0 && meant <= last_id && !has_id(&join->members, meant))
+		return join_rules_explain(join, RFS_ERR_DENIED);
+	if (join->members.count == CONFIG_NODES_MAX)
+		return refuse(join, RFS_ERR_FULL,
+			      "the cluster has %d members, the maximum: remove "
+			      "one first",
+			      CONFIG_NODES_MAX);
+	join->node.id = meant > last_id ? meant : last_id + 1;
+	return check_clashes(join, config);
+}
+
+static enum rfs_err place_member(struct join_case *join,
+				 const DistributedFs__MemberStatus *member,
+				 bool is_committed)
+{
+	const char *name = member->about->name;
+
+	if (!join->is_node)
+		return refuse(join, RFS_ERR_EXIST,
+			      "this host has the key of the node %s", name);
+	/* A voter has run before, and what it promised is on its disk. */
+	if (member->voter && !join->is_configured)
+		return refuse(join, RFS_ERR_EXIST,
+			      "this host has the key of the voter %s, but not "
+			      "its data; first run \"raftfs members remove "
+			      "%s\" on a node",
+			      name, name);
+	if (!is_committed)
+		return refuse(join, RFS_ERR_BUSY, "%s is being added", name);
+	join->is_member = true;
+	return member_parse(member->about, member->node, &join->node);
+}
+
+enum rfs_err join_rules_place(struct join_case *join,
+			      const struct config *config,
+			      const DistributedFs__MembersStatus *status)
+{
+	enum rfs_err err = take_members(join, status);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	for (uint32_t i = 0; i < join->members.count; i++)
+		if (memcmp(join->members.nodes[i].key, join->node.key,
+			   CONFIG_KEY_BYTES) == 0)
+			return place_member(join, status->members[i],
+					    status->committed);
+	if (join->is_node)
+		return place_new(join, config, status->last_id);
+	const struct config_client *twin =
+		config_client_by_key(config, join->node.key);
+
+	if (twin != NULL && !join->invitation.is_used)
+		return refuse(join, RFS_ERR_EXIST,
+			      "this host is the client %s; first run \"raftfs "
+			      "client remove %s\" on a node",
+			      twin->name, twin->name);
+	return RFS_ERR_OK;
+}
+
+/* --- the configuration --- */
+
+static void choose_clients(struct config *copy, const struct join_case *join,
+			   uint32_t section_count)
+{
+	const uint32_t count = copy->client_count;
+
+	copy->client_count = 0;
+	for (uint32_t i = 0; i < count; i++) {
+		const struct config_client client = copy->clients[i];
+		const bool is_self = memcmp(client.key, join->node.key,
+					    CONFIG_KEY_BYTES) == 0;
+
+		if (join->is_node ? i < section_count
+				  : is_self || client.time_port != 0)
+			copy->clients[copy->client_count++] = client;
+	}
+}
+
+char *join_rules_config(const struct join_case *join,
+			const struct config *config, uint32_t section_count)
+{
+	const struct config_client *client =
+		config_client_by_key(config, join->node.key);
+	struct config_readers readers;
+	char *text;
+	size_t bytes;
+
+	if (!join->is_node && client == NULL)
+		return NULL;
+	struct config *copy = malloc(sizeof(*copy));
+	FILE *out = open_memstream(&text, &bytes);
+
+	CHECK(copy != NULL && out != NULL);
+	*copy = *config;
+	copy->node_count = join->members.count;
+	memcpy(copy->nodes, join->members.nodes, sizeof(copy->nodes));
+	if (!config_readers(copy, &readers)) /* it names one that has left */
+		strcpy(copy->raft.readers, "all");
+	choose_clients(copy, join, section_count);
+	if (join->is_node)
+		fprintf(out, "self = \"%s\"\njoin = true\n", join->node.name);
+	else
+		fprintf(out, "self = \"%s\"\n", client->name);
+	config_share_print(copy, out);
+	CHECK(fclose(out) == 0);
+	free(copy);
+	return text;
+}

@@ -1,0 +1,38 @@
+/* Decides whether a host may join, and writes its configuration. No I/O. */
+#ifndef RAFTFS_STORAGED_ENROLL_JOIN_RULES_H
+#define RAFTFS_STORAGED_ENROLL_JOIN_RULES_H
+
+#include "common/os/config.h"
+#include "proto/control.pb-c.h"
+#include "storaged/core/auth/invitations.h"
+
+#define JOIN_REASON_BYTES 512
+
+struct join_case {
+	/* From the host. A client has only the key of `node`. */
+	bool is_node;
+	struct config_node node; /* join_rules_place() sets its id */
+	bool is_configured;	 /* it has a configuration of this cluster */
+	/* From the cluster. */
+	struct invitation invitation;
+	struct config_members members;
+	bool is_member; /* and that is committed */
+	char reason[JOIN_REASON_BYTES];
+};
+
+/* Put a refusal of invitations_judge() or of REDEEM into words. Returns err. */
+enum rfs_err join_rules_explain(struct join_case *join, enum rfs_err err);
+
+/* Is there a place for the host among these members, by the leader's list?
+ * BUSY: it is being added. Other errors are final. All have a reason. */
+RFS_MUST_USE enum rfs_err
+join_rules_place(struct join_case *join, const struct config *config,
+		 const DistributedFs__MembersStatus *status);
+
+/* The configuration of a host that has joined; free() it. A node gets the first
+ * section_count clients of `config`; a client gets itself and the relays. NULL:
+ * `config` does not have that client. */
+char *join_rules_config(const struct join_case *join,
+			const struct config *config, uint32_t section_count);
+
+#endif

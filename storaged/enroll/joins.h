@@ -1,0 +1,39 @@
+/* Answers hosts that join with a token (proto/token.h), on the storage port.
+ *
+ *	request -> read barrier -> raftd: the members -> REDEEM -> answer
+ *					   a new node: REDEEM -> raftd: add it
+ *-> BUSY
+ *
+ * A connection carries one request. Each step does only what is still missing,
+ * so the host repeats its request, to any node, until it gets its
+ * configuration. Nothing enters the log before the token and the node's
+ * description have passed all checks (join_rules.h).
+ */
+#ifndef RAFTFS_STORAGED_ENROLL_JOINS_H
+#define RAFTFS_STORAGED_ENROLL_JOINS_H
+
+#include "proto/conn.h"
+#include "storaged/runtime.h"
+
+struct joins;
+
+struct joins_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct submit *submit;
+	struct read_barrier *read_barrier;
+	struct ticketing *ticketing;
+	const struct roll *roll;
+};
+
+/* NULL: no memory. */
+struct joins *joins_new(const struct joins_deps *deps);
+/* The other joins end when the barrier and submit stop. Both take NULL. */
+void joins_stop(struct joins *joins);
+void joins_free(struct joins *joins);
+
+/* As links_kind.take_client, for FRAME_JOIN_REQUEST. */
+bool joins_take(struct joins *joins, struct conn *conn,
+		const struct frame *frame);
+
+#endif
