@@ -92,6 +92,7 @@ install-doc:
 	$(INSTALL) -m 644 contrib/raftfs.conf contrib/examples/*.c \
 		contrib/examples/*.py $(D_DOC)/examples
 	$(INSTALL) -m 644 contrib/monitoring/* $(D_DOC)/examples
+	$(INSTALL) -D -m 644 -t $(D_DOC)/examples/samba contrib/samba/*
 	for kind in openrc/raftfs s6/run sysv/raftfs; do \
 		$(in_place) contrib/$$kind \
 			>$(D_DOC)/init/$$(echo $$kind | tr / -) || exit 1; \

@@ -10,6 +10,7 @@ RUN_DEPS   := $(filter-out libcmocka-dev llvm,$(BUILD_DEPS) $(BPF_DEPS)) fuse3 p
 CHECK_DEPS := logrotate systemd git clang clang-format-19 clang-tidy mypy pyflakes3 cppcheck shellcheck mandoc python3 iproute2 \
 	nftables util-linux jq libc6-dev e2fsprogs xz-utils openssl acl attr libcap2-bin rsync \
 	python3-grpcio python3-protobuf strace curl chromium tar libarchive-tools dnsmasq-base
+CHECK_DEPS += samba samba-vfs-modules smbclient python3-smbc
 # besides, for `make package`
 PACKAGE_DEPS := build-essential debhelper dpkg-dev fakeroot lintian
 # besides, for `make fuzz` and `make check-full`

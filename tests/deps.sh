@@ -34,3 +34,8 @@ install_missing() { # more options
 }
 # It may take minutes: people see apt's progress, logs do not.
 if [ -t 1 ]; then install_missing; else install_missing -qq >/dev/null; fi
+
+# Debian starts Samba on all interfaces when it is installed. The tests run their own.
+case "$missing " in *" samba "*)
+	[ ! -d /run/systemd/system ] || $as_root systemctl disable --now --quiet smbd nmbd
+esac
