@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/cli/health/checks.h"
 #include "common/units.h"
@@ -256,6 +257,28 @@ static void summarize(struct findings *found)
 	    differ ? "" : versions);
 }
 
+/* A cluster of one or two voters is healthy, but stops with either of them. */
+static void summarize_tolerance(const struct findings *found)
+{
+	struct verdict *verdict = found->verdict;
+	const size_t used = strlen(verdict->line);
+	const bool is_local = strncmp(found->target, "-d ", 3) == 0;
+
+	if (found->leader == NULL || found->size == 0)
+		return;
+	verdict->voters = found->size;
+	verdict->failures_tolerated =
+		MIN(found->alive, found->size) - (found->size / 2 + 1);
+	if (found->size <= 2)
+		findings_say(
+			verdict->line + used, sizeof(verdict->line) - used,
+			"; no failure is tolerated: add %s with \"%s %s%s\"",
+			found->size == 1 ? "two nodes" : "a node",
+			is_local ? "raftfs" : found->raftfs,
+			is_local ? "cluster add --dir " : "invite",
+			is_local ? found->target + 3 : "");
+}
+
 /* The line names each code that is muted at present, once. */
 static void summarize_mutes(struct verdict *verdict)
 {
@@ -390,5 +413,6 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	else if (found.degraded)
 		verdict->exit = CLI_FAILED;
 	summarize(&found);
+	summarize_tolerance(&found);
 	summarize_mutes(verdict);
 }

@@ -112,6 +112,11 @@ void verdict_json_open(struct json *json, const struct verdict *verdict)
 		fault_json(json, &verdict->faults[i]);
 	json_close(json, ']');
 	json_uint(json, "more_faults", verdict->faults_dropped);
+	if (verdict->voters > 0)
+		json_uint(json, "failures_tolerated",
+			  verdict->failures_tolerated);
+	else
+		json_text(json, "failures_tolerated", NULL);
 }
 
 void verdict_json(FILE *out, const struct verdict *verdict,

@@ -175,6 +175,43 @@ static void a_learner_is_no_voter(void **state)
 	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
 }
 
+static void few_voters_tolerate_no_failure(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.failures_tolerated, 1);
+	for (size_t i = 0; i < 3; i++) {
+		s.rafts[i].standing = (char *)(i == 2 ? "learner" : "voter");
+		s.rafts[i].members_index = 900;
+		for (size_t p = 0; p < 2; p++)
+			s.peer[i][p].learner =
+				strcmp(s.peer[i][p].name, "n3") == 0;
+	}
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	assert_int_equal(verdict.fault_count, 0);
+	assert_int_equal(verdict.failures_tolerated, 0);
+	assert_non_null(strstr(verdict.line, "; no failure is tolerated: add a "
+					     "node with \"raftfs invite\""));
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_non_null(strstr(verdict.line, "raftfs cluster add --dir run"));
+
+	/* Three voters need a repair, not another node. */
+	draw(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.voters, 3);
+	assert_int_equal(verdict.failures_tolerated, 0);
+	assert_null(strstr(verdict.line, "invite"));
+	remove_node(&s, 0, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.voters, 0);
+}
+
 static void a_node_that_is_out_says_so_and_nothing_else(void **state)
 {
 	(void)state;
@@ -810,6 +847,7 @@ int main(void)
 			a_dead_node_is_named_with_the_command_that_helps),
 		cmocka_unit_test(who_was_removed_is_not_missed),
 		cmocka_unit_test(a_learner_is_no_voter),
+		cmocka_unit_test(few_voters_tolerate_no_failure),
 		cmocka_unit_test(a_node_that_is_out_says_so_and_nothing_else),
 		cmocka_unit_test(a_node_that_lost_its_log_is_not_counted),
 		cmocka_unit_test(founders_that_wait_are_told_once),
