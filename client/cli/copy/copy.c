@@ -328,7 +328,9 @@ static int copy_all(struct copy *copy, int argc, char **argv)
 	copy->to_path = argv[argc - 1];
 	if (is_dash(copy->from_fs, argv[0]) ||
 	    is_dash(copy->to_fs, copy->to_path)) {
-		transfer->quiet = true;
+		/* Totals would get into the data on a terminal or in a pager.
+		 */
+		transfer->quiet = !transfer->progress || copy->to_fs == NULL;
 		transfer->progress = false;
 	}
 	enum rfs_err err = open_last_operand(copy, argc - 1);
@@ -372,10 +374,10 @@ static int run_copy(struct cli *cli, const struct direction *way, int argc,
 		return status;
 	copy.from_fs = way->from_cluster ? cli->fs : NULL;
 	copy.to_fs = way->to_cluster ? cli->fs : NULL;
-	/* A plain cp makes a new file, and prints nothing, as cp(1) does. */
+	/* A plain cp makes a new file, and is silent in scripts, as cp(1). */
 	copy.copies_times = copy.is_recursive || copy.from_fs != copy.to_fs;
 	transfer_begin(&copy.transfer, cli, way->name);
-	copy.transfer.quiet = !copy.copies_times;
+	copy.transfer.quiet = !copy.copies_times && !copy.transfer.progress;
 	return copy_all(&copy, argc, argv);
 }
 

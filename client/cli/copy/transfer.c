@@ -105,6 +105,7 @@ bool transfer_is_hole(const uint8_t *data, size_t bytes)
 void transfer_summary(struct transfer *transfer)
 {
 	double spent = seconds(transfer);
+	char rate[24];
 
 	transfer_fini(transfer);
 	if (transfer->quiet)
@@ -114,6 +115,13 @@ void transfer_summary(struct transfer *transfer)
 	if (transfer->done_bytes > 0)
 		fprintf(stderr, ", %.1f MiB",
 			(double)transfer->done_bytes / (double)MIB);
-	fprintf(stderr, " in %.2f s (%.0f files/s)\n", spent,
+	fprintf(stderr, " in %.2f s (%.0f files/s)", spent,
 		(double)transfer->done_files / spent);
+	if (transfer->done_bytes > 0)
+		fprintf(stderr, ", %s/s",
+			units_format_size(
+				(uint64_t)((double)transfer->done_bytes /
+					   spent),
+				rate, sizeof(rate)));
+	fprintf(stderr, "\n");
 }
