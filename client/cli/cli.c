@@ -103,7 +103,8 @@ static int wrong_option(const char *command, const char *word, int letter,
 		return cli_usage(command, "%s: -%c %s: not a valid value",
 				 command, letter, optarg);
 	/* Within "-zl", getopt has not yet passed the word. */
-	if (letter == '?' && optopt > ' ' && strncmp(word, "--", 2) != 0)
+	if (letter == '?' && optopt > ' ' && optopt < CLI_HELP &&
+	    strncmp(word, "--", 2) != 0)
 		return cli_usage(command, "%s: cannot use -%c", command,
 				 optopt);
 	return cli_usage(command, "%s: cannot use %s", command, word);

@@ -24,6 +24,7 @@ struct cli {
 /* One command: its own arguments from argv[0] (its name) on. */
 typedef int cli_command(struct cli *cli, int argc, char **argv);
 
+cli_command command_du, command_chmod, command_chown;
 cli_command command_mute, command_unmute, command_probes;
 cli_command command_put, command_get, command_cat, command_ls, command_stat,
 	command_mkdir, command_rm, command_mv, command_cp, command_ln,
@@ -64,6 +65,10 @@ typedef bool cli_take(void *ctx, int letter, const char *value);
  * error (said). Leaves the operands in *argc, *argv. */
 RFS_MUST_USE int cli_options(struct cli *cli, int *argc, char ***argv,
 			     const char *letters, cli_take *take, void *ctx);
+
+/* The value of "help" in the table of a command whose -h means something else.
+ */
+#define CLI_HELP 256
 
 /* The same with a table of long options for getopt_long(3), in which 'j' is
  * JSON, '@' is --at, and the option named "help" prints the help. The result is

@@ -30,12 +30,22 @@ static const struct usage_command commands[] = {
 	{"cat", "[--at WHEN] PATH...", "write files to stdout", OPTION_AT,
 	 "raftfs cat /hello\n"
 	 "raftfs cat --at monday /hello\n"},
-	{"ls", "[-al0] [--at WHEN] [PATH...]", "list directories",
+	{"ls", "[-al0] [--at WHEN] [PATH...]\n	       [-1AdhirRSt]",
+	 "list directories",
 	 "-l\tshow mode, links, owner, group, size and time\n"
-	 "-a\tinclude names that begin with a dot\n"
+	 "-h, --human-readable\twith -l, show sizes such as 1.5K and 20M\n"
+	 "-a, -A, --all\tinclude names that begin with a dot\n"
+	 "-R, --recursive\talso list all directories below\n"
+	 "-d, --directory\tshow a directory or link itself, not its content\n"
+	 "-t\tsort by time of modification, newest first\n"
+	 "-S\tsort by size, largest first\n"
+	 "-r, --reverse\treverse the order\n"
+	 "-i, --inode\tshow inode numbers\n"
+	 "-1\tprint one name a line, as without it\n"
 	 "-0\tend each name with NUL instead of a newline\n" OPTION_AT
 		 OPTION_JSON,
-	 "raftfs ls -l /photos\n"},
+	 "raftfs ls -lh /photos\n"
+	 "raftfs ls -R --at monday /\n"},
 	{"stat", "[--at WHEN] PATH...", "show the attributes of files",
 	 OPTION_AT OPTION_JSON, "raftfs stat /hello\n"},
 	{"mkdir", "[-p] [-m MODE] PATH...", "make directories",
@@ -57,7 +67,36 @@ static const struct usage_command commands[] = {
 	 "-s\tmake a symbolic link instead of a hard link\n",
 	 "raftfs ln -s photos /pictures\n"},
 	{"df", "[PATH]", "show free space; with a path, that of its quota",
-	 OPTION_JSON, "raftfs df /projects\n"},
+	 "-h, --human-readable\tshow sizes with units, as without it\n"
+	 "--json\tprint JSON, with sizes in bytes\n",
+	 "raftfs df -h\n"
+	 "raftfs df /projects\n"},
+	{"du", "[-abchks] [-d N] [--at WHEN] [PATH...]",
+	 "add up the space of directories; hard links count once",
+	 "-s, --summarize\tshow only the sum of each PATH\n"
+	 "-d, --max-depth N\tshow sums at most N levels below PATH\n"
+	 "-a, --all\tshow files too\n"
+	 "-c, --total\tend with the sum of all\n"
+	 "-h, --human-readable\tshow sizes such as 1.5K and 20M\n"
+	 "-k\tshow KiB, the default\n"
+	 "--apparent-size\tcount the lengths of files, with their holes\n"
+	 "-b, --bytes\tthe same, and show bytes\n" OPTION_AT OPTION_JSON,
+	 "raftfs du -sh /photos\n"
+	 "raftfs du -h -d 1 /\n"},
+	{"chmod", "[-R] MODE PATH...", "change the permissions of files",
+	 "MODE\toctal, such as 640, or changes such as u+x,go-w or a=rX\n"
+	 "-R, --recursive\talso change all below PATH; links there are not "
+	 "followed\n",
+	 "raftfs chmod 640 /hello\n"
+	 "raftfs chmod -R g+rwX /projects\n"},
+	{"chown", "[-hR] [USER][:GROUP] PATH...",
+	 "change the owner and group of files",
+	 "USER, GROUP\tnames of this host, or numbers; \"USER:\" also sets "
+	 "that user's login group\n"
+	 "-R, --recursive\talso change all below PATH; no link is followed\n"
+	 "-h, --no-dereference\tchange a symbolic link, not its target\n",
+	 "raftfs chown -R 1000:1000 /projects\n"
+	 "raftfs chown :users /hello\n"},
 	{"quota",
 	 "[list [DIR|user=NAME]]\n"
 	 "	       set DIR|user=NAME [bytes=SIZE] [files=NUMBER]\n"
@@ -295,7 +334,7 @@ void usage_print(const char *name, FILE *out)
 		"  -c CONF     a configuration; " RAFTFS_CONF " by default\n"
 		"  -t SECONDS  time limit of each request (30)\n"
 		"  --json      for status clock members leader log stat ls df "
-		"top\n\n");
+		"du top\n\n");
 	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
 		fprintf(out, "  %-8s %s\n", commands[i].name,
 			commands[i].purpose);

@@ -45,11 +45,16 @@ _raftfs_snapshots() {
 	done < <(raftfs -t 1 "${target[@]}" ls /.raftfs/snapshots 2>/dev/null)
 }
 
+# The long options that the command's help explains.
+_raftfs_options() {
+	raftfs help "$command" 2>/dev/null | sed -En 's/^  (-., )*(--[a-z-]+).*/\2/p'
+}
+
 _raftfs() {
 	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
 	local command='' verb='' target=()
-	local commands='put get cat ls stat mkdir rm mv cp ln df watch lock backup restore probes top
-		mute unmute
+	local commands='put get cat ls stat mkdir rm mv cp ln df du chmod chown watch lock backup restore probes top
+		mute unmute quota help
 		status clock members leader log metrics keygen cluster config snapshot'
 
 	COMPREPLY=()
@@ -66,7 +71,18 @@ _raftfs() {
 		return
 		;;
 	esac
+	if [[ -n $command && $cur == --* ]]; then
+		mapfile -t COMPREPLY < <(compgen -W "$(_raftfs_options)" -- "$cur")
+		return
+	fi
 	case $command in
+	help)
+		mapfile -t COMPREPLY < <(compgen -W "$commands" -- "$cur")
+		;;
+	chown)
+		[[ -n $verb ]] || mapfile -t COMPREPLY < <(compgen -u -- "$cur")
+		[[ -z $verb ]] || _raftfs_paths
+		;;
 	'')
 		mapfile -t COMPREPLY < <(compgen -W \
 			"-s -d -c -t --json --help $commands" -- "$cur")
@@ -75,7 +91,7 @@ _raftfs() {
 		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
 		_raftfs_paths
 		;;
-	cat | ls | stat | mkdir | rm | mv | cp | ln)
+	cat | ls | stat | mkdir | rm | mv | cp | ln | df | du | chmod)
 		_raftfs_paths
 		;;
 	watch)

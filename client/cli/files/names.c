@@ -256,14 +256,23 @@ static void print_kept(const struct raftfs_history *history)
 		       history->window_ns ? " and the window" : "");
 }
 
+/* Sizes always have units; -h is accepted because people type it. */
 int command_df(struct cli *cli, int argc, char **argv)
 {
+	static const struct option longs[] = {
+		{"human-readable", no_argument, NULL, 'h'},
+		{"json", no_argument, NULL, 'j'},
+		{"help", no_argument, NULL, CLI_HELP},
+		{NULL, 0, NULL, 0},
+	};
 	struct raftfs_attr attr = {.ino = 0};
 	struct raftfs_history history = {.snapshots = 0};
 	struct raftfs_space space;
 	uint64_t free_files;
 	char total[24], free_text[24], used[24];
-	int status = cli_options(cli, &argc, &argv, "", NULL, NULL);
+	bool human;
+	int status = cli_long_options(cli, "df", &argc, &argv, "h", longs,
+				      cli_flag, &human);
 
 	if (status != CLI_OK)
 		return status;

@@ -1,6 +1,7 @@
 /* Formats file attributes as text and JSON. */
 #include "client/cli/output/show.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -61,6 +62,30 @@ const char *show_span(int64_t ns, char text[SHOW_SPAN_BYTES])
 		i++;
 	snprintf(text, SHOW_SPAN_BYTES, "%lld %s", seconds / units[i].seconds,
 		 units[i].name);
+	return text;
+}
+
+const char *show_size(uint64_t bytes, bool human, char text[SHOW_SIZE_BYTES])
+{
+	const char *letter = "KMGTPE";
+	uint64_t unit = 1024;
+
+	if (!human || bytes < unit) {
+		snprintf(text, SHOW_SIZE_BYTES, "%" PRIu64, bytes);
+		return text;
+	}
+	for (; (bytes - 1) / unit >= 1023; unit *= 1024)
+		letter++;
+	const unsigned int tenths =
+		(unsigned int)(bytes / unit * 10 +
+			       (bytes % unit * 10 + unit - 1) / unit);
+
+	if (tenths < 100)
+		snprintf(text, SHOW_SIZE_BYTES, "%u.%u%c", tenths / 10,
+			 tenths % 10, *letter);
+	else
+		snprintf(text, SHOW_SIZE_BYTES, "%u%c", (tenths + 9) / 10,
+			 *letter);
 	return text;
 }
 

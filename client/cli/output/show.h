@@ -9,6 +9,7 @@
 
 #define SHOW_TIME_BYTES 48
 #define SHOW_MODE_BYTES 11
+#define SHOW_SIZE_BYTES 24
 #define SHOW_SPAN_BYTES 32
 /* The part of show_time() up to the seconds. */
 #define SHOW_SECONDS_LENGTH 19
@@ -21,6 +22,9 @@ const char *show_time(int64_t ns, char text[SHOW_TIME_BYTES]);
 
 /* An age or uptime, rounded down: "45 s", "12 min", "3 h", "20 d". */
 const char *show_span(int64_t ns, char text[SHOW_SPAN_BYTES]);
+
+/* The number, or if `human` as by ls -h, rounded up: "999", "1.1K", "24M". */
+const char *show_size(uint64_t bytes, bool human, char text[SHOW_SIZE_BYTES]);
 
 /* "drwxr-xr-x" into text, returned. */
 const char *show_mode(uint32_t mode, char text[SHOW_MODE_BYTES]);

@@ -1,0 +1,14 @@
+/* The MODE of chmod(1): "640", "u+x,go-w", "a=rX", "g=u". Pure. */
+#ifndef RAFTFS_CLIENT_CLI_FILES_MODE_CHANGE_H
+#define RAFTFS_CLIENT_CLI_FILES_MODE_CHANGE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Changes the permissions in *mode, which also has the file's type. A clause
+ * that names no users leaves out the bits of umask. As with GNU chmod, a
+ * directory keeps its set-ID bits unless the text names them, or is a number of
+ * five digits. False, for every *mode: the text is not a mode. */
+bool mode_change(const char *text, uint32_t umask, uint32_t *mode);
+
+#endif
