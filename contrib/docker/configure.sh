@@ -1,7 +1,8 @@
 #!/bin/sh
 # Writes a key and a raftfs.conf for each address into DIR/n1, DIR/n2, ...
 # Each directory is the /etc/raftfs of one container. A cluster that is configured
-# already is left alone.
+# already is left alone. With METRICS_ADDRESS in the environment, a configuration
+# that has no section "metrics" gets one, so that the status page listens there.
 set -eu
 if [ $# -lt 3 ]; then
 	echo "usage: ${0##*/} DIR USER ADDRESS..." >&2
@@ -39,4 +40,6 @@ for id in $(seq $#); do
 		supervisor { user = "$user" }
 		$nodes
 	EOF
+	[ -z "${METRICS_ADDRESS:-}" ] || grep -q '^[[:space:]]*metrics' "$dir/n$id/raftfs.conf" ||
+		printf '\nmetrics { address = "%s" }\n' "$METRICS_ADDRESS" >>"$dir/n$id/raftfs.conf"
 done

@@ -51,6 +51,11 @@ configure() { # USER
 configure nobody && before=$(cat "$W"/etc/*/* | cksum) &&
 	configure root && [ "$before" = "$(cat "$W"/etc/*/* | cksum)" ]
 ok "a second run of configure.sh keeps keys and configurations" $?
+COMPOSE=contrib/docker/compose.yaml
+METRICS_ADDRESS=$(grep -oP 'METRICS_ADDRESS: \K[0-9.]+' $COMPOSE)
+export METRICS_ADDRESS
+configure root && configure root && [ "$(grep -c metrics "$W/etc/n1/raftfs.conf")" = 1 ]
+ok "an earlier configuration gets the address of the status page once" $?
 
 fails_with 'data_dir: .* read-only' 'umount var/lib/raftfs' raftfs-supervisor
 ok "a missing volume is named" $?
@@ -77,11 +82,43 @@ wait_until 30 rfs 1 put "$W/large" /large && wait_until 30 rfs 3 ls /large &&
 ok "nodes serve with a read-only root and key, and no room in /dev/shm" $?
 wait_until 10 grep -q 'clock.page: No space left' "$W/n2/log"
 ok "a full run_dir costs only clock.page" $?
+port=$(grep -oP -m 1 'ports: \["127.0.0.1:\d+:\K\d+' $COMPOSE)
+shows_page() {
+	in_node 3 curl -sf --noproxy '*' -m 10 -H 'Host: localhost:7113' "http://10.77.7.1:$port/" | grep -q '<title>'
+}
+wait_until 10 shows_page
+ok "the published port has the status page, from outside the container" $?
 crash 2
 wait_until 30 rfs 3 put "$W/large" /second && grep -q 'Landlock before' "$W/n3/log"
 ok "a node with Landlock ABI 1 stores chunks" $?
 fails_with 'device /dev/fuse' : raftfs-mount /run/raftfs/files.sock /mnt
 ok "a mount without /dev/fuse says what to do" $?
+
+# The service "mount": the host's processes, no network, and a shared directory.
+mount_service() {
+	# shellcheck disable=SC2016,SC2046 # for the inner shell; a command line
+	exec unshare --mount --net --propagation unchanged bash -ec '
+		mount --make-private "$(findmnt -no target -T "$1/root" | tail -n 1)"
+		cd "$1/root"
+		mount --bind "$1/host" mnt
+		mount -o bind,ro /usr usr
+		mount --bind "$1/n1/run" run/raftfs
+		mount -t tmpfs dev dev
+		cp -a /dev/null /dev/fuse dev
+		mount -t proc proc proc
+		PATH=/opt:$PATH exec chroot . setpriv --bounding-set "${@:2}"
+	' - "$W" "$CAPS,+sys_admin" $(grep -oP 'command: \Kraftfs-mount.*' $COMPOSE)
+}
+if [ -c /dev/fuse ]; then
+	mkdir "$W/host" && mount --bind "$W/host" "$W/host" && mount --make-shared "$W/host"
+	mounts+=("$W/host" "$W/host")
+	(mount_service) >"$W/mount.log" 2>&1 &
+	wait_until 20 cmp "$W/host/large" "$W/large" && echo hello >"$W/host/new" &&
+		[ "$(rfs 3 cat /new)" = hello ] && finish $! && ls "$W/host" >"$W/out" && [ ! -s "$W/out" ]
+	ok "the service mount shows the files on the host until it is stopped" $?
+else
+	skip "the service mount" "no /dev/fuse"
+fi
 kill -TERM "$(child_pid 1 supervisor)" && wait "${supervisor_pid[1]}"
 ok "as process 1 the supervisor stops cleanly" $?
 unset 'supervisor_pid[1]'
