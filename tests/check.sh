@@ -96,6 +96,7 @@ short_computes() {
 long_waits() {
 	system long
 	start_in_modes "commit attr_writeback attr_timeout remote" mount mount_data
+	start_in_modes subdir quota
 }
 
 # From 50 seeds on, the simulator also demands that each rule was exercised.

@@ -142,7 +142,8 @@ system: all
 
 # The mount's tests in the modes of tests/system/lib/modes.sh.
 MOUNT_MODES := default commit attr_writeback attr_timeout remote remote-commit \
-	lease lease-commit remote-lease asan tsan asan-commit tsan-commit asan-lease tsan-lease
+	lease lease-commit remote-lease subdir remote-lease-commit-subdir \
+	asan tsan asan-commit tsan-commit asan-lease tsan-lease
 modes = $(or $(MODES),$(MOUNT_MODES))
 .PHONY: check-mount mount-asan mount-tsan
 check-mount: all $(addprefix mount-,$(filter asan tsan,$(subst -, ,$(modes))))

@@ -58,12 +58,12 @@ ok "a user who is named may read and write" $?
 ! as $C cat "$W/m2/t/plain" 2>"$W/error" && grep -q denied "$W/error"
 ok "another may not" $?
 socket=$W/n3/run/files.sock
-[ "$(as $A "$B/raftfs" -s "$socket" cat /t/plain)" = plain ] &&
-	! as $C "$B/raftfs" -s "$socket" cat /t/plain 2>"$W/error" &&
+[ "$(as $A "$B/raftfs" -s "$socket" cat "$TOP/t/plain")" = plain ] &&
+	! as $C "$B/raftfs" -s "$socket" cat "$TOP/t/plain" 2>"$W/error" &&
 	grep -qi "permission denied" "$W/error"
 ok "the same holds for the command on a third node" $?
-[ "$(as $C "$B/raftfs" -s "$socket" cat /t/team/inherits)" = text ] &&
-	! echo x | as $C "$B/raftfs" -s "$socket" put - /t/team/by-c 2>/dev/null
+[ "$(as $C "$B/raftfs" -s "$socket" cat "$TOP/t/team/inherits")" = text ] &&
+	! echo x | as $C "$B/raftfs" -s "$socket" put - "$TOP/t/team/by-c" 2>/dev/null
 ok "a group that is named may read, and not write" $?
 
 # A program that may read everything, whoever starts it.
@@ -83,9 +83,9 @@ rfs 1 backup "$W/backup" >/dev/null && setfacl -d -m u:$C:rwx "$W/m1/t" &&
 	rfs 2 restore --into /t/again "$W/backup" >/dev/null
 ok "a backup is restored into a directory with a default ACL" $?
 setfacl -k "$W/m1/t"
-diff <(acls "$W/m1/t/team") <(acls "$W/m1/t/again/t/team") &&
-	getcap "$W/m1/t/again/t/kept" | grep -q cap_dac_read_search=ep &&
-	getfacl -cp "$W/m1/t/again/reader" >"$W/acl" && ! grep -q "user:$C" "$W/acl"
+diff <(acls "$W/m1/t/team") <(acls "$W/m1/t/again$TOP/t/team") &&
+	getcap "$W/m1/t/again$TOP/t/kept" | grep -q cap_dac_read_search=ep &&
+	getfacl -cp "$W/m1/t/again$TOP/reader" >"$W/acl" && ! grep -q "user:$C" "$W/acl"
 ok "with the ACLs and capabilities of the backup, and no others" $?
 
 acls "$W/m1" >"$W/before"

@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib/lib.sh"
 
 needs_fuse
+TOP= # the test chooses the directories of its client
 world 4 3
 conf=$W/n4/raftfs.conf
 m=$W/m

@@ -17,7 +17,7 @@ ok "both processes came to their end" "$status"
 
 as_user() { setpriv --reuid 1002 --regid 1002 --clear-groups "$@"; }
 rfs 1 mkdir -m 744 /listed && rfs 1 mkdir /listed/dir &&
-	as_user "$B/raftfs" -s "$W/n1/run/files.sock" ls -l /listed |
+	as_user "$B/raftfs" -s "$W/n1/run/files.sock" ls -l "$TOP/listed" |
 	grep -q '^d?.* dir$'
 ok "a directory that may be listed but not searched shows its names" $?
 

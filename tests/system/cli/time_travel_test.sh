@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib/lib.sh"
 
 needs_fuse
+TOP= # only the top of the tree has .raftfs
 not_promised remote "there is no .raftfs" "a snapshot shows at once" "it keeps names" \
 	"it is read-only" "a user who may read" "cp recovers" "the mount shows a deleted file"
 

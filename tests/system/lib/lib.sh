@@ -170,7 +170,7 @@ node_conf() { # N
 		EOF
 	done
 	mode_conf
-	printf '%s\n' "$extra_conf"
+	sed -E "s|allow *= *r[ow]:|&$TOP|g" <<<"$extra_conf"
 }
 
 world() { # count [founders]
@@ -282,9 +282,12 @@ resume() { # N
 }
 
 rfs() { # N args...
-	local n=$1
-	shift
-	timeout 60 "$B/raftfs" -s "$W/n$n/run/files.sock" "$@"
+	local n=$1 word words=("${@:2}")
+	if [ -n "$TOP" ]; then
+		words=()
+		for word in "${@:2}"; do words+=("$(below_top "$word")"); done
+	fi
+	timeout 60 "$B/raftfs" -s "$W/n$n/run/files.sock" "${words[@]}"
 }
 
 status_of() { # N daemon-json-query
@@ -399,7 +402,7 @@ serving() { # [N...]
 	[ $# -gt 0 ] || set -- "${!supervisor_pid[@]}"
 	leader_by "$1" || return 1
 	for n in "$@"; do
-		rfs "$n" -t 20 ls / || return 1
+		make_top "$n" && rfs "$n" -t 20 ls / || return 1
 	done
 }
 

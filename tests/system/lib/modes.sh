@@ -9,6 +9,8 @@
 #	attr_timeout    -o attr_timeout=1 for the test's first mount point; the others
 #	                stay exact, so that the test can check the first one's work
 #	remote          a remote client of the same nodes, on the first one's host
+#	subdir          -o subdir=$TOP. rfs and node_conf put $TOP before paths of the tree;
+#	                a test does that for other programs. $TOP is empty in other modes
 #	asan, tsan      the program in $B/asan or $B/tsan; a report fails the test
 #
 # `make check-mount` runs each test that uses mount_tree or $MOUNT in all of them.
@@ -33,6 +35,20 @@ in_mode() { # mode...
 	local mode
 	for mode; do [[ -$MOUNT_MODE- != *-$mode-* ]] || return 0; done
 	return 1
+}
+
+export TOP=
+! in_mode subdir || TOP=/sub/dir
+
+make_top() { # N
+	[ -z "$TOP" ] || timeout 60 "$B/raftfs" -s "$W/n$1/run/files.sock" mkdir -p "$TOP"
+}
+
+# A path of the tree is one whose first name does not exist on this host.
+below_top() { # word
+	local first=${1#/}
+	[[ $1 != / && ($1 != /* || -e /${first%%/*}) ]] || printf %s "$TOP"
+	printf %s "$1"
 }
 
 not_promised() { # mode why what...
@@ -88,7 +104,7 @@ check_sanitizers() {
 }
 
 for mode in ${MOUNT_MODE//-/ }; do
-	[[ $mode =~ ^(default|commit|lease|attr_writeback|attr_timeout|remote|asan|tsan)$ ]] && continue
+	[[ $mode =~ ^(default|commit|lease|attr_writeback|attr_timeout|remote|subdir|asan|tsan)$ ]] && continue
 	echo "MOUNT_MODE: there is no mode \"$mode\"; see tests/system/lib/modes.sh" >&2
 	exit 2
 done

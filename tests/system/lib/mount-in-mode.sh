@@ -29,6 +29,9 @@ become_remote() {
 	enter=(nsenter --net="/run/netns/$MODE_NS-n${nodes::1}")
 }
 
+# The nodes give a test's own remote clients $TOP as their directory.
+[ -z "$TOP" ] || is_remote || options+=(-o "subdir=$TOP")
+
 for mode in ${MOUNT_MODE//-/ }; do
 	case $mode in
 	commit) has_option 'commit=|attr_writeback' || options+=(-o commit=5) ;;

@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib/lib.sh"
 
 needs_fuse
+not_promised subdir "no mount has the top of the tree" "a handle of a snapshot" "so does a remote client"
 world 3
 declare -A clients=([whole]='ro:/ squash = none' [squashed]='rw:/ squash = root'
 	[confined]='rw:/inside squash = none')

@@ -17,6 +17,7 @@ mount_as() { # name where options [command...]
 	local name=$1 where=$W/n$2/run/files.sock options=$3 net=$NS-n$2
 	[ "$2" != 4 ] || where=$W/remote.conf
 	shift 3
+	[ $# = 0 ] || [ "$net" = "$NS-n4" ] || options+=${TOP:+,subdir=$TOP}
 	[ $# -gt 0 ] || set -- "$MOUNT"
 	mkdir "$W/$name"
 	(exec nsenter --net="/run/netns/$net" "$@" -f -o "$options" "$where" "$W/$name") \
@@ -31,7 +32,7 @@ has_started() { mountpoint -q "$W/$1" || process_ended "${pid[$1]}"; } # name
 
 admit_client() {
 	local n section
-	section="client far { $(cat "$W/n4/key.line") allow = rw:/ squash = none }"
+	section="client far { $(cat "$W/n4/key.line") allow = rw:$TOP/ squash = none }"
 	{
 		printf '%s\n' 'self = far' "key_file = \"$W/n4/node.key\"" "$section"
 		sed -n '/^cluster {/,/^}/p; /^node /,/^}/p' "$W/n1/raftfs.conf"

@@ -32,7 +32,7 @@ check "a read sees what another mount has just appended" growing caching
 
 mkdir "$W/names"
 (cd "$W/names" && seq -f 'file%05g' 1600 | xargs touch)
-timeout 300 "$B/raftfs" -s "$socket" put -r "$W/names" /names >/dev/null
+timeout 300 "$B/raftfs" -s "$socket" put -r "$W/names" "$TOP/names" >/dev/null
 check "a listing shows no name that was made after its start" renamed_listing here
 for mount in keeping keeping-alone; do
 	check "$mount: READDIR and READDIRPLUS alternate in one listing" \

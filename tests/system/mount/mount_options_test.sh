@@ -76,7 +76,7 @@ umount "$M"
 refuses "not a mount of raftfs" "$MOUNT" -o remount "$conf" "$M" && ! is_mounted "$M"
 ok "remount does not mount" $?
 
-echo "$conf $M raftfs _netdev,nofail,noatime,timeout=20s,cache=1MiB,x-systemd.a 0 0" >"$W/fstab"
+echo "$conf $M raftfs _netdev,nofail,noatime,timeout=20s,cache=1MiB,subdir=${TOP:-/},x-systemd.a 0 0" >"$W/fstab"
 was_read() { [ "$(stat -c %X "$M/d/$1")" != 1000 ]; }
 mount -T "$W/fstab" "$M" && touch -a -d @1000 "$M"/d/{2,3} &&
 	mount -T "$W/fstab" -o remount,nodev "$M" && shows nodev && shows noatime

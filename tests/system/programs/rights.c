@@ -749,11 +749,13 @@ static void become(const struct role *role)
 
 static void act(const struct place *place, struct one *one)
 {
+	const char *top = getenv("TOP"); /* of the mount: lib/modes.sh */
 	char in_tree[100];
 	char at[4096];
 
 	snprintf(at, sizeof(at), "%s", place->path);
-	snprintf(in_tree, sizeof(in_tree), "/%s", basename(at));
+	snprintf(in_tree, sizeof(in_tree), "%s/%s", top != NULL ? top : "",
+		 basename(at));
 	snprintf(at, sizeof(at), "%s", socket_path);
 	/* Users need not reach the socket or the program by their paths. */
 	if (place->how != CALLS)

@@ -28,12 +28,12 @@ cat >"$W/job" <<'END'
 tail --pid="$3" -f /dev/null
 END
 start_job() { # name, first command of the worker
-	"$B/raftfs" -s "$W/n1/run/files.sock" lock "/$1" sh "$W/job" "$W/$1" "$2" $$ 2>"$W/$1.log" &
+	"$B/raftfs" -s "$W/n1/run/files.sock" lock "$TOP/$1" sh "$W/job" "$W/$1" "$2" $$ 2>"$W/$1.log" &
 	locker=$!
 	wait_until 30 test -s "$W/$1"
 }
 next_job_is_alone() { # name
-	"$B/raftfs" -s "$W/n2/run/files.sock" lock -w 120s "/$1" test ! -e "/proc/$(cat "$W/$1")"
+	"$B/raftfs" -s "$W/n2/run/files.sock" lock -w 120s "$TOP/$1" test ! -e "/proc/$(cat "$W/$1")"
 }
 
 start_job passed :

@@ -29,7 +29,7 @@ ok "a mount forgets the lock table of a removed file" $?
 
 for signal in TERM KILL; do
 	# shellcheck disable=SC2016 # the pid of that shell
-	"$B/raftfs" -s "$W/n1/run/files.sock" lock /job -- \
+	"$B/raftfs" -s "$W/n1/run/files.sock" lock "$TOP/job" -- \
 		sh -c 'echo $$; exec sleep 200' >"$W/$signal" &
 	locker=$!
 	wait_until 30 test -s "$W/$signal"

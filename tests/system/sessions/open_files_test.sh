@@ -137,7 +137,7 @@ ok "names were replaced a thousand times" $?
 mkdir "$W/many"
 for i in $(seq 10000); do echo "file $i" >"$W/many/$i"; done
 # On a busy host this takes longer than rfs allows.
-timeout 600 "$B/raftfs" -s "$W/n1/run/files.sock" put -r "$W/many" /many >/dev/null
+timeout 600 "$B/raftfs" -s "$W/n1/run/files.sock" put -r "$W/many" "$TOP/many" >/dev/null
 ok "10,000 files are stored" $?
 python3 - "$W/m1/many" "$W/m2/many" <<-'EOF'
 	import os, resource, sys

@@ -19,7 +19,7 @@ now() { rfs 1 watch --no-wait / 2>&1 | awk '{ print $NF }'; }
 since() { # node position path [option]
 	rfs "$1" watch --no-wait --since "${@:2}" 2>"$W/error"
 }
-events() { sed 's/^[^ ]* //'; }
+events() { sed "s/^[^ ]* //; s|$TOP/|/|g"; }
 as_user() {
 	setpriv --reuid 1001 --regid 1001 --clear-groups \
 		"$B/raftfs" -s "$W/n2/run/files.sock" "$@"
@@ -42,7 +42,7 @@ remove /t/back/f
 EOF
 since 2 "$begin" /t | events | diff "$W/expected" -
 ok "changes have the paths of their time" $?
-since 3 "$begin" /t --json | python3 -c 'import json, sys
+since 3 "$begin" /t --json | sed "s|$TOP/|/|g" | python3 -c 'import json, sys
 changes = [json.loads(line) for line in sys.stdin]
 assert changes[1]["to"] == "/t/new" and changes[3]["path"] == "/t/two\nlines"'
 ok "--json prints an object on each line" $?
@@ -56,10 +56,10 @@ ok "a file is watched by its name" $?
 begin=$(now)
 (cd "$W/m1/t" && mkdir -m 700 own && mkdir own/secret &&
 	setfacl -m u:1001:rx own && mkdir own/shared && chmod 700 own && sync .)
-[ "$(as_user watch --no-wait --since "$begin" /t 2>&1 | grep -o 'own/.*')" = \
+[ "$(as_user watch --no-wait --since "$begin" "$TOP/t" 2>&1 | grep -o 'own/.*')" = \
 	own/shared ]
 ok "a user sees only the names that were readable at the time" $?
-as_user watch --no-wait /t/own 2>&1 | grep -q "permission denied"
+as_user watch --no-wait "$TOP/t/own" 2>&1 | grep -q "permission denied"
 ok "and cannot watch a closed directory" $?
 
 # --- failures; the mount with -o commit puts many changes into one entry
@@ -67,7 +67,7 @@ mkdir "$W/m1/many"
 begin=$(now)
 watchers=()
 for where in "$(sockets_from 1)" "$W/n2/run/files.sock"; do
-	"$B/raftfs" -t 200 -s "$where" watch --since "$begin" /many \
+	"$B/raftfs" -t 200 -s "$where" watch --since "$begin" "$TOP/many" \
 		>"$W/live${#watchers[@]}" 2>/dev/null &
 	watchers+=($!)
 done
