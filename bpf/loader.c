@@ -18,6 +18,7 @@
 #include "bpf/rtt_tcp.h"
 #include "bpf/rtt_tcp.skel.h"
 #include "common/os/log.h"
+#include "common/os/names.h"
 
 _Static_assert(2 * CONFIG_NODES_MAX <= PATH_RTT_ROWS, "rows for all");
 _Static_assert(PROBE_NAME_BYTES == CONFIG_NAME_MAX, "names fit");
@@ -70,6 +71,9 @@ static bool endpoint_key(const char *address, uint16_t port,
 	return inet_pton(AF_INET6, address, key->address) == 1;
 }
 
+_Static_assert(NAMES_ADDRESSES_MAX <= RTT_TCP_ADDRESSES_MAX,
+	       "each address of a name has an endpoint");
+
 /* The rows a reader will see exist from the start, all zero. */
 static int add_tcp_peer(struct rtt_tcp_bpf *skel, enum probe_daemon daemon,
 			const struct config_node *node, uint16_t port,
@@ -80,10 +84,9 @@ static int add_tcp_peer(struct rtt_tcp_bpf *skel, enum probe_daemon daemon,
 	const struct endpoint whose = {.peer = peer_key(daemon, node->name),
 				       .path_row = row};
 	struct endpoint_key where;
+	const char *address;
 	int error;
 
-	if (!endpoint_key(node->address, port, &where))
-		return -EINVAL;
 	error = bpf_map__update_elem(skel->maps.rtt_tcp, &whose.peer,
 				     sizeof(whose.peer), &zero, sizeof(zero),
 				     BPF_ANY);
@@ -91,10 +94,14 @@ static int add_tcp_peer(struct rtt_tcp_bpf *skel, enum probe_daemon daemon,
 		error = bpf_map__update_elem(skel->maps.path_rtt, &row,
 					     sizeof(row), &path, sizeof(path),
 					     BPF_ANY);
-	if (error == 0)
+	for (uint32_t i = 0;
+	     error == 0 && (address = names_address(node->address, i)); i++) {
+		if (!endpoint_key(address, port, &where))
+			return -EINVAL;
 		error = bpf_map__update_elem(skel->maps.endpoints, &where,
 					     sizeof(where), &whose,
 					     sizeof(whose), BPF_ANY);
+	}
 	return error;
 }
 

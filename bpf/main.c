@@ -12,6 +12,7 @@
 #include "bpf/tracer.h"
 #include "common/os/about.h"
 #include "common/os/log.h"
+#include "common/os/names.h"
 #include "common/os/process.h"
 
 static const char usage[] =
@@ -37,6 +38,7 @@ static enum rfs_err load(const char *path, const char *cgroup)
 	log_set_node(config.self);
 	if (config_overlay(&config, NULL, &standing) != RFS_ERR_OK)
 		log_warn("probes know only the nodes of %s", path);
+	names_await(&config);
 	return loader_up(&config, cgroup);
 }
 

@@ -30,7 +30,7 @@
 
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
-	__uint(max_entries, 2 * PROBE_PEERS_MAX);
+	__uint(max_entries, 2 * PROBE_PEERS_MAX * RTT_TCP_ADDRESSES_MAX);
 	__type(key, struct endpoint_key);
 	__type(value, struct endpoint);
 } endpoints SEC(".maps");

@@ -5,6 +5,8 @@
 
 #include "bpf/probe.h"
 
+#define RTT_TCP_ADDRESSES_MAX 8 /* of one peer */
+
 /* The addresses on which peers listen, filled by the loader. Only connections
  * that this node dials are counted, so that each is counted once in the
  * cluster. */

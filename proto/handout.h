@@ -39,6 +39,8 @@ enum handout_kind {
 	HANDOUT_STATUS = 20,	/* [raftd, storaged; when a daemon's state changes]
 				 * the supervisor's status for other nodes:
 				 * SupervisorStatus of control.proto, read-only */
+	HANDOUT_NAMES = 30,	/* [all; at the start and each change, if there are
+				 * any] addresses of names: common/os/names.h */
 	HANDOUT_LOG = 210,	/* [all, after a rotation] the new log file */
 };
 

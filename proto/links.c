@@ -103,16 +103,56 @@ static void set_ready(struct link *link, bool ready)
 	link->ready = ready;
 }
 
+static const struct config_node *place_of(const struct link *link)
+{
+	return link->on_fallback ? fallback_of(link->links, &link->node)
+				 : &link->node;
+}
+
+static const char *text_of_failure(enum rfs_err failed)
+{
+	switch (failed) {
+	case RFS_ERR_TIMEDOUT:
+		return "no answer";
+	case RFS_ERR_CLOSED:
+		return "connection refused or closed";
+	default:
+		return "";
+	}
+}
+
+/* The attempt has failed. The status says what became of the name. */
+static void try_next_address(struct link *link)
+{
+	const char *host = place_of(link)->address;
+	const char *failure = text_of_failure(link->failed);
+	char *picked = link->picked[link->on_fallback];
+
+	if (host_is_numeric(host))
+		return;
+	if (!link->on_fallback && names_fault(host) != NULL)
+		snprintf(link->why_down, sizeof(link->why_down),
+			 "cannot resolve the name: %s", names_fault(host));
+	else if (!link->on_fallback && picked[0] != '\0')
+		snprintf(link->why_down, sizeof(link->why_down), "%s at %s",
+			 failure[0] != '\0' ? failure : "no connection", picked);
+	names_pick(host, true, picked);
+}
+
 static void dial_later(struct link *link)
 {
 	if (link->out != NULL)
 		conn_add_traffic(link->out, &link->sent_bytes,
 				 &link->received_bytes);
 	link->out = NULL;
-	if (!link->ready)
+	if (link->ready) {
+		names_ask(place_of(link)->address);
+	} else {
+		try_next_address(link);
 		link->on_fallback =
 			!link->on_fallback && !link->proven &&
 			fallback_of(link->links, &link->node) != NULL;
+	}
 	set_ready(link, false);
 	redial_after(link, link->redial_sec);
 	link->redial_sec *= 2;
@@ -180,22 +220,18 @@ static const struct conn_events dialled_events = {
 	.closed = on_dialled_closed,
 };
 
-static const struct config_node *place_of(const struct link *link)
-{
-	return link->on_fallback ? fallback_of(link->links, &link->node)
-				 : &link->node;
-}
-
 static void dial(struct link *link)
 {
 	struct links *links = link->links;
 	const struct config_node *to = place_of(link);
+	char *picked = link->picked[link->on_fallback];
 
 	ev_timer_stop(links->ev, &link->redial);
-	link->out =
-		conn_dial_tls(links->ev, links->tls, to->address,
-			      port_of(links, to), link->node.key,
-			      links->kind->queue_bytes, &dialled_events, link);
+	if (names_pick(to->address, false, picked))
+		link->out = conn_dial_tls(links->ev, links->tls, picked,
+					  port_of(links, to), link->node.key,
+					  links->kind->queue_bytes,
+					  &dialled_events, link);
 	if (link->out == NULL)
 		dial_later(link);
 	else if (link->on_fallback)
@@ -238,6 +274,7 @@ void link_accepted(struct link *link)
 	else
 		link->proven = true;
 	set_ready(link, true);
+	link->why_down[0] = '\0';
 	link->redial_sec = REDIAL_MIN_SEC;
 }
 
@@ -451,14 +488,8 @@ static const char *why_not_ready(const struct link *link)
 		return "packets are lost";
 	if (link->refused[0] != '\0' || link->ready)
 		return link->refused;
-	switch (link->failed) {
-	case RFS_ERR_TIMEDOUT:
-		return "no answer";
-	case RFS_ERR_CLOSED:
-		return "connection refused or closed";
-	default:
-		return "";
-	}
+	return link->why_down[0] != '\0' ? link->why_down
+					 : text_of_failure(link->failed);
 }
 
 static void report_traffic(const struct link *link,
@@ -615,12 +646,13 @@ void links_set_fallbacks(struct links *links,
 	own = fallback_of(links, &links->self);
 	if (own == NULL || !ports_address_is_local(own->address) ||
 	    is_of_a_peer(links, own) ||
-	    (strcmp(own->address, links->self.address) == 0 &&
-	     port_of(links, own) == links->self.storage_port))
+	    (host_may_overlap(own->address, links->self.address) &&
+	     (port_of(links, own) == links->self.raft_port ||
+	      port_of(links, own) == links->self.storage_port)))
 		return;
 	links->fallback_listener =
-		listener_tcp(links->ev, own->address, port_of(links, own),
-			     on_accepted, links);
+		listener_tcp(links->ev, names_listen(own->address),
+			     port_of(links, own), on_accepted, links);
 }
 
 void links_greet_again(struct links *links)
@@ -648,8 +680,8 @@ struct links *links_new(struct ev_loop *ev, const struct links_kind *kind,
 	links->tls = tls_new(key);
 	if (links->tls != NULL)
 		links->listener =
-			listener_tcp(ev, self->address, port_of(links, self),
-				     on_accepted, links);
+			listener_tcp(ev, names_listen(self->address),
+				     port_of(links, self), on_accepted, links);
 	if (links->listener == NULL) {
 		links_free(links);
 		return NULL;

@@ -4,6 +4,9 @@
  *	waiting -> dialling -> greeting -> ready		(dialled)
  *	   ^------ closed or refused: again after 50 ms, 100 ms .. 1 s
  *
+ * If the peer has a host name, each failure has it looked up again, and the next
+ * attempt goes to its next address (common/os/names.h).
+ *
  * A node speaks over the connection that it dialled. Over the accepted one it
  * only answers. A hello is the first frame on each connection; it decides who
  * the peer is and whether it may stay. Until then an accepted connection may
@@ -23,6 +26,7 @@
 
 #include "common/os/config.h"
 #include "common/os/keys.h"
+#include "common/os/names.h"
 #include "proto/conn.h"
 #include "proto/control.pb-c.h"
 #include "proto/refusals.h"
@@ -50,6 +54,9 @@ struct link {
 	int64_t ready_raw_ns;		/* when `ready` last changed */
 	bool on_fallback;		/* `out` goes to the fallback address */
 	bool proven;			/* it was ready at node.address once */
+	/* The address in use for node.address, and for the fallback. */
+	char picked[2][NAMES_ADDRESS_BYTES];
+	char why_down[128]; /* for the status of a name, or "" */
 	double redial_sec;
 	ev_timer redial;
 	uint64_t sent_bytes; /* on connections that have ended */

@@ -8,6 +8,7 @@
 #include "common/os/dirlock.h"
 #include "common/os/log.h"
 #include "common/os/logfile.h"
+#include "common/os/names.h"
 #include "common/os/process.h"
 #include "common/units.h"
 
@@ -47,6 +48,8 @@ static enum rfs_err take_early(struct supervised *supervised,
 	if (handout.kind == HANDOUT_CONFIG) {
 		err = load(fd, config);
 		supervised->config = config;
+	} else if (handout.kind == HANDOUT_NAMES) {
+		names_import(fd);
 	} else if (fd >= 0 && at < SUPERVISED_EARLY_MAX) {
 		supervised->early[at].handout = handout;
 		supervised->early[at].fd = fd;
@@ -121,6 +124,8 @@ static void give(struct supervised *supervised, const struct handout *handout,
 		reload(supervised, fd);
 	else if (handout->kind == HANDOUT_LOG)
 		logfile_adopt(fd);
+	else if (handout->kind == HANDOUT_NAMES)
+		names_import(fd);
 	else if (events->handed != NULL &&
 		 events->handed(supervised->ctx, handout, fd))
 		return;

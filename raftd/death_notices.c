@@ -11,6 +11,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/names.h"
 #include "common/units.h"
 #include "proto/address.h"
 #include "proto/death.h"
@@ -88,7 +89,8 @@ struct death_notices *death_notices_new(struct ev_loop *ev,
 
 	if (notices == NULL)
 		return NULL;
-	if (!address_parse(self->address, self->raft_port, &where, &bytes)) {
+	if (!address_parse(names_listen(self->address), self->raft_port, &where,
+			   &bytes)) {
 		log_error("peers: bad address %s", self->address);
 		free(notices);
 		return NULL;

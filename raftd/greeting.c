@@ -27,6 +27,7 @@ void greeting_hello(const struct config *config, const struct roster *roster,
 	hello->unfounded = roster->unfounded;
 	hello->lineage = roster->lineage;
 	hello->release = (char *)RAFTFS_VERSION;
+	hello->reads_names = true;
 }
 
 static void refuse(struct greeting *greeting, enum rfs_err err,
@@ -105,7 +106,9 @@ static void compare(const struct config *config, const struct roster *roster,
 	const char *name = greeting->node->name;
 	char theirs[17], ours[17];
 
-	if (!same_digest(&hello->config_digest, config->digest)) {
+	if (roster->has_names && !hello->reads_names) {
+		refuse(greeting, RFS_ERR_INVALID, GREETING_NO_NAMES, name);
+	} else if (!same_digest(&hello->config_digest, config->digest)) {
 		digest_text(hello->config_digest.data,
 			    hello->config_digest.len, theirs);
 		digest_text(config->digest, sizeof(config->digest), ours);

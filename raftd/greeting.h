@@ -13,6 +13,11 @@
 	"%s was a voter and " REFUSALS_LOST_LOG ": mount its disk and "        \
 	"restart it, or give it a new id (raftfs members replace)"
 
+/* %s is the node's name. */
+#define GREETING_NO_NAMES                                                      \
+	"%s runs a release before 0.6.0 and cannot read host names in the "    \
+	"list of members: upgrade it"
+
 struct greeting {
 	enum rfs_err err; /* OK: welcome */
 	const struct config_node *node; /* who it is; NULL: none of ours */

@@ -36,6 +36,7 @@ struct peer {
 	uint64_t incarnation; /* of the process that last greeted us or answered
 			       */
 	char release[PEERS_RELEASE_MAX]; /* of the same; "" if it did not say */
+	enum peers_names names;		 /* of the same */
 };
 
 struct peers_question {
@@ -98,11 +99,13 @@ static void report_tcp_rtt(struct link *link)
 				   least_ns);
 }
 
-static void keep_release(struct link *link, const char *release)
+static void keep_release(struct link *link, const char *release,
+			 bool reads_names)
 {
 	struct peer *peer = (struct peer *)link;
 
 	snprintf(peer->release, sizeof(peer->release), "%s", release);
+	peer->names = reads_names ? PEERS_NAMES_READ : PEERS_NAMES_REFUSED;
 }
 
 static const char *refusal_code(bool forgotten)
@@ -141,10 +144,13 @@ static void on_hello_reply(void *ctx, void *message)
 	} else if (greeting_has_forgotten(peers->roster, link->node.id,
 					  reply->fresh, why)) {
 		link_refused(link, REFUSALS_CODE_LOST_LOG, why, 0.);
+	} else if (peers->roster->has_names && !reply->reads_names) {
+		snprintf(why, sizeof(why), GREETING_NO_NAMES, link->node.name);
+		link_refused(link, REFUSALS_CODE_OTHER, why, 0.);
 	} else {
 		link_accepted(link);
 		peer->incarnation = reply->incarnation;
-		keep_release(link, reply->release);
+		keep_release(link, reply->release, reply->reads_names);
 		peer->ping_count = 0;
 		ev_timer_stop(peers->ev, &peer->ping);
 		ev_timer_set(&peer->ping, 0., PING_FIRST_SEC);
@@ -178,6 +184,7 @@ static void answer_hello(struct inbound *in,
 	reply.forgotten = greeting->forgotten;
 	reply.fresh = peers->roster->fresh;
 	reply.release = (char *)RAFTFS_VERSION;
+	reply.reads_names = true;
 	if (inbound_send(in, FRAME_PEER_HELLO_REPLY, &reply.base) != RFS_ERR_OK)
 		log_debug("peers: hello not answered");
 }
@@ -194,7 +201,7 @@ static struct link *judge_hello(struct inbound *in,
 				     : NULL;
 	if (greeting.err == RFS_ERR_OK && link != NULL) {
 		((struct peer *)link)->incarnation = hello->incarnation;
-		keep_release(link, hello->release);
+		keep_release(link, hello->release, hello->reads_names);
 		return link;
 	}
 	if (link != NULL)
@@ -592,6 +599,14 @@ const char *peers_release(const struct peers *peers, uint32_t node)
 	const struct link *link = links_find(peers->links, node);
 
 	return link != NULL ? ((const struct peer *)link)->release : "";
+}
+
+enum peers_names peers_names(const struct peers *peers, uint32_t node)
+{
+	const struct link *link = links_find(peers->links, node);
+
+	return link != NULL ? ((const struct peer *)link)->names
+			    : PEERS_NAMES_UNKNOWN;
 }
 
 uint64_t peers_bad_messages(const struct peers *peers)

@@ -15,6 +15,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/ports.h"
 #include "common/os/process.h"
 #include "common/units.h"
 #include "supervisor/deaths.h"
@@ -377,6 +378,14 @@ static void restart_at_new_endpoint(struct supervisor *supervisor)
 	}
 }
 
+void children_follow_names(struct supervisor *supervisor)
+{
+	if (ports_choose_listen(&supervisor->config) && !supervisor->stopping)
+		restart_at_new_endpoint(supervisor);
+	for (int i = 0; i < ORDER_CHILDREN; i++)
+		handouts_names(&supervisor->children[i]);
+}
+
 enum rfs_err children_configure(struct supervisor *supervisor,
 				const struct config *fresh)
 {
@@ -395,7 +404,8 @@ enum rfs_err children_configure(struct supervisor *supervisor,
 	supervisor->config_generation++;
 	children_set_policy(supervisor);
 	log_set_level(fresh->log_level);
-	if (moves && !supervisor->stopping)
+	names_ask_missing(fresh);
+	if ((ports_choose_listen(fresh) || moves) && !supervisor->stopping)
 		restart_at_new_endpoint(supervisor);
 	else
 		handouts_config(supervisor);

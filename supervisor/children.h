@@ -25,4 +25,8 @@ void children_tell_health(struct supervisor *supervisor);
 RFS_MUST_USE enum rfs_err children_configure(struct supervisor *supervisor,
 					     const struct config *fresh);
 
+/* Hand the children the addresses of host names. They are restarted if this
+ * node must listen elsewhere now. */
+void children_follow_names(struct supervisor *supervisor);
+
 #endif

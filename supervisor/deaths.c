@@ -8,17 +8,18 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/names.h"
 #include "proto/address.h"
 #include "proto/death.h"
 
-static void tell(const struct config_node *peer,
+static void tell(const struct config_node *peer, const char *address,
 		 const uint8_t image[DEATH_BYTES])
 {
 	struct sockaddr_storage where;
 	socklen_t bytes;
 	int fd;
 
-	if (!address_parse(peer->address, peer->raft_port, &where, &bytes))
+	if (!address_parse(address, peer->raft_port, &where, &bytes))
 		return;
 	fd = socket(where.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
 		    0);
@@ -44,7 +45,12 @@ void deaths_tell(const struct config *config, const struct node_key *key,
 	memcpy(death.digest, config->digest, DEATH_DIGEST_BYTES);
 	death_encode(&death, key, image);
 	for (uint32_t i = 0; i < config->node_count; i++) {
-		if (&config->nodes[i] != self)
-			tell(&config->nodes[i], image);
+		const struct config_node *peer = &config->nodes[i];
+		const char *address;
+
+		for (uint32_t k = 0;
+		     peer != self && (address = names_address(peer->address, k));
+		     k++)
+			tell(peer, address, image);
 	}
 }

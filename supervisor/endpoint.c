@@ -15,10 +15,10 @@ static bool is_own(const struct endpoint_choices *choices, const char *address,
 
 	if (used == NULL)
 		return false;
-	if (strcmp(address, choices->written->address) == 0 &&
+	if (host_may_overlap(address, choices->written->address) &&
 	    port == choices->written->raft_port)
 		return true;
-	return strcmp(address, used->address) == 0 &&
+	return host_may_overlap(address, used->address) &&
 	       (port == used->raft_port || port == used->storage_port ||
 		port == used->time_port);
 }
@@ -88,7 +88,7 @@ bool endpoint_apply(struct config *config, const struct config_node *endpoint,
 const char *endpoint_text(const struct config_node *node,
 			  char text[ENDPOINT_TEXT_BYTES])
 {
-	snprintf(text, ENDPOINT_TEXT_BYTES, "%.63s ports %u, %u, %u",
+	snprintf(text, ENDPOINT_TEXT_BYTES, "%s ports %u, %u, %u",
 		 node->address, node->raft_port, node->storage_port,
 		 node->time_port);
 	return text;

@@ -37,13 +37,13 @@ bool endpoint_apply(struct config *config, const struct config_node *endpoint,
 	"%s: " CONFIG_MEMBERS_FILE " has another node at the new address of "  \
 	"this one; add that node's section with its present address"
 
-#define ENDPOINT_TEXT_BYTES 96
+#define ENDPOINT_TEXT_BYTES (HOST_BYTES + 32)
 
 /* "10.0.0.1 ports 7101, 7102, 7103". Returns text. */
 const char *endpoint_text(const struct config_node *node,
 			  char text[ENDPOINT_TEXT_BYTES]);
 
-#define ENDPOINT_ADVICE_BYTES 512
+#define ENDPOINT_ADVICE_BYTES (2 * ENDPOINT_TEXT_BYTES + 320)
 
 /* Tell the operator how the choices differ and what to do; "" if they agree. */
 void endpoint_advise(const struct endpoint_choices *choices,

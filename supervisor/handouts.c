@@ -9,9 +9,10 @@
 #include <unistd.h>
 
 #include "common/os/log.h"
+#include "common/os/names.h"
 #include "proto/handout.h"
 
-static void hand(struct child *child, enum handout_kind kind,
+static bool hand(struct child *child, enum handout_kind kind,
 		 uint64_t generation, int fd)
 {
 	const struct handout handout = { .kind = kind,
@@ -19,12 +20,28 @@ static void hand(struct child *child, enum handout_kind kind,
 	enum rfs_err err;
 
 	if (child->channel_fd < 0)
-		return;
+		return false;
 	err = handout_send(child->channel_fd, &handout, fd);
 	/* Its exit, or its missing heartbeat, will be seen in its own time. */
 	if (err != RFS_ERR_OK)
 		log_warn("%s: handout %d: %s", supervisor_names[child->which],
 			 kind, rfs_err_text(err));
+	return err == RFS_ERR_OK;
+}
+
+void handouts_names(struct child *child)
+{
+	int fd;
+
+	if (child->channel_fd < 0 ||
+	    child->names_generation == names_generation())
+		return;
+	fd = names_export();
+	if (fd < 0)
+		return;
+	if (hand(child, HANDOUT_NAMES, names_generation(), fd))
+		child->names_generation = names_generation();
+	close(fd);
 }
 
 static struct page_slot *page_of(struct supervisor *supervisor,
@@ -125,6 +142,8 @@ enum rfs_err handouts_start(struct supervisor *supervisor,
 		return err;
 	hand(child, HANDOUT_CONFIG, supervisor->config_generation,
 	     supervisor->config_fd);
+	child->names_generation = 0;
+	handouts_names(child);
 	hand_page(child, ORDER_CLOCK_PAGE);
 	hand_page(child, ORDER_CONS_PAGE);
 	hand_page(child, ORDER_SHIFT_PAGE);

@@ -26,4 +26,7 @@ void handouts_log(struct supervisor *supervisor);
 /* Put the effective configuration into a new sealed memfd. -1: logged. */
 int handouts_make_config(const struct config *config);
 
+/* The addresses of host names, unless the child has the present ones. */
+void handouts_names(struct child *child);
+
 #endif

@@ -21,6 +21,8 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/logfile.h"
+#include "common/os/names.h"
+#include "common/os/ports.h"
 #include "common/os/process.h"
 #include "common/units.h"
 #include "proto/sockets.h"
@@ -43,9 +45,22 @@ static void on_pulse(struct ev_loop *loop, ev_timer *timer, int events)
 
 static void on_endpoint_check(struct ev_loop *loop, ev_timer *timer, int events)
 {
+	struct supervisor *supervisor = timer->data;
+
 	(void)loop;
 	(void)events;
-	members_check_endpoint(timer->data);
+	members_check_endpoint(supervisor);
+	names_ask_missing(&supervisor->config);
+	children_follow_names(supervisor);
+}
+
+static void on_names_changed(void *ctx)
+{
+	struct supervisor *supervisor = ctx;
+
+	children_follow_names(supervisor);
+	if (!supervisor->stopping)
+		probes_follow_peers(supervisor);
 }
 
 static void on_deadline(struct ev_loop *loop, ev_timer *timer, int events)
@@ -115,6 +130,8 @@ static void on_notified(struct ev_loop *loop, ev_io *watcher, int events)
 			take_ready(child);
 		if (notify.watchdog)
 			children_step(child, SUPERVISE_EV_HEARTBEAT);
+		if (notify.lookup[0] != '\0')
+			names_ask(notify.lookup);
 		if (notify.members_index != 0 && child->which == ORDER_RAFTD)
 			members_changed(supervisor, notify.members_index);
 	}
@@ -336,6 +353,7 @@ static void watch(struct supervisor *supervisor)
 		      ENDPOINT_CHECK_SEC);
 	supervisor->endpoint_check.data = supervisor;
 	ev_timer_again(supervisor->loop, &supervisor->endpoint_check);
+	names_serve(supervisor->loop, on_names_changed, supervisor);
 	start_alive(supervisor);
 }
 
@@ -395,6 +413,7 @@ static void remove_socket_of_timesyncd(const struct config *config)
 
 static void close_all(struct supervisor *supervisor)
 {
+	names_stop();
 	control_server_free(supervisor->control);
 	if (supervisor->notify_fd >= 0) {
 		close(supervisor->notify_fd);
@@ -457,6 +476,7 @@ int supervisor_run(const struct config *config, const struct node_key *key,
 
 	init(&supervisor, config, key);
 	members_overlay(&supervisor, &supervisor.config, NULL);
+	ports_choose_listen(&supervisor.config); /* of the chosen endpoint */
 	if (open_all(&supervisor) != RFS_ERR_OK) {
 		close_all(&supervisor);
 		return EXIT_FAILURE;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/os/log.h"
+#include "common/os/ports.h"
 #include "supervisor/children.h"
 
 static void warn_if_removed(struct supervisor *supervisor)
@@ -59,6 +60,10 @@ void members_overlay(struct supervisor *supervisor, struct config *config,
 	if (config_overlay(config, &config_errors_log, &standing) != RFS_ERR_OK)
 		log_warn("%s/" CONFIG_MEMBERS_FILE " is not used",
 			 config->data_dir);
+	if (in_use == NULL) {
+		names_await(config);
+		ports_choose_listen(config);
+	}
 	settle_endpoint(supervisor, config, in_use);
 	if (standing == supervisor->standing)
 		return;

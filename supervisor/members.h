@@ -10,7 +10,8 @@
 /* Lay members.conf over config and note what it says of this node. A file that
  * cannot be used is told and left alone: raftd goes by its log, and writes a
  * new one. This node gets the endpoint that endpoint_choose() finds; in_use is
- * the present one, NULL before the daemons start. */
+ * the present one, NULL before the daemons start: then this also waits for the
+ * addresses of host names (names_await()). */
 void members_overlay(struct supervisor *supervisor, struct config *config,
 		     const struct config_node *in_use);
 

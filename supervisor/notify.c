@@ -73,6 +73,12 @@ static void copy_printable(char to[NOTIFY_STATUS_MAX], const char *from)
 	}
 }
 
+static void copy_host(char to[HOST_BYTES], const char *from)
+{
+	if (!host_canonical(from, to))
+		to[0] = '\0';
+}
+
 void notify_parse(char *text, struct notify *notify)
 {
 	char *rest = text;
@@ -87,6 +93,8 @@ void notify_parse(char *text, struct notify *notify)
 			notify->watchdog = true;
 		else if (strncmp(line, "X_MEMBERS=", 10) == 0)
 			notify->members_index = number(line + 10);
+		else if (strncmp(line, "X_LOOKUP=", 9) == 0)
+			copy_host(notify->lookup, line + 9);
 		else if (strncmp(line, "X_REFUSED=", 10) == 0)
 			copy_printable(notify->refused, line + 10);
 		if (strncmp(line, "STATUS=", 7) != 0)

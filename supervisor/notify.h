@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "common/err.h"
+#include "common/os/host.h"
 
 #define NOTIFY_FILE	  "notify.sock" /* in run_dir */
 #define NOTIFY_STATUS_MAX 160
@@ -22,6 +23,7 @@ struct notify {
 	bool watchdog;
 	uint64_t members_index; /* "X_MEMBERS=7": raftd wrote members.conf as
 				 * of this log entry; 0: nothing said */
+	char lookup[HOST_BYTES]; /* "X_LOOKUP=": a host name; "": none */
 	bool has_status;
 	char status[NOTIFY_STATUS_MAX];	 /* printable, one line */
 	char refused[NOTIFY_STATUS_MAX]; /* "X_REFUSED=": system calls that its

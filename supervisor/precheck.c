@@ -92,6 +92,23 @@ static bool has_address(const struct config *config, const char *option,
 	return false;
 }
 
+/* A name that does not resolve is no fault: its host may come later. */
+static void resolve_names(const struct config *config)
+{
+	names_await(config);
+	ports_choose_listen(config);
+	for (uint32_t i = 0; i < config->node_count; i++) {
+		const struct config_node *node = &config->nodes[i];
+
+		if (names_fault(node->address) != NULL)
+			fprintf(stderr,
+				"%s: node \"%s\".address: cannot resolve %s: "
+				"%s; the node will keep trying\n",
+				config->path, node->name, node->address,
+				names_fault(node->address));
+	}
+}
+
 /* Turn config into what a start would give the daemons. */
 static bool overlay(struct config *config, const struct config *written)
 {
@@ -106,6 +123,7 @@ static bool overlay(struct config *config, const struct config *written)
 	    RFS_ERR_OK)
 		fprintf(stderr, "%s/" CONFIG_MEMBERS_FILE " is not used\n",
 			config->data_dir);
+	resolve_names(config);
 	logged = *config_self(config);
 	if (is_running(config))
 		choices.in_use =
@@ -188,6 +206,20 @@ bool precheck_dirs(const struct config *config)
 	return has_dir(config, "run_dir", config->run_dir) && data;
 }
 
+static bool has_grpc_address(const struct config *config)
+{
+	char address[NAMES_ADDRESS_BYTES];
+	const char *fault;
+
+	names_await(config);
+	fault = ports_find_address(config->grpc.address, address);
+	if (fault == NULL)
+		return has_address(config, "grpc.address", address);
+	fprintf(stderr, "%s: grpc.address: %s: %s\n", config->path,
+		config->grpc.address, fault);
+	return false;
+}
+
 bool precheck_grpc(const struct config *config)
 {
 	const char *argv[] = {"raftfs-grpc", "-t", "-c", config->path, NULL};
@@ -204,7 +236,7 @@ bool precheck_grpc(const struct config *config)
 
 	if (config->grpc.port == 0)
 		return true;
-	if (!has_address(config, "grpc.address", config->grpc.address))
+	if (!has_grpc_address(config))
 		return false;
 	if (spawn_find(argv[0], path, sizeof(path)) != RFS_ERR_OK) {
 		fprintf(stderr, "%s: grpc.port: %s is not installed\n",

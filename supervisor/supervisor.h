@@ -31,6 +31,7 @@ struct child {
 	char refused[NOTIFY_STATUS_MAX]; /* system calls, of this process */
 	char last_exit[64];		/* "signal 9 (Killed)", "exit 1", "" */
 	int64_t started_raw_ns;		/* of this process */
+	uint64_t names_generation;	/* that it has received */
 };
 
 struct supervisor {

@@ -76,10 +76,13 @@ void calls_confine_follower(const struct config *config)
 
 	snprintf(own, sizeof(own), "%s/timesyncd", config->data_dir);
 	snprintf(path, sizeof(path), "%s", config->path);
-	confine_files((const struct confine_path[]){
+	struct confine_path paths[3 + RESOLVER_FILES + 1] = {
 		{own, CONFINE_ALL},
 		{config->run_dir, CONFINE_SOCKETS},
 		{dirname(path), CONFINE_READ},
-		{.path = NULL}});
+	};
+
+	resolver_files(paths + 3);
+	confine_files(paths);
 	confine_calls(calls);
 }

@@ -10,6 +10,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/names.h"
 #include "common/os/process.h"
 #include "common/os/refusals.h"
 #include "common/units.h"
@@ -519,6 +520,7 @@ static void close_all(struct daemon *daemon)
 	}
 	if (ev_is_active(&daemon->breaks))
 		close(daemon->breaks.fd);
+	names_stop();
 	control_server_free(daemon->control);
 	ntpserve_free(daemon->ntpserve);
 	references_free(daemon->references);
@@ -549,6 +551,8 @@ int daemon_run(struct daemon *daemon, const struct node_key *key)
 		log_error("cannot create an event loop");
 		return 1;
 	}
+	if (daemon->alone)
+		names_serve(daemon->loop, NULL, NULL);
 	if (open_all(daemon) == RFS_ERR_OK) {
 		demand_open(&daemon->demand, daemon->config.run_dir);
 		start_watchers(daemon);

@@ -13,7 +13,6 @@
 #include "common/os/log.h"
 #include "common/ratelimit.h"
 #include "common/units.h"
-#include "proto/address.h"
 #include "proto/timepacket.h"
 #include "timesyncd/auth.h"
 #include "timesyncd/packet.h"
@@ -48,13 +47,15 @@ struct link_asked {
 struct peer_link {
 	struct peers *peers;
 	uint32_t id;
-	struct sockaddr_storage address;
-	socklen_t address_bytes;
+	struct udp_peer to;	       /* for our questions */
+	struct sockaddr_storage asker; /* for answers: its last question's source */
+	socklen_t asker_bytes;
 	struct auth auth;
 	uint8_t boot[TIMEPACKET_BOOT_BYTES];
 	bool boot_known;
 	struct replay replay;
 	struct bucket bucket;
+	struct bucket stray_bucket; /* for questions from a new source */
 
 	bool asked;			     /* an exchange is under way */
 	uint64_t hello_nonce, request_nonce; /* 0: none awaited */
@@ -161,11 +162,21 @@ static struct timepacket_head head_for(struct peer_link *link,
 	return head;
 }
 
-static void transmit(struct peer_link *link, const uint8_t *packet,
-		     bool stamped)
+static bool is_answer(uint8_t kind)
 {
-	if (!udp_send(link->peers->fd, packet, TIMEPACKET_BYTES, &link->address,
-		      link->address_bytes, stamped))
+	return kind == TIMEPACKET_REPLY || kind == TIMEPACKET_FOLLOW_UP ||
+	       kind == TIMEPACKET_SHIFT || kind == TIMEPACKET_WELCOME;
+}
+
+static void transmit(struct peer_link *link, const struct timepacket_head *head,
+		     const uint8_t *packet, bool stamped)
+{
+	const bool answers = is_answer(head->kind);
+
+	if (!udp_send(link->peers->fd, packet, TIMEPACKET_BYTES,
+		      answers ? &link->asker : &link->to.address,
+		      answers ? link->asker_bytes : link->to.address_bytes,
+		      stamped))
 		return;
 	link->peers->counters.packets_out++;
 	link->peers->departures_due += stamped;
@@ -185,7 +196,7 @@ static void send_hello(struct peer_link *link)
 	head = head_for(link, TIMEPACKET_HELLO, NULL, link->hello_nonce);
 	packet_bare(packet, &head);
 	auth_seal(&link->auth, &head, packet);
-	transmit(link, packet, false);
+	transmit(link, &head, packet, false);
 }
 
 static void send_welcome(struct peer_link *link,
@@ -197,7 +208,7 @@ static void send_welcome(struct peer_link *link,
 
 	packet_bare(packet, &head);
 	auth_seal(&link->auth, &head, packet);
-	transmit(link, packet, false);
+	transmit(link, &head, packet, false);
 }
 
 static int64_t cluster_now_ns(const struct timesync_clock *clock,
@@ -229,7 +240,7 @@ static void send_request(struct peer_link *link)
 	/* Last: T1 is not in the packet, so its making costs no accuracy. */
 	link->departed_wall_ns = 0;
 	link->t1_ns = clock_raw_ns();
-	transmit(link, packet, link->peers->kernel_stamps);
+	transmit(link, &head, packet, link->peers->kernel_stamps);
 	/* Most drivers stamp while sending. Later it may be too late: there
 	 * are systems that stamp when they are asked. */
 	take_departures(link->peers);
@@ -290,7 +301,7 @@ static void send_reply(struct peer_link *link,
 	answer.cluster_ns = cluster_now_ns(&answer.clock, answer.t3_ns);
 	packet_reply(packet, &head, &answer);
 	auth_seal(&link->auth, &head, packet);
-	transmit(link, packet, link->peers->kernel_stamps);
+	transmit(link, &head, packet, link->peers->kernel_stamps);
 	take_departures(link->peers);
 }
 
@@ -303,7 +314,7 @@ static void send_follow_up(struct peer_link *link)
 	link->owes_follow_up = false;
 	packet_follow_up(packet, &head, link->answered_departed_ns);
 	auth_seal(&link->auth, &head, packet);
-	transmit(link, packet, false);
+	transmit(link, &head, packet, false);
 }
 
 /* -- packets in: checked from cheap to dear, then each kind's turn --------- */
@@ -543,7 +554,7 @@ static void on_shift_ask(struct peer_link *link,
 	shiftline_promise_encode(host->promise(host->ctx),
 				 packet + TIMEPACKET_BODY_AT);
 	auth_seal(&link->auth, &head, packet);
-	transmit(link, packet, false);
+	transmit(link, &head, packet, false);
 }
 
 static void on_shift(struct peer_link *link, const struct timepacket_head *head,
@@ -576,22 +587,23 @@ static bool is_awaited(const struct peer_link *link,
 }
 
 /* Answers must be awaited, questions must be few: both are cheap to see, and
- * come before the MAC. */
+ * come before the MAC. A flood from elsewhere leaves the peer its own quota. */
 static bool is_worth_checking(struct peer_link *link,
-			      const struct timepacket_head *head)
+			      const struct timepacket_head *head,
+			      const struct sockaddr_storage *from)
 {
 	struct peers_counters *counters = &link->peers->counters;
+	const bool is_stray = !udp_same_address(from, &link->to.address) &&
+			      !udp_same_address(from, &link->asker);
 
-	if (head->kind == TIMEPACKET_REPLY ||
-	    head->kind == TIMEPACKET_FOLLOW_UP ||
-	    head->kind == TIMEPACKET_SHIFT ||
-	    head->kind == TIMEPACKET_WELCOME) {
+	if (is_answer(head->kind)) {
 		bool awaited = is_awaited(link, head);
 
 		counters->refused_replay += !awaited;
 		return awaited;
 	}
-	if (!bucket_take(&link->bucket, clock_raw_ns())) {
+	if (!bucket_take(is_stray ? &link->stray_bucket : &link->bucket,
+			 clock_raw_ns())) {
 		counters->refused_rate++;
 		return false;
 	}
@@ -612,15 +624,19 @@ static void dispatch(struct peers *peers, const struct udp_datagram *datagram,
 		    RFS_ERR_OK ||
 	    head.to != peers->self ||
 	    (link = find_link(peers, head.from)) == NULL ||
-	    !udp_same_address(&datagram->from, &link->address)) {
+	    !udp_peer_may_send_from(&link->to, &datagram->from)) {
 		peers->counters.refused_other++;
 		return;
 	}
-	if (!is_worth_checking(link, &head))
+	if (!is_worth_checking(link, &head, &datagram->from))
 		return;
 	if (auth_check(&link->auth, &head, datagram->data) != RFS_ERR_OK) {
 		peers->counters.refused_mac++;
 		return;
+	}
+	if (!is_answer(head.kind)) {
+		link->asker = datagram->from;
+		link->asker_bytes = datagram->from_bytes;
 	}
 	switch ((enum timepacket_kind)head.kind) {
 	case TIMEPACKET_HELLO:
@@ -774,6 +790,7 @@ static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	end_exchange(link);
+	udp_peer_follow(&link->to, true);
 	peers->host.timed_out(peers->host.ctx, link->id);
 }
 
@@ -795,6 +812,7 @@ void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns)
 	CHECK(!link->asked);
 	link->asked = true;
 	link->hello_nonce = 0;
+	udp_peer_follow(&link->to, false);
 	ev_now_update(peers->loop);
 	link->timeout.repeat = (double)timeout_ns / 1e9;
 	ev_timer_again(peers->loop, &link->timeout);
@@ -817,7 +835,7 @@ void peers_ask_shift(struct peers *peers, uint32_t peer)
 			link->shift_nonce);
 	packet_bare(packet, &head);
 	auth_seal(&link->auth, &head, packet);
-	transmit(link, packet, false);
+	transmit(link, &head, packet, false);
 }
 
 /* -- life ---------------------------------------------------------------- */
@@ -840,13 +858,8 @@ static enum rfs_err new_link(struct peers *peers, const struct config *config,
 	link->retry.data = link;
 	bucket_init(&link->bucket, BUCKET_CAPACITY, BUCKET_PER_SECOND,
 		    clock_raw_ns());
-	if (!address_parse(node->address, node->time_port, &link->address,
-			   &link->address_bytes)) {
-		log_error("node %s: %s is not an address", node->name,
-			  node->address);
-		free_link(link);
-		return RFS_ERR_INVALID;
-	}
+	link->stray_bucket = link->bucket;
+	udp_peer_set(&link->to, node->address, node->time_port);
 	if (auth_init(&link->auth, key, node->key, config->cluster_id) !=
 	    RFS_ERR_OK) {
 		log_error("node %s: its public key is not a key", node->name);
@@ -862,8 +875,7 @@ static enum rfs_err new_link(struct peers *peers, const struct config *config,
  * ends by its timeout. */
 static void readdress(struct peer_link *link, const struct peer_link *as)
 {
-	link->address = as->address;
-	link->address_bytes = as->address_bytes;
+	udp_peer_set(&link->to, as->to.host, as->to.port);
 	if (auth_same(&link->auth, &as->auth))
 		return;
 	link->auth = as->auth;

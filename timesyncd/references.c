@@ -14,6 +14,7 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/ports.h"
 #include "common/units.h"
 #include "proto/address.h"
 #include "timesyncd/core/ntp.h"
@@ -561,11 +562,13 @@ void references_configure(struct references *references)
 static uint32_t own_refid(const struct config *config)
 {
 	uint16_t port = config->time_sync.serve_ntp;
+	char own[NAMES_ADDRESS_BYTES];
 	struct sockaddr_storage address;
 	socklen_t bytes;
 
 	if (port == 0 ||
-	    !address_parse(config_self(config)->address, port, &address, &bytes))
+	    ports_find_address(config_self(config)->address, own) != NULL ||
+	    !address_parse(own, port, &address, &bytes))
 		return 0;
 	return refid_of(&address);
 }

@@ -8,7 +8,6 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "proto/address.h"
 
 _Static_assert(FOLLOWER_CANDIDATES_MAX >= CONFIG_NODES_MAX + CONFIG_CLIENTS_MAX,
 	       "every node and client can be a candidate");
@@ -34,8 +33,7 @@ struct link {
 	uint8_t key[KEY_PUBLIC_BYTES];
 	bool has_auth; /* derived at the first request */
 	struct auth auth;
-	struct sockaddr_storage address;
-	socklen_t address_bytes;
+	struct udp_peer to;
 	uint8_t cookie[TIMEPACKET_BOOT_BYTES];
 	struct question time, list;
 	struct timesync_exchange last;
@@ -138,8 +136,8 @@ static void send_question(struct question *question)
 	question->nonce = head.nonce;
 	question->sends++;
 	question->t1_ns = clock_raw_ns();
-	s->host.send(s->host.ctx, packet, sizeof(packet), &link->address,
-		     link->address_bytes, measures);
+	s->host.send(s->host.ctx, packet, sizeof(packet), &link->to.address,
+		     link->to.address_bytes, measures);
 }
 
 static void begin(struct question *question, int64_t timeout_ns)
@@ -147,6 +145,7 @@ static void begin(struct question *question, int64_t timeout_ns)
 	struct ev_loop *loop = question->link->sources->loop;
 
 	question->sends = 0;
+	udp_peer_follow(&question->link->to, false);
 	ev_now_update(loop);
 	question->timeout.repeat = (double)timeout_ns / 1e9;
 	ev_timer_again(loop, &question->timeout);
@@ -162,12 +161,13 @@ static void end(struct question *question)
 static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	struct question *question = timer->data;
-	const struct link *link = question->link;
+	struct link *link = question->link;
 	const struct sources_host *host = &link->sources->host;
 
 	(void)loop;
 	(void)events;
 	end(question);
+	udp_peer_follow(&link->to, true);
 	if (question->kind == TIERPACKET_LIST)
 		host->listed(host->ctx, link->source.id, NULL);
 	else
@@ -335,7 +335,7 @@ bool sources_take(struct sources *s, const struct timepacket_head *head,
 
 	if (link == NULL || head->nonce == 0 ||
 	    memcmp(head->to_boot, s->boot, sizeof(s->boot)) != 0 ||
-	    !udp_same_address(&datagram->from, &link->address))
+	    !udp_peer_may_send_from(&link->to, &datagram->from))
 		return false;
 	if (head->kind == TIERPACKET_NUDGE) {
 		if (link->nudged || head->nonce != link->last_nonce ||
@@ -408,8 +408,7 @@ static struct link *link_for(struct sources *s, const struct config *config,
 	source->id = link->source.id;
 	source->promise = link->source.promise;
 	link->source = *source;
-	CHECK(address_parse(source->address, source->port, &link->address,
-			    &link->address_bytes));
+	udp_peer_set(&link->to, source->address, source->port);
 	if (memcmp(link->key, key, sizeof(link->key)) != 0) {
 		memcpy(link->key, key, sizeof(link->key));
 		link->has_auth = false;

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/os/log.h"
+#include "common/os/ports.h"
 #include "common/os/process.h"
 #include "timesyncd/daemon.h"
 #include "timesyncd/sources.h"
@@ -24,7 +25,16 @@ static void on_hangup(int number)
 	reload_asked = 1;
 }
 
-/* A leaf listens on any address of the nodes' family, at any port. */
+/* Of the nodes' family; of both families if a node has a name. */
+static const char *any_address(const struct config *file)
+{
+	for (uint32_t i = 0; i < file->node_count; i++)
+		if (!host_is_numeric(file->nodes[i].address))
+			return names_listen(file->nodes[i].address);
+	return strchr(file->nodes[0].address, ':') ? "::" : "0.0.0.0";
+}
+
+/* A leaf listens on any address, at any port. */
 static void make_cluster_of_one(const struct config *file,
 				struct config *config)
 {
@@ -32,13 +42,11 @@ static void make_cluster_of_one(const struct config *file,
 		config_client_named(file, file->self);
 	struct config_node self = {.id = SOURCES_SELF_ID,
 				   .time_port = client->time_port};
-	const char *any =
-		strchr(file->nodes[0].address, ':') ? "::" : "0.0.0.0";
 
 	memcpy(self.name, client->name, sizeof(self.name));
 	memcpy(self.key, client->key, sizeof(self.key));
 	snprintf(self.address, sizeof(self.address), "%s",
-		 client->time_port != 0 ? client->address : any);
+		 client->time_port != 0 ? client->address : any_address(file));
 	*config = *file;
 	config->is_client = false;
 	config->nodes[0] = self;
@@ -58,11 +66,13 @@ enum rfs_err standalone_init(struct daemon *daemon, const char *config_path)
 
 	if (err != RFS_ERR_OK)
 		return err;
+	names_await(&daemon->config);
 	if (daemon->config.is_client) {
 		followed = daemon->config;
 		daemon->followed = &followed;
 		make_cluster_of_one(&followed, &daemon->config);
 	}
+	ports_choose_listen(&daemon->config);
 	log_set_node(daemon->config.self);
 	log_set_level(daemon->config.log_level);
 	sigemptyset(&action.sa_mask);

@@ -20,7 +20,7 @@ struct server {
 	uint32_t place, tries;
 	DistributedFs__TierBody *first; /* the page with its own row */
 	DistributedFs__TimeHost row;
-	char address[TIERPACKET_ADDRESS_MAX];
+	char address[HOST_BYTES + 8];
 };
 
 struct survey {

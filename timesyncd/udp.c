@@ -6,6 +6,7 @@
 #include <linux/net_tstamp.h>
 #include <netinet/in.h>
 #include <netinet/ip.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -31,18 +32,17 @@ static void tune(int fd, int family)
 	int discover = IP_PMTUDISC_DO;
 	int service = DSCP_EF;
 
-	if (family == AF_INET6) {
-		discover = IPV6_PMTUDISC_DO;
-		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &discover,
-				 sizeof(discover));
-		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_TCLASS, &service,
-				 sizeof(service));
-	} else {
-		(void)setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, &discover,
-				 sizeof(discover));
-		(void)setsockopt(fd, IPPROTO_IP, IP_TOS, &service,
-				 sizeof(service));
-	}
+	/* An IPv6 socket may carry IPv4 too. */
+	(void)setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, &discover,
+			 sizeof(discover));
+	(void)setsockopt(fd, IPPROTO_IP, IP_TOS, &service, sizeof(service));
+	if (family != AF_INET6)
+		return;
+	discover = IPV6_PMTUDISC_DO;
+	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &discover,
+			 sizeof(discover));
+	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_TCLASS, &service,
+			 sizeof(service));
 }
 
 /* By fcntl: simulated networks know no flags in a socket's type. */
@@ -68,7 +68,7 @@ int udp_open(const char *address, uint16_t port, bool *kernel_stamps)
 	struct sockaddr_storage where;
 	socklen_t where_bytes;
 
-	if (!address_parse(address, port, &where, &where_bytes)) {
+	if (!address_parse(names_listen(address), port, &where, &where_bytes)) {
 		log_error("time socket: %s is not an address", address);
 		return -1;
 	}
@@ -102,6 +102,23 @@ static int64_t find_stamp(struct msghdr *message)
 	return 0;
 }
 
+/* An IPv6 socket shows IPv4 senders as mapped addresses, but also sends to plain
+ * ones. So each host has one form. */
+static void unmap(struct sockaddr_storage *address, socklen_t *bytes)
+{
+	const struct sockaddr_in6 *six = (const void *)address;
+	struct sockaddr_in four = {.sin_family = AF_INET};
+
+	if (*bytes != sizeof(*six) || address->ss_family != AF_INET6 ||
+	    !IN6_IS_ADDR_V4MAPPED(&six->sin6_addr))
+		return;
+	four.sin_port = six->sin6_port;
+	memcpy(&four.sin_addr, &six->sin6_addr.s6_addr[12], 4);
+	memset(address, 0, sizeof(*six));
+	memcpy(address, &four, sizeof(four));
+	*bytes = sizeof(four);
+}
+
 static enum rfs_err receive(int fd, struct udp_datagram *datagram, int flags)
 {
 	union {
@@ -124,6 +141,7 @@ static enum rfs_err receive(int fd, struct udp_datagram *datagram, int flags)
 							   RFS_ERR_IO;
 	datagram->bytes = (size_t)bytes;
 	datagram->from_bytes = message.msg_namelen;
+	unmap(&datagram->from, &datagram->from_bytes);
 	datagram->wall_stamp_ns = find_stamp(&message);
 	datagram->departed = (message.msg_flags & MSG_ERRQUEUE) != 0;
 	return RFS_ERR_OK;
@@ -170,6 +188,8 @@ bool udp_send(int fd, const void *data, size_t bytes,
 		.msg_iovlen = 1,
 	};
 
+	if (to != NULL && to_bytes == 0)
+		return false; /* a name without an address */
 	if (stamped && send_stamped(fd, message))
 		return true;
 	return sendmsg(fd, &message, 0) >= 0;
@@ -193,4 +213,33 @@ bool udp_same_address(const struct sockaddr_storage *a,
 
 	return x->sin6_port == y->sin6_port &&
 	       memcmp(&x->sin6_addr, &y->sin6_addr, sizeof(x->sin6_addr)) == 0;
+}
+
+static void pick_address(struct udp_peer *peer, bool failed)
+{
+	peer->address_bytes = 0;
+	if (names_pick(peer->host, failed, peer->picked) &&
+	    address_parse(peer->picked, peer->port, &peer->address,
+			  &peer->address_bytes))
+		unmap(&peer->address, &peer->address_bytes);
+}
+
+void udp_peer_set(struct udp_peer *peer, const char *host, uint16_t port)
+{
+	snprintf(peer->host, sizeof(peer->host), "%s", host);
+	peer->port = port;
+	peer->has_name = !host_is_numeric(host);
+	pick_address(peer, false);
+}
+
+void udp_peer_follow(struct udp_peer *peer, bool failed)
+{
+	if (peer->has_name)
+		pick_address(peer, failed);
+}
+
+bool udp_peer_may_send_from(const struct udp_peer *peer,
+			    const struct sockaddr_storage *from)
+{
+	return peer->has_name || udp_same_address(from, &peer->address);
 }

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 #include "common/err.h"
+#include "common/os/names.h"
 
 struct udp_datagram {
 	uint8_t data[1280]; /* NTS has the longest */
@@ -44,5 +45,23 @@ RFS_MUST_USE enum rfs_err udp_departure(int fd, struct udp_datagram *datagram);
 /* The same address and port. */
 bool udp_same_address(const struct sockaddr_storage *a,
 		      const struct sockaddr_storage *b);
+
+/* A node or a relay, by address or by host name. */
+struct udp_peer {
+	char host[HOST_BYTES];
+	uint16_t port;
+	bool has_name;
+	char picked[NAMES_ADDRESS_BYTES];
+	struct sockaddr_storage address;
+	socklen_t address_bytes; /* 0: the name has no address yet */
+};
+
+void udp_peer_set(struct udp_peer *peer, const char *host, uint16_t port);
+/* Call it before each question, and with `failed` when one got no answer. */
+void udp_peer_follow(struct udp_peer *peer, bool failed);
+/* A peer with a name listens on all its addresses, and its kernel chooses the
+ * source of a packet. So only a numeric peer must send from its address. */
+bool udp_peer_may_send_from(const struct udp_peer *peer,
+			    const struct sockaddr_storage *from);
 
 #endif

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/os/confine.h"
+#include "common/os/resolver.h"
 
 /* True also if that is not known. dir has no links. */
 static bool may_lie_below(const char *path, const char *dir)
@@ -46,12 +47,13 @@ void calls_confine_server(const struct config *config, bool alone)
 		"@open", "@close", "@seek", "@stat", "@fcntl", "@dup", "ioctl",
 		NULL};
 	char above[PATH_MAX];
-	const struct confine_path paths[] = {
+	struct confine_path paths[1 + RESOLVER_FILES + 1] = {
 		{alone ? around_run_dir(config, above) : config->run_dir,
 		 CONFINE_READ},
-		{.path = NULL},
 	};
 
+	if (alone)
+		resolver_files(paths + 1);
 	confine_files(paths);
 	confine_calls(calls);
 }

@@ -29,11 +29,6 @@ void selfcert_fini(struct selfcert *own)
 
 /* ---- making ---- */
 
-static bool is_loopback(const char *address)
-{
-	return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0;
-}
-
 static const char *type_of(const char *host)
 {
 	return host_is_numeric(host) ? "IP" : "DNS";
@@ -47,7 +42,8 @@ static void list_names(const struct config *config, char names[NAMES_BYTES])
 	snprintf(names, NAMES_BYTES, "DNS:%s,%s:%s,%s:%s%s", self->name,
 		 type_of(self->address), self->address,
 		 type_of(config->grpc.address), config->grpc.address,
-		 is_loopback(config->grpc.address) ? ",DNS:localhost" : "");
+		 host_is_loopback(config->grpc.address) ? ",DNS:localhost"
+							: "");
 }
 
 static bool add_extension(X509 *certificate, int kind, const char *value)

@@ -15,6 +15,7 @@
 #include "client/grpc/keeper.h"
 #include "client/grpc/services.h"
 #include "common/os/log.h"
+#include "common/os/ports.h"
 #include "common/os/process.h"
 #include "common/os/refusals.h"
 
@@ -35,6 +36,9 @@ struct server {
 	struct services services;
 	struct h2_service service;
 	struct callers *callers;
+	char address[NAMES_ADDRESS_BYTES]; /* where it listens */
+	uint16_t port;
+	bool awaits_address;
 	SSL_CTX *context;	      /* in force */
 	struct config context_config; /* that it was loaded by */
 	ev_timer daily;
@@ -76,19 +80,39 @@ static void on_day(struct ev_loop *loop, ev_timer *timer, int events)
 
 /* ---- reloads ---- */
 
+/* A name without an address of this host is no error: on_second() tries again.
+ */
+static enum rfs_err listen_at(struct server *server,
+			      const struct config_grpc *grpc)
+{
+	char address[NAMES_ADDRESS_BYTES];
+	const char *fault = ports_find_address(grpc->address, address);
+	enum rfs_err err;
+
+	if (fault != NULL && !server->awaits_address)
+		log_warn("grpc.address: %s: %s; waiting for an address",
+			 grpc->address, fault);
+	server->awaits_address = fault != NULL;
+	if (fault != NULL || (strcmp(address, server->address) == 0 &&
+			      grpc->port == server->port))
+		return RFS_ERR_OK;
+	err = callers_listen(server->callers, address, grpc->port);
+	if (err != RFS_ERR_OK)
+		return err;
+	memcpy(server->address, address, sizeof(address));
+	server->port = grpc->port;
+	return RFS_ERR_OK;
+}
+
 /* All or nothing, but for the door, which may stay where it was. */
 static enum rfs_err apply(struct server *server, const struct config *fresh)
 {
-	bool moved =
-		strcmp(fresh->grpc.address, server->config.grpc.address) != 0 ||
-		fresh->grpc.port != server->config.grpc.port;
 	enum rfs_err err = load_certificates(server, fresh);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	if (moved && fresh->grpc.port != 0)
-		err = callers_listen(server->callers, fresh->grpc.address,
-				     fresh->grpc.port);
+	if (fresh->grpc.port != 0)
+		err = listen_at(server, &fresh->grpc);
 	if (err != RFS_ERR_OK)
 		return err;
 	server->config = *fresh;
@@ -198,11 +222,15 @@ static void tell_status(struct server *server, const char *first)
 
 static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 {
+	struct server *server = timer->data;
+
 	(void)loop;
 	(void)events;
+	if (server->config.grpc.port != 0 && !ev_is_active(&server->leave_by))
+		(void)listen_at(server, &server->config.grpc); /* logged */
 	process_notify("WATCHDOG=1");
 	refusals_tell();
-	tell_status(timer->data, "");
+	tell_status(server, "");
 }
 
 /* ---- life ---- */
@@ -249,8 +277,7 @@ static enum rfs_err open_all(struct server *server)
 	err = load_certificates(server, &server->config);
 	if (err != RFS_ERR_OK)
 		return err;
-	return callers_listen(server->callers, server->config.grpc.address,
-			      server->config.grpc.port);
+	return listen_at(server, &server->config.grpc);
 }
 
 int server_run(const struct config *config, struct supervised *supervised)
@@ -267,6 +294,10 @@ int server_run(const struct config *config, struct supervised *supervised)
 		log_error("cannot create an event loop");
 		return EXIT_FAILURE;
 	}
+	if (supervised == NULL) {
+		names_await(config);
+		names_serve(server.loop, NULL, NULL);
+	}
 	if (open_all(&server) == RFS_ERR_OK) {
 		watch(&server);
 		calls_confine_server(config, supervised == NULL);
@@ -276,6 +307,7 @@ int server_run(const struct config *config, struct supervised *supervised)
 		ev_run(server.loop, 0);
 		status = EXIT_SUCCESS;
 	}
+	names_stop();
 	callers_free(server.callers);
 	SSL_CTX_free(server.context);
 	services_fini(&server.services);

@@ -162,7 +162,7 @@ static void report_site(const char *obstacle)
 	else
 		snprintf(status, sizeof(status),
 			 "STATUS=cannot listen on %.45s port %u: %s",
-			 site->address, site->port, obstacle);
+			 site->host, site->port, obstacle);
 	if (strcmp(status, monitor.status) == 0)
 		return;
 	memcpy(monitor.status, status, sizeof(status));

@@ -4,14 +4,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/address.h"
+#include "common/os/ports.h"
 
 struct site site_of(const struct config *config)
 {
-	const char *address = config->metrics.address;
 	struct site site = {.port = config_metrics_port(config)};
+	const char *address = site.address;
 
-	snprintf(site.address, sizeof(site.address), "%s", address);
+	site.fault = ports_find_address(config->metrics.address, site.address);
+	memcpy(site.host, config->metrics.address, sizeof(site.host));
 	snprintf(site.url, sizeof(site.url),
 		 strchr(address, ':') ? "http://[%s]:%u/" : "http://%s:%u/",
 		 address, site.port);
@@ -20,13 +21,15 @@ struct site site_of(const struct config *config)
 
 static bool covers(const struct site *site, const char *address, uint16_t port)
 {
-	return site->port == port && (strcmp(site->address, address) == 0 ||
+	return site->port == port && (host_may_overlap(site->address, address) ||
 				      strcmp(site->address, "0.0.0.0") == 0 ||
 				      strcmp(site->address, "::") == 0);
 }
 
 const char *site_conflict(const struct site *site, const struct config *config)
 {
+	if (site->fault != NULL)
+		return site->fault;
 	for (uint32_t i = 0; i < config->node_count; i++) {
 		const struct config_node *node = &config->nodes[i];
 
@@ -40,24 +43,15 @@ const char *site_conflict(const struct site *site, const struct config *config)
 	return NULL;
 }
 
-static bool is_loopback(const char *address)
-{
-	return strncmp(address, "127.", 4) == 0 ||
-	       strncmp(address, "::ffff:127.", 11) == 0 ||
-	       strcmp(address, "::1") == 0;
-}
-
 bool site_accepts_host(const struct site *site, const char *host)
 {
-	struct sockaddr_storage where;
-	socklen_t bytes;
-	char name[64];
+	char name[HOST_BYTES];
 
-	if (host == NULL || !is_loopback(site->address))
+	if (host == NULL || !host_is_loopback(site->address))
 		return true;
 	/* The port is ignored: a tunnel changes it. */
-	if (sscanf(host, host[0] == '[' ? "[%63[^]]" : "%63[^:]", name) != 1)
+	if (sscanf(host, host[0] == '[' ? "[%255[^]]" : "%255[^:]", name) != 1)
 		return false;
 	return strcasecmp(name, "localhost") == 0 ||
-	       address_parse(name, 0, &where, &bytes);
+	       strcasecmp(name, site->host) == 0 || host_is_numeric(name);
 }

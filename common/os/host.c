@@ -49,6 +49,19 @@ bool host_is_numeric(const char *text)
 	return take_address(text, host);
 }
 
+bool host_is_loopback(const char *address)
+{
+	return host_is_numeric(address) &&
+	       (strncmp(address, "127.", 4) == 0 ||
+		strncmp(address, "::ffff:127.", 11) == 0 ||
+		strcmp(address, "::1") == 0);
+}
+
+bool host_may_overlap(const char *a, const char *b)
+{
+	return strcmp(a, b) == 0 || !host_is_numeric(a) || !host_is_numeric(b);
+}
+
 bool host_canonical(const char *text, char host[HOST_BYTES])
 {
 	return take_address(text, host) || take_name(text, host);

@@ -11,6 +11,13 @@
 /* The text is an IPv4 or IPv6 address. */
 bool host_is_numeric(const char *text);
 
+/* The canonical address is one of loopback. False for names. */
+bool host_is_loopback(const char *address);
+
+/* Listeners at two hosts of this machine may be in each other's way: the hosts
+ * are the same, or one is a name, which may stand for every address. */
+bool host_may_overlap(const char *a, const char *b);
+
 /* The one spelling of a host: an address as inet_ntop() prints it, a name in
  * lower case. False: the text is neither. */
 bool host_canonical(const char *text, char host[HOST_BYTES]);

@@ -31,7 +31,7 @@ static int try_bind(const char *address, uint16_t port, int type)
 	int error = 0;
 
 	snprintf(service, sizeof(service), "%u", port);
-	if (getaddrinfo(address, service, &hints, &to) != 0)
+	if (getaddrinfo(names_listen(address), service, &hints, &to) != 0)
 		return 0;
 	int fd = socket(to->ai_family, type | SOCK_CLOEXEC, 0);
 
@@ -51,6 +51,74 @@ bool ports_address_is_local(const char *address)
 	int error = try_bind(address, 0, SOCK_DGRAM);
 
 	return error != EADDRNOTAVAIL && error != EAFNOSUPPORT;
+}
+
+/* NULL: this machine has none of the host's addresses. */
+static const char *first_local(const char *host)
+{
+	const char *address, *loopback = NULL;
+
+	for (uint32_t i = 0; (address = names_address(host, i)) != NULL; i++) {
+		if (!ports_address_is_local(address))
+			continue;
+		if (!host_is_loopback(address))
+			return address;
+		if (loopback == NULL || strcmp(loopback, "::1") == 0)
+			loopback = address;
+	}
+	return loopback;
+}
+
+const char *ports_find_address(const char *host,
+			       char address[NAMES_ADDRESS_BYTES])
+{
+	const char *found = host_is_numeric(host) ? host : first_local(host);
+
+	if (found != NULL) {
+		snprintf(address, NAMES_ADDRESS_BYTES, "%.45s", found);
+		return NULL;
+	}
+	names_ask(host);
+	return names_fault(host) != NULL
+		       ? names_fault(host)
+		       : "the name has no address of this host";
+}
+
+/* A peer at a loopback address proves nothing if this node's own address is a
+ * real one, or the reverse: one of the names is then badly resolved. */
+static bool has_neighbour(const struct config *config, const char *own)
+{
+	const struct config_node *self = config_self(config);
+
+	for (uint32_t i = 0; i < config->node_count; i++) {
+		struct config_node peer = config->nodes[i];
+		const char *its;
+
+		memcpy(peer.address, self->address, sizeof(peer.address));
+		if (peer.id == self->id || !config_node_clash(self, &peer))
+			continue;
+		its = first_local(config->nodes[i].address);
+		if (its != NULL && strcmp(its, own) != 0 &&
+		    host_is_loopback(its) == host_is_loopback(own))
+			return true;
+	}
+	return false;
+}
+
+bool ports_choose_listen(const struct config *config)
+{
+	const char *host = config_self(config)->address;
+	const char *own = host_is_numeric(host) ? NULL : first_local(host);
+
+	if (own == NULL) {
+		/* The machine may have lost the one address that was chosen. */
+		if (!ports_address_is_local(host))
+			names_ask(host);
+		return false;
+	}
+	if (strcmp(host, "localhost") != 0 && !has_neighbour(config, own))
+		own = "";
+	return names_set_listen(host, own);
 }
 
 /* The daemons of a supervisor that was killed let go of their ports a moment

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "common/os/config.h"
+#include "common/os/names.h"
 #include "common/units.h"
 
 /* Daemons that were just stopped give their ports back a moment later. */
@@ -21,7 +22,20 @@ bool ports_are_free(const struct config *config, int64_t until_ns,
 bool ports_of_node_are_free(const struct config_node *self, int64_t until_ns,
 			    void (*tell)(const char *text));
 
-/* False: this host does not have that numeric address at present. */
+/* False: this host does not have that numeric address at present. For a name
+ * it is the address of names_listen(). */
 bool ports_address_is_local(const char *address);
+
+/* Where a service for others than the nodes listens: at a numeric host, or at
+ * an address of the name that this machine has, loopback last. Returns why the
+ * name has none, and has it looked up again; NULL: `address` is written. */
+const char *ports_find_address(const char *host,
+			       char address[NAMES_ADDRESS_BYTES]);
+
+/* Decide names_listen() for this node, if it has a name. It listens on every
+ * address, because the name may be 127.0.1.1 here, unknown at the start, or
+ * move. Two cases need one address: the name "localhost", and a peer that has
+ * the same port at another address of this machine. True: it has changed. */
+bool ports_choose_listen(const struct config *config);
 
 #endif

@@ -26,7 +26,7 @@
 struct resolver {
 	struct ev_loop *loop;
 	ares_channel channel;	    /* NULL: none yet */
-	struct stat conf;	    /* the RESOLV_CONF in use */
+	struct stat conf, hosts;    /* the files in use */
 	bool conf_told, hosts_told; /* that the file is out of reach */
 	ev_io sockets[SOCKETS_MAX];
 	ev_timer timeout;
@@ -143,11 +143,11 @@ static bool is_unchanged(const struct stat *a, const struct stat *b)
 	       a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
 }
 
-/* A channel keeps the name servers that it began with. Lookups on the old one
- * fail. Returns a status of c-ares. */
+/* A channel keeps the name servers that it began with, and HOSTS until that has
+ * a later mtime. Lookups on the old channel fail. Returns a status of c-ares. */
 static int follow_conf(struct resolver *resolver)
 {
-	struct stat file = {0};
+	struct stat file = {0}, hosts = {0};
 	ares_channel fresh;
 	int status;
 
@@ -155,7 +155,9 @@ static int follow_conf(struct resolver *resolver)
 	if (!is_in_reach(RESOLV_CONF, &resolver->conf_told))
 		return resolver->channel != NULL ? ARES_SUCCESS : ARES_EFILE;
 	(void)stat(RESOLV_CONF, &file);
-	if (resolver->channel != NULL && is_unchanged(&file, &resolver->conf))
+	(void)stat(HOSTS, &hosts);
+	if (resolver->channel != NULL && is_unchanged(&file, &resolver->conf) &&
+	    is_unchanged(&hosts, &resolver->hosts))
 		return ARES_SUCCESS;
 	status = open_channel(resolver, &fresh);
 	if (status != ARES_SUCCESS)
@@ -164,6 +166,7 @@ static int follow_conf(struct resolver *resolver)
 		ares_destroy(resolver->channel);
 	resolver->channel = fresh;
 	resolver->conf = file;
+	resolver->hosts = hosts;
 	return ARES_SUCCESS;
 }
 
@@ -182,7 +185,7 @@ static const char *why_of(int status)
 	case ARES_ECONNREFUSED:
 		return "no name server is reachable, or all refuse";
 	case ARES_EDESTRUCTION:
-		return RESOLV_CONF " changed meanwhile";
+		return RESOLV_CONF " or " HOSTS " changed meanwhile";
 	case ARES_EFILE:
 		return "cannot read " RESOLV_CONF " or " HOSTS;
 	default:

@@ -103,7 +103,7 @@ static void add_unreachable(struct findings *found,
 	const struct collect_node *other = collect_named(found->nodes, peer);
 	enum fault_code code = FAULT_NODE_DOWN;
 	struct verdict_fault *fault;
-	char ports[256] = "";
+	char ports[640] = "";
 
 	/* While our own links have not timed out, those of others prove
 	 * nothing. */

@@ -43,7 +43,7 @@ wait_until 20 serving 3 && update 1 n3 --raft-port 7301 --storage-port 7302 --ti
 	wait_until 20 listens 3 10.77.7.23 730 && all_is_well 3 1
 ok "new ports, with the update after the start" $?
 
-by 1 members update n3 --address nowhere 2>"$W/out"
+by 1 members update n3 --address 10.77.7.256 2>"$W/out"
 [ $? = 2 ] && grep -q 'n3: address: ' "$W/out"
 ok "an update to a malformed address is a usage error" $?
 

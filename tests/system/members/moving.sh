@@ -13,7 +13,8 @@ by() { # N args...
 }
 
 check() { # N [option]: what it says is in $W/out
-	in_node "$1" "$B/raftfs-supervisor" "${2:--t}" -c "$W/n$1/raftfs.conf" >"$W/out" 2>&1
+	# shellcheck disable=SC2086 # a prefix is several words
+	in_node "$1" ${prefix[$1]:-} "$B/raftfs-supervisor" "${2:--t}" -c "$W/n$1/raftfs.conf" >"$W/out" 2>&1
 }
 
 host_gets() { # N address, in place of all others
