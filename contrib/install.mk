@@ -93,6 +93,7 @@ install-doc:
 		contrib/examples/*.py $(D_DOC)/examples
 	$(INSTALL) -m 644 contrib/monitoring/* $(D_DOC)/examples
 	$(INSTALL) -D -m 644 -t $(D_DOC)/examples/samba contrib/samba/*
+	$(INSTALL) -D -m 644 -t $(D_DOC)/examples/ganesha contrib/ganesha/*
 	for kind in openrc/raftfs s6/run sysv/raftfs; do \
 		$(in_place) contrib/$$kind \
 			>$(D_DOC)/init/$$(echo $$kind | tr / -) || exit 1; \

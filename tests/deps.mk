@@ -11,6 +11,7 @@ CHECK_DEPS := logrotate systemd git clang clang-format-19 clang-tidy mypy pyflak
 	nftables util-linux jq libc6-dev e2fsprogs xz-utils openssl acl attr libcap2-bin rsync \
 	python3-grpcio python3-protobuf strace curl chromium tar libarchive-tools dnsmasq-base
 CHECK_DEPS += samba samba-vfs-modules smbclient python3-smbc
+CHECK_DEPS += nfs-ganesha nfs-ganesha-vfs rpcbind keepalived libnfs-utils
 # besides, for `make package`
 PACKAGE_DEPS := build-essential debhelper dpkg-dev fakeroot lintian
 # besides, for `make fuzz` and `make check-full`

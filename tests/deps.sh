@@ -35,7 +35,13 @@ install_missing() { # more options
 # It may take minutes: people see apt's progress, logs do not.
 if [ -t 1 ]; then install_missing; else install_missing -qq >/dev/null; fi
 
-# Debian starts Samba on all interfaces when it is installed. The tests run their own.
-case "$missing " in *" samba "*)
-	[ ! -d /run/systemd/system ] || $as_root systemctl disable --now --quiet smbd nmbd
-esac
+# Debian starts these servers on all interfaces when they are installed. The tests run
+# their own.
+[ -d /run/systemd/system ] || exit 0
+for package in $missing; do
+	case $package in
+	samba) $as_root systemctl disable --now --quiet smbd nmbd ;;
+	nfs-ganesha) $as_root systemctl disable --now --quiet nfs-ganesha ;;
+	rpcbind) $as_root systemctl disable --now --quiet rpcbind.socket rpcbind ;;
+	esac
+done

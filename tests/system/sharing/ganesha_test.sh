@@ -1,0 +1,96 @@
+#!/usr/bin/env bash
+# nfs-ganesha and keepalived on the mounts of nodes 1 and 2, with the files of
+# contrib/ganesha. The client is libnfs on host 4, which continues while node 1 dies.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+
+needs_fuse
+if ! hash ganesha.nfsd rpcbind keepalived nfs-ls /usr/bin/systemctl 2>/dev/null; then
+	skip "$TEST" "needs nfs-ganesha-vfs, rpcbind, keepalived, libnfs-utils and systemd"
+	exit 0
+fi
+world 4 3
+start 1 2 3
+wait_until 60 serving
+
+v3=nfs://192.0.2.101/mnt/export
+v4="nfs://192.0.2.101/export?version=4"
+tree=$W/mount/export
+declare -A host_pid=()
+ip -n "$NS-n4" address add 192.0.2.4/24 dev eth0
+
+cp -r contrib/ganesha "$W/etc"
+# Later versions want CAP_SYS_RESOURCE, which a container may lack.
+ganesha.nfsd -v | grep -q 'V[45]\.' ||
+	sed -i '/^NFS_CORE_PARAM/a Allow_Set_Io_Flusher_Fail = true;' "$W/etc/ganesha.conf"
+# The hosts have no systemd.
+cat >"$W/etc/systemctl" <<-EOF
+	#!/bin/sh
+	[ "\$1" != stop ] || exit 0
+	[ "\$1" = restart ] || exit 1
+	exec setsid -f $(command -v ganesha.nfsd) -F -L /run/ganesha/log -f /run/ganesha.conf
+EOF
+chmod 755 "$W/etc/systemctl"
+
+# A host has its own /run, /mnt and processes, and all of them end with one kill.
+start_host() { # N
+	mkdir "$W/n$1/ganesha"
+	# shellcheck disable=SC2016 # for the inner shell
+	nsenter --net="/run/netns/$NS-n$1" unshare --mount --pid --fork --mount-proc --kill-child sh -ec '
+		umount -acil -t fuse.raftfs # copies would keep other mounts alive
+		mount -t tmpfs -o mode=755 run /run
+		mkdir /run/ganesha /run/rpcbind
+		cp "$1"/../etc/* /run
+		mount --bind /run/systemctl /usr/bin/systemctl
+		mount --bind "$1/ganesha" /run/ganesha
+		"$0" -o lease "$1/run/files.sock" /mnt
+		rpcbind
+		keepalived --dont-fork --log-console --use-file /run/keepalived.conf
+	' "$B/raftfs-mount" "$W/n$1" >"$W/host$1.log" 2>&1 &
+	host_pid[$1]=$!
+}
+
+kill_host() { # N
+	ip -n "$NS-n$1" link set eth0 down
+	kill -KILL "${host_pid[$1]}"
+	wait "${host_pid[$1]}" 2>/dev/null
+	crash "$1"
+}
+
+client() { exec nsenter --net="/run/netns/$NS-n4" python3 tests/system/sharing/nfs_client.py "$@" "$tree"; }
+has_written() { [ "$(wc -l <"$W/written")" -ge "$1" ]; } # count
+can_lock() {
+	python3 -c 'import fcntl, sys; fcntl.lockf(open(sys.argv[1], "w"), fcntl.LOCK_EX | fcntl.LOCK_NB)' \
+		"$tree/locked" 2>/dev/null
+}
+
+mkdir "$W/mount" && "$B/raftfs-mount" "$W/n3/run/files.sock" "$W/mount" && mounts+=("$W/mount") &&
+	mkdir -m 700 "$W/mount/ganesha" && mkdir -m 1777 "$tree" &&
+	start_host 1 && wait_until 10 in_node 4 timeout 2 nfs-ls $v3
+ok "host 1 takes the address and serves NFS" $?
+# Both mounts exist at the same time, so their device numbers differ.
+start_host 2
+
+(cd "$tree" && seq -f 'name%04g' 300 | xargs touch && install -m 666 /dev/null locked)
+for url in $v3 "$v4"; do
+	(client exchange "$url")
+	ok "$url and a mount see each other's changes at once" $?
+done
+
+client lock "$v4" >"$W/lock" &
+locker=$!
+wait_until 5 grep -q locked "$W/lock" && ! can_lock && finish $locker && can_lock
+ok "a lock of NFSv4 keeps a mount out until it is released" $?
+
+client write_on $v3 >"$W/written" &
+writer=$!
+wait_until 10 has_written 50 && wait_until 10 grep -q 'Entering BACKUP' "$W/host2.log"
+ok "a client writes, and host 2 stands by" $?
+kill_host 1
+wait_until 15 has_written $(($(wc -l <"$W/written") + 50)) && finish $writer
+ok "host 1 dies: the client continues with its open files, and no acknowledged write is lost" $?
+
+kill_host 2
+grep -q 'SERVER INITIALIZED' "$W/n2/ganesha/log" &&
+	! grep -hE 'CONFIG :(WARN|CRIT)' "$W"/n[12]/ganesha/log | grep -v RADOS
+ok "ganesha has no complaint about its configuration" $?
