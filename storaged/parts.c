@@ -461,6 +461,11 @@ static bool make_server(struct storaged *s)
 		.quotas = &s->quotas,
 		.space = &s->space,
 	};
+	s->herald.deps = (struct herald_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.ticketing = s->ticketing,
+	};
 	s->serve = serve_new(&(struct serve_deps){
 		.rt = &s->rt,
 		.state = s->state,
@@ -471,6 +476,7 @@ static bool make_server(struct storaged *s)
 		.meters = s->meters,
 		.remote_holds = s->remote_holds,
 		.router = &s->router,
+		.members = &s->herald.image,
 	});
 	return s->serve != NULL;
 }

@@ -23,6 +23,7 @@
 #include "storaged/enroll/inviting.h"
 #include "storaged/log/restore.h"
 #include "storaged/log/throttle.h"
+#include "storaged/peer/herald.h"
 #include "storaged/peer/members.h"
 #include "storaged/peer/serve_peers.h"
 #include "storaged/runtime.h"
@@ -119,6 +120,7 @@ struct storaged {
 	struct mutations *mutations;
 	struct views *views;
 	struct router_deps router;
+	struct herald herald;
 	struct serve *serve;
 
 	struct control_deps control;

@@ -54,6 +54,11 @@ void wiring_follow_clients(struct storaged *s)
 		serve_reloaded(s->serve);
 }
 
+static void tell_members(struct storaged *s)
+{
+	serve_tell_members(s->serve);
+}
+
 /* --- what the state reports --- */
 
 static void on_changes(void *ctx, const struct machine_effects *effects,
@@ -118,6 +123,8 @@ static void on_applied(void *ctx, uint64_t index)
 	read_barrier_look_again(s->read_barrier);
 	raftd_link_tell_applied(s->raftd_link);
 	watches_wake(s->watches);
+	if (herald_look(&s->herald))
+		tell_members(s);
 }
 
 static void on_undone(void *ctx)
@@ -193,6 +200,9 @@ static void on_members(void *ctx, const struct members *members)
 	struct storaged *s = ctx;
 
 	cluster_set_members(s->cluster, members);
+	herald_report(&s->herald, members);
+	if (herald_look(&s->herald))
+		tell_members(s);
 }
 
 static void on_snapshot_wanted(void *ctx, uint64_t full_index)
@@ -312,6 +322,8 @@ static void on_tick(void *ctx, bool leads)
 	compactor_tick(s->compactor);
 	lease_timer_wake(s->lease_timer);
 	state_scrub_tick(s->state_scrub);
+	if (herald_tick(&s->herald))
+		tell_members(s);
 }
 
 const struct housekeeping_events wiring_housekeeping = {

@@ -115,6 +115,48 @@ static void refuse_all(struct channel *channel, enum rfs_err err,
 	hand_out_ended(channel);
 }
 
+/* --- members --- */
+
+/* The node in use has sent this image. */
+static void learn_members(struct channel *channel, struct bytes image)
+{
+	struct known *known = &channel->endpoints.known;
+	const size_t node = channel->inflight.node;
+	uint8_t key[CONFIG_KEY_BYTES];
+
+	memcpy(key, known_members(known)->nodes[node].key, sizeof(key));
+	if (!known_learn(known, image, key))
+		return;
+	const struct membership *members = known_members(known);
+
+	endpoints_list_members(&channel->endpoints);
+	inflight_set_nodes(
+		&channel->inflight, members->count,
+		(size_t)(membership_find(members, key) - members->nodes));
+	channel->must_save = true;
+}
+
+/* Gives up the lock. No other thread waits for this host's disk. */
+static void unlock_and_save(struct channel *channel)
+{
+	if (!channel->must_save) {
+		pthread_mutex_unlock(&channel->lock);
+		return;
+	}
+	const struct known known = channel->endpoints.known;
+
+	channel->must_save = false;
+	pthread_mutex_unlock(&channel->lock);
+	known_save(&known);
+}
+
+void channel_set_hosts(struct channel *channel, const struct known_hosts *hosts)
+{
+	pthread_mutex_lock(&channel->lock);
+	channel->endpoints.known.hosts = *hosts;
+	pthread_mutex_unlock(&channel->lock);
+}
+
 /* --- the link --- */
 
 static void link_lost(struct channel *channel, int64_t now_ns)
@@ -161,7 +203,8 @@ static enum rfs_err connect_local(struct channel *channel, int64_t now_ns)
 static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
 				   int64_t until_ns)
 {
-	struct dial dial = {.endpoints = &channel->endpoints,
+	struct dial dial = {.tls = channel->endpoints.tls,
+			    .known = channel->endpoints.known,
 			    .until_raw_ns = until_ns,
 			    .index = channel->inflight.node};
 
@@ -176,18 +219,26 @@ static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
 	enum rfs_err err = dial_nodes(&dial);
 
 	pthread_mutex_lock(&channel->lock);
-	if (channel->link.fd >= 0) { /* another thread was faster */
+	const struct membership *members =
+		known_members(&channel->endpoints.known);
+	const struct config_node *chosen = membership_find(
+		members, known_members(&dial.known)->nodes[dial.index].key);
+
+	/* Another thread was faster, or has learned that this node is out. */
+	if (channel->link.fd >= 0 || chosen == NULL) {
 		link_fini(&dial.link);
-		return RFS_ERR_OK;
+		return channel->link.fd >= 0 ? RFS_ERR_OK : RFS_ERR_CLOSED;
 	}
 	link_fini(&channel->link);
 	channel->link = dial.link;
-	channel->inflight.node = dial.index;
+	channel->inflight.node = (size_t)(chosen - members->nodes);
 	snprintf(channel->connect_reason, sizeof(channel->connect_reason), "%s",
 		 dial.reason);
 	if (err == RFS_ERR_OK) {
 		channel->export = dial.export;
-		inflight_connected(&channel->inflight, dial.index);
+		inflight_connected(&channel->inflight, channel->inflight.node);
+		learn_members(channel, (struct bytes){dial.members.data,
+						      dial.members.bytes});
 	} else if (err != RFS_ERR_CLOSED) {
 		refuse_all(channel, err, dial.reason);
 	}
@@ -219,7 +270,7 @@ enum rfs_err channel_connect(struct channel *channel, int64_t until_ns,
 	if (channel->link.fd < 0)
 		err = connect_any(channel, clock_raw_ns(), until_ns);
 	memcpy(reason, channel->connect_reason, CHANNEL_REASON_MAX);
-	pthread_mutex_unlock(&channel->lock);
+	unlock_and_save(channel);
 	return err;
 }
 
@@ -287,6 +338,9 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 
 	if (notice->orphans_index > 0)
 		channel->orphans_index = notice->orphans_index;
+	if (notice->members.len > 0 && channel->endpoints.tls != NULL)
+		learn_members(channel, (struct bytes){notice->members.data,
+						      notice->members.len});
 	if (notice->node_stops && channel->on_node_stops != NULL) {
 		channel->node_stops = true;
 		channel->on_node_stops(channel->node_stops_ctx);
@@ -414,7 +468,7 @@ static void pass_on(struct channel *channel)
 void channel_unlock(struct channel *channel)
 {
 	pass_on(channel);
-	pthread_mutex_unlock(&channel->lock);
+	unlock_and_save(channel);
 }
 
 static void pump_or_sleep(struct channel *channel, struct call *call)

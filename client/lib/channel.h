@@ -37,6 +37,7 @@ struct channel {
 
 	char connect_reason[CHANNEL_REASON_MAX]; /* of the last failure */
 	struct dial_export export; /* remote: as of the last connection */
+	bool must_save;		   /* remote: members were learned */
 
 	/* The node's last notice of orphans; 0: none since somebody took it. */
 	_Atomic uint64_t orphans_index;
@@ -92,6 +93,10 @@ void channel_buffers(struct channel *channel, void (*on_node_stops)(void *ctx),
 /* Nothing is kept back any more; the next request tells the node. False: this
  * node does not wait for that. */
 bool channel_flushed(struct channel *channel);
+
+/* A remote client also dials these from now on. */
+void channel_set_hosts(struct channel *channel,
+		       const struct known_hosts *hosts);
 
 /* Use another endpoint from now on, unless something is in flight. */
 void channel_prefer(struct channel *channel, size_t endpoint_index);

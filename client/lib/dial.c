@@ -1,21 +1,25 @@
-/* One attempt for each node: connect, TLS, hello, welcome. */
+/* One attempt for each address: resolve, connect, TLS, hello, welcome. */
 #include "client/lib/dial.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/tlslink.h"
 #include "common/os/clock.h"
+#include "common/os/resolver.h"
 #include "common/units.h"
 #include "proto/files.pb-c.h"
 #include "proto/frame.h"
 
-#define OTHERS_NS (100 * NS_PER_MS) /* after the first welcome */
+#define OTHERS_NS     (100 * NS_PER_MS) /* after the first welcome */
+#define ADDRESSES_MAX 4			/* of one name */
+#define ATTEMPTS_MAX  (KNOWN_TARGETS_MAX * ADDRESSES_MAX)
 
 /* From worst to best. */
 enum outcome {
+	OUTCOME_TWICE, /* another attempt goes to the same address */
 	OUTCOME_PENDING,
 	OUTCOME_FAILED,
 	OUTCOME_WRONG_KEY,
@@ -26,19 +30,88 @@ enum outcome {
 };
 
 struct attempt {
+	struct round *round;
+	const struct known_target *target;
+	const struct config_node *member;     /* expected, then found; or NULL */
+	char address[RESOLVER_ADDRESS_BYTES]; /* "": not resolved yet */
 	struct link link;
+	ev_io ready;
 	enum outcome outcome;
 	const char *why;    /* it failed */
 	size_t hello_bytes; /* sent */
 	DistributedFs__FileWelcome *welcome;
 };
 
-static void begin_attempt(struct attempt *attempt, struct tls *tls,
-			  const struct config_node *node)
+/* The loop is private to one call, and only waits: advance_all() acts. */
+struct round {
+	struct dial *dial;
+	const struct membership *members;
+	struct ev_loop *loop;
+	struct resolver *resolver;
+	struct known_target targets[KNOWN_TARGETS_MAX];
+	struct attempt attempts[ATTEMPTS_MAX];
+	size_t count;
+};
+
+static void on_ready(struct ev_loop *loop, ev_io *io, int events)
 {
-	*attempt = (struct attempt){.why = "no answer in time"};
+	(void)events;
+	ev_io_stop(loop, io);
+}
+
+static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)events;
+	ev_timer_stop(loop, timer);
+}
+
+/* --- beginning --- */
+
+static struct attempt *add_attempt(struct round *round,
+				   const struct known_target *target)
+{
+	struct attempt *attempt = &round->attempts[round->count++];
+
+	*attempt = (struct attempt){.round = round,
+				    .target = target,
+				    .member = target->member,
+				    .outcome = OUTCOME_PENDING,
+				    .why = "no name server answers in time"};
 	link_init(&attempt->link);
-	attempt->link.ssl = tlslink_open(tls, node);
+	ev_init(&attempt->ready, on_ready);
+	return attempt;
+}
+
+/* A second connection would count against the client's limit. */
+static bool is_covered(const struct attempt *attempt, const char *address)
+{
+	struct round *round = attempt->round;
+
+	for (size_t i = 0; i < round->count; i++) {
+		struct attempt *other = &round->attempts[i];
+
+		if (strcmp(other->address, address) != 0 ||
+		    other->target->port != attempt->target->port ||
+		    other->outcome == OUTCOME_WRONG_KEY)
+			continue;
+		if (other->outcome == OUTCOME_PENDING &&
+		    other->member != attempt->member)
+			other->member = NULL;
+		return true;
+	}
+	return false;
+}
+
+static void connect_to(struct attempt *attempt, const char *address)
+{
+	if (is_covered(attempt, address)) {
+		attempt->outcome = OUTCOME_TWICE;
+		return;
+	}
+	snprintf(attempt->address, sizeof(attempt->address), "%s", address);
+	attempt->why = "no answer in time";
+	attempt->link.ssl = tlslink_open(attempt->round->dial->tls, address,
+					 attempt->target->port);
 	if (attempt->link.ssl != NULL) {
 		attempt->link.fd = SSL_get_rfd(attempt->link.ssl);
 		return;
@@ -46,6 +119,36 @@ static void begin_attempt(struct attempt *attempt, struct tls *tls,
 	attempt->outcome = OUTCOME_FAILED;
 	attempt->why = strerror(errno);
 }
+
+static void on_resolved(void *ctx, const struct resolver_answer *answer)
+{
+	struct attempt *first = ctx;
+
+	if (answer->count == 0) {
+		first->outcome = OUTCOME_FAILED;
+		first->why = answer->why;
+	}
+	for (uint32_t i = 0; i < answer->count && i < ADDRESSES_MAX; i++)
+		connect_to(i == 0 ? first
+				  : add_attempt(first->round, first->target),
+			   answer->addresses[i]);
+}
+
+/* Attempt N is for target N. False: out of memory. */
+static bool begin_attempts(struct round *round)
+{
+	const size_t count = known_targets(&round->dial->known, round->targets);
+
+	for (size_t i = 0; i < count; i++)
+		if (resolver_lookup(round->resolver, round->targets[i].host,
+				    on_resolved,
+				    add_attempt(round, &round->targets[i])) ==
+		    NULL)
+			return false;
+	return true;
+}
+
+/* --- going on --- */
 
 static enum rfs_err greet(struct attempt *attempt)
 {
@@ -73,13 +176,39 @@ static enum rfs_err greet(struct attempt *attempt)
 	return attempt->welcome != NULL ? RFS_ERR_OK : RFS_ERR_INVALID;
 }
 
-static enum outcome advance(struct attempt *attempt,
-			    const struct config_node *node, bool avoid)
+/* DENIED: the other end is not the member that may answer there. */
+static enum rfs_err identify(struct attempt *attempt)
 {
-	enum rfs_err err = tlslink_shake_hands(attempt->link.ssl, node->key);
+	uint8_t key[KEY_PUBLIC_BYTES];
+	enum rfs_err err = tlslink_shake_hands(attempt->link.ssl, key);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	const struct config_node *found =
+		membership_find(attempt->round->members, key);
+
+	if (found == NULL ||
+	    (attempt->member != NULL && attempt->member != found))
+		return RFS_ERR_DENIED;
+	attempt->member = found;
+	return RFS_ERR_OK;
+}
+
+static size_t index_of(const struct attempt *attempt)
+{
+	return (size_t)(attempt->member - attempt->round->members->nodes);
+}
+
+static enum outcome advance(struct attempt *attempt)
+{
+	enum rfs_err err = identify(attempt);
 
 	if (err == RFS_ERR_DENIED) {
-		attempt->why = "it does not have the key of its node section";
+		attempt->why = attempt->target->member != NULL
+				       ? "it does not have the key of its node "
+					 "section"
+				       : "it does not have the key of a member "
+					 "that this client knows";
 		return OUTCOME_WRONG_KEY;
 	}
 	if (err == RFS_ERR_OK)
@@ -96,106 +225,131 @@ static enum outcome advance(struct attempt *attempt,
 	attempt->why = attempt->welcome->reason;
 	if (attempt->welcome->err != RFS_ERR_OK)
 		return OUTCOME_REFUSED;
-	if (avoid)
+	if (attempt->round->dial->avoid[index_of(attempt)])
 		return OUTCOME_AVOIDED;
 	return attempt->welcome->leads ? OUTCOME_LEADER : OUTCOME_FOLLOWER;
 }
 
-/* Returns how many are still pending; `waits` gets their descriptors. */
-static nfds_t advance_all(const struct dial *dial, struct attempt *attempts,
-			  struct pollfd *waits)
+/* Returns how many are still pending; the loop watches their sockets. */
+static size_t advance_all(struct round *round)
 {
-	nfds_t count = 0;
+	size_t pending = 0;
 
-	for (size_t i = 0; i < dial->endpoints->count; i++) {
-		struct attempt *attempt = &attempts[i];
+	for (size_t i = 0; i < round->count; i++) {
+		struct attempt *attempt = &round->attempts[i];
+		SSL *ssl = attempt->link.ssl;
 
-		if (attempt->outcome == OUTCOME_PENDING)
-			attempt->outcome =
-				advance(attempt, &dial->endpoints->nodes[i],
-					dial->avoid[i]);
-		if (attempt->outcome != OUTCOME_PENDING)
+		ev_io_stop(round->loop, &attempt->ready);
+		if (attempt->outcome == OUTCOME_PENDING && ssl != NULL)
+			attempt->outcome = advance(attempt);
+		pending += attempt->outcome == OUTCOME_PENDING;
+		if (attempt->outcome != OUTCOME_PENDING || ssl == NULL)
 			continue;
-		waits[count].fd = attempt->link.fd;
-		waits[count++].events =
-			SSL_want_write(attempt->link.ssl) ? POLLOUT : POLLIN;
+		ev_io_set(&attempt->ready, attempt->link.fd,
+			  SSL_want_write(ssl) ? EV_WRITE : EV_READ);
+		ev_io_start(round->loop, &attempt->ready);
 	}
-	return count;
+	return pending;
 }
 
-static size_t find_best(const struct attempt *attempts, size_t count,
-			size_t first)
+static struct attempt *find_best(struct round *round)
 {
-	size_t best = first;
+	struct attempt *best = &round->attempts[round->dial->index];
 
-	for (size_t i = 0; i < count; i++)
-		if (attempts[i].outcome > attempts[best].outcome)
-			best = i;
+	for (size_t i = 0; i < round->count; i++)
+		if (round->attempts[i].outcome > best->outcome)
+			best = &round->attempts[i];
 	return best;
 }
 
-static void wait_for_best(struct dial *dial, struct attempt *attempts)
+static struct attempt *wait_for_best(struct round *round)
 {
-	struct pollfd waits[CONFIG_NODES_MAX];
-	const size_t first = dial->index;
-	int64_t until_ns = dial->until_raw_ns;
+	int64_t until_ns = round->dial->until_raw_ns;
+	ev_timer limit;
 
 	for (;;) {
-		const nfds_t count = advance_all(dial, attempts, waits);
-
-		dial->index =
-			find_best(attempts, dial->endpoints->count, first);
-		const enum outcome best = attempts[dial->index].outcome;
+		const size_t pending = advance_all(round);
+		struct attempt *best = find_best(round);
 		const int64_t now_ns = clock_raw_ns();
 
-		if (count == 0 || best == OUTCOME_LEADER || now_ns >= until_ns)
-			return;
-		if (best >= OUTCOME_AVOIDED && now_ns + OTHERS_NS < until_ns)
+		if (pending == 0 || best->outcome == OUTCOME_LEADER ||
+		    now_ns >= until_ns)
+			return best;
+		if (best->outcome >= OUTCOME_AVOIDED &&
+		    now_ns + OTHERS_NS < until_ns)
 			until_ns = now_ns + OTHERS_NS;
-		(void)poll(waits, count,
-			   (int)((until_ns - now_ns) / NS_PER_MS) + 1);
+		ev_now_update(round->loop);
+		ev_timer_init(&limit, on_time,
+			      (double)(until_ns - now_ns) / NS_PER_SEC, 0);
+		ev_timer_start(round->loop, &limit);
+		ev_run(round->loop, EVRUN_ONCE);
+		ev_timer_stop(round->loop, &limit);
 	}
 }
 
+/* --- the end --- */
+
 static enum rfs_err take_result(struct dial *dial, struct attempt *best)
 {
+	const DistributedFs__FileWelcome *welcome = best->welcome;
 	struct dial_export *export = &dial->export;
+	char label[KNOWN_LABEL_BYTES];
 
+	if (best->member != NULL)
+		dial->index = index_of(best);
 	if (best->outcome < OUTCOME_AVOIDED) {
+		known_label(best->target, label);
 		snprintf(dial->reason, sizeof(dial->reason),
-			 "cannot connect to %s: %s",
-			 dial->endpoints->path[dial->index], best->why);
-		return best->welcome != NULL ? (enum rfs_err)best->welcome->err
-					     : RFS_ERR_CLOSED;
+			 "cannot connect to %s: %s", label, best->why);
+		return welcome != NULL ? (enum rfs_err)welcome->err
+				       : RFS_ERR_CLOSED;
 	}
 	snprintf(export->allow.path, sizeof(export->allow.path), "%s",
-		 best->welcome->path);
-	export->allow.writes = best->welcome->writes;
-	export->trusts_root = best->welcome->trusts_root;
-	export->squashes_all = best->welcome->squashes_all;
-	export->gives_holds = best->welcome->anon_uid != 0;
-	export->anon_uid = best->welcome->anon_uid;
-	export->anon_gid = best->welcome->anon_gid;
+		 welcome->path);
+	export->allow.writes = welcome->writes;
+	export->trusts_root = welcome->trusts_root;
+	export->squashes_all = welcome->squashes_all;
+	export->gives_holds = welcome->anon_uid != 0;
+	export->anon_uid = welcome->anon_uid;
+	export->anon_gid = welcome->anon_gid;
+	if (welcome->members.len > 0 &&
+	    welcome->members.len <= sizeof(dial->members.data)) {
+		dial->members.bytes = welcome->members.len;
+		memcpy(dial->members.data, welcome->members.data,
+		       welcome->members.len);
+	}
 	dial->link = best->link;
 	link_init(&best->link);
 	return RFS_ERR_OK;
 }
 
+static void free_round(struct round *round)
+{
+	resolver_free(round->resolver);
+	if (round->loop != NULL)
+		ev_loop_destroy(round->loop);
+	for (size_t i = 0; i < round->count; i++) {
+		link_fini(&round->attempts[i].link);
+		distributed_fs__file_welcome__free_unpacked(
+			round->attempts[i].welcome, NULL);
+	}
+	free(round);
+}
+
 enum rfs_err dial_nodes(struct dial *dial)
 {
-	const struct endpoints *endpoints = dial->endpoints;
-	struct attempt attempts[CONFIG_NODES_MAX] = {0};
+	struct round *round = calloc(1, sizeof(*round));
+	enum rfs_err err = RFS_ERR_NOMEM;
 
-	for (size_t i = 0; i < endpoints->count; i++)
-		begin_attempt(&attempts[i], endpoints->tls,
-			      &endpoints->nodes[i]);
-	wait_for_best(dial, attempts);
-	enum rfs_err err = take_result(dial, &attempts[dial->index]);
-
-	for (size_t i = 0; i < endpoints->count; i++) {
-		link_fini(&attempts[i].link);
-		distributed_fs__file_welcome__free_unpacked(attempts[i].welcome,
-							    NULL);
-	}
+	if (round == NULL)
+		return err;
+	round->dial = dial;
+	round->members = known_members(&dial->known);
+	round->loop = ev_loop_new(EVBACKEND_POLL | EVFLAG_NOENV);
+	if (round->loop != NULL)
+		round->resolver = resolver_new(round->loop);
+	if (round->resolver != NULL && begin_attempts(round))
+		err = take_result(dial, wait_for_best(round));
+	free_round(round);
 	return err;
 }

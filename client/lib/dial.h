@@ -3,11 +3,12 @@
  * All nodes are dialled at once, so a dead one costs no time limit. The leader
  * is taken as soon as it welcomes the client, because it answers without asking
  * another node. After any other welcome the rest have a moment to follow.
+ * Names are resolved at each call, beside the attempts that are under way.
  */
 #ifndef RAFTFS_CLIENT_LIB_DIAL_H
 #define RAFTFS_CLIENT_LIB_DIAL_H
 
-#include "client/lib/endpoints.h"
+#include "client/lib/known.h"
 #include "client/lib/link.h"
 
 #define DIAL_REASON_MAX 160
@@ -24,17 +25,20 @@ struct dial_export {
 
 struct dial {
 	/* The question. */
-	const struct endpoints *endpoints;
+	struct tls *tls;
+	struct known known; /* its members are the endpoints */
 	bool avoid[CONFIG_NODES_MAX]; /* taken only if no other answers */
 	int64_t until_raw_ns;
 	size_t index; /* the endpoint that wins among equals; then the chosen */
 	/* The answer. */
 	struct link link; /* the caller's after OK */
 	struct dial_export export;
+	struct membership_image members; /* as the chosen node tells them */
 	char reason[DIAL_REASON_MAX]; /* of an error */
 };
 
-/* Blocks. CLOSED: no node answers; DENIED, LIMIT: those that answer refuse. */
+/* Blocks. CLOSED: no node answers; DENIED, LIMIT: those that answer refuse;
+ * NOMEM. */
 RFS_MUST_USE enum rfs_err dial_nodes(struct dial *dial);
 
 #endif

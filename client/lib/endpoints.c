@@ -130,6 +130,18 @@ static enum rfs_err from_dir(const char *dir, struct endpoints *endpoints,
 	return RFS_ERR_NOENT;
 }
 
+void endpoints_list_members(struct endpoints *endpoints)
+{
+	struct known_target targets[KNOWN_TARGETS_MAX];
+	const size_t count = known_members(&endpoints->known)->count;
+
+	_Static_assert(KNOWN_LABEL_BYTES <= ENDPOINTS_PATH_MAX, "a label fits");
+	(void)known_targets(&endpoints->known, targets);
+	for (size_t i = 0; i < count; i++)
+		known_label(&targets[i], endpoints->path[i]);
+	endpoints->count = count;
+}
+
 static enum rfs_err add_remote(struct endpoints *endpoints,
 			       const struct config *config,
 			       const struct sentence *reason)
@@ -146,15 +158,8 @@ static enum rfs_err add_remote(struct endpoints *endpoints,
 	}
 	endpoints->tls = tls_new_in_library(&key);
 	keys_wipe(&key);
-	endpoints->count = config->node_count;
-	for (size_t i = 0; i < endpoints->count; i++) {
-		const struct config_node *node = &config->nodes[i];
-
-		endpoints->nodes[i] = *node;
-		snprintf(endpoints->path[i], ENDPOINTS_PATH_MAX,
-			 "%.31s (%.46s port %u)", node->name, node->address,
-			 node->storage_port);
-	}
+	known_init(&endpoints->known, config);
+	endpoints_list_members(endpoints);
 	return endpoints->tls != NULL ? RFS_ERR_OK : RFS_ERR_NOMEM;
 }
 

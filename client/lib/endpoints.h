@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "client/lib/known.h"
 #include "common/err.h"
 #include "common/os/config.h"
 
@@ -13,11 +14,11 @@
 
 struct endpoints {
 	char path[CONFIG_NODES_MAX][ENDPOINTS_PATH_MAX];
-	size_t count; /* at least 1 */
+	_Atomic size_t count; /* at least 1; a remote client's may change */
 	/* Of a remote client, whose `path` is only for messages. The caller of
 	 * endpoints_find() frees it with tls_free(). NULL: unix sockets. */
 	struct tls *tls;
-	struct config_node nodes[CONFIG_NODES_MAX];
+	struct known known;
 };
 
 /* As raftfs_open() takes it. NOENT, INVALID (a fault of the text or of a
@@ -26,6 +27,9 @@ struct endpoints {
 RFS_MUST_USE enum rfs_err endpoints_find(const char *where,
 					 struct endpoints *endpoints,
 					 char *reason, size_t reason_bytes);
+
+/* Set path and count by the members of endpoints->known. */
+void endpoints_list_members(struct endpoints *endpoints);
 
 /* Does `where` name the configuration of a remote client? */
 bool endpoints_are_remote(const char *where);

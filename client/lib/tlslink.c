@@ -5,7 +5,6 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "proto/address.h"
@@ -21,7 +20,7 @@ static SSL *new_session(struct tls *tls, int fd)
 	return ssl;
 }
 
-SSL *tlslink_open(struct tls *tls, const struct config_node *node)
+SSL *tlslink_open(struct tls *tls, const char *address, uint16_t port)
 {
 	struct sockaddr_storage where;
 	socklen_t bytes;
@@ -29,7 +28,7 @@ SSL *tlslink_open(struct tls *tls, const struct config_node *node)
 	SSL *ssl = NULL;
 
 	errno = EINVAL;
-	if (!address_parse(node->address, node->storage_port, &where, &bytes))
+	if (!address_parse(address, port, &where, &bytes))
 		return NULL;
 	int fd = socket(where.ss_family,
 			SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -68,10 +67,8 @@ static int failure(SSL *ssl, int result)
 	return -1;
 }
 
-enum rfs_err tlslink_shake_hands(SSL *ssl, const uint8_t key[KEY_PUBLIC_BYTES])
+enum rfs_err tlslink_shake_hands(SSL *ssl, uint8_t key[KEY_PUBLIC_BYTES])
 {
-	uint8_t found[KEY_PUBLIC_BYTES];
-
 	clear_errors();
 	int result = SSL_do_handshake(ssl);
 
@@ -79,10 +76,7 @@ enum rfs_err tlslink_shake_hands(SSL *ssl, const uint8_t key[KEY_PUBLIC_BYTES])
 		failure(ssl, result);
 		return errno == EAGAIN ? RFS_ERR_BUSY : RFS_ERR_CLOSED;
 	}
-	if (tls_peer_key(ssl, found) != RFS_ERR_OK ||
-	    memcmp(found, key, sizeof(found)) != 0)
-		return RFS_ERR_DENIED;
-	return RFS_ERR_OK;
+	return tls_peer_key(ssl, key);
 }
 
 ssize_t tlslink_send(SSL *ssl, const void *data, size_t bytes,

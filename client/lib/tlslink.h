@@ -3,18 +3,18 @@
 #ifndef RAFTFS_CLIENT_LIB_TLSLINK_H
 #define RAFTFS_CLIENT_LIB_TLSLINK_H
 
-#include "common/os/config.h"
 #include "proto/tls.h"
 
 #define TLSLINK_RECORD_BYTES (16u * 1024)
 
-/* Begin to connect to the node's storage port. The caller frees the session and
- * closes its descriptor. NULL: errno says why. */
-SSL *tlslink_open(struct tls *tls, const struct config_node *node);
+/* Begin to connect to a numeric address. The caller frees the session and closes
+ * its descriptor. NULL: errno says why. */
+SSL *tlslink_open(struct tls *tls, const char *address, uint16_t port);
 
-/* Continue the handshake. DENIED: the other end does not have that key. */
-RFS_MUST_USE enum rfs_err
-tlslink_shake_hands(SSL *ssl, const uint8_t key[KEY_PUBLIC_BYTES]);
+/* Continue the handshake; `key` is the one that the other end has proved.
+ * DENIED: it has none. */
+RFS_MUST_USE enum rfs_err tlslink_shake_hands(SSL *ssl,
+					      uint8_t key[KEY_PUBLIC_BYTES]);
 
 /* As send(2) and recv(2). After EAGAIN the same bytes must be sent again.
  * Receiving needs room for a record, so poll(2) shows all that is left. */

@@ -217,6 +217,8 @@ void remote_welcome(const struct runtime *rt, struct conn *conn,
 		welcome.trusts_root = !remote->users.squashes_root;
 		welcome.anon_uid = remote->users.anon_uid;
 		welcome.anon_gid = remote->users.anon_gid;
+		welcome.members.data = (uint8_t *)remote->deps.members->data;
+		welcome.members.len = remote->deps.members->bytes;
 	}
 	(void)!conn_send(conn, FRAME_FILES_WELCOME, &welcome.base, -1);
 }

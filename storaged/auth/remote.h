@@ -17,6 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "proto/membership.h"
 #include "storaged/core/auth/export.h"
 #include "storaged/runtime.h"
 #include "storaged/server/request.h"
@@ -28,6 +29,7 @@ struct remote_deps {
 	struct ticketing *ticketing;
 	struct user_limits *user_limits;
 	struct remote_holds *holds;
+	const struct membership_image *members;
 };
 
 /* Of one connection. */

@@ -72,19 +72,32 @@ static bool all_know_tickets(const struct ticketing *ticketing)
 				 COMMAND_VERSION_SECRET);
 }
 
-static void learn_secret(struct ticketing *ticketing)
+/* NOENT: the state has none yet. */
+static enum rfs_err read_secret(struct ticketing *ticketing)
 {
 	struct kv kv;
 
-	if (ticketing->known ||
-	    state_begin_read(ticketing->deps.state, &kv) != RFS_ERR_OK)
-		return;
+	if (ticketing->known)
+		return RFS_ERR_OK;
+	if (state_begin_read(ticketing->deps.state, &kv) != RFS_ERR_OK)
+		return RFS_ERR_BUSY;
 	enum rfs_err err = secret_get(&kv, ticketing->secret);
 
 	state_end_read(ticketing->deps.state, &kv);
 	ticketing->known = err == RFS_ERR_OK;
-	if (err == RFS_ERR_NOENT && all_know_tickets(ticketing))
+	return err;
+}
+
+static void learn_secret(struct ticketing *ticketing)
+{
+	if (read_secret(ticketing) == RFS_ERR_NOENT &&
+	    all_know_tickets(ticketing))
 		make_secret(ticketing);
+}
+
+bool ticketing_has_secret(struct ticketing *ticketing)
+{
+	return read_secret(ticketing) == RFS_ERR_OK;
 }
 
 bool ticketing_can_sign(struct ticketing *ticketing)

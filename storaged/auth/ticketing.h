@@ -42,6 +42,8 @@ void ticketing_free(struct ticketing *ticketing);
 
 /* Does this node know the secret? If there is none, it has one made. */
 bool ticketing_can_sign(struct ticketing *ticketing);
+/* The same, but it has none made. */
+bool ticketing_has_secret(struct ticketing *ticketing);
 /* The key that tokens pin; wipe it. False: as ticketing_can_sign(). */
 struct node_key;
 bool ticketing_cluster_key(struct ticketing *ticketing, struct node_key *key);

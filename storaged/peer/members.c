@@ -2,8 +2,7 @@
  * majority. */
 #include "storaged/peer/members.h"
 
-#include <stdio.h>
-#include <string.h>
+#include "proto/member.h"
 
 _Static_assert(CONFIG_NODES_MAX <= 32, "a set of members is a uint32_t");
 
@@ -18,22 +17,12 @@ void members_from_config(struct members *members, const struct config *config)
 static bool take_member(struct member *member,
 			const DistributedFs__LocalMember *message)
 {
-	const DistributedFs__Member *about = message->about;
-	struct config_node *node = &member->node;
-
-	if (message->id == 0 || !about || about->key.len != CONFIG_KEY_BYTES ||
-	    strlen(about->name) >= sizeof(node->name) ||
-	    strlen(about->address) >= sizeof(node->address) ||
-	    about->storage_port == 0 || about->storage_port > UINT16_MAX)
-		return false;
 	*member = (struct member){.voter = message->voter,
 				  .voter_before = message->voter_before};
-	node->id = message->id;
-	snprintf(node->name, sizeof(node->name), "%s", about->name);
-	snprintf(node->address, sizeof(node->address), "%s", about->address);
-	node->storage_port = (uint16_t)about->storage_port;
-	memcpy(node->key, about->key.data, CONFIG_KEY_BYTES);
-	return true;
+	return message->id != 0 && message->about != NULL &&
+	       member_parse(message->about, message->id, &member->node) ==
+		       RFS_ERR_OK &&
+	       member->node.storage_port != 0;
 }
 
 enum rfs_err members_from_message(struct members *members,

@@ -17,7 +17,7 @@
 #include "proto/local.pb-c.h"
 
 struct member {
-	struct config_node node; /* id, name, address, storage port, key */
+	struct config_node node;
 	bool voter;		 /* of the set that rules, or is to rule */
 	bool voter_before;	 /* joint: of the set it replaces */
 };

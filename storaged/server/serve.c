@@ -377,6 +377,7 @@ struct serve *serve_new(const struct serve_deps *deps)
 		.read_barrier = deps->read_barrier,
 		.ticketing = deps->ticketing,
 		.holds = deps->remote_holds,
+		.members = deps->members,
 		.user_limits = deps->user_limits,
 	};
 	snprintf(path, sizeof(path), "%s/%s", deps->rt->config->run_dir,
@@ -441,6 +442,19 @@ uint32_t serve_announce_stop(struct serve *serve)
 		awaited += client->buffers;
 	}
 	return awaited;
+}
+
+void serve_tell_members(struct serve *serve)
+{
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct client *client;
+
+	notice.members.data = (uint8_t *)serve->deps.members->data;
+	notice.members.len = serve->deps.members->bytes;
+	DL_FOREACH (serve->first, client)
+		if (client->remote)
+			(void)!conn_send(client->conn, FRAME_FILES_REPLY,
+					 &notice.base, -1);
 }
 
 uint32_t serve_clients(const struct serve *serve)

@@ -24,6 +24,7 @@ struct serve_deps {
 	struct meters *meters;
 	struct remote_holds *remote_holds;
 	const struct router_deps *router;
+	const struct membership_image *members;
 };
 
 /* NULL: logged. */
@@ -46,6 +47,9 @@ bool serve_remote(struct serve *serve, struct conn *conn,
 
 /* Disconnect the remote clients whose rights have changed. */
 void serve_reloaded(struct serve *serve);
+
+/* Send *deps.members, which has changed, to the remote clients. */
+void serve_tell_members(struct serve *serve);
 
 /* For fair_queue_new(): carry out the request whose turn it is. */
 void serve_turn(struct turn *turn);

@@ -305,6 +305,16 @@ void inflight_connected(struct inflight *inflight, size_t node)
 	inflight->connect_backoff_ns = 0;
 }
 
+void inflight_set_nodes(struct inflight *inflight, size_t node_count,
+			size_t node)
+{
+	CHECK(node < node_count && node_count <= INFLIGHT_NODES_MAX);
+	inflight->node_count = node_count;
+	inflight->node = node;
+	for (size_t i = 0; i < INFLIGHT_NODES_MAX; i++)
+		inflight->avoid_ns[i] = 0;
+}
+
 void inflight_connect_failed(struct inflight *inflight, int64_t now_ns)
 {
 	inflight->connect_backoff_ns =

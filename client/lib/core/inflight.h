@@ -121,6 +121,10 @@ void inflight_connect_order(const struct inflight *inflight, int64_t now_ns,
 			    size_t order[INFLIGHT_NODES_MAX]);
 void inflight_connected(struct inflight *inflight, size_t node);
 
+/* The nodes are others now. `node` is the new number of the one in use. */
+void inflight_set_nodes(struct inflight *inflight, size_t node_count,
+			size_t node);
+
 /* Every node was tried. */
 void inflight_connect_failed(struct inflight *inflight, int64_t now_ns);
 
