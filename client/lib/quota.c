@@ -1,7 +1,7 @@
 /* Quotas, and the space that one leaves. */
 #include <stdlib.h>
 
-#include "client/lib/session.h"
+#include "client/lib/confined.h"
 
 enum rfs_err raftfs_set_quota(struct raftfs *fs,
 			      const struct raftfs_quota *quota)
@@ -47,7 +47,7 @@ enum rfs_err raftfs_quotas(struct raftfs *fs, uint64_t ino,
 		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_QUOTAS);
 		call.request.ino = ino;
 		call.request.cookie = cookie;
-		err = session_run(fs, &call);
+		err = confined_run(fs, &call);
 		if (err == RFS_ERR_OK) {
 			size_t more = call.reply->n_quotas;
 			struct raftfs_quota *larger =
@@ -61,7 +61,10 @@ enum rfs_err raftfs_quotas(struct raftfs *fs, uint64_t ino,
 				take(call.reply->quotas[i], &all[known++]);
 				cookie = call.reply->quotas[i]->cookie;
 			}
-			end = call.reply->end || more == 0;
+			if (call.reply->value != 0)
+				cookie = call.reply->value;
+			else
+				end = call.reply->end || more == 0;
 		}
 		call_fini(&call);
 	} while (err == RFS_ERR_OK && !end);

@@ -3,15 +3,16 @@
 #include <stdlib.h>
 
 #include "client/lib/answer.h"
+#include "client/lib/confined.h"
 #include "client/lib/convert.h"
-#include "client/lib/session.h"
 #include "client/lib/when.h"
 
 /* These requests are checked before they leave, so INVALID is from a node that
  * does not know them. */
 static enum rfs_err run(struct raftfs *fs, struct call *call)
 {
-	enum rfs_err err = session_run(fs, call);
+	enum rfs_err err =
+		call->mutation ? session_run(fs, call) : confined_run(fs, call);
 
 	if (err != RFS_ERR_INVALID)
 		return err;
@@ -92,8 +93,10 @@ enum rfs_err raftfs_snapshots(struct raftfs *fs, struct raftfs_snapshot **list,
 		const DistributedFs__FileReply *reply = call.reply;
 
 		end = err != RFS_ERR_OK || reply->end ||
-		      reply->n_snapshots == 0;
-		if (!end)
+		      (reply->n_snapshots == 0 && reply->value == 0);
+		if (!end && reply->value != 0)
+			stamp_ns = (int64_t)reply->value;
+		else if (!end)
 			stamp_ns = reply->snapshots[reply->n_snapshots - 1]
 					   ->stamp_ns;
 		call_fini(&call);

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/session.h"
+#include "client/lib/confined.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 
@@ -32,7 +32,7 @@ static enum rfs_err ask_node(struct raftfs_watch *watch, uint32_t flags,
 	request->cluster = watch->cluster;
 	request->flags = flags;
 	request->count = (uint32_t)((wait_ns + NS_PER_MS - 1) / NS_PER_MS);
-	return session_run(watch->fs, &watch->call);
+	return confined_run(watch->fs, &watch->call);
 }
 
 static void pass_answer(struct raftfs_watch *watch)

@@ -13,6 +13,7 @@
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/record/quota_usage.h"
 #include "storaged/core/session/leases.h"
+#include "storaged/core/snapshot/past.h"
 #include "storaged/server/read_barrier.h"
 #include "storaged/auth/receipts.h"
 #include "storaged/auth/remote_batch.h"
@@ -60,6 +61,10 @@ static const uint8_t rules[] = {
 	[OP(LEASES)] = ALLOWED,
 	[OP(LEASE)] = ALLOWED,
 	[OP(LEASE_RETURN)] = ALLOWED,
+	[OP(WATCH)] = ALLOWED,
+	[OP(QUOTAS)] = ALLOWED,
+	[OP(SNAPSHOTS)] = ALLOWED,
+	[OP(FIND_MOMENT)] = ALLOWED,
 	[OP(READ)] = ALLOWED | ON_OPEN_FILE,
 	[OP(MAP)] = ALLOWED | ON_OPEN_FILE,
 	[OP(OPEN)] = ALLOWED | ON_OPEN_FILE,
@@ -139,6 +144,10 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.wanted = asked->wanted;
 	allowed.by_number = asked->by_number;
 	allowed.buffers = asked->buffers;
+	allowed.cluster = asked->cluster;
+	allowed.at_ns = asked->at_ns;
+	allowed.at_relative = asked->at_relative;
+	allowed.after_stamp_ns = asked->after_stamp_ns;
 	return protobuf_c_message_get_packed_size(&allowed.base) ==
 	       protobuf_c_message_get_packed_size(&asked->base);
 }
@@ -243,13 +252,21 @@ static uint64_t sign(const struct request *request, uint64_t ino,
 			      writer_bytes(&w));
 }
 
+/* Replace an inode's own number, in the present or at a moment. False: ino
+ * names another one. */
+static bool renumber(uint64_t *ino, uint64_t from, uint64_t to)
+{
+	if (pastino_is_fixed(*ino) || pastino_own(*ino) != from)
+		return false;
+	*ino = pastino_is(*ino) ? pastino_make(pastino_tag(*ino), to) : to;
+	return true;
+}
+
 static bool take_inode(const struct request *request, uint64_t *ino,
 		       uint64_t ticket)
 {
-	if (*ino != INODE_ROOT)
-		return *ino == 0 || ticket == sign(request, *ino, NULL);
-	*ino = request->root;
-	return true;
+	return *ino == 0 || renumber(ino, INODE_ROOT, request->root) ||
+	       ticket == sign(request, *ino, NULL);
 }
 
 /* A receipt that the client made up could name a chunk of any file. Check the
@@ -294,7 +311,8 @@ static bool take_runs(const struct request *request)
 		struct hold_run run = leases_read_run(&r);
 
 		if (asked->op != OP(LEASE_RETURN)) {
-			if (!take_inode(request, &run.first, run.last))
+			if (!take_inode(request, &run.first, run.last) ||
+			    pastino_is(run.first))
 				run.first = request->root;
 			run.last = run.first;
 		} else if (run.last == INODE_ROOT) {
@@ -404,11 +422,29 @@ static bool translate(struct request *request)
 		return refuse(request, RFS_ERR_NOT_STORED, NULL);
 	if (!take_runs(request))
 		return refuse(request, RFS_ERR_INVALID, NULL);
-	if (asked->ino == request->root && looks_at_parent(asked))
+	if (pastino_own(asked->ino) == request->root &&
+	    !pastino_is_fixed(asked->ino) && looks_at_parent(asked))
 		asked->name.len = 1; /* "." */
 	asked->lend = false;
 	take_user(request);
 	return true;
+}
+
+static const char *explain_refusal(DistributedFs__FileOp op)
+{
+	switch (op) {
+	case OP(SNAPSHOT):
+	case OP(REMOVE_SNAPSHOT):
+	case OP(SET_WINDOW):
+		return "snapshots and the window are of the whole cluster: "
+		       "change them on a node";
+	/* A directory with its own quota does not count for the one above. */
+	case OP(SET_QUOTA):
+		return "a remote client could evade its quota with another "
+		       "one: set and clear quotas on a node";
+	default:
+		return "remote clients cannot do this: do it on a node";
+	}
 }
 
 bool remote_admit(struct request *request)
@@ -417,7 +453,7 @@ bool remote_admit(struct request *request)
 
 	if (!(rule_of(asked) & ALLOWED) || !has_only_allowed_fields(asked))
 		return refuse(request, RFS_ERR_PERM,
-			      "remote clients cannot do this: do it on a node");
+			      explain_refusal(asked->op));
 	if (!request->client->remote->config.allow.writes &&
 	    ((rule_of(asked) & CHANGES) || (asked->wanted & PERMISSIONS_WRITE)))
 		return refuse(request, RFS_ERR_ROFS,
@@ -433,12 +469,34 @@ bool remote_admit(struct request *request)
 	return false;
 }
 
+bool remote_sees_moment(const struct request *request, struct kv *present,
+			uint64_t tag)
+{
+	const struct remote *remote = request->client->remote;
+	struct past past;
+	struct kv *kv;
+
+	return remote == NULL ||
+	       (past_open(&past, present, pastino_make(tag, INODE_ROOT), &kv) ==
+			RFS_ERR_OK &&
+		export_is_at(kv, remote->config.allow.path, request->root));
+}
+
 /* A removed directory has no names, so only its ".." leads anywhere. */
-static bool has_left(const struct request *request, struct kv *kv, uint64_t ino)
+static bool has_left(const struct request *request, struct kv *present,
+		     uint64_t ino)
 {
 	struct inode dir;
+	struct past past;
+	struct kv *kv;
 
-	return ino != 0 && query_getattr(kv, ino, &dir) == RFS_ERR_OK &&
+	if (ino == 0 || pastino_is_fixed(ino))
+		return false;
+	if (pastino_is(ino) &&
+	    !remote_sees_moment(request, present, pastino_tag(ino)))
+		return true;
+	return past_open(&past, present, ino, &kv) == RFS_ERR_OK &&
+	       query_getattr(kv, pastino_own(ino), &dir) == RFS_ERR_OK &&
 	       inode_is(&dir, INODE_TYPE_DIR) &&
 	       (dir.nlink > 0 || looks_at_parent(request->message)) &&
 	       !export_contains(kv, request->root, &dir);
@@ -453,14 +511,17 @@ static bool is_nameless(struct kv *kv, uint64_t ino)
 
 /* Permissions count when a file is opened. Later the mount reads ahead and
  * writes behind for any user, and the descriptor may pass to another one. */
-static bool is_open(const struct request *request, struct kv *kv)
+static bool is_open(const struct request *request, struct kv *present)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 	const unsigned int rule = rule_of(asked);
 	struct inode file;
+	struct past past;
+	struct kv *kv;
 
 	if (!asked->mounted || request->who.uid == 0 ||
-	    query_getattr(kv, asked->ino, &file) != RFS_ERR_OK)
+	    past_open(&past, present, asked->ino, &kv) != RFS_ERR_OK ||
+	    query_getattr(kv, pastino_own(asked->ino), &file) != RFS_ERR_OK)
 		return false;
 	if (asked->op == OP(SETATTR)) /* perhaps ftruncate(2) */
 		return file.uid == request->who.uid;
@@ -476,13 +537,10 @@ static bool may_reserve(const struct request *request, struct kv *kv)
 {
 	const uint64_t number = request->command->offset;
 	struct quota_usage ledger;
-	struct inode root;
 
 	return (request->command->flags & COMMAND_QUOTA_USER) ||
 	       quota_usage_load(kv, QUOTA_USAGE_DIR, number, &ledger) ||
-	       !has_left(request, kv, ledger.ino) ||
-	       (query_getattr(kv, request->root, &root) == RFS_ERR_OK &&
-		root.quota == number);
+	       export_has_quota(kv, request->root, &ledger);
 }
 
 /* A client may keep others out only of a directory that it may change. */
@@ -550,16 +608,16 @@ enum rfs_err remote_check(struct request *request, struct kv *kv)
 {
 	const struct client *client = request->client;
 	const DistributedFs__FileRequest *asked = request->message;
-	uint64_t root;
 
 	if (client->remote == NULL)
 		return RFS_ERR_OK;
 	if (!remote_is_current(client->remote, client->remote->deps.rt->config))
 		return RFS_ERR_CLOSED;
-	if (export_find_root(kv, client->remote->config.allow.path, &root) !=
-		    RFS_ERR_OK ||
-	    root != request->root)
+	if (!export_is_at(kv, client->remote->config.allow.path, request->root))
 		return RFS_ERR_BUSY;
+	/* A watch gives the changes up to the departure of its directory. */
+	if (asked->op == OP(WATCH))
+		return RFS_ERR_OK;
 	if (has_left(request, kv, asked->ino) ||
 	    (asked->by_number && is_nameless(kv, asked->ino)))
 		return RFS_ERR_STALE;
@@ -585,8 +643,18 @@ uint64_t remote_ticket(const struct request *request, uint64_t ino)
 
 static void show_inode(const struct request *request, uint64_t *ino)
 {
-	if (*ino == request->root)
-		*ino = INODE_ROOT;
+	(void)renumber(ino, request->root, INODE_ROOT);
+}
+
+static void show_change(const struct request *request,
+			DistributedFs__FileChange *change)
+{
+	show_inode(request, &change->ino);
+	show_inode(request, &change->other_ino);
+	if (change->at != NULL && change->at->n_dirs > 0)
+		show_inode(request, &change->at->dirs[0]);
+	if (change->to != NULL && change->to->n_dirs > 0)
+		show_inode(request, &change->to->dirs[0]);
 }
 
 static void show_new_inodes(const struct request *request,
@@ -630,6 +698,10 @@ static void remote_show(const struct request *request,
 	}
 	for (size_t i = 0; i < reply->n_dirs; i++)
 		show_inode(request, &reply->dirs[i]->ino);
+	for (size_t i = 0; i < reply->n_changes; i++)
+		show_change(request, reply->changes[i]);
+	for (size_t i = 0; i < reply->n_quotas; i++)
+		show_inode(request, &reply->quotas[i]->ino);
 	show_inode(request, &reply->locks_ino);
 	if (request->message->op == OP(LEASES))
 		show_lease(request, reply);

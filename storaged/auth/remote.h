@@ -7,9 +7,11 @@
  *	remote_show	rewrite the answer
  *
  * Operations and fields of requests are refused unless remote.c lists them.
- * The client calls the root of its export inode 1. It needs a ticket for every
- * other inode, also as root; a ticket is good for one client and one root.
- * remote_batch.h and remote_holds.h have the rules for its holds.
+ * The client calls the root of its export inode 1, also in an earlier tree
+ * (common/pastino.h). It needs a ticket for every other inode, also as root; a
+ * ticket is good for one client, one root and one moment.
+ * remote_batch.h and remote_holds.h have the rules for its holds,
+ * core/journal/journal_filter.h for its watches, server/quotas.h for quotas.
  */
 #ifndef RAFTFS_STORAGED_AUTH_REMOTE_H
 #define RAFTFS_STORAGED_AUTH_REMOTE_H
@@ -60,9 +62,15 @@ bool remote_admit(struct request *request);
 
 /* OK for a local client. BUSY: the path of the export means another directory
  * by now; CLOSED: the client was removed or changed; STALE: a directory has
- * left the export; NO_SESSION; for the commands of holds, the errors of
+ * left the export, or the client does not see that moment; NO_SESSION; for the
+ * commands of holds, the errors of
  * remote_batch.h and remote_holds.h. */
 RFS_MUST_USE enum rfs_err remote_check(struct request *request, struct kv *kv);
+
+/* Did the client's directory have the path of its export at the moment with
+ * this tag? True for a local client. Moves the cursor. */
+bool remote_sees_moment(const struct request *request, struct kv *present,
+			uint64_t tag);
 
 /* For an inode that is listed. */
 uint64_t remote_ticket(const struct request *request, uint64_t ino);

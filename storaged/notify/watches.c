@@ -13,6 +13,7 @@
 #include "storaged/notify/changelist.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/server/read_barrier.h"
+#include "storaged/auth/remote.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/store/state.h"
 
@@ -47,13 +48,33 @@ static struct journal_filter sight_of(const struct watches *watches,
 				      struct kv *kv)
 {
 	const DistributedFs__FileRequest *asked = request->message;
+	const struct remote *remote = request->client->remote;
 
 	return (struct journal_filter){
 		.kv = kv,
 		.index = watches->index,
 		.user = &request->who,
 		.dir = asked->ino,
-		.name = {asked->name.data, asked->name.len}};
+		.name = {asked->name.data, asked->name.len},
+		.root = request->root,
+		.root_path = remote ? remote->config.allow.path : NULL,
+		/* A mount watches for all its users. */
+		.users = remote && asked->mounted ? &remote->users : NULL,
+	};
+}
+
+/* The tree that the positions of this watcher belong to. */
+static uint64_t cluster_of(const struct watches *watches,
+			   const struct request *request)
+{
+	uint8_t text[sizeof(uint64_t)];
+	struct writer w;
+
+	if (request->root <= INODE_ROOT)
+		return watches->cluster;
+	writer_init(&w, text, sizeof(text));
+	writer_u64le(&w, request->root);
+	return ticketing_sign(watches->deps.ticketing, text, sizeof(text));
 }
 
 static uint64_t end_of(const struct journal *journal)
@@ -90,6 +111,25 @@ static void refuse(const struct watches *watches, struct request *request,
 
 /* --- turns --- */
 
+static void add_if_seen(struct watches *watches, const struct request *request,
+			const struct journal_filter *sight,
+			const struct journal_record *record,
+			struct changelist *list)
+{
+	struct journal_filter_path *path = &watches->paths[0],
+				   *to = &watches->paths[1];
+	struct journal_record change = *record;
+
+	if (!journal_filter_see(sight, record, path, to))
+		return;
+	journal_filter_confine(sight, &change, path, to);
+	if (request->client->remote &&
+	    access_owns_session(sight->kv, request->client->label,
+				change.session) != RFS_ERR_OK)
+		change.session = 0;
+	changelist_add(list, &change, path, to);
+}
+
 /* OK: the end of the journal is reached. BUSY: not yet. */
 static enum rfs_err collect(struct watches *watches, struct waiter *waiter,
 			    struct kv *kv, struct changelist *list)
@@ -98,8 +138,6 @@ static enum rfs_err collect(struct watches *watches, struct waiter *waiter,
 	const struct journal_filter sight =
 		sight_of(watches, waiter->request, kv);
 	const int64_t end_raw_ns = clock_raw_ns() + TURN_NS;
-	struct journal_filter_path *path = &watches->paths[0],
-				   *to = &watches->paths[1];
 	uint64_t number = journal_seek(journal, waiter->position);
 	const struct journal_record *record;
 	enum rfs_err err;
@@ -115,8 +153,7 @@ static enum rfs_err collect(struct watches *watches, struct waiter *waiter,
 		/* The change that follows has the same position. */
 		if (record->kind == JOURNAL_RIGHTS)
 			continue;
-		if (journal_filter_see(&sight, record, path, to))
-			changelist_add(list, record, path, to);
+		add_if_seen(watches, waiter->request, &sight, record, list);
 		waiter->position = record->position;
 		if (changelist_is_full(list) || clock_raw_ns() >= end_raw_ns)
 			err = RFS_ERR_BUSY;
@@ -132,19 +169,23 @@ static enum rfs_err collect(struct watches *watches, struct waiter *waiter,
 /* False: the request goes on waiting. */
 static bool try_answer(struct watches *watches, struct waiter *waiter)
 {
-	struct changelist list = {.cluster = watches->cluster};
-	bool answered = true;
+	struct changelist list = {.cluster =
+					  cluster_of(watches, waiter->request)};
+	bool answered = true, has_root = true;
 	struct kv kv;
 	enum rfs_err err = state_begin_read(watches->deps.state, &kv);
 
 	if (!err) {
-		err = collect(watches, waiter, &kv, &list);
+		err = remote_check(waiter->request, &kv);
+		has_root = err == RFS_ERR_OK;
+		if (has_root)
+			err = collect(watches, waiter, &kv, &list);
 		if (kv.failed)
 			err = kv.failed;
 		state_end_read(watches->deps.state, &kv);
 	}
 	list.complete = err == RFS_ERR_OK;
-	if (err && err != RFS_ERR_BUSY)
+	if (err && (err != RFS_ERR_BUSY || !has_root))
 		refuse(watches, waiter->request, err);
 	else if (list.count > 0 || clock_raw_ns() >= waiter->until_raw_ns)
 		changelist_reply(&list, waiter->request, waiter->position);
@@ -208,6 +249,17 @@ void watches_wake(struct watches *watches)
 
 /* --- requests --- */
 
+static bool has_too_many(const struct watches *watches,
+			 const struct client *client)
+{
+	uint32_t count = 0;
+
+	for (const struct waiter *waiter = watches->waiters;
+	     client->remote && waiter; waiter = waiter->next)
+		count += waiter->request->client->share == client->share;
+	return count >= WATCHES_PER_CLIENT;
+}
+
 static enum rfs_err enqueue(struct watches *watches, struct request *request)
 {
 	const uint32_t asked_ms = request->message->count;
@@ -243,7 +295,7 @@ static enum rfs_err begin_watch(const struct watches *watches,
 		asked->flags == DISTRIBUTED_FS__WATCH_FLAG__WATCH_SINCE;
 	const uint64_t position =
 		resumes ? position_of(asked) : end_of(journal);
-	struct changelist none = {.cluster = watches->cluster};
+	struct changelist none = {.cluster = cluster_of(watches, request)};
 	struct kv kv;
 	enum rfs_err err = state_begin_read(state, &kv);
 
@@ -251,7 +303,9 @@ static enum rfs_err begin_watch(const struct watches *watches,
 		return err;
 	const struct journal_filter sight = sight_of(watches, request, &kv);
 
-	err = journal_filter_check(&sight);
+	err = remote_check(request, &kv);
+	if (!err)
+		err = journal_filter_check(&sight);
 	state_end_read(state, &kv);
 	if (err)
 		return err;
@@ -281,6 +335,19 @@ static enum rfs_err learn_cluster(struct watches *watches)
 	return RFS_ERR_OK;
 }
 
+static void refuse_foreign(struct request *request)
+{
+	char reason[REASON_BYTES];
+
+	snprintf(reason, sizeof(reason),
+		 "the position belongs to another %s; watch from now on, and "
+		 "read the tree again",
+		 request->client->remote
+			 ? "cluster, or this client has another directory now"
+			 : "cluster, such as the one before a restore");
+	request_fail(request, RFS_ERR_FORGOTTEN, reason);
+}
+
 static void on_fresh(void *ctx, enum rfs_err err)
 {
 	struct request *request = ctx;
@@ -291,11 +358,15 @@ static void on_fresh(void *ctx, enum rfs_err err)
 		err = RFS_ERR_CLOSED;
 	if (!err)
 		err = learn_cluster(watches);
-	if (!err && cluster != 0 && cluster != watches->cluster) {
-		request_fail(request, RFS_ERR_FORGOTTEN,
-			     "the position belongs to another cluster, such as "
-			     "the one before a restore; watch from now on, and "
-			     "read the tree again");
+	if (!err && cluster != 0 && cluster != cluster_of(watches, request)) {
+		refuse_foreign(request);
+		return;
+	}
+	if (!err && !request->message->flags &&
+	    has_too_many(watches, request->client)) {
+		request_fail(request, RFS_ERR_LIMIT,
+			     "this client has too many watches: watch a common "
+			     "directory instead");
 		return;
 	}
 	if (!err)

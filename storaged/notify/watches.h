@@ -3,7 +3,8 @@
  * A request names a position, and is answered with the changes after it, or
  * with none after a second at most. The node keeps nothing for a watcher
  * between requests, so a slow one costs no memory and any node can continue.
- * A position of another cluster is refused (W4).
+ * A position of another cluster is refused (W4), and so is one that a remote
+ * client got while its export had another root (X11).
  * The index of names (core/journal/nameindex.h) is freed a minute after the
  * last request.
  */
@@ -12,6 +13,9 @@
 
 #include "storaged/runtime.h"
 #include "storaged/server/request.h"
+
+/* Requests of one remote client that wait at a node; more get LIMIT. */
+#define WATCHES_PER_CLIENT 256u
 
 struct watches;
 

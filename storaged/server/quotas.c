@@ -1,6 +1,7 @@
 /* Turns a request into COMMAND_SET_QUOTA, and usage records into replies. */
 #include "storaged/server/quotas.h"
 
+#include "storaged/auth/remote.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/core/record/quota_usage.h"
 #include "storaged/core/record/deferred.h"
@@ -64,7 +65,21 @@ struct listing {
 	DistributedFs__Quota *list[QUOTAS_MAX];
 	uint32_t count;
 	bool recounting;
+	/* For a remote client. */
+	DistributedFs__DirEntry dirs[QUOTAS_MAX], *dir_list[QUOTAS_MAX];
+	uint32_t dir_count;
+	uint64_t resume_cookie; /* the page ends early; else 0 */
 };
+
+static uint64_t cookie_of(const struct quota_usage *ledger)
+{
+	return ((uint64_t)ledger->kind << KIND_SHIFT) + ledger->number;
+}
+
+static uint64_t number_after(uint64_t cookie)
+{
+	return (cookie & ((UINT64_C(1) << KIND_SHIFT) - 1)) + 1;
+}
 
 static void show(struct listing *listing, const struct quota_usage *ledger)
 {
@@ -80,21 +95,67 @@ static void show(struct listing *listing, const struct quota_usage *ledger)
 	quota->files = ledger->files;
 	quota->counting =
 		listing->recounting || quota_usage_is_counting(ledger);
-	quota->cookie = ((uint64_t)ledger->kind << KIND_SHIFT) + ledger->number;
+	quota->cookie = cookie_of(ledger);
 	listing->list[listing->count++] = quota;
 }
 
-static enum rfs_err show_one(struct listing *listing, struct kv *kv,
-			     uint64_t ino)
+/* The directory quota of the request's inode. A file that was moved out of an
+ * export may count for one that is not the client's. NOENT: none. */
+static enum rfs_err find_one(const struct request *request, struct kv *kv,
+			     const struct inode *inode,
+			     struct quota_usage *ledger)
+{
+	enum rfs_err err = quota_usage_of(kv, inode, ledger);
+
+	if (!err && request->client->remote &&
+	    !export_has_quota(kv, request->root, ledger))
+		return RFS_ERR_NOENT;
+	return err;
+}
+
+/* The client gets a ticket with the directory, to find its path. */
+static void give_ticket(struct listing *listing, const struct request *request,
+			uint64_t dir)
+{
+	DistributedFs__DirEntry *entry = &listing->dirs[listing->dir_count];
+
+	distributed_fs__dir_entry__init(entry);
+	entry->ino = dir;
+	entry->mode = INODE_TYPE_DIR;
+	entry->ticket = remote_ticket(request, dir);
+	listing->dir_list[listing->dir_count++] = entry;
+}
+
+/* is_named: the client has asked for an inode that counts for the quota. */
+static void show_exported(struct listing *listing,
+			  const struct request *request, struct kv *kv,
+			  struct quota_usage ledger, bool is_named)
+{
+	struct inode root;
+
+	if (inode_load(kv, request->root, &root) == RFS_ERR_OK &&
+	    root.quota == ledger.number)
+		ledger.ino = request->root;
+	else if (export_lists(kv, request->root, &request->who, ledger.ino))
+		give_ticket(listing, request, ledger.ino);
+	else if (!is_named)
+		return;
+	show(listing, &ledger);
+}
+
+static enum rfs_err show_one(struct listing *listing,
+			     const struct request *request, struct kv *kv)
 {
 	struct quota_usage ledger;
 	struct inode inode;
-	enum rfs_err err = inode_load(kv, ino, &inode);
+	enum rfs_err err = inode_load(kv, request->message->ino, &inode);
 
 	if (err)
 		return err;
-	err = quota_usage_of(kv, &inode, &ledger);
-	if (!err)
+	err = find_one(request, kv, &inode, &ledger);
+	if (!err && request->client->remote)
+		show_exported(listing, request, kv, ledger, true);
+	else if (!err)
 		show(listing, &ledger);
 	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 }
@@ -115,7 +176,7 @@ static enum rfs_err show_all(struct listing *listing, struct kv *kv,
 			     uint64_t cookie)
 {
 	uint64_t kind = cookie >> KIND_SHIFT;
-	uint64_t number = (cookie & ((UINT64_C(1) << KIND_SHIFT) - 1)) + 1;
+	uint64_t number = number_after(cookie);
 	struct quota_usage ledger = {.number = 0};
 
 	if (kind < QUOTA_USAGE_DIR) {
@@ -139,6 +200,29 @@ static enum rfs_err show_all(struct listing *listing, struct kv *kv,
 	return RFS_ERR_OK;
 }
 
+/* The same for a remote client. Quotas that it does not see fill a page too. */
+static enum rfs_err show_all_exported(struct listing *listing,
+				      const struct request *request,
+				      struct kv *kv)
+{
+	uint64_t cookie = request->message->cookie;
+	struct quota_usage ledger;
+
+	for (uint32_t passed = 1; passed < QUOTAS_MAX - 1; passed++) {
+		enum rfs_err err = quota_usage_seek(
+			kv, QUOTA_USAGE_DIR, number_after(cookie), &ledger);
+
+		if (err == RFS_ERR_NOENT)
+			return show_user(listing, kv, request->who.uid);
+		if (err)
+			return err;
+		show_exported(listing, request, kv, ledger, false);
+		cookie = cookie_of(&ledger);
+	}
+	listing->resume_cookie = cookie;
+	return RFS_ERR_OK;
+}
+
 enum rfs_err quotas_list(struct request *request, struct kv *kv)
 {
 	static struct listing listing; /* sent before the next one */
@@ -147,10 +231,13 @@ enum rfs_err quotas_list(struct request *request, struct kv *kv)
 	uint32_t uid = request->client->who.uid;
 	enum rfs_err err;
 
-	listing.count = 0;
+	listing.count = listing.dir_count = 0;
+	listing.resume_cookie = 0;
 	listing.recounting = deferred_has(kv, DEFERRED_RECOUNT);
 	if (asked->ino != 0)
-		err = show_one(&listing, kv, asked->ino);
+		err = show_one(&listing, request, kv);
+	else if (request->client->remote)
+		err = show_all_exported(&listing, request, kv);
 	else if (uid != 0)
 		err = show_user(&listing, kv, uid);
 	else
@@ -159,20 +246,25 @@ enum rfs_err quotas_list(struct request *request, struct kv *kv)
 		return err;
 	reply.quotas = listing.list;
 	reply.n_quotas = listing.count;
-	reply.end = listing.count < QUOTAS_MAX;
+	reply.entries = listing.dir_list;
+	reply.n_entries = listing.dir_count;
+	reply.value = listing.resume_cookie;
+	reply.end = listing.count < QUOTAS_MAX && reply.value == 0;
 	request_reply(request, &reply);
 	return RFS_ERR_OK;
 }
 
 /* --- space --- */
 
-void quotas_narrow(struct kv *kv, uint64_t ino, DistributedFs__FileReply *reply)
+void quotas_narrow(const struct request *request, struct kv *kv,
+		   DistributedFs__FileReply *reply)
 {
+	const uint64_t ino = request->message->ino;
 	struct quota_usage ledger;
 	struct inode inode;
 
 	if (ino == 0 || inode_load(kv, ino, &inode) != RFS_ERR_OK ||
-	    quota_usage_of(kv, &inode, &ledger) != RFS_ERR_OK)
+	    find_one(request, kv, &inode, &ledger) != RFS_ERR_OK)
 		return;
 	if (ledger.bytes_max > 0) {
 		uint64_t left = ledger.bytes_max > ledger.bytes

@@ -19,11 +19,15 @@ void quotas_set(const struct quotas_deps *deps, struct request *request);
 
 /* Answer OP_QUOTAS from this state; on an error nothing was answered. Users
  * other than root are shown their own quota, and those of directories they
- * name. */
+ * name.
+ *
+ * A remote client is shown the quota of the user who asks, the one that its
+ * root counts for, as if the root had it, and those in its export. A list of
+ * all leaves out the directories that the user cannot list (SAFETY.md X12). */
 RFS_MUST_USE enum rfs_err quotas_list(struct request *request, struct kv *kv);
 
-/* Reduce what STATFS shows of this inode to what its quota leaves. */
-void quotas_narrow(struct kv *kv, uint64_t ino,
+/* Reduce what STATFS shows of an inode to what its quota leaves. */
+void quotas_narrow(const struct request *request, struct kv *kv,
 		   DistributedFs__FileReply *reply);
 
 #endif

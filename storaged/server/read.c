@@ -52,10 +52,8 @@ static enum rfs_err look_attr(struct request *request, struct kv *kv,
 		err = query_lookup(kv, asked->ino, view(asked->name), &inode);
 	else
 		err = query_getattr(kv, asked->ino, &inode);
-	/* Exports are checked only in the present, so remote clients get no
-	 * ticket for the past. */
 	if (err == RFS_ERR_NOENT && !request->moment_bits &&
-	    !request->client->remote && snapshot_dirs_is_entrance(asked))
+	    snapshot_dirs_is_entrance(request))
 		err = snapshot_dirs_enter(kv, &inode);
 	if (err != RFS_ERR_OK)
 		return err;
@@ -311,7 +309,7 @@ static enum rfs_err look_space(struct request *request, struct kv *kv,
 	reply->total_bytes = space_total_bytes(deps_of(request)->space);
 	reply->free_bytes = space_free_bytes(deps_of(request)->space);
 	reply->files = state.inode_count;
-	quotas_narrow(kv, request->message->ino, reply);
+	quotas_narrow(request, kv, reply);
 	return err;
 }
 
@@ -568,11 +566,13 @@ static enum rfs_err look_past(struct request *request, struct kv *present)
 	DistributedFs__FileRequest *asked = request->message;
 	struct past past;
 	struct kv *kv;
-	enum rfs_err err = past_open(&past, present, asked->ino, &kv);
+	enum rfs_err err = remote_check(request, present);
 
+	if (err == RFS_ERR_OK)
+		err = past_open(&past, present, asked->ino, &kv);
 	request->moment_bits = asked->ino & ~PASTINO_OWN_MAX;
 	asked->ino = pastino_own(asked->ino);
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK && !request->is_open)
 		err = access_read(kv, &request->who, asked);
 	if (err != RFS_ERR_OK || asked->op == DISTRIBUTED_FS__FILE_OP__OP_READ)
 		return err;
@@ -585,9 +585,10 @@ static enum rfs_err look_past(struct request *request, struct kv *present)
 
 /* No mark tells when a moment begins or ends. So such a read waits for all
  * commands, and its answer has no log index: then mounts do not keep it. */
-static bool depends_on_moments(const DistributedFs__FileRequest *asked)
+static bool depends_on_moments(const struct request *request)
 {
-	return pastino_is(asked->ino) || snapshot_dirs_is_entrance(asked);
+	return pastino_is(request->message->ino) ||
+	       snapshot_dirs_is_entrance(request);
 }
 
 static bool is_for_snapshot_dirs(const DistributedFs__FileRequest *asked)
@@ -613,7 +614,7 @@ static void look(struct request *request)
 		request_fail(request, err, reason);
 		return;
 	}
-	uint64_t index = depends_on_moments(asked)
+	uint64_t index = depends_on_moments(request)
 				 ? 0
 				 : backup_view_index(deps->state, view);
 
@@ -698,7 +699,7 @@ void read_start(struct read_deps *deps, struct request *request)
 		return;
 	}
 	bool known = limbo_query_of(request->message, &query) &&
-		     !depends_on_moments(request->message);
+		     !depends_on_moments(request);
 
 	/* A view does not get staler: no read barrier. */
 	if (request->message->view != 0 &&

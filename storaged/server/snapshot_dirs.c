@@ -11,6 +11,7 @@
 #include "common/os/clock.h"
 #include "common/pastino.h"
 #include "common/units.h"
+#include "storaged/auth/remote.h"
 #include "storaged/server/convert.h"
 #include "storaged/core/time/entrytime.h"
 #include "storaged/core/snapshot/history.h"
@@ -20,7 +21,8 @@
 #include "storaged/time/leadertime.h"
 #include "storaged/log/submit.h"
 
-#define PAGE_MAX   64u /* snapshots in one answer */
+#define PAGE_MAX   64u	 /* snapshots in one answer */
+#define PASSES_MAX 1024u /* those that a remote client does not see, too */
 #define TIME_BYTES 48
 #define PATH_BYTES (sizeof("../snapshots/") + INODE_NAME_MAX)
 /* And a tag: the name of a moment whose time now stands for another one. */
@@ -64,6 +66,11 @@ static enum rfs_err not_found(struct answer *a, const char *reason)
 }
 
 /* --- inodes --- */
+
+static uint64_t root_of(const struct request *request)
+{
+	return request->client->remote ? request->root : INODE_ROOT;
+}
 
 static const char *format_time(int64_t ts_ns, char text[TIME_BYTES])
 {
@@ -137,6 +144,7 @@ static struct inode make_up(uint64_t ino, uint32_t mode, int64_t ts_ns)
 	};
 }
 
+/* One of these directories or links, or the root of a tree. */
 static enum rfs_err load(struct answer *a, uint64_t ino, struct inode *inode)
 {
 	struct past past;
@@ -152,7 +160,7 @@ static enum rfs_err load(struct answer *a, uint64_t ino, struct inode *inode)
 	if (err)
 		return err;
 	if (pastino_own(ino) != PASTINO_LINK)
-		return inode_load(kv, pastino_own(ino), inode);
+		return inode_load(kv, root_of(a->request), inode);
 	*inode = make_up(ino, INODE_TYPE_SYMLINK | 0777, past.moment.time_ns);
 	inode->size_bytes = strlen(path_of(a, &past.moment, a->text));
 	return RFS_ERR_OK;
@@ -346,19 +354,35 @@ static enum rfs_err find_moment(struct answer *a, bool by_time)
 		err = find_by_time(a, &at_ns);
 	if (err == RFS_ERR_NOENT && !by_time)
 		return not_found(a, "there is no such snapshot");
-	if (!err)
-		give_moment(a, at_ns);
-	return err;
+	if (err)
+		return err;
+	if (!remote_sees_moment(a->request, &a->kv, a->moments[0].tag))
+		return not_found(a,
+				 "this client's directory did not exist "
+				 "then, or had another path: look on a node");
+	give_moment(a, at_ns);
+	return RFS_ERR_OK;
 }
 
-/* Those after this stamp. */
+/* Those after this stamp. If the page ends early, reply.value is the stamp to
+ * go on after. */
 static enum rfs_err give_snapshots(struct answer *a, int64_t ts_ns)
 {
-	while ((ts_ns = moment_after(&a->kv, KEY_NAMED, ts_ns)) &&
-	       a->reply.n_snapshots < PAGE_MAX &&
-	       moment_load(&a->kv, ts_ns, &a->moments[a->reply.n_snapshots]) ==
-		       RFS_ERR_OK)
-		give_moment(a, 0);
+	for (uint32_t passed = 1;
+	     (ts_ns = moment_after(&a->kv, KEY_NAMED, ts_ns)) &&
+	     a->reply.n_snapshots < PAGE_MAX;
+	     passed++) {
+		struct moment *moment = &a->moments[a->reply.n_snapshots];
+
+		if (moment_load(&a->kv, ts_ns, moment) != RFS_ERR_OK)
+			break;
+		if (remote_sees_moment(a->request, &a->kv, moment->tag))
+			give_moment(a, 0);
+		if (passed == PASSES_MAX) {
+			a->reply.value = (uint64_t)ts_ns;
+			break;
+		}
+	}
 	a->reply.end = ts_ns == 0;
 	return a->kv.failed;
 }
@@ -441,8 +465,10 @@ static void give_name(struct answer *a, const char *name, uint64_t ino,
 	entry->ino = ino;
 	entry->mode = INODE_TYPE_DIR;
 	entry->cookie = cookie;
-	entry->ticket = ticketing_list(a->deps->ticketing, &client->who,
-				       &client->reached, ino);
+	entry->ticket = client->remote ? remote_ticket(a->request, ino)
+				       : ticketing_list(a->deps->ticketing,
+							&client->who,
+							&client->reached, ino);
 	a->entry_list[a->reply.n_entries++] = entry;
 }
 
@@ -530,6 +556,8 @@ static void answer_request(struct request *request)
 	if (!err) {
 		err = meta_load(&a.kv, &a.meta);
 		if (!err)
+			err = remote_check(request, &a.kv);
+		if (!err)
 			err = fill(&a);
 		state_end_read(deps->state, &a.kv);
 	}
@@ -554,9 +582,11 @@ bool snapshot_dirs_have(uint64_t ino)
 	       (pastino_is(ino) && pastino_own(ino) == PASTINO_LINK);
 }
 
-bool snapshot_dirs_is_entrance(const DistributedFs__FileRequest *asked)
+bool snapshot_dirs_is_entrance(const struct request *request)
 {
-	return asked->ino == INODE_ROOT &&
+	const DistributedFs__FileRequest *asked = request->message;
+
+	return asked->ino == root_of(request) &&
 	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_LOOKUP &&
 	       asked->view == 0 && asks_for(asked, PASTINO_TOP_NAME);
 }

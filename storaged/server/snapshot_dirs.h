@@ -10,6 +10,9 @@
  * was set back, the time of a moment may stand for another one; its path is
  * then
  * /.raftfs/at/moment-TAG.
+ *
+ * A remote client has them in the root of its export. They lead to that
+ * directory, and only at the moments of remote_sees_moment().
  */
 #ifndef RAFTFS_STORAGED_SERVER_SNAPSHOT_DIRS_H
 #define RAFTFS_STORAGED_SERVER_SNAPSHOT_DIRS_H
@@ -30,7 +33,7 @@ struct snapshot_dirs_deps {
 };
 
 /* Is it a look-up of /.raftfs? */
-bool snapshot_dirs_is_entrance(const DistributedFs__FileRequest *asked);
+bool snapshot_dirs_is_entrance(const struct request *request);
 
 /* Its answer where no such name is stored. NOENT: there is no past. */
 RFS_MUST_USE enum rfs_err snapshot_dirs_enter(struct kv *kv, struct inode *top);

@@ -4,6 +4,9 @@ REMOTE = 'storaged/auth/remote.c'
 EXPORT = 'storaged/core/auth/export.c'
 PARTS = 'storaged/auth/remote_batch.c'
 HOLDS = 'storaged/auth/remote_holds.c'
+FILTER = 'storaged/core/journal/journal_filter.c'
+WATCHES = 'storaged/notify/watches.c'
+QUOTAS = 'storaged/server/quotas.c'
 
 MUTANTS = {
     'remote-ticket': (REMOTE, 'ticket == sign(request, *ino, NULL)',
@@ -33,6 +36,24 @@ MUTANTS = {
     'remote-hold-left': (HOLDS, '|| parts->has_left', ''),
     'remote-hold-overdue': (HOLDS, '> REMOTE_HOLDS_RETURN_NS', '< 0'),
     'remote-hold-turn': (HOLDS, '<= REMOTE_HOLDS_PAUSE_NS', '<= 0'),
+    'remote-past-read': (REMOTE,
+                         '!remote_sees_moment(request, present, pastino_tag(ino))',
+                         'false'),
+    'remote-past-other': (EXPORT, 'found == root;', 'found + root > 0;'),
+    'remote-past-listed': ('storaged/server/snapshot_dirs.c',
+                           'remote_sees_moment(a->request, &a->kv, moment->tag)',
+                           'true'),
+    'remote-watch-left': (FILTER, 'was_inside(sight, sight->dir, position) &&', ''),
+    'remote-watch-path': (FILTER, 'if (!was_named(sight, dir, name, position))',
+                          'if (!was_named(sight, dir, name, position) && false)'),
+    'remote-watch-border': (WATCHES,
+                            'journal_filter_confine(sight, &change, path, to);', ''),
+    'remote-watch-session': (WATCHES, 'change.session = 0;', '(void)0;'),
+    'remote-watch-root': (WATCHES, 'request->root <= INODE_ROOT', 'request->root > 0'),
+    'remote-watch-user': (WATCHES, 'remote && asked->mounted ?', 'remote ?'),
+    'remote-quota-list': (QUOTAS, 'else if (!is_named)', 'else if (!is_named && false)'),
+    'remote-quota-left': (QUOTAS, '!export_has_quota(kv, request->root, ledger)',
+                          'false'),
 }
 
 ASKED = {name: 'storaged/auth/remote_test' for name in MUTANTS}

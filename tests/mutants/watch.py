@@ -20,7 +20,7 @@ SIGHT = {
 }
 CLUSTER = {
     'watch-other-cluster': ('storaged/notify/watches.c',
-                            'cluster != 0 && cluster != watches->cluster)',
+                            'cluster != 0 && cluster != cluster_of(watches, request))',
                             'false)'),
     'watch-unnamed-cluster': ('storaged/notify/watches.c',
                               'COMMAND_VERSION_SECRET)) return RFS_ERR_BUSY;',

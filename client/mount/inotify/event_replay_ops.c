@@ -9,6 +9,7 @@
  * will not do: the kernel would take its size although a write may be newer. */
 #define STAND_IN_FILE ((uint64_t)INT64_MAX - 1)
 #define STAND_IN_DIR  ((uint64_t)INT64_MAX - 2)
+#define STAND_IN_LEFT ((uint64_t)INT64_MAX - 3)
 
 /* NULL: the request is a program's. */
 static struct event_replay *echo_of(fuse_req_t req)
@@ -101,6 +102,28 @@ static void reply_attr(fuse_req_t req, uint64_t ino, bool sets)
 		reply_getattr(req, &attr, 0, NULL);
 }
 
+static void reply_stand_in(fuse_req_t req, uint64_t ino, uint32_t mode)
+{
+	const struct raftfs_attr attr = made_up(ino, mode);
+
+	reply_entry(req, 0, &attr);
+}
+
+/* A directory that was moved out of the mount may come back. After rmdir(2) the
+ * kernel would show it empty for as long as a program has it open. */
+static bool has_only_left(fuse_req_t req, uint64_t ino)
+{
+	const struct raftfs_change *change = shown_to(req);
+	struct raftfs_attr attr;
+
+	if (change->kind != RAFTFS_CHANGE_REMOVE || ino != change->ino ||
+	    !S_ISDIR(change->mode))
+		return false;
+	const enum rfs_err err = raftfs_getattr(mount_of(req)->fs, ino, &attr);
+
+	return err == RFS_ERR_OK ? attr.nlink > 0 : err != RFS_ERR_NOENT;
+}
+
 static void reply_old_name(fuse_req_t req, uint64_t dir, const char *name)
 {
 	const struct raftfs_change *change = shown_to(req);
@@ -111,19 +134,16 @@ static void reply_old_name(fuse_req_t req, uint64_t dir, const char *name)
 
 	if (ino == 0)
 		ino = find_in(&change->to, change->other_ino, dir, name);
+	if (has_only_left(req, ino)) {
+		reply_stand_in(req, STAND_IN_LEFT, S_IFDIR);
+		return;
+	}
 	enum rfs_err err = ino ? attr_for(req, ino, &attr) : RFS_ERR_NOENT;
 
 	if (err == RFS_ERR_OK)
 		reply_entry(req, dir, &attr);
 	else
 		mount_reply(req, "inotify", dir, err);
-}
-
-static void reply_stand_in(fuse_req_t req, uint64_t ino, uint32_t mode)
-{
-	const struct raftfs_attr attr = made_up(ino, mode);
-
-	reply_entry(req, 0, &attr);
 }
 
 static void on_lookup(fuse_req_t req, fuse_ino_t dir, const char *name)

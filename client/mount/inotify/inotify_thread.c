@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "client/lib/session.h"
 #include "common/os/log.h"
 #include "common/units.h"
 
@@ -28,6 +29,29 @@ static bool may_be_watched(struct mount *mount,
 		inodes_has(&mount->inodes, change->other_ino));
 }
 
+/* No rename(2) on the mount crosses its border, as one can with subdir. So a
+ * name inside is created or removed. */
+static void keep_inside(struct raftfs_change *change)
+{
+	const bool exchanges = change->kind == RAFTFS_CHANGE_EXCHANGE;
+
+	if (change->kind != RAFTFS_CHANGE_MOVE && !exchanges)
+		return;
+	if (change->at.path == NULL && change->to.depth > 0) {
+		change->kind = RAFTFS_CHANGE_CREATE;
+		change->at = change->to;
+	} else if (change->to.path == NULL && change->at.depth > 0) {
+		change->kind =
+			exchanges ? RAFTFS_CHANGE_CREATE : RAFTFS_CHANGE_REMOVE;
+		change->ino = exchanges ? change->other_ino : change->ino;
+		change->mode = exchanges ? change->other_mode : change->mode;
+	} else {
+		return;
+	}
+	change->to = (struct raftfs_place){.path = NULL};
+	change->other_ino = change->other_mode = 0;
+}
+
 static enum rfs_err follow(struct inotify_thread *notify)
 {
 	struct mount *mount = notify->mount;
@@ -41,7 +65,9 @@ static enum rfs_err follow(struct inotify_thread *notify)
 
 	if (err || change.kind == RAFTFS_CHANGE_NONE || notify->stopping)
 		return err;
-	const bool is_own = change.session == raftfs_session(mount->fs);
+	keep_inside(&change);
+	const bool is_own = change.session != 0 &&
+			    change.session == raftfs_session(mount->fs);
 
 	if (is_own ? S_ISDIR(change.mode) : may_be_watched(mount, &change))
 		event_replay_change(&notify->mount->echo, &change, is_own);
@@ -82,6 +108,9 @@ enum rfs_err inotify_thread_open(struct inotify_thread *notify,
 	if (err != RFS_ERR_OK)
 		return err;
 	subdir_share(mount_fs, notify->fs);
+	/* A remote mount watches for all its users, also if root is squashed.
+	 */
+	notify->fs->mounted = true;
 	err = raftfs_watch_open(notify->fs, subdir_root(), NULL, NULL,
 				&notify->watch);
 	if (err == RFS_ERR_OK)

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "storaged/core/auth/acl.h"
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
+#include "storaged/core/record/quota_usage.h"
 
 enum rfs_err export_find_root(struct kv *kv, const char *path, uint64_t *root)
 {
@@ -33,6 +33,14 @@ enum rfs_err export_find_root(struct kv *kv, const char *path, uint64_t *root)
 	return RFS_ERR_OK;
 }
 
+bool export_is_at(struct kv *kv, const char *path, uint64_t root)
+{
+	uint64_t found;
+
+	return export_find_root(kv, path, &found) == RFS_ERR_OK &&
+	       found == root;
+}
+
 bool export_contains(struct kv *kv, uint64_t root, const struct inode *dir)
 {
 	struct inode at = *dir;
@@ -44,6 +52,32 @@ bool export_contains(struct kv *kv, uint64_t root, const struct inode *dir)
 		    inode_load(kv, at.parent, &at) != RFS_ERR_OK)
 			return false;
 	return true;
+}
+
+bool export_lists(struct kv *kv, uint64_t root, const struct command_user *user,
+		  uint64_t dir)
+{
+	struct inode at = {.parent = dir};
+
+	for (uint32_t level = 0; at.ino != root; level++)
+		if (level > EXPORT_LEVELS_MAX || at.ino == INODE_ROOT ||
+		    inode_load(kv, at.parent, &at) != RFS_ERR_OK ||
+		    permissions_allow(kv, user, &at,
+				      PERMISSIONS_READ | PERMISSIONS_SEARCH))
+			return false;
+	return true;
+}
+
+bool export_has_quota(struct kv *kv, uint64_t root,
+		      const struct quota_usage *ledger)
+{
+	struct inode dir;
+
+	if (inode_load(kv, root, &dir) == RFS_ERR_OK &&
+	    dir.quota == ledger->number)
+		return true;
+	return inode_load(kv, ledger->ino, &dir) == RFS_ERR_OK &&
+	       export_contains(kv, root, &dir);
 }
 
 static bool is_squashed(const struct export_users *users, uint32_t id)
@@ -102,36 +136,43 @@ bool export_admits(const struct export_users *users,
 	return export_gid(users, user->gid) == user->gid;
 }
 
-static bool allows(struct kv *kv, const struct export_users *users,
+static bool allows(const struct acl *acl, const struct export_users *users,
 		   uint32_t uid, uint32_t gid, const struct inode *file,
 		   uint32_t wanted)
 {
 	const struct command_user user = export_user(users, uid, gid, NULL, 0);
 
-	return permissions_allow(kv, &user, file, wanted) == RFS_ERR_OK;
+	return user.uid == 0 || permissions_allow_by(acl, &user, file, wanted);
 }
 
-bool export_could_open(struct kv *kv, const struct export_users *users,
-		       const struct inode *file, uint32_t wanted)
+bool export_could_open_by(const struct acl *acl,
+			  const struct export_users *users,
+			  const struct inode *file, uint32_t wanted)
 {
 	const uint32_t other = UINT32_MAX; /* an id that no file names */
-	struct acl acl;
 
 	if (export_uid(users, file->uid) == file->uid ||
-	    allows(kv, users, other, other, file, wanted) ||
-	    allows(kv, users, other, file->gid, file, wanted))
+	    allows(acl, users, other, other, file, wanted) ||
+	    allows(acl, users, other, file->gid, file, wanted))
 		return true;
-	if (acl_load(kv, file, INODE_HAS_ACL, &acl) != RFS_ERR_OK)
-		return false;
-	for (uint32_t i = 0; i < acl.count; i++) {
-		const struct acl_entry *entry = &acl.entries[i];
+	for (uint32_t i = 0; i < acl->count; i++) {
+		const struct acl_entry *entry = &acl->entries[i];
 
 		if ((entry->perm & wanted) == wanted &&
-		    allows(kv, users,
+		    allows(acl, users,
 			   entry->tag == ACL_USER ? entry->id : other,
 			   entry->tag == ACL_GROUP ? entry->id : other, file,
 			   wanted))
 			return true;
 	}
 	return false;
+}
+
+bool export_could_open(struct kv *kv, const struct export_users *users,
+		       const struct inode *file, uint32_t wanted)
+{
+	struct acl acl;
+
+	return acl_load(kv, file, INODE_HAS_ACL, &acl) == RFS_ERR_OK &&
+	       export_could_open_by(&acl, users, file, wanted);
 }

@@ -4,6 +4,7 @@
 #ifndef RAFTFS_STORAGED_CORE_AUTH_EXPORT_H
 #define RAFTFS_STORAGED_CORE_AUTH_EXPORT_H
 
+#include "storaged/core/auth/acl.h"
 #include "storaged/core/command.h"
 #include "storaged/core/record/inode.h"
 
@@ -21,8 +22,22 @@ struct export_users {
 RFS_MUST_USE enum rfs_err export_find_root(struct kv *kv, const char *path,
 					   uint64_t *root);
 
+/* Does the path lead to this directory? An earlier tree belongs to the export
+ * only if it did so then (SAFETY.md X10). */
+bool export_is_at(struct kv *kv, const char *path, uint64_t root);
+
 /* Is this directory the root, or below it? */
 bool export_contains(struct kv *kv, uint64_t root, const struct inode *dir);
+
+/* The same, and would find(1) from the root list it for this user? */
+bool export_lists(struct kv *kv, uint64_t root, const struct command_user *user,
+		  uint64_t dir);
+
+/* Does this directory quota lie in the export, or does the root count for it?
+ */
+struct quota_usage;
+bool export_has_quota(struct kv *kv, uint64_t root,
+		      const struct quota_usage *ledger);
 
 uint32_t export_uid(const struct export_users *users, uint32_t uid);
 uint32_t export_gid(const struct export_users *users, uint32_t gid);
@@ -43,5 +58,9 @@ bool export_admits(const struct export_users *users,
  */
 bool export_could_open(struct kv *kv, const struct export_users *users,
 		       const struct inode *file, uint32_t wanted);
+/* The same with the access ACL at hand. */
+bool export_could_open_by(const struct acl *acl,
+			  const struct export_users *users,
+			  const struct inode *file, uint32_t wanted);
 
 #endif

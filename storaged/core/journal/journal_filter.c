@@ -3,6 +3,7 @@
 #include "storaged/core/journal/journal_filter.h"
 
 #include "storaged/core/auth/acl.h"
+#include "storaged/core/record/dirent.h"
 #include "storaged/core/tree/namespace.h"
 #include "storaged/core/auth/permissions.h"
 
@@ -24,6 +25,25 @@ static uint32_t rights_needed(const struct journal_filter *sight)
 				 : PERMISSIONS_READ | PERMISSIONS_SEARCH;
 }
 
+static bool allows(const struct journal_filter *sight, const struct acl *acl,
+		   const struct inode *dir, uint32_t wanted)
+{
+	if (sight->user->uid == 0)
+		return true;
+	return sight->users
+		       ? export_could_open_by(acl, sight->users, dir, wanted)
+		       : permissions_allow_by(acl, sight->user, dir, wanted);
+}
+
+static bool is_allowed(const struct journal_filter *sight,
+		       const struct inode *dir, uint32_t wanted)
+{
+	struct acl acl;
+
+	return !acl_load(sight->kv, dir, INODE_HAS_ACL, &acl) &&
+	       allows(sight, &acl, dir, wanted);
+}
+
 static bool was_allowed(const struct journal_filter *sight, uint64_t dir,
 			uint64_t position, uint32_t wanted)
 {
@@ -34,12 +54,11 @@ static bool was_allowed(const struct journal_filter *sight, uint64_t dir,
 
 	if (!then)
 		return !inode_load(sight->kv, dir, &inode) &&
-		       !permissions_allow(sight->kv, sight->user, &inode,
-					  wanted);
+		       is_allowed(sight, &inode, wanted);
 	inode = (struct inode){
 		.mode = then->mode, .uid = then->uid, .gid = then->gid};
 	return !acl_decode(journal_name(then), &acl) &&
-	       permissions_allow_by(&acl, sight->user, &inode, wanted);
+	       allows(sight, &acl, &inode, wanted);
 }
 
 /* The index has every directory that was moved or removed since. */
@@ -56,21 +75,108 @@ static uint64_t parent_at(const struct journal_filter *sight, uint64_t dir,
 
 static bool was_reachable(const struct journal_filter *sight, uint64_t position)
 {
+	const uint64_t top = sight->root ? sight->root : INODE_ROOT;
 	uint64_t dir = sight->dir;
 
-	for (uint32_t i = 0; dir != INODE_ROOT && i < JOURNAL_FILTER_LEVELS_MAX;
-	     i++) {
+	for (uint32_t i = 0; dir != top && i < JOURNAL_FILTER_LEVELS_MAX; i++) {
 		dir = parent_at(sight, dir, position);
 		if (!was_allowed(sight, dir, position, PERMISSIONS_SEARCH))
 			return false;
 	}
+	return dir == top;
+}
+
+/* --- exports --- */
+
+static bool is_confined(const struct journal_filter *sight)
+{
+	return sight->root > INODE_ROOT;
+}
+
+static bool was_inside(const struct journal_filter *sight, uint64_t dir,
+		       uint64_t position)
+{
+	for (uint32_t i = 0; dir > INODE_ROOT && dir != sight->root &&
+			     i < JOURNAL_FILTER_LEVELS_MAX;
+	     i++)
+		dir = parent_at(sight, dir, position);
+	return dir == sight->root;
+}
+
+static bool was_named(const struct journal_filter *sight, uint64_t dir,
+		      struct bytes name, uint64_t position)
+{
+	struct nameindex_name then = {0};
+	struct dirent_place now;
+
+	if (nameindex_next(sight->index, dir, position, &then))
+		return compare_names(then.name, name) == 0;
+	return !dirent_find(sight->kv, parent_at(sight, dir, position), name,
+			    &now) &&
+	       now.ino == dir;
+}
+
+/* Compares the path of the export with that of its root, from the end. */
+static bool was_exported(const struct journal_filter *sight, uint64_t position)
+{
+	const uint8_t *path = (const uint8_t *)sight->root_path;
+	size_t end = strlen(sight->root_path);
+	uint64_t dir = sight->root;
+
+	for (size_t at = end; at-- > 0;) {
+		const struct bytes name = {path + at + 1, end - at - 1};
+
+		if (path[at] != '/')
+			continue;
+		end = at;
+		if (name.bytes == 0)
+			continue;
+		if (!was_named(sight, dir, name, position))
+			return false;
+		dir = parent_at(sight, dir, position);
+	}
 	return dir == INODE_ROOT;
 }
+
+void journal_filter_confine(const struct journal_filter *sight,
+			    struct journal_record *change,
+			    struct journal_filter_path *path,
+			    struct journal_filter_path *to)
+{
+	const bool exchanges = change->kind == JOURNAL_EXCHANGE;
+
+	if (!is_confined(sight) || !change->to_dir ||
+	    (was_inside(sight, change->dir, change->position) &&
+	     was_inside(sight, change->to_dir, change->position)))
+		return;
+	/* One end is seen. A name there gets an inode, or loses one; the
+	 * watched directory itself can only go. */
+	const bool arrives =
+		to->seen ? to->count > 0 : exchanges && path->count > 0;
+
+	if (arrives != to->seen) {
+		change->ino = change->other;
+		change->mode = change->other_mode;
+	}
+	if (to->seen) {
+		path->count = to->count;
+		memcpy(path->steps, to->steps, to->count * sizeof(*to->steps));
+	}
+	change->kind = arrives ? JOURNAL_CREATE : JOURNAL_REMOVE;
+	change->other = change->other_mode = 0;
+	path->seen = true;
+	to->seen = false;
+}
+
+/* --- visibility --- */
 
 static bool was_visible(const struct journal_filter *sight,
 			const struct journal_filter_path *path,
 			uint64_t position)
 {
+	if (is_confined(sight) && !(was_inside(sight, sight->dir, position) &&
+				    was_exported(sight, position)))
+		return false;
 	if (sight->user->uid == 0)
 		return true;
 	for (uint32_t i = 0; i < path->count; i++)
@@ -85,9 +191,13 @@ enum rfs_err journal_filter_check(const struct journal_filter *sight)
 	struct inode dir;
 	enum rfs_err err = namespace_load_dir(sight->kv, sight->dir, &dir);
 
-	return err ? err
-		   : permissions_allow(sight->kv, sight->user, &dir,
-				       rights_needed(sight));
+	if (err)
+		return err;
+	if (is_confined(sight) &&
+	    !export_contains(sight->kv, sight->root, &dir))
+		return RFS_ERR_NOENT;
+	return is_allowed(sight, &dir, rights_needed(sight)) ? RFS_ERR_OK
+							     : RFS_ERR_ACCESS;
 }
 
 /* --- paths --- */

@@ -5,11 +5,15 @@
  * (SAFETY.md W2): the directories above the watched one were searchable, and
  * those from there on readable too. So the answer does not depend on when it is
  * asked for, or on which node.
+ *
+ * A remote client sees only what was in its export just before the change, and
+ * only while its directory had the path of the export (X11). The permissions of
+ * the directories above that do not count.
  */
 #ifndef RAFTFS_STORAGED_CORE_JOURNAL_JOURNAL_FILTER_H
 #define RAFTFS_STORAGED_CORE_JOURNAL_JOURNAL_FILTER_H
 
-#include "storaged/core/command.h"
+#include "storaged/core/auth/export.h"
 #include "storaged/core/journal/nameindex.h"
 
 /* Changes at a greater depth are not seen. */
@@ -21,6 +25,12 @@ struct journal_filter {
 	const struct command_user *user;
 	uint64_t dir;
 	struct bytes name; /* only this name in dir; empty: the whole tree */
+
+	/* The export of a remote client; else all zero. */
+	uint64_t root;
+	const char *root_path;
+	/* Set: the rights of all users that the client may act as count. */
+	const struct export_users *users;
 };
 
 /* The names from the changed one up to the watched directory, each with the
@@ -39,7 +49,15 @@ bool journal_filter_see(const struct journal_filter *sight,
 			struct journal_filter_path *path,
 			struct journal_filter_path *to);
 
-/* May the user begin to watch now? Needs no index. NOENT, NOTDIR, ACCESS. */
+/* Turn a rename across the border of the export into a creation or a removal.
+ * change is a copy, without the names, of a record that was seen. */
+void journal_filter_confine(const struct journal_filter *sight,
+			    struct journal_record *change,
+			    struct journal_filter_path *path,
+			    struct journal_filter_path *to);
+
+/* May the user begin to watch now? Needs no index. NOENT, also outside of the
+ * export; NOTDIR, ACCESS. */
 RFS_MUST_USE enum rfs_err
 journal_filter_check(const struct journal_filter *sight);
 

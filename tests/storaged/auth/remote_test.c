@@ -7,14 +7,18 @@
 #include <cmocka.h>
 
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "common/pastino.h"
+#include "common/units.h"
 #include "proto/tls.h"
 #include "storaged/auth/remote_holds.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/core/batch.h"
 #include "storaged/core/query.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/notify/watches.h"
 #include "storaged/server/serve.h"
 #include "storaged/store/hash.h"
 #include "tests/storaged/trio.h"
@@ -43,6 +47,8 @@ static void on_frame(struct conn *from, void *ctx, const struct frame *frame)
 {
 	(void)from;
 	(void)ctx;
+	frame_free(reply);
+	reply = NULL;
 	if (frame->type == FRAME_FILES_WELCOME)
 		welcome = (void *)frame_unpack(
 			frame, &distributed_fs__file_welcome__descriptor);
@@ -254,8 +260,11 @@ static void tickets_and_sessions_end_with_the_export(void **state)
 static void what_is_not_listed_is_refused(void **state)
 {
 	const DistributedFs__FileOp ops[] = {
-		OP(PAGE),      OP(OPEN_VIEW), OP(HOLD), OP(QUOTAS),
-		OP(SET_QUOTA), OP(ACCESSED),  9999,	84};
+		OP(PAGE),	OP(OPEN_VIEW),
+		OP(HOLD),	OP(SET_QUOTA),
+		OP(SNAPSHOT),	OP(REMOVE_SNAPSHOT),
+		OP(SET_WINDOW), OP(ACCESSED),
+		9999,		84};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(ops) / sizeof(*ops); i++)
@@ -1038,6 +1047,329 @@ static void another_root_shows_as_another_lease(void **state)
 	assert_true(reply->versions[0] > index);
 }
 
+/* --- changes that root makes on the node --- */
+
+static struct handle make(DistributedFs__FileOp op, struct handle dir,
+			  const char *name, uint32_t mode)
+{
+	prepare(op, dir, name);
+	request.mode = mode;
+	return send_local();
+}
+
+static void move(struct handle dir, const char *name, struct handle to_dir,
+		 const char *to_name, uint32_t flags)
+{
+	prepare(OP(RENAME), dir, name);
+	request.target_ino = to_dir.ino;
+	request.target_name =
+		(ProtobufCBinaryData){strlen(to_name), (uint8_t *)to_name};
+	request.flags = flags;
+	send_local();
+}
+
+/* --- the past --- */
+
+/* Its root, as the client names it. */
+static struct handle snapshot(const char *name)
+{
+	make(OP(SNAPSHOT), (struct handle){0}, name, 0);
+	return make(OP(FIND_MOMENT), (struct handle){0}, name, 0);
+}
+
+static struct handle then(struct handle root, struct handle now)
+{
+	return (struct handle){pastino_make(pastino_tag(root.ino), now.ino),
+			       now.ticket};
+}
+
+static void the_export_is_the_root_of_the_past(void **state)
+{
+	const struct handle root = snapshot("one");
+	const struct handle entrance = get(OP(LOOKUP), top, ".raftfs");
+	const struct handle all = get(OP(LOOKUP), entrance, "snapshots");
+
+	(void)state;
+	assert_int_equal(get(OP(LOOKUP), entrance, "..").ino, 1);
+	assert_int_equal(reply->attr->mode & 0777, 0777);
+	assert_int_equal(get(OP(LOOKUP), all, "one").ino, root.ino);
+	assert_int_equal(reply->attr->mode & 0777, 0777);
+	assert_int_equal(get(OP(LOOKUP), root, "..").ino, root.ino);
+	assert_int_equal(
+		get(OP(LOOKUP), get(OP(LOOKUP), root, "dir"), "..").ino,
+		root.ino);
+	assert_int_equal(ask(OP(LOOKUP), root, "outside"), RFS_ERR_NOENT);
+	assert_int_equal(ask(OP(READ), then(root, outside), ""), RFS_ERR_STALE);
+	assert_int_equal(ask(OP(CREATE), root, "new"), RFS_ERR_ROFS);
+}
+
+static void a_ticket_of_the_present_opens_no_past(void **state)
+{
+	const struct handle root = snapshot("one");
+
+	(void)state;
+	move(top, "outside", ci, "inside", 0);
+	const struct handle old = then(root, get(OP(LOOKUP), top, "inside"));
+
+	assert_int_equal(ask(OP(READ), old, ""), RFS_ERR_STALE);
+	prepare(OP(COPY), get(OP(CREATE), top, "copy"), "");
+	request.target_ino = old.ino;
+	request.target_ticket = old.ticket;
+	assert_int_equal(send_remote(), RFS_ERR_STALE);
+}
+
+static void assert_hidden(struct handle root, const char *name)
+{
+	assert_int_equal(ask(OP(READDIR), root, ""), RFS_ERR_STALE);
+	assert_int_equal(ask(OP(FIND_MOMENT), top, name), RFS_ERR_NOENT);
+}
+
+static void only_moments_with_this_directory_at_this_path_count(void **state)
+{
+	const struct handle absent = snapshot("absent");
+
+	(void)state;
+	make(OP(MKDIR), top, "next", 0777);
+	const struct handle elsewhere = snapshot("elsewhere");
+
+	move(top, "next", top, "ci", COMMAND_EXCHANGE);
+	assert_int_equal(ask(OP(READDIR), snapshot("here"), ""), RFS_ERR_OK);
+	assert_hidden(absent, "absent");
+	assert_hidden(elsewhere, "elsewhere");
+	assert_int_equal(ask(OP(SNAPSHOTS), top, ""), RFS_ERR_OK);
+	assert_int_equal(reply->n_snapshots, 1);
+	assert_string_equal(reply->snapshots[0]->name, "here");
+}
+
+static void the_past_has_the_permissions_of_then(void **state)
+{
+	(void)state;
+	file_of("roots", 0, 0, 0600);
+	file_of("anns", ANN, ANN, 0600);
+	const struct handle root = snapshot("one");
+
+	squash(CONFIG_SQUASH_ROOT);
+	const struct handle roots = get(OP(LOOKUP), root, "roots");
+	const struct handle anns = get(OP(LOOKUP), root, "anns");
+
+	assert_int_equal(ask(OP(READ), anns, ""), RFS_ERR_ACCESS);
+	assert_int_equal(use_open(OP(READ), anns), RFS_ERR_OK);
+	assert_int_equal(use_open(OP(READ), roots), RFS_ERR_ACCESS);
+}
+
+/* --- watches --- */
+
+static uint64_t since, watched_cluster;
+
+static void begin_watching(void)
+{
+	trio->nodes[0].s.config.storage.watch_bytes = MIB;
+	prepare(OP(WATCH), top, "");
+	request.flags = DISTRIBUTED_FS__WATCH_FLAG__WATCH_NOW;
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	since = reply->raft_index;
+	watched_cluster = reply->cluster;
+}
+
+static void prepare_watch(struct handle dir)
+{
+	prepare(OP(WATCH), dir, "");
+	request.cookie = since;
+	request.cluster = watched_cluster;
+}
+
+/* expected: "+name" for a creation, "-name" for a removal, ">name" for a move.
+ */
+static void assert_changes(const char *expected)
+{
+	char seen[256] = "";
+	size_t at = 0;
+
+	request.count = 1000;
+	do {
+		assert_int_equal(send_remote(), RFS_ERR_OK);
+		for (size_t i = 0; i < reply->n_changes; i++) {
+			const DistributedFs__FileChange *c = reply->changes[i];
+
+			assert_true(c->kind == JOURNAL_MOVE ||
+				    (!c->to && !c->other_ino));
+			at += (size_t)snprintf(seen + at, sizeof(seen) - at,
+					       "%c%s", " +->x.."[c->kind],
+					       (c->at ? c->at : c->to) -> path);
+		}
+		request.cookie = reply->raft_index;
+		request.count = 0;
+	} while (!reply->end);
+	assert_string_equal(seen, expected);
+}
+
+static void a_rename_across_the_border_creates_or_removes(void **state)
+{
+	(void)state;
+	begin_watching();
+	make(OP(CREATE), top, "unseen", 0644);
+	move(top, "outside", ci, "in", 0);
+	move(ci, "in", ci, "on", 0);
+	move(ci, "dir", top, "out", 0);
+	prepare_watch(top);
+	assert_changes("+in>in-dir");
+}
+
+static void a_watch_names_no_inode_or_session_of_others(void **state)
+{
+	const struct handle own = get(OP(CREATE), top, "own");
+	const struct handle swapped[] = {outside, own};
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		begin_watching();
+		if (i == 0)
+			move(ci, "own", top, "outside", COMMAND_EXCHANGE);
+		else
+			move(top, "outside", ci, "own", COMMAND_EXCHANGE);
+		prepare_watch(top);
+		assert_changes("+own");
+		assert_int_equal(reply->changes[0]->ino, swapped[i].ino);
+		assert_int_equal(reply->changes[0]->at->dirs[0], 1);
+		assert_int_equal(reply->changes[0]->session, 0);
+	}
+	begin_watching();
+	get(OP(CREATE), top, "more");
+	prepare_watch(top);
+	assert_changes("+more");
+	assert_int_equal(reply->changes[0]->session, session);
+}
+
+static void a_watched_directory_is_seen_only_while_inside(void **state)
+{
+	const struct handle dir = get(OP(LOOKUP), top, "dir");
+
+	(void)state;
+	begin_watching();
+	make(OP(CREATE), dir, "before", 0644);
+	move(ci, "dir", top, "dir", 0);
+	make(OP(CREATE), dir, "secret", 0644);
+	prepare_watch(dir);
+	assert_changes("+before-");
+	assert_int_equal(send_remote(), RFS_ERR_NOENT);
+	move(top, "dir", ci, "dir", 0);
+	prepare_watch(top);
+	assert_changes("+dir/before-dir+dir");
+}
+
+static void a_new_root_has_no_earlier_changes(void **state)
+{
+	const struct handle next = make(OP(MKDIR), top, "next", 0777);
+
+	(void)state;
+	begin_watching();
+	make(OP(CREATE), next, "secret", 0644);
+	move(top, "next", top, "ci", COMMAND_EXCHANGE);
+	make(OP(CREATE), next, "new", 0644);
+	prepare_watch(top);
+	assert_int_equal(send_remote(), RFS_ERR_FORGOTTEN);
+	request.cluster = 0;
+	assert_changes("+new");
+}
+
+static void a_watcher_has_the_rights_of_its_squashed_user(void **state)
+{
+	(void)state;
+	prepare(OP(SETATTR), top, "");
+	DistributedFs__FileAttr closed = DISTRIBUTED_FS__FILE_ATTR__INIT;
+
+	request.attr = &closed;
+	request.attr_mask = DISTRIBUTED_FS__ATTR_MASK__ATTR_MODE;
+	send_local(); /* the directories above the export do not count */
+	const struct handle roots = make(OP(MKDIR), ci, "roots", 0700);
+
+	prepare(OP(MKDIR), ci, "anns");
+	request.mode = 0700;
+	request.uid = ANN;
+	const struct handle anns = send_local();
+
+	squash(CONFIG_SQUASH_ROOT);
+	begin_watching();
+	make(OP(CREATE), roots, "a", 0644);
+	make(OP(CREATE), anns, "b", 0644);
+	make(OP(CREATE), ci, "c", 0644);
+	prepare_watch(top);
+	assert_changes("+c");
+	prepare_watch(top);
+	request.mounted = true;
+	assert_changes("+anns/b+c");
+}
+
+static void a_client_has_a_limited_number_of_watches(void **state)
+{
+	(void)state;
+	begin_watching();
+	prepare_watch(top);
+	request.count = 1000;
+	/* On a busy host, the first ones may end before the last has come. */
+	for (int round = 0; round < 5 && reply->err == RFS_ERR_OK; round++) {
+		for (uint32_t i = 0; i < WATCHES_PER_CLIENT; i++)
+			assert_false(conn_send(conn, FRAME_FILES_REQUEST,
+					       &request.base, -1));
+		send_remote();
+	}
+	assert_int_equal(reply->err, RFS_ERR_LIMIT);
+}
+
+/* --- quotas --- */
+
+static void set_quota(struct handle dir, uint32_t uid, uint64_t files)
+{
+	prepare(OP(SET_QUOTA), dir, "");
+	request.uid = uid;
+	request.length = files;
+	send_local();
+}
+
+/* The limits of all that this user is shown, added up. */
+static uint64_t limits_shown(struct handle at, uint32_t uid)
+{
+	uint64_t sum = 0;
+
+	prepare(OP(QUOTAS), at, "");
+	request.caller_uid = uid;
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	for (size_t i = 0; i < reply->n_quotas; i++)
+		sum += reply->quotas[i]->files_max;
+	return sum;
+}
+
+static void a_client_sees_only_its_own_quotas(void **state)
+{
+	const struct handle none = {0};
+
+	(void)state;
+	set_quota(top, 0, 100);
+	set_quota(make(OP(MKDIR), ci, "open", 0755), 0, 200);
+	set_quota(make(OP(MKDIR), ci, "closed", 0700), 0, 400);
+	set_quota(make(OP(MKDIR), top, "other", 0777), 0, 800);
+	set_quota(none, ANN, 1600);
+	set_quota(none, ANN + 1, 3200);
+	assert_int_equal(limits_shown(none, 0), 100 + 200 + 400);
+	assert_int_equal(limits_shown(none, ANN), 100 + 200 + 1600);
+	assert_int_equal(reply->n_entries, 1);
+	assert_int_equal(limits_shown(top, 0), 100);
+	assert_int_equal(reply->quotas[0]->ino, 1);
+}
+
+static void a_file_that_left_shows_no_foreign_quota(void **state)
+{
+	const struct handle file = get(OP(CREATE), top, "file");
+	const struct handle other = make(OP(MKDIR), top, "other", 0777);
+
+	(void)state;
+	set_quota(other, 0, 800);
+	move(ci, "file", other, "file", 0);
+	assert_int_equal(limits_shown(file, 0), 0);
+	assert_int_equal(ask(OP(STATFS), file, ""), RFS_ERR_OK);
+	assert_int_equal(reply->files_max, 0);
+}
+
 int main(void)
 {
 #define REMOTE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -1082,6 +1414,18 @@ int main(void)
 		REMOTE(a_recalled_hold_is_renewed_for_a_limited_time),
 		REMOTE(others_get_their_turn_after_a_recall),
 		REMOTE(numbers_are_given_at_a_limited_rate),
+		REMOTE(the_export_is_the_root_of_the_past),
+		REMOTE(a_ticket_of_the_present_opens_no_past),
+		REMOTE(only_moments_with_this_directory_at_this_path_count),
+		REMOTE(the_past_has_the_permissions_of_then),
+		REMOTE(a_rename_across_the_border_creates_or_removes),
+		REMOTE(a_watch_names_no_inode_or_session_of_others),
+		REMOTE(a_watched_directory_is_seen_only_while_inside),
+		REMOTE(a_new_root_has_no_earlier_changes),
+		REMOTE(a_watcher_has_the_rights_of_its_squashed_user),
+		REMOTE(a_client_has_a_limited_number_of_watches),
+		REMOTE(a_client_sees_only_its_own_quotas),
+		REMOTE(a_file_that_left_shows_no_foreign_quota),
 	};
 
 	signal(SIGPIPE, SIG_IGN);

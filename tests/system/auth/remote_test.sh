@@ -56,16 +56,8 @@ remote put "$W/large" /large 2>/dev/null && rfs 2 cat /ci/large | cmp - "$W/larg
 ok "9 MB go there and back" $?
 [ "$(remote ls /..)" = large ] && remote status | grep -q 'serves /ci, read-write'
 ok "the nodes decide about the directory, not the client's file" $?
-fails_with "on a node" remote members && fails_with "on a node" remote backup "$W/tar" &&
-	fails_with "on a node" remote quota
+fails_with "on a node" remote members && fails_with "on a node" remote backup "$W/tar"
 ok "what needs a node says so" $?
-configure 'allow = rw:/ squash = none'
-wait_until 20 rfs 1 snapshot create one && fails_with "no such" remote ls /.raftfs &&
-	fails_with "on a node" remote ls --at one &&
-	fails_with "on a node" remote snapshot remove one && remote df &&
-	rfs 1 snapshot remove one
-ok "snapshots are out of its reach" $?
-configure 'allow = rw:/ci squash = none'
 sed 's/10.77.7.1/10.77.7.x/; s/10.77.7.2/10.77.7.1/; s/10.77.7.3/10.77.7.2/; s/7\.x/7.3/' \
 	"$conf" >"$W/mixed.conf"
 fails_with "does not have the key" remote -c "$W/mixed.conf" ls /

@@ -6,8 +6,6 @@
 
 needs_fuse
 TOP= # only the top of the tree has .raftfs
-not_promised remote "there is no .raftfs" "a snapshot shows at once" "it keeps names" \
-	"it is read-only" "a user who may read" "cp recovers" "the mount shows a deleted file"
 
 as_user() { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }
 user_rfs() { (cd "$W" && as_user ./raftfs -s n2/run/files.sock "$@"); }
@@ -137,7 +135,7 @@ ok "restore rolls the whole tree back, and leaves unchanged files alone" $?
 
 "$MOUNT" -o commit=30 "$W/n3/run/files.sock" "$W/late"
 mkdir "$W/late/many" && (cd "$W/late/many" && seq 4300 | xargs touch) &&
-	{ in_mode remote || [ -d "$W/late/.raftfs" ]; } && touch "$W/late/many/last" &&
+	[ -d "$W/late/.raftfs" ] && touch "$W/late/many/last" &&
 	rfs 1 snapshot create full && [ "$(rfs 2 ls --at full /many | wc -l)" = 4301 ]
 ok "a snapshot has what a mount with commit= had not sent yet" $?
 (cd "$W/late/many" && seq 4300 | xargs rm && seq 3 | xargs touch) &&

@@ -42,8 +42,7 @@ for mode in ${MOUNT_MODE//-/ }; do
 		[ "$(<"$W/mode.first")" != "$directory" ] || has_option 'attr_timeout=|inotify' ||
 			options+=(-o attr_timeout=1)
 		;;
-	# inotify works only on a node.
-	remote) has_option inotify || is_remote || become_remote ;;
+	remote) is_remote || become_remote ;;
 	asan | tsan) program=$B/$mode/raftfs-mount ;;
 	esac
 done

@@ -31,6 +31,7 @@ struct world {
 	struct prng prng;
 	struct command_user user;
 	uint64_t watched;
+	bool is_export; /* of the path /a */
 	struct node nodes[NODES_MAX];
 };
 
@@ -50,11 +51,15 @@ static bool allows(const struct world *w, uint64_t dir, uint32_t bits)
 static void expect_path(const struct world *w, uint64_t ino, struct node at,
 			char path[PATH_BYTES])
 {
-	bool inside = ino != w->watched, seen = true;
+	const struct node root = w->nodes[w->watched];
+	bool inside = ino != w->watched;
+	bool seen = !w->is_export ||
+		    (root.dir == INODE_ROOT && root.name[0] == 'a');
 	size_t length = 0;
 
 	for (; at.dir != 0; at = w->nodes[at.dir]) {
-		seen &= allows(w, at.dir, inside ? 05 : 01);
+		if (inside || !w->is_export)
+			seen &= allows(w, at.dir, inside ? 05 : 01);
 		if (inside)
 			path[length++] = at.name[0];
 		inside &= at.dir != w->watched;
@@ -178,7 +183,13 @@ static void assert_sees(struct world *w, struct nameindex *index,
 	assert_int_equal(cover(w, index, w->watched), RFS_ERR_OK);
 	struct kv kv = testfs_begin_read(w->fs);
 	const struct journal_filter sight = {
-		&kv, index, &w->user, w->watched, {0}};
+		.kv = &kv,
+		.index = index,
+		.user = &w->user,
+		.dir = w->watched,
+		.root = w->is_export ? w->watched : 0,
+		.root_path = w->is_export ? "/a" : NULL,
+	};
 
 	if (record && record->position == position &&
 	    journal_filter_see(&sight, record, &path, &to))
@@ -191,6 +202,7 @@ static void begin_world(struct world *w, uint64_t seed)
 {
 	*w = (struct world){.fs = testfs_new()};
 	w->user.uid = w->user.gid = seed % 2 ? 4711 : 0;
+	w->is_export = seed >= 30;
 	prng_seed(&w->prng, seed);
 	assert_false(testfs_make(w->fs, COMMAND_MKDIR, INODE_ROOT, "a", 0755,
 				 &w->watched));
@@ -212,7 +224,7 @@ static void early_and_late_watchers_see_what_a_walk_saw(void **state)
 	struct world w;
 
 	(void)state;
-	for (uint64_t seed = 0; seed < 30; seed++) {
+	for (uint64_t seed = 0; seed < 50; seed++) {
 		begin_world(&w, seed);
 		for (size_t i = 0; i < STEPS; i++)
 			step(&w, lines[i]);
