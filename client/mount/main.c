@@ -10,9 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/lib/session.h"
 #include "client/mount/setup/background.h"
 #include "client/mount/ops/commit.h"
 #include "client/mount/mount.h"
+#include "client/mount/setup/hostsource.h"
 #include "client/mount/setup/mountctl.h"
 #include "client/mount/setup/mountflags.h"
 #include "client/mount/inotify/inotify_thread.h"
@@ -37,7 +39,9 @@
 #define CLEAN_UP_SEC	 10u
 
 struct options {
-	char *where;
+	char *where;  /* for raftfs_open(), after read_source() */
+	char *typed;  /* a source that names hosts; else NULL */
+	char *config; /* for such a source */
 	char *mountpoint; /* canonical after find_mountpoint() */
 	char *timeout;
 	char *cache;
@@ -62,6 +66,7 @@ struct options {
 	int64_t timeout_ns;
 	uint64_t cache_bytes;
 	int64_t commit_ns;
+	struct hostsource source; /* of `typed` */
 };
 
 static const struct fuse_opt option_table[] = {
@@ -77,6 +82,7 @@ static const struct fuse_opt option_table[] = {
 	{"timeout=%s", offsetof(struct options, timeout), 0},
 	{"cache=%s", offsetof(struct options, cache), 0},
 	{"commit=%s", offsetof(struct options, commit), 0},
+	{"config=%s", offsetof(struct options, config), 0},
 	{"subdir=%s", offsetof(struct options, subdir), 0},
 	{"attr_writeback", offsetof(struct options, attr_writeback), 1},
 	{"sync_dio", offsetof(struct options, sync_dio), 1},
@@ -149,6 +155,8 @@ static void usage(FILE *out)
 	fprintf(out,
 		"usage: raftfs-mount [-dfhV] [-o option[,option]] "
 		"SOCKET|CLUSTERDIR|CONF MOUNTPOINT\n"
+		"       raftfs-mount [-dfhV] [-o option[,option]] "
+		"HOST[,HOST...]:/DIR MOUNTPOINT\n"
 		"       raftfs-mount -u [-flnrv] MOUNTPOINT\n"
 		"       raftfs-mount --sleep pre|post\n"
 		"  -u                  unmount, and wait until everything is "
@@ -157,6 +165,8 @@ static void usage(FILE *out)
 		"sleep hook\n"
 		"  -f                  stay in the foreground\n"
 		"  -d                  foreground, and show every request\n"
+		"  -o config=FILE      with HOST:/DIR: this host's configuration\n"
+		"                      (" RAFTFS_CONF ")\n"
 		"  -o subdir=PATH      mount this directory of the tree (/)\n"
 		"  -o lease            let the kernel keep attributes and names "
 		"until\n"
@@ -184,24 +194,38 @@ static void usage(FILE *out)
 		"  -o ...              any other mount option\n");
 }
 
-/* Mount options that come with every mount; a person's come after. */
-static int add_defaults(struct fuse_args *args, const char *where,
-			unsigned long flags, bool anonymous)
+/* The source for /proc/mounts. `mount -a` compares it with that of fstab. */
+static int add_source(struct fuse_args *args, const struct options *options)
 {
-	char source[512];
+	char text[PATH_MAX];
+	char *escaped = NULL;
+
+	snprintf(text, sizeof(text), "-ofsname=%s",
+		 options->typed != NULL ? options->typed : options->where);
+	/* A list of sockets shows semicolons. */
+	for (char *c = text; options->typed == NULL && (c = strchr(c, ','));)
+		*c = ';';
+	const int result = fuse_opt_add_opt_escaped(&escaped, text) == 0
+				   ? fuse_opt_insert_arg(args, 1, escaped)
+				   : -1;
+
+	free(escaped);
+	return result;
+}
+
+/* Mount options that come with every mount; a person's come after. */
+static int add_defaults(struct fuse_args *args, const struct options *given,
+			bool anonymous)
+{
 	char generic[MOUNTFLAGS_TEXT_BYTES];
 	char options[128];
 
-	snprintf(source, sizeof(source), "-ofsname=%s", where);
-	/* A comma would start the next option. */
-	for (char *c = strchr(source, ','); c != NULL; c = strchr(c, ','))
-		*c = ';';
 	snprintf(options, sizeof(options), "-osubtype=raftfs%s,max_read=%u%s",
 		 anonymous ? "" : ",default_permissions", RAFTFS_WINDOW_BYTES,
 		 geteuid() == 0 ? ",allow_other" : "");
-	mountflags_for_libfuse(flags, generic);
+	mountflags_for_libfuse(given->flags, generic);
 	if (fuse_opt_insert_arg(args, 1, generic) != 0 ||
-	    fuse_opt_insert_arg(args, 1, source) != 0)
+	    add_source(args, given) != 0)
 		return -1;
 	return fuse_opt_insert_arg(args, 2, options);
 }
@@ -217,6 +241,31 @@ static void make_absolute(struct options *options)
 		return;
 	free(options->where);
 	options->where = absolute;
+}
+
+/* For a source that names hosts, `where` becomes the configuration. */
+static int read_source(struct options *options)
+{
+	const bool names_hosts = hostsource_is(options->where);
+
+	if (names_hosts ? options->subdir != NULL : options->config != NULL) {
+		fprintf(stderr, "raftfs-mount: %s\n",
+			names_hosts ? "subdir= cannot be combined with "
+				      "HOST:/DIR; name the directory there"
+				    : "config= needs a source HOST:/DIR");
+		return EXIT_USAGE;
+	}
+	if (!names_hosts)
+		return EXIT_SUCCESS;
+	if (!hostsource_parse(options->where, &options->source))
+		return EXIT_USAGE;
+	options->typed = options->where;
+	options->where =
+		strdup(options->config != NULL ? options->config : RAFTFS_CONF);
+	if (options->where == NULL)
+		return EXIT_FAILURE;
+	return hostsource_has_joined(options->where) ? EXIT_SUCCESS
+						     : EXIT_UNREACHABLE;
 }
 
 /* At boot, mounts and the node start at the same time. */
@@ -240,6 +289,7 @@ static int connect_cluster(const struct options *options, struct raftfs **fs)
 		fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
 		return EXIT_UNREACHABLE;
 	}
+	channel_set_hosts(&(*fs)->channel, &options->source.hosts);
 	raftfs_set_timeout(*fs, timeout_ns);
 	if (connect_within(*fs, options->wait ? timeout_ns : 0) == RFS_ERR_OK)
 		return EXIT_SUCCESS;
@@ -261,6 +311,17 @@ static int enter_subdir(const char *path, struct mount *mount)
 	fprintf(stderr, "raftfs-mount: cannot mount the directory %s: %s\n",
 		path, *raftfs_reason() ? raftfs_reason() : strerror(eno));
 	return is_refused ? EXIT_FAILURE : EXIT_UNREACHABLE;
+}
+
+/* The directory of a source that names hosts becomes the option subdir. */
+static int find_subdir(struct options *options, struct raftfs *fs)
+{
+	const char *path = hostsource_subdir(&options->source, fs);
+
+	if (path == NULL ||
+	    (*path != '\0' && (options->subdir = strdup(path)) == NULL))
+		return EXIT_FAILURE;
+	return EXIT_SUCCESS;
 }
 
 static int check_remote(struct mount *mount)
@@ -661,6 +722,8 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	const int64_t commit_ns = options->commit_ns;
 	int status = find_mountpoint(options);
 
+	if (status == EXIT_SUCCESS)
+		status = read_source(options);
 	if (status != EXIT_SUCCESS)
 		return status;
 	log_init("raftfs-mount", NULL);
@@ -675,6 +738,8 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	/* A hold combines these changes itself. */
 	mount.attr_writeback = options->attr_writeback && commit_ns == 0;
 	status = connect_cluster(options, &mount.fs);
+	if (status == EXIT_SUCCESS && options->typed != NULL)
+		status = find_subdir(options, mount.fs);
 	/* Before check_remote(): no kernel has checked this path. */
 	if (status == EXIT_SUCCESS && options->subdir != NULL)
 		status = enter_subdir(options->subdir, &mount);
@@ -685,8 +750,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	if (status == EXIT_SUCCESS)
 		deleg_init(&mount.hold, &mount.cache, &mount.files, commit_ns);
 	if (status == EXIT_SUCCESS &&
-	    add_defaults(args, options->where, options->flags,
-			 mount.anonymous) != 0)
+	    add_defaults(args, options, mount.anonymous) != 0)
 		status = EXIT_FAILURE;
 	lockops_init(&mount);
 	mount.orphans.locks = &mount.locks;
@@ -721,6 +785,8 @@ static int mount_main(int argc, char **argv)
 				 : mount_anew(&args, &options);
 out:
 	free(options.where);
+	free(options.typed);
+	free(options.config);
 	free(options.cache);
 	free(options.commit);
 	free(options.subdir);

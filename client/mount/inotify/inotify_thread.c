@@ -107,6 +107,8 @@ enum rfs_err inotify_thread_open(struct inotify_thread *notify,
 
 	if (err != RFS_ERR_OK)
 		return err;
+	channel_set_hosts(&notify->fs->channel,
+			  &mount_fs->channel.endpoints.known.hosts);
 	subdir_share(mount_fs, notify->fs);
 	/* A remote mount watches for all its users, also if root is squashed.
 	 */

@@ -56,8 +56,7 @@ static void fill(struct mount *mount, const struct raftfs_attr *attr,
 	*entry = (struct fuse_entry_param){
 		.ino = node_id,
 		/* Only numbers of the past are used again, with their tag. */
-		.generation =
-			pastino_is(node_id) ? (uint32_t)attr->version : 0,
+		.generation = pastino_is(node_id) ? (uint32_t)attr->version : 0,
 		.attr_timeout = attr_timeout_s,
 		.entry_timeout = entry_timeout_s,
 	};

@@ -1,0 +1,123 @@
+/* Splits the source, and relates its directory to the client's. */
+#include "client/mount/setup/hostsource.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/lib/relocate.h"
+#include "client/lib/session.h"
+
+#define DEFAULT_KEY "/etc/raftfs/node.key"
+
+static bool is_missing(const char *path)
+{
+	return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
+bool hostsource_is(const char *text)
+{
+	const char *slash = strchr(text, '/');
+	char first[PATH_MAX];
+
+	if (slash == NULL || slash == text || slash[-1] != ':' ||
+	    access(text, F_OK) == 0)
+		return false;
+	snprintf(first, sizeof(first), "%.*s", (int)strcspn(text, ","), text);
+	const char *ending = strrchr(first, '.');
+
+	return ending == NULL || strcmp(ending, ".sock") != 0 ||
+	       strchr(first, '/') != NULL;
+}
+
+/* Drops "." and needless slashes. False: there is a "..". */
+static bool copy_dir(const char *text, char *dir)
+{
+	for (text += strspn(text, "/"); *text != '\0';
+	     text += strspn(text, "/")) {
+		const size_t bytes = strcspn(text, "/");
+
+		if (bytes == 2 && memcmp(text, "..", 2) == 0)
+			return false;
+		if (bytes != 1 || *text != '.') {
+			*dir++ = '/';
+			dir = mempcpy(dir, text, bytes);
+		}
+		text += bytes;
+	}
+	*dir = '\0';
+	return true;
+}
+
+bool hostsource_parse(const char *text, struct hostsource *source)
+{
+	const char *dir = strchr(text, '/');
+	char *hosts = strndup(text, (size_t)(dir - text) - 1);
+	bool good = hosts != NULL && known_parse_hosts(hosts, &source->hosts);
+
+	free(hosts);
+	if (!good) {
+		fprintf(stderr,
+			"raftfs-mount: %s: expected up to %d of HOST, "
+			"HOST:PORT "
+			"or [IPV6]:PORT with commas between, then :/DIR\n",
+			text, KNOWN_HOSTS_MAX);
+		return false;
+	}
+	if (strlen(dir) < sizeof(source->dir) && copy_dir(dir, source->dir))
+		return true;
+	fprintf(stderr,
+		"raftfs-mount: %s: the directory is too long or contains "
+		"\"..\"\n",
+		text);
+	return false;
+}
+
+/* The package raftfs brings a configuration, but no key. Other faults of the
+ * file are left to raftfs_open(). */
+static bool lacks_key(const char *config_path)
+{
+	static struct config config; /* large */
+
+	if (config_load_any(config_path, NULL, &config) != RFS_ERR_OK)
+		return strcmp(config_path, RAFTFS_CONF) == 0 &&
+		       is_missing(DEFAULT_KEY);
+	relocate(&config);
+	return is_missing(config.key_file);
+}
+
+bool hostsource_has_joined(const char *config_path)
+{
+	const bool has_file = !is_missing(config_path);
+
+	if (has_file && !lacks_key(config_path))
+		return true;
+	fprintf(stderr,
+		"raftfs-mount: this host has not joined a cluster: %s %s.\n"
+		"On a node, run \"raftfs client add NAME\"; then run here the "
+		"command \"raftfs join HOST TOKEN\" that it prints.\n",
+		config_path,
+		has_file ? "names no key that exists" : "does not exist");
+	return false;
+}
+
+const char *hostsource_subdir(const struct hostsource *source,
+			      struct raftfs *fs)
+{
+	if (!session_is_remote(fs))
+		return source->dir;
+	const char *root = fs->channel.export.allow.path;
+	const size_t bytes = strcmp(root, "/") == 0 ? 0 : strlen(root);
+
+	if (strncmp(source->dir, root, bytes) == 0 &&
+	    (source->dir[bytes] == '/' || source->dir[bytes] == '\0'))
+		return source->dir + bytes;
+	fprintf(stderr,
+		"raftfs-mount: %s: this client may mount only %s, or a "
+		"directory "
+		"below it\n",
+		source->dir[0] != '\0' ? source->dir : "/", root);
+	return NULL;
+}
