@@ -64,6 +64,8 @@ enum frame_type {
 	FRAME_FILES_REPLY,
 	FRAME_FILES_HELLO = 420, /* of a remote client; no body */
 	FRAME_FILES_WELCOME,
+	/* membership.proto: storaged to timesyncd */
+	FRAME_ROLL = 422,
 	/* enroll.proto: a host that joins to storaged */
 	FRAME_JOIN_REQUEST = 440,
 	FRAME_JOIN_REPLY,

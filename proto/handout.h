@@ -41,6 +41,8 @@ enum handout_kind {
 				 * SupervisorStatus of control.proto, read-only */
 	HANDOUT_NAMES = 30,	/* [all; at the start and each change, if there are
 				 * any] addresses of names: common/os/names.h */
+	HANDOUT_ROLL = 40,	/* [storaged, timesyncd] like LINK, for the members
+				 * and clients: timesyncd/rollfeed.h */
 	HANDOUT_LOG = 210,	/* [all, after a rotation] the new log file */
 };
 

@@ -135,7 +135,8 @@ static void try_next_address(struct link *link)
 			 "cannot resolve the name: %s", names_fault(host));
 	else if (!link->on_fallback && picked[0] != '\0')
 		snprintf(link->why_down, sizeof(link->why_down), "%s at %s",
-			 failure[0] != '\0' ? failure : "no connection", picked);
+			 failure[0] != '\0' ? failure : "no connection",
+			 picked);
 	names_pick(host, true, picked);
 }
 

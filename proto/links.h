@@ -4,8 +4,8 @@
  *	waiting -> dialling -> greeting -> ready		(dialled)
  *	   ^------ closed or refused: again after 50 ms, 100 ms .. 1 s
  *
- * If the peer has a host name, each failure has it looked up again, and the next
- * attempt goes to its next address (common/os/names.h).
+ * If the peer has a host name, each failure has it looked up again, and the
+ * next attempt goes to its next address (common/os/names.h).
  *
  * A node speaks over the connection that it dialled. Over the accepted one it
  * only answers. A hello is the first frame on each connection; it decides who

@@ -118,7 +118,8 @@ const struct config_node *membership_find(const struct membership *membership,
 					  const uint8_t key[CONFIG_KEY_BYTES])
 {
 	for (uint32_t i = 0; i < membership->count; i++)
-		if (memcmp(membership->nodes[i].key, key, CONFIG_KEY_BYTES) == 0)
+		if (memcmp(membership->nodes[i].key, key, CONFIG_KEY_BYTES) ==
+		    0)
 			return &membership->nodes[i];
 	return NULL;
 }

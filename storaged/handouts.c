@@ -47,6 +47,9 @@ static bool take(void *ctx, const struct handout *handout, int fd)
 	case HANDOUT_LINK:
 		raftd_link_set_link(s->raftd_link, fd);
 		return true;
+	case HANDOUT_ROLL:
+		herald_set_link(&s->herald, fd);
+		return true;
 	case HANDOUT_STATUS:
 		reports_set_supervisor(s->reports, fd);
 		return false;

@@ -465,6 +465,7 @@ static bool make_server(struct storaged *s)
 		.rt = &s->rt,
 		.state = s->state,
 		.ticketing = s->ticketing,
+		.roll = &s->roll,
 	};
 	s->serve = serve_new(&(struct serve_deps){
 		.rt = &s->rt,
@@ -612,6 +613,7 @@ void parts_free(struct storaged *s)
 {
 	end_requests(s);
 	housekeeping_free(s->housekeeping);
+	herald_fini(&s->herald);
 	serve_relay_free(s->serve_relay);
 	views_free(s->views);
 	mutations_free(s->mutations);

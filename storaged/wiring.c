@@ -50,13 +50,16 @@ void wiring_fail(void *ctx, enum rfs_err why)
 
 void wiring_follow_clients(struct storaged *s)
 {
-	if (roll_follow(&s->roll))
-		serve_reloaded(s->serve);
+	if (!roll_follow(&s->roll))
+		return;
+	serve_reloaded(s->serve);
+	herald_tell_timesyncd(&s->herald);
 }
 
 static void tell_members(struct storaged *s)
 {
 	serve_tell_members(s->serve);
+	herald_tell_timesyncd(&s->herald);
 }
 
 /* --- what the state reports --- */

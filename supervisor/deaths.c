@@ -49,7 +49,8 @@ void deaths_tell(const struct config *config, const struct node_key *key,
 		const char *address;
 
 		for (uint32_t k = 0;
-		     peer != self && (address = names_address(peer->address, k));
+		     peer != self &&
+		     (address = names_address(peer->address, k));
 		     k++)
 			tell(peer, address, image);
 	}

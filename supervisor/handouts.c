@@ -82,23 +82,24 @@ static void hand_page(struct child *child, enum order_thing thing)
 	     writer ? slot->fd : slot->reader_fd);
 }
 
-/* A new stream between raftd and storaged, when both run. */
-static void hand_link(struct supervisor *supervisor)
+/* A new stream between storaged and another child, when both run. */
+static void hand_link(struct supervisor *supervisor, enum order_child which,
+		      enum handout_kind kind)
 {
-	struct child *raftd = &supervisor->children[ORDER_RAFTD];
+	struct child *other = &supervisor->children[which];
 	struct child *storaged = &supervisor->children[ORDER_STORAGED];
 	int ends[2];
 
-	if (raftd->channel_fd < 0 || storaged->channel_fd < 0)
+	if (other->channel_fd < 0 || storaged->channel_fd < 0)
 		return;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0,
 		       ends) != 0) {
-		log_errno("link of raftd and storaged");
+		log_errno("link of %s and storaged", supervisor_names[which]);
 		return;
 	}
-	supervisor->link_generation++;
-	hand(raftd, HANDOUT_LINK, supervisor->link_generation, ends[0]);
-	hand(storaged, HANDOUT_LINK, supervisor->link_generation, ends[1]);
+	supervisor->link_generation += kind == HANDOUT_LINK;
+	hand(other, kind, supervisor->link_generation, ends[0]);
+	hand(storaged, kind, supervisor->link_generation, ends[1]);
 	close(ends[0]);
 	close(ends[1]);
 }
@@ -152,7 +153,9 @@ enum rfs_err handouts_start(struct supervisor *supervisor,
 	if (which == ORDER_RAFTD)
 		hand_written(child);
 	if (order_renews(which, ORDER_LINK))
-		hand_link(supervisor);
+		hand_link(supervisor, ORDER_RAFTD, HANDOUT_LINK);
+	if (which == ORDER_TIMESYNCD || which == ORDER_STORAGED)
+		hand_link(supervisor, ORDER_TIMESYNCD, HANDOUT_ROLL);
 	hand(child, HANDOUT_START, 0, -1);
 	if (order_renews(which, ORDER_CLOCK_PAGE))
 		hand_siblings(supervisor, which, ORDER_CLOCK_PAGE);

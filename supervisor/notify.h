@@ -21,8 +21,8 @@ struct notify {
 	bool ready;
 	bool stopping;
 	bool watchdog;
-	uint64_t members_index; /* "X_MEMBERS=7": raftd wrote members.conf as
-				 * of this log entry; 0: nothing said */
+	uint64_t members_index;	 /* "X_MEMBERS=7": raftd wrote members.conf as
+				  * of this log entry; 0: nothing said */
 	char lookup[HOST_BYTES]; /* "X_LOOKUP=": a host name; "": none */
 	bool has_status;
 	char status[NOTIFY_STATUS_MAX];	 /* printable, one line */

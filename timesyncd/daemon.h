@@ -36,6 +36,7 @@ struct daemon {
 	struct timesync *timesync;
 	struct peers *peers;
 	struct tiers *tiers;
+	int roll_fd; /* HANDOUT_ROLL, until there is `tiers`; 0: none */
 	struct config *followed; /* NULL: this host is a node (standalone.c) */
 	struct references *references;
 	struct ntpserve *ntpserve; /* NULL: off */
@@ -84,7 +85,8 @@ void daemon_settings(struct timesync_config *settings,
 RFS_MUST_USE enum rfs_err standalone_init(struct daemon *daemon,
 					  const char *config_path);
 RFS_MUST_USE enum rfs_err standalone_publish(struct daemon *daemon);
-/* Reloads the configuration if SIGHUP has come. */
+/* Reloads the configuration if SIGHUP has come, and applies the members that a
+ * follower has learned. */
 void standalone_look(struct daemon *daemon);
 
 /* Run until SIGTERM or the channel ends; exit code of the process. The first

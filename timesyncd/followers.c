@@ -22,6 +22,8 @@
 #define POLL_MAX_NS	   (3600 * NS_PER_SEC)
 /* With name and address, a description must fit a HOSTS packet. */
 #define REPORT_BYTES_MAX 180u
+/* Of the members' image, in one HOSTS packet. */
+#define PART_BYTES (TIERPACKET_BODY_MAX - 16)
 
 struct admitted {
 	char name[CONFIG_NAME_MAX];
@@ -65,6 +67,9 @@ struct followers {
 	struct bucket refusals;
 	int64_t complained_ns;
 	struct followers_counters counters;
+	bool has_members;
+	uint64_t members_index, members_cluster;
+	struct bytes members_image;
 };
 
 /* A request whose MAC fits. */
@@ -282,6 +287,20 @@ static void send_cookie(struct followers *f, const struct request *request)
 	respond(f, request, TIERPACKET_COOKIE, &body);
 }
 
+/* With many relays above, the packet may have no room for this. */
+static void name_members(const struct followers *f,
+			 DistributedFs__TierBody *body)
+{
+	DistributedFs__TierBody longer = *body;
+
+	longer.has_members = f->has_members;
+	longer.members_index = f->members_index;
+	longer.members_cluster = f->members_cluster;
+	if (distributed_fs__tier_body__get_packed_size(&longer) <=
+	    TIERPACKET_BODY_MAX)
+		*body = longer;
+}
+
 static void send_answer(struct followers *f, const struct request *request,
 			struct session *session)
 {
@@ -306,6 +325,7 @@ static void send_answer(struct followers *f, const struct request *request,
 	session->t3_ns = clock_raw_ns();
 	answer.t3_ns = session->t3_ns;
 	tierpacket_put_reply(&body, &answer, scratch);
+	name_members(f, &body);
 	respond(f, request, TIERPACKET_ANSWER, &body);
 }
 
@@ -397,6 +417,40 @@ static void send_hosts(struct followers *f, const struct request *request,
 	respond(f, request, TIERPACKET_HOSTS, &body);
 }
 
+/* -- the members ----------------------------------------------------------- */
+
+void followers_set_members(struct followers *f,
+			   const struct membership *members, struct bytes image)
+{
+	const bool is_news =
+		members->count > 0 &&
+		(!f->has_members || f->members_index != members->index ||
+		 f->members_cluster != members->cluster);
+
+	f->has_members = members->count > 0;
+	f->members_index = members->index;
+	f->members_cluster = members->cluster;
+	f->members_image = image;
+	if (is_news)
+		followers_nudge(f);
+}
+
+static void send_members(struct followers *f, const struct request *request,
+			 uint32_t place)
+{
+	DistributedFs__TierBody body = DISTRIBUTED_FS__TIER_BODY__INIT;
+	const struct bytes image = f->members_image;
+
+	if (place < image.bytes) {
+		const size_t left = image.bytes - place;
+
+		body.members_part.data = (uint8_t *)image.data + place;
+		body.members_part.len = left > PART_BYTES ? PART_BYTES : left;
+		body.place = left > PART_BYTES ? place + PART_BYTES : 0;
+	}
+	respond(f, request, TIERPACKET_HOSTS, &body);
+}
+
 /* -- packets in ------------------------------------------------------------ */
 
 static struct admitted *find_key(struct followers *f, uint32_t tag)
@@ -471,7 +525,10 @@ static void serve(struct followers *f, const struct request *request,
 
 	session->heard_ns = request->arrival_ns;
 	if (body != NULL && request->head->kind == TIERPACKET_LIST) {
-		send_hosts(f, request, body->place);
+		if (body->has_members)
+			send_members(f, request, body->place);
+		else
+			send_hosts(f, request, body->place);
 	} else if (body != NULL && body->host != NULL &&
 		   distributed_fs__tier_body__get_packed_size(body) <=
 			   REPORT_BYTES_MAX) {

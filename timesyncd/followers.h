@@ -11,6 +11,7 @@
 
 #include "common/shiftline.h"
 #include "common/units.h"
+#include "proto/membership.h"
 #include "timesyncd/tierpacket.h"
 #include "timesyncd/udp.h"
 
@@ -50,6 +51,12 @@ void followers_free(struct followers *followers);
 /* Admits the keys of this configuration. The sessions of other keys end. */
 void followers_configure(struct followers *followers,
 			 const struct config *config, int64_t raw_ns);
+
+/* Answers name this membership from now on. A node also serves its image, which
+ * is borrowed until the next call; a relay has none. */
+void followers_set_members(struct followers *followers,
+			   const struct membership *members,
+			   struct bytes image);
 
 /* An ASK or a LIST that arrived at arrival_ns (raw). */
 void followers_take(struct followers *followers,

@@ -85,6 +85,12 @@ static bool take(void *ctx, const struct handout *handout, int fd)
 	case HANDOUT_SHIFT_READER:
 		err = shown_take_page(&daemon->shown, fd);
 		break;
+	case HANDOUT_ROLL:
+		if (daemon->tiers != NULL)
+			tiers_set_roll_link(daemon->tiers, fd);
+		else
+			daemon->roll_fd = fd;
+		return true;
 	case HANDOUT_PATHS:
 		paths_take(&daemon->paths, fd);
 		break;

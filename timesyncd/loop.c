@@ -453,6 +453,8 @@ static enum rfs_err open_tiers(struct daemon *daemon,
 	tiers_configure(daemon->tiers,
 			daemon->followed ? daemon->followed : &daemon->config,
 			&daemon->settings);
+	if (daemon->roll_fd > 0)
+		tiers_set_roll_link(daemon->tiers, daemon->roll_fd);
 	if (daemon->followed != NULL)
 		timesync_configure(daemon->timesync, &daemon->settings);
 	return RFS_ERR_OK;

@@ -47,8 +47,9 @@ struct link_asked {
 struct peer_link {
 	struct peers *peers;
 	uint32_t id;
-	struct udp_peer to;	       /* for our questions */
-	struct sockaddr_storage asker; /* for answers: its last question's source */
+	struct udp_peer to; /* for our questions */
+	struct sockaddr_storage
+		asker; /* for answers: its last question's source */
 	socklen_t asker_bytes;
 	struct auth auth;
 	uint8_t boot[TIMEPACKET_BOOT_BYTES];

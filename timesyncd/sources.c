@@ -15,6 +15,8 @@ _Static_assert(FOLLOWER_CANDIDATES_MAX >= CONFIG_NODES_MAX + CONFIG_CLIENTS_MAX,
 /* A server that answers each request with a new cookie gets no more than this.
  */
 #define SENDS_MAX 3
+/* After so many in a row, a source is asked at its other address. */
+#define MISSES_MAX 3
 
 struct question {
 	struct link *link;
@@ -35,7 +37,10 @@ struct link {
 	struct auth auth;
 	struct udp_peer to;
 	uint8_t cookie[TIMEPACKET_BOOT_BYTES];
-	struct question time, list;
+	struct question time, list, fetch;
+	char second_address[HOST_BYTES];
+	uint16_t second_port; /* 0: there is no other address */
+	uint32_t misses;
 	struct timesync_exchange last;
 	uint64_t last_nonce; /* of the last ANSWER; 0: none */
 	bool nudged;	     /* since then */
@@ -132,6 +137,7 @@ static void send_question(struct question *question)
 		body.host = &self;
 	}
 	body.place = question->place;
+	body.has_members = question == &link->fetch;
 	tierpacket_seal(packet, &link->auth, &head, &body);
 	question->nonce = head.nonce;
 	question->sends++;
@@ -158,6 +164,32 @@ static void end(struct question *question)
 	ev_timer_stop(question->link->sources->loop, &question->timeout);
 }
 
+void sources_set_second(struct sources *s, uint32_t id,
+			const char address[HOST_BYTES], uint16_t port)
+{
+	struct link *link = by_id(s, id);
+
+	if (link == NULL || (port == link->source.port &&
+			     strcmp(address, link->source.address) == 0))
+		return;
+	memcpy(link->second_address, address, HOST_BYTES);
+	link->second_port = port;
+}
+
+static void note_miss(struct link *link)
+{
+	const struct source first = link->source;
+
+	if (link->second_port == 0 || ++link->misses < MISSES_MAX)
+		return;
+	link->misses = 0;
+	memcpy(link->source.address, link->second_address, HOST_BYTES);
+	link->source.port = link->second_port;
+	memcpy(link->second_address, first.address, HOST_BYTES);
+	link->second_port = first.port;
+	udp_peer_set(&link->to, link->source.address, link->source.port);
+}
+
 static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	struct question *question = timer->data;
@@ -168,7 +200,10 @@ static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)events;
 	end(question);
 	udp_peer_follow(&link->to, true);
-	if (question->kind == TIERPACKET_LIST)
+	note_miss(link);
+	if (question == &link->fetch)
+		host->fetched(host->ctx, link->source.id, NULL);
+	else if (question == &link->list)
 		host->listed(host->ctx, link->source.id, NULL);
 	else
 		host->missed(host->ctx, link->source.id, question->probe);
@@ -191,6 +226,16 @@ void sources_list(struct sources *s, uint32_t id, uint32_t place,
 	CHECK(link != NULL);
 	link->list.place = place;
 	begin(&link->list, timeout_ns);
+}
+
+void sources_fetch(struct sources *s, uint32_t id, uint32_t place,
+		   int64_t timeout_ns)
+{
+	struct link *link = by_id(s, id);
+
+	CHECK(link != NULL);
+	link->fetch.place = place;
+	begin(&link->fetch, timeout_ns);
 }
 
 void sources_departed(struct sources *s, const struct timepacket_head *head,
@@ -295,6 +340,9 @@ static bool on_answer(struct link *link, const struct timepacket_head *head,
 		    (struct bytes){body->promise.data, body->promise.len},
 		    &link->source.promise))
 		link->source.promise = (struct shiftline_promise){0};
+	if (body->has_members)
+		host->hinted(host->ctx, exchange.peer, body->members_index,
+			     body->members_cluster);
 	if (refines)
 		host->refined(host->ctx, &before);
 	host->heard(host->ctx, exchange.peer, &offer, round_trip_ns(&exchange),
@@ -313,16 +361,22 @@ static bool on_body(struct question *question,
 
 	if (body == NULL)
 		return false;
+	link->misses = 0;
 	if (head->kind == TIERPACKET_HOSTS && question == &link->list) {
 		end(question);
 		host->listed(host->ctx, link->source.id, body);
 		return true;
 	}
-	if (head->kind == TIERPACKET_COOKIE)
+	if (head->kind == TIERPACKET_HOSTS && question == &link->fetch) {
+		end(question);
+		host->fetched(host->ctx, link->source.id, body);
+		good = true;
+	} else if (head->kind == TIERPACKET_COOKIE) {
 		good = on_cookie(question, body, arrival_ns);
-	else if (head->kind == TIERPACKET_ANSWER && question == &link->time &&
-		 !question->probe)
+	} else if (head->kind == TIERPACKET_ANSWER && question == &link->time &&
+		   !question->probe) {
 		good = on_answer(link, head, body, arrival_ns);
+	}
 	tierpacket_free(body);
 	return good;
 }
@@ -345,7 +399,9 @@ bool sources_take(struct sources *s, const struct timepacket_head *head,
 		s->host.nudged(s->host.ctx, link->source.id);
 		return true;
 	}
-	question = head->nonce == link->list.nonce ? &link->list : &link->time;
+	question = head->nonce == link->list.nonce    ? &link->list
+		   : head->nonce == link->fetch.nonce ? &link->fetch
+						      : &link->time;
 	if (head->nonce != question->nonce)
 		return false;
 	if (head->kind == TIERPACKET_REFUSAL)
@@ -392,6 +448,7 @@ static struct link *take_link(struct sources *s, const struct source *source)
 			: source->id;
 	init_question(&link->time, link, TIERPACKET_ASK);
 	init_question(&link->list, link, TIERPACKET_LIST);
+	init_question(&link->fetch, link, TIERPACKET_LIST);
 	return link;
 }
 
@@ -408,6 +465,8 @@ static struct link *link_for(struct sources *s, const struct config *config,
 	source->id = link->source.id;
 	source->promise = link->source.promise;
 	link->source = *source;
+	link->second_port = 0;
+	end(&link->fetch);
 	udp_peer_set(&link->to, source->address, source->port);
 	if (memcmp(link->key, key, sizeof(link->key)) != 0) {
 		memcpy(link->key, key, sizeof(link->key));
@@ -424,6 +483,7 @@ static void free_links(struct sources *s)
 
 		end(&link->time);
 		end(&link->list);
+		end(&link->fetch);
 		auth_fini(&link->auth);
 		free(link);
 	}

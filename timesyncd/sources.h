@@ -47,6 +47,12 @@ struct sources_host {
 	void (*nudged)(void *ctx, uint32_t id);
 	/* A HOSTS packet, which the callee frees; NULL: no answer. */
 	void (*listed)(void *ctx, uint32_t id, DistributedFs__TierBody *body);
+	/* An answer names this membership; `heard` follows. */
+	void (*hinted)(void *ctx, uint32_t id, uint64_t index,
+		       uint64_t cluster);
+	/* A HOSTS packet, borrowed; NULL: no answer. */
+	void (*fetched)(void *ctx, uint32_t id,
+			const DistributedFs__TierBody *body);
 };
 
 /* NULL: out of memory. key is borrowed for the object's life. */
@@ -56,6 +62,11 @@ void sources_free(struct sources *sources);
 
 /* Links that stay keep their requests. Those of the others get no callback. */
 void sources_configure(struct sources *sources, const struct config *config);
+
+/* Until the next sources_configure(): this source has another address, too.
+ * They take turns while it is silent. */
+void sources_set_second(struct sources *sources, uint32_t id,
+			const char address[HOST_BYTES], uint16_t port);
 
 /* By index, or by id. NULL: there is none. Valid until sources_configure(). */
 const struct source *sources_at(const struct sources *sources, uint32_t index);
@@ -69,6 +80,10 @@ void sources_ask(struct sources *sources, uint32_t id, bool probe,
 /* One page of the source's followers; `listed` follows. */
 void sources_list(struct sources *sources, uint32_t id, uint32_t place,
 		  int64_t timeout_ns);
+
+/* The members' image from byte `place` on; `fetched` follows. */
+void sources_fetch(struct sources *sources, uint32_t id, uint32_t place,
+		   int64_t timeout_ns);
 
 /* Any packet but an ASK or a LIST. False: it was not awaited, or is forged. */
 bool sources_take(struct sources *sources, const struct timepacket_head *head,

@@ -121,11 +121,22 @@ static const char *needs_restart(const struct daemon *daemon,
 	return same_nodes(old, file) ? NULL : "a node section";
 }
 
+static void follow_members(struct daemon *daemon)
+{
+	memset(daemon->settings.peer_drift_ppb, 0,
+	       sizeof(daemon->settings.peer_drift_ppb));
+	tiers_configure(daemon->tiers, daemon->followed, &daemon->settings);
+	timesync_configure(daemon->timesync, &daemon->settings);
+	step_tick(daemon);
+}
+
 void standalone_look(struct daemon *daemon)
 {
 	struct config *file;
 	const char *fixed;
 
+	if (tiers_has_learned(daemon->tiers))
+		follow_members(daemon);
 	if (!reload_asked)
 		return;
 	reload_asked = 0;

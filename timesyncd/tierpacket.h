@@ -3,6 +3,7 @@
  *
  *	ASK   what time is it?  -> ANSWER   a TimeReply, and my offer
  *	LIST  who follows you?  -> HOSTS    some of them
+ *	LIST  with has_members  -> HOSTS    a part of the members' image
  *	either, without a valid cookie -> COOKIE   a new cookie, and my offer
  *	either, with a wrong key       -> REFUSAL  the header alone, no MAC
  *	after an ANSWER, at most once:    NUDGE    my offer has changed; ask

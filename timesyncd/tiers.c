@@ -11,6 +11,8 @@
 #include "common/os/log.h"
 #include "timesyncd/core/scale.h"
 #include "timesyncd/followers.h"
+#include "timesyncd/learner.h"
+#include "timesyncd/rollfeed.h"
 #include "timesyncd/sources.h"
 #include "timesyncd/survey.h"
 
@@ -30,6 +32,9 @@ struct tiers {
 	struct survey *survey;
 	struct followers *followers; /* NULL on a leaf */
 	struct follower follower;
+	const struct config *file;
+	struct learner learner; /* on a follower */
+	struct rollfeed feed;	/* on a node */
 	bool follows;
 	char site[CONFIG_NAME_MAX];
 	uint32_t site_tag;
@@ -231,6 +236,22 @@ static void on_nudged(void *ctx, uint32_t id)
 static void on_listed(void *ctx, uint32_t id, DistributedFs__TierBody *body)
 {
 	survey_take(((struct tiers *)ctx)->survey, id, body);
+}
+
+static void on_hinted(void *ctx, uint32_t id, uint64_t index, uint64_t cluster)
+{
+	learner_hinted(&((struct tiers *)ctx)->learner, id, index, cluster);
+}
+
+static void on_fetched(void *ctx, uint32_t id,
+		       const DistributedFs__TierBody *body)
+{
+	learner_fetched(&((struct tiers *)ctx)->learner, id, body);
+}
+
+bool tiers_has_learned(const struct tiers *tiers)
+{
+	return tiers->learner.has_news;
 }
 
 void tiers_ask(struct tiers *tiers, uint32_t id, int64_t timeout_ns)
@@ -451,7 +472,45 @@ static void list_candidates(struct tiers *tiers,
 	settings->story = (struct story){.line = story_line, .ctx = tiers};
 }
 
-void tiers_configure(struct tiers *tiers, const struct config *config,
+/* The clients of the roll are added to `config`. */
+static void admit(struct tiers *tiers, struct config *config)
+{
+	const DistributedFs__Roll *roll = tiers->feed.roll;
+	struct membership members = tiers->learner.learned;
+	struct bytes image = {NULL, 0};
+
+	if (roll != NULL) {
+		image = (struct bytes){roll->members.data, roll->members.len};
+		(void)membership_decode(image, config->cluster_id, &members);
+	}
+	rollfeed_add_clients(&tiers->feed, config);
+	followers_configure(tiers->followers, config, clock_raw_ns());
+	followers_set_members(tiers->followers, &members, image);
+}
+
+/* Valid until the next call. */
+static struct config *copy_file(const struct tiers *tiers)
+{
+	static struct config copy;
+
+	copy = *tiers->file;
+	return &copy;
+}
+
+static void on_roll(void *ctx)
+{
+	struct tiers *tiers = ctx;
+
+	if (tiers->followers != NULL)
+		admit(tiers, copy_file(tiers));
+}
+
+void tiers_set_roll_link(struct tiers *tiers, int fd)
+{
+	rollfeed_set_link(&tiers->feed, tiers->host.loop, fd);
+}
+
+void tiers_configure(struct tiers *tiers, const struct config *file,
 		     struct timesync_config *settings)
 {
 	const struct followers_host host = {
@@ -462,19 +521,25 @@ void tiers_configure(struct tiers *tiers, const struct config *config,
 		.describe = describe,
 		.send = send_packet,
 	};
-	bool serves = !config->is_client ||
-		      config_client_named(config, config->self)->time_port != 0;
+	bool serves = !file->is_client ||
+		      config_client_named(file, file->self)->time_port != 0;
+	struct config *config;
 
+	tiers->file = file;
+	config = copy_file(tiers);
 	tiers->follows = config->is_client;
 	tiers->timeout_ns = config->time_sync.timeout_ns;
 	memcpy(tiers->site, config->time_sync.site, sizeof(tiers->site));
 	tiers->site_tag = tierpacket_tag(config->cluster_id, tiers->site);
 	survey_end(tiers->survey);
+	if (tiers->follows)
+		learner_configure(&tiers->learner, tiers->sources, config);
 	sources_configure(tiers->sources, config);
+	learner_add_addresses(&tiers->learner);
 	if (serves && tiers->followers == NULL)
 		tiers->followers = followers_new(tiers->host.key, &host);
 	if (tiers->followers != NULL)
-		followers_configure(tiers->followers, config, clock_raw_ns());
+		admit(tiers, config);
 	else if (serves)
 		log_error("cannot serve followers: out of memory");
 	if (tiers->follows)
@@ -493,6 +558,8 @@ struct tiers *tiers_new(const struct tiers_host *host)
 		.missed = on_missed,
 		.nudged = on_nudged,
 		.listed = on_listed,
+		.hinted = on_hinted,
+		.fetched = on_fetched,
 	};
 	const struct peers_guest guest = {tiers, on_arrived, on_departed};
 
@@ -506,6 +573,7 @@ struct tiers *tiers_new(const struct tiers_host *host)
 		return NULL;
 	}
 	tiers->host = *host;
+	tiers->feed = (struct rollfeed){.changed = on_roll, .ctx = tiers};
 	follower_init(&tiers->follower, host->seed);
 	peers_share(host->peers, &guest);
 	return tiers;
@@ -515,6 +583,7 @@ void tiers_free(struct tiers *tiers)
 {
 	if (tiers == NULL)
 		return;
+	rollfeed_fini(&tiers->feed);
 	followers_free(tiers->followers);
 	survey_free(tiers->survey);
 	sources_free(tiers->sources);

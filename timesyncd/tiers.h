@@ -35,9 +35,15 @@ void tiers_free(struct tiers *tiers);
 
 /* At the start and at each reload, before `settings` go to the core: on a
  * follower it enters the present sources there. config is the whole file, and
- * is borrowed for the call. */
+ * is borrowed until the next call. */
 void tiers_configure(struct tiers *tiers, const struct config *config,
 		     struct timesync_config *settings);
+
+/* True: this follower has learned members, and needs tiers_configure(). */
+bool tiers_has_learned(const struct tiers *tiers);
+
+/* Takes the descriptor of HANDOUT_ROLL. */
+void tiers_set_roll_link(struct tiers *tiers, int fd);
 
 /* After each step of the core. True: step it by *event. */
 bool tiers_stepped(struct tiers *tiers, struct timesync_event *event);

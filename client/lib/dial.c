@@ -32,7 +32,7 @@ enum outcome {
 struct attempt {
 	struct round *round;
 	const struct known_target *target;
-	const struct config_node *member;     /* expected, then found; or NULL */
+	const struct config_node *member; /* expected, then found; or NULL */
 	char address[RESOLVER_ADDRESS_BYTES]; /* "": not resolved yet */
 	struct link link;
 	ev_io ready;

@@ -26,7 +26,7 @@ struct dial_export {
 struct dial {
 	/* The question. */
 	struct tls *tls;
-	struct known known; /* its members are the endpoints */
+	struct known known;	      /* its members are the endpoints */
 	bool avoid[CONFIG_NODES_MAX]; /* taken only if no other answers */
 	int64_t until_raw_ns;
 	size_t index; /* the endpoint that wins among equals; then the chosen */
@@ -34,7 +34,7 @@ struct dial {
 	struct link link; /* the caller's after OK */
 	struct dial_export export;
 	struct membership_image members; /* as the chosen node tells them */
-	char reason[DIAL_REASON_MAX]; /* of an error */
+	char reason[DIAL_REASON_MAX];	 /* of an error */
 };
 
 /* Blocks. CLOSED: no node answers; DENIED, LIMIT: those that answer refuse;

@@ -71,7 +71,8 @@ void known_save(const struct known *known)
 	/* Every user who has the client's key needs the file. */
 	if (take_turn(fd) &&
 	    membership_save(known->path, known->cluster_id, &known->learned))
-		(void)fchmodat(AT_FDCWD, known->path, 0644, AT_SYMLINK_NOFOLLOW);
+		(void)fchmodat(AT_FDCWD, known->path, 0644,
+			       AT_SYMLINK_NOFOLLOW);
 	close(fd);
 }
 
@@ -141,7 +142,8 @@ size_t known_targets(const struct known *known,
 	}
 	for (size_t i = 0; i < known->hosts.count; i++) {
 		const struct known_target *host = &known->hosts.list[i];
-		const struct config_node *named = find_name(members, host->host);
+		const struct config_node *named =
+			find_name(members, host->host);
 
 		if (named != NULL && host->port == 0)
 			continue;

@@ -1,9 +1,9 @@
 /* The nodes that a remote client knows, and the places where it dials them.
  *
  * The node sections of its configuration count until a node has told the
- * members (proto/membership.h). After that a section only gives a second address
- * for the member with its key: this host may reach it through a forwarded port,
- * or all nodes may have moved. A plain value without a lock.
+ * members (proto/membership.h). After that a section only gives a second
+ * address for the member with its key: this host may reach it through a
+ * forwarded port, or all nodes may have moved. A plain value without a lock.
  */
 #ifndef RAFTFS_CLIENT_LIB_KNOWN_H
 #define RAFTFS_CLIENT_LIB_KNOWN_H

@@ -7,8 +7,8 @@
 
 #define TLSLINK_RECORD_BYTES (16u * 1024)
 
-/* Begin to connect to a numeric address. The caller frees the session and closes
- * its descriptor. NULL: errno says why. */
+/* Begin to connect to a numeric address. The caller frees the session and
+ * closes its descriptor. NULL: errno says why. */
 SSL *tlslink_open(struct tls *tls, const char *address, uint16_t port);
 
 /* Continue the handshake; `key` is the one that the other end has proved.

@@ -21,9 +21,10 @@ struct site site_of(const struct config *config)
 
 static bool covers(const struct site *site, const char *address, uint16_t port)
 {
-	return site->port == port && (host_may_overlap(site->address, address) ||
-				      strcmp(site->address, "0.0.0.0") == 0 ||
-				      strcmp(site->address, "::") == 0);
+	return site->port == port &&
+	       (host_may_overlap(site->address, address) ||
+		strcmp(site->address, "0.0.0.0") == 0 ||
+		strcmp(site->address, "::") == 0);
 }
 
 const char *site_conflict(const struct site *site, const struct config *config)

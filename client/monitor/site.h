@@ -22,9 +22,9 @@ struct site site_of(const struct config *config);
 const char *site_conflict(const struct site *site, const struct config *config);
 
 /* Whether to answer a request with this Host header (NULL: it has none). On
- * loopback only "localhost", site->host and numeric addresses pass: the owner of
- * any other name can point it at 127.0.0.1 and read the answers through a local
- * browser (DNS rebinding). */
+ * loopback only "localhost", site->host and numeric addresses pass: the owner
+ * of any other name can point it at 127.0.0.1 and read the answers through a
+ * local browser (DNS rebinding). */
 bool site_accepts_host(const struct site *site, const char *host);
 
 #endif

@@ -22,7 +22,7 @@
 
 struct name {
 	char host[HOST_BYTES];
-	char fault[64]; /* of the last lookup; "": none */
+	char fault[64];			  /* of the last lookup; "": none */
 	char listen[NAMES_ADDRESS_BYTES]; /* "": every address */
 	uint16_t count;
 	char addresses[NAMES_ADDRESSES_MAX][NAMES_ADDRESS_BYTES];
@@ -44,7 +44,7 @@ static struct {
 	struct job {
 		struct resolver_lookup *lookup;
 		int64_t began_raw_ns; /* 0: never */
-	} jobs[NAMES_MAX]; /* one for each name of the table */
+	} jobs[NAMES_MAX];	      /* one for each name of the table */
 } server;
 
 static struct name *find(const char *host)
@@ -254,8 +254,9 @@ const char *names_fault(const char *host)
 
 	if (name != NULL && name->fault[0] != '\0')
 		return name->fault;
-	return names_address(host, 0) == NULL ? "no name server has answered yet"
-					      : NULL;
+	return names_address(host, 0) == NULL
+		       ? "no name server has answered yet"
+		       : NULL;
 }
 
 bool names_pick(const char *host, bool failed,
@@ -314,7 +315,8 @@ bool names_set_listen(const char *host, const char *address)
 
 static size_t table_bytes(void)
 {
-	return offsetof(struct table, names) + table.count * sizeof(struct name);
+	return offsetof(struct table, names) +
+	       table.count * sizeof(struct name);
 }
 
 uint64_t names_generation(void)

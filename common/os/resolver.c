@@ -144,7 +144,8 @@ static bool is_unchanged(const struct stat *a, const struct stat *b)
 }
 
 /* A channel keeps the name servers that it began with, and HOSTS until that has
- * a later mtime. Lookups on the old channel fail. Returns a status of c-ares. */
+ * a later mtime. Lookups on the old channel fail. Returns a status of c-ares.
+ */
 static int follow_conf(struct resolver *resolver)
 {
 	struct stat file = {0}, hosts = {0};

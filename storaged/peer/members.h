@@ -18,8 +18,8 @@
 
 struct member {
 	struct config_node node;
-	bool voter;		 /* of the set that rules, or is to rule */
-	bool voter_before;	 /* joint: of the set it replaces */
+	bool voter;	   /* of the set that rules, or is to rule */
+	bool voter_before; /* joint: of the set it replaces */
 };
 
 struct members {

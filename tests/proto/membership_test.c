@@ -116,7 +116,8 @@ static void the_file_never_goes_back_and_survives_damage(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(an_image_is_taken_whole_and_by_its_cluster_only),
+		cmocka_unit_test(
+			an_image_is_taken_whole_and_by_its_cluster_only),
 		cmocka_unit_test(only_a_later_one_or_a_new_cluster_replaces),
 		cmocka_unit_test(the_file_never_goes_back_and_survives_damage),
 	};

@@ -5,8 +5,8 @@
  *
  * An invitation is known by a public key, whose secret is in the token
  * (proto/token.h). The same host may redeem it again, so an interrupted join
- * can be repeated. The record outlives its lifetime by INVITATIONS_KEPT_NS: so a
- * refusal has its reason, and a late copy of INVITE changes nothing.
+ * can be repeated. The record outlives its lifetime by INVITATIONS_KEPT_NS: so
+ * a refusal has its reason, and a late copy of INVITE changes nothing.
  *
  * The INVITE of a client makes its record (clients.h), or replaces one that has
  * not joined. REDEEM gives it its key, and REVOKE removes it.

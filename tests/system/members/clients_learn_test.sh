@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A host that is no node knows only n1. All nodes are replaced, one after another.
+# A mount and a follower of the clock know only n1. All nodes are replaced, one after another.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -20,16 +20,29 @@ remembers() { # DIR addresses
 	[ "$(grep -aho '10\.77\.7\.[0-9]' "$W/n4/$1"/members-* | xargs)" = "$2" ]
 }
 
+follow() {
+	(exec nsenter --net="/run/netns/$NS-n4" "$B/raftfs-timesyncd" --foreground --config "$conf") \
+		>>"$W/n4/log" 2>&1 &
+	supervisor_pid[4]=$!
+}
+follows_only() { # name
+	remote clock --json | jq -e --arg name "$1" \
+		'.nodes[0].clock | .quality == "SYNCED" and [.peers[].name] == [$name]'
+}
+
 start 1
-wait_until 60 serving 1
+follow
+wait_until 60 serving 1 && wait_until 30 follows_only n1
 mkdir "$W/m"
 mounts+=("$W/m")
 in_node 4 "$B/raftfs-mount" "$conf" "$W/m" && echo first >"$W/m/file" &&
-	[ -z "$(ls "$W/n4/data")" ]
-ok "a mount of the founders writes no file" $?
+	[ -z "$(find "$W/n4/data" -name 'members-*')" ]
+ok "the founders need no file" $?
 
 replace 1 2 && cat "$W/m/file" >/dev/null && wait_until 30 remembers data 10.77.7.2
 ok "the mount learns n2, and drops n1, which still runs" $?
+wait_until 30 follows_only n2
+ok "so does the follower, without a reload" $?
 crash 1
 replace 2 3 || exit 1
 crash 2
@@ -37,6 +50,9 @@ echo second >>"$W/m/file" && [ "$(rfs 3 cat /file | xargs)" = "first second" ]
 ok "the mount outlives all nodes that it began with" $?
 wait_until 30 remembers data 10.77.7.3 && umount "$W/m" && remote status | grep -q 'n3 (10.77.7.3'
 ok "a new process finds n3 by the file" $?
+wait_until 30 follows_only n3 && stop 4 && follow && wait_until 30 follows_only n3
+ok "so does the follower after a restart" $?
+stop 4
 
 # The same keys, and so the same file; its address is the second choice.
 sed 's/10.77.7.1"/10.77.7.9"/' "$conf" >"$W/moved.conf"
