@@ -76,13 +76,22 @@ void calls_confine_follower(const struct config *config)
 
 	snprintf(own, sizeof(own), "%s/timesyncd", config->data_dir);
 	snprintf(path, sizeof(path), "%s", config->path);
-	struct confine_path paths[3 + RESOLVER_FILES + 1] = {
+	confine_files((const struct confine_path[]){
 		{own, CONFINE_ALL},
 		{config->run_dir, CONFINE_SOCKETS},
 		{dirname(path), CONFINE_READ},
-	};
+		{.path = NULL}});
+	confine_calls(calls);
+}
 
-	resolver_files(paths + 3);
+void calls_confine_lookups(void)
+{
+	const char *const calls[] = {CALLS, CONFINE_DATAGRAMS, "memfd_create",
+				     NULL};
+	struct confine_path paths[1 + RESOLVER_FILES + 1] = {
+		{"/etc", CONFINE_READ}};
+
+	resolver_files(paths + 1);
 	confine_files(paths);
 	confine_calls(calls);
 }

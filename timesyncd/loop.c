@@ -19,6 +19,7 @@
 #include "timesyncd/calls.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/daemon.h"
+#include "timesyncd/lookups.h"
 #include "timesyncd/driftfile.h"
 #include "timesyncd/epochfile.h"
 #include "timesyncd/identity.h"
@@ -553,7 +554,9 @@ int daemon_run(struct daemon *daemon, const struct node_key *key)
 		log_error("cannot create an event loop");
 		return 1;
 	}
-	if (daemon->alone)
+	if (daemon->followed != NULL)
+		lookups_watch(daemon->loop);
+	else if (daemon->alone)
 		names_serve(daemon->loop, NULL, NULL);
 	if (open_all(daemon) == RFS_ERR_OK) {
 		demand_open(&daemon->demand, daemon->config.run_dir);

@@ -78,8 +78,7 @@ static void answer(struct ntpserve *serve, const struct udp_datagram *datagram,
 	ntp_answer(question, host->clock(host->ctx), &identity, receive_raw_ns,
 		   clock_raw_ns(), clock_wall_ns(), &packet);
 	ntp_encode(&packet, data);
-	if (udp_send(serve->fd, data, sizeof(data), &datagram->from,
-		     datagram->from_bytes, false))
+	if (udp_answer(serve->fd, data, sizeof(data), datagram))
 		serve->counters.answered++;
 }
 

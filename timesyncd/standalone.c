@@ -14,6 +14,7 @@
 #include "common/os/ports.h"
 #include "common/os/process.h"
 #include "timesyncd/daemon.h"
+#include "timesyncd/lookups.h"
 #include "timesyncd/sources.h"
 #include "timesyncd/step.h"
 
@@ -75,6 +76,8 @@ enum rfs_err standalone_init(struct daemon *daemon, const char *config_path)
 	ports_choose_listen(&daemon->config);
 	log_set_node(daemon->config.self);
 	log_set_level(daemon->config.log_level);
+	if (daemon->followed != NULL && lookups_start() != RFS_ERR_OK)
+		return RFS_ERR_IO;
 	sigemptyset(&action.sa_mask);
 	sigaction(SIGHUP, &action, NULL);
 	return process_make_dir(daemon->config.run_dir);

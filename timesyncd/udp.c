@@ -45,6 +45,17 @@ static void tune(int fd, int family)
 			 sizeof(service));
 }
 
+static void ask_for_destinations(int fd, int family)
+{
+	const int on = 1;
+
+	if (family == AF_INET6)
+		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on,
+				 sizeof(on));
+	else
+		(void)setsockopt(fd, IPPROTO_IP, IP_PKTINFO, &on, sizeof(on));
+}
+
 /* By fcntl: simulated networks know no flags in a socket's type. */
 int udp_socket(int family)
 {
@@ -77,6 +88,8 @@ int udp_open(const char *address, uint16_t port, bool *kernel_stamps)
 	if (fd < 0)
 		return -1;
 	tune(fd, where.ss_family);
+	if (!host_is_numeric(address))
+		ask_for_destinations(fd, where.ss_family);
 	*kernel_stamps = ask_for_stamps(fd);
 	if (bind(fd, (struct sockaddr *)&where, where_bytes) != 0) {
 		log_errno("time socket: bind %s port %u", address, port);
@@ -100,6 +113,29 @@ static int64_t find_stamp(struct msghdr *message)
 		return stamp[0].tv_sec * NS_PER_SEC + stamp[0].tv_nsec;
 	}
 	return 0;
+}
+
+static struct in6_addr find_destination(struct msghdr *message)
+{
+	struct in6_addr to = IN6ADDR_ANY_INIT;
+
+	for (struct cmsghdr *head = CMSG_FIRSTHDR(message); head != NULL;
+	     head = CMSG_NXTHDR(message, head)) {
+		struct in_pktinfo four;
+
+		if (head->cmsg_level == IPPROTO_IPV6 &&
+		    head->cmsg_type == IPV6_PKTINFO &&
+		    head->cmsg_len >= CMSG_LEN(sizeof(to)))
+			memcpy(&to, CMSG_DATA(head), sizeof(to));
+		if (head->cmsg_level != IPPROTO_IP ||
+		    head->cmsg_type != IP_PKTINFO ||
+		    head->cmsg_len < CMSG_LEN(sizeof(four)))
+			continue;
+		memcpy(&four, CMSG_DATA(head), sizeof(four));
+		to.s6_addr16[5] = 0xffff;
+		to.s6_addr32[3] = four.ipi_spec_dst.s_addr;
+	}
+	return to;
 }
 
 /* An IPv6 socket shows IPv4 senders as mapped addresses, but also sends to plain
@@ -142,6 +178,7 @@ static enum rfs_err receive(int fd, struct udp_datagram *datagram, int flags)
 	datagram->bytes = (size_t)bytes;
 	datagram->from_bytes = message.msg_namelen;
 	unmap(&datagram->from, &datagram->from_bytes);
+	datagram->to = find_destination(&message);
 	datagram->wall_stamp_ns = find_stamp(&message);
 	datagram->departed = (message.msg_flags & MSG_ERRQUEUE) != 0;
 	return RFS_ERR_OK;
@@ -157,22 +194,44 @@ enum rfs_err udp_departure(int fd, struct udp_datagram *datagram)
 	return receive(fd, datagram, MSG_ERRQUEUE);
 }
 
-static bool send_stamped(int fd, struct msghdr message)
-{
-	const uint32_t wanted = SOF_TIMESTAMPING_TX_SOFTWARE;
+/* One control message; type 0: none. */
+struct extra {
+	int level, type;
+	size_t bytes;
 	union {
-		struct cmsghdr align;
-		char space[CMSG_SPACE(sizeof(wanted))];
-	} control = { 0 };
-	struct cmsghdr *head;
+		uint32_t stamps;
+		struct in_pktinfo four;
+		struct in6_pktinfo six;
+	} value;
+};
 
-	message.msg_control = &control;
-	message.msg_controllen = sizeof(control.space);
-	head = CMSG_FIRSTHDR(&message);
-	head->cmsg_level = SOL_SOCKET;
-	head->cmsg_type = SO_TIMESTAMPING;
-	head->cmsg_len = CMSG_LEN(sizeof(wanted));
-	memcpy(CMSG_DATA(head), &wanted, sizeof(wanted));
+/* Without the extra if the kernel refuses it. */
+static bool send_with(int fd, const void *data, size_t bytes,
+		      const struct sockaddr_storage *to, socklen_t to_bytes,
+		      const struct extra *extra)
+{
+	struct iovec iov = { (void *)(uintptr_t)data, bytes };
+	union {
+		struct cmsghdr head;
+		char space[CMSG_SPACE(sizeof(extra->value))];
+	} control = { .space = { 0 } };
+	struct msghdr message = {
+		.msg_name = (void *)(uintptr_t)to,
+		.msg_namelen = to_bytes,
+		.msg_iov = &iov,
+		.msg_iovlen = 1,
+		.msg_control = &control,
+		.msg_controllen = CMSG_SPACE(extra->bytes),
+	};
+
+	control.head.cmsg_level = extra->level;
+	control.head.cmsg_type = extra->type;
+	control.head.cmsg_len = CMSG_LEN(extra->bytes);
+	memcpy(control.space + CMSG_LEN(0), &extra->value, extra->bytes);
+	if (extra->type != 0 && sendmsg(fd, &message, 0) >= 0)
+		return true;
+	message.msg_control = NULL;
+	message.msg_controllen = 0;
 	return sendmsg(fd, &message, 0) >= 0;
 }
 
@@ -180,19 +239,40 @@ bool udp_send(int fd, const void *data, size_t bytes,
 	      const struct sockaddr_storage *to, socklen_t to_bytes,
 	      bool stamped)
 {
-	struct iovec iov = { (void *)(uintptr_t)data, bytes };
-	struct msghdr message = {
-		.msg_name = (void *)(uintptr_t)to,
-		.msg_namelen = to_bytes,
-		.msg_iov = &iov,
-		.msg_iovlen = 1,
+	const struct extra extra = {
+		.level = SOL_SOCKET,
+		.type = stamped ? SO_TIMESTAMPING : 0,
+		.bytes = sizeof(extra.value.stamps),
+		.value.stamps = SOF_TIMESTAMPING_TX_SOFTWARE,
 	};
 
 	if (to != NULL && to_bytes == 0)
 		return false; /* a name without an address */
-	if (stamped && send_stamped(fd, message))
-		return true;
-	return sendmsg(fd, &message, 0) >= 0;
+	return send_with(fd, data, bytes, to, to_bytes, &extra);
+}
+
+bool udp_answer(int fd, const void *data, size_t bytes,
+		const struct udp_datagram *question)
+{
+	struct extra extra = { .type = 0 };
+
+	if (IN6_IS_ADDR_V4MAPPED(&question->to))
+		extra = (struct extra){
+			.level = IPPROTO_IP,
+			.type = IP_PKTINFO,
+			.bytes = sizeof(extra.value.four),
+			.value.four.ipi_spec_dst.s_addr =
+				question->to.s6_addr32[3],
+		};
+	else if (!IN6_IS_ADDR_UNSPECIFIED(&question->to))
+		extra = (struct extra){
+			.level = IPPROTO_IPV6,
+			.type = IPV6_PKTINFO,
+			.bytes = sizeof(extra.value.six),
+			.value.six.ipi6_addr = question->to,
+		};
+	return send_with(fd, data, bytes, &question->from, question->from_bytes,
+			 &extra);
 }
 
 bool udp_same_address(const struct sockaddr_storage *a,

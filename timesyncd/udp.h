@@ -3,6 +3,7 @@
 #ifndef RAFTFS_TIMESYNCD_UDP_H
 #define RAFTFS_TIMESYNCD_UDP_H
 
+#include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -16,6 +17,9 @@ struct udp_datagram {
 	size_t bytes;
 	struct sockaddr_storage from;
 	socklen_t from_bytes;
+	/* Our address to which it went, IPv4 mapped; zero unless the socket
+	 * was opened by a name. */
+	struct in6_addr to;
 	int64_t wall_stamp_ns; /* by the kernel, on arrival or departure; 0:
 				* none */
 	bool departed;	       /* it is one of ours, on its way back with its
@@ -26,7 +30,7 @@ struct udp_datagram {
 int udp_socket(int family);
 
 /* Bound, non-blocking, never fragmenting, stamped by the kernel if it can
- * (*kernel_stamps). -1: logged. */
+ * (*kernel_stamps). A name means names_listen(). -1: logged. */
 int udp_open(const char *address, uint16_t port, bool *kernel_stamps);
 
 /* BUSY: none waiting. IO: counted by the caller; try again later. */
@@ -37,6 +41,11 @@ RFS_MUST_USE enum rfs_err udp_receive(int fd, struct udp_datagram *datagram);
 bool udp_send(int fd, const void *data, size_t bytes,
 	      const struct sockaddr_storage *to, socklen_t to_bytes,
 	      bool stamped);
+
+/* Like udp_send(), from the address to which the question went: NTP clients
+ * drop an answer from any other. */
+bool udp_answer(int fd, const void *data, size_t bytes,
+		const struct udp_datagram *question);
 
 /* A datagram that was sent stamped, back with its stamp: the last `bytes` of
  * data are what was sent, headers of the kernel's before it. BUSY: none. */

@@ -36,7 +36,7 @@ static struct table {
 } table;
 
 static struct {
-	struct resolver *resolver; /* NULL: the supervisor looks names up */
+	struct resolver *resolver; /* NULL: another process looks names up */
 	void (*changed)(void *ctx);
 	void *ctx;
 	uint64_t generation;
@@ -160,18 +160,29 @@ static void look_up(struct name *name)
 	server.under_way += job->lookup != NULL;
 }
 
-void names_ask(const char *host)
+static void ask_supervisor(const char *host)
 {
 	char text[HOST_BYTES + 16];
 
-	if (host[0] == '\0' || host_is_numeric(host))
-		return;
-	if (server.resolver != NULL) {
-		look_up(find_or_add(host));
-		return;
-	}
 	snprintf(text, sizeof(text), "X_LOOKUP=%s", host);
 	process_notify(text);
+}
+
+static void (*ask_elsewhere)(const char *host) = ask_supervisor;
+
+void names_ask_by(void (*ask)(const char *host))
+{
+	ask_elsewhere = ask;
+}
+
+void names_ask(const char *host)
+{
+	if (host[0] == '\0' || host_is_numeric(host))
+		return;
+	if (server.resolver != NULL)
+		look_up(find_or_add(host));
+	else
+		ask_elsewhere(host);
 }
 
 static void ask_if_missing(const char *host)
@@ -338,11 +349,26 @@ int names_export(void)
 	return -1;
 }
 
+static bool is_sound(struct name *name)
+{
+	name->host[HOST_BYTES - 1] = '\0';
+	name->fault[sizeof(name->fault) - 1] = '\0';
+	name->listen[NAMES_ADDRESS_BYTES - 1] = '\0';
+	for (uint32_t i = 0; i < NAMES_ADDRESSES_MAX; i++)
+		name->addresses[i][NAMES_ADDRESS_BYTES - 1] = '\0';
+	return name->count <= NAMES_ADDRESSES_MAX;
+}
+
 void names_import(int fd)
 {
 	ssize_t bytes = pread(fd, &table, sizeof(table), 0);
+	bool sound = table.version == TABLE_VERSION &&
+		     table.count <= NAMES_MAX &&
+		     bytes == (ssize_t)table_bytes();
 
-	if (table.version == TABLE_VERSION && bytes == (ssize_t)table_bytes())
+	for (uint32_t i = 0; sound && i < table.count; i++)
+		sound = is_sound(&table.names[i]);
+	if (sound)
 		return;
 	table.count = 0;
 	log_error("cannot read the supervisor's addresses of host names; "

@@ -10,7 +10,8 @@
  *	names_import() <--HANDOUT_NAMES-- names_export()
  *
  * So a daemon needs no access to /etc or to name servers. A program without a
- * supervisor fills its own table: names_serve().
+ * supervisor fills its own table (names_serve()), or asks another process
+ * (names_ask_by()).
  *
  * A name keeps its addresses when a lookup fails. A wrong address is harmless,
  * because keys identify the nodes. Every function also takes a numeric host,
@@ -43,6 +44,9 @@ const char *names_fault(const char *host);
 
 /* Have the name looked up, at most once a second. */
 void names_ask(const char *host);
+
+/* From now on names_ask() calls this instead of notifying the supervisor. */
+void names_ask_by(void (*ask)(const char *host));
 
 /* The numeric address at which a node with this host listens. For a name that
  * is every address of the machine, unless names_set_listen() says otherwise. */

@@ -409,8 +409,8 @@ static void a_list_that_is_wrong_changes_nothing(void **state)
 	open_side(w, 0);
 	open_side(w, 1);
 	wrong = w->config[0];
-	snprintf(wrong.nodes[1].address, sizeof(wrong.nodes[1].address),
-		 "nowhere");
+	wrong.nodes[1].time_port++;
+	memset(wrong.nodes[1].key, 0, sizeof(wrong.nodes[1].key));
 	assert_int_equal(peers_configure(w->side[0].peers, &wrong, &w->key[0]),
 			 RFS_ERR_INVALID);
 	ask(w);

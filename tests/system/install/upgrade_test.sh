@@ -65,6 +65,9 @@ ok "a new feature waits for the last node" $?
 rfs 1 snapshot create one 2>&1 | grep -q "earlier release" &&
 	rfs 3 snapshot list 2>&1 | grep -q "release without" && rfs 3 df
 ok "so do snapshots, and df works without them" $?
+refuses_name() { rfs 1 members update n1 --address n1.test 2>&1 | grep -q "n3 runs a release before 0.6.0"; }
+make_leader 1 && wait_until 30 refuses_name
+ok "a host name waits for it too" $?
 use 2 "$earlier/build"
 ok "a node can go back to the earlier version" $?
 for n in 2 3; do
