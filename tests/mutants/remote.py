@@ -11,6 +11,10 @@ QUOTAS = 'storaged/server/quotas.c'
 MUTANTS = {
     'remote-ticket': (REMOTE, 'ticket == sign(request, *ino, NULL)',
                       'ticket != 1'),
+    'remote-number-export': (REMOTE, 'request->root == INODE_ROOT &&', ''),
+    'remote-number-squashed': (REMOTE, '!request->client->remote->users.squashes_root;',
+                               'true;'),
+    'remote-number-nameless': (REMOTE, 'asked->by_number && is_nameless', 'false && is_nameless'),
     'remote-parent': (REMOTE, 'asked->name.len = 1;', 'asked->name.len = 2;'),
     'remote-left': (REMOTE, '!export_contains(kv, request->root, &dir)',
                     'false'),

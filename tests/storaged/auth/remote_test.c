@@ -234,6 +234,33 @@ static void even_root_needs_a_ticket(void **state)
 	assert_int_equal(send_remote(), RFS_ERR_STALE);
 }
 
+static enum rfs_err ask_by_number(DistributedFs__FileOp op, struct handle at)
+{
+	prepare(op, at, "");
+	request.by_number = true;
+	return send_remote();
+}
+
+static void only_root_of_the_whole_tree_gets_a_ticket_by_number(void **state)
+{
+	(void)state;
+	assert_int_equal(ask_by_number(OP(GETATTR), outside), RFS_ERR_STALE);
+	strcpy(section->allow.path, "/");
+	section->squash = CONFIG_SQUASH_ROOT;
+	assert_int_equal(reload(), RFS_ERR_OK);
+	assert_int_equal(ask_by_number(OP(GETATTR), outside), RFS_ERR_STALE);
+	section->squash = CONFIG_SQUASH_NONE;
+	assert_int_equal(reload(), RFS_ERR_OK);
+	assert_int_equal(ask_by_number(OP(READ), outside), RFS_ERR_STALE);
+	assert_int_equal(ask_by_number(OP(GETATTR), outside), RFS_ERR_OK);
+	outside.ticket = reply->attr->ticket;
+	assert_int_equal(ask(OP(READ), outside, ""), RFS_ERR_OK);
+
+	prepare(OP(MAKE_UNNAMED), top, "");
+	assert_int_equal(ask_by_number(OP(GETATTR), send_local()),
+			 RFS_ERR_STALE);
+}
+
 static void a_directory_that_left_is_stale(void **state)
 {
 	const struct handle dir = get(OP(LOOKUP), top, "dir");
@@ -1376,6 +1403,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		REMOTE(the_export_is_the_root),
 		REMOTE(even_root_needs_a_ticket),
+		REMOTE(only_root_of_the_whole_tree_gets_a_ticket_by_number),
 		REMOTE(a_directory_that_left_is_stale),
 		REMOTE(tickets_and_sessions_end_with_the_export),
 		REMOTE(what_is_not_listed_is_refused),

@@ -9,8 +9,8 @@ world 3
 declare -A clients=([whole]='ro:/ squash = none' [squashed]='rw:/ squash = root'
 	[confined]='rw:/inside squash = none')
 for name in "${!clients[@]}"; do
-	extra_conf+="client $name { $("$B/raftfs" keygen "$W/$name.key" | grep 'key *=')
-		allow = ${clients[$name]} }"$'\n'
+	key=$("$B/raftfs" keygen "$W/$name.key" | grep 'key *=')
+	extra_conf+="client $name { $key allow = ${clients[$name]} }"$'\n'
 done
 for n in 1 2 3; do node_conf $n >"$W/n$n/raftfs.conf"; done
 start 1 2 3
