@@ -51,6 +51,17 @@ bool address_split(const char *text, uint16_t default_port, char *host,
 	return true;
 }
 
+void address_text(const struct sockaddr *where, char *text)
+{
+	const struct sockaddr_in *v4 = (const void *)where;
+	const struct sockaddr_in6 *v6 = (const void *)where;
+
+	if (where->sa_family == AF_INET)
+		inet_ntop(AF_INET, &v4->sin_addr, text, INET6_ADDRSTRLEN);
+	else
+		inet_ntop(AF_INET6, &v6->sin6_addr, text, INET6_ADDRSTRLEN);
+}
+
 bool address_unix(const char *path, struct sockaddr_un *where)
 {
 	*where = (struct sockaddr_un){.sun_family = AF_UNIX};

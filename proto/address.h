@@ -19,6 +19,9 @@ bool address_parse(const char *text, uint16_t port,
 bool address_split(const char *text, uint16_t default_port, char *host,
 		   size_t host_bytes, uint16_t *port);
 
+/* An IPv4 or IPv6 address as text, without its port; room for 46 bytes. */
+void address_text(const struct sockaddr *where, char *text);
+
 /* False with errno: the path is too long. */
 bool address_unix(const char *path, struct sockaddr_un *where);
 

@@ -81,6 +81,7 @@ static void on_result(void *ctx, const struct machine_result *result,
 {
 	struct storaged *s = ctx;
 
+	wiring_follow_clients(s);
 	submit_result(s->submit, result, index, term);
 }
 

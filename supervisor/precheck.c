@@ -18,21 +18,12 @@
 #include "supervisor/pidfile.h"
 #include "supervisor/spawn.h"
 
-/* Those of contrib/raftfs.conf are numbers below 256. */
-static bool is_sample(const uint8_t key[CONFIG_KEY_BYTES])
-{
-	for (int i = 0; i < CONFIG_KEY_BYTES - 1; i++)
-		if (key[i] != 0)
-			return false;
-	return true;
-}
-
 static bool has_real_keys(const struct config *config)
 {
 	bool real = true;
 
 	for (uint32_t i = 0; i < config->node_count; i++) {
-		if (!is_sample(config->nodes[i].key))
+		if (!config_key_is_sample(config->nodes[i].key))
 			continue;
 		fprintf(stderr,
 			"%s: node \"%s\".key: this is the key of the sample "
@@ -199,9 +190,32 @@ static bool has_dir(const struct config *config, const char *option,
 	return fault == NULL;
 }
 
+static bool lacks(const struct config *config, const char *name)
+{
+	char path[CONFIG_PATH_MAX + 32];
+
+	snprintf(path, sizeof(path), "%s/%s", config->data_dir, name);
+	return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
+/* The only founder of a cluster would found another one on an empty disk. */
+static bool has_its_log(const struct config *config)
+{
+	if (!config->founded || !lacks(config, "raftd/hardstate") ||
+	    !lacks(config, CONFIG_FIRST_START))
+		return true;
+	fprintf(stderr,
+		"%s: founded: %s does not have this node's log; mount its "
+		"disk, or remove the node and join anew: see JOINING in "
+		"raftfs(7)\n",
+		config->path, config->data_dir);
+	return false;
+}
+
 bool precheck_dirs(const struct config *config)
 {
-	bool data = has_dir(config, "data_dir", config->data_dir);
+	bool data = has_dir(config, "data_dir", config->data_dir) &&
+		    has_its_log(config);
 
 	return has_dir(config, "run_dir", config->run_dir) && data;
 }

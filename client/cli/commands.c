@@ -24,7 +24,9 @@ static const struct {
 	{"log", command_log},	      {"top", command_top},
 	{"metrics", command_metrics}, {"keygen", command_keygen},
 	{"cluster", command_cluster}, {"probes", command_probes},
-	{"config", command_config},
+	{"config", command_config},   {"init", command_init},
+	{"join", command_join},	      {"invite", command_invite},
+	{"client", command_client},
 };
 
 cli_command *commands_find(const char *name)

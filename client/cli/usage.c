@@ -14,6 +14,15 @@
 	"--at WHEN\tread a snapshot by its name, or the tree of a time such "  \
 	"as -10min\n"
 
+#define OPTIONS_OF_HOST \
+	"--name NAME\tof this node; the short host name by default\n" \
+	"--address A\tat which the other nodes reach this one\n" \
+	"--port P\tuse the ports P to P+2; 7101 by default\n" \
+	"--data-dir DIR\tfor this node's data; /var/lib/raftfs by default\n"
+#define OPTIONS_OF_TOKEN \
+	"--expires TIME\tthe lifetime of the token; 1h by default\n" \
+	"-q, --quiet\tprint only the token\n" OPTION_JSON
+
 static const struct usage_command commands[] = {
 	{"put", "[-r] LOCAL... PATH", "copy files into the cluster; - is stdin",
 	 "-r, --recursive\tcopy directories, with modes, times and symbolic "
@@ -263,6 +272,42 @@ static const struct usage_command commands[] = {
 	 "raftfs top --count 1 --interval 200ms --sort mem\n"},
 	{"metrics", "", "print metrics of this node's daemons for Prometheus",
 	 "", "raftfs metrics\n"},
+	{"init",
+	 "[--cluster ID] [--name NAME] [--address A]\n"
+	 "	       [--port P] [--data-dir DIR]",
+	 "make this host the first node of a new cluster, and start it",
+	 "--cluster ID\tthe cluster's name; a random one by default\n" OPTIONS_OF_HOST,
+	 "raftfs init\n"
+	 "raftfs init --address 192.0.2.1 --data-dir /srv/raftfs\n"},
+	{"join",
+	 "[--name NAME] [--address A] [--port P]\n"
+	 "	       [--data-dir DIR] HOST[:PORT] TOKEN|-|--token-file FILE",
+	 "make this host a node or a client, by a token",
+	 "HOST[:PORT]\tany node, and its storage port if that is not 7102\n"
+	 "TOKEN\tfrom init, invite or client add; - reads it from stdin\n"
+	 "--token-file FILE\tread the token from this file\n" OPTIONS_OF_HOST,
+	 "raftfs join n1 --token-file token\n"},
+	{"invite", "[--expires TIME] [-q] | --revoke",
+	 "make a token with which one more node joins",
+	 "--revoke\tend all unused tokens for nodes\n" OPTIONS_OF_TOKEN,
+	 "raftfs invite\n"
+	 "raftfs invite --expires 10min -q >token\n"},
+	{"client",
+	 "[list] | remove NAME\n"
+	 "	       add NAME DIR|--time-only [--read-only] [--squash WHO]\n"
+	 "	       [--anon-uid N] [--anon-gid N] [--expires TIME] [-q]",
+	 "let hosts that are no nodes use a directory",
+	 "list\tshow the clients and their rights\n"
+	 "add\tmake DIR if it is missing, and a token for raftfs join\n"
+	 "remove\tend the client's access on all nodes\n"
+	 "--read-only\tthe client cannot change anything\n"
+	 "--time-only\tit gets cluster time, but no files\n"
+	 "--squash WHO\troot, all or none count as the anonymous user; root by default\n"
+	 "--anon-uid N\tthe anonymous user; 65534 by default\n"
+	 "--anon-gid N\tits group; 65534 by default\n" OPTIONS_OF_TOKEN,
+	 "raftfs client add build7 /ci\n"
+	 "raftfs client list\n"
+	 "raftfs client remove build7\n"},
 	{"keygen", "FILE", "make a node key; prints the line for raftfs.conf",
 	 "FILE\tgets the secret key; it must not exist\n",
 	 "raftfs keygen node.key\n"},

@@ -26,6 +26,8 @@
 #define CONFIG_KEY_BYTES 32
 #define CONFIG_SERVERS_MAX 4
 #define CONFIG_CLIENTS_MAX 128
+/* In data_dir: the node may begin its cluster although `founded` is set. */
+#define CONFIG_FIRST_START "first-start"
 
 /* The ports of a node whose section leaves them out. */
 #define CONFIG_RAFT_PORT    7101
@@ -108,6 +110,7 @@ struct config {
 	uint32_t self_index; /* into nodes[] */
 	bool join; /* a cluster that exists takes this node in; until then it
 		    * is nobody's member, and nodes[] whom it may ask */
+	bool founded; /* an empty data_dir is a lost disk: CONFIG_FIRST_START */
 	char data_dir[CONFIG_PATH_MAX]; /* /var/lib/raftfs */
 	char run_dir[CONFIG_PATH_MAX];	/* /run/raftfs: sockets, pid file */
 	char key_file[CONFIG_PATH_MAX]; /* this node's secret key */
@@ -243,6 +246,9 @@ RFS_MUST_USE enum rfs_err config_load_handed(int fd, struct config *config);
 RFS_MUST_USE enum rfs_err config_load_any(const char *path,
 					  const struct config_errors *errors,
 					  struct config *config);
+
+/* The keys of contrib/raftfs.conf are numbers below 256. */
+bool config_key_is_sample(const uint8_t key[CONFIG_KEY_BYTES]);
 
 /* NULL when there is none. */
 const struct config_client *config_client_named(const struct config *config,

@@ -60,6 +60,7 @@ const struct option config_options[] = {
 	TOP(key_file, OPTION_PATH, OPTION_FIXED, 1, 255,
 	    "/etc/raftfs/node.key"),
 	TOP(join, OPTION_BOOL, 0, 0, 0, "false"),
+	TOP(founded, OPTION_BOOL, 0, 0, 0, "false"),
 
 	{"cluster", "id", OPTION_NAME, OPTION_REQUIRED | OPTION_AGREED,
 	 MEMBER(config, cluster_id), 0, 0, NULL},

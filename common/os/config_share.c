@@ -81,14 +81,16 @@ void config_share_print(const struct config *config, FILE *out)
 	free(usual);
 }
 
-bool config_share_new_client(struct config_client *client, const char *name)
+bool config_share_is_name(const char *text)
 {
-	if (!option_is_title(name))
-		return false;
+	return option_is_title(text);
+}
+
+void config_share_new_client(struct config_client *client, const char *name)
+{
 	memset(client, 0, sizeof(*client));
 	set_defaults(CONFIG_CLIENT_SECTION, client);
 	strcpy(client->name, name);
-	return true;
 }
 
 const char *config_share_set(struct config_client *client, const char *option,

@@ -11,9 +11,11 @@
  * this host are left out, and so are the options outside of sections. */
 void config_share_print(const struct config *config, FILE *out);
 
-/* A client with this name, and defaults for all else. False: it is no name. */
-RFS_MUST_USE bool config_share_new_client(struct config_client *client,
-					  const char *name);
+/* May a node, a client or a cluster have this name? */
+bool config_share_is_name(const char *text);
+
+/* A client with defaults for all but its name, which must fit. */
+void config_share_new_client(struct config_client *client, const char *name);
 
 /* Set one option of a client section from its text. Returns the fault, valid
  * until the next call; NULL: none. */

@@ -36,6 +36,14 @@ const struct config_node *config_node(const struct config *config, uint32_t id)
 	return NULL;
 }
 
+bool config_key_is_sample(const uint8_t key[CONFIG_KEY_BYTES])
+{
+	for (int i = 0; i < CONFIG_KEY_BYTES - 1; i++)
+		if (key[i] != 0)
+			return false;
+	return true;
+}
+
 const struct config_client *config_client_named(const struct config *config,
 						const char *name)
 {

@@ -54,7 +54,7 @@ _raftfs() {
 	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
 	local command='' verb='' target=()
 	local commands='put get cat ls stat mkdir rm mv cp ln df du chmod chown watch lock backup restore probes top
-		mute unmute quota help
+		mute unmute quota help init join invite client
 		status clock members leader log metrics keygen cluster config snapshot'
 
 	COMPREPLY=()
@@ -64,7 +64,7 @@ _raftfs() {
 		_raftfs_snapshots
 		return
 		;;
-	-s | -c | -d | --dir | --svg | --config | --since)
+	-s | -c | -d | --dir | --svg | --config | --since | --token-file | --data-dir)
 		# Of log, --since is a time.
 		[[ $prev != --since || $command == backup ]] || return
 		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
@@ -111,6 +111,13 @@ _raftfs() {
 		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
 		mapfile -t -O ${#COMPREPLY[@]} COMPREPLY \
 			< <(compgen -W '--into' -- "$cur")
+		;;
+	join)
+		mapfile -t COMPREPLY < <(compgen -A hostname -- "$cur")
+		;;
+	client)
+		[[ -n $verb ]] || mapfile -t COMPREPLY < <(compgen -W 'add list remove' -- "$cur")
+		[[ $cur != /* ]] || _raftfs_paths
 		;;
 	keygen)
 		mapfile -t COMPREPLY < <(compgen -f -- "$cur")

@@ -27,10 +27,11 @@ const char *roll_parse(const char *name,
 {
 	const char *fault;
 
-	if (!config_share_new_client(client, name))
+	if (!config_share_is_name(name))
 		return "a name has 1 to 31 letters, digits, '.', '_' and '-'";
 	if (rights == NULL)
 		return "its rights are missing";
+	config_share_new_client(client, name);
 	fault = config_share_set(client, "allow", rights->allow);
 	if (fault == NULL)
 		fault = config_share_set(client, "squash", rights->squash);
@@ -83,7 +84,7 @@ bool roll_follow(struct roll *roll)
 	    state_begin_read(roll->state, &kv) != RFS_ERR_OK)
 		return false;
 	roll->config->client_count = roll->section_count;
-	while (clients_next(&kv, &record))
+	while (client_record_next(&kv, &record))
 		if (record.has_joined)
 			append(roll->config, &record);
 	roll->is_outdated = kv.failed != RFS_ERR_OK;

@@ -1,7 +1,7 @@
 /* The roll of remote clients: those of raftfs.conf, then those of the state.
  *
- * This module appends the clients that have joined (core/auth/clients.h) to
- * config->clients of this process, so all other modules know one kind of
+ * This module appends the clients that have joined (core/auth/client_record.h)
+ * to config->clients of this process, so all other modules know one kind of
  * client. A section of raftfs.conf goes before a client with its name or key.
  */
 #ifndef RAFTFS_STORAGED_AUTH_ROLL_H
@@ -9,7 +9,7 @@
 
 #include "common/os/config.h"
 #include "proto/enroll.pb-c.h"
-#include "storaged/core/auth/clients.h"
+#include "storaged/core/auth/client_record.h"
 
 struct state;
 

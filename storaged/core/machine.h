@@ -120,7 +120,7 @@ struct machine_effects {
 	/* File time changed its course: tell mounts. */
 	bool time_shifted;
 
-	/* A client has come or gone: clients.h. */
+	/* A client has come or gone: client_record.h. */
 	bool clients_changed;
 
 	bool has_stored;

@@ -9,7 +9,7 @@
 #include "storaged/core/auth/invitations.h"
 #include "storaged/core/query.h"
 
-#define ROWS_MAX (CONFIG_CLIENTS_MAX + CLIENTS_MAX)
+#define ROWS_MAX (CONFIG_CLIENTS_MAX + CLIENT_RECORDS_MAX)
 
 struct row {
 	DistributedFs__ClientStatus status;
@@ -82,7 +82,7 @@ enum rfs_err client_list_fill(const struct runtime *rt, const struct roll *roll,
 
 	for (uint32_t i = 0; i < roll->section_count; i++)
 		add_row(reply, &roll->config->clients[i], "configured", true);
-	while (reply->n_clients < ROWS_MAX && clients_next(kv, &record))
+	while (reply->n_clients < ROWS_MAX && client_record_next(kv, &record))
 		if (roll_decode(&record, &client))
 			add_row(reply, &client, state_of(kv, &record, now_ns),
 				record.has_joined);

@@ -85,7 +85,7 @@ static void on_applied(void *ctx, enum rfs_err err,
 		refuse(task, err,
 		       "a cluster keeps at most %u clients, and %u tokens "
 		       "until a day after they expire",
-		       CLIENTS_MAX, INVITATIONS_MAX);
+		       CLIENT_RECORDS_MAX, INVITATIONS_MAX);
 	finish(task, err);
 }
 
@@ -172,7 +172,7 @@ static enum rfs_err prepare_revoke(struct task *task, struct kv *kv,
 	};
 	if (task->client[0] == '\0')
 		return check_releases(task);
-	err = clients_load(kv, command->name, &client);
+	err = client_record_load(kv, command->name, &client);
 	return err == RFS_ERR_NOENT ? refuse(task, err,
 					     "there is no such client; see: "
 					     "raftfs client list")

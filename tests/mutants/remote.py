@@ -21,7 +21,7 @@ MUTANTS = {
     'remote-any-op': (REMOTE, '!(rule_of(asked) & ALLOWED) ||', ''),
     'remote-read-only': (REMOTE, '(rule_of(asked) & CHANGES) ||', ''),
     'remote-receipt': (REMOTE, '!= sign(request, 0, receipt)', '== 0'),
-    'remote-revoked': (REMOTE, 'identity_of(now) == remote->identity &&', ''),
+    'remote-revoked': (REMOTE, 'strcmp(now->allow.path, old->allow.path) == 0 &&', ''),
     'remote-groups': (EXPORT, 'export_gid(users, reader_u32le(&r))',
                       'reader_u32le(&r)'),
     'remote-open': (EXPORT, 'export_uid(users, file->uid) == file->uid',

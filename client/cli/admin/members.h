@@ -43,4 +43,7 @@ int members_change(struct cli *cli, int argc, char **argv);
 int members_add_node(struct cli *cli, const struct config_node *node);
 int members_remove_node(struct cli *cli, const char *name);
 
+/* Show the progress of a node that was added, until it votes. */
+int members_await_voter(struct cli *cli, const struct config_node *node);
+
 #endif

@@ -606,6 +606,24 @@ int members_add_node(struct cli *cli, const struct config_node *node)
 	return run_with_nodes(&change);
 }
 
+int members_await_voter(struct cli *cli, const struct config_node *node)
+{
+	struct change change = {
+		.cli = cli,
+		.verb = "add",
+		.kind = KIND(ADD),
+		.name = node->name,
+		.id = node->id,
+	};
+	int status = target_find(cli, &change.nodes);
+
+	if (status != CLI_OK)
+		return status;
+	status = see_through(&change);
+	collect_nodes_free(&change.nodes);
+	return status;
+}
+
 int members_remove_node(struct cli *cli, const char *name)
 {
 	struct change change = {

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "storaged/core/auth/clients.h"
+#include "storaged/core/auth/client_record.h"
 #include "storaged/core/record/keys.h"
 
 #define HEAD_BYTES (8u + 8u + 1u + COMMAND_KEY_BYTES + 4u)
@@ -119,13 +119,13 @@ static enum rfs_err make_client(struct apply *a)
 	struct client_record client = {.name_bytes = 0};
 	uint32_t count = 0;
 
-	while (clients_next(a->kv, &client))
+	while (client_record_next(a->kv, &client))
 		count++;
-	enum rfs_err err = clients_load(a->kv, command->name, &client);
+	enum rfs_err err = client_record_load(a->kv, command->name, &client);
 
 	if (err == RFS_ERR_OK && client.has_joined)
 		return RFS_ERR_EXIST;
-	if (err == RFS_ERR_NOENT && count >= CLIENTS_MAX)
+	if (err == RFS_ERR_NOENT && count >= CLIENT_RECORDS_MAX)
 		return RFS_ERR_FULL;
 	client = (struct client_record){
 		.name_bytes = command->name.bytes,
@@ -136,7 +136,7 @@ static enum rfs_err make_client(struct apply *a)
 	memcpy(client.invitation, command->data.data, COMMAND_KEY_BYTES);
 	memcpy(client.rights, command->data.data + COMMAND_KEY_BYTES,
 	       client.rights_bytes);
-	clients_save(a->kv, &client);
+	client_record_save(a->kv, &client);
 	return RFS_ERR_OK;
 }
 
@@ -178,7 +178,7 @@ static enum rfs_err judge_client(struct kv *kv,
 	enum rfs_err err = RFS_ERR_NOENT;
 	bool has_twin = false;
 
-	while (clients_next(kv, &client)) {
+	while (client_record_next(kv, &client)) {
 		if (same_key(client.invitation, invitation->key))
 			err = RFS_ERR_OK;
 		else if (client.has_joined && same_key(client.key, host))
@@ -205,11 +205,11 @@ static enum rfs_err admit_client(struct apply *a, struct bytes name,
 {
 	struct client_record client;
 
-	if (clients_load(a->kv, name, &client) != RFS_ERR_OK)
+	if (client_record_load(a->kv, name, &client) != RFS_ERR_OK)
 		return kv_corrupt(a->kv);
 	client.has_joined = true;
 	memcpy(client.key, host, COMMAND_KEY_BYTES);
-	clients_save(a->kv, &client);
+	client_record_save(a->kv, &client);
 	a->effects->clients_changed = true;
 	return RFS_ERR_OK;
 }
@@ -262,9 +262,10 @@ enum rfs_err invitations_revoke(struct apply *a)
 
 	if (command->name.bytes == 0) {
 		expire_open(a);
-	} else if (clients_load(a->kv, command->name, &client) == RFS_ERR_OK &&
+	} else if (client_record_load(a->kv, command->name, &client) ==
+			   RFS_ERR_OK &&
 		   client.index <= command->target) {
-		clients_erase(a->kv, command->name);
+		client_record_erase(a->kv, command->name);
 		a->effects->clients_changed = true;
 		a->result->value = 1;
 	}

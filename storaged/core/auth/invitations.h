@@ -8,8 +8,8 @@
  * can be repeated. The record outlives its lifetime by INVITATIONS_KEPT_NS: so
  * a refusal has its reason, and a late copy of INVITE changes nothing.
  *
- * The INVITE of a client makes its record (clients.h), or replaces one that has
- * not joined. REDEEM gives it its key, and REVOKE removes it.
+ * The INVITE of a client makes its record (client_record.h), or replaces one
+ * that has not joined. REDEEM gives it its key, and REVOKE removes it.
  */
 #ifndef RAFTFS_STORAGED_CORE_AUTH_INVITATIONS_H
 #define RAFTFS_STORAGED_CORE_AUTH_INVITATIONS_H

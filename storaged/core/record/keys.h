@@ -11,7 +11,7 @@
 
 /* The letters are for ever. */
 enum key_kind {
-	KEY_CLIENT = 'C',      /* 0, name: clients.h */
+	KEY_CLIENT = 'C',      /* 0, name: client_record.h */
 	KEY_ENDED = 'E',       /* time of a moment: moment.h */
 	KEY_INVITATION = 'I',  /* 0, its public key: invitations.h */
 	KEY_MOMENT = 'M',      /* time, inverted */

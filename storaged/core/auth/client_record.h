@@ -1,12 +1,12 @@
 /* The remote clients that the log knows, by name. invitations.h makes and
  * removes them. Those of raftfs.conf are not here. */
-#ifndef RAFTFS_STORAGED_CORE_AUTH_CLIENTS_H
-#define RAFTFS_STORAGED_CORE_AUTH_CLIENTS_H
+#ifndef RAFTFS_STORAGED_CORE_AUTH_CLIENT_RECORD_H
+#define RAFTFS_STORAGED_CORE_AUTH_CLIENT_RECORD_H
 
 #include "storaged/core/command.h"
 #include "storaged/core/record/kv.h"
 
-#define CLIENTS_MAX 128u
+#define CLIENT_RECORDS_MAX 128u
 
 struct client_record {
 	char name[COMMAND_CLIENT_NAME_MAX];
@@ -21,17 +21,18 @@ struct client_record {
 };
 
 /* NOENT: there is none. */
-RFS_MUST_USE enum rfs_err clients_load(struct kv *kv, struct bytes name,
-				       struct client_record *client);
+RFS_MUST_USE enum rfs_err client_record_load(struct kv *kv, struct bytes name,
+					     struct client_record *client);
 
 /* The client after *client by name; the first if name_bytes is 0. False: there
  * is none, or the engine has failed. */
-bool clients_next(struct kv *kv, struct client_record *client);
+bool client_record_next(struct kv *kv, struct client_record *client);
 
-void clients_save(struct kv *kv, const struct client_record *client);
-void clients_erase(struct kv *kv, struct bytes name);
+void client_record_save(struct kv *kv, const struct client_record *client);
+void client_record_erase(struct kv *kv, struct bytes name);
 
-static inline struct bytes clients_name(const struct client_record *client)
+static inline struct bytes
+client_record_name(const struct client_record *client)
 {
 	return (struct bytes){(const uint8_t *)client->name,
 			      client->name_bytes};

@@ -1,5 +1,5 @@
 /* Encoding the records of clients. */
-#include "storaged/core/auth/clients.h"
+#include "storaged/core/auth/client_record.h"
 
 #include <string.h>
 
@@ -28,8 +28,8 @@ static enum rfs_err decode(struct kv *kv, struct bytes name, struct bytes value,
 	return RFS_ERR_OK;
 }
 
-enum rfs_err clients_load(struct kv *kv, struct bytes name,
-			  struct client_record *client)
+enum rfs_err client_record_load(struct kv *kv, struct bytes name,
+				struct client_record *client)
 {
 	struct key key;
 	struct bytes value;
@@ -39,16 +39,16 @@ enum rfs_err clients_load(struct kv *kv, struct bytes name,
 	return err ? err : decode(kv, name, value, client);
 }
 
-bool clients_next(struct kv *kv, struct client_record *client)
+bool client_record_next(struct kv *kv, struct client_record *client)
 {
 	struct bytes name, value;
 
-	return key_next_named(kv, KEY_CLIENT, clients_name(client), &name,
+	return key_next_named(kv, KEY_CLIENT, client_record_name(client), &name,
 			      &value) &&
 	       decode(kv, name, value, client) == RFS_ERR_OK;
 }
 
-void clients_save(struct kv *kv, const struct client_record *client)
+void client_record_save(struct kv *kv, const struct client_record *client)
 {
 	uint8_t image[HEAD_BYTES + sizeof(client->rights)];
 	struct writer w;
@@ -60,11 +60,11 @@ void clients_save(struct kv *kv, const struct client_record *client)
 	writer_u8(&w, client->has_joined);
 	writer_put(&w, client->key, sizeof(client->key));
 	writer_put(&w, client->rights, client->rights_bytes);
-	kv_put(kv, key_named(&key, KEY_CLIENT, 0, clients_name(client)),
+	kv_put(kv, key_named(&key, KEY_CLIENT, 0, client_record_name(client)),
 	       (struct bytes){image, writer_bytes(&w)});
 }
 
-void clients_erase(struct kv *kv, struct bytes name)
+void client_record_erase(struct kv *kv, struct bytes name)
 {
 	struct key key;
 

@@ -1,0 +1,202 @@
+/* init: makes this host the first node of a new cluster. */
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/setup/invite.h"
+#include "client/cli/setup/service.h"
+#include "common/os/config_share.h"
+#include "common/os/directory.h"
+#include "common/os/process.h"
+#include "proto/address.h"
+
+struct wish {
+	struct newhost *host;
+	char cluster[CONFIG_NAME_MAX];
+};
+
+static bool take_option(void *ctx, int letter, const char *value)
+{
+	struct wish *wish = ctx;
+
+	if (letter != 'C')
+		return newhost_option(wish->host, letter, value);
+	snprintf(wish->cluster, sizeof(wish->cluster), "%s", value);
+	return config_share_is_name(value);
+}
+
+/* --- this host's address --- */
+
+static void find_default_interface(char name[IF_NAMESIZE])
+{
+	FILE *routes = fopen("/proc/net/route", "re");
+	char line[256], destination[16];
+
+	if (routes == NULL)
+		return;
+	while (name[0] == '\0' && fgets(line, sizeof(line), routes) != NULL)
+		if (sscanf(line, "%15s %15s", name, destination) != 2 ||
+		    strcmp(destination, "00000000") != 0)
+			name[0] = '\0';
+	fclose(routes);
+}
+
+/* Higher is better; 0: other hosts cannot reach it. */
+static int rank_of(const struct ifaddrs *each, const char *preferred)
+{
+	const struct sockaddr_in6 *v6 = (const void *)each->ifa_addr;
+
+	if (v6 == NULL || !(each->ifa_flags & IFF_RUNNING) ||
+	    (each->ifa_flags & IFF_LOOPBACK))
+		return 0;
+	const int bonus = strcmp(each->ifa_name, preferred) == 0 ? 2 : 0;
+
+	if (v6->sin6_family == AF_INET)
+		return 2 + bonus;
+	return v6->sin6_family == AF_INET6 &&
+			       !IN6_IS_ADDR_LINKLOCAL(&v6->sin6_addr)
+		       ? 1 + bonus
+		       : 0;
+}
+
+/* That of the default route's interface if there is one, and IPv4 first. */
+static void find_address(char address[HOST_BYTES])
+{
+	char preferred[IF_NAMESIZE] = "";
+	struct ifaddrs *all;
+	int best = 0;
+
+	if (getifaddrs(&all) != 0)
+		return;
+	find_default_interface(preferred);
+	for (const struct ifaddrs *each = all; each; each = each->ifa_next) {
+		if (rank_of(each, preferred) <= best)
+			continue;
+		best = rank_of(each, preferred);
+		address_text(each->ifa_addr, address);
+	}
+	freeifaddrs(all);
+}
+
+/* --- the first node --- */
+
+static int write_config(const struct wish *wish)
+{
+	const struct config_node *node = &wish->host->node;
+	char key[KEY_TEXT_BYTES], ports[96] = "", text[1024];
+
+	keys_public_text(node->key, key);
+	if (node->raft_port != CONFIG_RAFT_PORT)
+		snprintf(ports, sizeof(ports),
+			 "\traft_port = %u\n\tstorage_port = %u\n"
+			 "\ttime_port = %u\n",
+			 node->raft_port, node->storage_port, node->time_port);
+	snprintf(text, sizeof(text),
+		 "self = \"%s\"\nfounded = true\ncluster {\n\tid = "
+		 "\"%s\"\n}\nnode \"%s\" {\n"
+		 "\tid = 1\n\taddress = \"%s\"\n%s\tkey = \"%s\"\n}\n",
+		 node->name, wish->cluster, node->name, node->address, ports,
+		 key);
+	return newhost_write(wish->host, text, true);
+}
+
+static const char *first_start_of(const struct config *config)
+{
+	static char path[CONFIG_PATH_MAX + sizeof(CONFIG_FIRST_START) + 1];
+
+	snprintf(path, sizeof(path), "%s/" CONFIG_FIRST_START,
+		 config->data_dir);
+	return path;
+}
+
+static int allow_first_start(const struct config *config)
+{
+	if (process_make_dir(config->data_dir) != RFS_ERR_OK)
+		return CLI_FAILED;
+	return directory_replace_file(first_start_of(config), "", 0) == 0
+		       ? CLI_OK
+		       : cli_fail_errno(first_start_of(config));
+}
+
+static int found_cluster(struct wish *wish)
+{
+	char address[HOST_BYTES] = "";
+	int status;
+
+	find_address(address);
+	if (wish->cluster[0] == '\0')
+		snprintf(wish->cluster, sizeof(wish->cluster), "raftfs-%08x",
+			 randombytes_random());
+	status = newhost_describe(wish->host, address);
+	if (status == CLI_OK)
+		status = allow_first_start(&wish->host->config);
+	if (status == CLI_OK)
+		status = newhost_save_key(wish->host);
+	return status == CLI_OK ? write_config(wish) : status;
+}
+
+static int check_repeat(const struct wish *wish)
+{
+	const struct config *config = &wish->host->config;
+
+	if (!config->is_client && !config->join &&
+	    (!wish->cluster[0] || !strcmp(wish->cluster, config->cluster_id)))
+		return CLI_OK;
+	return newhost_fail(wish->host,
+			    "by %s this host belongs to the cluster %s; see "
+			    "JOINING in raftfs(7)",
+			    config->path, config->cluster_id);
+}
+
+static int run(struct cli *cli, struct wish *wish)
+{
+	struct newhost *host = wish->host;
+	const struct config *config = &host->config;
+	int status = newhost_open(host, cli);
+
+	if (status == CLI_OK)
+		status = service_check(host);
+	if (status == CLI_OK)
+		status = host->is_configured ? check_repeat(wish)
+					     : found_cluster(wish);
+	if (status == CLI_OK)
+		status = service_start(host);
+	if (status != CLI_OK)
+		return status;
+	printf("%s runs at %s as a node of the cluster %s.\n", config->self,
+	       config_self(config)->address, config->cluster_id);
+	fflush(stdout);
+	status = invite_print_next(cli, "init");
+	if (status == CLI_OK)
+		(void)unlink(first_start_of(config));
+	return status;
+}
+
+int command_init(struct cli *cli, int argc, char **argv)
+{
+	static const struct option longs[] = {
+		NEWHOST_OPTIONS,
+		{"cluster", required_argument, NULL, 'C'},
+		{NULL, 0, NULL, 0},
+	};
+	struct wish wish = {.host = newhost_new("init")};
+
+	if (wish.host == NULL)
+		return cli_fail("init", RFS_ERR_NOMEM);
+	int status = cli_long_options(cli, "init", &argc, &argv, "h", longs,
+				      take_option, &wish);
+
+	if (cli->where == NULL)
+		cli->where = RAFTFS_CONF;
+	if (status == CLI_OK)
+		status = argc == 0 ? run(cli, &wish)
+				   : cli_usage("init",
+					       "init: takes only options");
+	newhost_free(wish.host);
+	return status;
+}

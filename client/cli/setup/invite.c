@@ -1,0 +1,323 @@
+/* invite, and what init, join and client share with it. */
+#include "client/cli/setup/invite.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "client/cli/admin/members.h"
+#include "client/cli/output/json.h"
+#include "client/cli/output/show.h"
+#include "client/cli/target.h"
+#include "client/lib/control.h"
+#include "client/lib/endpoints.h"
+#include "common/os/clock.h"
+#include "proto/sockets.h"
+
+#define CONTROL(name)	DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
+#define RETRY_NS	(100 * NS_PER_MS)
+#define LIFETIME_MAX_NS (365 * 24 * INVITE_LIFETIME_NS)
+
+static int find_nodes(struct cli *cli, const char *what,
+		      struct collect_nodes *nodes)
+{
+	if (!endpoints_are_remote(cli->where))
+		return target_find(cli, nodes);
+	fprintf(stderr, "raftfs: %s: this host is a client; run it on a node\n",
+		what);
+	return CLI_FAILED;
+}
+
+/* A node that has just started may not listen yet. */
+static bool may_pass(enum rfs_err err, const DistributedFs__ControlReply *reply,
+		     const char *run_dir)
+{
+	DistributedFs__ControlRequest status =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	DistributedFs__ControlReply *supervisor;
+
+	if (reply != NULL)
+		return err == RFS_ERR_BUSY || err == RFS_ERR_NO_QUORUM;
+	err = collect_one(run_dir, SOCKETS_SUPERVISOR, &status, &supervisor);
+	collect_free(supervisor);
+	return err == RFS_ERR_OK;
+}
+
+static enum rfs_err ask_any(const struct collect_nodes *nodes,
+			    const DistributedFs__ControlRequest *request,
+			    int64_t limit_ns,
+			    DistributedFs__ControlReply **reply)
+{
+	const struct timespec nap = {.tv_nsec = RETRY_NS};
+	const int64_t until_ns = clock_raw_ns() + limit_ns;
+	enum rfs_err err;
+	bool again;
+
+	do {
+		again = false;
+		for (size_t i = 0; i == 0 || (i < nodes->count && !*reply);
+		     i++) {
+			const char *run_dir = nodes->node[i].run_dir;
+
+			err = control_ask(run_dir, SOCKETS_STORAGED, request,
+					  limit_ns, reply);
+			again |= may_pass(err, *reply, run_dir);
+		}
+		again = again && clock_raw_ns() < until_ns;
+		if (again) {
+			collect_free(*reply);
+			nanosleep(&nap, NULL);
+		}
+	} while (again);
+	return err;
+}
+
+int invite_ask(struct cli *cli, const char *what,
+	       DistributedFs__ControlKind kind,
+	       DistributedFs__EnrollRequest *asked,
+	       DistributedFs__ControlReply **reply)
+{
+	DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	struct collect_nodes nodes;
+	int status = find_nodes(cli, what, &nodes);
+
+	if (status != CLI_OK)
+		return status;
+	request.kind = kind;
+	request.enroll = asked;
+	enum rfs_err err = ask_any(&nodes, &request, cli->timeout_ns, reply);
+
+	collect_nodes_free(&nodes);
+	if (err == RFS_ERR_OK && (*reply)->enroll != NULL)
+		return CLI_OK;
+	if (*reply == NULL) {
+		fprintf(stderr, "raftfs: %s: %s\n", what,
+			err == RFS_ERR_DENIED
+				? "permission denied; this needs root or the "
+				  "group of the daemons"
+				: "the node does not answer; see: raftfs "
+				  "status");
+		return CLI_UNREACHABLE;
+	}
+	/* An older storaged takes any request for one of its status. */
+	if ((*reply)->storage != NULL) {
+		fprintf(stderr,
+			"raftfs: %s: this node runs a release before 0.6.0; "
+			"upgrade or restart it\n",
+			what);
+		status = CLI_FAILED;
+	} else {
+		status = members_fail(what, err, *reply);
+	}
+	collect_free(*reply);
+	return status;
+}
+
+/* --- the members --- */
+
+static void take_member(struct invite *invite,
+			const DistributedFs__MemberStatus *member)
+{
+	const size_t used = strlen(invite->names);
+	struct config_node node;
+
+	if (!members_describe(member, &node))
+		return;
+	if (member->voter)
+		snprintf(invite->names + used, sizeof(invite->names) - used,
+			 "%s%s", invite->voter_count++ ? "," : "", node.name);
+	if (!member->leader)
+		return;
+	if (node.storage_port == CONFIG_STORAGE_PORT)
+		snprintf(invite->host, sizeof(invite->host), "%s",
+			 node.address);
+	else
+		snprintf(invite->host, sizeof(invite->host),
+			 strchr(node.address, ':') ? "[%s]:%u" : "%s:%u",
+			 node.address, node.storage_port);
+}
+
+static int find_members(struct cli *cli, const char *what,
+			struct invite *invite)
+{
+	DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	DistributedFs__ControlReply *reply;
+	struct collect_nodes nodes;
+	int status = find_nodes(cli, what, &nodes);
+
+	if (status != CLI_OK)
+		return status;
+	request.kind = CONTROL(MEMBERS);
+	enum rfs_err err =
+		members_ask(&nodes, &request, cli->timeout_ns, &reply);
+
+	if (err != RFS_ERR_OK || reply->members == NULL)
+		status = members_fail(what, err, reply);
+	for (size_t i = 0; status == CLI_OK && i < reply->members->n_members;
+	     i++)
+		take_member(invite, reply->members->members[i]);
+	collect_free(reply);
+	collect_nodes_free(&nodes);
+	return status;
+}
+
+/* --- tokens --- */
+
+int invite_make(struct cli *cli, const char *what,
+		DistributedFs__EnrollRequest *asked, struct invite *invite)
+{
+	struct token token = {.for_client = asked->client[0] != '\0'};
+	DistributedFs__ControlReply *reply;
+	uint8_t public_key[KEY_PUBLIC_BYTES];
+	struct node_key key;
+
+	keys_init();
+	randombytes_buf(token.secret, sizeof(token.secret));
+	token_invitation_key(&token, &key);
+	memcpy(public_key, key.public_key, sizeof(public_key));
+	keys_wipe(&key);
+	DistributedFs__EnrollRequest request = *asked;
+
+	request.invitation =
+		(ProtobufCBinaryData){sizeof(public_key), public_key};
+	request.lifetime_ns = invite->lifetime_ns;
+	int status = invite_ask(cli, what, CONTROL(INVITE), &request, &reply);
+
+	if (status != CLI_OK)
+		return status;
+	if (reply->enroll->pin.len == sizeof(token.pin))
+		memcpy(token.pin, reply->enroll->pin.data, sizeof(token.pin));
+	collect_free(reply);
+	token_format(&token, invite->token);
+	return find_members(cli, what, invite);
+}
+
+bool invite_take_lifetime(struct invite *invite, const char *value)
+{
+	return units_parse_duration(value, &invite->lifetime_ns) ==
+		       RFS_ERR_OK &&
+	       invite->lifetime_ns > 0 &&
+	       invite->lifetime_ns <= LIFETIME_MAX_NS;
+}
+
+void invite_print(const struct cli *cli, const struct invite *invite,
+		  bool is_quiet, const char *lead)
+{
+	char span[SHOW_SPAN_BYTES];
+	struct json json;
+
+	if (cli->json) {
+		json_init(&json, stdout);
+		json_open(&json, NULL, '{');
+		json_text(&json, "host", invite->host);
+		json_text(&json, "token", invite->token);
+		json_int(&json, "lifetime_ns", invite->lifetime_ns);
+		json_close(&json, '}');
+	} else if (is_quiet) {
+		puts(invite->token);
+	} else {
+		printf("%s, within %s:\n  raftfs join %s %s\n", lead,
+		       show_span(invite->lifetime_ns, span), invite->host,
+		       invite->token);
+	}
+}
+
+int invite_print_next(struct cli *cli, const char *what)
+{
+	DistributedFs__EnrollRequest asked =
+		DISTRIBUTED_FS__ENROLL_REQUEST__INIT;
+	struct invite invite = {.lifetime_ns = INVITE_LIFETIME_NS};
+	struct invite present = {.voter_count = 0};
+	DistributedFs__ControlReply *reply;
+	/* Only a node that serves can answer this. */
+	int status = invite_ask(cli, what, CONTROL(CLIENTS), &asked, &reply);
+
+	if (status != CLI_OK)
+		return status;
+	collect_free(reply);
+	status = find_members(cli, what, &present);
+	if (status != CLI_OK)
+		return status;
+	if (present.voter_count >= 3) {
+		printf("The cluster has %u voters and tolerates the failure of "
+		       "%u. Next:\n"
+		       "  mount -t raftfs %s:/ /mnt\n"
+		       "  raftfs client add NAME /DIR    (for a host that only "
+		       "mounts)\n",
+		       present.voter_count, (present.voter_count - 1) / 2,
+		       present.names);
+		return CLI_OK;
+	}
+	printf("No failure is tolerated until the cluster has 3 voters; it has "
+	       "%u.\n",
+	       present.voter_count);
+	status = invite_make(cli, what, &asked, &invite);
+	if (status == CLI_OK)
+		invite_print(cli, &invite, false, "Run this on the next host");
+	return status;
+}
+
+/* --- the command --- */
+
+struct wish {
+	struct invite invite;
+	bool is_quiet;
+	bool revokes;
+};
+
+static bool take_option(void *ctx, int letter, const char *value)
+{
+	struct wish *wish = ctx;
+
+	wish->is_quiet |= letter == 'q';
+	wish->revokes |= letter == 'r';
+	return letter != 'e' || invite_take_lifetime(&wish->invite, value);
+}
+
+static int revoke_all(struct cli *cli, DistributedFs__EnrollRequest *asked)
+{
+	DistributedFs__ControlReply *reply;
+	int status = invite_ask(cli, "invite", CONTROL(REVOKE), asked, &reply);
+
+	if (status != CLI_OK)
+		return status;
+	printf("unused tokens for nodes revoked: %" PRIu64 "\n",
+	       reply->enroll->revoked);
+	collect_free(reply);
+	return CLI_OK;
+}
+
+int command_invite(struct cli *cli, int argc, char **argv)
+{
+	static const struct option longs[] = {
+		{"expires", required_argument, NULL, 'e'},
+		{"quiet", no_argument, NULL, 'q'},
+		{"revoke", no_argument, NULL, 'r'},
+		{"json", no_argument, NULL, 'j'},
+		{"help", no_argument, NULL, 'h'},
+		{NULL, 0, NULL, 0},
+	};
+	DistributedFs__EnrollRequest asked =
+		DISTRIBUTED_FS__ENROLL_REQUEST__INIT;
+	struct wish wish = {.invite.lifetime_ns = INVITE_LIFETIME_NS};
+	int status = cli_long_options(cli, "invite", &argc, &argv, "hq", longs,
+				      take_option, &wish);
+
+	if (status != CLI_OK)
+		return status;
+	if (argc != 0)
+		return cli_usage("invite",
+				 "invite: takes no name; for a client, "
+				 "see: raftfs client add");
+	if (wish.revokes)
+		return revoke_all(cli, &asked);
+	status = invite_make(cli, "invite", &asked, &wish.invite);
+	if (status == CLI_OK)
+		invite_print(cli, &wish.invite, wish.is_quiet,
+			     "Run this on the new node");
+	return status;
+}

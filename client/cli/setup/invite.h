@@ -1,0 +1,46 @@
+/* Tokens and clients: the requests to storaged, and the commands to paste. */
+#ifndef RAFTFS_CLIENT_CLI_SETUP_INVITE_H
+#define RAFTFS_CLIENT_CLI_SETUP_INVITE_H
+
+#include "client/cli/cli.h"
+#include "common/os/config.h"
+#include "common/os/host.h"
+#include "common/units.h"
+#include "proto/control.pb-c.h"
+#include "proto/token.h"
+
+#define INVITE_LIFETIME_NS (3600 * NS_PER_SEC)
+
+struct invite {
+	int64_t lifetime_ns;
+	char token[TOKEN_TEXT_BYTES];
+	char host[HOST_BYTES + 16];			/* the leader */
+	char names[CONFIG_NODES_MAX * CONFIG_NAME_MAX]; /* voters: "n1,n2" */
+	uint32_t voter_count;
+};
+
+/* One request to the storaged of a node, repeated while it is busy. An exit
+ * code; `what` begins a message. Free *reply with collect_free() after OK. */
+RFS_MUST_USE int invite_ask(struct cli *cli, const char *what,
+			    DistributedFs__ControlKind kind,
+			    DistributedFs__EnrollRequest *asked,
+			    DistributedFs__ControlReply **reply);
+
+/* Make a token with invite->lifetime_ns, and fill in the rest. `asked` names
+ * the client, if it is for one. An exit code. */
+RFS_MUST_USE int invite_make(struct cli *cli, const char *what,
+			     DistributedFs__EnrollRequest *asked,
+			     struct invite *invite);
+
+/* As cli_take, for --expires. */
+bool invite_take_lifetime(struct invite *invite, const char *value);
+
+/* Print the join command with `lead` above it; by --json or --quiet, less. */
+void invite_print(const struct cli *cli, const struct invite *invite,
+		  bool is_quiet, const char *lead);
+
+/* At the end of init and join: how many failures the cluster survives, and the
+ * next command. An exit code. */
+RFS_MUST_USE int invite_print_next(struct cli *cli, const char *what);
+
+#endif

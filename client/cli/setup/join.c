@@ -1,0 +1,289 @@
+/* join: makes this host a node or a client of a cluster, by a token. */
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "client/cli/admin/members.h"
+#include "client/cli/output/quote.h"
+#include "client/cli/setup/invite.h"
+#include "client/cli/setup/join_call.h"
+#include "client/cli/setup/service.h"
+#include "common/os/clock.h"
+#include "proto/address.h"
+#include "proto/member.h"
+#include "storaged/core/command.h"
+
+#define RETRY_NS (100 * NS_PER_MS)
+
+struct joiner {
+	struct cli *cli;
+	struct newhost *host;
+	const char *token_file;
+	struct join_call call;
+	bool may_be_known; /* the cluster may have taken this host's key */
+	char said[256];	   /* progress as last told */
+};
+
+static bool take_option(void *ctx, int letter, const char *value)
+{
+	struct joiner *joiner = ctx;
+
+	if (letter != 'f')
+		return newhost_option(joiner->host, letter, value);
+	joiner->token_file = value;
+	return true;
+}
+
+/* --- the token --- */
+
+/* At a terminal, one line is enough. */
+static int read_token(const char *path, char *text, size_t size, size_t *bytes)
+{
+	const bool is_stdin = strcmp(path, "-") == 0;
+	const int fd = is_stdin ? 0 : open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t got = -1;
+
+	if (fd >= 0 && isatty(fd))
+		fprintf(stderr, "token: ");
+	while (fd >= 0 && (got = read(fd, text + *bytes, size - *bytes)) > 0) {
+		*bytes += (size_t)got;
+		if (isatty(fd))
+			break;
+	}
+	const int status = got < 0 ? cli_fail_errno(path) : CLI_OK;
+
+	if (fd > 0)
+		close(fd);
+	return status;
+}
+
+static int take_token(struct joiner *joiner, const char *word)
+{
+	const char *path = word == NULL ? joiner->token_file : "-";
+	char text[4 * TOKEN_TEXT_BYTES];
+	struct bytes token = {(const uint8_t *)text, 0};
+
+	if (word != NULL && strcmp(word, "-") != 0)
+		token = (struct bytes){(const uint8_t *)word, strlen(word)};
+	else if (read_token(path, text, sizeof(text), &token.bytes) != CLI_OK)
+		return CLI_FAILED;
+	const char *fault = token_parse(token, &joiner->call.token);
+
+	return fault ? newhost_fail(joiner->host, "%s", fault) : CLI_OK;
+}
+
+static int take_operands(struct joiner *joiner, int argc, char **argv)
+{
+	struct join_call *call = &joiner->call;
+	const struct config_node *given = &joiner->host->node;
+
+	if (argc != (joiner->token_file ? 1 : 2))
+		return cli_usage("join", "join: HOST and one token are needed");
+	if (!address_split(argv[0], CONFIG_STORAGE_PORT, call->host,
+			   sizeof(call->host), &call->port))
+		return cli_usage("join", "join: the first operand must be HOST "
+					 "or HOST:PORT");
+	const int status = take_token(joiner, argc == 2 ? argv[1] : NULL);
+
+	if (status == CLI_OK && call->token.for_client &&
+	    (given->name[0] || given->address[0] || given->raft_port))
+		return cli_usage("join", "join: a client has its name from the "
+					 "token, and no address or port");
+	return status;
+}
+
+/* --- asking --- */
+
+static int check_kind(const struct joiner *joiner)
+{
+	const struct newhost *host = joiner->host;
+	const bool for_client = joiner->call.token.for_client;
+
+	if (host->is_configured && host->config.is_client != for_client)
+		return newhost_fail(
+			host,
+			"the token is for a %s, but by %s this host "
+			"is a %s; see JOINING in raftfs(7)",
+			for_client ? "client" : "node", host->config.path,
+			for_client ? "node" : "client");
+	return for_client ? CLI_OK : service_check(host);
+}
+
+/* The default address is known only now. The key is saved before the cluster
+ * hears of it, so a repeat has the same one. */
+static int prepare(struct joiner *joiner)
+{
+	struct newhost *host = joiner->host;
+	int status = CLI_OK;
+
+	if (!joiner->call.token.for_client && host->is_configured)
+		host->node = *config_self(&host->config);
+	else if (!joiner->call.token.for_client)
+		status = newhost_describe(host, joiner->call.own_address);
+	return status == CLI_OK ? newhost_save_key(host) : status;
+}
+
+static enum rfs_err ask(struct joiner *joiner)
+{
+	DistributedFs__JoinRequest request = DISTRIBUTED_FS__JOIN_REQUEST__INIT;
+	struct newhost *host = joiner->host;
+	DistributedFs__Member about;
+
+	member_describe(&host->node, &about);
+	request.node = joiner->call.token.for_client ? NULL : &about;
+	request.command_version = COMMAND_VERSION;
+	if (host->is_configured)
+		request.cluster_id = host->config.cluster_id;
+	return join_call_ask(&joiner->call, request);
+}
+
+static bool may_pass(enum rfs_err err)
+{
+	return err == RFS_ERR_BUSY || err == RFS_ERR_NO_QUORUM ||
+	       err == RFS_ERR_CLOSED;
+}
+
+static enum rfs_err ask_until_answered(struct joiner *joiner)
+{
+	const int64_t until_ns = clock_raw_ns() + joiner->cli->timeout_ns;
+	const struct timespec nap = {.tv_nsec = RETRY_NS};
+	struct join_call *call = &joiner->call;
+	enum rfs_err err = ask(joiner);
+
+	while (may_pass(err) && clock_raw_ns() < until_ns) {
+		joiner->may_be_known = true;
+		if (strncmp(joiner->said, call->why, sizeof(joiner->said) - 1))
+			fprintf(stderr, "%s: %s\n", call->host, call->why);
+		snprintf(joiner->said, sizeof(joiner->said), "%s", call->why);
+		join_call_close(call);
+		nanosleep(&nap, NULL);
+		err = join_call_connect(call);
+		if (err == RFS_ERR_OK)
+			err = ask(joiner);
+	}
+	return err;
+}
+
+static int give_up(struct joiner *joiner, enum rfs_err err)
+{
+	const struct join_call *call = &joiner->call;
+
+	newhost_fail(joiner->host, "%s port %u: %s%s", call->host, call->port,
+		     call->why,
+		     joiner->may_be_known && may_pass(err)
+			     ? "; repeat this command to go on"
+			     : "");
+	if (!may_pass(err) && !joiner->may_be_known)
+		newhost_drop_key(joiner->host);
+	if (err == RFS_ERR_NO_QUORUM)
+		return CLI_NO_QUORUM;
+	return err == RFS_ERR_CLOSED ? CLI_UNREACHABLE : CLI_FAILED;
+}
+
+static int enrol(struct joiner *joiner)
+{
+	struct join_call *call = &joiner->call;
+	enum rfs_err err;
+	int status = CLI_OK;
+
+	call->key = &joiner->host->key;
+	err = join_call_connect(call);
+	if (err == RFS_ERR_OK)
+		status = prepare(joiner);
+	if (err == RFS_ERR_OK && status == CLI_OK)
+		err = ask_until_answered(joiner);
+	if (err != RFS_ERR_OK)
+		status = give_up(joiner, err);
+	if (status == CLI_OK &&
+	    (call->token.for_client || !joiner->host->is_configured))
+		status = newhost_write(joiner->host, call->reply->config,
+				       !call->token.for_client);
+	join_call_close(call);
+	return status;
+}
+
+/* --- afterwards --- */
+
+static void welcome_client(const struct config *config)
+{
+	const struct config_allow *allow =
+		&config_client_named(config, config->self)->allow;
+
+	printf("%s is a client of the cluster %s. Next:\n", config->self,
+	       config->cluster_id);
+	if (allow->path[0] == '\0') {
+		printf("  systemctl enable --now raftfs-follower\n");
+		return;
+	}
+	printf("  mount -t raftfs ");
+	if (strcmp(config->path, RAFTFS_CONF) != 0)
+		printf("-o config=%s ", config->path);
+	for (uint32_t i = 0; i < config->node_count; i++)
+		printf("%s%s", i > 0 ? "," : "", config->nodes[i].name);
+	putchar(':');
+	quote_print(stdout, allow->path);
+	printf(" /mnt\n");
+}
+
+static int become_voter(struct joiner *joiner)
+{
+	const struct config_node *self = config_self(&joiner->host->config);
+	int status = service_start(joiner->host);
+
+	if (status != CLI_OK)
+		return status;
+	if (members_await_voter(joiner->cli, self) != CLI_OK)
+		return newhost_fail(
+			joiner->host,
+			"%s does not vote yet; the nodes must reach "
+			"%s on TCP ports %u and %u. It goes on by "
+			"itself; repeat this command to watch",
+			self->name, self->address, self->raft_port,
+			self->storage_port);
+	printf("%s (id %u) runs at %s and votes.\n", self->name, self->id,
+	       self->address);
+	fflush(stdout);
+	return invite_print_next(joiner->cli, "join");
+}
+
+static int run(struct joiner *joiner)
+{
+	int status = newhost_open(joiner->host, joiner->cli);
+
+	if (status == CLI_OK)
+		status = check_kind(joiner);
+	if (status == CLI_OK)
+		status = enrol(joiner);
+	if (status != CLI_OK)
+		return status;
+	if (!joiner->call.token.for_client)
+		return become_voter(joiner);
+	welcome_client(&joiner->host->config);
+	return CLI_OK;
+}
+
+int command_join(struct cli *cli, int argc, char **argv)
+{
+	static const struct option longs[] = {
+		NEWHOST_OPTIONS,
+		{"token-file", required_argument, NULL, 'f'},
+		{NULL, 0, NULL, 0},
+	};
+	struct joiner joiner = {.cli = cli, .host = newhost_new("join")};
+
+	if (joiner.host == NULL)
+		return cli_fail("join", RFS_ERR_NOMEM);
+	int status = cli_long_options(cli, "join", &argc, &argv, "h", longs,
+				      take_option, &joiner);
+
+	if (cli->where == NULL)
+		cli->where = RAFTFS_CONF;
+	if (status == CLI_OK)
+		status = take_operands(&joiner, argc, argv);
+	if (status == CLI_OK)
+		status = run(&joiner);
+	newhost_free(joiner.host);
+	return status;
+}

@@ -1,0 +1,385 @@
+/* Finds a host's places, and writes its key and configuration. */
+#include "client/cli/setup/newhost.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <pwd.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "client/cli/output/quote.h"
+#include "common/os/clock.h"
+#include "common/os/directory.h"
+#include "common/os/host.h"
+#include "common/os/ports.h"
+
+#define DATA_DIR   "/var/lib/raftfs"
+#define RUN_DIR	   "/run/raftfs"
+#define KEY_FILE   "/etc/raftfs/node.key"
+#define USER	   "raftfs"
+#define PATH_BYTES (CONFIG_PATH_MAX + 16)
+
+struct newhost *newhost_new(const char *command)
+{
+	struct newhost *host = calloc(1, sizeof(*host));
+
+	if (host != NULL) {
+		host->command = command;
+		host->lock_fd = -1;
+	}
+	return host;
+}
+
+void newhost_free(struct newhost *host)
+{
+	keys_wipe(&host->key);
+	if (host->lock_fd >= 0)
+		close(host->lock_fd);
+	free(host);
+}
+
+int newhost_fail(const struct newhost *host, const char *format, ...)
+{
+	char text[1024];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	fprintf(stderr, "raftfs: %s: ", host->command);
+	quote_print_text(stderr, text);
+	fputc('\n', stderr);
+	return CLI_FAILED;
+}
+
+static int fail_errno(const struct newhost *host, const char *path)
+{
+	return newhost_fail(host, "%s: %s%s", path, strerror(errno),
+			    errno == EACCES ? "; run this as root" : "");
+}
+
+static bool set_text(char *place, size_t bytes, const char *text)
+{
+	return *text != '\0' && snprintf(place, bytes, "%s", text) < (int)bytes;
+}
+
+static void set_ports(struct config_node *node, unsigned long first)
+{
+	node->raft_port = (uint16_t)first;
+	node->storage_port = (uint16_t)(first + 1);
+	node->time_port = (uint16_t)(first + 2);
+}
+
+bool newhost_option(struct newhost *host, int letter, const char *value)
+{
+	struct config_node *node = &host->node;
+	char *end;
+
+	if (letter == 'n')
+		return set_text(node->name, sizeof(node->name), value);
+	if (letter == 'a')
+		return host_canonical(value, node->address);
+	if (letter == 'D') {
+		host->data_dir = value;
+		return value[0] == '/' && strlen(value) < CONFIG_PATH_MAX &&
+		       strpbrk(value, "\"\\$\n") == NULL;
+	}
+	const unsigned long port = strtoul(value, &end, 10);
+
+	set_ports(node, port);
+	return *end == '\0' && port >= 1 && port <= UINT16_MAX - 2;
+}
+
+/* --- reading --- */
+
+/* One such command at a time: the lock is on the configuration's directory. */
+static int find_path(struct newhost *host, const char *given)
+{
+	char copy[PATH_MAX], dir[PATH_MAX];
+	const char *slash = strrchr(given, '/');
+
+	snprintf(copy, sizeof(copy), "%s", given);
+	const char *parent = dirname(copy);
+
+	if (realpath(parent, dir) == NULL || access(dir, W_OK) != 0 ||
+	    (host->lock_fd = open(dir, O_RDONLY | O_CLOEXEC)) < 0)
+		return fail_errno(host, parent);
+	if (flock(host->lock_fd, LOCK_EX | LOCK_NB) != 0 &&
+	    errno == EWOULDBLOCK)
+		return newhost_fail(
+			host, "another init or join is at work in %s", dir);
+	if (snprintf(host->config.path, CONFIG_PATH_MAX - 8, "%s/%s", dir,
+		     slash ? slash + 1 : given) >= CONFIG_PATH_MAX - 8)
+		return newhost_fail(host, "%s: the path is too long", given);
+	return CLI_OK;
+}
+
+/* A configuration in another place has everything beside it. */
+static void choose_places(struct config *config, bool is_usual)
+{
+	const char *path = config->path;
+	const int dir = (int)(strrchr(path, '/') - path);
+
+	if (is_usual) {
+		strcpy(config->data_dir, DATA_DIR);
+		strcpy(config->run_dir, RUN_DIR);
+		strcpy(config->key_file, KEY_FILE);
+		if (geteuid() == 0 && getpwnam(USER) != NULL)
+			strcpy(config->supervisor.user, USER);
+		return;
+	}
+	snprintf(config->data_dir, CONFIG_PATH_MAX, "%.*s/data", dir, path);
+	snprintf(config->run_dir, CONFIG_PATH_MAX, "%.*s/run", dir, path);
+	snprintf(config->key_file, CONFIG_PATH_MAX, "%.*s/node.key", dir, path);
+}
+
+static bool is_sample(const struct config *config)
+{
+	for (uint32_t i = 0; i < config->node_count; i++)
+		if (!config_key_is_sample(config->nodes[i].key))
+			return false;
+	return true;
+}
+
+static int check_options(const struct newhost *host)
+{
+	const struct config *config = &host->config;
+	const struct config_node *given = &host->node;
+	const struct config_node *self =
+		config->is_client ? given : config_self(config);
+	const char *option = NULL;
+
+	if (given->name[0] != '\0' && strcmp(given->name, self->name) != 0)
+		option = "name";
+	if (given->address[0] && strcmp(given->address, self->address) != 0)
+		option = "address";
+	if (given->raft_port != 0 && given->raft_port != self->raft_port)
+		option = "port";
+	if (host->data_dir && strcmp(host->data_dir, config->data_dir) != 0)
+		option = "data-dir";
+	return option == NULL
+		       ? CLI_OK
+		       : newhost_fail(host,
+				      "%s exists and has another value for "
+				      "--%s; see JOINING in raftfs(7)",
+				      config->path, option);
+}
+
+static int read_config(struct newhost *host, bool is_usual)
+{
+	struct config *config = &host->config;
+	char path[CONFIG_PATH_MAX];
+
+	strcpy(path, config->path);
+	if (access(path, F_OK) != 0 && errno == ENOENT)
+		choose_places(config, is_usual);
+	else if (config_load_any(path, &config_errors_print, config))
+		return newhost_fail(host,
+				    "%s exists and is faulty; correct it, or "
+				    "move it away",
+				    path);
+	else if (!is_sample(config))
+		host->is_configured = true;
+	if (host->is_configured)
+		return check_options(host);
+	if (host->data_dir != NULL)
+		strcpy(config->data_dir, host->data_dir);
+	return CLI_OK;
+}
+
+static int find_key(struct newhost *host)
+{
+	const char *path = host->config.key_file;
+	enum rfs_err err;
+
+	keys_init();
+	host->is_key_saved = host->is_configured || access(path, F_OK) == 0;
+	err = host->is_key_saved ? keys_load(path, &host->key)
+				 : keys_generate(&host->key);
+	return err == RFS_ERR_OK ? CLI_OK : CLI_FAILED;
+}
+
+int newhost_open(struct newhost *host, const struct cli *cli)
+{
+	const char *given = cli->where != NULL ? cli->where : RAFTFS_CONF;
+	int status = find_path(host, given);
+
+	if (status == CLI_OK)
+		status = read_config(host, strcmp(given, RAFTFS_CONF) == 0);
+	return status == CLI_OK ? find_key(host) : status;
+}
+
+/* --- a new node --- */
+
+static bool has_data(const char *data_dir)
+{
+	static const char *const names[] = {"raftd", "storaged",
+					    CONFIG_MEMBERS_FILE};
+	char path[PATH_BYTES];
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		snprintf(path, sizeof(path), "%s/%s", data_dir, names[i]);
+		if (access(path, F_OK) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void print_line(const char *text)
+{
+	fprintf(stderr, "raftfs: %s\n", text);
+}
+
+int newhost_describe(struct newhost *host, const char *address)
+{
+	struct config_node *node = &host->node;
+	char name[HOST_BYTES] = "";
+	const char *fault;
+
+	if (has_data(host->config.data_dir))
+		return newhost_fail(host,
+				    "%s holds the data of a node; restore its "
+				    "configuration, or use another --data-dir",
+				    host->config.data_dir);
+	if (node->name[0] == '\0' && gethostname(name, sizeof(name) - 1) == 0)
+		snprintf(node->name, sizeof(node->name), "%.*s",
+			 (int)strcspn(name, "."), name);
+	if (node->address[0] == '\0' &&
+	    !set_text(node->address, sizeof(node->address), address))
+		return newhost_fail(host, "this host has no network address; "
+					  "name one with --address");
+	if (node->raft_port == 0)
+		set_ports(node, CONFIG_RAFT_PORT);
+	node->id = 1;
+	memcpy(node->key, host->key.public_key, sizeof(node->key));
+	fault = config_node_fault(node);
+	if (fault != NULL)
+		return newhost_fail(host, "%s: %s; see --name and --address",
+				    node->name, fault);
+	if (!ports_address_is_local(node->address))
+		return newhost_fail(host,
+				    "this host does not have the address %s",
+				    node->address);
+	if (!ports_of_node_are_free(node, clock_raw_ns(), print_line))
+		return newhost_fail(host, "choose other ports with --port");
+	return CLI_OK;
+}
+
+/* --- writing --- */
+
+int newhost_save_key(struct newhost *host)
+{
+	const char *path = host->config.key_file;
+	char draft[PATH_BYTES];
+
+	if (host->is_key_saved)
+		return CLI_OK;
+	snprintf(draft, sizeof(draft), "%s.new", path);
+	(void)unlink(draft);
+	if (keys_save(draft, &host->key) != RFS_ERR_OK)
+		return CLI_FAILED;
+	if (rename(draft, path) != 0 || directory_sync_of(path) != 0)
+		return fail_errno(host, path);
+	host->is_key_saved = host->is_key_new = true;
+	return CLI_OK;
+}
+
+void newhost_drop_key(struct newhost *host)
+{
+	if (host->is_key_new)
+		(void)unlink(host->config.key_file);
+}
+
+static void print_place(FILE *out, const char *option, const char *value,
+			const char *usual)
+{
+	if (strcmp(value, usual) != 0)
+		fprintf(out, "%s = \"%s\"\n", option, value);
+}
+
+static bool write_draft(const struct newhost *host, const char *draft,
+			const char *text, bool is_node)
+{
+	const struct config *config = &host->config;
+	FILE *out = fopen(draft, "we");
+
+	if (out == NULL)
+		return false;
+	fprintf(out, "# Made by \"raftfs %s\"; see raftfs.conf(5).\n",
+		host->command);
+	print_place(out, "data_dir", config->data_dir, DATA_DIR);
+	print_place(out, "run_dir", config->run_dir, RUN_DIR);
+	print_place(out, "key_file", config->key_file, KEY_FILE);
+	fputs(text, out);
+	if (is_node && config->supervisor.user[0] != '\0')
+		fprintf(out, "supervisor {\n\tuser = \"%s\"\n}\n",
+			config->supervisor.user);
+	const bool good = fflush(out) == 0 && fchmod(fileno(out), 0644) == 0 &&
+			  fsync(fileno(out)) == 0;
+
+	return fclose(out) == 0 && good;
+}
+
+/* The text has come from another host, so it must not move this one's places.
+ */
+static bool has_same_places(const struct config *a, const struct config *b)
+{
+	return strcmp(a->data_dir, b->data_dir) == 0 &&
+	       strcmp(a->run_dir, b->run_dir) == 0 &&
+	       strcmp(a->key_file, b->key_file) == 0;
+}
+
+static bool is_same_client(const struct config *a, const struct config *b)
+{
+	const struct config_client *x = config_client_named(a, a->self);
+	const struct config_client *y = config_client_named(b, b->self);
+
+	return x != NULL && y != NULL && strcmp(x->name, y->name) == 0 &&
+	       x->allow.writes == y->allow.writes &&
+	       strcmp(x->allow.path, y->allow.path) == 0;
+}
+
+static int install(struct newhost *host, const char *draft, struct config *new)
+{
+	const char *path = host->config.path;
+	char old[PATH_BYTES];
+
+	if (config_load_any(draft, &config_errors_print, new) != RFS_ERR_OK ||
+	    !has_same_places(new, &host->config))
+		return newhost_fail(host, "cannot use the new configuration");
+	if (host->is_configured && is_same_client(new, &host->config))
+		return CLI_OK;
+	snprintf(old, sizeof(old), "%s.old", path);
+	if ((rename(path, old) != 0 && errno != ENOENT) ||
+	    rename(draft, path) != 0 || directory_sync_of(path) != 0)
+		return fail_errno(host, path);
+	if (host->is_configured)
+		fprintf(stderr, "raftfs: the earlier configuration is in %s\n",
+			old);
+	strcpy(new->path, path);
+	host->config = *new;
+	host->is_configured = true;
+	return CLI_OK;
+}
+
+int newhost_write(struct newhost *host, const char *text, bool is_node)
+{
+	struct config *new = malloc(sizeof(*new));
+	char draft[PATH_BYTES];
+
+	snprintf(draft, sizeof(draft), "%s.new", host->config.path);
+	const int status = new != NULL &&write_draft(host, draft, text, is_node)
+				   ? install(host, draft, new)
+				   : fail_errno(host, draft);
+
+	(void)unlink(draft);
+	free(new);
+	return status;
+}

@@ -1,0 +1,67 @@
+/* The files of a host that founds or joins a cluster: its key and raftfs.conf.
+ *
+ * The key is made first, and the configuration last; each appears whole or not
+ * at all. So a host without a configuration has not started a node yet, and a
+ * host with one only has to start it. Functions that return an exit code have
+ * printed the reason.
+ */
+#ifndef RAFTFS_CLIENT_CLI_SETUP_NEWHOST_H
+#define RAFTFS_CLIENT_CLI_SETUP_NEWHOST_H
+
+#include "client/cli/cli.h"
+#include "common/os/config.h"
+#include "common/os/keys.h"
+
+#define NEWHOST_OPTIONS                                                        \
+	{"name", required_argument, NULL, 'n'},                                \
+		{"address", required_argument, NULL, 'a'},                     \
+		{"port", required_argument, NULL, 'p'},                        \
+		{"data-dir", required_argument, NULL, 'D'},                    \
+		{"help", no_argument, NULL, 'h'}
+
+struct newhost {
+	const char *command; /* "init" or "join" */
+	/* By the options; empty or 0 where none was given. */
+	struct config_node node;
+	const char *data_dir;
+
+	/* After newhost_open(). Unless is_configured, `config` has only the
+	 * path, the places and the user. */
+	struct config config;
+	bool is_configured;
+	struct node_key key;
+	bool is_key_saved;
+	bool is_key_new;
+	int lock_fd;
+};
+
+/* NULL: no memory. */
+struct newhost *newhost_new(const char *command);
+void newhost_free(struct newhost *host);
+
+/* As cli_take, for NEWHOST_OPTIONS. */
+bool newhost_option(struct newhost *host, int letter, const char *value);
+
+/* Read what the host has, and load or generate its key. Writes nothing. Refuses
+ * a faulty configuration, and one that contradicts the options. */
+RFS_MUST_USE int newhost_open(struct newhost *host, const struct cli *cli);
+
+/* Complete host->node for a new node. `address` is its default; "": none.
+ * Refuses data of an earlier node, and ports that are in use. */
+RFS_MUST_USE int newhost_describe(struct newhost *host, const char *address);
+
+RFS_MUST_USE int newhost_save_key(struct newhost *host);
+/* Take back newhost_save_key(), if the key is from this run. */
+void newhost_drop_key(struct newhost *host);
+
+/* Write this host's places and `text` as its configuration, and load it. A file
+ * that was there is kept with the ending ".old"; that of a client with the same
+ * name and directory stays in force. */
+RFS_MUST_USE int newhost_write(struct newhost *host, const char *text,
+			       bool is_node);
+
+/* "raftfs: COMMAND: text" on stderr. Returns CLI_FAILED. */
+int newhost_fail(const struct newhost *host, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+#endif

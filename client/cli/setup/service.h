@@ -1,0 +1,13 @@
+/* Starts the node of this host, by the init system if there is one. */
+#ifndef RAFTFS_CLIENT_CLI_SETUP_SERVICE_H
+#define RAFTFS_CLIENT_CLI_SETUP_SERVICE_H
+
+#include "client/cli/setup/newhost.h"
+
+/* An exit code: are the daemons installed? */
+RFS_MUST_USE int service_check(const struct newhost *host);
+
+/* Returns when the supervisor runs; an exit code. It may run already. */
+RFS_MUST_USE int service_start(const struct newhost *host);
+
+#endif

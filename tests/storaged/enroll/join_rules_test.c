@@ -1,0 +1,161 @@
+/* The place of a joining host among the members, in races and repeats. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/member.h"
+#include "storaged/enroll/join_rules.h"
+
+static struct config config;
+static struct join_case join;
+static struct config_node nodes[CONFIG_NODES_MAX];
+static DistributedFs__Member abouts[CONFIG_NODES_MAX];
+static DistributedFs__MemberStatus members[CONFIG_NODES_MAX];
+static DistributedFs__MemberStatus *pointers[CONFIG_NODES_MAX];
+static DistributedFs__MembersStatus status;
+
+static struct config_node host(uint32_t number)
+{
+	struct config_node node = {
+		.raft_port = 1, .storage_port = 2, .time_port = 3};
+
+	snprintf(node.name, sizeof(node.name), "n%u", number);
+	snprintf(node.address, sizeof(node.address), "192.0.2.%u", number);
+	node.key[0] = (uint8_t)number;
+	return node;
+}
+
+static void add_member(uint32_t number, bool votes)
+{
+	const size_t at = status.n_members++;
+
+	nodes[at] = host(number);
+	member_describe(&nodes[at], &abouts[at]);
+	distributed_fs__member_status__init(&members[at]);
+	members[at].node = ++status.last_id;
+	members[at].about = &abouts[at];
+	members[at].voter = votes;
+	pointers[at] = &members[at];
+}
+
+/* Host 20 wants to join node 1. */
+static int setup(void **state)
+{
+	(void)state;
+	distributed_fs__members_status__init(&status);
+	status.members = pointers;
+	status.committed = true;
+	add_member(1, true);
+	config.client_count = 0;
+	join = (struct join_case){.is_node = true, .node = host(20)};
+	return 0;
+}
+
+static enum rfs_err place(void)
+{
+	return join_rules_place(&join, &config, &status);
+}
+
+static void a_node_waits_until_its_addition_is_committed(void **state)
+{
+	(void)state;
+	assert_int_equal(place(), RFS_ERR_OK);
+	assert_int_equal(join.node.id, 2);
+	assert_false(join.is_member);
+	add_member(20, false);
+	status.committed = false;
+	assert_int_equal(place(), RFS_ERR_BUSY);
+	status.committed = true;
+	assert_int_equal(place(), RFS_ERR_OK);
+	assert_true(join.is_member);
+}
+
+static void the_loser_of_a_race_gets_the_next_id(void **state)
+{
+	(void)state;
+	join.invitation.node = 2;
+	add_member(2, false);
+	assert_int_equal(place(), RFS_ERR_OK);
+	assert_int_equal(join.node.id, 3);
+}
+
+static void an_id_of_a_lost_entry_is_kept(void **state)
+{
+	(void)state;
+	join.invitation.node = 3;
+	assert_int_equal(place(), RFS_ERR_OK);
+	assert_int_equal(join.node.id, 3);
+}
+
+static void a_removed_node_cannot_use_its_token_again(void **state)
+{
+	(void)state;
+	join.invitation.node = status.last_id = 2;
+	assert_int_equal(place(), RFS_ERR_DENIED);
+	assert_non_null(strstr(join.reason, "already used"));
+}
+
+static void a_voter_does_not_begin_with_an_empty_disk(void **state)
+{
+	(void)state;
+	add_member(20, true);
+	assert_int_equal(place(), RFS_ERR_EXIST);
+	join.is_configured = true;
+	assert_int_equal(place(), RFS_ERR_OK);
+}
+
+static void a_configured_node_is_never_added(void **state)
+{
+	(void)state;
+	join.is_configured = true;
+	assert_int_equal(place(), RFS_ERR_EXIST);
+}
+
+static void names_and_keys_stand_for_one_host(void **state)
+{
+	(void)state;
+	strcpy(join.node.name, "n1");
+	assert_int_equal(place(), RFS_ERR_EXIST);
+	assert_non_null(strstr(join.reason, "--name"));
+	join.node = host(20);
+	config.clients[config.client_count++].key[0] = 20;
+	assert_int_equal(place(), RFS_ERR_EXIST);
+	join.is_node = false;
+	assert_int_equal(place(), RFS_ERR_EXIST);
+	join.node = host(1);
+	assert_int_equal(place(), RFS_ERR_EXIST);
+	join.node = host(21);
+	assert_int_equal(place(), RFS_ERR_OK);
+}
+
+static void a_full_cluster_takes_no_node(void **state)
+{
+	(void)state;
+	while (status.n_members < CONFIG_NODES_MAX)
+		add_member(status.last_id + 1, true);
+	assert_int_equal(place(), RFS_ERR_FULL);
+}
+
+#define TEST(name) cmocka_unit_test_setup(name, setup)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_node_waits_until_its_addition_is_committed),
+		TEST(the_loser_of_a_race_gets_the_next_id),
+		TEST(an_id_of_a_lost_entry_is_kept),
+		TEST(a_removed_node_cannot_use_its_token_again),
+		TEST(a_voter_does_not_begin_with_an_empty_disk),
+		TEST(a_configured_node_is_never_added),
+		TEST(names_and_keys_stand_for_one_host),
+		TEST(a_full_cluster_takes_no_node),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
