@@ -1,7 +1,7 @@
 # Follows docs/DEPLOY.md on three nodes and a remote client.
 # shellcheck shell=bash
 #
-# The first line of a block says where it is run, or which file it is.
+# A comment in a block says where the next lines are run, or which file they are.
 
 names=('' n1 n2 n3 build7)
 
@@ -21,13 +21,16 @@ make_hosts() { # new|old
 	for n in 1 2 3 4; do
 		cp -a "$HOSTS/fresh" "$W/host$n" && offer_packages $n "$1" &&
 			echo "${names[n]}" >"$W/host$n/etc/hostname" &&
+			ip -n "$NS-n$n" -4 addr flush dev eth0 &&
 			ip -n "$NS-n$n" addr add "192.0.2.$n/24" dev eth0 && boot $n || return 1
 	done
 }
 
-# Like a person with an editor, fill in the keys and `self`.
+# Like a person with an editor, fill in the keys and `self`. The release that the
+# upgrade begins with has no default ports.
 write_conf() {
 	local n key
+	sed -i 's/  key =/ raft_port = 7101 storage_port = 7102 time_port = 7103&/' "$W/raftfs.conf"
 	for n in 1 2 3 4; do
 		key=$(grep -soE '[A-Za-z0-9+/]{43}=' "$W/said$n") &&
 			sed -i "s|KEY-OF-${names[n]}|$key|" "$W/raftfs.conf"
@@ -41,31 +44,49 @@ write_conf() {
 
 is_healthy() { on "$1" 'raftfs status'; } # N
 
-run_block() { # text N...
-	local n line
-	for n in "${@:2}"; do
-		while read -r line; do
-			case $line in
-			'#'*) ;;
-			'raftfs status') must "${names[n]}: $line" wait_until 15 is_healthy "$n" ;;
-			*)
-				must "${names[n]}: $line" on "$n" "$line"
-				cat "$STEP_LOG" >>"$W/said$n"
-				;;
-			esac
-		done <<<"$1"
-	done
+# Like a person who pastes the token that was printed last.
+with_token() { # line
+	[[ $1 == *TOKEN ]] || { echo "$1" && return; }
+	echo "${1%TOKEN}$(grep -oE '(node|client)1\.[-_A-Za-z0-9]+' "$W/said" | tail -n 1)"
+}
+
+run_line() { # line N
+	if [ "$1" = 'raftfs status' ]; then
+		must "${names[$2]}: $1" wait_until 15 is_healthy "$2"
+	else
+		must "${names[$2]}: $1" on "$2" "$(with_token "$1")"
+		tee -a "$W/said$2" <"$STEP_LOG" >>"$W/said"
+	fi
+}
+
+hosts_of() { # comment
+	case $1 in
+	*'on each node'*) echo 1 2 3 ;;
+	*'on n'[123]*) echo "${1:6:1}" ;;
+	*'on build7'*) echo 4 ;;
+	esac
+}
+
+# Each host runs all lines below a comment, before the next host begins.
+run_block() { # text
+	local n line part
+	while IFS= read -rd '#' part; do
+		[ -z "$part" ] || [ -n "$(hosts_of "#$part")" ] || must "#$part names a host" false
+		for n in $(hosts_of "#${part%%$'\n'*}"); do
+			while read -r line; do
+				[ -z "$line" ] || run_line "$line" "$n"
+			done <<<"${part#*$'\n'}"
+		done
+	done <<<"$1#"
 }
 
 follow_block() { # section number
-	local text
+	local n text
 	text=$(block "$1" "$2")
 	case $text in
-	'# on each node'*) run_block "$text" 1 2 3 ;;
-	'# on n'[123]*) run_block "$text" "${text:6:1}" ;;
-	'# on build7'*) run_block "$text" 4 ;;
+	'# on '*) run_block "$text" ;;
 	'# /etc/raftfs/raftfs.conf'*) echo "$text" >>"$W/raftfs.conf" && write_conf ;;
-	'# /etc/fstab'*) echo "$text" | tee "$W"/host{1,2,3,4}/etc/fstab >/dev/null ;;
+	'# /etc/fstab'*) for n in $(hosts_of "$text"); do echo "$text" >"$W/host$n/etc/fstab"; done ;;
 	'[Unit]'*) echo "$text" >"$W/own.service" ;;
 	*) must "block $2 of \"$1\" says where it belongs" false ;;
 	esac

@@ -10,7 +10,14 @@
 . tests/hosts/unit.sh
 
 must "four bare hosts boot" make_hosts new
-follow Install Configure Start Mount 'Mount on a machine that is not a node' 'Back up'
+follow 'Quick start'
+[ "$(on 2 'raftfs members' | grep -c ' voter')" = 3 ] && on 1 'grep -q hello /mnt/ci/greeting'
+ok "three voters and a fourth host that mounts, and no file was edited" $?
+grep -q 'mount -t raftfs n1,n2,n3:/ /mnt' "$W/said3" &&
+	grep -q 'mount -t raftfs n1,n2,n3:/ci /mnt' "$W/said4" &&
+	[ "$(cat "$W"/said[12] | grep -c '^  raftfs join 192\.0\.2\.')" = 3 ]
+ok "each command has printed the next one" $?
+follow Mount Clients 'Back up'
 
 # --- users
 ann='setpriv --reuid ann --regid ann --init-groups'
@@ -82,13 +89,14 @@ ok "the unit of DEPLOY.md mounts at boot" $?
 reboot_during_writes 2 own "that unit"
 
 # --- away again
+on 3 'raftfs client remove build7' >/dev/null && ! on 4 'raftfs ls /' 2>/dev/null
+ok "the client is removed, without a reload" $?
 daemons_run() { on "$1" 'pgrep -u raftfs' >/dev/null; } # N
 has_state() { on "$1" 'test -s /etc/raftfs/node.key; test -d /var/lib/raftfs/raftd'; } # N
 on 3 'umount /mnt; : >/etc/fstab'
 daemons_run 3 && follow_block Remove 1 && ! daemons_run 3 && has_state 3
 ok "a removal stops the node, and keeps its key and data" $?
-follow_block Install 1 >/dev/null
-on 3 'systemctl start raftfs' && wait_until 15 is_healthy 3
+on 3 'apt install ./raftfs_*.deb; systemctl start raftfs' >"$W/again" 2>&1 && wait_until 15 is_healthy 3
 ok "the node returns after a new installation" $?
 on 3 'apt purge raftfs' >"$W/purge" 2>&1 && ! daemons_run 3 && has_state 3 &&
 	grep -q 'raftfs: kept /var/lib/raftfs' "$W/purge"

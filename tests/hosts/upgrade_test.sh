@@ -22,7 +22,9 @@ is_healthy() {
 }
 
 must "four bare hosts boot" make_hosts old
-follow Install Configure Start Mount
+run_block "$(block 'Quick start' 1 | head -n 2)"
+follow 'Configure by hand'
+echo /etc/raftfs/raftfs.conf /mnt raftfs defaults,_netdev,nofail 0 0 >"$W/host2/etc/fstab"
 must "n2 mounts at boot" restart_host 2
 wait_until 10 is_mounted 2 && on 2 'cp -a /usr/share/perl5 /mnt/tree' && start_writers 2 upgrade
 ok "it stores a tree, and services write to it" $?
@@ -47,3 +49,8 @@ ok "the upgrade and the reboot after it lose no write" $?
 is_mounted 2 && on 2 'diff -r /usr/share/perl5 /mnt/tree'
 ok "the tree is the same" $?
 reboot_during_writes 2 new "the same fstab line with the new mount"
+
+offer_packages 4 new &&
+	run_block $'# on n3\nraftfs invite\n# on build7\napt install ./raftfs_*.deb ./raftfs-client_*.deb
+		raftfs join 192.0.2.3 TOKEN\nraftfs stat /tree/'
+ok "a host joins the upgraded cluster by a token" $?
