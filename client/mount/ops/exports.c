@@ -7,8 +7,6 @@
 #include "client/mount/remotemount.h"
 #include "common/pastino.h"
 
-#define DEPTH_MAX 2048u /* of a directory below the root of -o subdir */
-
 static enum rfs_err find_self(struct mount *mount, uint64_t ino,
 			      struct raftfs_attr *attr)
 {
@@ -37,23 +35,6 @@ static enum rfs_err find_parent(struct mount *mount, uint64_t ino,
 				 : raftfs_lookup(mount->fs, ino, "..", attr);
 }
 
-/* With -o subdir, a handle may name a directory outside of the mount. Files
- * have no parent in the cluster's records, so they cannot be checked. */
-static enum rfs_err check_inside(struct mount *mount, struct raftfs_attr dir)
-{
-	if (subdir_root() == RAFTFS_ROOT_INO || !S_ISDIR(dir.mode))
-		return RFS_ERR_OK;
-	for (size_t depth = 0; dir.ino != subdir_root(); depth++) {
-		if (dir.ino == RAFTFS_ROOT_INO || depth == DEPTH_MAX)
-			return RFS_ERR_STALE;
-		const enum rfs_err err = find_parent(mount, dir.ino, &dir);
-
-		if (err != RFS_ERR_OK)
-			return err;
-	}
-	return RFS_ERR_OK;
-}
-
 bool exports_lookup(fuse_req_t req, fuse_ino_t ino, const char *name)
 {
 	const bool is_self = strcmp(name, ".") == 0;
@@ -70,8 +51,11 @@ bool exports_lookup(fuse_req_t req, fuse_ino_t ino, const char *name)
 	/* A removed inode stays for a while, and for those who have it open. */
 	if (err == RFS_ERR_OK && attr.nlink == 0)
 		err = RFS_ERR_STALE;
-	if (err == RFS_ERR_OK)
-		err = check_inside(mount, attr);
+	/* From a directory outside of -o subdir, ".." ends at the top of the
+	 * tree. The kernel would take its number for the mount's root. */
+	if (err == RFS_ERR_OK && attr.ino == RAFTFS_ROOT_INO &&
+	    subdir_root() != RAFTFS_ROOT_INO)
+		err = RFS_ERR_STALE;
 	if (err == RFS_ERR_OK)
 		reply_entry(req, 0, &attr);
 	else

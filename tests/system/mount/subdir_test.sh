@@ -47,7 +47,7 @@ ok "on a remote client the path stays in the client's directory" $?
 changes_names() {
 	mkdir "$M/d" && echo 1 >"$M/d/a" && mv "$M/d/a" "$M/b" && ln "$M/b" "$M/c" &&
 		echo 2 >"$M/d/e" && python3 -c 'import os, sys; os.rename(*sys.argv[1:])' "$M"/{d/e,e} &&
-		[ "$(cat "$D"/{b,c,e} | xargs)" = "1 1 2" ] && [ "$(ls -A "$M" | xargs)" = "b c d e" ]
+		[ "$(cat "$D"/{b,c,e} | xargs)" = "1 1 2" ] && [ "$(cd "$M" && echo *)" = "b c d e" ]
 }
 # The looks before each change let the kernel keep what it may.
 look() { for _ in 1 2 3 4 5; do stat "$M" "$M/b" "$M/new" &>/dev/null; sleep 0.02; done; }
@@ -106,13 +106,13 @@ ok "a directory of a snapshot can be mounted" $?
 # --- file handles. Those of the whole tree have the same numbers.
 handles() { python3 tests/system/mount/file_handles.py "$@"; }
 opens() { handles save "$ALL" "$1" | handles find "$M" -; } # path
-mkdir -p "$D/a/b" "$D/leaves/c" && attach subdir=/top/dir && [ "$(opens top/dir/a/b)" = "$M/a/b" ]
+mkdir -p "$D/a/b" "$D/leaves/c" && attach subdir=/top/dir,attr_timeout=600 &&
+	[ "$(opens top/dir/a/b)" = "$M/a/b" ]
 ok "the handle of a directory finds its path in the mount" $?
 is_stale() { [ "$(opens "$1")" = stale ]; }
-exec 5<"$M/leaves/c" && mv "$D/leaves" "$ALL/left" && [ ! -e "$M/leaves" ] &&
-	for_each is_stale top top/outside shut/in left/c
-ok "the handle of a directory outside is stale" $?
-exec 5<&-
+mv "$D/leaves" "$ALL/left" && for_each is_stale top top/outside shut/in left/c left/c &&
+	[ "$(inode "$M")" = "$(inode "$D")" ]
+ok "the handle of a directory outside is stale, and leaves the root as it is" $?
 detach
 
 # --- a user's mount
