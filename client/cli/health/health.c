@@ -266,7 +266,7 @@ static void summarize_tolerance(const struct findings *found)
 
 	if (found->leader == NULL || found->size == 0)
 		return;
-	verdict->voters = found->size;
+	verdict->knows_tolerance = true;
 	verdict->failures_tolerated =
 		MIN(found->alive, found->size) - (found->size / 2 + 1);
 	if (found->size <= 2)

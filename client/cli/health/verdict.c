@@ -112,7 +112,7 @@ void verdict_json_open(struct json *json, const struct verdict *verdict)
 		fault_json(json, &verdict->faults[i]);
 	json_close(json, ']');
 	json_uint(json, "more_faults", verdict->faults_dropped);
-	if (verdict->voters > 0)
+	if (verdict->knows_tolerance)
 		json_uint(json, "failures_tolerated",
 			  verdict->failures_tolerated);
 	else

@@ -32,7 +32,7 @@ struct verdict_fault {
 struct verdict {
 	enum cli_exit exit; /* CLI_OK healthy, CLI_FAILED degraded, ... */
 	char line[VERDICT_TEXT_MAX]; /* the one line */
-	uint32_t voters;	     /* 0: not known, or no quorum */
+	bool knows_tolerance;
 	uint32_t failures_tolerated; /* so many more voters may fail */
 	/* An upgrade is under way: which node runs which version. Else "". */
 	char versions[RELEASES_TEXT_MAX];

@@ -214,8 +214,9 @@ static int status_raft(struct cli *cli)
 	return CLI_OK;
 }
 
-/* A remote client learns only whether it is served. */
-static int ask_as_remote(struct cli *cli, char *line, size_t bytes)
+/* A remote client learns whether it is served, and the members. It is not told
+ * who votes, so it knows the tolerance only for one or two members. */
+static int ask_as_remote(struct cli *cli, struct verdict *verdict)
 {
 	struct raftfs_attr root;
 	int status = cli_open(cli);
@@ -227,20 +228,32 @@ static int ask_as_remote(struct cli *cli, char *line, size_t bytes)
 
 	if (err != RFS_ERR_OK)
 		return cli_fail("/", err);
-	snprintf(line, bytes, "remote client: %s serves %s, %s",
-		 raftfs_endpoint(cli->fs), allow->path,
-		 allow->writes ? "read-write" : "read-only");
+	pthread_mutex_lock(&cli->fs->channel.lock);
+	const uint32_t members = cli->fs->channel.endpoints.known.learned.count;
+
+	pthread_mutex_unlock(&cli->fs->channel.lock);
+	verdict->knows_tolerance = members == 1 || members == 2;
+	snprintf(verdict->line, sizeof(verdict->line),
+		 "remote client: %s serves %s, %s%s", raftfs_endpoint(cli->fs),
+		 allow->path, allow->writes ? "read-write" : "read-only",
+		 verdict->knows_tolerance
+			 ? "; no failure is tolerated: run \"raftfs invite\" "
+			   "on a node"
+			 : "");
 	return CLI_OK;
 }
 
 static int status_remote(struct cli *cli)
 {
-	char line[VERDICT_TEXT_MAX] = "remote client: no node serves it";
-	int status = ask_as_remote(cli, line, sizeof(line));
+	const struct collect_nodes none = {.count = 0};
+	struct verdict verdict = {.line = "remote client: no node serves it"};
+	int status = ask_as_remote(cli, &verdict);
 
-	json_without_nodes(cli, (enum cli_exit)status, line);
-	if (!cli->json && status == CLI_OK)
-		puts(line);
+	verdict.exit = (enum cli_exit)status;
+	if (cli->json)
+		verdict_json(stdout, &verdict, &none);
+	else if (status == CLI_OK)
+		puts(verdict.line);
 	raftfs_close(cli->fs);
 	cli->fs = NULL;
 	return status;

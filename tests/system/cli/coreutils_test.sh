@@ -175,7 +175,9 @@ ok "plain cp and put - do so only on a terminal" $?
 
 wait_until 30 exits 0 r status && [ "$(wc -l <"$W/out")" = 1 ] &&
 	grep -q '^healthy: .*no failure is tolerated.* invite' "$W/out" &&
-	r status --json | grep -q '"failures_tolerated":0'
+	r status --json | grep -q '"failures_tolerated":0' &&
+	remote status | grep -q 'no failure is tolerated' &&
+	remote status --json | grep -q '"failures_tolerated":0'
 ok "the status of one node says that no failure is tolerated" $?
 
 run_examples() { # command

@@ -204,12 +204,12 @@ static void few_voters_tolerate_no_failure(void **state)
 	draw(&s);
 	remove_node(&s, 2, RFS_ERR_CLOSED);
 	health_check(&s.nodes, "", &verdict);
-	assert_int_equal(verdict.voters, 3);
+	assert_true(verdict.knows_tolerance);
 	assert_int_equal(verdict.failures_tolerated, 0);
 	assert_null(strstr(verdict.line, "invite"));
 	remove_node(&s, 0, RFS_ERR_CLOSED);
 	health_check(&s.nodes, "", &verdict);
-	assert_int_equal(verdict.voters, 0);
+	assert_false(verdict.knows_tolerance);
 }
 
 static void a_node_that_is_out_says_so_and_nothing_else(void **state)
