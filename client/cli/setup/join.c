@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "client/cli/admin/members.h"
-#include "client/cli/output/quote.h"
 #include "client/cli/setup/invite.h"
 #include "client/cli/setup/join_call.h"
 #include "client/cli/setup/service.h"
@@ -206,6 +205,15 @@ static int enrol(struct joiner *joiner)
 
 /* --- afterwards --- */
 
+static void print_for_shell(const char *path)
+{
+	for (; *path != '\0'; path++) {
+		if (strchr(" '&;|<>()*?[]{}#`!", *path) != NULL)
+			putchar('\\');
+		putchar(*path);
+	}
+}
+
 static void welcome_client(const struct config *config)
 {
 	const struct config_allow *allow =
@@ -223,7 +231,7 @@ static void welcome_client(const struct config *config)
 	for (uint32_t i = 0; i < config->node_count; i++)
 		printf("%s%s", i > 0 ? "," : "", config->nodes[i].name);
 	putchar(':');
-	quote_print(stdout, allow->path);
+	print_for_shell(allow->path);
 	printf(" /mnt\n");
 }
 

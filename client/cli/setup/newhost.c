@@ -108,6 +108,7 @@ static int find_path(struct newhost *host, const char *given)
 	snprintf(copy, sizeof(copy), "%s", given);
 	const char *parent = dirname(copy);
 
+	(void)mkdir(parent, 0755);
 	if (realpath(parent, dir) == NULL || access(dir, W_OK) != 0 ||
 	    (host->lock_fd = open(dir, O_RDONLY | O_CLOEXEC)) < 0)
 		return fail_errno(host, parent);
