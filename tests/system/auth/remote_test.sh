@@ -164,8 +164,9 @@ configure 'allow = ro:/ci connections = 1'
 grep -q text "$m/new" && fails_with "Read-only" tee -a "$m/new" </dev/null &&
 	fails_with "Read-only" mkdir "$m/more"
 ok "a read-only client reads, and cannot write" $?
+# With another cluster id, the client learns no other members.
 is_one_too_many() {
-	sed "/^node \"n[^$(node_in_use)]\"/,/^}/d" "$conf" >"$W/one.conf"
+	sed "/^node \"n[^$(node_in_use)]\"/,/^}/d; s/system-test/pinned/" "$conf" >"$W/one.conf"
 	fails_with "build7 may have 1 connections" remote -c "$W/one.conf" ls /
 }
 wait_until 10 is_one_too_many

@@ -16,13 +16,14 @@ has_option() { [[ " ${given[*]}" =~ [\ ,]($1) ]]; } # pattern
 is_remote() { [ -f "$where" ] && ! grep -q '^self = "n[0-9]"' "$where"; }
 
 # A client that knows the nodes of $where, and shares the network of the first one.
+# Tests choose the node of a mount. With another cluster id it learns no other members.
 become_remote() {
 	local nodes conf
 	nodes=$(grep -oP '/n\K[0-9](?=/(run/files\.sock|raftfs\.conf)(,|$))' <<<"$where" | tr -d '\n')
 	conf=$W/mode$$.conf
 	{
-		printf '%s\n' 'self = mode' "key_file = \"$W/mode.key\""
-		sed -n "/^cluster {/,/^}/p; /^node \"n[$nodes]\"/,/^}/p; /^client mode /p" \
+		printf '%s\n' 'self = mode' 'cluster { id = pinned }' "key_file = \"$W/mode.key\""
+		sed -n "/^node \"n[$nodes]\"/,/^}/p; /^client mode /p" \
 			"$W/n${nodes::1}/raftfs.conf"
 	} >"$conf"
 	where=$conf
