@@ -120,7 +120,7 @@ def changes() -> None:
     os.mknod(f'{there}/{own}/dir/0')
     file = open_handle(here, handle_of(f'{there}/{own}/file'))
     directory = open_handle(here, handle_of(f'{there}/{own}/dir'))
-    for old, new in '01', '12':
+    for old, new in ('0', '1'), ('1', '2'):
         for _ in range(30):
             assert os.pread(file, 9, 0) == old.encode()
             assert os.access(old, os.F_OK, dir_fd=directory)
