@@ -388,7 +388,9 @@ struct raftfs_place {
 struct raftfs_change {
 	struct raftfs_position position;
 	int64_t ts_ns;	  /* cluster time */
-	uint64_t session; /* raftfs_session() of its author */
+	/* raftfs_session() of its author. A remote client gets 0 for authors
+	 * with another key. */
+	uint64_t session;
 	enum raftfs_change_kind kind;
 	uint32_t mode;
 	uint64_t ino;
