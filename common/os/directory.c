@@ -32,7 +32,9 @@ int directory_replace_file(const char *path, const void *data, size_t bytes)
 	int fd, failed;
 
 	snprintf(temporary, sizeof(temporary), "%s.tmp", path);
-	fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	/* root may write into a directory of the daemons' user. */
+	fd = open(temporary,
+		  O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -1;
 	errno = ENOSPC; /* a short write does not set it */
