@@ -115,6 +115,16 @@ int target_find_clocks(const struct cli *cli, struct collect_nodes *nodes)
 	return follows ? CLI_OK : target_find(cli, nodes);
 }
 
+int target_no_clock(const struct cli *cli)
+{
+	if (endpoints_are_remote(cli->where))
+		fprintf(stderr,
+			"raftfs: a remote client has the cluster's clock only "
+			"with a follower: systemctl enable --now "
+			"raftfs-follower\n");
+	return CLI_UNREACHABLE;
+}
+
 static int gather(struct cli *cli, struct collect_nodes *nodes,
 		  bool (*ask_them)(struct collect_nodes *))
 {

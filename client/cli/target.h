@@ -14,6 +14,10 @@ RFS_MUST_USE int target_find(const struct cli *cli,
 RFS_MUST_USE int target_find_clocks(const struct cli *cli,
 				    struct collect_nodes *nodes);
 
+/* None of these answers: tell a remote client what it lacks. Returns the exit
+ * code. */
+int target_no_clock(const struct cli *cli);
+
 /* Find all daemons and ask them. CLI_OK, or the exit code after the reason was
  * printed. Free the result with collect_nodes_free(). */
 RFS_MUST_USE int target_collect(struct cli *cli, struct collect_nodes *nodes);

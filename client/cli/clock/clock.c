@@ -52,7 +52,7 @@ static int look(const struct cli *cli, clock_show *show)
 		fprintf(stderr,
 			"raftfs: cannot connect: no daemon answers in %s\n",
 			nodes.node[0].run_dir);
-		return CLI_UNREACHABLE;
+		return target_no_clock(cli);
 	}
 	if (cli->json)
 		clock_print_json(&nodes);

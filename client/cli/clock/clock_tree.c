@@ -7,6 +7,7 @@
 
 #include "client/cli/clock/clock.h"
 #include "client/cli/output/json_message.h"
+#include "client/cli/target.h"
 #include "client/lib/control.h"
 #include "common/units.h"
 #include "proto/sockets.h"
@@ -187,5 +188,5 @@ int clock_tree(const struct cli *cli, const struct collect_nodes *nodes)
 	}
 	fprintf(stderr, "raftfs: clock tree: timesyncd does not answer in %s\n",
 		nodes->node[0].run_dir);
-	return CLI_UNREACHABLE;
+	return target_no_clock(cli);
 }

@@ -16,7 +16,7 @@ static int print_follower(const struct cli *cli, FILE *out)
 	if (!collect_all(&nodes)) {
 		fprintf(stderr, "raftfs: timesyncd does not answer in %s\n",
 			nodes.node[0].run_dir);
-		return CLI_UNREACHABLE;
+		return target_no_clock(cli);
 	}
 	metrics_print_clock(&nodes.node[0], out);
 	collect_nodes_free(&nodes);

@@ -122,6 +122,10 @@ ok "a client sees its quotas and that of its user, and no others" $?
 fails_with "on a node" client a quota clear / && fails_with "on a node" client a quota set /sub bytes=1GiB
 ok "it changes none" $?
 
+sed "s|^run_dir.*|run_dir = \"$W/n2/run\"|" "$W/a.conf" >"$W/alone.conf"
+fails_with raftfs-follower client alone clock
+ok "clock says what a client without a follower lacks" $?
+
 # --- another directory takes the path
 client b watch / >"$W/watched" 2>&1 &
 watcher=$!
