@@ -131,7 +131,8 @@ static const struct usage_command commands[] = {
 	 "-n\tfail at once if another program has the lock\n"
 	 "-w TIME\twait for the lock at most so long\n"
 	 "-s\ttake a shared lock\n"
-	 "COMMAND\truns with the lock, and gives the exit status\n",
+	 "COMMAND\truns with the lock, and gives the exit status; a lost lock "
+	 "gives 3, and a bad option or an invalid time 2\n",
 	 "raftfs lock -w 10s /nightly.lock sleep 1\n"},
 	{"snapshot",
 	 "[list] | create NAME | remove NAME...\n"
@@ -318,7 +319,7 @@ static const struct usage_command commands[] = {
 	 "[--dir D]\n"
 	 "	       add [NODE] | remove NODE [--dir D]",
 	 "run a cluster on this machine for trials and development",
-	 "up\tmake the cluster if it is missing, and start its nodes\n"
+	 "up\tmake the cluster if it is missing, and run its nodes\n"
 	 "down, status\tstop all nodes; show their health\n"
 	 "kill\tsend SIGKILL to raftd, or to timesyncd, storaged or "
 	 "supervisor\n"
