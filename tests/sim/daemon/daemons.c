@@ -27,7 +27,7 @@ static void describe_nodes(const struct world *world, struct config *config)
 
 		node->id = i + 1;
 		snprintf(node->name, sizeof(node->name), "n%u", node->id);
-		snprintf(node->address, sizeof(node->address), "simulated");
+		snprintf(node->address, sizeof(node->address), "127.0.0.1");
 		node->storage_port = (uint16_t)node->id;
 		memset(node->key, (int)node->id, sizeof(node->key));
 	}
