@@ -8,6 +8,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "proto/links.h"
 #include "proto/member.h"
 #include "raftd/convert.h"
 #include "raftd/greeting.h"
@@ -74,6 +75,8 @@ static void fill_member(const struct loop *loop, const struct raft_view *view,
 {
 	const struct config_node *node =
 		roster_find(&loop->changes.roster, member->id);
+	const struct link *link =
+		links_find(peers_links(loop->peers), member->id);
 	const char *refused;
 
 	distributed_fs__member_status__init(status);
@@ -88,6 +91,8 @@ static void fill_member(const struct loop *loop, const struct raft_view *view,
 	status->replaces = member->replaces;
 	status->leader = view->leader == member->id;
 	status->connected = is_connected(loop, member->id, &refused);
+	if (link != NULL && refused[0] == '\0')
+		refused = link->why_down;
 	status->refused = (char *)refused;
 	fill_progress(loop, view_of(view, member->id), status);
 }

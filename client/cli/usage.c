@@ -216,7 +216,7 @@ static const struct usage_command commands[] = {
 	 "	       [--no-wait] [--timeout TIME]\n"
 	 "	       rescue [--give-up NAME,...]\n"
 	 "	       DESCRIPTION: --config FILE, or [--id N] --address A\n"
-	 "	       --raft-port P --storage-port P --time-port P --key KEY\n"
+	 "	       [--raft-port P] [--storage-port P] [--time-port P] --key KEY\n"
 	 "	       (update: only those that change)",
 	 "show the members and their progress; add, remove, replace",
 	 "add\tadd a node; it votes when it has caught up\n"
@@ -229,10 +229,10 @@ static const struct usage_command commands[] = {
 	 "--config FILE\tread the description from the node's own "
 	 "raftfs.conf\n"
 	 "--id N\tthe node's number; the next free one by default\n"
-	 "--address A\twhere the other nodes reach it\n"
-	 "--raft-port P\tthe port of its raftd\n"
-	 "--storage-port P\tthe port of its storaged\n"
-	 "--time-port P\tthe port of its timesyncd\n"
+	 "--address A\tthe host name or address where the others reach it\n"
+	 "--raft-port P\tthe port of its raftd; 7101 for a new node\n"
+	 "--storage-port P\tthe port of its storaged; 7102 for a new node\n"
+	 "--time-port P\tthe port of its timesyncd; 7103 for a new node\n"
 	 "--key KEY\tits public key, as raftfs keygen prints it\n"
 	 "--no-wait\tend when the change has begun\n"
 	 "--timeout TIME\twait at most so long; the change continues\n"

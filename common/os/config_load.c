@@ -197,6 +197,18 @@ static void set_defaults(struct config_source *source, struct config *config)
 	}
 }
 
+static void set_ports_of_relays(struct config_source *source,
+				struct config *config)
+{
+	const struct option *port =
+		option_find(CONFIG_CLIENT_SECTION, "time_port");
+
+	for (int i = 0; i < source->clients.count; i++)
+		if (config->clients[i].address[0] != '\0' &&
+		    config_source_option(source, port, i)->line == 0)
+			config->clients[i].time_port = CONFIG_TIME_PORT;
+}
+
 /* Required options must be set. nodes_only: no others than those of nodes may
  * be. */
 static void check_presence(struct config_source *source, bool nodes_only)
@@ -605,6 +617,7 @@ static bool evaluate(struct load *load, bool nodes_only)
 		memcpy(config->clients[i].name, source->clients.list[i].name,
 		       CONFIG_NAME_MAX);
 	read_values(load);
+	set_ports_of_relays(source, config);
 	check_presence(source, nodes_only);
 	if (source->bad)
 		return false;

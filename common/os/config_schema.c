@@ -25,16 +25,10 @@
 	{                                                                      \
 		"", #name, kind, flags, MEMBER(config, name), min, max, def    \
 	}
-#define NODE(name, kind, min, max)                                             \
+#define NODE(name, kind, flags, min, max, def)                                 \
 	{                                                                      \
-		CONFIG_NODE_SECTION, #name, kind, OPTION_REQUIRED,             \
-			MEMBER(config_node, name), min, max, NULL              \
-	}
-#define TEXT_OF(number) #number
-#define NODE_PORT(name, def)                                                   \
-	{                                                                      \
-		CONFIG_NODE_SECTION, #name, OPTION_PORT, 0,                    \
-			MEMBER(config_node, name), 1, 65535, TEXT_OF(def)      \
+		CONFIG_NODE_SECTION, #name, kind, flags,                       \
+			MEMBER(config_node, name), min, max, def               \
 	}
 #define CLIENT(name, kind, flags, min, max, def)                               \
 	{                                                                      \
@@ -65,12 +59,12 @@ const struct option config_options[] = {
 	{"cluster", "id", OPTION_NAME, OPTION_REQUIRED | OPTION_AGREED,
 	 MEMBER(config, cluster_id), 0, 0, NULL},
 
-	NODE(id, OPTION_U32, 1, 1e6),
-	NODE(address, OPTION_ADDRESS, 0, 0),
-	NODE_PORT(raft_port, CONFIG_RAFT_PORT),
-	NODE_PORT(storage_port, CONFIG_STORAGE_PORT),
-	NODE_PORT(time_port, CONFIG_TIME_PORT),
-	NODE(key, OPTION_KEY, 0, 0),
+	NODE(id, OPTION_U32, OPTION_REQUIRED, 1, 1e6, NULL),
+	NODE(address, OPTION_ADDRESS, OPTION_REQUIRED, 0, 0, NULL),
+	NODE(raft_port, OPTION_PORT, 0, 1, 65535, "7101"),
+	NODE(storage_port, OPTION_PORT, 0, 1, 65535, "7102"),
+	NODE(time_port, OPTION_PORT, 0, 1, 65535, "7103"),
+	NODE(key, OPTION_KEY, OPTION_REQUIRED, 0, 0, NULL),
 
 	CLIENT(key, OPTION_KEY, OPTION_REQUIRED, 0, 0, NULL),
 	CLIENT(allow, OPTION_ALLOW, OPTION_REQUIRED, 0, 0, NULL),

@@ -109,6 +109,31 @@ static void a_minimal_file_gets_the_defaults(void **state)
 #define CLIENT(name, key, allow)                                               \
 	"client " name " { key = '" key "' allow = '" allow "' }\n"
 
+static void ports_may_be_left_out(void **state)
+{
+	static struct config brief, full;
+
+	(void)state;
+	assert_int_equal(load(HEAD "node n2 { id = 2 address = LocalHost "
+				   "key = '" K2 "' }\n"
+				   "client c { allow = none address = relay "
+				   "key = '" K4 "' }",
+			      &brief),
+			 RFS_ERR_OK);
+	assert_string_equal(brief.nodes[0].address, "localhost");
+	assert_int_equal(brief.nodes[0].raft_port, CONFIG_RAFT_PORT);
+	assert_int_equal(brief.nodes[0].storage_port, CONFIG_STORAGE_PORT);
+	assert_int_equal(brief.nodes[0].time_port, CONFIG_TIME_PORT);
+	assert_int_equal(brief.clients[0].time_port, CONFIG_TIME_PORT);
+	assert_int_equal(load(HEAD "node n2 { id = 2 address = localhost "
+				   "raft_port = 7101 storage_port = 7102 "
+				   "time_port = 7103 key = '" K2 "' }",
+			      &full),
+			 RFS_ERR_OK);
+	assert_memory_equal(brief.nodes_digest, full.nodes_digest,
+			    sizeof(full.nodes_digest));
+}
+
 static void clients_are_read_and_checked(void **state)
 {
 	static struct config c;
@@ -904,7 +929,7 @@ static void the_sample_shows_the_defaults(void **state)
 	}
 	assert_int_equal(load(text, &shown), RFS_ERR_OK);
 	assert_memory_equal(&plain, &shown, sizeof(plain));
-	assert_int_equal(count, 71);
+	assert_int_equal(count, 74);
 }
 
 static void a_missing_file_is_an_io_error(void **state)
@@ -953,6 +978,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_minimal_file_gets_the_defaults),
 		cmocka_unit_test(limits_of_users_fit_together),
+		cmocka_unit_test(ports_may_be_left_out),
 		cmocka_unit_test(clients_are_read_and_checked),
 		cmocka_unit_test(units_and_quotes_are_understood),
 		cmocka_unit_test(a_path_may_have_any_letters),

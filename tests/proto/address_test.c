@@ -24,6 +24,40 @@ static void both_families_are_parsed_and_names_are_not(void **state)
 	assert_false(address_parse("localhost", 7101, &where, &bytes));
 }
 
+static void assert_split(const char *text, const char *host, uint16_t port)
+{
+	char got[16];
+	uint16_t got_port;
+
+	assert_true(address_split(text, 7102, got, sizeof(got), &got_port));
+	assert_string_equal(got, host);
+	assert_int_equal(got_port, port);
+}
+
+static void hosts_are_split_from_their_ports(void **state)
+{
+	static const char *const wrong[] = {
+		"",	      ":1",	  "n1:",
+		"n1:0",	      "n1:65536", "n1:1x",
+		"[::1",	      "[n1]:1",	  "[::1]1",
+		"-n1",	      "a..b",	  "a b",
+		"10.0.0.256", "n1:1:2:3", "longer.than.it.fits",
+	};
+	char host[16];
+	uint16_t port;
+
+	(void)state;
+	assert_split("N1.Example", "n1.example", 7102);
+	assert_split("n1:80", "n1", 80);
+	assert_split("192.0.2.1:65535", "192.0.2.1", 65535);
+	assert_split("2001:DB8:0::1", "2001:db8::1", 7102);
+	assert_split("[::1]", "::1", 7102);
+	assert_split("[::1]:80", "::1", 80);
+	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
+		assert_false(
+			address_split(wrong[i], 1, host, sizeof(host), &port));
+}
+
 static void a_path_that_does_not_fit_is_refused(void **state)
 {
 	struct sockaddr_un where;
@@ -56,6 +90,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_families_are_parsed_and_names_are_not),
+		cmocka_unit_test(hosts_are_split_from_their_ports),
 		cmocka_unit_test(a_path_that_does_not_fit_is_refused),
 		cmocka_unit_test(a_socket_that_nobody_serves_is_an_error),
 	};

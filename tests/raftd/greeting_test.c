@@ -51,6 +51,24 @@ static void a_member_is_welcome(void **state)
 	assert_string_equal(got.why, "");
 }
 
+static void an_earlier_release_is_refused_once_a_member_has_a_name(void **state)
+{
+	const struct roster far = { .index = 0 };
+	DistributedFs__PeerHello hello;
+
+	(void)state;
+	greeting_hello(&theirs, &far, 77, &hello);
+	hello.reads_names = false;
+	greeting_judge(&ours, &roster, &hello, ours.nodes[1].key, &got);
+	assert_int_equal(got.err, RFS_ERR_OK);
+	roster.has_names = true;
+	greeting_judge(&ours, &roster, &hello, ours.nodes[1].key, &got);
+	assert_int_equal(got.err, RFS_ERR_INVALID);
+	assert_non_null(strstr(got.why, "n2 runs a release before 0.6.0"));
+	judge(0);
+	assert_int_equal(got.err, RFS_ERR_OK);
+}
+
 static void another_key_is_not(void **state)
 {
 	(void)state;
@@ -209,6 +227,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_member_is_welcome),
+		TEST(an_earlier_release_is_refused_once_a_member_has_a_name),
 		TEST(another_key_is_not),
 		TEST(nobody_else_is_us),
 		TEST(who_was_removed_is_told_as_of_when),

@@ -163,11 +163,12 @@ static const char *or_dash(const char *text)
 }
 
 #define NODE_FORMAT "%-*s %-9s %-7s %-8s %9s %9s %9s %7s %7s %8s\n"
-#define LINK_FORMAT "%-*s %-*s %-8s %-15s %5s %s%s%s\n"
+#define LINK_FORMAT "%-*s %-*s %-8s %-*s %5s %s%s%s\n"
 
 void status_nodes_print(const struct collect_nodes *nodes)
 {
 	int width = (int)strlen("NODE");
+	int address_width = (int)strlen("255.255.255.255");
 	struct tables t;
 
 	collect(nodes, &t);
@@ -192,14 +193,17 @@ void status_nodes_print(const struct collect_nodes *nodes)
 			printf("\nheartbeat of %s: %s (%s)\n", t.nodes[i].name,
 			       CELL(DURATION, t.nodes[i].heartbeat_ns),
 			       t.nodes[i].heartbeat_why);
+	for (size_t i = 0; i < t.link_count; i++)
+		if ((int)strlen(or_dash(t.links[i].address)) > address_width)
+			address_width = (int)strlen(t.links[i].address);
 	if (t.link_count > 0)
 		printf("\n" LINK_FORMAT, width, "FROM", width, "TO", "DAEMON",
-		       "ADDRESS", "PORT", "LINK", "", "");
+		       address_width, "ADDRESS", "PORT", "LINK", "", "");
 	for (size_t i = 0; i < t.link_count; i++) {
 		const struct link_row *row = &t.links[i];
 
 		printf(LINK_FORMAT, width, row->from, width, row->to,
-		       row->daemon, or_dash(row->address),
+		       row->daemon, address_width, or_dash(row->address),
 		       CELL(COUNT, row->port), or_dash(row->state),
 		       row->why[0] != '\0' ? ": " : "", row->why);
 	}
