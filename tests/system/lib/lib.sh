@@ -282,12 +282,12 @@ resume() { # N
 }
 
 rfs() { # N args...
-	local n=$1 word words=("${@:2}")
+	local n=$1 word operands=("${@:2}")
 	if [ -n "$TOP" ]; then
-		words=()
-		for word in "${@:2}"; do words+=("$(below_top "$word")"); done
+		operands=()
+		for word in "${@:2}"; do operands+=("$(below_top "$word")"); done
 	fi
-	timeout 60 "$B/raftfs" -s "$W/n$n/run/files.sock" "${words[@]}"
+	timeout 60 "$B/raftfs" -s "$W/n$n/run/files.sock" "${operands[@]}"
 }
 
 status_of() { # N daemon-json-query
