@@ -84,25 +84,26 @@ const char *ports_find_address(const char *host,
 		       : "the name has no address of this host";
 }
 
-/* A peer at a loopback address proves nothing if this node's own address is a
- * real one, or the reverse: one of the names is then badly resolved. */
+/* `own` is this node's address. Names may be badly resolved, so loopback counts
+ * only if the whole cluster is there. */
 static bool has_neighbour(const struct config *config, const char *own)
 {
 	const struct config_node *self = config_self(config);
+	bool found = false;
 
 	for (uint32_t i = 0; i < config->node_count; i++) {
 		struct config_node peer = config->nodes[i];
-		const char *its;
+		const char *its = first_local(config->nodes[i].address);
 
+		if (host_is_loopback(own) && its == NULL &&
+		    names_address(peer.address, 0) != NULL)
+			return false;
 		memcpy(peer.address, self->address, sizeof(peer.address));
-		if (peer.id == self->id || !config_node_clash(self, &peer))
-			continue;
-		its = first_local(config->nodes[i].address);
-		if (its != NULL && strcmp(its, own) != 0 &&
-		    host_is_loopback(its) == host_is_loopback(own))
-			return true;
+		found |= its != NULL && strcmp(its, own) != 0 &&
+			 host_is_loopback(its) == host_is_loopback(own) &&
+			 config_node_clash(self, &peer) != NULL;
 	}
-	return false;
+	return found;
 }
 
 bool ports_choose_listen(const struct config *config)

@@ -143,7 +143,9 @@ static void only_localhost_and_neighbours_listen_at_one_address(void **state)
 	assert_string_equal(names_listen("localhost"), "127.0.0.1");
 	resolve("a.test", "b.test");
 	assert_string_equal(names_listen("a.test"), "127.0.0.2");
-	resolve("a.test", "far.test");
+	config.nodes[config.node_count++] =
+		(struct config_node){.id = 3, .address = "far.test"};
+	assert_true(ports_choose_listen(&config));
 	assert_string_equal(names_listen("a.test"), every);
 }
 
