@@ -50,7 +50,15 @@ is_mounted 2 && on 2 'diff -r /usr/share/perl5 /mnt/tree'
 ok "the tree is the same" $?
 reboot_during_writes 2 new "the same fstab line with the new mount"
 
-offer_packages 4 new &&
-	run_block $'# on n3\nraftfs invite\n# on build7\napt install ./raftfs_*.deb ./raftfs-client_*.deb
-		raftfs join 192.0.2.3 TOKEN\nraftfs stat /tree/'
-ok "a host joins the upgraded cluster by a token" $?
+# The fourth host goes by its name, which Debian gives to 127.0.1.1 there.
+echo 192.0.2.4 build7 | tee -a "$W"/host[123]/etc/hosts >/dev/null
+echo 127.0.1.1 build7 >>"$W/host4/etc/hosts"
+offer_packages 4 new
+run_block '# on n3
+	raftfs invite
+	# on build7
+	apt install ./raftfs_*.deb ./raftfs-client_*.deb
+	raftfs join --address build7 192.0.2.3 TOKEN
+	raftfs status'
+on 4 'raftfs stat /tree; raftfs members' | grep -q 'voter.* build7:7101'
+ok "a host joins the upgraded cluster by a token, under its name" $?
