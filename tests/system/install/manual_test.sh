@@ -116,6 +116,9 @@ run_block() { # page, file
 		compile_c "$1" "$2"
 	elif grep -qE '^self *=' "$2"; then
 		check_conf "$1" "$2"
+	elif grep -qE ' raftfs +[^ ]+ +0 0$' "$2"; then
+		findmnt --fstab --tab-file "$2" --types raftfs >/dev/null
+		ok "$1: the line of fstab is one" $?
 	else
 		run_lines "$1" "$2"
 	fi
