@@ -187,6 +187,20 @@ static void draw_make(struct mixed *m, struct command *c)
 		c->target = pick(m, ANY_TYPE);
 }
 
+/* Most directories fill up, so look for an empty one. */
+static void draw_rmdir(struct mixed *m, struct command *c)
+{
+	struct inode dir;
+
+	for (int tries = 0; tries < 4; tries++) {
+		draw_make(m, c);
+		if (!testfs_lookup(m->fs, c->ino, (const char *)c->name.data,
+				   &dir) &&
+		    inode_is(&dir, INODE_TYPE_DIR) && dir.size_bytes == 0)
+			return;
+	}
+}
+
 static void draw_rename(struct mixed *m, struct command *c)
 {
 	c->ino = pick(m, INODE_TYPE_DIR);
@@ -394,6 +408,28 @@ static void draw_other(struct mixed *m, struct command *c)
 	}
 }
 
+/* Few keys, so that commands meet. An odd invitation is that of a client. */
+static void draw_invitation(struct mixed *m, struct command *c)
+{
+	const uint8_t number = (uint8_t)below(m, 3);
+
+	memset(m->data, 0, 2 * (size_t)COMMAND_KEY_BYTES);
+	m->data[0] = number;
+	m->data[COMMAND_KEY_BYTES] = (uint8_t)below(m, 2);
+	if (c->op == COMMAND_REDEEM)
+		c->node = number % 2 ? 0 : 2;
+	else
+		c->name = testfs_text(number % 2 ? "client" : "");
+	if (c->op == COMMAND_REVOKE)
+		c->target = m->fs->index;
+	else
+		c->data = (struct bytes){m->data,
+					 (c->op == COMMAND_REDEEM ? 2 : 1) *
+						 (size_t)COMMAND_KEY_BYTES};
+	if (c->op == COMMAND_INVITE)
+		c->lease_ns = 600 * SECOND_NS;
+}
+
 static void draw_batch(struct mixed *m, struct command *c);
 
 static const struct choice {
@@ -413,6 +449,9 @@ static const struct choice {
 	{COMMAND_EXPIRE_GRANT, 1, draw_other},
 	{COMMAND_SETTLE, 6, draw_other},
 	{COMMAND_SECRET, 1, draw_other},
+	{COMMAND_INVITE, 1, draw_invitation},
+	{COMMAND_REDEEM, 1, draw_invitation},
+	{COMMAND_REVOKE, 1, draw_invitation},
 	{COMMAND_SHIFT_TIME, 1, draw_other},
 	{COMMAND_STEER_TIME, 1, draw_other},
 	{COMMAND_SNAPSHOT, 3, draw_other},
@@ -429,7 +468,7 @@ static const struct choice {
 	{COMMAND_PUT, 4, draw_make},
 	{COMMAND_LINK, 3, draw_make},
 	{COMMAND_UNLINK, 12, draw_make},
-	{COMMAND_RMDIR, 8, draw_make},
+	{COMMAND_RMDIR, 8, draw_rmdir},
 	{COMMAND_RENAME, 10, draw_rename},
 	{COMMAND_SETATTR, 10, draw_change},
 	{COMMAND_WRITE, 12, draw_change},

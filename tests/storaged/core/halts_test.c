@@ -199,6 +199,8 @@ static void remove_all(struct mixed *m)
 		RUN(m, .op = COMMAND_REMOVE_SNAPSHOT,
 		    .name = testfs_text(drawn_names[i]));
 	RUN(m, .op = COMMAND_SET_WINDOW);
+	RUN(m, .op = COMMAND_REVOKE, .name = testfs_text("client"),
+	    .target = m->fs->index);
 	RUN(m, .op = COMMAND_END_SESSION);
 	for (n = 1; next_number(m, KEY_GRANT, 0); n++)
 		RUN(m, .op = COMMAND_EXPIRE_GRANT, .target = n);
@@ -222,7 +224,7 @@ static void check_nothing_is_left(struct mixed *m)
 			assert_int_equal(key_first_number(key.data),
 					 INODE_ROOT);
 		else if (kind != KEY_META && kind != KEY_SECRET &&
-			 kind != KEY_QUOTA)
+			 kind != KEY_QUOTA && kind != KEY_INVITATION)
 			fail_msg("a record of kind %c is left", kind);
 	}
 	testfs_end_read(m->fs);
