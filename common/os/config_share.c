@@ -7,8 +7,6 @@
 #include "common/check.h"
 #include "common/os/config_schema.h"
 
-_Static_assert(CONFIG_SHARE_VALUE_BYTES == OPTION_VALUE_MAX, "one size");
-
 static bool is_about_this_host(const struct option *option)
 {
 	static const char *const names[] = {"site", "nts_ca", "serve_ntp",

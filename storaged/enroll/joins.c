@@ -316,8 +316,9 @@ static void on_fresh(void *ctx, enum rfs_err err)
 		refuse(join, err, NULL);
 	else if (facts->is_node != (facts->invitation.client_bytes == 0))
 		refuse(join, RFS_ERR_DENIED, "the token is of the other kind");
-	else if (facts->is_configured && strcmp(join->request->cluster_id,
-						deps->rt->config->cluster_id))
+	else if (facts->is_configured &&
+		 strcmp(join->request->cluster_id,
+			deps->rt->config->cluster_id) != 0)
 		refuse(join, RFS_ERR_EXIST,
 		       "this host has the configuration of another cluster; "
 		       "see JOINING in raftfs(7)");

@@ -51,7 +51,7 @@ ok "the tree is the same" $?
 reboot_during_writes 2 new "the same fstab line with the new mount"
 
 # The fourth host goes by its name, which Debian gives to 127.0.1.1 there.
-echo 192.0.2.4 build7 | tee -a "$W"/host[123]/etc/hosts >/dev/null
+echo 192.0.2.4 build7 | tee -a "$W"/host{1,2,3}/etc/hosts >/dev/null
 echo 127.0.1.1 build7 >>"$W/host4/etc/hosts"
 offer_packages 4 new
 run_block '# on n3

@@ -43,7 +43,8 @@ int members_change(struct cli *cli, int argc, char **argv);
 int members_add_node(struct cli *cli, const struct config_node *node);
 int members_remove_node(struct cli *cli, const char *name);
 
-/* Show the progress of a node that was added, until it votes. */
+/* On a node that was added: show its progress until it votes. Fails silently if
+ * no leader has reached it within the time limit of a request. */
 int members_await_voter(struct cli *cli, const struct config_node *node);
 
 #endif

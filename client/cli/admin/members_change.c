@@ -36,7 +36,8 @@ struct change {
 	struct config_node node; /* id 0: the next free one */
 	bool described;		 /* by options, in part or in full */
 	bool no_wait;
-	int64_t timeout_ns; /* 0: for as long as it takes */
+	bool is_asked_itself; /* the node that is being added */
+	int64_t timeout_ns;   /* 0: for as long as it takes */
 	struct collect_nodes nodes;
 
 	/* Once it was asked for. */
@@ -372,7 +373,9 @@ static enum outcome look_once(struct change *change)
 	DistributedFs__ControlReply *reply;
 	enum outcome outcome = UNSEEN;
 
-	if (look(change, &reply) == RFS_ERR_OK) {
+	/* A new node knows no members before the leader has reached it. */
+	if (look(change, &reply) == RFS_ERR_OK &&
+	    (!change->is_asked_itself || by_id(reply->members, change->id))) {
 		outcome = is_over(change, reply->members)   ? OVER
 			  : is_lost(change, reply->members) ? LOST
 							    : UNDER_WAY;
@@ -409,6 +412,8 @@ static int see_through(struct change *change)
 	end_progress(change);
 	if (outcome == OVER)
 		return CLI_OK;
+	if (change->is_asked_itself)
+		return CLI_FAILED;
 	if (outcome == LOST)
 		return give_up(change, "the leader changed before it was "
 				       "logged: nothing was changed");
@@ -614,6 +619,7 @@ int members_await_voter(struct cli *cli, const struct config_node *node)
 		.kind = KIND(ADD),
 		.name = node->name,
 		.id = node->id,
+		.is_asked_itself = true,
 	};
 	int status = target_find(cli, &change.nodes);
 

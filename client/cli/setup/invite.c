@@ -157,9 +157,9 @@ static int find_members(struct cli *cli, const char *what,
 
 	if (err != RFS_ERR_OK || reply->members == NULL)
 		status = members_fail(what, err, reply);
-	for (size_t i = 0; status == CLI_OK && i < reply->members->n_members;
-	     i++)
-		take_member(invite, reply->members->members[i]);
+	else
+		for (size_t i = 0; i < reply->members->n_members; i++)
+			take_member(invite, reply->members->members[i]);
 	collect_free(reply);
 	collect_nodes_free(&nodes);
 	return status;

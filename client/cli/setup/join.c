@@ -153,7 +153,8 @@ static enum rfs_err ask_until_answered(struct joiner *joiner)
 
 	while (may_pass(err) && clock_raw_ns() < until_ns) {
 		joiner->may_be_known = true;
-		if (strncmp(joiner->said, call->why, sizeof(joiner->said) - 1))
+		if (strncmp(joiner->said, call->why,
+			    sizeof(joiner->said) - 1) != 0)
 			fprintf(stderr, "%s: %s\n", call->host, call->why);
 		snprintf(joiner->said, sizeof(joiner->said), "%s", call->why);
 		join_call_close(call);
@@ -242,12 +243,13 @@ static int become_voter(struct joiner *joiner)
 
 	if (status != CLI_OK)
 		return status;
+	fprintf(stderr, "%s: started; waits for the other nodes\n", self->name);
 	if (members_await_voter(joiner->cli, self) != CLI_OK)
 		return newhost_fail(
 			joiner->host,
-			"%s does not vote yet; the nodes must reach "
-			"%s on TCP ports %u and %u. It goes on by "
-			"itself; repeat this command to watch",
+			"no leader reaches %s at %s, TCP ports %u and "
+			"%u; \"raftfs members\" on a node says why. "
+			"It joins by itself once that works",
 			self->name, self->address, self->raft_port,
 			self->storage_port);
 	printf("%s (id %u) runs at %s and votes.\n", self->name, self->id,

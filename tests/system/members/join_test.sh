@@ -81,6 +81,10 @@ interrupt_at /^rename 1 && [ ! -e "$W/n3/node.key" ] &&
 	interrupt_at /^rename 2 && [ -e "$W/n3/node.key" ] && [ ! -e "$W/n3/raftfs.conf" ] &&
 	is_learner && on 1 put "$SELF" /meanwhile 2>/dev/null
 ok "an interrupted join leaves a learner, and the cluster serves" $?
+in_node 3 nft add rule inet cut loss tcp dport 7101 drop
+refuses 'no leader reaches n3 at 10.77.7.3' on 3 -t 2s join $n1 --token-file "$W/token"
+ok "join does not wait for ever behind a firewall" $?
+heal
 as_node 3 join $n1 --token-file "$W/token" && [ "$(voters)" = 3 ] &&
 	grep -q 'id 3' "$W/said3" && grep -q 'mount -t raftfs n1,n2,n3:/' "$W/said3"
 ok "the repeated join ends it, through another node" $?
