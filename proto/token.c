@@ -68,7 +68,8 @@ static struct bytes trim(struct bytes text)
 
 const char *token_parse(struct bytes text, struct token *token)
 {
-	uint8_t image[IMAGE_BYTES], expected[IMAGE_BYTES];
+	char expected[TOKEN_TEXT_BYTES];
+	uint8_t image[IMAGE_BYTES];
 	struct token found;
 	size_t bytes;
 
@@ -89,8 +90,10 @@ const char *token_parse(struct bytes text, struct token *token)
 		return "the token is cut off or damaged; copy it again";
 	memcpy(found.pin, image, TOKEN_PIN_BYTES);
 	memcpy(found.secret, image + TOKEN_PIN_BYTES, TOKEN_SECRET_BYTES);
-	make_image(&found, expected);
-	if (memcmp(image, expected, sizeof(image)) != 0)
+	/* Compare the texts: libsodium takes bytes above 127 for '_'. */
+	token_format(&found, expected);
+	if (text.bytes != strlen(expected) ||
+	    memcmp(text.data, expected, text.bytes) != 0)
 		return "the token has a wrong character; copy it again";
 	*token = found;
 	return NULL;

@@ -35,7 +35,7 @@ static void the_format_stays(void **state)
 
 static void every_typing_error_is_found(void **state)
 {
-	const struct token token = {.for_client = true, .pin = {9}};
+	const struct token token = {.for_client = true, .pin = {0xff}};
 	char text[TOKEN_TEXT_BYTES], wrong[TOKEN_TEXT_BYTES];
 	struct token found;
 
