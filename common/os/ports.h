@@ -26,8 +26,8 @@ bool ports_of_node_are_free(const struct config_node *self, int64_t until_ns,
  * it is the address of names_listen(). */
 bool ports_address_is_local(const char *address);
 
-/* Where a service for others than the nodes listens: at a numeric host, or at
- * an address of the name that this machine has, loopback last. Returns why the
+/* The listening address of a service for clients: a numeric host itself, or an
+ * address of the name that this machine has, loopback last. Returns why the
  * name has none, and has it looked up again; NULL: `address` is written. */
 const char *ports_find_address(const char *host,
 			       char address[NAMES_ADDRESS_BYTES]);

@@ -587,7 +587,7 @@ static enum rfs_err fill_from(struct fill *fill, struct dir *dir,
 	}
 	const enum rfs_err err = fill_names(fill, dir, offset);
 
-	/* What is there already is an answer. */
+	/* Entries that were filled in before an error are still returned. */
 	return fill->used > 0 ? RFS_ERR_OK : err;
 }
 
