@@ -72,6 +72,9 @@ enum frame_type {
 	/* control.proto: raftfs(1) to any daemon */
 	FRAME_CONTROL_REQUEST = 500,
 	FRAME_CONTROL_REPLY,
+	/* objects.proto: storaged to objectd */
+	FRAME_OBJECT_REQUEST = 700, /* PUT: + descriptor of the data */
+	FRAME_OBJECT_REPLY,
 	/* relay.proto: storaged to storaged by way of their raftds */
 	FRAME_RELAY = 600,
 };

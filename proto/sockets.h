@@ -11,6 +11,7 @@
 #define SOCKETS_TIMESYNCD  "timesyncd.ctl"
 #define SOCKETS_RAFTD	   "raftd.ctl"
 #define SOCKETS_STORAGED   "storaged.ctl"
+#define SOCKETS_OBJECTS	   "objects.sock"   /* objects.proto */
 #define SOCKETS_PID_FILE   "supervisor.pid" /* flock()ed while it runs */
 
 #endif

@@ -238,6 +238,7 @@ void changes_tell_storaged(struct changes *changes)
 		return; /* a joiner: its configuration is all there is */
 	message.index = membership->index;
 	message.joint = membership->joint;
+	message.lineage = changes->roster.lineage;
 	message.members = members;
 	for (uint32_t i = 0; i < membership->count; i++) {
 		const struct raft_member *from = &membership->members[i];
@@ -300,12 +301,16 @@ static void note_founding(struct changes *changes, const struct raft_view *view)
 void changes_follow(struct changes *changes, const struct raft_view *view,
 		    bool membership_changed, uint64_t snapshot_index)
 {
+	const uint64_t lineage = changes->roster.lineage;
+
 	note_founding(changes, view);
 	if (roster_is_due(&changes->roster, view, membership_changed))
 		update(changes, view);
 	if (membership_changed && raft_membership(changes->raft)->count > 0) {
 		log_members(changes, raft_membership(changes->raft));
 		show_peers(changes);
+		changes_tell_storaged(changes);
+	} else if (changes->roster.lineage != lineage) {
 		changes_tell_storaged(changes);
 	}
 	log_standing(changes, view);

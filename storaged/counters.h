@@ -12,6 +12,11 @@ struct counters {
 	uint64_t chunks_bad;
 	uint64_t compacted_bytes;
 	uint64_t leases_broken;
+	/* The object store. */
+	uint64_t uploaded_bytes;
+	uint64_t downloaded_bytes;
+	uint64_t evicted_bytes;
+	uint64_t deleted_objects;
 };
 
 #endif

@@ -179,6 +179,19 @@ struct config {
 		struct config_limit open_files; /* of the cluster */
 	} storage;
 
+	/* File data in an S3 store: docs/OBJECTS.md. */
+	struct config_objects {
+		char endpoint[CONFIG_PATH_MAX]; /* a URL; empty: no store */
+		char bucket[64];
+		char prefix[128];
+		char region[64];
+		char ca[CONFIG_PATH_MAX]; /* empty: the system's */
+		char credentials[CONFIG_PATH_MAX];
+		char encryption_key[CONFIG_PATH_MAX]; /* a file; empty: none */
+		uint64_t cache_bytes;
+		int64_t checkpoint_interval_ns;
+	} objects;
+
 	/* The gRPC server. PEM files; client_ca: who may connect. */
 	struct config_grpc {
 		char address[HOST_BYTES];

@@ -52,7 +52,9 @@
 #define F_ONCE	(F_SESSION | F_SEQ)
 #define F_ENTRY (F_ONCE | F_INO | F_NAME)
 #define F_MAKE	(F_ENTRY | F_OWNER | F_TIMES)
+#define F_ORDER	(F_TARGET | F_FLAGS | F_OFFSET | F_LENGTH | F_DATA)
 
+#define ORDER_FLAGS 0xfu /* the number of an order */
 #define SET_TIMES (COMMAND_SET_ATIME | COMMAND_SET_MTIME)
 
 enum content_kind {
@@ -181,6 +183,8 @@ static const struct shape shapes[] = {
 	[COMMAND_INVITE] = { "invite", F_NAME | F_DATA | F_LEASE, 0, 0 },
 	[COMMAND_REDEEM] = { "redeem", F_DATA | F_NODE, 0, 0 },
 	[COMMAND_REVOKE] = { "revoke", F_NAME | F_TARGET, 0, 0 },
+	[COMMAND_CATALOG] = { "catalog", F_ORDER | F_NODE, ORDER_FLAGS, 0 },
+	[COMMAND_OBJECT] = { "object", F_ORDER, ORDER_FLAGS, 0 },
 };
 
 static const struct shape *shape_of(enum command_op op)
@@ -258,6 +262,9 @@ static uint8_t version_of(enum command_op op)
 	case COMMAND_REDEEM:
 	case COMMAND_REVOKE:
 		return COMMAND_VERSION_INVITE;
+	case COMMAND_CATALOG:
+	case COMMAND_OBJECT:
+		return COMMAND_VERSION_OBJECTS;
 	default:
 		return COMMAND_VERSION_FIRST;
 	}
@@ -666,6 +673,8 @@ static enum rfs_err check_op(const struct command *command)
 				       command->length <= COMMAND_NUMBERS_MAX
 			       ? RFS_ERR_OK
 			       : RFS_ERR_INVALID;
+	case COMMAND_CATALOG:
+	case COMMAND_OBJECT:
 	case COMMAND_BATCH:
 		return command->data.bytes <= COMMAND_INLINE_MAX_BYTES
 			       ? RFS_ERR_OK

@@ -37,7 +37,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 17u
+#define COMMAND_VERSION 18u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -65,6 +65,7 @@
 #define COMMAND_VERSION_LEASES 16u /* LEASE, LEASE_RETURN, LEASE_BREAK */
 #define COMMAND_VERSION_RESERVE 16u /* HOLD_RESERVING, RESERVE */
 #define COMMAND_VERSION_INVITE	17u /* INVITE, REDEEM, REVOKE */
+#define COMMAND_VERSION_OBJECTS 18u /* CATALOG, OBJECT */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -278,6 +279,10 @@ enum command_op {
 	/* [name: of a client, empty: all unused invitations of nodes; target: only
 	 * if made up to this log index] -> value = how many */
 	COMMAND_REVOKE = 132,
+
+	/* The object store: objects/orders.h. No session, no seq. */
+	COMMAND_CATALOG = 140,
+	COMMAND_OBJECT = 141,
 };
 
 /* Flags; which op takes which: see above. Values are for ever. */

@@ -29,6 +29,7 @@ enum rfs_err members_from_message(struct members *members,
 				  const DistributedFs__LocalMembers *message)
 {
 	struct members fresh = {.index = message->index,
+				.lineage = message->lineage,
 				.joint = message->joint};
 
 	if (message->n_members > CONFIG_NODES_MAX)

@@ -24,6 +24,7 @@ struct member {
 
 struct members {
 	uint64_t index; /* of the entry that brought it; 0: the configuration */
+	uint64_t lineage; /* of the cluster; a rescue changes it */
 	bool joint;
 	uint32_t count;
 	struct member list[CONFIG_NODES_MAX];

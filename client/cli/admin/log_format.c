@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/filetime.h"
 #include "common/units.h"
+#include "storaged/core/objects/orders.h"
 
 struct words {
 	char *at;
@@ -332,6 +333,36 @@ static void say_redeem(struct words *words, const struct command *command)
 		say(words, "redeem the token of a client");
 }
 
+static void say_catalog(struct words *words, const struct command *command)
+{
+	static const char *const orders[] = {
+		"?",	"on",	 "off",	 "returned", "empty",  "scan",
+		"fork", "adopt", "home", "pin",	     "horizon"};
+	const uint32_t order = command->flags;
+
+	say(words, "object store: %s",
+	    orders[order <= ORDERS_HORIZON ? order : 0]);
+	if (command->node != 0)
+		say(words, ", node %u", command->node);
+}
+
+static void say_object(struct words *words, const struct command *command)
+{
+	static const char *const orders[] = {"?",	  "begins",  "stored",
+					     "abandoned", "damaged", "sound",
+					     "deleted"};
+	const uint32_t order = command->flags;
+
+	if (order == ORDERS_BEGIN)
+		say(words, command->length ? "checkpoint " : "object ");
+	else
+		say(words, "object %" PRIu64 " ", command->target);
+	say(words, "%s", orders[order <= ORDERS_FORGET ? order : 0]);
+	if (order == ORDERS_STORE)
+		say(words, ": %" PRIu64 " bytes, %zu chunks", command->length,
+		    command->data.bytes / ORDERS_ENTRY_BYTES);
+}
+
 typedef void say_fn(struct words *words, const struct command *command);
 
 /* log_format_test fails for a command that has no row. */
@@ -346,6 +377,8 @@ static say_fn *const phrases[] = {
 	[COMMAND_SHIFT_TIME] = say_shift,
 	[COMMAND_STEER_TIME] = say_steering,
 	[COMMAND_SECRET] = say_secret,
+	[COMMAND_CATALOG] = say_catalog,
+	[COMMAND_OBJECT] = say_object,
 	[COMMAND_INVITE] = say_invitation,
 	[COMMAND_REDEEM] = say_redeem,
 	[COMMAND_REVOKE] = say_invitation,

@@ -372,8 +372,10 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 		/* Once it is committed, the client gets no answer. */
 		limbo->everything = true;
 		return;
+	case COMMAND_CATALOG:
+	case COMMAND_OBJECT:
 	case COMMAND_COMPACT:
-		return; /* the same bytes, in another chunk */
+		return; /* the same bytes, in another place */
 	case COMMAND_HOLD_RESERVING:
 	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD:

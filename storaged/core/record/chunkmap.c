@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "common/check.h"
+#include "storaged/core/objects/catalog.h"
 #include "storaged/core/record/id_ranges.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/record/deferred.h"
@@ -74,6 +75,8 @@ static void chunk_make(struct apply *a, uint64_t chunk, uint32_t bytes,
 	chunk_save(a->kv, chunk, &record);
 	a->meta.chunk_count++;
 	a->meta.chunk_bytes += bytes;
+	if (a->meta.has_catalog)
+		catalog_chunk_made(a, chunk);
 }
 
 /* One more extent names a chunk that is in use. */
@@ -102,6 +105,8 @@ static void chunk_save_or_free(struct apply *a, uint64_t chunk,
 	kv_del(a->kv, key_number(&key, KEY_CHUNK, chunk));
 	a->meta.chunk_count--;
 	a->meta.chunk_bytes -= record->bytes;
+	if (a->meta.has_catalog)
+		catalog_chunk_freed(a, chunk, record->bytes);
 	apply_freed(a, chunk);
 }
 

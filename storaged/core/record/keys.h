@@ -11,11 +11,18 @@
 
 /* The letters are for ever. */
 enum key_kind {
+	KEY_OBJECT_SET = 'A',  /* set, object: catalog.h */
+	KEY_CATALOG = 'B',     /* nothing: there is one */
 	KEY_CLIENT = 'C',      /* 0, name: client_record.h */
+	KEY_OBJECT_DEAD = 'D', /* log index, object */
 	KEY_ENDED = 'E',       /* time of a moment: moment.h */
 	KEY_INVITATION = 'I',  /* 0, its public key: invitations.h */
+	KEY_PLACE = 'L',       /* chunk id */
 	KEY_MOMENT = 'M',      /* time, inverted */
 	KEY_NAMED = 'N',       /* time */
+	KEY_OBJECT = 'O',      /* object */
+	KEY_CONTENTS = 'P',    /* object */
+	KEY_WAITING = 'Q',     /* chunk id */
 	KEY_SNAPSHOT = 'S',    /* 0, name */
 	KEY_TAG = 'T',	       /* tag of a moment */
 	KEY_UNDO = 'U',	       /* key, time: undo.c */

@@ -59,6 +59,9 @@ static void write_history(struct writer *w, const struct meta_history *history)
 #define META_DATED	 (1u << 19)
 #define META_DATED_BYTES 16u
 
+/* A flag without a field: meta.has_catalog. */
+#define META_CATALOG (1u << 20)
+
 enum rfs_err meta_image(struct kv *kv, struct bytes *image)
 {
 	struct key key;
@@ -87,6 +90,8 @@ enum rfs_err meta_decode(struct bytes value, struct meta *meta)
 	memset(meta, 0, sizeof(*meta));
 	reader_init(&r, value.data, value.bytes);
 	version = reader_u32le(&r);
+	meta->has_catalog = version & META_CATALOG;
+	version &= ~META_CATALOG;
 	if (version & META_SHIFTED) {
 		version &= ~META_SHIFTED;
 		value.bytes -= META_SHIFTED_BYTES;
@@ -173,6 +178,7 @@ void meta_save(struct kv *kv, const struct meta *meta)
 		     version | (shifted ? META_SHIFTED : 0) |
 			     (meta->filetime.line.serial ? META_STEERED : 0) |
 			     (meta->history.era_ns ? META_DATED : 0) |
+			     (meta->has_catalog ? META_CATALOG : 0) |
 			     (meta->bounded ? META_BOUNDED : 0));
 	if (shifted) {
 		writer_u64le(&w, (uint64_t)meta->filetime.shift_ns);

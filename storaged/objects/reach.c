@@ -1,0 +1,179 @@
+/* Reads and writes the identity of a generation. */
+#include "storaged/objects/reach.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "common/os/clock.h"
+#include "common/os/log.h"
+#include "common/units.h"
+#include "proto/object_name.h"
+#include "storaged/store/state.h"
+
+#define IDENTITY_BYTES 17u
+#define GOOD_NS	       (10 * NS_PER_SEC) /* between looks that succeed */
+
+struct reach {
+	struct objects_deps deps;
+	bool is_caught_up;
+	bool is_looking;
+	uint64_t asked;	 /* the generation of that look; 0: it is outdated */
+	uint64_t proven; /* the generation of the last one; 0: it failed */
+	int64_t next_raw_ns;
+	char fault[320];
+};
+
+static void identity_of(uint64_t generation, char text[IDENTITY_BYTES + 1])
+{
+	snprintf(text, IDENTITY_BYTES + 1, "%016" PRIx64 "\n", generation);
+}
+
+bool reach_catalog(const struct reach *reach, struct catalog *catalog)
+{
+	struct kv kv;
+
+	if (state_begin_read(reach->deps.state, &kv) != RFS_ERR_OK)
+		return false;
+	const enum rfs_err err = catalog_load(&kv, catalog);
+
+	state_end_read(reach->deps.state, &kv);
+	return err == RFS_ERR_OK && catalog->mode != CATALOG_OFF;
+}
+
+static void set_fault(struct reach *reach, const char *fault)
+{
+	if (strncmp(reach->fault, fault, sizeof(reach->fault) - 1) == 0)
+		return;
+	if (fault[0] != '\0')
+		log_warn("object store: %s", fault);
+	else
+		log_notice("object store: it answers again");
+	snprintf(reach->fault, sizeof(reach->fault), "%s", fault);
+}
+
+static void on_identity(void *ctx, enum rfs_err err, struct bytes data)
+{
+	struct reach *reach = ctx;
+	char text[IDENTITY_BYTES + 1];
+
+	reach->is_looking = false;
+	if (reach->asked == 0)
+		return;
+	identity_of(reach->asked, text);
+	if (err == RFS_ERR_OK && memcmp(data.data, text, IDENTITY_BYTES) != 0)
+		err = RFS_ERR_CORRUPT;
+	reach->proven = err == RFS_ERR_OK ? reach->asked : 0;
+	reach->next_raw_ns = err == RFS_ERR_OK ? clock_raw_ns() + GOOD_NS : 0;
+	if (err == RFS_ERR_NOENT)
+		set_fault(reach, "this cluster's objects are not below "
+				 "objects.bucket and objects.prefix");
+	else if (err == RFS_ERR_CORRUPT)
+		set_fault(reach, "this cluster's objects cannot be read; check "
+				 "objects.encryption_key");
+	else
+		set_fault(reach, err ? bucket_fault(reach->deps.bucket) : "");
+}
+
+void reach_tick(struct reach *reach)
+{
+	char name[OBJECT_NAME_BYTES];
+	struct catalog catalog;
+
+	if (!reach_catalog(reach, &catalog)) {
+		reach->proven = 0;
+		reach->fault[0] = '\0';
+		return;
+	}
+	if (reach->is_looking || (reach->proven == catalog.generation &&
+				  clock_raw_ns() < reach->next_raw_ns))
+		return;
+	reach->is_looking = true;
+	reach->asked = catalog.generation;
+	object_name_in(name, catalog.generation, OBJECT_NAME_IDENTITY);
+	bucket_get(reach->deps.bucket, name, 0, IDENTITY_BYTES, on_identity,
+		   reach);
+}
+
+void reach_set_caught_up(struct reach *reach, bool is_caught_up)
+{
+	reach->is_caught_up = is_caught_up;
+}
+
+void reach_doubt(struct reach *reach)
+{
+	reach->proven = reach->asked = 0;
+}
+
+bool reach_is_good(const struct reach *reach)
+{
+	return reach->proven != 0 && reach->is_caught_up &&
+	       !state_went_back(reach->deps.state);
+}
+
+const char *reach_fault(const struct reach *reach)
+{
+	return reach->fault;
+}
+
+bool reach_leads(const struct reach *reach, struct catalog *catalog)
+{
+	const struct runtime *rt = reach->deps.rt;
+
+	return reach_is_good(reach) &&
+	       runtime_leader(rt, NULL) == runtime_self(rt) &&
+	       reach_catalog(reach, catalog) &&
+	       catalog->generation == reach->proven;
+}
+
+/* --- a new generation --- */
+
+struct founding {
+	struct bucket_body body;
+	void (*done)(void *ctx, enum rfs_err err);
+	void *ctx;
+};
+
+static void on_founded(void *ctx, enum rfs_err err, struct bytes data)
+{
+	struct founding *founding = ctx;
+
+	(void)data;
+	bucket_body_free(&founding->body);
+	founding->done(founding->ctx, err);
+	free(founding);
+}
+
+void reach_found(struct reach *reach, uint64_t generation,
+		 void (*done)(void *ctx, enum rfs_err err), void *ctx)
+{
+	struct founding *founding = malloc(sizeof(*founding));
+	char name[OBJECT_NAME_BYTES];
+
+	CHECK(founding != NULL);
+	*founding = (struct founding){.done = done, .ctx = ctx};
+	if (!bucket_body_new(&founding->body, IDENTITY_BYTES + 1)) {
+		on_founded(founding, RFS_ERR_NOMEM, (struct bytes){0});
+		return;
+	}
+	identity_of(generation, (char *)founding->body.data);
+	object_name_in(name, generation, OBJECT_NAME_IDENTITY);
+	bucket_put(reach->deps.bucket, name, &founding->body, IDENTITY_BYTES,
+		   on_founded, founding);
+}
+
+struct reach *reach_new(const struct objects_deps *deps)
+{
+	struct reach *reach = calloc(1, sizeof(*reach));
+
+	if (reach != NULL)
+		reach->deps = *deps;
+	return reach;
+}
+
+void reach_free(struct reach *reach)
+{
+	free(reach);
+}

@@ -1,0 +1,53 @@
+/* Does this node reach the cluster's objects?
+ *
+ * It reads the identity of the present generation every few seconds. So a node
+ * whose configuration names another bucket, prefix or key neither uploads,
+ * deletes nor evicts.
+ */
+#ifndef RAFTFS_STORAGED_OBJECTS_REACH_H
+#define RAFTFS_STORAGED_OBJECTS_REACH_H
+
+#include "storaged/core/objects/catalog.h"
+#include "storaged/objects/bucket.h"
+
+struct reach;
+
+/* What most modules of this folder use. */
+struct objects_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	struct state *state;
+	const struct members *members;
+	struct submit *submit;
+	struct bucket *bucket;
+	struct reach *reach;
+};
+
+/* NULL: no memory. deps->reach is not used. */
+struct reach *reach_new(const struct objects_deps *deps);
+void reach_free(struct reach *reach); /* after bucket_stop(); may be NULL */
+
+/* Once a second. */
+void reach_tick(struct reach *reach);
+/* This node has applied all that was committed when its state was opened. */
+void reach_set_caught_up(struct reach *reach, bool is_caught_up);
+/* The configuration has changed, or a request has failed: look again at once.
+ */
+void reach_doubt(struct reach *reach);
+
+/* The last look found the identity, and the state is not one from before a
+ * restart. */
+bool reach_is_good(const struct reach *reach);
+/* Why not, for people; "" if it is, or if the store is off. */
+const char *reach_fault(const struct reach *reach);
+
+/* Reads the catalog. False: the store is off, or the state cannot be read. */
+bool reach_catalog(const struct reach *reach, struct catalog *catalog);
+/* reach_catalog(), reach_is_good(), and this node leads. */
+bool reach_leads(const struct reach *reach, struct catalog *catalog);
+
+/* Put the identity of a new generation. */
+void reach_found(struct reach *reach, uint64_t generation,
+		 void (*done)(void *ctx, enum rfs_err err), void *ctx);
+
+#endif
