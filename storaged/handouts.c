@@ -64,6 +64,7 @@ static void reload(void *ctx, const struct config *fresh)
 	struct storaged *s = ctx;
 
 	s->config = *fresh;
+	reach_doubt(s->objects.reach);
 	roll_init(&s->roll, &s->config, s->state);
 	wiring_follow_clients(s);
 	log_notice("configuration reloaded");

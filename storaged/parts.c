@@ -156,6 +156,21 @@ static bool make_ordering(struct storaged *s)
 	return s->read_barrier != NULL;
 }
 
+static bool make_bucket(struct storaged *s)
+{
+	s->objects = (struct objects_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.members = &s->members,
+		.submit = s->submit,
+		.counters = &s->counters,
+		.bucket = bucket_new(&s->rt),
+	};
+	s->objects.reach = reach_new(&s->objects);
+	return s->objects.bucket && s->objects.reach;
+}
+
 static bool make_storing(struct storaged *s)
 {
 	s->chunk_gc = chunk_gc_new(&(struct chunk_gc_deps){
@@ -568,9 +583,10 @@ bool parts_make(struct storaged *s)
 {
 	s->pool = work_pool_new(s->loop, WORKERS);
 	if (!s->pool || !make_log(s) || !make_links(s) || !make_ordering(s) ||
-	    !make_storing(s) || !make_fetching(s) || !make_compactor(s) ||
-	    !make_time(s) || !make_auth(s) || !make_enrolling(s) ||
-	    !make_notify(s) || !make_operations(s) || !make_server(s))
+	    !make_bucket(s) || !make_storing(s) || !make_fetching(s) ||
+	    !make_compactor(s) || !make_time(s) || !make_auth(s) ||
+	    !make_enrolling(s) || !make_notify(s) || !make_operations(s) ||
+	    !make_server(s))
 		return false;
 	wiring_follow_clients(s);
 	make_control(s);
@@ -594,6 +610,7 @@ static void end_requests(struct storaged *s)
 	read_barrier_stop(s->read_barrier);
 	views_stop(s->views);
 	uploads_stop(s->uploads);
+	bucket_stop(s->objects.bucket);
 	relay_stop(s->relay);
 	cluster_stop_asking(s->cluster);
 	submit_stop(s->submit);
@@ -601,6 +618,7 @@ static void end_requests(struct storaged *s)
 	/* Both may commit entries, which the state reports to many modules. */
 	work_pool_drain(s->pool);
 	raftd_link_stop(s->raftd_link);
+	bucket_stop(s->objects.bucket);
 
 	/* No event reaches these any more. */
 	fetch_free(s->fetch);
@@ -637,6 +655,8 @@ void parts_free(struct storaged *s)
 	chunk_ids_free(s->chunk_ids);
 	putqueue_free(s->putqueue);
 	chunk_gc_free(s->chunk_gc);
+	reach_free(s->objects.reach);
+	bucket_free(s->objects.bucket);
 	read_barrier_free(s->read_barrier);
 	submit_free(s->submit);
 	relay_free(s->relay);

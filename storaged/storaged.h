@@ -24,6 +24,7 @@
 #include "storaged/log/restore.h"
 #include "storaged/log/throttle.h"
 #include "storaged/peer/herald.h"
+#include "storaged/objects/reach.h"
 #include "storaged/peer/members.h"
 #include "storaged/peer/serve_peers.h"
 #include "storaged/runtime.h"
@@ -102,6 +103,9 @@ struct storaged {
 	struct roll roll;
 	struct inviting inviting;
 	struct joins *joins;
+
+	/* The object store. */
+	struct objects_deps objects;
 	struct user_limits *user_limits;
 	struct fair_queue *fair_queue;
 	struct meters *meters;

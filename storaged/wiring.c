@@ -234,6 +234,7 @@ void wiring_restored(void *ctx)
 	mountpages_restored(s->mountpages);
 	submit_restart(s->submit);
 	read_barrier_look_again(s->read_barrier);
+	reach_set_caught_up(s->objects.reach, false);
 	housekeeping_restart(s->housekeeping);
 	backfill_restart(s->backfill);
 }
@@ -310,6 +311,7 @@ static void on_caught_up(void *ctx)
 {
 	struct storaged *s = ctx;
 
+	reach_set_caught_up(s->objects.reach, true);
 	chunk_gc_sweep(s->chunk_gc);
 	backfill_walk(s->backfill);
 	chunk_ids_prepare(s->chunk_ids);
@@ -323,6 +325,7 @@ static void on_tick(void *ctx, bool leads)
 	wallclocks_tick(s->wallclocks);
 	if (leads)
 		dating_tick(s->dating);
+	reach_tick(s->objects.reach);
 	compactor_tick(s->compactor);
 	lease_timer_wake(s->lease_timer);
 	state_scrub_tick(s->state_scrub);

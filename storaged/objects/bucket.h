@@ -23,8 +23,8 @@ struct bucket;
 
 /* NULL: no memory. It connects when it is needed. */
 struct bucket *bucket_new(const struct runtime *rt);
-/* Requests under way end with CLOSED. Make no more afterwards. Both take NULL.
- */
+/* Requests under way end with CLOSED. It may be called again, for those that
+ * were made since. Both take NULL. */
 void bucket_stop(struct bucket *bucket);
 void bucket_free(struct bucket *bucket);
 

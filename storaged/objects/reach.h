@@ -12,13 +12,14 @@
 
 struct reach;
 
-/* What most modules of this folder use. */
+/* Most modules of this folder use these. */
 struct objects_deps {
 	const struct runtime *rt;
 	struct work_pool *pool;
 	struct state *state;
 	const struct members *members;
 	struct submit *submit;
+	struct counters *counters;
 	struct bucket *bucket;
 	struct reach *reach;
 };
