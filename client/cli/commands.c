@@ -26,7 +26,7 @@ static const struct {
 	{"cluster", command_cluster}, {"probes", command_probes},
 	{"config", command_config},   {"init", command_init},
 	{"join", command_join},	      {"invite", command_invite},
-	{"client", command_client},
+	{"client", command_client},   {"objects", command_objects},
 };
 
 cli_command *commands_find(const char *name)

@@ -309,6 +309,26 @@ static const struct usage_command commands[] = {
 	 "raftfs client add build7 /ci\n"
 	 "raftfs client list\n"
 	 "raftfs client remove build7\n"},
+	{"objects",
+	 "[status] [--json] | check | damaged\n"
+	 "	       on [--wait] | off [--no-wait] | checkpoint [--timeout TIME]\n"
+	 "	       adopt --force",
+	 "keep file data in an S3 object store",
+	 "status\tshow stored, cached and waiting bytes, and each node's access\n"
+	 "check\ttry every needed permission with this node's configuration\n"
+	 "damaged\tlist the files with data in missing or damaged objects\n"
+	 "on\tbegin to upload; every node needs the section objects\n"
+	 "off\tbring all data back to every node, then delete the objects\n"
+	 "checkpoint\tstore the metadata in the bucket now; run it on the leader\n"
+	 "adopt\ttake over the objects of the cluster that this one came from\n"
+	 "--wait\ton: end when all data is uploaded\n"
+	 "--no-wait\toff: end when the change has begun\n"
+	 "--timeout TIME\twait at most so long; the work continues\n"
+	 "-f, --force\tadopt: confirm that the other cluster is gone for good\n"
+	 OPTION_JSON,
+	 "raftfs objects check\n"
+	 "raftfs objects on --wait\n"
+	 "raftfs objects\n"},
 	{"keygen", "FILE", "make a node key; prints the line for raftfs.conf",
 	 "FILE\tgets the secret key; it must not exist\n",
 	 "raftfs keygen node.key\n"},

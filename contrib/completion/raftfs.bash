@@ -54,7 +54,7 @@ _raftfs() {
 	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
 	local command='' verb='' target=()
 	local commands='put get cat ls stat mkdir rm mv cp ln df du chmod chown watch lock backup restore probes top
-		mute unmute quota help init join invite client
+		mute unmute quota help init join invite client objects
 		status clock members leader log metrics keygen cluster config snapshot'
 
 	COMPREPLY=()
@@ -149,6 +149,10 @@ _raftfs() {
 			CLOCK_HOLDOVER CLOCK_UNSYNCED CLOCK_DRIFT FILE_TIME_WRONG
 			SERVICE_DOWN TIME_LINK_DOWN DISK_ERRORS DAEMON_RESTARTED
 			CALL_REFUSED' -- "$cur")
+		;;
+	objects)
+		[[ -n $verb ]] || mapfile -t COMPREPLY < <(compgen -W 'status check
+			damaged on off checkpoint adopt recover' -- "$cur")
 		;;
 	probes)
 		mapfile -t COMPREPLY < <(compgen -W 'show on off --json' -- "$cur")

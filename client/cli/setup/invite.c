@@ -5,74 +5,14 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
+#include "client/cli/admin/ask.h"
 #include "client/cli/admin/members.h"
 #include "client/cli/output/json.h"
 #include "client/cli/output/show.h"
-#include "client/cli/target.h"
-#include "client/lib/control.h"
-#include "client/lib/endpoints.h"
-#include "common/os/clock.h"
-#include "proto/sockets.h"
 
 #define CONTROL(name)	DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
-#define RETRY_NS	(100 * NS_PER_MS)
 #define LIFETIME_MAX_NS (365 * 24 * INVITE_LIFETIME_NS)
-
-static int find_nodes(struct cli *cli, const char *what,
-		      struct collect_nodes *nodes)
-{
-	if (!endpoints_are_remote(cli->where))
-		return target_find(cli, nodes);
-	fprintf(stderr, "raftfs: %s: this host is a client; run it on a node\n",
-		what);
-	return CLI_FAILED;
-}
-
-/* A node that has just started may not listen yet. */
-static bool may_pass(enum rfs_err err, const DistributedFs__ControlReply *reply,
-		     const char *run_dir)
-{
-	DistributedFs__ControlRequest status =
-		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
-	DistributedFs__ControlReply *supervisor;
-
-	if (reply != NULL)
-		return err == RFS_ERR_BUSY || err == RFS_ERR_NO_QUORUM;
-	err = collect_one(run_dir, SOCKETS_SUPERVISOR, &status, &supervisor);
-	collect_free(supervisor);
-	return err == RFS_ERR_OK;
-}
-
-static enum rfs_err ask_any(const struct collect_nodes *nodes,
-			    const DistributedFs__ControlRequest *request,
-			    int64_t limit_ns,
-			    DistributedFs__ControlReply **reply)
-{
-	const struct timespec nap = {.tv_nsec = RETRY_NS};
-	const int64_t until_ns = clock_raw_ns() + limit_ns;
-	enum rfs_err err;
-	bool again;
-
-	do {
-		again = false;
-		for (size_t i = 0; i == 0 || (i < nodes->count && !*reply);
-		     i++) {
-			const char *run_dir = nodes->node[i].run_dir;
-
-			err = control_ask(run_dir, SOCKETS_STORAGED, request,
-					  limit_ns, reply);
-			again |= may_pass(err, *reply, run_dir);
-		}
-		again = again && clock_raw_ns() < until_ns;
-		if (again) {
-			collect_free(*reply);
-			nanosleep(&nap, NULL);
-		}
-	} while (again);
-	return err;
-}
 
 int invite_ask(struct cli *cli, const char *what,
 	       DistributedFs__ControlKind kind,
@@ -81,39 +21,10 @@ int invite_ask(struct cli *cli, const char *what,
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
-	struct collect_nodes nodes;
-	int status = find_nodes(cli, what, &nodes);
 
-	if (status != CLI_OK)
-		return status;
 	request.kind = kind;
 	request.enroll = asked;
-	enum rfs_err err = ask_any(&nodes, &request, cli->timeout_ns, reply);
-
-	collect_nodes_free(&nodes);
-	if (err == RFS_ERR_OK && (*reply)->enroll != NULL)
-		return CLI_OK;
-	if (*reply == NULL) {
-		fprintf(stderr, "raftfs: %s: %s\n", what,
-			err == RFS_ERR_DENIED
-				? "permission denied; this needs root or the "
-				  "group of the daemons"
-				: "the node does not answer; see: raftfs "
-				  "status");
-		return CLI_UNREACHABLE;
-	}
-	/* An older storaged takes any request for one of its status. */
-	if ((*reply)->storage != NULL) {
-		fprintf(stderr,
-			"raftfs: %s: this node runs a release before 0.6.0; "
-			"upgrade or restart it\n",
-			what);
-		status = CLI_FAILED;
-	} else {
-		status = members_fail(what, err, *reply);
-	}
-	collect_free(*reply);
-	return status;
+	return ask_storaged(cli, what, &request, reply);
 }
 
 /* --- the members --- */
@@ -143,26 +54,15 @@ static void take_member(struct invite *invite,
 static int find_members(struct cli *cli, const char *what,
 			struct invite *invite)
 {
-	DistributedFs__ControlRequest request =
-		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
 	DistributedFs__ControlReply *reply;
-	struct collect_nodes nodes;
-	int status = find_nodes(cli, what, &nodes);
+	int status = ask_members(cli, what, &reply);
 
 	if (status != CLI_OK)
 		return status;
-	request.kind = CONTROL(MEMBERS);
-	enum rfs_err err =
-		members_ask(&nodes, &request, cli->timeout_ns, &reply);
-
-	if (err != RFS_ERR_OK || reply->members == NULL)
-		status = members_fail(what, err, reply);
-	else
-		for (size_t i = 0; i < reply->members->n_members; i++)
-			take_member(invite, reply->members->members[i]);
+	for (size_t i = 0; i < reply->members->n_members; i++)
+		take_member(invite, reply->members->members[i]);
 	collect_free(reply);
-	collect_nodes_free(&nodes);
-	return status;
+	return CLI_OK;
 }
 
 /* --- tokens --- */

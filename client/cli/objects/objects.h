@@ -1,0 +1,22 @@
+/* The verbs of `raftfs objects`. Each returns an exit code. */
+#ifndef RAFTFS_CLIENT_CLI_OBJECTS_OBJECTS_H
+#define RAFTFS_CLIENT_CLI_OBJECTS_OBJECTS_H
+
+#include "client/cli/cli.h"
+
+struct objects_wish {
+	char what[32]; /* "objects on", for messages */
+	bool waits;
+	bool is_forced;
+	int64_t limit_ns; /* of the wait; 0: none */
+};
+
+typedef int objects_verb(struct cli *cli, const struct objects_wish *wish);
+
+/* objects_orders.c */
+objects_verb objects_on, objects_off, objects_adopt, objects_checkpoint;
+
+/* objects_status.c */
+objects_verb objects_status;
+
+#endif
