@@ -30,6 +30,7 @@
 #include "storaged/notify/mountpages.h"
 #include "storaged/notify/recalls.h"
 #include "storaged/notify/watches.h"
+#include "storaged/objects/archiver.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/relay.h"
 #include "storaged/peer/serve_relay.h"
@@ -282,6 +283,19 @@ static bool make_compactor(struct storaged *s)
 		.restoring = &s->restoring,
 	});
 	return s->compactor != NULL;
+}
+
+static bool make_archiver(struct storaged *s)
+{
+	s->archiver = archiver_new(&(struct archiver_deps){
+		.objects = &s->objects,
+		.snapshots = s->snapshots,
+		.checkpoint = s->checkpoint,
+		.chunk_gc = s->chunk_gc,
+		.fetch = s->fetch,
+		.readchunk = &s->readchunk,
+	});
+	return s->archiver != NULL;
 }
 
 static bool make_time(struct storaged *s)
@@ -584,9 +598,9 @@ bool parts_make(struct storaged *s)
 	s->pool = work_pool_new(s->loop, WORKERS);
 	if (!s->pool || !make_log(s) || !make_links(s) || !make_ordering(s) ||
 	    !make_bucket(s) || !make_storing(s) || !make_fetching(s) ||
-	    !make_compactor(s) || !make_time(s) || !make_auth(s) ||
-	    !make_enrolling(s) || !make_notify(s) || !make_operations(s) ||
-	    !make_server(s))
+	    !make_compactor(s) || !make_archiver(s) || !make_time(s) ||
+	    !make_auth(s) || !make_enrolling(s) || !make_notify(s) ||
+	    !make_operations(s) || !make_server(s))
 		return false;
 	wiring_follow_clients(s);
 	make_control(s);
@@ -603,6 +617,7 @@ static void end_requests(struct storaged *s)
 	s->inviting.has_stopped = true;
 	joins_stop(s->joins);
 	compactor_stop(s->compactor);
+	archiver_stop(s->archiver);
 	state_scrub_stop(s->state_scrub);
 
 	/* A change must not go on to its next step once the workers are gone.
@@ -648,6 +663,7 @@ void parts_free(struct storaged *s)
 	dating_free(s->dating);
 	leadertime_free(s->leadertime);
 	wallclocks_free(s->wallclocks);
+	archiver_free(s->archiver);
 	compactor_free(s->compactor);
 	missing_free(s->missing);
 	backfill_free(s->backfill);

@@ -106,6 +106,7 @@ struct storaged {
 
 	/* The object store. */
 	struct objects_deps objects;
+	struct archiver *archiver;
 	struct user_limits *user_limits;
 	struct fair_queue *fair_queue;
 	struct meters *meters;

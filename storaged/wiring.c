@@ -23,6 +23,7 @@
 #include "storaged/notify/lockwatch.h"
 #include "storaged/notify/mountpages.h"
 #include "storaged/notify/watches.h"
+#include "storaged/objects/archiver.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/relay.h"
 #include "storaged/peer/serve_peers.h"
@@ -326,6 +327,7 @@ static void on_tick(void *ctx, bool leads)
 	if (leads)
 		dating_tick(s->dating);
 	reach_tick(s->objects.reach);
+	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
 	lease_timer_wake(s->lease_timer);
 	state_scrub_tick(s->state_scrub);

@@ -79,6 +79,16 @@ void config_share_print(const struct config *config, FILE *out)
 	free(usual);
 }
 
+void config_share_print_section(const struct config *config,
+				const char *section, FILE *out)
+{
+	struct config *usual = malloc(sizeof(*usual));
+
+	CHECK(usual != NULL);
+	print_changed(section, NULL, config, usual, out);
+	free(usual);
+}
+
 bool config_share_is_name(const char *text)
 {
 	return option_is_title(text);

@@ -11,6 +11,10 @@
  * this host are left out, and so are the options outside of sections. */
 void config_share_print(const struct config *config, FILE *out);
 
+/* The same for one section without a title. */
+void config_share_print_section(const struct config *config,
+				const char *section, FILE *out);
+
 /* May a node, a client or a cluster have this name? */
 bool config_share_is_name(const char *text);
 

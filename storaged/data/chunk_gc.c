@@ -27,9 +27,10 @@ struct chunk_gc {
 	size_t count;
 	size_t capacity;
 	uint64_t waiting_bytes;
-	uint64_t durable_index; /* of the last checkpoint */
-	uint64_t held_index;	/* what was freed after it stays */
-	size_t judged;		/* see let_slice_go() */
+	uint64_t durable_index;	 /* of the last checkpoint */
+	uint64_t held_index;	 /* what was freed after it stays */
+	uint64_t archived_index; /* the same */
+	size_t judged;		 /* see let_slice_go() */
 	size_t kept;
 	struct ev_timer letting_go; /* active: slices are left */
 	uint64_t file_bytes;
@@ -73,7 +74,7 @@ struct chunk_gc *chunk_gc_new(const struct chunk_gc_deps *deps)
 	if (!gc)
 		return NULL;
 	gc->deps = *deps;
-	gc->held_index = UINT64_MAX;
+	gc->held_index = gc->archived_index = UINT64_MAX;
 	ev_init(&gc->letting_go, on_letting_go);
 	gc->letting_go.repeat = TURN_SEC;
 	gc->letting_go.data = gc;
@@ -220,6 +221,8 @@ static bool let_go(struct chunk_gc *gc, struct kv *kv,
 {
 	if (freed->index > gc->durable_index || freed->index > gc->held_index)
 		return false;
+	if (freed->index > gc->archived_index)
+		return false;
 	gc->waiting_bytes -= freed->bytes;
 	if (!is_unknown(kv, freed->chunk))
 		log_warn("chunk %016" PRIx64
@@ -271,9 +274,14 @@ void chunk_gc_hold(struct chunk_gc *gc, uint64_t index)
 	gc->held_index = index;
 }
 
+void chunk_gc_hold_archived(struct chunk_gc *gc, uint64_t index)
+{
+	gc->archived_index = index;
+}
+
 bool chunk_gc_is_held(const struct chunk_gc *gc)
 {
-	return gc->held_index != UINT64_MAX;
+	return gc->held_index != UINT64_MAX || gc->archived_index != UINT64_MAX;
 }
 
 /* Further ones while a list is being judged count for the rest of it; the next

@@ -1,0 +1,57 @@
+/* An archive: one checkpoint as it lies in the object store.
+ *
+ * Its content is the snapshot file of storaged, followed by each chunk that has
+ * no place in an object in that state: id (u64), length (u32), data. The
+ * content is cut into parts of ARCHIVE_PART_BYTES. The manifest is put last, so
+ * an archive without one is not complete.
+ *
+ * The manifest ends with its own SHA-256 and holds that of the snapshot. The
+ * snapshot holds that of each chunk. Numbers are little-endian.
+ */
+#ifndef RAFTFS_PROTO_ARCHIVE_H
+#define RAFTFS_PROTO_ARCHIVE_H
+
+#include "common/bytes.h"
+#include "common/err.h"
+#include "common/os/config.h"
+#include "proto/object_name.h"
+
+#define ARCHIVE_MANIFEST	 "manifest"
+#define ARCHIVE_MANIFEST_BYTES	 4096u /* in all versions */
+#define ARCHIVE_PART_BYTES	 (8u << 20)
+#define ARCHIVE_CHUNK_HEAD_BYTES 12u
+#define ARCHIVE_HASH_BYTES	 32u
+#define ARCHIVE_OPTIONS_BYTES	 2048u
+
+/* The exit code of a program that finds an archive damaged: EX_DATAERR. */
+#define ARCHIVE_EXIT_DAMAGED 65
+
+struct archive {
+	uint64_t generation, id, salt; /* its name */
+	/* Of the last entry that the snapshot has applied. */
+	uint64_t index, term, epoch;
+	int64_t ts_ns;
+	int64_t wall_ns; /* of the leader, when it asked for the snapshot */
+	uint64_t state_bytes;
+	uint8_t state_sha256[ARCHIVE_HASH_BYTES];
+	uint64_t bytes; /* of the whole content */
+	uint64_t chunk_count;
+	uint64_t lost_count; /* chunks that are left out: no node had them */
+	char cluster_id[CONFIG_NAME_MAX];
+	char options[ARCHIVE_OPTIONS_BYTES]; /* the section "storage", as text
+					      */
+};
+
+void archive_encode(const struct archive *archive,
+		    uint8_t manifest[ARCHIVE_MANIFEST_BYTES]);
+/* CORRUPT; VERSION: a later release wrote it. */
+RFS_MUST_USE enum rfs_err archive_decode(struct bytes manifest,
+					 struct archive *archive);
+
+/* These use only the name of the archive. */
+void archive_manifest_name(const struct archive *archive,
+			   char name[OBJECT_NAME_BYTES]);
+void archive_part_name(const struct archive *archive, uint64_t part,
+		       char name[OBJECT_NAME_BYTES]);
+
+#endif

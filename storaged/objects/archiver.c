@@ -1,0 +1,548 @@
+/* Decides when a checkpoint goes to the bucket, and uploads it part by part. */
+#include "storaged/objects/archiver.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "common/os/clock.h"
+#include "common/os/config_share.h"
+#include "common/os/log.h"
+#include "common/os/work.h"
+#include "proto/archive.h"
+#include "storaged/core/objects/orders.h"
+#include "storaged/core/record/chunkmap.h"
+#include "storaged/data/chunk_gc.h"
+#include "storaged/data/fetch.h"
+#include "storaged/data/readchunk.h"
+#include "storaged/log/checkpoint.h"
+#include "storaged/log/submit.h"
+#include "storaged/store/chunkfile.h"
+#include "storaged/store/disk.h"
+#include "storaged/store/state.h"
+
+/* A chunk that begins in one part may end in the next. */
+#define BODY_BYTES                                                             \
+	(ARCHIVE_PART_BYTES + ARCHIVE_CHUNK_HEAD_BYTES + CHUNKFILE_DATA_MAX)
+#define RETRY_NS     (5 * NS_PER_SEC)
+#define BACKLOG_MAX  (64 * MIB) /* is carried along without waiting */
+#define SHRINKING_NS (10 * NS_PER_SEC)
+
+enum phase { IDLE, COPYING, UPLOADING };
+
+struct upload {
+	struct archive archive; /* id 0: before BEGIN */
+	struct lmdbkv *env;
+	int fd;
+	struct bucket_body body;
+	size_t filled; /* of the body; archive.bytes includes it */
+	uint64_t part;
+	uint64_t chunk; /* the last one that was begun */
+	struct query_chunk record;
+	bool has_all;
+	enum rfs_err read_err;
+};
+
+struct archiver {
+	struct work work; /* first: a work is its archiver */
+	struct archiver_deps deps;
+	struct ev_timer turn; /* each step begins from the loop */
+	enum phase phase;
+	bool is_wanted;
+	bool has_stopped;
+	int64_t not_before_raw_ns;
+	/* The lowest backlog since a checkpoint is due; 0: none was seen. */
+	uint64_t low_bytes;
+	int64_t low_raw_ns;
+	uint64_t wanted_index; /* COPYING */
+	struct upload upload;
+};
+
+/* --- the end of an upload --- */
+
+static void release(struct archiver *archiver)
+{
+	struct upload *upload = &archiver->upload;
+
+	bucket_body_free(&upload->body);
+	lmdbkv_close(upload->env);
+	if (upload->fd >= 0)
+		close(upload->fd);
+	*upload = (struct upload){.fd = -1};
+	archiver->phase = IDLE;
+	archiver->low_bytes = 0;
+	chunk_gc_hold_archived(archiver->deps.chunk_gc, UINT64_MAX);
+}
+
+static void order(struct archiver *archiver, struct command command,
+		  submit_done *done)
+{
+	command.op = COMMAND_OBJECT;
+	submit_command(archiver->deps.objects->submit, &command, done,
+		       archiver);
+}
+
+static void on_abandoned(void *ctx, enum rfs_err err,
+			 const struct machine_result *result)
+{
+	(void)err;
+	(void)result;
+	release(ctx);
+}
+
+static void give_up(struct archiver *archiver, const char *step,
+		    const char *why)
+{
+	const uint64_t id = archiver->upload.archive.id;
+
+	if (archiver->has_stopped)
+		return;
+	log_warn("object store: no checkpoint was stored: %s: %s", step, why);
+	archiver->is_wanted = true;
+	archiver->not_before_raw_ns = clock_raw_ns() + RETRY_NS;
+	if (id == 0)
+		release(archiver);
+	else
+		order(archiver,
+		      (struct command){.flags = ORDERS_ABANDON, .target = id},
+		      on_abandoned);
+}
+
+static void go_on(struct archiver *archiver)
+{
+	if (archiver->has_stopped)
+		return;
+	ev_timer_set(&archiver->turn, 0., 0.);
+	ev_timer_start(archiver->deps.objects->rt->loop, &archiver->turn);
+}
+
+static void on_stored(void *ctx, enum rfs_err err,
+		      const struct machine_result *result)
+{
+	struct archiver *archiver = ctx;
+	const struct archive *archive = &archiver->upload.archive;
+
+	if (err == RFS_ERR_OK)
+		err = result->err;
+	if (err != RFS_ERR_OK) {
+		give_up(archiver, "its last log entry", rfs_err_text(err));
+		return;
+	}
+	log_info("object store: checkpoint at %" PRIu64 " stored, %" PRIu64
+		 " bytes",
+		 archive->index, archive->bytes);
+	release(archiver);
+}
+
+/* --- the bucket --- */
+
+static bool was_put(struct archiver *archiver, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK)
+		give_up(archiver, "upload",
+			bucket_fault(archiver->deps.objects->bucket));
+	return err == RFS_ERR_OK && !archiver->has_stopped;
+}
+
+static void on_manifest_put(void *ctx, enum rfs_err err, struct bytes data)
+{
+	struct archiver *archiver = ctx;
+	const struct archive *archive = &archiver->upload.archive;
+
+	(void)data;
+	if (was_put(archiver, err))
+		order(archiver,
+		      (struct command){
+			      .flags = ORDERS_STORE,
+			      .target = archive->id,
+			      .length = archive->bytes + ARCHIVE_MANIFEST_BYTES,
+		      },
+		      on_stored);
+}
+
+static void put_manifest(struct archiver *archiver)
+{
+	struct upload *upload = &archiver->upload;
+	char name[OBJECT_NAME_BYTES];
+
+	archive_encode(&upload->archive, upload->body.data);
+	archive_manifest_name(&upload->archive, name);
+	bucket_put(archiver->deps.objects->bucket, name, &upload->body,
+		   ARCHIVE_MANIFEST_BYTES, on_manifest_put, archiver);
+}
+
+static void on_part_put(void *ctx, enum rfs_err err, struct bytes data)
+{
+	struct archiver *archiver = ctx;
+	struct upload *upload = &archiver->upload;
+	const size_t sent = MIN(upload->filled, ARCHIVE_PART_BYTES);
+
+	(void)data;
+	if (!was_put(archiver, err))
+		return;
+	upload->filled -= sent;
+	memmove(upload->body.data, upload->body.data + sent, upload->filled);
+	upload->part++;
+	go_on(archiver);
+}
+
+static void put_part(struct archiver *archiver)
+{
+	struct upload *upload = &archiver->upload;
+	char name[OBJECT_NAME_BYTES];
+
+	archive_part_name(&upload->archive, upload->part, name);
+	bucket_put(archiver->deps.objects->bucket, name, &upload->body,
+		   MIN(upload->filled, ARCHIVE_PART_BYTES), on_part_put,
+		   archiver);
+}
+
+/* --- the content --- */
+
+static void read_state(struct work *work)
+{
+	struct upload *upload = &((struct archiver *)work)->upload;
+	const struct archive *archive = &upload->archive;
+
+	upload->filled =
+		MIN(archive->state_bytes - archive->bytes, ARCHIVE_PART_BYTES);
+	upload->read_err = disk_read(upload->fd, upload->body.data,
+				     upload->filled, archive->bytes);
+}
+
+static void on_state_read(struct work *work)
+{
+	struct archiver *archiver = (struct archiver *)work;
+	struct upload *upload = &archiver->upload;
+
+	upload->archive.bytes += upload->filled;
+	if (upload->read_err != RFS_ERR_OK)
+		give_up(archiver, "reading the snapshot",
+			rfs_err_text(upload->read_err));
+	else
+		go_on(archiver);
+}
+
+/* A chunk that is lost must not keep all other files from being saved. */
+static void on_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
+		       uint32_t bytes)
+{
+	struct archiver *archiver = ctx;
+	struct upload *upload = &archiver->upload;
+	struct writer w;
+
+	if (err == RFS_ERR_NOENT) {
+		upload->archive.lost_count++;
+		go_on(archiver);
+		return;
+	}
+	if (err != RFS_ERR_OK) {
+		give_up(archiver, "fetching a chunk", rfs_err_text(err));
+		return;
+	}
+	writer_init(&w, upload->body.data + upload->filled,
+		    BODY_BYTES - upload->filled);
+	writer_u64le(&w, upload->chunk);
+	writer_u32le(&w, bytes);
+	writer_put(&w, data, bytes);
+	upload->filled += writer_bytes(&w);
+	upload->archive.bytes += writer_bytes(&w);
+	upload->archive.chunk_count++;
+	go_on(archiver);
+}
+
+static void on_chunk_read(void *ctx, enum rfs_err err, const uint8_t *data,
+			  uint32_t bytes)
+{
+	struct archiver *archiver = ctx;
+	const struct upload *upload = &archiver->upload;
+
+	if (err == RFS_ERR_OK && bytes == upload->record.bytes)
+		on_fetched(archiver, err, data, bytes);
+	else if (!archiver->has_stopped)
+		fetch_chunk(archiver->deps.fetch, upload->chunk,
+			    upload->record.sha256, upload->record.bytes,
+			    on_fetched, archiver);
+}
+
+static void add_chunk(struct archiver *archiver)
+{
+	struct upload *upload = &archiver->upload;
+	struct kv kv;
+	enum rfs_err err = lmdbkv_begin_read(upload->env, &kv);
+
+	if (err == RFS_ERR_OK) {
+		upload->has_all = !catalog_next_waiting(&kv, &upload->chunk);
+		err = upload->has_all ? kv.failed
+				      : chunkmap_chunk(&kv, upload->chunk,
+						       &upload->record);
+		lmdbkv_end_read(upload->env, &kv);
+	}
+	if (err != RFS_ERR_OK)
+		give_up(archiver, "reading the snapshot", rfs_err_text(err));
+	else if (upload->has_all)
+		go_on(archiver);
+	else
+		readchunk_start(archiver->deps.readchunk, upload->chunk,
+				on_chunk_read, archiver);
+}
+
+/* The keeper may have abandoned it; its parts would then never be deleted. */
+static bool is_still_open(const struct archiver *archiver)
+{
+	const struct objects_deps *objects = archiver->deps.objects;
+	struct catalog_object object;
+	struct kv kv;
+
+	if (runtime_leader(objects->rt, NULL) != runtime_self(objects->rt) ||
+	    state_begin_read(objects->state, &kv) != RFS_ERR_OK)
+		return false;
+	const enum rfs_err err =
+		catalog_object(&kv, archiver->upload.archive.id, &object);
+
+	state_end_read(objects->state, &kv);
+	return err == RFS_ERR_OK && object.life == CATALOG_OPEN;
+}
+
+static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	struct archiver *archiver = timer->data;
+	const struct upload *upload = &archiver->upload;
+	const bool has_room = upload->filled < ARCHIVE_PART_BYTES;
+
+	(void)loop;
+	(void)events;
+	if (has_room && upload->archive.bytes < upload->archive.state_bytes)
+		work_submit(archiver->deps.objects->pool, &archiver->work);
+	else if (has_room && !upload->has_all)
+		add_chunk(archiver);
+	else if (!is_still_open(archiver))
+		give_up(archiver, "upload", "the leader has changed");
+	else if (upload->filled > 0)
+		put_part(archiver);
+	else
+		put_manifest(archiver);
+}
+
+/* --- the beginning of an upload --- */
+
+static void on_begun(void *ctx, enum rfs_err err,
+		     const struct machine_result *result)
+{
+	struct archiver *archiver = ctx;
+
+	if (err == RFS_ERR_OK)
+		err = result->err;
+	if (err != RFS_ERR_OK) {
+		give_up(archiver, "its first log entry", rfs_err_text(err));
+		return;
+	}
+	archiver->upload.archive.id = result->value;
+	go_on(archiver);
+}
+
+static void describe(struct archive *archive, const struct snapshot_meta *meta,
+		     const struct config *config)
+{
+	FILE *out =
+		fmemopen(archive->options, sizeof(archive->options) - 1, "w");
+
+	randombytes_buf(&archive->salt, sizeof(archive->salt));
+	archive->index = meta->index;
+	archive->term = meta->term;
+	archive->epoch = meta->epoch;
+	archive->ts_ns = meta->ts_ns;
+	archive->state_bytes = meta->bytes;
+	memcpy(archive->state_sha256, meta->sha256, ARCHIVE_HASH_BYTES);
+	strcpy(archive->cluster_id, config->cluster_id);
+	if (out == NULL)
+		return;
+	config_share_print_section(config, "storage", out);
+	fclose(out);
+}
+
+/* Chunks that the newest local checkpoint names are still on the disks: only a
+ * later one lets them go. */
+static void begin_upload(struct archiver *archiver,
+			 const struct snapshot_meta *meta)
+{
+	const struct archiver_deps *deps = &archiver->deps;
+	struct upload *upload = &archiver->upload;
+	enum rfs_err err = bucket_body_new(&upload->body, BODY_BYTES)
+				   ? snapshots_open_file(deps->snapshots, meta,
+							 &upload->fd)
+				   : RFS_ERR_NOMEM;
+
+	if (err == RFS_ERR_OK)
+		err = snapshots_open_env(deps->snapshots, meta, &upload->env);
+	if (err != RFS_ERR_OK) {
+		give_up(archiver, "opening the snapshot", rfs_err_text(err));
+		return;
+	}
+	archiver->phase = UPLOADING;
+	chunk_gc_hold_archived(deps->chunk_gc, meta->index);
+	describe(&upload->archive, meta, deps->objects->rt->config);
+	order(archiver,
+	      (struct command){
+		      .flags = ORDERS_BEGIN,
+		      .target = upload->archive.generation,
+		      .offset = upload->archive.salt,
+		      .length = meta->index,
+	      },
+	      on_begun);
+}
+
+/* --- when --- */
+
+struct standing {
+	uint64_t newest_id; /* 0: there is no checkpoint */
+	int64_t age_ns;
+	uint64_t backlog_bytes;
+};
+
+static int64_t now_ns(const struct runtime *rt, int64_t last_stamp_ns)
+{
+	struct clock_sample clock;
+
+	if (!runtime_read_clock(rt, &clock) ||
+	    (clock.quality != CLOCK_SYNCED && clock.quality != CLOCK_HOLDOVER))
+		return last_stamp_ns;
+	return MAX(last_stamp_ns,
+		   clock_sample_at(&clock, clock_raw_ns()).low_ns);
+}
+
+static bool look(const struct archiver *archiver, const struct catalog *catalog,
+		 struct standing *standing)
+{
+	const struct objects_deps *objects = archiver->deps.objects;
+	struct catalog_object each = {.id = 0}, newest = {.id = 0};
+	struct query_state state;
+	struct kv kv;
+
+	if (state_begin_read(objects->state, &kv) != RFS_ERR_OK)
+		return false;
+	while (catalog_next_in(&kv, CATALOG_SET_CHECKPOINTS, &each))
+		if (each.life == CATALOG_STORED &&
+		    each.generation == catalog->generation)
+			newest = each;
+	const enum rfs_err err = query_state(&kv, &state);
+
+	state_end_read(objects->state, &kv);
+	if (err != RFS_ERR_OK)
+		return false;
+	*standing = (struct standing){
+		.newest_id = newest.id,
+		.age_ns = now_ns(objects->rt, state.ts_ns) - newest.ts_ns,
+		.backlog_bytes = state.chunk_bytes - catalog->stored_bytes,
+	};
+	return true;
+}
+
+/* Each new low prolongs the wait. Steady writing soon brings none. */
+static bool is_backlog_shrinking(struct archiver *archiver, uint64_t bytes)
+{
+	if (bytes <= BACKLOG_MAX)
+		return false;
+	if (archiver->low_bytes == 0 || bytes < archiver->low_bytes) {
+		archiver->low_bytes = bytes;
+		archiver->low_raw_ns = clock_raw_ns();
+	}
+	return clock_raw_ns() - archiver->low_raw_ns < SHRINKING_NS;
+}
+
+/* Before the scan has ended, not all chunks without a place are listed as
+ * waiting. */
+static bool is_due(struct archiver *archiver, const struct catalog *catalog)
+{
+	const struct config *config = archiver->deps.objects->rt->config;
+	struct standing standing;
+
+	if (catalog->scanned_below != UINT64_MAX ||
+	    clock_raw_ns() < archiver->not_before_raw_ns ||
+	    !look(archiver, catalog, &standing))
+		return false;
+	return (archiver->is_wanted ||
+		standing.newest_id < catalog->mode_index ||
+		standing.age_ns >= config->objects.checkpoint_interval_ns) &&
+	       !is_backlog_shrinking(archiver, standing.backlog_bytes);
+}
+
+void archiver_tick(struct archiver *archiver)
+{
+	const struct archiver_deps *deps = &archiver->deps;
+	struct catalog catalog;
+
+	if (archiver->has_stopped || archiver->phase == UPLOADING)
+		return;
+	if (!reach_leads(deps->objects->reach, &catalog) ||
+	    catalog.mode != CATALOG_ON) {
+		archiver->is_wanted = false;
+		release(archiver);
+		return;
+	}
+	if (archiver->phase == IDLE) {
+		if (!is_due(archiver, &catalog))
+			return;
+		archiver->phase = COPYING;
+		archiver->is_wanted = false;
+		archiver->wanted_index = state_applied(deps->objects->state);
+		archiver->upload.archive.wall_ns = clock_wall_ns();
+		archiver->upload.archive.generation = catalog.generation;
+	}
+	const struct snapshot_meta *meta = checkpoint_newest(deps->checkpoint);
+
+	if (meta->index >= archiver->wanted_index)
+		begin_upload(archiver, meta);
+	else if (!checkpoint_is_running(deps->checkpoint))
+		checkpoint_want(deps->checkpoint);
+}
+
+void archiver_want(struct archiver *archiver)
+{
+	archiver->is_wanted = true;
+}
+
+int64_t archiver_age_ns(const struct archiver *archiver)
+{
+	struct standing standing;
+	struct catalog catalog;
+
+	return reach_catalog(archiver->deps.objects->reach, &catalog) &&
+			       look(archiver, &catalog, &standing) &&
+			       standing.newest_id != 0
+		       ? MAX(standing.age_ns, 0)
+		       : -1;
+}
+
+struct archiver *archiver_new(const struct archiver_deps *deps)
+{
+	struct archiver *archiver = calloc(1, sizeof(*archiver));
+
+	if (archiver == NULL)
+		return NULL;
+	archiver->work =
+		(struct work){.run = read_state, .done = on_state_read};
+	archiver->deps = *deps;
+	archiver->upload.fd = -1;
+	ev_init(&archiver->turn, on_turn);
+	archiver->turn.data = archiver;
+	return archiver;
+}
+
+void archiver_stop(struct archiver *archiver)
+{
+	if (archiver == NULL)
+		return;
+	archiver->has_stopped = true;
+	ev_timer_stop(archiver->deps.objects->rt->loop, &archiver->turn);
+}
+
+void archiver_free(struct archiver *archiver)
+{
+	if (archiver != NULL)
+		release(archiver);
+	free(archiver);
+}

@@ -1,0 +1,43 @@
+/* Stores a checkpoint in the bucket each objects.checkpoint_interval, while
+ * this node leads. proto/archive.h has the format.
+ *
+ *	idle -> local checkpoint -> BEGIN -> parts -> manifest -> STORE -> idle
+ *
+ * After a failure it orders ABANDON, and begins again a few seconds later. It
+ * needs memory for one part.
+ */
+#ifndef RAFTFS_STORAGED_OBJECTS_ARCHIVER_H
+#define RAFTFS_STORAGED_OBJECTS_ARCHIVER_H
+
+#include "storaged/objects/reach.h"
+
+struct archiver;
+
+struct archiver_deps {
+	const struct objects_deps *objects;
+	struct snapshots *snapshots;
+	struct checkpoint *checkpoint;
+	struct chunk_gc *chunk_gc;
+	struct fetch *fetch;
+	const struct readchunk_deps *readchunk;
+};
+
+/* NULL: no memory. */
+struct archiver *archiver_new(const struct archiver_deps *deps);
+/* Begin no further step. Free it when the requests to the other modules have
+ * ended. Both take NULL. */
+void archiver_stop(struct archiver *archiver);
+void archiver_free(struct archiver *archiver);
+
+/* Once a second. */
+void archiver_tick(struct archiver *archiver);
+
+/* Store the present state without waiting for the interval, if this node leads.
+ */
+void archiver_want(struct archiver *archiver);
+
+/* Of the newest stored checkpoint of the present generation; -1: there is none.
+ * Any node knows it. */
+int64_t archiver_age_ns(const struct archiver *archiver);
+
+#endif
