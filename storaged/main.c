@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/os/about.h"
+#include "common/os/directory.h"
 #include "common/os/log.h"
 #include "proto/supervised.h"
 #include "storaged/calls.h"
@@ -32,6 +33,7 @@ int main(int argc, char **argv)
 	if (supervised_start(&supervised, "storaged", &s.config, &s.key) !=
 	    RFS_ERR_OK)
 		return 1;
+	s.home = directory_identity(s.config.data_dir);
 	calls_confine_files(&s.config);
 	int code = loop_run(&s, &supervised);
 

@@ -31,6 +31,7 @@
 #include "storaged/notify/recalls.h"
 #include "storaged/notify/watches.h"
 #include "storaged/objects/archiver.h"
+#include "storaged/objects/uploader.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/relay.h"
 #include "storaged/peer/serve_relay.h"
@@ -167,6 +168,7 @@ static bool make_bucket(struct storaged *s)
 		.submit = s->submit,
 		.counters = &s->counters,
 		.bucket = bucket_new(&s->rt),
+		.home = s->home | 1,
 	};
 	s->objects.reach = reach_new(&s->objects);
 	return s->objects.bucket && s->objects.reach;
@@ -296,6 +298,24 @@ static bool make_archiver(struct storaged *s)
 		.readchunk = &s->readchunk,
 	});
 	return s->archiver != NULL;
+}
+
+static bool make_objects(struct storaged *s)
+{
+	s->owner = (struct owner){
+		.deps = &s->objects,
+		.read_barrier = s->read_barrier,
+		.chunk_gc = s->chunk_gc,
+	};
+	s->keeper = (struct keeper){.deps = &s->objects};
+	s->steering = (struct steering){
+		.deps = &s->objects,
+		.cluster = s->cluster,
+		.read_barrier = s->read_barrier,
+		.archiver = s->archiver,
+	};
+	s->uploader = uploader_new(&s->objects, &s->readchunk);
+	return s->uploader != NULL;
 }
 
 static bool make_time(struct storaged *s)
@@ -519,6 +539,7 @@ static void make_control(struct storaged *s)
 		.wallclocks = s->wallclocks,
 		.counters = &s->counters,
 		.stall = &s->stall,
+		.steering = &s->steering,
 		.log =
 			{
 				.applier = s->applier,
@@ -598,9 +619,9 @@ bool parts_make(struct storaged *s)
 	s->pool = work_pool_new(s->loop, WORKERS);
 	if (!s->pool || !make_log(s) || !make_links(s) || !make_ordering(s) ||
 	    !make_bucket(s) || !make_storing(s) || !make_fetching(s) ||
-	    !make_compactor(s) || !make_archiver(s) || !make_time(s) ||
-	    !make_auth(s) || !make_enrolling(s) || !make_notify(s) ||
-	    !make_operations(s) || !make_server(s))
+	    !make_compactor(s) || !make_archiver(s) || !make_objects(s) ||
+	    !make_time(s) || !make_auth(s) || !make_enrolling(s) ||
+	    !make_notify(s) || !make_operations(s) || !make_server(s))
 		return false;
 	wiring_follow_clients(s);
 	make_control(s);
@@ -616,6 +637,9 @@ static void end_requests(struct storaged *s)
 	serve_free(s->serve);
 	s->inviting.has_stopped = true;
 	joins_stop(s->joins);
+	s->steering.has_stopped = true;
+	s->owner.has_stopped = s->keeper.has_stopped = true;
+	uploader_stop(s->uploader);
 	compactor_stop(s->compactor);
 	archiver_stop(s->archiver);
 	state_scrub_stop(s->state_scrub);
@@ -664,6 +688,7 @@ void parts_free(struct storaged *s)
 	leadertime_free(s->leadertime);
 	wallclocks_free(s->wallclocks);
 	archiver_free(s->archiver);
+	uploader_free(s->uploader);
 	compactor_free(s->compactor);
 	missing_free(s->missing);
 	backfill_free(s->backfill);

@@ -24,7 +24,10 @@
 #include "storaged/log/restore.h"
 #include "storaged/log/throttle.h"
 #include "storaged/peer/herald.h"
+#include "storaged/objects/keeper.h"
+#include "storaged/objects/owner.h"
 #include "storaged/objects/reach.h"
+#include "storaged/objects/steering.h"
 #include "storaged/peer/members.h"
 #include "storaged/peer/serve_peers.h"
 #include "storaged/runtime.h"
@@ -105,7 +108,12 @@ struct storaged {
 	struct joins *joins;
 
 	/* The object store. */
+	uint64_t home; /* of data_dir: directory_identity() */
 	struct objects_deps objects;
+	struct uploader *uploader;
+	struct owner owner;
+	struct keeper keeper;
+	struct steering steering;
 	struct archiver *archiver;
 	struct user_limits *user_limits;
 	struct fair_queue *fair_queue;

@@ -24,6 +24,7 @@
 #include "storaged/notify/mountpages.h"
 #include "storaged/notify/watches.h"
 #include "storaged/objects/archiver.h"
+#include "storaged/objects/uploader.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/relay.h"
 #include "storaged/peer/serve_peers.h"
@@ -327,6 +328,9 @@ static void on_tick(void *ctx, bool leads)
 	if (leads)
 		dating_tick(s->dating);
 	reach_tick(s->objects.reach);
+	owner_tick(&s->owner);
+	keeper_tick(&s->keeper);
+	uploader_tick(s->uploader);
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
 	lease_timer_wake(s->lease_timer);

@@ -279,6 +279,11 @@ void chunk_gc_hold_archived(struct chunk_gc *gc, uint64_t index)
 	gc->archived_index = index;
 }
 
+uint64_t chunk_gc_held_index(const struct chunk_gc *gc)
+{
+	return gc->held_index;
+}
+
 bool chunk_gc_is_held(const struct chunk_gc *gc)
 {
 	return gc->held_index != UINT64_MAX || gc->archived_index != UINT64_MAX;

@@ -47,6 +47,7 @@ void chunk_gc_hold_archived(struct chunk_gc *gc, uint64_t index);
 
 /* Something is kept so: a checkpoint frees nothing until that ends. */
 bool chunk_gc_is_held(const struct chunk_gc *gc);
+uint64_t chunk_gc_held_index(const struct chunk_gc *gc);
 
 /* Look through both stores for chunks the state does not know. Only once this
  * node has caught up with a read index: before, it may know too little. */

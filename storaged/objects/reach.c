@@ -2,6 +2,7 @@
 #include "storaged/objects/reach.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,8 @@
 #include "common/os/log.h"
 #include "common/units.h"
 #include "proto/object_name.h"
+#include "storaged/log/submit.h"
+#include "storaged/peer/members.h"
 #include "storaged/store/state.h"
 
 #define IDENTITY_BYTES 17u
@@ -24,6 +27,8 @@ struct reach {
 	uint64_t proven; /* the generation of the last one; 0: it failed */
 	int64_t next_raw_ns;
 	char fault[320];
+	char refusal[320];
+	int64_t refused_raw_ns;
 };
 
 static void identity_of(uint64_t generation, char text[IDENTITY_BYTES + 1])
@@ -107,28 +112,95 @@ void reach_doubt(struct reach *reach)
 	reach->proven = reach->asked = 0;
 }
 
-bool reach_is_good(const struct reach *reach)
+void reach_refused(struct reach *reach)
 {
-	return reach->proven != 0 && reach->is_caught_up &&
-	       !state_went_back(reach->deps.state);
+	snprintf(reach->refusal, sizeof(reach->refusal), "%s",
+		 bucket_fault(reach->deps.bucket));
+	reach->refused_raw_ns = clock_raw_ns();
+	reach->next_raw_ns = 0;
 }
 
+void reach_accepted(struct reach *reach)
+{
+	reach->refusal[0] = '\0';
+}
+
+bool reach_is_current(const struct reach *reach)
+{
+	return reach->is_caught_up && !state_went_back(reach->deps.state);
+}
+
+bool reach_is_good(const struct reach *reach)
+{
+	return reach->proven != 0 && reach_is_current(reach);
+}
+
+/* A store may serve reads and refuse changes. */
 const char *reach_fault(const struct reach *reach)
 {
-	return reach->fault;
+	return reach->fault[0] == '\0' &&
+			       clock_raw_ns() - reach->refused_raw_ns < GOOD_NS
+		       ? reach->refusal
+		       : reach->fault;
 }
 
 bool reach_leads(const struct reach *reach, struct catalog *catalog)
 {
-	const struct runtime *rt = reach->deps.rt;
+	const struct objects_deps *deps = &reach->deps;
+	const uint32_t self = runtime_self(deps->rt);
 
-	return reach_is_good(reach) &&
-	       runtime_leader(rt, NULL) == runtime_self(rt) &&
-	       reach_catalog(reach, catalog) &&
-	       catalog->generation == reach->proven;
+	if (!reach_is_good(reach) || runtime_leader(deps->rt, NULL) != self ||
+	    !reach_catalog(reach, catalog))
+		return false;
+	const struct catalog_node *node = catalog_node(catalog, self);
+
+	return catalog->generation == reach->proven &&
+	       catalog->lineage == deps->members->lineage && node != NULL &&
+	       node->home == deps->home;
+}
+
+/* --- orders --- */
+
+static void on_ordered(void *ctx, enum rfs_err err,
+		       const struct machine_result *result)
+{
+	struct reach_order *order = ctx;
+
+	(void)err;
+	(void)result;
+	order->is_under_way = false;
+}
+
+bool reach_order(const struct objects_deps *deps, struct reach_order *order,
+		 const struct command *command)
+{
+	if (order->is_under_way)
+		return false;
+	order->is_under_way = true;
+	submit_command(deps->submit, command, on_ordered, order);
+	return true;
+}
+
+struct bytes reach_member_ids(const struct objects_deps *deps,
+			      uint8_t ids[REACH_IDS_BYTES])
+{
+	struct writer w;
+
+	writer_init(&w, ids, REACH_IDS_BYTES);
+	for (uint32_t i = 0; i < deps->members->count; i++)
+		writer_u32le(&w, deps->members->list[i].node.id);
+	return (struct bytes){ids, writer_bytes(&w)};
 }
 
 /* --- a new generation --- */
+
+uint64_t reach_new_generation(void)
+{
+	uint64_t generation;
+
+	randombytes_buf(&generation, sizeof(generation));
+	return generation | 1;
+}
 
 struct founding {
 	struct bucket_body body;

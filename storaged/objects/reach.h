@@ -22,6 +22,7 @@ struct objects_deps {
 	struct counters *counters;
 	struct bucket *bucket;
 	struct reach *reach;
+	uint64_t home; /* differs in a copy of data_dir; never 0 */
 };
 
 /* NULL: no memory. deps->reach is not used. */
@@ -36,17 +37,37 @@ void reach_set_caught_up(struct reach *reach, bool is_caught_up);
  */
 void reach_doubt(struct reach *reach);
 
-/* The last look found the identity, and the state is not one from before a
- * restart. */
+/* The store has refused a PUT or DELETE, or has taken an upload again. */
+void reach_refused(struct reach *reach);
+void reach_accepted(struct reach *reach);
+
+/* The state is not one from before a restart. */
+bool reach_is_current(const struct reach *reach);
+/* That, and the last look found the identity. */
 bool reach_is_good(const struct reach *reach);
 /* Why not, for people; "" if it is, or if the store is off. */
 const char *reach_fault(const struct reach *reach);
 
 /* Reads the catalog. False: the store is off, or the state cannot be read. */
 bool reach_catalog(const struct reach *reach, struct catalog *catalog);
-/* reach_catalog(), reach_is_good(), and this node leads. */
+/* reach_catalog() and reach_is_good(); this node leads, and the generation is
+ * this cluster's by lineage and home (owner.h). */
 bool reach_leads(const struct reach *reach, struct catalog *catalog);
 
+/* Submit a command, unless the last one of this kind is still under way. Its
+ * result shows in the state. */
+struct reach_order {
+	bool is_under_way;
+};
+bool reach_order(const struct objects_deps *deps, struct reach_order *order,
+		 const struct command *command);
+
+/* The ids of all members, as orders.h has them. */
+#define REACH_IDS_BYTES (CONFIG_NODES_MAX * sizeof(uint32_t))
+struct bytes reach_member_ids(const struct objects_deps *deps,
+			      uint8_t ids[REACH_IDS_BYTES]);
+
+uint64_t reach_new_generation(void);
 /* Put the identity of a new generation. */
 void reach_found(struct reach *reach, uint64_t generation,
 		 void (*done)(void *ctx, enum rfs_err err), void *ctx);

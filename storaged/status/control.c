@@ -14,6 +14,7 @@
 #include "storaged/enroll/inviting.h"
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
+#include "storaged/objects/steering.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/data/compactor.h"
 #include "storaged/log/raftd_link.h"
@@ -176,7 +177,7 @@ enum rfs_err control_reply(void *ctx,
 			   DistributedFs__ControlReply *reply)
 {
 	const struct control_deps *deps = ctx;
-	struct query_state state;
+	struct query_state state = {.chunk_bytes = 0};
 	struct kv kv;
 	enum rfs_err err;
 
@@ -184,6 +185,10 @@ enum rfs_err control_reply(void *ctx,
 		return reports_gather(deps->peers.reports,
 				      cluster_links(deps->peers.cluster),
 				      deps->server, request->detailed);
+	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_OBJECTS) {
+		steering_answer(deps->steering, deps->server, request->objects);
+		return RFS_ERR_OK;
+	}
 	if (inviting_takes(request->kind)) {
 		inviting_answer(deps->clients.inviting, deps->server, request);
 		return RFS_ERR_OK;
@@ -203,6 +208,7 @@ enum rfs_err control_reply(void *ctx,
 	    request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DIGEST)
 		err = make_digest(&kv);
 	state_end_read(deps->state, &kv);
+	status.objects = steering_status(deps->steering, state.chunk_bytes);
 	switch (request->kind) {
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CHECKPOINT:
 		checkpoint_want(deps->log.checkpoint);

@@ -46,6 +46,7 @@ struct control_deps {
 	struct wallclocks *wallclocks;
 	const struct counters *counters;
 	const struct stall *stall;
+	struct steering *steering;
 	struct control_log log;
 	struct control_data data;
 	struct control_clients clients;

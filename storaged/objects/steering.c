@@ -1,0 +1,195 @@
+/* Turns the store on and off, and reports on it. */
+#include "storaged/objects/steering.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "storaged/core/objects/orders.h"
+#include "storaged/counters.h"
+#include "storaged/log/submit.h"
+#include "storaged/objects/archiver.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/peer/members.h"
+#include "storaged/server/read_barrier.h"
+#include "storaged/store/state.h"
+
+#define ORDER(name) DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_##name
+
+struct task {
+	struct steering *steering;
+	struct control_question *question;
+	DistributedFs__ObjectsOrder order;
+	struct command command;
+};
+
+static void finish(struct task *task, enum rfs_err err, const char *reason)
+{
+	DistributedFs__ControlReply reply = DISTRIBUTED_FS__CONTROL_REPLY__INIT;
+
+	reply.reason = (char *)reason;
+	control_reply_settle(&reply, err);
+	if (!task->steering->has_stopped)
+		control_question_answer(task->question, &reply);
+	free(task);
+}
+
+/* STALE: another order came between, and a repeat sees it. */
+static void on_applied(void *ctx, enum rfs_err err,
+		       const struct machine_result *result)
+{
+	if (err == RFS_ERR_OK)
+		err = result->err == RFS_ERR_STALE ? RFS_ERR_BUSY : result->err;
+	finish(ctx, err, "");
+}
+
+static void give(struct task *task, enum orders_catalog order)
+{
+	task->command.flags = order;
+	submit_command(task->steering->deps->submit, &task->command, on_applied,
+		       task);
+}
+
+static void on_founded(void *ctx, enum rfs_err err)
+{
+	struct task *task = ctx;
+
+	if (err != RFS_ERR_OK || task->steering->has_stopped)
+		finish(task, RFS_ERR_IO,
+		       bucket_fault(task->steering->deps->bucket));
+	else
+		give(task, ORDERS_ON);
+}
+
+static void turn_on(struct task *task, enum catalog_mode mode)
+{
+	const struct objects_deps *deps = task->steering->deps;
+
+	task->command.offset = deps->members->lineage;
+	task->command.length = state_applied(deps->state);
+	if (mode == CATALOG_ON) {
+		finish(task, RFS_ERR_OK, "");
+	} else if (mode == CATALOG_EMPTYING) {
+		finish(task, RFS_ERR_BUSY,
+		       "the objects are still being deleted");
+	} else if (mode == CATALOG_RETURNING) {
+		give(task, ORDERS_ON);
+	} else if (!cluster_all_apply(task->steering->cluster,
+				      COMMAND_VERSION_OBJECTS)) {
+		finish(task, RFS_ERR_BUSY,
+		       "all nodes must run, with release 0.7.0 or later");
+	} else {
+		task->command.target = reach_new_generation();
+		reach_found(deps->reach, task->command.target, on_founded,
+			    task);
+	}
+}
+
+static void want_checkpoint(struct task *task)
+{
+	archiver_want(task->steering->archiver);
+	finish(task, RFS_ERR_OK, "");
+}
+
+static void on_fresh(void *ctx, enum rfs_err err)
+{
+	struct task *task = ctx;
+	struct catalog catalog = {.mode = CATALOG_OFF};
+
+	if (err != RFS_ERR_OK) {
+		finish(task, err, "");
+		return;
+	}
+	(void)reach_catalog(task->steering->deps->reach, &catalog);
+	task->command.target = catalog.generation;
+	task->command.offset = catalog.mode_index;
+	if (task->order == ORDER(ON))
+		turn_on(task, catalog.mode);
+	else if (task->order == ORDER(OFF) && catalog.mode == CATALOG_ON)
+		give(task, ORDERS_RETURN);
+	else if (task->order == ORDER(OFF))
+		finish(task, RFS_ERR_OK, "");
+	else if (catalog.mode == CATALOG_OFF)
+		finish(task, RFS_ERR_INVALID, "the object store is off");
+	else if (task->order == ORDER(ADOPT))
+		give(task, ORDERS_ADOPT);
+	else if (task->order == ORDER(CHECKPOINT))
+		want_checkpoint(task);
+	else
+		finish(task, RFS_ERR_NOTSUP, "");
+}
+
+void steering_answer(struct steering *steering, struct control_server *server,
+		     DistributedFs__ObjectsOrder order)
+{
+	struct task *task = calloc(1, sizeof(*task));
+
+	CHECK(task != NULL);
+	task->steering = steering;
+	task->order = order;
+	task->command.op = COMMAND_CATALOG;
+	task->question = control_server_hold(server);
+	CHECK(task->question != NULL);
+	read_barrier_pass(steering->read_barrier, NULL, 0, on_fresh, task);
+}
+
+/* --- the status --- */
+
+static void fill_not_returned(DistributedFs__ObjectsStatus *status,
+			      const struct catalog *catalog,
+			      const struct members *members)
+{
+	static uint32_t ids[CONFIG_NODES_MAX];
+
+	status->not_returned = ids;
+	for (uint32_t i = 0; i < members->count; i++) {
+		const uint32_t id = members->list[i].node.id;
+		const struct catalog_node *node = catalog_node(catalog, id);
+
+		if (node == NULL || !node->has_returned)
+			ids[status->n_not_returned++] = id;
+	}
+}
+
+DistributedFs__ObjectsStatus *steering_status(const struct steering *steering,
+					      uint64_t chunk_bytes)
+{
+	static const char *const modes[] = {"off", "on", "returning",
+					    "emptying"};
+	static DistributedFs__ObjectsStatus status;
+	static char generation[17];
+	const struct objects_deps *deps = steering->deps;
+	struct catalog catalog = {.mode = CATALOG_OFF};
+
+	distributed_fs__objects_status__init(&status);
+	status.configured = deps->rt->config->objects.endpoint[0] != '\0';
+	if (!reach_catalog(deps->reach, &catalog) && !status.configured)
+		return NULL;
+	status.mode = (char *)modes[catalog.mode];
+	status.checkpoint_age_ns = -1;
+	status.uploaded_bytes = deps->counters->uploaded_bytes;
+	status.downloaded_bytes = deps->counters->downloaded_bytes;
+	status.evicted_bytes = deps->counters->evicted_bytes;
+	status.deleted_objects = deps->counters->deleted_objects;
+	if (catalog.mode == CATALOG_OFF)
+		return &status;
+	snprintf(generation, sizeof(generation), "%016" PRIx64,
+		 catalog.generation);
+	status.generation = generation;
+	status.checkpoint_age_ns = archiver_age_ns(steering->archiver);
+	status.fault = (char *)reach_fault(deps->reach);
+	status.reachable =
+		reach_is_good(deps->reach) && status.fault[0] == '\0';
+	status.forked = catalog.forked_index != 0;
+	status.object_bytes = catalog.object_bytes;
+	status.objects = catalog.object_count;
+	status.damaged_objects = catalog.damaged_count;
+	if (catalog.mode == CATALOG_EMPTYING)
+		return &status;
+	status.stored_bytes = catalog.stored_bytes;
+	status.waiting_bytes = chunk_bytes - catalog.stored_bytes;
+	if (catalog.mode == CATALOG_RETURNING)
+		fill_not_returned(&status, &catalog, deps->members);
+	return &status;
+}

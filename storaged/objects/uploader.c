@@ -1,0 +1,267 @@
+/* Decides when an object is made, and of which chunks. */
+#include "storaged/objects/uploader.h"
+
+#include <stdlib.h>
+
+#include "common/os/clock.h"
+#include "storaged/core/objects/orders.h"
+#include "storaged/core/query.h"
+#include "storaged/objects/shipment.h"
+#include "storaged/store/state.h"
+
+#define SHIPMENTS 4u /* the last one rewrites */
+#define TURN_SEC  0.05
+/* Less than a whole object waits so long for more, and for its own deletion. */
+#define GATHER_NS  (3 * NS_PER_SEC)
+#define REWRITE_NS (10 * NS_PER_SEC) /* between passes over the sets */
+#define PAUSE_NS   NS_PER_SEC	     /* after a failure */
+
+struct uploader {
+	const struct objects_deps *deps;
+	bool has_stopped;
+	struct ev_timer turn;
+	struct shipment shipments[SHIPMENTS];
+	uint64_t cursor;	 /* over the waiting chunks, round and round */
+	bool was_full;		 /* the last cargo was, so more may wait */
+	int64_t gathered_raw_ns; /* when a small cargo is due; 0: none waits */
+	int64_t paused_raw_ns;
+	enum catalog_set rewriting; /* DAMAGED, then SPARSE */
+	uint64_t rewrite_cursor;
+	int64_t rewrite_raw_ns;
+	struct reach_order abandoning;
+};
+
+static void on_shipped(struct shipment *shipment, bool is_whole)
+{
+	struct uploader *uploader = shipment->ctx;
+
+	if (!is_whole && shipment != &uploader->shipments[SHIPMENTS - 1])
+		uploader->paused_raw_ns = clock_raw_ns() + PAUSE_NS;
+	if (!uploader->has_stopped)
+		ev_feed_event(uploader->deps->rt->loop, &uploader->turn,
+			      EV_TIMER);
+}
+
+static void empty(struct cargo *cargo)
+{
+	cargo->bytes = cargo->count = 0;
+	cargo->is_full = false;
+}
+
+/* --- chunks that wait --- */
+
+/* Each cargo has a run of ids. Returns the first id of the next run that is
+ * under way, from the cursor on. */
+static uint64_t next_run(const struct uploader *uploader)
+{
+	uint64_t end = UINT64_MAX;
+
+	for (uint32_t i = 0; i < SHIPMENTS - 1; i++) {
+		const struct cargo *cargo = &uploader->shipments[i].cargo;
+
+		if (uploader->shipments[i].is_under_way &&
+		    cargo->pieces[cargo->count - 1].chunk.chunk >
+			    uploader->cursor &&
+		    cargo->pieces[0].chunk.chunk < end)
+			end = cargo->pieces[0].chunk.chunk;
+	}
+	return end;
+}
+
+static uint64_t last_of_run(const struct uploader *uploader, uint64_t first)
+{
+	for (uint32_t i = 0; i < SHIPMENTS - 1; i++) {
+		const struct cargo *cargo = &uploader->shipments[i].cargo;
+
+		if (uploader->shipments[i].is_under_way &&
+		    cargo->pieces[0].chunk.chunk == first)
+			return cargo->pieces[cargo->count - 1].chunk.chunk;
+	}
+	return 0; /* the end: begin again */
+}
+
+static void choose_waiting(struct uploader *uploader, struct kv *kv,
+			   struct cargo *cargo)
+{
+	for (uint32_t i = 0; i <= SHIPMENTS && cargo->count == 0; i++) {
+		const uint64_t end = next_run(uploader);
+
+		cargo_add_waiting(cargo, kv, &uploader->cursor, end);
+		if (!cargo->is_full)
+			uploader->cursor = last_of_run(uploader, end);
+	}
+}
+
+static bool is_due(struct uploader *uploader, struct kv *kv,
+		   const struct catalog *catalog)
+{
+	const int64_t now_ns = clock_raw_ns();
+	uint64_t taken_bytes = catalog->stored_bytes;
+	struct query_state state;
+
+	for (uint32_t i = 0; i < SHIPMENTS - 1; i++)
+		if (uploader->shipments[i].is_under_way)
+			taken_bytes += uploader->shipments[i].cargo.bytes;
+	if (query_state(kv, &state) || state.chunk_bytes <= taken_bytes) {
+		uploader->gathered_raw_ns = 0;
+		return false;
+	}
+	if (uploader->gathered_raw_ns == 0)
+		uploader->gathered_raw_ns = now_ns + GATHER_NS;
+	return now_ns >= uploader->paused_raw_ns &&
+	       (uploader->was_full || now_ns >= uploader->gathered_raw_ns ||
+		state.chunk_bytes - taken_bytes >= UPLOADER_OBJECT_BYTES);
+}
+
+static void choose_new(struct uploader *uploader, struct kv *kv,
+		       const struct catalog *catalog, struct cargo *cargo)
+{
+	if (!is_due(uploader, kv, catalog))
+		return;
+	choose_waiting(uploader, kv, cargo);
+	/* Many small chunks fill an object long before their bytes do. */
+	uploader->was_full = cargo->count == CATALOG_CHUNKS_MAX;
+	if (cargo->is_full || uploader->cursor == 0)
+		uploader->gathered_raw_ns = 0;
+}
+
+/* --- chunks of other objects --- */
+
+static void choose_old(struct uploader *uploader, struct kv *kv,
+		       struct cargo *cargo)
+{
+	const uint64_t from = uploader->rewrite_cursor;
+
+	if (clock_raw_ns() < uploader->rewrite_raw_ns)
+		return;
+	cargo_add_objects(cargo, kv, uploader->rewriting,
+			  &uploader->rewrite_cursor);
+	if (uploader->rewrite_cursor != 0 || (from == 0 && cargo->is_full))
+		return;
+	if (uploader->rewriting == CATALOG_SET_DAMAGED) {
+		uploader->rewriting = CATALOG_SET_SPARSE;
+		return;
+	}
+	uploader->rewriting = CATALOG_SET_DAMAGED;
+	uploader->rewrite_raw_ns = clock_raw_ns() + REWRITE_NS;
+}
+
+/* --- turns --- */
+
+static void ship(struct uploader *uploader, const struct catalog *catalog,
+		 uint32_t slot)
+{
+	struct shipment *shipment = &uploader->shipments[slot];
+	struct kv kv;
+
+	if (shipment->is_under_way ||
+	    state_begin_read(uploader->deps->state, &kv) != RFS_ERR_OK)
+		return;
+	empty(&shipment->cargo);
+	if (slot < SHIPMENTS - 1)
+		choose_new(uploader, &kv, catalog, &shipment->cargo);
+	else
+		choose_old(uploader, &kv, &shipment->cargo);
+	state_end_read(uploader->deps->state, &kv);
+	shipment->generation = catalog->generation;
+	if (shipment->cargo.count > 0 && !shipment_start(shipment))
+		uploader->paused_raw_ns = clock_raw_ns() + PAUSE_NS;
+}
+
+static bool is_ours(const struct uploader *uploader, uint64_t id)
+{
+	for (uint32_t i = 0; i < SHIPMENTS; i++)
+		if (uploader->shipments[i].awaits_id ||
+		    uploader->shipments[i].id == id)
+			return true;
+	return false;
+}
+
+static void abandon_stray(struct uploader *uploader)
+{
+	struct catalog_object object = {.id = 0};
+	bool is_stray = false;
+	struct kv kv;
+
+	if (state_begin_read(uploader->deps->state, &kv) != RFS_ERR_OK)
+		return;
+	while (!is_stray && catalog_next_in(&kv, CATALOG_SET_OPEN, &object))
+		is_stray = object.kind == CATALOG_DATA &&
+			   !is_ours(uploader, object.id);
+	state_end_read(uploader->deps->state, &kv);
+	if (is_stray)
+		reach_order(uploader->deps, &uploader->abandoning,
+			    &(struct command){.op = COMMAND_OBJECT,
+					      .flags = ORDERS_ABANDON,
+					      .target = object.id});
+}
+
+static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	struct uploader *uploader = timer->data;
+	struct catalog catalog;
+	bool is_idle = true;
+
+	(void)events;
+	if (reach_leads(uploader->deps->reach, &catalog) &&
+	    catalog.mode == CATALOG_ON) {
+		for (uint32_t i = 0; i < SHIPMENTS; i++)
+			ship(uploader, &catalog, i);
+		abandon_stray(uploader);
+		is_idle = uploader->gathered_raw_ns == 0;
+	}
+	for (uint32_t i = 0; i < SHIPMENTS; i++)
+		is_idle &= !uploader->shipments[i].is_under_way;
+	if (!is_idle) {
+		ev_timer_again(loop, timer);
+		return;
+	}
+	ev_timer_stop(loop, timer);
+	for (uint32_t i = 0; i < SHIPMENTS; i++)
+		bucket_body_free(&uploader->shipments[i].body);
+}
+
+void uploader_tick(struct uploader *uploader)
+{
+	if (!ev_is_active(&uploader->turn))
+		on_turn(uploader->deps->rt->loop, &uploader->turn, 0);
+}
+
+struct uploader *uploader_new(const struct objects_deps *deps,
+			      const struct readchunk_deps *readchunk)
+{
+	struct uploader *uploader = calloc(1, sizeof(*uploader));
+
+	if (uploader == NULL)
+		return NULL;
+	uploader->deps = deps;
+	uploader->rewriting = CATALOG_SET_DAMAGED;
+	ev_timer_init(&uploader->turn, on_turn, 0., TURN_SEC);
+	uploader->turn.data = uploader;
+	for (uint32_t i = 0; i < SHIPMENTS; i++) {
+		struct shipment *shipment = &uploader->shipments[i];
+
+		shipment->deps = deps;
+		shipment->readchunk = readchunk;
+		shipment->has_stopped = &uploader->has_stopped;
+		shipment->done = on_shipped;
+		shipment->ctx = uploader;
+		shipment->cargo.room = UPLOADER_OBJECT_BYTES;
+	}
+	return uploader;
+}
+
+void uploader_stop(struct uploader *uploader)
+{
+	if (uploader == NULL)
+		return;
+	uploader->has_stopped = true;
+	ev_timer_stop(uploader->deps->rt->loop, &uploader->turn);
+}
+
+void uploader_free(struct uploader *uploader)
+{
+	for (uint32_t i = 0; uploader != NULL && i < SHIPMENTS; i++)
+		bucket_body_free(&uploader->shipments[i].body);
+	free(uploader);
+}
