@@ -40,6 +40,17 @@ void archive_encode(const struct archive *archive,
 	crypto_hash_sha256(manifest + SUMMED_BYTES, manifest, SUMMED_BYTES);
 }
 
+/* The text goes into raftfs.conf, so it must not leave its section. */
+static bool are_options(const char *text)
+{
+	static const char head[] = "storage {\n";
+
+	if (strncmp(text, head, strlen(head)) != 0)
+		return text[0] == '\0';
+	text += strlen(head);
+	return strcmp(text + strcspn(text, "{}()$#/'\\"), "}\n") == 0;
+}
+
 static bool is_possible(const struct archive *archive)
 {
 	return archive->index > 0 && archive->index <= INT64_MAX &&
@@ -49,7 +60,8 @@ static bool is_possible(const struct archive *archive)
 	       archive->bytes <= INT64_MAX &&
 	       archive->cluster_id[sizeof(archive->cluster_id) - 1] == '\0' &&
 	       archive->options[sizeof(archive->options) - 1] == '\0' &&
-	       config_share_is_name(archive->cluster_id);
+	       config_share_is_name(archive->cluster_id) &&
+	       are_options(archive->options);
 }
 
 enum rfs_err archive_decode(struct bytes manifest, struct archive *archive)
@@ -86,6 +98,14 @@ enum rfs_err archive_decode(struct bytes manifest, struct archive *archive)
 		return RFS_ERR_CORRUPT;
 	*archive = found;
 	return RFS_ERR_OK;
+}
+
+enum rfs_err archive_read(FILE *in, struct archive *archive)
+{
+	uint8_t manifest[ARCHIVE_MANIFEST_BYTES];
+	const size_t bytes = fread(manifest, 1, sizeof(manifest), in);
+
+	return archive_decode((struct bytes){manifest, bytes}, archive);
 }
 
 static void name_below(const struct archive *archive, const char *last,

@@ -11,6 +11,8 @@
 #ifndef RAFTFS_PROTO_ARCHIVE_H
 #define RAFTFS_PROTO_ARCHIVE_H
 
+#include <stdio.h>
+
 #include "common/bytes.h"
 #include "common/err.h"
 #include "common/os/config.h"
@@ -47,6 +49,8 @@ void archive_encode(const struct archive *archive,
 /* CORRUPT; VERSION: a later release wrote it. */
 RFS_MUST_USE enum rfs_err archive_decode(struct bytes manifest,
 					 struct archive *archive);
+/* The same for the next bytes of a stream. */
+RFS_MUST_USE enum rfs_err archive_read(FILE *in, struct archive *archive);
 
 /* These use only the name of the archive. */
 void archive_manifest_name(const struct archive *archive,

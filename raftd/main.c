@@ -2,6 +2,7 @@
  * it configuration, pages and the link to storaged on descriptor 3. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/os/about.h"
@@ -12,6 +13,7 @@
 #include "common/os/process.h"
 #include "raftd/calls.h"
 #include "raftd/loop.h"
+#include "raftd/recover.h"
 
 #define EXIT_USAGE  2
 #define EXIT_DAMAGE 65 /* EX_DATAERR: starting again will not help */
@@ -80,6 +82,9 @@ int main(int argc, char **argv)
 	if (about_print(argc, argv, "raftfs-raftd", usage))
 		return 0;
 	log_init("raftfs-raftd", NULL);
+	if (argc == 3 && strcmp(argv[1], "--recover") == 0)
+		return config_load(argv[2], &config_errors_log, &config) ||
+		       recover_log(&config, stdin);
 	if (argc > 1 || !supervised_is()) {
 		fputs(usage, stderr);
 		return EXIT_USAGE;

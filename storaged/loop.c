@@ -21,7 +21,6 @@
 #include "storaged/status/control.h"
 #include "storaged/wiring.h"
 
-#define PACK_BYTES    (64 * MIB)
 #define ROOM_WAIT_SEC 5u
 #define STOP_LOOK_SEC 0.01
 
@@ -41,7 +40,7 @@ static enum rfs_err open_disk(struct storaged *s)
 	if (err != RFS_ERR_OK)
 		return err;
 	snprintf(path, sizeof(path), "%s/packs", base);
-	err = packs_open(path, PACK_BYTES, &s->packs);
+	err = packs_open(path, PACKS_FULL_BYTES, &s->packs);
 	if (err != RFS_ERR_OK)
 		return err;
 	snprintf(path, sizeof(path), "%s/snapshots", base);

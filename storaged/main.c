@@ -6,9 +6,11 @@
 #include "common/os/about.h"
 #include "common/os/directory.h"
 #include "common/os/log.h"
+#include "proto/archive.h"
 #include "proto/supervised.h"
 #include "storaged/calls.h"
 #include "storaged/loop.h"
+#include "storaged/objects/unpack.h"
 
 #define EXIT_USAGE 2
 
@@ -18,6 +20,13 @@ static const char usage[] =
 	"starts it and passes it configuration and pages on descriptor 3.\n"
 	"See raftfs-storaged(8).\n";
 
+static int recover(void)
+{
+	const enum rfs_err err = unpack_archive(stdin);
+
+	return err == RFS_ERR_CORRUPT ? ARCHIVE_EXIT_DAMAGED : err != RFS_ERR_OK;
+}
+
 int main(int argc, char **argv)
 {
 	static struct storaged s;
@@ -26,6 +35,8 @@ int main(int argc, char **argv)
 	if (about_print(argc, argv, "raftfs-storaged", usage))
 		return 0;
 	log_init("raftfs-storaged", NULL);
+	if (argc == 2 && strcmp(argv[1], "--recover") == 0)
+		return recover();
 	if (argc > 1 || !supervised_is()) {
 		fputs(usage, stderr);
 		return EXIT_USAGE;

@@ -312,7 +312,8 @@ static const struct usage_command commands[] = {
 	{"objects",
 	 "[status] [--json] | check | damaged\n"
 	 "	       on [--wait] | off [--no-wait] | checkpoint [--timeout TIME]\n"
-	 "	       adopt --force",
+	 "	       adopt --force\n"
+	 "	       recover --endpoint URL --bucket NAME [--list] [OPTION...]",
 	 "keep file data in an S3 object store",
 	 "status\tshow stored, cached and waiting bytes, and each node's access\n"
 	 "check\ttry every needed permission with this node's configuration\n"
@@ -321,13 +322,23 @@ static const struct usage_command commands[] = {
 	 "off\tbring all data back to every node, then delete the objects\n"
 	 "checkpoint\tstore the metadata in the bucket now; run it on the leader\n"
 	 "adopt\ttake over the objects of the cluster that this one came from\n"
+	 "recover\trebuild the cluster from the bucket, on an empty host\n"
 	 "--wait\ton: end when all data is uploaded\n"
 	 "--no-wait\toff: end when the change has begun\n"
 	 "--timeout TIME\twait at most so long; the work continues\n"
 	 "-f, --force\tadopt: confirm that the other cluster is gone for good\n"
+	 "--endpoint URL, --bucket NAME\trecover: the store, as in raftfs.conf\n"
+	 "--prefix TEXT, --region NAME\trecover: the same\n"
+	 "--ca FILE, --credentials FILE\trecover: the same\n"
+	 "--encryption-key FILE\trecover: the same\n"
+	 "--list\trecover: only show the checkpoints and their age\n"
+	 "--generation ID, --checkpoint ID\trecover: choose from that list\n"
+	 "--name NAME, --address HOST\trecover: as for init\n"
+	 "--port PORT, --data-dir DIR\trecover: as for init\n"
 	 OPTION_JSON,
 	 "raftfs objects check\n"
 	 "raftfs objects on --wait\n"
+	 "raftfs objects recover --endpoint https://s3.example --bucket files\n"
 	 "raftfs objects\n"},
 	{"keygen", "FILE", "make a node key; prints the line for raftfs.conf",
 	 "FILE\tgets the secret key; it must not exist\n",

@@ -31,6 +31,7 @@
 #include "storaged/store/packrecord.h"
 
 #define PACKS_RECORD_MAX PACKRECORD_DATA_MAX
+#define PACKS_FULL_BYTES (64u << 20) /* the daemon's pack_bytes */
 
 struct packs;
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "client/cli/admin/cluster_process.h"
+#include "client/cli/setup/recover.h"
 #include "client/lib/endpoints.h"
 #include "common/units.h"
 
@@ -109,6 +110,9 @@ static int run(struct cli *cli, const struct verb *verb,
 int command_objects(struct cli *cli, int argc, char **argv)
 {
 	struct options options = {.limit_ns = 0};
+
+	if (argc > 1 && strcmp(argv[1], "recover") == 0)
+		return objects_recover(cli, argc - 1, argv + 1);
 	int status = cli_long_options(cli, "objects", &argc, &argv, "hf", longs,
 				      take_option, &options);
 

@@ -1,4 +1,6 @@
 /* init: makes this host the first node of a new cluster. */
+#include "client/cli/setup/init.h"
+
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
@@ -85,10 +87,18 @@ static void find_address(char address[HOST_BYTES])
 
 /* --- the first node --- */
 
-static int write_config(const struct wish *wish)
+int init_describe(struct newhost *host)
 {
-	const struct config_node *node = &wish->host->node;
-	char key[KEY_TEXT_BYTES], ports[96] = "", text[1024];
+	char address[HOST_BYTES] = "";
+
+	find_address(address);
+	return newhost_describe(host, address);
+}
+
+void init_config_text(const struct config_node *node, const char *cluster,
+		      char text[INIT_TEXT_BYTES])
+{
+	char key[KEY_TEXT_BYTES], ports[96] = "";
 
 	keys_public_text(node->key, key);
 	if (node->raft_port != CONFIG_RAFT_PORT)
@@ -96,13 +106,24 @@ static int write_config(const struct wish *wish)
 			 "\traft_port = %u\n\tstorage_port = %u\n"
 			 "\ttime_port = %u\n",
 			 node->raft_port, node->storage_port, node->time_port);
-	snprintf(text, sizeof(text),
+	snprintf(text, INIT_TEXT_BYTES,
 		 "self = \"%s\"\nfounded = true\ncluster {\n\tid = "
 		 "\"%s\"\n}\nnode \"%s\" {\n"
 		 "\tid = 1\n\taddress = \"%s\"\n%s\tkey = \"%s\"\n}\n",
-		 node->name, wish->cluster, node->name, node->address, ports,
-		 key);
-	return newhost_write(wish->host, text, true);
+		 node->name, cluster, node->name, node->address, ports, key);
+}
+
+int init_start(struct cli *cli, const struct newhost *host)
+{
+	const struct config *config = &host->config;
+	const int status = service_start(host);
+
+	if (status != CLI_OK)
+		return status;
+	printf("%s runs at %s as a node of the cluster %s.\n", config->self,
+	       config_self(config)->address, config->cluster_id);
+	fflush(stdout);
+	return invite_print_next(cli, host->command);
 }
 
 static const char *first_start_of(const struct config *config)
@@ -125,19 +146,21 @@ static int allow_first_start(const struct config *config)
 
 static int found_cluster(struct wish *wish)
 {
-	char address[HOST_BYTES] = "";
+	char text[INIT_TEXT_BYTES];
 	int status;
 
-	find_address(address);
 	if (wish->cluster[0] == '\0')
 		snprintf(wish->cluster, sizeof(wish->cluster), "raftfs-%08x",
 			 randombytes_random());
-	status = newhost_describe(wish->host, address);
+	status = init_describe(wish->host);
 	if (status == CLI_OK)
 		status = allow_first_start(&wish->host->config);
 	if (status == CLI_OK)
 		status = newhost_save_key(wish->host);
-	return status == CLI_OK ? write_config(wish) : status;
+	if (status != CLI_OK)
+		return status;
+	init_config_text(&wish->host->node, wish->cluster, text);
+	return newhost_write(wish->host, text, true);
 }
 
 static int check_repeat(const struct wish *wish)
@@ -165,13 +188,7 @@ static int run(struct cli *cli, struct wish *wish)
 		status = host->is_configured ? check_repeat(wish)
 					     : found_cluster(wish);
 	if (status == CLI_OK)
-		status = service_start(host);
-	if (status != CLI_OK)
-		return status;
-	printf("%s runs at %s as a node of the cluster %s.\n", config->self,
-	       config_self(config)->address, config->cluster_id);
-	fflush(stdout);
-	status = invite_print_next(cli, "init");
+		status = init_start(cli, host);
 	if (status == CLI_OK)
 		(void)unlink(first_start_of(config));
 	return status;

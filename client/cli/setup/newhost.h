@@ -20,7 +20,7 @@
 		{"help", no_argument, NULL, 'h'}
 
 struct newhost {
-	const char *command; /* "init" or "join" */
+	const char *command; /* such as "init" */
 	/* By the options; empty or 0 where none was given. */
 	struct config_node node;
 	const char *data_dir;

@@ -1,0 +1,19 @@
+/* The steps of init that a recovery shares. All return an exit code. */
+#ifndef RAFTFS_CLIENT_CLI_SETUP_INIT_H
+#define RAFTFS_CLIENT_CLI_SETUP_INIT_H
+
+#include "client/cli/setup/newhost.h"
+
+#define INIT_TEXT_BYTES 1024
+
+/* newhost_describe(), with this host's best address as the default. */
+RFS_MUST_USE int init_describe(struct newhost *host);
+
+/* The configuration of a cluster that has only this node. Cannot fail. */
+void init_config_text(const struct config_node *node, const char *cluster,
+		      char text[INIT_TEXT_BYTES]);
+
+/* Start the node, wait until it serves, and print the next command. */
+RFS_MUST_USE int init_start(struct cli *cli, const struct newhost *host);
+
+#endif

@@ -1,0 +1,21 @@
+/* `raftfs-raftd --recover`: begins a log behind a checkpoint of the object
+ * store.
+ *
+ * The result looks like the disk of a founder that has just taken a snapshot
+ * and dropped its log. Index, term and stamps go on from the checkpoint. The
+ * only member is this node, and the lineage is new, so no node of the old
+ * cluster is accepted.
+ */
+#ifndef RAFTFS_RAFTD_RECOVER_H
+#define RAFTFS_RAFTD_RECOVER_H
+
+#include <stdio.h>
+
+#include "common/err.h"
+#include "common/os/config.h"
+
+/* Make the folder "raftd" in the current directory. `in` gives the manifest
+ * (proto/archive.h). EXIST: the folder was there. Blocks; errors are logged. */
+RFS_MUST_USE enum rfs_err recover_log(const struct config *config, FILE *in);
+
+#endif
