@@ -6,7 +6,7 @@
 #   make check      linters and most tests; last line counts
 #   make help       all targets
 
-DAEMONS := supervisor timesyncd raftd storaged
+DAEMONS := supervisor timesyncd raftd storaged objectd
 B       ?= build
 CC      ?= gcc
 CLANG   ?= clang
@@ -64,13 +64,15 @@ $B/proto.a:     $(call objs,proto) $(PROTO_GEN:.c=.o)
 # A daemon is a folder: its I/O at the top, its pure core in core/.
 define daemon
 all: $B/raftfs-$(1)
-pure: $B/$(1)-core.pure
+pure: $(if $(wildcard $(1)/core),$B/$(1)-core.pure)
 $B/$(1)-core.a: $(call tree_objs,$(1)/core)
 $B/$(1)-shell.a: $(filter-out %/main.o $B/$(1)/core/%,$(call tree_objs,$(1)))
 $B/raftfs-$(1): $B/$(1)/main.o $B/$(1)-shell.a $B/$(1)-core.a $(BASE_LIBS)
 endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon,$(d))))
 $B/supervisor-shell.a $B/client-cli.a: $B/bpf/pins.o
+$B/raftfs-objectd: LIBS += -lcurl -lexpat
+$B/tests/objectd/%_test $B/tests/fuzz/objectd_fuzz: LIBS += -lexpat
 
 # What a person touches: the library, the command, the mount.
 all: $B/raftfs $B/raftfs-mount $B/raftfs-bench $B/libraftfs.so $B/libraftfs-clock.so

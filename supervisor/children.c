@@ -32,8 +32,8 @@
 #define GRPC_NICE	5     /* strangers are served after the node itself */
 
 static const char *const programs[ORDER_CHILDREN] = {
-	"raftfs-timesyncd", "raftfs-raftd",   "raftfs-storaged",
-	"raftfs-grpc",	    "raftfs-monitor",
+	"raftfs-timesyncd", "raftfs-raftd", "raftfs-objectd",
+	"raftfs-storaged",  "raftfs-grpc",  "raftfs-monitor",
 };
 
 int64_t children_running_ns(struct supervisor *supervisor)

@@ -31,6 +31,7 @@
 #include "supervisor/hangup.h"
 #include "supervisor/members.h"
 #include "supervisor/pidfile.h"
+#include "supervisor/prepare.h"
 #include "supervisor/probes.h"
 #include "supervisor/supervisor.h"
 
@@ -207,6 +208,7 @@ static bool reload(struct supervisor *supervisor)
 		return refuse(supervisor, "node",
 			      "the cluster has been started; change its members "
 			      "with \"raftfs members\"");
+	prepare_secrets(&fresh);
 	supervisor->written = fresh;
 	members_overlay(supervisor, &fresh, config_self(&supervisor->config));
 	if (children_configure(supervisor, &fresh) != RFS_ERR_OK)

@@ -208,9 +208,9 @@ int main(int argc, char **argv)
 		return prepare_for(&config, options.prepare_for) ? EXIT_SUCCESS :
 								   EXIT_FAILURE;
 	if (options.check_only) {
-		bool grpc = precheck_grpc(&config) || options.for_init;
+		bool optional = precheck_optional(&config) || options.for_init;
 
-		if (!precheck(&config, options.for_init) || !grpc)
+		if (!precheck(&config, options.for_init) || !optional)
 			return EXIT_FAILURE;
 		printf("%s: ok\n", options.config);
 		return EXIT_SUCCESS;

@@ -234,9 +234,11 @@ static bool has_grpc_address(const struct config *config)
 	return false;
 }
 
-bool precheck_grpc(const struct config *config)
+/* Run "PROGRAM -t". `option` is the one that asks for the program. */
+static bool passes_own_check(const struct config *config, const char *program,
+			     const char *option)
 {
-	const char *argv[] = {"raftfs-grpc", "-t", "-c", config->path, NULL};
+	const char *argv[] = {program, "-t", "-c", config->path, NULL};
 	char path[600];
 	const struct spawn spawn = {
 		.path = path,
@@ -248,19 +250,28 @@ bool precheck_grpc(const struct config *config)
 	int pidfd, status;
 	pid_t pid;
 
-	if (config->grpc.port == 0)
-		return true;
-	if (!has_grpc_address(config))
-		return false;
-	if (spawn_find(argv[0], path, sizeof(path)) != RFS_ERR_OK) {
-		fprintf(stderr, "%s: grpc.port: %s is not installed\n",
-			config->path, path);
+	if (spawn_find(program, path, sizeof(path)) != RFS_ERR_OK) {
+		fprintf(stderr, "%s: %s: %s is not installed\n", config->path,
+			option, path);
 		return false;
 	}
 	if (spawn_child(&spawn, &pid, &pidfd) != RFS_ERR_OK)
 		return false;
 	close(pidfd);
 	return waitpid(pid, &status, 0) == pid && status == 0;
+}
+
+bool precheck_optional(const struct config *config)
+{
+	const bool grpc =
+		config->grpc.port == 0 ||
+		(has_grpc_address(config) &&
+		 passes_own_check(config, "raftfs-grpc", "grpc.port"));
+
+	return (config->objects.endpoint[0] == '\0' ||
+		passes_own_check(config, "raftfs-objectd",
+				 "objects.endpoint")) &&
+	       grpc;
 }
 
 bool precheck(const struct config *config, bool address_may_come)

@@ -16,8 +16,8 @@ bool precheck(const struct config *config, bool address_may_come);
 /* A part of it: data_dir and run_dir can be written. */
 bool precheck_dirs(const struct config *config);
 
-/* Whether raftfs-grpc, if it is on, accepts its certificates. Separate from
- * precheck(), because a node works without gRPC. */
-bool precheck_grpc(const struct config *config);
+/* Whether raftfs-grpc and raftfs-objectd, if they are on, accept their files.
+ * Separate from precheck(), because a node starts without them. */
+bool precheck_optional(const struct config *config);
 
 #endif

@@ -54,8 +54,28 @@ static enum rfs_err prepare_dir(const struct config *config, const char *path,
 	return give_to_user(config, path);
 }
 
+/* A link could lead to any file. */
+static bool is_roots_file(const char *path)
+{
+	struct stat st;
+
+	return lstat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+	       st.st_nlink == 1 && st.st_uid == 0;
+}
+
+void prepare_secrets(const struct config *config)
+{
+	const char *const paths[] = {config->objects.credentials,
+				     config->objects.encryption_key};
+
+	for (size_t i = 0; i < 2 && config->objects.endpoint[0] != '\0'; i++)
+		if (is_roots_file(paths[i]))
+			(void)give_to_user(config, paths[i]);
+}
+
 bool prepare_files(const struct config *config)
 {
+	prepare_secrets(config);
 	/* Others reach the sockets in run_dir, each with its own mode. */
 	return give_to_user(config, config->key_file) == RFS_ERR_OK &&
 	       prepare_dir(config, config->run_dir, 0755) == RFS_ERR_OK &&
@@ -112,7 +132,7 @@ bool prepare_for(struct config *config, const char *user)
 	if (!precheck(config, true) || !owns_data(config, user, uid) ||
 	    !prepare_files(config))
 		return false;
-	(void)precheck_grpc(config); /* for its warnings */
+	(void)precheck_optional(config); /* for its warnings */
 	give_leftover(config->data_dir, "supervisor.lock", uid);
 	give_leftover(config->run_dir, SOCKETS_PID_FILE, uid);
 	/* The node works without probes. */

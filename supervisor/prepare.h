@@ -14,4 +14,8 @@ bool prepare_files(const struct config *config);
  * `user`. Sets supervisor.user. False: logged. */
 bool prepare_for(struct config *config, const char *user);
 
+/* Give root's files of the section `objects` to supervisor.user. Part of
+ * prepare_files(). raftfs-objectd reports a file that it cannot read. */
+void prepare_secrets(const struct config *config);
+
 #endif

@@ -21,6 +21,7 @@
 #include <sodium.h>
 
 #include "common/check.h"
+#include "common/os/config_objects.h"
 #include "common/os/config_schema.h"
 #include "common/os/config_servers.h"
 #include "common/os/config_text.h"
@@ -428,6 +429,24 @@ static void check_together(struct config_source *source,
 		check_client(source, config, i);
 }
 
+static void settle_objects(struct config_source *source,
+			   struct config_objects *objects)
+{
+	const char *fault = config_objects_settle_endpoint(objects);
+
+	demand(source, fault == NULL, "objects", "endpoint", fault);
+	fault = config_objects_settle_prefix(objects);
+	demand(source, fault == NULL, "objects", "prefix", fault);
+	if (objects->endpoint[0] == '\0')
+		return;
+	demand(source, objects->bucket[0] != '\0', "objects", "bucket",
+	       "required with objects.endpoint");
+	demand(source, config_objects_is_name(objects->bucket), "objects",
+	       "bucket", "is not the name of a bucket");
+	demand(source, objects->region[0] != '\0', "objects", "region",
+	       "may not be empty");
+}
+
 static int node_order(const void *a, const void *b)
 {
 	const struct config_node *x = a;
@@ -623,8 +642,10 @@ static bool evaluate(struct load *load, bool nodes_only)
 		return false;
 	if (!nodes_only && !load->handed)
 		check_references(source, config);
-	if (!nodes_only)
+	if (!nodes_only) {
 		check_together(source, config);
+		settle_objects(source, &config->objects);
+	}
 	check_nodes(source, config->nodes);
 	qsort(config->nodes, config->node_count, sizeof(config->nodes[0]),
 	      node_order);

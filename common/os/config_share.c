@@ -7,10 +7,13 @@
 #include "common/check.h"
 #include "common/os/config_schema.h"
 
+/* objects.encryption_key does travel: a node that lacks the file must fail, and
+ * not store plain text. */
 static bool is_about_this_host(const struct option *option)
 {
-	static const char *const names[] = {"site", "nts_ca", "serve_ntp",
-					    "discipline_system_clock"};
+	static const char *const names[] = {
+		"site", "nts_ca",     "serve_ntp", "discipline_system_clock",
+		"ca",	"credentials"};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcmp(option->name, names[i]) == 0)
@@ -64,7 +67,7 @@ static void print_changed(const char *section, const char *title,
 void config_share_print(const struct config *config, FILE *out)
 {
 	static const char *const sections[] = {"cluster", "time_sync", "raft",
-					       "storage"};
+					       "storage", "objects"};
 	struct config *usual = malloc(sizeof(*usual));
 
 	CHECK(usual != NULL);

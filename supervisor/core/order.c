@@ -1,6 +1,6 @@
-/* Start order timesyncd, raftd, storaged; stop order the reverse: storaged
- * flushes while raftd still commits, raftd hands its leadership over while
- * timesyncd still keeps time.
+/* Start order timesyncd, raftd, objectd, storaged; stop order the reverse:
+ * storaged flushes while objectd still serves and raftd still commits, raftd
+ * hands its leadership over while timesyncd still keeps time.
  *
  * Starting does not wait: each child survives the absence of the others.
  */
@@ -13,6 +13,7 @@ static const enum order_role roles[ORDER_CHILDREN][ORDER_THINGS] = {
 	[ORDER_TIMESYNCD] = { ORDER_WRITER, ORDER_READER, ORDER_READER },
 	[ORDER_RAFTD] = { ORDER_READER, ORDER_WRITER, ORDER_NONE, ORDER_END },
 	[ORDER_STORAGED] = { ORDER_READER, ORDER_READER, ORDER_WRITER, ORDER_END },
+	[ORDER_OBJECTD] = { ORDER_NONE, ORDER_NONE, ORDER_NONE },
 	/* It reads the file view of the clock, as any program may. */
 	[ORDER_GRPC] = { ORDER_NONE, ORDER_NONE, ORDER_NONE },
 	[ORDER_MONITOR] = { ORDER_NONE, ORDER_NONE, ORDER_NONE },
@@ -20,7 +21,8 @@ static const enum order_role roles[ORDER_CHILDREN][ORDER_THINGS] = {
 
 bool order_is_optional(enum order_child child)
 {
-	return child == ORDER_GRPC || child == ORDER_MONITOR;
+	return child == ORDER_OBJECTD || child == ORDER_GRPC ||
+	       child == ORDER_MONITOR;
 }
 
 enum order_role order_role(enum order_child child, enum order_thing thing)

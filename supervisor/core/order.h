@@ -13,6 +13,7 @@
 enum order_child {
 	ORDER_TIMESYNCD,
 	ORDER_RAFTD,
+	ORDER_OBJECTD, /* where it is wanted */
 	ORDER_STORAGED,
 	ORDER_GRPC,
 	ORDER_MONITOR,

@@ -12,6 +12,7 @@ static void they_stop_in_reverse_one_at_a_time(void **state)
 	enum supervise_state states[ORDER_CHILDREN] = { SUPERVISE_READY,
 							SUPERVISE_READY,
 							SUPERVISE_READY,
+							SUPERVISE_READY,
 							SUPERVISE_READY };
 
 	(void)state;
@@ -21,6 +22,8 @@ static void they_stop_in_reverse_one_at_a_time(void **state)
 	states[ORDER_STORAGED] = SUPERVISE_STOPPING;
 	assert_int_equal(order_stop_next(states), ORDER_STORAGED);
 	states[ORDER_STORAGED] = SUPERVISE_DOWN;
+	assert_int_equal(order_stop_next(states), ORDER_OBJECTD);
+	states[ORDER_OBJECTD] = SUPERVISE_DOWN;
 	assert_int_equal(order_stop_next(states), ORDER_RAFTD);
 	states[ORDER_RAFTD] = SUPERVISE_DOWN;
 	assert_int_equal(order_stop_next(states), ORDER_TIMESYNCD);
@@ -65,17 +68,23 @@ static void health_is_that_of_the_worst(void **state)
 		enum supervise_state states[ORDER_CHILDREN];
 		enum order_health health;
 	} cases[] = {
-		{ { SUPERVISE_READY, SUPERVISE_READY, SUPERVISE_READY },
+		{ { SUPERVISE_READY, SUPERVISE_READY,
+		    [ORDER_STORAGED] = SUPERVISE_READY },
 		  ORDER_ALL_READY },
-		{ { SUPERVISE_READY, SUPERVISE_STARTING, SUPERVISE_READY },
+		{ { SUPERVISE_READY, SUPERVISE_STARTING,
+		    [ORDER_STORAGED] = SUPERVISE_READY },
 		  ORDER_COMING_UP },
-		{ { SUPERVISE_READY, SUPERVISE_READY, SUPERVISE_BACKOFF },
+		{ { SUPERVISE_READY, SUPERVISE_READY,
+		    [ORDER_STORAGED] = SUPERVISE_BACKOFF },
 		  ORDER_COMING_UP },
-		{ { SUPERVISE_HELD, SUPERVISE_READY, SUPERVISE_BACKOFF },
+		{ { SUPERVISE_HELD, SUPERVISE_READY,
+		    [ORDER_STORAGED] = SUPERVISE_BACKOFF },
 		  ORDER_DEGRADED },
-		{ { SUPERVISE_DOWN, SUPERVISE_DOWN, SUPERVISE_DOWN },
+		{ { SUPERVISE_DOWN, SUPERVISE_DOWN,
+		    [ORDER_STORAGED] = SUPERVISE_DOWN },
 		  ORDER_STOPPED },
-		{ { SUPERVISE_DOWN, SUPERVISE_READY, SUPERVISE_DOWN },
+		{ { SUPERVISE_DOWN, SUPERVISE_READY,
+		    [ORDER_STORAGED] = SUPERVISE_DOWN },
 		  ORDER_COMING_UP },
 	};
 
@@ -89,10 +98,12 @@ static void what_is_optional_is_no_matter_of_health(void **state)
 {
 	enum supervise_state states[ORDER_CHILDREN] = { SUPERVISE_READY,
 							SUPERVISE_READY,
+							SUPERVISE_READY,
 							SUPERVISE_READY };
 
 	(void)state;
 	for (int i = 0; i < SUPERVISE_STATES; i++) {
+		states[ORDER_OBJECTD] = (enum supervise_state)i;
 		states[ORDER_GRPC] = (enum supervise_state)i;
 		states[ORDER_MONITOR] = (enum supervise_state)i;
 		assert_int_equal(order_health(states), ORDER_ALL_READY);
