@@ -32,6 +32,8 @@
 #include "storaged/notify/watches.h"
 #include "storaged/objects/archiver.h"
 #include "storaged/objects/uploader.h"
+#include "storaged/objects/cache.h"
+#include "storaged/objects/download.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/relay.h"
 #include "storaged/peer/serve_relay.h"
@@ -185,7 +187,18 @@ static bool make_storing(struct storaged *s)
 	});
 	if (!s->chunk_gc)
 		return false;
+	s->cache = cache_new(&(struct cache_deps){
+		.objects = &s->objects,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.chunk_gc = s->chunk_gc,
+		.disk_full = &s->disk_full,
+	});
+	s->downloads = downloads_new(&s->objects);
+	if (!s->cache || !s->downloads)
+		return false;
 	s->putqueue = putqueue_new(&(struct putqueue_deps){
+		.cache = s->cache,
 		.pool = s->pool,
 		.chunks = s->chunks,
 		.chunk_gc = s->chunk_gc,
@@ -205,7 +218,7 @@ static bool make_storing(struct storaged *s)
 		.pool = s->pool,
 		.putqueue = s->putqueue,
 		.chunk_ids = s->chunk_ids,
-		.disk_full = &s->disk_full,
+		.cache = s->cache,
 	});
 	return s->uploads != NULL;
 }
@@ -223,6 +236,8 @@ static bool make_fetching(struct storaged *s)
 		.relay = s->relay,
 		.putqueue = s->putqueue,
 		.chunk_gc = s->chunk_gc,
+		.cache = s->cache,
+		.downloads = s->downloads,
 		.counters = &s->counters,
 	});
 	if (!s->fetch)
@@ -240,6 +255,7 @@ static bool make_fetching(struct storaged *s)
 		.packs = s->packs,
 		.chunks = s->chunks,
 		.fetch = s->fetch,
+		.cache = s->cache,
 		.counters = &s->counters,
 	});
 	if (!s->readfile)
@@ -247,8 +263,7 @@ static bool make_fetching(struct storaged *s)
 	s->backfill = backfill_new(&(struct backfill_deps){
 		.rt = &s->rt,
 		.state = s->state,
-		.packs = s->packs,
-		.chunks = s->chunks,
+		.cache = s->cache,
 		.members = &s->members,
 		.raftd_link = s->raftd_link,
 		.cluster = s->cluster,
@@ -257,6 +272,12 @@ static bool make_fetching(struct storaged *s)
 	});
 	if (!s->backfill)
 		return false;
+	s->returning = (struct returning){
+		.objects = &s->objects,
+		.packs = s->packs,
+		.backfill = s->backfill,
+		.checkpoint = s->checkpoint,
+	};
 	s->missing = missing_new(&(struct missing_deps){
 		.rt = &s->rt,
 		.state = s->state,
@@ -313,6 +334,7 @@ static bool make_objects(struct storaged *s)
 		.cluster = s->cluster,
 		.read_barrier = s->read_barrier,
 		.archiver = s->archiver,
+		.cache = s->cache,
 	};
 	s->uploader = uploader_new(&s->objects, &s->readchunk);
 	return s->uploader != NULL;
@@ -443,6 +465,8 @@ static bool make_operations(struct storaged *s)
 		.rt = &s->rt,
 		.state = s->state,
 		.chunks = s->chunks,
+		.cache = s->cache,
+		.reach = s->objects.reach,
 		.disk_full = &s->disk_full,
 	};
 	s->quotas = (struct quotas_deps){
@@ -480,6 +504,7 @@ static bool make_operations(struct storaged *s)
 		.recalls = s->recalls,
 		.space = &s->space,
 		.counters = &s->counters,
+		.cache = s->cache,
 		.disk_full = &s->disk_full,
 	});
 	if (!s->mutations)
@@ -493,7 +518,7 @@ static bool make_operations(struct storaged *s)
 		.chunk_gc = s->chunk_gc,
 		.backfill = s->backfill,
 		.recalls = s->recalls,
-		.disk_full = &s->disk_full,
+		.cache = s->cache,
 		.restoring = &s->restoring,
 	});
 	return s->views != NULL;
@@ -583,7 +608,7 @@ static bool make_peer_server(struct storaged *s)
 		.putqueue = s->putqueue,
 		.readchunk = &s->readchunk,
 		.control = &s->control,
-		.disk_full = &s->disk_full,
+		.cache = s->cache,
 	};
 	s->serve_relay = serve_relay_new(&(struct serve_relay_deps){
 		.raftd_link = s->raftd_link,
@@ -649,6 +674,7 @@ static void end_requests(struct storaged *s)
 	read_barrier_stop(s->read_barrier);
 	views_stop(s->views);
 	uploads_stop(s->uploads);
+	downloads_stop(s->downloads);
 	bucket_stop(s->objects.bucket);
 	relay_stop(s->relay);
 	cluster_stop_asking(s->cluster);
@@ -695,6 +721,8 @@ void parts_free(struct storaged *s)
 	uploads_free(s->uploads);
 	chunk_ids_free(s->chunk_ids);
 	putqueue_free(s->putqueue);
+	downloads_free(s->downloads);
+	cache_free(s->cache);
 	chunk_gc_free(s->chunk_gc);
 	reach_free(s->objects.reach);
 	bucket_free(s->objects.bucket);

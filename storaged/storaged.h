@@ -28,6 +28,7 @@
 #include "storaged/objects/owner.h"
 #include "storaged/objects/reach.h"
 #include "storaged/objects/steering.h"
+#include "storaged/objects/returning.h"
 #include "storaged/peer/members.h"
 #include "storaged/peer/serve_peers.h"
 #include "storaged/runtime.h"
@@ -114,6 +115,9 @@ struct storaged {
 	struct owner owner;
 	struct keeper keeper;
 	struct steering steering;
+	struct cache *cache;
+	struct downloads *downloads;
+	struct returning returning;
 	struct archiver *archiver;
 	struct user_limits *user_limits;
 	struct fair_queue *fair_queue;

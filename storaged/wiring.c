@@ -25,6 +25,7 @@
 #include "storaged/notify/watches.h"
 #include "storaged/objects/archiver.h"
 #include "storaged/objects/uploader.h"
+#include "storaged/objects/cache.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/relay.h"
 #include "storaged/peer/serve_peers.h"
@@ -99,6 +100,7 @@ static void on_freed(void *ctx, uint64_t chunk, uint64_t index)
 	struct storaged *s = ctx;
 
 	chunk_gc_freed(s->chunk_gc, chunk, index);
+	cache_freed(s->cache, chunk);
 }
 
 static void on_expired(void *ctx, uint64_t first, uint64_t count,
@@ -315,6 +317,7 @@ static void on_caught_up(void *ctx)
 
 	reach_set_caught_up(s->objects.reach, true);
 	chunk_gc_sweep(s->chunk_gc);
+	cache_caught_up(s->cache);
 	backfill_walk(s->backfill);
 	chunk_ids_prepare(s->chunk_ids);
 	wallclocks_tick(s->wallclocks);
@@ -333,6 +336,8 @@ static void on_tick(void *ctx, bool leads)
 	uploader_tick(s->uploader);
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
+	cache_tick(s->cache);
+	returning_tick(&s->returning);
 	lease_timer_wake(s->lease_timer);
 	state_scrub_tick(s->state_scrub);
 	if (herald_tick(&s->herald))

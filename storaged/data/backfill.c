@@ -13,18 +13,18 @@
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/query.h"
 #include "storaged/data/fetch.h"
+#include "storaged/objects/cache.h"
 #include "storaged/peer/members.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/packs.h"
 #include "storaged/store/state.h"
 
-#define TURN_SEC      0.05
-#define IDLE_SEC      1.0	      /* less than NAMED_WAIT_NS */
-#define STEP_CHUNKS   512	      /* looked at in one turn of the walk, */
-#define STEP_NS	      (5 * NS_PER_MS) /* or so long: a look may need the disk */
-#define FETCHES_MAX   16
-#define NAMED_WAIT_NS (2 * NS_PER_SEC)
-#define RETRY_WAIT_NS (10 * NS_PER_SEC)
+#define TURN_SEC	0.05
+#define IDLE_SEC	1.0		/* less than NAMED_WAIT_NS */
+#define STEP_CHUNKS	512		/* looked at in one turn of the walk, */
+#define STEP_NS		(5 * NS_PER_MS) /* or so long: a look may need the disk */
+#define FETCHES_MAX	16
+#define NAMED_WAIT_NS	(2 * NS_PER_SEC)
+#define RETRY_WAIT_NS	(10 * NS_PER_SEC)
+#define RETRY_DOUBLINGS 5u /* while objects are damaged */
 
 struct named {
 	struct command_piece piece;
@@ -43,9 +43,7 @@ struct backfill {
 	uint64_t cursor;
 	uint64_t end; /* chunks from here on came after the walk began */
 	bool at_end;
-	uint64_t unkept; /* when the walk began */
-	uint32_t seen;	 /* in this turn */
-	int64_t turn_raw_ns;
+	uint64_t unkept;  /* when the walk began */
 	uint64_t missing; /* in this walk, or the last; and of those: */
 	uint64_t fetched;
 	uint64_t failed;
@@ -56,12 +54,34 @@ struct backfill {
 	bool caught_up;	 /* a walk sees all that was named before it */
 	bool whole;
 	bool peer_came; /* since the walk began */
+
+	struct {
+		enum catalog_mode mode;
+		uint64_t mode_index;
+		uint64_t damaged_count;
+		bool has_queued_all; /* each chunk waits or has a place */
+	} store;
+	uint64_t failed_stored; /* of `failed`: they have a place there */
+	uint32_t doublings;
+	uint64_t walks;	    /* begun */
+	bool may_find_all;  /* RETURNING: this walk can prove it, */
+	bool has_found_all; /* and has */
 };
 
-static bool is_here(const struct backfill_deps *deps, uint64_t chunk)
+/* The object store does not stand in for it, and it is not here. */
+static bool is_missing(const struct backfill *b, struct kv *kv, uint64_t chunk)
 {
-	return chunk & MACHINE_CHUNK_INLINE ? packs_has(deps->packs, chunk)
-					    : chunks_has(deps->chunks, chunk);
+	return !(b->store.mode != CATALOG_OFF &&
+		 catalog_may_evict(kv, chunk)) &&
+	       !cache_is_here(b->deps.cache, chunk);
+}
+
+static bool has_place(struct kv *kv, uint64_t chunk)
+{
+	struct catalog_object object;
+	struct catalog_place place;
+
+	return catalog_find(kv, chunk, &place, &object) == RFS_ERR_OK;
 }
 
 static void grow(struct backfill *b)
@@ -94,7 +114,8 @@ static void walk_again(struct backfill *b)
 		return;
 	b->again = true;
 	b->walk_not_before_ns =
-		b->peer_came ? 0 : clock_raw_ns() + RETRY_WAIT_NS;
+		b->peer_came ? 0
+			     : clock_raw_ns() + (RETRY_WAIT_NS << b->doublings);
 }
 
 static void named_done(void *ctx, enum rfs_err err, const uint8_t *data,
@@ -111,15 +132,15 @@ static void named_done(void *ctx, enum rfs_err err, const uint8_t *data,
 /* A full disk could not keep it: a walk finds it once there is room. */
 static void fetch_named(struct backfill *b, const struct command_piece *piece)
 {
-	if (*b->deps.disk_full) {
+	if (*b->deps.disk_full || !cache_has_room(b->deps.cache)) {
 		b->incomplete = b->again = true;
 		return;
 	}
-	fetch_chunk(b->deps.fetch, piece->chunk, piece->sha256, piece->bytes,
-		    named_done, b);
+	fetch_to_keep(b->deps.fetch, piece->chunk, piece->sha256, piece->bytes,
+		      named_done, b);
 }
 
-static void look_at_named(struct backfill *b)
+static void look_at_named(struct backfill *b, struct kv *kv)
 {
 	int64_t now_ns = clock_raw_ns();
 
@@ -128,7 +149,7 @@ static void look_at_named(struct backfill *b)
 
 		if (named->due_raw_ns > now_ns)
 			return;
-		if (!is_here(&b->deps, named->piece.chunk))
+		if (is_missing(b, kv, named->piece.chunk))
 			fetch_named(b, &named->piece);
 		b->first = (b->first + 1) & (b->capacity - 1);
 		b->count--;
@@ -149,28 +170,59 @@ static void walk_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
 	ev_feed_event(b->deps.rt->loop, &b->turn, EV_TIMER);
 }
 
-static bool walk_one(void *ctx, uint64_t chunk, const struct query_chunk *known)
+static void stored_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
+			   uint32_t bytes)
 {
 	struct backfill *b = ctx;
 
-	if (chunk >= b->end) {
-		b->at_end = true;
+	b->failed_stored += err != RFS_ERR_OK;
+	walk_fetched(ctx, err, data, bytes);
+}
+
+/* False: the walk does not get past this chunk in this turn. */
+static bool walk_one(struct backfill *b, struct kv *kv, uint64_t chunk,
+		     const struct query_chunk *known)
+{
+	if (fetch_active(b->deps.fetch) >= FETCHES_MAX)
 		return false;
-	}
-	if (fetch_active(b->deps.fetch) >= FETCHES_MAX ||
-	    b->seen >= STEP_CHUNKS ||
-	    (b->seen > 0 && clock_raw_ns() - b->turn_raw_ns > STEP_NS))
-		return false;
-	b->seen++;
-	b->cursor = chunk + 1;
-	if (is_here(&b->deps, chunk))
+	if (!is_missing(b, kv, chunk))
 		return true;
-	b->missing++;
 	b->incomplete = true;
+	if (!cache_has_room(b->deps.cache))
+		return false;
+	b->missing++;
 	b->on_their_way++;
-	fetch_chunk(b->deps.fetch, chunk, known->sha256, known->bytes,
-		    walk_fetched, b);
+	fetch_to_keep(b->deps.fetch, chunk, known->sha256, known->bytes,
+		      has_place(kv, chunk) ? stored_fetched : walk_fetched, b);
 	return true;
+}
+
+struct next {
+	uint64_t chunk; /* UINT64_MAX: there is none */
+	struct query_chunk known;
+};
+
+static bool take_first(void *ctx, uint64_t chunk,
+		       const struct query_chunk *known)
+{
+	*(struct next *)ctx = (struct next){chunk, *known};
+	return false;
+}
+
+/* While the store has all other chunks, only the waiting ones are looked at. */
+static enum rfs_err find_next(const struct backfill *b, struct kv *kv,
+			      struct next *next)
+{
+	uint64_t from = b->cursor;
+
+	next->chunk = UINT64_MAX;
+	if (b->store.mode == CATALOG_ON && b->store.has_queued_all &&
+	    b->store.damaged_count == 0) {
+		from -= from > 0;
+		if (!catalog_next_waiting(kv, &from))
+			return kv->failed ? RFS_ERR_IO : RFS_ERR_OK;
+	}
+	return query_chunks(kv, from, take_first, next);
 }
 
 static void set_whole(struct backfill *b, bool whole)
@@ -212,33 +264,47 @@ static void end_walk(struct backfill *b)
 		walk_again(b);
 		return;
 	}
+	/* A damaged object must not stop checkpoints for ever. */
+	const bool log_may_help = b->failed > b->failed_stored;
+
+	if (log_may_help || b->failed == 0 || b->store.damaged_count == 0)
+		b->doublings = 0;
+	else if (b->doublings < RETRY_DOUBLINGS)
+		b->doublings++;
 	if (b->failed > 0)
 		walk_again(b);
-	else
+	if (!log_may_help)
 		state_unkept_reset(b->deps.state);
+	b->has_found_all = b->may_find_all && b->missing == 0;
+	/* A fetched chunk may not have been kept: another walk tells. */
+	b->again |= b->store.mode == CATALOG_RETURNING && !b->has_found_all;
 	/* The log may still have what no peer has. */
-	if (b->failed > 0 && b->caught_up && !*b->deps.disk_full &&
+	if (log_may_help && b->caught_up && !*b->deps.disk_full &&
 	    enough_were_asked(b) && state_must_replay(b->deps.state))
 		runtime_fail(b->deps.rt, RFS_ERR_CORRUPT);
 	if (b->caught_up && (b->failed == 0 || enough_were_asked(b)))
 		set_whole(b, true);
 }
 
-static void walk(struct backfill *b)
+/* True: the walk is over. */
+static bool walk(struct backfill *b, struct kv *kv)
 {
-	uint64_t before = b->cursor;
-	struct kv kv;
+	const int64_t until_raw_ns = clock_raw_ns() + STEP_NS;
+	struct next next;
 
-	if (state_begin_read(b->deps.state, &kv) != RFS_ERR_OK)
-		return;
-	b->seen = 0;
-	b->turn_raw_ns = clock_raw_ns();
-	enum rfs_err err = query_chunks(&kv, b->cursor, walk_one, b);
-	state_end_read(b->deps.state, &kv);
-	if (b->cursor == before && fetch_active(b->deps.fetch) < FETCHES_MAX)
-		b->at_end = true;
-	if (err != RFS_ERR_OK || (b->at_end && b->on_their_way == 0))
-		end_walk(b);
+	for (uint32_t i = 0; i < STEP_CHUNKS && !b->at_end; i++) {
+		if (find_next(b, kv, &next) != RFS_ERR_OK) {
+			b->may_find_all = false;
+			return true;
+		}
+		b->at_end = next.chunk >= b->end;
+		if (b->at_end || !walk_one(b, kv, next.chunk, &next.known))
+			break;
+		b->cursor = next.chunk + 1;
+		if (clock_raw_ns() > until_raw_ns)
+			break;
+	}
+	return b->at_end && b->on_their_way == 0;
 }
 
 static bool may_walk(struct backfill *b)
@@ -272,6 +338,31 @@ static void begin_walk(struct backfill *b)
 	b->missing = 0;
 	b->fetched = 0;
 	b->failed = 0;
+	b->failed_stored = 0;
+	b->walks++;
+	b->has_found_all = false;
+	b->may_find_all = b->store.mode == CATALOG_RETURNING && b->caught_up &&
+			  b->on_their_way == 0 &&
+			  !cache_is_evicting(b->deps.cache);
+}
+
+/* With another mode or a damaged object, other chunks are needed here. */
+static void follow_store(struct backfill *b, struct kv *kv)
+{
+	struct catalog catalog;
+
+	if (catalog_load(kv, &catalog) != RFS_ERR_OK)
+		return;
+	if (catalog.mode_index != b->store.mode_index ||
+	    catalog.damaged_count != b->store.damaged_count) {
+		b->again |= b->caught_up;
+		b->walk_not_before_ns = 0;
+		b->may_find_all = b->has_found_all = false;
+	}
+	b->store.mode = catalog.mode;
+	b->store.mode_index = catalog.mode_index;
+	b->store.damaged_count = catalog.damaged_count;
+	b->store.has_queued_all = catalog.scanned_below == UINT64_MAX;
 }
 
 static void pace_turns(struct backfill *b)
@@ -285,16 +376,25 @@ static void pace_turns(struct backfill *b)
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct backfill *b = timer->data;
+	struct kv kv;
 
 	(void)loop;
 	(void)events;
-	look_at_named(b);
+	if (state_begin_read(b->deps.state, &kv) != RFS_ERR_OK)
+		return;
+	follow_store(b, &kv);
+	look_at_named(b, &kv);
 	if (!b->walking && !*b->deps.disk_full &&
 	    (b->again || state_unkept_count(b->deps.state) > 0) &&
 	    clock_raw_ns() >= b->walk_not_before_ns && may_walk(b))
 		begin_walk(b);
-	if (b->walking)
-		walk(b);
+	if (state_went_back(b->deps.state))
+		b->may_find_all = false;
+	const bool is_over = b->walking && walk(b, &kv);
+
+	state_end_read(b->deps.state, &kv);
+	if (is_over)
+		end_walk(b);
 	pace_turns(b);
 }
 
@@ -310,13 +410,22 @@ void backfill_walk(struct backfill *b)
 
 void backfill_restart(struct backfill *b)
 {
-	b->caught_up = false;
+	b->caught_up = b->may_find_all = b->has_found_all = false;
 	set_whole(b, false);
 }
 
 bool backfill_is_whole(const struct backfill *b)
 {
 	return b->whole;
+}
+
+uint64_t backfill_found_all(const struct backfill *b, uint64_t mode_index)
+{
+	return b->has_found_all && b->store.mode_index == mode_index &&
+			       state_unkept_count(b->deps.state) == 0 &&
+			       !state_went_back(b->deps.state)
+		       ? b->walks
+		       : 0;
 }
 
 void backfill_peer_came(struct backfill *b)
@@ -337,11 +446,11 @@ bool backfill_has_work(const struct backfill *b)
 	       fetch_active(b->deps.fetch) > 0;
 }
 
-bool backfill_lacks(const struct backfill *b, uint64_t chunk)
+bool backfill_lacks(const struct backfill *b, struct kv *kv, uint64_t chunk)
 {
 	int64_t now_ns = clock_raw_ns();
 
-	if (is_here(&b->deps, chunk))
+	if (!is_missing(b, kv, chunk))
 		return false;
 	for (size_t i = b->count; i-- > 0;) {
 		const struct named *named =

@@ -2,7 +2,8 @@
  *
  * Two sources: entries just applied (their chunks mostly arrive by themselves,
  * so they are looked at a little later), and a walk over all chunks after a
- * start or a restored snapshot.
+ * start or a restored snapshot. A chunk that may be evicted (catalog.h) is not
+ * missing.
  */
 #ifndef RAFTFS_STORAGED_DATA_BACKFILL_H
 #define RAFTFS_STORAGED_DATA_BACKFILL_H
@@ -11,6 +12,7 @@
 #include <stdint.h>
 
 #include "storaged/core/command.h"
+#include "storaged/core/record/kv.h"
 #include "storaged/runtime.h"
 
 struct backfill;
@@ -18,8 +20,7 @@ struct backfill;
 struct backfill_deps {
 	const struct runtime *rt;
 	struct state *state;
-	struct packs *packs;
-	struct chunks *chunks;
+	struct cache *cache;
 	const struct members *members;
 	struct raftd_link *raftd_link;
 	struct cluster *cluster;
@@ -46,6 +47,12 @@ void backfill_restart(struct backfill *backfill);
  * change (LocalFilling). */
 bool backfill_is_whole(const struct backfill *backfill);
 
+/* The store is RETURNING since mode_index, and the last walk began in that mode
+ * with no eviction under way, and found every chunk here. Returns the number of
+ * that walk; 0: it is not so. */
+uint64_t backfill_found_all(const struct backfill *backfill,
+			    uint64_t mode_index);
+
 /* A peer has connected: it may have chunks that no other node had. */
 void backfill_peer_came(struct backfill *backfill);
 
@@ -55,7 +62,9 @@ uint64_t backfill_missing(const struct backfill *backfill);
 /* False: there is no sign that a chunk is missing. */
 bool backfill_has_work(const struct backfill *backfill);
 
-/* This chunk in use is not here, and has had its time to arrive by itself. */
-bool backfill_lacks(const struct backfill *backfill, uint64_t chunk);
+/* This chunk in use is not here, and has had its time to arrive by itself. It
+ * may move the cursor of kv. */
+bool backfill_lacks(const struct backfill *backfill, struct kv *kv,
+		    uint64_t chunk);
 
 #endif

@@ -12,6 +12,11 @@
  * reached may have the data: only when every peer said that it has no sound
  * copy is the chunk damaged.
  *
+ * For a chunk in the object store, the connected peers get a short time, and
+ * then the store is asked. If the store fails or is slow, the search among the
+ * peers goes on as above. Readers get such a chunk before it is on this disk.
+ * If it is not written at all, it stays in memory for a while.
+ *
  * A file of many small writes may need a hundred thousand chunks for one read:
  * only so many are asked for at a time, and the others wait in order.
  */
@@ -23,6 +28,7 @@
 
 #include "common/check.h"
 #include "common/list.h"
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/work.h"
 #include "common/table.h"
@@ -31,6 +37,8 @@
 #include "storaged/core/query.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/putqueue.h"
+#include "storaged/objects/cache.h"
+#include "storaged/objects/download.h"
 #include "storaged/peer/members.h"
 #include "storaged/peer/relay.h"
 #include "storaged/store/chunks.h"
@@ -39,8 +47,29 @@
 
 #define SILENCE_SEC  1.0 /* then somebody else is asked as well */
 #define SILENCES_MAX 5u	 /* with nobody left to be asked */
+/* With a copy in the store, a peer that is silent for so long is left out. */
+#define HASTE_SEC	 0.2
+#define LEFT_OUT_NS	 (5 * NS_PER_SEC)
+#define AHEAD_MAX_BYTES	 (32 * MIB) /* on their way, and nobody waits yet */
+#define BEHIND_MAX_BYTES (16 * MIB) /* being written, and could be left out */
+#define SPARE_MAX_BYTES	 (48 * MIB) /* in memory only */
+#define SPARE_SEC	 5.0
+#define FROM_STORE	 UINT32_MAX /* in place of a node */
+
+enum purpose { FOR_USE, FOR_READER, FOR_KEEPING };
+
+enum store_step { STORE_UNASKED, STORE_ASKED, STORE_AWAY, STORE_BAD };
+
+enum job_step {
+	JOB_QUEUED,
+	JOB_SEEKING,
+	JOB_WRITING, /* from here on, the data is proven */
+	JOB_SPARE,
+	JOB_ENDED, /* only its download is left */
+};
 
 struct waiter {
+	bool is_after_write;
 	fetch_done *done;
 	void *ctx;
 	struct waiter *prev, *next;
@@ -66,8 +95,16 @@ struct job {
 	struct put put;
 	struct fetch *fetch;
 	struct table_link link;
-	struct job *prev, *next; /* until it is started */
-	bool started;
+	struct job *prev, *next; /* while it is QUEUED or SPARE */
+	enum job_step step;
+	bool is_located;
+	struct download download;
+	enum store_step store;
+	bool must_keep;
+	bool is_cold;	   /* counted in fetch.cold */
+	bool is_ahead;	   /* in fetch.ahead_bytes */
+	bool is_behind;	   /* in fetch.behind_bytes */
+	struct bytes head; /* of its file, made with the hash */
 	uint64_t chunk;
 	uint8_t sha256[HASH_BYTES];
 	uint32_t bytes;
@@ -87,7 +124,16 @@ struct fetch {
 	struct fetch_deps deps;
 	struct table jobs; /* by chunk */
 	struct job *waiting;
-	uint32_t active; /* started */
+	struct job *spare; /* the oldest first */
+	uint32_t active;   /* SEEKING or WRITING */
+	uint32_t cold;	   /* of those: in the store, and need not be kept */
+	uint64_t ahead_bytes;
+	uint64_t behind_bytes;
+	uint64_t spare_bytes;
+	struct left_out {
+		uint32_t node;
+		int64_t until_raw_ns;
+	} left_out[CONFIG_NODES_MAX];
 };
 
 static void ask_on(struct job *job);
@@ -102,31 +148,88 @@ static void start_waiting(struct fetch *fetch)
 	while (fetch->waiting && fetch->active < FETCH_ACTIVE_MAX) {
 		struct job *job = DL_SHIFT(fetch->waiting);
 
-		job->started = true;
+		job->step = JOB_SEEKING;
 		fetch->active++;
 		ev_timer_start(fetch->deps.rt->loop, &job->turn);
+	}
+}
+
+static void set_turn(struct job *job, double after_sec)
+{
+	struct ev_loop *loop = job->fetch->deps.rt->loop;
+
+	ev_timer_stop(loop, &job->turn);
+	ev_timer_set(&job->turn, after_sec, 0.);
+	ev_timer_start(loop, &job->turn);
+}
+
+static void set_cold(struct job *job, bool is_cold)
+{
+	job->fetch->cold += is_cold;
+	job->fetch->cold -= job->is_cold;
+	job->is_cold = is_cold;
+}
+
+static uint64_t spare_cost(const struct job *job)
+{
+	return sizeof(*job) + job->bytes;
+}
+
+/* Take the job out of all counts. */
+static void leave_step(struct job *job)
+{
+	struct fetch *fetch = job->fetch;
+
+	if (job->step == JOB_SPARE) {
+		DL_DELETE(fetch->spare, job);
+		fetch->spare_bytes -= spare_cost(job);
+	} else if (job->step != JOB_QUEUED) {
+		fetch->active--;
+	}
+	fetch->ahead_bytes -= job->is_ahead ? job->bytes : 0;
+	fetch->behind_bytes -= job->is_behind ? job->bytes : 0;
+	job->is_ahead = job->is_behind = false;
+	set_cold(job, false);
+}
+
+static void forget_asks(struct job *job)
+{
+	struct ask *ask;
+
+	DL_FOREACH (job->asks, ask)
+		ask->job = NULL;
+	job->asks = NULL;
+}
+
+/* A waiter may ask for this chunk again from its callback. */
+static void tell(struct job *job, enum rfs_err err)
+{
+	struct waiter *waiters = job->waiters, *waiter;
+
+	job->waiters = NULL;
+	while ((waiter = DL_SHIFT(waiters))) {
+		if (waiter->is_after_write && job->step == JOB_WRITING) {
+			DL_APPEND(job->waiters, waiter);
+			continue;
+		}
+		waiter->done(waiter->ctx, err, job->data, job->bytes);
+		free(waiter);
 	}
 }
 
 static void end_job(struct job *job, enum rfs_err err)
 {
 	struct fetch *fetch = job->fetch;
-	struct waiter *waiter;
-	struct ask *ask;
 
 	table_remove(&fetch->jobs, job);
-	fetch->active -= job->started;
-	if (err == RFS_ERR_OK)
-		fetch->deps.counters->chunks_fetched++;
-	DL_FOREACH (job->asks, ask)
-		ask->job = NULL;
-	while ((waiter = DL_SHIFT(job->waiters))) {
-		waiter->done(waiter->ctx, err, job->data, job->bytes);
-		free(waiter);
-	}
+	leave_step(job);
+	job->step = JOB_ENDED;
+	forget_asks(job);
+	tell(job, err);
 	ev_timer_stop(fetch->deps.rt->loop, &job->turn);
 	free(job->data);
-	free(job);
+	if (job->store != STORE_ASKED)
+		free(job);
 	start_waiting(fetch);
 }
 
@@ -143,12 +246,14 @@ static void on_stored(struct put *put)
 	end_job(job, RFS_ERR_OK);
 }
 
-static void machine_chunk(struct job *job)
+static void write_chunk(struct job *job)
 {
 	const struct fetch_deps *deps = &job->fetch->deps;
 
-	job->put.chunk = (struct chunk_put){
-		.id = job->chunk, .data = job->data, .bytes = job->bytes};
+	job->put.chunk = (struct chunk_put){.id = job->chunk,
+					    .data = job->data,
+					    .bytes = job->bytes,
+					    .head = job->head};
 	job->put.done = on_stored;
 	if (!(job->chunk & MACHINE_CHUNK_INLINE)) {
 		/* A whole but wrong copy would be refused as EXIST: the state
@@ -165,18 +270,83 @@ static void machine_chunk(struct job *job)
 	}
 	job->put.chunk.err =
 		packs_put(deps->packs, job->chunk, job->data, job->bytes);
-	if (job->put.chunk.err == RFS_ERR_OK)
+	if (job->put.chunk.err == RFS_ERR_OK) {
 		chunk_gc_stored(deps->chunk_gc, job->chunk);
+		cache_kept(deps->cache, job->chunk);
+	}
 	on_stored(&job->put);
+}
+
+static void keep_in_memory(struct job *job)
+{
+	struct fetch *fetch = job->fetch;
+
+	/* One with waiters has its turn at once. */
+	while (fetch->spare && !fetch->spare->waiters &&
+	       fetch->spare_bytes + spare_cost(job) > SPARE_MAX_BYTES)
+		end_job(fetch->spare, RFS_ERR_OK);
+	leave_step(job);
+	job->step = JOB_SPARE;
+	DL_APPEND(fetch->spare, job);
+	fetch->spare_bytes += spare_cost(job);
+	set_turn(job, SPARE_SEC);
+	tell(job, RFS_ERR_OK);
+	start_waiting(fetch);
+}
+
+static bool is_worth_writing(const struct job *job)
+{
+	const struct fetch *fetch = job->fetch;
+
+	if (job->must_keep)
+		return true;
+	if (job->is_cold && (fetch->behind_bytes >= BEHIND_MAX_BYTES ||
+			     fetch->deps.rt->config->objects.cache_bytes == 0))
+		return false;
+	return cache_has_room(fetch->deps.cache);
+}
+
+static void take_proven(struct job *job)
+{
+	struct fetch *fetch = job->fetch;
+
+	fetch->deps.counters->chunks_fetched++;
+	forget_asks(job);
+	if (!is_worth_writing(job)) {
+		keep_in_memory(job);
+		return;
+	}
+	job->step = JOB_WRITING;
+	if (job->is_cold) {
+		job->is_behind = true;
+		fetch->behind_bytes += job->bytes;
+		tell(job, RFS_ERR_OK);
+	}
+	write_chunk(job);
+}
+
+static void store_failed(struct job *job, enum rfs_err err)
+{
+	job->store =
+		download_blame(job->fetch->deps.downloads, &job->download, err)
+			? STORE_BAD
+			: STORE_AWAY;
 }
 
 static void check_run(struct work *work)
 {
 	struct job *job = (struct job *)work;
-	uint8_t sha256[HASH_BYTES];
+	struct chunkfile file;
 
-	hash_bytes(job->data, job->bytes, sha256);
-	job->checked = memcmp(sha256, job->sha256, HASH_BYTES) == 0
+	if (job->chunk & MACHINE_CHUNK_INLINE) {
+		hash_bytes(job->data, job->bytes, file.sha256);
+	} else {
+		uint8_t *head = job->data + job->bytes;
+
+		chunkfile_describe(&file, job->chunk, job->data, job->bytes);
+		job->head = (struct bytes){head, chunkfile_encode(&file, head)};
+	}
+	job->checked = memcmp(file.sha256, job->sha256, HASH_BYTES) == 0
 			       ? RFS_ERR_OK
 			       : RFS_ERR_CORRUPT;
 }
@@ -198,14 +368,52 @@ static void check_done(struct work *work)
 	struct job *job = (struct job *)work;
 
 	if (job->checked == RFS_ERR_OK) {
-		machine_chunk(job);
+		take_proven(job);
 		return;
 	}
-	log_warn("fetch: chunk %016" PRIx64 " came damaged from node %u",
-		 job->chunk, job->data_from);
-	holder_of(job, job->data_from)->bad = true;
+	if (job->data_from == FROM_STORE) {
+		store_failed(job, RFS_ERR_CORRUPT);
+	} else {
+		log_warn("fetch: chunk %016" PRIx64
+			 " came damaged from node %u",
+			 job->chunk, job->data_from);
+		holder_of(job, job->data_from)->bad = true;
+	}
 	job->data_from = 0;
 	ask_on(job);
+}
+
+static void check(struct job *job, const void *data, uint32_t from)
+{
+	const size_t head_bytes =
+		job->chunk & MACHINE_CHUNK_INLINE ? 0 : CHUNKFILE_HEAD_BYTES;
+
+	if (!job->data)
+		job->data = malloc(job->bytes + head_bytes);
+	CHECK(job->data != NULL);
+	memcpy(job->data, data, job->bytes);
+	job->data_from = from;
+	job->work = (struct work){.run = check_run, .done = check_done};
+	work_submit(job->fetch->deps.pool, &job->work);
+}
+
+static void on_downloaded(struct download *download, enum rfs_err err,
+			  struct bytes data)
+{
+	struct job *job = (struct job *)((char *)download -
+					 offsetof(struct job, download));
+
+	job->store = STORE_UNASKED;
+	if (job->step == JOB_ENDED) {
+		free(job);
+	} else if (job->data_from != 0) {
+		/* Should the other copy be bad, the store is asked again. */
+	} else if (err == RFS_ERR_OK) {
+		check(job, data.data, FROM_STORE);
+	} else {
+		store_failed(job, err);
+		ask_on(job);
+	}
 }
 
 static struct job *end_ask(struct ask *ask)
@@ -239,13 +447,7 @@ static void on_answer(void *ctx, enum rfs_err err, const void *data,
 		ask_on(job);
 		return;
 	}
-	if (!job->data)
-		job->data = malloc(bytes);
-	CHECK(job->data != NULL);
-	memcpy(job->data, data, bytes);
-	job->data_from = node;
-	job->work = (struct work){.run = check_run, .done = check_done};
-	work_submit(job->fetch->deps.pool, &job->work);
+	check(job, data, node);
 }
 
 /* --- whom to ask --- */
@@ -272,6 +474,31 @@ static bool ask(struct job *job, struct holder *holder, bool relayed)
 	return true;
 }
 
+static bool may_ask_store(const struct job *job)
+{
+	return job->download.place.object != 0 && job->store == STORE_UNASKED;
+}
+
+static void leave_out_silent(const struct job *job)
+{
+	const struct ask *ask;
+
+	DL_FOREACH (job->asks, ask) {
+		struct left_out *out =
+			&job->fetch->left_out[ask->node % CONFIG_NODES_MAX];
+
+		*out = (struct left_out){ask->node,
+					 clock_raw_ns() + LEFT_OUT_NS};
+	}
+}
+
+static bool is_left_out(const struct fetch *fetch, uint32_t node)
+{
+	const struct left_out *out = &fetch->left_out[node % CONFIG_NODES_MAX];
+
+	return out->node == node && clock_raw_ns() < out->until_raw_ns;
+}
+
 /* Start at a peer that the chunk's number picks, to spread the load. */
 static bool ask_next(struct job *job, bool relayed)
 {
@@ -286,7 +513,8 @@ static bool ask_next(struct job *job, bool relayed)
 						: NULL;
 
 		if (!holder || holder->bad ||
-		    (relayed ? holder->relayed : holder->asked))
+		    (relayed ? holder->relayed : holder->asked) ||
+		    (may_ask_store(job) && is_left_out(job->fetch, node)))
 			continue;
 		if (!relayed)
 			holder->asked = true;
@@ -304,20 +532,71 @@ static bool all_are_bad(const struct job *job)
 	return true;
 }
 
+/* True: the chunk has a place in the store that was not tried yet. */
+static bool locate(struct job *job)
+{
+	job->is_located = true;
+	if (!download_locate(job->fetch->deps.downloads, &job->download))
+		return false;
+	job->store = STORE_UNASKED;
+	set_cold(job, !job->must_keep);
+	return true;
+}
+
+static void ask_store(struct job *job)
+{
+	job->store = STORE_ASKED;
+	download_start(job->fetch->deps.downloads, &job->download);
+	set_turn(job, SILENCE_SEC);
+}
+
+/* Meanwhile the chunk may have been uploaded, or moved to another object. */
+static void give_up(struct job *job)
+{
+	if (locate(job))
+		ask_store(job);
+	else if (all_are_bad(job) && job->store != STORE_AWAY)
+		end_job(job, RFS_ERR_NOENT);
+	else
+		end_job(job, RFS_ERR_CLOSED);
+}
+
 static void ask_on(struct job *job)
 {
-	struct ev_loop *loop = job->fetch->deps.rt->loop;
+	if (may_ask_store(job)) {
+		if (job->silences == 0 && ask_next(job, false))
+			set_turn(job, HASTE_SEC);
+		else
+			ask_store(job);
+		return;
+	}
 	bool asked = ask_next(job, false);
 
 	if (job->wanted && (!asked || job->silences > 0))
 		asked |= ask_next(job, true);
-	if (!asked && (!job->asks || job->silences >= SILENCES_MAX)) {
-		end_job(job, all_are_bad(job) ? RFS_ERR_NOENT : RFS_ERR_CLOSED);
-		return;
+	if (!asked && job->store != STORE_ASKED &&
+	    (!job->asks || job->silences >= SILENCES_MAX))
+		give_up(job);
+	else
+		set_turn(job, SILENCE_SEC);
+}
+
+static void serve_from_memory(struct job *job)
+{
+	if (job->step == JOB_WRITING) {
+		if (job->is_behind)
+			tell(job, RFS_ERR_OK);
+	} else if (job->must_keep) {
+		leave_step(job);
+		job->step = JOB_WRITING;
+		job->fetch->active++;
+		write_chunk(job);
+	} else if (job->waiters) {
+		set_turn(job, SPARE_SEC);
+		tell(job, RFS_ERR_OK);
+	} else {
+		end_job(job, RFS_ERR_OK);
 	}
-	ev_timer_stop(loop, &job->turn);
-	ev_timer_set(&job->turn, SILENCE_SEC, 0.);
-	ev_timer_start(loop, &job->turn);
 }
 
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
@@ -326,8 +605,16 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
+	if (job->step != JOB_SEEKING) {
+		serve_from_memory(job);
+		return;
+	}
 	if (job->data_from != 0)
 		return;
+	if (!job->is_located)
+		locate(job);
+	if (may_ask_store(job))
+		leave_out_silent(job);
 	job->silences += job->asks != NULL;
 	ask_on(job);
 }
@@ -343,6 +630,8 @@ static struct job *job_new(struct fetch *fetch, uint64_t chunk,
 	job->fetch = fetch;
 	job->chunk = chunk;
 	job->bytes = bytes;
+	job->download = (struct download){
+		.chunk = chunk, .bytes = bytes, .done = on_downloaded};
 	memcpy(job->sha256, sha256, HASH_BYTES);
 	CHECK(table_add(&fetch->jobs, job, &job->link, &job->chunk));
 	DL_APPEND(fetch->waiting, job);
@@ -352,35 +641,63 @@ static struct job *job_new(struct fetch *fetch, uint64_t chunk,
 	return job;
 }
 
-static struct job *find_or_make(struct fetch *fetch, uint64_t chunk,
-				const uint8_t sha256[HASH_BYTES],
-				uint32_t bytes, fetch_done *done, void *ctx)
+static void want(struct fetch *fetch, uint64_t chunk,
+		 const uint8_t sha256[HASH_BYTES], uint32_t bytes,
+		 enum purpose purpose, fetch_done *done, void *ctx)
 {
 	struct job *job = table_find(&fetch->jobs, chunk);
 
 	if (!job)
 		job = job_new(fetch, chunk, sha256, bytes);
+	job->wanted |= purpose == FOR_READER;
+	if (purpose == FOR_KEEPING) {
+		job->must_keep = true;
+		set_cold(job, false);
+	}
+	if (job->step == JOB_SPARE || job->is_behind)
+		set_turn(job, 0.);
 	if (!done)
-		return job;
+		return;
 	struct waiter *waiter = malloc(sizeof(*waiter));
 	CHECK(waiter != NULL);
-	*waiter = (struct waiter){.done = done, .ctx = ctx};
+	*waiter = (struct waiter){.is_after_write = purpose == FOR_KEEPING,
+				  .done = done,
+				  .ctx = ctx};
 	DL_PREPEND(job->waiters, waiter);
-	return job;
 }
 
 void fetch_chunk(struct fetch *fetch, uint64_t chunk,
 		 const uint8_t sha256[HASH_BYTES], uint32_t bytes,
 		 fetch_done *done, void *ctx)
 {
-	(void)find_or_make(fetch, chunk, sha256, bytes, done, ctx);
+	want(fetch, chunk, sha256, bytes, FOR_USE, done, ctx);
 }
 
 void fetch_for_reader(struct fetch *fetch, uint64_t chunk,
 		      const uint8_t sha256[HASH_BYTES], uint32_t bytes,
 		      fetch_done *done, void *ctx)
 {
-	find_or_make(fetch, chunk, sha256, bytes, done, ctx)->wanted = true;
+	want(fetch, chunk, sha256, bytes, FOR_READER, done, ctx);
+}
+
+void fetch_to_keep(struct fetch *fetch, uint64_t chunk,
+		   const uint8_t sha256[HASH_BYTES], uint32_t bytes,
+		   fetch_done *done, void *ctx)
+{
+	want(fetch, chunk, sha256, bytes, FOR_KEEPING, done, ctx);
+}
+
+bool fetch_ahead(struct fetch *fetch, uint64_t chunk,
+		 const uint8_t sha256[HASH_BYTES], uint32_t bytes)
+{
+	if (table_find(&fetch->jobs, chunk))
+		return true;
+	if (fetch->active >= FETCH_ACTIVE_MAX / 2 ||
+	    fetch->ahead_bytes + bytes > AHEAD_MAX_BYTES)
+		return false;
+	job_new(fetch, chunk, sha256, bytes)->is_ahead = true;
+	fetch->ahead_bytes += bytes;
+	return true;
 }
 
 void fetch_repair(struct fetch *fetch, uint64_t chunk)
@@ -394,13 +711,13 @@ void fetch_repair(struct fetch *fetch, uint64_t chunk)
 	enum rfs_err err = query_chunk(&kv, chunk, &known);
 	state_end_read(fetch->deps.state, &kv);
 	if (err == RFS_ERR_OK && known.state == QUERY_CHUNK_USED)
-		fetch_chunk(fetch, chunk, known.sha256, known.bytes, NULL,
-			    NULL);
+		fetch_to_keep(fetch, chunk, known.sha256, known.bytes, NULL,
+			      NULL);
 }
 
 uint32_t fetch_active(const struct fetch *fetch)
 {
-	return fetch->active;
+	return fetch->active - fetch->cold;
 }
 
 struct fetch *fetch_new(const struct fetch_deps *deps)
@@ -412,7 +729,7 @@ struct fetch *fetch_new(const struct fetch_deps *deps)
 	return fetch;
 }
 
-/* After the cluster and the workers ended: no answer can come any more. */
+/* After the cluster, the bucket and the workers ended: no answer can come. */
 void fetch_free(struct fetch *fetch)
 {
 	struct job *job;
@@ -420,8 +737,10 @@ void fetch_free(struct fetch *fetch)
 	if (!fetch)
 		return;
 	fetch->waiting = NULL;
-	while ((job = table_first(&fetch->jobs)))
+	while ((job = table_first(&fetch->jobs))) {
+		job->store = STORE_AWAY;
 		end_job(job, RFS_ERR_CLOSED);
+	}
 	table_fini(&fetch->jobs);
 	free(fetch);
 }

@@ -1,7 +1,8 @@
-/* Fetches chunks that this node lacks from its peers.
+/* Fetches chunks that this node lacks from its peers or the object store.
  *
- * A peer's copy is judged by the hash in the replicated state, never by the
- * peer's word. What proves sound is stored here before it is handed on.
+ * A copy is judged by the hash in the replicated state, never by the sender's
+ * word. Without an object store, a sound one is stored here before it is handed
+ * on. With one, only fetch_to_keep() promises that.
  */
 #ifndef RAFTFS_STORAGED_DATA_FETCH_H
 #define RAFTFS_STORAGED_DATA_FETCH_H
@@ -27,6 +28,8 @@ struct fetch_deps {
 	struct relay *relay;
 	struct putqueue *putqueue;
 	struct chunk_gc *chunk_gc;
+	struct cache *cache;
+	struct downloads *downloads;
 	struct counters *counters;
 };
 
@@ -34,8 +37,8 @@ struct fetch *fetch_new(const struct fetch_deps *deps);
 void fetch_free(struct fetch *fetch);
 
 /* OK: data is the chunk, borrowed for the call (and kept here too, if the disk
- * allowed). NOENT: no peer has a sound copy, all of them say. CLOSED: none that
- * can be reached has, but others cannot. */
+ * allowed). NOENT: all peers, and the store, say that they have no sound copy.
+ * CLOSED: none that can be reached has, but others cannot. */
 typedef void fetch_done(void *ctx, enum rfs_err err, const uint8_t *data,
 			uint32_t bytes);
 
@@ -51,10 +54,20 @@ void fetch_for_reader(struct fetch *fetch, uint64_t chunk,
 		      const uint8_t sha256[HASH_BYTES], uint32_t bytes,
 		      fetch_done *done, void *ctx);
 
+/* As fetch_chunk(), for a chunk that belongs on this disk. */
+void fetch_to_keep(struct fetch *fetch, uint64_t chunk,
+		   const uint8_t sha256[HASH_BYTES], uint32_t bytes,
+		   fetch_done *done, void *ctx);
+
+/* A reader will probably want it soon. False: too much is on its way. */
+bool fetch_ahead(struct fetch *fetch, uint64_t chunk,
+		 const uint8_t sha256[HASH_BYTES], uint32_t bytes);
+
 /* The copy here is damaged: replace it, if the state still knows it. */
 void fetch_repair(struct fetch *fetch, uint64_t chunk);
 
-/* Chunks on their way now, at most FETCH_ACTIVE_MAX. */
+/* Chunks on their way now, at most FETCH_ACTIVE_MAX. Those that this node may
+ * leave to the object store do not count. */
 uint32_t fetch_active(const struct fetch *fetch);
 
 #endif

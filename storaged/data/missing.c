@@ -29,7 +29,7 @@ static void count_slice(struct missing *missing, struct kv *kv)
 	while (chunkmap_seek_any(kv, &missing->map, missing->offset, &extent) ==
 	       RFS_ERR_OK) {
 		missing->offset = extent.end;
-		if (backfill_lacks(missing->deps.backfill, extent.chunk)) {
+		if (backfill_lacks(missing->deps.backfill, kv, extent.chunk)) {
 			missing->file_count++;
 			missing->map++;
 			missing->offset = 0;

@@ -8,6 +8,7 @@
 #include "common/list.h"
 #include "common/os/work.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/objects/cache.h"
 
 #define GROUPS_MAX     2
 #define GROUP_PUTS_MAX 32
@@ -49,6 +50,7 @@ static void group_done(struct work *work)
 					    put->chunk.bytes +
 						    CHUNKFILE_HEAD_BYTES);
 			chunk_gc_stored(queue->deps.chunk_gc, put->chunk.id);
+			cache_kept(queue->deps.cache, put->chunk.id);
 		}
 		put->done(put);
 	}

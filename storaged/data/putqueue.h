@@ -10,6 +10,7 @@ struct putqueue_deps {
 	struct work_pool *pool;
 	struct chunks *chunks;
 	struct chunk_gc *chunk_gc;
+	struct cache *cache;
 };
 
 struct put {

@@ -15,9 +15,15 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/data/putqueue.h"
+#include "storaged/objects/cache.h"
 #include "storaged/peer/members.h"
 
 #define TURN_SEC 0.02
+/* Disks that wait for the object store mostly do so together. While this one
+ * does, the peers get nothing for so long. */
+#define HOLD_NS (2 * NS_PER_SEC)
+/* A peer that has refused twice gets the data again after this time. */
+#define RESEND_NS (100 * NS_PER_MS)
 
 enum copy_state {
 	COPY_NONE = 0, /* to be sent */
@@ -31,6 +37,8 @@ struct copy {
 	enum copy_state state;
 	enum rfs_err err;
 	uint8_t sha256[HASH_BYTES];
+	uint32_t busy_count;
+	int64_t not_before_raw_ns;
 };
 
 struct piece {
@@ -56,6 +64,7 @@ struct upload {
 	void *ctx;
 	struct ev_timer turn;
 	int64_t since_raw_ns;
+	bool waits_for_room;
 	uint32_t outstanding; /* answers that will still come */
 	uint32_t piece_count;
 	void *block; /* holds the data of all pieces */
@@ -205,6 +214,11 @@ static void on_peer(void *ctx, enum rfs_err err, const uint8_t *sha256)
 	take_answer(ref->copy, err, sha256);
 	if (err == RFS_ERR_BUSY || err == RFS_ERR_CLOSED)
 		ref->copy->state = COPY_NONE;
+	if (err == RFS_ERR_BUSY && ++ref->copy->busy_count > 1 &&
+	    cache_is_in_use(upload->deps->cache)) {
+		ref->copy->not_before_raw_ns = clock_raw_ns() + RESEND_NS;
+		upload->waits_for_room = true;
+	}
 	free(ref);
 	look_at_copies(upload);
 	maybe_free(upload);
@@ -234,8 +248,16 @@ static void send_to_peer(struct piece *piece, struct copy *copy)
 static void store_here(struct piece *piece, struct copy *copy)
 {
 	struct upload *upload = piece->upload;
+	const enum room_answer room =
+		cache_admit(upload->deps->cache, piece->bytes);
 
-	if (*upload->deps->disk_full) {
+	if (room == ROOM_WAIT) {
+		upload->waits_for_room = true;
+		piece->tried_here =
+			clock_raw_ns() - upload->since_raw_ns > HOLD_NS;
+		return;
+	}
+	if (room == ROOM_NO) {
 		piece->tried_here = true;
 		take_answer(copy, RFS_ERR_NOSPC, NULL);
 		return;
@@ -255,16 +277,20 @@ static void store_here(struct piece *piece, struct copy *copy)
 static void send_copies(struct piece *piece)
 {
 	const struct upload_deps *deps = piece->upload->deps;
+	const uint32_t self = runtime_self(deps->rt);
+	struct copy *own =
+		members_find(deps->members, self) ? copy_of(piece, self) : NULL;
 
+	if (own && own->state == COPY_NONE)
+		store_here(piece, own);
+	if (own && own->state == COPY_NONE && !piece->tried_here)
+		return;
 	for (uint32_t i = 0; i < deps->members->count; i++) {
 		uint32_t node = deps->members->list[i].node.id;
 		struct copy *copy = copy_of(piece, node);
 
-		if (!copy || copy->state != COPY_NONE)
-			continue;
-		if (node == runtime_self(deps->rt))
-			store_here(piece, copy);
-		else
+		if (node != self && copy && copy->state == COPY_NONE &&
+		    clock_raw_ns() >= copy->not_before_raw_ns)
 			send_to_peer(piece, copy);
 	}
 }
@@ -321,7 +347,8 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	if (clock_raw_ns() - upload->since_raw_ns > STORAGED_PATIENCE_NS) {
-		end_upload(upload, RFS_ERR_NO_QUORUM);
+		end_upload(upload, upload->waits_for_room ? RFS_ERR_BUSY
+							  : RFS_ERR_NO_QUORUM);
 		maybe_free(upload);
 		return;
 	}

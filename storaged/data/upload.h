@@ -28,7 +28,7 @@ struct upload_deps {
 	struct work_pool *pool;
 	struct putqueue *putqueue;
 	struct chunk_ids *chunk_ids;
-	const bool *disk_full;
+	struct cache *cache;
 };
 
 /* NULL: out of memory. */
@@ -38,8 +38,8 @@ void uploads_stop(struct uploads *uploads);
 /* Once no answer of a worker or a peer can come. */
 void uploads_free(struct uploads *uploads);
 
-/* OK: pieces are what the command may name. NOSPC, NO_QUORUM: nothing was or
- * will be proposed. */
+/* OK: pieces are what the command may name. NOSPC, NO_QUORUM, BUSY (the disks
+ * wait for the object store; try again): nothing was or will be proposed. */
 typedef void upload_done(void *ctx, enum rfs_err err,
 			 const struct command_piece *pieces, uint32_t count);
 

@@ -28,6 +28,7 @@ struct checkpoint {
 	struct snapshot_meta newest;
 	enum rfs_err err;
 	int64_t last_raw_ns;
+	uint64_t pack_syncs;
 };
 
 static void start_copy(struct checkpoint *cp);
@@ -172,6 +173,7 @@ static void sync_done(struct work *work)
 	struct checkpoint *cp = (struct checkpoint *)work;
 
 	packs_sync_end(cp->deps.packs, cp->sync, cp->err);
+	cp->pack_syncs += cp->err == RFS_ERR_OK;
 	cp->running = false;
 	throttle_end(cp->deps.throttle);
 	if (cp->wanted)
@@ -188,6 +190,11 @@ void checkpoint_sync_packs(struct checkpoint *cp)
 	cp->running = true;
 	cp->work = (struct work){.run = sync_run, .done = sync_done};
 	work_submit(cp->deps.pool, &cp->work);
+}
+
+uint64_t checkpoint_pack_syncs(const struct checkpoint *cp)
+{
+	return cp->pack_syncs;
 }
 
 bool checkpoint_is_running(const struct checkpoint *cp)

@@ -51,6 +51,9 @@ bool checkpoint_is_running(const struct checkpoint *checkpoint);
  * running meanwhile. Nothing happens if one runs. */
 void checkpoint_sync_packs(struct checkpoint *checkpoint);
 
+/* How many of those have succeeded. */
+uint64_t checkpoint_pack_syncs(const struct checkpoint *checkpoint);
+
 /* The snapshot that replaced the state counts as one. */
 void checkpoint_received(struct checkpoint *checkpoint,
 			 const struct snapshot_meta *meta);

@@ -10,6 +10,7 @@
 #include "storaged/counters.h"
 #include "storaged/log/submit.h"
 #include "storaged/objects/archiver.h"
+#include "storaged/objects/cache.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
 #include "storaged/server/read_barrier.h"
@@ -174,6 +175,8 @@ DistributedFs__ObjectsStatus *steering_status(const struct steering *steering,
 	status.deleted_objects = deps->counters->deleted_objects;
 	if (catalog.mode == CATALOG_OFF)
 		return &status;
+	status.cached_bytes = cache_bytes(steering->cache);
+	status.slows_writers = cache_slows_writers(steering->cache);
 	snprintf(generation, sizeof(generation), "%016" PRIx64,
 		 catalog.generation);
 	status.generation = generation;

@@ -10,6 +10,7 @@ struct steering {
 	const struct cluster *cluster;
 	struct read_barrier *read_barrier;
 	struct archiver *archiver;
+	const struct cache *cache;
 	bool has_stopped; /* the control server is gone, with its questions */
 };
 

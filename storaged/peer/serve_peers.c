@@ -13,6 +13,7 @@
 #include "proto/forward.pb-c.h"
 #include "proto/storage.pb-c.h"
 #include "storaged/log/raftd_link.h"
+#include "storaged/objects/cache.h"
 #include "storaged/peer/members.h"
 #include "storaged/status/control.h"
 #include "storaged/core/query.h"
@@ -193,9 +194,11 @@ static enum rfs_err may_store(const struct serve_peers_deps *deps,
 	if (asked->chunk & MACHINE_CHUNK_INLINE || asked->data.len == 0 ||
 	    asked->data.len > COMMAND_CHUNK_MAX_BYTES)
 		return RFS_ERR_INVALID;
-	if (*deps->disk_full)
+	const enum room_answer room = cache_admit(deps->cache, asked->data.len);
+
+	if (room == ROOM_NO)
 		return RFS_ERR_NOSPC;
-	if (in->held_bytes > HELD_BYTES_MAX)
+	if (room == ROOM_WAIT || in->held_bytes > HELD_BYTES_MAX)
 		return RFS_ERR_BUSY;
 	enum rfs_err err = state_begin_read(deps->state, &kv);
 	if (err != RFS_ERR_OK)

@@ -16,7 +16,7 @@ struct serve_peers_deps {
 	struct putqueue *putqueue;
 	const struct readchunk_deps *readchunk;
 	struct control_deps *control;
-	const bool *disk_full;
+	struct cache *cache;
 };
 
 /* For struct cluster_events: judge the first frame of a connection, and answer

@@ -14,6 +14,7 @@
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/query.h"
+#include "storaged/objects/cache.h"
 #include "storaged/server/read_barrier.h"
 #include "storaged/notify/recalls.h"
 #include "storaged/data/chunk_gc.h"
@@ -87,7 +88,7 @@ static void on_watch(struct ev_loop *loop, struct ev_timer *timer, int events)
 	struct views *views = timer->data;
 
 	(void)events;
-	if (*views->deps.disk_full)
+	if (cache_admit(views->deps.cache, 0) == ROOM_NO)
 		end_all(views);
 	if (!views->first)
 		ev_timer_stop(loop, timer);
@@ -374,7 +375,7 @@ void backup_view_open(struct views *views, struct request *request)
 			     "may read everything");
 		return;
 	}
-	if (*deps->disk_full) {
+	if (cache_admit(deps->cache, 0) == ROOM_NO) {
 		request_fail(request, RFS_ERR_NOSPC,
 			     "this node's disk is full: a view would keep "
 			     "deleted data on it");

@@ -36,7 +36,7 @@ struct views_deps {
 	struct chunk_gc *chunk_gc;
 	struct backfill *backfill;
 	struct recalls *recalls;
-	const bool *disk_full;
+	struct cache *cache;
 	const bool *restoring;
 };
 

@@ -12,6 +12,7 @@
 #include "proto/arena.h"
 #include "storaged/auth/admission.h"
 #include "storaged/counters.h"
+#include "storaged/objects/cache.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/server/convert.h"
 #include "storaged/core/record/meta.h"
@@ -50,6 +51,12 @@ static const struct mutation_deps *deps_of(const struct request *request)
 	const struct mutations *mutations = request->owner;
 
 	return &mutations->deps;
+}
+
+/* Data in the log cannot be made to wait for room. */
+static bool lacks_room(const struct mutation_deps *deps)
+{
+	return *deps->disk_full || cache_slows_writers(deps->cache);
 }
 
 static void end_change(struct request *request)
@@ -106,7 +113,7 @@ static void reply_result(struct request *request,
 	reply.n_dirs = result->dir_count;
 	reply.keeps_files = result->op == COMMAND_OPEN_KEEPER;
 	if (result->op == COMMAND_BATCH)
-		reply.value = *deps->disk_full;
+		reply.value = lacks_room(deps);
 	if (command_opens_session(result->op))
 		reply.session_timeout_ms = (uint64_t)(timeout_ns / NS_PER_MS);
 	if (reply.err != RFS_ERR_OK)
@@ -248,10 +255,14 @@ static void submit(struct request *request)
 
 static void fail_upload(struct request *request, enum rfs_err err)
 {
-	fail(request, err,
-	     err == RFS_ERR_NO_QUORUM
-		     ? "the data did not reach a majority of disks"
-		     : NULL);
+	const char *reason = NULL;
+
+	if (err == RFS_ERR_NO_QUORUM)
+		reason = "the data did not reach a majority of disks";
+	if (err == RFS_ERR_BUSY)
+		reason = "the disks are full until more data is in the object "
+			 "store";
+	fail(request, err, reason);
 }
 
 static void on_uploaded(void *ctx, enum rfs_err err,
@@ -282,7 +293,7 @@ static void place_content(struct request *request)
 		return;
 	}
 	if (data->len <= deps->rt->config->storage.inline_max_bytes &&
-	    data->len <= COMMAND_INLINE_MAX_BYTES && !*deps->disk_full) {
+	    data->len <= COMMAND_INLINE_MAX_BYTES && !lacks_room(deps)) {
 		command->data.data = data->data;
 		command->data.bytes = data->len;
 		hash_bytes(data->data, data->len, command->sha256);
@@ -457,7 +468,7 @@ static enum rfs_err may_hold(const struct request *request)
 			       is_remote ? COMMAND_VERSION_REMOTE
 					 : command_version(command)))
 		return RFS_ERR_NOTSUP;
-	return *deps_of(request)->disk_full &&
+	return lacks_room(deps_of(request)) &&
 			       request->command->op != COMMAND_BATCH
 		       ? RFS_ERR_NOSPC
 		       : RFS_ERR_OK;

@@ -22,6 +22,7 @@ struct mutation_deps {
 	struct recalls *recalls;
 	const struct space_deps *space;
 	struct counters *counters;
+	struct cache *cache;
 	const bool *disk_full;
 };
 

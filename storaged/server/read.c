@@ -305,9 +305,10 @@ static enum rfs_err look_space(struct request *request, struct kv *kv,
 {
 	struct query_state state;
 	enum rfs_err err = query_state(kv, &state);
+	const struct space space = space_now(deps_of(request)->space, kv);
 
-	reply->total_bytes = space_total_bytes(deps_of(request)->space);
-	reply->free_bytes = space_free_bytes(deps_of(request)->space);
+	reply->total_bytes = space.total_bytes;
+	reply->free_bytes = space.free_bytes;
 	reply->files = state.inode_count;
 	quotas_narrow(request, kv, reply);
 	return err;

@@ -20,7 +20,9 @@
 #include "storaged/core/query.h"
 #include "storaged/counters.h"
 #include "storaged/data/fetch.h"
+#include "storaged/objects/cache.h"
 #include "storaged/server/backup_view.h"
+#include "storaged/server/read_ahead.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/state.h"
@@ -71,6 +73,7 @@ struct read_job {
 struct readfile {
 	struct readfile_deps deps;
 	struct read_job *pausing; /* before another try */
+	struct read_ahead ahead;
 };
 
 static void map_and_read(struct read_job *job);
@@ -117,6 +120,7 @@ static bool add_stretch(void *ctx, const struct query_extent *extent)
 
 	CHECK(extent->length <= job->length - job->bytes);
 	if (extent->chunk != 0 && !extend_last(job, extent)) {
+		cache_used(job->deps->cache, extent->chunk);
 		if (job->count == job->capacity) {
 			job->capacity = job->capacity * 2 + 16;
 			job->stretches = realloc(
@@ -243,6 +247,10 @@ static bool lend(struct read_job *job)
 static enum rfs_err map(struct read_job *job)
 {
 	const uint64_t ino = pastino_own(job->ino);
+	const uint64_t end = job->offset + job->length;
+	struct read_ahead *ahead = &job->readfile->ahead;
+	struct read_stream *stream =
+		read_ahead_follow(ahead, job->ino, job->offset, end);
 	struct kv state, *kv;
 	struct past past;
 	enum rfs_err err =
@@ -253,8 +261,7 @@ static enum rfs_err map(struct read_job *job)
 	job->bytes = 0;
 	job->count = 0;
 	err = past_open(&past, &state, job->ino, &kv);
-	if (job->offset + job->length < past.offset_max)
-		past.offset_max = job->offset + job->length;
+	past.offset_max = MIN(past.offset_max, stream ? stream->goal : end);
 	if (err == RFS_ERR_OK)
 		err = query_getattr(kv, ino, &job->inode);
 	if (err == RFS_ERR_OK)
@@ -264,6 +271,8 @@ static enum rfs_err map(struct read_job *job)
 		prepare_loan(job, kv);
 		prepare_loan_with_holes(job, kv);
 	}
+	if (err == RFS_ERR_OK && stream)
+		read_ahead_fetch(ahead, stream, kv, ino);
 	backup_view_end_read(job->deps->state, job->view, &state);
 	return err;
 }
@@ -455,6 +464,10 @@ static void fetch_rest(struct read_job *job)
 				 extent->sha256, extent->chunk_bytes, fetched,
 				 stretch);
 	}
+	if (job->fetching > 1 && job->ino != 0 &&
+	    cache_is_in_use(job->deps->cache))
+		read_ahead_missed(&job->readfile->ahead, job->ino, job->offset,
+				  job->offset + job->length);
 	if (--job->fetching == 0)
 		try_again(job);
 }
@@ -555,8 +568,11 @@ struct readfile *readfile_new(const struct readfile_deps *deps)
 {
 	struct readfile *readfile = calloc(1, sizeof(*readfile));
 
-	if (readfile)
-		readfile->deps = *deps;
+	if (!readfile)
+		return NULL;
+	readfile->deps = *deps;
+	readfile->ahead.fetch = deps->fetch;
+	readfile->ahead.cache = deps->cache;
 	return readfile;
 }
 

@@ -1,5 +1,6 @@
-/* The bytes of a file: what the state maps, from this disk, or from a peer
- * where this disk lacks them. Everything is verified as it is read. */
+/* The bytes of a file: what the state maps, from this disk, or from a peer or
+ * the object store where this disk lacks them. Everything is verified as it is
+ * read. */
 #ifndef RAFTFS_STORAGED_SERVER_READFILE_H
 #define RAFTFS_STORAGED_SERVER_READFILE_H
 
@@ -23,6 +24,7 @@ struct readfile_deps {
 	struct packs *packs;
 	struct chunks *chunks;
 	struct fetch *fetch;
+	struct cache *cache;
 	struct counters *counters;
 };
 

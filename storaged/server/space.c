@@ -6,24 +6,38 @@
 
 #include "storaged/core/record/quota_usage.h"
 #include "storaged/core/record/shown.h"
+#include "storaged/objects/cache.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/state.h"
 
-#define EXTENTS_MAX 4096u /* looked at for one request */
+#define EXTENTS_MAX	 4096u		     /* looked at for one request */
+#define STORE_FREE_BYTES (UINT64_C(1) << 50) /* S3 does not tell */
 
-uint64_t space_total_bytes(const struct space_deps *deps)
-{
-	return disk_total_bytes(chunks_dir_fd(deps->chunks));
-}
-
-uint64_t space_free_bytes(const struct space_deps *deps)
+static uint64_t local_free_bytes(const struct space_deps *deps)
 {
 	const uint64_t reserve = deps->rt->config->storage.reserve_bytes;
 	const uint64_t free_bytes =
 		disk_free_bytes(chunks_dir_fd(deps->chunks));
 
 	return free_bytes > reserve ? free_bytes - reserve : 0;
+}
+
+struct space space_now(const struct space_deps *deps, struct kv *kv)
+{
+	uint64_t free_bytes = local_free_bytes(deps);
+	struct catalog catalog;
+	struct meta meta;
+
+	if (catalog_load(kv, &catalog) != RFS_ERR_OK ||
+	    catalog.mode != CATALOG_ON || meta_load(kv, &meta) != RFS_ERR_OK)
+		return (struct space){
+			disk_total_bytes(chunks_dir_fd(deps->chunks)),
+			free_bytes};
+	if (reach_fault(deps->reach)[0] == '\0' &&
+	    cache_admit(deps->cache, 0) != ROOM_NO)
+		free_bytes = STORE_FREE_BYTES;
+	return (struct space){meta.chunk_bytes + free_bytes, free_bytes};
 }
 
 /* Bytes of the range without data. Less than that, if there are many extents:
@@ -66,7 +80,8 @@ static enum rfs_err find_room(const struct space_deps *deps, struct kv *kv,
 	    quota_usage_room_soon(kv, QUOTA_USAGE_USER, inode.uid, 0, bytes,
 				  meta.ts_ns) == RFS_ERR_DQUOT)
 		return RFS_ERR_DQUOT;
-	return bytes > space_free_bytes(deps) ? RFS_ERR_NOSPC : RFS_ERR_OK;
+	return bytes > space_now(deps, kv).free_bytes ? RFS_ERR_NOSPC
+						      : RFS_ERR_OK;
 }
 
 enum rfs_err space_for(const struct space_deps *deps,
@@ -112,7 +127,8 @@ void space_answer(const struct space_deps *deps, struct request *request)
 		request_fail(request, err, NULL);
 		return;
 	}
-	reply.free_bytes = *deps->disk_full ? 0 : space_free_bytes(deps);
+	/* Data that a mount holds back must fit without the store. */
+	reply.free_bytes = *deps->disk_full ? 0 : local_free_bytes(deps);
 	if (inode_load(&kv, request->message->ino, &inode) == RFS_ERR_OK) {
 		const uint64_t of_dir =
 			quota_left_bytes(&kv, QUOTA_USAGE_DIR, inode.quota);

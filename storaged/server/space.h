@@ -7,6 +7,7 @@
 
 #include "common/err.h"
 #include "storaged/core/command.h"
+#include "storaged/core/record/kv.h"
 #include "storaged/runtime.h"
 #include "storaged/server/request.h"
 
@@ -14,13 +15,19 @@ struct space_deps {
 	const struct runtime *rt;
 	struct state *state;
 	struct chunks *chunks;
+	struct cache *cache;
+	const struct reach *reach;
 	const bool *disk_full;
 };
 
-uint64_t space_total_bytes(const struct space_deps *deps);
+struct space {
+	uint64_t total_bytes;
+	uint64_t free_bytes;
+};
 
-/* The bytes that this node's disk can take before it counts as full. */
-uint64_t space_free_bytes(const struct space_deps *deps);
+/* Of this node's disk, until it counts as full. With the object store on, all
+ * file data counts as used, and a PiB as free while the store takes data. */
+struct space space_now(const struct space_deps *deps, struct kv *kv);
 
 /* Is there room now for the data that a FALLOCATE is made for? It reserves
  * nothing, so this is asked once, before the command, of a fresh state.

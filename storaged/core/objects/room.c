@@ -1,0 +1,78 @@
+/* Compares free space with two lines above the reserve. */
+#include "storaged/core/objects/room.h"
+
+#define MARGIN_SHARE	 8u /* of the disk without its reserve */
+#define MARGIN_MAX_BYTES (1024 * MIB)
+/* Less than this is not worth a wait: the disk is filled by something else. */
+#define BACKLOG_BYTES (32 * MIB)
+/* While stalled, the last margin lasts at least so long. The rate is limited
+ * too, because a full disk is noticed only once a second. */
+#define LAST_MARGIN_SEC 8u
+#define STALLED_RATE	(16 * MIB)
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+static uint64_t beyond(uint64_t bytes, uint64_t limit)
+{
+	return bytes > limit ? bytes - limit : 0;
+}
+
+static uint64_t margin_bytes(const struct room *room)
+{
+	return least(beyond(room->total_bytes, room->reserve_bytes) /
+			     MARGIN_SHARE,
+		     MARGIN_MAX_BYTES);
+}
+
+uint64_t room_excess_bytes(const struct room *room)
+{
+	const uint64_t for_disk =
+		beyond(room->reserve_bytes + 2 * margin_bytes(room),
+		       room->free_bytes + room->leaving_bytes);
+	const uint64_t for_limit =
+		beyond(room->cached_bytes, room->cached_max_bytes);
+
+	return least(for_disk > for_limit ? for_disk : for_limit,
+		     room->cached_bytes);
+}
+
+bool room_is_ample(const struct room *room)
+{
+	return !room->is_full &&
+	       room->free_bytes >= room->reserve_bytes + margin_bytes(room);
+}
+
+bool room_is_crowded(const struct room *room)
+{
+	if (room->is_full)
+		return room->waiting_bytes > 0 || room->cached_bytes > 0 ||
+		       room->free_bytes + room->leaving_bytes >
+			       room->reserve_bytes;
+	return !room_is_ample(room) &&
+	       room->waiting_bytes >= least(margin_bytes(room), BACKLOG_BYTES);
+}
+
+enum room_answer room_admit(struct room *room, uint64_t bytes,
+			    int64_t now_raw_ns)
+{
+	if (!room_is_crowded(room)) {
+		room->moved_raw_ns = now_raw_ns;
+		return room->is_full ? ROOM_NO : ROOM_YES;
+	}
+	if (now_raw_ns - room->moved_raw_ns < ROOM_STALL_NS)
+		return ROOM_WAIT;
+	if (room->is_full)
+		return ROOM_NO;
+	if (now_raw_ns < room->next_write_raw_ns)
+		return ROOM_WAIT;
+	const uint64_t rate =
+		least(margin_bytes(room) / LAST_MARGIN_SEC + 1, STALLED_RATE);
+
+	room->next_write_raw_ns =
+		now_raw_ns +
+		(int64_t)least(bytes * NS_PER_SEC / rate, NS_PER_SEC / 4);
+	return ROOM_YES;
+}
