@@ -290,6 +290,13 @@ static void add_chunk(struct archiver *archiver)
 				on_chunk_read, archiver);
 }
 
+static bool leads(const struct archiver *archiver)
+{
+	const struct runtime *rt = archiver->deps.objects->rt;
+
+	return runtime_leader(rt, NULL) == runtime_self(rt);
+}
+
 /* The keeper may have abandoned it; its parts would then never be deleted. */
 static bool is_still_open(const struct archiver *archiver)
 {
@@ -297,7 +304,7 @@ static bool is_still_open(const struct archiver *archiver)
 	struct catalog_object object;
 	struct kv kv;
 
-	if (runtime_leader(objects->rt, NULL) != runtime_self(objects->rt) ||
+	if (!leads(archiver) ||
 	    state_begin_read(objects->state, &kv) != RFS_ERR_OK)
 		return false;
 	const enum rfs_err err =
@@ -479,7 +486,11 @@ void archiver_tick(struct archiver *archiver)
 		return;
 	if (!reach_leads(deps->objects->reach, &catalog) ||
 	    catalog.mode != CATALOG_ON) {
-		archiver->is_wanted = false;
+		/* A wish outlasts a store that is away, but not a change of
+		 * leaders. */
+		archiver->is_wanted =
+			leads(archiver) &&
+			(archiver->is_wanted || archiver->phase == COPYING);
 		release(archiver);
 		return;
 	}

@@ -15,7 +15,7 @@ done)
 objects_conf="encryption_key = \"$W/key\""
 use_store 1 2
 start 1 2
-wait_until 20 serving 1 2 && turn_on 1
+wait_until 20 serving 1 2 && wait_until 10 objects 1 on
 ok "the old cluster uses the store" $?
 
 store=(--endpoint "$ENDPOINT" --bucket "$BUCKET" --prefix "$PREFIX"
@@ -44,7 +44,7 @@ cp "$W/small" "$W/sparse" && truncate -s 8M "$W/sparse" && cat "$W/small" >>"$W/
 	rfs 1 mkdir /q && rfs 1 quota set /q bytes=1MiB && rfs 1 put "$W/earlier" /q/small &&
 		rfs 1 snapshot create before && rfs 1 put "$W/small" /q/small &&
 		rfs 1 put "$W/large" /large && rfs 2 put "$W/sparse" /sparse
-} >/dev/null 2>&1 && wait_until 20 all_uploaded 1 && checkpoint 1
+} >/dev/null 2>&1 && objects 1 on --wait >/dev/null 2>&1 && checkpoint 1
 ok "a checkpoint is stored" $?
 
 rfs 1 lock /lock sh -c "touch '$W/locked'; exec tail -f --pid=$$ /dev/null" 2>/dev/null &
@@ -82,7 +82,10 @@ ok "snapshots, quotas and storage options are back" $?
 refuses 'needs an empty host' recover && has 3 /late late
 ok "a recovery does not replace a node" $?
 
+# The path of the credentials does not travel, and this host has not the usual one.
 on 3 put "$W/late" /new 2>/dev/null && as_node 4 join 10.77.7.3 "$(token_in "$W/said3")" &&
+	sed -i "s|^objects {|& credentials = \"$W/credentials\"|" "$W/n4/raftfs.conf" &&
+	kill -HUP "${supervisor_pid[4]}" && wait_until 20 has 4 /large large 2>/dev/null &&
 	has 4 /new late && has 4 /late late && has_all 4
 ok "the cluster takes writes, and a second node joins" $?
 on 4 lock -w 60s /lock true
