@@ -36,7 +36,7 @@ destroy() { # N...
 
 # --- the old cluster
 head -c 12M /dev/urandom >"$W/large"
-head -c 3M /dev/urandom >"$W/late"
+head -c 9M /dev/urandom >"$W/late" # more than one part
 head -c 3000 /dev/urandom >"$W/small"
 head -c 2000 /dev/urandom >"$W/earlier"
 cp "$W/small" "$W/sparse" && truncate -s 8M "$W/sparse" && cat "$W/small" >>"$W/sparse"
