@@ -494,9 +494,10 @@ void archiver_tick(struct archiver *archiver)
 		release(archiver);
 		return;
 	}
-	if (archiver->phase == IDLE) {
-		if (!is_due(archiver, &catalog))
-			return;
+	if (archiver->phase == IDLE && !is_due(archiver, &catalog))
+		return;
+	/* A checkpoint that begins after a wish has the state of that time. */
+	if (archiver->phase == IDLE || archiver->is_wanted) {
 		archiver->phase = COPYING;
 		archiver->is_wanted = false;
 		archiver->wanted_index = state_applied(deps->objects->state);

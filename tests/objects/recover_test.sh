@@ -95,9 +95,27 @@ ok "the lock of the old cluster ends" $?
 has_forked() { s3_list | grep -v "^$old/" | grep -q manifest; }
 wait_until 20 has_forked && destroy 3 4 && refuses 'choose one with --generation' recover
 ok "the new cluster has a generation of its own, so the user must choose" $?
-part=${newest}part-0000000000000000
-s3_get "$part" >"$W/part" && printf 'damage' |
-	dd of="$W/part" bs=1 seek=9000 conv=notrunc status=none && s3_put "$part" "$W/part" &&
-	recover --generation "$old" >"$W/said3" 2>&1 && grep -q 'is damaged; passed over' "$W/said3" &&
-	has_all 3 && ! on 3 stat /late 2>/dev/null
+damage() { # name offset
+	s3_get "$1" >"$W/part" && cp "$W/part" "$W/damaged" && printf 'damage' |
+		dd of="$W/damaged" bs=1 seek="$2" conv=notrunc status=none && s3_put "$1" "$W/damaged"
+}
+FIRST='part-0000000000000000'
+damage "$newest$FIRST" 9000 && recover --generation "$old" >"$W/said3" 2>&1 &&
+	grep -q 'is damaged; passed over' "$W/said3" && has_all 3 && ! on 3 stat /late 2>/dev/null
 ok "a damaged checkpoint is passed over for the one before it" $?
+
+# --- without encryption, only the sums find damage
+destroy 3
+PREFIX=plain objects_conf=
+store=(--endpoint "$ENDPOINT" --bucket "$BUCKET" --prefix "$PREFIX" --credentials "$W/credentials")
+has_manifest() { s3_list | grep manifest >"$W/manifests"; }
+as_node 4 init && use_store 4 && kill -HUP "${supervisor_pid[4]}" &&
+	on 4 put "$W/small" /small 2>/dev/null && wait_until 10 objects 4 on >/dev/null &&
+	wait_until 20 has_manifest && destroy 4 && read -r manifest <"$W/manifests"
+part=${manifest%manifest}$FIRST
+is_found() { # name offset
+	damage "$1" "$2" && refuses 'is damaged' recover && s3_put "$1" "$W/part"
+}
+is_found "$manifest" 50 && is_found "$part" 9000 && is_found "$part" $(($(s3_get "$part" | wc -c) - 6)) &&
+	recover >/dev/null 2>&1 && has 3 /small small
+ok "damage to the manifest, the state and a chunk is found" $?
