@@ -1,0 +1,24 @@
+"""The local copies of chunks that are in the object store, and the writers."""
+
+CACHE = 'storaged/objects/cache.c'
+ROOM = 'storaged/core/objects/room.c'
+
+BY_TEST = {
+    'storaged/objects/eviction_test': {
+        'cache-evicts-unasked': (CACHE, 'if (catalog_may_evict(kv, copy->chunk))', 'if (kv)'),
+        'cache-evicts-in-outage': (CACHE, '|| !reach_is_good(cache->deps.objects->reach)', ''),
+        'cache-forgets-open-object': (CACHE, 'cache->open[cache->open_count++] = object.id; else',
+                                      'continue; else'),
+        'cache-ignores-use': (CACHE, 'if (copy != NULL) table_move_last(&cache->copies, copy);',
+                              '(void)copy;'),
+    },
+    'storaged/core/objects/room_test': {
+        'room-fails-while-moving': (ROOM, 'now_raw_ns - room->moved_raw_ns < ROOM_STALL_NS',
+                                    'false'),
+        'room-waits-for-ever': (ROOM, 'if (room->is_full) return ROOM_NO;', ''),
+        'room-stall-is-not-slow': (ROOM, 'now_raw_ns < room->next_write_raw_ns', 'false'),
+    },
+}
+
+MUTANTS = {name: mutant for mutants in BY_TEST.values() for name, mutant in mutants.items()}
+ASKED = {name: test for test, mutants in BY_TEST.items() for name in mutants}
