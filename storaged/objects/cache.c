@@ -281,7 +281,7 @@ static void evict_copy(struct cache *cache, struct copy *copy)
 	drop_copy(cache, copy);
 }
 
-/* True: something was evicted. */
+/* True: something was evicted, or will be soon. */
 static bool evict(struct cache *cache, struct kv *kv)
 {
 	const uint64_t before = cache->room.cached_bytes;
@@ -291,6 +291,10 @@ static bool evict(struct cache *cache, struct kv *kv)
 	if (cache->doomed_count > 0 ||
 	    !reach_is_good(cache->deps.objects->reach))
 		return false;
+	/* Otherwise writers would push the cache out in the first seconds of an
+	 * outage, when it is needed most. */
+	if (goal < before && !reach_confirm(cache->deps.objects->reach))
+		return true;
 	for (size_t i = 0;
 	     i < SLICE && i < count && cache->room.cached_bytes > goal; i++) {
 		struct copy *copy = table_first(&cache->copies);

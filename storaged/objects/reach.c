@@ -18,6 +18,7 @@
 
 #define IDENTITY_BYTES 17u
 #define GOOD_NS	       (10 * NS_PER_SEC) /* between looks that succeed */
+#define FRESH_NS       (250 * NS_PER_MS)
 
 struct reach {
 	struct objects_deps deps;
@@ -26,6 +27,7 @@ struct reach {
 	uint64_t asked;	 /* the generation of that look; 0: it is outdated */
 	uint64_t proven; /* the generation of the last one; 0: it failed */
 	int64_t next_raw_ns;
+	int64_t answered_raw_ns;
 	char fault[320];
 	char refusal[320];
 	int64_t refused_raw_ns;
@@ -70,6 +72,7 @@ static void on_identity(void *ctx, enum rfs_err err, struct bytes data)
 	identity_of(reach->asked, text);
 	if (err == RFS_ERR_OK && memcmp(data.data, text, IDENTITY_BYTES) != 0)
 		err = RFS_ERR_CORRUPT;
+	reach->answered_raw_ns = clock_raw_ns();
 	reach->proven = err == RFS_ERR_OK ? reach->asked : 0;
 	reach->next_raw_ns = err == RFS_ERR_OK ? clock_raw_ns() + GOOD_NS : 0;
 	if (err == RFS_ERR_NOENT)
@@ -82,9 +85,19 @@ static void on_identity(void *ctx, enum rfs_err err, struct bytes data)
 		set_fault(reach, err ? bucket_fault(reach->deps.bucket) : "");
 }
 
-void reach_tick(struct reach *reach)
+static void look(struct reach *reach, uint64_t generation)
 {
 	char name[OBJECT_NAME_BYTES];
+
+	reach->is_looking = true;
+	reach->asked = generation;
+	object_name_in(name, generation, OBJECT_NAME_IDENTITY);
+	bucket_get(reach->deps.bucket, name, 0, IDENTITY_BYTES, on_identity,
+		   reach);
+}
+
+void reach_tick(struct reach *reach)
+{
 	struct catalog catalog;
 
 	if (!reach_catalog(reach, &catalog)) {
@@ -95,11 +108,18 @@ void reach_tick(struct reach *reach)
 	if (reach->is_looking || (reach->proven == catalog.generation &&
 				  clock_raw_ns() < reach->next_raw_ns))
 		return;
-	reach->is_looking = true;
-	reach->asked = catalog.generation;
-	object_name_in(name, catalog.generation, OBJECT_NAME_IDENTITY);
-	bucket_get(reach->deps.bucket, name, 0, IDENTITY_BYTES, on_identity,
-		   reach);
+	look(reach, catalog.generation);
+}
+
+bool reach_confirm(struct reach *reach)
+{
+	const int64_t age_ns = clock_raw_ns() - reach->answered_raw_ns;
+
+	if (reach->proven == 0)
+		return false;
+	if (age_ns > FRESH_NS / 2 && !reach->is_looking)
+		look(reach, reach->proven);
+	return age_ns < FRESH_NS;
 }
 
 void reach_set_caught_up(struct reach *reach, bool is_caught_up)

@@ -45,6 +45,9 @@ void reach_accepted(struct reach *reach);
 bool reach_is_current(const struct reach *reach);
 /* That, and the last look found the identity. */
 bool reach_is_good(const struct reach *reach);
+/* The identity was found a moment ago. While it is called, the looks follow
+ * each other quickly. It does not read the state. */
+bool reach_confirm(struct reach *reach);
 /* Why not, for people; "" if it is, or if the store is off. */
 const char *reach_fault(const struct reach *reach);
 

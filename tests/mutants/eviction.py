@@ -7,6 +7,7 @@ BY_TEST = {
     'storaged/objects/eviction_test': {
         'cache-evicts-unasked': (CACHE, 'if (catalog_may_evict(kv, copy->chunk))', 'if (kv)'),
         'cache-evicts-in-outage': (CACHE, '|| !reach_is_good(cache->deps.objects->reach)', ''),
+        'cache-trusts-old-look': (CACHE, '!reach_confirm(cache->deps.objects->reach)', 'false'),
         'cache-forgets-open-object': (CACHE, 'cache->open[cache->open_count++] = object.id; else',
                                       'continue; else'),
         'cache-ignores-use': (CACHE, 'if (copy != NULL) table_move_last(&cache->copies, copy);',

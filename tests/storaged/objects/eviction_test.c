@@ -32,12 +32,19 @@ struct fixture {
 };
 
 static bool store_answers;
+static bool store_is_silent; /* and no look has failed yet */
 
 /* In place of reach.c, which would ask objectd. */
 bool reach_is_good(const struct reach *reach)
 {
 	(void)reach;
 	return store_answers;
+}
+
+bool reach_confirm(struct reach *reach)
+{
+	(void)reach;
+	return !store_is_silent;
 }
 
 /* The host's disk must not matter: this one is large and empty. */
@@ -162,7 +169,9 @@ static void nothing_goes_while_the_store_is_away(void **state)
 	cache_caught_up(f->cache);
 	assert_true(stays(f, chunk));
 	assert_int_equal(cache_bytes(f->cache), BYTES);
-	store_answers = true;
+	store_answers = store_is_silent = true;
+	assert_true(stays(f, chunk));
+	store_is_silent = false;
 	assert_false(stays(f, chunk));
 	assert_int_equal(cache_bytes(f->cache), 0);
 }
