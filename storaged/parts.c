@@ -31,6 +31,7 @@
 #include "storaged/notify/recalls.h"
 #include "storaged/notify/watches.h"
 #include "storaged/objects/archiver.h"
+#include "storaged/objects/damaged.h"
 #include "storaged/objects/uploader.h"
 #include "storaged/objects/cache.h"
 #include "storaged/objects/download.h"
@@ -328,6 +329,9 @@ static bool make_objects(struct storaged *s)
 		.read_barrier = s->read_barrier,
 		.chunk_gc = s->chunk_gc,
 	};
+	s->damaged = damaged_new(&s->rt, s->state);
+	if (!s->damaged)
+		return false;
 	s->keeper = (struct keeper){.deps = &s->objects};
 	s->steering = (struct steering){
 		.deps = &s->objects,
@@ -565,6 +569,7 @@ static void make_control(struct storaged *s)
 		.counters = &s->counters,
 		.stall = &s->stall,
 		.steering = &s->steering,
+		.damaged = s->damaged,
 		.log =
 			{
 				.applier = s->applier,
@@ -716,6 +721,7 @@ void parts_free(struct storaged *s)
 	archiver_free(s->archiver);
 	uploader_free(s->uploader);
 	compactor_free(s->compactor);
+	damaged_free(s->damaged);
 	missing_free(s->missing);
 	backfill_free(s->backfill);
 	uploads_free(s->uploads);

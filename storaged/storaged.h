@@ -115,6 +115,7 @@ struct storaged {
 	struct owner owner;
 	struct keeper keeper;
 	struct steering steering;
+	struct damaged *damaged;
 	struct cache *cache;
 	struct downloads *downloads;
 	struct returning returning;

@@ -197,6 +197,25 @@ enum rfs_err raftfs_listxattr(struct raftfs *fs, uint64_t ino, char *names,
 	return err;
 }
 
+enum rfs_err raftfs_objects(struct raftfs *fs, struct raftfs_objects *objects)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_STATFS);
+	enum rfs_err err = session_run(fs, &call);
+
+	if (err == RFS_ERR_OK && !call.reply->has_objects)
+		err = RFS_ERR_NOTSUP;
+	if (err == RFS_ERR_OK)
+		*objects = (struct raftfs_objects){
+			.stored_bytes = call.reply->stored_bytes,
+			.cached_bytes = call.reply->cached_bytes,
+			.waiting_bytes = call.reply->waiting_bytes,
+		};
+	call_fini(&call);
+	return err;
+}
+
 enum rfs_err raftfs_statfs(struct raftfs *fs, struct raftfs_space *space)
 {
 	struct call call;

@@ -357,6 +357,17 @@ RFS_MUST_USE enum rfs_err raftfs_statfs_at(struct raftfs *fs, uint64_t ino,
 					   struct raftfs_space *space,
 					   uint64_t *free_files);
 
+/* File data of the whole cluster, by its place. */
+struct raftfs_objects {
+	uint64_t stored_bytes;	/* in the object store */
+	uint64_t cached_bytes;	/* of that, also on the node that answered */
+	uint64_t waiting_bytes; /* not uploaded yet */
+};
+
+/* NOTSUP: the cluster keeps no data in an object store. */
+RFS_MUST_USE enum rfs_err raftfs_objects(struct raftfs *fs,
+					 struct raftfs_objects *objects);
+
 /* --- change notification --- */
 
 /* A point in the history of the cluster, valid on all its nodes. Store it

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "client/cli/health/store.h"
+
 static void print_raft(struct json *json, const DistributedFs__RaftStatus *raft)
 {
 	if (raft == NULL)
@@ -39,6 +41,20 @@ static void print_storage(struct json *json, const struct collect_node *node)
 	json_uint(json, "free_bytes", storage->free_bytes);
 	json_bool(json, "disk_full", collect_disk_is_full(node));
 	json_uint(json, "chunks_missing", storage->chunks_missing);
+	json_close(json, '}');
+}
+
+static void print_objects(struct json *json,
+			  const DistributedFs__ObjectsStatus *store)
+{
+	if (store_mode_is(store, "off"))
+		return;
+	json_open(json, "objects", '{');
+	json_text(json, "mode", store->mode);
+	json_bool(json, "reachable", store->reachable);
+	json_uint(json, "stored_bytes", store->stored_bytes);
+	json_uint(json, "cached_bytes", store->cached_bytes);
+	json_uint(json, "waiting_bytes", store->waiting_bytes);
 	json_close(json, '}');
 }
 
@@ -109,6 +125,7 @@ static void print_member(struct json *json, const struct survey *survey,
 	print_raft(json, collect_raft(node));
 	print_clock(json, collect_clock(node));
 	print_storage(json, node);
+	print_objects(json, store_of(node));
 	print_daemons(json, node, &survey->verdict);
 	json_open(json, "links", '[');
 	for (uint32_t i = 0; i < nodes->cluster_size; i++) {

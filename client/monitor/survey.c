@@ -19,6 +19,9 @@ void survey_refresh(struct survey *survey)
 	survey->raw_ns = clock_raw_ns();
 	(void)collect_cluster(&survey->nodes);
 	health_check(&survey->nodes, "", &survey->verdict);
+	/* The page has no login, so it must not show names of files. */
+	for (size_t i = 0; i < survey->verdict.fault_count; i++)
+		survey->verdict.faults[i].files[0] = '\0';
 }
 
 /* Several parts of a node may have one fault; a series must occur only once. */

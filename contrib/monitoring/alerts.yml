@@ -95,6 +95,41 @@ groups:
           summary: "{{ $labels.node }} lacks changes or file data."
           description: *next
 
+      - alert: RaftfsStoreUnreachable
+        expr: job_code_node_severity:raftfs_fault:max{code="STORE_UNREACHABLE"}
+        for: 2m
+        annotations:
+          summary: "{{ $labels.node }} cannot use the object store."
+          description: *next
+
+      - alert: RaftfsUploadsBehind
+        expr: job_code_node_severity:raftfs_fault:max{code="UPLOADS_BEHIND"}
+        for: 10m
+        annotations:
+          summary: "{{ $labels.node }} slows writers until their data is uploaded."
+          description: *next
+
+      - alert: RaftfsObjectsDamaged
+        expr: job_code_node_severity:raftfs_fault:max{code="OBJECTS_DAMAGED"}
+        for: 1m
+        annotations:
+          summary: "Objects are missing or damaged; raftfs objects damaged lists the files."
+          description: *next
+
+      - alert: RaftfsCheckpointOld
+        expr: job_code_node_severity:raftfs_fault:max{code="CHECKPOINT_OLD"}
+        for: 5m
+        annotations:
+          summary: "The bucket has no recent checkpoint."
+          description: *next
+
+      - alert: RaftfsObjectsForked
+        expr: job_code_node_severity:raftfs_fault:max{code="OBJECTS_FORKED"}
+        for: 1d
+        annotations:
+          summary: "Older objects keep their space until raftfs objects adopt."
+          description: *next
+
       - alert: RaftfsClockWrong
         expr: job_code_node_severity:raftfs_fault:max{code=~"CLOCK_HOLDOVER|CLOCK_UNSYNCED|FILE_TIME_WRONG"}
         for: 10m
@@ -133,3 +168,14 @@ groups:
           severity: warning
         annotations:
           summary: "At this rate the disk of {{ $labels.node }} is full within 12 hours."
+
+      # A store that answers reads but refuses writes is no fault at first.
+      - alert: RaftfsUploadsStalled
+        expr: >
+          min by (job) (min_over_time(raftfs_objects_waiting_bytes[15m])) > 0
+          and sum by (job) (increase(raftfs_objects_uploaded_bytes_total[15m])) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Data of {{ $labels.job }} waits, but nothing is uploaded."

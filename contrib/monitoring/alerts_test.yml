@@ -97,3 +97,17 @@ tests:
         exp_alerts:
           - exp_labels: {node: n1, severity: warning}
             exp_annotations: {summary: At this rate the disk of n1 is full within 12 hours.}
+
+  - name: waiting data raises an alert only if nothing is uploaded
+    interval: 1m
+    input_series:
+      - {series: 'raftfs_objects_waiting_bytes{job="a"}', values: 9+0x30}
+      - {series: 'raftfs_objects_uploaded_bytes_total{job="a"}', values: 5+0x30}
+      - {series: 'raftfs_objects_waiting_bytes{job="b"}', values: 9+0x30}
+      - {series: 'raftfs_objects_uploaded_bytes_total{job="b"}', values: 5+1x30}
+    alert_rule_test:
+      - alertname: RaftfsUploadsStalled
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: a, severity: warning}
+            exp_annotations: {summary: "Data of a waits, but nothing is uploaded."}

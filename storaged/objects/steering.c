@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "common/os/clock.h"
 #include "storaged/core/objects/orders.h"
 #include "storaged/counters.h"
 #include "storaged/log/submit.h"
@@ -153,6 +154,19 @@ static void fill_not_returned(DistributedFs__ObjectsStatus *status,
 	}
 }
 
+/* For how long the status has shown the mode "on". */
+static int64_t seen_on_ns(const struct catalog *catalog)
+{
+	static uint64_t mode_index;
+	static int64_t since_raw_ns;
+
+	if (catalog->mode_index != mode_index) {
+		mode_index = catalog->mode_index;
+		since_raw_ns = clock_raw_ns();
+	}
+	return catalog->mode == CATALOG_ON ? clock_raw_ns() - since_raw_ns : 0;
+}
+
 DistributedFs__ObjectsStatus *steering_status(const struct steering *steering,
 					      uint64_t chunk_bytes)
 {
@@ -169,6 +183,7 @@ DistributedFs__ObjectsStatus *steering_status(const struct steering *steering,
 		return NULL;
 	status.mode = (char *)modes[catalog.mode];
 	status.checkpoint_age_ns = -1;
+	status.on_for_ns = seen_on_ns(&catalog);
 	status.uploaded_bytes = deps->counters->uploaded_bytes;
 	status.downloaded_bytes = deps->counters->downloaded_bytes;
 	status.evicted_bytes = deps->counters->evicted_bytes;
@@ -181,6 +196,8 @@ DistributedFs__ObjectsStatus *steering_status(const struct steering *steering,
 		 catalog.generation);
 	status.generation = generation;
 	status.checkpoint_age_ns = archiver_age_ns(steering->archiver);
+	status.checkpoint_interval_ns =
+		deps->rt->config->objects.checkpoint_interval_ns;
 	status.fault = (char *)reach_fault(deps->reach);
 	status.reachable =
 		reach_is_good(deps->reach) && status.fault[0] == '\0';

@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/pastino.h"
 #include "common/units.h"
+#include "storaged/objects/cache.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/server/convert.h"
 #include "storaged/core/snapshot/past.h"
@@ -300,6 +301,20 @@ static enum rfs_err look_xattrs(struct request *request, struct kv *kv,
 	return err;
 }
 
+static void look_objects(const struct request *request, struct kv *kv,
+			 uint64_t chunk_bytes, DistributedFs__FileReply *reply)
+{
+	struct catalog catalog;
+
+	if (catalog_load(kv, &catalog) != RFS_ERR_OK ||
+	    (catalog.mode != CATALOG_ON && catalog.mode != CATALOG_RETURNING))
+		return;
+	reply->has_objects = true;
+	reply->stored_bytes = catalog.stored_bytes;
+	reply->cached_bytes = cache_bytes(deps_of(request)->space->cache);
+	reply->waiting_bytes = chunk_bytes - catalog.stored_bytes;
+}
+
 static enum rfs_err look_space(struct request *request, struct kv *kv,
 			       DistributedFs__FileReply *reply)
 {
@@ -310,6 +325,7 @@ static enum rfs_err look_space(struct request *request, struct kv *kv,
 	reply->total_bytes = space.total_bytes;
 	reply->free_bytes = space.free_bytes;
 	reply->files = state.inode_count;
+	look_objects(request, kv, state.chunk_bytes, reply);
 	quotas_narrow(request, kv, reply);
 	return err;
 }

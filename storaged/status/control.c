@@ -14,6 +14,7 @@
 #include "storaged/enroll/inviting.h"
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
+#include "storaged/objects/damaged.h"
 #include "storaged/objects/steering.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/data/compactor.h"
@@ -189,6 +190,8 @@ enum rfs_err control_reply(void *ctx,
 		steering_answer(deps->steering, deps->server, request->objects);
 		return RFS_ERR_OK;
 	}
+	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DAMAGED)
+		return damaged_answer(deps->damaged, request, reply);
 	if (inviting_takes(request->kind)) {
 		inviting_answer(deps->clients.inviting, deps->server, request);
 		return RFS_ERR_OK;
@@ -209,6 +212,7 @@ enum rfs_err control_reply(void *ctx,
 		err = make_digest(&kv);
 	state_end_read(deps->state, &kv);
 	status.objects = steering_status(deps->steering, state.chunk_bytes);
+	damaged_report(deps->damaged, status.objects);
 	switch (request->kind) {
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CHECKPOINT:
 		checkpoint_want(deps->log.checkpoint);

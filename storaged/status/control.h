@@ -47,6 +47,7 @@ struct control_deps {
 	const struct counters *counters;
 	const struct stall *stall;
 	struct steering *steering;
+	struct damaged *damaged;
 	struct control_log log;
 	struct control_data data;
 	struct control_clients clients;

@@ -80,6 +80,14 @@ static const char *needed_release(const DistributedFs__ControlRequest *request,
 	return reply->storage->objects == NULL ? "0.7.0" : NULL;
 }
 
+static bool lacks_answer(const DistributedFs__ControlRequest *request,
+			 const DistributedFs__ControlReply *reply)
+{
+	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DAMAGED)
+		return reply->damaged == NULL;
+	return request->enroll != NULL && reply->enroll == NULL;
+}
+
 int ask_storaged(struct cli *cli, const char *what,
 		 const DistributedFs__ControlRequest *request,
 		 DistributedFs__ControlReply **reply)
@@ -109,8 +117,7 @@ int ask_storaged(struct cli *cli, const char *what,
 			"upgrade or restart it\n",
 			what, release);
 		status = CLI_FAILED;
-	} else if (err != RFS_ERR_OK ||
-		   (request->enroll != NULL && (*reply)->enroll == NULL)) {
+	} else if (err != RFS_ERR_OK || lacks_answer(request, *reply)) {
 		status = members_fail(what, err, *reply);
 	}
 	if (status != CLI_OK)

@@ -8,6 +8,7 @@
 
 #include "client/cli/files/at.h"
 #include "client/cli/cli.h"
+#include "client/cli/health/store.h"
 #include "client/cli/output/json.h"
 #include "client/cli/copy/place.h"
 #include "client/cli/output/quote.h"
@@ -256,6 +257,27 @@ static void print_kept(const struct raftfs_history *history)
 		       history->window_ns ? " and the window" : "");
 }
 
+/* `objects` is NULL without an object store. */
+static void print_df_json(const struct raftfs_space *space,
+			  const struct raftfs_history *history,
+			  const struct raftfs_objects *objects)
+{
+	struct json json;
+
+	json_init(&json, stdout);
+	json_open(&json, NULL, '{');
+	json_uint(&json, "total_bytes", space->total_bytes);
+	json_uint(&json, "free_bytes", space->free_bytes);
+	json_uint(&json, "files", space->files);
+	json_uint(&json, "snapshot_bytes", history->kept_bytes);
+	if (objects != NULL) {
+		json_uint(&json, "stored_bytes", objects->stored_bytes);
+		json_uint(&json, "cached_bytes", objects->cached_bytes);
+		json_uint(&json, "waiting_bytes", objects->waiting_bytes);
+	}
+	json_close(&json, '}');
+}
+
 /* Sizes always have units; -h is accepted because people type it. */
 int command_df(struct cli *cli, int argc, char **argv)
 {
@@ -269,7 +291,8 @@ int command_df(struct cli *cli, int argc, char **argv)
 	struct raftfs_history history = {.snapshots = 0};
 	struct raftfs_space space;
 	uint64_t free_files;
-	char total[24], free_text[24], used[24];
+	struct raftfs_objects objects;
+	char total[24], free_text[24], used[24], places[STORE_TEXT_MAX];
 	bool human;
 	int status = cli_long_options(cli, "df", &argc, &argv, "h", longs,
 				      cli_flag, &human);
@@ -297,16 +320,12 @@ int command_df(struct cli *cli, int argc, char **argv)
 				      ? space.total_bytes - space.free_bytes
 				      : 0;
 
+	err = raftfs_objects(cli->fs, &objects);
+	if (err != RFS_ERR_OK && err != RFS_ERR_NOTSUP)
+		return cli_fail("df", err);
 	if (cli->json) {
-		struct json json;
-
-		json_init(&json, stdout);
-		json_open(&json, NULL, '{');
-		json_uint(&json, "total_bytes", space.total_bytes);
-		json_uint(&json, "free_bytes", space.free_bytes);
-		json_uint(&json, "files", space.files);
-		json_uint(&json, "snapshot_bytes", history.kept_bytes);
-		json_close(&json, '}');
+		print_df_json(&space, &history,
+			      err == RFS_ERR_OK ? &objects : NULL);
 		return CLI_OK;
 	}
 	printf("%s total, %s used, %s free, %" PRIu64 " files\n",
@@ -316,5 +335,9 @@ int command_df(struct cli *cli, int argc, char **argv)
 				 sizeof(free_text)),
 	       space.files);
 	print_kept(&history);
+	if (err == RFS_ERR_OK)
+		printf("objects: %s\n",
+		       store_text(objects.stored_bytes, objects.cached_bytes,
+				  objects.waiting_bytes, places));
 	return CLI_OK;
 }

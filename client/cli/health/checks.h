@@ -18,6 +18,10 @@ checks_of_node checks_peers, checks_links, checks_time_links;
 /* checks_disks.c: the disk and the data on it. */
 checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
 
+/* checks_objects.c: the object store, from one node and as a whole. */
+checks_of_node checks_store_access;
+void checks_store(struct findings *found);
+
 /* checks_time.c: cluster time and file time. */
 checks_of_node checks_drift, checks_clock_quality, checks_file_time;
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client/cli/health/checks.h"
+#include "client/cli/health/store.h"
 #include "client/cli/output/show.h"
 #include "common/units.h"
 
@@ -65,8 +66,11 @@ static bool is_named(const DistributedFs__ChildStatus *child, const char *name)
 }
 
 /* The node serves files without it. */
-static bool is_service(const DistributedFs__ChildStatus *child)
+static bool is_service(const struct collect_node *node,
+		       const DistributedFs__ChildStatus *child)
 {
+	if (is_named(child, "objectd"))
+		return store_mode_is(store_of(node), "off");
 	return !is_named(child, "timesyncd") && !is_named(child, "raftd") &&
 	       !is_named(child, "storaged");
 }
@@ -107,6 +111,8 @@ static void add_not_ready(struct findings *found, enum fault_code code,
 	    child->last_exit[0] != '\0' ? ", last: " : "", child->last_exit);
 	if (is_named(child, "timesyncd"))
 		fault->effect = "this node reads by quorum, not by lease";
+	if (is_named(child, "objectd"))
+		fault->effect = "this node cannot use the object store";
 	if (is_named(child, "monitor"))
 		fault->effect = "this node records no faults and serves no "
 				"HTTP; files are not affected";
@@ -122,6 +128,8 @@ static void add_not_ready(struct findings *found, enum fault_code code,
 static bool is_silent(const struct collect_node *node,
 		      const DistributedFs__ChildStatus *child)
 {
+	if (is_named(child, "objectd"))
+		return false; /* it has no status of its own */
 	if (node->reported)
 		return !collect_works(node, child->name);
 	if (is_named(child, "raftd"))
@@ -136,7 +144,7 @@ void checks_daemons(struct findings *found, const struct collect_node *node)
 	const DistributedFs__ChildStatus *child;
 
 	for (size_t i = 0; (child = child_at(node, i)) != NULL; i++) {
-		if (is_service(child))
+		if (is_service(node, child))
 			continue;
 		if (is_in(child, "held")) {
 			add_not_ready(found, FAULT_DAEMON_HELD, node, child);
@@ -157,7 +165,7 @@ void checks_services(struct findings *found, const struct collect_node *node)
 	const DistributedFs__ChildStatus *child;
 
 	for (size_t i = 0; (child = child_at(node, i)) != NULL; i++)
-		if (is_service(child) && !is_in(child, "ready"))
+		if (is_service(node, child) && !is_in(child, "ready"))
 			add_not_ready(found, FAULT_SERVICE_DOWN, node, child);
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client/cli/health/checks.h"
+#include "client/cli/health/store.h"
 #include "common/units.h"
 
 #define LAG_ENTRIES 1000u
@@ -34,8 +35,14 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 	if (collect_disk_is_full(node)) {
 		fault = findings_add(found, FAULT_DISK_FULL, name);
 		SAY(fault->fault, "%s: disk full", name);
-		SAY(fault->next, "free space on %s; see: %s df", name,
-		    found->raftfs);
+		if (store_mode_is(store_of(node), "off"))
+			SAY(fault->next, "free space on %s; see: %s df", name,
+			    found->raftfs);
+		else
+			SAY(fault->next,
+			    "%s needs room for the data that is not in the "
+			    "store, or that comes back; see: %s objects",
+			    name, found->raftfs);
 	} else if (raft != NULL && raft->sync_now_ns >= SLOW_NS) {
 		fault = findings_add(found, FAULT_DISK_SLOW, name);
 		SAY(fault->fault,

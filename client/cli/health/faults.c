@@ -51,6 +51,19 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(COPIES_MISSING, WARNING,
 	     "these files survive one failure less; this node reads them from "
 	     "the others"),
+	KIND(STORE_UNREACHABLE, WARNING,
+	     "this node evicts nothing, and reads only data that some node "
+	     "has; "
+	     "writes end when the disks are full; nothing is lost"),
+	KIND(UPLOADS_BEHIND, WARNING,
+	     "writes are slow, and are refused (no space) when the disks are "
+	     "full; nothing is lost"),
+	KIND(OBJECTS_DAMAGED, WARNING,
+	     "data that a node has cached is uploaded again; reads of the rest "
+	     "fail (I/O error)"),
+	KIND(CHECKPOINT_OLD, WARNING,
+	     "a recovery from the bucket would lose all later changes; deleted "
+	     "data keeps its space there"),
 	KIND(CLOCK_HOLDOVER, WARNING,
 	     "the clock has too few sources, so its error bound grows; "
 	     "reads are still correct"),
@@ -61,6 +74,8 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(FILE_TIME_WRONG, WARNING,
 	     "programs such as make misjudge the age of files; data and leases "
 	     "are not affected"),
+	KIND(OBJECTS_FORKED, NOTICE,
+	     "these objects are never deleted, so their space is not freed"),
 	KIND(SERVICE_DOWN, NOTICE,
 	     "gRPC clients get no answer here; files are not affected"),
 	KIND(TIME_LINK_DOWN, NOTICE,

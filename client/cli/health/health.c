@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "client/cli/health/checks.h"
+#include "client/cli/health/store.h"
 #include "common/units.h"
 
 /* --- who leads, who is there --- */
@@ -257,6 +258,22 @@ static void summarize(struct findings *found)
 	    differ ? "" : versions);
 }
 
+static void summarize_store(const struct findings *found)
+{
+	const DistributedFs__ObjectsStatus *store = store_newest(found->nodes);
+	struct verdict *verdict = found->verdict;
+	const size_t used = strlen(verdict->line);
+	char text[STORE_TEXT_MAX];
+
+	if (store_mode_is(store, "off"))
+		return;
+	findings_say(verdict->line + used, sizeof(verdict->line) - used,
+		     "; objects %s: %s", store->mode,
+		     store_text(store->stored_bytes,
+				store_cached_bytes(found->nodes),
+				store->waiting_bytes, text));
+}
+
 /* A cluster of one or two voters is healthy, but stops with either of them. */
 static void summarize_tolerance(const struct findings *found)
 {
@@ -377,11 +394,12 @@ static bool judge_outsider(struct findings *found)
 
 /* Causes come before their consequences, and other notices last. */
 static checks_of_node *const checks[] = {
-	checks_sandboxes, checks_lost_log,	checks_supervisor,
-	checks_daemons,	  checks_peers,		checks_links,
-	checks_disk,	  checks_storage,	checks_time_links,
-	checks_drift,	  checks_clock_quality, checks_file_time,
-	checks_services,  checks_disk_errors,	checks_restarts,
+	checks_sandboxes,  checks_lost_log, checks_supervisor,
+	checks_daemons,	   checks_peers,    checks_links,
+	checks_disk,	   checks_storage,  checks_store_access,
+	checks_time_links, checks_drift,    checks_clock_quality,
+	checks_file_time,  checks_services, checks_disk_errors,
+	checks_restarts,
 };
 
 void health_check(const struct collect_nodes *nodes, const char *target,
@@ -405,6 +423,7 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 		found.leader = NULL;
 	look_for_leader(&found);
 	look_for_founders(&found);
+	checks_store(&found);
 	for (size_t c = 0; c < sizeof(checks) / sizeof(checks[0]); c++)
 		for (size_t i = 0; i < nodes->count; i++)
 			checks[c](&found, &nodes->node[i]);
@@ -413,6 +432,7 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	else if (found.degraded)
 		verdict->exit = CLI_FAILED;
 	summarize(&found);
+	summarize_store(&found);
 	summarize_tolerance(&found);
 	summarize_mutes(verdict);
 }

@@ -6,6 +6,7 @@
 
 #include "client/cli/health/metrics_list.h"
 #include "client/cli/health/metrics_text.h"
+#include "client/cli/health/store.h"
 #include "common/os/procinfo.h"
 #include "common/units.h"
 #include "proto/activity.h"
@@ -184,6 +185,10 @@ static void show_node(const struct sheet *sheet)
 	case METRICS_STORAGE:
 		if (node->storage != NULL && node->storage->storage)
 			show(sheet, &node->storage->storage->base, NULL, NULL);
+		break;
+	case METRICS_OBJECTS:
+		if (!store_mode_is(store_of(node), "off"))
+			show(sheet, &store_of(node)->base, NULL, NULL);
 		break;
 	case METRICS_CLOCK_ACTIVITY:
 		show_activity(sheet, node->timesync);
@@ -416,6 +421,9 @@ void metrics_print(const struct collect_nodes *nodes, FILE *out)
 	for (size_t r = 0; r < metrics_row_count; r++) {
 		const struct metrics_row *row = &metrics_rows[r];
 
+		if (row->source == METRICS_OBJECTS &&
+		    store_mode_is(store_newest(nodes), "off"))
+			continue;
 		if (strcmp(row->name, last) != 0)
 			metrics_text_head(out, row->name, row->help);
 		last = row->name;

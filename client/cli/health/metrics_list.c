@@ -17,6 +17,7 @@
 #define STORAGE(field, name, help) {METRICS_STORAGE, field, name, NULL, help}
 #define STORAGE_BY(field, name, label, help)                                   \
 	{METRICS_STORAGE, field, name, label, help}
+#define OBJECTS(field, name, help) {METRICS_OBJECTS, field, name, NULL, help}
 
 const struct metrics_row metrics_rows[] = {
 	SUPERVISOR("uptime_ns", "supervisor_uptime_seconds",
@@ -232,6 +233,34 @@ const struct metrics_row metrics_rows[] = {
 		"Times the main loop was delayed by more than 50 ms."),
 	STORAGE("loop_stall_max_ns", "storage_loop_stall_max_seconds",
 		"Longest delay of the main loop."),
+
+	/* --- the object store --- */
+	OBJECTS("stored_bytes", "objects_stored_bytes",
+		"File data that is in the object store."),
+	OBJECTS("cached_bytes", "objects_cached_bytes",
+		"Stored data that is on this disk too."),
+	OBJECTS("waiting_bytes", "objects_waiting_bytes",
+		"File data that is not uploaded yet."),
+	OBJECTS("object_bytes", "objects_bucket_bytes",
+		"Size of all objects, with dead data and checkpoints."),
+	OBJECTS("objects", "objects_in_bucket", "Number of these objects."),
+	OBJECTS("damaged_objects", "objects_damaged",
+		"Objects that are missing or damaged in the store."),
+	OBJECTS("reachable", "objects_reachable",
+		"1: this node reaches the store."),
+	OBJECTS("slows_writers", "objects_slows_writers",
+		"1: this node slows writers, because uploads are behind."),
+	OBJECTS("checkpoint_age_ns", "objects_checkpoint_age_seconds",
+		"Age of the newest checkpoint in the bucket; below 0: there is "
+		"none."),
+	OBJECTS("uploaded_bytes", "objects_uploaded_bytes_total",
+		"Data that this node uploaded as the leader."),
+	OBJECTS("downloaded_bytes", "objects_downloaded_bytes_total",
+		"Data that this node read from the store."),
+	OBJECTS("evicted_bytes", "objects_evicted_bytes_total",
+		"Cached data that this node removed from its disk."),
+	OBJECTS("deleted_objects", "objects_deleted_total",
+		"Objects that this node deleted as the leader."),
 
 	/* --- latency and throughput --- */
 	{METRICS_CLOCK_ACTIVITY, "exchange_rtt",

@@ -38,8 +38,10 @@ void verdict_print(const struct verdict *verdict)
 
 		if (fault->muted)
 			continue;
-		printf("  fault:  %s\n  effect: %s\n  next:   ", fault->fault,
-		       fault->effect);
+		printf("  fault:  %s\n", fault->fault);
+		if (fault->files[0] != '\0')
+			printf("  files:  %s\n", fault->files);
+		printf("  effect: %s\n  next:   ", fault->effect);
 		hint_print(fault->next);
 		printf("\n  code:   %s (%s)\n", faults_kind(fault->code)->name,
 		       faults_severity_name(fault->code));
@@ -83,6 +85,8 @@ static void fault_json(struct json *json, const struct verdict_fault *fault)
 {
 	json_open(json, NULL, '{');
 	json_text(json, "fault", fault->fault);
+	if (fault->files[0] != '\0')
+		json_text(json, "files", fault->files);
 	json_text(json, "effect", fault->effect);
 	json_text(json, "next", fault->next);
 	json_text(json, "code", faults_kind(fault->code)->name);

@@ -25,7 +25,8 @@ struct verdict_fault {
 	char part[VERDICT_PART_MAX]; /* "raftd", a link: "n1 raftd"; or "" */
 	bool muted;
 	char fault[VERDICT_TEXT_MAX];
-	const char *effect; /* static */
+	char files[2 * VERDICT_TEXT_MAX]; /* as words of a shell; or "" */
+	const char *effect;		  /* static */
 	char next[VERDICT_TEXT_MAX + CONFIG_PATH_MAX];
 };
 

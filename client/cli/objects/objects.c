@@ -57,6 +57,7 @@ static const struct verb {
 } verbs[] = {
 	{"status", objects_status, ""},
 	{"check", check, ""},
+	{"damaged", objects_damaged, ""},
 	{"on", objects_on, "wT"},
 	{"off", objects_off, "nT"},
 	{"checkpoint", objects_checkpoint, "T"},

@@ -19,4 +19,7 @@ objects_verb objects_on, objects_off, objects_adopt, objects_checkpoint;
 /* objects_status.c */
 objects_verb objects_status;
 
+/* objects_damaged.c */
+objects_verb objects_damaged;
+
 #endif

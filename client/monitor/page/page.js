@@ -93,6 +93,12 @@ function describeDisk({ storage, raft }) {
     storage.chunks_missing > 0 && toned("warning", `lacks ${storage.chunks_missing} chunks`)]);
 }
 
+function describeObjects(objects) {
+  return commas([!objects.reachable && toned("warning", "not reached"),
+    objects.mode !== "on" && objects.mode, `${bytes(objects.stored_bytes)} stored`,
+    `${bytes(objects.cached_bytes)} cached`, `${bytes(objects.waiting_bytes)} waiting`]);
+}
+
 function describeLinks(links) {
   const broken = links.filter((link) => !link.out || !link.in);
   if (broken.length === 0) return links.length > 0 ? `all ${links.length} work both ways` : "none";
@@ -124,6 +130,7 @@ function nodeCard(node, faults) {
       Lease: raft && describeLease(raft),
       Clock: clock && describeClock(clock),
       Disk: storage && describeDisk(node),
+      Objects: node.objects && describeObjects(node.objects),
       Links: (raft || storage) && describeLinks(node.links),
       Daemons: describeDaemons(node.daemons),
     }));

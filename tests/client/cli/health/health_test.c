@@ -839,10 +839,88 @@ static void other_nodes_get_the_time_to_dial(void **state)
 	expect_none(&s);
 }
 
+static void draw_store(struct scene *s, DistributedFs__ObjectsStatus store[3])
+{
+	draw(s);
+	for (size_t i = 0; i < 3; i++) {
+		distributed_fs__objects_status__init(&store[i]);
+		store[i].mode = (char *)"on";
+		store[i].configured = store[i].reachable = true;
+		store[i].stored_bytes = 900;
+		store[i].cached_bytes = 100 * i;
+		store[i].waiting_bytes = 7;
+		store[i].checkpoint_interval_ns = 60 * NS_PER_SEC;
+		s->stores[i].objects = &store[i];
+	}
+}
+
+static void expect_one(struct scene *s, enum fault_code code, const char *node,
+		       struct verdict *verdict)
+{
+	health_check(&s->nodes, "", verdict);
+	assert_int_equal(verdict->fault_count, 1);
+	assert_int_equal(verdict->faults[0].code, code);
+	assert_string_equal(verdict->faults[0].node, node);
+}
+
+static void the_store_and_its_faults_are_shown(void **state)
+{
+	(void)state;
+	char *paths[] = {(char *)"/a", (char *)"/b\033c"};
+	DistributedFs__ObjectsStatus store[3];
+	struct verdict verdict;
+	struct scene s;
+
+	draw_store(&s, store);
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 0);
+	assert_non_null(strstr(verdict.line, "; objects on: 900 B stored, "
+					     "200 B cached, 7 B waiting"));
+	store[1].configured = false;
+	expect_one(&s, FAULT_STORE_UNREACHABLE, "n2", &verdict);
+	draw_store(&s, store);
+	store[2].slows_writers = true;
+	expect_one(&s, FAULT_UPLOADS_BEHIND, "n3", &verdict);
+	draw_store(&s, store);
+	store[0].checkpoint_age_ns = -1;
+	store[0].on_for_ns = 200 * NS_PER_SEC;
+	expect_one(&s, FAULT_CHECKPOINT_OLD, "", &verdict);
+	draw_store(&s, store);
+	store[0].forked = true;
+	expect_one(&s, FAULT_OBJECTS_FORKED, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	draw_store(&s, store);
+	store[0].damaged_objects = 1;
+	store[1].damaged_files = 5;
+	store[1].damaged_paths = paths;
+	store[1].n_damaged_paths = 2;
+	expect_one(&s, FAULT_OBJECTS_DAMAGED, "", &verdict);
+	assert_memory_equal(verdict.faults[0].files, "/a ", 3);
+	assert_non_null(strstr(verdict.faults[0].files, " and 3 more"));
+	assert_null(strchr(verdict.faults[0].files, '\033'));
+}
+
+static void objectd_counts_only_while_the_store_is_used(void **state)
+{
+	(void)state;
+	DistributedFs__ObjectsStatus store[3];
+	struct verdict verdict;
+	struct scene s;
+
+	draw_store(&s, store);
+	s.child[2][0].name = (char *)"objectd";
+	s.child[2][0].state = (char *)"waiting";
+	expect_one(&s, FAULT_DAEMON_DOWN, "n3", &verdict);
+	store[2].mode = (char *)"off";
+	expect_one(&s, FAULT_SERVICE_DOWN, "n3", &verdict);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_healthy_cluster_takes_one_line),
+		cmocka_unit_test(the_store_and_its_faults_are_shown),
+		cmocka_unit_test(objectd_counts_only_while_the_store_is_used),
 		cmocka_unit_test(
 			a_dead_node_is_named_with_the_command_that_helps),
 		cmocka_unit_test(who_was_removed_is_not_missed),
