@@ -72,7 +72,7 @@ endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon,$(d))))
 $B/supervisor-shell.a $B/client-cli.a: $B/bpf/pins.o
 $B/raftfs-objectd: LIBS += -lcurl -lexpat
-$B/tests/objectd/%_test $B/tests/fuzz/objectd_fuzz: LIBS += -lexpat
+$B/tests/objectd/formats_test $B/tests/fuzz/objectd_fuzz: LIBS += -lexpat
 
 # What a person touches: the library, the command, the mount.
 all: $B/raftfs $B/raftfs-mount $B/raftfs-bench $B/libraftfs.so $B/libraftfs-clock.so

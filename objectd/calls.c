@@ -16,6 +16,8 @@ void calls_confine_objectd(void)
 		/* secrets, certificates, a new configuration or log */
 		"@open", "@close", "@seek", "@stat", "@fcntl", "@dup", "ioctl",
 		"@readdir", "@access", "@user",
+		/* workers that are still starting */
+		"@priority", "@scheduler",
 		/* its socket, at the end */
 		"@unlink", NULL};
 

@@ -15,6 +15,7 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "objectd/outcome.h"
+#include "objectd/sign.h"
 
 #define PATIENCE_NS    (10 * NS_PER_SEC)
 #define PAUSE_FIRST_MS 50u
@@ -95,44 +96,75 @@ add_header(struct s3_request *request, const char *format, ...)
 	CHECK(request->headers != NULL);
 }
 
-static void add_date(struct s3_request *request)
+/* In the order that sign.h needs. `stamp` is empty if libcurl signs. */
+static void add_headers(struct s3_request *request, const char *stamp,
+			const char *content_hash)
 {
-	const time_t now =
-		(clock_wall_ns() + request->s3->skew_ns) / NS_PER_SEC;
-	struct tm parts;
+	const struct s3 *s3 = request->s3;
+	const uint8_t *md5 = request->digests.md5;
 	char text[32];
 
-	strftime(text, sizeof(text), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
-	add_header(request, "X-Amz-Date: %s", text);
-}
-
-static void add_headers(struct s3_request *request)
-{
-	const struct s3_digests *digests = &request->digests;
-	const struct s3 *s3 = request->s3;
-	char text[2 * sizeof(digests->sha256) + 1];
-
-	add_header(request, "x-amz-content-sha256: %s",
-		   sodium_bin2hex(text, sizeof(text), digests->sha256,
-				  sizeof(digests->sha256)));
+	if (request->op == S3_PUT) {
+		add_header(request, "content-md5: %s",
+			   sodium_bin2base64(text, sizeof(text), md5,
+					     sizeof(request->digests.md5),
+					     sodium_base64_VARIANT_ORIGINAL));
+		add_header(request, "content-type: application/octet-stream");
+	}
+	if (stamp[0] != '\0')
+		add_header(request, "host: %s",
+			   strstr(s3->config.endpoint, "//") + 2);
+	if (request->op == S3_GET)
+		add_header(request, "range: bytes=%" PRIu64 "-%" PRIu64,
+			   request->offset,
+			   request->offset + request->bytes - 1);
+	add_header(request, "x-amz-content-sha256: %s", content_hash);
+	if (stamp[0] != '\0')
+		add_header(request, "x-amz-date: %s", stamp);
+	if (request->op == S3_PUT && request->is_encrypted)
+		add_header(request, OUTCOME_CIPHER_HEADER ": 1");
 	if (s3->secrets.token[0] != '\0')
 		add_header(request, "x-amz-security-token: %s",
 			   s3->secrets.token);
-	if (s3->skew_ns != 0)
-		add_date(request);
-	if (request->op == S3_GET)
-		add_header(request, "Range: bytes=%" PRIu64 "-%" PRIu64,
-			   request->offset,
-			   request->offset + request->bytes - 1);
-	if (request->op != S3_PUT)
+}
+
+static void let_curl_sign(const struct s3 *s3, CURL *easy)
+{
+	char provider[sizeof(s3->config.region) + 16];
+
+	snprintf(provider, sizeof(provider), "aws:amz:%s:s3",
+		 s3->config.region);
+	curl_easy_setopt(easy, CURLOPT_AWS_SIGV4, provider);
+	curl_easy_setopt(easy, CURLOPT_USERNAME, s3->secrets.access_key);
+	curl_easy_setopt(easy, CURLOPT_PASSWORD, s3->secrets.secret_key);
+}
+
+static void add_signed_headers(struct s3_request *request, const char *url)
+{
+	static const char *const methods[] = {[S3_GET] = "GET",
+					      [S3_PUT] = "PUT",
+					      [S3_DELETE] = "DELETE",
+					      [S3_LIST] = "GET"};
+	const struct s3 *s3 = request->s3;
+	const time_t now = (clock_wall_ns() + s3->skew_ns) / NS_PER_SEC;
+	char hash[2 * sizeof(request->digests.sha256) + 1], stamp[32];
+	struct tm parts;
+
+	sodium_bin2hex(hash, sizeof(hash), request->digests.sha256,
+		       sizeof(request->digests.sha256));
+	if (s3->skew_ns == 0) {
+		add_headers(request, "", hash);
+		let_curl_sign(s3, request->transfer.easy);
 		return;
-	add_header(request, "Content-Type: application/octet-stream");
-	add_header(request, "Content-MD5: %s",
-		   sodium_bin2base64(text, sizeof(text), digests->md5,
-				     sizeof(digests->md5),
-				     sodium_base64_VARIANT_ORIGINAL));
-	if (request->is_encrypted)
-		add_header(request, OUTCOME_CIPHER_HEADER ": 1");
+	}
+	strftime(stamp, sizeof(stamp), "%Y%m%dT%H%M%SZ",
+		 gmtime_r(&now, &parts));
+	add_headers(request, stamp, hash);
+	char *value = sign_request(s3, methods[request->op], url,
+				   request->headers, stamp, hash);
+
+	add_header(request, "authorization: %s", value);
+	free(value);
 }
 
 static size_t give_body(char *to, size_t size, size_t count, void *ctx)
@@ -207,13 +239,7 @@ static size_t take_body(char *from, size_t size, size_t count, void *ctx)
 static void set_options(struct s3_request *request, CURL *easy)
 {
 	const struct s3 *s3 = request->s3;
-	char provider[sizeof(s3->config.region) + 16];
 
-	snprintf(provider, sizeof(provider), "aws:amz:%s:s3",
-		 s3->config.region);
-	curl_easy_setopt(easy, CURLOPT_AWS_SIGV4, provider);
-	curl_easy_setopt(easy, CURLOPT_USERNAME, s3->secrets.access_key);
-	curl_easy_setopt(easy, CURLOPT_PASSWORD, s3->secrets.secret_key);
 	curl_easy_setopt(easy, CURLOPT_HTTPHEADER, request->headers);
 	curl_easy_setopt(easy, CURLOPT_USERAGENT, "raftfs");
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
@@ -248,7 +274,7 @@ static void attempt(struct s3_request *request)
 	request->moved_bytes = request->got_bytes = 0;
 	request->transfer.easy = curl_easy_init();
 	CHECK(request->transfer.easy != NULL);
-	add_headers(request);
+	add_signed_headers(request, url);
 	set_options(request, request->transfer.easy);
 	http_start(request->s3->http, &request->transfer, url);
 	free(url);

@@ -14,7 +14,7 @@ import sys
 
 os.chdir(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parents[1])
 TOPS = ("bpf client common contrib docs man proto raftd shm storaged supervisor "
-        "tests timesyncd").split()
+        "objectd tests timesyncd").split()
 FILES = sorted(str(path) for top in TOPS for path in pathlib.Path(top).rglob("*")
                if path.is_file())
 

@@ -661,6 +661,23 @@ static void a_reload_may_not_change_what_is_fixed(void **state)
 	assert_null(config_reload_blocker(&a, &b)); /* nodes come and go */
 }
 
+static void the_object_store_has_one_spelling(void **state)
+{
+	static struct config c;
+
+	(void)state;
+	assert_int_equal(load(HEAD NODES
+			      "objects {\n endpoint = \"https://[::1]:9000/\"\n"
+			      " bucket = b\n prefix = \"/a/b\"\n}",
+			      &c),
+			 RFS_ERR_OK);
+	assert_string_equal(c.objects.endpoint, "https://[::1]:9000");
+	assert_string_equal(c.objects.prefix, "a/b/");
+	refuses(HEAD NODES "objects {\n endpoint = \"s3.test\"\n bucket = b\n}",
+		"a.conf:28: objects.endpoint: must begin with https:// or "
+		"http://");
+}
+
 static void the_grpc_face_is_off_until_it_has_a_port(void **state)
 {
 	static struct config off;
@@ -929,7 +946,7 @@ static void the_sample_shows_the_defaults(void **state)
 	}
 	assert_int_equal(load(text, &shown), RFS_ERR_OK);
 	assert_memory_equal(&plain, &shown, sizeof(plain));
-	assert_int_equal(count, 74);
+	assert_int_equal(count, 83);
 }
 
 static void a_missing_file_is_an_io_error(void **state)
@@ -985,6 +1002,7 @@ int main(void)
 		cmocka_unit_test(nodes_are_ordered_by_id),
 		cmocka_unit_test(readers_are_named_or_numbered),
 		cmocka_unit_test(an_unterminated_section_is_refused),
+		cmocka_unit_test(the_object_store_has_one_spelling),
 		cmocka_unit_test(the_grpc_face_is_off_until_it_has_a_port),
 		cmocka_unit_test(a_repeated_option_is_refused),
 		cmocka_unit_test(a_repeated_section_is_refused),

@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# raftfs-objectd with bad files, without a store, and with injected faults.
+# shellcheck source=tests/system/lib/small.sh
+. "$(dirname "$0")/../lib/small.sh"
+
+if ! unshare --net true 2>/dev/null; then
+	skip "objectd_faults" "needs root for a network namespace"
+	exit 0
+fi
+cd "$W" || exit 2
+alone() { unshare --net sh -c 'ip link set lo up && exec "$@"' sh "$@" >err 2>&1; }
+cat >conf <<-EOF
+	self = n1 data_dir = "$W/data" run_dir = "$W" key_file = "$W/node.key"
+	cluster { id = objects }
+	supervisor { user = "" }
+	node n1 { id = 1 address = "127.0.0.1" $(raftfs keygen node.key | grep 'key *=')
+		raft_port = 7101 storage_port = 7102 time_port = 7103 }
+	objects { endpoint = "http://localhost:9000/" bucket = bucket prefix = "/pre/fix"
+		credentials = "$W/credentials" }
+EOF
+
+! alone raftfs-supervisor -t -c conf && grep -q 'objects.credentials: .*No such file' err
+ok "raftfs-supervisor -t misses the credentials" $?
+
+printf 'aws_%s\n' 'access_key_id = id' 'secret_access_key = the-secret' \
+	'session_token = the-secret-token' >credentials
+chmod 644 credentials
+! alone raftfs-supervisor -t -c conf && grep -q 'chmod 600' err
+ok "and refuses them while others may read them" $?
+
+chmod 600 credentials
+alone raftfs-supervisor -t -c conf
+ok "and accepts them otherwise" $?
+
+! alone raftfs-objectd --check -c conf && grep -q '^FAILED  put: .*objects.endpoint' err
+ok "--check names a store that is away" $?
+
+http_proxy=http://127.0.0.1:1 alone python3 -B "$TOP/tests/system/objects/objectd_faults.py" conf
+ok "faults of the store are retried or reported" $?
+
+! grep -E 'the-secret|sandbox refused' err
+ok "the log has no secret, and the sandbox has refused nothing" $?
