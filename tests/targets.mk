@@ -9,6 +9,7 @@ help:
 	@echo 'make check-full both, and check-mount, ThreadSanitizer, more seeds, fuzzing'
 	@echo 'make check-mount  tests of the mount in each mode and sanitizer (MODES, TESTS)'
 	@echo 'make check-hosts  packages on Debian 12 and 13 under systemd; Linux 6.1'
+	@echo 'make check-objects  file data in a real S3 server (TESTS; FULL=1: 10 GiB)'
 	@echo 'make check-arm64  a cross build, tested under emulation'
 	@echo 'make unit sim system pure tidy lint    parts of check'
 	@echo 'make format                             for new C files'
@@ -29,6 +30,7 @@ help:
 	@echo 'make bench-races                       rare races of the kernel, with leases and without'
 	@echo 'make bench-idle                        cost and fail-over of an idle cluster'
 	@echo 'make bench-compact                     space and reads after compaction'
+	@echo 'make bench-objects                     a cluster with an S3 store, and one without'
 	@echo 'make install DESTDIR=D PREFIX=/usr     by the FHS'
 	@echo 'make uninstall DESTDIR=D PREFIX=/usr   the same files away again'
 	@echo 'make package dist                      Debian packages, or a source tarball'
@@ -65,6 +67,17 @@ check-hosts:
 		$(if $(filter kernel,$(or $(PARTS),kernel)),$(KERNEL_DEPS))
 	@$(MAKE) --no-print-directory -j2 $B/raftfs
 	@B=$B bash tests/hosts/run.sh
+
+# A real S3 server: docs/OBJECTS.md.
+.PHONY: check-objects objects-server
+check-objects: objects-server
+	@$(MAKE) --no-print-directory -j2 installable
+	@B=$B bash tests/objects/run.sh $(TESTS)
+
+bench-objects: objects-server
+objects-server:
+	@sh tests/deps.sh $(RUN_DEPS) $(OBJECTS_DEPS)
+	@sh tests/objects/install.sh $B/seaweedfs
 
 .PHONY: check-arm64
 check-arm64:

@@ -2,7 +2,9 @@
 # shellcheck shell=bash
 #
 #	world 3; start_store  the server is host $STORE of that world, with a bucket
-#	kill_store            by KILL; start_store brings it back with its objects
+#	kill_store            by KILL; start_store brings it back with its objects, but
+#	                      it then takes no new ones for 15 s
+#	store_away, store_back  it refuses all connections meanwhile
 #	cut N "$STORE"        node N cannot reach it
 #	use_store N...        give these nodes the section "objects"; before start.
 #	                      $objects_conf is added to it, and $PREFIX is its prefix
@@ -52,12 +54,13 @@ s3_put() { s3_curl "/$PREFIX/$1" -T "$2"; }
 s3_delete() { s3_curl "/$PREFIX/$1" -X DELETE; }
 
 # curl signs the query as it stands, so it must be sorted and encoded.
+# shellcheck disable=SC2120 # the argument is optional
 s3_list() { # [start]
 	local page names after='' start=$PREFIX/${1:-}
 	while :; do
 		page=$(s3_curl "?list-type=2&prefix=${start//\//%2F}$after") || return 1
 		names=$(grep -oP '(?<=<Key>)[^<]*' <<<"$page") || return 0
-		echo "$names" | sed "s|^$PREFIX/||"
+		grep -oP "^$PREFIX/\K.*" <<<"$names"
 		[[ $page == *'<IsTruncated>true'* ]] || return 0
 		after=${names##*$'\n'}
 		after="&start-after=${after//\//%2F}"
@@ -77,6 +80,7 @@ prepare_store() {
 }
 
 store_works() {
+	! s3_curl /probe --max-time 2 || return 0
 	s3_curl "" -I --max-time 2 || s3_curl "" -X PUT --max-time 2 || return 1
 	s3_curl /probe -T "$W/store/s3.json" --max-time 2 && s3_curl /probe --max-time 2
 }
@@ -84,7 +88,6 @@ store_works() {
 start_store() {
 	local p=$STORE_PORTS
 	[ -d "$W/store" ] || prepare_store
-	rm -rf "$W/store/m$p" # with its Raft state, the master waits 15 s for an election
 	(cd "$W/store" && exec nsenter --net="/run/netns/$NS-hub" "$WEED" server -dir=. \
 		-ip=127.0.0.1 -master.telemetry=false -master.peers=none \
 		-master.volumeSizeLimitMB="${VOLUME_MB:-64}" -volume.max=1000 \
@@ -111,6 +114,19 @@ kill_store() {
 		rm -f /tmp/seaweedfs-*-"$port".sock
 	done
 }
+
+store_away() {
+	in_hub nft -f - <<-EOF
+		table inet away {
+			chain input {
+				type filter hook input priority 0;
+				iifname "br0" tcp dport 8333 reject with tcp reset
+			}
+		}
+	EOF
+}
+
+store_back() { in_hub nft delete table inet away; }
 
 end_with_store() {
 	local status=$?

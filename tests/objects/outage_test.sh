@@ -1,0 +1,65 @@
+#!/usr/bin/env bash
+# The store is away until the disks are full; later it loses and damages objects.
+# shellcheck source=tests/objects/files.sh
+. "$(dirname "$0")/files.sh"
+needs_fuse
+
+BYTES=2000000
+
+fill_disks() {
+	for ((written = 0; written < 64; written++)); do
+		content "fill$written" $BYTES |
+			dd of="$W/mnt/fill$written" bs=1M conv=fsync status=none 2>"$W/refused" || return 0
+	done
+	return 1
+}
+holds_filling() { # N
+	local i
+	for ((i = 0; i < written; i++)); do holds "$1" "/fill$i" $BYTES || return 1; done
+}
+gives_eio() { ! cat "$W/mnt/$1" 2>"$W/refused" >/dev/null && grep -q 'Input/output' "$W/refused"; }
+names_file() { status_of 1 | grep -F "/$1"; }
+is_repaired() { objects_is 1 damaged_objects 0 && is_cold 1 && is_cold 2; }
+
+extra_conf='raft { segment = 8MiB }
+storage { reserve = 8MiB map = 1GiB }'
+world 3
+for n in 1 2 3; do small_disk $n 64m; done
+objects_conf='cache = 0' use_store 1 2
+use_store 3
+start 1 2 3
+start_store
+wait_until 60 serving && turn_on 1 && mount_tree "$W/n1/run/files.sock" "$W/mnt"
+ok "a cluster has a store, and only n3 has a cache" $?
+
+upload 3 /lost $BYTES >"$W/lost" && upload 3 /damaged $BYTES >"$W/damaged" &&
+	wait_until 20 for_each is_cold 1 2
+stop 3
+while read -r name; do s3_delete "$name"; done <"$W/lost"
+while read -r name; do
+	s3_get "$name" | tr a b >"$W/changed" && s3_put "$name" "$W/changed"
+done <"$W/damaged"
+wait_until 60 serving && gives_eio lost && gives_eio damaged
+ok "a missing and a damaged object give EIO" $?
+wait_until 20 for_each names_file lost damaged
+ok "the status names their files" $?
+start 3
+wait_until 30 is_repaired
+ok "both are repaired from the copies of a node that comes back" $?
+stop 3
+wait_until 60 serving && is_file "$W/mnt/lost" $BYTES && holds 2 /damaged $BYTES
+ok "and are read from the store again" $?
+start 3
+
+wait_until 60 serving && upload 3 /cached $BYTES >/dev/null && store_away &&
+	holds 3 /cached $BYTES && holds 1 /cached $BYTES
+ok "while the store is away, cached data is read, also from a peer" $?
+fill_disks && grep -q 'No space left' "$W/refused" && [ "$written" -gt 3 ]
+ok "writers go on for $written files, and then get ENOSPC" $?
+for_each holds_filling 1 2 3 && holds 3 /cached $BYTES
+ok "all that was written and cached stays readable" $?
+store_back
+wait_until 30 for_each is_cold 1 2 && wait_until 20 put_file 1 /after $((4 * BYTES))
+ok "when the store is back, the data is uploaded and writers go on" $?
+for_each holds_filling 1 2 3 && holds 2 /after $((4 * BYTES))
+ok "nothing is lost" $?
