@@ -11,7 +11,7 @@
 #	small_disk N SIZE     the node's data directory is a tmpfs; before start
 #	loop_disk N SIZE      the same with ext4 in a file, for larger sizes
 #	objects N ARGS...     `raftfs objects` at node N
-#	objects_field N NAME  a value of `raftfs objects status --json`
+#	objects_field N NAME  that node's value in `raftfs objects status --json`
 #	objects_is N NAME VALUE
 #	turn_on N             and wait until all running nodes reach the store
 #	all_uploaded N        no data waits
@@ -169,7 +169,7 @@ objects() { # N args...
 }
 
 objects_field() { # N name
-	objects "$1" status --json | grep -oP "\"$2\": *\"?\\K[^\",}]*"
+	objects "$1" status --json | jq -r ".nodes[] | select(.name == \"n$1\").objects.$2"
 }
 
 objects_is() { [ "$(objects_field "$1" "$2")" = "$3" ]; } # N name value
