@@ -18,7 +18,8 @@ holds_filling() { # N
 	for ((i = 0; i < written; i++)); do holds "$1" "/fill$i" $BYTES || return 1; done
 }
 gives_eio() { ! cat "$W/mnt/$1" 2>"$W/refused" >/dev/null && grep -q 'Input/output' "$W/refused"; }
-names_file() { status_of 1 | grep -F "/$1"; }
+# The read waits for n3, which may have a copy.
+is_reported() { ! rfs 1 -t 1 cat "/$1" && objects 1 damaged | grep -F "/$1"; }
 is_repaired() { objects_is 1 damaged_objects 0 && is_cold 1 && is_cold 2; }
 
 extra_conf='raft { segment = 8MiB }
@@ -39,10 +40,8 @@ while read -r name; do s3_delete "$name"; done <"$W/lost"
 while read -r name; do
 	s3_get "$name" | tr a b >"$W/changed" && s3_put "$name" "$W/changed"
 done <"$W/damaged"
-wait_until 60 serving && gives_eio lost && gives_eio damaged
-ok "a missing and a damaged object give EIO" $?
-wait_until 20 for_each names_file lost damaged
-ok "the status names their files" $?
+wait_until 60 serving && wait_until 20 for_each is_reported lost damaged
+ok "reads find a missing and a damaged object, and their files are listed" $?
 start 3
 wait_until 30 is_repaired
 ok "both are repaired from the copies of a node that comes back" $?
@@ -63,3 +62,9 @@ wait_until 30 for_each is_cold 1 2 && wait_until 20 put_file 1 /after $((4 * BYT
 ok "when the store is back, the data is uploaded and writers go on" $?
 for_each holds_filling 1 2 3 && holds 2 /after $((4 * BYTES))
 ok "nothing is lost" $?
+
+sed -i 's/^objects {/& cache = 0/' "$W/n3/raftfs.conf"
+kill -HUP "${supervisor_pid[3]}"
+upload 1 /gone $BYTES >"$W/gone" && wait_until 20 for_each is_cold 1 2 3 &&
+	s3_delete "$(<"$W/gone")" && gives_eio gone
+ok "a missing object of which no node has a copy gives EIO" $?
