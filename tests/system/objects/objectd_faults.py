@@ -90,7 +90,7 @@ def page(names: list[str], token: str = "") -> Answer:
 
 
 def passing_faults_are_retried(client: Client) -> None:
-    cut = (206, RANGE[1] | {"Content-Length": "10"}, b"short")
+    cut: Answer = (206, RANGE[1] | {"Content-Length": "10"}, b"short")
     play(error(503, "SlowDown"), (500, {}, b""), cut, RANGE)
     assert expect(client.call(GET, "a", 10, 10)).data == CONTENT[10:20]
     assert len(seen) == 4 and seen[0][0] == "/bucket/pre/fix/a"
@@ -181,7 +181,7 @@ def a_skewed_clock_is_corrected(client: Client) -> None:
     play((403, {"Date": formatdate(theirs, usegmt=True)},
           error(403, "RequestTimeTooSkewed")[2]), RANGE)
     expect(client.call(GET, "a", 10, 10))
-    dates = seen[1][1].get_all("X-Amz-Date", [])
+    dates: list[str] = seen[1][1].get_all("X-Amz-Date", [])
     assert len(dates) == 1, dates
     assert abs(calendar.timegm(time.strptime(dates[0], "%Y%m%dT%H%M%SZ")) - theirs) < 900
     a_listing_passes_empty_pages(client)
