@@ -199,7 +199,7 @@ void http_start(struct http *http, struct http_transfer *transfer,
 		DL_APPEND(http->unresolved, transfer);
 }
 
-struct http *http_new(struct ev_loop *loop)
+struct http *http_client_new(struct ev_loop *loop)
 {
 	struct http *http = calloc(1, sizeof(*http));
 

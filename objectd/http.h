@@ -22,7 +22,7 @@ struct http_transfer {
 };
 
 /* It lasts as long as the process. */
-struct http *http_new(struct ev_loop *loop);
+struct http *http_client_new(struct ev_loop *loop);
 
 /* The URL begins with "http://" or "https://" and has no user. */
 void http_start(struct http *http, struct http_transfer *transfer,

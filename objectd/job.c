@@ -1,4 +1,6 @@
-/*	PUT:  worker: encrypt, hash  ->  S3
+/* The steps of a call.
+ *
+ *	PUT:  worker: encrypt, hash  ->  S3
  *	GET:  S3, whole blocks  ->  worker: decrypt
  */
 #include "objectd/job.h"
@@ -141,8 +143,8 @@ static void choose_range(struct job *job)
 	request->data = job->block = take_block(request->bytes);
 }
 
-void job_start(struct job *job, struct s3 *s3, struct work_pool *workers,
-	       void (*done)(struct job *job))
+void job_perform(struct job *job, struct s3 *s3, struct work_pool *workers,
+		 void (*done)(struct job *job))
 {
 	job->s3 = s3;
 	job->workers = workers;

@@ -35,8 +35,8 @@ struct job {
 struct job *job_new(const DistributedFs__ObjectRequest *asked, int fd);
 
 /* done is called once, from the loop. */
-void job_start(struct job *job, struct s3 *s3, struct work_pool *workers,
-	       void (*done)(struct job *job));
+void job_perform(struct job *job, struct s3 *s3, struct work_pool *workers,
+		 void (*done)(struct job *job));
 
 /* Both are for a job that does not run. */
 void job_fail(struct job *job, enum rfs_err err, const char *reason);

@@ -82,7 +82,7 @@ static bool start(void)
 	ev_signal_init(&life.terminated, on_terminated, SIGTERM);
 	ev_signal_start(life.loop, &life.terminated);
 	configure();
-	return service_start(life.loop);
+	return service_open(life.loop);
 }
 
 static void run(void)

@@ -2,7 +2,7 @@
 #ifndef RAFTFS_OBJECTD_OUTCOME_H
 #define RAFTFS_OBJECTD_OUTCOME_H
 
-#include "objectd/s3.h"
+#include "objectd/request.h"
 
 /* Marks an encrypted object, for a reader that has no key. */
 #define OUTCOME_CIPHER_HEADER "x-amz-meta-raftfs-cipher"

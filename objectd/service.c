@@ -108,7 +108,7 @@ static void advance_lane(struct lane *lane, struct work_pool *workers)
 		job = DL_SHIFT(lane->waiting);
 		if (is_wanted) {
 			lane->room--;
-			job_start(job, &service.s3, workers, on_done);
+			job_perform(job, &service.s3, workers, on_done);
 		} else {
 			job_fail(job, RFS_ERR_TIMEDOUT,
 				 "the store is too slow: earlier requests "
@@ -226,10 +226,10 @@ bool service_configure(const struct config_objects *config)
 	return is_good;
 }
 
-bool service_start(struct ev_loop *loop)
+bool service_open(struct ev_loop *loop)
 {
 	service.s3.loop = loop;
-	service.s3.http = http_new(loop);
+	service.s3.http = http_client_new(loop);
 	service.put_workers = work_pool_new(loop, 2);
 	service.get_workers = work_pool_new(loop, 2);
 	return service.put_workers != NULL && service.get_workers != NULL;

@@ -6,7 +6,7 @@
 #include "objectd/s3.h"
 
 /* Starts threads. False: logged. */
-RFS_MUST_USE bool service_start(struct ev_loop *loop);
+RFS_MUST_USE bool service_open(struct ev_loop *loop);
 /* Ends the threads; calls under way get no reply. */
 void service_stop(void);
 

@@ -5,7 +5,7 @@
 #ifndef RAFTFS_OBJECTD_SIGN_H
 #define RAFTFS_OBJECTD_SIGN_H
 
-#include "objectd/s3.h"
+#include "objectd/request.h"
 
 /* Returns the value of Authorization, which the caller frees.
  *

@@ -148,7 +148,7 @@ bool trial_run(const struct config_objects *config)
 	trial.s3.config = *config;
 	trial.s3.loop = ev_loop_new(EVFLAG_NOENV);
 	CHECK(trial.s3.loop != NULL);
-	trial.s3.http = http_new(trial.s3.loop);
+	trial.s3.http = http_client_new(trial.s3.loop);
 	randombytes_buf(trial.content, PROBE_BYTES);
 	snprintf(trial.name, sizeof(trial.name), "probe-%08x%08x",
 		 randombytes_random(), randombytes_random());

@@ -100,8 +100,8 @@ def only_no_such_key_means_missing(client: Client) -> None:
     play(error(404, "NoSuchKey"))
     expect(client.call(GET, "a", 10, 10), NOENT)
     expect(client.call(DELETE, "a"))
-    for answer in (error(404, "NoSuchBucket"), error(403, "AccessDenied"),
-                   (404, {}, b"<html>Not found</html>")):
+    of_proxy: Answer = (404, {}, b"<html>Not found</html>")
+    for answer in (error(404, "NoSuchBucket"), error(403, "AccessDenied"), of_proxy):
         play(answer)
         assert "secret" not in expect(client.call(GET, "a", 10, 10), IO).reason
         expect(client.call(DELETE, "a"), IO)
