@@ -5,9 +5,12 @@
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
 
+EIO='storage I/O failed'
+
 ask() { in_node 1 "$B/raftfs" -c "$W/n1/raftfs.conf" "$@"; }
 says() { ask "${@:2}" 2>&1 | tee -a "$W/said" >"$W/last"; grep -q "$1" "$W/last"; } # pattern args...
 is_evicted() { says 'objects: 2.0 MiB stored, 0 B cached, 0 B waiting' df; }
+shows() { says "\"$1\":$2" objects --json; } # key value
 
 extra_conf='raft { segment = 8MiB }
 storage { reserve = 8MiB map = 1GiB }'
@@ -28,15 +31,15 @@ ok "df, status and metrics say nothing of a store that is off" $?
 	says '^raftfs_objects_stored_bytes{node="n1"} 2097152$' metrics
 ok "they show the stored, cached and waiting bytes when it is on" $?
 
-for name in $(s3_list | grep /data/); do s3_delete "$name"; done
+for name in $(s3_list "" | grep /data/); do s3_delete "$name"; done
 ask put "$W/file" /sound 2>/dev/null
-says 'nput/output' cat '/a/b/lost one' && says 'nput/output' cat --at "then" /old
+says "$EIO" cat '/a/b/lost one' && says "$EIO" cat --at "then" /old
 ok "data of a deleted object gives EIO" $?
 expect_fault OBJECTS_DAMAGED ''
 wait_until 20 says "files:  '/a/b/lost one' /.raftfs/snapshots/then/old$" status &&
 	[ "$(ask objects damaged)" = $'/a/b/lost one\n/.raftfs/snapshots/then/old' ]
 ok "the fault and objects damaged name the file, and the one of a snapshot" $?
-ask rm -r /a && ask snapshot remove "then" && wait_until 20 objects_is 1 damaged_objects 0
+ask rm -r /a && ask snapshot remove "then" && wait_until 20 shows damaged_objects 0
 ok "the fault ends when they are removed" $?
 
 stop 1
@@ -44,8 +47,8 @@ mv "$W/n1/data" "$W/n1/original" && mkdir "$W/n1/data" && small_disk 1 64m &&
 	cp -a "$W/n1/original/." "$W/n1/data"
 start 1
 expect_fault OBJECTS_FORKED ''
-says 'gone for good' objects adopt && objects_is 1 forked true &&
-	says 'belong to this cluster' objects adopt --force && objects_is 1 forked false
+says 'gone for good' objects adopt && shows forked true &&
+	says 'belong to this cluster' objects adopt --force && shows forked false
 ok "adopt needs --force" $?
 
 kill_store
@@ -59,4 +62,3 @@ wait "$writer"
 says fault status --json && says fault objects --json && says objects_ metrics &&
 	! grep -rqsF "$SECRET_KEY" "$W/said" "$W"/n1/*log "$W/n1/run"
 ok "no output, log or history has the secret key" $?
-finish
