@@ -15,7 +15,7 @@
  * For a chunk in the object store, the connected peers get a short time, and
  * then the store is asked. If the store fails or is slow, the search among the
  * peers goes on as above. Readers get such a chunk before it is on this disk.
- * If it is not written at all, it stays in memory for a while.
+ * If it is read ahead, or not written at all, it stays in memory for a while.
  *
  * A file of many small writes may need a hundred thousand chunks for one read:
  * only so many are asked for at a time, and the others wait in order.
@@ -137,6 +137,7 @@ struct fetch {
 };
 
 static void ask_on(struct job *job);
+static void keep_in_memory(struct job *job);
 
 static struct job *job_of_put(struct put *put)
 {
@@ -243,7 +244,11 @@ static void on_stored(struct put *put)
 	if (put->chunk.err != RFS_ERR_OK)
 		log_warn("fetch: chunk %016" PRIx64 " not kept: %s", job->chunk,
 			 rfs_err_text(put->chunk.err));
-	end_job(job, RFS_ERR_OK);
+	/* A small cache may evict it before its reader has come. */
+	if (job->is_ahead && !job->must_keep)
+		keep_in_memory(job);
+	else
+		end_job(job, RFS_ERR_OK);
 }
 
 static void write_chunk(struct job *job)
