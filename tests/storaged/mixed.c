@@ -14,6 +14,7 @@
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/snapshot/past.h"
+#include "tests/storaged/testcatalog.h"
 
 #define SECOND_NS     INT64_C(1000000000)
 #define WINDOW_BYTES  4096u /* of compaction */
@@ -430,6 +431,14 @@ static void draw_invitation(struct mixed *m, struct command *c)
 		c->lease_ns = 600 * SECOND_NS;
 }
 
+static void draw_order(struct mixed *m, struct command *c)
+{
+	struct kv kv = testfs_begin_read(m->fs);
+
+	testcatalog_draw(&kv, &m->prng, c, m->data);
+	testfs_end_read(m->fs);
+}
+
 static void draw_batch(struct mixed *m, struct command *c);
 
 static const struct choice {
@@ -497,6 +506,8 @@ static const struct choice {
 	{COMMAND_LEASE, 2, draw_lease},
 	{COMMAND_LEASE_RETURN, 6, draw_lease},
 	{COMMAND_LEASE_BREAK, 8, draw_other},
+	{COMMAND_CATALOG, 6, draw_order},
+	{COMMAND_OBJECT, 14, draw_order},
 };
 
 static const struct choice *choose(struct mixed *m)

@@ -13,6 +13,7 @@
 
 #include "storaged/core/session/orphans.h"
 #include "storaged/core/record/deferred.h"
+#include "tests/storaged/testcatalog.h"
 
 #define LEASE_NS INT64_C(30000000000)
 #define STEP_NS	 INT64_C(1000)
@@ -720,5 +721,6 @@ void testfs_check(struct testfs *fs)
 	kv = testfs_begin_read(fs);
 	check_state(&kv);
 	check_chunks(fs, &kv);
+	testcatalog_check(&kv);
 	testfs_end_read(fs);
 }

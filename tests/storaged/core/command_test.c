@@ -59,6 +59,8 @@ static const enum command_op all_ops[] = {
 	COMMAND_MAKE_UNNAMED,
 	COMMAND_COPY,
 	COMMAND_ACCESSED,
+	COMMAND_CATALOG,
+	COMMAND_OBJECT,
 };
 #define OPS (sizeof(all_ops) / sizeof(all_ops[0]))
 
@@ -148,6 +150,15 @@ static void make_sound(enum command_op op, struct command *command)
 	case COMMAND_EXPIRE_GRANT:
 	case COMMAND_SETTLE:
 		command->target = 65;
+		break;
+	case COMMAND_CATALOG:
+	case COMMAND_OBJECT:
+		command->node = command->op == COMMAND_CATALOG ? 2 : 0;
+		command->flags = 4;
+		command->target = 65;
+		command->offset = 66;
+		command->length = 67;
+		command->data = testfs_text("twelve bytes");
 		break;
 	case COMMAND_SECRET:
 		command->data = testfs_text("sixteen bytes is");
@@ -431,6 +442,8 @@ static void a_command_has_the_format_that_brought_it(void **state)
 		if (all_ops[i] >= COMMAND_LEASE &&
 		    all_ops[i] <= COMMAND_LEASE_BREAK)
 			version = COMMAND_VERSION_LEASES;
+		if (all_ops[i] >= COMMAND_CATALOG)
+			version = COMMAND_VERSION_OBJECTS;
 		assert_int_equal(image[0], version);
 		image[0] = version == 1 ? 2 : 1;
 		assert_int_equal(command_decode(image, bytes, &out),

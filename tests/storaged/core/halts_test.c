@@ -15,8 +15,9 @@
 #include "storaged/core/record/reservation.h"
 #include "storaged/core/session/locks.h"
 #include "tests/storaged/mixed.h"
+#include "tests/storaged/testcatalog.h"
 
-#define SEEDS	    8u
+#define SEEDS	    12u
 #define STEPS	    1200u
 #define CHECK_STEPS 100u
 #define IDLE_MAX    2000u /* entries that all deferred work may take */
@@ -185,6 +186,21 @@ static bool has_work(struct mixed *m)
 	       testfs_state(m->fs).trash_count;
 }
 
+static void turn_store_off(struct mixed *m)
+{
+	for (uint32_t steps = 0;; steps++) {
+		struct kv kv = testfs_begin_read(m->fs);
+		struct command order;
+		const bool is_on = testcatalog_next_to_off(&kv, &order);
+
+		testfs_end_read(m->fs);
+		if (!is_on)
+			return;
+		assert_in_range(steps, 0, IDLE_MAX);
+		assert_int_equal(testfs_apply(m->fs, &order), RFS_ERR_OK);
+	}
+}
+
 static void remove_all(struct mixed *m)
 {
 	uint64_t n;
@@ -224,7 +240,8 @@ static void check_nothing_is_left(struct mixed *m)
 			assert_int_equal(key_first_number(key.data),
 					 INODE_ROOT);
 		else if (kind != KEY_META && kind != KEY_SECRET &&
-			 kind != KEY_QUOTA && kind != KEY_INVITATION)
+			 kind != KEY_QUOTA && kind != KEY_INVITATION &&
+			 kind != KEY_CATALOG)
 			fail_msg("a record of kind %c is left", kind);
 	}
 	testfs_end_read(m->fs);
@@ -247,6 +264,7 @@ static void play(struct mixed_counts *counts)
 			check_all(m);
 	}
 	remove_all(m);
+	turn_store_off(m);
 	check_nothing_is_left(m);
 	mixed_free(m);
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/cli/admin/log_format.h"
+#include "storaged/core/objects/orders.h"
 
 static struct bytes text_of(const char *text)
 {
@@ -131,6 +132,26 @@ static void sessions_and_grants_have_words_too(void **state)
 		     "release 4");
 }
 
+static void orders_of_the_object_store_are_named(void **state)
+{
+	struct command c = {
+		.op = COMMAND_CATALOG, .flags = ORDERS_PIN, .node = 2};
+
+	(void)state;
+	assert_words(c, "object store: pin, node 2");
+	c.flags = 15;
+	assert_words(c, "object store: ?, node 2");
+	c.op = COMMAND_OBJECT;
+	c.target = 9;
+	assert_words(c, "object 9 ?");
+	c.flags = ORDERS_STORE;
+	c.length = 100;
+	c.data = text_of("twelve bytes");
+	assert_words(c, "object 9 stored: 100 bytes, 1 chunks");
+	c.flags = ORDERS_BEGIN;
+	assert_words(c, "checkpoint begins");
+}
+
 static void every_command_has_a_description(void **state)
 {
 	char text[LOG_FORMAT_BYTES];
@@ -158,6 +179,7 @@ int main(void)
 		cmocka_unit_test(the_longest_names_fit),
 		cmocka_unit_test(changes_say_how_much_and_where),
 		cmocka_unit_test(sessions_and_grants_have_words_too),
+		cmocka_unit_test(orders_of_the_object_store_are_named),
 		cmocka_unit_test(every_command_has_a_description),
 	};
 
