@@ -33,6 +33,7 @@ static void tell_of_node(struct owner *owner, const struct catalog *catalog)
 	     clock_raw_ns() - owner->pinned_raw_ns > ORDERS_PIN_NS / 5)) {
 		command.flags = ORDERS_PIN;
 		command.offset = pin;
+		command.length = state_applied(deps->state);
 		if (reach_order(deps, &owner->telling, &command))
 			owner->pinned_raw_ns = clock_raw_ns();
 	} else if (node == NULL || node->home == 0) {

@@ -36,7 +36,8 @@ enum orders_catalog {
 	 */
 	ORDERS_HOME = 8,
 	/* [node, offset: a log index] Keep the objects of that state for
-	 * ORDERS_PIN_NS; 0: no longer. */
+	 * ORDERS_PIN_NS; 0: no longer, and length is the log index that the
+	 * node has applied. STALE: the pin is not older than that. */
 	ORDERS_PIN = 9,
 	/* [offset: a log index at which no other cluster used the folder] Drop
 	 * old checkpoints, and move the horizon as far as it may go. */

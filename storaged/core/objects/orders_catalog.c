@@ -57,6 +57,8 @@ static enum rfs_err note_node(struct apply *a, struct catalog *catalog)
 	if (command->flags == ORDERS_RETURNED) {
 		node->has_returned = true;
 	} else if (command->flags == ORDERS_PIN) {
+		if (command->offset == 0 && node->pin_index >= command->length)
+			return RFS_ERR_STALE;
 		node->pin_index = command->offset;
 		node->pin_until_ns = units_add_sat(a->ts_ns, ORDERS_PIN_NS);
 	} else if (node->home == 0) {

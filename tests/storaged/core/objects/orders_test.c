@@ -323,7 +323,12 @@ static void a_pin_keeps_objects_until_it_ends_or_expires(void **state)
 	struct testfs *fs = *state;
 
 	for (int expires = 0; expires < 2; expires++) {
-		OK(ORDER(fs, PIN, .node = 2, .offset = fs->index));
+		const uint64_t pin = fs->index;
+
+		OK(ORDER(fs, PIN, .node = 2, .offset = pin));
+		/* The end of an earlier pin comes late. */
+		assert_int_equal(ORDER(fs, PIN, .node = 2, .length = pin),
+				 RFS_ERR_STALE);
 		const uint64_t id = dead_object(fs);
 
 		add_checkpoints(fs, CATALOG_CHECKPOINTS);

@@ -1,0 +1,23 @@
+"""Rules O1 to O6 of the object store."""
+
+CATALOG = 'storaged/core/objects/catalog.c'
+ORDERS = 'storaged/core/objects/orders_catalog.c'
+OBJECT = 'storaged/core/objects/orders_object.c'
+
+MUTANTS = {
+    'objects-evict-damaged': (CATALOG, '!object.is_damaged &&', ''),
+    'objects-evict-returning': (CATALOG, '&& catalog.mode == CATALOG_ON;', ';'),
+    'objects-store-abandoned': (OBJECT, 'if (open->life == CATALOG_DEAD ||', 'if ('),
+    'objects-abandon-stored': (OBJECT, 'if (old.life == CATALOG_OPEN)', 'if (old.life != CATALOG_DEAD)'),
+    'objects-delete-alive': (CATALOG, 'return object->life == CATALOG_DEAD &&', 'return'),
+    'objects-delete-early': (CATALOG, '&& object->dead_index <= catalog->horizon', ''),
+    'objects-pass-checkpoints': (ORDERS, 'horizon = MIN(horizon, oldest);', '(void)oldest;'),
+    'objects-begin-behind': (OBJECT, 'object.covers < catalog->horizon', 'false'),
+    'objects-pass-pin': (ORDERS, 'horizon = MIN(horizon, node->pin_index);', ';'),
+    'objects-late-unpin': (ORDERS, 'node->pin_index >= command->length', 'false'),
+    'objects-delete-foreign': (CATALOG, '&& catalog_owns(catalog, object) &&', '&&'),
+    'objects-empty-early': (ORDERS, 'node == NULL || !node->has_returned', 'node == NULL'),
+    'objects-old-return': (ORDERS, 'catalog->nodes[i].has_returned = false;', ';'),
+}
+
+ASKED = dict.fromkeys(MUTANTS, 'storaged/core/objects/orders_test')
