@@ -153,6 +153,8 @@ $B/tests/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
 $B/tests/raftd/compaction_test: LIBS += -Wl,--wrap=realloc
 $B/tests/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 # This one runs the work of threads by itself.
+$B/tests/storaged/objects/eviction_test: LIBS += \
+	-Wl,--wrap=reach_is_good,--wrap=reach_confirm,--wrap=disk_free_bytes
 $B/tests/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit
 
 # Load programs for benchmarks and system tests: one file, one program.

@@ -6,13 +6,14 @@
 #include <cmocka.h>
 
 #include <stdio.h>
-#include <sys/statvfs.h>
 
 #include "common/os/work.h"
 #include "storaged/core/objects/orders.h"
 #include "storaged/counters.h"
 #include "storaged/objects/cache.h"
 #include "storaged/store/chunks.h"
+#include "storaged/store/disk.h"
+#include "tests/sim/daemon/replace.h"
 #include "tests/storaged/statedir.h"
 
 #define GENERATION 7u
@@ -34,26 +35,27 @@ struct fixture {
 static bool store_answers;
 static bool store_is_silent; /* and no look has failed yet */
 
-/* In place of reach.c, which would ask objectd. */
-bool reach_is_good(const struct reach *reach)
+REPLACE(reach_is_good, is_good);
+REPLACE(reach_confirm, confirm);
+REPLACE(disk_free_bytes, large_disk);
+
+bool is_good(const struct reach *reach)
 {
 	(void)reach;
 	return store_answers;
 }
 
-bool reach_confirm(struct reach *reach)
+bool confirm(struct reach *reach)
 {
 	(void)reach;
 	return !store_is_silent;
 }
 
-/* The host's disk must not matter: this one is large and empty. */
-int fstatvfs(int fd, struct statvfs *st)
+/* The free space of the host must not matter. */
+uint64_t large_disk(int fd)
 {
 	(void)fd;
-	*st = (struct statvfs){
-		.f_frsize = MIB, .f_blocks = MIB, .f_bavail = MIB};
-	return 0;
+	return MIB * MIB;
 }
 
 static void order(struct fixture *f, struct command command)
