@@ -62,14 +62,8 @@ umount "$W/mnt"
 # The store takes an object, but the leader dies before the log records that.
 leader=$(await_leader 1)
 other=$((leader % 3 + 1))
-in_hub nft -f - <<-EOF
-	table inet mute {
-		chain output {
-			type filter hook output priority 0;
-			ip daddr 10.77.7.$leader tcp flags & psh != 0 drop
-		}
-	}
-EOF
+success=0x$(printf 'HTTP/1.1 200' | od -An -tx1 | tr -d ' ')
+in_node "$leader" nft add rule inet cut loss tcp sport 8333 @ih,0,96 "$success" drop
 put_file "$other" /late $BYTES && wait_until 10 has_new_object && ! all_uploaded "$other"
 ok "an object is in the bucket, but its uploader gets no answer" $?
 crash "$leader"

@@ -18,7 +18,7 @@
 content() { # name bytes
 	head -c "$2" /dev/zero |
 		openssl enc -aes-128-ctr -iv 00000000000000000000000000000000 \
-			-K "$(md5sum <<<"${1##*/}" | head -c 32)"
+			-K "$(md5sum <<<"${1##*/}" | head -c 32)" 2>/dev/null
 }
 
 put_file() { content "$2" "$3" | rfs "$1" put - "$2"; }

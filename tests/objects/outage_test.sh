@@ -22,10 +22,11 @@ gives_eio() { ! cat "$W/mnt/$1" 2>"$W/refused" >/dev/null && grep -q 'Input/outp
 is_reported() { ! rfs 1 -t 1 cat "/$1" && objects 1 damaged | grep -F "/$1"; }
 is_repaired() { objects_is 1 damaged_objects 0 && is_cold 1 && is_cold 2; }
 
+# The reserve is four segments of the log, as by default.
 extra_conf='raft { segment = 8MiB }
-storage { reserve = 8MiB map = 1GiB }'
+storage { reserve = 32MiB map = 1GiB }'
 world 3
-for n in 1 2 3; do small_disk $n 64m; done
+for n in 1 2 3; do small_disk $n 104m; done
 objects_conf='cache = 0' use_store 1 2
 use_store 3
 start 1 2 3
