@@ -81,6 +81,7 @@ short_computes() {
 		[ "$linter" = lint-c ] || compute step "$linter" "${MAKE[@]}" "$linter"
 	done
 	compute tally sim "$B/raftfs-sim" --seeds 40
+	compute tally sim-objects "$B/raftfs-sim" --scenario objects --seeds 12
 	compute tally clocksim "$B/raftfs-clocksim" --check --seeds 1
 	compute tally replay "${MAKE[@]}" replay
 	compute step pure "${MAKE[@]}" pure

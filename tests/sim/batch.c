@@ -33,6 +33,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_LOCKS] = "locks",
 	[SCENARIO_DELEGATIONS] = "delegations",
 	[SCENARIO_LEASES] = "leases",
+	[SCENARIO_OBJECTS] = "objects",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)
@@ -52,7 +53,7 @@ static struct sim_options options_of(const struct batch *batch, uint64_t seed)
 	else if (seed % 6 == 1 && !options.record) /* they have no trace */
 		options.scenario = (enum sim_scenario)(
 			SCENARIO_FILES +
-			seed / 6 % (SCENARIO_COUNT - SCENARIO_FILES));
+			seed / 6 % (SCENARIO_OBJECTS - SCENARIO_FILES));
 	/* A node with the real storaged costs much more. */
 	if (!batch->nodes && options.scenario >= SCENARIO_FILES)
 		options.node_count = seed % 5 == 0 ? 5 : 3;
@@ -184,6 +185,13 @@ static void run_all(struct batch *batch, struct sim_result *scratch)
 		reap(batch, scratch);
 }
 
+/* The scenario `objects` is not among the mixed seeds. */
+static bool is_due_of_objects(const struct batch *batch, uint32_t row)
+{
+	return batch->scenario == SCENARIO_OBJECTS && batch->started >= 10 &&
+	       row >= COVER_OBJECT_CHUNKS && row <= COVER_CHUNKS_EVICTED;
+}
+
 /* Essential rows must have happened at least once in a set of mixed seeds
  * large enough to expect them. */
 static bool sum_up(const struct batch *batch)
@@ -206,7 +214,8 @@ static bool sum_up(const struct batch *batch)
 			total += batch->results[i].coverage[row];
 		printf("covered %12llu  %s\n", (unsigned long long)total,
 		       rows[row].text);
-		if (total == 0 && rows[row].essential && demanding) {
+		if (total == 0 && ((rows[row].essential && demanding) ||
+				   is_due_of_objects(batch, row))) {
 			printf("never exercised: %s\n", rows[row].text);
 			complete = false;
 		}

@@ -63,6 +63,12 @@ static void draw_config(struct world *world, struct config *config)
 		world_between(world, 5, 20) * NS_PER_SEC;
 	config->storage.clients = config->storage.flight = ample;
 	config->storage.sessions = config->storage.open_files = ample;
+	if (world->options.scenario == SCENARIO_OBJECTS)
+		config->objects = (struct config_objects){
+			.endpoint = "simulated",
+			.cache_bytes = 1,
+			.checkpoint_interval_ns = 2 * NS_PER_SEC,
+		};
 }
 
 void daemons_init(struct world *world)

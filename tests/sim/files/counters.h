@@ -14,6 +14,10 @@
 	X(FILE_DEPOSALS, "leaders deposed while sessions were opened", true)   \
 	X(FILE_GARBLINGS, "uploads garbled beside a blocked peer", true)       \
 	X(FILE_COMPACTIONS, "files compacted amid faults", false)              \
+	X(OBJECT_CHUNKS, "chunks found in the object store", false)            \
+	X(OBJECTS_ABANDONED, "uploads of objects abandoned", false)            \
+	X(OBJECTS_DELETED, "deletions of objects checked", false)              \
+	X(CHUNKS_EVICTED, "evictions of chunks checked", false)                \
 	X(CHUNKS_UPLOADED, "uploaded chunks found on a majority", true)        \
 	X(CHUNKS_DELETED, "deletions of chunks checked", true)
 

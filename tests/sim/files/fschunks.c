@@ -8,9 +8,13 @@
 
 #include "common/check.h"
 #include "common/pastino.h"
+#include "proto/object_name.h"
+#include "storaged/core/objects/orders.h"
 #include "storaged/core/query.h"
+#include "storaged/core/record/chunkmap.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/store/hash.h"
+#include "tests/sim/daemon/objectstore.h"
 #include "tests/sim/daemon/port.h"
 #include "tests/sim/node.h"
 
@@ -22,6 +26,7 @@ struct chunk {
 	uint32_t holders;     /* bits of the nodes that had a valid copy */
 	uint32_t listers;     /* and of those that have any copy */
 	bool is_new;
+	bool is_stored; /* in the object store */
 	uint8_t sha256[HASH_BYTES];
 };
 
@@ -33,6 +38,7 @@ struct ids {
 struct fschunks {
 	struct world *world;
 	bool has_new;
+	bool was_emptied; /* the object store, since the last inspection */
 	uint32_t count;
 	/* As they were at the last inspection. */
 	int64_t damaged_ns[SIM_NODES_MAX];
@@ -133,6 +139,57 @@ void fschunks_applied(struct fschunks *chunks, struct kv *kv, uint64_t index,
 			    index, effects->expired_chunk);
 }
 
+static void check_place(struct fschunks *chunks, struct kv *kv, uint64_t chunk)
+{
+	struct world *world = chunks->world;
+	char name[OBJECT_NAME_BYTES];
+	uint8_t sha256[HASH_BYTES] = {0};
+	struct catalog_object object;
+	struct catalog_place place;
+	struct query_chunk record;
+
+	CHECK(!chunkmap_chunk(kv, chunk, &record) &&
+	      !catalog_find(kv, chunk, &place, &object));
+	object_name_of(name, object.generation, false, object.id, object.salt);
+	const struct bytes content = objectstore_find(name);
+
+	if ((uint64_t)place.offset + record.bytes <= content.bytes)
+		hash_bytes(content.data + place.offset, record.bytes, sha256);
+	if (memcmp(sha256, record.sha256, HASH_BYTES) != 0)
+		world_violate(world, 0, "object-kept",
+			      "%s does not have chunk %016" PRIx64, name,
+			      chunk);
+	world_cover(world, COVER_OBJECT_CHUNKS);
+	find(chunks, chunk)->is_stored = true;
+}
+
+void fschunks_note_uploads(struct fschunks *all, struct kv *kv,
+			   const struct command *command,
+			   const struct machine_result *result)
+{
+	struct world *world = all->world;
+	uint64_t chunks[CATALOG_CHUNKS_MAX];
+	struct catalog_object object;
+
+	if (command->op == COMMAND_CATALOG && command->flags == ORDERS_EMPTY &&
+	    result->err == RFS_ERR_OK)
+		all->was_emptied = true;
+	if (command->op != COMMAND_OBJECT || result->err != RFS_ERR_OK)
+		return;
+	if (command->flags == ORDERS_ABANDON)
+		world_cover(world, COVER_OBJECTS_ABANDONED);
+	if (command->flags != ORDERS_STORE ||
+	    catalog_object(kv, command->target, &object) != RFS_ERR_OK)
+		return;
+	const uint32_t count = catalog_contents(kv, object.id, chunks);
+
+	for (uint32_t i = 0; i < count; i++)
+		if (chunkmap_chunk(kv, chunks[i],
+				   &(struct query_chunk){.refs = 0}) ==
+		    RFS_ERR_OK)
+			check_place(all, kv, chunks[i]);
+}
+
 /* --- the disks --- */
 
 static bool has_valid_copy(struct fschunks *chunks, uint32_t node,
@@ -151,7 +208,8 @@ static bool has_valid_copy(struct fschunks *chunks, uint32_t node,
 /* The log has the data of a packed chunk, so F1 is about the others. */
 static bool needs_majority(const struct chunk *chunk)
 {
-	return !chunk->freed_index && !(chunk->id & MACHINE_CHUNK_INLINE);
+	return !chunk->freed_index && !chunk->is_stored &&
+	       !(chunk->id & MACHINE_CHUNK_INLINE);
 }
 
 static void check_majority(struct fschunks *chunks, const struct chunk *chunk)
@@ -195,6 +253,10 @@ static void check_deletion(struct world *world, uint32_t node,
 {
 	const uint64_t checkpoint = port_node_checkpoint(world, node);
 
+	if (chunk->is_stored) {
+		world_cover(world, COVER_CHUNKS_EVICTED);
+		return;
+	}
 	world_cover(world, COVER_CHUNKS_DELETED);
 	world_trace(world, node + 1, "chunk %016" PRIx64 " is gone", chunk->id);
 	if (chunk->freed_index == 0 || chunk->freed_index > checkpoint)
@@ -247,14 +309,17 @@ void fschunks_inspect(struct fschunks *chunks)
 	for (uint32_t node = 0; node < chunks->world->node_count; node++)
 		inspect_node(chunks, node);
 	for (uint32_t i = 0; i < chunks->count; i++) {
-		const struct chunk *chunk = &chunks->list[i];
+		struct chunk *chunk = &chunks->list[i];
 
+		if (chunks->was_emptied && !chunk->freed_index)
+			chunk->is_stored = false;
 		if (needs_majority(chunk))
 			check_majority(chunks, chunk);
 		if (!chunk->freed_index || chunk->holders)
 			chunks->list[kept++] = *chunk;
 	}
 	chunks->count = kept;
+	chunks->was_emptied = false;
 }
 
 /* --- the end --- */

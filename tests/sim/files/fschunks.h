@@ -26,6 +26,12 @@ void fschunks_applied(struct fschunks *chunks, struct kv *kv, uint64_t index,
 		      const struct command *command,
 		      const struct machine_effects *effects);
 
+/* Then this. A chunk whose upload is recorded must be in the object store
+ * (object-kept). It needs no disk until the store is emptied. */
+void fschunks_note_uploads(struct fschunks *all, struct kv *kv,
+			   const struct command *command,
+			   const struct machine_result *result);
+
 /* The other functions need all committed entries to have been told. */
 
 /* Check the chunks that were named since the last call. */

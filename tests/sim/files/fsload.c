@@ -8,6 +8,7 @@
 #include "tests/sim/files/fsaims.h"
 #include "tests/sim/files/fsclient.h"
 #include "tests/sim/files/fsdraw.h"
+#include "tests/sim/files/fsobjects.h"
 
 #define USERS	 4
 #define QUIET_NS (18 * NS_PER_SEC)
@@ -113,6 +114,8 @@ static void *start(struct world *world)
 	load->chunks = fschunks_new(world);
 	load->order = fsorder_new(world, load->chunks);
 	load->aims = fsaims_new(world, load->order);
+	if (world->options.scenario == SCENARIO_OBJECTS)
+		fsobjects_start(world, load->order);
 	load->has_quiet_spells = world_chance(world, 0.5);
 	load->think_ns = world_between(world, 300, 900) * NS_PER_MS;
 	for (uint32_t i = 0; i < USERS; i++) {
@@ -186,7 +189,7 @@ static bool done(struct world *world, void *ctx)
 {
 	struct fsload *load = ctx;
 
-	if (fsaims_is_busy(load->aims))
+	if (fsaims_is_busy(load->aims) || !fsobjects_are_off(load->order))
 		return false;
 	for (uint32_t i = 0; i < USERS; i++)
 		if (fsclient_is_busy(load->users[i].client))

@@ -136,6 +136,7 @@ static void follow(struct fsorder *order, const struct fact *fact)
 	}
 	replica_begin_read(&order->replica, &kv);
 	fschunks_applied(order->chunks, &kv, fact->index, &command, &effects);
+	fschunks_note_uploads(order->chunks, &kv, &command, &result);
 	replica_end_read(&order->replica);
 }
 
@@ -148,6 +149,22 @@ const struct fs_tree *fsorder_present(struct fsorder *order)
 		follow(order, fact);
 	fschunks_check_new(order->chunks);
 	return order->versions[order->version_count - 1];
+}
+
+void fsorder_begin_read(struct fsorder *order, struct kv *kv)
+{
+	fsorder_present(order);
+	replica_begin_read(&order->replica, kv);
+}
+
+void fsorder_end_read(struct fsorder *order)
+{
+	replica_end_read(&order->replica);
+}
+
+struct world *fsorder_world(const struct fsorder *order)
+{
+	return order->world;
 }
 
 /* --- what clients see --- */

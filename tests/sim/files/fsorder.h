@@ -43,6 +43,11 @@ struct fsorder *fsorder_new(struct world *world, struct fschunks *chunks);
 /* Follow the log to its last committed entry. Returns the tree there. */
 const struct fs_tree *fsorder_present(struct fsorder *order);
 
+/* Read the state after the last committed entry. */
+void fsorder_begin_read(struct fsorder *order, struct kv *kv);
+void fsorder_end_read(struct fsorder *order);
+struct world *fsorder_world(const struct fsorder *order);
+
 /* Before the first attempt. The call is valid for the rest of the run. */
 struct fs_call *fsorder_begin(struct fsorder *order, const struct fs_op *op,
 			      uint64_t session, uint64_t seq);

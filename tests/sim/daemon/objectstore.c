@@ -1,0 +1,245 @@
+/* A sorted list of objects, and the requests under way. A seed has a process of
+ * its own, so the store is static. */
+#include "tests/sim/daemon/objectstore.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "common/list.h"
+#include "proto/control_server.h"
+#include "proto/object_name.h"
+#include "storaged/objects/bucket.h"
+#include "tests/sim/daemon/replace.h"
+#include "tests/sim/daemon/task.h"
+
+#define PAGE_NAMES 4u
+
+struct object {
+	struct object *next;
+	char name[OBJECT_NAME_BYTES];
+	struct bytes content;
+};
+
+enum call_kind { CALL_PUT, CALL_GET, CALL_DELETE, CALL_LIST };
+
+/* Never freed: a posted call may still name it. */
+struct call {
+	struct call *prev, *next;
+	struct task *task;
+	struct bucket *bucket; /* NULL: it was answered */
+	enum call_kind kind;
+	char name[OBJECT_NAME_BYTES], after[OBJECT_NAME_BYTES];
+	uint64_t offset;
+	struct bytes data;
+	bool fails;
+	bucket_done *done;
+	bucket_listed *listed;
+	void *ctx;
+};
+
+static struct {
+	struct object *objects;
+	struct call *calls;
+	int64_t away_until_ns;
+	void (*deleting)(void *ctx, const char *name);
+	void *deleting_ctx;
+} store;
+
+REPLACE(bucket_put, put_object);
+REPLACE(bucket_get, get_object);
+REPLACE(bucket_delete, delete_object);
+REPLACE(bucket_list, list_objects);
+REPLACE(bucket_stop, stop_calls);
+REPLACE(control_server_hold, hold_no_question);
+REPLACE(control_question_answer, answer_nobody);
+
+/* The link to the first object whose name does not sort before this one. */
+static struct object **link_to(const char *name)
+{
+	struct object **link = &store.objects;
+
+	while (*link && strcmp((*link)->name, name) < 0)
+		link = &(*link)->next;
+	return link;
+}
+
+struct bytes objectstore_find(const char *name)
+{
+	const struct object *object = *link_to(name);
+
+	return object && strcmp(object->name, name) == 0 ? object->content
+							 : (struct bytes){0};
+}
+
+void objectstore_on_delete(void (*call)(void *ctx, const char *name), void *ctx)
+{
+	store.deleting = call;
+	store.deleting_ctx = ctx;
+}
+
+static void take_effect(void *ctx)
+{
+	struct call *call = ctx;
+	const struct bytes old = objectstore_find(call->name);
+	struct object **link = link_to(call->name), *object = *link;
+
+	if (call->kind == CALL_DELETE && old.data) {
+		store.deleting(store.deleting_ctx, call->name);
+		*link = object->next;
+		free((void *)old.data);
+		free(object);
+	} else if (call->kind == CALL_PUT && !old.data) {
+		object = malloc(sizeof(*object));
+		CHECK(object);
+		*object = (struct object){.next = *link, .content = call->data};
+		memcpy(object->name, call->name, sizeof(object->name));
+		*link = object;
+	} else if (call->kind == CALL_PUT &&
+		   (old.bytes != call->data.bytes ||
+		    memcmp(old.data, call->data.data, old.bytes) != 0)) {
+		world_violate(call->task->world, 0, "object-immutable",
+			      "%s is put with other content", call->name);
+	}
+}
+
+static void answer_list(const struct call *call, enum rfs_err err)
+{
+	char *names[PAGE_NAMES + 1];
+	size_t count = 0;
+
+	for (struct object *o = *link_to(call->name);
+	     !err && o && count <= PAGE_NAMES &&
+	     strncmp(o->name, call->name, strlen(call->name)) == 0;
+	     o = o->next)
+		if (strcmp(o->name, call->after) > 0)
+			names[count++] = o->name;
+	call->listed(call->ctx, err, names, count - (count > PAGE_NAMES),
+		     count > PAGE_NAMES);
+}
+
+static void answer(void *ctx)
+{
+	struct call *call = ctx;
+	const struct bytes content = objectstore_find(call->name);
+	const enum rfs_err err = call->fails ? RFS_ERR_CLOSED : RFS_ERR_OK;
+	const struct bytes none = {0};
+
+	if (!call->bucket)
+		return;
+	call->bucket = NULL;
+	DL_DELETE(store.calls, call);
+	if (call->kind == CALL_LIST)
+		answer_list(call, err);
+	else if (err || call->kind != CALL_GET)
+		call->done(call->ctx, err, none);
+	else if (!content.data)
+		call->done(call->ctx, RFS_ERR_NOENT, none);
+	else if (call->offset + call->data.bytes > content.bytes)
+		call->done(call->ctx, RFS_ERR_CORRUPT, none);
+	else
+		call->done(call->ctx, RFS_ERR_OK,
+			   (struct bytes){content.data + call->offset,
+					  call->data.bytes});
+}
+
+static void begin(struct bucket *bucket, const char *name, struct call model)
+{
+	struct call *call = malloc(sizeof(*call));
+	struct task *task = task_current();
+	struct world *world = task->world;
+	const bool faults = world->faults_on;
+	const int64_t mean_ns =
+		(faults && world_chance(world, 0.05) ? 1000 : 10) * NS_PER_MS;
+	const int64_t way_ns = world_exponential(world, mean_ns);
+
+	CHECK(call);
+	*call = model;
+	call->task = task;
+	call->bucket = bucket;
+	snprintf(call->name, sizeof(call->name), "%s", name);
+	DL_APPEND(store.calls, call);
+	if (faults && world_chance(world, 0.003))
+		store.away_until_ns =
+			world->now_ns + world_between(world, 1, 8) * NS_PER_SEC;
+	call->fails = faults && (world->now_ns < store.away_until_ns ||
+				 world_chance(world, 0.05));
+	if (!call->fails)
+		task_post_outside(world, way_ns, take_effect, call);
+	else if (world_chance(world, 0.5))
+		task_post_outside(world, world_exponential(world, NS_PER_SEC),
+				  take_effect, call);
+	task_post(task, way_ns + 1 + world_exponential(world, mean_ns), answer,
+		  call);
+}
+
+void put_object(struct bucket *bucket, const char *name,
+		const struct bucket_body *body, size_t bytes, bucket_done *done,
+		void *ctx)
+{
+	uint8_t *copy = malloc(bytes + 1);
+
+	CHECK(copy);
+	memcpy(copy, body->data, bytes);
+	begin(bucket, name,
+	      (struct call){.kind = CALL_PUT,
+			    .data = {copy, bytes},
+			    .done = done,
+			    .ctx = ctx});
+}
+
+void get_object(struct bucket *bucket, const char *name, uint64_t offset,
+		uint32_t bytes, bucket_done *done, void *ctx)
+{
+	begin(bucket, name,
+	      (struct call){.kind = CALL_GET,
+			    .offset = offset,
+			    .data = {NULL, bytes},
+			    .done = done,
+			    .ctx = ctx});
+}
+
+void delete_object(struct bucket *bucket, const char *name, bucket_done *done,
+		   void *ctx)
+{
+	begin(bucket, name,
+	      (struct call){.kind = CALL_DELETE, .done = done, .ctx = ctx});
+}
+
+void list_objects(struct bucket *bucket, const char *prefix, const char *after,
+		  bucket_listed *done, void *ctx)
+{
+	struct call call = {.kind = CALL_LIST, .listed = done, .ctx = ctx};
+
+	snprintf(call.after, sizeof(call.after), "%s", after);
+	begin(bucket, prefix, call);
+}
+
+void stop_calls(struct bucket *bucket)
+{
+	struct call *call = store.calls;
+
+	while (call) {
+		if (call->bucket != bucket) {
+			call = call->next;
+			continue;
+		}
+		call->fails = true;
+		answer(call);
+		call = store.calls;
+	}
+}
+
+/* The operator of fsobjects.c has no control socket, and reads no answer. */
+struct control_question *hold_no_question(struct control_server *server)
+{
+	(void)server;
+	return (void *)&store;
+}
+
+void answer_nobody(struct control_question *question,
+		   const DistributedFs__ControlReply *reply)
+{
+	(void)question;
+	(void)reply;
+}

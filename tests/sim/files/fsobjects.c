@@ -1,0 +1,78 @@
+/* Orders enter storaged where its control socket would pass them on. */
+#include "tests/sim/files/fsobjects.h"
+
+#include <inttypes.h>
+
+#include "common/check.h"
+#include "proto/object_name.h"
+#include "storaged/core/objects/orders.h"
+#include "storaged/storaged.h"
+#include "tests/sim/daemon/daemons.h"
+#include "tests/sim/daemon/objectstore.h"
+#include "tests/sim/daemon/port.h"
+
+static void give_order(void *ctx)
+{
+	struct node *node = ctx;
+	struct storaged *s = daemon_of(node)->storaged;
+	const bool on =
+		node->world->faults_on && world_chance(node->world, 0.93);
+
+	steering_answer(&s->steering, NULL,
+			on ? DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_ON
+			   : DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_OFF);
+}
+
+static void operate(void *ctx)
+{
+	struct world *world = ctx;
+	struct node *node =
+		&world->nodes[world_between(world, 0, world->node_count - 1)];
+
+	if (port_node_is_up(world, node->index))
+		task_post(daemon_of(node)->task, 0, give_order, node);
+	task_post_outside(world, world_exponential(world, 3 * NS_PER_SEC),
+			  operate, world);
+}
+
+static void check_deletion(void *ctx, const char *name)
+{
+	struct catalog_object object, kept = {.id = 0};
+	struct fsorder *order = ctx;
+	struct world *world = fsorder_world(order);
+	uint64_t id, salt;
+	struct kv kv;
+
+	fsorder_begin_read(order, &kv);
+	if (object_name_parse(name, &id, &salt) &&
+	    catalog_object(&kv, id, &object) == RFS_ERR_OK) {
+		world_cover(world, COVER_OBJECTS_DELETED);
+		if (object.life != CATALOG_DEAD)
+			world_violate(world, 0, "object-kept",
+				      "%s is deleted alive", name);
+		while (catalog_next_in(&kv, CATALOG_SET_CHECKPOINTS, &kept))
+			if (object.id < kept.covers &&
+			    kept.covers < object.dead_index)
+				world_violate(world, 0, "object-early",
+					      "checkpoint %" PRIu64 " needs %s",
+					      kept.id, name);
+	}
+	fsorder_end_read(order);
+}
+
+void fsobjects_start(struct world *world, struct fsorder *order)
+{
+	objectstore_on_delete(check_deletion, order);
+	task_post_outside(world, NS_PER_SEC, operate, world);
+}
+
+bool fsobjects_are_off(struct fsorder *order)
+{
+	struct catalog catalog;
+	struct kv kv;
+
+	fsorder_begin_read(order, &kv);
+	CHECK(catalog_load(&kv, &catalog) == RFS_ERR_OK);
+	fsorder_end_read(order);
+	return catalog.mode == CATALOG_OFF;
+}
