@@ -5,6 +5,11 @@ ORDERS = 'storaged/core/objects/orders_catalog.c'
 OBJECT = 'storaged/core/objects/orders_object.c'
 
 MUTANTS = {
+    'objects-evict-waiting': (CATALOG, 'return !catalog_find(kv, chunk, &place, &object) && !object.is_damaged &&',
+                              '(void)chunk; (void)place; (void)object; return'),
+    'objects-store-failed': ('storaged/objects/shipment.c', 'err != RFS_ERR_OK || *shipment->has_stopped) {'
+                             ' finish(shipment, false); return; } reach_accepted',
+                             '*shipment->has_stopped) { finish(shipment, false); return; } reach_accepted'),
     'objects-evict-damaged': (CATALOG, '!object.is_damaged &&', ''),
     'objects-evict-returning': (CATALOG, '&& catalog.mode == CATALOG_ON;', ';'),
     'objects-store-abandoned': (OBJECT, 'if (open->life == CATALOG_DEAD ||', 'if ('),
@@ -21,3 +26,4 @@ MUTANTS = {
 }
 
 ASKED = dict.fromkeys(MUTANTS, 'storaged/core/objects/orders_test')
+ASKED.update(dict.fromkeys(('objects-store-failed', 'objects-pass-checkpoints'), ['--scenario', 'objects']))

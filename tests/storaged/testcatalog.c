@@ -239,6 +239,7 @@ static void draw_object(struct kv *kv, struct prng *prng, struct command *c,
 		c->target = catalog_of(kv).generation;
 		c->offset = prng_next(prng);
 		c->length = prng_below(prng, 2) * meta_of(kv).applied_index;
+		c->length /= 1 + (c->offset % 8 == 0);
 		return;
 	}
 	c->target = some_object(kv, prng,

@@ -40,17 +40,20 @@ static void check_deletion(void *ctx, const char *name)
 	struct catalog_object object, kept = {.id = 0};
 	struct fsorder *order = ctx;
 	struct world *world = fsorder_world(order);
+	struct catalog catalog;
 	uint64_t id, salt;
 	struct kv kv;
 
 	fsorder_begin_read(order, &kv);
+	CHECK(catalog_load(&kv, &catalog) == RFS_ERR_OK);
 	if (object_name_parse(name, &id, &salt) &&
 	    catalog_object(&kv, id, &object) == RFS_ERR_OK) {
 		world_cover(world, COVER_OBJECTS_DELETED);
 		if (object.life != CATALOG_DEAD)
 			world_violate(world, 0, "object-kept",
 				      "%s is deleted alive", name);
-		while (catalog_next_in(&kv, CATALOG_SET_CHECKPOINTS, &kept))
+		while (catalog.mode != CATALOG_EMPTYING &&
+		       catalog_next_in(&kv, CATALOG_SET_CHECKPOINTS, &kept))
 			if (object.id < kept.covers &&
 			    kept.covers < object.dead_index)
 				world_violate(world, 0, "object-early",

@@ -3,7 +3,8 @@
  *
  *  object-kept  O1 to O3: the store has the bytes of each chunk in use at the
  *               place that the log records, until it is emptied
- *  object-early O4: no object is deleted that a kept checkpoint needs
+ *  object-early O4: no object is deleted that a kept checkpoint needs, unless
+ *               the store is being emptied
  */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSOBJECTS_H
 #define RAFTFS_TESTS_SIM_FILES_FSOBJECTS_H
