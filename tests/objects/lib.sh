@@ -2,8 +2,8 @@
 # shellcheck shell=bash
 #
 #	world 3; start_store  the server is host $STORE of that world, with a bucket
-#	kill_store            by KILL; start_store brings it back with its objects, but
-#	                      it then takes no new ones for 15 s
+#	                      SeaweedFS holds uploads back for 15 s after each start
+#	kill_store            by KILL; start_store brings it back with its objects
 #	store_away, store_back  it refuses all connections meanwhile
 #	cut N "$STORE"        node N cannot reach it
 #	use_store N...        give these nodes the section "objects"; before start.
