@@ -9,7 +9,8 @@ BYTES=2000000
 fill_disks() {
 	for ((written = 0; written < 64; written++)); do
 		content "fill$written" $BYTES |
-			dd of="$W/mnt/fill$written" bs=1M conv=fsync status=none 2>"$W/refused" || return 0
+			dd of="$W/mnt/fill$written" bs=1M iflag=fullblock conv=fsync status=none \
+				2>"$W/refused" || return 0
 	done
 	return 1
 }
@@ -17,6 +18,7 @@ holds_filling() { # N
 	local i
 	for ((i = 0; i < written; i++)); do holds "$1" "/fill$i" $BYTES || return 1; done
 }
+delete_all() { while read -r name; do s3_delete "$name" || return 1; done <"$1"; }
 gives_eio() { ! cat "$W/mnt/$1" 2>"$W/refused" >/dev/null && grep -q 'Input/output' "$W/refused"; }
 # The read waits for n3, which may have a copy.
 is_reported() { ! rfs 1 -t 1 cat "/$1" && objects 1 damaged | grep -F "/$1"; }
@@ -37,7 +39,7 @@ ok "a cluster has a store, and only n3 has a cache" $?
 upload 3 /lost $BYTES >"$W/lost" && upload 3 /damaged $BYTES >"$W/damaged" &&
 	wait_until 20 for_each is_cold 1 2
 stop 3
-while read -r name; do s3_delete "$name"; done <"$W/lost"
+delete_all "$W/lost"
 while read -r name; do
 	s3_get "$name" | tr a b >"$W/changed" && s3_put "$name" "$W/changed"
 done <"$W/damaged"
@@ -67,5 +69,5 @@ ok "nothing is lost" $?
 sed -i 's/^objects {/& cache = 0/' "$W/n3/raftfs.conf"
 kill -HUP "${supervisor_pid[3]}"
 upload 1 /gone $BYTES >"$W/gone" && wait_until 20 for_each is_cold 1 2 3 &&
-	s3_delete "$(<"$W/gone")" && gives_eio gone
+	delete_all "$W/gone" && gives_eio gone
 ok "a missing object of which no node has a copy gives EIO" $?
