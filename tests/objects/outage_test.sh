@@ -22,6 +22,7 @@ delete_all() { while read -r name; do s3_delete "$name" || return 1; done <"$1";
 gives_eio() { ! cat "$W/mnt/$1" 2>"$W/refused" >/dev/null && grep -q 'Input/output' "$W/refused"; }
 # The read waits for n3, which may have a copy.
 is_reported() { ! rfs 1 -t 1 cat "/$1" && objects 1 damaged | grep -F "/$1"; }
+has_no_chunks() { [ -z "$(find "$W/n$1/data/storaged/chunks" -type f -size +500k)" ]; }
 is_repaired() { objects_is 1 damaged_objects 0 && is_cold 1 && is_cold 2; }
 
 # The reserve is four segments of the log, as by default.
@@ -68,6 +69,6 @@ ok "nothing is lost" $?
 
 sed -i 's/^objects {/& cache = 0/' "$W/n3/raftfs.conf"
 kill -HUP "${supervisor_pid[3]}"
-upload 1 /gone $BYTES >"$W/gone" && wait_until 20 for_each is_cold 1 2 3 &&
-	delete_all "$W/gone" && gives_eio gone
+upload 1 /gone $BYTES >"$W/gone" && wait_until 20 for_each has_no_chunks 1 2 3 &&
+	delete_all "$W/gone" && wait_until 20 is_reported gone && gives_eio gone
 ok "a missing object of which no node has a copy gives EIO" $?
