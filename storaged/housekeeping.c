@@ -145,23 +145,6 @@ static void on_sessions_expired(void *ctx, enum rfs_err err,
 		expire_sessions(housekeeping);
 }
 
-/* The stamp that this leader would give an entry now; on other nodes, that of
- * the last entry. The clock page does not tell: it may show an external
- * reference. */
-static int64_t log_now_ns(const struct housekeeping_deps *deps,
-			  int64_t last_ts_ns)
-{
-	struct cons_sample cons;
-
-	if (!runtime_read_cons(deps->rt, &cons) ||
-	    cons.role != CONSPAGE_LEADER || cons.epoch == 0)
-		return last_ts_ns;
-	const int64_t now_ns =
-		cons.epoch_ts_ns + (clock_raw_ns() - cons.epoch_raw_ns);
-
-	return now_ns > last_ts_ns ? now_ns : last_ts_ns;
-}
-
 static void expire_sessions(struct housekeeping *housekeeping)
 {
 	const struct housekeeping_deps *deps = &housekeeping->deps;
@@ -175,7 +158,7 @@ static void expire_sessions(struct housekeeping *housekeeping)
 		return;
 	enum rfs_err err = query_state(&kv, &state);
 	if (err == RFS_ERR_OK) {
-		overdue.now_ns = log_now_ns(deps, state.ts_ns);
+		overdue.now_ns = runtime_log_now_ns(deps->rt, state.ts_ns);
 		err = query_sessions(&kv, session_overdue, &overdue);
 	}
 	state_end_read(deps->state, &kv);
@@ -236,7 +219,7 @@ static void expire_grants(struct housekeeping *housekeeping, bool leads)
 		return;
 	enum rfs_err err = query_state(&kv, &state);
 	if (err == RFS_ERR_OK) {
-		ending.now_ns = log_now_ns(deps, state.ts_ns);
+		ending.now_ns = runtime_log_now_ns(deps->rt, state.ts_ns);
 		err = query_grants(&kv, grant_ended, &ending);
 	}
 	state_end_read(deps->state, &kv);
@@ -270,7 +253,8 @@ static bool has_trash(const struct housekeeping_deps *deps,
 {
 	return state->trash_count > 0 ||
 	       (state->history_work_ns != 0 &&
-		state->history_work_ns < log_now_ns(deps, state->ts_ns));
+		state->history_work_ns <
+			runtime_log_now_ns(deps->rt, state->ts_ns));
 }
 
 /* Each entry takes a little of what was deleted apart, and frees locks of ended

@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/os/clock.h"
 #include "common/os/config.h"
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
@@ -70,6 +71,23 @@ static inline uint32_t runtime_leader(const struct runtime *rt, uint64_t *term)
 	if (term)
 		*term = cons.term;
 	return cons.leader;
+}
+
+/* The stamp that this leader would give an entry now; on other nodes, that of
+ * the last entry. The clock page does not tell: it may show an external
+ * reference. */
+static inline int64_t runtime_log_now_ns(const struct runtime *rt,
+					 int64_t last_ts_ns)
+{
+	struct cons_sample cons;
+
+	if (!runtime_read_cons(rt, &cons) || cons.role != CONSPAGE_LEADER ||
+	    cons.epoch == 0)
+		return last_ts_ns;
+	const int64_t now_ns =
+		cons.epoch_ts_ns + (clock_raw_ns() - cons.epoch_raw_ns);
+
+	return now_ns > last_ts_ns ? now_ns : last_ts_ns;
 }
 
 #endif

@@ -410,17 +410,6 @@ struct standing {
 	uint64_t backlog_bytes;
 };
 
-static int64_t now_ns(const struct runtime *rt, int64_t last_stamp_ns)
-{
-	struct clock_sample clock;
-
-	if (!runtime_read_clock(rt, &clock) ||
-	    (clock.quality != CLOCK_SYNCED && clock.quality != CLOCK_HOLDOVER))
-		return last_stamp_ns;
-	return MAX(last_stamp_ns,
-		   clock_sample_at(&clock, clock_raw_ns()).low_ns);
-}
-
 static bool look(const struct archiver *archiver, const struct catalog *catalog,
 		 struct standing *standing)
 {
@@ -442,7 +431,8 @@ static bool look(const struct archiver *archiver, const struct catalog *catalog,
 		return false;
 	*standing = (struct standing){
 		.newest_id = newest.id,
-		.age_ns = now_ns(objects->rt, state.ts_ns) - newest.ts_ns,
+		.age_ns = runtime_log_now_ns(objects->rt, state.ts_ns) -
+			  newest.ts_ns,
 		.backlog_bytes = state.chunk_bytes - catalog->stored_bytes,
 	};
 	return true;
