@@ -229,7 +229,7 @@ static void draw_object(struct kv *kv, struct prng *prng, struct command *c,
 					 ORDERS_BEGIN,	ORDERS_STORE,
 					 ORDERS_STORE,	ORDERS_STORE,
 					 ORDERS_STORE,	ORDERS_ABANDON,
-					 ORDERS_SOUND,	ORDERS_DAMAGED,
+					 ORDERS_STORE,	ORDERS_DAMAGED,
 					 ORDERS_FORGET, ORDERS_FORGET,
 					 ORDERS_FORGET, 0};
 	bool is_checkpoint = false;

@@ -349,8 +349,7 @@ static void say_catalog(struct words *words, const struct command *command)
 static void say_object(struct words *words, const struct command *command)
 {
 	static const char *const orders[] = {"?",	  "begins",  "stored",
-					     "abandoned", "damaged", "sound",
-					     "deleted"};
+					     "abandoned", "damaged", "deleted"};
 	const uint32_t order = command->flags;
 
 	if (order == ORDERS_BEGIN)

@@ -54,11 +54,10 @@ enum orders_object {
 	 * it was abandoned, or is of an earlier generation. */
 	ORDERS_STORE = 2,
 	ORDERS_ABANDON = 3, /* [] Only if it is open. */
-	ORDERS_DAMAGED = 4,
-	ORDERS_SOUND = 5, /* [] All its chunks in use were read again. */
+	ORDERS_DAMAGED = 4, /* [] For good: a repair makes a new object. */
 	/* [] It was deleted, or is another cluster's and the store is being
 	 * emptied. BUSY: neither can be. */
-	ORDERS_FORGET = 6,
+	ORDERS_FORGET = 5,
 };
 
 enum rfs_err orders_catalog(struct apply *a);

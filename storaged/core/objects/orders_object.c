@@ -131,8 +131,7 @@ static enum rfs_err change(struct apply *a, struct catalog *catalog)
 			catalog_shrink(a, catalog, &old, 0);
 		return RFS_ERR_OK;
 	case ORDERS_DAMAGED:
-	case ORDERS_SOUND:
-		object.is_damaged = order == ORDERS_DAMAGED;
+		object.is_damaged = true;
 		if (old.life == CATALOG_STORED && old.kind == CATALOG_DATA)
 			catalog_change(a->kv, catalog, &old, &object);
 		return RFS_ERR_OK;

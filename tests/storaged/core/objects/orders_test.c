@@ -183,7 +183,7 @@ static void only_a_recorded_sound_copy_allows_eviction(void **state)
 	OK(OBJECT(fs, DAMAGED, id));
 	OK(OBJECT(fs, DAMAGED, id));
 	assert_false(may_evict(fs, chunk));
-	OK(OBJECT(fs, SOUND, id));
+	OK(store(fs, begin(fs, 0), chunk));
 	assert_true(may_evict(fs, chunk));
 	OK(ORDER(fs, RETURN, .offset = catalog_of(fs).mode_index));
 	assert_false(may_evict(fs, chunk));
