@@ -509,7 +509,6 @@ static bool make_operations(struct storaged *s)
 		.space = &s->space,
 		.counters = &s->counters,
 		.cache = s->cache,
-		.disk_full = &s->disk_full,
 	});
 	if (!s->mutations)
 		return false;

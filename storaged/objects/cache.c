@@ -318,7 +318,9 @@ static void measure_free(struct cache *cache)
 {
 	cache->room.free_bytes =
 		disk_free_bytes(chunks_dir_fd(cache->deps.chunks));
-	cache->room.is_full = *cache->deps.disk_full;
+	cache->room.is_full =
+		*cache->deps.disk_full ||
+		cache->room.free_bytes < cache->room.reserve_bytes;
 }
 
 /* Packs are compacted until at most a fifth of them is dead. */
@@ -416,6 +418,14 @@ enum room_answer cache_admit(struct cache *cache, uint64_t bytes)
 bool cache_slows_writers(const struct cache *cache)
 {
 	return cache->mode == CATALOG_ON && room_is_crowded(&cache->room);
+}
+
+bool cache_admits_logged(struct cache *cache)
+{
+	if (cache->mode != CATALOG_ON)
+		return !*cache->deps.disk_full;
+	expect_data(cache);
+	return room_is_ample(&cache->room);
 }
 
 bool cache_has_room(struct cache *cache)

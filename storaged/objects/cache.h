@@ -49,6 +49,9 @@ bool cache_is_evicting(const struct cache *cache);
 /* May a writer's data go to this disk now? With 0 bytes it only asks. */
 enum room_answer cache_admit(struct cache *cache, uint64_t bytes);
 bool cache_slows_writers(const struct cache *cache);
+/* May a writer's data travel in the log? There it cannot wait for room, and
+ * takes space twice. */
+bool cache_admits_logged(struct cache *cache);
 /* May a fetched chunk go there? Always true while the store is off. */
 bool cache_has_room(struct cache *cache);
 

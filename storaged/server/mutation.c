@@ -53,10 +53,9 @@ static const struct mutation_deps *deps_of(const struct request *request)
 	return &mutations->deps;
 }
 
-/* Data in the log cannot be made to wait for room. */
 static bool lacks_room(const struct mutation_deps *deps)
 {
-	return *deps->disk_full || cache_slows_writers(deps->cache);
+	return !cache_admits_logged(deps->cache);
 }
 
 static void end_change(struct request *request)

@@ -23,7 +23,6 @@ struct mutation_deps {
 	const struct space_deps *space;
 	struct counters *counters;
 	struct cache *cache;
-	const bool *disk_full;
 };
 
 /* NULL: out of memory. */

@@ -9,7 +9,7 @@ BYTES=2000000
 fill_disks() {
 	for ((written = 0; written < 64; written++)); do
 		content "fill$written" $BYTES |
-			dd of="$W/mnt/fill$written" bs=1M iflag=fullblock conv=fsync status=none \
+			dd of="$W/mnt/fill$written" bs=32k iflag=fullblock conv=fsync status=none \
 				2>"$W/refused" || return 0
 	done
 	return 1
@@ -25,11 +25,11 @@ is_reported() { ! rfs 1 -t 1 cat "/$1" && objects 1 damaged | grep -F "/$1"; }
 has_no_chunks() { [ -z "$(find "$W/n$1/data/storaged/chunks" -type f -size +500k)" ]; }
 is_repaired() { objects_is 1 damaged_objects 0 && is_cold 1 && is_cold 2; }
 
-# The reserve is four segments of the log, as by default.
+# Small writes travel in the log, and could soon use up so small a reserve.
 extra_conf='raft { segment = 8MiB }
-storage { reserve = 32MiB map = 1GiB }'
+storage { reserve = 8MiB map = 1GiB }'
 world 3
-for n in 1 2 3; do small_disk $n 104m; done
+for n in 1 2 3; do small_disk $n 64m; done
 objects_conf='cache = 0' use_store 1 2
 use_store 3
 start 1 2 3
