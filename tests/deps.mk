@@ -21,7 +21,7 @@ FUZZ_DEPS  := clang libclang-rt-dev
 HOSTS_DEPS := debootstrap systemd-container git iproute2 nftables
 KERNEL_DEPS := qemu-system-x86 e2fsprogs
 # besides, for `make check-objects`
-OBJECTS_DEPS := curl e2fsprogs iproute2 jq nftables openssl python3 util-linux
+OBJECTS_DEPS := curl e2fsprogs faketime iproute2 jq nftables openssl python3 util-linux
 # besides, for `make check-arm64`
 ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio xz-utils
 # besides, for `make conform`; Debian's npm would replace a Node.js from elsewhere

@@ -77,7 +77,7 @@ check-objects: objects-server
 bench-objects: objects-server
 objects-server:
 	@sh tests/deps.sh $(RUN_DEPS) $(OBJECTS_DEPS)
-	@sh tests/objects/install.sh $B/seaweedfs
+	@B=$B sh tests/objects/install.sh
 
 .PHONY: check-arm64
 check-arm64:

@@ -1,8 +1,8 @@
-# A real S3 server, SeaweedFS, in the world of a system test; in place of lib.sh.
+# A real S3 server in the world of a system test; in place of lib.sh.
 # shellcheck shell=bash
 #
-#	world 3; start_store  the server is host $STORE of that world, with a bucket
-#	                      SeaweedFS holds uploads back for 15 s after each start
+#	world 3; start_store  the server is host $STORE of that world, with a bucket;
+#	                      port 8443 speaks TLS, and $W/store/tls.crt is its CA
 #	kill_store            by KILL; start_store brings it back with its objects
 #	store_away, store_back  it refuses all connections meanwhile
 #	cut N "$STORE"        node N cannot reach it
@@ -19,12 +19,11 @@
 #	s3_get NAME, s3_put NAME FILE, s3_delete NAME
 #	s3_curl PATH ARGS...  any other signed request
 #
-# WEED names the server's program; `make check-objects` installs one.
+# server.sh chooses the server, and `make check-objects` installs it.
 
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../system/lib/lib.sh"
 
-WEED=$(realpath -m "${WEED:-$B/seaweedfs/bin/weed}")
 STORE=100
 ENDPOINT=http://10.77.7.$STORE:8333
 BUCKET=raftfs-test
@@ -33,13 +32,12 @@ ACCESS_KEY=test-access-key
 SECRET_KEY=test-secret-key-0123456789
 objects_conf=
 store_pid=
-# SeaweedFS names sockets in /tmp after its ports, so each test has its own.
-STORE_PORTS=$((10000 + $$ % 2500 * 8))
 
-if [ ! -x "$WEED" ]; then
-	echo "$WEED is missing: run \`make check-objects\`, or set WEED" >&2
-	exit 2
-fi
+# shellcheck source=tests/objects/server.sh
+. tests/objects/server.sh
+# Each defines prepare_server, run_server (it does not return) and end_server.
+# shellcheck source=tests/objects/seaweedfs.sh
+. "tests/objects/$SERVER.sh"
 
 in_hub() { nsenter --net="/run/netns/$NS-hub" "$@"; }
 
@@ -71,32 +69,22 @@ prepare_store() {
 	mkdir -p "$W/store"
 	ip -n "$NS-hub" link set lo up
 	ip -n "$NS-hub" addr add "10.77.7.$STORE/24" dev br0
-	cat >"$W/store/s3.json" <<-EOF
-		{"identities": [{"name": "test", "actions": ["Admin", "Read", "Write", "List"],
-		  "credentials": [{"accessKey": "$ACCESS_KEY", "secretKey": "$SECRET_KEY"}]}]}
-	EOF
-	# A bucket starts with seven volumes otherwise.
-	printf '[master.volume_growth]\ncopy_1 = 1\n' >"$W/store/master.toml"
+	echo probe >"$W/store/probe"
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=store \
+		-addext "subjectAltName=IP:10.77.7.$STORE" -keyout "$W/store/tls.key" \
+		-out "$W/store/tls.crt" 2>/dev/null
+	prepare_server >>"$W/store.log" 2>&1
 }
 
 store_works() {
 	! s3_curl /probe --max-time 2 || return 0
 	s3_curl "" -I --max-time 2 || s3_curl "" -X PUT --max-time 2 || return 1
-	s3_curl /probe -T "$W/store/s3.json" --max-time 2 && s3_curl /probe --max-time 2
+	s3_curl /probe -T "$W/store/probe" --max-time 2 && s3_curl /probe --max-time 2
 }
 
 start_store() {
-	local p=$STORE_PORTS
 	[ -d "$W/store" ] || prepare_store
-	(cd "$W/store" && exec nsenter --net="/run/netns/$NS-hub" "$WEED" server -dir=. \
-		-ip=127.0.0.1 -master.telemetry=false -master.peers=none \
-		-master.volumeSizeLimitMB="${VOLUME_MB:-64}" -volume.max=1000 \
-		-master.port=$p -master.port.grpc=$((p + 1)) \
-		-volume.port=$((p + 2)) -volume.port.grpc=$((p + 3)) \
-		-filer.port=$((p + 4)) -filer.port.grpc=$((p + 5)) \
-		-s3 -s3.config=s3.json -s3.ip.bind="10.77.7.$STORE" -s3.port.iceberg=0 \
-		-s3.port.grpc=$((p + 6)) -s3.localSocket="/tmp/seaweedfs-s3-$((p + 7)).sock") \
-		>>"$W/store.log" 2>&1 &
+	run_server >>"$W/store.log" 2>&1 &
 	store_pid=$!
 	wait_until 20 store_works && return 0
 	tail "$W/store.log"
@@ -105,14 +93,10 @@ start_store() {
 }
 
 kill_store() {
-	local port
 	[ -n "$store_pid" ] || return 0
 	kill -KILL "$store_pid"
 	wait "$store_pid" 2>/dev/null
 	store_pid=
-	for port in $(seq "$STORE_PORTS" $((STORE_PORTS + 7))); do
-		rm -f /tmp/seaweedfs-*-"$port".sock
-	done
 }
 
 store_away() {
@@ -131,6 +115,7 @@ store_back() { in_hub nft delete table inet away; }
 end_with_store() {
 	local status=$?
 	kill_store
+	end_server
 	rm -rf "$W/store" "$W"/n*/disk
 	(exit "$status")
 	clean_up

@@ -29,6 +29,18 @@ check "$W/wrong.conf"
 grep -q 'put: .*check the secret key' "$W/out"
 ok "the check names a wrong secret" $?
 
+sed "s|$ENDPOINT|https://10.77.7.$STORE:8443|" "$conf" >"$W/tls.conf"
+check "$W/tls.conf"
+grep -q 'put: .*check objects.ca' "$W/out"
+ok "a certificate of an unknown CA is refused" $?
+sed -i "s|^objects {|&\n ca = \"$W/store/tls.crt\"|" "$W/tls.conf"
+check "$W/tls.conf" && ! grep -q FAILED "$W/out"
+ok "with objects.ca the check passes over TLS" $?
+
+off_by() { in_node 1 faketime -f "$1" "$B/raftfs-objectd" --check -c "$conf"; }
+for_each off_by +2h -2h
+ok "a host whose clock is two hours off is served" $?
+
 calls "$W/n1/run/objects.sock" plain/
 ok "objects are put, read, listed and deleted" $?
 
