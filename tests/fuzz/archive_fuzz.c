@@ -1,5 +1,5 @@
-/* Fuzz target: any bytes as the manifest of a checkpoint in the object store. Its
- * texts end, and its options cannot leave their section of raftfs.conf. */
+/* Fuzz target: any bytes as the manifest of a checkpoint in the object store.
+ * Its texts end, and its options cannot leave their section of raftfs.conf. */
 #include <sodium.h>
 #include <sys/param.h>
 

@@ -25,5 +25,6 @@ MUTANTS = {
     'objects-old-return': (ORDERS, 'catalog->nodes[i].has_returned = false;', ';'),
 }
 
-ASKED = dict.fromkeys(MUTANTS, 'storaged/core/objects/orders_test')
-ASKED.update(dict.fromkeys(('objects-store-failed', 'objects-pass-checkpoints'), ['--scenario', 'objects']))
+SIMULATED = ('objects-store-failed', 'objects-pass-checkpoints')
+ASKED = {name: ['--scenario', 'objects'] if name in SIMULATED else 'storaged/core/objects/orders_test'
+         for name in MUTANTS}
