@@ -32,6 +32,8 @@
 #include "common/os/log.h"
 #include "common/os/work.h"
 #include "common/table.h"
+#include "proto/arena.h"
+#include "proto/block.h"
 #include "storaged/counters.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/core/query.h"
@@ -101,15 +103,17 @@ struct job {
 	struct download download;
 	enum store_step store;
 	bool must_keep;
-	bool is_cold;	   /* counted in fetch.cold */
-	bool is_ahead;	   /* in fetch.ahead_bytes */
-	bool is_behind;	   /* in fetch.behind_bytes */
-	struct bytes head; /* of its file, made with the hash */
+	bool is_cold;	/* counted in fetch.cold */
+	bool is_ahead;	/* in fetch.ahead_bytes */
+	bool is_behind; /* in fetch.behind_bytes */
+	uint8_t *head;	/* of its file, made with the hash */
+	size_t head_bytes;
 	uint64_t chunk;
 	uint8_t sha256[HASH_BYTES];
 	uint32_t bytes;
-	uint8_t *data;
-	uint32_t data_from; /* the node whose copy is judged; 0: none is */
+	void *block;
+	const uint8_t *data; /* in the block */
+	uint32_t data_from;  /* the node whose copy is judged; 0: none is */
 	enum rfs_err checked;
 	struct holder holders[CONFIG_NODES_MAX];
 	uint32_t holder_count;
@@ -228,7 +232,8 @@ static void end_job(struct job *job, enum rfs_err err)
 	forget_asks(job);
 	tell(job, err);
 	ev_timer_stop(fetch->deps.rt->loop, &job->turn);
-	free(job->data);
+	block_give(job->block);
+	free(job->head);
 	if (job->store != STORE_ASKED)
 		free(job);
 	start_waiting(fetch);
@@ -255,10 +260,11 @@ static void write_chunk(struct job *job)
 {
 	const struct fetch_deps *deps = &job->fetch->deps;
 
-	job->put.chunk = (struct chunk_put){.id = job->chunk,
-					    .data = job->data,
-					    .bytes = job->bytes,
-					    .head = job->head};
+	job->put.chunk =
+		(struct chunk_put){.id = job->chunk,
+				   .data = job->data,
+				   .bytes = job->bytes,
+				   .head = {job->head, job->head_bytes}};
 	job->put.done = on_stored;
 	if (!(job->chunk & MACHINE_CHUNK_INLINE)) {
 		/* A whole but wrong copy would be refused as EXIST: the state
@@ -346,10 +352,11 @@ static void check_run(struct work *work)
 	if (job->chunk & MACHINE_CHUNK_INLINE) {
 		hash_bytes(job->data, job->bytes, file.sha256);
 	} else {
-		uint8_t *head = job->data + job->bytes;
-
+		if (!job->head)
+			job->head = malloc(CHUNKFILE_HEAD_BYTES);
+		CHECK(job->head != NULL);
 		chunkfile_describe(&file, job->chunk, job->data, job->bytes);
-		job->head = (struct bytes){head, chunkfile_encode(&file, head)};
+		job->head_bytes = chunkfile_encode(&file, job->head);
 	}
 	job->checked = memcmp(file.sha256, job->sha256, HASH_BYTES) == 0
 			       ? RFS_ERR_OK
@@ -388,22 +395,28 @@ static void check_done(struct work *work)
 	ask_on(job);
 }
 
-static void check(struct job *job, const void *data, uint32_t from)
+/* A small chunk is copied, so that it does not hold a large block. */
+static void check(struct job *job, struct loan got, uint32_t from)
 {
-	const size_t head_bytes =
-		job->chunk & MACHINE_CHUNK_INLINE ? 0 : CHUNKFILE_HEAD_BYTES;
+	size_t capacity;
 
-	if (!job->data)
-		job->data = malloc(job->bytes + head_bytes);
-	CHECK(job->data != NULL);
-	memcpy(job->data, data, job->bytes);
+	block_give(job->block);
+	if (got.block && job->bytes >= ARENA_IN_PLACE_BYTES) {
+		block_hold(got.block);
+		job->block = got.block;
+		job->data = got.data.data;
+	} else {
+		job->block = block_take(job->bytes, &capacity);
+		CHECK(job->block != NULL);
+		job->data = memcpy(job->block, got.data.data, job->bytes);
+	}
 	job->data_from = from;
 	job->work = (struct work){.run = check_run, .done = check_done};
 	work_submit(job->fetch->deps.pool, &job->work);
 }
 
 static void on_downloaded(struct download *download, enum rfs_err err,
-			  struct bytes data)
+			  struct loan got)
 {
 	struct job *job = (struct job *)((char *)download -
 					 offsetof(struct job, download));
@@ -414,7 +427,7 @@ static void on_downloaded(struct download *download, enum rfs_err err,
 	} else if (job->data_from != 0) {
 		/* Should the other copy be bad, the store is asked again. */
 	} else if (err == RFS_ERR_OK) {
-		check(job, data.data, FROM_STORE);
+		check(job, got, FROM_STORE);
 	} else {
 		store_failed(job, err);
 		ask_on(job);
@@ -452,7 +465,7 @@ static void on_answer(void *ctx, enum rfs_err err, const void *data,
 		ask_on(job);
 		return;
 	}
-	check(job, data, node);
+	check(job, (struct loan){.data = {data, bytes}}, node);
 }
 
 /* --- whom to ask --- */
@@ -703,6 +716,13 @@ bool fetch_ahead(struct fetch *fetch, uint64_t chunk,
 	job_new(fetch, chunk, sha256, bytes)->is_ahead = true;
 	fetch->ahead_bytes += bytes;
 	return true;
+}
+
+void *fetch_block_of(const struct fetch *fetch, uint64_t chunk)
+{
+	const struct job *job = table_find(&fetch->jobs, chunk);
+
+	return job && job->step >= JOB_WRITING ? job->block : NULL;
 }
 
 void fetch_repair(struct fetch *fetch, uint64_t chunk)

@@ -63,6 +63,10 @@ void fetch_to_keep(struct fetch *fetch, uint64_t chunk,
 bool fetch_ahead(struct fetch *fetch, uint64_t chunk,
 		 const uint8_t sha256[HASH_BYTES], uint32_t bytes);
 
+/* From inside fetch_done: the block (proto/block.h) that its data lies in.
+ * NULL: it cannot be held. */
+void *fetch_block_of(const struct fetch *fetch, uint64_t chunk);
+
 /* The copy here is damaged: replace it, if the state still knows it. */
 void fetch_repair(struct fetch *fetch, uint64_t chunk);
 

@@ -147,12 +147,12 @@ static bool was_put(struct archiver *archiver, enum rfs_err err)
 	return err == RFS_ERR_OK && !archiver->has_stopped;
 }
 
-static void on_manifest_put(void *ctx, enum rfs_err err, struct bytes data)
+static void on_manifest_put(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct archiver *archiver = ctx;
 	const struct archive *archive = &archiver->upload.archive;
 
-	(void)data;
+	(void)got;
 	if (was_put(archiver, err))
 		order(archiver,
 		      (struct command){
@@ -174,13 +174,13 @@ static void put_manifest(struct archiver *archiver)
 		   ARCHIVE_MANIFEST_BYTES, on_manifest_put, archiver);
 }
 
-static void on_part_put(void *ctx, enum rfs_err err, struct bytes data)
+static void on_part_put(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct archiver *archiver = ctx;
 	struct upload *upload = &archiver->upload;
 	const size_t sent = MIN(upload->filled, ARCHIVE_PART_BYTES);
 
-	(void)data;
+	(void)got;
 	if (!was_put(archiver, err))
 		return;
 	upload->filled -= sent;

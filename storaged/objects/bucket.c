@@ -12,6 +12,7 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/address.h"
+#include "proto/arena.h"
 #include "proto/conn.h"
 #include "proto/objects.pb-c.h"
 #include "proto/sockets.h"
@@ -67,7 +68,8 @@ void bucket_body_free(struct bucket_body *body)
 	body->data = NULL;
 }
 
-static void end_call(struct call *call, const DistributedFs__ObjectReply *reply)
+static void end_call(struct call *call, const DistributedFs__ObjectReply *reply,
+		     void *block)
 {
 	enum rfs_err err = (enum rfs_err)reply->err;
 
@@ -78,7 +80,8 @@ static void end_call(struct call *call, const DistributedFs__ObjectReply *reply)
 			     reply->has_more);
 	else
 		call->done(call->ctx, err,
-			   (struct bytes){reply->data.data, reply->data.len});
+			   (struct loan){block,
+					 {reply->data.data, reply->data.len}});
 	free(call);
 }
 
@@ -90,7 +93,7 @@ static void tell_failed(struct bucket *bucket)
 	reply.err = RFS_ERR_CLOSED;
 	bucket->failed = NULL;
 	while ((call = DL_SHIFT(calls)))
-		end_call(call, &reply);
+		end_call(call, &reply, NULL);
 }
 
 static void on_telling(struct ev_loop *loop, struct ev_timer *timer, int events)
@@ -155,7 +158,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 		if (reply->err != RFS_ERR_OK)
 			snprintf(bucket->fault, sizeof(bucket->fault), "%s",
 				 reply->reason);
-		end_call(call, reply);
+		end_call(call, reply, arena_held_block(reply));
 	}
 	frame_free(reply);
 }

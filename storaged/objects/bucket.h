@@ -13,7 +13,7 @@
 #ifndef RAFTFS_STORAGED_OBJECTS_BUCKET_H
 #define RAFTFS_STORAGED_OBJECTS_BUCKET_H
 
-#include "common/bytes.h"
+#include "proto/outqueue.h"
 #include "storaged/runtime.h"
 
 #define BUCKET_PUT_MAX (32u << 20)
@@ -37,8 +37,8 @@ struct bucket_body {
 RFS_MUST_USE bool bucket_body_new(struct bucket_body *body, size_t room);
 void bucket_body_free(struct bucket_body *body); /* may be all zero */
 
-/* data: of a GET, borrowed for the call. */
-typedef void bucket_done(void *ctx, enum rfs_err err, struct bytes data);
+/* got: of a GET, borrowed for the call. If it has a block, that may be held. */
+typedef void bucket_done(void *ctx, enum rfs_err err, struct loan got);
 
 /* The first `bytes` of the body, which stays until done. OK: the store has
  * confirmed a checksum of them. */

@@ -1,5 +1,4 @@
-/* Collects the downloads of one turn of the loop, and sorts them into ranges.
- */
+/* Collects downloads for a moment, and sorts them into ranges. */
 #include "storaged/objects/download.h"
 
 #include <inttypes.h>
@@ -14,8 +13,9 @@
 #include "storaged/log/submit.h"
 #include "storaged/store/state.h"
 
-#define GAP_MAX_BYTES	(32 * KIB) /* read in vain, to save a request */
-#define RANGE_MAX_BYTES MIB
+#define GAP_MAX_BYTES (32 * KIB) /* read in vain, to save a request */
+/* Chunks that are read ahead together come here as the peers deny them. */
+#define GATHER_SEC 0.001
 
 struct downloads {
 	const struct objects_deps *deps;
@@ -54,18 +54,19 @@ bool download_locate(struct downloads *downloads, struct download *download)
 
 /* --- requests --- */
 
-static void on_range(void *ctx, enum rfs_err err, struct bytes data)
+static void on_range(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct range *range = ctx;
 	struct download *part;
 
-	range->counters->downloaded_bytes += data.bytes;
+	range->counters->downloaded_bytes += got.data.bytes;
 	while ((part = DL_SHIFT(range->parts))) {
-		struct bytes own = {0};
+		struct loan own = {.block = got.block};
 
 		if (err == RFS_ERR_OK)
-			own = (struct bytes){
-				data.data + (part->place.offset - range->start),
+			own.data = (struct bytes){
+				got.data.data +
+					(part->place.offset - range->start),
 				part->bytes};
 		part->done(part, err, own);
 	}
@@ -88,7 +89,7 @@ static bool fits(const struct range *range, const struct download *next)
 	return next->place.object == range->parts->place.object &&
 	       !next->object.is_damaged && start >= range->end &&
 	       start - range->end <= GAP_MAX_BYTES &&
-	       start + next->bytes - range->start <= RANGE_MAX_BYTES;
+	       start + next->bytes - range->start <= BUCKET_GET_MAX;
 }
 
 static void send_range(struct downloads *downloads)
@@ -130,7 +131,7 @@ void download_start(struct downloads *downloads, struct download *download)
 	DL_APPEND(downloads->queue, download);
 	if (ev_is_active(&downloads->sending))
 		return;
-	ev_timer_set(&downloads->sending, 0., 0.);
+	ev_timer_set(&downloads->sending, GATHER_SEC, 0.);
 	ev_timer_start(downloads->deps->rt->loop, &downloads->sending);
 }
 

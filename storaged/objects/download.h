@@ -1,5 +1,5 @@
 /* Reads chunks from the object store, and reports damaged objects to the log.
- * Small chunks that lie close together and are asked for at the same time come
+ * Chunks that lie close together and are asked for at the same time come
  * with one request. */
 #ifndef RAFTFS_STORAGED_OBJECTS_DOWNLOAD_H
 #define RAFTFS_STORAGED_OBJECTS_DOWNLOAD_H
@@ -15,7 +15,7 @@ struct download {
 	struct catalog_object object;
 	/* As bucket_done. The data is not verified. */
 	void (*done)(struct download *download, enum rfs_err err,
-		     struct bytes data);
+		     struct loan got);
 	struct download *prev, *next; /* the module's */
 };
 

@@ -58,11 +58,11 @@ static bool goes_on(struct keeper_deletion *deletion, enum rfs_err err)
 	return false;
 }
 
-static void on_deleted(void *ctx, enum rfs_err err, struct bytes data)
+static void on_deleted(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct keeper_deletion *deletion = ctx;
 
-	(void)data;
+	(void)got;
 	if (!goes_on(deletion, err))
 		return;
 	if (deletion->object.kind == CATALOG_CHECKPOINT)
@@ -155,11 +155,11 @@ static void delete_more(struct keeper *keeper)
 
 /* --- probing, so that a loss is noticed while nodes still have copies --- */
 
-static void on_probed(void *ctx, enum rfs_err err, struct bytes data)
+static void on_probed(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct keeper *keeper = ctx;
 
-	(void)data;
+	(void)got;
 	keeper->is_probing = false;
 	if (keeper->has_stopped || !reach_is_good(keeper->deps->reach) ||
 	    (err != RFS_ERR_NOENT && err != RFS_ERR_CORRUPT))
@@ -207,10 +207,10 @@ static void probe(struct keeper *keeper)
 
 static void scan(struct keeper *keeper, uint64_t generation);
 
-static void on_identity_deleted(void *ctx, enum rfs_err err, struct bytes data)
+static void on_identity_deleted(void *ctx, enum rfs_err err, struct loan got)
 {
 	(void)ctx;
-	(void)data;
+	(void)got;
 	log_notice("object store: it is off%s",
 		   err ? "; its identity is left in the bucket" : "");
 }

@@ -61,7 +61,7 @@ static void set_fault(struct reach *reach, const char *fault)
 	snprintf(reach->fault, sizeof(reach->fault), "%s", fault);
 }
 
-static void on_identity(void *ctx, enum rfs_err err, struct bytes data)
+static void on_identity(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct reach *reach = ctx;
 	char text[IDENTITY_BYTES + 1];
@@ -70,7 +70,8 @@ static void on_identity(void *ctx, enum rfs_err err, struct bytes data)
 	if (reach->asked == 0)
 		return;
 	identity_of(reach->asked, text);
-	if (err == RFS_ERR_OK && memcmp(data.data, text, IDENTITY_BYTES) != 0)
+	if (err == RFS_ERR_OK &&
+	    memcmp(got.data.data, text, IDENTITY_BYTES) != 0)
 		err = RFS_ERR_CORRUPT;
 	reach->answered_raw_ns = clock_raw_ns();
 	reach->proven = err == RFS_ERR_OK ? reach->asked : 0;
@@ -228,11 +229,11 @@ struct founding {
 	void *ctx;
 };
 
-static void on_founded(void *ctx, enum rfs_err err, struct bytes data)
+static void on_founded(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct founding *founding = ctx;
 
-	(void)data;
+	(void)got;
 	bucket_body_free(&founding->body);
 	founding->done(founding->ctx, err);
 	free(founding);
@@ -247,7 +248,7 @@ void reach_found(struct reach *reach, uint64_t generation,
 	CHECK(founding != NULL);
 	*founding = (struct founding){.done = done, .ctx = ctx};
 	if (!bucket_body_new(&founding->body, IDENTITY_BYTES + 1)) {
-		on_founded(founding, RFS_ERR_NOMEM, (struct bytes){0});
+		on_founded(founding, RFS_ERR_NOMEM, (struct loan){0});
 		return;
 	}
 	identity_of(generation, (char *)founding->body.data);

@@ -28,7 +28,7 @@ static void on_stored(void *ctx, enum rfs_err err,
 	finish(ctx, err == RFS_ERR_OK && result->err == RFS_ERR_OK);
 }
 
-static void on_put(void *ctx, enum rfs_err err, struct bytes data)
+static void on_put(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct shipment *shipment = ctx;
 	const struct objects_deps *deps = shipment->deps;
@@ -41,7 +41,7 @@ static void on_put(void *ctx, enum rfs_err err, struct bytes data)
 		.data = {entries, cargo_entries(&shipment->cargo, entries)},
 	};
 
-	(void)data;
+	(void)got;
 	if (err != RFS_ERR_OK)
 		reach_refused(deps->reach);
 	if (err != RFS_ERR_OK || *shipment->has_stopped) {

@@ -458,7 +458,7 @@ static void read_done(void *ctx, enum rfs_err err,
 	}
 	reply.data.data = (uint8_t *)answer->data;
 	reply.data.len = answer->bytes;
-	request_reply(request, &reply);
+	request_reply_in(request, &reply, answer->block);
 }
 
 static void start_read(struct request *request, struct backup_view *view,

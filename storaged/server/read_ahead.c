@@ -9,6 +9,7 @@
 #include "storaged/objects/cache.h"
 
 #define DISTANCE_MAX_BYTES (16 * MIB)
+#define STEP_BYTES	   BUCKET_GET_MAX /* asked for together, with one request */
 /* Reads of one stream overtake each other, and a mount reads the rest of a lent
  * chunk by itself. */
 #define SLACK_BYTES (2 * MIB)
@@ -55,8 +56,13 @@ struct read_stream *read_ahead_follow(struct read_ahead *ahead, uint64_t ino,
 	stream->used = ++ahead->uses;
 	stream->read_end = end;
 	stream->asked_end = MAX(stream->asked_end, end);
-	stream->goal = end + MIN(2 * (end - stream->start), DISTANCE_MAX_BYTES);
-	return stream->goal > stream->asked_end ? stream : NULL;
+	const uint64_t distance =
+		MIN(2 * (end - stream->start), DISTANCE_MAX_BYTES);
+
+	stream->goal = end + distance;
+	return stream->goal >= stream->asked_end + MIN(distance / 2, STEP_BYTES)
+		       ? stream
+		       : NULL;
 }
 
 struct asking {

@@ -15,6 +15,7 @@
 #include "common/os/work.h"
 #include "common/pastino.h"
 #include "common/units.h"
+#include "proto/outqueue.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/record/shown.h"
 #include "storaged/core/query.h"
@@ -59,7 +60,8 @@ struct read_job {
 	struct ev_timer again;
 
 	uint8_t *data;
-	uint32_t bytes; /* of the answer so far */
+	uint32_t bytes;	     /* of the answer so far */
+	struct loan fetched; /* all of the answer, instead of data */
 	struct inode inode;
 	bool lend; /* try to */
 	bool lend_holes;
@@ -82,7 +84,8 @@ static void end_read(struct read_job *job, enum rfs_err err)
 {
 	const struct readfile_answer answer = {
 		.loan = job->loan,
-		.data = job->data,
+		.data = job->fetched.block ? job->fetched.data.data : job->data,
+		.block = job->fetched.block,
 		.bytes = job->bytes,
 		.inode = job->inode,
 	};
@@ -138,11 +141,21 @@ static bool add_stretch(void *ctx, const struct query_extent *extent)
 	return true;
 }
 
+static bool meets_hole(const struct read_job *job)
+{
+	uint64_t data_bytes = 0;
+
+	for (size_t i = 0; i < job->count; i++)
+		data_bytes += job->stretches[i].extent.length;
+	return data_bytes < job->bytes;
+}
+
 /* Holes are zeros. */
 static void make_room(struct read_job *job)
 {
 	free(job->data);
-	job->data = calloc(1, job->length + 1);
+	job->data = meets_hole(job) ? calloc(1, job->bytes + 1)
+				    : malloc(job->bytes + 1);
 	CHECK(job->data != NULL);
 }
 
@@ -196,15 +209,6 @@ static bool add_to_loan(void *ctx, const struct query_extent *extent)
 	}
 	loan->end += extent->length;
 	return true;
-}
-
-static bool meets_hole(const struct read_job *job)
-{
-	uint64_t data_bytes = 0;
-
-	for (size_t i = 0; i < job->count; i++)
-		data_bytes += job->stretches[i].extent.length;
-	return data_bytes < job->bytes;
 }
 
 /* Lend the whole MiB around the read, as far as one chunk holds its data. */
@@ -427,16 +431,31 @@ static void try_again(struct read_job *job)
 	DL_APPEND(job->readfile->pausing, job);
 }
 
+/* A large answer from one chunk is not copied. The read ends before the call of
+ * fetch.h does. */
+static void take_fetched(const struct stretch *stretch, const uint8_t *chunk)
+{
+	struct read_job *job = stretch->job;
+	const struct query_extent *extent = &stretch->extent;
+
+	if (extent->length == job->bytes &&
+	    job->bytes >= READFILE_MAX_BYTES / 2)
+		job->fetched = (struct loan){
+			fetch_block_of(job->deps->fetch, extent->chunk),
+			{chunk + extent->chunk_offset, job->bytes}};
+	if (!job->fetched.block)
+		memcpy(job->data + stretch->at, chunk + extent->chunk_offset,
+		       extent->length);
+}
+
 static void fetched(void *ctx, enum rfs_err err, const uint8_t *data,
 		    uint32_t bytes)
 {
 	struct stretch *stretch = ctx;
 	struct read_job *job = stretch->job;
-	const struct query_extent *extent = &stretch->extent;
 
-	if (err == RFS_ERR_OK && bytes == extent->chunk_bytes)
-		memcpy(job->data + stretch->at, data + extent->chunk_offset,
-		       extent->length);
+	if (err == RFS_ERR_OK && bytes == stretch->extent.chunk_bytes)
+		take_fetched(stretch, data);
 	else
 		job->lost = true;
 	job->unreached |= err == RFS_ERR_CLOSED;

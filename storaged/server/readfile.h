@@ -51,6 +51,7 @@ struct readfile_loan {
 struct readfile_answer {
 	const struct readfile_loan *loan; /* NULL: there is data */
 	const uint8_t *data;
+	void *block;	    /* that data lies in, to be held; may be NULL */
 	uint32_t bytes;	    /* less than asked only at the end of the file */
 	struct inode inode; /* of the version that the data is from */
 };

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "proto/outqueue.h"
 #include "common/os/clock.h"
 
 #define ENTRIES_DEFAULT 256u
@@ -36,7 +37,8 @@ static void end_request(struct request *request)
 }
 
 static enum rfs_err send_reply(struct request *request,
-			       DistributedFs__FileReply *reply, int fd)
+			       DistributedFs__FileReply *reply, int fd,
+			       void *block)
 {
 	struct client *client = request->client;
 
@@ -47,16 +49,21 @@ static enum rfs_err send_reply(struct request *request,
 	else if (reply->attr && client->who.uid != 0)
 		ticketing_show(client->ticketing, &client->who,
 			       &client->reached, reply->attr);
-	return client->conn ? conn_send(client->conn, FRAME_FILES_REPLY,
-					&reply->base, fd)
-			    : RFS_ERR_CLOSED;
+	if (!client->conn)
+		return RFS_ERR_CLOSED;
+	if (!block)
+		return conn_send(client->conn, FRAME_FILES_REPLY, &reply->base,
+				 fd);
+	return conn_send_lent(
+		client->conn, FRAME_FILES_REPLY, &reply->base,
+		&(struct loan){block, {reply->data.data, reply->data.len}});
 }
 
 void request_reply_fd(struct request *request, DistributedFs__FileReply *reply,
 		      int fd)
 {
 	/* There is room: the queue has no limit but the user's share. */
-	(void)!send_reply(request, reply, fd);
+	(void)!send_reply(request, reply, fd, NULL);
 	end_request(request);
 }
 
@@ -65,10 +72,17 @@ void request_reply(struct request *request, DistributedFs__FileReply *reply)
 	request_reply_fd(request, reply, -1);
 }
 
+void request_reply_in(struct request *request, DistributedFs__FileReply *reply,
+		      void *block)
+{
+	(void)!send_reply(request, reply, -1, block);
+	end_request(request);
+}
+
 bool request_try_reply_fd(struct request *request,
 			  DistributedFs__FileReply *reply, int fd)
 {
-	if (send_reply(request, reply, fd) == RFS_ERR_FULL)
+	if (send_reply(request, reply, fd, NULL) == RFS_ERR_FULL)
 		return false;
 	end_request(request);
 	return true;

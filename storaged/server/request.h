@@ -62,6 +62,10 @@ struct request {
 /* Answer and end a request; both free it. reason may be NULL, and like all the
  * reply points to is borrowed. */
 void request_reply(struct request *request, DistributedFs__FileReply *reply);
+/* reply->data lies in this block (proto/block.h), and is not copied. block may
+ * be NULL. */
+void request_reply_in(struct request *request, DistributedFs__FileReply *reply,
+		      void *block);
 /* With a descriptor (-1: none), which is duplicated. */
 void request_reply_fd(struct request *request, DistributedFs__FileReply *reply,
 		      int fd);

@@ -123,7 +123,7 @@ static void answer(void *ctx)
 	struct call *call = ctx;
 	const struct bytes content = objectstore_find(call->name);
 	const enum rfs_err err = call->fails ? RFS_ERR_CLOSED : RFS_ERR_OK;
-	const struct bytes none = {0};
+	const struct loan none = {0};
 
 	if (!call->bucket)
 		return;
@@ -139,8 +139,8 @@ static void answer(void *ctx)
 		call->done(call->ctx, RFS_ERR_CORRUPT, none);
 	else
 		call->done(call->ctx, RFS_ERR_OK,
-			   (struct bytes){content.data + call->offset,
-					  call->data.bytes});
+			   (struct loan){.data = {content.data + call->offset,
+						  call->data.bytes}});
 }
 
 static void begin(struct bucket *bucket, const char *name, struct call model)
