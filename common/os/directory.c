@@ -7,7 +7,6 @@
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 int directory_sync_of(const char *path)
@@ -43,19 +42,4 @@ int directory_replace_file(const char *path, const void *data, size_t bytes)
 		 rename(temporary, path) != 0 || directory_sync_of(path) != 0;
 	close(fd);
 	return failed ? -1 : 0;
-}
-
-uint64_t directory_identity(const char *path)
-{
-	struct statx st;
-
-	if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &st) != 0)
-		return 0;
-	const uint64_t born_ns =
-		st.stx_mask & STATX_BTIME
-			? (uint64_t)st.stx_btime.tv_sec * 1000000000u +
-				  st.stx_btime.tv_nsec
-			: 0;
-
-	return (st.stx_ino * UINT64_C(0x9e3779b97f4a7c15) + born_ns) << 1;
 }

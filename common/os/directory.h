@@ -3,7 +3,6 @@
 #define RAFTFS_COMMON_OS_DIRECTORY_H
 
 #include <stddef.h>
-#include <stdint.h>
 
 #include "common/err.h"
 
@@ -16,9 +15,5 @@ RFS_MUST_USE int directory_sync_of(const char *path);
  * bytes durably, or what it held before. 0, or -1 with errno. Blocks. */
 RFS_MUST_USE int directory_replace_file(const char *path, const void *data,
 					size_t bytes);
-
-/* A number for the inode at `path` and its time of birth. It stays over a rename or
- * a reboot, and differs in a copy that cp(1) made. 0: it cannot be examined. */
-uint64_t directory_identity(const char *path);
 
 #endif

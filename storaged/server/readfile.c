@@ -154,8 +154,8 @@ static bool meets_hole(const struct read_job *job)
 static void make_room(struct read_job *job)
 {
 	free(job->data);
-	job->data = meets_hole(job) ? calloc(1, job->bytes + 1)
-				    : malloc(job->bytes + 1);
+	job->data = meets_hole(job) ? calloc(1, job->length + 1)
+				    : malloc(job->length + 1);
 	CHECK(job->data != NULL);
 }
 
@@ -388,10 +388,11 @@ static void read_files(struct work *work)
 {
 	struct read_job *job = (struct read_job *)work;
 	struct opened opened = {.fd = -1};
+	const bool has_room = !job->loan;
 
 	if (lend(job))
 		return;
-	if (!job->data)
+	if (!has_room)
 		make_room(job);
 	for (size_t i = 0; i < job->count; i++) {
 		struct stretch *stretch = &job->stretches[i];
