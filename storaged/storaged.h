@@ -109,7 +109,7 @@ struct storaged {
 	struct joins *joins;
 
 	/* The object store. */
-	uint64_t home; /* of data_dir: directory_identity() */
+	uint64_t home; /* storaged/objects/home.h */
 	struct objects_deps objects;
 	struct uploader *uploader;
 	struct owner owner;

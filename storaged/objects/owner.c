@@ -206,7 +206,8 @@ void owner_tick(struct owner *owner)
 	if (catalog.lineage != deps->members->lineage)
 		fork_generation(owner, "this cluster was rescued or recovered");
 	else if (self != NULL && self->home != 0 && self->home != deps->home)
-		fork_generation(owner, "this node's data_dir is a copy");
+		fork_generation(owner,
+				"this node's data_dir was copied or moved");
 	else if (reach_leads(deps->reach, &catalog))
 		look(owner, &catalog);
 }

@@ -22,7 +22,7 @@ struct objects_deps {
 	struct counters *counters;
 	struct bucket *bucket;
 	struct reach *reach;
-	uint64_t home; /* differs in a copy of data_dir; never 0 */
+	uint64_t home; /* home.h */
 };
 
 /* NULL: no memory. deps->reach is not used. */
