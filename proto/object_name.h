@@ -1,8 +1,8 @@
 /* Names in the bucket, below objects.prefix. All numbers have 16 hex digits.
  *
- *	GENERATION/identity			 the generation's number, as
- * text GENERATION/data/ID-SALT			 chunks, end to end
- *	GENERATION/checkpoints/ID-SALT/...	 the parts of one checkpoint
+ *	GENERATION/identity			the generation, as text
+ *	GENERATION/data/ID-SALT			chunks, end to end
+ *	GENERATION/checkpoints/ID-SALT/...	the parts of a checkpoint
  */
 #ifndef RAFTFS_PROTO_OBJECT_NAME_H
 #define RAFTFS_PROTO_OBJECT_NAME_H

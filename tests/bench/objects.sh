@@ -3,14 +3,16 @@
 # (4 to 6), in turns. Medians of ROUNDS; a ratio is that of the first to the other.
 #
 #	objects.WORK      cached work of fsload; read and write in MiB/s, others a second
-#	objects.cold      MiB/s of a file that no node has, and of 8 curls for its objects
-#	objects.memory    KiB of the leader's daemons, after each STEP MiB that are stored
+#	objects.cold.LINK MiB/s of a file that no node has, and of 8 curls for its objects,
+#	                  over a link of that rate; "local" has no limit
+#	objects.memory    KiB of the leader's daemons, each time the stored data has doubled
 #	objects.state     bytes of a checkpoint for each chunk of 1 MiB
 # shellcheck source=tests/objects/files.sh
 . "$(dirname "$0")/../objects/files.sh"
-ROUNDS=${ROUNDS:-3}
+ROUNDS=${ROUNDS:-5}
 MIB=${MIB:-128}
 STEP=${STEP:-512}
+STEPS=${STEPS:-16}
 VOLUME_MB=1024
 
 must() { "$@" >/dev/null || { ok "$*" 1 && exit 1; }; }
@@ -39,10 +41,13 @@ curl_mib_s() {
 }
 
 cold_reads() { # round
-	wait_until 30 is_settled
-	echo "objects.cold $1 raftfs $(fsload raftfs/step1 first "$STEP")"
-	wait_until 30 is_settled
-	echo "objects.cold $1 curl $(curl_mib_s)"
+	local link
+	for link in 1gbit 2500mbit local; do
+		[ $link = local ] || in_hub tc qdisc add dev p1 root tbf rate $link burst 1mb latency 20ms
+		echo "objects.cold.$link $1 raftfs $(fsload raftfs/step1 first "$STEP")"
+		echo "objects.cold.$link $1 curl $(curl_mib_s)"
+		[ $link = local ] || in_hub tc qdisc del dev p1 root
+	done
 }
 
 in_rounds() { # command
@@ -63,6 +68,7 @@ store_step() { # number
 	local daemon leader
 	mkdir "$W/raftfs/step$1"
 	must fsload "raftfs/step$1" write "$STEP"
+	(($1 & ($1 - 1))) && return
 	must wait_until 30 is_settled
 	leader=$(await_leader 1)
 	for daemon in raftd storaged objectd; do
@@ -94,8 +100,11 @@ data_objects >"$W/earlier"
 store_step 1
 data_objects | grep -vxFf "$W/earlier" >"$W/cold"
 before=$(checkpoint_bytes)
-for step in 2 3 4; do store_step $step; done
-echo "figure objects.state $((($(checkpoint_bytes) - before) / (3 * STEP)))"
+for step in $(seq 2 "$STEPS"); do store_step $step; done
+echo "figure objects.state $((($(checkpoint_bytes) - before) / ((STEPS - 1) * STEP)))"
+# The reader fills its cache, which is too small to serve the next round.
+sed -i "s/cache = 0/cache = $((STEP / 8))MiB/" "$W/n1/raftfs.conf"
+kill -HUP "${supervisor_pid[1]}"
 in_rounds cold_reads
 umount "$W/raftfs"
 stop 1 2 3

@@ -37,7 +37,8 @@ upload() { # N path bytes
 are_kept() { [ -s "$1" ] && s3_list >"$W/listed" && ! grep -vxFf "$W/listed" "$1"; }
 are_gone() { [ -s "$1" ] && s3_list >"$W/listed" && ! grep -xFf "$1" "$W/listed"; }
 
-is_cold() { all_uploaded "$1" && objects_is "$1" cached_bytes 0; }
+# A node counts new objects as cached within a second.
+is_cold() { all_uploaded "$1" && sleep 1.1 && objects_is "$1" cached_bytes 0; }
 
 own_cluster() { # N...
 	local n numbers=$*
