@@ -18,7 +18,6 @@
 #define CONNECT_SEC	  5L
 #define STALL_SEC	  15L
 #define STALL_BYTES	  1024L /* each second */
-#define TRANSFER_SEC	  75L
 
 struct http {
 	struct ev_loop *loop;
@@ -191,7 +190,6 @@ void http_start(struct http *http, struct http_transfer *transfer,
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, CONNECT_SEC);
 	curl_easy_setopt(easy, CURLOPT_LOW_SPEED_TIME, STALL_SEC);
 	curl_easy_setopt(easy, CURLOPT_LOW_SPEED_LIMIT, STALL_BYTES);
-	curl_easy_setopt(easy, CURLOPT_TIMEOUT, TRANSFER_SEC);
 	follow_host(http, url);
 	if (http->addresses[0] != '\0')
 		begin(http, transfer);

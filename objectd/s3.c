@@ -20,6 +20,8 @@
 #define PATIENCE_NS    (10 * NS_PER_SEC)
 #define PAUSE_FIRST_MS 50u
 #define PAUSE_MAX_MS   2000u
+#define ATTEMPT_SEC    75L
+#define UPLOAD_SEC     900L /* four objects at a time need 0.6 Mbit/s */
 #define TEXT_BYTES_MAX (4u << 20)
 #define BUFFER_BYTES   (256L * 1024)
 
@@ -241,6 +243,8 @@ static void set_options(struct s3_request *request, CURL *easy)
 	const struct s3 *s3 = request->s3;
 
 	curl_easy_setopt(easy, CURLOPT_HTTPHEADER, request->headers);
+	curl_easy_setopt(easy, CURLOPT_TIMEOUT,
+			 request->op == S3_PUT ? UPLOAD_SEC : ATTEMPT_SEC);
 	curl_easy_setopt(easy, CURLOPT_USERAGENT, "raftfs");
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, request);

@@ -1,4 +1,5 @@
-/* One connection to objectd, and the requests that wait for its answers. */
+/* One connection to objectd, and the requests that wait for its answers. They
+ * have no time limit here: the supervisor kills an objectd that hangs. */
 #include "storaged/objects/bucket.h"
 
 #include <stdio.h>
@@ -9,8 +10,6 @@
 
 #include "common/check.h"
 #include "common/list.h"
-#include "common/os/clock.h"
-#include "common/units.h"
 #include "proto/address.h"
 #include "proto/arena.h"
 #include "proto/conn.h"
@@ -18,15 +17,11 @@
 #include "proto/sockets.h"
 
 #define QUEUE_BYTES (4u << 20)
-/* objectd answers sooner, unless it is stopped. */
-#define SILENCE_NS (120 * NS_PER_SEC)
-#define LOOK_SEC   1.0
 
 struct call {
 	struct call *prev, *next;
 	uint64_t id;
 	uint64_t wanted_bytes;
-	int64_t since_raw_ns;
 	bucket_done *done;
 	bucket_listed *listed;
 	void *ctx;
@@ -35,10 +30,9 @@ struct call {
 struct bucket {
 	const struct runtime *rt;
 	struct conn *conn;
-	struct call *sent; /* oldest first */
+	struct call *sent;
 	struct call *failed;
 	struct ev_timer telling; /* of the failed ones */
-	struct ev_timer look;
 	uint64_t last_id;
 	bool has_stopped;
 	char fault[256];
@@ -118,7 +112,6 @@ static void fail_sent(struct bucket *bucket, const char *why)
 	struct call *call;
 
 	bucket->conn = NULL;
-	ev_timer_stop(bucket->rt->loop, &bucket->look);
 	while ((call = DL_SHIFT(bucket->sent)))
 		fail_later(bucket, call, why);
 }
@@ -128,19 +121,6 @@ static void on_closed(struct conn *conn, void *ctx, enum rfs_err why)
 	(void)conn;
 	(void)why;
 	fail_sent(ctx, "raftfs-objectd has ended");
-}
-
-static void on_look(struct ev_loop *loop, struct ev_timer *timer, int events)
-{
-	struct bucket *bucket = timer->data;
-
-	(void)events;
-	if (bucket->sent == NULL) {
-		ev_timer_stop(loop, timer);
-	} else if (clock_raw_ns() - bucket->sent->since_raw_ns > SILENCE_NS) {
-		conn_close(bucket->conn);
-		fail_sent(bucket, "raftfs-objectd does not answer");
-	}
 }
 
 static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
@@ -194,7 +174,6 @@ static void send_call(struct bucket *bucket,
 	CHECK(call != NULL);
 	*call = model;
 	call->id = asked->id = ++bucket->last_id;
-	call->since_raw_ns = clock_raw_ns();
 	if (fault == NULL &&
 	    conn_send(bucket->conn, FRAME_OBJECT_REQUEST, &asked->base, fd))
 		fault = "raftfs-objectd takes no more requests";
@@ -203,8 +182,6 @@ static void send_call(struct bucket *bucket,
 		return;
 	}
 	DL_APPEND(bucket->sent, call);
-	if (!ev_is_active(&bucket->look))
-		ev_timer_again(bucket->rt->loop, &bucket->look);
 }
 
 static DistributedFs__ObjectRequest request_for(DistributedFs__ObjectOp op,
@@ -275,8 +252,7 @@ struct bucket *bucket_new(const struct runtime *rt)
 		return NULL;
 	bucket->rt = rt;
 	ev_init(&bucket->telling, on_telling);
-	ev_timer_init(&bucket->look, on_look, 0., LOOK_SEC);
-	bucket->telling.data = bucket->look.data = bucket;
+	bucket->telling.data = bucket;
 	return bucket;
 }
 
