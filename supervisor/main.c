@@ -189,6 +189,24 @@ static int run(const struct config *config, bool background)
 	return status;
 }
 
+static void ignore_fault(void *ctx, const char *text)
+{
+	(void)ctx;
+	(void)text;
+}
+
+/* Under systemd, only this command runs as root. The running supervisor reports
+ * the faults of the file. */
+static bool ask_reload(const struct options *options, struct config *config)
+{
+	static const struct config_errors quiet = { .line = ignore_fault };
+
+	if (geteuid() == 0 &&
+	    config_load(options->config, &quiet, config) == RFS_ERR_OK)
+		prepare_secrets(config);
+	return hangup_ask(options->reload);
+}
+
 int main(int argc, char **argv)
 {
 	static struct config config;
@@ -197,11 +215,12 @@ int main(int argc, char **argv)
 
 	if (!parse_options(argc, argv, &options, &status))
 		return status;
-	if (options.reload != 0)
-		return hangup_ask(options.reload) ? EXIT_SUCCESS : EXIT_FAILURE;
 	log_init("raftfs-supervisor", NULL);
-	logfile_remember();
 	keys_init();
+	if (options.reload != 0)
+		return ask_reload(&options, &config) ? EXIT_SUCCESS :
+						       EXIT_FAILURE;
+	logfile_remember();
 	if (!load(options.config, &config))
 		return EXIT_FAILURE;
 	if (options.prepare_for != NULL)
