@@ -62,7 +62,7 @@ check-full: deps
 
 # Bare Debian roots under real systemd. The tests make keys with this build's raftfs.
 .PHONY: check-hosts
-check-hosts:
+check-hosts: objects-server
 	@sh tests/deps.sh $(BUILD_DEPS) $(HOSTS_DEPS) \
 		$(if $(filter kernel,$(or $(PARTS),kernel)),$(KERNEL_DEPS))
 	@$(MAKE) --no-print-directory -j2 $B/raftfs

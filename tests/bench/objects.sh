@@ -100,7 +100,7 @@ data_objects >"$W/earlier"
 store_step 1
 data_objects | grep -vxFf "$W/earlier" >"$W/cold"
 before=$(checkpoint_bytes)
-for step in $(seq 2 "$STEPS"); do store_step $step; done
+for step in $(seq 2 "$STEPS"); do store_step "$step"; done
 echo "figure objects.state $((($(checkpoint_bytes) - before) / ((STEPS - 1) * STEP)))"
 # The reader fills its cache, which is too small to serve the next round.
 sed -i "s/cache = 0/cache = $((STEP / 8))MiB/" "$W/n1/raftfs.conf"

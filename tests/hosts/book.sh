@@ -15,15 +15,17 @@ offer_packages() { # N new|old
 	cp "$HOSTS/$2"/*.deb "$W/host$1/root"
 }
 
+make_host() { # N new|old
+	cp -a "$HOSTS/fresh" "$W/host$1" && offer_packages "$1" "$2" &&
+		echo "${names[$1]}" >"$W/host$1/etc/hostname" &&
+		ip -n "$NS-n$1" -4 addr flush dev eth0 &&
+		ip -n "$NS-n$1" addr add "192.0.2.$1/24" dev eth0 && boot "$1"
+}
+
 make_hosts() { # new|old
 	local n
 	world 4
-	for n in 1 2 3 4; do
-		cp -a "$HOSTS/fresh" "$W/host$n" && offer_packages $n "$1" &&
-			echo "${names[n]}" >"$W/host$n/etc/hostname" &&
-			ip -n "$NS-n$n" -4 addr flush dev eth0 &&
-			ip -n "$NS-n$n" addr add "192.0.2.$n/24" dev eth0 && boot $n || return 1
-	done
+	for n in 1 2 3 4; do make_host $n "$1" || return 1; done
 }
 
 # Like a person with an editor, fill in the keys and `self`. The release that the

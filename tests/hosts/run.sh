@@ -12,7 +12,7 @@ LIMIT_S=3600 # the virtual machine may be emulated
 
 run_parts() { # release
 	local part
-	for part in ${PARTS:-build deploy upgrade sysv kernel}; do
+	for part in ${PARTS:-build deploy objects upgrade sysv kernel}; do
 		# Debian 12 has the oldest kernel that is supported.
 		[ "$part" != kernel ] || [ "$1" = bookworm ] || continue
 		tally "$1-$part" env RELEASE="$1" bash "tests/hosts/${part}_test.sh"

@@ -7,6 +7,9 @@ set -eu
 if [ "$SERVER" = radosgw ]; then
 	exec sh tests/deps.sh ceph-mon ceph-osd radosgw
 fi
+# check-hosts and check-objects may ask at once.
+exec 9<"$0"
+flock 9
 [ ! -x "$weed" ] || exit 0
 if [ -n "${WEED:-}" ] || ! command -v micromamba >/dev/null; then
 	echo "$weed is not a program: set WEED, install micromamba, or use SERVER=radosgw" >&2

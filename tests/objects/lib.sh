@@ -22,7 +22,7 @@
 # server.sh chooses the server, and `make check-objects` installs it.
 
 # shellcheck source=tests/system/lib/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/../system/lib/lib.sh"
+declare -F world >/dev/null || . "$(dirname "${BASH_SOURCE[0]}")/../system/lib/lib.sh"
 
 STORE=100
 ENDPOINT=http://10.77.7.$STORE:8333
