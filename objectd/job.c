@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -21,6 +22,8 @@
 #define PUT_BYTES_MAX (32u << 20)
 #define GET_BYTES_MAX (3u << 20)
 #define OFFSET_MAX    (UINT64_C(1) << 60)
+
+#define UPLOAD_NICE 10 /* writers come first */
 
 #define JOB_OF(pointer, member)                                                \
 	((struct job *)((char *)(pointer) - offsetof(struct job, member)))
@@ -46,6 +49,8 @@ static void prepare_body(struct work *work)
 	struct job *job = JOB_OF(work, work);
 	struct s3_request *request = &job->request;
 
+	/* Only this thread, which does nothing but uploads. */
+	(void)setpriority(PRIO_PROCESS, 0, UPLOAD_NICE);
 	request->data = job->mapped;
 	request->bytes = job->bytes;
 	request->is_encrypted = job->has_key;
@@ -56,8 +61,7 @@ static void prepare_body(struct work *work)
 			    (struct bytes){job->mapped, job->bytes},
 			    request->data);
 	}
-	s3_digest((struct bytes){request->data, request->bytes},
-		  &request->digests);
+	s3_digest(request);
 }
 
 static void on_prepared(struct work *work)

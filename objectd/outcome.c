@@ -222,10 +222,10 @@ static enum outcome judge_get(struct s3_request *request)
  * has then compared the content with Content-MD5. */
 static enum outcome judge_put(struct s3_request *request)
 {
-	const uint8_t *md5 = request->digests.md5;
-	char hex[2 * sizeof(request->digests.md5) + 1];
+	const uint8_t *md5 = request->md5;
+	char hex[2 * sizeof(request->md5) + 1];
 
-	sodium_bin2hex(hex, sizeof(hex), md5, sizeof(request->digests.md5));
+	sodium_bin2hex(hex, sizeof(hex), md5, sizeof(request->md5));
 	if (strcasestr(header(request, "ETag"), hex) != NULL ||
 	    strstr(header(request, "x-amz-server-side-encryption"), "aws:kms"))
 		return OUTCOME_FINAL;

@@ -7,6 +7,9 @@
 #include "objectd/secrets.h"
 
 #define S3_REASON_BYTES SECRETS_FAULT_BYTES
+/* For x-amz-content-sha256. The signature covers Content-MD5, and so the body.
+ */
+#define S3_CONTENT_HASH "UNSIGNED-PAYLOAD"
 
 struct s3 {
 	struct ev_loop *loop;
@@ -19,11 +22,6 @@ struct s3 {
 
 enum s3_op { S3_GET, S3_PUT, S3_DELETE, S3_LIST };
 
-struct s3_digests {
-	uint8_t sha256[32];
-	uint8_t md5[16];
-};
-
 /* All zero but for the first part. Everything is borrowed until done. */
 struct s3_request {
 	enum s3_op op;
@@ -32,8 +30,8 @@ struct s3_request {
 	uint64_t offset;   /* GET */
 	size_t bytes;	   /* GET: at most; PUT */
 	uint8_t *data;	   /* GET: room; PUT: the content */
-	struct s3_digests digests; /* PUT */
-	bool is_encrypted;	   /* PUT: is noted with the object; GET: was */
+	uint8_t md5[16];   /* PUT: s3_digest() */
+	bool is_encrypted; /* PUT: is noted with the object; GET: was */
 	void (*done)(struct s3_request *request);
 
 	/* results */

@@ -29,11 +29,9 @@
 	((struct s3_request *)((char *)(pointer) -                             \
 			       offsetof(struct s3_request, member)))
 
-void s3_digest(struct bytes content, struct s3_digests *digests)
+void s3_digest(struct s3_request *request)
 {
-	CHECK(EVP_Digest(content.data, content.bytes, digests->sha256, NULL,
-			 EVP_sha256(), NULL) == 1);
-	CHECK(EVP_Digest(content.data, content.bytes, digests->md5, NULL,
+	CHECK(EVP_Digest(request->data, request->bytes, request->md5, NULL,
 			 EVP_md5(), NULL) == 1);
 }
 
@@ -99,17 +97,16 @@ add_header(struct s3_request *request, const char *format, ...)
 }
 
 /* In the order that sign.h needs. `stamp` is empty if libcurl signs. */
-static void add_headers(struct s3_request *request, const char *stamp,
-			const char *content_hash)
+static void add_headers(struct s3_request *request, const char *stamp)
 {
 	const struct s3 *s3 = request->s3;
-	const uint8_t *md5 = request->digests.md5;
+	const uint8_t *md5 = request->md5;
 	char text[32];
 
 	if (request->op == S3_PUT) {
 		add_header(request, "content-md5: %s",
 			   sodium_bin2base64(text, sizeof(text), md5,
-					     sizeof(request->digests.md5),
+					     sizeof(request->md5),
 					     sodium_base64_VARIANT_ORIGINAL));
 		add_header(request, "content-type: application/octet-stream");
 	}
@@ -120,7 +117,7 @@ static void add_headers(struct s3_request *request, const char *stamp,
 		add_header(request, "range: bytes=%" PRIu64 "-%" PRIu64,
 			   request->offset,
 			   request->offset + request->bytes - 1);
-	add_header(request, "x-amz-content-sha256: %s", content_hash);
+	add_header(request, "x-amz-content-sha256: " S3_CONTENT_HASH);
 	if (stamp[0] != '\0')
 		add_header(request, "x-amz-date: %s", stamp);
 	if (request->op == S3_PUT && request->is_encrypted)
@@ -149,21 +146,19 @@ static void add_signed_headers(struct s3_request *request, const char *url)
 					      [S3_LIST] = "GET"};
 	const struct s3 *s3 = request->s3;
 	const time_t now = (clock_wall_ns() + s3->skew_ns) / NS_PER_SEC;
-	char hash[2 * sizeof(request->digests.sha256) + 1], stamp[32];
+	char stamp[32];
 	struct tm parts;
 
-	sodium_bin2hex(hash, sizeof(hash), request->digests.sha256,
-		       sizeof(request->digests.sha256));
 	if (s3->skew_ns == 0) {
-		add_headers(request, "", hash);
+		add_headers(request, "");
 		let_curl_sign(s3, request->transfer.easy);
 		return;
 	}
 	strftime(stamp, sizeof(stamp), "%Y%m%dT%H%M%SZ",
 		 gmtime_r(&now, &parts));
-	add_headers(request, stamp, hash);
+	add_headers(request, stamp);
 	char *value = sign_request(s3, methods[request->op], url,
-				   request->headers, stamp, hash);
+				   request->headers, stamp);
 
 	add_header(request, "authorization: %s", value);
 	free(value);
@@ -333,8 +328,5 @@ void s3_start(struct s3 *s3, struct s3_request *request)
 	request->s3 = s3;
 	request->since_raw_ns = clock_raw_ns();
 	request->transfer.done = on_transferred;
-	if (request->op != S3_PUT)
-		crypto_hash_sha256(request->digests.sha256, (const uint8_t *)"",
-				   0);
 	attempt(request);
 }

@@ -5,8 +5,8 @@
 
 #include "objectd/request.h"
 
-/* Slow; any thread. */
-void s3_digest(struct bytes content, struct s3_digests *digests);
+/* Before a PUT. Slow; any thread. */
+void s3_digest(struct s3_request *request);
 
 /* done is called once, from the loop. Call document_clear() afterwards. */
 void s3_start(struct s3 *s3, struct s3_request *request);

@@ -24,7 +24,7 @@ static void hmac(const void *key, size_t key_bytes, const char *text,
 
 static void hash_request(const char *method, const char *url,
 			 const struct curl_slist *headers, const char *names,
-			 const char *content_hash, char hex[HEX_BYTES])
+			 char hex[HEX_BYTES])
 {
 	const char *path = strchr(strstr(url, "//") + 2, '/');
 	const int path_length = (int)strcspn(path, "?");
@@ -43,7 +43,7 @@ static void hash_request(const char *method, const char *url,
 		fprintf(out, "%.*s:%s\n", name_length, line,
 			line + name_length + 2);
 	}
-	fprintf(out, "\n%s\n%s", names, content_hash);
+	fprintf(out, "\n%s\n" S3_CONTENT_HASH, names);
 	CHECK(fclose(out) == 0);
 	crypto_hash_sha256(hash, (const uint8_t *)text, length);
 	sodium_bin2hex(hex, HEX_BYTES, hash, sizeof(hash));
@@ -67,8 +67,7 @@ static void sign_text(const struct s3 *s3, const char *day, const char *text,
 }
 
 char *sign_request(const struct s3 *s3, const char *method, const char *url,
-		   const struct curl_slist *headers, const char *stamp,
-		   const char *content_hash)
+		   const struct curl_slist *headers, const char *stamp)
 {
 	char names[256] = "", day[9], scope[128], hex[HEX_BYTES], text[256];
 	char *value;
@@ -80,7 +79,7 @@ char *sign_request(const struct s3 *s3, const char *method, const char *url,
 			 used > 0 ? ";" : "", (int)strcspn(at->data, ":"),
 			 at->data);
 	}
-	hash_request(method, url, headers, names, content_hash, hex);
+	hash_request(method, url, headers, names, hex);
 	snprintf(day, sizeof(day), "%.8s", stamp);
 	snprintf(scope, sizeof(scope), "%s/%s/s3/aws4_request", day,
 		 s3->config.region);

@@ -11,10 +11,9 @@
  *
  *   url      its query is sorted and encoded
  *   headers  all "name: value" that are signed: in lower case, and sorted
- *   stamp    the value of x-amz-date; content_hash: of x-amz-content-sha256
+ *   stamp    the value of x-amz-date
  */
 char *sign_request(const struct s3 *s3, const char *method, const char *url,
-		   const struct curl_slist *headers, const char *stamp,
-		   const char *content_hash);
+		   const struct curl_slist *headers, const char *stamp);
 
 #endif

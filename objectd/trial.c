@@ -54,7 +54,7 @@ static const char *try_put(bool is_damaged)
 	struct s3_request put = {
 		.op = S3_PUT, .data = trial.content, .bytes = PROBE_BYTES};
 
-	s3_digest((struct bytes){trial.content, PROBE_BYTES}, &put.digests);
+	s3_digest(&put);
 	trial.content[0] ^= is_damaged;
 	return ask(put);
 }

@@ -111,7 +111,7 @@ def an_upload_needs_its_checksum_confirmed(client: Client) -> None:
     play((200, ETAG, error(200, "InternalError")[2]), (200, ETAG, b""))
     expect(client.put("a", CONTENT))
     assert len(seen) == 2
-    assert seen[0][1]["x-amz-content-sha256"] == hashlib.sha256(CONTENT).hexdigest()
+    assert "content-md5" in seen[0][1]["authorization"]
     expect(client.put("a", CONTENT[1:]), IO)
 
 
