@@ -10,7 +10,7 @@ FROM debian:$DEBIAN-slim
 RUN apt-get update && apt-get install -y --no-install-recommends \
 	fuse3 libarchive13 libbpf1 libconfuse2 libev4 libisal2 liblmdb0 libmicrohttpd12 \
 	libnghttp2-14 libprotobuf-c1 libseccomp2 libsodium23 libssl3 \
-	ca-certificates libc-ares2 libnettle8 && \
+	ca-certificates libc-ares2 libcurl4 libexpat1 libnettle8 && \
 	rm -rf /var/lib/apt/lists/*
 COPY --from=build /out/usr /usr
 COPY contrib/docker/configure.sh /usr/bin/raftfs-configure
