@@ -11,6 +11,7 @@ ask() { in_node 1 "$B/raftfs" -c "$W/n1/raftfs.conf" "$@"; }
 says() { ask "${@:2}" 2>&1 | tee -a "$W/said" >"$W/last"; grep -q "$1" "$W/last"; } # pattern args...
 is_evicted() { says 'objects: 2.0 MiB stored, 0 B cached, 0 B waiting' df; }
 shows() { says "\"$1\":$2" objects --json; } # key value
+page_shows() { in_node 1 curl -sf --noproxy '*' http://127.0.0.1:7103/page.json | grep -qF "$1"; }
 
 extra_conf='raft { segment = 8MiB }
 storage { reserve = 8MiB map = 1GiB }'
@@ -30,6 +31,8 @@ ok "df, status and metrics say nothing of a store that is off" $?
 } >>"$W/said" 2>&1 && wait_until 20 is_evicted && says 'objects on: 2.0 MiB stored' status &&
 	says '^raftfs_objects_stored_bytes{node="n1"} 2097152$' metrics
 ok "they show the stored, cached and waiting bytes when it is on" $?
+wait_until 20 page_shows '"stored_bytes":2097152,"cached_bytes":0,"waiting_bytes":0'
+ok "so does the status page" $?
 
 for name in $(s3_list "" | grep /data/); do s3_delete "$name"; done
 ask put "$W/file" /sound 2>/dev/null
