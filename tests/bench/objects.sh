@@ -9,7 +9,7 @@
 #	objects.state     bytes of a checkpoint for each chunk of 1 MiB
 # shellcheck source=tests/objects/files.sh
 . "$(dirname "$0")/../objects/files.sh"
-ROUNDS=${ROUNDS:-5}
+ROUNDS=${ROUNDS:-7}
 MIB=${MIB:-128}
 STEP=${STEP:-512}
 STEPS=${STEPS:-16}
