@@ -152,9 +152,9 @@ $B/tests/client/cli/usage_test: LIBS += -Wl,--wrap=getopt_long
 $B/tests/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
 $B/tests/raftd/compaction_test: LIBS += -Wl,--wrap=realloc
 $B/tests/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
-# This one runs the work of threads by itself.
 $B/tests/storaged/objects/eviction_test: LIBS += \
 	-Wl,--wrap=reach_is_good,--wrap=reach_confirm,--wrap=disk_free_bytes
+# This one runs the work of threads by itself.
 $B/tests/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit
 
 # Load programs for benchmarks and system tests: one file, one program.

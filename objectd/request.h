@@ -7,8 +7,7 @@
 #include "objectd/secrets.h"
 
 #define S3_REASON_BYTES SECRETS_FAULT_BYTES
-/* For x-amz-content-sha256. The signature covers Content-MD5, and so the body.
- */
+/* For x-amz-content-sha256. The signed Content-MD5 protects the body. */
 #define S3_CONTENT_HASH "UNSIGNED-PAYLOAD"
 
 struct s3 {

@@ -40,8 +40,7 @@ struct archive {
 	uint64_t chunk_count;
 	uint64_t lost_count; /* chunks that are left out: no node had them */
 	char cluster_id[CONFIG_NAME_MAX];
-	char options[ARCHIVE_OPTIONS_BYTES]; /* the section "storage", as text
-					      */
+	char options[ARCHIVE_OPTIONS_BYTES]; /* the section "storage" */
 };
 
 void archive_encode(const struct archive *archive,

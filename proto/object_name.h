@@ -18,7 +18,7 @@
 /* "GENERATION/" and one of the three above. */
 void object_name_in(char name[OBJECT_NAME_BYTES], uint64_t generation,
 		    const char *what);
-/* That of a checkpoint ends with a slash. */
+/* The name of a checkpoint ends with a slash. */
 void object_name_of(char name[OBJECT_NAME_BYTES], uint64_t generation,
 		    bool is_checkpoint, uint64_t id, uint64_t salt);
 /* Of a data object, or of a checkpoint or one of its parts. False: it is

@@ -1,5 +1,4 @@
-/* Writes the note of a snapshot and a hard state; the first start adds the log.
- */
+/* Writes a snapshot's note and a hard state; the first start adds the log. */
 #include "raftd/recover.h"
 
 #include <errno.h>

@@ -41,8 +41,7 @@ void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index);
 /* Keep chunks that were freed after index, until the next call; UINT64_MAX:
  * keep none. For views (backup_view.h). */
 void chunk_gc_hold(struct chunk_gc *gc, uint64_t index);
-/* The same, for the checkpoint that is on its way to the bucket (archiver.h).
- */
+/* The same, for a checkpoint on its way to the bucket (archiver.h). */
 void chunk_gc_hold_archived(struct chunk_gc *gc, uint64_t index);
 
 /* Something is kept so: a checkpoint frees nothing until that ends. */

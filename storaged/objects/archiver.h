@@ -32,8 +32,7 @@ void archiver_free(struct archiver *archiver);
 /* Once a second. */
 void archiver_tick(struct archiver *archiver);
 
-/* Store the present state without waiting for the interval, if this node leads.
- */
+/* Store the present state before the interval ends, if this node leads. */
 void archiver_want(struct archiver *archiver);
 
 /* Of the newest stored checkpoint of the present generation; -1: there is none.

@@ -33,8 +33,7 @@ void reach_free(struct reach *reach); /* after bucket_stop(); may be NULL */
 void reach_tick(struct reach *reach);
 /* This node has applied all that was committed when its state was opened. */
 void reach_set_caught_up(struct reach *reach, bool is_caught_up);
-/* The configuration has changed, or a request has failed: look again at once.
- */
+/* The configuration has changed, or a request has failed: look again. */
 void reach_doubt(struct reach *reach);
 
 /* The store has refused a PUT or DELETE, or has taken an upload again. */

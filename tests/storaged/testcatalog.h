@@ -8,8 +8,7 @@
 
 #define TESTCATALOG_DATA_BYTES 256u
 
-/* Fails the running test unless chunks, places, objects, sets and counts agree.
- */
+/* Fails the test unless chunks, places, objects, sets and counts agree. */
 void testcatalog_check(struct kv *kv);
 
 /* Fill in an order of command->op, which is CATALOG or OBJECT. command->data

@@ -20,8 +20,7 @@
 #define CONFIG_FD 3
 #define SOCKET_FD 4
 
-/* The socket goes to 0 first, since it may have one of the other two numbers.
- */
+/* The socket goes to 0 first, since it may have one of the other numbers. */
 static bool pass_descriptors(const char *config, int socket)
 {
 	if (dup2(socket, STDIN_FILENO) < 0)

@@ -181,8 +181,7 @@ static void print_list(const struct shelf *shelf, FILE *out)
 	}
 }
 
-/* objectd reads only the section "objects", but a configuration needs a node.
- */
+/* objectd needs only the section "objects", but the parser needs a node. */
 static int open_shelf(struct recovery *recovery)
 {
 	struct config_node node = {.name = "recover",

@@ -97,8 +97,7 @@ bool hostsource_has_joined(const char *config_path)
 	fprintf(stderr,
 		"raftfs-mount: this host has not joined a cluster: %s %s.\n"
 		"On a node, run \"raftfs client add NAME DIR\"; then run here "
-		"the "
-		"command \"raftfs join HOST TOKEN\" that it prints.\n",
+		"the command \"raftfs join HOST TOKEN\" that it prints.\n",
 		config_path,
 		has_file ? "names no key that exists" : "does not exist");
 	return false;

@@ -30,8 +30,7 @@ enum catalog_mode {
 struct catalog_node {
 	uint32_t id;   /* 0: a free slot */
 	uint64_t home; /* a hash of where its data lies; 0: not told */
-	/* It reads the state of this log index, for a backup or a checkpoint.
-	 */
+	/* A backup on this node reads the state of this log index. */
 	uint64_t pin_index;
 	int64_t pin_until_ns;
 	bool has_returned; /* RETURNING: it has every chunk on its disk */
@@ -132,8 +131,7 @@ void catalog_change(struct kv *kv, struct catalog *catalog,
 		    const struct catalog_object *object);
 void catalog_set_place(struct kv *kv, uint64_t chunk,
 		       const struct catalog_place *place);
-/* Erase the list of contents, and the places that still point into the object.
- */
+/* Erase the list of contents, and the places that point into the object. */
 void catalog_erase_contents(struct kv *kv, uint64_t id);
 void catalog_save_contents(struct kv *kv, uint64_t id, struct bytes contents);
 void catalog_set_waiting(struct kv *kv, uint64_t chunk, bool waits);

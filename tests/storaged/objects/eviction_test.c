@@ -1,4 +1,4 @@
-/* Which copies the cache evicts, over a real state and real packs. */
+/* The eviction of cached copies, over a real state and real packs. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
