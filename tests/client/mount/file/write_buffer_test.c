@@ -207,7 +207,8 @@ static void an_appended_record_is_never_divided(void **state)
 static void append_in_parts(struct scene *scene, uint64_t offset,
 			    const char *record, size_t bytes)
 {
-	size_t part = 4096 - offset % 4096;
+	size_t part =
+		offset % 4096 ? 4096 - offset % 4096 : RAFTFS_WINDOW_BYTES;
 
 	write_buffer_announce(&scene->behind, 0);
 	while (bytes > 0) {
