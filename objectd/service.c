@@ -3,6 +3,7 @@
  * wait for uploads. */
 #include "objectd/service.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,7 +22,8 @@
 #define WAIT_NS	      (30 * NS_PER_SEC)
 
 struct client {
-	struct conn *conn; /* NULL: closed */
+	struct client *prev, *next; /* while it is connected */
+	struct conn *conn;	    /* NULL: closed */
 	struct job *answered;
 	unsigned int job_count;
 	bool is_paused;
@@ -39,6 +41,7 @@ static struct {
 	char fault[SECRETS_FAULT_BYTES];
 	struct work_pool *put_workers, *get_workers;
 	struct lane gets, puts, others;
+	struct client *clients;
 } service = {.gets.room = 24, .puts.room = 4, .others.room = 8};
 
 static struct lane *lane_of(const struct job *job)
@@ -191,6 +194,7 @@ static void on_closed(struct conn *conn, void *ctx, enum rfs_err why)
 	if (client->is_only)
 		ev_break(service.s3.loop, EVBREAK_ALL);
 	client->conn = NULL;
+	DL_DELETE(service.clients, client);
 	on_drained(conn, client);
 }
 
@@ -206,14 +210,42 @@ void service_adopt(int fd, bool is_only)
 		conn_adopt(service.s3.loop, fd, QUEUE_BYTES, &events, client);
 	CHECK(client->conn != NULL);
 	conn_limit_frames(client->conn, REQUEST_BYTES);
+	DL_APPEND(service.clients, client);
+}
+
+/* Objects would go to another place, or get another key. */
+static bool is_other_store(const struct config_objects *config,
+			   const struct secrets *secrets)
+{
+	const struct s3 *s3 = &service.s3;
+
+	return strcmp(config->endpoint, s3->config.endpoint) != 0 ||
+	       strcmp(config->bucket, s3->config.bucket) != 0 ||
+	       strcmp(config->prefix, s3->config.prefix) != 0 ||
+	       secrets->has_key != s3->secrets.has_key ||
+	       memcmp(secrets->key, s3->secrets.key, sizeof(secrets->key)) != 0;
+}
+
+/* One connection is served from one store: see bucket_connection(). */
+static void close_clients(void)
+{
+	while (service.clients != NULL) {
+		conn_close(service.clients->conn);
+		on_closed(NULL, service.clients, RFS_ERR_CLOSED);
+	}
 }
 
 bool service_configure(const struct config_objects *config)
 {
 	char fault[SECRETS_FAULT_BYTES] = "";
-	const bool is_good = secrets_load(config, &service.s3.secrets, fault);
+	struct secrets secrets;
+	const bool is_good = secrets_load(config, &secrets, fault);
 
 	if (is_good) {
+		if (service.is_configured && is_other_store(config, &secrets))
+			close_clients();
+		service.s3.secrets = secrets;
+		sodium_memzero(&secrets, sizeof(secrets));
 		service.s3.config = *config;
 		service.is_configured = true;
 	} else if (strcmp(fault, service.fault) != 0) {

@@ -141,10 +141,14 @@ static void on_stored(void *ctx, enum rfs_err err,
 
 static bool was_put(struct archiver *archiver, enum rfs_err err)
 {
-	if (err != RFS_ERR_OK)
-		give_up(archiver, "upload",
-			bucket_fault(archiver->deps.objects->bucket));
-	return err == RFS_ERR_OK && !archiver->has_stopped;
+	const struct objects_deps *objects = archiver->deps.objects;
+
+	if (err == RFS_ERR_OK && reach_is_same_store(objects->reach))
+		return !archiver->has_stopped;
+	give_up(archiver, "upload",
+		err ? bucket_fault(objects->bucket)
+		    : "raftfs-objectd may have other settings now");
+	return false;
 }
 
 static void on_manifest_put(void *ctx, enum rfs_err err, struct loan got)

@@ -34,6 +34,7 @@ struct bucket {
 	struct call *failed;
 	struct ev_timer telling; /* of the failed ones */
 	uint64_t last_id;
+	uint64_t lost_count; /* of connections */
 	bool has_stopped;
 	char fault[256];
 };
@@ -112,6 +113,7 @@ static void fail_sent(struct bucket *bucket, const char *why)
 	struct call *call;
 
 	bucket->conn = NULL;
+	bucket->lost_count++;
 	while ((call = DL_SHIFT(bucket->sent)))
 		fail_later(bucket, call, why);
 }
@@ -237,6 +239,11 @@ void bucket_list(struct bucket *bucket, const char *prefix, const char *after,
 	asked.after = (char *)after;
 	send_call(bucket, &asked, -1,
 		  (struct call){.listed = done, .ctx = ctx});
+}
+
+uint64_t bucket_connection(const struct bucket *bucket)
+{
+	return bucket->lost_count;
 }
 
 const char *bucket_fault(const struct bucket *bucket)

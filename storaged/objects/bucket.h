@@ -59,6 +59,10 @@ typedef void bucket_listed(void *ctx, enum rfs_err err, char *const *names,
 void bucket_list(struct bucket *bucket, const char *prefix, const char *after,
 		 bucket_listed *done, void *ctx);
 
+/* The number of the connection to objectd. Endpoint, bucket, prefix and key
+ * stay the same for as long as it does. */
+uint64_t bucket_connection(const struct bucket *bucket);
+
 /* Why the last request that failed did so, without secrets. Never NULL. */
 const char *bucket_fault(const struct bucket *bucket);
 

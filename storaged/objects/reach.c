@@ -26,6 +26,7 @@ struct reach {
 	bool is_looking;
 	uint64_t asked;	 /* the generation of that look; 0: it is outdated */
 	uint64_t proven; /* the generation of the last one; 0: it failed */
+	uint64_t connection; /* on which an identity was found last */
 	int64_t next_raw_ns;
 	int64_t answered_raw_ns;
 	char fault[320];
@@ -75,6 +76,8 @@ static void on_identity(void *ctx, enum rfs_err err, struct loan got)
 		err = RFS_ERR_CORRUPT;
 	reach->answered_raw_ns = clock_raw_ns();
 	reach->proven = err == RFS_ERR_OK ? reach->asked : 0;
+	if (err == RFS_ERR_OK)
+		reach->connection = bucket_connection(reach->deps.bucket);
 	reach->next_raw_ns = err == RFS_ERR_OK ? clock_raw_ns() + GOOD_NS : 0;
 	if (err == RFS_ERR_NOENT)
 		set_fault(reach, "this cluster's objects are not below "
@@ -106,8 +109,9 @@ void reach_tick(struct reach *reach)
 		reach->fault[0] = '\0';
 		return;
 	}
-	if (reach->is_looking || (reach->proven == catalog.generation &&
-				  clock_raw_ns() < reach->next_raw_ns))
+	if (reach->is_looking ||
+	    (reach->proven == catalog.generation &&
+	     reach_is_same_store(reach) && clock_raw_ns() < reach->next_raw_ns))
 		return;
 	look(reach, catalog.generation);
 }
@@ -151,9 +155,15 @@ bool reach_is_current(const struct reach *reach)
 	return reach->is_caught_up && !state_went_back(reach->deps.state);
 }
 
+bool reach_is_same_store(const struct reach *reach)
+{
+	return reach->connection == bucket_connection(reach->deps.bucket);
+}
+
 bool reach_is_good(const struct reach *reach)
 {
-	return reach->proven != 0 && reach_is_current(reach);
+	return reach->proven != 0 && reach_is_same_store(reach) &&
+	       reach_is_current(reach);
 }
 
 /* A store may serve reads and refuse changes. */

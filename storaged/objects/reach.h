@@ -42,7 +42,10 @@ void reach_accepted(struct reach *reach);
 
 /* The state is not one from before a restart. */
 bool reach_is_current(const struct reach *reach);
-/* That, and the last look found the identity. */
+/* objectd's settings are those with which the identity was found. Otherwise an
+ * upload that has just ended may lie elsewhere, or have another key. */
+bool reach_is_same_store(const struct reach *reach);
+/* Both, and the last look found the identity. */
 bool reach_is_good(const struct reach *reach);
 /* The identity was found a moment ago. While it is called, the looks follow
  * each other quickly. It does not read the state. */

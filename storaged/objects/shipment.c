@@ -49,6 +49,10 @@ static void on_put(void *ctx, enum rfs_err err, struct loan got)
 		return;
 	}
 	reach_accepted(deps->reach);
+	if (!reach_is_same_store(deps->reach)) {
+		finish(shipment, false);
+		return;
+	}
 	deps->counters->uploaded_bytes += shipment->cargo.bytes;
 	submit_command(deps->submit, &store, on_stored, shipment);
 }

@@ -53,8 +53,7 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "the others"),
 	KIND(STORE_UNREACHABLE, WARNING,
 	     "this node evicts nothing, and reads only data that some node "
-	     "has; "
-	     "writes end when the disks are full; nothing is lost"),
+	     "has; writes end when the disks are full; nothing is lost"),
 	KIND(UPLOADS_BEHIND, WARNING,
 	     "writes are slow, and are refused (no space) when the disks are "
 	     "full; nothing is lost"),
