@@ -432,8 +432,8 @@ static void try_again(struct read_job *job)
 	DL_APPEND(job->readfile->pausing, job);
 }
 
-/* A large answer from one chunk is not copied. The read ends before the call of
- * fetch.h does. */
+/* A large answer from one chunk is not copied. Its block need not be held: the
+ * read is answered from inside the same fetch_done callback. */
 static void take_fetched(const struct stretch *stretch, const uint8_t *chunk)
 {
 	struct read_job *job = stretch->job;
