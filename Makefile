@@ -152,8 +152,8 @@ $B/tests/client/cli/usage_test: LIBS += -Wl,--wrap=getopt_long
 $B/tests/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
 $B/tests/raftd/compaction_test: LIBS += -Wl,--wrap=realloc
 $B/tests/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
-$B/tests/storaged/objects/eviction_test: LIBS += \
-	-Wl,--wrap=reach_is_good,--wrap=reach_confirm,--wrap=disk_free_bytes
+$B/tests/storaged/data/eviction_test: LIBS += \
+	-Wl,--wrap=store_probe_is_good,--wrap=store_probe_confirm,--wrap=disk_free_bytes
 # This one runs the work of threads by itself.
 $B/tests/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit
 

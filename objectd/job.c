@@ -18,7 +18,7 @@
 #include "common/os/config_objects.h"
 #include "proto/block.h"
 
-/* The limits of storaged/objects/bucket.h. */
+/* The limits of storaged/bucket/bucket.h. */
 #define PUT_BYTES_MAX (32u << 20)
 #define GET_BYTES_MAX (3u << 20)
 #define OFFSET_MAX    (UINT64_C(1) << 60)

@@ -1,5 +1,5 @@
 /* Requests to S3: signed, repeated while that may help, and judged. The errors
- * are those of storaged/objects/bucket.h. */
+ * are those of storaged/bucket/bucket.h. */
 #ifndef RAFTFS_OBJECTD_S3_H
 #define RAFTFS_OBJECTD_S3_H
 

@@ -48,7 +48,7 @@ static bool take(void *ctx, const struct handout *handout, int fd)
 		raftd_link_set_link(s->raftd_link, fd);
 		return true;
 	case HANDOUT_ROLL:
-		herald_set_link(&s->herald, fd);
+		member_feed_set_link(&s->member_feed, fd);
 		return true;
 	case HANDOUT_STATUS:
 		reports_set_supervisor(s->reports, fd);
@@ -64,7 +64,7 @@ static void reload(void *ctx, const struct config *fresh)
 	struct storaged *s = ctx;
 
 	s->config = *fresh;
-	reach_doubt(s->objects.reach);
+	store_probe_doubt(s->objects.store_probe);
 	roll_init(&s->roll, &s->config, s->state);
 	wiring_follow_clients(s);
 	log_notice("configuration reloaded");

@@ -19,7 +19,7 @@
 #include "storaged/core/session/locks.h"
 #include "storaged/core/query.h"
 #include "storaged/core/session/sessions.h"
-#include "storaged/server/read_barrier.h"
+#include "storaged/log/read_barrier.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/state.h"

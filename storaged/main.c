@@ -9,7 +9,7 @@
 #include "proto/supervised.h"
 #include "storaged/calls.h"
 #include "storaged/loop.h"
-#include "storaged/objects/home.h"
+#include "storaged/bucket/host_id.h"
 #include "storaged/objects/unpack.h"
 
 #define EXIT_USAGE 2
@@ -44,7 +44,7 @@ int main(int argc, char **argv)
 	if (supervised_start(&supervised, "storaged", &s.config, &s.key) !=
 	    RFS_ERR_OK)
 		return 1;
-	s.home = home_of(s.config.data_dir, HOME_HOST_FILE);
+	s.home = host_id_of(s.config.data_dir, HOST_ID_FILE);
 	calls_confine_files(&s.config);
 	int code = loop_run(&s, &supervised);
 

@@ -4,15 +4,15 @@
 
 #include "common/os/clock.h"
 #include "proto/reports.h"
-#include "storaged/auth/admission.h"
+#include "storaged/server/admission.h"
 #include "storaged/auth/fair_queue.h"
-#include "storaged/auth/remote_holds.h"
+#include "storaged/request/remote_holds.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/auth/user_limits.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_ids.h"
-#include "storaged/data/compactor.h"
+#include "storaged/server/compactor.h"
 #include "storaged/data/fetch.h"
 #include "storaged/data/missing.h"
 #include "storaged/data/putqueue.h"
@@ -28,22 +28,22 @@
 #include "storaged/notify/lease_timer.h"
 #include "storaged/notify/lockwatch.h"
 #include "storaged/notify/mountpages.h"
-#include "storaged/notify/recalls.h"
+#include "storaged/request/recalls.h"
 #include "storaged/notify/watches.h"
 #include "storaged/objects/archiver.h"
 #include "storaged/objects/damaged.h"
 #include "storaged/objects/uploader.h"
-#include "storaged/objects/cache.h"
-#include "storaged/objects/download.h"
+#include "storaged/data/cache.h"
+#include "storaged/bucket/download.h"
 #include "storaged/peer/cluster.h"
-#include "storaged/peer/relay.h"
-#include "storaged/peer/serve_relay.h"
+#include "storaged/log/relay.h"
+#include "storaged/serve_relay.h"
 #include "storaged/server/backup_view.h"
 #include "storaged/server/mutation.h"
-#include "storaged/server/read_barrier.h"
+#include "storaged/log/read_barrier.h"
 #include "storaged/server/readfile.h"
 #include "storaged/server/serve.h"
-#include "storaged/status/meters.h"
+#include "storaged/request/meters.h"
 #include "storaged/time/dating.h"
 #include "storaged/time/leadertime.h"
 #include "storaged/time/wallclocks.h"
@@ -173,8 +173,8 @@ static bool make_bucket(struct storaged *s)
 		.bucket = bucket_new(&s->rt),
 		.home = s->home | 1,
 	};
-	s->objects.reach = reach_new(&s->objects);
-	return s->objects.bucket && s->objects.reach;
+	s->objects.store_probe = store_probe_new(&s->objects);
+	return s->objects.bucket && s->objects.store_probe;
 }
 
 static bool make_storing(struct storaged *s)
@@ -273,7 +273,7 @@ static bool make_fetching(struct storaged *s)
 	});
 	if (!s->backfill)
 		return false;
-	s->returning = (struct returning){
+	s->drain = (struct drain){
 		.objects = &s->objects,
 		.packs = s->packs,
 		.backfill = s->backfill,
@@ -324,7 +324,7 @@ static bool make_archiver(struct storaged *s)
 
 static bool make_objects(struct storaged *s)
 {
-	s->owner = (struct owner){
+	s->generation = (struct generation){
 		.deps = &s->objects,
 		.read_barrier = s->read_barrier,
 		.chunk_gc = s->chunk_gc,
@@ -332,8 +332,8 @@ static bool make_objects(struct storaged *s)
 	s->damaged = damaged_new(&s->rt, s->state);
 	if (!s->damaged)
 		return false;
-	s->keeper = (struct keeper){.deps = &s->objects};
-	s->steering = (struct steering){
+	s->object_gc = (struct object_gc){.deps = &s->objects};
+	s->objects_control = (struct objects_control){
 		.deps = &s->objects,
 		.cluster = s->cluster,
 		.read_barrier = s->read_barrier,
@@ -470,7 +470,7 @@ static bool make_operations(struct storaged *s)
 		.state = s->state,
 		.chunks = s->chunks,
 		.cache = s->cache,
-		.reach = s->objects.reach,
+		.store_probe = s->objects.store_probe,
 		.disk_full = &s->disk_full,
 	};
 	s->quotas = (struct quotas_deps){
@@ -538,7 +538,7 @@ static bool make_server(struct storaged *s)
 		.quotas = &s->quotas,
 		.space = &s->space,
 	};
-	s->herald.deps = (struct herald_deps){
+	s->member_feed.deps = (struct member_feed_deps){
 		.rt = &s->rt,
 		.state = s->state,
 		.ticketing = s->ticketing,
@@ -554,7 +554,7 @@ static bool make_server(struct storaged *s)
 		.meters = s->meters,
 		.remote_holds = s->remote_holds,
 		.router = &s->router,
-		.members = &s->herald.image,
+		.members = &s->member_feed.image,
 	});
 	return s->serve != NULL;
 }
@@ -567,7 +567,7 @@ static void make_control(struct storaged *s)
 		.wallclocks = s->wallclocks,
 		.counters = &s->counters,
 		.stall = &s->stall,
-		.steering = &s->steering,
+		.objects_control = &s->objects_control,
 		.damaged = s->damaged,
 		.log =
 			{
@@ -666,8 +666,8 @@ static void end_requests(struct storaged *s)
 	serve_free(s->serve);
 	s->inviting.has_stopped = true;
 	joins_stop(s->joins);
-	s->steering.has_stopped = true;
-	s->owner.has_stopped = s->keeper.has_stopped = true;
+	s->objects_control.has_stopped = true;
+	s->generation.has_stopped = s->object_gc.has_stopped = true;
 	uploader_stop(s->uploader);
 	compactor_stop(s->compactor);
 	archiver_stop(s->archiver);
@@ -700,7 +700,7 @@ void parts_free(struct storaged *s)
 {
 	end_requests(s);
 	housekeeping_free(s->housekeeping);
-	herald_fini(&s->herald);
+	member_feed_fini(&s->member_feed);
 	serve_relay_free(s->serve_relay);
 	views_free(s->views);
 	mutations_free(s->mutations);
@@ -729,7 +729,7 @@ void parts_free(struct storaged *s)
 	downloads_free(s->downloads);
 	cache_free(s->cache);
 	chunk_gc_free(s->chunk_gc);
-	reach_free(s->objects.reach);
+	store_probe_free(s->objects.store_probe);
 	bucket_free(s->objects.bucket);
 	read_barrier_free(s->read_barrier);
 	submit_free(s->submit);

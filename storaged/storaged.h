@@ -23,14 +23,14 @@
 #include "storaged/enroll/inviting.h"
 #include "storaged/log/restore.h"
 #include "storaged/log/throttle.h"
-#include "storaged/peer/herald.h"
-#include "storaged/objects/keeper.h"
-#include "storaged/objects/owner.h"
-#include "storaged/objects/reach.h"
-#include "storaged/objects/steering.h"
-#include "storaged/objects/returning.h"
+#include "storaged/auth/member_feed.h"
+#include "storaged/objects/object_gc.h"
+#include "storaged/objects/generation.h"
+#include "storaged/bucket/store_probe.h"
+#include "storaged/objects/objects_control.h"
+#include "storaged/objects/drain.h"
 #include "storaged/peer/members.h"
-#include "storaged/peer/serve_peers.h"
+#include "storaged/serve_peers.h"
 #include "storaged/runtime.h"
 #include "storaged/server/quotas.h"
 #include "storaged/server/read.h"
@@ -109,16 +109,16 @@ struct storaged {
 	struct joins *joins;
 
 	/* The object store. */
-	uint64_t home; /* storaged/objects/home.h */
+	uint64_t home; /* storaged/bucket/host_id.h */
 	struct objects_deps objects;
 	struct uploader *uploader;
-	struct owner owner;
-	struct keeper keeper;
-	struct steering steering;
+	struct generation generation;
+	struct object_gc object_gc;
+	struct objects_control objects_control;
 	struct damaged *damaged;
 	struct cache *cache;
 	struct downloads *downloads;
-	struct returning returning;
+	struct drain drain;
 	struct archiver *archiver;
 	struct user_limits *user_limits;
 	struct fair_queue *fair_queue;
@@ -138,7 +138,7 @@ struct storaged {
 	struct mutations *mutations;
 	struct views *views;
 	struct router_deps router;
-	struct herald herald;
+	struct member_feed member_feed;
 	struct serve *serve;
 
 	struct control_deps control;

@@ -4,11 +4,11 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
-#include "storaged/auth/remote_holds.h"
+#include "storaged/request/remote_holds.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_ids.h"
-#include "storaged/data/compactor.h"
+#include "storaged/server/compactor.h"
 #include "storaged/enroll/joins.h"
 #include "storaged/housekeeping.h"
 #include "storaged/log/applier.h"
@@ -25,12 +25,12 @@
 #include "storaged/notify/watches.h"
 #include "storaged/objects/archiver.h"
 #include "storaged/objects/uploader.h"
-#include "storaged/objects/cache.h"
+#include "storaged/data/cache.h"
 #include "storaged/peer/cluster.h"
-#include "storaged/peer/relay.h"
-#include "storaged/peer/serve_peers.h"
-#include "storaged/peer/serve_relay.h"
-#include "storaged/server/read_barrier.h"
+#include "storaged/log/relay.h"
+#include "storaged/serve_peers.h"
+#include "storaged/serve_relay.h"
+#include "storaged/log/read_barrier.h"
 #include "storaged/server/serve.h"
 #include "storaged/time/dating.h"
 #include "storaged/time/wallclocks.h"
@@ -56,13 +56,13 @@ void wiring_follow_clients(struct storaged *s)
 	if (!roll_follow(&s->roll))
 		return;
 	serve_reloaded(s->serve);
-	herald_tell_timesyncd(&s->herald);
+	member_feed_tell_timesyncd(&s->member_feed);
 }
 
 static void tell_members(struct storaged *s)
 {
 	serve_tell_members(s->serve);
-	herald_tell_timesyncd(&s->herald);
+	member_feed_tell_timesyncd(&s->member_feed);
 }
 
 /* --- what the state reports --- */
@@ -131,7 +131,7 @@ static void on_applied(void *ctx, uint64_t index)
 	read_barrier_look_again(s->read_barrier);
 	raftd_link_tell_applied(s->raftd_link);
 	watches_wake(s->watches);
-	if (herald_look(&s->herald))
+	if (member_feed_look(&s->member_feed))
 		tell_members(s);
 }
 
@@ -208,8 +208,8 @@ static void on_members(void *ctx, const struct members *members)
 	struct storaged *s = ctx;
 
 	cluster_set_members(s->cluster, members);
-	herald_report(&s->herald, members);
-	if (herald_look(&s->herald))
+	member_feed_report(&s->member_feed, members);
+	if (member_feed_look(&s->member_feed))
 		tell_members(s);
 }
 
@@ -238,7 +238,7 @@ void wiring_restored(void *ctx)
 	mountpages_restored(s->mountpages);
 	submit_restart(s->submit);
 	read_barrier_look_again(s->read_barrier);
-	reach_set_caught_up(s->objects.reach, false);
+	store_probe_set_caught_up(s->objects.store_probe, false);
 	housekeeping_restart(s->housekeeping);
 	backfill_restart(s->backfill);
 }
@@ -315,7 +315,7 @@ static void on_caught_up(void *ctx)
 {
 	struct storaged *s = ctx;
 
-	reach_set_caught_up(s->objects.reach, true);
+	store_probe_set_caught_up(s->objects.store_probe, true);
 	chunk_gc_sweep(s->chunk_gc);
 	cache_caught_up(s->cache);
 	backfill_walk(s->backfill);
@@ -330,17 +330,17 @@ static void on_tick(void *ctx, bool leads)
 	wallclocks_tick(s->wallclocks);
 	if (leads)
 		dating_tick(s->dating);
-	reach_tick(s->objects.reach);
-	owner_tick(&s->owner);
-	keeper_tick(&s->keeper);
+	store_probe_tick(s->objects.store_probe);
+	generation_tick(&s->generation);
+	object_gc_tick(&s->object_gc);
 	uploader_tick(s->uploader);
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
 	cache_tick(s->cache);
-	returning_tick(&s->returning);
+	drain_tick(&s->drain);
 	lease_timer_wake(s->lease_timer);
 	state_scrub_tick(s->state_scrub);
-	if (herald_tick(&s->herald))
+	if (member_feed_tick(&s->member_feed))
 		tell_members(s);
 }
 

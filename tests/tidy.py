@@ -160,6 +160,37 @@ def check_module_cycles(files, rows):
                     " ".join(sorted(os.path.relpath(m, folder) for m in cycle)))
 
 
+def subfolder_orders() -> dict[str, list[str]]:
+    """The folders that ARCHITECTURE.md lists "in order", with their subfolders."""
+    orders: dict[str, list[str]] = {}
+    order = None
+    for line in pathlib.Path("docs/ARCHITECTURE.md").read_text("utf-8").splitlines():
+        if first := re.match(r"\| `([\w/]+)`, in order \| `(\w+)` \|", line):
+            order = orders[first[1]] = [first[2]]
+        elif order and (more := re.match(r"\| \| `(\w+)` \|", line)):
+            order.append(more[1])
+        else:
+            order = None
+    return orders
+
+
+def check_subfolder_order(files: list[str], rows: dict[str, set[str]]) -> None:
+    for top, order in subfolder_orders().items():
+        inside = re.compile(re.escape(top) + r"/(\w+)/")
+        for path in files:
+            own = inside.match(path)
+            if not own or folder_of(path, rows) != top:
+                continue
+            if own[1] not in order:
+                finding(path, 1, "its folder has no place in ARCHITECTURE.md's order")
+                continue
+            lines = pathlib.Path(path).read_text("utf-8").splitlines()
+            for number, line in enumerate(lines, 1):
+                other = inside.match(line.removeprefix('#include "'))
+                if other and other[1] in order[order.index(own[1]) + 1:]:
+                    finding(path, number, f"{own[1]} lies below {other[1]}")
+
+
 PURPOSE = {
     ".c": re.compile(r"\A(// SPDX[^\n]*\n)?/\* \S"),
     ".h": re.compile(r"\A(// SPDX[^\n]*\n)?/\* \S"),
@@ -300,6 +331,7 @@ def main():
     rows = permissions()
     check_cycles(check_includes(files, rows))
     check_module_cycles(files, rows)
+    check_subfolder_order(files, rows)
     check_wiring(files)
     check_first_lines(files)
     check_contracts(files)

@@ -280,7 +280,7 @@ enum command_op {
 	 * if made up to this log index] -> value = how many */
 	COMMAND_REVOKE = 132,
 
-	/* The object store: objects/orders.h. No session, no seq. */
+	/* The object store: objects/commands.h. No session, no seq. */
 	COMMAND_CATALOG = 140,
 	COMMAND_OBJECT = 141,
 };

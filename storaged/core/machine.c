@@ -19,7 +19,7 @@
 #include "storaged/core/session/locks.h"
 #include "storaged/core/tree/namespace.h"
 #include "storaged/core/journal/journal_write.h"
-#include "storaged/core/objects/orders.h"
+#include "storaged/core/objects/commands.h"
 #include "storaged/core/session/orphans.h"
 #include "storaged/core/session/reservations.h"
 #include "storaged/core/auth/invitations.h"
@@ -130,8 +130,8 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_INVITE] = invitations_make,
 	[COMMAND_REDEEM] = invitations_redeem,
 	[COMMAND_REVOKE] = invitations_revoke,
-	[COMMAND_CATALOG] = orders_catalog,
-	[COMMAND_OBJECT] = orders_object,
+	[COMMAND_CATALOG] = commands_catalog,
+	[COMMAND_OBJECT] = commands_object,
 };
 
 static enum rfs_err run_as_is(struct apply *a)

@@ -13,7 +13,7 @@
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/query.h"
 #include "storaged/data/fetch.h"
-#include "storaged/objects/cache.h"
+#include "storaged/data/cache.h"
 #include "storaged/peer/members.h"
 #include "storaged/store/state.h"
 

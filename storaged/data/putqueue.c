@@ -8,7 +8,7 @@
 #include "common/list.h"
 #include "common/os/work.h"
 #include "storaged/data/chunk_gc.h"
-#include "storaged/objects/cache.h"
+#include "storaged/data/cache.h"
 
 #define GROUPS_MAX     2
 #define GROUP_PUTS_MAX 32

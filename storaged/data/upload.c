@@ -15,7 +15,7 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/data/putqueue.h"
-#include "storaged/objects/cache.h"
+#include "storaged/data/cache.h"
 #include "storaged/peer/members.h"
 
 #define TURN_SEC 0.02

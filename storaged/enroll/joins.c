@@ -17,7 +17,7 @@
 #include "storaged/core/query.h"
 #include "storaged/enroll/join_rules.h"
 #include "storaged/log/submit.h"
-#include "storaged/server/read_barrier.h"
+#include "storaged/log/read_barrier.h"
 #include "storaged/store/state.h"
 
 #define JOINS_MAX   16u

@@ -17,7 +17,7 @@
 #include "storaged/core/command.h"
 #include "storaged/peer/pending.h"
 #include "storaged/store/state.h"
-#include "storaged/time/timetell.h"
+#include "storaged/log/timetell.h"
 
 #define QUEUE_BYTES	(64 * MIB)
 #define NEEDED_AGAIN_NS (100 * NS_PER_MS) /* less than RAFT_IDLE_AFTER_NS */

@@ -24,7 +24,7 @@
 #include "storaged/log/throttle.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/log/raftd_link.h"
-#include "storaged/peer/relay.h"
+#include "storaged/log/relay.h"
 #include "storaged/store/state.h"
 
 #define TURN_SEC	0.02

@@ -3,7 +3,7 @@
 #define RAFTFS_STORAGED_NOTIFY_CHANGELIST_H
 
 #include "storaged/core/journal/journal_filter.h"
-#include "storaged/server/request.h"
+#include "storaged/request/request.h"
 
 #define CHANGELIST_MAX	 1024u
 #define CHANGELIST_BYTES (128u * 1024u) /* the last change may exceed it */

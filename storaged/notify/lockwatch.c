@@ -5,7 +5,7 @@
 
 #include "common/list.h"
 #include "storaged/core/session/locks.h"
-#include "storaged/notify/recalls.h"
+#include "storaged/request/recalls.h"
 #include "storaged/store/state.h"
 
 #define EVENTS	   256u

@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "storaged/runtime.h"
-#include "storaged/server/request.h"
+#include "storaged/request/request.h"
 
 struct lockwatch;
 

@@ -9,7 +9,7 @@
 #include "storaged/core/coherence/invalidation.h"
 #include "storaged/core/query.h"
 #include "storaged/log/unapplied.h"
-#include "storaged/server/request.h"
+#include "storaged/request/request.h"
 #include "storaged/store/state.h"
 
 struct mountpages {

@@ -12,8 +12,8 @@
 #include "common/units.h"
 #include "storaged/notify/changelist.h"
 #include "storaged/peer/cluster.h"
-#include "storaged/server/read_barrier.h"
-#include "storaged/auth/remote.h"
+#include "storaged/log/read_barrier.h"
+#include "storaged/request/remote.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/store/state.h"
 

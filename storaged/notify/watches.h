@@ -12,7 +12,7 @@
 #define RAFTFS_STORAGED_NOTIFY_WATCHES_H
 
 #include "storaged/runtime.h"
-#include "storaged/server/request.h"
+#include "storaged/request/request.h"
 
 /* Requests of one remote client that wait at a node; more get LIMIT. */
 #define WATCHES_PER_CLIENT 256u

@@ -13,7 +13,7 @@
 #include "common/os/log.h"
 #include "common/os/work.h"
 #include "proto/archive.h"
-#include "storaged/core/objects/orders.h"
+#include "storaged/core/objects/commands.h"
 #include "storaged/core/record/chunkmap.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/fetch.h"
@@ -107,7 +107,8 @@ static void give_up(struct archiver *archiver, const char *step,
 		release(archiver);
 	else
 		order(archiver,
-		      (struct command){.flags = ORDERS_ABANDON, .target = id},
+		      (struct command){.flags = OBJECT_OP_ABANDON,
+				       .target = id},
 		      on_abandoned);
 }
 
@@ -143,7 +144,8 @@ static bool was_put(struct archiver *archiver, enum rfs_err err)
 {
 	const struct objects_deps *objects = archiver->deps.objects;
 
-	if (err == RFS_ERR_OK && reach_is_same_store(objects->reach))
+	if (err == RFS_ERR_OK &&
+	    store_probe_is_same_store(objects->store_probe))
 		return !archiver->has_stopped;
 	give_up(archiver, "upload",
 		err ? bucket_fault(objects->bucket)
@@ -160,7 +162,7 @@ static void on_manifest_put(void *ctx, enum rfs_err err, struct loan got)
 	if (was_put(archiver, err))
 		order(archiver,
 		      (struct command){
-			      .flags = ORDERS_STORE,
+			      .flags = OBJECT_OP_STORE,
 			      .target = archive->id,
 			      .length = archive->bytes + ARCHIVE_MANIFEST_BYTES,
 		      },
@@ -301,7 +303,7 @@ static bool leads(const struct archiver *archiver)
 	return runtime_leader(rt, NULL) == runtime_self(rt);
 }
 
-/* The keeper may have abandoned it; its parts would then never be deleted. */
+/* object_gc may have abandoned it; its parts would then never be deleted. */
 static bool is_still_open(const struct archiver *archiver)
 {
 	const struct objects_deps *objects = archiver->deps.objects;
@@ -398,7 +400,7 @@ static void begin_upload(struct archiver *archiver,
 	describe(&upload->archive, meta, deps->objects->rt->config);
 	order(archiver,
 	      (struct command){
-		      .flags = ORDERS_BEGIN,
+		      .flags = OBJECT_OP_BEGIN,
 		      .target = upload->archive.generation,
 		      .offset = upload->archive.salt,
 		      .length = meta->index,
@@ -478,7 +480,7 @@ void archiver_tick(struct archiver *archiver)
 
 	if (archiver->has_stopped || archiver->phase == UPLOADING)
 		return;
-	if (!reach_leads(deps->objects->reach, &catalog) ||
+	if (!store_probe_leads(deps->objects->store_probe, &catalog) ||
 	    catalog.mode != CATALOG_ON) {
 		/* A wish outlasts a store that is away, but not a change of
 		 * leaders. */
@@ -516,7 +518,8 @@ int64_t archiver_age_ns(const struct archiver *archiver)
 	struct standing standing;
 	struct catalog catalog;
 
-	return reach_catalog(archiver->deps.objects->reach, &catalog) &&
+	return store_probe_catalog(archiver->deps.objects->store_probe,
+				   &catalog) &&
 			       look(archiver, &catalog, &standing) &&
 			       standing.newest_id != 0
 		       ? MAX(standing.age_ns, 0)

@@ -9,7 +9,7 @@
 #ifndef RAFTFS_STORAGED_OBJECTS_ARCHIVER_H
 #define RAFTFS_STORAGED_OBJECTS_ARCHIVER_H
 
-#include "storaged/objects/reach.h"
+#include "storaged/bucket/store_probe.h"
 
 struct archiver;
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "common/os/clock.h"
-#include "storaged/core/objects/orders.h"
+#include "storaged/core/objects/commands.h"
 #include "storaged/core/query.h"
-#include "storaged/objects/shipment.h"
+#include "storaged/objects/upload_job.h"
 #include "storaged/store/state.h"
 
 #define SHIPMENTS 4u /* the last one rewrites */
@@ -20,50 +20,51 @@ struct uploader {
 	const struct objects_deps *deps;
 	bool has_stopped;
 	struct ev_timer turn;
-	struct shipment shipments[SHIPMENTS];
+	struct upload_job shipments[SHIPMENTS];
 	uint64_t cursor;	 /* over the waiting chunks, round and round */
-	bool was_full;		 /* the last cargo was, so more may wait */
-	int64_t gathered_raw_ns; /* when a small cargo is due; 0: none waits */
+	bool was_full;		 /* the last batch was, so more may wait */
+	int64_t gathered_raw_ns; /* when a small batch is due; 0: none waits */
 	int64_t paused_raw_ns;
 	enum catalog_set rewriting; /* DAMAGED, then SPARSE */
 	uint64_t rewrite_cursor;
 	int64_t rewrite_raw_ns;
-	struct reach_order abandoning;
+	struct submit_once abandoning;
 };
 
-static void on_shipped(struct shipment *shipment, bool is_whole)
+static void on_shipped(struct upload_job *job, bool is_whole)
 {
-	struct uploader *uploader = shipment->ctx;
+	struct uploader *uploader = job->ctx;
 
-	if (!is_whole && shipment != &uploader->shipments[SHIPMENTS - 1])
+	if (!is_whole && job != &uploader->shipments[SHIPMENTS - 1])
 		uploader->paused_raw_ns = clock_raw_ns() + PAUSE_NS;
 	if (!uploader->has_stopped)
 		ev_feed_event(uploader->deps->rt->loop, &uploader->turn,
 			      EV_TIMER);
 }
 
-static void empty(struct cargo *cargo)
+static void empty(struct upload_batch *batch)
 {
-	cargo->bytes = cargo->count = 0;
-	cargo->is_full = false;
+	batch->bytes = batch->count = 0;
+	batch->is_full = false;
 }
 
 /* --- chunks that wait --- */
 
-/* Each cargo has a run of ids. Returns the first id of the next run that is
+/* Each batch has a run of ids. Returns the first id of the next run that is
  * under way, from the cursor on. */
 static uint64_t next_run(const struct uploader *uploader)
 {
 	uint64_t end = UINT64_MAX;
 
 	for (uint32_t i = 0; i < SHIPMENTS - 1; i++) {
-		const struct cargo *cargo = &uploader->shipments[i].cargo;
+		const struct upload_batch *batch =
+			&uploader->shipments[i].batch;
 
 		if (uploader->shipments[i].is_under_way &&
-		    cargo->pieces[cargo->count - 1].chunk.chunk >
+		    batch->pieces[batch->count - 1].chunk.chunk >
 			    uploader->cursor &&
-		    cargo->pieces[0].chunk.chunk < end)
-			end = cargo->pieces[0].chunk.chunk;
+		    batch->pieces[0].chunk.chunk < end)
+			end = batch->pieces[0].chunk.chunk;
 	}
 	return end;
 }
@@ -71,23 +72,24 @@ static uint64_t next_run(const struct uploader *uploader)
 static uint64_t last_of_run(const struct uploader *uploader, uint64_t first)
 {
 	for (uint32_t i = 0; i < SHIPMENTS - 1; i++) {
-		const struct cargo *cargo = &uploader->shipments[i].cargo;
+		const struct upload_batch *batch =
+			&uploader->shipments[i].batch;
 
 		if (uploader->shipments[i].is_under_way &&
-		    cargo->pieces[0].chunk.chunk == first)
-			return cargo->pieces[cargo->count - 1].chunk.chunk;
+		    batch->pieces[0].chunk.chunk == first)
+			return batch->pieces[batch->count - 1].chunk.chunk;
 	}
 	return 0; /* the end: begin again */
 }
 
 static void choose_waiting(struct uploader *uploader, struct kv *kv,
-			   struct cargo *cargo)
+			   struct upload_batch *batch)
 {
-	for (uint32_t i = 0; i <= SHIPMENTS && cargo->count == 0; i++) {
+	for (uint32_t i = 0; i <= SHIPMENTS && batch->count == 0; i++) {
 		const uint64_t end = next_run(uploader);
 
-		cargo_add_waiting(cargo, kv, &uploader->cursor, end);
-		if (!cargo->is_full)
+		upload_batch_add_waiting(batch, kv, &uploader->cursor, end);
+		if (!batch->is_full)
 			uploader->cursor = last_of_run(uploader, end);
 	}
 }
@@ -101,7 +103,7 @@ static bool is_due(struct uploader *uploader, struct kv *kv,
 
 	for (uint32_t i = 0; i < SHIPMENTS - 1; i++)
 		if (uploader->shipments[i].is_under_way)
-			taken_bytes += uploader->shipments[i].cargo.bytes;
+			taken_bytes += uploader->shipments[i].batch.bytes;
 	if (query_state(kv, &state) || state.chunk_bytes <= taken_bytes) {
 		uploader->gathered_raw_ns = 0;
 		return false;
@@ -114,29 +116,30 @@ static bool is_due(struct uploader *uploader, struct kv *kv,
 }
 
 static void choose_new(struct uploader *uploader, struct kv *kv,
-		       const struct catalog *catalog, struct cargo *cargo)
+		       const struct catalog *catalog,
+		       struct upload_batch *batch)
 {
 	if (!is_due(uploader, kv, catalog))
 		return;
-	choose_waiting(uploader, kv, cargo);
+	choose_waiting(uploader, kv, batch);
 	/* Many small chunks fill an object long before their bytes do. */
-	uploader->was_full = cargo->count == CATALOG_CHUNKS_MAX;
-	if (cargo->is_full || uploader->cursor == 0)
+	uploader->was_full = batch->count == CATALOG_CHUNKS_MAX;
+	if (batch->is_full || uploader->cursor == 0)
 		uploader->gathered_raw_ns = 0;
 }
 
 /* --- chunks of other objects --- */
 
 static void choose_old(struct uploader *uploader, struct kv *kv,
-		       struct cargo *cargo)
+		       struct upload_batch *batch)
 {
 	const uint64_t from = uploader->rewrite_cursor;
 
 	if (clock_raw_ns() < uploader->rewrite_raw_ns)
 		return;
-	cargo_add_objects(cargo, kv, uploader->rewriting,
-			  &uploader->rewrite_cursor);
-	if (uploader->rewrite_cursor != 0 || (from == 0 && cargo->is_full))
+	upload_batch_add_objects(batch, kv, uploader->rewriting,
+				 &uploader->rewrite_cursor);
+	if (uploader->rewrite_cursor != 0 || (from == 0 && batch->is_full))
 		return;
 	if (uploader->rewriting == CATALOG_SET_DAMAGED) {
 		uploader->rewriting = CATALOG_SET_SPARSE;
@@ -151,20 +154,20 @@ static void choose_old(struct uploader *uploader, struct kv *kv,
 static void ship(struct uploader *uploader, const struct catalog *catalog,
 		 uint32_t slot)
 {
-	struct shipment *shipment = &uploader->shipments[slot];
+	struct upload_job *job = &uploader->shipments[slot];
 	struct kv kv;
 
-	if (shipment->is_under_way ||
+	if (job->is_under_way ||
 	    state_begin_read(uploader->deps->state, &kv) != RFS_ERR_OK)
 		return;
-	empty(&shipment->cargo);
+	empty(&job->batch);
 	if (slot < SHIPMENTS - 1)
-		choose_new(uploader, &kv, catalog, &shipment->cargo);
+		choose_new(uploader, &kv, catalog, &job->batch);
 	else
-		choose_old(uploader, &kv, &shipment->cargo);
+		choose_old(uploader, &kv, &job->batch);
 	state_end_read(uploader->deps->state, &kv);
-	shipment->generation = catalog->generation;
-	if (shipment->cargo.count > 0 && !shipment_start(shipment))
+	job->generation = catalog->generation;
+	if (job->batch.count > 0 && !upload_job_start(job))
 		uploader->paused_raw_ns = clock_raw_ns() + PAUSE_NS;
 }
 
@@ -190,9 +193,9 @@ static void abandon_stray(struct uploader *uploader)
 			   !is_ours(uploader, object.id);
 	state_end_read(uploader->deps->state, &kv);
 	if (is_stray)
-		reach_order(uploader->deps, &uploader->abandoning,
+		submit_once(uploader->deps, &uploader->abandoning,
 			    &(struct command){.op = COMMAND_OBJECT,
-					      .flags = ORDERS_ABANDON,
+					      .flags = OBJECT_OP_ABANDON,
 					      .target = object.id});
 }
 
@@ -203,7 +206,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	bool is_idle = true;
 
 	(void)events;
-	if (reach_leads(uploader->deps->reach, &catalog) &&
+	if (store_probe_leads(uploader->deps->store_probe, &catalog) &&
 	    catalog.mode == CATALOG_ON) {
 		for (uint32_t i = 0; i < SHIPMENTS; i++)
 			ship(uploader, &catalog, i);
@@ -239,14 +242,14 @@ struct uploader *uploader_new(const struct objects_deps *deps,
 	ev_timer_init(&uploader->turn, on_turn, 0., TURN_SEC);
 	uploader->turn.data = uploader;
 	for (uint32_t i = 0; i < SHIPMENTS; i++) {
-		struct shipment *shipment = &uploader->shipments[i];
+		struct upload_job *job = &uploader->shipments[i];
 
-		shipment->deps = deps;
-		shipment->readchunk = readchunk;
-		shipment->has_stopped = &uploader->has_stopped;
-		shipment->done = on_shipped;
-		shipment->ctx = uploader;
-		shipment->cargo.room = UPLOADER_OBJECT_BYTES;
+		job->deps = deps;
+		job->readchunk = readchunk;
+		job->has_stopped = &uploader->has_stopped;
+		job->done = on_shipped;
+		job->ctx = uploader;
+		job->batch.room = UPLOADER_OBJECT_BYTES;
 	}
 	return uploader;
 }

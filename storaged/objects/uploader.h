@@ -10,7 +10,7 @@
 #define RAFTFS_STORAGED_OBJECTS_UPLOADER_H
 
 #include "storaged/data/readchunk.h"
-#include "storaged/objects/reach.h"
+#include "storaged/bucket/store_probe.h"
 
 #define UPLOADER_OBJECT_BYTES (16u << 20)
 

@@ -18,7 +18,7 @@
 
 struct question {
 	struct pending_link link;
-	raftd_link_proposed *proposed; /* one of the four */
+	cluster_forwarded *proposed; /* one of the four */
 	cluster_put_done *put_done;
 	cluster_get_done *get_done;
 	cluster_report_done *report_done;
@@ -389,7 +389,7 @@ static enum rfs_err ask(struct cluster *cluster, uint32_t node,
 
 enum rfs_err cluster_forward(struct cluster *cluster, uint32_t node,
 			     struct bytes command, bool numbered,
-			     raftd_link_proposed *proposed, void *ctx)
+			     cluster_forwarded *proposed, void *ctx)
 {
 	DistributedFs__StoreForward forward =
 		DISTRIBUTED_FS__STORE_FORWARD__INIT;

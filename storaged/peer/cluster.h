@@ -14,7 +14,7 @@
 #include "proto/outqueue.h"
 #include "proto/forward.pb-c.h"
 #include "proto/links.h"
-#include "storaged/log/raftd_link.h"
+#include "storaged/peer/members.h"
 #include "storaged/runtime.h"
 
 struct cluster;
@@ -85,9 +85,11 @@ void cluster_tell_silent(const struct cluster *cluster, char *text,
 
 /* Have that node's raftd append a command; as raftd_link_propose(). numbered:
  * the command has a seq, and an OK may come some milliseconds late. */
+typedef void cluster_forwarded(void *ctx, enum rfs_err err, uint64_t index,
+			       uint64_t term);
 RFS_MUST_USE enum rfs_err
 cluster_forward(struct cluster *cluster, uint32_t node, struct bytes command,
-		bool numbered, raftd_link_proposed *proposed, void *ctx);
+		bool numbered, cluster_forwarded *proposed, void *ctx);
 
 /* Have it store a chunk durably; head is as in struct chunk_put. sha256 is that
  * of its copy, valid if OK. BUSY: it does not know the grant yet. NOSPC, IO. */

@@ -4,7 +4,7 @@
 #define RAFTFS_STORAGED_SERVER_LEASE_READS_H
 
 #include "storaged/core/record/kv.h"
-#include "storaged/server/request.h"
+#include "storaged/request/request.h"
 
 /* OK: the request is answered. index: of the log, where the state stands. */
 RFS_MUST_USE enum rfs_err lease_reads_answer(struct request *request,

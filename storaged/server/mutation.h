@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 #include "storaged/runtime.h"
-#include "storaged/server/request.h"
+#include "storaged/request/request.h"
 
 struct mutations;
 

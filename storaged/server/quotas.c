@@ -1,7 +1,7 @@
 /* Turns a request into COMMAND_SET_QUOTA, and usage records into replies. */
 #include "storaged/server/quotas.h"
 
-#include "storaged/auth/remote.h"
+#include "storaged/request/remote.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/core/record/quota_usage.h"
 #include "storaged/core/record/deferred.h"

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "storaged/core/record/kv.h"
-#include "storaged/server/request.h"
+#include "storaged/request/request.h"
 
 struct quotas_deps {
 	struct cluster *cluster;

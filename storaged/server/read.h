@@ -6,7 +6,7 @@
 #ifndef RAFTFS_STORAGED_SERVER_READ_H
 #define RAFTFS_STORAGED_SERVER_READ_H
 
-#include "storaged/server/request.h"
+#include "storaged/request/request.h"
 
 struct read_deps {
 	struct state *state;

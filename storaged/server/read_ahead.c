@@ -6,7 +6,7 @@
 #include "common/units.h"
 #include "storaged/core/query.h"
 #include "storaged/data/fetch.h"
-#include "storaged/objects/cache.h"
+#include "storaged/data/cache.h"
 
 #define DISTANCE_MAX_BYTES (16 * MIB)
 #define STEP_BYTES	   BUCKET_GET_MAX /* asked for together, with one request */

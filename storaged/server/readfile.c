@@ -21,7 +21,7 @@
 #include "storaged/core/query.h"
 #include "storaged/counters.h"
 #include "storaged/data/fetch.h"
-#include "storaged/objects/cache.h"
+#include "storaged/data/cache.h"
 #include "storaged/server/backup_view.h"
 #include "storaged/server/read_ahead.h"
 #include "storaged/store/chunks.h"

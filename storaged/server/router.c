@@ -4,7 +4,7 @@
 #include "storaged/notify/mountpages.h"
 #include "storaged/notify/watches.h"
 #include "storaged/server/backup_view.h"
-#include "storaged/server/convert.h"
+#include "storaged/request/convert.h"
 #include "storaged/server/mutation.h"
 #include "storaged/server/quotas.h"
 #include "storaged/server/read.h"

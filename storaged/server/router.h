@@ -2,7 +2,7 @@
 #ifndef RAFTFS_STORAGED_SERVER_ROUTER_H
 #define RAFTFS_STORAGED_SERVER_ROUTER_H
 
-#include "storaged/server/request.h"
+#include "storaged/request/request.h"
 
 struct router_deps {
 	struct read_deps *reads;

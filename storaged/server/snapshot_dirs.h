@@ -22,7 +22,7 @@
 
 #include "storaged/core/record/inode.h"
 #include "storaged/runtime.h"
-#include "storaged/server/request.h"
+#include "storaged/request/request.h"
 
 struct snapshot_dirs_deps {
 	const struct runtime *rt;

@@ -6,7 +6,7 @@
 
 #include "storaged/core/record/quota_usage.h"
 #include "storaged/core/record/shown.h"
-#include "storaged/objects/cache.h"
+#include "storaged/data/cache.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/state.h"
@@ -34,7 +34,7 @@ struct space space_now(const struct space_deps *deps, struct kv *kv)
 		return (struct space){
 			disk_total_bytes(chunks_dir_fd(deps->chunks)),
 			free_bytes};
-	if (reach_fault(deps->reach)[0] == '\0' &&
+	if (store_probe_fault(deps->store_probe)[0] == '\0' &&
 	    cache_admit(deps->cache, 0) != ROOM_NO)
 		free_bytes = STORE_FREE_BYTES;
 	return (struct space){meta.chunk_bytes + free_bytes, free_bytes};

@@ -9,14 +9,14 @@
 #include "storaged/core/command.h"
 #include "storaged/core/record/kv.h"
 #include "storaged/runtime.h"
-#include "storaged/server/request.h"
+#include "storaged/request/request.h"
 
 struct space_deps {
 	const struct runtime *rt;
 	struct state *state;
 	struct chunks *chunks;
 	struct cache *cache;
-	const struct reach *reach;
+	const struct store_probe *store_probe;
 	const bool *disk_full;
 };
 

@@ -15,13 +15,13 @@
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/objects/damaged.h"
-#include "storaged/objects/steering.h"
+#include "storaged/objects/objects_control.h"
 #include "storaged/peer/cluster.h"
-#include "storaged/data/compactor.h"
+#include "storaged/server/compactor.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/query.h"
 #include "storaged/data/missing.h"
-#include "storaged/status/meters.h"
+#include "storaged/request/meters.h"
 #include "storaged/status/mutestatus.h"
 #include "storaged/status/pagestatus.h"
 #include "storaged/data/chunk_gc.h"
@@ -187,7 +187,8 @@ enum rfs_err control_reply(void *ctx,
 				      cluster_links(deps->peers.cluster),
 				      deps->server, request->detailed);
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_OBJECTS) {
-		steering_answer(deps->steering, deps->server, request->objects);
+		objects_control_answer(deps->objects_control, deps->server,
+				       request->objects);
 		return RFS_ERR_OK;
 	}
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DAMAGED)
@@ -211,7 +212,8 @@ enum rfs_err control_reply(void *ctx,
 	    request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DIGEST)
 		err = make_digest(&kv);
 	state_end_read(deps->state, &kv);
-	status.objects = steering_status(deps->steering, state.chunk_bytes);
+	status.objects = objects_control_status(deps->objects_control,
+						state.chunk_bytes);
 	damaged_report(deps->damaged, status.objects);
 	switch (request->kind) {
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CHECKPOINT:

@@ -46,7 +46,7 @@ struct control_deps {
 	struct wallclocks *wallclocks;
 	const struct counters *counters;
 	const struct stall *stall;
-	struct steering *steering;
+	struct objects_control *objects_control;
 	struct damaged *damaged;
 	struct control_log log;
 	struct control_data data;

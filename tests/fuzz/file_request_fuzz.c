@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "storaged/server/convert.h"
+#include "storaged/request/convert.h"
 #include "storaged/store/hash.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 #include <stdlib.h>
 
-#include "storaged/server/convert.h"
+#include "storaged/request/convert.h"
 #include "tests/storaged/testfs.h"
 
 #define STEP_BYTES 12u

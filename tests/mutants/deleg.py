@@ -7,7 +7,7 @@ MUTANTS = {
     'deleg-change-passes': ('storaged/core/session/delegations.c',
                             'return held ? RFS_ERR_HELD : RFS_ERR_OK;',
                             'return RFS_ERR_OK;'),
-    'deleg-read-passes': ('storaged/notify/recalls.c',
+    'deleg-read-passes': ('storaged/request/recalls.c',
                           'return ino != 0;', 'return false;'),
     'deleg-granted-twice': ('storaged/core/session/delegations.c',
                             'if (a->meta.hold_count && is_taken(a, &takings))',

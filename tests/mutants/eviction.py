@@ -1,13 +1,13 @@
 """The local copies of chunks that are in the object store, and the writers."""
 
-CACHE = 'storaged/objects/cache.c'
+CACHE = 'storaged/data/cache.c'
 ROOM = 'storaged/core/objects/room.c'
 
 BY_TEST = {
-    'storaged/objects/eviction_test': {
+    'storaged/data/eviction_test': {
         'cache-evicts-unasked': (CACHE, 'if (catalog_may_evict(kv, copy->chunk))', 'if (kv)'),
-        'cache-evicts-in-outage': (CACHE, '|| !reach_is_good(cache->deps.objects->reach)', ''),
-        'cache-trusts-old-look': (CACHE, '!reach_confirm(cache->deps.objects->reach)', 'false'),
+        'cache-evicts-in-outage': (CACHE, '|| !store_probe_is_good(cache->deps.objects->store_probe)', ''),
+        'cache-trusts-old-look': (CACHE, '!store_probe_confirm(cache->deps.objects->store_probe)', 'false'),
         'cache-forgets-open-object': (CACHE, 'cache->open[cache->open_count++] = object.id; else',
                                       'continue; else'),
         'cache-ignores-use': (CACHE, 'if (copy != NULL) table_move_last(&cache->copies, copy);',

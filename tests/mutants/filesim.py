@@ -2,7 +2,7 @@
 
 MUTANTS = {
     # A read joins a request for a read index that was already sent.
-    'barrier-joins': ('storaged/server/read_barrier.c',
+    'barrier-joins': ('storaged/log/read_barrier.c',
                       'return; DL_APPEND(barrier->unasked, waiter); ask(barrier);',
                       'return; if (barrier->asking) { DL_APPEND(barrier->asking->waiters, waiter); return; } '
                       'DL_APPEND(barrier->unasked, waiter); ask(barrier);'),

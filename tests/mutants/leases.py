@@ -4,7 +4,7 @@ LEASES = 'storaged/core/session/leases.c'
 HOLDS = 'storaged/core/session/delegations.c'
 TIMER = 'storaged/notify/lease_timer.c'
 READS = 'storaged/server/lease_reads.c'
-REMOTE = 'storaged/auth/remote.c'
+REMOTE = 'storaged/request/remote.c'
 LESSEE = 'client/mount/core/lessee.c'
 STEPS = 'client/mount/core/lessee_steps.c'
 NAMES = 'client/mount/core/lent_names.c'
@@ -112,8 +112,8 @@ LATE: Table = {
 JUDGES: list[tuple[Table, object]] = [
     (SIMULATED, ['--scenario', 'leases']),
     (MACHINE, 'storaged/core/session/leases_test'),
-    (GUARDS, 'storaged/auth/remote_test'),
-    (USERS, 'storaged/auth/admission_test'),
+    (GUARDS, 'storaged/request/remote_test'),
+    (USERS, 'storaged/server/admission_test'),
     (ASKING, 'client/mount/core/lessee_test'),
     (GATE, 'client/mount/core/lent_names_test'),
     (LATE, 'client/mount/lease/deadline_test'),

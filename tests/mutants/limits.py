@@ -12,10 +12,10 @@ MUTANTS = {
     'share-begun-request': ('proto/conn.c',
                             'conn->begun_bytes = FRAME_HEAD_BYTES + '
                             'head->body_bytes;', ';'),
-    'share-answer-to-come': ('storaged/auth/admission.c',
+    'share-answer-to-come': ('storaged/server/admission.c',
                              'request->bytes + answer_bytes(request->message)',
                              'request->bytes'),
-    'share-known-sessions': ('storaged/auth/admission.c',
+    'share-known-sessions': ('storaged/server/admission.c',
                              'if (!share_is_counted(share, kind)) '
                              'count_user(deps, request, now_ns);', ''),
     'turns-of-a-user': ('storaged/auth/fair_queue.c',
@@ -82,7 +82,7 @@ MUTANTS = {
                               'if (*budget == 0) return false;', ''),
 }
 
-ASKED = {name: 'storaged/auth/admission_test' for name in MUTANTS}
+ASKED = {name: 'storaged/server/admission_test' for name in MUTANTS}
 ASKED['share-of-root'] = 'storaged/auth/user_limits_test'
 ASKED['share-half-at-most'] = 'storaged/auth/user_limits_test'
 ASKED.update({name: 'storaged/core/tree/quota_test' for name in MUTANTS

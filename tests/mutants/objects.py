@@ -1,15 +1,15 @@
 """Rules O1 to O6 of the object store."""
 
 CATALOG = 'storaged/core/objects/catalog.c'
-ORDERS = 'storaged/core/objects/orders_catalog.c'
-OBJECT = 'storaged/core/objects/orders_object.c'
+ORDERS = 'storaged/core/objects/commands_catalog.c'
+OBJECT = 'storaged/core/objects/commands_object.c'
 
 MUTANTS = {
     'objects-evict-waiting': (CATALOG, 'return !catalog_find(kv, chunk, &place, &object) && !object.is_damaged &&',
                               '(void)chunk; (void)place; (void)object; return'),
-    'objects-store-failed': ('storaged/objects/shipment.c', 'err != RFS_ERR_OK || *shipment->has_stopped) {'
-                             ' finish(shipment, false); return; } reach_accepted',
-                             '*shipment->has_stopped) { finish(shipment, false); return; } reach_accepted'),
+    'objects-store-failed': ('storaged/objects/upload_job.c', 'err != RFS_ERR_OK || *job->has_stopped) {'
+                             ' finish(job, false); return; } store_probe_accepted',
+                             '*job->has_stopped) { finish(job, false); return; } store_probe_accepted'),
     'objects-evict-damaged': (CATALOG, '!object.is_damaged &&', ''),
     'objects-evict-returning': (CATALOG, '&& catalog.mode == CATALOG_ON;', ';'),
     'objects-store-abandoned': (OBJECT, 'if (open->life == CATALOG_DEAD ||', 'if ('),
@@ -26,5 +26,5 @@ MUTANTS = {
 }
 
 SIMULATED = ('objects-store-failed', 'objects-pass-checkpoints')
-ASKED = {name: ['--scenario', 'objects'] if name in SIMULATED else 'storaged/core/objects/orders_test'
+ASKED = {name: ['--scenario', 'objects'] if name in SIMULATED else 'storaged/core/objects/commands_test'
          for name in MUTANTS}

@@ -1,9 +1,9 @@
 """Mutants of the rules that keep a remote client inside its export."""
 
-REMOTE = 'storaged/auth/remote.c'
+REMOTE = 'storaged/request/remote.c'
 EXPORT = 'storaged/core/auth/export.c'
-PARTS = 'storaged/auth/remote_batch.c'
-HOLDS = 'storaged/auth/remote_holds.c'
+PARTS = 'storaged/request/remote_batch.c'
+HOLDS = 'storaged/request/remote_holds.c'
 FILTER = 'storaged/core/journal/journal_filter.c'
 WATCHES = 'storaged/notify/watches.c'
 QUOTAS = 'storaged/server/quotas.c'
@@ -60,4 +60,4 @@ MUTANTS = {
                           'false'),
 }
 
-ASKED = {name: 'storaged/auth/remote_test' for name in MUTANTS}
+ASKED = {name: 'storaged/request/remote_test' for name in MUTANTS}

@@ -288,7 +288,7 @@ static void __attribute__((format(printf, 2, 3))) say(struct text *text,
 	text->left -= (size_t)bytes;
 }
 
-/* The fields that a client sees: storaged/server/convert.c. */
+/* The fields that a client sees: storaged/request/convert.c. */
 static void say_inode(struct text *text, const struct inode *i)
 {
 	say(text, " %ju %o %u %u %u %ju %ju %ju %jd %jd %jd %ju %ju",

@@ -12,7 +12,7 @@
 #include "storaged/data/backfill.h"
 #include "storaged/data/fetch.h"
 #include "storaged/log/checkpoint.h"
-#include "storaged/status/meters.h"
+#include "storaged/request/meters.h"
 #include "tests/storaged/trio.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name

@@ -208,7 +208,7 @@ static void draw_entries(struct kv *kv, struct prng *prng, struct command *c,
 
 	writer_init(&w, data, TESTCATALOG_DATA_BYTES);
 	while (next_chunk(kv, &chunk) &&
-	       writer_bytes(&w) + ORDERS_ENTRY_BYTES <=
+	       writer_bytes(&w) + CATALOG_ENTRY_BYTES <=
 		       TESTCATALOG_DATA_BYTES) {
 		if (prng_below(prng, 3) != 0 ||
 		    chunkmap_chunk(kv, chunk, &record))
@@ -225,31 +225,32 @@ static void draw_entries(struct kv *kv, struct prng *prng, struct command *c,
 static void draw_object(struct kv *kv, struct prng *prng, struct command *c,
 			uint8_t *data)
 {
-	static const uint8_t orders[] = {ORDERS_BEGIN,	ORDERS_BEGIN,
-					 ORDERS_BEGIN,	ORDERS_STORE,
-					 ORDERS_STORE,	ORDERS_STORE,
-					 ORDERS_STORE,	ORDERS_ABANDON,
-					 ORDERS_STORE,	ORDERS_DAMAGED,
-					 ORDERS_FORGET, ORDERS_FORGET,
-					 ORDERS_FORGET, 0};
+	static const uint8_t orders[] = {OBJECT_OP_BEGIN,  OBJECT_OP_BEGIN,
+					 OBJECT_OP_BEGIN,  OBJECT_OP_STORE,
+					 OBJECT_OP_STORE,  OBJECT_OP_STORE,
+					 OBJECT_OP_STORE,  OBJECT_OP_ABANDON,
+					 OBJECT_OP_STORE,  OBJECT_OP_DAMAGED,
+					 OBJECT_OP_FORGET, OBJECT_OP_FORGET,
+					 OBJECT_OP_FORGET, 0};
 	bool is_checkpoint = false;
 
 	c->flags = orders[prng_below(prng, sizeof(orders))];
-	if (c->flags == ORDERS_BEGIN) {
+	if (c->flags == OBJECT_OP_BEGIN) {
 		c->target = catalog_of(kv).generation;
 		c->offset = prng_next(prng);
 		c->length = prng_below(prng, 2) * meta_of(kv).applied_index;
 		c->length /= 1 + (c->offset % 8 == 0);
 		return;
 	}
-	c->target = some_object(kv, prng,
-				c->flags == ORDERS_FORGET    ? CATALOG_DEAD
-				: c->flags <= ORDERS_ABANDON ? CATALOG_OPEN
-							     : CATALOG_STORED,
-				&is_checkpoint);
-	if (c->flags == ORDERS_STORE && is_checkpoint)
+	c->target =
+		some_object(kv, prng,
+			    c->flags == OBJECT_OP_FORGET    ? CATALOG_DEAD
+			    : c->flags <= OBJECT_OP_ABANDON ? CATALOG_OPEN
+							    : CATALOG_STORED,
+			    &is_checkpoint);
+	if (c->flags == OBJECT_OP_STORE && is_checkpoint)
 		c->length = 1000;
-	else if (c->flags == ORDERS_STORE)
+	else if (c->flags == OBJECT_OP_STORE)
 		draw_entries(kv, prng, c, data);
 }
 
@@ -263,14 +264,14 @@ static struct command order_of(struct kv *kv, uint32_t order)
 			    .offset = catalog.mode_index,
 			    .length = index};
 
-	if (order == ORDERS_ON && catalog.mode == CATALOG_OFF)
+	if (order == CATALOG_OP_ON && catalog.mode == CATALOG_OFF)
 		c.target = index;
-	if (order == ORDERS_HORIZON || order == ORDERS_PIN)
+	if (order == CATALOG_OP_HORIZON || order == CATALOG_OP_PIN)
 		c.offset = index;
-	if (order == ORDERS_RETURNED || order == ORDERS_HOME ||
-	    order == ORDERS_PIN)
+	if (order == CATALOG_OP_RETURNED || order == CATALOG_OP_HOME ||
+	    order == CATALOG_OP_PIN)
 		c.node = 1;
-	if (order == ORDERS_EMPTY || order == ORDERS_HOME)
+	if (order == CATALOG_OP_EMPTY || order == CATALOG_OP_HOME)
 		c.data = (struct bytes){only_member, sizeof(only_member)};
 	return c;
 }
@@ -278,7 +279,8 @@ static struct command order_of(struct kv *kv, uint32_t order)
 void testcatalog_draw(struct kv *kv, struct prng *prng, struct command *command,
 		      uint8_t data[TESTCATALOG_DATA_BYTES])
 {
-	static const uint8_t often[] = {ORDERS_ON, ORDERS_SCAN, ORDERS_HORIZON};
+	static const uint8_t often[] = {CATALOG_OP_ON, CATALOG_OP_SCAN,
+					CATALOG_OP_HORIZON};
 	const enum catalog_mode mode = catalog_of(kv).mode;
 
 	if (mode > CATALOG_ON && prng_below(prng, 4) != 0) {
@@ -290,8 +292,9 @@ void testcatalog_draw(struct kv *kv, struct prng *prng, struct command *command,
 		*command = order_of(kv, often[prng_below(prng, sizeof(often))]);
 	} else {
 		*command = order_of(
-			kv, (uint32_t)prng_below(prng, ORDERS_HORIZON + 2));
-		if (command->flags == ORDERS_PIN && prng_below(prng, 3) != 0)
+			kv, (uint32_t)prng_below(prng, CATALOG_OP_HORIZON + 2));
+		if (command->flags == CATALOG_OP_PIN &&
+		    prng_below(prng, 3) != 0)
 			command->offset = 0;
 	}
 }
@@ -301,17 +304,17 @@ static struct command next_to_empty(struct kv *kv,
 {
 	const struct catalog_node *node = catalog_node(catalog, 1);
 	struct catalog_object object = {.id = 0};
-	struct command c = order_of(kv, ORDERS_PIN);
+	struct command c = order_of(kv, CATALOG_OP_PIN);
 
 	c.offset = 0;
 	if (node != NULL && node->pin_index != 0)
 		return c;
 	if (!catalog_next_dead(kv, &object))
-		return order_of(kv, ORDERS_SCAN);
+		return order_of(kv, CATALOG_OP_SCAN);
 	if (object.dead_index > catalog->horizon)
-		return order_of(kv, ORDERS_HORIZON);
+		return order_of(kv, CATALOG_OP_HORIZON);
 	return (struct command){.op = COMMAND_OBJECT,
-				.flags = ORDERS_FORGET,
+				.flags = OBJECT_OP_FORGET,
 				.target = object.id};
 }
 
@@ -321,11 +324,11 @@ bool testcatalog_next_to_off(struct kv *kv, struct command *command)
 	const struct catalog_node *node = catalog_node(&catalog, 1);
 
 	if (catalog.mode == CATALOG_ON)
-		*command = order_of(kv, ORDERS_RETURN);
+		*command = order_of(kv, CATALOG_OP_RETURN);
 	else if (catalog.mode == CATALOG_RETURNING)
 		*command = order_of(kv, node && node->has_returned
-						? ORDERS_EMPTY
-						: ORDERS_RETURNED);
+						? CATALOG_OP_EMPTY
+						: CATALOG_OP_RETURNED);
 	else if (catalog.mode == CATALOG_EMPTYING)
 		*command = next_to_empty(kv, &catalog);
 	return catalog.mode != CATALOG_OFF;

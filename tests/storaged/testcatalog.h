@@ -4,7 +4,7 @@
 #define RAFTFS_TESTS_STORAGED_TESTCATALOG_H
 
 #include "common/prng.h"
-#include "storaged/core/objects/orders.h"
+#include "storaged/core/objects/commands.h"
 
 #define TESTCATALOG_DATA_BYTES 256u
 

@@ -8,7 +8,7 @@
 #include "common/check.h"
 #include "common/filetime.h"
 #include "common/units.h"
-#include "storaged/core/objects/orders.h"
+#include "storaged/core/objects/commands.h"
 
 struct words {
 	char *at;
@@ -341,7 +341,7 @@ static void say_catalog(struct words *words, const struct command *command)
 	const uint32_t order = command->flags;
 
 	say(words, "object store: %s",
-	    orders[order <= ORDERS_HORIZON ? order : 0]);
+	    orders[order <= CATALOG_OP_HORIZON ? order : 0]);
 	if (command->node != 0)
 		say(words, ", node %u", command->node);
 }
@@ -352,14 +352,14 @@ static void say_object(struct words *words, const struct command *command)
 					     "abandoned", "damaged", "deleted"};
 	const uint32_t order = command->flags;
 
-	if (order == ORDERS_BEGIN)
+	if (order == OBJECT_OP_BEGIN)
 		say(words, command->length ? "checkpoint " : "object ");
 	else
 		say(words, "object %" PRIu64 " ", command->target);
-	say(words, "%s", orders[order <= ORDERS_FORGET ? order : 0]);
-	if (order == ORDERS_STORE)
+	say(words, "%s", orders[order <= OBJECT_OP_FORGET ? order : 0]);
+	if (order == OBJECT_OP_STORE)
 		say(words, ": %" PRIu64 " bytes, %zu chunks", command->length,
-		    command->data.bytes / ORDERS_ENTRY_BYTES);
+		    command->data.bytes / CATALOG_ENTRY_BYTES);
 }
 
 typedef void say_fn(struct words *words, const struct command *command);

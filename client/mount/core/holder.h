@@ -62,7 +62,7 @@ struct holder_return {
 struct holder {
 	int64_t commit_ns;
 	size_t background_bytes; /* as in struct outbox */
-	bool is_remote; /* its node applies storaged/auth/remote_holds.h */
+	bool is_remote; /* its node applies storaged/request/remote_holds.h */
 	/* Called for each inode that a held change changes. May be NULL. */
 	void (*changed)(void *ctx, uint64_t ino);
 	void *changed_ctx;

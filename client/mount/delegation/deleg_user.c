@@ -1,4 +1,4 @@
-/* Does for held changes what storaged/auth/remote.c does for requests. */
+/* Does for held changes what storaged/request/remote.c does for requests. */
 #include "client/mount/delegation/deleg_user.h"
 
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #include "common/check.h"
 #include "common/treehash.h"
 #include "storaged/core/batch.h"
-#include "storaged/server/convert.h"
+#include "storaged/request/convert.h"
 #include "tests/sim/client/lease_mount.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name

@@ -9,7 +9,7 @@
 #include "common/list.h"
 #include "proto/control_server.h"
 #include "proto/object_name.h"
-#include "storaged/objects/bucket.h"
+#include "storaged/bucket/bucket.h"
 #include "tests/sim/daemon/replace.h"
 #include "tests/sim/daemon/task.h"
 

@@ -1,4 +1,4 @@
-/* An object store in the place of storaged/objects/bucket.h.
+/* An object store in the place of storaged/bucket/bucket.h.
  *
  * While faults are on it is slow, is away for some seconds, and fails requests
  * that took effect or will do so a little later. It loses nothing.

@@ -9,7 +9,7 @@
 #include "common/check.h"
 #include "common/pastino.h"
 #include "proto/object_name.h"
-#include "storaged/core/objects/orders.h"
+#include "storaged/core/objects/commands.h"
 #include "storaged/core/query.h"
 #include "storaged/core/record/chunkmap.h"
 #include "storaged/core/snapshot/past.h"
@@ -171,14 +171,14 @@ void fschunks_note_uploads(struct fschunks *all, struct kv *kv,
 	uint64_t chunks[CATALOG_CHUNKS_MAX];
 	struct catalog_object object;
 
-	if (command->op == COMMAND_CATALOG && command->flags == ORDERS_EMPTY &&
-	    result->err == RFS_ERR_OK)
+	if (command->op == COMMAND_CATALOG &&
+	    command->flags == CATALOG_OP_EMPTY && result->err == RFS_ERR_OK)
 		all->was_emptied = true;
 	if (command->op != COMMAND_OBJECT || result->err != RFS_ERR_OK)
 		return;
-	if (command->flags == ORDERS_ABANDON)
+	if (command->flags == OBJECT_OP_ABANDON)
 		world_cover(world, COVER_OBJECTS_ABANDONED);
-	if (command->flags != ORDERS_STORE ||
+	if (command->flags != OBJECT_OP_STORE ||
 	    catalog_object(kv, command->target, &object) != RFS_ERR_OK)
 		return;
 	const uint32_t count = catalog_contents(kv, object.id, chunks);

@@ -5,7 +5,7 @@
 
 #include "common/check.h"
 #include "proto/object_name.h"
-#include "storaged/core/objects/orders.h"
+#include "storaged/core/objects/commands.h"
 #include "storaged/storaged.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/objectstore.h"
@@ -18,9 +18,9 @@ static void give_order(void *ctx)
 	const bool on =
 		node->world->faults_on && world_chance(node->world, 0.93);
 
-	steering_answer(&s->steering, NULL,
-			on ? DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_ON
-			   : DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_OFF);
+	objects_control_answer(&s->objects_control, NULL,
+			       on ? DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_ON
+				  : DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_OFF);
 }
 
 static void operate(void *ctx)

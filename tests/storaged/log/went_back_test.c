@@ -13,7 +13,7 @@
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/state_scrub.h"
-#include "storaged/server/read_barrier.h"
+#include "storaged/log/read_barrier.h"
 #include "storaged/server/readfile.h"
 #include "tests/storaged/trio.h"
 

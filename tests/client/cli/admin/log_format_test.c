@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "client/cli/admin/log_format.h"
-#include "storaged/core/objects/orders.h"
+#include "storaged/core/objects/commands.h"
 
 static struct bytes text_of(const char *text)
 {
@@ -135,7 +135,7 @@ static void sessions_and_grants_have_words_too(void **state)
 static void orders_of_the_object_store_are_named(void **state)
 {
 	struct command c = {
-		.op = COMMAND_CATALOG, .flags = ORDERS_PIN, .node = 2};
+		.op = COMMAND_CATALOG, .flags = CATALOG_OP_PIN, .node = 2};
 
 	(void)state;
 	assert_words(c, "object store: pin, node 2");
@@ -144,11 +144,11 @@ static void orders_of_the_object_store_are_named(void **state)
 	c.op = COMMAND_OBJECT;
 	c.target = 9;
 	assert_words(c, "object 9 ?");
-	c.flags = ORDERS_STORE;
+	c.flags = OBJECT_OP_STORE;
 	c.length = 100;
 	c.data = text_of("twelve bytes");
 	assert_words(c, "object 9 stored: 100 bytes, 1 chunks");
-	c.flags = ORDERS_BEGIN;
+	c.flags = OBJECT_OP_BEGIN;
 	assert_words(c, "checkpoint begins");
 }
 

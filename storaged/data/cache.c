@@ -1,0 +1,515 @@
+/* Learns of copies in three ways: from a listing of the disk, from the contents
+ * of each newly stored object, and from each chunk that is written. A worker
+ * deletes the files. */
+#include "storaged/data/cache.h"
+
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "common/os/clock.h"
+#include "common/os/work.h"
+#include "common/table.h"
+#include "storaged/core/record/meta.h"
+#include "storaged/counters.h"
+#include "storaged/data/chunk_gc.h"
+#include "storaged/store/chunks.h"
+#include "storaged/store/disk.h"
+#include "storaged/store/packs.h"
+#include "storaged/store/state.h"
+
+#define TURN_SEC 0.02
+#define SLICE	 1024u /* chunks that one step of a turn looks at */
+#define OPEN_MAX 64u
+/* A walk of the packs may miss records, and a replay of the log adds some. */
+#define RELIST_NS (600 * NS_PER_SEC)
+
+struct copy {
+	struct table_link link;
+	uint64_t chunk;
+	uint32_t bytes;
+};
+
+struct listing {
+	struct work work; /* first: a work is its listing */
+	struct chunks *chunks;
+	enum { LISTING_NONE, LISTING_FILES, LISTING_JUDGED } step;
+	uint64_t *files;
+	size_t count;
+	size_t capacity;
+	size_t slot; /* of the packs */
+};
+
+struct cache {
+	struct work removal; /* first: a work is its cache */
+	uint64_t doomed[SLICE];
+	uint32_t doomed_count; /* not 0: the removal runs */
+	uint64_t doomed_bytes;
+
+	struct cache_deps deps;
+	struct state *state;
+	enum catalog_mode mode;
+	struct room room;
+	struct table copies; /* by chunk; the least recently used is first */
+	struct ev_timer turn;
+	bool was_asked; /* for room, since the last turn */
+
+	bool is_caught_up;
+	int64_t list_raw_ns; /* the next listing; 0: objects are not followed */
+	struct listing listing;
+	uint64_t last_object;	 /* the objects up to this one are known, */
+	uint64_t open[OPEN_MAX]; /* but these were not stored yet */
+	uint32_t open_count;
+};
+
+/* --- the list of copies --- */
+
+static void add_copy(struct cache *cache, uint64_t chunk, uint32_t bytes)
+{
+	struct copy *copy = malloc(sizeof(*copy));
+
+	CHECK(copy != NULL);
+	*copy = (struct copy){.chunk = chunk, .bytes = bytes};
+	CHECK(table_add(&cache->copies, copy, &copy->link, &copy->chunk));
+	cache->room.cached_bytes += bytes;
+}
+
+static void drop_copy(struct cache *cache, struct copy *copy)
+{
+	table_remove(&cache->copies, copy);
+	cache->room.cached_bytes -= copy->bytes;
+	free(copy);
+}
+
+static void drop_all(struct cache *cache)
+{
+	struct copy *copy;
+
+	while ((copy = table_first(&cache->copies)))
+		drop_copy(cache, copy);
+	cache->list_raw_ns = 0;
+}
+
+bool cache_is_here(const struct cache *cache, uint64_t chunk)
+{
+	return chunk & MACHINE_CHUNK_INLINE
+		       ? packs_has(cache->deps.packs, chunk)
+		       : chunks_has(cache->deps.chunks, chunk);
+}
+
+static void consider(struct cache *cache, struct kv *kv, uint64_t chunk)
+{
+	struct catalog_object object;
+	struct catalog_place place;
+	struct query_chunk known;
+
+	if (table_find(&cache->copies, chunk) == NULL &&
+	    catalog_find(kv, chunk, &place, &object) == RFS_ERR_OK &&
+	    query_chunk(kv, chunk, &known) == RFS_ERR_OK &&
+	    known.state == QUERY_CHUNK_USED && cache_is_here(cache, chunk))
+		add_copy(cache, chunk, known.bytes);
+}
+
+/* --- new objects --- */
+
+/* Returns the number of its chunks. */
+static uint32_t take_object(struct cache *cache, struct kv *kv, uint64_t id)
+{
+	uint64_t chunks[CATALOG_CHUNKS_MAX];
+	const uint32_t count = catalog_contents(kv, id, chunks);
+
+	for (uint32_t i = 0; i < count; i++)
+		consider(cache, kv, chunks[i]);
+	if (count > 0)
+		cache->room.moved_raw_ns = clock_raw_ns();
+	return count;
+}
+
+/* True: more is left. */
+static bool follow_objects(struct cache *cache, struct kv *kv)
+{
+	struct catalog_object object;
+	uint32_t seen = 0;
+
+	for (uint32_t i = cache->open_count; i-- > 0 && seen < SLICE;) {
+		if (catalog_object(kv, cache->open[i], &object) == RFS_ERR_OK &&
+		    object.life == CATALOG_OPEN)
+			continue;
+		seen += take_object(cache, kv, cache->open[i]);
+		cache->open[i] = cache->open[--cache->open_count];
+	}
+	object.id = cache->last_object;
+	while (seen < SLICE && catalog_next_object(kv, &object)) {
+		cache->last_object = object.id;
+		if (object.life != CATALOG_OPEN)
+			seen += 1 + take_object(cache, kv, object.id);
+		else if (cache->open_count < OPEN_MAX)
+			cache->open[cache->open_count++] = object.id;
+		else
+			cache->list_raw_ns = clock_raw_ns();
+	}
+	return seen >= SLICE;
+}
+
+/* --- the listing --- */
+
+static bool note_file(void *ctx, uint64_t id, uint64_t file_bytes)
+{
+	struct listing *listing = ctx;
+
+	(void)file_bytes;
+	if (listing->count == listing->capacity) {
+		listing->capacity = listing->capacity * 2 + SLICE;
+		listing->files =
+			realloc(listing->files, listing->capacity * sizeof(id));
+		CHECK(listing->files != NULL);
+	}
+	listing->files[listing->count++] = id;
+	return true;
+}
+
+static int newest_first(const void *a, const void *b)
+{
+	const uint64_t left = *(const uint64_t *)a;
+	const uint64_t right = *(const uint64_t *)b;
+
+	return (left < right) - (left > right);
+}
+
+static void list_files(struct work *work)
+{
+	struct listing *listing = (struct listing *)work;
+
+	chunks_each(listing->chunks, note_file, listing);
+	if (listing->count > 0)
+		qsort(listing->files, listing->count, sizeof(*listing->files),
+		      newest_first);
+}
+
+static void on_listed(struct work *work)
+{
+	((struct listing *)work)->step = LISTING_JUDGED;
+}
+
+/* The listing covers the objects that are stored by now. */
+static void begin_listing(struct cache *cache, struct kv *kv)
+{
+	struct catalog_object object = {.id = 0};
+
+	cache->list_raw_ns = clock_raw_ns() + RELIST_NS;
+	cache->last_object = state_applied(cache->state);
+	cache->open_count = 0;
+	while (cache->open_count < OPEN_MAX &&
+	       catalog_next_in(kv, CATALOG_SET_OPEN, &object))
+		cache->open[cache->open_count++] = object.id;
+	cache->listing = (struct listing){
+		.work = {.run = list_files, .done = on_listed},
+		.chunks = cache->deps.chunks,
+		.step = LISTING_FILES,
+	};
+	work_submit(cache->deps.objects->pool, &cache->listing.work);
+}
+
+struct judging {
+	struct cache *cache;
+	struct kv *kv;
+};
+
+static void judge_record(void *ctx, uint64_t chunk)
+{
+	const struct judging *judging = ctx;
+
+	consider(judging->cache, judging->kv, chunk);
+}
+
+static void judge_slice(struct cache *cache, struct kv *kv)
+{
+	struct listing *listing = &cache->listing;
+
+	for (uint32_t i = 0; i < SLICE && listing->count > 0; i++)
+		consider(cache, kv, listing->files[--listing->count]);
+	if (listing->count > 0)
+		return;
+	listing->slot = packs_walk(cache->deps.packs, listing->slot, SLICE,
+				   judge_record, &(struct judging){cache, kv});
+	if (listing->slot != 0)
+		return;
+	free(listing->files);
+	*listing = (struct listing){.step = LISTING_NONE};
+}
+
+/* True: more is left. */
+static bool find_copies(struct cache *cache, struct kv *kv)
+{
+	if (cache->listing.step == LISTING_NONE &&
+	    clock_raw_ns() >= cache->list_raw_ns)
+		begin_listing(cache, kv);
+	if (cache->listing.step == LISTING_JUDGED)
+		judge_slice(cache, kv);
+	return follow_objects(cache, kv) || cache->listing.step != LISTING_NONE;
+}
+
+/* --- eviction --- */
+
+static void remove_files(struct work *work)
+{
+	const struct cache *cache = (struct cache *)work;
+
+	for (uint32_t i = 0; i < cache->doomed_count; i++)
+		chunks_delete(cache->deps.chunks, cache->doomed[i]);
+}
+
+static void on_removed(struct work *work)
+{
+	struct cache *cache = (struct cache *)work;
+
+	chunk_gc_count_file(cache->deps.chunk_gc,
+			    -(int64_t)cache->doomed_bytes);
+	cache->doomed_count = 0;
+	cache->doomed_bytes = 0;
+}
+
+static void evict_copy(struct cache *cache, struct copy *copy)
+{
+	if (copy->chunk & MACHINE_CHUNK_INLINE) {
+		packs_delete(cache->deps.packs, copy->chunk);
+	} else {
+		cache->doomed[cache->doomed_count++] = copy->chunk;
+		cache->doomed_bytes += copy->bytes + CHUNKFILE_HEAD_BYTES;
+	}
+	cache->deps.objects->counters->evicted_bytes += copy->bytes;
+	cache->room.moved_raw_ns = clock_raw_ns();
+	drop_copy(cache, copy);
+}
+
+/* True: something was evicted, or will be soon. */
+static bool evict(struct cache *cache, struct kv *kv)
+{
+	const uint64_t before = cache->room.cached_bytes;
+	const uint64_t goal = before - room_excess_bytes(&cache->room);
+	const size_t count = table_count(&cache->copies);
+
+	if (cache->doomed_count > 0 ||
+	    !store_probe_is_good(cache->deps.objects->store_probe))
+		return false;
+	/* Otherwise writers would push the cache out in the first seconds of an
+	 * outage, when it is needed most. */
+	if (goal < before &&
+	    !store_probe_confirm(cache->deps.objects->store_probe))
+		return true;
+	for (size_t i = 0;
+	     i < SLICE && i < count && cache->room.cached_bytes > goal; i++) {
+		struct copy *copy = table_first(&cache->copies);
+
+		if (catalog_may_evict(kv, copy->chunk))
+			evict_copy(cache, copy);
+		else
+			table_move_last(&cache->copies, copy);
+	}
+	if (cache->doomed_count > 0) {
+		cache->removal =
+			(struct work){.run = remove_files, .done = on_removed};
+		work_submit(cache->deps.objects->pool, &cache->removal);
+	}
+	return cache->room.cached_bytes < before;
+}
+
+/* --- the disk --- */
+
+static void measure_free(struct cache *cache)
+{
+	cache->room.free_bytes =
+		disk_free_bytes(chunks_dir_fd(cache->deps.chunks));
+	cache->room.is_full =
+		*cache->deps.disk_full ||
+		cache->room.free_bytes < cache->room.reserve_bytes;
+}
+
+/* Packs are compacted until at most a fifth of them is dead. */
+static uint64_t leaving_packs_bytes(const struct cache *cache)
+{
+	struct packs_usage usage;
+
+	packs_usage(cache->deps.packs, &usage);
+	const uint64_t staying = usage.live_bytes + usage.live_bytes / 4 +
+				 usage.records * packrecord_bytes(0);
+
+	return usage.file_bytes > staying ? usage.file_bytes - staying : 0;
+}
+
+static void measure(struct cache *cache, uint64_t waiting_bytes)
+{
+	const struct config *config = cache->deps.objects->rt->config;
+	struct room *room = &cache->room;
+
+	measure_free(cache);
+	room->total_bytes = disk_total_bytes(chunks_dir_fd(cache->deps.chunks));
+	room->leaving_bytes = leaving_packs_bytes(cache);
+	room->reserve_bytes = config->storage.reserve_bytes;
+	room->cached_max_bytes = config->objects.cache_bytes;
+	room->waiting_bytes = waiting_bytes;
+	if (!room_is_crowded(room) || room->moved_raw_ns == 0)
+		room->moved_raw_ns = clock_raw_ns();
+}
+
+/* True: the next look should come soon. */
+static bool look(struct cache *cache, struct kv *kv)
+{
+	struct catalog catalog;
+	struct meta meta;
+
+	if (catalog_load(kv, &catalog) != RFS_ERR_OK)
+		return false;
+	cache->mode = catalog.mode;
+	if (catalog.mode == CATALOG_OFF || meta_load(kv, &meta) != RFS_ERR_OK) {
+		drop_all(cache);
+		return false;
+	}
+	measure(cache, meta.chunk_bytes - catalog.stored_bytes);
+	if (state_went_back(cache->state))
+		cache->list_raw_ns = 0;
+	if (!cache->is_caught_up || state_went_back(cache->state))
+		return false;
+	const bool finds_more = find_copies(cache, kv);
+
+	return evict(cache, kv) || finds_more || cache->doomed_count > 0 ||
+	       cache->was_asked;
+}
+
+void cache_tick(struct cache *cache)
+{
+	struct ev_loop *loop = cache->deps.objects->rt->loop;
+	bool is_busy = false;
+	struct kv kv;
+
+	if (state_begin_read(cache->state, &kv) == RFS_ERR_OK) {
+		is_busy = look(cache, &kv);
+		state_end_read(cache->state, &kv);
+	}
+	cache->was_asked = false;
+	if (is_busy)
+		ev_timer_again(loop, &cache->turn);
+	else
+		ev_timer_stop(loop, &cache->turn);
+}
+
+static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	cache_tick(timer->data);
+}
+
+/* Data is about to come, and eviction must keep up with it. */
+static void expect_data(struct cache *cache)
+{
+	measure_free(cache);
+	cache->was_asked = true;
+	if (!ev_is_active(&cache->turn))
+		ev_timer_again(cache->deps.objects->rt->loop, &cache->turn);
+}
+
+enum room_answer cache_admit(struct cache *cache, uint64_t bytes)
+{
+	if (cache->mode != CATALOG_ON)
+		return *cache->deps.disk_full ? ROOM_NO : ROOM_YES;
+	expect_data(cache);
+	return room_admit(&cache->room, bytes, clock_raw_ns());
+}
+
+bool cache_slows_writers(const struct cache *cache)
+{
+	return cache->mode == CATALOG_ON && room_is_crowded(&cache->room);
+}
+
+bool cache_admits_logged(struct cache *cache)
+{
+	if (cache->mode != CATALOG_ON)
+		return !*cache->deps.disk_full;
+	expect_data(cache);
+	return room_is_ample(&cache->room);
+}
+
+bool cache_has_room(struct cache *cache)
+{
+	if (cache->mode == CATALOG_OFF)
+		return true;
+	expect_data(cache);
+	return cache->mode == CATALOG_ON
+		       ? room_is_ample(&cache->room)
+		       : cache->room.free_bytes > cache->room.reserve_bytes;
+}
+
+/* --- what other modules report and ask --- */
+
+void cache_caught_up(struct cache *cache)
+{
+	cache->is_caught_up = true;
+	drop_all(cache);
+	cache_tick(cache);
+}
+
+void cache_kept(struct cache *cache, uint64_t chunk)
+{
+	struct kv kv;
+
+	if (cache->mode == CATALOG_OFF ||
+	    state_begin_read(cache->state, &kv) != RFS_ERR_OK)
+		return;
+	consider(cache, &kv, chunk);
+	state_end_read(cache->state, &kv);
+}
+
+void cache_used(struct cache *cache, uint64_t chunk)
+{
+	struct copy *copy = table_find(&cache->copies, chunk);
+
+	if (copy != NULL)
+		table_move_last(&cache->copies, copy);
+}
+
+void cache_freed(struct cache *cache, uint64_t chunk)
+{
+	struct copy *copy = table_find(&cache->copies, chunk);
+
+	if (copy != NULL)
+		drop_copy(cache, copy);
+}
+
+bool cache_is_in_use(const struct cache *cache)
+{
+	return cache->mode != CATALOG_OFF;
+}
+
+uint64_t cache_bytes(const struct cache *cache)
+{
+	return cache->room.cached_bytes;
+}
+
+bool cache_is_evicting(const struct cache *cache)
+{
+	return cache->doomed_count > 0;
+}
+
+struct cache *cache_new(const struct cache_deps *deps)
+{
+	struct cache *cache = calloc(1, sizeof(*cache));
+
+	if (cache == NULL)
+		return NULL;
+	cache->deps = *deps;
+	cache->state = deps->objects->state;
+	ev_timer_init(&cache->turn, on_turn, 0., TURN_SEC);
+	cache->turn.data = cache;
+	return cache;
+}
+
+void cache_free(struct cache *cache)
+{
+	if (cache == NULL)
+		return;
+	ev_timer_stop(cache->deps.objects->rt->loop, &cache->turn);
+	drop_all(cache);
+	table_fini(&cache->copies);
+	free(cache->listing.files);
+	free(cache);
+}

@@ -1,0 +1,58 @@
+/* The local copies of chunks that are in the object store, and the space on
+ * this disk (core/objects/room.h has its rules).
+ *
+ * Copies are evicted in the order of their last use, and only if the catalog
+ * allows it and the store answers. The list of copies is in memory. With the
+ * store off, nothing is listed or evicted.
+ */
+#ifndef RAFTFS_STORAGED_DATA_CACHE_H
+#define RAFTFS_STORAGED_DATA_CACHE_H
+
+#include "storaged/core/objects/room.h"
+#include "storaged/bucket/store_probe.h"
+
+struct cache;
+
+struct cache_deps {
+	const struct objects_deps *objects;
+	struct packs *packs;
+	struct chunks *chunks;
+	struct chunk_gc *chunk_gc;
+	const bool *disk_full;
+};
+
+/* NULL: no memory. */
+struct cache *cache_new(const struct cache_deps *deps);
+void cache_free(struct cache *cache); /* after the workers; may be NULL */
+
+/* Once a second. */
+void cache_tick(struct cache *cache);
+/* The state has caught up: list the copies on this disk again. */
+void cache_caught_up(struct cache *cache);
+/* A chunk was written to this disk. It reads the state. */
+void cache_kept(struct cache *cache, uint64_t chunk);
+
+/* The calls below do not read the state, and may be made during a read. */
+
+void cache_used(struct cache *cache, uint64_t chunk);
+/* As state_events.freed: chunk_gc.h deletes that copy. */
+void cache_freed(struct cache *cache, uint64_t chunk);
+
+/* False: the store is off. It may be a second late. */
+bool cache_is_in_use(const struct cache *cache);
+uint64_t cache_bytes(const struct cache *cache);
+/* The chunk is on this disk, in a file or a pack. */
+bool cache_is_here(const struct cache *cache, uint64_t chunk);
+/* Files are being deleted. */
+bool cache_is_evicting(const struct cache *cache);
+
+/* May a writer's data go to this disk now? With 0 bytes it only asks. */
+enum room_answer cache_admit(struct cache *cache, uint64_t bytes);
+bool cache_slows_writers(const struct cache *cache);
+/* May a writer's data travel in the log? There it cannot wait for room, and
+ * takes space twice. */
+bool cache_admits_logged(struct cache *cache);
+/* May a fetched chunk go there? Always true while the store is off. */
+bool cache_has_room(struct cache *cache);
+
+#endif

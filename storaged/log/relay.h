@@ -1,0 +1,49 @@
+/* Questions to other nodes' storageds by way of both raftds, for when
+ * storaged's own port is blocked there or here (relay.proto). serve_relay.h
+ * answers them.
+ *
+ * Slower than a connection of our own, and it shares raftd's links: so few
+ * chunks at a time, and only what somebody waits to read.
+ */
+#ifndef RAFTFS_STORAGED_LOG_RELAY_H
+#define RAFTFS_STORAGED_LOG_RELAY_H
+
+#include <stdint.h>
+
+#include "common/err.h"
+#include "relay.pb-c.h"
+#include "storaged/log/raftd_link.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/runtime.h"
+
+#define RELAY_CHUNKS_MAX    4u /* asked for by us, under way */
+#define RELAY_QUESTIONS_MAX 64u
+
+struct relay;
+
+struct relay_deps {
+	const struct runtime *rt;
+	struct raftd_link *raftd_link;
+};
+
+/* NULL: out of memory. */
+struct relay *relay_new(const struct relay_deps *deps);
+/* Open questions end with CLOSED, and so do later ones. Both take NULL. */
+void relay_stop(struct relay *relay);
+void relay_free(struct relay *relay); /* after relay_stop() */
+
+/* As cluster_get(). FULL: enough are under way; ask again later. */
+RFS_MUST_USE enum rfs_err relay_get(struct relay *relay, uint32_t node,
+				    uint64_t chunk, cluster_get_done *done,
+				    void *ctx);
+
+/* As cluster_forward(). */
+RFS_MUST_USE enum rfs_err relay_forward(struct relay *relay, uint32_t node,
+					struct bytes command,
+					raftd_link_proposed *proposed,
+					void *ctx);
+
+/* An answer came over the link to raftd. */
+void relay_answered(struct relay *relay, const DistributedFs__Relay *answer);
+
+#endif

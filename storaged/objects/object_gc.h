@@ -1,0 +1,36 @@
+/* The leader's slow work on the catalog: it deletes dead objects behind the
+ * horizon, looks whether the others are still there, queues the chunks from
+ * before `on`, and ends the catalog after `off`. */
+#ifndef RAFTFS_STORAGED_OBJECTS_OBJECT_GC_H
+#define RAFTFS_STORAGED_OBJECTS_OBJECT_GC_H
+
+#include "storaged/bucket/store_probe.h"
+
+#define OBJECT_GC_DELETIONS 8u /* at a time */
+
+struct object_gc {
+	/* Set by the caller; the rest is zero at first. */
+	const struct objects_deps *deps;
+	bool has_stopped;
+
+	bool is_scanning;
+	uint64_t scanned_generation;
+	bool ends_own; /* the scan is the end of a generation of this cluster */
+	struct submit_once emptying;
+
+	struct catalog_object cursor; /* over the dead ones */
+	struct object_gc_deletion {
+		struct object_gc *gc;
+		struct catalog_object object; /* id 0: the slot is free */
+	} deletions[OBJECT_GC_DELETIONS];
+
+	struct catalog_object probed;
+	bool is_probing;
+	int64_t pass_raw_ns; /* when the next pass of probes may begin */
+	struct submit_once marking;
+};
+
+/* Once a second. */
+void object_gc_tick(struct object_gc *gc);
+
+#endif

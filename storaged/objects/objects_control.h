@@ -1,0 +1,29 @@
+/* The orders of "raftfs objects" on the control socket, and the status. */
+#ifndef RAFTFS_STORAGED_OBJECTS_OBJECTS_CONTROL_H
+#define RAFTFS_STORAGED_OBJECTS_OBJECTS_CONTROL_H
+
+#include "proto/control_server.h"
+#include "storaged/bucket/store_probe.h"
+
+struct objects_control {
+	const struct objects_deps *deps;
+	const struct cluster *cluster;
+	struct read_barrier *read_barrier;
+	struct archiver *archiver;
+	const struct cache *cache;
+	bool has_stopped; /* the control server is gone, with its questions */
+};
+
+/* From within control_answer: holds the question, and answers it once this node
+ * has applied the order. BUSY: ask again. */
+void objects_control_answer(struct objects_control *control,
+			    struct control_server *server,
+			    DistributedFs__ObjectsOrder order);
+
+/* chunk_bytes: of the state. Static memory, until the next call. NULL: there is
+ * nothing to say. */
+DistributedFs__ObjectsStatus *
+objects_control_status(const struct objects_control *control,
+		       uint64_t chunk_bytes);
+
+#endif

@@ -1,0 +1,187 @@
+/* Each step ends in the next one, or in finish(). */
+#include "storaged/objects/upload_job.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "proto/object_name.h"
+#include "storaged/core/objects/commands.h"
+#include "storaged/counters.h"
+#include "storaged/data/fetch.h"
+#include "storaged/log/submit.h"
+#include "storaged/store/hash.h"
+
+static void finish(struct upload_job *job, bool is_stored)
+{
+	/* objectd may still read the body of a request that has failed. */
+	if (!is_stored)
+		bucket_body_free(&job->body);
+	job->is_under_way = job->awaits_id = false;
+	job->id = 0;
+	job->done(job, is_stored && job->loaded_count == job->batch.count);
+}
+
+static void on_stored(void *ctx, enum rfs_err err,
+		      const struct machine_result *result)
+{
+	finish(ctx, err == RFS_ERR_OK && result->err == RFS_ERR_OK);
+}
+
+static void on_put(void *ctx, enum rfs_err err, struct loan got)
+{
+	struct upload_job *job = ctx;
+	const struct objects_deps *deps = job->deps;
+	uint8_t entries[CATALOG_CHUNKS_MAX * CATALOG_ENTRY_BYTES];
+	const struct command store = {
+		.op = COMMAND_OBJECT,
+		.flags = OBJECT_OP_STORE,
+		.target = job->id,
+		.length = job->batch.bytes,
+		.data = {entries, upload_batch_entries(&job->batch, entries)},
+	};
+
+	(void)got;
+	if (err != RFS_ERR_OK)
+		store_probe_refused(deps->store_probe);
+	if (err != RFS_ERR_OK || *job->has_stopped) {
+		finish(job, false);
+		return;
+	}
+	store_probe_accepted(deps->store_probe);
+	if (!store_probe_is_same_store(deps->store_probe)) {
+		finish(job, false);
+		return;
+	}
+	deps->counters->uploaded_bytes += job->batch.bytes;
+	submit_command(deps->submit, &store, on_stored, job);
+}
+
+static void on_begun(void *ctx, enum rfs_err err,
+		     const struct machine_result *result)
+{
+	struct upload_job *job = ctx;
+	char name[OBJECT_NAME_BYTES];
+
+	if (err != RFS_ERR_OK || result->err || *job->has_stopped) {
+		finish(job, false);
+		return;
+	}
+	job->awaits_id = false;
+	job->id = result->value;
+	object_name_of(name, job->generation, false, job->id, job->salt);
+	bucket_put(job->deps->bucket, name, &job->body, job->batch.bytes,
+		   on_put, job);
+}
+
+/* The nodes will give up their copies, so compare with the hash of the state. A
+ * piece that is left out must not carry the bytes of an earlier object. */
+static void check_run(struct work *work)
+{
+	struct upload_job *job = (struct upload_job *)work;
+	uint8_t sha256[HASH_BYTES];
+
+	job->loaded_count = 0;
+	for (uint32_t i = 0; i < job->batch.count; i++) {
+		struct upload_batch_piece *piece = &job->batch.pieces[i];
+		uint8_t *data = job->body.data + piece->offset;
+
+		if (piece->is_loaded) {
+			hash_bytes(data, piece->chunk.bytes, sha256);
+			piece->is_loaded = memcmp(sha256, piece->chunk.sha256,
+						  HASH_BYTES) == 0;
+			piece->is_wrong = !piece->is_loaded;
+		}
+		if (!piece->is_loaded)
+			memset(data, 0, piece->chunk.bytes);
+		job->loaded_count += piece->is_loaded;
+	}
+}
+
+static void check_done(struct work *work)
+{
+	struct upload_job *job = (struct upload_job *)work;
+	struct command begin = {.op = COMMAND_OBJECT,
+				.flags = OBJECT_OP_BEGIN,
+				.target = job->generation};
+
+	for (uint32_t i = 0; !*job->has_stopped && i < job->batch.count; i++)
+		if (job->batch.pieces[i].is_wrong)
+			fetch_repair(job->readchunk->fetch,
+				     job->batch.pieces[i].chunk.chunk);
+	if (*job->has_stopped || job->loaded_count == 0) {
+		finish(job, false);
+		return;
+	}
+	randombytes_buf(&job->salt, sizeof(job->salt));
+	begin.offset = job->salt;
+	job->awaits_id = true;
+	submit_command(job->deps->submit, &begin, on_begun, job);
+}
+
+/* --- reading --- */
+
+static void read_more(struct upload_job *job);
+
+static void on_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
+		       uint32_t bytes)
+{
+	struct upload_job_read *read = ctx;
+	struct upload_batch_piece *piece = read->piece;
+
+	piece->is_loaded = err == RFS_ERR_OK && bytes == piece->chunk.bytes;
+	if (piece->is_loaded)
+		memcpy(read->job->body.data + piece->offset, data, bytes);
+	read->piece = NULL;
+	if (!read->job->is_reading)
+		read_more(read->job);
+}
+
+static void on_read(void *ctx, enum rfs_err err, const uint8_t *data,
+		    uint32_t bytes)
+{
+	struct upload_job_read *read = ctx;
+	const struct command_piece *chunk = &read->piece->chunk;
+
+	if ((err == RFS_ERR_OK && bytes == chunk->bytes) ||
+	    *read->job->has_stopped)
+		on_fetched(read, err, data, bytes);
+	else
+		fetch_chunk(read->job->readchunk->fetch, chunk->chunk,
+			    chunk->sha256, chunk->bytes, on_fetched, read);
+}
+
+static void read_more(struct upload_job *job)
+{
+	bool is_busy = false;
+
+	job->is_reading = true;
+	for (uint32_t i = 0; i < UPLOAD_JOB_READS; i++) {
+		struct upload_job_read *read = &job->reads[i];
+
+		while (read->piece == NULL && !*job->has_stopped &&
+		       job->next_piece < job->batch.count) {
+			read->job = job;
+			read->piece = &job->batch.pieces[job->next_piece++];
+			readchunk_start(job->readchunk,
+					read->piece->chunk.chunk, on_read,
+					read);
+		}
+		is_busy |= read->piece != NULL;
+	}
+	job->is_reading = false;
+	if (is_busy)
+		return;
+	job->work = (struct work){.run = check_run, .done = check_done};
+	work_submit(job->deps->pool, &job->work);
+}
+
+bool upload_job_start(struct upload_job *job)
+{
+	if (job->body.data == NULL &&
+	    !bucket_body_new(&job->body, job->batch.room))
+		return false;
+	job->is_under_way = true;
+	job->next_piece = 0;
+	read_more(job);
+	return true;
+}

@@ -1,0 +1,438 @@
+/* Copies between messages and commands. Fields that an operation does not use
+ * stay zero. */
+#include "storaged/request/convert.h"
+
+#include <string.h>
+
+#include "storaged/core/auth/acl.h"
+
+/* The numbers of both lists are one, by design: kept by the compiler. */
+#define SAME(op)                                                               \
+	_Static_assert((int)DISTRIBUTED_FS__FILE_OP__OP_##op ==                \
+			       (int)COMMAND_##op,                              \
+		       "one number for " #op)
+SAME(OPEN_SESSION);
+SAME(RENEW_SESSION);
+SAME(CLOSE_SESSION);
+SAME(CREATE);
+SAME(MKDIR);
+SAME(MKNOD);
+SAME(SYMLINK);
+SAME(LINK);
+SAME(UNLINK);
+SAME(RMDIR);
+SAME(RENAME);
+SAME(SETATTR);
+SAME(WRITE);
+SAME(SETXATTR);
+SAME(REMOVEXATTR);
+SAME(OPEN);
+SAME(RELEASE);
+SAME(FALLOCATE);
+SAME(PUT);
+SAME(SETTLE);
+SAME(LOCK);
+SAME(LOCK_BORROW);
+SAME(LOCK_RETURN);
+SAME(LOCK_RESET);
+SAME(HOLD);
+SAME(HOLD_NUMBERS);
+SAME(BATCH);
+SAME(HOLD_LEASED);
+SAME(LEASE);
+SAME(LEASE_RETURN);
+SAME(RESERVE);
+SAME(MAKE_UNNAMED);
+SAME(COPY);
+SAME(ACCESSED);
+SAME(SNAPSHOT);
+SAME(REMOVE_SNAPSHOT);
+SAME(SET_WINDOW);
+
+/* The same for traits. */
+#define SAME_TRAIT(trait)                                                      \
+	_Static_assert((uint32_t)DISTRIBUTED_FS__TRAIT__TRAIT_##trait ==       \
+			       INODE_HAS_##trait,                              \
+		       "one number for " #trait)
+SAME_TRAIT(ACL);
+SAME_TRAIT(DEFAULT_ACL);
+SAME_TRAIT(CAPS);
+
+#define PRIVILEGE   ((uint32_t)DISTRIBUTED_FS__XATTR_FLAG__XATTR_PRIVILEGE)
+#define AFTER_WRITE ((uint32_t)DISTRIBUTED_FS__SETATTR_FLAG__SET_AFTER_WRITE)
+
+enum convert_class convert_class_of(DistributedFs__FileOp op)
+{
+	if (op >= DISTRIBUTED_FS__FILE_OP__OP_LOOKUP &&
+	    op <= DISTRIBUTED_FS__FILE_OP__OP_SYNC_POINT)
+		return CONVERT_READ;
+	if (op == DISTRIBUTED_FS__FILE_OP__OP_MAP ||
+	    op == DISTRIBUTED_FS__FILE_OP__OP_QUOTAS)
+		return CONVERT_READ;
+	if (op >= DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION &&
+	    op <= DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION)
+		return CONVERT_CHANGE;
+	if (op == DISTRIBUTED_FS__FILE_OP__OP_ORPHANS ||
+	    op == DISTRIBUTED_FS__FILE_OP__OP_LOCKS ||
+	    op == DISTRIBUTED_FS__FILE_OP__OP_LEASES ||
+	    op == DISTRIBUTED_FS__FILE_OP__OP_LOCK_EVENTS)
+		return CONVERT_READ;
+	if (op >= DISTRIBUTED_FS__FILE_OP__OP_LOCK &&
+	    op <= DISTRIBUTED_FS__FILE_OP__OP_LOCK_RESET)
+		return CONVERT_CHANGE;
+	if (op >= DISTRIBUTED_FS__FILE_OP__OP_HOLD &&
+	    op <= DISTRIBUTED_FS__FILE_OP__OP_BATCH)
+		return CONVERT_CHANGE;
+	if (op >= DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED &&
+	    op <= DISTRIBUTED_FS__FILE_OP__OP_LEASE_RETURN)
+		return CONVERT_CHANGE;
+	if (op == DISTRIBUTED_FS__FILE_OP__OP_RESERVE)
+		return CONVERT_CHANGE;
+	if (op >= DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED &&
+	    op <= DISTRIBUTED_FS__FILE_OP__OP_ACCESSED)
+		return CONVERT_CHANGE;
+	if (op >= DISTRIBUTED_FS__FILE_OP__OP_CREATE &&
+	    op <= DISTRIBUTED_FS__FILE_OP__OP_SETTLE)
+		return CONVERT_CHANGE;
+	if (op >= DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOT &&
+	    op <= DISTRIBUTED_FS__FILE_OP__OP_SET_WINDOW)
+		return CONVERT_CHANGE;
+	if (op == DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS ||
+	    op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT)
+		return CONVERT_READ;
+	return CONVERT_BAD;
+}
+
+static struct bytes view(ProtobufCBinaryData field)
+{
+	return (struct bytes){.data = field.data, .bytes = field.len};
+}
+
+bool convert_is_write_set(const DistributedFs__FileRequest *request)
+{
+	return request->op == DISTRIBUTED_FS__FILE_OP__OP_SETATTR &&
+	       request->flags & AFTER_WRITE;
+}
+
+bool convert_has_content(const DistributedFs__FileRequest *request)
+{
+	return convert_is_write_set(request) ||
+	       request->op == DISTRIBUTED_FS__FILE_OP__OP_WRITE ||
+	       request->op == DISTRIBUTED_FS__FILE_OP__OP_PUT;
+}
+
+static bool changes_xattr(const DistributedFs__FileRequest *request)
+{
+	return request->op == DISTRIBUTED_FS__FILE_OP__OP_SETXATTR ||
+	       request->op == DISTRIBUTED_FS__FILE_OP__OP_REMOVEXATTR;
+}
+
+static enum command_op op_of(const DistributedFs__FileRequest *request)
+{
+	if (convert_is_write_set(request))
+		return COMMAND_WRITE_SET;
+	if (changes_xattr(request) && acl_trait(view(request->name)))
+		return COMMAND_SET_ACL;
+	return (enum command_op)request->op;
+}
+
+static bool sets_attributes(enum command_op op)
+{
+	return op == COMMAND_SETATTR || op == COMMAND_WRITE_SET;
+}
+
+static void take_attr(const DistributedFs__FileRequest *request,
+		      struct command *command)
+{
+	const DistributedFs__FileAttr *attr = request->attr;
+
+	command->set_mask = request->attr_mask;
+	if (!attr)
+		return;
+	command->atime_ns = attr->atime_ns;
+	command->mtime_ns = attr->mtime_ns;
+	if (!sets_attributes(command->op))
+		return;
+	command->mode = attr->mode;
+	command->uid = attr->uid;
+	command->gid = attr->gid;
+	command->size_bytes = attr->size;
+}
+
+/* Values of fields no set_mask bit asks for would make the image malformed. */
+static void drop_unasked(struct command *command)
+{
+	uint32_t mask = command->set_mask;
+
+	if (!(mask & COMMAND_SET_ATIME))
+		command->atime_ns = 0;
+	if (!(mask & COMMAND_SET_MTIME))
+		command->mtime_ns = 0;
+	if (!sets_attributes(command->op))
+		return;
+	if (mask & COMMAND_SET_MODE)
+		command->mode &= INODE_PERM_MASK;
+	else
+		command->mode = 0;
+	if (!(mask & COMMAND_SET_UID))
+		command->uid = 0;
+	if (!(mask & COMMAND_SET_GID))
+		command->gid = 0;
+	if (!(mask & COMMAND_SET_SIZE))
+		command->size_bytes = 0;
+}
+
+static void take_owner(const DistributedFs__FileRequest *request,
+		       struct command *command, uint32_t mode_mask)
+{
+	command->mode = request->mode & mode_mask;
+	if (command->op == COMMAND_CREATE || command->op == COMMAND_MKDIR ||
+	    command->op == COMMAND_MKNOD || command->op == COMMAND_MAKE_UNNAMED)
+		command->masked = request->masked & ~command->mode & 0777u;
+	command->uid = request->uid;
+	command->gid = request->gid;
+}
+
+/* command_check() sees the content only once it is there: too late to refuse.
+ */
+static enum rfs_err check_end(const DistributedFs__FileRequest *request)
+{
+	if (request->offset > INODE_SIZE_MAX ||
+	    request->data.len > INODE_SIZE_MAX - request->offset)
+		return RFS_ERR_FBIG;
+	return RFS_ERR_OK;
+}
+
+static void take_acl(const DistributedFs__FileRequest *request,
+		     struct command *command)
+{
+	command->name = view(request->name);
+	command->flags = COMMAND_ACL_REMOVE;
+	if (request->op == DISTRIBUTED_FS__FILE_OP__OP_REMOVEXATTR)
+		return;
+	command->flags = request->flags & ~PRIVILEGE;
+	command->data = view(request->data);
+}
+
+/* core/command.h lists the fields that each operation uses. */
+static enum rfs_err
+take_session_fields(const DistributedFs__FileRequest *request,
+		    struct command *command)
+{
+	switch (command->op) {
+	case COMMAND_RENEW_SESSION:
+	case COMMAND_CLOSE_SESSION:
+	case COMMAND_OPEN:
+	case COMMAND_RELEASE:
+	case COMMAND_LOCK_BORROW:
+		return RFS_ERR_OK;
+	case COMMAND_LOCK:
+	case COMMAND_LOCK_RETURN:
+	case COMMAND_LOCK_RESET:
+	case COMMAND_LEASE:
+	case COMMAND_LEASE_RETURN:
+		command->flags = request->flags;
+		command->data = view(request->data);
+		return RFS_ERR_OK;
+	case COMMAND_HOLD:
+	case COMMAND_HOLD_LEASED:
+		command->target = request->target_ino;
+		command->offset = request->cookie;
+		return RFS_ERR_OK;
+	case COMMAND_HOLD_NUMBERS:
+		command->target = request->target_ino;
+		command->length = request->length;
+		return RFS_ERR_OK;
+	case COMMAND_RESERVE:
+		command->target = request->target_ino;
+		command->flags = request->flags;
+		command->offset = request->cookie;
+		command->size_bytes = request->offset;
+		command->length = request->length;
+		return RFS_ERR_OK;
+	case COMMAND_BATCH:
+		command->target = request->target_ino;
+		command->offset = request->offset;
+		command->flags = request->flags;
+		command->data = view(request->data);
+		return RFS_ERR_OK;
+	case COMMAND_SETTLE:
+		command->target = request->cookie;
+		return RFS_ERR_OK;
+	default:
+		return RFS_ERR_INVALID;
+	}
+}
+
+static enum rfs_err take_name_fields(const DistributedFs__FileRequest *request,
+				     struct command *command)
+{
+	switch (command->op) {
+	case COMMAND_CREATE:
+	case COMMAND_PUT:
+		command->name = view(request->name);
+		command->flags = request->flags;
+		take_owner(request, command, INODE_PERM_MASK);
+		take_attr(request, command);
+		return RFS_ERR_OK;
+	case COMMAND_MKDIR:
+		command->name = view(request->name);
+		take_owner(request, command, INODE_PERM_MASK);
+		take_attr(request, command);
+		return RFS_ERR_OK;
+	case COMMAND_MKNOD:
+		command->name = view(request->name);
+		command->rdev = request->rdev;
+		take_owner(request, command, INODE_TYPE_MASK | INODE_PERM_MASK);
+		take_attr(request, command);
+		return RFS_ERR_OK;
+	case COMMAND_SYMLINK:
+		command->name = view(request->name);
+		command->data = view(request->data);
+		take_owner(request, command, 0);
+		take_attr(request, command);
+		return RFS_ERR_OK;
+	case COMMAND_LINK:
+		command->name = view(request->name);
+		command->target = request->target_ino;
+		return RFS_ERR_OK;
+	case COMMAND_UNLINK:
+	case COMMAND_RMDIR:
+	case COMMAND_REMOVEXATTR:
+		command->name = view(request->name);
+		return RFS_ERR_OK;
+	case COMMAND_RENAME:
+		command->name = view(request->name);
+		command->target = request->target_ino;
+		command->target_name = view(request->target_name);
+		command->flags = request->flags;
+		return RFS_ERR_OK;
+	default:
+		return take_session_fields(request, command);
+	}
+}
+
+static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
+				struct command *command)
+{
+	switch (command->op) {
+	case COMMAND_SETATTR:
+		command->flags = request->flags;
+		take_attr(request, command);
+		return RFS_ERR_OK;
+	case COMMAND_WRITE_SET:
+		command->offset = request->offset;
+		command->flags = request->flags & ~AFTER_WRITE;
+		take_attr(request, command);
+		return check_end(request);
+	case COMMAND_WRITE:
+		command->offset = request->offset;
+		command->flags = request->flags;
+		return check_end(request);
+	case COMMAND_SETXATTR:
+		command->name = view(request->name);
+		command->data = view(request->data);
+		command->flags = request->flags;
+		return RFS_ERR_OK;
+	case COMMAND_SET_ACL:
+		take_acl(request, command);
+		return RFS_ERR_OK;
+	case COMMAND_MAKE_UNNAMED:
+		command->flags = request->flags;
+		take_owner(request, command, INODE_PERM_MASK);
+		take_attr(request, command);
+		return RFS_ERR_OK;
+	case COMMAND_COPY:
+		command->target = request->target_ino;
+		command->size_bytes = request->source_offset;
+		command->offset = request->offset;
+		command->length = request->length;
+		command->flags = request->flags;
+		return RFS_ERR_OK;
+	case COMMAND_SNAPSHOT:
+	case COMMAND_REMOVE_SNAPSHOT:
+	case COMMAND_SET_WINDOW:
+		command->name = view(request->name);
+		command->offset = request->offset;
+		command->length = request->length;
+		return RFS_ERR_OK;
+	case COMMAND_ACCESSED:
+		command->ino = 0;
+		command->data = view(request->data);
+		return RFS_ERR_OK;
+	case COMMAND_FALLOCATE:
+		command->offset = request->offset;
+		command->length = request->length;
+		command->flags = request->flags;
+		return RFS_ERR_OK;
+	default:
+		return take_name_fields(request, command);
+	}
+}
+
+enum rfs_err convert_command(const DistributedFs__FileRequest *request,
+			     struct command *command)
+{
+	memset(command, 0, offsetof(struct command, pieces));
+	command->op = op_of(request);
+	command->session = request->session;
+	command->ino = request->ino;
+	enum rfs_err err = take_fields(request, command);
+	if (err != RFS_ERR_OK)
+		return err;
+	if (!command_has_seq(command->op)) {
+		command->ino = 0;
+		return command_check(command);
+	}
+	command->seq = request->seq;
+	/* None is what a client says that never looked at an answer. */
+	command->acked_below = request->acked_below;
+	if (command->acked_below > command->seq)
+		return RFS_ERR_INVALID;
+	drop_unasked(command);
+	return command_check(command);
+}
+
+void convert_attr(const struct inode *inode, DistributedFs__FileAttr *attr)
+{
+	attr->ino = inode->ino;
+	attr->mode = inode->mode;
+	attr->nlink = inode->nlink;
+	attr->uid = inode->uid;
+	attr->gid = inode->gid;
+	attr->rdev = inode->rdev;
+	attr->size = inode->size_bytes;
+	attr->blocks = (inode->allocated_bytes + 511) / 512;
+	attr->atime_ns = inode->atime_ns;
+	attr->mtime_ns = inode->mtime_ns;
+	attr->ctime_ns = inode->ctime_ns;
+	attr->version = inode->version;
+	attr->xattr_bytes = inode->xattr_bytes;
+	attr->traits = (uint32_t)inode->traits;
+}
+
+void convert_result(const struct machine_result *result,
+		    DistributedFs__FileReply *reply,
+		    DistributedFs__FileAttr *attr)
+{
+	reply->err = result->err;
+	reply->raft_index = result->raft_index;
+	reply->ts_ns = result->time_ns;
+	if (command_opens_session(result->op))
+		reply->session = result->value;
+	if (result->op == COMMAND_LOCK || result->op == COMMAND_LOCK_RESET)
+		reply->ticket = result->value;
+	if (result->op == COMMAND_HOLD || result->op == COMMAND_HOLD_NUMBERS ||
+	    result->op == COMMAND_HOLD_LEASED ||
+	    result->op == COMMAND_HOLD_UNUSED ||
+	    result->op == COMMAND_HOLD_RESERVING ||
+	    result->op == COMMAND_RESERVE)
+		reply->value = result->value;
+	if (result->op == COMMAND_COPY)
+		reply->copied = result->value;
+	if (result->err != RFS_ERR_OK || !result->has_attr)
+		return;
+	convert_attr(&result->attr, attr);
+	reply->attr = attr;
+	reply->previous_version = result->previous_version;
+}

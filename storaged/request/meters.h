@@ -1,0 +1,55 @@
+/* Counts the reads and writes of clients, for the node and for each client.
+ *
+ * All connections of one process, or of one remote client, share a meter. The
+ * meter stays after the last of them has closed, until its place is needed, so
+ * raftfs top also sees programs that ran between two of its questions. While
+ * METERS_MAX clients are connected, further ones count only for the node.
+ *
+ * Only meters_new() allocates memory.
+ */
+#ifndef RAFTFS_STORAGED_REQUEST_METERS_H
+#define RAFTFS_STORAGED_REQUEST_METERS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "proto/control.pb-c.h"
+#include "proto/files.pb-c.h"
+
+#define METERS_MAX 512u
+
+struct meters;
+struct meter;
+
+enum meter_kind { METER_READ, METER_WRITE, METER_NONE };
+
+/* One request, from meter_begin() to meter_end(). */
+struct metered {
+	struct meter *meter;
+	enum meter_kind kind;
+	int64_t began_raw_ns;
+	uint64_t bytes;
+};
+
+struct meters *meters_new(void);	 /* NULL: out of memory */
+void meters_free(struct meters *meters); /* may be NULL */
+
+/* The meter of the process behind a unix socket, or of a remote client. Never
+ * NULL. Close it when the connection and its requests have ended. */
+struct meter *meter_open_local(struct meters *meters, int fd);
+struct meter *meter_open_remote(struct meters *meters, const char *name);
+void meter_close(struct meter *meter); /* may be NULL */
+
+void meter_begin(struct metered *metered, struct meter *meter,
+		 const DistributedFs__FileRequest *request, int64_t raw_ns);
+/* Of several replies to a request, the last one counts. */
+void meter_reply(struct metered *metered,
+		 const DistributedFs__FileReply *reply);
+void meter_end(const struct metered *metered, int64_t raw_ns);
+
+/* Add the node's totals to the message of activity_begin(); if detailed, the
+ * clients too. The message borrows from `meters`. */
+void meters_report(struct meters *meters, bool detailed,
+		   DistributedFs__Activity *activity);
+
+#endif

@@ -1,0 +1,46 @@
+/* Checks the parts of a remote client's batch (core/batch.h), and makes them
+ * local (rule X8, docs/SAFETY.md).
+ *
+ * The state machine confines each part to the hold, and checks the permissions
+ * of its user. This module checks what the state machine would believe: who
+ * that user is, the data, and the time.
+ */
+#ifndef RAFTFS_STORAGED_REQUEST_REMOTE_BATCH_H
+#define RAFTFS_STORAGED_REQUEST_REMOTE_BATCH_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/units.h"
+#include "proto/files.pb-c.h"
+#include "storaged/core/auth/export.h"
+
+/* The time of a part is brought into this range around that of the last entry.
+ * A change waits for up to 300 s in an honest mount. */
+#define REMOTE_BATCH_PAST_NS   (600 * NS_PER_SEC)
+#define REMOTE_BATCH_FUTURE_NS (60 * NS_PER_SEC)
+
+struct remote_batch {
+	const struct export_users *users;
+	uint64_t root; /* of the export */
+	uint64_t session;
+	uint64_t hold;
+
+	/* Results; zero before. */
+	uint64_t held_ino; /* an inode of the hold that a part names */
+	bool has_left;	   /* a part names a directory outside the export */
+};
+
+/* Rewrites data in place; kv must be fresh. INVALID: a part is malformed, or of
+ * a kind that is not allowed. PERM: the client may not act as its user.
+ * HOLD_LOST: it names an inode that the hold lacks. */
+RFS_MUST_USE enum rfs_err remote_batch_take(struct remote_batch *batch,
+					    struct kv *kv,
+					    ProtobufCBinaryData data);
+
+/* List the inodes that a taken batch makes, directories with their type, in
+ * reply->entries. They are valid until the next call. */
+void remote_batch_list_new(ProtobufCBinaryData data,
+			   DistributedFs__FileReply *reply);
+
+#endif

@@ -1,0 +1,68 @@
+/* Limits how much the holds of a remote client can delay others (rule X9,
+ * docs/SAFETY.md).
+ *
+ * The state machine lets a recalled hold live as long as its holder sends
+ * batches, and grants the next one at once. That suits a mount on a node, which
+ * is trusted. For a remote client, each node also keeps these states:
+ *
+ *	held -> recalled -> overdue -> ended -> forgotten
+ *
+ *	recalled   batches are taken; the client gets no other directory
+ *	overdue    after RETURN_NS or RETURN_BYTES; batches are refused, so the
+ *	           hold breaks by its silence
+ *	ended      for PAUSE_NS the client still gets no directory: the requests
+ *	           that waited are repeated in that time
+ *
+ * Every node counts from its own apply of the recall, so a client gains no time
+ * by changing nodes. A client is known by the label of its sessions.
+ */
+#ifndef RAFTFS_STORAGED_REQUEST_REMOTE_HOLDS_H
+#define RAFTFS_STORAGED_REQUEST_REMOTE_HOLDS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/units.h"
+#include "storaged/request/remote_batch.h"
+#include "storaged/runtime.h"
+
+#define REMOTE_HOLDS_MAX	  32u /* of one client at a time */
+#define REMOTE_HOLDS_NUMBERS_MAX  4096u
+#define REMOTE_HOLDS_RETURN_NS	  (30 * NS_PER_SEC)
+#define REMOTE_HOLDS_RETURN_BYTES (UINT64_C(8) << 20)
+#define REMOTE_HOLDS_PAUSE_NS	  (250 * NS_PER_MS)
+
+struct remote_holds;
+
+struct remote_holds_deps {
+	const struct runtime *rt;
+	struct state *state;
+	struct recalls *recalls;
+	const bool *disk_full;
+	int64_t (*now_raw_ns)(void);
+};
+
+/* NULL: out of memory. */
+struct remote_holds *remote_holds_new(const struct remote_holds_deps *deps);
+void remote_holds_free(struct remote_holds *holds); /* may be NULL */
+
+/* An entry that may have recalled a hold is applied. */
+void remote_holds_recalled(struct remote_holds *holds);
+
+/* May the client of this section and label add a directory, numbers or a
+ * reservation to a hold?
+ * HELD: one of its holds is recalled, or just was; LIMIT: it has too many, or
+ * wants too many numbers; BUSY: it asks too often. */
+RFS_MUST_USE enum rfs_err remote_holds_may_grow(struct remote_holds *holds,
+						struct kv *kv, size_t section,
+						const char *label,
+						const struct command *command);
+
+/* May this batch go into the log? HOLD_LOST: its hold is overdue. The hold is
+ * recalled if the disk is full, or if a directory has left the export. */
+RFS_MUST_USE enum rfs_err
+remote_holds_may_send(struct remote_holds *holds, struct kv *kv,
+		      const struct command *batch,
+		      const struct remote_batch *parts);
+
+#endif

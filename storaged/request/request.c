@@ -1,0 +1,106 @@
+/* Answers a request and frees it. A request outlives its connection; its answer
+ * is then dropped. */
+#include "storaged/request/request.h"
+
+#include <stdlib.h>
+
+#include "common/check.h"
+#include "proto/outqueue.h"
+#include "common/os/clock.h"
+
+#define ENTRIES_DEFAULT 256u
+#define ENTRIES_MAX	2048u
+
+void request_release_client(struct client *client)
+{
+	if (--client->refs > 0)
+		return;
+	access_forget(&client->who);
+	meter_close(client->meter);
+	free(client->reached);
+	free(client->remote);
+	free(client);
+}
+
+static void end_request(struct request *request)
+{
+	struct client *client = request->client;
+	int64_t now_ns = clock_raw_ns();
+
+	client->requests--;
+	share_add(client->share, SHARE_FLIGHT, -(int64_t)request->held_bytes);
+	meter_end(&request->metered, now_ns);
+	fair_queue_end(client->fair_queue, &request->turn, now_ns);
+	request_release_client(client);
+	frame_free(request->message);
+	free(request);
+}
+
+static enum rfs_err send_reply(struct request *request,
+			       DistributedFs__FileReply *reply, int fd,
+			       void *block)
+{
+	struct client *client = request->client;
+
+	reply->id = request->message->id;
+	meter_reply(&request->metered, reply);
+	if (client->translate)
+		client->translate(request, reply);
+	else if (reply->attr && client->who.uid != 0)
+		ticketing_show(client->ticketing, &client->who,
+			       &client->reached, reply->attr);
+	if (!client->conn)
+		return RFS_ERR_CLOSED;
+	if (!block)
+		return conn_send(client->conn, FRAME_FILES_REPLY, &reply->base,
+				 fd);
+	return conn_send_lent(
+		client->conn, FRAME_FILES_REPLY, &reply->base,
+		&(struct loan){block, {reply->data.data, reply->data.len}});
+}
+
+void request_reply_fd(struct request *request, DistributedFs__FileReply *reply,
+		      int fd)
+{
+	/* There is room: the queue has no limit but the user's share. */
+	(void)!send_reply(request, reply, fd, NULL);
+	end_request(request);
+}
+
+void request_reply(struct request *request, DistributedFs__FileReply *reply)
+{
+	request_reply_fd(request, reply, -1);
+}
+
+void request_reply_in(struct request *request, DistributedFs__FileReply *reply,
+		      void *block)
+{
+	(void)!send_reply(request, reply, -1, block);
+	end_request(request);
+}
+
+bool request_try_reply_fd(struct request *request,
+			  DistributedFs__FileReply *reply, int fd)
+{
+	if (send_reply(request, reply, fd, NULL) == RFS_ERR_FULL)
+		return false;
+	end_request(request);
+	return true;
+}
+
+void request_fail(struct request *request, enum rfs_err err, const char *reason)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+
+	CHECK(err != RFS_ERR_OK);
+	reply.err = err;
+	reply.reason = (char *)(reason ? reason : rfs_err_text(err));
+	request_reply(request, &reply);
+}
+
+uint32_t request_entries_max(const DistributedFs__FileRequest *asked)
+{
+	uint32_t max = asked->count ? asked->count : ENTRIES_DEFAULT;
+
+	return max > ENTRIES_MAX ? ENTRIES_MAX : max;
+}

@@ -1,0 +1,84 @@
+/* A client and its request, as all modules that answer requests see them. */
+#ifndef RAFTFS_STORAGED_REQUEST_REQUEST_H
+#define RAFTFS_STORAGED_REQUEST_REQUEST_H
+
+#include "proto/conn.h"
+#include "proto/files.pb-c.h"
+#include "storaged/auth/access.h"
+#include "storaged/core/command.h"
+#include "storaged/request/meters.h"
+#include "storaged/auth/ticketing.h"
+#include "storaged/auth/user_limits.h"
+#include "storaged/auth/fair_queue.h"
+
+struct request;
+
+struct client {
+	struct serve *serve;
+	struct client *prev, *next;
+	struct conn *conn; /* NULL: gone */
+	struct command_user who;
+	char label[ACCESS_LABEL_BYTES]; /* of its sessions */
+	struct remote *remote;		/* NULL: on the unix socket */
+	/* Rewrites each reply to a remote client; else NULL. */
+	void (*translate)(const struct request *request,
+			  DistributedFs__FileReply *reply);
+	struct fair_queue *fair_queue;
+	struct ticketing *ticketing;
+	struct reached *reached; /* or NULL */
+	uint64_t session;	 /* that it named last; 0: none */
+	bool buffers;		 /* as its last request said */
+	bool knows_of_stop;
+	uint32_t refs; /* the connection, and its requests */
+	uint32_t requests;
+	struct meter *meter;
+	struct share *share;  /* its user's */
+	uint64_t held_bytes;  /* as conn_events.held counts them */
+	uint64_t moved_bytes; /* when it was last seen to send or to read */
+	int64_t moved_raw_ns;
+	struct backup_view *view; /* or NULL */
+};
+
+struct request {
+	struct turn turn; /* first: a turn is its request */
+	void *owner; /* the module that carries it out, for its callbacks */
+	struct client *client;
+	DistributedFs__FileRequest *message; /* owned */
+	struct command_user who; /* the client, or a user of a remote one */
+	uint64_t root;		 /* remote: of the export */
+	bool is_open; /* remote: the file is open, its mode does not count */
+	size_t bytes;
+	uint64_t held_bytes;	 /* counted in the user's share: admission.h */
+	struct command *command; /* owned; changes only */
+	uint32_t tries;
+	int64_t waits_since_raw_ns; /* 0: its command never had to wait */
+	struct metered metered;
+	/* A read of the past: the bits that name its moment (common/pastino.h).
+	 * They are taken from message->ino, and added to inodes in the answer.
+	 */
+	uint64_t moment_bits;
+};
+
+/* Answer and end a request; both free it. reason may be NULL, and like all the
+ * reply points to is borrowed. */
+void request_reply(struct request *request, DistributedFs__FileReply *reply);
+/* reply->data lies in this block (proto/block.h), and is not copied. block may
+ * be NULL. */
+void request_reply_in(struct request *request, DistributedFs__FileReply *reply,
+		      void *block);
+/* With a descriptor (-1: none), which is duplicated. */
+void request_reply_fd(struct request *request, DistributedFs__FileReply *reply,
+		      int fd);
+/* The same. False: too many are on their way, and the request has not ended. */
+bool request_try_reply_fd(struct request *request,
+			  DistributedFs__FileReply *reply, int fd);
+void request_fail(struct request *request, enum rfs_err err,
+		  const char *reason);
+
+/* The most names that a listing gives at once. */
+uint32_t request_entries_max(const DistributedFs__FileRequest *asked);
+
+/* Give up one of client->refs. The last one frees the client. */
+void request_release_client(struct client *client);
+
+#endif

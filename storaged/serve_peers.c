@@ -1,0 +1,313 @@
+/* Answers the requests of peers. Most answers wait for a disk or the log, and
+ * hold their connection meanwhile (inbound_hold()). */
+#include "storaged/serve_peers.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "common/os/log.h"
+#include "common/units.h"
+#include "proto/dispatch.h"
+#include "proto/forward.pb-c.h"
+#include "proto/storage.pb-c.h"
+#include "storaged/log/raftd_link.h"
+#include "storaged/data/cache.h"
+#include "storaged/peer/members.h"
+#include "storaged/status/control.h"
+#include "storaged/core/query.h"
+#include "storaged/data/readchunk.h"
+#include "storaged/data/putqueue.h"
+#include "storaged/store/state.h"
+
+#define HELD_BYTES_MAX (64 * MIB) /* being stored for one connection */
+
+/* The context of a handler. */
+struct call {
+	const struct serve_peers_deps *deps;
+	struct inbound *in;
+};
+
+static void reply(struct inbound *in, enum frame_type type,
+		  const ProtobufCMessage *message)
+{
+	enum rfs_err err = inbound_send(in, type, message);
+
+	if (err != RFS_ERR_OK)
+		log_debug("storaged peer: answer %d dropped: %s", type,
+			  rfs_err_text(err));
+}
+
+/* --- hello --- */
+
+static const char *refusal(const struct serve_peers_deps *deps,
+			   struct conn *conn,
+			   const DistributedFs__StoreHello *hello)
+{
+	const struct member *member = members_find(deps->members, hello->node);
+
+	if (!member || hello->node == runtime_self(deps->rt))
+		return "not a node of this cluster";
+	if (memcmp(member->node.key, conn_peer_key(conn), KEY_PUBLIC_BYTES) !=
+	    0)
+		return "the key is another node's";
+	if (hello->config_digest.len != sizeof(deps->rt->config->digest) ||
+	    memcmp(hello->config_digest.data, deps->rt->config->digest,
+		   sizeof(deps->rt->config->digest)) != 0)
+		return "the configurations differ (cluster, "
+		       "time_sync.max_rate_ppm, storage.chunk)";
+	return NULL;
+}
+
+static struct link *judge_hello(const struct serve_peers_deps *deps,
+				struct inbound *in,
+				const DistributedFs__StoreHello *hello)
+{
+	DistributedFs__StoreHelloReply answer =
+		DISTRIBUTED_FS__STORE_HELLO_REPLY__INIT;
+	const char *why = refusal(deps, in->conn, hello);
+	struct link *link = links_find(in->links, hello->node);
+
+	/* Between a change of members and the links that follow from it. */
+	if (!why && !link)
+		why = "not ready for this node yet: it will try again";
+	answer.command_version = COMMAND_VERSION;
+	answer.reports = true;
+	if (why) {
+		answer.err = RFS_ERR_DENIED;
+		answer.reason = (char *)why;
+	}
+	reply(in, FRAME_STORE_HELLO_REPLY, &answer.base);
+	if (!why)
+		return link;
+	if (link)
+		link_note_refusal(link, REFUSALS_CODE_OTHER, why);
+	else
+		log_info("storaged of node %u refused: %s", hello->node, why);
+	return NULL;
+}
+
+struct link *serve_peers_hello(const struct serve_peers_deps *deps,
+			       struct inbound *in, const struct frame *frame)
+{
+	struct link *link = NULL;
+	DistributedFs__StoreHello *hello = NULL;
+
+	if (frame->type == FRAME_STORE_HELLO)
+		hello = (DistributedFs__StoreHello *)frame_unpack(
+			frame, &distributed_fs__store_hello__descriptor);
+	if (hello)
+		link = judge_hello(deps, in, hello);
+	frame_free(hello);
+	return link;
+}
+
+/* --- forwarded commands --- */
+
+struct forward {
+	struct inbound *in;
+	uint64_t id;
+	bool numbered;
+};
+
+static void forward_done(void *ctx, enum rfs_err err, uint64_t index,
+			 uint64_t term)
+{
+	struct forward *forward = ctx;
+	DistributedFs__StoreForwardDone done =
+		DISTRIBUTED_FS__STORE_FORWARD_DONE__INIT;
+
+	done.id = forward->id;
+	done.err = err;
+	done.index = index;
+	done.term = term;
+	/* The sender is applying the entry by now, and need not be disturbed.
+	 * If the answer is lost, it asks again after a while. */
+	if (err == RFS_ERR_OK && forward->numbered)
+		(void)!inbound_send_lazily(
+			forward->in, FRAME_STORE_FORWARD_DONE, &done.base);
+	else
+		reply(forward->in, FRAME_STORE_FORWARD_DONE, &done.base);
+	inbound_release(forward->in, 0);
+	free(forward);
+}
+
+static void on_forward(void *ctx, void *message)
+{
+	const struct call *call = ctx;
+	struct inbound *in = call->in;
+	const DistributedFs__StoreForward *asked = message;
+	struct forward *forward = malloc(sizeof(*forward));
+
+	CHECK(forward != NULL);
+	*forward = (struct forward){
+		.in = in, .id = asked->id, .numbered = asked->numbered};
+	inbound_hold(in, 0);
+	const struct bytes image = {.data = asked->command.data,
+				    .bytes = asked->command.len};
+	enum rfs_err err = raftd_link_propose_for_peer(
+		call->deps->raftd_link, image, forward_done, forward);
+	if (err != RFS_ERR_OK)
+		forward_done(forward, err, 0, 0);
+}
+
+/* --- chunks to store --- */
+
+struct arrival {
+	struct put put; /* first: a put is its arrival */
+	struct inbound *in;
+	DistributedFs__ChunkPut *asked;
+};
+
+static void arrival_answer(struct arrival *arrival, enum rfs_err err)
+{
+	struct inbound *in = arrival->in;
+	DistributedFs__ChunkPutDone done = DISTRIBUTED_FS__CHUNK_PUT_DONE__INIT;
+
+	done.id = arrival->asked->id;
+	done.err = err;
+	if (err == RFS_ERR_OK) {
+		done.sha256.data = arrival->put.chunk.sha256;
+		done.sha256.len = HASH_BYTES;
+	}
+	reply(in, FRAME_STORE_CHUNK_PUT_DONE, &done.base);
+	inbound_release(in, arrival->asked->data.len);
+	frame_free(arrival->asked);
+	free(arrival);
+}
+
+static void arrival_stored(struct put *put)
+{
+	arrival_answer((struct arrival *)put, put->chunk.err);
+}
+
+/* A chunk is only taken in under a grant this node has applied: then no sweep
+ * can mistake it for one that was freed, and none comes back after that. */
+static enum rfs_err may_store(const struct serve_peers_deps *deps,
+			      struct inbound *in,
+			      const DistributedFs__ChunkPut *asked)
+{
+	struct query_chunk known;
+	struct kv kv;
+
+	if (asked->chunk & MACHINE_CHUNK_INLINE || asked->data.len == 0 ||
+	    asked->data.len > COMMAND_CHUNK_MAX_BYTES)
+		return RFS_ERR_INVALID;
+	const enum room_answer room = cache_admit(deps->cache, asked->data.len);
+
+	if (room == ROOM_NO)
+		return RFS_ERR_NOSPC;
+	if (room == ROOM_WAIT || in->held_bytes > HELD_BYTES_MAX)
+		return RFS_ERR_BUSY;
+	enum rfs_err err = state_begin_read(deps->state, &kv);
+	if (err != RFS_ERR_OK)
+		return err;
+	err = query_chunk(&kv, asked->chunk, &known);
+	state_end_read(deps->state, &kv);
+	if (err == RFS_ERR_OK && known.state == QUERY_CHUNK_UNKNOWN)
+		err = RFS_ERR_BUSY;
+	return err;
+}
+
+static void on_chunk_put(void *ctx, void *message)
+{
+	const struct call *call = ctx;
+	struct inbound *in = call->in;
+	DistributedFs__ChunkPut *asked = message;
+	struct arrival *arrival = calloc(1, sizeof(*arrival));
+
+	CHECK(arrival != NULL);
+	arrival->in = in;
+	arrival->asked = asked;
+	enum rfs_err err = may_store(call->deps, in, asked);
+	inbound_hold(in, asked->data.len);
+	if (err != RFS_ERR_OK) {
+		arrival_answer(arrival, err);
+		return;
+	}
+	arrival->put.chunk.id = asked->chunk;
+	arrival->put.chunk.data = asked->data.data;
+	arrival->put.chunk.bytes = (uint32_t)asked->data.len;
+	arrival->put.chunk.head =
+		(struct bytes){asked->head.data, asked->head.len};
+	arrival->put.chunk.uncached = true;
+	arrival->put.done = arrival_stored;
+	putqueue_add(call->deps->putqueue, &arrival->put);
+}
+
+/* --- chunks to send --- */
+
+struct sending {
+	struct inbound *in;
+	uint64_t id;
+};
+
+static void chunk_read(void *ctx, enum rfs_err err, const uint8_t *data,
+		       uint32_t bytes)
+{
+	struct sending *sending = ctx;
+	DistributedFs__ChunkGetDone done = DISTRIBUTED_FS__CHUNK_GET_DONE__INIT;
+
+	done.id = sending->id;
+	done.err = err;
+	done.data.data = (uint8_t *)data;
+	done.data.len = bytes;
+	reply(sending->in, FRAME_STORE_CHUNK_GET_DONE, &done.base);
+	inbound_release(sending->in, 0);
+	free(sending);
+}
+
+static void on_chunk_get(void *ctx, void *message)
+{
+	const struct call *call = ctx;
+	struct inbound *in = call->in;
+	const DistributedFs__ChunkGet *asked = message;
+	struct sending *sending = malloc(sizeof(*sending));
+
+	CHECK(sending != NULL);
+	*sending = (struct sending){.in = in, .id = asked->id};
+	inbound_hold(in, 0);
+	readchunk_start(call->deps->readchunk, asked->chunk, chunk_read,
+			sending);
+}
+
+/* --- the status --- */
+
+static void on_control(void *ctx, void *message)
+{
+	const struct call *call = ctx;
+	struct inbound *in = call->in;
+	const DistributedFs__PeerControl *asked = message;
+	DistributedFs__PeerControlDone done =
+		DISTRIBUTED_FS__PEER_CONTROL_DONE__INIT;
+	DistributedFs__ControlReply answer =
+		DISTRIBUTED_FS__CONTROL_REPLY__INIT;
+
+	control_report(call->deps->control,
+		       asked->request && asked->request->detailed, &answer);
+	done.id = asked->id;
+	done.reply = &answer;
+	reply(in, FRAME_STORE_CONTROL_DONE, &done.base);
+}
+
+/* --- the table --- */
+
+static const struct dispatch handlers[] = {
+	DISPATCH(FRAME_STORE_FORWARD, store_forward, on_forward),
+	DISPATCH_KEEP(FRAME_STORE_CHUNK_PUT, chunk_put, on_chunk_put),
+	DISPATCH(FRAME_STORE_CHUNK_GET, chunk_get, on_chunk_get),
+	DISPATCH(FRAME_STORE_CONTROL, peer_control, on_control),
+	DISPATCH_END,
+};
+
+void serve_peers_frame(const struct serve_peers_deps *deps, struct inbound *in,
+		       const struct frame *frame)
+{
+	struct call call = {deps, in};
+	enum rfs_err err = dispatch_frame(handlers, &call, frame);
+
+	if (err != RFS_ERR_OK)
+		log_warn("storaged %s: frame of type %u: %s",
+			 in->link->node.name, frame->type, rfs_err_text(err));
+}

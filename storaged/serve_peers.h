@@ -1,0 +1,29 @@
+/* The questions of other nodes' storaged: forwarded commands, chunks to store,
+ * chunks to send. */
+#ifndef RAFTFS_STORAGED_SERVE_PEERS_H
+#define RAFTFS_STORAGED_SERVE_PEERS_H
+
+#include <stdbool.h>
+
+#include "proto/links.h"
+#include "storaged/runtime.h"
+
+struct serve_peers_deps {
+	const struct runtime *rt;
+	struct state *state;
+	const struct members *members;
+	struct raftd_link *raftd_link;
+	struct putqueue *putqueue;
+	const struct readchunk_deps *readchunk;
+	struct control_deps *control;
+	struct cache *cache;
+};
+
+/* For struct cluster_events: judge the first frame of a connection, and answer
+ * a question of an accepted peer. */
+struct link *serve_peers_hello(const struct serve_peers_deps *deps,
+			       struct inbound *in, const struct frame *frame);
+void serve_peers_frame(const struct serve_peers_deps *deps, struct inbound *in,
+		       const struct frame *frame);
+
+#endif
