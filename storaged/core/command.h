@@ -37,7 +37,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 18u
+#define COMMAND_VERSION 19u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -66,6 +66,7 @@
 #define COMMAND_VERSION_RESERVE 16u /* HOLD_RESERVING, RESERVE */
 #define COMMAND_VERSION_INVITE	17u /* INVITE, REDEEM, REVOKE */
 #define COMMAND_VERSION_OBJECTS 18u /* CATALOG, OBJECT */
+#define COMMAND_VERSION_COPIES 19u /* evidence of copies and of agreement */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
