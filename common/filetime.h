@@ -8,7 +8,7 @@
  * replicated state. From the first filetime_steer() on, it follows a line that
  * clock pages can show ahead of time (common/shiftline.h). Before that it moves
  * towards a target, as in logs of earlier releases. See "Cluster time" in
- * docs/CLOCK.md.
+ * CLOCK.md.
  */
 #ifndef RAFTFS_COMMON_FILETIME_H
 #define RAFTFS_COMMON_FILETIME_H

@@ -5,7 +5,7 @@
  * The line is replicated state (common/filetime.h). A log entry changes it only
  * from SHIFTLINE_LEAD_NS after its own stamp on, or by a step, which is
  * counted. So a node that knows all entries up to a stamp knows the shift that
- * far ahead. See "Cluster time" in docs/CLOCK.md.
+ * far ahead. See "Cluster time" in CLOCK.md.
  */
 #ifndef RAFTFS_COMMON_SHIFTLINE_H
 #define RAFTFS_COMMON_SHIFTLINE_H

@@ -88,7 +88,9 @@ install-man:
 # The scripts for other inits than systemd are for copying.
 install-doc:
 	$(INSTALL) -d $(D_DOC)/examples $(D_DOC)/init $(D_COMPLETE)
-	$(INSTALL) -m 644 README.md NEWS LICENSE docs/*.md $(D_DOC)
+	$(INSTALL) -m 644 README.md NEWS LICENSE $(D_DOC)
+	$(INSTALL) -D -m 644 -t $(D_DOC)/docs docs/*.md docs/*.png
+	$(INSTALL) -D -m 644 -t $(D_DOC)/docs/internals docs/internals/*.md
 	$(INSTALL) -m 644 contrib/raftfs.conf contrib/examples/*.c \
 		contrib/examples/*.py $(D_DOC)/examples
 	$(INSTALL) -m 644 contrib/monitoring/* $(D_DOC)/examples

@@ -85,7 +85,7 @@ def check_metrics():
 
 def check_formats():
     """FILES.md has each op with its number, each command version and each key."""
-    page = "docs/FILES.md"
+    page = "docs/internals/FILES.md"
     header = read("storaged/core/*command.h")
     numbers = dict(find(r"^\t(COMMAND_\w+) = (\d+),", header))
     names = find(r'\[(COMMAND_\w+)\] = \{\s*"([a-z-]+)"', read("storaged/core/*command.c"))
@@ -99,7 +99,7 @@ def check_formats():
     yield from differences(page + ": meta versions",
                            find(r"^\| (\d+) \|", table(page, "| meta version |")),
                            [str(version + 1) for version in range(newest)])
-    keys = table(page, "| key |") + table("docs/SNAPSHOTS.md", "| key |")
+    keys = table(page, "| key |") + table("docs/internals/SNAPSHOTS.md", "| key |")
     yield from differences(page + ": keys",
                            find(r"`(\w)`", " ".join(find(r"^\|([^|]*)", keys))),
                            find(r"^\tKEY_\w+ = '(\w)'", read("storaged/core/*keys.h")))
@@ -158,11 +158,11 @@ def comments():
 
 def check_rules():
     """A number names one rule, and each cited rule exists."""
-    rules = find(rf"\*\*({RULE})\*\*", read("docs/SAFETY.md"))
+    rules = find(rf"\*\*({RULE})\*\*", read("docs/internals/SAFETY.md"))
     counts = collections.Counter(rule.replace("-", "") for rule in rules)
     for rule in rules:
         if counts[rule.replace("-", "")] > 1:
-            yield f"docs/SAFETY.md: {rule} is the number of two rules, or nearly so"
+            yield f"docs/internals/SAFETY.md: {rule} is the number of two rules, or nearly so"
     pages = [(path, read(path)) for path in fnmatch.filter(FILES, "docs/*.md")]
     for path, text in pages + list(comments()):
         for rule in sorted(set(re.findall(rf"(?<![\w%-])({RULE})\b", text)) - set(rules)):
@@ -171,7 +171,7 @@ def check_rules():
 
 def check_evidence():
     """The mutants, stories and checks of the simulator that SAFETY.md names exist."""
-    text = read("docs/SAFETY.md")
+    text = read("docs/internals/SAFETY.md")
     mutants = find(r"""^\s+['"]([\w-]+)['"]:""",
                    read("tests/mutants/*.py") + read("tests/sim/mutants.py"))
     checks = find(r'"([a-z][a-z0-9 -]*)"', read("tests/sim/*.[ch]"))
@@ -179,10 +179,10 @@ def check_evidence():
         for names in find(rf"\b{kind}\s((?:`[^`]+`(?:,\s)?)+)", text):
             for name in find(r"`([^`]+)`", names):
                 if not fnmatch.filter(known, name):
-                    yield f"docs/SAFETY.md: the tests have no `{name}`"
+                    yield f"docs/internals/SAFETY.md: the tests have no `{name}`"
     for story in find(r"stories/[\w/*]+", text):
         if not fnmatch.filter(FILES, f"tests/{story}*"):
-            yield f"docs/SAFETY.md: there is no {story}"
+            yield f"docs/internals/SAFETY.md: there is no {story}"
 
 
 # Files of the kernel and of libraries, and placeholders.

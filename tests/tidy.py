@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compare the tree with what docs/ARCHITECTURE.md and the house style promise.
+"""Compare the tree with what docs/internals/ARCHITECTURE.md and the house style promise.
 
     python3 tests/tidy.py [ROOT]
 
@@ -43,7 +43,7 @@ def permissions():
     """Rows of the table: folder -> folders it may include."""
     rows = {}
     inside = False
-    with open("docs/ARCHITECTURE.md", encoding="utf-8") as page:
+    with open("docs/internals/ARCHITECTURE.md", encoding="utf-8") as page:
         for line in page:
             if line.startswith("| Folder | may include |"):
                 inside = True
@@ -55,7 +55,7 @@ def permissions():
                 allowed = re.findall(r"`([\w/]+)`", line.split("|")[2])
                 rows[cells[0]] = set(allowed)
     if not rows:
-        sys.exit("tidy: docs/ARCHITECTURE.md has no include table")
+        sys.exit("tidy: docs/internals/ARCHITECTURE.md has no include table")
     return rows
 
 
@@ -104,7 +104,7 @@ def check_cycles(edges):
             return
         if node in trail:
             cycle = trail[trail.index(node):] + [node]
-            finding("docs/ARCHITECTURE.md", 1,
+            finding("docs/internals/ARCHITECTURE.md", 1,
                     "folders include one another: " + " -> ".join(cycle))
             return
         for other in sorted(edges.get(node, ())):
@@ -164,7 +164,7 @@ def subfolder_orders() -> dict[str, list[str]]:
     """The folders that ARCHITECTURE.md lists "in order", with their subfolders."""
     orders: dict[str, list[str]] = {}
     order = None
-    for line in pathlib.Path("docs/ARCHITECTURE.md").read_text("utf-8").splitlines():
+    for line in pathlib.Path("docs/internals/ARCHITECTURE.md").read_text("utf-8").splitlines():
         if first := re.match(r"\| `([\w/]+)`, in order \| `(\w+)` \|", line):
             order = orders[first[1]] = [first[2]]
         elif order and (more := re.match(r"\| \| `(\w+)` \|", line)):

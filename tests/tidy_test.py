@@ -19,7 +19,7 @@ TABLE = """| Folder | may include | what it is |
 def tidy(files):
     """The findings for a tree of these files, as (path, reason)."""
     with tempfile.TemporaryDirectory() as top:
-        tree = {"docs/ARCHITECTURE.md": TABLE,
+        tree = {"docs/internals/ARCHITECTURE.md": TABLE,
                 **{path: "/* A part. */\n" + text
                    for path, text in files.items()}}
         for path, text in tree.items():

@@ -12,7 +12,7 @@
  *	bit 63 set	data that rode in the entry: index << 8 | n
  *	bit 63 clear	data stored beforehand, id from a grant
  *
- * Key layout and command encoding: docs/FILES.md.
+ * Key layout and command encoding: FILES.md.
  */
 #ifndef RAFTFS_STORAGED_CORE_MACHINE_H
 #define RAFTFS_STORAGED_CORE_MACHINE_H

@@ -6,7 +6,7 @@
 # xfstests needs two file systems, and empties one of them before most tests. Each is a
 # directory of the tree, bound out of a mount of its own node.
 set -eu
-KNOWN=$SOURCE/docs/CONFORMANCE.md
+KNOWN=$SOURCE/docs/internals/CONFORMANCE.md
 T=$SCRATCH/xfstests
 RESULTS=$WORK/xfstests
 

@@ -36,7 +36,7 @@ BATCHES = ((1, 10), (11, 30), (41, 60), (101, 100))
 LIMIT_S = 300
 
 MUTANTS = {
-    # Leases (LeaseGuard): the rules of docs/SAFETY.md by their numbers.
+    # Leases (LeaseGuard): the rules of docs/internals/SAFETY.md by their numbers.
     'g2': ('raftd/core/replicate.c',
            'if (commit_lease_settled(raft)) raft_set_commit',
            'raft_set_commit'),

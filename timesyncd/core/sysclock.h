@@ -22,7 +22,7 @@
 #include "common/units.h"
 #include "timesyncd/core/timesync.h"
 
-/* Faster, and conversions of kernel stamps do not hold (docs/CLOCK.md). */
+/* Faster, and conversions of kernel stamps do not hold (CLOCK.md). */
 #define SYSCLOCK_RATE_MAX_PPB 900000
 #define SYSCLOCK_RATE_FAST_PPB 50000000
 #define SYSCLOCK_FAR_NS	       NS_PER_MS

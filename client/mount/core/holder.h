@@ -1,6 +1,6 @@
 /* The holder's side of a directory delegation (a hold): its states, its lease,
  * and the changes that the cluster does not have yet. The rules are H1 to H9 of
- * docs/SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
+ * SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
  *
  *	       second change in a directory
  *	NONE --------------------------------> ACTIVE

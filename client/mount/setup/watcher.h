@@ -1,5 +1,5 @@
 /* A child process that aborts the FUSE connection when the mount dies (rule
- * K13, docs/LEASES.md).
+ * K13, LEASES.md).
  *
  * A thread that drops a name waits for the directory's lock, and no signal ends
  * that wait. If the lock's holder waits for a reply, the dying process never
