@@ -38,7 +38,7 @@ first_five_minutes() {
 # Why this command cannot be run here; nothing: it can.
 reason() { # command
 	case $1 in
-	*raftfs-mount* | *fusermount3* | tar* | *mnt/*)
+	*raftfs-mount* | *fusermount3* | umount* | tar* | *mnt/*)
 		if [ "$(id -u)" != 0 ]; then
 			echo "mounting needs root"
 		elif [ ! -c /dev/fuse ]; then
