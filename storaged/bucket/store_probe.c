@@ -12,19 +12,18 @@
 #include "common/os/log.h"
 #include "common/units.h"
 #include "proto/object_name.h"
-#include "storaged/log/submit.h"
 #include "storaged/peer/members.h"
 #include "storaged/store/state.h"
 
 #define IDENTITY_BYTES 17u
-#define GOOD_NS	       (10 * NS_PER_SEC) /* between looks that succeed */
+#define GOOD_NS	       (10 * NS_PER_SEC) /* between probes that succeed */
 #define FRESH_NS       (250 * NS_PER_MS)
 
 struct store_probe {
 	struct objects_deps deps;
 	bool is_caught_up;
-	bool is_looking;
-	uint64_t asked;	 /* the generation of that look; 0: it is outdated */
+	bool is_probing;
+	uint64_t asked;	 /* the generation of that probe; 0: it is outdated */
 	uint64_t proven; /* the generation of the last one; 0: it failed */
 	uint64_t connection; /* on which an identity was found last */
 	int64_t next_raw_ns;
@@ -69,7 +68,7 @@ static void on_identity(void *ctx, enum rfs_err err, struct loan got)
 	struct store_probe *store_probe = ctx;
 	char text[IDENTITY_BYTES + 1];
 
-	store_probe->is_looking = false;
+	store_probe->is_probing = false;
 	if (store_probe->asked == 0)
 		return;
 	identity_of(store_probe->asked, text);
@@ -95,11 +94,11 @@ static void on_identity(void *ctx, enum rfs_err err, struct loan got)
 			  err ? bucket_fault(store_probe->deps.bucket) : "");
 }
 
-static void look(struct store_probe *store_probe, uint64_t generation)
+static void start_probe(struct store_probe *store_probe, uint64_t generation)
 {
 	char name[OBJECT_NAME_BYTES];
 
-	store_probe->is_looking = true;
+	store_probe->is_probing = true;
 	store_probe->asked = generation;
 	object_name_in(name, generation, OBJECT_NAME_IDENTITY);
 	bucket_get(store_probe->deps.bucket, name, 0, IDENTITY_BYTES,
@@ -115,12 +114,12 @@ void store_probe_tick(struct store_probe *store_probe)
 		store_probe->fault[0] = '\0';
 		return;
 	}
-	if (store_probe->is_looking ||
+	if (store_probe->is_probing ||
 	    (store_probe->proven == catalog.generation &&
 	     store_probe_is_same_store(store_probe) &&
 	     clock_raw_ns() < store_probe->next_raw_ns))
 		return;
-	look(store_probe, catalog.generation);
+	start_probe(store_probe, catalog.generation);
 }
 
 bool store_probe_confirm(struct store_probe *store_probe)
@@ -129,8 +128,8 @@ bool store_probe_confirm(struct store_probe *store_probe)
 
 	if (store_probe->proven == 0)
 		return false;
-	if (age_ns > FRESH_NS / 2 && !store_probe->is_looking)
-		look(store_probe, store_probe->proven);
+	if (age_ns > FRESH_NS / 2 && !store_probe->is_probing)
+		start_probe(store_probe, store_probe->proven);
 	return age_ns < FRESH_NS;
 }
 
@@ -202,28 +201,6 @@ bool store_probe_leads(const struct store_probe *store_probe,
 	return catalog->generation == store_probe->proven &&
 	       catalog->lineage == deps->members->lineage && node != NULL &&
 	       node->home == deps->home;
-}
-
-/* --- orders --- */
-
-static void on_ordered(void *ctx, enum rfs_err err,
-		       const struct machine_result *result)
-{
-	struct submit_once *order = ctx;
-
-	(void)err;
-	(void)result;
-	order->is_under_way = false;
-}
-
-bool submit_once(const struct objects_deps *deps, struct submit_once *order,
-		 const struct command *command)
-{
-	if (order->is_under_way)
-		return false;
-	order->is_under_way = true;
-	submit_command(deps->submit, command, on_ordered, order);
-	return true;
 }
 
 struct bytes store_probe_member_ids(const struct objects_deps *deps,

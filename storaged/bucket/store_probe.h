@@ -9,6 +9,7 @@
 
 #include "storaged/core/objects/catalog.h"
 #include "storaged/bucket/bucket.h"
+#include "storaged/log/submit.h"
 
 struct store_probe;
 
@@ -35,7 +36,7 @@ void store_probe_tick(struct store_probe *store_probe);
 /* This node has applied all that was committed when its state was opened. */
 void store_probe_set_caught_up(struct store_probe *store_probe,
 			       bool is_caught_up);
-/* The configuration has changed, or a request has failed: look again. */
+/* The configuration has changed, or a request has failed: probe again. */
 void store_probe_doubt(struct store_probe *store_probe);
 
 /* The store has refused a PUT or DELETE, or has taken an upload again. */
@@ -47,9 +48,9 @@ bool store_probe_is_current(const struct store_probe *store_probe);
 /* objectd's settings are those with which the identity was found. Otherwise an
  * upload that has just ended may lie elsewhere, or have another key. */
 bool store_probe_is_same_store(const struct store_probe *store_probe);
-/* Both, and the last look found the identity. */
+/* Both, and the last probe found the identity. */
 bool store_probe_is_good(const struct store_probe *store_probe);
-/* The identity was found a moment ago. While it is called, the looks follow
+/* The identity was found a moment ago. While it is called, the probes follow
  * each other quickly. It does not read the state. */
 bool store_probe_confirm(struct store_probe *store_probe);
 /* Why not, for people; "" if it is, or if the store is off. */
@@ -62,14 +63,6 @@ bool store_probe_catalog(const struct store_probe *store_probe,
  * generation is this cluster's by lineage and home (generation.h). */
 bool store_probe_leads(const struct store_probe *store_probe,
 		       struct catalog *catalog);
-
-/* Submit a command, unless the last one of this kind is still under way. Its
- * result shows in the state. */
-struct submit_once {
-	bool is_under_way;
-};
-bool submit_once(const struct objects_deps *deps, struct submit_once *order,
-		 const struct command *command);
 
 /* The ids of all members, as commands.h has them. */
 #define MEMBER_IDS_BYTES (CONFIG_NODES_MAX * sizeof(uint32_t))

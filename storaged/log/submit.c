@@ -386,6 +386,26 @@ void submit_command_after(struct submit *submit, const struct command *command,
 		try_one(submit, sub);
 }
 
+static void on_once_done(void *ctx, enum rfs_err err,
+			 const struct machine_result *result)
+{
+	struct submit_once *pending = ctx;
+
+	(void)err;
+	(void)result;
+	pending->is_under_way = false;
+}
+
+bool submit_once(struct submit *submit, struct submit_once *pending,
+		 const struct command *command)
+{
+	if (pending->is_under_way)
+		return false;
+	pending->is_under_way = true;
+	submit_command(submit, command, on_once_done, pending);
+	return true;
+}
+
 /* BUSY and HELD are not recorded, so another copy may still take effect. */
 static bool is_open_after(const struct submission *sub,
 			  const struct machine_result *result)

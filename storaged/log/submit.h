@@ -9,6 +9,7 @@
 #ifndef RAFTFS_STORAGED_LOG_SUBMIT_H
 #define RAFTFS_STORAGED_LOG_SUBMIT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -47,6 +48,15 @@ void submit_command(struct submit *submit, const struct command *command,
 /* The same, but the command is not proposed for delay_ns. */
 void submit_command_after(struct submit *submit, const struct command *command,
 			  int64_t delay_ns, submit_done *done, void *ctx);
+
+/* Submits command, unless the last one given with pending is still under way:
+ * then it returns false. The result shows only in the state. pending starts
+ * zeroed and must live until submit_stop(). */
+struct submit_once {
+	bool is_under_way;
+};
+bool submit_once(struct submit *submit, struct submit_once *pending,
+		 const struct command *command);
 
 /* As state_events.result and .applied. */
 void submit_result(struct submit *submit, const struct machine_result *result,

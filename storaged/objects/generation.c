@@ -33,12 +33,12 @@ static void tell_of_node(struct generation *gen, const struct catalog *catalog)
 		command.flags = CATALOG_OP_PIN;
 		command.offset = pin;
 		command.length = state_applied(deps->state);
-		if (submit_once(deps, &gen->telling, &command))
+		if (submit_once(deps->submit, &gen->node_command, &command))
 			gen->pinned_raw_ns = clock_raw_ns();
 	} else if (node == NULL || node->home == 0) {
 		command.flags = CATALOG_OP_HOME;
 		command.offset = deps->home;
-		submit_once(deps, &gen->telling, &command);
+		submit_once(deps->submit, &gen->node_command, &command);
 	}
 }
 
@@ -48,9 +48,9 @@ static void on_founded(void *ctx, enum rfs_err err)
 {
 	struct generation *gen = ctx;
 
-	gen->is_forking = false;
+	gen->state = GENERATION_IDLE;
 	if (err == RFS_ERR_OK && !gen->has_stopped)
-		submit_once(gen->deps, &gen->ruling,
+		submit_once(gen->deps->submit, &gen->leader_command,
 			    &(struct command){
 				    .op = COMMAND_CATALOG,
 				    .flags = CATALOG_OP_FORK,
@@ -69,7 +69,7 @@ static void fork_generation(struct generation *gen, const char *why)
 			 "another cluster: see \"raftfs objects adopt\"",
 			 why);
 	}
-	gen->is_forking = true;
+	gen->state = GENERATION_FORKING;
 	store_probe_found(gen->deps->store_probe, gen->next_generation,
 			  on_founded, gen);
 }
@@ -81,7 +81,7 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	struct generation *gen = ctx;
 	struct catalog catalog;
 
-	gen->is_looking = false;
+	gen->state = GENERATION_IDLE;
 	if (err != RFS_ERR_OK || gen->has_stopped ||
 	    !store_probe_leads(gen->deps->store_probe, &catalog) ||
 	    catalog.generation != gen->generation)
@@ -95,7 +95,7 @@ static void on_fresh(void *ctx, enum rfs_err err)
 		if (is_confirmed)
 			fork_generation(gen, "a copy of this cluster stores "
 					     "checkpoints in its folder");
-	} else if (submit_once(gen->deps, &gen->ruling,
+	} else if (submit_once(gen->deps->submit, &gen->leader_command,
 			       &(struct command){.op = COMMAND_CATALOG,
 						 .flags = CATALOG_OP_HORIZON,
 						 .target = gen->generation,
@@ -124,7 +124,7 @@ static void on_listed(void *ctx, enum rfs_err err, char *const *names,
 
 	if (err != RFS_ERR_OK || gen->has_stopped ||
 	    state_begin_read(gen->deps->state, &kv) != RFS_ERR_OK) {
-		gen->is_looking = false;
+		gen->state = GENERATION_IDLE;
 		return;
 	}
 	for (size_t i = 0; i < count && gen->unknown[0] == '\0'; i++)
@@ -164,7 +164,7 @@ static uint64_t survey_checkpoints(struct generation *gen)
 	state_end_read(gen->deps->state, &kv);
 	if (open == 0 || open == each.id)
 		return newest;
-	submit_once(gen->deps, &gen->ruling,
+	submit_once(gen->deps->submit, &gen->leader_command,
 		    &(struct command){.op = COMMAND_OBJECT,
 				      .flags = OBJECT_OP_ABANDON,
 				      .target = open});
@@ -177,7 +177,7 @@ static void look(struct generation *gen, const struct catalog *catalog)
 	if (catalog->mode != CATALOG_EMPTYING &&
 	    gen->looks_after == gen->looked_after)
 		return;
-	gen->is_looking = true;
+	gen->state = GENERATION_LISTING;
 	gen->look_index = state_applied(gen->deps->state);
 	gen->unknown[0] = '\0';
 	list_after(gen, "");
@@ -192,7 +192,7 @@ void generation_tick(struct generation *gen)
 	    !store_probe_catalog(deps->store_probe, &catalog))
 		return;
 	tell_of_node(gen, &catalog);
-	if (gen->is_forking || gen->is_looking || gen->ruling.is_under_way ||
+	if (gen->state != GENERATION_IDLE || gen->leader_command.is_under_way ||
 	    !store_probe_is_good(deps->store_probe) ||
 	    runtime_leader(deps->rt, NULL) != runtime_self(deps->rt))
 		return;

@@ -12,6 +12,13 @@
 #include "proto/object_name.h"
 #include "storaged/bucket/store_probe.h"
 
+/* FORKING <-> IDLE <-> LISTING */
+enum generation_state {
+	GENERATION_IDLE,
+	GENERATION_LISTING, /* the checkpoints in the bucket */
+	GENERATION_FORKING, /* the new identity is being stored */
+};
+
 struct generation {
 	/* Set by the caller; the rest is zero at first. */
 	const struct objects_deps *deps;
@@ -19,15 +26,14 @@ struct generation {
 	const struct chunk_gc *chunk_gc;
 	bool has_stopped;
 
-	struct submit_once telling; /* of this node */
-	struct submit_once ruling;  /* FORK, HORIZON */
+	struct submit_once node_command;   /* of this node */
+	struct submit_once leader_command; /* FORK, HORIZON */
 	int64_t pinned_raw_ns;
-	bool is_forking;
+	enum generation_state state;
 	uint64_t generation; /* that the present step is about */
 	uint64_t next_generation;
 
 	/* A look at the checkpoints. */
-	bool is_looking;
 	uint64_t look_index;
 	uint64_t looked_after; /* the newest checkpoint before the last look */
 	uint64_t looks_after;

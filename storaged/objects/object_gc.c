@@ -166,7 +166,7 @@ static void on_probed(void *ctx, enum rfs_err err, struct loan got)
 		return;
 	log_warn("object store: object %" PRIu64 " is missing or cut off",
 		 gc->probed.id);
-	submit_once(gc->deps, &gc->marking,
+	submit_once(gc->deps->submit, &gc->marking,
 		    &(struct command){.op = COMMAND_OBJECT,
 				      .flags = OBJECT_OP_DAMAGED,
 				      .target = gc->probed.id});
@@ -261,7 +261,7 @@ static void empty_if_returned(struct object_gc *gc,
 		if (node == NULL || !node->has_returned)
 			return;
 	}
-	submit_once(gc->deps, &gc->emptying,
+	submit_once(gc->deps->submit, &gc->emptying,
 		    &(struct command){
 			    .op = COMMAND_CATALOG,
 			    .flags = CATALOG_OP_EMPTY,

@@ -193,7 +193,7 @@ static void abandon_stray(struct uploader *uploader)
 			   !is_ours(uploader, object.id);
 	state_end_read(uploader->deps->state, &kv);
 	if (is_stray)
-		submit_once(uploader->deps, &uploader->abandoning,
+		submit_once(uploader->deps->submit, &uploader->abandoning,
 			    &(struct command){.op = COMMAND_OBJECT,
 					      .flags = OBJECT_OP_ABANDON,
 					      .target = object.id});
