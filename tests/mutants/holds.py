@@ -97,18 +97,17 @@ HOLDER = {
                          'holder->first_try'),
     'hold-lease-returned': ('client/mount/core/holder_acquire.c',
                             '|| acquire->number <= holder->returned', ''),
-    # H9: nothing follows a loss that nobody has heard of.
+    # H9: a loss is reported on the inode that suffers it.
     'hold-loss-change': ('client/mount/core/holder.c',
-                         '(holder->lost_changes > 0 || holder->losses.count',
-                         '(holder->losses.count'),
-    'hold-loss-take': ('client/mount/core/holder_acquire.c',
-                       '&& holder->lost_changes == 0;', ';'),
-    'hold-loss-sync': ('client/mount/core/holder.c',
-                       'holder_take_lost(holder) > 0 ?',
-                       'holder_take_lost(holder) > 0 && false ?'),
-    'hold-loss-open': ('client/mount/core/holder.c',
-                       ': errseq_look(&holder->losses, told);',
-                       ': told ? RFS_ERR_OK : RFS_ERR_OK;'),
+                         'if (barrier->changes_tree &&', 'if (false &&'),
+    'hold-loss-rename': ('client/mount/core/losses.c',
+                         'record.lacks_data |= risk->is_data;', ''),
+    'hold-loss-full': ('client/mount/core/losses.c',
+                       'fold_records(losses); index = 0;',
+                       'losses->record_count = index = 0;'),
+    'hold-loss-open': ('client/mount/core/losses.c',
+                       'losses_since(losses, cursor->ino, cursor->count)',
+                       'losses_since(losses, cursor->ino, UINT64_MAX)'),
 }
 MUTANTS |= HOLDER
 MUTANTS['hold-see-cache'] = ('client/mount/cache/cache.c',

@@ -1,5 +1,4 @@
-/* The states of a hold, its barrier for other requests, and reports of losses.
- */
+/* The states of a hold, and its barrier for other requests. */
 #include "client/mount/core/holder.h"
 
 #include <sys/param.h>
@@ -145,6 +144,14 @@ static bool changes_tree(DistributedFs__FileOp op)
 	}
 }
 
+/* A rename or a link gives a name to a file that request->ino does not show. */
+static uint64_t builds_on(const DistributedFs__FileRequest *request)
+{
+	return request->op == OP(RENAME) || request->op == OP(LINK)
+		       ? LOSSES_ANY
+		       : request->ino;
+}
+
 struct holder_barrier
 holder_barrier_begin(struct holder *holder,
 		     const DistributedFs__FileRequest *request, bool mutation)
@@ -159,6 +166,7 @@ holder_barrier_begin(struct holder *holder,
 		.change = want(holder, needed),
 		.loss_count = holder->losses.count,
 		.changes_tree = mutation && changes_tree(request->op),
+		.ino = builds_on(request),
 	};
 }
 
@@ -167,43 +175,8 @@ enum rfs_err holder_barrier_end(const struct holder *holder,
 {
 	/* A loss during the wait counts also if an fsync has reported it. */
 	if (barrier->changes_tree &&
-	    (holder->lost_changes > 0 ||
-	     holder->losses.count != barrier->loss_count))
+	    losses_since(&holder->losses, barrier->ino, barrier->loss_count))
 		return RFS_ERR_HOLD_LOST;
 	return holder_is_settled(holder, barrier->change) ? RFS_ERR_OK
 							  : RFS_ERR_TIMEDOUT;
-}
-
-/* --- lost changes --- */
-
-uint64_t holder_tell_from_now(const struct holder *holder)
-{
-	return holder->losses.count;
-}
-
-uint64_t holder_take_lost(struct holder *holder)
-{
-	const uint64_t lost = holder->lost_changes;
-
-	if (lost > 0) {
-		holder->reported_changes = lost;
-		holder->effects |= HOLDER_REPORTED;
-	}
-	holder->lost_changes = 0;
-	return lost;
-}
-
-enum rfs_err holder_report(struct holder *holder, uint64_t *told, bool take)
-{
-	if (!take)
-		return errseq_look(&holder->losses, *told);
-	const enum rfs_err err = errseq_take(&holder->losses, told);
-
-	return holder_take_lost(holder) > 0 ? RFS_ERR_HOLD_LOST : err;
-}
-
-enum rfs_err holder_may_write(const struct holder *holder, uint64_t told)
-{
-	return holder->lost_changes > 0 ? RFS_ERR_HOLD_LOST
-					: errseq_look(&holder->losses, told);
 }

@@ -23,7 +23,7 @@
 #include <stdint.h>
 
 #include "client/mount/core/deleg_tree.h"
-#include "client/mount/core/errseq.h"
+#include "client/mount/core/losses.h"
 #include "client/mount/core/outbox.h"
 #include "client/mount/core/recall.h"
 #include "proto/files.pb-c.h"
@@ -50,7 +50,6 @@ enum holder_effect {
 	HOLDER_REVOKE = 1 << 3, /* take attributes back from the kernel (H5) */
 	HOLDER_LEASE_OVER = 1 << 4, /* the rest is for the log */
 	HOLDER_LOST = 1 << 5,	    /* lost_changes, because of loss_err */
-	HOLDER_REPORTED = 1 << 6,   /* reported_changes */
 };
 
 /* A hold that the cluster may keep, and that is not in use here. */
@@ -112,11 +111,9 @@ struct holder {
 	uint64_t returned; /* no hold up to this number may begin here */
 	bool has_stray; /* the cluster may keep a hold that is unknown here */
 
-	struct errseq losses;
+	struct losses losses; /* its owner calls losses_fini() */
 	enum rfs_err loss_err;
-	/* Not reported yet. Meanwhile there is no hold, and no change (H9). */
-	uint64_t lost_changes;
-	uint64_t reported_changes;
+	uint64_t lost_changes; /* at the latest loss */
 };
 
 /* A change waits for at most commit_ns, if the cluster answers. */
@@ -170,32 +167,16 @@ struct holder_barrier {
 	uint64_t change; /* wait until it is settled, or the time is over */
 	uint64_t loss_count;
 	bool changes_tree;
+	uint64_t ino; /* whose loss stops the change; may be LOSSES_ANY */
 };
 struct holder_barrier
 holder_barrier_begin(struct holder *holder,
 		     const DistributedFs__FileRequest *request, bool mutation);
 
-/* TIMEDOUT, HOLD_LOST: the request must not be sent. */
+/* The request must not be sent after an error. TIMEDOUT; HOLD_LOST: it is a
+ * change, and changes that it builds on were lost during the wait (H9). */
 RFS_MUST_USE enum rfs_err
 holder_barrier_end(const struct holder *holder,
 		   const struct holder_barrier *barrier);
-
-/* --- lost changes (H9) --- */
-
-/* Losses are reported as in errseq.h, to each file or directory that was open
- * at the time. Returns the position of one that is opened now. */
-uint64_t holder_tell_from_now(const struct holder *holder);
-
-/* take: for fsync, which also fails, on any description, if nobody has heard of
- * a loss yet. After that, changes work again. HOLD_LOST. */
-RFS_MUST_USE enum rfs_err holder_report(struct holder *holder, uint64_t *told,
-					bool take);
-
-/* HOLD_LOST: an fsync of this description would fail. */
-RFS_MUST_USE enum rfs_err holder_may_write(const struct holder *holder,
-					   uint64_t told);
-
-/* How many changes were lost that neither fsync nor this call has reported. */
-uint64_t holder_take_lost(struct holder *holder);
 
 #endif

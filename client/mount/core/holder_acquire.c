@@ -18,10 +18,10 @@
 
 /* --- when it pays --- */
 
-/* The cluster must know all earlier changes, and none may be lost. */
+/* The cluster must know all earlier changes. */
 static bool may_acquire(const struct holder *holder)
 {
-	return holder->state != HOLDER_ENDING && holder->lost_changes == 0;
+	return holder->state != HOLDER_ENDING;
 }
 
 static bool is_held(struct holder *holder, uint64_t dir)

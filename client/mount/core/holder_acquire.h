@@ -107,7 +107,7 @@ void holder_acquire_read(struct holder_acquire *acquire, enum rfs_err err,
 
 enum holder_acquired {
 	HOLDER_HELD = 0,
-	HOLDER_NOT_NOW, /* a hold ends, or a loss is not reported */
+	HOLDER_NOT_NOW, /* a hold ends */
 	HOLDER_REFUSED,
 };
 

@@ -153,6 +153,7 @@ static void end(struct holder *holder)
 	holder->tree = NULL;
 	outbox_fini(&holder->outbox);
 	holder->committed = holder->change;
+	losses_commit(&holder->losses, holder->committed);
 	holder->number = 0;
 	holder->is_repeating = false;
 	holder->state = HOLDER_NONE;
@@ -178,6 +179,7 @@ static void batch_arrived(struct holder *holder,
 		holder->committed = holder->change;
 		deleg_tree_settled(holder->tree);
 	}
+	losses_commit(&holder->losses, holder->committed);
 	if (flight->ends)
 		end(holder);
 }
@@ -186,8 +188,8 @@ static void batch_arrived(struct holder *holder,
 static void lose(struct holder *holder, enum rfs_err err)
 {
 	if (!outbox_is_empty(&holder->outbox)) {
-		errseq_add(&holder->losses, RFS_ERR_HOLD_LOST);
-		holder->lost_changes += outbox_count(&holder->outbox);
+		holder->lost_changes = outbox_count(&holder->outbox);
+		losses_add(&holder->losses, holder->lost_changes);
 		holder->loss_err = err;
 		holder->effects |= HOLDER_LOST;
 	}

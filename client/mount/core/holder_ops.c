@@ -36,6 +36,24 @@ static int64_t next_ts_ns(struct holder *holder,
 	return holder->ts_ns;
 }
 
+struct performance {
+	struct holder *holder;
+	const struct command *command;
+	const uint64_t *change; /* the tree sets it before it calls back */
+};
+
+static void on_changed(void *ctx, uint64_t ino)
+{
+	const struct performance *performance = ctx;
+	struct holder *holder = performance->holder;
+	const bool is_data = performance->command->op == COMMAND_WRITE;
+
+	losses_risk(&holder->losses,
+		    (struct loss_risk){ino, *performance->change, is_data});
+	if (holder->changed != NULL)
+		holder->changed(holder->changed_ctx, ino);
+}
+
 /* A change that fails here did not happen, but the tree may be wrong. */
 static enum holder_step perform(struct holder *holder, struct holder_now now,
 				const struct command *command,
@@ -43,18 +61,19 @@ static enum holder_step perform(struct holder *holder, struct holder_now now,
 {
 	const bool makes =
 		command->op >= COMMAND_CREATE && command->op <= COMMAND_SYMLINK;
-	const struct deleg_tree_change what = {
+	struct outchange out = {
 		.command = command,
 		.new_ino = makes ? holder->next_ino : 0,
 		.ts_ns = next_ts_ns(holder, change),
-		.changed = holder->changed,
-		.ctx = holder->changed_ctx,
-	};
-	struct outchange out = {
-		.command = command,
-		.new_ino = what.new_ino,
-		.ts_ns = what.ts_ns,
 		.raw_ns = now.raw_ns,
+	};
+	struct performance performance = {holder, command, &out.change};
+	const struct deleg_tree_change what = {
+		.command = command,
+		.new_ino = out.new_ino,
+		.ts_ns = out.ts_ns,
+		.changed = on_changed,
+		.ctx = &performance,
 	};
 	const bool was_full = outbox_has_full(&holder->outbox);
 

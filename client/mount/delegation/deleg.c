@@ -122,6 +122,7 @@ void deleg_stop(struct deleg_state *hold)
 {
 	if (hold->is_enabled)
 		deleg_flush_stop(hold);
+	losses_fini(&hold->holder.losses);
 }
 
 /* --- changes --- */
@@ -461,44 +462,75 @@ bool deleg_lend(struct deleg_state *hold, bool renew_only,
 
 /* --- lost changes --- */
 
-uint64_t deleg_tell_from_now(struct deleg_state *hold)
+struct loss_cursor deleg_open_cursor(struct deleg_state *hold, uint64_t ino)
 {
 	if (!hold->is_enabled)
-		return 0;
+		return (struct loss_cursor){.ino = ino};
 	deleg_state_lock(hold);
-	const uint64_t told = holder_tell_from_now(&hold->holder);
+	const struct loss_cursor cursor =
+		losses_open(&hold->holder.losses, ino);
 
 	deleg_state_unlock(hold);
-	return told;
+	return cursor;
 }
 
-enum rfs_err deleg_report(struct deleg_state *hold, uint64_t *told, bool take)
+enum rfs_err deleg_report(struct deleg_state *hold, struct loss_cursor *cursor)
 {
 	if (!hold->is_enabled)
 		return RFS_ERR_OK;
 	deleg_state_lock(hold);
-	const enum rfs_err err = holder_report(&hold->holder, told, take);
+	const enum rfs_err err = losses_report(&hold->holder.losses, cursor);
 
 	deleg_state_unlock(hold);
 	return err;
 }
 
-enum rfs_err deleg_may_write(struct deleg_state *hold, const uint64_t *told)
+enum rfs_err deleg_check(struct deleg_state *hold,
+			 const struct loss_cursor *cursor)
 {
 	if (!hold->is_enabled)
 		return RFS_ERR_OK;
 	deleg_state_lock(hold);
-	const enum rfs_err err = holder_may_write(&hold->holder, *told);
+	const enum rfs_err err = losses_check(&hold->holder.losses, cursor);
 
 	deleg_state_unlock(hold);
 	return err;
+}
+
+void deleg_emptied(struct deleg_state *hold, uint64_t ino)
+{
+	if (!hold->is_enabled)
+		return;
+	deleg_state_lock(hold);
+	losses_emptied(&hold->holder.losses, ino);
+	deleg_state_unlock(hold);
 }
 
 uint64_t deleg_take_lost(struct deleg_state *hold)
 {
 	deleg_state_lock(hold);
-	const uint64_t lost = holder_take_lost(&hold->holder);
+	const uint64_t lost = losses_report_all(&hold->holder.losses);
 
 	deleg_state_unlock(hold);
 	return lost;
+}
+
+enum rfs_err deleg_may_rename(struct deleg_state *hold, uint64_t dir,
+			      const char *name)
+{
+	struct raftfs_attr attr;
+	enum rfs_err err;
+
+	if (deleg_open_cursor(hold, LOSSES_ANY).count == 0)
+		return RFS_ERR_OK;
+	if (!deleg_lookup(hold, dir, name, &attr, &err))
+		err = cache_lookup(hold->cache, dir, name, &attr);
+	if (err != RFS_ERR_OK || !S_ISREG(attr.mode))
+		return err;
+	deleg_state_lock(hold);
+	const bool lacks_data =
+		losses_lacks_data(&hold->holder.losses, attr.ino);
+
+	deleg_state_unlock(hold);
+	return lacks_data ? RFS_ERR_HOLD_LOST : RFS_ERR_OK;
 }

@@ -11,7 +11,7 @@
  * that wait.
  *
  * If the cluster does not hear of the mount for too long, the hold is lost, and
- * with it what was not sent. Changes then fail until that is reported (H9).
+ * with it what was not sent. The inodes that it changed report that (H9).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_H
@@ -91,17 +91,19 @@ bool deleg_lend(struct deleg_state *hold, bool renew_only,
  * to a program, call deleg_report() afterwards. TIMEDOUT. */
 RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *hold);
 
-/* Lost changes are reported as in errseq.h, to each file or directory that
- * was open at the time; *told is its place. take: for fsync, which also fails,
- * on any descriptor, if nobody has heard of a loss yet. After that, changes
- * work again. HOLD_LOST. */
-uint64_t deleg_tell_from_now(struct deleg_state *hold);
-RFS_MUST_USE enum rfs_err deleg_report(struct deleg_state *hold, uint64_t *told,
-				       bool take);
-/* Before each write. HOLD_LOST: an fsync of this description would fail. */
-RFS_MUST_USE enum rfs_err deleg_may_write(struct deleg_state *hold,
-					  const uint64_t *told);
-/* How many changes were lost that neither fsync nor this call has reported. */
+/* The calls of core/losses.h, under the lock. deleg_report() is for fsync, and
+ * deleg_check() for write and close. HOLD_LOST. */
+struct loss_cursor deleg_open_cursor(struct deleg_state *hold, uint64_t ino);
+RFS_MUST_USE enum rfs_err deleg_report(struct deleg_state *hold,
+				       struct loss_cursor *cursor);
+RFS_MUST_USE enum rfs_err deleg_check(struct deleg_state *hold,
+				      const struct loss_cursor *cursor);
+void deleg_emptied(struct deleg_state *hold, uint64_t ino);
 uint64_t deleg_take_lost(struct deleg_state *hold);
+
+/* Before a rename. HOLD_LOST: the file with this name has lost writes, and no
+ * fsync has reported that. It must not take the place of a sound file. */
+RFS_MUST_USE enum rfs_err deleg_may_rename(struct deleg_state *hold,
+					   uint64_t dir, const char *name);
 
 #endif

@@ -56,15 +56,11 @@ static void log_effects(const struct holder *holder, unsigned int effects)
 	if (effects & HOLDER_LOST)
 		log_error("the cluster does not take changes that programs "
 			  "made here within the last seconds: they are lost: "
-			  "%s (%" PRIu64 " changes); further changes fail with "
-			  "EIO until an fsync has reported this: check the "
-			  "files, then run sync(1) with the mount point as "
-			  "argument",
+			  "%s (%" PRIu64 " changes); the next fsync of each "
+			  "file and directory that they changed fails with "
+			  "EIO: check the files, then run sync(1) with the "
+			  "mount point as argument",
 			  rfs_err_text(holder->loss_err), holder->lost_changes);
-	if (effects & HOLDER_REPORTED)
-		log_notice("the loss of %" PRIu64 " changes is reported to a "
-			   "program; the mount accepts changes again",
-			   holder->reported_changes);
 }
 
 static void carry_out(struct deleg_state *hold)

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/mount/core/losses.h"
 #include "client/mount/file/write_buffer.h"
 #include "client/mount/file/headroom.h"
 #include "client/mount/cache/inodes.h"
@@ -43,7 +44,7 @@ struct handle {
 	bool direct;	 /* opened with direct_io */
 	bool writable;	 /* only then close(2) tells of failed writes */
 	struct write_buffer_told told;
-	uint64_t told_held; /* as deleg_report() has it */
+	struct loss_cursor losses; /* of held changes */
 };
 
 struct files {

@@ -148,7 +148,7 @@ static void create(fuse_req_t req, fuse_ino_t parent, const char *name,
 		return;
 	}
 	deleg_disown(&mount->hold, attr.ino);
-	handle->told_held = deleg_tell_from_now(&mount->hold);
+	handle->losses = deleg_open_cursor(&mount->hold, attr.ino);
 	give_handle(mount, fi, handle);
 	if (!reply_create(req, parent, &attr, fi))
 		files_close(&mount->files, mount->fs, handle);
@@ -216,7 +216,9 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	}
 	deleg_disown(&mount->hold, ino);
-	handle->told_held = deleg_tell_from_now(&mount->hold);
+	if (fi->flags & O_TRUNC)
+		deleg_emptied(&mount->hold, ino);
+	handle->losses = deleg_open_cursor(&mount->hold, ino);
 	err = mount_getattr(mount, ino, &attr);
 	if (err == RFS_ERR_OK)
 		err = orphans_keep(&mount->orphans, &attr);
@@ -478,9 +480,8 @@ static enum rfs_err commit_held(struct mount *mount, struct handle *handle)
 {
 	const enum rfs_err err = deleg_sync(&mount->hold);
 
-	return err != RFS_ERR_OK
-		       ? err
-		       : deleg_report(&mount->hold, &handle->told_held, true);
+	return err != RFS_ERR_OK ? err
+				 : deleg_report(&mount->hold, &handle->losses);
 }
 
 void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
@@ -499,10 +500,9 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		.data = data,
 		.bytes = bytes,
 	};
-	enum rfs_err err =
-		locks_are_lost(&mount->locks, ino)
-			? RFS_ERR_IO
-			: deleg_may_write(&mount->hold, &handle->told_held);
+	enum rfs_err err = locks_are_lost(&mount->locks, ino)
+				   ? RFS_ERR_IO
+				   : deleg_check(&mount->hold, &handle->losses);
 
 	if (err == RFS_ERR_OK && !write_held(mount, ino, &write, &err))
 		err = write_open(mount, handle, &write);
@@ -540,7 +540,7 @@ void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	else /* The next owner of a lock must see what was written under it. */
 		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
 	if (err == RFS_ERR_OK)
-		err = deleg_report(&mount->hold, &handle->told_held, false);
+		err = deleg_check(&mount->hold, &handle->losses);
 	locks_close(&mount->locks, ino, fi, false);
 	mount_reply(req, "flush", ino, of_handle(err));
 }
@@ -559,7 +559,7 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	if (err == RFS_ERR_OK)
 		err = commit_held(mount, handle);
 	else /* One failed fsync reports a lost hold, whatever failed first. */
-		(void)!deleg_report(&mount->hold, &handle->told_held, true);
+		(void)!deleg_report(&mount->hold, &handle->losses);
 	mount_reply(req, "fsync", ino, of_handle(err));
 }
 

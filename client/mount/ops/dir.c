@@ -25,6 +25,7 @@
 #include "client/lib/session.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
+#include "client/mount/subdir.h"
 #include "common/os/clock.h"
 #include "common/treehash.h"
 #include "common/units.h"
@@ -71,7 +72,7 @@ struct dir {
 	bool is_hashed;	 /* the list is whole, and its offsets are HASHED */
 	uint64_t index;	 /* of the answer that began the list; 0: unknown */
 	bool end;
-	uint64_t told_held; /* as deleg_report() has it */
+	struct loss_cursor losses; /* of held changes */
 };
 
 static struct dir *dir_of(const struct fuse_file_info *fi)
@@ -109,7 +110,9 @@ void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	}
 	pthread_mutex_init(&dir->lock, NULL);
-	dir->told_held = deleg_tell_from_now(&mount->hold);
+	/* FUSE does not pass syncfs(2) on, so the root stands for the mount. */
+	dir->losses = deleg_open_cursor(
+		&mount->hold, ino == subdir_root() ? LOSSES_ANY : ino);
 	fi->fh = (uintptr_t)dir;
 	if (fuse_reply_open(req, fi) == -ENOENT) {
 		pthread_mutex_destroy(&dir->lock);
@@ -137,7 +140,7 @@ void dir_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	/* Other names are committed when the call that made them returns. */
 	(void)datasync;
 	if (err == RFS_ERR_OK)
-		err = deleg_report(&mount->hold, &dir_of(fi)->told_held, true);
+		err = deleg_report(&mount->hold, &dir_of(fi)->losses);
 	mount_reply(req, "fsyncdir", ino, err);
 }
 

@@ -189,11 +189,14 @@ void names_rename(fuse_req_t req, fuse_ino_t parent, const char *name,
 
 	if (!(flags & (RENAME_NOREPLACE | RENAME_EXCHANGE)))
 		pin_if_not_asked(mount, new_parent, new_name);
-	enum rfs_err err = changes_rename(
-		mount,
-		&(struct changes_rename){parent, name, new_parent, new_name,
-					 flags},
-		mount_who(req));
+	enum rfs_err err = deleg_may_rename(&mount->hold, parent, name);
+
+	if (err == RFS_ERR_OK)
+		err = changes_rename(mount,
+				     &(struct changes_rename){parent, name,
+							      new_parent,
+							      new_name, flags},
+				     mount_who(req));
 
 	if (err == RFS_ERR_OK && !(flags & ~(unsigned int)RENAME_NOREPLACE) &&
 	    (parent != new_parent || strcmp(name, new_name) != 0))

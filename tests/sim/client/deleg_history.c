@@ -205,6 +205,9 @@ void deleg_history_end(struct deleg_history *history,
 		violate(history, "phantom", change, "was seen", "before");
 	if (err == RFS_ERR_EXIST && find(object, DELEG_MAKE) == NULL)
 		violate(history, "phantom", change, "finds", "the name taken");
+	if (err == RFS_ERR_HOLD_LOST && change->kind != DELEG_APPEND &&
+	    change->losses_before == change->losses_after)
+		violate(history, "spared", change, "fails for", "an old loss");
 	if (err == RFS_ERR_NOENT)
 		saw_no_name(history, &read);
 }
@@ -220,26 +223,45 @@ void deleg_history_synced(struct deleg_history *history, struct deleg_sync sync)
 
 /* --- the final checks --- */
 
-/* The first report after the lost change. opened 0: to any description. */
+static bool affects(const struct deleg_change *change, uint64_t ino)
+{
+	return ino == LOSSES_ANY || ino == change->inos[0] ||
+	       ino == change->inos[1];
+}
+
+/* The first report on this inode after the lost change. opened 0: to any
+ * description. */
 static uint64_t report_of(const struct deleg_history *history,
-			  const struct deleg_change *lost, uint64_t opened)
+			  const struct deleg_change *lost, uint64_t ino,
+			  uint64_t opened)
 {
 	for (uint32_t i = 0; i < history->sync_count; i++) {
 		const struct deleg_sync *sync = &history->syncs[i];
 
 		if (sync->client == lost->client && sync->reported &&
-		    sync->ended > lost->ended &&
+		    sync->ino == ino && sync->ended > lost->ended &&
 		    (opened == 0 || sync->opened == opened))
 			return sync->ended;
 	}
 	return NEVER;
 }
 
+static bool may_follow(const struct deleg_history *history,
+		       const struct deleg_change *lost,
+		       const struct deleg_change *later)
+{
+	if (later->losses_after <= lost->losses_after)
+		return false;
+	return later->kind != DELEG_APPEND || !affects(lost, later->inos[0]) ||
+	       later->opened > lost->ended ||
+	       later->losses_before <= lost->losses_after ||
+	       report_of(history, lost, later->inos[0], later->opened) <
+		       later->ended;
+}
+
 static void check_loss(const struct deleg_history *history,
 		       const struct deleg_change *lost)
 {
-	const uint64_t reported = report_of(history, lost, 0);
-
 	world_cover(history->world, COVER_HELD_CHANGES_LOST);
 	for (uint32_t i = lost->number; i < history->change_count; i++) {
 		const struct deleg_change *later = &history->changes[i];
@@ -247,7 +269,7 @@ static void check_loss(const struct deleg_history *history,
 		if (later->client == lost->client &&
 		    later->begun > lost->ended &&
 		    later->fate == DELEG_PRESENT &&
-		    (later->ended < reported || reported == NEVER))
+		    !may_follow(history, lost, later))
 			violate(history, "prefix", lost,
 				"is lost, but not a later",
 				kind_names[later->kind]);
@@ -257,13 +279,30 @@ static void check_loss(const struct deleg_history *history,
 		const bool was_open = sync->opened < lost->ended;
 
 		if (sync->client == lost->client && !sync->reported &&
-		    sync->begun > lost->ended &&
-		    sync->ended <
-			    (was_open ? report_of(history, lost, sync->opened)
-				      : reported))
+		    affects(lost, sync->ino) && sync->begun > lost->ended &&
+		    sync->ended < report_of(history, lost, sync->ino,
+					    was_open ? sync->opened : 0))
 			violate(history, "synced", lost, "is lost, but",
 				"a sync succeeded");
 	}
+}
+
+/* A make changes an inode whose number the history does not know, so any held
+ * change of the same object counts. */
+static void check_blame(const struct deleg_history *history,
+			const struct deleg_sync *sync)
+{
+	const struct deleg_change *change;
+
+	if (sync->object == NULL)
+		return;
+	DL_FOREACH (sync->object->changes, change)
+		if (change->client == sync->client &&
+		    (change->was_held || change->ended == NEVER))
+			return;
+	world_violate(history->world, 0, "spared",
+		      "%s reports a loss of %s, but held no change of it",
+		      sync->client, sync->object->name);
 }
 
 void deleg_history_check(struct deleg_history *history)
@@ -279,4 +318,7 @@ void deleg_history_check(struct deleg_history *history)
 		if (change->fate == DELEG_ABSENT && change->err == RFS_ERR_OK)
 			check_loss(history, change);
 	}
+	for (uint32_t i = 0; i < history->sync_count; i++)
+		if (history->syncs[i].reported)
+			check_blame(history, &history->syncs[i]);
 }

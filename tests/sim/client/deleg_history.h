@@ -12,16 +12,23 @@
  * durable: a change that the cluster acknowledged, or that another client saw,
  * took effect.
  *
- * prefix: after a held change is lost, no later change of its mount takes
- * effect until the loss is reported (H3, H9).
+ * prefix: after a held change is lost, no later change takes effect that ended
+ * before the mount knew of the loss (H3). Nor does a write through a
+ * description that was open on the same file, until its fsync has failed (H9).
  *
- * synced: nor does an fsync or an unmount succeed until then. On a description
- * that was open, none succeeds before its own fsync has failed.
+ * synced: no fsync of an inode that a lost change had changed succeeds, until
+ * an fsync of that inode has failed. On a description that was open, none
+ * succeeds before its own fsync has failed. The same holds for the whole mount,
+ * whose fsync and unmount answer for every change (H9).
+ *
+ * spared: a loss makes no change fail that begins later, except such a write,
+ * and no fsync of an inode that the mount has not changed under a hold (H9).
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_HISTORY_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_HISTORY_H
 
 #include "client/lib/raftfs.h"
+#include "client/mount/core/losses.h"
 #include "tests/sim/world.h"
 
 #define DELEG_OBJECTS_MAX 600u
@@ -64,12 +71,17 @@ struct deleg_change {
 	const char *missed_by;
 	enum rfs_err err; /* UNKNOWN until it has ended */
 	bool was_held;
+	uint64_t inos[2]; /* whose fsync must report its loss */
+	uint64_t opened;  /* the description of an append, as in deleg_sync */
+	uint64_t losses_before, losses_after; /* that its mount knew of */
 	enum { DELEG_UNSURE = 0, DELEG_PRESENT, DELEG_ABSENT } fate;
 };
 
 /* An fsync or an unmount that has succeeded, or has reported a loss. */
 struct deleg_sync {
 	const char *client;
+	const struct deleg_object *object; /* NULL: ino is no object */
+	uint64_t ino;			   /* LOSSES_ANY: the whole mount */
 	uint64_t opened; /* the description; it tells them apart */
 	uint64_t begun, ended;
 	bool reported;

@@ -794,7 +794,8 @@ static void try_write(void *ctx)
 void deleg_mount_append(struct deleg_op *op)
 {
 	struct deleg_mount *mount = op->mount;
-	const enum rfs_err err = holder_may_write(&mount->holder, *op->told);
+	const enum rfs_err err =
+		losses_check(&mount->holder.losses, op->cursor);
 
 	DL_APPEND2(mount->writers, op, prev_writer, next_writer);
 	holder_disown(&mount->holder, op->command.ino);
@@ -904,7 +905,7 @@ static void end_fsync(void *ctx)
 	if (waits_for_barrier(op, end_fsync))
 		return;
 	finish(op, holder_is_settled(holder, op->barrier.change)
-			   ? holder_report(holder, op->told, true)
+			   ? losses_report(&holder->losses, op->cursor)
 			   : RFS_ERR_TIMEDOUT);
 }
 
@@ -926,8 +927,9 @@ static void end_unmount(void *ctx)
 	}
 	DL_DELETE(mount->group->mounts, mount);
 	library_close(mount->library);
-	finish(op, holder_take_lost(&mount->holder) > 0 ? RFS_ERR_HOLD_LOST
-							: RFS_ERR_OK);
+	finish(op, losses_report_all(&mount->holder.losses) > 0
+			   ? RFS_ERR_HOLD_LOST
+			   : RFS_ERR_OK);
 }
 
 void deleg_mount_unmount(struct deleg_op *op)

@@ -55,7 +55,7 @@ struct deleg_op {
 	/* A read uses ino and name only. dir: where ino was looked up. */
 	struct command command;
 	uint64_t dir;
-	uint64_t *told; /* of the description, for a write and for fsync */
+	struct loss_cursor *cursor; /* for a write and for fsync */
 	void (*done)(struct deleg_op *op);
 
 	enum rfs_err err;

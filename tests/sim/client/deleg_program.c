@@ -33,7 +33,7 @@ static struct deleg_op *new_op(struct deleg_program *program,
 {
 	program->op = (struct deleg_op){.mount = program->mount,
 					.command = command,
-					.told = &program->told,
+					.cursor = &program->cursor,
 					.done = done};
 	return &program->op;
 }
@@ -64,12 +64,22 @@ static void confirmed(struct deleg_program *program)
 		program->crash_soon(program->crash_ctx);
 }
 
+/* A program has one file or directory open. object: NULL if ino is none. */
+static void open_description(struct deleg_program *program, uint64_t ino,
+			     const struct deleg_object *object)
+{
+	program->cursor = losses_open(&program->mount->holder.losses, ino);
+	program->open_object = object;
+	program->opened = deleg_history_now(program->history);
+}
+
 /* --- changes --- */
 
 static void on_changed(struct deleg_op *op)
 {
 	struct deleg_program *program = (struct deleg_program *)op;
 
+	program->change->losses_after = program->mount->holder.losses.count;
 	deleg_history_end(program->history, program->read.object,
 			  program->change, op->err, op->was_held);
 	if (op->err == RFS_ERR_DQUOT)
@@ -117,6 +127,22 @@ static struct command command_of(const struct deleg_object *object,
 	}
 }
 
+static void note_targets(struct deleg_program *program,
+			 const struct deleg_object *object, uint64_t ino)
+{
+	struct deleg_change *change = program->change;
+	const bool is_of_inode =
+		change->kind == DELEG_APPEND || change->kind == DELEG_CHOWN;
+
+	if (is_of_inode && program->cursor.ino != ino)
+		open_description(program, ino, object);
+	change->inos[0] = is_of_inode ? ino : object->dir;
+	change->inos[1] = change->kind == DELEG_MOVE ? object->new_dir : 0;
+	change->opened = program->opened;
+	change->losses_before = program->mount->holder.losses.count;
+	change->losses_after = UINT64_MAX;
+}
+
 static void change(struct deleg_program *program, enum deleg_kind kind,
 		   uint64_t ino)
 {
@@ -124,6 +150,7 @@ static void change(struct deleg_program *program, enum deleg_kind kind,
 
 	program->change = deleg_history_begin(program->history, object, kind,
 					      name_of(program));
+	note_targets(program, object, ino);
 	struct deleg_op *op = new_op(
 		program, command_of(object, program->change, ino), on_changed);
 
@@ -280,18 +307,14 @@ static struct deleg_object *some_object(struct deleg_program *program)
 
 /* --- syncs --- */
 
-static void open_description(struct deleg_program *program)
-{
-	program->told = holder_tell_from_now(&program->mount->holder);
-	program->opened = deleg_history_now(program->history);
-}
-
 static void record_sync(struct deleg_program *program, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK || err == RFS_ERR_HOLD_LOST)
 		deleg_history_synced(
 			program->history,
 			(struct deleg_sync){.client = name_of(program),
+					    .object = program->open_object,
+					    .ino = program->cursor.ino,
 					    .opened = program->opened,
 					    .begun = program->sync_begun,
 					    .reported = err != RFS_ERR_OK});
@@ -312,8 +335,15 @@ static void on_synced(struct deleg_op *op)
 
 static void sync_changes(struct deleg_program *program)
 {
-	if (world_chance(world_of(program), 0.5))
-		open_description(program);
+	struct world *world = world_of(program);
+
+	if (program->must_stop || world_chance(world, 0.2))
+		open_description(program, LOSSES_ANY, NULL);
+	else if (world_chance(world, 0.3))
+		open_description(program, some_dir(program, 0.2), NULL);
+	else if (world_chance(world, 0.3))
+		open_description(program, program->cursor.ino,
+				 program->open_object);
 	program->sync_begun = deleg_history_now(program->history);
 	deleg_mount_fsync(
 		new_op(program, (struct command){.ino = 0}, on_synced));
@@ -330,7 +360,7 @@ static void on_unmounted(struct deleg_op *op)
 void deleg_program_unmount(struct deleg_program *program)
 {
 	program->stopped = false;
-	open_description(program);
+	open_description(program, LOSSES_ANY, NULL);
 	program->sync_begun = deleg_history_now(program->history);
 	deleg_mount_unmount(
 		new_op(program, (struct command){.ino = 0}, on_unmounted));
@@ -371,7 +401,7 @@ static void begin_next(void *ctx)
 
 void deleg_program_start(struct deleg_program *program)
 {
-	open_description(program);
+	open_description(program, LOSSES_ANY, NULL);
 	think(program);
 }
 

@@ -28,8 +28,9 @@ struct deleg_program {
 	bool stopped;
 	struct deleg_read read;
 	struct deleg_change *change;
-	uint64_t told;	 /* of its description */
-	uint64_t opened; /* when that was opened */
+	const struct deleg_object *open_object;
+	struct loss_cursor cursor; /* of its description */
+	uint64_t opened;	   /* when that was opened */
 	uint64_t sync_begun;
 	uint32_t audited_count;
 };

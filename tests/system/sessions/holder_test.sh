@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A mount with -o commit: every operation sees what it holds; cut off, it answers
-# nothing old; and after a loss it takes no change until an fsync has told of it.
+# nothing old; and a loss is reported on the files that suffer it, and on no other.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -81,7 +81,10 @@ wait_until 30 take
 here=$W/m1/$D there=$W/m2/$D
 echo old >"$here/file"
 exec {log}>>"$here/log" {dir}<"$here"
+touch "$here/new"
 sync "$here"
+echo lost >>"$here/log"
+echo lost >>"$here/new"
 touch "$here/"part{1..20}
 cut 1 2
 cut 1 3
@@ -105,20 +108,23 @@ ok "when it is back, it shows the other node's changes, and its mkdir fails" $?
 # --- the loss
 here=$W/m1/$D
 if [ -e "$there/part20" ]; then
-	skip "a loss stops changes" "the host is so busy that the changes were sent"
+	skip "a loss is reported" "the host is so busy that the changes were sent"
 	exit
 fi
-is_eio touch "$here/DONE" && is_eio mkdir "$W/m1/elsewhere" &&
-	is_eio rm "$here/file" && is_eio chmod 600 "$here/file" &&
-	is_eio truncate -s 0 "$here/file" && is_eio fallocate -l 9999 "$here/file" &&
-	is_eio setfattr -n user.a -v b "$here/file" && is_eio write_line "$here/file"
-ok "after the loss, every change fails" $?
+mkdir "$W/m1/elsewhere" && sync "$W/m1/elsewhere" "$here/file"
+ok "after the loss, other files can be changed and synced" $?
 [ "$(xargs <"$here/file")" = "old line" ] && flock "$here/file" ls "$here" >/dev/null
 ok "reading and locking work" $?
-grep -q 'they are lost.*until an fsync' "$W/mount.log"
+grep -q 'they are lost.*the next fsync' "$W/mount.log"
 ok "the log says how to go on" $?
 is_eio sync "$W/m1"
-ok "the first fsync fails, also on a descriptor that is newer than the loss" $?
+ok "an fsync of the root reports any loss" $?
+is_eio mv "$here/new" "$here/file"
+ok "a file that has lost writes does not replace another" $?
+is_eio sync "$here/new" && sync "$here/new" && mv "$here/new" "$here/renamed"
+ok "its fsync fails once, although another program has been told" $?
+is_eio sync "$here"
+ok "so does that of a directory that has lost names" $?
 touch "$here/again" && sync "$here" && test -e "$there/again"
 ok "then the mount goes on" $?
 write_line "$here/log"

@@ -142,7 +142,7 @@ static void a_leader_with_a_full_disk_loses_no_change(void **state)
 	(void)holder_sync(&scene->holder);
 	assert_true(sends(scene));
 	hear(scene, RFS_ERR_NOSPC);
-	assert_int_equal(holder_take_lost(&scene->holder), 0);
+	assert_int_equal(scene->holder.losses.count, 0);
 	scene->now.raw_ns += NS_PER_SEC;
 	assert_true(sends(scene));
 	assert_true(scene->request.data.len > 0);

@@ -184,12 +184,12 @@ static void lose_hold(struct scene *scene)
 	assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_OK);
 }
 
-static enum rfs_err sync_new_descriptor(struct scene *scene)
+static enum rfs_err sync_new_descriptor(struct scene *scene, uint64_t ino)
 {
-	uint64_t told = deleg_tell_from_now(&scene->hold);
+	struct loss_cursor cursor = deleg_open_cursor(&scene->hold, ino);
 
 	assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_OK);
-	return deleg_report(&scene->hold, &told, true);
+	return deleg_report(&scene->hold, &cursor);
 }
 
 /* --- H7 --- */
@@ -273,7 +273,7 @@ static void after_the_lease_the_mount_answers_nothing(void **state)
 	assert_nothing_is_answered(scene);
 	/* An outage alone loses nothing. */
 	resume_batches(scene);
-	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
 	assert_int_equal(scene->batches, 1);
 	assert_int_equal(scene->ends_with_changes, 0);
 }
@@ -378,78 +378,129 @@ static void an_earlier_release_gives_no_hold(void **state)
 
 /* --- H9 --- */
 
-static void changes_fail_until_an_fsync_has_reported_the_loss(void **state)
+static void only_the_inode_that_suffered_reports_a_loss(void **state)
 {
 	struct scene *scene = *state;
 
 	lose_hold(scene);
-	const uint64_t opened_later = deleg_tell_from_now(&scene->hold);
-
-	for (int i = 0; i < 3; i++)
-		assert_int_equal(make_dir(scene, "after"), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_may_write(&scene->hold, &opened_later),
-			 RFS_ERR_HOLD_LOST);
-	assert_int_equal(scene->changes, 1);
-	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_HOLD_LOST);
 	scene->batch_err = RFS_ERR_OK;
-	assert_int_equal(deleg_may_write(&scene->hold, &opened_later),
-			 RFS_ERR_OK);
 	assert_int_equal(make_dir(scene, "after"), RFS_ERR_OK);
-	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, ELSEWHERE), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY),
+			 RFS_ERR_HOLD_LOST);
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_HOLD_LOST);
+	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_OK);
+}
+
+static enum rfs_err mkdir_during_loss(struct scene *scene, uint64_t dir)
+{
+	const struct raftfs_new as = {.mode = 0755};
+	struct raftfs_attr attr;
+
+	scene->batch_err = RFS_ERR_HOLD_LOST;
+	return raftfs_mkdir(scene->fs, dir, "x", &as, &attr);
 }
 
 static void a_change_that_waited_for_lost_ones_fails(void **state)
 {
 	struct scene *scene = *state;
-	const struct raftfs_new as = {.mode = 0755};
-	struct raftfs_attr attr;
 
-	scene->batch_err = RFS_ERR_HOLD_LOST;
-	assert_int_equal(raftfs_mkdir(scene->fs, ELSEWHERE, "x", &as, &attr),
-			 RFS_ERR_HOLD_LOST);
+	assert_int_equal(mkdir_during_loss(scene, DIR), RFS_ERR_HOLD_LOST);
 	assert_int_equal(scene->changes, 1);
+}
+
+static void a_change_elsewhere_goes_on_after_the_wait(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(mkdir_during_loss(scene, ELSEWHERE), RFS_ERR_OK);
+	assert_int_equal(scene->changes, 2);
 }
 
 static void each_open_description_hears_of_the_loss_itself(void **state)
 {
 	struct scene *scene = *state;
-	uint64_t told = deleg_tell_from_now(&scene->hold);
+	struct deleg_state *hold = &scene->hold;
+	struct loss_cursor before = deleg_open_cursor(hold, DIR);
 
 	lose_hold(scene);
-	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_may_write(&scene->hold, &told),
-			 RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_report(&scene->hold, &told, true),
-			 RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_may_write(&scene->hold, &told), RFS_ERR_OK);
+	struct loss_cursor after = deleg_open_cursor(hold, DIR);
+
+	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_HOLD_LOST);
+	assert_int_equal(deleg_check(hold, &before), RFS_ERR_HOLD_LOST);
+	assert_int_equal(deleg_report(hold, &before), RFS_ERR_HOLD_LOST);
+	assert_int_equal(deleg_check(hold, &before), RFS_ERR_OK);
+	assert_int_equal(deleg_check(hold, &after), RFS_ERR_OK);
+	assert_int_equal(deleg_report(hold, &after), RFS_ERR_HOLD_LOST);
+	assert_int_equal(deleg_report(hold, &after), RFS_ERR_OK);
 }
 
-static void reading_and_closing_work_and_report_nothing(void **state)
+static void reading_works_and_an_unmount_names_any_loss(void **state)
 {
 	struct scene *scene = *state;
-	uint64_t told = deleg_tell_from_now(&scene->hold);
 	struct raftfs_attr attr;
 
 	lose_hold(scene);
 	assert_int_equal(raftfs_getattr(scene->fs, DIR, &attr), RFS_ERR_OK);
 	assert_int_equal(raftfs_pin(scene->fs, ELSEWHERE), RFS_ERR_OK);
 	assert_int_equal(raftfs_unpin(scene->fs, ELSEWHERE), RFS_ERR_OK);
-	assert_int_equal(deleg_report(&scene->hold, &told, false),
-			 RFS_ERR_HOLD_LOST);
+	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_HOLD_LOST);
 	assert_int_equal(deleg_take_lost(&scene->hold), 1);
-	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
+}
+
+static void a_file_lacks_data_until_it_is_synced_or_emptied(void **state)
+{
+	struct losses losses = {.count = 0};
+
+	(void)state;
+	for (uint64_t ino = 1; ino <= 4; ino++)
+		losses_risk(&losses, (struct loss_risk){ino, ino, ino < 4});
+	losses_commit(&losses, 1);
+	losses_add(&losses, 3);
+	for (uint64_t ino = 1; ino <= 4; ino++)
+		assert_int_equal(losses_lacks_data(&losses, ino),
+				 ino == 2 || ino == 3);
+	struct loss_cursor cursor = losses_open(&losses, 2);
+
+	assert_int_equal(losses_report(&losses, &cursor), RFS_ERR_HOLD_LOST);
+	losses_emptied(&losses, 3);
+	assert_false(losses_lacks_data(&losses, 2));
+	assert_false(losses_lacks_data(&losses, 3));
+	losses_fini(&losses);
+}
+
+static void a_full_table_forgets_no_loss(void **state)
+{
+	const uint64_t last = 2 * LOSSES_RECORDS_MAX + 5;
+	struct losses losses = {.count = 0};
+
+	(void)state;
+	for (uint64_t ino = 1; ino <= last; ino++)
+		losses_risk(&losses, (struct loss_risk){ino, ino, true});
+	losses_add(&losses, last);
+	for (uint64_t ino = 1; ino <= last + 1; ino++) {
+		struct loss_cursor cursor = losses_open(&losses, ino);
+
+		assert_int_equal(losses_report(&losses, &cursor),
+				 ino <= last ? RFS_ERR_HOLD_LOST : RFS_ERR_OK);
+		cursor = losses_open(&losses, ino);
+		assert_int_equal(losses_report(&losses, &cursor), RFS_ERR_OK);
+	}
+	losses_fini(&losses);
 }
 
 static void a_hold_that_is_lost_without_changes_is_no_loss(void **state)
 {
 	struct scene *scene = *state;
 
-	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
 	scene->batch_err = RFS_ERR_HOLD_LOST;
 	scene->hold_err = RFS_ERR_LOCKED;
 	await_end(scene);
 	assert_int_equal(make_dir(scene, "after"), RFS_ERR_OK);
-	assert_int_equal(sync_new_descriptor(scene), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
 }
 
 int main(void)
@@ -467,10 +518,14 @@ int main(void)
 		TEST(the_lease_counts_from_the_first_attempt),
 		TEST(a_hold_given_back_while_it_is_taken_does_not_begin),
 		TEST(an_earlier_release_gives_no_hold),
-		TEST(changes_fail_until_an_fsync_has_reported_the_loss),
+		TEST(only_the_inode_that_suffered_reports_a_loss),
+		TEST(a_change_elsewhere_goes_on_after_the_wait),
 		TEST(a_change_that_waited_for_lost_ones_fails),
 		TEST(each_open_description_hears_of_the_loss_itself),
-		TEST(reading_and_closing_work_and_report_nothing),
+		TEST(reading_works_and_an_unmount_names_any_loss),
+		cmocka_unit_test(
+			a_file_lacks_data_until_it_is_synced_or_emptied),
+		cmocka_unit_test(a_full_table_forgets_no_loss),
 		TEST(a_hold_that_is_lost_without_changes_is_no_loss),
 	};
 
