@@ -34,7 +34,9 @@ struct backup {
 	struct manifest_head head;
 	struct manifest_entry entry; /* its content is being written */
 	struct content_hash hash;
+	struct backup_first *names; /* of that entry, or NULL */
 	bool hashing;
+	uint64_t unsaved_count; /* of files that could not be read */
 	int64_t shown_ns;
 };
 
@@ -46,9 +48,9 @@ static bool is_stored(const struct backup *backup,
 
 	if (entry->again)
 		return piece->names->stored;
-	if (entry->from != 0) /* an earlier backup has the content */
+	if (entry->from != 0) /* an earlier backup has the content, or none */
 		return false;
-	return backup->head.since == 0 ||
+	return backup->head.since == 0 || piece->is_retried ||
 	       entry->attr.version > backup->head.since;
 }
 
@@ -58,6 +60,8 @@ static bool begin_entry(struct backup *backup, struct backup_piece *piece)
 	bool has_content = S_ISREG(entry->attr.mode) && entry->attr.size > 0 &&
 			   !entry->again;
 
+	if (piece->is_unreadable)
+		entry->from = MANIFEST_NOT_SAVED;
 	bool stored = is_stored(backup, piece);
 
 	if (has_content && entry->from == 0) {
@@ -78,15 +82,31 @@ static bool begin_entry(struct backup *backup, struct backup_piece *piece)
 		return false;
 	/* Its hash is known when its last piece was written. */
 	backup->entry = *entry;
+	backup->names = piece->names;
 	memset(entry, 0, sizeof(*entry));
 	return true;
+}
+
+/* A later piece of a large file cannot be read. */
+static bool withdraw_entry(struct backup *backup)
+{
+	backup->entry.from = MANIFEST_NOT_SAVED;
+	backup->entry.at = 0;
+	if (backup->names != NULL)
+		backup->names->stored = false;
+	return tar_out_withdraw(backup->tar, &backup->entry);
 }
 
 static bool put_piece(struct backup *backup, struct backup_piece *piece)
 {
 	if (piece->first && !begin_entry(backup, piece))
 		return false;
-	if (piece->bytes > 0) {
+	if (piece->is_unreadable && backup->entry.from != MANIFEST_NOT_SAVED &&
+	    !withdraw_entry(backup))
+		return false;
+	const bool is_saved = backup->entry.from != MANIFEST_NOT_SAVED;
+
+	if (piece->bytes > 0 && is_saved) {
 		if (backup->hashing)
 			content_hash_add(&backup->hash, piece->offset,
 					 piece->data, piece->bytes);
@@ -101,9 +121,15 @@ static bool put_piece(struct backup *backup, struct backup_piece *piece)
 		content_hash_end(&backup->hash, backup->entry.sha256);
 		backup->hashing = false;
 	}
+	if (!is_saved) {
+		backup_say("backup", backup->entry.path,
+			   "no sound copy of its data can be read; not saved");
+		memset(backup->entry.sha256, 0, sizeof(backup->entry.sha256));
+		backup->unsaved_count++;
+	}
 	manifest_write(backup->manifest, &backup->entry);
 	manifest_entry_free(&backup->entry);
-	backup->transfer.done_files++;
+	backup->transfer.done_files += is_saved;
 	return true;
 }
 
@@ -120,8 +146,10 @@ static void show(struct backup *backup)
 static bool put_all(struct backup *backup, struct raftfs *fs,
 		    const struct manifest *before)
 {
+	/* Two backups with one index cannot both hold contents. */
 	struct backup_read *read =
-		backup_read_new(&backup->transfer, fs, before);
+		backup_read_new(&backup->transfer, fs, before,
+				!manifest_is_unchanged(&backup->head));
 	struct backup_piece *piece;
 	bool ok = true;
 
@@ -320,14 +348,18 @@ static int backup_to(struct cli *cli, const char *path,
 	if (ok)
 		backup_settings_say_omitted(&backup.head.settings, "backup");
 	if (ok)
-		fprintf(stderr, "backup: %s\n",
-			backup_when(&backup.head, when));
+		fprintf(stderr, "backup: %s%s\n",
+			backup_when(&backup.head, when),
+			backup.unsaved_count > 0 ? ": NOT COMPLETE, see above; "
+						   "all other files are saved"
+						 : "");
 	else
 		fprintf(stderr, "raftfs: backup: not done%s\n",
 			strcmp(path, "-") == 0 ? "; the output cannot be used"
 					       : "; no file was made");
 	int status = backup.transfer.status;
 
+	ok = ok && backup.unsaved_count == 0;
 	free_backup(&backup);
 	raftfs_close(fs);
 	return ok ? CLI_OK : cli_worst(status, CLI_FAILED);

@@ -74,6 +74,7 @@ struct backup_out {
 	char unfinished[RAFTFS_NAME_MAX + 1]; /* in place.dir; "": none */
 	uint8_t *buffer;
 	size_t used;
+	size_t summed; /* the part of `used` that crc64 covers */
 	uint64_t bytes;
 	uint64_t crc64;
 	bool failed;
@@ -232,7 +233,7 @@ static void flush(struct backup_out *out)
 {
 	size_t done = 0;
 
-	out->crc64 = backup_crc64(out->crc64, out->buffer, out->used);
+	(void)backup_out_crc64(out);
 	while (done < out->used && !out->failed) {
 		ssize_t part = write(out->file.fd, out->buffer + done,
 				     out->used - done);
@@ -244,7 +245,7 @@ static void flush(struct backup_out *out)
 			cli_fail_errno(out->path);
 		}
 	}
-	out->used = 0;
+	out->used = out->summed = 0;
 }
 
 bool backup_out_write(struct backup_out *out, const void *data, size_t bytes)
@@ -272,9 +273,27 @@ uint64_t backup_out_bytes(const struct backup_out *out)
 	return out->bytes;
 }
 
-uint64_t backup_out_crc64(const struct backup_out *out)
+uint64_t backup_out_crc64(struct backup_out *out)
 {
-	return backup_crc64(out->crc64, out->buffer, out->used);
+	out->crc64 = backup_crc64(out->crc64, out->buffer + out->summed,
+				  out->used - out->summed);
+	out->summed = out->used;
+	return out->crc64;
+}
+
+bool backup_out_rewind(struct backup_out *out, uint64_t bytes, uint64_t crc64)
+{
+	if (out->unfinished[0] == '\0')
+		return false;
+	flush(out);
+	if (!out->failed && (ftruncate(out->file.fd, (off_t)bytes) != 0 ||
+			     lseek(out->file.fd, (off_t)bytes, SEEK_SET) < 0)) {
+		out->failed = true;
+		cli_fail_errno(out->path);
+	}
+	out->bytes = bytes;
+	out->crc64 = crc64;
+	return !out->failed;
 }
 
 static void forget_unfinished(struct backup_out *out)

@@ -53,7 +53,11 @@ bool backup_out_write(struct backup_out *out, const void *data, size_t bytes);
 
 /* Of all that was written so far. */
 uint64_t backup_out_bytes(const struct backup_out *out);
-uint64_t backup_out_crc64(const struct backup_out *out);
+uint64_t backup_out_crc64(struct backup_out *out);
+
+/* Take back all after the first `bytes`, which had this CRC. False: a pipe or a
+ * tape cannot do that, or it failed (said). */
+bool backup_out_rewind(struct backup_out *out, uint64_t bytes, uint64_t crc64);
 
 /* Make it durable and give it its name. False: said, and nothing is left. */
 bool backup_out_finish(struct backup_out *out);

@@ -36,6 +36,8 @@ struct backup_read {
 	pthread_t walker;
 	struct dir *dirs; /* still to be listed, the last found first */
 	void *names;	  /* tsearch() of struct backup_first */
+	bool retries;
+	_Atomic uint64_t unreadable_ino; /* its other pieces are not tried */
 	atomic_bool failed;
 };
 
@@ -45,6 +47,12 @@ static void fail(struct backup_read *read, const char *path, enum rfs_err err)
 	if (!atomic_exchange(&read->failed, true))
 		transfer_fail(read->transfer, path, err);
 	ordered_pool_stop(read->queue);
+}
+
+/* Such an error concerns one file; others end the backup. */
+static bool is_damage(enum rfs_err err)
+{
+	return err == RFS_ERR_IO || err == RFS_ERR_CORRUPT;
 }
 
 static void *must(void *memory)
@@ -225,9 +233,15 @@ static void read_piece(void *ctx, void *job)
 				      &piece->entry.target);
 	if (err == RFS_ERR_OK && piece->xattr_bytes > 0)
 		err = read_xattrs(read->fs, piece);
-	if (err == RFS_ERR_OK && piece->bytes > 0)
-		err = read_data(read->fs, piece);
-	if (err != RFS_ERR_OK)
+	if (err == RFS_ERR_OK && piece->bytes > 0) {
+		err = read->unreadable_ino == piece->ino
+			      ? RFS_ERR_IO
+			      : read_data(read->fs, piece);
+		piece->is_unreadable = is_damage(err);
+	}
+	if (piece->is_unreadable)
+		read->unreadable_ino = piece->ino;
+	else if (err != RFS_ERR_OK)
 		fail(read, piece->entry.path, err);
 }
 
@@ -276,7 +290,8 @@ static bool is_as_before(struct backup_read *read, struct backup_piece *piece,
 	for (size_t i = 0; i < count; i++) {
 		uint64_t at = stretches[i].start;
 
-		while (at < stretches[i].end && !read->failed) {
+		while (at < stretches[i].end && !read->failed &&
+		       read->unreadable_ino != piece->ino) {
 			uint64_t left = stretches[i].end - at;
 			size_t got = left < HASH_BYTES ? left : HASH_BYTES;
 			enum rfs_err err = raftfs_read(read->fs, piece->ino, at,
@@ -284,9 +299,12 @@ static bool is_as_before(struct backup_read *read, struct backup_piece *piece,
 
 			if (err == RFS_ERR_OK && got == 0)
 				err = RFS_ERR_CORRUPT;
-			if (err != RFS_ERR_OK)
+			if (is_damage(err))
+				read->unreadable_ino = piece->ino;
+			else if (err != RFS_ERR_OK)
 				fail(read, piece->entry.path, err);
-			content_hash_add(&hash, at, data, got);
+			else
+				content_hash_add(&hash, at, data, got);
 			at += got;
 		}
 	}
@@ -409,7 +427,12 @@ static bool plan(struct backup_read *read, char *path,
 		entry->again = true;
 		return give(read, piece);
 	}
-	if (read->before != NULL && attr->version <= read->before->head.index) {
+	const struct manifest_entry *before = find_before(read, attr->ino);
+
+	piece->is_retried = read->retries && before != NULL &&
+			    before->from == MANIFEST_NOT_SAVED;
+	if (read->before != NULL && attr->version <= read->before->head.index &&
+	    !piece->is_retried) {
 		if (take_unchanged(read, piece))
 			return give(read, piece);
 		backup_piece_free(piece);
@@ -418,10 +441,9 @@ static bool plan(struct backup_read *read, char *path,
 	piece->xattr_bytes = xattr_bytes;
 	if (!S_ISREG(attr->mode) || attr->size == 0)
 		return give(read, piece);
-	piece->before = find_before(read, attr->ino);
-	if (piece->before != NULL && (piece->before->from == 0 ||
-				      piece->before->attr.size != attr->size))
-		piece->before = NULL;
+	if (before != NULL && before->from != 0 && !piece->is_retried &&
+	    before->attr.size == attr->size)
+		piece->before = before;
 	if (attr->size > RAFTFS_WINDOW_BYTES ||
 	    attr->blocks < (attr->size + 511) / 512)
 		return give_large(read, piece);
@@ -528,13 +550,14 @@ static void *walk(void *arg)
 
 struct backup_read *backup_read_new(struct transfer *transfer,
 				    struct raftfs *fs,
-				    const struct manifest *before)
+				    const struct manifest *before, bool retries)
 {
 	struct backup_read *read = must(calloc(1, sizeof(*read)));
 
 	read->transfer = transfer;
 	read->fs = fs;
 	read->before = before;
+	read->retries = retries;
 	if (before != NULL)
 		sort_before(read);
 	read->queue = must(ordered_pool_new(THREADS, ROOM, read_piece, read));

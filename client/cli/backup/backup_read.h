@@ -36,6 +36,9 @@ struct backup_piece {
 	size_t bytes;
 	bool hashed; /* entry.sha256 is set */
 
+	bool is_unreadable; /* no node has a sound copy of this data */
+	bool is_retried;    /* the backup before could not read the file */
+
 	bool last; /* of this name */
 
 	/* The reader's own: */
@@ -47,10 +50,12 @@ struct backup_piece {
 struct backup_read;
 
 /* transfer counts, and its status is set after a failure (said once). before:
- * the manifest of the backup to continue, or NULL. All are borrowed. */
+ * the manifest of the backup to continue, or NULL. All are borrowed. retries:
+ * read the files that `before` has not saved. */
 struct backup_read *backup_read_new(struct transfer *transfer,
 				    struct raftfs *fs,
-				    const struct manifest *before);
+				    const struct manifest *before,
+				    bool retries);
 
 /* NULL: no more, or a failure. The caller frees it. */
 struct backup_piece *backup_read_take(struct backup_read *read);

@@ -37,6 +37,7 @@ static bool verify(struct backup_in *in, const struct manifest *manifest)
 		calloc(manifest->count, sizeof(struct manifest_entry *));
 	char when[BACKUP_WHEN_BYTES];
 	bool whole = true;
+	bool is_complete = true;
 
 	if (stored == NULL) {
 		cli_fail(backup_in_path(in), RFS_ERR_NOMEM);
@@ -53,6 +54,13 @@ static bool verify(struct backup_in *in, const struct manifest *manifest)
 		}
 	}
 	free(stored);
+	for (size_t i = 0; i < manifest->count; i++) {
+		if (manifest->entries[i].from != MANIFEST_NOT_SAVED)
+			continue;
+		is_complete = false;
+		backup_say(backup_in_path(in), manifest->entries[i].path,
+			   "not saved: the backup could not read it");
+	}
 	if (!whole)
 		return false;
 	if (!backup_in_is_sound(in)) {
@@ -60,6 +68,8 @@ static bool verify(struct backup_in *in, const struct manifest *manifest)
 			   "damaged; the content of every file is whole");
 		return false;
 	}
+	if (!is_complete)
+		return false;
 	printf("%s: whole: %s, %zu names, %zu contents\n", backup_in_path(in),
 	       backup_when(&manifest->head, when), manifest->count, count);
 	if (manifest->head.since != 0)

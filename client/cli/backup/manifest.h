@@ -16,7 +16,8 @@
  *
  * `from` is the log index of the backup that holds the content, and `at` where
  * that archive member begins: an incremental backup leaves out what an earlier
- * one has.
+ * one has. A file that could not be read is from MANIFEST_NOT_SAVED. No backup
+ * has that index, so earlier releases also restore the rest and name the file.
  */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_MANIFEST_H
 #define RAFTFS_CLIENT_CLI_BACKUP_MANIFEST_H
@@ -29,6 +30,7 @@
 #include "client/lib/raftfs.h"
 
 #define MANIFEST_HASH_BYTES 32
+#define MANIFEST_NOT_SAVED  UINT64_MAX
 
 struct manifest_settings {
 	bool are_known; /* earlier releases did not save them */

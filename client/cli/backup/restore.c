@@ -233,8 +233,11 @@ static void say_missing(struct restore *restore)
 		if (node->seen || maker_has_stopped(restore->maker))
 			continue;
 		atomic_store(&restore->transfer.status, CLI_FAILED);
-		backup_say("restore", node->entry->path,
-			   "content missing; not restored");
+		backup_say(
+			"restore", node->entry->path,
+			node->entry->from == MANIFEST_NOT_SAVED
+				? "the backup could not read it; not restored"
+				: "content missing; not restored");
 	}
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/cli/cli.h"
 #include "client/cli/backup/tar_head.h"
@@ -11,8 +12,10 @@
 
 struct tar_out {
 	struct backup_out *out;
-	uint64_t offset;     /* in the file being written */
-	uint64_t left_bytes; /* of the data that the last header announced */
+	uint64_t offset;       /* in the file being written */
+	uint64_t left_bytes;   /* of the data that the last header announced */
+	uint64_t member_at;    /* where that header begins, */
+	uint64_t member_crc64; /* and the CRC up to there */
 };
 
 static const char zeros[2 * TAR_BLOCK_BYTES];
@@ -79,6 +82,8 @@ static bool put_head(struct tar_out *tar, const struct tar_member *member)
 		cli_fail(member->name, RFS_ERR_NOMEM);
 		return false;
 	}
+	tar->member_at = tar_out_at(tar);
+	tar->member_crc64 = backup_out_crc64(tar->out);
 	const bool ok = backup_out_write(tar->out, head, bytes);
 
 	free(head);
@@ -137,6 +142,25 @@ bool tar_out_data(struct tar_out *tar, uint64_t offset, const void *data,
 		return false;
 	return tar->left_bytes > 0 ||
 	       backup_out_write(tar->out, zeros, tar_padding(tar_out_at(tar)));
+}
+
+bool tar_out_withdraw(struct tar_out *tar, const struct manifest_entry *entry)
+{
+	char target[] = "raftfs: this file could not be read for the backup";
+	struct manifest_entry link = {
+		.path = entry->path, .attr = entry->attr, .target = target};
+
+	if (backup_out_rewind(tar->out, tar->member_at, tar->member_crc64)) {
+		tar->left_bytes = 0;
+		return true;
+	}
+	while (tar->left_bytes > 0)
+		if (!tar_out_data(tar, tar->offset, zeros,
+				  MIN(tar->left_bytes, sizeof(zeros))))
+			return false;
+	link.attr.mode = S_IFLNK | 0777;
+	link.attr.size = 0;
+	return tar_out_entry(tar, &link, NULL, 0, NULL);
 }
 
 bool tar_out_text(struct tar_out *tar, const char *name, const void *text,

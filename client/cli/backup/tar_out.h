@@ -49,6 +49,11 @@ bool tar_out_entry(struct tar_out *tar, const struct manifest_entry *entry,
 bool tar_out_data(struct tar_out *tar, uint64_t offset, const void *data,
 		  size_t bytes);
 
+/* Withdraw the member of this file, whose data is incomplete. A stream cannot
+ * take it back: there the member is filled with zeros, and followed by a
+ * dangling symbolic link of the same name, which replaces it on extraction. */
+bool tar_out_withdraw(struct tar_out *tar, const struct manifest_entry *entry);
+
 /* The manifest, the last member, the end. The file is still to be finished. */
 bool tar_out_end(struct tar_out *tar, const char *manifest, size_t bytes);
 
