@@ -47,6 +47,7 @@ struct backfill {
 	uint64_t missing; /* in this walk, or the last; and of those: */
 	uint64_t fetched;
 	uint64_t failed;
+	uint64_t lost_count; /* the last walk found them on no node */
 	uint32_t on_their_way;
 	int64_t walk_not_before_ns;
 	bool again;
@@ -254,6 +255,7 @@ static void end_walk(struct backfill *b)
 {
 	b->walking = false;
 	b->incomplete = b->again;
+	b->lost_count = enough_were_asked(b) ? b->failed : 0;
 	if (b->missing > 0)
 		log_notice("backfill: %" PRIu64 " chunks were missing, %" PRIu64
 			   " still are",
@@ -412,6 +414,11 @@ void backfill_restart(struct backfill *b)
 {
 	b->caught_up = b->may_find_all = b->has_found_all = false;
 	set_whole(b, false);
+}
+
+bool backfill_lacks_only_lost(const struct backfill *b)
+{
+	return backfill_missing(b) <= b->lost_count;
 }
 
 bool backfill_is_whole(const struct backfill *b)

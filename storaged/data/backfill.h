@@ -59,6 +59,9 @@ void backfill_peer_came(struct backfill *backfill);
 /* Found missing by the walk under way, or the last one, and not here yet. */
 uint64_t backfill_missing(const struct backfill *backfill);
 
+/* No more are missing than the last walk could get from no node. */
+bool backfill_lacks_only_lost(const struct backfill *backfill);
+
 /* False: there is no sign that a chunk is missing. */
 bool backfill_has_work(const struct backfill *backfill);
 

@@ -209,11 +209,12 @@ static void refuse(struct opening *opening, enum rfs_err err,
 	opening_end(opening);
 }
 
-/* Data that peers may delete before it was fetched cannot be promised. */
+/* Data that peers may delete before it was fetched cannot be promised. Data
+ * that no node has must not keep the rest from being saved. */
 static bool is_whole(const struct views_deps *deps)
 {
 	return !*deps->restoring && backfill_is_whole(deps->backfill) &&
-	       backfill_missing(deps->backfill) == 0 &&
+	       backfill_lacks_only_lost(deps->backfill) &&
 	       state_unkept_count(deps->state) == 0;
 }
 
