@@ -19,9 +19,10 @@ static enum rfs_err take_answer(struct call *call, struct window_answer *answer)
 }
 
 enum rfs_err window_read(struct raftfs *fs, uint64_t ino, uint64_t offset,
-			 void *data, size_t bytes, bool lend,
+			 void *data, size_t bytes, unsigned int flags,
 			 struct window_answer *answer)
 {
+	const bool lend = (flags & WINDOW_LEND) != 0;
 	struct wire_sink sink = {.data = data, .bytes = bytes};
 	struct call call;
 
@@ -32,6 +33,8 @@ enum rfs_err window_read(struct raftfs *fs, uint64_t ino, uint64_t offset,
 	call.request.length = bytes;
 	call.request.lend = lend;
 	call.request.lend_holes = lend && !session_is_remote(fs);
+	call.takes_busy = (flags & WINDOW_NO_WAIT) != 0;
+	call.request.no_wait = call.takes_busy;
 	*answer = (struct window_answer){.lent = NULL};
 	enum rfs_err err = session_run(fs, &call);
 

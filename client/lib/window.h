@@ -18,10 +18,15 @@ struct window_answer {
 	uint64_t file_bytes;
 };
 
-/* At most RAFTFS_WINDOW_BYTES. lend: a chunk that holds it will do, instead of
- * data; one file descriptor each. */
+enum window_flag {
+	WINDOW_LEND = 1 << 0,	 /* a chunk will do; one file descriptor each */
+	WINDOW_NO_WAIT = 1 << 1, /* BUSY instead of a wait for the store */
+};
+
+/* At most RAFTFS_WINDOW_BYTES. flags: bits of enum window_flag. */
 RFS_MUST_USE enum rfs_err window_read(struct raftfs *fs, uint64_t ino,
 				      uint64_t offset, void *data, size_t bytes,
-				      bool lend, struct window_answer *answer);
+				      unsigned int flags,
+				      struct window_answer *answer);
 
 #endif

@@ -6,7 +6,10 @@
 #include "client/mount/lease/gate.h"
 #include "common/os/log.h"
 
-#define BACKGROUND_MAX 64u /* requests of read-ahead on their way */
+/* Buffered reads are background requests. At this limit the kernel sends no
+ * more of them, so it must be above the number that wait for the store. */
+#define BACKGROUND_MAX 16384u
+#define CONGESTED_FROM 48u /* then the kernel reads only what programs ask for */
 
 struct raftfs_who mount_who(fuse_req_t req)
 {
@@ -97,6 +100,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	conn->max_read = RAFTFS_WINDOW_BYTES;
 	conn->max_readahead = RAFTFS_WINDOW_BYTES;
 	conn->max_background = BACKGROUND_MAX;
+	conn->congestion_threshold = CONGESTED_FROM;
 	/* A write acknowledged by the kernel alone is no write. */
 	conn->want &= ~(unsigned int)FUSE_CAP_WRITEBACK_CACHE;
 	if (mount->sync_dio)
@@ -119,6 +123,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	mount->watch.polls = mount->remote;
 	mount->watch.hold = &mount->hold;
 	mount->watch.pages = &mount->pages;
+	slow_reads_init(&mount->slow_reads, data_read_queued);
 	invalidate_start(&mount->watch, &mount->cache, &mount->files);
 	/* Here nothing is open yet, and the process is in the background. */
 	if (orphans_start(&mount->orphans, &mount->files, &mount->inodes,
@@ -132,6 +137,7 @@ void mount_destroy(void *userdata)
 {
 	struct mount *mount = userdata;
 
+	slow_reads_stop(&mount->slow_reads);
 	flusher_stop(&mount->committer);
 	invalidate_stop(&mount->watch);
 	page_cache_stop(&mount->pages);

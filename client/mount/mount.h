@@ -30,6 +30,7 @@
 #include "client/mount/lock/locks.h"
 #include "client/mount/cache/chunk_fds.h"
 #include "client/mount/file/orphans.h"
+#include "client/mount/file/slow_reads.h"
 #include "client/mount/cache/page_cache.h"
 #include "client/mount/setup/readahead.h"
 #include "client/mount/cache/invalidate.h"
@@ -51,6 +52,7 @@ struct mount {
 	struct page_cache pages;
 	struct chunk_fds loans;
 	struct readahead readahead;
+	struct slow_reads slow_reads;
 	struct atime accessed;
 	struct flusher committer; /* for a node that stops: commit.h */
 	double attr_timeout_s;	  /* 0: ask every time */
@@ -62,6 +64,9 @@ struct mount {
 
 /* Every operation; the mount is fuse_req_userdata(). */
 extern const struct fuse_lowlevel_ops mount_ops;
+
+/* Serves a read from the queue of slow_reads.h. */
+void data_read_queued(void *ctx, struct pool_task *task);
 
 /* Put those of -o lease in their places. */
 void leased_ops(struct fuse_lowlevel_ops *ops);

@@ -471,6 +471,7 @@ static void start_read(struct request *request, struct backup_view *view,
 		.length = request->message->length,
 		.lend = lend,
 		.lend_holes = request->message->lend_holes,
+		.no_wait = request->message->no_wait,
 	};
 
 	readfile_start(deps_of(request)->readfile, &question, read_done,

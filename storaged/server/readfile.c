@@ -65,6 +65,7 @@ struct read_job {
 	struct inode inode;
 	bool lend; /* try to */
 	bool lend_holes;
+	bool no_wait;
 	struct readfile_loan *loan; /* instead of data */
 	struct query_extent lent;   /* the last extent of it */
 	struct stretch *stretches;
@@ -474,6 +475,10 @@ static void fetch_rest(struct read_job *job)
 
 		if (stretch->err == RFS_ERR_OK)
 			continue;
+		if (job->no_wait) {
+			end_read(job, RFS_ERR_BUSY);
+			return;
+		}
 		if (stretch->err != RFS_ERR_NOENT) {
 			job->deps->counters->chunks_bad++;
 			log_warn("chunk %016" PRIx64 ": %s; asking a peer",
@@ -568,6 +573,7 @@ void readfile_start(struct readfile *readfile,
 			      : READFILE_MAX_BYTES;
 	job->lend = question->lend;
 	job->lend_holes = question->lend_holes;
+	job->no_wait = question->no_wait && cache_is_in_use(job->deps->cache);
 	map_and_read(job);
 }
 

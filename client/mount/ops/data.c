@@ -335,11 +335,12 @@ static bool read_known(struct mount *mount, struct part *part)
 	return read_loan(&mount->loans, loan, part) == RFS_ERR_OK;
 }
 
-static enum rfs_err ask(struct mount *mount, struct part *part, bool lend)
+static enum rfs_err ask(struct mount *mount, struct part *part,
+			unsigned int flags)
 {
 	struct window_answer answer;
 	enum rfs_err err = window_read(mount->fs, part->ino, part->offset,
-				       part->room, part->bytes, lend, &answer);
+				       part->room, part->bytes, flags, &answer);
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -356,15 +357,16 @@ static enum rfs_err ask(struct mount *mount, struct part *part, bool lend)
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err read_part(struct mount *mount, struct part *part)
+static enum rfs_err read_part(struct mount *mount, struct part *part,
+			      unsigned int flags)
 {
 	if (read_known(mount, part))
 		return RFS_ERR_OK;
-	enum rfs_err err = ask(mount, part, true);
+	enum rfs_err err = ask(mount, part, flags | WINDOW_LEND);
 
 	/* The node finds out as well, and fetches sound data from another. */
 	if (err == RFS_ERR_CORRUPT || err == RFS_ERR_IO)
-		err = ask(mount, part, false);
+		err = ask(mount, part, flags);
 	return err;
 }
 
@@ -382,13 +384,26 @@ static void note_access(struct mount *mount, struct handle *handle,
 		atime_note(&mount->accessed, &attr);
 }
 
-void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
-	       struct fuse_file_info *fi)
+struct read_request {
+	struct pool_task task; /* first: a task is its request */
+	fuse_req_t req;
+	uint64_t ino;
+	size_t bytes;
+	off_t offset;
+	struct handle *handle; /* the kernel keeps it open until the reply */
+};
+
+/* False: with WINDOW_NO_WAIT, the read would wait, and has no reply yet. */
+static bool serve_read(const struct read_request *request, unsigned int flags)
 {
+	fuse_req_t req = request->req;
 	struct mount *mount = mount_of_background(req);
+	struct handle *handle = request->handle;
+	const uint64_t ino = request->ino;
+	const size_t bytes = request->bytes;
 	struct part part = {
 		.ino = ino,
-		.offset = (uint64_t)offset,
+		.offset = (uint64_t)request->offset,
 		.bytes = bytes,
 		.room = thread_room(),
 	};
@@ -396,31 +411,79 @@ void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 
 	if (part.room == NULL || bytes > RAFTFS_WINDOW_BYTES) {
 		fuse_reply_err(req, part.room == NULL ? ENOMEM : EINVAL);
-		return;
+		return true;
 	}
 	if (locks_are_lost(&mount->locks, ino)) {
 		fuse_reply_err(req, EIO);
-		return;
+		return true;
 	}
 	if (deleg_read(&mount->hold, ino, part.offset, part.room, bytes,
 		       &part.bytes)) {
 		fuse_reply_buf(req, (const char *)part.room, part.bytes);
-		return;
+		return true;
 	}
 	/* If a write fails, what is there instead is read. */
 	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
-	if (!handle_of(fi)->is_read && !handle_of(fi)->direct &&
-	    !pastino_is(ino))
+	if (!handle->is_read && !handle->direct && !pastino_is(ino))
 		leases_await(&mount->leases, ino);
-	enum rfs_err err = read_part(mount, &part);
+	enum rfs_err err = read_part(mount, &part, flags);
 
+	if (err == RFS_ERR_BUSY && (flags & WINDOW_NO_WAIT))
+		return false;
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "read", ino, of_handle(err));
-		return;
+		return true;
 	}
-	page_cache_use(&mount->pages, ino, handle_of(fi)->number);
-	note_access(mount, handle_of(fi), &part);
+	page_cache_use(&mount->pages, ino, handle->number);
+	note_access(mount, handle, &part);
 	fuse_reply_buf(req, part.data, part.bytes);
+	return true;
+}
+
+void data_read_queued(void *ctx, struct pool_task *task)
+{
+	const struct slow_reads *reads = ctx;
+	struct read_request *request = (struct read_request *)task;
+
+	if (reads->is_stopping)
+		fuse_reply_err(request->req, EIO);
+	else
+		(void)serve_read(request, 0);
+	free(request);
+}
+
+static void queue_read(struct slow_reads *reads,
+		       const struct read_request *request)
+{
+	struct read_request *queued = malloc(sizeof(*queued));
+
+	if (queued != NULL) {
+		*queued = *request;
+		if (slow_reads_queue(reads, &queued->task))
+			return;
+	}
+	free(queued);
+	fuse_reply_err(request->req, ENOMEM);
+}
+
+void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
+	       struct fuse_file_info *fi)
+{
+	struct slow_reads *reads = &mount_of_background(req)->slow_reads;
+	const struct read_request request = {
+		.req = req,
+		.ino = ino,
+		.bytes = bytes,
+		.offset = offset,
+		.handle = handle_of(fi),
+	};
+
+	if (slow_reads_enter(reads)) {
+		(void)serve_read(&request, 0);
+		slow_reads_leave(reads);
+	} else if (!serve_read(&request, WINDOW_NO_WAIT)) {
+		queue_read(reads, &request);
+	}
 }
 
 /* The kernel removes the bits itself, except with direct_io. */

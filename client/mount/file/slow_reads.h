@@ -1,0 +1,38 @@
+/* Keeps reads that wait for the object store from using up the FUSE workers.
+ *
+ * At most half of the workers may wait for a read. A further one asks the node
+ * only for data that is on its disk. If the data is elsewhere, the request goes
+ * into a queue with threads of its own. A queued read holds no thread, no call
+ * of libraftfs and no memory of the node. The kernel limits their number.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_SLOW_READS_H
+#define RAFTFS_CLIENT_MOUNT_FILE_SLOW_READS_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+
+#include "common/os/pool.h"
+
+struct slow_reads {
+	atomic_uint waiting_count; /* of workers */
+	atomic_bool is_stopping;   /* queued reads should fail at once */
+	pthread_mutex_t lock;
+	struct pool *pool; /* NULL until the first read is queued */
+	pool_run *run;
+};
+
+/* run() serves a queued read; its ctx is `reads`. */
+void slow_reads_init(struct slow_reads *reads, pool_run *run);
+
+/* Runs the reads that are left, and ends the threads. */
+void slow_reads_stop(struct slow_reads *reads);
+
+/* True: this worker may wait for data, and calls slow_reads_leave() then. */
+bool slow_reads_enter(struct slow_reads *reads);
+void slow_reads_leave(struct slow_reads *reads);
+
+/* False: there is no memory for the threads. */
+bool slow_reads_queue(struct slow_reads *reads, struct pool_task *task);
+
+#endif
