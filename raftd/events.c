@@ -236,6 +236,13 @@ static void on_snapshot_taken(void *ctx,
 	transfer_taken(loop->transfer, meta, fd);
 }
 
+static void on_no_snapshot(void *ctx)
+{
+	struct loop *loop = ctx;
+
+	transfer_withdraw(loop->transfer);
+}
+
 static void on_restore_done(void *ctx, uint64_t index, enum rfs_err err)
 {
 	struct loop *loop = ctx;
@@ -263,6 +270,7 @@ const struct storage_events events_of_storage = {
 	.propose = on_propose,
 	.read = on_read,
 	.snapshot_taken = on_snapshot_taken,
+	.no_snapshot = on_no_snapshot,
 	.restore_done = on_restore_done,
 	.behind = on_behind,
 	.filling = on_filling,

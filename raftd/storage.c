@@ -457,6 +457,9 @@ static void on_attach(void *ctx, void *message)
 	storage->early = attach->early;
 	log_info("storaged: attached, applied %ju",
 		 (uintmax_t)storage->applied_index);
+	if (attach->snapshot != NULL && attach->snapshot->index == 0 &&
+	    storage->events->no_snapshot != NULL)
+		storage->events->no_snapshot(storage->ctx);
 	storage->events->attached(storage->ctx, storage->applied_index);
 	stream(storage);
 }

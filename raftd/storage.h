@@ -28,6 +28,9 @@ struct storage;
 struct storage_events {
 	/* storaged is there; nothing is streamed before this returned. */
 	void (*attached)(void *ctx, uint64_t applied_index);
+	/* storaged attached without a checkpoint. It may have deleted the ones
+	 * it offered because they are wrong. May be NULL. */
+	void (*no_snapshot)(void *ctx);
 	/* Answer each with storage_answer_proposal(). */
 	void (*propose)(void *ctx, const struct raft_proposal *proposals,
 			uint32_t count);

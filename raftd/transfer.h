@@ -68,6 +68,9 @@ void transfer_chunk(struct transfer *transfer, uint32_t node,
 		    const DistributedFs__SnapshotChunk *chunk);
 void transfer_peer_lost(struct transfer *transfer, uint32_t node);
 
+/* Stop sending the newest snapshot, and close it: storaged has given it up. */
+void transfer_withdraw(struct transfer *transfer);
+
 /* From storage_events; fd is owned from here. */
 void transfer_taken(struct transfer *transfer,
 		    const DistributedFs__SnapshotMeta *meta, int fd);

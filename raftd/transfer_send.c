@@ -167,7 +167,7 @@ void transfer_send(struct transfer *transfer, uint32_t node,
 		stop_sending(transfer, out, "a newer one is wanted");
 	/* Without the file at hand we wait for storaged to offer it again; it
 	 * makes another once there are entries that are not in this one. */
-	if (transfer->newest_bad)
+	if (transfer->newest_bad || transfer->newest_fd < 0)
 		storage_want_snapshot(transfer->storage, 0, 0);
 	if (transfer->newest.at.index >= meta->index)
 		start_sending(transfer, node, true);
@@ -242,6 +242,21 @@ void transfer_peer_lost(struct transfer *transfer, uint32_t node)
 
 	if (out->active)
 		stop_sending(transfer, out, "connection lost");
+}
+
+void transfer_withdraw(struct transfer *transfer)
+{
+	if (transfer->newest_fd < 0)
+		return;
+	log_notice("snapshot: storaged has given up %ju; it is no longer sent",
+		   (uintmax_t)transfer->newest.at.index);
+	close(transfer->newest_fd);
+	transfer->newest_fd = -1;
+	for (uint32_t i = 0; i < ROSTER_NODES_MAX; i++) {
+		if (transfer->out[i].active)
+			stop_sending(transfer, &transfer->out[i],
+				     "storaged has given it up");
+	}
 }
 
 bool transfer_progress(const struct transfer *transfer, uint32_t node,

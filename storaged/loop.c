@@ -47,6 +47,9 @@ static enum rfs_err open_disk(struct storaged *s)
 	err = snapshots_open(path, &s->snapshots);
 	if (err != RFS_ERR_OK)
 		return err;
+	err = rebuild_resume(base, s->snapshots);
+	if (err != RFS_ERR_OK)
+		return err;
 	err = state_open(base, s->config.storage.map_bytes, s->packs,
 			 s->snapshots, &wiring_state, s, &s->state);
 	if (err != RFS_ERR_OK)

@@ -98,6 +98,7 @@ static bool make_log(struct storaged *s)
 	});
 	if (!s->state_scrub)
 		return false;
+	s->rebuild = (struct rebuild){&s->rt, s->config.data_dir};
 	s->restore = (struct restore_deps){
 		.rt = &s->rt,
 		.pool = s->pool,

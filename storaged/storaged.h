@@ -21,6 +21,7 @@
 #include "storaged/counters.h"
 #include "storaged/data/readchunk.h"
 #include "storaged/enroll/inviting.h"
+#include "storaged/log/rebuild.h"
 #include "storaged/log/restore.h"
 #include "storaged/log/throttle.h"
 #include "storaged/auth/member_feed.h"
@@ -81,6 +82,7 @@ struct storaged {
 	struct checkpoint *checkpoint;
 	struct state_scrub *state_scrub;
 	struct restore_deps restore;
+	struct rebuild rebuild;
 
 	struct reports *reports;
 	struct cluster *cluster;

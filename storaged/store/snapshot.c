@@ -200,6 +200,20 @@ void snapshots_discard_copy(struct snapshots *snapshots)
 	unlinkat(snapshots->dir_fd, COPY_NAME, 0);
 }
 
+enum rfs_err snapshots_remove_all(struct snapshots *snapshots)
+{
+	struct name names[LIST_MAX];
+	size_t count;
+	int result = 0;
+
+	while (result == 0 && (count = list(snapshots, names)) > 0)
+		result = unlinkat(snapshots->dir_fd, names[count - 1].text, 0);
+	if (result == 0 && fsync(snapshots->dir_fd) == 0)
+		return RFS_ERR_OK;
+	log_errno("snapshot: remove all in %s", snapshots->dir);
+	return RFS_ERR_IO;
+}
+
 static enum rfs_err publish(struct snapshots *snapshots, const char *from,
 			    const struct snapshot_meta *meta)
 {

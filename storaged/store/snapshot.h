@@ -48,6 +48,9 @@ RFS_MUST_USE enum rfs_err snapshots_publish(struct snapshots *snapshots,
 /* Remove the file of snapshots_copy() without publishing it. */
 void snapshots_discard_copy(struct snapshots *snapshots);
 
+/* Remove every snapshot, durably. IO (logged). */
+RFS_MUST_USE enum rfs_err snapshots_remove_all(struct snapshots *snapshots);
+
 /* Take in a file that came from elsewhere: copied, verified against meta,
  * published. CORRUPT: not what meta says. fd is borrowed. */
 RFS_MUST_USE enum rfs_err snapshots_receive(struct snapshots *snapshots, int fd,

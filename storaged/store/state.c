@@ -271,6 +271,10 @@ static enum rfs_err open_or_start_over(struct state *state)
 			   state->deaths < STATE_DEATHS_MAX
 				   ? "before this boot"
 				   : "many times in a row");
+	} else if (faccessat(state->dir_fd, "mark", F_OK, 0) == 0) {
+		/* The environment was set aside. The mark has the count. */
+		(void)mark_allows(state);
+		state->rebuilds++;
 	}
 	return start_over(state);
 }
