@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "storaged/store/chunkfile.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/replace.h"
 
@@ -23,6 +24,8 @@
 #define PATH_BYTES   256
 #define PACK_SUFFIX  ".pack"
 #define CHUNK_SUFFIX ".chunk"
+/* The fields of a chunk file's head, and the sum of its first block. */
+#define HEAD_USED_BYTES 68
 
 struct synced {
 	struct table_link link;
@@ -177,13 +180,41 @@ static void choose_file(void *ctx, const FTSENT *entry)
 			 entry->fts_path);
 }
 
+static void change_byte(int fd, off_t at)
+{
+	uint8_t byte;
+
+	CHECK(pread(fd, &byte, 1, at) == 1);
+	byte++;
+	CHECK(pwrite(fd, &byte, 1, at) == 1);
+}
+
+static void damage_chunk_file(struct world *world, int fd, off_t last)
+{
+	const int64_t kind = world_between(world, 0, 5);
+
+	if (kind == 0)
+		CHECK(ftruncate(fd, 0) == 0);
+	else if (kind == 1)
+		CHECK(ftruncate(fd, world_between(world, 0, last)) == 0);
+	else if (kind == 2)
+		change_byte(fd, world_between(world, 0, HEAD_USED_BYTES - 1) %
+					(last + 1));
+	else
+		change_byte(fd,
+			    last - world_between(
+					   world, 0,
+					   last > CHUNKFILE_HEAD_BYTES
+						   ? last - CHUNKFILE_HEAD_BYTES
+						   : 0));
+}
+
 bool volume_damage_chunk(struct volume *volume, struct world *world)
 {
 	const bool packed = world_chance(world, 0.5);
 	struct striking rot = {.volume = volume,
 			       .world = world,
 			       .suffix = packed ? PACK_SUFFIX : CHUNK_SUFFIX};
-	uint8_t byte;
 
 	walk(volume->path, choose_file, &rot);
 	if (rot.seen == 0)
@@ -192,12 +223,13 @@ bool volume_damage_chunk(struct volume *volume, struct world *world)
 
 	CHECK(fd >= 0);
 	const off_t last = lseek(fd, 0, SEEK_END) - 1;
-	/* The newest records of a pack are most likely in use. */
-	const off_t at = last - world_exponential(world, 2 * KIB) % (last + 1);
 
-	CHECK(pread(fd, &byte, 1, at) == 1);
-	byte++;
-	CHECK(pwrite(fd, &byte, 1, at) == 1);
+	/* The newest records of a pack are most likely in use. */
+	if (packed)
+		change_byte(fd, last - world_exponential(world, 2 * KIB) %
+						(last + 1));
+	else
+		damage_chunk_file(world, fd, last);
 	close(fd);
 	volume->damaged_ns = world->now_ns;
 	return true;

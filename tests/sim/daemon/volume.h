@@ -35,7 +35,8 @@ void volume_remove_scratch(const char *path);
 void volume_cut_power(struct volume *volume, struct world *world);
 void volume_wipe(struct volume *volume, struct world *world);
 
-/* Change one byte in one chunk file or pack. False: there is none. */
+/* Change one byte of a pack, or damage a chunk file: in its head, in any block,
+ * or by cutting it short or to nothing. False: there is no such file. */
 bool volume_damage_chunk(struct volume *volume, struct world *world);
 
 #endif
