@@ -137,10 +137,11 @@ static void report(struct batch *batch, uint64_t number,
 		       (unsigned long long)before->digest,
 		       (unsigned long long)scratch->digest);
 	printf("replay: raftfs-sim --seed %llu --seeds 1 --nodes %u --scenario "
-	       "%s --minutes %g --verbose\n",
+	       "%s --minutes %g --verbose%s\n",
 	       (unsigned long long)options.seed, options.node_count,
 	       batch_scenario_names[options.scenario],
-	       (double)options.duration_ns / 60e9);
+	       (double)options.duration_ns / 60e9,
+	       options.decays_objects ? " --decay-objects" : "");
 }
 
 static void reap(struct batch *batch, struct sim_result *scratch)
@@ -188,6 +189,8 @@ static void run_all(struct batch *batch, struct sim_result *scratch)
 /* The scenario `objects` is not among the mixed seeds. */
 static bool is_due_of_objects(const struct batch *batch, uint32_t row)
 {
+	if (row == COVER_OBJECTS_DECAYED && !batch->options.decays_objects)
+		return false;
 	return batch->scenario == SCENARIO_OBJECTS && batch->started >= 10 &&
 	       row >= COVER_OBJECT_CHUNKS && row <= COVER_CHUNKS_EVICTED;
 }

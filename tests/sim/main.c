@@ -15,7 +15,7 @@ static const char usage_text[] =
 	"                  [--scenario NAME] [--jobs J] [--verbose] [--tail "
 	"N]\n"
 	"                  [--skip CHECKS] [--trace FILE] [--stop]\n"
-	"                  [--soak MINUTES]\n"
+	"                  [--soak MINUTES] [--decay-objects]\n"
 	"scenarios: mixed calm idle crashes partitions clocks disks changes "
 	"hostile beyond-rho figure-8 forget founders timeline\n"
 	"with the real storaged: files locks delegations leases\n"
@@ -83,6 +83,7 @@ static void parse(struct batch *batch, int argc, char **argv)
 		{"stop", no_argument, NULL, 'o'},
 		{"tail", required_argument, NULL, 'l'},
 		{"skip", required_argument, NULL, 'x'},
+		{"decay-objects", no_argument, NULL, 'd'},
 		{"help", no_argument, NULL, 'h'},
 		{0},
 	};
@@ -117,6 +118,9 @@ static void parse(struct batch *batch, int argc, char **argv)
 			break;
 		case 'a':
 			soak(batch, parse_minutes(optarg));
+			break;
+		case 'd':
+			batch->options.decays_objects = true;
 			break;
 		case 'o':
 			batch->stop = true;

@@ -76,6 +76,7 @@ struct sim_options {
 	enum sim_scenario scenario;
 	const char *skip; /* names of checks left out, or NULL */
 	const char *record; /* file for the trace (record.h), or NULL */
+	bool decays_objects; /* see daemon/objectstore.h */
 	bool live;	  /* print the story as it happens */
 	bool tracing;	  /* keep the story for the report */
 	uint32_t tail;	  /* story lines a report shows */

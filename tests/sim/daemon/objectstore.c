@@ -13,12 +13,17 @@
 #include "tests/sim/daemon/replace.h"
 #include "tests/sim/daemon/task.h"
 
-#define PAGE_NAMES 4u
+#define PAGE_NAMES   4u
+#define DECAY_CHANCE 0.1
+#define QUOTA_CHANCE 0.01
+
+enum decay { DECAY_NONE, DECAY_VANISHED, DECAY_GARBLED, DECAY_UNREADABLE };
 
 struct object {
 	struct object *next;
 	char name[OBJECT_NAME_BYTES];
-	struct bytes content;
+	struct bytes content; /* as it was put */
+	enum decay decay;
 };
 
 enum call_kind { CALL_PUT, CALL_GET, CALL_DELETE, CALL_LIST };
@@ -41,7 +46,7 @@ struct call {
 static struct {
 	struct object *objects;
 	struct call *calls;
-	int64_t away_until_ns;
+	int64_t away_until_ns, full_until_ns;
 	void (*deleting)(void *ctx, const char *name);
 	void *deleting_ctx;
 } store;
@@ -64,12 +69,43 @@ static struct object **link_to(const char *name)
 	return link;
 }
 
-struct bytes objectstore_find(const char *name)
+static const struct object *find(const char *name)
 {
 	const struct object *object = *link_to(name);
 
-	return object && strcmp(object->name, name) == 0 ? object->content
-							 : (struct bytes){0};
+	return object && strcmp(object->name, name) == 0 ? object : NULL;
+}
+
+struct bytes objectstore_find(const char *name)
+{
+	const struct object *object = find(name);
+
+	return object ? object->content : (struct bytes){0};
+}
+
+bool objectstore_is_sound(const char *name)
+{
+	const struct object *object = find(name);
+
+	return object && object->decay == DECAY_NONE;
+}
+
+/* An object decays before its first read. Later it may be the only copy, and no
+ * rule could save its chunks. */
+static enum decay draw_decay(struct world *world, const char *name)
+{
+	if (!world->options.decays_objects || !world->faults_on ||
+	    !world_chance(world, DECAY_CHANCE))
+		return DECAY_NONE;
+	const enum decay decay = (enum decay)world_between(
+		world, DECAY_VANISHED, DECAY_UNREADABLE);
+
+	world_cover(world, COVER_OBJECTS_DECAYED);
+	world_trace(world, 0, "object %s %s", name,
+		    decay == DECAY_VANISHED  ? "vanishes"
+		    : decay == DECAY_GARBLED ? "has wrong bytes"
+					     : "fails for good");
+	return decay;
 }
 
 void objectstore_on_delete(void (*call)(void *ctx, const char *name), void *ctx)
@@ -94,6 +130,7 @@ static void take_effect(void *ctx)
 		CHECK(object);
 		*object = (struct object){.next = *link, .content = call->data};
 		memcpy(object->name, call->name, sizeof(object->name));
+		object->decay = draw_decay(call->task->world, call->name);
 		*link = object;
 	} else if (call->kind == CALL_PUT &&
 		   (old.bytes != call->data.bytes ||
@@ -112,16 +149,52 @@ static void answer_list(const struct call *call, enum rfs_err err)
 	     !err && o && count <= PAGE_NAMES &&
 	     strncmp(o->name, call->name, strlen(call->name)) == 0;
 	     o = o->next)
-		if (strcmp(o->name, call->after) > 0)
+		if (o->decay != DECAY_VANISHED &&
+		    strcmp(o->name, call->after) > 0)
 			names[count++] = o->name;
 	call->listed(call->ctx, err, names, count - (count > PAGE_NAMES),
 		     count > PAGE_NAMES);
 }
 
+static void answer_garbled(const struct call *call, struct bytes range)
+{
+	uint8_t *wrong = malloc(range.bytes);
+
+	CHECK(wrong);
+	for (size_t i = 0; i < range.bytes; i++)
+		wrong[i] = range.data[i] ^ 1;
+	call->done(call->ctx, RFS_ERR_OK,
+		   (struct loan){.data = {wrong, range.bytes}});
+	free(wrong);
+}
+
+static void answer_get(const struct call *call)
+{
+	const struct object *object = find(call->name);
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (!object || object->decay == DECAY_VANISHED)
+		err = RFS_ERR_NOENT;
+	else if (object->decay == DECAY_UNREADABLE)
+		err = RFS_ERR_CLOSED;
+	else if (call->offset + call->data.bytes > object->content.bytes)
+		err = RFS_ERR_CORRUPT;
+	if (err != RFS_ERR_OK) {
+		call->done(call->ctx, err, (struct loan){0});
+		return;
+	}
+	const struct bytes range = {object->content.data + call->offset,
+				    call->data.bytes};
+
+	if (object->decay == DECAY_GARBLED)
+		answer_garbled(call, range);
+	else
+		call->done(call->ctx, RFS_ERR_OK, (struct loan){.data = range});
+}
+
 static void answer(void *ctx)
 {
 	struct call *call = ctx;
-	const struct bytes content = objectstore_find(call->name);
 	const enum rfs_err err = call->fails ? RFS_ERR_CLOSED : RFS_ERR_OK;
 	const struct loan none = {0};
 
@@ -133,14 +206,19 @@ static void answer(void *ctx)
 		answer_list(call, err);
 	else if (err || call->kind != CALL_GET)
 		call->done(call->ctx, err, none);
-	else if (!content.data)
-		call->done(call->ctx, RFS_ERR_NOENT, none);
-	else if (call->offset + call->data.bytes > content.bytes)
-		call->done(call->ctx, RFS_ERR_CORRUPT, none);
 	else
-		call->done(call->ctx, RFS_ERR_OK,
-			   (struct loan){.data = {content.data + call->offset,
-						  call->data.bytes}});
+		answer_get(call);
+}
+
+/* A bucket at its quota refuses each PUT, and serves all other requests. */
+static bool exceeds_quota(struct world *world, const struct call *call)
+{
+	if (!world->faults_on || call->kind != CALL_PUT)
+		return false;
+	if (world_chance(world, QUOTA_CHANCE))
+		store.full_until_ns = world->now_ns +
+				      world_between(world, 2, 15) * NS_PER_SEC;
+	return world->now_ns < store.full_until_ns;
 }
 
 static void begin(struct bucket *bucket, const char *name, struct call model)
@@ -164,11 +242,15 @@ static void begin(struct bucket *bucket, const char *name, struct call model)
 			world->now_ns + world_between(world, 1, 8) * NS_PER_SEC;
 	call->fails = faults && (world->now_ns < store.away_until_ns ||
 				 world_chance(world, 0.05));
-	if (!call->fails)
+	if (exceeds_quota(world, call)) {
+		world_cover(world, COVER_OBJECTS_REFUSED);
+		call->fails = true;
+	} else if (!call->fails) {
 		task_post_outside(world, way_ns, take_effect, call);
-	else if (world_chance(world, 0.5))
+	} else if (world_chance(world, 0.5)) {
 		task_post_outside(world, world_exponential(world, NS_PER_SEC),
 				  take_effect, call);
+	}
 	task_post(task, way_ns + 1 + world_exponential(world, mean_ns), answer,
 		  call);
 }

@@ -1,17 +1,25 @@
 /* An object store in the place of storaged/bucket/bucket.h.
  *
  * While faults are on it is slow, is away for some seconds, and fails requests
- * that took effect or will do so a little later. It loses nothing.
+ * that took effect or will do so a little later. At times it is at its quota.
+ * With --decay-objects, some new objects vanish, have wrong bytes, or fail for
+ * good while the others work.
  *
  *  object-immutable  no name is put twice with different content
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_OBJECTSTORE_H
 #define RAFTFS_TESTS_SIM_DAEMON_OBJECTSTORE_H
 
+#include <stdbool.h>
+
 #include "common/bytes.h"
 
-/* data is NULL if there is no such object. Valid until the next event. */
+/* The bytes that were put, even if they have decayed. data is NULL if there is
+ * no such object. Valid until the next event. */
 struct bytes objectstore_find(const char *name);
+
+/* Does the object exist, and can a GET return the bytes that were put? */
+bool objectstore_is_sound(const char *name);
 
 /* Call before each deletion that takes effect. */
 void objectstore_on_delete(void (*call)(void *ctx, const char *name),

@@ -17,6 +17,8 @@
 	X(OBJECT_CHUNKS, "chunks found in the object store", false)            \
 	X(OBJECTS_ABANDONED, "uploads of objects abandoned", false)            \
 	X(OBJECTS_DELETED, "deletions of objects checked", false)              \
+	X(OBJECTS_REFUSED, "uploads refused at the quota", false)              \
+	X(OBJECTS_DECAYED, "objects that decayed", false)                      \
 	X(CHUNKS_EVICTED, "evictions of chunks checked", false)                \
 	X(CHUNKS_UPLOADED, "uploaded chunks found on a majority", true)        \
 	X(CHUNKS_DELETED, "deletions of chunks checked", true)

@@ -27,6 +27,7 @@ struct chunk {
 	uint32_t listers;     /* and of those that have any copy */
 	bool is_new;
 	bool is_stored; /* in the object store */
+	bool had_sound_object;
 	uint8_t sha256[HASH_BYTES];
 };
 
@@ -160,7 +161,10 @@ static void check_place(struct fschunks *chunks, struct kv *kv, uint64_t chunk)
 			      "%s does not have chunk %016" PRIx64, name,
 			      chunk);
 	world_cover(world, COVER_OBJECT_CHUNKS);
-	find(chunks, chunk)->is_stored = true;
+	struct chunk *stored = find(chunks, chunk);
+
+	stored->is_stored = true;
+	stored->had_sound_object |= objectstore_is_sound(name);
 }
 
 void fschunks_note_uploads(struct fschunks *all, struct kv *kv,
@@ -255,6 +259,11 @@ static void check_deletion(struct world *world, uint32_t node,
 
 	if (chunk->is_stored) {
 		world_cover(world, COVER_CHUNKS_EVICTED);
+		if (!chunk->freed_index && !chunk->had_sound_object)
+			world_violate(world, node + 1, "object-evidence",
+				      "chunk %016" PRIx64
+				      " is evicted, and its object has decayed",
+				      chunk->id);
 		return;
 	}
 	world_cover(world, COVER_CHUNKS_DELETED);

@@ -5,6 +5,8 @@
  *               place that the log records, until it is emptied
  *  object-early O4: no object is deleted that a kept checkpoint needs, unless
  *               the store is being emptied
+ *  object-evidence
+ *               no node evicts a chunk in use that never had a sound object
  */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSOBJECTS_H
 #define RAFTFS_TESTS_SIM_FILES_FSOBJECTS_H
