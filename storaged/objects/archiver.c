@@ -58,6 +58,9 @@ struct archiver {
 	uint64_t low_bytes;
 	int64_t low_raw_ns;
 	uint64_t wanted_index; /* COPYING */
+	/* The stamp of the last entry, and when a tick first saw it. */
+	int64_t seen_ts_ns;
+	int64_t seen_raw_ns;
 	struct upload upload;
 };
 
@@ -416,6 +419,34 @@ struct standing {
 	uint64_t backlog_bytes;
 };
 
+static void note_last_stamp(struct archiver *archiver)
+{
+	struct state *state = archiver->deps.objects->state;
+	struct query_state last;
+	struct kv kv;
+
+	if (state_begin_read(state, &kv) != RFS_ERR_OK)
+		return;
+	if (query_state(&kv, &last) == RFS_ERR_OK &&
+	    last.ts_ns != archiver->seen_ts_ns) {
+		archiver->seen_ts_ns = last.ts_ns;
+		archiver->seen_raw_ns = clock_raw_ns();
+	}
+	state_end_read(state, &kv);
+}
+
+/* Only the leader knows the log's time between entries. A follower adds the
+ * time since it saw the last one, which gives a lower bound. */
+static int64_t log_now_ns(const struct archiver *archiver, int64_t last_ts_ns)
+{
+	const int64_t idle_ns = last_ts_ns == archiver->seen_ts_ns
+					? clock_raw_ns() - archiver->seen_raw_ns
+					: 0;
+
+	return runtime_log_now_ns(archiver->deps.objects->rt,
+				  last_ts_ns + idle_ns);
+}
+
 static bool look(const struct archiver *archiver, const struct catalog *catalog,
 		 struct standing *standing)
 {
@@ -437,8 +468,7 @@ static bool look(const struct archiver *archiver, const struct catalog *catalog,
 		return false;
 	*standing = (struct standing){
 		.newest_id = newest.id,
-		.age_ns = runtime_log_now_ns(objects->rt, state.ts_ns) -
-			  newest.ts_ns,
+		.age_ns = log_now_ns(archiver, state.ts_ns) - newest.ts_ns,
 		.backlog_bytes = state.chunk_bytes - catalog->stored_bytes,
 	};
 	return true;
@@ -478,7 +508,10 @@ void archiver_tick(struct archiver *archiver)
 	const struct archiver_deps *deps = &archiver->deps;
 	struct catalog catalog;
 
-	if (archiver->has_stopped || archiver->phase == UPLOADING)
+	if (archiver->has_stopped)
+		return;
+	note_last_stamp(archiver);
+	if (archiver->phase == UPLOADING)
 		return;
 	if (!store_probe_leads(deps->objects->store_probe, &catalog) ||
 	    catalog.mode != CATALOG_ON) {

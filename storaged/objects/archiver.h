@@ -36,7 +36,7 @@ void archiver_tick(struct archiver *archiver);
 void archiver_want(struct archiver *archiver);
 
 /* Of the newest stored checkpoint of the present generation; -1: there is none.
- * Any node knows it. */
+ * A follower that has applied no entry since its start gives too low an age. */
 int64_t archiver_age_ns(const struct archiver *archiver);
 
 #endif
