@@ -34,6 +34,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_DELEGATIONS] = "delegations",
 	[SCENARIO_LEASES] = "leases",
 	[SCENARIO_OBJECTS] = "objects",
+	[SCENARIO_COPIES] = "copies",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)
@@ -195,6 +196,12 @@ static bool is_due_of_objects(const struct batch *batch, uint32_t row)
 	       row >= COVER_OBJECT_CHUNKS && row <= COVER_CHUNKS_EVICTED;
 }
 
+/* Nor is `copies`. */
+static bool is_due_of_copies(const struct batch *batch, uint32_t row)
+{
+	return batch->scenario == SCENARIO_COPIES && row == COVER_COPIES_DECAYED;
+}
+
 /* Essential rows must have happened at least once in a set of mixed seeds
  * large enough to expect them. */
 static bool sum_up(const struct batch *batch)
@@ -218,7 +225,8 @@ static bool sum_up(const struct batch *batch)
 		printf("covered %12llu  %s\n", (unsigned long long)total,
 		       rows[row].text);
 		if (total == 0 && ((rows[row].essential && demanding) ||
-				   is_due_of_objects(batch, row))) {
+				   is_due_of_objects(batch, row) ||
+				   is_due_of_copies(batch, row))) {
 			printf("never exercised: %s\n", rows[row].text);
 			complete = false;
 		}

@@ -108,6 +108,7 @@ struct striking {
 	struct volume *volume;
 	struct world *world;
 	const char *suffix; /* of the files to choose from */
+	const char *name;   /* or of the one file to find */
 	uint32_t seen;
 	char chosen[PATH_BYTES];
 };
@@ -233,6 +234,30 @@ bool volume_damage_chunk(struct volume *volume, struct world *world)
 	close(fd);
 	volume->damaged_ns = world->now_ns;
 	return true;
+}
+
+static void choose_named(void *ctx, const FTSENT *entry)
+{
+	struct striking *rot = ctx;
+
+	if (entry->fts_level > 1 && strcmp(entry->fts_name, rot->name) == 0)
+		snprintf(rot->chosen, sizeof(rot->chosen), "%s",
+			 entry->fts_path);
+}
+
+void volume_damage_copy(struct volume *volume, struct world *world, uint64_t id)
+{
+	char name[PATH_BYTES];
+	struct striking rot = {.name = name};
+
+	snprintf(name, sizeof(name), "%016" PRIx64 CHUNK_SUFFIX, id);
+	walk(volume->path, choose_named, &rot);
+	const int fd = open(rot.chosen, O_RDWR | O_CLOEXEC);
+
+	CHECK(fd >= 0);
+	damage_chunk_file(world, fd, lseek(fd, 0, SEEK_END) - 1);
+	close(fd);
+	volume->damaged_ns = world->now_ns;
 }
 
 /* --- for the product --- */

@@ -39,4 +39,9 @@ void volume_wipe(struct volume *volume, struct world *world);
  * or by cutting it short or to nothing. False: there is no such file. */
 bool volume_damage_chunk(struct volume *volume, struct world *world);
 
+/* Damage the file of this chunk in one of those ways. The file must be sound.
+ */
+void volume_damage_copy(struct volume *volume, struct world *world,
+			uint64_t id);
+
 #endif

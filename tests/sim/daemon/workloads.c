@@ -33,7 +33,8 @@ static const struct workload *const leases[WORKLOADS_MAX + 1] = {
 
 const struct workload *const *workloads_of(enum sim_scenario scenario)
 {
-	if (scenario == SCENARIO_FILES || scenario == SCENARIO_OBJECTS)
+	if (scenario == SCENARIO_FILES || scenario == SCENARIO_OBJECTS ||
+	    scenario == SCENARIO_COPIES)
 		return files;
 	if (scenario == SCENARIO_LOCKS)
 		return locks;

@@ -20,6 +20,7 @@
 	X(OBJECTS_REFUSED, "uploads refused at the quota", false)              \
 	X(OBJECTS_DECAYED, "objects that decayed", false)                      \
 	X(CHUNKS_EVICTED, "evictions of chunks checked", false)                \
+	X(COPIES_DECAYED, "copies that decayed beside a sound one", false)     \
 	X(CHUNKS_UPLOADED, "uploaded chunks found on a majority", true)        \
 	X(CHUNKS_DELETED, "deletions of chunks checked", true)
 

@@ -14,6 +14,7 @@
 #include "storaged/core/record/chunkmap.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/store/hash.h"
+#include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/objectstore.h"
 #include "tests/sim/daemon/port.h"
 #include "tests/sim/node.h"
@@ -329,6 +330,42 @@ void fschunks_inspect(struct fschunks *chunks)
 	}
 	chunks->count = kept;
 	chunks->was_emptied = false;
+}
+
+/* The unlucky node may lose its disk at any time, so its copy does not count.
+ */
+static bool has_safe_copy_beside(struct fschunks *chunks, uint32_t victim,
+				 const struct chunk *chunk)
+{
+	const struct world *world = chunks->world;
+
+	for (uint32_t node = 0; node < world->node_count; node++)
+		if (node != victim &&
+		    &world->nodes[node] != world->daemons->unlucky &&
+		    has_valid_copy(chunks, node, chunk))
+			return true;
+	return false;
+}
+
+void fschunks_decay(struct fschunks *chunks)
+{
+	struct world *world = chunks->world;
+	const uint32_t node =
+		(uint32_t)world_between(world, 0, world->node_count - 1);
+	const struct chunk *chosen = NULL;
+	uint32_t seen = 0;
+
+	for (uint32_t i = 0; i < chunks->count; i++)
+		if (needs_majority(&chunks->list[i]) &&
+		    world_between(world, 0, seen++) == 0)
+			chosen = &chunks->list[i];
+	if (!chosen || !has_valid_copy(chunks, node, chosen) ||
+	    !has_safe_copy_beside(chunks, node, chosen))
+		return;
+	volume_damage_copy(&world->daemons->nodes[node].volume, world,
+			   chosen->id);
+	world_cover(world, COVER_COPIES_DECAYED);
+	world_trace(world, node + 1, "chunk %016" PRIx64 " decays", chosen->id);
 }
 
 /* --- the end --- */

@@ -40,6 +40,10 @@ void fschunks_check_new(struct fschunks *chunks);
 /* Check all chunks. */
 void fschunks_inspect(struct fschunks *chunks);
 
+/* Perhaps damage one chunk file in use, on any node. Another node keeps a sound
+ * copy. */
+void fschunks_decay(struct fschunks *chunks);
+
 /* Did the last inspection find a copy of each chunk in use on each node? With
  * is_due, anything else is a violation. The copy need not be valid: only a read
  * finds that out. */

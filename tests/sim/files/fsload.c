@@ -219,6 +219,8 @@ static void inspect(struct world *world, void *ctx)
 		return;
 	load->inspected_ns = world->now_ns;
 	fsorder_present(load->order);
+	if (world->options.scenario == SCENARIO_COPIES && world->faults_on)
+		fschunks_decay(load->chunks);
 	fschunks_inspect(load->chunks);
 }
 
