@@ -63,6 +63,11 @@ static void fill_peer(const struct loop *loop,
 	peer->release = (char *)peers_release(loop->peers, view->id);
 	peer->learner = !view->voter;
 	peer->reads = view->reads;
+	if (view->went_back.acknowledged_index == 0)
+		return;
+	peer->went_back_from = view->went_back.acknowledged_index;
+	peer->went_back_to = view->went_back.held_index;
+	peer->went_back_age_ns = clock_raw_ns() - view->went_back.raw_ns;
 }
 
 static void fill_links(const struct loop *loop, struct status *status)
@@ -124,6 +129,30 @@ static const char *founding_text(const struct loop *loop,
 	return view->founding.phase == RAFT_FOUNDED ? "" : "waits";
 }
 
+/* Measured now, so that a fault does not outlast its cause. */
+static struct lag present_lag(const struct loop *loop,
+			      const struct raft_view *view)
+{
+	const struct lag_facts facts = storage_lag_facts(loop->storage);
+	struct lag lag = loop->lag;
+
+	lag_note(&lag, view, &facts, clock_raw_ns());
+	return lag;
+}
+
+static void fill_dropped(const struct loop *loop,
+			 DistributedFs__RaftStatus *raft)
+{
+	const struct dropped *dropped = &loop->dropped;
+	const int64_t age_ns = clock_wall_ns() - dropped->wall_ns;
+
+	if (dropped->index == 0)
+		return;
+	raft->dropped_index = dropped->index;
+	raft->dropped_age_ns = age_ns > 0 ? age_ns : 0;
+	raft->dropped_by = name_of(loop, dropped->leader);
+}
+
 static void fill(const struct loop *loop, struct status *status)
 {
 	DistributedFs__RaftStatus *raft = &status->raft;
@@ -171,7 +200,7 @@ static void fill(const struct loop *loop, struct status *status)
 	raft->loop_stall_max_ns = loop->stall.max_ns;
 	raft->loop_stalls_long = loop->stall.long_count;
 	raft->loop_hurried = guard_count(loop->guard);
-	raft->repairs = view.counters.repairs;
+	raft->repairs = loop->log_given_up ? 0 : view.counters.repairs;
 	raft->scrubs = scrub_counters(loop->scrub)->passes;
 	raft->scrub_bad = scrub_counters(loop->scrub)->bad;
 	raft->scrub_mended = scrub_counters(loop->scrub)->mended;
@@ -182,12 +211,19 @@ static void fill(const struct loop *loop, struct status *status)
 		raft->lost_to = view.floor.index;
 	}
 	fill_disk(loop, raft);
+	fill_dropped(loop, raft);
+
+	const struct lag lag = present_lag(loop, &view);
+
+	raft->lag_ns = lag.applied.lag_ns;
+	raft->unread_ns = lag.unread_ns;
 	for (uint32_t i = 0; i < view.peer_count; i++) {
 		if (!view.peers[i].member ||
 		    view.peers[i].id == config_self(loop->config)->id)
 			continue;
 		status->peers[raft->n_peers] = &status->peer[i];
 		fill_peer(loop, &view.peers[i], &status->peer[i]);
+		status->peer[i].lag_ns = lag.peers[i].lag_ns;
 		raft->n_peers++;
 	}
 	raft->peers = status->peers;

@@ -52,6 +52,7 @@ static void convert_append(const struct raft_message *m,
 	CHECK(m->append.count <= RAFT_ENTRIES_MAX);
 	to->previous_index = m->append.previous_index;
 	to->previous_term = m->append.previous_term;
+	to->previous_ts_ns = m->append.previous_ts_ns;
 	to->commit_index = m->append.commit_index;
 	to->round = m->append.round;
 	to->rank = m->append.rank;
@@ -172,6 +173,7 @@ static enum rfs_err parse_append(const DistributedFs__RaftMessage *in,
 		return RFS_ERR_INVALID;
 	m->append.previous_index = in->previous_index;
 	m->append.previous_term = in->previous_term;
+	m->append.previous_ts_ns = in->previous_ts_ns;
 	m->append.commit_index = in->commit_index;
 	m->append.round = in->round;
 	m->append.rank = in->rank;

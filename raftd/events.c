@@ -257,6 +257,13 @@ static void on_behind(void *ctx, uint64_t index)
 	transfer_behind(loop->transfer, index, raft_log_first(loop->raft));
 }
 
+static void on_contradicted(void *ctx, uint64_t index)
+{
+	struct loop *loop = ctx;
+
+	dropped_note(loop->dir, &loop->dropped, index, loop->view.leader);
+}
+
 static void on_storage_relay(void *ctx, DistributedFs__Relay *relay)
 {
 	struct loop *loop = ctx;
@@ -273,6 +280,7 @@ const struct storage_events events_of_storage = {
 	.no_snapshot = on_no_snapshot,
 	.restore_done = on_restore_done,
 	.behind = on_behind,
+	.contradicted = on_contradicted,
 	.filling = on_filling,
 	.needed = on_needed,
 	.time_point = on_time_point,

@@ -114,9 +114,11 @@ static void check_condition(struct ev_loop *ev, ev_timer *timer, int revents)
 		.applied_index = storage_applied(loop->storage),
 		.asked_raw_ns = storage_asked_raw_ns(loop->storage),
 	};
+	const struct lag_facts progress = storage_lag_facts(loop->storage);
 
 	(void)ev;
 	(void)revents;
+	lag_note(&loop->lag, &loop->view, &progress, now_ns);
 	questions_expire(&loop->questions, now_ns);
 	rescue_look(loop, now_ns);
 	event.unfit = condition_note(&loop->condition, &facts, now_ns);
@@ -215,6 +217,8 @@ static enum rfs_err make_parts(struct loop *loop, const struct node_key *key)
 	    loop->logpage == NULL || loop->storage == NULL ||
 	    loop->reports == NULL)
 		return RFS_ERR_NOMEM;
+	snprintf(loop->dir, sizeof(loop->dir), "%s/raftd", config->data_dir);
+	dropped_load(loop->dir, &loop->dropped);
 	err = restart_from_disk(loop, events_persisted, &noted);
 	if (err != RFS_ERR_OK)
 		return err;

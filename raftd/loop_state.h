@@ -14,7 +14,9 @@
 #include "raftd/compaction.h"
 #include "raftd/condition.h"
 #include "raftd/core/raft.h"
+#include "raftd/dropped.h"
 #include "raftd/guard.h"
+#include "raftd/lag.h"
 #include "raftd/logpage.h"
 #include "raftd/memofile.h"
 #include "raftd/pages.h"
@@ -31,6 +33,7 @@ struct loop {
 	struct ev_loop *ev;
 	const struct config *config;
 	uint64_t incarnation;
+	char dir[CONFIG_PATH_MAX + 16]; /* raftd's own, in data_dir */
 
 	struct raft *raft;
 	struct raft_view view; /* after the last step */
@@ -74,6 +77,9 @@ struct loop {
 	struct condition condition;
 	uint32_t unfit; /* RAFT_UNFIT_HOST bits that the raft was last told */
 	uint32_t condition_checks;
+	struct lag lag;
+	struct dropped dropped;
+	bool log_given_up; /* before this start; so its floor is no damage */
 
 	/* Watchers. */
 	ev_io deadline; /* a timerfd */

@@ -76,11 +76,29 @@ static void report_lease(const struct loop *loop, const struct raft_view *was)
 	log_notice("leases: %s", why.setting);
 }
 
+static void report_going_back(const struct loop *loop,
+			      const struct raft_view *was)
+{
+	for (uint32_t i = 0; i < loop->view.peer_count; i++) {
+		const struct raft_peer_view *peer = &loop->view.peers[i];
+
+		if (peer->id == was->peers[i].id &&
+		    peer->went_back.raw_ns != was->peers[i].went_back.raw_ns)
+			log_warn("%s went back: it had acknowledged entry "
+				 "%" PRIu64 ", and holds %" PRIu64
+				 " at most; sending the entries again",
+				 roster_name(&loop->changes.roster, peer->id),
+				 peer->went_back.acknowledged_index,
+				 peer->went_back.held_index);
+	}
+}
+
 void report_changes(const struct loop *loop, const struct raft_view *was)
 {
 	report_role_change(loop, was);
 	report_hand_over(loop, was);
 	report_lease(loop, was);
+	report_going_back(loop, was);
 }
 
 void report_status(const struct loop *loop, char *text, size_t bytes)

@@ -114,6 +114,11 @@ static enum rfs_err open_files(struct loop *loop, struct restart *restart)
 	err = hardstate_open(path, &loop->hardstate_file, &loop->hardstate);
 	if (err != RFS_ERR_OK)
 		return err;
+	loop->log_given_up = dropped_has_given_up(&loop->hardstate);
+	if (loop->log_given_up)
+		err = dropped_remove_log(restart->dir);
+	if (err != RFS_ERR_OK)
+		return err;
 	snprintf(path, sizeof(path), "%s/snapshot.meta", restart->dir);
 	err = snapfile_load_meta(path, &restart->noted);
 	if (err != RFS_ERR_OK && err != RFS_ERR_NOENT)

@@ -113,17 +113,33 @@ void step_stop(struct loop *loop)
 
 /* ---- effects ---- */
 
-/* Write term and vote, and hold the effects of this step until they are
- * durable. Meanwhile the raft makes no step: nothing may depend on them yet,
- * and messages that a step would borrow are freed by then. */
-static void write_hard_state(struct loop *loop,
-			     const struct raft_effects *effects)
+static void take_hard_state(struct loop *loop,
+			    const struct raft_effects *effects)
 {
 	loop->hardstate.term = effects->term;
 	loop->hardstate.voted_for = effects->voted_for;
 	loop->hardstate.supported_term = effects->supported_term;
 	loop->hardstate.floor = effects->floor;
 	loop->hardstate.founding = effects->founding;
+}
+
+/* Ends the process. No write of the hard state is under way during a step. */
+static void give_up_log(struct loop *loop, const struct raft_effects *effects)
+{
+	dropped_note(loop->dir, &loop->dropped, effects->commit_index,
+		     loop->view.leader);
+	take_hard_state(loop, effects);
+	loop->hardstate.floor = effects->contradicted_floor;
+	dropped_give_up_log(loop->hardstate_file, loop->hardstate);
+}
+
+/* Write term and vote, and hold the effects of this step until they are
+ * durable. Meanwhile the raft makes no step: nothing may depend on them yet,
+ * and messages that a step would borrow are freed by then. */
+static void write_hard_state(struct loop *loop,
+			     const struct raft_effects *effects)
+{
+	take_hard_state(loop, effects);
 	loop->held = *effects;
 	loop->holding = true;
 	peers_pause(loop->peers);
@@ -246,7 +262,11 @@ static void step(struct loop *loop, const struct raft_event *event)
 	step_now(loop, &now.now);
 	raft_step(loop->raft, &now, &effects);
 	raft_view(loop->raft, &loop->view);
+	if (storage_is_in_doubt(loop->storage))
+		loop->view.lease_valid = false;
 	pages_withdraw(loop->pages, &loop->view);
+	if (effects.contradicted_floor.index != 0)
+		give_up_log(loop, &effects);
 	committime_step(&loop->committime, &loop->view_before, &loop->view,
 			now.now.raw_ns);
 	memofile_follow(loop->memofile, loop->raft, &loop->view,

@@ -42,6 +42,12 @@ struct storage {
 	bool restoring;
 	bool early; /* storaged takes entries that are not committed */
 
+	/* The entry on which storaged's state stood when it attached or was
+	 * restored. Index 0: it is known to be committed. */
+	struct raft_snapshot_meta unproven;
+	struct raft_snapshot_meta restored; /* while restoring */
+	bool contradicted;
+
 	/* Streaming. */
 	const struct raft *raft;
 	uint64_t term;
@@ -66,6 +72,7 @@ struct storage {
 	uint32_t proposal_count;
 
 	uint64_t next_read;
+	uint64_t reads_granted, reads_refused;
 	struct read_slot reads[READ_SLOTS];
 
 	DistributedFs__LogEntry entry[RAFT_ENTRIES_MAX];
@@ -84,6 +91,8 @@ static void detach(struct storage *storage)
 	storage->conn = NULL;
 	storage->attached = false;
 	storage->restoring = false;
+	storage->unproven.index = 0;
+	storage->contradicted = false;
 	storage->applied_index = 0;
 	storage->sent_count = 0;
 	storage->in_flight_bytes = 0;
@@ -116,6 +125,51 @@ static void send_lazily(struct storage *storage, enum frame_type type,
 	if (storage->conn != NULL &&
 	    conn_send_lazily(storage->conn, type, message) == RFS_ERR_FULL)
 		give_up(storage, "it does not read");
+}
+
+/* ---- is storaged's state of this log? (E7) ---- */
+
+static enum raft_proof proof_of(const struct storage *storage)
+{
+	if (storage->contradicted)
+		return RAFT_PROOF_CONTRADICTED;
+	if (storage->unproven.index == 0)
+		return RAFT_PROOF_COMMITTED;
+	if (storage->raft == NULL)
+		return RAFT_PROOF_NONE;
+	return raft_prove_applied(storage->raft, &storage->unproven);
+}
+
+bool storage_is_in_doubt(const struct storage *storage)
+{
+	const enum raft_proof proof = proof_of(storage);
+
+	return proof == RAFT_PROOF_NONE || proof == RAFT_PROOF_CONTRADICTED;
+}
+
+static void contradict(struct storage *storage)
+{
+	DistributedFs__LocalCommitted word =
+		DISTRIBUTED_FS__LOCAL_COMMITTED__INIT;
+
+	if (storage->contradicted)
+		return;
+	storage->contradicted = true;
+	storage->events->contradicted(storage->ctx, storage->unproven.index);
+	word.contradicted = true;
+	send(storage, FRAME_LOCAL_COMMITTED, &word.base, -1);
+}
+
+/* False: storaged must get no entries. */
+static bool check_applied(struct storage *storage)
+{
+	const enum raft_proof proof = proof_of(storage);
+
+	if (proof == RAFT_PROOF_COMMITTED)
+		storage->unproven.index = 0;
+	if (proof == RAFT_PROOF_CONTRADICTED)
+		contradict(storage);
+	return proof != RAFT_PROOF_CONTRADICTED;
 }
 
 /* ---- proposals and reads ---- */
@@ -187,6 +241,8 @@ static void answer_read(struct storage *storage, uint64_t id, enum rfs_err err,
 	DistributedFs__LocalReadDone reply =
 		DISTRIBUTED_FS__LOCAL_READ_DONE__INIT;
 
+	storage->reads_granted += err == RFS_ERR_OK;
+	storage->reads_refused += err != RFS_ERR_OK;
 	reply.id = id;
 	reply.err = err;
 	reply.index = index;
@@ -199,6 +255,10 @@ static void on_read(void *ctx, void *message)
 	const DistributedFs__LocalRead *read = message;
 	struct read_slot *slot;
 
+	if (storage_is_in_doubt(storage)) {
+		answer_read(storage, read->id, RFS_ERR_NOT_LEADER, 0);
+		return;
+	}
 	slot = &storage->reads[++storage->next_read % READ_SLOTS];
 	if (slot->ours != 0) {
 		answer_read(storage, read->id, RFS_ERR_FULL, 0);
@@ -308,6 +368,8 @@ static bool has_news(const struct storage *storage)
 
 static void stream(struct storage *storage)
 {
+	if (!check_applied(storage))
+		return;
 	if (storage->term != storage->told_term)
 		take_back_early(storage);
 	while (storage->attached && !storage->restoring &&
@@ -396,9 +458,14 @@ enum rfs_err storage_restore(struct storage *storage,
 {
 	DistributedFs__LocalRestore restore =
 		DISTRIBUTED_FS__LOCAL_RESTORE__INIT;
+	struct raft_snapshot_meta at;
 
-	if (!storage->attached)
+	convert_parse_meta(meta, &at);
+	if (raft_entries_clash(&at, &storage->unproven))
+		contradict(storage);
+	if (!storage->attached || storage->contradicted)
 		return RFS_ERR_CLOSED;
+	storage->restored = at;
 	restore.meta = (DistributedFs__SnapshotMeta *)meta;
 	storage->restoring = true;
 	send(storage, FRAME_LOCAL_RESTORE, &restore.base, fd);
@@ -416,6 +483,9 @@ static void on_restore_done(void *ctx, void *message)
 	}
 	storage->restoring = false;
 	if (done->err == RFS_ERR_OK) {
+		/* The sender may have been of a dropped history as well. */
+		if (done->index >= storage->unproven.index)
+			storage->unproven = storage->restored;
 		storage->applied_index = done->index;
 		storage->next_index = done->index + 1;
 		storage->told_commit = done->index;
@@ -427,6 +497,17 @@ static void on_restore_done(void *ctx, void *message)
 	stream(storage);
 }
 
+/* A checkpoint of another history must not become the base of the log. */
+static bool is_of_this_log(const struct storage *storage,
+			   const DistributedFs__SnapshotMeta *meta)
+{
+	struct raft_snapshot_meta at;
+
+	convert_parse_meta(meta, &at);
+	return !storage->contradicted &&
+	       (storage->raft == NULL || !raft_log_clashes(storage->raft, &at));
+}
+
 static void on_snapshot_taken(void *ctx, void *message)
 {
 	struct storage *storage = ctx;
@@ -434,7 +515,11 @@ static void on_snapshot_taken(void *ctx, void *message)
 	int fd = conn_take_fd(storage->conn);
 
 	if (taken->meta != NULL && fd >= 0) {
-		storage->events->snapshot_taken(storage->ctx, taken->meta, fd);
+		if (is_of_this_log(storage, taken->meta))
+			storage->events->snapshot_taken(storage->ctx,
+							taken->meta, fd);
+		else
+			close(fd);
 		return;
 	}
 	if (fd >= 0)
@@ -455,6 +540,11 @@ static void on_attach(void *ctx, void *message)
 	storage->told_commit = attach->applied_index;
 	storage->told_term = 0;
 	storage->early = attach->early;
+	if (attach->applied_term != 0)
+		storage->unproven = (struct raft_snapshot_meta){
+			attach->applied_index,
+			attach->applied_term,
+			{attach->applied_term, attach->applied_ts_ns}};
 	log_info("storaged: attached, applied %ju",
 		 (uintmax_t)storage->applied_index);
 	if (attach->snapshot != NULL && attach->snapshot->index == 0 &&
@@ -576,6 +666,16 @@ int64_t storage_asked_raw_ns(const struct storage *storage)
 uint64_t storage_applied(const struct storage *storage)
 {
 	return storage->applied_index;
+}
+
+struct lag_facts storage_lag_facts(const struct storage *storage)
+{
+	return (struct lag_facts){
+		.applied_index = storage->applied_index,
+		.in_doubt = storage_is_in_doubt(storage),
+		.reads_granted = storage->reads_granted,
+		.reads_refused = storage->reads_refused,
+	};
 }
 
 struct storage *storage_new(struct ev_loop *ev,

@@ -4,6 +4,7 @@
  * At most one link lives; the supervisor hands out a new one whenever either
  * side was restarted. Entries are streamed in order from what storaged said it
  * has applied, at most STORAGE_WINDOW_BYTES ahead of its acknowledgements.
+ * The entry that it has applied is compared with the leader's log first (E7).
  * Proposals of one loop iteration are handed over together, so that they
  * become one append, one message to each peer and one sync.
  */
@@ -19,6 +20,7 @@
 #include "relay.pb-c.h"
 #include "common/bytes.h"
 #include "raftd/core/raft.h"
+#include "raftd/lag.h"
 
 #define STORAGE_WINDOW_BYTES (8u * 1024 * 1024)
 
@@ -50,6 +52,9 @@ struct storage_events {
 	void (*relay)(void *ctx, DistributedFs__Relay *relay);
 	/* It needs entry `index`, which the log no longer holds. */
 	void (*behind)(void *ctx, uint64_t index);
+	/* The log contradicts what it applied up to `index`. It was told to
+	 * rebuild, and gets nothing more over this link. */
+	void (*contradicted)(void *ctx, uint64_t index);
 };
 
 /* NULL: out of memory. */
@@ -68,6 +73,10 @@ bool storage_attached(const struct storage *storage);
 bool storage_serving(const struct storage *storage);
 /* The last index that storaged reported as applied; 0 when not attached. */
 uint64_t storage_applied(const struct storage *storage);
+/* The leader's log is not known to have what storaged applied. Its reads are
+ * refused, and it must not be shown a lease. */
+bool storage_is_in_doubt(const struct storage *storage);
+struct lag_facts storage_lag_facts(const struct storage *storage);
 /* Ask storaged for a sign of life; one question at a time. */
 void storage_ask(struct storage *storage, int64_t now_raw_ns);
 /* Since when it owes the answer; 0: it owes none. */
@@ -92,7 +101,8 @@ void storage_want_snapshot(struct storage *storage, uint64_t log_bytes,
 			   uint64_t full_index);
 
 /* Have storaged replace its state; streaming stands still until restore_done
- * and then goes on behind meta->index. fd is borrowed. CLOSED: not attached. */
+ * and then goes on behind meta->index. fd is borrowed. CLOSED: not attached,
+ * or it has to rebuild first. */
 RFS_MUST_USE enum rfs_err
 storage_restore(struct storage *storage,
 		const DistributedFs__SnapshotMeta *meta, int fd);

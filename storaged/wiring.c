@@ -15,6 +15,7 @@
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/log/restore.h"
+#include "storaged/log/set_aside.h"
 #include "storaged/log/state_scrub.h"
 #include "storaged/log/submit.h"
 #include "storaged/log/throttle.h"
@@ -203,6 +204,13 @@ static void on_entries(void *ctx, bool new_term)
 	read_barrier_look_again(s->read_barrier);
 }
 
+static void on_contradicted(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	set_aside_history(&s->rebuild);
+}
+
 static void on_members(void *ctx, const struct members *members)
 {
 	struct storaged *s = ctx;
@@ -262,6 +270,7 @@ static void on_detached(void *ctx)
 
 const struct raftd_link_events wiring_raftd_link = {
 	.entries = on_entries,
+	.contradicted = on_contradicted,
 	.members = on_members,
 	.snapshot_wanted = on_snapshot_wanted,
 	.restore = on_restore,

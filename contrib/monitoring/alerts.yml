@@ -88,6 +88,25 @@ groups:
           summary: "The disk of {{ $labels.node }} has lost or damaged data."
           description: *next
 
+      - alert: RaftfsReadsFailing
+        expr: job_code_node_severity:raftfs_fault:max{code="READS_FAILING"}
+        for: 2m
+        annotations:
+          summary: "{{ $labels.node }} cannot answer reads."
+          description: *next
+
+      - alert: RaftfsNodeWentBack
+        expr: job_code_node_severity:raftfs_fault:max{code="NODE_WENT_BACK"}
+        annotations:
+          summary: "The log of {{ $labels.node }} went back, as after a restored image."
+          description: *next
+
+      - alert: RaftfsWritesLost
+        expr: job_code_node_severity:raftfs_fault:max{code="WRITES_LOST"}
+        annotations:
+          summary: "The cluster has dropped writes that {{ $labels.node }} had committed."
+          description: *next
+
       - alert: RaftfsNodeBehind
         expr: job_code_node_severity:raftfs_fault:max{code=~"NODE_BEHIND|COPIES_MISSING"}
         for: 15m

@@ -45,6 +45,9 @@ tests:
       - {series: 'raftfs_fault{code="DISK_SLOW"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="DISK_ERRORS"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="NODE_BEHIND"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="WRITES_LOST"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="NODE_WENT_BACK"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="READS_FAILING"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="CLOCK_HOLDOVER"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="CLOCK_DRIFT"}', values: 1+0x15}
     promql_expr_test:
@@ -64,6 +67,9 @@ tests:
           - {labels: '{alertname="RaftfsDiskSlow",code="DISK_SLOW"}', value: 1}
           - {labels: '{alertname="RaftfsDiskDamaged",code="DISK_ERRORS"}', value: 1}
           - {labels: '{alertname="RaftfsNodeBehind",code="NODE_BEHIND"}', value: 1}
+          - {labels: '{alertname="RaftfsWritesLost",code="WRITES_LOST"}', value: 1}
+          - {labels: '{alertname="RaftfsNodeWentBack",code="NODE_WENT_BACK"}', value: 1}
+          - {labels: '{alertname="RaftfsReadsFailing",code="READS_FAILING"}', value: 1}
           - {labels: '{alertname="RaftfsClockWrong",code="CLOCK_HOLDOVER"}', value: 1}
           - {labels: '{alertname="RaftfsClockDrift",code="CLOCK_DRIFT"}', value: 1}
 

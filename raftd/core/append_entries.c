@@ -19,11 +19,38 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
+static struct raft_snapshot_meta meta_of(const struct raft_entry *entry)
+{
+	return (struct raft_snapshot_meta){entry->index, entry->term,
+					   entry->stamp};
+}
+
+static struct raft_snapshot_meta previous_of(const struct raft_message *m)
+{
+	return (struct raft_snapshot_meta){
+		m->append.previous_index,
+		m->append.previous_term,
+		{m->append.previous_term, m->append.previous_ts_ns}};
+}
+
+static bool append_holds(const struct raft *raft,
+			 struct raft_snapshot_meta entry)
+{
+	return entry.index <= log_last_index(&raft->log) &&
+	       !raft_log_clashes(raft, &entry);
+}
+
 static void append_refuse(struct raft *raft, const struct raft_message *m)
 {
 	uint64_t previous = m->append.previous_index;
-	uint64_t hint = log_agreement(&raft->log, previous - 1,
-				      m->append.previous_term);
+	uint64_t term = m->append.previous_term;
+
+	/* Only the stamp differs: the term had two leaders, whose logs share no
+	 * entry of it (E7). */
+	if (log_term_at(&raft->log, previous) == term)
+		term--;
+
+	uint64_t hint = log_agreement(&raft->log, previous - 1, term);
 
 	if (hint < raft->commit_index)
 		hint = raft->commit_index;
@@ -67,23 +94,21 @@ static bool append_makes_sense(const struct raft *raft,
 	return true;
 }
 
-/* No correct leader changes what is committed. */
-static bool append_repeats_committed(const struct raft *raft,
+/* Compare the previous entry and the first `skip` ones with what is committed.
+ */
+static bool append_repeats_committed(struct raft *raft,
 				     const struct raft_message *m,
 				     uint32_t skip)
 {
-	uint64_t index = m->append.previous_index;
-	uint64_t term = m->append.previous_term;
+	struct raft_snapshot_meta entry = previous_of(m);
 
 	for (uint32_t i = 0;; i++) {
-		uint64_t ours = log_term_at(&raft->log, index);
-
-		if (ours != 0 && term != 0 && ours != term)
+		if (going_back_contradicts(raft, &entry,
+					   m->append.commit_index))
 			return false;
 		if (i == skip)
 			return true;
-		index = m->append.entries[i].index;
-		term = m->append.entries[i].term;
+		entry = meta_of(&m->append.entries[i]);
 	}
 }
 
@@ -135,7 +160,7 @@ static uint64_t append_take(struct raft *raft, const struct raft_message *m,
 		const struct raft_entry *e = &m->append.entries[i];
 
 		if (e->index <= log_last_index(&raft->log)) {
-			if (log_term_at(&raft->log, e->index) == e->term) {
+			if (append_holds(raft, meta_of(e))) {
 				last = e->index;
 				continue;
 			}
@@ -180,9 +205,14 @@ void append_receive(struct raft *raft, const struct raft_message *m)
 	uint64_t previous = m->append.previous_index;
 	uint32_t skip = 0;
 
-	/* Election safety: another leader of our term cannot be. */
-	if (raft->role == RAFT_LEADER || !append_makes_sense(raft, m)) {
+	if (!append_makes_sense(raft, m)) {
 		raft->counters.messages_dropped++;
+		return;
+	}
+	/* A second leader of our term was elected by a forgotten vote (E7). */
+	if (raft->role == RAFT_LEADER) {
+		raft->counters.messages_dropped++;
+		become_follower(raft, raft->term, RAFT_NOBODY);
 		return;
 	}
 	append_follow(raft, m);
@@ -193,16 +223,12 @@ void append_receive(struct raft *raft, const struct raft_message *m)
 	if (new_round)
 		raft->leader_round = m->append.round;
 
-	/* What we know to be committed agrees with every leader's log. */
 	if (previous <= raft->commit_index) {
 		skip = (uint32_t)min_u64(raft->commit_index - previous,
 					 m->append.count);
-		if (!append_repeats_committed(raft, m, skip)) {
-			raft->counters.messages_dropped++;
+		if (!append_repeats_committed(raft, m, skip))
 			return;
-		}
-	} else if (previous > log_last_index(&raft->log) ||
-		 log_term_at(&raft->log, previous) != m->append.previous_term) {
+	} else if (!append_holds(raft, previous_of(m))) {
 		append_refuse(raft, m);
 		return;
 	}
@@ -239,6 +265,7 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 	if (match > p->match_index) {
 		append_note_disk(raft, peer_meet(raft, m->from), match);
 		p->match_index = match;
+		p->match_round = raft->round;
 	}
 	if (p->next_index <= p->match_index)
 		p->next_index = p->match_index + 1;
@@ -321,8 +348,10 @@ void append_reply_receive(struct raft *raft, const struct raft_message *m)
 	fitness_hear(raft, peer_meet(raft, m->from), m->append_reply.condition);
 	heartbeat_hear(raft, peer, m);
 	repair_hear(raft, p, m);
-	if (m->append_reply.accepted)
+	if (m->append_reply.accepted) {
 		append_reply_accepted(raft, p, m);
-	else
-		append_reply_refused(raft, p, m);
+		return;
+	}
+	going_back_hear_refusal(raft, peer, m);
+	append_reply_refused(raft, p, m);
 }

@@ -52,6 +52,8 @@ void snapshot_receive(struct raft *raft, const struct raft_message *m)
 	raft->met_leader = true;
 	raft->leader_heard_raw_ns = raft->now.raw_ns;
 	election_timer_reset(raft);
+	if (going_back_contradicts(raft, &m->snapshot, m->snapshot.index))
+		return;
 	/* Repeated after we were done: say so. */
 	if (m->snapshot.index <= raft->commit_index &&
 	    m->snapshot.index <= raft->durable_index)

@@ -21,7 +21,7 @@
  *   protocol	append_entries request_vote configure timeout_now election
  *		replicate install_snapshot reads rescue lease_records
  *   answers	idle_wake append_answer idle replicate_round heartbeat fitness
- *   log	founding raft_append configure_log
+ *   log	founding raft_append configure_log going_back
  *   role	role reads_queue readers reads_lease
  *   state	raft_effects setting absent slots rtt present repair peer, and
  *		the files that do not include this header
@@ -82,11 +82,12 @@ struct progress {
 	struct lent reader;
 	enum progress_state state;
 	uint64_t next_index;
-	uint64_t match_index;  /* durable there */
-	uint64_t probe_last;   /* last entry the probe under way carries */
-	bool probe_waits;      /* for its answer, or the next round */
-	bool round_due;	       /* owes it a message: a heartbeat, a round */
-	uint64_t sent_commit;  /* what it was last told */
+	uint64_t match_index; /* durable there */
+	uint64_t match_round; /* the present round when that last rose */
+	uint64_t probe_last;  /* last entry the probe under way carries */
+	bool probe_waits;     /* for its answer, or the next round */
+	bool round_due;	      /* owes it a message: a heartbeat, a round */
+	uint64_t sent_commit; /* what it was last told */
 	uint64_t acked_round;
 	uint32_t rank; /* its place in line, as of the last heartbeat */
 	bool absent;   /* as our newest record says (absent.c) */
@@ -130,6 +131,7 @@ struct peer {
 	bool unaware; /* of reader leases: its version is older */
 	uint64_t died_term; /* it died leading that one (I11) */
 	struct present_asker asker;
+	struct raft_went_back went_back;
 };
 
 /* A read waiting for its answer. */
@@ -237,6 +239,7 @@ struct raft {
 	bool reset_first; /* the first step resets what the disk held */
 	bool membership_changed;
 	bool more; /* a limit stopped us: come back at once */
+	struct raft_floor contradicted_floor;
 	uint64_t truncate_from;
 	struct raft_conflict conflict; /* at truncate_from */
 	uint64_t append_from; /* 0: nothing */
@@ -393,6 +396,19 @@ void vote_reply_receive(struct raft *raft, const struct raft_message *message);
 void append_receive(struct raft *raft, const struct raft_message *message);
 void append_reply_receive(struct raft *raft,
 			  const struct raft_message *message);
+
+/* going_back.c */
+/* Is it impossible that the entry is in one log with ours up to `last`? */
+bool going_back_clashes(const struct raft *raft, uint64_t last,
+			const struct raft_snapshot_meta *entry);
+/* Compare an entry of our leader with what is committed here. True: they clash,
+ * the effects say so, and the message must be dropped. */
+bool going_back_contradicts(struct raft *raft,
+			    const struct raft_snapshot_meta *entry,
+			    uint64_t leader_commit);
+/* Reset the match index of a follower that has lost what it acknowledged. */
+void going_back_hear_refusal(struct raft *raft, struct peer *peer,
+			     const struct raft_message *reply);
 
 /* append_answer.c */
 uint64_t append_match(const struct raft *raft);

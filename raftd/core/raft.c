@@ -380,6 +380,7 @@ static void raft_begin(struct raft *raft)
 	raft->reset_log = raft->reset_first;
 	raft->reset_first = false;
 	raft->more = false;
+	raft->contradicted_floor = (struct raft_floor){0};
 	raft->truncate_from = 0;
 	raft->append_from = 0;
 	raft->membership_changed = false;
@@ -425,6 +426,7 @@ static void raft_lead(struct raft *raft)
 static void raft_gather(struct raft *raft, struct raft_effects *effects)
 {
 	*effects = (struct raft_effects){
+		.contradicted_floor = raft->contradicted_floor,
 		.hard_state_changed = raft->hard_state_changed,
 		.term = raft->term,
 		.voted_for = raft->voted_for,
@@ -537,6 +539,7 @@ static struct raft_peer_view raft_view_peer(const struct raft *raft,
 		.snapshotting = peer->progress.state == PROGRESS_SNAPSHOT,
 		.filling = peer->filling,
 		.awaited = founding_awaits(raft, peer->id),
+		.went_back = peer->went_back,
 	};
 
 	if (peer->id == raft->config.self) {
@@ -565,7 +568,8 @@ static void raft_view_readers(const struct raft *raft, struct raft_view *view)
 	view->early_index = view->commit_index;
 	if (view->limbo_index > view->commit_index)
 		view->early_index = view->limbo_index;
-	if (readers_is_attentive(raft))
+	if (readers_is_attentive(raft) &&
+	    raft->verified_index > view->commit_index)
 		view->early_index = raft->verified_index;
 }
 

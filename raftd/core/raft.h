@@ -282,6 +282,13 @@ struct raft_floor {
 /* For people, the gravest only: "its disk is full"; "" for none. */
 const char *raft_unfit_text(uint32_t unfit);
 
+/* A follower's log was shorter than it had acknowledged (E7). */
+struct raft_went_back {
+	uint64_t acknowledged_index; /* 0: this node has never seen that */
+	uint64_t held_index;	     /* at most */
+	int64_t raw_ns;
+};
+
 /* A leader's last own decision to hand over. to RAFT_NOBODY: none yet. */
 struct raft_handed_over {
 	uint32_t to;
@@ -328,6 +335,7 @@ struct raft_message {
 		struct {
 			uint64_t previous_index;
 			uint64_t previous_term;
+			int64_t previous_ts_ns; /* its stamp; 0: not told */
 			uint64_t commit_index;
 			uint64_t round; /* echoed: confirms leadership */
 			const struct raft_entry *entries;
@@ -543,6 +551,11 @@ struct raft_read_done {
 /* Carry out in field order. Arrays belong to the raft and are valid until the
  * next step. Fields not named by this step are zero. */
 struct raft_effects {
+	/* Index not 0: the leader's log contradicts entries that are committed
+	 * here (E7). Carry out nothing else. Make the hard state durable with
+	 * this floor, discard log and snapshot, and start again. */
+	struct raft_floor contradicted_floor;
+
 	bool hard_state_changed; /* make these five durable first */
 	uint64_t term;
 	uint32_t voted_for;
@@ -663,6 +676,24 @@ void raft_memo(const struct raft *raft, struct raft_memo *memo);
 const struct raft_entry *raft_log_at(const struct raft *raft, uint64_t index);
 uint64_t raft_log_first(const struct raft *raft); /* <= snapshot index + 1 */
 uint64_t raft_log_last(const struct raft *raft);
+
+/* Is it impossible that both entries are in one log? A stamp of 0 is unknown.
+ */
+bool raft_entries_clash(const struct raft_snapshot_meta *a,
+			const struct raft_snapshot_meta *b);
+/* The same for an entry and this node's whole log, committed or not. */
+bool raft_log_clashes(const struct raft *raft,
+		      const struct raft_snapshot_meta *entry);
+
+/* What the log proves about an entry that a state machine has applied (E7). */
+enum raft_proof {
+	RAFT_PROOF_COMMITTED,	 /* nothing contradicts it; this is final */
+	RAFT_PROOF_HELD,	 /* the present leader's log has it */
+	RAFT_PROOF_NONE,	 /* that log is not known so far yet */
+	RAFT_PROOF_CONTRADICTED, /* that log cannot have it */
+};
+enum raft_proof raft_prove_applied(const struct raft *raft,
+				   const struct raft_snapshot_meta *entry);
 
 /* Who takes part now. Valid until the next step; never NULL. */
 const struct raft_membership *raft_membership(const struct raft *raft);
@@ -793,8 +824,9 @@ struct raft_view {
 		uint32_t condition; /* RAFT_UNFIT_*, as it said last */
 		bool reads; /* leader: it may read by a lease of ours */
 		bool snapshotting;
-		bool filling;		/* it said so when last heard */
+		bool filling; /* it said so when last heard */
 		bool awaited; /* this node may not vote before it answers */
+		struct raft_went_back went_back; /* the last time */
 	} peers[RAFT_PEERS_MAX]; /* leader: meaningful in full */
 	uint32_t peer_count;
 	struct raft_counters {

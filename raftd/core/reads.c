@@ -124,18 +124,25 @@ void reads_index_receive(struct raft *raft, const struct raft_message *m)
 
 void reads_index_reply_receive(struct raft *raft, const struct raft_message *m)
 {
+	enum rfs_err err = m->read_index_reply.err;
+
+	/* The index is one of the leader's log. Our state may be of another
+	 * until the committed entries are compared (E7). */
+	if (err == RFS_ERR_OK && raft->verified_index < raft->commit_index)
+		err = RFS_ERR_NOT_LEADER;
 	readers_take_grant(raft, m);
 	for (uint32_t i = 0; i < raft->read_count; i++) {
 		struct read *read = &raft->reads[i];
 
 		if (!read->forwarded || read->id != m->read_index_reply.id)
 			continue;
-		if (m->read_index_reply.err == RFS_ERR_OK)
-			raft_story(raft, "%u answers -> read at commit %llu",
-				   m->from,
-				   (unsigned long long)m->read_index_reply.index);
-		reads_done(raft, read->id, m->read_index_reply.err,
-			   m->read_index_reply.index, false);
+		if (err == RFS_ERR_OK)
+			raft_story(
+				raft, "%u answers -> read at commit %llu",
+				m->from,
+				(unsigned long long)m->read_index_reply.index);
+		reads_done(raft, read->id, err, m->read_index_reply.index,
+			   false);
 		raft->read_count--;
 		memmove(read, read + 1, (raft->read_count - i) * sizeof(*read));
 		return;

@@ -235,6 +235,9 @@ static void send_append(struct raft *raft, uint32_t to, struct progress *p,
 
 	m->append.previous_index = previous;
 	m->append.previous_term = log_term_at(&raft->log, previous);
+	if (previous > 0)
+		m->append.previous_ts_ns =
+			log_stamp_at(&raft->log, previous).ts_ns;
 	m->append.commit_index = raft->commit_index;
 	m->append.round = raft->round;
 	m->append.rank = p->rank;

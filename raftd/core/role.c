@@ -120,8 +120,9 @@ void become_follower(struct raft *raft, uint64_t term, uint32_t leader)
 		raft_story(raft, "follows %u  term %llu", leader,
 			   (unsigned long long)term);
 	raft->leader = leader;
-	/* Committed entries are in every later leader's log. */
-	raft->verified_index = raft->commit_index;
+	/* Even committed entries are compared: a majority may have forgotten
+	 * them (E7). */
+	raft->verified_index = 0;
 	raft->leader_round = 0;
 	raft->answered_match = 0;
 	readers_begin_session(raft);

@@ -149,6 +149,24 @@ static void tell_time(void *ctx, uint64_t index, struct bytes point)
 		log_warn("raftd link: full");
 }
 
+/* raftd compares the entry with its log (E7). */
+static void describe_applied(struct state *state,
+			     DistributedFs__LocalAttach *attach)
+{
+	struct query_state at;
+	struct kv kv;
+
+	attach->applied_index = state_applied(state);
+	if (state_begin_read(state, &kv) != RFS_ERR_OK)
+		return;
+	if (query_state(&kv, &at) == RFS_ERR_OK &&
+	    at.applied_index == attach->applied_index) {
+		attach->applied_term = at.term;
+		attach->applied_ts_ns = at.ts_ns;
+	}
+	state_end_read(state, &kv);
+}
+
 /* raftd keeps no descriptor over a restart: the newest snapshot follows. */
 static void attach(struct raftd_link *raftd)
 {
@@ -160,7 +178,7 @@ static void attach(struct raftd_link *raftd)
 		return;
 	enum rfs_err err = snapshots_newest(raftd->deps.snapshots, &meta);
 	put_meta(&meta, &image);
-	attach.applied_index = state_applied(raftd->deps.state);
+	describe_applied(raftd->deps.state, &attach);
 	attach.snapshot = &image;
 	attach.early = true;
 	send_frame(raftd, FRAME_LOCAL_ATTACH, &attach.base, -1);
@@ -208,7 +226,13 @@ void raftd_link_tell_needed(struct raftd_link *raftd, int64_t now_raw_ns)
 static void on_committed(void *ctx, void *message)
 {
 	struct raftd_link *raftd = ctx;
+	const DistributedFs__LocalCommitted *committed = message;
 
+	if (committed->contradicted) {
+		frame_free(message);
+		raftd->events->contradicted(raftd->ctx);
+		return;
+	}
 	raftd->events->entries(raftd->ctx,
 			       applier_take(raftd->deps.applier, message));
 }

@@ -35,6 +35,9 @@ struct raftd_link_events {
 	/* Entries came, or more of them are committed; of another term than
 	 * before, if new_term. */
 	void (*entries)(void *ctx, bool new_term);
+	/* The log does not have the entries that the state has applied. No more
+	 * come over this link: rebuild the state. */
+	void (*contradicted)(void *ctx);
 	/* These nodes are the cluster from here on. */
 	void (*members)(void *ctx, const struct members *members);
 	/* The log has grown past its limit: make a checkpoint. */

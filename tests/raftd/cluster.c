@@ -57,7 +57,9 @@ struct node {
 	struct raft_restart disk;
 	struct raft_entry *entries;
 	uint64_t entry_capacity;
-	uint64_t persisted; /* what a crash leaves */
+	uint64_t persisted;	   /* what a crash leaves */
+	struct raft_restart image; /* an earlier copy of it */
+	struct raft_entry *image_entries;
 
 	struct raft_read_done last_read;
 	struct raft_proposal_done last_proposal;
@@ -74,6 +76,7 @@ struct cluster {
 	uint64_t message_count;
 	uint64_t lazy_count;
 	uint64_t entry_count;
+	bool forked; /* see cluster_restore() */
 	uint32_t lossy_percent;
 	int64_t slow_ns;
 	int64_t exchange_ns;
@@ -329,7 +332,7 @@ static void node_send(struct node *node, const struct raft_message *message)
 
 	cluster->message_count++;
 	cluster->lazy_count += message->lazy;
-	if (message->type == RAFT_MSG_SNAPSHOT) /* I9 */
+	if (message->type == RAFT_MSG_SNAPSHOT && !cluster->forked) /* I9 */
 		CHECK(message->snapshot.stamp.ts_ns ==
 		      cluster->committed[message->snapshot.index].ts_ns);
 	if (message->type == RAFT_MSG_APPEND)
@@ -380,7 +383,8 @@ static void node_write(struct node *node, const struct raft_effects *effects)
 			raft_log_at(node->raft, effects->truncate_from);
 
 		CHECK(conflict->count > 0);
-		CHECK(conflict->kept_term != conflict->dropped_term);
+		CHECK(conflict->kept_term != conflict->dropped_term ||
+		      node->cluster->forked);
 		CHECK(kept->term == conflict->kept_term);
 		CHECK(kept->stamp.ts_ns == conflict->kept.ts_ns);
 		disk_truncate(node, effects->truncate_from);
@@ -455,6 +459,8 @@ static void check_step(struct node *node)
 
 	raft_view(node->raft, &node->page);
 	CHECK(node->page.term < TERMS_MAX);
+	if (cluster->forked)
+		return;
 	if (node->page.role == RAFT_LEADER) {
 		uint32_t *leader = &cluster->leaders[node->page.term];
 
@@ -476,10 +482,23 @@ static void check_reads(struct node *node, const struct raft_effects *effects)
 	for (uint32_t i = 0; i < effects->read_count; i++) {
 		const struct raft_read_done *done = &effects->reads[i];
 
-		CHECK(done->err != RFS_ERR_OK ||
+		CHECK(done->err != RFS_ERR_OK || node->cluster->forked ||
 		      done->index >= node->cluster->reads[done->id].at_least);
 		node->last_read = *done;
 	}
+}
+
+static void node_start(struct node *node);
+
+/* As raftd/dropped.h. */
+static void node_give_up_log(struct node *node, struct raft_floor floor)
+{
+	node_line(node, "gives up its log and restarts");
+	raft_free(node->raft);
+	disk_truncate(node, 0);
+	node->disk.snapshot = (struct raft_snapshot_meta){0};
+	node->disk.floor = floor;
+	node_start(node);
 }
 
 static void node_step(struct node *node, struct raft_event *event)
@@ -489,6 +508,11 @@ static void node_step(struct node *node, struct raft_event *event)
 	event->now = node_now(node);
 	raft_step(node->raft, event, &effects);
 	node_write(node, &effects);
+	if (effects.contradicted_floor.index != 0) {
+		CHECK(node->cluster->forked);
+		node_give_up_log(node, effects.contradicted_floor);
+		return;
+	}
 	for (uint32_t i = 0; i < effects.send_count; i++)
 		node_send(node, &effects.send[i]);
 	for (uint32_t i = 0; i < effects.proposal_count; i++)
@@ -886,7 +910,8 @@ void cluster_snapshot(struct cluster *cluster, uint32_t node)
 	CHECK(entry);
 	CHECK(raft_window_at(node_at(cluster, node)->raft, entry->index,
 			     &window));
-	CHECK(same_window(&window, window_at(cluster, entry->index)));
+	CHECK(cluster->forked ||
+	      same_window(&window, window_at(cluster, entry->index)));
 	CHECK(raft_membership_at(node_at(cluster, node)->raft, entry->index,
 				 &membership));
 	CHECK(membership.index ==
@@ -953,6 +978,35 @@ void cluster_rot(struct cluster *cluster, uint32_t id, uint64_t after)
 	     last->index > disk->floor.index))
 		disk->floor = (struct raft_floor){ last->index, last->term };
 	disk_truncate(node, after + 1);
+}
+
+void cluster_image(struct cluster *cluster, uint32_t id)
+{
+	struct node *node = node_at(cluster, id);
+
+	CHECK(!node->image_entries);
+	node->image = node->disk;
+	node->image_entries =
+		calloc(node->disk.entry_count + 1, sizeof(*node->entries));
+	CHECK(node->image_entries);
+	for (uint64_t i = 0; i < node->disk.entry_count; i++)
+		node->image_entries[i] = entry_copy(&node->entries[i]);
+}
+
+void cluster_restore(struct cluster *cluster, uint32_t id, bool forks)
+{
+	struct node *node = node_at(cluster, id);
+
+	CHECK(!node->raft && node->image_entries);
+	disk_truncate(node, 0);
+	free(node->entries);
+	node->disk = node->image;
+	node->disk.entries = node->entries = node->image_entries;
+	node->entry_capacity = node->disk.entry_count + 1;
+	node->image_entries = NULL;
+	node->persisted = node->disk.snapshot.index + node->disk.entry_count;
+	node->page = (struct raft_view){0};
+	cluster->forked |= forks;
 }
 
 void cluster_wipe(struct cluster *cluster, uint32_t id)

@@ -93,6 +93,10 @@ void cluster_join(struct cluster *cluster);
 void cluster_crash(struct cluster *cluster, uint32_t node);
 /* The disk of a crashed node lost its entries after that one. */
 void cluster_rot(struct cluster *cluster, uint32_t node, uint64_t after);
+/* Copy its disk; put that copy back while it is crashed. forks: a majority
+ * forgets committed entries by that, so the checks above end. */
+void cluster_image(struct cluster *cluster, uint32_t node);
+void cluster_restore(struct cluster *cluster, uint32_t node, bool forks);
 /* The disk of a crashed founder is empty now. */
 void cluster_wipe(struct cluster *cluster, uint32_t node);
 void cluster_restart(struct cluster *cluster, uint32_t node);

@@ -27,6 +27,7 @@ struct fixture {
 	uint32_t last_batch;
 	uint64_t read_id;
 	uint64_t behind_index;
+	uint64_t contradicted_index;
 	char filling[8]; /* y, n: in order */
 	unsigned int attached_count;
 	/* what storaged's side received */
@@ -37,6 +38,7 @@ struct fixture {
 	uint64_t received_bytes;
 	uint64_t commit_index;
 	uint64_t term;
+	bool told_to_rebuild;
 };
 
 static void on_attached(void *ctx, uint64_t applied_index)
@@ -101,7 +103,15 @@ static void on_behind(void *ctx, uint64_t index)
 	f->behind_index = index;
 }
 
+static void on_contradicted(void *ctx, uint64_t index)
+{
+	struct fixture *f = ctx;
+
+	f->contradicted_index = index;
+}
+
 static const struct storage_events events = {
+	.contradicted = on_contradicted,
 	.attached = on_attached,
 	.propose = on_propose,
 	.read = on_read,
@@ -117,6 +127,7 @@ static void take_committed(struct fixture *f, const struct frame *frame)
 		frame, &distributed_fs__local_committed__descriptor);
 
 	assert_non_null(committed);
+	f->told_to_rebuild |= committed->contradicted;
 	/* What came after the commit index told before is void. */
 	if (committed->term != f->term && f->received_index > f->commit_index)
 		f->received_index = f->commit_index;
@@ -498,6 +509,65 @@ static void a_new_leader_is_told_also_without_entries(void **state)
 	raft_free(raft);
 }
 
+/* The log stands on entry 10 of term 2, stamped 1000. storaged attaches at that
+ * entry, or another, and asks for a read. */
+static void attach_to_snapshot(struct fixture *f, uint64_t index, uint64_t term,
+			       int64_t ts_ns)
+{
+	static const struct raft_config config = {
+		.self = 1,
+		.election_timeout_min_ns = NS_PER_SEC,
+		.election_timeout_max_ns = NS_PER_SEC,
+		.inflight_entries_max = 1,
+		.inflight_bytes_max = 1,
+		.log_entries_max = 16,
+		.log_bytes_max = KIB,
+	};
+	const struct raft_restart restart = {.term = 3,
+					     .snapshot = {10, 2, {2, 1000}}};
+	struct raft *raft = raft_new(&config, &restart, &(struct raft_now){0});
+	DistributedFs__LocalAttach attach = DISTRIBUTED_FS__LOCAL_ATTACH__INIT;
+	DistributedFs__LocalRead read = DISTRIBUTED_FS__LOCAL_READ__INIT;
+	struct raft_view view;
+
+	raft_view(raft, &view);
+	storage_stream(f->storage, raft, &view);
+	attach.applied_index = index;
+	attach.applied_term = term;
+	attach.applied_ts_ns = ts_ns;
+	tell(f, FRAME_LOCAL_ATTACH, &attach);
+	tell(f, FRAME_LOCAL_READ, &read);
+	turn(f);
+	raft_free(raft);
+}
+
+static void only_a_state_of_this_log_may_read(void **state)
+{
+	static const struct {
+		uint64_t index, term;
+		int64_t ts_ns;
+		bool reads, rebuilds;
+	} cases[] = {
+		{10, 2, 1000, true, false}, {12, 2, 1200, false, false},
+		{10, 3, 1000, false, true}, {10, 2, 1001, false, true},
+		{8, 3, 900, false, true},   {8, 2, 1100, false, true},
+		{12, 1, 1200, false, true},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct fixture *f = *state;
+
+		attach_to_snapshot(f, cases[i].index, cases[i].term,
+				   cases[i].ts_ns);
+		assert_int_equal(f->read_id != 0, cases[i].reads);
+		assert_int_equal(f->told_to_rebuild, cases[i].rebuilds);
+		assert_int_equal(f->contradicted_index,
+				 cases[i].rebuilds ? cases[i].index : 0);
+		assert_int_equal(teardown(state), 0);
+		assert_int_equal(setup(state), 0);
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -515,6 +585,7 @@ int main(void)
 		TEST(entries_come_early_and_are_committed_by_a_word),
 		TEST(early_entries_of_another_term_come_again),
 		TEST(a_new_leader_is_told_also_without_entries),
+		TEST(only_a_state_of_this_log_may_read),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,6 +13,8 @@
  *	crash node=1 | restart node=1
  *	rot node=1 after=3		while crashed: its disk loses the rest
  *	wipe node=1			while crashed: its disk loses everything
+ *	image node=1			its disk is copied
+ *	restore node=1 forks=1		while crashed: that copy is put back
  *	lost peer=1			all hosts' hint; node=2: only its
  *	death peer=1			the notice; node=2: only to its
  *	lie node=2 peer=3 term=1	to node 2: 3 died leading term 1
@@ -188,6 +190,10 @@ static void command_run(struct cluster **cluster, const char *line)
 		cluster_restart(*cluster, node);
 	else if (strcmp(verb, "rot") == 0)
 		cluster_rot(*cluster, node, number(line, "after", 0));
+	else if (strcmp(verb, "image") == 0)
+		cluster_image(*cluster, node);
+	else if (strcmp(verb, "restore") == 0)
+		cluster_restore(*cluster, node, number(line, "forks", 0));
 	else if (strcmp(verb, "wipe") == 0)
 		cluster_wipe(*cluster, node);
 	else if (strcmp(verb, "lost") == 0)
@@ -300,10 +306,9 @@ static void the_conversation_is_as_told(void **state)
 
 int main(void)
 {
-	static const char *const folders[] = { "election", "lease",
-					       "membership", "replication",
-					       "repair", "handover",
-					       "founding" };
+	static const char *const folders[] = {
+		"election", "lease",	"membership", "replication",
+		"repair",   "handover", "founding",   "image"};
 	static struct CMUnitTest tests[STORIES_MAX];
 	size_t count = 0;
 	glob_t found = { 0 };

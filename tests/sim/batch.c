@@ -35,6 +35,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_LEASES] = "leases",
 	[SCENARIO_OBJECTS] = "objects",
 	[SCENARIO_COPIES] = "copies",
+	[SCENARIO_IMAGES] = "images",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)

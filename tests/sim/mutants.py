@@ -190,14 +190,13 @@ MUTANTS = {
                              'min_u64(m->append.commit_index, '
                              'log_last_index(&raft->log))'),
     'conflict-kept': ('raftd/core/append_entries.c',
-                      'log_term_at(&raft->log, e->index) == e->term)',
+                      'append_holds(raft, meta_of(e)))',
                       'e->term > 0)'),
     'previous-unchecked': ('raftd/core/append_entries.c',
-                           'log_term_at(&raft->log, previous) != '
-                           'm->append.previous_term',
-                           'm->append.previous_term == UINT64_MAX'),
+                           '!append_holds(raft, previous_of(m))',
+                           'previous > log_last_index(&raft->log)'),
     'agreed-kept': ('raftd/core/role.c',
-                    'raft->verified_index = raft->commit_index;', ''),
+                    'raft->verified_index = 0;', ''),
     'prevote-any-log': ('raftd/core/request_vote.c',
                         'granted = granted && !election_hears_leader(raft)',
                         'granted = !election_hears_leader(raft)'),

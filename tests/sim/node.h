@@ -172,9 +172,10 @@ struct node {
 	bool clockless; /* its timesyncd never starts */
 	struct disk disk;
 	struct raft_founding founding; /* on that disk */
-	bool disk_lost; /* and not founded since (founders.h) */
-	bool told_out;	/* shut out, after its last step */
-	struct disk gone; /* what the lost one held */
+	bool disk_lost;		       /* and not founded since (founders.h) */
+	bool was_put_back; /* its log, to an image (daemon/images.h) */
+	bool told_out;	   /* shut out, after its last step */
+	struct disk gone;  /* what the lost one held */
 	struct consensus_page page;
 	struct timesync_clock clock_page;
 	int64_t clock_page_slept_ns; /* suspends that the page accounts for */

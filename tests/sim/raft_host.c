@@ -9,6 +9,7 @@
 #include "common/check.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/daemon/images.h"
 #include "tests/sim/daemon/raftd_side.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/founders.h"
@@ -421,6 +422,7 @@ static void carry_out(struct world *world, struct node *node)
 	settings_check(world, node);
 	start_flush(world, node);
 	checks_step(world, node);
+	images_check_step(world, node);
 	timeline_step(world, node);
 	checks_commit(world, node, host->commit_index, effects->commit_index);
 	if (host->view.role == RAFT_LEADER && host->won_term != host->view.term)

@@ -18,6 +18,9 @@ checks_of_node checks_peers, checks_links, checks_time_links;
 /* checks_disks.c: the disk and the data on it. */
 checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
 
+/* checks_progress.c: applying entries, answering reads, and going back. */
+checks_of_node checks_progress, checks_going_back;
+
 /* checks_objects.c: the object store, from one node and as a whole. */
 checks_of_node checks_store_access;
 void checks_store(struct findings *found);

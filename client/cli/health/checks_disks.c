@@ -6,8 +6,7 @@
 #include "client/cli/health/store.h"
 #include "common/units.h"
 
-#define LAG_ENTRIES 1000u
-#define SLOW_NS	    (1 * NS_PER_SEC)
+#define SLOW_NS (1 * NS_PER_SEC)
 
 void checks_lost_log(struct findings *found, const struct collect_node *node)
 {
@@ -68,8 +67,6 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 void checks_storage(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
-	uint64_t commit =
-		found->leader == NULL ? 0 : found->leader->commit_index;
 	const char *name = collect_name(node);
 	struct verdict_fault *fault;
 
@@ -82,11 +79,6 @@ void checks_storage(struct findings *found, const struct collect_node *node)
 		SAY(fault->next,
 		    "it attaches once raftd runs; see: %s status nodes",
 		    found->raftfs);
-	} else if (storage->applied_index + LAG_ENTRIES < commit) {
-		fault = findings_add(found, FAULT_NODE_BEHIND, name);
-		SAY(fault->fault, "%s: %" PRIu64 " entries behind", name,
-		    commit - storage->applied_index);
-		SAY(fault->next, "%s members", found->raftfs);
 	}
 	if (storage->files_lacking > 0 && findings_is_member(found, name)) {
 		fault = findings_add(found, FAULT_COPIES_MISSING, name);

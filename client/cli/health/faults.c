@@ -48,6 +48,14 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(STORAGE_DETACHED, WARNING, "this node serves no files"),
 	KIND(NODE_BEHIND, WARNING,
 	     "reads on this node wait until it has caught up"),
+	KIND(READS_FAILING, WARNING,
+	     "reads on this node wait, and then fail; other nodes answer"),
+	KIND(WRITES_LOST, WARNING,
+	     "acknowledged writes since that node's image may be lost; this "
+	     "node takes the leader's tree"),
+	KIND(NODE_WENT_BACK, NOTICE,
+	     "nothing is lost by this: the leader had all entries, and sends "
+	     "them again"),
 	KIND(COPIES_MISSING, WARNING,
 	     "these files survive one failure less; this node reads them from "
 	     "the others"),

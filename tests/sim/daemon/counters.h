@@ -16,6 +16,10 @@
 	X(LEADERS_UNFIT, "leaders that became unfit to lead", true)            \
 	X(STORAGED_EXITS, "storageds that gave up", false)                     \
 	X(STORAGED_WIPED, "directories of storaged lost", false)               \
+	X(IMAGES, "disks put back to an image", false)                         \
+	X(IMAGES_OF_LEADERS, "leaders stopped for that", false)                \
+	X(IMAGES_OLD, "images older than the node's snapshot", false)          \
+	X(LAGS, "moments with a lag that status must show", false)             \
 	X(TAILS_LOST, "files shortened by a power cut", true)                  \
 	X(DELETES_UNDONE, "deleted chunks back after a power cut", false)      \
 	X(WRITES_REFUSED, "storaged's writes to a full disk", false)           \

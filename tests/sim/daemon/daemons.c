@@ -81,7 +81,8 @@ void daemons_init(struct world *world)
 	 * them. As mappings of their own they need not be cleared. */
 	mallopt(M_MMAP_THRESHOLD, 128 * KIB);
 	draw_config(world, &daemons->config);
-	if (world->node_count >= 3 && world_chance(world, 0.7))
+	if (world->options.scenario == SCENARIO_IMAGES ||
+	    (world->node_count >= 3 && world_chance(world, 0.7)))
 		daemons->unlucky = &world->nodes[world_between(
 			world, 0, world->node_count - 1)];
 	for (uint32_t i = 0; i < world->node_count; i++)

@@ -481,6 +481,21 @@ static void check_condition(void *ctx)
 	     0);
 }
 
+static void on_contradicted(void *ctx, uint64_t index)
+{
+	const struct node *node = ((struct raftd_side *)ctx)->node;
+
+	world_violate(node->world, node->id, "contradiction",
+		      "gives up its state at entry %" PRIu64
+		      ", and no majority went back",
+		      index);
+}
+
+struct lag_facts raftd_side_lag_facts(const struct node *node)
+{
+	return storage_lag_facts(daemon_of(node)->raftd->storage);
+}
+
 static const struct storage_events events_of_storaged = {
 	.attached = on_attached,
 	.propose = on_propose,
@@ -492,6 +507,7 @@ static const struct storage_events events_of_storaged = {
 	.time_point = on_time_point,
 	.relay = on_relay,
 	.behind = on_behind,
+	.contradicted = on_contradicted,
 };
 
 void raftd_side_tell(struct node *node)

@@ -5,6 +5,7 @@
 #ifndef RAFTFS_TESTS_SIM_DAEMON_RAFTD_SIDE_H
 #define RAFTFS_TESTS_SIM_DAEMON_RAFTD_SIDE_H
 
+#include "raftd/lag.h"
 #include "tests/sim/daemon/task.h"
 
 struct raftd_side;
@@ -21,6 +22,9 @@ void raftd_side_tell(struct node *node);
 
 /* The core wants the node with index `to` to have its snapshot. */
 void raftd_side_send_snapshot(struct node *node, uint32_t to);
+
+/* Of a raftd that runs. */
+struct lag_facts raftd_side_lag_facts(const struct node *node);
 
 /* Ask storaged for a checkpoint, as the log's scrubber may at any time. */
 void raftd_side_want_checkpoint(struct node *node);

@@ -317,6 +317,50 @@ static void note_length(struct volume *volume, int fd)
 	synced->bytes = st.st_size;
 }
 
+/* The copies count as synced on the volume, if one is given. */
+static void copy_tree(const char *from, const char *to, struct volume *volume)
+{
+	char *const roots[] = {(char *)from, NULL};
+	FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, by_name);
+	char path[2 * PATH_BYTES], block[16 * BLOCK_BYTES];
+	const FTSENT *entry;
+	ssize_t bytes;
+
+	CHECK(tree);
+	while ((entry = fts_read(tree))) {
+		snprintf(path, sizeof(path), "%s%s", to,
+			 entry->fts_path + strlen(from));
+		if (entry->fts_info == FTS_D)
+			CHECK(mkdir(path, 0700) == 0 || errno == EEXIST);
+		if (entry->fts_info != FTS_F)
+			continue;
+		const int in = open(entry->fts_path, O_RDONLY | O_CLOEXEC);
+		const int out = creat(path, 0600);
+
+		CHECK(in >= 0 && out >= 0);
+		while ((bytes = read(in, block, sizeof(block))) > 0)
+			CHECK(write(out, block, (size_t)bytes) == bytes);
+		if (volume)
+			note_length(volume, out);
+		close(in);
+		close(out);
+	}
+	fts_close(tree);
+}
+
+void volume_save(struct volume *volume, const char *image)
+{
+	walk(image, remove_entry, NULL);
+	copy_tree(volume->path, image, NULL);
+}
+
+void volume_put_back(struct volume *volume, struct world *world,
+		     const char *image)
+{
+	volume_wipe(volume, world);
+	copy_tree(image, volume->path, volume);
+}
+
 int sync_file(int fd)
 {
 	struct volume *volume = own_volume();

@@ -35,6 +35,11 @@ void volume_remove_scratch(const char *path);
 void volume_cut_power(struct volume *volume, struct world *world);
 void volume_wipe(struct volume *volume, struct world *world);
 
+/* Copy it to the directory `image`, or back from there; storaged is down. */
+void volume_save(struct volume *volume, const char *image);
+void volume_put_back(struct volume *volume, struct world *world,
+		     const char *image);
+
 /* Change one byte of a pack, or damage a chunk file: in its head, in any block,
  * or by cutting it short or to nothing. False: there is no such file. */
 bool volume_damage_chunk(struct volume *volume, struct world *world);

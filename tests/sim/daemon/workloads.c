@@ -4,11 +4,19 @@
 #include "common/check.h"
 #include "tests/sim/client/deleg_workload.h"
 #include "tests/sim/client/lease_workload.h"
+#include "tests/sim/daemon/images.h"
 #include "tests/sim/files/fsload.h"
 #include "tests/sim/client/lock_workload.h"
 
 /* Plain clients against the model of files. */
 static const struct workload *const files[WORKLOADS_MAX + 1] = {
+	&fsload_workload,
+	NULL,
+};
+
+/* The same, while one node is put back to images of its disk. */
+static const struct workload *const images[WORKLOADS_MAX + 1] = {
+	&images_workload,
 	&fsload_workload,
 	NULL,
 };
@@ -36,6 +44,8 @@ const struct workload *const *workloads_of(enum sim_scenario scenario)
 	if (scenario == SCENARIO_FILES || scenario == SCENARIO_OBJECTS ||
 	    scenario == SCENARIO_COPIES)
 		return files;
+	if (scenario == SCENARIO_IMAGES)
+		return images;
 	if (scenario == SCENARIO_LOCKS)
 		return locks;
 	if (scenario == SCENARIO_LEASES)

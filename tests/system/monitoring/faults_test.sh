@@ -93,6 +93,10 @@ recovers
 
 block 3 'tcp dport 7101' 'tcp sport 7101'
 expect_fault LINK_DOWN 'n.'
+expect_fault READS_FAILING n3 3
+wait_until 30 rfs 1 mkdir /one-entry
+wait_until 20 has_fault 1 NODE_BEHIND n3 || has_fault 2 NODE_BEHIND n3
+ok "a node that lacks a few entries for long is behind" $?
 mkdir "$W/many" && touch "$W/many/"{1..1100} && wait_until 30 rfs 1 put -r "$W/many" /
 expect_fault NODE_BEHIND n3
 heal

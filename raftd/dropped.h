@@ -1,0 +1,40 @@
+/* Acts when the cluster has dropped entries that were committed here (E7):
+ * keeps a note for `raftfs status`, and gives up a log that the leader
+ * contradicts.
+ *
+ * The log is given up by one write of the hard state: a floor, and no log id.
+ * raftd then exits. Each start that finds this state removes the log, so a
+ * crash in between does no harm. Term and vote stay, and R-7 applies until the
+ * leader has sent its log.
+ *
+ * All calls block. `dir` is raftd's directory.
+ */
+#ifndef RAFTFS_RAFTD_DROPPED_H
+#define RAFTFS_RAFTD_DROPPED_H
+
+#include "raftd/store/hardstate.h"
+
+struct dropped {
+	uint64_t index;	 /* the last entry that may be lost; 0: no note */
+	uint32_t leader; /* whose log lacked it */
+	int64_t wall_ns; /* when that was found */
+};
+
+/* Read the note. An absent or damaged one gives index 0. */
+void dropped_load(const char *dir, struct dropped *dropped);
+
+/* Replace the note, in memory and on the disk. A failure is logged. */
+void dropped_note(const char *dir, struct dropped *dropped, uint64_t index,
+		  uint32_t leader);
+
+/* Give the log up and exit. `state` has the floor of the core's effects. */
+void dropped_give_up_log(struct hardstate_file *file, struct hardstate state)
+	__attribute__((noreturn));
+
+/* Did an earlier run give the log up? Then remove it before it is opened. */
+bool dropped_has_given_up(const struct hardstate *state);
+
+/* Remove the log and the note of its snapshot. IO (logged). */
+RFS_MUST_USE enum rfs_err dropped_remove_log(const char *dir);
+
+#endif

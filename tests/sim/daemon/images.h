@@ -1,0 +1,22 @@
+/* Puts the disk of one node back to an earlier image (E7), in the scenario
+ * `images`: raftd's directory, storaged's, or both. The node may have led, and
+ * its image may be older than every snapshot. The other nodes hold all that it
+ * forgets, so the invariants of `files` apply unchanged: nothing is lost.
+ *
+ *	went-back       a leader reports only nodes that were put back
+ *	contradiction   no log and no state is given up
+ *	false-health    raftd/lag.h reports a voter that does not apply or read
+ *	false-alarm     it reports none once the faults have ended
+ */
+#ifndef RAFTFS_TESTS_SIM_DAEMON_IMAGES_H
+#define RAFTFS_TESTS_SIM_DAEMON_IMAGES_H
+
+#include "tests/sim/daemon/port.h"
+#include "tests/sim/node.h"
+
+extern const struct workload images_workload;
+
+/* After each step of a core, in all scenarios. */
+void images_check_step(struct world *world, const struct node *node);
+
+#endif
