@@ -334,6 +334,7 @@ static bool make_objects(struct storaged *s)
 	if (!s->damaged)
 		return false;
 	s->object_gc = (struct object_gc){.deps = &s->objects};
+	s->object_scrub = (struct object_scrub){.deps = &s->objects};
 	s->objects_control = (struct objects_control){
 		.deps = &s->objects,
 		.cluster = s->cluster,
@@ -669,6 +670,7 @@ static void end_requests(struct storaged *s)
 	joins_stop(s->joins);
 	s->objects_control.has_stopped = true;
 	s->generation.has_stopped = s->object_gc.has_stopped = true;
+	s->object_scrub.has_stopped = true;
 	uploader_stop(s->uploader);
 	compactor_stop(s->compactor);
 	archiver_stop(s->archiver);

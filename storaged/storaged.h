@@ -26,6 +26,7 @@
 #include "storaged/log/throttle.h"
 #include "storaged/auth/member_feed.h"
 #include "storaged/objects/object_gc.h"
+#include "storaged/objects/object_scrub.h"
 #include "storaged/objects/generation.h"
 #include "storaged/bucket/store_probe.h"
 #include "storaged/objects/objects_control.h"
@@ -116,6 +117,7 @@ struct storaged {
 	struct uploader *uploader;
 	struct generation generation;
 	struct object_gc object_gc;
+	struct object_scrub object_scrub;
 	struct objects_control objects_control;
 	struct damaged *damaged;
 	struct cache *cache;

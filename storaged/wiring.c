@@ -342,6 +342,7 @@ static void on_tick(void *ctx, bool leads)
 	store_probe_tick(s->objects.store_probe);
 	generation_tick(&s->generation);
 	object_gc_tick(&s->object_gc);
+	object_scrub_tick(&s->object_scrub);
 	uploader_tick(s->uploader);
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);

@@ -1,9 +1,6 @@
-/* Deletions, probes and scans. */
+/* Deletions and scans. */
 #include "storaged/objects/object_gc.h"
 
-#include <inttypes.h>
-
-#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "proto/object_name.h"
 #include "storaged/core/objects/commands.h"
@@ -153,56 +150,6 @@ static void delete_more(struct object_gc *gc)
 	}
 }
 
-/* --- probing, so that a loss is noticed while nodes still have copies --- */
-
-static void on_probed(void *ctx, enum rfs_err err, struct loan got)
-{
-	struct object_gc *gc = ctx;
-
-	(void)got;
-	gc->is_probing = false;
-	if (gc->has_stopped || !store_probe_is_good(gc->deps->store_probe) ||
-	    (err != RFS_ERR_NOENT && err != RFS_ERR_CORRUPT))
-		return;
-	log_warn("object store: object %" PRIu64 " is missing or cut off",
-		 gc->probed.id);
-	submit_once(gc->deps->submit, &gc->marking,
-		    &(struct command){.op = COMMAND_OBJECT,
-				      .flags = OBJECT_OP_DAMAGED,
-				      .target = gc->probed.id});
-}
-
-static void probe(struct object_gc *gc)
-{
-	const struct objects_deps *deps = gc->deps;
-	struct catalog_object *object = &gc->probed;
-	char name[OBJECT_NAME_BYTES];
-	bool is_found = false;
-	struct kv kv;
-
-	if (gc->is_probing || gc->marking.is_under_way ||
-	    (object->id == 0 && clock_raw_ns() < gc->pass_raw_ns) ||
-	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
-		return;
-	if (object->id == 0)
-		gc->pass_raw_ns =
-			clock_raw_ns() +
-			deps->rt->config->objects.checkpoint_interval_ns;
-	for (uint32_t i = 0; i < LOOKS_MAX && !is_found; i++) {
-		if (!catalog_next_object(&kv, object)) {
-			object->id = 0;
-			break;
-		}
-		is_found = object->live_bytes > 0 && !object->is_damaged;
-	}
-	state_end_read(deps->state, &kv);
-	if (!is_found)
-		return;
-	gc->is_probing = true;
-	name_of(object, name);
-	bucket_get(deps->bucket, name, object->bytes - 1, 1, on_probed, gc);
-}
-
 /* --- the beginning and the end --- */
 
 static void scan(struct object_gc *gc, uint64_t generation);
@@ -283,7 +230,5 @@ void object_gc_tick(struct object_gc *gc)
 	if (!gc->is_scanning &&
 	    (gc->ends_own || catalog.scanned_below != UINT64_MAX))
 		scan(gc, catalog.generation);
-	if (catalog.mode == CATALOG_ON)
-		probe(gc);
 	delete_more(gc);
 }

@@ -1,6 +1,6 @@
 /* The leader's slow work on the catalog: it deletes dead objects behind the
- * horizon, looks whether the others are still there, queues the chunks from
- * before `on`, and ends the catalog after `off`. */
+ * horizon, queues the chunks from before `on`, and ends the catalog after
+ * `off`. */
 #ifndef RAFTFS_STORAGED_OBJECTS_OBJECT_GC_H
 #define RAFTFS_STORAGED_OBJECTS_OBJECT_GC_H
 
@@ -23,11 +23,6 @@ struct object_gc {
 		struct object_gc *gc;
 		struct catalog_object object; /* id 0: the slot is free */
 	} deletions[OBJECT_GC_DELETIONS];
-
-	struct catalog_object probed;
-	bool is_probing;
-	int64_t pass_raw_ns; /* when the next pass of probes may begin */
-	struct submit_once marking;
 };
 
 /* Once a second. */
