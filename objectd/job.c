@@ -16,6 +16,7 @@
 
 #include "common/check.h"
 #include "common/os/config_objects.h"
+#include "objectd/trial.h"
 #include "proto/block.h"
 
 /* The limits of storaged/bucket/bucket.h. */
@@ -147,12 +148,29 @@ static void choose_range(struct job *job)
 	request->data = job->block = take_block(request->bytes);
 }
 
+static void on_tried(void *ctx, const char *fault)
+{
+	struct job *job = ctx;
+	char reason[S3_REASON_BYTES];
+
+	if (fault != NULL) {
+		snprintf(reason, sizeof(reason),
+			 "the store fails the check at %s", fault);
+		job_fail(job, RFS_ERR_IO, reason);
+	}
+	job->done(job);
+}
+
 void job_perform(struct job *job, struct s3 *s3, struct work_pool *workers,
 		 void (*done)(struct job *job))
 {
 	job->s3 = s3;
 	job->workers = workers;
 	job->done = done;
+	if (job->is_trial) {
+		trial_start(s3, on_tried, job);
+		return;
+	}
 	job->has_key = s3->secrets.has_key;
 	memcpy(job->key, s3->secrets.key, sizeof(job->key));
 	if (job->request.op == S3_PUT) {
@@ -207,6 +225,10 @@ static bool take_call(struct job *job,
 		return has_name;
 	case DISTRIBUTED_FS__OBJECT_OP__OBJECT_LIST:
 		job->request.op = S3_LIST;
+		return true;
+	case DISTRIBUTED_FS__OBJECT_OP__OBJECT_TRIAL:
+		job->request.op = S3_LIST; /* for its lane */
+		job->is_trial = true;
 		return true;
 	default:
 		return false;

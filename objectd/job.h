@@ -17,8 +17,9 @@ struct job {
 	DistributedFs__ObjectReply reply;
 	void *block;
 
-	/* Private, but op and name may be read. */
+	/* Private, but op, name and is_trial may be read. */
 	struct s3_request request;
+	bool is_trial; /* then the request is not sent */
 	uint64_t offset;
 	size_t bytes;
 	uint8_t *mapped;

@@ -51,6 +51,12 @@ bool outcome_is_content(const struct s3_request *request)
 	       (request->status == 200 || request->status == 206);
 }
 
+/* `rclone serve s3` sends a range with status 200. */
+bool outcome_is_range(const struct s3_request *request)
+{
+	return request->status == 206 || header(request, "Content-Range")[0];
+}
+
 static enum outcome judge_transport(struct s3_request *request, CURLcode result)
 {
 	const char *error = request->transfer.error;
@@ -194,7 +200,7 @@ static bool has_range(const struct s3_request *request)
 	char start[32];
 
 	/* A web server in the store's place may answer 200 to anything. */
-	if (request->status == 200)
+	if (!request->is_range)
 		return header(request, "ETag")[0] != '\0' &&
 		       (is_whole || header(request, "Content-Length")[0]);
 	const int length = snprintf(start, sizeof(start), "bytes %" PRIu64 "-",
@@ -208,6 +214,7 @@ static bool has_range(const struct s3_request *request)
 
 static enum outcome judge_get(struct s3_request *request)
 {
+	request->is_range = outcome_is_range(request);
 	request->is_encrypted = header(request, OUTCOME_CIPHER_HEADER)[0];
 	if (has_range(request))
 		return OUTCOME_FINAL;
@@ -223,8 +230,10 @@ static enum outcome judge_get(struct s3_request *request)
 static enum outcome judge_put(struct s3_request *request)
 {
 	const uint8_t *md5 = request->md5;
+	const char *version = header(request, "x-amz-version-id");
 	char hex[2 * sizeof(request->md5) + 1];
 
+	request->is_versioned = version[0] && strcmp(version, "null") != 0;
 	sodium_bin2hex(hex, sizeof(hex), md5, sizeof(request->md5));
 	if (strcasestr(header(request, "ETag"), hex) != NULL ||
 	    strstr(header(request, "x-amz-server-side-encryption"), "aws:kms"))

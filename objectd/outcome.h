@@ -16,6 +16,9 @@ enum outcome {
 /* The body that arrives is the object's content. */
 bool outcome_is_content(const struct s3_request *request);
 
+/* It is the range that was asked for, and not the whole object. */
+bool outcome_is_range(const struct s3_request *request);
+
 /* Sets err and reason, and the skew if the store has refused our time. Needs
  * the status and the document, and the transfer's handle for its headers. */
 enum outcome outcome_judge(struct s3_request *request, CURLcode result);

@@ -36,8 +36,10 @@ struct s3_request {
 	/* results */
 	enum rfs_err err;
 	char reason[S3_REASON_BYTES];
-	long status;	  /* of HTTP; 0: none */
-	size_t got_bytes; /* GET: fewer than `bytes` if the object ends */
+	long status;	   /* of HTTP; 0: none */
+	size_t got_bytes;  /* GET: fewer than `bytes` if the object ends */
+	bool is_range;	   /* GET: the answer is not the whole object */
+	bool is_versioned; /* PUT: the bucket keeps what is deleted */
 	struct document document; /* LIST: the names are below the prefix */
 
 	/* private */

@@ -191,7 +191,7 @@ static int seek_body(void *ctx, curl_off_t offset, int origin)
  * the rest is not needed. */
 static bool take_object(struct s3_request *request, struct bytes piece)
 {
-	const uint64_t start = request->status == 200 ? request->offset : 0;
+	const uint64_t start = outcome_is_range(request) ? 0 : request->offset;
 	const size_t skipped =
 		MIN(piece.bytes, start - MIN(start, request->moved_bytes));
 	const size_t taken =

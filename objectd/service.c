@@ -138,8 +138,9 @@ static void on_done(struct job *job)
 	if (job->reply.err != RFS_ERR_OK)
 		log_line(job->reply.err == RFS_ERR_NOENT ? LOG_LEVEL_INFO
 							 : LOG_LEVEL_WARN,
-			 "%s %s: %s", verbs[job->request.op], job->request.name,
-			 job->reply.reason);
+			 "%s %s: %s",
+			 job->is_trial ? "trial" : verbs[job->request.op],
+			 job->request.name, job->reply.reason);
 	answer(job);
 	service_tick();
 }

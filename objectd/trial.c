@@ -1,9 +1,10 @@
-/* The steps of --check, each waited for. The probe is not encrypted: it holds
- * random bytes. */
+/* The steps of a trial, one after the other. The probe is not encrypted: it
+ * holds random bytes. */
 #include "objectd/trial.h"
 
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/check.h"
@@ -14,127 +15,201 @@
 #define RANGE_OFFSET 1000
 #define RANGE_BYTES  2000
 
-static struct {
-	struct s3 s3;
-	struct s3_request request; /* the latest */
+enum step {
+	STEP_PUT,
+	STEP_GET,
+	STEP_LIST,
+	STEP_DAMAGE,
+	STEP_DELETE,
+	STEP_ABSENCE,
+	STEP_END,
+};
+
+struct trial {
+	struct s3_request request; /* first: the latest request is its trial */
+	struct s3 *s3;
+	bool prints;
+	trial_done *done;
+	void *ctx;
+	enum step step;
+	bool has_probe;
 	char name[32];
 	uint8_t content[PROBE_BYTES];
-	bool has_failed;
-} trial;
+	uint8_t range[RANGE_BYTES];
+	char fault[S3_REASON_BYTES + 32];
+};
 
-static void on_done(struct s3_request *request)
+/* These return the reason of a failure, or NULL. */
+
+static const char *judge_request(const struct trial *trial)
 {
-	ev_break(request->s3->loop, EVBREAK_ONE);
+	return trial->request.err != RFS_ERR_OK ? trial->request.reason : NULL;
 }
 
-/* Returns the reason of a failure, or NULL. */
-static const char *ask(struct s3_request request)
+static const char *judge_get(const struct trial *trial)
 {
-	document_clear(&trial.request.document);
-	trial.request = request;
-	trial.request.name = trial.name;
-	trial.request.after = "";
-	trial.request.done = on_done;
-	s3_start(&trial.s3, &trial.request);
-	ev_run(trial.s3.loop, 0);
-	return trial.request.err != RFS_ERR_OK ? trial.request.reason : NULL;
+	if (trial->request.err != RFS_ERR_OK)
+		return trial->request.reason;
+	if (trial->request.got_bytes != RANGE_BYTES ||
+	    memcmp(trial->range, trial->content + RANGE_OFFSET, RANGE_BYTES) !=
+		    0)
+		return "the store returns other bytes than were put";
+	return trial->request.is_range ? NULL
+				       : "the store or a proxy ignores Range, "
+					 "which makes reads very slow";
 }
+
+static const char *judge_listing(const struct trial *trial)
+{
+	if (trial->request.err == RFS_ERR_OK && trial->has_probe &&
+	    trial->request.document.name_count == 0)
+		return "the new object is not listed; raftfs needs a store "
+		       "with consistent listings";
+	return judge_request(trial);
+}
+
+/* A store that accepts the bytes betrays itself by its ETag. */
+static const char *judge_damage(const struct trial *trial)
+{
+	if (trial->request.err == RFS_ERR_OK)
+		return "the store confirms bytes that do not match their "
+		       "checksums; do not use it";
+	return trial->request.status != 0 ? NULL : trial->request.reason;
+}
+
+static const char *judge_absence(const struct trial *trial)
+{
+	if (trial->request.err == RFS_ERR_OK)
+		return "the deleted object can still be read; is there a cache "
+		       "in front of the store?";
+	return trial->request.err == RFS_ERR_NOENT ? NULL
+						   : trial->request.reason;
+}
+
+static const struct {
+	const char *name;
+	enum s3_op op;
+	const char *(*judge)(const struct trial *trial);
+} steps[] = {
+	[STEP_PUT] = {"put", S3_PUT, judge_request},
+	[STEP_GET] = {"get a range", S3_GET, judge_get},
+	[STEP_LIST] = {"list", S3_LIST, judge_listing},
+	[STEP_DAMAGE] = {"detect a damaged upload", S3_PUT, judge_damage},
+	[STEP_DELETE] = {"delete", S3_DELETE, judge_request},
+	[STEP_ABSENCE] = {"report a missing object", S3_GET, judge_absence},
+};
 
 static bool tell(const char *step, const char *fault)
 {
 	printf("%-6s  %s%s%s\n", fault ? "FAILED" : "ok", step,
 	       fault ? ": " : "", fault ? fault : "");
 	fflush(stdout);
-	trial.has_failed |= fault != NULL;
 	return fault == NULL;
 }
 
-static const char *try_put(bool is_damaged)
+static void print_step(const struct trial *trial, const char *fault)
 {
-	struct s3_request put = {
-		.op = S3_PUT, .data = trial.content, .bytes = PROBE_BYTES};
-
-	s3_digest(&put);
-	trial.content[0] ^= is_damaged;
-	return ask(put);
+	tell(steps[trial->step].name, fault);
+	if (trial->step == STEP_PUT && trial->request.is_versioned)
+		puts("warning the bucket is versioned, so it keeps deleted "
+		     "objects and charges for them; suspend versioning, or let "
+		     "noncurrent versions expire");
+	if (trial->step == STEP_DELETE && fault != NULL && trial->has_probe)
+		printf("note    remove %s%s by hand\n",
+		       trial->s3->config.prefix, trial->name);
 }
 
-static const char *ask_range(uint8_t range[RANGE_BYTES])
+static enum step next_step(const struct trial *trial, bool has_failed)
 {
-	return ask((struct s3_request){.op = S3_GET,
-				       .offset = RANGE_OFFSET,
-				       .bytes = RANGE_BYTES,
-				       .data = range});
+	if (trial->step == STEP_PUT && has_failed)
+		return trial->request.status == 0 ? STEP_END : STEP_LIST;
+	if (trial->step == STEP_LIST && !trial->has_probe)
+		return STEP_DELETE;
+	if (trial->step == STEP_DELETE && has_failed)
+		return STEP_END;
+	return trial->step + 1;
 }
 
-static const char *try_get(void)
+static void ask(struct trial *trial);
+
+static void on_answered(struct s3_request *request)
 {
-	uint8_t range[RANGE_BYTES];
-	const char *fault = ask_range(range);
+	struct trial *trial = (struct trial *)request;
+	const char *fault = steps[trial->step].judge(trial);
 
-	if (fault != NULL)
-		return fault;
-	if (trial.request.got_bytes != RANGE_BYTES ||
-	    memcmp(range, trial.content + RANGE_OFFSET, RANGE_BYTES) != 0)
-		return "the store returns other bytes than were put";
-	return trial.request.status == 206 ? NULL
-					   : "the store or a proxy ignores "
-					     "Range, which makes reads "
-					     "very slow";
-}
-
-static const char *try_listing(bool has_probe)
-{
-	const char *fault = ask((struct s3_request){.op = S3_LIST});
-
-	if (fault == NULL && has_probe && !trial.request.document.name_count)
-		return "the new object is not listed; raftfs needs a store "
-		       "with consistent listings";
-	return fault;
-}
-
-/* A store that accepts the bytes betrays itself by its ETag. */
-static const char *try_damage(void)
-{
-	const char *fault = try_put(true);
-
-	if (fault == NULL)
-		return "the store confirms bytes that do not match their "
-		       "checksums; do not use it";
-	return trial.request.status != 0 ? NULL : fault;
-}
-
-static const char *try_absence(void)
-{
-	uint8_t range[RANGE_BYTES];
-	const char *fault = ask_range(range);
-
-	if (fault == NULL)
-		return "the deleted object can still be read; is there a cache "
-		       "in front of the store?";
-	return trial.request.err == RFS_ERR_NOENT ? NULL : fault;
-}
-
-static void try_all(void)
-{
-	const bool has_probe = tell("put", try_put(false));
-
-	if (!has_probe && trial.request.status == 0)
+	trial->has_probe |= trial->step == STEP_PUT && fault == NULL;
+	if (trial->prints)
+		print_step(trial, fault);
+	if (fault != NULL && trial->fault[0] == '\0')
+		snprintf(trial->fault, sizeof(trial->fault), "%s: %s",
+			 steps[trial->step].name, fault);
+	trial->step = next_step(trial, fault != NULL);
+	document_clear(&request->document);
+	if (trial->step != STEP_END) {
+		ask(trial);
 		return;
-	if (has_probe)
-		tell("get a range", try_get());
-	tell("list", try_listing(has_probe));
-	if (has_probe)
-		tell("detect a damaged upload", try_damage());
-	if (tell("delete", ask((struct s3_request){.op = S3_DELETE})))
-		tell("report a missing object", try_absence());
-	else if (has_probe)
-		printf("note    remove %s%s by hand\n", trial.s3.config.prefix,
-		       trial.name);
+	}
+	trial->done(trial->ctx, trial->fault[0] != '\0' ? trial->fault : NULL);
+	free(trial);
+}
+
+static void ask(struct trial *trial)
+{
+	struct s3_request *request = &trial->request;
+
+	*request = (struct s3_request){.op = steps[trial->step].op,
+				       .name = trial->name,
+				       .after = "",
+				       .done = on_answered};
+	if (request->op == S3_PUT) {
+		request->data = trial->content;
+		request->bytes = PROBE_BYTES;
+		s3_digest(request);
+		trial->content[0] ^= trial->step == STEP_DAMAGE;
+	} else if (request->op == S3_GET) {
+		request->data = trial->range;
+		request->offset = RANGE_OFFSET;
+		request->bytes = RANGE_BYTES;
+	}
+	s3_start(trial->s3, request);
+}
+
+static void begin(struct s3 *s3, bool prints, trial_done *done, void *ctx)
+{
+	struct trial *trial = malloc(sizeof(*trial));
+
+	CHECK(trial != NULL);
+	*trial = (struct trial){
+		.s3 = s3, .prints = prints, .done = done, .ctx = ctx};
+	randombytes_buf(trial->content, PROBE_BYTES);
+	snprintf(trial->name, sizeof(trial->name), "probe-%08x%08x",
+		 randombytes_random(), randombytes_random());
+	ask(trial);
+}
+
+void trial_start(struct s3 *s3, trial_done *done, void *ctx)
+{
+	begin(s3, false, done, ctx);
+}
+
+/* --- --check --- */
+
+struct check {
+	struct s3 s3;
+	bool has_passed;
+};
+
+static void on_checked(void *ctx, const char *fault)
+{
+	struct check *check = ctx;
+
+	check->has_passed = fault == NULL;
+	ev_break(check->s3.loop, EVBREAK_ONE);
 }
 
 bool trial_run(const struct config_objects *config)
 {
+	static struct check check;
 	char fault[SECRETS_FAULT_BYTES];
 
 	printf("store   %s/%s/%s\n", config->endpoint, config->bucket,
@@ -142,20 +217,18 @@ bool trial_run(const struct config_objects *config)
 	if (!tell(config->encryption_key[0] != '\0'
 			  ? "read the credentials and the encryption key"
 			  : "read the credentials",
-		  secrets_load(config, &trial.s3.secrets, fault) ? NULL
+		  secrets_load(config, &check.s3.secrets, fault) ? NULL
 								 : fault))
 		return false;
-	trial.s3.config = *config;
-	trial.s3.loop = ev_loop_new(EVFLAG_NOENV);
-	CHECK(trial.s3.loop != NULL);
-	trial.s3.http = http_client_new(trial.s3.loop);
-	randombytes_buf(trial.content, PROBE_BYTES);
-	snprintf(trial.name, sizeof(trial.name), "probe-%08x%08x",
-		 randombytes_random(), randombytes_random());
-	try_all();
-	if (trial.s3.skew_ns != 0)
+	check.s3.config = *config;
+	check.s3.loop = ev_loop_new(EVFLAG_NOENV);
+	CHECK(check.s3.loop != NULL);
+	check.s3.http = http_client_new(check.s3.loop);
+	begin(&check.s3, true, on_checked, &check);
+	ev_run(check.s3.loop, 0);
+	if (check.s3.skew_ns != 0)
 		printf("note    the store's clock differs from this host's by "
 		       "%+" PRId64 " s; set the one that is wrong\n",
-		       (int64_t)(trial.s3.skew_ns / NS_PER_SEC));
-	return !trial.has_failed;
+		       (int64_t)(check.s3.skew_ns / NS_PER_SEC));
+	return check.has_passed;
 }
