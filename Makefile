@@ -153,7 +153,9 @@ $B/tests/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
 $B/tests/raftd/compaction_test: LIBS += -Wl,--wrap=realloc
 $B/tests/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 $B/tests/storaged/data/eviction_test: LIBS += \
-	-Wl,--wrap=store_probe_is_good,--wrap=store_probe_confirm,--wrap=disk_free_bytes
+	-Wl,--wrap=store_probe_is_good,--wrap=store_probe_confirm,--wrap=disk_free_bytes \
+	-Wl,--wrap=store_probe_catalog,--wrap=store_probe_is_same_store,--wrap=store_probe_doubt \
+	-Wl,--wrap=bucket_get,--wrap=clock_raw_ns,--wrap=submit_once
 # This one runs the work of threads by itself.
 $B/tests/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit
 

@@ -189,15 +189,17 @@ static bool make_storing(struct storaged *s)
 	});
 	if (!s->chunk_gc)
 		return false;
+	s->objects.suspects = suspects_new(&s->objects);
+	s->downloads = downloads_new(&s->objects);
 	s->cache = cache_new(&(struct cache_deps){
 		.objects = &s->objects,
+		.downloads = s->downloads,
 		.packs = s->packs,
 		.chunks = s->chunks,
 		.chunk_gc = s->chunk_gc,
 		.disk_full = &s->disk_full,
 	});
-	s->downloads = downloads_new(&s->objects);
-	if (!s->cache || !s->downloads)
+	if (!s->cache || !s->downloads || !s->objects.suspects)
 		return false;
 	s->putqueue = putqueue_new(&(struct putqueue_deps){
 		.cache = s->cache,
@@ -334,13 +336,19 @@ static bool make_objects(struct storaged *s)
 	if (!s->damaged)
 		return false;
 	s->object_gc = (struct object_gc){.deps = &s->objects};
-	s->object_scrub = (struct object_scrub){.deps = &s->objects};
+	s->object_scrub = (struct object_scrub){
+		.deps = &s->objects,
+		.downloads = s->downloads,
+		.cluster = s->cluster,
+	};
+	object_scrub_init(&s->object_scrub);
 	s->objects_control = (struct objects_control){
 		.deps = &s->objects,
 		.cluster = s->cluster,
 		.read_barrier = s->read_barrier,
 		.archiver = s->archiver,
 		.cache = s->cache,
+		.scrub = &s->object_scrub,
 	};
 	s->uploader = uploader_new(&s->objects, &s->readchunk);
 	return s->uploader != NULL;
@@ -670,7 +678,7 @@ static void end_requests(struct storaged *s)
 	joins_stop(s->joins);
 	s->objects_control.has_stopped = true;
 	s->generation.has_stopped = s->object_gc.has_stopped = true;
-	s->object_scrub.has_stopped = true;
+	object_scrub_stop(&s->object_scrub);
 	uploader_stop(s->uploader);
 	compactor_stop(s->compactor);
 	archiver_stop(s->archiver);
@@ -682,6 +690,7 @@ static void end_requests(struct storaged *s)
 	views_stop(s->views);
 	uploads_stop(s->uploads);
 	downloads_stop(s->downloads);
+	suspects_stop(s->objects.suspects);
 	bucket_stop(s->objects.bucket);
 	relay_stop(s->relay);
 	cluster_stop_asking(s->cluster);
@@ -729,7 +738,9 @@ void parts_free(struct storaged *s)
 	uploads_free(s->uploads);
 	chunk_ids_free(s->chunk_ids);
 	putqueue_free(s->putqueue);
+	object_scrub_fini(&s->object_scrub);
 	downloads_free(s->downloads);
+	suspects_free(s->objects.suspects);
 	cache_free(s->cache);
 	chunk_gc_free(s->chunk_gc);
 	store_probe_free(s->objects.store_probe);

@@ -81,7 +81,7 @@ short_computes() {
 		[ "$linter" = lint-c ] || compute step "$linter" "${MAKE[@]}" "$linter"
 	done
 	compute tally sim "$B/raftfs-sim" --seeds 40
-	compute tally sim-objects "$B/raftfs-sim" --scenario objects --seeds 12
+	compute tally sim-objects "$B/raftfs-sim" --scenario objects --decay-objects --seeds 12
 	compute tally sim-copies "$B/raftfs-sim" --scenario copies --seeds 8
 	compute tally sim-images "$B/raftfs-sim" --scenario images --seeds 6
 	compute tally clocksim "$B/raftfs-clocksim" --check --seeds 1

@@ -231,6 +231,13 @@ void bucket_delete(struct bucket *bucket, const char *name, bucket_done *done,
 	send_call(bucket, &asked, -1, (struct call){.done = done, .ctx = ctx});
 }
 
+void bucket_try(struct bucket *bucket, bucket_done *done, void *ctx)
+{
+	DistributedFs__ObjectRequest asked = REQUEST(TRIAL, "");
+
+	send_call(bucket, &asked, -1, (struct call){.done = done, .ctx = ctx});
+}
+
 void bucket_list(struct bucket *bucket, const char *prefix, const char *after,
 		 bucket_listed *done, void *ctx)
 {

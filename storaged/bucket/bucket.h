@@ -52,6 +52,10 @@ void bucket_get(struct bucket *bucket, const char *name, uint64_t offset,
 void bucket_delete(struct bucket *bucket, const char *name, bucket_done *done,
 		   void *ctx);
 
+/* Run the trial of `raftfs objects check`. bucket_fault() names the step that
+ * has failed. */
+void bucket_try(struct bucket *bucket, bucket_done *done, void *ctx);
+
 /* One page of the names that begin with `prefix` and sort behind `after` (which
  * may be ""), in order. With `has_more`, ask again after the last. Borrowed. */
 typedef void bucket_listed(void *ctx, enum rfs_err err, char *const *names,

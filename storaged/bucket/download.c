@@ -1,16 +1,14 @@
 /* Collects downloads for a moment, and sorts them into ranges. */
 #include "storaged/bucket/download.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/check.h"
 #include "common/list.h"
-#include "common/os/log.h"
+#include "common/units.h"
 #include "proto/object_name.h"
-#include "storaged/core/objects/commands.h"
 #include "storaged/counters.h"
-#include "storaged/log/submit.h"
 #include "storaged/store/state.h"
 
 #define GAP_MAX_BYTES (32 * KIB) /* read in vain, to save a request */
@@ -20,8 +18,8 @@
 struct downloads {
 	const struct objects_deps *deps;
 	struct download *queue;
+	struct download *refused; /* they fail without a request */
 	struct ev_timer sending;
-	bool is_reporting;
 	bool has_stopped;
 };
 
@@ -63,6 +61,10 @@ static void on_range(void *ctx, enum rfs_err err, struct loan got)
 	while ((part = DL_SHIFT(range->parts))) {
 		struct loan own = {.block = got.block};
 
+		part->request = (struct failed_read){
+			.err = err,
+			.offset = range->start,
+			.bytes = (uint32_t)(range->end - range->start)};
 		if (err == RFS_ERR_OK)
 			own.data = (struct bytes){
 				got.data.data +
@@ -116,19 +118,30 @@ static void send_range(struct downloads *downloads)
 static void on_sending(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct downloads *downloads = timer->data;
+	struct download *refused = downloads->refused, *download;
 
 	(void)loop;
 	(void)events;
 	DL_SORT(downloads->queue, by_place);
 	while (downloads->queue != NULL)
 		send_range(downloads);
+	downloads->refused = NULL;
+	while ((download = DL_SHIFT(refused)))
+		download->done(download, download->remembered,
+			       (struct loan){0});
 }
 
 void download_start(struct downloads *downloads, struct download *download)
 {
 	if (downloads->has_stopped)
 		return;
-	DL_APPEND(downloads->queue, download);
+	download->remembered =
+		suspects_admit(downloads->deps->suspects, &download->object,
+			       download->place.offset, download->has_reader);
+	if (download->remembered == RFS_ERR_OK)
+		DL_APPEND(downloads->queue, download);
+	else
+		DL_APPEND(downloads->refused, download);
 	if (ev_is_active(&downloads->sending))
 		return;
 	ev_timer_set(&downloads->sending, GATHER_SEC, 0.);
@@ -137,47 +150,32 @@ void download_start(struct downloads *downloads, struct download *download)
 
 /* --- damage --- */
 
-static void on_reported(void *ctx, enum rfs_err err,
-			const struct machine_result *result)
-{
-	struct downloads *downloads = ctx;
-
-	(void)err;
-	(void)result;
-	downloads->is_reporting = false;
-}
-
-/* One report at a time: a reader tries again, and so another one follows. */
-static void report(struct downloads *downloads, const struct download *failed)
-{
-	const struct command command = {.op = COMMAND_OBJECT,
-					.flags = OBJECT_OP_DAMAGED,
-					.target = failed->place.object};
-	struct download now = {.chunk = failed->chunk};
-
-	if (downloads->is_reporting || !download_locate(downloads, &now) ||
-	    now.place.object != failed->place.object ||
-	    now.object.life != CATALOG_STORED || now.object.is_damaged)
-		return;
-	log_error("object store: object %016" PRIx64 " is missing, or has a "
-		  "wrong copy of chunk %016" PRIx64,
-		  now.object.id, now.chunk);
-	downloads->is_reporting = true;
-	submit_command(downloads->deps->submit, &command, on_reported,
-		       downloads);
-}
-
 bool download_blame(struct downloads *downloads,
 		    const struct download *download, enum rfs_err err)
 {
-	struct store_probe *store_probe = downloads->deps->store_probe;
+	const struct objects_deps *deps = downloads->deps;
+	struct failed_read read = download->request;
 
-	if (err != RFS_ERR_NOENT && err != RFS_ERR_CORRUPT)
-		store_probe_doubt(store_probe);
-	if (downloads->has_stopped || !store_probe_is_good(store_probe))
-		return false;
-	report(downloads, download);
-	return true;
+	if (read.err == RFS_ERR_OK || read.bytes == download->bytes) {
+		read = (struct failed_read){.err = err,
+					    .offset = download->place.offset,
+					    .bytes = download->bytes,
+					    .has_hash = true};
+		memcpy(read.sha256, download->sha256, HASH_BYTES);
+	}
+	if (download->remembered == RFS_ERR_OK)
+		suspects_add(deps->suspects, &download->object,
+			     download->place.offset, &read);
+	return !downloads->has_stopped &&
+	       store_probe_is_good(deps->store_probe) &&
+	       suspects_is_damaged(deps->suspects, download->object.id);
+}
+
+void download_confirm(struct downloads *downloads,
+		      const struct download *download)
+{
+	suspects_clear(downloads->deps->suspects, download->object.id,
+		       download->place.offset);
 }
 
 struct downloads *downloads_new(const struct objects_deps *deps)
@@ -197,7 +195,7 @@ void downloads_stop(struct downloads *downloads)
 	if (downloads == NULL)
 		return;
 	downloads->has_stopped = true;
-	downloads->queue = NULL;
+	downloads->queue = downloads->refused = NULL;
 	ev_timer_stop(downloads->deps->rt->loop, &downloads->sending);
 }
 

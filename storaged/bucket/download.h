@@ -1,22 +1,28 @@
-/* Reads chunks from the object store, and reports damaged objects to the log.
- * Chunks that lie close together and are asked for at the same time come
- * with one request. */
+/* Reads chunks from the object store. Chunks that lie close together and are
+ * asked for at the same time come with one request. A chunk that has just
+ * failed fails again without a request (suspects.h). */
 #ifndef RAFTFS_STORAGED_BUCKET_DOWNLOAD_H
 #define RAFTFS_STORAGED_BUCKET_DOWNLOAD_H
 
-#include "storaged/bucket/store_probe.h"
+#include "storaged/bucket/suspects.h"
 
 struct downloads;
 
 struct download {
 	uint64_t chunk;
 	uint32_t bytes;
+	const uint8_t *sha256;
+	bool has_reader;	    /* a program waits for it */
 	struct catalog_place place; /* object 0: it has none */
 	struct catalog_object object;
 	/* As bucket_done. The data is not verified. */
 	void (*done)(struct download *download, enum rfs_err err,
 		     struct loan got);
-	struct download *prev, *next; /* the module's */
+
+	/* The module's. */
+	struct download *prev, *next;
+	enum rfs_err remembered;    /* not OK: no request was sent */
+	struct failed_read request; /* err OK: it brought the bytes */
 };
 
 /* NULL: no memory. deps is borrowed. */
@@ -34,8 +40,11 @@ bool download_locate(struct downloads *downloads, struct download *download);
 void download_start(struct downloads *downloads, struct download *download);
 
 /* It ended with this error; CORRUPT also for a wrong hash. True: the object is
- * to blame. False: the store is away, or may be the wrong one. */
+ * damaged. False: the failure may pass, or this may be the wrong store. */
 bool download_blame(struct downloads *downloads,
 		    const struct download *download, enum rfs_err err);
+/* Its data had the right hash. */
+void download_confirm(struct downloads *downloads,
+		      const struct download *download);
 
 #endif

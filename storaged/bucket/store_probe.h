@@ -23,6 +23,7 @@ struct objects_deps {
 	struct counters *counters;
 	struct bucket *bucket;
 	struct store_probe *store_probe;
+	struct suspects *suspects;
 	uint64_t home; /* host_id.h */
 };
 

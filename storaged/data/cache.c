@@ -9,6 +9,7 @@
 #include "common/os/clock.h"
 #include "common/os/work.h"
 #include "common/table.h"
+#include "storaged/bucket/verify.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/counters.h"
 #include "storaged/data/chunk_gc.h"
@@ -22,11 +23,19 @@
 #define OPEN_MAX 64u
 /* A walk of the packs may miss records, and a replay of the log adds some. */
 #define RELIST_NS (600 * NS_PER_SEC)
+/* For how long a read from the store is evidence. A downloaded copy has longer:
+ * the store had the only one before, and a long read of cold data must not
+ * fetch everything twice. */
+#define VERIFIED_NS   (30 * NS_PER_SEC)
+#define DOWNLOADED_NS (900 * NS_PER_SEC)
 
 struct copy {
 	struct table_link link;
 	uint64_t chunk;
 	uint32_t bytes;
+	bool is_being_verified;
+	uint64_t sound_object; /* it had this chunk when it was read */
+	int64_t sound_until_raw_ns;
 };
 
 struct listing {
@@ -50,6 +59,7 @@ struct cache {
 	enum catalog_mode mode;
 	struct room room;
 	struct table copies; /* by chunk; the least recently used is first */
+	struct verifier verifier;
 	struct ev_timer turn;
 	bool was_asked; /* for room, since the last turn */
 
@@ -281,36 +291,84 @@ static void evict_copy(struct cache *cache, struct copy *copy)
 	drop_copy(cache, copy);
 }
 
+static void note_sound(struct copy *copy, uint64_t object, int64_t valid_ns)
+{
+	copy->sound_object = object;
+	copy->sound_until_raw_ns = clock_raw_ns() + valid_ns;
+}
+
+static void on_verified(void *ctx, const struct download *download,
+			bool is_sound)
+{
+	struct cache *cache = ctx;
+	struct copy *copy = table_find(&cache->copies, download->chunk);
+
+	if (copy == NULL)
+		return;
+	copy->is_being_verified = false;
+	if (is_sound)
+		note_sound(copy, download->object.id, VERIFIED_NS);
+}
+
+/* Evict the copy, or get the evidence for that. False: it must stay. */
+static bool try_to_evict(struct cache *cache, struct kv *kv, struct copy *copy,
+			 bool store_answers)
+{
+	struct catalog_object object;
+	struct catalog_place place;
+
+	if (!catalog_may_evict(kv, copy->chunk) ||
+	    catalog_find(kv, copy->chunk, &place, &object) != RFS_ERR_OK ||
+	    suspects_has(cache->deps.objects->suspects, object.id))
+		return false;
+	const bool is_proven = copy->sound_object == object.id &&
+			       clock_raw_ns() < copy->sound_until_raw_ns;
+
+	if (is_proven && store_answers)
+		evict_copy(cache, copy);
+	else if (!is_proven && !copy->is_being_verified &&
+		 !verify_is_busy(&cache->verifier))
+		copy->is_being_verified =
+			verify_start(&cache->verifier, kv, copy->chunk) > 0;
+	return true;
+}
+
 /* True: something was evicted, or will be soon. */
 static bool evict(struct cache *cache, struct kv *kv)
 {
-	const uint64_t before = cache->room.cached_bytes;
-	const uint64_t goal = before - room_excess_bytes(&cache->room);
+	const uint64_t excess = room_excess_bytes(&cache->room);
 	const size_t count = table_count(&cache->copies);
+	struct copy *copy = table_first(&cache->copies);
+	uint64_t leaving = 0;
 
 	if (cache->doomed_count > 0 ||
 	    !store_probe_is_good(cache->deps.objects->store_probe))
 		return false;
 	/* Otherwise writers would push the cache out in the first seconds of an
 	 * outage, when it is needed most. */
-	if (goal < before &&
-	    !store_probe_confirm(cache->deps.objects->store_probe))
-		return true;
-	for (size_t i = 0;
-	     i < SLICE && i < count && cache->room.cached_bytes > goal; i++) {
-		struct copy *copy = table_first(&cache->copies);
+	const bool store_answers =
+		excess > 0 &&
+		store_probe_confirm(cache->deps.objects->store_probe);
 
-		if (catalog_may_evict(kv, copy->chunk))
-			evict_copy(cache, copy);
+	for (size_t i = 0; i < SLICE && i < count && leaving < excess; i++) {
+		struct copy *next = table_next(&cache->copies, copy);
+		const uint32_t bytes = copy->bytes;
+
+		if (try_to_evict(cache, kv, copy, store_answers))
+			leaving += bytes;
 		else
 			table_move_last(&cache->copies, copy);
+		copy = next;
 	}
 	if (cache->doomed_count > 0) {
 		cache->removal =
 			(struct work){.run = remove_files, .done = on_removed};
 		work_submit(cache->deps.objects->pool, &cache->removal);
 	}
-	return cache->room.cached_bytes < before;
+	/* Writers wait for a slow link, instead of getting ENOSPC. */
+	if (store_answers && cache->verifier.count > 0)
+		cache->room.moved_raw_ns = clock_raw_ns();
+	return leaving > 0;
 }
 
 /* --- the disk --- */
@@ -467,6 +525,14 @@ void cache_used(struct cache *cache, uint64_t chunk)
 		table_move_last(&cache->copies, copy);
 }
 
+void cache_downloaded(struct cache *cache, uint64_t chunk, uint64_t object)
+{
+	struct copy *copy = table_find(&cache->copies, chunk);
+
+	if (copy != NULL)
+		note_sound(copy, object, DOWNLOADED_NS);
+}
+
 void cache_freed(struct cache *cache, uint64_t chunk)
 {
 	struct copy *copy = table_find(&cache->copies, chunk);
@@ -498,6 +564,10 @@ struct cache *cache_new(const struct cache_deps *deps)
 		return NULL;
 	cache->deps = *deps;
 	cache->state = deps->objects->state;
+	cache->verifier = (struct verifier){.deps = deps->objects,
+					    .downloads = deps->downloads,
+					    .done = on_verified,
+					    .ctx = cache};
 	ev_timer_init(&cache->turn, on_turn, 0., TURN_SEC);
 	cache->turn.data = cache;
 	return cache;
@@ -508,6 +578,7 @@ void cache_free(struct cache *cache)
 	if (cache == NULL)
 		return;
 	ev_timer_stop(cache->deps.objects->rt->loop, &cache->turn);
+	verify_fini(&cache->verifier);
 	drop_all(cache);
 	table_fini(&cache->copies);
 	free(cache->listing.files);

@@ -2,7 +2,8 @@
  * this disk (core/objects/room.h has its rules).
  *
  * Copies are evicted in the order of their last use, and only if the catalog
- * allows it and the store answers. The list of copies is in memory. With the
+ * allows it and this node has just read the chunk back from its object
+ * (SAFETY.md E4b). The list of copies is in memory. With the
  * store off, nothing is listed or evicted.
  */
 #ifndef RAFTFS_STORAGED_DATA_CACHE_H
@@ -15,6 +16,7 @@ struct cache;
 
 struct cache_deps {
 	const struct objects_deps *objects;
+	struct downloads *downloads;
 	struct packs *packs;
 	struct chunks *chunks;
 	struct chunk_gc *chunk_gc;
@@ -35,6 +37,8 @@ void cache_kept(struct cache *cache, uint64_t chunk);
 /* The calls below do not read the state, and may be made during a read. */
 
 void cache_used(struct cache *cache, uint64_t chunk);
+/* After cache_kept(): the copy came from this object, with the right hash. */
+void cache_downloaded(struct cache *cache, uint64_t chunk, uint64_t object);
 /* As state_events.freed: chunk_gc.h deletes that copy. */
 void cache_freed(struct cache *cache, uint64_t chunk);
 

@@ -249,6 +249,9 @@ static void on_stored(struct put *put)
 	if (put->chunk.err != RFS_ERR_OK)
 		log_warn("fetch: chunk %016" PRIx64 " not kept: %s", job->chunk,
 			 rfs_err_text(put->chunk.err));
+	else if (job->data_from == FROM_STORE)
+		cache_downloaded(job->fetch->deps.cache, job->chunk,
+				 job->download.object.id);
 	/* A small cache may evict it before its reader has come. */
 	if (job->is_ahead && !job->must_keep)
 		keep_in_memory(job);
@@ -380,6 +383,9 @@ static void check_done(struct work *work)
 	struct job *job = (struct job *)work;
 
 	if (job->checked == RFS_ERR_OK) {
+		if (job->data_from == FROM_STORE)
+			download_confirm(job->fetch->deps.downloads,
+					 &job->download);
 		take_proven(job);
 		return;
 	}
@@ -564,6 +570,7 @@ static bool locate(struct job *job)
 static void ask_store(struct job *job)
 {
 	job->store = STORE_ASKED;
+	job->download.has_reader = job->wanted;
 	download_start(job->fetch->deps.downloads, &job->download);
 	set_turn(job, SILENCE_SEC);
 }
@@ -648,8 +655,10 @@ static struct job *job_new(struct fetch *fetch, uint64_t chunk,
 	job->fetch = fetch;
 	job->chunk = chunk;
 	job->bytes = bytes;
-	job->download = (struct download){
-		.chunk = chunk, .bytes = bytes, .done = on_downloaded};
+	job->download = (struct download){.chunk = chunk,
+					  .bytes = bytes,
+					  .sha256 = job->sha256,
+					  .done = on_downloaded};
 	memcpy(job->sha256, sha256, HASH_BYTES);
 	CHECK(table_add(&fetch->jobs, job, &job->link, &job->chunk));
 	DL_APPEND(fetch->waiting, job);

@@ -11,6 +11,7 @@
 #include "storaged/counters.h"
 #include "storaged/log/submit.h"
 #include "storaged/objects/archiver.h"
+#include "storaged/objects/object_scrub.h"
 #include "storaged/data/cache.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
@@ -64,6 +65,20 @@ static void on_founded(void *ctx, enum rfs_err err)
 		give(task, CATALOG_OP_ON);
 }
 
+static void on_tried(void *ctx, enum rfs_err err, struct loan got)
+{
+	struct task *task = ctx;
+
+	(void)got;
+	if (err != RFS_ERR_OK || task->control->has_stopped) {
+		on_founded(task, err);
+		return;
+	}
+	task->command.target = store_probe_new_generation();
+	store_probe_found(task->control->deps->store_probe,
+			  task->command.target, on_founded, task);
+}
+
 static void turn_on(struct task *task, enum catalog_mode mode)
 {
 	const struct objects_deps *deps = task->control->deps;
@@ -82,9 +97,7 @@ static void turn_on(struct task *task, enum catalog_mode mode)
 		finish(task, RFS_ERR_BUSY,
 		       "all nodes must run, with release 0.7.0 or later");
 	} else {
-		task->command.target = store_probe_new_generation();
-		store_probe_found(deps->store_probe, task->command.target,
-				  on_founded, task);
+		bucket_try(deps->bucket, on_tried, task);
 	}
 }
 
@@ -175,6 +188,7 @@ objects_control_status(const struct objects_control *control,
 	static const char *const modes[] = {"off", "on", "returning",
 					    "emptying"};
 	static DistributedFs__ObjectsStatus status;
+	static DistributedFs__ScrubPass scrub;
 	static char generation[17];
 	const struct objects_deps *deps = control->deps;
 	struct catalog catalog = {.mode = CATALOG_OFF};
@@ -212,6 +226,10 @@ objects_control_status(const struct objects_control *control,
 		return &status;
 	status.stored_bytes = catalog.stored_bytes;
 	status.waiting_bytes = chunk_bytes - catalog.stored_bytes;
+	if (catalog.mode == CATALOG_ON) {
+		object_scrub_status(control->scrub, &catalog, &scrub);
+		status.scrub = &scrub;
+	}
 	if (catalog.mode == CATALOG_RETURNING)
 		fill_not_returned(&status, &catalog, deps->members);
 	return &status;

@@ -11,6 +11,7 @@ struct objects_control {
 	struct read_barrier *read_barrier;
 	struct archiver *archiver;
 	const struct cache *cache;
+	const struct object_scrub *scrub;
 	bool has_stopped; /* the control server is gone, with its questions */
 };
 

@@ -35,6 +35,7 @@ void upload_batch_add_waiting(struct upload_batch *batch, struct kv *kv,
 {
 	uint64_t chunk = *cursor;
 
+	batch->is_rewrite = false;
 	while (catalog_next_waiting(kv, &chunk) && chunk < end &&
 	       add(batch, kv, chunk))
 		*cursor = chunk;
@@ -61,6 +62,7 @@ void upload_batch_add_objects(struct upload_batch *batch, struct kv *kv,
 	struct catalog_object object = {.id = *cursor};
 	struct catalog catalog;
 
+	batch->is_rewrite = true;
 	if (catalog_load(kv, &catalog) != RFS_ERR_OK)
 		return;
 	for (uint32_t i = 0; i < OBJECTS_MAX; i++) {

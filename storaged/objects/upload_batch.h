@@ -9,6 +9,7 @@ struct upload_batch {
 	uint32_t bytes;
 	uint32_t count;
 	bool is_full;
+	bool is_rewrite; /* its chunks come from other objects */
 	struct upload_batch_piece {
 		struct command_piece chunk;
 		uint32_t offset;

@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "proto/object_name.h"
 #include "storaged/core/objects/commands.h"
@@ -27,10 +28,8 @@ static void on_stored(void *ctx, enum rfs_err err,
 	finish(ctx, err == RFS_ERR_OK && result->err == RFS_ERR_OK);
 }
 
-static void on_put(void *ctx, enum rfs_err err, struct loan got)
+static void record(struct upload_job *job)
 {
-	struct upload_job *job = ctx;
-	const struct objects_deps *deps = job->deps;
 	uint8_t entries[CATALOG_CHUNKS_MAX * CATALOG_ENTRY_BYTES];
 	const struct command store = {
 		.op = COMMAND_OBJECT,
@@ -40,6 +39,48 @@ static void on_put(void *ctx, enum rfs_err err, struct loan got)
 		.data = {entries, upload_batch_entries(&job->batch, entries)},
 	};
 
+	if (store_probe_is_same_store(job->deps->store_probe))
+		submit_command(job->deps->submit, &store, on_stored, job);
+	else
+		finish(job, false);
+}
+
+static void read_back(struct upload_job *job);
+
+static void on_read_back(void *ctx, enum rfs_err err, struct loan got)
+{
+	struct upload_job *job = ctx;
+
+	job->deps->counters->downloaded_bytes += got.data.bytes;
+	if (err != RFS_ERR_OK || *job->has_stopped ||
+	    memcmp(got.data.data, job->body.data + job->compared_bytes,
+		   got.data.bytes) != 0) {
+		finish(job, false);
+		return;
+	}
+	job->compared_bytes += (uint32_t)got.data.bytes;
+	read_back(job);
+}
+
+static void read_back(struct upload_job *job)
+{
+	const uint32_t left = job->batch.bytes - job->compared_bytes;
+	char name[OBJECT_NAME_BYTES];
+
+	if (left == 0) {
+		record(job);
+		return;
+	}
+	object_name_of(name, job->generation, false, job->id, job->salt);
+	bucket_get(job->deps->bucket, name, job->compared_bytes,
+		   MIN(left, BUCKET_GET_MAX), on_read_back, job);
+}
+
+static void on_put(void *ctx, enum rfs_err err, struct loan got)
+{
+	struct upload_job *job = ctx;
+	const struct objects_deps *deps = job->deps;
+
 	(void)got;
 	if (err != RFS_ERR_OK)
 		store_probe_refused(deps->store_probe);
@@ -48,12 +89,13 @@ static void on_put(void *ctx, enum rfs_err err, struct loan got)
 		return;
 	}
 	store_probe_accepted(deps->store_probe);
-	if (!store_probe_is_same_store(deps->store_probe)) {
-		finish(job, false);
-		return;
-	}
 	deps->counters->uploaded_bytes += job->batch.bytes;
-	submit_command(deps->submit, &store, on_stored, job);
+	job->compared_bytes = 0;
+	/* The old object may have the only copy, and dies with the entry. */
+	if (job->batch.is_rewrite)
+		read_back(job);
+	else
+		record(job);
 }
 
 static void on_begun(void *ctx, enum rfs_err err,

@@ -30,6 +30,7 @@ struct upload_job {
 	uint64_t salt;
 	struct bucket_body
 		body; /* kept for the next object; the owner frees it */
+	uint32_t compared_bytes; /* of the object, after its upload */
 	uint32_t next_piece;
 	uint32_t loaded_count;
 	bool is_reading; /* inside the loop that starts reads */

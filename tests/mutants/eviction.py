@@ -5,9 +5,9 @@ ROOM = 'storaged/core/objects/room.c'
 
 BY_TEST = {
     'storaged/data/eviction_test': {
-        'cache-evicts-unasked': (CACHE, 'if (catalog_may_evict(kv, copy->chunk))', 'if (kv)'),
+        'cache-evicts-unasked': (CACHE, '!catalog_may_evict(kv, copy->chunk) ||', ''),
         'cache-evicts-in-outage': (CACHE, '|| !store_probe_is_good(cache->deps.objects->store_probe)', ''),
-        'cache-trusts-old-look': (CACHE, '!store_probe_confirm(cache->deps.objects->store_probe)', 'false'),
+        'cache-trusts-old-look': (CACHE, 'is_proven && store_answers', 'is_proven && (store_answers || kv)'),
         'cache-forgets-open-object': (CACHE, 'cache->open[cache->open_count++] = object.id; else',
                                       'continue; else'),
         'cache-ignores-use': (CACHE, 'if (copy != NULL) table_move_last(&cache->copies, copy);',

@@ -17,6 +17,25 @@ static void print_size(const char *title, uint64_t bytes)
 	       units_format_size(bytes, size, sizeof(size)));
 }
 
+static void print_scrub(const DistributedFs__ScrubPass *pass)
+{
+	char done[24], total[24], span[SHOW_SPAN_BYTES];
+
+	if (pass->has_ended)
+		printf("%-12s%s ago, %" PRIu64 " damaged", "scrub",
+		       show_span(pass->age_ns, span), pass->last_bad);
+	else
+		printf("%-12snone yet", "scrub");
+	if (pass->overdue)
+		printf(" (overdue)");
+	if (pass->running)
+		printf("; a pass has read %s of %s",
+		       units_format_size(pass->done_bytes, done, sizeof(done)),
+		       units_format_size(pass->total_bytes, total,
+					 sizeof(total)));
+	putchar('\n');
+}
+
 static void print_store(const DistributedFs__ObjectsStatus *store)
 {
 	char size[24], span[SHOW_SPAN_BYTES];
@@ -34,6 +53,8 @@ static void print_store(const DistributedFs__ObjectsStatus *store)
 	else
 		printf("%-12s%s ago\n", "checkpoint",
 		       show_span(store->checkpoint_age_ns, span));
+	if (store->scrub != NULL)
+		print_scrub(store->scrub);
 }
 
 static const char *access_text(const struct collect_node *node)
@@ -92,6 +113,7 @@ static void print_json(const struct collect_nodes *nodes,
 	json_uint(&json, "objects", newest->objects);
 	json_uint(&json, "damaged_objects", newest->damaged_objects);
 	json_int(&json, "checkpoint_age_ns", newest->checkpoint_age_ns);
+	json_message(&json, "scrub", (const ProtobufCMessage *)newest->scrub);
 	json_open(&json, "nodes", '[');
 	for (size_t i = 0; i < nodes->count; i++) {
 		json_open(&json, NULL, '{');

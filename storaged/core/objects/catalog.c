@@ -224,6 +224,86 @@ void catalog_shrink(struct apply *a, struct catalog *catalog,
 	catalog_change(a->kv, catalog, object, &smaller);
 }
 
+/* --- the scrub --- */
+
+struct bytes catalog_encode_pass(const struct pass *pass,
+				 uint8_t image[CATALOG_PASS_BYTES])
+{
+	struct writer w;
+
+	writer_init(&w, image, CATALOG_PASS_BYTES);
+	writer_u8(&w, (uint8_t)pass->state);
+	writer_u8(&w, pass->has_ended);
+	writer_u64le(&w, pass->number);
+	writer_u64le(&w, pass->cursor);
+	writer_u64le(&w, pass->done_bytes);
+	writer_u64le(&w, pass->total_bytes);
+	writer_u64le(&w, pass->bad_count);
+	writer_u64le(&w, (uint64_t)pass->began_wall_ns);
+	writer_u64le(&w, (uint64_t)pass->ended_wall_ns);
+	writer_u64le(&w, (uint64_t)pass->last_took_ns);
+	writer_u64le(&w, pass->last_bytes);
+	writer_u64le(&w, pass->last_bad_count);
+	return (struct bytes){image, CATALOG_PASS_BYTES};
+}
+
+static bool decode_pass(struct bytes image, struct pass *pass)
+{
+	struct reader r;
+
+	if (image.bytes != CATALOG_PASS_BYTES || image.data[0] > PASS_HURRIED)
+		return false;
+	reader_init(&r, image.data, image.bytes);
+	pass->state = (enum pass_state)reader_u8(&r);
+	pass->has_ended = reader_u8(&r) != 0;
+	pass->number = reader_u64le(&r);
+	pass->cursor = reader_u64le(&r);
+	pass->done_bytes = reader_u64le(&r);
+	pass->total_bytes = reader_u64le(&r);
+	pass->bad_count = reader_u64le(&r);
+	pass->began_wall_ns = (int64_t)reader_u64le(&r);
+	pass->ended_wall_ns = (int64_t)reader_u64le(&r);
+	pass->last_took_ns = (int64_t)reader_u64le(&r);
+	pass->last_bytes = reader_u64le(&r);
+	pass->last_bad_count = reader_u64le(&r);
+	return true;
+}
+
+void catalog_load_pass(struct kv *kv, struct pass *pass)
+{
+	struct bytes value;
+	struct key key;
+
+	if (!kv_get(kv, key_alone(&key, KEY_OBJECT_PASS), &value) &&
+	    !decode_pass(value, pass))
+		kv_corrupt(kv);
+}
+
+enum rfs_err catalog_save_pass(struct kv *kv, struct bytes image)
+{
+	struct pass old = {.number = 0}, pass;
+	struct key key;
+
+	if (!decode_pass(image, &pass))
+		return RFS_ERR_INVALID;
+	catalog_load_pass(kv, &old);
+	if (pass.number < old.number ||
+	    (pass.number == old.number &&
+	     (old.state == PASS_IDLE || pass.cursor < old.cursor)))
+		return RFS_ERR_STALE;
+	kv_put(kv, key_alone(&key, KEY_OBJECT_PASS), image);
+	return RFS_ERR_OK;
+}
+
+void catalog_erase_pass(struct kv *kv)
+{
+	struct bytes value;
+	struct key key;
+
+	if (!kv_get(kv, key_alone(&key, KEY_OBJECT_PASS), &value))
+		kv_del(kv, key_alone(&key, KEY_OBJECT_PASS));
+}
+
 /* --- walks --- */
 
 static bool next_number(struct kv *kv, enum key_kind kind, uint64_t *number)

@@ -14,8 +14,10 @@
 #define RAFTFS_STORAGED_CORE_OBJECTS_CATALOG_H
 
 #include "storaged/core/apply.h"
+#include "storaged/core/copies/pass.h"
 
 #define CATALOG_CHUNKS_MAX  1024u /* in one object */
+#define CATALOG_PASS_BYTES  (2u + 10u * 8u)
 #define CATALOG_NODES_MAX   16u
 #define CATALOG_CHECKPOINTS 3u /* that are kept */
 
@@ -113,6 +115,11 @@ bool catalog_next_dead(struct kv *kv, struct catalog_object *object);
 uint32_t catalog_contents(struct kv *kv, uint64_t id,
 			  uint64_t chunks[CATALOG_CHUNKS_MAX]);
 
+/* The scrub's pass over the objects. Without a record, *pass stays as it is. */
+void catalog_load_pass(struct kv *kv, struct pass *pass);
+struct bytes catalog_encode_pass(const struct pass *pass,
+				 uint8_t image[CATALOG_PASS_BYTES]);
+
 /* NULL: nothing is recorded of this node. */
 const struct catalog_node *catalog_node(const struct catalog *catalog,
 					uint32_t id);
@@ -134,6 +141,9 @@ void catalog_set_place(struct kv *kv, uint64_t chunk,
 /* Erase the list of contents, and the places that point into the object. */
 void catalog_erase_contents(struct kv *kv, uint64_t id);
 void catalog_save_contents(struct kv *kv, uint64_t id, struct bytes contents);
+/* INVALID: it is no encoded pass. STALE: the record is of a later moment. */
+RFS_MUST_USE enum rfs_err catalog_save_pass(struct kv *kv, struct bytes image);
+void catalog_erase_pass(struct kv *kv);
 void catalog_set_waiting(struct kv *kv, uint64_t chunk, bool waits);
 /* These bytes of the object are dead now, and with the last the object is. */
 void catalog_shrink(struct apply *a, struct catalog *catalog,

@@ -6,10 +6,11 @@
 #include "common/units.h"
 #include "storaged/core/objects/catalog.h"
 
-#define CATALOG_PIN_NS	    (600 * NS_PER_SEC)
-#define CATALOG_STEP	    512u /* records that one entry looks at */
-#define CATALOG_ENTRY_BYTES 12u	 /* of STORE: a chunk (u64), its offset (u32)  \
-				  */
+#define CATALOG_PIN_NS (600 * NS_PER_SEC)
+#define CATALOG_STEP   512u /* records that one entry looks at */
+#define CATALOG_ENTRY_BYTES                                                    \
+	12u /* of STORE: a chunk (u64), its offset (u32)                       \
+	     */
 
 /* COMMAND_CATALOG. target is the generation that the sender has seen, and with
  * another one the order is STALE. Values are for ever. */
@@ -59,6 +60,10 @@ enum object_op {
 	/* [] It was deleted, or is another cluster's and the store is being
 	 * emptied. BUSY: neither can be. */
 	OBJECT_OP_FORGET = 5,
+	/* [target: the generation, data: catalog_encode_pass()] The progress of
+	 * the scrub. STALE: not ON, or a later one is known. Its format is
+	 * COMMAND_VERSION_COPIES. */
+	OBJECT_OP_SCRUBBED = COMMAND_OBJECT_SCRUBBED,
 };
 
 enum rfs_err commands_catalog(struct apply *a);

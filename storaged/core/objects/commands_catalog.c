@@ -74,6 +74,8 @@ static void set_mode(struct apply *a, struct catalog *catalog,
 {
 	catalog->mode = mode;
 	catalog->mode_index = a->index;
+	if (mode == CATALOG_EMPTYING)
+		catalog_erase_pass(a->kv);
 	for (uint32_t i = 0; i < CATALOG_NODES_MAX; i++)
 		catalog->nodes[i].has_returned = false;
 }

@@ -145,6 +145,11 @@ enum rfs_err commands_object(struct apply *a)
 	struct catalog catalog;
 	enum rfs_err err = catalog_load(a->kv, &catalog);
 
+	if (!err && a->command->flags == OBJECT_OP_SCRUBBED)
+		return catalog.mode == CATALOG_ON &&
+				       catalog.generation == a->command->target
+			       ? catalog_save_pass(a->kv, a->command->data)
+			       : RFS_ERR_STALE;
 	if (!err)
 		err = a->command->flags == OBJECT_OP_BEGIN
 			      ? begin(a, &catalog)

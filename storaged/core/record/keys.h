@@ -23,6 +23,7 @@ enum key_kind {
 	KEY_OBJECT = 'O',      /* object */
 	KEY_CONTENTS = 'P',    /* object */
 	KEY_WAITING = 'Q',     /* chunk id */
+	KEY_OBJECT_PASS = 'R', /* nothing: there is one */
 	KEY_SNAPSHOT = 'S',    /* 0, name */
 	KEY_TAG = 'T',	       /* tag of a moment */
 	KEY_UNDO = 'U',	       /* key, time: undo.c */

@@ -26,7 +26,7 @@ struct object {
 	enum decay decay;
 };
 
-enum call_kind { CALL_PUT, CALL_GET, CALL_DELETE, CALL_LIST };
+enum call_kind { CALL_PUT, CALL_GET, CALL_DELETE, CALL_LIST, CALL_TRY };
 
 /* Never freed: a posted call may still name it. */
 struct call {
@@ -55,6 +55,7 @@ REPLACE(bucket_put, put_object);
 REPLACE(bucket_get, get_object);
 REPLACE(bucket_delete, delete_object);
 REPLACE(bucket_list, list_objects);
+REPLACE(bucket_try, try_store);
 REPLACE(bucket_stop, stop_calls);
 REPLACE(control_server_hold, hold_no_question);
 REPLACE(control_question_answer, answer_nobody);
@@ -295,6 +296,12 @@ void list_objects(struct bucket *bucket, const char *prefix, const char *after,
 
 	snprintf(call.after, sizeof(call.after), "%s", after);
 	begin(bucket, prefix, call);
+}
+
+void try_store(struct bucket *bucket, bucket_done *done, void *ctx)
+{
+	begin(bucket, "",
+	      (struct call){.kind = CALL_TRY, .done = done, .ctx = ctx});
 }
 
 void stop_calls(struct bucket *bucket)

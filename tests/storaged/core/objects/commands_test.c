@@ -478,6 +478,38 @@ static void no_sequence_of_orders_breaks_the_catalog(void **state)
 		assert_true(done[1][order] > 0);
 }
 
+static enum rfs_err tell_pass(struct testfs *fs, struct pass pass)
+{
+	uint8_t image[CATALOG_PASS_BYTES];
+
+	return run(fs,
+		   (struct command){.op = COMMAND_OBJECT,
+				    .flags = OBJECT_OP_SCRUBBED,
+				    .target = GENERATION,
+				    .data = catalog_encode_pass(&pass, image)});
+}
+
+static void a_late_report_does_not_set_the_scrub_back(void **state)
+{
+	struct testfs *fs = *state;
+	const struct pass early = {PASS_BACKGROUND, .number = 2, .cursor = 5};
+	const struct pass late = {PASS_BACKGROUND, .number = 2, .cursor = 9};
+	struct pass ended = late, kept = {.number = 0};
+
+	pass_end(&ended, 1234);
+	OK(tell_pass(fs, late));
+	assert_int_equal(tell_pass(fs, early), RFS_ERR_STALE);
+	OK(tell_pass(fs, ended));
+	assert_int_equal(tell_pass(fs, late), RFS_ERR_STALE);
+	struct kv kv = testfs_begin_read(fs);
+
+	catalog_load_pass(&kv, &kept);
+	testfs_end_read(fs);
+	assert_true(kept.has_ended && kept.state == PASS_IDLE);
+	assert_int_equal(kept.ended_wall_ns, 1234);
+	OK(tell_pass(fs, (struct pass){PASS_HURRIED, .number = 3}));
+}
+
 #define WHEN_ON(test)                                                          \
 	cmocka_unit_test_setup_teardown(test, setup_on, testfs_teardown)
 #define WHEN_OFF(test)                                                         \
@@ -500,6 +532,7 @@ int main(void)
 		WHEN_ON(a_fork_deletes_nothing_older_until_it_adopts),
 		WHEN_ON(only_the_first_home_of_a_node_counts),
 		WHEN_ON(emptying_waits_for_each_member_of_this_return),
+		WHEN_ON(a_late_report_does_not_set_the_scrub_back),
 		WHEN_OFF(a_late_order_does_not_undo_a_newer_one),
 		cmocka_unit_test(no_sequence_of_orders_breaks_the_catalog),
 	};

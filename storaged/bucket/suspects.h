@@ -1,0 +1,56 @@
+/* Objects that failed a read. This module decides whether such an object is
+ * damaged, and keeps its readers from asking for it all the time.
+ *
+ *	a read fails -> suspected --it fails lastingly--> damaged
+ *	                    '------- a read works ---------'-> forgotten
+ *
+ * The failed read is repeated with growing pauses. A failure counts only if
+ * another object can be read right after it (SAFETY.md E4c). A missing, short
+ * or wrong object is damaged after 3 s. Any other error must last for 30 s.
+ * The log is then told.
+ */
+#ifndef RAFTFS_STORAGED_BUCKET_SUSPECTS_H
+#define RAFTFS_STORAGED_BUCKET_SUSPECTS_H
+
+#include "storaged/bucket/store_probe.h"
+#include "storaged/store/hash.h"
+
+struct suspects;
+
+struct failed_read {
+	enum rfs_err err; /* as in bucket.h; CORRUPT also for a wrong hash */
+	uint64_t offset;
+	uint32_t bytes;
+	bool has_hash; /* the bytes are one chunk, with this hash */
+	uint8_t sha256[HASH_BYTES];
+};
+
+/* NULL: no memory. deps is borrowed. */
+struct suspects *suspects_new(const struct objects_deps *deps);
+/* Before submit_stop(): nothing is requested or reported afterwards. Both take
+ * NULL. Free it after bucket_stop(). */
+void suspects_stop(struct suspects *suspects);
+void suspects_free(struct suspects *suspects);
+
+/* None of the calls below reads the state. A chunk is named by its offset in
+ * the object. */
+
+/* The chunk could not be read. The read may have covered its neighbours too. */
+void suspects_add(struct suspects *suspects,
+		  const struct catalog_object *object, uint64_t offset,
+		  const struct failed_read *read);
+/* The chunk was read, with the right hash. */
+void suspects_clear(struct suspects *suspects, uint64_t id, uint64_t offset);
+
+/* OK: send a request for this chunk. Otherwise the error that it had a short
+ * while ago. For a waiting reader that while is 2 s, and else 30 s. */
+enum rfs_err suspects_admit(struct suspects *suspects,
+			    const struct catalog_object *object,
+			    uint64_t offset, bool has_reader);
+
+/* The object has failed, and has not worked since. */
+bool suspects_has(const struct suspects *suspects, uint64_t id);
+/* It has failed lastingly, by this node's reads or by the log. */
+bool suspects_is_damaged(const struct suspects *suspects, uint64_t id);
+
+#endif
