@@ -43,11 +43,11 @@ static enum rfs_err open_disk(struct storaged *s)
 	err = packs_open(path, PACKS_FULL_BYTES, &s->packs);
 	if (err != RFS_ERR_OK)
 		return err;
-	snprintf(path, sizeof(path), "%s/snapshots", base);
-	err = snapshots_open(path, &s->snapshots);
+	err = rebuild_resume(base);
 	if (err != RFS_ERR_OK)
 		return err;
-	err = rebuild_resume(base, s->snapshots);
+	snprintf(path, sizeof(path), "%s/snapshots", base);
+	err = snapshots_open(path, &s->snapshots);
 	if (err != RFS_ERR_OK)
 		return err;
 	err = state_open(base, s->config.storage.map_bytes, s->packs,

@@ -9,6 +9,7 @@
 #include "storaged/request/remote_holds.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/auth/user_limits.h"
+#include "storaged/copies/agreement.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_ids.h"
@@ -62,6 +63,8 @@ static bool make_log(struct storaged *s)
 		.state = s->state,
 		.unapplied = s->unapplied,
 		.restoring = &s->restoring,
+		.second_ended = wiring_second_ended,
+		.ctx = s,
 	});
 	if (!s->applier)
 		return false;
@@ -98,7 +101,7 @@ static bool make_log(struct storaged *s)
 	});
 	if (!s->state_scrub)
 		return false;
-	s->rebuild = (struct rebuild){&s->rt, s->config.data_dir};
+	rebuild_init(&s->rebuild, &s->rt, s->config.data_dir);
 	s->restore = (struct restore_deps){
 		.rt = &s->rt,
 		.pool = s->pool,
@@ -188,6 +191,16 @@ static bool make_storing(struct storaged *s)
 		.chunks = s->chunks,
 	});
 	if (!s->chunk_gc)
+		return false;
+	s->agreement = agreement_new(&(struct agreement_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.chunk_gc = s->chunk_gc,
+		.rebuild = &s->rebuild,
+	});
+	if (!s->agreement)
 		return false;
 	s->objects.suspects = suspects_new(&s->objects);
 	s->downloads = downloads_new(&s->objects);
@@ -579,6 +592,7 @@ static void make_control(struct storaged *s)
 		.stall = &s->stall,
 		.objects_control = &s->objects_control,
 		.damaged = s->damaged,
+		.agreement = s->agreement,
 		.log =
 			{
 				.applier = s->applier,
@@ -742,6 +756,7 @@ void parts_free(struct storaged *s)
 	downloads_free(s->downloads);
 	suspects_free(s->objects.suspects);
 	cache_free(s->cache);
+	agreement_free(s->agreement);
 	chunk_gc_free(s->chunk_gc);
 	store_probe_free(s->objects.store_probe);
 	bucket_free(s->objects.bucket);

@@ -284,8 +284,12 @@ static void on_control(void *ctx, void *message)
 	DistributedFs__ControlReply answer =
 		DISTRIBUTED_FS__CONTROL_REPLY__INIT;
 
-	control_report(call->deps->control,
-		       asked->request && asked->request->detailed, &answer);
+	if (asked->only_digests)
+		control_report_digests(call->deps->control, &answer);
+	else
+		control_report(call->deps->control,
+			       asked->request && asked->request->detailed,
+			       &answer);
 	done.id = asked->id;
 	done.reply = &answer;
 	reply(in, FRAME_STORE_CONTROL_DONE, &done.base);

@@ -92,6 +92,7 @@ struct storaged {
 	struct read_barrier *read_barrier;
 
 	struct chunk_gc *chunk_gc;
+	struct agreement *agreement;
 	struct putqueue *putqueue;
 	struct chunk_ids *chunk_ids;
 	struct uploads *uploads;

@@ -5,6 +5,7 @@
 #include "common/os/log.h"
 #include "common/os/process.h"
 #include "storaged/request/remote_holds.h"
+#include "storaged/copies/agreement.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_ids.h"
@@ -170,6 +171,13 @@ const struct state_events wiring_state = {
 	.busy = on_busy,
 };
 
+void wiring_second_ended(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	agreement_keep_digest(s->agreement);
+}
+
 /* --- what checkpoints report --- */
 
 static void on_checkpoint_commit(void *ctx)
@@ -243,6 +251,7 @@ void wiring_restored(void *ctx)
 
 	s->roll.is_outdated = true;
 	wiring_follow_clients(s);
+	agreement_restart(s->agreement);
 	mountpages_restored(s->mountpages);
 	submit_restart(s->submit);
 	read_barrier_look_again(s->read_barrier);
@@ -325,6 +334,7 @@ static void on_caught_up(void *ctx)
 	struct storaged *s = ctx;
 
 	store_probe_set_caught_up(s->objects.store_probe, true);
+	rebuild_end(&s->rebuild);
 	chunk_gc_sweep(s->chunk_gc);
 	cache_caught_up(s->cache);
 	backfill_walk(s->backfill);
@@ -350,6 +360,7 @@ static void on_tick(void *ctx, bool leads)
 	drain_tick(&s->drain);
 	lease_timer_wake(s->lease_timer);
 	state_scrub_tick(s->state_scrub);
+	agreement_tick(s->agreement);
 	if (member_feed_tick(&s->member_feed))
 		tell_members(s);
 }

@@ -24,4 +24,7 @@ void wiring_restored(void *ctx);
 /* Tell all that depend on the remote clients, if the roll has changed. */
 void wiring_follow_clients(struct storaged *s);
 
+/* As applier_deps.second_ended. */
+void wiring_second_ended(void *ctx);
+
 #endif

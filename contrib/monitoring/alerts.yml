@@ -95,6 +95,26 @@ groups:
           summary: "{{ $labels.node }} cannot answer reads."
           description: *next
 
+      - alert: RaftfsStatesDiffer
+        expr: job_code_node_severity:raftfs_fault:max{code="STATES_DIFFER"}
+        for: 1m
+        annotations:
+          summary: "The state of {{ $labels.node }} differs, and no majority decides."
+          description: *next
+
+      - alert: RaftfsStateUnconfirmed
+        expr: job_code_node_severity:raftfs_fault:max{code=~"STATE_UNCOMPARED|STATE_REBUILDING"}
+        for: 10m
+        annotations:
+          summary: "{{ $labels.node }} has no state that a majority confirms."
+          description: *next
+
+      - alert: RaftfsStateRebuilt
+        expr: job_code_node_severity:raftfs_fault:max{code="STATE_REBUILT"}
+        annotations:
+          summary: "{{ $labels.node }} gave up a wrong state."
+          description: *next
+
       - alert: RaftfsNodeWentBack
         expr: job_code_node_severity:raftfs_fault:max{code="NODE_WENT_BACK"}
         annotations:

@@ -46,6 +46,9 @@ tests:
       - {series: 'raftfs_fault{code="DISK_ERRORS"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="NODE_BEHIND"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="WRITES_LOST"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="STATES_DIFFER"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="STATE_UNCOMPARED"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="STATE_REBUILT"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="NODE_WENT_BACK"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="READS_FAILING"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="CLOCK_HOLDOVER"}', values: 1+0x15}
@@ -68,6 +71,9 @@ tests:
           - {labels: '{alertname="RaftfsDiskDamaged",code="DISK_ERRORS"}', value: 1}
           - {labels: '{alertname="RaftfsNodeBehind",code="NODE_BEHIND"}', value: 1}
           - {labels: '{alertname="RaftfsWritesLost",code="WRITES_LOST"}', value: 1}
+          - {labels: '{alertname="RaftfsStatesDiffer",code="STATES_DIFFER"}', value: 1}
+          - {labels: '{alertname="RaftfsStateUnconfirmed",code="STATE_UNCOMPARED"}', value: 1}
+          - {labels: '{alertname="RaftfsStateRebuilt",code="STATE_REBUILT"}', value: 1}
           - {labels: '{alertname="RaftfsNodeWentBack",code="NODE_WENT_BACK"}', value: 1}
           - {labels: '{alertname="RaftfsReadsFailing",code="READS_FAILING"}', value: 1}
           - {labels: '{alertname="RaftfsClockWrong",code="CLOCK_HOLDOVER"}', value: 1}

@@ -30,9 +30,11 @@ struct chunk_gc {
 	uint64_t durable_index;	 /* of the last checkpoint */
 	uint64_t held_index;	 /* what was freed after it stays */
 	uint64_t archived_index; /* the same */
+	uint64_t agreed_index;	 /* the same */
 	size_t judged;		 /* see let_slice_go() */
 	size_t kept;
 	struct ev_timer letting_go; /* active: slices are left */
+	bool must_repeat;	    /* another pass follows this one */
 	uint64_t file_bytes;
 	struct sweep *sweep; /* under way, or NULL */
 };
@@ -74,7 +76,7 @@ struct chunk_gc *chunk_gc_new(const struct chunk_gc_deps *deps)
 	if (!gc)
 		return NULL;
 	gc->deps = *deps;
-	gc->held_index = gc->archived_index = UINT64_MAX;
+	gc->held_index = gc->archived_index = gc->agreed_index = UINT64_MAX;
 	ev_init(&gc->letting_go, on_letting_go);
 	gc->letting_go.repeat = TURN_SEC;
 	gc->letting_go.data = gc;
@@ -223,6 +225,8 @@ static bool let_go(struct chunk_gc *gc, struct kv *kv,
 		return false;
 	if (freed->index > gc->archived_index)
 		return false;
+	if (freed->index > gc->agreed_index)
+		return false;
 	gc->waiting_bytes -= freed->bytes;
 	if (!is_unknown(kv, freed->chunk))
 		log_warn("chunk %016" PRIx64
@@ -264,9 +268,14 @@ static bool let_slice_go(struct chunk_gc *gc)
 static void on_letting_go(struct ev_loop *loop, struct ev_timer *timer,
 			  int events)
 {
+	struct chunk_gc *gc = timer->data;
+
 	(void)events;
-	if (let_slice_go(timer->data))
+	if (!let_slice_go(gc))
+		return;
+	if (!gc->must_repeat)
 		ev_timer_stop(loop, timer);
+	gc->must_repeat = false;
 }
 
 void chunk_gc_hold(struct chunk_gc *gc, uint64_t index)
@@ -298,6 +307,19 @@ void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index)
 		return;
 	if (!let_slice_go(gc))
 		ev_timer_again(gc->deps.rt->loop, &gc->letting_go);
+}
+
+void chunk_gc_agreed(struct chunk_gc *gc, uint64_t index)
+{
+	const bool frees_more = gc->agreed_index < gc->durable_index &&
+				gc->agreed_index < index;
+
+	gc->agreed_index = index;
+	if (!frees_more)
+		return;
+	/* A pass that is under way has kept chunks that may go now. */
+	gc->must_repeat = ev_is_active(&gc->letting_go);
+	chunk_gc_checkpoint(gc, gc->durable_index);
 }
 
 static bool sweep_note(void *ctx, uint64_t id, uint64_t file_bytes)

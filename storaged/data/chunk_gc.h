@@ -2,8 +2,9 @@
  *
  * A state restored from an older checkpoint may still name them while it
  * catches up: they go when a checkpoint at or past the entry that freed them
- * is durable. The list is in memory; after a start a sweep finds what a list
- * before it knew.
+ * is durable. A wrong state may free chunks that are in use, so a majority must
+ * also have confirmed the state at or past that entry (E6b). The list is in
+ * memory; after a start a sweep finds what a list before it knew.
  */
 #ifndef RAFTFS_STORAGED_DATA_CHUNK_GC_H
 #define RAFTFS_STORAGED_DATA_CHUNK_GC_H
@@ -37,6 +38,10 @@ void chunk_gc_stored(struct chunk_gc *gc, uint64_t chunk);
 
 /* A checkpoint at index is durable. */
 void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index);
+
+/* A majority had this node's state at index. UINT64_MAX, as at first: no
+ * confirmation is needed. */
+void chunk_gc_agreed(struct chunk_gc *gc, uint64_t index);
 
 /* Keep chunks that were freed after index, until the next call; UINT64_MAX:
  * keep none. For views (backup_view.h). */

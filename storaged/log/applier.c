@@ -21,7 +21,8 @@
 #define COMMIT_ENTRIES 1024
 #define COMMIT_BYTES   (4 * MIB)
 #define COMMIT_SEC     0.05
-#define KIND_COMMAND   1 /* of a log entry: raftd/core/raft.h */
+#define SECOND_GAP_NS  (100 * NS_PER_MS) /* see end_second() */
+#define KIND_COMMAND   1		 /* of a log entry: raftd/core/raft.h */
 #define KIND_CONFIG    4
 
 /* A frame with entries that are not in a committed batch yet. raftd sends only
@@ -48,6 +49,8 @@ struct applier {
 	bool stalled;		/* since the last commit that worked */
 	struct ev_timer commit; /* active: applied entries are not committed */
 	uint64_t kept_bytes;	/* in frames */
+	int64_t second;		/* of log time, of the last entry */
+	int64_t second_raw_ns;	/* when the end of one was last reported */
 	struct latency latency;
 };
 
@@ -181,6 +184,26 @@ static bool batch_is_full(const struct applier *applier, int64_t now_ns)
 	       now_ns - applier->batch_raw_ns >= BATCH_NS;
 }
 
+/* Commits before the first entry of each second of log time. A replay passes
+ * many seconds at once, and commits for few of them. False: nothing was done.
+ */
+static bool end_second(struct applier *applier, int64_t now_ns)
+{
+	const int64_t second =
+		applier->next->committed->entries[applier->next_entry]->ts_ns /
+		NS_PER_SEC;
+
+	if (second == applier->second)
+		return false;
+	applier->second = second;
+	if (now_ns - applier->second_raw_ns < SECOND_GAP_NS)
+		return false;
+	applier->second_raw_ns = now_ns;
+	applier_commit(applier);
+	applier->deps.second_ended(applier->deps.ctx);
+	return true;
+}
+
 /* After a full batch the loop handles its other events first. Otherwise many
  * slow entries, or a long log at start, would delay the heartbeat until the
  * supervisor aborts storaged, and the next start would meet the same entries.
@@ -193,6 +216,10 @@ static void apply_arrived(struct applier *applier)
 	while (may_apply(applier)) {
 		const int64_t began_ns = now_ns;
 
+		if (end_second(applier, now_ns)) {
+			now_ns = clock_raw_ns();
+			continue;
+		}
 		if (state_batch_count(applier->deps.state) == 0)
 			applier->batch_raw_ns = began_ns;
 		enum rfs_err err = apply_one(

@@ -438,3 +438,14 @@ enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
 	return ask(cluster, node, FRAME_STORE_CONTROL, &control.base,
 		   &control.id, &question, NULL);
 }
+
+enum rfs_err cluster_ask_digests(struct cluster *cluster, uint32_t node,
+				 cluster_report_done *done, void *ctx)
+{
+	DistributedFs__PeerControl control = DISTRIBUTED_FS__PEER_CONTROL__INIT;
+	const struct question question = {.report_done = done, .ctx = ctx};
+
+	control.only_digests = true;
+	return ask(cluster, node, FRAME_STORE_CONTROL, &control.base,
+		   &control.id, &question, NULL);
+}

@@ -79,7 +79,7 @@ enum rfs_err cluster_ask_status(struct link *link,
 void cluster_tell_silent(const struct cluster *cluster, char *text,
 			 size_t size);
 
-/* In all four: OK means the question was sent and the callback will be
+/* In all of these: OK means the question was sent and the callback will be
  * called, once, from the loop; err CLOSED there: no answer came. CLOSED, FULL:
  * nothing was sent and nothing will be called. */
 
@@ -113,5 +113,11 @@ typedef void cluster_report_done(void *ctx,
 				 const DistributedFs__StorageStatus *status);
 RFS_MUST_USE enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
 					 cluster_report_done *done, void *ctx);
+
+/* The same for a status that has only the digests of its state. */
+RFS_MUST_USE enum rfs_err cluster_ask_digests(struct cluster *cluster,
+					      uint32_t node,
+					      cluster_report_done *done,
+					      void *ctx);
 
 #endif

@@ -9,6 +9,7 @@
 #include "common/os/stall.h"
 #include "proto/activity.h"
 #include "proto/reports.h"
+#include "storaged/copies/agreement.h"
 #include "storaged/counters.h"
 #include "storaged/data/backfill.h"
 #include "storaged/enroll/inviting.h"
@@ -212,6 +213,7 @@ enum rfs_err control_reply(void *ctx,
 	    request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DIGEST)
 		err = make_digest(&kv);
 	state_end_read(deps->state, &kv);
+	agreement_report(deps->agreement, &status);
 	status.objects = objects_control_status(deps->objects_control,
 						state.chunk_bytes);
 	damaged_report(deps->damaged, status.objects);
@@ -240,4 +242,12 @@ void control_report(struct control_deps *deps, bool detailed,
 	reply->supervisor = reports_supervisor(deps->peers.reports);
 	reply->raft = pagestatus_raft(deps->rt, deps->peers.members);
 	reply->timesync = pagestatus_clock(deps->rt);
+}
+
+void control_report_digests(struct control_deps *deps,
+			    DistributedFs__ControlReply *reply)
+{
+	distributed_fs__storage_status__init(&status);
+	agreement_tell_digests(deps->agreement, &status);
+	reply->storage = &status;
 }

@@ -48,6 +48,7 @@ struct control_deps {
 	const struct stall *stall;
 	struct objects_control *objects_control;
 	struct damaged *damaged;
+	struct agreement *agreement;
 	struct control_log log;
 	struct control_data data;
 	struct control_clients clients;
@@ -65,5 +66,9 @@ enum rfs_err control_reply(void *ctx,
  * pages say of the other daemons here. Valid until the next call of either. */
 void control_report(struct control_deps *deps, bool detailed,
 		    DistributedFs__ControlReply *reply);
+
+/* The same with nothing but the digests of the state. */
+void control_report_digests(struct control_deps *deps,
+			    DistributedFs__ControlReply *reply);
 
 #endif

@@ -36,6 +36,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_OBJECTS] = "objects",
 	[SCENARIO_COPIES] = "copies",
 	[SCENARIO_IMAGES] = "images",
+	[SCENARIO_DIVERGE] = "diverge",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)
@@ -200,7 +201,8 @@ static bool is_due_of_objects(const struct batch *batch, uint32_t row)
 /* Nor is `copies`. */
 static bool is_due_of_copies(const struct batch *batch, uint32_t row)
 {
-	return batch->scenario == SCENARIO_COPIES && row == COVER_COPIES_DECAYED;
+	return batch->scenario == SCENARIO_COPIES &&
+	       row == COVER_COPIES_DECAYED;
 }
 
 /* Essential rows must have happened at least once in a set of mixed seeds

@@ -21,6 +21,9 @@ checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
 /* checks_progress.c: applying entries, answering reads, and going back. */
 checks_of_node checks_progress, checks_going_back;
 
+/* checks_agreement.c: whether its state is that of the others. */
+checks_of_node checks_agreement;
+
 /* checks_objects.c: the object store, from one node and as a whole. */
 checks_of_node checks_store_access;
 void checks_store(struct findings *found);

@@ -19,6 +19,8 @@
 	X(IMAGES, "disks put back to an image", false)                         \
 	X(IMAGES_OF_LEADERS, "leaders stopped for that", false)                \
 	X(IMAGES_OLD, "images older than the node's snapshot", false)          \
+	X(WRONG_APPLIES, "entries applied wrongly", false)                     \
+	X(REBUILDS, "states given up for that", false)                         \
 	X(LAGS, "moments with a lag that status must show", false)             \
 	X(TAILS_LOST, "files shortened by a power cut", true)                  \
 	X(DELETES_UNDONE, "deleted chunks back after a power cut", false)      \

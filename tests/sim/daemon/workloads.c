@@ -4,6 +4,7 @@
 #include "common/check.h"
 #include "tests/sim/client/deleg_workload.h"
 #include "tests/sim/client/lease_workload.h"
+#include "tests/sim/daemon/diverge.h"
 #include "tests/sim/daemon/images.h"
 #include "tests/sim/files/fsload.h"
 #include "tests/sim/client/lock_workload.h"
@@ -17,6 +18,13 @@ static const struct workload *const files[WORKLOADS_MAX + 1] = {
 /* The same, while one node is put back to images of its disk. */
 static const struct workload *const images[WORKLOADS_MAX + 1] = {
 	&images_workload,
+	&fsload_workload,
+	NULL,
+};
+
+/* The same, while one node applies entries wrongly. */
+static const struct workload *const diverge[WORKLOADS_MAX + 1] = {
+	&diverge_workload,
 	&fsload_workload,
 	NULL,
 };
@@ -46,6 +54,8 @@ const struct workload *const *workloads_of(enum sim_scenario scenario)
 		return files;
 	if (scenario == SCENARIO_IMAGES)
 		return images;
+	if (scenario == SCENARIO_DIVERGE)
+		return diverge;
 	if (scenario == SCENARIO_LOCKS)
 		return locks;
 	if (scenario == SCENARIO_LEASES)

@@ -86,6 +86,23 @@ static void a_state_that_is_behind_keeps_later_chunks(void **state)
 	assert_int_equal(chunk_gc_waiting(f->gc), 0);
 }
 
+static void a_chunk_stays_until_a_majority_confirms_the_state(void **state)
+{
+	struct fixture *f = *state;
+	struct statedir *d = f->d;
+
+	statedir_put(d, "a", "old", 3);
+	const uint64_t old = packed_id(d->index);
+
+	chunk_gc_agreed(f->gc, d->index);
+	statedir_put(d, "a", "new", 3);
+	chunk_gc_freed(f->gc, old, d->index);
+	chunk_gc_checkpoint(f->gc, d->index);
+	assert_true(packs_has(d->packs, old));
+	chunk_gc_agreed(f->gc, d->index);
+	assert_false(packs_has(d->packs, old));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -94,6 +111,7 @@ int main(void)
 		TEST(a_packed_chunk_that_returns_goes_with_a_checkpoint),
 		TEST(an_upload_is_garbage_only_after_its_ids_have_ended),
 		TEST(a_state_that_is_behind_keeps_later_chunks),
+		TEST(a_chunk_stays_until_a_majority_confirms_the_state),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

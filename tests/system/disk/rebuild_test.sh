@@ -3,6 +3,8 @@
 # node gets a good one from a peer.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
 
 extra_conf='raft {
 	snapshot_after_entries = 100
@@ -46,3 +48,20 @@ ok "the wrong state is kept" $?
 ok "the mark became its reason" $?
 [ "$(number "$victim" state_rebuilds)" -eq 1 ]
 ok "the status counts the rebuild" $?
+wait_until 20 test ! -e "$dir/wrong.snapshots"
+ok "its old checkpoints are deleted once it has caught up" $?
+
+# -- no peer --
+stop 1 2 3
+old=$(ls "$dir/snapshots")
+: >"$dir/rebuild"
+start "$victim"
+expect_fault STATE_REBUILDING "n$victim"
+[ -n "$old" ] && [ "$(ls "$dir/wrong.snapshots")" = "$old" ]
+ok "without a peer it keeps its checkpoints aside" $?
+stop "$victim"
+rm -r "$dir/snapshots" && mv "$dir/wrong.snapshots" "$dir/snapshots"
+start "$victim"
+is_restored() { [ "$(number "$victim" applied_index)" -ge $((16#${old%%.*})) ]; }
+wait_until 30 is_restored
+ok "they bring the old state back" $?

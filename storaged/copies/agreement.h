@@ -1,0 +1,54 @@
+/* Compares this node's state with those of the other nodes (E6).
+ *
+ * A digest costs no scan (state_digest()). All nodes keep one for the last
+ * entry of each second of log time, and one for their present state. So they
+ * have indexes in common under load and at rest, without an entry in the log.
+ *
+ * A node asks its peers once a second until a majority has confirmed its
+ * present state; an idle cluster sends nothing.
+ * storaged/core/copies/agreement.h decides. A node that is outvoted rebuilds.
+ * Chunks are deleted only up to the entry that a majority has confirmed.
+ *
+ * Releases before 0.8 have no digests. While such a node is connected, the
+ * others compare if they can, but nothing waits for that.
+ */
+#ifndef RAFTFS_STORAGED_COPIES_AGREEMENT_H
+#define RAFTFS_STORAGED_COPIES_AGREEMENT_H
+
+#include "proto/control.pb-c.h"
+#include "storaged/runtime.h"
+
+struct agreement;
+
+struct agreement_deps {
+	const struct runtime *rt;
+	struct state *state;
+	const struct members *members;
+	struct cluster *cluster;
+	struct chunk_gc *chunk_gc;
+	struct rebuild *rebuild;
+};
+
+/* NULL: out of memory. Free it after cluster_stop_asking(). */
+struct agreement *agreement_new(const struct agreement_deps *deps);
+void agreement_free(struct agreement *agreement);
+
+/* Keeps the digest of the committed state: a second of log time has ended. */
+void agreement_keep_digest(struct agreement *agreement);
+
+/* Forgets what is known about the state: a snapshot has replaced it. */
+void agreement_restart(struct agreement *agreement);
+
+/* Once a second. */
+void agreement_tick(struct agreement *agreement);
+
+/* Add the digests for a peer, or the result for an operator. The status then
+ * points into `agreement` until the next call. No read of the state may be
+ * open.
+ */
+void agreement_tell_digests(struct agreement *agreement,
+			    DistributedFs__StorageStatus *status);
+void agreement_report(struct agreement *agreement,
+		      DistributedFs__StorageStatus *status);
+
+#endif

@@ -1,0 +1,100 @@
+/* Counts the votes for each of this node's digests, newest first. */
+#include "storaged/core/copies/agreement.h"
+
+#include <string.h>
+
+#include "common/check.h"
+
+void agreement_core_add(struct digests *digests, const struct digest *digest)
+{
+	while (digests->count > 0 &&
+	       digests->list[digests->count - 1].index >= digest->index)
+		digests->count--;
+	if (digest->index == 0)
+		return;
+	if (digests->count == AGREEMENT_DIGESTS_MAX) {
+		digests->count--;
+		memmove(digests->list, digests->list + 1,
+			digests->count * sizeof(*digest));
+	}
+	digests->list[digests->count++] = *digest;
+}
+
+/* NULL: that node has no digest of the same entry. */
+static const struct digest *find(const struct digests *digests,
+				 const struct digest *like)
+{
+	for (uint32_t i = 0; i < digests->count; i++) {
+		const struct digest *digest = &digests->list[i];
+
+		if (digest->index == like->index &&
+		    digest->term == like->term && digest->ts_ns == like->ts_ns)
+			return digest;
+	}
+	return NULL;
+}
+
+/* The nodes whose digest of that entry is equal to this one, or is not. */
+static uint32_t nodes_with(const struct agreement_nodes *nodes,
+			   const struct digest *digest, bool equal)
+{
+	uint32_t set = 0;
+
+	for (uint32_t i = 0; i < nodes->count; i++) {
+		const struct digest *theirs = find(&nodes->digests[i], digest);
+
+		if (theirs && (theirs->sum == digest->sum) == equal)
+			set |= 1u << i;
+	}
+	return set;
+}
+
+/* The nodes that have one digest of that entry and are a majority; 0: none. */
+static uint32_t find_majority(const struct agreement_nodes *nodes,
+			      const struct digest *own)
+{
+	for (uint32_t i = 0; i < nodes->count; i++) {
+		const struct digest *theirs = find(&nodes->digests[i], own);
+		const uint32_t set =
+			theirs ? nodes_with(nodes, theirs, true) : 0;
+
+		if (nodes->is_majority(nodes->ctx, set))
+			return set;
+	}
+	return 0;
+}
+
+struct agreement_verdict
+agreement_core_judge(const struct agreement_nodes *nodes)
+{
+	struct agreement_verdict verdict = {.agreed_index =
+						    nodes->agreed_index};
+
+	CHECK(nodes->self < nodes->count && nodes->count <= 32);
+	const struct digests *digests = &nodes->digests[nodes->self];
+
+	for (uint32_t i = digests->count; i-- > 0;) {
+		const struct digest *own = &digests->list[i];
+
+		if (own->index <= nodes->agreed_index)
+			break;
+		const uint32_t majority = find_majority(nodes, own);
+
+		if (majority >> nodes->self & 1) {
+			verdict.agreed_index = own->index;
+			break;
+		}
+		if (majority != 0)
+			return (struct agreement_verdict){
+				.differing_index = own->index,
+				.differing = majority,
+				.is_outvoted = true,
+			};
+		if (verdict.differing != 0)
+			continue;
+		verdict.differing = nodes_with(nodes, own, false);
+		if (verdict.differing != 0)
+			verdict.differing_index = own->index;
+	}
+	return verdict;
+}
