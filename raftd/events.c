@@ -165,6 +165,15 @@ static void on_filling(void *ctx, bool filling)
 	step_post(ctx, &event);
 }
 
+static void on_hand_over(void *ctx, uint32_t node)
+{
+	struct loop *loop = ctx;
+
+	if (raft_transfer_answer(loop->raft, node, false) == RAFT_TRANSFER_OK)
+		step_post(loop, &(struct raft_event){.type = RAFT_EV_TRANSFER,
+						     .peer = node});
+}
+
 static void on_needed(void *ctx)
 {
 	step_post(ctx, &(struct raft_event){.type = RAFT_EV_NEEDED});
@@ -282,6 +291,7 @@ const struct storage_events events_of_storage = {
 	.behind = on_behind,
 	.contradicted = on_contradicted,
 	.filling = on_filling,
+	.hand_over = on_hand_over,
 	.needed = on_needed,
 	.time_point = on_time_point,
 	.relay = on_storage_relay,

@@ -562,6 +562,15 @@ static void on_filling(void *ctx, void *message)
 	storage->events->filling(storage->ctx, said->filling);
 }
 
+static void on_hand_over(void *ctx, void *message)
+{
+	struct storage *storage = ctx;
+	const DistributedFs__LocalHandOver *said = message;
+
+	if (storage->events->hand_over != NULL)
+		storage->events->hand_over(storage->ctx, said->node);
+}
+
 static void on_pong(void *ctx, void *message)
 {
 	struct storage *storage = ctx;
@@ -592,6 +601,7 @@ static const struct dispatch handlers[] = {
 		 on_snapshot_taken),
 	DISPATCH(FRAME_LOCAL_RESTORE_DONE, local_restore_done, on_restore_done),
 	DISPATCH(FRAME_LOCAL_FILLING, local_filling, on_filling),
+	DISPATCH(FRAME_LOCAL_HAND_OVER, local_hand_over, on_hand_over),
 	DISPATCH(FRAME_LOCAL_ATTACH, local_attach, on_attach),
 	DISPATCH(FRAME_RELAY, relay, on_relay),
 	DISPATCH_END,

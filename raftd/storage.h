@@ -44,6 +44,8 @@ struct storage_events {
 	void (*restore_done)(void *ctx, uint64_t index, enum rfs_err err);
 	/* It still fetches data that commands name, or has it. */
 	void (*filling)(void *ctx, bool filling);
+	/* It asks that this node lead instead. May be NULL. */
+	void (*hand_over)(void *ctx, uint32_t node);
 	/* A client waits for a command that went to the leader. */
 	void (*needed)(void *ctx);
 	/* A point for timepoints.h. */

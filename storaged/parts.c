@@ -344,6 +344,13 @@ static bool make_objects(struct storaged *s)
 		.deps = &s->objects,
 		.read_barrier = s->read_barrier,
 		.chunk_gc = s->chunk_gc,
+		.archiver = s->archiver,
+		.cluster = s->cluster,
+	};
+	s->handover = (struct handover){
+		.deps = &s->objects,
+		.cluster = s->cluster,
+		.raftd_link = s->raftd_link,
 	};
 	s->damaged = damaged_new(&s->rt, s->state);
 	if (!s->damaged)

@@ -28,6 +28,7 @@
 #include "storaged/objects/object_gc.h"
 #include "storaged/objects/object_scrub.h"
 #include "storaged/objects/generation.h"
+#include "storaged/objects/handover.h"
 #include "storaged/bucket/store_probe.h"
 #include "storaged/objects/objects_control.h"
 #include "storaged/objects/drain.h"
@@ -117,6 +118,7 @@ struct storaged {
 	struct objects_deps objects;
 	struct uploader *uploader;
 	struct generation generation;
+	struct handover handover;
 	struct object_gc object_gc;
 	struct object_scrub object_scrub;
 	struct objects_control objects_control;

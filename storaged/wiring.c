@@ -351,6 +351,7 @@ static void on_tick(void *ctx, bool leads)
 		dating_tick(s->dating);
 	store_probe_tick(s->objects.store_probe);
 	generation_tick(&s->generation);
+	handover_tick(&s->handover, leads);
 	object_gc_tick(&s->object_gc);
 	object_scrub_tick(&s->object_scrub);
 	uploader_tick(s->uploader);

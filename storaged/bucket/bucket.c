@@ -22,6 +22,7 @@ struct call {
 	struct call *prev, *next;
 	uint64_t id;
 	uint64_t wanted_bytes;
+	bool is_put;
 	bucket_done *done;
 	bucket_listed *listed;
 	void *ctx;
@@ -70,6 +71,11 @@ static void end_call(struct call *call, const DistributedFs__ObjectReply *reply,
 
 	if (err == RFS_ERR_OK && reply->data.len != call->wanted_bytes)
 		err = RFS_ERR_IO;
+	/* Stores have no common code for a full bucket. objectd's reason begins
+	 * with the status if the store has answered. */
+	if (err == RFS_ERR_IO && call->is_put &&
+	    strncmp(reply->reason, "HTTP ", 5) == 0)
+		err = RFS_ERR_NOSPC;
 	if (call->listed != NULL)
 		call->listed(call->ctx, err, reply->names, reply->n_names,
 			     reply->has_more);
@@ -208,7 +214,7 @@ void bucket_put(struct bucket *bucket, const char *name,
 
 	asked.bytes = bytes;
 	send_call(bucket, &asked, body->fd,
-		  (struct call){.done = done, .ctx = ctx});
+		  (struct call){.is_put = true, .done = done, .ctx = ctx});
 }
 
 void bucket_get(struct bucket *bucket, const char *name, uint64_t offset,

@@ -7,6 +7,8 @@
  *
  *	NOENT	 the store says that this object does not exist
  *	CORRUPT	 it is shorter than asked for, or cannot be decrypted
+ *	NOSPC	 the store has answered a PUT with an error, as a full one does;
+ *		 otherwise as below
  *	other	 the store or objectd is away, refuses, or is not configured; a
  *		 PUT or DELETE may still take effect
  */

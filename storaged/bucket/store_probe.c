@@ -12,11 +12,13 @@
 #include "common/os/log.h"
 #include "common/units.h"
 #include "proto/object_name.h"
+#include "storaged/bucket/witness.h"
 #include "storaged/peer/members.h"
 #include "storaged/store/state.h"
 
 #define IDENTITY_BYTES 17u
 #define GOOD_NS	       (10 * NS_PER_SEC) /* between probes that succeed */
+#define REFUSED_NS     (3600 * NS_PER_SEC)
 #define FRESH_NS       (250 * NS_PER_MS)
 
 struct store_probe {
@@ -28,6 +30,9 @@ struct store_probe {
 	uint64_t connection; /* on which an identity was found last */
 	int64_t next_raw_ns;
 	int64_t answered_raw_ns;
+	struct witness witness;
+	char doubt[320];   /* the fault, if the witness fails too */
+	bool is_restoring; /* the identity */
 	char fault[320];
 	char refusal[320];
 	int64_t refused_raw_ns;
@@ -63,9 +68,69 @@ static void set_fault(struct store_probe *store_probe, const char *fault)
 	snprintf(store_probe->fault, sizeof(store_probe->fault), "%s", fault);
 }
 
+static void end_probe(struct store_probe *store_probe, bool is_proven)
+{
+	store_probe->answered_raw_ns = clock_raw_ns();
+	store_probe->proven = is_proven ? store_probe->asked : 0;
+	store_probe->next_raw_ns = is_proven ? clock_raw_ns() + GOOD_NS : 0;
+	if (is_proven)
+		store_probe->connection =
+			bucket_connection(store_probe->deps.bucket);
+	else /* an outage explains it */
+		store_probe->refusal[0] = '\0';
+	set_fault(store_probe, is_proven ? "" : store_probe->doubt);
+}
+
+static void on_restored(void *ctx, enum rfs_err err)
+{
+	struct store_probe *store_probe = ctx;
+
+	store_probe->is_restoring = false;
+	if (err == RFS_ERR_OK)
+		log_notice("object store: the object \"identity\" could not be "
+			   "read, and was stored again");
+}
+
+/* The PUT follows on the same connection, and so with the same settings. */
+static void on_witness(void *ctx, enum rfs_err err, struct loan got)
+{
+	struct store_probe *store_probe = ctx;
+	const bool is_proven = witness_judge(
+		&store_probe->witness, err ? (struct bytes){0} : got.data);
+
+	store_probe->is_probing = false;
+	if (store_probe->asked == 0)
+		return;
+	end_probe(store_probe, is_proven);
+	if (!is_proven || store_probe->is_restoring)
+		return;
+	store_probe->is_restoring = true;
+	store_probe_found(store_probe, store_probe->asked, on_restored,
+			  store_probe);
+}
+
+/* False: the generation has no other object. */
+static bool ask_witness(struct store_probe *store_probe)
+{
+	struct witness *witness = &store_probe->witness;
+	struct kv kv;
+
+	if (state_begin_read(store_probe->deps.state, &kv) != RFS_ERR_OK)
+		return false;
+	store_probe->is_probing =
+		witness_choose(witness, &kv, store_probe->asked);
+	state_end_read(store_probe->deps.state, &kv);
+	if (store_probe->is_probing)
+		bucket_get(store_probe->deps.bucket, witness->name,
+			   witness->offset, witness->bytes, on_witness,
+			   store_probe);
+	return store_probe->is_probing;
+}
+
 static void on_identity(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct store_probe *store_probe = ctx;
+	const char *doubt = bucket_fault(store_probe->deps.bucket);
 	char text[IDENTITY_BYTES + 1];
 
 	store_probe->is_probing = false;
@@ -75,23 +140,21 @@ static void on_identity(void *ctx, enum rfs_err err, struct loan got)
 	if (err == RFS_ERR_OK &&
 	    memcmp(got.data.data, text, IDENTITY_BYTES) != 0)
 		err = RFS_ERR_CORRUPT;
-	store_probe->answered_raw_ns = clock_raw_ns();
-	store_probe->proven = err == RFS_ERR_OK ? store_probe->asked : 0;
-	if (err == RFS_ERR_OK)
-		store_probe->connection =
-			bucket_connection(store_probe->deps.bucket);
-	store_probe->next_raw_ns =
-		err == RFS_ERR_OK ? clock_raw_ns() + GOOD_NS : 0;
+	if (err == RFS_ERR_OK) {
+		end_probe(store_probe, true);
+		return;
+	}
 	if (err == RFS_ERR_NOENT)
-		set_fault(store_probe, "this cluster's objects are not below "
-				       "objects.bucket and objects.prefix");
+		doubt = "this cluster's objects are not below objects.bucket "
+			"and objects.prefix";
 	else if (err == RFS_ERR_CORRUPT)
-		set_fault(store_probe,
-			  "this cluster's objects cannot be read; check "
-			  "objects.encryption_key");
-	else
-		set_fault(store_probe,
-			  err ? bucket_fault(store_probe->deps.bucket) : "");
+		doubt = "this cluster's objects cannot be read; check "
+			"objects.encryption_key";
+	snprintf(store_probe->doubt, sizeof(store_probe->doubt), "%s", doubt);
+	/* After another error the store may be away, and the witness late. */
+	if (err == RFS_ERR_CLOSED || !ask_witness(store_probe) ||
+	    (err != RFS_ERR_NOENT && err != RFS_ERR_CORRUPT))
+		end_probe(store_probe, false);
 }
 
 static void start_probe(struct store_probe *store_probe, uint64_t generation)
@@ -155,6 +218,12 @@ void store_probe_refused(struct store_probe *store_probe)
 void store_probe_accepted(struct store_probe *store_probe)
 {
 	store_probe->refusal[0] = '\0';
+}
+
+bool store_probe_was_refused(const struct store_probe *store_probe)
+{
+	return store_probe->refusal[0] != '\0' &&
+	       clock_raw_ns() - store_probe->refused_raw_ns < REFUSED_NS;
 }
 
 bool store_probe_is_current(const struct store_probe *store_probe)

@@ -2,7 +2,8 @@
  *
  * It reads the identity of the present generation every few seconds. So a node
  * whose configuration names another bucket, prefix or key neither uploads,
- * deletes nor evicts.
+ * deletes nor evicts. If the identity is lost or damaged, another object is the
+ * proof (witness.h), and the node stores the identity again.
  */
 #ifndef RAFTFS_STORAGED_BUCKET_STORE_PROBE_H
 #define RAFTFS_STORAGED_BUCKET_STORE_PROBE_H
@@ -43,6 +44,8 @@ void store_probe_doubt(struct store_probe *store_probe);
 /* The store has refused a PUT or DELETE, or has taken an upload again. */
 void store_probe_refused(struct store_probe *store_probe);
 void store_probe_accepted(struct store_probe *store_probe);
+/* The last of these two was a refusal, at most an hour ago. */
+bool store_probe_was_refused(const struct store_probe *store_probe);
 
 /* The state is not one from before a restart. */
 bool store_probe_is_current(const struct store_probe *store_probe);

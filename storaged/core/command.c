@@ -57,6 +57,8 @@
 #define ORDER_FLAGS 0xfu /* the number of an order */
 #define SET_TIMES   (COMMAND_SET_ATIME | COMMAND_SET_MTIME)
 
+#define CATALOG_OPS_FIRST 10u /* so many came with COMMAND_VERSION_OBJECTS */
+
 enum content_kind {
 	CONTENT_EMPTY = 0,
 	CONTENT_INLINE = 1,
@@ -293,6 +295,9 @@ uint8_t command_version(const struct command *command)
 	if (command->op == COMMAND_OBJECT &&
 	    command->flags == COMMAND_OBJECT_SCRUBBED)
 		return COMMAND_VERSION_COPIES;
+	if (command->op == COMMAND_CATALOG &&
+	    command->flags > CATALOG_OPS_FIRST)
+		return COMMAND_VERSION_COPIES;
 	if (command->linux_locks)
 		return COMMAND_VERSION_LINUX_LOCKS;
 	if (command->depth_limited)
@@ -311,6 +316,8 @@ static bool may_have_version(enum command_op op, uint8_t version)
 	if (version == version_of(op))
 		return true;
 	switch (op) {
+	case COMMAND_CATALOG:
+		return version == COMMAND_VERSION_COPIES;
 	case COMMAND_ACCESSED:
 		return version == COMMAND_VERSION_READ_TIMES;
 	case COMMAND_RENAME:

@@ -134,6 +134,16 @@ void raftd_link_set_filling(struct raftd_link *raftd, bool filling)
 	tell_filling(raftd);
 }
 
+void raftd_link_hand_over(struct raftd_link *raftd, uint32_t node)
+{
+	DistributedFs__LocalHandOver hand_over =
+		DISTRIBUTED_FS__LOCAL_HAND_OVER__INIT;
+
+	hand_over.node = node;
+	if (raftd->attached)
+		send_frame(raftd, FRAME_LOCAL_HAND_OVER, &hand_over.base, -1);
+}
+
 static void tell_time(void *ctx, uint64_t index, struct bytes point)
 {
 	struct raftd_link *raftd = ctx;

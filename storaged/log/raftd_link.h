@@ -109,6 +109,9 @@ void raftd_link_restored(struct raftd_link *raftd, uint64_t index,
 /* See LocalFilling; true at first. Told again at each attach. */
 void raftd_link_set_filling(struct raftd_link *raftd, bool filling);
 
+/* Asks raftd to transfer leadership. It does so only if that node is fit. */
+void raftd_link_hand_over(struct raftd_link *raftd, uint32_t node);
+
 /* To another node's storaged, by way of raftd. CLOSED: there is no link; or
  * FULL. */
 RFS_MUST_USE enum rfs_err raftd_link_relay(struct raftd_link *raftd,

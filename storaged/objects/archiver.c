@@ -14,6 +14,7 @@
 #include "common/os/work.h"
 #include "proto/archive.h"
 #include "storaged/core/objects/commands.h"
+#include "storaged/core/objects/upload_stall.h"
 #include "storaged/core/record/chunkmap.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/fetch.h"
@@ -61,6 +62,7 @@ struct archiver {
 	/* The stamp of the last entry, and when a tick first saw it. */
 	int64_t seen_ts_ns;
 	int64_t seen_raw_ns;
+	struct upload_stall_refusals refusals; /* of checkpoints */
 	struct upload upload;
 };
 
@@ -138,6 +140,8 @@ static void on_stored(void *ctx, enum rfs_err err,
 	log_info("object store: checkpoint at %" PRIu64 " stored, %" PRIu64
 		 " bytes",
 		 archive->index, archive->bytes);
+	store_probe_accepted(archiver->deps.objects->store_probe);
+	archiver->refusals = (struct upload_stall_refusals){0};
 	release(archiver);
 }
 
@@ -150,6 +154,10 @@ static bool was_put(struct archiver *archiver, enum rfs_err err)
 	if (err == RFS_ERR_OK &&
 	    store_probe_is_same_store(objects->store_probe))
 		return !archiver->has_stopped;
+	if (err != RFS_ERR_OK)
+		store_probe_refused(objects->store_probe);
+	if (err == RFS_ERR_NOSPC)
+		upload_stall_note_refusal(&archiver->refusals, clock_raw_ns());
 	give_up(archiver, "upload",
 		err ? bucket_fault(objects->bucket)
 		    : "raftfs-objectd may have other settings now");
@@ -415,6 +423,7 @@ static void begin_upload(struct archiver *archiver,
 
 struct standing {
 	uint64_t newest_id; /* 0: there is no checkpoint */
+	uint64_t covers;
 	int64_t age_ns;
 	uint64_t backlog_bytes;
 };
@@ -451,16 +460,13 @@ static bool look(const struct archiver *archiver, const struct catalog *catalog,
 		 struct standing *standing)
 {
 	const struct objects_deps *objects = archiver->deps.objects;
-	struct catalog_object each = {.id = 0}, newest = {.id = 0};
 	struct query_state state;
 	struct kv kv;
 
 	if (state_begin_read(objects->state, &kv) != RFS_ERR_OK)
 		return false;
-	while (catalog_next_in(&kv, CATALOG_SET_CHECKPOINTS, &each))
-		if (each.life == CATALOG_STORED &&
-		    each.generation == catalog->generation)
-			newest = each;
+	const struct catalog_object newest =
+		catalog_checkpoints(&kv, catalog).newest;
 	const enum rfs_err err = query_state(&kv, &state);
 
 	state_end_read(objects->state, &kv);
@@ -468,6 +474,7 @@ static bool look(const struct archiver *archiver, const struct catalog *catalog,
 		return false;
 	*standing = (struct standing){
 		.newest_id = newest.id,
+		.covers = newest.covers,
 		.age_ns = log_now_ns(archiver, state.ts_ns) - newest.ts_ns,
 		.backlog_bytes = state.chunk_bytes - catalog->stored_bytes,
 	};
@@ -520,6 +527,7 @@ void archiver_tick(struct archiver *archiver)
 		archiver->is_wanted =
 			leads(archiver) &&
 			(archiver->is_wanted || archiver->phase == COPYING);
+		archiver->refusals = (struct upload_stall_refusals){0};
 		release(archiver);
 		return;
 	}
@@ -557,6 +565,26 @@ int64_t archiver_age_ns(const struct archiver *archiver)
 			       standing.newest_id != 0
 		       ? MAX(standing.age_ns, 0)
 		       : -1;
+}
+
+bool archiver_is_passed(const struct archiver *archiver,
+			const struct catalog *catalog)
+{
+	struct standing standing;
+
+	return look(archiver, catalog, &standing) && standing.newest_id != 0 &&
+	       standing.covers < catalog->horizon;
+}
+
+int64_t archiver_full_raw_ns(const struct archiver *archiver)
+{
+	const struct config *config = archiver->deps.objects->rt->config;
+
+	return upload_stall_is_full(&archiver->refusals,
+				    archiver_age_ns(archiver),
+				    config->objects.checkpoint_interval_ns)
+		       ? archiver->refusals.last_raw_ns
+		       : 0;
 }
 
 struct archiver *archiver_new(const struct archiver_deps *deps)

@@ -39,4 +39,13 @@ void archiver_want(struct archiver *archiver);
  * A follower that has applied no entry since its start gives too low an age. */
 int64_t archiver_age_ns(const struct archiver *archiver);
 
+/* True if the horizon has passed that checkpoint, so that it may lack the data
+ * of files that were changed or removed since. */
+bool archiver_is_passed(const struct archiver *archiver,
+			const struct catalog *catalog);
+
+/* When the store last refused a checkpoint; 0 unless it counts as full by
+ * upload_stall_is_full(). */
+int64_t archiver_full_raw_ns(const struct archiver *archiver);
+
 #endif

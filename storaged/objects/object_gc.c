@@ -117,7 +117,8 @@ static bool find_dead(struct object_gc *gc, const struct catalog *catalog)
 		}
 		is_found = (catalog_may_delete(catalog, object) ||
 			    (empties && !catalog_owns(catalog, object))) &&
-			   !is_being_deleted(gc, object->id);
+			   !is_being_deleted(gc, object->id) &&
+			   !catalog_is_needed(&kv, object);
 	}
 	state_end_read(gc->deps->state, &kv);
 	return is_found;

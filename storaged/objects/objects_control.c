@@ -218,6 +218,9 @@ objects_control_status(const struct objects_control *control,
 	status.fault = (char *)store_probe_fault(deps->store_probe);
 	status.reachable = store_probe_is_good(deps->store_probe) &&
 			   status.fault[0] == '\0';
+	status.was_refused = store_probe_was_refused(deps->store_probe);
+	status.checkpoint_is_partial =
+		archiver_is_passed(control->archiver, &catalog);
 	status.forked = catalog.forked_index != 0;
 	status.object_bytes = catalog.object_bytes;
 	status.objects = catalog.object_count;

@@ -19,7 +19,7 @@ MUTANTS = {
     'objects-pass-checkpoints': (ORDERS, 'horizon = MIN(horizon, oldest);', '(void)oldest;'),
     'objects-begin-behind': (OBJECT, 'object.covers < catalog->horizon', 'false'),
     'objects-pass-pin': (ORDERS, 'horizon = MIN(horizon, node->pin_index);', ';'),
-    'objects-late-unpin': (ORDERS, 'node->pin_index >= command->length', 'false'),
+    'objects-late-unpin': (ORDERS, 'node->pin_index >= pin.applied_index', 'false'),
     'objects-delete-foreign': (CATALOG, '&& catalog_owns(catalog, object) &&', '&&'),
     'objects-empty-early': (ORDERS, 'node == NULL || !node->has_returned', 'node == NULL'),
     'objects-old-return': (ORDERS, 'catalog->nodes[i].has_returned = false;', ';'),

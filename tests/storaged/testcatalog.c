@@ -151,6 +151,7 @@ void testcatalog_check(struct kv *kv)
 	const struct catalog catalog = catalog_of(kv);
 	struct catalog_object object = {.id = 0};
 	struct sums sums = {.objects = 0};
+	uint32_t passed = 0;
 
 	assert_int_equal(meta_of(kv).has_catalog, catalog.mode != CATALOG_OFF);
 	check_chunks(kv, &catalog);
@@ -160,14 +161,19 @@ void testcatalog_check(struct kv *kv)
 				 object.kind == CATALOG_DATA &&
 					 object.life == CATALOG_STORED);
 		if (object.covers != 0 && object.life != CATALOG_DEAD &&
-		    catalog.mode != CATALOG_EMPTYING)
-			assert_true(catalog.horizon <= object.covers);
+		    catalog.mode != CATALOG_EMPTYING &&
+		    catalog.horizon > object.covers) {
+			/* CATALOG_OP_RELEASE passes the newest stored one. */
+			assert_int_equal(object.life, CATALOG_STORED);
+			passed++;
+		}
 		check_contents(kv, &catalog, &object, &sums);
 		check_sets(kv, &object, &sums);
 		sums.objects++;
 		sums.bytes += object.bytes;
 		sums.live_bytes += object.live_bytes;
 	}
+	assert_in_range(passed, 0, 1);
 	assert_int_equal(catalog.object_count, sums.objects);
 	assert_int_equal(catalog.object_bytes, sums.bytes);
 	assert_int_equal(catalog.stored_bytes, sums.live_bytes);

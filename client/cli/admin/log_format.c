@@ -336,12 +336,12 @@ static void say_redeem(struct words *words, const struct command *command)
 static void say_catalog(struct words *words, const struct command *command)
 {
 	static const char *const orders[] = {
-		"?",	"on",	 "off",	 "returned", "empty",  "scan",
-		"fork", "adopt", "home", "pin",	     "horizon"};
+		"?",	 "on",	 "off", "returned", "empty", "scan",   "fork",
+		"adopt", "home", "pin", "horizon",  "thin",  "release"};
 	const uint32_t order = command->flags;
 
 	say(words, "object store: %s",
-	    orders[order <= CATALOG_OP_HORIZON ? order : 0]);
+	    orders[order <= CATALOG_OP_RELEASE ? order : 0]);
 	if (command->node != 0)
 		say(words, ", node %u", command->node);
 }

@@ -114,6 +114,15 @@ static void look_at_checkpoint(struct findings *found,
 		    store->checkpoint_interval_ns)
 		return;
 	fault = findings_add(found, FAULT_CHECKPOINT_OLD, "");
+	if (store->checkpoint_is_partial) {
+		SAY(fault->fault,
+		    "the bucket refuses checkpoints; the newest is %s old, and "
+		    "may lack files that were changed or removed since",
+		    show_span(age_ns, age));
+		SAY(fault->next, "raise the quota of the bucket, or remove "
+				 "files and snapshots");
+		return;
+	}
 	if (has_one)
 		SAY(fault->fault,
 		    "the newest checkpoint in the bucket is %s old",

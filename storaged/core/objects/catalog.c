@@ -364,6 +364,23 @@ bool catalog_next_dead(struct kv *kv, struct catalog_object *object)
 	       load_listed(kv, id, object);
 }
 
+struct catalog_checkpoints catalog_checkpoints(struct kv *kv,
+					       const struct catalog *catalog)
+{
+	struct catalog_checkpoints stored = {.count = 0};
+	struct catalog_object each = {.id = 0};
+
+	while (catalog_next_in(kv, CATALOG_SET_CHECKPOINTS, &each)) {
+		if (each.life != CATALOG_STORED ||
+		    each.generation != catalog->generation)
+			continue;
+		if (stored.count++ == 0)
+			stored.oldest = each;
+		stored.newest = each;
+	}
+	return stored;
+}
+
 /* --- chunks --- */
 
 static enum rfs_err load_place(struct kv *kv, uint64_t chunk,
@@ -445,6 +462,25 @@ uint32_t catalog_contents(struct kv *kv, uint64_t id,
 	while (count < CATALOG_CHUNKS_MAX && reader_left(&r) >= 8)
 		chunks[count++] = reader_u64le(&r);
 	return count;
+}
+
+bool catalog_is_needed(struct kv *kv, const struct catalog_object *dead)
+{
+	struct catalog_object each = {.id = dead->id};
+	uint64_t chunks[CATALOG_CHUNKS_MAX];
+	bool is_named = false;
+	struct bytes value;
+	struct key key;
+
+	while (!is_named && catalog_next_in(kv, CATALOG_SET_CHECKPOINTS, &each))
+		is_named = each.covers < dead->dead_index;
+	const uint32_t count =
+		is_named ? catalog_contents(kv, dead->id, chunks) : 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (!kv_get(kv, key_number(&key, KEY_CHUNK, chunks[i]), &value))
+			return true;
+	return false;
 }
 
 void catalog_save_contents(struct kv *kv, uint64_t id, struct bytes contents)

@@ -120,6 +120,18 @@ void catalog_load_pass(struct kv *kv, struct pass *pass);
 struct bytes catalog_encode_pass(const struct pass *pass,
 				 uint8_t image[CATALOG_PASS_BYTES]);
 
+/* The stored checkpoints of the present generation. All zero: there is none. */
+struct catalog_checkpoints {
+	uint32_t count;
+	struct catalog_object oldest, newest;
+};
+struct catalog_checkpoints catalog_checkpoints(struct kv *kv,
+					       const struct catalog *catalog);
+
+/* True if a checkpoint finds a chunk in this dead object that is still in use.
+ * Such an object stays, even if a full bucket has moved the horizon past it. */
+bool catalog_is_needed(struct kv *kv, const struct catalog_object *dead);
+
 /* NULL: nothing is recorded of this node. */
 const struct catalog_node *catalog_node(const struct catalog *catalog,
 					uint32_t id);

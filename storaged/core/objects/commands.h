@@ -29,22 +29,58 @@ enum catalog_op {
 	 * EMPTYING: end some objects, and finally the catalog. -> value: 1 if
 	 * more is left */
 	CATALOG_OP_SCAN = 5,
-	/* [length: a new generation, offset: lineage] Leave all objects so far
-	 * to another cluster. */
-	CATALOG_OP_FORK = 6,
-	CATALOG_OP_ADOPT = 7, /* [] They are this cluster's again. */
-	/* [node, offset: its home, data: the members' ids] Only its first
-	 * counts.
-	 */
-	CATALOG_OP_HOME = 8,
-	/* [node, offset: a log index] Keep the objects of that state for
-	 * CATALOG_PIN_NS; 0: no longer, and length is the log index that the
-	 * node has applied. STALE: the pin is not older than that. */
-	CATALOG_OP_PIN = 9,
-	/* [offset: a log index at which no other cluster used the folder] Drop
-	 * old checkpoints, and move the horizon as far as it may go. */
+	CATALOG_OP_FORK = 6,  /* struct catalog_fork */
+	CATALOG_OP_ADOPT = 7, /* [] The objects are this cluster's again. */
+	CATALOG_OP_HOME = 8,  /* struct catalog_home */
+	CATALOG_OP_PIN = 9,   /* struct catalog_pin */
+	/* The rest have a struct catalog_horizon. Drop old checkpoints, and
+	 * move the horizon up to the oldest of those that are kept. */
 	CATALOG_OP_HORIZON = 10,
+	/* For a full bucket, in format COMMAND_VERSION_COPIES. THIN keeps only
+	 * the newest checkpoint. RELEASE also lets the horizon pass that one.
+	 */
+	CATALOG_OP_THIN = 11,
+	CATALOG_OP_RELEASE = 12,
 };
+
+/* Leaves all objects so far to another cluster. */
+struct catalog_fork {
+	uint64_t generation;
+	uint64_t new_generation;
+	uint64_t lineage;
+};
+
+/* Only the first home of a node counts. */
+struct catalog_home {
+	uint64_t generation;
+	uint32_t node;
+	uint64_t home;
+	struct bytes member_ids; /* u32 each; the command borrows them */
+};
+
+/* Keeps the objects of the state at pin_index for CATALOG_PIN_NS. A pin_index
+ * of 0 ends the pin; it is STALE unless the pin is older than applied_index. */
+struct catalog_pin {
+	uint64_t generation;
+	uint32_t node;
+	uint64_t pin_index;
+	uint64_t applied_index;
+	struct bytes member_ids;
+};
+
+struct catalog_horizon {
+	enum catalog_op op; /* HORIZON, THIN or RELEASE */
+	uint64_t generation;
+	uint64_t look_index; /* no other cluster used the folder up to here */
+	/* THIN and RELEASE are STALE unless this is the id of the newest stored
+	 * checkpoint, or 0 and there is none. */
+	uint64_t newest_id;
+};
+
+struct command catalog_fork_command(const struct catalog_fork *fork);
+struct command catalog_home_command(const struct catalog_home *home);
+struct command catalog_pin_command(const struct catalog_pin *pin);
+struct command catalog_horizon_command(const struct catalog_horizon *horizon);
 
 /* COMMAND_OBJECT; target is its id. NOENT: it has none. */
 enum object_op {

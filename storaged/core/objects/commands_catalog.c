@@ -6,6 +6,79 @@
 
 #include "storaged/core/record/keys.h"
 
+/* --- the fields that the orders borrow --- */
+
+struct command catalog_fork_command(const struct catalog_fork *fork)
+{
+	return (struct command){.op = COMMAND_CATALOG,
+				.flags = CATALOG_OP_FORK,
+				.target = fork->generation,
+				.length = fork->new_generation,
+				.offset = fork->lineage};
+}
+
+static struct catalog_fork fork_of(const struct command *command)
+{
+	return (struct catalog_fork){.generation = command->target,
+				     .new_generation = command->length,
+				     .lineage = command->offset};
+}
+
+struct command catalog_home_command(const struct catalog_home *home)
+{
+	return (struct command){.op = COMMAND_CATALOG,
+				.flags = CATALOG_OP_HOME,
+				.target = home->generation,
+				.node = home->node,
+				.offset = home->home,
+				.data = home->member_ids};
+}
+
+static struct catalog_home home_of(const struct command *command)
+{
+	return (struct catalog_home){.generation = command->target,
+				     .node = command->node,
+				     .home = command->offset,
+				     .member_ids = command->data};
+}
+
+struct command catalog_pin_command(const struct catalog_pin *pin)
+{
+	return (struct command){.op = COMMAND_CATALOG,
+				.flags = CATALOG_OP_PIN,
+				.target = pin->generation,
+				.node = pin->node,
+				.offset = pin->pin_index,
+				.length = pin->applied_index,
+				.data = pin->member_ids};
+}
+
+static struct catalog_pin pin_of(const struct command *command)
+{
+	return (struct catalog_pin){.generation = command->target,
+				    .node = command->node,
+				    .pin_index = command->offset,
+				    .applied_index = command->length,
+				    .member_ids = command->data};
+}
+
+struct command catalog_horizon_command(const struct catalog_horizon *horizon)
+{
+	return (struct command){.op = COMMAND_CATALOG,
+				.flags = horizon->op,
+				.target = horizon->generation,
+				.offset = horizon->look_index,
+				.length = horizon->newest_id};
+}
+
+static struct catalog_horizon horizon_of(const struct command *command)
+{
+	return (struct catalog_horizon){.op = (enum catalog_op)command->flags,
+					.generation = command->target,
+					.look_index = command->offset,
+					.newest_id = command->length};
+}
+
 /* --- nodes --- */
 
 static bool is_listed(struct bytes ids, uint32_t id)
@@ -57,12 +130,14 @@ static enum rfs_err note_node(struct apply *a, struct catalog *catalog)
 	if (command->flags == CATALOG_OP_RETURNED) {
 		node->has_returned = true;
 	} else if (command->flags == CATALOG_OP_PIN) {
-		if (command->offset == 0 && node->pin_index >= command->length)
+		const struct catalog_pin pin = pin_of(command);
+
+		if (pin.pin_index == 0 && node->pin_index >= pin.applied_index)
 			return RFS_ERR_STALE;
-		node->pin_index = command->offset;
+		node->pin_index = pin.pin_index;
 		node->pin_until_ns = units_add_sat(a->ts_ns, CATALOG_PIN_NS);
 	} else if (node->home == 0) {
-		node->home = command->offset;
+		node->home = home_of(command).home;
 	}
 	return RFS_ERR_OK;
 }
@@ -190,10 +265,12 @@ static enum rfs_err change_owner(struct apply *a, struct catalog *catalog)
 		catalog->forked_index = 0;
 		return RFS_ERR_OK;
 	}
-	if (command->length == 0 || command->length == catalog->generation)
+	const struct catalog_fork fork = fork_of(command);
+
+	if (fork.new_generation == 0 || fork.new_generation == fork.generation)
 		return RFS_ERR_INVALID;
-	catalog->generation = command->length;
-	catalog->lineage = command->offset;
+	catalog->generation = fork.new_generation;
+	catalog->lineage = fork.lineage;
 	catalog->adopted_below = 0;
 	catalog->forked_index = a->index;
 	for (uint32_t i = 0; i < CATALOG_NODES_MAX; i++)
@@ -203,48 +280,49 @@ static enum rfs_err change_owner(struct apply *a, struct catalog *catalog)
 
 /* --- the horizon --- */
 
-static bool is_own_checkpoint(const struct catalog *catalog,
-			      const struct catalog_object *object)
+/* Returns the oldest state that the horizon may not pass. A checkpoint that
+ * ends is not needed at any horizon. */
+static uint64_t drop_checkpoints(struct apply *a, struct catalog *catalog,
+				 enum catalog_op op, uint32_t count)
 {
-	return object->life == CATALOG_STORED &&
-	       object->generation == catalog->generation;
-}
-
-/* Returns the oldest state that a kept checkpoint needs; 0: too few are stored.
- * One that ends is not needed at any horizon. */
-static uint64_t drop_checkpoints(struct apply *a, struct catalog *catalog)
-{
+	const uint32_t kept =
+		op == CATALOG_OP_HORIZON ? CATALOG_CHECKPOINTS : 1;
 	struct catalog_object each = {.id = 0}, dead;
 	uint64_t oldest = UINT64_MAX;
-	uint32_t count = 0;
 
-	while (catalog_next_in(a->kv, CATALOG_SET_CHECKPOINTS, &each))
-		count += is_own_checkpoint(catalog, &each);
-	if (count < CATALOG_CHECKPOINTS)
+	if (op == CATALOG_OP_HORIZON && count < kept)
 		return 0;
-	each.id = 0;
 	while (catalog_next_in(a->kv, CATALOG_SET_CHECKPOINTS, &each)) {
-		const bool is_own = is_own_checkpoint(catalog, &each);
+		const bool is_own = each.generation == catalog->generation;
 
-		if (each.life == CATALOG_OPEN ||
-		    (is_own && count <= CATALOG_CHECKPOINTS)) {
+		/* After a fork, an earlier generation may have the only one. */
+		if (each.life == CATALOG_STORED &&
+		    (is_own ? count > kept : count > 0)) {
+			count -= is_own;
+			dead = each;
+			dead.life = CATALOG_DEAD;
+			catalog_change(a->kv, catalog, &each, &dead);
+		} else if (each.life == CATALOG_OPEN ||
+			   op != CATALOG_OP_RELEASE) {
 			oldest = MIN(oldest, each.covers);
-			continue;
 		}
-		count -= is_own;
-		dead = each;
-		dead.life = CATALOG_DEAD;
-		catalog_change(a->kv, catalog, &each, &dead);
 	}
 	return oldest;
 }
 
-static void move_horizon(struct apply *a, struct catalog *catalog)
+static enum rfs_err move_horizon(struct apply *a, struct catalog *catalog)
 {
-	uint64_t horizon = MIN(a->command->offset, a->index);
+	const struct catalog_horizon order = horizon_of(a->command);
+	const struct catalog_checkpoints stored =
+		catalog_checkpoints(a->kv, catalog);
+	uint64_t horizon = MIN(order.look_index, a->index);
 
+	if (order.op != CATALOG_OP_HORIZON &&
+	    order.newest_id != stored.newest.id)
+		return RFS_ERR_STALE;
 	if (catalog->mode != CATALOG_EMPTYING) {
-		const uint64_t oldest = drop_checkpoints(a, catalog);
+		const uint64_t oldest =
+			drop_checkpoints(a, catalog, order.op, stored.count);
 
 		horizon = MIN(horizon, oldest);
 	}
@@ -255,6 +333,7 @@ static void move_horizon(struct apply *a, struct catalog *catalog)
 			horizon = MIN(horizon, node->pin_index);
 	}
 	catalog->horizon = MAX(catalog->horizon, horizon);
+	return RFS_ERR_OK;
 }
 
 static enum rfs_err carry_out(struct apply *a, struct catalog *catalog)
@@ -278,8 +357,9 @@ static enum rfs_err carry_out(struct apply *a, struct catalog *catalog)
 	case CATALOG_OP_ADOPT:
 		return change_owner(a, catalog);
 	case CATALOG_OP_HORIZON:
-		move_horizon(a, catalog);
-		return RFS_ERR_OK;
+	case CATALOG_OP_THIN:
+	case CATALOG_OP_RELEASE:
+		return move_horizon(a, catalog);
 	default:
 		return RFS_ERR_INVALID;
 	}

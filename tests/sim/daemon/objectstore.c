@@ -37,7 +37,7 @@ struct call {
 	char name[OBJECT_NAME_BYTES], after[OBJECT_NAME_BYTES];
 	uint64_t offset;
 	struct bytes data;
-	bool fails;
+	bool fails, is_refused;
 	bucket_done *done;
 	bucket_listed *listed;
 	void *ctx;
@@ -47,6 +47,7 @@ static struct {
 	struct object *objects;
 	struct call *calls;
 	int64_t away_until_ns, full_until_ns;
+	uint64_t refused_id; /* the highest of a refused checkpoint */
 	void (*deleting)(void *ctx, const char *name);
 	void *deleting_ctx;
 } store;
@@ -196,7 +197,9 @@ static void answer_get(const struct call *call)
 static void answer(void *ctx)
 {
 	struct call *call = ctx;
-	const enum rfs_err err = call->fails ? RFS_ERR_CLOSED : RFS_ERR_OK;
+	const enum rfs_err err = call->is_refused ? RFS_ERR_NOSPC
+				 : call->fails	  ? RFS_ERR_CLOSED
+						  : RFS_ERR_OK;
 	const struct loan none = {0};
 
 	if (!call->bucket)
@@ -218,8 +221,24 @@ static bool exceeds_quota(struct world *world, const struct call *call)
 		return false;
 	if (world_chance(world, QUOTA_CHANCE))
 		store.full_until_ns = world->now_ns +
-				      world_between(world, 2, 15) * NS_PER_SEC;
+				      world_between(world, 2, 30) * NS_PER_SEC;
 	return world->now_ns < store.full_until_ns;
+}
+
+static void refuse(struct world *world, struct call *call)
+{
+	uint64_t id, salt;
+
+	world_cover(world, COVER_OBJECTS_REFUSED);
+	call->is_refused = true;
+	if (strstr(call->name, OBJECT_NAME_CHECKPOINTS) &&
+	    object_name_parse(call->name, &id, &salt) && id > store.refused_id)
+		store.refused_id = id;
+}
+
+bool objectstore_refused_after(uint64_t checkpoint_id)
+{
+	return store.refused_id > checkpoint_id;
 }
 
 static void begin(struct bucket *bucket, const char *name, struct call model)
@@ -244,8 +263,7 @@ static void begin(struct bucket *bucket, const char *name, struct call model)
 	call->fails = faults && (world->now_ns < store.away_until_ns ||
 				 world_chance(world, 0.05));
 	if (exceeds_quota(world, call)) {
-		world_cover(world, COVER_OBJECTS_REFUSED);
-		call->fails = true;
+		refuse(world, call);
 	} else if (!call->fails) {
 		task_post_outside(world, way_ns, take_effect, call);
 	} else if (world_chance(world, 0.5)) {

@@ -21,6 +21,9 @@ struct bytes objectstore_find(const char *name);
 /* Does the object exist, and can a GET return the bytes that were put? */
 bool objectstore_is_sound(const char *name);
 
+/* Has the quota refused a checkpoint that began after this one? */
+bool objectstore_refused_after(uint64_t checkpoint_id);
+
 /* Call before each deletion that takes effect. */
 void objectstore_on_delete(void (*call)(void *ctx, const char *name),
 			   void *ctx);

@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "proto/object_name.h"
 #include "storaged/core/objects/commands.h"
+#include "storaged/core/record/chunkmap.h"
 #include "storaged/storaged.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/objectstore.h"
@@ -35,6 +36,24 @@ static void operate(void *ctx)
 			  operate, world);
 }
 
+/* A full bucket may take from a checkpoint what is no longer in use. */
+static bool may_lose(struct world *world, struct kv *kv,
+		     const struct catalog_object *checkpoint,
+		     const struct catalog_object *object)
+{
+	uint64_t chunks[CATALOG_CHUNKS_MAX];
+	const uint32_t count = catalog_contents(kv, object->id, chunks);
+	struct query_chunk record;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (chunkmap_chunk(kv, chunks[i], &record) == RFS_ERR_OK)
+			return false;
+	world_trace(world, 0, "checkpoint %" PRIu64 " loses object %" PRIu64,
+		    checkpoint->id, object->id);
+	return checkpoint->life == CATALOG_STORED &&
+	       objectstore_refused_after(checkpoint->id);
+}
+
 static void check_deletion(void *ctx, const char *name)
 {
 	struct catalog_object object, kept = {.id = 0};
@@ -55,7 +74,8 @@ static void check_deletion(void *ctx, const char *name)
 		while (catalog.mode != CATALOG_EMPTYING &&
 		       catalog_next_in(&kv, CATALOG_SET_CHECKPOINTS, &kept))
 			if (object.id < kept.covers &&
-			    kept.covers < object.dead_index)
+			    kept.covers < object.dead_index &&
+			    !may_lose(world, &kv, &kept, &object))
 				world_violate(world, 0, "object-early",
 					      "checkpoint %" PRIu64 " needs %s",
 					      kept.id, name);

@@ -4,7 +4,8 @@
  *  object-kept  O1 to O3: the store has the bytes of each chunk in use at the
  *               place that the log records, until it is emptied
  *  object-early O4: no object is deleted that a kept checkpoint needs, unless
- *               the store is being emptied
+ *               the store is being emptied. E9: or a later checkpoint was
+ *               refused, and no chunk of the object is in use
  *  object-evidence
  *               no node evicts a chunk in use that never had a sound object
  */

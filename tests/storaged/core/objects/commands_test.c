@@ -374,6 +374,90 @@ static void only_the_first_home_of_a_node_counts(void **state)
 	assert_int_equal(catalog_node(&catalog, 1)->home, 5);
 }
 
+/* --- a full bucket --- */
+
+static enum rfs_err make_room(struct testfs *fs, enum catalog_op op,
+			      uint64_t newest_id)
+{
+	return run(fs, catalog_horizon_command(&(struct catalog_horizon){
+			       .op = op,
+			       .generation = GENERATION,
+			       .look_index = fs->index,
+			       .newest_id = newest_id}));
+}
+
+static bool is_needed(struct testfs *fs, uint64_t id)
+{
+	const struct catalog_object object = object_of(fs, id);
+	struct kv kv = testfs_begin_read(fs);
+	const bool is = catalog_is_needed(&kv, &object);
+
+	testfs_end_read(fs);
+	return is;
+}
+
+static void a_full_bucket_gives_up_one_promise_at_a_time(void **state)
+{
+	struct testfs *fs = *state;
+	const uint64_t late = upload(fs, make_file(fs, "late"));
+	const uint64_t older = upload(fs, 0), early = dead_object(fs);
+	const uint64_t newest = upload(fs, 0);
+
+	remove_file(fs, "late");
+	assert_int_equal(make_room(fs, CATALOG_OP_THIN, older), RFS_ERR_STALE);
+	OK(make_room(fs, CATALOG_OP_THIN, newest));
+	OK(make_room(fs, CATALOG_OP_THIN, newest));
+	OK(OBJECT(fs, FORGET, older));
+	OK(OBJECT(fs, FORGET, early));
+	assert_int_equal(OBJECT(fs, FORGET, late), RFS_ERR_BUSY);
+	OK(make_room(fs, CATALOG_OP_RELEASE, newest));
+	assert_false(is_needed(fs, late));
+	OK(OBJECT(fs, FORGET, late));
+	assert_int_equal(object_of(fs, newest).life, CATALOG_STORED);
+}
+
+static void a_full_bucket_keeps_what_unchanged_files_need(void **state)
+{
+	struct testfs *fs = *state;
+	const uint64_t chunk = make_file(fs, "a"), first = upload(fs, chunk);
+	const uint64_t newest = upload(fs, 0);
+
+	upload(fs, chunk);
+	OK(make_room(fs, CATALOG_OP_RELEASE, newest));
+	assert_true(is_needed(fs, first));
+	add_checkpoints(fs, CATALOG_CHECKPOINTS);
+	assert_false(is_needed(fs, first));
+}
+
+static void a_full_bucket_respects_pins_and_open_checkpoints(void **state)
+{
+	struct testfs *fs = *state;
+	const uint64_t pin = fs->index;
+
+	OK(ORDER(fs, PIN, .node = 2, .offset = pin));
+	const uint64_t covers = fs->index;
+
+	begin(fs, covers);
+	OK(make_room(fs, CATALOG_OP_RELEASE, 0));
+	assert_int_equal(catalog_of(fs).horizon, pin);
+	OK(ORDER(fs, PIN, .node = 2, .length = fs->index));
+	OK(make_room(fs, CATALOG_OP_RELEASE, 0));
+	assert_int_equal(catalog_of(fs).horizon, covers);
+}
+
+static void only_the_orders_for_a_full_bucket_need_the_new_format(void **state)
+{
+	struct command command = {.op = COMMAND_CATALOG};
+
+	(void)state;
+	for (command.flags = CATALOG_OP_ON; command.flags <= CATALOG_OP_RELEASE;
+	     command.flags++)
+		assert_int_equal(command_version(&command),
+				 command.flags < CATALOG_OP_THIN
+					 ? COMMAND_VERSION_OBJECTS
+					 : COMMAND_VERSION_COPIES);
+}
+
 /* --- turning it off --- */
 
 static void emptying_waits_for_each_member_of_this_return(void **state)
@@ -531,6 +615,11 @@ int main(void)
 		WHEN_ON(a_pin_keeps_objects_until_it_ends_or_expires),
 		WHEN_ON(a_fork_deletes_nothing_older_until_it_adopts),
 		WHEN_ON(only_the_first_home_of_a_node_counts),
+		WHEN_ON(a_full_bucket_gives_up_one_promise_at_a_time),
+		WHEN_ON(a_full_bucket_keeps_what_unchanged_files_need),
+		WHEN_ON(a_full_bucket_respects_pins_and_open_checkpoints),
+		cmocka_unit_test(
+			only_the_orders_for_a_full_bucket_need_the_new_format),
 		WHEN_ON(emptying_waits_for_each_member_of_this_return),
 		WHEN_ON(a_late_report_does_not_set_the_scrub_back),
 		WHEN_OFF(a_late_order_does_not_undo_a_newer_one),

@@ -1,0 +1,59 @@
+/* Decides what a leader does when its uploads stall (E9): whether the bucket
+ * counts as full, and whether another node should lead. All structures are zero
+ * at first. */
+#ifndef RAFTFS_STORAGED_CORE_OBJECTS_UPLOAD_STALL_H
+#define RAFTFS_STORAGED_CORE_OBJECTS_UPLOAD_STALL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/units.h"
+
+/* --- a full bucket --- */
+
+#define UPLOAD_STALL_FULL_MAX_NS (300 * NS_PER_SEC)
+
+/* The checkpoints that the store has refused in a row, while it served reads.
+ */
+struct upload_stall_refusals {
+	int64_t first_raw_ns, last_raw_ns;
+};
+
+void upload_stall_note_refusal(struct upload_stall_refusals *refusals,
+			       int64_t now_raw_ns);
+
+/* True if the refusals span two intervals or UPLOAD_STALL_FULL_MAX_NS, and the
+ * newest checkpoint would have been dropped by now. age_ns is -1 if there is
+ * none. */
+bool upload_stall_is_full(const struct upload_stall_refusals *refusals,
+			  int64_t age_ns, int64_t interval_ns);
+
+/* --- a leader that cannot use the store ---
+ *
+ * The leader waits until the other nodes have probed the store too. It then
+ * asks one after the other, and hands over to one that says twice that it can
+ * use the store. Each hand-over doubles the pause before the next one.
+ */
+
+#define UPLOAD_STALL_WAIT_NS	  (15 * NS_PER_SEC)
+#define UPLOAD_STALL_CONFIRM_NS	  (5 * NS_PER_SEC)
+#define UPLOAD_STALL_PAUSE_MIN_NS (30 * NS_PER_SEC)
+#define UPLOAD_STALL_PAUSE_MAX_NS (3600 * NS_PER_SEC)
+
+struct upload_stall {
+	uint32_t turn;	    /* counts up; it selects the node to ask */
+	uint32_t heir;	    /* the node that has said yes once; 0: none */
+	int64_t ask_raw_ns; /* no question before; 0: uploads do not stall */
+	int64_t pause_ns;
+	int64_t paused_until_raw_ns;
+};
+
+/* Call it regularly. True: ask the node whose turn it is. */
+bool upload_stall_should_ask(struct upload_stall *stall, bool is_stalled,
+			     int64_t now_raw_ns);
+
+/* Takes the answer of that node. True: hand over to it now. */
+bool upload_stall_hear(struct upload_stall *stall, uint32_t node,
+		       bool can_upload, int64_t now_raw_ns);
+
+#endif

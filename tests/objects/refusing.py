@@ -1,0 +1,41 @@
+"""refusing.py ADDRESS PORT STORE_PORT FLAG: a relay in front of the test's S3 server.
+
+While the file FLAG exists, it answers each PUT as a bucket at its quota does.
+"""
+import http.client
+import os
+import sys
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+ADDRESS, PORT, STORE_PORT, FLAG = sys.argv[1:]
+REFUSAL = b'<Error><Code>QuotaExceeded</Code></Error>'
+OWN_HEADERS = ('content-length', 'transfer-encoding', 'connection')
+
+
+class Relay(BaseHTTPRequestHandler):
+    protocol_version = 'HTTP/1.1'
+
+    def answer(self, status: int, headers: list[tuple[str, str]], body: bytes) -> None:
+        self.send_response_only(status)
+        for name, value in headers:
+            if name.lower() not in OWN_HEADERS:
+                self.send_header(name, value)
+        self.send_header('Content-Length', str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def relay(self) -> None:
+        body = self.rfile.read(int(self.headers.get('Content-Length', 0)))
+        if self.command == 'PUT' and os.path.exists(FLAG):
+            self.answer(403, [], REFUSAL)
+            return
+        store = http.client.HTTPConnection(ADDRESS, int(STORE_PORT))
+        store.request(self.command, self.path, body or None, dict(self.headers))
+        reply = store.getresponse()
+        self.answer(reply.status, reply.getheaders(), reply.read())
+        store.close()
+
+    do_GET = do_PUT = do_DELETE = relay
+
+
+ThreadingHTTPServer((ADDRESS, int(PORT)), Relay).serve_forever()
