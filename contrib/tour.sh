@@ -229,6 +229,16 @@ else
 	echo "no mount: it needs root with CAP_SYS_ADMIN, and /dev/fuse; everything else works"
 fi
 
+say "damaging a copy on one node's disk; raftfs scrub finds and repairs it"
+{ echo "a copy that will decay" && head -c 500000 /dev/urandom; } | "$raftfs" -s "$s1" put - /decay
+"$raftfs" -d "$DIR" scrub >/dev/null
+copy=$(grep -rlF "a copy that will decay" "${nodes[0]}/data/storaged/chunks" | xargs ls -t | head -n 1)
+cp "$copy" "$DIR/sound.chunk" && printf rot | dd of="$copy" bs=1 seek=100000 conv=notrunc status=none
+held "overwrote three bytes of $copy" $?
+"$raftfs" -d "$DIR" scrub && cmp "$copy" "$DIR/sound.chunk"
+held "the copy is sound again" $?
+"$raftfs" -s "$s1" rm /decay
+
 say "kill -9 of the leader's raftd while a client writes"
 log=$DIR/gap.log
 "$raftfs" -s "$s1" rm /gap >/dev/null 2>&1

@@ -10,6 +10,7 @@ struct counters {
 	uint64_t writes;
 	uint64_t chunks_fetched;
 	uint64_t chunks_bad;
+	uint64_t hashes_corrected;
 	uint64_t compacted_bytes;
 	uint64_t leases_broken;
 	/* The object store. */

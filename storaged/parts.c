@@ -32,7 +32,10 @@
 #include "storaged/request/recalls.h"
 #include "storaged/notify/watches.h"
 #include "storaged/objects/archiver.h"
-#include "storaged/objects/damaged.h"
+#include "storaged/copies/census.h"
+#include "storaged/copies/damaged.h"
+#include "storaged/copies/scrub.h"
+#include "storaged/status/copies_control.h"
 #include "storaged/objects/uploader.h"
 #include "storaged/data/cache.h"
 #include "storaged/bucket/download.h"
@@ -242,6 +245,16 @@ static bool make_storing(struct storaged *s)
 
 static bool make_fetching(struct storaged *s)
 {
+	s->salvage = (struct salvage_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.submit = s->submit,
+		.counters = &s->counters,
+	};
 	s->fetch = fetch_new(&(struct fetch_deps){
 		.rt = &s->rt,
 		.pool = s->pool,
@@ -255,6 +268,8 @@ static bool make_fetching(struct storaged *s)
 		.chunk_gc = s->chunk_gc,
 		.cache = s->cache,
 		.downloads = s->downloads,
+		.ledger = &s->ledger,
+		.salvage = &s->salvage,
 		.counters = &s->counters,
 	});
 	if (!s->fetch)
@@ -284,23 +299,59 @@ static bool make_fetching(struct storaged *s)
 		.members = &s->members,
 		.raftd_link = s->raftd_link,
 		.cluster = s->cluster,
+		.ledger = &s->ledger,
+		.checkpoint = s->checkpoint,
 		.fetch = s->fetch,
 		.disk_full = &s->disk_full,
 	});
 	if (!s->backfill)
 		return false;
-	s->drain = (struct drain){
-		.objects = &s->objects,
-		.packs = s->packs,
-		.backfill = s->backfill,
-		.checkpoint = s->checkpoint,
-	};
 	s->missing = missing_new(&(struct missing_deps){
 		.rt = &s->rt,
 		.state = s->state,
 		.backfill = s->backfill,
 	});
 	return s->missing != NULL;
+}
+
+static bool make_copies(struct storaged *s)
+{
+	s->scrub = scrub_new(&(struct scrub_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.members = &s->members,
+		.read_barrier = s->read_barrier,
+		.ledger = &s->ledger,
+		.backfill = s->backfill,
+		.counters = &s->counters,
+	});
+	s->census = census_new(&(struct census_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.ledger = &s->ledger,
+		.scrub = s->scrub,
+	});
+	s->copies_control = copies_control_new(&(struct copies_control_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.scrub = s->scrub,
+		.object_scrub = &s->object_scrub,
+		.census = s->census,
+		.counters = &s->counters,
+	});
+	s->drain = (struct drain){
+		.objects = &s->objects,
+		.packs = s->packs,
+		.backfill = s->backfill,
+		.checkpoint = s->checkpoint,
+		.scrub = s->scrub,
+	};
+	return s->scrub && s->census && s->copies_control;
 }
 
 /* Lower parts first: a part receives those made before it. */
@@ -352,7 +403,7 @@ static bool make_objects(struct storaged *s)
 		.cluster = s->cluster,
 		.raftd_link = s->raftd_link,
 	};
-	s->damaged = damaged_new(&s->rt, s->state);
+	s->damaged = damaged_new(&s->rt, s->state, &damaged_in_objects);
 	if (!s->damaged)
 		return false;
 	s->object_gc = (struct object_gc){.deps = &s->objects};
@@ -600,6 +651,7 @@ static void make_control(struct storaged *s)
 		.objects_control = &s->objects_control,
 		.damaged = s->damaged,
 		.agreement = s->agreement,
+		.copies_control = s->copies_control,
 		.log =
 			{
 				.applier = s->applier,
@@ -642,6 +694,7 @@ static bool make_peer_server(struct storaged *s)
 		.raftd_link = s->raftd_link,
 		.putqueue = s->putqueue,
 		.readchunk = &s->readchunk,
+		.salvage = &s->salvage,
 		.control = &s->control,
 		.cache = s->cache,
 	};
@@ -679,9 +732,10 @@ bool parts_make(struct storaged *s)
 	s->pool = work_pool_new(s->loop, WORKERS);
 	if (!s->pool || !make_log(s) || !make_links(s) || !make_ordering(s) ||
 	    !make_bucket(s) || !make_storing(s) || !make_fetching(s) ||
-	    !make_compactor(s) || !make_archiver(s) || !make_objects(s) ||
-	    !make_time(s) || !make_auth(s) || !make_enrolling(s) ||
-	    !make_notify(s) || !make_operations(s) || !make_server(s))
+	    !make_copies(s) || !make_compactor(s) || !make_archiver(s) ||
+	    !make_objects(s) || !make_time(s) || !make_auth(s) ||
+	    !make_enrolling(s) || !make_notify(s) || !make_operations(s) ||
+	    !make_server(s))
 		return false;
 	wiring_follow_clients(s);
 	make_control(s);
@@ -704,6 +758,8 @@ static void end_requests(struct storaged *s)
 	compactor_stop(s->compactor);
 	archiver_stop(s->archiver);
 	state_scrub_stop(s->state_scrub);
+	scrub_stop(s->scrub);
+	s->salvage.has_stopped = true;
 
 	/* A change must not go on to its next step once the workers are gone.
 	 */
@@ -754,8 +810,12 @@ void parts_free(struct storaged *s)
 	uploader_free(s->uploader);
 	compactor_free(s->compactor);
 	damaged_free(s->damaged);
+	copies_control_free(s->copies_control);
+	census_free(s->census);
+	scrub_free(s->scrub);
 	missing_free(s->missing);
 	backfill_free(s->backfill);
+	ledger_fini(&s->ledger);
 	uploads_free(s->uploads);
 	chunk_ids_free(s->chunk_ids);
 	putqueue_free(s->putqueue);

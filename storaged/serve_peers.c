@@ -19,6 +19,7 @@
 #include "storaged/core/query.h"
 #include "storaged/data/readchunk.h"
 #include "storaged/data/putqueue.h"
+#include "storaged/data/salvage.h"
 #include "storaged/store/state.h"
 
 #define HELD_BYTES_MAX (64 * MIB) /* being stored for one connection */
@@ -258,6 +259,12 @@ static void chunk_read(void *ctx, enum rfs_err err, const uint8_t *data,
 	free(sending);
 }
 
+static void image_read(void *ctx, enum rfs_err err, const void *image,
+		       size_t bytes)
+{
+	chunk_read(ctx, err, image, (uint32_t)bytes);
+}
+
 static void on_chunk_get(void *ctx, void *message)
 {
 	const struct call *call = ctx;
@@ -268,8 +275,12 @@ static void on_chunk_get(void *ctx, void *message)
 	CHECK(sending != NULL);
 	*sending = (struct sending){.in = in, .id = asked->id};
 	inbound_hold(in, 0);
-	readchunk_start(call->deps->readchunk, asked->chunk, chunk_read,
-			sending);
+	if (asked->image)
+		salvage_read_image(call->deps->salvage, asked->chunk,
+				   image_read, sending);
+	else
+		readchunk_start(call->deps->readchunk, asked->chunk, chunk_read,
+				sending);
 }
 
 /* --- the status --- */
@@ -287,9 +298,7 @@ static void on_control(void *ctx, void *message)
 	if (asked->only_digests)
 		control_report_digests(call->deps->control, &answer);
 	else
-		control_report(call->deps->control,
-			       asked->request && asked->request->detailed,
-			       &answer);
+		control_report(call->deps->control, asked->request, &answer);
 	done.id = asked->id;
 	done.reply = &answer;
 	reply(in, FRAME_STORE_CONTROL_DONE, &done.base);

@@ -15,6 +15,7 @@ struct serve_peers_deps {
 	struct raftd_link *raftd_link;
 	struct putqueue *putqueue;
 	const struct readchunk_deps *readchunk;
+	const struct salvage_deps *salvage;
 	struct control_deps *control;
 	struct cache *cache;
 };

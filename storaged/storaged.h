@@ -19,7 +19,9 @@
 #include "shm/shiftpage.h"
 #include "storaged/auth/roll.h"
 #include "storaged/counters.h"
+#include "storaged/data/ledger.h"
 #include "storaged/data/readchunk.h"
+#include "storaged/data/salvage.h"
 #include "storaged/enroll/inviting.h"
 #include "storaged/log/rebuild.h"
 #include "storaged/log/restore.h"
@@ -97,12 +99,16 @@ struct storaged {
 	struct putqueue *putqueue;
 	struct chunk_ids *chunk_ids;
 	struct uploads *uploads;
+	struct ledger ledger;
+	struct salvage_deps salvage;
 	struct fetch *fetch;
 	struct readchunk_deps readchunk;
 	struct readfile *readfile;
 	struct backfill *backfill;
 	struct missing *missing;
 	struct compactor *compactor;
+	struct scrub *scrub;
+	struct census *census;
 
 	struct wallclocks *wallclocks;
 	struct leadertime *leadertime;
@@ -148,6 +154,7 @@ struct storaged {
 	struct member_feed member_feed;
 	struct serve *serve;
 
+	struct copies_control *copies_control;
 	struct control_deps control;
 	struct serve_peers_deps serve_peers;
 	struct serve_relay *serve_relay;

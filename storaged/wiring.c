@@ -6,6 +6,8 @@
 #include "common/os/process.h"
 #include "storaged/request/remote_holds.h"
 #include "storaged/copies/agreement.h"
+#include "storaged/copies/census.h"
+#include "storaged/copies/scrub.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_ids.h"
@@ -95,6 +97,15 @@ static void on_named(void *ctx, const struct command_piece *piece)
 	struct storaged *s = ctx;
 
 	backfill_named(s->backfill, piece);
+	scrub_named(s->scrub, piece->chunk);
+}
+
+static void on_suspect(void *ctx, uint64_t chunk)
+{
+	struct storaged *s = ctx;
+
+	ledger_note(&s->ledger, chunk);
+	backfill_wake(s->backfill);
 }
 
 static void on_freed(void *ctx, uint64_t chunk, uint64_t index)
@@ -103,6 +114,7 @@ static void on_freed(void *ctx, uint64_t chunk, uint64_t index)
 
 	chunk_gc_freed(s->chunk_gc, chunk, index);
 	cache_freed(s->cache, chunk);
+	ledger_clear(&s->ledger, chunk);
 }
 
 static void on_expired(void *ctx, uint64_t first, uint64_t count,
@@ -162,6 +174,7 @@ const struct state_events wiring_state = {
 	.changes = on_changes,
 	.result = on_result,
 	.named = on_named,
+	.suspect = on_suspect,
 	.freed = on_freed,
 	.expired = on_expired,
 	.locks = on_locks,
@@ -258,6 +271,7 @@ void wiring_restored(void *ctx)
 	store_probe_set_caught_up(s->objects.store_probe, false);
 	housekeeping_restart(s->housekeeping);
 	backfill_restart(s->backfill);
+	scrub_restart(s->scrub);
 }
 
 static void on_relay(void *ctx, const DistributedFs__Relay *message)
@@ -338,6 +352,7 @@ static void on_caught_up(void *ctx)
 	chunk_gc_sweep(s->chunk_gc);
 	cache_caught_up(s->cache);
 	backfill_walk(s->backfill);
+	scrub_caught_up(s->scrub);
 	chunk_ids_prepare(s->chunk_ids);
 	wallclocks_tick(s->wallclocks);
 }
@@ -358,6 +373,8 @@ static void on_tick(void *ctx, bool leads)
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
 	cache_tick(s->cache);
+	scrub_tick(s->scrub);
+	census_tick(s->census);
 	drain_tick(&s->drain);
 	lease_timer_wake(s->lease_timer);
 	state_scrub_tick(s->state_scrub);

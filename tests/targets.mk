@@ -30,6 +30,7 @@ help:
 	@echo 'make bench-races                       rare races of the kernel, with leases and without'
 	@echo 'make bench-idle                        cost and fail-over of an idle cluster'
 	@echo 'make bench-compact                     space and reads after compaction'
+	@echo 'make bench-scrub                       the scrub beside reading and hashing; its cost'
 	@echo 'make bench-objects                     a cluster with an S3 store, and one without'
 	@echo 'make install DESTDIR=D PREFIX=/usr     by the FHS'
 	@echo 'make uninstall DESTDIR=D PREFIX=/usr   the same files away again'

@@ -26,7 +26,8 @@ typedef int cli_command(struct cli *cli, int argc, char **argv);
 
 cli_command command_du, command_chmod, command_chown;
 cli_command command_init, command_join, command_invite, command_client;
-cli_command command_mute, command_unmute, command_probes, command_objects;
+cli_command command_mute, command_unmute, command_probes, command_objects,
+	command_scrub;
 cli_command command_put, command_get, command_cat, command_ls, command_stat,
 	command_mkdir, command_rm, command_mv, command_cp, command_ln,
 	command_df, command_lock, command_watch, command_status, command_clock,

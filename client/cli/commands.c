@@ -27,6 +27,7 @@ static const struct {
 	{"config", command_config},   {"init", command_init},
 	{"join", command_join},	      {"invite", command_invite},
 	{"client", command_client},   {"objects", command_objects},
+	{"scrub", command_scrub},
 };
 
 cli_command *commands_find(const char *name)

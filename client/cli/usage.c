@@ -213,7 +213,7 @@ static const struct usage_command commands[] = {
 	 "	       add NAME [--learner] DESCRIPTION\n"
 	 "	       replace OLD NAME DESCRIPTION\n"
 	 "	       remove NAME | promote NAME | update NAME DESCRIPTION\n"
-	 "	       [--no-wait] [--timeout TIME]\n"
+	 "	       [--no-wait] [--timeout TIME] [--force]\n"
 	 "	       rescue [--give-up NAME,...]\n"
 	 "	       DESCRIPTION: --config FILE, or [--id N] --address A\n"
 	 "	       [--raft-port P] [--storage-port P] [--time-port P] --key KEY\n"
@@ -225,6 +225,7 @@ static const struct usage_command commands[] = {
 	 "update\tchange the address, ports or key of a member\n"
 	 "rescue\tshow what this node holds after a majority is lost for "
 	 "good\n"
+	 "--force\tremove, replace: also if data loses its last copy\n"
 	 "--learner\tadd: the node gets all data, but no vote\n"
 	 "--config FILE\tread the description from the node's own "
 	 "raftfs.conf\n"
@@ -309,6 +310,18 @@ static const struct usage_command commands[] = {
 	 "raftfs client add build7 /ci\n"
 	 "raftfs client list\n"
 	 "raftfs client remove build7\n"},
+	{"scrub",
+	 "[--no-wait] [--timeout TIME] [--json]\n"
+	 "	       status | damaged [--copies N]",
+	 "verify and repair all copies of file data now",
+	 "status\tshow the last pass of each node, and one that runs\n"
+	 "damaged\tlist the files of which no node has a sound copy\n"
+	 "--copies N\tdamaged: also those with at most N sound copies\n"
+	 "--no-wait\tonly begin the pass\n"
+	 "--timeout TIME\tstop waiting after so long; the pass goes on\n"
+	 "--json\tprint the table as JSON, or one object for each path\n",
+	 "raftfs scrub\n"
+	 "raftfs scrub damaged\n"},
 	{"objects",
 	 "[status] [--json] | check | damaged\n"
 	 "	       on [--wait] | off [--no-wait] | checkpoint [--timeout TIME]\n"

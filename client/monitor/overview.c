@@ -41,6 +41,12 @@ static void print_storage(struct json *json, const struct collect_node *node)
 	json_uint(json, "free_bytes", storage->free_bytes);
 	json_bool(json, "disk_full", collect_disk_is_full(node));
 	json_uint(json, "chunks_missing", storage->chunks_missing);
+	if (storage->copies != NULL && storage->copies->scrub != NULL) {
+		json_uint(json, "chunks_unsound", storage->copies->bad);
+		if (storage->copies->scrub->has_ended)
+			json_int(json, "scrub_age_ns",
+				 storage->copies->scrub->age_ns);
+	}
 	json_close(json, '}');
 }
 

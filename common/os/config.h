@@ -173,6 +173,8 @@ struct config {
 		uint64_t journal_bytes;	   /* of the latest changes */
 		uint64_t watch_bytes;	   /* of names in watched trees */
 		uint64_t reserve_bytes;	   /* free disk below this: NOSPC */
+		int64_t scrub_interval_ns; /* 0: only on request */
+		uint64_t scrub_rate_bytes; /* a second */
 		int64_t session_timeout_ns;
 		struct config_limit clients;	/* of a node */
 		struct config_limit flight;	/* bytes, of a node */

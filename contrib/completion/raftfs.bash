@@ -54,7 +54,7 @@ _raftfs() {
 	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
 	local command='' verb='' target=()
 	local commands='put get cat ls stat mkdir rm mv cp ln df du chmod chown watch lock backup restore probes top
-		mute unmute quota help init join invite client objects
+		mute unmute quota help init join invite client objects scrub
 		status clock members leader log metrics keygen cluster config snapshot'
 
 	COMPREPLY=()
@@ -146,6 +146,7 @@ _raftfs() {
 			DAEMON_DOWN DAEMON_HELD DAEMON_SILENT LINK_DOWN
 			LINK_REFUSED PROTOCOL_MISMATCH DISK_FULL DISK_SLOW
 			LOG_DAMAGED STORAGE_DETACHED NODE_BEHIND COPIES_MISSING
+			DATA_LOST SCRUB_OVERDUE
 			READS_FAILING WRITES_LOST NODE_WENT_BACK
 			STATES_DIFFER STATE_UNCOMPARED STATE_REBUILDING STATE_REBUILT
 			CLOCK_HOLDOVER CLOCK_UNSYNCED CLOCK_DRIFT FILE_TIME_WRONG
@@ -157,6 +158,10 @@ _raftfs() {
 		[[ -n $verb ]] || mapfile -t COMPREPLY < <(compgen -W 'status check
 			damaged on off checkpoint adopt recover' -- "$cur")
 		;;
+	scrub)
+		mapfile -t COMPREPLY < <(compgen -W 'status damaged --copies
+			--no-wait --timeout --json' -- "$cur")
+		;;
 	probes)
 		mapfile -t COMPREPLY < <(compgen -W 'show on off --json' -- "$cur")
 		;;
@@ -167,7 +172,7 @@ _raftfs() {
 		mapfile -t COMPREPLY < <(compgen -W 'add remove replace promote
 			update rescue --give-up --config --id --address --raft-port
 			--storage-port --time-port --key --learner --no-wait
-			--timeout --json' -- "$cur")
+			--force --timeout --json' -- "$cur")
 		;;
 	clock)
 		mapfile -t COMPREPLY < <(compgen -W 'tracking sources

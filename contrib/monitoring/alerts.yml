@@ -148,6 +148,20 @@ groups:
           summary: "{{ $labels.node }} slows writers until their data is uploaded."
           description: *next
 
+      - alert: RaftfsDataLost
+        expr: job_code_node_severity:raftfs_fault:max{code="DATA_LOST"}
+        for: 1m
+        annotations:
+          summary: "Some data has no sound copy; raftfs scrub damaged lists the files."
+          description: *next
+
+      - alert: RaftfsScrubOverdue
+        expr: job_code_node_severity:raftfs_fault:max{code="SCRUB_OVERDUE"}
+        for: 1h
+        annotations:
+          summary: "{{ $labels.node }} has not verified its file data in time."
+          description: *next
+
       - alert: RaftfsObjectsDamaged
         expr: job_code_node_severity:raftfs_fault:max{code="OBJECTS_DAMAGED"}
         for: 1m

@@ -17,8 +17,8 @@
  * so only the newer one has a depth limit. */
 #define RENAME_VERSION_LIMITED COMMAND_VERSION_DEPTH
 
-/* In the format COMMAND_VERSION_ACL, the upper half of the mode of a new inode
- * is what the umask took from it. */
+/* In the format COMMAND_VERSION_ACL, the upper half of the mode of a new inode is
+ * what the umask took from it. */
 #define MASKED_SHIFT 16u
 #define MASKED_MAX   0777u
 
@@ -46,16 +46,16 @@
 #define F_NODE	      (1u << 16)
 #define F_SOURCES     (1u << 17)
 /* And what identifies it. */
-#define F_SESSION (1u << 30)
-#define F_SEQ	  (1u << 31)
+#define F_SESSION     (1u << 30)
+#define F_SEQ	      (1u << 31)
 
 #define F_ONCE	(F_SESSION | F_SEQ)
 #define F_ENTRY (F_ONCE | F_INO | F_NAME)
 #define F_MAKE	(F_ENTRY | F_OWNER | F_TIMES)
-#define F_ORDER (F_TARGET | F_FLAGS | F_OFFSET | F_LENGTH | F_DATA)
+#define F_ORDER	(F_TARGET | F_FLAGS | F_OFFSET | F_LENGTH | F_DATA)
 
 #define ORDER_FLAGS 0xfu /* the number of an order */
-#define SET_TIMES   (COMMAND_SET_ATIME | COMMAND_SET_MTIME)
+#define SET_TIMES (COMMAND_SET_ATIME | COMMAND_SET_MTIME)
 
 #define CATALOG_OPS_FIRST 10u /* so many came with COMMAND_VERSION_OBJECTS */
 
@@ -68,126 +68,126 @@ enum content_kind {
 struct shape {
 	const char *name; /* NULL: no such op */
 	uint32_t fields;
-	uint32_t flags;	   /* that it may carry */
+	uint32_t flags; /* that it may carry */
 	uint32_t set_mask; /* that it may carry */
 };
 
 static const struct shape shapes[] = {
-	[COMMAND_NOOP] = {"noop", 0, 0, 0},
-	[COMMAND_OPEN_SESSION] = {"open-session", F_LEASE | F_NODE | F_NAME, 0,
-				  0},
-	[COMMAND_RENEW_SESSION] = {"renew-session", F_SESSION, 0, 0},
-	[COMMAND_CLOSE_SESSION] = {"close-session", F_SESSION, 0, 0},
-	[COMMAND_EXPIRE_SESSIONS] = {"expire-sessions", F_TARGET, 0, 0},
-	[COMMAND_GRANT] = {"grant", F_NODE | F_LENGTH, 0, 0},
-	[COMMAND_EXPIRE_GRANT] = {"expire-grant", F_TARGET, 0, 0},
-	[COMMAND_CREATE] = {"create", F_MAKE | F_MODE | F_FLAGS,
-			    COMMAND_EXCL | COMMAND_PIN, SET_TIMES},
-	[COMMAND_MKDIR] = {"mkdir", F_MAKE | F_MODE, 0, SET_TIMES},
-	[COMMAND_MKNOD] = {"mknod", F_MAKE | F_MODE | F_RDEV, 0, SET_TIMES},
-	[COMMAND_SYMLINK] = {"symlink", F_MAKE | F_DATA, 0, SET_TIMES},
-	[COMMAND_LINK] = {"link", F_ENTRY | F_TARGET, 0, 0},
-	[COMMAND_UNLINK] = {"unlink", F_ENTRY, 0, 0},
-	[COMMAND_RMDIR] = {"rmdir", F_ENTRY, 0, 0},
-	[COMMAND_RENAME] = {"rename",
-			    F_ENTRY | F_TARGET | F_TARGET_NAME | F_FLAGS,
-			    COMMAND_NOREPLACE | COMMAND_EXCHANGE |
-				    COMMAND_WHITEOUT,
-			    0},
-	[COMMAND_SETATTR] = {"setattr",
-			     F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
-				     F_TIMES | F_SIZE,
-			     COMMAND_KILLPRIV, COMMAND_SET_ALL},
-	[COMMAND_WRITE] = {"write",
-			   F_ONCE | F_INO | F_FLAGS | F_OFFSET | F_BASE |
-				   F_CONTENT,
-			   COMMAND_APPEND | COMMAND_KILLPRIV, 0},
-	[COMMAND_SETXATTR] = {"setxattr", F_ENTRY | F_FLAGS | F_DATA,
-			      COMMAND_XCREATE | COMMAND_XREPLACE, 0},
-	[COMMAND_REMOVEXATTR] = {"removexattr", F_ENTRY, 0, 0},
-	[COMMAND_OPEN] = {"open", F_ONCE | F_INO, 0, 0},
-	[COMMAND_RELEASE] = {"release", F_ONCE | F_INO, 0, 0},
-	[COMMAND_FALLOCATE] = {"fallocate",
-			       F_ONCE | F_INO | F_FLAGS | F_OFFSET | F_LENGTH,
-			       COMMAND_KEEP_SIZE | COMMAND_PUNCH |
-				       COMMAND_ZERO | COMMAND_COLLAPSE |
-				       COMMAND_INSERT,
-			       0},
-	[COMMAND_PUT] = {"put", F_MAKE | F_MODE | F_FLAGS | F_CONTENT,
-			 COMMAND_EXCL, SET_TIMES | COMMAND_SET_MODE},
-	[COMMAND_SETTLE] = {"settle", F_SESSION | F_TARGET, 0, 0},
-	[COMMAND_OPEN_KEEPER] = {"open-keeper", F_LEASE | F_NODE | F_NAME, 0,
-				 0},
-	[COMMAND_SET_QUOTA] = {"set-quota",
-			       F_TARGET | F_FLAGS | F_SIZE | F_LENGTH,
-			       COMMAND_QUOTA_USER | COMMAND_QUOTA_CLEAR, 0},
-	[COMMAND_END_SESSION] = {"end-session", F_SESSION, 0, 0},
-	[COMMAND_END_OVERDUE] = {"end-overdue", 0, 0, 0},
-	[COMMAND_SECRET] = {"secret", F_DATA, 0, 0},
-	[COMMAND_SHIFT_TIME] = {"shift-time", F_TARGET | F_FLAGS | F_OFFSET,
-				COMMAND_STEP_BACK, 0},
-	[COMMAND_STEER_TIME] = {"steer-time", F_TARGET | F_DATA, 0, 0},
-	[COMMAND_WRITE_SET] = {"write-set",
-			       F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
-				       F_TIMES | F_OFFSET | F_CONTENT,
-			       COMMAND_KILLPRIV,
-			       COMMAND_SET_ALL & ~COMMAND_SET_SIZE},
-	[COMMAND_LOCK] = {"lock", F_ONCE | F_INO | F_FLAGS | F_DATA,
-			  COMMAND_LOCK_RELEASE | COMMAND_LOCK_CANCEL |
-				  COMMAND_LOCK_WAIT,
-			  0},
-	[COMMAND_LOCK_BORROW] = {"borrow-locks", F_ONCE | F_INO, 0, 0},
-	[COMMAND_LOCK_RETURN] = {"return-locks", F_ONCE | F_INO | F_DATA, 0, 0},
-	[COMMAND_LOCK_RESET] = {"reset-locks",
-				F_ONCE | F_INO | F_FLAGS | F_DATA,
-				COMMAND_LOCK_BORROWS, 0},
-	[COMMAND_HOLD] = {"hold", F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0},
-	[COMMAND_HOLD_NUMBERS] = {"hold-numbers", F_ONCE | F_TARGET | F_LENGTH,
-				  0, 0},
-	[COMMAND_BATCH] = {"batch",
-			   F_ONCE | F_TARGET | F_FLAGS | F_OFFSET | F_DATA,
-			   COMMAND_HOLD_END | COMMAND_HOLD_REMOTE, 0},
-	[COMMAND_HOLD_RECALL] = {"recall-hold", F_TARGET, 0, 0},
-	[COMMAND_HOLD_LEASED] = {"hold-leased",
-				 F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0},
-	[COMMAND_LEASE] = {"lease", F_ONCE | F_DATA, 0, 0},
-	[COMMAND_LEASE_RETURN] = {"return-lease", F_ONCE | F_FLAGS | F_DATA,
-				  COMMAND_HOLD_END, 0},
-	[COMMAND_LEASE_BREAK] = {"break-lease", F_OFFSET, 0, 0},
-	[COMMAND_HOLD_RESERVING] = {"hold-reserving",
-				    F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0},
-	[COMMAND_RESERVE] = {"reserve",
-			     F_ONCE | F_TARGET | F_FLAGS | F_SIZE | F_OFFSET |
-				     F_LENGTH,
-			     COMMAND_QUOTA_USER, 0},
-	[COMMAND_SET_ACL] = {"set-acl", F_ENTRY | F_FLAGS | F_DATA,
-			     COMMAND_XCREATE | COMMAND_XREPLACE |
-				     COMMAND_ACL_REMOVE | COMMAND_ACL_DROP_SGID,
-			     0},
-	[COMMAND_MAKE_UNNAMED] = {"make-unnamed",
-				  F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
-					  F_TIMES,
-				  COMMAND_EXCL, SET_TIMES},
-	[COMMAND_COPY] = {"copy",
-			  F_ONCE | F_INO | F_TARGET | F_FLAGS | F_SIZE |
-				  F_OFFSET | F_LENGTH,
-			  COMMAND_KILLPRIV, 0},
-	[COMMAND_ACCESSED] = {"accessed", F_ONCE | F_DATA, 0, 0},
-	[COMMAND_HOLD_UNUSED] = {"hold-unused", F_ONCE | F_TARGET | F_LENGTH, 0,
-				 0},
-	[COMMAND_SNAPSHOT] = {"snapshot", F_ONCE | F_NAME | F_OFFSET, 0, 0},
-	[COMMAND_REMOVE_SNAPSHOT] = {"remove-snapshot", F_ONCE | F_NAME, 0, 0},
-	[COMMAND_SET_WINDOW] = {"set-window", F_ONCE | F_OFFSET | F_LENGTH, 0,
-				0},
-	[COMMAND_COMPACT] = {"compact",
-			     F_TARGET | F_OFFSET | F_CONTENT | F_SOURCES, 0, 0},
-	[COMMAND_ADOPT_BOUNDS] = {"adopt-bounds", 0, 0, 0},
-	[COMMAND_DATE_MOMENTS] = {"date-moments", 0, 0, 0},
-	[COMMAND_INVITE] = {"invite", F_NAME | F_DATA | F_LEASE, 0, 0},
-	[COMMAND_REDEEM] = {"redeem", F_DATA | F_NODE, 0, 0},
-	[COMMAND_REVOKE] = {"revoke", F_NAME | F_TARGET, 0, 0},
-	[COMMAND_CATALOG] = {"catalog", F_ORDER | F_NODE, ORDER_FLAGS, 0},
-	[COMMAND_OBJECT] = {"object", F_ORDER, ORDER_FLAGS, 0},
+	[COMMAND_NOOP] = { "noop", 0, 0, 0 },
+	[COMMAND_OPEN_SESSION] = { "open-session", F_LEASE | F_NODE | F_NAME,
+				   0, 0 },
+	[COMMAND_RENEW_SESSION] = { "renew-session", F_SESSION, 0, 0 },
+	[COMMAND_CLOSE_SESSION] = { "close-session", F_SESSION, 0, 0 },
+	[COMMAND_EXPIRE_SESSIONS] = { "expire-sessions", F_TARGET, 0, 0 },
+	[COMMAND_GRANT] = { "grant", F_NODE | F_LENGTH, 0, 0 },
+	[COMMAND_EXPIRE_GRANT] = { "expire-grant", F_TARGET, 0, 0 },
+	[COMMAND_CREATE] = { "create", F_MAKE | F_MODE | F_FLAGS,
+			     COMMAND_EXCL | COMMAND_PIN, SET_TIMES },
+	[COMMAND_MKDIR] = { "mkdir", F_MAKE | F_MODE, 0, SET_TIMES },
+	[COMMAND_MKNOD] = { "mknod", F_MAKE | F_MODE | F_RDEV, 0, SET_TIMES },
+	[COMMAND_SYMLINK] = { "symlink", F_MAKE | F_DATA, 0, SET_TIMES },
+	[COMMAND_LINK] = { "link", F_ENTRY | F_TARGET, 0, 0 },
+	[COMMAND_UNLINK] = { "unlink", F_ENTRY, 0, 0 },
+	[COMMAND_RMDIR] = { "rmdir", F_ENTRY, 0, 0 },
+	[COMMAND_RENAME] = { "rename",
+			     F_ENTRY | F_TARGET | F_TARGET_NAME | F_FLAGS,
+			     COMMAND_NOREPLACE | COMMAND_EXCHANGE |
+				     COMMAND_WHITEOUT,
+			     0 },
+	[COMMAND_SETATTR] = { "setattr",
+			      F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
+				      F_TIMES | F_SIZE,
+			      COMMAND_KILLPRIV, COMMAND_SET_ALL },
+	[COMMAND_WRITE] = { "write",
+			    F_ONCE | F_INO | F_FLAGS | F_OFFSET | F_BASE |
+				    F_CONTENT,
+			    COMMAND_APPEND | COMMAND_KILLPRIV, 0 },
+	[COMMAND_SETXATTR] = { "setxattr", F_ENTRY | F_FLAGS | F_DATA,
+			       COMMAND_XCREATE | COMMAND_XREPLACE, 0 },
+	[COMMAND_REMOVEXATTR] = { "removexattr", F_ENTRY, 0, 0 },
+	[COMMAND_OPEN] = { "open", F_ONCE | F_INO, 0, 0 },
+	[COMMAND_RELEASE] = { "release", F_ONCE | F_INO, 0, 0 },
+	[COMMAND_FALLOCATE] = { "fallocate",
+				F_ONCE | F_INO | F_FLAGS | F_OFFSET | F_LENGTH,
+				COMMAND_KEEP_SIZE | COMMAND_PUNCH |
+					COMMAND_ZERO | COMMAND_COLLAPSE |
+					COMMAND_INSERT,
+				0 },
+	[COMMAND_PUT] = { "put", F_MAKE | F_MODE | F_FLAGS | F_CONTENT,
+			  COMMAND_EXCL, SET_TIMES | COMMAND_SET_MODE },
+	[COMMAND_SETTLE] = { "settle", F_SESSION | F_TARGET, 0, 0 },
+	[COMMAND_OPEN_KEEPER] = { "open-keeper", F_LEASE | F_NODE | F_NAME, 0,
+				  0 },
+	[COMMAND_SET_QUOTA] = { "set-quota",
+				F_TARGET | F_FLAGS | F_SIZE | F_LENGTH,
+				COMMAND_QUOTA_USER | COMMAND_QUOTA_CLEAR, 0 },
+	[COMMAND_END_SESSION] = { "end-session", F_SESSION, 0, 0 },
+	[COMMAND_END_OVERDUE] = { "end-overdue", 0, 0, 0 },
+	[COMMAND_SECRET] = { "secret", F_DATA, 0, 0 },
+	[COMMAND_SHIFT_TIME] = { "shift-time", F_TARGET | F_FLAGS | F_OFFSET,
+				 COMMAND_STEP_BACK, 0 },
+	[COMMAND_STEER_TIME] = { "steer-time", F_TARGET | F_DATA, 0, 0 },
+	[COMMAND_WRITE_SET] = { "write-set",
+				F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
+					F_TIMES | F_OFFSET | F_CONTENT,
+				COMMAND_KILLPRIV,
+				COMMAND_SET_ALL & ~COMMAND_SET_SIZE },
+	[COMMAND_LOCK] = { "lock", F_ONCE | F_INO | F_FLAGS | F_DATA,
+			   COMMAND_LOCK_RELEASE | COMMAND_LOCK_CANCEL |
+				   COMMAND_LOCK_WAIT,
+			   0 },
+	[COMMAND_LOCK_BORROW] = { "borrow-locks", F_ONCE | F_INO, 0, 0 },
+	[COMMAND_LOCK_RETURN] = { "return-locks", F_ONCE | F_INO | F_DATA, 0,
+				  0 },
+	[COMMAND_LOCK_RESET] = { "reset-locks", F_ONCE | F_INO | F_FLAGS | F_DATA,
+				 COMMAND_LOCK_BORROWS, 0 },
+	[COMMAND_HOLD] = { "hold", F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0 },
+	[COMMAND_HOLD_NUMBERS] = { "hold-numbers", F_ONCE | F_TARGET | F_LENGTH,
+				   0, 0 },
+	[COMMAND_BATCH] = { "batch", F_ONCE | F_TARGET | F_FLAGS | F_OFFSET | F_DATA,
+			    COMMAND_HOLD_END | COMMAND_HOLD_REMOTE, 0 },
+	[COMMAND_HOLD_RECALL] = { "recall-hold", F_TARGET, 0, 0 },
+	[COMMAND_HOLD_LEASED] = { "hold-leased",
+				  F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0 },
+	[COMMAND_LEASE] = { "lease", F_ONCE | F_DATA, 0, 0 },
+	[COMMAND_LEASE_RETURN] = { "return-lease", F_ONCE | F_FLAGS | F_DATA,
+				   COMMAND_HOLD_END, 0 },
+	[COMMAND_LEASE_BREAK] = { "break-lease", F_OFFSET, 0, 0 },
+	[COMMAND_HOLD_RESERVING] = { "hold-reserving",
+				     F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0 },
+	[COMMAND_RESERVE] = { "reserve",
+			      F_ONCE | F_TARGET | F_FLAGS | F_SIZE | F_OFFSET |
+				      F_LENGTH,
+			      COMMAND_QUOTA_USER, 0 },
+	[COMMAND_SET_ACL] = { "set-acl", F_ENTRY | F_FLAGS | F_DATA,
+			      COMMAND_XCREATE | COMMAND_XREPLACE |
+				      COMMAND_ACL_REMOVE | COMMAND_ACL_DROP_SGID,
+			      0 },
+	[COMMAND_MAKE_UNNAMED] = { "make-unnamed",
+				   F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
+					   F_TIMES,
+				   COMMAND_EXCL, SET_TIMES },
+	[COMMAND_COPY] = { "copy",
+			   F_ONCE | F_INO | F_TARGET | F_FLAGS | F_SIZE |
+				   F_OFFSET | F_LENGTH,
+			   COMMAND_KILLPRIV, 0 },
+	[COMMAND_ACCESSED] = { "accessed", F_ONCE | F_DATA, 0, 0 },
+	[COMMAND_HOLD_UNUSED] = { "hold-unused", F_ONCE | F_TARGET | F_LENGTH, 0,
+				  0 },
+	[COMMAND_SNAPSHOT] = { "snapshot", F_ONCE | F_NAME | F_OFFSET, 0, 0 },
+	[COMMAND_REMOVE_SNAPSHOT] = { "remove-snapshot", F_ONCE | F_NAME, 0, 0 },
+	[COMMAND_SET_WINDOW] = { "set-window", F_ONCE | F_OFFSET | F_LENGTH, 0,
+				 0 },
+	[COMMAND_COMPACT] = { "compact",
+			      F_TARGET | F_OFFSET | F_CONTENT | F_SOURCES, 0, 0 },
+	[COMMAND_ADOPT_BOUNDS] = { "adopt-bounds", 0, 0, 0 },
+	[COMMAND_DATE_MOMENTS] = { "date-moments", 0, 0, 0 },
+	[COMMAND_INVITE] = { "invite", F_NAME | F_DATA | F_LEASE, 0, 0 },
+	[COMMAND_REDEEM] = { "redeem", F_DATA | F_NODE, 0, 0 },
+	[COMMAND_REVOKE] = { "revoke", F_NAME | F_TARGET, 0, 0 },
+	[COMMAND_CATALOG] = { "catalog", F_ORDER | F_NODE, ORDER_FLAGS, 0 },
+	[COMMAND_OBJECT] = { "object", F_ORDER, ORDER_FLAGS, 0 },
+	[COMMAND_REHASH] = { "rehash", F_TARGET | F_DATA, 0, 0 },
 };
 
 static const struct shape *shape_of(enum command_op op)
@@ -268,6 +268,8 @@ static uint8_t version_of(enum command_op op)
 	case COMMAND_CATALOG:
 	case COMMAND_OBJECT:
 		return COMMAND_VERSION_OBJECTS;
+	case COMMAND_REHASH:
+		return COMMAND_VERSION_COPIES;
 	default:
 		return COMMAND_VERSION_FIRST;
 	}
@@ -482,19 +484,19 @@ static enum rfs_err check_mode(const struct command *command)
 	case COMMAND_CREATE:
 	case COMMAND_PUT:
 	case COMMAND_MAKE_UNNAMED:
-		return type == 0 || type == INODE_TYPE_REGULAR
-			       ? RFS_ERR_OK
-			       : RFS_ERR_INVALID;
+		return type == 0 || type == INODE_TYPE_REGULAR ?
+			       RFS_ERR_OK :
+			       RFS_ERR_INVALID;
 	case COMMAND_MKDIR:
-		return type == 0 || type == INODE_TYPE_DIR ? RFS_ERR_OK
-							   : RFS_ERR_INVALID;
+		return type == 0 || type == INODE_TYPE_DIR ? RFS_ERR_OK :
+							     RFS_ERR_INVALID;
 	case COMMAND_MKNOD:
 		return type == INODE_TYPE_REGULAR || type == INODE_TYPE_CHAR ||
 				       type == INODE_TYPE_BLOCK ||
 				       type == INODE_TYPE_FIFO ||
-				       type == INODE_TYPE_SOCKET
-			       ? RFS_ERR_OK
-			       : RFS_ERR_INVALID;
+				       type == INODE_TYPE_SOCKET ?
+			       RFS_ERR_OK :
+			       RFS_ERR_INVALID;
 	default:
 		return RFS_ERR_OK;
 	}
@@ -659,14 +661,14 @@ static enum rfs_err check_op(const struct command *command)
 	case COMMAND_OPEN_SESSION:
 	case COMMAND_OPEN_KEEPER:
 		return command->name.bytes <= COMMAND_LABEL_MAX &&
-				       command->lease_ns > 0
-			       ? RFS_ERR_OK
-			       : RFS_ERR_INVALID;
+				       command->lease_ns > 0 ?
+			       RFS_ERR_OK :
+			       RFS_ERR_INVALID;
 	case COMMAND_GRANT:
 		return command->length >= 1 &&
-				       command->length <= COMMAND_GRANT_MAX
-			       ? RFS_ERR_OK
-			       : RFS_ERR_INVALID;
+				       command->length <= COMMAND_GRANT_MAX ?
+			       RFS_ERR_OK :
+			       RFS_ERR_INVALID;
 	case COMMAND_SYMLINK:
 		return check_symlink(command->data);
 	case COMMAND_SHIFT_TIME:
@@ -684,6 +686,10 @@ static enum rfs_err check_op(const struct command *command)
 	case COMMAND_HOLD_NUMBERS:
 		return command->length >= 1 &&
 				       command->length <= COMMAND_NUMBERS_MAX
+			       ? RFS_ERR_OK
+			       : RFS_ERR_INVALID;
+	case COMMAND_REHASH:
+		return command->data.bytes == 2 * (size_t)COMMAND_HASH_BYTES
 			       ? RFS_ERR_OK
 			       : RFS_ERR_INVALID;
 	case COMMAND_CATALOG:
@@ -826,8 +832,8 @@ static void write_fields(struct writer *w, const struct command *command,
 	if (fields & F_FLAGS)
 		writer_u32le(w, command->flags);
 	if (fields & F_MODE)
-		writer_u32le(w,
-			     command->mode | command->masked << MASKED_SHIFT);
+		writer_u32le(w, command->mode |
+					command->masked << MASKED_SHIFT);
 	if (fields & F_OWNER) {
 		writer_u32le(w, command->uid);
 		writer_u32le(w, command->gid);
@@ -902,7 +908,7 @@ static struct bytes read_view(struct reader *r, size_t bytes)
 {
 	const uint8_t *at = reader_take(r, bytes);
 
-	return (struct bytes){at, at ? bytes : 0};
+	return (struct bytes){ at, at ? bytes : 0 };
 }
 
 static void read_hash(struct reader *r, uint8_t hash[COMMAND_HASH_BYTES])
@@ -1057,8 +1063,7 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 	if (version >= COMMAND_VERSION_ACL && takes_mask(command->op))
 		split_mode(command);
 	/* One command has one image. */
-	if (r.bad || reader_left(&r) != 0 ||
-	    command_version(command) != version)
+	if (r.bad || reader_left(&r) != 0 || command_version(command) != version)
 		return RFS_ERR_INVALID;
 	return command_check(command);
 }

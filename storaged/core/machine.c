@@ -11,6 +11,7 @@
 #include "storaged/core/compaction/compact.h"
 #include "storaged/core/tree/content.h"
 #include "storaged/core/time/entrytime.h"
+#include "storaged/core/record/chunkmap.h"
 #include "storaged/core/record/id_ranges.h"
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/session/delegations.h"
@@ -132,6 +133,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_REVOKE] = invitations_revoke,
 	[COMMAND_CATALOG] = commands_catalog,
 	[COMMAND_OBJECT] = commands_object,
+	[COMMAND_REHASH] = chunkmap_rehash,
 };
 
 static enum rfs_err run_as_is(struct apply *a)

@@ -13,6 +13,8 @@
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/query.h"
 #include "storaged/data/fetch.h"
+#include "storaged/data/ledger.h"
+#include "storaged/log/checkpoint.h"
 #include "storaged/data/cache.h"
 #include "storaged/peer/members.h"
 #include "storaged/store/state.h"
@@ -54,6 +56,9 @@ struct backfill {
 	bool incomplete; /* a chunk was missing, and no walk found all since */
 	bool caught_up;	 /* a walk sees all that was named before it */
 	bool whole;
+	bool is_filled;	 /* as raftd was told */
+	bool is_syncing; /* the packs */
+	uint64_t syncs_before;
 	bool peer_came; /* since the walk began */
 
 	struct {
@@ -135,6 +140,7 @@ static void fetch_named(struct backfill *b, const struct command_piece *piece)
 {
 	if (*b->deps.disk_full || !cache_has_room(b->deps.cache)) {
 		b->incomplete = b->again = true;
+		ledger_failed(b->deps.ledger, piece->chunk, false);
 		return;
 	}
 	fetch_to_keep(b->deps.fetch, piece->chunk, piece->sha256, piece->bytes,
@@ -157,6 +163,88 @@ static void look_at_named(struct backfill *b, struct kv *kv)
 	}
 }
 
+/* --- the ledger --- */
+
+void backfill_wake(struct backfill *b)
+{
+	ev_feed_event(b->deps.rt->loop, &b->turn, EV_TIMER);
+}
+
+static void on_repaired(void *ctx, enum rfs_err err, const uint8_t *data,
+			uint32_t bytes)
+{
+	(void)err;
+	(void)data;
+	(void)bytes;
+	backfill_wake(ctx);
+}
+
+static void repair(struct backfill *b, struct kv *kv, uint64_t chunk)
+{
+	const bool is_here = cache_is_here(b->deps.cache, chunk);
+	struct query_chunk known;
+	const enum rfs_err err = query_chunk(kv, chunk, &known);
+
+	if (err == RFS_ERR_OK && (known.state != QUERY_CHUNK_USED ||
+				  (!is_here && !is_missing(b, kv, chunk))))
+		ledger_clear(b->deps.ledger, chunk);
+	else if (err != RFS_ERR_OK ||
+		 (!is_here &&
+		  (*b->deps.disk_full || !cache_has_room(b->deps.cache))))
+		ledger_failed(b->deps.ledger, chunk, false);
+	else
+		fetch_to_keep(b->deps.fetch, chunk, known.sha256, known.bytes,
+			      on_repaired, b);
+}
+
+/* A state that is behind does not know which chunks are in use. */
+static void repair_due(struct backfill *b, struct kv *kv)
+{
+	uint64_t chunk;
+
+	for (uint32_t i = 0; i < STEP_CHUNKS && b->caught_up &&
+			     !state_went_back(b->deps.state) &&
+			     fetch_active(b->deps.fetch) < FETCHES_MAX &&
+			     ledger_take_due(b->deps.ledger, &chunk);
+	     i++)
+		repair(b, kv, chunk);
+}
+
+/* The log does not stand in for a small chunk that was fetched. */
+static void sync_fetched(struct backfill *b)
+{
+	struct checkpoint *checkpoint = b->deps.checkpoint;
+	struct ledger *ledger = b->deps.ledger;
+
+	if (checkpoint_is_running(checkpoint))
+		return;
+	const bool has_failed =
+		b->is_syncing &&
+		checkpoint_pack_syncs(checkpoint) == b->syncs_before;
+
+	b->is_syncing = ledger->has_unsynced && !has_failed && !b->walking;
+	ledger->has_unsynced =
+		!b->is_syncing && (ledger->has_unsynced || has_failed);
+	b->syncs_before = checkpoint_pack_syncs(checkpoint);
+	if (b->is_syncing)
+		checkpoint_sync_packs(checkpoint);
+}
+
+static void tell_raftd(struct backfill *b)
+{
+	const struct ledger *ledger = b->deps.ledger;
+	const bool is_filled =
+		b->whole && ledger->overflows == 0 && !ledger->has_unsynced &&
+		!b->is_syncing &&
+		ledger_list(ledger, true, NULL) == ledger_count(ledger);
+
+	if (is_filled != b->is_filled)
+		raftd_link_set_filling(b->deps.raftd_link, !is_filled);
+	b->is_filled = is_filled;
+}
+
+/* --- the walk --- */
+
 static void walk_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
 			 uint32_t bytes)
 {
@@ -167,8 +255,7 @@ static void walk_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
 	b->on_their_way--;
 	b->failed += err != RFS_ERR_OK;
 	b->fetched += err == RFS_ERR_OK;
-	/* One ended: the next may begin at once. */
-	ev_feed_event(b->deps.rt->loop, &b->turn, EV_TIMER);
+	backfill_wake(b);
 }
 
 static void stored_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
@@ -228,10 +315,8 @@ static enum rfs_err find_next(const struct backfill *b, struct kv *kv,
 
 static void set_whole(struct backfill *b, bool whole)
 {
-	if (whole == b->whole)
-		return;
 	b->whole = whole;
-	raftd_link_set_filling(b->deps.raftd_link, !whole);
+	tell_raftd(b);
 }
 
 /* A chunk that none of them has will not be found by a later walk either,
@@ -369,7 +454,9 @@ static void follow_store(struct backfill *b, struct kv *kv)
 
 static void pace_turns(struct backfill *b)
 {
-	const bool has_work = b->walking || b->again || b->count > 0;
+	const bool has_work = b->walking || b->again || b->count > 0 ||
+			      b->is_syncing ||
+			      b->deps.ledger->untried_count > 0;
 
 	b->turn.repeat = has_work ? TURN_SEC : IDLE_SEC;
 	ev_timer_again(b->deps.rt->loop, &b->turn);
@@ -386,6 +473,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 		return;
 	follow_store(b, &kv);
 	look_at_named(b, &kv);
+	repair_due(b, &kv);
 	if (!b->walking && !*b->deps.disk_full &&
 	    (b->again || state_unkept_count(b->deps.state) > 0) &&
 	    clock_raw_ns() >= b->walk_not_before_ns && may_walk(b))
@@ -397,6 +485,8 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	state_end_read(b->deps.state, &kv);
 	if (is_over)
 		end_walk(b);
+	sync_fetched(b);
+	tell_raftd(b);
 	pace_turns(b);
 }
 
@@ -430,13 +520,39 @@ uint64_t backfill_found_all(const struct backfill *b, uint64_t mode_index)
 {
 	return b->has_found_all && b->store.mode_index == mode_index &&
 			       state_unkept_count(b->deps.state) == 0 &&
+			       ledger_count(b->deps.ledger) == 0 &&
 			       !state_went_back(b->deps.state)
 		       ? b->walks
 		       : 0;
 }
 
+void backfill_settle(struct backfill *b)
+{
+	for (size_t i = 0; i < b->count; i++) {
+		const uint64_t chunk =
+			b->ring[(b->first + i) & (b->capacity - 1)].piece.chunk;
+
+		if (!cache_is_here(b->deps.cache, chunk))
+			ledger_note(b->deps.ledger, chunk);
+	}
+	ledger_retry_all(b->deps.ledger);
+	backfill_wake(b);
+}
+
+bool backfill_is_working(const struct backfill *b)
+{
+	const struct ledger *ledger = b->deps.ledger;
+
+	if (ledger->untried_count > 0)
+		return true;
+	return !*b->deps.disk_full && cache_has_room(b->deps.cache) &&
+	       (ledger->has_unsynced || b->is_syncing ||
+		(!b->whole && b->walking));
+}
+
 void backfill_peer_came(struct backfill *b)
 {
+	ledger_retry_all(b->deps.ledger);
 	b->peer_came = true;
 	b->walk_not_before_ns = 0;
 }
@@ -449,6 +565,7 @@ uint64_t backfill_missing(const struct backfill *b)
 bool backfill_has_work(const struct backfill *b)
 {
 	return b->incomplete || b->again || *b->deps.disk_full ||
+	       ledger_count(b->deps.ledger) > 0 ||
 	       state_unkept_count(b->deps.state) > 0 ||
 	       fetch_active(b->deps.fetch) > 0;
 }
@@ -458,7 +575,8 @@ bool backfill_lacks(const struct backfill *b, struct kv *kv, uint64_t chunk)
 	int64_t now_ns = clock_raw_ns();
 
 	if (!is_missing(b, kv, chunk))
-		return false;
+		return ledger_has(b->deps.ledger, chunk) &&
+		       cache_is_here(b->deps.cache, chunk);
 	for (size_t i = b->count; i-- > 0;) {
 		const struct named *named =
 			&b->ring[(b->first + i) & (b->capacity - 1)];

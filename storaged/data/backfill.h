@@ -1,9 +1,9 @@
 /* Fetches chunks that the state names and this disk lacks, a few at a time.
  *
- * Two sources: entries just applied (their chunks mostly arrive by themselves,
- * so they are looked at a little later), and a walk over all chunks after a
- * start or a restored snapshot. A chunk that may be evicted (catalog.h) is not
- * missing.
+ * Three sources: the ledger, entries just applied (their chunks mostly arrive
+ * by themselves, so they are looked at a little later), and a walk over all
+ * chunks after a start or a restored snapshot. A chunk that may be evicted
+ * (catalog.h) is not missing.
  */
 #ifndef RAFTFS_STORAGED_DATA_BACKFILL_H
 #define RAFTFS_STORAGED_DATA_BACKFILL_H
@@ -25,6 +25,8 @@ struct backfill_deps {
 	struct raftd_link *raftd_link;
 	struct cluster *cluster;
 	struct fetch *fetch;
+	struct ledger *ledger;
+	struct checkpoint *checkpoint;
 	const bool *disk_full;
 };
 
@@ -43,8 +45,9 @@ void backfill_walk(struct backfill *backfill);
 void backfill_restart(struct backfill *backfill);
 
 /* Whether a walk since then ended with all data that exists: a chunk counts as
- * lost when enough nodes were asked and none has it. raftd is told of each
- * change (LocalFilling). */
+ * lost when enough nodes were asked and none has it. raftd promotes a learner
+ * (LocalFilling) only when, besides, no member can have a chunk of the ledger.
+ */
 bool backfill_is_whole(const struct backfill *backfill);
 
 /* The store is RETURNING since mode_index, and the last walk began in that mode
@@ -52,6 +55,15 @@ bool backfill_is_whole(const struct backfill *backfill);
  * that walk; 0: it is not so. */
 uint64_t backfill_found_all(const struct backfill *backfill,
 			    uint64_t mode_index);
+
+/* The ledger has new chunks. */
+void backfill_wake(struct backfill *backfill);
+
+/* Put the chunks that are still expected into the ledger, and try all of the
+ * ledger again. backfill_is_working() is true until each was tried, and the
+ * results are durable. */
+void backfill_settle(struct backfill *backfill);
+bool backfill_is_working(const struct backfill *backfill);
 
 /* A peer has connected: it may have chunks that no other node had. */
 void backfill_peer_came(struct backfill *backfill);
@@ -65,8 +77,8 @@ bool backfill_lacks_only_lost(const struct backfill *backfill);
 /* False: there is no sign that a chunk is missing. */
 bool backfill_has_work(const struct backfill *backfill);
 
-/* This chunk in use is not here, and has had its time to arrive by itself. It
- * may move the cursor of kv. */
+/* This chunk in use has no sound copy here, and has had its time to arrive by
+ * itself. It may move the cursor of kv. */
 bool backfill_lacks(const struct backfill *backfill, struct kv *kv,
 		    uint64_t chunk);
 

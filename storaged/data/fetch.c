@@ -10,7 +10,7 @@
  * A peer is asked over storaged's own connection; when a reader waits and no
  * connection serves, also by way of the raftds (relay.h). A peer that cannot be
  * reached may have the data: only when every peer said that it has no sound
- * copy is the chunk damaged.
+ * copy, and salvage.h finds none in their remains, is the chunk lost.
  *
  * For a chunk in the object store, the connected peers get a short time, and
  * then the store is asked. If the store fails or is slow, the search among the
@@ -38,7 +38,9 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/core/query.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/data/ledger.h"
 #include "storaged/data/putqueue.h"
+#include "storaged/data/salvage.h"
 #include "storaged/data/cache.h"
 #include "storaged/bucket/download.h"
 #include "storaged/peer/members.h"
@@ -57,6 +59,7 @@
 #define SPARE_MAX_BYTES	 (48 * MIB) /* in memory only */
 #define SPARE_SEC	 5.0
 #define FROM_STORE	 UINT32_MAX /* in place of a node */
+#define FROM_SALVAGE	 (UINT32_MAX - 1)
 
 enum purpose { FOR_USE, FOR_READER, FOR_KEEPING };
 
@@ -118,7 +121,8 @@ struct job {
 	struct holder holders[CONFIG_NODES_MAX];
 	uint32_t holder_count;
 	struct ask *asks;
-	bool wanted; /* a reader waits */
+	bool saw_damage; /* a peer has a copy, but no sound one */
+	bool wanted;	 /* a reader waits */
 	uint32_t silences;
 	struct waiter *waiters;
 	struct ev_timer turn; /* 0 s at first: nothing is called back at once */
@@ -226,6 +230,9 @@ static void end_job(struct job *job, enum rfs_err err)
 {
 	struct fetch *fetch = job->fetch;
 
+	if (err != RFS_ERR_OK)
+		ledger_failed(fetch->deps.ledger, job->chunk,
+			      err == RFS_ERR_NOENT);
 	table_remove(&fetch->jobs, job);
 	leave_step(job);
 	job->step = JOB_ENDED;
@@ -245,11 +252,16 @@ static void end_job(struct job *job, enum rfs_err err)
 static void on_stored(struct put *put)
 {
 	struct job *job = job_of_put(put);
+	struct ledger *ledger = job->fetch->deps.ledger;
 
-	if (put->chunk.err != RFS_ERR_OK)
+	if (put->chunk.err == RFS_ERR_OK) {
+		ledger_clear(ledger, job->chunk);
+	} else {
 		log_warn("fetch: chunk %016" PRIx64 " not kept: %s", job->chunk,
 			 rfs_err_text(put->chunk.err));
-	else if (job->data_from == FROM_STORE)
+		ledger_failed(ledger, job->chunk, false);
+	}
+	if (put->chunk.err == RFS_ERR_OK && job->data_from == FROM_STORE)
 		cache_downloaded(job->fetch->deps.cache, job->chunk,
 				 job->download.object.id);
 	/* A small cache may evict it before its reader has come. */
@@ -267,24 +279,17 @@ static void write_chunk(struct job *job)
 		(struct chunk_put){.id = job->chunk,
 				   .data = job->data,
 				   .bytes = job->bytes,
-				   .head = {job->head, job->head_bytes}};
+				   .head = {job->head, job->head_bytes},
+				   .replaces = true};
 	job->put.done = on_stored;
 	if (!(job->chunk & MACHINE_CHUNK_INLINE)) {
-		/* A whole but wrong copy would be refused as EXIST: the state
-		 * says what it must be, so it goes first. */
-		uint8_t sha256[HASH_BYTES];
-		uint32_t bytes;
-
-		if (chunks_stat(deps->chunks, job->chunk, &bytes, sha256) ==
-			    RFS_ERR_OK &&
-		    memcmp(sha256, job->sha256, HASH_BYTES) != 0)
-			chunks_delete(deps->chunks, job->chunk);
 		putqueue_add(deps->putqueue, &job->put);
 		return;
 	}
 	job->put.chunk.err =
-		packs_put(deps->packs, job->chunk, job->data, job->bytes);
+		packs_replace(deps->packs, job->chunk, job->data, job->bytes);
 	if (job->put.chunk.err == RFS_ERR_OK) {
+		deps->ledger->has_unsynced |= job->must_keep;
 		chunk_gc_stored(deps->chunk_gc, job->chunk);
 		cache_kept(deps->cache, job->chunk);
 	}
@@ -389,6 +394,10 @@ static void check_done(struct work *work)
 		take_proven(job);
 		return;
 	}
+	if (job->data_from == FROM_SALVAGE) {
+		end_job(job, RFS_ERR_CLOSED);
+		return;
+	}
 	if (job->data_from == FROM_STORE) {
 		store_failed(job, RFS_ERR_CORRUPT);
 	} else {
@@ -396,6 +405,7 @@ static void check_done(struct work *work)
 			 " came damaged from node %u",
 			 job->chunk, job->data_from);
 		holder_of(job, job->data_from)->bad = true;
+		job->saw_damage = true;
 	}
 	job->data_from = 0;
 	ask_on(job);
@@ -468,6 +478,8 @@ static void on_answer(void *ctx, enum rfs_err err, const void *data,
 	}
 	if (err != RFS_ERR_OK || bytes != job->bytes) {
 		holder->bad |= err != RFS_ERR_CLOSED;
+		job->saw_damage |=
+			err != RFS_ERR_CLOSED && err != RFS_ERR_NOENT;
 		ask_on(job);
 		return;
 	}
@@ -575,15 +587,36 @@ static void ask_store(struct job *job)
 	set_turn(job, SILENCE_SEC);
 }
 
+static void on_salvaged(void *ctx, enum rfs_err err, const uint8_t *data,
+			const uint8_t *sha256)
+{
+	struct job *job = ctx;
+
+	if (err != RFS_ERR_OK) {
+		end_job(job, all_are_bad(job) && job->store != STORE_AWAY
+				     ? err
+				     : RFS_ERR_CLOSED);
+		return;
+	}
+	memcpy(job->sha256, sha256, HASH_BYTES);
+	job->must_keep = true;
+	set_cold(job, false);
+	check(job, (struct loan){.data = {data, job->bytes}}, FROM_SALVAGE);
+}
+
 /* Meanwhile the chunk may have been uploaded, or moved to another object. */
 static void give_up(struct job *job)
 {
-	if (locate(job))
+	if (locate(job)) {
 		ask_store(job);
-	else if (all_are_bad(job) && job->store != STORE_AWAY)
-		end_job(job, RFS_ERR_NOENT);
-	else
+	} else if (job->saw_damage ||
+		   (all_are_bad(job) && job->store != STORE_AWAY)) {
+		job->data_from = FROM_SALVAGE;
+		salvage_start(job->fetch->deps.salvage, job->chunk, job->sha256,
+			      job->bytes, on_salvaged, job);
+	} else {
 		end_job(job, RFS_ERR_CLOSED);
+	}
 }
 
 static void ask_on(struct job *job)
@@ -734,19 +767,28 @@ void *fetch_block_of(const struct fetch *fetch, uint64_t chunk)
 	return job && job->step >= JOB_WRITING ? job->block : NULL;
 }
 
+bool fetch_distrusts(const struct fetch *fetch, uint64_t chunk)
+{
+	return ledger_has(fetch->deps.ledger, chunk);
+}
+
 void fetch_repair(struct fetch *fetch, uint64_t chunk)
 {
 	struct query_chunk known;
 	struct kv kv;
 
+	/* Two nodes with bad copies would keep asking each other. */
+	if (fetch_distrusts(fetch, chunk))
+		return;
 	fetch->deps.counters->chunks_bad++;
 	if (state_begin_read(fetch->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = query_chunk(&kv, chunk, &known);
 	state_end_read(fetch->deps.state, &kv);
-	if (err == RFS_ERR_OK && known.state == QUERY_CHUNK_USED)
-		fetch_to_keep(fetch, chunk, known.sha256, known.bytes, NULL,
-			      NULL);
+	if (err != RFS_ERR_OK || known.state != QUERY_CHUNK_USED)
+		return;
+	ledger_note(fetch->deps.ledger, chunk);
+	fetch_to_keep(fetch, chunk, known.sha256, known.bytes, NULL, NULL);
 }
 
 uint32_t fetch_active(const struct fetch *fetch)

@@ -1,6 +1,7 @@
 /* Each tick checks all conditions again, and takes the next step. */
 #include "storaged/objects/drain.h"
 
+#include "storaged/copies/scrub.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/data/backfill.h"
 #include "storaged/log/checkpoint.h"
@@ -32,6 +33,22 @@ static bool sync_after(struct drain *drain, uint64_t walk)
 	return false;
 }
 
+/* A file that is present is no evidence: the store may have the only sound
+ * copy. */
+static bool has_verified(struct drain *drain, uint64_t mode_index)
+{
+	if (drain->verified_mode_index != mode_index) {
+		drain->verified_mode_index = mode_index;
+		scrub_verify(drain->scrub,
+			     DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_RECENT);
+	}
+	if (scrub_is_working(drain->scrub))
+		return false;
+	if (!scrub_is_complete(drain->scrub))
+		drain->verified_mode_index = 0;
+	return drain->verified_mode_index != 0;
+}
+
 void drain_tick(struct drain *drain)
 {
 	const struct objects_deps *objects = drain->objects;
@@ -47,6 +64,7 @@ void drain_tick(struct drain *drain)
 		backfill_found_all(drain->backfill, catalog.mode_index);
 
 	if ((node != NULL && node->has_returned) || walk == 0 ||
+	    !has_verified(drain, catalog.mode_index) ||
 	    !sync_after(drain, walk))
 		return;
 	const struct command command = {.op = COMMAND_CATALOG,

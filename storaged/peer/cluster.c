@@ -429,12 +429,33 @@ enum rfs_err cluster_get(struct cluster *cluster, uint32_t node, uint64_t chunk,
 		   &question, NULL);
 }
 
+enum rfs_err cluster_get_image(struct cluster *cluster, uint32_t node,
+			       uint64_t chunk, cluster_get_done *done,
+			       void *ctx)
+{
+	DistributedFs__ChunkGet get = DISTRIBUTED_FS__CHUNK_GET__INIT;
+	const struct question question = {.get_done = done, .ctx = ctx};
+
+	get.chunk = chunk;
+	get.image = true;
+	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
+		   &question, NULL);
+}
+
 enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
 			    cluster_report_done *done, void *ctx)
+{
+	return cluster_ask_report(cluster, node, NULL, done, ctx);
+}
+
+enum rfs_err cluster_ask_report(struct cluster *cluster, uint32_t node,
+				const DistributedFs__ControlRequest *request,
+				cluster_report_done *done, void *ctx)
 {
 	DistributedFs__PeerControl control = DISTRIBUTED_FS__PEER_CONTROL__INIT;
 	const struct question question = {.report_done = done, .ctx = ctx};
 
+	control.request = (DistributedFs__ControlRequest *)request;
 	return ask(cluster, node, FRAME_STORE_CONTROL, &control.base,
 		   &control.id, &question, NULL);
 }

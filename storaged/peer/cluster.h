@@ -108,11 +108,22 @@ RFS_MUST_USE enum rfs_err cluster_get(struct cluster *cluster, uint32_t node,
 				      uint64_t chunk, cluster_get_done *done,
 				      void *ctx);
 
+/* The same for the image of its copy (store/rawcopy.h), also a damaged one. The
+ * node must know COMMAND_VERSION_COPIES. */
+RFS_MUST_USE enum rfs_err cluster_get_image(struct cluster *cluster,
+					    uint32_t node, uint64_t chunk,
+					    cluster_get_done *done, void *ctx);
+
 /* Have it send its status, which is borrowed for the call; NULL: none came. */
 typedef void cluster_report_done(void *ctx,
 				 const DistributedFs__StorageStatus *status);
 RFS_MUST_USE enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
 					 cluster_report_done *done, void *ctx);
+/* The same, with a request that says what else the status shall have. */
+RFS_MUST_USE enum rfs_err
+cluster_ask_report(struct cluster *cluster, uint32_t node,
+		   const DistributedFs__ControlRequest *request,
+		   cluster_report_done *done, void *ctx);
 
 /* The same for a status that has only the digests of its state. */
 RFS_MUST_USE enum rfs_err cluster_ask_digests(struct cluster *cluster,

@@ -316,8 +316,12 @@ static bool begin_packed(struct stretch *stretch, uint8_t *whole)
 	const struct query_extent *extent = &stretch->extent;
 	struct packs *packs = stretch->job->deps->packs;
 	uint32_t bytes = 0;
-	enum rfs_err err = packs_get(packs, extent->chunk, whole,
-				     extent->chunk_bytes, &bytes);
+	/* Unlike a chunk file, a record does not say which hash it has. */
+	enum rfs_err err =
+		fetch_distrusts(stretch->job->deps->fetch, extent->chunk)
+			? RFS_ERR_NOENT
+			: packs_get(packs, extent->chunk, whole,
+				    extent->chunk_bytes, &bytes);
 
 	if (err == RFS_ERR_BUSY) {
 		err = packs_find(packs, extent->chunk, &stretch->packed);

@@ -15,7 +15,7 @@
 #include "storaged/enroll/inviting.h"
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
-#include "storaged/objects/damaged.h"
+#include "storaged/copies/damaged.h"
 #include "storaged/objects/objects_control.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/server/compactor.h"
@@ -23,6 +23,7 @@
 #include "storaged/core/query.h"
 #include "storaged/data/missing.h"
 #include "storaged/request/meters.h"
+#include "storaged/status/copies_control.h"
 #include "storaged/status/mutestatus.h"
 #include "storaged/status/pagestatus.h"
 #include "storaged/data/chunk_gc.h"
@@ -174,11 +175,23 @@ static enum rfs_err make_digest(struct kv *kv)
 	return err;
 }
 
-enum rfs_err control_reply(void *ctx,
+static void fill_damaged(const struct control_deps *deps)
+{
+	DistributedFs__ObjectsStatus *objects = status.objects;
+	const struct damaged_summary found = damaged_report(
+		deps->damaged, objects == NULL ? 0 : objects->damaged_objects);
+
+	if (objects == NULL)
+		return;
+	objects->damaged_files = found.file_count;
+	objects->damaged_paths = found.paths;
+	objects->n_damaged_paths = found.path_count;
+}
+
+static enum rfs_err answer(const struct control_deps *deps,
 			   const DistributedFs__ControlRequest *request,
 			   DistributedFs__ControlReply *reply)
 {
-	const struct control_deps *deps = ctx;
 	struct query_state state = {.chunk_bytes = 0};
 	struct kv kv;
 	enum rfs_err err;
@@ -214,9 +227,11 @@ enum rfs_err control_reply(void *ctx,
 		err = make_digest(&kv);
 	state_end_read(deps->state, &kv);
 	agreement_report(deps->agreement, &status);
+	status.copies =
+		copies_control_status(deps->copies_control, request->copies);
 	status.objects = objects_control_status(deps->objects_control,
 						state.chunk_bytes);
-	damaged_report(deps->damaged, status.objects);
+	fill_damaged(deps);
 	switch (request->kind) {
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CHECKPOINT:
 		checkpoint_want(deps->log.checkpoint);
@@ -229,15 +244,30 @@ enum rfs_err control_reply(void *ctx,
 	}
 }
 
-void control_report(struct control_deps *deps, bool detailed,
+enum rfs_err control_reply(void *ctx,
+			   const DistributedFs__ControlRequest *request,
+			   DistributedFs__ControlReply *reply)
+{
+	const struct control_deps *deps = ctx;
+
+	if (request->copies != NULL)
+		return copies_control_answer(deps->copies_control, request,
+					     reply);
+	copies_control_refresh(deps->copies_control);
+	return answer(deps, request, reply);
+}
+
+void control_report(struct control_deps *deps,
+		    const DistributedFs__ControlRequest *asked,
 		    DistributedFs__ControlReply *reply)
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
 
-	request.detailed = detailed;
-	control_reply_settle(reply, control_reply(deps, &request, reply));
-	if (!detailed)
+	request.detailed = asked != NULL && asked->detailed;
+	request.copies = asked == NULL ? NULL : asked->copies;
+	control_reply_settle(reply, answer(deps, &request, reply));
+	if (!request.detailed)
 		reply->activity = NULL;
 	reply->supervisor = reports_supervisor(deps->peers.reports);
 	reply->raft = pagestatus_raft(deps->rt, deps->peers.members);

@@ -49,6 +49,7 @@ struct control_deps {
 	struct objects_control *objects_control;
 	struct damaged *damaged;
 	struct agreement *agreement;
+	struct copies_control *copies_control;
 	struct control_log log;
 	struct control_data data;
 	struct control_clients clients;
@@ -64,8 +65,10 @@ enum rfs_err control_reply(void *ctx,
 
 /* For another node: this storaged's status, and what the supervisor and the
  * pages say of the other daemons here. Valid until the next call of either. */
-void control_report(struct control_deps *deps, bool detailed,
-		    DistributedFs__ControlReply *reply);
+void control_report(
+	struct control_deps *deps,
+	const DistributedFs__ControlRequest *asked /* may be NULL */,
+	DistributedFs__ControlReply *reply);
 
 /* The same with nothing but the digests of the state. */
 void control_report_digests(struct control_deps *deps,

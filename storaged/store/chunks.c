@@ -209,6 +209,14 @@ enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id, uint32_t *bytes,
 	return RFS_ERR_OK;
 }
 
+int chunks_open_raw(const struct chunks *chunks, uint64_t id)
+{
+	char path[PATH_BYTES];
+
+	path_file(id, path);
+	return disk_open_uncached(chunks->dir_fd, path);
+}
+
 bool chunks_has(struct chunks *chunks, uint64_t id)
 {
 	char path[PATH_BYTES];
@@ -313,7 +321,7 @@ static void put_write(struct chunks *chunks, struct chunk_put *put,
 	    RFS_ERR_OK)
 		chunkfile_describe(file, put->id, put->data, put->bytes);
 	memcpy(put->sha256, file->sha256, HASH_BYTES);
-	put->err = already_here(chunks, put);
+	put->err = put->replaces ? RFS_ERR_NOENT : already_here(chunks, put);
 	if (put->err == RFS_ERR_NOENT)
 		put->err = write_aside(chunks, put, file, aside);
 	free(file);
@@ -416,7 +424,7 @@ static enum rfs_err sync_dir_of(struct chunks *chunks, uint64_t id)
 
 /* Neighbours in a batch mostly share their directory: sync each run once. A
  * new name whose sync failed is taken back: the next sync could succeed
- * without having written it. */
+ * without having written it. A replacement stays, because the old file is gone. */
 static void sync_dirs(struct chunks *chunks, struct chunk_put *const *puts,
 		      const struct aside *asides, uint32_t count)
 {
@@ -430,7 +438,8 @@ static void sync_dirs(struct chunks *chunks, struct chunk_put *const *puts,
 			result = sync_dir_of(chunks, puts[i]->id);
 		synced = dir_number(puts[i]->id);
 		puts[i]->err = result;
-		if (result != RFS_ERR_OK && asides[i].fd >= 0)
+		if (result != RFS_ERR_OK && asides[i].fd >= 0 &&
+		    !puts[i]->replaces)
 			chunks_delete(chunks, puts[i]->id);
 	}
 }

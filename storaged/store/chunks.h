@@ -35,6 +35,7 @@ struct chunk_put {
 	struct bytes head;
 	bool uncached; /* no reader is expected soon: keep it out of the cache
 			*/
+	bool replaces; /* a file that is here is bad, however it reads now */
 	/* results */
 	enum rfs_err err; /* OK: durable. EXIST: another content holds this
 			   * id. IO, NOSPC. */
@@ -69,6 +70,9 @@ RFS_MUST_USE enum rfs_err chunks_read_lent(int fd, const struct chunkfile *file,
 RFS_MUST_USE enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id,
 				      uint32_t *bytes,
 				      uint8_t sha256[HASH_BYTES]);
+
+/* For rawcopy.h: a descriptor as disk_open_uncached() returns it. */
+int chunks_open_raw(const struct chunks *chunks, uint64_t id);
 
 /* There is a file of that name; says nothing about its content. */
 bool chunks_has(struct chunks *chunks, uint64_t id);

@@ -38,6 +38,15 @@ enum rfs_err disk_open_dir(int dir_fd, const char *name, int *fd)
 	return RFS_ERR_OK;
 }
 
+int disk_open_uncached(int dir_fd, const char *name)
+{
+	const int fd = openat(dir_fd, name, O_RDONLY | O_CLOEXEC | O_DIRECT);
+
+	return fd < 0 && errno == EINVAL
+		       ? openat(dir_fd, name, O_RDONLY | O_CLOEXEC)
+		       : fd;
+}
+
 enum rfs_err disk_write(int fd, const void *data, size_t bytes, uint64_t offset)
 {
 	const char *at = data;

@@ -17,6 +17,10 @@
 RFS_MUST_USE enum rfs_err disk_open_dir(int dir_fd, const char *name,
 					int *fd);
 
+/* Open a file to read it past the page cache (O_DIRECT), if its file system can.
+ * -1: see errno. Not logged. */
+int disk_open_uncached(int dir_fd, const char *name);
+
 /* All of data at offset, and all of bytes from offset; short reads are
  * CORRUPT (the file ends early), others IO or NOSPC. Not logged. */
 RFS_MUST_USE enum rfs_err disk_write(int fd, const void *data, size_t bytes,

@@ -549,6 +549,22 @@ enum rfs_err packs_read(struct packs_record *record, void *data)
 	return err;
 }
 
+struct pack_place packs_locate(struct packs *packs, uint64_t id)
+{
+	write_tail(packs);
+	const struct pack_place *found = packindex_find(&packs->index, id);
+
+	return found ? *found : (struct pack_place){ .bytes = 0 };
+}
+
+int packs_open_raw(const struct packs *packs, uint32_t number)
+{
+	char name[32];
+
+	packsync_name(number, name);
+	return disk_open_uncached(packs->dir_fd, name);
+}
+
 static bool is_here(struct packs *packs, uint64_t id, const void *data,
 		    uint32_t bytes)
 {
@@ -595,10 +611,16 @@ static enum rfs_err append(struct packs *packs, uint64_t id, const void *data,
 enum rfs_err packs_put(struct packs *packs, uint64_t id, const void *data,
 		       uint32_t bytes)
 {
+	return is_here(packs, id, data, bytes)
+		       ? RFS_ERR_OK
+		       : packs_replace(packs, id, data, bytes);
+}
+
+enum rfs_err packs_replace(struct packs *packs, uint64_t id, const void *data,
+			   uint32_t bytes)
+{
 	CHECK(bytes > 0);
 	CHECK(bytes <= PACKS_RECORD_MAX);
-	if (is_here(packs, id, data, bytes))
-		return RFS_ERR_OK;
 	write_tail(packs);
 	enum rfs_err err = have_room(packs);
 

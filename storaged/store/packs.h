@@ -18,7 +18,8 @@
  * a reopening until it is deleted again (packs_walk() finds such). An id may be put again after a
  * delete, as happens when the log is replayed over an older state.
  *
- * Threads: the loop's only, but for packs_sync_run() and packs_read().
+ * Threads: the loop's only, but for packs_sync_run(), packs_read() and
+ * packs_open_raw().
  */
 #ifndef RAFTFS_STORAGED_STORE_PACKS_H
 #define RAFTFS_STORAGED_STORE_PACKS_H
@@ -28,6 +29,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "storaged/store/packindex.h"
 #include "storaged/store/packrecord.h"
 
 #define PACKS_RECORD_MAX PACKRECORD_DATA_MAX
@@ -55,7 +57,11 @@ void packs_close(struct packs *packs);
 RFS_MUST_USE enum rfs_err packs_put(struct packs *packs, uint64_t id,
 				    const void *data, uint32_t bytes);
 
-/* The same, but a small record is written by the next packs_flush(), or by any
+/* The same, but a record that is here is bad, however it reads now. */
+RFS_MUST_USE enum rfs_err packs_replace(struct packs *packs, uint64_t id,
+					const void *data, uint32_t bytes);
+
+/* As packs_put(), but a small record is written by the next packs_flush(), or by any
  * other call that needs it in its file. */
 RFS_MUST_USE enum rfs_err packs_put_later(struct packs *packs, uint64_t id,
 					  const void *data, uint32_t bytes);
@@ -89,6 +95,11 @@ struct packs_record {
 RFS_MUST_USE enum rfs_err packs_find(struct packs *packs, uint64_t id,
 				     struct packs_record *record);
 RFS_MUST_USE enum rfs_err packs_read(struct packs_record *record, void *data);
+
+/* For rawcopy.h: the place of a record, all zero if it is not here; and a
+ * descriptor of its pack, as disk_open_uncached() returns it. */
+struct pack_place packs_locate(struct packs *packs, uint64_t id);
+int packs_open_raw(const struct packs *packs, uint32_t number);
 
 /* Nothing happens when it is not here. */
 void packs_delete(struct packs *packs, uint64_t id);

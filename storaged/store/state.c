@@ -449,13 +449,15 @@ static void count_unkept(struct state *state, uint64_t chunks)
 static void keep_data(struct state *state, const struct machine_chunk *stored)
 {
 	uint8_t hash[HASH_BYTES];
-	enum rfs_err err = RFS_ERR_CORRUPT;
+	enum rfs_err err = packs_put_later(state->packs, stored->chunk,
+					   stored->data.data,
+					   (uint32_t)stored->data.bytes);
 
+	/* If the hash is what is wrong, no node has better data than this. */
 	hash_bytes(stored->data.data, stored->data.bytes, hash);
-	if (memcmp(hash, stored->sha256, HASH_BYTES) == 0)
-		err = packs_put_later(state->packs, stored->chunk,
-				      stored->data.data,
-				      (uint32_t)stored->data.bytes);
+	if (memcmp(hash, stored->sha256, HASH_BYTES) != 0 &&
+	    state->events->suspect)
+		state->events->suspect(state->ctx, stored->chunk);
 	if (err == RFS_ERR_OK)
 		return;
 	log_warn("state: data of chunk %016" PRIx64 " not kept: %s",

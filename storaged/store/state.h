@@ -43,6 +43,10 @@ struct state_events {
 		       uint64_t index, uint64_t term);
 	/* The entry made a file of this chunk, stored beforehand. */
 	void (*named)(void *ctx, const struct command_piece *piece);
+	/* From inside state_apply(): the data in the entry was kept, but does not
+	 * have the hash that the entry names. Must not use the state. May be
+	 * NULL. */
+	void (*suspect)(void *ctx, uint64_t chunk);
 	/* No file has it any more; may go after a checkpoint >= index. */
 	void (*freed)(void *ctx, uint64_t chunk, uint64_t index);
 	/* A grant ended: [first, first + count). */
@@ -156,8 +160,8 @@ void state_condemn(struct state *state);
 /* How often it was begun anew from a snapshot, or from nothing, and the log. */
 uint32_t state_rebuilds(const struct state *state);
 
-/* Chunk data that could not be kept when it was applied (disk full, or not
- * what its hash says) or was found damaged since: it has to be fetched before
+/* Chunk data that could not be kept when it was applied (disk full) or was
+ * found damaged since: it has to be fetched before
  * the next checkpoint. */
 uint64_t state_unkept_count(const struct state *state);
 void state_unkept_reset(struct state *state);

@@ -439,6 +439,17 @@ static void draw_order(struct mixed *m, struct command *c)
 	testfs_end_read(m->fs);
 }
 
+/* The hashes are equal, so that the data of the model still has its hash. */
+static void draw_rehash(struct mixed *m, struct command *c)
+{
+	static const uint8_t hashes[2 * COMMAND_HASH_BYTES] = {
+		1, [COMMAND_HASH_BYTES] = 1};
+
+	c->target = MACHINE_CHUNK_INLINE |
+		    (m->fs->index - prng_below(&m->prng, 8)) << 8;
+	c->data = (struct bytes){hashes, sizeof(hashes)};
+}
+
 static void draw_batch(struct mixed *m, struct command *c);
 
 static const struct choice {
@@ -508,6 +519,7 @@ static const struct choice {
 	{COMMAND_LEASE_BREAK, 8, draw_other},
 	{COMMAND_CATALOG, 6, draw_order},
 	{COMMAND_OBJECT, 14, draw_order},
+	{COMMAND_REHASH, 1, draw_rehash},
 };
 
 static const struct choice *choose(struct mixed *m)

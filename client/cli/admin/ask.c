@@ -77,6 +77,8 @@ static const char *needed_release(const DistributedFs__ControlRequest *request,
 		return NULL;
 	if (request->enroll != NULL)
 		return "0.6.0";
+	if (request->copies != NULL)
+		return "0.8.0";
 	return reply->storage->objects == NULL ? "0.7.0" : NULL;
 }
 
@@ -85,6 +87,8 @@ static bool lacks_answer(const DistributedFs__ControlRequest *request,
 {
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DAMAGED)
 		return reply->damaged == NULL;
+	if (request->copies != NULL)
+		return reply->copies == NULL;
 	return request->enroll != NULL && reply->enroll == NULL;
 }
 

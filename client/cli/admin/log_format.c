@@ -346,6 +346,11 @@ static void say_catalog(struct words *words, const struct command *command)
 		say(words, ", node %u", command->node);
 }
 
+static void say_rehash(struct words *words, const struct command *command)
+{
+	say(words, "chunk %016" PRIx64, command->target);
+}
+
 static void say_object(struct words *words, const struct command *command)
 {
 	static const char *const orders[] = {"?",	  "begins",  "stored",
@@ -378,6 +383,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_SECRET] = say_secret,
 	[COMMAND_CATALOG] = say_catalog,
 	[COMMAND_OBJECT] = say_object,
+	[COMMAND_REHASH] = say_rehash,
 	[COMMAND_INVITE] = say_invitation,
 	[COMMAND_REDEEM] = say_redeem,
 	[COMMAND_REVOKE] = say_invitation,

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "client/cli/cli.h"
+#include "client/cli/admin/copies.h"
 #include "client/cli/admin/members.h"
 #include "client/cli/target.h"
 #include "common/os/clock.h"
@@ -36,6 +37,7 @@ struct change {
 	struct config_node node; /* id 0: the next free one */
 	bool described;		 /* by options, in part or in full */
 	bool no_wait;
+	bool is_forced;
 	bool is_asked_itself; /* the node that is being added */
 	int64_t timeout_ns;   /* 0: for as long as it takes */
 	struct collect_nodes nodes;
@@ -167,6 +169,10 @@ static bool take_option(void *ctx, int letter, const char *value)
 			return false;
 		change->kind = KIND(ADD_LEARNER);
 		return true;
+	case 'f':
+		change->is_forced = true;
+		return change->kind == KIND(REMOVE) ||
+		       change->kind == KIND(REPLACE);
 	case 'n':
 		return change->no_wait = true;
 	case 'T':
@@ -188,6 +194,7 @@ static int parse(struct change *change, int *argc, char ***argv)
 		{"time-port", required_argument, NULL, 't'},
 		{"key", required_argument, NULL, 'k'},
 		{"learner", no_argument, NULL, 'l'},
+		{"force", no_argument, NULL, 'f'},
 		{"no-wait", no_argument, NULL, 'n'},
 		{"timeout", required_argument, NULL, 'T'},
 		{"help", no_argument, NULL, 'h'},
@@ -541,6 +548,60 @@ static void tell_done(const struct change *change)
 	       change->replaces != NULL ? change->replaces : "");
 }
 
+/* A learner is not promoted while a member may have data that it lacks. So a
+ * node whose data is given up has to leave before its successor comes. */
+static int remove_first(struct change *change)
+{
+	struct change *removal = malloc(sizeof(*removal));
+
+	if (removal == NULL)
+		return cli_fail("members", RFS_ERR_NOMEM);
+	*removal = *change;
+	removal->kind = KIND(REMOVE);
+	removal->name = change->replaces;
+	removal->id = change->replaces_id;
+	removal->replaces_id = 0;
+	int status = request(removal);
+
+	if (status == CLI_OK)
+		status = see_through(removal);
+	free(removal);
+	change->kind = KIND(ADD);
+	change->replaces = NULL;
+	change->replaces_id = 0;
+	return status;
+}
+
+/* SAFETY.md E4. raftd itself refuses to remove the only voter. */
+static int check_copies(struct change *change,
+			const DistributedFs__MembersStatus *members)
+{
+	const bool is_replaced = change->kind == KIND(REPLACE);
+	char what[CONFIG_NAME_MAX + 32];
+	const struct copies_removal removal = {
+		.what = what,
+		.id = is_replaced ? change->replaces_id : change->id,
+		.name = is_replaced ? change->replaces : change->name,
+		.is_replaced = is_replaced,
+		.is_forced = change->is_forced,
+		.timeout_ns = change->timeout_ns,
+	};
+	bool has_other_voter = false, loses_data;
+
+	for (size_t i = 0; i < members->n_members; i++)
+		has_other_voter |= members->members[i]->voter &&
+				   members->members[i]->node != removal.id;
+	if ((change->kind != KIND(REMOVE) && !is_replaced) || !has_other_voter)
+		return CLI_OK;
+	snprintf(what, sizeof(what), "members %s %.31s", change->verb,
+		 removal.name);
+	int status = copies_check_removal(change->cli, &removal, &loses_data);
+
+	return status == CLI_OK && is_replaced && loses_data
+		       ? remove_first(change)
+		       : status;
+}
+
 static int run(struct change *change)
 {
 	DistributedFs__ControlReply *reply;
@@ -551,6 +612,8 @@ static int run(struct change *change)
 		status = members_fail("members", err, reply);
 	else
 		status = resolve(change, reply->members);
+	if (status == CLI_OK)
+		status = check_copies(change, reply->members);
 	collect_free(reply);
 	if (status == CLI_OK)
 		status = request(change);

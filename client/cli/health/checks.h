@@ -24,6 +24,10 @@ checks_of_node checks_progress, checks_going_back;
 /* checks_agreement.c: whether its state is that of the others. */
 checks_of_node checks_agreement;
 
+/* checks_copies.c: the evidence that file data is sound. */
+checks_of_node checks_scrub;
+void checks_lost_data(struct findings *found);
+
 /* checks_objects.c: the object store, from one node and as a whole. */
 checks_of_node checks_store_access;
 void checks_store(struct findings *found);

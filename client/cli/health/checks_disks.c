@@ -80,11 +80,23 @@ void checks_storage(struct findings *found, const struct collect_node *node)
 		    "it attaches once raftd runs; see: %s status nodes",
 		    found->raftfs);
 	}
-	if (storage->files_lacking > 0 && findings_is_member(found, name)) {
+	const DistributedFs__CopiesStatus *copies = storage->copies;
+	/* Chunks that only snapshots use are in no file of the tree. */
+	const bool lacks_chunks =
+		copies != NULL &&
+		(copies->overflowed || (copies->bad > 0 && !copies->working));
+
+	if ((storage->files_lacking > 0 || lacks_chunks) &&
+	    findings_is_member(found, name)) {
 		fault = findings_add(found, FAULT_COPIES_MISSING, name);
-		SAY(fault->fault, "%s: lacks its copy of %" PRIu64 " file%s",
-		    name, storage->files_lacking,
-		    storage->files_lacking == 1 ? "" : "s");
+		if (storage->files_lacking > 0)
+			SAY(fault->fault,
+			    "%s: lacks its copy of %" PRIu64 " file%s", name,
+			    storage->files_lacking,
+			    storage->files_lacking == 1 ? "" : "s");
+		else
+			SAY(fault->fault, "%s: lacks its copy of some chunks",
+			    name);
 		SAY(fault->next,
 		    "stop no other node; %s fetches the data when it has room "
 		    "and links: %s status nodes --watch",

@@ -5,7 +5,6 @@
 
 #include "client/cli/health/checks.h"
 #include "client/cli/health/store.h"
-#include "client/cli/output/quote.h"
 #include "client/cli/output/show.h"
 #include "common/units.h"
 
@@ -64,25 +63,6 @@ with_most_files(const struct findings *found,
 	return best;
 }
 
-static void name_files(struct verdict_fault *fault,
-		       const DistributedFs__ObjectsStatus *store)
-{
-	for (size_t i = 0; i < store->n_damaged_paths; i++) {
-		const size_t used = strlen(fault->files);
-		char *word = quote_name(store->damaged_paths[i]);
-
-		findings_say(fault->files + used, sizeof(fault->files) - used,
-			     "%s%s", i > 0 ? " " : "", word ? word : "?");
-		free(word);
-	}
-	const size_t used = strlen(fault->files);
-
-	if (store->damaged_files > store->n_damaged_paths)
-		findings_say(fault->files + used, sizeof(fault->files) - used,
-			     " and %" PRIu64 " more",
-			     store->damaged_files - store->n_damaged_paths);
-}
-
 static void add_damage(struct findings *found,
 		       const DistributedFs__ObjectsStatus *store)
 {
@@ -93,7 +73,9 @@ static void add_damage(struct findings *found,
 	    "%" PRIu64 " object%s missing or damaged in the store",
 	    store->damaged_objects,
 	    store->damaged_objects == 1 ? " is" : "s are");
-	name_files(fault, with_most_files(found, store));
+	store = with_most_files(found, store);
+	findings_name_files(fault, store->damaged_paths, store->n_damaged_paths,
+			    store->damaged_files);
 	SAY(fault->next,
 	    "restore or remove the files that stay in this list: %s objects "
 	    "damaged",

@@ -64,9 +64,12 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(NODE_WENT_BACK, NOTICE,
 	     "nothing is lost by this: the leader had all entries, and sends "
 	     "them again"),
+	KIND(DATA_LOST, WARNING, "reads of that data fail (I/O error)"),
 	KIND(COPIES_MISSING, WARNING,
 	     "these files survive one failure less; this node reads them from "
 	     "the others"),
+	KIND(SCRUB_OVERDUE, WARNING,
+	     "copies on this node may be damaged without anybody knowing"),
 	KIND(STORE_UNREACHABLE, WARNING,
 	     "this node evicts nothing, and reads only data that some node "
 	     "has; writes end when the disks are full; nothing is lost"),

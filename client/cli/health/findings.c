@@ -1,8 +1,12 @@
 /* Adds faults to a verdict, and applies the mutes. */
 #include "client/cli/health/findings.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
+
+#include "client/cli/output/quote.h"
 
 #include "client/cli/health/mutes.h"
 
@@ -34,6 +38,24 @@ struct verdict_fault *findings_add(struct findings *found, enum fault_code code,
 	if (!fault->muted && faults_kind(code)->severity != FAULT_NOTICE)
 		found->degraded = true;
 	return fault;
+}
+
+void findings_name_files(struct verdict_fault *fault, char *const *paths,
+			 size_t path_count, uint64_t file_count)
+{
+	for (size_t i = 0; i < path_count; i++) {
+		const size_t used = strlen(fault->files);
+		char *word = quote_name(paths[i]);
+
+		findings_say(fault->files + used, sizeof(fault->files) - used,
+			     "%s%s", i > 0 ? " " : "", word ? word : "?");
+		free(word);
+	}
+	const size_t used = strlen(fault->files);
+
+	if (file_count > path_count)
+		findings_say(fault->files + used, sizeof(fault->files) - used,
+			     " and %" PRIu64 " more", file_count - path_count);
 }
 
 bool findings_is_member(const struct findings *found, const char *node)

@@ -24,6 +24,10 @@ struct findings {
 struct verdict_fault *findings_add(struct findings *found, enum fault_code code,
 				   const char *node);
 
+/* Name the first paths of file_count files in a fault. */
+void findings_name_files(struct verdict_fault *fault, char *const *paths,
+			 size_t path_count, uint64_t file_count);
+
 /* False for a node that was removed or is not added yet. */
 bool findings_is_member(const struct findings *found, const char *node);
 

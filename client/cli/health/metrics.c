@@ -162,6 +162,18 @@ static void show_links(const struct sheet *sheet,
 		show(sheet, &links[i]->base, "peer", links[i]->name);
 }
 
+static void show_copies(const struct sheet *sheet,
+			const DistributedFs__StorageStatus *storage)
+{
+	if (storage == NULL || storage->copies == NULL ||
+	    storage->copies->scrub == NULL)
+		return;
+	show(sheet,
+	     sheet->row->source == METRICS_SCRUB ? &storage->copies->scrub->base
+						 : &storage->copies->base,
+	     NULL, NULL);
+}
+
 static void show_node(const struct sheet *sheet)
 {
 	const struct collect_node *node = sheet->node;
@@ -185,6 +197,10 @@ static void show_node(const struct sheet *sheet)
 	case METRICS_STORAGE:
 		if (node->storage != NULL && node->storage->storage)
 			show(sheet, &node->storage->storage->base, NULL, NULL);
+		break;
+	case METRICS_COPIES:
+	case METRICS_SCRUB:
+		show_copies(sheet, collect_storage(node));
 		break;
 	case METRICS_OBJECTS:
 		if (!store_mode_is(store_of(node), "off"))

@@ -17,6 +17,8 @@
 #define STORAGE(field, name, help) {METRICS_STORAGE, field, name, NULL, help}
 #define STORAGE_BY(field, name, label, help)                                   \
 	{METRICS_STORAGE, field, name, label, help}
+#define COPIES(field, name, help)  {METRICS_COPIES, field, name, NULL, help}
+#define SCRUB(field, name, help)   {METRICS_SCRUB, field, name, NULL, help}
 #define OBJECTS(field, name, help) {METRICS_OBJECTS, field, name, NULL, help}
 
 const struct metrics_row metrics_rows[] = {
@@ -180,6 +182,19 @@ const struct metrics_row metrics_rows[] = {
 	STORAGE("chunks", "storage_chunks", "Chunks of data in use."),
 	STORAGE("chunk_bytes", "storage_chunk_bytes",
 		"Size of the chunks on this disk."),
+	COPIES("bad", "storage_chunks_unsound",
+	       "Chunks of which this node has no sound copy."),
+	COPIES("chunks_short", "storage_chunks_short_of_copies",
+	       "Chunks with a sound copy on some members, but not on all."),
+	COPIES("chunks_lost", "storage_chunks_lost",
+	       "Chunks with a sound copy on no member."),
+	COPIES("hashes_corrected", "storage_hashes_corrected_total",
+	       "Wrong hashes of chunks that this node had corrected."),
+	SCRUB("age_ns", "scrub_age_seconds",
+	      "Time since the last pass of the scrub ended."),
+	SCRUB("took_ns", "scrub_duration_seconds", "Duration of that pass."),
+	SCRUB("last_bad", "scrub_bad_copies",
+	      "Damaged or absent copies that it found."),
 	STORAGE("chunks_missing", "storage_chunks_missing",
 		"Chunks that this node still lacks."),
 	STORAGE("chunks_fetched", "storage_chunks_fetched_total",

@@ -15,6 +15,8 @@ enum metrics_source {
 	METRICS_RAFT,
 	METRICS_RAFT_PEER, /* peer= */
 	METRICS_STORAGE,
+	METRICS_COPIES,
+	METRICS_SCRUB,
 	METRICS_OBJECTS, /* only while the object store is not off */
 	METRICS_CLOCK_ACTIVITY,
 	METRICS_RAFT_ACTIVITY,

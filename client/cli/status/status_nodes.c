@@ -15,8 +15,8 @@
 struct node_row {
 	const char *name, *role, *release, *clock;
 	const char *heartbeat_reason, *heartbeat_why;
-	int64_t bound_ns, free_bytes, sync_ns, files_lacking, uptime_ns,
-		restarts, heartbeat_ns;
+	int64_t bound_ns, free_bytes, sync_ns, files_lacking, scrub_age_ns,
+		uptime_ns, restarts, heartbeat_ns;
 	bool disk_full, leads;
 };
 
@@ -46,6 +46,11 @@ static struct node_row node_row(const struct collect_node *node)
 		.free_bytes = storage ? (int64_t)storage->free_bytes : UNKNOWN,
 		.sync_ns = UNKNOWN,
 		.heartbeat_ns = UNKNOWN,
+		.scrub_age_ns =
+			storage && storage->copies && storage->copies->scrub &&
+					storage->copies->scrub->has_ended
+				? storage->copies->scrub->age_ns
+				: UNKNOWN,
 		.files_lacking =
 			storage ? (int64_t)storage->files_lacking : UNKNOWN,
 		.uptime_ns = supervisor ? supervisor->uptime_ns : UNKNOWN,
@@ -162,7 +167,7 @@ static const char *or_dash(const char *text)
 	return text != NULL ? text : "-";
 }
 
-#define NODE_FORMAT "%-*s %-9s %-7s %-8s %9s %9s %9s %7s %7s %8s\n"
+#define NODE_FORMAT "%-*s %-9s %-7s %-8s %9s %9s %9s %7s %7s %8s %8s\n"
 #define LINK_FORMAT "%-*s %-*s %-8s %-*s %5s %s%s%s\n"
 
 void status_nodes_print(const struct collect_nodes *nodes)
@@ -176,7 +181,8 @@ void status_nodes_print(const struct collect_nodes *nodes)
 		if ((int)strlen(t.nodes[i].name) > width)
 			width = (int)strlen(t.nodes[i].name);
 	printf("\n" NODE_FORMAT, width, "NODE", "ROLE", "VERSION", "CLOCK",
-	       "BOUND", "FREE", "SYNC", "LACKING", "UP", "RESTARTS");
+	       "BOUND", "FREE", "SYNC", "LACKING", "UP", "RESTARTS",
+	       "SCRUBBED");
 	for (size_t i = 0; i < t.node_count; i++) {
 		const struct node_row *row = &t.nodes[i];
 
@@ -186,7 +192,8 @@ void status_nodes_print(const struct collect_nodes *nodes)
 		       row->disk_full ? "full" : CELL(SIZE, row->free_bytes),
 		       CELL(DURATION, row->sync_ns),
 		       CELL(COUNT, row->files_lacking),
-		       CELL(SPAN, row->uptime_ns), CELL(COUNT, row->restarts));
+		       CELL(SPAN, row->uptime_ns), CELL(COUNT, row->restarts),
+		       CELL(SPAN, row->scrub_age_ns));
 	}
 	for (size_t i = 0; i < t.node_count; i++)
 		if (t.nodes[i].leads)
@@ -231,6 +238,7 @@ static void node_json(struct json *json, const struct node_row *row)
 	json_bool(json, "disk_full", row->disk_full);
 	number_json(json, "sync_ns", row->sync_ns);
 	number_json(json, "files_lacking", row->files_lacking);
+	number_json(json, "scrub_age_ns", row->scrub_age_ns);
 	number_json(json, "uptime_ns", row->uptime_ns);
 	number_json(json, "restarts", row->restarts);
 	number_json(json, "heartbeat_ns", row->heartbeat_ns);

@@ -90,7 +90,9 @@ function describeLease(raft) {
 function describeDisk({ storage, raft }) {
   return commas([storage.disk_full ? toned("critical", "full") : `${bytes(storage.free_bytes)} free`,
     raft?.disk_ns > 0 && `sync in ${duration(raft.disk_ns)}`,
-    storage.chunks_missing > 0 && toned("warning", `lacks ${storage.chunks_missing} chunks`)]);
+    storage.chunks_missing > 0 && toned("warning", `lacks ${storage.chunks_missing} chunks`),
+    storage.chunks_unsound > 0 && toned("warning", `${storage.chunks_unsound} bad copies`),
+    storage.scrub_age_ns >= 0 && `scrubbed ${duration(storage.scrub_age_ns)} ago`]);
 }
 
 function describeObjects(objects) {

@@ -374,6 +374,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 		return;
 	case COMMAND_CATALOG:
 	case COMMAND_OBJECT:
+	case COMMAND_REHASH:
 	case COMMAND_COMPACT:
 		return; /* the same bytes, in another place */
 	case COMMAND_HOLD_RESERVING:

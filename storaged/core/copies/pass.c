@@ -39,6 +39,13 @@ bool pass_hurry(struct pass *pass, int64_t wall_ns)
 	return true;
 }
 
+void pass_begin_again(struct pass *pass, int64_t wall_ns)
+{
+	begin(pass,
+	      pass->state == PASS_HURRIED ? PASS_HURRIED : PASS_BACKGROUND,
+	      wall_ns);
+}
+
 int64_t pass_wait_ns(const struct pass *pass, int64_t raw_ns)
 {
 	return pass->next_raw_ns > raw_ns ? pass->next_raw_ns - raw_ns : 0;
@@ -82,6 +89,7 @@ void pass_spend(struct pass *pass, const struct pass_limits *limits,
 void pass_end(struct pass *pass, int64_t wall_ns)
 {
 	CHECK(pass->state != PASS_IDLE);
+	pass->last_was_hurried = pass->state == PASS_HURRIED;
 	pass->state = PASS_IDLE;
 	pass->has_ended = true;
 	pass->ended_wall_ns = wall_ns;

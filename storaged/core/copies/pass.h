@@ -38,6 +38,7 @@ struct pass {
 	 * pass_tick() was first called. */
 	bool has_ended;
 	int64_t ended_wall_ns;
+	bool last_was_hurried;
 	int64_t last_took_ns;
 	uint64_t last_bytes;
 	uint64_t last_bad_count;
@@ -53,6 +54,10 @@ bool pass_tick(struct pass *pass, const struct pass_limits *limits,
 /* Begin a hurried pass from the start, unless one is under way. True: it has
  * begun. */
 bool pass_hurry(struct pass *pass, int64_t wall_ns);
+
+/* Begin from the start, because earlier findings no longer count. A hurried
+ * pass stays hurried. */
+void pass_begin_again(struct pass *pass, int64_t wall_ns);
 
 /* How long the next read must wait; 0: it may begin. */
 int64_t pass_wait_ns(const struct pass *pass, int64_t raw_ns);

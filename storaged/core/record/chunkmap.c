@@ -65,6 +65,22 @@ static void chunk_save(struct kv *kv, uint64_t chunk,
 	       (struct bytes){image, writer_bytes(&w)});
 }
 
+enum rfs_err chunkmap_rehash(struct apply *a)
+{
+	const uint8_t *wrong = a->command->data.data;
+	const uint8_t *right = wrong + COMMAND_HASH_BYTES;
+	struct query_chunk record;
+	enum rfs_err err = chunkmap_chunk(a->kv, a->command->target, &record);
+
+	if (err || memcmp(record.sha256, right, COMMAND_HASH_BYTES) == 0)
+		return err;
+	if (memcmp(record.sha256, wrong, COMMAND_HASH_BYTES) != 0)
+		return RFS_ERR_STALE;
+	memcpy(record.sha256, right, COMMAND_HASH_BYTES);
+	chunk_save(a->kv, a->command->target, &record);
+	return RFS_ERR_OK;
+}
+
 /* A chunk named for the first time. */
 static void chunk_make(struct apply *a, uint64_t chunk, uint32_t bytes,
 		       const uint8_t sha256[COMMAND_HASH_BYTES])

@@ -137,6 +137,9 @@ void chunkmap_remove(struct apply *a, uint64_t map,
 		     const struct chunkmap_extent *extent);
 void chunkmap_uncount(struct apply *a, uint64_t chunk);
 
+/* COMMAND_REHASH. */
+enum rfs_err chunkmap_rehash(struct apply *a);
+
 /* The record of a chunk in use. NOENT: it is not. */
 RFS_MUST_USE enum rfs_err chunkmap_chunk(struct kv *kv, uint64_t chunk,
 					 struct query_chunk *record);

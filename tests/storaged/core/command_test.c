@@ -61,6 +61,7 @@ static const enum command_op all_ops[] = {
 	COMMAND_ACCESSED,
 	COMMAND_CATALOG,
 	COMMAND_OBJECT,
+	COMMAND_REHASH,
 };
 #define OPS (sizeof(all_ops) / sizeof(all_ops[0]))
 
@@ -150,6 +151,13 @@ static void make_sound(enum command_op op, struct command *command)
 	case COMMAND_EXPIRE_GRANT:
 	case COMMAND_SETTLE:
 		command->target = 65;
+		break;
+	case COMMAND_REHASH:
+		command->target = 65;
+		command->data = (struct bytes){
+			(const uint8_t *)"a wrong hash of thirty-two bytes"
+					 "and the right one, just as long.",
+			2 * (size_t)COMMAND_HASH_BYTES};
 		break;
 	case COMMAND_CATALOG:
 	case COMMAND_OBJECT:

@@ -1,74 +1,91 @@
 #!/usr/bin/env bash
-# The log goes bad on the disk while its node runs: it reads it back, finds out,
-# and puts right what it still knows. Nobody else notices.
+# Copies decay while nobody reads them: the scrub repairs what it can, status names
+# the rest, and no removal takes the last copy away.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
 
-extra_conf='raft {
-	scrub_interval = 200ms
-}'
+# Flip a bit so many bytes behind the first occurrence of a word in a node's data.
+flip() { # node, word, distance
+	python3 - "$W/n$1/data/storaged" "$2" "$3" <<-'EOF'
+		import pathlib, sys
+		flipped = False
+		for f in pathlib.Path(sys.argv[1]).rglob('*'):
+		    if f.suffix in ('.chunk', '.pack') and (at := f.read_bytes().rfind(sys.argv[2].encode())) >= 0:
+		        with open(f, 'r+b') as h:
+		            h.seek(at + int(sys.argv[3]))
+		            byte = h.read(1)[0]
+		            h.seek(-1, 1)
+		            h.write(bytes([byte ^ 16]))
+		        flipped = True
+		sys.exit(not flipped)
+	EOF
+}
+make_file() { # name, bytes: its content begins with "content-of-NAME"
+	{ printf 'content-of-%s' "$1" && head -c "$2" /dev/urandom; } >"$W/$1"
+	rfs 1 put "$W/$1" "/$1"
+}
+file_of() { grep -rlF "content-of-$2" "$W/n$1/data/storaged/chunks"; }
+reads() { rfs "$1" cat "/$2" | cmp -s - "$W/$2"; }
+found() { # by the last pass of all nodes
+	rfs 1 scrub status --json | python3 -c \
+		'import json, sys; print(sum(n["scrub"]["last_bad"] for n in json.load(sys.stdin)["nodes"]))'
+}
+scrub() { rfs 1 scrub >"$W/scrub.out" 2>&1; }
+configure() { # node, options of the section storage
+	stop "$1"
+	mkdir -p "$W/n$1/conf.d"
+	echo "storage { $2 }" >"$W/n$1/conf.d/scrub.conf"
+	start "$1"
+	wait_until 60 serving
+}
+
 world 3
-prefix[1]="env LD_PRELOAD=$B/badsector.so BADSECTOR_FILE=$W/bad"
 start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
-put_number() { echo "$1" | rfs 1 put - "/f$1"; }
-for_each put_number {1..8}
-ok "writes go in" $?
-segment=$W/n1/data/raftd/wal/0000000000000001.wal
+make_file large 900000 && make_file small 30000 && make_file past 200000 && make_file lost 200000 &&
+	rfs 1 snapshot create before >/dev/null && rfs 1 rm /past && wait_until 20 scrub && [ "$(found)" = 0 ]
+ok "a scrub of sound copies finds nothing" $?
 
-number() { # name of a number in the raftd status of node 1
-	status_of 1 | grep -o "\"$1\": *[0-9]*" | head -n 1 | grep -o '[0-9]*$'
-}
-at_least() { [ "$(number "$1")" -ge "$2" ]; }
-more_than() { at_least "$1" $(($2 + 1)); }
-flip() { # offset, bytes
-	python3 - "$segment" "$1" "$2" <<-'EOF'
-		import sys
-		path, at, count = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
-		with open(path, 'r+b') as f:
-		    f.seek(at); b = f.read(count)
-		    f.seek(at); f.write(bytes(x ^ 0x55 for x in b))
-	EOF
-}
+sleep 2 # until then a chunk that is absent counts as on its way
+: >"$(file_of 1 large)" && rm "$(file_of 2 past)" && flip 3 content-of-small 9000 && scrub && [ "$(found)" = 3 ]
+ok "it finds an empty file, an absent one of a snapshot, and a damaged record" $?
+scrub && [ "$(found)" = 0 ]
+ok "they are repaired" $?
 
-wait_until 20 at_least scrubs 2
-ok "the log is read back" $?
-[ "$(number scrub_bad)" = 0 ]
-ok "and is good" $?
-mended=0
-mends() { # what, offset, bytes
-	flip "$2" "$3"
-	mended=$((mended + 1))
-	wait_until 20 at_least scrub_mended $mended
-	ok "$1: put right" $?
-	wait_until 20 more_than scrubs "$(number scrubs)"
-	[ "$(number scrub_bad)" = $mended ]
-	ok "$1: and good from then on" $?
-	echo x | rfs 1 put - "/after$mended"
-	ok "$1: writes go on" $?
-}
-mends "a byte of a record" 12350 1
-mends "a sector of records" 12800 512
-mends "a byte of the header" 40 1
-echo 13312 >"$W/bad"
-mends "a sector that cannot be read" 13313 0
-mends "a byte of a mark" 4110 1
+flip_all() { flip 1 "content-of-$1" 1000 && flip 2 "content-of-$1" "$2" && flip 3 "content-of-$1" "$3"; }
+flip_all large 11000 21000 && flip_all small 11000 21000 && wait_until 20 scrub && reads 2 large && reads 2 small
+ok "copies that are damaged in different blocks are put together" $?
 
-before=$(wc -l <"$W/n1/log")
-crash 1
-start 1
-serves() { [ "$(timeout 20 "$B/raftfs" -s "$W/n1/run/files.sock" cat /f8)" = 8 ]; }
-wait_until 20 serves
-ok "started anew it serves" $?
-! tail -n "+$((before + 1))" "$W/n1/log" | grep -E 'damaged|lost here'
-ok "and nothing was damaged" $?
+flip_all lost 1000 1000 && ! scrub && grep -qx /lost "$W/scrub.out"
+ok "a scrub fails for a block that all nodes have lost, and names the file" $?
+expect_fault DATA_LOST ""
+[ "$(rfs 2 scrub damaged | sort | xargs)" = "/.raftfs/snapshots/before/lost /lost" ]
+ok "scrub damaged lists it in the tree and in the snapshot" $?
+is_healthy() { rfs 1 status >/dev/null; }
+rfs 1 rm /lost && rfs 1 snapshot remove before >/dev/null && wait_until 20 is_healthy
+ok "the fault ends with the file" $?
 
-crash 1
-echo 13312 >"$W/bad"
-start 1
-repaired() { [ "$(number repairs)" = 1 ] && [ "$(number lost_to)" = 0 ]; }
-wait_until 20 repaired
-ok "a sector that cannot be read at a start is repaired by the others" $?
-! [ -e "$W/bad" ]
-ok "and was written anew" $?
+# The background pass: too slow to end in time, and then fast enough.
+configure 2 'scrub_interval = 1s scrub_rate = 64KiB' && make_file long 9000000
+ok "n2 scrubs slowly" $?
+expect_fault SCRUB_OVERDUE n2
+rfs 1 rm /long && configure 2 'scrub_interval = 4s' && copy=$(file_of 2 large) && cp "$copy" "$W/sound" &&
+	flip 2 content-of-large 5000 && wait_until 20 cmp -s "$copy" "$W/sound"
+ok "a background pass repairs a copy by itself" $?
+
+# n3 is full and n2's copy decays, so n1 has the last one.
+configure 3 'reserve = 30TiB' && make_file last 500000 && wait_until 20 file_of 2 last >/dev/null &&
+	make_leader 2 && ! rfs 2 members remove n1 2>"$W/remove.out" && grep -q '^n3 ' "$W/remove.out"
+ok "n1 may not leave while n3 cannot take its copy" $?
+lists_last() { [ "$(rfs 3 scrub damaged --copies 2)" = /last ]; }
+wait_until 20 lists_last
+ok "scrub damaged --copies lists that file" $?
+stop 1
+rm "$(file_of 2 last)" && ! rfs 2 scrub >/dev/null 2>&1 && ! rfs 2 members remove n1 2>"$W/remove.out" &&
+	grep -qx /last "$W/remove.out"
+ok "nor while it is down with the last copy; the refusal names the file" $?
+rfs 2 members remove n1 --force >/dev/null 2>"$W/remove.out" && grep -qx /last "$W/remove.out"
+ok "--force removes it, and names what is lost" $?

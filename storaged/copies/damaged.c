@@ -1,5 +1,5 @@
 /* Walks the tree depth first, and keeps the paths of damaged files. */
-#include "storaged/objects/damaged.h"
+#include "storaged/copies/damaged.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -35,9 +35,10 @@ struct level {
 struct damaged {
 	const struct runtime *rt;
 	struct state *state;
+	struct damaged_rule rule;
 	struct ev_timer next_slice; /* active during a walk */
 	uint64_t walk;		    /* its number */
-	uint64_t object_count;	    /* damaged, when a status last asked */
+	uint64_t cause_count;	    /* when a status last asked */
 	int64_t began_raw_ns;
 	int64_t rests_until_raw_ns;
 
@@ -58,6 +59,33 @@ struct damaged {
 	size_t shown_count;
 	DistributedFs__DamagedFiles page;
 };
+
+static bool any_object_is_damaged(void *ctx, struct kv *kv)
+{
+	struct catalog catalog;
+
+	(void)ctx;
+	return catalog_load(kv, &catalog) == RFS_ERR_OK &&
+	       catalog.damaged_count > 0;
+}
+
+static bool is_in_damaged_object(void *ctx, struct kv *kv, uint64_t chunk,
+				 bool in_snapshot)
+{
+	struct catalog_object object;
+	struct catalog_place place;
+	struct query_chunk record;
+
+	(void)ctx;
+	if (catalog_find(kv, chunk, &place, &object) != RFS_ERR_OK ||
+	    !object.is_damaged)
+		return false;
+	return !in_snapshot || (query_chunk(kv, chunk, &record) == RFS_ERR_OK &&
+				record.refs == 0);
+}
+
+const struct damaged_rule damaged_in_objects = {
+	.has_any = any_object_is_damaged, .counts = is_in_damaged_object};
 
 /* --- results --- */
 
@@ -163,20 +191,6 @@ static bool take_extent(void *ctx, const struct query_extent *extent)
 	return batch->count < STEP_EXTENTS;
 }
 
-static bool counts(const struct damaged *d, struct kv *present, uint64_t chunk)
-{
-	struct catalog_object object;
-	struct catalog_place place;
-	struct query_chunk record;
-
-	if (catalog_find(present, chunk, &place, &object) != RFS_ERR_OK ||
-	    !object.is_damaged)
-		return false;
-	return d->snapshot_ts_ns == 0 ||
-	       (query_chunk(present, chunk, &record) == RFS_ERR_OK &&
-		record.refs == 0);
-}
-
 static void step_in_file(struct damaged *d, struct kv *present, struct kv *kv,
 			 const struct past *past)
 {
@@ -187,7 +201,8 @@ static void step_in_file(struct damaged *d, struct kv *present, struct kv *kv,
 			  INODE_SIZE_MAX - file->next, take_extent, &batch);
 
 	for (uint32_t i = 0; i < batch.count; i++) {
-		if (!counts(d, present, batch.chunks[i]))
+		if (!d->rule.counts(d->rule.ctx, present, batch.chunks[i],
+				    d->snapshot_ts_ns != 0))
 			continue;
 		add_path(d, file->path_bytes);
 		d->depth--;
@@ -256,25 +271,27 @@ static void end_walk(struct damaged *d)
 	show_paths(d);
 }
 
-static void on_slice(struct ev_loop *loop, struct ev_timer *timer, int events)
+static void walk_slice(struct damaged *d)
 {
 	const int64_t until_raw_ns = clock_raw_ns() + SLICE_NS;
-	struct damaged *d = timer->data;
-	struct catalog catalog;
 	struct kv kv;
 
-	(void)loop;
-	(void)events;
 	if (state_begin_read(d->state, &kv) != RFS_ERR_OK)
 		return;
-	bool goes_on = catalog_load(&kv, &catalog) == RFS_ERR_OK &&
-		       catalog.damaged_count > 0;
+	bool goes_on = d->rule.has_any(d->rule.ctx, &kv);
 
 	while (goes_on && clock_raw_ns() < until_raw_ns)
 		goes_on = step(d, &kv);
 	if (!goes_on && !kv.failed)
 		end_walk(d);
 	state_end_read(d->state, &kv);
+}
+
+static void on_slice(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	walk_slice(timer->data);
 }
 
 static void begin_walk(struct damaged *d)
@@ -290,25 +307,29 @@ static void begin_walk(struct damaged *d)
 	ev_timer_again(d->rt->loop, &d->next_slice);
 }
 
-void damaged_report(struct damaged *d, DistributedFs__ObjectsStatus *status)
+void damaged_forget(struct damaged *d)
 {
-	const uint64_t count = status == NULL ? 0 : status->damaged_objects;
-	const bool is_walking = ev_is_active(&d->next_slice);
+	ev_timer_stop(d->rt->loop, &d->next_slice);
+	d->walk++;
+}
 
-	if (count == 0) {
-		d->object_count = d->shown_count = d->shown_file_count = 0;
-		return;
+struct damaged_summary damaged_report(struct damaged *d, uint64_t cause_count)
+{
+	if (cause_count == 0) {
+		d->cause_count = d->shown_count = d->shown_file_count = 0;
+		return (struct damaged_summary){.file_count = 0};
 	}
-	if (!is_walking && (count != d->object_count ||
-			    clock_raw_ns() > d->rests_until_raw_ns)) {
-		d->object_count = count;
+	if (!ev_is_active(&d->next_slice) &&
+	    (cause_count != d->cause_count ||
+	     clock_raw_ns() > d->rests_until_raw_ns)) {
+		d->cause_count = cause_count;
 		begin_walk(d);
+		walk_slice(d);
 	}
 	if (d->file_count > d->shown_file_count)
 		show_paths(d);
-	status->damaged_files = d->shown_file_count;
-	status->damaged_paths = d->shown_list;
-	status->n_damaged_paths = d->shown_count;
+	return (struct damaged_summary){d->shown_file_count, d->shown_list,
+					d->shown_count};
 }
 
 enum rfs_err damaged_answer(struct damaged *d,
@@ -341,7 +362,8 @@ enum rfs_err damaged_answer(struct damaged *d,
 	return RFS_ERR_OK;
 }
 
-struct damaged *damaged_new(const struct runtime *rt, struct state *state)
+struct damaged *damaged_new(const struct runtime *rt, struct state *state,
+			    const struct damaged_rule *rule)
 {
 	struct damaged *d = calloc(1, sizeof(*d));
 
@@ -349,6 +371,7 @@ struct damaged *damaged_new(const struct runtime *rt, struct state *state)
 		return NULL;
 	d->rt = rt;
 	d->state = state;
+	d->rule = *rule;
 	ev_timer_init(&d->next_slice, on_slice, 0., PAUSE_SEC);
 	d->next_slice.data = d;
 	return d;

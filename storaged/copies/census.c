@@ -1,0 +1,376 @@
+/* Keeps the last answer of each member, with one request to it at a time. */
+#include "storaged/copies/census.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/check.h"
+#include "common/units.h"
+#include "storaged/copies/scrub.h"
+#include "storaged/core/objects/catalog.h"
+#include "storaged/core/query.h"
+#include "storaged/data/ledger.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/peer/members.h"
+
+#define DEPTH(name) DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_##name
+
+#define REFRESH_NS (100 * NS_PER_MS)
+#define SILENCE_NS (3 * NS_PER_SEC)
+#define EXPIRY_NS  (60 * NS_PER_SEC) /* of an answer */
+
+_Static_assert(CONFIG_NODES_MAX <= TALLY_NODES_MAX, "a tally has all members");
+
+struct id_list {
+	uint64_t *ids;
+	size_t count;
+};
+
+/* What one member has said. */
+struct view {
+	struct census *census;
+	uint32_t node;			  /* 0: the slot is free */
+	int64_t asked_raw_ns;		  /* 0: no request is under way */
+	int64_t answered_raw_ns;	  /* 0: it has not answered */
+	DistributedFs__VerifyDepth depth; /* still to be sent */
+	bool awaits_verify;		  /* it has not confirmed that yet */
+	bool is_working, is_complete;
+	struct id_list bad, lost;
+	bool has_scrub, has_store_scrub;
+	DistributedFs__ScrubPass scrub, store_scrub;
+};
+
+struct census {
+	struct census_deps deps;
+	struct view views[2 * CONFIG_NODES_MAX]; /* also of members that left */
+	struct view own;
+	uint64_t own_changes; /* of the ledger, when it was listed */
+	int64_t refreshed_raw_ns;
+
+	struct tally tally;
+	uint64_t by_copies[TALLY_NODES_MAX + 1];
+	DistributedFs__CopiesStatus status;
+	DistributedFs__NodeCopies nodes[CONFIG_NODES_MAX];
+	DistributedFs__NodeCopies *node_list[CONFIG_NODES_MAX];
+};
+
+/* ids NULL: only make room. */
+static void set_list(struct id_list *list, const uint64_t *ids, size_t count)
+{
+	free(list->ids);
+	*list = (struct id_list){NULL, count};
+	if (count == 0)
+		return;
+	list->ids = calloc(count, sizeof(*ids));
+	CHECK(list->ids != NULL);
+	if (ids != NULL)
+		memcpy(list->ids, ids, count * sizeof(*ids));
+}
+
+static void forget_answer(struct view *view)
+{
+	set_list(&view->bad, NULL, 0);
+	set_list(&view->lost, NULL, 0);
+	view->answered_raw_ns = 0;
+	view->is_working = view->is_complete = false;
+	view->has_scrub = view->has_store_scrub = false;
+}
+
+static const struct view *find_view(const struct census *census, uint32_t node)
+{
+	for (uint32_t i = 0; i < 2 * CONFIG_NODES_MAX; i++)
+		if (census->views[i].node == node)
+			return &census->views[i];
+	return NULL;
+}
+
+static struct view *peer_view(struct census *census, uint32_t node)
+{
+	struct view *view = (struct view *)find_view(census, node);
+
+	for (uint32_t i = 0; view == NULL; i++) {
+		CHECK(i < 2 * CONFIG_NODES_MAX);
+		struct view *slot = &census->views[i];
+
+		if (slot->asked_raw_ns != 0 ||
+		    members_find(census->deps.members, slot->node))
+			continue;
+		forget_answer(slot);
+		*slot = (struct view){.census = census, .node = node};
+		view = slot;
+	}
+	return view;
+}
+
+static const struct view *own_view(struct census *census)
+{
+	const struct ledger *ledger = census->deps.ledger;
+	struct view *own = &census->own;
+
+	if (census->own_changes != ledger->changes) {
+		set_list(&own->bad, NULL, ledger_count(ledger));
+		ledger_list(ledger, false, own->bad.ids);
+		set_list(&own->lost, NULL, ledger_list(ledger, true, NULL));
+		ledger_list(ledger, true, own->lost.ids);
+		census->own_changes = ledger->changes;
+	}
+	own->is_working = scrub_is_working(census->deps.scrub);
+	own->is_complete = scrub_is_complete(census->deps.scrub);
+	own->has_scrub = true;
+	scrub_status(census->deps.scrub, &own->scrub);
+	return own;
+}
+
+static const struct view *view_of(struct census *census, uint32_t node)
+{
+	return node == runtime_self(census->deps.rt) ? own_view(census)
+						     : peer_view(census, node);
+}
+
+/* --- asking --- */
+
+static bool copy_pass(DistributedFs__ScrubPass *to,
+		      const DistributedFs__ScrubPass *from)
+{
+	if (from == NULL)
+		return false;
+	*to = *from;
+	to->base.n_unknown_fields = 0;
+	to->base.unknown_fields = NULL;
+	return true;
+}
+
+static void ask(struct view *view);
+
+static void on_answer(void *ctx, const DistributedFs__StorageStatus *status)
+{
+	struct view *view = ctx;
+
+	view->asked_raw_ns = 0;
+	forget_answer(view);
+	if (status == NULL)
+		return;
+	const DistributedFs__CopiesStatus *copies = status->copies;
+
+	view->answered_raw_ns = clock_raw_ns();
+	view->awaits_verify = view->depth != DEPTH(NOTHING);
+	if (copies == NULL) {
+		/* A release without a ledger knows only what is absent. */
+		view->is_complete = status->chunks_missing == 0 &&
+				    status->files_lacking == 0;
+	} else {
+		view->is_working = copies->working;
+		view->is_complete = copies->complete;
+		set_list(&view->bad, copies->bad_ids, copies->n_bad_ids);
+		set_list(&view->lost, copies->lost_ids, copies->n_lost_ids);
+		view->has_scrub = copy_pass(&view->scrub, copies->scrub);
+		view->has_store_scrub =
+			status->objects != NULL &&
+			copy_pass(&view->store_scrub, status->objects->scrub);
+	}
+	if (view->awaits_verify)
+		ask(view);
+}
+
+static void ask(struct view *view)
+{
+	DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	DistributedFs__CopiesRequest copies =
+		DISTRIBUTED_FS__COPIES_REQUEST__INIT;
+
+	if (view->asked_raw_ns != 0)
+		return;
+	/* An answer that was lost may have been that to a verification. */
+	copies.verify = view->depth == DEPTH(NOTHING) && view->awaits_verify
+				? DEPTH(RECENT)
+				: view->depth;
+	request.copies = &copies;
+	if (cluster_ask_report(view->census->deps.cluster, view->node, &request,
+			       on_answer, view) != RFS_ERR_OK) {
+		forget_answer(view);
+		return;
+	}
+	view->asked_raw_ns = clock_raw_ns();
+	view->depth = DEPTH(NOTHING);
+}
+
+void census_refresh(struct census *census)
+{
+	const struct members *members = census->deps.members;
+
+	if (clock_raw_ns() - census->refreshed_raw_ns < REFRESH_NS)
+		return;
+	census->refreshed_raw_ns = clock_raw_ns();
+	for (uint32_t i = 0; i < members->count; i++)
+		if (members->list[i].node.id != runtime_self(census->deps.rt))
+			ask(peer_view(census, members->list[i].node.id));
+}
+
+void census_verify(struct census *census, DistributedFs__VerifyDepth depth,
+		   uint32_t except)
+{
+	const struct members *members = census->deps.members;
+
+	for (uint32_t i = 0; i < members->count; i++) {
+		const uint32_t node = members->list[i].node.id;
+
+		if (node == except)
+			continue;
+		if (node == runtime_self(census->deps.rt)) {
+			scrub_verify(census->deps.scrub, depth);
+			continue;
+		}
+		struct view *view = peer_view(census, node);
+
+		view->depth = MAX(view->depth, depth);
+		view->awaits_verify = true;
+		ask(view);
+	}
+}
+
+void census_tick(struct census *census)
+{
+	bool has_bad = ledger_count(census->deps.ledger) > 0;
+
+	for (uint32_t i = 0; i < 2 * CONFIG_NODES_MAX; i++) {
+		struct view *view = &census->views[i];
+
+		if (clock_raw_ns() - view->answered_raw_ns > EXPIRY_NS)
+			forget_answer(view);
+		has_bad |= view->bad.count > 0;
+	}
+	if (has_bad)
+		census_refresh(census);
+}
+
+bool census_answers(const struct census *census, uint32_t node)
+{
+	const struct view *view = find_view(census, node);
+
+	return node == runtime_self(census->deps.rt) ||
+	       (cluster_is_connected(census->deps.cluster, node) &&
+		(view == NULL || view->asked_raw_ns == 0 ||
+		 clock_raw_ns() - view->asked_raw_ns < SILENCE_NS));
+}
+
+/* --- results --- */
+
+static bool needs_nodes(void *ctx, uint64_t chunk)
+{
+	struct query_chunk record;
+
+	return query_chunk(ctx, chunk, &record) != RFS_ERR_OK ||
+	       (record.state == QUERY_CHUNK_USED &&
+		!catalog_may_evict(ctx, chunk));
+}
+
+static struct tally_node node_of(struct census *census,
+				 const struct member *member)
+{
+	const uint32_t id = member->node.id;
+	const struct view *view = view_of(census, id);
+	const bool answers = census_answers(census, id);
+
+	return (struct tally_node){
+		.id = id,
+		.is_voter = member->voter,
+		.answers = answers,
+		.is_working =
+			answers && (view->is_working || view->awaits_verify),
+		.is_complete = view->is_complete,
+		.bad = {view->bad.ids, view->bad.count},
+		.lost = {view->lost.ids, view->lost.count},
+	};
+}
+
+const struct tally *census_tally(struct census *census, struct kv *kv)
+{
+	const struct members *members = census->deps.members;
+	struct tally *tally = &census->tally;
+
+	tally->count = members->count;
+	tally->needs_nodes = needs_nodes;
+	tally->ctx = kv;
+	for (uint32_t i = 0; i < members->count; i++)
+		tally->nodes[i] = node_of(census, &members->list[i]);
+	return tally;
+}
+
+DistributedFs__CopiesStatus *census_status(struct census *census, struct kv *kv,
+					   bool with_ids)
+{
+	DistributedFs__CopiesStatus *status = &census->status;
+	const struct view *own = own_view(census);
+
+	distributed_fs__copies_status__init(status);
+	status->scrub = &census->own.scrub;
+	status->bad = own->bad.count;
+	status->complete = own->is_complete;
+	status->working = own->is_working;
+	status->overflowed = census->deps.ledger->overflows > 0;
+	if (with_ids) {
+		status->bad_ids = own->bad.ids;
+		status->n_bad_ids = own->bad.count;
+		status->lost_ids = own->lost.ids;
+		status->n_lost_ids = own->lost.count;
+		return status;
+	}
+	tally_count(census_tally(census, kv), census->by_copies);
+	status->by_copies = census->by_copies;
+	status->n_by_copies = census->deps.members->count;
+	status->chunks_lost = census->by_copies[0];
+	for (size_t i = 1; i < status->n_by_copies; i++)
+		status->chunks_short += census->by_copies[i];
+	return status;
+}
+
+void census_report(struct census *census, DistributedFs__CopiesReport *report)
+{
+	const struct members *members = census->deps.members;
+
+	report->nodes = census->node_list;
+	report->n_nodes = members->count;
+	report->current = true;
+	for (uint32_t i = 0; i < members->count; i++) {
+		const struct member *member = &members->list[i];
+		const struct tally_node known = node_of(census, member);
+		struct view *view = (struct view *)view_of(census, known.id);
+		DistributedFs__NodeCopies *node = &census->nodes[i];
+
+		distributed_fs__node_copies__init(node);
+		node->id = known.id;
+		node->name = (char *)member->node.name;
+		node->answers = known.answers;
+		node->working = known.is_working;
+		node->complete = known.is_complete;
+		node->bad = known.bad.count;
+		node->scrub = view->has_scrub ? &view->scrub : NULL;
+		node->store_scrub =
+			view->has_store_scrub ? &view->store_scrub : NULL;
+		census->node_list[i] = node;
+		report->current &=
+			!known.answers || view == &census->own ||
+			clock_raw_ns() - view->answered_raw_ns < NS_PER_SEC;
+	}
+}
+
+struct census *census_new(const struct census_deps *deps)
+{
+	struct census *census = calloc(1, sizeof(*census));
+
+	if (census != NULL)
+		census->deps = *deps;
+	return census;
+}
+
+void census_free(struct census *census)
+{
+	if (census == NULL)
+		return;
+	for (uint32_t i = 0; i < 2 * CONFIG_NODES_MAX; i++)
+		forget_answer(&census->views[i]);
+	forget_answer(&census->own);
+	free(census);
+}

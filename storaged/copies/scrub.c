@@ -1,0 +1,633 @@
+/* Takes chunks from the state in batches, and checks each batch on a worker.
+ *
+ * A hurried pass has two batches under way, so that one is read while the other
+ * is hashed. The cursor of the pass moves only past batches that have ended.
+ */
+#include "storaged/copies/scrub.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "common/os/log.h"
+#include "common/os/work.h"
+#include "common/units.h"
+#include "storaged/copies/pass_status.h"
+#include "storaged/copies/scrub_file.h"
+#include "storaged/core/machine.h"
+#include "storaged/core/query.h"
+#include "storaged/core/record/meta.h"
+#include "storaged/counters.h"
+#include "storaged/data/backfill.h"
+#include "storaged/log/read_barrier.h"
+#include "storaged/peer/members.h"
+#include "storaged/store/disk.h"
+#include "storaged/store/rawcopy.h"
+#include "storaged/store/state.h"
+
+#define DEPTH(name) DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_##name
+
+#define BATCHES		    2u
+#define BATCH_CHUNKS	    256u
+#define BATCH_BYTES	    (1 * MIB)
+#define HURRIED_BATCH_BYTES (8 * MIB)
+#define LEAST_COST_BYTES    4096u  /* of a small or evicted chunk */
+#define FRESH_MAX	    16384u /* later ones are left to the next pass */
+#define SAVE_CURSOR_NS	    (10 * NS_PER_SEC)
+#define LONG_PASS_NS	    (60 * NS_PER_SEC)
+
+struct item {
+	uint64_t chunk;
+	struct query_chunk record;
+	struct pack_place place;
+	enum rfs_err err;
+};
+
+struct batch {
+	struct work work; /* first: a work is its batch */
+	struct scrub *scrub;
+	bool is_under_way;
+	uint64_t pass_number; /* 0: its chunks are fresh ones */
+	struct item items[BATCH_CHUNKS];
+	uint32_t count;
+	uint64_t bytes;
+	struct rawcopy_reader reader;
+};
+
+struct saving {
+	struct work work; /* first: a work is its saving */
+	int dir_fd;
+	bool is_under_way;
+	bool has_failed;
+	uint8_t image[SCRUB_FILE_MAX_BYTES];
+	size_t bytes;
+	/* Of the last image. */
+	struct pass pass;
+	uint64_t ledger_changes;
+	int64_t raw_ns;
+};
+
+struct scrub {
+	struct scrub_deps deps;
+	struct ev_timer turn;
+	bool has_stopped;
+	bool is_caught_up;
+	uint64_t requests_seen; /* by the last tick */
+	bool serves_clients;
+
+	struct pass pass;
+	bool has_bounds;
+	uint64_t next; /* the first chunk that no batch has; UINT64_MAX: none */
+	uint64_t files_end, packs_end; /* later chunks came after it began */
+	uint64_t overflows_before;     /* of the ledger, when it began */
+	struct batch batches[BATCHES];
+
+	uint64_t fresh[FRESH_MAX];
+	uint32_t fresh_first, fresh_count;
+	uint32_t fresh_young; /* named since the last tick */
+
+	uint32_t barriers; /* of scrub_verify(), under way */
+	DistributedFs__VerifyDepth depth;
+	bool is_cut_off; /* the last barrier failed */
+
+	struct saving saving;
+};
+
+static void go_on(struct scrub *scrub);
+
+static struct pass_limits limits_of(const struct scrub *scrub)
+{
+	const struct config *config = scrub->deps.rt->config;
+
+	return (struct pass_limits){config->storage.scrub_interval_ns,
+				    config->storage.scrub_rate_bytes};
+}
+
+/* --- one batch --- */
+
+static enum rfs_err check_copy(struct rawcopy_reader *reader,
+			       const struct item *item)
+{
+	const struct query_chunk *record = &item->record;
+	uint8_t sha256[HASH_BYTES];
+	struct bytes image;
+	enum rfs_err err =
+		rawcopy_read(reader, item->chunk, &item->place, &image);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (!rawcopy_is_intact(item->chunk, record->bytes, record->sha256,
+			       image))
+		return RFS_ERR_CORRUPT;
+	hash_bytes(rawcopy_data(item->chunk, image).data, record->bytes,
+		   sha256);
+	return memcmp(sha256, record->sha256, HASH_BYTES) == 0
+		       ? RFS_ERR_OK
+		       : RFS_ERR_CORRUPT;
+}
+
+static void check_batch(struct work *work)
+{
+	struct batch *batch = (struct batch *)work;
+
+	batch->reader.pack = 0;
+	for (uint32_t i = 0; i < batch->count; i++)
+		batch->items[i].err =
+			check_copy(&batch->reader, &batch->items[i]);
+}
+
+/* The chunk may have been freed, moved or evicted while the worker ran. True:
+ * the copy is bad. */
+static bool note_finding(struct scrub *scrub, struct kv *kv,
+			 const struct item *item)
+{
+	const struct scrub_deps *deps = &scrub->deps;
+	const struct pack_place place = packs_locate(deps->packs, item->chunk);
+	struct query_chunk record;
+
+	if (query_chunk(kv, item->chunk, &record) != RFS_ERR_OK ||
+	    record.state != QUERY_CHUNK_USED ||
+	    place.pack != item->place.pack ||
+	    place.offset != item->place.offset)
+		return false;
+	/* A pack that was removed from outside is still in the index. */
+	if (item->err == RFS_ERR_NOENT && place.bytes == 0 &&
+	    !backfill_lacks(deps->backfill, kv, item->chunk))
+		return false;
+	if (item->err != RFS_ERR_NOMEM &&
+	    !ledger_has(deps->ledger, item->chunk)) {
+		log_warn("scrub: chunk %016" PRIx64 " is %s", item->chunk,
+			 item->err == RFS_ERR_NOENT ? "absent" : "damaged");
+		deps->counters->chunks_bad += item->err != RFS_ERR_NOENT;
+	}
+	ledger_note(deps->ledger, item->chunk);
+	return true;
+}
+
+/* Returns the number of bad copies. */
+static uint64_t note_findings(struct scrub *scrub, const struct batch *batch)
+{
+	uint64_t bad_count = 0;
+	struct kv kv;
+
+	if (state_begin_read(scrub->deps.state, &kv) != RFS_ERR_OK) {
+		scrub->deps.ledger->overflows++;
+		return 0;
+	}
+	for (uint32_t i = 0; i < batch->count; i++) {
+		const struct item *item = &batch->items[i];
+
+		if (item->err != RFS_ERR_OK &&
+		    (batch->pass_number != 0 || item->err == RFS_ERR_CORRUPT))
+			bad_count += note_finding(scrub, &kv, item);
+	}
+	state_end_read(scrub->deps.state, &kv);
+	if (bad_count > 0)
+		backfill_wake(scrub->deps.backfill);
+	return bad_count;
+}
+
+static uint64_t cost_bytes(const struct batch *batch)
+{
+	uint64_t bytes = 0;
+
+	for (uint32_t i = 0; i < batch->count; i++) {
+		const struct item *item = &batch->items[i];
+
+		bytes +=
+			MAX(item->err == RFS_ERR_NOENT ? 0 : item->record.bytes,
+			    LEAST_COST_BYTES);
+	}
+	return bytes;
+}
+
+static void on_checked(struct work *work)
+{
+	struct batch *batch = (struct batch *)work;
+	struct scrub *scrub = batch->scrub;
+	struct pass *pass = &scrub->pass;
+	const struct pass_limits limits = limits_of(scrub);
+	const uint64_t done_bytes = pass->done_bytes;
+
+	batch->is_under_way = false;
+	if (scrub->has_stopped)
+		return;
+	const uint64_t bad_count = note_findings(scrub, batch);
+
+	/* The pace follows what the disk did, the progress what was checked. */
+	pass_spend(pass, &limits, cost_bytes(batch), scrub->serves_clients,
+		   clock_wall_ns(), clock_raw_ns());
+	pass->done_bytes = done_bytes;
+	if (batch->pass_number == pass->number) {
+		pass->done_bytes += batch->bytes;
+		pass->bad_count += bad_count;
+	}
+	go_on(scrub);
+}
+
+/* False: the batch is full now. */
+static bool add_item(struct batch *batch, uint64_t chunk,
+		     const struct query_chunk *record)
+{
+	const struct scrub *scrub = batch->scrub;
+
+	batch->items[batch->count++] =
+		(struct item){.chunk = chunk,
+			      .record = *record,
+			      .place = packs_locate(scrub->deps.packs, chunk)};
+	batch->bytes += record->bytes;
+	return batch->count < BATCH_CHUNKS &&
+	       batch->bytes < (scrub->pass.state == PASS_HURRIED
+				       ? HURRIED_BATCH_BYTES
+				       : BATCH_BYTES);
+}
+
+/* --- which chunks come next --- */
+
+static void take_fresh(struct scrub *scrub, struct kv *kv, struct batch *batch)
+{
+	bool has_room = true;
+
+	while (has_room && scrub->fresh_count > scrub->fresh_young) {
+		const uint64_t chunk = scrub->fresh[scrub->fresh_first];
+		struct query_chunk record;
+
+		scrub->fresh_first = (scrub->fresh_first + 1) % FRESH_MAX;
+		scrub->fresh_count--;
+		if (query_chunk(kv, chunk, &record) == RFS_ERR_OK &&
+		    record.state == QUERY_CHUNK_USED)
+			has_room = add_item(batch, chunk, &record);
+	}
+}
+
+static bool take_chunk(void *ctx, uint64_t chunk,
+		       const struct query_chunk *record)
+{
+	struct batch *batch = ctx;
+	struct scrub *scrub = batch->scrub;
+	const bool is_packed = chunk & MACHINE_CHUNK_INLINE;
+
+	if (chunk >= (is_packed ? scrub->packs_end : scrub->files_end)) {
+		scrub->next = is_packed ? UINT64_MAX : MACHINE_CHUNK_INLINE;
+		return false;
+	}
+	if (add_item(batch, chunk, record))
+		return true;
+	scrub->next = chunk + 1;
+	return false;
+}
+
+/* A pass that also took what clients write meanwhile might never end. */
+static bool set_bounds(struct scrub *scrub, struct kv *kv)
+{
+	struct meta meta;
+
+	if (meta_load(kv, &meta) != RFS_ERR_OK)
+		return false;
+	scrub->next = scrub->pass.cursor;
+	scrub->files_end = meta.next_chunk;
+	scrub->packs_end = MACHINE_CHUNK_INLINE |
+			   (state_applied(scrub->deps.state) + 1) << 8;
+	scrub->pass.total_bytes = meta.chunk_bytes;
+	return scrub->has_bounds = true;
+}
+
+static void take_next(struct scrub *scrub, struct kv *kv, struct batch *batch)
+{
+	if (!scrub->has_bounds && !set_bounds(scrub, kv))
+		return;
+	batch->pass_number = scrub->pass.number;
+	while (batch->count == 0 && scrub->next != UINT64_MAX) {
+		const uint64_t from = scrub->next;
+
+		scrub->next = UINT64_MAX;
+		if (query_chunks(kv, from, take_chunk, batch) != RFS_ERR_OK) {
+			scrub->next = from;
+			batch->count = 0;
+			return;
+		}
+	}
+}
+
+/* False: there is nothing to read now. */
+static bool start_batch(struct scrub *scrub, struct batch *batch)
+{
+	const struct pass *pass = &scrub->pass;
+	/* Fresh chunks and a background pass take turns. */
+	const bool prefers_fresh =
+		pass->state == PASS_IDLE ||
+		(pass->state == PASS_BACKGROUND && batch->pass_number != 0);
+	struct kv kv;
+
+	if (state_begin_read(scrub->deps.state, &kv) != RFS_ERR_OK)
+		return false;
+	batch->count = 0;
+	batch->bytes = batch->pass_number = 0;
+	if (prefers_fresh)
+		take_fresh(scrub, &kv, batch);
+	if (batch->count == 0 && pass->state != PASS_IDLE)
+		take_next(scrub, &kv, batch);
+	state_end_read(scrub->deps.state, &kv);
+	if (batch->count == 0) {
+		rawcopy_reader_fini(&batch->reader);
+		return false;
+	}
+	batch->is_under_way = true;
+	batch->work = (struct work){.run = check_batch, .done = on_checked};
+	work_submit(scrub->deps.pool, &batch->work);
+	return true;
+}
+
+/* --- passes --- */
+
+static void on_pass_begun(struct scrub *scrub)
+{
+	scrub->has_bounds = false;
+	scrub->overflows_before = scrub->deps.ledger->overflows;
+}
+
+static void end_pass(struct scrub *scrub)
+{
+	struct ledger *ledger = scrub->deps.ledger;
+	struct pass *pass = &scrub->pass;
+
+	pass_end(pass, clock_wall_ns());
+	log_info("scrub: checked %" PRIu64 " bytes, found %" PRIu64
+		 " bad copies",
+		 pass->last_bytes, pass->last_bad_count);
+	ledger->overflows -= scrub->overflows_before;
+	ledger->changes += scrub->overflows_before > 0;
+	scrub->overflows_before = 0;
+	for (uint32_t i = 0; i < BATCHES; i++)
+		if (!scrub->batches[i].is_under_way)
+			rawcopy_reader_fini(&scrub->batches[i].reader);
+}
+
+static void move_cursor(struct scrub *scrub)
+{
+	struct pass *pass = &scrub->pass;
+
+	if (pass->state == PASS_IDLE || !scrub->has_bounds)
+		return;
+	pass->cursor = scrub->next;
+	for (uint32_t i = 0; i < BATCHES; i++) {
+		const struct batch *batch = &scrub->batches[i];
+
+		if (batch->is_under_way && batch->pass_number == pass->number)
+			pass->cursor = MIN(pass->cursor, batch->items[0].chunk);
+	}
+	if (pass->cursor == UINT64_MAX)
+		end_pass(scrub);
+}
+
+/* A pass that finds much waits for the repairs, so that the ledger has room. */
+static bool outruns_repairs(const struct scrub *scrub)
+{
+	return scrub->deps.ledger->untried_count >= LEDGER_MAX / 4;
+}
+
+static void go_on(struct scrub *scrub)
+{
+	const int64_t wait_ns = pass_wait_ns(&scrub->pass, clock_raw_ns());
+	const uint32_t count = scrub->pass.state == PASS_HURRIED ? BATCHES : 1;
+
+	if (scrub->has_stopped || !scrub->is_caught_up ||
+	    state_went_back(scrub->deps.state) || outruns_repairs(scrub))
+		return;
+	for (uint32_t i = 0; wait_ns == 0 && i < count; i++)
+		if (!scrub->batches[i].is_under_way &&
+		    !start_batch(scrub, &scrub->batches[i]))
+			break;
+	move_cursor(scrub);
+	ev_timer_stop(scrub->deps.rt->loop, &scrub->turn);
+	if (wait_ns > 0) {
+		ev_timer_set(&scrub->turn, (double)wait_ns / NS_PER_SEC + 1e-4,
+			     0.);
+		ev_timer_start(scrub->deps.rt->loop, &scrub->turn);
+	}
+}
+
+static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	go_on(timer->data);
+}
+
+/* --- the file --- */
+
+static void write_file(struct work *work)
+{
+	struct saving *saving = (struct saving *)work;
+
+	saving->has_failed =
+		disk_replace(saving->dir_fd, SCRUB_FILE_NAME, saving->image,
+			     saving->bytes) != RFS_ERR_OK;
+}
+
+static void on_written(struct work *work)
+{
+	((struct saving *)work)->is_under_way = false;
+}
+
+static bool is_worth_saving(const struct scrub *scrub)
+{
+	const struct saving *last = &scrub->saving;
+	const struct pass *pass = &scrub->pass;
+
+	if (last->has_failed || last->pass.cursor != pass->cursor)
+		if (clock_raw_ns() - last->raw_ns > SAVE_CURSOR_NS)
+			return true;
+	return last->ledger_changes != scrub->deps.ledger->changes ||
+	       last->pass.number != pass->number ||
+	       last->pass.state != pass->state;
+}
+
+static void save(struct scrub *scrub)
+{
+	struct saving *saving = &scrub->saving;
+
+	if (saving->is_under_way || saving->dir_fd < 0 ||
+	    !is_worth_saving(scrub))
+		return;
+	saving->bytes = scrub_file_encode(&scrub->pass, scrub->deps.ledger,
+					  saving->image);
+	saving->pass = scrub->pass;
+	saving->ledger_changes = scrub->deps.ledger->changes;
+	saving->raw_ns = clock_raw_ns();
+	saving->is_under_way = true;
+	saving->work = (struct work){.run = write_file, .done = on_written};
+	work_submit(scrub->deps.pool, &saving->work);
+}
+
+static void load(struct scrub *scrub)
+{
+	struct saving *saving = &scrub->saving;
+
+	saving->dir_fd = openat(chunks_dir_fd(scrub->deps.chunks), "..",
+				O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (saving->dir_fd < 0)
+		log_errno("scrub: open the data directory");
+	else if (disk_load(saving->dir_fd, SCRUB_FILE_NAME, saving->image,
+			   sizeof(saving->image),
+			   &saving->bytes) == RFS_ERR_OK &&
+		 !scrub_file_decode(saving->image, saving->bytes, &scrub->pass,
+				    scrub->deps.ledger))
+		log_warn("scrub: its file is damaged; a new pass begins");
+	saving->pass = scrub->pass;
+	saving->ledger_changes = scrub->deps.ledger->changes;
+}
+
+/* --- events --- */
+
+void scrub_tick(struct scrub *scrub)
+{
+	const struct counters *counters = scrub->deps.counters;
+	const struct ledger *ledger = scrub->deps.ledger;
+	const struct pass_limits limits = limits_of(scrub);
+	const uint64_t requests = counters->reads_by_lease +
+				  counters->reads_by_raftd +
+				  state_applied(scrub->deps.state);
+
+	scrub->serves_clients = requests != scrub->requests_seen;
+	scrub->requests_seen = requests;
+	scrub->fresh_young = 0;
+	/* Only a pass finds the chunks that the ledger had no room for. */
+	if (ledger->overflows > 0 && ledger_count(ledger) == 0 &&
+	    scrub->pass.state == PASS_IDLE) {
+		pass_begin_again(&scrub->pass, clock_wall_ns());
+		on_pass_begun(scrub);
+	}
+	if (pass_tick(&scrub->pass, &limits, clock_wall_ns()))
+		on_pass_begun(scrub);
+	go_on(scrub);
+	save(scrub);
+}
+
+void scrub_caught_up(struct scrub *scrub)
+{
+	scrub->is_caught_up = true;
+	go_on(scrub);
+}
+
+void scrub_restart(struct scrub *scrub)
+{
+	scrub->is_caught_up = false;
+	if (limits_of(scrub).interval_ns == 0 && scrub->pass.state == PASS_IDLE)
+		return;
+	pass_begin_again(&scrub->pass, clock_wall_ns());
+	on_pass_begun(scrub);
+}
+
+void scrub_named(struct scrub *scrub, uint64_t chunk)
+{
+	const struct members *members = scrub->deps.members;
+
+	if (scrub->fresh_count == FRESH_MAX || members->count == 0 ||
+	    limits_of(scrub).interval_ns == 0 ||
+	    members->list[chunk % members->count].node.id !=
+		    runtime_self(scrub->deps.rt))
+		return;
+	scrub->fresh[(scrub->fresh_first + scrub->fresh_count++) % FRESH_MAX] =
+		chunk;
+	scrub->fresh_young++;
+}
+
+/* The first chunks of a new pass would be as old at its end. */
+static bool has_recent_pass(const struct pass *pass)
+{
+	return pass->has_ended && pass->last_was_hurried &&
+	       pass->last_took_ns > LONG_PASS_NS &&
+	       pass_age_ns(pass, clock_wall_ns()) < pass->last_took_ns;
+}
+
+static void on_barrier(void *ctx, enum rfs_err err)
+{
+	struct scrub *scrub = ctx;
+	const DistributedFs__VerifyDepth depth = scrub->depth;
+
+	if (--scrub->barriers == 0)
+		scrub->depth = DEPTH(NOTHING);
+	scrub->is_cut_off = err != RFS_ERR_OK;
+	if (scrub->is_cut_off || scrub->has_stopped)
+		return;
+	backfill_settle(scrub->deps.backfill);
+	if (depth == DEPTH(LEDGER) ||
+	    (depth == DEPTH(RECENT) && has_recent_pass(&scrub->pass)))
+		return;
+	if (pass_hurry(&scrub->pass, clock_wall_ns()))
+		on_pass_begun(scrub);
+	go_on(scrub);
+}
+
+void scrub_verify(struct scrub *scrub, DistributedFs__VerifyDepth depth)
+{
+	if (depth == DEPTH(NOTHING) || scrub->has_stopped)
+		return;
+	scrub->depth = MAX(scrub->depth, depth);
+	scrub->barriers++;
+	read_barrier_pass(scrub->deps.read_barrier, NULL, 0, on_barrier, scrub);
+}
+
+bool scrub_is_working(const struct scrub *scrub)
+{
+	return scrub->barriers > 0 ||
+	       (!scrub->is_cut_off &&
+		(!scrub->is_caught_up || scrub->pass.state == PASS_HURRIED ||
+		 backfill_is_working(scrub->deps.backfill)));
+}
+
+bool scrub_is_complete(const struct scrub *scrub)
+{
+	return scrub->is_caught_up && !scrub->is_cut_off &&
+	       scrub->deps.ledger->overflows == 0 &&
+	       state_unkept_count(scrub->deps.state) == 0 &&
+	       backfill_is_whole(scrub->deps.backfill);
+}
+
+void scrub_status(const struct scrub *scrub, DistributedFs__ScrubPass *status)
+{
+	const struct pass_limits limits = limits_of(scrub);
+
+	pass_status(&scrub->pass, &limits, status);
+}
+
+struct scrub *scrub_new(const struct scrub_deps *deps)
+{
+	struct scrub *scrub = calloc(1, sizeof(*scrub));
+
+	if (scrub == NULL)
+		return NULL;
+	scrub->deps = *deps;
+	for (uint32_t i = 0; i < BATCHES; i++) {
+		scrub->batches[i].scrub = scrub;
+		scrub->batches[i].reader.chunks = deps->chunks;
+		scrub->batches[i].reader.packs = deps->packs;
+	}
+	ev_init(&scrub->turn, on_turn);
+	scrub->turn.data = scrub;
+	load(scrub);
+	return scrub;
+}
+
+void scrub_stop(struct scrub *scrub)
+{
+	if (scrub == NULL)
+		return;
+	scrub->has_stopped = true;
+	ev_timer_stop(scrub->deps.rt->loop, &scrub->turn);
+}
+
+void scrub_free(struct scrub *scrub)
+{
+	if (scrub == NULL)
+		return;
+	for (uint32_t i = 0; i < BATCHES; i++)
+		rawcopy_reader_fini(&scrub->batches[i].reader);
+	if (scrub->saving.dir_fd >= 0)
+		close(scrub->saving.dir_fd);
+	free(scrub);
+}

@@ -1,0 +1,32 @@
+/* Puts a chunk together from copies of which none is whole (SAFETY.md E2).
+ *
+ * Each block is taken from a copy in which it has the right checksum. Without
+ * checksums the versions of a block are tried in turn, the most frequent one
+ * first. Only the hash of the whole chunk decides. Pure.
+ */
+#ifndef RAFTFS_STORAGED_CORE_COPIES_ASSEMBLE_H
+#define RAFTFS_STORAGED_CORE_COPIES_ASSEMBLE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/bytes.h"
+
+#define ASSEMBLE_COPIES_MAX 16u
+#define ASSEMBLE_TRIES_MAX  128u
+
+struct assemble {
+	uint64_t chunk;
+	uint32_t bytes;
+	const uint32_t *block_sums; /* common/blocksum.h; NULL: not known */
+	struct bytes copies[ASSEMBLE_COPIES_MAX]; /* any of them may be short */
+	uint32_t copy_count;
+	bool (*has_right_hash)(void *ctx, const uint8_t *data, uint32_t bytes);
+	void *ctx;
+};
+
+/* Fills data, which has room for the chunk. False: no combination that was
+ * tried has the right hash, or there is no memory. */
+bool assemble_chunk(const struct assemble *job, uint8_t *data);
+
+#endif

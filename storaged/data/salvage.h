@@ -1,0 +1,46 @@
+/* The last resort for a chunk of which no copy has the right hash.
+ *
+ *	gather all copies --> assemble.h --right hash--> done
+ *	                          '--> intact copies agree --> REHASH --> done
+ *
+ * Copies that are intact by their checksums and equal on a majority of the
+ * voters show that the writing node computed a wrong hash. The log then
+ *corrects the hash (SAFETY.md E5).
+ */
+#ifndef RAFTFS_STORAGED_DATA_SALVAGE_H
+#define RAFTFS_STORAGED_DATA_SALVAGE_H
+
+#include "common/bytes.h"
+#include "storaged/runtime.h"
+#include "storaged/store/hash.h"
+
+struct salvage_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	struct packs *packs;
+	struct chunks *chunks;
+	const struct members *members;
+	struct cluster *cluster;
+	struct submit *submit;
+	struct counters *counters;
+	bool has_stopped; /* set before submit_stop() */
+};
+
+/* OK: data is the chunk and sha256 its hash, both borrowed for the call. NOENT:
+ * all members answered, and the chunk is lost. CLOSED: it may not be. */
+typedef void salvage_done(void *ctx, enum rfs_err err, const uint8_t *data,
+			  const uint8_t *sha256);
+
+/* deps is borrowed. done is called once, perhaps from inside. */
+void salvage_start(const struct salvage_deps *deps, uint64_t chunk,
+		   const uint8_t sha256[HASH_BYTES], uint32_t bytes,
+		   salvage_done *done, void *ctx);
+
+/* Read this node's image of a chunk (rawcopy.h), whatever is left of it. The
+ * image is borrowed for the call. NOENT, NOMEM. done is as above. */
+typedef void salvage_image_done(void *ctx, enum rfs_err err, const void *image,
+				size_t bytes);
+void salvage_read_image(const struct salvage_deps *deps, uint64_t chunk,
+			salvage_image_done *done, void *ctx);
+
+#endif

@@ -1,0 +1,192 @@
+/* Passes requests to the scrub and the census, and their results to the walks
+ * that find paths. */
+#include "storaged/status/copies_control.h"
+
+#include <stdlib.h>
+
+#include "storaged/copies/census.h"
+#include "storaged/copies/damaged.h"
+#include "storaged/copies/removal.h"
+#include "storaged/copies/scrub.h"
+#include "storaged/counters.h"
+#include "storaged/objects/object_scrub.h"
+#include "storaged/store/state.h"
+
+#define DEPTH(name) DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_##name
+
+/* A search for the files with the last copy on a node, or with few copies. */
+struct search {
+	struct census *census;
+	uint32_t leaving; /* 0: copies_max decides */
+	uint32_t copies_max;
+	const struct tally *tally; /* during a slice of the walk */
+	struct damaged *walk;
+};
+
+struct copies_control {
+	struct copies_control_deps deps;
+	struct search lost;  /* for the status */
+	struct search asked; /* for a command */
+	DistributedFs__CopiesReport report;
+};
+
+static bool search_has_any(void *ctx, struct kv *kv)
+{
+	struct search *search = ctx;
+	bool has_any = search->leaving != 0;
+
+	search->tally = census_tally(search->census, kv);
+	for (uint32_t i = 0; i < search->tally->count; i++)
+		has_any |= search->tally->nodes[i].bad.count > 0;
+	return has_any;
+}
+
+static bool search_counts(void *ctx, struct kv *kv, uint64_t chunk,
+			  bool in_snapshot)
+{
+	const struct search *search = ctx;
+	const struct tally *tally = search->tally;
+
+	(void)in_snapshot;
+	if (search->leaving != 0)
+		return tally_is_last_copy(tally, search->leaving, chunk);
+	const uint32_t copies = tally_copies(tally, chunk);
+
+	return copies <= search->copies_max && copies < tally->count &&
+	       tally->needs_nodes(kv, chunk);
+}
+
+static bool search_init(struct search *search,
+			const struct copies_control_deps *deps)
+{
+	const struct damaged_rule rule = {search_has_any, search_counts,
+					  search};
+
+	search->census = deps->census;
+	search->walk = damaged_new(deps->rt, deps->state, &rule);
+	return search->walk != NULL;
+}
+
+static enum rfs_err list_files(struct search *search,
+			       const DistributedFs__ControlRequest *request,
+			       DistributedFs__ControlReply *reply)
+{
+	const DistributedFs__CopiesRequest *wanted = request->copies;
+
+	if (request->damaged_walk == 0 &&
+	    (wanted->leaving != search->leaving ||
+	     wanted->copies_max != search->copies_max)) {
+		damaged_forget(search->walk);
+		search->leaving = wanted->leaving;
+		search->copies_max = wanted->copies_max;
+	}
+	return damaged_answer(search->walk, request, reply);
+}
+
+static enum rfs_err judge_removal(struct copies_control *control,
+				  const DistributedFs__CopiesRequest *request)
+{
+	const struct copies_control_deps *deps = &control->deps;
+	DistributedFs__CopiesReport *report = &control->report;
+	struct kv kv;
+
+	if (request->verify != DEPTH(NOTHING))
+		removal_begin(deps->census, request->leaving,
+			      request->replaced);
+	enum rfs_err err = state_begin_read(deps->state, &kv);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	const struct tally_removal removal = removal_judge(
+		deps->census, &kv, request->leaving, request->replaced);
+
+	err = kv.failed ? RFS_ERR_IO : RFS_ERR_OK;
+	state_end_read(deps->state, &kv);
+	report->verdict = removal.verdict;
+	report->needed_copies = removal.needed_copies;
+	report->complete_nodes = removal.complete_count;
+	report->short_chunks = removal.short_count;
+	report->last_chunks = removal.last_count;
+	return err;
+}
+
+enum rfs_err copies_control_answer(struct copies_control *control,
+				   const DistributedFs__ControlRequest *request,
+				   DistributedFs__ControlReply *reply)
+{
+	const struct copies_control_deps *deps = &control->deps;
+	const DistributedFs__CopiesRequest *copies = request->copies;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DAMAGED)
+		return list_files(&control->asked, request, reply);
+	distributed_fs__copies_report__init(&control->report);
+	if (copies->leaving != 0)
+		err = judge_removal(control, copies);
+	else if (copies->verify != DEPTH(NOTHING))
+		census_verify(deps->census, copies->verify, 0);
+	if (copies->leaving == 0 && copies->verify == DEPTH(ALL))
+		object_scrub_hurry(deps->object_scrub);
+	census_refresh(deps->census);
+	census_report(deps->census, &control->report);
+	reply->copies = &control->report;
+	return err;
+}
+
+void copies_control_refresh(struct copies_control *control)
+{
+	census_refresh(control->deps.census);
+}
+
+DistributedFs__CopiesStatus *
+copies_control_status(struct copies_control *control,
+		      const DistributedFs__CopiesRequest *of_peer)
+{
+	const struct copies_control_deps *deps = &control->deps;
+	struct kv kv;
+
+	if (of_peer != NULL)
+		scrub_verify(deps->scrub, of_peer->verify);
+	if (of_peer != NULL && of_peer->verify == DEPTH(ALL))
+		object_scrub_hurry(deps->object_scrub);
+	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
+		return NULL;
+	DistributedFs__CopiesStatus *status =
+		census_status(deps->census, &kv, of_peer != NULL);
+
+	state_end_read(deps->state, &kv);
+	status->hashes_corrected = deps->counters->hashes_corrected;
+	if (of_peer != NULL)
+		return status;
+	const struct damaged_summary lost =
+		damaged_report(control->lost.walk, status->chunks_lost);
+
+	status->lost_files = lost.file_count;
+	status->lost_paths = lost.paths;
+	status->n_lost_paths = lost.path_count;
+	return status;
+}
+
+struct copies_control *
+copies_control_new(const struct copies_control_deps *deps)
+{
+	struct copies_control *control = calloc(1, sizeof(*control));
+
+	if (control == NULL)
+		return NULL;
+	control->deps = *deps;
+	if (search_init(&control->lost, deps) &&
+	    search_init(&control->asked, deps))
+		return control;
+	copies_control_free(control);
+	return NULL;
+}
+
+void copies_control_free(struct copies_control *control)
+{
+	if (control == NULL)
+		return;
+	damaged_free(control->lost.walk);
+	damaged_free(control->asked.walk);
+	free(control);
+}
