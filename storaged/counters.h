@@ -16,6 +16,7 @@ struct counters {
 	/* The object store. */
 	uint64_t uploaded_bytes;
 	uint64_t downloaded_bytes;
+	uint64_t verified_bytes;
 	uint64_t evicted_bytes;
 	uint64_t deleted_objects;
 };

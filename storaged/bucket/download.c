@@ -25,6 +25,7 @@ struct downloads {
 
 struct range {
 	struct counters *counters;
+	bool is_needed; /* by a part that is no check */
 	struct download *parts;
 	uint64_t start;
 	uint64_t end;
@@ -57,7 +58,10 @@ static void on_range(void *ctx, enum rfs_err err, struct loan got)
 	struct range *range = ctx;
 	struct download *part;
 
-	range->counters->downloaded_bytes += got.data.bytes;
+	if (range->is_needed)
+		range->counters->downloaded_bytes += got.data.bytes;
+	else
+		range->counters->verified_bytes += got.data.bytes;
 	while ((part = DL_SHIFT(range->parts))) {
 		struct loan own = {.block = got.block};
 
@@ -107,6 +111,7 @@ static void send_range(struct downloads *downloads)
 		struct download *part = DL_SHIFT(downloads->queue);
 
 		DL_APPEND(range->parts, part);
+		range->is_needed |= !part->is_check;
 		range->end = (uint64_t)part->place.offset + part->bytes;
 	} while (downloads->queue != NULL && fits(range, downloads->queue));
 	object_name_of(name, object->generation, false, object->id,

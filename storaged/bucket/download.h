@@ -13,6 +13,7 @@ struct download {
 	uint32_t bytes;
 	const uint8_t *sha256;
 	bool has_reader;	    /* a program waits for it */
+	bool is_check;		    /* the bytes are only compared */
 	struct catalog_place place; /* object 0: it has none */
 	struct catalog_object object;
 	/* As bucket_done. The data is not verified. */

@@ -96,7 +96,8 @@ bool verify_is_busy(const struct verifier *verifier)
 
 uint32_t verify_start(struct verifier *verifier, struct kv *kv, uint64_t chunk)
 {
-	struct download download = {.chunk = chunk, .done = on_downloaded};
+	struct download download = {
+		.chunk = chunk, .is_check = true, .done = on_downloaded};
 	struct query_chunk record;
 
 	if (catalog_find(kv, chunk, &download.place, &download.object) ||

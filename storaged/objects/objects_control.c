@@ -203,6 +203,7 @@ objects_control_status(const struct objects_control *control,
 	status.on_for_ns = seen_on_ns(&catalog);
 	status.uploaded_bytes = deps->counters->uploaded_bytes;
 	status.downloaded_bytes = deps->counters->downloaded_bytes;
+	status.verified_bytes = deps->counters->verified_bytes;
 	status.evicted_bytes = deps->counters->evicted_bytes;
 	status.deleted_objects = deps->counters->deleted_objects;
 	if (catalog.mode == CATALOG_OFF)

@@ -51,7 +51,7 @@ static void on_read_back(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct upload_job *job = ctx;
 
-	job->deps->counters->downloaded_bytes += got.data.bytes;
+	job->deps->counters->verified_bytes += got.data.bytes;
 	if (err != RFS_ERR_OK || *job->has_stopped ||
 	    memcmp(got.data.data, job->body.data + job->compared_bytes,
 		   got.data.bytes) != 0) {

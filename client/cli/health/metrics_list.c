@@ -276,6 +276,8 @@ const struct metrics_row metrics_rows[] = {
 		"Data that this node uploaded as the leader."),
 	OBJECTS("downloaded_bytes", "objects_downloaded_bytes_total",
 		"Data that this node read from the store."),
+	OBJECTS("verified_bytes", "objects_verified_bytes_total",
+		"Data that this node read back only to check the store."),
 	OBJECTS("evicted_bytes", "objects_evicted_bytes_total",
 		"Cached data that this node removed from its disk."),
 	OBJECTS("deleted_objects", "objects_deleted_total",
