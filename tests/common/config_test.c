@@ -946,7 +946,7 @@ static void the_sample_shows_the_defaults(void **state)
 	}
 	assert_int_equal(load(text, &shown), RFS_ERR_OK);
 	assert_memory_equal(&plain, &shown, sizeof(plain));
-	assert_int_equal(count, 85);
+	assert_int_equal(count, 87);
 }
 
 static void a_missing_file_is_an_io_error(void **state)
