@@ -201,8 +201,8 @@ static bool is_due_of_objects(const struct batch *batch, uint32_t row)
 /* Nor is `copies`. */
 static bool is_due_of_copies(const struct batch *batch, uint32_t row)
 {
-	return batch->scenario == SCENARIO_COPIES &&
-	       row == COVER_COPIES_DECAYED;
+	return batch->scenario == SCENARIO_COPIES && batch->started >= 8 &&
+	       row >= COVER_COPIES_DECAYED && row <= COVER_LEFT_DEAD;
 }
 
 /* Essential rows must have happened at least once in a set of mixed seeds

@@ -72,9 +72,8 @@ struct raft_membership changes_held(const struct world *world,
 
 struct raft_membership changes_committed(const struct world *world)
 {
-	return changes_by(
-		world, NULL,
-		facts_committed(world, world->facts->committed_last));
+	return changes_by(world, NULL,
+			  facts_committed(world, world->facts->committed_last));
 }
 
 bool changes_is_member(const struct world *world, const struct node *node)
@@ -196,8 +195,8 @@ static struct node *leader_node(struct world *world)
 	return leader;
 }
 
-static void ask(struct world *world, enum raft_change change, uint32_t id,
-		uint32_t replaces)
+void changes_ask(struct world *world, enum raft_change change, uint32_t id,
+		 uint32_t replaces)
 {
 	struct changes *changes = world->changes;
 	struct node *node = leader_node(world);
@@ -249,7 +248,7 @@ bool changes_answered(struct world *world, struct node *node,
 }
 
 /* Its raftd died with it, or it was asked of one that is gone. */
-static bool still_outstanding(struct world *world)
+bool changes_is_asking(struct world *world)
 {
 	struct changes *changes = world->changes;
 	const struct process *raftd =
@@ -261,7 +260,7 @@ static bool still_outstanding(struct world *world)
 }
 
 /* A machine for a new node: one that waits already, or another. 0: no room. */
-static uint32_t machine(struct world *world)
+uint32_t changes_machine(struct world *world)
 {
 	struct raft_membership now = changes_committed(world);
 	struct node *node;
@@ -312,14 +311,14 @@ static void get_over(struct world *world, const struct node *lost)
 		if (now.members[i].replaces == lost->id)
 			return; /* on its way */
 	if (!member->voter || world_chance(world, 0.2)) {
-		ask(world, RAFT_CHANGE_REMOVE, lost->id, 0);
+		changes_ask(world, RAFT_CHANGE_REMOVE, lost->id, 0);
 		return;
 	}
-	id = machine(world);
+	id = changes_machine(world);
 	if (id)
-		ask(world, RAFT_CHANGE_REPLACE, id, lost->id);
+		changes_ask(world, RAFT_CHANGE_REPLACE, id, lost->id);
 	else
-		ask(world, RAFT_CHANGE_REMOVE, lost->id, 0);
+		changes_ask(world, RAFT_CHANGE_REMOVE, lost->id, 0);
 }
 
 static uint32_t count_voters(const struct raft_membership *membership)
@@ -334,14 +333,14 @@ static uint32_t count_voters(const struct raft_membership *membership)
 static void replace(struct world *world, const struct raft_member *member)
 {
 	struct node *node = &world->nodes[member->id - 1];
-	uint32_t id = machine(world);
+	uint32_t id = changes_machine(world);
 
 	if (!id)
 		return;
 	if (world_chance(world, 0.5) &&
 	    changes_can_spare(world, changes_ailing(world) | 1u << node->index))
 		lose(world, node);
-	ask(world, RAFT_CHANGE_REPLACE, id, member->id);
+	changes_ask(world, RAFT_CHANGE_REPLACE, id, member->id);
 }
 
 static void have_an_idea(struct world *world)
@@ -354,20 +353,20 @@ static void have_an_idea(struct world *world)
 	uint32_t voters = count_voters(&now), id;
 
 	if (what < 35) {
-		id = voters < VOTERS_MAX ? machine(world) : 0;
+		id = voters < VOTERS_MAX ? changes_machine(world) : 0;
 		if (id)
-			ask(world,
-			    what < 25 ? RAFT_CHANGE_ADD
-				      : RAFT_CHANGE_ADD_LEARNER,
-			    id, 0);
+			changes_ask(world,
+				    what < 25 ? RAFT_CHANGE_ADD
+					      : RAFT_CHANGE_ADD_LEARNER,
+				    id, 0);
 	} else if (what < 45) {
-		ask(world, RAFT_CHANGE_PROMOTE, member->id, 0);
+		changes_ask(world, RAFT_CHANGE_PROMOTE, member->id, 0);
 	} else if (what < 75) {
 		if (leader && world_chance(world, 0.3) &&
 		    raft_membership_find(&now, leader->id))
 			member = raft_membership_find(&now, leader->id);
 		if (!member->voter || voters > 3 || world_chance(world, 0.3))
-			ask(world, RAFT_CHANGE_REMOVE, member->id, 0);
+			changes_ask(world, RAFT_CHANGE_REMOVE, member->id, 0);
 	} else if (member->voter) {
 		replace(world, member);
 	}
@@ -388,7 +387,7 @@ static void clean_up(struct world *world)
 	world_trace(world, id, "switched off");
 }
 
-static bool is_healthy(const struct world *world)
+bool changes_is_healthy(const struct world *world)
 {
 	uint32_t ailing = changes_ailing(world);
 
@@ -408,13 +407,13 @@ void changes_next(struct world *world, struct event *event)
 		return;
 	later(world);
 	/* A cluster begins with all its founders: none is taken away before. */
-	if (still_outstanding(world) || world->facts->committed_last == 0)
+	if (changes_is_asking(world) || world->facts->committed_last == 0)
 		return;
 	clean_up(world);
 	lost = find_lost(world);
 	if (lost)
 		get_over(world, lost);
-	else if (is_healthy(world))
+	else if (changes_is_healthy(world))
 		have_an_idea(world);
 }
 
@@ -434,7 +433,8 @@ static bool same_voters(const struct raft_membership *a,
 	return true;
 }
 
-/* S -> S with other learners; S -> joint of S and anything; joint -> its voters. */
+/* S -> S with other learners; S -> joint of S and anything; joint -> its
+ * voters. */
 static bool may_follow(const struct raft_membership *next,
 		       const struct raft_membership *now)
 {
@@ -498,8 +498,7 @@ static void check_newest(struct world *world, struct node *node)
 
 	if (core->count == 0 && held.count == 0)
 		return;
-	if (core->count == 0 || held.count == 0 ||
-	    core->index != held.index ||
+	if (core->count == 0 || held.count == 0 || core->index != held.index ||
 	    raft_membership_encode(core, a) !=
 		    raft_membership_encode(&held, b) ||
 	    memcmp(a, b, raft_membership_encode(core, a)) != 0)

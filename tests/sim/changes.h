@@ -1,10 +1,10 @@
 /* Machines that come and go, while everything else goes wrong.
  *
- * An operator adds, removes, replaces and promotes nodes, now and then on a node
- * that does not lead. A machine may be lost for good first; then the operator
- * insists until another one has its place. Removed machines stay up and must
- * disturb nobody. As operators should, this one takes no healthy machine away
- * while another is lost or damaged.
+ * An operator adds, removes, replaces and promotes nodes, now and then on a
+ * node that does not lead. A machine may be lost for good first; then the
+ * operator insists until another one has its place. Removed machines stay up
+ * and must disturb nobody. As operators should, this one takes no healthy
+ * machine away while another is lost or damaged.
  *
  * What the membership is, and what a quorum of it, is worked out here from the
  * facts alone, not by the core's arithmetic.
@@ -23,6 +23,18 @@ void changes_request(struct world *world, struct event *event);
 /* Was this answer to one of its requests? */
 bool changes_answered(struct world *world, struct node *node,
 		      const struct raft_proposal_done *done);
+
+/* For the operator of the real storaged (files/fsmembers.h). */
+
+/* Send a request, mostly to the leader. It may be refused or lost. */
+void changes_ask(struct world *world, enum raft_change change, uint32_t id,
+		 uint32_t replaces);
+/* Whether the last request may still be answered. */
+bool changes_is_asking(struct world *world);
+/* The id of a running machine for a new node. 0: there is no room. */
+uint32_t changes_machine(struct world *world);
+/* No member is lost or has a damaged log. */
+bool changes_is_healthy(const struct world *world);
 
 /* The membership that a log ending in `last` (NULL: empty) goes by; count 0:
  * none, as a machine that was added later began with. */

@@ -22,7 +22,7 @@
 static void describe_nodes(const struct world *world, struct config *config)
 {
 	config->node_count = world->node_count;
-	for (uint32_t i = 0; i < world->node_count; i++) {
+	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++) {
 		struct config_node *node = &config->nodes[i];
 
 		node->id = i + 1;
@@ -63,6 +63,10 @@ static void draw_config(struct world *world, struct config *config)
 		world_between(world, 5, 20) * NS_PER_SEC;
 	config->storage.clients = config->storage.flight = ample;
 	config->storage.sessions = config->storage.open_files = ample;
+	config->storage.scrub_rate_bytes = MIB;
+	if (world->options.scenario == SCENARIO_COPIES)
+		config->storage.scrub_interval_ns =
+			world_between(world, 4, 12) * NS_PER_SEC;
 	if (world->options.scenario == SCENARIO_OBJECTS)
 		config->objects = (struct config_objects){
 			.endpoint = "simulated",
@@ -83,7 +87,8 @@ void daemons_init(struct world *world)
 	draw_config(world, &daemons->config);
 	if (world->options.scenario == SCENARIO_IMAGES ||
 	    world->options.scenario == SCENARIO_DIVERGE ||
-	    (world->node_count >= 3 && world_chance(world, 0.7)))
+	    (world->options.scenario != SCENARIO_COPIES &&
+	     world->node_count >= 3 && world_chance(world, 0.7)))
 		daemons->unlucky = &world->nodes[world_between(
 			world, 0, world->node_count - 1)];
 	for (uint32_t i = 0; i < world->node_count; i++)
@@ -136,6 +141,20 @@ static void on_exit_of(struct task *task)
 	node_crash(node->world, node, STORAGED, RESTART_NS);
 }
 
+/* The file of a node that joins names the members and the node itself. */
+static void describe_joiner(const struct node *node, struct config *config)
+{
+	const struct world *world = node->world;
+
+	config->node_count = 0;
+	for (uint32_t i = 0; i < world->node_count; i++) {
+		if (i == node->index)
+			config->self_index = config->node_count;
+		if (i == node->index || port_members(world) >> i & 1)
+			config->nodes[config->node_count++] = config->nodes[i];
+	}
+}
+
 static struct storaged *new_storaged(struct node *node, struct task *task)
 {
 	struct storaged *s = calloc(1, sizeof(*s));
@@ -143,6 +162,8 @@ static struct storaged *new_storaged(struct node *node, struct task *task)
 	CHECK(s);
 	s->config = node->world->daemons->config;
 	s->config.self_index = node->index;
+	if (node->index >= s->config.node_count)
+		describe_joiner(node, &s->config);
 	snprintf(s->config.self, sizeof(s->config.self), "n%u", node->id);
 	snprintf(s->config.data_dir, sizeof(s->config.data_dir), "%s",
 		 daemon_of(node)->volume.path);
@@ -196,8 +217,11 @@ static void stop_storaged(struct node *node)
 
 void daemons_start(struct node *node, enum proc proc)
 {
+	CHECK(node->index < CONFIG_NODES_MAX);
 	if (proc == PROC_TIMESYNCD)
 		return;
+	if (daemon_of(node)->volume.path[0] == '\0')
+		volume_init(&daemon_of(node)->volume, node);
 	if (proc == PROC_RAFTD)
 		daemon_of(node)->raftd = raftd_side_new(node);
 	else

@@ -34,7 +34,9 @@ struct daemon {
 };
 
 struct daemons {
-	struct config config; /* without `self` and the directories */
+	/* Without `self` and the directories. The nodes that may join stand
+	 * behind node_count. */
+	struct config config;
 	struct daemon nodes[SIM_NODES_MAX];
 	struct mishaps *mishaps;
 	struct phases *phases;

@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "storaged/storaged.h"
+#include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/port.h"
 #include "tests/sim/daemon/replace.h"
@@ -16,6 +17,16 @@ struct ids {
 static struct storaged *storaged_at(const struct world *world, uint32_t node)
 {
 	return world->daemons->nodes[node].storaged;
+}
+
+uint32_t port_members(const struct world *world)
+{
+	const struct raft_membership now = changes_committed(world);
+	uint32_t nodes = 0;
+
+	for (uint32_t i = 0; i < now.count; i++)
+		nodes |= 1u << (now.members[i].id - 1);
+	return nodes;
 }
 
 bool port_node_is_up(const struct world *world, uint32_t node)
@@ -172,18 +183,34 @@ static enum rfs_err read_file(const struct world *world, uint32_t node,
 	return err;
 }
 
+bool port_node_find_record(struct world *world, uint32_t node, uint64_t id,
+			   struct packs_record *record)
+{
+	const struct storaged *s = storaged_at(world, node);
+	struct task *before = task_enter(NULL);
+	const bool is_found =
+		s && packs_find(s->packs, id, record) == RFS_ERR_OK;
+
+	task_enter(before);
+	return is_found;
+}
+
+/* packs_get() would use the cache of the packs, and fill it. */
 enum rfs_err port_node_read_chunk(struct world *world, uint32_t node,
 				  uint64_t id, void *data, uint32_t size,
 				  uint32_t *bytes)
 {
-	const struct storaged *s = storaged_at(world, node);
 	struct task *before = task_enter(NULL);
 	enum rfs_err err = RFS_ERR_NOENT;
+	struct packs_record record;
 
-	if (!(id & MACHINE_CHUNK_INLINE))
+	if (!(id & MACHINE_CHUNK_INLINE)) {
 		err = read_file(world, node, id, data, size, bytes);
-	else if (s)
-		err = packs_get(s->packs, id, data, size, bytes);
+	} else if (port_node_find_record(world, node, id, &record)) {
+		CHECK(record.bytes <= size);
+		*bytes = record.bytes;
+		err = packs_read(&record, data);
+	}
 	task_enter(before);
 	return err;
 }

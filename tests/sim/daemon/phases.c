@@ -80,7 +80,8 @@ static bool all_caught_up(struct world *world, void *ctx)
 {
 	(void)ctx;
 	for (uint32_t i = 0; i < world->node_count; i++)
-		if (!port_node_is_caught_up(world, i))
+		if (port_members(world) >> i & 1 &&
+		    !port_node_is_caught_up(world, i))
 			return false;
 	return true;
 }

@@ -142,6 +142,10 @@ void port_close(struct port_conn *conn);
 
 /* --- nodes, for invariants --- */
 
+/* A bit for each node of the committed membership. Only the scenario `copies`
+ * changes it. The phases after the faults concern these nodes alone. */
+uint32_t port_members(const struct world *world);
+
 /* Its storaged runs; it may be paused. */
 bool port_node_is_up(const struct world *world, uint32_t node);
 
@@ -177,6 +181,12 @@ RFS_MUST_USE enum rfs_err port_node_read_chunk(struct world *world,
 					       uint32_t node, uint64_t id,
 					       void *data, uint32_t size,
 					       uint32_t *bytes);
+
+/* Where a node that is up has the record of a packed chunk. The caller closes
+ * record->fd. False: it has none. */
+struct packs_record;
+bool port_node_find_record(struct world *world, uint32_t node, uint64_t id,
+			   struct packs_record *record);
 
 /* The true time at which the node last lost its disk or had a chunk damaged on
  * it; 0: never. The scenario does that to one node of a seed, at any time. Any

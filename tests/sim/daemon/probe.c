@@ -47,6 +47,9 @@ static void ask(void *ctx)
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 	struct probe *probe = ctx;
 
+	while (!probe_is_done(probe->world, probe) &&
+	       !(port_members(probe->world) >> probe->node & 1))
+		probe->node++;
 	if (probe_is_done(probe->world, probe))
 		return;
 	request.id = 1;

@@ -8,11 +8,13 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "proto/member.h"
 #include "raftd/compaction.h"
 #include "raftd/condition.h"
 #include "raftd/relay.h"
 #include "raftd/storage.h"
 #include "storaged/store/hash.h"
+#include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/replace.h"
 #include "tests/sim/daemon/wire.h"
@@ -270,6 +272,40 @@ static void on_restore_done(void *ctx, uint64_t index, enum rfs_err err)
 		forget_file(&side->incoming);
 }
 
+/* As changes_tell_storaged() in raftd/changes.c. In other scenarios than
+ * `copies`, the configuration has the members. */
+static void tell_members(struct raftd_side *side)
+{
+	const struct raft_membership *now =
+		raft_membership(side->node->host.raft);
+	const struct config *config = &side->node->world->daemons->config;
+	DistributedFs__LocalMembers message =
+		DISTRIBUTED_FS__LOCAL_MEMBERS__INIT;
+	DistributedFs__LocalMember members[RAFT_NODES_MAX];
+	DistributedFs__LocalMember *list[RAFT_NODES_MAX];
+	DistributedFs__Member abouts[RAFT_NODES_MAX];
+
+	if (now->count == 0 ||
+	    side->node->world->options.scenario != SCENARIO_COPIES)
+		return;
+	for (uint32_t i = 0; i < now->count; i++) {
+		const struct raft_member *member = &now->members[i];
+
+		member_describe(&config->nodes[member->id - 1], &abouts[i]);
+		distributed_fs__local_member__init(&members[i]);
+		members[i].id = member->id;
+		members[i].voter = member->voter;
+		members[i].voter_before = member->voter_before;
+		members[i].about = &abouts[i];
+		list[i] = &members[i];
+	}
+	message.index = now->index;
+	message.joint = now->joint;
+	message.n_members = now->count;
+	message.members = list;
+	storage_members(side->storage, &message);
+}
+
 static void on_attached(void *ctx, uint64_t applied_index)
 {
 	struct raftd_side *side = ctx;
@@ -277,6 +313,7 @@ static void on_attached(void *ctx, uint64_t applied_index)
 	(void)applied_index;
 	side->compaction.wanted_raw_ns = 0;
 	side->behind_index = 0;
+	tell_members(side);
 	restore(side);
 }
 
@@ -516,10 +553,14 @@ void raftd_side_tell(struct node *node)
 	const struct raft_host *host = &node->host;
 	struct task *before = task_enter(side->task);
 
+	if (host->effects.membership_changed)
+		tell_members(side);
 	storage_stream(side->storage, host->raft, &host->view);
 	for (uint32_t i = 0; i < host->effects.proposal_count; i++)
-		storage_answer_proposal(side->storage,
-					&host->effects.proposals[i]);
+		if (!changes_answered(node->world, node,
+				      &host->effects.proposals[i]))
+			storage_answer_proposal(side->storage,
+						&host->effects.proposals[i]);
 	for (uint32_t i = 0; i < host->effects.read_count; i++)
 		storage_read_done(side->storage, &host->effects.reads[i]);
 	want_snapshot(side);

@@ -108,7 +108,6 @@ struct striking {
 	struct volume *volume;
 	struct world *world;
 	const char *suffix; /* of the files to choose from */
-	const char *name;   /* or of the one file to find */
 	uint32_t seen;
 	char chosen[PATH_BYTES];
 };
@@ -236,28 +235,65 @@ bool volume_damage_chunk(struct volume *volume, struct world *world)
 	return true;
 }
 
-static void choose_named(void *ctx, const FTSENT *entry)
+static void path_of_copy(const struct volume *volume, uint64_t id,
+			 char path[PATH_BYTES])
 {
-	struct striking *rot = ctx;
+	snprintf(path, PATH_BYTES,
+		 "%s/storaged/chunks/%02x/%03x/%016" PRIx64 CHUNK_SUFFIX,
+		 volume->path, (unsigned int)(id >> 20 & 0xff),
+		 (unsigned int)(id >> 8 & 0xfff), id);
+}
 
-	if (entry->fts_level > 1 && strcmp(entry->fts_name, rot->name) == 0)
-		snprintf(rot->chosen, sizeof(rot->chosen), "%s",
-			 entry->fts_path);
+int volume_open_copy(const struct volume *volume, uint64_t id)
+{
+	char path[PATH_BYTES];
+
+	path_of_copy(volume, id, path);
+	return open(path, O_RDWR | O_CLOEXEC);
 }
 
 void volume_damage_copy(struct volume *volume, struct world *world, uint64_t id)
 {
-	char name[PATH_BYTES];
-	struct striking rot = {.name = name};
-
-	snprintf(name, sizeof(name), "%016" PRIx64 CHUNK_SUFFIX, id);
-	walk(volume->path, choose_named, &rot);
-	const int fd = open(rot.chosen, O_RDWR | O_CLOEXEC);
+	const int fd = volume_open_copy(volume, id);
 
 	CHECK(fd >= 0);
-	damage_chunk_file(world, fd, lseek(fd, 0, SEEK_END) - 1);
+	const off_t bytes = lseek(fd, 0, SEEK_END);
+
+	if (bytes > 0)
+		damage_chunk_file(world, fd, bytes - 1);
 	close(fd);
-	volume->damaged_ns = world->now_ns;
+}
+
+void volume_delete_copy(struct volume *volume, uint64_t id)
+{
+	char path[PATH_BYTES];
+
+	path_of_copy(volume, id, path);
+	CHECK(unlink(path) == 0);
+	chunk_cache_forget(&volume->chunks);
+}
+
+void volume_damage_byte(int fd, uint64_t offset)
+{
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	const int writable = open(path, O_RDWR | O_CLOEXEC);
+
+	CHECK(writable >= 0);
+	if ((off_t)offset < lseek(writable, 0, SEEK_END))
+		change_byte(writable, (off_t)offset);
+	close(writable);
+}
+
+bool volume_is_durable(const struct volume *volume, int fd, uint64_t end)
+{
+	struct stat st;
+
+	CHECK(fstat(fd, &st) == 0);
+	const struct synced *synced = table_find(&volume->synced, st.st_ino);
+
+	return synced && synced->bytes >= (off_t)end;
 }
 
 /* --- for the product --- */

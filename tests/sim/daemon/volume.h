@@ -44,9 +44,21 @@ void volume_put_back(struct volume *volume, struct world *world,
  * or by cutting it short or to nothing. False: there is no such file. */
 bool volume_damage_chunk(struct volume *volume, struct world *world);
 
-/* Damage the file of this chunk in one of those ways. The file must be sound.
- */
+/* The functions below leave damaged_ns alone: their caller knows the chunk. */
+
+/* Open the file of a chunk to read and write. -1: there is none. */
+int volume_open_copy(const struct volume *volume, uint64_t id);
+
+/* Damage that file in one of those ways, or delete it. It must exist. */
 void volume_damage_copy(struct volume *volume, struct world *world,
 			uint64_t id);
+void volume_delete_copy(struct volume *volume, uint64_t id);
+
+/* Change one byte of a file, which may be open for reading only. Nothing
+ * happens beyond its end. */
+void volume_damage_byte(int fd, uint64_t offset);
+
+/* No power cut takes the bytes of this file before `end`. */
+bool volume_is_durable(const struct volume *volume, int fd, uint64_t end);
 
 #endif

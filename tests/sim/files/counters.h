@@ -21,6 +21,20 @@
 	X(OBJECTS_DECAYED, "objects that decayed", false)                      \
 	X(CHUNKS_EVICTED, "evictions of chunks checked", false)                \
 	X(COPIES_DECAYED, "copies that decayed beside a sound one", false)     \
+	X(RECORDS_DECAYED, "records of packs that decayed", false)             \
+	X(COPIES_DELETED, "chunk files that vanished", false)                  \
+	X(CHUNKS_SCATTERED, "chunks left without a whole copy", false)         \
+	X(CHUNKS_LOST, "chunks destroyed on all nodes", false)                 \
+	X(READS_OF_LOST, "reads that failed, and might", false)                \
+	X(HASHES_WRONG_SMALL, "small writes with a wrong hash", false)         \
+	X(HASHES_WRONG_LARGE, "large writes with a wrong hash", false)         \
+	X(HASHES_CORRECTED, "wrong hashes corrected", false)                   \
+	X(LEARNERS_FILLED, "promotions of storageds checked", false)           \
+	X(LAST_COPIES, "last copies on a node that is to leave", false)        \
+	X(REMOVALS_REFUSED, "removals that a storaged refused", false)         \
+	X(ALARMS_DUE, "moments with damage that status must show", false)      \
+	X(LEFT_LIVING, "living storageds removed", false)                      \
+	X(LEFT_DEAD, "dead storageds removed", false)                          \
 	X(CHUNKS_UPLOADED, "uploaded chunks found on a majority", true)        \
 	X(CHUNKS_DELETED, "deletions of chunks checked", true)
 

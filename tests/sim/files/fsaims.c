@@ -181,24 +181,35 @@ static void overtake(struct fsaims *aims)
 
 /* --- turns --- */
 
-/* False: a process is down, or not all nodes follow one leader. */
+/* False: a process is down, or not all members follow one leader. */
 static bool choose_nodes(struct fsaims *aims)
 {
 	struct world *world = aims->world;
-	const uint32_t count = world->node_count;
-	const uint32_t leader = world->nodes[0].page.leader;
+	const uint32_t members = port_members(world);
+	const uint32_t leader =
+		world->nodes[__builtin_ctz(members)].page.leader;
+	struct node *followers[SIM_NODES_MAX];
+	uint32_t count = 0;
 
-	if (leader == RAFT_NOBODY || count < 3)
+	if (leader == RAFT_NOBODY)
 		return false;
-	for (uint32_t i = 0; i < count; i++)
-		if (world->nodes[i].page.leader != leader ||
-		    !world->nodes[i].procs[PROC_RAFTD].alive ||
-		    !port_node_is_up(world, i))
+	for (uint32_t i = 0; i < world->node_count; i++) {
+		struct node *node =
+			&world->nodes[(leader + i) % world->node_count];
+
+		if (!(members >> node->index & 1))
+			continue;
+		if (node->page.leader != leader ||
+		    !node->procs[PROC_RAFTD].alive ||
+		    !port_node_is_up(world, node->index))
 			return false;
+		if (node->id != leader)
+			followers[count++] = node;
+	}
+	if (count < 2)
+		return false;
 	aims->leader = &world->nodes[leader - 1];
-	aims->target =
-		&world->nodes[(leader + world_between(world, 0, count - 2)) %
-			      count];
+	aims->target = followers[world_between(world, 0, count - 1)];
 	return true;
 }
 

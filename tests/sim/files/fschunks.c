@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 #include "common/check.h"
 #include "common/pastino.h"
@@ -13,23 +15,23 @@
 #include "storaged/core/query.h"
 #include "storaged/core/record/chunkmap.h"
 #include "storaged/core/snapshot/past.h"
-#include "storaged/store/hash.h"
+#include "storaged/store/chunkfile.h"
+#include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
+#include "tests/sim/daemon/hashes.h"
 #include "tests/sim/daemon/objectstore.h"
 #include "tests/sim/daemon/port.h"
 #include "tests/sim/node.h"
 
 #define CHUNKS_MAX (1u << 16)
+#define SETS_MAX   32
+/* Longer than an upload and its submission together. */
+#define UPLOAD_NS (30 * NS_PER_SEC)
 
-struct chunk {
-	uint64_t id;
-	uint64_t freed_index; /* 0: in use */
-	uint32_t holders;     /* bits of the nodes that had a valid copy */
-	uint32_t listers;     /* and of those that have any copy */
-	bool is_new;
-	bool is_stored; /* in the object store */
-	bool had_sound_object;
-	uint8_t sha256[HASH_BYTES];
+/* Voters that some node has gone by. */
+struct voter_set {
+	uint32_t nodes;
+	int64_t seen_ns;
 };
 
 struct ids {
@@ -45,7 +47,9 @@ struct fschunks {
 	/* As they were at the last inspection. */
 	int64_t damaged_ns[SIM_NODES_MAX];
 	uint32_t incarnations[SIM_NODES_MAX];
-	struct chunk list[CHUNKS_MAX];
+	uint32_t set_count;
+	struct voter_set sets[SETS_MAX];
+	struct fschunk list[CHUNKS_MAX];
 	struct ids listed, needed; /* of the node that is being checked */
 	uint8_t data[COMMAND_CHUNK_MAX_BYTES];
 };
@@ -93,7 +97,7 @@ static void list_node(struct fschunks *chunks, uint32_t node)
 
 /* --- the log --- */
 
-static struct chunk *find(struct fschunks *chunks, uint64_t id)
+static struct fschunk *find(struct fschunks *chunks, uint64_t id)
 {
 	for (uint32_t i = chunks->count; i-- > 0;)
 		if (chunks->list[i].id == id)
@@ -101,7 +105,8 @@ static struct chunk *find(struct fschunks *chunks, uint64_t id)
 	return NULL;
 }
 
-static void note_named(struct fschunks *chunks, struct kv *kv, uint64_t id)
+static void note_named(struct fschunks *chunks, struct kv *kv, uint64_t index,
+		       uint64_t id)
 {
 	struct query_chunk known;
 
@@ -109,24 +114,83 @@ static void note_named(struct fschunks *chunks, struct kv *kv, uint64_t id)
 	if (known.state != QUERY_CHUNK_USED || find(chunks, id))
 		return;
 	CHECK(chunks->count < CHUNKS_MAX);
-	struct chunk *chunk = &chunks->list[chunks->count++];
+	struct fschunk *chunk = &chunks->list[chunks->count++];
 
-	*chunk = (struct chunk){.id = id, .is_new = true};
+	*chunk = (struct fschunk){.id = id,
+				  .named_index = index,
+				  .bytes = known.bytes,
+				  .is_new = true};
 	memcpy(chunk->sha256, known.sha256, HASH_BYTES);
+	if (hashes_correct(chunk->sha256)) {
+		chunk->corrected_index = UINT64_MAX;
+		world_cover(chunks->world, id & MACHINE_CHUNK_INLINE
+						   ? COVER_HASHES_WRONG_SMALL
+						   : COVER_HASHES_WRONG_LARGE);
+		world_trace(chunks->world, 0,
+			    "the next chunk has a wrong hash");
+	}
 	chunks->has_new = true;
 	world_trace(chunks->world, 0, "chunk %016" PRIx64 " is named", id);
 }
 
+static bool is_user(const struct fschunk *chunk, uint64_t ino)
+{
+	for (uint32_t i = 0; i < chunk->user_count; i++)
+		if (i == FSCHUNK_USERS_MAX || chunk->users[i] == ino)
+			return true;
+	return false;
+}
+
+struct use {
+	struct fschunks *chunks;
+	uint64_t ino;
+};
+
+static bool note_user(void *ctx, const struct query_extent *extent)
+{
+	const struct use *use = ctx;
+	struct fschunk *chunk = find(use->chunks, extent->chunk);
+
+	if (chunk && !is_user(chunk, use->ino) &&
+	    chunk->user_count++ < FSCHUNK_USERS_MAX)
+		chunk->users[chunk->user_count - 1] = use->ino;
+	return true;
+}
+
+static void note_corrections(struct fschunks *chunks, struct kv *kv,
+			     uint64_t index)
+{
+	struct query_chunk known;
+
+	for (struct fschunk *chunk = NULL;
+	     (chunk = fschunks_next(chunks, chunk));)
+		if (chunk->corrected_index == UINT64_MAX &&
+		    chunkmap_chunk(kv, chunk->id, &known) == RFS_ERR_OK &&
+		    memcmp(known.sha256, chunk->sha256, HASH_BYTES) == 0) {
+			chunk->corrected_index = index;
+			world_cover(chunks->world, COVER_HASHES_CORRECTED);
+		}
+}
+
 void fschunks_applied(struct fschunks *chunks, struct kv *kv, uint64_t index,
 		      const struct command *command,
+		      const struct machine_result *result,
 		      const struct machine_effects *effects)
 {
+	struct use use = {chunks,
+			  result->has_attr ? result->attr.ino : command->ino};
+
 	for (uint32_t i = 0; i < command->piece_count; i++)
-		note_named(chunks, kv, command->pieces[i].chunk);
+		note_named(chunks, kv, index, command->pieces[i].chunk);
 	if (effects->has_stored)
-		note_named(chunks, kv, effects->stored.chunk);
+		note_named(chunks, kv, index, effects->stored.chunk);
+	/* Other inodes than regular files have no map. */
+	if (chunks->world->options.scenario == SCENARIO_COPIES)
+		CHECK(query_map(kv, use.ino, 0, INODE_SIZE_MAX, note_user,
+				&use) != RFS_ERR_IO);
+	note_corrections(chunks, kv, index);
 	for (size_t i = 0; i < effects->freed_count; i++) {
-		struct chunk *chunk = find(chunks, effects->freed[i]);
+		struct fschunk *chunk = find(chunks, effects->freed[i]);
 
 		world_trace(chunks->world, 0,
 			    "entry %" PRIu64 " frees chunk %016" PRIx64, index,
@@ -162,7 +226,7 @@ static void check_place(struct fschunks *chunks, struct kv *kv, uint64_t chunk)
 			      "%s does not have chunk %016" PRIx64, name,
 			      chunk);
 	world_cover(world, COVER_OBJECT_CHUNKS);
-	struct chunk *stored = find(chunks, chunk);
+	struct fschunk *stored = find(chunks, chunk);
 
 	stored->is_stored = true;
 	stored->had_sound_object |= objectstore_is_sound(name);
@@ -197,8 +261,18 @@ void fschunks_note_uploads(struct fschunks *all, struct kv *kv,
 
 /* --- the disks --- */
 
+struct fschunk *fschunks_next(struct fschunks *chunks, struct fschunk *after)
+{
+	struct fschunk *chunk = after ? after + 1 : chunks->list;
+
+	for (; chunk < chunks->list + chunks->count; chunk++)
+		if (!chunk->freed_index)
+			return chunk;
+	return NULL;
+}
+
 static bool has_valid_copy(struct fschunks *chunks, uint32_t node,
-			   const struct chunk *chunk)
+			   const struct fschunk *chunk)
 {
 	uint8_t sha256[HASH_BYTES];
 	uint32_t bytes;
@@ -210,34 +284,172 @@ static bool has_valid_copy(struct fschunks *chunks, uint32_t node,
 	return memcmp(sha256, chunk->sha256, HASH_BYTES) == 0;
 }
 
+static void look_for_copy(struct fschunks *chunks, uint32_t node,
+			  struct fschunk *chunk)
+{
+	if (!has_valid_copy(chunks, node, chunk))
+		return;
+	chunk->holders |= 1u << node;
+	if (chunk->data)
+		return;
+	chunk->data = malloc(chunk->bytes);
+	CHECK(chunk->data);
+	memcpy(chunk->data, chunks->data, chunk->bytes);
+}
+
+uint32_t fschunks_all_blocks(const struct fschunk *chunk)
+{
+	if (chunk->id & MACHINE_CHUNK_INLINE)
+		return 1;
+	return (1u << howmany(chunk->bytes, CHUNKFILE_BLOCK_BYTES)) - 1;
+}
+
+/* A copy that was garbled on its way has the head of other data. */
+static bool has_sound_head(int fd, const struct fschunk *chunk)
+{
+	uint8_t head[CHUNKFILE_HEAD_BYTES];
+	struct chunkfile file;
+
+	if (pread(fd, head, sizeof(head), 0) != sizeof(head) ||
+	    chunkfile_decode(head, chunk->id, &file) != RFS_ERR_OK)
+		return false;
+	hashes_correct(file.sha256);
+	return memcmp(file.sha256, chunk->sha256, HASH_BYTES) == 0;
+}
+
+static uint32_t sound_blocks_on(struct fschunks *chunks, uint32_t node,
+				const struct fschunk *chunk)
+{
+	uint32_t blocks = 0;
+
+	if (chunk->id & MACHINE_CHUNK_INLINE)
+		return has_valid_copy(chunks, node, chunk);
+	const int fd = volume_open_copy(
+		&chunks->world->daemons->nodes[node].volume, chunk->id);
+
+	if (fd < 0)
+		return 0;
+	const ssize_t bytes = chunk->data && has_sound_head(fd, chunk)
+				      ? pread(fd, chunks->data, chunk->bytes,
+					      CHUNKFILE_HEAD_BYTES)
+				      : 0;
+
+	close(fd);
+	for (uint32_t at = 0; at < bytes; at += CHUNKFILE_BLOCK_BYTES) {
+		const uint32_t end =
+			MIN(at + CHUNKFILE_BLOCK_BYTES, chunk->bytes);
+
+		if (end <= bytes &&
+		    memcmp(chunks->data + at, chunk->data + at, end - at) == 0)
+			blocks |= 1u << at / CHUNKFILE_BLOCK_BYTES;
+	}
+	return blocks;
+}
+
+uint32_t fschunks_sound_blocks(struct fschunks *chunks,
+			       const struct fschunk *chunk, uint32_t nodes)
+{
+	uint32_t blocks = 0;
+
+	for (uint32_t node = 0; node < chunks->world->node_count; node++)
+		if (nodes >> node & 1)
+			blocks |= sound_blocks_on(chunks, node, chunk);
+	return blocks;
+}
+
+bool fschunks_may_fail(const struct fschunks *chunks, uint64_t ino,
+		       uint64_t index)
+{
+	for (uint32_t i = 0; i < chunks->count; i++) {
+		const struct fschunk *chunk = &chunks->list[i];
+
+		if ((chunk->is_lost || chunk->corrected_index > index) &&
+		    is_user(chunk, pastino_is(ino) ? pastino_own(ino) : ino))
+			return true;
+	}
+	return false;
+}
+
 /* The log has the data of a packed chunk, so F1 is about the others. */
-static bool needs_majority(const struct chunk *chunk)
+static bool needs_majority(const struct fschunk *chunk)
 {
 	return !chunk->freed_index && !chunk->is_stored &&
 	       !(chunk->id & MACHINE_CHUNK_INLINE);
 }
 
-static void check_majority(struct fschunks *chunks, const struct chunk *chunk)
+static void note_voters(struct fschunks *chunks, struct raft_membership now)
+{
+	uint32_t nodes = 0, at = 0;
+
+	for (uint32_t i = 0; i < now.count; i++)
+		nodes |= (uint32_t)now.members[i].voter
+			 << (now.members[i].id - 1);
+	while (at < chunks->set_count && chunks->sets[at].nodes != nodes)
+		at++;
+	CHECK(at < SETS_MAX);
+	chunks->set_count = MAX(chunks->set_count, at + 1);
+	chunks->sets[at] = (struct voter_set){nodes, chunks->world->now_ns};
+}
+
+static void note_all_voters(struct fschunks *chunks)
+{
+	const struct world *world = chunks->world;
+
+	note_voters(chunks, changes_committed(world));
+	for (uint32_t i = 0; i < world->node_count; i++)
+		if (!world->nodes[i].lost)
+			note_voters(chunks,
+				    changes_held(world, &world->nodes[i]));
+}
+
+static bool is_majority(uint32_t nodes, uint32_t voters)
+{
+	return 2 * __builtin_popcount(nodes & voters) >
+	       __builtin_popcount(voters);
+}
+
+static void check_majority(struct fschunks *chunks, struct fschunk *chunk)
 {
 	struct world *world = chunks->world;
-	uint32_t count = 0;
+	uint32_t nodes = chunk->holders | chunk->decayed;
 
 	/* A damaged disk may have had it: an entry can be committed at any time
 	 * after its upload. */
 	for (uint32_t node = 0; node < world->node_count; node++)
-		count += chunk->holders >> node & 1 ||
-			 port_node_damaged_ns(world, node) > 0;
-	if (chunk->holders == 0 || 2 * count <= world->node_count)
+		if (port_node_damaged_ns(world, node) > 0)
+			nodes |= 1u << node;
+	for (uint32_t i = chunks->set_count; !chunk->voters && i-- > 0;)
+		if (chunks->sets[i].seen_ns + UPLOAD_NS > world->now_ns &&
+		    is_majority(nodes, chunks->sets[i].nodes))
+			chunk->voters = chunks->sets[i].nodes;
+	if (!is_majority(nodes, chunk->voters))
 		world_violate(world, 0, "chunk-majority",
 			      "chunk %016" PRIx64 " is in use, and only the "
 			      "nodes %x have a valid copy",
 			      chunk->id, chunk->holders);
 }
 
+static void check_blocks(struct fschunks *chunks, const struct fschunk *chunk,
+			 uint32_t members)
+{
+	if (chunk->is_lost || chunk->holders & members)
+		return;
+	const uint32_t lacking = fschunks_all_blocks(chunk) &
+				 ~fschunks_sound_blocks(chunks, chunk, members);
+
+	if (lacking)
+		world_violate(chunks->world, 0, "block-kept",
+			      "chunk %016" PRIx64 " is in use, and none of the "
+			      "members %x has its blocks %x",
+			      chunk->id, members, lacking);
+}
+
 void fschunks_check_new(struct fschunks *chunks)
 {
+	if (chunks->has_new)
+		note_all_voters(chunks);
 	for (uint32_t i = 0; chunks->has_new && i < chunks->count; i++) {
-		struct chunk *chunk = &chunks->list[i];
+		struct fschunk *chunk = &chunks->list[i];
 		const bool checks = chunk->is_new && needs_majority(chunk);
 
 		chunk->is_new = false;
@@ -245,16 +457,16 @@ void fschunks_check_new(struct fschunks *chunks)
 			continue;
 		for (uint32_t node = 0; node < chunks->world->node_count;
 		     node++)
-			if (has_valid_copy(chunks, node, chunk))
-				chunk->holders |= 1u << node;
+			look_for_copy(chunks, node, chunk);
 		world_cover(chunks->world, COVER_CHUNKS_UPLOADED);
 		check_majority(chunks, chunk);
+		check_blocks(chunks, chunk, UINT32_MAX);
 	}
 	chunks->has_new = false;
 }
 
 static void check_deletion(struct world *world, uint32_t node,
-			   const struct chunk *chunk)
+			   const struct fschunk *chunk)
 {
 	const uint64_t checkpoint = port_node_checkpoint(world, node);
 
@@ -292,98 +504,82 @@ static void inspect_node(struct fschunks *chunks, uint32_t node)
 	chunks->incarnations[node] = incarnation;
 	list_node(chunks, node);
 	for (uint32_t i = 0; i < chunks->count; i++) {
-		struct chunk *chunk = &chunks->list[i];
+		struct fschunk *chunk = &chunks->list[i];
 		const bool is_listed = has_id(&chunks->listed, chunk->id);
+		const bool is_packed = chunk->id & MACHINE_CHUNK_INLINE;
+		const uint32_t keepers =
+			chunk->holders |
+			(is_packed ? 0 : chunk->decayed & chunk->listers);
 
 		chunk->listers = is_listed ? chunk->listers | bit
 					   : chunk->listers & ~bit;
-		if (was_damaged ||
-		    (has_stopped && chunk->id & MACHINE_CHUNK_INLINE))
+		if (was_damaged || (has_stopped && is_packed)) {
 			chunk->holders &= ~bit;
-		if (!is_listed && chunk->holders & bit) {
+		} else if (!is_listed && keepers & bit) {
 			chunk->holders &= ~bit;
 			/* A damaged record is dropped when it is found. */
-			if (!damaged_ns || !(chunk->id & MACHINE_CHUNK_INLINE))
+			if (!damaged_ns || !is_packed)
 				check_deletion(world, node, chunk);
-		} else if (is_listed && !(chunk->holders & bit) &&
-			   has_valid_copy(chunks, node, chunk)) {
-			chunk->holders |= bit;
 		}
+		if (is_listed && !(chunk->holders & bit))
+			look_for_copy(chunks, node, chunk);
 	}
 }
 
 void fschunks_inspect(struct fschunks *chunks)
 {
+	const uint32_t members = port_members(chunks->world);
 	uint32_t kept = 0;
 
+	note_all_voters(chunks);
 	for (uint32_t node = 0; node < chunks->world->node_count; node++)
 		inspect_node(chunks, node);
 	for (uint32_t i = 0; i < chunks->count; i++) {
-		struct chunk *chunk = &chunks->list[i];
+		struct fschunk *chunk = &chunks->list[i];
 
 		if (chunks->was_emptied && !chunk->freed_index)
 			chunk->is_stored = false;
-		if (needs_majority(chunk))
+		if (needs_majority(chunk)) {
 			check_majority(chunks, chunk);
-		if (!chunk->freed_index || chunk->holders)
+			check_blocks(chunks, chunk, members);
+		}
+		/* A read that fails may be older than the end of its chunk. */
+		if (!chunk->freed_index || chunk->holders || chunk->is_lost ||
+		    chunk->corrected_index)
 			chunks->list[kept++] = *chunk;
+		else
+			free(chunk->data);
 	}
 	chunks->count = kept;
 	chunks->was_emptied = false;
-}
-
-/* The unlucky node may lose its disk at any time, so its copy does not count.
- */
-static bool has_safe_copy_beside(struct fschunks *chunks, uint32_t victim,
-				 const struct chunk *chunk)
-{
-	const struct world *world = chunks->world;
-
-	for (uint32_t node = 0; node < world->node_count; node++)
-		if (node != victim &&
-		    &world->nodes[node] != world->daemons->unlucky &&
-		    has_valid_copy(chunks, node, chunk))
-			return true;
-	return false;
-}
-
-void fschunks_decay(struct fschunks *chunks)
-{
-	struct world *world = chunks->world;
-	const uint32_t node =
-		(uint32_t)world_between(world, 0, world->node_count - 1);
-	const struct chunk *chosen = NULL;
-	uint32_t seen = 0;
-
-	for (uint32_t i = 0; i < chunks->count; i++)
-		if (needs_majority(&chunks->list[i]) &&
-		    world_between(world, 0, seen++) == 0)
-			chosen = &chunks->list[i];
-	if (!chosen || !has_valid_copy(chunks, node, chosen) ||
-	    !has_safe_copy_beside(chunks, node, chosen))
-		return;
-	volume_damage_copy(&world->daemons->nodes[node].volume, world,
-			   chosen->id);
-	world_cover(world, COVER_COPIES_DECAYED);
-	world_trace(world, node + 1, "chunk %016" PRIx64 " decays", chosen->id);
 }
 
 /* --- the end --- */
 
 bool fschunks_are_everywhere(struct fschunks *chunks, bool is_due)
 {
-	const uint32_t all = (1u << chunks->world->node_count) - 1;
+	struct world *world = chunks->world;
+	const uint32_t members = port_members(world);
+	const bool scrubs = world->options.scenario == SCENARIO_COPIES;
 
-	for (uint32_t i = 0; i < chunks->count; i++) {
-		const struct chunk *chunk = &chunks->list[i];
+	for (struct fschunk *chunk = NULL;
+	     (chunk = fschunks_next(chunks, chunk));) {
+		const uint32_t lacking =
+			members & ~(scrubs ? chunk->holders : chunk->listers);
+		const bool is_wrong = chunk->corrected_index == UINT64_MAX;
 
-		if (chunk->freed_index || chunk->listers == all)
+		if (chunk->is_lost || (!lacking && !is_wrong))
 			continue;
-		if (is_due)
-			world_violate(chunks->world, 0, "chunk-missing",
+		if (is_due && is_wrong)
+			world_violate(world, 0, "hash-corrected",
+				      "chunk %016" PRIx64
+				      " still has a wrong hash",
+				      chunk->id);
+		else if (is_due)
+			world_violate(world, 0, "chunk-missing",
 				      "the nodes %x have not fetched chunk "
 				      "%016" PRIx64,
-				      all & ~chunk->listers, chunk->id);
+				      lacking, chunk->id);
 		return is_due;
 	}
 	return true;
@@ -412,6 +608,8 @@ static bool audit_extent(void *ctx, const struct query_extent *extent)
 		memset(chunks->data, 0, extent->chunk_offset + extent->length);
 	} else {
 		add_id(&chunks->needed, extent->chunk);
+		if (find(chunks, extent->chunk)->is_lost)
+			return true;
 		err = port_node_read_chunk(chunks->world, audit->node,
 					   extent->chunk, chunks->data,
 					   sizeof(chunks->data), &bytes);
@@ -486,6 +684,8 @@ void fschunks_finish(struct fschunks *chunks, const struct fs_tree *tree)
 	for (uint32_t node = 0; node < world->node_count; node++) {
 		struct kv kv;
 
+		if (!(port_members(world) >> node & 1))
+			continue;
 		chunks->needed.count = 0;
 		list_node(chunks, node);
 		CHECK(port_node_begin_read(world, node, &kv));

@@ -2,20 +2,53 @@
  *
  *  chunk-majority   F1: a chunk that the log names is on a majority of disks,
  *                   with the right content. A disk that was lost or damaged
- *                   since then counts, as long as one valid copy is left
+ *                   or has left since then counts
+ *  block-kept       E2, E4: each block of such a chunk is sound on a member
  *  chunk-kept       F7: a node deletes a chunk only after it has a
- *                   checkpoint at or past the entry that freed it
+ *                   checkpoint at or past the entry that freed it. That is
+ *                   also true of a damaged copy (E2)
  *  chunk-missing    after the faults, each node fetches all chunks by itself.
  *                   At the end it has every byte of the tree and of the
  *                   snapshots, as the model has them
  *  chunk-left       and no other chunk, except under ids that are granted
+ *  hash-corrected   E5: and the state has the true hash of each chunk
  */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSCHUNKS_H
 #define RAFTFS_TESTS_SIM_FILES_FSCHUNKS_H
 
 #include "storaged/core/machine.h"
+#include "storaged/store/hash.h"
 #include "tests/sim/files/fsmodel.h"
 #include "tests/sim/world.h"
+
+#define FSCHUNK_USERS_MAX 8
+
+/* A chunk that the log has named. Sets of nodes have a bit for each index. */
+struct fschunk {
+	uint64_t id;
+	uint64_t named_index;
+	uint64_t freed_index; /* 0: in use */
+	uint32_t bytes;
+	uint8_t sha256[HASH_BYTES]; /* the true one */
+	uint8_t *data;		    /* NULL: no valid copy was seen yet */
+	/* The state has another hash before this entry. UINT64_MAX: until now.
+	 */
+	uint64_t corrected_index;
+
+	uint32_t holders; /* had a valid copy at the last inspection */
+	uint32_t listers; /* had any copy */
+	uint32_t decayed; /* fsdecay.h has ever struck their copy */
+	uint32_t voters; /* of which a majority stored it; 0: not checked yet */
+	int64_t decayed_ns; /* the last strike */
+	bool is_new;
+	bool is_lost;	/* fsdecay.h has destroyed a block on all nodes */
+	bool is_stored; /* in the object store */
+	bool had_sound_object;
+
+	uint32_t user_count;		   /* may exceed the room */
+	uint64_t users[FSCHUNK_USERS_MAX]; /* inodes that ever had a part of it
+					    */
+};
 
 struct fschunks;
 
@@ -24,6 +57,7 @@ struct fschunks *fschunks_new(struct world *world);
 /* For each committed entry, in order. kv is the state after it. */
 void fschunks_applied(struct fschunks *chunks, struct kv *kv, uint64_t index,
 		      const struct command *command,
+		      const struct machine_result *result,
 		      const struct machine_effects *effects);
 
 /* Then this. A chunk whose upload is recorded must be in the object store
@@ -40,13 +74,26 @@ void fschunks_check_new(struct fschunks *chunks);
 /* Check all chunks. */
 void fschunks_inspect(struct fschunks *chunks);
 
-/* Perhaps damage one chunk file in use, on any node. Another node keeps a sound
- * copy. */
-void fschunks_decay(struct fschunks *chunks);
+/* The next chunk in use; pass NULL for the first. NULL: there is no more. The
+ * pointer is valid until the next inspection. */
+struct fschunk *fschunks_next(struct fschunks *chunks, struct fschunk *after);
 
-/* Did the last inspection find a copy of each chunk in use on each node? With
- * is_due, anything else is a violation. The copy need not be valid: only a read
- * finds that out. */
+/* A bit for each block of the chunk. A packed chunk counts as one block. */
+uint32_t fschunks_all_blocks(const struct fschunk *chunk);
+
+/* The blocks that are now sound on at least one of these nodes, under a sound
+ * head. Packs count only while their node is up. */
+uint32_t fschunks_sound_blocks(struct fschunks *chunks,
+			       const struct fschunk *chunk, uint32_t nodes);
+
+/* Has this file ever had a part of a chunk that is lost, or of one whose hash
+ * was still wrong after entry `index`? */
+bool fschunks_may_fail(const struct fschunks *chunks, uint64_t ino,
+		       uint64_t index);
+
+/* Did the last inspection find a copy of each chunk in use on each member? With
+ * is_due, anything else is a violation. Only in the scenario `copies` does the
+ * scrub run often enough that the copy must be valid (E1). */
 bool fschunks_are_everywhere(struct fschunks *chunks, bool is_due);
 
 /* The end: all nodes are up, have applied the log, and have rested. */

@@ -194,14 +194,28 @@ static void take_refusal(struct fsclient *client, enum rfs_err err)
 		retry_later(client);
 }
 
+static bool may_fail(struct fsclient *client)
+{
+	return client->has_op && client->op.kind == FS_READ &&
+	       fschunks_may_fail(fsorder_chunks(client->order), client->op.ino,
+				 client->sent_at);
+}
+
 static void take_answer(struct fsclient *client,
 			const DistributedFs__FileReply *reply)
 {
 	struct world *world = client->world;
 	const struct fs_op *op = &client->op;
 	const struct fs_answer answer = fswire_decode(op, reply);
+	const bool has_failed =
+		answer.err == RFS_ERR_IO || answer.err == RFS_ERR_CORRUPT;
 
-	if (answer.err == RFS_ERR_IO || answer.err == RFS_ERR_CORRUPT)
+	if (has_failed && may_fail(client)) {
+		world_cover(world, COVER_READS_OF_LOST);
+		end_call(client, false);
+		return;
+	}
+	if (has_failed)
 		world_violate(world, client->node + 1, "data-readable",
 			      "%s got %s: %s", fswire_op_text(op).text,
 			      rfs_err_name(answer.err), reply->reason);
@@ -287,7 +301,9 @@ static void attempt(struct fsclient *client, uint32_t node)
 	struct fswire_request request;
 	int64_t limit_ns = PATIENCE_NS;
 
-	if (!client->plan.is_patient || client->attempts > 1)
+	/* storaged searches for some seconds before it gives up on a chunk. */
+	if ((!client->plan.is_patient || client->attempts > 1) &&
+	    !may_fail(client))
 		limit_ns = world_between(world, 100, 3000) * NS_PER_MS;
 	connect_to(client, node);
 	make_request(client, &request);

@@ -5,7 +5,8 @@
  * change that all attempts refused, and must give one up when its session has
  * ended. Every outcome is passed to fsorder.h.
  *
- *  data-readable  no read fails with an I/O error
+ *  data-readable  no read fails with an I/O error, unless its file has a lost
+ *                 chunk (E9), or one whose wrong hash is not corrected yet (E5)
  */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSCLIENT_H
 #define RAFTFS_TESTS_SIM_FILES_FSCLIENT_H

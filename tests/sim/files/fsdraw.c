@@ -81,11 +81,8 @@ static const struct fs_inode *draw_any_time(struct world *world,
 	return inode;
 }
 
-static struct bytes draw_data(struct world *world, bool is_large)
+static struct bytes draw_bytes(struct world *world, size_t bytes)
 {
-	const uint64_t limit = port_config(world)->storage.inline_max_bytes;
-	const size_t bytes = is_large ? limit + 1 + below(world, 2 * KIB)
-				      : 1 + below(world, 200);
 	uint8_t *data = malloc(bytes + sizeof(uint64_t));
 
 	CHECK(data);
@@ -95,6 +92,14 @@ static struct bytes draw_data(struct world *world, bool is_large)
 		memcpy(data + at, &word, sizeof(word));
 	}
 	return (struct bytes){data, bytes};
+}
+
+static struct bytes draw_data(struct world *world, bool is_large)
+{
+	const uint64_t limit = port_config(world)->storage.inline_max_bytes;
+
+	return draw_bytes(world, is_large ? limit + 1 + below(world, 2 * KIB)
+					  : 1 + below(world, 200));
 }
 
 static void draw_place(struct world *world, const struct fs_tree *tree,
@@ -166,6 +171,15 @@ struct fs_op fsdraw_change(struct world *world, const struct fs_tree *tree)
 struct fs_op fsdraw_upload(struct world *world, const struct fs_tree *tree)
 {
 	struct fs_op op = {.kind = FS_PUT, .data = draw_data(world, true)};
+
+	draw_place(world, tree, &op.ino, &op.name);
+	return op;
+}
+
+struct fs_op fsdraw_put(struct world *world, const struct fs_tree *tree,
+			size_t bytes)
+{
+	struct fs_op op = {.kind = FS_PUT, .data = draw_bytes(world, bytes)};
 
 	draw_place(world, tree, &op.ino, &op.name);
 	return op;

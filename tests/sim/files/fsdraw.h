@@ -18,6 +18,10 @@ struct fs_op fsdraw_change(struct world *world, const struct fs_tree *tree);
 /* A put whose data is uploaded before it is proposed. */
 struct fs_op fsdraw_upload(struct world *world, const struct fs_tree *tree);
 
+/* A put of so many random bytes. The caller may change them. */
+struct fs_op fsdraw_put(struct world *world, const struct fs_tree *tree,
+			size_t bytes);
+
 struct fs_op fsdraw_read(struct world *world, const struct fs_tree *tree);
 
 /* A read whose answer this change, which has succeeded, has altered. */

@@ -7,7 +7,10 @@
 #include "common/pastino.h"
 #include "tests/sim/files/fsaims.h"
 #include "tests/sim/files/fsclient.h"
+#include "tests/sim/files/fsdecay.h"
 #include "tests/sim/files/fsdraw.h"
+#include "tests/sim/files/fshealth.h"
+#include "tests/sim/files/fsmembers.h"
 #include "tests/sim/files/fsobjects.h"
 
 #define USERS	 4
@@ -34,6 +37,8 @@ struct fsload {
 	struct fschunks *chunks;
 	struct fsorder *order;
 	struct fsaims *aims;
+	struct fsdecay *decay; /* these two: only in `copies` */
+	struct fsmembers *members;
 	struct user users[USERS];
 	struct probe probes[SIM_NODES_MAX];
 	int64_t think_ns, calm_ns, inspected_ns;
@@ -116,6 +121,10 @@ static void *start(struct world *world)
 	load->aims = fsaims_new(world, load->order);
 	if (world->options.scenario == SCENARIO_OBJECTS)
 		fsobjects_start(world, load->order);
+	if (world->options.scenario == SCENARIO_COPIES) {
+		load->decay = fsdecay_new(world, load->order);
+		load->members = fsmembers_new(world, load->order, load->decay);
+	}
 	load->has_quiet_spells = world_chance(world, 0.5);
 	load->think_ns = world_between(world, 300, 900) * NS_PER_MS;
 	for (uint32_t i = 0; i < USERS; i++) {
@@ -173,7 +182,8 @@ static void start_probes(struct fsload *load)
 			.client = fsclient_new(load->world, load->order,
 					       &options),
 			.node = i};
-		probe_next(&load->probes[i], NULL, true);
+		if (port_members(load->world) >> i & 1)
+			probe_next(&load->probes[i], NULL, true);
 	}
 }
 
@@ -191,6 +201,11 @@ static bool done(struct world *world, void *ctx)
 
 	if (fsaims_is_busy(load->aims) || !fsobjects_are_off(load->order))
 		return false;
+	if (load->decay && (fsdecay_is_busy(load->decay) ||
+			    fsmembers_is_busy(load->members))) {
+		load->calm_ns = world->now_ns;
+		return false;
+	}
 	for (uint32_t i = 0; i < USERS; i++)
 		if (fsclient_is_busy(load->users[i].client))
 			return false;
@@ -219,9 +234,9 @@ static void inspect(struct world *world, void *ctx)
 		return;
 	load->inspected_ns = world->now_ns;
 	fsorder_present(load->order);
-	if (world->options.scenario == SCENARIO_COPIES && world->faults_on)
-		fschunks_decay(load->chunks);
 	fschunks_inspect(load->chunks);
+	if (load->decay)
+		fshealth_inspect(world, load->chunks);
 }
 
 static void finish(struct world *world, void *ctx)
@@ -229,9 +244,10 @@ static void finish(struct world *world, void *ctx)
 	struct fsload *load = ctx;
 	const struct fs_tree *tree = fsorder_present(load->order);
 
-	(void)world;
 	fschunks_inspect(load->chunks);
 	fschunks_finish(load->chunks, tree);
+	if (load->decay)
+		fshealth_finish(world, load->chunks);
 }
 
 const struct workload fsload_workload = {

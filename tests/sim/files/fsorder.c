@@ -135,7 +135,8 @@ static void follow(struct fsorder *order, const struct fact *fact)
 			(struct session){fact->index, command.node, false};
 	}
 	replica_begin_read(&order->replica, &kv);
-	fschunks_applied(order->chunks, &kv, fact->index, &command, &effects);
+	fschunks_applied(order->chunks, &kv, fact->index, &command, &result,
+			 &effects);
 	fschunks_note_uploads(order->chunks, &kv, &command, &result);
 	replica_end_read(&order->replica);
 }
@@ -160,6 +161,12 @@ void fsorder_begin_read(struct fsorder *order, struct kv *kv)
 void fsorder_end_read(struct fsorder *order)
 {
 	replica_end_read(&order->replica);
+}
+
+struct fschunks *fsorder_chunks(struct fsorder *order)
+{
+	fsorder_present(order);
+	return order->chunks;
 }
 
 struct world *fsorder_world(const struct fsorder *order)

@@ -48,6 +48,9 @@ void fsorder_begin_read(struct fsorder *order, struct kv *kv);
 void fsorder_end_read(struct fsorder *order);
 struct world *fsorder_world(const struct fsorder *order);
 
+/* The chunks, after the last committed entry. */
+struct fschunks *fsorder_chunks(struct fsorder *order);
+
 /* Before the first attempt. The call is valid for the rest of the run. */
 struct fs_call *fsorder_begin(struct fsorder *order, const struct fs_op *op,
 			      uint64_t session, uint64_t seq);

@@ -1,0 +1,33 @@
+/* The silent faults of the scenario `copies`. They strike chunks in use on any
+ * node, while world->faults_on and once more at the end of that time. No client
+ * reads afterwards, so only the scrub can find the last ones.
+ *
+ *  decay    a chunk file is damaged or vanishes, or a record of a pack
+ *  scatter  each copy of a chunk loses other blocks, so that none is whole
+ *  destroy  all copies lose the same block; in every third seed
+ *  spoil    the writing node computes a wrong hash; in every second seed
+ *
+ * Except for `destroy`, each block stays sound on a member that is not leaving.
+ * A client of its own writes chunks of several blocks.
+ */
+#ifndef RAFTFS_TESTS_SIM_FILES_FSDECAY_H
+#define RAFTFS_TESTS_SIM_FILES_FSDECAY_H
+
+#include "tests/sim/files/fsorder.h"
+
+struct fsdecay;
+
+struct fsdecay *fsdecay_new(struct world *world, struct fsorder *order);
+bool fsdecay_is_busy(const struct fsdecay *decay);
+
+/* From now on the copies of these nodes (1 << index) do not count. */
+void fsdecay_set_leaving(struct fsdecay *decay, uint32_t nodes);
+
+/* Is the chunk lost, or do the other members have each of its blocks? */
+bool fsdecay_can_spare(struct fsdecay *decay, const struct node *node,
+		       const struct fschunk *chunk);
+
+/* Damage some chunks on all other nodes than this one, which has them whole. */
+void fsdecay_leave_last_copies(struct fsdecay *decay, const struct node *node);
+
+#endif

@@ -1,0 +1,110 @@
+/* The status is taken where storaged's control socket would take it. */
+#include "tests/sim/files/fshealth.h"
+
+#include <inttypes.h>
+
+#include "common/check.h"
+#include "storaged/copies/census.h"
+#include "storaged/storaged.h"
+#include "tests/sim/daemon/daemons.h"
+#include "tests/sim/daemon/port.h"
+
+#define DUE_INTERVALS 4
+
+/* Valid until the loop of that node runs again. NULL: it would not answer. */
+static const DistributedFs__CopiesStatus *status_of(struct world *world,
+						    uint32_t node)
+{
+	const struct daemon *daemon = &world->daemons->nodes[node];
+	const DistributedFs__CopiesStatus *status = NULL;
+	struct kv kv;
+
+	if (!daemon->task || !task_runs(daemon->task))
+		return NULL;
+	struct task *before = task_enter(daemon->task);
+
+	if (port_node_begin_read(world, node, &kv)) {
+		status = census_status(daemon->storaged->census, &kv, false);
+		port_node_end_read(world, node, &kv);
+	}
+	task_enter(before);
+	return status;
+}
+
+static bool looks_healthy(const DistributedFs__CopiesStatus *status)
+{
+	return status->bad == 0 && status->complete && !status->scrub->overdue;
+}
+
+static void demand_alarm(struct world *world, uint32_t node,
+			 const struct fschunk *chunk)
+{
+	const DistributedFs__CopiesStatus *status = status_of(world, node);
+
+	if (!status)
+		return;
+	world_cover(world, COVER_ALARMS_DUE);
+	if (looks_healthy(status))
+		world_violate(world, node + 1, "false-health",
+			      "chunk %016" PRIx64 " has been bad for %.1f s",
+			      chunk->id,
+			      (double)(world->now_ns - chunk->decayed_ns) /
+				      1e9);
+}
+
+void fshealth_inspect(struct world *world, struct fschunks *chunks)
+{
+	const int64_t due_ns =
+		DUE_INTERVALS * port_config(world)->storage.scrub_interval_ns;
+	const uint32_t members = port_members(world);
+
+	for (struct fschunk *chunk = NULL;
+	     (chunk = fschunks_next(chunks, chunk));) {
+		const uint32_t bad = members & chunk->decayed & ~chunk->holders;
+
+		if (world->now_ns - chunk->decayed_ns < due_ns)
+			continue;
+		for (uint32_t node = 0; node < world->node_count; node++)
+			if (bad >> node & 1)
+				demand_alarm(world, node, chunk);
+	}
+}
+
+static void check_counts(struct world *world, uint32_t node,
+			 uint64_t lost_count)
+{
+	const DistributedFs__CopiesStatus *status = status_of(world, node);
+
+	CHECK(status);
+	if (status->chunks_lost != lost_count || status->bad != lost_count ||
+	    status->chunks_short != 0 || !status->complete ||
+	    status->scrub->overdue)
+		world_violate(
+			world, node + 1, "false-count",
+			"%" PRIu64 " chunks are lost; it reports %" PRIu64
+			" lost, %" PRIu64 " short and %" PRIu64 " bad%s%s",
+			lost_count, status->chunks_lost, status->chunks_short,
+			status->bad, status->complete ? "" : ", incomplete",
+			status->scrub->overdue ? ", overdue" : "");
+}
+
+void fshealth_finish(struct world *world, struct fschunks *chunks)
+{
+	const uint32_t members = port_members(world);
+	uint64_t lost_count = 0, newest_index = 0;
+
+	for (struct fschunk *chunk = NULL;
+	     (chunk = fschunks_next(chunks, chunk));) {
+		lost_count += !(chunk->holders & members);
+		newest_index = chunk->named_index;
+	}
+	for (uint32_t node = 0; node < world->node_count; node++) {
+		if (!(members >> node & 1))
+			continue;
+		check_counts(world, node, lost_count);
+		if (port_node_checkpoint(world, node) < newest_index)
+			world_violate(world, node + 1, "checkpoint-stuck",
+				      "has no checkpoint of entry %" PRIu64,
+				      newest_index);
+	}
+}

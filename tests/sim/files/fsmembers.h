@@ -1,0 +1,26 @@
+/* The operator of the scenario `copies`. It adds nodes with empty disks, and
+ * removes or replaces living and dead ones, one at a time. Another node is
+ * often full or down just before, and the node that is to leave often has the
+ * last copy of some chunks. As `raftfs members remove` does, the operator asks
+ * raftd only after a storaged has judged the removal
+ * (storaged/copies/removal.h). It uses force only for a dead node beside chunks
+ * that are lost anyway.
+ *
+ *  block-kept      E4: see fschunks.h
+ *  promoted-early  E4: a new voter has each chunk file that was named before it
+ *                  was added, unless that has decayed somewhere
+ */
+#ifndef RAFTFS_TESTS_SIM_FILES_FSMEMBERS_H
+#define RAFTFS_TESTS_SIM_FILES_FSMEMBERS_H
+
+#include "tests/sim/files/fsdecay.h"
+
+struct fsmembers;
+
+struct fsmembers *fsmembers_new(struct world *world, struct fsorder *order,
+				struct fsdecay *decay);
+
+/* A change is under way. It is completed after the faults. */
+bool fsmembers_is_busy(const struct fsmembers *members);
+
+#endif
