@@ -338,6 +338,9 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 
 	if (notice->orphans_index > 0)
 		channel->orphans_index = notice->orphans_index;
+	if (notice->slowed_ms > 0)
+		inflight_slowed(&channel->inflight,
+				notice->slowed_ms * NS_PER_MS);
 	if (notice->members.len > 0 && channel->endpoints.tls != NULL)
 		learn_members(channel, (struct bytes){notice->members.data,
 						      notice->members.len});
@@ -351,8 +354,8 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 	return stays;
 }
 
-/* false: what came is not our protocol, or ends the connection. A late answer to a call that has
- * ended is nobody's. */
+/* false: what came is not our protocol, or ends the connection. A late answer
+ * to a call that has ended is nobody's. */
 static bool take_frame(struct channel *channel, uint16_t type, uint8_t *body,
 		       size_t bytes, int64_t now_ns)
 {
@@ -450,7 +453,8 @@ static void pump(struct channel *channel, int64_t until_ns)
 	channel->pumping = false;
 }
 
-/* A thread that stops pumping while others wait gives the role to one of them. */
+/* A thread that stops pumping while others wait gives the role to one of them.
+ */
 static void pass_on(struct channel *channel)
 {
 	const struct call *call;
@@ -485,9 +489,10 @@ static void pump_or_sleep(struct channel *channel, struct call *call)
 	pthread_cond_destroy(&changed);
 }
 
-enum rfs_err channel_await_room(struct channel *channel,
-				const struct call *call)
+enum rfs_err channel_await_room(struct channel *channel, struct call *call)
 {
+	int64_t slowed_ns = channel->inflight.slowed_ns;
+
 	while (!inflight_has_room(&channel->inflight, call)) {
 		if (clock_raw_ns() >= call->deadline_ns)
 			return RFS_ERR_TIMEDOUT;
@@ -495,6 +500,10 @@ enum rfs_err channel_await_room(struct channel *channel,
 			pump(channel, call->deadline_ns);
 		else
 			pthread_cond_wait(&channel->room, &channel->lock);
+		call->deadline_ns =
+			units_add_sat(call->deadline_ns,
+				      channel->inflight.slowed_ns - slowed_ns);
+		slowed_ns = channel->inflight.slowed_ns;
 	}
 	return RFS_ERR_OK;
 }

@@ -44,7 +44,8 @@ struct channel {
 	/* Set with each connection, for keep.c. */
 	_Atomic bool is_new;
 
-	/* As channel_buffers() has set them; NULL: the program sends at once. */
+	/* As channel_buffers() has set them; NULL: the program sends at once.
+	 */
 	void (*on_node_stops)(void *ctx);
 	void *node_stops_ctx;
 	_Atomic bool node_stops; /* it has said so on this link */
@@ -73,7 +74,7 @@ RFS_MUST_USE enum rfs_err channel_run(struct channel *channel,
 /* The parts of that, for core/exchange.h. They need channel->lock, and the two
  * that wait give it up meanwhile. TIMEDOUT: no room until the deadline. */
 RFS_MUST_USE enum rfs_err channel_await_room(struct channel *channel,
-					     const struct call *call);
+					     struct call *call);
 void channel_send(struct channel *channel, const struct call *call);
 void channel_await_end(struct channel *channel, struct call *call);
 

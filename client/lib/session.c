@@ -68,6 +68,11 @@ void session_limit(int64_t within_ns)
 	limit_ns = within_ns;
 }
 
+int64_t session_slowed_ns(const struct raftfs *fs)
+{
+	return fs->channel.inflight.slowed_ns;
+}
+
 int64_t session_deadline_ns(const struct raftfs *fs)
 {
 	return units_add_sat(clock_raw_ns(),
@@ -127,7 +132,8 @@ static void lease_granted(struct raftfs *fs, const struct call *call)
 	pthread_mutex_unlock(&fs->channel.lock);
 }
 
-static enum rfs_err renew(struct raftfs *fs, uint64_t session, int64_t within_ns)
+static enum rfs_err renew(struct raftfs *fs, uint64_t session,
+			  int64_t within_ns)
 {
 	struct call call;
 

@@ -409,6 +409,24 @@ static void measure(struct cache *cache, uint64_t waiting_bytes)
 		room->moved_raw_ns = clock_raw_ns();
 }
 
+/* A node that does not reach the store evicts nothing, so no upload helps it.
+ */
+static void note_uploads(struct cache *cache, struct kv *kv)
+{
+	const bool helps =
+		store_probe_is_good(cache->deps.objects->store_probe);
+	struct catalog_object object = {.id = 0};
+	uint64_t oldest = 0, newest = 0;
+
+	while (helps && catalog_next_in(kv, CATALOG_SET_OPEN, &object)) {
+		if (object.kind != CATALOG_DATA)
+			continue;
+		oldest = oldest != 0 ? oldest : object.id;
+		newest = object.id;
+	}
+	room_note_uploads(&cache->room, oldest, newest, clock_raw_ns());
+}
+
 /* True: the next look should come soon. */
 static bool look(struct cache *cache, struct kv *kv)
 {
@@ -423,6 +441,7 @@ static bool look(struct cache *cache, struct kv *kv)
 		return false;
 	}
 	measure(cache, meta.chunk_bytes - catalog.stored_bytes);
+	note_uploads(cache, kv);
 	if (state_went_back(cache->state))
 		cache->list_raw_ns = 0;
 	if (!cache->is_caught_up || state_went_back(cache->state))
@@ -477,6 +496,11 @@ enum room_answer cache_admit(struct cache *cache, uint64_t bytes)
 bool cache_slows_writers(const struct cache *cache)
 {
 	return cache->mode == CATALOG_ON && room_is_crowded(&cache->room);
+}
+
+bool cache_awaits_upload(const struct cache *cache)
+{
+	return cache->mode == CATALOG_ON && cache->room.awaits_upload;
 }
 
 bool cache_admits_logged(struct cache *cache)

@@ -24,6 +24,10 @@
 #define HOLD_NS (2 * NS_PER_SEC)
 /* A peer that has refused twice gets the data again after this time. */
 #define RESEND_NS (100 * NS_PER_MS)
+/* Each new attempt leaves unused copies on the disks that had room, so a slowed
+ * upload lasts longer. It must reach the log before its ids have settled: see
+ * chunk_ids.c. */
+#define SLOWED_PATIENCE_NS (40 * NS_PER_SEC)
 
 enum copy_state {
 	COPY_NONE = 0, /* to be sent */
@@ -60,11 +64,13 @@ struct upload {
 	struct upload *prev, *next; /* until done is called */
 	struct uploads *uploads;
 	const struct upload_deps *deps;
-	upload_done *done; /* NULL: told already */
+	upload_done *done;     /* NULL: told already */
+	upload_slowed *slowed; /* or NULL */
 	void *ctx;
 	struct ev_timer turn;
 	int64_t since_raw_ns;
-	bool waits_for_room;
+	int64_t crowded_raw_ns; /* when a disk last had no room; 0: never */
+	int64_t until_raw_ns;
 	uint32_t outstanding; /* answers that will still come */
 	uint32_t piece_count;
 	void *block; /* holds the data of all pieces */
@@ -217,7 +223,7 @@ static void on_peer(void *ctx, enum rfs_err err, const uint8_t *sha256)
 	if (err == RFS_ERR_BUSY && ++ref->copy->busy_count > 1 &&
 	    cache_is_in_use(upload->deps->cache)) {
 		ref->copy->not_before_raw_ns = clock_raw_ns() + RESEND_NS;
-		upload->waits_for_room = true;
+		upload->crowded_raw_ns = clock_raw_ns();
 	}
 	free(ref);
 	look_at_copies(upload);
@@ -252,7 +258,7 @@ static void store_here(struct piece *piece, struct copy *copy)
 		cache_admit(upload->deps->cache, piece->bytes);
 
 	if (room == ROOM_WAIT) {
-		upload->waits_for_room = true;
+		upload->crowded_raw_ns = clock_raw_ns();
 		piece->tried_here =
 			clock_raw_ns() - upload->since_raw_ns > HOLD_NS;
 		return;
@@ -340,14 +346,27 @@ static void push_piece(struct piece *piece)
 	work_submit(upload->deps->pool, &piece->describing);
 }
 
+static bool is_slowed(const struct upload *upload, int64_t now_ns)
+{
+	return upload->slowed != NULL && upload->crowded_raw_ns != 0 &&
+	       now_ns - upload->crowded_raw_ns < NS_PER_SEC &&
+	       cache_awaits_upload(upload->deps->cache) &&
+	       upload->slowed(upload->ctx);
+}
+
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct upload *upload = timer->data;
+	const int64_t now_ns = clock_raw_ns();
 
 	(void)loop;
 	(void)events;
-	if (clock_raw_ns() - upload->since_raw_ns > STORAGED_PATIENCE_NS) {
-		end_upload(upload, upload->waits_for_room ? RFS_ERR_BUSY
+	if (is_slowed(upload, now_ns))
+		upload->until_raw_ns =
+			MIN(now_ns + STORAGED_PATIENCE_NS,
+			    upload->since_raw_ns + SLOWED_PATIENCE_NS);
+	if (now_ns > upload->until_raw_ns) {
+		end_upload(upload, upload->crowded_raw_ns ? RFS_ERR_BUSY
 							  : RFS_ERR_NO_QUORUM);
 		maybe_free(upload);
 		return;
@@ -431,12 +450,18 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 	upload->done = done;
 	upload->ctx = ctx;
 	upload->since_raw_ns = clock_raw_ns();
+	upload->until_raw_ns = upload->since_raw_ns + STORAGED_PATIENCE_NS;
 	ev_timer_init(&upload->turn, on_turn, TURN_SEC, TURN_SEC);
 	upload->turn.data = upload;
 	ev_timer_start(upload->deps->rt->loop, &upload->turn);
 	for (uint32_t i = 0; i < upload->piece_count; i++)
 		push_piece(&upload->pieces[i]);
 	return upload;
+}
+
+void upload_on_slowed(struct upload *upload, upload_slowed *slowed)
+{
+	upload->slowed = slowed;
 }
 
 void upload_abandon(struct upload *upload)

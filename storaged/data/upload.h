@@ -55,6 +55,12 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    const void *data, size_t bytes, void *block,
 			    upload_done *done, void *ctx);
 
+/* `slowed` is called, with the ctx of `done`, many times a second while disks
+ * wait for an object that is on its way to the store. While it returns true,
+ * the upload may take longer than STORAGED_PATIENCE_NS. */
+typedef bool upload_slowed(void *ctx);
+void upload_on_slowed(struct upload *upload, upload_slowed *slowed);
+
 /* Call done now, with CLOSED. */
 void upload_abandon(struct upload *upload);
 

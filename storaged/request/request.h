@@ -36,6 +36,7 @@ struct client {
 	uint64_t held_bytes;  /* as conn_events.held counts them */
 	uint64_t moved_bytes; /* when it was last seen to send or to read */
 	int64_t moved_raw_ns;
+	int64_t slowed_raw_ns;	  /* of its last FileReply.slowed_ms */
 	struct backup_view *view; /* or NULL */
 };
 

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -37,6 +38,8 @@
  * long. Then the client is told to send it again. */
 #define WAIT_MAX_NS   (2 * NS_PER_SEC)
 #define WAIT_PAUSE_NS (100 * NS_PER_MS)
+
+#define SLOWED_NOTICE_NS (250 * NS_PER_MS)
 
 struct mutations {
 	struct mutation_deps deps;
@@ -264,6 +267,37 @@ static void fail_upload(struct request *request, enum rfs_err err)
 	fail(request, err, reason);
 }
 
+/* Tells the client not to count this wait against its time limit. Without a
+ * leader, no object can be entered as stored, so the wait may have no end. */
+static bool on_slowed(void *ctx)
+{
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	const struct request *request = ctx;
+	struct client *client = request->client;
+	const int64_t untold_ns = clock_raw_ns() - client->slowed_raw_ns;
+
+	if (client->conn == NULL ||
+	    runtime_leader(deps_of(request)->rt, NULL) == 0)
+		return false;
+	if (untold_ns < SLOWED_NOTICE_NS || conn_queued_bytes(client->conn) > 0)
+		return true;
+	client->slowed_raw_ns += untold_ns;
+	notice.slowed_ms = (uint32_t)(MIN(untold_ns, NS_PER_SEC) / NS_PER_MS);
+	(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base, -1);
+	return true;
+}
+
+static void upload_data(struct request *request, uint64_t offset,
+			upload_done *done)
+{
+	const ProtobufCBinaryData *data = &request->message->data;
+	struct upload *upload = upload_start(
+		deps_of(request)->uploads, offset, data->data, data->len,
+		arena_held_block(request->message), done, request);
+
+	upload_on_slowed(upload, on_slowed);
+}
+
 static void on_uploaded(void *ctx, enum rfs_err err,
 			const struct command_piece *pieces, uint32_t count)
 {
@@ -299,8 +333,7 @@ static void place_content(struct request *request)
 		submit(request);
 		return;
 	}
-	upload_start(deps->uploads, command->offset, data->data, data->len,
-		     arena_held_block(request->message), on_uploaded, request);
+	upload_data(request, command->offset, on_uploaded);
 }
 
 /* --- data stored before the command that names it --- */
@@ -343,10 +376,7 @@ static void store(struct request *request)
 	else if (data->len == 0)
 		request_reply(request, &reply);
 	else
-		upload_start(deps_of(request)->uploads, UPLOAD_WHOLE,
-			     data->data, data->len,
-			     arena_held_block(request->message), on_stored,
-			     request);
+		upload_data(request, UPLOAD_WHOLE, on_stored);
 }
 
 static void name_stored(struct request *request)

@@ -17,7 +17,14 @@ BY_TEST = {
         'room-fails-while-moving': (ROOM, 'now_raw_ns - room->moved_raw_ns < ROOM_STALL_NS',
                                     'false'),
         'room-waits-for-ever': (ROOM, 'if (room->is_full) return ROOM_NO;', ''),
+        'room-fails-on-slow-link': (ROOM, 'room->awaits_upload && is_nearly_full(room)',
+                                    'false && is_nearly_full(room)'),
+        'room-awaits-repetitions': (ROOM, 'if (still_ns < ROOM_STALL_NS)', ''),
         'room-stall-is-not-slow': (ROOM, 'now_raw_ns < room->next_write_raw_ns', 'false'),
+    },
+    'client/lib/core/exchange_test': {
+        'room-wait-times-out': ('client/lib/core/inflight.c', 'if (call->request.data.len > 0)',
+                                'if (false)'),
     },
 }
 

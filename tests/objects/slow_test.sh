@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# The store takes data more slowly than mounts in each mode write it.
+# The store takes data more slowly than mounts in each mode write it. The writers
+# wait for longer than their time limit, and get no error.
 # shellcheck source=tests/objects/files.sh
 . "$(dirname "$0")/files.sh"
 needs_fuse
@@ -8,6 +9,7 @@ MOUNTS=(default commit lease)
 ROUNDS=8
 LARGE=3000000
 SMALL=20000
+LIMIT=timeout=8s
 
 # store_back ends it.
 slow_store() {
@@ -47,9 +49,9 @@ for n in 1 2 3; do small_disk $n 64m; done
 use_store 1 2 3
 start 1 2 3
 start_store
-wait_until 60 serving && turn_on 1 && mount_tree "$W/n1/run/files.sock" "$W/default" &&
-	mount_tree "$W/n2/run/files.sock" "$W/commit" commit=5 &&
-	mount_tree "$W/n3/run/files.sock" "$W/lease" lease && slow_store
+wait_until 60 serving && turn_on 1 && mount_tree "$W/n1/run/files.sock" "$W/default" $LIMIT &&
+	mount_tree "$W/n2/run/files.sock" "$W/commit" commit=5,$LIMIT &&
+	mount_tree "$W/n3/run/files.sock" "$W/lease" lease,$LIMIT && slow_store
 ok "three mounts use a cluster with a slow store" $?
 
 for mode in "${MOUNTS[@]}"; do
@@ -59,8 +61,8 @@ done
 wait_until 30 is_slowing
 ok "the writers are slowed" $?
 wait "${writers[@]}"
-! grep -v 'No space left' "$W"/*.errors
-ok "they get no error but ENOSPC" $?
+! grep . "$W"/*.errors
+ok "they get no error" $?
 
 store_back
 wait_until 60 all_uploaded 1 && for_each has_written "${MOUNTS[@]}"

@@ -271,6 +271,17 @@ void inflight_heard(struct inflight *inflight, int64_t now_ns)
 		}
 }
 
+void inflight_slowed(struct inflight *inflight, int64_t waited_ns)
+{
+	struct call *call;
+
+	inflight->slowed_ns += waited_ns;
+	DL_FOREACH (inflight->calls, call)
+		if (call->request.data.len > 0)
+			call->deadline_ns =
+				units_add_sat(call->deadline_ns, waited_ns);
+}
+
 /* --- the link --- */
 
 bool inflight_may_connect(const struct inflight *inflight, int64_t now_ns)

@@ -53,6 +53,8 @@ struct inflight {
 	int64_t silent_ns;   /* since when this node owes an answer; 0: none */
 	int64_t patience_ns; /* with a silent node, while there are others */
 	int64_t avoid_ns[INFLIGHT_NODES_MAX]; /* it was silent: not before */
+	/* The sum of inflight_slowed(); may be read without the host's lock. */
+	_Atomic int64_t slowed_ns;
 };
 
 void inflight_init(struct inflight *inflight, size_t node_count, bool remote);
@@ -104,6 +106,10 @@ bool inflight_answered(struct inflight *inflight, struct call *call,
 
 /* Bytes have arrived. Call this after their answers. */
 void inflight_heard(struct inflight *inflight, int64_t now_ns);
+
+/* The node has made data wait so long for a slow object store. The time limits
+ * of the calls with data move by as much. */
+void inflight_slowed(struct inflight *inflight, int64_t waited_ns);
 
 /* The node does not serve this client. To ask it, or another one, again at once
  * would not help: a limit is reached, or the key is not accepted. */

@@ -26,9 +26,17 @@
 static enum rfs_err settle(struct deleg_state *hold, uint64_t change,
 			   int64_t deadline_raw_ns)
 {
-	while (!holder_is_settled(&hold->holder, change))
-		if (!deleg_state_wait(hold, deadline_raw_ns))
+	const int64_t before_ns = session_slowed_ns(hold->fs);
+
+	while (!holder_is_settled(&hold->holder, change)) {
+		const int64_t slowed_ns = session_slowed_ns(hold->fs);
+
+		if (!deleg_state_wait(hold,
+				      units_add_sat(deadline_raw_ns,
+						    slowed_ns - before_ns)) &&
+		    session_slowed_ns(hold->fs) == slowed_ns)
 			return RFS_ERR_TIMEDOUT;
+	}
 	return RFS_ERR_OK;
 }
 

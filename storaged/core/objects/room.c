@@ -55,6 +55,23 @@ bool room_is_crowded(const struct room *room)
 	       room->waiting_bytes >= least(margin_bytes(room), BACKLOG_BYTES);
 }
 
+void room_note_uploads(struct room *room, uint64_t oldest, uint64_t newest,
+		       int64_t now_raw_ns)
+{
+	const int64_t still_ns = now_raw_ns - room->moved_raw_ns;
+
+	if (still_ns < ROOM_STALL_NS)
+		room->awaited_object = newest;
+	room->awaits_upload = oldest != 0 && oldest <= room->awaited_object &&
+			      still_ns < ROOM_UPLOAD_NS;
+}
+
+static bool is_nearly_full(const struct room *room)
+{
+	return room->is_full ||
+	       room->free_bytes < room->reserve_bytes + margin_bytes(room) / 2;
+}
+
 enum room_answer room_admit(struct room *room, uint64_t bytes,
 			    int64_t now_raw_ns)
 {
@@ -63,6 +80,8 @@ enum room_answer room_admit(struct room *room, uint64_t bytes,
 		return room->is_full ? ROOM_NO : ROOM_YES;
 	}
 	if (now_raw_ns - room->moved_raw_ns < ROOM_STALL_NS)
+		return ROOM_WAIT;
+	if (room->awaits_upload && is_nearly_full(room))
 		return ROOM_WAIT;
 	if (room->is_full)
 		return ROOM_NO;

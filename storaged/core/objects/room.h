@@ -8,6 +8,9 @@
  * If the uploads stall, the last margin is given to writers slowly. So a short
  * failure of the store causes no ENOSPC, and a long one leaves the reserve to
  * the log.
+ *
+ * On a slow link, one object takes longer than ROOM_STALL_NS. While it is on
+ * its way, writers get only half of the last margin, and then wait for it.
  */
 #ifndef RAFTFS_STORAGED_CORE_OBJECTS_ROOM_H
 #define RAFTFS_STORAGED_CORE_OBJECTS_ROOM_H
@@ -18,6 +21,8 @@
 #include "common/units.h"
 
 #define ROOM_STALL_NS (5 * NS_PER_SEC)
+/* Longer than raftfs-objectd lets an upload take. */
+#define ROOM_UPLOAD_NS (1000 * NS_PER_SEC)
 
 struct room {
 	uint64_t total_bytes; /* of the disk */
@@ -31,6 +36,8 @@ struct room {
 	/* An object was stored or a chunk evicted, or there was room. */
 	int64_t moved_raw_ns;
 	int64_t next_write_raw_ns; /* while stalled */
+	uint64_t awaited_object;   /* the newest that began before the stall */
+	bool awaits_upload;	   /* it, or an older one, is on its way */
 };
 
 enum room_answer {
@@ -45,6 +52,11 @@ uint64_t room_excess_bytes(const struct room *room);
 bool room_is_ample(const struct room *room);
 /* Space is short, and uploads or evictions can make more. */
 bool room_is_crowded(const struct room *room);
+/* Updates awaits_upload from the ids of the objects that are on their way; 0:
+ * there is none. An object that begins during a stall does not count, because
+ * failed uploads are repeated without end. */
+void room_note_uploads(struct room *room, uint64_t oldest, uint64_t newest,
+		       int64_t now_raw_ns);
 /* May so much new data go to this disk now? */
 enum room_answer room_admit(struct room *room, uint64_t bytes,
 			    int64_t now_raw_ns);

@@ -208,6 +208,22 @@ static void a_slow_clock_does_not_outlast_the_session(void **state)
 		SESSION);
 }
 
+static void only_data_gets_more_time_from_a_slow_store(void **state)
+{
+	struct call write, other;
+
+	(void)state;
+	begin(&write);
+	write.request.data.len = inflight.call_bytes = 1;
+	begin(&other);
+	inflight_slowed(&inflight, NOW_NS);
+	inflight_expire(&inflight, 4 * NOW_NS - 1);
+	assert_ptr_equal(inflight_take_ended(&inflight), &other);
+	assert_null(inflight_take_ended(&inflight));
+	inflight_expire(&inflight, 4 * NOW_NS);
+	assert_ptr_equal(inflight_take_ended(&inflight), &write);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -219,6 +235,7 @@ int main(void)
 		TEST(a_full_node_does_not_speak_for_an_earlier_attempt),
 		TEST(a_lock_command_acknowledges_what_was_given_up),
 		TEST(a_slow_clock_does_not_outlast_the_session),
+		TEST(only_data_gets_more_time_from_a_slow_store),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

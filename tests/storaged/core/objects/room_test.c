@@ -72,6 +72,37 @@ static void a_stall_hands_out_the_last_margin_slowly(void **state)
 	assert_true(now_ns >= ROOM_STALL_NS + 7 * NS_PER_SEC);
 }
 
+static enum room_answer with_uploads(struct room *room, uint64_t oldest,
+				     uint64_t newest, int64_t now_sec)
+{
+	room_note_uploads(room, oldest, newest, now_sec * NS_PER_SEC);
+	return room_admit(room, MIB, now_sec * NS_PER_SEC);
+}
+
+static void writers_wait_for_an_object_on_a_slow_link(void **state)
+{
+	struct room room = with_free(RESERVE + MARGIN / 2);
+
+	(void)state;
+	assert_int_equal(with_uploads(&room, 7, 9, 1), ROOM_WAIT);
+	assert_int_equal(with_uploads(&room, 7, 9, 10), ROOM_YES);
+	room.free_bytes--;
+	assert_int_equal(with_uploads(&room, 7, 9, 20), ROOM_WAIT);
+	room.is_full = true;
+	assert_int_equal(with_uploads(&room, 9, 12, 900), ROOM_WAIT);
+	assert_int_equal(with_uploads(&room, 9, 12, 1000), ROOM_NO);
+}
+
+static void nobody_waits_for_the_repetition_of_a_failed_upload(void **state)
+{
+	struct room room = with_free(0);
+
+	(void)state;
+	assert_int_equal(with_uploads(&room, 7, 9, 1), ROOM_WAIT);
+	assert_int_equal(with_uploads(&room, 0, 0, 10), ROOM_NO);
+	assert_int_equal(with_uploads(&room, 10, 12, 11), ROOM_NO);
+}
+
 static void nobody_waits_for_space_that_uploads_cannot_make(void **state)
 {
 	struct room room = with_free(RESERVE + 1);
@@ -91,6 +122,9 @@ int main(void)
 			the_cache_gives_way_to_its_limit_and_to_the_disk),
 		cmocka_unit_test(writers_wait_as_long_as_uploads_move),
 		cmocka_unit_test(a_stall_hands_out_the_last_margin_slowly),
+		cmocka_unit_test(writers_wait_for_an_object_on_a_slow_link),
+		cmocka_unit_test(
+			nobody_waits_for_the_repetition_of_a_failed_upload),
 		cmocka_unit_test(
 			nobody_waits_for_space_that_uploads_cannot_make),
 	};
