@@ -1,9 +1,30 @@
 /* Single calls, and families of common/os/syscalls.c. */
 #include "objectd/calls.h"
 
+#include <curl/curl.h>
 #include <stddef.h>
 
 #include "common/os/confine.h"
+#include "common/os/resolver.h"
+
+void calls_confine_objectd_files(const char *run_dir)
+{
+	const curl_version_info_data *curl = curl_version_info(CURLVERSION_NOW);
+	struct confine_path paths[RESOLVER_FILES + CONFINE_AUTHORITIES + 4] = {
+		0};
+	struct confine_path *next =
+		paths + RESOLVER_FILES + CONFINE_AUTHORITIES;
+
+	resolver_files(paths);
+	confine_authorities(paths + RESOLVER_FILES);
+	/* Other distributions keep the certificates elsewhere. */
+	if (curl->cainfo != NULL)
+		*next++ = (struct confine_path){curl->cainfo, CONFINE_READ};
+	if (curl->capath != NULL)
+		*next++ = (struct confine_path){curl->capath, CONFINE_READ};
+	*next = (struct confine_path){run_dir, CONFINE_SOCKETS};
+	confine_files(paths);
+}
 
 void calls_confine_objectd(void)
 {
@@ -13,13 +34,22 @@ void calls_confine_objectd(void)
 		/* storaged, the store, name servers, the supervisor */
 		"socket", "@accept", "bind", "connect", "shutdown", "@sockopt",
 		"@send", "@receive", "@read", "@write",
-		/* secrets, certificates, a new configuration or log */
+		/* certificates, a new configuration or log */
 		"@open", "@close", "@seek", "@stat", "@fcntl", "@dup", "ioctl",
 		"@readdir", "@access", "@user",
 		/* workers that are still starting */
 		"@priority", "@scheduler",
 		/* its socket, at the end */
 		"@unlink", NULL};
+
+	confine_calls(calls);
+}
+
+void calls_confine_secrets_reader(void)
+{
+	static const char *const calls[] = {"@send",  "@receive", "@open",
+					    "@close", "@read",	  "@stat",
+					    "@write", NULL};
 
 	/* Without confine_files(): a reload may name any file. */
 	confine_calls(calls);

@@ -23,6 +23,7 @@ struct http {
 	struct ev_loop *loop;
 	CURLM *multi;
 	ev_timer timer;
+	struct curl_blob authorities; /* data is NULL: none */
 
 	struct resolver *resolver;
 	struct resolver_lookup *lookup;
@@ -172,6 +173,14 @@ static void follow_host(struct http *http, const char *url)
 	CHECK(http->lookup != NULL);
 }
 
+void http_trust(struct http *http, char *pem)
+{
+	free(http->authorities.data);
+	http->authorities = (struct curl_blob){.data = pem,
+					       .len = pem ? strlen(pem) : 0,
+					       .flags = CURL_BLOB_COPY};
+}
+
 void http_start(struct http *http, struct http_transfer *transfer,
 		const char *url)
 {
@@ -190,6 +199,8 @@ void http_start(struct http *http, struct http_transfer *transfer,
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, CONNECT_SEC);
 	curl_easy_setopt(easy, CURLOPT_LOW_SPEED_TIME, STALL_SEC);
 	curl_easy_setopt(easy, CURLOPT_LOW_SPEED_LIMIT, STALL_BYTES);
+	curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB,
+			 http->authorities.data ? &http->authorities : NULL);
 	follow_host(http, url);
 	if (http->addresses[0] != '\0')
 		begin(http, transfer);

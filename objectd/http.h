@@ -24,6 +24,10 @@ struct http_transfer {
 /* It lasts as long as the process. */
 struct http *http_client_new(struct ev_loop *loop);
 
+/* Later transfers trust only these certificates, and open no CA file. pem is
+ * taken over; NULL: they use their own options again. */
+void http_trust(struct http *http, char *pem);
+
 /* The URL begins with "http://" or "https://" and has no user. */
 void http_start(struct http *http, struct http_transfer *transfer,
 		const char *url);

@@ -10,6 +10,7 @@
 #include "common/os/process.h"
 #include "common/os/refusals.h"
 #include "objectd/calls.h"
+#include "objectd/secrets_reader.h"
 #include "objectd/service.h"
 #include "proto/conn.h"
 #include "proto/sockets.h"
@@ -70,8 +71,11 @@ static void on_accepted(void *ctx, int fd)
 	service_adopt(fd, false);
 }
 
-static bool start(void)
+static bool start(const char *run_dir)
 {
+	if (!secrets_reader_start())
+		return false;
+	calls_confine_objectd_files(run_dir);
 	life.loop = ev_loop_new(EVFLAG_NOENV);
 	if (life.loop == NULL) {
 		log_error("cannot create an event loop");
@@ -81,8 +85,10 @@ static bool start(void)
 	ev_timer_start(life.loop, &life.second);
 	ev_signal_init(&life.terminated, on_terminated, SIGTERM);
 	ev_signal_start(life.loop, &life.terminated);
+	if (!service_open(life.loop))
+		return false;
 	configure();
-	return service_open(life.loop);
+	return true;
 }
 
 static void run(void)
@@ -100,7 +106,7 @@ int loop_serve_node(void)
 	char path[CONFIG_PATH_MAX + 32];
 
 	if (supervised_begin(&life.supervised, &life.config) != RFS_ERR_OK ||
-	    !start())
+	    !start(life.config.run_dir))
 		return EXIT_FAILURE;
 	snprintf(path, sizeof(path), "%s/" SOCKETS_OBJECTS,
 		 life.config.run_dir);
@@ -127,7 +133,7 @@ int loop_serve_socket(const struct config *config, int fd)
 		log_errno("--serve-fd %d", fd);
 		return EXIT_FAILURE;
 	}
-	if (!start())
+	if (!start(NULL))
 		return EXIT_FAILURE;
 	service_adopt(fd, true);
 	run();

@@ -5,10 +5,14 @@
 #include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/check.h"
+
+#define CA_BYTES_MAX   (8u << 20)
 #define FILE_BYTES_MAX 65536
 #define BLANKS	       " \t\r\n"
 
@@ -170,5 +174,61 @@ bool secrets_load(const struct config_objects *config, struct secrets *secrets,
 	if (is_good)
 		*secrets = fresh;
 	sodium_memzero(&fresh, sizeof(fresh));
+	return is_good;
+}
+
+static bool begins_with(const char *text, const char *start)
+{
+	return strncmp(text, start, strlen(start)) == 0;
+}
+
+void secrets_keep_certificates(char *text)
+{
+	char *kept = text;
+	bool is_inside = false;
+
+	for (const char *line = skip_bom(text); *line != '\0';) {
+		size_t bytes = strcspn(line, "\n");
+		const bool is_last = begins_with(line, "-----END ");
+
+		bytes += line[bytes] == '\n';
+		if (begins_with(line, "-----BEGIN "))
+			is_inside =
+				begins_with(line, "-----BEGIN CERTIFICATE-") ||
+				begins_with(line, "-----BEGIN TRUSTED CERT") ||
+				begins_with(line, "-----BEGIN X509 ");
+		if (is_inside)
+			kept = (char *)memmove(kept, line, bytes) + bytes;
+		is_inside &= !is_last;
+		line += bytes;
+	}
+	*kept = '\0';
+}
+
+bool secrets_load_authorities(const struct config_objects *config, char **pem,
+			      char fault[SECRETS_FAULT_BYTES])
+{
+	if (config->ca[0] == '\0')
+		return true;
+	char *text = malloc(CA_BYTES_MAX);
+
+	CHECK(text != NULL);
+	const int fd =
+		open(config->ca, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	const ssize_t bytes = fd >= 0 ? read(fd, text, CA_BYTES_MAX) : -1;
+	const bool is_good = bytes >= 0 && bytes < CA_BYTES_MAX;
+
+	if (is_good) {
+		text[bytes] = '\0';
+		secrets_keep_certificates(text);
+		*pem = text;
+	} else {
+		snprintf(fault, SECRETS_FAULT_BYTES, "objects.ca: %s: %s",
+			 config->ca,
+			 bytes < 0 ? strerror(errno) : "is too large");
+		free(text);
+	}
+	if (fd >= 0)
+		close(fd);
 	return is_good;
 }

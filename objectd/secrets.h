@@ -26,4 +26,13 @@ RFS_MUST_USE bool secrets_load(const struct config_objects *config,
 			       struct secrets *secrets,
 			       char fault[SECRETS_FAULT_BYTES]);
 
+/* Removes all but certificates and revocation lists from PEM text. */
+void secrets_keep_certificates(char *text);
+
+/* *pem becomes what that leaves of objects.ca, and the caller frees it. It is
+ * unchanged if the option is not set, and on failure. */
+RFS_MUST_USE bool secrets_load_authorities(const struct config_objects *config,
+					   char **pem,
+					   char fault[SECRETS_FAULT_BYTES]);
+
 #endif

@@ -13,6 +13,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 #include "objectd/job.h"
+#include "objectd/secrets_reader.h"
 #include "proto/conn.h"
 #include "proto/outqueue.h"
 
@@ -240,7 +241,9 @@ bool service_configure(const struct config_objects *config)
 {
 	char fault[SECRETS_FAULT_BYTES] = "";
 	struct secrets secrets;
-	const bool is_good = secrets_load(config, &secrets, fault);
+	char *authorities;
+	const bool is_good =
+		secrets_reader_load(config, &secrets, &authorities, fault);
 
 	if (is_good) {
 		if (service.is_configured && is_other_store(config, &secrets))
@@ -248,6 +251,7 @@ bool service_configure(const struct config_objects *config)
 		service.s3.secrets = secrets;
 		sodium_memzero(&secrets, sizeof(secrets));
 		service.s3.config = *config;
+		http_trust(service.s3.http, authorities);
 		service.is_configured = true;
 	} else if (strcmp(fault, service.fault) != 0) {
 		log_error("%s%s", fault,

@@ -10,8 +10,8 @@ RFS_MUST_USE bool service_open(struct ev_loop *loop);
 /* Ends the threads; calls under way get no reply. */
 void service_stop(void);
 
-/* Read the section's files. False (logged): the earlier section stays in force;
- * without one, calls fail with the reason. */
+/* Read the section's files, by secrets_reader.h. False (logged): the earlier
+ * section stays in force; without one, calls fail with the reason. */
 bool service_configure(const struct config_objects *config);
 
 /* Serve a connected socket, which is taken over. is_only: the loop ends when it

@@ -14,19 +14,11 @@
 		"@close", "@stat", "@fcntl", "@sync", "@rename", "@unlink",    \
 		"connect", "bind", "@accept", "@sockopt", "ioctl", "@dup"
 
-/* A directory of hashed names has links into the others. */
-static const char *const authorities[] = {
-	"/etc/ssl/certs",
-	"/usr/share/ca-certificates",
-	"/usr/local/share/ca-certificates",
-};
-#define AUTHORITIES (sizeof(authorities) / sizeof(*authorities))
-
 /* A reload may bring names, and lookups need nothing but a few public files. */
 static void confine_paths(const struct config *config)
 {
 	char own[CONFIG_PATH_MAX + 16];
-	struct confine_path paths[RESOLVER_FILES + AUTHORITIES + 3] = {
+	struct confine_path paths[RESOLVER_FILES + CONFINE_AUTHORITIES + 3] = {
 		{own, CONFINE_ALL}};
 	struct confine_path *next = paths + 1;
 
@@ -36,9 +28,8 @@ static void confine_paths(const struct config *config)
 		next += RESOLVER_FILES;
 	}
 	if (config_uses_nts(config)) {
-		for (size_t i = 0; i < AUTHORITIES; i++)
-			*next++ = (struct confine_path){authorities[i],
-							CONFINE_READ};
+		confine_authorities(next);
+		next += CONFINE_AUTHORITIES;
 		*next = (struct confine_path){config->time_sync.nts_ca,
 					      CONFINE_READ};
 	}

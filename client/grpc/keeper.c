@@ -1,18 +1,13 @@
-/* Requests and answers on a socket pair. Both ends are the same program, so
- * structures travel as they are. The keeper does not trust a request. */
+/* Requests and answers, over common/os/helper.h. */
 #include "client/grpc/keeper.h"
 
-#include <errno.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "client/grpc/calls.h"
 #include "client/grpc/credentials.h"
 #include "common/check.h"
+#include "common/os/helper.h"
 #include "common/os/log.h"
 #include "common/os/refusals.h"
 
@@ -31,34 +26,6 @@ struct answer {
 	size_t bytes; /* that follow */
 };
 
-static int channel = -1;
-
-static bool send_all(const void *data, size_t bytes)
-{
-	for (size_t done = 0; done < bytes;) {
-		ssize_t sent = send(channel, (const char *)data + done,
-				    bytes - done, MSG_NOSIGNAL);
-
-		if (sent < 0 && errno != EINTR)
-			return false;
-		done += sent > 0 ? (size_t)sent : 0;
-	}
-	return true;
-}
-
-static bool receive_all(void *data, size_t bytes)
-{
-	for (size_t done = 0; done < bytes;) {
-		ssize_t got =
-			recv(channel, (char *)data + done, bytes - done, 0);
-
-		if (got == 0 || (got < 0 && errno != EINTR))
-			return false;
-		done += got > 0 ? (size_t)got : 0;
-	}
-	return true;
-}
-
 /* ---- the keeper ---- */
 
 static bool answer(enum rfs_err err, const void *data, size_t bytes)
@@ -69,7 +36,8 @@ static bool answer(enum rfs_err err, const void *data, size_t bytes)
 	head.err = err;
 	refusals_get(&head.refusals);
 	head.bytes = err == RFS_ERR_OK ? bytes : 0;
-	return send_all(&head, sizeof(head)) && send_all(data, head.bytes);
+	return helper_send(&head, sizeof(head)) &&
+	       helper_send(data, head.bytes);
 }
 
 static bool answer_config(const struct config *first)
@@ -110,19 +78,13 @@ static bool answer_credentials(const struct config *first,
 	return sent;
 }
 
-static void serve(const struct config *first)
+static void serve(const void *ctx)
 {
+	const struct config *first = ctx;
 	struct request request;
 
-	/* Its end must not wait for a file that hangs. */
-	(void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
-	(void)prctl(PR_SET_NAME, "raftfs-keeper", 0, 0, 0);
-	/* These may be sent to the whole process group. */
-	signal(SIGHUP, SIG_IGN);
-	signal(SIGINT, SIG_IGN);
-	signal(SIGTERM, SIG_IGN);
 	calls_confine_keeper();
-	while (receive_all(&request, sizeof(request)) &&
+	while (helper_receive(&request, sizeof(request)) &&
 	       (request.kind == LOAD_CONFIG
 			? answer_config(first)
 			: answer_credentials(first, &request)))
@@ -131,26 +93,10 @@ static void serve(const struct config *first)
 
 enum rfs_err keeper_start(const struct config *config)
 {
-	int ends[2];
-	pid_t pid;
-
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
-		log_errno("cannot start the process that reads certificates");
-		return RFS_ERR_IO;
-	}
-	pid = fork();
-	if (pid < 0) {
-		log_errno("cannot start the process that reads certificates");
-		close(ends[0]);
-		close(ends[1]);
-		return RFS_ERR_IO;
-	}
-	channel = ends[pid == 0];
-	close(ends[pid != 0]);
-	if (pid != 0)
+	if (helper_start("raftfs-keeper", serve, config))
 		return RFS_ERR_OK;
-	serve(config);
-	_exit(EXIT_SUCCESS);
+	log_errno("cannot start the process that reads certificates");
+	return RFS_ERR_IO;
 }
 
 /* ---- the server ---- */
@@ -167,8 +113,8 @@ static struct answer ask(const struct request *request)
 {
 	struct answer head;
 
-	if (!send_all(request, sizeof(*request)) ||
-	    !receive_all(&head, sizeof(head)))
+	if (!helper_send(request, sizeof(*request)) ||
+	    !helper_receive(&head, sizeof(head)))
 		lose_keeper();
 	refusals_add(&head.refusals);
 	return head;
@@ -178,7 +124,7 @@ enum rfs_err keeper_load_config(struct config *config)
 {
 	struct answer head = ask(&(struct request){.kind = LOAD_CONFIG});
 
-	if (head.err == RFS_ERR_OK && !receive_all(config, sizeof(*config)))
+	if (head.err == RFS_ERR_OK && !helper_receive(config, sizeof(*config)))
 		lose_keeper();
 	return head.err;
 }
@@ -199,7 +145,7 @@ enum rfs_err keeper_load_credentials(const struct config *config,
 	char *packed = malloc(head.bytes);
 
 	CHECK(packed != NULL);
-	if (!receive_all(packed, head.bytes))
+	if (!helper_receive(packed, head.bytes))
 		lose_keeper();
 	head.err = credentials_unpack(packed, head.bytes, context);
 	OPENSSL_cleanse(packed, head.bytes);

@@ -103,6 +103,19 @@ static const struct confine_path for_all[] = {
 	{.path = NULL},
 };
 
+/* A directory of hashed names has links into the others. */
+void confine_authorities(struct confine_path paths[CONFINE_AUTHORITIES])
+{
+	static const char *const directories[CONFINE_AUTHORITIES] = {
+		"/etc/ssl/certs",
+		"/usr/share/ca-certificates",
+		"/usr/local/share/ca-certificates",
+	};
+
+	for (size_t i = 0; i < CONFINE_AUTHORITIES; i++)
+		paths[i] = (struct confine_path){directories[i], CONFINE_READ};
+}
+
 /* Each version of Landlock took rights away that were free before. */
 static uint64_t handled_rights(int version)
 {

@@ -29,6 +29,10 @@ struct confine_path {
  * there are others. Needs no_new_privs (process_harden()). */
 void confine_files(const struct confine_path *paths);
 
+/* The paths of the certificates that the host trusts, for confine_files(). */
+#define CONFINE_AUTHORITIES 3
+void confine_authorities(struct confine_path paths[CONFINE_AUTHORITIES]);
+
 /* In a list of calls, instead of "socket": no stream sockets. */
 #define CONFINE_DATAGRAMS "socket for datagrams"
 /* The same with TCP: no unix stream sockets. */

@@ -112,9 +112,21 @@ static void only_whole_documents_count(void **state)
 	assert_int_equal(kind_of("<ListBucketResult/>"), DOCUMENT_OTHER);
 }
 
+static void only_certificates_of_a_ca_file_are_kept(void **state)
+{
+#define PEM(label) "-----BEGIN " label "-----\nAAAA\n-----END " label "-----\n"
+	char text[] = PEM("PRIVATE KEY")
+		PEM("CERTIFICATE") "a note\n" PEM("X509 CRL") "rest";
+
+	(void)state;
+	secrets_keep_certificates(text);
+	assert_string_equal(text, PEM("CERTIFICATE") PEM("X509 CRL"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_certificates_of_a_ca_file_are_kept),
 		cmocka_unit_test(a_block_opens_only_in_its_place),
 		cmocka_unit_test(credentials_come_in_the_forms_of_aws),
 		cmocka_unit_test(a_key_has_32_bytes),

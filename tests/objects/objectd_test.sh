@@ -47,13 +47,25 @@ ok "objects are put, read, listed and deleted" $?
 (umask 077 && openssl rand -hex 32 >"$W/key")
 sed -i "s|^objects {|&\n encryption_key = \"$W/key\"|" "$conf"
 kill -HUP "${supervisor_pid[1]}"
-reloaded() { [ "$(grep -c 'configuration reloaded' "$W/n1/log")" -ge 2 ]; }
-wait_until 10 reloaded && calls "$W/n1/run/objects.sock" secret/
+reloaded() { [ "$(grep -c 'configuration reloaded' "$W/n1/log")" -ge "$1" ]; }
+wait_until 10 reloaded 2 && calls "$W/n1/run/objects.sock" secret/
 ok "the same with encryption, after a reload" $?
 
 s3_get plain/kept | grep -qa 'plain text' && s3_get secret/kept >"$W/kept" &&
 	! grep -qa 'plain text' "$W/kept"
 ok "the store sees no plain text" $?
+
+# The sandbox was made before these files existed.
+mkdir "$W/later"
+cp -p "$W/credentials" "$W/store/tls.crt" "$W/later"
+rm "$W/credentials"
+objectd_pid=$(child_pid 1 objectd)
+sed -i "s|$ENDPOINT|https://10.77.7.$STORE:8443|; s|$W/credentials|$W/later/credentials|
+	s|^objects {|&\n ca = \"$W/later/tls.crt\"|" "$conf"
+kill -HUP "${supervisor_pid[1]}"
+wait_until 10 reloaded 3 && calls "$W/n1/run/objects.sock" tls/ &&
+	[ "$(child_pid 1 objectd)" = "$objectd_pid" ] && ! grep 'earlier settings' "$W/n1/log"
+ok "a reload brings TLS, and files at new paths" $?
 
 ! grep -E "$SECRET_KEY|$ACCESS_KEY|sandbox refused" "$W/n1/log"
 ok "the log has no secret, and the sandbox has refused nothing" $?

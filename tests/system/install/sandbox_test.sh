@@ -5,16 +5,20 @@
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
 
-daemons=(timesyncd raftd storaged monitor)
+daemons=(timesyncd raftd storaged objectd monitor)
 if [ -x "$B/raftfs-grpc" ]; then
 	daemons+=(grpc)
 	extra_conf='grpc { port = 7447 }'
 fi
 world 2
 N1=$W/n1
+# The store stays off, so no request is sent.
+(umask 077 && printf 'aws_%s\n' 'access_key_id = id' 'secret_access_key = secret' >"$W/credentials")
+echo "objects { endpoint = \"http://127.0.0.1:9000\" bucket = bucket credentials = \"$W/credentials\" }" |
+	tee -a "$N1/raftfs.conf" >>"$W/n2/raftfs.conf"
 mkdir -m 700 "$N1"/data/{timesyncd,raftd,storaged,grpc}
-files=("$N1/node.key" /etc/passwd "$N1/run/file" "$N1"/data/{timesyncd,raftd,storaged,grpc}/file)
-touch "${files[@]:2}"
+files=("$N1/node.key" "$W/credentials" /etc/passwd "$N1/run/file" "$N1"/data/{timesyncd,raftd,storaged,grpc}/file)
+touch "${files[@]:3}"
 prefix[1]="env LD_PRELOAD=$B/reach.so REACH_FILES=$(IFS=: && echo "${files[*]}")"
 prefix[2]="env LD_PRELOAD="
 start 1 2
@@ -59,6 +63,7 @@ else
 	reaches raftd "$(own timesyncd) $(own raftd) $(own storaged) $(own grpc)"
 	reaches storaged "$(own storaged)"
 	reaches monitor ""
+	reaches objectd ""
 	[ ! -x "$B/raftfs-grpc" ] || reaches grpc "reads run/file"
 fi
 grep -q '^reach: raftfs-raftd streams' "$N1/log" && ! grep '^reach: raftfs-timesyncd streams' "$N1/log"
