@@ -4,16 +4,18 @@ set -eu
 # shellcheck source=tests/objects/server.sh
 . tests/objects/server.sh
 
-if [ "$SERVER" = radosgw ]; then
-	exec sh tests/deps.sh ceph-mon ceph-osd radosgw
-fi
+case $SERVER in
+radosgw) exec sh tests/deps.sh ceph-mon ceph-osd radosgw ;;
+minio) program=$minio variable=MINIO given=${MINIO:-} package='minio-server>=2025' ;;
+*) program=$weed variable=WEED given=${WEED:-} package='seaweedfs>=4.18' ;;
+esac
 # check-hosts and check-objects may ask at once.
 exec 9<"$0"
 flock 9
-[ ! -x "$weed" ] || exit 0
-if [ -n "${WEED:-}" ] || ! command -v micromamba >/dev/null; then
-	echo "$weed is not a program: set WEED, install micromamba, or use SERVER=radosgw" >&2
+[ ! -x "$program" ] || exit 0
+if [ -n "$given" ] || ! command -v micromamba >/dev/null; then
+	echo "$program is not a program: set $variable, install micromamba, or use SERVER=radosgw" >&2
 	exit 1
 fi
-rm -rf "${weed%/bin/weed}"
-micromamba create -q -y -p "${weed%/bin/weed}" -c conda-forge 'seaweedfs>=4.18'
+rm -rf "${program%/bin/*}"
+micromamba create -q -y -p "${program%/bin/*}" -c conda-forge "$package"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Run the tests with a real S3 server (or those named) and add up their verdicts.
 #
-#   B=build JOBS=4 [SERVER=radosgw] [FULL=1] bash tests/objects/run.sh [NAME_test.sh...]
+#   B=build JOBS=4 [SERVER=minio|radosgw] [FULL=1] bash tests/objects/run.sh [NAME_test.sh...]
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 JOBS=${JOBS:-4} # they mostly wait, but each has a server of its own

@@ -1,15 +1,17 @@
-# The choice of an S3 server. SERVER=seaweedfs or SERVER=radosgw makes it by hand, and
-# WEED names SeaweedFS's program. SeaweedFS is the lighter one, but Debian lacks it.
+# The choice of an S3 server. SERVER=seaweedfs, minio or radosgw makes it by hand, and
+# WEED and MINIO name the programs of the first two. They are lighter, but Debian lacks them.
 # shellcheck shell=sh
 
 weed=$(realpath -m "${WEED:-${B:-build}/seaweedfs/bin/weed}")
+# shellcheck disable=SC2034 # for minio.sh and install.sh
+minio=$(realpath -m "${MINIO:-${B:-build}/minio/bin/minio}")
 if [ -n "${WEED:-}" ] || [ -x "$weed" ] || command -v micromamba >/dev/null; then
 	: "${SERVER:=seaweedfs}"
 fi
 case ${SERVER:=radosgw} in
-seaweedfs | radosgw) ;;
+seaweedfs | minio | radosgw) ;;
 *)
-	echo "SERVER=$SERVER: expected seaweedfs or radosgw" >&2
+	echo "SERVER=$SERVER: expected seaweedfs, minio or radosgw" >&2
 	exit 2
 	;;
 esac
