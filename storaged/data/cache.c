@@ -500,7 +500,12 @@ bool cache_slows_writers(const struct cache *cache)
 
 bool cache_awaits_upload(const struct cache *cache)
 {
-	return cache->mode == CATALOG_ON && cache->room.awaits_upload;
+	const bool reads_back =
+		cache->verifier.count > 0 &&
+		store_probe_is_good(cache->deps.objects->store_probe);
+
+	return cache->mode == CATALOG_ON &&
+	       (cache->room.awaits_upload || reads_back);
 }
 
 bool cache_admits_logged(struct cache *cache)

@@ -53,7 +53,7 @@ bool cache_is_evicting(const struct cache *cache);
 /* May a writer's data go to this disk now? With 0 bytes it only asks. */
 enum room_answer cache_admit(struct cache *cache, uint64_t bytes);
 bool cache_slows_writers(const struct cache *cache);
-/* An object is on its way to the store, and will make room. */
+/* An object is on its way to the store, or is read back, and will make room. */
 bool cache_awaits_upload(const struct cache *cache);
 /* May a writer's data travel in the log? There it cannot wait for room, and
  * takes space twice. */
