@@ -79,7 +79,7 @@ bool secrets_reader_load(const struct config_objects *config,
 			 struct secrets *secrets, char **authorities,
 			 char fault[SECRETS_FAULT_BYTES])
 {
-	struct answer answer;
+	struct answer answer = {.is_good = false};
 
 	exit_unless(helper_send(config, sizeof(*config)) &&
 		    helper_receive(&answer, sizeof(answer)));

@@ -9,7 +9,8 @@
 /* Buffered reads are background requests. At this limit the kernel sends no
  * more of them, so it must be above the number that wait for the store. */
 #define BACKGROUND_MAX 16384u
-#define CONGESTED_FROM 48u /* then the kernel reads only what programs ask for */
+/* From here on, the kernel reads only what programs ask for. */
+#define CONGESTED_FROM 48u
 
 struct raftfs_who mount_who(fuse_req_t req)
 {
@@ -110,7 +111,8 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 		conn->want &= ~(unsigned int)FUSE_CAP_READDIRPLUS;
 	/* The target of a symbolic link never changes. */
 	if (mount->leases.is_enabled)
-		conn->want |= conn->capable & (unsigned int)FUSE_CAP_CACHE_SYMLINKS;
+		conn->want |=
+			conn->capable & (unsigned int)FUSE_CAP_CACHE_SYMLINKS;
 	conn->want |= conn->capable & (unsigned int)FUSE_CAP_EXPORT_SUPPORT;
 	/* The kernel checks ACLs. A default ACL replaces the umask, so that is
 	 * applied here. */

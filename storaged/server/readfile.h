@@ -71,7 +71,7 @@ struct readfile_question {
 	uint64_t length; /* cut to READFILE_MAX_BYTES */
 	bool lend;	 /* a loan will do */
 	bool lend_holes; /* also one with holes */
-	bool no_wait; /* BUSY instead of a wait for the object store */
+	bool no_wait;	 /* BUSY instead of a wait for the object store */
 };
 
 /* The read barrier was passed before. done may be called from inside. */
