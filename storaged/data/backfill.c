@@ -68,6 +68,7 @@ struct backfill {
 		bool has_queued_all; /* each chunk waits or has a place */
 	} store;
 	uint64_t failed_stored; /* of `failed`: they have a place there */
+	uint64_t failed_logged; /* or else a replay of the log brings them */
 	uint32_t doublings;
 	uint64_t walks;	    /* begun */
 	bool may_find_all;  /* RETURNING: this walk can prove it, */
@@ -267,6 +268,23 @@ static void stored_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
 	walk_fetched(ctx, err, data, bytes);
 }
 
+static void logged_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
+			   uint32_t bytes)
+{
+	struct backfill *b = ctx;
+
+	b->failed_logged += err != RFS_ERR_OK;
+	walk_fetched(ctx, err, data, bytes);
+}
+
+/* Its data came in an entry after the newest checkpoint. */
+static bool is_in_log(const struct backfill *b, uint64_t chunk)
+{
+	return chunk & MACHINE_CHUNK_INLINE &&
+	       (chunk & ~MACHINE_CHUNK_INLINE) >> 8 >
+		       checkpoint_newest(b->deps.checkpoint)->index;
+}
+
 /* False: the walk does not get past this chunk in this turn. */
 static bool walk_one(struct backfill *b, struct kv *kv, uint64_t chunk,
 		     const struct query_chunk *known)
@@ -281,7 +299,10 @@ static bool walk_one(struct backfill *b, struct kv *kv, uint64_t chunk,
 	b->missing++;
 	b->on_their_way++;
 	fetch_to_keep(b->deps.fetch, chunk, known->sha256, known->bytes,
-		      has_place(kv, chunk) ? stored_fetched : walk_fetched, b);
+		      has_place(kv, chunk)  ? stored_fetched
+		      : is_in_log(b, chunk) ? logged_fetched
+					    : walk_fetched,
+		      b);
 	return true;
 }
 
@@ -351,10 +372,11 @@ static void end_walk(struct backfill *b)
 		walk_again(b);
 		return;
 	}
-	/* A damaged object must not stop checkpoints for ever. */
-	const bool log_may_help = b->failed > b->failed_stored;
+	/* A lost chunk or a damaged object must not stop checkpoints. */
+	const bool log_may_help = b->failed_logged > 0;
 
-	if (log_may_help || b->failed == 0 || b->store.damaged_count == 0)
+	if (b->failed > b->failed_stored || b->failed == 0 ||
+	    b->store.damaged_count == 0)
 		b->doublings = 0;
 	else if (b->doublings < RETRY_DOUBLINGS)
 		b->doublings++;
@@ -426,6 +448,7 @@ static void begin_walk(struct backfill *b)
 	b->fetched = 0;
 	b->failed = 0;
 	b->failed_stored = 0;
+	b->failed_logged = 0;
 	b->walks++;
 	b->has_found_all = false;
 	b->may_find_all = b->store.mode == CATALOG_RETURNING && b->caught_up &&
