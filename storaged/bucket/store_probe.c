@@ -294,6 +294,8 @@ uint64_t store_probe_new_generation(void)
 }
 
 struct founding {
+	struct bucket *bucket;
+	char name[OBJECT_NAME_BYTES];
 	struct bucket_body body;
 	void (*done)(void *ctx, enum rfs_err err);
 	void *ctx;
@@ -303,28 +305,42 @@ static void on_founded(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct founding *founding = ctx;
 
-	(void)got;
+	if (err == RFS_ERR_OK &&
+	    memcmp(got.data.data, founding->body.data, IDENTITY_BYTES) != 0)
+		err = RFS_ERR_CORRUPT;
 	bucket_body_free(&founding->body);
 	founding->done(founding->ctx, err);
 	free(founding);
+}
+
+/* A new generation has no witness that could replace a lost identity. */
+static void on_identity_put(void *ctx, enum rfs_err err, struct loan got)
+{
+	struct founding *founding = ctx;
+
+	if (err != RFS_ERR_OK)
+		on_founded(founding, err, got);
+	else
+		bucket_get(founding->bucket, founding->name, 0, IDENTITY_BYTES,
+			   on_founded, founding);
 }
 
 void store_probe_found(struct store_probe *store_probe, uint64_t generation,
 		       void (*done)(void *ctx, enum rfs_err err), void *ctx)
 {
 	struct founding *founding = malloc(sizeof(*founding));
-	char name[OBJECT_NAME_BYTES];
 
 	CHECK(founding != NULL);
-	*founding = (struct founding){.done = done, .ctx = ctx};
+	*founding = (struct founding){
+		.bucket = store_probe->deps.bucket, .done = done, .ctx = ctx};
 	if (!bucket_body_new(&founding->body, IDENTITY_BYTES + 1)) {
 		on_founded(founding, RFS_ERR_NOMEM, (struct loan){0});
 		return;
 	}
 	identity_of(generation, (char *)founding->body.data);
-	object_name_in(name, generation, OBJECT_NAME_IDENTITY);
-	bucket_put(store_probe->deps.bucket, name, &founding->body,
-		   IDENTITY_BYTES, on_founded, founding);
+	object_name_in(founding->name, generation, OBJECT_NAME_IDENTITY);
+	bucket_put(founding->bucket, founding->name, &founding->body,
+		   IDENTITY_BYTES, on_identity_put, founding);
 }
 
 struct store_probe *store_probe_new(const struct objects_deps *deps)

@@ -74,7 +74,7 @@ struct bytes store_probe_member_ids(const struct objects_deps *deps,
 				    uint8_t ids[MEMBER_IDS_BYTES]);
 
 uint64_t store_probe_new_generation(void);
-/* Put the identity of a new generation. */
+/* Put the identity of a new generation, and read it back. */
 void store_probe_found(struct store_probe *store_probe, uint64_t generation,
 		       void (*done)(void *ctx, enum rfs_err err), void *ctx);
 

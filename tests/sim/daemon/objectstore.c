@@ -139,6 +139,8 @@ static void take_effect(void *ctx)
 		    memcmp(old.data, call->data.data, old.bytes) != 0)) {
 		world_violate(call->task->world, 0, "object-immutable",
 			      "%s is put with other content", call->name);
+	} else if (call->kind == CALL_PUT) {
+		object->decay = DECAY_NONE;
 	}
 }
 
