@@ -63,6 +63,8 @@ static void draw_config(struct world *world, struct config *config)
 		world_between(world, 5, 20) * NS_PER_SEC;
 	config->storage.clients = config->storage.flight = ample;
 	config->storage.sessions = config->storage.open_files = ample;
+	config->objects.scrub_bytes_per_sec = MIB;
+	config->objects.scrub_interval_ns = 40 * NS_PER_SEC;
 	config->storage.scrub_rate_bytes = MIB;
 	if (world->options.scenario == SCENARIO_COPIES)
 		config->storage.scrub_interval_ns =
