@@ -29,6 +29,10 @@ static const ProtobufCMessageDescriptor *message_of(enum metrics_source source)
 		return &distributed_fs__raft_peer__descriptor;
 	case METRICS_STORAGE:
 		return &distributed_fs__storage_status__descriptor;
+	case METRICS_COPIES:
+		return &distributed_fs__copies_status__descriptor;
+	case METRICS_SCRUB:
+		return &distributed_fs__scrub_pass__descriptor;
 	case METRICS_OBJECTS:
 		return &distributed_fs__objects_status__descriptor;
 	case METRICS_CLOCK_ACTIVITY:
