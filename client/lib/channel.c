@@ -354,8 +354,8 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 	return stays;
 }
 
-/* false: what came is not our protocol, or ends the connection. A late answer
- * to a call that has ended is nobody's. */
+/* false: what came is not our protocol, or ends the connection. A late answer to a call that has
+ * ended is nobody's. */
 static bool take_frame(struct channel *channel, uint16_t type, uint8_t *body,
 		       size_t bytes, int64_t now_ns)
 {
@@ -453,8 +453,7 @@ static void pump(struct channel *channel, int64_t until_ns)
 	channel->pumping = false;
 }
 
-/* A thread that stops pumping while others wait gives the role to one of them.
- */
+/* A thread that stops pumping while others wait gives the role to one of them. */
 static void pass_on(struct channel *channel)
 {
 	const struct call *call;

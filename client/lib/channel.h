@@ -44,8 +44,7 @@ struct channel {
 	/* Set with each connection, for keep.c. */
 	_Atomic bool is_new;
 
-	/* As channel_buffers() has set them; NULL: the program sends at once.
-	 */
+	/* As channel_buffers() has set them; NULL: the program sends at once. */
 	void (*on_node_stops)(void *ctx);
 	void *node_stops_ctx;
 	_Atomic bool node_stops; /* it has said so on this link */

@@ -35,15 +35,14 @@
 extern "C" {
 #endif
 
-#define RAFTFS_ROOT_INO UINT64_C(1)
-#define RAFTFS_NAME_MAX 255
-#define RAFTFS_WINDOW_BYTES                                                    \
-	(1024u * 1024u) /* most that one request carries                       \
-			 */
+#define RAFTFS_ROOT_INO	    UINT64_C(1)
+#define RAFTFS_NAME_MAX	    255
+#define RAFTFS_WINDOW_BYTES (1024u * 1024u) /* most that one request carries   \
+					     */
 #define RAFTFS_FILE_BYTES_MAX	(UINT64_C(1) << 50)
 #define RAFTFS_APPEND_BYTES_MAX (64u * RAFTFS_WINDOW_BYTES)
 #define RAFTFS_TIMEOUT_NS	INT64_C(30000000000)
-#define RAFTFS_CONF		"/etc/raftfs/raftfs.conf"
+#define RAFTFS_CONF	  "/etc/raftfs/raftfs.conf"
 
 struct raftfs;
 
@@ -281,8 +280,8 @@ RFS_MUST_USE enum rfs_err raftfs_unpin(struct raftfs *fs, uint64_t ino);
  * it with this function or with flock(2) on a mount. The lock ends with the
  * session; raftfs_session() shows that. Changes of the inode then fail with IO
  * until it is unlocked or locked again. LOCKED: another program still has the
- * lock after wait_ns; if that is 0, the answer can take 3 s when a mount does
- * not respond. A conversion that has to wait gives up the shared lock first. */
+ * lock after wait_ns; if that is 0, the answer can take 3 s when a mount does not
+ * respond. A conversion that has to wait gives up the shared lock first. */
 RFS_MUST_USE enum rfs_err raftfs_lock(struct raftfs *fs, uint64_t ino,
 				      bool exclusive, int64_t wait_ns);
 RFS_MUST_USE enum rfs_err raftfs_unlock(struct raftfs *fs, uint64_t ino);
@@ -332,10 +331,10 @@ struct raftfs_copy {
 	uint64_t bytes;
 };
 
-/* Let ino show at offset what from_ino has, up to its end, without copying
- * data: both files share it until either is written to. *copied may be less
- * than asked for if an error came after a part. INVALID: ranges of one file
- * overlap; NOTSUP: not in this cluster yet. */
+/* Let ino show at offset what from_ino has, up to its end, without copying data:
+ * both files share it until either is written to. *copied may be less than
+ * asked for if an error came after a part. INVALID: ranges of one file overlap;
+ * NOTSUP: not in this cluster yet. */
 RFS_MUST_USE enum rfs_err raftfs_copy_range(struct raftfs *fs,
 					    struct raftfs_who who,
 					    const struct raftfs_copy *copy,
@@ -400,7 +399,7 @@ struct raftfs_place {
 
 struct raftfs_change {
 	struct raftfs_position position;
-	int64_t ts_ns; /* cluster time */
+	int64_t ts_ns;	  /* cluster time */
 	/* raftfs_session() of its author. A remote client gets 0 for authors
 	 * with another key. */
 	uint64_t session;
@@ -420,8 +419,7 @@ struct raftfs_watch;
 /* Watch the tree below dir; with a name, only that name in dir, which need not
  * exist. The watch gives each change after `since` (NULL: now) once, in the
  * order of the log, also if nodes fail. Users get the changes of the names
- * that they could list at the time. To mirror a tree, watch it before reading
- * it.
+ * that they could list at the time. To mirror a tree, watch it before reading it.
  *
  * FORGOTTEN: since is too old; RANGE: it is in the future; ACCESS; NOTDIR;
  * NOTSUP: the node runs an earlier version. */
@@ -443,10 +441,9 @@ void raftfs_watch_close(struct raftfs_watch *watch); /* NULL is allowed */
 /* The next change; its places are valid until the next call. Its kind is NONE
  * if the node has none after wait_ns (0 or more).
  *
- * FORGOTTEN: the caller was too slow, or another cluster answers now, and
- * changes are lost; NOENT: dir is removed, and all changes were given; LIMIT:
- * the tree has too many names. After other errors, call it again: nothing is
- * lost. */
+ * FORGOTTEN: the caller was too slow, or another cluster answers now, and changes
+ * are lost; NOENT: dir is removed, and all changes were given; LIMIT: the tree has
+ * too many names. After other errors, call it again: nothing is lost. */
 RFS_MUST_USE enum rfs_err raftfs_watch_next(struct raftfs_watch *watch,
 					    int64_t wait_ns,
 					    struct raftfs_change *change);
@@ -544,8 +541,8 @@ struct raftfs_snapshot {
 	/* If it was found by a time; else 0, 0 and -1. */
 	int64_t at_ns;	   /* that time */
 	int64_t behind_ns; /* it lacks the changes of so long before at_ns */
-	/* How far cluster time may be from the node's system clock now, plus
-	 * any known offset of it at at_ns; -1: not known. */
+	/* How far cluster time may be from the node's system clock now, plus any
+	 * known offset of it at at_ns; -1: not known. */
 	int64_t clock_error_ns;
 	char name[RAFTFS_NAME_MAX + 1]; /* "": it only belongs to the window */
 };
@@ -576,9 +573,9 @@ struct raftfs_history {
 	uint64_t kept_bytes; /* data that only snapshots and the window need */
 };
 
-/* Keep the whole tree, with all that was acknowledged before the call. PERM:
- * not root; EXIST; FULL: there are 65536; INVALID: the name is a time, or
- * begins with '.' or '-'. */
+/* Keep the whole tree, with all that was acknowledged before the call. PERM: not
+ * root; EXIST; FULL: there are 65536; INVALID: the name is a time, or begins
+ * with '.' or '-'. */
 RFS_MUST_USE enum rfs_err raftfs_snapshot_create(struct raftfs *fs,
 						 const char *name);
 RFS_MUST_USE enum rfs_err raftfs_snapshot_remove(struct raftfs *fs,

@@ -111,8 +111,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 		conn->want &= ~(unsigned int)FUSE_CAP_READDIRPLUS;
 	/* The target of a symbolic link never changes. */
 	if (mount->leases.is_enabled)
-		conn->want |=
-			conn->capable & (unsigned int)FUSE_CAP_CACHE_SYMLINKS;
+		conn->want |= conn->capable & (unsigned int)FUSE_CAP_CACHE_SYMLINKS;
 	conn->want |= conn->capable & (unsigned int)FUSE_CAP_EXPORT_SUPPORT;
 	/* The kernel checks ACLs. A default ACL replaces the umask, so that is
 	 * applied here. */

@@ -20,10 +20,10 @@
 #include "common/os/host.h"
 #include "common/os/log.h"
 
-#define CONFIG_NODES_MAX   9
-#define CONFIG_NAME_MAX	   32
-#define CONFIG_PATH_MAX	   256
-#define CONFIG_KEY_BYTES   32
+#define CONFIG_NODES_MAX 9
+#define CONFIG_NAME_MAX  32
+#define CONFIG_PATH_MAX  256
+#define CONFIG_KEY_BYTES 32
 #define CONFIG_SERVERS_MAX 4
 #define CONFIG_CLIENTS_MAX 128
 /* In data_dir: the node may begin its cluster although `founded` is set. */
@@ -37,11 +37,11 @@
 /* node "n1" { id = 1  address = "n1.example"  key = "..." } */
 struct config_node {
 	char name[CONFIG_NAME_MAX];
-	uint32_t id;		       /* 1.. unique */
-	char address[HOST_BYTES];      /* see host_canonical() */
-	uint16_t raft_port;	       /* TCP, and UDP for death notices */
-	uint16_t storage_port;	       /* TCP */
-	uint16_t time_port;	       /* UDP */
+	uint32_t id; /* 1.. unique */
+	char address[HOST_BYTES]; /* see host_canonical() */
+	uint16_t raft_port;    /* TCP, and UDP for death notices */
+	uint16_t storage_port; /* TCP */
+	uint16_t time_port;    /* UDP */
 	uint8_t key[CONFIG_KEY_BYTES]; /* Ed25519 public key */
 };
 
@@ -86,12 +86,11 @@ enum config_reference {
 
 struct config_server {
 	char address[HOST_BYTES]; /* see host_canonical() */
-	uint16_t port;		  /* 123, or 4460 for NTS, if not given */
+	uint16_t port;		       /* 123, or 4460 for NTS, if not given */
 	bool numeric, pool, nts;
 };
 
-/* servers = "192.0.2.1 [2001:db8::1]:123 pool://pool.example nts://a.example"
- */
+/* servers = "192.0.2.1 [2001:db8::1]:123 pool://pool.example nts://a.example" */
 struct config_servers {
 	uint32_t count;
 	struct config_server list[CONFIG_SERVERS_MAX];
@@ -109,8 +108,8 @@ struct config {
 	/* this node */
 	char self[CONFIG_NAME_MAX];
 	uint32_t self_index; /* into nodes[] */
-	bool join;    /* a cluster that exists takes this node in; until then it
-		       * is nobody's member, and nodes[] whom it may ask */
+	bool join; /* a cluster that exists takes this node in; until then it
+		    * is nobody's member, and nodes[] whom it may ask */
 	bool founded; /* an empty data_dir is a lost disk: CONFIG_FIRST_START */
 	char data_dir[CONFIG_PATH_MAX]; /* /var/lib/raftfs */
 	char run_dir[CONFIG_PATH_MAX];	/* /run/raftfs: sockets, pid file */
@@ -156,11 +155,11 @@ struct config {
 		int64_t election_timeout_max_ns;
 		int64_t heartbeat_min_ns;
 		int64_t heartbeat_idle_ns;
-		int64_t lease_ns;  /* what this node sets D to when it
-				    * leads; 0: off */
+		int64_t lease_ns; /* what this node sets D to when it
+				   * leads; 0: off */
 		char readers[256]; /* see config_readers() */
 		uint64_t segment_bytes;
-		uint64_t snapshot_after_bytes; /* of log since the last one */
+		uint64_t snapshot_after_bytes;	 /* of log since the last one */
 		uint64_t snapshot_after_entries;
 		int64_t scrub_interval_ns; /* of the log; 0: never */
 		uint64_t log_bytes_max; /* in memory; 0: config_log_bytes() */
@@ -200,7 +199,7 @@ struct config {
 	/* The gRPC server. PEM files; client_ca: who may connect. */
 	struct config_grpc {
 		char address[HOST_BYTES];
-		uint16_t port;			   /* TCP; 0: off */
+		uint16_t port; /* TCP; 0: off */
 		char certificate[CONFIG_PATH_MAX]; /* empty: one of its own */
 		char key[CONFIG_PATH_MAX];
 		char client_ca[CONFIG_PATH_MAX]; /* empty: everybody */
@@ -220,7 +219,7 @@ struct config {
 		bool bpf;
 		int64_t watchdog_ns;
 		int64_t stop_timeout_ns;
-		uint32_t restarts_max; /* N in T, then held */
+		uint32_t restarts_max;	    /* N in T, then held */
 		int64_t restarts_window_ns;
 	} supervisor;
 
@@ -289,7 +288,8 @@ uint64_t config_log_bytes(const struct config *config);
 bool config_uses_nts(const struct config *config);
 
 /* By id; NULL when there is none. */
-const struct config_node *config_node(const struct config *config, uint32_t id);
+const struct config_node *config_node(const struct config *config,
+				      uint32_t id);
 
 /* The options that a reload cannot change (self, directories, cluster): NULL if
  * b may replace a by reload, else the name of the first option that differs and

@@ -22,16 +22,24 @@
 #define MEMBER(type, field)                                                    \
 	offsetof(struct type, field), sizeof(((struct type *)0)->field)
 #define TOP(name, kind, flags, min, max, def)                                  \
-	{"", #name, kind, flags, MEMBER(config, name), min, max, def}
+	{                                                                      \
+		"", #name, kind, flags, MEMBER(config, name), min, max, def    \
+	}
 #define NODE(name, kind, flags, min, max, def)                                 \
-	{CONFIG_NODE_SECTION,	    #name, kind, flags,                        \
-	 MEMBER(config_node, name), min,   max,	 def}
+	{                                                                      \
+		CONFIG_NODE_SECTION, #name, kind, flags,                       \
+			MEMBER(config_node, name), min, max, def               \
+	}
 #define CLIENT(name, kind, flags, min, max, def)                               \
-	{CONFIG_CLIENT_SECTION,	      #name, kind, flags,                      \
-	 MEMBER(config_client, name), min,   max,  def}
+	{                                                                      \
+		CONFIG_CLIENT_SECTION, #name, kind, flags,                     \
+			MEMBER(config_client, name), min, max, def             \
+	}
 #define OPT(section, name, field, kind, flags, min, max, def)                  \
-	{#section, name, kind, flags, MEMBER(config, section.field),           \
-	 min,	   max,	 def}
+	{                                                                      \
+#section, name, kind, flags, MEMBER(config, section.field),    \
+			min, max, def                                          \
+	}
 
 #define D OPTION_DURATION
 #define S OPTION_SIZE
@@ -105,8 +113,8 @@ const struct option config_options[] = {
 	    65535, "0"),
 	OPT(time_sync, "discipline_system_clock", discipline_system_clock,
 	    OPTION_BOOL, OPTION_FIXED, 0, 0, "false"),
-	OPT(time_sync, "follow_wall_clock", follow_wall_clock, OPTION_BOOL, 0,
-	    0, 0, "true"),
+	OPT(time_sync, "follow_wall_clock", follow_wall_clock, OPTION_BOOL, 0, 0,
+	    0, "true"),
 	OPT(time_sync, "site", site, OPTION_NAME, 0, 0, 0, ""),
 
 	OPT(raft, "election_timeout_min", election_timeout_min_ns, D, 0,
@@ -267,8 +275,8 @@ static bool fail(char *reason, const char *text)
 static bool printable(const char *text)
 {
 	for (const char *at = text; *at != '\0'; at++) {
-		if ((unsigned char)*at < ' ' || *at == 0x7f || *at == '"' ||
-		    *at == '\\' || *at == '$')
+		if ((unsigned char)*at < ' ' || *at == 0x7f || *at == '"' || *at == '\\' ||
+		    *at == '$')
 			return false;
 	}
 	return true;
@@ -309,7 +317,8 @@ static bool parse_string(const struct option *option, const char *text,
 			"must contain only letters, digits, '.', '_' and '-'");
 	if (length == 0 && (option->flags & OPTION_REQUIRED))
 		return fail(reason, "may not be empty");
-	if (option->kind == OPTION_PATH && (length > 0 || option->min > 0)) {
+	if (option->kind == OPTION_PATH &&
+	    (length > 0 || option->min > 0)) {
 		if (text[0] != '/')
 			return fail(reason, "must be an absolute path");
 		if ((double)length > option->max) {
@@ -369,14 +378,14 @@ static bool parse_quantity(const struct option *option, const char *text,
 	int64_t ns = INT64_MAX;
 	uint64_t bytes = UINT64_MAX;
 	bool duration = option->kind == OPTION_DURATION;
-	enum rfs_err err = duration ? units_parse_duration(text, &ns)
-				    : units_parse_size(text, &bytes);
+	enum rfs_err err = duration ? units_parse_duration(text, &ns) :
+				      units_parse_size(text, &bytes);
 
 	if (err == RFS_ERR_INVALID)
 		return fail(reason,
 			    duration ? "must be a duration: a number and ns, "
-				       "us, ms, s, min, h or d"
-				     : "must be a size: a number and B, KiB, "
+				       "us, ms, s, min, h or d" :
+				       "must be a size: a number and B, KiB, "
 				       "MiB, GiB, TiB, KB, MB, GB or TB");
 	if (!in_range(option, duration ? (double)ns : (double)bytes, reason))
 		return false;
@@ -403,8 +412,8 @@ static bool parse_double(const struct option *option, const char *text,
 
 static bool parse_bool(const char *text, bool *place, char *reason)
 {
-	static const char *const words[] = {"false", "true", "no",
-					    "yes",   "off",  "on"};
+	static const char *const words[] = { "false", "true", "no",
+					     "yes",   "off",  "on" };
 
 	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
 		if (strcmp(text, words[i]) == 0) {
@@ -535,8 +544,8 @@ bool option_parse(const struct option *option, const char *text, void *base,
 void option_format(const struct option *option, const void *base,
 		   char text[OPTION_VALUE_MAX])
 {
-	static const char *const levels[] = {"error", "warn", "notice", "info",
-					     "debug"};
+	static const char *const levels[] = { "error", "warn", "notice", "info",
+					      "debug" };
 	const void *place = (const uint8_t *)base + option->offset;
 	char key[KEY_TEXT_BYTES];
 
@@ -582,9 +591,9 @@ void option_format(const struct option *option, const void *base,
 			 levels[*(const enum log_level *)place]);
 		break;
 	case OPTION_REFERENCE:
-		snprintf(
-			text, OPTION_VALUE_MAX, "\"%s\"",
-			reference_names[*(const enum config_reference *)place]);
+		snprintf(text, OPTION_VALUE_MAX, "\"%s\"",
+			 reference_names[*(const enum config_reference *)
+						 place]);
 		break;
 	case OPTION_SERVERS:
 		config_servers_format(place, text);
@@ -630,7 +639,8 @@ void option_show(const struct option *option, const void *base,
 	const void *place = (const uint8_t *)base + option->offset;
 
 	if (option->kind == OPTION_DURATION) {
-		show_exact((uint64_t)*(const int64_t *)place, durations, text);
+		show_exact((uint64_t) * (const int64_t *)place, durations,
+			   text);
 	} else if (option->kind == OPTION_SIZE) {
 		show_exact(*(const uint64_t *)place, sizes, text);
 	} else if (option->kind == OPTION_DOUBLE) {

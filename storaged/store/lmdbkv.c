@@ -25,9 +25,9 @@
 struct lmdb_txn {
 	struct lmdbkv *env;
 	MDB_txn *txn;
-	MDB_cursor *cursor;   /* of seek and next; made at the first seek */
-	MDB_cursor *look;     /* of everything else; made when it is needed */
-	struct bytes last;    /* what seek or next gave last */
+	MDB_cursor *cursor; /* of seek and next; made at the first seek */
+	MDB_cursor *look;   /* of everything else; made when it is needed */
+	struct bytes last;  /* what seek or next gave last */
 	struct totals totals; /* with what this transaction wrote */
 };
 
@@ -83,12 +83,12 @@ static enum rfs_err failed(int code, const char *doing)
 
 static MDB_val to_val(struct bytes b)
 {
-	return (MDB_val){.mv_size = b.bytes, .mv_data = (void *)b.data};
+	return (MDB_val){ .mv_size = b.bytes, .mv_data = (void *)b.data };
 }
 
 static struct bytes to_bytes(MDB_val v)
 {
-	return (struct bytes){.data = v.mv_data, .bytes = v.mv_size};
+	return (struct bytes){ .data = v.mv_data, .bytes = v.mv_size };
 }
 
 /* LMDB has no checksums of its own: without these checks a flipped bit would
@@ -268,9 +268,9 @@ static enum rfs_err make_record(struct lmdbkv *env, struct bytes key,
 	writer_init(&w, env->scratch + key.bytes + value.bytes,
 		    TOTALS_CRC_BYTES);
 	writer_u32le(&w, *crc);
-	*k = (MDB_val){key.bytes, env->scratch};
-	*v = (MDB_val){value.bytes + TOTALS_CRC_BYTES,
-		       env->scratch + key.bytes};
+	*k = (MDB_val){ key.bytes, env->scratch };
+	*v = (MDB_val){ value.bytes + TOTALS_CRC_BYTES,
+			env->scratch + key.bytes };
 	return RFS_ERR_OK;
 }
 
@@ -351,7 +351,8 @@ static enum rfs_err op_seek(void *ctx, struct bytes key, struct bytes *found,
 	return err == RFS_ERR_OK ? found_at(t, code, k, v, found, value) : err;
 }
 
-static enum rfs_err op_next(void *ctx, struct bytes *found, struct bytes *value)
+static enum rfs_err op_next(void *ctx, struct bytes *found,
+			    struct bytes *value)
 {
 	struct lmdb_txn *t = ctx;
 	struct bytes before = t->last;
@@ -384,7 +385,7 @@ static const struct kv_ops write_ops = {
 static int load_totals(struct lmdbkv *env, MDB_txn *txn, bool readonly)
 {
 	static const uint8_t name = TOTALS_KEY;
-	const struct bytes key = {&name, 1};
+	const struct bytes key = { &name, 1 };
 	struct bytes value;
 	MDB_val k = to_val(key);
 	MDB_val v;
@@ -411,8 +412,8 @@ static int load_totals(struct lmdbkv *env, MDB_txn *txn, bool readonly)
 static int open_dbi(struct lmdbkv *env, bool readonly)
 {
 	MDB_txn *txn;
-	int code =
-		mdb_txn_begin(env->env, NULL, readonly ? MDB_RDONLY : 0, &txn);
+	int code = mdb_txn_begin(env->env, NULL, readonly ? MDB_RDONLY : 0,
+				 &txn);
 
 	if (code != MDB_SUCCESS)
 		return code;
@@ -454,9 +455,9 @@ static int open_file(MDB_env *env, const char *path, unsigned int flags)
 		fd = lock_in_memory(lock);
 	/* No thread-local slots: one thread holds several read transactions,
 	 * and the copy runs on another. */
-	int code = mdb_env_open(
-		env, path, flags | MDB_NOSUBDIR | MDB_NOTLS | MDB_NORDAHEAD,
-		0600);
+	int code = mdb_env_open(env, path,
+				flags | MDB_NOSUBDIR | MDB_NOTLS | MDB_NORDAHEAD,
+				0600);
 	if (fd >= 0) {
 		unlink(lock);
 		close(fd);
@@ -561,7 +562,7 @@ enum rfs_err lmdbkv_begin_read(struct lmdbkv *env, struct kv *kv)
 		return failed(code, "begin");
 	}
 	env->reading = true;
-	*kv = (struct kv){.ops = &read_ops, .txn = &env->read};
+	*kv = (struct kv){ .ops = &read_ops, .txn = &env->read };
 	return RFS_ERR_OK;
 }
 
@@ -625,8 +626,8 @@ static int save_totals(struct lmdb_txn *t)
 	uint32_t crc;
 
 	totals_encode(&t->totals, image);
-	if (make_record(t->env, (struct bytes){&name, 1},
-			(struct bytes){image, sizeof(image)}, &k, &v,
+	if (make_record(t->env, (struct bytes){ &name, 1 },
+			(struct bytes){ image, sizeof(image) }, &k, &v,
 			&crc) != RFS_ERR_OK)
 		return ENOMEM;
 	return mdb_put(t->txn, t->env->dbi, &k, &v, 0);
@@ -637,8 +638,8 @@ enum rfs_err lmdbkv_commit(struct lmdbkv *env, struct kv *kv)
 	struct lmdb_txn *t = &env->write;
 
 	CHECK(kv->txn == env->memory);
-	enum rfs_err err =
-		kv->failed ? kv->failed : writeback_flush(env->memory);
+	enum rfs_err err = kv->failed ? kv->failed
+				      : writeback_flush(env->memory);
 	if (err != RFS_ERR_OK) {
 		lmdbkv_abort(env, kv);
 		return err;

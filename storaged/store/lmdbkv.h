@@ -45,9 +45,9 @@ RFS_MUST_USE enum rfs_err lmdbkv_open_readonly(const char *path,
 /* No transaction and no copy may be under way. NULL is fine. */
 void lmdbkv_close(struct lmdbkv *env);
 
-/* From here on call busy(ctx) after every LMDBKV_BUSY_LOOKUPS lookups of one
- * write transaction, from inside it: it goes on, but takes long. busy must not
- * use env. NULL: nobody is called. */
+/* From here on call busy(ctx) after every LMDBKV_BUSY_LOOKUPS lookups of one write
+ * transaction, from inside it: it goes on, but takes long. busy must not use
+ * env. NULL: nobody is called. */
 #define LMDBKV_BUSY_LOOKUPS 20000u
 void lmdbkv_on_busy(struct lmdbkv *env, void (*busy)(void *ctx), void *ctx);
 
@@ -55,7 +55,8 @@ void lmdbkv_on_busy(struct lmdbkv *env, void (*busy)(void *ctx), void *ctx);
  * with lmdbkv_end_read(), a write with commit or abort. IO, NOMEM (logged). */
 RFS_MUST_USE enum rfs_err lmdbkv_begin_read(struct lmdbkv *env, struct kv *kv);
 void lmdbkv_end_read(struct lmdbkv *env, struct kv *kv);
-RFS_MUST_USE enum rfs_err lmdbkv_begin_write(struct lmdbkv *env, struct kv *kv);
+RFS_MUST_USE enum rfs_err lmdbkv_begin_write(struct lmdbkv *env,
+					     struct kv *kv);
 /* Read in the open write transaction what it has written so far. Ends with
  * lmdbkv_end_read(), before the next write. */
 void lmdbkv_read_written(struct lmdbkv *env, struct kv *kv);
@@ -79,10 +80,10 @@ struct totals lmdbkv_totals(const struct lmdbkv *env);
  */
 bool lmdbkv_is_damaged(const struct lmdbkv *env);
 
-/* Hold the last committed version for lmdbscan_check(), which may run on
- * another thread: until unpin its pages are not reused, so the file grows with
- * each commit. Pin and unpin on the loop's thread; the map may grow in between,
- * the environment must not be closed. CORRUPT, IO (logged). */
+/* Hold the last committed version for lmdbscan_check(), which may run on another
+ * thread: until unpin its pages are not reused, so the file grows with each
+ * commit. Pin and unpin on the loop's thread; the map may grow in between, the
+ * environment must not be closed. CORRUPT, IO (logged). */
 struct lmdbkv_pin {
 	struct MDB_txn *txn;
 	int fd; /* the environment's */

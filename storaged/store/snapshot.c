@@ -36,10 +36,11 @@ struct name {
 
 static void name_make(const struct snapshot_meta *meta, char text[NAME_BYTES])
 {
-	int at = snprintf(
-		text, NAME_BYTES,
-		"%016" PRIx64 ".%016" PRIx64 ".%016" PRIx64 ".%016" PRIx64 ".",
-		meta->index, meta->term, meta->epoch, (uint64_t)meta->ts_ns);
+	int at = snprintf(text, NAME_BYTES,
+			  "%016" PRIx64 ".%016" PRIx64 ".%016" PRIx64
+			  ".%016" PRIx64 ".",
+			  meta->index, meta->term, meta->epoch,
+			  (uint64_t)meta->ts_ns);
 
 	for (size_t i = 0; i < HASH_BYTES; i++)
 		at += snprintf(text + at, NAME_BYTES - (size_t)at, "%02x",
@@ -56,7 +57,8 @@ static bool name_parse(const char *text, struct name *name)
 
 	memset(meta, 0, sizeof(*meta));
 	if (sscanf(text,
-		   "%16" SCNx64 ".%16" SCNx64 ".%16" SCNx64 ".%16" SCNx64 ".%n",
+		   "%16" SCNx64 ".%16" SCNx64 ".%16" SCNx64 ".%16" SCNx64
+		   ".%n",
 		   &meta->index, &meta->term, &meta->epoch, &ts, &at) != 4 ||
 	    at == 0)
 		return false;
@@ -155,8 +157,8 @@ static enum rfs_err read_meta(const char *path, struct snapshot_meta *meta)
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err sync_and_hash(struct snapshots *snapshots, const char *name,
-				  struct snapshot_meta *meta)
+static enum rfs_err sync_and_hash(struct snapshots *snapshots,
+				  const char *name, struct snapshot_meta *meta)
 {
 	int fd = openat(snapshots->dir_fd, name, O_RDONLY | O_CLOEXEC);
 	enum rfs_err err = RFS_ERR_IO;
@@ -180,8 +182,8 @@ enum rfs_err snapshots_copy(struct snapshots *snapshots, struct lmdbkv *env,
 	snprintf(path, sizeof(path), "%s/%s", snapshots->dir, COPY_NAME);
 	snapshots_discard_copy(snapshots);
 	enum rfs_err err = lmdbkv_copy(env, path);
-	/* Damage must not go from here into snapshots, to peers, or over a
-	 * later start. */
+	/* Damage must not go from here into snapshots, to peers, or over a later
+	 * start. */
 	if (err == RFS_ERR_OK)
 		err = lmdbscan_file(path);
 	if (err == RFS_ERR_OK)
@@ -211,8 +213,8 @@ static enum rfs_err publish(struct snapshots *snapshots, const char *from,
 		enum rfs_err err = rfs_err_from_errno(errno);
 
 		log_errno("snapshot: publish %s", name);
-		/* Nobody may find a name that a power cut can take away: the
-		 * log would be given up for it. A name that existed before is
+		/* Nobody may find a name that a power cut can take away: the log
+		 * would be given up for it. A name that existed before is
 		 * already durable and must stay. */
 		if (is_new)
 			unlinkat(snapshots->dir_fd, name, 0);
@@ -248,9 +250,8 @@ static enum rfs_err copy_file(int from_fd, int to_fd)
 			n = pread(from_fd, piece, sizeof(piece), at);
 			if (n == 0)
 				return RFS_ERR_OK;
-			if (n < 0 ||
-			    disk_write(to_fd, piece, (size_t)n, (uint64_t)at) !=
-				    RFS_ERR_OK ||
+			if (n < 0 || disk_write(to_fd, piece, (size_t)n,
+						(uint64_t)at) != RFS_ERR_OK ||
 			    lseek(to_fd, at + n, SEEK_SET) < 0)
 				return rfs_err_from_errno(errno);
 		}
@@ -290,11 +291,12 @@ static bool same_content(const struct snapshot_meta *a,
 enum rfs_err snapshots_receive(struct snapshots *snapshots, int fd,
 			       const struct snapshot_meta *meta)
 {
-	struct snapshot_meta got = {0};
+	struct snapshot_meta got = { 0 };
 	char path[600];
 
 	snprintf(path, sizeof(path), "%s/%s", snapshots->dir, COME_NAME);
-	enum rfs_err err = copy_durably(fd, snapshots->dir_fd, COME_NAME, &got);
+	enum rfs_err err =
+		copy_durably(fd, snapshots->dir_fd, COME_NAME, &got);
 	if (err == RFS_ERR_OK && !same_content(&got, meta))
 		err = RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK)
@@ -318,7 +320,7 @@ enum rfs_err snapshots_newest(struct snapshots *snapshots,
 	struct name names[LIST_MAX];
 	struct stat st;
 
-	*meta = (struct snapshot_meta){0};
+	*meta = (struct snapshot_meta){ 0 };
 	if (list(snapshots, names) == 0)
 		return RFS_ERR_NOENT;
 	if (fstatat(snapshots->dir_fd, names[0].text, &st, 0) != 0) {
@@ -381,7 +383,7 @@ static enum rfs_err restore_one(struct snapshots *snapshots,
 				const struct name *name, const char *path,
 				struct snapshot_meta *meta)
 {
-	struct snapshot_meta inside = {0};
+	struct snapshot_meta inside = { 0 };
 	int fd = -1;
 	enum rfs_err err = snapshots_open_file(snapshots, &name->meta, &fd);
 
@@ -439,6 +441,6 @@ enum rfs_err snapshots_restore(struct snapshots *snapshots, const char *path,
 		    !is_unreadable(snapshots, &names[i]))
 			return err;
 	}
-	*meta = (struct snapshot_meta){0};
+	*meta = (struct snapshot_meta){ 0 };
 	return RFS_ERR_NOENT;
 }

@@ -53,21 +53,21 @@ void snapshots_discard_copy(struct snapshots *snapshots);
 RFS_MUST_USE enum rfs_err snapshots_receive(struct snapshots *snapshots, int fd,
 					    const struct snapshot_meta *meta);
 
-/* The newest snapshot by its file name; its content is not read. NOENT: there
- * is none, and *meta is all zero; IO (logged). */
+/* The newest snapshot by its file name; its content is not read. NOENT: there is
+ * none, and *meta is all zero; IO (logged). */
 RFS_MUST_USE enum rfs_err snapshots_newest(struct snapshots *snapshots,
 					   struct snapshot_meta *meta);
 
 /* A descriptor on that snapshot, read-only, the caller's. NOENT, IO. */
-RFS_MUST_USE enum rfs_err snapshots_open_file(struct snapshots *snapshots,
-					      const struct snapshot_meta *meta,
-					      int *fd);
+RFS_MUST_USE enum rfs_err
+snapshots_open_file(struct snapshots *snapshots,
+		    const struct snapshot_meta *meta, int *fd);
 
 /* Open that snapshot for reading; the caller closes it. It stays readable when
  * newer ones replace it. NOENT, IO, CORRUPT. */
-RFS_MUST_USE enum rfs_err snapshots_open_env(struct snapshots *snapshots,
-					     const struct snapshot_meta *meta,
-					     struct lmdbkv **env);
+RFS_MUST_USE enum rfs_err
+snapshots_open_env(struct snapshots *snapshots,
+		   const struct snapshot_meta *meta, struct lmdbkv **env);
 
 /* The same for one that may have been damaged since it was made: all of it is
  * read first. */
@@ -76,8 +76,8 @@ snapshots_open_checked(struct snapshots *snapshots,
 		       const struct snapshot_meta *meta, struct lmdbkv **env);
 
 /* Copy the newest snapshot whose content proves sound to path (replacing it),
- * passing over damaged ones. NOENT: there is none. IO, NOSPC, NOMEM: a sound
- * one could not be copied. Logged. */
+ * passing over damaged ones. NOENT: there is none. IO, NOSPC, NOMEM: a sound one
+ * could not be copied. Logged. */
 RFS_MUST_USE enum rfs_err snapshots_restore(struct snapshots *snapshots,
 					    const char *path,
 					    struct snapshot_meta *meta);

@@ -64,7 +64,7 @@ struct state {
 	struct journalfile *journalfile;
 	uint64_t applied;
 	uint64_t applied_before; /* the highest from which it went back */
-	uint32_t format;	 /* of commands: format.h */
+	uint32_t format; /* of commands: format.h */
 	unsigned int rebuilds;
 	bool replayed; /* this process began from a snapshot or from nothing */
 	unsigned int deaths; /* in a row, without a clean stop or settling */
@@ -125,7 +125,8 @@ static enum rfs_err write_mark(struct state *state, const char *word,
 		return rfs_err_from_errno(errno);
 	}
 	err = disk_write(fd, mark, MARK_BYTES, 0);
-	if (err == RFS_ERR_OK && (fsync(fd) != 0 || fsync(state->dir_fd) != 0))
+	if (err == RFS_ERR_OK &&
+	    (fsync(fd) != 0 || fsync(state->dir_fd) != 0))
 		err = rfs_err_from_errno(errno);
 	if (err != RFS_ERR_OK)
 		log_errno("state: write mark");
@@ -287,12 +288,12 @@ enum rfs_err state_open(const char *dir, uint64_t map_bytes,
 
 	if (!state)
 		return RFS_ERR_NOMEM;
-	*state = (struct state){.map_bytes = map_bytes,
-				.packs = packs,
-				.snapshots = snapshots,
-				.events = events,
-				.ctx = ctx,
-				.dir_fd = -1};
+	*state = (struct state){ .map_bytes = map_bytes,
+				 .packs = packs,
+				 .snapshots = snapshots,
+				 .events = events,
+				 .ctx = ctx,
+				 .dir_fd = -1 };
 	snprintf(state->path, sizeof(state->path), "%s/state.mdb", dir);
 	snprintf(state->staged_path, sizeof(state->staged_path), "%s.staged",
 		 state->path);
@@ -449,9 +450,9 @@ static void count_unkept(struct state *state, uint64_t chunks)
 static void keep_data(struct state *state, const struct machine_chunk *stored)
 {
 	uint8_t hash[HASH_BYTES];
-	enum rfs_err err = packs_put_later(state->packs, stored->chunk,
-					   stored->data.data,
-					   (uint32_t)stored->data.bytes);
+	enum rfs_err err =
+		packs_put_later(state->packs, stored->chunk, stored->data.data,
+				(uint32_t)stored->data.bytes);
 
 	/* If the hash is what is wrong, no node has better data than this. */
 	hash_bytes(stored->data.data, stored->data.bytes, hash);
@@ -477,8 +478,7 @@ static void write_data(struct state *state)
 	count_unkept(state, unwritten);
 }
 
-static void report_pieces(struct state *state,
-			  const struct machine_entry *entry,
+static void report_pieces(struct state *state, const struct machine_entry *entry,
 			  const struct machine_effects *effects)
 {
 	struct command command;
@@ -494,8 +494,7 @@ static void report_pieces(struct state *state,
 static bool may_name_pieces(enum command_op op)
 {
 	return op == COMMAND_WRITE || op == COMMAND_WRITE_SET ||
-	       op == COMMAND_PUT || op == COMMAND_BATCH ||
-	       op == COMMAND_COMPACT;
+	       op == COMMAND_PUT || op == COMMAND_BATCH || op == COMMAND_COMPACT;
 }
 
 static void report_entry(struct state *state, const struct machine_entry *entry,
@@ -529,15 +528,14 @@ static void report_entry(struct state *state, const struct machine_entry *entry,
 	report->result.term = entry->term;
 }
 
-/* The entry, or the part of a batch that it says. *effects tells of the next.
- */
+/* The entry, or the part of a batch that it says. *effects tells of the next. */
 static enum rfs_err apply_part(struct state *state,
 			       const struct machine_entry *entry,
 			       struct machine_effects *effects)
 {
 	struct machine_result result;
-	enum rfs_err err = machine_apply(state->store, &state->txn, entry,
-					 &result, effects);
+	enum rfs_err err =
+		machine_apply(state->store, &state->txn, entry, &result, effects);
 
 	if (err != RFS_ERR_OK || effects->replayed)
 		return err;
@@ -677,8 +675,8 @@ enum rfs_err state_begin_read(struct state *state, struct kv *kv)
 
 void state_end_read(struct state *state, struct kv *kv)
 {
-	bool damaged =
-		kv->failed == RFS_ERR_CORRUPT || lmdbkv_is_damaged(state->env);
+	bool damaged = kv->failed == RFS_ERR_CORRUPT ||
+		       lmdbkv_is_damaged(state->env);
 
 	lmdbkv_end_read(state->env, kv);
 	if (damaged && state->events->damaged)

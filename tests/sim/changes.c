@@ -72,8 +72,9 @@ struct raft_membership changes_held(const struct world *world,
 
 struct raft_membership changes_committed(const struct world *world)
 {
-	return changes_by(world, NULL,
-			  facts_committed(world, world->facts->committed_last));
+	return changes_by(
+		world, NULL,
+		facts_committed(world, world->facts->committed_last));
 }
 
 bool changes_is_member(const struct world *world, const struct node *node)
@@ -433,8 +434,7 @@ static bool same_voters(const struct raft_membership *a,
 	return true;
 }
 
-/* S -> S with other learners; S -> joint of S and anything; joint -> its
- * voters. */
+/* S -> S with other learners; S -> joint of S and anything; joint -> its voters. */
 static bool may_follow(const struct raft_membership *next,
 		       const struct raft_membership *now)
 {
@@ -498,7 +498,8 @@ static void check_newest(struct world *world, struct node *node)
 
 	if (core->count == 0 && held.count == 0)
 		return;
-	if (core->count == 0 || held.count == 0 || core->index != held.index ||
+	if (core->count == 0 || held.count == 0 ||
+	    core->index != held.index ||
 	    raft_membership_encode(core, a) !=
 		    raft_membership_encode(&held, b) ||
 	    memcmp(a, b, raft_membership_encode(core, a)) != 0)

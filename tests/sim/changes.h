@@ -1,10 +1,10 @@
 /* Machines that come and go, while everything else goes wrong.
  *
- * An operator adds, removes, replaces and promotes nodes, now and then on a
- * node that does not lead. A machine may be lost for good first; then the
- * operator insists until another one has its place. Removed machines stay up
- * and must disturb nobody. As operators should, this one takes no healthy
- * machine away while another is lost or damaged.
+ * An operator adds, removes, replaces and promotes nodes, now and then on a node
+ * that does not lead. A machine may be lost for good first; then the operator
+ * insists until another one has its place. Removed machines stay up and must
+ * disturb nobody. As operators should, this one takes no healthy machine away
+ * while another is lost or damaged.
  *
  * What the membership is, and what a quorum of it, is worked out here from the
  * facts alone, not by the core's arithmetic.

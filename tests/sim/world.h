@@ -99,7 +99,7 @@ enum event_kind {
 	EVENT_RAFT_MESSAGE,	   /* payload: flight */
 	EVENT_RAFT_DISK,	   /* a flush of the log finished */
 	EVENT_RAFT_PEER_LOST,	   /* a: peer id */
-	EVENT_RAFT_DEATH,	   /* a: peer id, b: term it led */
+	EVENT_RAFT_DEATH,	/* a: peer id, b: term it led */
 	EVENT_RAFT_PROPOSE,	   /* payload: proposal from storaged */
 	EVENT_RAFT_FLUSH,	   /* hand the gathered proposals to the core */
 	EVENT_RAFT_READ,	   /* a: token */
@@ -117,13 +117,13 @@ enum event_kind {
 	EVENT_STORE_REQUEST,  /* payload: request of a client */
 	EVENT_STORE_SNAPSHOT, /* payload: streamed snapshot body */
 	EVENT_CLOCK_TICK,
-	EVENT_CLOCK_EPOCH,     /* look at the consensus page */
-	EVENT_CLOCK_REQUEST,   /* payload: packet */
-	EVENT_CLOCK_REPLY,     /* payload: packet */
-	EVENT_CLOCK_TIMEOUT,   /* a: peer id, b: request number */
+	EVENT_CLOCK_EPOCH,   /* look at the consensus page */
+	EVENT_CLOCK_REQUEST, /* payload: packet */
+	EVENT_CLOCK_REPLY,   /* payload: packet */
+	EVENT_CLOCK_TIMEOUT, /* a: peer id, b: request number */
 	EVENT_CLOCK_REFERENCE, /* its answer; a: T1, b: T2 and T3 */
 	EVENT_CLOCK_WANDER,
-	EVENT_CLOCK_LOOK,     /* for a suspend */
+	EVENT_CLOCK_LOOK, /* for a suspend */
 	EVENT_CLIENT_NEXT,    /* node: client */
 	EVENT_CLIENT_REPLY,   /* node: client, a: token, payload: reply */
 	EVENT_CLIENT_TIMEOUT, /* node: client, a: token */
@@ -204,11 +204,10 @@ struct world {
 	struct schedule *schedule;
 	struct changes *changes;
 	struct timeline_checks *timeline;
-	struct daemons *daemons;    /* NULL: storage.c stands for storaged */
-	int64_t reference_ahead_ns; /* the external one has stepped by so much
-				     */
+	struct daemons *daemons; /* NULL: storage.c stands for storaged */
+	int64_t reference_ahead_ns; /* the external one has stepped by so much */
 
-	FILE *record;	    /* NULL: no trace is kept */
+	FILE *record; /* NULL: no trace is kept */
 	char (*lines)[256]; /* ring of story lines */
 	uint64_t line_count;
 };

@@ -439,15 +439,27 @@ static void draw_order(struct mixed *m, struct command *c)
 	testfs_end_read(m->fs);
 }
 
-/* The hashes are equal, so that the data of the model still has its hash. */
+static bool take_rehashed(void *ctx, uint64_t chunk,
+			  const struct query_chunk *record)
+{
+	struct command *c = ctx;
+
+	c->target = chunk;
+	memcpy((uint8_t *)c->data.data + COMMAND_HASH_BYTES, record->sha256,
+	       COMMAND_HASH_BYTES);
+	return false;
+}
+
+/* As a repeat of a correction, so that the model's data keeps its hash. */
 static void draw_rehash(struct mixed *m, struct command *c)
 {
-	static const uint8_t hashes[2 * COMMAND_HASH_BYTES] = {
-		1, [COMMAND_HASH_BYTES] = 1};
+	static uint8_t hashes[2 * COMMAND_HASH_BYTES];
+	struct kv kv = testfs_begin_read(m->fs);
 
-	c->target = MACHINE_CHUNK_INLINE |
-		    (m->fs->index - prng_below(&m->prng, 8)) << 8;
+	c->target = 1;
 	c->data = (struct bytes){hashes, sizeof(hashes)};
+	(void)!query_chunks(&kv, 0, take_rehashed, c);
+	testfs_end_read(m->fs);
 }
 
 static void draw_batch(struct mixed *m, struct command *c);

@@ -23,6 +23,11 @@ bool pass_tick(struct pass *pass, const struct pass_limits *limits,
 	/* A date in the future would postpone every pass until then. */
 	if (pass->ended_wall_ns == 0 || pass->ended_wall_ns > wall_ns)
 		pass->ended_wall_ns = wall_ns;
+	/* A pass that a long downtime has interrupted is older than its end. */
+	if (pass->state == PASS_IDLE && limits->interval_ns != 0 &&
+	    pass->began_wall_ns != 0 &&
+	    pass->ended_wall_ns - pass->began_wall_ns > limits->interval_ns)
+		pass->ended_wall_ns = pass->began_wall_ns + limits->interval_ns;
 	if (pass->state != PASS_IDLE || limits->interval_ns == 0 ||
 	    (pass->has_ended &&
 	     pass_age_ns(pass, wall_ns) < limits->interval_ns / 2))

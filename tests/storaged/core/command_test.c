@@ -452,6 +452,8 @@ static void a_command_has_the_format_that_brought_it(void **state)
 			version = COMMAND_VERSION_LEASES;
 		if (all_ops[i] >= COMMAND_CATALOG)
 			version = COMMAND_VERSION_OBJECTS;
+		if (all_ops[i] >= COMMAND_REHASH)
+			version = COMMAND_VERSION_COPIES;
 		assert_int_equal(image[0], version);
 		image[0] = version == 1 ? 2 : 1;
 		assert_int_equal(command_decode(image, bytes, &out),

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "storaged/data/backfill.h"
 #include "tests/storaged/trio.h"
 
 #define LARGE_BYTES 700000u
@@ -74,7 +75,12 @@ static bool nobody_is_filling(struct trio *trio)
 	return true;
 }
 
-/* All copies are gone: what is not to be had holds up nobody. */
+static bool fourth_has_walked(struct trio *trio)
+{
+	return backfill_is_whole(trio->nodes[3].s.backfill);
+}
+
+/* All copies are gone. Once every member has said so, that holds up nobody. */
 static void who_comes_does_not_wait_for_what_nobody_has(void **state)
 {
 	struct trio *trio = *state;
@@ -88,6 +94,9 @@ static void who_comes_does_not_wait_for_what_nobody_has(void **state)
 		chunks_each(trio->nodes[number - 1].s.chunks, delete_one,
 			    trio->nodes[number - 1].s.chunks);
 	trio_start(trio, 4);
+	trio_until(trio, fourth_has_walked);
+	assert_true(trio->nodes[3].filling);
+	trio_start(trio, 5);
 	trio_until(trio, nobody_is_filling);
 	assert_int_equal(chunks_on(trio, 4), 0);
 }

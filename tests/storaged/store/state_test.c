@@ -255,7 +255,9 @@ static void small_data_is_kept_in_the_packs_before_it_is_seen(void **state)
 	assert_int_equal(d->freed[0], chunk);
 }
 
-static void data_that_is_not_what_its_hash_says_is_not_kept(void **state)
+/* It may be the hash that is wrong. The ledger keeps readers away from it. */
+static void
+data_that_is_not_what_its_hash_says_blocks_no_checkpoint(void **state)
 {
 	struct statedir *d = *state;
 	struct command put = {.op = COMMAND_PUT,
@@ -264,8 +266,8 @@ static void data_that_is_not_what_its_hash_says_is_not_kept(void **state)
 			      .data = {(const uint8_t *)"hello", 5}};
 
 	assert_int_equal(statedir_do(d, &put), RFS_ERR_OK);
-	assert_int_equal(state_unkept_count(d->state), 1);
-	assert_false(packs_has(d->packs, MACHINE_CHUNK_INLINE | d->index << 8));
+	assert_int_equal(state_unkept_count(d->state), 0);
+	assert_true(packs_has(d->packs, MACHINE_CHUNK_INLINE | d->index << 8));
 }
 
 static void a_killed_process_goes_on_where_it_was(void **state)
@@ -487,7 +489,8 @@ int main(void)
 			published_entries_can_be_applied_again_after_a_death),
 		STATE_TEST(a_gap_in_the_log_is_refused),
 		STATE_TEST(small_data_is_kept_in_the_packs_before_it_is_seen),
-		STATE_TEST(data_that_is_not_what_its_hash_says_is_not_kept),
+		STATE_TEST(
+			data_that_is_not_what_its_hash_says_blocks_no_checkpoint),
 		STATE_TEST(a_killed_process_goes_on_where_it_was),
 		STATE_TEST(after_a_power_cut_the_last_snapshot_is_the_state),
 		STATE_TEST(

@@ -4,7 +4,7 @@
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
-corrections() { rfs 1 log | grep -c rehash; }
+corrections() { echo $(($(number 1 hashes_corrected) + $(number 2 hashes_corrected) + $(number 3 hashes_corrected))); }
 has_more_than() { [ "$(corrections)" -gt "$1" ]; }
 reads() { rfs "$1" cat "/$bytes" | cmp -s - "$W/file"; }
 

@@ -58,6 +58,18 @@ static void a_large_pass_speeds_up_to_end_in_time(void **state)
 	assert_true(pass_is_overdue(&pass, &limits, now_ns + INTERVAL_NS + 1));
 }
 
+static void a_pass_that_was_long_interrupted_is_soon_repeated(void **state)
+{
+	struct pass pass = {.state = PASS_IDLE};
+
+	(void)state;
+	assert_true(pass_tick(&pass, &limits, START_NS));
+	pass_end(&pass, START_NS + 3 * INTERVAL_NS);
+	assert_true(pass_tick(&pass, &limits, START_NS + 3 * INTERVAL_NS));
+	assert_true(
+		pass_is_overdue(&pass, &limits, START_NS + 3 * INTERVAL_NS));
+}
+
 static void a_clock_that_goes_back_postpones_no_pass_for_long(void **state)
 {
 	struct pass pass = {.has_ended = true, .ended_wall_ns = 100 * START_NS};
@@ -70,6 +82,8 @@ static void a_clock_that_goes_back_postpones_no_pass_for_long(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			a_pass_that_was_long_interrupted_is_soon_repeated),
 		cmocka_unit_test(a_pass_yields_to_clients_and_rests_afterwards),
 		cmocka_unit_test(a_large_pass_speeds_up_to_end_in_time),
 		cmocka_unit_test(
