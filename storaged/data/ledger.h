@@ -7,8 +7,8 @@
  *	    '--ledger_clear(): the copy was replaced, or is not needed
  *
  * Reads and the scrub note chunks, and backfill.h fetches them. The ledger
- *holds LEDGER_MAX chunks. Beyond that it is incomplete, until a pass of the
- *scrub has noted all of them. No call does I/O or reads the state.
+ * holds LEDGER_MAX chunks. Beyond that it is incomplete, until a pass of the
+ * scrub has noted all of them. No call does I/O or reads the state.
  */
 #ifndef RAFTFS_STORAGED_DATA_LEDGER_H
 #define RAFTFS_STORAGED_DATA_LEDGER_H

@@ -8,9 +8,9 @@
  * The daemon writes the first file and exits. Its next start sets the state
  * and the checkpoints aside and begins with an empty state. raftd then replays
  * its log if that begins at entry 1. Otherwise it asks the peers for a
- *snapshot. A node without peers waits, and its operator can put the checkpoints
- *back. A leader hands over meanwhile, because its storaged is away
- *(raftd/condition.h).
+ * snapshot. A node without peers waits, and its operator can put the
+ * checkpoints back. A leader hands over meanwhile, because its storaged is away
+ * (raftd/condition.h).
  */
 #ifndef RAFTFS_STORAGED_LOG_REBUILD_H
 #define RAFTFS_STORAGED_LOG_REBUILD_H

@@ -104,6 +104,7 @@ static enum rfs_err judge_removal(struct copies_control *control,
 	state_end_read(deps->state, &kv);
 	report->verdict = removal.verdict;
 	report->needed_copies = removal.needed_copies;
+	report->answering_nodes = removal.answer_count;
 	report->complete_nodes = removal.complete_count;
 	report->short_chunks = removal.short_count;
 	report->last_chunks = removal.last_count;

@@ -67,7 +67,7 @@ restart_with() { # scrub_interval
 }
 rate() {
 	"$B/raftfs-bench" raft "$1" --endpoints "$D" --clients 16 --seconds "$LOAD_SECONDS" |
-		awk '/per_s/ { print $NF; exit }'
+		sed -E 's/.*"ops_s": ([0-9.]+).*/\1/'
 }
 
 cluster up --nodes 1

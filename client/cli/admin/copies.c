@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "client/cli/admin/ask.h"
+#include "client/cli/admin/members.h"
 #include "client/cli/output/json.h"
 #include "client/cli/output/quote.h"
 #include "common/os/clock.h"
@@ -169,6 +170,41 @@ static bool has_verdict(const DistributedFs__CopiesReport *report)
 	return report->verdict != TALLY_WAIT;
 }
 
+/* The verdict may change when a node that is just starting answers. */
+static bool lacks_voters(const DistributedFs__CopiesReport *report)
+{
+	return report->verdict == TALLY_MUST_STAY && report->last_chunks == 0 &&
+	       report->answering_nodes < report->needed_copies;
+}
+
+static int await_verdict(struct cli *cli, const struct copies_removal *removal,
+			 DistributedFs__CopiesRequest request,
+			 DistributedFs__ControlReply **reply)
+{
+	const int64_t until_raw_ns = clock_raw_ns() + cli->timeout_ns;
+
+	for (;;) {
+		int status =
+			copies_await(cli, removal->what, request,
+				     removal->timeout_ns, has_verdict, reply);
+
+		if (status != CLI_OK || removal->is_forced ||
+		    !lacks_voters((*reply)->copies))
+			return status;
+		collect_free(*reply);
+		if (clock_raw_ns() > until_raw_ns)
+			break;
+		request.verify = DEPTH(NOTHING);
+		nap();
+	}
+	DistributedFs__ControlReply refusal =
+		DISTRIBUTED_FS__CONTROL_REPLY__INIT;
+
+	refusal.reason = (char *)"not enough voters would be left that answer; "
+				 "see: raftfs status";
+	return members_fail(removal->what, RFS_ERR_NO_QUORUM, &refusal);
+}
+
 static void tell_obstacles(const struct copies_removal *removal,
 			   const DistributedFs__CopiesReport *report)
 {
@@ -206,8 +242,7 @@ int copies_check_removal(struct cli *cli, const struct copies_removal *removal,
 	request.leaving = removal->id;
 	request.replaced = removal->is_replaced;
 	*loses_data = false;
-	int status = copies_await(cli, removal->what, request,
-				  removal->timeout_ns, has_verdict, &reply);
+	int status = await_verdict(cli, removal, request, &reply);
 
 	if (status != CLI_OK)
 		return removal->is_forced ? CLI_OK : status;

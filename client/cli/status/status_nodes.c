@@ -167,7 +167,7 @@ static const char *or_dash(const char *text)
 	return text != NULL ? text : "-";
 }
 
-#define NODE_FORMAT "%-*s %-9s %-7s %-8s %9s %9s %9s %7s %7s %8s %8s\n"
+#define NODE_FORMAT "%-*s %-9s %-7s %-8s %9s %9s %9s %7s %7s %8s\n"
 #define LINK_FORMAT "%-*s %-*s %-8s %-*s %5s %s%s%s\n"
 
 void status_nodes_print(const struct collect_nodes *nodes)
@@ -181,8 +181,7 @@ void status_nodes_print(const struct collect_nodes *nodes)
 		if ((int)strlen(t.nodes[i].name) > width)
 			width = (int)strlen(t.nodes[i].name);
 	printf("\n" NODE_FORMAT, width, "NODE", "ROLE", "VERSION", "CLOCK",
-	       "BOUND", "FREE", "SYNC", "LACKING", "UP", "RESTARTS",
-	       "SCRUBBED");
+	       "BOUND", "FREE", "SYNC", "LACKING", "UP", "RESTARTS");
 	for (size_t i = 0; i < t.node_count; i++) {
 		const struct node_row *row = &t.nodes[i];
 
@@ -192,9 +191,14 @@ void status_nodes_print(const struct collect_nodes *nodes)
 		       row->disk_full ? "full" : CELL(SIZE, row->free_bytes),
 		       CELL(DURATION, row->sync_ns),
 		       CELL(COUNT, row->files_lacking),
-		       CELL(SPAN, row->uptime_ns), CELL(COUNT, row->restarts),
-		       CELL(SPAN, row->scrub_age_ns));
+		       CELL(SPAN, row->uptime_ns), CELL(COUNT, row->restarts));
 	}
+	printf("\ntime since the last scrub:");
+	for (size_t i = 0; i < t.node_count; i++)
+		printf(" %s %s%s", t.nodes[i].name,
+		       CELL(SPAN, t.nodes[i].scrub_age_ns),
+		       i + 1 < t.node_count ? "," : "");
+	putchar('\n');
 	for (size_t i = 0; i < t.node_count; i++)
 		if (t.nodes[i].leads)
 			printf("\nheartbeat of %s: %s (%s)\n", t.nodes[i].name,

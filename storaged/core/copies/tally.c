@@ -143,6 +143,7 @@ struct tally_removal tally_judge_removal(const struct tally *tally,
 			continue;
 		}
 		voter_count += node->is_voter;
+		j.removal.answer_count += node->is_voter && node->answers;
 		others_work |= node->is_voter && node->is_working;
 		j.removal.complete_count += gives_evidence(node, leaving);
 	}

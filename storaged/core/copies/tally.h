@@ -52,7 +52,8 @@ struct tally_removal {
 	enum tally_verdict verdict;
 	/* On the other voters: a majority, or 1 if the node does not answer. */
 	uint32_t needed_copies;
-	uint32_t complete_count; /* other voters with a complete ledger */
+	uint32_t answer_count;	 /* other voters that answer */
+	uint32_t complete_count; /* of those: with a complete ledger */
 	uint64_t short_count;	 /* listed chunks with fewer copies there */
 	uint64_t last_count;	 /* of those: with none */
 };
