@@ -192,7 +192,7 @@ const struct metrics_row metrics_rows[] = {
 	       "Wrong hashes of chunks that this node had corrected."),
 	SCRUB("age_ns", "scrub_age_seconds",
 	      "Time since the last pass of the scrub ended."),
-	SCRUB("took_ns", "scrub_duration_seconds", "Duration of that pass."),
+	SCRUB("took_ns", "scrub_last_pass_seconds", "Duration of that pass."),
 	SCRUB("last_bad", "scrub_bad_copies",
 	      "Damaged or absent copies that it found."),
 	STORAGE("chunks_missing", "storage_chunks_missing",
