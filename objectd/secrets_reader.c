@@ -59,7 +59,7 @@ static void serve(const void *ctx)
 
 bool secrets_reader_start(void)
 {
-	if (helper_start("raftfs-secrets", serve, NULL))
+	if (helper_fork("raftfs-secrets", serve, NULL))
 		return true;
 	log_errno("cannot start the process that reads credentials");
 	return false;

@@ -34,7 +34,7 @@
 #include "storaged/objects/archiver.h"
 #include "storaged/copies/census.h"
 #include "storaged/copies/damaged.h"
-#include "storaged/copies/scrub.h"
+#include "storaged/copies/chunk_scrub.h"
 #include "storaged/status/copies_control.h"
 #include "storaged/objects/uploader.h"
 #include "storaged/data/cache.h"
@@ -316,7 +316,7 @@ static bool make_fetching(struct storaged *s)
 
 static bool make_copies(struct storaged *s)
 {
-	s->scrub = scrub_new(&(struct scrub_deps){
+	s->scrub = chunk_scrub_new(&(struct chunk_scrub_deps){
 		.rt = &s->rt,
 		.pool = s->pool,
 		.state = s->state,
@@ -758,7 +758,7 @@ static void end_requests(struct storaged *s)
 	compactor_stop(s->compactor);
 	archiver_stop(s->archiver);
 	state_scrub_stop(s->state_scrub);
-	scrub_stop(s->scrub);
+	chunk_scrub_stop(s->scrub);
 	s->salvage.has_stopped = true;
 
 	/* A change must not go on to its next step once the workers are gone.
@@ -812,7 +812,7 @@ void parts_free(struct storaged *s)
 	damaged_free(s->damaged);
 	copies_control_free(s->copies_control);
 	census_free(s->census);
-	scrub_free(s->scrub);
+	chunk_scrub_free(s->scrub);
 	missing_free(s->missing);
 	backfill_free(s->backfill);
 	ledger_fini(&s->ledger);

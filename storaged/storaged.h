@@ -107,7 +107,7 @@ struct storaged {
 	struct backfill *backfill;
 	struct missing *missing;
 	struct compactor *compactor;
-	struct scrub *scrub;
+	struct chunk_scrub *scrub;
 	struct census *census;
 
 	struct wallclocks *wallclocks;

@@ -7,7 +7,7 @@
 #include "storaged/request/remote_holds.h"
 #include "storaged/copies/agreement.h"
 #include "storaged/copies/census.h"
-#include "storaged/copies/scrub.h"
+#include "storaged/copies/chunk_scrub.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_ids.h"
@@ -97,7 +97,7 @@ static void on_named(void *ctx, const struct command_piece *piece)
 	struct storaged *s = ctx;
 
 	backfill_named(s->backfill, piece);
-	scrub_named(s->scrub, piece->chunk);
+	chunk_scrub_named(s->scrub, piece->chunk);
 }
 
 static void on_suspect(void *ctx, uint64_t chunk)
@@ -271,7 +271,7 @@ void wiring_restored(void *ctx)
 	store_probe_set_caught_up(s->objects.store_probe, false);
 	housekeeping_restart(s->housekeeping);
 	backfill_restart(s->backfill);
-	scrub_restart(s->scrub);
+	chunk_scrub_restart(s->scrub);
 }
 
 static void on_relay(void *ctx, const DistributedFs__Relay *message)
@@ -352,7 +352,7 @@ static void on_caught_up(void *ctx)
 	chunk_gc_sweep(s->chunk_gc);
 	cache_caught_up(s->cache);
 	backfill_walk(s->backfill);
-	scrub_caught_up(s->scrub);
+	chunk_scrub_caught_up(s->scrub);
 	chunk_ids_prepare(s->chunk_ids);
 	wallclocks_tick(s->wallclocks);
 }
@@ -373,7 +373,7 @@ static void on_tick(void *ctx, bool leads)
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
 	cache_tick(s->cache);
-	scrub_tick(s->scrub);
+	chunk_scrub_tick(s->scrub);
 	census_tick(s->census);
 	drain_tick(&s->drain);
 	lease_timer_wake(s->lease_timer);

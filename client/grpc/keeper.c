@@ -93,7 +93,7 @@ static void serve(const void *ctx)
 
 enum rfs_err keeper_start(const struct config *config)
 {
-	if (helper_start("raftfs-keeper", serve, config))
+	if (helper_fork("raftfs-keeper", serve, config))
 		return RFS_ERR_OK;
 	log_errno("cannot start the process that reads certificates");
 	return RFS_ERR_IO;

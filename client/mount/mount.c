@@ -124,7 +124,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	mount->watch.polls = mount->remote;
 	mount->watch.hold = &mount->hold;
 	mount->watch.pages = &mount->pages;
-	slow_reads_init(&mount->slow_reads, data_read_queued);
+	slow_reads_init(&mount->slow_reads);
 	invalidate_start(&mount->watch, &mount->cache, &mount->files);
 	/* Here nothing is open yet, and the process is in the background. */
 	if (orphans_start(&mount->orphans, &mount->files, &mount->inodes,

@@ -65,9 +65,6 @@ struct mount {
 /* Every operation; the mount is fuse_req_userdata(). */
 extern const struct fuse_lowlevel_ops mount_ops;
 
-/* Serves a read from the queue of slow_reads.h. */
-void data_read_queued(void *ctx, struct pool_task *task);
-
 /* Put those of -o lease in their places. */
 void leased_ops(struct fuse_lowlevel_ops *ops);
 

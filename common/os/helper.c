@@ -36,8 +36,8 @@ bool helper_receive(void *data, size_t bytes)
 	return true;
 }
 
-bool helper_start(const char *name, void (*serve)(const void *ctx),
-		  const void *ctx)
+bool helper_fork(const char *name, void (*serve)(const void *ctx),
+		 const void *ctx)
 {
 	int ends[2];
 

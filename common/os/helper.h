@@ -15,8 +15,8 @@
 
 /* Forks the helper, which calls serve(ctx) and exits. name: for ps(1), up to 15
  * characters. False: errno says why. */
-RFS_MUST_USE bool helper_start(const char *name, void (*serve)(const void *ctx),
-			       const void *ctx);
+RFS_MUST_USE bool helper_fork(const char *name, void (*serve)(const void *ctx),
+			      const void *ctx);
 
 /* In both processes. They block. False: the other process is gone. */
 RFS_MUST_USE bool helper_send(const void *data, size_t bytes);

@@ -7,7 +7,7 @@
 
 #include "common/check.h"
 #include "common/units.h"
-#include "storaged/copies/scrub.h"
+#include "storaged/copies/chunk_scrub.h"
 #include "storaged/core/objects/catalog.h"
 #include "storaged/core/query.h"
 #include "storaged/data/ledger.h"
@@ -115,10 +115,10 @@ static const struct view *own_view(struct census *census)
 		ledger_list(ledger, true, own->lost.ids);
 		census->own_changes = ledger->changes;
 	}
-	own->is_working = scrub_is_working(census->deps.scrub);
-	own->is_complete = scrub_is_complete(census->deps.scrub);
+	own->is_working = chunk_scrub_is_working(census->deps.scrub);
+	own->is_complete = chunk_scrub_is_complete(census->deps.scrub);
 	own->has_scrub = true;
-	scrub_status(census->deps.scrub, &own->scrub);
+	chunk_scrub_status(census->deps.scrub, &own->scrub);
 	return own;
 }
 
@@ -219,7 +219,7 @@ void census_verify(struct census *census, DistributedFs__VerifyDepth depth,
 		if (node == except)
 			continue;
 		if (node == runtime_self(census->deps.rt)) {
-			scrub_verify(census->deps.scrub, depth);
+			chunk_scrub_verify(census->deps.scrub, depth);
 			continue;
 		}
 		struct view *view = peer_view(census, node);

@@ -20,7 +20,7 @@ struct census_deps {
 	const struct members *members;
 	struct cluster *cluster;
 	const struct ledger *ledger;
-	struct scrub *scrub;
+	struct chunk_scrub *scrub;
 };
 
 /* NULL: no memory. Free it after cluster_stop_asking(); it may be NULL. */
@@ -33,8 +33,8 @@ void census_tick(struct census *census);
 /* Ask the members now, unless that was done a moment ago. */
 void census_refresh(struct census *census);
 
-/* scrub_verify() on all members but `except`, which may be 0. Each counts as
- * working until it has answered. */
+/* chunk_scrub_verify() on all members but `except`, which may be 0. Each counts
+ * as working until it has answered. */
 void census_verify(struct census *census, DistributedFs__VerifyDepth depth,
 		   uint32_t except);
 

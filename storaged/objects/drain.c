@@ -1,7 +1,7 @@
 /* Each tick checks all conditions again, and takes the next step. */
 #include "storaged/objects/drain.h"
 
-#include "storaged/copies/scrub.h"
+#include "storaged/copies/chunk_scrub.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/data/backfill.h"
 #include "storaged/log/checkpoint.h"
@@ -39,12 +39,12 @@ static bool has_verified(struct drain *drain, uint64_t mode_index)
 {
 	if (drain->verified_mode_index != mode_index) {
 		drain->verified_mode_index = mode_index;
-		scrub_verify(drain->scrub,
-			     DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_RECENT);
+		chunk_scrub_verify(drain->scrub,
+				   DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_RECENT);
 	}
-	if (scrub_is_working(drain->scrub))
+	if (chunk_scrub_is_working(drain->scrub))
 		return false;
-	if (!scrub_is_complete(drain->scrub))
+	if (!chunk_scrub_is_complete(drain->scrub))
 		drain->verified_mode_index = 0;
 	return drain->verified_mode_index != 0;
 }

@@ -12,7 +12,7 @@ struct drain {
 	struct packs *packs;
 	struct backfill *backfill;
 	struct checkpoint *checkpoint;
-	struct scrub *scrub;
+	struct chunk_scrub *scrub;
 
 	uint64_t verified_mode_index; /* for which the scrub was asked */
 	uint64_t walk; /* after which a sync has begun; 0: none has */

@@ -7,7 +7,7 @@
 #include "storaged/copies/census.h"
 #include "storaged/copies/damaged.h"
 #include "storaged/copies/removal.h"
-#include "storaged/copies/scrub.h"
+#include "storaged/copies/chunk_scrub.h"
 #include "storaged/counters.h"
 #include "storaged/objects/object_scrub.h"
 #include "storaged/store/state.h"
@@ -147,7 +147,7 @@ copies_control_status(struct copies_control *control,
 	struct kv kv;
 
 	if (of_peer != NULL)
-		scrub_verify(deps->scrub, of_peer->verify);
+		chunk_scrub_verify(deps->scrub, of_peer->verify);
 	if (of_peer != NULL && of_peer->verify == DEPTH(ALL))
 		object_scrub_hurry(deps->object_scrub);
 	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)

@@ -11,7 +11,7 @@ struct copies_control;
 struct copies_control_deps {
 	const struct runtime *rt;
 	struct state *state;
-	struct scrub *scrub;
+	struct chunk_scrub *scrub;
 	struct object_scrub *object_scrub;
 	struct census *census;
 	const struct counters *counters;

@@ -1,6 +1,6 @@
 """Rules of sound copies. The simulator's scenario `copies` must notice their removal."""
 
-SCRUB = 'storaged/copies/scrub.c'
+SCRUB = 'storaged/copies/chunk_scrub.c'
 CENSUS = 'storaged/copies/census.c'
 TALLY = 'storaged/core/copies/tally.c'
 SALVAGE = 'storaged/data/salvage.c'

@@ -4,9 +4,9 @@
 #define WAITING_MAX 16u /* of the 32 workers */
 #define THREADS	    16u
 
-void slow_reads_init(struct slow_reads *reads, pool_run *run)
+void slow_reads_init(struct slow_reads *reads)
 {
-	*reads = (struct slow_reads){.run = run};
+	*reads = (struct slow_reads){.pool = NULL};
 	pthread_mutex_init(&reads->lock, NULL);
 }
 
@@ -30,11 +30,12 @@ void slow_reads_leave(struct slow_reads *reads)
 	reads->waiting_count--;
 }
 
-bool slow_reads_queue(struct slow_reads *reads, struct pool_task *task)
+bool slow_reads_queue(struct slow_reads *reads, pool_run *run,
+		      struct pool_task *task)
 {
 	pthread_mutex_lock(&reads->lock);
 	if (reads->pool == NULL)
-		reads->pool = pool_new(THREADS, reads->run, reads);
+		reads->pool = pool_new(THREADS, run, reads);
 	struct pool *pool = reads->pool;
 
 	pthread_mutex_unlock(&reads->lock);

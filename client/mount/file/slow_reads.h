@@ -19,11 +19,9 @@ struct slow_reads {
 	atomic_bool is_stopping;   /* queued reads should fail at once */
 	pthread_mutex_t lock;
 	struct pool *pool; /* NULL until the first read is queued */
-	pool_run *run;
 };
 
-/* run() serves a queued read; its ctx is `reads`. */
-void slow_reads_init(struct slow_reads *reads, pool_run *run);
+void slow_reads_init(struct slow_reads *reads);
 
 /* Runs the reads that are left, and ends the threads. */
 void slow_reads_stop(struct slow_reads *reads);
@@ -32,7 +30,9 @@ void slow_reads_stop(struct slow_reads *reads);
 bool slow_reads_enter(struct slow_reads *reads);
 void slow_reads_leave(struct slow_reads *reads);
 
-/* False: there is no memory for the threads. */
-bool slow_reads_queue(struct slow_reads *reads, struct pool_task *task);
+/* run() serves the read; its ctx is `reads`, and it is the same in all calls.
+ * False: there is no memory for the threads. */
+bool slow_reads_queue(struct slow_reads *reads, pool_run *run,
+		      struct pool_task *task);
 
 #endif

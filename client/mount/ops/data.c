@@ -440,7 +440,7 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 	return true;
 }
 
-void data_read_queued(void *ctx, struct pool_task *task)
+static void serve_queued(void *ctx, struct pool_task *task)
 {
 	const struct slow_reads *reads = ctx;
 	struct read_request *request = (struct read_request *)task;
@@ -459,7 +459,7 @@ static void queue_read(struct slow_reads *reads,
 
 	if (queued != NULL) {
 		*queued = *request;
-		if (slow_reads_queue(reads, &queued->task))
+		if (slow_reads_queue(reads, serve_queued, &queued->task))
 			return;
 	}
 	free(queued);

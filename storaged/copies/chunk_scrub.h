@@ -8,15 +8,15 @@
  * Each large chunk is also hashed by one node soon after it was written,
  * because until then only the writing node has computed its hash (E5).
  */
-#ifndef RAFTFS_STORAGED_COPIES_SCRUB_H
-#define RAFTFS_STORAGED_COPIES_SCRUB_H
+#ifndef RAFTFS_STORAGED_COPIES_CHUNK_SCRUB_H
+#define RAFTFS_STORAGED_COPIES_CHUNK_SCRUB_H
 
 #include "proto/scrub.pb-c.h"
 #include "storaged/runtime.h"
 
-struct scrub;
+struct chunk_scrub;
 
-struct scrub_deps {
+struct chunk_scrub_deps {
 	const struct runtime *rt;
 	struct work_pool *pool;
 	struct state *state;
@@ -30,31 +30,33 @@ struct scrub_deps {
 };
 
 /* Loads the file. NULL: no memory. */
-struct scrub *scrub_new(const struct scrub_deps *deps);
+struct chunk_scrub *chunk_scrub_new(const struct chunk_scrub_deps *deps);
 /* Begin nothing more. Free it after the workers. Both take NULL. */
-void scrub_stop(struct scrub *scrub);
-void scrub_free(struct scrub *scrub);
+void chunk_scrub_stop(struct chunk_scrub *scrub);
+void chunk_scrub_free(struct chunk_scrub *scrub);
 
 /* Once a second. */
-void scrub_tick(struct scrub *scrub);
+void chunk_scrub_tick(struct chunk_scrub *scrub);
 
 /* The state has all that was committed when it was opened. */
-void scrub_caught_up(struct scrub *scrub);
+void chunk_scrub_caught_up(struct chunk_scrub *scrub);
 /* The state was replaced: a new pass follows when it has caught up. */
-void scrub_restart(struct scrub *scrub);
+void chunk_scrub_restart(struct chunk_scrub *scrub);
 
 /* An entry has named this large chunk. */
-void scrub_named(struct scrub *scrub, uint64_t chunk);
+void chunk_scrub_named(struct chunk_scrub *scrub, uint64_t chunk);
 
 /* Catch up with the log, try all repairs again, and read as `depth` says.
- * scrub_is_working() is true until all of that has ended. */
-void scrub_verify(struct scrub *scrub, DistributedFs__VerifyDepth depth);
-bool scrub_is_working(const struct scrub *scrub);
+ * chunk_scrub_is_working() is true until all of that has ended. */
+void chunk_scrub_verify(struct chunk_scrub *scrub,
+			DistributedFs__VerifyDepth depth);
+bool chunk_scrub_is_working(const struct chunk_scrub *scrub);
 
 /* As far as this node knows, it has a sound copy of each chunk that it needs
  * and that the ledger does not list. */
-bool scrub_is_complete(const struct scrub *scrub);
+bool chunk_scrub_is_complete(const struct chunk_scrub *scrub);
 
-void scrub_status(const struct scrub *scrub, DistributedFs__ScrubPass *status);
+void chunk_scrub_status(const struct chunk_scrub *scrub,
+			DistributedFs__ScrubPass *status);
 
 #endif

@@ -3,7 +3,7 @@
  * A hurried pass has two batches under way, so that one is read while the other
  * is hashed. The cursor of the pass moves only past batches that have ended.
  */
-#include "storaged/copies/scrub.h"
+#include "storaged/copies/chunk_scrub.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -48,7 +48,7 @@ struct item {
 
 struct batch {
 	struct work work; /* first: a work is its batch */
-	struct scrub *scrub;
+	struct chunk_scrub *scrub;
 	bool is_under_way;
 	uint64_t pass_number; /* 0: its chunks are fresh ones */
 	struct item items[BATCH_CHUNKS];
@@ -70,8 +70,8 @@ struct saving {
 	int64_t raw_ns;
 };
 
-struct scrub {
-	struct scrub_deps deps;
+struct chunk_scrub {
+	struct chunk_scrub_deps deps;
 	struct ev_timer turn;
 	bool has_stopped;
 	bool is_caught_up;
@@ -89,16 +89,16 @@ struct scrub {
 	uint32_t fresh_first, fresh_count;
 	uint32_t fresh_young; /* named since the last tick */
 
-	uint32_t barriers; /* of scrub_verify(), under way */
+	uint32_t barriers; /* of chunk_scrub_verify(), under way */
 	DistributedFs__VerifyDepth depth;
 	bool is_cut_off; /* the last barrier failed */
 
 	struct saving saving;
 };
 
-static void go_on(struct scrub *scrub);
+static void go_on(struct chunk_scrub *scrub);
 
-static struct pass_limits limits_of(const struct scrub *scrub)
+static struct pass_limits limits_of(const struct chunk_scrub *scrub)
 {
 	const struct config *config = scrub->deps.rt->config;
 
@@ -141,10 +141,10 @@ static void check_batch(struct work *work)
 
 /* The chunk may have been freed, moved or evicted while the worker ran. True:
  * the copy is bad. */
-static bool note_finding(struct scrub *scrub, struct kv *kv,
+static bool note_finding(struct chunk_scrub *scrub, struct kv *kv,
 			 const struct item *item)
 {
-	const struct scrub_deps *deps = &scrub->deps;
+	const struct chunk_scrub_deps *deps = &scrub->deps;
 	const struct pack_place place = packs_locate(deps->packs, item->chunk);
 	struct query_chunk record;
 
@@ -168,7 +168,8 @@ static bool note_finding(struct scrub *scrub, struct kv *kv,
 }
 
 /* Returns the number of bad copies. */
-static uint64_t note_findings(struct scrub *scrub, const struct batch *batch)
+static uint64_t note_findings(struct chunk_scrub *scrub,
+			      const struct batch *batch)
 {
 	uint64_t bad_count = 0;
 	struct kv kv;
@@ -207,7 +208,7 @@ static uint64_t cost_bytes(const struct batch *batch)
 static void on_checked(struct work *work)
 {
 	struct batch *batch = (struct batch *)work;
-	struct scrub *scrub = batch->scrub;
+	struct chunk_scrub *scrub = batch->scrub;
 	struct pass *pass = &scrub->pass;
 	const struct pass_limits limits = limits_of(scrub);
 	const uint64_t done_bytes = pass->done_bytes;
@@ -232,7 +233,7 @@ static void on_checked(struct work *work)
 static bool add_item(struct batch *batch, uint64_t chunk,
 		     const struct query_chunk *record)
 {
-	const struct scrub *scrub = batch->scrub;
+	const struct chunk_scrub *scrub = batch->scrub;
 
 	batch->items[batch->count++] =
 		(struct item){.chunk = chunk,
@@ -247,7 +248,8 @@ static bool add_item(struct batch *batch, uint64_t chunk,
 
 /* --- which chunks come next --- */
 
-static void take_fresh(struct scrub *scrub, struct kv *kv, struct batch *batch)
+static void take_fresh(struct chunk_scrub *scrub, struct kv *kv,
+		       struct batch *batch)
 {
 	bool has_room = true;
 
@@ -267,7 +269,7 @@ static bool take_chunk(void *ctx, uint64_t chunk,
 		       const struct query_chunk *record)
 {
 	struct batch *batch = ctx;
-	struct scrub *scrub = batch->scrub;
+	struct chunk_scrub *scrub = batch->scrub;
 	const bool is_packed = chunk & MACHINE_CHUNK_INLINE;
 
 	if (chunk >= (is_packed ? scrub->packs_end : scrub->files_end)) {
@@ -281,7 +283,7 @@ static bool take_chunk(void *ctx, uint64_t chunk,
 }
 
 /* A pass that also took what clients write meanwhile might never end. */
-static bool set_bounds(struct scrub *scrub, struct kv *kv)
+static bool set_bounds(struct chunk_scrub *scrub, struct kv *kv)
 {
 	struct meta meta;
 
@@ -295,7 +297,8 @@ static bool set_bounds(struct scrub *scrub, struct kv *kv)
 	return scrub->has_bounds = true;
 }
 
-static void take_next(struct scrub *scrub, struct kv *kv, struct batch *batch)
+static void take_next(struct chunk_scrub *scrub, struct kv *kv,
+		      struct batch *batch)
 {
 	if (!scrub->has_bounds && !set_bounds(scrub, kv))
 		return;
@@ -313,7 +316,7 @@ static void take_next(struct scrub *scrub, struct kv *kv, struct batch *batch)
 }
 
 /* False: there is nothing to read now. */
-static bool start_batch(struct scrub *scrub, struct batch *batch)
+static bool start_batch(struct chunk_scrub *scrub, struct batch *batch)
 {
 	const struct pass *pass = &scrub->pass;
 	/* Fresh chunks and a background pass take turns. */
@@ -343,13 +346,13 @@ static bool start_batch(struct scrub *scrub, struct batch *batch)
 
 /* --- passes --- */
 
-static void on_pass_begun(struct scrub *scrub)
+static void on_pass_begun(struct chunk_scrub *scrub)
 {
 	scrub->has_bounds = false;
 	scrub->overflows_before = scrub->deps.ledger->overflows;
 }
 
-static void end_pass(struct scrub *scrub)
+static void end_pass(struct chunk_scrub *scrub)
 {
 	struct ledger *ledger = scrub->deps.ledger;
 	struct pass *pass = &scrub->pass;
@@ -366,7 +369,7 @@ static void end_pass(struct scrub *scrub)
 			rawcopy_reader_fini(&scrub->batches[i].reader);
 }
 
-static void move_cursor(struct scrub *scrub)
+static void move_cursor(struct chunk_scrub *scrub)
 {
 	struct pass *pass = &scrub->pass;
 
@@ -384,12 +387,12 @@ static void move_cursor(struct scrub *scrub)
 }
 
 /* A pass that finds much waits for the repairs, so that the ledger has room. */
-static bool outruns_repairs(const struct scrub *scrub)
+static bool outruns_repairs(const struct chunk_scrub *scrub)
 {
 	return scrub->deps.ledger->untried_count >= LEDGER_MAX / 4;
 }
 
-static void go_on(struct scrub *scrub)
+static void go_on(struct chunk_scrub *scrub)
 {
 	const int64_t wait_ns = pass_wait_ns(&scrub->pass, clock_raw_ns());
 	const uint32_t count = scrub->pass.state == PASS_HURRIED ? BATCHES : 1;
@@ -433,7 +436,7 @@ static void on_written(struct work *work)
 	((struct saving *)work)->is_under_way = false;
 }
 
-static bool is_worth_saving(const struct scrub *scrub)
+static bool is_worth_saving(const struct chunk_scrub *scrub)
 {
 	const struct saving *last = &scrub->saving;
 	const struct pass *pass = &scrub->pass;
@@ -446,7 +449,7 @@ static bool is_worth_saving(const struct scrub *scrub)
 	       last->pass.state != pass->state;
 }
 
-static void save(struct scrub *scrub)
+static void save(struct chunk_scrub *scrub)
 {
 	struct saving *saving = &scrub->saving;
 
@@ -463,7 +466,7 @@ static void save(struct scrub *scrub)
 	work_submit(scrub->deps.pool, &saving->work);
 }
 
-static void load(struct scrub *scrub)
+static void load(struct chunk_scrub *scrub)
 {
 	struct saving *saving = &scrub->saving;
 
@@ -483,7 +486,7 @@ static void load(struct scrub *scrub)
 
 /* --- events --- */
 
-void scrub_tick(struct scrub *scrub)
+void chunk_scrub_tick(struct chunk_scrub *scrub)
 {
 	const struct counters *counters = scrub->deps.counters;
 	const struct ledger *ledger = scrub->deps.ledger;
@@ -507,13 +510,13 @@ void scrub_tick(struct scrub *scrub)
 	save(scrub);
 }
 
-void scrub_caught_up(struct scrub *scrub)
+void chunk_scrub_caught_up(struct chunk_scrub *scrub)
 {
 	scrub->is_caught_up = true;
 	go_on(scrub);
 }
 
-void scrub_restart(struct scrub *scrub)
+void chunk_scrub_restart(struct chunk_scrub *scrub)
 {
 	scrub->is_caught_up = false;
 	if (limits_of(scrub).interval_ns == 0 && scrub->pass.state == PASS_IDLE)
@@ -522,7 +525,7 @@ void scrub_restart(struct scrub *scrub)
 	on_pass_begun(scrub);
 }
 
-void scrub_named(struct scrub *scrub, uint64_t chunk)
+void chunk_scrub_named(struct chunk_scrub *scrub, uint64_t chunk)
 {
 	const struct members *members = scrub->deps.members;
 
@@ -546,7 +549,7 @@ static bool has_recent_pass(const struct pass *pass)
 
 static void on_barrier(void *ctx, enum rfs_err err)
 {
-	struct scrub *scrub = ctx;
+	struct chunk_scrub *scrub = ctx;
 	const DistributedFs__VerifyDepth depth = scrub->depth;
 
 	if (--scrub->barriers == 0)
@@ -563,7 +566,8 @@ static void on_barrier(void *ctx, enum rfs_err err)
 	go_on(scrub);
 }
 
-void scrub_verify(struct scrub *scrub, DistributedFs__VerifyDepth depth)
+void chunk_scrub_verify(struct chunk_scrub *scrub,
+			DistributedFs__VerifyDepth depth)
 {
 	if (depth == DEPTH(NOTHING) || scrub->has_stopped)
 		return;
@@ -572,7 +576,7 @@ void scrub_verify(struct scrub *scrub, DistributedFs__VerifyDepth depth)
 	read_barrier_pass(scrub->deps.read_barrier, NULL, 0, on_barrier, scrub);
 }
 
-bool scrub_is_working(const struct scrub *scrub)
+bool chunk_scrub_is_working(const struct chunk_scrub *scrub)
 {
 	return scrub->barriers > 0 ||
 	       (!scrub->is_cut_off &&
@@ -580,7 +584,7 @@ bool scrub_is_working(const struct scrub *scrub)
 		 backfill_is_working(scrub->deps.backfill)));
 }
 
-bool scrub_is_complete(const struct scrub *scrub)
+bool chunk_scrub_is_complete(const struct chunk_scrub *scrub)
 {
 	return scrub->is_caught_up && !scrub->is_cut_off &&
 	       scrub->deps.ledger->overflows == 0 &&
@@ -588,16 +592,17 @@ bool scrub_is_complete(const struct scrub *scrub)
 	       backfill_is_whole(scrub->deps.backfill);
 }
 
-void scrub_status(const struct scrub *scrub, DistributedFs__ScrubPass *status)
+void chunk_scrub_status(const struct chunk_scrub *scrub,
+			DistributedFs__ScrubPass *status)
 {
 	const struct pass_limits limits = limits_of(scrub);
 
 	pass_status(&scrub->pass, &limits, status);
 }
 
-struct scrub *scrub_new(const struct scrub_deps *deps)
+struct chunk_scrub *chunk_scrub_new(const struct chunk_scrub_deps *deps)
 {
-	struct scrub *scrub = calloc(1, sizeof(*scrub));
+	struct chunk_scrub *scrub = calloc(1, sizeof(*scrub));
 
 	if (scrub == NULL)
 		return NULL;
@@ -613,7 +618,7 @@ struct scrub *scrub_new(const struct scrub_deps *deps)
 	return scrub;
 }
 
-void scrub_stop(struct scrub *scrub)
+void chunk_scrub_stop(struct chunk_scrub *scrub)
 {
 	if (scrub == NULL)
 		return;
@@ -621,7 +626,7 @@ void scrub_stop(struct scrub *scrub)
 	ev_timer_stop(scrub->deps.rt->loop, &scrub->turn);
 }
 
-void scrub_free(struct scrub *scrub)
+void chunk_scrub_free(struct chunk_scrub *scrub)
 {
 	if (scrub == NULL)
 		return;
