@@ -64,6 +64,7 @@ static int tear_down(void **state)
 	while (sends(scene))
 		hear(scene, RFS_ERR_OK);
 	assert_true(holder_is_idle(&scene->holder));
+	losses_fini(&scene->holder.losses);
 	free(scene);
 	return 0;
 }
