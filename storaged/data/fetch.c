@@ -607,15 +607,21 @@ static void on_salvaged(void *ctx, enum rfs_err err, const uint8_t *data,
 /* Meanwhile the chunk may have been uploaded, or moved to another object. */
 static void give_up(struct job *job)
 {
+	const struct fetch_deps *deps = &job->fetch->deps;
+
 	if (locate(job)) {
 		ask_store(job);
-	} else if (job->saw_damage ||
-		   (all_are_bad(job) && job->store != STORE_AWAY)) {
+		return;
+	}
+	const bool all_refuse = all_are_bad(job) && job->store != STORE_AWAY;
+
+	if (job->saw_damage ||
+	    (all_refuse && cache_is_here(deps->cache, job->chunk))) {
 		job->data_from = FROM_SALVAGE;
-		salvage_start(job->fetch->deps.salvage, job->chunk, job->sha256,
+		salvage_start(deps->salvage, job->chunk, job->sha256,
 			      job->bytes, on_salvaged, job);
 	} else {
-		end_job(job, RFS_ERR_CLOSED);
+		end_job(job, all_refuse ? RFS_ERR_NOENT : RFS_ERR_CLOSED);
 	}
 }
 

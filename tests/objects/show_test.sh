@@ -36,7 +36,8 @@ ok "so does the status page" $?
 
 for name in $(s3_list "" | grep /data/); do s3_delete "$name"; done
 ask put "$W/file" /sound 2>/dev/null
-says "$EIO" cat '/a/b/lost one' && says "$EIO" cat --at "then" /old
+# An object counts as lost only when it has been absent for some seconds.
+wait_until 20 says "$EIO" cat '/a/b/lost one' && wait_until 20 says "$EIO" cat --at "then" /old
 ok "data of a deleted object gives EIO" $?
 expect_fault OBJECTS_DAMAGED ''
 wait_until 20 says "files:  '/a/b/lost one' /.raftfs/snapshots/then/old$" status &&
