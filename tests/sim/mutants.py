@@ -364,6 +364,8 @@ ASKED = {
         ['--scenario', 'disks']),
     'repair-cut-first': 'mend_test',
     'torn-tail': 'wal_test',
+    # Few seeds reach it, so begin near one that does.
+    'i10-not-last': ['--seed', '163'],
 }
 
 
