@@ -13,7 +13,7 @@
 
 #include "raftd/core/raft.h"
 
-/* What raftd knows of its storaged. */
+/* raftd's view of its storaged. */
 struct lag_facts {
 	uint64_t applied_index;
 	bool in_doubt;		/* storage_is_in_doubt() */

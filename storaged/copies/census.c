@@ -27,7 +27,7 @@ struct id_list {
 	size_t count;
 };
 
-/* What one member has said. */
+/* The last answer of one member. */
 struct view {
 	struct census *census;
 	uint32_t node;			  /* 0: the slot is free */

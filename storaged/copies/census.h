@@ -50,7 +50,7 @@ const struct tally *census_tally(struct census *census, struct kv *kv);
 DistributedFs__CopiesStatus *census_status(struct census *census, struct kv *kv,
 					   bool with_ids);
 
-/* What each member has said last; valid as above. */
+/* Reports the last answer of each member; valid as above. */
 void census_report(struct census *census, DistributedFs__CopiesReport *report);
 
 #endif

@@ -16,7 +16,7 @@ void losses_fini(struct losses *losses)
 
 /* --- records --- */
 
-/* Where the record of this inode is, or belongs. */
+/* The position that this inode's record has, or would have. */
 static size_t index_of(const struct losses *losses, uint64_t ino)
 {
 	size_t low = 0, high = losses->record_count;

@@ -57,7 +57,7 @@ struct losses {
 	uint64_t unlisted_change; /* the last one that found no memory */
 };
 
-/* What one open file description knows. */
+/* The losses that one open file description has seen. */
 struct loss_cursor {
 	uint64_t ino;
 	uint64_t count; /* of losses, at the open or at the last fsync */

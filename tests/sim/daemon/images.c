@@ -21,7 +21,7 @@
 
 enum image_phase { IMAGE_NONE, IMAGE_TAKEN, IMAGE_STOPPED, IMAGE_DONE };
 
-/* What one raftd measures, and since when it has had a reason. */
+/* One raftd's measurement, and since when it has had a reason. */
 struct watch {
 	struct lag lag;
 	uint32_t incarnation;
