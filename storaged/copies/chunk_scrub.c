@@ -356,8 +356,9 @@ static void end_pass(struct chunk_scrub *scrub)
 {
 	struct ledger *ledger = scrub->deps.ledger;
 	struct pass *pass = &scrub->pass;
+	const struct pass_limits limits = limits_of(scrub);
 
-	pass_end(pass, clock_wall_ns());
+	pass_end(pass, &limits, clock_wall_ns());
 	log_info("scrub: checked %" PRIu64 " bytes, found %" PRIu64
 		 " bad copies",
 		 pass->last_bytes, pass->last_bad_count);

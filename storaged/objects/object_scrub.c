@@ -165,6 +165,7 @@ static void count_failure(struct object_scrub *scrub)
 
 static void read_next(struct object_scrub *scrub, struct kv *kv)
 {
+	const struct pass_limits limits = limits_of(scrub);
 	struct pass *pass = &scrub->pass;
 	struct catalog_object object = {.id = pass->cursor};
 
@@ -173,7 +174,7 @@ static void read_next(struct object_scrub *scrub, struct kv *kv)
 		if (!catalog_next_object(kv, &object) ||
 		    object.id > scrub->last_object) {
 			if (!kv->failed)
-				pass_end(pass, clock_wall_ns());
+				pass_end(pass, &limits, clock_wall_ns());
 			scrub->must_save = true;
 			return;
 		}

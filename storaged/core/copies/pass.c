@@ -23,11 +23,6 @@ bool pass_tick(struct pass *pass, const struct pass_limits *limits,
 	/* A date in the future would postpone every pass until then. */
 	if (pass->ended_wall_ns == 0 || pass->ended_wall_ns > wall_ns)
 		pass->ended_wall_ns = wall_ns;
-	/* A pass that a long downtime has interrupted is older than its end. */
-	if (pass->state == PASS_IDLE && limits->interval_ns != 0 &&
-	    pass->began_wall_ns != 0 &&
-	    pass->ended_wall_ns - pass->began_wall_ns > limits->interval_ns)
-		pass->ended_wall_ns = pass->began_wall_ns + limits->interval_ns;
 	if (pass->state != PASS_IDLE || limits->interval_ns == 0 ||
 	    (pass->has_ended &&
 	     pass_age_ns(pass, wall_ns) < limits->interval_ns / 2))
@@ -91,7 +86,8 @@ void pass_spend(struct pass *pass, const struct pass_limits *limits,
 				   (needed > allowed ? needed : allowed));
 }
 
-void pass_end(struct pass *pass, int64_t wall_ns)
+void pass_end(struct pass *pass, const struct pass_limits *limits,
+	      int64_t wall_ns)
 {
 	CHECK(pass->state != PASS_IDLE);
 	pass->last_was_hurried = pass->state == PASS_HURRIED;
@@ -101,6 +97,10 @@ void pass_end(struct pass *pass, int64_t wall_ns)
 	pass->last_took_ns = wall_ns > pass->began_wall_ns
 				     ? wall_ns - pass->began_wall_ns
 				     : 0;
+	/* A pass that a long downtime has interrupted is older than its end. */
+	if (limits->interval_ns != 0 && pass->began_wall_ns != 0 &&
+	    pass->last_took_ns > limits->interval_ns)
+		pass->ended_wall_ns = pass->began_wall_ns + limits->interval_ns;
 	pass->last_bytes = pass->done_bytes;
 	pass->last_bad_count = pass->bad_count;
 }

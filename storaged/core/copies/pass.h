@@ -67,7 +67,8 @@ void pass_spend(struct pass *pass, const struct pass_limits *limits,
 		uint64_t bytes, bool serves_clients, int64_t wall_ns,
 		int64_t raw_ns);
 
-void pass_end(struct pass *pass, int64_t wall_ns);
+void pass_end(struct pass *pass, const struct pass_limits *limits,
+	      int64_t wall_ns);
 
 /* Since the last pass ended, or since the first was due. */
 int64_t pass_age_ns(const struct pass *pass, int64_t wall_ns);

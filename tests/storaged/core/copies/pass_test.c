@@ -25,7 +25,7 @@ static int64_t run(struct pass *pass, uint64_t bytes, bool serves_clients,
 			   *now_ns);
 		*now_ns += pass_wait_ns(pass, *now_ns);
 	}
-	pass_end(pass, *now_ns);
+	pass_end(pass, &limits, *now_ns);
 	return pass->last_took_ns;
 }
 
@@ -64,10 +64,10 @@ static void a_pass_that_was_long_interrupted_is_soon_repeated(void **state)
 
 	(void)state;
 	assert_true(pass_tick(&pass, &limits, START_NS));
-	pass_end(&pass, START_NS + 3 * INTERVAL_NS);
-	assert_true(pass_tick(&pass, &limits, START_NS + 3 * INTERVAL_NS));
+	pass_end(&pass, &limits, START_NS + 3 * INTERVAL_NS);
 	assert_true(
 		pass_is_overdue(&pass, &limits, START_NS + 3 * INTERVAL_NS));
+	assert_true(pass_tick(&pass, &limits, START_NS + 3 * INTERVAL_NS));
 }
 
 static void a_clock_that_goes_back_postpones_no_pass_for_long(void **state)

@@ -580,7 +580,7 @@ static void a_late_report_does_not_set_the_scrub_back(void **state)
 	const struct pass late = {PASS_BACKGROUND, .number = 2, .cursor = 9};
 	struct pass ended = late, kept = {.number = 0};
 
-	pass_end(&ended, 1234);
+	pass_end(&ended, &(struct pass_limits){0}, 1234);
 	OK(tell_pass(fs, late));
 	assert_int_equal(tell_pass(fs, early), RFS_ERR_STALE);
 	OK(tell_pass(fs, ended));
