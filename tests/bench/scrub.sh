@@ -34,6 +34,8 @@ for path in sys.stdin.read().split():
 
 peak_kib() {
 	local pid scrub peak=0 now
+	# A restart drops the buffers of the upload.
+	{ cluster down && cluster up; } >&2
 	pid=$(pgrep -x raftfs-storaged)
 	rfs scrub >/dev/null 2>&1 &
 	scrub=$!
