@@ -13,6 +13,7 @@ manifests() { s3_list | grep /manifest; }
 has_manifests() { [ "$(manifests | wc -l)" -eq "$1" ]; }
 has_one_manifest_after() { [[ $(manifests | tail -n 1) > $1 ]]; }
 next_checkpoint() { wait_until 20 has_one_manifest_after "$(manifests | tail -n 1)"; }
+is_refused() { objects 1 on 2>&1 | grep -q QuotaExceeded; }
 says_partial() { [[ $(rfs 1 status) == *"may lack files"* ]]; }
 recovered() { on 2 cat "$1" | cmp -s - <(content "$1" $BYTES); }
 
@@ -25,7 +26,11 @@ start 1
 start_store
 nsenter --net="/run/netns/$NS-hub" python3 tests/objects/refusing.py "10.77.7.$STORE" \
 	$RELAY_PORT "${ENDPOINT##*:}" "$W/full" 2>"$W/relay.log" &
-wait_until 60 serving 1 && turn_on 1 && upload 1 /kept $BYTES >"$W/kept" &&
+touch "$W/full"
+wait_until 60 serving 1 && wait_until 20 is_refused && ! objects 1 on 2>/dev/null && ! objects_is 1 mode on
+ok "a store that fails the check is not turned on" $?
+rm "$W/full"
+turn_on 1 && upload 1 /kept $BYTES >"$W/kept" &&
 	upload 1 /removed $BYTES >"$W/removed" && next_checkpoint && next_checkpoint
 ok "a checkpoint has two files" $?
 

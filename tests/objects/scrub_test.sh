@@ -53,7 +53,13 @@ upload 1 /scrubbed $BYTES >"$W/list" && note_objects && head -n 1 "$W/list" >"$W
 	wait_until 30 is_replaced
 ok "a pass finds wrong bytes, and they are repaired" $?
 
-set_option scrub_interval 60d && sleep 2 && wait_until 30 all_idle && number=$(pass_of 1 number) &&
+set_option scrub_interval 60d && sleep 2 && wait_until 30 all_idle &&
+	upload 1 /hurried $BYTES >"$W/list" && note_objects && garble "$W/list" &&
+	number=$(pass_of 1 number) && { rfs 2 scrub >/dev/null || :; } &&
+	[ "$(pass_of 1 number)" -gt "$number" ] && wait_until 30 is_replaced
+ok "raftfs scrub verifies the store too" $?
+
+sleep 2 && wait_until 30 all_idle && number=$(pass_of 1 number) &&
 	stop 1 2 3 && start 1 2 3 && wait_until 60 serving && wait_until 20 for_each reaches_store 1 2 3 &&
 	sleep 2 && is_idle 1 "$number" && all_idle && objects 1 | grep '^scrub .* ago'
 ok "the last pass is known on all nodes, also after a restart" $?

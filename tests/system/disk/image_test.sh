@@ -44,3 +44,13 @@ done
 expect_fault WRITES_LOST n1
 rfs 1 mute --for 1h WRITES_LOST >/dev/null && wait_until 30 all_say ^healthy
 ok "the cluster is healthy once the fault is muted" $?
+
+# The same, while n1 runs on and knows that the write was committed.
+stop 2 && rm -rf "$W/image" && cp -a "$W/n2/data" "$W/image" && start 2 &&
+	wait_until 60 serving && make_leader 1 && stop 3 && wait_until 20 put 1 /file newer &&
+	cut 1 2 && cut 1 3 && crash 2 && put_back && start 2 3 && wait_until 30 put 3 /later 4
+ok "n2 and n3 forget a write while n1 is cut off" $?
+: >"$W/n1/log"
+heal
+wait_until 40 reads 1 /later 4 && reads 1 /file old && grep -aq 'log: given up' "$W/n1/log"
+ok "n1 gives up its log, and takes the leader's" $?

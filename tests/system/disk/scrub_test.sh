@@ -41,7 +41,7 @@ configure() { # node, options of the section storage
 	wait_until 60 serving
 }
 
-world 3
+world 4 3
 start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
@@ -87,5 +87,12 @@ stop 1
 rm "$(file_of 2 last)" && ! rfs 2 scrub >/dev/null 2>&1 && ! rfs 2 members remove n1 2>"$W/remove.out" &&
 	grep -qx /last "$W/remove.out"
 ok "nor while it is down with the last copy; the refusal names the file" $?
-rfs 2 members remove n1 --force >/dev/null 2>"$W/remove.out" && grep -qx /last "$W/remove.out"
-ok "--force removes it, and names what is lost" $?
+replace() { rfs 2 members replace n1 n4 --config "$W/n4/raftfs.conf" "$@" 2>"$W/remove.out"; }
+start 4
+! replace && grep -qx /last "$W/remove.out"
+ok "nor may n4 replace it" $?
+replace --force | grep 'n4 .* votes' && grep -qx /last "$W/remove.out" && wait_until 20 reads 4 large
+ok "--force replaces it, and names what is lost" $?
+stop 2
+rfs 3 members remove n2 --force >/dev/null 2>"$W/remove.out" && grep -qx /last "$W/remove.out"
+ok "so does a removal with --force" $?
