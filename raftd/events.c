@@ -245,6 +245,13 @@ static void on_snapshot_taken(void *ctx,
 	transfer_taken(loop->transfer, meta, fd);
 }
 
+static void on_vouched(void *ctx)
+{
+	struct loop *loop = ctx;
+
+	transfer_vouched(loop->transfer);
+}
+
 static void on_no_snapshot(void *ctx)
 {
 	struct loop *loop = ctx;
@@ -286,6 +293,7 @@ const struct storage_events events_of_storage = {
 	.propose = on_propose,
 	.read = on_read,
 	.snapshot_taken = on_snapshot_taken,
+	.vouched = on_vouched,
 	.no_snapshot = on_no_snapshot,
 	.restore_done = on_restore_done,
 	.behind = on_behind,

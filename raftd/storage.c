@@ -47,6 +47,7 @@ struct storage {
 	struct raft_snapshot_meta unproven;
 	struct raft_snapshot_meta restored; /* while restoring */
 	bool contradicted;
+	uint64_t vouched_index;
 
 	/* Streaming. */
 	const struct raft *raft;
@@ -527,6 +528,21 @@ static void on_snapshot_taken(void *ctx, void *message)
 	give_up(storage, "bad LocalSnapshotTaken");
 }
 
+static void on_vouch(void *ctx, void *message)
+{
+	struct storage *storage = ctx;
+	const DistributedFs__LocalVouch *vouch = message;
+
+	storage->vouched_index = vouch->index;
+	if (storage->events->vouched != NULL)
+		storage->events->vouched(storage->ctx);
+}
+
+bool storage_vouches_for(const struct storage *storage, uint64_t index)
+{
+	return index <= storage->vouched_index;
+}
+
 /* ---- the link ---- */
 
 static void on_attach(void *ctx, void *message)
@@ -538,7 +554,7 @@ static void on_attach(void *ctx, void *message)
 	storage->applied_index = attach->applied_index;
 	storage->next_index = attach->applied_index + 1;
 	storage->told_commit = attach->applied_index;
-	storage->told_term = 0;
+	storage->told_term = storage->vouched_index = 0;
 	storage->early = attach->early;
 	if (attach->applied_term != 0)
 		storage->unproven = (struct raft_snapshot_meta){
@@ -599,6 +615,7 @@ static const struct dispatch handlers[] = {
 	DISPATCH(FRAME_LOCAL_PONG, ping, on_pong),
 	DISPATCH(FRAME_LOCAL_SNAPSHOT_TAKEN, local_snapshot_taken,
 		 on_snapshot_taken),
+	DISPATCH(FRAME_LOCAL_VOUCH, local_vouch, on_vouch),
 	DISPATCH(FRAME_LOCAL_RESTORE_DONE, local_restore_done, on_restore_done),
 	DISPATCH(FRAME_LOCAL_FILLING, local_filling, on_filling),
 	DISPATCH(FRAME_LOCAL_HAND_OVER, local_hand_over, on_hand_over),

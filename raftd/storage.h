@@ -41,6 +41,8 @@ struct storage_events {
 	/* storaged offers its newest checkpoint; fd is owned by the callee. */
 	void (*snapshot_taken)(void *ctx,
 			       const DistributedFs__SnapshotMeta *meta, int fd);
+	/* storage_vouches_for() may have changed. May be NULL. */
+	void (*vouched)(void *ctx);
 	void (*restore_done)(void *ctx, uint64_t index, enum rfs_err err);
 	/* It still fetches data that commands name, or has it. */
 	void (*filling)(void *ctx, bool filling);
@@ -101,6 +103,9 @@ bool storage_relay(struct storage *storage, const DistributedFs__Relay *relay);
 /* The two numbers: as in LocalSnapshotWanted. */
 void storage_want_snapshot(struct storage *storage, uint64_t log_bytes,
 			   uint64_t full_index);
+
+/* Whether a peer may get storaged's snapshot at this entry: LocalVouch. */
+bool storage_vouches_for(const struct storage *storage, uint64_t index);
 
 /* Have storaged replace its state; streaming stands still until restore_done
  * and then goes on behind meta->index. fd is borrowed. CLOSED: not attached,

@@ -3,7 +3,8 @@
  * Sending: 256 KiB chunks, read beside the loop, a few in flight; each is
  * acknowledged with the offset the receiver holds, so a broken stream goes on
  * where it was. A stream without progress for TRANSFER_STALL_NS is given up and
- * reported.
+ * reported. The last chunk waits until storaged vouches for the snapshot, so
+ * that a wrong state reaches no peer (rule E6).
  *
  * Receiving: into incoming.snap, written, hashed and synced beside the loop, then
  * handed to storaged; only when that has made it its state is the raft told.
@@ -74,6 +75,7 @@ void transfer_withdraw(struct transfer *transfer);
 /* From storage_events; fd is owned from here. */
 void transfer_taken(struct transfer *transfer,
 		    const DistributedFs__SnapshotMeta *meta, int fd);
+void transfer_vouched(struct transfer *transfer);
 void transfer_attached(struct transfer *transfer);
 void transfer_restore_done(struct transfer *transfer, uint64_t index,
 			   enum rfs_err err);

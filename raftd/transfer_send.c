@@ -111,10 +111,16 @@ static void read_done(struct work *work)
 	send_more(transfer, out);
 }
 
+static bool awaits_vouch(const struct outgoing *out)
+{
+	return out->sent + TRANSFER_CHUNK_BYTES >= out->meta.bytes &&
+	       !storage_vouches_for(out->transfer->storage, out->meta.at.index);
+}
+
 /* One read at a time; each, when it has been sent, begins the next. */
 static void send_more(struct transfer *transfer, struct outgoing *out)
 {
-	if (out->reading || out->sent >= out->meta.bytes ||
+	if (out->reading || out->sent >= out->meta.bytes || awaits_vouch(out) ||
 	    out->sent - out->acked >=
 		    TRANSFER_IN_FLIGHT * (uint64_t)TRANSFER_CHUNK_BYTES)
 		return;
@@ -236,6 +242,13 @@ void transfer_ack(struct transfer *transfer, uint32_t node,
 	send_more(transfer, out);
 }
 
+void transfer_vouched(struct transfer *transfer)
+{
+	for (uint32_t i = 0; i < ROSTER_NODES_MAX; i++)
+		if (transfer->out[i].active && transfer->out[i].asked_where)
+			send_more(transfer, &transfer->out[i]);
+}
+
 void transfer_peer_lost(struct transfer *transfer, uint32_t node)
 {
 	struct outgoing *out = outgoing_to(transfer, node);
@@ -281,7 +294,10 @@ void transfer_send_tick(struct transfer *transfer, int64_t now_raw_ns)
 
 		if (out->active &&
 		    now_raw_ns - out->progress_raw_ns > TRANSFER_STALL_NS)
-			stop_sending(transfer, out, "no progress");
+			stop_sending(transfer, out,
+				     awaits_vouch(out)
+					     ? "no majority confirms this state"
+					     : "no progress");
 	}
 }
 

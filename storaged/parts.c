@@ -201,6 +201,7 @@ static bool make_storing(struct storaged *s)
 		.members = &s->members,
 		.cluster = s->cluster,
 		.chunk_gc = s->chunk_gc,
+		.raftd_link = s->raftd_link,
 		.rebuild = &s->rebuild,
 	});
 	if (!s->agreement)

@@ -367,7 +367,7 @@ static void on_tick(void *ctx, bool leads)
 	store_probe_tick(s->objects.store_probe);
 	generation_tick(&s->generation);
 	handover_tick(&s->handover, leads);
-	object_gc_tick(&s->object_gc);
+	object_gc_tick(&s->object_gc, agreement_confirmed_index(s->agreement));
 	object_scrub_tick(&s->object_scrub);
 	uploader_tick(s->uploader);
 	archiver_tick(s->archiver);

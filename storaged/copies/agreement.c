@@ -6,13 +6,17 @@
 #include <stdlib.h>
 
 #include "common/os/log.h"
+#include "common/units.h"
 #include "storaged/core/copies/agreement.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/log/raftd_link.h"
 #include "storaged/log/rebuild.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/store/state.h"
 
 #define NAMES_BYTES (CONFIG_NODES_MAX * (CONFIG_NAME_MAX + 2))
+/* A node that lacks a state may be the only one that could confirm this one. */
+#define VOUCH_ALONE_NS (3 * NS_PER_SEC)
 
 struct peer {
 	struct agreement *agreement;
@@ -81,12 +85,29 @@ static bool needs_confirmation(const struct agreement_deps *deps)
 	return true;
 }
 
-static void release_chunks(const struct agreement *agreement)
+uint64_t agreement_confirmed_index(const struct agreement *agreement)
 {
-	chunk_gc_agreed(agreement->deps.chunk_gc,
-			needs_confirmation(&agreement->deps)
-				? agreement->agreed_index
-				: UINT64_MAX);
+	return needs_confirmation(&agreement->deps) ? agreement->agreed_index
+						    : UINT64_MAX;
+}
+
+static bool vouches_alone(const struct agreement *agreement)
+{
+	return agreement->differing_index == 0 &&
+	       agreement->waiting_raw_ns != 0 &&
+	       clock_raw_ns() - agreement->waiting_raw_ns >= VOUCH_ALONE_NS;
+}
+
+/* Lets chunks be deleted and snapshots be sent. */
+static void release(const struct agreement *agreement)
+{
+	const struct agreement_deps *deps = &agreement->deps;
+	const uint64_t index = agreement_confirmed_index(agreement);
+
+	chunk_gc_agreed(deps->chunk_gc, index);
+	raftd_link_vouch(deps->raftd_link, vouches_alone(agreement)
+						   ? state_applied(deps->state)
+						   : index);
 }
 
 static void name_nodes(const struct members *members, uint32_t set,
@@ -126,7 +147,7 @@ static void follow_verdict(struct agreement *agreement,
 		agreement->agreed_index = verdict->agreed_index;
 		agreement->waiting_raw_ns = 0;
 	}
-	release_chunks(agreement);
+	release(agreement);
 }
 
 /* False: this node is no member, or has failed. */
@@ -283,7 +304,7 @@ void agreement_restart(struct agreement *agreement)
 	agreement->kept.count = 0;
 	agreement->agreed_index = agreement->differing_index = 0;
 	agreement->waiting_raw_ns = 0;
-	release_chunks(agreement);
+	release(agreement);
 }
 
 struct agreement *agreement_new(const struct agreement_deps *deps)
@@ -294,7 +315,7 @@ struct agreement *agreement_new(const struct agreement_deps *deps)
 		return NULL;
 	agreement->deps = *deps;
 	forget_former_members(agreement);
-	release_chunks(agreement);
+	release(agreement);
 	return agreement;
 }
 

@@ -7,7 +7,10 @@
  * A node asks its peers once a second until a majority has confirmed its
  * present state; an idle cluster sends nothing.
  * storaged/core/copies/agreement.h decides. A node that is outvoted rebuilds.
- * Chunks are deleted only up to the entry that a majority has confirmed.
+ * Chunks and objects are deleted, and snapshots are sent, only up to the entry
+ * that a majority has confirmed. If no majority can compare for 3 s, and no
+ * node differs, snapshots are sent without it: the receiver may be that
+ * majority.
  *
  * Releases before 0.8 have no digests. While such a node is connected, the
  * others compare if they can, but nothing waits for that.
@@ -26,6 +29,7 @@ struct agreement_deps {
 	const struct members *members;
 	struct cluster *cluster;
 	struct chunk_gc *chunk_gc;
+	struct raftd_link *raftd_link;
 	struct rebuild *rebuild;
 };
 
@@ -38,6 +42,9 @@ void agreement_keep_digest(struct agreement *agreement);
 
 /* Forgets what is known about the state: a snapshot has replaced it. */
 void agreement_restart(struct agreement *agreement);
+
+/* Up to this entry, data may be deleted. */
+uint64_t agreement_confirmed_index(const struct agreement *agreement);
 
 /* Once a second. */
 void agreement_tick(struct agreement *agreement);

@@ -37,6 +37,7 @@ struct raftd_link {
 	struct conn *link;
 	bool attached; /* we said where we stand; entries may come */
 	bool filling;
+	uint64_t vouched_index;
 	struct pending questions;
 	uint64_t told_applied;
 	int64_t needed_raw_ns;
@@ -118,6 +119,23 @@ void raftd_link_tell_snapshot(struct raftd_link *raftd,
 	close(fd);
 }
 
+static void tell_vouch(struct raftd_link *raftd)
+{
+	DistributedFs__LocalVouch vouch = DISTRIBUTED_FS__LOCAL_VOUCH__INIT;
+
+	vouch.index = raftd->vouched_index;
+	if (raftd->attached)
+		send_frame(raftd, FRAME_LOCAL_VOUCH, &vouch.base, -1);
+}
+
+void raftd_link_vouch(struct raftd_link *raftd, uint64_t index)
+{
+	if (index == raftd->vouched_index)
+		return;
+	raftd->vouched_index = index;
+	tell_vouch(raftd);
+}
+
 static void tell_filling(struct raftd_link *raftd)
 {
 	DistributedFs__LocalFilling filling =
@@ -197,6 +215,7 @@ static void attach(struct raftd_link *raftd)
 	log_info("raftd link: attached at %" PRIu64 ", snapshot %" PRIu64,
 		 attach.applied_index, meta.index);
 	tell_filling(raftd);
+	tell_vouch(raftd);
 	timetell_present(&raftd->time);
 	if (err != RFS_ERR_OK)
 		return;

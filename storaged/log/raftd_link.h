@@ -96,6 +96,9 @@ RFS_MUST_USE enum rfs_err raftd_link_read(struct raftd_link *raftd,
 void raftd_link_tell_snapshot(struct raftd_link *raftd,
 			      const struct snapshot_meta *meta);
 
+/* Peers may get snapshots up to this entry. Told again at each attach. */
+void raftd_link_vouch(struct raftd_link *raftd, uint64_t index);
+
 /* More entries are applied: raftd may send more. */
 void raftd_link_tell_applied(struct raftd_link *raftd);
 

@@ -111,6 +111,7 @@ static bool find_dead(struct object_gc *gc, const struct catalog *catalog)
 		return false;
 	for (uint32_t i = 0; i < LOOKS_MAX && !is_found; i++) {
 		if (!catalog_next_dead(&kv, object) ||
+		    object->dead_index > gc->confirmed_index ||
 		    (!empties && object->dead_index > catalog->horizon)) {
 			*object = (struct catalog_object){.id = 0};
 			break;
@@ -219,10 +220,11 @@ static void empty_if_returned(struct object_gc *gc,
 		    });
 }
 
-void object_gc_tick(struct object_gc *gc)
+void object_gc_tick(struct object_gc *gc, uint64_t confirmed_index)
 {
 	struct catalog catalog;
 
+	gc->confirmed_index = confirmed_index;
 	if (!store_probe_leads(gc->deps->store_probe, &catalog))
 		return;
 	gc->ends_own = catalog.mode == CATALOG_EMPTYING;

@@ -13,6 +13,7 @@ struct object_gc {
 	const struct objects_deps *deps;
 	bool has_stopped;
 
+	uint64_t confirmed_index;
 	bool is_scanning;
 	uint64_t scanned_generation;
 	bool ends_own; /* the scan is the end of a generation of this cluster */
@@ -25,7 +26,8 @@ struct object_gc {
 	} deletions[OBJECT_GC_DELETIONS];
 };
 
-/* Once a second. */
-void object_gc_tick(struct object_gc *gc);
+/* Once a second. Objects that died after confirmed_index stay: a wrong state
+ * may hold one for dead that is in use (E6). */
+void object_gc_tick(struct object_gc *gc, uint64_t confirmed_index);
 
 #endif

@@ -331,6 +331,8 @@ static bool can_take(const struct transfer *transfer)
 	const struct raftd_side *side = daemon_of(to)->raftd;
 
 	return side && task_runs(side->task) && !transfer->from->task->dead &&
+	       storage_vouches_for(transfer->from->storage,
+				   transfer->file.at.index) &&
 	       side->incoming.at.index == 0 &&
 	       to->disk.term >= transfer->file.at.term &&
 	       to->founding.phase == RAFT_FOUNDED &&

@@ -13,8 +13,15 @@ is_confirmed() { # N
 	[ "$(number "$1" agreed_index)" -eq "$(number "$1" applied_index)" ]
 }
 
+outgrows_n2() { # n2's last entry
+	trees=$((${trees:-0} + 1))
+	rfs 1 put -r "$W/src" "/tree$trees" >/dev/null && [ "$trees" -gt 2 ] &&
+		[ "$(number 3 snapshot_index)" -gt $(($1 + 200)) ]
+}
+
+extra_conf='raft { snapshot_after_entries = 100 }'
 world 3
-mkdir "$W/shim"
+mkdir "$W/shim" "$W/src" && touch "$W"/src/{1..150}
 prefix[3]="env LD_PRELOAD=$B/misread.so MISREAD_FILE=$W/shim/misread"
 start 1 2 3
 wait_until 60 serving && wait_until 20 is_confirmed 3 && make_leader 3
@@ -29,20 +36,23 @@ grep -q wrong1 "$W/n3/data/storaged/wrong.mdb" &&
 ok "its wrong state is kept, and status gives the reason" $?
 
 # -- no majority --
+last=$(number 2 applied_index)
 stop 2
 misapply 2
 expect_fault STATES_DIFFER n3
 has 3 /wrong2 && has 1 /right2 && [ ! -e "$W/n1/data/storaged/wrong.mdb" ]
 ok "one node does not outvote another" $?
+wait_until 30 outgrows_n2 "$last" && start 2 &&
+	wait_until 20 grep -q 'snapshot: sending .* to n2' "$W/n3/log" &&
+	keeps_for 5 has 1 /right2 && ! grep 'n2 has received' "$W/n3/log"
+ok "nor by handing its state to a third" $?
 touch "$W/n3/data/storaged/rebuild"
 stop 3
 start 3
-wait_until 30 has 3 /right2 && wait_until 20 is_confirmed 1 &&
-	! has_fault 1 STATES_DIFFER 'n.' && grep -q NODE_DOWN "$W/faults.1"
+wait_until 30 has 3 /right2 && wait_until 30 has 2 /right2 && wait_until 20 all_say ^healthy
 ok "the operator's choice ends the difference" $?
 
 # -- no comparison --
-start 2
 in_node 3 nft add rule inet cut loss 'tcp sport 7102 drop'
 wait_until 20 rfs 1 mkdir -p /later
 wait_until 40 has_fault 3 STATE_UNCOMPARED n3
