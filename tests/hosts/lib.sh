@@ -13,7 +13,7 @@
 
 HOSTS=$B/hosts/${RELEASE:?} # build_test.sh leaves roots and packages here
 W=$HOSTS/$TEST
-STEP_LOG=$HOSTS/step.log # output of the latest "must"
+STEP_LOG=$HOSTS/$TEST.log # output of the latest "must"
 CGROUP=$(findmnt -rnf -t cgroup2 -o TARGET)/raftfs-hosts-$$
 declare -A nspawn_pid=()
 mkdir -p "$HOSTS"
