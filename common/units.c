@@ -8,7 +8,7 @@
 
 struct unit {
 	const char *name;
-	double factor;
+	uint64_t factor;
 };
 
 static const struct unit durations[] = {
@@ -21,6 +21,9 @@ static const struct unit sizes[] = {
 	{ "MiB", 0x1p20 }, { "GiB", 0x1p30 }, { "TiB", 0x1p40 },
 	{ "KB", 1e3 },	  { "MB", 1e6 },    { "GB", 1e9 },
 	{ "TB", 1e12 },
+	/* As ls -h and du -h print them. */
+	{ "K", 0x1p10 },  { "M", 0x1p20 },  { "G", 0x1p30 },
+	{ "T", 0x1p40 },  { "P", 0x1p50 },  { "E", 0x1p60 },
 };
 
 /* Plain, no-break and narrow no-break ones: editors put them before units. */
@@ -39,20 +42,27 @@ static const char *skip_spaces(const char *at)
 }
 
 static enum rfs_err parse(const char *text, const struct unit *units,
-			  size_t unit_count, double max, double *value)
+			  size_t unit_count, uint64_t max, uint64_t *value)
 {
-	char *end;
-	double number = strtod(text, &end);
+	char *end, *whole_end;
+	const double number = strtod(text, &end);
+	const uint64_t whole = strtoull(text, &whole_end, 10);
 	const char *unit = skip_spaces(end);
 
 	if (end == text || !(number >= 0))
 		return RFS_ERR_INVALID;
 	for (size_t i = 0; i < unit_count; i++) {
+		const uint64_t factor = units[i].factor;
+		const double product = number * (double)factor;
+
 		if (strcmp(unit, units[i].name) != 0)
 			continue;
-		if (number * units[i].factor > max)
+		if (product > (double)max ||
+		    (whole_end == end && whole > max / factor))
 			return RFS_ERR_RANGE;
-		*value = number * units[i].factor;
+		/* A double would round whole numbers above 2^53. */
+		*value = whole_end == end ? whole * factor
+					  : (uint64_t)llround(product);
 		return RFS_ERR_OK;
 	}
 	return RFS_ERR_INVALID;
@@ -60,25 +70,20 @@ static enum rfs_err parse(const char *text, const struct unit *units,
 
 enum rfs_err units_parse_duration(const char *text, int64_t *ns)
 {
-	double value;
+	uint64_t value;
 	enum rfs_err err = parse(text, durations,
 				 sizeof(durations) / sizeof(*durations),
-				 100.0 * 365 * 86400e9, &value);
+				 NS_PER_SEC * 86400 * 365 * 100, &value);
 
 	if (err == RFS_ERR_OK)
-		*ns = llround(value);
+		*ns = (int64_t)value;
 	return err;
 }
 
 enum rfs_err units_parse_size(const char *text, uint64_t *bytes)
 {
-	double value;
-	enum rfs_err err = parse(text, sizes, sizeof(sizes) / sizeof(*sizes),
-				 0x1p62, &value);
-
-	if (err == RFS_ERR_OK)
-		*bytes = (uint64_t)llround(value);
-	return err;
+	return parse(text, sizes, sizeof(sizes) / sizeof(*sizes),
+		     UINT64_C(1) << 62, bytes);
 }
 
 const char *units_format_duration(int64_t ns, char *buf, size_t size)

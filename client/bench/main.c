@@ -8,8 +8,10 @@
 
 #include "client/bench/failover.h"
 #include "client/bench/load.h"
+#include "common/os/escape.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "common/value.h"
 #include "common/version.h"
 
 #define EXIT_USAGE 2
@@ -44,12 +46,19 @@ static int bad_usage(const char *what, const char *why)
 	return EXIT_USAGE;
 }
 
+static int bad_value(const char *option, const char *text)
+{
+	fprintf(stderr,
+		"raftfs-bench: --%s %s: not a valid value; expected %s\n%s",
+		option, text, value_expected(), usage);
+	return EXIT_USAGE;
+}
+
 static bool parse_count(const char *text, uint32_t max, uint32_t *count)
 {
-	char *end;
-	unsigned long value = strtoul(text, &end, 10);
+	uint64_t value;
 
-	if (*text < '0' || *text > '9' || *end || value == 0 || value > max)
+	if (!value_number(text, 1, max, &value))
 		return false;
 	*count = (uint32_t)value;
 	return true;
@@ -59,8 +68,7 @@ static bool parse_size(const char *text, uint32_t *bytes)
 {
 	uint64_t value;
 
-	if (units_parse_size(text, &value) != RFS_ERR_OK || value == 0 ||
-	    value > LOAD_VALUE_MAX_BYTES)
+	if (!value_size(text, 1, LOAD_VALUE_MAX_BYTES, &value))
 		return false;
 	*bytes = (uint32_t)value;
 	return true;
@@ -68,7 +76,7 @@ static bool parse_size(const char *text, uint32_t *bytes)
 
 static bool parse_time(const char *text, int64_t *ns)
 {
-	return units_parse_duration(text, ns) == RFS_ERR_OK && *ns > 0;
+	return value_duration(text, 1, VALUE_DURATION_MAX_NS, ns);
 }
 
 static bool parse_option(struct options *options, int letter, const char *text)
@@ -128,7 +136,7 @@ static int parse_options(struct options *options, int argc, char **argv)
 			return EXIT_USAGE;
 		}
 		if (!parse_option(options, letter, optarg))
-			return bad_usage(optarg, "not a valid value");
+			return bad_value(longs[which].name, optarg);
 	}
 	return -1;
 }
@@ -177,6 +185,7 @@ int main(int argc, char **argv)
 	struct load *load = &options.load;
 	int code;
 
+	escape_stderr();
 	signal(SIGPIPE, SIG_IGN);
 	log_init("raftfs-bench", NULL);
 	code = parse_options(&options, argc, argv);

@@ -9,6 +9,7 @@
 
 #include "client/cli/output/quote.h"
 #include "client/cli/usage.h"
+#include "common/value.h"
 
 int cli_open(struct cli *cli)
 {
@@ -91,17 +92,31 @@ bool cli_flag(void *ctx, int letter, const char *value)
 	return true;
 }
 
-/* "clock: --bound soon: not a valid value", then how to call it. `option` is
- * the long form, if that was typed. */
+/* If no shared parser has refused the value, the option's help explains it. */
+static int wrong_value(const char *command, int letter,
+		       const struct option *option)
+{
+	char name[64] = {'-', (char)letter};
+	char help[256];
+
+	if (option != NULL)
+		snprintf(name, sizeof(name), "--%s", option->name);
+	if (value_expected()[0] != '\0')
+		return cli_usage(command,
+				 "%s: %s %s: not a valid value; expected %s",
+				 command, name, optarg, value_expected());
+	usage_explain(command, name, help, sizeof(help));
+	return cli_usage(command, "%s: %s %s: not a valid value%s%s", command,
+			 name, optarg, help[0] != '\0' ? "; " : "", help);
+}
+
+/* Says what is wrong, then how to call the command. `option` is the long form,
+ * if that was typed. */
 static int wrong_option(const char *command, const char *word, int letter,
 			const struct option *option)
 {
-	if (letter != '?' && optarg != NULL && option != NULL)
-		return cli_usage(command, "%s: --%s %s: not a valid value",
-				 command, option->name, optarg);
 	if (letter != '?' && optarg != NULL)
-		return cli_usage(command, "%s: -%c %s: not a valid value",
-				 command, letter, optarg);
+		return wrong_value(command, letter, option);
 	/* Within "-zl", getopt has not yet passed the word. */
 	if (letter == '?' && optopt > ' ' && optopt < CLI_HELP &&
 	    strncmp(word, "--", 2) != 0)
@@ -133,6 +148,7 @@ int cli_long_options(struct cli *cli, const char *command, int *argc,
 			usage_help(command);
 			return -1; /* done, and nothing is wrong */
 		}
+		value_refuse("%s", ""); /* forgets an earlier refusal */
 		if (letter == 'j')
 			cli->json = true;
 		else if (letter == '@')

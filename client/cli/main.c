@@ -12,8 +12,9 @@
 #include "client/cli/output/hint.h"
 #include "client/cli/status/status.h"
 #include "client/cli/usage.h"
+#include "common/os/escape.h"
 #include "common/os/log.h"
-#include "common/units.h"
+#include "common/value.h"
 #include "common/version.h"
 
 /* Global options, up to the command. -1: go on; else the exit code. */
@@ -36,10 +37,10 @@ static int parse_options(struct cli *cli, int argc, char **argv)
 			cli->where = optarg;
 			break;
 		case 't':
-			if (units_parse_duration(optarg, &cli->timeout_ns) !=
-			    RFS_ERR_OK)
-				return cli_usage(NULL, "-t %s: not a time",
-						 optarg);
+			if (!value_duration(optarg, 0, VALUE_DURATION_MAX_NS,
+					    &cli->timeout_ns))
+				return cli_usage(NULL, "-t %s: expected %s",
+						 optarg, value_expected());
 			break;
 		case 'j':
 			cli->json = true;
@@ -84,6 +85,8 @@ int main(int argc, char **argv)
 		.timeout_ns = RAFTFS_TIMEOUT_NS,
 		.who = {(uint32_t)geteuid(), (uint32_t)getegid()},
 	};
+
+	escape_stderr();
 	int status = parse_options(&cli, argc, argv);
 
 	hint_set_program(argv[0]);

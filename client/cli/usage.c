@@ -409,6 +409,61 @@ static const struct usage_command *usage_find(const char *name)
 	return NULL;
 }
 
+/* The line of the command's options whose term has this word; or NULL. */
+static const char *find_option(const struct usage_command *command,
+			       const char *option)
+{
+	const char *line = command->options;
+
+	for (const char *at = line; *at != '\0'; at++) {
+		const size_t word = strcspn(at, " ,\t");
+
+		if (word == strlen(option) && strncmp(at, option, word) == 0)
+			return line;
+		at += word;
+		if (*at == '\t') {
+			at = strchr(at, '\n');
+			line = at + 1;
+		}
+	}
+	return NULL;
+}
+
+bool usage_has_json(const struct usage_command *command)
+{
+	return find_option(command, "--json") != NULL;
+}
+
+void usage_explain(const char *name, const char *option, char *text,
+		   size_t bytes)
+{
+	const struct usage_command *command = usage_find(name);
+	const char *line =
+		command != NULL ? find_option(command, option) : NULL;
+
+	text[0] = '\0';
+	if (line == NULL)
+		return;
+	const char *meaning = strchr(line, '\t') + 1;
+
+	snprintf(text, bytes, "%.*s: %.*s", (int)(meaning - 1 - line), line,
+		 (int)strcspn(meaning, "\n"), meaning);
+}
+
+static void print_json_commands(FILE *out)
+{
+	int column = fprintf(out, "  --json      for");
+
+	for (size_t i = 0; usage_at(i) != NULL; i++) {
+		if (!usage_has_json(&commands[i]))
+			continue;
+		if (column + 1 + (int)strlen(commands[i].name) > LINE_COLUMNS)
+			column = fprintf(out, "\n%13s", "") - 1;
+		column += fprintf(out, " %s", commands[i].name);
+	}
+	fprintf(out, "\n\n");
+}
+
 void usage_print(const char *name, FILE *out)
 {
 	if (name != NULL && usage_find(name) != NULL) {
@@ -422,9 +477,8 @@ void usage_print(const char *name, FILE *out)
 		"  -s SOCKET   a node's files.sock (or several, with commas)\n"
 		"  -d DIR      a cluster made by \"raftfs cluster up\"\n"
 		"  -c CONF     a configuration; " RAFTFS_CONF " by default\n"
-		"  -t SECONDS  time limit of each request (30)\n"
-		"  --json      for status clock members leader log stat ls df "
-		"du top\n\n");
+		"  -t SECONDS  time limit of each request (30)\n");
+	print_json_commands(out);
 	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
 		fprintf(out, "  %-8s %s\n", commands[i].name,
 			commands[i].purpose);

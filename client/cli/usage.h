@@ -2,6 +2,7 @@
 #ifndef RAFTFS_CLIENT_CLI_USAGE_H
 #define RAFTFS_CLIENT_CLI_USAGE_H
 
+#include <stdbool.h>
 #include <stdio.h>
 
 struct usage_command {
@@ -15,6 +16,13 @@ struct usage_command {
 
 /* In the order of the help text. NULL: past the last one. */
 const struct usage_command *usage_at(size_t index);
+
+/* Whether the command prints JSON with --json: its options explain that. */
+bool usage_has_json(const struct usage_command *command);
+
+/* Writes "TERM: MEANING" of a command's option, such as "-w"; or "". */
+void usage_explain(const char *name, const char *option, char *text,
+		   size_t bytes);
 
 /* One command's synopsis, or with NULL the list of all commands. */
 void usage_print(const char *name, FILE *out);

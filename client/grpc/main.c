@@ -9,6 +9,7 @@
 #include "client/grpc/credentials.h"
 #include "client/grpc/server.h"
 #include "common/os/about.h"
+#include "common/os/escape.h"
 #include "common/os/keys.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
@@ -106,6 +107,7 @@ int main(int argc, char **argv)
 	enum rfs_err err;
 	int code;
 
+	escape_stderr();
 	if (about_print(argc, argv, "raftfs-grpc", usage))
 		return 0;
 	log_init("raftfs-grpc", NULL);

@@ -131,17 +131,16 @@ enum rfs_err raftfs_snapshot_find(struct raftfs *fs, const char *name_or_time,
 					     &accuracy);
 }
 
-enum rfs_err raftfs_snapshot_find_accuracy(struct raftfs *fs,
-					   const char *name_or_time,
-					   struct raftfs_snapshot *snapshot,
-					   struct raftfs_accuracy *accuracy)
+static enum rfs_err find(struct raftfs *fs, const char *text, bool as_time,
+			 struct raftfs_snapshot *snapshot,
+			 struct raftfs_accuracy *accuracy)
 {
 	enum rfs_err err = RFS_ERR_OK;
 	struct call call;
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT);
-	if (!convert_time(name_or_time, &call.request))
-		err = convert_name(name_or_time, &call.request.name);
+	if (!as_time || !convert_time(text, &call.request))
+		err = convert_name(text, &call.request.name);
 	if (err == RFS_ERR_OK)
 		err = run(fs, &call);
 	if (err == RFS_ERR_OK && call.reply->n_snapshots != 1)
@@ -154,6 +153,26 @@ enum rfs_err raftfs_snapshot_find_accuracy(struct raftfs *fs,
 	return err;
 }
 
+enum rfs_err raftfs_snapshot_find_accuracy(struct raftfs *fs,
+					   const char *name_or_time,
+					   struct raftfs_snapshot *snapshot,
+					   struct raftfs_accuracy *accuracy)
+{
+	struct when when;
+	const bool is_time = when_parse(name_or_time, &when) == RFS_ERR_OK;
+	enum rfs_err err = RFS_ERR_NOENT;
+
+	/* The name wins: release 0.8 allows one like "2026-11-22 14:03 UTC". */
+	if (!is_time || !when.relative)
+		err = find(fs, name_or_time, false, snapshot, accuracy);
+	if (err == RFS_ERR_NOENT && is_time)
+		return find(fs, name_or_time, true, snapshot, accuracy);
+	if (err == RFS_ERR_NOENT && strchr("-0123456789", name_or_time[0]))
+		session_set_reason("there is no such snapshot; expected its "
+				   "name, or " WHEN_FORMS);
+	return err;
+}
+
 /* --- changing --- */
 
 static enum rfs_err change(struct raftfs *fs, DistributedFs__FileOp op,
@@ -163,7 +182,8 @@ static enum rfs_err change(struct raftfs *fs, DistributedFs__FileOp op,
 	struct call call;
 
 	if (name[0] == '.' || name[0] == '-' ||
-	    when_parse(name, &when) == RFS_ERR_OK) {
+	    (op != DISTRIBUTED_FS__FILE_OP__OP_REMOVE_SNAPSHOT &&
+	     when_parse(name, &when) == RFS_ERR_OK)) {
 		session_set_reason("the name of a snapshot cannot be a time, "
 				   "or begin with . or -");
 		return RFS_ERR_INVALID;

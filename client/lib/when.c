@@ -2,7 +2,6 @@
 #include "client/lib/when.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -24,22 +23,47 @@ static const char *parse_fraction(const char *at, int64_t *ns)
 	return at;
 }
 
-/* "Z", "+01:00", or nothing: local. NULL: something else. */
+static bool parse_two_digits(const char *at, int max, int *number)
+{
+	if (!isdigit((unsigned char)at[0]) || !isdigit((unsigned char)at[1]))
+		return false;
+	*number = (at[0] - '0') * 10 + at[1] - '0';
+	return *number <= max;
+}
+
+/* "Z", " UTC", "+01:00", " +0100", or nothing: local. NULL: a wrong offset. */
 static const char *parse_zone(const char *at, bool *local, int64_t *east_s)
 {
-	int hours, minutes, read = 0;
+	int hours, minutes;
 
 	*local = *at == '\0';
 	*east_s = 0;
 	if (*at == 'Z' || *at == 'z')
 		return at + 1;
-	if (*at != '+' && *at != '-')
+	if (strcmp(at, " UTC") == 0)
+		return at + 4;
+	const char *sign = at + (*at == ' ');
+
+	if (*sign != '+' && *sign != '-')
 		return at;
-	if (sscanf(at + 1, "%2d:%2d%n", &hours, &minutes, &read) != 2 ||
-	    read != 5 || hours < 0 || hours > 23 || minutes < 0 || minutes > 59)
+	if (!parse_two_digits(sign + 1, 23, &hours))
 		return NULL;
-	*east_s = (*at == '-' ? -1 : 1) * (hours * 3600 + minutes * 60);
-	return at + 6;
+	at = sign + 3 + (sign[3] == ':');
+	if (!parse_two_digits(at, 59, &minutes))
+		return NULL;
+	*east_s = (*sign == '-' ? -1 : 1) * (hours * 3600 + minutes * 60);
+	return at + 2;
+}
+
+/* strptime() takes 31 days for each month; timegm() moves the excess on. */
+static bool is_in_calendar(const struct tm *tm)
+{
+	struct tm day = {.tm_year = tm->tm_year,
+			 .tm_mon = tm->tm_mon,
+			 .tm_mday = tm->tm_mday};
+
+	timegm(&day);
+	return day.tm_mday == tm->tm_mday && tm->tm_sec <= 60;
 }
 
 static const char *parse_clock(const char *at, struct tm *tm,
@@ -68,12 +92,19 @@ static enum rfs_err parse_absolute(const char *text, int64_t *ns)
 		at = parse_clock(at, &tm, &fraction_ns);
 	if (at != NULL)
 		at = parse_zone(at, &local, &east_s);
-	if (at == NULL || *at != '\0' || tm.tm_year < 70 || tm.tm_year > 300)
+	if (at == NULL || *at != '\0' || !is_in_calendar(&tm))
 		return RFS_ERR_INVALID;
 
-	int64_t seconds = local ? mktime(&tm) : timegm(&tm) - east_s;
+	const bool is_before_1970 = tm.tm_year < 70;
+	const struct timespec time = {
+		.tv_sec = local ? mktime(&tm) : timegm(&tm) - east_s,
+		.tv_nsec = fraction_ns,
+	};
 
-	*ns = seconds * NS_PER_SEC + fraction_ns;
+	/* West of Greenwich, time 0 is printed with a date in 1969. */
+	if ((is_before_1970 && time.tv_sec < 0) || !units_hold_timespec(time))
+		return RFS_ERR_INVALID;
+	*ns = units_from_timespec(time);
 	return RFS_ERR_OK;
 }
 

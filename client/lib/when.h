@@ -12,9 +12,12 @@ struct when {
 	int64_t ns;    /* since 1970; relative: 0 or less */
 };
 
-/* "2026-11-22T14:03:05.25Z", "...+01:00" (RFC 3339, the T may be a blank);
- * without a zone local time, and the time of day may stop at minutes or be left
- * out; "now"; "-5min", "-1.5h". INVALID: none of these. */
+#define WHEN_FORMS                                                             \
+	"a time that exists, such as 2026-11-22T14:03:05Z, "                   \
+	"'2026-11-22 14:03:05 +0100', 2026-11-22, -5min or now"
+
+/* Reads a time in a form of raftfs(7), VALUES. RFS_ERR_INVALID: it has another
+ * form, the calendar has no such day, or it is not from 1970 to 2262. */
 RFS_MUST_USE enum rfs_err when_parse(const char *text, struct when *when);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "client/monitor/monitor.h"
 #include "common/os/about.h"
+#include "common/os/escape.h"
 #include "common/os/log.h"
 #include "proto/supervised.h"
 
@@ -17,6 +18,7 @@ static const char usage[] =
 
 int main(int argc, char **argv)
 {
+	escape_stderr();
 	if (about_print(argc, argv, "raftfs-monitor", usage))
 		return EXIT_SUCCESS;
 	if (argc != 1 || !supervised_is()) {

@@ -90,6 +90,26 @@ static void *base_of(struct config *config, const struct option *option,
 	return &config->clients[instance];
 }
 
+/* Only numbers are repeated. Other text may be a secret in the wrong place. */
+static void refuse_value(struct config_source *source,
+			 const struct option *option, int instance,
+			 const char *text, const char *reason)
+{
+	switch (option->kind) {
+	case OPTION_U32:
+	case OPTION_U64:
+	case OPTION_PORT:
+	case OPTION_DOUBLE:
+	case OPTION_DURATION:
+	case OPTION_SIZE:
+		config_option_fault(source, option, instance, "%s, not \"%s\"",
+				    reason, text);
+		break;
+	default:
+		config_option_fault(source, option, instance, "%s", reason);
+	}
+}
+
 /* One option of the file, as text: a callback of libconfuse. Its error would
  * end the reading, so a fault is only told. */
 static int take_value(cfg_t *cfg, cfg_opt_t *opt, const char *text,
@@ -121,7 +141,7 @@ static int take_value(cfg_t *cfg, cfg_opt_t *opt, const char *text,
 	*set = here;
 	if (!option_parse(option, text,
 			  base_of(&loading->config, option, instance), reason))
-		config_option_fault(source, option, instance, "%s", reason);
+		refuse_value(source, option, instance, text, reason);
 	else if (option->kind == OPTION_DURATION &&
 		 !(option->flags & OPTION_SECONDS) && strtod(text, NULL) > 0 &&
 		 strpbrk(text, "smhd") == NULL)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/os/host.h"
+#include "common/value.h"
 
 #define NAME_LETTERS                                                           \
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
@@ -46,9 +47,10 @@ static bool is_authority(const char *text)
 		return false;
 	if (*rest == '\0')
 		return true;
-	const unsigned long port = strtoul(rest + 1, NULL, 10);
+	uint64_t port;
 
-	return *rest == ':' && rest[1 + strspn(rest + 1, "0123456789")] == 0 &&
+	return *rest == ':' &&
+	       value_parse_digits(rest + 1, 10, &port) == RFS_ERR_OK &&
 	       port >= 1 && port <= UINT16_MAX;
 }
 

@@ -1,22 +1,20 @@
 /* raft.readers: "all", "none", or nodes by name or id. */
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/os/config.h"
+#include "common/value.h"
 
 /* 0: neither a node of this configuration nor an id. */
 static uint32_t node_id(const struct config *config, const char *word)
 {
-	char *end;
-	unsigned long id;
+	uint64_t id;
 
 	for (uint32_t i = 0; i < config->node_count; i++)
 		if (strcmp(config->nodes[i].name, word) == 0)
 			return config->nodes[i].id;
-	id = strtoul(word, &end, 10);
-	return isdigit((unsigned char)word[0]) && *end == '\0' && id <= 1000000
+	return value_parse_digits(word, 10, &id) == RFS_ERR_OK && id <= 1000000
 		       ? (uint32_t)id
 		       : 0;
 }

@@ -12,6 +12,7 @@
 #include "common/os/config_servers.h"
 #include "common/os/keys.h"
 #include "common/units.h"
+#include "common/value.h"
 
 #define US  1e3
 #define MS  1e6
@@ -352,15 +353,10 @@ static bool parse_address(const struct option *option, const char *text,
 static bool parse_integer(const struct option *option, const char *text,
 			  void *place, char *reason)
 {
-	char *end;
-	unsigned long long value;
+	uint64_t value = UINT64_MAX;
 
-	errno = 0;
-	value = strtoull(text, &end, 10);
-	if (!isdigit((unsigned char)text[0]) || *end != '\0')
+	if (value_parse_digits(text, 10, &value) == RFS_ERR_INVALID)
 		return fail(reason, "must be a whole number");
-	if (errno != 0)
-		value = UINT64_MAX;
 	if (!in_range(option, (double)value, reason))
 		return false;
 	if (option->kind == OPTION_PORT)
@@ -382,11 +378,8 @@ static bool parse_quantity(const struct option *option, const char *text,
 				      units_parse_size(text, &bytes);
 
 	if (err == RFS_ERR_INVALID)
-		return fail(reason,
-			    duration ? "must be a duration: a number and ns, "
-				       "us, ms, s, min, h or d" :
-				       "must be a size: a number and B, KiB, "
-				       "MiB, GiB, TiB, KB, MB, GB or TB");
+		return fail(reason, duration ? "must be " VALUE_DURATION_FORMS :
+					       "must be " VALUE_SIZE_FORMS);
 	if (!in_range(option, duration ? (double)ns : (double)bytes, reason))
 		return false;
 	if (duration)
@@ -608,41 +601,15 @@ void option_format(const struct option *option, const void *base,
 	}
 }
 
-struct show_unit {
-	const char *name;
-	uint64_t factor;
-};
-
-static void show_exact(uint64_t value, const struct show_unit *units,
-		       char *text)
-{
-	while (value % units->factor != 0)
-		units++;
-	snprintf(text, OPTION_VALUE_MAX, "%" PRIu64 "%s", value / units->factor,
-		 value != 0 ? units->name : "");
-}
-
 void option_show(const struct option *option, const void *base,
 		 char text[OPTION_VALUE_MAX])
 {
-	static const struct show_unit durations[] = {
-		{"h", 3600000000000}, {"s", 1000000000}, {"ms", 1000000},
-		{"us", 1000},	      {"ns", 1},
-	};
-	static const struct show_unit sizes[] = {
-		{"TiB", 1ull << 40},
-		{"GiB", 1ull << 30},
-		{"MiB", 1ull << 20},
-		{"KiB", 1ull << 10},
-		{"", 1},
-	};
 	const void *place = (const uint8_t *)base + option->offset;
 
 	if (option->kind == OPTION_DURATION) {
-		show_exact((uint64_t) * (const int64_t *)place, durations,
-			   text);
+		value_format_duration(*(const int64_t *)place, text);
 	} else if (option->kind == OPTION_SIZE) {
-		show_exact(*(const uint64_t *)place, sizes, text);
+		value_format_size(*(const uint64_t *)place, text);
 	} else if (option->kind == OPTION_DOUBLE) {
 		double value = *(const double *)place;
 

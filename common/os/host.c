@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/value.h"
+
 #define LABEL_MAX      63
 #define NAME_BYTES_MAX 254 /* with a dot at the end */
 
@@ -90,10 +92,9 @@ static char *cut_port(char *text, char **port_text)
 
 static bool take_port(const char *text, uint16_t *port)
 {
-	char *end;
-	unsigned long value = strtoul(text, &end, 10);
+	uint64_t value;
 
-	if (!isdigit((unsigned char)text[0]) || *end != '\0' || value < 1 ||
+	if (value_parse_digits(text, 10, &value) != RFS_ERR_OK || value < 1 ||
 	    value > UINT16_MAX)
 		return false;
 	*port = (uint16_t)value;

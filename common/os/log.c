@@ -13,6 +13,7 @@
 
 #include "common/check.h"
 #include "common/os/clock.h"
+#include "common/os/escape.h"
 #include "common/ratelimit.h"
 
 static const char *log_program = "raftfs";
@@ -94,9 +95,10 @@ static void emit_to_syslog(enum log_level level, const char *suffix,
 {
 	static const int priorities[] = { LOG_ERR, LOG_WARNING, LOG_NOTICE,
 					  LOG_INFO, LOG_DEBUG };
-	char text[1024];
+	char raw[1024], text[1024];
 
-	vsnprintf(text, sizeof(text), format, args);
+	vsnprintf(raw, sizeof(raw), format, args);
+	escape_line(raw, text, sizeof(text));
 	syslog(priorities[level], "%s%s%s%s", log_node ? log_node : "",
 	       log_node ? ": " : "", text, suffix);
 }
@@ -104,7 +106,7 @@ static void emit_to_syslog(enum log_level level, const char *suffix,
 static void emit(enum log_level level, const char *suffix, const char *format,
 		 va_list args)
 {
-	char line[1024];
+	char line[1024], escaped[1024];
 	struct timespec now;
 	struct tm utc;
 	int used;
@@ -124,12 +126,12 @@ static void emit(enum log_level level, const char *suffix, const char *format,
 	used += vsnprintf(line + used, sizeof(line) - (size_t)used, format,
 			  args);
 	if (used < (int)sizeof(line))
-		used += snprintf(line + used, sizeof(line) - (size_t)used, "%s",
-				 suffix);
-	if (used > (int)sizeof(line) - 2)
-		used = (int)sizeof(line) - 2;
-	line[used++] = '\n';
-	if (write(STDERR_FILENO, line, (size_t)used) < 0)
+		snprintf(line + used, sizeof(line) - (size_t)used, "%s",
+			 suffix);
+	escape_line(line, escaped, sizeof(escaped) - 1);
+	used = (int)strlen(escaped);
+	escaped[used++] = '\n';
+	if (write(STDERR_FILENO, escaped, (size_t)used) < 0)
 		return; /* nowhere left to say it */
 }
 

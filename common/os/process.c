@@ -26,6 +26,7 @@
 #include "common/os/directory.h"
 #include "common/os/diskerr.h"
 #include "common/os/log.h"
+#include "common/value.h"
 
 #define READY_WAIT_MS 1000
 #define SLICE_NS      100000 /* the shortest there is */
@@ -147,10 +148,9 @@ void process_hand_down(uint64_t capabilities)
 
 bool process_parse_pid(const char *text, pid_t *pid)
 {
-	char *end;
-	long number = strtol(text, &end, 10);
+	uint64_t number;
 
-	if (*end != '\0' || number <= 0 || number > INT_MAX)
+	if (!value_number(text, 1, INT_MAX, &number))
 		return false;
 	*pid = (pid_t)number;
 	return true;

@@ -292,27 +292,34 @@ static void values_out_of_range_name_the_range(void **state)
 {
 	(void)state;
 	refuses(HEAD NODES "raft {\n lease = 2h\n}",
-		"a.conf:28: raft.lease: must be from 0 ns to 60.00 s");
+		"a.conf:28: raft.lease: must be from 0 ns to 60.00 s, not "
+		"\"2h\"");
 	refuses(HEAD NODES "time_sync {\n history_size = 65\n}",
-		"a.conf:28: time_sync.history_size: must be from 1 to 64");
+		"a.conf:28: time_sync.history_size: must be from 1 to 64, not "
+		"\"65\"");
 	refuses(HEAD NODES "time_sync {\n history_size = -1\n}",
-		"a.conf:28: time_sync.history_size: must be a whole number");
+		"a.conf:28: time_sync.history_size: must be a whole number, "
+		"not \"-1\"");
 	refuses(HEAD NODES "time_sync {\n history_size = "
 			   "99999999999999999999999\n}",
-		"a.conf:28: time_sync.history_size: must be from 1 to 64");
+		"a.conf:28: time_sync.history_size: must be from 1 to 64, not "
+		"\"99999999999999999999999\"");
 	refuses(HEAD NODES "time_sync {\n adjustment_rate = nan\n}",
-		"a.conf:28: time_sync.adjustment_rate: must be a number");
+		"a.conf:28: time_sync.adjustment_rate: must be a number, not "
+		"\"nan\"");
 	refuses(HEAD NODES "raft {\n segment = 4MiB\n}",
-		"a.conf:28: raft.segment: must be from 8.0 MiB to 1.0 GiB");
+		"a.conf:28: raft.segment: must be from 8.0 MiB to 1.0 GiB, not "
+		"\"4MiB\"");
 	refuses(HEAD NODES "raft {\n segment = 5 parsecs\n}",
 		"a.conf:28: raft: expected: option = value");
 	refuses(HEAD NODES "raft {\n segment = 5parsecs\n}",
 		"a.conf:28: raft.segment: must be a size: a number and B, KiB, "
-		"MiB, GiB, TiB, KB, MB, GB or TB");
+		"MiB, GiB, TiB, KB, MB, GB or TB, not \"5parsecs\"");
 	refuses(HEAD NODES "run_dir = run",
 		"a.conf:27: run_dir: must be an absolute path");
 	refuses(HEAD "node n1 {\n raft_port = 65536\n}",
-		"a.conf:4: node \"n1\".raft_port: must be from 1 to 65535");
+		"a.conf:4: node \"n1\".raft_port: must be from 1 to 65535, not "
+		"\"65536\"");
 	refuses(HEAD "node n1 {\n key = \"short\"\n}",
 		"a.conf:4: node \"n1\".key: must be a public key as printed by "
 		"raftfs keygen (44 characters)");
@@ -535,7 +542,7 @@ static void every_fault_of_a_pass_is_told(void **state)
 	(void)state;
 	refuses(HEAD NODES "raft { lease = x\n segment = y }\n",
 		"a.conf:27: raft.lease: must be a duration: a number and ns, "
-		"us, ms, s, min, h or d");
+		"us, ms, s, min, h or d, not \"x\"");
 	assert_non_null(strstr(told, "a.conf:28: raft.segment: "));
 }
 

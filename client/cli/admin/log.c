@@ -23,6 +23,7 @@
 #include "client/lib/when.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "common/value.h"
 #include "proto/sockets.h"
 
 #define SESSIONS_KEPT 64
@@ -417,9 +418,11 @@ static bool take_option(void *ctx, int letter, const char *value)
 	options->follow |= letter == 'f';
 	options->has_since |= letter == 's';
 	options->has_until |= letter == 'u';
-	return letter == 'f' ||
-	       when_parse(value, letter == 's' ? &options->since
-					       : &options->until) == RFS_ERR_OK;
+	if (letter == 'f' ||
+	    when_parse(value, letter == 's' ? &options->since
+					    : &options->until) == RFS_ERR_OK)
+		return true;
+	return value_refuse(WHEN_FORMS);
 }
 
 int command_log(struct cli *cli, int argc, char **argv)

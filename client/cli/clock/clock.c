@@ -9,6 +9,7 @@
 
 #include "client/cli/target.h"
 #include "common/units.h"
+#include "common/value.h"
 
 typedef void clock_show(const struct collect_nodes *nodes);
 
@@ -80,10 +81,9 @@ static bool take_option(void *ctx, int letter, const char *value)
 		options->svg = value;
 		return true;
 	default:
-		return units_parse_duration(
-			       value, letter == 'b' ? &options->bound_ns
-						    : &options->timeout_ns) ==
-		       RFS_ERR_OK;
+		return value_duration(value, 0, VALUE_DURATION_MAX_NS,
+				      letter == 'b' ? &options->bound_ns
+						    : &options->timeout_ns);
 	}
 }
 

@@ -10,6 +10,7 @@
 #include "client/cli/output/quote.h"
 #include "client/cli/output/show.h"
 #include "client/lib/session.h"
+#include "common/value.h"
 
 #define APPARENT_SIZE 'A' /* has no short form */
 
@@ -33,7 +34,7 @@ struct du {
 static bool du_option(void *ctx, int letter, const char *value)
 {
 	struct du *du = ctx;
-	char *end;
+	uint64_t depth;
 
 	du->all |= letter == 'a';
 	du->summary |= letter == 's';
@@ -45,8 +46,10 @@ static bool du_option(void *ctx, int letter, const char *value)
 	}
 	if (letter != 'd')
 		return true;
-	du->depth_max = strtoul(value, &end, 10);
-	return *value >= '0' && *value <= '9' && *end == '\0';
+	if (!value_number(value, 0, SIZE_MAX, &depth))
+		return false;
+	du->depth_max = depth;
+	return true;
 }
 
 static void fail(struct du *du, const char *path, enum rfs_err err)

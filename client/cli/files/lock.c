@@ -14,6 +14,7 @@
 #include "client/lib/session.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "common/value.h"
 
 #define LOOK_MS 100
 /* Before the session can end. */
@@ -30,8 +31,8 @@ static bool take_option(void *ctx, int letter, const char *value)
 	struct lock_options *options = ctx;
 
 	if (letter == 'w')
-		return units_parse_duration(value, &options->wait_ns) ==
-		       RFS_ERR_OK;
+		return value_duration(value, 0, VALUE_DURATION_MAX_NS,
+				      &options->wait_ns);
 	if (letter == 'n')
 		options->wait_ns = 0;
 	else

@@ -14,6 +14,7 @@
 #include "client/cli/output/quote.h"
 #include "client/cli/output/show.h"
 #include "common/units.h"
+#include "common/value.h"
 
 /* --- stat --- */
 
@@ -75,14 +76,12 @@ struct mkdir_options {
 static bool mkdir_option(void *ctx, int letter, const char *value)
 {
 	struct mkdir_options *options = ctx;
-	char *end;
 
 	if (letter == 'p') {
 		options->parents = true;
 		return true;
 	}
-	options->as.mode = (uint32_t)strtoul(value, &end, 8);
-	return *end == '\0' && end != value && options->as.mode <= 07777;
+	return value_mode(value, &options->as.mode);
 }
 
 static enum rfs_err mkdir_one(struct cli *cli, const char *path,

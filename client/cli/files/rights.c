@@ -9,6 +9,7 @@
 #include "client/cli/files/mode_change.h"
 #include "client/cli/files/tree.h"
 #include "client/cli/output/quote.h"
+#include "common/value.h"
 
 #define THREADS 16u
 
@@ -200,12 +201,13 @@ int command_chmod(struct cli *cli, int argc, char **argv)
 /* The largest number means "no change" to chown(2), so no file can have it. */
 static bool parse_id(const char *text, uint32_t *id)
 {
-	char *end;
-	const unsigned long long number = strtoull(text, &end, 10);
+	uint64_t number;
 
+	if (value_parse_digits(text, 10, &number) != RFS_ERR_OK ||
+	    number >= UINT32_MAX)
+		return false;
 	*id = (uint32_t)number;
-	return *text >= '0' && *text <= '9' && *end == '\0' &&
-	       number < UINT32_MAX;
+	return true;
 }
 
 static bool say_unknown(const char *kind, const char *name)

@@ -140,7 +140,7 @@ char *quote_name(const char *name)
 static bool is_terminal(FILE *out)
 {
 	static _Atomic int known[3]; /* by descriptor; 1: yes, 2: no */
-	int fd = fileno(out);
+	int fd = out == stderr ? STDERR_FILENO : fileno(out);
 
 	if (fd < 0 || fd > 2)
 		return isatty(fd);
@@ -160,18 +160,35 @@ void quote_print(FILE *out, const char *name)
 	free(quoted);
 }
 
+/* stderr itself escapes the other control characters (common/os/escape.h). */
+static void put_line(FILE *out, const char *text)
+{
+	while (*text != '\0') {
+		const size_t bytes = strcspn(text, "\n\t");
+
+		fwrite(text, 1, bytes, out);
+		text += bytes;
+		if (*text != '\0')
+			fprintf(out, "\\%03o", *text++);
+	}
+}
+
 void quote_print_text(FILE *out, const char *text)
 {
 	if (!is_terminal(out)) {
-		fputs(text, out);
+		if (out == stderr)
+			put_line(out, text);
+		else
+			fputs(text, out);
 		return;
 	}
 	while (*text != '\0') {
 		struct letter letter = next_letter(text);
 
-		for (size_t i = 0; i < letter.bytes; i++)
-			fprintf(out, letter.printable ? "%c" : "\\%03o",
-				(unsigned char)text[i]);
+		if (letter.printable)
+			fwrite(text, 1, letter.bytes, out);
+		for (size_t i = 0; i < letter.bytes && !letter.printable; i++)
+			fprintf(out, "\\%03o", (unsigned char)text[i]);
 		text += letter.bytes;
 	}
 }

@@ -10,11 +10,13 @@
  * Owned by the caller; NULL: out of memory. */
 char *quote_name(const char *name);
 
-/* Write the name to out: quoted when out is a terminal, else its raw bytes. */
+/* Write the name to out: quoted when out is a terminal, else as by
+ * quote_print_text(). */
 void quote_print(FILE *out, const char *name);
 
 /* Write text that may contain names, such as the reason of an error: on a
- * terminal, bytes that cannot be printed become \ooo. */
+ * terminal, bytes that cannot be printed become \ooo. On stderr, control
+ * characters always do. */
 void quote_print_text(FILE *out, const char *text);
 
 #endif
