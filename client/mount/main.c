@@ -27,8 +27,10 @@
 #include "client/mount/setup/unmount.h"
 #include "client/mount/setup/watcher.h"
 #include "common/os/clock.h"
+#include "common/os/escape.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "common/value.h"
 #include "common/version.h"
 
 #define EXIT_USAGE	 2
@@ -47,7 +49,7 @@ struct options {
 	char *cache;
 	char *commit;
 	char *subdir; /* NULL: the root that the connection sees */
-	double attr_timeout_s;
+	char *attr_timeout;
 	int foreground;
 	int help;
 	int version;
@@ -57,7 +59,6 @@ struct options {
 	int sync_dio;
 	int lease; /* 1: lease; -1: nolease; 0: neither was given */
 	int nosuspend;
-	int has_attr_timeout;
 	int wait; /* for a node that is still starting */
 	unsigned long flags; /* of mount(2) */
 	char *others;	     /* options for libfuse, with commas between */
@@ -66,6 +67,7 @@ struct options {
 	int64_t timeout_ns;
 	uint64_t cache_bytes;
 	int64_t commit_ns;
+	double attr_timeout_s;
 	struct hostsource source; /* of `typed` */
 };
 
@@ -77,8 +79,7 @@ static const struct fuse_opt option_table[] = {
 	{"--help", offsetof(struct options, help), 1},
 	{"-V", offsetof(struct options, version), 1},
 	{"--version", offsetof(struct options, version), 1},
-	{"attr_timeout=%lf", offsetof(struct options, attr_timeout_s), 0},
-	{"attr_timeout=", offsetof(struct options, has_attr_timeout), 1},
+	{"attr_timeout=%s", offsetof(struct options, attr_timeout), 0},
 	{"timeout=%s", offsetof(struct options, timeout), 0},
 	{"cache=%s", offsetof(struct options, cache), 0},
 	{"commit=%s", offsetof(struct options, commit), 0},
@@ -174,8 +175,8 @@ static void usage(FILE *out)
 		"nolease)\n"
 		"  -o nosuspend        with lease: this host needs no sleep "
 		"hook\n"
-		"  -o attr_timeout=S   let the kernel keep attributes and "
-		"names S seconds\n"
+		"  -o attr_timeout=T   let the kernel keep attributes and "
+		"names for T\n"
 		"                      (0: every look asks the cluster)\n"
 		"  -o timeout=T        fail a request after T (30s)\n"
 		"  -o cache=SIZE       memory for names and attributes "
@@ -332,46 +333,60 @@ static int check_remote(struct mount *mount)
 	return EXIT_UNREACHABLE;
 }
 
+static int refuse_value(const char *option, const char *text)
+{
+	fprintf(stderr, "raftfs-mount: %s=%s: expected %s\n", option, text,
+		value_expected());
+	return EXIT_USAGE;
+}
+
 static int read_cache_size(const struct options *options, uint64_t *bytes)
 {
 	*bytes = CACHE_BYTES_DEFAULT;
 	if (options->cache == NULL ||
-	    units_parse_size(options->cache, bytes) == RFS_ERR_OK)
+	    value_size(options->cache, 0, VALUE_SIZE_MAX_BYTES, bytes))
 		return EXIT_SUCCESS;
-	fprintf(stderr, "raftfs-mount: cache=%s: not a size\n",
-		options->cache);
-	return EXIT_USAGE;
+	return refuse_value("cache", options->cache);
 }
 
 /* As ext4 has it: seconds, and 0 is what holds without the option. */
 static int read_commit(const struct options *options, int64_t *commit_ns)
 {
-	char *end = "";
-	long seconds = 0;
-
-	errno = 0;
-	if (options->commit != NULL)
-		seconds = strtol(options->commit, &end, 10);
-	*commit_ns = seconds * NS_PER_SEC;
-	if (errno == 0 && *end == '\0' && end != options->commit &&
-	    seconds >= 0 && seconds <= COMMIT_SECONDS_MAX)
+	*commit_ns = 0;
+	if (options->commit == NULL ||
+	    (value_duration(options->commit, 0, COMMIT_SECONDS_MAX * NS_PER_SEC,
+			    commit_ns) &&
+	     *commit_ns % NS_PER_SEC == 0))
 		return EXIT_SUCCESS;
-	fprintf(stderr,
-		"raftfs-mount: commit=%s: not a number of seconds from 0 to "
-		"%d\n",
-		options->commit, COMMIT_SECONDS_MAX);
-	return EXIT_USAGE;
+	value_refuse("whole seconds from 0 to %d, such as 5, 5s or 2min",
+		     COMMIT_SECONDS_MAX);
+	return refuse_value("commit", options->commit);
 }
 
 static int read_timeout(const struct options *options, int64_t *timeout_ns)
 {
 	*timeout_ns = RAFTFS_TIMEOUT_NS;
 	if (options->timeout == NULL ||
-	    units_parse_duration(options->timeout, timeout_ns) == RFS_ERR_OK)
+	    value_duration(options->timeout, 0, VALUE_DURATION_MAX_NS,
+			   timeout_ns))
 		return EXIT_SUCCESS;
-	fprintf(stderr, "raftfs-mount: timeout=%s: not a time\n",
-		options->timeout);
-	return EXIT_USAGE;
+	return refuse_value("timeout", options->timeout);
+}
+
+/* FUSE users write a huge number for "for ever", so none is too large. */
+static int read_attr_timeout(struct options *options)
+{
+	int64_t ns = VALUE_DURATION_MAX_NS;
+
+	if (options->attr_timeout == NULL)
+		return EXIT_SUCCESS;
+	if (units_parse_duration(options->attr_timeout, &ns) ==
+	    RFS_ERR_INVALID) {
+		value_refuse(VALUE_DURATION_FORMS);
+		return refuse_value("attr_timeout", options->attr_timeout);
+	}
+	options->attr_timeout_s = (double)ns / NS_PER_SEC;
+	return EXIT_SUCCESS;
 }
 
 /* The kernel must see every look for inotify, and attr_timeout needs no lease. */
@@ -387,6 +402,8 @@ static void read_lease(struct options *options)
 
 static int read_values(struct options *options)
 {
+	if (read_attr_timeout(options) != EXIT_SUCCESS)
+		return EXIT_USAGE;
 	read_lease(options);
 	/* An unset variable in a script must not mount the whole tree. */
 	if (options->subdir != NULL && *options->subdir == '\0') {
@@ -422,7 +439,7 @@ static void list_settings(const struct options *options, bool all,
 	if (all || options->cache != NULL)
 		snprintf(cache, sizeof(cache), "cache=%" PRIu64 ",",
 			 options->cache_bytes);
-	if (all || options->has_attr_timeout)
+	if (all || options->attr_timeout != NULL)
 		snprintf(attr_timeout, sizeof(attr_timeout), "attr_timeout=%g,",
 			 options->attr_timeout_s);
 	if (all || options->subdir != NULL)
@@ -789,6 +806,7 @@ out:
 	free(options.config);
 	free(options.cache);
 	free(options.commit);
+	free(options.attr_timeout);
 	free(options.subdir);
 	log_set_node(NULL);
 	free(options.mountpoint);
@@ -800,6 +818,7 @@ out:
 
 int main(int argc, char **argv)
 {
+	escape_stderr();
 	if (argc > 1 && strcmp(argv[1], "-u") == 0)
 		return unmount_main(argc - 1, argv + 1);
 	if (argc > 1 && strcmp(argv[1], "--sleep") == 0)

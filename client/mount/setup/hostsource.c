@@ -9,6 +9,7 @@
 
 #include "client/lib/relocate.h"
 #include "client/lib/session.h"
+#include "common/value.h"
 
 #define DEFAULT_KEY "/etc/raftfs/node.key"
 
@@ -32,25 +33,6 @@ bool hostsource_is(const char *text)
 	       strchr(first, '/') != NULL;
 }
 
-/* Drops "." and needless slashes. False: there is a "..". */
-static bool copy_dir(const char *text, char *dir)
-{
-	for (text += strspn(text, "/"); *text != '\0';
-	     text += strspn(text, "/")) {
-		const size_t bytes = strcspn(text, "/");
-
-		if (bytes == 2 && memcmp(text, "..", 2) == 0)
-			return false;
-		if (bytes != 1 || *text != '.') {
-			*dir++ = '/';
-			dir = mempcpy(dir, text, bytes);
-		}
-		text += bytes;
-	}
-	*dir = '\0';
-	return true;
-}
-
 bool hostsource_parse(const char *text, struct hostsource *source)
 {
 	const char *dir = strchr(text, '/');
@@ -66,7 +48,7 @@ bool hostsource_parse(const char *text, struct hostsource *source)
 			text, KNOWN_HOSTS_MAX);
 		return false;
 	}
-	if (strlen(dir) < sizeof(source->dir) && copy_dir(dir, source->dir))
+	if (value_path(dir, source->dir, sizeof(source->dir)))
 		return true;
 	fprintf(stderr,
 		"raftfs-mount: %s: the directory is too long or contains "
