@@ -11,6 +11,7 @@
 #include "bpf/loader.h"
 #include "bpf/tracer.h"
 #include "common/os/about.h"
+#include "common/os/escape.h"
 #include "common/os/log.h"
 #include "common/os/names.h"
 #include "common/os/process.h"
@@ -49,6 +50,7 @@ int main(int argc, char **argv)
 	bool unload = false;
 	int option;
 
+	escape_stderr();
 	if (about_print(argc, argv, "raftfs-bpf", usage))
 		return 0;
 	while ((option = getopt(argc, argv, "c:g:t:u")) != -1) {

@@ -5,9 +5,11 @@
 #include <unistd.h>
 
 #include "common/os/about.h"
+#include "common/os/escape.h"
 #include "common/os/keys.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/value.h"
 #include "objectd/loop.h"
 #include "objectd/secrets.h"
 #include "objectd/trial.h"
@@ -33,11 +35,12 @@ struct options {
 
 static bool parse_fd(const char *text, int *fd)
 {
-	char *end;
-	const long number = strtol(text, &end, 10);
+	uint64_t number;
 
+	if (!value_number(text, 1, INT32_MAX, &number))
+		return false;
 	*fd = (int)number;
-	return end != text && *end == '\0' && number > 0 && number == *fd;
+	return true;
 }
 
 static bool parse(int argc, char **argv, struct options *options)
@@ -79,6 +82,7 @@ int main(int argc, char **argv)
 	static struct config config;
 	struct options options = {.config = "/etc/raftfs/raftfs.conf"};
 
+	escape_stderr();
 	if (about_print(argc, argv, "raftfs-objectd", usage))
 		return EXIT_SUCCESS;
 	log_init("raftfs-objectd", NULL);

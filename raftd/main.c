@@ -7,6 +7,7 @@
 
 #include "common/os/about.h"
 #include "common/os/config.h"
+#include "common/os/escape.h"
 #include "common/os/keys.h"
 #include "common/os/log.h"
 #include "common/os/memory.h"
@@ -79,6 +80,7 @@ int main(int argc, char **argv)
 	struct node_key key;
 	int status;
 
+	escape_stderr();
 	if (about_print(argc, argv, "raftfs-raftd", usage))
 		return 0;
 	log_init("raftfs-raftd", NULL);

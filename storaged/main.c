@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/os/about.h"
+#include "common/os/escape.h"
 #include "common/os/log.h"
 #include "proto/archive.h"
 #include "proto/supervised.h"
@@ -32,6 +33,7 @@ int main(int argc, char **argv)
 	static struct storaged s;
 	static struct supervised supervised;
 
+	escape_stderr();
 	if (about_print(argc, argv, "raftfs-storaged", usage))
 		return 0;
 	log_init("raftfs-storaged", NULL);

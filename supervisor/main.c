@@ -9,6 +9,7 @@
 
 #include "common/os/config.h"
 #include "common/os/dirlock.h"
+#include "common/os/escape.h"
 #include "common/os/keys.h"
 #include "common/os/log.h"
 #include "common/os/logfile.h"
@@ -213,6 +214,7 @@ int main(int argc, char **argv)
 	struct options options;
 	int status;
 
+	escape_stderr();
 	if (!parse_options(argc, argv, &options, &status))
 		return status;
 	log_init("raftfs-supervisor", NULL);

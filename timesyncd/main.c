@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/os/about.h"
+#include "common/os/escape.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
 #include "timesyncd/daemon.h"
@@ -105,6 +106,7 @@ int main(int argc, char **argv)
 	struct node_key key;
 	int code;
 
+	escape_stderr();
 	if (about_print(argc, argv, "raftfs-timesyncd", usage))
 		return 0;
 	log_init("raftfs-timesyncd", NULL);

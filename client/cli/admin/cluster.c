@@ -24,6 +24,7 @@
 #include "common/os/clock.h"
 #include "common/os/ports.h"
 #include "common/units.h"
+#include "common/value.h"
 #include "proto/sockets.h"
 
 #define DIR_DEFAULT    "raftfs-cluster"
@@ -523,10 +524,12 @@ static int cluster_remove(struct cluster *cluster, const char *name)
 
 static bool parse_number(const char *text, long min, long max, long *number)
 {
-	char *end;
+	uint64_t read;
 
-	*number = strtol(text, &end, 10);
-	return end != text && *end == '\0' && *number >= min && *number <= max;
+	if (!value_number(text, (uint64_t)min, (uint64_t)max, &read))
+		return false;
+	*number = (long)read;
+	return true;
 }
 
 static int parse(struct cluster *cluster, int *argc, char ***argv)

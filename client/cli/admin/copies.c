@@ -62,7 +62,8 @@ static void show_progress(const DistributedFs__CopiesReport *report, int *shown)
 	if (!is_terminal && *shown == percent / 10)
 		return;
 	*shown = percent / 10;
-	fprintf(stderr, "%s[%-*.*s] %3d %% of %s, %" PRIu64 " to repair%s",
+	dprintf(STDERR_FILENO,
+		"%s[%-*.*s] %3d %% of %s, %" PRIu64 " to repair%s",
 		is_terminal ? "\r" : "", (int)BAR_COLUMNS,
 		percent * (int)BAR_COLUMNS / 100, full, percent,
 		units_format_size(sum.total_bytes, total, sizeof(total)),
@@ -95,7 +96,7 @@ int copies_await(struct cli *cli, const char *what,
 		nap();
 	}
 	if (shown >= 0 && isatty(STDERR_FILENO))
-		fputs("\r\033[K", stderr);
+		dprintf(STDERR_FILENO, "\r\033[K");
 	if (!is_late)
 		return status;
 	fprintf(stderr,

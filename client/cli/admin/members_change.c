@@ -21,6 +21,7 @@
 #include "common/os/config.h"
 #include "common/os/keys.h"
 #include "common/units.h"
+#include "common/value.h"
 
 #define LOOK_NS	       (200 * NS_PER_MS)
 #define PROGRESS_BYTES 256
@@ -119,25 +120,26 @@ static int check_description(struct change *change)
 
 static bool parse_port(const char *text, uint16_t *port)
 {
-	char *end;
-	long value = strtol(text, &end, 10);
+	uint64_t value;
 
+	if (!value_number(text, 1, UINT16_MAX, &value))
+		return false;
 	*port = (uint16_t)value;
-	return end != text && *end == '\0' && value > 0 && value <= UINT16_MAX;
+	return true;
 }
 
 static bool take_field(struct change *change, int letter, const char *value)
 {
 	struct config_node *node = &change->node;
-	char *end;
-	long id;
+	uint64_t id;
 
 	change->described = true;
 	switch (letter) {
 	case 'i':
-		id = strtol(value, &end, 10);
+		if (!value_number(value, 1, UINT32_MAX, &id))
+			return false;
 		node->id = (uint32_t)id;
-		return *end == '\0' && id > 0 && id <= UINT32_MAX;
+		return true;
 	case 'a':
 		if (host_canonical(value, node->address))
 			return true;
@@ -176,8 +178,8 @@ static bool take_option(void *ctx, int letter, const char *value)
 	case 'n':
 		return change->no_wait = true;
 	case 'T':
-		return units_parse_duration(value, &change->timeout_ns) ==
-		       RFS_ERR_OK;
+		return value_duration(value, 0, VALUE_DURATION_MAX_NS,
+				      &change->timeout_ns);
 	default:
 		return take_field(change, letter, value);
 	}
@@ -360,7 +362,7 @@ static void tell_progress(struct change *change,
 	if (strcmp(text, change->said) == 0)
 		return;
 	if (isatty(STDERR_FILENO))
-		fprintf(stderr, "\r%-79s", text);
+		dprintf(STDERR_FILENO, "\r%-79s", text);
 	else
 		fprintf(stderr, "%s\n", text);
 	snprintf(change->said, sizeof(change->said), "%s", text);
@@ -369,7 +371,7 @@ static void tell_progress(struct change *change,
 static void end_progress(const struct change *change)
 {
 	if (change->said[0] != '\0' && isatty(STDERR_FILENO))
-		fprintf(stderr, "\r%-79s\r", "");
+		dprintf(STDERR_FILENO, "\r%-79s\r", "");
 }
 
 enum outcome { UNDER_WAY, OVER, LOST, UNSEEN };

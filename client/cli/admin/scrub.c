@@ -9,6 +9,7 @@
 #include "client/cli/output/json_message.h"
 #include "client/cli/output/show.h"
 #include "common/units.h"
+#include "common/value.h"
 
 #define DEPTH(name) DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_##name
 #define ROW_FORMAT  "%-*s %10s %10s %10s %6s %6s  %s\n"
@@ -26,10 +27,14 @@ static bool take_option(void *ctx, int letter, const char *value)
 	if (letter == 'n')
 		return wish->no_wait = true;
 	if (letter == 'T')
-		return units_parse_duration(value, &wish->timeout_ns) ==
-		       RFS_ERR_OK;
-	wish->copies_max = (uint32_t)(value[0] - '0');
-	return value[0] >= '0' && value[0] <= '9' && value[1] == '\0';
+		return value_duration(value, 0, VALUE_DURATION_MAX_NS,
+				      &wish->timeout_ns);
+	uint64_t copies;
+
+	if (!value_number(value, 0, 9, &copies))
+		return false;
+	wish->copies_max = (uint32_t)copies;
+	return true;
 }
 
 static void print_row(int width, const char *name,

@@ -24,7 +24,7 @@ void transfer_begin(struct transfer *transfer, struct cli *cli,
 void transfer_fini(struct transfer *transfer)
 {
 	if (transfer->progress)
-		fprintf(stderr, "\r\033[K");
+		dprintf(STDERR_FILENO, "\r\033[K");
 	transfer->progress = false;
 }
 
@@ -84,7 +84,7 @@ void transfer_show(void *ctx)
 
 	if (!transfer->progress)
 		return;
-	fprintf(stderr,
+	dprintf(STDERR_FILENO,
 		"\r%s: %" PRIu64 " of %" PRIu64 " files, %s, %s/s, "
 		"%.0f files/s, ETA %.0f s\033[K",
 		transfer->verb, transfer->done_files, transfer->found_files,

@@ -11,6 +11,7 @@
 #include "client/cli/output/quote.h"
 #include "client/cli/usage.h"
 #include "common/units.h"
+#include "common/value.h"
 
 #define PATH_BYTES 4096
 
@@ -20,18 +21,17 @@
 static bool parse_user(const char *text, uint32_t *uid)
 {
 	const struct passwd *user = getpwnam(text);
-	char *end;
+	uint64_t number;
 
 	if (user != NULL) {
 		*uid = user->pw_uid;
 		return true;
 	}
-	errno = 0;
-	unsigned long number = strtoul(text, &end, 10);
-
+	if (value_parse_digits(text, 10, &number) != RFS_ERR_OK ||
+	    number > UINT32_MAX)
+		return false;
 	*uid = (uint32_t)number;
-	return *text >= '0' && *text <= '9' && *end == '\0' && errno == 0 &&
-	       number <= UINT32_MAX;
+	return true;
 }
 
 /* A directory or a user; CLI_OK, or the exit code after the fault was said. */
@@ -58,19 +58,17 @@ static int find_subject(struct cli *cli, const char *text,
 
 static int take_limit(const char *text, struct raftfs_quota *quota)
 {
-	char *end;
-
-	if (strncmp(text, "bytes=", 6) == 0 &&
-	    units_parse_size(text + 6, &quota->bytes_max) == RFS_ERR_OK)
+	if (strncmp(text, "bytes=", 6) != 0 && strncmp(text, "files=", 6) != 0)
+		return cli_usage("quota",
+				 "quota: %s: not bytes=SIZE or files=NUMBER",
+				 text);
+	if (text[0] == 'b'
+		    ? value_size(text + 6, 0, VALUE_SIZE_MAX_BYTES,
+				 &quota->bytes_max)
+		    : value_number(text + 6, 0, UINT64_MAX, &quota->files_max))
 		return CLI_OK;
-	if (strncmp(text, "files=", 6) == 0 && text[6] >= '0' &&
-	    text[6] <= '9') {
-		quota->files_max = strtoull(text + 6, &end, 10);
-		if (*end == '\0')
-			return CLI_OK;
-	}
-	return cli_usage("quota", "quota: %s: not bytes=SIZE or files=NUMBER",
-			 text);
+	return cli_usage("quota", "quota: %s: expected %s", text,
+			 value_expected());
 }
 
 static int change(struct cli *cli, int argc, char **argv, bool clears)

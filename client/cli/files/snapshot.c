@@ -11,6 +11,7 @@
 #include "client/cli/files/rollback.h"
 #include "client/cli/output/show.h"
 #include "common/units.h"
+#include "common/value.h"
 
 struct options {
 	const char *to;
@@ -175,11 +176,13 @@ static int window(struct cli *cli, char **operands,
 				 "snapshot window: LENGTH is missing");
 	if (operands[0] != NULL) {
 		if (strcmp(operands[0], "off") != 0 &&
-		    units_parse_duration(operands[0], &window_ns) != RFS_ERR_OK)
+		    !value_duration(operands[0], 0, VALUE_DURATION_MAX_NS,
+				    &window_ns))
 			return cli_usage(
 				"snapshot",
-				"snapshot window: %s: not a length of time",
-				operands[0]);
+				"snapshot window: %s: not a length of time; "
+				"expected off, or %s",
+				operands[0], value_expected());
 		err = raftfs_set_window(cli->fs, window_ns,
 					options->step_ns ? options->step_ns
 							 : NS_PER_SEC);
@@ -219,9 +222,8 @@ static bool take_option(void *ctx, int letter, const char *value)
 	struct options *options = ctx;
 
 	if (letter == 's')
-		return units_parse_duration(value, &options->step_ns) ==
-			       RFS_ERR_OK &&
-		       options->step_ns > 0;
+		return value_duration(value, 1, VALUE_DURATION_MAX_NS,
+				      &options->step_ns);
 	if (letter == 't')
 		options->to = value;
 	else

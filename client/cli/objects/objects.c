@@ -12,6 +12,7 @@
 #include "client/cli/setup/recover.h"
 #include "client/lib/endpoints.h"
 #include "common/units.h"
+#include "common/value.h"
 
 #define OBJECTD "raftfs-objectd"
 
@@ -84,9 +85,8 @@ static bool take_option(void *ctx, int letter, const char *value)
 	struct options *options = ctx;
 
 	options->given[letter] = true;
-	return letter != 'T' ||
-	       (units_parse_duration(value, &options->limit_ns) == RFS_ERR_OK &&
-		options->limit_ns > 0);
+	return letter != 'T' || value_duration(value, 1, VALUE_DURATION_MAX_NS,
+					       &options->limit_ns);
 }
 
 static int run(struct cli *cli, const struct verb *verb,

@@ -10,6 +10,7 @@
 #include "client/cli/admin/members.h"
 #include "client/cli/output/json.h"
 #include "client/cli/output/show.h"
+#include "common/value.h"
 
 #define CONTROL(name)	DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
 #define LIFETIME_MAX_NS (365 * 24 * INVITE_LIFETIME_NS)
@@ -98,10 +99,7 @@ int invite_make(struct cli *cli, const char *what,
 
 bool invite_take_lifetime(struct invite *invite, const char *value)
 {
-	return units_parse_duration(value, &invite->lifetime_ns) ==
-		       RFS_ERR_OK &&
-	       invite->lifetime_ns > 0 &&
-	       invite->lifetime_ns <= LIFETIME_MAX_NS;
+	return value_duration(value, 1, LIFETIME_MAX_NS, &invite->lifetime_ns);
 }
 
 void invite_print(const struct cli *cli, const struct invite *invite,

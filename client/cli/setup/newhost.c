@@ -19,6 +19,7 @@
 #include "common/os/directory.h"
 #include "common/os/host.h"
 #include "common/os/ports.h"
+#include "common/value.h"
 
 #define DATA_DIR   "/var/lib/raftfs"
 #define RUN_DIR	   "/run/raftfs"
@@ -80,7 +81,7 @@ static void set_ports(struct config_node *node, unsigned long first)
 bool newhost_option(struct newhost *host, int letter, const char *value)
 {
 	struct config_node *node = &host->node;
-	char *end;
+	uint64_t port;
 
 	if (letter == 'n')
 		return set_text(node->name, sizeof(node->name), value);
@@ -91,10 +92,10 @@ bool newhost_option(struct newhost *host, int letter, const char *value)
 		return value[0] == '/' && strlen(value) < CONFIG_PATH_MAX &&
 		       strpbrk(value, "\"\\$\n") == NULL;
 	}
-	const unsigned long port = strtoul(value, &end, 10);
-
+	if (!value_number(value, 1, UINT16_MAX - 2, &port))
+		return false;
 	set_ports(node, port);
-	return *end == '\0' && port >= 1 && port <= UINT16_MAX - 2;
+	return true;
 }
 
 /* --- reading --- */

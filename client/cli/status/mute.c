@@ -8,6 +8,7 @@
 #include "client/cli/target.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "common/value.h"
 #include "proto/mute.h"
 
 struct wish {
@@ -215,8 +216,7 @@ static bool take_length(void *ctx, int letter, const char *value)
 	struct wish *wish = ctx;
 
 	(void)letter;
-	return units_parse_duration(value, &wish->for_ns) == RFS_ERR_OK &&
-	       wish->for_ns > 0;
+	return value_duration(value, 1, VALUE_DURATION_MAX_NS, &wish->for_ns);
 }
 
 int command_mute(struct cli *cli, int argc, char **argv)

@@ -10,6 +10,7 @@
 #include "common/os/clock.h"
 #include "common/os/work.h"
 #include "common/units.h"
+#include "common/value.h"
 
 #define INTERVAL_NS	(2 * NS_PER_SEC)
 #define INTERVAL_MIN_NS (100 * NS_PER_MS)
@@ -160,7 +161,7 @@ static bool take_option(void *ctx, int letter, const char *value)
 {
 	struct top *top = ctx;
 	bool known = false;
-	char *end;
+	uint64_t count;
 
 	switch (letter) {
 	case 'b':
@@ -168,11 +169,13 @@ static bool take_option(void *ctx, int letter, const char *value)
 		return true;
 	case 'n':
 		top->batch = true;
-		top->reports_left = strtol(value, &end, 10);
-		return *end == '\0' && top->reports_left > 0;
+		if (!value_number(value, 1, INT64_MAX, &count))
+			return false;
+		top->reports_left = (long)count;
+		return true;
 	case 'i':
-		return units_parse_duration(value, &top->interval_ns) ==
-		       RFS_ERR_OK;
+		return value_duration(value, 0, VALUE_DURATION_MAX_NS,
+				      &top->interval_ns);
 	default:
 		for (int kind = 0; kind < TOP_KINDS; kind++)
 			known |= top_table_choose(&top->tables[kind], value);
