@@ -158,11 +158,34 @@ static void help_needs_no_cluster(void **state)
 	}
 }
 
+static void the_manual_lists_the_commands_with_json(void **state)
+{
+	char line[256], listed[1024] = "", wanted[1024] = "";
+	FILE *page = fopen("man/raftfs.1", "r");
+
+	(void)state;
+	assert_non_null(page);
+	while (fgets(line, sizeof(line), page) != NULL &&
+	       strcmp(line, "machine-readable output of\n") != 0)
+		;
+	while (fgets(line, sizeof(line), page) != NULL &&
+	       strncmp(line, ".Cm ", 4) == 0)
+		for (char *word = strtok(line + 4, " ,\n"); word != NULL;
+		     word = strtok(NULL, " ,\n"))
+			strcat(strcat(listed, word), " ");
+	fclose(page);
+	for (size_t i = 0; (current = usage_at(i)) != NULL; i++)
+		if (usage_has_json(current))
+			strcat(strcat(wanted, current->name), " ");
+	assert_string_equal(listed, wanted);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(options_are_explained_and_examples_parse),
 		cmocka_unit_test(help_needs_no_cluster),
+		cmocka_unit_test(the_manual_lists_the_commands_with_json),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
