@@ -50,7 +50,7 @@ declare -A operands=(
 prints_json() { # command
 	# shellcheck disable=SC2086
 	rfs 1 --json "$1" ${operands[$1]:-} 2>"$W/said" >"$W/$1.out"
-	[[ $(head -c 1 "$W/$1.out") == [[{] ]]
+	[[ $(head -c 1 "$W/$1.out") == ['[{'] ]]
 }
 "$B/raftfs" --help >"$W/help"
 listed=$(sed -n '/^ *--json/,/^$/p' "$W/help")
