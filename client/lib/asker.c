@@ -122,18 +122,27 @@ static bool is_file(const struct statx *file, const char *path)
 	       file->stx_dev_minor == other_file.stx_dev_minor;
 }
 
+static bool executes(const char *path)
+{
+	char link[32];
+	struct statx program;
+
+	snprintf(link, sizeof(link), "/proc/%d/exe", (int)other.pid);
+	return other.is_set && identify(link, &program) &&
+	       is_file(&program, path);
+}
+
+bool asker_is_umount(void)
+{
+	return executes(ASKER_UMOUNT);
+}
+
 bool asker_is_unmounting(const DistributedFs__FileRequest *request,
 			 uint64_t root)
 {
-	char path[32];
-	struct statx program;
-
 	if (!other.is_set || request->ino != root ||
 	    (request->op != DISTRIBUTED_FS__FILE_OP__OP_GETATTR &&
 	     request->op != DISTRIBUTED_FS__FILE_OP__OP_STATFS))
 		return false;
-	snprintf(path, sizeof(path), "/proc/%d/exe", (int)other.pid);
-	return identify(path, &program) &&
-	       (is_file(&program, ASKER_UMOUNT) ||
-		is_file(&program, "/proc/self/exe"));
+	return asker_is_umount() || executes("/proc/self/exe");
 }

@@ -30,10 +30,14 @@ void asker_name(DistributedFs__FileRequest *request);
 
 #define ASKER_UMOUNT "/bin/umount"
 
+/* Does this thread ask for a process that executes the file ASKER_UMOUNT? False
+ * also if the process cannot be seen. */
+bool asker_is_umount(void);
+
 /* Does the request ask about the mount point, for a process that executes the
  * file ASKER_UMOUNT or the mount's own program (the helper)? They unmount also
- * when it fails, so it need not wait long for a node. Only a time limit may
- * depend on this: a process that cannot be seen waits like any other. */
+ * when it fails, so it need not wait long for a node. A process that cannot
+ * be seen waits like any other. */
 bool asker_is_unmounting(const DistributedFs__FileRequest *request,
 			 uint64_t root);
 

@@ -64,7 +64,7 @@ install_helpers() {
 	local name
 	mkdir "$T/bin" "$T/sbin"
 	ln -s "$B/raftfs-mount" "$T/bin"
-	for name in mount.raftfs umount.fuse umount.fuse.raftfs; do
+	for name in mount.raftfs umount.fuse.raftfs; do
 		sed "s|@PREFIX@|$T|" "$SOURCE/contrib/$name" >"$T/sbin/$name"
 	done
 	cp "$SOURCE/tests/conform/xfstests-mount.sh" "$T/sbin/mount.fuse.raftfs"

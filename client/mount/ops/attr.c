@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <sys/statvfs.h>
 
+#include "client/lib/asker.h"
 #include "client/mount/fuse_compat.h"
 #include "client/mount/lease/gate.h"
 #include "client/mount/ops/changes.h"
@@ -191,6 +192,13 @@ void attr_statfs(fuse_req_t req, fuse_ino_t ino)
 	struct mount *mount = mount_of(req);
 	struct raftfs_space space;
 	uint64_t free_files;
+
+	/* From statfs(2), umount(8) would learn only the type "fuse" and miss
+	 * our helper. If the call fails, it reads the type from mountinfo. */
+	if (asker_is_umount()) {
+		fuse_reply_err(req, EOPNOTSUPP);
+		return;
+	}
 	enum rfs_err err =
 		raftfs_statfs_at(mount->fs, ino, &space, &free_files);
 

@@ -33,8 +33,8 @@ for helper in mount.raftfs umount.fuse.raftfs; do
 		grep -q '"/usr/bin/raftfs-mount"' "$D/usr/sbin/$helper"
 	ok "$helper is where util-linux looks, and knows its program" $?
 done
-"$D/usr/sbin/umount.fuse" -V | grep -q "^umount.fuse [0-9]"
-ok "so is umount.fuse" $?
+[ ! -e "$D/usr/sbin/umount.fuse" ]
+ok "other FUSE file systems get no helper" $?
 hook=$D/usr/lib/systemd/system-sleep/raftfs
 [ -x "$hook" ] && grep -q '"/usr/bin/raftfs-mount"' "$hook"
 ok "the sleep hook is where systemd looks, and knows its program" $?

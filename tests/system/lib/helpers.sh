@@ -48,7 +48,7 @@ install_helpers() {
 		mount -n --move "$W/run" /run || exit 2
 	cp "$B"/raftfs "$B"/raftfs-{mount,supervisor,timesyncd,raftd,storaged,monitor} \
 		"$P/bin"
-	for name in mount.raftfs umount.fuse umount.fuse.raftfs; do
+	for name in mount.raftfs umount.fuse.raftfs; do
 		sed "s|@PREFIX@|$P|" "contrib/$name" >"$P/sbin/$name"
 	done
 	ln -s "$P/bin/raftfs" "$P/sbin/raftfs" # mount.fuse3 runs it

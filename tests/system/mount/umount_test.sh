@@ -75,11 +75,12 @@ attach commit=0 && "$P/bin/umount" -f "$M" >/dev/null && umount "$M"
 ok "a program that is only named umount is served like any other" $?
 
 # A FUSE mount whose server never answers.
-unmount_other() { # type
+unmount_other() { # type flag
 	mount -i -t "$1" -o fd=5,rootmode=40000,user_id=0,group_id=0 none "$P/bound" &&
-		timeout -s KILL 60 umount -l "$P/bound" && ! is_mounted "$P/bound"
+		timeout -s KILL 60 umount "$2" "$P/bound" && ! is_mounted "$P/bound"
 } 5<>/dev/fuse
-unmount_other fuse && unmount_other fuse.other
+unmount_other fuse -l && unmount_other fuse.other -l &&
+	unmount_other fuse -c && unmount_other fuse.other -c
 ok "other FUSE file systems are unmounted as without the helpers" $?
 
 attach commit=300 && fill busy && exec 5<"$M/busy"
