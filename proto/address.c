@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/os/host.h"
+#include "common/os/log.h"
 
 #define SILENCE_MAX_MS 5000
 #define IDLE_SEC       2 /* then TCP probes the peer */
@@ -115,6 +116,26 @@ int address_connect(const char *path)
 	return -1;
 }
 
+int address_bind(int fd, const struct sockaddr_storage *where, socklen_t bytes)
+{
+	const struct sockaddr *address = (const struct sockaddr *)where;
+	char text[INET6_ADDRSTRLEN];
+	const int on = 1;
+
+	if (bind(fd, address, bytes) == 0)
+		return 0;
+	/* The option of IPv4 also holds for a socket of IPv6. */
+	if (errno != EADDRNOTAVAIL ||
+	    setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on)) != 0 ||
+	    bind(fd, address, bytes) != 0)
+		return -1;
+	address_text(address, text);
+	log_warn("this host does not have the address %s; the socket will "
+		 "receive once it does",
+		 text);
+	return 0;
+}
+
 int address_listen(const char *text, uint16_t port)
 {
 	struct sockaddr_storage where;
@@ -129,7 +150,7 @@ int address_listen(const char *text, uint16_t port)
 		    0);
 	if (fd < 0 ||
 	    (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
-	     bind(fd, (struct sockaddr *)&where, bytes) == 0 &&
+	     address_bind(fd, &where, bytes) == 0 &&
 	     listen(fd, ADDRESS_BACKLOG) == 0))
 		return fd;
 	saved = errno;

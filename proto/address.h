@@ -33,7 +33,13 @@ int address_connect(const char *path);
  * for others. This works also where /proc hides the process. */
 void address_peer_program(int fd, char *name, size_t size);
 
-/* A non-blocking TCP socket that listens there. -1 with errno. */
+/* bind(2), also to an address that this host does not have yet, as at boot.
+ * That is logged, and the socket works once the address is there. -1 with
+ * errno. */
+int address_bind(int fd, const struct sockaddr_storage *where, socklen_t bytes);
+
+/* A non-blocking TCP socket that listens there, by address_bind(). -1 with
+ * errno. */
 int address_listen(const char *text, uint16_t port);
 
 /* Make a TCP connection fail 5 s after its peer vanished, also when nothing is

@@ -97,7 +97,7 @@ struct death_notices *death_notices_new(struct ev_loop *ev,
 	}
 	fd = socket(where.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC,
 		    0);
-	if (fd < 0 || bind(fd, (struct sockaddr *)&where, bytes) != 0) {
+	if (fd < 0 || address_bind(fd, &where, bytes) != 0) {
 		log_errno("peers: UDP port %u of %s", self->raft_port,
 			  self->address);
 		if (fd >= 0)

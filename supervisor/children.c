@@ -67,7 +67,9 @@ static void get_states(const struct supervisor *supervisor,
 
 static void tell_status(const struct supervisor *supervisor, const char *status)
 {
-	const char *warning = supervisor->reload_warning;
+	const char *warning = supervisor->reload_warning[0] != '\0'
+				      ? supervisor->reload_warning
+				      : supervisor->address_warning;
 	char text[1024];
 
 	snprintf(text, sizeof(text), "%s%s%s", status,

@@ -100,12 +100,35 @@ void members_changed(struct supervisor *supervisor, uint64_t index)
 			   index, fresh->node_count);
 }
 
+/* The daemons bind an absent address too (address_bind()), so they do not fail.
+ */
+static void warn_if_address_is_absent(struct supervisor *supervisor)
+{
+	const char *address = config_self(&supervisor->config)->address;
+	char *warning = supervisor->address_warning;
+	const bool was_absent = warning[0] != '\0';
+
+	if (was_absent != ports_address_is_local(address))
+		return;
+	if (was_absent) {
+		warning[0] = '\0';
+		log_notice("this host has the address %s now", address);
+	} else {
+		/* "raftfs status" knows ADDRESS_MISSING by these words. */
+		snprintf(warning, sizeof(supervisor->address_warning),
+			 "this host does not have the address %.64s", address);
+		log_warn("%s; see ADDRESS_MISSING in raftfs(7)", warning);
+	}
+	children_tell_health(supervisor);
+}
+
 void members_check_endpoint(struct supervisor *supervisor)
 {
 	const struct config_node *in_use = config_self(&supervisor->config);
 	const struct endpoint_choices choices = choices_of(supervisor, in_use);
 	const struct config *fresh;
 
+	warn_if_address_is_absent(supervisor);
 	if (config_same_endpoint(endpoint_choose(&choices), in_use))
 		return;
 	fresh = read_again(supervisor);

@@ -46,6 +46,7 @@ struct supervisor {
 	char members_warning[160];
 	struct config_node logged; /* this node as members.conf has it */
 	char endpoint_advice[ENDPOINT_ADVICE_BYTES]; /* as last logged */
+	char address_warning[112]; /* this host lacks the address in use; "" */
 	ev_timer endpoint_check;
 	char reload_warning[512]; /* why the last reload was refused; "" */
 	struct supervise_policy policy;

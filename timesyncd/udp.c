@@ -91,7 +91,7 @@ int udp_open(const char *address, uint16_t port, bool *kernel_stamps)
 	if (!host_is_numeric(address))
 		ask_for_destinations(fd, where.ss_family);
 	*kernel_stamps = ask_for_stamps(fd);
-	if (bind(fd, (struct sockaddr *)&where, where_bytes) != 0) {
+	if (address_bind(fd, &where, where_bytes) != 0) {
 		log_errno("time socket: bind %s port %u", address, port);
 		close(fd);
 		return -1;

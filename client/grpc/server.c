@@ -80,8 +80,7 @@ static void on_day(struct ev_loop *loop, ev_timer *timer, int events)
 
 /* ---- reloads ---- */
 
-/* A name without an address of this host is no error: on_second() tries again.
- */
+/* An address that this host lacks is no error: on_second() tries again. */
 static enum rfs_err listen_at(struct server *server,
 			      const struct config_grpc *grpc)
 {
@@ -89,6 +88,8 @@ static enum rfs_err listen_at(struct server *server,
 	const char *fault = ports_find_address(grpc->address, address);
 	enum rfs_err err;
 
+	if (fault == NULL && !ports_address_is_local(address))
+		fault = "this host does not have the address";
 	if (fault != NULL && !server->awaits_address)
 		log_warn("grpc.address: %s: %s; waiting for an address",
 			 grpc->address, fault);

@@ -17,6 +17,7 @@
 #include "common/os/clock.h"
 #include "common/os/confine.h"
 #include "common/os/log.h"
+#include "common/os/ports.h"
 #include "common/os/process.h"
 #include "common/os/refusals.h"
 #include "common/os/work.h"
@@ -180,6 +181,8 @@ static void open_site(void)
 	struct site site = site_of(&monitor.config);
 	const char *obstacle = site_conflict(&site, &monitor.config);
 
+	if (obstacle == NULL && !ports_address_is_local(site.address))
+		obstacle = "this host does not have the address";
 	if (obstacle != NULL || strcmp(site.url, monitor.site.url) != 0) {
 		http_free(monitor.http);
 		monitor.http = NULL;
