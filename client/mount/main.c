@@ -14,6 +14,7 @@
 #include "client/mount/setup/background.h"
 #include "client/mount/ops/commit.h"
 #include "client/mount/mount.h"
+#include "client/mount/setup/guard.h"
 #include "client/mount/setup/hostsource.h"
 #include "client/mount/setup/mountctl.h"
 #include "client/mount/setup/mountflags.h"
@@ -160,10 +161,13 @@ static void usage(FILE *out)
 		"HOST[,HOST...]:/DIR MOUNTPOINT\n"
 		"       raftfs-mount -u [-flnrv] MOUNTPOINT\n"
 		"       raftfs-mount --sleep pre|post\n"
+		"       raftfs-mount --guard on|off\n"
 		"  -u                  unmount, and wait until everything is "
 		"committed\n"
 		"  --sleep             tell all mounts of a suspend; for the "
 		"sleep hook\n"
+		"  --guard             make the working directory immutable; "
+		"for the boot\n"
 		"  -f                  stay in the foreground\n"
 		"  -d                  foreground, and show every request\n"
 		"  -o config=FILE      with HOST:/DIR: this host's configuration\n"
@@ -823,6 +827,8 @@ int main(int argc, char **argv)
 		return unmount_main(argc - 1, argv + 1);
 	if (argc > 1 && strcmp(argv[1], "--sleep") == 0)
 		return sleep_hook_main(argc - 1, argv + 1);
+	if (argc > 1 && strcmp(argv[1], "--guard") == 0)
+		return guard_main(argc - 1, argv + 1);
 	if (argc > 0 && strcmp(argv[0], WATCHER_NAME) == 0)
 		return watcher_main(argc, argv);
 	return mount_main(argc, argv);

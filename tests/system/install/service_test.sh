@@ -56,15 +56,23 @@ conf /a/ raftfs defaults,_netdev,nofail 0 0
 conf	/b\\040c	fuse.raftfs	nofail
 conf /d fuse.raftfs-mount _netdev
 conf $W/link raftfs _netdev
+conf /auto raftfs _netdev,x-systemd.automount
 conf /early raftfs defaults 0 0
 raftfs-mount#conf /e fuse _netdev 0 0" >"$W/fstab"
-SYSTEMD_FSTAB=$W/fstab sh contrib/systemd/raftfs-fstab-generator "$W/mounts"
+mkdir "$W/own"
+printf '%s\n' '[Mount]' Type=raftfs Options=_netdev >"$W/own/unit.mount"
+printf '%s\n' '[Mount]' Type=nfs Options=_netdev >"$W/own/other.mount"
+RAFTFS_UNITS=$W/own SYSTEMD_FSTAB=$W/fstab sh contrib/systemd/raftfs-fstab-generator "$W/mounts"
 drop_in() { echo "$W/mounts/$(systemd-escape --path --suffix=mount "$1").d/10-raftfs.conf"; } # path
-for place in /a '/b c' /d /e "$(realpath "$W/place")"; do
+for place in /a '/b c' /d /e /unit "$(realpath "$W/place")"; do
 	grep -qx After=raftfs.service "$(drop_in "$place")" &&
 		grep -qx Before=raftfs-mounts.service "$(drop_in "$place")"
 	ok "the mount on $place lies between the node and other services" $?
 done
+grep -qxF 'Wants=raftfs-retry@b\x20c.service' "$(drop_in '/b c')" &&
+	grep -qx Wants=raftfs-retry@unit.service "$(drop_in /unit)" &&
+	! grep retry "$(drop_in /auto)" "$(drop_in /early)"
+ok "a mount is repeated, unless it is an automount or precedes all services" $?
 grep -qx Wants=raftfs-mounts.service "$(drop_in /early)" && ! grep -q After= "$(drop_in /early)"
 ok "a mount that precedes all services gets no ordering cycle" $?
 [ -d "$W/mounts" ] && [ ! -e "$(drop_in /other)" ] && [ ! -e "$(drop_in /comment)" ]

@@ -1,0 +1,12 @@
+/* raftfs-mount --guard, for raftfs-retry@.service: makes a bare mount point
+ * immutable, so that not even root creates files in it.
+ *
+ * It acts on the working directory, because no path leads to a directory that a
+ * mount covers. "off" leaves a flag that an administrator has set. */
+#ifndef RAFTFS_CLIENT_MOUNT_SETUP_GUARD_H
+#define RAFTFS_CLIENT_MOUNT_SETUP_GUARD_H
+
+/* argv[0] is "--guard", and argv[1] "on" or "off". Returns the exit status. */
+int guard_main(int argc, char **argv);
+
+#endif
