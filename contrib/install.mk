@@ -49,10 +49,12 @@ install-bin: $(PROGRAMS) $(DAEMON_BINS) $(SHARED) $$(if $$(HAVE_BPF),$B/raftfs-b
 	$(INSTALL) -m 755 $(DAEMON_BINS) $(filter %/raftfs-bpf,$^) \
 		$(DESTDIR)$(PREFIX)/sbin
 	$(INSTALL) -d $(D_HELPERS)
-	for helper in mount.raftfs umount.fuse umount.fuse.raftfs; do \
+	for helper in mount.raftfs umount.fuse.raftfs; do \
 		$(in_place) contrib/$$helper >$(D_HELPERS)/$$helper && \
 		chmod 755 $(D_HELPERS)/$$helper || exit 1; \
 	done
+	@# Earlier releases installed this name, and other projects do.
+	! grep -qsF '/umount.fuse.raftfs"' $(D_HELPERS)/umount.fuse || rm $(D_HELPERS)/umount.fuse
 	for lib in $(notdir $(SHARED)); do \
 		$(INSTALL) -m 644 $B/$$lib \
 			$(DESTDIR)$(LIBDIR)/$$lib.$(VERSION) && \
@@ -82,7 +84,8 @@ install-man:
 		done; \
 	done
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.raftfs.8
-	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuse.8
+	[ "$$(readlink $(D_MAN)/man8/umount.fuse.8)" != raftfs-mount.8 ] || \
+		rm $(D_MAN)/man8/umount.fuse.8
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuse.raftfs.8
 
 # The scripts for other inits than systemd are for copying.
@@ -107,7 +110,8 @@ install-doc:
 install-doc: install-systemd
 install-systemd:
 	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC) $(D_SLEEP)
-	for unit in raftfs.service raftfs-mounts.service raftfs-follower.service; do \
+	for unit in raftfs.service raftfs-mounts.service raftfs-retry@.service \
+		raftfs-follower.service; do \
 		$(in_place) contrib/systemd/$$unit >$(D_SYSTEMD)/$$unit || exit 1; \
 	done
 	for script in raftfs-generator raftfs-fstab-generator; do \
@@ -115,6 +119,8 @@ install-systemd:
 		chmod 755 $(D_SYSTEMD)-generators/$$script || exit 1; \
 	done
 	$(INSTALL) -m 755 contrib/systemd/unmount-at-shutdown $(D_LIBEXEC)
+	$(in_place) contrib/systemd/retry-mount >$(D_LIBEXEC)/retry-mount
+	chmod 755 $(D_LIBEXEC)/retry-mount
 	$(in_place) contrib/systemd/sleep-hook >$(D_SLEEP)/raftfs
 	chmod 755 $(D_SLEEP)/raftfs
 
