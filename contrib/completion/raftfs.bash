@@ -152,7 +152,7 @@ _raftfs() {
 			CLOCK_HOLDOVER CLOCK_UNSYNCED CLOCK_DRIFT FILE_TIME_WRONG
 			SERVICE_DOWN TIME_LINK_DOWN DISK_ERRORS DAEMON_RESTARTED
 			STORE_UNREACHABLE UPLOADS_BEHIND OBJECTS_DAMAGED
-			CHECKPOINT_OLD OBJECTS_FORKED CALL_REFUSED' -- "$cur")
+			CHECKPOINT_OLD OBJECTS_FORKED CALL_REFUSED ADDRESS_MISSING' -- "$cur")
 		;;
 	objects)
 		[[ -n $verb ]] || mapfile -t COMPREPLY < <(compgen -W 'status check
@@ -203,6 +203,7 @@ _raftfs_mount() {
 	local cur=${COMP_WORDS[COMP_CWORD]} before=
 	COMPREPLY=()
 	case ${COMP_WORDS[COMP_CWORD - 1]} in
+	--guard) mapfile -t COMPREPLY < <(compgen -W 'on off' -- "$cur") ;;
 	--sleep) mapfile -t COMPREPLY < <(compgen -W 'pre post' -- "$cur") ;;
 	-o)
 		[[ $cur != *,* ]] || before=${cur%,*},
@@ -213,7 +214,7 @@ _raftfs_mount() {
 		;;
 	*)
 		[[ $cur != -* ]] ||
-			mapfile -t COMPREPLY < <(compgen -W '-d -f -h -o -u -V --sleep' -- "$cur")
+			mapfile -t COMPREPLY < <(compgen -W '-d -f -h -o -u -V --guard --sleep' -- "$cur")
 		;;
 	esac
 }

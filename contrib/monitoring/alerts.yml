@@ -63,7 +63,7 @@ groups:
           description: *next
 
       - alert: RaftfsLinkDown
-        expr: job_code_node_severity:raftfs_fault:max{code=~"LINK_DOWN|LINK_REFUSED|PROTOCOL_MISMATCH|TIME_LINK_DOWN"}
+        expr: job_code_node_severity:raftfs_fault:max{code=~"ADDRESS_MISSING|LINK_DOWN|LINK_REFUSED|PROTOCOL_MISMATCH|TIME_LINK_DOWN"}
         for: 2m
         annotations:
           summary: "A connection to {{ $labels.node }} fails."

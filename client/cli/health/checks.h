@@ -10,7 +10,7 @@ typedef void checks_of_node(struct findings *found,
 
 /* checks_daemons.c: processes that do not run or do not answer. */
 checks_of_node checks_supervisor, checks_daemons, checks_services,
-	checks_restarts, checks_sandboxes;
+	checks_restarts, checks_sandboxes, checks_address;
 
 /* checks_links.c: the connections from this node to the others. */
 checks_of_node checks_peers, checks_links, checks_time_links;

@@ -207,3 +207,25 @@ void checks_sandboxes(struct findings *found, const struct collect_node *node)
 		    "raftfs-supervisor(8)");
 	}
 }
+
+void checks_address(struct findings *found, const struct collect_node *node)
+{
+	/* The supervisor's warning begins with these words. */
+	static const char words[] = "this host does not have the address ";
+	const DistributedFs__SupervisorStatus *status =
+		collect_supervisor(node);
+
+	for (size_t i = 0; status != NULL && i < status->n_warnings; i++) {
+		struct verdict_fault *fault;
+
+		if (strncmp(status->warnings[i], words, strlen(words)) != 0)
+			continue;
+		fault = findings_add(found, FAULT_ADDRESS_MISSING,
+				     collect_name(node));
+		SAY(fault->fault, "%s: %s", collect_name(node),
+		    status->warnings[i]);
+		SAY(fault->next,
+		    "bring the address up, and the node continues by itself; "
+		    "if it has changed, see MOVING NODES in raftfs(7)");
+	}
+}

@@ -30,6 +30,8 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "its node serves no files"),
 	KIND(DAEMON_SILENT, WARNING,
 	     "it may be stopped or hanging; its watchdog will replace it"),
+	KIND(ADDRESS_MISSING, WARNING,
+	     "no other node and no remote client reaches this node"),
 	KIND(LINK_DOWN, WARNING,
 	     "other connections carry what they can; the cluster survives one "
 	     "failure less"),

@@ -2,6 +2,8 @@
 # One node comes back with another address or other ports.
 # shellcheck source=tests/system/members/moving.sh
 . "$(dirname "$0")/moving.sh"
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
 
 world 3
 start 1 2 3
@@ -71,6 +73,16 @@ start 3
 wait_until 20 listens 3 10.77.7.3 710 && in_node 3 ip addr add 10.77.7.23/24 dev eth0 &&
 	wait_until 20 listens 3 10.77.7.23 730 && all_is_well 3
 ok "a node returns to the log's address when the host gets it" $?
+
+# --- the host has no address at the start
+stop 3
+in_node 3 ip -4 addr flush dev eth0
+start 3
+expect_fault ADDRESS_MISSING n3 3
+in_node 3 ip addr add 10.77.7.23/24 dev eth0
+in_node 3 ip addr add 10.77.7.3/24 dev eth0
+all_is_well 3 && wait_until 20 rfs 3 status >/dev/null
+ok "a node serves as soon as its address comes" $?
 
 # --- another program has taken one of the log's ports
 stop 3
