@@ -14,6 +14,12 @@ before_end() {
 	ok "and stops" $?
 }
 
+# The line by which "make install" knows the umount.fuse of earlier releases.
+mkdir -p "$D/usr/sbin" "$W/opt/usr/sbin"
+# shellcheck disable=SC2016 # the text of that script
+echo 'exec "${0%/*}/umount.fuse.raftfs" "$mountpoint" "$@"' >"$D/usr/sbin/umount.fuse"
+echo "of another project" >"$W/opt/usr/sbin/umount.fuse"
+
 make B="$B" DESTDIR="$D" PREFIX=/usr install >"$W/install.log" 2>&1
 ok "make install DESTDIR=" $?
 [ "$failed" -eq 0 ] || { tail -n 20 "$W/install.log"; exit 1; }
@@ -34,7 +40,7 @@ for helper in mount.raftfs umount.fuse.raftfs; do
 	ok "$helper is where util-linux looks, and knows its program" $?
 done
 [ ! -e "$D/usr/sbin/umount.fuse" ]
-ok "other FUSE file systems get no helper" $?
+ok "other FUSE file systems get no helper, and an earlier one is removed" $?
 hook=$D/usr/lib/systemd/system-sleep/raftfs
 [ -x "$hook" ] && grep -q '"/usr/bin/raftfs-mount"' "$hook"
 ok "the sleep hook is where systemd looks, and knows its program" $?
@@ -132,7 +138,7 @@ grep -q -- '-rpath,/opt/raftfs/lib' "$W/opt/opt/raftfs/lib/pkgconfig/raftfs.pc"
 ok "programs find the libraries there" $?
 echo "mine" >"$W/opt/opt/raftfs/bin/mine"
 make B="$B" DESTDIR="$W/opt" PREFIX=/opt/raftfs uninstall >>"$W/install.log" 2>&1
-[ "$(find "$W/opt" -type f)" = "$W/opt/opt/raftfs/bin/mine" ]
+rm "$W/opt/usr/sbin/umount.fuse" && [ "$(find "$W/opt" -type f)" = "$W/opt/opt/raftfs/bin/mine" ]
 ok "make uninstall removes what it installed, and nothing else" $?
 
 # --- a cluster of what was installed, and programs that use it
