@@ -85,17 +85,33 @@ bool hostsource_has_joined(const char *config_path)
 	return false;
 }
 
+/* The rest of path after the names of root, however many slashes separate them.
+ * NULL: path is not in root. */
+static const char *below(const char *root, const char *path)
+{
+	while (*(root += strspn(root, "/")) != '\0') {
+		const size_t bytes = strcspn(root, "/");
+
+		path += strspn(path, "/");
+		if (strcspn(path, "/") != bytes ||
+		    memcmp(path, root, bytes) != 0)
+			return NULL;
+		root += bytes;
+		path += bytes;
+	}
+	return path;
+}
+
 const char *hostsource_subdir(const struct hostsource *source,
 			      struct raftfs *fs)
 {
 	if (!session_is_remote(fs))
 		return source->dir;
 	const char *root = fs->channel.export.allow.path;
-	const size_t bytes = strcmp(root, "/") == 0 ? 0 : strlen(root);
+	const char *rest = below(root, source->dir);
 
-	if (strncmp(source->dir, root, bytes) == 0 &&
-	    (source->dir[bytes] == '/' || source->dir[bytes] == '\0'))
-		return source->dir + bytes;
+	if (rest != NULL)
+		return rest;
 	fprintf(stderr,
 		"raftfs-mount: %s: this client may mount only %s, or a "
 		"directory "
