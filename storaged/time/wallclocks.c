@@ -89,8 +89,10 @@ static bool read_state(const struct wallclocks_deps *deps,
 }
 
 /* A host's clock that timesyncd steers only repeats file time. Its vote would
- * keep up any error of the rate. */
-static bool is_steered(const struct wallclocks_deps *deps, int64_t wall_ns)
+ * keep up any error of the rate. A caller that is reading the state passes it
+ * as `known`, because reads do not nest; others pass NULL. */
+static bool is_steered(const struct wallclocks_deps *deps,
+		       const struct query_state *known, int64_t wall_ns)
 {
 	struct clock_sample sample;
 	struct query_state state;
@@ -99,7 +101,11 @@ static bool is_steered(const struct wallclocks_deps *deps, int64_t wall_ns)
 	if (!deps->rt->config->time_sync.discipline_system_clock ||
 	    has_reference(deps->rt))
 		return false;
-	if (!runtime_read_clock(deps->rt, &sample) || !read_state(deps, &state))
+	if (known != NULL)
+		state = *known;
+	else if (!read_state(deps, &state))
+		return true;
+	if (!runtime_read_clock(deps->rt, &sample))
 		return true;
 	now = clock_sample_at(&sample, clock_raw_ns());
 	return interval_is_empty(now) ||
@@ -130,7 +136,8 @@ static int64_t read_utc_ns(const struct runtime *rt)
 }
 
 /* 0: this node abstains. */
-static int64_t read_wall_ns(struct wallclocks *clocks)
+static int64_t read_wall_ns(struct wallclocks *clocks,
+			    const struct query_state *known)
 {
 	const int64_t wall_ns = read_utc_ns(clocks->deps.rt);
 	const int64_t offset_ns = wall_ns - clock_raw_ns();
@@ -143,7 +150,7 @@ static int64_t read_wall_ns(struct wallclocks *clocks)
 		clocks->set_back = true;
 	clocks->wall_offset_ns = offset_ns;
 	if (!clocks->deps.rt->config->time_sync.follow_wall_clock ||
-	    is_steered(&clocks->deps, wall_ns))
+	    is_steered(&clocks->deps, known, wall_ns))
 		return 0;
 	return wall_ns;
 }
@@ -384,7 +391,7 @@ static void ask(struct wallclocks *clocks, uint32_t node)
 	struct question *question = question_to(clocks, 0);
 
 	if (node == runtime_self(clocks->deps.rt)) {
-		const int64_t wall_ns = read_wall_ns(clocks);
+		const int64_t wall_ns = read_wall_ns(clocks, NULL);
 
 		add_vote(clocks, wall_ns, clocks->set_back);
 	} else if (question && !question_to(clocks, node) &&
@@ -414,7 +421,7 @@ static void begin_round(struct wallclocks *clocks, const struct present *now)
 void wallclocks_tick(struct wallclocks *clocks)
 {
 	const struct round *round = &clocks->round;
-	const int64_t wall_ns = read_wall_ns(clocks);
+	const int64_t wall_ns = read_wall_ns(clocks, NULL);
 	const struct wallclocks_deps *deps = &clocks->deps;
 	struct query_state state;
 	struct present now;
@@ -509,7 +516,7 @@ void wallclocks_report(struct wallclocks *clocks,
 {
 	struct present now;
 
-	status->wall_ns = read_wall_ns(clocks);
+	status->wall_ns = read_wall_ns(clocks, state);
 	status->wall_set_back = clocks->set_back;
 	if (!present_of(clocks->deps.rt, state, &now))
 		return;
