@@ -10,13 +10,11 @@
 void calls_confine_objectd_files(const char *run_dir)
 {
 	const curl_version_info_data *curl = curl_version_info(CURLVERSION_NOW);
-	struct confine_path paths[RESOLVER_FILES + CONFINE_AUTHORITIES + 4] = {
-		0};
-	struct confine_path *next =
-		paths + RESOLVER_FILES + CONFINE_AUTHORITIES;
+	struct confine_path paths[CONFINE_AUTHORITIES + 4] = {0};
+	struct confine_path *next = paths + CONFINE_AUTHORITIES;
 
-	resolver_files(paths);
-	confine_authorities(paths + RESOLVER_FILES);
+	resolver_start_helper();
+	confine_authorities(paths);
 	/* Other distributions keep the certificates elsewhere. */
 	if (curl->cainfo != NULL)
 		*next++ = (struct confine_path){curl->cainfo, CONFINE_READ};
@@ -31,7 +29,7 @@ void calls_confine_objectd(void)
 	static const char *const calls[] = {
 		/* the loop, and libcurl's waits */
 		"@epoll", "@poll", "@eventfd", "@timerfd",
-		/* storaged, the store, name servers, the supervisor */
+		/* storaged, the store, the resolver, the supervisor */
 		"socket", "@accept", "bind", "connect", "shutdown", "@sockopt",
 		"@send", "@receive", "@read", "@write",
 		/* certificates, a new configuration or log */

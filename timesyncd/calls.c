@@ -14,19 +14,17 @@
 		"@close", "@stat", "@fcntl", "@sync", "@rename", "@unlink",    \
 		"connect", "bind", "@accept", "@sockopt", "ioctl", "@dup"
 
-/* A reload may bring names, and lookups need nothing but a few public files. */
+/* A reload may bring names, so the resolver starts without any. */
 static void confine_paths(const struct config *config)
 {
 	char own[CONFIG_PATH_MAX + 16];
-	struct confine_path paths[RESOLVER_FILES + CONFINE_AUTHORITIES + 3] = {
+	struct confine_path paths[CONFINE_AUTHORITIES + 3] = {
 		{own, CONFINE_ALL}};
 	struct confine_path *next = paths + 1;
 
 	snprintf(own, sizeof(own), "%s/timesyncd", config->data_dir);
-	if (config->time_sync.reference == CONFIG_REFERENCE_NTP) {
-		resolver_files(next);
-		next += RESOLVER_FILES;
-	}
+	if (config->time_sync.reference == CONFIG_REFERENCE_NTP)
+		resolver_start_helper();
 	if (config_uses_nts(config)) {
 		confine_authorities(next);
 		next += CONFINE_AUTHORITIES;
@@ -72,17 +70,5 @@ void calls_confine_follower(const struct config *config)
 		{config->run_dir, CONFINE_SOCKETS},
 		{dirname(path), CONFINE_READ},
 		{.path = NULL}});
-	confine_calls(calls);
-}
-
-void calls_confine_lookups(void)
-{
-	const char *const calls[] = {CALLS, CONFINE_DATAGRAMS, "memfd_create",
-				     NULL};
-	struct confine_path paths[1 + RESOLVER_FILES + 1] = {
-		{"/etc", CONFINE_READ}};
-
-	resolver_files(paths + 1);
-	confine_files(paths);
 	confine_calls(calls);
 }

@@ -13,7 +13,4 @@ void calls_confine_timesyncd(const struct config *config);
  * its configuration at a reload, and may wait by poll(2). */
 void calls_confine_follower(const struct config *config);
 
-/* For the child of lookups.h. It may read all of /etc. */
-void calls_confine_lookups(void);
-
 #endif

@@ -13,7 +13,6 @@
 #include "common/os/log.h"
 #include "common/os/names.h"
 #include "proto/handout.h"
-#include "timesyncd/calls.h"
 
 static int channel_fd = -1;
 
@@ -67,7 +66,7 @@ static int serve(void)
 	turn.data = &told;
 	ev_prepare_start(loop, &turn);
 	names_serve(loop, NULL, NULL);
-	calls_confine_lookups();
+	resolver_confine();
 	ev_run(loop, 0);
 	return EXIT_SUCCESS;
 }

@@ -47,13 +47,13 @@ void calls_confine_server(const struct config *config, bool alone)
 		"@open", "@close", "@seek", "@stat", "@fcntl", "@dup", "ioctl",
 		NULL};
 	char above[PATH_MAX];
-	struct confine_path paths[1 + RESOLVER_FILES + 1] = {
+	struct confine_path paths[2] = {
 		{alone ? around_run_dir(config, above) : config->run_dir,
 		 CONFINE_READ},
 	};
 
 	if (alone)
-		resolver_files(paths + 1);
+		resolver_start_helper();
 	confine_files(paths);
 	confine_calls(calls);
 }

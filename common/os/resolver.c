@@ -6,20 +6,29 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "common/list.h"
 #include "common/os/log.h"
 
-#define RESOLV_CONF "/etc/resolv.conf"
-#define HOSTS	    "/etc/hosts"
-#define SOCKETS_MAX 16
-#define TIMEOUT_MS  2000
-#define TRIES	    2
+#define RESOLV_CONF	    "/etc/resolv.conf"
+#define HOSTS		    "/etc/hosts"
+#define SOCKETS_MAX	    16
+#define TIMEOUT_MS	    2000
+#define TRIES		    2
+#define HELPER_PATIENCE_SEC 120.
+#define HELPER_FD	    3 /* in the helper process */
+#define HOST_TEXT_BYTES	    256
+/* Beside the statuses of c-ares. */
+#define STATUS_NO_HELPER (-1)
 /* The largest answer that no IPv6 path fragments. */
 #define ANSWER_BYTES 1232
 
@@ -30,6 +39,7 @@ struct resolver {
 	bool conf_told, hosts_told; /* that the file is out of reach */
 	ev_io sockets[SOCKETS_MAX];
 	ev_timer timeout;
+	ev_io replies; /* of the helper process */
 	struct resolver_lookup *lookups;
 };
 
@@ -40,7 +50,29 @@ struct resolver_lookup {
 	void *ctx;
 	ev_timer delivery;
 	struct resolver_answer answer;
+	int status;
+	uint64_t number; /* of its question; 0: none is open */
+	struct resolver_lookup *next_asked; /* in helper.asked */
 };
+
+/* The messages between a daemon and its helper process. */
+struct question {
+	uint64_t number;
+	char host[HOST_TEXT_BYTES];
+};
+
+struct reply {
+	uint64_t number;
+	int32_t status;
+	uint32_t count;
+	char addresses[RESOLVER_ADDRESSES_MAX][RESOLVER_ADDRESS_BYTES];
+};
+
+static struct {
+	int fd; /* -1: this process looks names up itself */
+	uint64_t last_number;
+	struct resolver_lookup *asked; /* of all resolvers */
+} helper = {.fd = -1};
 
 /* -- the channel ----------------------------------------------------------- */
 
@@ -107,10 +139,7 @@ static bool is_in_reach(const char *path, bool *told)
 	bool in_reach = fd >= 0 || errno == ENOENT;
 
 	if (!in_reach && !*told)
-		log_warn(
-			"cannot read %s: %s; if the file was replaced, restart "
-			"this daemon to use the new one",
-			path, strerror(errno));
+		log_warn("cannot read %s: %s", path, strerror(errno));
 	*told = !in_reach;
 	if (fd >= 0)
 		close(fd);
@@ -120,7 +149,7 @@ static bool is_in_reach(const char *path, bool *told)
 static int open_channel(struct resolver *resolver, ares_channel *channel)
 {
 	struct ares_options options = {
-		.flags = ARES_FLAG_IGNTC | ARES_FLAG_EDNS,
+		.flags = ARES_FLAG_EDNS,
 		.timeout = TIMEOUT_MS,
 		.tries = TRIES,
 		.ednspsz = ANSWER_BYTES,
@@ -189,6 +218,8 @@ static const char *why_of(int status)
 		return RESOLV_CONF " or " HOSTS " changed meanwhile";
 	case ARES_EFILE:
 		return "cannot read " RESOLV_CONF " or " HOSTS;
+	case STATUS_NO_HELPER:
+		return "raftfs-resolver does not answer; restart this daemon";
 	default:
 		return ares_strerror(status);
 	}
@@ -219,7 +250,25 @@ static void finish(struct resolver_lookup *lookup, int status)
 {
 	if (lookup->answer.count == 0)
 		lookup->answer.why = why_of(status);
+	lookup->status = status;
+	ev_timer_stop(lookup->resolver->loop, &lookup->delivery);
+	ev_timer_set(&lookup->delivery, 0, 0);
 	ev_timer_start(lookup->resolver->loop, &lookup->delivery);
+}
+
+/* Closes the open question with this number. NULL: there is none. */
+static struct resolver_lookup *take_asked(uint64_t number)
+{
+	struct resolver_lookup **link = &helper.asked, *lookup;
+
+	while (*link != NULL && (*link)->number != number)
+		link = &(*link)->next_asked;
+	lookup = *link;
+	if (lookup != NULL) {
+		*link = lookup->next_asked;
+		lookup->number = 0;
+	}
+	return lookup;
 }
 
 static void on_answer(void *ctx, int status, int timeouts,
@@ -249,6 +298,8 @@ static void on_delivery(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
+	if (take_asked(lookup->number) != NULL)
+		lookup->answer.why = why_of(STATUS_NO_HELPER);
 	DL_DELETE(lookup->resolver->lookups, lookup);
 	if (lookup->done != NULL)
 		lookup->done(lookup->ctx, &lookup->answer);
@@ -263,6 +314,56 @@ static bool take_numeric(struct resolver_answer *answer, const char *host)
 	if (inet_pton(family, host, &raw) == 1)
 		add_address(answer, family, &raw);
 	return answer->count > 0;
+}
+
+/* The helper parses what name servers send, so its replies are checked. */
+static void on_reply(struct ev_loop *loop, ev_io *io, int events)
+{
+	struct resolver_lookup *lookup;
+	struct reply reply;
+	const ssize_t bytes = recv(io->fd, &reply, sizeof(reply), 0);
+
+	(void)events;
+	if (bytes == 0 || (bytes < 0 && errno != EAGAIN && errno != EINTR)) {
+		ev_io_stop(loop, io);
+		while (helper.asked != NULL)
+			finish(take_asked(helper.asked->number),
+			       STATUS_NO_HELPER);
+	}
+	if (bytes != sizeof(reply) ||
+	    (lookup = take_asked(reply.number)) == NULL)
+		return;
+	for (uint32_t i = 0; i < reply.count && i < RESOLVER_ADDRESSES_MAX;
+	     i++) {
+		reply.addresses[i][RESOLVER_ADDRESS_BYTES - 1] = '\0';
+		(void)take_numeric(&lookup->answer, reply.addresses[i]);
+	}
+	finish(lookup, reply.status);
+}
+
+static void ask_helper(struct resolver_lookup *lookup, const char *host)
+{
+	struct resolver *resolver = lookup->resolver;
+	struct question question = {.number = ++helper.last_number};
+
+	if (strlen(host) >= sizeof(question.host)) {
+		finish(lookup, ARES_EBADNAME);
+		return;
+	}
+	strcpy(question.host, host);
+	if (send(helper.fd, &question, sizeof(question), MSG_NOSIGNAL) < 0) {
+		finish(lookup, STATUS_NO_HELPER);
+		return;
+	}
+	lookup->number = question.number;
+	lookup->next_asked = helper.asked;
+	helper.asked = lookup;
+	ev_timer_set(&lookup->delivery, HELPER_PATIENCE_SEC, 0);
+	ev_timer_start(resolver->loop, &lookup->delivery);
+	if (ev_is_active(&resolver->replies))
+		return;
+	ev_io_init(&resolver->replies, on_reply, helper.fd, EV_READ);
+	ev_io_start(resolver->loop, &resolver->replies);
 }
 
 struct resolver_lookup *
@@ -283,8 +384,13 @@ resolver_lookup(struct resolver *resolver, const char *host,
 	ev_timer_init(&lookup->delivery, on_delivery, 0, 0);
 	lookup->delivery.data = lookup;
 	DL_APPEND(resolver->lookups, lookup);
-	if (!take_numeric(&lookup->answer, host))
+	if (!take_numeric(&lookup->answer, host)) {
+		if (helper.fd >= 0) {
+			ask_helper(lookup, host);
+			return lookup;
+		}
 		status = follow_conf(resolver);
+	}
 	if (lookup->answer.count > 0 || status != ARES_SUCCESS) {
 		finish(lookup, status);
 		return lookup;
@@ -325,12 +431,16 @@ void resolver_free(struct resolver *resolver)
 	if (resolver->channel != NULL)
 		ares_destroy(resolver->channel);
 	ev_timer_stop(resolver->loop, &resolver->timeout);
+	ev_io_stop(resolver->loop, &resolver->replies);
 	while ((lookup = DL_SHIFT(resolver->lookups)) != NULL) {
+		(void)take_asked(lookup->number);
 		ev_timer_stop(resolver->loop, &lookup->delivery);
 		free(lookup);
 	}
 	free(resolver);
 }
+
+/* -- the helper process ---------------------------------------------------- */
 
 /* systemd-resolved, NetworkManager and resolvconf replace the file in a
  * directory of their own below /run, and RESOLV_CONF is a link to it. */
@@ -348,10 +458,108 @@ static const char *conf_directory(void)
 	return path;
 }
 
-void resolver_files(struct confine_path paths[RESOLVER_FILES])
+/* Landlock binds a rule to an inode, so only a rule for the directory covers a
+ * file that is replaced by a rename. */
+void resolver_confine(void)
 {
-	paths[0] = (struct confine_path){HOSTS, CONFINE_READ};
-	paths[1] = (struct confine_path){RESOLV_CONF, CONFINE_READ};
-	paths[2] = (struct confine_path){conf_directory(), CONFINE_READ};
-	paths[3] = (struct confine_path){"/etc/nsswitch.conf", CONFINE_READ};
+	static const char *const calls[] = {
+		"@epoll", "@poll", CONFINE_INTERNET, "bind", "connect",
+		"@sockopt", "@send", "@receive", "@read", "@write", "@open",
+		"@close", "@seek", "@stat", "@fcntl", "ioctl",
+		/* names_export() */
+		"memfd_create", NULL};
+
+	confine_files((const struct confine_path[]){
+		{"/etc", CONFINE_READ},
+		{HOSTS, CONFINE_READ},
+		{conf_directory(), CONFINE_READ},
+		{"/etc/nsswitch.conf", CONFINE_READ},
+		{.path = NULL}});
+	confine_calls(calls);
+}
+
+struct served {
+	uint64_t number;
+	const struct resolver_lookup *lookup;
+};
+
+static void send_reply(void *ctx, const struct resolver_answer *answer)
+{
+	struct served *served = ctx;
+	struct reply reply = {.number = served->number,
+			      .status = served->lookup->status,
+			      .count = answer->count};
+
+	memcpy(reply.addresses, answer->addresses, sizeof(reply.addresses));
+	(void)send(HELPER_FD, &reply, sizeof(reply), MSG_NOSIGNAL);
+	free(served);
+}
+
+static void on_question(struct ev_loop *loop, ev_io *io, int events)
+{
+	struct question question;
+	struct served *served;
+	const ssize_t bytes = recv(io->fd, &question, sizeof(question), 0);
+
+	(void)events;
+	if (bytes == 0 || (bytes < 0 && errno != EAGAIN && errno != EINTR))
+		ev_break(loop, EVBREAK_ALL);
+	if (bytes != sizeof(question) ||
+	    (served = malloc(sizeof(*served))) == NULL)
+		return;
+	question.host[sizeof(question.host) - 1] = '\0';
+	served->number = question.number;
+	served->lookup =
+		resolver_lookup(io->data, question.host, send_reply, served);
+	if (served->lookup == NULL)
+		free(served);
+}
+
+/* The helper keeps no socket or lock of the daemon, and ends when the daemon
+ * does. Signals to the whole group are for the daemon. */
+static int serve_daemon(int fd)
+{
+	struct ev_loop *loop;
+	ev_io questions;
+
+	closelog();
+	if (dup2(fd, HELPER_FD) < 0)
+		return EXIT_FAILURE;
+	closefrom(HELPER_FD + 1);
+	signal(SIGHUP, SIG_IGN);
+	signal(SIGINT, SIG_IGN);
+	signal(SIGTERM, SIG_IGN);
+	prctl(PR_SET_NAME, "raftfs-resolver");
+	loop = ev_loop_new(EVFLAG_NOENV);
+	if (loop == NULL)
+		return EXIT_FAILURE;
+	ev_io_init(&questions, on_question, HELPER_FD, EV_READ);
+	questions.data = resolver_new(loop);
+	if (questions.data == NULL)
+		return EXIT_FAILURE;
+	ev_io_start(loop, &questions);
+	resolver_confine();
+	ev_run(loop, 0);
+	return EXIT_SUCCESS;
+}
+
+void resolver_start_helper(void)
+{
+	int ends[2];
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK,
+		       0, ends) != 0) {
+		log_errno("start the process that resolves host names");
+		return;
+	}
+	const pid_t child = fork();
+
+	if (child == 0) {
+		close(ends[0]);
+		_exit(serve_daemon(ends[1]));
+	}
+	if (child < 0)
+		log_errno("start the process that resolves host names");
+	close(ends[1]);
+	helper.fd = ends[0];
 }

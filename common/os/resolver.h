@@ -1,8 +1,8 @@
 /* Host names to numeric addresses, on the loop, without threads or blocking.
  *
  * c-ares reads /etc/hosts and asks the name servers of /etc/resolv.conf. It
- * loads no NSS module, and only UDP is used. So a confined daemon needs
- * datagram sockets and resolver_files(), nothing else.
+ * loads no NSS module. It asks by UDP, and by TCP if the answer is truncated.
+ * A confined daemon may do neither, and uses resolver_start_helper().
  */
 #ifndef RAFTFS_COMMON_OS_RESOLVER_H
 #define RAFTFS_COMMON_OS_RESOLVER_H
@@ -14,7 +14,6 @@
 
 #define RESOLVER_ADDRESSES_MAX 16
 #define RESOLVER_ADDRESS_BYTES 46 /* INET6_ADDRSTRLEN */
-#define RESOLVER_FILES	       4
 
 struct resolver;
 struct resolver_lookup;
@@ -41,9 +40,14 @@ resolver_lookup(struct resolver *resolver, const char *host,
 /* `done` will not be called. May be NULL. */
 void resolver_cancel(struct resolver_lookup *lookup);
 
-/* The paths that confine_files() must allow. Landlock binds a rule to the
- * inode: a file of /etc that is later replaced by a rename is out of reach. The
- * log says so, and the name servers that were known stay in use. */
-void resolver_files(struct confine_path paths[RESOLVER_FILES]);
+/* Later lookups of this process are made by a child, raftfs-resolver, which
+ * ends with it. Call this once, before confine_files() and before there are
+ * threads; all resolvers must then use one thread. If the child cannot start or
+ * has ended, lookups of names fail and say so. */
+void resolver_start_helper(void);
+
+/* Confines a process that only looks names up: it can read /etc, and use UDP
+ * and TCP. Needs no_new_privs. */
+void resolver_confine(void);
 
 #endif
