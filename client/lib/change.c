@@ -6,6 +6,7 @@
 #include "client/lib/convert.h"
 #include "client/lib/raftfs.h"
 #include "client/lib/session.h"
+#include "proto/client_dir.h"
 
 static void change_init(struct call *call, DistributedFs__FileOp op,
 			struct raftfs_who who)
@@ -39,6 +40,7 @@ static struct raftfs_who nobody(void)
 
 /* What SYMLINK and PUT bring, and what the umask took from the mode. */
 struct extra {
+	uint32_t flags;
 	const void *data;
 	size_t bytes;
 	uint32_t masked;
@@ -65,8 +67,9 @@ static enum rfs_err make(struct raftfs *fs, DistributedFs__FileOp op,
 	call.request.data.data = (uint8_t *)extra->data;
 	call.request.data.len = extra->bytes;
 	call.request.masked = extra->masked;
+	call.request.flags = extra->flags;
 	if (as->exclusive)
-		call.request.flags = DISTRIBUTED_FS__FILE_FLAG__FLAG_EXCLUSIVE;
+		call.request.flags |= DISTRIBUTED_FS__FILE_FLAG__FLAG_EXCLUSIVE;
 	if (as->dated) {
 		dates.atime_ns = as->atime_ns;
 		dates.mtime_ns = as->mtime_ns;
@@ -106,6 +109,16 @@ enum rfs_err raftfs_mkdir(struct raftfs *fs, uint64_t parent, const char *name,
 {
 	return change_make(fs, DISTRIBUTED_FS__FILE_OP__OP_MKDIR, parent, name,
 			   0, as, attr);
+}
+
+enum rfs_err change_mkdir_as_root(struct raftfs *fs, uint64_t parent,
+				  const char *name, const struct raftfs_new *as,
+				  struct raftfs_attr *attr)
+{
+	const struct extra extra = {.flags = CLIENT_DIR_AS_ROOT};
+
+	return make(fs, DISTRIBUTED_FS__FILE_OP__OP_MKDIR, parent, name, &extra,
+		    as, attr);
 }
 
 enum rfs_err raftfs_mknod(struct raftfs *fs, uint64_t parent, const char *name,

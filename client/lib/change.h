@@ -1,4 +1,4 @@
-/* Changes that only the mount makes. */
+/* Changes that only the mount and raftfs(1) make. */
 #ifndef RAFTFS_CLIENT_LIB_CHANGE_H
 #define RAFTFS_CLIENT_LIB_CHANGE_H
 
@@ -40,5 +40,10 @@ RFS_MUST_USE enum rfs_err change_make(struct raftfs *fs,
 				      const char *name, uint32_t masked,
 				      const struct raftfs_new *as,
 				      struct raftfs_attr *attr);
+
+/* raftfs_mkdir() for the directory of a new client: proto/client_dir.h. */
+RFS_MUST_USE enum rfs_err
+change_mkdir_as_root(struct raftfs *fs, uint64_t parent, const char *name,
+		     const struct raftfs_new *as, struct raftfs_attr *attr);
 
 #endif

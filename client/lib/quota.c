@@ -2,21 +2,39 @@
 #include <stdlib.h>
 
 #include "client/lib/confined.h"
+#include "proto/quota_request.h"
+
+enum rfs_err raftfs_change_quota(struct raftfs *fs,
+				 const struct raftfs_quota *quota,
+				 unsigned keep)
+{
+	const struct quota_request asked = {
+		.ino = quota->ino,
+		.uid = quota->uid,
+		.bytes_max = quota->bytes_max,
+		.files_max = quota->files_max,
+		.keeps_bytes = keep == RAFTFS_KEEP_BYTES,
+		.keeps_files = keep == RAFTFS_KEEP_FILES,
+	};
+	struct call call;
+
+	if (keep != 0 && !asked.keeps_bytes && !asked.keeps_files)
+		return RFS_ERR_INVALID;
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SET_QUOTA);
+	quota_request_write(&asked, &call.request);
+	enum rfs_err err = session_run(fs, &call);
+
+	call_fini(&call);
+	/* quota_request.h explains this answer of an earlier release. */
+	if (err == RFS_ERR_INVALID && keep != 0 && (asked.ino || asked.uid))
+		return RFS_ERR_NOTSUP;
+	return err;
+}
 
 enum rfs_err raftfs_set_quota(struct raftfs *fs,
 			      const struct raftfs_quota *quota)
 {
-	struct call call;
-
-	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SET_QUOTA);
-	call.request.ino = quota->ino;
-	call.request.uid = quota->uid;
-	call.request.offset = quota->bytes_max;
-	call.request.length = quota->files_max;
-	enum rfs_err err = session_run(fs, &call);
-
-	call_fini(&call);
-	return err;
+	return raftfs_change_quota(fs, quota, 0);
 }
 
 static void take(const DistributedFs__Quota *from, struct raftfs_quota *to)

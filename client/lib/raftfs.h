@@ -68,7 +68,8 @@ void raftfs_set_timeout(struct raftfs *fs, int64_t timeout_ns);
 /* The largest age of data that later reads may return, up to 60 s; 0, the
  * default, means linearizable reads. With an age the node answers without
  * asking others while it knows that its state is not older. Then a later read
- * may return older data than an earlier one. */
+ * may return older data than an earlier one. Nodes ignore the age for a client
+ * of "raftfs client add", because its removal must take effect at once. */
 void raftfs_set_staleness(struct raftfs *fs, int64_t stale_ns);
 
 /* Connect now, trying each node once; CLOSED if none answers; DENIED or LIMIT
@@ -473,6 +474,16 @@ struct raftfs_quota {
  * version. */
 RFS_MUST_USE enum rfs_err raftfs_set_quota(struct raftfs *fs,
 					   const struct raftfs_quota *quota);
+
+#define RAFTFS_KEEP_BYTES 1u
+#define RAFTFS_KEEP_FILES 2u
+
+/* As raftfs_set_quota(), but the limit that `keep` names stays as it is, also
+ * if another client changes it meanwhile. keep is 0 or one of the two values
+ * above. If no limit is left, the quota is removed. */
+RFS_MUST_USE enum rfs_err raftfs_change_quota(struct raftfs *fs,
+					      const struct raftfs_quota *quota,
+					      unsigned keep);
 
 /* The quota that an inode counts for, if any. With ino 0: all quotas, or for
  * users other than root their own. The caller frees *quotas. */

@@ -73,6 +73,18 @@ void access_forget(struct command_user *who)
 	who->groups = (struct bytes){0};
 }
 
+bool access_is_operator(const struct command_user *who)
+{
+	const gid_t own = getegid();
+	struct reader r;
+
+	reader_init(&r, who->groups.data, who->groups.bytes);
+	while (reader_left(&r) >= sizeof(uint32_t))
+		if (reader_u32le(&r) == own)
+			return true;
+	return who->gid == own;
+}
+
 /* --- looking --- */
 
 static enum rfs_err need(struct kv *kv, const struct command_user *who,

@@ -23,6 +23,9 @@
 RFS_MUST_USE enum rfs_err access_identify(int fd, struct command_user *who);
 void access_forget(struct command_user *who);
 
+/* Whether the user is in the group of the daemons, which may add clients. */
+bool access_is_operator(const struct command_user *who);
+
 /* Whether the user may read this, by this state: OK, ACCESS; NODATA: the
  * attribute is hidden from the user. OK also if it does not exist: the
  * operation itself reports that. */

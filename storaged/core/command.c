@@ -120,7 +120,8 @@ static const struct shape shapes[] = {
 				  0 },
 	[COMMAND_SET_QUOTA] = { "set-quota",
 				F_TARGET | F_FLAGS | F_SIZE | F_LENGTH,
-				COMMAND_QUOTA_USER | COMMAND_QUOTA_CLEAR, 0 },
+				COMMAND_QUOTA_USER | COMMAND_QUOTA_CLEAR |
+					COMMAND_QUOTA_KEEP, 0 },
 	[COMMAND_END_SESSION] = { "end-session", F_SESSION, 0, 0 },
 	[COMMAND_END_OVERDUE] = { "end-overdue", 0, 0, 0 },
 	[COMMAND_SECRET] = { "secret", F_DATA, 0, 0 },
@@ -185,6 +186,8 @@ static const struct shape shapes[] = {
 	[COMMAND_INVITE] = { "invite", F_NAME | F_DATA | F_LEASE, 0, 0 },
 	[COMMAND_REDEEM] = { "redeem", F_DATA | F_NODE, 0, 0 },
 	[COMMAND_REVOKE] = { "revoke", F_NAME | F_TARGET, 0, 0 },
+	[COMMAND_INVITE_EVICTING] = { "invite-evicting",
+				      F_NAME | F_DATA | F_LEASE | F_TARGET, 0, 0 },
 	[COMMAND_CATALOG] = { "catalog", F_ORDER | F_NODE, ORDER_FLAGS, 0 },
 	[COMMAND_OBJECT] = { "object", F_ORDER, ORDER_FLAGS, 0 },
 	[COMMAND_REHASH] = { "rehash", F_TARGET | F_DATA, 0, 0 },
@@ -265,6 +268,8 @@ static uint8_t version_of(enum command_op op)
 	case COMMAND_REDEEM:
 	case COMMAND_REVOKE:
 		return COMMAND_VERSION_INVITE;
+	case COMMAND_INVITE_EVICTING:
+		return COMMAND_VERSION_EVICTING;
 	case COMMAND_CATALOG:
 	case COMMAND_OBJECT:
 		return COMMAND_VERSION_OBJECTS;
@@ -300,6 +305,9 @@ uint8_t command_version(const struct command *command)
 	if (command->op == COMMAND_CATALOG &&
 	    command->flags > CATALOG_OPS_FIRST)
 		return COMMAND_VERSION_COPIES;
+	if (command->op == COMMAND_SET_QUOTA &&
+	    (command->flags & COMMAND_QUOTA_KEEP))
+		return COMMAND_VERSION_QUOTA_KEEP;
 	if (command->linux_locks)
 		return COMMAND_VERSION_LINUX_LOCKS;
 	if (command->depth_limited)
@@ -329,6 +337,8 @@ static bool may_have_version(enum command_op op, uint8_t version)
 		return version == COMMAND_VERSION_ACL;
 	case COMMAND_BATCH:
 		return version == COMMAND_VERSION_REMOTE;
+	case COMMAND_SET_QUOTA:
+		return version == COMMAND_VERSION_QUOTA_KEEP;
 	case COMMAND_LOCK:
 		return version == COMMAND_VERSION_LINUX_LOCKS;
 	case COMMAND_OBJECT:
@@ -644,7 +654,8 @@ static enum rfs_err check_invitation(const struct command *command)
 	const size_t rights_max = command->name.bytes ? COMMAND_RIGHTS_MAX : 0;
 	bool sound = command->name.bytes <= COMMAND_CLIENT_NAME_MAX;
 
-	if (command->op == COMMAND_INVITE)
+	if (command->op == COMMAND_INVITE ||
+	    command->op == COMMAND_INVITE_EVICTING)
 		sound &= command->lease_ns > 0 && bytes >= COMMAND_KEY_BYTES &&
 			 bytes <= COMMAND_KEY_BYTES + rights_max;
 	if (command->op == COMMAND_REDEEM)
@@ -723,6 +734,7 @@ static enum rfs_err check_op(const struct command *command)
 	case COMMAND_INVITE:
 	case COMMAND_REDEEM:
 	case COMMAND_REVOKE:
+	case COMMAND_INVITE_EVICTING:
 		return check_invitation(command);
 	case COMMAND_WRITE_SET:
 		err = check_setattr(command);
@@ -746,6 +758,7 @@ static bool names_an_entry(const struct command *command)
 	       command->op != COMMAND_SETXATTR &&
 	       command->op != COMMAND_REMOVEXATTR &&
 	       command->op != COMMAND_SET_ACL &&
+	       command->op != COMMAND_INVITE_EVICTING &&
 	       command->op != COMMAND_INVITE && command->op != COMMAND_REVOKE;
 }
 

@@ -37,7 +37,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 19u
+#define COMMAND_VERSION 20u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -68,6 +68,8 @@
 #define COMMAND_VERSION_OBJECTS 18u /* CATALOG, OBJECT */
 #define COMMAND_VERSION_COPIES 19u /* REHASH, and the OBJECT with these flags: */
 #define COMMAND_OBJECT_SCRUBBED 6u
+#define COMMAND_VERSION_EVICTING 20u /* INVITE_EVICTING */
+#define COMMAND_VERSION_QUOTA_KEEP 20u /* SET_QUOTA with a flag of QUOTA_KEEP */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -156,7 +158,8 @@ enum command_op {
 	COMMAND_OPEN_KEEPER = 47,
 
 	/* [target: a directory, or with QUOTA_USER a uid; size_bytes and length:
-	 * most bytes and files, 0: no limit; flags: QUOTA_USER QUOTA_CLEAR]
+	 * most bytes and files, 0: no limit; flags: QUOTA_USER QUOTA_CLEAR, and
+	 * QUOTA_KEEP_BYTES QUOTA_KEEP_FILES: that limit stays as it is]
 	 * quota.h. No session, no seq. */
 	COMMAND_SET_QUOTA = 48,
 	/* As CLOSE_SESSION, and as EXPIRE_SESSIONS of all, with the work spread
@@ -281,6 +284,9 @@ enum command_op {
 	/* [name: of a client, empty: all unused invitations of nodes; target: only
 	 * if made up to this log index] -> value = how many */
 	COMMAND_REVOKE = 132,
+	/* [as INVITE; target: the log index that its proposer had applied] Only
+	 * open invitations count for the limit. EXIST FULL BUSY */
+	COMMAND_INVITE_EVICTING = 133,
 
 	/* The object store: objects/commands.h. No session, no seq. */
 	COMMAND_CATALOG = 140,
@@ -317,6 +323,9 @@ enum command_op {
 #define COMMAND_HOLD_REMOTE (1u << 4) /* BATCH: of a remote client */
 #define COMMAND_QUOTA_USER  (1u << 0)
 #define COMMAND_QUOTA_CLEAR (1u << 1)
+#define COMMAND_QUOTA_KEEP_BYTES (1u << 2)
+#define COMMAND_QUOTA_KEEP_FILES (1u << 3)
+#define COMMAND_QUOTA_KEEP (COMMAND_QUOTA_KEEP_BYTES | COMMAND_QUOTA_KEEP_FILES)
 
 /* set_mask; values as libfuse's FUSE_SET_ATTR_*. "now" is the entry's ts. */
 #define COMMAND_SET_MODE      (1u << 0)

@@ -129,6 +129,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_ADOPT_BOUNDS] = bounds_adopt,
 	[COMMAND_DATE_MOMENTS] = history_date_moments,
 	[COMMAND_INVITE] = invitations_make,
+	[COMMAND_INVITE_EVICTING] = invitations_make,
 	[COMMAND_REDEEM] = invitations_redeem,
 	[COMMAND_REVOKE] = invitations_revoke,
 	[COMMAND_CATALOG] = commands_catalog,

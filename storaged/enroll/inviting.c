@@ -83,9 +83,15 @@ static void on_applied(void *ctx, enum rfs_err err,
 		       task->client);
 	if (err == RFS_ERR_FULL)
 		refuse(task, err,
-		       "a cluster keeps at most %u clients, and %u tokens "
-		       "until a day after they expire",
-		       CLIENT_RECORDS_MAX, INVITATIONS_MAX);
+		       "a cluster keeps at most %u clients and %u tokens; %s",
+		       CLIENT_RECORDS_MAX, INVITATIONS_MAX,
+		       cluster_all_apply(task->inviting->cluster,
+					 COMMAND_VERSION_EVICTING)
+			       ? "run: raftfs invite --revoke, or: raftfs "
+				 "client remove NAME"
+			       : "used and expired tokens count for a day, "
+				 "until all nodes are up and run release "
+				 "0.9.0");
 	finish(task, err);
 }
 
@@ -130,6 +136,30 @@ static enum rfs_err check_client(struct task *task)
 	return RFS_ERR_OK;
 }
 
+/* The newer command shuts earlier releases out, so it is used only when the
+ * limit is near. The margin is for invitations that are under way. */
+static enum rfs_err choose_op(const struct inviting *inviting,
+			      struct command *command)
+{
+	struct query_state state;
+	struct kv kv;
+
+	if (!cluster_all_apply(inviting->cluster, COMMAND_VERSION_EVICTING))
+		return RFS_ERR_OK;
+	enum rfs_err err = state_begin_read(inviting->state, &kv);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = query_state(&kv, &state);
+	if (err == RFS_ERR_OK &&
+	    invitations_count(&kv) >= INVITATIONS_MAX / 2) {
+		command->op = COMMAND_INVITE_EVICTING;
+		command->target = state.applied_index;
+	}
+	state_end_read(inviting->state, &kv);
+	return err;
+}
+
 static enum rfs_err prepare_invite(struct task *task, struct command *command)
 {
 	enum rfs_err err = check_releases(task);
@@ -151,7 +181,8 @@ static enum rfs_err prepare_invite(struct task *task, struct command *command)
 		.data = {task->data, task->data_bytes},
 		.lease_ns = task->lifetime_ns,
 	};
-	return command_check(command);
+	err = choose_op(task->inviting, command);
+	return err ? err : command_check(command);
 }
 
 /* --- REVOKE --- */

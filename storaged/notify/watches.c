@@ -387,10 +387,11 @@ void watches_start(struct watches *watches, struct request *request)
 	else if (asked->offset > COMMAND_PARTS_MAX ||
 		 asked->cookie > journal_index_of(UINT64_MAX))
 		request_fail(request, RFS_ERR_RANGE, "no such position");
-	else
-		read_barrier_pass(watches->deps.read_barrier, NULL,
-				  asked->flags ? 0 : FRESH_NS, on_fresh,
-				  request);
+	else /* a stale state may lack the removal of a remote client */
+		read_barrier_pass(
+			watches->deps.read_barrier, NULL,
+			asked->flags || request->client->remote ? 0 : FRESH_NS,
+			on_fresh, request);
 }
 
 struct watches *watches_new(const struct watches_deps *deps)

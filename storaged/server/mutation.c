@@ -1,5 +1,6 @@
 /* Carries out a change: checks the permission, stores large data on a majority,
  * puts the command into the log, and answers with its result. */
+#include "proto/client_dir.h"
 #include "storaged/server/mutation.h"
 
 #include <stdlib.h>
@@ -514,6 +515,14 @@ static enum rfs_err may_lease(const struct request *request)
 		       : RFS_ERR_NOTSUP;
 }
 
+static bool acts_as_root(const struct request *request)
+{
+	return request->command->op == COMMAND_MKDIR &&
+	       (request->message->flags & CLIENT_DIR_AS_ROOT) &&
+	       request->client->remote == NULL &&
+	       access_is_operator(&request->who);
+}
+
 static enum rfs_err make_command(struct request *request)
 {
 	const DistributedFs__FileRequest *asked = request->message;
@@ -567,7 +576,7 @@ static enum rfs_err make_command(struct request *request)
 		command->depth_limited =
 			command->op == COMMAND_RENAME &&
 			cluster_all_apply(deps->cluster, COMMAND_VERSION_DEPTH);
-		if (command_has_seq(command->op)) {
+		if (command_has_seq(command->op) && !acts_as_root(request)) {
 			command->user = request->who;
 			command->user.writes = ticketing_is_writer(
 				deps->ticketing, &command->user, asked);

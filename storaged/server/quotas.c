@@ -1,6 +1,7 @@
 /* Turns a request into COMMAND_SET_QUOTA, and usage records into replies. */
 #include "storaged/server/quotas.h"
 
+#include "proto/quota_request.h"
 #include "storaged/request/remote.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/core/record/quota_usage.h"
@@ -30,18 +31,25 @@ static void on_set(void *ctx, enum rfs_err err,
 	request_reply(request, &reply);
 }
 
+static uint32_t flags_of(const struct quota_request *asked)
+{
+	uint32_t flags = (asked->keeps_bytes ? COMMAND_QUOTA_KEEP_BYTES : 0) |
+			 (asked->keeps_files ? COMMAND_QUOTA_KEEP_FILES : 0);
+
+	if (flags == 0 && asked->bytes_max == 0 && asked->files_max == 0)
+		flags = COMMAND_QUOTA_CLEAR;
+	return flags | (asked->ino ? 0 : COMMAND_QUOTA_USER);
+}
+
 void quotas_set(const struct quotas_deps *deps, struct request *request)
 {
-	const DistributedFs__FileRequest *asked = request->message;
+	const struct quota_request asked = quota_request_read(request->message);
 	const struct command command = {
 		.op = COMMAND_SET_QUOTA,
-		.target = asked->ino ? asked->ino : asked->uid,
-		.flags = (asked->ino ? 0 : COMMAND_QUOTA_USER) |
-			 (asked->offset == 0 && asked->length == 0
-				  ? COMMAND_QUOTA_CLEAR
-				  : 0),
-		.size_bytes = asked->offset,
-		.length = asked->length,
+		.target = asked.ino ? asked.ino : asked.uid,
+		.flags = flags_of(&asked),
+		.size_bytes = asked.bytes_max,
+		.length = asked.files_max,
 	};
 
 	if (request->client->who.uid != 0)
@@ -54,6 +62,11 @@ void quotas_set(const struct quotas_deps *deps, struct request *request)
 			     "a node is down or runs an earlier release: "
 			     "quotas can be set once this node has met all "
 			     "others");
+	else if ((command.flags & COMMAND_QUOTA_KEEP) &&
+		 !cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA_KEEP))
+		request_fail(request, RFS_ERR_NOTSUP,
+			     "a node is down or runs a release before 0.9.0, "
+			     "so no limit can be kept: give both");
 	else
 		submit_command(deps->submit, &command, on_set, request);
 }

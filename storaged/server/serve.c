@@ -1,4 +1,5 @@
 /* Accepts clients, admits their requests, and passes these to router.c. */
+#include "storaged/auth/roll.h"
 #include "storaged/server/serve.h"
 
 #include <stdio.h>
@@ -54,6 +55,12 @@ static void start(struct request *request)
 {
 	const struct client *client = request->client;
 
+	/* A stale state may lack the removal of this client. Only a client of
+	 * raftfs.conf cannot be removed through the log. */
+	if (client->remote && request->message->stale_ms != 0 &&
+	    !roll_section(client->serve->deps.roll,
+			  client->remote->config.name))
+		request->message->stale_ms = 0;
 	if (client->remote ? remote_admit(request) : admit_local(request))
 		router_start(client->serve->deps.router, request);
 }

@@ -15,6 +15,7 @@ struct serve;
 struct turn;
 
 struct serve_deps {
+	const struct roll *roll;
 	const struct runtime *rt;
 	struct state *state;
 	struct read_barrier *read_barrier;

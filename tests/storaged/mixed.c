@@ -366,7 +366,9 @@ static void draw_quota(struct mixed *m, struct command *c)
 {
 	c->flags = ONE_OF(m, 0, COMMAND_QUOTA_USER);
 	c->target = c->flags ? 1 + below(m, 2) : pick(m, INODE_TYPE_DIR);
-	c->flags |= ONE_OF(m, 0, 0, COMMAND_QUOTA_CLEAR);
+	c->flags |=
+		ONE_OF(m, 0, 0, 0, 0, COMMAND_QUOTA_CLEAR, COMMAND_QUOTA_CLEAR,
+		       COMMAND_QUOTA_KEEP_BYTES, COMMAND_QUOTA_KEEP_FILES);
 	c->size_bytes = one_in(m, 3) ? 0 : below(m, 6000);
 	c->length = one_in(m, 2) ? 0 : below(m, 20);
 }
@@ -484,6 +486,7 @@ static const struct choice {
 	{COMMAND_INVITE, 1, draw_invitation},
 	{COMMAND_REDEEM, 1, draw_invitation},
 	{COMMAND_REVOKE, 1, draw_invitation},
+	{COMMAND_INVITE_EVICTING, 1, draw_invitation},
 	{COMMAND_SHIFT_TIME, 1, draw_other},
 	{COMMAND_STEER_TIME, 1, draw_other},
 	{COMMAND_SNAPSHOT, 3, draw_other},

@@ -130,7 +130,13 @@ static void say_quota(struct words *words, const struct command *command)
 	    command->flags & COMMAND_QUOTA_CLEAR ? "clear" : "set",
 	    command->flags & COMMAND_QUOTA_USER ? "uid" : "directory",
 	    command->target);
-	if (!(command->flags & COMMAND_QUOTA_CLEAR))
+	if (command->flags & COMMAND_QUOTA_KEEP_BYTES)
+		say(words, ": bytes as before, %" PRIu64 " files",
+		    command->length);
+	else if (command->flags & COMMAND_QUOTA_KEEP_FILES)
+		say(words, ": %" PRIu64 " bytes, files as before",
+		    command->size_bytes);
+	else if (!(command->flags & COMMAND_QUOTA_CLEAR))
 		say(words, ": %" PRIu64 " bytes, %" PRIu64 " files",
 		    command->size_bytes, command->length);
 }
@@ -319,7 +325,7 @@ static void say_invitation(struct words *words, const struct command *command)
 		say(words, "client ");
 		say_name(words, command->name);
 	} else {
-		say(words, command->op == COMMAND_INVITE
+		say(words, command->op != COMMAND_REVOKE
 				   ? "a node"
 				   : "the unused tokens for nodes");
 	}
@@ -385,6 +391,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_OBJECT] = say_object,
 	[COMMAND_REHASH] = say_rehash,
 	[COMMAND_INVITE] = say_invitation,
+	[COMMAND_INVITE_EVICTING] = say_invitation,
 	[COMMAND_REDEEM] = say_redeem,
 	[COMMAND_REVOKE] = say_invitation,
 	[COMMAND_SET_QUOTA] = say_quota,

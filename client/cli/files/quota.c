@@ -10,6 +10,8 @@
 #include "client/cli/output/json.h"
 #include "client/cli/output/quote.h"
 #include "client/cli/usage.h"
+#include "client/lib/session.h"
+#include "common/table.h"
 #include "common/units.h"
 #include "common/value.h"
 
@@ -71,89 +73,188 @@ static int take_limit(const char *text, struct raftfs_quota *quota)
 			 value_expected());
 }
 
+/* As sets of RAFTFS_KEEP_BYTES and RAFTFS_KEEP_FILES. */
+struct limits {
+	unsigned named; /* on the command line */
+	unsigned kept;	/* with the value "keep" */
+};
+
+static int take_limits(int argc, char **argv, struct raftfs_quota *quota,
+		       struct limits *limits)
+{
+	int status = CLI_OK;
+
+	for (int i = 0; i < argc && status == CLI_OK; i++) {
+		const unsigned which = argv[i][0] == 'b' ? RAFTFS_KEEP_BYTES
+							 : RAFTFS_KEEP_FILES;
+
+		limits->named |= which;
+		limits->kept &= ~which;
+		if (strcmp(argv[i], "bytes=keep") == 0 ||
+		    strcmp(argv[i], "files=keep") == 0)
+			limits->kept |= which;
+		else
+			status = take_limit(argv[i], quota);
+	}
+	if (status != CLI_OK || argc == 0)
+		return status;
+	if (limits->kept == limits->named)
+		return cli_usage(
+			"quota",
+			"quota: keep needs a value for the other limit");
+	if (!limits->kept && quota->bytes_max == 0 && quota->files_max == 0)
+		return cli_usage("quota", "quota: 0 is no limit; use clear");
+	return CLI_OK;
+}
+
+/* The present limits of a directory or user; both are 0 if there are none. */
+static enum rfs_err find_limits(struct raftfs *fs,
+				const struct raftfs_quota *subject,
+				struct raftfs_quota *found)
+{
+	struct raftfs_quota *quotas;
+	size_t count;
+	const enum rfs_err err =
+		raftfs_quotas(fs, subject->ino, &quotas, &count);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	for (size_t i = 0; i < count; i++)
+		if (quotas[i].ino == subject->ino &&
+		    quotas[i].uid == subject->uid)
+			*found = quotas[i];
+	free(quotas);
+	return RFS_ERR_OK;
+}
+
+static void report_erased(const struct raftfs_quota *old, unsigned named)
+{
+	const char *name = named == RAFTFS_KEEP_FILES ? "bytes" : "files";
+	const uint64_t max =
+		named == RAFTFS_KEEP_FILES ? old->bytes_max : old->files_max;
+
+	if (max > 0)
+		fprintf(stderr,
+			"raftfs: quota: the limit %s=%" PRIu64
+			" is removed, because it was not given; "
+			"to change only the other limit, add %s=keep\n",
+			name, max, name);
+}
+
 static int change(struct cli *cli, int argc, char **argv, bool clears)
 {
-	struct raftfs_quota quota = {.ino = 0};
-	int status = CLI_OK;
+	struct raftfs_quota quota = {.ino = 0}, old = {.ino = 0};
+	struct limits limits = {.named = 0};
+	enum rfs_err err = RFS_ERR_OK;
 
 	if (argc < 1 || clears != (argc == 1))
 		return cli_usage("quota", "quota: of what%s?",
 				 clears ? "" : ", and how much");
-	for (int i = 1; i < argc && status == CLI_OK; i++)
-		status = take_limit(argv[i], &quota);
-	if (status != CLI_OK)
-		return status;
-	if (!clears && quota.bytes_max == 0 && quota.files_max == 0)
-		return cli_usage("quota", "quota: 0 is no limit; use clear");
-	status = cli_open(cli);
+	int status = take_limits(argc - 1, argv + 1, &quota, &limits);
+
+	if (status == CLI_OK)
+		status = cli_open(cli);
 	if (status == CLI_OK)
 		status = find_subject(cli, argv[0], &quota);
 	if (status != CLI_OK)
 		return status;
-	enum rfs_err err = raftfs_set_quota(cli->fs, &quota);
-
-	return err == RFS_ERR_OK ? CLI_OK : cli_fail(argv[0], err);
+	/* A remote client gets the better reason from the change itself. */
+	if ((limits.named == RAFTFS_KEEP_BYTES ||
+	     limits.named == RAFTFS_KEEP_FILES) &&
+	    !session_is_remote(cli->fs))
+		err = find_limits(cli->fs, &quota, &old);
+	if (err == RFS_ERR_OK)
+		err = raftfs_change_quota(cli->fs, &quota, limits.kept);
+	if (err != RFS_ERR_OK)
+		return cli_fail(argv[0], err);
+	report_erased(&old, limits.named);
+	return CLI_OK;
 }
 
 /* --- list --- */
 
-/* The name of a directory in its parent. */
-static bool find_name(struct raftfs *fs, uint64_t parent, uint64_t ino,
-		      char name[RAFTFS_NAME_MAX + 1])
+/* A directory that a listing has shown. The table of these lets each parent be
+ * listed once, however many quotas lie below it. */
+struct known_dir {
+	struct table_link link;
+	uint64_t ino, parent;
+	char name[];
+};
+
+static void remember(struct table *dirs, uint64_t parent,
+		     const struct raftfs_entry *entry)
 {
+	const size_t bytes = strlen(entry->name) + 1;
+	struct known_dir *dir;
+
+	if (!S_ISDIR(entry->mode) || strcmp(entry->name, ".") == 0 ||
+	    strcmp(entry->name, "..") == 0 || table_find(dirs, entry->ino) ||
+	    (dir = calloc(1, sizeof(*dir) + bytes)) == NULL)
+		return;
+	dir->ino = entry->ino;
+	dir->parent = parent;
+	memcpy(dir->name, entry->name, bytes);
+	if (!table_add(dirs, dir, &dir->link, &dir->ino))
+		free(dir);
+}
+
+/* NULL: the directory is gone, or its parent cannot be listed. */
+static const struct known_dir *find_dir(struct raftfs *fs, struct table *dirs,
+					uint64_t ino)
+{
+	const struct known_dir *dir = table_find(dirs, ino);
+	struct raftfs_attr parent;
 	struct raftfs_page page;
 	uint64_t cookie = 0;
-	bool found = false, end = false;
+	bool end = false;
 
-	while (!found && !end &&
-	       raftfs_readdir(fs, parent, cookie, false, &page) == RFS_ERR_OK) {
-		for (size_t i = 0; i < page.count && !found; i++) {
-			found = page.entries[i].ino == ino;
-			if (found)
-				snprintf(name, RAFTFS_NAME_MAX + 1, "%s",
-					 page.entries[i].name);
+	if (dir != NULL || raftfs_lookup(fs, ino, "..", &parent) != RFS_ERR_OK)
+		return dir;
+	while (!end && raftfs_readdir(fs, parent.ino, cookie, false, &page) ==
+			       RFS_ERR_OK) {
+		for (size_t i = 0; i < page.count; i++) {
+			remember(dirs, parent.ino, &page.entries[i]);
 			cookie = page.entries[i].cookie;
 		}
 		end = page.end || page.count == 0;
 		raftfs_page_free(&page);
 	}
-	return found;
+	return table_find(dirs, ino);
 }
 
 /* From the directory up to the root; "inode N" when it is gone by now. */
-static void find_path(struct raftfs *fs, uint64_t ino, char path[PATH_BYTES])
+static void find_path(struct raftfs *fs, struct table *dirs, uint64_t ino,
+		      char path[PATH_BYTES])
 {
-	char name[RAFTFS_NAME_MAX + 1];
 	size_t at = PATH_BYTES - 1;
 	uint64_t top = ino;
 
 	path[at] = '\0';
 	while (top != RAFTFS_ROOT_INO) {
-		struct raftfs_attr parent;
+		const struct known_dir *dir = find_dir(fs, dirs, top);
 
-		if (raftfs_lookup(fs, top, "..", &parent) != RFS_ERR_OK ||
-		    !find_name(fs, parent.ino, top, name) ||
-		    strlen(name) + 1 > at) {
+		if (dir == NULL || strlen(dir->name) + 1 > at) {
 			snprintf(path, PATH_BYTES, "inode %" PRIu64, ino);
 			return;
 		}
-		at -= strlen(name);
-		memcpy(path + at, name, strlen(name));
+		at -= strlen(dir->name);
+		memcpy(path + at, dir->name, strlen(dir->name));
 		path[--at] = '/';
-		top = parent.ino;
+		top = dir->parent;
 	}
 	if (path[at] == '\0')
 		path[--at] = '/';
 	memmove(path, path + at, PATH_BYTES - at);
 }
 
-static void name_subject(struct cli *cli, const struct raftfs_quota *quota,
+static void name_subject(struct cli *cli, struct table *dirs,
+			 const struct raftfs_quota *quota,
 			 char text[PATH_BYTES])
 {
-	const struct passwd *user = getpwuid(quota->uid);
+	const struct passwd *user = quota->ino ? NULL : getpwuid(quota->uid);
 
 	if (quota->ino != 0)
-		find_path(cli->fs, quota->ino, text);
+		find_path(cli->fs, dirs, quota->ino, text);
 	else if (user != NULL)
 		snprintf(text, PATH_BYTES, "user=%s", user->pw_name);
 	else
@@ -198,6 +299,8 @@ static int list(struct cli *cli, int argc, char **argv)
 {
 	struct raftfs_quota *quotas = NULL, asked = {.ino = 0};
 	char *subject = malloc(PATH_BYTES);
+	struct table dirs = {.anchor = NULL};
+	struct known_dir *dir;
 	struct json json;
 	size_t count = 0;
 	int status = subject != NULL ? cli_open(cli) : CLI_FAILED;
@@ -222,7 +325,7 @@ static int list(struct cli *cli, int argc, char **argv)
 	for (size_t i = 0; i < count; i++) {
 		if (argc > 0 && asked.ino == 0 && quotas[i].uid != asked.uid)
 			continue;
-		name_subject(cli, &quotas[i], subject);
+		name_subject(cli, &dirs, &quotas[i], subject);
 		if (cli->json)
 			print_json(&json, subject, &quotas[i]);
 		else
@@ -231,6 +334,9 @@ static int list(struct cli *cli, int argc, char **argv)
 	if (cli->json)
 		json_close(&json, ']');
 out:
+	while ((dir = table_shift(&dirs)) != NULL)
+		free(dir);
+	table_fini(&dirs);
 	free(quotas);
 	free(subject);
 	return status;

@@ -7,6 +7,7 @@
 #include "client/cli/output/json_message.h"
 #include "client/cli/output/quote.h"
 #include "client/cli/setup/invite.h"
+#include "client/lib/change.h"
 #include "common/os/config_share.h"
 
 #define CONTROL(name) DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
@@ -64,7 +65,9 @@ static enum rfs_err make_path(struct raftfs *fs,
 						     client->anon_gid};
 		err = raftfs_lookup(fs, parent, name, &at);
 		if (err == RFS_ERR_NOENT)
-			err = raftfs_mkdir(fs, parent, name, &as, &at);
+			err = change_mkdir_as_root(fs, parent, name, &as, &at);
+		if (err == RFS_ERR_EXIST) /* another command was faster */
+			err = raftfs_lookup(fs, parent, name, &at);
 		if (err == RFS_ERR_OK && !S_ISDIR(at.mode))
 			err = RFS_ERR_NOTDIR;
 		name = next;
@@ -72,17 +75,31 @@ static enum rfs_err make_path(struct raftfs *fs,
 	return err;
 }
 
-static void make_directory(struct cli *cli, const struct config_client *client)
+static int make_directory(struct cli *cli, const struct config_client *client)
 {
-	if (cli_open(cli) != CLI_OK)
-		return;
-	const enum rfs_err err = make_path(cli->fs, client);
+	int status = cli_open(cli);
 
-	if (err != RFS_ERR_OK) {
-		cli_fail(client->allow.path, err);
-		fprintf(stderr, "raftfs: the client cannot mount until this is "
-				"a directory\n");
+	if (status == CLI_OK) {
+		const enum rfs_err err = make_path(cli->fs, client);
+
+		if (err == RFS_ERR_OK)
+			return CLI_OK;
+		status = cli_fail(client->allow.path, err);
 	}
+	fprintf(stderr, "raftfs: the token is valid, but the client can mount "
+			"only if that path is a directory; check it as root\n");
+	return status;
+}
+
+/* "/a//b/" becomes "/a/b". */
+static void drop_extra_slashes(char *path)
+{
+	size_t end = 1;
+
+	for (const char *at = path + 1; *at != '\0'; at++)
+		if (*at != '/' || path[end - 1] != '/')
+			path[end++] = *at;
+	path[end > 1 && path[end - 1] == '/' ? end - 1 : end] = '\0';
 }
 
 static int take_directory(struct wish *wish, const char *dir)
@@ -95,8 +112,10 @@ static int take_directory(struct wish *wish, const char *dir)
 		dir[0] == '/' ? config_share_set(&wish->client, "allow", allow)
 			      : "must begin with /";
 
-	return fault ? cli_usage("client", "client add: %s: %s", dir, fault)
-		     : CLI_OK;
+	if (fault != NULL)
+		return cli_usage("client", "client add: %s: %s", dir, fault);
+	drop_extra_slashes(wish->client.allow.path);
+	return CLI_OK;
 }
 
 static int add(struct cli *cli, struct wish *wish, int argc, char **argv)
@@ -128,10 +147,10 @@ static int add(struct cli *cli, struct wish *wish, int argc, char **argv)
 	if (status != CLI_OK)
 		return status;
 	if (argc == 2)
-		make_directory(cli, &wish->client);
+		status = make_directory(cli, &wish->client);
 	snprintf(text, sizeof(text), "Run this on %.31s", argv[0]);
 	invite_print(cli, &wish->invite, wish->is_quiet, text);
-	return CLI_OK;
+	return status;
 }
 
 /* --- list, remove --- */

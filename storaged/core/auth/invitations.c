@@ -1,4 +1,4 @@
-/* The records of invitations, and the three commands. */
+/* The records of invitations, and their commands. */
 #include "storaged/core/auth/invitations.h"
 
 #include <string.h>
@@ -93,14 +93,55 @@ static bool is_forgotten(const struct apply *a,
 	       a->ts_ns;
 }
 
-static bool has_room(struct apply *a)
+uint32_t invitations_count(struct kv *kv)
 {
 	struct invitation each = {.index = 0};
 	uint32_t count = 0;
 
-	while (load_next(a->kv, &each))
-		count += !is_forgotten(a, &each);
-	return count < INVITATIONS_MAX;
+	while (load_next(kv, &each))
+		count++;
+	return count;
+}
+
+/* True: a host that has not used the invitation yet could join with it. */
+static bool is_open(struct apply *a, const struct invitation *invitation)
+{
+	struct client_record client;
+
+	if (invitation->is_used || a->ts_ns >= invitation->expires_ns)
+		return false;
+	return invitation->client_bytes == 0 ||
+	       (client_record_load(a->kv, invitations_client(invitation),
+				   &client) == RFS_ERR_OK &&
+		same_key(client.invitation, invitation->key));
+}
+
+/* *victim is the record that must make room; its index is 0 if none must. */
+static enum rfs_err find_room(struct apply *a, struct invitation *victim)
+{
+	struct invitation each = {.index = 0}, oldest = {.index = UINT64_MAX};
+	uint32_t kept = 0, open = 0, newer = 0;
+
+	victim->index = 0;
+	while (load_next(a->kv, &each)) {
+		if (is_forgotten(a, &each))
+			continue;
+		kept++;
+		newer += each.index > a->command->target;
+		if (is_open(a, &each))
+			open++;
+		else if (each.index < oldest.index)
+			oldest = each;
+	}
+	if (a->command->op == COMMAND_INVITE)
+		return kept < INVITATIONS_MAX ? RFS_ERR_OK : RFS_ERR_FULL;
+	if (open >= INVITATIONS_MAX)
+		return RFS_ERR_FULL;
+	if (newer >= INVITATIONS_MAX)
+		return RFS_ERR_BUSY;
+	if (kept >= INVITATION_RECORDS_MAX)
+		*victim = oldest;
+	return RFS_ERR_OK;
 }
 
 static void erase_forgotten(struct apply *a)
@@ -143,17 +184,20 @@ static enum rfs_err make_client(struct apply *a)
 enum rfs_err invitations_make(struct apply *a)
 {
 	const struct command *command = a->command;
-	struct invitation invitation;
+	struct invitation invitation, victim;
+	struct key key;
 	enum rfs_err err =
 		invitations_load(a->kv, command->data.data, &invitation);
 
 	if (err != RFS_ERR_NOENT)
 		return err; /* OK: a copy of this command was here before */
-	if (!has_room(a))
-		return RFS_ERR_FULL;
-	err = command->name.bytes > 0 ? make_client(a) : RFS_ERR_OK;
+	err = find_room(a, &victim);
+	if (!err && command->name.bytes > 0)
+		err = make_client(a);
 	if (err)
 		return err;
+	if (victim.index != 0)
+		kv_del(a->kv, key_of(&key, victim.key));
 	erase_forgotten(a);
 	invitation = (struct invitation){
 		.index = a->index,

@@ -8,6 +8,11 @@
  * can be repeated. The record outlives its lifetime by INVITATIONS_KEPT_NS: so
  * a refusal has its reason, and a late copy of INVITE changes nothing.
  *
+ * INVITE counts every record for INVITATIONS_MAX. INVITE_EVICTING counts only
+ * open ones. At INVITATION_RECORDS_MAX it erases the oldest record that is not
+ * open. It is refused if INVITATIONS_MAX records were made since it was
+ * proposed, so a late copy cannot revive an erased invitation.
+ *
  * The INVITE of a client makes its record (client_record.h), or replaces one
  * that has not joined. REDEEM gives it its key, and REVOKE removes it.
  */
@@ -17,8 +22,9 @@
 #include "common/units.h"
 #include "storaged/core/apply.h"
 
-#define INVITATIONS_MAX	    1024u
-#define INVITATIONS_KEPT_NS (24 * 3600 * NS_PER_SEC)
+#define INVITATIONS_MAX	       1024u
+#define INVITATION_RECORDS_MAX (2 * INVITATIONS_MAX)
+#define INVITATIONS_KEPT_NS    (24 * 3600 * NS_PER_SEC)
 
 struct invitation {
 	uint8_t key[COMMAND_KEY_BYTES];
@@ -31,12 +37,16 @@ struct invitation {
 	size_t client_bytes; /* 0: it is for a node */
 };
 
-/* COMMAND_INVITE. EXIST: that client has joined. FULL: too many of either. */
+/* COMMAND_INVITE and INVITE_EVICTING. EXIST: that client has joined. FULL: too
+ * many of either. BUSY: the command is too old. */
 enum rfs_err invitations_make(struct apply *a);
 /* COMMAND_REDEEM. Errors of invitations_judge(); INVALID: of the other kind. */
 enum rfs_err invitations_redeem(struct apply *a);
 /* COMMAND_REVOKE. */
 enum rfs_err invitations_revoke(struct apply *a);
+
+/* The number of records, in any state. */
+uint32_t invitations_count(struct kv *kv);
 
 /* NOENT: there is none. */
 RFS_MUST_USE enum rfs_err invitations_load(struct kv *kv,

@@ -366,6 +366,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_SET_WINDOW:
 		return; /* reads of the past wait for all commands */
 	case COMMAND_INVITE:
+	case COMMAND_INVITE_EVICTING:
 	case COMMAND_REDEEM:
 		return;
 	case COMMAND_REVOKE:

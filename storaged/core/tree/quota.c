@@ -189,14 +189,29 @@ void quota_recount(struct apply *a, uint32_t limit)
 
 static void set_limits(struct apply *a, struct quota_usage *ledger)
 {
-	ledger->bytes_max = a->command->size_bytes;
-	ledger->files_max = a->command->length;
+	if (!(a->command->flags & COMMAND_QUOTA_KEEP_BYTES))
+		ledger->bytes_max = a->command->size_bytes;
+	if (!(a->command->flags & COMMAND_QUOTA_KEEP_FILES))
+		ledger->files_max = a->command->length;
 	quota_usage_save(a->kv, ledger);
+}
+
+/* True: the command leaves no limit. `old` is NULL if there is no quota yet. */
+static bool clears(const struct command *command, const struct quota_usage *old)
+{
+	const bool keeps_bytes = command->flags & COMMAND_QUOTA_KEEP_BYTES;
+	const bool keeps_files = command->flags & COMMAND_QUOTA_KEEP_FILES;
+
+	if (command->flags & COMMAND_QUOTA_CLEAR)
+		return true;
+	if (!keeps_bytes && !keeps_files)
+		return false;
+	return (keeps_bytes ? !old || !old->bytes_max : !command->size_bytes) &&
+	       (keeps_files ? !old || !old->files_max : !command->length);
 }
 
 static enum rfs_err set_user(struct apply *a)
 {
-	bool clears = a->command->flags & COMMAND_QUOTA_CLEAR;
 	struct quota_usage ledger;
 	struct bytes value;
 	enum rfs_err err = quota_usage_load(a->kv, QUOTA_USAGE_USER,
@@ -206,9 +221,9 @@ static enum rfs_err set_user(struct apply *a)
 		return RFS_ERR_INVALID;
 	if (err && err != RFS_ERR_NOENT)
 		return err;
-	if (clears && err)
-		return RFS_ERR_NODATA;
-	if (clears) {
+	if (clears(a->command, err ? NULL : &ledger)) {
+		if (err)
+			return RFS_ERR_NODATA;
 		quota_usage_erase(a->kv, &ledger);
 		a->meta.quota_count--;
 		if (deferred_get(a->kv, DEFERRED_USER, ledger.number, &value) ==
@@ -266,7 +281,7 @@ static enum rfs_err set_dir(struct apply *a)
 	err = own_quota(a->kv, &dir, &ledger);
 	if (err && err != RFS_ERR_NOENT)
 		return err;
-	if (a->command->flags & COMMAND_QUOTA_CLEAR)
+	if (clears(a->command, err ? NULL : &ledger))
 		return err ? RFS_ERR_NODATA : clear_dir(a, &dir, &ledger);
 	if (!err) {
 		set_limits(a, &ledger);

@@ -67,6 +67,30 @@ wait_until 60 serving 1 2 3 && for_each serves_client 1 2 3
 ok "all nodes know the client after a crash" $?
 
 # --- removal
+# A program that allows stale reads is connected to a node that is then cut off.
+lax_reader() {
+	in_node 5 python3 - "$B/libraftfs.so" "$W/n5/raftfs.conf" "$W" <<-'EOF'
+		import ctypes, os, sys, time
+		lib, fs, attr = ctypes.CDLL(sys.argv[1]), ctypes.c_void_p(), (ctypes.c_uint64 * 16)()
+		assert lib.raftfs_open(sys.argv[2].encode(), ctypes.byref(fs)) == 0
+		assert lib.raftfs_walk(fs, b"/jobs", True, attr) == 0
+		lib.raftfs_set_staleness(fs, ctypes.c_int64(60 * 10**9))
+		lib.raftfs_set_timeout(fs, ctypes.c_int64(10**9))
+		open(sys.argv[3] + "/connected", "w").close()
+		while not os.path.exists(sys.argv[3] + "/removed"): time.sleep(0.05)
+		sys.exit(lib.raftfs_walk(fs, b"/jobs", True, attr) == 0)
+	EOF
+}
+make_leader 1 && cut 5 1 && cut 5 2
+lax_reader &
+reader=$!
+wait_until 10 test -e "$W/connected" && cut 3 1 && cut 3 2 && on 1 client remove viewer >/dev/null
+removed=$?
+touch "$W/removed"
+wait $reader && [ $removed = 0 ]
+ok "a removed client gets no stale read from a node that is cut off" $?
+heal
+on 5 join 10.77.7.1 "$(on 1 client add -q second /ci)" >/dev/null 2>&1 || exit 1
 stop 3
 on 1 client remove build7 >/dev/null && refuses 'no added client' on 4 cat /greeting &&
 	! timeout 3 sh -c "echo late >$m/late" 2>/dev/null && ! on 1 stat /ci/jobs/late 2>/dev/null &&

@@ -188,6 +188,59 @@ static void both_tables_have_a_limit(void **state)
 	assert_int_equal(invite(fs, token, ""), RFS_ERR_OK);
 }
 
+/* For a client if there is a name. It was proposed at that log index. */
+static enum rfs_err invite_evicting(struct testfs *fs, uint32_t token,
+				    const char *name, uint64_t index)
+{
+	uint8_t data[COMMAND_KEY_BYTES];
+	struct command command = {
+		.op = COMMAND_INVITE_EVICTING,
+		.name = testfs_text(name),
+		.data = {data, sizeof(data)},
+		.lease_ns = HOUR_NS,
+		.target = index,
+	};
+
+	put_key(data, token);
+	return testfs_apply(fs, &command);
+}
+
+static void only_open_tokens_count_for_the_newer_command(void **state)
+{
+	struct testfs *fs = *state;
+	uint32_t token = 1;
+
+	for (; token <= INVITATIONS_MAX; token++)
+		assert_int_equal(invite(fs, token, ""), RFS_ERR_OK);
+	assert_int_equal(invite_evicting(fs, token, "", fs->index),
+			 RFS_ERR_FULL);
+	assert_int_equal(redeem(fs, 1, 1, 2), RFS_ERR_OK);
+	assert_int_equal(invite(fs, token, ""), RFS_ERR_FULL);
+	assert_int_equal(invite_evicting(fs, token++, "a", fs->index),
+			 RFS_ERR_OK);
+	assert_int_equal(invite_evicting(fs, token, "", fs->index),
+			 RFS_ERR_FULL);
+	assert_int_equal(revoke_until(fs, "a", fs->index), 1);
+	assert_int_equal(invite_evicting(fs, token++, "", fs->index),
+			 RFS_ERR_OK);
+	revoke_until(fs, "", fs->index);
+	assert_int_equal(invite_evicting(fs, token, "", fs->index), RFS_ERR_OK);
+
+	/* The first records make room, and a late copy does not revive them. */
+	const uint32_t open = token++;
+
+	for (; token <= INVITATION_RECORDS_MAX + 2; token++)
+		assert_int_equal(invite_evicting(fs, token, "a", fs->index),
+				 RFS_ERR_OK);
+	struct kv kv = testfs_begin_read(fs);
+
+	assert_int_equal(invitations_count(&kv), INVITATION_RECORDS_MAX);
+	testfs_end_read(fs);
+	assert_int_equal(invite_evicting(fs, 2, "", 1), RFS_ERR_BUSY);
+	assert_int_equal(redeem(fs, 2, 2, 3), RFS_ERR_NOENT);
+	assert_int_equal(redeem(fs, open, 2, 3), RFS_ERR_OK);
+}
+
 /* Any order and any number of copies, within the time that records are kept. */
 static void no_order_of_commands_admits_two_hosts(void **state)
 {
@@ -225,6 +278,7 @@ static void no_order_of_commands_admits_two_hosts(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(only_open_tokens_count_for_the_newer_command),
 		TEST(only_the_first_host_uses_a_token),
 		TEST(a_token_expires_and_is_forgotten_later),
 		TEST(revoking_ends_the_open_tokens_of_nodes),

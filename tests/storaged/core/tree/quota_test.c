@@ -700,9 +700,34 @@ static void sums_are_exact_whatever_happens(void **state)
 	}
 }
 
+static void one_limit_changes_alone(void **state)
+{
+	const uint32_t bytes = COMMAND_QUOTA_KEEP_BYTES;
+	const uint32_t files = COMMAND_QUOTA_KEEP_FILES;
+	const uint32_t user = COMMAND_QUOTA_USER;
+	struct testfs *fs = *state;
+	const uint64_t dir = make(fs, COMMAND_MKDIR, ROOT, "dir");
+
+	assert_int_equal(set(fs, bytes, dir, 0, 0), RFS_ERR_NODATA);
+	assert_int_equal(set(fs, files, dir, 500, 0), RFS_ERR_OK);
+	assert_int_equal(set(fs, bytes, dir, 0, 7), RFS_ERR_OK);
+	assert_int_equal(quota_at(fs, dir).bytes_max, 500);
+	assert_int_equal(set(fs, files, dir, 0, 0), RFS_ERR_OK);
+	assert_int_equal(quota_at(fs, dir).bytes_max, 0);
+	assert_int_equal(quota_at(fs, dir).files_max, 7);
+	assert_int_equal(set(fs, bytes, dir, 0, 0), RFS_ERR_OK);
+	assert_int_equal(clear(fs, 0, dir), RFS_ERR_NODATA);
+
+	assert_int_equal(set(fs, user, USER, 500, 7), RFS_ERR_OK);
+	assert_int_equal(set(fs, user | bytes, USER, 0, 0), RFS_ERR_OK);
+	assert_int_equal(set(fs, user | files, USER, 0, 0), RFS_ERR_OK);
+	assert_int_equal(clear(fs, user, USER), RFS_ERR_NODATA);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(one_limit_changes_alone),
 		TEST(a_directory_holds_no_more_than_its_quota),
 		TEST(a_user_owns_no_more_than_the_quota),
 		TEST(names_stay_on_their_side_of_a_border),
