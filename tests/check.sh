@@ -90,6 +90,8 @@ short_computes() {
 	compute step pure "${MAKE[@]}" pure
 	compute step tidy "${MAKE[@]}" tidy
 	compute step docs python3 tests/docs.py
+	compute step options python3 tests/options.py
+	compute step options-test python3 tests/options_test.py
 	compute step tidy-test python3 tests/tidy_test.py
 	compute step linkcheck-test python3 tests/linkcheck_test.py
 	compute step runner-test python3 tests/runner_test.py

@@ -77,6 +77,11 @@ ok "a new node votes without a copy of the stored data" $?
 has_all 4
 ok "and reads all files" $?
 
+# Without a store, the data cannot come back, and a command that waited would not end.
+in_node 3 nft add rule inet cut loss ip saddr "10.77.7.$STORE" drop &&
+	objects 3 off --no-wait >/dev/null && ! is_off 3
+ok "off --no-wait returns before the data is back" $?
+heal
 objects 3 off >/dev/null && wait_until 30 for_each is_off 1 2 3 4 && wait_until 10 is_empty
 ok "the store is turned off, and the bucket is empty" $?
 kill_store

@@ -64,6 +64,12 @@ refuses 'needs another --encryption-key' recover --encryption-key "$W/wrong" &&
 	refuses 'has no checkpoint' recover --prefix other &&
 	refuses 'no checkpoint matches' recover --generation 1234 && is_empty 3
 ok "a wrong key, prefix or generation is named, and leaves nothing" $?
+refuses 'no checkpoint matches' recover --checkpoint 123456 && is_empty 3
+ok "--checkpoint takes no other one" $?
+tls=https://10.77.7.$STORE:8443
+refuses 'certificate' recover --list --endpoint "$tls" &&
+	recover --list --endpoint "$tls" --ca "$W/store/tls.crt" | grep -q "^$old "
+ok "--ca makes the store's certificate trusted" $?
 
 # --- recovery, interrupted before the key is saved and between the two folders
 interrupt_at() { # count of renames
@@ -117,5 +123,7 @@ is_found() { # name offset
 	damage "$1" "$2" && refuses 'is damaged' recover && s3_put "$1" "$W/part"
 }
 is_found "$manifest" 50 && is_found "$part" 9000 && is_found "$part" $(($(s3_get "$part" | wc -c) - 6)) &&
-	recover >/dev/null 2>&1 && has 3 /small small
+	recover --region eu-north-1 >/dev/null 2>&1 && has 3 /small small
 ok "damage to the manifest, the state and a chunk is found" $?
+grep -q 'region = "eu-north-1"' "$W/n3/raftfs.conf"
+ok "--region goes into the configuration" $?

@@ -29,7 +29,7 @@ has_found_damage() { [ "$(pass_of 1 last_bad)" = 1 ] || [ "$(pass_of 1 bad)" = 1
 is_idle() { objects_is "$1" scrub.running false && objects_is "$1" scrub.number "$2"; } # N number
 all_idle() { local n && n=$(pass_of 1 number) && is_idle 1 "$n" && is_idle 2 "$n" && is_idle 3 "$n"; }
 
-objects_conf='cache = 1GiB scrub_interval = 60d'
+objects_conf='cache = 1GiB scrub_interval = 60d scrub_rate = 4MiB'
 world 3
 use_store 1 2 3
 start 1 2 3
@@ -52,6 +52,12 @@ upload 1 /scrubbed $BYTES >"$W/list" && note_objects && head -n 1 "$W/list" >"$W
 	garble "$W/one" && set_option scrub_interval 6s && wait_until 40 has_found_damage &&
 	wait_until 30 is_replaced
 ok "a pass finds wrong bytes, and they are repaired" $?
+
+# The store has more than 2 MB, so a pass at this rate takes more than half a minute.
+is_slow() { local n && n=$(pass_of 1 number) && keeps_for 5 is_in_pass "$n"; }
+is_in_pass() { objects_is 1 scrub.running true && objects_is 1 scrub.number "$1"; } # number
+set_option scrub_rate 64KiB && wait_until 10 is_slow && set_option scrub_rate 4MiB
+ok "scrub_rate slows a pass down" $?
 
 set_option scrub_interval 60d && sleep 2 && wait_until 30 all_idle &&
 	upload 1 /hurried $BYTES >"$W/list" && note_objects && garble "$W/list" &&

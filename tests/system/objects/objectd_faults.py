@@ -57,7 +57,8 @@ class Mock(BaseHTTPRequestHandler):
         key = b"AWS4the-secret"
         for step in [*scope.split("/"), text]:
             key = hmac.digest(key, step.encode(), "sha256")
-        return bool(key.hex() == signature) and "x-amz-security-token" in names
+        return (bool(key.hex() == signature) and "x-amz-security-token" in names
+                and "/eu-north-1/" in scope)  # objects.region of the test
 
     def answer(self, answer: Answer) -> None:
         status, headers, body = answer

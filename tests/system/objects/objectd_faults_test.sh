@@ -16,6 +16,7 @@ cat >conf <<-EOF
 	node n1 { id = 1 address = "127.0.0.1" $(raftfs keygen node.key | grep 'key *=')
 		raft_port = 7101 storage_port = 7102 time_port = 7103 }
 	objects { endpoint = "http://localhost:9000/" bucket = bucket prefix = "/pre/fix"
+		region = "eu-north-1"
 		credentials = "$W/credentials" }
 EOF
 
@@ -32,7 +33,7 @@ chmod 600 credentials
 alone raftfs-supervisor -t -c conf
 ok "and accepts them otherwise" $?
 
-! alone raftfs-objectd --check -c conf && grep -q '^FAILED  put: .*objects.endpoint' err
+! alone raftfs-objectd --check --config conf && grep -q '^FAILED  put: .*objects.endpoint' err
 ok "--check names a store that is away" $?
 
 http_proxy=http://127.0.0.1:1 alone python3 -B "$TOP/tests/system/objects/objectd_faults.py" conf

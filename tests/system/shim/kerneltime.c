@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/timex.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "allow.h"
@@ -31,6 +32,17 @@ static long maxerror_us(int *state)
 	close(fd);
 	*state = strstr(text, "insert") ? TIME_INS : TIME_OK;
 	return atol(text);
+}
+
+/* Writes a line, so that a test sees the attempt. */
+int clock_adjtime(clockid_t clock, struct timex *kernel)
+{
+	static const char line[] = "kerneltime: refused to adjust the clock\n";
+
+	(void)clock;
+	if (kernel->modes != 0)
+		(void)!write(STDERR_FILENO, line, sizeof(line) - 1);
+	return adjtimex(kernel);
 }
 
 int adjtimex(struct timex *kernel)
