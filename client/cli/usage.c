@@ -116,7 +116,8 @@ static const struct usage_command commands[] = {
 	 "owns\n"
 	 "clear\tremove the limits\n"
 	 "bytes=SIZE\tthe most data, such as 10GiB\n"
-	 "files=NUMBER\tthe most files and directories\n" OPTION_JSON,
+	 "files=NUMBER\tthe most files and directories\n"
+	 "bytes=keep, files=keep\tdo not remove that limit\n" OPTION_JSON,
 	 "raftfs quota set /projects bytes=10GiB files=100000\n"
 	 "raftfs quota list\n"},
 	{"watch", "[--since POSITION] [--no-wait] [--json] PATH",
