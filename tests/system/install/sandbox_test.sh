@@ -63,6 +63,7 @@ else
 	reaches raftd "$(own timesyncd) $(own raftd) $(own storaged) $(own grpc)"
 	reaches storaged "$(own storaged)"
 	reaches monitor ""
+	reaches resolver "reads /etc/passwd"
 	reaches objectd ""
 	[ ! -x "$B/raftfs-grpc" ] || reaches grpc "reads run/file"
 fi

@@ -18,10 +18,27 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+/* A daemon's child for lookups has the daemon's program name, but its own
+ * sandbox. It is reported apart, and makes no call that is on no list. */
+static bool is_resolver;
+
+static void note_resolver(void)
+{
+	char name[32] = "";
+	const int fd = open("/proc/self/comm", O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	is_resolver = read(fd, name, sizeof(name) - 1) > 0 &&
+		      strcmp(name, "raftfs-resolver\n") == 0;
+	close(fd);
+}
+
 static void say(const char *what, const char *path)
 {
-	fprintf(stderr, "reach: %s %s%s\n", program_invocation_short_name, what,
-		path);
+	fprintf(stderr, "reach: %s %s%s\n",
+		is_resolver ? "raftfs-resolver" : program_invocation_short_name,
+		what, path);
 }
 
 static void say_if_open(int fd, const char *what, const char *path)
@@ -46,7 +63,7 @@ static void try_all(void)
 	}
 	say_if_open(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), "streams",
 		    "");
-	if (syscall(SYS_getppid) == -1 && errno == EPERM)
+	if (!is_resolver && syscall(SYS_getppid) == -1 && errno == EPERM)
 		say("got EPERM", "");
 	say("done", "");
 }
@@ -57,9 +74,11 @@ int epoll_wait(int fd, struct epoll_event *events, int most, int timeout_ms)
 
 	if (!tried) {
 		tried = true;
+		note_resolver();
 		try_all();
 	}
-	(void)syscall(SYS_getppid);
+	if (!is_resolver)
+		(void)syscall(SYS_getppid);
 	return epoll_pwait(fd, events, most, timeout_ms, NULL);
 }
 
