@@ -29,6 +29,8 @@ struct task {
 	int64_t lifetime_ns;
 	uint8_t data[COMMAND_KEY_BYTES + COMMAND_RIGHTS_MAX]; /* of INVITE */
 	size_t data_bytes;
+	bool is_restore; /* REDEEM follows INVITE, with this key */
+	uint8_t restored_key[COMMAND_KEY_BYTES];
 	DistributedFs__EnrollReply answer;
 	uint8_t pin[TOKEN_PIN_BYTES];
 	char reason[256];
@@ -75,6 +77,20 @@ static void on_applied(void *ctx, enum rfs_err err,
 	if (err == RFS_ERR_OK) {
 		err = result->err;
 		task->answer.revoked = result->value;
+	}
+	if (err == RFS_ERR_OK && task->is_restore &&
+	    !task->inviting->has_stopped) {
+		const struct command redeem = {
+			.op = COMMAND_REDEEM,
+			.data = {task->data, 2 * COMMAND_KEY_BYTES},
+		};
+
+		task->is_restore = false;
+		memcpy(task->data + COMMAND_KEY_BYTES, task->restored_key,
+		       COMMAND_KEY_BYTES);
+		submit_command(task->inviting->submit, &redeem, on_applied,
+			       task);
+		return;
 	}
 	if (err == RFS_ERR_EXIST)
 		refuse(task, err,
@@ -270,6 +286,10 @@ static enum rfs_err take_request(struct task *task,
 	task->data_bytes = COMMAND_KEY_BYTES;
 	if (task->client[0] == '\0')
 		return RFS_ERR_OK;
+	task->is_restore = asked->restored_key.len == COMMAND_KEY_BYTES;
+	if (task->is_restore)
+		memcpy(task->restored_key, asked->restored_key.data,
+		       COMMAND_KEY_BYTES);
 	fault = roll_parse(task->client, asked->rights, &client);
 	if (fault != NULL)
 		return refuse(task, RFS_ERR_INVALID, "%s", fault);

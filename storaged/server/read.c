@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/pastino.h"
 #include "common/units.h"
+#include "proto/schedules.h"
 #include "storaged/data/cache.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/request/convert.h"
@@ -268,7 +269,10 @@ static bool add_name(void *ctx, struct bytes name)
 {
 	struct naming *naming = ctx;
 
-	if (permissions_hide_xattr(naming->who, name))
+	if (permissions_hide_xattr(naming->who, name) ||
+	    (name.bytes > strlen(SCHEDULES_PREFIX) &&
+	     memcmp(name.data, SCHEDULES_PREFIX, strlen(SCHEDULES_PREFIX)) ==
+		     0))
 		return true;
 	if (naming->count == naming->capacity) {
 		naming->capacity = naming->capacity * 2 + 16;

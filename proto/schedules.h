@@ -1,0 +1,22 @@
+/* How schedules and their results are stored: as extended attributes of the
+ * root directory, like mutes.
+ *
+ * Each attribute is a packed Schedules message (control.proto) with the fields
+ * of one part, so writers of different parts do not overwrite each other.
+ * storaged reports all parts as one message. It does not list these attributes,
+ * so copies and restores of the root directory leave them alone.
+ */
+#ifndef RAFTFS_PROTO_SCHEDULES_H
+#define RAFTFS_PROTO_SCHEDULES_H
+
+#define SCHEDULES_PREFIX	"trusted.raftfs.schedule."
+#define SCHEDULES_BACKUP_PLAN	SCHEDULES_PREFIX "backup-plan"
+#define SCHEDULES_BACKUP_RUN	SCHEDULES_PREFIX "backup-run"
+#define SCHEDULES_LAST_BACKUP	SCHEDULES_PREFIX "last-backup"
+#define SCHEDULES_SNAPSHOT_PLAN SCHEDULES_PREFIX "snapshot-plan"
+#define SCHEDULES_SNAPSHOT_RUN	SCHEDULES_PREFIX "snapshot-run"
+
+#define SCHEDULES_PART_BYTES 512
+#define SCHEDULES_DIR_MAX    256 /* with a NUL */
+
+#endif
