@@ -38,6 +38,7 @@ static void print_storage(struct json *json, const struct collect_node *node)
 	if (storage == NULL)
 		return;
 	json_open(json, "storage", '{');
+	json_uint(json, "clients", storage->clients);
 	json_uint(json, "free_bytes", storage->free_bytes);
 	json_bool(json, "disk_full", collect_disk_is_full(node));
 	json_uint(json, "chunks_missing", storage->chunks_missing);

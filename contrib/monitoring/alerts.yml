@@ -155,6 +155,20 @@ groups:
           summary: "Some data has no sound copy; raftfs scrub damaged lists the files."
           description: *next
 
+      - alert: RaftfsBackupFailing
+        expr: job_code_node_severity:raftfs_fault:max{code="BACKUP_FAILING"}
+        for: 5m
+        annotations:
+          summary: "The scheduled backup on {{ $labels.node }} has failed or is overdue."
+          description: *next
+
+      - alert: RaftfsSnapshotsOverdue
+        expr: job_code_node_severity:raftfs_fault:max{code="SNAPSHOTS_OVERDUE"}
+        for: 5m
+        annotations:
+          summary: "No node makes the scheduled snapshots."
+          description: *next
+
       - alert: RaftfsScrubOverdue
         expr: job_code_node_severity:raftfs_fault:max{code="SCRUB_OVERDUE"}
         for: 1h

@@ -26,6 +26,7 @@
 #include "storaged/status/copies_control.h"
 #include "storaged/status/mutestatus.h"
 #include "storaged/status/pagestatus.h"
+#include "storaged/status/schedulestatus.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/server/serve.h"
 #include "storaged/auth/user_limits.h"
@@ -219,6 +220,7 @@ static enum rfs_err answer(const struct control_deps *deps,
 		fill(deps, &state);
 		status.files_lacking = missing_files(deps->data.missing, &kv);
 		mutestatus_fill(&kv, &status);
+		schedulestatus_fill(&kv, &status);
 		reply->storage = &status;
 		reply->activity = own_activity(deps, request->detailed);
 	}

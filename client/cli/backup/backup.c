@@ -1,4 +1,4 @@
-/* raftfs backup: the tree as it is at one log index, into one file. */
+/* Writes a backup: the tree as it is at one log index, into one file. */
 #include "client/cli/backup/backup.h"
 
 #include <inttypes.h>
@@ -7,13 +7,14 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/cli/backup/backup_clients.h"
 #include "client/cli/backup/backup_read.h"
 #include "client/cli/backup/backup_settings.h"
 #include "client/cli/cli.h"
 #include "client/cli/backup/content_hash.h"
 #include "client/cli/backup/tar_in.h"
 #include "client/cli/backup/tar_out.h"
-#include "client/lib/endpoints.h"
+#include "client/cli/files/schedule.h"
 #include "client/lib/view.h"
 #include "common/os/clock.h"
 #include "common/units.h"
@@ -217,6 +218,7 @@ static void free_backup(struct backup *backup)
 		fclose(backup->manifest);
 	free(backup->text);
 	free(backup->head.settings.quotas);
+	free(backup->head.settings.clients);
 	manifest_entry_free(&backup->entry);
 	tar_out_free(backup->tar);
 	backup_out_free(backup->out);
@@ -295,7 +297,7 @@ static struct raftfs *open_view(const struct cli *cli,
 	return fs;
 }
 
-/* --- the command --- */
+/* --- a whole backup --- */
 
 static bool is_of_this_cluster(const struct backup_set *set,
 			       const struct stamped_view *view)
@@ -316,17 +318,20 @@ static bool is_of_this_cluster(const struct backup_set *set,
 	return false;
 }
 
-static int backup_to(struct cli *cli, const char *path,
-		     const struct backup_set *before)
+int backup_make(struct cli *cli, const char *path,
+		const struct backup_set *before, enum backup_fallback fallback)
 {
+	static const struct backup_set none;
 	struct backup backup = {.hashing = false};
 	struct stamped_view view;
 	char when[BACKUP_WHEN_BYTES];
 	struct raftfs *fs = open_view(cli, &view);
 	bool ok = fs != NULL;
 
-	if (ok && before->count > 0)
-		ok = is_of_this_cluster(before, &view);
+	if (ok && before->count > 0 && !is_of_this_cluster(before, &view)) {
+		ok = fallback == BACKUP_OR_FULL;
+		before = &none;
+	}
 	if (!ok) {
 		raftfs_close(fs);
 		return CLI_FAILED;
@@ -341,6 +346,7 @@ static int backup_to(struct cli *cli, const char *path,
 	if (before->count > 0)
 		backup.head.since = before->manifests[0].head.index;
 	ok = backup_settings_read(fs, &backup.head.settings) &&
+	     backup_clients_read(cli, fs, &backup.head.settings) &&
 	     write_backup(&backup, fs, path,
 			  before->count > 0 ? before->manifests : NULL);
 	backup.transfer.quiet = !ok;
@@ -365,37 +371,12 @@ static int backup_to(struct cli *cli, const char *path,
 	return ok ? CLI_OK : cli_worst(status, CLI_FAILED);
 }
 
-static bool take_since(void *ctx, int letter, const char *value)
+void backup_note(struct cli *cli, int64_t began_ns)
 {
-	(void)letter;
-	*(const char **)ctx = value;
-	return true;
-}
+	DistributedFs__Schedules last = DISTRIBUTED_FS__SCHEDULES__INIT;
 
-int command_backup(struct cli *cli, int argc, char **argv)
-{
-	char *since = NULL;
-	int status = cli_options(cli, &argc, &argv, "S:", take_since, &since);
-
-	if (status != CLI_OK)
-		return status;
-	if (argc > 0 && strcmp(argv[0], "verify") == 0)
-		return argc > 1 && since == NULL
-			       ? backup_verify(argv + 1, (size_t)argc - 1)
-			       : cli_usage("backup",
-					   "backup verify: FILE is missing");
-	if (argc != 1)
-		return cli_usage("backup", "backup: FILE is missing");
-	if (endpoints_are_remote(cli->where))
-		return cli_usage("backup", "backup: this works only on a node");
-	struct backup_set before = {.count = 0};
-
-	if (since != NULL && !backup_set_open(&before, &since, 1))
-		status = CLI_FAILED;
-	if (status == CLI_OK)
-		status = cli_open(cli);
-	if (status == CLI_OK)
-		status = backup_to(cli, argv[0], &before);
-	backup_set_free(&before);
-	return status;
+	last.last_backup_ns = began_ns;
+	if (schedule_store(cli, SCHEDULES_LAST_BACKUP, &last) != RFS_ERR_OK)
+		fprintf(stderr, "backup: it is complete, but the cluster did "
+				"not record its time\n");
 }

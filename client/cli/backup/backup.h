@@ -4,6 +4,7 @@
 
 #include "client/cli/backup/backup_file.h"
 #include "client/cli/backup/manifest.h"
+#include "client/cli/cli.h"
 
 /* Some backups that belong together: a full one and its incremental ones. */
 struct backup_set {
@@ -25,6 +26,21 @@ bool backup_set_is_chain(const struct backup_set *set);
 #define BACKUP_WHEN_BYTES 80
 const char *backup_when(const struct manifest_head *head,
 			char text[BACKUP_WHEN_BYTES]);
+
+/* What happens if the backup before cannot be continued in this cluster. */
+enum backup_fallback { BACKUP_OR_FAIL, BACKUP_OR_FULL };
+
+/* Write a backup; a full one if `before` is empty. Returns the exit code. A
+ * backup that lacks unreadable files fails, and is kept. */
+int backup_make(struct cli *cli, const char *path,
+		const struct backup_set *before, enum backup_fallback fallback);
+
+/* Tell the cluster that a complete backup began at this time. A failure is only
+ * reported: the backup is good all the same. */
+void backup_note(struct cli *cli, int64_t began_ns);
+
+/* Read every byte. False: it is damaged or lacks files, which is reported. */
+bool backup_is_whole(struct backup_in *in, const struct manifest *manifest);
 
 /* raftfs backup verify FILE...; returns the exit code. */
 int backup_verify(char **paths, size_t count);

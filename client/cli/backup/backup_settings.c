@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client/cli/backup/backup_clients.h"
 #include "common/units.h"
 
 /* --- backup --- */
@@ -134,6 +135,18 @@ static void set_window(struct setting *setting,
 		fprintf(stderr, "restore: left out by --into: %s\n", what);
 }
 
+/* A client that is missing does not stop the restore of the files. */
+static void set_clients(const struct setting *setting,
+			const struct manifest_settings *settings)
+{
+	if (!setting->is_whole_cluster)
+		fprintf(stderr, "restore: left out by --into: %zu client%s\n",
+			settings->client_count,
+			settings->client_count == 1 ? "" : "s");
+	else if (!backup_clients_restore(setting->transfer->cli, settings))
+		atomic_store(&setting->transfer->status, CLI_FAILED);
+}
+
 enum rfs_err backup_settings_restore(const struct manifest_settings *settings,
 				     const struct restore_tree *tree,
 				     struct transfer *transfer)
@@ -151,5 +164,7 @@ enum rfs_err backup_settings_restore(const struct manifest_settings *settings,
 			set_user_quota(&setting, &settings->quotas[i]);
 	if (settings->window_ns > 0)
 		set_window(&setting, settings);
+	if (settings->client_count > 0)
+		set_clients(&setting, settings);
 	return setting.err;
 }

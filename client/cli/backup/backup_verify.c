@@ -31,11 +31,11 @@ static size_t list_stored(const struct manifest *manifest,
 	return count;
 }
 
-static bool verify(struct backup_in *in, const struct manifest *manifest)
+static bool check(struct backup_in *in, const struct manifest *manifest,
+		  size_t *content_count)
 {
 	const struct manifest_entry **stored =
 		calloc(manifest->count, sizeof(struct manifest_entry *));
-	char when[BACKUP_WHEN_BYTES];
 	bool whole = true;
 	bool is_complete = true;
 
@@ -68,7 +68,23 @@ static bool verify(struct backup_in *in, const struct manifest *manifest)
 			   "damaged; the content of every file is whole");
 		return false;
 	}
-	if (!is_complete)
+	*content_count = count;
+	return is_complete;
+}
+
+bool backup_is_whole(struct backup_in *in, const struct manifest *manifest)
+{
+	size_t count;
+
+	return check(in, manifest, &count);
+}
+
+static bool verify(struct backup_in *in, const struct manifest *manifest)
+{
+	char when[BACKUP_WHEN_BYTES];
+	size_t count;
+
+	if (!check(in, manifest, &count))
 		return false;
 	printf("%s: whole: %s, %zu names, %zu contents\n", backup_in_path(in),
 	       backup_when(&manifest->head, when), manifest->count, count);

@@ -43,6 +43,16 @@ static void put_settings(FILE *out, const struct manifest_settings *settings)
 			quota->ino, quota->uid, quota->bytes_max,
 			quota->files_max);
 	}
+	for (size_t i = 0; i < settings->client_count; i++) {
+		const struct manifest_client *client = &settings->clients[i];
+		char text[sizeof(*client) + 32];
+
+		snprintf(text, sizeof(text),
+			 "%s,%s,%s,%" PRIu32 ",%" PRIu32 ",%s", client->name,
+			 client->key, client->squash, client->anon_uid,
+			 client->anon_gid, client->allow);
+		put_text(out, "client", text);
+	}
 }
 
 void manifest_write_head(FILE *out, const struct manifest_head *head)
@@ -344,6 +354,30 @@ static enum rfs_err take_quota(const char *text,
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err take_client(char *text, struct manifest_settings *settings)
+{
+	struct manifest_client client = {.anon_uid = 0};
+	size_t bytes;
+	int allow_at = 0;
+
+	if (!unescape(text, &bytes) || strlen(text) != bytes ||
+	    sscanf(text, "%63[^,],%63[^,],%15[^,],%" SCNu32 ",%" SCNu32 ",%n",
+		   client.name, client.key, client.squash, &client.anon_uid,
+		   &client.anon_gid, &allow_at) != 5 ||
+	    allow_at == 0 || bytes - (size_t)allow_at >= sizeof(client.allow))
+		return RFS_ERR_CORRUPT;
+	memcpy(client.allow, text + allow_at, bytes - (size_t)allow_at);
+	struct manifest_client *more =
+		realloc(settings->clients,
+			(settings->client_count + 1) * sizeof(*more));
+
+	if (more == NULL)
+		return RFS_ERR_NOMEM;
+	settings->clients = more;
+	more[settings->client_count++] = client;
+	return RFS_ERR_OK;
+}
+
 static enum rfs_err take_settings(char *line,
 				  struct manifest_settings *settings)
 {
@@ -357,6 +391,8 @@ static enum rfs_err take_settings(char *line,
 			return RFS_ERR_CORRUPT;
 		if (strcmp(key, "quota") == 0)
 			err = take_quota(value, settings);
+		if (strcmp(key, "client") == 0)
+			err = take_client(value, settings);
 		if (strcmp(key, "window") == 0 &&
 		    sscanf(value, "%" SCNd64 ",%" SCNd64, &settings->window_ns,
 			   &settings->step_ns) != 2)
@@ -458,5 +494,6 @@ void manifest_free(struct manifest *manifest)
 		manifest_entry_free(&manifest->entries[i]);
 	free(manifest->entries);
 	free(manifest->head.settings.quotas);
+	free(manifest->head.settings.clients);
 	memset(manifest, 0, sizeof(*manifest));
 }

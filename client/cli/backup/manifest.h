@@ -12,7 +12,8 @@
  * and three octal digits. Times are nanoseconds since the epoch.
  *
  * Each quota is INODE,UID,BYTES,FILES, in the order of the inodes; a user's has
- * inode 0. Readers ignore fields of that line which they do not know.
+ * inode 0. Each `client` is NAME,KEY,SQUASH,UID,GID,ALLOW. Readers ignore
+ * fields of that line which they do not know.
  *
  * `from` is the log index of the backup that holds the content, and `at` where
  * that archive member begins: an incremental backup leaves out what an earlier
@@ -32,6 +33,18 @@
 #define MANIFEST_HASH_BYTES 32
 #define MANIFEST_NOT_SAVED  UINT64_MAX
 
+#define MANIFEST_NO_KEY "-" /* the client has not joined */
+
+/* The texts are those of a client section of raftfs.conf. */
+struct manifest_client {
+	char name[64];
+	char key[64];
+	char squash[16];
+	uint32_t anon_uid;
+	uint32_t anon_gid;
+	char allow[1024];
+};
+
 struct manifest_settings {
 	bool are_known; /* earlier releases did not save them */
 	uint64_t snapshot_count;
@@ -39,6 +52,8 @@ struct manifest_settings {
 	int64_t step_ns;
 	struct raftfs_quota *quotas; /* without their usage */
 	size_t quota_count;
+	struct manifest_client *clients;
+	size_t client_count;
 };
 
 struct manifest_head {

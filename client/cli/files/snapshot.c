@@ -9,6 +9,7 @@
 #include "client/cli/copy/place.h"
 #include "client/cli/output/quote.h"
 #include "client/cli/files/rollback.h"
+#include "client/cli/files/snapshot_schedule.h"
 #include "client/cli/output/show.h"
 #include "common/units.h"
 #include "common/value.h"
@@ -43,9 +44,15 @@ static int create(struct cli *cli, char **operands,
 {
 	struct raftfs_snapshot snapshot;
 	struct json json;
-	enum rfs_err err = raftfs_snapshot_create(cli->fs, operands[0]);
 
 	(void)options;
+	if (snapshot_schedule_owns(operands[0]))
+		return cli_usage("snapshot",
+				 "snapshot create: %s: the schedule removes "
+				 "snapshots with such names; choose another",
+				 operands[0]);
+	enum rfs_err err = raftfs_snapshot_create(cli->fs, operands[0]);
+
 	if (err == RFS_ERR_OK)
 		err = raftfs_snapshot_find(cli->fs, operands[0], &snapshot);
 	if (err != RFS_ERR_OK)
@@ -195,6 +202,20 @@ static int window(struct cli *cli, char **operands,
 	return CLI_OK;
 }
 
+static int schedule(struct cli *cli, char **operands,
+		    const struct options *options)
+{
+	(void)options;
+	return snapshot_schedule_set(cli, operands);
+}
+
+static int run(struct cli *cli, char **operands, const struct options *options)
+{
+	(void)operands;
+	(void)options;
+	return snapshot_schedule_run(cli);
+}
+
 static const struct verb {
 	const char *name;
 	/* The operands end with NULL. */
@@ -207,6 +228,8 @@ static const struct verb {
 	{"remove", remove_each, 1, INT32_MAX},
 	{"restore", restore, 1, 2},
 	{"window", window, 0, 1},
+	{"schedule", schedule, 0, SNAPSHOT_KINDS},
+	{"run", run, 0, 0},
 };
 
 static const struct verb *find_verb(const char *name)
@@ -262,6 +285,7 @@ int command_snapshot(struct cli *cli, int argc, char **argv)
 		return cli_usage("snapshot",
 				 "snapshot %s does not take that option",
 				 verb->name);
-	status = cli_open(cli);
+	/* Without a schedule, the timer needs no connection. */
+	status = verb->run == run ? CLI_OK : cli_open(cli);
 	return status == CLI_OK ? verb->run(cli, argv, &options) : status;
 }

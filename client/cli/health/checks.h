@@ -32,6 +32,9 @@ void checks_lost_data(struct findings *found);
 checks_of_node checks_store_access;
 void checks_store(struct findings *found);
 
+/* checks_schedules.c: scheduled backups and snapshots. */
+void checks_schedules(struct findings *found);
+
 /* checks_time.c: cluster time and file time. */
 checks_of_node checks_drift, checks_clock_quality, checks_file_time;
 

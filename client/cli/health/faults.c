@@ -84,6 +84,10 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(CHECKPOINT_OLD, WARNING,
 	     "a recovery from the bucket would lose all later changes; deleted "
 	     "data keeps its space there"),
+	KIND(BACKUP_FAILING, WARNING,
+	     "a restore would lose all changes since the last good backup"),
+	KIND(SNAPSHOTS_OVERDUE, WARNING,
+	     "recent versions of files are in no scheduled snapshot"),
 	KIND(CLOCK_HOLDOVER, WARNING,
 	     "the clock has too few sources, so its error bound grows; "
 	     "reads are still correct"),

@@ -8,6 +8,8 @@
 
 #include "client/cli/health/checks.h"
 #include "client/cli/health/store.h"
+#include "client/cli/health/usage_summary.h"
+#include "client/cli/output/show.h"
 #include "common/units.h"
 
 /* --- who leads, who is there --- */
@@ -258,6 +260,29 @@ static void summarize(struct findings *found)
 	    differ ? "" : versions);
 }
 
+static void summarize_usage(const struct findings *found)
+{
+	struct verdict *verdict = found->verdict;
+	const struct usage_summary sum = usage_summary_of(found->nodes);
+	const size_t used = strlen(verdict->line);
+	char size[24], age[SHOW_SPAN_BYTES], backup[64] = "no backup";
+
+	verdict->knows_usage = sum.is_known;
+	verdict->used_bytes = sum.used_bytes;
+	verdict->client_count = sum.client_count;
+	verdict->backup_age_ns = sum.backup_age_ns;
+	if (sum.schedules == NULL || found->leader == NULL)
+		return;
+	if (sum.backup_age_ns >= 0)
+		SAY(backup, "last backup %s ago",
+		    show_span(sum.backup_age_ns, age));
+	findings_say(verdict->line + used, sizeof(verdict->line) - used,
+		     "; %s used, %" PRIu64 " client%s, %s",
+		     units_format_size(sum.used_bytes, size, sizeof(size)),
+		     sum.client_count, sum.client_count == 1 ? "" : "s",
+		     backup);
+}
+
 static void summarize_store(const struct findings *found)
 {
 	const DistributedFs__ObjectsStatus *store = store_newest(found->nodes);
@@ -429,11 +454,13 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	for (size_t c = 0; c < sizeof(checks) / sizeof(checks[0]); c++)
 		for (size_t i = 0; i < nodes->count; i++)
 			checks[c](&found, &nodes->node[i]);
+	checks_schedules(&found);
 	if (found.leader == NULL && !is_blind(&found))
 		verdict->exit = CLI_NO_QUORUM;
 	else if (found.degraded)
 		verdict->exit = CLI_FAILED;
 	summarize(&found);
+	summarize_usage(&found);
 	summarize_store(&found);
 	summarize_tolerance(&found);
 	summarize_mutes(verdict);

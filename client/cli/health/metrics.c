@@ -7,6 +7,7 @@
 #include "client/cli/health/metrics_list.h"
 #include "client/cli/health/metrics_text.h"
 #include "client/cli/health/store.h"
+#include "client/cli/health/usage_summary.h"
 #include "common/os/procinfo.h"
 #include "common/units.h"
 #include "proto/activity.h"
@@ -425,6 +426,24 @@ static void print_states_of_all(const struct collect_nodes *nodes, size_t asked,
 		print_build(out, &nodes->node[i]);
 }
 
+static void print_backup_age(const struct collect_nodes *nodes, size_t asked,
+			     FILE *out)
+{
+	const int64_t age_ns = usage_summary_of(nodes).backup_age_ns;
+
+	metrics_text_head(
+		out, "backup_age_seconds",
+		"Age of the last complete backup; -1: there is none.");
+	for (size_t i = 0; i < asked; i++) {
+		if (collect_storage(&nodes->node[i]) == NULL)
+			continue;
+		metrics_text_begin(out, "backup_age_seconds",
+				   collect_name(&nodes->node[i]));
+		fprintf(out, "} %.15g\n",
+			age_ns < 0 ? -1 : (double)age_ns / NS_PER_SEC);
+	}
+}
+
 void metrics_print(const struct collect_nodes *nodes, FILE *out)
 {
 	/* The others have series of their own, where they are asked. */
@@ -432,6 +451,7 @@ void metrics_print(const struct collect_nodes *nodes, FILE *out)
 	const char *last = "";
 
 	print_states_of_all(nodes, asked, out);
+	print_backup_age(nodes, asked, out);
 	if (asked < nodes->count)
 		print_peers_up(nodes, out);
 	for (size_t r = 0; r < metrics_row_count; r++) {

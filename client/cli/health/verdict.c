@@ -121,6 +121,14 @@ void verdict_json_open(struct json *json, const struct verdict *verdict)
 			  verdict->failures_tolerated);
 	else
 		json_text(json, "failures_tolerated", NULL);
+	if (!verdict->knows_usage)
+		return;
+	json_uint(json, "used_bytes", verdict->used_bytes);
+	json_uint(json, "connected_clients", verdict->client_count);
+	if (verdict->backup_age_ns >= 0)
+		json_int(json, "backup_age_ns", verdict->backup_age_ns);
+	else
+		json_text(json, "backup_age_ns", NULL);
 }
 
 void verdict_json(FILE *out, const struct verdict *verdict,

@@ -32,9 +32,13 @@ struct verdict_fault {
 
 struct verdict {
 	enum cli_exit exit; /* CLI_OK healthy, CLI_FAILED degraded, ... */
-	char line[VERDICT_TEXT_MAX]; /* the one line */
+	char line[VERDICT_TEXT_MAX + 128]; /* the one line */
 	bool knows_tolerance;
 	uint32_t failures_tolerated; /* so many more voters may fail */
+	bool knows_usage;	     /* the next three: see usage_summary.h */
+	uint64_t used_bytes;
+	uint64_t client_count;
+	int64_t backup_age_ns;
 	/* An upgrade is under way: which node runs which version. Else "". */
 	char versions[RELEASES_TEXT_MAX];
 	struct verdict_fault faults[VERDICT_FAULTS_MAX]; /* causes first */

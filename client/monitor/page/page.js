@@ -132,6 +132,7 @@ function nodeCard(node, faults) {
       Lease: raft && describeLease(raft),
       Clock: clock && describeClock(clock),
       Disk: storage && describeDisk(node),
+      Clients: storage?.clients >= 0 && `${storage.clients} connected`,
       Objects: node.objects && describeObjects(node.objects),
       Links: (raft || storage) && describeLinks(node.links),
       Daemons: describeDaemons(node.daemons),

@@ -198,6 +198,35 @@ static void what_is_no_manifest_is_refused(void **state)
 			 RFS_ERR_VERSION);
 }
 
+static void clients_come_back_and_broken_ones_are_refused(void **state)
+{
+	struct manifest_client client = {"web", "a+/=", "all",
+					 7,	8,	"ro:/a b,c\n"};
+	const struct manifest_head with = {
+		.cluster = "c",
+		.settings = {.are_known = true,
+			     .clients = &client,
+			     .client_count = 1},
+	};
+	struct manifest manifest;
+	char *text = NULL;
+	size_t bytes;
+	FILE *out = open_memstream(&text, &bytes);
+
+	(void)state;
+	manifest_write_head(out, &with);
+	fputs(ROOT, out);
+	assert_int_equal(fclose(out), 0);
+	assert_int_equal(parse(text, &manifest), RFS_ERR_OK);
+	assert_int_equal(manifest.head.settings.client_count, 1);
+	assert_memory_equal(manifest.head.settings.clients, &client,
+			    sizeof(client));
+	manifest_free(&manifest);
+	strstr(text, ",7,")[1] = 'x';
+	assert_int_equal(parse(text, &manifest), RFS_ERR_CORRUPT);
+	free(text);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -205,6 +234,7 @@ int main(void)
 			every_attribute_and_any_byte_of_a_name_comes_back),
 		cmocka_unit_test(a_name_that_leaves_its_directory_is_refused),
 		cmocka_unit_test(quotas_and_the_window_come_back),
+		cmocka_unit_test(clients_come_back_and_broken_ones_are_refused),
 		cmocka_unit_test(what_is_no_manifest_is_refused),
 	};
 

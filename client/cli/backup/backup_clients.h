@@ -1,0 +1,19 @@
+/* The clients of `raftfs client add` in a backup: names, rights and public
+ * keys. Sections of raftfs.conf and tokens are not saved. */
+#ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_CLIENTS_H
+#define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_CLIENTS_H
+
+#include "client/cli/backup/manifest.h"
+#include "client/cli/cli.h"
+
+/* Ask the node of this view for its present clients. The caller frees
+ * settings->clients. False: the error is reported. */
+bool backup_clients_read(const struct cli *cli, struct raftfs *view,
+			 struct manifest_settings *settings);
+
+/* Add the clients to the cluster. A client that exists with another key or
+ * other rights stays as it is. False: some are missing, and were named. */
+bool backup_clients_restore(struct cli *cli,
+			    const struct manifest_settings *settings);
+
+#endif

@@ -1,0 +1,85 @@
+/* Keeps the parts of the schedules in attributes of the root directory. */
+#include "client/cli/files/schedule.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/target.h"
+#include "client/lib/endpoints.h"
+#include "common/check.h"
+
+int schedule_survey(struct cli *cli, const char *what,
+		    struct schedule_survey *survey)
+{
+	if (endpoints_are_remote(cli->where))
+		return cli_usage(what, "%s: schedules work only on a node",
+				 what);
+	const int status = target_collect_cluster(cli, &survey->nodes);
+
+	if (status != CLI_OK)
+		return status;
+	survey->sum = usage_summary_of(&survey->nodes);
+	if (survey->sum.schedules != NULL)
+		return CLI_OK;
+	fprintf(stderr,
+		"raftfs: %s: no storaged of release 0.9.0 or later answers; "
+		"see: raftfs status\n",
+		what);
+	collect_nodes_free(&survey->nodes);
+	return CLI_FAILED;
+}
+
+DistributedFs__Schedules *schedule_read(struct cli *cli, const char *name)
+{
+	uint8_t value[SCHEDULES_PART_BYTES] = {0};
+	DistributedFs__Schedules *part = NULL;
+	size_t bytes = 0;
+	enum rfs_err err = raftfs_getxattr(cli->fs, RAFTFS_ROOT_INO, name,
+					   value, sizeof(value), &bytes);
+
+	if (err == RFS_ERR_OK || err == RFS_ERR_NODATA) {
+		part = distributed_fs__schedules__unpack(NULL, err ? 0 : bytes,
+							 value);
+		err = RFS_ERR_CORRUPT;
+	}
+	if (part == NULL)
+		cli_fail(name, err);
+	return part;
+}
+
+void schedule_free(DistributedFs__Schedules *part)
+{
+	if (part != NULL)
+		distributed_fs__schedules__free_unpacked(part, NULL);
+}
+
+enum rfs_err schedule_store(struct cli *cli, const char *name,
+			    const DistributedFs__Schedules *part)
+{
+	uint8_t value[SCHEDULES_PART_BYTES];
+
+	CHECK(distributed_fs__schedules__get_packed_size(part) <=
+	      sizeof(value));
+	const size_t bytes = distributed_fs__schedules__pack(part, value);
+
+	return raftfs_setxattr(cli->fs, cli->who, RAFTFS_ROOT_INO, name, value,
+			       bytes, 0);
+}
+
+int schedule_write(struct cli *cli, const char *name,
+		   const DistributedFs__Schedules *part)
+{
+	const enum rfs_err err = schedule_store(cli, name, part);
+
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail(name, err);
+}
+
+bool schedule_parse_count(const char *text, uint32_t *count)
+{
+	if (text[0] == '\0' || text[strspn(text, "0123456789")] != '\0' ||
+	    strtoull(text, NULL, 10) > SCHEDULE_KEEP_MAX)
+		return false;
+	*count = (uint32_t)strtoull(text, NULL, 10);
+	return true;
+}

@@ -1,0 +1,36 @@
+/* Reads and writes the schedules of the cluster: see proto/schedules.h. */
+#ifndef RAFTFS_CLIENT_CLI_FILES_SCHEDULE_H
+#define RAFTFS_CLIENT_CLI_FILES_SCHEDULE_H
+
+#include "client/cli/cli.h"
+#include "client/cli/health/usage_summary.h"
+#include "proto/schedules.h"
+
+/* What the nodes report. This needs no quorum, and may be out of date. */
+struct schedule_survey {
+	struct collect_nodes nodes;
+	struct usage_summary sum; /* its schedules are never NULL */
+};
+
+/* Returns an exit code; `what` begins a message. After CLI_OK the caller frees
+ * survey->nodes. */
+RFS_MUST_USE int schedule_survey(struct cli *cli, const char *what,
+				 struct schedule_survey *survey);
+
+/* Read the current value of one part; it is empty if it was never written.
+ * Free it with schedule_free(). NULL: the error is reported. */
+DistributedFs__Schedules *schedule_read(struct cli *cli, const char *name);
+void schedule_free(DistributedFs__Schedules *part);
+
+/* Replace one part. */
+RFS_MUST_USE enum rfs_err schedule_store(struct cli *cli, const char *name,
+					 const DistributedFs__Schedules *part);
+/* The same; it reports the error, and returns an exit code. */
+int schedule_write(struct cli *cli, const char *name,
+		   const DistributedFs__Schedules *part);
+
+/* Parse how many snapshots or backups to keep: 0 to SCHEDULE_KEEP_MAX. */
+#define SCHEDULE_KEEP_MAX 10000
+bool schedule_parse_count(const char *text, uint32_t *count);
+
+#endif

@@ -1,0 +1,241 @@
+/* snapshot schedule, snapshot run. */
+#include "client/cli/files/snapshot_schedule.h"
+
+#include <isa-l/crc.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "client/cli/files/schedule.h"
+#include "client/cli/output/json.h"
+#include "common/check.h"
+#include "common/units.h"
+
+#define DAY_SEC	     (24 * INT64_C(3600))
+#define MONDAY_SEC   (4 * DAY_SEC) /* the first one after the epoch */
+#define SUFFIX_BYTES 9		   /* "-1a2b3c4d" */
+
+static const struct {
+	const char *name;
+	int64_t period_sec;
+} kinds[SNAPSHOT_KINDS] = {
+	{"hourly", 3600},
+	{"daily", DAY_SEC},
+	{"weekly", 7 * DAY_SEC},
+};
+
+static uint32_t *keep_of(DistributedFs__Schedules *plan,
+			 enum snapshot_kind kind)
+{
+	if (kind == SNAPSHOT_HOURLY)
+		return &plan->keep_hourly;
+	return kind == SNAPSHOT_DAILY ? &plan->keep_daily : &plan->keep_weekly;
+}
+
+/* --- names --- */
+
+static void write_suffix(const char *name, size_t bytes, char *suffix)
+{
+	snprintf(suffix, SUFFIX_BYTES + 1, "-%08x",
+		 crc32_gzip_refl(0, (const uint8_t *)name, bytes));
+}
+
+void snapshot_schedule_name(enum snapshot_kind kind, int64_t time_ns,
+			    char name[SNAPSHOT_SCHEDULE_NAME_BYTES])
+{
+	const int64_t now_sec = time_ns / NS_PER_SEC;
+	const time_t start =
+		now_sec - (now_sec - MONDAY_SEC) % kinds[kind].period_sec;
+	char date[32];
+	struct tm tm;
+
+	CHECK(gmtime_r(&start, &tm) != NULL);
+	strftime(date, sizeof(date), "%Y-%m-%dT%HZ", &tm);
+	snprintf(name, SNAPSHOT_SCHEDULE_NAME_BYTES, "%s-%s", kinds[kind].name,
+		 date);
+	write_suffix(name, strlen(name), name + strlen(name));
+}
+
+static bool is_of_kind(const char *name, enum snapshot_kind kind)
+{
+	const size_t prefix = strlen(kinds[kind].name);
+	const size_t bytes = prefix + strlen("-2026-12-27T00Z");
+	char suffix[SUFFIX_BYTES + 1];
+
+	if (strlen(name) != bytes + SUFFIX_BYTES ||
+	    strncmp(name, kinds[kind].name, prefix) != 0)
+		return false;
+	write_suffix(name, bytes, suffix);
+	return strcmp(name + bytes, suffix) == 0;
+}
+
+bool snapshot_schedule_owns(const char *name)
+{
+	for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
+		if (is_of_kind(name, kind))
+			return true;
+	return false;
+}
+
+/* --- run --- */
+
+static int by_name_falling(const void *a, const void *b)
+{
+	return strcmp(((const struct raftfs_snapshot *)b)->name,
+		      ((const struct raftfs_snapshot *)a)->name);
+}
+
+/* Later periods than the current one do not count: after a wrong clock they
+ * would displace each new snapshot. Another node may be doing the same work. */
+static int rotate(struct cli *cli, enum snapshot_kind kind, uint32_t keep,
+		  int64_t now_ns)
+{
+	char name[SNAPSHOT_SCHEDULE_NAME_BYTES];
+	struct raftfs_snapshot *list;
+	size_t count, seen = 0;
+	int status = CLI_OK;
+
+	snapshot_schedule_name(kind, now_ns, name);
+	enum rfs_err err = raftfs_snapshot_create(cli->fs, name);
+
+	if (err == RFS_ERR_OK)
+		printf("created %s\n", name);
+	if (err == RFS_ERR_OK || err == RFS_ERR_EXIST)
+		err = raftfs_snapshots(cli->fs, &list, &count);
+	if (err != RFS_ERR_OK)
+		return cli_fail(name, err);
+	if (count > 0)
+		qsort(list, count, sizeof(*list), by_name_falling);
+	for (size_t i = 0; i < count && status == CLI_OK; i++) {
+		if (!is_of_kind(list[i].name, kind) ||
+		    strcmp(list[i].name, name) > 0 || ++seen <= keep)
+			continue;
+		err = raftfs_snapshot_remove(cli->fs, list[i].name);
+		if (err == RFS_ERR_OK)
+			printf("removed %s\n", list[i].name);
+		else if (err != RFS_ERR_NOENT)
+			status = cli_fail(list[i].name, err);
+	}
+	free(list);
+	return status;
+}
+
+static int note_run(struct cli *cli, int64_t now_ns)
+{
+	DistributedFs__Schedules run = DISTRIBUTED_FS__SCHEDULES__INIT;
+
+	run.snapshot_run_ns = now_ns;
+	return schedule_write(cli, SCHEDULES_SNAPSHOT_RUN, &run);
+}
+
+/* The counts of the survey may be old, so they do not decide a removal. */
+static int run_plan(struct cli *cli, int64_t now_ns)
+{
+	int status = cli_open(cli);
+
+	if (status != CLI_OK)
+		return status;
+	DistributedFs__Schedules *plan =
+		schedule_read(cli, SCHEDULES_SNAPSHOT_PLAN);
+
+	if (plan == NULL)
+		return CLI_FAILED;
+	for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
+		if (*keep_of(plan, kind) > 0)
+			status = cli_worst(status, rotate(cli, kind,
+							  *keep_of(plan, kind),
+							  now_ns));
+	schedule_free(plan);
+	return status == CLI_OK ? note_run(cli, now_ns) : status;
+}
+
+int snapshot_schedule_run(struct cli *cli)
+{
+	struct schedule_survey survey;
+	int status = schedule_survey(cli, "snapshot", &survey);
+
+	if (status != CLI_OK)
+		return status;
+	if (usage_summary_snapshot_period_ns(survey.sum.schedules) > 0)
+		status = run_plan(cli, survey.sum.now_ns);
+	collect_nodes_free(&survey.nodes);
+	return status;
+}
+
+/* --- schedule --- */
+
+static bool take_operand(DistributedFs__Schedules *plan, const char *operand)
+{
+	for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++) {
+		const size_t bytes = strlen(kinds[kind].name);
+
+		if (strncmp(operand, kinds[kind].name, bytes) == 0 &&
+		    operand[bytes] == '=')
+			return schedule_parse_count(operand + bytes + 1,
+						    keep_of(plan, kind));
+	}
+	return false;
+}
+
+static int change_plan(struct cli *cli, DistributedFs__Schedules *plan,
+		       char **operands, int64_t now_ns)
+{
+	if (strcmp(operands[0], "off") == 0 && operands[1] == NULL) {
+		plan->keep_hourly = plan->keep_daily = plan->keep_weekly = 0;
+		operands++;
+	}
+	for (; *operands != NULL; operands++)
+		if (!take_operand(plan, *operands))
+			return cli_usage(
+				"snapshot",
+				"snapshot schedule: %s: expected hourly=N, "
+				"daily=N or "
+				"weekly=N with N up to %d, or only \"off\"",
+				*operands, SCHEDULE_KEEP_MAX);
+	/* A new schedule is not overdue. */
+	const int status = note_run(cli, now_ns);
+
+	return status == CLI_OK
+		       ? schedule_write(cli, SCHEDULES_SNAPSHOT_PLAN, plan)
+		       : status;
+}
+
+static void print_plan(const struct cli *cli, DistributedFs__Schedules *plan)
+{
+	struct json json;
+
+	if (cli->json) {
+		json_init(&json, stdout);
+		json_open(&json, NULL, '{');
+		for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
+			json_uint(&json, kinds[kind].name,
+				  *keep_of(plan, kind));
+		json_close(&json, '}');
+	} else if (usage_summary_snapshot_period_ns(plan) == 0) {
+		puts("off");
+	} else {
+		printf("hourly=%u daily=%u weekly=%u\n", plan->keep_hourly,
+		       plan->keep_daily, plan->keep_weekly);
+	}
+}
+
+int snapshot_schedule_set(struct cli *cli, char **operands)
+{
+	struct schedule_survey survey;
+	int status = schedule_survey(cli, "snapshot", &survey);
+
+	if (status != CLI_OK)
+		return status;
+	collect_nodes_free(&survey.nodes);
+	DistributedFs__Schedules *plan =
+		schedule_read(cli, SCHEDULES_SNAPSHOT_PLAN);
+
+	if (plan == NULL)
+		return CLI_FAILED;
+	if (operands[0] != NULL)
+		status = change_plan(cli, plan, operands, survey.sum.now_ns);
+	if (status == CLI_OK)
+		print_plan(cli, plan);
+	schedule_free(plan);
+	return status;
+}

@@ -1,0 +1,34 @@
+/* Scheduled snapshots: one for each hour, day and week of UTC.
+ *
+ * The name follows from the period, so of several nodes only one can create
+ * it. It ends with a checksum, so no other name is taken for a scheduled one.
+ */
+#ifndef RAFTFS_CLIENT_CLI_FILES_SNAPSHOT_SCHEDULE_H
+#define RAFTFS_CLIENT_CLI_FILES_SNAPSHOT_SCHEDULE_H
+
+#include "client/cli/cli.h"
+
+enum snapshot_kind {
+	SNAPSHOT_HOURLY,
+	SNAPSHOT_DAILY,
+	SNAPSHOT_WEEKLY, /* begins on Monday */
+	SNAPSHOT_KINDS
+};
+
+#define SNAPSHOT_SCHEDULE_NAME_BYTES 64
+
+/* Write the name for the period that contains this time:
+ * "daily-2026-12-27T00Z-1a2b3c4d". Names of one kind sort by time. */
+void snapshot_schedule_name(enum snapshot_kind kind, int64_t time_ns,
+			    char name[SNAPSHOT_SCHEDULE_NAME_BYTES]);
+
+/* Is it such a name? */
+bool snapshot_schedule_owns(const char *name);
+
+/* snapshot schedule [KIND=COUNT... | off]; the operands end with NULL. Both
+ * return an exit code. */
+int snapshot_schedule_set(struct cli *cli, char **operands);
+/* snapshot run: create the snapshots that are due, and remove expired ones. */
+int snapshot_schedule_run(struct cli *cli);
+
+#endif
