@@ -114,6 +114,12 @@ install-systemd:
 		raftfs-follower.service; do \
 		$(in_place) contrib/systemd/$$unit >$(D_SYSTEMD)/$$unit || exit 1; \
 	done
+	$(INSTALL) -d $(D_SYSTEMD)/raftfs.service.wants
+	for job in raftfs-backup raftfs-snapshot; do \
+		$(in_place) contrib/systemd/$$job.service >$(D_SYSTEMD)/$$job.service && \
+		$(INSTALL) -m 644 contrib/systemd/$$job.timer $(D_SYSTEMD) && \
+		ln -sf ../$$job.timer $(D_SYSTEMD)/raftfs.service.wants || exit 1; \
+	done
 	for script in raftfs-generator raftfs-fstab-generator; do \
 		$(in_place) contrib/systemd/$$script >$(D_SYSTEMD)-generators/$$script && \
 		chmod 755 $(D_SYSTEMD)-generators/$$script || exit 1; \

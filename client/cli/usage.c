@@ -139,6 +139,7 @@ static const struct usage_command commands[] = {
 	 "[list] | create NAME | remove NAME...\n"
 	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"
 	 "	       window [LENGTH [--step LENGTH] | off]\n"
+	 "	       schedule [hourly=N] [daily=N] [weekly=N] | schedule off | run\n"
 	 "	       WHEN: a NAME, or a time in the window",
 	 "keep earlier states of the tree, and bring files back",
 	 "list\tshow the snapshots, oldest first\n"
@@ -148,6 +149,8 @@ static const struct usage_command commands[] = {
 	 "--keep\trestore: do not remove newer names\n"
 	 "--to NEW\trestore: leave PATH alone, and make NEW\n"
 	 "window\tshow or set for how long every earlier tree is kept\n"
+	 "schedule\tshow or set how many snapshots of each kind are kept\n"
+	 "run\tmake the snapshots that are due, as the timer does\n"
 	 "--step LENGTH\twindow: time between two kept trees; 1s by "
 	 "default\n" OPTION_JSON,
 	 "raftfs snapshot create tuesday\n"
@@ -155,11 +158,19 @@ static const struct usage_command commands[] = {
 	 "raftfs snapshot window 24h\n"},
 	{"backup",
 	 "[--since EARLIER] FILE\n"
-	 "	       verify FILE...",
+	 "	       verify FILE...\n"
+	 "	       schedule [--every LENGTH] [--keep N] [--root-disk] DIR\n"
+	 "	       schedule [off] | run [--if-due]",
 	 "write all files of one instant to a tar archive; - is stdout",
 	 "--since EARLIER\tstore only the content that changed since this "
 	 "backup\n"
-	 "verify\tcheck every byte of backups; needs no cluster\n",
+	 "verify\tcheck every byte of backups; needs no cluster\n"
+	 "schedule\tlet this node make backups in DIR by itself\n"
+	 "--every LENGTH\tschedule: in whole hours; 1d by default\n"
+	 "--keep N\tschedule: keep the newest N; 7 by default\n"
+	 "--root-disk\tschedule: allow a DIR on the root file system\n"
+	 "run\tmake a scheduled backup now\n"
+	 "--if-due\trun: only if one is due here, as the timer does\n",
 	 "raftfs backup full.tar\n"
 	 "raftfs backup --since full.tar more.tar\n"
 	 "raftfs backup verify full.tar more.tar\n"},

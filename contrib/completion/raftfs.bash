@@ -101,7 +101,7 @@ _raftfs() {
 	backup)
 		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
 		[[ $verb == verify ]] || mapfile -t -O ${#COMPREPLY[@]} \
-			COMPREPLY < <(compgen -W 'verify --since' -- "$cur")
+			COMPREPLY < <(compgen -W 'verify schedule run --since' -- "$cur")
 		;;
 	restore)
 		if [[ $prev == --into ]]; then
@@ -127,7 +127,7 @@ _raftfs() {
 		[[ -z $verb ]] || mapfile -t COMPREPLY < <(compgen -f -- "$cur")
 		;;
 	snapshot)
-		local words='create list remove restore window'
+		local words='create list remove restore window schedule run'
 		[[ -z $verb ]] || words='--keep --to --step --json off'
 		mapfile -t COMPREPLY < <(compgen -W "$words" -- "$cur")
 		[[ $verb != re* ]] || _raftfs_snapshots
@@ -146,7 +146,7 @@ _raftfs() {
 			DAEMON_DOWN DAEMON_HELD DAEMON_SILENT LINK_DOWN
 			LINK_REFUSED PROTOCOL_MISMATCH DISK_FULL DISK_SLOW
 			LOG_DAMAGED STORAGE_DETACHED NODE_BEHIND COPIES_MISSING
-			DATA_LOST SCRUB_OVERDUE
+			DATA_LOST SCRUB_OVERDUE BACKUP_FAILING SNAPSHOTS_OVERDUE
 			READS_FAILING WRITES_LOST NODE_WENT_BACK
 			STATES_DIFFER STATE_UNCOMPARED STATE_REBUILDING STATE_REBUILT
 			CLOCK_HOLDOVER CLOCK_UNSYNCED CLOCK_DRIFT FILE_TIME_WRONG

@@ -6,7 +6,7 @@
 
 mkdir "$W/units"
 for unit in contrib/systemd/*.service; do
-	sed "s|/usr/sbin|$B|; s|@PREFIX@/libexec/raftfs|$TOP/contrib/systemd|" "$unit" \
+	sed "s|/usr/sbin|$B|; s|@PREFIX@/bin|$B|; s|@PREFIX@/libexec/raftfs|$TOP/contrib/systemd|" "$unit" \
 		>"$W/units/${unit##*/}"
 done
 systemd-analyze security --offline=true --threshold=28 "$W/units/raftfs.service" >"$W/err"
