@@ -485,6 +485,7 @@ static bool make_enrolling(struct storaged *s)
 		.roll = &s->roll,
 	};
 	s->joins = joins_new(&(struct joins_deps){
+		.census = s->census,
 		.rt = &s->rt,
 		.state = s->state,
 		.submit = s->submit,

@@ -51,7 +51,8 @@ static void print_changed(const char *section, const char *title,
 			continue;
 		option_show(option, base, value);
 		option_show(option, usual, fallback);
-		if (strcmp(value, fallback) == 0)
+		if (strcmp(value, fallback) == 0 &&
+		    !(option->flags & OPTION_REQUIRED))
 			continue;
 		if (!is_open && title != NULL)
 			fprintf(out, "%s \"%s\" {\n", section, title);
