@@ -91,12 +91,13 @@ static enum rfs_err check_clashes(struct join_case *join,
 	for (uint32_t i = 0; i < join->members.count; i++) {
 		const struct config_node *other = &join->members.nodes[i];
 
-		fault = config_node_clash(other, node);
+		fault = other == join->leaving ? NULL
+					       : config_node_clash(other, node);
 		if (fault != NULL)
 			return refuse(join, RFS_ERR_EXIST,
 				      "the member %s already has this %s; use "
-				      "%s, or run \"raftfs members remove %s\" "
-				      "on a node",
+				      "%s, or take its place with --replace "
+				      "--name %s",
 				      other->name, fault,
 				      strcmp(fault, "name")
 					      ? "--address or --port"
@@ -106,19 +107,62 @@ static enum rfs_err check_clashes(struct join_case *join,
 	return RFS_ERR_OK;
 }
 
+/* The member that this host was: by its previous key, or else by its name. */
+static enum rfs_err find_leaving(struct join_case *join,
+				 const DistributedFs__MembersStatus *status)
+{
+	const struct config_node *nodes = join->members.nodes;
+	bool is_other_host = false;
+
+	for (uint32_t i = 0; i < join->members.count; i++) {
+		if (join->previous_key != NULL &&
+		    memcmp(nodes[i].key, join->previous_key,
+			   CONFIG_KEY_BYTES) == 0) {
+			join->leaving = &nodes[i];
+			is_other_host = false;
+			break;
+		}
+		if (join->replaces && !strcmp(nodes[i].name, join->node.name)) {
+			join->leaving = &nodes[i];
+			is_other_host = status->members[i]->connected ||
+					status->members[i]->leader;
+		}
+	}
+	if (join->leaving != NULL && !join->replaces)
+		return refuse(join, RFS_ERR_EXIST,
+			      "this host is the member %s; add --replace",
+			      join->leaving->name);
+	if (is_other_host && !join->is_forced)
+		return refuse(
+			join, RFS_ERR_EXIST,
+			"the member %s runs on another host; run \"raftfs "
+			"leave\" there, or use another --name",
+			join->leaving->name);
+	if (join->leaving != NULL && (!status->committed || status->joint))
+		return refuse(join, RFS_ERR_BUSY, "the members are changing");
+	return RFS_ERR_OK;
+}
+
 static enum rfs_err place_new(struct join_case *join,
-			      const struct config *config, uint32_t last_id)
+			      const struct config *config,
+			      const DistributedFs__MembersStatus *status)
 {
 	const uint32_t meant = join->invitation.node;
+	const uint32_t last_id = status->last_id;
 
-	if (join->is_configured)
+	join->was_removed = join->is_configured && join->previous_key == NULL;
+	if (join->was_removed)
 		return refuse(join, RFS_ERR_EXIST,
 			      "this host has the configuration of a node, but "
 			      "is no member; see JOINING in raftfs(7)");
 	/* Ids are never used again, so its node has come and gone. */
 	if (meant != 0 && meant <= last_id && !has_id(&join->members, meant))
 		return join_rules_explain(join, RFS_ERR_DENIED);
-	if (join->members.count == CONFIG_NODES_MAX)
+	const enum rfs_err err = find_leaving(join, status);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (join->members.count == CONFIG_NODES_MAX && join->leaving == NULL)
 		return refuse(join, RFS_ERR_FULL,
 			      "the cluster has %d members, the maximum: remove "
 			      "one first",
@@ -137,12 +181,11 @@ static enum rfs_err place_member(struct join_case *join,
 		return refuse(join, RFS_ERR_EXIST,
 			      "this host has the key of the node %s", name);
 	/* A voter has run before, and what it promised is on its disk. */
-	if (member->voter && !join->is_configured)
+	if (member->voter && (!join->is_configured || join->previous_key))
 		return refuse(join, RFS_ERR_EXIST,
 			      "this host has the key of the voter %s, but not "
-			      "its data; first run \"raftfs members remove "
-			      "%s\" on a node",
-			      name, name);
+			      "its data; add --replace",
+			      name);
 	if (!is_committed)
 		return refuse(join, RFS_ERR_BUSY, "%s is being added", name);
 	join->is_member = true;
@@ -163,15 +206,36 @@ enum rfs_err join_rules_place(struct join_case *join,
 			return place_member(join, status->members[i],
 					    status->committed);
 	if (join->is_node)
-		return place_new(join, config, status->last_id);
+		return place_new(join, config, status);
 	const struct config_client *twin =
 		config_client_by_key(config, join->node.key);
 
+	if (twin == NULL && join->previous_key != NULL && !join->replaces)
+		twin = config_client_by_key(config, join->previous_key);
 	if (twin != NULL && !join->invitation.is_used)
 		return refuse(join, RFS_ERR_EXIST,
 			      "this host is the client %s; first run \"raftfs "
 			      "client remove %s\" on a node",
 			      twin->name, twin->name);
+	return RFS_ERR_OK;
+}
+
+/* SAFETY.md E4. */
+enum rfs_err join_rules_removal(struct join_case *join,
+				const struct tally_removal *tally)
+{
+	const char *name = join->leaving->name;
+
+	if (tally->verdict == TALLY_WAIT)
+		return refuse(join, RFS_ERR_BUSY,
+			      "the nodes verify their copies before %s leaves",
+			      name);
+	if (tally->verdict == TALLY_MUST_STAY && !join->is_forced)
+		return refuse(join, RFS_ERR_EXIST,
+			      "without %s, some data would have too few sound "
+			      "copies; \"raftfs members remove %s\" on a node "
+			      "names the files, and --force gives them up",
+			      name, name);
 	return RFS_ERR_OK;
 }
 

@@ -5,6 +5,7 @@
 #include "common/os/config.h"
 #include "proto/control.pb-c.h"
 #include "storaged/core/auth/invitations.h"
+#include "storaged/core/copies/tally.h"
 
 #define JOIN_REASON_BYTES 512
 
@@ -13,10 +14,17 @@ struct join_case {
 	bool is_node;
 	struct config_node node; /* join_rules_place() sets its id */
 	bool is_configured;	 /* it has a configuration of this cluster */
+	/* The key that it gives up, with its data. NULL: none. */
+	const uint8_t *previous_key;
+	bool replaces;
+	bool is_forced;
 	/* From the cluster. */
 	struct invitation invitation;
 	struct config_members members;
 	bool is_member; /* and that is committed */
+	bool was_removed;
+	/* The member that has to leave first; NULL: none. One of `members`. */
+	const struct config_node *leaving;
 	char reason[JOIN_REASON_BYTES];
 };
 
@@ -28,6 +36,10 @@ enum rfs_err join_rules_explain(struct join_case *join, enum rfs_err err);
 RFS_MUST_USE enum rfs_err
 join_rules_place(struct join_case *join, const struct config *config,
 		 const DistributedFs__MembersStatus *status);
+
+/* May join->leaving be removed, by this tally? BUSY: it is not known yet. */
+RFS_MUST_USE enum rfs_err join_rules_removal(struct join_case *join,
+					     const struct tally_removal *tally);
 
 /* The configuration of a host that has joined; free() it. A node gets the first
  * section_count clients of `config`; a client gets itself and the relays. NULL:

@@ -14,6 +14,7 @@
 #include "proto/token.h"
 #include "storaged/auth/roll.h"
 #include "storaged/auth/ticketing.h"
+#include "storaged/copies/removal.h"
 #include "storaged/core/query.h"
 #include "storaged/enroll/join_rules.h"
 #include "storaged/log/submit.h"
@@ -23,12 +24,16 @@
 #define JOINS_MAX   16u
 #define QUEUE_BYTES (256u * 1024)
 #define RAFTD_SEC   5.0
+#define RESUME_SEC  5.0 /* a later request judges a removal anew */
 #define LINGER_SEC  3.0 /* for a configuration to leave */
 
 struct joins {
 	struct joins_deps deps;
 	struct join *first;
 	uint32_t count;
+	/* The removal that was judged last, and when. */
+	uint32_t leaving;
+	ev_tstamp judged_at;
 };
 
 struct join {
@@ -36,6 +41,7 @@ struct join {
 	struct joins *joins;
 	struct conn *conn; /* NULL: closed */
 	bool is_answered;
+	bool is_foreign;
 	struct ev_timer patience; /* with raftd, or with the answer */
 	struct conn *raftd;	  /* NULL: it is not being asked */
 	void (*on_reply)(struct join *join,
@@ -84,6 +90,8 @@ static void answer(struct join *join, enum rfs_err err, const char *config)
 	reply.err = err;
 	reply.reason = (char *)(*reason || !err ? reason : rfs_err_text(err));
 	reply.config = (char *)config;
+	reply.is_foreign = join->is_foreign;
+	reply.was_removed = join->facts.was_removed;
 	if (join->has_proof) {
 		reply.cluster_key = (ProtobufCBinaryData){KEY_PUBLIC_BYTES,
 							  join->cluster_key};
@@ -231,6 +239,62 @@ static void on_redeemed(void *ctx, enum rfs_err err,
 		send_config(join);
 }
 
+static void on_removed(struct join *join,
+		       const DistributedFs__ControlReply *reply)
+{
+	(void)reply;
+	log_notice("node %s is removed: a host with a token takes its place",
+		   join->facts.leaving->name);
+	refuse(join, RFS_ERR_BUSY, "the old node is being removed");
+}
+
+static enum rfs_err judge_removal(struct join *join)
+{
+	struct joins *joins = join->joins;
+	const struct joins_deps *deps = &joins->deps;
+	const uint32_t id = join->facts.leaving->id;
+	const ev_tstamp now = ev_now(deps->rt->loop);
+	struct kv kv;
+
+	if (joins->leaving != id || now - joins->judged_at > RESUME_SEC)
+		removal_begin(deps->census, id, false);
+	joins->leaving = id;
+	joins->judged_at = now;
+	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
+		return RFS_ERR_BUSY;
+	const struct tally_removal tally =
+		removal_judge(deps->census, &kv, id, false);
+	const bool has_failed = kv.failed;
+
+	state_end_read(deps->state, &kv);
+	return has_failed ? RFS_ERR_IO
+			  : join_rules_removal(&join->facts, &tally);
+}
+
+/* The token stays unused. The host asks again, and is then a new node. */
+static void remove_member(struct join *join)
+{
+	DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	DistributedFs__MemberChange change =
+		DISTRIBUTED_FS__MEMBER_CHANGE__INIT;
+	enum rfs_err err;
+
+	change.kind = DISTRIBUTED_FS__MEMBER_CHANGE_KIND__MEMBER_REMOVE;
+	change.node = join->facts.leaving->id;
+	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CONFIGURE;
+	request.change = &change;
+	join->on_reply = on_removed;
+	if (change.node == config_self(join->joins->deps.rt->config)->id)
+		refuse(join, RFS_ERR_INVALID,
+		       "this is the node that is being replaced; name another "
+		       "one as HOST");
+	else if ((err = judge_removal(join)) != RFS_ERR_OK)
+		refuse(join, err, NULL);
+	else
+		ask_raftd(join, &request);
+}
+
 static void on_members(struct join *join,
 		       const DistributedFs__ControlReply *reply)
 {
@@ -249,6 +313,12 @@ static void on_members(struct join *join,
 	memcpy(keys + COMMAND_KEY_BYTES, facts->node.key, COMMAND_KEY_BYTES);
 	if (err != RFS_ERR_OK)
 		refuse(join, err, NULL);
+	else if (facts->leaving != NULL)
+		remove_member(join);
+	/* A member that has its configuration needs no admission. */
+	else if (facts->is_member && facts->is_configured &&
+		 facts->previous_key == NULL)
+		send_config(join);
 	else if (facts->invitation.is_used &&
 		 facts->invitation.node >= redeem.node)
 		on_redeemed(join, err, &(struct machine_result){.err = err});
@@ -298,6 +368,14 @@ static enum rfs_err check_invitation(struct join *join)
 	return join_rules_explain(facts, err);
 }
 
+static void refuse_foreign(struct join *join)
+{
+	join->is_foreign = true;
+	refuse(join, RFS_ERR_EXIST,
+	       "this host has the configuration of another cluster; "
+	       "add --replace to leave that one");
+}
+
 static void on_fresh(void *ctx, enum rfs_err err)
 {
 	DistributedFs__ControlRequest request =
@@ -319,9 +397,7 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	else if (facts->is_configured &&
 		 strcmp(join->request->cluster_id,
 			deps->rt->config->cluster_id) != 0)
-		refuse(join, RFS_ERR_EXIST,
-		       "this host has the configuration of another cluster; "
-		       "see JOINING in raftfs(7)");
+		refuse_foreign(join);
 	else if (facts->is_node &&
 		 join->request->command_version < state_format(deps->state))
 		refuse(join, RFS_ERR_VERSION,
@@ -366,6 +442,10 @@ static bool take_request(struct join *join)
 	       KEY_PUBLIC_BYTES);
 	memcpy(facts->node.key, join->meeting.host, KEY_PUBLIC_BYTES);
 	facts->is_configured = request->cluster_id[0] != '\0';
+	if (request->previous_key.len == KEY_PUBLIC_BYTES)
+		facts->previous_key = request->previous_key.data;
+	facts->replaces = request->replace;
+	facts->is_forced = request->force;
 	facts->is_node = request->node != NULL;
 	if (!facts->is_node)
 		return true;

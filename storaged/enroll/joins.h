@@ -24,6 +24,7 @@ struct joins_deps {
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;
 	const struct roll *roll;
+	struct census *census;
 };
 
 /* NULL: no memory. */

@@ -15,7 +15,7 @@ MUTANTS = {
     'client-late-removal': (CORE, 'client.index <= command->target', 'true'),
     'join-removed': (RULES, '!has_id(&join->members, meant)',
                      'has_id(&join->members, 0)'),
-    'join-empty-voter': (RULES, 'member->voter && !join->is_configured', 'false'),
+    'join-empty-voter': (RULES, 'member->voter && (', 'false && ('),
     'join-uncommitted': (RULES, 'if (!is_committed)', 'if (!is_committed && !name)'),
 }
 

@@ -43,6 +43,11 @@ int members_change(struct cli *cli, int argc, char **argv);
 int members_add_node(struct cli *cli, const struct config_node *node);
 int members_remove_node(struct cli *cli, const char *name);
 
+/* As "members remove" and "members update --key", without the final line. */
+int members_remove_checked(struct cli *cli, const char *name, bool is_forced);
+int members_update_key(struct cli *cli, const char *name,
+		       const uint8_t key[CONFIG_KEY_BYTES]);
+
 /* On a node that was added: show its progress until it votes. Fails silently if
  * no leader has reached it within the time limit of a request. */
 int members_await_voter(struct cli *cli, const struct config_node *node);

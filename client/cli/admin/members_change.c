@@ -22,8 +22,10 @@
 #include "common/os/keys.h"
 #include "common/units.h"
 #include "common/value.h"
+#include "proto/sockets.h"
 
 #define LOOK_NS	       (200 * NS_PER_MS)
+#define OWN_KEY_NS     (2 * NS_PER_SEC)
 #define PROGRESS_BYTES 256
 #define KIND(name)     DISTRIBUTED_FS__MEMBER_CHANGE_KIND__MEMBER_##name
 #define CONTROL(name)  DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
@@ -40,7 +42,9 @@ struct change {
 	bool no_wait;
 	bool is_forced;
 	bool is_asked_itself; /* the node that is being added */
-	int64_t timeout_ns;   /* 0: for as long as it takes */
+	bool is_own_key;      /* it changes the key of the node that is asked */
+	bool is_quiet;
+	int64_t timeout_ns; /* 0: for as long as it takes */
 	struct collect_nodes nodes;
 
 	/* Once it was asked for. */
@@ -433,6 +437,35 @@ static int see_through(struct change *change)
 					 "raftfs members");
 }
 
+/* The others refuse this node from the commit on, so it may never learn of it.
+ * It stays for a moment, to do its part in the commit. */
+static int see_own_key(struct change *change)
+{
+	const struct timespec nap = {.tv_nsec = LOOK_NS};
+	const int64_t until_ns = clock_raw_ns() + OWN_KEY_NS;
+	struct cli *cli = change->cli, impatient = *cli;
+	enum outcome outcome;
+
+	impatient.timeout_ns = 0;
+	change->cli = &impatient;
+	do {
+		nanosleep(&nap, NULL);
+		outcome = look_once(change);
+	} while (outcome != OVER && outcome != LOST &&
+		 clock_raw_ns() < until_ns);
+	change->cli = cli;
+	end_progress(change);
+	if (outcome == LOST)
+		return give_up(change, "the leader changed before it was "
+				       "logged: nothing was changed");
+	if (!change->is_quiet)
+		printf("The new key of %s is in log entry %" PRIu64
+		       ". Restart this node with it, then check: raftfs "
+		       "status\n",
+		       change->name, change->entry);
+	return CLI_OK;
+}
+
 /* --- asking for it --- */
 
 static void describe(const struct config_node *node,
@@ -473,6 +506,28 @@ static int complete_description(struct change *change,
 	return check_description(change);
 }
 
+static bool changes_own_key(struct change *change,
+			    const DistributedFs__MemberStatus *member)
+{
+	const DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	DistributedFs__ControlReply *reply;
+	struct config_node present;
+
+	if (change->kind != KIND(ABOUT) || change->nodes.count != 1 ||
+	    !members_describe(member, &present) ||
+	    memcmp(present.key, change->node.key, sizeof(present.key)) == 0)
+		return false;
+	const bool is_own =
+		collect_one(change->nodes.node[0].run_dir, SOCKETS_RAFTD,
+			    &request, &reply) == RFS_ERR_OK &&
+		reply->raft != NULL &&
+		strcmp(reply->raft->node, present.name) == 0;
+
+	collect_free(reply);
+	return is_own;
+}
+
 /* Names to ids, by the members there are. */
 static int resolve(struct change *change,
 		   const DistributedFs__MembersStatus *members)
@@ -496,8 +551,12 @@ static int resolve(struct change *change,
 	if (member == NULL)
 		return no_such(change, change->name);
 	change->id = member->node;
-	return change->described ? complete_description(change, member)
-				 : CLI_OK;
+	const int status = change->described
+				   ? complete_description(change, member)
+				   : CLI_OK;
+
+	change->is_own_key = changes_own_key(change, member);
+	return status;
 }
 
 static int request(struct change *change)
@@ -626,8 +685,10 @@ static int run(struct change *change)
 		       change->entry, change->name, change->id);
 		return CLI_OK;
 	}
+	if (change->is_own_key)
+		return see_own_key(change);
 	status = see_through(change);
-	if (status == CLI_OK)
+	if (status == CLI_OK && !change->is_quiet)
 		tell_done(change);
 	return status;
 }
@@ -704,5 +765,35 @@ int members_remove_node(struct cli *cli, const char *name)
 		.name = name,
 	};
 
+	return run_with_nodes(&change);
+}
+
+int members_remove_checked(struct cli *cli, const char *name, bool is_forced)
+{
+	struct change change = {
+		.cli = cli,
+		.verb = "remove",
+		.kind = KIND(REMOVE),
+		.name = name,
+		.is_forced = is_forced,
+		.is_quiet = true,
+	};
+
+	return run_with_nodes(&change);
+}
+
+int members_update_key(struct cli *cli, const char *name,
+		       const uint8_t key[CONFIG_KEY_BYTES])
+{
+	struct change change = {
+		.cli = cli,
+		.verb = "update",
+		.kind = KIND(ABOUT),
+		.name = name,
+		.described = true,
+		.is_quiet = true,
+	};
+
+	memcpy(change.node.key, key, sizeof(change.node.key));
 	return run_with_nodes(&change);
 }

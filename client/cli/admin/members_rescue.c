@@ -233,7 +233,7 @@ static int carry_out(struct rescue *rescue,
 		code = see_through(rescue);
 	if (code == CLI_OK && !rescue->cli->json)
 		printf("%s is a cluster of its own now. Add nodes with: raftfs "
-		       "members add\n",
+		       "invite\n",
 		       status->node);
 	return code;
 }

@@ -17,6 +17,7 @@ checks_of_node checks_peers, checks_links, checks_time_links;
 
 /* checks_disks.c: the disk and the data on it. */
 checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
+void checks_advise_lost_log(struct verdict_fault *fault, const char *name);
 
 /* checks_progress.c: applying entries, answering reads, and going back. */
 checks_of_node checks_progress, checks_going_back;

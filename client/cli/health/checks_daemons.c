@@ -17,7 +17,8 @@ static void advise(const struct findings *found, struct verdict_fault *fault,
 		SAY(fault->next, "raftfs cluster %s %s --dir %s", verb, name,
 		    found->target + 3);
 	else
-		SAY(fault->next, "%s raftfs-supervisor on %s", elsewhere, name);
+		SAY(fault->next, "on %s, with systemd: systemctl %s raftfs",
+		    name, elsewhere);
 }
 
 static void advise_log(const struct findings *found,
@@ -45,7 +46,7 @@ void checks_supervisor(struct findings *found, const struct collect_node *node)
 		fault = findings_add(found, FAULT_NODE_SILENT, name);
 		SAY(fault->fault,
 		    "%s: runs but does not answer; it may be paused", name);
-		advise(found, fault, name, "resume", "look at");
+		advise(found, fault, name, "resume", "restart");
 		return;
 	}
 	fault = findings_add(found, FAULT_NODE_DOWN, name);

@@ -8,6 +8,15 @@
 
 #define SLOW_NS (1 * NS_PER_SEC)
 
+void checks_advise_lost_log(struct verdict_fault *fault, const char *name)
+{
+	SAY(fault->next,
+	    "mount the data_dir of %s and restart it; if its disk is gone, on "
+	    "another node: raftfs invite; then on %s: raftfs join --replace "
+	    "HOST TOKEN",
+	    name, name);
+}
+
 void checks_lost_log(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
@@ -18,10 +27,7 @@ void checks_lost_log(struct findings *found, const struct collect_node *node)
 		return;
 	fault = findings_add(found, FAULT_LOG_MISSING, name);
 	SAY(fault->fault, "%s", raft->standing_why);
-	SAY(fault->next,
-	    "mount the data_dir of %s and restart it; if its disk is gone, on "
-	    "another node: raftfs members replace %s NEW --config FILE",
-	    name, name);
+	checks_advise_lost_log(fault, name);
 }
 
 void checks_disk(struct findings *found, const struct collect_node *node)

@@ -67,6 +67,8 @@ static void add_refused(struct findings *found, const struct collect_node *node,
 		SAY(fault->next,
 		    "on %s and %s: raftfs --version; upgrade the older one",
 		    collect_name(node), peer);
+	else if (code == FAULT_LOG_MISSING)
+		checks_advise_lost_log(fault, peer);
 	else
 		SAY(fault->next, "on %s: raftfs status", peer);
 }

@@ -138,8 +138,9 @@ static void look_for_leader(struct findings *found)
 		    found->raftfs);
 	else
 		SAY(fault->next,
-		    "start nodes until %u run; if they do, check the network",
-		    found->size / 2 + 1);
+		    "start nodes until %u run; if they do, check the network; "
+		    "if they are lost for good: %s members rescue",
+		    found->size / 2 + 1, found->raftfs);
 }
 
 /* All of them wait for the same nodes: the first says it. */
@@ -361,8 +362,8 @@ static bool judge_unanswered(struct findings *found)
 		SAY(fault->fault, "no daemon answers in %s%s", first->run_dir,
 		    nodes->count > 1 ? " or its peers" : "");
 		SAY(fault->next,
-		    "%s raftfs-supervisor here, or ask another node",
-		    first->supervisor_err == RFS_ERR_TIMEDOUT ? "resume"
+		    "ask another node, or with systemd: systemctl %s raftfs",
+		    first->supervisor_err == RFS_ERR_TIMEDOUT ? "restart"
 							      : "start");
 	}
 	SAY(found->verdict->line, "cannot connect: %s", fault->fault);
@@ -405,9 +406,10 @@ static bool judge_outsider(struct findings *found)
 	SAY(fault->fault, "%s is no member of the cluster", collect_name(node));
 	if (removed)
 		SAY(fault->next,
-		    "stop raftfs-supervisor on %s; to use the machine again, "
-		    "give it a new id and an empty data_dir",
-		    collect_name(node));
+		    "to return, run the command that \"raftfs invite\" prints "
+		    "on a "
+		    "member; otherwise: %s leave",
+		    found->raftfs);
 	else
 		SAY(fault->next,
 		    "on a member: raftfs members add %s --config FILE",

@@ -171,8 +171,8 @@ static int check_repeat(const struct wish *wish)
 	    (!wish->cluster[0] || !strcmp(wish->cluster, config->cluster_id)))
 		return CLI_OK;
 	return newhost_fail(wish->host,
-			    "by %s this host belongs to the cluster %s; see "
-			    "JOINING in raftfs(7)",
+			    "by %s this host belongs to the cluster %s; first "
+			    "run: raftfs leave",
 			    config->path, config->cluster_id);
 }
 

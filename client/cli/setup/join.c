@@ -8,19 +8,27 @@
 #include "client/cli/admin/members.h"
 #include "client/cli/setup/invite.h"
 #include "client/cli/setup/join_call.h"
+#include "client/cli/setup/leave.h"
 #include "client/cli/setup/service.h"
 #include "common/os/clock.h"
 #include "proto/address.h"
 #include "proto/member.h"
+#include "proto/sockets.h"
 #include "storaged/core/command.h"
 
 #define RETRY_NS (100 * NS_PER_MS)
+#define NEXT_KEY "next" /* the ending of its file */
 
 struct joiner {
 	struct cli *cli;
 	struct newhost *host;
 	const char *token_file;
 	struct join_call call;
+	bool replaces;
+	bool is_forced;
+	bool is_renewed;  /* the host asks with a next key */
+	bool was_removed; /* the cluster has said so of the present key */
+	struct config_node wanted; /* by the options */
 	bool may_be_known; /* the cluster may have taken this host's key */
 	char said[256];	   /* progress as last told */
 };
@@ -29,9 +37,14 @@ static bool take_option(void *ctx, int letter, const char *value)
 {
 	struct joiner *joiner = ctx;
 
-	if (letter != 'f')
+	if (letter == 'R')
+		joiner->replaces = true;
+	else if (letter == 'F')
+		joiner->is_forced = true;
+	else if (letter == 'f')
+		joiner->token_file = value;
+	else
 		return newhost_option(joiner->host, letter, value);
-	joiner->token_file = value;
 	return true;
 }
 
@@ -78,6 +91,8 @@ static int take_operands(struct joiner *joiner, int argc, char **argv)
 	struct join_call *call = &joiner->call;
 	const struct config_node *given = &joiner->host->node;
 
+	if (joiner->is_forced && !joiner->replaces)
+		return cli_usage("join", "join: --force is for --replace");
 	if (argc != (joiner->token_file ? 1 : 2))
 		return cli_usage("join", "join: HOST and one token are needed");
 	if (!address_split(argv[0], CONFIG_STORAGE_PORT, call->host,
@@ -104,7 +119,7 @@ static int check_kind(const struct joiner *joiner)
 		return newhost_fail(
 			host,
 			"the token is for a %s, but by %s this host "
-			"is a %s; see JOINING in raftfs(7)",
+			"is a %s; first run: raftfs leave",
 			for_client ? "client" : "node", host->config.path,
 			for_client ? "node" : "client");
 	return for_client ? CLI_OK : service_check(host);
@@ -117,7 +132,9 @@ static int prepare(struct joiner *joiner)
 	struct newhost *host = joiner->host;
 	int status = CLI_OK;
 
-	if (!joiner->call.token.for_client && host->is_configured)
+	host->node = joiner->wanted;
+	if (!joiner->call.token.for_client && host->is_configured &&
+	    !joiner->is_renewed)
 		host->node = *config_self(&host->config);
 	else if (!joiner->call.token.for_client)
 		status = newhost_describe(host, joiner->call.own_address);
@@ -135,6 +152,11 @@ static enum rfs_err ask(struct joiner *joiner)
 	request.command_version = COMMAND_VERSION;
 	if (host->is_configured)
 		request.cluster_id = host->config.cluster_id;
+	if (joiner->is_renewed)
+		request.previous_key = (ProtobufCBinaryData){
+			KEY_PUBLIC_BYTES, host->previous_key};
+	request.replace = joiner->is_renewed && joiner->replaces;
+	request.force = joiner->is_forced;
 	return join_call_ask(&joiner->call, request);
 }
 
@@ -151,7 +173,9 @@ static enum rfs_err ask_until_answered(struct joiner *joiner)
 	struct join_call *call = &joiner->call;
 	enum rfs_err err = ask(joiner);
 
-	while (may_pass(err) && clock_raw_ns() < until_ns) {
+	/* The removal of a node takes as long as a scrub. */
+	while (may_pass(err) && (clock_raw_ns() < until_ns ||
+				 (joiner->replaces && err == RFS_ERR_BUSY))) {
 		joiner->may_be_known = true;
 		if (strncmp(joiner->said, call->why,
 			    sizeof(joiner->said) - 1) != 0)
@@ -175,32 +199,128 @@ static int give_up(struct joiner *joiner, enum rfs_err err)
 		     joiner->may_be_known && may_pass(err)
 			     ? "; repeat this command to go on"
 			     : "");
-	if (!may_pass(err) && !joiner->may_be_known)
+	/* raftd refuses with these after the token was bound to the key. */
+	if (!may_pass(err) && !joiner->may_be_known && err != RFS_ERR_INVALID &&
+	    err != RFS_ERR_NOTSUP)
 		newhost_drop_key(joiner->host);
 	if (err == RFS_ERR_NO_QUORUM)
 		return CLI_NO_QUORUM;
 	return err == RFS_ERR_CLOSED ? CLI_UNREACHABLE : CLI_FAILED;
 }
 
+/* A client's old key may have leaked, so a new token never admits it again. */
+static bool wants_next_key(const struct joiner *joiner)
+{
+	const struct newhost *host = joiner->host;
+
+	return joiner->replaces || newhost_has_next_key(host, NEXT_KEY) ||
+	       (joiner->call.token.for_client &&
+		(host->is_configured || host->is_key_saved));
+}
+
+static int take_next_key(struct joiner *joiner)
+{
+	joiner->is_renewed = true;
+	return newhost_next_key(joiner->host, NEXT_KEY);
+}
+
+/* Go on as a host that has never had a configuration. */
+static int leave_first(struct joiner *joiner)
+{
+	struct newhost *old = joiner->host;
+	struct newhost *host = newhost_new("join");
+
+	if (host == NULL)
+		return cli_fail("join", RFS_ERR_NOMEM);
+	newhost_drop_key(old);
+	int status = leave_cluster(joiner->cli, old, joiner->is_forced);
+
+	host->data_dir = old->data_dir;
+	host->gives_up_key = true;
+	joiner->host = host;
+	newhost_free(old);
+	if (status == CLI_OK)
+		status = newhost_open(host, joiner->cli);
+	return status == CLI_OK ? take_next_key(joiner) : status;
+}
+
+/* Some refusals only say how the host has to ask. True: it has changed that, or
+ * *status says why it could not. Each case applies once. */
+static bool adapt(struct joiner *joiner, enum rfs_err err, int *status)
+{
+	const DistributedFs__JoinReply *reply = joiner->call.reply;
+	struct newhost *host = joiner->host;
+
+	if (reply == NULL)
+		return false;
+	if (err == RFS_ERR_EXIST && reply->is_foreign && joiner->replaces &&
+	    host->is_configured) {
+		*status = leave_first(joiner);
+	} else if (err == RFS_ERR_EXIST && reply->was_removed &&
+		   !joiner->was_removed) {
+		joiner->was_removed = true;
+		*status = take_next_key(joiner);
+	} else if (err == RFS_ERR_DENIED && joiner->is_renewed &&
+		   !joiner->was_removed &&
+		   access(host->config.key_file, F_OK) == 0) {
+		/* The token is used. This may be a repeat of that join. */
+		joiner->is_renewed = false;
+		*status = newhost_present_key(host);
+	} else {
+		return false;
+	}
+	return true;
+}
+
+/* The cluster has taken the host. Only now its earlier files are touched. */
+static int settle(struct joiner *joiner)
+{
+	struct newhost *host = joiner->host;
+	const bool is_node = !joiner->call.token.for_client;
+	int status = CLI_OK;
+
+	if (is_node && host->is_configured && !joiner->is_renewed)
+		return CLI_OK;
+	if (is_node && joiner->is_renewed) {
+		status = service_stop(host);
+		if (host->data_dir != NULL)
+			strcpy(host->config.data_dir, host->data_dir);
+		if (status == CLI_OK && newhost_has_data(host->config.data_dir))
+			status = leave_set_data_aside(host,
+						      host->config.data_dir);
+	}
+	if (status == CLI_OK)
+		status = newhost_write(host, joiner->call.reply->config,
+				       is_node);
+	if (status == CLI_OK)
+		status = newhost_install_key(host);
+	if (status == CLI_OK && !is_node && joiner->is_renewed)
+		printf("This host has a new key; mount again what was "
+		       "mounted.\n");
+	return status;
+}
+
 static int enrol(struct joiner *joiner)
 {
 	struct join_call *call = &joiner->call;
-	enum rfs_err err;
 	int status = CLI_OK;
+	bool again;
 
-	call->key = &joiner->host->key;
-	err = join_call_connect(call);
-	if (err == RFS_ERR_OK)
-		status = prepare(joiner);
-	if (err == RFS_ERR_OK && status == CLI_OK)
-		err = ask_until_answered(joiner);
-	if (err != RFS_ERR_OK)
-		status = give_up(joiner, err);
-	if (status == CLI_OK &&
-	    (call->token.for_client || !joiner->host->is_configured))
-		status = newhost_write(joiner->host, call->reply->config,
-				       !call->token.for_client);
-	join_call_close(call);
+	do {
+		call->key = &joiner->host->key;
+		enum rfs_err err = join_call_connect(call);
+
+		if (err == RFS_ERR_OK)
+			status = prepare(joiner);
+		if (err == RFS_ERR_OK && status == CLI_OK)
+			err = ask_until_answered(joiner);
+		again = adapt(joiner, err, &status);
+		if (!again && err != RFS_ERR_OK)
+			status = give_up(joiner, err);
+		if (!again && status == CLI_OK)
+			status = settle(joiner);
+		join_call_close(call);
+	} while (again && status == CLI_OK);
 	return status;
 }
 
@@ -236,15 +356,39 @@ static void welcome_client(const struct config *config)
 	printf(" /mnt\n");
 }
 
+/* The node runs, and has found that its disk lacks what it has promised. */
+static int check_log(const struct newhost *host)
+{
+	const DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	DistributedFs__ControlReply *reply;
+	const bool is_lost = collect_one(host->config.run_dir, SOCKETS_RAFTD,
+					 &request, &reply) == RFS_ERR_OK &&
+			     reply->raft != NULL &&
+			     strcmp(reply->raft->founding, "lost") == 0;
+
+	collect_free(reply);
+	return is_lost ? newhost_fail(host,
+				      "%s has lost its data; mount its disk, "
+				      "or repeat this command with --replace",
+				      host->config.self)
+		       : CLI_OK;
+}
+
 static int become_voter(struct joiner *joiner)
 {
 	const struct config_node *self = config_self(&joiner->host->config);
 	int status = service_start(joiner->host);
 
+	if (status == CLI_OK)
+		status = check_log(joiner->host);
 	if (status != CLI_OK)
 		return status;
 	fprintf(stderr, "%s: started; waits for the other nodes\n", self->name);
-	if (members_await_voter(joiner->cli, self) != CLI_OK)
+	status = members_await_voter(joiner->cli, self);
+	if (check_log(joiner->host) != CLI_OK)
+		return CLI_FAILED;
+	if (status != CLI_OK)
 		return newhost_fail(
 			joiner->host,
 			"no leader reaches %s at %s, TCP ports %u and "
@@ -260,10 +404,15 @@ static int become_voter(struct joiner *joiner)
 
 static int run(struct joiner *joiner)
 {
+	joiner->wanted = joiner->host->node;
+	joiner->host->gives_up_key =
+		joiner->replaces || joiner->call.token.for_client;
 	int status = newhost_open(joiner->host, joiner->cli);
 
 	if (status == CLI_OK)
 		status = check_kind(joiner);
+	if (status == CLI_OK && wants_next_key(joiner))
+		status = take_next_key(joiner);
 	if (status == CLI_OK)
 		status = enrol(joiner);
 	if (status != CLI_OK)
@@ -278,6 +427,8 @@ int command_join(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		NEWHOST_OPTIONS,
+		{"replace", no_argument, NULL, 'R'},
+		{"force", no_argument, NULL, 'F'},
 		{"token-file", required_argument, NULL, 'f'},
 		{NULL, 0, NULL, 0},
 	};

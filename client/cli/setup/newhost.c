@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cli/admin/cluster_process.h"
 #include "client/cli/output/quote.h"
 #include "common/os/clock.h"
 #include "common/os/directory.h"
@@ -25,7 +26,7 @@
 #define RUN_DIR	   "/run/raftfs"
 #define KEY_FILE   "/etc/raftfs/node.key"
 #define USER	   "raftfs"
-#define PATH_BYTES (CONFIG_PATH_MAX + 16)
+#define PATH_BYTES (CONFIG_PATH_MAX + 32)
 
 struct newhost *newhost_new(const char *command)
 {
@@ -116,7 +117,7 @@ static int find_path(struct newhost *host, const char *given)
 	if (flock(host->lock_fd, LOCK_EX | LOCK_NB) != 0 &&
 	    errno == EWOULDBLOCK)
 		return newhost_fail(
-			host, "another init or join is at work in %s", dir);
+			host, "another raftfs command is at work in %s", dir);
 	if (snprintf(host->config.path, CONFIG_PATH_MAX - 8, "%s/%s", dir,
 		     slash ? slash + 1 : given) >= CONFIG_PATH_MAX - 8)
 		return newhost_fail(host, "%s: the path is too long", given);
@@ -190,7 +191,7 @@ static int read_config(struct newhost *host, bool is_usual)
 	else if (!is_sample(config))
 		host->is_configured = true;
 	if (host->is_configured)
-		return check_options(host);
+		return host->gives_up_key ? CLI_OK : check_options(host);
 	if (host->data_dir != NULL)
 		strcpy(config->data_dir, host->data_dir);
 	return CLI_OK;
@@ -202,6 +203,8 @@ static int find_key(struct newhost *host)
 	enum rfs_err err;
 
 	keys_init();
+	if (host->is_configured && host->gives_up_key)
+		return CLI_OK;
 	host->is_key_saved = host->is_configured || access(path, F_OK) == 0;
 	err = host->is_key_saved ? keys_load(path, &host->key)
 				 : keys_generate(&host->key);
@@ -220,7 +223,7 @@ int newhost_open(struct newhost *host, const struct cli *cli)
 
 /* --- a new node --- */
 
-static bool has_data(const char *data_dir)
+bool newhost_has_data(const char *data_dir)
 {
 	static const char *const names[] = {"raftd", "storaged",
 					    CONFIG_MEMBERS_FILE};
@@ -239,16 +242,32 @@ static void print_line(const char *text)
 	fprintf(stderr, "raftfs: %s\n", text);
 }
 
+static void inherit(struct config_node *node, const struct config_node *old)
+{
+	if (node->name[0] == '\0')
+		strcpy(node->name, old->name);
+	if (node->address[0] == '\0' && ports_address_is_local(old->address))
+		strcpy(node->address, old->address);
+	if (node->raft_port != 0)
+		return;
+	node->raft_port = old->raft_port;
+	node->storage_port = old->storage_port;
+	node->time_port = old->time_port;
+}
+
 int newhost_describe(struct newhost *host, const char *address)
 {
 	struct config_node *node = &host->node;
 	char name[HOST_BYTES] = "";
 	const char *fault;
 
-	if (has_data(host->config.data_dir))
+	if (host->is_configured)
+		inherit(node, config_self(&host->config));
+	else if (!host->gives_up_key && newhost_has_data(host->config.data_dir))
 		return newhost_fail(host,
 				    "%s holds the data of a node; restore its "
-				    "configuration, or use another --data-dir",
+				    "configuration, or set the data aside: "
+				    "raftfs leave --force",
 				    host->config.data_dir);
 	if (node->name[0] == '\0' && gethostname(name, sizeof(name) - 1) == 0)
 		snprintf(node->name, sizeof(node->name), "%.*s",
@@ -269,16 +288,23 @@ int newhost_describe(struct newhost *host, const char *address)
 		return newhost_fail(host,
 				    "this host does not have the address %s",
 				    node->address);
-	if (!ports_of_node_are_free(node, clock_raw_ns(), print_line))
+	if (cluster_process_find(&host->config) == 0 &&
+	    !ports_of_node_are_free(node, clock_raw_ns(), print_line))
 		return newhost_fail(host, "choose other ports with --port");
 	return CLI_OK;
 }
 
 /* --- writing --- */
 
+static const char *key_path(const struct newhost *host)
+{
+	return host->next_key_file[0] != '\0' ? host->next_key_file
+					      : host->config.key_file;
+}
+
 int newhost_save_key(struct newhost *host)
 {
-	const char *path = host->config.key_file;
+	const char *path = key_path(host);
 	char draft[PATH_BYTES];
 
 	if (host->is_key_saved)
@@ -296,7 +322,122 @@ int newhost_save_key(struct newhost *host)
 void newhost_drop_key(struct newhost *host)
 {
 	if (host->is_key_new)
-		(void)unlink(host->config.key_file);
+		(void)unlink(key_path(host));
+	host->is_key_new = false;
+}
+
+bool newhost_has_next_key(const struct newhost *host, const char *ending)
+{
+	char path[PATH_BYTES];
+
+	snprintf(path, sizeof(path), "%s.%s", host->config.key_file, ending);
+	return access(path, F_OK) == 0;
+}
+
+int newhost_next_key(struct newhost *host, const char *ending)
+{
+	const struct config *config = &host->config;
+	const uint8_t *previous = host->key.public_key;
+
+	if (host->is_configured)
+		previous =
+			config->is_client
+				? config_client_named(config, config->self)->key
+				: config_self(config)->key;
+	memcpy(host->previous_key, previous, KEY_PUBLIC_BYTES);
+	snprintf(host->next_key_file, sizeof(host->next_key_file), "%s.%s",
+		 config->key_file, ending);
+	host->is_key_saved = newhost_has_next_key(host, ending);
+	const enum rfs_err err =
+		host->is_key_saved ? keys_load(host->next_key_file, &host->key)
+				   : keys_generate(&host->key);
+
+	return err == RFS_ERR_OK ? CLI_OK : CLI_FAILED;
+}
+
+int newhost_present_key(struct newhost *host)
+{
+	newhost_drop_key(host);
+	host->next_key_file[0] = '\0';
+	host->is_key_saved = true;
+	return keys_load(host->config.key_file, &host->key) == RFS_ERR_OK
+		       ? CLI_OK
+		       : CLI_FAILED;
+}
+
+/* `draft` takes the place of `path`, and its owner and mode if it exists. */
+static int succeed(const struct newhost *host, const char *draft,
+		   const char *path)
+{
+	struct stat st;
+
+	if ((stat(path, &st) == 0 && (chown(draft, st.st_uid, st.st_gid) != 0 ||
+				      chmod(draft, st.st_mode & 0777) != 0)) ||
+	    rename(draft, path) != 0 || directory_sync_of(path) != 0)
+		return fail_errno(host, path);
+	return CLI_OK;
+}
+
+int newhost_install_key(struct newhost *host)
+{
+	host->is_key_new = false;
+	return host->next_key_file[0] == '\0'
+		       ? CLI_OK
+		       : succeed(host, host->next_key_file,
+				 host->config.key_file);
+}
+
+/* The text of the configuration with the next key; free() it. NULL: the reason
+ * was printed. */
+static char *text_with_next_key(const struct newhost *host)
+{
+	char old[KEY_TEXT_BYTES], new[KEY_TEXT_BYTES], *text = NULL;
+	FILE *in = fopen(host->config.path, "re");
+	size_t room = 0;
+
+	keys_public_text(host->previous_key, old);
+	keys_public_text(host->key.public_key, new);
+	char *at = in != NULL && getdelim(&text, &room, '\0', in) > 0
+			   ? strstr(text, old)
+			   : NULL;
+
+	if (in != NULL)
+		fclose(in);
+	if (at == NULL) {
+		newhost_fail(host, "cannot find this node's key in %s",
+			     host->config.path);
+		free(text);
+		return NULL;
+	}
+	for (; at != NULL; at = strstr(at + 1, old))
+		memcpy(at, new, strlen(old));
+	return text;
+}
+
+int newhost_check_key_line(const struct newhost *host)
+{
+	char *text = text_with_next_key(host);
+	const int status = text != NULL ? CLI_OK : CLI_FAILED;
+
+	free(text);
+	return status;
+}
+
+int newhost_write_key_line(const struct newhost *host)
+{
+	char *text = text_with_next_key(host);
+	char draft[PATH_BYTES];
+
+	if (text == NULL)
+		return CLI_FAILED;
+	snprintf(draft, sizeof(draft), "%s.new", host->config.path);
+	const int status =
+		directory_replace_file(draft, text, strlen(text)) == 0
+			? succeed(host, draft, host->config.path)
+			: fail_errno(host, draft);
+
+	free(text);
+	return status;
 }
 
 static void print_place(FILE *out, const char *option, const char *value,
@@ -344,6 +485,9 @@ static bool is_same_client(const struct config *a, const struct config *b)
 	const struct config_client *y = config_client_named(b, b->self);
 
 	return x != NULL && y != NULL && strcmp(x->name, y->name) == 0 &&
+	       memcmp(x->key, y->key, sizeof(x->key)) == 0 &&
+	       !memcmp(a->nodes_digest, b->nodes_digest,
+		       sizeof(a->nodes_digest)) &&
 	       x->allow.writes == y->allow.writes &&
 	       strcmp(x->allow.path, y->allow.path) == 0;
 }

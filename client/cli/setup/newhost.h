@@ -24,6 +24,9 @@ struct newhost {
 	/* By the options; empty or 0 where none was given. */
 	struct config_node node;
 	const char *data_dir;
+	/* The key may be lost, and the options may differ from the
+	 * configuration. */
+	bool gives_up_key;
 
 	/* After newhost_open(). Unless is_configured, `config` has only the
 	 * path, the places and the user. */
@@ -32,6 +35,10 @@ struct newhost {
 	struct node_key key;
 	bool is_key_saved;
 	bool is_key_new;
+	/* After newhost_next_key(): where `key` waits, else ""; and its
+	 * predecessor. */
+	char next_key_file[CONFIG_PATH_MAX + 16];
+	uint8_t previous_key[KEY_PUBLIC_BYTES];
 	int lock_fd;
 };
 
@@ -46,17 +53,35 @@ bool newhost_option(struct newhost *host, int letter, const char *value);
  * a faulty configuration, and one that contradicts the options. */
 RFS_MUST_USE int newhost_open(struct newhost *host, const struct cli *cli);
 
+/* Has a node run in this directory? */
+bool newhost_has_data(const char *data_dir);
+
 /* Complete host->node for a new node. `address` is its default; "": none.
- * Refuses data of an earlier node, and ports that are in use. */
+ * Refuses data of an earlier node, and ports that are in use, unless that node
+ * is being replaced: then it also gives the defaults. */
 RFS_MUST_USE int newhost_describe(struct newhost *host, const char *address);
 
 RFS_MUST_USE int newhost_save_key(struct newhost *host);
 /* Take back newhost_save_key(), if the key is from this run. */
 void newhost_drop_key(struct newhost *host);
 
+/* Go on with another key, which newhost_save_key() puts beside key_file with
+ * this ending. If an interrupted command has left one there, take that. */
+RFS_MUST_USE int newhost_next_key(struct newhost *host, const char *ending);
+bool newhost_has_next_key(const struct newhost *host, const char *ending);
+/* Take back newhost_next_key(). */
+RFS_MUST_USE int newhost_present_key(struct newhost *host);
+/* Let the next key, if any, replace key_file, with that file's owner and mode.
+ */
+RFS_MUST_USE int newhost_install_key(struct newhost *host);
+
+/* Put the next key into the node's own section, and change nothing else. */
+RFS_MUST_USE int newhost_check_key_line(const struct newhost *host);
+RFS_MUST_USE int newhost_write_key_line(const struct newhost *host);
+
 /* Write this host's places and `text` as its configuration, and load it. A file
  * that was there is kept with the ending ".old"; that of a client with the same
- * name and directory stays in force. */
+ * name, key, directory and nodes stays in force. */
 RFS_MUST_USE int newhost_write(struct newhost *host, const char *text,
 			       bool is_node);
 

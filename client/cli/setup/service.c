@@ -11,9 +11,11 @@
 #include <unistd.h>
 
 #include "client/cli/admin/cluster_process.h"
+#include "common/units.h"
 
 #define SUPERVISOR  "raftfs-supervisor"
 #define INIT_SCRIPT "/etc/init.d/raftfs"
+#define STOP_NS	    (30 * NS_PER_SEC)
 #define LOG_FILE    "/var/log/raftfs.log" /* as in the init script */
 
 /* log: the file for its output; NULL: stderr stays ours. True: it exits with 0.
@@ -53,9 +55,18 @@ int service_check(const struct newhost *host)
 					    "; install the package raftfs");
 }
 
+static bool has_unit(const struct config *config, const char *unit)
+{
+	return strcmp(config->path, RAFTFS_CONF) == 0 &&
+	       access("/run/systemd/system", F_OK) == 0 &&
+	       RUN("/dev/null", "systemctl", "cat", unit);
+}
+
 /* The generator of the unit reads the new configuration at the reload. */
 static int start_unit(const struct newhost *host)
 {
+	/* A node with a dead disk has used up its limit of starts. */
+	(void)RUN("/dev/null", "systemctl", "reset-failed", "raftfs");
 	if (RUN(NULL, "systemctl", "daemon-reload") &&
 	    RUN(NULL, "systemctl", "--quiet", "enable", "--now", "raftfs"))
 		return CLI_OK;
@@ -98,8 +109,34 @@ int service_start(const struct newhost *host)
 		return newhost_fail(host,
 				    "the node cannot start; correct that, "
 				    "then repeat this command");
-	if (is_usual && access("/run/systemd/system", F_OK) == 0 &&
-	    RUN("/dev/null", "systemctl", "cat", "raftfs.service"))
+	if (has_unit(config, "raftfs.service"))
 		return start_unit(host);
 	return start_directly(host, program, is_usual);
+}
+
+int service_stop(const struct newhost *host)
+{
+	const struct config *config = &host->config;
+
+	if (has_unit(config, "raftfs.service"))
+		(void)RUN(NULL, "systemctl", "stop", "raftfs");
+	else if (strcmp(config->path, RAFTFS_CONF) == 0 &&
+		 access(INIT_SCRIPT, X_OK) == 0)
+		(void)RUN(LOG_FILE, INIT_SCRIPT, "stop");
+	(void)cluster_process_stop(config, STOP_NS);
+	return cluster_process_find(config) == 0
+		       ? CLI_OK
+		       : newhost_fail(host, "the node does not stop; stop it, "
+					    "then repeat this command");
+}
+
+int service_disable(const struct newhost *host)
+{
+	const char *unit = host->config.is_client ? "raftfs-follower.service"
+						  : "raftfs.service";
+
+	if (has_unit(&host->config, unit) &&
+	    !RUN(NULL, "systemctl", "--quiet", "disable", "--now", unit))
+		return newhost_fail(host, "cannot disable %s", unit);
+	return host->config.is_client ? CLI_OK : service_stop(host);
 }

@@ -142,6 +142,52 @@ static void a_full_cluster_takes_no_node(void **state)
 	assert_int_equal(place(), RFS_ERR_FULL);
 }
 
+static void a_host_replaces_the_member_that_it_was(void **state)
+{
+	(void)state;
+	while (status.n_members < CONFIG_NODES_MAX)
+		add_member(status.last_id + 1, true);
+	join.node = host(2);
+	join.node.key[0] = 20;
+	join.previous_key = nodes[1].key;
+	join.is_configured = true;
+	members[1].connected = true;
+	assert_int_equal(place(), RFS_ERR_EXIST);
+	join.replaces = true;
+	assert_int_equal(place(), RFS_ERR_OK);
+	assert_int_equal(join.leaving->id, 2);
+	assert_int_equal(join.node.id, CONFIG_NODES_MAX + 1);
+	strcpy(join.node.name, "n1");
+	assert_int_equal(place(), RFS_ERR_EXIST);
+}
+
+static void only_a_dead_member_is_replaced_by_its_name(void **state)
+{
+	(void)state;
+	add_member(2, true);
+	strcpy(join.node.name, "n2");
+	join.replaces = true;
+	assert_int_equal(place(), RFS_ERR_OK);
+	assert_int_equal(join.leaving->id, 2);
+	members[1].connected = true;
+	assert_int_equal(place(), RFS_ERR_EXIST);
+}
+
+static void the_last_copy_leaves_only_by_force(void **state)
+{
+	struct tally_removal tally = {.verdict = TALLY_WAIT};
+
+	(void)state;
+	join.leaving = &nodes[0];
+	assert_int_equal(join_rules_removal(&join, &tally), RFS_ERR_BUSY);
+	tally.verdict = TALLY_MAY_LEAVE;
+	assert_int_equal(join_rules_removal(&join, &tally), RFS_ERR_OK);
+	tally.verdict = TALLY_MUST_STAY;
+	assert_int_equal(join_rules_removal(&join, &tally), RFS_ERR_EXIST);
+	join.is_forced = true;
+	assert_int_equal(join_rules_removal(&join, &tally), RFS_ERR_OK);
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, setup)
 
 int main(void)
@@ -155,6 +201,9 @@ int main(void)
 		TEST(a_configured_node_is_never_added),
 		TEST(names_and_keys_stand_for_one_host),
 		TEST(a_full_cluster_takes_no_node),
+		TEST(a_host_replaces_the_member_that_it_was),
+		TEST(only_a_dead_member_is_replaced_by_its_name),
+		TEST(the_last_copy_leaves_only_by_force),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

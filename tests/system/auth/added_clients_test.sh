@@ -42,7 +42,7 @@ refuses 'has joined' on 1 client add build7 / && refuses 'a node has this name' 
 	refuses 'must not contain' on 1 client add x /a/../b && refuses 'no such client' on 1 client remove x &&
 	refuses 'run it on a node' on 4 client add x / && refuses 'run it on a node' on 4 invite &&
 	refuses 'this host is a client' on 4 join 10.77.7.1 "$(on 1 invite -q)" &&
-	refuses 'a client under another name' on 4 join 10.77.7.1 "$(on 1 client add -q twin /)"
+	refuses 'this host is the client build7' on 4 join 10.77.7.1 "$(on 1 client add -q twin /)"
 ok "wrong requests are refused" $?
 
 # --- rights

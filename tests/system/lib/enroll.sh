@@ -44,3 +44,16 @@ before_end() {
 		[ -n "${supervisor_pid[$n]:-}" ] || adopt "$n"
 	done
 }
+
+# Like a person who pastes the last command with this beginning into a shell on host N.
+paste_on() { # N file beginning [options...]
+	local host=$1 line status
+	line=$(grep -o "raftfs $3.*" "$2" | tail -n 1)
+	[ -n "$line" ] || { cat "$2" && return 1; }
+	eval "on $host ${line#raftfs } ${*:4}" >"$W/pasted" 2>&1
+	status=$?
+	adopt "$host"
+	mv "$W/pasted" "$W/said$host"
+	[ $status = 0 ] || cat "$W/said$host"
+	return $status
+}

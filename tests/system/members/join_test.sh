@@ -106,7 +106,7 @@ refuses "does not have this node's log" on 1 init &&
 ok "the first node does not begin a second cluster on an empty disk" $?
 on 2 members remove n5 >/dev/null 2>&1
 crash 5
-refuses 'is no member' on 5 join 10.77.7.2 "$b" &&
+refuses 'already used' on 5 join 10.77.7.2 "$b" &&
 	rm -r "$W/n5/data" "$W/n5/raftfs.conf" &&
 	refuses 'already used' on 5 join --name n5 10.77.7.2 "$b" && [ -e "$W/n5/node.key" ]
 ok "a removed node does not return with its token" $?

@@ -252,7 +252,8 @@ static void a_node_that_lost_its_log_is_not_counted(void **state)
 	assert_int_equal(verdict.fault_count, 1);
 	assert_non_null(strstr(verdict.faults[0].fault, "lost its log"));
 	assert_non_null(strstr(verdict.faults[0].next, "mount the data_dir"));
-	assert_non_null(strstr(verdict.faults[0].next, "members replace n3"));
+	assert_non_null(
+		strstr(verdict.faults[0].next, "on n3: raftfs join --replace"));
 	/* Asked alone, it knows nothing of the others. */
 	s.nodes.node[0] = s.nodes.node[2];
 	s.nodes.count = 1;
@@ -330,6 +331,7 @@ static void a_minority_is_no_quorum_whatever_it_says(void **state)
 	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
 	assert_string_equal(verdict.line, "no quorum: 1 of 3 nodes, no leader");
 	assert_non_null(strstr(verdict.faults[0].next, "until 2 run"));
+	assert_non_null(strstr(verdict.faults[0].next, "members rescue"));
 }
 
 static void a_clock_in_holdover_names_the_likely_cause(void **state)
@@ -585,7 +587,7 @@ static void a_node_shut_out_elsewhere_is_not_counted(void **state)
 	assert_int_equal(verdict.fault_count, 1);
 	assert_string_equal(verdict.faults[0].fault,
 			    "n1: no connection to n3: n3 has lost its log");
-	assert_string_equal(verdict.faults[0].next, "on n3: raftfs status");
+	assert_non_null(strstr(verdict.faults[0].next, "join --replace"));
 }
 
 static void one_node_speaks_for_its_peers(void **state)

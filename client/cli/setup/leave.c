@@ -1,0 +1,290 @@
+/* leave: takes this host out of its cluster. Nothing is deleted. */
+#include "client/cli/setup/leave.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <mntent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "client/cli/admin/ask.h"
+#include "client/cli/admin/cluster_process.h"
+#include "client/cli/admin/members.h"
+#include "client/cli/setup/service.h"
+#include "common/os/directory.h"
+
+#define OLD_PREFIX "old-"
+#define NAME_BYTES 48
+#define PATH_BYTES (CONFIG_PATH_MAX + NAME_BYTES + 16)
+
+/* --- setting aside --- */
+
+/* `stem`, then "old-" and the time: a path that does not exist. */
+static void find_old_path(const char *stem, char between, char path[PATH_BYTES])
+{
+	char name[NAME_BYTES];
+	time_t now = time(NULL);
+	struct tm parts;
+
+	do {
+		strftime(name, sizeof(name), OLD_PREFIX "%Y%m%dT%H%M%SZ",
+			 gmtime_r(&now, &parts));
+		snprintf(path, PATH_BYTES, "%s%c%s", stem, between, name);
+		now++;
+	} while (access(path, F_OK) == 0);
+}
+
+static int is_data(const struct dirent *entry)
+{
+	const char *name = entry->d_name;
+
+	return name[0] != '.' && strcmp(name, "lost+found") != 0 &&
+	       strncmp(name, OLD_PREFIX, strlen(OLD_PREFIX)) != 0;
+}
+
+static bool is_in_use(int dir_fd)
+{
+	const int fd = openat(dir_fd, "supervisor.lock", O_RDONLY | O_CLOEXEC);
+	const bool is_held = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
+
+	if (fd >= 0)
+		close(fd);
+	return is_held;
+}
+
+/* The daemons' user owns data_dir, so no link in it is followed. */
+static bool move_entries(int dir_fd, const char *old, struct dirent **entries,
+			 int count)
+{
+	const char *name = strrchr(old, '/') + 1;
+
+	if (mkdirat(dir_fd, name, 0700) != 0)
+		return false;
+	const int old_fd = openat(
+		dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	bool good = old_fd >= 0;
+
+	for (int i = 0; good && i < count; i++)
+		good = renameat(dir_fd, entries[i]->d_name, old_fd,
+				entries[i]->d_name) == 0;
+	good = good && fsync(old_fd) == 0 && fsync(dir_fd) == 0;
+	if (old_fd >= 0)
+		close(old_fd);
+	return good;
+}
+
+int leave_set_data_aside(const struct newhost *host, const char *data_dir)
+{
+	const int fd = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct dirent **entries = NULL;
+	char old[PATH_BYTES];
+	int status = CLI_OK;
+
+	if (fd < 0)
+		return errno == ENOENT ? CLI_OK : cli_fail_errno(data_dir);
+	const int count = scandirat(fd, ".", &entries, is_data, alphasort);
+
+	find_old_path(data_dir, '/', old);
+	if (is_in_use(fd))
+		status = newhost_fail(host,
+				      "a node still uses %s; stop it, and "
+				      "repeat this command",
+				      data_dir);
+	else if (count < 0 ||
+		 (count > 0 && !move_entries(fd, old, entries, count)))
+		status = cli_fail_errno(data_dir);
+	else if (count > 0)
+		printf("The old data is in %s; delete it when you do not need "
+		       "it.\n",
+		       old);
+	for (int i = 0; i < count; i++)
+		free(entries[i]);
+	free(entries);
+	close(fd);
+	return status;
+}
+
+static int set_file_aside(const char *path)
+{
+	char old[PATH_BYTES];
+
+	find_old_path(path, '.', old);
+	if (rename(path, old) != 0)
+		return errno == ENOENT ? CLI_OK : cli_fail_errno(path);
+	printf("%s is now %s\n", path, old);
+	return directory_sync_of(old) == 0 ? CLI_OK : cli_fail_errno(old);
+}
+
+/* --- the cluster --- */
+
+/* A mount would hang, and lose the changes that it has not sent. */
+static int check_mounts(const struct newhost *host)
+{
+	const struct config *config = &host->config;
+	const bool is_usual = strcmp(config->path, RAFTFS_CONF) == 0;
+	FILE *mounts = setmntent("/proc/self/mounts", "re");
+	const struct mntent *each;
+	int status = CLI_OK;
+
+	if (mounts == NULL)
+		return CLI_OK;
+	while ((each = getmntent(mounts)) != NULL)
+		if (strcmp(each->mnt_type, "fuse.raftfs") == 0 &&
+		    (is_usual || strstr(each->mnt_fsname, config->run_dir)))
+			status = newhost_fail(host,
+					      "%s is mounted; unmount it first",
+					      each->mnt_dir);
+	endmntent(mounts);
+	return status;
+}
+
+static bool knows_its_removal(const struct config *config)
+{
+	enum config_standing standing = CONFIG_STANDING_NONE;
+	struct config *copy = malloc(sizeof(*copy));
+
+	if (copy == NULL)
+		return false;
+	*copy = *config;
+	const enum rfs_err err =
+		config_overlay(copy, &config_errors_print, &standing);
+
+	free(copy);
+	return err == RFS_ERR_OK && standing == CONFIG_STANDING_REMOVED;
+}
+
+/* The last node has the last copy of everything. */
+static int check_empty(struct cli *cli, const struct newhost *host)
+{
+	struct raftfs_space usage;
+	struct raftfs_history history;
+	int status = cli_open(cli);
+
+	if (status != CLI_OK)
+		return status;
+	enum rfs_err err = raftfs_statfs(cli->fs, &usage);
+
+	if (err == RFS_ERR_OK)
+		err = raftfs_history(cli->fs, &history);
+	raftfs_close(cli->fs);
+	cli->fs = NULL;
+	if (err != RFS_ERR_OK)
+		return cli_fail(host->command, err);
+	if (usage.files <= 1 && history.snapshots == 0)
+		return CLI_OK;
+	return newhost_fail(
+		host,
+		"%s is the only node of the cluster %s, which has "
+		"files; --force ends that cluster, and sets its data aside",
+		host->config.self, host->config.cluster_id);
+}
+
+/* *is_listed: the cluster may still count this node as a member. */
+static int end_membership(struct cli *cli, const struct newhost *host,
+			  bool is_forced, bool *is_listed)
+{
+	const struct config *config = &host->config;
+	DistributedFs__ControlReply *reply;
+	char id[16];
+
+	if (knows_its_removal(config))
+		return CLI_OK;
+	if (cluster_process_find(config) == 0 ||
+	    ask_members(cli, host->command, &reply) != CLI_OK) {
+		*is_listed = true;
+		return is_forced
+			       ? CLI_OK
+			       : newhost_fail(host,
+					      "%s does not run or reaches no "
+					      "leader, so it may "
+					      "have the last copy of some "
+					      "data; start it, or add --force",
+					      config->self);
+	}
+	snprintf(id, sizeof(id), "%u", config_self(config)->id);
+	const bool is_member = members_named(reply->members, id) != NULL;
+	const bool is_alone = reply->members->n_members == 1;
+
+	collect_free(reply);
+	if (!is_member)
+		return CLI_OK;
+	if (is_alone)
+		return is_forced ? CLI_OK : check_empty(cli, host);
+	return members_remove_checked(cli, config->self, is_forced);
+}
+
+/* The configuration goes last, so the command can be repeated. */
+int leave_cluster(struct cli *cli, struct newhost *host, bool is_forced)
+{
+	const struct config *config = &host->config;
+	bool is_listed = config->is_client;
+	int status = is_forced ? CLI_OK : check_mounts(host);
+
+	if (status == CLI_OK && !config->is_client)
+		status = end_membership(cli, host, is_forced, &is_listed);
+	if (status == CLI_OK)
+		status = service_disable(host);
+	/* A client has no data; its data_dir may be that of a node. */
+	if (status == CLI_OK && !config->is_client)
+		status = leave_set_data_aside(host, config->data_dir);
+	if (status == CLI_OK)
+		status = set_file_aside(config->key_file);
+	if (status == CLI_OK)
+		status = set_file_aside(config->path);
+	if (status != CLI_OK)
+		return status;
+	printf("%s has left the cluster %s.\n", config->self,
+	       config->cluster_id);
+	if (is_listed)
+		printf("If the cluster still lists it, run this on a node:\n"
+		       "  raftfs %s remove %s\n",
+		       config->is_client ? "client" : "members", config->self);
+	return CLI_OK;
+}
+
+static int run(struct cli *cli, struct newhost *host, bool is_forced)
+{
+	host->gives_up_key = true;
+	const int status = newhost_open(host, cli);
+
+	if (status != CLI_OK)
+		return status;
+	if (host->is_configured)
+		return leave_cluster(cli, host, is_forced);
+	printf("This host belongs to no cluster.\n");
+	return is_forced ? leave_set_data_aside(host, host->config.data_dir)
+			 : CLI_OK;
+}
+
+int command_leave(struct cli *cli, int argc, char **argv)
+{
+	static const struct option longs[] = {
+		{"force", no_argument, NULL, 'f'},
+		{"help", no_argument, NULL, 'h'},
+		{NULL, 0, NULL, 0},
+	};
+	bool is_forced = false;
+	int status = cli_long_options(cli, "leave", &argc, &argv, "h", longs,
+				      cli_flag, &is_forced);
+
+	if (status != CLI_OK)
+		return status;
+	if (argc != 0)
+		return cli_usage("leave", "leave: takes no name; for another "
+					  "host, see: raftfs members remove");
+	struct newhost *host = newhost_new("leave");
+
+	if (host == NULL)
+		return cli_fail("leave", RFS_ERR_NOMEM);
+	if (cli->where == NULL)
+		cli->where = RAFTFS_CONF;
+	status = run(cli, host, is_forced);
+	newhost_free(host);
+	return status;
+}

@@ -1,0 +1,19 @@
+/* The steps of leave that join shares. All return an exit code. */
+#ifndef RAFTFS_CLIENT_CLI_SETUP_LEAVE_H
+#define RAFTFS_CLIENT_CLI_SETUP_LEAVE_H
+
+#include "client/cli/setup/newhost.h"
+
+/* Take the configured host out of its cluster, stop it, and set its data, key
+ * and configuration aside. is_forced: even if the cluster loses data by that,
+ * or cannot be told. */
+RFS_MUST_USE int leave_cluster(struct cli *cli, struct newhost *host,
+			       bool is_forced);
+
+/* Move everything in data_dir into a new directory "old-TIME" there. It stays
+ * on its disk, so this is quick and needs no space. Refused while a node uses
+ * the directory. */
+RFS_MUST_USE int leave_set_data_aside(const struct newhost *host,
+				      const char *data_dir);
+
+#endif
