@@ -11,7 +11,7 @@
 /* Message to a node without its log, and to its operator; %s is its name. */
 #define GREETING_LOST                                                          \
 	"%s was a voter and " REFUSALS_LOST_LOG ": mount its disk and "        \
-	"restart it, or give it a new id (raftfs members replace)"
+	"restart it, or give it a new id (raftfs join --replace)"
 
 /* %s is the node's name. */
 #define GREETING_NO_NAMES                                                      \

@@ -206,7 +206,7 @@ static bool has_its_log(const struct config *config)
 		return true;
 	fprintf(stderr,
 		"%s: founded: %s does not have this node's log; mount its "
-		"disk, or remove the node and join anew: see JOINING in "
+		"disk, or run \"raftfs join --replace\": see JOINING in "
 		"raftfs(7)\n",
 		config->path, config->data_dir);
 	return false;

@@ -27,7 +27,8 @@ static const struct {
 	{"config", command_config},   {"init", command_init},
 	{"join", command_join},	      {"invite", command_invite},
 	{"client", command_client},   {"objects", command_objects},
-	{"scrub", command_scrub},
+	{"scrub", command_scrub},     {"leave", command_leave},
+	{"rekey", command_rekey},
 };
 
 cli_command *commands_find(const char *name)

@@ -295,12 +295,24 @@ static const struct usage_command commands[] = {
 	 "raftfs init --address 192.0.2.1 --data-dir /srv/raftfs\n"},
 	{"join",
 	 "[--name NAME] [--address A] [--port P]\n"
-	 "	       [--data-dir DIR] HOST[:PORT] TOKEN|-|--token-file FILE",
+	 "	       [--data-dir DIR] [--replace [--force]]\n"
+	 "	       HOST[:PORT] TOKEN|-|--token-file FILE",
 	 "make this host a node or a client, by a token",
 	 "HOST[:PORT]\tany node, and its storage port if that is not 7102\n"
 	 "TOKEN\tfrom init, invite or client add; - reads it from stdin\n"
+	 "--replace\ttake the place of the node that this host was\n"
+	 "--force\twith --replace: even if that loses data\n"
 	 "--token-file FILE\tread the token from this file\n" OPTIONS_OF_HOST,
 	 "raftfs join n1 --token-file token\n"},
+	{"leave", "[--force]",
+	 "take this host out of its cluster, and set its data aside",
+	 "--force\teven if the cluster loses data, or cannot be reached\n",
+	 "raftfs leave\n"},
+	{"rekey", "[-q] [CLIENT]", "give this node, or a client, a new key",
+	 "CLIENT\tend its key, and print the command that makes a new one\n"
+	 "-q, --quiet\twith CLIENT: print only the token\n",
+	 "raftfs rekey\n"
+	 "raftfs rekey build7\n"},
 	{"invite", "[--expires TIME] [-q] | --revoke",
 	 "make a token with which one more node joins",
 	 "--revoke\tend all unused tokens for nodes\n" OPTIONS_OF_TOKEN,

@@ -54,7 +54,7 @@ _raftfs() {
 	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
 	local command='' verb='' target=()
 	local commands='put get cat ls stat mkdir rm mv cp ln df du chmod chown watch lock backup restore probes top
-		mute unmute quota help init join invite client objects scrub
+		mute unmute quota help init join leave rekey invite client objects scrub
 		status clock members leader log metrics keygen cluster config snapshot'
 
 	COMPREPLY=()

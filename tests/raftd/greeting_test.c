@@ -142,7 +142,7 @@ static void a_voter_without_a_log_is_never_let_in_again(void **state)
 	assert_string_equal(got.why,
 			    "n2 was a voter and has lost its log: mount its "
 			    "disk and restart it, or give it a new id (raftfs "
-			    "members replace)");
+			    "join --replace)");
 	hello.fresh = false;
 	greeting_judge(&ours, &roster, &hello, ours.nodes[1].key, &got);
 	assert_int_equal(got.err, RFS_ERR_OK);
