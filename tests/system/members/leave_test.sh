@@ -74,6 +74,8 @@ ok "a node leaves, and keeps its data" $?
 crash 2
 refuses 'add --force' on 2 leave && [ -d "$W/n2/data/raftd" ] && says 2 leave --force && kept 2 raftd
 ok "a node that cannot ask its cluster leaves only by force" $?
-offers_rescue() { paste_on 1 "$W/hint" 'members rescue' | grep -q -- '--give-up n2'; }
+offers_rescue() { # it exits with 1, because it changes nothing
+	! paste_on 1 "$W/hint" 'members rescue' >/dev/null && grep -q -- '--give-up n2' "$W/said1"
+}
 wait_until 5 hints 1 'members rescue' && wait_until 5 offers_rescue
 ok "without a majority, status leads to the rescue" $?
