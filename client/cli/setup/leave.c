@@ -20,6 +20,8 @@
 #include "common/os/directory.h"
 
 #define OLD_PREFIX "old-"
+#define LOCK_TRIES 500
+#define LOCK_US	   10000
 #define NAME_BYTES 48
 #define PATH_BYTES (CONFIG_PATH_MAX + NAME_BYTES + 16)
 
@@ -48,11 +50,17 @@ static int is_data(const struct dirent *entry)
 	       strncmp(name, OLD_PREFIX, strlen(OLD_PREFIX)) != 0;
 }
 
+/* A supervisor that ends holds this lock a little longer than its pid file. */
 static bool is_in_use(int dir_fd)
 {
 	const int fd = openat(dir_fd, "supervisor.lock", O_RDONLY | O_CLOEXEC);
-	const bool is_held = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
+	bool is_held = fd >= 0;
 
+	for (int i = 0; is_held && i < LOCK_TRIES; i++) {
+		is_held = flock(fd, LOCK_SH | LOCK_NB) != 0;
+		if (is_held)
+			usleep(LOCK_US);
+	}
 	if (fd >= 0)
 		close(fd);
 	return is_held;

@@ -21,8 +21,7 @@ as_node 2 init && as_node 1 init && cat "$W/section" >>"$W/n1/raftfs.conf" &&
 on 2 mkdir /mine && refuses 'which has files' on 2 leave &&
 	refuses 'which has files' on 2 join --replace $n1 "$(token_in "$W/said1")" && on 2 rm -r /mine
 ok "the only node of a cluster with files stays" $?
-# A removed inode counts until it is freed.
-wait_until 5 paste_on 2 "$W/said1" join --replace --name n2 &&
+paste_on 2 "$W/said1" join --replace --name n2 &&
 	kept 2 raftd && grep -q '"none"' "$W/n2/raftfs.conf"
 ok "join --replace undoes a mistaken init, and takes over a section without files" $?
 says 2 rekey && adopt 2 && says 1 rekey && adopt 1
