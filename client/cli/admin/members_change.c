@@ -446,6 +446,15 @@ static int see_own_key(struct change *change)
 	struct cli *cli = change->cli, impatient = *cli;
 	enum outcome outcome;
 
+	/* The leader may close the link even before its answer. */
+	if (change->entry == 0) {
+		if (!change->is_quiet)
+			printf("The leader has closed the link, as it does for "
+			       "a "
+			       "new key. Restart this node with that key, then "
+			       "check: raftfs status\n");
+		return CLI_OK;
+	}
 	impatient.timeout_ns = 0;
 	change->cli = &impatient;
 	do {
@@ -586,7 +595,7 @@ static int request(struct change *change)
 	if (err == RFS_ERR_OK && reply->members != NULL) {
 		change->entry = reply->members->entry;
 		change->entry_term = reply->members->entry_term;
-	} else {
+	} else if (err != RFS_ERR_UNKNOWN || !change->is_own_key) {
 		status = members_fail(what, err, reply);
 	}
 	collect_free(reply);
