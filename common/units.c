@@ -14,6 +14,7 @@ struct unit {
 static const struct unit durations[] = {
 	{ "ns", 1 },	 { "us", 1e3 },	   { "ms", 1e6 },  { "s", 1e9 },
 	{ "", 1e9 },	 { "min", 60e9 },  { "h", 3600e9 }, { "d", 86400e9 },
+	{ "sec", 1e9 },	 { "secs", 1e9 },  { "second", 1e9 }, { "seconds", 1e9 },
 };
 
 static const struct unit sizes[] = {

@@ -160,7 +160,7 @@ static const struct usage_command commands[] = {
 	 "[--since EARLIER] FILE\n"
 	 "	       verify FILE...\n"
 	 "	       schedule [--every LENGTH] [--keep N] [--root-disk] DIR\n"
-	 "	       schedule [off] | run [--if-due]",
+	 "	       schedule off | show | run [--if-due]",
 	 "write all files of one instant to a tar archive; - is stdout",
 	 "--since EARLIER\tstore only the content that changed since this "
 	 "backup\n"
@@ -169,7 +169,7 @@ static const struct usage_command commands[] = {
 	 "--every LENGTH\tschedule: in whole hours; 1d by default\n"
 	 "--keep N\tschedule: keep the newest N; 7 by default\n"
 	 "--root-disk\tschedule: allow a DIR on the root file system\n"
-	 "run\tmake a scheduled backup now\n"
+	 "schedule run\tmake a scheduled backup now\n"
 	 "--if-due\trun: only if one is due here, as the timer does\n",
 	 "raftfs backup full.tar\n"
 	 "raftfs backup --since full.tar more.tar\n"

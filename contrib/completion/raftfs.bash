@@ -101,7 +101,7 @@ _raftfs() {
 	backup)
 		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
 		[[ $verb == verify ]] || mapfile -t -O ${#COMPREPLY[@]} \
-			COMPREPLY < <(compgen -W 'verify schedule run --since' -- "$cur")
+			COMPREPLY < <(compgen -W 'verify schedule --since' -- "$cur")
 		;;
 	restore)
 		if [[ $prev == --into ]]; then

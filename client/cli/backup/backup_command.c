@@ -76,22 +76,24 @@ int command_backup(struct cli *cli, int argc, char **argv)
 	if (status != CLI_OK)
 		return status;
 	const char *verb = argc > 0 ? argv[0] : "";
-	const bool runs = strcmp(verb, "run") == 0;
-	const bool schedules = strcmp(verb, "schedule") == 0;
+	/* A single operand is a file, whatever its name. */
+	const bool schedules = argc > 1 && strcmp(verb, "schedule") == 0;
+	const bool runs = schedules && strcmp(argv[1], "run") == 0;
+	const bool shows = schedules && strcmp(argv[1], "show") == 0;
 	const bool turns_on =
-		schedules && argc > 1 && strcmp(argv[1], "off") != 0;
+		schedules && !runs && !shows && strcmp(argv[1], "off") != 0;
 
 	if ((options.has_schedule && !turns_on) || (options.if_due && !runs) ||
-	    (options.since != NULL && (runs || schedules)))
+	    (options.since != NULL && schedules))
 		return cli_usage("backup",
 				 "backup %s does not take that option", verb);
-	if ((runs && argc > 1) || (schedules && argc > 2))
-		return cli_usage("backup", "backup %s: too many operands",
-				 verb);
+	if (schedules && argc > 2)
+		return cli_usage("backup",
+				 "backup schedule: too many operands");
 	if (runs)
 		return backup_schedule_run(cli, options.if_due);
 	if (schedules)
-		return backup_schedule_set(cli, argc > 1 ? argv[1] : NULL,
+		return backup_schedule_set(cli, shows ? NULL : argv[1],
 					   &options.schedule);
 	if (strcmp(verb, "verify") == 0)
 		return argc > 1 && options.since == NULL

@@ -226,8 +226,8 @@ int backup_schedule_run(struct cli *cli, bool if_due)
 		if (status == CLI_OK)
 			status = run(cli, &survey);
 	} else if (!if_due) {
-		fprintf(stderr, "raftfs: backup run: this node has no "
-				"schedule; see: raftfs backup schedule\n");
+		fprintf(stderr, "raftfs: backup schedule run: this node has no "
+				"schedule; see: raftfs backup schedule show\n");
 		status = CLI_FAILED;
 	}
 	collect_nodes_free(&survey.nodes);
@@ -320,7 +320,7 @@ static int turn_on(struct cli *cli, const struct schedule_survey *survey,
 		return status;
 	print_plan(&plan);
 	printf("the newest %" PRIu32
-	       " are kept; \"raftfs backup run\" makes one now\n",
+	       " are kept; \"raftfs backup schedule run\" makes one now\n",
 	       label.keep);
 	return CLI_OK;
 }

@@ -1,4 +1,4 @@
-/* backup schedule, backup run.
+/* backup schedule: sets, shows and runs the schedule.
  *
  * The cluster knows the node, the directory and the interval. The directory has
  * a label: a file that names the cluster and the retention. Nothing is written

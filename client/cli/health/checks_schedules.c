@@ -36,7 +36,7 @@ static void check_backups(struct findings *found,
 		SAY(fault->fault, "%s: no scheduled backup to %s for %s",
 		    plan->backup_node, plan->backup_dir,
 		    show_span(age_ns, age));
-	SAY(fault->next, "%son %s: %s backup run",
+	SAY(fault->next, "%son %s: %s backup schedule run",
 	    has_failed ? "" : "check raftfs-backup.timer; ", plan->backup_node,
 	    found->raftfs);
 }

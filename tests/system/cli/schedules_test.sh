@@ -20,19 +20,19 @@ as_node 1 init && as_node 2 join 10.77.7.1 "$(token_in "$W/said1")" &&
 
 quiet() { on "$@" >"$W/out" 2>&1 || { cat "$W/out" && return 1; }; } # N args...
 shows() { on "$1" "${@:3}" | grep -q -- "$2"; }                      # N text args...
-backs_up() { for _ in $(seq "$1"); do quiet 1 backup run || return 1; done; } # count
+backs_up() { for _ in $(seq "$1"); do quiet 1 backup schedule run || return 1; done; } # count
 has() { [ "$(find "$disk" -name '0*.tar' -printf '%f\n' | sort | sed -E 's/^0*([0-9]+)-.*-(.).*/\1\2/' | xargs)" = "$1" ]; }
 
 # --- backups
 echo precious >"$W/m/file"
 on 4 join 10.77.7.1 "$(on 1 client add -q web '/a b,c' --read-only --squash all --anon-uid 7)" >/dev/null &&
 	quiet 1 client add late /late || exit 1
-shows 2 ' used, [0-9]* clients\?, no backup' status && quiet 1 backup run --if-due &&
+shows 2 ' used, [0-9]* clients\?, no backup' status && quiet 1 backup schedule run --if-due &&
 	refuses 'root disk' on 1 backup schedule / && refuses 'raftfs mount' on 1 backup schedule "$W/m" &&
-	refuses 'not a valid' on 1 backup schedule --keep 0 "$disk" && refuses 'no schedule' on 1 backup run
+	refuses 'not a valid' on 1 backup schedule --keep 0 "$disk" && refuses 'no schedule' on 1 backup schedule run
 ok "without a schedule nothing is due, and bad targets are refused" $?
-quiet 1 backup schedule --keep 2 --every 100000h "$disk" && quiet 2 backup run --if-due && has '' &&
-	quiet 1 backup run --if-due && quiet 1 backup run --if-due && has 1f
+quiet 1 backup schedule --keep 2 --every 100000h "$disk" && quiet 2 backup schedule run --if-due && has '' &&
+	quiet 1 backup schedule run --if-due && quiet 1 backup schedule run --if-due && has 1f
 ok "only the named node makes a backup, once in an interval" $?
 wait_until 10 shows 3 'last backup [0-9]* s ago' status && shows 3 '^raftfs_backup_age_seconds.* [0-9]' metrics
 ok "another node knows its age" $?
@@ -42,12 +42,12 @@ ok "a full backup stays while a kept one needs it" $?
 backs_up 1 && truncate -s -1 "$disk"/000005-* && backs_up 1 && has '3f 4i 5f 6f'
 ok "a damaged backup is not continued, and displaces no good one" $?
 head -c 5000000 /dev/urandom >"$W/m/large"
-refuses 'No space' on 1 backup run && has '3f 4i 5f 6f' && [ ! -e "$disk/next.tar.unfinished" ]
+refuses 'No space' on 1 backup schedule run && has '3f 4i 5f 6f' && [ ! -e "$disk/next.tar.unfinished" ]
 ok "a full disk fails the backup, and all earlier ones stay" $?
 expect_fault BACKUP_FAILING n1 1 2 3
 rm "$W/m/large"
-mv "$disk/raftfs-backups" "$W/label" && refuses 'is the disk mounted' on 1 backup run --if-due &&
-	mv "$W/label" "$disk/raftfs-backups" && quiet 1 backup run --if-due && has '6f 7i' &&
+mv "$disk/raftfs-backups" "$W/label" && refuses 'is the disk mounted' on 1 backup schedule run --if-due &&
+	mv "$W/label" "$disk/raftfs-backups" && quiet 1 backup schedule run --if-due && has '6f 7i' &&
 	wait_until 10 shows 2 ^healthy status
 ok "a directory without its label is left alone; the next good backup ends the fault" $?
 
@@ -58,6 +58,8 @@ make_old() { # part tag
 }
 quiet 1 backup schedule "$disk" && make_old backup-run 33
 expect_fault BACKUP_FAILING n1 1 2 3
+shows 2 "$disk" backup schedule show && (cd "$W" && quiet 1 backup schedule && [ -s schedule ])
+ok "the schedule can be shown, and a backup may have its name" $?
 quiet 2 backup schedule off
 
 # --- restore
@@ -69,11 +71,17 @@ ok "a restore brings the clients back, with keys and rights" $?
 
 mkdir "$disk/other"
 head -c 1000000 /dev/urandom >"$W/fragile"
-quiet 5 backup schedule --keep 1 "$disk/other" && quiet 5 backup run && quiet 5 put "$W/fragile" /fragile &&
+quiet 5 backup schedule --keep 1 "$disk/other" && quiet 5 backup schedule run && quiet 5 put "$W/fragile" /fragile &&
 	find "$W/n5" -path '*chunks*' -type f -size +900k -delete &&
-	refuses 'in incomplete.tar' on 5 backup run && [ -s "$disk/other/incomplete.tar" ] &&
+	refuses 'in incomplete.tar' on 5 backup schedule run && [ -s "$disk/other/incomplete.tar" ] &&
 	quiet 5 backup verify "$disk"/other/000001-*
 ok "an incomplete backup is kept aside, and displaces no good one" $?
+
+on_root=$(mktemp -d /raftfs-test.XXXXXX) && refuses 'root disk' on 5 backup schedule "$on_root" &&
+	quiet 5 rm /fragile && quiet 5 backup schedule --root-disk "$on_root" &&
+	{ quiet 5 backup schedule run && quiet 5 backup verify "$on_root"/000001-* || grep -q 'a tenth' "$W/out"; }
+ok "--root-disk allows a directory there, while it has room" $?
+rm -rf "$on_root"
 
 # --- snapshots
 name_of() { python3 -c 'import sys, zlib; print("%s-%08x" % (sys.argv[1], zlib.crc32(sys.argv[1].encode())))' "$1"; }

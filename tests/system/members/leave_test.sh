@@ -26,7 +26,11 @@ paste_on 2 "$W/said1" join --replace --name n2 &&
 ok "join --replace undoes a mistaken init, and takes over a section without files" $?
 says 2 rekey && adopt 2 && says 1 rekey && adopt 1
 ok "both nodes of two renew their keys" $?
-says 1 invite && paste_on 3 "$W/said1" join --name n3 && [ "$(voters)" = 3 ] || exit 1
+as_node 3 init && on 3 mkdir /given-up &&
+	as_node 3 join --replace --force --name n3 $n1 "$(on 1 invite -q)" && kept 3 storaged &&
+	[ "$(voters)" = 3 ] || exit 1
+! on 3 stat /given-up 2>/dev/null
+ok "with --force, such a node joins too, and its files are set aside" $?
 head -c 2M /dev/urandom >"$W/large" && on 1 put "$W/large" /large 2>/dev/null
 
 # --- a dead disk

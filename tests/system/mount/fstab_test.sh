@@ -79,3 +79,12 @@ ok "also by fstab" $?
 stop 1
 timeout -s KILL 60 umount "$W/late"
 ok "umount does not wait for a node" $?
+
+mkdir "$W/bare"
+if chattr +i "$W/bare" 2>/dev/null && chattr -i "$W/bare"; then
+	(cd "$W/bare" && "$B/raftfs-mount" --guard on && ! touch early 2>/dev/null; guarded=$?
+		"$B/raftfs-mount" --guard off && touch late && [ $guarded = 0 ])
+	ok "not even root writes into a mount point while it is guarded" $?
+else
+	skip "the guard of a mount point" "this file system has no immutable flag"
+fi
