@@ -23,7 +23,7 @@
 #include "client/mount/lease/own.h"
 #include "client/mount/remotemount.h"
 #include "client/mount/setup/remount.h"
-#include "client/mount/fuse_compat.h"
+#include "client/mount/base/fuse_compat.h"
 #include "client/mount/setup/sleep_hook.h"
 #include "client/mount/setup/unmount.h"
 #include "client/mount/setup/watcher.h"
@@ -477,7 +477,7 @@ static int open_notify(const struct options *options, struct raftfs *fs,
 
 static void follow_flags(struct mount *mount, unsigned long flags)
 {
-	mount->accessed.rule =
+	mount->atime.rule =
 		mount->remote ? ATIME_NEVER : mountflags_access_rule(flags);
 }
 
@@ -627,7 +627,7 @@ static bool start_leases(struct mount *mount)
 		.inodes = &mount->inodes,
 		.files = &mount->files,
 		.cache = &mount->cache,
-		.hold = &mount->hold,
+		.deleg = &mount->deleg,
 		.session = mount->session,
 		.has_gate = !mount->anonymous,
 	};
@@ -661,12 +661,12 @@ static int mount_and_serve(struct fuse_args *args,
 	mount->session = session;
 	mount->files.forget_pages = data_forget_pages;
 	mount->files.forget_ctx = mount;
-	mount->hold.lost = data_forget_open;
-	mount->hold.lost_ctx = mount;
-	mount->hold.inodes = &mount->inodes;
-	mount->hold.lent.inodes = &mount->inodes;
-	mount->hold.lent.drop = attr_drop;
-	mount->hold.lent.ctx = mount;
+	mount->deleg.lost = data_forget_open;
+	mount->deleg.lost_ctx = mount;
+	mount->deleg.inodes = &mount->inodes;
+	mount->deleg.lent.inodes = &mount->inodes;
+	mount->deleg.lent.drop = attr_drop;
+	mount->deleg.lent.ctx = mount;
 	if (fuse_set_signal_handlers(session) != 0)
 		goto destroy;
 	if (!has_device() ||
@@ -753,10 +753,10 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	inodes_init(&mount.inodes);
 	files_init(&mount.files, &mount.inodes);
 	page_cache_init(&mount.pages, &mount.inodes, data_forget_pages, &mount);
-	chunk_fds_init(&mount.loans);
+	chunk_fds_init(&mount.chunk_fds);
 	mount.attr_timeout_s = options->attr_timeout_s;
 	mount.sync_dio = options->sync_dio;
-	/* A hold combines these changes itself. */
+	/* A delegation combines these changes itself. */
 	mount.attr_writeback = options->attr_writeback && commit_ns == 0;
 	status = connect_cluster(options, &mount.fs);
 	if (status == EXIT_SUCCESS && options->typed != NULL)
@@ -769,20 +769,20 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	cache_init(&mount.cache, mount.fs,
 		   mount.remote && options->lease <= 0 ? 0 : options->cache_bytes);
 	if (status == EXIT_SUCCESS)
-		deleg_init(&mount.hold, &mount.cache, &mount.files, commit_ns);
+		deleg_init(&mount.deleg, &mount.cache, &mount.files, commit_ns);
 	if (status == EXIT_SUCCESS &&
 	    add_defaults(args, options, mount.anonymous) != 0)
 		status = EXIT_FAILURE;
 	lockops_init(&mount);
 	mount.orphans.locks = &mount.locks;
-	atime_init(&mount.accessed, &mount.cache, &mount.files);
+	atime_init(&mount.atime, &mount.cache, &mount.files);
 	follow_flags(&mount, options->flags);
 	if (status == EXIT_SUCCESS && options->inotify)
 		status = open_notify(options, mount.fs, &notify);
 	if (status == EXIT_SUCCESS)
 		status = mount_and_serve(args, options, &mount, &notify);
 	inotify_thread_close(&notify);
-	chunk_fds_fini(&mount.loans);
+	chunk_fds_fini(&mount.chunk_fds);
 	cache_fini(&mount.cache);
 	raftfs_close(mount.fs);
 	inodes_fini(&mount.inodes);

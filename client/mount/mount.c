@@ -61,7 +61,7 @@ void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,
 			   struct raftfs_attr *attr)
 {
-	enum rfs_err err = deleg_getattr(&mount->hold, ino, attr)
+	enum rfs_err err = deleg_getattr(&mount->deleg, ino, attr)
 				   ? RFS_ERR_OK
 				   : cache_getattr(&mount->cache, ino, attr);
 
@@ -73,7 +73,7 @@ enum rfs_err mount_fresh(struct mount *mount, struct raftfs_attr *attr)
 {
 	bool wrote;
 
-	if (deleg_getattr(&mount->hold, attr->ino, attr))
+	if (deleg_getattr(&mount->deleg, attr->ino, attr))
 		return RFS_ERR_OK;
 	/* A failed write is for the writer's flush to tell, not for a look. */
 	(void)files_drain(&mount->files, mount->fs, attr->ino, &wrote);
@@ -88,9 +88,14 @@ double mount_attr_timeout_s(struct mount *mount, bool renew_only,
 {
 	return mount->attr_timeout_s < DIR_ATTR_LEASES_SEC &&
 			       !mount->leases.is_enabled &&
-			       deleg_lend(&mount->hold, renew_only, attr)
+			       deleg_lend(&mount->deleg, renew_only, attr)
 		       ? DIR_ATTR_LEASES_SEC
 		       : mount->attr_timeout_s;
+}
+
+static bool is_delegated(void *deleg, uint64_t ino)
+{
+	return deleg_has(deleg, ino);
 }
 
 void mount_init(void *userdata, struct fuse_conn_info *conn)
@@ -121,11 +126,12 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	if (mount->anonymous)
 		conn->want &= ~(unsigned int)FUSE_CAP_POSIX_ACL;
 	cache_start(&mount->cache);
-	mount->watch.polls = mount->remote;
-	mount->watch.hold = &mount->hold;
-	mount->watch.pages = &mount->pages;
+	mount->invalidate.polls = mount->remote;
+	mount->invalidate.is_delegated = is_delegated;
+	mount->invalidate.ctx = &mount->deleg;
+	mount->invalidate.pages = &mount->pages;
 	slow_reads_init(&mount->slow_reads);
-	invalidate_start(&mount->watch, &mount->cache, &mount->files);
+	invalidate_start(&mount->invalidate, &mount->cache, &mount->files);
 	/* Here nothing is open yet, and the process is in the background. */
 	if (orphans_start(&mount->orphans, &mount->files, &mount->inodes,
 			  mount->fs) != RFS_ERR_OK)
@@ -139,11 +145,11 @@ void mount_destroy(void *userdata)
 	struct mount *mount = userdata;
 
 	slow_reads_stop(&mount->slow_reads);
-	flusher_stop(&mount->committer);
-	invalidate_stop(&mount->watch);
+	worker_thread_stop(&mount->committer);
+	invalidate_stop(&mount->invalidate);
 	page_cache_stop(&mount->pages);
-	atime_stop(&mount->accessed);
+	atime_stop(&mount->atime);
 	locks_stop(&mount->locks);
 	gate_fini(&mount->leases);
-	deleg_stop(&mount->hold);
+	deleg_stop(&mount->deleg);
 }

@@ -33,32 +33,32 @@
 #include "client/mount/file/slow_reads.h"
 #include "client/mount/cache/page_cache.h"
 #include "client/mount/setup/readahead.h"
-#include "client/mount/cache/invalidate.h"
-#include "client/mount/subdir.h"
+#include "client/mount/file/invalidate.h"
+#include "client/mount/base/subdir.h"
 
 struct mount {
 	struct inodes inodes;
 	struct raftfs *fs;
 	struct cache cache;
-	struct invalidate watch;
-	struct event_replay echo;
+	struct invalidate invalidate;
+	struct event_replay event_replay;
 	struct files files;
-	struct deleg_state hold;
+	struct deleg_state deleg;
 	struct leases leases;
 	struct suspend suspend;
 	struct locks locks;
 	struct fuse_session *session; /* for what the kernel is told unasked */
 	struct orphans orphans;
 	struct page_cache pages;
-	struct chunk_fds loans;
+	struct chunk_fds chunk_fds;
 	struct readahead readahead;
 	struct slow_reads slow_reads;
-	struct atime accessed;
-	struct flusher committer; /* for a node that stops: commit.h */
-	double attr_timeout_s;	  /* 0: ask every time */
-	bool attr_writeback;	  /* lateattr.h */
-	bool sync_dio;		  /* no FUSE_CAP_ASYNC_DIO */
-	bool remote;		  /* remotemount.h */
+	struct atime atime;
+	struct worker_thread committer; /* for a node that stops: commit.h */
+	double attr_timeout_s;		/* 0: ask every time */
+	bool attr_writeback;		/* lateattr.h */
+	bool sync_dio;			/* no FUSE_CAP_ASYNC_DIO */
+	bool remote;			/* remotemount.h */
 	bool anonymous; /* all users are squashed: the kernel checks nothing */
 };
 
@@ -100,8 +100,8 @@ struct raftfs_new mount_new(fuse_req_t req, const struct raftfs_new *asked,
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 		 enum rfs_err err);
 
-/* From the hold, the cache or the cluster; data that waits in an open file does
- * not count. STALE: the inode is gone. */
+/* From the delegation, the cache or the cluster; data that waits in an open
+ * file does not count. STALE: the inode is gone. */
 RFS_MUST_USE enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,
 					struct raftfs_attr *attr);
 
@@ -152,7 +152,7 @@ void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 
 /* files.forget_pages and pages.drop, with the mount as ctx. */
 void data_forget_pages(void *ctx, uint64_t ino);
-/* hold.lost: the same for all open files, and for all that is lent. */
+/* deleg.lost: the same for all open files, and for all that is lent. */
 void data_forget_open(void *ctx);
 void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, struct fuse_file_info *fi);

@@ -14,7 +14,7 @@ static enum rfs_err ask(struct mount *mount, uint64_t ino, int wanted,
 	struct call call;
 	enum rfs_err err;
 
-	if (deleg_permits(&mount->hold, ino, (uint32_t)wanted, &err))
+	if (deleg_permits(&mount->deleg, ino, (uint32_t)wanted, &err))
 		return err;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETATTR);
 	call.request.ino = ino;

@@ -382,8 +382,8 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	files_init(&mount.files, &mount.inodes);
 	page_cache_init(&mount.pages, &mount.inodes, drop_nothing, NULL);
 	page_cache_stop(&mount.pages); /* no answer comes from another thread */
-	atime_init(&mount.accessed, &mount.cache, &mount.files);
-	mount.accessed.rule = ATIME_NEVER;
+	atime_init(&mount.atime, &mount.cache, &mount.files);
+	mount.atime.rule = ATIME_NEVER;
 	session =
 		fuse_session_new(&args, &mount_ops, sizeof(mount_ops), &mount);
 	fuse_opt_free_args(&args);

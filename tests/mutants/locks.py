@@ -33,7 +33,7 @@ MUTANTS = {
     'lock-doubt': ('client/lib/core/applock.c',
                    'if (err == RFS_ERR_UNKNOWN) doubt(step);', ''),
     'lock-fence': ('client/mount/file/write_buffer.c',
-                   'session_fence(behind->session);', ''),
+                   'session_fence(buffer->session);', ''),
 }
 
 ASKED = {name: 'storaged/core/session/locks_test' for name in MUTANTS}

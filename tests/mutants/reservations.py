@@ -5,7 +5,7 @@ PRICES = 'storaged/core/record/reservation.c'
 TREE = 'client/mount/core/deleg_tree.c'
 
 CLUSTER = {
-    # H10: reserved room is there for the holder, and for nobody else.
+    # H10: reserved room is there for the core, and for nobody else.
     'reserve-taken': ('storaged/core/record/quota_usage.c',
                       'ledger.files += ledger.reserved.files;', ''),
     'reserve-twice': (RULES, 'ledger->files + reserved->files', 'ledger->files'),
@@ -37,8 +37,8 @@ HOLDER = {
 }
 
 SIMULATED = {
-    'reserve-skipped': ('client/mount/core/holder_ops.c',
-                        'return deleg_tree_lacks_room(holder->tree, command, &change->lack);',
+    'reserve-skipped': ('client/mount/core/deleg_core_ops.c',
+                        'return deleg_tree_lacks_room(core->tree, command, &change->lack);',
                         'return false;'),
     'reserve-idle': ('storaged/core/tree/quota.c',
                      '*awaited = number; return RFS_ERR_OK;', 'return RFS_ERR_DQUOT;'),

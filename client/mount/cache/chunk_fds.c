@@ -6,109 +6,114 @@
 
 #include "common/os/clock.h"
 
-static flusher_turn give_back;
+static worker_thread_turn give_back;
 
-void chunk_fds_init(struct chunk_fds *loans)
+void chunk_fds_init(struct chunk_fds *chunk_fds)
 {
-	pthread_mutex_init(&loans->lock, NULL);
-	flusher_init(&loans->sweeper, give_back, loans);
+	pthread_mutex_init(&chunk_fds->lock, NULL);
+	worker_thread_init(&chunk_fds->sweeper, give_back, chunk_fds);
 }
 
 /* Under the lock, as all that follows. */
-static void leave(struct loan *loan)
+static void leave(struct chunk_fd *chunk_fd)
 {
-	if (--loan->users > 0)
+	if (--chunk_fd->users > 0)
 		return;
-	lent_free(loan->lent);
-	free(loan);
+	lent_free(chunk_fd->lent);
+	free(chunk_fd);
 }
 
-static void empty(struct chunk_fds *loans, struct loan **place)
+static void empty(struct chunk_fds *chunk_fds, struct chunk_fd **place)
 {
 	if (*place == NULL)
 		return;
 	leave(*place);
 	*place = NULL;
-	loans->count--;
+	chunk_fds->count--;
 }
 
-void chunk_fds_fini(struct chunk_fds *loans)
+void chunk_fds_fini(struct chunk_fds *chunk_fds)
 {
-	flusher_stop(&loans->sweeper);
+	worker_thread_stop(&chunk_fds->sweeper);
 	for (size_t i = 0; i < CHUNK_FDS_MAX; i++)
-		empty(loans, &loans->place[i]);
-	pthread_mutex_destroy(&loans->lock);
+		empty(chunk_fds, &chunk_fds->place[i]);
+	pthread_mutex_destroy(&chunk_fds->lock);
 }
 
 /* Returns when to look again; -1: nothing is left. */
 static int64_t give_back(void *ctx)
 {
-	struct chunk_fds *loans = ctx;
+	struct chunk_fds *chunk_fds = ctx;
 
-	pthread_mutex_lock(&loans->lock);
+	pthread_mutex_lock(&chunk_fds->lock);
 	const int64_t now_ns = clock_raw_ns();
 
 	for (size_t i = 0; i < CHUNK_FDS_MAX; i++)
-		if (loans->place[i] != NULL &&
-		    now_ns - loans->place[i]->used_raw_ns >= CHUNK_FDS_IDLE_NS)
-			empty(loans, &loans->place[i]);
-	const size_t left = loans->count;
+		if (chunk_fds->place[i] != NULL &&
+		    now_ns - chunk_fds->place[i]->used_raw_ns >=
+			    CHUNK_FDS_IDLE_NS)
+			empty(chunk_fds, &chunk_fds->place[i]);
+	const size_t left = chunk_fds->count;
 
-	pthread_mutex_unlock(&loans->lock);
+	pthread_mutex_unlock(&chunk_fds->lock);
 	return left > 0 ? CHUNK_FDS_IDLE_NS / 2 : -1;
 }
 
-static struct loan **place_of(struct chunk_fds *loans, uint64_t ino,
-			      uint64_t offset)
+static struct chunk_fd **place_of(struct chunk_fds *chunk_fds, uint64_t ino,
+				  uint64_t offset)
 {
 	const uint64_t window = offset / RAFTFS_WINDOW_BYTES;
 
-	return &loans->place[(ino * 31 + window) % CHUNK_FDS_MAX];
+	return &chunk_fds->place[(ino * 31 + window) % CHUNK_FDS_MAX];
 }
 
-size_t loan_bytes(const struct loan *loan, uint64_t offset, size_t bytes)
+size_t chunk_fd_bytes(const struct chunk_fd *chunk_fd, uint64_t offset,
+		      size_t bytes)
 {
-	if (offset >= loan->file_bytes)
+	if (offset >= chunk_fd->file_bytes)
 		return 0;
-	return bytes < loan->file_bytes - offset
+	return bytes < chunk_fd->file_bytes - offset
 		       ? bytes
-		       : (size_t)(loan->file_bytes - offset);
+		       : (size_t)(chunk_fd->file_bytes - offset);
 }
 
-static bool holds(const struct loan *loan, uint64_t ino, uint64_t offset,
-		  size_t bytes)
+static bool holds(const struct chunk_fd *chunk_fd, uint64_t ino,
+		  uint64_t offset, size_t bytes)
 {
-	return loan != NULL && loan->ino == ino &&
-	       offset >= loan->lent->start && offset < loan->lent->end &&
-	       loan_bytes(loan, offset, bytes) <= loan->lent->end - offset;
+	return chunk_fd != NULL && chunk_fd->ino == ino &&
+	       offset >= chunk_fd->lent->start &&
+	       offset < chunk_fd->lent->end &&
+	       chunk_fd_bytes(chunk_fd, offset, bytes) <=
+		       chunk_fd->lent->end - offset;
 }
 
-struct loan *chunk_fds_find(struct chunk_fds *loans, uint64_t ino,
-			    uint64_t offset, size_t bytes)
+struct chunk_fd *chunk_fds_find(struct chunk_fds *chunk_fds, uint64_t ino,
+				uint64_t offset, size_t bytes)
 {
-	pthread_mutex_lock(&loans->lock);
-	struct loan *loan = *place_of(loans, ino, offset);
+	pthread_mutex_lock(&chunk_fds->lock);
+	struct chunk_fd *chunk_fd = *place_of(chunk_fds, ino, offset);
 
-	if (holds(loan, ino, offset, bytes)) {
-		loan->users++;
-		loan->used_raw_ns = clock_raw_ns();
+	if (holds(chunk_fd, ino, offset, bytes)) {
+		chunk_fd->users++;
+		chunk_fd->used_raw_ns = clock_raw_ns();
 	} else {
-		loan = NULL;
+		chunk_fd = NULL;
 	}
-	pthread_mutex_unlock(&loans->lock);
-	return loan;
+	pthread_mutex_unlock(&chunk_fds->lock);
+	return chunk_fd;
 }
 
-struct loan *chunk_fds_add(struct chunk_fds *loans, uint64_t ino,
-			   uint64_t offset, const struct window_answer *answer)
+struct chunk_fd *chunk_fds_add(struct chunk_fds *chunk_fds, uint64_t ino,
+			       uint64_t offset,
+			       const struct window_answer *answer)
 {
-	struct loan *loan = malloc(sizeof(*loan));
+	struct chunk_fd *chunk_fd = malloc(sizeof(*chunk_fd));
 
-	if (loan == NULL) {
+	if (chunk_fd == NULL) {
 		lent_free(answer->lent);
 		return NULL;
 	}
-	*loan = (struct loan){
+	*chunk_fd = (struct chunk_fd){
 		.ino = ino,
 		.version = answer->version,
 		.file_bytes = answer->file_bytes,
@@ -116,22 +121,22 @@ struct loan *chunk_fds_add(struct chunk_fds *loans, uint64_t ino,
 		.used_raw_ns = clock_raw_ns(),
 		.users = 2,
 	};
-	pthread_mutex_lock(&loans->lock);
-	struct loan **place = place_of(loans, ino, offset);
+	pthread_mutex_lock(&chunk_fds->lock);
+	struct chunk_fd **place = place_of(chunk_fds, ino, offset);
 
-	empty(loans, place);
-	*place = loan;
-	const bool first = ++loans->count == 1;
+	empty(chunk_fds, place);
+	*place = chunk_fd;
+	const bool first = ++chunk_fds->count == 1;
 
-	pthread_mutex_unlock(&loans->lock);
+	pthread_mutex_unlock(&chunk_fds->lock);
 	if (first)
-		flusher_wake(&loans->sweeper);
-	return loan;
+		worker_thread_wake(&chunk_fds->sweeper);
+	return chunk_fd;
 }
 
-void chunk_fds_end(struct chunk_fds *loans, struct loan *loan)
+void chunk_fds_end(struct chunk_fds *chunk_fds, struct chunk_fd *chunk_fd)
 {
-	pthread_mutex_lock(&loans->lock);
-	leave(loan);
-	pthread_mutex_unlock(&loans->lock);
+	pthread_mutex_lock(&chunk_fds->lock);
+	leave(chunk_fd);
+	pthread_mutex_unlock(&chunk_fds->lock);
 }

@@ -13,12 +13,12 @@
 #include <stdint.h>
 
 #include "client/lib/window.h"
-#include "client/mount/file/flusher.h"
+#include "client/mount/base/worker_thread.h"
 
 #define CHUNK_FDS_MAX	  256u /* file descriptors */
 #define CHUNK_FDS_IDLE_NS INT64_C(2000000000)
 
-struct loan {
+struct chunk_fd {
 	uint64_t ino;
 	uint64_t version; /* of the file, for which it counts */
 	uint64_t file_bytes;
@@ -30,29 +30,31 @@ struct loan {
 /* Thread-safe. */
 struct chunk_fds {
 	pthread_mutex_t lock;
-	struct loan *place[CHUNK_FDS_MAX]; /* by file and window */
+	struct chunk_fd *place[CHUNK_FDS_MAX]; /* by file and window */
 	size_t count;
-	struct flusher sweeper;
+	struct worker_thread sweeper;
 };
 
-void chunk_fds_init(struct chunk_fds *loans);
+void chunk_fds_init(struct chunk_fds *chunk_fds);
 /* No request may be under way. */
-void chunk_fds_fini(struct chunk_fds *loans);
+void chunk_fds_fini(struct chunk_fds *chunk_fds);
 
 /* The loan that holds these bytes of the file, as far as it has any. The caller
  * finds out whether it is of the file's version now. NULL: none. To be ended by
  * chunk_fds_end(). */
-struct loan *chunk_fds_find(struct chunk_fds *loans, uint64_t ino,
-			    uint64_t offset, size_t bytes);
+struct chunk_fd *chunk_fds_find(struct chunk_fds *chunk_fds, uint64_t ino,
+				uint64_t offset, size_t bytes);
 
 /* Keep what came with a read at offset; answer->lent is taken over. Also to be
  * ended. NULL: out of memory. */
-struct loan *chunk_fds_add(struct chunk_fds *loans, uint64_t ino,
-			   uint64_t offset, const struct window_answer *answer);
+struct chunk_fd *chunk_fds_add(struct chunk_fds *chunk_fds, uint64_t ino,
+			       uint64_t offset,
+			       const struct window_answer *answer);
 
-void chunk_fds_end(struct chunk_fds *loans, struct loan *loan);
+void chunk_fds_end(struct chunk_fds *chunk_fds, struct chunk_fd *chunk_fd);
 
 /* How many of these bytes the file has. */
-size_t loan_bytes(const struct loan *loan, uint64_t offset, size_t bytes);
+size_t chunk_fd_bytes(const struct chunk_fd *chunk_fd, uint64_t offset,
+		      size_t bytes);
 
 #endif

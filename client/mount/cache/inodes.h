@@ -19,7 +19,7 @@
 
 #include "client/lib/raftfs.h"
 #include "common/table.h"
-#include "client/mount/core/holder_acquire.h"
+#include "client/mount/core/deleg_core_acquire.h"
 #include "client/mount/core/lessee.h"
 
 #define INODES_PARTS 64u
@@ -40,7 +40,7 @@ struct inodes_pages {
 /* Of a directory. */
 struct inodes_dir {
 	struct raftfs_attr *removed; /* its last attributes, owned: orphans.h */
-	struct holder_heat heat;
+	struct deleg_core_heat heat;
 	int64_t listed_raw_ns; /* its entries were lent: ops/dir.c */
 	uint64_t absent_tick;  /* these two: lease/lend.c */
 	uint8_t absent_left;

@@ -183,7 +183,7 @@ void page_cache_refresh(struct page_cache *pages, uint64_t ino,
 	pthread_mutex_lock(&pages->lock);
 	DL_APPEND(pages->waiting, refresh);
 	pthread_mutex_unlock(&pages->lock);
-	if (!flusher_wake(&pages->dropper))
+	if (!worker_thread_wake(&pages->dropper))
 		(void)perform_all(pages);
 }
 
@@ -193,11 +193,11 @@ void page_cache_init(struct page_cache *pages, struct inodes *inodes,
 	*pages =
 		(struct page_cache){.inodes = inodes, .drop = drop, .ctx = ctx};
 	pthread_mutex_init(&pages->lock, NULL);
-	flusher_init(&pages->dropper, perform_all, pages);
+	worker_thread_init(&pages->dropper, perform_all, pages);
 }
 
 void page_cache_stop(struct page_cache *pages)
 {
-	flusher_stop(&pages->dropper);
+	worker_thread_stop(&pages->dropper);
 	(void)perform_all(pages);
 }

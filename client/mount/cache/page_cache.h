@@ -18,7 +18,7 @@
 #define RAFTFS_CLIENT_MOUNT_CACHE_PAGE_CACHE_H
 
 #include "client/mount/cache/inodes.h"
-#include "client/mount/file/flusher.h"
+#include "client/mount/base/worker_thread.h"
 
 #define PAGE_CACHE_VERSION_UNKNOWN UINT64_MAX
 
@@ -31,7 +31,7 @@ struct page_cache {
 	void *ctx;
 	pthread_mutex_t lock;
 	struct refresh *waiting; /* under lock; at most one for each request */
-	struct flusher dropper;
+	struct worker_thread dropper;
 };
 
 void page_cache_init(struct page_cache *pages, struct inodes *inodes,

@@ -5,7 +5,7 @@
 
 #include "storaged/core/session/reservations.h"
 
-#define HOLD 0u /* the store has the records of one hold */
+#define HOLD 0u /* the store has the records of one delegation */
 
 struct reservation_price
 deleg_room_price(const struct deleg_room *room,

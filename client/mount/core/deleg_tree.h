@@ -58,7 +58,7 @@ void deleg_tree_send_away(struct deleg_tree *tree, uint64_t ino);
  * changes. A file with several names is not adopted: one may be outside. */
 void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr);
 bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
-/* End the adoption: the attributes may change outside the hold. */
+/* End the adoption: the attributes may change outside the delegation. */
 void deleg_tree_disown(struct deleg_tree *tree, uint64_t ino);
 
 /* The decision about a command. */
@@ -67,14 +67,14 @@ enum deleg_tree_verdict {
 		0,     /* nothing of it is held, or what it changes is away */
 	DELEG_TREE_DO, /* deleg_tree_do() can */
 	DELEG_TREE_WANTS,  /* can, if directory *dir is held as well */
-	DELEG_TREE_CANNOT, /* the hold must end first */
+	DELEG_TREE_CANNOT, /* the delegation must end first */
 };
 enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 					 const struct command *command,
 					 uint64_t *dir);
 
-/* Before deleg_tree_do(). True: the hold must reserve *lack in a quota first.
- * The value of the cluster's answer goes to deleg_tree_add_room(). */
+/* Before deleg_tree_do(). True: the delegation must reserve *lack in a quota
+ * first. The value of the cluster's answer goes to deleg_tree_add_room(). */
 bool deleg_tree_lacks_room(struct deleg_tree *tree,
 			   const struct command *command,
 			   struct reservation *lack);

@@ -26,7 +26,8 @@
 enum recall_kind { RECALL_LOCKS = 0, RECALL_HOLDS, RECALL_LEASE };
 
 struct recall_notice {
-	/* The inode of a lock table, or the number of a hold. 0: no news. */
+	/* The inode of a lock table, or the number of a delegation. 0: no news.
+	 */
 	uint64_t object;
 	/* False, for locks only: a lock of the inode may have been granted. */
 	bool recalled;

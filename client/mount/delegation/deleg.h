@@ -2,16 +2,17 @@
  * programs get their answers from here, and the cluster gets the changes later,
  * in order (rules H1 to H9, SAFETY.md).
  *
- * The decisions are those of core/holder.h. These functions drive it for the
- * FUSE workers; all are thread-safe.
+ * The decisions are those of core/deleg_core.h. These functions drive it for
+ * the FUSE workers; all are thread-safe.
  *
- * An operation need not know of holds to be right. Every call of libraftfs
- * first waits for the held changes that it depends on (raftfs.before_call), and
- * the cache gives no answer that lacks them (H7). The reads below only save
- * that wait.
+ * An operation need not know of delegations to be right. Every call of
+ * libraftfs first waits for the held changes that it depends on
+ * (raftfs.before_call), and the cache gives no answer that lacks them (H7). The
+ * reads below only save that wait.
  *
- * If the cluster does not hear of the mount for too long, the hold is lost, and
- * with it what was not sent. The inodes that it changed report that (H9).
+ * If the cluster does not hear of the mount for too long, the delegation is
+ * lost, and with it what was not sent. The inodes that it changed report that
+ * (H9).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_H
@@ -19,23 +20,23 @@
 #include "client/mount/delegation/deleg_state.h"
 
 /* cache->fs has had no call yet. */
-void deleg_init(struct deleg_state *hold, struct cache *cache,
+void deleg_init(struct deleg_state *deleg, struct cache *cache,
 		struct files *files, int64_t commit_ns);
 
-/* End the present hold, and wait for that. False: changes still wait. */
-bool deleg_give_up(struct deleg_state *hold);
+/* End the present delegation, and wait for that. False: changes still wait. */
+bool deleg_give_up(struct deleg_state *deleg);
 
 /* No more changes come: wait until all are sent. False: they were lost now. */
-bool deleg_finish(struct deleg_state *hold);
+bool deleg_finish(struct deleg_state *deleg);
 
-/* Send everything, and end the hold. */
-void deleg_stop(struct deleg_state *hold);
+/* Send everything, and end the delegation. */
+void deleg_stop(struct deleg_state *deleg);
 
 /* A change of names or attributes. True: done, *err is the answer, *attr its
  * subject. False: do it outside, then call deleg_leave(). */
-bool deleg_change(struct deleg_state *hold, const struct command *command,
+bool deleg_change(struct deleg_state *deleg, const struct command *command,
 		  struct raftfs_attr *attr, enum rfs_err *err);
-void deleg_leave(struct deleg_state *hold);
+void deleg_leave(struct deleg_state *deleg);
 
 /* A write. False: it goes outside; there is nothing to leave. */
 struct deleg_write {
@@ -46,64 +47,64 @@ struct deleg_write {
 	const void *data;
 	size_t bytes;
 };
-bool deleg_write(struct deleg_state *hold, const struct deleg_write *write,
+bool deleg_write(struct deleg_state *deleg, const struct deleg_write *write,
 		 enum rfs_err *err);
 
 /* Something that only the cluster can do is going to happen to the inode. */
-void deleg_send_away(struct deleg_state *hold, uint64_t ino);
+void deleg_send_away(struct deleg_state *deleg, uint64_t ino);
 
 /* The same for a change of its extended attributes. No directory is taken until
  * deleg_leave(). */
-void deleg_enter(struct deleg_state *hold, uint64_t ino);
+void deleg_enter(struct deleg_state *deleg, uint64_t ino);
 
 /* The file was opened, or changed outside while it may not have been open. Call
  * before the program gets its answer: adopted attributes count no longer. */
-void deleg_disown(struct deleg_state *hold, uint64_t ino);
+void deleg_disown(struct deleg_state *deleg, uint64_t ino);
 
 /* Answers from here. False: ask the cache or the cluster. */
-bool deleg_lookup(struct deleg_state *hold, uint64_t dir, const char *name,
+bool deleg_lookup(struct deleg_state *deleg, uint64_t dir, const char *name,
 		  struct raftfs_attr *attr, enum rfs_err *err);
-bool deleg_getattr(struct deleg_state *hold, uint64_t ino,
+bool deleg_getattr(struct deleg_state *deleg, uint64_t ino,
 		   struct raftfs_attr *attr);
-bool deleg_permits(struct deleg_state *hold, uint64_t ino, uint32_t wanted,
+bool deleg_permits(struct deleg_state *deleg, uint64_t ino, uint32_t wanted,
 		   enum rfs_err *err); /* wanted: as in access(2) */
-bool deleg_getxattr(struct deleg_state *hold, uint64_t ino, const char *name,
+bool deleg_getxattr(struct deleg_state *deleg, uint64_t ino, const char *name,
 		    void *value, size_t bytes, size_t *got, enum rfs_err *err);
-bool deleg_listxattr(struct deleg_state *hold, uint64_t ino, char *names,
+bool deleg_listxattr(struct deleg_state *deleg, uint64_t ino, char *names,
 		     size_t bytes, size_t *got, enum rfs_err *err);
-bool deleg_readlink(struct deleg_state *hold, uint64_t ino, char **target,
+bool deleg_readlink(struct deleg_state *deleg, uint64_t ino, char **target,
 		    enum rfs_err *err);
-bool deleg_read(struct deleg_state *hold, uint64_t ino, uint64_t offset,
+bool deleg_read(struct deleg_state *deleg, uint64_t ino, uint64_t offset,
 		void *data, size_t bytes, size_t *got);
-bool deleg_list(struct deleg_state *hold, uint64_t dir,
+bool deleg_list(struct deleg_state *deleg, uint64_t dir,
 		void (*each)(void *ctx, const struct raftfs_entry *entry),
 		void *ctx);
 
 /* Is the inode held, with its content here? */
-bool deleg_has(struct deleg_state *hold, uint64_t ino);
+bool deleg_has(struct deleg_state *deleg, uint64_t ino);
 
 /* True: the kernel may keep *attr for DIR_ATTR_LEASES_SEC; it was brought up to
  * date. renew_only: for a LOOKUP (dir_attr_leases.h). */
-bool deleg_lend(struct deleg_state *hold, bool renew_only,
+bool deleg_lend(struct deleg_state *deleg, bool renew_only,
 		struct raftfs_attr *attr);
 
 /* Wait until everything done so far is in the cluster, or lost: to confirm it
  * to a program, call deleg_report() afterwards. TIMEDOUT. */
-RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *hold);
+RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *deleg);
 
 /* The calls of core/losses.h, under the lock. deleg_report() is for fsync, and
  * deleg_check() for write and close. HOLD_LOST. */
-struct loss_cursor deleg_open_cursor(struct deleg_state *hold, uint64_t ino);
-RFS_MUST_USE enum rfs_err deleg_report(struct deleg_state *hold,
+struct loss_cursor deleg_open_cursor(struct deleg_state *deleg, uint64_t ino);
+RFS_MUST_USE enum rfs_err deleg_report(struct deleg_state *deleg,
 				       struct loss_cursor *cursor);
-RFS_MUST_USE enum rfs_err deleg_check(struct deleg_state *hold,
+RFS_MUST_USE enum rfs_err deleg_check(struct deleg_state *deleg,
 				      const struct loss_cursor *cursor);
-void deleg_emptied(struct deleg_state *hold, uint64_t ino);
-uint64_t deleg_take_lost(struct deleg_state *hold);
+void deleg_emptied(struct deleg_state *deleg, uint64_t ino);
+uint64_t deleg_take_lost(struct deleg_state *deleg);
 
 /* Before a rename. HOLD_LOST: the file with this name has lost writes, and no
  * fsync has reported that. It must not take the place of a sound file. */
-RFS_MUST_USE enum rfs_err deleg_may_rename(struct deleg_state *hold,
+RFS_MUST_USE enum rfs_err deleg_may_rename(struct deleg_state *deleg,
 					   uint64_t dir, const char *name);
 
 #endif

@@ -3,11 +3,11 @@
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_OBSTACLE_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_OBSTACLE_H
 
-#include "client/mount/core/holder_acquire.h"
+#include "client/mount/core/deleg_core_acquire.h"
 #include "client/mount/delegation/deleg_state.h"
 
 /* Under the lock. ino: the directory or file that is being changed. */
-void deleg_obstacle_tell(struct deleg_state *hold,
-			 enum holder_obstacle obstacle, uint64_t ino);
+void deleg_obstacle_tell(struct deleg_state *deleg,
+			 enum deleg_core_obstacle obstacle, uint64_t ino);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "client/mount/condwait.h"
+#include "client/mount/base/condwait.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 
@@ -16,10 +16,10 @@ static void on_changed(void *lent, uint64_t ino)
 	dir_attr_leases_changed(lent, ino);
 }
 
-void deleg_state_init(struct deleg_state *hold, struct cache *cache,
+void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
 		      struct files *files, int64_t commit_ns)
 {
-	*hold = (struct deleg_state){
+	*deleg = (struct deleg_state){
 		.fs = cache->fs,
 		.cache = cache,
 		.files = files,
@@ -27,69 +27,69 @@ void deleg_state_init(struct deleg_state *hold, struct cache *cache,
 		.flush.kind = FLUSH_HELD,
 		.slept_ns = clock_slept_ns(),
 	};
-	pthread_mutex_init(&hold->lock, NULL);
-	pthread_cond_init(&hold->changed, NULL);
-	holder_init(&hold->holder, commit_ns);
-	hold->holder.is_remote = session_is_remote(hold->fs);
-	hold->holder.background_bytes =
-		hold->holder.is_remote ? 0 : BACKGROUND_BYTES;
-	hold->holder.changed = on_changed;
-	hold->holder.changed_ctx = &hold->lent;
+	pthread_mutex_init(&deleg->lock, NULL);
+	pthread_cond_init(&deleg->changed, NULL);
+	deleg_core_init(&deleg->core, commit_ns);
+	deleg->core.is_remote = session_is_remote(deleg->fs);
+	deleg->core.background_bytes =
+		deleg->core.is_remote ? 0 : BACKGROUND_BYTES;
+	deleg->core.changed = on_changed;
+	deleg->core.changed_ctx = &deleg->lent;
 }
 
-struct holder_now deleg_state_now(struct deleg_state *hold)
+struct deleg_core_now deleg_state_now(struct deleg_state *deleg)
 {
 	const int64_t raw_ns = clock_raw_ns();
 
-	if (clock_slept_since(hold->slept_ns)) {
-		hold->slept_ns = clock_slept_ns();
-		hold->suspend_count++;
+	if (clock_slept_since(deleg->slept_ns)) {
+		deleg->slept_ns = clock_slept_ns();
+		deleg->suspend_count++;
 	}
-	return (struct holder_now){raw_ns, hold->suspend_count};
+	return (struct deleg_core_now){raw_ns, deleg->suspend_count};
 }
 
-static void log_effects(const struct holder *holder, unsigned int effects)
+static void log_effects(const struct deleg_core *core, unsigned int effects)
 {
-	if (effects & HOLDER_LEASE_OVER)
+	if (effects & DELEG_CORE_LEASE_OVER)
 		log_warn("the cluster has not confirmed this mount's hold in "
 			 "time: programs now wait for the cluster");
-	if (effects & HOLDER_LOST)
+	if (effects & DELEG_CORE_LOST)
 		log_error("the cluster does not take changes that programs "
 			  "made here within the last seconds: they are lost: "
 			  "%s (%" PRIu64 " changes); the next fsync of each "
 			  "file and directory that they changed fails with "
 			  "EIO: check the files, then run sync(1) with the "
 			  "mount point as argument",
-			  rfs_err_text(holder->loss_err), holder->lost_changes);
+			  rfs_err_text(core->loss_err), core->lost_changes);
 }
 
-static void carry_out(struct deleg_state *hold)
+static void carry_out(struct deleg_state *deleg)
 {
-	const unsigned int effects = holder_take_effects(&hold->holder);
+	const unsigned int effects = deleg_core_take_effects(&deleg->core);
 
 	if (effects == 0)
 		return;
-	log_effects(&hold->holder, effects);
-	if (effects & HOLDER_REVOKE)
-		dir_attr_leases_take_back(&hold->lent);
-	if (effects & HOLDER_FLUSH)
-		flush_queue_add(&hold->files->flushes, &hold->flush, 0);
-	if (effects & HOLDER_LISTEN)
-		recall_listener_wake(&hold->listener);
-	if (effects & HOLDER_WAKE)
-		pthread_cond_broadcast(&hold->changed);
+	log_effects(&deleg->core, effects);
+	if (effects & DELEG_CORE_REVOKE)
+		dir_attr_leases_take_back(&deleg->lent);
+	if (effects & DELEG_CORE_FLUSH)
+		flush_queue_add(&deleg->files->flushes, &deleg->flush, 0);
+	if (effects & DELEG_CORE_LISTEN)
+		recall_listener_wake(&deleg->listener);
+	if (effects & DELEG_CORE_WAKE)
+		pthread_cond_broadcast(&deleg->changed);
 }
 
-void deleg_state_unlock(struct deleg_state *hold)
+void deleg_state_unlock(struct deleg_state *deleg)
 {
-	carry_out(hold);
-	pthread_mutex_unlock(&hold->lock);
+	carry_out(deleg);
+	pthread_mutex_unlock(&deleg->lock);
 }
 
-bool deleg_state_wait(struct deleg_state *hold, int64_t until_raw_ns)
+bool deleg_state_wait(struct deleg_state *deleg, int64_t until_raw_ns)
 {
-	carry_out(hold);
-	return condwait_until(&hold->changed, &hold->lock, until_raw_ns);
+	carry_out(deleg);
+	return condwait_until(&deleg->changed, &deleg->lock, until_raw_ns);
 }
 
 void deleg_state_call_init(struct call *call)

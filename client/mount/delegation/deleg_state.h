@@ -1,4 +1,4 @@
-/* The lock around the mount's holder (core/holder.h), and its effects. The
+/* The lock around the mount's holder (core/deleg_core.h), and its effects. The
  * other files of this folder drive the holder through it.
  *
  * Under the lock, only these are taken: an entry of the inode table,
@@ -14,10 +14,10 @@
 
 #include "client/lib/session.h"
 #include "client/mount/cache/cache.h"
-#include "client/mount/core/holder.h"
+#include "client/mount/core/deleg_core.h"
 #include "client/mount/delegation/dir_attr_leases.h"
 #include "client/mount/file/files.h"
-#include "client/mount/recall_listener.h"
+#include "client/mount/base/recall_listener.h"
 
 struct deleg_state {
 	struct raftfs *fs;
@@ -33,29 +33,30 @@ struct deleg_state {
 
 	pthread_mutex_t lock; /* the rest */
 	pthread_cond_t changed;
-	struct holder holder;
+	struct deleg_core core;
 	struct dir_attr_leases lent;
 	int64_t slept_ns; /* clock_slept_ns() after the last suspend */
 	uint64_t suspend_count;
 	unsigned int told_obstacles; /* a bit each: deleg_obstacle.h */
 };
 
-void deleg_state_init(struct deleg_state *hold, struct cache *cache,
+void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
 		      struct files *files, int64_t commit_ns);
 
-static inline void deleg_state_lock(struct deleg_state *hold)
+static inline void deleg_state_lock(struct deleg_state *deleg)
 {
-	pthread_mutex_lock(&hold->lock);
+	pthread_mutex_lock(&deleg->lock);
 }
 
 /* Under the lock: the time for the next step. */
-struct holder_now deleg_state_now(struct deleg_state *hold);
+struct deleg_core_now deleg_state_now(struct deleg_state *deleg);
 
 /* The next two carry out the effects of the steps first. */
-void deleg_state_unlock(struct deleg_state *hold);
+void deleg_state_unlock(struct deleg_state *deleg);
 
-/* One wait for HOLDER_WAKE, which may end early. False: the time had come. */
-bool deleg_state_wait(struct deleg_state *hold, int64_t until_raw_ns);
+/* One wait for DELEG_CORE_WAKE, which may end early. False: the time had come.
+ */
+bool deleg_state_wait(struct deleg_state *deleg, int64_t until_raw_ns);
 
 /* Make a call for a request that the holder fills in. It passes no barrier. */
 void deleg_state_call_init(struct call *call);

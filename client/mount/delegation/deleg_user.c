@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "client/lib/asker.h"
-#include "client/mount/core/holder_ops.h"
+#include "client/mount/core/deleg_core_ops.h"
 #include "storaged/core/auth/export.h"
 #include "storaged/core/auth/permissions.h"
 
@@ -62,21 +62,22 @@ static bool is_away(struct deleg_tree *tree, uint64_t ino)
 }
 
 /* Of a file that is away, the copy knows the owner for certain, but neither
- * mode nor ACL. Only root can change the owner, and then the hold ends. */
-static void leave_to_cluster(struct holder *holder,
+ * mode nor ACL. Only root can change the owner, and then the delegation ends.
+ */
+static void leave_to_cluster(struct deleg_core *core,
 			     const struct command *command)
 {
-	struct deleg_tree *tree = holder->tree;
+	struct deleg_tree *tree = core->tree;
 
 	if (command->op == COMMAND_LINK && is_away(tree, command->target) &&
 	    !owns(tree, &command->user, command->target))
-		holder_begin_end(holder);
+		deleg_core_begin_end(core);
 	if (command->op != COMMAND_SETATTR || !is_away(tree, command->ino))
 		return;
 	if (!owns(tree, &command->user, command->ino))
-		holder_disown(holder, command->ino);
+		deleg_core_disown(core, command->ino);
 	else if (command->user.uid == 0 && command->set_mask & COMMAND_SET_UID)
-		holder_begin_end(holder);
+		deleg_core_begin_end(core);
 }
 
 /* Permissions count when a file is opened; the owner may have it open. */
@@ -90,7 +91,7 @@ static bool writes_to_open_file(struct deleg_tree *tree,
 		 owns(tree, &command->user, command->ino)));
 }
 
-const struct command *deleg_user_command(struct deleg_state *hold,
+const struct command *deleg_user_command(struct deleg_state *deleg,
 					 const struct command *asked,
 					 struct deleg_user *room)
 {
@@ -98,18 +99,18 @@ const struct command *deleg_user_command(struct deleg_state *hold,
 	struct export_users users;
 
 	room->groups = NULL;
-	if (hold->holder.state != HOLDER_ACTIVE ||
-	    !find_users(hold->fs, &users))
+	if (deleg->core.state != DELEG_CORE_ACTIVE ||
+	    !find_users(deleg->fs, &users))
 		return asked;
 	*command = *asked;
 	command->user = caller(
 		&users, asked->op == COMMAND_WRITE ? NULL : &room->groups);
-	command->user.writes = writes_to_open_file(hold->holder.tree, command);
+	command->user.writes = writes_to_open_file(deleg->core.tree, command);
 	if (asked->op >= COMMAND_CREATE && asked->op <= COMMAND_SYMLINK) {
 		command->uid = export_uid(&users, asked->uid);
 		command->gid = export_gid(&users, asked->gid);
 	}
-	leave_to_cluster(&hold->holder, command);
+	leave_to_cluster(&deleg->core, command);
 	return command;
 }
 
@@ -123,14 +124,14 @@ static bool depends_on_groups(const struct inode *inode, uint32_t uid,
 		((inode->mode ^ inode->mode >> 3) & wanted));
 }
 
-bool deleg_user_may(struct deleg_state *hold, uint64_t ino, uint32_t wanted)
+bool deleg_user_may(struct deleg_state *deleg, uint64_t ino, uint32_t wanted)
 {
-	struct kv *kv = deleg_tree_records(hold->holder.tree);
+	struct kv *kv = deleg_tree_records(deleg->core.tree);
 	struct export_users users;
 	struct inode inode;
 	uint8_t *groups = NULL;
 
-	if (!find_users(hold->fs, &users))
+	if (!find_users(deleg->fs, &users))
 		return true;
 	if (inode_load(kv, ino, &inode) != RFS_ERR_OK)
 		return false;

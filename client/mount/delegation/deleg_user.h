@@ -1,8 +1,8 @@
-/* The user that a program counts as under the hold of a remote mount.
+/* The user that a program counts as under the delegation of a remote mount.
  *
  * On a node, the kernel's check of permissions is the only one. The node of a
  * remote mount checks too, with the user that the export makes of the caller
- * (storaged/core/auth/export.h). Under a hold the mount makes that check
+ * (storaged/core/auth/export.h). Under a delegation the mount makes that check
  * itself, by the same code, so that programs get the same answers (H2).
  *
  * The caller is the one that this thread serves (client/lib/asker.h). All
@@ -21,11 +21,11 @@ struct deleg_user {
 
 /* The command as the node would make it: `asked` itself, or room->command. If
  * the copy lacks what its permissions depend on, the change will go outside. */
-const struct command *deleg_user_command(struct deleg_state *hold,
+const struct command *deleg_user_command(struct deleg_state *deleg,
 					 const struct command *asked,
 					 struct deleg_user *room);
 
-/* May the caller do this (permissions.h) to an inode that holder_has()? */
-bool deleg_user_may(struct deleg_state *hold, uint64_t ino, uint32_t wanted);
+/* May the caller do this (permissions.h) to an inode that deleg_core_has()? */
+bool deleg_user_may(struct deleg_state *deleg, uint64_t ino, uint32_t wanted);
 
 #endif

@@ -1,8 +1,8 @@
 /* Held directories whose attributes the kernel may keep (H5, SAFETY.md).
  *
  * The kernel checks the permissions of each directory of a path, and asks for
- * its attributes each time. Under a hold only this mount changes them, so they
- * are lent to the kernel and taken back before they change.
+ * its attributes each time. Under a delegation only this mount changes them, so
+ * they are lent to the kernel and taken back before they change.
  *
  * The kernel ignores an answer that was under way when the attributes were
  * taken back, but only for an inode that it has. So lending begins with a
@@ -38,7 +38,7 @@ bool dir_attr_leases_may_renew(const struct dir_attr_leases *lent,
 
 /* Call before the change is answered. Any inode. */
 void dir_attr_leases_changed(const struct dir_attr_leases *lent, uint64_t ino);
-/* Call before the hold ends in the cluster. */
+/* Call before the delegation ends in the cluster. */
 void dir_attr_leases_take_back(struct dir_attr_leases *lent);
 
 #endif

@@ -20,18 +20,18 @@
 /* --- telling the cluster --- */
 
 /* The cluster has not taken this time: stop showing it. */
-static void withdraw(struct atime *accessed, const struct atime_inode *read)
+static void withdraw(struct atime *atime, const struct atime_inode *read)
 {
-	struct inodes_entry *entry = inodes_lock(accessed->inodes, read->ino);
+	struct inodes_entry *entry = inodes_lock(atime->inodes, read->ino);
 
 	if (entry == NULL)
 		return;
 	entry->read_version = 0;
-	inodes_unlock(accessed->inodes, entry);
+	inodes_unlock(atime->inodes, entry);
 }
 
 /* With times the number must be odd, so the first inode may come twice. */
-static enum rfs_err send_reads(struct atime *accessed,
+static enum rfs_err send_reads(struct atime *atime,
 			       const struct atime_inode *reads, size_t count,
 			       bool timed)
 {
@@ -45,67 +45,66 @@ static enum rfs_err send_reads(struct atime *accessed,
 		if (timed)
 			writer_u64le(&w, (uint64_t)reads[i % count].read_ns);
 	}
-	return change_accessed(accessed->fs, inodes, writer_bytes(&w));
+	return change_accessed(atime->fs, inodes, writer_bytes(&w));
 }
 
 /* Nodes of an earlier release take no times, and set that of the entry. */
-static enum rfs_err tell_some(struct atime *accessed,
+static enum rfs_err tell_some(struct atime *atime,
 			      const struct atime_inode *reads, size_t count)
 {
-	enum rfs_err err = send_reads(accessed, reads, count, true);
+	enum rfs_err err = send_reads(atime, reads, count, true);
 
 	if (err == RFS_ERR_NOTSUP || err == RFS_ERR_INVALID)
-		err = send_reads(accessed, reads, count, false);
+		err = send_reads(atime, reads, count, false);
 	return err;
 }
 
-static void tell(struct atime *accessed)
+static void tell(struct atime *atime)
 {
-	pthread_mutex_lock(&accessed->lock);
-	struct atime_inode *reads = accessed->waiting;
-	const size_t count = accessed->count;
+	pthread_mutex_lock(&atime->lock);
+	struct atime_inode *reads = atime->waiting;
+	const size_t count = atime->count;
 	size_t told = 0;
 
-	accessed->waiting = NULL;
-	accessed->count = accessed->room = 0;
-	pthread_mutex_unlock(&accessed->lock);
+	atime->waiting = NULL;
+	atime->count = atime->room = 0;
+	pthread_mutex_unlock(&atime->lock);
 	while (told < count) {
 		const size_t some = MIN(count - told, AT_ONCE);
 
-		if (tell_some(accessed, reads + told, some) != RFS_ERR_OK) {
-			accessed->refused_raw_ns = clock_raw_ns();
+		if (tell_some(atime, reads + told, some) != RFS_ERR_OK) {
+			atime->refused_raw_ns = clock_raw_ns();
 			break;
 		}
 		told += some;
 	}
 	for (size_t i = told; i < count; i++)
-		withdraw(accessed, &reads[i]);
+		withdraw(atime, &reads[i]);
 	free(reads);
 }
 
-static void flush(void *accessed, const uint64_t *keys, size_t count)
+static void flush(void *atime, const uint64_t *keys, size_t count)
 {
 	(void)keys;
 	(void)count;
-	tell(accessed);
+	tell(atime);
 }
 
-void atime_init(struct atime *accessed, struct cache *cache,
-		struct files *files)
+void atime_init(struct atime *atime, struct cache *cache, struct files *files)
 {
-	accessed->fs = cache->fs;
-	accessed->node = &cache->pages;
-	accessed->inodes = files->inodes;
-	accessed->flushes = &files->flushes;
-	accessed->flush.kind = FLUSH_ATIME;
-	pthread_mutex_init(&accessed->lock, NULL);
-	flush_queue_serve(accessed->flushes, FLUSH_ATIME, flush, accessed);
+	atime->fs = cache->fs;
+	atime->node = &cache->pages;
+	atime->inodes = files->inodes;
+	atime->flushes = &files->flushes;
+	atime->flush.kind = FLUSH_ATIME;
+	pthread_mutex_init(&atime->lock, NULL);
+	flush_queue_serve(atime->flushes, FLUSH_ATIME, flush, atime);
 }
 
-void atime_stop(struct atime *accessed)
+void atime_stop(struct atime *atime)
 {
-	flush_queue_stop(accessed->flushes, FLUSH_ATIME);
-	tell(accessed);
+	flush_queue_stop(atime->flushes, FLUSH_ATIME);
+	tell(atime);
 }
 
 /* --- reads --- */
@@ -120,14 +119,14 @@ static int64_t shown_ns(const struct inodes_entry *entry,
 		       : attr->atime_ns;
 }
 
-void atime_show(struct atime *accessed, struct raftfs_attr *attr)
+void atime_show(struct atime *atime, struct raftfs_attr *attr)
 {
-	struct inodes_entry *entry = inodes_lock(accessed->inodes, attr->ino);
+	struct inodes_entry *entry = inodes_lock(atime->inodes, attr->ino);
 
 	if (entry == NULL)
 		return;
 	attr->atime_ns = shown_ns(entry, attr);
-	inodes_unlock(accessed->inodes, entry);
+	inodes_unlock(atime->inodes, entry);
 }
 
 static bool is_due(enum atime_rule rule, const struct raftfs_attr *attr,
@@ -139,51 +138,49 @@ static bool is_due(enum atime_rule rule, const struct raftfs_attr *attr,
 }
 
 /* Under the lock. */
-static bool make_room(struct atime *accessed)
+static bool make_room(struct atime *atime)
 {
-	const uint32_t room =
-		accessed->room > 0 ? 2 * accessed->room : WAITING_MIN;
+	const uint32_t room = atime->room > 0 ? 2 * atime->room : WAITING_MIN;
 
-	if (accessed->count < accessed->room)
+	if (atime->count < atime->room)
 		return true;
 	struct atime_inode *more =
 		room <= ATIME_WAITING_MAX
-			? realloc(accessed->waiting, room * sizeof(*more))
+			? realloc(atime->waiting, room * sizeof(*more))
 			: NULL;
 
 	if (more == NULL)
 		return false;
-	accessed->waiting = more;
-	accessed->room = room;
+	atime->waiting = more;
+	atime->room = room;
 	return true;
 }
 
 /* An inode waits once, with its latest read. True: it is the first that waits.
  */
-static bool enter(struct atime *accessed, struct inodes_entry *entry,
+static bool enter(struct atime *atime, struct inodes_entry *entry,
 		  const struct atime_inode *read)
 {
-	pthread_mutex_lock(&accessed->lock);
-	const bool begins = accessed->count == 0;
-	const bool waits =
-		entry->read_place < accessed->count &&
-		accessed->waiting[entry->read_place].ino == read->ino;
+	pthread_mutex_lock(&atime->lock);
+	const bool begins = atime->count == 0;
+	const bool waits = entry->read_place < atime->count &&
+			   atime->waiting[entry->read_place].ino == read->ino;
 
-	if (waits || make_room(accessed)) {
+	if (waits || make_room(atime)) {
 		if (!waits)
-			entry->read_place = accessed->count++;
-		accessed->waiting[entry->read_place] = *read;
+			entry->read_place = atime->count++;
+		atime->waiting[entry->read_place] = *read;
 		entry->read_version = read->version;
 		entry->read_ns = read->read_ns;
 	}
-	pthread_mutex_unlock(&accessed->lock);
+	pthread_mutex_unlock(&atime->lock);
 	return begins;
 }
 
-static bool is_wanted(const struct atime *accessed, enum atime_rule rule,
+static bool is_wanted(const struct atime *atime, enum atime_rule rule,
 		      const struct raftfs_attr *attr)
 {
-	const int64_t refused_ns = accessed->refused_raw_ns;
+	const int64_t refused_ns = atime->refused_raw_ns;
 	const bool files_only =
 		rule == ATIME_FILES || rule == ATIME_FILES_ALWAYS;
 
@@ -192,13 +189,13 @@ static bool is_wanted(const struct atime *accessed, enum atime_rule rule,
 	       (refused_ns == 0 || clock_raw_ns() - refused_ns > REFUSED_NS);
 }
 
-void atime_note(struct atime *accessed, const struct raftfs_attr *attr)
+void atime_note(struct atime *atime, const struct raftfs_attr *attr)
 {
-	const enum atime_rule rule = accessed->rule;
+	const enum atime_rule rule = atime->rule;
 
-	if (!is_wanted(accessed, rule, attr))
+	if (!is_wanted(atime, rule, attr))
 		return;
-	const int64_t file_ns = nodepages_file_ns(accessed->node);
+	const int64_t file_ns = nodepages_file_ns(atime->node);
 	const int64_t now_ns = file_ns != 0 ? file_ns : clock_wall_ns();
 	const struct atime_inode read = {
 		.ino = attr->ino,
@@ -206,15 +203,15 @@ void atime_note(struct atime *accessed, const struct raftfs_attr *attr)
 		/* With a clock that lags, the file would still look unread. */
 		.read_ns = MAX(now_ns, units_add_sat(attr->ctime_ns, 1)),
 	};
-	struct inodes_entry *entry = inodes_lock(accessed->inodes, attr->ino);
+	struct inodes_entry *entry = inodes_lock(atime->inodes, attr->ino);
 
 	if (entry == NULL)
 		return;
 	const bool begins = is_due(rule, attr, shown_ns(entry, attr), now_ns) &&
-			    enter(accessed, entry, &read);
+			    enter(atime, entry, &read);
 
-	inodes_unlock(accessed->inodes, entry);
+	inodes_unlock(atime->inodes, entry);
 	if (begins)
-		flush_queue_add(accessed->flushes, &accessed->flush,
+		flush_queue_add(atime->flushes, &atime->flush,
 				clock_raw_ns() + DELAY_NS);
 }

@@ -48,16 +48,15 @@ struct atime {
 	struct flush_item flush;
 };
 
-void atime_init(struct atime *accessed, struct cache *cache,
-		struct files *files);
+void atime_init(struct atime *atime, struct cache *cache, struct files *files);
 
 /* A program has read this. Any thread. */
-void atime_note(struct atime *accessed, const struct raftfs_attr *attr);
+void atime_note(struct atime *atime, const struct raftfs_attr *attr);
 
 /* Put the time of such a read into *attr, unless that has a later one. */
-void atime_show(struct atime *accessed, struct raftfs_attr *attr);
+void atime_show(struct atime *atime, struct raftfs_attr *attr);
 
 /* Tell the rest, and stop. */
-void atime_stop(struct atime *accessed);
+void atime_stop(struct atime *atime);
 
 #endif

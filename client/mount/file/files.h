@@ -25,7 +25,7 @@ struct file {
 	unsigned int users; /* looking at it without an open description */
 	struct table_link in_table;
 	struct flush_item flush;
-	struct write_buffer behind;
+	struct write_buffer buffer;
 	struct headroom headroom;
 	_Atomic uint64_t forgotten; /* failures whose pages are dropped */
 	_Atomic uint64_t reported;  /* those that a program or unmount heard */
@@ -104,7 +104,7 @@ bool files_is_open(struct files *files, uint64_t ino);
 void files_announce(struct files *files, uint64_t ino, pid_t thread);
 
 /* Does data wait in ino? */
-bool files_wait(struct files *files, uint64_t ino);
+bool files_has_dirty(struct files *files, uint64_t ino);
 
 /* If data waits in ino, write it and set attributes in one step. *done false:
  * they still have to be set, after files_drain(). */

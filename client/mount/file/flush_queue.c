@@ -63,7 +63,7 @@ void flush_queue_init(struct flush_queue *queue)
 		*worker = (struct flush_worker){.queue = queue,
 						.kind = kind,
 						.awake_raw_ns = INT64_MAX};
-		flusher_init(&worker->thread, turn, worker);
+		worker_thread_init(&worker->thread, turn, worker);
 	}
 }
 
@@ -76,7 +76,7 @@ void flush_queue_serve(struct flush_queue *queue, enum flush_kind kind,
 
 bool flush_queue_start(struct flush_queue *queue, enum flush_kind kind)
 {
-	return flusher_wake(&queue->workers[kind].thread);
+	return worker_thread_wake(&queue->workers[kind].thread);
 }
 
 /* If the thread cannot start, the next item tries again. */
@@ -93,7 +93,8 @@ void flush_queue_add(struct flush_queue *queue, struct flush_item *item,
 	if (!item->is_queued)
 		DL_APPEND(queue->items, item);
 	item->is_queued = true;
-	if (due_raw_ns < worker->awake_raw_ns && flusher_wake(&worker->thread))
+	if (due_raw_ns < worker->awake_raw_ns &&
+	    worker_thread_wake(&worker->thread))
 		worker->awake_raw_ns = due_raw_ns;
 	pthread_mutex_unlock(&queue->lock);
 }
@@ -108,5 +109,5 @@ void flush_queue_remove(struct flush_queue *queue, struct flush_item *item)
 
 void flush_queue_stop(struct flush_queue *queue, enum flush_kind kind)
 {
-	flusher_stop(&queue->workers[kind].thread);
+	worker_thread_stop(&queue->workers[kind].thread);
 }

@@ -7,8 +7,8 @@
  *
  * Each kind is flushed by a thread of its own, because a flush can wait for
  * long: file data waits for this mount's held changes (H3), and for holds of
- * other mounts. With one thread, a hold could be neither renewed nor returned
- * meanwhile, and its changes would be lost.
+ * other mounts. With one thread, a delegation could be neither renewed nor
+ * returned meanwhile, and its changes would be lost.
  *
  * Thread-safe. Any lock may be held for a call, except for flush_queue_stop().
  */
@@ -17,14 +17,14 @@
 
 #include <stddef.h>
 
-#include "client/mount/file/flusher.h"
+#include "client/mount/base/worker_thread.h"
 
 /* At most so many items are flushed together. */
 #define FLUSH_QUEUE_ROUND_MAX 256u
 
 enum flush_kind {
 	FLUSH_DATA = 0, /* an open file: its write buffer and late attributes */
-	FLUSH_HELD,	/* the outbox and the lease of the hold */
+	FLUSH_HELD,	/* the outbox and the lease of the delegation */
 	FLUSH_ATIME,
 	FLUSH_KINDS,
 };
@@ -51,7 +51,7 @@ struct flush_queue {
 		flush_run *run;
 		void *ctx;
 		int64_t awake_raw_ns; /* it needs no wake for later items */
-		struct flusher thread;
+		struct worker_thread thread;
 	} workers[FLUSH_KINDS];
 };
 

@@ -118,49 +118,49 @@ struct write_buffer_write {
 	uint64_t session;
 };
 
-void write_buffer_init(struct write_buffer *behind, struct raftfs *fs,
+void write_buffer_init(struct write_buffer *buffer, struct raftfs *fs,
 		       uint64_t ino);
 /* Nothing may be left in it. */
-void write_buffer_fini(struct write_buffer *behind);
+void write_buffer_fini(struct write_buffer *buffer);
 
 /* It is an append, and the kernel may have more of the same write(2). */
 bool write_buffer_may_go_on(const struct write_buffer_write *write);
 
 /* As record_announce(). */
-void write_buffer_announce(struct write_buffer *behind, pid_t thread);
+void write_buffer_announce(struct write_buffer *buffer, pid_t thread);
 
 /* For a request during which the kernel holds the inode's lock. */
-void write_buffer_end_record(struct write_buffer *behind);
+void write_buffer_end_record(struct write_buffer *buffer);
 
 /* For a new description. */
-void write_buffer_tell_from_now(struct write_buffer *behind,
+void write_buffer_tell_from_now(struct write_buffer *buffer,
 				struct write_buffer_told *told);
 
 /* Take a write. FBIG: it ends beyond the largest file. An earlier failure is
  * answered once to each description that has written; the data is then not
  * taken. */
 RFS_MUST_USE enum rfs_err
-write_buffer_write(struct write_buffer *behind, struct write_buffer_told *told,
+write_buffer_write(struct write_buffer *buffer, struct write_buffer_told *told,
 		   const struct write_buffer_write *write);
 
 /* When the oldest byte was written that is not committed; 0: there is none. */
-int64_t write_buffer_since(struct write_buffer *behind);
+int64_t write_buffer_since(struct write_buffer *buffer);
 
 /* When the write-back is due: delay_ns after write_buffer_since(), but not
  * before the end of a record that waits alone. 0: nothing waits. */
-int64_t write_buffer_due_raw_ns(struct write_buffer *behind, int64_t delay_ns);
+int64_t write_buffer_due_raw_ns(struct write_buffer *buffer, int64_t delay_ns);
 
 /* Send what waits in the buffer, except an open record. It does not wait for
  * the answer unless attributes go with the data. */
-void write_buffer_push(struct write_buffer *behind);
+void write_buffer_push(struct write_buffer *buffer);
 
 /* Wait for the answers to all that was sent. */
-void write_buffer_settle(struct write_buffer *behind);
+void write_buffer_settle(struct write_buffer *buffer);
 
 /* Commit what waits in the buffer together with attributes that are set now, in
  * one step. *done false: they still have to be set, after write_buffer_drain().
  */
-RFS_MUST_USE enum rfs_err write_buffer_set(struct write_buffer *behind,
+RFS_MUST_USE enum rfs_err write_buffer_set(struct write_buffer *buffer,
 					   const struct change_set *set,
 					   struct raftfs_attr *attr,
 					   bool *done);
@@ -168,23 +168,23 @@ RFS_MUST_USE enum rfs_err write_buffer_set(struct write_buffer *behind,
 /* Let a change of attributes wait with the data; NULL: only look. *attr comes
  * from the cluster, and gets all that waits. False: no attributes wait, or this
  * change cannot. It can while all written data is in the buffer. */
-bool write_buffer_set_late(struct write_buffer *behind,
+bool write_buffer_set_late(struct write_buffer *buffer,
 			   const struct change_set *set,
 			   struct raftfs_attr *attr);
 
 /* Wait until everything written before the call is committed or has failed.
  * Returns the first failure that came to light meanwhile. */
-enum rfs_err write_buffer_drain(struct write_buffer *behind);
+enum rfs_err write_buffer_drain(struct write_buffer *buffer);
 
 /* Drain, and say what this description has not heard yet. take: it has heard
  * it now (fsync); otherwise it will hear it again (the flush that comes with
  * each close(2), also by a child that ends and knows nothing of the writes).
  * Only fsync tells of a failure that is older than the description. */
-RFS_MUST_USE enum rfs_err write_buffer_report(struct write_buffer *behind,
+RFS_MUST_USE enum rfs_err write_buffer_report(struct write_buffer *buffer,
 					      struct write_buffer_told *told,
 					      bool take);
 
 /* How many writes have failed so far. */
-uint64_t write_buffer_failures(struct write_buffer *behind);
+uint64_t write_buffer_failures(struct write_buffer *buffer);
 
 #endif

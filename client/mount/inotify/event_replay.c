@@ -9,7 +9,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "client/mount/subdir.h"
+#include "client/mount/base/subdir.h"
 
 struct target {
 	int dir_fd; /* -1: not reached */
@@ -54,7 +54,7 @@ static struct target open_target(int root_fd, const char *path)
 
 /* The kernel reports a new mtime alone as IN_MODIFY, both times as IN_ATTRIB.
  */
-static void echo_touch(int root_fd, const struct raftfs_change *change)
+static void replay_touch(int root_fd, const struct raftfs_change *change)
 {
 	const bool modifies = change->kind == RAFTFS_CHANGE_MODIFY;
 	const struct timespec times[2] = {
@@ -68,7 +68,7 @@ static void echo_touch(int root_fd, const struct raftfs_change *change)
 	close_open(fd);
 }
 
-static void echo_name(int root_fd, const struct raftfs_change *change)
+static void replay_name(int root_fd, const struct raftfs_change *change)
 {
 	const struct target at = open_target(root_fd, change->at.path);
 	const bool is_dir = S_ISDIR(change->mode);
@@ -84,7 +84,7 @@ static void echo_name(int root_fd, const struct raftfs_change *change)
 	close(at.dir_fd);
 }
 
-static void echo_rename(int root_fd, const struct raftfs_change *change)
+static void replay_rename(int root_fd, const struct raftfs_change *change)
 {
 	const bool exchanges = change->kind == RAFTFS_CHANGE_EXCHANGE;
 	const struct target at = open_target(root_fd, change->at.path);
@@ -106,41 +106,41 @@ static void repeat(int root_fd, const struct raftfs_change *change)
 	switch (change->kind) {
 	case RAFTFS_CHANGE_CREATE:
 	case RAFTFS_CHANGE_REMOVE:
-		echo_name(root_fd, change);
+		replay_name(root_fd, change);
 		break;
 	case RAFTFS_CHANGE_MOVE:
 	case RAFTFS_CHANGE_EXCHANGE:
 		if (change->to.path != NULL)
-			echo_rename(root_fd, change);
+			replay_rename(root_fd, change);
 		break;
 	default:
-		echo_touch(root_fd, change);
+		replay_touch(root_fd, change);
 	}
 }
 
 /* Proves that the descriptor is of this mount, which may be detached or
  * covered, and that the mount recognizes this thread. */
-static bool is_recognized(struct event_replay *echo, int root_fd)
+static bool is_recognized(struct event_replay *event_replay, int root_fd)
 {
 	struct statx st;
 
-	echo->recognized = false;
+	event_replay->recognized = false;
 	return statx(root_fd, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC,
 		     STATX_BASIC_STATS, &st) == 0 &&
-	       st.stx_ino == subdir_root() && echo->recognized;
+	       st.stx_ino == subdir_root() && event_replay->recognized;
 }
 
 /* The root is opened each time, because a descriptor keeps the mount busy. */
-static void echo_one(struct event_replay *echo,
-		     const struct raftfs_change *change)
+static void replay_one(struct event_replay *event_replay,
+		       const struct raftfs_change *change)
 {
-	int root_fd = open(echo->mountpoint, O_PATH | O_CLOEXEC);
+	int root_fd = open(event_replay->mountpoint, O_PATH | O_CLOEXEC);
 
-	if (root_fd >= 0 && is_recognized(echo, root_fd)) {
-		echo->shown = change;
-		if (!echo->is_own && change->at.path != NULL)
+	if (root_fd >= 0 && is_recognized(event_replay, root_fd)) {
+		event_replay->shown = change;
+		if (!event_replay->is_own && change->at.path != NULL)
 			repeat(root_fd, change);
-		echo->shown = NULL;
+		event_replay->shown = NULL;
 		/* getcwd(2) does not ask the mount. A true look corrects the
 		 * place where echoes have left a directory. */
 		if (S_ISDIR(change->mode) || S_ISDIR(change->other_mode)) {
@@ -161,45 +161,46 @@ static void await(sem_t *semaphore)
  * killed during an echo, only their closing ends the request. */
 static void *run(void *arg)
 {
-	struct event_replay *echo = arg;
+	struct event_replay *event_replay = arg;
 
 	if (close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_UNSHARE) == 0)
-		echo->thread_id = gettid();
+		event_replay->thread_id = gettid();
 	for (;;) {
-		sem_post(&echo->done);
-		await(&echo->asked);
-		if (echo->change == NULL)
+		sem_post(&event_replay->done);
+		await(&event_replay->asked);
+		if (event_replay->change == NULL)
 			return NULL;
-		echo_one(echo, echo->change);
+		replay_one(event_replay, event_replay->change);
 	}
 }
 
-bool event_replay_start(struct event_replay *echo, const char *mountpoint)
+bool event_replay_start(struct event_replay *event_replay,
+			const char *mountpoint)
 {
-	echo->mountpoint = mountpoint;
-	sem_init(&echo->asked, 0, 0);
-	sem_init(&echo->done, 0, 0);
-	if (pthread_create(&echo->thread, NULL, run, echo) != 0)
+	event_replay->mountpoint = mountpoint;
+	sem_init(&event_replay->asked, 0, 0);
+	sem_init(&event_replay->done, 0, 0);
+	if (pthread_create(&event_replay->thread, NULL, run, event_replay) != 0)
 		return false;
-	await(&echo->done);
-	if (echo->thread_id == 0)
-		event_replay_stop(echo);
-	return echo->thread_id != 0;
+	await(&event_replay->done);
+	if (event_replay->thread_id == 0)
+		event_replay_stop(event_replay);
+	return event_replay->thread_id != 0;
 }
 
-void event_replay_stop(struct event_replay *echo)
+void event_replay_stop(struct event_replay *event_replay)
 {
-	echo->thread_id = 0;
-	echo->change = NULL;
-	sem_post(&echo->asked);
-	pthread_join(echo->thread, NULL);
+	event_replay->thread_id = 0;
+	event_replay->change = NULL;
+	sem_post(&event_replay->asked);
+	pthread_join(event_replay->thread, NULL);
 }
 
-void event_replay_change(struct event_replay *echo,
+void event_replay_change(struct event_replay *event_replay,
 			 const struct raftfs_change *change, bool is_own)
 {
-	echo->change = change;
-	echo->is_own = is_own;
-	sem_post(&echo->asked);
-	await(&echo->done);
+	event_replay->change = change;
+	event_replay->is_own = is_own;
+	sem_post(&event_replay->asked);
+	await(&event_replay->done);
 }

@@ -29,13 +29,13 @@ struct event_replay {
 };
 
 /* Not before fork(2). mountpoint is borrowed. False: there is no thread. */
-RFS_MUST_USE bool event_replay_start(struct event_replay *echo,
+RFS_MUST_USE bool event_replay_start(struct event_replay *event_replay,
 				     const char *mountpoint);
-void event_replay_stop(struct event_replay *echo);
+void event_replay_stop(struct event_replay *event_replay);
 
 /* Returns when the events are raised, or cannot be. Paths are from the root.
  * is_own: the change was made through this mount and has had its events. */
-void event_replay_change(struct event_replay *echo,
+void event_replay_change(struct event_replay *event_replay,
 			 const struct raftfs_change *change, bool is_own);
 
 /* Put the answers for the thread into a copy of mount_ops: event_replay_ops.c.

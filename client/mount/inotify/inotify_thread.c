@@ -70,7 +70,8 @@ static enum rfs_err follow(struct inotify_thread *notify)
 			    change.session == raftfs_session(mount->fs);
 
 	if (is_own ? S_ISDIR(change.mode) : may_be_watched(mount, &change))
-		event_replay_change(&notify->mount->echo, &change, is_own);
+		event_replay_change(&notify->mount->event_replay, &change,
+				    is_own);
 	return RFS_ERR_OK;
 }
 
@@ -137,11 +138,11 @@ void inotify_thread_start(struct inotify_thread *notify, struct mount *mount,
 	notify->mount = mount;
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, &before);
-	if (event_replay_start(&notify->mount->echo, mountpoint)) {
+	if (event_replay_start(&notify->mount->event_replay, mountpoint)) {
 		notify->started =
 			pthread_create(&notify->thread, NULL, run, notify) == 0;
 		if (!notify->started)
-			event_replay_stop(&notify->mount->echo);
+			event_replay_stop(&notify->mount->event_replay);
 	}
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (!notify->started)
@@ -155,5 +156,5 @@ void inotify_thread_stop(struct inotify_thread *notify)
 	if (!notify->started)
 		return;
 	pthread_join(notify->thread, NULL);
-	event_replay_stop(&notify->mount->echo);
+	event_replay_stop(&notify->mount->event_replay);
 }

@@ -33,7 +33,7 @@ struct gate_round {
 void gate_wake(struct leases *leases)
 {
 	if (leases->waiters != NULL)
-		(void)flusher_wake(&leases->gatekeeper);
+		(void)worker_thread_wake(&leases->gatekeeper);
 }
 
 bool gate_pass(const struct lend *lend, const struct raftfs_attr *attr,
@@ -174,7 +174,7 @@ static int64_t keep_gates(void *ctx)
 
 void gate_init(struct leases *leases)
 {
-	flusher_init(&leases->gatekeeper, keep_gates, leases);
+	worker_thread_init(&leases->gatekeeper, keep_gates, leases);
 }
 
 void gate_stop(struct leases *leases)
@@ -183,7 +183,7 @@ void gate_stop(struct leases *leases)
 
 	if (!leases->is_enabled)
 		return;
-	flusher_stop(&leases->gatekeeper);
+	worker_thread_stop(&leases->gatekeeper);
 	leases_lock(leases);
 	while (leases->waiters != NULL)
 		move_waiter(leases, leases->waiters, &failing);

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "client/lib/session.h"
-#include "client/mount/condwait.h"
-#include "client/mount/fuse_compat.h"
+#include "client/mount/base/condwait.h"
+#include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/deadline.h"
 #include "common/os/keyhash.h"
 #include "common/os/log.h"
@@ -35,7 +35,7 @@ void leases_unlock(struct leases *leases)
 		leases->due_ns = due_ns;
 	pthread_mutex_unlock(&leases->lock);
 	if (wakes)
-		(void)flusher_wake(&leases->thread);
+		(void)worker_thread_wake(&leases->thread);
 }
 
 /* --- taking back (K5) --- */
@@ -433,7 +433,7 @@ bool leases_init(struct leases *leases, const struct leases_deps *deps)
 	leases->names.hash = keyhash;
 	pthread_mutex_init(&leases->lock, NULL);
 	pthread_cond_init(&leases->stepped, NULL);
-	flusher_init(&leases->thread, turn, leases);
+	worker_thread_init(&leases->thread, turn, leases);
 	recall_listener_init(&leases->listener, deps->fs, RECALL_LEASE,
 			     &listener_ops, leases);
 	leases->is_enabled = true;
@@ -454,7 +454,7 @@ void leases_fini(struct leases *leases)
 {
 	if (!leases->is_enabled)
 		return;
-	flusher_stop(&leases->thread);
+	worker_thread_stop(&leases->thread);
 	session_limit(LAST_LIMIT_NS);
 	leases_lock(leases);
 	leases->is_stepping = true;

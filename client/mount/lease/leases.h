@@ -22,7 +22,7 @@
 #include "client/mount/core/lent_names.h"
 #include "client/mount/delegation/deleg_state.h"
 #include "client/mount/file/files.h"
-#include "client/mount/recall_listener.h"
+#include "client/mount/base/recall_listener.h"
 #include "common/os/clock.h"
 
 struct fuse_session;
@@ -32,7 +32,7 @@ struct leases_deps {
 	struct inodes *inodes;
 	struct files *files;
 	struct cache *cache;
-	struct deleg_state *hold;
+	struct deleg_state *deleg;
 	struct fuse_session *session;
 	bool has_gate; /* the kernel checks permissions: default_permissions */
 };
@@ -40,10 +40,10 @@ struct leases_deps {
 struct leases {
 	bool is_enabled;
 	struct leases_deps deps;
-	struct flusher thread;
+	struct worker_thread thread;
 	struct lessee_step *step; /* the thread's */
 	struct recall_listener listener;
-	struct flusher gatekeeper;
+	struct worker_thread gatekeeper;
 
 	pthread_mutex_t lock; /* the rest */
 	pthread_cond_t stepped;

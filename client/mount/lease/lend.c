@@ -7,7 +7,7 @@
 
 #include "client/lib/asker.h"
 #include "client/lib/session.h"
-#include "client/mount/fuse_compat.h"
+#include "client/mount/base/fuse_compat.h"
 #include "common/pastino.h"
 #include "common/treehash.h"
 
@@ -47,7 +47,8 @@ static double promise(struct lend *lend, int64_t timeout_ns,
 /* Call before the lock: a write-back that ends later advances the tick. */
 static bool is_lendable(struct leases *leases, const struct raftfs_attr *attr)
 {
-	return attr->nlink > 0 && !files_wait(leases->deps.files, attr->ino);
+	return attr->nlink > 0 &&
+	       !files_has_dirty(leases->deps.files, attr->ino);
 }
 
 /* Under the lock, as are the next ones. */

@@ -7,7 +7,7 @@
 
 #include "client/lib/session.h"
 #include "client/mount/delegation/deleg.h"
-#include "client/mount/fuse_compat.h"
+#include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/gate.h"
 #include "common/treehash.h"
 
@@ -138,7 +138,7 @@ static ssize_t write_reply(void *ctx, int fd, struct iovec *parts, int count)
 		.place = own->places[0],
 		.tick = own->tick,
 		.is_held = entry != NULL &&
-			   deleg_has(leases->deps.hold, entry->nodeid),
+			   deleg_has(leases->deps.deleg, entry->nodeid),
 		.is_private =
 			entry != NULL && session_squashes(leases->deps.fs),
 	};
@@ -177,10 +177,10 @@ static enum rfs_err find_named(struct leases *leases, struct lent_place place,
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	if (!deleg_has(leases->deps.hold, place.dir) &&
+	if (!deleg_has(leases->deps.deleg, place.dir) &&
 	    cache_known_name(leases->deps.cache, place.dir, place.name, ino))
 		return RFS_ERR_OK;
-	if (!deleg_lookup(leases->deps.hold, place.dir, place.name, &attr,
+	if (!deleg_lookup(leases->deps.deleg, place.dir, place.name, &attr,
 			  &err))
 		err = cache_lookup(leases->deps.cache, place.dir, place.name,
 				   &attr);

@@ -13,7 +13,8 @@ void own_init(struct leases *leases);
 #define OWN_HASHES_MAX 6u
 
 /* A request that changes something. It covers what libraftfs does not see:
- * changes under a hold, buffered writes, and the inodes that names mean. */
+ * changes under a delegation, buffered writes, and the inodes that names mean.
+ */
 struct own {
 	/* The caller's. */
 	uint64_t ino;		     /* 0: none */

@@ -9,7 +9,7 @@
 #include "client/lib/asker.h"
 #include "client/lib/session.h"
 #include "client/mount/delegation/deleg.h"
-#include "client/mount/fuse_compat.h"
+#include "client/mount/base/fuse_compat.h"
 #include "common/list.h"
 
 /* A lookup costs as much as so many names of a listing. */
@@ -82,7 +82,7 @@ static enum rfs_err look_up(struct leases *leases, struct suspects *suspects)
 
 		if (suspect->is_known)
 			continue;
-		if (!deleg_lookup(leases->deps.hold, suspects->dir,
+		if (!deleg_lookup(leases->deps.deleg, suspects->dir,
 				  suspect->name, &attr, &err))
 			err = cache_lookup(leases->deps.cache, suspects->dir,
 					   suspect->name, &attr);
@@ -133,7 +133,7 @@ static enum rfs_err list(struct leases *leases, struct suspects *suspects)
 static bool compare(struct leases *leases, struct suspects *suspects,
 		    uint64_t name_count)
 {
-	const bool is_held = deleg_has(leases->deps.hold, suspects->dir);
+	const bool is_held = deleg_has(leases->deps.deleg, suspects->dir);
 
 	if (!is_held)
 		recall_known(leases, suspects);

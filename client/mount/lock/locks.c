@@ -9,7 +9,7 @@
 #include "client/lib/asker.h"
 #include "client/lib/locks.h"
 #include "client/lib/session.h"
-#include "client/mount/condwait.h"
+#include "client/mount/base/condwait.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"

@@ -19,7 +19,7 @@
 
 #include "client/lib/raftfs.h"
 #include "client/mount/core/lockfile.h"
-#include "client/mount/recall_listener.h"
+#include "client/mount/base/recall_listener.h"
 #include "common/table.h"
 
 /* Brings all that was written to the file, also through mappings, into the

@@ -3,7 +3,7 @@
 #include <sys/statvfs.h>
 
 #include "client/lib/asker.h"
-#include "client/mount/fuse_compat.h"
+#include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/gate.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/reply.h"
@@ -29,7 +29,7 @@ static bool set_late(struct mount *mount, uint64_t ino,
 {
 	size_t xattr_bytes;
 
-	return mount->attr_writeback && files_wait(&mount->files, ino) &&
+	return mount->attr_writeback && files_has_dirty(&mount->files, ino) &&
 	       cache_getattr(&mount->cache, ino, attr) == RFS_ERR_OK &&
 	       cache_listxattr(&mount->cache, ino, NULL, 0, &xattr_bytes) ==
 		       RFS_ERR_OK &&
@@ -144,8 +144,8 @@ static enum rfs_err set_attributes(struct mount *mount, uint64_t ino,
 	if (changes_set(mount, ino, change, attr, &err))
 		return err;
 	err = set_outside(mount, ino, change, attr);
-	deleg_disown(&mount->hold, ino);
-	deleg_leave(&mount->hold);
+	deleg_disown(&mount->deleg, ino);
+	deleg_leave(&mount->deleg);
 	return err;
 }
 

@@ -41,11 +41,11 @@ enum rfs_err changes_make(struct mount *mount, enum command_op op,
 	command.mode = op == COMMAND_MKNOD ? as->mode : as->mode & 07777;
 	command.masked = masked;
 	command.rdev = op == COMMAND_MKNOD ? as->rdev : 0;
-	if (deleg_change(&mount->hold, &command, attr, &err))
+	if (deleg_change(&mount->deleg, &command, attr, &err))
 		return err;
 	err = change_make(mount->fs, (DistributedFs__FileOp)op, parent, name,
 			  masked, as, attr);
-	deleg_leave(&mount->hold);
+	deleg_leave(&mount->deleg);
 	return err;
 }
 
@@ -58,17 +58,17 @@ enum rfs_err changes_symlink(struct mount *mount, uint64_t parent,
 	enum rfs_err err;
 
 	command.data = text(target);
-	if (deleg_change(&mount->hold, &command, attr, &err))
+	if (deleg_change(&mount->deleg, &command, attr, &err))
 		return err;
 	err = raftfs_symlink(mount->fs, parent, name, target, as, attr);
-	deleg_leave(&mount->hold);
+	deleg_leave(&mount->deleg);
 	return err;
 }
 
-/* The hold knows neither size nor times of a file that is away. */
+/* The delegation knows neither size nor times of a file that is away. */
 static enum rfs_err complete_attr(struct mount *mount, struct raftfs_attr *attr)
 {
-	if (deleg_getattr(&mount->hold, attr->ino, attr))
+	if (deleg_getattr(&mount->deleg, attr->ino, attr))
 		return RFS_ERR_OK;
 	enum rfs_err err = cache_getattr(&mount->cache, attr->ino, attr);
 
@@ -88,10 +88,10 @@ enum rfs_err changes_link(struct mount *mount, struct raftfs_who who,
 	};
 	enum rfs_err err;
 
-	if (deleg_change(&mount->hold, &command, attr, &err))
+	if (deleg_change(&mount->deleg, &command, attr, &err))
 		return err == RFS_ERR_OK ? complete_attr(mount, attr) : err;
 	err = raftfs_link(mount->fs, who, ino, parent, name, attr);
-	deleg_leave(&mount->hold);
+	deleg_leave(&mount->deleg);
 	return err;
 }
 
@@ -104,11 +104,11 @@ enum rfs_err changes_remove(struct mount *mount, enum command_op op,
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	if (deleg_change(&mount->hold, &command, &attr, &err))
+	if (deleg_change(&mount->deleg, &command, &attr, &err))
 		return err;
 	err = op == COMMAND_RMDIR ? raftfs_rmdir(mount->fs, who, parent, name)
 				  : raftfs_unlink(mount->fs, who, parent, name);
-	deleg_leave(&mount->hold);
+	deleg_leave(&mount->deleg);
 	return err;
 }
 
@@ -127,12 +127,12 @@ enum rfs_err changes_rename(struct mount *mount,
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	if (deleg_change(&mount->hold, &command, &attr, &err))
+	if (deleg_change(&mount->deleg, &command, &attr, &err))
 		return err;
 	err = raftfs_rename(mount->fs, who, rename->parent, rename->name,
 			    rename->new_parent, rename->new_name,
 			    rename->flags);
-	deleg_leave(&mount->hold);
+	deleg_leave(&mount->deleg);
 	return err;
 }
 
@@ -165,5 +165,5 @@ bool changes_set(struct mount *mount, uint64_t ino,
 {
 	const struct command command = setting(ino, set);
 
-	return deleg_change(&mount->hold, &command, attr, err);
+	return deleg_change(&mount->deleg, &command, attr, err);
 }

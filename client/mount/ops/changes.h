@@ -39,7 +39,7 @@ RFS_MUST_USE enum rfs_err changes_rename(struct mount *mount,
 					 const struct changes_rename *rename,
 					 struct raftfs_who who);
 
-/* True: done under the hold. False: do it outside, then deleg_leave(). */
+/* True: done under the delegation. False: do it outside, then deleg_leave(). */
 bool changes_set(struct mount *mount, uint64_t ino,
 		 const struct change_set *set, struct raftfs_attr *attr,
 		 enum rfs_err *err);

@@ -1,4 +1,5 @@
-/* Flushes the whole mount: the hold first, because file data waits for it. */
+/* Flushes the whole mount: the delegation first, because file data waits for
+ * it. */
 #include "client/mount/ops/commit.h"
 
 #include <inttypes.h>
@@ -9,7 +10,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
-#define LAST_TRY_NS (10 * NS_PER_MS) /* when the hold had no answer */
+#define LAST_TRY_NS (10 * NS_PER_MS) /* when the delegation had no answer */
 
 struct missing {
 	uint64_t lost_changes;
@@ -45,14 +46,14 @@ static bool describe(const struct missing *missing, const char *success,
 	return all[0] == '\0';
 }
 
-/* The hold must end as well: without the node, programs would go on filling it
- * with changes that nobody takes. Losses are left for fsync and unmount to
- * report. */
+/* The delegation must end as well: without the node, programs would go on
+ * filling it with changes that nobody takes. Losses are left for fsync and
+ * unmount to report. */
 static int64_t commit_for_node(void *ctx)
 {
 	struct mount *mount = ctx;
 
-	if (mount->fs->channel.node_stops && deleg_give_up(&mount->hold) &&
+	if (mount->fs->channel.node_stops && deleg_give_up(&mount->deleg) &&
 	    files_commit(&mount->files, NULL))
 		session_flushed(mount->fs);
 	return -1;
@@ -62,13 +63,13 @@ static void wake_committer(void *ctx)
 {
 	struct mount *mount = ctx;
 
-	flusher_wake(&mount->committer);
+	worker_thread_wake(&mount->committer);
 }
 
 void commit_when_node_stops(struct mount *mount)
 {
-	flusher_init(&mount->committer, commit_for_node, mount);
-	if (!mount->remote || mount->hold.is_enabled)
+	worker_thread_init(&mount->committer, commit_for_node, mount);
+	if (!mount->remote || mount->deleg.is_enabled)
 		channel_buffers(&mount->fs->channel, wake_committer, mount);
 }
 
@@ -76,9 +77,9 @@ void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 {
 	struct missing missing = {.lost_files = 0};
 
-	missing.waiting = !deleg_give_up(&mount->hold) ||
+	missing.waiting = !deleg_give_up(&mount->deleg) ||
 			  !files_commit(&mount->files, &missing.lost_files);
-	missing.lost_changes = deleg_take_lost(&mount->hold);
+	missing.lost_changes = deleg_take_lost(&mount->deleg);
 	(void)describe(&missing, MOUNTCTL_COMMITTED, reply);
 }
 
@@ -86,9 +87,9 @@ void commit_last(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 {
 	struct missing missing = {.waiting = false};
 
-	if (!deleg_finish(&mount->hold))
+	if (!deleg_finish(&mount->deleg))
 		raftfs_set_timeout(mount->fs, LAST_TRY_NS);
-	missing.lost_changes = deleg_take_lost(&mount->hold);
+	missing.lost_changes = deleg_take_lost(&mount->deleg);
 	missing.lost_files = files_drain_all(&mount->files);
 	if (!describe(&missing, MOUNTCTL_ENDED, reply))
 		log_error("the mount ends, and %s",

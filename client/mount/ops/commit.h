@@ -1,4 +1,4 @@
-/* Committing everything that waits in the mount: changes under a hold
+/* Committing everything that waits in the mount: changes under a delegation
  * (deleg.h), and data and attributes of open files (write_buffer.h). */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_COMMIT_H
 #define RAFTFS_CLIENT_MOUNT_OPS_COMMIT_H
@@ -10,9 +10,9 @@
  * fork(2). */
 void commit_when_node_stops(struct mount *mount);
 
-/* Commit what programs have done so far, and end the hold; the mount continues.
- * The reply is that of the control socket. It also names earlier losses that no
- * program has heard of, once. */
+/* Commit what programs have done so far, and end the delegation; the mount
+ * continues. The reply is that of the control socket. It also names earlier
+ * losses that no program has heard of, once. */
 void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES]);
 
 /* The same when no more requests come. What cannot be committed is lost, and

@@ -11,7 +11,7 @@
 #include "client/mount/mount.h"
 #include "client/mount/remotemount.h"
 #include "client/mount/ops/reply.h"
-#include "client/mount/fuse_compat.h"
+#include "client/mount/base/fuse_compat.h"
 #include "common/check.h"
 #include "common/pastino.h"
 
@@ -50,8 +50,8 @@ static enum rfs_err empty(struct mount *mount, struct raftfs_who who,
 		return err;
 	err = raftfs_setattr(mount->fs, who, ino, &nothing.want, nothing.set,
 			     &attr);
-	deleg_disown(&mount->hold, ino);
-	deleg_leave(&mount->hold);
+	deleg_disown(&mount->deleg, ino);
+	deleg_leave(&mount->deleg);
 	return err;
 }
 
@@ -94,8 +94,8 @@ static enum rfs_err make_named(struct mount *mount, uint64_t parent,
 /* The cluster is going to do something with an inode that may be held here. */
 static void hand_over(struct mount *mount, uint64_t ino)
 {
-	deleg_send_away(&mount->hold, ino);
-	(void)!deleg_sync(&mount->hold);
+	deleg_send_away(&mount->deleg, ino);
+	(void)!deleg_sync(&mount->deleg);
 }
 
 /* For O_TMPFILE. With O_EXCL the file never gets a name. */
@@ -147,8 +147,8 @@ static void create(fuse_req_t req, fuse_ino_t parent, const char *name,
 			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : err);
 		return;
 	}
-	deleg_disown(&mount->hold, attr.ino);
-	handle->losses = deleg_open_cursor(&mount->hold, attr.ino);
+	deleg_disown(&mount->deleg, attr.ino);
+	handle->losses = deleg_open_cursor(&mount->deleg, attr.ino);
 	give_handle(mount, fi, handle);
 	if (!reply_create(req, parent, &attr, fi))
 		files_close(&mount->files, mount->fs, handle);
@@ -181,7 +181,7 @@ static void decide_about_pages(struct mount *mount,
 	/* The mount does not hear of reads from pages that the kernel keeps. */
 	if (fi->keep_cache && (fi->flags & O_ACCMODE) != O_WRONLY &&
 	    !(fi->flags & O_NOATIME))
-		atime_note(&mount->accessed, attr);
+		atime_note(&mount->atime, attr);
 }
 
 void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -215,10 +215,10 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : of_handle(err));
 		return;
 	}
-	deleg_disown(&mount->hold, ino);
+	deleg_disown(&mount->deleg, ino);
 	if (fi->flags & O_TRUNC)
-		deleg_emptied(&mount->hold, ino);
-	handle->losses = deleg_open_cursor(&mount->hold, ino);
+		deleg_emptied(&mount->deleg, ino);
+	handle->losses = deleg_open_cursor(&mount->deleg, ino);
 	err = mount_getattr(mount, ino, &attr);
 	if (err == RFS_ERR_OK)
 		err = orphans_keep(&mount->orphans, &attr);
@@ -303,36 +303,37 @@ struct part {
 	uint64_t version; /* of the file; 0: not known */
 };
 
-static enum rfs_err read_loan(struct chunk_fds *loans, struct loan *loan,
-			      struct part *part)
+static enum rfs_err read_chunk_fd(struct chunk_fds *chunk_fds,
+				  struct chunk_fd *chunk_fd, struct part *part)
 {
-	const size_t bytes = loan_bytes(loan, part->offset, part->bytes);
-	enum rfs_err err = lent_read(loan->lent, part->offset, bytes,
+	const size_t bytes =
+		chunk_fd_bytes(chunk_fd, part->offset, part->bytes);
+	enum rfs_err err = lent_read(chunk_fd->lent, part->offset, bytes,
 				     part->room, &part->data);
 
 	if (err == RFS_ERR_OK) {
 		part->bytes = bytes;
-		part->version = loan->version;
+		part->version = chunk_fd->version;
 	}
-	chunk_fds_end(loans, loan);
+	chunk_fds_end(chunk_fds, chunk_fd);
 	return err;
 }
 
 /* From a chunk that was lent earlier, if the file has not changed since. */
 static bool read_known(struct mount *mount, struct part *part)
 {
-	struct loan *loan = chunk_fds_find(&mount->loans, part->ino,
-					   part->offset, part->bytes);
+	struct chunk_fd *chunk_fd = chunk_fds_find(&mount->chunk_fds, part->ino,
+						   part->offset, part->bytes);
 	struct raftfs_attr attr;
 
-	if (loan == NULL)
+	if (chunk_fd == NULL)
 		return false;
 	if (cache_getattr(&mount->cache, part->ino, &attr) != RFS_ERR_OK ||
-	    attr.version != loan->version) {
-		chunk_fds_end(&mount->loans, loan);
+	    attr.version != chunk_fd->version) {
+		chunk_fds_end(&mount->chunk_fds, chunk_fd);
 		return false;
 	}
-	return read_loan(&mount->loans, loan, part) == RFS_ERR_OK;
+	return read_chunk_fd(&mount->chunk_fds, chunk_fd, part) == RFS_ERR_OK;
 }
 
 static enum rfs_err ask(struct mount *mount, struct part *part,
@@ -345,11 +346,12 @@ static enum rfs_err ask(struct mount *mount, struct part *part,
 	if (err != RFS_ERR_OK)
 		return err;
 	if (answer.lent != NULL) {
-		struct loan *loan = chunk_fds_add(&mount->loans, part->ino,
-						  part->offset, &answer);
+		struct chunk_fd *chunk_fd = chunk_fds_add(
+			&mount->chunk_fds, part->ino, part->offset, &answer);
 
-		return loan != NULL ? read_loan(&mount->loans, loan, part)
-				    : RFS_ERR_NOMEM;
+		return chunk_fd != NULL ? read_chunk_fd(&mount->chunk_fds,
+							chunk_fd, part)
+					: RFS_ERR_NOMEM;
 	}
 	part->data = part->room;
 	part->bytes = answer.got;
@@ -376,12 +378,12 @@ static void note_access(struct mount *mount, struct handle *handle,
 {
 	struct raftfs_attr attr;
 
-	if (mount->accessed.rule == ATIME_NEVER ||
+	if (mount->atime.rule == ATIME_NEVER ||
 	    part->version == handle->read_version)
 		return;
 	handle->read_version = part->version;
 	if (cache_getattr(&mount->cache, part->ino, &attr) == RFS_ERR_OK)
-		atime_note(&mount->accessed, &attr);
+		atime_note(&mount->atime, &attr);
 }
 
 struct read_request {
@@ -417,7 +419,7 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		fuse_reply_err(req, EIO);
 		return true;
 	}
-	if (deleg_read(&mount->hold, ino, part.offset, part.room, bytes,
+	if (deleg_read(&mount->deleg, ino, part.offset, part.room, bytes,
 		       &part.bytes)) {
 		fuse_reply_buf(req, (const char *)part.room, part.bytes);
 		return true;
@@ -505,10 +507,10 @@ static bool write_held(struct mount *mount, uint64_t ino,
 		.bytes = write->bytes,
 	};
 
-	/* The hold could end between two parts of the record. */
+	/* The delegation could end between two parts of the record. */
 	if (write_buffer_may_go_on(write))
-		deleg_send_away(&mount->hold, ino);
-	return deleg_write(&mount->hold, &held, err);
+		deleg_send_away(&mount->deleg, ino);
+	return deleg_write(&mount->deleg, &held, err);
 }
 
 /* The kernel follows a buffered write with FSYNC if its flags ask for that. It
@@ -525,7 +527,7 @@ static enum rfs_err write_open(struct mount *mount, struct handle *handle,
 			       struct write_buffer_write *write)
 {
 	struct file *file = handle->file;
-	const uint64_t failures = write_buffer_failures(&file->behind);
+	const uint64_t failures = write_buffer_failures(&file->buffer);
 
 	if (!write->through)
 		write->through = !headroom_lets_wait(
@@ -534,17 +536,17 @@ static enum rfs_err write_open(struct mount *mount, struct handle *handle,
 	const enum rfs_err err = files_write(&mount->files, handle, write);
 
 	if (err == RFS_ERR_OK && write->through &&
-	    write_buffer_since(&file->behind) == 0)
+	    write_buffer_since(&file->buffer) == 0)
 		headroom_succeeded(&file->headroom, failures);
 	return err;
 }
 
 static enum rfs_err commit_held(struct mount *mount, struct handle *handle)
 {
-	const enum rfs_err err = deleg_sync(&mount->hold);
+	const enum rfs_err err = deleg_sync(&mount->deleg);
 
 	return err != RFS_ERR_OK ? err
-				 : deleg_report(&mount->hold, &handle->losses);
+				 : deleg_report(&mount->deleg, &handle->losses);
 }
 
 void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
@@ -563,9 +565,10 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		.data = data,
 		.bytes = bytes,
 	};
-	enum rfs_err err = locks_are_lost(&mount->locks, ino)
-				   ? RFS_ERR_IO
-				   : deleg_check(&mount->hold, &handle->losses);
+	enum rfs_err err =
+		locks_are_lost(&mount->locks, ino)
+			? RFS_ERR_IO
+			: deleg_check(&mount->deleg, &handle->losses);
 
 	if (err == RFS_ERR_OK && !write_held(mount, ino, &write, &err))
 		err = write_open(mount, handle, &write);
@@ -603,7 +606,7 @@ void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	else /* The next owner of a lock must see what was written under it. */
 		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
 	if (err == RFS_ERR_OK)
-		err = deleg_check(&mount->hold, &handle->losses);
+		err = deleg_check(&mount->deleg, &handle->losses);
 	locks_close(&mount->locks, ino, fi, false);
 	mount_reply(req, "flush", ino, of_handle(err));
 }
@@ -616,13 +619,14 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 
 	/* Committed is durable on a majority: there is nothing beyond. */
 	(void)datasync;
-	write_buffer_end_record(&handle->file->behind);
+	write_buffer_end_record(&handle->file->buffer);
 	enum rfs_err err = commit_written(mount, handle, true);
 
 	if (err == RFS_ERR_OK)
 		err = commit_held(mount, handle);
-	else /* One failed fsync reports a lost hold, whatever failed first. */
-		(void)!deleg_report(&mount->hold, &handle->losses);
+	else /* One failed fsync reports a lost delegation, whatever failed
+		first. */
+		(void)!deleg_report(&mount->deleg, &handle->losses);
 	mount_reply(req, "fsync", ino, of_handle(err));
 }
 
@@ -638,7 +642,7 @@ void data_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset,
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
-	deleg_send_away(&mount->hold, ino);
+	deleg_send_away(&mount->deleg, ino);
 	/* Earlier writes must not land after this. */
 	enum rfs_err err = files_drain(&mount->files, mount->fs, ino, &wrote);
 

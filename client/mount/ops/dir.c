@@ -25,7 +25,7 @@
 #include "client/lib/session.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
-#include "client/mount/subdir.h"
+#include "client/mount/base/subdir.h"
 #include "common/os/clock.h"
 #include "common/treehash.h"
 #include "common/units.h"
@@ -112,7 +112,7 @@ void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	pthread_mutex_init(&dir->lock, NULL);
 	/* FUSE does not pass syncfs(2) on, so the root stands for the mount. */
 	dir->losses = deleg_open_cursor(
-		&mount->hold, ino == subdir_root() ? LOSSES_ANY : ino);
+		&mount->deleg, ino == subdir_root() ? LOSSES_ANY : ino);
 	fi->fh = (uintptr_t)dir;
 	if (fuse_reply_open(req, fi) == -ENOENT) {
 		pthread_mutex_destroy(&dir->lock);
@@ -135,12 +135,12 @@ void dir_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	       struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
-	enum rfs_err err = deleg_sync(&mount->hold);
+	enum rfs_err err = deleg_sync(&mount->deleg);
 
 	/* Other names are committed when the call that made them returns. */
 	(void)datasync;
 	if (err == RFS_ERR_OK)
-		err = deleg_report(&mount->hold, &dir_of(fi)->losses);
+		err = deleg_report(&mount->deleg, &dir_of(fi)->losses);
 	mount_reply(req, "fsyncdir", ino, err);
 }
 
@@ -290,7 +290,7 @@ static bool take_held(struct mount *mount, uint64_t ino, struct dir *dir)
 {
 	struct gathering gathering = {.dir = dir};
 
-	if (!deleg_list(&mount->hold, ino, add_held, &gathering))
+	if (!deleg_list(&mount->deleg, ino, add_held, &gathering))
 		return false;
 	if (gathering.failed) {
 		forget(dir);
@@ -493,10 +493,10 @@ static double find_attr(const struct fill *fill, const struct dir *dir,
 	/* Its size may be ahead of the cluster's. */
 	if (files_is_open(&mount->files, listed->ino))
 		return 0;
-	if (deleg_lookup(&mount->hold, fill->ino, name, attr, &err))
+	if (deleg_lookup(&mount->deleg, fill->ino, name, attr, &err))
 		return err == RFS_ERR_OK ? mount->attr_timeout_s : 0;
 	/* An inode can be held without this directory. */
-	if (deleg_getattr(&mount->hold, listed->ino, attr))
+	if (deleg_getattr(&mount->deleg, listed->ino, attr))
 		return 0;
 	if (cache_known(&mount->cache, fill->ino, name, attr))
 		return mount->attr_timeout_s;
@@ -513,8 +513,8 @@ static bool prepare_lent(struct fill *fill, const char *name, uint64_t ino,
 
 	if (fill->is_repeated || files_is_open(&mount->files, ino))
 		return false;
-	if (!deleg_lookup(&mount->hold, fill->ino, name, &attr, &err) &&
-	    (deleg_getattr(&mount->hold, ino, &attr) ||
+	if (!deleg_lookup(&mount->deleg, fill->ino, name, &attr, &err) &&
+	    (deleg_getattr(&mount->deleg, ino, &attr) ||
 	     session_is_behind(mount->fs, fill->ino) ||
 	     !cache_known(&mount->cache, fill->ino, name, &attr)))
 		return false;
@@ -599,10 +599,10 @@ static void note_access(struct mount *mount, uint64_t ino)
 	struct raftfs_attr attr;
 
 	/* To ask for a held directory would commit its changes. */
-	if (mount->accessed.rule != ATIME_NEVER &&
-	    !deleg_has(&mount->hold, ino) &&
+	if (mount->atime.rule != ATIME_NEVER &&
+	    !deleg_has(&mount->deleg, ino) &&
 	    cache_getattr(&mount->cache, ino, &attr) == RFS_ERR_OK)
-		atime_note(&mount->accessed, &attr);
+		atime_note(&mount->atime, &attr);
 }
 
 static void send_filled(const struct fill *fill)

@@ -29,7 +29,7 @@ static enum rfs_err find_parent(struct mount *mount, uint64_t ino,
 	if (pastino_is(ino) && !pastino_is_fixed(ino) &&
 	    pastino_own(ino) == RAFTFS_ROOT_INO)
 		return mount_getattr(mount, PASTINO_SNAPSHOTS, attr);
-	const enum rfs_err err = deleg_sync(&mount->hold);
+	const enum rfs_err err = deleg_sync(&mount->deleg);
 
 	return err != RFS_ERR_OK ? err
 				 : raftfs_lookup(mount->fs, ino, "..", attr);

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/mount/fuse_compat.h"
+#include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/own.h"
 #include "client/mount/mount.h"
 

@@ -45,7 +45,7 @@ static enum rfs_err lookup_unlisted(struct mount *mount, uint64_t parent,
 {
 	if (parent != RAFTFS_ROOT_INO || strcmp(name, PASTINO_TOP_NAME) != 0)
 		return RFS_ERR_NOENT;
-	enum rfs_err err = deleg_sync(&mount->hold);
+	enum rfs_err err = deleg_sync(&mount->deleg);
 
 	return err != RFS_ERR_OK ? err
 				 : raftfs_lookup(mount->fs, parent, name, attr);
@@ -61,7 +61,7 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (exports_lookup(req, parent, name))
 		return;
 	lend_begin(&lend, &mount->leases, DEADLINE_ENTRY);
-	if (!deleg_lookup(&mount->hold, parent, name, &attr, &err))
+	if (!deleg_lookup(&mount->deleg, parent, name, &attr, &err))
 		err = cache_lookup(&mount->cache, parent, name, &attr);
 	else if (err == RFS_ERR_NOENT)
 		err = lookup_unlisted(mount, parent, name, &attr);
@@ -189,7 +189,7 @@ void names_rename(fuse_req_t req, fuse_ino_t parent, const char *name,
 
 	if (!(flags & (RENAME_NOREPLACE | RENAME_EXCHANGE)))
 		pin_if_not_asked(mount, new_parent, new_name);
-	enum rfs_err err = deleg_may_rename(&mount->hold, parent, name);
+	enum rfs_err err = deleg_may_rename(&mount->deleg, parent, name);
 
 	if (err == RFS_ERR_OK)
 		err = changes_rename(mount,
@@ -212,7 +212,7 @@ void names_readlink(fuse_req_t req, fuse_ino_t ino)
 	struct mount *mount = mount_of(req);
 	enum rfs_err err;
 
-	if (!deleg_readlink(&mount->hold, ino, &target, &err))
+	if (!deleg_readlink(&mount->deleg, ino, &target, &err))
 		err = cache_readlink(&mount->cache, ino, &target);
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "readlink", ino, orphans_look_again(err));

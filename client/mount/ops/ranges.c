@@ -72,7 +72,7 @@ void ranges_copy(fuse_req_t req, fuse_ino_t from_ino, off_t from_offset,
 	(void)from_fi;
 	(void)fi;
 	(void)flags;
-	deleg_send_away(&mount->hold, ino);
+	deleg_send_away(&mount->deleg, ino);
 	enum rfs_err err =
 		files_drain(&mount->files, mount->fs, from_ino, &wrote);
 

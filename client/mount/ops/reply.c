@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "client/mount/fuse_compat.h"
-#include "client/mount/subdir.h"
+#include "client/mount/base/fuse_compat.h"
+#include "client/mount/base/subdir.h"
 #include "common/pastino.h"
 
 /* The C library reads a directory in parts of st_blksize, and Linux 7.3
@@ -27,7 +27,7 @@ static enum page_cache_state tell(struct mount *mount,
 		page_cache_tell(&mount->pages, attr, compared);
 	struct raftfs_attr shown = *attr;
 
-	atime_show(&mount->accessed, &shown);
+	atime_show(&mount->atime, &shown);
 	raftfs_attr_stat(&shown, st);
 	if (mount->leases.is_enabled && S_ISDIR(attr->mode))
 		st->st_blksize = LISTING_BYTES;

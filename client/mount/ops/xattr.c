@@ -76,9 +76,10 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
-	deleg_enter(&mount->hold, ino);
-	/* drops_set_gid() must see a chmod that was made under the hold. */
-	enum rfs_err err = deleg_sync(&mount->hold);
+	deleg_enter(&mount->deleg, ino);
+	/* drops_set_gid() must see a chmod that was made under the delegation.
+	 */
+	enum rfs_err err = deleg_sync(&mount->deleg);
 
 	if (err == RFS_ERR_OK && drops_set_gid(req, ino, name))
 		how |= DISTRIBUTED_FS__XATTR_FLAG__XATTR_DROP_SGID;
@@ -90,8 +91,8 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 		err = raftfs_setxattr(mount->fs, mount_who(req), ino, name,
 				      value, bytes, how);
 
-	deleg_disown(&mount->hold, ino);
-	deleg_leave(&mount->hold);
+	deleg_disown(&mount->deleg, ino);
+	deleg_leave(&mount->deleg);
 	cache_count_change(&mount->cache);
 	/* The kernel has found it sound: the node is of an earlier version. */
 	if (err == RFS_ERR_INVALID && is_privilege(name))
@@ -145,7 +146,8 @@ void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
 	}
 	if (strcmp(name, CAPABILITY) == 0 && bytes == 0)
 		files_announce(&mount->files, ino, fuse_req_ctx(req)->pid);
-	if (strcmp(name, CAPABILITY) == 0 && files_wait(&mount->files, ino)) {
+	if (strcmp(name, CAPABILITY) == 0 &&
+	    files_has_dirty(&mount->files, ino)) {
 		fuse_reply_err(req, ENODATA);
 		return;
 	}
@@ -153,7 +155,7 @@ void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
-	if (!deleg_getxattr(&mount->hold, ino, name, value, bytes, &got, &err))
+	if (!deleg_getxattr(&mount->deleg, ino, name, value, bytes, &got, &err))
 		err = cache_getxattr(&mount->cache, ino, name, value, bytes,
 				     &got);
 	if (err == RFS_ERR_NOENT && is_removed_dir(mount, ino))
@@ -196,7 +198,7 @@ void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
-	if (!deleg_listxattr(&mount->hold, ino, names, XATTR_LIST_MAX, &got,
+	if (!deleg_listxattr(&mount->deleg, ino, names, XATTR_LIST_MAX, &got,
 			     &err))
 		err = cache_listxattr(&mount->cache, ino, names, XATTR_LIST_MAX,
 				      &got);
@@ -225,12 +227,12 @@ void xattr_remove(fuse_req_t req, fuse_ino_t ino, const char *name)
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
-	deleg_enter(&mount->hold, ino);
+	deleg_enter(&mount->deleg, ino);
 	enum rfs_err err =
 		raftfs_removexattr(mount->fs, mount_who(req), ino, name);
 
-	deleg_disown(&mount->hold, ino);
-	deleg_leave(&mount->hold);
+	deleg_disown(&mount->deleg, ino);
+	deleg_leave(&mount->deleg);
 	cache_count_change(&mount->cache);
 	mount_reply(req, "removexattr", ino, orphans_look_again(err));
 }

@@ -2,10 +2,12 @@
  * reports by fuse_log() and by perror(3). */
 #include "client/mount/setup/background.h"
 
+#define FUSE_USE_VERSION 312
+
+#include <fuse3/fuse_lowlevel.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "client/mount/mount.h"
 #include "common/os/log.h"
 
 /* libfuse's priorities are those of syslog; ours begin at its LOG_ERR. */

@@ -109,8 +109,8 @@ static int open_root(const char *path)
 	return fd;
 }
 
-/* Every version commits its hold at fsync(2) of a directory. Returns an errno.
- * A child does it, because the call may hang. */
+/* Every version commits its delegation at fsync(2) of a directory. Returns an
+ * errno. A child does it, because the call may hang. */
 static int fsync_root(const struct order *order)
 {
 	const pid_t child = fork();

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/lib/convert.h"
-#include "client/mount/core/holder_flush.h"
+#include "client/mount/core/deleg_core_flush.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "storaged/core/query.h"
@@ -23,7 +23,7 @@
 struct heat {
 	struct table_link link;
 	uint64_t dir;
-	struct holder_heat heat;
+	struct deleg_core_heat heat;
 };
 
 static struct world *world_of(const struct deleg_mount *mount)
@@ -36,7 +36,7 @@ static const char *name_of(const struct deleg_mount *mount)
 	return mount->library->options.name;
 }
 
-static struct holder_now now_of(struct deleg_mount *mount)
+static struct deleg_core_now now_of(struct deleg_mount *mount)
 {
 	const struct port *port = mount->library->port;
 	const int64_t slept_ns = port_boot_ns(port) - port_raw_ns(port);
@@ -45,7 +45,7 @@ static struct holder_now now_of(struct deleg_mount *mount)
 		mount->slept_ns = slept_ns;
 		mount->suspend_count++;
 	}
-	return (struct holder_now){port_raw_ns(port), mount->suspend_count};
+	return (struct deleg_core_now){port_raw_ns(port), mount->suspend_count};
 }
 
 static uint64_t soon(struct deleg_mount *mount, void (*call)(void *ctx),
@@ -85,7 +85,7 @@ static uint64_t at_time(struct deleg_mount *mount, int64_t raw_ns,
 
 static bool has_ended_on(struct deleg_mount *mount, uint32_t node)
 {
-	const struct holder *holder = &mount->holder;
+	const struct deleg_core *core = &mount->core;
 	struct query_state state;
 	uint64_t done;
 	struct kv kv;
@@ -94,8 +94,8 @@ static bool has_ended_on(struct deleg_mount *mount, uint32_t node)
 		return false;
 	const bool ended =
 		query_state(&kv, &state) == RFS_ERR_OK &&
-		state.applied_index >= holder->number &&
-		delegations_check(&kv, holder->number, holder->outbox.session,
+		state.applied_index >= core->number &&
+		delegations_check(&kv, core->number, core->outbox.session,
 				  &done) == RFS_ERR_HOLD_LOST;
 
 	port_node_end_read(world_of(mount), node, &kv);
@@ -107,9 +107,9 @@ static bool would_answer(struct deleg_mount *mount, uint64_t ino)
 {
 	uint64_t change;
 
-	return mount->holder.state == HOLDER_ACTIVE &&
-	       holder_has_lease(&mount->holder, now_of(mount)) &&
-	       deleg_tree_place(mount->holder.tree, ino, &change) ==
+	return mount->core.state == DELEG_CORE_ACTIVE &&
+	       deleg_core_has_lease(&mount->core, now_of(mount)) &&
+	       deleg_tree_place(mount->core.tree, ino, &change) ==
 		       DELEG_TREE_HERE;
 }
 
@@ -119,7 +119,7 @@ static void answered_from_tree(struct deleg_op *op, uint64_t ino)
 	struct world *world = world_of(mount);
 
 	op->was_held = true;
-	mount->has_lent |= mount->holder.state == HOLDER_ACTIVE;
+	mount->has_lent |= mount->core.state == DELEG_CORE_ACTIVE;
 	world_cover(world, COVER_HELD_ANSWERS);
 	DL_FOREACH (mount->group->mounts, other)
 		if (other != mount && would_answer(other, ino))
@@ -131,15 +131,15 @@ static void answered_from_tree(struct deleg_op *op, uint64_t ino)
 			world_violate(world, node + 1, "stale-holder",
 				      "%s answers under hold %" PRIu64
 				      ", which has ended",
-				      name_of(mount), mount->holder.number);
+				      name_of(mount), mount->core.number);
 }
 
 /* The repetition of a last batch finds no hold. */
 static void check_loss(struct deleg_mount *mount, enum rfs_err err)
 {
-	const struct holder *holder = &mount->holder;
+	const struct deleg_core *core = &mount->core;
 
-	if (holder->flight.kind != HOLDER_SENT_BATCH)
+	if (core->flight.kind != DELEG_CORE_SENT_BATCH)
 		return;
 	if (err == RFS_ERR_EXIST || err == RFS_ERR_NOENT ||
 	    err == RFS_ERR_NOTEMPTY || err == RFS_ERR_INVALID ||
@@ -148,11 +148,11 @@ static void check_loss(struct deleg_mount *mount, enum rfs_err err)
 			      "the cluster refuses a held change of %s: %s",
 			      name_of(mount), rfs_err_name(err));
 	if (err == RFS_ERR_HOLD_LOST &&
-	    holder_has_lease(holder, now_of(mount)) &&
-	    !(holder->state == HOLDER_ENDING && holder->is_repeating))
+	    deleg_core_has_lease(core, now_of(mount)) &&
+	    !(core->state == DELEG_CORE_ENDING && core->is_repeating))
 		world_violate(world_of(mount), 0, "early-loss",
 			      "%s loses hold %" PRIu64 " during its lease",
-			      name_of(mount), holder->number);
+			      name_of(mount), core->number);
 }
 
 bool deleg_begin_read(struct world *world, uint32_t *node, struct kv *kv)
@@ -173,7 +173,7 @@ bool deleg_mount_withholds(const struct deleg_group *group, struct kv *kv,
 
 	DL_FOREACH (group->mounts, mount)
 		if (would_answer(mount, dir) &&
-		    deleg_tree_lookup(mount->holder.tree, dir, name, &ino) ==
+		    deleg_tree_lookup(mount->core.tree, dir, name, &ino) ==
 			    RFS_ERR_NOENT)
 			return dirent_find(kv, dir, text, &place) == RFS_ERR_OK;
 	return false;
@@ -181,14 +181,14 @@ bool deleg_mount_withholds(const struct deleg_group *group, struct kv *kv,
 
 void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv)
 {
-	const struct holder *holder = &mount->holder;
+	const struct deleg_core *core = &mount->core;
 	const uint64_t session = mount->library->inflight.session.id;
 	uint64_t wanted;
 	const uint64_t number = delegations_recalled(kv, session, &wanted);
 
-	if (number == 0 || mount->is_polling || holder->stopping ||
-	    holder->is_acquiring || number == holder->to_return.number ||
-	    (number == holder->number && holder->state == HOLDER_ENDING))
+	if (number == 0 || mount->is_polling || core->stopping ||
+	    core->is_acquiring || number == core->to_return.number ||
+	    (number == core->number && core->state == DELEG_CORE_ENDING))
 		return;
 	world_violate(world_of(mount), 0, "hold-left",
 		      "%s does not attend to the recall of hold %" PRIu64,
@@ -212,29 +212,29 @@ static void wake_waiters(struct deleg_mount *mount)
 
 static void carry_out(struct deleg_mount *mount)
 {
-	const unsigned int effects = holder_take_effects(&mount->holder);
+	const unsigned int effects = deleg_core_take_effects(&mount->core);
 	struct world *world = world_of(mount);
 
-	if (effects & HOLDER_LEASE_OVER) {
+	if (effects & DELEG_CORE_LEASE_OVER) {
 		world_cover(world, COVER_HOLD_LEASES_OVER);
 		world_trace(world, 0, "%s: the lease is over", name_of(mount));
 	}
-	if (effects & HOLDER_LOST) {
+	if (effects & DELEG_CORE_LOST) {
 		world_cover(world, COVER_HOLD_LOSSES);
 		world_trace(world, 0, "%s loses %" PRIu64 " changes",
-			    name_of(mount), mount->holder.lost_changes);
+			    name_of(mount), mount->core.lost_changes);
 	}
-	if (effects & HOLDER_REVOKE)
+	if (effects & DELEG_CORE_REVOKE)
 		mount->has_lent = false;
-	if ((effects & HOLDER_FLUSH) && !mount->is_flushing) {
+	if ((effects & DELEG_CORE_FLUSH) && !mount->is_flushing) {
 		port_cancel(mount->library->port, mount->flush_timer);
 		mount->flush_timer = soon(mount, flush, mount);
 	}
-	if ((effects & HOLDER_LISTEN) && !mount->is_polling) {
+	if ((effects & DELEG_CORE_LISTEN) && !mount->is_polling) {
 		mount->is_polling = true;
 		soon(mount, poll_for_recalls, mount);
 	}
-	if (effects & HOLDER_WAKE)
+	if (effects & DELEG_CORE_WAKE)
 		wake_waiters(mount);
 }
 
@@ -293,7 +293,7 @@ static void maybe_stall(struct deleg_mount *mount, double chance)
 			   stall, mount);
 }
 
-static struct call *holder_call(struct deleg_mount *mount)
+static struct call *deleg_core_call(struct deleg_mount *mount)
 {
 	struct call *call = library_call(mount->library, OP(NONE));
 
@@ -308,9 +308,9 @@ static void on_flushed(void *ctx, struct call *call)
 	struct deleg_mount *mount = ctx;
 
 	check_loss(mount, call->err);
-	if (holder_flush_heard(&mount->holder, now_of(mount), call->err,
-			       call->reply) &&
-	    call->err != RFS_ERR_HOLD_LOST && !mount->holder.stopping)
+	if (deleg_core_flush_heard(&mount->core, now_of(mount), call->err,
+				   call->reply) &&
+	    call->err != RFS_ERR_HOLD_LOST && !mount->core.stopping)
 		world_violate(world_of(mount), 0, "early-loss",
 			      "%s gives up a hold that the cluster keeps: %s",
 			      name_of(mount), rfs_err_name(call->err));
@@ -321,12 +321,12 @@ static void flush(void *ctx)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 	struct deleg_mount *mount = ctx;
-	struct holder *holder = &mount->holder;
+	struct deleg_core *core = &mount->core;
 	int64_t due_ns;
 
 	mount->is_flushing = true;
 	const bool sends =
-		holder_flush_next(holder, now_of(mount), &request, &due_ns);
+		deleg_core_flush_next(core, now_of(mount), &request, &due_ns);
 
 	carry_out(mount);
 	if (!sends) {
@@ -334,14 +334,14 @@ static void flush(void *ctx)
 		mount->flush_timer = at_time(mount, due_ns, flush, mount);
 		return;
 	}
-	if (request.flags != 0 && request.target_ino == holder->number &&
-	    mount->has_lent && !holder->stopping)
+	if (request.flags != 0 && request.target_ino == core->number &&
+	    mount->has_lent && !core->stopping)
 		world_violate(world_of(mount), 0, "kernel-attrs",
 			      "%s returns a hold that its kernel relies on",
 			      name_of(mount));
-	if (holder->is_repeating)
+	if (core->is_repeating)
 		world_cover(world_of(mount), COVER_BATCHES_REPEATED);
-	struct call *call = holder_call(mount);
+	struct call *call = deleg_core_call(mount);
 
 	call->request = request;
 	library_run(call, on_flushed, mount);
@@ -357,10 +357,10 @@ static void on_polled(void *ctx, struct call *call)
 
 	if (notice.object != 0) {
 		world_cover(world_of(mount),
-			    notice.object == mount->holder.number
+			    notice.object == mount->core.number
 				    ? COVER_HOLDS_RECALLED
 				    : COVER_STRAY_HOLDS_RECALLED);
-		holder_recalled(&mount->holder, now_of(mount), notice.object);
+		deleg_core_recalled(&mount->core, now_of(mount), notice.object);
 		carry_out(mount);
 	}
 	port_after(mount->library->port, pause_ns, poll_for_recalls, mount);
@@ -370,7 +370,7 @@ static void poll_for_recalls(void *ctx)
 {
 	struct deleg_mount *mount = ctx;
 
-	mount->is_polling = holder_listens(&mount->holder);
+	mount->is_polling = deleg_core_listens(&mount->core);
 	if (!mount->is_polling)
 		return;
 	struct call *call = library_call(mount->library, OP(NONE));
@@ -391,7 +391,7 @@ static void set_deadline(struct deleg_op *op)
 /* True: resume() is called later. */
 static bool waits_for_barrier(struct deleg_op *op, void (*resume)(void *op))
 {
-	if (holder_is_settled(&op->mount->holder, op->barrier.change) ||
+	if (deleg_core_is_settled(&op->mount->core, op->barrier.change) ||
 	    now_of(op->mount).raw_ns >= op->deadline_ns)
 		return false;
 	wait_until(op, op->deadline_ns, resume);
@@ -406,7 +406,7 @@ static void pass_barrier(void *ctx)
 	if (waits_for_barrier(op, pass_barrier))
 		return;
 	carry_out(op->mount);
-	call->err = holder_barrier_end(&op->mount->holder, &op->barrier);
+	call->err = deleg_core_barrier_end(&op->mount->core, &op->barrier);
 	if (call->err == RFS_ERR_OK) {
 		library_run(call, op->answered, op);
 		return;
@@ -432,8 +432,8 @@ static void run(struct deleg_op *op, struct call *call,
 {
 	op->call = call;
 	op->answered = answered;
-	op->barrier = holder_barrier_begin(&op->mount->holder, &call->request,
-					   call->mutation);
+	op->barrier = deleg_core_barrier_begin(&op->mount->core, &call->request,
+					       call->mutation);
 	set_deadline(op);
 	pass_barrier(op);
 }
@@ -443,7 +443,7 @@ static void run(struct deleg_op *op, struct call *call,
 static void try_change(void *ctx);
 static void step_acquire(void *ctx);
 
-static struct holder_heat *heat_of(struct deleg_mount *mount, uint64_t dir)
+static struct deleg_core_heat *heat_of(struct deleg_mount *mount, uint64_t dir)
 {
 	struct heat *heat = table_find(&mount->heats, dir);
 
@@ -454,8 +454,8 @@ static struct holder_heat *heat_of(struct deleg_mount *mount, uint64_t dir)
 	heat->dir = dir;
 	/* As after a change that has failed. So empty directories are held,
 	 * too. */
-	heat->heat = (struct holder_heat){.since_raw_ns = now_of(mount).raw_ns,
-					  .changes = 1};
+	heat->heat = (struct deleg_core_heat){
+		.since_raw_ns = now_of(mount).raw_ns, .changes = 1};
 	CHECK(table_add(&mount->heats, heat, &heat->link, &heat->dir));
 	return &heat->heat;
 }
@@ -463,7 +463,7 @@ static struct holder_heat *heat_of(struct deleg_mount *mount, uint64_t dir)
 static void on_acquire_answer(void *ctx, struct call *call)
 {
 	struct deleg_op *op = ctx;
-	struct holder_answer answer = {
+	struct deleg_core_answer answer = {
 		.err = call->err,
 		.reply = call->reply,
 		.session = call->request.session,
@@ -472,7 +472,7 @@ static void on_acquire_answer(void *ctx, struct call *call)
 
 	if (call->err == RFS_ERR_OK)
 		convert_stat(call->reply->attr, &answer.attr);
-	holder_acquire_heard(&op->acquire, &answer);
+	deleg_core_acquire_heard(&op->acquire, &answer);
 	step_acquire(op);
 }
 
@@ -498,33 +498,34 @@ static void on_page(void *ctx, struct call *call)
 					      .name = strdup(from->name)};
 		convert_stat(from->attr, &page.entries[i].attr);
 	}
-	holder_acquire_read(&op->acquire, call->err, &page);
+	deleg_core_acquire_read(&op->acquire, call->err, &page);
 	step_acquire(op);
 }
 
 static void end_acquire(struct deleg_op *op)
 {
 	struct deleg_mount *mount = op->mount;
-	struct holder_acquire *acquire = &op->acquire;
-	const enum holder_acquired acquired =
-		holder_acquire_end(&mount->holder, now_of(mount), acquire,
-				   library_session(mount->library));
+	struct deleg_core_acquire *acquire = &op->acquire;
+	const enum deleg_core_acquired acquired =
+		deleg_core_acquire_end(&mount->core, now_of(mount), acquire,
+				       library_session(mount->library));
 
 	world_trace(world_of(mount), 0, "%s %s %" PRIu64 " under %" PRIu64,
-		    name_of(mount), acquired == HOLDER_HELD ? "holds" : "lacks",
+		    name_of(mount),
+		    acquired == DELEG_CORE_HELD ? "holds" : "lacks",
 		    acquire->dir, acquire->number);
-	if (acquired == HOLDER_HELD)
+	if (acquired == DELEG_CORE_HELD)
 		world_cover(world_of(mount),
 			    acquire->is_new ? COVER_HOLDS : COVER_HOLDS_JOINED);
-	if (acquired == HOLDER_REFUSED)
-		holder_acquire_cool(heat_of(mount, acquire->dir), now_of(mount),
-				    acquire->obstacle);
+	if (acquired == DELEG_CORE_REFUSED)
+		deleg_core_acquire_cool(heat_of(mount, acquire->dir),
+					now_of(mount), acquire->obstacle);
 	for (size_t p = 0; p < acquire->page_count; p++) {
 		for (size_t i = 0; i < acquire->pages[p].count; i++)
 			free((char *)acquire->pages[p].entries[i].name);
 		free(acquire->pages[p].entries);
 	}
-	op->change.was_refused = acquired != HOLDER_HELD;
+	op->change.was_refused = acquired != DELEG_CORE_HELD;
 	carry_out(mount);
 	soon(mount, try_change, op);
 }
@@ -536,18 +537,18 @@ static void step_acquire(void *ctx)
 	struct deleg_mount *mount = op->mount;
 	struct call *call;
 
-	switch (holder_acquire_next(&mount->holder, now_of(mount), &op->acquire,
-				    &request)) {
-	case HOLDER_ACQUIRE_WAIT:
+	switch (deleg_core_acquire_next(&mount->core, now_of(mount),
+					&op->acquire, &request)) {
+	case DELEG_CORE_ACQUIRE_WAIT:
 		wait_until(op, INT64_MAX, step_acquire);
 		break;
-	case HOLDER_ACQUIRE_SEND:
-		call = holder_call(mount);
+	case DELEG_CORE_ACQUIRE_SEND:
+		call = deleg_core_call(mount);
 		call->request = request;
 		library_run(call, on_acquire_answer, op);
 		maybe_stall(mount, 0.02);
 		break;
-	case HOLDER_ACQUIRE_READ:
+	case DELEG_CORE_ACQUIRE_READ:
 		call = library_call(mount->library, OP(READDIR));
 		call->request.ino = op->acquire.dir;
 		call->request.cookie = op->acquire.cookie;
@@ -556,7 +557,7 @@ static void step_acquire(void *ctx)
 			DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
 		run(op, call, on_page);
 		break;
-	case HOLDER_ACQUIRE_END:
+	case DELEG_CORE_ACQUIRE_END:
 		end_acquire(op);
 		break;
 	}
@@ -566,8 +567,8 @@ static void on_numbers(void *ctx, struct call *call)
 {
 	struct deleg_op *op = ctx;
 
-	holder_acquire_numbers_heard(&op->mount->holder, &call->request,
-				     call->err, call->reply);
+	deleg_core_acquire_numbers_heard(&op->mount->core, &call->request,
+					 call->err, call->reply);
 	try_change(op);
 }
 
@@ -576,24 +577,24 @@ static void on_reserved(void *ctx, struct call *call)
 	struct deleg_op *op = ctx;
 	struct deleg_mount *mount = op->mount;
 
-	holder_reserve_heard(&mount->holder, &op->change, call->err,
-			     call->reply);
+	deleg_core_reserve_heard(&mount->core, &op->change, call->err,
+				 call->reply);
 	if (call->err == RFS_ERR_OK && call->reply->value != UINT64_MAX)
 		world_cover(world_of(mount), COVER_RESERVATIONS);
 	if (call->err == RFS_ERR_DQUOT)
 		world_cover(world_of(mount), COVER_RESERVATIONS_REFUSED);
 	if (call->err == RFS_ERR_DQUOT && op->command.op != COMMAND_WRITE)
-		holder_acquire_cool(heat_of(mount, op->dir), now_of(mount),
-				    HOLDER_QUOTA_FULL);
+		deleg_core_acquire_cool(heat_of(mount, op->dir), now_of(mount),
+					DELEG_CORE_QUOTA_FULL);
 	op->resume(op);
 }
 
 static void reserve(struct deleg_op *op, void (*resume)(void *op))
 {
-	struct call *call = holder_call(op->mount);
+	struct call *call = deleg_core_call(op->mount);
 
 	op->resume = resume;
-	holder_reserve(&op->change, &call->request);
+	deleg_core_reserve(&op->change, &call->request);
 	library_run(call, on_reserved, op);
 	maybe_stall(op->mount, 0.01);
 }
@@ -618,10 +619,10 @@ static bool acquire_pays(struct deleg_op *op)
 	/* The kernel may forget a directory, and its count goes with it. */
 	if (world_chance(world_of(mount), 0.3))
 		heat_of(mount, op->dir)->changes = 0;
-	return mount->holder.commit_ns != 0 && op->change.may_acquire &&
+	return mount->core.commit_ns != 0 && op->change.may_acquire &&
 	       !is_open(mount, op->command.ino) &&
-	       holder_acquire_pays(&mount->holder, now_of(mount), op->dir,
-				   heat_of(mount, op->dir));
+	       deleg_core_acquire_pays(&mount->core, now_of(mount), op->dir,
+				       heat_of(mount, op->dir));
 }
 
 static void on_changed_outside(void *ctx, struct call *call)
@@ -629,14 +630,14 @@ static void on_changed_outside(void *ctx, struct call *call)
 	struct deleg_op *op = ctx;
 
 	if (op->command.op == COMMAND_SETATTR)
-		holder_disown(&op->mount->holder, op->command.ino);
+		deleg_core_disown(&op->mount->core, op->command.ino);
 	else if (call->err == RFS_ERR_OK &&
 		 would_answer(op->mount, op->command.ino))
 		world_violate(world_of(op->mount), 0, "same-result",
 			      "%s has acquired %" PRIu64
 			      " during a change of it",
 			      name_of(op->mount), op->command.ino);
-	holder_leave(&op->mount->holder);
+	deleg_core_leave(&op->mount->core);
 	finish(op, call->err);
 }
 
@@ -669,38 +670,38 @@ static void try_change(void *ctx)
 {
 	struct deleg_op *op = ctx;
 	struct deleg_mount *mount = op->mount;
-	struct holder *holder = &mount->holder;
-	enum holder_step step =
-		holder_change(holder, now_of(mount), &op->change);
+	struct deleg_core *core = &mount->core;
+	enum deleg_core_step step =
+		deleg_core_change(core, now_of(mount), &op->change);
 	struct call *call;
 
-	if (step == HOLDER_OUTSIDE && acquire_pays(op)) {
-		holder_leave(holder);
-		step = HOLDER_ACQUIRE;
+	if (step == DELEG_CORE_OUTSIDE && acquire_pays(op)) {
+		deleg_core_leave(core);
+		step = DELEG_CORE_ACQUIRE;
 	}
 	carry_out(mount);
 	switch (step) {
-	case HOLDER_DONE:
+	case DELEG_CORE_DONE:
 		answered_from_tree(op, op->command.ino);
 		maybe_stall(mount, 0.02);
 		finish(op, op->change.err);
 		break;
-	case HOLDER_OUTSIDE:
+	case DELEG_CORE_OUTSIDE:
 		preempt(mount, change_outside, op);
 		break;
-	case HOLDER_WAIT:
-		wait_until(op, holder_wait_until_raw_ns(holder), try_change);
+	case DELEG_CORE_WAIT:
+		wait_until(op, deleg_core_wait_until_raw_ns(core), try_change);
 		break;
-	case HOLDER_ACQUIRE:
-		holder_acquire_begin(holder, &op->acquire, op->change.dir);
+	case DELEG_CORE_ACQUIRE:
+		deleg_core_acquire_begin(core, &op->acquire, op->change.dir);
 		step_acquire(op);
 		break;
-	case HOLDER_NUMBERS:
-		call = holder_call(mount);
-		holder_acquire_numbers(holder, &call->request);
+	case DELEG_CORE_NUMBERS:
+		call = deleg_core_call(mount);
+		deleg_core_acquire_numbers(core, &call->request);
 		library_run(call, on_numbers, op);
 		break;
-	case HOLDER_RESERVE:
+	case DELEG_CORE_RESERVE:
 		reserve(op, try_change);
 		break;
 	}
@@ -708,7 +709,7 @@ static void try_change(void *ctx)
 
 static void begin_change(struct deleg_op *op)
 {
-	op->change = (struct holder_change){
+	op->change = (struct deleg_core_change){
 		.command = &op->command,
 		.wall_ns = WALL_NS + world_of(op->mount)->now_ns,
 	};
@@ -721,15 +722,15 @@ static void fill_batch(struct deleg_mount *mount, uint64_t dir)
 				      .ino = dir,
 				      .set_mask = COMMAND_SET_MODE,
 				      .mode = 0755};
-	struct holder *holder = &mount->holder;
+	struct deleg_core *core = &mount->core;
 
 	for (uint32_t i = 0; i <= COMMAND_PARTS_MAX; i++) {
-		struct holder_change change = {.command = &chmod,
-					       .wall_ns = WALL_NS};
+		struct deleg_core_change change = {.command = &chmod,
+						   .wall_ns = WALL_NS};
 
-		if (!holder_has(holder, now_of(mount), dir) ||
-		    holder_change(holder, now_of(mount), &change) !=
-			    HOLDER_DONE)
+		if (!deleg_core_has(core, now_of(mount), dir) ||
+		    deleg_core_change(core, now_of(mount), &change) !=
+			    DELEG_CORE_DONE)
 			return;
 	}
 }
@@ -744,11 +745,11 @@ void deleg_mount_change(struct deleg_op *op)
 	if (is_flood)
 		fill_batch(mount, op->dir);
 	if (world_chance(world_of(mount), 0.02))
-		mount->holder.next_ino = mount->holder.end_ino;
+		mount->core.next_ino = mount->core.end_ino;
 	begin_change(op);
 	try_change(op);
 	if (is_flood && world_chance(world_of(mount), 0.5)) {
-		holder_begin_end(&mount->holder);
+		deleg_core_begin_end(&mount->core);
 		carry_out(mount);
 	}
 }
@@ -767,16 +768,16 @@ static void on_written_outside(void *op, struct call *call)
 static void try_write(void *ctx)
 {
 	struct deleg_op *op = ctx;
-	struct holder *holder = &op->mount->holder;
+	struct deleg_core *core = &op->mount->core;
 	const struct bytes data = op->command.data;
-	const enum holder_step step =
-		holder_write(holder, now_of(op->mount), &op->change);
+	const enum deleg_core_step step =
+		deleg_core_write(core, now_of(op->mount), &op->change);
 
-	if (step == HOLDER_WAIT) {
-		wait_until(op, holder_wait_until_raw_ns(holder), try_write);
-	} else if (step == HOLDER_RESERVE) {
+	if (step == DELEG_CORE_WAIT) {
+		wait_until(op, deleg_core_wait_until_raw_ns(core), try_write);
+	} else if (step == DELEG_CORE_RESERVE) {
 		reserve(op, try_write);
-	} else if (step == HOLDER_DONE) {
+	} else if (step == DELEG_CORE_DONE) {
 		answered_from_tree(op, op->command.ino);
 		close_file(op, op->change.err);
 	} else {
@@ -794,18 +795,17 @@ static void try_write(void *ctx)
 void deleg_mount_append(struct deleg_op *op)
 {
 	struct deleg_mount *mount = op->mount;
-	const enum rfs_err err =
-		losses_check(&mount->holder.losses, op->cursor);
+	const enum rfs_err err = losses_check(&mount->core.losses, op->cursor);
 
 	DL_APPEND2(mount->writers, op, prev_writer, next_writer);
-	holder_disown(&mount->holder, op->command.ino);
+	deleg_core_disown(&mount->core, op->command.ino);
 	if (err != RFS_ERR_OK) {
 		close_file(op, err);
 		return;
 	}
 	if (world_chance(world_of(mount), 0.1))
-		holder_send_away(&mount->holder, now_of(mount),
-				 op->command.ino);
+		deleg_core_send_away(&mount->core, now_of(mount),
+				     op->command.ino);
 	begin_change(op);
 	op->change.appends = true;
 	try_write(op);
@@ -818,16 +818,16 @@ static void step_lookup(struct deleg_op *op);
 static void on_looked_up(void *ctx, struct call *call)
 {
 	struct deleg_op *op = ctx;
-	struct holder_lookup *lookup = &op->lookup;
+	struct deleg_core_lookup *lookup = &op->lookup;
 
 	lookup->err = call->err;
 	if (call->err == RFS_ERR_OK)
 		convert_stat(call->reply->attr, &lookup->attr);
 	op->attr = lookup->attr;
-	if (lookup->step == HOLDER_LOOKUP_NAME ||
-	    lookup->step == HOLDER_LOOKUP_ATTR)
+	if (lookup->step == DELEG_CORE_LOOKUP_NAME ||
+	    lookup->step == DELEG_CORE_LOOKUP_ATTR)
 		step_lookup(op);
-	else if (lookup->step == HOLDER_LOOKUP_AGAIN &&
+	else if (lookup->step == DELEG_CORE_LOOKUP_AGAIN &&
 		 call->err == RFS_ERR_NOENT)
 		finish(op, RFS_ERR_STALE); /* the kernel would look again */
 	else
@@ -837,17 +837,18 @@ static void on_looked_up(void *ctx, struct call *call)
 static void step_lookup(struct deleg_op *op)
 {
 	struct deleg_mount *mount = op->mount;
-	struct holder_lookup *lookup = &op->lookup;
-	const bool is_first = lookup->step == HOLDER_LOOKUP_DONE;
-	const enum holder_lookup_step step =
-		holder_lookup(&mount->holder, now_of(mount), lookup);
+	struct deleg_core_lookup *lookup = &op->lookup;
+	const bool is_first = lookup->step == DELEG_CORE_LOOKUP_DONE;
+	const enum deleg_core_lookup_step step =
+		deleg_core_lookup(&mount->core, now_of(mount), lookup);
 
-	if (step == HOLDER_LOOKUP_DONE) {
+	if (step == DELEG_CORE_LOOKUP_DONE) {
 		if (is_first)
 			answered_from_tree(op, lookup->dir);
 		op->attr = lookup->attr;
 		finish(op, lookup->err);
-	} else if (step == HOLDER_LOOKUP_PLAIN || step == HOLDER_LOOKUP_NAME) {
+	} else if (step == DELEG_CORE_LOOKUP_PLAIN ||
+		   step == DELEG_CORE_LOOKUP_NAME) {
 		run(op, op_call(op, OP(LOOKUP)), on_looked_up);
 	} else {
 		struct call *call = library_call(mount->library, OP(GETATTR));
@@ -860,7 +861,7 @@ static void step_lookup(struct deleg_op *op)
 
 void deleg_mount_lookup(struct deleg_op *op)
 {
-	op->lookup = (struct holder_lookup){
+	op->lookup = (struct deleg_core_lookup){
 		.dir = op->command.ino,
 		.name = (const char *)op->command.name.data};
 	step_lookup(op);
@@ -880,12 +881,12 @@ static void on_read(void *ctx, struct call *call)
 
 void deleg_mount_read(struct deleg_op *op)
 {
-	struct holder *holder = &op->mount->holder;
+	struct deleg_core *core = &op->mount->core;
 	const uint64_t ino = op->command.ino;
 
-	if (holder_has(holder, now_of(op->mount), ino)) {
+	if (deleg_core_has(core, now_of(op->mount), ino)) {
 		answered_from_tree(op, ino);
-		finish(op, deleg_tree_read(holder->tree, ino, 0, op->data,
+		finish(op, deleg_tree_read(core->tree, ino, 0, op->data,
 					   sizeof(op->data), &op->data_bytes));
 		return;
 	}
@@ -900,18 +901,18 @@ void deleg_mount_read(struct deleg_op *op)
 static void end_fsync(void *ctx)
 {
 	struct deleg_op *op = ctx;
-	struct holder *holder = &op->mount->holder;
+	struct deleg_core *core = &op->mount->core;
 
 	if (waits_for_barrier(op, end_fsync))
 		return;
-	finish(op, holder_is_settled(holder, op->barrier.change)
-			   ? losses_report(&holder->losses, op->cursor)
+	finish(op, deleg_core_is_settled(core, op->barrier.change)
+			   ? losses_report(&core->losses, op->cursor)
 			   : RFS_ERR_TIMEDOUT);
 }
 
 void deleg_mount_fsync(struct deleg_op *op)
 {
-	op->barrier.change = holder_sync(&op->mount->holder);
+	op->barrier.change = deleg_core_sync(&op->mount->core);
 	set_deadline(op);
 	end_fsync(op);
 }
@@ -921,20 +922,20 @@ static void end_unmount(void *ctx)
 	struct deleg_op *op = ctx;
 	struct deleg_mount *mount = op->mount;
 
-	if (!holder_is_idle(&mount->holder)) {
+	if (!deleg_core_is_idle(&mount->core)) {
 		wait_until(op, INT64_MAX, end_unmount);
 		return;
 	}
 	DL_DELETE(mount->group->mounts, mount);
 	library_close(mount->library);
-	finish(op, losses_report_all(&mount->holder.losses) > 0
+	finish(op, losses_report_all(&mount->core.losses) > 0
 			   ? RFS_ERR_HOLD_LOST
 			   : RFS_ERR_OK);
 }
 
 void deleg_mount_unmount(struct deleg_op *op)
 {
-	holder_stop(&op->mount->holder);
+	deleg_core_stop(&op->mount->core);
 	end_unmount(op);
 }
 
@@ -949,7 +950,7 @@ struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 	mount->recall.kind = RECALL_HOLDS;
 	mount->slept_ns =
 		port_boot_ns(library->port) - port_raw_ns(library->port);
-	holder_init(&mount->holder, commit_ns);
+	deleg_core_init(&mount->core, commit_ns);
 	DL_APPEND(group->mounts, mount);
 	return mount;
 }

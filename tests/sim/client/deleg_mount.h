@@ -1,6 +1,6 @@
-/* A simulated mount with -o commit. It drives client/mount/core/holder.h and
- * recall.h as client/mount/delegation does, on a simulated libraftfs. Where the
- * mount blocks a thread, these functions take a callback.
+/* A simulated mount with -o commit. It drives client/mount/core/deleg_core.h
+ * and recall.h as client/mount/delegation does, on a simulated libraftfs. Where
+ * the mount blocks a thread, these functions take a callback.
  *
  * It checks each answer that comes from the held tree:
  *	stale-holder	no node has applied the end of that hold (H8)
@@ -16,8 +16,8 @@
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_MOUNT_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_MOUNT_H
 
-#include "client/mount/core/holder_acquire.h"
-#include "client/mount/core/holder_ops.h"
+#include "client/mount/core/deleg_core_acquire.h"
+#include "client/mount/core/deleg_core_ops.h"
 #include "common/table.h"
 #include "tests/sim/client/library.h"
 
@@ -36,10 +36,10 @@ struct deleg_mount {
 	struct deleg_group *group;
 	int64_t stalled_until_ns; /* true time */
 	struct library *library;
-	struct holder holder;
+	struct deleg_core core;
 	struct recall recall;
 	struct table heats;
-	struct deleg_op *waiters; /* for HOLDER_WAKE */
+	struct deleg_op *waiters; /* for DELEG_CORE_WAKE */
 	struct deleg_op *writers; /* they have a file open */
 	int64_t slept_ns;
 	uint64_t suspend_count;
@@ -68,10 +68,10 @@ struct deleg_op {
 	void (*resume)(void *op);
 	uint64_t timer;
 	int64_t deadline_ns;
-	struct holder_change change;
-	struct holder_lookup lookup;
-	struct holder_acquire acquire;
-	struct holder_barrier barrier;
+	struct deleg_core_change change;
+	struct deleg_core_lookup lookup;
+	struct deleg_core_acquire acquire;
+	struct deleg_core_barrier barrier;
 	struct call *call; /* behind the barrier */
 	void (*answered)(void *op, struct call *call);
 	DistributedFs__FileAttr wanted;

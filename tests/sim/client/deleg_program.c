@@ -59,7 +59,7 @@ static void think(struct deleg_program *program)
 /* A crash now shows whether the cluster has all earlier changes. */
 static void confirmed(struct deleg_program *program)
 {
-	if (!outbox_is_empty(&program->mount->holder.outbox) &&
+	if (!outbox_is_empty(&program->mount->core.outbox) &&
 	    world_chance(world_of(program), 0.3))
 		program->crash_soon(program->crash_ctx);
 }
@@ -68,7 +68,7 @@ static void confirmed(struct deleg_program *program)
 static void open_description(struct deleg_program *program, uint64_t ino,
 			     const struct deleg_object *object)
 {
-	program->cursor = losses_open(&program->mount->holder.losses, ino);
+	program->cursor = losses_open(&program->mount->core.losses, ino);
 	program->open_object = object;
 	program->opened = deleg_history_now(program->history);
 }
@@ -79,7 +79,7 @@ static void on_changed(struct deleg_op *op)
 {
 	struct deleg_program *program = (struct deleg_program *)op;
 
-	program->change->losses_after = program->mount->holder.losses.count;
+	program->change->losses_after = program->mount->core.losses.count;
 	deleg_history_end(program->history, program->read.object,
 			  program->change, op->err, op->was_held);
 	if (op->err == RFS_ERR_DQUOT)
@@ -139,7 +139,7 @@ static void note_targets(struct deleg_program *program,
 	change->inos[0] = is_of_inode ? ino : object->dir;
 	change->inos[1] = change->kind == DELEG_MOVE ? object->new_dir : 0;
 	change->opened = program->opened;
-	change->losses_before = program->mount->holder.losses.count;
+	change->losses_before = program->mount->core.losses.count;
 	change->losses_after = UINT64_MAX;
 }
 

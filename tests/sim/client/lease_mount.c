@@ -205,7 +205,7 @@ static void check_cache(struct lease_mount *mount)
 
 void lease_mount_check(struct lease_mount *mount)
 {
-	lease_kernel_check(&mount->kernel, mount->holder_session);
+	lease_kernel_check(&mount->kernel, mount->deleg_core_session);
 	if (mount->kernel.remote && !mount->is_dead)
 		check_cache(mount);
 }

@@ -62,7 +62,7 @@ struct lease_mount {
 	bool is_stepping;
 	struct recall recall;
 	bool is_polling;
-	uint64_t holder_session; /* that asked for a hold last */
+	uint64_t deleg_core_session; /* that asked for a hold last */
 
 	struct lease_request *waiters; /* at gates */
 	uint64_t gate_timer;

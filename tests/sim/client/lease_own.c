@@ -312,7 +312,7 @@ static void begin(struct change *change)
 	if (change->err != RFS_ERR_OK) {
 		write_reply(change);
 	} else if (takes_hold(change)) {
-		mount->holder_session = change->session;
+		mount->deleg_core_session = change->session;
 		lease_mount_later(mount, ask_for_hold, change);
 	} else {
 		lease_mount_later(mount, send_command, change);

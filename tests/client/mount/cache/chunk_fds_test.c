@@ -136,75 +136,76 @@ static void a_senseless_message_lends_nothing(void **state)
 
 static void a_loan_is_found_for_what_it_holds(void **state)
 {
-	struct chunk_fds *loans = calloc(1, sizeof(*loans));
+	struct chunk_fds *chunk_fds = calloc(1, sizeof(*chunk_fds));
 	struct window_answer answer = {.version = 5,
 				       .file_bytes = START + 9000};
 	int fd;
 
 	(void)state;
-	chunk_fds_init(loans);
+	chunk_fds_init(chunk_fds);
 	answer.lent = lend(&fd);
-	chunk_fds_end(loans, chunk_fds_add(loans, 3, START, &answer));
-	assert_null(chunk_fds_find(loans, 4, START, 10));
-	assert_null(chunk_fds_find(loans, 3, START - 1, 10));
-	struct loan *loan = chunk_fds_find(loans, 3, START + 10, 100000);
+	chunk_fds_end(chunk_fds, chunk_fds_add(chunk_fds, 3, START, &answer));
+	assert_null(chunk_fds_find(chunk_fds, 4, START, 10));
+	assert_null(chunk_fds_find(chunk_fds, 3, START - 1, 10));
+	struct chunk_fd *chunk_fd =
+		chunk_fds_find(chunk_fds, 3, START + 10, 100000);
 
-	assert_non_null(loan);
+	assert_non_null(chunk_fd);
 	/* The file ends before what was asked for does. */
-	assert_int_equal(loan_bytes(loan, START + 10, 100000), 8990);
-	assert_int_equal(loan->version, 5);
-	chunk_fds_end(loans, loan);
-	chunk_fds_fini(loans);
-	free(loans);
+	assert_int_equal(chunk_fd_bytes(chunk_fd, START + 10, 100000), 8990);
+	assert_int_equal(chunk_fd->version, 5);
+	chunk_fds_end(chunk_fds, chunk_fd);
+	chunk_fds_fini(chunk_fds);
+	free(chunk_fds);
 }
 
 static void a_loan_in_use_outlives_its_place(void **state)
 {
-	struct chunk_fds *loans = calloc(1, sizeof(*loans));
+	struct chunk_fds *chunk_fds = calloc(1, sizeof(*chunk_fds));
 	struct window_answer answer = {.version = 5,
 				       .file_bytes = START + 90000};
 	int fd;
 
 	(void)state;
-	chunk_fds_init(loans);
+	chunk_fds_init(chunk_fds);
 	answer.lent = lend(&fd);
-	struct loan *old = chunk_fds_add(loans, 3, START, &answer);
+	struct chunk_fd *old = chunk_fds_add(chunk_fds, 3, START, &answer);
 
 	/* The chunk does not hold the rest of the file. */
-	assert_null(chunk_fds_find(loans, 3, START + 8990, 11));
+	assert_null(chunk_fds_find(chunk_fds, 3, START + 8990, 11));
 	answer.lent = lend(&fd);
 	answer.version = 6;
-	chunk_fds_end(loans, chunk_fds_add(loans, 3, START, &answer));
+	chunk_fds_end(chunk_fds, chunk_fds_add(chunk_fds, 3, START, &answer));
 	expect(old->lent, 0, 100);
-	chunk_fds_end(loans, old);
-	chunk_fds_fini(loans);
-	free(loans);
+	chunk_fds_end(chunk_fds, old);
+	chunk_fds_fini(chunk_fds);
+	free(chunk_fds);
 }
 
 static void what_nobody_reads_is_given_back(void **state)
 {
-	struct chunk_fds *loans = calloc(1, sizeof(*loans));
+	struct chunk_fds *chunk_fds = calloc(1, sizeof(*chunk_fds));
 	struct window_answer answer = {.file_bytes = START + 9000};
-	struct loan *loan;
+	struct chunk_fd *chunk_fd;
 	int fd;
 
 	(void)state;
-	chunk_fds_init(loans);
+	chunk_fds_init(chunk_fds);
 	answer.lent = lend(&fd);
-	chunk_fds_end(loans, chunk_fds_add(loans, 3, START, &answer));
+	chunk_fds_end(chunk_fds, chunk_fds_add(chunk_fds, 3, START, &answer));
 	for (;;) {
-		pthread_mutex_lock(&loans->lock);
-		const size_t count = loans->count;
+		pthread_mutex_lock(&chunk_fds->lock);
+		const size_t count = chunk_fds->count;
 
-		pthread_mutex_unlock(&loans->lock);
+		pthread_mutex_unlock(&chunk_fds->lock);
 		if (count == 0)
 			break;
 		usleep(10000);
 	}
-	loan = chunk_fds_find(loans, 3, START, 1);
-	assert_null(loan);
-	chunk_fds_fini(loans);
-	free(loans);
+	chunk_fd = chunk_fds_find(chunk_fds, 3, START, 1);
+	assert_null(chunk_fd);
+	chunk_fds_fini(chunk_fds);
+	free(chunk_fds);
 }
 
 int main(void)

@@ -1,5 +1,5 @@
-/* A mount's hold beside a node that answers, falls silent, or has taken the
- * hold back: rules H7 to H9. */
+/* A mount's delegation beside a node that answers, falls silent, or has taken
+ * the delegation back: rules H7 to H9. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,12 +27,13 @@ struct scene {
 	struct cache cache;
 	struct files files;
 	struct inodes inodes;
-	struct deleg_state hold;
+	struct deleg_state deleg;
 	/* The node. */
 	DistributedFs__FileAttr attr;
 	_Atomic uint32_t batch_err; /* BUSY: it never gets through */
 	_Atomic uint32_t hold_err;
-	_Atomic uint64_t wanted; /* the next hold; recalled until it ends */
+	_Atomic uint64_t
+		wanted; /* the next delegation; recalled until it ends */
 	uint64_t recalled;
 	_Atomic int batches; /* with changes */
 	_Atomic int empty_batches;
@@ -54,8 +55,8 @@ static void answer_batch(struct scene *scene,
 	scene->ends_with_changes += request->data.len > 0 && request->flags;
 }
 
-/* A hold that is wanted gets its numbers only after its end, as if that answer
- * had been overtaken. */
+/* A delegation that is wanted gets its numbers only after its end, as if that
+ * answer had been overtaken. */
 static void answer_about_hold(struct scene *scene,
 			      const DistributedFs__FileRequest *request,
 			      DistributedFs__FileReply *reply)
@@ -111,10 +112,10 @@ static enum rfs_err make_dir(struct scene *scene, const char *name)
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	if (deleg_change(&scene->hold, &command, &attr, &err))
+	if (deleg_change(&scene->deleg, &command, &attr, &err))
 		return err;
 	err = raftfs_mkdir(scene->fs, DIR, name, &as, &attr);
-	deleg_leave(&scene->hold);
+	deleg_leave(&scene->deleg);
 	return err;
 }
 
@@ -128,17 +129,17 @@ static int set_up(void **state)
 	assert_int_equal(raftfs_open(scene->fake.path, &scene->fs), RFS_ERR_OK);
 	cache_init(&scene->cache, scene->fs, 0);
 	files_init(&scene->files, &scene->inodes);
-	deleg_init(&scene->hold, &scene->cache, &scene->files, HOUR_NS);
+	deleg_init(&scene->deleg, &scene->cache, &scene->files, HOUR_NS);
 	inodes_init(&scene->inodes);
-	scene->hold.inodes = scene->hold.lent.inodes = &scene->inodes;
+	scene->deleg.inodes = scene->deleg.lent.inodes = &scene->inodes;
 	assert_true(inodes_count(&scene->inodes, DIR, true, RAFTFS_ROOT_INO));
 	assert_int_equal(make_dir(scene, "outside"), RFS_ERR_OK);
 	assert_int_equal(make_dir(scene, "held"), RFS_ERR_OK);
 	assert_int_equal(scene->changes, 1);
-	pthread_mutex_lock(&scene->hold.lock);
-	assert_int_equal(scene->hold.holder.lease.whole_ns, 9 * NS_PER_SEC);
-	scene->hold.holder.lease.whole_ns = HOUR_NS;
-	pthread_mutex_unlock(&scene->hold.lock);
+	pthread_mutex_lock(&scene->deleg.lock);
+	assert_int_equal(scene->deleg.core.lease.whole_ns, 9 * NS_PER_SEC);
+	scene->deleg.core.lease.whole_ns = HOUR_NS;
+	pthread_mutex_unlock(&scene->deleg.lock);
 	*state = scene;
 	return 0;
 }
@@ -160,7 +161,7 @@ static int tear_down(void **state)
 	struct scene *scene = *state;
 
 	resume_batches(scene);
-	deleg_stop(&scene->hold);
+	deleg_stop(&scene->deleg);
 	inodes_fini(&scene->inodes);
 	cache_fini(&scene->cache);
 	raftfs_close(scene->fs);
@@ -172,24 +173,24 @@ static int tear_down(void **state)
 /* As if so much time had passed, awake and suspended. The sender sleeps on. */
 static void age_lease(struct scene *scene, int64_t raw_ns, int64_t slept_ns)
 {
-	pthread_mutex_lock(&scene->hold.lock);
-	scene->hold.holder.lease.start.raw_ns -= raw_ns;
-	scene->hold.slept_ns -= slept_ns;
-	pthread_mutex_unlock(&scene->hold.lock);
+	pthread_mutex_lock(&scene->deleg.lock);
+	scene->deleg.core.lease.start.raw_ns -= raw_ns;
+	scene->deleg.slept_ns -= slept_ns;
+	pthread_mutex_unlock(&scene->deleg.lock);
 }
 
 static void lose_hold(struct scene *scene)
 {
 	scene->batch_err = RFS_ERR_HOLD_LOST;
-	assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_OK);
+	assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_OK);
 }
 
 static enum rfs_err sync_new_descriptor(struct scene *scene, uint64_t ino)
 {
-	struct loss_cursor cursor = deleg_open_cursor(&scene->hold, ino);
+	struct loss_cursor cursor = deleg_open_cursor(&scene->deleg, ino);
 
-	assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_OK);
-	return deleg_report(&scene->hold, &cursor);
+	assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_OK);
+	return deleg_report(&scene->deleg, &cursor);
 }
 
 /* --- H7 --- */
@@ -204,7 +205,7 @@ static void a_question_about_a_held_inode_follows_its_changes(void **state)
 			 RFS_ERR_OK);
 	assert_int_equal(scene->batches, 1);
 	assert_false(session_is_behind(scene->fs, FIRST_INO));
-	assert_true(deleg_has(&scene->hold, FIRST_INO));
+	assert_true(deleg_has(&scene->deleg, FIRST_INO));
 }
 
 static void a_question_about_another_inode_commits_nothing(void **state)
@@ -235,7 +236,7 @@ static void a_name_outside_shows_the_held_attributes(void **state)
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	assert_true(deleg_lookup(&scene->hold, ELSEWHERE, "d", &attr, &err));
+	assert_true(deleg_lookup(&scene->deleg, ELSEWHERE, "d", &attr, &err));
 	assert_int_equal(err, RFS_ERR_OK);
 	assert_int_equal(attr.nlink, 3);
 	assert_int_equal(scene->batches, 0);
@@ -257,8 +258,8 @@ static void assert_nothing_is_answered(struct scene *scene)
 {
 	struct raftfs_attr attr = {.ino = DIR, .mode = S_IFDIR};
 
-	assert_false(deleg_getattr(&scene->hold, DIR, &attr));
-	assert_false(deleg_lend(&scene->hold, false, &attr));
+	assert_false(deleg_getattr(&scene->deleg, DIR, &attr));
+	assert_false(deleg_lend(&scene->deleg, false, &attr));
 	assert_int_equal(make_dir(scene, "late"), RFS_ERR_TIMEDOUT);
 	assert_int_equal(cache_getattr(&scene->cache, DIR, &attr),
 			 RFS_ERR_TIMEDOUT);
@@ -300,10 +301,10 @@ static void a_suspend_ends_the_lease(void **state)
 
 static int64_t lease_start_ns(struct scene *scene)
 {
-	pthread_mutex_lock(&scene->hold.lock);
-	const int64_t start_ns = scene->hold.holder.lease.start.raw_ns;
+	pthread_mutex_lock(&scene->deleg.lock);
+	const int64_t start_ns = scene->deleg.core.lease.start.raw_ns;
 
-	pthread_mutex_unlock(&scene->hold.lock);
+	pthread_mutex_unlock(&scene->deleg.lock);
 	return start_ns;
 }
 
@@ -313,13 +314,13 @@ static void the_lease_is_renewed_without_a_commit(void **state)
 	const int64_t before_ns = clock_raw_ns();
 
 	age_lease(scene, HOUR_NS / 2, 0);
-	flush_queue_add(&scene->files.flushes, &scene->hold.flush, 0);
+	flush_queue_add(&scene->files.flushes, &scene->deleg.flush, 0);
 	for (int i = 0; i < 2000 && lease_start_ns(scene) < before_ns; i++)
 		usleep(10000);
 	assert_true(lease_start_ns(scene) >= before_ns);
 	assert_int_equal(scene->empty_batches, 1);
 	assert_int_equal(scene->batches, 0);
-	assert_true(deleg_has(&scene->hold, DIR));
+	assert_true(deleg_has(&scene->deleg, DIR));
 }
 
 static void the_lease_counts_from_the_first_attempt(void **state)
@@ -329,26 +330,26 @@ static void the_lease_counts_from_the_first_attempt(void **state)
 
 	stop_batches(scene);
 	while (asked_ns == 0) {
-		assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_TIMEDOUT);
-		pthread_mutex_lock(&scene->hold.lock);
-		if (scene->hold.holder.is_repeating)
-			asked_ns = scene->hold.holder.first_try.raw_ns;
-		pthread_mutex_unlock(&scene->hold.lock);
+		assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_TIMEDOUT);
+		pthread_mutex_lock(&scene->deleg.lock);
+		if (scene->deleg.core.is_repeating)
+			asked_ns = scene->deleg.core.first_try.raw_ns;
+		pthread_mutex_unlock(&scene->deleg.lock);
 	}
 	for (int i = 0; i < 3; i++)
-		assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_TIMEDOUT);
+		assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_TIMEDOUT);
 	resume_batches(scene);
-	assert_int_equal(deleg_sync(&scene->hold), RFS_ERR_OK);
+	assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_OK);
 	assert_int_equal(lease_start_ns(scene), asked_ns);
 }
 
 static void await_end(struct scene *scene)
 {
-	assert_true(deleg_give_up(&scene->hold));
-	pthread_mutex_lock(&scene->hold.lock);
-	while (scene->hold.holder.state != HOLDER_NONE)
-		pthread_cond_wait(&scene->hold.changed, &scene->hold.lock);
-	pthread_mutex_unlock(&scene->hold.lock);
+	assert_true(deleg_give_up(&scene->deleg));
+	pthread_mutex_lock(&scene->deleg.lock);
+	while (scene->deleg.core.state != DELEG_CORE_NONE)
+		pthread_cond_wait(&scene->deleg.changed, &scene->deleg.lock);
+	pthread_mutex_unlock(&scene->deleg.lock);
 }
 
 static void a_hold_given_back_while_it_is_taken_does_not_begin(void **state)
@@ -357,12 +358,13 @@ static void a_hold_given_back_while_it_is_taken_does_not_begin(void **state)
 
 	await_end(scene);
 	scene->wanted = 8;
-	pthread_mutex_lock(&scene->hold.lock);
-	holder_return_unused(&scene->hold.holder, 0); /* it keeps listening */
-	deleg_state_unlock(&scene->hold);
-	assert_false(deleg_acquire_take(&scene->hold, DIR));
+	pthread_mutex_lock(&scene->deleg.lock);
+	deleg_core_return_unused(&scene->deleg.core,
+				 0); /* it keeps listening */
+	deleg_state_unlock(&scene->deleg);
+	assert_false(deleg_acquire_take(&scene->deleg, DIR));
 	assert_int_equal(scene->wanted, 0);
-	assert_false(deleg_has(&scene->hold, DIR));
+	assert_false(deleg_has(&scene->deleg, DIR));
 }
 
 static void an_earlier_release_gives_no_hold(void **state)
@@ -421,19 +423,19 @@ static void a_change_elsewhere_goes_on_after_the_wait(void **state)
 static void each_open_description_hears_of_the_loss_itself(void **state)
 {
 	struct scene *scene = *state;
-	struct deleg_state *hold = &scene->hold;
-	struct loss_cursor before = deleg_open_cursor(hold, DIR);
+	struct deleg_state *deleg = &scene->deleg;
+	struct loss_cursor before = deleg_open_cursor(deleg, DIR);
 
 	lose_hold(scene);
-	struct loss_cursor after = deleg_open_cursor(hold, DIR);
+	struct loss_cursor after = deleg_open_cursor(deleg, DIR);
 
 	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_check(hold, &before), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_report(hold, &before), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_check(hold, &before), RFS_ERR_OK);
-	assert_int_equal(deleg_check(hold, &after), RFS_ERR_OK);
-	assert_int_equal(deleg_report(hold, &after), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_report(hold, &after), RFS_ERR_OK);
+	assert_int_equal(deleg_check(deleg, &before), RFS_ERR_HOLD_LOST);
+	assert_int_equal(deleg_report(deleg, &before), RFS_ERR_HOLD_LOST);
+	assert_int_equal(deleg_check(deleg, &before), RFS_ERR_OK);
+	assert_int_equal(deleg_check(deleg, &after), RFS_ERR_OK);
+	assert_int_equal(deleg_report(deleg, &after), RFS_ERR_HOLD_LOST);
+	assert_int_equal(deleg_report(deleg, &after), RFS_ERR_OK);
 }
 
 static void reading_works_and_an_unmount_names_any_loss(void **state)
@@ -446,7 +448,7 @@ static void reading_works_and_an_unmount_names_any_loss(void **state)
 	assert_int_equal(raftfs_pin(scene->fs, ELSEWHERE), RFS_ERR_OK);
 	assert_int_equal(raftfs_unpin(scene->fs, ELSEWHERE), RFS_ERR_OK);
 	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_take_lost(&scene->hold), 1);
+	assert_int_equal(deleg_take_lost(&scene->deleg), 1);
 	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
 }
 

@@ -278,7 +278,7 @@ static void data_is_written_back_though_nobody_asks(void **state)
 		put(s, file, "abc");
 		await_writes(s, i + 1);
 		while (file->file->flush.is_queued ||
-		       files_wait(&s->files, s->ino))
+		       files_has_dirty(&s->files, s->ino))
 			usleep(1000);
 	}
 	assert_int_equal(s->tree.writes, 2);

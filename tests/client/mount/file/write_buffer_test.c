@@ -17,7 +17,7 @@ struct scene {
 	struct tree tree;
 	struct fake_server fake;
 	struct raftfs *fs;
-	struct write_buffer behind;
+	struct write_buffer buffer;
 	struct write_buffer_told
 		told; /* of the description that put() writes by */
 	uint64_t ino;
@@ -36,8 +36,8 @@ static int set_up(void **state)
 	    raftfs_create(scene->fs, 1, "f", &as, &attr) != RFS_ERR_OK)
 		return -1;
 	scene->ino = attr.ino;
-	write_buffer_init(&scene->behind, scene->fs, attr.ino);
-	write_buffer_tell_from_now(&scene->behind, &scene->told);
+	write_buffer_init(&scene->buffer, scene->fs, attr.ino);
+	write_buffer_tell_from_now(&scene->buffer, &scene->told);
 	*state = scene;
 	return 0;
 }
@@ -46,7 +46,7 @@ static int tear_down(void **state)
 {
 	struct scene *scene = *state;
 
-	write_buffer_fini(&scene->behind);
+	write_buffer_fini(&scene->buffer);
 	raftfs_close(scene->fs);
 	fake_stop(&scene->fake);
 	tree_fini(&scene->tree);
@@ -65,7 +65,7 @@ static enum rfs_err put_bytes(struct scene *scene, uint64_t offset, bool append,
 		.bytes = bytes,
 	};
 
-	return write_buffer_write(&scene->behind, &scene->told, &write);
+	return write_buffer_write(&scene->buffer, &scene->told, &write);
 }
 
 static enum rfs_err put(struct scene *scene, uint64_t offset, const char *text)
@@ -75,7 +75,7 @@ static enum rfs_err put(struct scene *scene, uint64_t offset, const char *text)
 
 static enum rfs_err drain(struct scene *scene)
 {
-	return write_buffer_drain(&scene->behind);
+	return write_buffer_drain(&scene->buffer);
 }
 
 /* A write that the cluster refuses after the program has gone on. */
@@ -106,13 +106,13 @@ static void nothing_is_sent_before_it_must_be(void **state)
 {
 	struct scene *scene = *state;
 
-	assert_int_equal(write_buffer_since(&scene->behind), 0);
+	assert_int_equal(write_buffer_since(&scene->buffer), 0);
 	assert_int_equal(put(scene, 0, "abc"), RFS_ERR_OK);
 	assert_int_equal(scene->tree.writes, 0);
-	assert_int_not_equal(write_buffer_since(&scene->behind), 0);
+	assert_int_not_equal(write_buffer_since(&scene->buffer), 0);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_equal(scene->tree.writes, 1);
-	assert_int_equal(write_buffer_since(&scene->behind), 0);
+	assert_int_equal(write_buffer_since(&scene->buffer), 0);
 }
 
 static void a_gap_starts_another_write(void **state)
@@ -128,18 +128,18 @@ static void a_gap_starts_another_write(void **state)
 }
 
 /* Gaps make each write a request. Returns how many are in flight afterwards. */
-static unsigned int scatter(struct write_buffer *behind)
+static unsigned int scatter(struct write_buffer *buffer)
 {
 	struct write_buffer_write write = {.data = "x", .bytes = 1};
 	struct write_buffer_told told;
 	unsigned int count = 0;
 
-	write_buffer_tell_from_now(behind, &told);
+	write_buffer_tell_from_now(buffer, &told);
 	for (; write.offset < 100; write.offset += 2)
-		assert_int_equal(write_buffer_write(behind, &told, &write),
+		assert_int_equal(write_buffer_write(buffer, &told, &write),
 				 RFS_ERR_OK);
 	for (size_t i = 0; i < WRITE_BUFFER_WIDTH; i++)
-		count += behind->sent[i].state != WRITE_BUFFER_FREE;
+		count += buffer->sent[i].state != WRITE_BUFFER_FREE;
 	return count;
 }
 
@@ -149,7 +149,7 @@ static void only_a_lone_writer_exceeds_its_share(void **state)
 	struct write_buffer other;
 
 	write_buffer_init(&other, scene->fs, scene->ino);
-	assert_int_equal(scatter(&scene->behind), WRITE_BUFFER_WIDTH);
+	assert_int_equal(scatter(&scene->buffer), WRITE_BUFFER_WIDTH);
 	assert_int_equal(scatter(&other), WRITE_BUFFER_SHARE);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_equal(write_buffer_drain(&other), RFS_ERR_OK);
@@ -210,7 +210,7 @@ static void append_in_parts(struct scene *scene, uint64_t offset,
 	size_t part =
 		offset % 4096 ? 4096 - offset % 4096 : RAFTFS_WINDOW_BYTES;
 
-	write_buffer_announce(&scene->behind, 0);
+	write_buffer_announce(&scene->buffer, 0);
 	while (bytes > 0) {
 		if (part > bytes)
 			part = bytes;
@@ -376,42 +376,42 @@ a_program_writes_on_while_another_waits_for_the_cluster(void **state)
 static void every_description_is_told_of_a_failure_once(void **state)
 {
 	struct scene *scene = *state;
-	struct write_buffer *behind = &scene->behind;
+	struct write_buffer *buffer = &scene->buffer;
 	struct write_buffer_told other;
 
-	write_buffer_tell_from_now(behind, &other);
+	write_buffer_tell_from_now(buffer, &other);
 	fail_a_write(scene);
 	/* A child that ends closes its copy of the descriptor. */
-	assert_int_equal(write_buffer_report(behind, &scene->told, false),
+	assert_int_equal(write_buffer_report(buffer, &scene->told, false),
 			 RFS_ERR_NOSPC);
-	assert_int_equal(write_buffer_report(behind, &scene->told, true),
+	assert_int_equal(write_buffer_report(buffer, &scene->told, true),
 			 RFS_ERR_NOSPC);
-	assert_int_equal(write_buffer_report(behind, &scene->told, true),
+	assert_int_equal(write_buffer_report(buffer, &scene->told, true),
 			 RFS_ERR_OK);
-	assert_int_equal(write_buffer_report(behind, &scene->told, false),
+	assert_int_equal(write_buffer_report(buffer, &scene->told, false),
 			 RFS_ERR_OK);
-	assert_int_equal(write_buffer_report(behind, &other, true),
+	assert_int_equal(write_buffer_report(buffer, &other, true),
 			 RFS_ERR_NOSPC);
-	assert_int_equal(write_buffer_report(behind, &other, true), RFS_ERR_OK);
+	assert_int_equal(write_buffer_report(buffer, &other, true), RFS_ERR_OK);
 }
 
 static void a_later_description_hears_only_what_nobody_was_told(void **state)
 {
 	struct scene *scene = *state;
-	struct write_buffer *behind = &scene->behind;
+	struct write_buffer *buffer = &scene->buffer;
 	struct write_buffer_told later;
 
 	fail_a_write(scene);
-	assert_int_equal(write_buffer_report(behind, &scene->told, false),
+	assert_int_equal(write_buffer_report(buffer, &scene->told, false),
 			 RFS_ERR_NOSPC);
-	write_buffer_tell_from_now(behind, &later);
-	assert_int_equal(write_buffer_report(behind, &later, false),
+	write_buffer_tell_from_now(buffer, &later);
+	assert_int_equal(write_buffer_report(buffer, &later, false),
 			 RFS_ERR_OK);
-	assert_int_equal(write_buffer_report(behind, &later, true),
+	assert_int_equal(write_buffer_report(buffer, &later, true),
 			 RFS_ERR_NOSPC);
-	write_buffer_tell_from_now(behind, &later);
-	assert_int_equal(write_buffer_report(behind, &later, true), RFS_ERR_OK);
-	assert_int_equal(write_buffer_report(behind, &scene->told, true),
+	write_buffer_tell_from_now(buffer, &later);
+	assert_int_equal(write_buffer_report(buffer, &later, true), RFS_ERR_OK);
+	assert_int_equal(write_buffer_report(buffer, &scene->told, true),
 			 RFS_ERR_NOSPC);
 }
 
@@ -420,12 +420,12 @@ static void a_writer_is_told_by_its_next_write_and_can_go_on(void **state)
 	struct scene *scene = *state;
 	struct write_buffer_told other;
 
-	write_buffer_tell_from_now(&scene->behind, &other);
+	write_buffer_tell_from_now(&scene->buffer, &other);
 	fail_a_write(scene);
 	assert_int_equal(put(scene, 3, "def"), RFS_ERR_NOSPC);
 	assert_int_equal(put(scene, 0, "ghi"), RFS_ERR_OK);
 	/* This description lost nothing, so its first write succeeds. */
-	assert_int_equal(write_buffer_write(&scene->behind, &other,
+	assert_int_equal(write_buffer_write(&scene->buffer, &other,
 					    &(struct write_buffer_write){
 						    .offset = 3,
 						    .data = "jkl",
@@ -433,7 +433,7 @@ static void a_writer_is_told_by_its_next_write_and_can_go_on(void **state)
 					    }),
 			 RFS_ERR_OK);
 	assert_int_equal(
-		write_buffer_report(&scene->behind, &scene->told, true),
+		write_buffer_report(&scene->buffer, &scene->told, true),
 		RFS_ERR_NOSPC);
 	assert_memory_equal(scene->tree.inode[scene->ino].data, "ghijkl", 6);
 }
@@ -451,7 +451,7 @@ static enum rfs_err append_through(struct scene *scene, uint64_t offset,
 		.bytes = bytes,
 	};
 
-	return write_buffer_write(&scene->behind, &scene->told, &write);
+	return write_buffer_write(&scene->buffer, &scene->told, &write);
 }
 
 static void a_write_through_fails_itself_and_only_once(void **state)
@@ -465,7 +465,7 @@ static void a_write_through_fails_itself_and_only_once(void **state)
 	/* This one ends at a page boundary, as if more of it came. */
 	assert_int_equal(append_through(scene, 100, 3996, 0), RFS_ERR_DQUOT);
 	assert_int_equal(
-		write_buffer_report(&scene->behind, &scene->told, true),
+		write_buffer_report(&scene->buffer, &scene->told, true),
 		RFS_ERR_OK);
 }
 
@@ -500,12 +500,12 @@ static void the_write_back_leaves_an_open_record(void **state)
 
 	assert_int_equal(put_bytes(scene, 0, true, data, 100), RFS_ERR_OK);
 	assert_int_equal(put_bytes(scene, 100, true, data, 3996), RFS_ERR_OK);
-	scene->behind.record.open_until_raw_ns = INT64_MAX;
-	write_buffer_push(&scene->behind);
-	write_buffer_settle(&scene->behind);
+	scene->buffer.record.open_until_raw_ns = INT64_MAX;
+	write_buffer_push(&scene->buffer);
+	write_buffer_settle(&scene->buffer);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 100);
-	assert_int_equal(write_buffer_due_raw_ns(&scene->behind, 1), INT64_MAX);
-	write_buffer_end_record(&scene->behind);
+	assert_int_equal(write_buffer_due_raw_ns(&scene->buffer, 1), INT64_MAX);
+	write_buffer_end_record(&scene->buffer);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 4096);
 }
@@ -520,9 +520,9 @@ static void a_write_beyond_the_largest_file_is_refused_at_once(void **state)
 	assert_int_equal(put(scene, RAFTFS_FILE_BYTES_MAX - 2, "abc"),
 			 RFS_ERR_FBIG);
 	assert_int_equal(put(scene, UINT64_MAX - 1, "abc"), RFS_ERR_FBIG);
-	assert_int_equal(write_buffer_since(&scene->behind), 0);
+	assert_int_equal(write_buffer_since(&scene->buffer), 0);
 	assert_int_equal(
-		write_buffer_report(&scene->behind, &scene->told, true),
+		write_buffer_report(&scene->buffer, &scene->told, true),
 		RFS_ERR_OK);
 }
 
@@ -535,19 +535,19 @@ static void a_write_under_a_lock_ends_with_its_session(void **state)
 						   session_in_use(scene->fs)};
 
 	assert_int_equal(
-		write_buffer_write(&scene->behind, &scene->told, &write),
+		write_buffer_write(&scene->buffer, &scene->told, &write),
 		RFS_ERR_OK);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	write.data = "new";
 	assert_int_equal(
-		write_buffer_write(&scene->behind, &scene->told, &write),
+		write_buffer_write(&scene->buffer, &scene->told, &write),
 		RFS_ERR_OK);
 	/* As after a long pause: the library has opened another session. */
 	pthread_mutex_lock(&scene->fs->channel.lock);
 	scene->fs->channel.inflight.session.id++;
 	pthread_mutex_unlock(&scene->fs->channel.lock);
 	assert_int_equal(
-		write_buffer_report(&scene->behind, &scene->told, true),
+		write_buffer_report(&scene->buffer, &scene->told, true),
 		RFS_ERR_IO);
 	assert_memory_equal(scene->tree.inode[scene->ino].data, "old", 3);
 	assert_int_equal(put(scene, 0, "any"), RFS_ERR_OK);

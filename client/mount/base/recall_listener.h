@@ -1,11 +1,11 @@
 /* The thread that polls for recalls of one kind of delegation (core/recall.h).
  */
-#ifndef RAFTFS_CLIENT_MOUNT_RECALL_LISTENER_H
-#define RAFTFS_CLIENT_MOUNT_RECALL_LISTENER_H
+#ifndef RAFTFS_CLIENT_MOUNT_BASE_RECALL_LISTENER_H
+#define RAFTFS_CLIENT_MOUNT_BASE_RECALL_LISTENER_H
 
 #include "client/lib/raftfs.h"
 #include "client/mount/core/recall.h"
-#include "client/mount/file/flusher.h"
+#include "client/mount/base/worker_thread.h"
 
 /* The thread calls these without any lock. They may block. */
 struct recall_listener_ops {
@@ -20,7 +20,7 @@ struct recall_listener {
 	const struct recall_listener_ops *ops;
 	void *ctx;
 	struct recall recall;
-	struct flusher thread;
+	struct worker_thread thread;
 };
 
 void recall_listener_init(struct recall_listener *listener, struct raftfs *fs,

@@ -1,6 +1,6 @@
 /* Waiting for a condition variable until a time of the raw clock. */
-#ifndef RAFTFS_CLIENT_MOUNT_CONDWAIT_H
-#define RAFTFS_CLIENT_MOUNT_CONDWAIT_H
+#ifndef RAFTFS_CLIENT_MOUNT_BASE_CONDWAIT_H
+#define RAFTFS_CLIENT_MOUNT_BASE_CONDWAIT_H
 
 #include <pthread.h>
 #include <stdbool.h>

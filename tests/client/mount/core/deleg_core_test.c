@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "client/mount/core/holder_acquire.h"
-#include "client/mount/core/holder_flush.h"
-#include "client/mount/core/holder_ops.h"
+#include "client/mount/core/deleg_core_acquire.h"
+#include "client/mount/core/deleg_core_flush.h"
+#include "client/mount/core/deleg_core_ops.h"
 #include "storaged/core/batch.h"
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -22,9 +22,9 @@
 #define FIRST_INO 100u
 
 struct scene {
-	struct holder holder;
-	struct holder_acquire acquire;
-	struct holder_now now;
+	struct deleg_core core;
+	struct deleg_core_acquire acquire;
+	struct deleg_core_now now;
 	DistributedFs__FileRequest request;
 	DistributedFs__FileReply reply;
 	int64_t due_raw_ns;
@@ -35,7 +35,7 @@ static int set_up(void **state)
 {
 	struct scene *scene = calloc(1, sizeof(*scene));
 
-	holder_init(&scene->holder, 4 * NS_PER_SEC);
+	deleg_core_init(&scene->core, 4 * NS_PER_SEC);
 	distributed_fs__file_reply__init(&scene->reply);
 	scene->now.raw_ns = 100 * NS_PER_SEC;
 	scene->session_ns = 60 * NS_PER_SEC;
@@ -46,42 +46,42 @@ static int set_up(void **state)
 static bool sends(struct scene *scene)
 {
 	distributed_fs__file_request__init(&scene->request);
-	return holder_flush_next(&scene->holder, scene->now, &scene->request,
-				 &scene->due_raw_ns);
+	return deleg_core_flush_next(&scene->core, scene->now, &scene->request,
+				     &scene->due_raw_ns);
 }
 
 static void hear(struct scene *scene, enum rfs_err err)
 {
-	(void)holder_flush_heard(&scene->holder, scene->now, err,
-				 &scene->reply);
+	(void)deleg_core_flush_heard(&scene->core, scene->now, err,
+				     &scene->reply);
 }
 
 static int tear_down(void **state)
 {
 	struct scene *scene = *state;
 
-	holder_stop(&scene->holder);
+	deleg_core_stop(&scene->core);
 	while (sends(scene))
 		hear(scene, RFS_ERR_OK);
-	assert_true(holder_is_idle(&scene->holder));
-	losses_fini(&scene->holder.losses);
+	assert_true(deleg_core_is_idle(&scene->core));
+	losses_fini(&scene->core.losses);
 	free(scene);
 	return 0;
 }
 
-static enum holder_acquire_step step(struct scene *scene)
+static enum deleg_core_acquire_step step(struct scene *scene)
 {
 	distributed_fs__file_request__init(&scene->request);
-	return holder_acquire_next(&scene->holder, scene->now, &scene->acquire,
-				   &scene->request);
+	return deleg_core_acquire_next(&scene->core, scene->now,
+				       &scene->acquire, &scene->request);
 }
 
 /* DIR is empty. err: of the grant. session: in use at the end. */
-static enum holder_acquired acquire(struct scene *scene, enum rfs_err err,
-				    uint64_t session)
+static enum deleg_core_acquired acquire(struct scene *scene, enum rfs_err err,
+					uint64_t session)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	const struct holder_answer answer = {
+	const struct deleg_core_answer answer = {
 		.err = err,
 		.reply = &reply,
 		.attr = {.ino = DIR, .mode = S_IFDIR | 0755, .nlink = 2},
@@ -90,25 +90,25 @@ static enum holder_acquired acquire(struct scene *scene, enum rfs_err err,
 	};
 
 	reply.raft_index = HOLD;
-	holder_acquire_begin(&scene->holder, &scene->acquire, DIR);
-	while (step(scene) == HOLDER_ACQUIRE_SEND) {
+	deleg_core_acquire_begin(&scene->core, &scene->acquire, DIR);
+	while (step(scene) == DELEG_CORE_ACQUIRE_SEND) {
 		reply.value =
 			scene->request.op == OP(HOLD_NUMBERS) ? FIRST_INO : 0;
-		holder_acquire_heard(&scene->acquire, &answer);
+		deleg_core_acquire_heard(&scene->acquire, &answer);
 	}
-	return holder_acquire_end(&scene->holder, scene->now, &scene->acquire,
-				  session);
+	return deleg_core_acquire_end(&scene->core, scene->now, &scene->acquire,
+				      session);
 }
 
-static enum holder_step make_dir(struct scene *scene)
+static enum deleg_core_step make_dir(struct scene *scene)
 {
 	const struct command command = {.op = COMMAND_MKDIR,
 					.ino = DIR,
 					.name = {(const uint8_t *)"d", 1},
 					.mode = 0755};
-	struct holder_change change = {.command = &command, .file_ns = 1};
+	struct deleg_core_change change = {.command = &command, .file_ns = 1};
 
-	return holder_change(&scene->holder, scene->now, &change);
+	return deleg_core_change(&scene->core, scene->now, &change);
 }
 
 static void assert_returns(struct scene *scene, uint64_t done)
@@ -123,27 +123,27 @@ static void a_change_is_sent_after_half_of_the_commit_time(void **state)
 {
 	struct scene *scene = *state;
 
-	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), HOLDER_HELD);
-	assert_int_equal(make_dir(scene), HOLDER_DONE);
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
 	assert_false(sends(scene));
 	assert_int_equal(scene->due_raw_ns - scene->now.raw_ns, 2 * NS_PER_SEC);
 	scene->now.raw_ns = scene->due_raw_ns;
 	assert_true(sends(scene));
 	assert_true(scene->request.data.len > 0);
 	hear(scene, RFS_ERR_OK);
-	assert_false(holder_is_behind(&scene->holder, DIR));
+	assert_false(deleg_core_is_behind(&scene->core, DIR));
 }
 
 static void a_leader_with_a_full_disk_loses_no_change(void **state)
 {
 	struct scene *scene = *state;
 
-	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), HOLDER_HELD);
-	assert_int_equal(make_dir(scene), HOLDER_DONE);
-	(void)holder_sync(&scene->holder);
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
+	(void)deleg_core_sync(&scene->core);
 	assert_true(sends(scene));
 	hear(scene, RFS_ERR_NOSPC);
-	assert_int_equal(scene->holder.losses.count, 0);
+	assert_int_equal(scene->core.losses.count, 0);
 	scene->now.raw_ns += NS_PER_SEC;
 	assert_true(sends(scene));
 	assert_true(scene->request.data.len > 0);
@@ -155,11 +155,11 @@ static void a_short_session_shortens_the_lease(void **state)
 	struct scene *scene = *state;
 
 	scene->session_ns = 4 * NS_PER_SEC;
-	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), HOLDER_HELD);
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
 	scene->now.raw_ns += 3 * NS_PER_SEC - 1;
-	assert_true(holder_has(&scene->holder, scene->now, DIR));
+	assert_true(deleg_core_has(&scene->core, scene->now, DIR));
 	scene->now.raw_ns++;
-	assert_false(holder_has(&scene->holder, scene->now, DIR));
+	assert_false(deleg_core_has(&scene->core, scene->now, DIR));
 }
 
 static void a_grant_without_an_answer_is_returned_when_recalled(void **state)
@@ -167,13 +167,13 @@ static void a_grant_without_an_answer_is_returned_when_recalled(void **state)
 	struct scene *scene = *state;
 
 	assert_int_equal(acquire(scene, RFS_ERR_LOCKED, SESSION),
-			 HOLDER_REFUSED);
-	assert_false(holder_listens(&scene->holder));
+			 DELEG_CORE_REFUSED);
+	assert_false(deleg_core_listens(&scene->core));
 	assert_int_equal(acquire(scene, RFS_ERR_UNKNOWN, SESSION),
-			 HOLDER_REFUSED);
-	assert_true(holder_take_effects(&scene->holder) & HOLDER_LISTEN);
-	assert_true(holder_listens(&scene->holder));
-	holder_recalled(&scene->holder, scene->now, HOLD);
+			 DELEG_CORE_REFUSED);
+	assert_true(deleg_core_take_effects(&scene->core) & DELEG_CORE_LISTEN);
+	assert_true(deleg_core_listens(&scene->core));
+	deleg_core_recalled(&scene->core, scene->now, HOLD);
 	assert_returns(scene, 0);
 	hear(scene, RFS_ERR_OK);
 }
@@ -183,9 +183,9 @@ static void a_return_is_repeated_with_the_parts_that_were_done(void **state)
 {
 	struct scene *scene = *state;
 
-	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), HOLDER_HELD);
-	assert_int_equal(make_dir(scene), HOLDER_DONE);
-	(void)holder_sync(&scene->holder);
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
+	(void)deleg_core_sync(&scene->core);
 	assert_true(sends(scene));
 	hear(scene, RFS_ERR_OK);
 	scene->now.raw_ns += 4 * NS_PER_SEC;
@@ -193,12 +193,12 @@ static void a_return_is_repeated_with_the_parts_that_were_done(void **state)
 	hear(scene, RFS_ERR_IO);
 	assert_returns(scene, 1);
 	hear(scene, RFS_ERR_TIMEDOUT);
-	holder_recalled(&scene->holder, scene->now, HOLD);
+	deleg_core_recalled(&scene->core, scene->now, HOLD);
 	assert_false(sends(scene));
 	scene->now.raw_ns = scene->due_raw_ns;
 	assert_returns(scene, 1);
 	hear(scene, RFS_ERR_OK);
-	assert_true(holder_is_idle(&scene->holder));
+	assert_true(deleg_core_is_idle(&scene->core));
 }
 
 static void a_hold_of_an_earlier_session_does_not_begin(void **state)
@@ -206,8 +206,8 @@ static void a_hold_of_an_earlier_session_does_not_begin(void **state)
 	struct scene *scene = *state;
 
 	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION + 1),
-			 HOLDER_REFUSED);
-	assert_false(holder_has(&scene->holder, scene->now, DIR));
+			 DELEG_CORE_REFUSED);
+	assert_false(deleg_core_has(&scene->core, scene->now, DIR));
 	assert_returns(scene, 0);
 	hear(scene, RFS_ERR_HOLD_LOST);
 }
@@ -216,26 +216,28 @@ static void an_acquire_and_changes_outside_exclude_one_another(void **state)
 {
 	struct scene *scene = *state;
 
-	assert_int_equal(make_dir(scene), HOLDER_OUTSIDE);
-	holder_acquire_begin(&scene->holder, &scene->acquire, DIR);
-	assert_int_equal(step(scene), HOLDER_ACQUIRE_WAIT);
-	assert_int_equal(make_dir(scene), HOLDER_WAIT);
-	assert_false(holder_enter(&scene->holder));
-	holder_leave(&scene->holder);
-	assert_int_equal(holder_take_effects(&scene->holder), HOLDER_WAKE);
-	assert_int_equal(step(scene), HOLDER_ACQUIRE_SEND);
-	assert_int_equal(make_dir(scene), HOLDER_WAIT);
+	assert_int_equal(make_dir(scene), DELEG_CORE_OUTSIDE);
+	deleg_core_acquire_begin(&scene->core, &scene->acquire, DIR);
+	assert_int_equal(step(scene), DELEG_CORE_ACQUIRE_WAIT);
+	assert_int_equal(make_dir(scene), DELEG_CORE_WAIT);
+	assert_false(deleg_core_enter(&scene->core));
+	deleg_core_leave(&scene->core);
+	assert_int_equal(deleg_core_take_effects(&scene->core),
+			 DELEG_CORE_WAKE);
+	assert_int_equal(step(scene), DELEG_CORE_ACQUIRE_SEND);
+	assert_int_equal(make_dir(scene), DELEG_CORE_WAIT);
 }
 
-/* Its node would refuse the repetition of a batch that has ended the hold. */
+/* Its node would refuse the repetition of a batch that has ended the
+ * delegation. */
 static void a_remote_hold_ends_after_its_last_changes(void **state)
 {
 	struct scene *scene = *state;
 
-	scene->holder.is_remote = true;
-	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), HOLDER_HELD);
-	assert_int_equal(make_dir(scene), HOLDER_DONE);
-	holder_recalled(&scene->holder, scene->now, HOLD);
+	scene->core.is_remote = true;
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
+	deleg_core_recalled(&scene->core, scene->now, HOLD);
 	assert_true(sends(scene));
 	assert_int_equal(scene->request.flags, 0);
 	hear(scene, RFS_ERR_OK);
@@ -280,19 +282,19 @@ static void a_refusal_that_lasts_has_a_reason(void **state)
 {
 	static const struct {
 		enum rfs_err err;
-		enum holder_obstacle obstacle;
+		enum deleg_core_obstacle obstacle;
 	} refusals[] = {
-		{RFS_ERR_NOTSUP, HOLDER_OLD_CLUSTER},
-		{RFS_ERR_PERM, HOLDER_NOT_OFFERED},
-		{RFS_ERR_LOCKED, HOLDER_SHARED},
-		{RFS_ERR_NOSPC, HOLDER_DISK_FULL},
-		{RFS_ERR_TIMEDOUT, HOLDER_NO_OBSTACLE},
+		{RFS_ERR_NOTSUP, DELEG_CORE_OLD_CLUSTER},
+		{RFS_ERR_PERM, DELEG_CORE_NOT_OFFERED},
+		{RFS_ERR_LOCKED, DELEG_CORE_SHARED},
+		{RFS_ERR_NOSPC, DELEG_CORE_DISK_FULL},
+		{RFS_ERR_TIMEDOUT, DELEG_CORE_NO_OBSTACLE},
 	};
 	struct scene *scene = *state;
 
 	for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++) {
 		assert_int_equal(acquire(scene, refusals[i].err, SESSION),
-				 HOLDER_REFUSED);
+				 DELEG_CORE_REFUSED);
 		assert_int_equal(scene->acquire.obstacle, refusals[i].obstacle);
 	}
 }

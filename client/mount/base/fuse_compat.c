@@ -1,6 +1,6 @@
 /* Custom I/O for libfuse on /dev/fuse: what differs between its versions, and
  * the order of notifications and the unmount. */
-#include "client/mount/fuse_compat.h"
+#include "client/mount/base/fuse_compat.h"
 
 /* For clone_fd in struct fuse_custom_io, where libfuse has it. */
 #define FUSE_USE_VERSION 317
@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #include "client/lib/asker.h"
-#include "client/mount/subdir.h"
+#include "client/mount/base/subdir.h"
 #include "common/os/process.h"
 
 #if FUSE_VERSION < FUSE_MAKE_VERSION(3, 17)

@@ -1,5 +1,5 @@
 /* Polls for recalls, one after the other, while there is a delegation. */
-#include "client/mount/recall_listener.h"
+#include "client/mount/base/recall_listener.h"
 
 #include "client/lib/session.h"
 #include "common/check.h"
@@ -42,15 +42,16 @@ void recall_listener_init(struct recall_listener *listener, struct raftfs *fs,
 {
 	*listener = (struct recall_listener){
 		.fs = fs, .ops = ops, .ctx = ctx, .recall.kind = kind};
-	flusher_init(&listener->thread, turn, listener);
+	worker_thread_init(&listener->thread, turn, listener);
 }
 
 void recall_listener_wake(struct recall_listener *listener)
 {
-	CHECK(flusher_wake(&listener->thread) || listener->thread.stopping);
+	CHECK(worker_thread_wake(&listener->thread) ||
+	      listener->thread.stopping);
 }
 
 void recall_listener_stop(struct recall_listener *listener)
 {
-	flusher_stop(&listener->thread);
+	worker_thread_stop(&listener->thread);
 }

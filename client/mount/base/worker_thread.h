@@ -4,18 +4,18 @@
  * The first wake starts it, so that it is not lost when the mount forks into
  * the background. Its lock is a leaf: any other lock may be held for a wake.
  */
-#ifndef RAFTFS_CLIENT_MOUNT_FILE_FLUSHER_H
-#define RAFTFS_CLIENT_MOUNT_FILE_FLUSHER_H
+#ifndef RAFTFS_CLIENT_MOUNT_BASE_WORKER_THREAD_H
+#define RAFTFS_CLIENT_MOUNT_BASE_WORKER_THREAD_H
 
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 /* Do what is due. Returns after how long to come back; -1: when woken. */
-typedef int64_t flusher_turn(void *ctx);
+typedef int64_t worker_thread_turn(void *ctx);
 
-struct flusher {
-	flusher_turn *turn;
+struct worker_thread {
+	worker_thread_turn *turn;
 	void *ctx;
 	pthread_mutex_t lock; /* the rest */
 	pthread_cond_t changed;
@@ -25,12 +25,13 @@ struct flusher {
 	pthread_t thread;
 };
 
-void flusher_init(struct flusher *flusher, flusher_turn *turn, void *ctx);
+void worker_thread_init(struct worker_thread *worker, worker_thread_turn *turn,
+			void *ctx);
 
 /* Have a turn soon. Any thread. False: the thread cannot start, or stops. */
-bool flusher_wake(struct flusher *flusher);
+bool worker_thread_wake(struct worker_thread *worker);
 
 /* Wait for the end of the turn it is in; there will be no other. */
-void flusher_stop(struct flusher *flusher);
+void worker_thread_stop(struct worker_thread *worker);
 
 #endif

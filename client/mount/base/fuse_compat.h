@@ -1,8 +1,8 @@
 /* The layer between /dev/fuse and libfuse. It hides the differences between
  * libfuse 3.14 and 3.17. All notifications go through it, because their node
  * ids are translated (subdir.h). */
-#ifndef RAFTFS_CLIENT_MOUNT_FUSE_COMPAT_H
-#define RAFTFS_CLIENT_MOUNT_FUSE_COMPAT_H
+#ifndef RAFTFS_CLIENT_MOUNT_BASE_FUSE_COMPAT_H
+#define RAFTFS_CLIENT_MOUNT_BASE_FUSE_COMPAT_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* Finds the mount's root, and translates its node id. */
-#include "client/mount/subdir.h"
+#include "client/mount/base/subdir.h"
 
 #include <linux/fuse.h>
 #include <string.h>

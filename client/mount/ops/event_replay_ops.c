@@ -12,21 +12,21 @@
 #define STAND_IN_LEFT ((uint64_t)INT64_MAX - 3)
 
 /* NULL: the request is a program's. */
-static struct event_replay *echo_of(fuse_req_t req)
+static struct event_replay *replay_of(fuse_req_t req)
 {
 	struct mount *mount = fuse_req_userdata(req);
 	const pid_t caller = fuse_req_ctx(req)->pid;
 
-	if (caller == 0 || caller != mount->echo.thread_id)
+	if (caller == 0 || caller != mount->event_replay.thread_id)
 		return NULL;
-	return &mount->echo;
+	return &mount->event_replay;
 }
 
 static const struct raftfs_change *shown_to(fuse_req_t req)
 {
-	const struct event_replay *echo = echo_of(req);
+	const struct event_replay *event_replay = replay_of(req);
 
-	return echo ? echo->shown : NULL;
+	return event_replay ? event_replay->shown : NULL;
 }
 
 /* The inode that the name has on the way to `last`; 0: none. */
@@ -76,7 +76,7 @@ static enum rfs_err attr_for(fuse_req_t req, uint64_t ino,
 	struct mount *mount = mount_of(req);
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (!deleg_getattr(&mount->hold, ino, attr))
+	if (!deleg_getattr(&mount->deleg, ino, attr))
 		err = cache_getattr(&mount->cache, ino, attr);
 	if (err == RFS_ERR_OK)
 		err = mount_fresh(mount, attr);
@@ -157,10 +157,10 @@ static void on_lookup(fuse_req_t req, fuse_ino_t dir, const char *name)
 static void on_getattr(fuse_req_t req, fuse_ino_t ino,
 		       struct fuse_file_info *fi)
 {
-	struct event_replay *echo = echo_of(req);
+	struct event_replay *event_replay = replay_of(req);
 
-	if (echo)
-		echo->recognized = true;
+	if (event_replay)
+		event_replay->recognized = true;
 	if (shown_to(req))
 		reply_attr(req, ino, false);
 	else
@@ -179,7 +179,7 @@ static void on_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
 static void on_mknod(fuse_req_t req, fuse_ino_t dir, const char *name,
 		     mode_t mode, dev_t rdev)
 {
-	if (echo_of(req))
+	if (replay_of(req))
 		reply_stand_in(req, STAND_IN_FILE, S_IFREG);
 	else
 		mount_ops.mknod(req, dir, name, mode, rdev);
@@ -188,7 +188,7 @@ static void on_mknod(fuse_req_t req, fuse_ino_t dir, const char *name,
 static void on_mkdir(fuse_req_t req, fuse_ino_t dir, const char *name,
 		     mode_t mode)
 {
-	if (echo_of(req))
+	if (replay_of(req))
 		reply_stand_in(req, STAND_IN_DIR, S_IFDIR);
 	else
 		mount_ops.mkdir(req, dir, name, mode);
@@ -196,7 +196,7 @@ static void on_mkdir(fuse_req_t req, fuse_ino_t dir, const char *name,
 
 static void on_unlink(fuse_req_t req, fuse_ino_t dir, const char *name)
 {
-	if (echo_of(req))
+	if (replay_of(req))
 		fuse_reply_err(req, 0);
 	else
 		mount_ops.unlink(req, dir, name);
@@ -204,7 +204,7 @@ static void on_unlink(fuse_req_t req, fuse_ino_t dir, const char *name)
 
 static void on_rmdir(fuse_req_t req, fuse_ino_t dir, const char *name)
 {
-	if (echo_of(req))
+	if (replay_of(req))
 		fuse_reply_err(req, 0);
 	else
 		mount_ops.rmdir(req, dir, name);
@@ -214,7 +214,7 @@ static void on_rename(fuse_req_t req, fuse_ino_t dir, const char *name,
 		      fuse_ino_t to_dir, const char *to_name,
 		      unsigned int flags)
 {
-	if (echo_of(req))
+	if (replay_of(req))
 		fuse_reply_err(req, 0);
 	else
 		mount_ops.rename(req, dir, name, to_dir, to_name, flags);

@@ -8,21 +8,22 @@
  * change (page_cache_may_drop()); no request waits for it. Changes made through
  * this mount are in the kernel's pages already (write_buffer.h).
  */
-#ifndef RAFTFS_CLIENT_MOUNT_CACHE_INVALIDATE_H
-#define RAFTFS_CLIENT_MOUNT_CACHE_INVALIDATE_H
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_INVALIDATE_H
+#define RAFTFS_CLIENT_MOUNT_FILE_INVALIDATE_H
 
 #include <pthread.h>
 #include <stdbool.h>
 
 #include "client/mount/cache/cache.h"
 #include "client/mount/file/files.h"
-#include "client/mount/delegation/deleg_state.h"
 #include "client/mount/cache/page_cache.h"
 
 struct invalidate {
 	struct cache *cache;
 	struct files *files;
-	struct deleg_state *hold; /* NULL: there is none */
+	/* True: this mount has the content under a delegation. May be NULL. */
+	bool (*is_delegated)(void *ctx, uint64_t ino);
+	void *ctx;
 	bool polls; /* there is no page: ask about each file, once a second */
 	struct page_cache *pages;
 	bool looks_again; /* a drop was put off */
@@ -32,11 +33,11 @@ struct invalidate {
 };
 
 /* Not before fork(2). Does nothing for a cache of size 0, unless it polls. */
-void invalidate_start(struct invalidate *watch, struct cache *cache,
+void invalidate_start(struct invalidate *invalidate, struct cache *cache,
 		      struct files *files);
-void invalidate_stop(struct invalidate *watch);
+void invalidate_stop(struct invalidate *invalidate);
 
 /* One look at all open files; the thread does this, and tests. */
-void invalidate_look(struct invalidate *watch);
+void invalidate_look(struct invalidate *invalidate);
 
 #endif

@@ -8,8 +8,8 @@
  * A process has one mount, so the root is global. It is set before any thread
  * starts.
  */
-#ifndef RAFTFS_CLIENT_MOUNT_SUBDIR_H
-#define RAFTFS_CLIENT_MOUNT_SUBDIR_H
+#ifndef RAFTFS_CLIENT_MOUNT_BASE_SUBDIR_H
+#define RAFTFS_CLIENT_MOUNT_BASE_SUBDIR_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,0 +1,185 @@
+/* The states of a delegation, and its barrier for other requests. */
+#include "client/mount/core/deleg_core.h"
+
+#include <sys/param.h>
+
+#include "common/units.h"
+
+#define PAUSE_MIN_NS (100 * NS_PER_MS)
+#define PAUSE_MAX_NS (10 * NS_PER_SEC)
+
+#define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
+
+void deleg_core_init(struct deleg_core *core, int64_t commit_ns)
+{
+	*core = (struct deleg_core){
+		.commit_ns = commit_ns,
+		.pause = {.min_ns = PAUSE_MIN_NS, .max_ns = PAUSE_MAX_NS},
+	};
+}
+
+unsigned int deleg_core_take_effects(struct deleg_core *core)
+{
+	const unsigned int effects = core->effects;
+
+	core->effects = 0;
+	return effects;
+}
+
+/* --- states --- */
+
+static int64_t end_raw_ns(const struct deleg_core_lease *lease)
+{
+	return lease->start.raw_ns + lease->whole_ns;
+}
+
+bool deleg_core_has_lease(const struct deleg_core *core,
+			  struct deleg_core_now now)
+{
+	return now.raw_ns < end_raw_ns(&core->lease) &&
+	       now.suspend_count == core->lease.start.suspend_count;
+}
+
+bool deleg_core_is_active(struct deleg_core *core, struct deleg_core_now now)
+{
+	if (core->state == DELEG_CORE_ACTIVE &&
+	    !deleg_core_has_lease(core, now)) {
+		core->effects |= DELEG_CORE_LEASE_OVER;
+		deleg_core_begin_end(core);
+	}
+	return core->state == DELEG_CORE_ACTIVE;
+}
+
+int64_t deleg_core_wait_until_raw_ns(const struct deleg_core *core)
+{
+	return core->state == DELEG_CORE_ACTIVE ? end_raw_ns(&core->lease)
+						: INT64_MAX;
+}
+
+void deleg_core_begin_end(struct deleg_core *core)
+{
+	if (core->state != DELEG_CORE_ACTIVE)
+		return;
+	core->state = DELEG_CORE_ENDING;
+	core->effects |= DELEG_CORE_WAKE | DELEG_CORE_FLUSH;
+	/* A mount that stops has no kernel to tell. */
+	if (!core->stopping)
+		core->effects |= DELEG_CORE_REVOKE;
+}
+
+void deleg_core_stop(struct deleg_core *core)
+{
+	core->stopping = true;
+	deleg_core_begin_end(core);
+}
+
+bool deleg_core_is_idle(const struct deleg_core *core)
+{
+	return core->state == DELEG_CORE_NONE && core->to_return.number == 0 &&
+	       core->flight.kind == DELEG_CORE_SENT_NOTHING;
+}
+
+void deleg_core_return_unused(struct deleg_core *core, uint64_t number)
+{
+	if (number != 0 && core->to_return.number == 0) {
+		core->to_return = (struct deleg_core_return){.number = number};
+		core->effects |= DELEG_CORE_FLUSH;
+	} else if (number == 0 || core->to_return.number != number) {
+		core->has_stray = true;
+		core->effects |= DELEG_CORE_LISTEN;
+	}
+}
+
+/* --- the barrier --- */
+
+bool deleg_core_is_settled(const struct deleg_core *core, uint64_t change)
+{
+	return core->committed >= change || outbox_is_empty(&core->outbox);
+}
+
+/* A tree that ends may be broken, so then every change counts. */
+uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino)
+{
+	uint64_t change;
+
+	if (deleg_core_is_settled(core, core->change) ||
+	    core->state != DELEG_CORE_ACTIVE ||
+	    deleg_tree_place(core->tree, ino, &change) == DELEG_TREE_HERE)
+		return core->change;
+	return change;
+}
+
+bool deleg_core_is_behind(struct deleg_core *core, uint64_t ino)
+{
+	return !deleg_core_is_settled(core, deleg_core_change_of(core, ino));
+}
+
+static uint64_t want(struct deleg_core *core, uint64_t change)
+{
+	change = MIN(change, core->change);
+	if (!deleg_core_is_settled(core, change) && core->wanted < change) {
+		core->wanted = change;
+		core->effects |= DELEG_CORE_FLUSH;
+	}
+	return change;
+}
+
+uint64_t deleg_core_sync(struct deleg_core *core)
+{
+	return want(core, core->change);
+}
+
+/* Reading needs pins, locks and access times, so they work after a loss. */
+static bool changes_tree(DistributedFs__FileOp op)
+{
+	switch (op) {
+	case OP(OPEN):
+	case OP(RELEASE):
+	case OP(LOCK):
+	case OP(LOCK_BORROW):
+	case OP(LOCK_RETURN):
+	case OP(LOCK_RESET):
+	case OP(ACCESSED):
+		return false;
+	default:
+		return true;
+	}
+}
+
+/* A rename or a link gives a name to a file that request->ino does not show. */
+static uint64_t builds_on(const DistributedFs__FileRequest *request)
+{
+	return request->op == OP(RENAME) || request->op == OP(LINK)
+		       ? LOSSES_ANY
+		       : request->ino;
+}
+
+struct deleg_core_barrier
+deleg_core_barrier_begin(struct deleg_core *core,
+			 const DistributedFs__FileRequest *request,
+			 bool mutation)
+{
+	const bool needs_all =
+		mutation || request->ino == 0 || request->op == OP(STATFS);
+	const uint64_t needed =
+		needs_all ? core->change
+			  : deleg_core_change_of(core, request->ino);
+
+	return (struct deleg_core_barrier){
+		.change = want(core, needed),
+		.loss_count = core->losses.count,
+		.changes_tree = mutation && changes_tree(request->op),
+		.ino = builds_on(request),
+	};
+}
+
+enum rfs_err deleg_core_barrier_end(const struct deleg_core *core,
+				    const struct deleg_core_barrier *barrier)
+{
+	/* A loss during the wait counts also if an fsync has reported it. */
+	if (barrier->changes_tree &&
+	    losses_since(&core->losses, barrier->ino, barrier->loss_count))
+		return RFS_ERR_HOLD_LOST;
+	return deleg_core_is_settled(core, barrier->change) ? RFS_ERR_OK
+							    : RFS_ERR_TIMEDOUT;
+}

@@ -1,0 +1,195 @@
+/* The holder's side of a directory delegation (a delegation): its states, its
+ * lease, and the changes that the cluster does not have yet. The rules are H1 to
+ * H9 of SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
+ *
+ *	       second change in a directory
+ *	NONE --------------------------------> ACTIVE
+ *	  ^                                      | recalled, idle,
+ *	  |                                      | lease over, or in
+ *	  |  all changes committed, or lost      v the way of a change
+ *	  +----------------------------------- ENDING
+ *
+ * Programs are answered from the tree only while the delegation is ACTIVE.
+ *
+ * Pure; one thread at a time. client/mount/delegation and the simulator drive
+ * it. After each step the driver carries out deleg_core_take_effects(), before
+ * it answers a program or sends a request. The other steps are in
+ * deleg_core_ops.h (programs), deleg_core_acquire.h and deleg_core_flush.h (the
+ * cluster).
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_H
+#define RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "client/mount/core/deleg_tree.h"
+#include "client/mount/core/losses.h"
+#include "client/mount/core/outbox.h"
+#include "client/mount/core/recall.h"
+#include "proto/files.pb-c.h"
+
+/* Read the clock first and the count afterwards, so that no suspend is missed.
+ * For a program, read them after its request has come. */
+struct deleg_core_now {
+	int64_t raw_ns;
+	uint64_t suspend_count; /* the raw clock stands still in a suspend */
+};
+
+/* The cluster keeps the delegation at least this long (H8). */
+struct deleg_core_lease {
+	struct deleg_core_now
+		start; /* before the last request that succeeded */
+	int64_t whole_ns;
+};
+
+enum deleg_core_state {
+	DELEG_CORE_NONE = 0,
+	DELEG_CORE_ACTIVE,
+	DELEG_CORE_ENDING
+};
+
+enum deleg_core_effect {
+	DELEG_CORE_WAKE = 1 << 0,   /* programs that wait must try again */
+	DELEG_CORE_FLUSH = 1 << 1,  /* call deleg_core_flush_next() soon */
+	DELEG_CORE_LISTEN = 1 << 2, /* deleg_core_listens() has become true */
+	DELEG_CORE_REVOKE =
+		1 << 3, /* take attributes back from the kernel (H5) */
+	DELEG_CORE_LEASE_OVER = 1 << 4, /* the rest is for the log */
+	DELEG_CORE_LOST = 1 << 5,	/* lost_changes, because of loss_err */
+};
+
+/* A delegation that the cluster may keep, and that is not in use here. */
+struct deleg_core_return {
+	uint64_t number; /* 0: none */
+	uint64_t done;
+};
+
+struct deleg_core {
+	int64_t commit_ns;
+	size_t background_bytes; /* as in struct outbox */
+	bool is_remote; /* its node applies storaged/request/remote_holds.h */
+	/* Called for each inode that a held change changes. May be NULL. */
+	void (*changed)(void *ctx, uint64_t ino);
+	void *changed_ctx;
+	unsigned int effects;
+
+	enum deleg_core_state state;
+	uint64_t number; /* of the delegation */
+	struct deleg_core_lease lease;
+	struct deleg_tree *tree;
+	uint64_t next_ino;
+	uint64_t end_ino;
+	int64_t ts_ns; /* of the last change */
+	int64_t taken_raw_ns;
+	int64_t used_raw_ns;
+	uint64_t disowned_count; /* calls of deleg_core_disown() */
+	bool stopping;
+
+	/* Changes are numbered through all holds. */
+	struct outbox outbox;
+	uint64_t change;    /* the last one made here */
+	uint64_t committed; /* the last one that is in the cluster */
+	uint64_t wanted;    /* to be sent now, up to this one */
+	uint64_t
+		done; /* parts that the cluster has had under this delegation */
+
+	struct deleg_core_flight {
+		enum {
+			DELEG_CORE_SENT_NOTHING = 0,
+			DELEG_CORE_SENT_BATCH,
+			DELEG_CORE_SENT_RETURN,
+		} kind;
+		const struct outbatch *batch; /* NULL: an empty one */
+		bool ends;
+		uint64_t number;
+	} flight;
+	bool is_repeating;		 /* the last batch had no answer */
+	struct deleg_core_now first_try; /* of that batch */
+	int64_t retry_raw_ns;
+
+	/* Acquiring excludes changes, as a writer-preferring rwlock does. */
+	unsigned int outside_count;  /* changes that the cluster is making */
+	unsigned int acquirer_count; /* waiting or at work */
+	bool is_acquiring;
+	int64_t not_before_raw_ns;
+	struct recall_pause pause;
+
+	struct deleg_core_return to_return;
+	uint64_t returned; /* no delegation up to this number may begin here */
+	bool has_stray;	   /* the cluster may keep a delegation that is unknown
+			      here */
+
+	struct losses losses; /* its owner calls losses_fini() */
+	enum rfs_err loss_err;
+	uint64_t lost_changes; /* at the latest loss */
+};
+
+/* A change waits for at most commit_ns, if the cluster answers. */
+void deleg_core_init(struct deleg_core *core, int64_t commit_ns);
+
+/* Returns bits of enum deleg_core_effect, and clears them. */
+RFS_MUST_USE unsigned int deleg_core_take_effects(struct deleg_core *core);
+
+/* --- states --- */
+
+/* Is the lease of the present delegation still running? */
+bool deleg_core_has_lease(const struct deleg_core *core,
+			  struct deleg_core_now now);
+
+/* May a program be answered from the tree now? Every use of the tree for a
+ * program asks this first. A delegation whose lease is over begins to end here.
+ */
+bool deleg_core_is_active(struct deleg_core *core, struct deleg_core_now now);
+
+/* A program that was told to wait tries again at DELEG_CORE_WAKE, or at this
+ * time.
+ */
+int64_t deleg_core_wait_until_raw_ns(const struct deleg_core *core);
+
+/* Stop using the tree, flush, and return the delegation. */
+void deleg_core_begin_end(struct deleg_core *core);
+
+/* The same, for good. From now on a batch without an answer is lost. */
+void deleg_core_stop(struct deleg_core *core);
+
+/* Is nothing left to send, and nothing in flight? */
+bool deleg_core_is_idle(const struct deleg_core *core);
+
+/* For deleg_core_acquire.c and deleg_core_flush.c: have an unused hold
+ * returned, or else listen for its recall. Number 0: it is not known. */
+void deleg_core_return_unused(struct deleg_core *core, uint64_t number);
+
+/* --- the order of held changes and other requests (H3, H7) --- */
+
+/* Are all changes up to this one in the cluster, or lost? */
+bool deleg_core_is_settled(const struct deleg_core *core, uint64_t change);
+
+/* The last change that the cluster needs to answer about this inode. */
+uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino);
+
+/* Does the cluster lack changes of this inode? */
+bool deleg_core_is_behind(struct deleg_core *core, uint64_t ino);
+
+/* Have all changes so far sent. Returns the last; wait until it is settled. */
+uint64_t deleg_core_sync(struct deleg_core *core);
+
+/* Every request that is not the holder's own passes a barrier. */
+struct deleg_core_barrier {
+	uint64_t change; /* wait until it is settled, or the time is over */
+	uint64_t loss_count;
+	bool changes_tree;
+	uint64_t ino; /* whose loss stops the change; may be LOSSES_ANY */
+};
+struct deleg_core_barrier
+deleg_core_barrier_begin(struct deleg_core *core,
+			 const DistributedFs__FileRequest *request,
+			 bool mutation);
+
+/* The request must not be sent after an error. TIMEDOUT; HOLD_LOST: it is a
+ * change, and changes that it builds on were lost during the wait (H9). */
+RFS_MUST_USE enum rfs_err
+deleg_core_barrier_end(const struct deleg_core *core,
+		       const struct deleg_core_barrier *barrier);
+
+#endif

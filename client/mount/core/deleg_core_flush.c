@@ -1,0 +1,267 @@
+/* When a holder sends which batch, and what follows from the answer. */
+#include "client/mount/core/deleg_core_flush.h"
+
+#include <sys/param.h>
+
+#include "common/check.h"
+#include "common/units.h"
+
+#define IDLE_NS	       (30 * NS_PER_SEC)
+#define TREE_BYTES_MAX ((size_t)256 * 1024 * 1024)
+#define AGAIN_NS       (10 * NS_PER_MS)
+
+/* --- what is due --- */
+
+/* The rest of the lease is the time for an election, or for a slow disk. */
+static int64_t renewal_raw_ns(const struct deleg_core *core)
+{
+	return core->lease.start.raw_ns + core->lease.whole_ns / 3;
+}
+
+/* Half of the time that is promised; the rest is for the cluster. An empty
+ * outbox is checked as often, so that a change need not wake anybody. */
+static int64_t changes_due_raw_ns(const struct deleg_core *core, int64_t now_ns)
+{
+	const int64_t since_ns = outbox_since(&core->outbox);
+
+	return (since_ns != 0 ? since_ns : now_ns) + core->commit_ns / 2;
+}
+
+static bool must_send_all(const struct deleg_core *core, int64_t now_ns)
+{
+	return core->state == DELEG_CORE_ENDING ||
+	       core->wanted > core->committed ||
+	       now_ns >= changes_due_raw_ns(core, now_ns);
+}
+
+static bool is_spent(const struct deleg_core *core, int64_t now_ns)
+{
+	return core->stopping || now_ns - core->used_raw_ns > IDLE_NS ||
+	       deleg_tree_bytes(core->tree) > TREE_BYTES_MAX;
+}
+
+/* --- requests --- */
+
+static bool send_return(struct deleg_core *core,
+			DistributedFs__FileRequest *request)
+{
+	core->flight =
+		(struct deleg_core_flight){.kind = DELEG_CORE_SENT_RETURN,
+					   .number = core->to_return.number};
+	request->op = DISTRIBUTED_FS__FILE_OP__OP_BATCH;
+	request->target_ino = core->to_return.number;
+	request->offset = core->to_return.done;
+	request->flags = COMMAND_HOLD_END;
+	return true;
+}
+
+/* If a last batch gets no answer, its repetition finds no delegation, and its
+ * changes count as lost. So the end goes separately when the cluster is slow,
+ * and from a remote mount, whose node looks for the delegation at each attempt.
+ */
+static bool ends_with(const struct deleg_core *core, struct deleg_core_now now,
+		      const struct outbatch *batch)
+{
+	return core->state == DELEG_CORE_ENDING &&
+	       (batch == NULL ||
+		(batch->next == NULL && !core->is_repeating &&
+		 !core->is_remote && deleg_core_has_lease(core, now)));
+}
+
+/* A batch is sent again as it is until there is an answer: the cluster knows
+ * what it has had. Any attempt may be the one that counted, so the lease begins
+ * with the first. NULL: the delegation only ends, or its lease is renewed. */
+static bool send_batch(struct deleg_core *core, struct deleg_core_now now,
+		       const struct outbatch *batch,
+		       DistributedFs__FileRequest *request)
+{
+	core->flight = (struct deleg_core_flight){
+		.kind = DELEG_CORE_SENT_BATCH,
+		.batch = batch,
+		.ends = ends_with(core, now, batch),
+	};
+	if (!core->is_repeating)
+		core->first_try = now;
+	request->op = DISTRIBUTED_FS__FILE_OP__OP_BATCH;
+	request->target_ino = core->number;
+	request->offset = core->done;
+	request->flags = core->flight.ends ? COMMAND_HOLD_END : 0;
+	if (batch != NULL)
+		request->data = (ProtobufCBinaryData){.len = batch->bytes,
+						      .data = batch->data};
+	return true;
+}
+
+static bool sleep_until(int64_t raw_ns, int64_t *due_raw_ns)
+{
+	*due_raw_ns = raw_ns;
+	return false;
+}
+
+bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
+			   DistributedFs__FileRequest *request,
+			   int64_t *due_raw_ns)
+{
+	struct outbox *outbox = &core->outbox;
+
+	CHECK(core->flight.kind == DELEG_CORE_SENT_NOTHING);
+	if (now.raw_ns < core->retry_raw_ns)
+		return sleep_until(core->retry_raw_ns, due_raw_ns);
+	if (core->to_return.number != 0)
+		return send_return(core, request);
+	if (core->state == DELEG_CORE_NONE)
+		return sleep_until(INT64_MAX, due_raw_ns);
+	if (deleg_core_is_active(core, now) && is_spent(core, now.raw_ns))
+		deleg_core_begin_end(core);
+	const bool ending = core->state == DELEG_CORE_ENDING;
+	const bool all = must_send_all(core, now.raw_ns);
+	const struct outbatch *batch = outbox_next(outbox, all);
+
+	if (batch != NULL || (ending && outbox_is_empty(outbox)))
+		return send_batch(core, now, batch, request);
+	if (ending || outbox_has_begun(outbox)) /* out of memory */
+		return sleep_until(now.raw_ns + AGAIN_NS, due_raw_ns);
+	if (now.raw_ns >= renewal_raw_ns(core))
+		return send_batch(core, now, NULL, request);
+	return sleep_until(
+		MIN(changes_due_raw_ns(core, now.raw_ns), renewal_raw_ns(core)),
+		due_raw_ns);
+}
+
+/* --- answers --- */
+
+/* NOSPC comes from a leader whose log is full. After a part that has failed,
+ * the repetition gets HOLD_LOST. */
+static bool is_worth_repeating(enum rfs_err err)
+{
+	switch (err) {
+	case RFS_ERR_UNKNOWN:
+	case RFS_ERR_TIMEDOUT:
+	case RFS_ERR_CLOSED:
+	case RFS_ERR_NO_QUORUM:
+	case RFS_ERR_BUSY:
+	case RFS_ERR_FULL:
+	case RFS_ERR_NOMEM:
+	case RFS_ERR_NOSPC:
+		return true;
+	default:
+		return false;
+	}
+}
+
+/* Change numbers go on, so that nobody waits for one of an earlier delegation.
+ */
+static void end(struct deleg_core *core)
+{
+	deleg_tree_free(core->tree);
+	core->tree = NULL;
+	outbox_fini(&core->outbox);
+	core->committed = core->change;
+	losses_commit(&core->losses, core->committed);
+	core->number = 0;
+	core->is_repeating = false;
+	core->state = DELEG_CORE_NONE;
+}
+
+static void pause_for(struct deleg_core *core, int64_t now_ns, int64_t pause_ns)
+{
+	core->not_before_raw_ns = now_ns + pause_ns;
+	deleg_core_begin_end(core);
+}
+
+static void batch_arrived(struct deleg_core *core,
+			  const struct deleg_core_flight *flight)
+{
+	core->lease.start = core->first_try;
+	core->is_repeating = false;
+	if (flight->batch != NULL) {
+		core->done += flight->batch->parts;
+		core->committed = flight->batch->change;
+		outbox_sent(&core->outbox);
+	}
+	if (outbox_is_empty(&core->outbox)) {
+		core->committed = core->change;
+		deleg_tree_settled(core->tree);
+	}
+	losses_commit(&core->losses, core->committed);
+	if (flight->ends)
+		end(core);
+}
+
+/* The cluster keeps a delegation whose batch has failed until it is returned.
+ */
+static void lose(struct deleg_core *core, enum rfs_err err)
+{
+	if (!outbox_is_empty(&core->outbox)) {
+		core->lost_changes = outbox_count(&core->outbox);
+		losses_add(&core->losses, core->lost_changes);
+		core->loss_err = err;
+		core->effects |= DELEG_CORE_LOST;
+	}
+	deleg_core_return_unused(core, core->number);
+	core->to_return = (struct deleg_core_return){core->number, core->done};
+	deleg_core_begin_end(core);
+	end(core);
+}
+
+static void return_ended(struct deleg_core *core, uint64_t number,
+			 enum rfs_err err)
+{
+	if (core->to_return.number == number)
+		core->to_return.number = 0;
+	if (err != RFS_ERR_OK && err != RFS_ERR_HOLD_LOST)
+		deleg_core_return_unused(core, 0);
+}
+
+bool deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
+			    enum rfs_err err,
+			    const DistributedFs__FileReply *reply)
+{
+	const struct deleg_core_flight flight = core->flight;
+
+	CHECK(flight.kind != DELEG_CORE_SENT_NOTHING);
+	core->flight.kind = DELEG_CORE_SENT_NOTHING;
+	if (is_worth_repeating(err) && !core->stopping) {
+		core->is_repeating |= flight.kind == DELEG_CORE_SENT_BATCH;
+		core->retry_raw_ns = now.raw_ns + AGAIN_NS;
+		return false;
+	}
+	core->effects |= DELEG_CORE_WAKE;
+	if (flight.kind == DELEG_CORE_SENT_RETURN) {
+		return_ended(core, flight.number, err);
+		return false;
+	}
+	if (err != RFS_ERR_OK) {
+		lose(core, err);
+		return true;
+	}
+	/* Without the delegation, the cluster can refuse what it has no room
+	 * for. */
+	if (reply->value != 0)
+		pause_for(core, now.raw_ns, core->pause.max_ns);
+	batch_arrived(core, &flight);
+	return false;
+}
+
+/* --- recalls --- */
+
+bool deleg_core_listens(const struct deleg_core *core)
+{
+	return !core->stopping &&
+	       (core->state == DELEG_CORE_ACTIVE || core->has_stray);
+}
+
+void deleg_core_recalled(struct deleg_core *core, struct deleg_core_now now,
+			 uint64_t number)
+{
+	const bool is_news = number > core->returned;
+
+	core->returned = MAX(core->returned, number);
+	/* An earlier delegation, or one that is still being acquired. */
+	if (core->number != number)
+		deleg_core_return_unused(core, number);
+	else if (is_news || core->state == DELEG_CORE_ACTIVE)
+		pause_for(core, now.raw_ns,
+			  recall_pause_ns(&core->pause,
+					  now.raw_ns - core->taken_raw_ns));
+}

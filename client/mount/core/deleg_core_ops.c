@@ -1,0 +1,332 @@
+/* Which operations a holder answers from its tree, and which the cluster must.
+ */
+#include "client/mount/core/deleg_core_ops.h"
+
+#include <sys/param.h>
+#include <sys/stat.h>
+
+#include "common/check.h"
+#include "common/filetime.h"
+
+#define WAITING_BYTES_MAX (16u * 1024 * 1024)
+/* A remote mount has a limited time to send this much after a recall. */
+#define REMOTE_WAITING_BYTES_MAX (4u * 1024 * 1024)
+
+bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
+		    uint64_t ino)
+{
+	uint64_t change;
+
+	return deleg_core_is_active(core, now) &&
+	       deleg_tree_place(core->tree, ino, &change) == DELEG_TREE_HERE;
+}
+
+/* --- held changes --- */
+
+/* Never the same twice, so that the order of changes shows. */
+static int64_t next_ts_ns(struct deleg_core *core,
+			  const struct deleg_core_change *change)
+{
+	int64_t ts_ns = change->file_ns;
+
+	if (ts_ns == 0)
+		ts_ns = change->wall_ns;
+	else if (ts_ns < core->ts_ns - FILETIME_WRONG_NS)
+		core->ts_ns = 0; /* file time was stepped back */
+	core->ts_ns = MAX(ts_ns, core->ts_ns + 1);
+	return core->ts_ns;
+}
+
+struct performance {
+	struct deleg_core *core;
+	const struct command *command;
+	const uint64_t *change; /* the tree sets it before it calls back */
+};
+
+static void on_changed(void *ctx, uint64_t ino)
+{
+	const struct performance *performance = ctx;
+	struct deleg_core *core = performance->core;
+	const bool is_data = performance->command->op == COMMAND_WRITE;
+
+	losses_risk(&core->losses,
+		    (struct loss_risk){ino, *performance->change, is_data});
+	if (core->changed != NULL)
+		core->changed(core->changed_ctx, ino);
+}
+
+/* A change that fails here did not happen, but the tree may be wrong. */
+static enum deleg_core_step perform(struct deleg_core *core,
+				    struct deleg_core_now now,
+				    const struct command *command,
+				    struct deleg_core_change *change)
+{
+	const bool makes =
+		command->op >= COMMAND_CREATE && command->op <= COMMAND_SYMLINK;
+	struct outchange out = {
+		.command = command,
+		.new_ino = makes ? core->next_ino : 0,
+		.ts_ns = next_ts_ns(core, change),
+		.raw_ns = now.raw_ns,
+	};
+	struct performance performance = {core, command, &out.change};
+	const struct deleg_tree_change what = {
+		.command = command,
+		.new_ino = out.new_ino,
+		.ts_ns = out.ts_ns,
+		.changed = on_changed,
+		.ctx = &performance,
+	};
+	const bool was_full = outbox_has_full(&core->outbox);
+
+	core->used_raw_ns = now.raw_ns;
+	change->err =
+		deleg_tree_do(core->tree, &what, change->attr, &out.change);
+	if (change->err == RFS_ERR_OK) {
+		core->next_ino += makes;
+		core->change = out.change;
+		change->err = outbox_add(&core->outbox, &out);
+		if (change->err != RFS_ERR_OK)
+			deleg_core_begin_end(core);
+	} else if (deleg_tree_is_broken(core->tree)) {
+		deleg_core_begin_end(core);
+	}
+	if (!was_full && outbox_has_full(&core->outbox))
+		core->effects |= DELEG_CORE_FLUSH;
+	return DELEG_CORE_DONE;
+}
+
+static bool lacks_room(struct deleg_core *core, struct deleg_core_now now)
+{
+	return deleg_core_is_active(core, now) &&
+	       core->outbox.bytes > (core->is_remote ? REMOTE_WAITING_BYTES_MAX
+						     : WAITING_BYTES_MAX);
+}
+
+static bool lacks_reservation(struct deleg_core *core,
+			      const struct command *command,
+			      struct deleg_core_change *change)
+{
+	change->number = core->number;
+	return deleg_tree_lacks_room(core->tree, command, &change->lack);
+}
+
+void deleg_core_reserve(const struct deleg_core_change *change,
+			DistributedFs__FileRequest *request)
+{
+	const struct reservation *lack = &change->lack;
+
+	request->op = DISTRIBUTED_FS__FILE_OP__OP_RESERVE;
+	request->target_ino = change->number;
+	request->flags =
+		lack->kind == QUOTA_USAGE_USER ? COMMAND_QUOTA_USER : 0;
+	request->cookie = lack->number;
+	request->offset = lack->bytes;
+	request->length = lack->files;
+}
+
+/* A reservation ends with its delegation, also one whose answer was lost. */
+void deleg_core_reserve_heard(struct deleg_core *core,
+			      struct deleg_core_change *change,
+			      enum rfs_err err,
+			      const DistributedFs__FileReply *reply)
+{
+	if (core->number != change->number)
+		return;
+	change->is_unreserved = err != RFS_ERR_OK;
+	if (err == RFS_ERR_OK)
+		deleg_tree_add_room(core->tree, &change->lack, reply->value);
+	if (deleg_tree_is_broken(core->tree))
+		deleg_core_begin_end(core);
+}
+
+enum deleg_core_step deleg_core_change(struct deleg_core *core,
+				       struct deleg_core_now now,
+				       struct deleg_core_change *change)
+{
+	enum deleg_tree_verdict verdict = DELEG_TREE_LEAVE;
+
+	if (lacks_room(core, now) || core->acquirer_count > 0)
+		return DELEG_CORE_WAIT;
+	if (core->state == DELEG_CORE_ACTIVE)
+		verdict = deleg_tree_judge(core->tree, change->command,
+					   &change->dir);
+	if (verdict == DELEG_TREE_DO &&
+	    lacks_reservation(core, change->command, change)) {
+		if (!change->is_unreserved)
+			return DELEG_CORE_RESERVE;
+		verdict = DELEG_TREE_CANNOT;
+	}
+	if (verdict == DELEG_TREE_DO)
+		return core->next_ino == core->end_ino
+			       ? DELEG_CORE_NUMBERS
+			       : perform(core, now, change->command, change);
+	if (verdict == DELEG_TREE_WANTS && !change->was_refused)
+		return DELEG_CORE_ACQUIRE;
+	/* Something of it is held, so the tree would miss the change. */
+	if (verdict != DELEG_TREE_LEAVE)
+		deleg_core_begin_end(core);
+	change->may_acquire =
+		verdict == DELEG_TREE_LEAVE && !change->was_refused;
+	core->outside_count++;
+	return DELEG_CORE_OUTSIDE;
+}
+
+enum deleg_core_step deleg_core_write(struct deleg_core *core,
+				      struct deleg_core_now now,
+				      struct deleg_core_change *change)
+{
+	struct command command = *change->command;
+	struct raftfs_attr attr;
+
+	if (lacks_room(core, now))
+		return DELEG_CORE_WAIT;
+	if (!deleg_core_has(core, now, command.ino))
+		return DELEG_CORE_OUTSIDE;
+	if (change->appends) {
+		deleg_tree_getattr(core->tree, command.ino, &attr);
+		command.offset = attr.size;
+	}
+	if (command.offset <= DELEG_TREE_FILE_BYTES_MAX &&
+	    command.data.bytes <= DELEG_TREE_FILE_BYTES_MAX - command.offset &&
+	    command.data.bytes <= OUTBOX_WRITE_BYTES_MAX) {
+		if (!lacks_reservation(core, &command, change))
+			return perform(core, now, &command, change);
+		if (!change->is_unreserved)
+			return DELEG_CORE_RESERVE;
+	}
+	deleg_tree_send_away(core->tree, command.ino);
+	return DELEG_CORE_OUTSIDE;
+}
+
+/* --- changes outside --- */
+
+bool deleg_core_enter(struct deleg_core *core)
+{
+	if (core->acquirer_count > 0)
+		return false;
+	core->outside_count++;
+	return true;
+}
+
+void deleg_core_leave(struct deleg_core *core)
+{
+	CHECK(core->outside_count > 0);
+	if (--core->outside_count == 0 && core->acquirer_count > 0)
+		core->effects |= DELEG_CORE_WAKE;
+}
+
+void deleg_core_send_away(struct deleg_core *core, struct deleg_core_now now,
+			  uint64_t ino)
+{
+	struct raftfs_attr attr;
+
+	if (!deleg_core_has(core, now, ino))
+		return;
+	deleg_tree_getattr(core->tree, ino, &attr);
+	if (S_ISDIR(attr.mode))
+		deleg_core_begin_end(core);
+	else
+		deleg_tree_send_away(core->tree, ino);
+}
+
+void deleg_core_disown(struct deleg_core *core, uint64_t ino)
+{
+	core->disowned_count++;
+	if (core->tree != NULL)
+		deleg_tree_disown(core->tree, ino);
+}
+
+/* --- reads --- */
+
+bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
+			uint64_t ino, struct raftfs_attr *attr)
+{
+	const bool is_here = deleg_core_has(core, now, ino) ||
+			     (core->state == DELEG_CORE_ACTIVE &&
+			      deleg_tree_is_adopted(core->tree, ino));
+
+	if (is_here)
+		deleg_tree_getattr(core->tree, ino, attr);
+	return is_here;
+}
+
+/* The name is not held, but its inode may be, with changes that the cluster's
+ * answer lacks. */
+static enum deleg_core_lookup_step
+look_outside(const struct deleg_core *core, struct deleg_core_lookup *lookup)
+{
+	lookup->committed = core->committed;
+	return deleg_core_is_settled(core, core->change)
+		       ? DELEG_CORE_LOOKUP_PLAIN
+		       : DELEG_CORE_LOOKUP_NAME;
+}
+
+static enum deleg_core_lookup_step look_here(struct deleg_core *core,
+					     struct deleg_core_now now,
+					     struct deleg_core_lookup *lookup)
+{
+	if (!deleg_core_has(core, now, lookup->dir))
+		return look_outside(core, lookup);
+	lookup->err = deleg_tree_lookup(core->tree, lookup->dir, lookup->name,
+					&lookup->ino);
+	if (lookup->err != RFS_ERR_OK ||
+	    deleg_core_getattr(core, now, lookup->ino, &lookup->attr))
+		return DELEG_CORE_LOOKUP_DONE;
+	const uint64_t needed = deleg_core_change_of(core, lookup->ino);
+
+	lookup->number = core->number;
+	lookup->committed = MAX(needed, core->committed);
+	lookup->disowned_count = core->disowned_count;
+	return DELEG_CORE_LOOKUP_ATTR;
+}
+
+/* The name is known here, the inode is in the cluster. Both answers count if
+ * the delegation lasted meanwhile. The attributes are adopted if nothing can
+ * have changed them since the cluster answered (H4). */
+static enum deleg_core_lookup_step attr_heard(struct deleg_core *core,
+					      struct deleg_core_now now,
+					      struct deleg_core_lookup *lookup)
+{
+	uint64_t change;
+
+	if (!deleg_core_is_active(core, now) ||
+	    core->number != lookup->number || lookup->err == RFS_ERR_NOENT)
+		return look_outside(core, lookup);
+	if (lookup->err == RFS_ERR_OK && !lookup->is_open &&
+	    core->disowned_count == lookup->disowned_count &&
+	    deleg_tree_place(core->tree, lookup->ino, &change) ==
+		    DELEG_TREE_AWAY &&
+	    change <= lookup->committed)
+		deleg_tree_adopt(core->tree, &lookup->attr);
+	return DELEG_CORE_LOOKUP_DONE;
+}
+
+/* Changes that the answer lacks may also have been committed since. */
+static enum deleg_core_lookup_step name_heard(struct deleg_core *core,
+					      struct deleg_core_now now,
+					      struct deleg_core_lookup *lookup)
+{
+	if (lookup->err != RFS_ERR_OK)
+		return DELEG_CORE_LOOKUP_DONE;
+	lookup->ino = lookup->attr.ino;
+	if (deleg_core_getattr(core, now, lookup->ino, &lookup->attr))
+		return DELEG_CORE_LOOKUP_DONE;
+	return core->committed != lookup->committed ||
+			       deleg_core_is_behind(core, lookup->ino)
+		       ? DELEG_CORE_LOOKUP_AGAIN
+		       : DELEG_CORE_LOOKUP_DONE;
+}
+
+enum deleg_core_lookup_step deleg_core_lookup(struct deleg_core *core,
+					      struct deleg_core_now now,
+					      struct deleg_core_lookup *lookup)
+{
+	if (lookup->step == DELEG_CORE_LOOKUP_ATTR)
+		lookup->step = attr_heard(core, now, lookup);
+	else if (lookup->step == DELEG_CORE_LOOKUP_NAME)
+		lookup->step = name_heard(core, now, lookup);
+	else
+		lookup->step = look_here(core, now, lookup);
+	return lookup->step;
+}

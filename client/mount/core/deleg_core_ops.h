@@ -1,0 +1,110 @@
+/* Operations of programs on a mount that may hold directories (deleg_core.h).
+ *
+ * A change takes one of two ways:
+ *	held	 carried out in the tree, answered, put into the outbox
+ *	outside	 made by the cluster, after all held ones
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_OPS_H
+#define RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_OPS_H
+
+#include "client/mount/core/deleg_core.h"
+
+/* --- changes --- */
+
+enum deleg_core_step {
+	DELEG_CORE_DONE = 0, /* err and attr are the answer */
+	DELEG_CORE_OUTSIDE,
+	DELEG_CORE_WAIT,    /* see deleg_core_wait_until_raw_ns() */
+	DELEG_CORE_ACQUIRE, /* acquire dir, then try again */
+	DELEG_CORE_NUMBERS, /* deleg_core_acquire_numbers(), then try again */
+	DELEG_CORE_RESERVE, /* deleg_core_reserve(), then try again */
+};
+
+struct deleg_core_change {
+	const struct command *command; /* valid, without session and seq */
+	bool appends;	  /* a write, whose offset does not count */
+	int64_t file_ns;  /* file time; 0: not known */
+	int64_t wall_ns;  /* counts only without file time */
+	bool was_refused; /* an acquire has failed: acquire no more for it */
+	struct raftfs_attr *attr; /* gets the subject; may be NULL */
+
+	enum rfs_err err;
+	uint64_t dir;
+	bool may_acquire;	 /* OUTSIDE: see deleg_core_acquire_pays() */
+	struct reservation lack; /* RESERVE: for hold `number` */
+	uint64_t number;
+	bool is_unreserved; /* that has failed: the cluster decides */
+};
+
+/* A change of names or attributes. OUTSIDE includes deleg_core_enter(). */
+enum deleg_core_step deleg_core_change(struct deleg_core *core,
+				       struct deleg_core_now now,
+				       struct deleg_core_change *change);
+
+/* A write: DONE, WAIT, RESERVE, or OUTSIDE without deleg_core_enter(). */
+enum deleg_core_step deleg_core_write(struct deleg_core *core,
+				      struct deleg_core_now now,
+				      struct deleg_core_change *change);
+
+/* Room in a quota (H10), after DELEG_CORE_RESERVE. *request was initialized; it
+ * is a mutation that passes no barrier. reply counts only with RFS_ERR_OK. */
+void deleg_core_reserve(const struct deleg_core_change *change,
+			DistributedFs__FileRequest *request);
+void deleg_core_reserve_heard(struct deleg_core *core,
+			      struct deleg_core_change *change,
+			      enum rfs_err err,
+			      const DistributedFs__FileReply *reply);
+
+/* No directory is acquired between these two. False: wait for DELEG_CORE_WAKE.
+ */
+RFS_MUST_USE bool deleg_core_enter(struct deleg_core *core);
+void deleg_core_leave(struct deleg_core *core);
+
+/* The cluster is going to do something to the inode that the tree cannot. */
+void deleg_core_send_away(struct deleg_core *core, struct deleg_core_now now,
+			  uint64_t ino);
+
+/* The file was opened, or changed outside: adopted attributes end (H4). */
+void deleg_core_disown(struct deleg_core *core, uint64_t ino);
+
+/* --- reads --- */
+
+/* Is the inode held, with its content here? Then holder->tree may be read for
+ * it in this step. */
+bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
+		    uint64_t ino);
+
+/* False: the cluster has to answer. */
+bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
+			uint64_t ino, struct raftfs_attr *attr);
+
+enum deleg_core_lookup_step {
+	DELEG_CORE_LOOKUP_DONE = 0, /* err and attr are the answer */
+	DELEG_CORE_LOOKUP_PLAIN, /* the cluster's answer needs no correction */
+	DELEG_CORE_LOOKUP_NAME, /* get err and attr of the name from the cluster
+				 */
+	DELEG_CORE_LOOKUP_ATTR, /* the same of inode ino; set is_open before */
+	DELEG_CORE_LOOKUP_AGAIN, /* the cluster's attr of ino is the answer */
+};
+
+/* Set dir and name, and zero the rest. */
+struct deleg_core_lookup {
+	uint64_t dir;
+	const char *name;
+	uint64_t ino;
+	bool is_open;
+	enum rfs_err err;
+	struct raftfs_attr attr;
+
+	enum deleg_core_lookup_step step; /* the last; these four are private */
+	uint64_t number;
+	uint64_t committed;
+	uint64_t disowned_count;
+};
+
+/* Call again after NAME and ATTR. */
+enum deleg_core_lookup_step deleg_core_lookup(struct deleg_core *core,
+					      struct deleg_core_now now,
+					      struct deleg_core_lookup *lookup);
+
+#endif

@@ -1,0 +1,113 @@
+/* The thread that invalidates the kernel's pages. It sleeps until log entries
+ * arrive. */
+#include "client/mount/file/invalidate.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/os/log.h"
+#include "common/treehash.h"
+#include "common/units.h"
+
+#define LOOK_US	     20000u /* between two looks */
+#define POLL_STEPS   10u    /* of a pause between two rounds */
+#define POLL_STEP_US 100000u
+#define WAIT_NS	     (500 * NS_PER_MS)
+
+/* The mark says that the file, or something that shares the mark, has changed.
+ */
+static void look_at(struct invalidate *invalidate,
+		    const struct files_seen *seen)
+{
+	struct raftfs_attr attr;
+
+	if (invalidate->is_delegated != NULL &&
+	    invalidate->is_delegated(invalidate->ctx, seen->ino)) {
+		(void)files_saw(invalidate->files, seen->ino,
+				nodepages_complete(&invalidate->cache->pages));
+		return;
+	}
+	if (cache_getattr(invalidate->cache, seen->ino, &attr) != RFS_ERR_OK)
+		return;
+	if (attr.version > seen->index &&
+	    !page_cache_may_drop(invalidate->pages, seen->ino, attr.version,
+				 seen->index)) {
+		invalidate->looks_again = true;
+		return;
+	}
+	/* Asked for after the mark was seen, so this is the latest change. */
+	if (files_has_seen(invalidate->files, seen->ino, attr.version))
+		return;
+	/* In this order, because a new lock relies on what counts as seen. */
+	invalidate->files->forget_pages(invalidate->files->forget_ctx,
+					seen->ino);
+	(void)files_saw(invalidate->files, seen->ino, attr.version);
+}
+
+void invalidate_look(struct invalidate *invalidate)
+{
+	struct files_seen *seen;
+	size_t count = files_seen(invalidate->files, &seen);
+
+	invalidate->looks_again = false;
+	for (size_t i = 0; i < count && !invalidate->stopping; i++)
+		if (invalidate->polls ||
+		    nodepages_is_marked(&invalidate->cache->pages,
+					treehash_inode(seen[i].ino),
+					seen[i].index))
+			look_at(invalidate, &seen[i]);
+	free(seen);
+}
+
+static void *run(void *arg)
+{
+	struct invalidate *invalidate = arg;
+	uint32_t turns = 0;
+
+	while (!invalidate->stopping) {
+		if (!invalidate->looks_again &&
+		    !nodepages_wait(&invalidate->cache->pages, &turns, WAIT_NS))
+			continue;
+		if (invalidate->files->count > 0 || invalidate->looks_again)
+			invalidate_look(invalidate);
+		usleep(LOOK_US);
+	}
+	return NULL;
+}
+
+static void *run_polling(void *arg)
+{
+	struct invalidate *invalidate = arg;
+
+	for (uint32_t step = 1; !invalidate->stopping; step++) {
+		usleep(POLL_STEP_US);
+		if (step % POLL_STEPS == 0 ||
+		    (step % POLL_STEPS == 1 && invalidate->looks_again))
+			invalidate_look(invalidate);
+	}
+	return NULL;
+}
+
+void invalidate_start(struct invalidate *invalidate, struct cache *cache,
+		      struct files *files)
+{
+	invalidate->cache = cache;
+	invalidate->files = files;
+	if (cache->store == NULL && !invalidate->polls)
+		return;
+	invalidate->started =
+		pthread_create(&invalidate->thread, NULL,
+			       invalidate->polls ? run_polling : run,
+			       invalidate) == 0;
+	if (!invalidate->started)
+		log_warn("cannot start a thread: mapped files show changes of "
+			 "other nodes only when they are opened again");
+}
+
+void invalidate_stop(struct invalidate *invalidate)
+{
+	invalidate->stopping = true;
+	if (invalidate->started)
+		pthread_join(invalidate->thread, NULL);
+	invalidate->started = false;
+}
