@@ -651,8 +651,6 @@ static int mount_and_serve(struct fuse_args *args,
 
 	if (options->inotify)
 		event_replay_ops(&ops);
-	if (options->lease > 0)
-		leased_ops(&ops);
 	struct fuse_session *session =
 		fuse_session_new(args, &ops, sizeof(ops), mount);
 

@@ -19,18 +19,6 @@ struct raftfs_who mount_who(fuse_req_t req)
 	return (struct raftfs_who){ctx->uid, ctx->gid};
 }
 
-struct raftfs_new mount_new(fuse_req_t req, const struct raftfs_new *asked,
-			    uint32_t *masked)
-{
-	struct raftfs_new as = *asked;
-
-	*masked = as.mode & fuse_req_ctx(req)->umask & 0777;
-	as.who = mount_who(req);
-	as.mode &= ~*masked;
-	as.exclusive = true;
-	return as;
-}
-
 static bool is_remarkable(enum rfs_err err)
 {
 	switch (err) {

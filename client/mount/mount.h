@@ -65,9 +65,6 @@ struct mount {
 /* Every operation; the mount is fuse_req_userdata(). */
 extern const struct fuse_lowlevel_ops mount_ops;
 
-/* Put those of -o lease in their places. */
-void leased_ops(struct fuse_lowlevel_ops *ops);
-
 /* FUSE's init and destroy; userdata is the mount. */
 void mount_init(void *userdata, struct fuse_conn_info *conn);
 void mount_destroy(void *userdata);
@@ -90,11 +87,6 @@ static inline struct mount *mount_of(fuse_req_t req)
 
 /* For whom the request is. */
 struct raftfs_who mount_who(fuse_req_t req);
-
-/* Owner and mode of a new file: the caller, with its umask applied. *masked:
- * the permissions that the umask removed. */
-struct raftfs_new mount_new(fuse_req_t req, const struct raftfs_new *asked,
-			    uint32_t *masked);
 
 /* Answer with err's errno (0 too); what is not an everyday error is logged. */
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
@@ -133,7 +125,7 @@ void names_rename(fuse_req_t req, fuse_ino_t parent, const char *name,
 void names_readlink(fuse_req_t req, fuse_ino_t ino);
 
 void attr_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
-void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
+void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int bits,
 		  struct fuse_file_info *fi);
 void attr_forget(fuse_req_t req, fuse_ino_t ino, uint64_t lookups);
 void attr_forget_multi(fuse_req_t req, size_t count,

@@ -226,21 +226,19 @@ void deleg_leave(struct deleg_state *deleg)
 	deleg_state_unlock(deleg);
 }
 
-bool deleg_write(struct deleg_state *deleg, const struct deleg_write *write,
+bool deleg_write(struct deleg_state *deleg, const struct command *write,
 		 enum rfs_err *err)
 {
 	if (!deleg->is_enabled)
 		return false;
-	const struct command command = {
-		.op = COMMAND_WRITE,
-		.ino = write->ino,
-		.flags = write->drops_set_id ? COMMAND_KILLPRIV : 0,
-		.offset = write->offset,
-		.data = {write->data, write->bytes},
+	struct command command = *write;
+	struct deleg_core_change change = {
+		.command = &command,
+		.appends = (write->flags & COMMAND_APPEND) != 0,
 	};
-	struct deleg_core_change change = {.command = &command,
-					   .appends = write->append};
 
+	/* The core turns an append into a write at the end of its copy. */
+	command.flags &= ~COMMAND_APPEND;
 	for (;;) {
 		deleg_state_lock(deleg);
 		const enum deleg_core_step step =

@@ -38,16 +38,8 @@ bool deleg_change(struct deleg_state *deleg, const struct command *command,
 		  struct raftfs_attr *attr, enum rfs_err *err);
 void deleg_leave(struct deleg_state *deleg);
 
-/* A write. False: it goes outside; there is nothing to leave. */
-struct deleg_write {
-	uint64_t ino;
-	bool drops_set_id;
-	uint64_t offset; /* append: does not count */
-	bool append;
-	const void *data;
-	size_t bytes;
-};
-bool deleg_write(struct deleg_state *deleg, const struct deleg_write *write,
+/* A COMMAND_WRITE. False: it goes outside; there is nothing to leave. */
+bool deleg_write(struct deleg_state *deleg, const struct command *write,
 		 enum rfs_err *err);
 
 /* Something that only the cluster can do is going to happen to the inode. */

@@ -1,7 +1,6 @@
 /* Asks the cores what a reply may lend, with what the inode table remembers. */
 #include "client/mount/lease/lend.h"
 
-#include <linux/fuse.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 
@@ -25,12 +24,11 @@ void lend_begin(struct lend *lend, struct leases *leases,
 	pthread_mutex_unlock(&leases->lock);
 }
 
-ssize_t lend_write(void *ctx, int fd, struct iovec *parts, int count)
+static ssize_t write_by_deadline(void *ctx, int fd, struct iovec *parts,
+				 int count)
 {
 	const struct lend *lend = ctx;
 
-	if (lend->deadline_ns == 0)
-		return writev(fd, parts, count);
 	return deadline_write(fd, parts, count, lend->kind, lend->deadline_ns);
 }
 
@@ -39,7 +37,7 @@ static double promise(struct lend *lend, int64_t timeout_ns,
 {
 	if (timeout_ns > 0 && lend->deadline_ns == 0) {
 		lend->deadline_ns = now.lease_ns + LESSEE_REPLY_NS;
-		fuse_compat_reply_through(lend_write, lend);
+		fuse_compat_reply_through(write_by_deadline, lend);
 	}
 	return (double)timeout_ns / (double)NS_PER_SEC;
 }
@@ -202,15 +200,13 @@ struct lend_timeouts lend_entry(struct lend *lend,
 }
 
 /* The name is safe, because the kernel has the directory's lock. A drop can
- * miss the attributes of such a reply, so only those of a held inode are lent,
- * for the permission check that follows. */
-void lend_made(struct lend *lend, const struct lend_made *made,
-	       struct fuse_entry_out *reply)
+ * miss the attributes of such a reply, so only those of a delegated inode are
+ * lent, for the permission check that follows. */
+struct lend_timeouts lend_made(struct lend *lend, const struct lend_made *made)
 {
 	struct leases *leases = lend->leases;
 	const struct lent_now now = leases_now();
-	const struct raftfs_attr attr = {.ino = reply->nodeid,
-					 .mode = reply->attr.mode};
+	const struct raftfs_attr attr = {.ino = made->ino, .mode = made->mode};
 	const struct lend_entry entry = {
 		.dir = made->place.dir,
 		.name = made->place.name,
@@ -220,7 +216,7 @@ void lend_made(struct lend *lend, const struct lend_made *made,
 	int64_t attr_ns = 0, name_ns = 0;
 
 	lend->tick = made->tick;
-	if (made->is_held) {
+	if (made->is_delegated) {
 		lessee_expect(leases->lessee, attr.ino + LESSEE_BLOCK,
 			      now.lease_ns);
 		attr_ns = lend_attributes(lend, &attr, true, now);
@@ -229,10 +225,10 @@ void lend_made(struct lend *lend, const struct lend_made *made,
 	if (lessee_left_ns(leases->lessee, entry.dir, made->tick,
 			   now.lease_ns) > 0)
 		name_ns = lend_name(lend, &entry, now);
-	reply->attr_valid_nsec = (uint32_t)MIN(attr_ns, MADE_NS);
-	reply->entry_valid_nsec = (uint32_t)MIN(name_ns, NS_PER_SEC - 1);
-	if (attr_ns > 0 || name_ns > 0)
-		lend->deadline_ns = now.lease_ns + LESSEE_REPLY_NS;
+	return (struct lend_timeouts){
+		.attr_s = promise(lend, MIN(attr_ns, MADE_NS), now),
+		.name_s = promise(lend, MIN(name_ns, NS_PER_SEC - 1), now),
+	};
 }
 
 /* A reply from the cache brings no ticket, so the library must still have it.

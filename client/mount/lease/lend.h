@@ -41,19 +41,15 @@ double lend_attr(struct lend *lend, const struct raftfs_attr *attr);
 
 struct lend_made {
 	struct lent_place place;
+	uint64_t ino; /* counted (inodes.h) */
+	uint32_t mode;
 	uint64_t tick; /* from before the change */
-	bool is_held;
+	bool is_delegated;
 	bool is_private; /* as in struct lend_entry */
 };
 
-/* Under the lock, for the reply that gives the kernel a new inode. Write the
- * reply with lend_write(). */
-struct fuse_entry_out;
-void lend_made(struct lend *lend, const struct lend_made *made,
-	       struct fuse_entry_out *reply);
-
-/* A fuse_compat_writer, with the lend as ctx. */
-ssize_t lend_write(void *ctx, int fd, struct iovec *parts, int count);
+/* Under the lock, for the reply that gives the kernel a new inode. */
+struct lend_timeouts lend_made(struct lend *lend, const struct lend_made *made);
 
 /* cache_judge.proves of a remote mount, with the leases as ctx. */
 bool lend_proves(void *ctx, const struct cache_rest *rests, size_t count);

@@ -1,13 +1,13 @@
 /* Brackets each change: once for its FUSE request, and once for its command. */
 #include "client/mount/lease/own.h"
 
-#include <errno.h>
-#include <linux/fuse.h>
+#define FUSE_USE_VERSION 312
+
+#include <fuse3/fuse_lowlevel.h>
 #include <string.h>
 
 #include "client/lib/session.h"
 #include "client/mount/delegation/deleg.h"
-#include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/gate.h"
 #include "common/treehash.h"
 
@@ -124,53 +124,6 @@ static void follow_names(struct own *own)
 		lessee_reset(leases->lessee);
 }
 
-/* The change ends before its reply, because the program's next request can
- * overtake this thread. */
-static ssize_t write_reply(void *ctx, int fd, struct iovec *parts, int count)
-{
-	struct own *own = ctx;
-	struct leases *leases = own->leases;
-	const struct fuse_out_header *head = parts[0].iov_base;
-	const size_t places = place_count(own);
-	struct fuse_entry_out *entry =
-		own->makes && count > 1 ? parts[1].iov_base : NULL;
-	const struct lend_made made = {
-		.place = own->places[0],
-		.tick = own->tick,
-		.is_held = entry != NULL &&
-			   deleg_has(leases->deps.deleg, entry->nodeid),
-		.is_private =
-			entry != NULL && session_squashes(leases->deps.fs),
-	};
-	struct lend lend = {.leases = leases, .kind = DEADLINE_ENTRY};
-
-	leases_lock(leases);
-	for (size_t i = 0; i < own->hash_count; i++)
-		lessee_change_end(leases->lessee, own->hashes[i], 0);
-	if (own->unnames)
-		lessee_naming_end(leases->lessee, own->phase);
-	if (head->error == 0)
-		follow_names(own);
-	if (entry != NULL)
-		lend_made(&lend, &made, entry);
-	const uint64_t numbers = leases->names.numbers;
-
-	leases_unlock(leases);
-	const ssize_t bytes = lend_write(&lend, fd, parts, count);
-	const int failure = errno;
-
-	if (places == 0)
-		return bytes;
-	leases_lock(leases);
-	for (size_t i = 0; i < places; i++)
-		lent_names_change_end(&leases->names, own->places[i].dir,
-				      numbers, clock_raw_ns());
-	gate_wake(leases);
-	leases_unlock(leases);
-	errno = failure;
-	return bytes;
-}
-
 static enum rfs_err find_named(struct leases *leases, struct lent_place place,
 			       uint64_t *ino)
 {
@@ -188,14 +141,61 @@ static enum rfs_err find_named(struct leases *leases, struct lent_place place,
 	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 }
 
-enum rfs_err own_begin(struct leases *leases, struct own *own)
+/* Which inodes and names the command changes. */
+static void describe(struct own *own, const struct command *command)
 {
-	const size_t places = place_count(own);
+	const struct lent_place place = {command->ino,
+					 (const char *)command->name.data};
+
+	switch (command->op) {
+	case COMMAND_CREATE:
+	case COMMAND_MKDIR:
+	case COMMAND_MKNOD:
+	case COMMAND_SYMLINK:
+		own->places[0] = place;
+		own->makes = true;
+		break;
+	case COMMAND_LINK:
+		own->places[0] = place;
+		own->ino = command->target;
+		break;
+	case COMMAND_UNLINK:
+	case COMMAND_RMDIR:
+		own->places[0] = place;
+		own->unnames = true;
+		break;
+	case COMMAND_RENAME:
+		own->places[0] = place;
+		own->places[1] = (struct lent_place){
+			command->target,
+			(const char *)command->target_name.data};
+		own->unnames = true;
+		own->exchanges = (command->flags & COMMAND_EXCHANGE) != 0;
+		break;
+	case COMMAND_MAKE_UNNAMED: /* its directory stays as it is */
+		break;
+	default:
+		own->ino = command->ino;
+	}
+}
+
+enum rfs_err own_begin(struct own *own, struct leases *leases,
+		       const struct command *command, pid_t thread)
+{
 	uint64_t named[2] = {0, 0};
 	enum rfs_err err = RFS_ERR_OK;
 
-	own->leases = leases;
-	own->hash_count = 0;
+	own->leases = NULL;
+	if (!leases->is_enabled)
+		return RFS_ERR_OK;
+	*own = (struct own){
+		.leases = leases,
+		.thread = thread,
+		.lend = {.leases = leases, .kind = DEADLINE_ENTRY},
+	};
+	describe(own, command);
+	const size_t places = place_count(own);
+
 	if (own->unnames) {
 		leases_lock(leases);
 		own->phase = lessee_naming_begin(leases->lessee);
@@ -216,6 +216,53 @@ enum rfs_err own_begin(struct leases *leases, struct own *own)
 		begin_inode(own, named[i], false);
 	}
 	leases_unlock(leases);
-	fuse_compat_reply_through(write_reply, own);
 	return err;
+}
+
+void own_end(struct own *own, enum rfs_err err, const struct raftfs_attr *attr,
+	     struct fuse_entry_param *entry)
+{
+	struct leases *leases = own->leases;
+
+	if (leases == NULL)
+		return;
+	const bool has_made = own->makes && err == RFS_ERR_OK;
+	struct lend_made made = {.place = own->places[0], .tick = own->tick};
+
+	/* Before the lock: the delegation's lock is of the same rank. */
+	if (has_made) {
+		made.ino = attr->ino;
+		made.mode = attr->mode;
+		made.is_delegated = deleg_has(leases->deps.deleg, attr->ino);
+		made.is_private = session_squashes(leases->deps.fs);
+	}
+	leases_lock(leases);
+	for (size_t i = 0; i < own->hash_count; i++)
+		lessee_change_end(leases->lessee, own->hashes[i], 0);
+	if (own->unnames)
+		lessee_naming_end(leases->lessee, own->phase);
+	if (err == RFS_ERR_OK)
+		follow_names(own);
+	if (has_made) {
+		const struct lend_timeouts lent = lend_made(&own->lend, &made);
+
+		entry->attr_timeout = lent.attr_s;
+		entry->entry_timeout = lent.name_s;
+	}
+	own->numbers = leases->names.numbers;
+	leases_unlock(leases);
+}
+
+void own_replied(struct own *own)
+{
+	struct leases *leases = own->leases;
+
+	if (leases == NULL || place_count(own) == 0)
+		return;
+	leases_lock(leases);
+	for (size_t i = 0; i < place_count(own); i++)
+		lent_names_change_end(&leases->names, own->places[i].dir,
+				      own->numbers, clock_raw_ns());
+	gate_wake(leases);
+	leases_unlock(leases);
 }

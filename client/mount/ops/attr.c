@@ -115,45 +115,58 @@ static uint32_t set_mask(int set)
 	return mask;
 }
 
-/* Data written before this call must not arrive after it. */
-static enum rfs_err set_outside(struct mount *mount, uint64_t ino,
-				const struct change_set *change,
-				struct raftfs_attr *attr)
+static enum rfs_err prepare_setattr(struct change *change)
 {
+	const struct change_set set = changes_set_of(change);
+
+	change->is_done = set_late(change->mount, change->command.ino, &set,
+				   &change->attr);
+	return RFS_ERR_OK;
+}
+
+/* Data written before this call must not arrive after it. */
+static enum rfs_err setattr_at_node(struct change *change)
+{
+	struct mount *mount = change->mount;
+	const uint64_t ino = change->command.ino;
+	const struct change_set set = changes_set_of(change);
 	enum rfs_err err = RFS_ERR_OK;
 	bool done = false;
 	bool wrote;
 
-	if (!(change->set & RAFTFS_SET_SIZE))
-		err = files_set(&mount->files, ino, change, attr, &done);
+	if (!(set.set & RAFTFS_SET_SIZE))
+		err = files_set(&mount->files, ino, &set, &change->attr, &done);
 	if (done || err != RFS_ERR_OK)
 		return err;
 	err = files_drain(&mount->files, mount->fs, ino, &wrote);
 	if (err != RFS_ERR_OK)
 		return err;
-	return raftfs_setattr(mount->fs, change->who, ino, &change->want,
-			      change->set, attr);
+	return raftfs_setattr(mount->fs, set.who, ino, &set.want, set.set,
+			      &change->attr);
 }
 
-static enum rfs_err set_attributes(struct mount *mount, uint64_t ino,
-				   const struct change_set *change,
-				   struct raftfs_attr *attr)
+static enum rfs_err finish_setattr(struct change *change, enum rfs_err err)
 {
-	enum rfs_err err;
-
-	if (changes_set(mount, ino, change, attr, &err))
-		return err;
-	err = set_outside(mount, ino, change, attr);
-	deleg_disown(&mount->deleg, ino);
-	deleg_leave(&mount->deleg);
-	return err;
+	if (err == RFS_ERR_OK && !change->is_done) {
+		cache_changed(&change->mount->cache);
+		change->attr_timeout_s = change->mount->attr_timeout_s;
+	}
+	return orphans_look_again(err);
 }
 
-void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
+static const struct change_kind setattr_kind = {
+	.name = "setattr",
+	.route = CHANGE_ATTRIBUTES,
+	.reply = CHANGE_REPLY_ATTR,
+	.prepare = prepare_setattr,
+	.at_node = setattr_at_node,
+	.finish = finish_setattr,
+};
+
+void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int bits,
 		  struct fuse_file_info *fi)
 {
-	struct mount *mount = mount_of(req);
-	const struct change_set change = {
+	const struct change_set set = {
 		.who = mount_who(req),
 		.want = {.mode = st->st_mode,
 			 .uid = st->st_uid,
@@ -161,30 +174,20 @@ void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int set,
 			 .size = (uint64_t)st->st_size,
 			 .atime_ns = units_from_timespec(st->st_atim),
 			 .mtime_ns = units_from_timespec(st->st_mtim)},
-		.set = set_mask(set),
+		.set = set_mask(bits),
 	};
-	struct raftfs_attr attr;
+	struct change change = {
+		.kind = &setattr_kind,
+		.command = changes_set_command(ino, &set),
+		.fi = fi,
+	};
 
-	(void)fi;
-	if (((change.set & RAFTFS_SET_ATIME) &&
+	if (((set.set & RAFTFS_SET_ATIME) &&
 	     !units_hold_timespec(st->st_atim)) ||
-	    ((change.set & RAFTFS_SET_MTIME) &&
-	     !units_hold_timespec(st->st_mtim))) {
+	    ((set.set & RAFTFS_SET_MTIME) && !units_hold_timespec(st->st_mtim)))
 		fuse_reply_err(req, EOVERFLOW);
-		return;
-	}
-	if (set_late(mount, ino, &change, &attr)) {
-		reply_setattr(req, &attr, 0);
-		return;
-	}
-	enum rfs_err err = set_attributes(mount, ino, &change, &attr);
-
-	if (err != RFS_ERR_OK) {
-		mount_reply(req, "setattr", ino, orphans_look_again(err));
-		return;
-	}
-	cache_changed(&mount->cache);
-	reply_setattr(req, &attr, mount->attr_timeout_s);
+	else
+		changes_serve(req, &change);
 }
 
 void attr_statfs(fuse_req_t req, fuse_ino_t ino)

@@ -1,143 +1,68 @@
-/* Makes each change either as a command under the delegation or as a request to
- * the cluster. */
+/* The one path of all changes. Read changes_serve() first. */
 #include "client/mount/ops/changes.h"
 
-#include <string.h>
+#include <errno.h>
 
-#include "client/lib/answer.h"
+#include "client/mount/lease/own.h"
+#include "client/mount/ops/reply.h"
 
-static struct bytes text(const char *name)
+/* --- commands that several operations use --- */
+
+#define SAME_NUMBER(op)                                                        \
+	_Static_assert((int)DISTRIBUTED_FS__FILE_OP__OP_##op ==                \
+			       (int)COMMAND_##op,                              \
+		       "one number")
+SAME_NUMBER(CREATE);
+SAME_NUMBER(MKDIR);
+SAME_NUMBER(MKNOD);
+_Static_assert((int)COMMAND_SET_MTIME_NOW == (int)RAFTFS_SET_MTIME_NOW, "mask");
+
+struct command changes_make_command(fuse_req_t req, enum command_op op,
+				    uint64_t parent, const char *name,
+				    uint32_t mode)
 {
-	return (struct bytes){(const uint8_t *)name, strlen(name)};
-}
+	const struct fuse_ctx *ctx = fuse_req_ctx(req);
+	const uint32_t masked = mode & ctx->umask & 0777;
 
-static struct command making(enum command_op op, uint64_t parent,
-			     const char *name, const struct raftfs_new *as)
-{
 	return (struct command){
 		.op = op,
 		.ino = parent,
-		.name = text(name),
-		.uid = as->who.uid,
-		.gid = as->who.gid,
+		.name = name != NULL ? changes_text(name) : (struct bytes){0},
+		.flags = op == COMMAND_CREATE ? COMMAND_EXCL : 0,
+		.mode = (op == COMMAND_MKNOD ? mode : mode & 07777) & ~masked,
+		.masked = masked,
+		.uid = ctx->uid,
+		.gid = ctx->gid,
 	};
 }
 
-_Static_assert((int)DISTRIBUTED_FS__FILE_OP__OP_CREATE == (int)COMMAND_CREATE,
-	       "one number");
-_Static_assert((int)DISTRIBUTED_FS__FILE_OP__OP_MKDIR == (int)COMMAND_MKDIR,
-	       "one number");
-_Static_assert((int)DISTRIBUTED_FS__FILE_OP__OP_MKNOD == (int)COMMAND_MKNOD,
-	       "one number");
-
-enum rfs_err changes_make(struct mount *mount, enum command_op op,
-			  uint64_t parent, const char *name, uint32_t masked,
-			  const struct raftfs_new *as, struct raftfs_attr *attr)
+enum rfs_err changes_make_at_node(struct change *change)
 {
-	struct command command = making(op, parent, name, as);
-	enum rfs_err err;
-
-	command.flags = op == COMMAND_CREATE ? COMMAND_EXCL : 0;
-	command.mode = op == COMMAND_MKNOD ? as->mode : as->mode & 07777;
-	command.masked = masked;
-	command.rdev = op == COMMAND_MKNOD ? as->rdev : 0;
-	if (deleg_change(&mount->deleg, &command, attr, &err))
-		return err;
-	err = change_make(mount->fs, (DistributedFs__FileOp)op, parent, name,
-			  masked, as, attr);
-	deleg_leave(&mount->deleg);
-	return err;
-}
-
-enum rfs_err changes_symlink(struct mount *mount, uint64_t parent,
-			     const char *name, const char *target,
-			     const struct raftfs_new *as,
-			     struct raftfs_attr *attr)
-{
-	struct command command = making(COMMAND_SYMLINK, parent, name, as);
-	enum rfs_err err;
-
-	command.data = text(target);
-	if (deleg_change(&mount->deleg, &command, attr, &err))
-		return err;
-	err = raftfs_symlink(mount->fs, parent, name, target, as, attr);
-	deleg_leave(&mount->deleg);
-	return err;
-}
-
-/* The delegation knows neither size nor times of a file that is away. */
-static enum rfs_err complete_attr(struct mount *mount, struct raftfs_attr *attr)
-{
-	if (deleg_getattr(&mount->deleg, attr->ino, attr))
-		return RFS_ERR_OK;
-	enum rfs_err err = cache_getattr(&mount->cache, attr->ino, attr);
-
-	answer_take(NULL); /* that answer says nothing about the new name */
-	return err;
-}
-
-enum rfs_err changes_link(struct mount *mount, struct raftfs_who who,
-			  uint64_t ino, uint64_t parent, const char *name,
-			  struct raftfs_attr *attr)
-{
-	const struct command command = {
-		.op = COMMAND_LINK,
-		.ino = parent,
-		.name = text(name),
-		.target = ino,
+	const struct command *command = &change->command;
+	const bool is_unnamed = command->op == COMMAND_MAKE_UNNAMED;
+	const char *name = changes_string(command->name);
+	struct raftfs *fs = change->mount->fs;
+	const struct raftfs_new as = {
+		.who = change->who,
+		.mode = command->mode,
+		.rdev = command->rdev,
+		.exclusive = !is_unnamed || (command->flags & COMMAND_EXCL),
 	};
-	enum rfs_err err;
 
-	if (deleg_change(&mount->deleg, &command, attr, &err))
-		return err == RFS_ERR_OK ? complete_attr(mount, attr) : err;
-	err = raftfs_link(mount->fs, who, ino, parent, name, attr);
-	deleg_leave(&mount->deleg);
-	return err;
+	if (command->op == COMMAND_SYMLINK)
+		return raftfs_symlink(fs, command->ino, name,
+				      changes_string(command->data), &as,
+				      &change->attr);
+	return change_make(fs,
+			   is_unnamed ? DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED
+				      : (DistributedFs__FileOp)command->op,
+			   command->ino, name, command->masked, &as,
+			   &change->attr);
 }
 
-enum rfs_err changes_remove(struct mount *mount, enum command_op op,
-			    struct raftfs_who who, uint64_t parent,
-			    const char *name)
-{
-	const struct command command = {
-		.op = op, .ino = parent, .name = text(name)};
-	struct raftfs_attr attr;
-	enum rfs_err err;
-
-	if (deleg_change(&mount->deleg, &command, &attr, &err))
-		return err;
-	err = op == COMMAND_RMDIR ? raftfs_rmdir(mount->fs, who, parent, name)
-				  : raftfs_unlink(mount->fs, who, parent, name);
-	deleg_leave(&mount->deleg);
-	return err;
-}
-
-enum rfs_err changes_rename(struct mount *mount,
-			    const struct changes_rename *rename,
-			    struct raftfs_who who)
-{
-	const struct command command = {
-		.op = COMMAND_RENAME,
-		.ino = rename->parent,
-		.name = text(rename->name),
-		.target = rename->new_parent,
-		.target_name = text(rename->new_name),
-		.flags = rename->flags,
-	};
-	struct raftfs_attr attr;
-	enum rfs_err err;
-
-	if (deleg_change(&mount->deleg, &command, &attr, &err))
-		return err;
-	err = raftfs_rename(mount->fs, who, rename->parent, rename->name,
-			    rename->new_parent, rename->new_name,
-			    rename->flags);
-	deleg_leave(&mount->deleg);
-	return err;
-}
-
-/* Of another user's truncation set-id bits go, as storaged has it. */
-static struct command setting(uint64_t ino, const struct change_set *set)
+/* A truncation by a user other than root drops the set-id bits, as in storaged.
+ */
+struct command changes_set_command(uint64_t ino, const struct change_set *set)
 {
 	const struct raftfs_attr *want = &set->want;
 	const uint32_t mask = set->set;
@@ -157,13 +82,152 @@ static struct command setting(uint64_t ino, const struct change_set *set)
 	};
 }
 
-_Static_assert((int)COMMAND_SET_MTIME_NOW == (int)RAFTFS_SET_MTIME_NOW, "mask");
-
-bool changes_set(struct mount *mount, uint64_t ino,
-		 const struct change_set *set, struct raftfs_attr *attr,
-		 enum rfs_err *err)
+struct change_set changes_set_of(const struct change *change)
 {
-	const struct command command = setting(ino, set);
+	const struct command *command = &change->command;
 
-	return deleg_change(&mount->deleg, &command, attr, err);
+	return (struct change_set){
+		.who = change->who,
+		.want = {.mode = command->mode,
+			 .uid = command->uid,
+			 .gid = command->gid,
+			 .size = command->size_bytes,
+			 .atime_ns = command->atime_ns,
+			 .mtime_ns = command->mtime_ns},
+		.set = command->set_mask,
+	};
+}
+
+/* --- the path --- */
+
+static enum rfs_err at_node(struct change *change)
+{
+	change->is_at_node = true;
+	return change->kind->at_node(change);
+}
+
+static enum rfs_err delegation_or_node(struct change *change)
+{
+	struct deleg_state *deleg = &change->mount->deleg;
+	const struct command *command = &change->command;
+	const struct change_kind *kind = change->kind;
+	enum rfs_err err;
+
+	switch (kind->route) {
+	case CHANGE_WRITE:
+		return deleg_write(deleg, command, &err) ? err
+							 : at_node(change);
+	case CHANGE_NODE_ONLY:
+		deleg_send_away(deleg, command->ino);
+		return at_node(change);
+	case CHANGE_XATTR:
+		deleg_enter(deleg, command->ino);
+		break;
+	case CHANGE_NAMES:
+	case CHANGE_ATTRIBUTES:
+		if (deleg_change(deleg, command, &change->attr, &err))
+			return err;
+		break;
+	}
+	err = at_node(change);
+	if (kind->route != CHANGE_NAMES)
+		deleg_disown(deleg, command->ino);
+	deleg_leave(deleg);
+	return err;
+}
+
+/* Counts the inode that the reply gives to the kernel, and fills in *entry. */
+static bool prepare_entry(const struct change *change,
+			  struct fuse_entry_param *entry)
+{
+	struct mount *mount = change->mount;
+	const uint64_t parent = change->command.ino;
+
+	return change->kind->reply == CHANGE_REPLY_CREATE
+		       ? reply_prepare_entry(mount, parent, &change->attr,
+					     mount->attr_timeout_s, entry)
+		       : reply_prepare_named(mount, parent, &change->attr,
+					     entry);
+}
+
+static bool has_entry(const struct change_kind *kind)
+{
+	return kind->reply == CHANGE_REPLY_ENTRY ||
+	       kind->reply == CHANGE_REPLY_CREATE;
+}
+
+/* The kernel did not get the description, and will not release it. */
+static void close_handle(const struct change *change)
+{
+	files_close(&change->mount->files, change->mount->fs,
+		    (struct handle *)(uintptr_t)change->fi->fh);
+}
+
+/* False: the kernel did not get the entry or the description. */
+static bool reply_success(const struct change *change,
+			  const struct fuse_entry_param *entry)
+{
+	fuse_req_t req = change->req;
+
+	switch (change->kind->reply) {
+	case CHANGE_REPLY_ENTRY:
+		return fuse_reply_entry(req, entry) == 0;
+	case CHANGE_REPLY_CREATE:
+		return fuse_reply_create(req, entry, change->fi) == 0;
+	case CHANGE_REPLY_OPEN:
+		return fuse_reply_open(req, change->fi) != -ENOENT;
+	case CHANGE_REPLY_ATTR:
+		reply_setattr(req, &change->attr, change->attr_timeout_s);
+		break;
+	case CHANGE_REPLY_BYTES:
+		fuse_reply_write(req, (size_t)change->bytes);
+		break;
+	case CHANGE_REPLY_EMPTY:
+		fuse_reply_err(req, 0);
+		break;
+	}
+	return true;
+}
+
+void changes_serve(fuse_req_t req, struct change *change)
+{
+	const struct change_kind *kind = change->kind;
+	struct mount *mount = mount_of(req);
+	struct fuse_entry_param entry;
+	struct own own;
+
+	change->req = req;
+	change->mount = mount;
+	change->who = mount_who(req);
+
+	enum rfs_err err = own_begin(&own, &mount->leases, &change->command,
+				     fuse_req_ctx(req)->pid);
+
+	if (err == RFS_ERR_OK && kind->prepare != NULL)
+		err = kind->prepare(change);
+	if (err == RFS_ERR_OK && !change->is_done)
+		err = delegation_or_node(change);
+	if (kind->finish != NULL)
+		err = kind->finish(change, err);
+	const bool is_opened =
+		err == RFS_ERR_OK && (kind->reply == CHANGE_REPLY_CREATE ||
+				      kind->reply == CHANGE_REPLY_OPEN);
+
+	if (err == RFS_ERR_OK && has_entry(kind) &&
+	    !prepare_entry(change, &entry))
+		err = RFS_ERR_NOMEM;
+
+	/* K12: the change ends before its reply, because the program's next
+	 * request can overtake this thread. Its names end after the reply. */
+	own_end(&own, err, &change->attr, &entry);
+	const bool arrived = err == RFS_ERR_OK && reply_success(change, &entry);
+
+	if (err != RFS_ERR_OK)
+		mount_reply(req, kind->name, change->command.ino, err);
+	own_replied(&own);
+
+	if (!arrived && err == RFS_ERR_OK && has_entry(kind))
+		inodes_forget(&mount->inodes, change->attr.ino, 1);
+	if (!arrived && is_opened)
+		close_handle(change);
 }

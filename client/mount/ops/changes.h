@@ -1,47 +1,95 @@
-/* Changes of names and attributes: under the mount's delegation if possible
- * (deleg.h), else by the libraftfs calls of the same names. */
+/* The path of a change, from its FUSE request to its reply (MOUNT.md).
+ *
+ * An operation describes its change once, as a command, and calls
+ * changes_serve(). The lease, the delegation and the request to the node all
+ * read that command.
+ */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_CHANGES_H
 #define RAFTFS_CLIENT_MOUNT_OPS_CHANGES_H
+
+#include <string.h>
 
 #include "client/lib/change.h"
 #include "client/mount/mount.h"
 
-/* COMMAND_CREATE, _MKDIR or _MKNOD; EXIST if the name is there. masked: as
- * mount_new() says. */
-RFS_MUST_USE enum rfs_err changes_make(struct mount *mount, enum command_op op,
-				       uint64_t parent, const char *name,
-				       uint32_t masked,
-				       const struct raftfs_new *as,
-				       struct raftfs_attr *attr);
-RFS_MUST_USE enum rfs_err changes_symlink(struct mount *mount, uint64_t parent,
-					  const char *name, const char *target,
-					  const struct raftfs_new *as,
-					  struct raftfs_attr *attr);
-RFS_MUST_USE enum rfs_err changes_link(struct mount *mount,
-				       struct raftfs_who who, uint64_t ino,
-				       uint64_t parent, const char *name,
-				       struct raftfs_attr *attr);
-
-/* COMMAND_UNLINK or _RMDIR. */
-RFS_MUST_USE enum rfs_err changes_remove(struct mount *mount,
-					 enum command_op op,
-					 struct raftfs_who who, uint64_t parent,
-					 const char *name);
-
-struct changes_rename {
-	uint64_t parent;
-	const char *name;
-	uint64_t new_parent;
-	const char *new_name;
-	uint32_t flags;
+/* What a directory delegation does with the change. */
+enum change_route {
+	CHANGE_NAMES,	   /* makes it if it can */
+	CHANGE_ATTRIBUTES, /* likewise; else forgets adopted attributes */
+	CHANGE_WRITE,	   /* makes it if it has the file's content */
+	CHANGE_XATTR,	   /* gives the inode up, and takes nothing meanwhile */
+	CHANGE_NODE_ONLY,  /* gives the inode up */
 };
-RFS_MUST_USE enum rfs_err changes_rename(struct mount *mount,
-					 const struct changes_rename *rename,
-					 struct raftfs_who who);
 
-/* True: done under the delegation. False: do it outside, then deleg_leave(). */
-bool changes_set(struct mount *mount, uint64_t ino,
-		 const struct change_set *set, struct raftfs_attr *attr,
-		 enum rfs_err *err);
+/* The reply after a success. */
+enum change_reply {
+	CHANGE_REPLY_EMPTY,
+	CHANGE_REPLY_ENTRY,  /* attr */
+	CHANGE_REPLY_CREATE, /* attr and fi */
+	CHANGE_REPLY_OPEN,   /* fi */
+	CHANGE_REPLY_ATTR,   /* attr and attr_timeout_s */
+	CHANGE_REPLY_BYTES,  /* bytes */
+};
+
+struct change;
+
+/* The steps in which operations differ. None of them replies. */
+struct change_kind {
+	const char *name; /* for the log */
+	enum change_route route;
+	enum change_reply reply;
+	/* Optional. Runs first; an error or is_done ends the change. */
+	enum rfs_err (*prepare)(struct change *change);
+	/* Makes the change if no delegation has made it. */
+	enum rfs_err (*at_node)(struct change *change);
+	/* Optional. Gets every outcome, and returns the program's. */
+	enum rfs_err (*finish)(struct change *change, enum rfs_err err);
+};
+
+struct change {
+	/* Set by the operation. */
+	const struct change_kind *kind;
+	struct command command; /* its names come from changes_text() */
+	struct fuse_file_info *fi;
+	void *ctx; /* for the kind's steps */
+
+	/* Set by changes_serve() before the first step. */
+	fuse_req_t req;
+	struct mount *mount;
+	struct raftfs_who who;
+
+	/* Results of the steps. */
+	bool is_done;		 /* prepare has made the change */
+	bool is_at_node;	 /* at_node has run */
+	struct raftfs_attr attr; /* of the inode that was changed or named */
+	double attr_timeout_s;
+	uint64_t bytes;
+};
+
+/* Make the change and reply to the request. Blocks while the node works. */
+void changes_serve(fuse_req_t req, struct change *change);
+
+/* A string as a field of a command, and back. The string is borrowed. */
+static inline struct bytes changes_text(const char *text)
+{
+	return (struct bytes){(const uint8_t *)text, strlen(text)};
+}
+
+static inline const char *changes_string(struct bytes text)
+{
+	return (const char *)text.data;
+}
+
+/* A command that makes an inode for the request's caller, with the caller's
+ * umask applied. name: NULL for COMMAND_MAKE_UNNAMED. */
+struct command changes_make_command(fuse_req_t req, enum command_op op,
+				    uint64_t parent, const char *name,
+				    uint32_t mode);
+/* The at_node step of such a command. */
+RFS_MUST_USE enum rfs_err changes_make_at_node(struct change *change);
+
+/* A COMMAND_SETATTR, and back. */
+struct command changes_set_command(uint64_t ino, const struct change_set *set);
+struct change_set changes_set_of(const struct change *change);
 
 #endif

@@ -38,23 +38,6 @@ static struct mount *mount_of_background(fuse_req_t req)
 
 /* --- opening --- */
 
-/* An empty file too: its times must move. */
-static enum rfs_err empty(struct mount *mount, struct raftfs_who who,
-			  uint64_t ino)
-{
-	const struct change_set nothing = {.who = who, .set = RAFTFS_SET_SIZE};
-	struct raftfs_attr attr;
-	enum rfs_err err;
-
-	if (changes_set(mount, ino, &nothing, &attr, &err))
-		return err;
-	err = raftfs_setattr(mount->fs, who, ino, &nothing.want, nothing.set,
-			     &attr);
-	deleg_disown(&mount->deleg, ino);
-	deleg_leave(&mount->deleg);
-	return err;
-}
-
 /* The kernel found no such name. If somebody made it since, whether it may be
  * opened, and as what, has not been asked: at ESTALE the kernel looks again. */
 static enum rfs_err made_since(enum rfs_err err, int flags)
@@ -75,98 +58,99 @@ static void give_handle(const struct mount *mount, struct fuse_file_info *fi,
 	fi->fh = (uintptr_t)handle;
 }
 
-static enum rfs_err make_named(struct mount *mount, uint64_t parent,
-			       const char *name, uint32_t masked,
-			       const struct raftfs_new *as,
-			       const struct fuse_file_info *fi,
-			       struct raftfs_attr *attr)
+/* Opens the file that the change has made. */
+static enum rfs_err open_made(struct change *change)
 {
-	enum rfs_err err =
-		made_since(changes_make(mount, COMMAND_CREATE, parent, name,
-					masked, as, attr),
-			   fi->flags);
-
-	if (err == RFS_ERR_OK)
-		cache_named(&mount->cache, parent, name);
-	return err;
-}
-
-/* The cluster is going to do something with an inode that may be held here. */
-static void hand_over(struct mount *mount, uint64_t ino)
-{
-	deleg_send_away(&mount->deleg, ino);
-	(void)!deleg_sync(&mount->deleg);
-}
-
-/* For O_TMPFILE. With O_EXCL the file never gets a name. */
-static enum rfs_err make_unnamed(struct mount *mount, uint64_t parent,
-				 uint32_t masked,
-				 const struct raftfs_new *asked,
-				 const struct fuse_file_info *fi,
-				 struct raftfs_attr *attr)
-{
-	struct raftfs_new as = *asked;
-
-	as.exclusive = (fi->flags & O_EXCL) != 0;
-	hand_over(mount, parent);
-	enum rfs_err err =
-		change_make(mount->fs, DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED,
-			    parent, NULL, masked, &as, attr);
-
-	/* From a node of an earlier version, which does not know the request.
-	 */
-	return err == RFS_ERR_INVALID ? RFS_ERR_NOTSUP : err;
-}
-
-/* name: NULL for O_TMPFILE. */
-static void create(fuse_req_t req, fuse_ino_t parent, const char *name,
-		   mode_t mode, struct fuse_file_info *fi)
-{
-	struct mount *mount = mount_of(req);
-	const struct raftfs_new asked = {.mode = mode};
-	uint32_t masked;
-	const struct raftfs_new as = mount_new(req, &asked, &masked);
-	struct raftfs_attr attr;
-	const bool unnamed = name == NULL;
-	enum rfs_err err =
-		unnamed ? make_unnamed(mount, parent, masked, &as, fi, &attr)
-			: make_named(mount, parent, name, masked, &as, fi,
-				     &attr);
+	struct mount *mount = change->mount;
+	const uint64_t ino = change->attr.ino;
+	const bool unnamed = change->command.op == COMMAND_MAKE_UNNAMED;
 	struct handle *handle =
-		err == RFS_ERR_OK ? files_open(&mount->files, mount->fs,
-					       attr.ino, answer_last()->index)
-				  : NULL;
-
-	if (unnamed && handle != NULL)
-		files_are_pinned(&mount->files, attr.ino);
-	else if (unnamed && err == RFS_ERR_OK)
-		(void)!raftfs_unpin(mount->fs, attr.ino);
+		files_open(&mount->files, mount->fs, ino, answer_last()->index);
 
 	if (handle == NULL) {
-		mount_reply(req, "create", parent,
-			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : err);
-		return;
+		if (unnamed)
+			(void)!raftfs_unpin(mount->fs, ino);
+		return RFS_ERR_NOMEM;
 	}
-	deleg_disown(&mount->deleg, attr.ino);
-	handle->losses = deleg_open_cursor(&mount->deleg, attr.ino);
-	give_handle(mount, fi, handle);
-	if (!reply_create(req, parent, &attr, fi))
-		files_close(&mount->files, mount->fs, handle);
+	if (unnamed)
+		files_are_pinned(&mount->files, ino);
+	deleg_disown(&mount->deleg, ino);
+	handle->losses = deleg_open_cursor(&mount->deleg, ino);
+	give_handle(mount, change->fi, handle);
+	return RFS_ERR_OK;
 }
+
+static enum rfs_err finish_create(struct change *change, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK)
+		return made_since(err, change->fi->flags);
+	cache_named(&change->mount->cache, change->command.ino,
+		    changes_string(change->command.name));
+	return open_made(change);
+}
+
+/* The directory may exist only under the delegation so far. */
+static enum rfs_err tmpfile_at_node(struct change *change)
+{
+	(void)!deleg_sync(&change->mount->deleg);
+	return changes_make_at_node(change);
+}
+
+static enum rfs_err finish_tmpfile(struct change *change, enum rfs_err err)
+{
+	/* A node of an earlier version does not know the request. */
+	if (err == RFS_ERR_INVALID)
+		return RFS_ERR_NOTSUP;
+	return err == RFS_ERR_OK ? open_made(change) : err;
+}
+
+static const struct change_kind create_kind = {
+	.name = "create",
+	.route = CHANGE_NAMES,
+	.reply = CHANGE_REPLY_CREATE,
+	.at_node = changes_make_at_node,
+	.finish = finish_create,
+};
+
+static const struct change_kind tmpfile_kind = {
+	.name = "create",
+	.route = CHANGE_NODE_ONLY,
+	.reply = CHANGE_REPLY_CREATE,
+	.at_node = tmpfile_at_node,
+	.finish = finish_tmpfile,
+};
 
 void data_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode,
 		  struct fuse_file_info *fi)
 {
-	create(req, parent, NULL, mode, fi);
+	struct change change = {
+		.kind = &tmpfile_kind,
+		.command = changes_make_command(req, COMMAND_MAKE_UNNAMED,
+						parent, NULL, mode),
+		.fi = fi,
+	};
+
+	/* With O_EXCL the file never gets a name. */
+	if (fi->flags & O_EXCL)
+		change.command.flags = COMMAND_EXCL;
+	changes_serve(req, &change);
 }
 
 void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, struct fuse_file_info *fi)
 {
-	if (strcmp(name, FUSE_COMPAT_UNNAMED) == 0)
+	if (strcmp(name, FUSE_COMPAT_UNNAMED) == 0) {
 		data_tmpfile(req, parent, mode, fi);
-	else
-		create(req, parent, name, mode, fi);
+		return;
+	}
+	struct change change = {
+		.kind = &create_kind,
+		.command = changes_make_command(req, COMMAND_CREATE, parent,
+						name, mode),
+		.fi = fi,
+	};
+
+	changes_serve(req, &change);
 }
 
 /* Tell the kernel to keep the pages that it read earlier, if they are still the
@@ -184,53 +168,117 @@ static void decide_about_pages(struct mount *mount,
 		atime_note(&mount->atime, attr);
 }
 
-void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+/* The first half of an open. *version: of the file, on a remote mount. */
+static enum rfs_err begin_open(struct mount *mount, uint64_t ino, int flags,
+			       uint64_t *version)
 {
-	struct mount *mount = mount_of(req);
-	enum rfs_err err = RFS_ERR_OK;
-	struct raftfs_attr attr;
-	uint64_t version = 0;
-	bool wrote;
-
-	if (pastino_is(ino) && (fi->flags & O_ACCMODE) != O_RDONLY) {
-		fuse_reply_err(req, EROFS);
-		return;
-	}
 	readahead_raise(&mount->readahead);
-	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
-	if (mount->remote)
-		err = remotemount_open(mount, ino, fi->flags, &version);
-	if (err == RFS_ERR_OK && (fi->flags & O_TRUNC))
-		err = empty(mount, mount_who(req), ino);
+	(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
+	return mount->remote ? remotemount_open(mount, ino, flags, version)
+			     : RFS_ERR_OK;
+}
+
+/* The second half. On success, fi has the new handle. */
+static enum rfs_err end_open(struct mount *mount, uint64_t ino,
+			     uint64_t version, struct fuse_file_info *fi)
+{
 	const uint64_t seen_index =
 		mount->remote ? version
 			      : nodepages_complete(&mount->cache.pages);
 	struct handle *handle =
-		err == RFS_ERR_OK
-			? files_open(&mount->files, mount->fs, ino, seen_index)
-			: NULL;
+		files_open(&mount->files, mount->fs, ino, seen_index);
+	struct raftfs_attr attr;
 
-	if (handle == NULL) {
-		mount_reply(req, "open", ino,
-			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : of_handle(err));
-		return;
-	}
+	if (handle == NULL)
+		return RFS_ERR_NOMEM;
 	deleg_disown(&mount->deleg, ino);
 	if (fi->flags & O_TRUNC)
 		deleg_emptied(&mount->deleg, ino);
 	handle->losses = deleg_open_cursor(&mount->deleg, ino);
-	err = mount_getattr(mount, ino, &attr);
+	enum rfs_err err = mount_getattr(mount, ino, &attr);
+
 	if (err == RFS_ERR_OK)
 		err = orphans_keep(&mount->orphans, &attr);
 	if (err != RFS_ERR_OK) {
 		files_close(&mount->files, mount->fs, handle);
-		mount_reply(req, "open", ino, of_handle(err));
-		return;
+		return err;
 	}
 	give_handle(mount, fi, handle);
 	decide_about_pages(mount, &attr, handle, fi);
-	if (fuse_reply_open(req, fi) == -ENOENT)
-		files_close(&mount->files, mount->fs, handle);
+	return RFS_ERR_OK;
+}
+
+/* An open with O_TRUNC is a change. ctx is the version of begin_open(). */
+static enum rfs_err prepare_truncate(struct change *change)
+{
+	return begin_open(change->mount, change->command.ino, change->fi->flags,
+			  change->ctx);
+}
+
+/* An empty file too: its times must move. */
+static enum rfs_err truncate_at_node(struct change *change)
+{
+	const struct change_set set = changes_set_of(change);
+
+	return raftfs_setattr(change->mount->fs, set.who, change->command.ino,
+			      &set.want, set.set, &change->attr);
+}
+
+static enum rfs_err finish_truncate(struct change *change, enum rfs_err err)
+{
+	const uint64_t *version = change->ctx;
+
+	if (err == RFS_ERR_OK)
+		err = end_open(change->mount, change->command.ino, *version,
+			       change->fi);
+	return of_handle(err);
+}
+
+static const struct change_kind truncate_kind = {
+	.name = "open",
+	.route = CHANGE_ATTRIBUTES,
+	.reply = CHANGE_REPLY_OPEN,
+	.prepare = prepare_truncate,
+	.at_node = truncate_at_node,
+	.finish = finish_truncate,
+};
+
+static void open_truncating(fuse_req_t req, uint64_t ino,
+			    struct fuse_file_info *fi)
+{
+	const struct change_set empty = {.who = mount_who(req),
+					 .set = RAFTFS_SET_SIZE};
+	uint64_t version = 0;
+	struct change change = {
+		.kind = &truncate_kind,
+		.command = changes_set_command(ino, &empty),
+		.fi = fi,
+		.ctx = &version,
+	};
+
+	changes_serve(req, &change);
+}
+
+void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	if (pastino_is(ino) && (fi->flags & O_ACCMODE) != O_RDONLY) {
+		fuse_reply_err(req, EROFS);
+		return;
+	}
+	if (fi->flags & O_TRUNC) {
+		open_truncating(req, ino, fi);
+		return;
+	}
+	struct mount *mount = mount_of(req);
+	uint64_t version = 0;
+	enum rfs_err err = begin_open(mount, ino, fi->flags, &version);
+
+	if (err == RFS_ERR_OK)
+		err = end_open(mount, ino, version, fi);
+	if (err != RFS_ERR_OK)
+		mount_reply(req, "open", ino, of_handle(err));
+	else if (fuse_reply_open(req, fi) == -ENOENT)
+		files_close(&mount->files, mount->fs, handle_of(fi));
 }
 
 void data_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -488,31 +536,6 @@ void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 	}
 }
 
-/* The kernel removes the bits itself, except with direct_io. */
-static bool drops_set_id(const struct write_buffer_write *write)
-{
-	return write->direct && write->who.uid != 0;
-}
-
-static bool write_held(struct mount *mount, uint64_t ino,
-		       const struct write_buffer_write *write,
-		       enum rfs_err *err)
-{
-	const struct deleg_write held = {
-		.ino = ino,
-		.drops_set_id = drops_set_id(write),
-		.offset = write->offset,
-		.append = write->append,
-		.data = write->data,
-		.bytes = write->bytes,
-	};
-
-	/* The delegation could end between two parts of the record. */
-	if (write_buffer_may_go_on(write))
-		deleg_send_away(&mount->deleg, ino);
-	return deleg_write(&mount->deleg, &held, err);
-}
-
 /* The kernel follows a buffered write with FSYNC if its flags ask for that. It
  * does not after direct_io or an asynchronous O_DIRECT write. O_SYNC includes
  * the bit of O_DSYNC. */
@@ -523,9 +546,49 @@ static bool must_be_durable(const struct mount *mount,
 	       ((fi->flags & O_DIRECT) || handle_of(fi)->direct);
 }
 
-static enum rfs_err write_open(struct mount *mount, struct handle *handle,
-			       struct write_buffer_write *write)
+static enum rfs_err commit_delegated(struct mount *mount, struct handle *handle)
 {
+	const enum rfs_err err = deleg_sync(&mount->deleg);
+
+	return err != RFS_ERR_OK ? err
+				 : deleg_report(&mount->deleg, &handle->losses);
+}
+
+/* Fills in ctx, a struct write_buffer_write. */
+static enum rfs_err prepare_write(struct change *change)
+{
+	struct mount *mount = change->mount;
+	const struct command *command = &change->command;
+	struct handle *handle = handle_of(change->fi);
+	struct write_buffer_write *write = change->ctx;
+
+	*write = (struct write_buffer_write){
+		.who = change->who,
+		.thread = fuse_req_ctx(change->req)->pid,
+		.session = locks_session(&mount->locks, command->ino),
+		.offset = command->offset,
+		.append = (command->flags & COMMAND_APPEND) != 0,
+		.direct = handle->direct,
+		.through = must_be_durable(mount, change->fi),
+		.data = command->data.data,
+		.bytes = command->data.bytes,
+	};
+	if (locks_are_lost(&mount->locks, command->ino))
+		return RFS_ERR_IO;
+	const enum rfs_err err = deleg_check(&mount->deleg, &handle->losses);
+
+	/* The delegation could end between two parts of the record. */
+	if (err == RFS_ERR_OK && write_buffer_may_go_on(write))
+		deleg_send_away(&mount->deleg, command->ino);
+	return err;
+}
+
+/* The data waits in the file's write buffer if it may (F10). */
+static enum rfs_err write_at_node(struct change *change)
+{
+	struct mount *mount = change->mount;
+	struct handle *handle = handle_of(change->fi);
+	struct write_buffer_write *write = change->ctx;
 	struct file *file = handle->file;
 	const uint64_t failures = write_buffer_failures(&file->buffer);
 
@@ -541,45 +604,45 @@ static enum rfs_err write_open(struct mount *mount, struct handle *handle,
 	return err;
 }
 
-static enum rfs_err commit_held(struct mount *mount, struct handle *handle)
+static enum rfs_err finish_write(struct change *change, enum rfs_err err)
 {
-	const enum rfs_err err = deleg_sync(&mount->deleg);
-
-	return err != RFS_ERR_OK ? err
-				 : deleg_report(&mount->deleg, &handle->losses);
+	if (err == RFS_ERR_OK && must_be_durable(change->mount, change->fi))
+		err = commit_delegated(change->mount, handle_of(change->fi));
+	if (change->command.flags & COMMAND_KILLPRIV)
+		attr_drop(change->mount, change->command.ino);
+	change->bytes = change->command.data.bytes;
+	return of_handle(err);
 }
+
+static const struct change_kind write_kind = {
+	.name = "write",
+	.route = CHANGE_WRITE,
+	.reply = CHANGE_REPLY_BYTES,
+	.prepare = prepare_write,
+	.at_node = write_at_node,
+	.finish = finish_write,
+};
 
 void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		off_t offset, struct fuse_file_info *fi)
 {
-	struct mount *mount = mount_of(req);
-	struct handle *handle = handle_of(fi);
-	struct write_buffer_write write = {
-		.who = mount_who(req),
-		.thread = fuse_req_ctx(req)->pid,
-		.session = locks_session(&mount->locks, ino),
-		.offset = (uint64_t)offset,
-		.append = (fi->flags & O_APPEND) != 0,
-		.direct = handle->direct,
-		.through = must_be_durable(mount, fi),
-		.data = data,
-		.bytes = bytes,
+	struct write_buffer_write write;
+	struct change change = {
+		.kind = &write_kind,
+		.command = {.op = COMMAND_WRITE,
+			    .ino = ino,
+			    .offset = (uint64_t)offset,
+			    .data = {(const uint8_t *)data, bytes}},
+		.fi = fi,
+		.ctx = &write,
 	};
-	enum rfs_err err =
-		locks_are_lost(&mount->locks, ino)
-			? RFS_ERR_IO
-			: deleg_check(&mount->deleg, &handle->losses);
 
-	if (err == RFS_ERR_OK && !write_held(mount, ino, &write, &err))
-		err = write_open(mount, handle, &write);
-	if (err == RFS_ERR_OK && must_be_durable(mount, fi))
-		err = commit_held(mount, handle);
-	if (drops_set_id(&write))
-		attr_drop(mount, ino);
-	if (err == RFS_ERR_OK)
-		fuse_reply_write(req, bytes);
-	else
-		mount_reply(req, "write", ino, of_handle(err));
+	if (fi->flags & O_APPEND)
+		change.command.flags |= COMMAND_APPEND;
+	/* The kernel removes the set-id bits itself, except with direct_io. */
+	if (handle_of(fi)->direct && fuse_req_ctx(req)->uid != 0)
+		change.command.flags |= COMMAND_KILLPRIV;
+	changes_serve(req, &change);
 }
 
 /* As files_report(). The answer to the last write has the attributes that the
@@ -623,32 +686,51 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	enum rfs_err err = commit_written(mount, handle, true);
 
 	if (err == RFS_ERR_OK)
-		err = commit_held(mount, handle);
+		err = commit_delegated(mount, handle);
 	else /* One failed fsync reports a lost delegation, whatever failed
 		first. */
 		(void)!deleg_report(&mount->deleg, &handle->losses);
 	mount_reply(req, "fsync", ino, of_handle(err));
 }
 
+static enum rfs_err fallocate_at_node(struct change *change)
+{
+	struct mount *mount = change->mount;
+	const struct command *command = &change->command;
+	/* Earlier writes must not land after this. */
+	enum rfs_err err =
+		files_drain(&mount->files, mount->fs, command->ino, &(bool){0});
+
+	if (err == RFS_ERR_OK)
+		err = raftfs_fallocate(mount->fs, change->who, command->ino,
+				       command->offset, command->length,
+				       command->flags);
+	return of_handle(err);
+}
+
+static const struct change_kind fallocate_kind = {
+	.name = "fallocate",
+	.route = CHANGE_NODE_ONLY,
+	.reply = CHANGE_REPLY_EMPTY,
+	.at_node = fallocate_at_node,
+};
+
 void data_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset,
 		    off_t bytes, struct fuse_file_info *fi)
 {
-	struct mount *mount = mount_of(req);
-	bool wrote;
+	struct change change = {
+		.kind = &fallocate_kind,
+		.command = {.op = COMMAND_FALLOCATE,
+			    .ino = ino,
+			    .offset = (uint64_t)offset,
+			    .length = (uint64_t)bytes,
+			    .flags = (uint32_t)mode},
+		.fi = fi,
+	};
 
-	(void)fi;
 	if (mode & ~(FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE |
-		     FALLOC_FL_ZERO_RANGE)) {
+		     FALLOC_FL_ZERO_RANGE))
 		fuse_reply_err(req, EOPNOTSUPP);
-		return;
-	}
-	deleg_send_away(&mount->deleg, ino);
-	/* Earlier writes must not land after this. */
-	enum rfs_err err = files_drain(&mount->files, mount->fs, ino, &wrote);
-
-	if (err == RFS_ERR_OK)
-		err = raftfs_fallocate(mount->fs, mount_who(req), ino,
-				       (uint64_t)offset, (uint64_t)bytes,
-				       (uint32_t)mode);
-	mount_reply(req, "fallocate", ino, of_handle(err));
+	else
+		changes_serve(req, &change);
 }

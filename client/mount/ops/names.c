@@ -4,42 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/answer.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/exports.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
 #include "common/pastino.h"
 
-static void answer_entry(fuse_req_t req, const char *what, uint64_t parent,
-			 enum rfs_err err, const struct raftfs_attr *attr)
-{
-	if (err == RFS_ERR_OK)
-		reply_entry(req, parent, attr);
-	else
-		mount_reply(req, what, parent, err);
-}
-
-/* The answer to a change that gave inode and name to one another. */
-static void answer_named(fuse_req_t req, const char *what, uint64_t parent,
-			 const char *name, enum rfs_err err,
-			 const struct raftfs_attr *attr)
-{
-	if (err == RFS_ERR_OK)
-		cache_named(&mount_of(req)->cache, parent, name);
-	answer_entry(req, what, parent, err, attr);
-}
-
-static enum rfs_err make(fuse_req_t req, enum command_op op, uint64_t parent,
-			 const char *name, const struct raftfs_new *asked,
-			 struct raftfs_attr *attr)
-{
-	uint32_t masked = 0;
-	const struct raftfs_new as = mount_new(req, asked, &masked);
-
-	return changes_make(mount_of(req), op, parent, name, masked, &as, attr);
-}
-
-/* A held directory knows only its stored names, and /.raftfs is not one. */
+/* A delegated directory knows only its stored names, and /.raftfs is not one.
+ */
 static enum rfs_err lookup_unlisted(struct mount *mount, uint64_t parent,
 				    const char *name, struct raftfs_attr *attr)
 {
@@ -77,39 +50,113 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 				.is_private = remotemount_hides(mount, parent),
 				.attr = err == RFS_ERR_OK ? &attr : NULL,
 			});
+	else if (err == RFS_ERR_OK)
+		reply_entry(req, parent, &attr);
 	else
-		answer_entry(req, "lookup", parent, err, &attr);
+		mount_reply(req, "lookup", parent, err);
 }
+
+/* --- new names --- */
+
+static enum rfs_err finish_make(struct change *change, enum rfs_err err)
+{
+	if (err == RFS_ERR_OK)
+		cache_named(&change->mount->cache, change->command.ino,
+			    changes_string(change->command.name));
+	return err;
+}
+
+static const struct change_kind mknod_kind = {
+	.name = "mknod",
+	.route = CHANGE_NAMES,
+	.reply = CHANGE_REPLY_ENTRY,
+	.at_node = changes_make_at_node,
+	.finish = finish_make,
+};
+
+static const struct change_kind mkdir_kind = {
+	.name = "mkdir",
+	.route = CHANGE_NAMES,
+	.reply = CHANGE_REPLY_ENTRY,
+	.at_node = changes_make_at_node,
+	.finish = finish_make,
+};
+
+static const struct change_kind symlink_kind = {
+	.name = "symlink",
+	.route = CHANGE_NAMES,
+	.reply = CHANGE_REPLY_ENTRY,
+	.at_node = changes_make_at_node,
+	.finish = finish_make,
+};
 
 void names_mknod(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, dev_t rdev)
 {
-	const struct raftfs_new as = {.mode = mode, .rdev = rdev};
-	struct raftfs_attr attr;
-	enum rfs_err err = make(req, COMMAND_MKNOD, parent, name, &as, &attr);
+	struct change change = {
+		.kind = &mknod_kind,
+		.command = changes_make_command(req, COMMAND_MKNOD, parent,
+						name, mode),
+	};
 
-	answer_named(req, "mknod", parent, name, err, &attr);
+	change.command.rdev = rdev;
+	changes_serve(req, &change);
 }
 
 void names_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode)
 {
-	const struct raftfs_new as = {.mode = mode};
-	struct raftfs_attr attr;
-	enum rfs_err err = make(req, COMMAND_MKDIR, parent, name, &as, &attr);
+	struct change change = {
+		.kind = &mkdir_kind,
+		.command = changes_make_command(req, COMMAND_MKDIR, parent,
+						name, mode),
+	};
 
-	answer_named(req, "mkdir", parent, name, err, &attr);
+	changes_serve(req, &change);
 }
 
 void names_symlink(fuse_req_t req, const char *target, fuse_ino_t parent,
 		   const char *name)
 {
-	const struct raftfs_new as = {.who = mount_who(req), .exclusive = true};
-	struct raftfs_attr attr;
-	enum rfs_err err = changes_symlink(mount_of(req), parent, name, target,
-					   &as, &attr);
+	struct change change = {
+		.kind = &symlink_kind,
+		.command = changes_make_command(req, COMMAND_SYMLINK, parent,
+						name, 0),
+	};
 
-	answer_named(req, "symlink", parent, name, err, &attr);
+	change.command.data = changes_text(target);
+	changes_serve(req, &change);
+}
+
+/* --- link --- */
+
+static enum rfs_err prepare_link(struct change *change)
+{
+	struct mount *mount = change->mount;
+
+	(void)files_drain(&mount->files, mount->fs, change->command.target,
+			  &(bool){0});
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err link_at_node(struct change *change)
+{
+	const struct command *command = &change->command;
+
+	return raftfs_link(change->mount->fs, change->who, command->target,
+			   command->ino, changes_string(command->name),
+			   &change->attr);
+}
+
+/* The delegation knows neither size nor times of a file that is away. */
+static enum rfs_err complete_attr(struct mount *mount, struct raftfs_attr *attr)
+{
+	if (deleg_getattr(&mount->deleg, attr->ino, attr))
+		return RFS_ERR_OK;
+	enum rfs_err err = cache_getattr(&mount->cache, attr->ino, attr);
+
+	answer_take(NULL); /* that answer says nothing about the new name */
+	return err;
 }
 
 /* Has it lost its last name? */
@@ -121,23 +168,40 @@ static bool is_gone(struct mount *mount, uint64_t ino)
 	return err == RFS_ERR_NOENT || (err == RFS_ERR_OK && attr.nlink == 0);
 }
 
+static enum rfs_err finish_link(struct change *change, enum rfs_err err)
+{
+	if (err == RFS_ERR_OK && !change->is_at_node)
+		err = complete_attr(change->mount, &change->attr);
+	if (err == RFS_ERR_NOENT &&
+	    is_gone(change->mount, change->command.target))
+		return RFS_ERR_STALE;
+	return finish_make(change, err);
+}
+
+static const struct change_kind link_kind = {
+	.name = "link",
+	.route = CHANGE_NAMES,
+	.reply = CHANGE_REPLY_ENTRY,
+	.prepare = prepare_link,
+	.at_node = link_at_node,
+	.finish = finish_link,
+};
+
 void names_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent,
 		const char *name)
 {
-	struct mount *mount = mount_of(req);
-	struct raftfs_attr attr;
-	bool wrote;
+	struct change change = {
+		.kind = &link_kind,
+		.command = {.op = COMMAND_LINK,
+			    .ino = parent,
+			    .name = changes_text(name),
+			    .target = ino},
+	};
 
-	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
-	enum rfs_err err =
-		changes_link(mount, mount_who(req), ino, parent, name, &attr);
-
-	if (err == RFS_ERR_OK)
-		cache_named(&mount->cache, parent, name);
-	if (err == RFS_ERR_NOENT && is_gone(mount, ino))
-		err = RFS_ERR_STALE;
-	answer_entry(req, "link", parent, err, &attr);
+	changes_serve(req, &change);
 }
+
+/* --- unlink and rmdir --- */
 
 /* A cluster with nodes of an earlier version does not ask this mount before it
  * takes a removed file apart: what is open here is pinned beforehand. */
@@ -152,59 +216,143 @@ static void pin_if_not_asked(struct mount *mount, uint64_t parent,
 	(void)!files_pin(&mount->files, mount->fs, attr.ino);
 }
 
+static enum rfs_err prepare_unlink(struct change *change)
+{
+	pin_if_not_asked(change->mount, change->command.ino,
+			 changes_string(change->command.name));
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err remove_at_node(struct change *change)
+{
+	const struct command *command = &change->command;
+	const char *name = changes_string(command->name);
+	struct raftfs *fs = change->mount->fs;
+
+	return command->op == COMMAND_RMDIR
+		       ? raftfs_rmdir(fs, change->who, command->ino, name)
+		       : raftfs_unlink(fs, change->who, command->ino, name);
+}
+
+static enum rfs_err finish_remove(struct change *change, enum rfs_err err)
+{
+	if (err == RFS_ERR_OK)
+		cache_unnamed(&change->mount->cache, change->command.ino,
+			      changes_string(change->command.name));
+	return err;
+}
+
+static const struct change_kind unlink_kind = {
+	.name = "unlink",
+	.route = CHANGE_NAMES,
+	.reply = CHANGE_REPLY_EMPTY,
+	.prepare = prepare_unlink,
+	.at_node = remove_at_node,
+	.finish = finish_remove,
+};
+
+static const struct change_kind rmdir_kind = {
+	.name = "rmdir",
+	.route = CHANGE_NAMES,
+	.reply = CHANGE_REPLY_EMPTY,
+	.at_node = remove_at_node,
+	.finish = finish_remove,
+};
+
 void names_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-	struct mount *mount = mount_of(req);
+	struct change change = {
+		.kind = &unlink_kind,
+		.command = {.op = COMMAND_UNLINK,
+			    .ino = parent,
+			    .name = changes_text(name)},
+	};
 
-	pin_if_not_asked(mount, parent, name);
-	enum rfs_err err = changes_remove(mount, COMMAND_UNLINK, mount_who(req),
-					  parent, name);
-
-	if (err == RFS_ERR_OK)
-		cache_unnamed(&mount->cache, parent, name);
-	mount_reply(req, "unlink", parent, err);
+	changes_serve(req, &change);
 }
 
 void names_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-	struct mount *mount = mount_of(req);
-	enum rfs_err err = changes_remove(mount, COMMAND_RMDIR, mount_who(req),
-					  parent, name);
+	struct change change = {
+		.kind = &rmdir_kind,
+		.command = {.op = COMMAND_RMDIR,
+			    .ino = parent,
+			    .name = changes_text(name)},
+	};
 
-	if (err == RFS_ERR_OK)
-		cache_unnamed(&mount->cache, parent, name);
-	mount_reply(req, "rmdir", parent, err);
+	changes_serve(req, &change);
 }
+
+/* --- rename --- */
+
+static enum rfs_err prepare_rename(struct change *change)
+{
+	const struct command *command = &change->command;
+
+	if (!(command->flags & (RENAME_NOREPLACE | RENAME_EXCHANGE)))
+		pin_if_not_asked(change->mount, command->target,
+				 changes_string(command->target_name));
+	return deleg_may_rename(&change->mount->deleg, command->ino,
+				changes_string(command->name));
+}
+
+static enum rfs_err rename_at_node(struct change *change)
+{
+	const struct command *command = &change->command;
+
+	return raftfs_rename(change->mount->fs, change->who, command->ino,
+			     changes_string(command->name), command->target,
+			     changes_string(command->target_name),
+			     command->flags);
+}
+
+static enum rfs_err finish_rename(struct change *change, enum rfs_err err)
+{
+	const struct command *command = &change->command;
+	const char *name = changes_string(command->name);
+	const char *new_name = changes_string(command->target_name);
+	struct cache *cache = &change->mount->cache;
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (!(command->flags & ~(unsigned int)RENAME_NOREPLACE) &&
+	    (command->ino != command->target || strcmp(name, new_name) != 0))
+		cache_moved_from(cache, command->ino, name);
+	cache_named(cache, command->target, new_name);
+	return RFS_ERR_OK;
+}
+
+static const struct change_kind rename_kind = {
+	.name = "rename",
+	.route = CHANGE_NAMES,
+	.reply = CHANGE_REPLY_EMPTY,
+	.prepare = prepare_rename,
+	.at_node = rename_at_node,
+	.finish = finish_rename,
+};
 
 void names_rename(fuse_req_t req, fuse_ino_t parent, const char *name,
 		  fuse_ino_t new_parent, const char *new_name,
 		  unsigned int flags)
 {
+	struct change change = {
+		.kind = &rename_kind,
+		.command = {.op = COMMAND_RENAME,
+			    .ino = parent,
+			    .name = changes_text(name),
+			    .target = new_parent,
+			    .target_name = changes_text(new_name),
+			    .flags = flags},
+	};
+
 	if (flags & ~(unsigned int)(RENAME_NOREPLACE | RENAME_EXCHANGE |
-				    RENAME_WHITEOUT)) {
+				    RENAME_WHITEOUT))
 		fuse_reply_err(req, EINVAL);
-		return;
-	}
-	struct mount *mount = mount_of(req);
-
-	if (!(flags & (RENAME_NOREPLACE | RENAME_EXCHANGE)))
-		pin_if_not_asked(mount, new_parent, new_name);
-	enum rfs_err err = deleg_may_rename(&mount->deleg, parent, name);
-
-	if (err == RFS_ERR_OK)
-		err = changes_rename(mount,
-				     &(struct changes_rename){parent, name,
-							      new_parent,
-							      new_name, flags},
-				     mount_who(req));
-
-	if (err == RFS_ERR_OK && !(flags & ~(unsigned int)RENAME_NOREPLACE) &&
-	    (parent != new_parent || strcmp(name, new_name) != 0))
-		cache_moved_from(&mount->cache, parent, name);
-	if (err == RFS_ERR_OK)
-		cache_named(&mount->cache, new_parent, new_name);
-	mount_reply(req, "rename", parent, err);
+	else
+		changes_serve(req, &change);
 }
+
+/* --- readlink --- */
 
 void names_readlink(fuse_req_t req, fuse_ino_t ino)
 {

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "client/mount/mount.h"
+#include "client/mount/ops/changes.h"
 
 /* Find the next data, or the next hole, from offset on. The end of the file
  * counts as a hole. */
@@ -54,41 +54,59 @@ void ranges_seek(fuse_req_t req, fuse_ino_t ino, off_t offset, int whence,
 		mount_reply(req, "lseek", ino, orphans_look_again(err));
 }
 
+/* ctx is the struct raftfs_copy. */
+static enum rfs_err copy_at_node(struct change *change)
+{
+	struct mount *mount = change->mount;
+	const struct raftfs_copy *copy = change->ctx;
+	bool wrote;
+	enum rfs_err err =
+		files_drain(&mount->files, mount->fs, copy->from_ino, &wrote);
+
+	if (err == RFS_ERR_OK)
+		err = files_drain(&mount->files, mount->fs, copy->ino, &wrote);
+	if (err != RFS_ERR_OK)
+		return err;
+	return raftfs_copy_range(mount->fs, change->who, copy, &change->bytes);
+}
+
+static enum rfs_err finish_copy(struct change *change, enum rfs_err err)
+{
+	if (err == RFS_ERR_OK)
+		cache_changed(&change->mount->cache);
+	/* The kernel has checked the ranges: the node is of an earlier version.
+	 * Then the kernel reads and writes instead. */
+	return err == RFS_ERR_INVALID ? RFS_ERR_NOTSUP
+				      : orphans_look_again(err);
+}
+
+static const struct change_kind copy_kind = {
+	.name = "copy_file_range",
+	.route = CHANGE_NODE_ONLY,
+	.reply = CHANGE_REPLY_BYTES,
+	.at_node = copy_at_node,
+	.finish = finish_copy,
+};
+
 void ranges_copy(fuse_req_t req, fuse_ino_t from_ino, off_t from_offset,
 		 struct fuse_file_info *from_fi, fuse_ino_t ino, off_t offset,
 		 struct fuse_file_info *fi, size_t bytes, int flags)
 {
-	struct mount *mount = mount_of(req);
-	const struct raftfs_copy copy = {
+	struct raftfs_copy copy = {
 		.from_ino = from_ino,
 		.from_offset = (uint64_t)from_offset,
 		.ino = ino,
 		.offset = (uint64_t)offset,
 		.bytes = bytes,
 	};
-	uint64_t copied = 0;
-	bool wrote;
+	struct change change = {
+		.kind = &copy_kind,
+		.command = {.op = COMMAND_COPY, .ino = ino},
+		.fi = fi,
+		.ctx = &copy,
+	};
 
 	(void)from_fi;
-	(void)fi;
 	(void)flags;
-	deleg_send_away(&mount->deleg, ino);
-	enum rfs_err err =
-		files_drain(&mount->files, mount->fs, from_ino, &wrote);
-
-	if (err == RFS_ERR_OK)
-		err = files_drain(&mount->files, mount->fs, ino, &wrote);
-	if (err == RFS_ERR_OK)
-		err = raftfs_copy_range(mount->fs, mount_who(req), &copy,
-					&copied);
-	if (err == RFS_ERR_OK) {
-		cache_changed(&mount->cache);
-		fuse_reply_write(req, (size_t)copied);
-		return;
-	}
-	/* The kernel has checked the ranges: the node is of an earlier version.
-	 * Then the kernel reads and writes instead. */
-	if (err == RFS_ERR_INVALID)
-		err = RFS_ERR_NOTSUP;
-	mount_reply(req, "copy_file_range", ino, orphans_look_again(err));
+	changes_serve(req, &change);
 }

@@ -73,22 +73,30 @@ bool reply_prepare_entry(struct mount *mount, uint64_t parent,
 	return true;
 }
 
+bool reply_prepare_named(struct mount *mount, uint64_t parent,
+			 const struct raftfs_attr *attr,
+			 struct fuse_entry_param *entry)
+{
+	struct raftfs_attr latest = *attr;
+
+	/* Before the attributes are lent: the entry records that. */
+	if (!count(mount, parent, attr))
+		return false;
+	const double timeout_s = mount_attr_timeout_s(mount, true, &latest);
+
+	fill(mount, &latest, timeout_s, mount->attr_timeout_s, entry);
+	return true;
+}
+
 void reply_entry(fuse_req_t req, uint64_t parent,
 		 const struct raftfs_attr *attr)
 {
 	struct mount *mount = fuse_req_userdata(req);
-	struct raftfs_attr latest = *attr;
 	struct fuse_entry_param entry;
 
-	/* Before the attributes are lent: the entry records that. */
-	if (!count(mount, parent, attr)) {
+	if (!reply_prepare_named(mount, parent, attr, &entry))
 		fuse_reply_err(req, ENOMEM);
-		return;
-	}
-	const double timeout_s = mount_attr_timeout_s(mount, true, &latest);
-
-	fill(mount, &latest, timeout_s, mount->attr_timeout_s, &entry);
-	if (fuse_reply_entry(req, &entry) != 0)
+	else if (fuse_reply_entry(req, &entry) != 0)
 		inodes_forget(&mount->inodes, attr->ino, 1);
 }
 
@@ -121,24 +129,6 @@ void reply_lent_entry(fuse_req_t req, struct lend *lend,
 	} else if (fuse_reply_entry(req, &entry) != 0) {
 		inodes_forget(&mount->inodes, name->attr->ino, 1);
 	}
-}
-
-bool reply_create(fuse_req_t req, uint64_t parent,
-		  const struct raftfs_attr *attr,
-		  const struct fuse_file_info *fi)
-{
-	struct mount *mount = fuse_req_userdata(req);
-	struct fuse_entry_param entry;
-
-	if (!reply_prepare_entry(mount, parent, attr, mount->attr_timeout_s,
-				 &entry)) {
-		fuse_reply_err(req, ENOMEM);
-		return false;
-	}
-	if (fuse_reply_create(req, &entry, fi) == 0)
-		return true;
-	inodes_forget(&mount->inodes, attr->ino, 1);
-	return false;
 }
 
 /* --- attributes --- */

@@ -8,7 +8,7 @@
 
 #include "client/mount/mount.h"
 
-/* For LOOKUP, and for the requests that make a name in `parent`. */
+/* For LOOKUP. */
 void reply_entry(fuse_req_t req, uint64_t parent,
 		 const struct raftfs_attr *attr);
 
@@ -21,12 +21,13 @@ RFS_MUST_USE bool reply_prepare_lent(struct mount *mount, struct lend *lend,
 				     const struct lend_entry *name,
 				     struct fuse_entry_param *entry);
 
-/* False: the kernel did not get the description, and will not release it. */
-RFS_MUST_USE bool reply_create(fuse_req_t req, uint64_t parent,
-			       const struct raftfs_attr *attr,
-			       const struct fuse_file_info *fi);
+/* The entry that reply_entry() would send; the result is as for
+ * reply_prepare_entry(). */
+RFS_MUST_USE bool reply_prepare_named(struct mount *mount, uint64_t parent,
+				      const struct raftfs_attr *attr,
+				      struct fuse_entry_param *entry);
 
-/* For READDIRPLUS; the kernel may keep *entry for timeout_s. True: it is
+/* For READDIRPLUS and CREATE; the kernel may keep *entry for timeout_s. True: it is
  * counted; call inodes_forget() if the kernel does not get it. False: out of
  * memory. */
 RFS_MUST_USE bool reply_prepare_entry(struct mount *mount, uint64_t parent,

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/mount/mount.h"
+#include "client/mount/ops/changes.h"
 
 #define CAPABILITY "security.capability"
 #define COUNTS	   "raftfs.cache"
@@ -65,39 +65,68 @@ static bool drops_set_gid(fuse_req_t req, uint64_t ino, const char *name)
 	       (attr.mode & S_ISGID) && !is_in_group(req, attr.gid);
 }
 
-void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
-	       const char *value, size_t bytes, int flags)
+static enum rfs_err set_at_node(struct change *change)
 {
-	struct mount *mount = mount_of(req);
-	uint32_t how = (uint32_t)flags;
+	struct mount *mount = change->mount;
+	const struct command *command = &change->command;
+	const char *name = changes_string(command->name);
+	uint32_t how = command->flags;
 	bool wrote;
+	/* drops_set_gid() must see a chmod that a delegation has made. */
+	const enum rfs_err err = deleg_sync(&mount->deleg);
 
-	if (is_unsupported(name)) {
-		fuse_reply_err(req, EOPNOTSUPP);
-		return;
-	}
-	deleg_enter(&mount->deleg, ino);
-	/* drops_set_gid() must see a chmod that was made under the delegation.
-	 */
-	enum rfs_err err = deleg_sync(&mount->deleg);
-
-	if (err == RFS_ERR_OK && drops_set_gid(req, ino, name))
+	if (err == RFS_ERR_OK && drops_set_gid(change->req, command->ino, name))
 		how |= DISTRIBUTED_FS__XATTR_FLAG__XATTR_DROP_SGID;
 	/* Data that arrived later would remove the capability, and a mode would
 	 * change the ACL. */
 	if (strcmp(name, CAPABILITY) == 0 || mount->attr_writeback)
-		(void)files_drain(&mount->files, mount->fs, ino, &wrote);
-	if (err == RFS_ERR_OK)
-		err = raftfs_setxattr(mount->fs, mount_who(req), ino, name,
-				      value, bytes, how);
+		(void)files_drain(&mount->files, mount->fs, command->ino,
+				  &wrote);
+	if (err != RFS_ERR_OK)
+		return err;
+	return raftfs_setxattr(mount->fs, change->who, command->ino, name,
+			       command->data.data, command->data.bytes, how);
+}
 
-	deleg_disown(&mount->deleg, ino);
-	deleg_leave(&mount->deleg);
-	cache_count_change(&mount->cache);
+static enum rfs_err finish_change(struct change *change, enum rfs_err err)
+{
+	cache_count_change(&change->mount->cache);
+	return orphans_look_again(err);
+}
+
+static enum rfs_err finish_set(struct change *change, enum rfs_err err)
+{
 	/* The kernel has found it sound: the node is of an earlier version. */
-	if (err == RFS_ERR_INVALID && is_privilege(name))
+	if (err == RFS_ERR_INVALID &&
+	    is_privilege(changes_string(change->command.name)))
 		err = RFS_ERR_NOTSUP;
-	mount_reply(req, "setxattr", ino, orphans_look_again(err));
+	return finish_change(change, err);
+}
+
+static const struct change_kind set_kind = {
+	.name = "setxattr",
+	.route = CHANGE_XATTR,
+	.reply = CHANGE_REPLY_EMPTY,
+	.at_node = set_at_node,
+	.finish = finish_set,
+};
+
+void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
+	       const char *value, size_t bytes, int flags)
+{
+	struct change change = {
+		.kind = &set_kind,
+		.command = {.op = COMMAND_SETXATTR,
+			    .ino = ino,
+			    .name = changes_text(name),
+			    .data = {(const uint8_t *)value, bytes},
+			    .flags = (uint32_t)flags},
+	};
+
+	if (is_unsupported(name))
+		fuse_reply_err(req, EOPNOTSUPP);
+	else
+		changes_serve(req, &change);
 }
 
 /* What the cache has done, as a value of the mount's top directory. */
@@ -219,20 +248,32 @@ void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 	free(names);
 }
 
+static enum rfs_err remove_at_node(struct change *change)
+{
+	return raftfs_removexattr(change->mount->fs, change->who,
+				  change->command.ino,
+				  changes_string(change->command.name));
+}
+
+static const struct change_kind remove_kind = {
+	.name = "removexattr",
+	.route = CHANGE_XATTR,
+	.reply = CHANGE_REPLY_EMPTY,
+	.at_node = remove_at_node,
+	.finish = finish_change,
+};
+
 void xattr_remove(fuse_req_t req, fuse_ino_t ino, const char *name)
 {
-	struct mount *mount = mount_of(req);
+	struct change change = {
+		.kind = &remove_kind,
+		.command = {.op = COMMAND_REMOVEXATTR,
+			    .ino = ino,
+			    .name = changes_text(name)},
+	};
 
-	if (is_unsupported(name)) {
+	if (is_unsupported(name))
 		fuse_reply_err(req, EOPNOTSUPP);
-		return;
-	}
-	deleg_enter(&mount->deleg, ino);
-	enum rfs_err err =
-		raftfs_removexattr(mount->fs, mount_who(req), ino, name);
-
-	deleg_disown(&mount->deleg, ino);
-	deleg_leave(&mount->deleg);
-	cache_count_change(&mount->cache);
-	mount_reply(req, "removexattr", ino, orphans_look_again(err));
+	else
+		changes_serve(req, &change);
 }
