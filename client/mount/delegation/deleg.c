@@ -1,6 +1,5 @@
-/* Drives core/deleg_core_ops.h for the FUSE workers, and the barrier for
- * libraftfs.
- */
+/* Drives the delegation's core: for the FUSE workers, as the barrier of
+ * libraftfs, and in the threads that send batches and listen for recalls. */
 #include "client/mount/delegation/deleg.h"
 
 #include <stdlib.h>
@@ -8,10 +7,9 @@
 
 #include "client/lib/answer.h"
 #include "client/lib/session.h"
+#include "client/mount/core/deleg_core_flush.h"
 #include "client/mount/core/deleg_core_ops.h"
 #include "client/mount/delegation/deleg_acquire.h"
-#include "client/mount/delegation/deleg_flush.h"
-#include "client/mount/delegation/deleg_obstacle.h"
 #include "client/mount/delegation/deleg_user.h"
 #include "client/mount/file/orphans.h"
 #include "common/os/clock.h"
@@ -84,6 +82,92 @@ static bool is_behind(void *ctx, uint64_t ino)
 	return behind;
 }
 
+/* --- batches and recalls --- */
+
+/* False: nothing is to be sent before *due_raw_ns. */
+static bool send_next(struct deleg_state *deleg, struct call *call,
+		      int64_t *due_raw_ns)
+{
+	deleg_state_lock(deleg);
+	const bool sends =
+		deleg_core_flush_next(&deleg->core, deleg_state_now(deleg),
+				      &call->request, due_raw_ns);
+
+	deleg_state_unlock(deleg);
+	if (!sends)
+		return false;
+	const enum rfs_err err = session_run(deleg->fs, call);
+
+	deleg_state_lock(deleg);
+	const bool lost = deleg_core_flush_heard(
+		&deleg->core, deleg_state_now(deleg), err, call->reply);
+
+	deleg_state_unlock(deleg);
+	if (lost && deleg->lost != NULL)
+		deleg->lost(deleg->lost_ctx);
+	return true;
+}
+
+static void flush(void *ctx, const uint64_t *keys, size_t count)
+{
+	struct deleg_state *deleg = ctx;
+	int64_t due_raw_ns;
+	struct call call;
+	bool sent;
+
+	(void)keys;
+	(void)count;
+	do {
+		deleg_state_call_init(&call);
+		sent = send_next(deleg, &call, &due_raw_ns);
+		call_fini(&call);
+	} while (sent);
+	flush_queue_add(&deleg->files->flushes, &deleg->flush, due_raw_ns);
+}
+
+static bool listens(void *ctx)
+{
+	struct deleg_state *deleg = ctx;
+
+	deleg_state_lock(deleg);
+	const bool does = deleg_core_listens(&deleg->core);
+
+	deleg_state_unlock(deleg);
+	return does;
+}
+
+static void on_recall(void *ctx, const struct recall_notice *notice)
+{
+	struct deleg_state *deleg = ctx;
+
+	deleg_state_lock(deleg);
+	deleg_core_recalled(&deleg->core, deleg_state_now(deleg),
+			    notice->object);
+	deleg_state_unlock(deleg);
+}
+
+/* The threads start with the first delegation. */
+static void init_threads(struct deleg_state *deleg)
+{
+	static const struct recall_listener_ops ops = {listens, on_recall};
+
+	flush_queue_serve(&deleg->files->flushes, FLUSH_HELD, flush, deleg);
+	recall_listener_init(&deleg->listener, deleg->fs, RECALL_HOLDS, &ops,
+			     deleg);
+}
+
+/* The listener's last poll overlaps the last batches. */
+static void stop_threads(struct deleg_state *deleg)
+{
+	deleg_state_lock(deleg);
+	deleg_core_stop(&deleg->core);
+	while (!deleg_core_is_idle(&deleg->core))
+		(void)deleg_state_wait(deleg, INT64_MAX);
+	deleg_state_unlock(deleg);
+	recall_listener_stop(&deleg->listener);
+	flush_queue_stop(&deleg->files->flushes, FLUSH_HELD);
+}
+
 /* --- beginning and end --- */
 
 void deleg_init(struct deleg_state *deleg, struct cache *cache,
@@ -92,7 +176,7 @@ void deleg_init(struct deleg_state *deleg, struct cache *cache,
 	deleg_state_init(deleg, cache, files, commit_ns);
 	if (!deleg->is_enabled)
 		return;
-	deleg_flush_init(deleg);
+	init_threads(deleg);
 	deleg->fs->before_ctx = deleg;
 	deleg->fs->before_call = before_call;
 	deleg->fs->is_behind = is_behind;
@@ -130,7 +214,7 @@ bool deleg_finish(struct deleg_state *deleg)
 void deleg_stop(struct deleg_state *deleg)
 {
 	if (deleg->is_enabled)
-		deleg_flush_stop(deleg);
+		stop_threads(deleg);
 	losses_fini(&deleg->core.losses);
 }
 
@@ -270,7 +354,7 @@ void deleg_enter(struct deleg_state *deleg, uint64_t ino)
 	while (!deleg_core_enter(&deleg->core))
 		(void)deleg_state_wait(deleg, INT64_MAX);
 	if (deleg_core_has(&deleg->core, deleg_state_now(deleg), ino))
-		deleg_obstacle_tell(deleg, DELEG_CORE_XATTR, ino);
+		deleg_acquire_log_obstacle(deleg, DELEG_CORE_XATTR, ino);
 	deleg_core_send_away(&deleg->core, deleg_state_now(deleg), ino);
 	deleg_state_unlock(deleg);
 }

@@ -4,6 +4,7 @@
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_ACQUIRE_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_ACQUIRE_H
 
+#include "client/mount/core/deleg_core_acquire.h"
 #include "client/mount/core/deleg_core_ops.h"
 #include "client/mount/delegation/deleg_state.h"
 
@@ -22,5 +23,11 @@ void deleg_acquire_numbers(struct deleg_state *deleg);
 /* Without the lock: the step DELEG_CORE_RESERVE. */
 void deleg_acquire_room(struct deleg_state *deleg,
 			struct deleg_core_change *change);
+
+/* Under the lock. Logs why -o commit has no effect on the inode, each reason
+ * once in the life of the mount. raftfs-mount(8) lists the reasons. */
+void deleg_acquire_log_obstacle(struct deleg_state *deleg,
+				enum deleg_core_obstacle obstacle,
+				uint64_t ino);
 
 #endif

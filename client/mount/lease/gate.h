@@ -5,6 +5,9 @@
  * of one directory on a thread of a pool, because a drop waits for the
  * directory's lock. The waiting program may have that lock itself; then the
  * request passes when the names have expired.
+ *
+ * Unchanged names are never dropped: that would detach the mounts on them, and
+ * let getcwd(3) fail.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_LEASE_GATE_H
 #define RAFTFS_CLIENT_MOUNT_LEASE_GATE_H
