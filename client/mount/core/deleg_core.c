@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "common/check.h"
 #include "common/units.h"
 
 #define PAUSE_MIN_NS (100 * NS_PER_MS)
@@ -27,6 +28,19 @@ unsigned int deleg_core_take_effects(struct deleg_core *core)
 }
 
 /* --- states --- */
+
+void deleg_core_move(struct deleg_core *core, enum deleg_core_state state)
+{
+	static const enum deleg_core_state next[] = {
+		[DELEG_CORE_NONE] = DELEG_CORE_ACTIVE,
+		[DELEG_CORE_ACTIVE] = DELEG_CORE_ENDING,
+		[DELEG_CORE_ENDING] = DELEG_CORE_NONE,
+	};
+
+	CHECK(state == next[core->state]);
+	CHECK((core->tree == NULL) == (state == DELEG_CORE_NONE));
+	core->state = state;
+}
 
 static int64_t end_raw_ns(const struct deleg_core_lease *lease)
 {
@@ -60,7 +74,7 @@ void deleg_core_begin_end(struct deleg_core *core)
 {
 	if (core->state != DELEG_CORE_ACTIVE)
 		return;
-	core->state = DELEG_CORE_ENDING;
+	deleg_core_move(core, DELEG_CORE_ENDING);
 	core->effects |= DELEG_CORE_WAKE | DELEG_CORE_FLUSH;
 	/* A mount that stops has no kernel to tell. */
 	if (!core->stopping)

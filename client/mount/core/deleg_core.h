@@ -1,6 +1,6 @@
 /* The holder's side of a directory delegation (a delegation): its states, its
- * lease, and the changes that the cluster does not have yet. The rules are H1 to
- * H9 of SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
+ * lease, and the changes that the cluster does not have yet. The rules are H1
+ *to H9 of SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
  *
  *	       second change in a directory
  *	NONE --------------------------------> ACTIVE
@@ -132,6 +132,10 @@ void deleg_core_init(struct deleg_core *core, int64_t commit_ns);
 RFS_MUST_USE unsigned int deleg_core_take_effects(struct deleg_core *core);
 
 /* --- states --- */
+
+/* For the core's own files: take one arrow of the drawing above. There is a
+ * tree in every state but NONE. */
+void deleg_core_move(struct deleg_core *core, enum deleg_core_state state);
 
 /* Is the lease of the present delegation still running? */
 bool deleg_core_has_lease(const struct deleg_core *core,

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/check.h"
 #include "common/units.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/reservations.h"
@@ -63,6 +64,25 @@ void deleg_core_acquire_cool(struct deleg_core_heat *heat,
 
 /* --- requests --- */
 
+#define TO(stage) (1u << DELEG_CORE_##stage)
+
+static void set_stage(struct deleg_core_acquire *acquire,
+		      enum deleg_core_stage stage)
+{
+	static const unsigned int moves[] = {
+		[DELEG_CORE_QUEUED] = TO(GRANTING) | TO(NEEDLESS),
+		[DELEG_CORE_GRANTING] =
+			TO(NUMBERING) | TO(LISTING) | TO(COMPLETE),
+		[DELEG_CORE_NUMBERING] = TO(LISTING) | TO(COMPLETE),
+		[DELEG_CORE_LISTING] = TO(COMPLETE),
+		[DELEG_CORE_COMPLETE] = 0,
+		[DELEG_CORE_NEEDLESS] = 0,
+	};
+
+	CHECK(moves[acquire->stage] & 1u << stage);
+	acquire->stage = stage;
+}
+
 void deleg_core_acquire_begin(struct deleg_core *core,
 			      struct deleg_core_acquire *acquire, uint64_t dir)
 {
@@ -78,9 +98,9 @@ static void start(struct deleg_core *core, struct deleg_core_now now,
 	acquire->is_new = core->state != DELEG_CORE_ACTIVE;
 	acquire->number = acquire->is_new ? 0 : core->number;
 	acquire->lease.start = now;
-	acquire->stage = is_held(core, acquire->dir) || !may_acquire(core)
-				 ? DELEG_CORE_NEEDLESS
-				 : DELEG_CORE_GRANTING;
+	set_stage(acquire, is_held(core, acquire->dir) || !may_acquire(core)
+				   ? DELEG_CORE_NEEDLESS
+				   : DELEG_CORE_GRANTING);
 }
 
 static void request_numbers(uint64_t number,
@@ -126,8 +146,8 @@ deleg_core_acquire_next(struct deleg_core *core, struct deleg_core_now now,
 
 static void list_names(struct deleg_core_acquire *acquire)
 {
-	acquire->stage = acquire->attr.size > 0 ? DELEG_CORE_LISTING
-						: DELEG_CORE_COMPLETE;
+	set_stage(acquire, acquire->attr.size > 0 ? DELEG_CORE_LISTING
+						  : DELEG_CORE_COMPLETE);
 }
 
 static void keep_terms(struct deleg_core_acquire *acquire,
@@ -160,7 +180,7 @@ static void granted(struct deleg_core_acquire *acquire,
 		return;
 	keep_terms(acquire, answer->reply->terms);
 	if (acquire->is_new)
-		acquire->stage = DELEG_CORE_NUMBERING;
+		set_stage(acquire, DELEG_CORE_NUMBERING);
 	else
 		list_names(acquire);
 }
@@ -235,7 +255,7 @@ void deleg_core_acquire_read(struct deleg_core_acquire *acquire,
 	if (page->count > 0)
 		acquire->cookie = page->entries[page->count - 1].cookie;
 	if (page->end) {
-		acquire->stage = DELEG_CORE_COMPLETE;
+		set_stage(acquire, DELEG_CORE_COMPLETE);
 	} else if (acquire->page_count == DELEG_CORE_PAGES_MAX) {
 		acquire->err = RFS_ERR_FULL;
 		acquire->obstacle = DELEG_CORE_TOO_MANY_NAMES;
@@ -257,10 +277,10 @@ static bool begin_delegation(struct deleg_core *core, struct deleg_core_now now,
 		return false;
 	}
 	core->outbox.background_bytes = core->background_bytes;
-	core->state = DELEG_CORE_ACTIVE;
 	core->number = acquire->number;
 	core->lease = acquire->lease;
 	core->tree = tree;
+	deleg_core_move(core, DELEG_CORE_ACTIVE);
 	core->done = 0;
 	core->next_ino = acquire->first_ino;
 	core->end_ino = acquire->first_ino + NUMBERS;

@@ -57,17 +57,20 @@ enum deleg_core_acquire_step {
 	DELEG_CORE_ACQUIRE_END,
 };
 
+/* The stages come in this order. An error ends the acquire in its stage. */
+enum deleg_core_stage {
+	DELEG_CORE_QUEUED = 0,
+	DELEG_CORE_GRANTING,
+	DELEG_CORE_NUMBERING, /* only for a new delegation */
+	DELEG_CORE_LISTING,   /* only if the directory has names */
+	DELEG_CORE_COMPLETE,
+	DELEG_CORE_NEEDLESS, /* in place of all stages after QUEUED */
+};
+
 struct deleg_core_acquire {
 	uint64_t dir;
 	uint64_t cookie;
-	enum {
-		DELEG_CORE_QUEUED = 0,
-		DELEG_CORE_GRANTING,
-		DELEG_CORE_NUMBERING,
-		DELEG_CORE_LISTING,
-		DELEG_CORE_COMPLETE,
-		DELEG_CORE_NEEDLESS,
-	} stage;
+	enum deleg_core_stage stage;
 	enum rfs_err err;
 	enum deleg_core_obstacle obstacle; /* behind err */
 	bool is_new;	  /* else it joins the present delegation */

@@ -160,7 +160,7 @@ static void end(struct deleg_core *core)
 	losses_commit(&core->losses, core->committed);
 	core->number = 0;
 	core->is_repeating = false;
-	core->state = DELEG_CORE_NONE;
+	deleg_core_move(core, DELEG_CORE_NONE);
 }
 
 static void pause_for(struct deleg_core *core, int64_t now_ns, int64_t pause_ns)

@@ -183,7 +183,8 @@ enum deleg_core_step deleg_core_write(struct deleg_core *core,
 		return DELEG_CORE_WAIT;
 	if (!deleg_core_has(core, now, command.ino))
 		return DELEG_CORE_OUTSIDE;
-	if (change->appends) {
+	if (command.flags & COMMAND_APPEND) {
+		command.flags &= ~COMMAND_APPEND;
 		deleg_tree_getattr(core->tree, command.ino, &attr);
 		command.offset = attr.size;
 	}

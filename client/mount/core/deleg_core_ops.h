@@ -22,9 +22,8 @@ enum deleg_core_step {
 
 struct deleg_core_change {
 	const struct command *command; /* valid, without session and seq */
-	bool appends;	  /* a write, whose offset does not count */
-	int64_t file_ns;  /* file time; 0: not known */
-	int64_t wall_ns;  /* counts only without file time */
+	int64_t file_ns;	       /* file time; 0: not known */
+	int64_t wall_ns;	       /* counts only without file time */
 	bool was_refused; /* an acquire has failed: acquire no more for it */
 	struct raftfs_attr *attr; /* gets the subject; may be NULL */
 
@@ -41,7 +40,8 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 				       struct deleg_core_now now,
 				       struct deleg_core_change *change);
 
-/* A write: DONE, WAIT, RESERVE, or OUTSIDE without deleg_core_enter(). */
+/* A write: DONE, WAIT, RESERVE, or OUTSIDE without deleg_core_enter(). With
+ * COMMAND_APPEND, it goes to the end of the file in the tree. */
 enum deleg_core_step deleg_core_write(struct deleg_core *core,
 				      struct deleg_core_now now,
 				      struct deleg_core_change *change);

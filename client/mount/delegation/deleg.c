@@ -315,14 +315,8 @@ bool deleg_write(struct deleg_state *deleg, const struct command *write,
 {
 	if (!deleg->is_enabled)
 		return false;
-	struct command command = *write;
-	struct deleg_core_change change = {
-		.command = &command,
-		.appends = (write->flags & COMMAND_APPEND) != 0,
-	};
+	struct deleg_core_change change = {.command = write};
 
-	/* The core turns an append into a write at the end of its copy. */
-	command.flags &= ~COMMAND_APPEND;
 	for (;;) {
 		deleg_state_lock(deleg);
 		const enum deleg_core_step step =

@@ -10,6 +10,7 @@
 #include "client/lib/session.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/delegation/deleg.h"
+#include "common/check.h"
 #include "common/list.h"
 #include "common/os/pool.h"
 
@@ -19,14 +20,28 @@
 /* No file has this name, so its drop only waits for the directory's lock. */
 #define NO_NAME "/"
 
+/* Only a round that began after a request came counts for it.
+ *
+ *	NEW ---> IN_ROUND ---> CHECKED: the request passes
+ *	           |  ^
+ *	    failed v  | a round for a later request
+ *	         UNCHECKED
+ *
+ * lent_names_wait_anew() leads from every state to NEW. In every state, the
+ * request passes once the names have expired. */
+enum waiter_state {
+	WAITER_NEW = 0,
+	WAITER_IN_ROUND,
+	WAITER_CHECKED,
+	WAITER_UNCHECKED,
+};
+
 struct gate_waiter {
 	struct gate_waiter *prev, *next;
 	struct lent_dir *dir;
 	struct lent_waiter rule;
 	struct raftfs_attr attr;
-	struct gate_round *round; /* that began after it came */
-	bool had_round;
-	bool passes;
+	enum waiter_state state;
 	gate_answer *answer;
 	void *request;
 };
@@ -38,6 +53,20 @@ struct gate_round {
 	uint64_t name_count;	 /* that it had then */
 	bool compares;		 /* false: only an own change is waited for */
 };
+
+static void set_state(struct gate_waiter *waiter, enum waiter_state state)
+{
+	static const unsigned int moves[] = {
+		[WAITER_NEW] = 1u << WAITER_IN_ROUND,
+		[WAITER_IN_ROUND] =
+			1u << WAITER_CHECKED | 1u << WAITER_UNCHECKED,
+		[WAITER_CHECKED] = 0,
+		[WAITER_UNCHECKED] = 1u << WAITER_IN_ROUND,
+	};
+
+	CHECK(state == WAITER_NEW || (moves[waiter->state] & 1u << state));
+	waiter->state = state;
+}
 
 void gate_wake(struct leases *leases)
 {
@@ -263,12 +292,12 @@ static void run_round(void *ctx, struct pool_task *task)
 	struct gate_waiter *waiter;
 
 	leases_lock(leases);
-	DL_FOREACH (leases->waiters, waiter) {
-		if (waiter->round != running)
-			continue;
-		waiter->round = NULL;
-		waiter->passes = done;
-	}
+	/* A directory has one round at a time. */
+	DL_FOREACH (leases->waiters, waiter)
+		if (waiter->dir == running->dir &&
+		    waiter->state == WAITER_IN_ROUND)
+			set_state(waiter,
+				  done ? WAITER_CHECKED : WAITER_UNCHECKED);
 	running->dir->has_round = false;
 	lent_names_leave(&leases->names, running->dir);
 	gate_wake(leases);
@@ -292,8 +321,8 @@ static void start_round(struct leases *leases, struct lent_dir *dir)
 	DL_FOREACH (leases->waiters, waiter) {
 		if (waiter->dir != dir)
 			continue;
-		waiter->round = round;
-		waiter->had_round = true;
+		if (waiter->state != WAITER_CHECKED)
+			set_state(waiter, WAITER_IN_ROUND);
 		round->look = waiter->rule.look;
 		round->name_count = waiter->attr.size;
 		round->compares |= waiter->rule.doubts;
@@ -334,19 +363,18 @@ static int64_t keep_gates(void *ctx)
 
 	DL_FOREACH_SAFE (leases->waiters, waiter, next) {
 		if (lent_names_wait_anew(&leases->names, waiter->dir,
-					 &waiter->rule)) {
-			waiter->round = NULL;
-			waiter->had_round = waiter->passes = false;
-		}
+					 &waiter->rule))
+			set_state(waiter, WAITER_NEW);
 		const int64_t pass_raw_ns = lent_names_pass_raw_ns(
 			&leases->names, waiter->dir, &waiter->rule, now);
 
-		if (waiter->passes || pass_raw_ns <= now.raw_ns) {
+		if (waiter->state == WAITER_CHECKED ||
+		    pass_raw_ns <= now.raw_ns) {
 			move_waiter(leases, waiter, &passing);
 			continue;
 		}
 		due_raw_ns = MIN(due_raw_ns, pass_raw_ns);
-		if (!waiter->had_round && !waiter->dir->has_round)
+		if (waiter->state == WAITER_NEW && !waiter->dir->has_round)
 			start_round(leases, waiter->dir);
 	}
 	leases_unlock(leases);

@@ -807,7 +807,7 @@ void deleg_mount_append(struct deleg_op *op)
 		deleg_core_send_away(&mount->core, now_of(mount),
 				     op->command.ino);
 	begin_change(op);
-	op->change.appends = true;
+	op->command.flags |= COMMAND_APPEND;
 	try_write(op);
 }
 
