@@ -1,6 +1,6 @@
-/* The holder's side of a directory delegation (a delegation): its states, its
- * lease, and the changes that the cluster does not have yet. The rules are H1
- *to H9 of SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
+/* The mount's side of a directory delegation: its states, its lease, and the
+ * changes that the cluster does not have yet. The rules are H1 to H9 of
+ * SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
  *
  *	       second change in a directory
  *	NONE --------------------------------> ACTIVE
@@ -38,8 +38,8 @@ struct deleg_core_now {
 
 /* The cluster keeps the delegation at least this long (H8). */
 struct deleg_core_lease {
-	struct deleg_core_now
-		start; /* before the last request that succeeded */
+	/* Before the last request that succeeded. */
+	struct deleg_core_now start;
 	int64_t whole_ns;
 };
 
@@ -53,8 +53,7 @@ enum deleg_core_effect {
 	DELEG_CORE_WAKE = 1 << 0,   /* programs that wait must try again */
 	DELEG_CORE_FLUSH = 1 << 1,  /* call deleg_core_flush_next() soon */
 	DELEG_CORE_LISTEN = 1 << 2, /* deleg_core_listens() has become true */
-	DELEG_CORE_REVOKE =
-		1 << 3, /* take attributes back from the kernel (H5) */
+	DELEG_CORE_REVOKE = 1 << 3, /* make the kernel drop attributes (H5) */
 	DELEG_CORE_LEASE_OVER = 1 << 4, /* the rest is for the log */
 	DELEG_CORE_LOST = 1 << 5,	/* lost_changes, because of loss_err */
 };
@@ -69,7 +68,7 @@ struct deleg_core {
 	int64_t commit_ns;
 	size_t background_bytes; /* as in struct outbox */
 	bool is_remote; /* its node applies storaged/request/remote_holds.h */
-	/* Called for each inode that a held change changes. May be NULL. */
+	/* Gets each inode that a delegated change changes. May be NULL. */
 	void (*changed)(void *ctx, uint64_t ino);
 	void *changed_ctx;
 	unsigned int effects;
@@ -86,13 +85,12 @@ struct deleg_core {
 	uint64_t disowned_count; /* calls of deleg_core_disown() */
 	bool stopping;
 
-	/* Changes are numbered through all holds. */
+	/* Changes are numbered through all delegations. */
 	struct outbox outbox;
 	uint64_t change;    /* the last one made here */
 	uint64_t committed; /* the last one that is in the cluster */
 	uint64_t wanted;    /* to be sent now, up to this one */
-	uint64_t
-		done; /* parts that the cluster has had under this delegation */
+	uint64_t done;	    /* parts committed under this delegation */
 
 	struct deleg_core_flight {
 		enum {
@@ -117,8 +115,7 @@ struct deleg_core {
 
 	struct deleg_core_return to_return;
 	uint64_t returned; /* no delegation up to this number may begin here */
-	bool has_stray;	   /* the cluster may keep a delegation that is unknown
-			      here */
+	bool has_stray;	   /* the cluster may keep an unknown delegation */
 
 	struct losses losses; /* its owner calls losses_fini() */
 	enum rfs_err loss_err;
@@ -160,11 +157,11 @@ void deleg_core_stop(struct deleg_core *core);
 /* Is nothing left to send, and nothing in flight? */
 bool deleg_core_is_idle(const struct deleg_core *core);
 
-/* For deleg_core_acquire.c and deleg_core_flush.c: have an unused hold
+/* For deleg_core_acquire.c and deleg_core_flush.c: have an unused delegation
  * returned, or else listen for its recall. Number 0: it is not known. */
 void deleg_core_return_unused(struct deleg_core *core, uint64_t number);
 
-/* --- the order of held changes and other requests (H3, H7) --- */
+/* --- the order of delegated changes and other requests (H3, H7) --- */
 
 /* Are all changes up to this one in the cluster, or lost? */
 bool deleg_core_is_settled(const struct deleg_core *core, uint64_t change);
@@ -178,7 +175,7 @@ bool deleg_core_is_behind(struct deleg_core *core, uint64_t ino);
 /* Have all changes so far sent. Returns the last; wait until it is settled. */
 uint64_t deleg_core_sync(struct deleg_core *core);
 
-/* Every request that is not the holder's own passes a barrier. */
+/* Every request that is not the core's own passes a barrier. */
 struct deleg_core_barrier {
 	uint64_t change; /* wait until it is settled, or the time is over */
 	uint64_t loss_count;

@@ -25,7 +25,7 @@ static bool may_acquire(const struct deleg_core *core)
 	return core->state != DELEG_CORE_ENDING;
 }
 
-static bool is_held(struct deleg_core *core, uint64_t dir)
+static bool is_delegated(struct deleg_core *core, uint64_t dir)
 {
 	uint64_t change;
 
@@ -36,7 +36,7 @@ static bool is_held(struct deleg_core *core, uint64_t dir)
 bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 			     uint64_t dir, struct deleg_core_heat *heat)
 {
-	if (is_held(core, dir))
+	if (is_delegated(core, dir))
 		return false;
 	if (now.raw_ns - heat->since_raw_ns > RECENT_NS) {
 		heat->since_raw_ns = now.raw_ns;
@@ -98,9 +98,10 @@ static void start(struct deleg_core *core, struct deleg_core_now now,
 	acquire->is_new = core->state != DELEG_CORE_ACTIVE;
 	acquire->number = acquire->is_new ? 0 : core->number;
 	acquire->lease.start = now;
-	set_stage(acquire, is_held(core, acquire->dir) || !may_acquire(core)
-				   ? DELEG_CORE_NEEDLESS
-				   : DELEG_CORE_GRANTING);
+	set_stage(acquire,
+		  is_delegated(core, acquire->dir) || !may_acquire(core)
+			  ? DELEG_CORE_NEEDLESS
+			  : DELEG_CORE_GRANTING);
 }
 
 static void request_numbers(uint64_t number,
@@ -317,8 +318,8 @@ deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 	core->acquirer_count--;
 	core->effects |= DELEG_CORE_WAKE;
 	if (acquire->stage == DELEG_CORE_NEEDLESS)
-		return is_held(core, acquire->dir) ? DELEG_CORE_HELD
-						   : DELEG_CORE_NOT_NOW;
+		return is_delegated(core, acquire->dir) ? DELEG_CORE_HELD
+							: DELEG_CORE_NOT_NOW;
 	if (acquire->is_new) {
 		is_good = is_good &&
 			  begin_delegation(core, now, acquire, session);

@@ -25,7 +25,7 @@ struct deleg_core_heat {
 bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 			     uint64_t dir, struct deleg_core_heat *heat);
 
-/* Why changes that could be held are synchronous. */
+/* Why changes that could be delegated are synchronous. */
 enum deleg_core_obstacle {
 	DELEG_CORE_NO_OBSTACLE = 0, /* none that lasts, such as an outage */
 	DELEG_CORE_NOT_OFFERED,	    /* to this client, or by this node */
@@ -52,8 +52,7 @@ void deleg_core_acquire_cool(struct deleg_core_heat *heat,
 enum deleg_core_acquire_step {
 	DELEG_CORE_ACQUIRE_WAIT = 0, /* for DELEG_CORE_WAKE */
 	DELEG_CORE_ACQUIRE_SEND,     /* a mutation that passes no barrier */
-	DELEG_CORE_ACQUIRE_READ, /* a page of dir after cookie, with attributes
-				  */
+	DELEG_CORE_ACQUIRE_READ,     /* a page of dir after cookie */
 	DELEG_CORE_ACQUIRE_END,
 };
 

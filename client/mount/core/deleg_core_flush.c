@@ -1,4 +1,4 @@
-/* When a holder sends which batch, and what follows from the answer. */
+/* When the core sends which batch, and what follows from the answer. */
 #include "client/mount/core/deleg_core_flush.h"
 
 #include <sys/param.h>

@@ -1,5 +1,6 @@
-/* A holder's batches to the cluster: held changes when they are due or wanted,
- * renewals of the lease, and the return of the delegation (deleg_core.h).
+/* The core's batches to the cluster: delegated changes when they are due or
+ * wanted, renewals of the lease, and the return of the delegation
+ * (deleg_core.h).
  *
  * One request is in flight at a time. It is a mutation that passes no barrier.
  */

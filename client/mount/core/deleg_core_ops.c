@@ -1,4 +1,4 @@
-/* Which operations a holder answers from its tree, and which the cluster must.
+/* Which operations the core answers from its tree, and which the cluster must.
  */
 #include "client/mount/core/deleg_core_ops.h"
 
@@ -21,7 +21,7 @@ bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
 	       deleg_tree_place(core->tree, ino, &change) == DELEG_TREE_HERE;
 }
 
-/* --- held changes --- */
+/* --- delegated changes --- */
 
 /* Never the same twice, so that the order of changes shows. */
 static int64_t next_ts_ns(struct deleg_core *core,
@@ -163,7 +163,7 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 			       : perform(core, now, change->command, change);
 	if (verdict == DELEG_TREE_WANTS && !change->was_refused)
 		return DELEG_CORE_ACQUIRE;
-	/* Something of it is held, so the tree would miss the change. */
+	/* Something of it is delegated, so the tree would miss the change. */
 	if (verdict != DELEG_TREE_LEAVE)
 		deleg_core_begin_end(core);
 	change->may_acquire =
@@ -252,8 +252,8 @@ bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
 	return is_here;
 }
 
-/* The name is not held, but its inode may be, with changes that the cluster's
- * answer lacks. */
+/* The name is not delegated, but its inode may be, with changes that the
+ * cluster's answer lacks. */
 static enum deleg_core_lookup_step
 look_outside(const struct deleg_core *core, struct deleg_core_lookup *lookup)
 {

@@ -1,8 +1,8 @@
 /* Operations of programs on a mount that may hold directories (deleg_core.h).
  *
  * A change takes one of two ways:
- *	held	 carried out in the tree, answered, put into the outbox
- *	outside	 made by the cluster, after all held ones
+ *	delegated  carried out in the tree, answered, put into the outbox
+ *	outside    made by the cluster, after all delegated ones
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_OPS_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_OPS_H
@@ -30,7 +30,7 @@ struct deleg_core_change {
 	enum rfs_err err;
 	uint64_t dir;
 	bool may_acquire;	 /* OUTSIDE: see deleg_core_acquire_pays() */
-	struct reservation lack; /* RESERVE: for hold `number` */
+	struct reservation lack; /* RESERVE: for delegation `number` */
 	uint64_t number;
 	bool is_unreserved; /* that has failed: the cluster decides */
 };
@@ -69,8 +69,8 @@ void deleg_core_disown(struct deleg_core *core, uint64_t ino);
 
 /* --- reads --- */
 
-/* Is the inode held, with its content here? Then holder->tree may be read for
- * it in this step. */
+/* Is the inode delegated, with its content here? Then core->tree may be read
+ * for it in this step. */
 bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
 		    uint64_t ino);
 

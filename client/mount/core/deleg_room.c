@@ -1,4 +1,4 @@
-/* Prices of held changes, and what is left of each reservation. */
+/* Prices of delegated changes, and what is left of each reservation. */
 #include "client/mount/core/deleg_room.h"
 
 #include <sys/param.h>

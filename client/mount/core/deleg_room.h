@@ -1,6 +1,6 @@
-/* The holder's account of its reservations in quotas (H10;
+/* The mount's account of its reservations in quotas (H10;
  * storaged/core/session/reservations.h). The records are in the store of the
- * held tree, and end with it. Only deleg_tree.c uses this.
+ * delegated tree, and end with it. Only deleg_tree.c uses this.
  *
  * Room that a change frees is not counted: the cluster frees it later, when
  * every mount has closed the file.
@@ -12,7 +12,7 @@
 
 struct deleg_room {
 	struct kv *kv;
-	bool has_dir_quotas; /* a held directory has one */
+	bool has_dir_quotas; /* a delegated directory has one */
 	bool has_user_quotas;
 };
 

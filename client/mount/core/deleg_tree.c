@@ -1,4 +1,5 @@
-/* The held tree as records of storaged/core, plus four kinds of its own. */
+/* The delegated tree as records of storaged/core, plus four kinds of its own.
+ */
 #include "client/mount/core/deleg_tree.h"
 
 #include <stdlib.h>
@@ -241,7 +242,7 @@ void deleg_tree_add_dir(struct deleg_tree *tree, const struct raftfs_attr *dir,
 	inode_save(&tree->kv, &inode);
 }
 
-/* A file may have a name in another held directory. */
+/* A file may have a name in another delegated directory. */
 static void add_file(struct deleg_tree *tree, const struct inode *inode)
 {
 	struct key key;
@@ -289,7 +290,7 @@ static struct bytes text(const char *name)
 	return (struct bytes){(const uint8_t *)name, strlen(name)};
 }
 
-/* A directory that the name means, and that is not held; 0: none. */
+/* A directory that the name means, and that is not delegated; 0: none. */
 static uint64_t unheld_dir(struct deleg_tree *tree, uint64_t dir,
 			   struct bytes name)
 {
@@ -313,8 +314,8 @@ static bool has_subdirectories(struct deleg_tree *tree, uint64_t dir,
 	       inode.nlink > 2;
 }
 
-/* The parents of a held directory are not known here, so a move might make a
- * loop. */
+/* The parents of a delegated directory are not known here, so a move might make
+ * a loop. */
 static bool may_loop(struct deleg_tree *tree, const struct command *command)
 {
 	return command->ino != command->target &&

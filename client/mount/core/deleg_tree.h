@@ -2,9 +2,9 @@
  * (storaged/core/session/delegations.h), as it is with everything that programs
  * did here, sent or not.
  *
- * It is a small state of storaged/core: held directories with all their names,
- * and the files in them. A change is carried out by the rules that the cluster
- * will apply later (storaged/core/local_apply.h). One thread at a time.
+ * It is a small state of storaged/core: delegated directories with all their
+ * names, and the files in them. A change is carried out by the rules that the
+ * cluster will apply later (storaged/core/local_apply.h). One thread at a time.
  *
  * Files that were there before, and large ones, have their attributes and
  * content in the cluster alone: they are away. Here are their type and number
@@ -32,7 +32,7 @@ struct deleg_tree *deleg_tree_new(uint64_t changes);
 void deleg_tree_free(struct deleg_tree *tree);
 size_t deleg_tree_bytes(const struct deleg_tree *tree);
 
-/* A directory that is held from now on, then each of its names. terms:
+/* A directory that is delegated from now on, then each of its names. terms:
  * storaged/core/session/hold_terms.h. */
 void deleg_tree_add_dir(struct deleg_tree *tree, const struct raftfs_attr *dir,
 			struct bytes terms);
@@ -40,7 +40,7 @@ void deleg_tree_add_name(struct deleg_tree *tree, uint64_t dir,
 			 const struct raftfs_entry *entry);
 
 enum deleg_tree_place {
-	DELEG_TREE_OUTSIDE = 0, /* not held */
+	DELEG_TREE_OUTSIDE = 0, /* not delegated */
 	DELEG_TREE_HERE,
 	DELEG_TREE_AWAY,
 };
@@ -64,9 +64,9 @@ void deleg_tree_disown(struct deleg_tree *tree, uint64_t ino);
 /* The decision about a command. */
 enum deleg_tree_verdict {
 	DELEG_TREE_LEAVE =
-		0,     /* nothing of it is held, or what it changes is away */
-	DELEG_TREE_DO, /* deleg_tree_do() can */
-	DELEG_TREE_WANTS,  /* can, if directory *dir is held as well */
+		0, /* nothing of it is delegated, or what it changes is away */
+	DELEG_TREE_DO,	   /* deleg_tree_do() can */
+	DELEG_TREE_WANTS,  /* can, if directory *dir is delegated as well */
 	DELEG_TREE_CANNOT, /* the delegation must end first */
 };
 enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
@@ -107,7 +107,7 @@ void deleg_tree_settled(struct deleg_tree *tree);
 
 /* --- looking --- */
 
-/* dir is held. mode: the type bits. NOENT. */
+/* dir is delegated. mode: the type bits. NOENT. */
 RFS_MUST_USE enum rfs_err deleg_tree_lookup(struct deleg_tree *tree,
 					    uint64_t dir, const char *name,
 					    uint64_t *ino);

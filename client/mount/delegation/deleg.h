@@ -6,7 +6,7 @@
  * the FUSE workers; all are thread-safe.
  *
  * An operation need not know of delegations to be right. Every call of
- * libraftfs first waits for the held changes that it depends on
+ * libraftfs first waits for the delegated changes that it depends on
  * (raftfs.before_call), and the cache gives no answer that lacks them (H7). The
  * reads below only save that wait.
  *
@@ -72,7 +72,7 @@ bool deleg_list(struct deleg_state *deleg, uint64_t dir,
 		void (*each)(void *ctx, const struct raftfs_entry *entry),
 		void *ctx);
 
-/* Is the inode held, with its content here? */
+/* Is the inode delegated, with its content here? */
 bool deleg_has(struct deleg_state *deleg, uint64_t ino);
 
 /* True: the kernel may keep *attr for DIR_ATTR_LEASES_SEC; it was brought up to

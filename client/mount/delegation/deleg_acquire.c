@@ -54,7 +54,7 @@ void deleg_acquire_log_obstacle(struct deleg_state *deleg,
 
 /* --- choosing --- */
 
-/* The directory whose hold would make such changes local; 0: none. */
+/* The directory whose delegation would make such changes local; 0: none. */
 static uint64_t dir_of(struct deleg_state *deleg, const struct command *command)
 {
 	if (command->op <= COMMAND_RENAME)
@@ -207,7 +207,7 @@ void deleg_acquire_numbers(struct deleg_state *deleg)
 
 /* Without room, a change of names or attributes ends the delegation. The
  * directory is not taken again at once, so that the mount's other directories
- * stay held. */
+ * stay delegated. */
 void deleg_acquire_room(struct deleg_state *deleg,
 			struct deleg_core_change *change)
 {

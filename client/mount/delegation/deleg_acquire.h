@@ -9,12 +9,12 @@
 #include "client/mount/delegation/deleg_state.h"
 
 /* Under the lock: this change is about to go outside. Returns the directory
- * that should be held first; 0: none. */
+ * that should be delegated first; 0: none. */
 uint64_t deleg_acquire_choose(struct deleg_state *deleg,
 			      const struct command *command);
 
-/* Without the lock. False: it is not held. Waits for changes under way outside,
- * and for the cluster; for no other client. */
+/* Without the lock. False: it is not delegated. Waits for changes under way
+ * outside, and for the cluster; for no other client. */
 bool deleg_acquire_take(struct deleg_state *deleg, uint64_t dir);
 
 /* Without the lock: more inode numbers, or the end of the delegation. */

@@ -1,4 +1,4 @@
-/* The clock readings that a holder gets, and the effects that it asks for. */
+/* The clock readings that the core gets, and the effects that it asks for. */
 #include "client/mount/delegation/deleg_state.h"
 
 #include <inttypes.h>

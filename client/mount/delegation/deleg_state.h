@@ -1,5 +1,5 @@
-/* The lock around the mount's holder (core/deleg_core.h), and its effects. The
- * other files of this folder drive the holder through it.
+/* The lock around the delegation's core (core/deleg_core.h), and its effects.
+ * The other files of this folder drive the core through it.
  *
  * Under the lock, only these are taken: an entry of the inode table,
  * files.lock, the channel's lock, and the leaf locks of the flush queue and the
@@ -58,7 +58,7 @@ void deleg_state_unlock(struct deleg_state *deleg);
  */
 bool deleg_state_wait(struct deleg_state *deleg, int64_t until_raw_ns);
 
-/* Make a call for a request that the holder fills in. It passes no barrier. */
+/* Make a call for a request that the core fills in. It passes no barrier. */
 void deleg_state_call_init(struct call *call);
 
 #endif

@@ -1,4 +1,5 @@
-/* Does for held changes what storaged/request/remote.c does for requests. */
+/* Does for delegated changes what storaged/request/remote.c does for requests.
+ */
 #include "client/mount/delegation/deleg_user.h"
 
 #include <stdlib.h>

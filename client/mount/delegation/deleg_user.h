@@ -15,8 +15,8 @@
 
 struct deleg_user {
 	struct command command;
-	uint8_t *groups; /* the caller frees them, also after `asked` came back
-			  */
+	/* The caller frees them, also if it gets `asked` back. */
+	uint8_t *groups;
 };
 
 /* The command as the node would make it: `asked` itself, or room->command. If

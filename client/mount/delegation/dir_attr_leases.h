@@ -1,4 +1,4 @@
-/* Held directories whose attributes the kernel may keep (H5, SAFETY.md).
+/* Delegated directories whose attributes the kernel may keep (H5, SAFETY.md).
  *
  * The kernel checks the permissions of each directory of a path, and asks for
  * its attributes each time. Under a delegation only this mount changes them, so
