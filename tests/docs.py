@@ -88,7 +88,8 @@ def check_formats():
     page = "docs/internals/FILES.md"
     header = read("storaged/core/*command.h")
     numbers = dict(find(r"^\t(COMMAND_\w+) = (\d+),", header))
-    names = find(r'\[(COMMAND_\w+)\] = \{\s*"([a-z-]+)"', read("storaged/core/*command.c"))
+    names = find(r'\[(COMMAND_\w+)\] = \{\s*\.name = "([a-z-]+)"',
+                 read("storaged/core/op_table.c"))
     yield from differences(page, find(r"(?:^\||,) (\d+ [a-z-]+)(?=,| \|)", table(page, "| op |")),
                            [f"{numbers[op]} {name}" for op, name in names])
     newest = int(find(r"^#define COMMAND_VERSION\s+(\d+)", header)[0])

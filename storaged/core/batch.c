@@ -1,6 +1,7 @@
 /* One part at a time, as the command that it is. */
 #include "storaged/core/batch.h"
 
+#include "storaged/core/op_table.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/reservations.h"
@@ -34,30 +35,11 @@ void batch_put(struct writer *w, const struct batch_part *part)
 
 bool batch_takes(const struct command *command)
 {
-	switch (command->op) {
-	case COMMAND_CREATE:
-	case COMMAND_MKDIR:
-	case COMMAND_MKNOD:
-	case COMMAND_SYMLINK:
-	case COMMAND_LINK:
-	case COMMAND_UNLINK:
-	case COMMAND_RMDIR:
-	case COMMAND_RENAME:
-	case COMMAND_SETATTR:
-	case COMMAND_WRITE:
-	case COMMAND_WRITE_SET:
-		return !(command->flags & COMMAND_PIN &&
-			 command->op == COMMAND_CREATE) &&
-		       !(command->flags & COMMAND_WHITEOUT &&
-			 command->op == COMMAND_RENAME);
-	default:
-		return false;
-	}
-}
-
-static bool makes_inode(const struct command *command)
-{
-	return command->op >= COMMAND_CREATE && command->op <= COMMAND_SYMLINK;
+	return op_has(command->op, OP_BATCHED) &&
+	       !(command->flags & COMMAND_PIN &&
+		 command->op == COMMAND_CREATE) &&
+	       !(command->flags & COMMAND_WHITEOUT &&
+		 command->op == COMMAND_RENAME);
 }
 
 /* A new inode would get the records that the last one of this number has left,
@@ -112,7 +94,7 @@ static enum rfs_err check(struct apply *a, uint64_t hold,
 	    !has_named(a, hold, command->ino, command->name) ||
 	    !has_named(a, hold, command->target, command->target_name))
 		return RFS_ERR_HOLD_LOST;
-	return makes_inode(command)
+	return op_has(command->op, OP_MAKES_NAMED)
 		       ? (is_free(a, hold, part->new_ino) ? RFS_ERR_OK
 							  : RFS_ERR_INVALID)
 	       : part->new_ino ? RFS_ERR_INVALID

@@ -1,16 +1,13 @@
-/* Commands to bytes and back.  What each op is made of is one table, and both
- * directions walk the fields in one order. */
+/* Commands to bytes and back.  op_table.c says which fields an op has, and
+ * both directions walk them in one order. */
 #include "storaged/core/command.h"
 
 #include <string.h>
 
 #include "common/check.h"
 #include "common/filetime.h"
+#include "storaged/core/op_table.h"
 #include "storaged/core/record/inode.h"
-
-/* Most ops are still written in the first format. A newer op has a newer one: a
- * node that does not know it must stop, not pass it by as malformed. */
-#define COMMAND_VERSION_FIRST 1u
 
 /* RENAME has two formats, alike but for the version. A rename that was logged
  * in the first one must have the result that it had when it was first applied,
@@ -26,37 +23,6 @@
  * user, then the command in the format that it would have for root. */
 #define USER_WRITES 1u
 
-/* Fields, in the order they are written. */
-#define F_INO	      (1u << 0)
-#define F_NAME	      (1u << 1)
-#define F_TARGET      (1u << 2)
-#define F_TARGET_NAME (1u << 3)
-#define F_FLAGS	      (1u << 4)
-#define F_MODE	      (1u << 5)
-#define F_OWNER	      (1u << 6)
-#define F_RDEV	      (1u << 7)
-#define F_TIMES	      (1u << 8) /* set_mask, atime, mtime */
-#define F_SIZE	      (1u << 9)
-#define F_OFFSET      (1u << 10)
-#define F_LENGTH      (1u << 11)
-#define F_BASE	      (1u << 12)
-#define F_DATA	      (1u << 13)
-#define F_CONTENT     (1u << 14)
-#define F_LEASE	      (1u << 15)
-#define F_NODE	      (1u << 16)
-#define F_SOURCES     (1u << 17)
-/* And what identifies it. */
-#define F_SESSION     (1u << 30)
-#define F_SEQ	      (1u << 31)
-
-#define F_ONCE	(F_SESSION | F_SEQ)
-#define F_ENTRY (F_ONCE | F_INO | F_NAME)
-#define F_MAKE	(F_ENTRY | F_OWNER | F_TIMES)
-#define F_ORDER	(F_TARGET | F_FLAGS | F_OFFSET | F_LENGTH | F_DATA)
-
-#define ORDER_FLAGS 0xfu /* the number of an order */
-#define SET_TIMES (COMMAND_SET_ATIME | COMMAND_SET_MTIME)
-
 #define CATALOG_OPS_FIRST 10u /* so many came with COMMAND_VERSION_OBJECTS */
 
 enum content_kind {
@@ -65,225 +31,11 @@ enum content_kind {
 	CONTENT_PIECES = 2,
 };
 
-struct shape {
-	const char *name; /* NULL: no such op */
-	uint32_t fields;
-	uint32_t flags; /* that it may carry */
-	uint32_t set_mask; /* that it may carry */
-};
-
-static const struct shape shapes[] = {
-	[COMMAND_NOOP] = { "noop", 0, 0, 0 },
-	[COMMAND_OPEN_SESSION] = { "open-session", F_LEASE | F_NODE | F_NAME,
-				   0, 0 },
-	[COMMAND_RENEW_SESSION] = { "renew-session", F_SESSION, 0, 0 },
-	[COMMAND_CLOSE_SESSION] = { "close-session", F_SESSION, 0, 0 },
-	[COMMAND_EXPIRE_SESSIONS] = { "expire-sessions", F_TARGET, 0, 0 },
-	[COMMAND_GRANT] = { "grant", F_NODE | F_LENGTH, 0, 0 },
-	[COMMAND_EXPIRE_GRANT] = { "expire-grant", F_TARGET, 0, 0 },
-	[COMMAND_CREATE] = { "create", F_MAKE | F_MODE | F_FLAGS,
-			     COMMAND_EXCL | COMMAND_PIN, SET_TIMES },
-	[COMMAND_MKDIR] = { "mkdir", F_MAKE | F_MODE, 0, SET_TIMES },
-	[COMMAND_MKNOD] = { "mknod", F_MAKE | F_MODE | F_RDEV, 0, SET_TIMES },
-	[COMMAND_SYMLINK] = { "symlink", F_MAKE | F_DATA, 0, SET_TIMES },
-	[COMMAND_LINK] = { "link", F_ENTRY | F_TARGET, 0, 0 },
-	[COMMAND_UNLINK] = { "unlink", F_ENTRY, 0, 0 },
-	[COMMAND_RMDIR] = { "rmdir", F_ENTRY, 0, 0 },
-	[COMMAND_RENAME] = { "rename",
-			     F_ENTRY | F_TARGET | F_TARGET_NAME | F_FLAGS,
-			     COMMAND_NOREPLACE | COMMAND_EXCHANGE |
-				     COMMAND_WHITEOUT,
-			     0 },
-	[COMMAND_SETATTR] = { "setattr",
-			      F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
-				      F_TIMES | F_SIZE,
-			      COMMAND_KILLPRIV, COMMAND_SET_ALL },
-	[COMMAND_WRITE] = { "write",
-			    F_ONCE | F_INO | F_FLAGS | F_OFFSET | F_BASE |
-				    F_CONTENT,
-			    COMMAND_APPEND | COMMAND_KILLPRIV, 0 },
-	[COMMAND_SETXATTR] = { "setxattr", F_ENTRY | F_FLAGS | F_DATA,
-			       COMMAND_XCREATE | COMMAND_XREPLACE, 0 },
-	[COMMAND_REMOVEXATTR] = { "removexattr", F_ENTRY, 0, 0 },
-	[COMMAND_OPEN] = { "open", F_ONCE | F_INO, 0, 0 },
-	[COMMAND_RELEASE] = { "release", F_ONCE | F_INO, 0, 0 },
-	[COMMAND_FALLOCATE] = { "fallocate",
-				F_ONCE | F_INO | F_FLAGS | F_OFFSET | F_LENGTH,
-				COMMAND_KEEP_SIZE | COMMAND_PUNCH |
-					COMMAND_ZERO | COMMAND_COLLAPSE |
-					COMMAND_INSERT,
-				0 },
-	[COMMAND_PUT] = { "put", F_MAKE | F_MODE | F_FLAGS | F_CONTENT,
-			  COMMAND_EXCL, SET_TIMES | COMMAND_SET_MODE },
-	[COMMAND_SETTLE] = { "settle", F_SESSION | F_TARGET, 0, 0 },
-	[COMMAND_OPEN_KEEPER] = { "open-keeper", F_LEASE | F_NODE | F_NAME, 0,
-				  0 },
-	[COMMAND_SET_QUOTA] = { "set-quota",
-				F_TARGET | F_FLAGS | F_SIZE | F_LENGTH,
-				COMMAND_QUOTA_USER | COMMAND_QUOTA_CLEAR |
-					COMMAND_QUOTA_KEEP, 0 },
-	[COMMAND_END_SESSION] = { "end-session", F_SESSION, 0, 0 },
-	[COMMAND_END_OVERDUE] = { "end-overdue", 0, 0, 0 },
-	[COMMAND_SECRET] = { "secret", F_DATA, 0, 0 },
-	[COMMAND_SHIFT_TIME] = { "shift-time", F_TARGET | F_FLAGS | F_OFFSET,
-				 COMMAND_STEP_BACK, 0 },
-	[COMMAND_STEER_TIME] = { "steer-time", F_TARGET | F_DATA, 0, 0 },
-	[COMMAND_WRITE_SET] = { "write-set",
-				F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
-					F_TIMES | F_OFFSET | F_CONTENT,
-				COMMAND_KILLPRIV,
-				COMMAND_SET_ALL & ~COMMAND_SET_SIZE },
-	[COMMAND_LOCK] = { "lock", F_ONCE | F_INO | F_FLAGS | F_DATA,
-			   COMMAND_LOCK_RELEASE | COMMAND_LOCK_CANCEL |
-				   COMMAND_LOCK_WAIT,
-			   0 },
-	[COMMAND_LOCK_BORROW] = { "borrow-locks", F_ONCE | F_INO, 0, 0 },
-	[COMMAND_LOCK_RETURN] = { "return-locks", F_ONCE | F_INO | F_DATA, 0,
-				  0 },
-	[COMMAND_LOCK_RESET] = { "reset-locks", F_ONCE | F_INO | F_FLAGS | F_DATA,
-				 COMMAND_LOCK_BORROWS, 0 },
-	[COMMAND_HOLD] = { "hold", F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0 },
-	[COMMAND_HOLD_NUMBERS] = { "hold-numbers", F_ONCE | F_TARGET | F_LENGTH,
-				   0, 0 },
-	[COMMAND_BATCH] = { "batch", F_ONCE | F_TARGET | F_FLAGS | F_OFFSET | F_DATA,
-			    COMMAND_HOLD_END | COMMAND_HOLD_REMOTE, 0 },
-	[COMMAND_HOLD_RECALL] = { "recall-hold", F_TARGET, 0, 0 },
-	[COMMAND_HOLD_LEASED] = { "hold-leased",
-				  F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0 },
-	[COMMAND_LEASE] = { "lease", F_ONCE | F_DATA, 0, 0 },
-	[COMMAND_LEASE_RETURN] = { "return-lease", F_ONCE | F_FLAGS | F_DATA,
-				   COMMAND_HOLD_END, 0 },
-	[COMMAND_LEASE_BREAK] = { "break-lease", F_OFFSET, 0, 0 },
-	[COMMAND_HOLD_RESERVING] = { "hold-reserving",
-				     F_ONCE | F_INO | F_TARGET | F_OFFSET, 0, 0 },
-	[COMMAND_RESERVE] = { "reserve",
-			      F_ONCE | F_TARGET | F_FLAGS | F_SIZE | F_OFFSET |
-				      F_LENGTH,
-			      COMMAND_QUOTA_USER, 0 },
-	[COMMAND_SET_ACL] = { "set-acl", F_ENTRY | F_FLAGS | F_DATA,
-			      COMMAND_XCREATE | COMMAND_XREPLACE |
-				      COMMAND_ACL_REMOVE | COMMAND_ACL_DROP_SGID,
-			      0 },
-	[COMMAND_MAKE_UNNAMED] = { "make-unnamed",
-				   F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
-					   F_TIMES,
-				   COMMAND_EXCL, SET_TIMES },
-	[COMMAND_COPY] = { "copy",
-			   F_ONCE | F_INO | F_TARGET | F_FLAGS | F_SIZE |
-				   F_OFFSET | F_LENGTH,
-			   COMMAND_KILLPRIV, 0 },
-	[COMMAND_ACCESSED] = { "accessed", F_ONCE | F_DATA, 0, 0 },
-	[COMMAND_HOLD_UNUSED] = { "hold-unused", F_ONCE | F_TARGET | F_LENGTH, 0,
-				  0 },
-	[COMMAND_SNAPSHOT] = { "snapshot", F_ONCE | F_NAME | F_OFFSET, 0, 0 },
-	[COMMAND_REMOVE_SNAPSHOT] = { "remove-snapshot", F_ONCE | F_NAME, 0, 0 },
-	[COMMAND_SET_WINDOW] = { "set-window", F_ONCE | F_OFFSET | F_LENGTH, 0,
-				 0 },
-	[COMMAND_COMPACT] = { "compact",
-			      F_TARGET | F_OFFSET | F_CONTENT | F_SOURCES, 0, 0 },
-	[COMMAND_ADOPT_BOUNDS] = { "adopt-bounds", 0, 0, 0 },
-	[COMMAND_DATE_MOMENTS] = { "date-moments", 0, 0, 0 },
-	[COMMAND_INVITE] = { "invite", F_NAME | F_DATA | F_LEASE, 0, 0 },
-	[COMMAND_REDEEM] = { "redeem", F_DATA | F_NODE, 0, 0 },
-	[COMMAND_REVOKE] = { "revoke", F_NAME | F_TARGET, 0, 0 },
-	[COMMAND_INVITE_EVICTING] = { "invite-evicting",
-				      F_NAME | F_DATA | F_LEASE | F_TARGET, 0, 0 },
-	[COMMAND_CATALOG] = { "catalog", F_ORDER | F_NODE, ORDER_FLAGS, 0 },
-	[COMMAND_OBJECT] = { "object", F_ORDER, ORDER_FLAGS, 0 },
-	[COMMAND_REHASH] = { "rehash", F_TARGET | F_DATA, 0, 0 },
-};
-
-static const struct shape *shape_of(enum command_op op)
-{
-	if ((uint32_t)op >= sizeof(shapes) / sizeof(shapes[0]) ||
-	    !shapes[op].name)
-		return NULL;
-	return &shapes[op];
-}
-
 const char *command_name(enum command_op op)
 {
-	const struct shape *shape = shape_of(op);
+	const struct op_row *row = op_row(op);
 
-	return shape ? shape->name : "unknown";
-}
-
-/* The format version that brought the op. */
-static uint8_t version_of(enum command_op op)
-{
-	switch (op) {
-	case COMMAND_SETTLE:
-	case COMMAND_OPEN_KEEPER:
-		return COMMAND_VERSION_KEEPERS;
-	case COMMAND_SET_QUOTA:
-	case COMMAND_END_SESSION:
-	case COMMAND_END_OVERDUE:
-		return COMMAND_VERSION_QUOTA;
-	case COMMAND_SECRET:
-		return COMMAND_VERSION_SECRET;
-	case COMMAND_SHIFT_TIME:
-		return COMMAND_VERSION_FILETIME;
-	case COMMAND_STEER_TIME:
-		return COMMAND_VERSION_STEER;
-	case COMMAND_WRITE_SET:
-		return COMMAND_VERSION_WRITE_SET;
-	case COMMAND_LOCK:
-	case COMMAND_LOCK_BORROW:
-	case COMMAND_LOCK_RETURN:
-		return COMMAND_VERSION_LOCKS;
-	case COMMAND_LOCK_RESET:
-		return COMMAND_VERSION_LINUX_LOCKS;
-	case COMMAND_HOLD:
-	case COMMAND_HOLD_NUMBERS:
-	case COMMAND_BATCH:
-	case COMMAND_HOLD_RECALL:
-		return COMMAND_VERSION_HOLDS;
-	case COMMAND_HOLD_LEASED:
-		return COMMAND_VERSION_LEASED;
-	case COMMAND_LEASE:
-	case COMMAND_LEASE_RETURN:
-	case COMMAND_LEASE_BREAK:
-		return COMMAND_VERSION_LEASES;
-	case COMMAND_SET_ACL:
-	case COMMAND_MAKE_UNNAMED:
-	case COMMAND_COPY:
-	case COMMAND_ACCESSED:
-		return COMMAND_VERSION_ACL;
-	case COMMAND_HOLD_UNUSED:
-		return COMMAND_VERSION_REMOTE;
-	case COMMAND_SNAPSHOT:
-	case COMMAND_REMOVE_SNAPSHOT:
-	case COMMAND_SET_WINDOW:
-		return COMMAND_VERSION_HISTORY;
-	case COMMAND_COMPACT:
-		return COMMAND_VERSION_COMPACT;
-	case COMMAND_ADOPT_BOUNDS:
-		return COMMAND_VERSION_BOUNDS;
-	case COMMAND_DATE_MOMENTS:
-		return COMMAND_VERSION_DATED;
-	case COMMAND_HOLD_RESERVING:
-	case COMMAND_RESERVE:
-		return COMMAND_VERSION_RESERVE;
-	case COMMAND_INVITE:
-	case COMMAND_REDEEM:
-	case COMMAND_REVOKE:
-		return COMMAND_VERSION_INVITE;
-	case COMMAND_INVITE_EVICTING:
-		return COMMAND_VERSION_EVICTING;
-	case COMMAND_CATALOG:
-	case COMMAND_OBJECT:
-		return COMMAND_VERSION_OBJECTS;
-	case COMMAND_REHASH:
-		return COMMAND_VERSION_COPIES;
-	default:
-		return COMMAND_VERSION_FIRST;
-	}
-}
-
-static bool takes_mask(enum command_op op)
-{
-	return op == COMMAND_CREATE || op == COMMAND_MKDIR ||
-	       op == COMMAND_MKNOD || op == COMMAND_MAKE_UNNAMED;
+	return row ? row->name : "unknown";
 }
 
 /* A feature that was added to an existing op needs a newer format, so that a
@@ -317,54 +69,26 @@ uint8_t command_version(const struct command *command)
 		return COMMAND_VERSION_READ_TIMES;
 	if (command->masked && command->op != COMMAND_MAKE_UNNAMED)
 		return COMMAND_VERSION_ACL;
-	return version_of(command->op);
-}
-
-/* Has the op such a format? */
-static bool may_have_version(enum command_op op, uint8_t version)
-{
-	if (version == version_of(op))
-		return true;
-	switch (op) {
-	case COMMAND_CATALOG:
-		return version == COMMAND_VERSION_COPIES;
-	case COMMAND_ACCESSED:
-		return version == COMMAND_VERSION_READ_TIMES;
-	case COMMAND_RENAME:
-		return version == RENAME_VERSION_LIMITED ||
-		       version == COMMAND_VERSION_ACL;
-	case COMMAND_FALLOCATE:
-		return version == COMMAND_VERSION_ACL;
-	case COMMAND_BATCH:
-		return version == COMMAND_VERSION_REMOTE;
-	case COMMAND_SET_QUOTA:
-		return version == COMMAND_VERSION_QUOTA_KEEP;
-	case COMMAND_LOCK:
-		return version == COMMAND_VERSION_LINUX_LOCKS;
-	case COMMAND_OBJECT:
-		return version == COMMAND_VERSION_COPIES;
-	default:
-		return version == COMMAND_VERSION_ACL && takes_mask(op);
-	}
+	return op_since(command->op);
 }
 
 bool command_has_seq(enum command_op op)
 {
-	const struct shape *shape = shape_of(op);
+	const struct op_row *row = op_row(op);
 
-	return shape && (shape->fields & F_SEQ);
+	return row && (row->fields & F_SEQ);
 }
 
 bool command_has_session(enum command_op op)
 {
-	const struct shape *shape = shape_of(op);
+	const struct op_row *row = op_row(op);
 
-	return shape && (shape->fields & F_SESSION);
+	return row && (row->fields & F_SESSION);
 }
 
 bool command_opens_session(enum command_op op)
 {
-	return op == COMMAND_OPEN_SESSION || op == COMMAND_OPEN_KEEPER;
+	return op_has(op, OP_OPENS_SESSION);
 }
 
 bool command_user_is_in(const struct command_user *user, uint32_t gid)
@@ -426,11 +150,11 @@ enum rfs_err command_check_name(struct bytes name)
 }
 
 static enum rfs_err check_identity(const struct command *command,
-				   const struct shape *shape)
+				   const struct op_row *row)
 {
-	if (((shape->fields & F_SESSION) != 0) != (command->session != 0))
+	if (((row->fields & F_SESSION) != 0) != (command->session != 0))
 		return RFS_ERR_INVALID;
-	if (((shape->fields & F_SEQ) != 0) != (command->seq != 0))
+	if (((row->fields & F_SEQ) != 0) != (command->seq != 0))
 		return RFS_ERR_INVALID;
 	if (command->acked_below > command->seq)
 		return RFS_ERR_INVALID;
@@ -438,7 +162,7 @@ static enum rfs_err check_identity(const struct command *command,
 }
 
 static enum rfs_err check_user(const struct command *command,
-			       const struct shape *shape)
+			       const struct op_row *row)
 {
 	const struct command_user *user = &command->user;
 
@@ -446,7 +170,7 @@ static enum rfs_err check_user(const struct command *command,
 		return user->gid || user->writes || user->groups.bytes
 			       ? RFS_ERR_INVALID
 			       : RFS_ERR_OK;
-	return (shape->fields & F_SEQ) && user->groups.bytes % 4 == 0 &&
+	return (row->fields & F_SEQ) && user->groups.bytes % 4 == 0 &&
 			       user->groups.bytes <= 4 * COMMAND_GROUPS_MAX
 		       ? RFS_ERR_OK
 		       : RFS_ERR_INVALID;
@@ -750,43 +474,31 @@ static enum rfs_err check_op(const struct command *command)
 	}
 }
 
-/* Does name mean a name in a directory here? */
-static bool names_an_entry(const struct command *command)
-{
-	return command->op >= COMMAND_CREATE &&
-	       command->op != COMMAND_OPEN_KEEPER &&
-	       command->op != COMMAND_SETXATTR &&
-	       command->op != COMMAND_REMOVEXATTR &&
-	       command->op != COMMAND_SET_ACL &&
-	       command->op != COMMAND_INVITE_EVICTING &&
-	       command->op != COMMAND_INVITE && command->op != COMMAND_REVOKE;
-}
-
 enum rfs_err command_check(const struct command *command)
 {
-	const struct shape *shape = shape_of(command->op);
+	const struct op_row *row = op_row(command->op);
 	enum rfs_err err;
 
-	if (!shape)
+	if (!row)
 		return RFS_ERR_INVALID;
-	err = check_identity(command, shape);
+	err = check_identity(command, row);
 	if (err)
 		return err;
-	err = check_user(command, shape);
+	err = check_user(command, row);
 	if (err)
 		return err;
-	if ((shape->fields & F_FLAGS) && (command->flags & ~shape->flags))
+	if ((row->fields & F_FLAGS) && (command->flags & ~row->flags))
 		return RFS_ERR_INVALID;
-	if ((shape->fields & F_TIMES) && (command->set_mask & ~shape->set_mask))
+	if ((row->fields & F_TIMES) && (command->set_mask & ~row->set_mask))
 		return RFS_ERR_INVALID;
-	if ((shape->fields & F_INO) && command->ino == 0)
+	if ((row->fields & F_INO) && command->ino == 0)
 		return RFS_ERR_INVALID;
-	if ((shape->fields & F_NAME) && names_an_entry(command)) {
+	if (row->traits & OP_FILE_NAME) {
 		err = command_check_name(command->name);
 		if (err)
 			return err;
 	}
-	if (shape->fields & F_MODE) {
+	if (row->fields & F_MODE) {
 		err = check_mode(command);
 		if (err)
 			return err;
@@ -890,12 +602,12 @@ static void write_user(struct writer *w, const struct command_user *user)
 enum rfs_err command_encode(const struct command *command, void *image,
 			    size_t size, size_t *bytes)
 {
-	const struct shape *shape = shape_of(command->op);
+	const struct op_row *row = op_row(command->op);
 	struct writer w;
 
-	CHECK(shape != NULL);
+	CHECK(row != NULL);
 	CHECK(!command->depth_limited || command->op == COMMAND_RENAME);
-	CHECK(!command->masked || takes_mask(command->op));
+	CHECK(!command->masked || op_has(command->op, OP_MASKED));
 	CHECK(command->op != COMMAND_RENAME || command->depth_limited ||
 	      !(command->flags & COMMAND_WHITEOUT));
 	writer_init(&w, image, size);
@@ -908,7 +620,7 @@ enum rfs_err command_encode(const struct command *command, void *image,
 	writer_u64le(&w, command->session);
 	writer_u64le(&w, command->seq);
 	writer_u64le(&w, command->acked_below);
-	write_fields(&w, command, shape->fields);
+	write_fields(&w, command, row->fields);
 	if (w.bad)
 		return RFS_ERR_FULL;
 	*bytes = writer_bytes(&w);
@@ -1043,7 +755,7 @@ static void read_user(struct reader *r, struct command_user *user)
 enum rfs_err command_decode(const void *image, size_t bytes,
 			    struct command *command)
 {
-	const struct shape *shape;
+	const struct op_row *row;
 	struct reader r;
 	uint8_t version;
 
@@ -1060,8 +772,8 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 	if (!r.bad && version > COMMAND_VERSION)
 		return RFS_ERR_VERSION;
 	command->op = (enum command_op)reader_u8(&r);
-	shape = shape_of(command->op);
-	if (!shape || !may_have_version(command->op, version)) {
+	row = op_row(command->op);
+	if (!row || !op_has_version(command->op, version)) {
 		command->op = COMMAND_NOOP;
 		return RFS_ERR_INVALID;
 	}
@@ -1072,8 +784,8 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 	command->session = reader_u64le(&r);
 	command->seq = reader_u64le(&r);
 	command->acked_below = reader_u64le(&r);
-	read_fields(&r, command, shape->fields);
-	if (version >= COMMAND_VERSION_ACL && takes_mask(command->op))
+	read_fields(&r, command, row->fields);
+	if (version >= COMMAND_VERSION_ACL && op_has(command->op, OP_MASKED))
 		split_mode(command);
 	/* One command has one image. */
 	if (r.bad || reader_left(&r) != 0 || command_version(command) != version)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "storaged/core/auth/acl.h"
+#include "storaged/core/op_table.h"
 
 /* The numbers of both lists are one, by design: kept by the compiler. */
 #define SAME(op)                                                               \
@@ -60,48 +61,6 @@ SAME_TRAIT(CAPS);
 
 #define PRIVILEGE   ((uint32_t)DISTRIBUTED_FS__XATTR_FLAG__XATTR_PRIVILEGE)
 #define AFTER_WRITE ((uint32_t)DISTRIBUTED_FS__SETATTR_FLAG__SET_AFTER_WRITE)
-
-enum convert_class convert_class_of(DistributedFs__FileOp op)
-{
-	if (op >= DISTRIBUTED_FS__FILE_OP__OP_LOOKUP &&
-	    op <= DISTRIBUTED_FS__FILE_OP__OP_SYNC_POINT)
-		return CONVERT_READ;
-	if (op == DISTRIBUTED_FS__FILE_OP__OP_MAP ||
-	    op == DISTRIBUTED_FS__FILE_OP__OP_QUOTAS)
-		return CONVERT_READ;
-	if (op >= DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION &&
-	    op <= DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION)
-		return CONVERT_CHANGE;
-	if (op == DISTRIBUTED_FS__FILE_OP__OP_ORPHANS ||
-	    op == DISTRIBUTED_FS__FILE_OP__OP_LOCKS ||
-	    op == DISTRIBUTED_FS__FILE_OP__OP_LEASES ||
-	    op == DISTRIBUTED_FS__FILE_OP__OP_LOCK_EVENTS)
-		return CONVERT_READ;
-	if (op >= DISTRIBUTED_FS__FILE_OP__OP_LOCK &&
-	    op <= DISTRIBUTED_FS__FILE_OP__OP_LOCK_RESET)
-		return CONVERT_CHANGE;
-	if (op >= DISTRIBUTED_FS__FILE_OP__OP_HOLD &&
-	    op <= DISTRIBUTED_FS__FILE_OP__OP_BATCH)
-		return CONVERT_CHANGE;
-	if (op >= DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED &&
-	    op <= DISTRIBUTED_FS__FILE_OP__OP_LEASE_RETURN)
-		return CONVERT_CHANGE;
-	if (op == DISTRIBUTED_FS__FILE_OP__OP_RESERVE)
-		return CONVERT_CHANGE;
-	if (op >= DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED &&
-	    op <= DISTRIBUTED_FS__FILE_OP__OP_ACCESSED)
-		return CONVERT_CHANGE;
-	if (op >= DISTRIBUTED_FS__FILE_OP__OP_CREATE &&
-	    op <= DISTRIBUTED_FS__FILE_OP__OP_SETTLE)
-		return CONVERT_CHANGE;
-	if (op >= DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOT &&
-	    op <= DISTRIBUTED_FS__FILE_OP__OP_SET_WINDOW)
-		return CONVERT_CHANGE;
-	if (op == DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS ||
-	    op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT)
-		return CONVERT_READ;
-	return CONVERT_BAD;
-}
 
 static struct bytes view(ProtobufCBinaryData field)
 {
@@ -186,8 +145,7 @@ static void take_owner(const DistributedFs__FileRequest *request,
 		       struct command *command, uint32_t mode_mask)
 {
 	command->mode = request->mode & mode_mask;
-	if (command->op == COMMAND_CREATE || command->op == COMMAND_MKDIR ||
-	    command->op == COMMAND_MKNOD || command->op == COMMAND_MAKE_UNNAMED)
+	if (op_has(command->op, OP_MASKED))
 		command->masked = request->masked & ~command->mode & 0777u;
 	command->uid = request->uid;
 	command->gid = request->gid;
@@ -422,11 +380,7 @@ void convert_result(const struct machine_result *result,
 		reply->session = result->value;
 	if (result->op == COMMAND_LOCK || result->op == COMMAND_LOCK_RESET)
 		reply->ticket = result->value;
-	if (result->op == COMMAND_HOLD || result->op == COMMAND_HOLD_NUMBERS ||
-	    result->op == COMMAND_HOLD_LEASED ||
-	    result->op == COMMAND_HOLD_UNUSED ||
-	    result->op == COMMAND_HOLD_RESERVING ||
-	    result->op == COMMAND_RESERVE)
+	if (op_has(result->op, OP_REPLIES_VALUE))
 		reply->value = result->value;
 	if (result->op == COMMAND_COPY)
 		reply->copied = result->value;

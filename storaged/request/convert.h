@@ -10,15 +10,8 @@
 #include "storaged/core/record/inode.h"
 #include "storaged/core/machine.h"
 
-enum convert_class {
-	CONVERT_BAD = 0, /* no such operation */
-	CONVERT_READ,	 /* answered from the state */
-	CONVERT_CHANGE,	 /* a command for the log */
-};
-enum convert_class convert_class_of(DistributedFs__FileOp op);
-
-/* Fill *command from a CHANGE request, content aside (data of a WRITE or PUT
- * is left to the caller: inline or chunks). Views point into the request.
+/* Fill *command from a request of FILE_OP_CHANGE. The data of a WRITE or PUT
+ * is left to the caller: inline or chunks. Views point into the request.
  * INVALID: fields that no command has; FBIG: a WRITE that would end past
  * INODE_SIZE_MAX; else what command_check() says of all but the content. What
  * is OK is sound with any content of that length, too. */

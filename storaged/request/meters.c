@@ -11,7 +11,7 @@
 #include "common/os/procinfo.h"
 #include "proto/activity.h"
 #include "proto/address.h"
-#include "storaged/request/convert.h"
+#include "proto/file_op.h"
 
 struct meter {
 	struct meters *meters;
@@ -149,17 +149,14 @@ void meter_close(struct meter *meter)
 
 /* --- requests --- */
 
-/* Sessions are no work of the user. A request for events waits on purpose, so
- * its duration says nothing about the node. */
 static enum meter_kind kind_of(DistributedFs__FileOp op)
 {
-	if (op <= DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION ||
-	    op == DISTRIBUTED_FS__FILE_OP__OP_LOCK_EVENTS)
+	if (file_op_has(op, FILE_OP_UNMETERED))
 		return METER_NONE;
-	switch (convert_class_of(op)) {
-	case CONVERT_READ:
+	switch (file_op_class(op)) {
+	case FILE_OP_READ:
 		return METER_READ;
-	case CONVERT_CHANGE:
+	case FILE_OP_CHANGE:
 		return METER_WRITE;
 	default:
 		return METER_NONE;

@@ -6,6 +6,7 @@
 
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/batch.h"
+#include "storaged/core/op_table.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/store/hash.h"
 
@@ -28,14 +29,13 @@ static bool has_own_data(const struct command *command)
 	return memcmp(hash, command->sha256, HASH_BYTES) == 0;
 }
 
-/* As in remote.c, an op belongs here only if it names inodes by `ino` and
- * `target` alone. */
 static bool is_allowed(const struct command *command)
 {
+	if (!op_has(command->op, OP_REMOTE_BATCHED))
+		return false;
 	if (command->op == COMMAND_WRITE || command->op == COMMAND_WRITE_SET)
 		return has_own_data(command);
-	return command->op >= COMMAND_CREATE &&
-	       command->op <= COMMAND_SETATTR && batch_takes(command);
+	return batch_takes(command);
 }
 
 /* The mount writes to an open file whatever its mode (X6). An inode of the hold

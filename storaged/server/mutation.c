@@ -1,6 +1,7 @@
 /* Carries out a change: checks the permission, stores large data on a majority,
  * puts the command into the log, and answers with its result. */
 #include "proto/client_dir.h"
+#include "storaged/core/op_table.h"
 #include "storaged/server/mutation.h"
 
 #include <stdlib.h>
@@ -410,11 +411,7 @@ static void perform(struct request *request)
 
 static bool is_of_hold(const struct command *command)
 {
-	return command->op == COMMAND_HOLD_UNUSED ||
-	       command->op == COMMAND_HOLD_RESERVING ||
-	       command->op == COMMAND_RESERVE ||
-	       (command->op >= COMMAND_HOLD &&
-		command->op <= COMMAND_HOLD_LEASED);
+	return op_class(command->op) == OP_CLASS_DELEGATION;
 }
 
 static void on_fresh(void *ctx, enum rfs_err err)
@@ -540,7 +537,8 @@ static enum rfs_err make_command(struct request *request)
 
 		if (drops_privileges(request))
 			command->flags |= COMMAND_KILLPRIV;
-		if (err == RFS_ERR_OK && command->op >= COMMAND_LOCK &&
+		if (err == RFS_ERR_OK &&
+		    op_since(command->op) >= COMMAND_VERSION_LOCKS &&
 		    !cluster_all_apply(deps->cluster, COMMAND_VERSION_LOCKS))
 			return RFS_ERR_NOTSUP;
 		if (cluster_all_apply(deps->cluster,
@@ -553,8 +551,8 @@ static enum rfs_err make_command(struct request *request)
 			command->op = COMMAND_HOLD_RESERVING;
 		if (err == RFS_ERR_OK && is_of_hold(command))
 			return may_hold(request);
-		if (err == RFS_ERR_OK && (command->op == COMMAND_LEASE ||
-					  command->op == COMMAND_LEASE_RETURN))
+		if (err == RFS_ERR_OK &&
+		    op_class(command->op) == OP_CLASS_LEASE)
 			return may_lease(request);
 		if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_ACL)) {
 			command->masked = 0;
@@ -562,7 +560,8 @@ static enum rfs_err make_command(struct request *request)
 			    command_version(command) >= COMMAND_VERSION_ACL)
 				return RFS_ERR_NOTSUP;
 		}
-		if (err == RFS_ERR_OK && command->op >= COMMAND_SNAPSHOT &&
+		if (err == RFS_ERR_OK &&
+		    op_class(command->op) == OP_CLASS_HISTORY &&
 		    !cluster_all_apply(deps->cluster, COMMAND_VERSION_HISTORY))
 			return RFS_ERR_NOTSUP;
 		if (command->op == COMMAND_ACCESSED &&

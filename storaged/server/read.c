@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/pastino.h"
 #include "common/units.h"
+#include "proto/file_op.h"
 #include "proto/schedules.h"
 #include "storaged/data/cache.h"
 #include "storaged/peer/cluster.h"
@@ -540,23 +541,6 @@ static void answer_error(struct request *request, enum rfs_err err,
 	request_reply(request, &reply);
 }
 
-static bool reads_inode(const DistributedFs__FileRequest *asked)
-{
-	switch (asked->op) {
-	case DISTRIBUTED_FS__FILE_OP__OP_LOOKUP:
-	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:
-	case DISTRIBUTED_FS__FILE_OP__OP_READLINK:
-	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
-	case DISTRIBUTED_FS__FILE_OP__OP_READ:
-	case DISTRIBUTED_FS__FILE_OP__OP_MAP:
-	case DISTRIBUTED_FS__FILE_OP__OP_GETXATTR:
-	case DISTRIBUTED_FS__FILE_OP__OP_LISTXATTR:
-		return true;
-	default: /* says nothing of a file, or of its locks alone */
-		return false;
-	}
-}
-
 static bool asks_of_held(struct request *request, struct kv *kv)
 {
 	const DistributedFs__FileRequest *asked = request->message;
@@ -564,7 +548,8 @@ static bool asks_of_held(struct request *request, struct kv *kv)
 
 	if (asked->op == DISTRIBUTED_FS__FILE_OP__OP_LOOKUP)
 		name = view(asked->name);
-	return reads_inode(asked) && is_in_way(request, kv, asked->ino, name);
+	return file_op_has(asked->op, FILE_OP_READS_INODE) &&
+	       is_in_way(request, kv, asked->ino, name);
 }
 
 /* Both leave a READ that is permitted to the caller. */
@@ -617,7 +602,8 @@ static bool is_for_snapshot_dirs(const DistributedFs__FileRequest *asked)
 {
 	return asked->op == DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS ||
 	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT ||
-	       (snapshot_dirs_have(asked->ino) && reads_inode(asked));
+	       (snapshot_dirs_have(asked->ino) &&
+		file_op_has(asked->op, FILE_OP_READS_INODE));
 }
 
 static void look(struct request *request)
@@ -640,7 +626,8 @@ static void look(struct request *request)
 				 ? 0
 				 : backup_view_index(deps->state, view);
 
-	err = pastino_is(asked->ino) && reads_inode(asked)
+	err = pastino_is(asked->ino) &&
+			      file_op_has(asked->op, FILE_OP_READS_INODE)
 		      ? look_past(request, &kv)
 		      : look_present(request, &kv, index);
 	backup_view_end_read(deps->state, view, &kv);

@@ -1,10 +1,10 @@
 /* Five operations have a module of their own; the others read or change. */
 #include "storaged/server/router.h"
 
+#include "proto/file_op.h"
 #include "storaged/notify/mountpages.h"
 #include "storaged/notify/watches.h"
 #include "storaged/server/backup_view.h"
-#include "storaged/request/convert.h"
 #include "storaged/server/mutation.h"
 #include "storaged/server/quotas.h"
 #include "storaged/server/read.h"
@@ -13,14 +13,15 @@
 static void start_by_class(const struct router_deps *deps,
 			   struct request *request)
 {
-	switch (convert_class_of(request->message->op)) {
-	case CONVERT_READ:
+	switch (file_op_class(request->message->op)) {
+	case FILE_OP_READ:
 		read_start(deps->reads, request);
 		return;
-	case CONVERT_CHANGE:
+	case FILE_OP_CHANGE:
 		mutation_start(deps->mutations, request);
 		return;
-	case CONVERT_BAD:
+	case FILE_OP_SPECIAL:
+	case FILE_OP_UNKNOWN:
 		request_fail(request, RFS_ERR_INVALID, "no such operation");
 		return;
 	}

@@ -1,4 +1,5 @@
 /* Accepts clients, admits their requests, and passes these to router.c. */
+#include "proto/file_op.h"
 #include "storaged/auth/roll.h"
 #include "storaged/server/serve.h"
 
@@ -75,15 +76,6 @@ void serve_turn(struct turn *turn)
 		request_fail(request, RFS_ERR_CLOSED, NULL);
 }
 
-/* Changes that wait for nobody: a lock may wait for one that is returned. */
-static bool takes_turn(DistributedFs__FileOp op)
-{
-	return (op >= DISTRIBUTED_FS__FILE_OP__OP_CREATE &&
-		op <= DISTRIBUTED_FS__FILE_OP__OP_SETTLE) ||
-	       op == DISTRIBUTED_FS__FILE_OP__OP_MAKE_UNNAMED ||
-	       op == DISTRIBUTED_FS__FILE_OP__OP_COPY;
-}
-
 static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 {
 	struct client *client = ctx;
@@ -115,7 +107,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 			     "too many requests at a time from one client");
 	else if (!admission_request(&client->serve->admission, request))
 		return;
-	else if (takes_turn(message->op))
+	else if (file_op_has(message->op, FILE_OP_QUEUED))
 		fair_queue_take(client->fair_queue, &request->turn,
 				client->who.uid, now_ns);
 	else

@@ -13,6 +13,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 #include "storaged/core/command.h"
+#include "storaged/core/op_table.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/format.h"
 #include "storaged/store/hash.h"
@@ -491,12 +492,6 @@ static void report_pieces(struct state *state, const struct machine_entry *entry
 			command.pieces[i];
 }
 
-static bool may_name_pieces(enum command_op op)
-{
-	return op == COMMAND_WRITE || op == COMMAND_WRITE_SET ||
-	       op == COMMAND_PUT || op == COMMAND_BATCH || op == COMMAND_COMPACT;
-}
-
 static void report_entry(struct state *state, const struct machine_entry *entry,
 			 const struct machine_result *result,
 			 const struct machine_effects *effects)
@@ -518,7 +513,7 @@ static void report_entry(struct state *state, const struct machine_entry *entry,
 	if (entry->command.bytes == 0)
 		return;
 	if (result->err == RFS_ERR_OK && !result->duplicate &&
-	    !effects->has_stored && may_name_pieces(result->op))
+	    !effects->has_stored && op_has(result->op, OP_NAMES_CHUNKS))
 		report_pieces(state, entry, effects);
 	if (effects->next_part > 0)
 		return;

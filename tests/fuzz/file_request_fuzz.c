@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
+#include "proto/file_op.h"
 #include "storaged/request/convert.h"
 #include "storaged/store/hash.h"
 
@@ -16,7 +17,7 @@ static void propose(const DistributedFs__FileRequest *request)
 	static uint8_t image[COMMAND_IMAGE_MAX_BYTES];
 	size_t used;
 
-	if (convert_class_of(request->op) != CONVERT_CHANGE ||
+	if (file_op_class(request->op) != FILE_OP_CHANGE ||
 	    convert_command(request, &command) != RFS_ERR_OK)
 		return;
 	if (convert_has_content(request) && request->data.len > 0) {

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 #include <stdlib.h>
 
+#include "proto/file_op.h"
 #include "storaged/request/convert.h"
 #include "tests/storaged/testfs.h"
 
@@ -105,7 +106,7 @@ static void one(struct testfs *fs, uint64_t lessee, const uint8_t *step)
 	fill(fs, step, &request, &attr);
 	if (step[0] >= 240)
 		make_lease(step, lessee, &request);
-	if (convert_class_of(request.op) != CONVERT_CHANGE ||
+	if (file_op_class(request.op) != FILE_OP_CHANGE ||
 	    convert_command(&request, &command) != RFS_ERR_OK)
 		return;
 	if (convert_has_content(&request) && request.data.len > 0) {

@@ -446,11 +446,12 @@ static say_fn *const phrases[] = {
 const char *log_format_command(const struct command *command,
 			       char text[LOG_FORMAT_BYTES])
 {
+	const size_t index = command->op;
 	struct words words = {text, LOG_FORMAT_BYTES};
 
 	text[0] = '\0';
-	if ((size_t)command->op < sizeof(phrases) / sizeof(phrases[0]) &&
-	    phrases[command->op] != NULL)
-		phrases[command->op](&words, command);
+	if (index < sizeof(phrases) / sizeof(phrases[0]) &&
+	    phrases[index] != NULL)
+		phrases[index](&words, command);
 	return text;
 }

@@ -140,11 +140,6 @@ static void bad_requests_never_become_commands(void **state)
 	request = full(OP(RENAME));
 	request.flags = 0x80;
 	assert_int_equal(convert_command(&request, &command), RFS_ERR_INVALID);
-	request = full((DistributedFs__FileOp)999);
-	assert_int_equal(convert_class_of(request.op), CONVERT_BAD);
-	assert_int_equal(convert_class_of(OP(NONE)), CONVERT_BAD);
-	assert_int_equal(convert_class_of(OP(READ)), CONVERT_READ);
-	assert_int_equal(convert_class_of(OP(PUT)), CONVERT_CHANGE);
 }
 
 static void

@@ -1,0 +1,108 @@
+/* The table of requests. file_op_test fails for an op without a row. */
+#include "proto/file_op.h"
+
+#define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
+
+/* Traits that many ops share. */
+#define EDITS                                                                  \
+	(FILE_OP_QUEUED | FILE_OP_CHANGES_INODE | FILE_OP_REMOTE |             \
+	 FILE_OP_REMOTE_WRITES)
+#define SHOWS (FILE_OP_READS_INODE | FILE_OP_REMOTE)
+#define DELEGATED                                                              \
+	(FILE_OP_REMOTE | FILE_OP_REMOTE_WRITES | FILE_OP_ON_DELEGATION)
+
+struct row {
+	enum file_op_class op_class;
+	unsigned int traits;
+};
+
+static const struct row rows[] = {
+	[OP(NONE)] = {FILE_OP_UNKNOWN, 0},
+	[OP(OPEN_SESSION)] = {FILE_OP_CHANGE,
+			      FILE_OP_UNMETERED | FILE_OP_REMOTE},
+	[OP(RENEW_SESSION)] = {FILE_OP_CHANGE,
+			       FILE_OP_UNMETERED | FILE_OP_REMOTE},
+	[OP(CLOSE_SESSION)] = {FILE_OP_CHANGE,
+			       FILE_OP_UNMETERED | FILE_OP_REMOTE},
+	[OP(LOOKUP)] = {FILE_OP_READ, SHOWS},
+	[OP(GETATTR)] = {FILE_OP_READ, SHOWS},
+	[OP(READLINK)] = {FILE_OP_READ, SHOWS},
+	[OP(READDIR)] = {FILE_OP_READ, SHOWS},
+	[OP(READ)] = {FILE_OP_READ, SHOWS | FILE_OP_ON_OPEN_FILE},
+	[OP(GETXATTR)] = {FILE_OP_READ, SHOWS},
+	[OP(LISTXATTR)] = {FILE_OP_READ, SHOWS},
+	[OP(STATFS)] = {FILE_OP_READ, FILE_OP_REMOTE},
+	[OP(SYNC_POINT)] = {FILE_OP_READ, FILE_OP_REMOTE},
+	[OP(OPEN_VIEW)] = {FILE_OP_SPECIAL, FILE_OP_UNMETERED},
+	[OP(MAP)] = {FILE_OP_READ, SHOWS | FILE_OP_ON_OPEN_FILE},
+	[OP(ORPHANS)] = {FILE_OP_READ, FILE_OP_REMOTE},
+	[OP(PAGE)] = {FILE_OP_SPECIAL, FILE_OP_UNMETERED},
+	[OP(ROOM)] = {FILE_OP_SPECIAL, FILE_OP_UNMETERED | FILE_OP_REMOTE},
+	[OP(LOCKS)] = {FILE_OP_READ, FILE_OP_REMOTE},
+	[OP(LOCK_EVENTS)] = {FILE_OP_READ, FILE_OP_UNMETERED | FILE_OP_REMOTE},
+	[OP(LEASES)] = {FILE_OP_READ, FILE_OP_REMOTE},
+	[OP(CREATE)] = {FILE_OP_CHANGE, EDITS},
+	[OP(MKDIR)] = {FILE_OP_CHANGE, EDITS},
+	[OP(MKNOD)] = {FILE_OP_CHANGE, EDITS},
+	[OP(SYMLINK)] = {FILE_OP_CHANGE, EDITS},
+	[OP(LINK)] = {FILE_OP_CHANGE, EDITS},
+	[OP(UNLINK)] = {FILE_OP_CHANGE, EDITS},
+	[OP(RMDIR)] = {FILE_OP_CHANGE, EDITS},
+	[OP(RENAME)] = {FILE_OP_CHANGE, EDITS},
+	[OP(SETATTR)] = {FILE_OP_CHANGE, EDITS},
+	[OP(WRITE)] = {FILE_OP_CHANGE, EDITS | FILE_OP_ON_OPEN_FILE},
+	[OP(SETXATTR)] = {FILE_OP_CHANGE, EDITS},
+	[OP(REMOVEXATTR)] = {FILE_OP_CHANGE, EDITS},
+	[OP(OPEN)] = {FILE_OP_CHANGE,
+		      FILE_OP_QUEUED | FILE_OP_REMOTE | FILE_OP_ON_OPEN_FILE},
+	[OP(RELEASE)] = {FILE_OP_CHANGE, FILE_OP_QUEUED | FILE_OP_REMOTE},
+	[OP(FALLOCATE)] = {FILE_OP_CHANGE, EDITS | FILE_OP_ON_OPEN_FILE},
+	[OP(PUT)] = {FILE_OP_CHANGE, EDITS},
+	[OP(SETTLE)] = {FILE_OP_CHANGE, FILE_OP_QUEUED | FILE_OP_REMOTE},
+	[OP(QUOTAS)] = {FILE_OP_READ, FILE_OP_REMOTE},
+	[OP(SET_QUOTA)] = {FILE_OP_SPECIAL, FILE_OP_UNMETERED},
+	[OP(LOCK)] = {FILE_OP_CHANGE, FILE_OP_REMOTE | FILE_OP_ON_OPEN_FILE},
+	[OP(LOCK_BORROW)] = {FILE_OP_CHANGE,
+			     FILE_OP_REMOTE | FILE_OP_ON_OPEN_FILE},
+	[OP(LOCK_RETURN)] = {FILE_OP_CHANGE, FILE_OP_REMOTE},
+	[OP(LOCK_RESET)] = {FILE_OP_CHANGE, FILE_OP_REMOTE},
+	[OP(HOLD)] = {FILE_OP_CHANGE, 0},
+	[OP(HOLD_NUMBERS)] = {FILE_OP_CHANGE, DELEGATED},
+	[OP(BATCH)] = {FILE_OP_CHANGE, DELEGATED},
+	[OP(HOLD_LEASED)] = {FILE_OP_CHANGE, DELEGATED},
+	[OP(LEASE)] = {FILE_OP_CHANGE, FILE_OP_REMOTE},
+	[OP(LEASE_RETURN)] = {FILE_OP_CHANGE, FILE_OP_REMOTE},
+	[OP(RESERVE)] = {FILE_OP_CHANGE, DELEGATED},
+	[OP(MAKE_UNNAMED)] = {FILE_OP_CHANGE, FILE_OP_QUEUED | FILE_OP_REMOTE |
+						      FILE_OP_REMOTE_WRITES},
+	[OP(COPY)] = {FILE_OP_CHANGE, EDITS | FILE_OP_ON_OPEN_FILE},
+	[OP(ACCESSED)] = {FILE_OP_CHANGE, 0},
+	[OP(WATCH)] = {FILE_OP_SPECIAL, FILE_OP_UNMETERED | FILE_OP_REMOTE},
+	[OP(SNAPSHOT)] = {FILE_OP_CHANGE, 0},
+	[OP(REMOVE_SNAPSHOT)] = {FILE_OP_CHANGE, 0},
+	[OP(SET_WINDOW)] = {FILE_OP_CHANGE, 0},
+	[OP(SNAPSHOTS)] = {FILE_OP_READ, FILE_OP_REMOTE},
+	[OP(FIND_MOMENT)] = {FILE_OP_READ, FILE_OP_REMOTE},
+};
+
+static const struct row *row_of(DistributedFs__FileOp op)
+{
+	const size_t index = (uint32_t)op;
+
+	return &rows[index < sizeof(rows) / sizeof(rows[0]) ? index : OP(NONE)];
+}
+
+enum file_op_class file_op_class(DistributedFs__FileOp op)
+{
+	return row_of(op)->op_class;
+}
+
+unsigned int file_op_traits(DistributedFs__FileOp op)
+{
+	return row_of(op)->traits;
+}
+
+bool file_op_has(DistributedFs__FileOp op, enum file_op_trait trait)
+{
+	return file_op_traits(op) & trait;
+}

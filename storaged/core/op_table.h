@@ -1,0 +1,97 @@
+/* What each log command is: one row for each op, with its class, its traits,
+ * its fields and its format versions.
+ *
+ * The number of an op means nothing else. Ask this table, and never compare ops
+ * with < or >. Every function accepts any number, also one that is no op.
+ */
+#ifndef RAFTFS_STORAGED_CORE_OP_TABLE_H
+#define RAFTFS_STORAGED_CORE_OP_TABLE_H
+
+#include "storaged/core/command.h"
+
+/* Most ops are still written in the first format. A newer op has a newer one: a
+ * node that does not know it must stop, not pass it by as malformed. */
+#define COMMAND_VERSION_FIRST 1u
+
+/* What an op acts on. */
+enum op_class {
+	OP_CLASS_NONE = 0, /* no such op */
+	OP_CLASS_SESSION,
+	OP_CLASS_NAME,	/* a name in the directory `ino` */
+	OP_CLASS_INODE, /* content, attributes or pins of files */
+	OP_CLASS_XATTR, /* the extended attribute `name` of `ino` */
+	OP_CLASS_LOCK,
+	OP_CLASS_DELEGATION,
+	OP_CLASS_LEASE,
+	OP_CLASS_HISTORY, /* snapshots and the window */
+	OP_CLASS_STORAGE, /* chunks and objects */
+	OP_CLASS_CLUSTER, /* settings, time and invitations */
+};
+
+enum op_trait {
+	OP_OPENS_SESSION = 1 << 0,
+	OP_FILE_NAME = 1 << 1, /* `name` must pass command_check_name() */
+	/* It makes an inode that has a name and no content. */
+	OP_MAKES_NAMED = 1 << 2,
+	OP_REMOVES_NAME = 1 << 3, /* `name` leaves the directory `ino` */
+	OP_MASKED = 1 << 4,	  /* it may carry command.masked */
+	OP_NAMES_CHUNKS = 1 << 5, /* it or its parts may have pieces */
+	OP_BATCHED = 1 << 6,	  /* it may be a part of a BATCH */
+	/* A remote client may send it as such a part. It must name inodes by
+	 * `ino` and `target` alone, because remote_batch.c checks only those.
+	 */
+	OP_REMOTE_BATCHED = 1 << 7,
+	OP_REPLIES_VALUE = 1 << 8, /* its result goes into FileReply.value */
+};
+
+/* Fields, in the order they are written. */
+#define F_INO	      (1u << 0)
+#define F_NAME	      (1u << 1)
+#define F_TARGET      (1u << 2)
+#define F_TARGET_NAME (1u << 3)
+#define F_FLAGS	      (1u << 4)
+#define F_MODE	      (1u << 5)
+#define F_OWNER	      (1u << 6)
+#define F_RDEV	      (1u << 7)
+#define F_TIMES	      (1u << 8) /* set_mask, atime, mtime */
+#define F_SIZE	      (1u << 9)
+#define F_OFFSET      (1u << 10)
+#define F_LENGTH      (1u << 11)
+#define F_BASE	      (1u << 12)
+#define F_DATA	      (1u << 13)
+#define F_CONTENT     (1u << 14)
+#define F_LEASE	      (1u << 15)
+#define F_NODE	      (1u << 16)
+#define F_SOURCES     (1u << 17)
+/* And what identifies it. */
+#define F_SESSION (1u << 30)
+#define F_SEQ	  (1u << 31)
+
+#define OP_LATER_MAX 2u
+
+struct op_row {
+	const char *name;
+	enum op_class op_class;
+	uint8_t since; /* the format version that brought the op */
+	/* Versions that added a feature to it; command_version() chooses. */
+	uint8_t later[OP_LATER_MAX];
+	uint32_t traits;   /* enum op_trait */
+	uint32_t fields;   /* F_... */
+	uint32_t flags;	   /* the bits that command.flags may have */
+	uint32_t set_mask; /* the bits that command.set_mask may have */
+};
+
+/* Returns NULL if there is no such op. */
+const struct op_row *op_row(enum command_op op);
+
+enum op_class op_class(enum command_op op);
+bool op_has(enum command_op op, enum op_trait trait);
+
+/* Returns the version that brought the op, or COMMAND_VERSION_FIRST for no op.
+ */
+uint8_t op_since(enum command_op op);
+
+/* True if an image of this op may have this format version. */
+bool op_has_version(enum command_op op, uint8_t version);
+
+#endif
