@@ -13,6 +13,7 @@
 #include "client/lib/session.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "proto/request_fields.h"
 
 #define GRACE_NS	NS_PER_SEC
 #define UPKEEP_LIMIT_NS (2 * NS_PER_SEC)
@@ -44,7 +45,7 @@ static void settle(struct raftfs *fs, uint64_t index)
 		return;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SETTLE);
 	call.request.session = keep->session;
-	call.request.cookie = index;
+	request_set_settled_index(&call.request, index);
 	call.deadline_ns = upkeep_deadline_ns();
 	if (session_run_plain(fs, &call) == RFS_ERR_OK)
 		keep->settled = index;

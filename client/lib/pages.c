@@ -9,6 +9,7 @@
 
 #include "client/lib/link.h"
 #include "proto/frame.h"
+#include "proto/request_fields.h"
 
 #define LIMIT_SEC    2
 #define REPLY_BYTES  512u
@@ -21,7 +22,7 @@ static enum rfs_err ask(int link, int kind)
 
 	request.id = (uint64_t)kind;
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_PAGE;
-	request.cookie = (uint64_t)kind;
+	request_set_page_kind(&request, (uint64_t)kind);
 	const struct frame_head head = {
 		.body_bytes =
 			(uint32_t)distributed_fs__file_request__get_packed_size(

@@ -6,6 +6,7 @@
 #include "client/lib/confined.h"
 #include "client/lib/convert.h"
 #include "client/lib/when.h"
+#include "proto/request_fields.h"
 
 /* These requests are checked before they leave, so INVALID is from a node that
  * does not know them. */
@@ -190,7 +191,7 @@ static enum rfs_err change(struct raftfs *fs, DistributedFs__FileOp op,
 	}
 	call_init(&call, op);
 	call.mutation = true;
-	call.request.offset = index;
+	request_set_sync_index(&call.request, index);
 	enum rfs_err err = convert_name(name, &call.request.name);
 
 	if (err == RFS_ERR_OK)
@@ -223,8 +224,9 @@ enum rfs_err raftfs_set_window(struct raftfs *fs, int64_t window_ns,
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SET_WINDOW);
 	call.mutation = true;
-	call.request.length = (uint64_t)window_ns;
-	call.request.offset = (uint64_t)step_ns;
+	request_set_window(&call.request,
+			   (struct request_window){.window_ns = window_ns,
+						   .step_ns = step_ns});
 	enum rfs_err err = run(fs, &call);
 
 	if (err == RFS_ERR_RANGE)

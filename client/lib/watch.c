@@ -5,6 +5,7 @@
 #include "client/lib/confined.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "proto/request_fields.h"
 
 struct raftfs_watch {
 	struct raftfs *fs;
@@ -21,17 +22,20 @@ static enum rfs_err ask_node(struct raftfs_watch *watch, uint32_t flags,
 			     int64_t wait_ns)
 {
 	DistributedFs__FileRequest *request = &watch->call.request;
+	const uint32_t wait_ms =
+		(uint32_t)((wait_ns + NS_PER_MS - 1) / NS_PER_MS);
 
 	call_fini(&watch->call);
 	call_init(&watch->call, DISTRIBUTED_FS__FILE_OP__OP_WATCH);
 	request->ino = watch->dir;
 	request->name.data = (uint8_t *)watch->name;
 	request->name.len = strlen(watch->name);
-	request->cookie = watch->position.index;
-	request->offset = watch->position.part;
 	request->cluster = watch->cluster;
 	request->flags = flags;
-	request->count = (uint32_t)((wait_ns + NS_PER_MS - 1) / NS_PER_MS);
+	request_set_watch(request,
+			  (struct request_watch){.index = watch->position.index,
+						 .part = watch->position.part,
+						 .wait_ms = wait_ms});
 	return confined_run(watch->fs, &watch->call);
 }
 

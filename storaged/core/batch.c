@@ -1,6 +1,7 @@
 /* One part at a time, as the command that it is. */
 #include "storaged/core/batch.h"
 
+#include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/session/delegations.h"
@@ -154,7 +155,8 @@ static enum rfs_err complete_parts(struct apply *a, uint32_t parts)
 	if (a->command->flags & COMMAND_HOLD_END)
 		delegations_end(a, hold);
 	else
-		delegations_did(a, hold, a->command->offset + parts);
+		delegations_did(a, hold,
+				command_parts_before(a->command) + parts);
 	return RFS_ERR_OK;
 }
 
@@ -179,6 +181,7 @@ enum rfs_err batch_run(struct apply *a)
 {
 	const struct command *command = a->command;
 	const struct bytes data = command->data;
+	const uint64_t before = command_parts_before(command);
 	size_t at = a->part_at;
 	struct batch_part part;
 	uint64_t done;
@@ -193,10 +196,9 @@ enum rfs_err batch_run(struct apply *a)
 		return err;
 	/* Sent again, perhaps under another seq, by a client that had no
 	 * answer. */
-	if (command->offset < done && a->part == 0)
-		return a->meta.bounded ? resume(a, done - command->offset)
-				       : RFS_ERR_OK;
-	if (command->offset > done)
+	if (before < done && a->part == 0)
+		return a->meta.bounded ? resume(a, done - before) : RFS_ERR_OK;
+	if (before > done)
 		return RFS_ERR_BUSY;
 	if (data.bytes == 0)
 		return complete_parts(a, 0);
@@ -204,7 +206,7 @@ enum rfs_err batch_run(struct apply *a)
 		      ? run_part(a, &part)
 		      : RFS_ERR_INVALID;
 	if (a->result->wait) {
-		delegations_did(a, command->target, command->offset + a->part);
+		delegations_did(a, command->target, before + a->part);
 		return err;
 	}
 	if (err != RFS_ERR_OK)

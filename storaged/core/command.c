@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/filetime.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/inode.h"
 
@@ -281,7 +282,7 @@ static enum rfs_err check_copy(const struct command *command)
 {
 	if (command->target == 0)
 		return RFS_ERR_INVALID;
-	if (command->size_bytes > INODE_SIZE_MAX)
+	if (command_source_offset(command) > INODE_SIZE_MAX)
 		return RFS_ERR_FBIG;
 	return check_range(command);
 }
@@ -407,7 +408,7 @@ static enum rfs_err check_op(const struct command *command)
 	case COMMAND_SYMLINK:
 		return check_symlink(command->data);
 	case COMMAND_SHIFT_TIME:
-		return filetime_is_shift((int64_t)command->offset)
+		return filetime_is_shift(command_time_shift_ns(command))
 			       ? RFS_ERR_OK
 			       : RFS_ERR_INVALID;
 	case COMMAND_STEER_TIME:

@@ -11,6 +11,7 @@
 #include "storaged/auth/roll.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/core/auth/invitations.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/query.h"
 #include "storaged/enroll/client_list.h"
 #include "storaged/log/submit.h"
@@ -170,7 +171,7 @@ static enum rfs_err choose_op(const struct inviting *inviting,
 	if (err == RFS_ERR_OK &&
 	    invitations_count(&kv) >= INVITATIONS_MAX / 2) {
 		command->op = COMMAND_INVITE_EVICTING;
-		command->target = state.applied_index;
+		command_set_log_index(command, state.applied_index);
 	}
 	state_end_read(inviting->state, &kv);
 	return err;
@@ -215,8 +216,8 @@ static enum rfs_err prepare_revoke(struct task *task, struct kv *kv,
 	*command = (struct command){
 		.op = COMMAND_REVOKE,
 		.name = name_of(task),
-		.target = state.applied_index,
 	};
+	command_set_log_index(command, state.applied_index);
 	if (task->client[0] == '\0')
 		return check_releases(task);
 	err = client_record_load(kv, command->name, &client);

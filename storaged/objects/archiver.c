@@ -85,7 +85,6 @@ static void release(struct archiver *archiver)
 static void order(struct archiver *archiver, struct command command,
 		  submit_done *done)
 {
-	command.op = COMMAND_OBJECT;
 	submit_command(archiver->deps.objects->submit, &command, done,
 		       archiver);
 }
@@ -112,7 +111,8 @@ static void give_up(struct archiver *archiver, const char *step,
 		release(archiver);
 	else
 		order(archiver,
-		      (struct command){.flags = OBJECT_OP_ABANDON,
+		      (struct command){.op = COMMAND_OBJECT,
+				       .flags = OBJECT_OP_ABANDON,
 				       .target = id},
 		      on_abandoned);
 }
@@ -172,11 +172,10 @@ static void on_manifest_put(void *ctx, enum rfs_err err, struct loan got)
 	(void)got;
 	if (was_put(archiver, err))
 		order(archiver,
-		      (struct command){
-			      .flags = OBJECT_OP_STORE,
-			      .target = archive->id,
-			      .length = archive->bytes + ARCHIVE_MANIFEST_BYTES,
-		      },
+		      object_store_command(&(struct object_store){
+			      .id = archive->id,
+			      .bytes = archive->bytes + ARCHIVE_MANIFEST_BYTES,
+		      }),
 		      on_stored);
 }
 
@@ -410,12 +409,11 @@ static void begin_upload(struct archiver *archiver,
 	chunk_gc_hold_archived(deps->chunk_gc, meta->index);
 	describe(&upload->archive, meta, deps->objects->rt->config);
 	order(archiver,
-	      (struct command){
-		      .flags = OBJECT_OP_BEGIN,
-		      .target = upload->archive.generation,
-		      .offset = upload->archive.salt,
-		      .length = meta->index,
-	      },
+	      object_begin_command(&(struct object_begin){
+		      .generation = upload->archive.generation,
+		      .salt = upload->archive.salt,
+		      .covers = meta->index,
+	      }),
 	      on_begun);
 }
 

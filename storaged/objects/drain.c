@@ -67,11 +67,13 @@ void drain_tick(struct drain *drain)
 	    !has_verified(drain, catalog.mode_index) ||
 	    !sync_after(drain, walk))
 		return;
-	const struct command command = {.op = COMMAND_CATALOG,
-					.flags = CATALOG_OP_RETURNED,
-					.target = catalog.generation,
-					.node = self,
-					.offset = catalog.mode_index};
+	const struct command command =
+		catalog_step_command(&(struct catalog_step){
+			.op = CATALOG_OP_RETURNED,
+			.generation = catalog.generation,
+			.mode_index = catalog.mode_index,
+			.node = self,
+		});
 
 	drain->is_telling = true;
 	submit_command(objects->submit, &command, on_told, drain);

@@ -210,14 +210,15 @@ static void empty_if_returned(struct object_gc *gc,
 		if (node == NULL || !node->has_returned)
 			return;
 	}
-	submit_once(gc->deps->submit, &gc->emptying,
-		    &(struct command){
-			    .op = COMMAND_CATALOG,
-			    .flags = CATALOG_OP_EMPTY,
-			    .target = catalog->generation,
-			    .offset = catalog->mode_index,
-			    .data = store_probe_member_ids(gc->deps, ids),
-		    });
+	const struct command command =
+		catalog_step_command(&(struct catalog_step){
+			.op = CATALOG_OP_EMPTY,
+			.generation = catalog->generation,
+			.mode_index = catalog->mode_index,
+			.member_ids = store_probe_member_ids(gc->deps, ids),
+		});
+
+	submit_once(gc->deps->submit, &gc->emptying, &command);
 }
 
 void object_gc_tick(struct object_gc *gc, uint64_t confirmed_index)

@@ -24,7 +24,7 @@ struct task {
 	struct objects_control *control;
 	struct control_question *question;
 	DistributedFs__ObjectsOrder order;
-	struct command command;
+	struct catalog_on on;
 };
 
 static void finish(struct task *task, enum rfs_err err, const char *reason)
@@ -47,11 +47,19 @@ static void on_applied(void *ctx, enum rfs_err err,
 	finish(ctx, err, "");
 }
 
-static void give(struct task *task, enum catalog_op order)
+static void give(struct task *task, struct command command)
 {
-	task->command.flags = order;
-	submit_command(task->control->deps->submit, &task->command, on_applied,
-		       task);
+	submit_command(task->control->deps->submit, &command, on_applied, task);
+}
+
+static void give_step(struct task *task, enum catalog_op op,
+		      const struct catalog *seen)
+{
+	const struct catalog_step step = {.op = op,
+					  .generation = seen->generation,
+					  .mode_index = seen->mode_index};
+
+	give(task, catalog_step_command(&step));
 }
 
 static void on_founded(void *ctx, enum rfs_err err)
@@ -62,7 +70,7 @@ static void on_founded(void *ctx, enum rfs_err err)
 		finish(task, RFS_ERR_IO,
 		       bucket_fault(task->control->deps->bucket));
 	else
-		give(task, CATALOG_OP_ON);
+		give(task, catalog_on_command(&task->on));
 }
 
 static void on_tried(void *ctx, enum rfs_err err, struct loan got)
@@ -74,24 +82,24 @@ static void on_tried(void *ctx, enum rfs_err err, struct loan got)
 		on_founded(task, err);
 		return;
 	}
-	task->command.target = store_probe_new_generation();
-	store_probe_found(task->control->deps->store_probe,
-			  task->command.target, on_founded, task);
+	task->on.generation = store_probe_new_generation();
+	store_probe_found(task->control->deps->store_probe, task->on.generation,
+			  on_founded, task);
 }
 
 static void turn_on(struct task *task, enum catalog_mode mode)
 {
 	const struct objects_deps *deps = task->control->deps;
 
-	task->command.offset = deps->members->lineage;
-	task->command.length = state_applied(deps->state);
+	task->on.lineage = deps->members->lineage;
+	task->on.off_index = state_applied(deps->state);
 	if (mode == CATALOG_ON) {
 		finish(task, RFS_ERR_OK, "");
 	} else if (mode == CATALOG_EMPTYING) {
 		finish(task, RFS_ERR_BUSY,
 		       "the objects are still being deleted");
 	} else if (mode == CATALOG_RETURNING) {
-		give(task, CATALOG_OP_ON);
+		give(task, catalog_on_command(&task->on));
 	} else if (!cluster_all_apply(task->control->cluster,
 				      COMMAND_VERSION_OBJECTS)) {
 		finish(task, RFS_ERR_BUSY,
@@ -117,18 +125,17 @@ static void on_fresh(void *ctx, enum rfs_err err)
 		return;
 	}
 	(void)store_probe_catalog(task->control->deps->store_probe, &catalog);
-	task->command.target = catalog.generation;
-	task->command.offset = catalog.mode_index;
+	task->on.generation = catalog.generation;
 	if (task->order == ORDER(ON))
 		turn_on(task, catalog.mode);
 	else if (task->order == ORDER(OFF) && catalog.mode == CATALOG_ON)
-		give(task, CATALOG_OP_RETURN);
+		give_step(task, CATALOG_OP_RETURN, &catalog);
 	else if (task->order == ORDER(OFF))
 		finish(task, RFS_ERR_OK, "");
 	else if (catalog.mode == CATALOG_OFF)
 		finish(task, RFS_ERR_INVALID, "the object store is off");
 	else if (task->order == ORDER(ADOPT))
-		give(task, CATALOG_OP_ADOPT);
+		give_step(task, CATALOG_OP_ADOPT, &catalog);
 	else if (task->order == ORDER(CHECKPOINT))
 		want_checkpoint(task);
 	else
@@ -144,7 +151,6 @@ void objects_control_answer(struct objects_control *control,
 	CHECK(task != NULL);
 	task->control = control;
 	task->order = order;
-	task->command.op = COMMAND_CATALOG;
 	task->question = control_server_hold(server);
 	CHECK(task->question != NULL);
 	read_barrier_pass(control->read_barrier, NULL, 0, on_fresh, task);

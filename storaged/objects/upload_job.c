@@ -31,13 +31,13 @@ static void on_stored(void *ctx, enum rfs_err err,
 static void record(struct upload_job *job)
 {
 	uint8_t entries[CATALOG_CHUNKS_MAX * CATALOG_ENTRY_BYTES];
-	const struct command store = {
-		.op = COMMAND_OBJECT,
-		.flags = OBJECT_OP_STORE,
-		.target = job->id,
-		.length = job->batch.bytes,
-		.data = {entries, upload_batch_entries(&job->batch, entries)},
-	};
+	const struct command store =
+		object_store_command(&(struct object_store){
+			.id = job->id,
+			.bytes = job->batch.bytes,
+			.entries = {entries,
+				    upload_batch_entries(&job->batch, entries)},
+		});
 
 	if (store_probe_is_same_store(job->deps->store_probe))
 		submit_command(job->deps->submit, &store, on_stored, job);
@@ -142,9 +142,6 @@ static void check_run(struct work *work)
 static void check_done(struct work *work)
 {
 	struct upload_job *job = (struct upload_job *)work;
-	struct command begin = {.op = COMMAND_OBJECT,
-				.flags = OBJECT_OP_BEGIN,
-				.target = job->generation};
 
 	for (uint32_t i = 0; !*job->has_stopped && i < job->batch.count; i++)
 		if (job->batch.pieces[i].is_wrong)
@@ -155,7 +152,10 @@ static void check_done(struct work *work)
 		return;
 	}
 	randombytes_buf(&job->salt, sizeof(job->salt));
-	begin.offset = job->salt;
+	const struct command begin =
+		object_begin_command(&(struct object_begin){
+			.generation = job->generation, .salt = job->salt});
+
 	job->awaits_id = true;
 	submit_command(job->deps->submit, &begin, on_begun, job);
 }

@@ -4,7 +4,9 @@
 
 #include <string.h>
 
+#include "proto/request_fields.h"
 #include "storaged/core/auth/acl.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
 
 /* The numbers of both lists are one, by design: kept by the compiler. */
@@ -172,6 +174,26 @@ static void take_acl(const DistributedFs__FileRequest *request,
 	command->data = view(request->data);
 }
 
+static void take_need(const DistributedFs__FileRequest *request,
+		      struct command *command)
+{
+	const struct request_need need = request_need(request);
+
+	command_set_need(command, (struct command_need){.quota = need.quota,
+							.bytes = need.bytes,
+							.files = need.files});
+}
+
+static void take_window(const DistributedFs__FileRequest *request,
+			struct command *command)
+{
+	const struct request_window asked = request_window(request);
+
+	command_set_window(command,
+			   (struct command_window){.window_ns = asked.window_ns,
+						   .step_ns = asked.step_ns});
+}
+
 /* core/command.h lists the fields that each operation uses. */
 static enum rfs_err
 take_session_fields(const DistributedFs__FileRequest *request,
@@ -195,7 +217,7 @@ take_session_fields(const DistributedFs__FileRequest *request,
 	case COMMAND_HOLD:
 	case COMMAND_HOLD_LEASED:
 		command->target = request->target_ino;
-		command->offset = request->cookie;
+		command_set_cookie(command, request->cookie);
 		return RFS_ERR_OK;
 	case COMMAND_HOLD_NUMBERS:
 		command->target = request->target_ino;
@@ -204,18 +226,17 @@ take_session_fields(const DistributedFs__FileRequest *request,
 	case COMMAND_RESERVE:
 		command->target = request->target_ino;
 		command->flags = request->flags;
-		command->offset = request->cookie;
-		command->size_bytes = request->offset;
-		command->length = request->length;
+		take_need(request, command);
 		return RFS_ERR_OK;
 	case COMMAND_BATCH:
 		command->target = request->target_ino;
-		command->offset = request->offset;
+		command_set_parts_before(command,
+					 request_parts_before(request));
 		command->flags = request->flags;
 		command->data = view(request->data);
 		return RFS_ERR_OK;
 	case COMMAND_SETTLE:
-		command->target = request->cookie;
+		command_set_log_index(command, request_settled_index(request));
 		return RFS_ERR_OK;
 	default:
 		return RFS_ERR_INVALID;
@@ -302,17 +323,20 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		return RFS_ERR_OK;
 	case COMMAND_COPY:
 		command->target = request->target_ino;
-		command->size_bytes = request->source_offset;
+		command_set_source_offset(command, request->source_offset);
 		command->offset = request->offset;
 		command->length = request->length;
 		command->flags = request->flags;
 		return RFS_ERR_OK;
 	case COMMAND_SNAPSHOT:
-	case COMMAND_REMOVE_SNAPSHOT:
-	case COMMAND_SET_WINDOW:
 		command->name = view(request->name);
-		command->offset = request->offset;
-		command->length = request->length;
+		command_set_log_index(command, request_sync_index(request));
+		return RFS_ERR_OK;
+	case COMMAND_REMOVE_SNAPSHOT:
+		command->name = view(request->name);
+		return RFS_ERR_OK;
+	case COMMAND_SET_WINDOW:
+		take_window(request, command);
 		return RFS_ERR_OK;
 	case COMMAND_ACCESSED:
 		command->ino = 0;

@@ -10,6 +10,7 @@
 #include "common/list.h"
 #include "common/os/log.h"
 #include "storaged/auth/access.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/query.h"
 #include "storaged/core/session/hold_records.h"
 #include "storaged/request/recalls.h"
@@ -35,8 +36,8 @@ struct recalled {
 	int64_t seen_raw_ns;  /* when it was last known not to have ended */
 	bool has_ended;
 	bool is_logged;
-	uint64_t bytes;	 /* of its batches since the recall */
-	uint64_t offset; /* these two: of the last one that is counted */
+	uint64_t bytes;	       /* of its batches since the recall */
+	uint64_t parts_before; /* with hash: of the last counted batch */
 	uint8_t hash[HASH_BYTES];
 };
 
@@ -207,10 +208,10 @@ static bool is_overdue(struct recalled *recalled, const struct command *batch,
 	uint8_t hash[HASH_BYTES];
 
 	hash_bytes(batch->data.data, batch->data.bytes, hash);
-	if (batch->offset != recalled->offset ||
+	if (command_parts_before(batch) != recalled->parts_before ||
 	    memcmp(hash, recalled->hash, HASH_BYTES) != 0)
 		recalled->bytes += batch->data.bytes;
-	recalled->offset = batch->offset;
+	recalled->parts_before = command_parts_before(batch);
 	memcpy(recalled->hash, hash, HASH_BYTES);
 	return now_ns - recalled->since_raw_ns > REMOTE_HOLDS_RETURN_NS ||
 	       recalled->bytes > REMOTE_HOLDS_RETURN_BYTES;

@@ -2,6 +2,7 @@
 #include "storaged/server/quotas.h"
 
 #include "proto/quota_request.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/request/remote.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/core/record/quota_usage.h"
@@ -44,14 +45,15 @@ static uint32_t flags_of(const struct quota_request *asked)
 void quotas_set(const struct quotas_deps *deps, struct request *request)
 {
 	const struct quota_request asked = quota_request_read(request->message);
-	const struct command command = {
+	struct command command = {
 		.op = COMMAND_SET_QUOTA,
 		.target = asked.ino ? asked.ino : asked.uid,
 		.flags = flags_of(&asked),
-		.size_bytes = asked.bytes_max,
-		.length = asked.files_max,
 	};
 
+	command_set_limits(&command, (struct command_limits){
+					     .bytes_max = asked.bytes_max,
+					     .files_max = asked.files_max});
 	if (request->client->who.uid != 0)
 		request_fail(request, RFS_ERR_PERM, "only root sets quotas");
 	else if (command.target == 0)

@@ -7,6 +7,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "shm/shiftpage.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/time/wallsteer.h"
@@ -270,13 +271,13 @@ static void decide_target(struct wallclocks *clocks, const struct present *now)
 	if (verdict == WALLVOTE_STAY || !filetime_is_shift(target_ns))
 		return;
 	const int64_t by_ns = target_ns - now->time.shift_ns;
-	const struct command command = {
+	struct command command = {
 		.op = COMMAND_SHIFT_TIME,
-		.target = now->epoch,
-		.offset = (uint64_t)target_ns,
 		.flags = verdict == WALLVOTE_STEP_BACK ? COMMAND_STEP_BACK : 0,
 	};
 
+	command_set_time_epoch(&command, now->epoch);
+	command_set_time_shift_ns(&command, target_ns);
 	if (verdict == WALLVOTE_STEP_BACK || by_ns > FILETIME_STEP_NS)
 		tell_step(by_ns);
 	propose(clocks, &command);
@@ -286,13 +287,14 @@ static void propose_order(struct wallclocks *clocks, const struct present *now,
 			  const struct filetime_order *order)
 {
 	uint8_t image[FILETIME_ORDER_BYTES];
+	struct command command = {.op = COMMAND_STEER_TIME,
+				  .data = {image, sizeof(image)}};
 
 	if (order->move >= FILETIME_STEP)
 		tell_step(order->amount_ns - now->time.shift_ns);
 	filetime_order_encode(order, image);
-	propose(clocks, &(struct command){.op = COMMAND_STEER_TIME,
-					  .target = now->epoch,
-					  .data = {image, sizeof(image)}});
+	command_set_time_epoch(&command, now->epoch);
+	propose(clocks, &command);
 }
 
 static void decide_order(struct wallclocks *clocks, const struct present *now)

@@ -9,7 +9,8 @@ MUTANTS = {
     'filetime-restart': (VOTE, '!wallvote_any_set_back(votes, count)',
                          '!wallvote_any_set_back(votes, 0)'),
     'filetime-epoch': ('storaged/core/time/entrytime.c',
-                       'a->command->target != a->meta.epoch)\n\t\treturn RFS_ERR_STALE;\n\tfiletime_aim',
+                       'command_time_epoch(a->command) != a->meta.epoch)'
+                       '\n\t\treturn RFS_ERR_STALE;\n\tfiletime_aim',
                        'false)\n\t\treturn RFS_ERR_STALE;\n\tfiletime_aim'),
 }
 

@@ -35,10 +35,10 @@ MUTANTS = {
                    'write->offset + write->bytes == command->offset &&', ''),
     # H3: in order, once, and nothing after what failed.
     'hold-once': ('storaged/core/batch.c',
-                  'if (command->offset < done && a->part == 0)',
+                  'if (before < done && a->part == 0)',
                   'if (false)'),
     'hold-order': ('storaged/core/batch.c',
-                   'if (command->offset > done) return RFS_ERR_BUSY;',
+                   'if (before > done) return RFS_ERR_BUSY;',
                    ''),
     'hold-failed': ('storaged/core/batch.c',
                     'delegations_fail(a, a->command->target);', '(void)a;'),

@@ -12,7 +12,7 @@ MUTANTS = {
     'token-lower-id': (CORE, 'if (command->node > invitation.node)', ''),
     'client-any-token': (CORE, 'same_key(client.invitation, invitation->key)', 'true'),
     'client-replaced': (CORE, 'err == RFS_ERR_OK && client.has_joined', 'false'),
-    'client-late-removal': (CORE, 'client.index <= command->target', 'true'),
+    'client-late-removal': (CORE, 'client.index <= command_log_index(command)', 'true'),
     'join-removed': (RULES, '!has_id(&join->members, meant)',
                      'has_id(&join->members, 0)'),
     'join-empty-voter': (RULES, 'member->voter && (', 'false && ('),

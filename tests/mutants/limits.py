@@ -77,7 +77,7 @@ MUTANTS = {
                     ''),
     'remap-batch': ('storaged/core/batch.c',
                     'delegations_did(a, command->target, '
-                    'command->offset + a->part);', ''),
+                    'before + a->part);', ''),
     'session-ends-in-steps': ('storaged/core/session/orphans.c',
                               'if (*budget == 0) return false;', ''),
 }

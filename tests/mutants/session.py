@@ -29,7 +29,8 @@ MUTANTS = {
     'session-fence-name': (EXCHANGE, 'is_shut(fences, call, event->ino))', 'false)'),
     # Refusals and waiting.
     'session-lagging-node': ('storaged/server/mutation.c', 'err == RFS_ERR_NOTSUP && !is_fresh', 'false'),
-    'lockcall-ticket': (LOCKCALL, 'call->request.cookie = lockcall->lock.ticket;', ';'),
+    'lockcall-ticket': (LOCKCALL,
+                        'request_set_lock_ticket(&call->request, lockcall->lock.ticket);', ';'),
     'lockcall-session': (LOCKCALL, 'if (in_use != lockcall->session)', 'if (false)'),
     'lockcall-stale': (EXCHANGE, 'call->mutation || call->request.op == OP(LOCKS)', 'call->mutation'),
     # F20 in the library.

@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/filetime.h"
 #include "common/units.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/objects/commands.h"
 
 struct words {
@@ -126,19 +127,21 @@ static void say_session(struct words *words, const struct command *command)
 
 static void say_quota(struct words *words, const struct command *command)
 {
+	const struct command_limits limits = command_limits(command);
+
 	say(words, "%s quota of %s %" PRIu64,
 	    command->flags & COMMAND_QUOTA_CLEAR ? "clear" : "set",
 	    command->flags & COMMAND_QUOTA_USER ? "uid" : "directory",
 	    command->target);
 	if (command->flags & COMMAND_QUOTA_KEEP_BYTES)
 		say(words, ": bytes as before, %" PRIu64 " files",
-		    command->length);
+		    limits.files_max);
 	else if (command->flags & COMMAND_QUOTA_KEEP_FILES)
 		say(words, ": %" PRIu64 " bytes, files as before",
-		    command->size_bytes);
+		    limits.bytes_max);
 	else if (!(command->flags & COMMAND_QUOTA_CLEAR))
 		say(words, ": %" PRIu64 " bytes, %" PRIu64 " files",
-		    command->size_bytes, command->length);
+		    limits.bytes_max, limits.files_max);
 }
 
 static void say_steering(struct words *words, const struct command *command)
@@ -171,7 +174,7 @@ static void say_dating(struct words *words, const struct command *command)
 static void say_shift(struct words *words, const struct command *command)
 {
 	say(words, "move cluster time to the stamp %+.3f s",
-	    (double)(int64_t)command->offset / 1e9);
+	    (double)command_time_shift_ns(command) / 1e9);
 }
 
 static void say_secret(struct words *words, const struct command *command)
@@ -189,7 +192,8 @@ static void say_expiry(struct words *words, const struct command *command)
 
 static void say_settle(struct words *words, const struct command *command)
 {
-	say(words, "settle orphans up to entry %" PRIu64, command->target);
+	say(words, "settle orphans up to entry %" PRIu64,
+	    command_log_index(command));
 }
 
 static void say_grant(struct words *words, const struct command *command)
@@ -236,7 +240,7 @@ static void say_reserve(struct words *words, const struct command *command)
 {
 	say(words, "room in the quota %s %" PRIu64 " for hold %" PRIu64,
 	    command->flags & COMMAND_QUOTA_USER ? "of user" : "from entry",
-	    command->offset, command->target);
+	    command_need(command).quota, command->target);
 }
 
 static void say_batch(struct words *words, const struct command *command)
@@ -263,7 +267,7 @@ static void say_lease(struct words *words, const struct command *command)
 static void say_break(struct words *words, const struct command *command)
 {
 	say(words, "break the leases that were recalled up to entry %" PRIu64,
-	    command->offset);
+	    command_log_index(command));
 }
 
 static void say_unnamed(struct words *words, const struct command *command)
@@ -278,8 +282,9 @@ static void say_copy(struct words *words, const struct command *command)
 	say(words,
 	    "%s %" PRIu64 " bytes at %" PRIu64 " of %" PRIu64 " to %" PRIu64
 	    " at %" PRIu64,
-	    command_name(command->op), command->length, command->size_bytes,
-	    command->target, command->ino, command->offset);
+	    command_name(command->op), command->length,
+	    command_source_offset(command), command->target, command->ino,
+	    command->offset);
 }
 
 static void say_snapshot(struct words *words, const struct command *command)
@@ -291,7 +296,8 @@ static void say_snapshot(struct words *words, const struct command *command)
 static void say_window(struct words *words, const struct command *command)
 {
 	say(words, "%s %.10g s, step %.10g s", command_name(command->op),
-	    (double)command->length / 1e9, (double)command->offset / 1e9);
+	    (double)command_window(command).window_ns / 1e9,
+	    (double)command_window(command).step_ns / 1e9);
 }
 
 static void say_compact(struct words *words, const struct command *command)
@@ -364,12 +370,14 @@ static void say_object(struct words *words, const struct command *command)
 	const uint32_t order = command->flags;
 
 	if (order == OBJECT_OP_BEGIN)
-		say(words, command->length ? "checkpoint " : "object ");
+		say(words, object_begin_of(command).covers ? "checkpoint "
+							   : "object ");
 	else
 		say(words, "object %" PRIu64 " ", command->target);
 	say(words, "%s", orders[order <= OBJECT_OP_FORGET ? order : 0]);
 	if (order == OBJECT_OP_STORE)
-		say(words, ": %" PRIu64 " bytes, %zu chunks", command->length,
+		say(words, ": %" PRIu64 " bytes, %zu chunks",
+		    object_store_of(command).bytes,
 		    command->data.bytes / CATALOG_ENTRY_BYTES);
 }
 

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "proto/request_fields.h"
+
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 /* Flags of storaged/core/command.h. */
@@ -85,7 +87,7 @@ enum rfs_err lockcall_fill(struct lockcall *lockcall, struct call *call)
 		call->fence = lockcall->session;
 	}
 	if (lockcall->next == LOCKCALL_POLL)
-		call->request.cookie = lockcall->lock.ticket;
+		request_set_lock_ticket(&call->request, lockcall->lock.ticket);
 	if (lockcall->next == LOCKCALL_READ_MAGIC)
 		call->request.length = sizeof(uint32_t);
 	return encode(lockcall, form->payload, &call->request.data);

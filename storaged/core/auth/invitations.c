@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "storaged/core/auth/client_record.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/record/keys.h"
 
 #define HEAD_BYTES (8u + 8u + 1u + COMMAND_KEY_BYTES + 4u)
@@ -127,7 +128,8 @@ static enum rfs_err find_room(struct apply *a, struct invitation *victim)
 		if (is_forgotten(a, &each))
 			continue;
 		kept++;
-		newer += each.index > a->command->target;
+		newer += a->command->op == COMMAND_INVITE_EVICTING &&
+			 each.index > command_log_index(a->command);
 		if (is_open(a, &each))
 			open++;
 		else if (each.index < oldest.index)
@@ -290,7 +292,7 @@ static void expire_open(struct apply *a)
 
 	while (load_next(a->kv, &each)) {
 		if (each.client_bytes > 0 || each.is_used ||
-		    each.index > a->command->target ||
+		    each.index > command_log_index(a->command) ||
 		    each.expires_ns <= a->ts_ns)
 			continue;
 		each.expires_ns = a->ts_ns;
@@ -308,7 +310,7 @@ enum rfs_err invitations_revoke(struct apply *a)
 		expire_open(a);
 	} else if (client_record_load(a->kv, command->name, &client) ==
 			   RFS_ERR_OK &&
-		   client.index <= command->target) {
+		   client.index <= command_log_index(command)) {
 		client_record_erase(a->kv, command->name);
 		a->effects->clients_changed = true;
 		a->result->value = 1;

@@ -15,16 +15,13 @@
 /* COMMAND_CATALOG. target is the generation that the sender has seen, and with
  * another one the order is STALE. Values are for ever. */
 enum catalog_op {
-	/* [target: a new generation, offset: lineage, length: a log index at
-	 * which the store was off] From RETURNING too, with the present
-	 * generation. */
+	/* struct catalog_on. From RETURNING too, with the present generation.
+	 */
 	CATALOG_OP_ON = 1,
-	CATALOG_OP_RETURN = 2, /* [offset: mode_index] */
-	/* [node, offset: mode_index] That node has all chunks on its disk. */
-	CATALOG_OP_RETURNED = 3,
-	/* [offset: mode_index, data: the members' ids, u32 each] BUSY: one of
-	 * them has not returned. */
-	CATALOG_OP_EMPTY = 4,
+	/* The next three have a struct catalog_step. */
+	CATALOG_OP_RETURN = 2,
+	CATALOG_OP_RETURNED = 3, /* That node has all chunks on its disk. */
+	CATALOG_OP_EMPTY = 4,	 /* BUSY: a member has not returned. */
 	/* [] ON: queue some of the chunks that are older than the catalog.
 	 * EMPTYING: end some objects, and finally the catalog. -> value: 1 if
 	 * more is left */
@@ -41,6 +38,21 @@ enum catalog_op {
 	 */
 	CATALOG_OP_THIN = 11,
 	CATALOG_OP_RELEASE = 12,
+};
+
+struct catalog_on {
+	uint64_t generation; /* a new one, if the store is off */
+	uint64_t lineage;
+	uint64_t off_index; /* a log index at which the store was not on */
+};
+
+/* An order that an operator or a node gives in the mode that it has seen. */
+struct catalog_step {
+	enum catalog_op op; /* RETURN, RETURNED, EMPTY or ADOPT */
+	uint64_t generation;
+	uint64_t mode_index;	 /* Except for ADOPT, another one is STALE. */
+	uint32_t node;		 /* RETURNED */
+	struct bytes member_ids; /* EMPTY: u32 each; the command borrows them */
 };
 
 /* Leaves all objects so far to another cluster. */
@@ -77,6 +89,8 @@ struct catalog_horizon {
 	uint64_t newest_id;
 };
 
+struct command catalog_on_command(const struct catalog_on *on);
+struct command catalog_step_command(const struct catalog_step *step);
 struct command catalog_fork_command(const struct catalog_fork *fork);
 struct command catalog_home_command(const struct catalog_home *home);
 struct command catalog_pin_command(const struct catalog_pin *pin);
@@ -84,12 +98,11 @@ struct command catalog_horizon_command(const struct catalog_horizon *horizon);
 
 /* COMMAND_OBJECT; target is its id. NOENT: it has none. */
 enum object_op {
-	/* [target: the generation, offset: salt, length: 0, or the log index
-	 * that a checkpoint covers] -> value: the id. STALE: not ON, another
+	/* struct object_begin -> value: the id. STALE: not ON, another
 	 * generation, or that state is behind the horizon. */
 	OBJECT_OP_BEGIN = 1,
-	/* [length: its bytes, data: its entries] The upload is verified. STALE:
-	 * it was abandoned, or is of an earlier generation. */
+	/* struct object_store. The upload is verified. STALE: it was abandoned,
+	 * or is of an earlier generation. */
 	OBJECT_OP_STORE = 2,
 	OBJECT_OP_ABANDON = 3, /* [] Only if it is open. */
 	OBJECT_OP_DAMAGED = 4, /* [] For good: a repair makes a new object. */
@@ -101,6 +114,24 @@ enum object_op {
 	 * COMMAND_VERSION_COPIES. */
 	OBJECT_OP_SCRUBBED = COMMAND_OBJECT_SCRUBBED,
 };
+
+struct object_begin {
+	uint64_t generation;
+	uint64_t salt;
+	uint64_t covers; /* the log index of a checkpoint; 0 for data */
+};
+
+struct object_store {
+	uint64_t id;
+	uint64_t bytes;
+	struct bytes entries; /* CATALOG_ENTRY_BYTES each; the command borrows
+				 them */
+};
+
+struct command object_begin_command(const struct object_begin *begin);
+struct object_begin object_begin_of(const struct command *command);
+struct command object_store_command(const struct object_store *store);
+struct object_store object_store_of(const struct command *command);
 
 enum rfs_err commands_catalog(struct apply *a);
 enum rfs_err commands_object(struct apply *a);

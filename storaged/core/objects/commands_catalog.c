@@ -8,6 +8,41 @@
 
 /* --- the fields that the orders borrow --- */
 
+struct command catalog_on_command(const struct catalog_on *on)
+{
+	return (struct command){.op = COMMAND_CATALOG,
+				.flags = CATALOG_OP_ON,
+				.target = on->generation,
+				.offset = on->lineage,
+				.length = on->off_index};
+}
+
+static struct catalog_on on_of(const struct command *command)
+{
+	return (struct catalog_on){.generation = command->target,
+				   .lineage = command->offset,
+				   .off_index = command->length};
+}
+
+struct command catalog_step_command(const struct catalog_step *step)
+{
+	return (struct command){.op = COMMAND_CATALOG,
+				.flags = step->op,
+				.target = step->generation,
+				.offset = step->mode_index,
+				.node = step->node,
+				.data = step->member_ids};
+}
+
+static struct catalog_step step_of(const struct command *command)
+{
+	return (struct catalog_step){.op = (enum catalog_op)command->flags,
+				     .generation = command->target,
+				     .mode_index = command->offset,
+				     .node = command->node,
+				     .member_ids = command->data};
+}
+
 struct command catalog_fork_command(const struct catalog_fork *fork)
 {
 	return (struct command){.op = COMMAND_CATALOG,
@@ -121,7 +156,7 @@ static enum rfs_err note_node(struct apply *a, struct catalog *catalog)
 		return RFS_ERR_INVALID;
 	if (command->flags == CATALOG_OP_RETURNED &&
 	    (catalog->mode != CATALOG_RETURNING ||
-	     command->offset != catalog->mode_index))
+	     step_of(command).mode_index != catalog->mode_index))
 		return RFS_ERR_STALE;
 	struct catalog_node *node = slot_for(catalog, command);
 
@@ -157,17 +192,17 @@ static void set_mode(struct apply *a, struct catalog *catalog,
 
 static enum rfs_err turn_on(struct apply *a, struct catalog *catalog)
 {
-	const struct command *command = a->command;
+	const struct catalog_on on = on_of(a->command);
 
 	if (catalog->mode == CATALOG_EMPTYING)
 		return RFS_ERR_BUSY;
 	if (catalog->mode == CATALOG_ON)
 		return RFS_ERR_OK;
-	if (command->target == 0 || command->length < catalog->mode_index)
+	if (on.generation == 0 || on.off_index < catalog->mode_index)
 		return RFS_ERR_STALE;
 	if (catalog->mode == CATALOG_OFF) {
-		catalog->generation = command->target;
-		catalog->lineage = command->offset;
+		catalog->generation = on.generation;
+		catalog->lineage = on.lineage;
 		a->meta.has_catalog = true;
 	}
 	set_mode(a, catalog, CATALOG_ON);
@@ -191,12 +226,13 @@ static bool all_have_returned(const struct catalog *catalog, struct bytes ids)
 
 static enum rfs_err turn_off(struct apply *a, struct catalog *catalog)
 {
-	const bool empties = a->command->flags == CATALOG_OP_EMPTY;
+	const struct catalog_step step = step_of(a->command);
+	const bool empties = step.op == CATALOG_OP_EMPTY;
 
-	if (a->command->offset != catalog->mode_index ||
+	if (step.mode_index != catalog->mode_index ||
 	    catalog->mode != (empties ? CATALOG_RETURNING : CATALOG_ON))
 		return RFS_ERR_STALE;
-	if (empties && !all_have_returned(catalog, a->command->data))
+	if (empties && !all_have_returned(catalog, step.member_ids))
 		return RFS_ERR_BUSY;
 	set_mode(a, catalog, empties ? CATALOG_EMPTYING : CATALOG_RETURNING);
 	if (empties)

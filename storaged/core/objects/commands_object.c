@@ -4,15 +4,51 @@
 #include "storaged/core/query.h"
 #include "storaged/core/record/chunkmap.h"
 
+/* --- the fields that the orders borrow --- */
+
+struct command object_begin_command(const struct object_begin *begin)
+{
+	return (struct command){.op = COMMAND_OBJECT,
+				.flags = OBJECT_OP_BEGIN,
+				.target = begin->generation,
+				.offset = begin->salt,
+				.length = begin->covers};
+}
+
+struct object_begin object_begin_of(const struct command *command)
+{
+	return (struct object_begin){.generation = command->target,
+				     .salt = command->offset,
+				     .covers = command->length};
+}
+
+struct command object_store_command(const struct object_store *store)
+{
+	return (struct command){.op = COMMAND_OBJECT,
+				.flags = OBJECT_OP_STORE,
+				.target = store->id,
+				.length = store->bytes,
+				.data = store->entries};
+}
+
+struct object_store object_store_of(const struct command *command)
+{
+	return (struct object_store){.id = command->target,
+				     .bytes = command->length,
+				     .entries = command->data};
+}
+
+/* --- applying them --- */
+
 static enum rfs_err begin(struct apply *a, struct catalog *catalog)
 {
-	const struct command *command = a->command;
+	const struct object_begin asked = object_begin_of(a->command);
 	const struct catalog_object object = {
 		.id = a->index,
-		.generation = command->target,
-		.salt = command->offset,
-		.kind = command->length ? CATALOG_CHECKPOINT : CATALOG_DATA,
-		.covers = command->length,
+		.generation = asked.generation,
+		.salt = asked.salt,
+		.kind = asked.covers ? CATALOG_CHECKPOINT : CATALOG_DATA,
+		.covers = asked.covers,
 		.ts_ns = a->ts_ns,
 	};
 
@@ -34,7 +70,8 @@ static uint32_t place_chunk(struct apply *a, struct catalog *catalog,
 	struct query_chunk record;
 
 	if (chunkmap_chunk(a->kv, chunk, &record) != RFS_ERR_OK ||
-	    (uint64_t)place->offset + record.bytes > a->command->length)
+	    (uint64_t)place->offset + record.bytes >
+		    object_store_of(a->command).bytes)
 		return 0;
 	if (catalog_find(a->kv, chunk, &old, &before) == RFS_ERR_OK) {
 		if (old.object == place->object)
@@ -87,7 +124,7 @@ static enum rfs_err store(struct apply *a, struct catalog *catalog,
 	    (open->kind != CATALOG_DATA && entries.bytes > 0))
 		return RFS_ERR_INVALID;
 	object.life = CATALOG_STORED;
-	object.bytes = a->command->length;
+	object.bytes = object_store_of(a->command).bytes;
 	object.live_bytes = place_chunks(a, catalog, object.id);
 	catalog->stored_bytes += object.live_bytes;
 	if (object.kind == CATALOG_DATA && object.live_bytes == 0) {

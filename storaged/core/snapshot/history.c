@@ -6,6 +6,7 @@
 
 #include "common/pastino.h"
 #include "common/units.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/time/entrytime.h"
 #include "storaged/core/session/delegations.h"
 
@@ -257,7 +258,7 @@ enum rfs_err history_snapshot(struct apply *a)
 		return RFS_ERR_FULL;
 	/* V4. Newer holds do not count, or busy clients could delay it for
 	 * ever. */
-	if (delegations_older(a->kv, command->offset) &&
+	if (delegations_older(a->kv, command_log_index(command)) &&
 	    delegations_need_none(a) != RFS_ERR_OK)
 		return RFS_ERR_HELD;
 	moment = present(a);
@@ -286,8 +287,8 @@ enum rfs_err history_remove_snapshot(struct apply *a)
 enum rfs_err history_set_window(struct apply *a)
 {
 	struct meta_history *history = &a->meta.history;
-	const int64_t window_ns = (int64_t)a->command->length;
-	const int64_t step_ns = (int64_t)a->command->offset;
+	const int64_t window_ns = command_window(a->command).window_ns;
+	const int64_t step_ns = command_window(a->command).step_ns;
 
 	if (a->command->user.uid != 0)
 		return RFS_ERR_PERM;

@@ -4,6 +4,8 @@
 
 #include <stdlib.h>
 
+#include "storaged/core/command_fields.h"
+
 void entrytime_advance(struct apply *a, const struct machine_entry *entry)
 {
 	const int64_t elapsed_ns = entry->ts_ns - a->meta.ts_ns;
@@ -25,9 +27,9 @@ void entrytime_advance(struct apply *a, const struct machine_entry *entry)
 
 enum rfs_err entrytime_shift(struct apply *a)
 {
-	if (a->command->target != a->meta.epoch)
+	if (command_time_epoch(a->command) != a->meta.epoch)
 		return RFS_ERR_STALE;
-	filetime_aim(&a->meta.filetime, (int64_t)a->command->offset,
+	filetime_aim(&a->meta.filetime, command_time_shift_ns(a->command),
 		     a->command->flags & COMMAND_STEP_BACK);
 	a->effects->time_shifted = true;
 	return RFS_ERR_OK;
@@ -40,7 +42,7 @@ enum rfs_err entrytime_steer(struct apply *a)
 
 	if (err)
 		return err;
-	if (a->command->target != a->meta.epoch)
+	if (command_time_epoch(a->command) != a->meta.epoch)
 		return RFS_ERR_STALE;
 	a->effects->time_shifted = true;
 	return filetime_steer(&a->meta.filetime, a->ts_ns, &order);

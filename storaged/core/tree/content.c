@@ -3,6 +3,7 @@
 #include "storaged/core/tree/content.h"
 
 #include "common/pastino.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/record/chunkmap.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/journal/journal_write.h"
@@ -303,7 +304,8 @@ static enum rfs_err load_source(struct apply *a, struct kv *kv,
 
 static bool overlaps(const struct command *command, uint64_t bytes)
 {
-	const uint64_t from = command->size_bytes, to = command->offset;
+	const uint64_t from = command_source_offset(command);
+	const uint64_t to = command->offset;
 
 	return command->ino == command->target && from < to + bytes &&
 	       to < from + bytes;
@@ -335,7 +337,8 @@ static enum rfs_err share(struct apply *a, struct past *past, struct kv *kv,
 			  const struct inode *source, struct inode *inode,
 			  uint64_t *bytes)
 {
-	const uint64_t from = a->command->size_bytes, to = a->command->offset;
+	const uint64_t from = command_source_offset(a->command);
+	const uint64_t to = a->command->offset;
 	struct chunkmap_range range;
 	enum rfs_err err = RFS_ERR_OK;
 
@@ -361,7 +364,8 @@ static enum rfs_err share(struct apply *a, struct past *past, struct kv *kv,
 static enum rfs_err copy_from(struct apply *a, struct past *past, struct kv *kv)
 {
 	const struct command *command = a->command;
-	const uint64_t from = command->size_bytes, to = command->offset;
+	const uint64_t from = command_source_offset(command);
+	const uint64_t to = command->offset;
 	uint64_t bytes = command->length;
 	struct inode inode, source;
 	enum rfs_err err = load_regular(a, &inode);

@@ -2,6 +2,7 @@
 #include "storaged/core/tree/quota.h"
 
 #include "storaged/core/auth/acl.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/record/quota_usage.h"
@@ -190,15 +191,16 @@ void quota_recount(struct apply *a, uint32_t limit)
 static void set_limits(struct apply *a, struct quota_usage *ledger)
 {
 	if (!(a->command->flags & COMMAND_QUOTA_KEEP_BYTES))
-		ledger->bytes_max = a->command->size_bytes;
+		ledger->bytes_max = command_limits(a->command).bytes_max;
 	if (!(a->command->flags & COMMAND_QUOTA_KEEP_FILES))
-		ledger->files_max = a->command->length;
+		ledger->files_max = command_limits(a->command).files_max;
 	quota_usage_save(a->kv, ledger);
 }
 
 /* True: the command leaves no limit. `old` is NULL if there is no quota yet. */
 static bool clears(const struct command *command, const struct quota_usage *old)
 {
+	const struct command_limits limits = command_limits(command);
 	const bool keeps_bytes = command->flags & COMMAND_QUOTA_KEEP_BYTES;
 	const bool keeps_files = command->flags & COMMAND_QUOTA_KEEP_FILES;
 
@@ -206,8 +208,8 @@ static bool clears(const struct command *command, const struct quota_usage *old)
 		return true;
 	if (!keeps_bytes && !keeps_files)
 		return false;
-	return (keeps_bytes ? !old || !old->bytes_max : !command->size_bytes) &&
-	       (keeps_files ? !old || !old->files_max : !command->length);
+	return (keeps_bytes ? !old || !old->bytes_max : !limits.bytes_max) &&
+	       (keeps_files ? !old || !old->files_max : !limits.files_max);
 }
 
 static enum rfs_err set_user(struct apply *a)

@@ -1,0 +1,153 @@
+/* Fields of FileRequest that some ops borrow for another meaning.
+ *
+ * `offset` and `length` describe a file's content, and `cookie` is the position
+ * in a listing. Any other value in these fields is set and read only here, or
+ * for OP_SET_QUOTA in quota_request.h. The fields that these functions choose
+ * are part of the protocol.
+ */
+#ifndef RAFTFS_PROTO_REQUEST_FIELDS_H
+#define RAFTFS_PROTO_REQUEST_FIELDS_H
+
+#include <stdint.h>
+
+#include "proto/files.pb-c.h"
+
+/* OP_SETTLE: the log index up to which open orphans are pinned. */
+static inline void
+request_set_settled_index(DistributedFs__FileRequest *request,
+			  uint64_t settled_index)
+{
+	request->cookie = settled_index;
+}
+
+static inline uint64_t
+request_settled_index(const DistributedFs__FileRequest *request)
+{
+	return request->cookie;
+}
+
+/* OP_SNAPSHOT: the log index that an OP_SYNC_POINT has answered. */
+static inline void request_set_sync_index(DistributedFs__FileRequest *request,
+					  uint64_t sync_index)
+{
+	request->offset = sync_index;
+}
+
+static inline uint64_t
+request_sync_index(const DistributedFs__FileRequest *request)
+{
+	return request->offset;
+}
+
+/* OP_LOCKS: the ticket of a lock that may still wait. */
+static inline void request_set_lock_ticket(DistributedFs__FileRequest *request,
+					   uint64_t ticket)
+{
+	request->cookie = ticket;
+}
+
+static inline uint64_t
+request_lock_ticket(const DistributedFs__FileRequest *request)
+{
+	return request->cookie;
+}
+
+/* OP_PAGE: a PageKind, if the client is sound. */
+static inline void request_set_page_kind(DistributedFs__FileRequest *request,
+					 uint64_t kind)
+{
+	request->cookie = kind;
+}
+
+static inline uint64_t
+request_page_kind(const DistributedFs__FileRequest *request)
+{
+	return request->cookie;
+}
+
+/* OP_BATCH: the number of commands that its delegation has had before. */
+static inline void request_set_parts_before(DistributedFs__FileRequest *request,
+					    uint64_t parts_before)
+{
+	request->offset = parts_before;
+}
+
+static inline uint64_t
+request_parts_before(const DistributedFs__FileRequest *request)
+{
+	return request->offset;
+}
+
+/* OP_RESERVE: what a delegation needs of one quota. */
+struct request_need {
+	uint64_t quota; /* its number, or with flag 1 a uid */
+	uint64_t bytes;
+	uint64_t files;
+};
+
+static inline void request_set_need(DistributedFs__FileRequest *request,
+				    struct request_need need)
+{
+	request->cookie = need.quota;
+	request->offset = need.bytes;
+	request->length = need.files;
+}
+
+static inline struct request_need
+request_need(const DistributedFs__FileRequest *request)
+{
+	return (struct request_need){
+		.quota = request->cookie,
+		.bytes = request->offset,
+		.files = request->length,
+	};
+}
+
+/* OP_SET_WINDOW. */
+struct request_window {
+	int64_t window_ns; /* 0: no window */
+	int64_t step_ns;
+};
+
+static inline void request_set_window(DistributedFs__FileRequest *request,
+				      struct request_window window)
+{
+	request->length = (uint64_t)window.window_ns;
+	request->offset = (uint64_t)window.step_ns;
+}
+
+static inline struct request_window
+request_window(const DistributedFs__FileRequest *request)
+{
+	return (struct request_window){
+		.window_ns = (int64_t)request->length,
+		.step_ns = (int64_t)request->offset,
+	};
+}
+
+/* OP_WATCH: the change to go on after, and how long to wait for the next. */
+struct request_watch {
+	uint64_t index;
+	uint64_t part;
+	uint32_t wait_ms;
+};
+
+static inline void request_set_watch(DistributedFs__FileRequest *request,
+				     struct request_watch watch)
+{
+	request->cookie = watch.index;
+	request->offset = watch.part;
+	request->count = watch.wait_ms;
+}
+
+static inline struct request_watch
+request_watch(const DistributedFs__FileRequest *request)
+{
+	return (struct request_watch){
+		.index = request->cookie,
+		.part = request->offset,
+		.wait_ms = request->count,
+	};
+}
+
+#endif

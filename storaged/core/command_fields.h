@@ -1,0 +1,166 @@
+/* Fields of struct command that some ops borrow for another meaning.
+ *
+ * `offset`, `length` and `size_bytes` describe a file's content, and `target`
+ * is the number of what an op acts on. Any other value in these fields is set
+ * and read only here, or for the object store in objects/commands.h. The fields
+ * that these functions choose are part of the log's format.
+ */
+#ifndef RAFTFS_STORAGED_CORE_COMMAND_FIELDS_H
+#define RAFTFS_STORAGED_CORE_COMMAND_FIELDS_H
+
+#include "common/check.h"
+#include "storaged/core/command.h"
+
+static inline bool command_has_index_in_offset(enum command_op op)
+{
+	if (op == COMMAND_LEASE_BREAK || op == COMMAND_SNAPSHOT)
+		return true;
+	CHECK(op == COMMAND_SETTLE || op == COMMAND_REVOKE ||
+	      op == COMMAND_INVITE_EVICTING);
+	return false;
+}
+
+/* The log index up to which one of the five ops above acts. Set `op` first. */
+static inline void command_set_log_index(struct command *command,
+					 uint64_t index)
+{
+	if (command_has_index_in_offset(command->op))
+		command->offset = index;
+	else
+		command->target = index;
+}
+
+static inline uint64_t command_log_index(const struct command *command)
+{
+	return command_has_index_in_offset(command->op) ? command->offset
+							: command->target;
+}
+
+/* SHIFT_TIME, STEER_TIME: the epoch in which the clocks were measured. */
+static inline void command_set_time_epoch(struct command *command,
+					  uint64_t epoch)
+{
+	command->target = epoch;
+}
+
+static inline uint64_t command_time_epoch(const struct command *command)
+{
+	return command->target;
+}
+
+/* SHIFT_TIME: the wanted shift of cluster time. */
+static inline void command_set_time_shift_ns(struct command *command,
+					     int64_t shift_ns)
+{
+	command->offset = (uint64_t)shift_ns;
+}
+
+static inline int64_t command_time_shift_ns(const struct command *command)
+{
+	return (int64_t)command->offset;
+}
+
+/* COPY: the offset in the file `target` at which the copy begins. */
+static inline void command_set_source_offset(struct command *command,
+					     uint64_t source_offset)
+{
+	command->size_bytes = source_offset;
+}
+
+static inline uint64_t command_source_offset(const struct command *command)
+{
+	return command->size_bytes;
+}
+
+/* HOLD, HOLD_LEASED, HOLD_RESERVING: only names after this cookie are taken. */
+static inline void command_set_cookie(struct command *command, uint64_t cookie)
+{
+	command->offset = cookie;
+}
+
+static inline uint64_t command_cookie(const struct command *command)
+{
+	return command->offset;
+}
+
+/* BATCH: the number of commands that its delegation has had before. */
+static inline void command_set_parts_before(struct command *command,
+					    uint64_t parts_before)
+{
+	command->offset = parts_before;
+}
+
+static inline uint64_t command_parts_before(const struct command *command)
+{
+	return command->offset;
+}
+
+/* SET_QUOTA; 0 is no limit. */
+struct command_limits {
+	uint64_t bytes_max;
+	uint64_t files_max;
+};
+
+static inline void command_set_limits(struct command *command,
+				      struct command_limits limits)
+{
+	command->size_bytes = limits.bytes_max;
+	command->length = limits.files_max;
+}
+
+static inline struct command_limits
+command_limits(const struct command *command)
+{
+	return (struct command_limits){
+		.bytes_max = command->size_bytes,
+		.files_max = command->length,
+	};
+}
+
+/* RESERVE: what a delegation needs of one quota. */
+struct command_need {
+	uint64_t quota; /* its number, or with COMMAND_QUOTA_USER a uid */
+	uint64_t bytes;
+	uint64_t files;
+};
+
+static inline void command_set_need(struct command *command,
+				    struct command_need need)
+{
+	command->offset = need.quota;
+	command->size_bytes = need.bytes;
+	command->length = need.files;
+}
+
+static inline struct command_need command_need(const struct command *command)
+{
+	return (struct command_need){
+		.quota = command->offset,
+		.bytes = command->size_bytes,
+		.files = command->length,
+	};
+}
+
+/* SET_WINDOW. */
+struct command_window {
+	int64_t window_ns; /* 0: no window */
+	int64_t step_ns;
+};
+
+static inline void command_set_window(struct command *command,
+				      struct command_window window)
+{
+	command->length = (uint64_t)window.window_ns;
+	command->offset = (uint64_t)window.step_ns;
+}
+
+static inline struct command_window
+command_window(const struct command *command)
+{
+	return (struct command_window){
+		.window_ns = (int64_t)command->length,
+		.step_ns = (int64_t)command->offset,
+	};
+}
+
+#endif
