@@ -9,6 +9,8 @@
 
 #include "common/check.h"
 #include "common/pastino.h"
+#include "proto/file_op.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/record/quota_usage.h"
@@ -29,76 +31,14 @@ static void remote_show(const struct request *request,
 
 /* --- what is allowed --- */
 
-enum rule {
-	ALLOWED = 1,
-	CHANGES = 2,	  /* not in a read-only export */
-	ON_OPEN_FILE = 4, /* a mount sends it only for a file that is open */
-	ON_HOLD = 64,	  /* target_ino is the number of a hold */
-};
-
-/* An operation belongs here only if it names inodes by `ino` and `target_ino`
- * alone, and if remote_show() translates all inodes of its answer. */
-static const uint8_t rules[] = {
-	[OP(OPEN_SESSION)] = ALLOWED,
-	[OP(RENEW_SESSION)] = ALLOWED,
-	[OP(CLOSE_SESSION)] = ALLOWED,
-	[OP(LOOKUP)] = ALLOWED,
-	[OP(GETATTR)] = ALLOWED,
-	[OP(READLINK)] = ALLOWED,
-	[OP(READDIR)] = ALLOWED,
-	[OP(GETXATTR)] = ALLOWED,
-	[OP(LISTXATTR)] = ALLOWED,
-	[OP(STATFS)] = ALLOWED,
-	[OP(ROOM)] = ALLOWED,
-	[OP(SYNC_POINT)] = ALLOWED,
-	[OP(ORPHANS)] = ALLOWED,
-	[OP(SETTLE)] = ALLOWED,
-	[OP(RELEASE)] = ALLOWED,
-	[OP(LOCKS)] = ALLOWED,
-	[OP(LOCK_EVENTS)] = ALLOWED,
-	[OP(LOCK_RETURN)] = ALLOWED,
-	[OP(LOCK_RESET)] = ALLOWED,
-	[OP(LEASES)] = ALLOWED,
-	[OP(LEASE)] = ALLOWED,
-	[OP(LEASE_RETURN)] = ALLOWED,
-	[OP(WATCH)] = ALLOWED,
-	[OP(QUOTAS)] = ALLOWED,
-	[OP(SNAPSHOTS)] = ALLOWED,
-	[OP(FIND_MOMENT)] = ALLOWED,
-	[OP(READ)] = ALLOWED | ON_OPEN_FILE,
-	[OP(MAP)] = ALLOWED | ON_OPEN_FILE,
-	[OP(OPEN)] = ALLOWED | ON_OPEN_FILE,
-	[OP(LOCK)] = ALLOWED | ON_OPEN_FILE,
-	[OP(LOCK_BORROW)] = ALLOWED | ON_OPEN_FILE,
-	[OP(CREATE)] = ALLOWED | CHANGES,
-	[OP(MKDIR)] = ALLOWED | CHANGES,
-	[OP(MKNOD)] = ALLOWED | CHANGES,
-	[OP(SYMLINK)] = ALLOWED | CHANGES,
-	[OP(LINK)] = ALLOWED | CHANGES,
-	[OP(UNLINK)] = ALLOWED | CHANGES,
-	[OP(RMDIR)] = ALLOWED | CHANGES,
-	[OP(RENAME)] = ALLOWED | CHANGES,
-	[OP(SETATTR)] = ALLOWED | CHANGES,
-	[OP(SETXATTR)] = ALLOWED | CHANGES,
-	[OP(REMOVEXATTR)] = ALLOWED | CHANGES,
-	[OP(PUT)] = ALLOWED | CHANGES,
-	[OP(MAKE_UNNAMED)] = ALLOWED | CHANGES,
-	[OP(WRITE)] = ALLOWED | CHANGES | ON_OPEN_FILE,
-	[OP(FALLOCATE)] = ALLOWED | CHANGES | ON_OPEN_FILE,
-	[OP(COPY)] = ALLOWED | CHANGES | ON_OPEN_FILE,
-	[OP(HOLD_LEASED)] = ALLOWED | CHANGES | ON_HOLD,
-	[OP(HOLD_NUMBERS)] = ALLOWED | CHANGES | ON_HOLD,
-	[OP(RESERVE)] = ALLOWED | CHANGES | ON_HOLD,
-	[OP(BATCH)] = ALLOWED | CHANGES | ON_HOLD, /* remote_batch.h */
-};
-
+/* Returns bits of enum file_op_trait. */
 static unsigned int rule_of(const DistributedFs__FileRequest *asked)
 {
 	/* A client that may write no longer can still give its hold back. */
 	if (asked->op == OP(BATCH) && asked->data.len == 0 &&
 	    asked->flags == COMMAND_HOLD_END)
-		return ALLOWED | ON_HOLD;
-	return (size_t)asked->op < sizeof(rules) ? rules[asked->op] : 0;
+		return FILE_OP_REMOTE | FILE_OP_ON_DELEGATION;
+	return file_op_traits(asked->op);
 }
 
 static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
@@ -412,7 +352,7 @@ static bool translate(struct request *request)
 	if (may_ask_by_number(request))
 		asked->ticket = sign(request, asked->ino, NULL);
 	if (!take_inode(request, &asked->ino, asked->ticket) ||
-	    (!(rule_of(asked) & ON_HOLD) &&
+	    (!(rule_of(asked) & FILE_OP_ON_DELEGATION) &&
 	     !take_inode(request, &asked->target_ino, asked->target_ticket)))
 		return refuse(request, RFS_ERR_STALE,
 			      "look it up again by its path");
@@ -451,11 +391,13 @@ bool remote_admit(struct request *request)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 
-	if (!(rule_of(asked) & ALLOWED) || !has_only_allowed_fields(asked))
+	if (!(rule_of(asked) & FILE_OP_REMOTE) ||
+	    !has_only_allowed_fields(asked))
 		return refuse(request, RFS_ERR_PERM,
 			      explain_refusal(asked->op));
 	if (!request->client->remote->config.allow.writes &&
-	    ((rule_of(asked) & CHANGES) || (asked->wanted & PERMISSIONS_WRITE)))
+	    ((rule_of(asked) & FILE_OP_REMOTE_WRITES) ||
+	     (asked->wanted & PERMISSIONS_WRITE)))
 		return refuse(request, RFS_ERR_ROFS,
 			      "the nodes allow this client only to read");
 	if (!ticketing_can_sign(request->client->remote->deps.ticketing))
@@ -525,17 +467,18 @@ static bool is_open(const struct request *request, struct kv *present)
 		return false;
 	if (asked->op == OP(SETATTR)) /* perhaps ftruncate(2) */
 		return file.uid == request->who.uid;
-	return (rule & ON_OPEN_FILE) &&
+	return (rule & FILE_OP_ON_OPEN_FILE) &&
 	       export_could_open(kv, &request->client->remote->users, &file,
-				 rule & CHANGES ? PERMISSIONS_WRITE
-						: PERMISSIONS_READ);
+				 rule & FILE_OP_REMOTE_WRITES
+					 ? PERMISSIONS_WRITE
+					 : PERMISSIONS_READ);
 }
 
 /* A directory quota must lie in the export, or contain it. The owner of a file
  * there may be any user. */
 static bool may_reserve(const struct request *request, struct kv *kv)
 {
-	const uint64_t number = request->command->offset;
+	const uint64_t number = command_need(request->command).quota;
 	struct quota_usage ledger;
 
 	return (request->command->flags & COMMAND_QUOTA_USER) ||
@@ -621,7 +564,7 @@ enum rfs_err remote_check(struct request *request, struct kv *kv)
 	if (has_left(request, kv, asked->ino) ||
 	    (asked->by_number && is_nameless(kv, asked->ino)))
 		return RFS_ERR_STALE;
-	if (rule_of(asked) & ON_HOLD)
+	if (rule_of(asked) & FILE_OP_ON_DELEGATION)
 		return check_hold(request, kv);
 	if (has_left(request, kv, asked->target_ino))
 		return RFS_ERR_STALE;
