@@ -7,6 +7,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/sessions_store.h"
 #include "storaged/log/submit.h"
@@ -89,8 +90,8 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *tick, int events)
 	const struct lease_timer_deps *deps = &timer->deps;
 	const uint64_t oldest = oldest_recall(deps->state);
 	const int64_t now_ns = clock_raw_ns();
-	const struct command command = {.op = COMMAND_LEASE_BREAK,
-					.offset = overdue_index(timer, now_ns)};
+	const uint64_t overdue = overdue_index(timer, now_ns);
+	struct command command = {.op = COMMAND_LEASE_BREAK};
 
 	(void)events;
 	if (oldest == 0) {
@@ -99,11 +100,12 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *tick, int events)
 	}
 	timer->notes[timer->note_count++ % NOTES] =
 		(struct note){state_applied(deps->state), now_ns};
-	if (timer->breaking || oldest > command.offset ||
+	if (timer->breaking || oldest > overdue ||
 	    runtime_leader(deps->rt, NULL) != runtime_self(deps->rt))
 		return;
 	timer->breaking = true;
-	log_overdue(deps->state, command.offset);
+	log_overdue(deps->state, overdue);
+	command_set_log_index(&command, overdue);
 	submit_command(deps->submit, &command, on_broken, timer);
 }
 

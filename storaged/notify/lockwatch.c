@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/list.h"
+#include "proto/request_fields.h"
 #include "storaged/core/session/locks.h"
 #include "storaged/request/recalls.h"
 #include "storaged/store/state.h"
@@ -170,8 +171,8 @@ enum rfs_err lockwatch_look(const struct request *request, struct kv *kv,
 		locktable_init(&wanted);
 	if (err == RFS_ERR_OK) {
 		reply->locks_lent = record.borrower != 0;
-		reply->lock_waits =
-			locktable_is_waiting(&record.table, asked->cookie);
+		reply->lock_waits = locktable_is_waiting(
+			&record.table, request_lock_ticket(asked));
 		for (size_t i = 0; i < wanted.count; i++)
 			wanted.locks[i].session = asked->session;
 	}

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "proto/request_fields.h"
 #include "shm/coherence.h"
 #include "storaged/core/coherence/invalidation.h"
 #include "storaged/core/query.h"
@@ -184,7 +185,7 @@ static int fd_of(const struct mountpages *pages, uint64_t which)
 void mountpages_answer(struct mountpages *pages, struct request *request)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	int fd = fd_of(pages, request->message->cookie);
+	int fd = fd_of(pages, request_page_kind(request->message));
 
 	if (request->client->who.uid != 0)
 		request_fail(request, RFS_ERR_PERM, NULL);

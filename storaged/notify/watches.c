@@ -10,6 +10,7 @@
 #include "common/list.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "proto/request_fields.h"
 #include "storaged/notify/changelist.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/log/read_barrier.h"
@@ -84,7 +85,9 @@ static uint64_t end_of(const struct journal *journal)
 
 static uint64_t position_of(const DistributedFs__FileRequest *asked)
 {
-	return journal_position(asked->cookie, (uint32_t)asked->offset);
+	const struct request_watch watch = request_watch(asked);
+
+	return journal_position(watch.index, (uint32_t)watch.part);
 }
 
 static void refuse(const struct watches *watches, struct request *request,
@@ -262,7 +265,7 @@ static bool has_too_many(const struct watches *watches,
 
 static enum rfs_err enqueue(struct watches *watches, struct request *request)
 {
-	const uint32_t asked_ms = request->message->count;
+	const uint32_t asked_ms = request_watch(request->message).wait_ms;
 	const int64_t wait_ms = asked_ms < WAIT_MAX_MS ? asked_ms : WAIT_MAX_MS;
 	const struct watches_deps *deps = &watches->deps;
 
@@ -384,8 +387,8 @@ void watches_start(struct watches *watches, struct request *request)
 	if (asked->ino == 0 || asked->name.len > INODE_NAME_MAX ||
 	    asked->flags > DISTRIBUTED_FS__WATCH_FLAG__WATCH_SINCE)
 		refuse(watches, request, RFS_ERR_INVALID);
-	else if (asked->offset > COMMAND_PARTS_MAX ||
-		 asked->cookie > journal_index_of(UINT64_MAX))
+	else if (request_watch(asked).part > COMMAND_PARTS_MAX ||
+		 request_watch(asked).index > journal_index_of(UINT64_MAX))
 		request_fail(request, RFS_ERR_RANGE, "no such position");
 	else /* a stale state may lack the removal of a remote client */
 		read_barrier_pass(

@@ -5,6 +5,8 @@
 
 #include <sys/param.h>
 
+#include "storaged/core/command_fields.h"
+#include "storaged/core/op_table.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/record/reservation.h"
@@ -147,9 +149,7 @@ struct delegations_ask delegations_ask_of(const struct command *command)
 		.target_name = command->target_name,
 	};
 
-	if (command->op != COMMAND_SETXATTR &&
-	    command->op != COMMAND_REMOVEXATTR &&
-	    command->op != COMMAND_SET_ACL)
+	if (op_class(command->op) != OP_CLASS_XATTR)
 		ask.name = command->name;
 	return ask;
 }
@@ -278,7 +278,7 @@ static bool take(struct takings *takings, uint64_t ino)
 /* Subdirectories are held for themselves. */
 static enum rfs_err look_at_names(struct apply *a, struct takings *takings)
 {
-	uint64_t cookie = a->command->offset;
+	uint64_t cookie = command_cookie(a->command);
 	struct dirent_place place;
 	struct bytes found, value, name;
 	struct key key;

@@ -3,6 +3,8 @@
 
 #include <sys/param.h>
 
+#include "storaged/core/command_fields.h"
+
 struct hold_run leases_read_run(struct reader *r)
 {
 	struct hold_run run;
@@ -134,7 +136,8 @@ enum rfs_err leases_break(struct apply *a)
 {
 	struct hold lease = {.number = 0};
 
-	while (leases_next_overdue(a->kv, a->command->offset, &lease)) {
+	while (leases_next_overdue(a->kv, command_log_index(a->command),
+				   &lease)) {
 		hold_records_end(a, lease.number);
 		a->result->value++;
 	}

@@ -3,6 +3,7 @@
  * once. */
 #include "storaged/core/session/orphan_acks.h"
 
+#include "storaged/core/command_fields.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/sessions_store.h"
 
@@ -54,7 +55,8 @@ void orphan_acks_remove(struct apply *a, uint64_t session)
 
 enum rfs_err orphan_acks_settle(struct apply *a)
 {
-	uint64_t session = a->command->session, target = a->command->target;
+	uint64_t session = a->command->session;
+	uint64_t target = command_log_index(a->command);
 	struct session loaded;
 	struct key key;
 	uint64_t index;

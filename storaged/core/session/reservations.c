@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "storaged/core/command_fields.h"
 #include "storaged/core/query.h"
 #include "storaged/core/record/deferred.h"
 #include "storaged/core/record/dirent.h"
@@ -46,8 +47,8 @@ static bool has_foreign_file(const struct apply *a, const struct inode *dir)
 				.left = DELEGATIONS_NAMES_MAX};
 	bool end;
 
-	return query_readdir(a->kv, dir->ino, a->command->offset, look_at_name,
-			     &search, &end) == RFS_ERR_OK &&
+	return query_readdir(a->kv, dir->ino, command_cookie(a->command),
+			     look_at_name, &search, &end) == RFS_ERR_OK &&
 	       search.found;
 }
 
@@ -100,15 +101,14 @@ static bool grant(const struct measure *m, bool is_first, uint64_t *granted)
 static enum rfs_err reserve(struct apply *a, struct quota_usage *ledger)
 {
 	const uint64_t hold = a->command->target;
+	const struct command_need need = command_need(a->command);
 	struct quota_usage_reserved *reserved = &ledger->reserved;
 	const struct measure files = {
-		ledger->files_max, ledger->files + reserved->files,
-		a->command->length, RESERVATIONS_STEP_FILES,
-		RESERVATIONS_ANY_FILES};
+		ledger->files_max, ledger->files + reserved->files, need.files,
+		RESERVATIONS_STEP_FILES, RESERVATIONS_ANY_FILES};
 	const struct measure bytes = {
-		ledger->bytes_max, ledger->bytes + reserved->bytes,
-		a->command->size_bytes, RESERVATIONS_STEP_BYTES,
-		RESERVATIONS_ANY_BYTES};
+		ledger->bytes_max, ledger->bytes + reserved->bytes, need.bytes,
+		RESERVATIONS_STEP_BYTES, RESERVATIONS_ANY_BYTES};
 	struct reservation left = {ledger->kind, ledger->number, 0, 0};
 	const bool is_first = !reservation_load(a->kv, hold, &left);
 	uint64_t more_files, more_bytes;
@@ -146,7 +146,8 @@ enum rfs_err reservations_make(struct apply *a)
 
 	if (err)
 		return err;
-	err = quota_usage_load(a->kv, kind, command->offset, &ledger);
+	err = quota_usage_load(a->kv, kind, command_need(command).quota,
+			       &ledger);
 	if (err != RFS_ERR_NOENT)
 		return err ? err : reserve(a, &ledger);
 	a->result->value = UINT64_MAX;
