@@ -7,6 +7,8 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "storaged/core/op_table.h"
+
 static uint64_t below(struct drawn *w, uint64_t limit)
 {
 	return prng_below(&w->prng, limit);
@@ -234,9 +236,8 @@ static void draw_fields(struct drawn *w, struct command *c, uint8_t data[96])
 
 static bool takes_name(enum command_op op)
 {
-	return (op >= COMMAND_CREATE && op <= COMMAND_RENAME) ||
-	       op == COMMAND_PUT || op == COMMAND_SETXATTR ||
-	       op == COMMAND_REMOVEXATTR;
+	return op_class(op) == OP_CLASS_NAME || op == COMMAND_PUT ||
+	       op == COMMAND_SETXATTR || op == COMMAND_REMOVEXATTR;
 }
 
 /* A sound command, its image in `image`; whether it can be carried out is as
@@ -247,16 +248,16 @@ size_t drawn_command(struct drawn *w, uint8_t image[DRAWN_IMAGE_BYTES])
 	uint8_t data[96];
 	size_t bytes = 0;
 
-	if ((c.op >= COMMAND_CREATE && c.op < COMMAND_SETTLE) ||
-	    c.op == COMMAND_WRITE_SET || c.op == COMMAND_SET_ACL ||
-	    c.op == COMMAND_MAKE_UNNAMED || c.op == COMMAND_COPY)
+	if ((op_row(c.op)->fields & F_INO) && op_class(c.op) != OP_CLASS_LOCK &&
+	    op_class(c.op) != OP_CLASS_DELEGATION)
 		c.ino = 1 + below(w, below(w, 2) ? 5 : DRAWN_INODES - 1);
 	if (takes_name(c.op))
 		c.name = testfs_text(drawn_names[below(w, DRAWN_NAMES)]);
 	draw_fields(w, &c, data);
 	if (command_has_session(c.op)) {
-		bool other = c.op < COMMAND_CREATE || c.op == COMMAND_SETTLE ||
-			     below(w, 3) == 0;
+		bool other = c.op == COMMAND_RENEW_SESSION ||
+			     c.op == COMMAND_CLOSE_SESSION ||
+			     c.op == COMMAND_SETTLE || below(w, 3) == 0;
 
 		c.session = other ? w->session : w->fs->session;
 	}

@@ -11,6 +11,7 @@
 #include "common/locktable.h"
 #include "common/pastino.h"
 #include "storaged/core/batch.h"
+#include "storaged/core/op_table.h"
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/snapshot/past.h"
@@ -611,7 +612,7 @@ static void draw_batch(struct mixed *m, struct command *c)
 		draw(m, choice, &image);
 		part.image = (struct bytes){image.data, image.bytes};
 		/* Perhaps the number of a file that has gone. */
-		if (choice->op <= COMMAND_SYMLINK)
+		if (op_has(choice->op, OP_MAKES_NAMED))
 			part.new_ino =
 				one_in(m, 8) ? m->file : client->next_ino++;
 		batch_put(&w, &part);

@@ -11,6 +11,7 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/address.h"
+#include "proto/file_op.h"
 #include "proto/sockets.h"
 #include "relay.pb-c.h"
 #include "storaged/peer/cluster.h"
@@ -368,7 +369,8 @@ static bool is_answered(struct trio *trio)
 
 static bool is_change(DistributedFs__FileOp op)
 {
-	return op >= DISTRIBUTED_FS__FILE_OP__OP_CREATE;
+	return file_op_class(op) == FILE_OP_CHANGE &&
+	       !file_op_has(op, FILE_OP_UNMETERED);
 }
 
 void trio_send(struct trio *trio, uint32_t number,

@@ -3,6 +3,8 @@
 
 #include <sys/stat.h>
 
+#include "storaged/core/op_table.h"
+
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 #define HOME_CHANCE 0.7
@@ -140,7 +142,7 @@ static bool draw_command(struct lease_program *program)
 
 	*command = (struct lease_command){
 		.op = op, .places = {LEASE_NO_PLACE, LEASE_NO_PLACE}};
-	if (op <= OP(RENAME))
+	if (op_class((enum command_op)op) == OP_CLASS_NAME)
 		command->places[0] = program->place;
 	else
 		command->ino = program->found.ino;

@@ -11,6 +11,7 @@
 
 #include "common/prng.h"
 #include "storaged/core/command.h"
+#include "storaged/core/op_table.h"
 #include "storaged/core/record/inode.h"
 #include "tests/storaged/testfs.h"
 
@@ -125,7 +126,7 @@ static void make_sound(enum command_op op, struct command *command)
 	memset(command, 0, sizeof(*command));
 	command->op = op;
 	identify(command);
-	if (op >= COMMAND_CREATE && op <= COMMAND_RENAME)
+	if (op_class(op) == OP_CLASS_NAME)
 		fill_namespace(command);
 	else if (op == COMMAND_PUT)
 		fill_namespace(command);
@@ -133,9 +134,8 @@ static void make_sound(enum command_op op, struct command *command)
 		command->data = runs_of(5, 9, 2);
 	else if (op == COMMAND_LEASE_BREAK)
 		command->offset = 65;
-	else if ((op > COMMAND_RENAME && op < COMMAND_SETTLE) ||
-		 op == COMMAND_WRITE_SET || op == COMMAND_SET_ACL ||
-		 op == COMMAND_MAKE_UNNAMED || op == COMMAND_COPY)
+	else if (op_class(op) == OP_CLASS_XATTR ||
+		 (op_class(op) == OP_CLASS_INODE && op != COMMAND_ACCESSED))
 		command->ino = 5;
 	switch (op) {
 	case COMMAND_OPEN_SESSION:
@@ -427,6 +427,45 @@ static void a_newer_format_is_told_apart_from_garbage(void **state)
 
 /* A node of the first format stops at these, instead of passing them by and
  * going on with another state than its peers. */
+/* Logs on disk have these numbers, so the test does not ask the table. */
+static uint8_t released_version(enum command_op op)
+{
+	switch (op) {
+	case COMMAND_SETTLE:
+	case COMMAND_OPEN_KEEPER:
+		return 2;
+	case COMMAND_SECRET:
+		return 5;
+	case COMMAND_WRITE_SET:
+		return 6;
+	case COMMAND_SET_QUOTA:
+	case COMMAND_END_SESSION:
+	case COMMAND_END_OVERDUE:
+		return 8;
+	case COMMAND_HOLD:
+	case COMMAND_HOLD_NUMBERS:
+	case COMMAND_BATCH:
+	case COMMAND_HOLD_RECALL:
+		return 9;
+	case COMMAND_SET_ACL:
+	case COMMAND_MAKE_UNNAMED:
+	case COMMAND_COPY:
+	case COMMAND_ACCESSED:
+		return 10;
+	case COMMAND_LEASE:
+	case COMMAND_LEASE_RETURN:
+	case COMMAND_LEASE_BREAK:
+		return 16;
+	case COMMAND_CATALOG:
+	case COMMAND_OBJECT:
+		return 18;
+	case COMMAND_REHASH:
+		return 19;
+	default:
+		return 1;
+	}
+}
+
 static void a_command_has_the_format_that_brought_it(void **state)
 {
 	struct command in, out;
@@ -435,25 +474,8 @@ static void a_command_has_the_format_that_brought_it(void **state)
 	for (size_t i = 0; i < OPS; i++) {
 		make_sound(all_ops[i], &in);
 		size_t bytes = encode(&in);
-		uint8_t version = all_ops[i] == COMMAND_WRITE_SET ? 6
-				  : all_ops[i] == COMMAND_SECRET  ? 5
-				  : all_ops[i] >= COMMAND_SETTLE  ? 2
-								  : 1;
+		uint8_t version = released_version(all_ops[i]);
 
-		if (all_ops[i] >= COMMAND_SET_QUOTA &&
-		    all_ops[i] <= COMMAND_END_OVERDUE)
-			version = COMMAND_VERSION_QUOTA;
-		if (all_ops[i] >= COMMAND_HOLD)
-			version = COMMAND_VERSION_HOLDS;
-		if (all_ops[i] >= COMMAND_SET_ACL)
-			version = COMMAND_VERSION_ACL;
-		if (all_ops[i] >= COMMAND_LEASE &&
-		    all_ops[i] <= COMMAND_LEASE_BREAK)
-			version = COMMAND_VERSION_LEASES;
-		if (all_ops[i] >= COMMAND_CATALOG)
-			version = COMMAND_VERSION_OBJECTS;
-		if (all_ops[i] >= COMMAND_REHASH)
-			version = COMMAND_VERSION_COPIES;
 		assert_int_equal(image[0], version);
 		image[0] = version == 1 ? 2 : 1;
 		assert_int_equal(command_decode(image, bytes, &out),
@@ -854,9 +876,9 @@ static void the_runs_of_a_lease_are_checked(void **state)
 	struct command command;
 
 	(void)state;
-	for (enum command_op op = COMMAND_LEASE; op <= COMMAND_LEASE_RETURN;
-	     op++) {
-		make_sound(op, &command);
+	for (int returns = 0; returns < 2; returns++) {
+		make_sound(returns ? COMMAND_LEASE_RETURN : COMMAND_LEASE,
+			   &command);
 		command.data.bytes--;
 		assert_int_equal(command_check(&command), RFS_ERR_INVALID);
 		for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {

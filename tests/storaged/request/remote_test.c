@@ -13,6 +13,7 @@
 #include "common/pastino.h"
 #include "common/units.h"
 #include "proto/tls.h"
+#include "storaged/core/op_table.h"
 #include "storaged/request/remote_holds.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/core/batch.h"
@@ -315,9 +316,14 @@ static void a_read_only_client_changes_nothing(void **state)
 	(void)state;
 	section->allow.writes = false;
 	assert_int_equal(reload(), RFS_ERR_OK);
-	for (DistributedFs__FileOp op = OP(CREATE); op <= OP(PUT); op++)
-		if (op != OP(OPEN) && op != OP(RELEASE))
-			assert_int_equal(ask(op, top, "dir"), RFS_ERR_ROFS);
+	const DistributedFs__FileOp changes[] = {
+		OP(CREATE),    OP(MKDIR),  OP(MKNOD),	 OP(SYMLINK),
+		OP(LINK),      OP(UNLINK), OP(RMDIR),	 OP(RENAME),
+		OP(SETATTR),   OP(WRITE),  OP(SETXATTR), OP(REMOVEXATTR),
+		OP(FALLOCATE), OP(PUT)};
+
+	for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++)
+		assert_int_equal(ask(changes[i], top, "dir"), RFS_ERR_ROFS);
 	assert_int_equal(ask(OP(COPY), top, ""), RFS_ERR_ROFS);
 	assert_int_equal(ask(OP(MAKE_UNNAMED), top, ""), RFS_ERR_ROFS);
 	assert_int_equal(ask(OP(READDIR), top, ""), RFS_ERR_OK);
@@ -465,8 +471,7 @@ static enum rfs_err send_batch(uint32_t flags)
 
 static enum rfs_err send_part(struct command command)
 {
-	const bool makes =
-		command.op >= COMMAND_CREATE && command.op <= COMMAND_SYMLINK;
+	const bool makes = op_has(command.op, OP_MAKES_NAMED);
 
 	put_part(command, makes ? next_ino++ : 0, 0);
 	return send_batch(0);

@@ -168,7 +168,7 @@ static void every_command_has_a_description(void **state)
 				 command_name(command.op), text);
 		known += is_known;
 	}
-	assert_true(known > COMMAND_OPEN_KEEPER / 2);
+	assert_true(known > 50);
 }
 
 int main(void)

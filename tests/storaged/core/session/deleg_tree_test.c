@@ -15,6 +15,7 @@
 #include "client/mount/core/outbox.h"
 #include "common/prng.h"
 #include "storaged/core/auth/acl.h"
+#include "storaged/core/op_table.h"
 #include "storaged/core/session/hold_terms.h"
 #include "tests/storaged/testfs.h"
 
@@ -160,7 +161,7 @@ static void know(struct mounted *m, uint64_t ino)
 
 static enum rfs_err carry_out(struct mounted *m, const struct command *command)
 {
-	const bool makes = command->op <= COMMAND_SYMLINK;
+	const bool makes = op_has(command->op, OP_MAKES_NAMED);
 	const struct deleg_tree_change what = {
 		.command = command,
 		.new_ino = makes ? m->next_ino : 0,
@@ -273,13 +274,13 @@ static struct command draw(struct mounted *m, uint8_t data[DATA_BYTES])
 		.ino = m->inos[below(m, m->count)],
 	};
 
-	if (command.op <= COMMAND_RENAME)
+	if (op_class(command.op) == OP_CLASS_NAME)
 		command.name = testfs_text(names[below(m, NAMES)]);
 	if (command.op == COMMAND_CREATE || command.op == COMMAND_MKDIR) {
 		command.mode = 0755;
 		command.masked = below(m, 2) ? 0022 : 0;
 	}
-	if (command.op <= COMMAND_SYMLINK)
+	if (op_has(command.op, OP_MAKES_NAMED))
 		command.uid = (uint32_t)below(m, 3);
 	if (command.op == COMMAND_CREATE)
 		command.flags = COMMAND_EXCL;

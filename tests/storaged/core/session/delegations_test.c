@@ -12,6 +12,7 @@
 
 #include "common/prng.h"
 #include "storaged/core/batch.h"
+#include "storaged/core/op_table.h"
 #include "storaged/core/session/delegations.h"
 #include "tests/storaged/testfs.h"
 
@@ -693,7 +694,7 @@ static struct command draw(struct twins *t, size_t *ino, size_t *target)
 
 	*ino = below(t, t->count);
 	*target = below(t, t->count);
-	if (op <= COMMAND_RENAME)
+	if (op_class(op) == OP_CLASS_NAME)
 		command = named(op, 0, names[below(t, NAMES)]);
 	if (op == COMMAND_CREATE)
 		command.flags = COMMAND_EXCL;
@@ -770,7 +771,8 @@ static void play(struct testfs *fs, uint64_t seed)
 		if (ask(&t.alone, on(&t, 0, command, ino, target)) !=
 		    RFS_ERR_OK)
 			continue;
-		new_ino = command.op <= COMMAND_SYMLINK ? t.held.next_ino++ : 0;
+		new_ino = op_has(command.op, OP_MAKES_NAMED) ? t.held.next_ino++
+							     : 0;
 		if (new_ino) {
 			t.inos[0][t.count] = fs->result.attr.ino;
 			t.inos[1][t.count++] = new_ino;

@@ -525,10 +525,12 @@ static void wrong_requests_change_nothing(void **state)
 	assert_int_equal(set_window(fs, NS_PER_SEC, 0), RFS_ERR_RANGE);
 	assert_int_equal(set_window(fs, -1, NS_PER_SEC), RFS_ERR_RANGE);
 	assert_int_equal(set_window(fs, INT64_MAX, NS_PER_SEC), RFS_ERR_RANGE);
-	for (enum command_op op = COMMAND_SNAPSHOT; op <= COMMAND_SET_WINDOW;
-	     op++) {
+	const enum command_op ops[] = {
+		COMMAND_SNAPSHOT, COMMAND_REMOVE_SNAPSHOT, COMMAND_SET_WINDOW};
+
+	for (size_t i = 0; i < sizeof(ops) / sizeof(ops[0]); i++) {
 		struct command command = {
-			.op = op, .name = testfs_text("s"), .user.uid = 7};
+			.op = ops[i], .name = testfs_text("s"), .user.uid = 7};
 
 		assert_int_equal(command_version(&command),
 				 COMMAND_VERSION_HISTORY);
