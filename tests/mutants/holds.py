@@ -26,7 +26,7 @@ MUTANTS = {
                      'if ('),
     # H2: the cluster comes to the same.
     'hold-subdirectory': ('client/mount/core/deleg_tree.c',
-                          'if (*dir == 0 && command->op >= COMMAND_UNLINK)',
+                          'if (*dir == 0 && op_has(command->op, OP_REMOVES_NAME))',
                           'if (*dir != 0)'),
     'hold-loop': ('client/mount/core/deleg_tree.c',
                   'return renames && may_loop(tree, command) ?',

@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/units.h"
+#include "proto/request_fields.h"
 
 #define IDLE_NS	       (30 * NS_PER_SEC)
 #define TREE_BYTES_MAX ((size_t)256 * 1024 * 1024)
@@ -50,7 +51,7 @@ static bool send_return(struct deleg_core *core,
 					   .number = core->to_return.number};
 	request->op = DISTRIBUTED_FS__FILE_OP__OP_BATCH;
 	request->target_ino = core->to_return.number;
-	request->offset = core->to_return.done;
+	request_set_parts_before(request, core->to_return.done);
 	request->flags = COMMAND_HOLD_END;
 	return true;
 }
@@ -84,7 +85,7 @@ static bool send_batch(struct deleg_core *core, struct deleg_core_now now,
 		core->first_try = now;
 	request->op = DISTRIBUTED_FS__FILE_OP__OP_BATCH;
 	request->target_ino = core->number;
-	request->offset = core->done;
+	request_set_parts_before(request, core->done);
 	request->flags = core->flight.ends ? COMMAND_HOLD_END : 0;
 	if (batch != NULL)
 		request->data = (ProtobufCBinaryData){.len = batch->bytes,

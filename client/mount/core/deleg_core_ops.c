@@ -7,6 +7,8 @@
 
 #include "common/check.h"
 #include "common/filetime.h"
+#include "proto/request_fields.h"
+#include "storaged/core/op_table.h"
 
 #define WAITING_BYTES_MAX (16u * 1024 * 1024)
 /* A remote mount has a limited time to send this much after a recall. */
@@ -61,8 +63,7 @@ static enum deleg_core_step perform(struct deleg_core *core,
 				    const struct command *command,
 				    struct deleg_core_change *change)
 {
-	const bool makes =
-		command->op >= COMMAND_CREATE && command->op <= COMMAND_SYMLINK;
+	const bool makes = op_has(command->op, OP_MAKES_NAMED);
 	struct outchange out = {
 		.command = command,
 		.new_ino = makes ? core->next_ino : 0,
@@ -120,9 +121,9 @@ void deleg_core_reserve(const struct deleg_core_change *change,
 	request->target_ino = change->number;
 	request->flags =
 		lack->kind == QUOTA_USAGE_USER ? COMMAND_QUOTA_USER : 0;
-	request->cookie = lack->number;
-	request->offset = lack->bytes;
-	request->length = lack->files;
+	request_set_need(request, (struct request_need){.quota = lack->number,
+							.bytes = lack->bytes,
+							.files = lack->files});
 }
 
 /* A reservation ends with its delegation, also one whose answer was lost. */

@@ -7,6 +7,7 @@
 
 #include "client/mount/core/deleg_room.h"
 #include "client/mount/core/memtable.h"
+#include "storaged/core/op_table.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/query.h"
@@ -353,7 +354,7 @@ static enum deleg_tree_verdict judge_names(struct deleg_tree *tree,
 	if (!from && !to)
 		return DELEG_TREE_LEAVE;
 	*dir = !from ? command->ino : !to ? command->target : 0;
-	if (*dir == 0 && command->op >= COMMAND_UNLINK)
+	if (*dir == 0 && op_has(command->op, OP_REMOVES_NAME))
 		*dir = unheld_dir(tree, command->ino, command->name);
 	if (*dir == 0 && renames)
 		*dir = unheld_dir(tree, command->target, command->target_name);

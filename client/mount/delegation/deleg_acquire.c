@@ -6,6 +6,7 @@
 
 #include "client/lib/convert.h"
 #include "common/os/log.h"
+#include "storaged/core/op_table.h"
 
 /* --- obstacles --- */
 
@@ -57,7 +58,7 @@ void deleg_acquire_log_obstacle(struct deleg_state *deleg,
 /* The directory whose delegation would make such changes local; 0: none. */
 static uint64_t dir_of(struct deleg_state *deleg, const struct command *command)
 {
-	if (command->op <= COMMAND_RENAME)
+	if (op_class(command->op) == OP_CLASS_NAME)
 		return command->ino;
 	if ((command->set_mask & COMMAND_SET_SIZE) ||
 	    files_is_open(deleg->files, command->ino))

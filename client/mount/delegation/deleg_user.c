@@ -8,6 +8,7 @@
 #include "client/mount/core/deleg_core_ops.h"
 #include "storaged/core/auth/export.h"
 #include "storaged/core/auth/permissions.h"
+#include "storaged/core/op_table.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
@@ -107,7 +108,7 @@ const struct command *deleg_user_command(struct deleg_state *deleg,
 	command->user = caller(
 		&users, asked->op == COMMAND_WRITE ? NULL : &room->groups);
 	command->user.writes = writes_to_open_file(deleg->core.tree, command);
-	if (asked->op >= COMMAND_CREATE && asked->op <= COMMAND_SYMLINK) {
+	if (op_has(asked->op, OP_MAKES_NAMED)) {
 		command->uid = export_uid(&users, asked->uid);
 		command->gid = export_gid(&users, asked->gid);
 	}

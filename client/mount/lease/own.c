@@ -10,17 +10,11 @@
 #include "client/mount/delegation/deleg.h"
 #include "client/mount/lease/gate.h"
 #include "common/treehash.h"
+#include "proto/file_op.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 /* --- commands --- */
-
-static bool changes_inodes(const DistributedFs__FileRequest *request)
-{
-	return request->op == OP(COPY) ||
-	       (request->op >= OP(CREATE) && request->op <= OP(PUT) &&
-		request->op != OP(OPEN) && request->op != OP(RELEASE));
-}
 
 /* The source of a copy is only read. */
 static uint64_t target_of(const DistributedFs__FileRequest *request)
@@ -33,7 +27,7 @@ static void before_command(void *ctx, const struct call *call)
 	struct leases *leases = ctx;
 	const uint64_t inos[] = {call->request.ino, target_of(&call->request)};
 
-	if (!changes_inodes(&call->request))
+	if (!file_op_has(call->request.op, FILE_OP_CHANGES_INODE))
 		return;
 	leases_lock(leases);
 	for (size_t i = 0; i < 2 && inos[i] != 0; i++) {
@@ -51,7 +45,7 @@ static void after_command(void *ctx, const struct call *call)
 		call->reply != NULL ? call->reply->raft_index : 0;
 	const bool is_batch = call->request.op == OP(BATCH);
 
-	if (!is_batch && !changes_inodes(&call->request))
+	if (!is_batch && !file_op_has(call->request.op, FILE_OP_CHANGES_INODE))
 		return;
 	leases_lock(leases);
 	if (is_batch)
