@@ -424,13 +424,13 @@ static void draw_invitation(struct mixed *m, struct command *c)
 		c->node = number % 2 ? 0 : 2;
 	else
 		c->name = testfs_text(number % 2 ? "client" : "");
-	if (c->op == COMMAND_REVOKE)
+	if (c->op == COMMAND_REVOKE || c->op == COMMAND_INVITE_EVICTING)
 		c->target = m->fs->index;
-	else
+	if (c->op != COMMAND_REVOKE)
 		c->data = (struct bytes){m->data,
 					 (c->op == COMMAND_REDEEM ? 2 : 1) *
 						 (size_t)COMMAND_KEY_BYTES};
-	if (c->op == COMMAND_INVITE)
+	if (c->op == COMMAND_INVITE || c->op == COMMAND_INVITE_EVICTING)
 		c->lease_ns = 600 * SECOND_NS;
 }
 
