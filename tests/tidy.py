@@ -7,7 +7,8 @@ Checked: who may include whom (the table in ARCHITECTURE.md is the rule), no
 include cycles between folders or between the modules of a folder, every file
 says in its first lines what it is for, headers carry contracts, quantities carry
 their unit, links, files and tests that the documentation names exist, fault codes
-are documented and tested.  Prints file:line: reason; exit 1 if any.
+are documented and tested, each log command has a row and no ops are compared
+by order.  Prints file:line: reason; exit 1 if any.
 """
 import fnmatch
 import os
@@ -326,6 +327,42 @@ def check_wiring(files):
                     "storaged: see storaged/runtime.h")
 
 
+COMMANDS = "storaged/core/command.h"
+COMMAND_ROWS = "storaged/core/op_table.c"
+NOT_CODE = re.compile(r"""/\*.*?\*/|//[^\n]*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'""", re.S)
+ORDERED = r"(?:(?<![-<>])[<>]=?(?![<>])|\.\.\.)"
+
+
+def code_of(path: str) -> str:
+    """The text of a C file without comments and literals, on the same lines."""
+    return NOT_CODE.sub(lambda match: " " + "\n" * match[0].count("\n"),
+                        pathlib.Path(path).read_text("utf-8"))
+
+
+def check_ops(files: list[str]) -> None:
+    """Each log command has a row, and no code depends on the order of ops."""
+    if COMMANDS not in files:
+        return
+    commands = re.findall(r"^\t(COMMAND_\w+)\s*[=,]", code_of(COMMANDS), re.M)
+    rows = re.findall(r"\[(COMMAND_\w+)\] =", code_of(COMMAND_ROWS))
+    for command in commands:
+        if command not in rows:
+            finding(COMMAND_ROWS, 1, f"{command} has no row")
+    name = rf"\b(?:OP\(\w+\)|(?:DISTRIBUTED_FS__FILE_OP__\w+|{'|'.join(commands)})\b)"
+    by_name = rf"{ORDERED}\s*(?:\([\w ]+\)\s*)?{name}|{name}\s*{ORDERED}"
+    # Tests have other things that they call an op, and count through all numbers.
+    by_variable = rf"{by_name}|\bop\s*{ORDERED}"
+    for path in files:
+        if not path.endswith((".c", ".h")):
+            continue
+        code = code_of(path)
+        if not re.search(r"COMMAND_|OP\(|FILE_OP_|FileOp|command_op|[>.]op\b", code):
+            continue
+        for match in re.finditer(by_name if path.startswith("tests/") else by_variable, code):
+            finding(path, code.count("\n", 0, match.start()) + 1,
+                    "ops have no order: ask storaged/core/op_table.h or proto/file_op.h")
+
+
 def main():
     files = tracked()
     rows = permissions()
@@ -333,6 +370,7 @@ def main():
     check_module_cycles(files, rows)
     check_subfolder_order(files, rows)
     check_wiring(files)
+    check_ops(files)
     check_first_lines(files)
     check_contracts(files)
     check_statuses(files)

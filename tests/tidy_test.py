@@ -37,6 +37,31 @@ def include(*headers):
     return "".join(f'#include "{header}"\n' for header in headers)
 
 
+class Ops(unittest.TestCase):
+    ENUM = "enum command_op {\n\tCOMMAND_LINK = 1,\n\tCOMMAND_PUT = 2,\n};\n"
+    ROWS = "[COMMAND_LINK] = {0},\n[COMMAND_PUT] = {0},\n"
+
+    def reasons(self, code: str, rows: str = ROWS) -> list[str]:
+        found = tidy({"storaged/core/command.h": self.ENUM,
+                      "storaged/core/op_table.c": rows, "high/a.c": code})
+        return [reason for _, reason in found if "ARCHITECTURE" not in reason]
+
+    def test_a_command_without_a_row_is_reported(self) -> None:
+        self.assertEqual(self.reasons("", "[COMMAND_LINK] = {0},\n"),
+                         ["COMMAND_PUT has no row"])
+
+    def test_ops_that_are_compared_by_order_are_reported(self) -> None:
+        lines = ["x >= COMMAND_PUT;", "COMMAND_LINK < x;", "x <=\n\tOP(PUT);",
+                 "x > (int)DISTRIBUTED_FS__FILE_OP__OP_PUT;", "a->op < b;",
+                 "case COMMAND_LINK ... 5:"]
+        self.assertEqual(len(self.reasons("\n".join(lines))), len(lines))
+
+    def test_limits_shifts_and_comments_are_not(self) -> None:
+        self.assertEqual(self.reasons(
+            "n > COMMAND_PUT_MAX; a->op == COMMAND_PUT; 1 << COMMAND_LINK;\n"
+            '/* op < COMMAND_PUT */ f("op > OP(PUT)"); op->next; op << 1;\n'), [])
+
+
 class Cycles(unittest.TestCase):
     def test_modules_that_include_one_another_are_reported(self):
         self.assertEqual(tidy({
