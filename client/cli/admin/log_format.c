@@ -365,16 +365,19 @@ static void say_rehash(struct words *words, const struct command *command)
 
 static void say_object(struct words *words, const struct command *command)
 {
-	static const char *const orders[] = {"?",	  "begins",  "stored",
-					     "abandoned", "damaged", "deleted"};
+	static const char *const orders[] = {
+		"?",	   "begins",  "stored",	      "abandoned",
+		"damaged", "deleted", "pass reported"};
 	const uint32_t order = command->flags;
 
 	if (order == OBJECT_OP_BEGIN)
 		say(words, object_begin_of(command).covers ? "checkpoint "
 							   : "object ");
+	else if (order == OBJECT_OP_SCRUBBED)
+		say(words, "scrub of the store: ");
 	else
 		say(words, "object %" PRIu64 " ", command->target);
-	say(words, "%s", orders[order <= OBJECT_OP_FORGET ? order : 0]);
+	say(words, "%s", orders[order <= OBJECT_OP_SCRUBBED ? order : 0]);
 	if (order == OBJECT_OP_STORE)
 		say(words, ": %" PRIu64 " bytes, %zu chunks",
 		    object_store_of(command).bytes,
