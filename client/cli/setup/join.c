@@ -282,7 +282,7 @@ static int settle(struct joiner *joiner)
 	if (is_node && host->is_configured && !joiner->is_renewed)
 		return CLI_OK;
 	if (is_node && joiner->is_renewed) {
-		status = service_stop(host);
+		status = service_stop_node(host);
 		if (host->data_dir != NULL)
 			strcpy(host->config.data_dir, host->data_dir);
 		if (status == CLI_OK && newhost_has_data(host->config.data_dir))

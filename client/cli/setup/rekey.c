@@ -131,7 +131,7 @@ static int rekey_node(struct cli *cli, struct newhost *host)
 	if (status == CLI_OK)
 		status = newhost_save_key(host);
 	if (status == CLI_OK)
-		status = service_stop(host);
+		status = service_stop_node(host);
 	if (status == CLI_OK)
 		status = newhost_write_key_line(host);
 	if (status == CLI_OK)

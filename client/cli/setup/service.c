@@ -114,7 +114,7 @@ int service_start(const struct newhost *host)
 	return start_directly(host, program, is_usual);
 }
 
-int service_stop(const struct newhost *host)
+int service_stop_node(const struct newhost *host)
 {
 	const struct config *config = &host->config;
 
@@ -138,5 +138,5 @@ int service_disable(const struct newhost *host)
 	if (has_unit(&host->config, unit) &&
 	    !RUN(NULL, "systemctl", "--quiet", "disable", "--now", unit))
 		return newhost_fail(host, "cannot disable %s", unit);
-	return host->config.is_client ? CLI_OK : service_stop(host);
+	return host->config.is_client ? CLI_OK : service_stop_node(host);
 }

@@ -11,7 +11,7 @@ RFS_MUST_USE int service_check(const struct newhost *host);
 RFS_MUST_USE int service_start(const struct newhost *host);
 
 /* Returns when the node has ended; an exit code. It may have ended already. */
-RFS_MUST_USE int service_stop(const struct newhost *host);
+RFS_MUST_USE int service_stop_node(const struct newhost *host);
 
 /* The same, or for a client's follower; and it does not start at boot. */
 RFS_MUST_USE int service_disable(const struct newhost *host);
