@@ -237,18 +237,29 @@ static DistributedFs__FileAttr wanted(const struct raftfs_attr *want)
 	return to;
 }
 
+enum rfs_err change_setattr(struct raftfs *fs, uint64_t ino,
+			    const struct change_set *set,
+			    struct raftfs_attr *attr)
+{
+	DistributedFs__FileAttr to = wanted(&set->want);
+	struct call call;
+
+	change_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SETATTR, set->who);
+	call.request.ino = ino;
+	call.request.attr = &to;
+	call.request.attr_mask = set->set;
+	call.request.by_descriptor = set->by_descriptor;
+	return change_run(fs, &call, attr);
+}
+
 enum rfs_err raftfs_setattr(struct raftfs *fs, struct raftfs_who who,
 			    uint64_t ino, const struct raftfs_attr *want,
 			    uint32_t set, struct raftfs_attr *attr)
 {
-	DistributedFs__FileAttr to = wanted(want);
-	struct call call;
+	const struct change_set change = {
+		.who = who, .want = *want, .set = set};
 
-	change_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SETATTR, who);
-	call.request.ino = ino;
-	call.request.attr = &to;
-	call.request.attr_mask = set;
-	return change_run(fs, &call, attr);
+	return change_setattr(fs, ino, &change, attr);
 }
 
 enum rfs_err change_write_set(struct raftfs *fs, uint64_t ino, uint64_t offset,

@@ -13,7 +13,13 @@ struct change_set {
 	struct raftfs_who who;
 	struct raftfs_attr want;
 	uint32_t set; /* as for raftfs_setattr(), without RAFTFS_SET_SIZE */
+	bool by_descriptor; /* the caller has the file open for writing */
 };
+
+/* As raftfs_setattr(), and also with RAFTFS_SET_SIZE. */
+RFS_MUST_USE enum rfs_err change_setattr(struct raftfs *fs, uint64_t ino,
+					 const struct change_set *set,
+					 struct raftfs_attr *attr);
 
 /* Write data (at most RAFTFS_WINDOW_BYTES) and set attributes, in one entry of
  * the log. INVALID, and nothing happened: a node of the cluster runs an earlier

@@ -83,6 +83,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.reserves = asked->reserves;
 	allowed.wanted = asked->wanted;
 	allowed.by_number = asked->by_number;
+	allowed.by_descriptor = asked->by_descriptor;
 	allowed.buffers = asked->buffers;
 	allowed.cluster = asked->cluster;
 	allowed.at_ns = asked->at_ns;
@@ -451,6 +452,12 @@ static bool is_nameless(struct kv *kv, uint64_t ino)
 	return query_getattr(kv, ino, &inode) == RFS_ERR_OK && inode.nlink == 0;
 }
 
+static bool is_ftruncate(const DistributedFs__FileRequest *asked)
+{
+	return asked->op == OP(SETATTR) && asked->by_descriptor &&
+	       (asked->attr_mask & COMMAND_SET_SIZE);
+}
+
 /* Permissions count when a file is opened. Later the mount reads ahead and
  * writes behind for any user, and the descriptor may pass to another one. */
 static bool is_open(const struct request *request, struct kv *present)
@@ -465,9 +472,10 @@ static bool is_open(const struct request *request, struct kv *present)
 	    past_open(&past, present, asked->ino, &kv) != RFS_ERR_OK ||
 	    query_getattr(kv, pastino_own(asked->ino), &file) != RFS_ERR_OK)
 		return false;
-	if (asked->op == OP(SETATTR)) /* perhaps ftruncate(2) */
-		return file.uid == request->who.uid;
-	return (rule & FILE_OP_ON_OPEN_FILE) &&
+	/* Mounts of earlier releases do not mark ftruncate(2). */
+	if (asked->op == OP(SETATTR) && file.uid == request->who.uid)
+		return true;
+	return ((rule & FILE_OP_ON_OPEN_FILE) || is_ftruncate(asked)) &&
 	       export_could_open(kv, &request->client->remote->users, &file,
 				 rule & FILE_OP_REMOTE_WRITES
 					 ? PERMISSIONS_WRITE
