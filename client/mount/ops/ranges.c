@@ -74,10 +74,12 @@ static enum rfs_err finish_copy(struct change *change, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK)
 		cache_changed(&change->mount->cache);
-	/* The kernel has checked the ranges: the node is of an earlier version.
+	/* The kernel has checked the ranges and the descriptors. So the node is
+	 * of an earlier version, or the caller could not open the source now.
 	 * Then the kernel reads and writes instead. */
-	return err == RFS_ERR_INVALID ? RFS_ERR_NOTSUP
-				      : orphans_look_again(err);
+	return err == RFS_ERR_INVALID || err == RFS_ERR_ACCESS
+		       ? RFS_ERR_NOTSUP
+		       : orphans_look_again(err);
 }
 
 static const struct change_kind copy_kind = {
