@@ -124,7 +124,8 @@ void names_rename(fuse_req_t req, fuse_ino_t parent, const char *name,
 		  unsigned int flags);
 void names_readlink(fuse_req_t req, fuse_ino_t ino);
 
-void attr_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
+void attr_getattr(fuse_req_t req, fuse_ino_t node_id,
+		  struct fuse_file_info *fi);
 void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int bits,
 		  struct fuse_file_info *fi);
 void attr_forget(fuse_req_t req, fuse_ino_t ino, uint64_t lookups);
@@ -182,7 +183,8 @@ void remotemount_access(fuse_req_t req, fuse_ino_t ino, int mask);
 
 void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 	       const char *value, size_t bytes, int flags);
-void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes);
+void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
+	       size_t bytes);
 void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes);
 void xattr_remove(fuse_req_t req, fuse_ino_t ino, const char *name);
 

@@ -14,10 +14,17 @@ void inodes_init(struct inodes *inodes)
 		pthread_mutex_init(&inodes->parts[i].lock, NULL);
 }
 
+static void free_dir(struct inodes_dir *dir)
+{
+	free(dir->removed);
+	free(dir->name);
+	free(dir->left);
+}
+
 static void free_entry(struct inodes_entry *entry)
 {
 	if (entry->is_dir)
-		free(entry->dir.removed);
+		free_dir(&entry->dir);
 	free(entry);
 }
 
@@ -32,7 +39,7 @@ void inodes_fini(struct inodes *inodes)
 		table_fini(&part->entries);
 		pthread_mutex_destroy(&part->lock);
 	}
-	free(inodes->root.dir.removed);
+	free_dir(&inodes->root.dir);
 }
 
 /* The low bits of the hash choose the bucket. */
@@ -77,6 +84,8 @@ bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
 		entry->lookups++;
 		if (parent != 0)
 			entry->parent = parent;
+		if (parent != 0 && entry->is_dir)
+			entry->dir.has_proxy = false;
 	}
 	pthread_mutex_unlock(&part->lock);
 	return entry != NULL;
@@ -150,6 +159,22 @@ bool inodes_has(struct inodes *inodes, uint64_t ino)
 	if (entry != NULL)
 		inodes_unlock(inodes, entry);
 	return entry != NULL;
+}
+
+bool inodes_has_child(struct inodes *inodes, uint64_t dir)
+{
+	bool found = false;
+
+	for (size_t i = 0; i < INODES_PARTS && !found; i++) {
+		struct inodes_part *part = &inodes->parts[i];
+		struct inodes_entry *entry;
+
+		pthread_mutex_lock(&part->lock);
+		table_for_each (&part->entries, entry)
+			found = found || entry->parent == dir;
+		pthread_mutex_unlock(&part->lock);
+	}
+	return found;
 }
 
 size_t inodes_total(struct inodes *inodes)

@@ -37,6 +37,11 @@ struct inodes_pages {
 	bool unnoticed; /* the kernel cannot tell that told_version is new */
 };
 
+struct inodes_place {
+	uint64_t parent;
+	char name[];
+};
+
 /* Of a directory. */
 struct inodes_dir {
 	struct raftfs_attr *removed; /* its last attributes, owned: orphans.h */
@@ -47,6 +52,10 @@ struct inodes_dir {
 	int64_t name_until_raw_ns; /* its name is lent: lease/lend.c */
 	bool lent;		   /* these two: dir_attr_leases.h */
 	bool may_renew;		   /* ends with any FORGET */
+	bool has_proxy;		   /* these three: ops/dentries.h */
+	char *name;		   /* in parent, owned; NULL: not known */
+	struct inodes_place
+		*left; /* owned; the kernel may still have it there */
 };
 
 /* A new entry is zero, but for the first five members. */
@@ -54,7 +63,7 @@ struct inodes_entry {
 	struct table_link in_table;
 	uint64_t ino;
 	uint64_t lookups;
-	uint64_t parent; /* the directory in which it was found last */
+	uint64_t parent; /* the directory in which the kernel got it last */
 	bool is_dir;
 	uint16_t untold;     /* enum rfs_err of a failed write: files.h */
 	uint32_t read_place; /* these three: atime.h */
@@ -94,6 +103,9 @@ struct inodes_entry *inodes_lock_file(struct inodes *inodes, uint64_t ino);
 void inodes_unlock(struct inodes *inodes, struct inodes_entry *entry);
 
 bool inodes_has(struct inodes *inodes, uint64_t ino);
+/* Does the kernel have an inode in this directory? It searches the whole table.
+ */
+bool inodes_has_child(struct inodes *inodes, uint64_t dir);
 /* The number of entries, without the root. */
 size_t inodes_total(struct inodes *inodes);
 

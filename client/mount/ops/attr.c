@@ -6,6 +6,7 @@
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/gate.h"
 #include "client/mount/ops/changes.h"
+#include "client/mount/ops/dentries.h"
 #include "client/mount/ops/reply.h"
 #include "common/units.h"
 
@@ -45,8 +46,9 @@ static void answer_at_gate(void *req, const struct raftfs_attr *attr)
 		fuse_reply_err(req, EIO);
 }
 
-void attr_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 {
+	const uint64_t ino = dentries_ino(node_id);
 	struct mount *mount = mount_of(req);
 	struct raftfs_attr attr;
 	struct lend lend;
@@ -141,12 +143,18 @@ static enum rfs_err setattr_at_node(struct change *change)
 	err = files_drain(&mount->files, mount->fs, ino, &wrote);
 	if (err != RFS_ERR_OK)
 		return err;
-	return raftfs_setattr(mount->fs, set.who, ino, &set.want, set.set,
-			      &change->attr);
+	return change_setattr(mount->fs, ino, &set, &change->attr);
 }
 
 static enum rfs_err finish_setattr(struct change *change, enum rfs_err err)
 {
+	/* A delegation asks for the caller's permission. The node also knows
+	 * the right of a descriptor (rule X6). */
+	if (err == RFS_ERR_ACCESS && !change->is_at_node &&
+	    changes_set_of(change).by_descriptor) {
+		deleg_send_away(&change->mount->deleg, change->command.ino);
+		err = setattr_at_node(change);
+	}
 	if (err == RFS_ERR_OK && !change->is_done) {
 		cache_changed(&change->mount->cache);
 		change->attr_timeout_s = change->mount->attr_timeout_s;

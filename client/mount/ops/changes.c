@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "client/mount/lease/own.h"
+#include "client/mount/ops/dentries.h"
 #include "client/mount/ops/reply.h"
 
 /* --- commands that several operations use --- */
@@ -95,6 +96,9 @@ struct change_set changes_set_of(const struct change *change)
 			 .atime_ns = command->atime_ns,
 			 .mtime_ns = command->mtime_ns},
 		.set = command->set_mask,
+		/* The kernel names a description only in ftruncate(2). */
+		.by_descriptor = change->fi != NULL &&
+				 change->kind->reply == CHANGE_REPLY_ATTR,
 	};
 }
 
@@ -133,6 +137,41 @@ static enum rfs_err delegation_or_node(struct change *change)
 	if (kind->route != CHANGE_NAMES)
 		deleg_disown(deleg, command->ino);
 	deleg_leave(deleg);
+	return err;
+}
+
+static enum rfs_err run_steps(struct change *change, enum rfs_err err)
+{
+	const struct change_kind *kind = change->kind;
+
+	if (err == RFS_ERR_OK && kind->prepare != NULL)
+		err = kind->prepare(change);
+	if (err == RFS_ERR_OK && !change->is_done)
+		err = delegation_or_node(change);
+	return kind->finish != NULL ? kind->finish(change, err) : err;
+}
+
+enum rfs_err changes_repeat(struct change *change)
+{
+	change->is_at_node = false;
+	return delegation_or_node(change);
+}
+
+enum rfs_err changes_run_within(const struct change *outer,
+				struct change *change)
+{
+	struct own own;
+
+	change->req = outer->req;
+	change->mount = outer->mount;
+	change->who = outer->who;
+	enum rfs_err err =
+		own_begin(&own, &change->mount->leases, &change->command,
+			  fuse_req_ctx(change->req)->pid);
+
+	err = run_steps(change, err);
+	own_end(&own, err, &change->attr, NULL);
+	own_replied(&own);
 	return err;
 }
 
@@ -203,12 +242,7 @@ void changes_serve(fuse_req_t req, struct change *change)
 	enum rfs_err err = own_begin(&own, &mount->leases, &change->command,
 				     fuse_req_ctx(req)->pid);
 
-	if (err == RFS_ERR_OK && kind->prepare != NULL)
-		err = kind->prepare(change);
-	if (err == RFS_ERR_OK && !change->is_done)
-		err = delegation_or_node(change);
-	if (kind->finish != NULL)
-		err = kind->finish(change, err);
+	err = run_steps(change, err);
 	const bool is_opened =
 		err == RFS_ERR_OK && (kind->reply == CHANGE_REPLY_CREATE ||
 				      kind->reply == CHANGE_REPLY_OPEN);
@@ -217,9 +251,15 @@ void changes_serve(fuse_req_t req, struct change *change)
 	    !prepare_entry(change, &entry))
 		err = RFS_ERR_NOMEM;
 
+	if (err == RFS_ERR_OK && change->command.op == COMMAND_MKDIR)
+		dentries_note_name(mount, change->attr.ino,
+				   changes_string(change->command.name));
+
 	/* K12: the change ends before its reply, because the program's next
 	 * request can overtake this thread. Its names end after the reply. */
 	own_end(&own, err, &change->attr, &entry);
+	if (change->has_found)
+		entry.attr_timeout = entry.entry_timeout = 0;
 	const bool arrived = err == RFS_ERR_OK && reply_success(change, &entry);
 
 	if (err != RFS_ERR_OK)

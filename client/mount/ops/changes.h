@@ -59,8 +59,9 @@ struct change {
 	struct raftfs_who who;
 
 	/* Results of the steps. */
-	bool is_done;		 /* prepare has made the change */
-	bool is_at_node;	 /* at_node has run */
+	bool is_done;	 /* prepare has made the change */
+	bool is_at_node; /* at_node has run */
+	bool has_found;	 /* create has opened a file that it did not make */
 	struct raftfs_attr attr; /* of the inode that was changed or named */
 	double attr_timeout_s;
 	uint64_t bytes;
@@ -68,6 +69,12 @@ struct change {
 
 /* Make the change and reply to the request. Blocks while the node works. */
 void changes_serve(fuse_req_t req, struct change *change);
+
+/* For a finish step: try the command once more, or make a further change that
+ * makes no inode. Neither replies. */
+RFS_MUST_USE enum rfs_err changes_repeat(struct change *change);
+RFS_MUST_USE enum rfs_err changes_run_within(const struct change *outer,
+					     struct change *change);
 
 /* A string as a field of a command, and back. The string is borrowed. */
 static inline struct bytes changes_text(const char *text)

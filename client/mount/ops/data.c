@@ -8,12 +8,17 @@
 
 #include "client/lib/answer.h"
 #include "client/mount/ops/changes.h"
+#include "client/mount/ops/dentries.h"
+#include "client/mount/ops/may_open.h"
 #include "client/mount/mount.h"
 #include "client/mount/remotemount.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/base/fuse_compat.h"
 #include "common/check.h"
 #include "common/pastino.h"
+
+/* How often a create may lose against both a create and a removal elsewhere. */
+#define CREATE_TRIES 100u
 
 static struct handle *handle_of(const struct fuse_file_info *fi)
 {
@@ -37,13 +42,6 @@ static struct mount *mount_of_background(fuse_req_t req)
 }
 
 /* --- opening --- */
-
-/* The kernel found no such name. If somebody made it since, whether it may be
- * opened, and as what, has not been asked: at ESTALE the kernel looks again. */
-static enum rfs_err made_since(enum rfs_err err, int flags)
-{
-	return err == RFS_ERR_EXIST && !(flags & O_EXCL) ? RFS_ERR_STALE : err;
-}
 
 /* The kernel sends the parts of a large O_DIRECT write all at once: appends
  * would land in any order. With direct_io or sync_dio it sends one after the
@@ -80,10 +78,23 @@ static enum rfs_err open_made(struct change *change)
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err open_found(struct change *create);
+
+/* The kernel found no such name, but another client may have made it since. At
+ * ESTALE the kernel looks again, but only once. */
 static enum rfs_err finish_create(struct change *change, enum rfs_err err)
 {
+	for (unsigned int tries = 0;
+	     err == RFS_ERR_EXIST && !(change->fi->flags & O_EXCL); tries++) {
+		if (tries == CREATE_TRIES)
+			return RFS_ERR_STALE;
+		err = open_found(change);
+		if (err != RFS_ERR_NOENT)
+			return err;
+		err = changes_repeat(change);
+	}
 	if (err != RFS_ERR_OK)
-		return made_since(err, change->fi->flags);
+		return err;
 	cache_named(&change->mount->cache, change->command.ino,
 		    changes_string(change->command.name));
 	return open_made(change);
@@ -243,20 +254,58 @@ static const struct change_kind truncate_kind = {
 	.finish = finish_truncate,
 };
 
-static void open_truncating(fuse_req_t req, uint64_t ino,
-			    struct fuse_file_info *fi)
+static struct change truncation(fuse_req_t req, uint64_t ino,
+				struct fuse_file_info *fi, uint64_t *version)
 {
 	const struct change_set empty = {.who = mount_who(req),
 					 .set = RAFTFS_SET_SIZE};
-	uint64_t version = 0;
-	struct change change = {
+
+	return (struct change){
 		.kind = &truncate_kind,
 		.command = changes_set_command(ino, &empty),
 		.fi = fi,
-		.ctx = &version,
+		.ctx = version,
 	};
+}
+
+static void open_truncating(fuse_req_t req, uint64_t ino,
+			    struct fuse_file_info *fi)
+{
+	uint64_t version = 0;
+	struct change change = truncation(req, ino, fi, &version);
 
 	changes_serve(req, &change);
+}
+
+/* Opens the file that has the name which a create wanted. NOENT: it is gone
+ * again. STALE: the kernel must decide. */
+static enum rfs_err open_found(struct change *create)
+{
+	struct mount *mount = create->mount;
+	struct fuse_file_info *fi = create->fi;
+	const uint64_t parent = create->command.ino;
+	uint64_t version = 0;
+	enum rfs_err err = dentries_find(mount, parent,
+					 changes_string(create->command.name),
+					 &create->attr);
+	const uint64_t ino = create->attr.ino;
+
+	if (err == RFS_ERR_OK &&
+	    !may_open(create->req, parent, &create->attr, fi->flags))
+		return RFS_ERR_STALE;
+	if (err == RFS_ERR_OK && (fi->flags & O_TRUNC)) {
+		struct change change =
+			truncation(create->req, ino, fi, &version);
+
+		err = changes_run_within(create, &change);
+		create->attr = change.attr;
+	} else if (err == RFS_ERR_OK) {
+		err = begin_open(mount, ino, fi->flags, &version);
+		if (err == RFS_ERR_OK)
+			err = end_open(mount, ino, version, fi);
+	}
+	create->has_found = err == RFS_ERR_OK;
+	return err == RFS_ERR_STALE ? RFS_ERR_NOENT : err;
 }
 
 void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)

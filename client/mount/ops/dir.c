@@ -23,6 +23,7 @@
 
 #include "client/lib/answer.h"
 #include "client/lib/session.h"
+#include "client/mount/ops/dentries.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
 #include "client/mount/base/subdir.h"
@@ -554,6 +555,8 @@ static bool put_entry(struct fill *fill, const struct dir *dir, size_t index)
 		return false;
 	if (fill->plus && prepare_plus(fill, dir, index, &entry))
 		fill->counted[fill->counted_count++] = listed->ino;
+	if (entry.ino != 0 && S_ISDIR(listed->mode))
+		dentries_note_name(fill->mount, listed->ino, name);
 	fill->lent_count += entry.entry_timeout > 0 && entry.attr_timeout > 0;
 	put(fill, name, &entry, listed->offset);
 	return true;

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/mount/ops/dentries.h"
 #include "client/mount/ops/reply.h"
 
 /* The inode of an echo; the next look at the name replaces it. The true inode
@@ -214,6 +215,14 @@ static void on_rename(fuse_req_t req, fuse_ino_t dir, const char *name,
 		      fuse_ino_t to_dir, const char *to_name,
 		      unsigned int flags)
 {
+	const struct raftfs_change *change = shown_to(req);
+
+	if (change != NULL) {
+		dentries_note_move(mount_of(req), change->ino, to_dir, to_name);
+		if (flags & COMMAND_EXCHANGE)
+			dentries_note_move(mount_of(req), change->other_ino,
+					   dir, name);
+	}
 	if (replay_of(req))
 		fuse_reply_err(req, 0);
 	else

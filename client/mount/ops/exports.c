@@ -56,6 +56,10 @@ bool exports_lookup(fuse_req_t req, fuse_ino_t ino, const char *name)
 	if (err == RFS_ERR_OK && attr.ino == RAFTFS_ROOT_INO &&
 	    subdir_root() != RAFTFS_ROOT_INO)
 		err = RFS_ERR_STALE;
+	/* The kernel has the mount's root by another node id, and would take
+	 * the reply for an I/O error. */
+	if (err == RFS_ERR_OK && is_self && subdir_node_id(ino) != ino)
+		err = RFS_ERR_STALE;
 	if (err == RFS_ERR_OK)
 		reply_entry(req, 0, &attr);
 	else

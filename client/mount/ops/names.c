@@ -6,40 +6,25 @@
 
 #include "client/lib/answer.h"
 #include "client/mount/ops/changes.h"
+#include "client/mount/ops/dentries.h"
 #include "client/mount/ops/exports.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
-#include "common/pastino.h"
-
-/* A delegated directory knows only its stored names, and /.raftfs is not one.
- */
-static enum rfs_err lookup_unlisted(struct mount *mount, uint64_t parent,
-				    const char *name, struct raftfs_attr *attr)
-{
-	if (parent != RAFTFS_ROOT_INO || strcmp(name, PASTINO_TOP_NAME) != 0)
-		return RFS_ERR_NOENT;
-	enum rfs_err err = deleg_sync(&mount->deleg);
-
-	return err != RFS_ERR_OK ? err
-				 : raftfs_lookup(mount->fs, parent, name, attr);
-}
 
 void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	struct mount *mount = mount_of(req);
 	struct raftfs_attr attr;
 	struct lend lend;
-	enum rfs_err err;
 
-	if (exports_lookup(req, parent, name))
+	if (dentries_leave_proxy(req, parent) ||
+	    exports_lookup(req, parent, name))
 		return;
 	lend_begin(&lend, &mount->leases, DEADLINE_ENTRY);
-	if (!deleg_lookup(&mount->deleg, parent, name, &attr, &err))
-		err = cache_lookup(&mount->cache, parent, name, &attr);
-	else if (err == RFS_ERR_NOENT)
-		err = lookup_unlisted(mount, parent, name, &attr);
-	if (err == RFS_ERR_OK)
-		err = mount_fresh(mount, &attr);
+	const enum rfs_err err = dentries_find(mount, parent, name, &attr);
+
+	if (err == RFS_ERR_OK && dentries_prepare(req, parent, name, &attr))
+		return;
 	if (mount->leases.is_enabled &&
 	    (err == RFS_ERR_OK || err == RFS_ERR_NOENT))
 		reply_lent_entry(
@@ -52,8 +37,12 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 			});
 	else if (err == RFS_ERR_OK)
 		reply_entry(req, parent, &attr);
+	else if (err == RFS_ERR_ACCESS && mount->remote)
+		dentries_refuse(req, parent);
 	else
 		mount_reply(req, "lookup", parent, err);
+	if (err == RFS_ERR_OK && S_ISDIR(attr.mode))
+		dentries_note_name(mount, attr.ino, name);
 }
 
 /* --- new names --- */
@@ -306,6 +295,23 @@ static enum rfs_err rename_at_node(struct change *change)
 			     command->flags);
 }
 
+/* For an inode that the rename has given this name. ino 0: not known. */
+static void note_move(struct mount *mount, uint64_t ino, uint64_t parent,
+		      const char *name)
+{
+	struct raftfs_attr attr = {.ino = ino};
+
+	if (ino != 0 || dentries_find(mount, parent, name, &attr) == RFS_ERR_OK)
+		dentries_note_move(mount, attr.ino, parent, name);
+}
+
+static uint64_t renamed_ino(const struct change *change)
+{
+	if (!change->is_at_node)
+		return change->attr.ino;
+	return answer_last()->has_attr ? answer_last()->attr.ino : 0;
+}
+
 static enum rfs_err finish_rename(struct change *change, enum rfs_err err)
 {
 	const struct command *command = &change->command;
@@ -319,6 +325,10 @@ static enum rfs_err finish_rename(struct change *change, enum rfs_err err)
 	    (command->ino != command->target || strcmp(name, new_name) != 0))
 		cache_moved_from(cache, command->ino, name);
 	cache_named(cache, command->target, new_name);
+	note_move(change->mount, renamed_ino(change), command->target,
+		  new_name);
+	if (command->flags & RENAME_EXCHANGE)
+		note_move(change->mount, 0, command->ino, name);
 	return RFS_ERR_OK;
 }
 

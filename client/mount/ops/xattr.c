@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "client/mount/ops/changes.h"
+#include "client/mount/ops/dentries.h"
 
 #define CAPABILITY "security.capability"
 #define COUNTS	   "raftfs.cache"
@@ -158,8 +159,10 @@ static bool is_removed_dir(struct mount *mount, uint64_t ino)
 	return orphans_is_removed_dir(&mount->orphans, ino, &attr);
 }
 
-void xattr_get(fuse_req_t req, fuse_ino_t ino, const char *name, size_t bytes)
+void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
+	       size_t bytes)
 {
+	const uint64_t ino = dentries_ino(node_id);
 	struct mount *mount = mount_of(req);
 	char *value = NULL;
 	enum rfs_err err;

@@ -113,6 +113,8 @@ is_stale() { [ "$(opens "$1")" = stale ]; }
 mv "$D/leaves" "$ALL/left" && for_each is_stale top top/outside shut/in left/c left/c &&
 	[ "$(inode "$M")" = "$(inode "$D")" ]
 ok "the handle of a directory outside is stale, and leaves the root as it is" $?
+is_stale top/dir
+ok "so is the handle that the root has on other mounts" $?
 detach
 
 # --- a user's mount

@@ -1,0 +1,17 @@
+/* What Linux knows about the thread behind a request, and FUSE does not say.
+ * These calls are slow, so they are for rare cases. The thread must be waiting
+ * for the reply. The result is false if it cannot be seen from here. */
+#ifndef RAFTFS_CLIENT_MOUNT_BASE_CALLER_H
+#define RAFTFS_CLIENT_MOUNT_BASE_CALLER_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+/* Is it in rename(2), and does one of the two paths end with this name? It
+ * needs the permission to trace the thread. */
+bool caller_is_renaming(pid_t thread, const char *name);
+
+/* Does it have CAP_DAC_OVERRIDE? */
+bool caller_overrides_modes(pid_t thread);
+
+#endif

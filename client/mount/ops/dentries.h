@@ -1,0 +1,46 @@
+/* Replies to LOOKUP that the kernel's cache of names (its dentries) could not
+ * take as they are. MOUNT.md, "Names in the kernel", has the kernel's side.
+ *
+ * rename(2) cannot find a directory that the kernel has below another parent.
+ * So it gets a proxy: a second node id for that directory. The kernel renames
+ * the proxy, and drops it at the next lookup, which gives the real node id.
+ * Nothing is lent with a proxy, and no other call gets one.
+ *
+ * Other calls make the kernel move the directory. That fails if a lock is busy,
+ * and the kernel tries once more. The mount cannot see the failure. So at the
+ * next lookup it drops the old name, which does nothing after a success.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_OPS_DENTRIES_H
+#define RAFTFS_CLIENT_MOUNT_OPS_DENTRIES_H
+
+#include "client/mount/mount.h"
+
+/* Returns the inode that a node id means, which may be a proxy. */
+uint64_t dentries_ino(fuse_ino_t node_id);
+
+/* What a lookup finds, without a reply. */
+RFS_MUST_USE enum rfs_err dentries_find(struct mount *mount, uint64_t parent,
+					const char *name,
+					struct raftfs_attr *attr);
+
+/* Call it before the reply to a lookup that found *attr. It may wait for two
+ * seconds. True: the lookup needs a proxy, and is answered. */
+bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
+		      const struct raftfs_attr *attr);
+
+/* True: the lookup is in a proxy, and is answered. */
+bool dentries_leave_proxy(fuse_req_t req, fuse_ino_t parent);
+
+/* Records the name that a reply gives to a directory. It must be counted. */
+void dentries_note_name(struct mount *mount, uint64_t ino, const char *name);
+
+/* Records where the kernel moves an inode. Call it before the reply to the
+ * rename. */
+void dentries_note_move(struct mount *mount, uint64_t ino, uint64_t parent,
+			const char *name);
+
+/* Answers a lookup that the node has refused for lack of permission, so that
+ * the kernel keeps the name for those who have the permission. */
+void dentries_refuse(fuse_req_t req, uint64_t parent);
+
+#endif

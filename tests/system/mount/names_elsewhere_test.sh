@@ -1,0 +1,53 @@
+#!/usr/bin/env bash
+# Calls succeed as on a local disk while another mount moves and removes their names.
+# On a remote client, descriptors keep their rights, and a refusal harms nobody else.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+
+needs_fuse
+not_promised attr_timeout "names may be old" "a directory that another" "also in an" "a moved" "O_CREAT"
+world 1
+key=$("$B/raftfs" keygen "$W/far.key" | grep 'key *=')
+extra_conf="client far { $key allow = rw:/ squash = root }" node_conf 1 >"$W/n1/raftfs.conf"
+sed "s/^self.*/self = far/; s|$W/n1/node.key|$W/far.key|" "$W/n1/raftfs.conf" >"$W/far.conf"
+start 1
+wait_until 60 serving
+socket=$W/n1/run/files.sock
+
+# The mount "old" takes the kernel for one that drops a name when its lookup is refused.
+mkdir "$W/far" "$W/old"
+mounts+=("$W/far" "$W/old")
+mount_tree "$socket" "$W/here" && mount_tree "$socket" "$W/there" &&
+	chmod 777 "$W/here" && in_node 1 "$MOUNT" "$W/far.conf" "$W/far" &&
+	in_node 1 setarch --uname-2.6 "$MOUNT" "$W/far.conf" "$W/old"
+ok "the tree is mounted four times" $?
+
+check() { # what case [mount]
+	timeout 300 python3 tests/system/mount/names_elsewhere.py "$2" "$W/${3:-here}" "$W/there"
+	ok "$1" $?
+}
+
+check "a directory that another mount has moved can be moved on" moved_on
+check "also in an exchange, and in the middle of a path" moved_both
+check "a moved directory is found while its old parent is busy" moved_busy
+check "a directory that this mount moves keeps its path" moved_here
+check "O_CREAT never fails while another mount removes the name" created
+check "it does not open a file of another user that way" not_permitted
+check "a descriptor keeps its rights when its program changes user, and gains none" dropped far
+
+home=$W/old/alice
+alice() { setpriv --reuid 4001 --regid 4001 --clear-groups "$@"; }
+fails_with() { ! "${@:2}" >"$W/out" 2>&1 && grep -q "$1" "$W/out"; } # text command...
+alice mkdir -m 700 "$W/old/empty" && alice mkdir -p "$home/data" &&
+	mount -t tmpfs none "$home/data" && alice chmod 700 "$home"
+ok "a private home has a mount in it" $?
+outwait_kernel
+# Of all errors, Linux 6.1 keeps the name only at ENOMEM and EINTR.
+fails_with "allocate memory" stat "$home/data" && fails_with "allocate memory" stat "$home/absent"
+ok "squashed root is refused there, with an error that keeps the name" $?
+fails_with "Permission denied" stat "$W/old/empty/absent"
+ok "where the kernel has no names, the error is EACCES" $?
+! stat "$W/far/alice/data" 2>/dev/null && alice touch "$home/data/file" &&
+	[ -z "$(ls "$W/there/alice/data")" ]
+ok "the owner still has her mount" $?
+alice chmod 755 "$home" && umount "$home/data"
