@@ -750,7 +750,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	make_absolute(options);
 	inodes_init(&mount.inodes);
 	files_init(&mount.files, &mount.inodes);
-	page_cache_init(&mount.pages, &mount.inodes, data_forget_pages, &mount);
+	data_init(&mount);
 	chunk_fds_init(&mount.chunk_fds);
 	mount.attr_timeout_s = options->attr_timeout_s;
 	mount.sync_dio = options->sync_dio;

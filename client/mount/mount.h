@@ -143,7 +143,9 @@ void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		   int operation);
 
-/* files.forget_pages and pages.drop, with the mount as ctx. */
+/* Sets up mount->pages. */
+void data_init(struct mount *mount);
+/* files.forget_pages, with the mount as ctx. */
 void data_forget_pages(void *ctx, uint64_t ino);
 /* deleg.lost: the same for all open files, and for all that is lent. */
 void data_forget_open(void *ctx);

@@ -20,10 +20,18 @@
 #define HANDLES	      8
 #define ENTRIES	      4
 
-static void drop_nothing(void *ctx, uint64_t ino)
+static void drop_nothing(void *ctx, uint64_t ino, struct page_cache_range range)
 {
 	(void)ctx;
 	(void)ino;
+	(void)range;
+}
+
+static void raise_nothing(void *ctx, uint64_t ino, uint64_t size)
+{
+	(void)ctx;
+	(void)ino;
+	(void)size;
 }
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
@@ -380,7 +388,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	fake_start(&fake, answer, NULL);
 	inodes_init(&mount.inodes);
 	files_init(&mount.files, &mount.inodes);
-	page_cache_init(&mount.pages, &mount.inodes, drop_nothing, NULL);
+	page_cache_init(&mount.pages, &mount.inodes, &(struct page_cache_kernel){drop_nothing, raise_nothing, NULL});
 	page_cache_stop(&mount.pages); /* no answer comes from another thread */
 	atime_init(&mount.atime, &mount.cache, &mount.files);
 	mount.atime.rule = ATIME_NEVER;

@@ -56,6 +56,14 @@ MUTANTS = {
     'pages-second-look': ('client/mount/cache/page_cache.c',
                           'known->due_version > seen_index &&',
                           'known->due_version <= seen_index ||'),
+    'pages-grown': ('client/mount/cache/page_cache.c', 'return PAGE_CACHE_GROWN;',
+                    'return PAGE_CACHE_RIGHT;'),
+    'pages-cut': ('client/mount/cache/page_cache.c', 'known->cut_version = version;',
+                  '(void)version;'),
+    'pages-append': ('client/mount/cache/page_cache.c', 'return is_announced;',
+                     'return false;'),
+    'pages-tail': ('client/mount/cache/page_cache.c', 'write->is_append && has_tail(known)',
+                   'false'),
 }
 
 ASKED = {name: f"client/mount/cache/{name.split('-')[0].replace('pages', 'page_cache')}_test"

@@ -68,10 +68,11 @@ int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
 	return -result;
 }
 
-void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino)
+void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino,
+			    uint64_t offset, uint64_t bytes)
 {
-	(void)fuse_lowlevel_notify_inval_inode(session, subdir_node_id(ino), 0,
-					       0);
+	(void)fuse_lowlevel_notify_inval_inode(session, subdir_node_id(ino),
+					       (off_t)offset, (off_t)bytes);
 }
 
 void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
@@ -134,6 +135,25 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 		errno = ENOENT;
 	pthread_rwlock_unlock(&notifying);
 	return bytes;
+}
+
+/* No notification sets only the size, but STORE raises it before it copies its
+ * data. A real last byte could need the object store, and could overwrite a
+ * later write. So the byte is at address 0, and the copy fails with EFAULT. */
+void fuse_compat_raise_size(struct fuse_session *session, uint64_t ino,
+			    uint64_t size)
+{
+	struct fuse_notify_store_out store = {
+		.nodeid = subdir_node_id(ino), .offset = size - 1, .size = 1};
+	struct fuse_out_header head = {
+		.len = sizeof(head) + sizeof(store) + store.size,
+		.error = FUSE_NOTIFY_STORE,
+	};
+	struct iovec parts[] = {{&head, sizeof(head)},
+				{&store, sizeof(store)},
+				{NULL, store.size}};
+
+	(void)write_answer(fuse_session_fd(session), parts, 3, NULL);
 }
 
 /* A notification can wait in the kernel for a request that nobody serves any

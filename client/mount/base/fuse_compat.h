@@ -30,8 +30,15 @@ void fuse_compat_reply_through(fuse_compat_writer *writer, void *ctx);
 int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
 				fuse_compat_writer *writer, void *ctx);
 
-/* Make the kernel drop attributes and pages. It waits for requests. */
-void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino);
+/* Make the kernel drop attributes and pages. It waits for requests.
+ * bytes 0: up to the end. */
+void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino,
+			    uint64_t offset, uint64_t bytes);
+
+/* Raise the kernel's size of a file, if it is smaller; size is not 0. It waits
+ * for requests, and leaves an empty last page. */
+void fuse_compat_raise_size(struct fuse_session *session, uint64_t ino,
+			    uint64_t size);
 
 /* Make the kernel drop a name. It waits for the directory's lock. */
 void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,

@@ -34,7 +34,18 @@ struct inodes_pages {
 	uint64_t told_version; /* these three: of the latest reply */
 	uint64_t told_size;
 	int64_t told_mtime_ns;
-	bool unnoticed; /* the kernel cannot tell that told_version is new */
+	uint64_t size;	      /* that the kernel has */
+	uint64_t cut_version; /* with which that size last became smaller */
+	int64_t append_until_raw_ns; /* an announced append is under way */
+	uint32_t told_access; /* a hash of mode and owners; 0: no reply */
+	uint32_t raises;      /* of the size, whose jobs have not ended */
+	uint32_t appends;     /* that have ended */
+	uint32_t tail_reads;  /* READs that reached the size */
+	uint32_t dropped_tail_reads; /* those whose pages are gone */
+	bool unnoticed;	  /* the kernel cannot tell that told_version is new */
+	bool was_ignored; /* a drop overtakes the latest reply */
+	bool has_new_access; /* the kernel may lack told_access */
+	bool is_appended;    /* the next write is probably an append */
 };
 
 struct inodes_place {

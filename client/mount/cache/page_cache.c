@@ -1,17 +1,44 @@
-/* Tracks the version of each file in the kernel's page cache, and drops old
- * pages on a thread of its own. */
+/* Tracks the version and size of each file in the kernel's page cache, and
+ * drops old pages on a thread of its own. */
 #include "client/mount/cache/page_cache.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
+#include "client/mount/base/condwait.h"
+#include "common/check.h"
 #include "common/list.h"
+#include "common/treehash.h"
 
-struct refresh {
-	struct refresh *prev, *next;
-	uint64_t ino;
-	uint64_t version;
-	page_cache_done *done;
+#define POLL_US                                                                \
+	500u /* between two checks of a job that waits for an append           \
+	      */
+#define QUIET_US  1000u /* without a READ: the readers under way are done */
+#define ALL_PAGES ((struct page_cache_range){0, 0})
+
+/* The steps of a job with a goal. It ends after the first if the size is right.
+ *
+ *	DROP ---> RAISE ---> SETTLE
+ */
+enum step {
+	STEP_DROP,
+	STEP_RAISE,  /* waits until no append is under way */
+	STEP_SETTLE, /* waits for one that began just before; drops again */
+};
+
+/* Work for the dropper. */
+struct page_cache_job {
+	struct page_cache_job *prev, *next;
+	struct page_cache_goal goal;
+	struct page_cache_range range; /* of a drop without a goal */
+	bool has_goal;
+	enum step step;
+	int64_t step_raw_ns;   /* when the step began */
+	uint32_t appends;      /* that had ended by then */
+	page_cache_done *done; /* NULL: none */
 	void *ctx;
+	bool is_awaited; /* these two under lock; the waiter frees the job */
+	bool is_done;
 };
 
 static void raise_version(struct inodes_pages *known, uint64_t version)
@@ -22,23 +49,76 @@ static void raise_version(struct inodes_pages *known, uint64_t version)
 
 /* --- replies --- */
 
+/* A reply that a later one has overtaken. The kernel takes a reply to SETATTR
+ * even then. */
+static bool is_overtaken(const struct inodes_pages *known,
+			 const struct raftfs_attr *attr, bool compared)
+{
+	return compared && attr->version != 0 &&
+	       attr->version < known->told_version;
+}
+
+static void note_size(struct inodes_pages *known, uint64_t size,
+		      uint64_t version)
+{
+	if (size < known->size)
+		known->cut_version = version;
+	known->size = size;
+}
+
 static void note_reply(struct inodes_pages *known,
 		       const struct raftfs_attr *attr, bool compared)
 {
-	/* A reply that a later one has overtaken. The kernel takes a reply to
-	 * SETATTR even then. */
-	if (compared && attr->version != 0 &&
-	    attr->version < known->told_version)
-		return;
-	if (!compared)
+	if (!compared || known->was_ignored)
 		known->unnoticed = true;
 	else if (attr->mtime_ns != known->told_mtime_ns)
 		known->unnoticed = false;
 	else
 		known->unnoticed |= attr->version != known->told_version;
+	known->was_ignored = false;
 	known->told_version = attr->version;
 	known->told_size = attr->size;
 	known->told_mtime_ns = attr->mtime_ns;
+}
+
+/* The kernel checks permissions with the last reply that it has taken. So from
+ * a change of them until the file stops growing, no reply waits for a drop. */
+static void note_access(struct inodes_pages *known,
+			const struct raftfs_attr *attr)
+{
+	const uint64_t owner = (uint64_t)attr->uid << 32 | attr->gid;
+	const uint32_t access =
+		(uint32_t)treehash_inode(treehash_inode(owner) + attr->mode) |
+		1;
+
+	if (known->told_access != 0 && access != known->told_access)
+		known->has_new_access = true;
+	else if (attr->size <= known->size)
+		known->has_new_access = false;
+	known->told_access = access;
+}
+
+static enum page_cache_state tell_known(struct inodes_pages *known,
+					const struct raftfs_attr *attr,
+					bool compared)
+{
+	const bool resized = attr->size != known->told_size;
+	const bool is_first = known->told_access == 0;
+
+	if (!is_overtaken(known, attr, compared)) {
+		note_access(known, attr);
+		note_reply(known, attr, compared);
+		if (!compared || attr->size <= known->size || is_first ||
+		    known->has_new_access)
+			note_size(known, attr->size, attr->version);
+	}
+	if (attr->size > known->size) {
+		known->was_ignored = true;
+		return PAGE_CACHE_GROWN;
+	}
+	if (!known->unnoticed || attr->version <= known->version)
+		return PAGE_CACHE_RIGHT;
+	return resized ? PAGE_CACHE_RESIZED : PAGE_CACHE_OLD;
 }
 
 enum page_cache_state page_cache_tell(struct page_cache *pages,
@@ -51,19 +131,25 @@ enum page_cache_state page_cache_tell(struct page_cache *pages,
 
 	if (entry == NULL)
 		return PAGE_CACHE_RIGHT;
-	struct inodes_pages *known = &entry->pages;
-	const bool resized = attr->size != known->told_size;
-
-	note_reply(known, attr, compared);
-	const bool old = known->unnoticed && attr->version > known->version;
+	const enum page_cache_state state =
+		tell_known(&entry->pages, attr, compared);
 
 	inodes_unlock(pages->inodes, entry);
-	if (!old)
-		return PAGE_CACHE_RIGHT;
-	return resized ? PAGE_CACHE_RESIZED : PAGE_CACHE_OLD;
+	return state;
 }
 
-/* --- opening --- */
+void page_cache_resize(struct page_cache *pages, const struct raftfs_attr *attr)
+{
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, attr->ino);
+
+	if (entry == NULL)
+		return;
+	note_size(&entry->pages, attr->size, attr->version);
+	entry->pages.was_ignored = false;
+	inodes_unlock(pages->inodes, entry);
+}
+
+/* --- opening and reading --- */
 
 bool page_cache_open(struct page_cache *pages, uint64_t ino, uint64_t version,
 		     uint64_t description)
@@ -82,8 +168,8 @@ bool page_cache_open(struct page_cache *pages, uint64_t ino, uint64_t version,
 	return keeps;
 }
 
-void page_cache_use(struct page_cache *pages, uint64_t ino,
-		    uint64_t description)
+void page_cache_read(struct page_cache *pages, uint64_t ino,
+		     uint64_t description, uint64_t end)
 {
 	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
 
@@ -91,6 +177,7 @@ void page_cache_use(struct page_cache *pages, uint64_t ino,
 		return;
 	if (entry->pages.opener == description)
 		raise_version(&entry->pages, entry->pages.opened_version);
+	entry->pages.tail_reads += end > entry->pages.size;
 	inodes_unlock(pages->inodes, entry);
 }
 
@@ -114,90 +201,395 @@ bool page_cache_may_drop(struct page_cache *pages, uint64_t ino,
 	return may;
 }
 
-static bool are_older(struct page_cache *pages, uint64_t ino, uint64_t version)
+/* A copy; all zero if the kernel has forgotten the inode. */
+static bool get_known(struct page_cache *pages, uint64_t ino,
+		      struct inodes_pages *known)
 {
 	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
 
+	*known = (struct inodes_pages){.version = 0};
 	if (entry == NULL)
 		return false;
-	const bool older = entry->pages.version < version;
-
+	*known = entry->pages;
 	inodes_unlock(pages->inodes, entry);
-	return older;
+	return true;
+}
+
+static bool lacks_size(const struct inodes_pages *known,
+		       const struct page_cache_goal *goal)
+{
+	return goal->size > known->size && goal->version >= known->cut_version;
+}
+
+static bool is_reached(struct page_cache *pages,
+		       const struct page_cache_goal *goal)
+{
+	struct inodes_pages known;
+
+	return !get_known(pages, goal->ino, &known) ||
+	       (known.version >= goal->version && !lacks_size(&known, goal));
 }
 
 /* The file had the version before the drop began, so every page that the kernel
  * reads afterwards has it, or a later one. */
-static void perform(struct page_cache *pages, const struct refresh *refresh)
+static void drop_all(struct page_cache *pages, uint64_t ino, uint64_t version)
 {
-	if (are_older(pages, refresh->ino, refresh->version)) {
-		pages->drop(pages->ctx, refresh->ino);
-		struct inodes_entry *entry =
-			inodes_lock_file(pages->inodes, refresh->ino);
+	struct inodes_pages before;
 
-		if (entry != NULL) {
-			raise_version(&entry->pages, refresh->version);
-			inodes_unlock(pages->inodes, entry);
-		}
-	}
-	refresh->done(refresh->ctx);
+	(void)get_known(pages, ino, &before);
+	pages->kernel.drop(pages->kernel.ctx, ino, ALL_PAGES);
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
+
+	if (entry == NULL)
+		return;
+	raise_version(&entry->pages, version);
+	entry->pages.dropped_tail_reads = before.tail_reads;
+	inodes_unlock(pages->inodes, entry);
 }
 
-static struct refresh *take_next(struct page_cache *pages)
+static void begin_step(struct page_cache *pages, struct page_cache_job *job,
+		       enum step step)
+{
+	struct inodes_pages known;
+
+	CHECK(step == job->step + 1);
+	(void)get_known(pages, job->goal.ino, &known);
+	job->step = step;
+	job->step_raw_ns = clock_raw_ns();
+	job->appends = known.appends;
+}
+
+/* An append has taken the old size for its offset before its announcement. A
+ * larger size would show readers its data at that offset. */
+static bool waits_for_append(struct page_cache *pages,
+			     const struct page_cache_job *job)
+{
+	const int64_t now_raw_ns = clock_raw_ns();
+	const int64_t waited_ns = now_raw_ns - job->step_raw_ns;
+	struct inodes_pages known;
+
+	(void)get_known(pages, job->goal.ino, &known);
+	if (!known.is_appended || waited_ns >= pages->wait_ns)
+		return false;
+	const bool is_announced = now_raw_ns < known.append_until_raw_ns;
+
+	if (job->step == STEP_RAISE)
+		return is_announced;
+	return known.appends == job->appends &&
+	       (is_announced || waited_ns < pages->announce_ns);
+}
+
+static void begin_growth(struct page_cache *pages,
+			 const struct page_cache_goal *goal)
+{
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, goal->ino);
+
+	if (entry == NULL)
+		return;
+	entry->pages.raises++;
+	inodes_unlock(pages->inodes, entry);
+	pages->kernel.raise_size(pages->kernel.ctx, goal->ino, goal->size);
+}
+
+/* The drop also removes the empty page that the raise has left. */
+static void end_growth(struct page_cache *pages,
+		       const struct page_cache_goal *goal)
+{
+	drop_all(pages, goal->ino, goal->version);
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, goal->ino);
+
+	if (entry == NULL)
+		return;
+	if (lacks_size(&entry->pages, goal))
+		entry->pages.size = goal->size;
+	if (entry->pages.raises > 0) /* 0: forgotten and looked up again */
+		entry->pages.raises--;
+	inodes_unlock(pages->inodes, entry);
+}
+
+/* False: call it again in a moment. */
+static bool approach_goal(struct page_cache *pages, struct page_cache_job *job)
+{
+	const struct page_cache_goal *goal = &job->goal;
+	struct inodes_pages known;
+
+	if (job->step != STEP_SETTLE && is_reached(pages, goal))
+		return true;
+	if (job->step == STEP_DROP) {
+		drop_all(pages, goal->ino, goal->version);
+		begin_step(pages, job, STEP_RAISE);
+	}
+	if (job->step == STEP_RAISE) {
+		if (!get_known(pages, goal->ino, &known) ||
+		    !lacks_size(&known, goal))
+			return true;
+		if (waits_for_append(pages, job))
+			return false;
+		begin_growth(pages, goal);
+		begin_step(pages, job, STEP_SETTLE);
+	}
+	if (waits_for_append(pages, job))
+		return false;
+	end_growth(pages, goal);
+	return true;
+}
+
+static bool perform(struct page_cache *pages, struct page_cache_job *job)
+{
+	if (job->has_goal)
+		return approach_goal(pages, job);
+	if (job->range.bytes == 0)
+		drop_all(pages, job->goal.ino, 0);
+	else
+		pages->kernel.drop(pages->kernel.ctx, job->goal.ino,
+				   job->range);
+	return true;
+}
+
+/* --- the dropper --- */
+
+static void enqueue(struct page_cache *pages, struct page_cache_job *job)
 {
 	pthread_mutex_lock(&pages->lock);
-	struct refresh *refresh = DL_SHIFT(pages->waiting);
-
+	DL_APPEND(pages->waiting, job);
 	pthread_mutex_unlock(&pages->lock);
-	return refresh;
+}
+
+static void end_job(struct page_cache *pages, struct page_cache_job *job)
+{
+	if (job->done != NULL)
+		job->done(job->ctx);
+	pthread_mutex_lock(&pages->lock);
+	const bool is_awaited = job->is_awaited;
+
+	job->is_done = true;
+	pthread_cond_broadcast(&pages->job_ended);
+	pthread_mutex_unlock(&pages->lock);
+	if (!is_awaited)
+		free(job);
 }
 
 static int64_t perform_all(void *ctx)
 {
-	struct refresh *refresh;
+	struct page_cache *pages = ctx;
+	struct page_cache_job *job;
+	int64_t again_ns = -1;
 
-	while ((refresh = take_next(ctx)) != NULL) {
-		perform(ctx, refresh);
-		free(refresh);
+	pthread_mutex_lock(&pages->lock);
+	struct page_cache_job *jobs = pages->waiting;
+
+	pages->waiting = NULL;
+	pthread_mutex_unlock(&pages->lock);
+	while ((job = DL_SHIFT(jobs)) != NULL) {
+		if (perform(pages, job)) {
+			end_job(pages, job);
+			continue;
+		}
+		enqueue(pages, job);
+		again_ns = POLL_US * NS_PER_US;
 	}
-	return -1;
+	return again_ns;
 }
 
-void page_cache_refresh(struct page_cache *pages, uint64_t ino,
-			uint64_t version, page_cache_done *done, void *ctx)
+static void perform_without_thread(struct page_cache *pages)
 {
-	const struct refresh asked = {
-		.ino = ino, .version = version, .done = done, .ctx = ctx};
+	while (perform_all(pages) >= 0)
+		usleep(POLL_US);
+}
 
-	if (!are_older(pages, ino, version)) {
-		done(ctx);
+void page_cache_refresh(struct page_cache *pages, struct page_cache_goal goal,
+			page_cache_done *done, void *ctx)
+{
+	struct page_cache_job asked = {
+		.goal = goal, .has_goal = true, .done = done, .ctx = ctx};
+	const bool reached = is_reached(pages, &goal);
+	struct page_cache_job *job = reached ? NULL : malloc(sizeof(*job));
+
+	if (job == NULL) {
+		while (!reached && !perform(pages, &asked))
+			usleep(POLL_US);
+		if (done != NULL)
+			done(ctx);
 		return;
 	}
-	struct refresh *refresh = malloc(sizeof(*refresh));
-
-	if (refresh == NULL) {
-		perform(pages, &asked);
-		return;
-	}
-	*refresh = asked;
-	pthread_mutex_lock(&pages->lock);
-	DL_APPEND(pages->waiting, refresh);
-	pthread_mutex_unlock(&pages->lock);
+	*job = asked;
+	enqueue(pages, job);
 	if (!worker_thread_wake(&pages->dropper))
-		(void)perform_all(pages);
+		perform_without_thread(pages);
+}
+
+void page_cache_follow_size(struct page_cache *pages,
+			    const struct raftfs_attr *attr)
+{
+	const struct page_cache_goal goal = page_cache_goal_of(attr);
+	struct inodes_pages known;
+
+	if (get_known(pages, goal.ino, &known) && lacks_size(&known, &goal))
+		page_cache_refresh(pages, goal, NULL, NULL);
+}
+
+/* The job may need a page or a worker that is free only after the caller's
+ * reply. So the wait has a limit, and the caller never performs the job. */
+static void await_job(struct page_cache *pages,
+		      const struct page_cache_job *asked)
+{
+	const int64_t until_raw_ns = clock_raw_ns() + pages->wait_ns;
+	struct page_cache_job *job = malloc(sizeof(*job));
+
+	if (job == NULL || pages->dropper.stopping) {
+		free(job);
+		return;
+	}
+	*job = *asked;
+	job->is_awaited = true;
+	enqueue(pages, job);
+	(void)worker_thread_wake(&pages->dropper);
+	pthread_mutex_lock(&pages->lock);
+	while (!job->is_done &&
+	       condwait_until(&pages->job_ended, &pages->lock, until_raw_ns))
+		continue;
+	const bool is_done = job->is_done;
+
+	job->is_awaited = false;
+	pthread_mutex_unlock(&pages->lock);
+	if (is_done)
+		free(job);
+}
+
+void page_cache_await(struct page_cache *pages, struct page_cache_goal goal)
+{
+	await_job(pages,
+		  &(struct page_cache_job){.goal = goal, .has_goal = true});
+}
+
+/* --- writing --- */
+
+static void await_drop(struct page_cache *pages, uint64_t ino,
+		       struct page_cache_range range)
+{
+	await_job(pages,
+		  &(struct page_cache_job){.goal.ino = ino, .range = range});
+}
+
+static bool has_tail(const struct inodes_pages *known)
+{
+	return known->tail_reads != known->dropped_tail_reads;
+}
+
+void page_cache_expect_append(struct page_cache *pages, uint64_t ino)
+{
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
+
+	if (entry == NULL)
+		return;
+	entry->pages.is_appended = true;
+	inodes_unlock(pages->inodes, entry);
+}
+
+/* The append may have an offset below the raised size, where readers would see
+ * its data at once. New readers wait for the raise's job. Those that have
+ * passed GETATTR before must finish, and leave no page. */
+static void outwait_readers(struct page_cache *pages, uint64_t ino)
+{
+	struct inodes_pages known;
+
+	for (;;) {
+		usleep(QUIET_US);
+		if (!get_known(pages, ino, &known) || !has_tail(&known) ||
+		    clock_raw_ns() >= known.append_until_raw_ns)
+			return;
+		await_drop(pages, ino, ALL_PAGES);
+	}
+}
+
+void page_cache_announce(struct page_cache *pages, uint64_t ino)
+{
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
+
+	if (entry == NULL)
+		return;
+	struct inodes_pages *known = &entry->pages;
+	const bool drops = known->is_appended && has_tail(known);
+	const bool follows_raise = known->is_appended && known->raises > 0;
+
+	if (known->is_appended)
+		known->append_until_raw_ns = clock_raw_ns() + pages->wait_ns;
+	inodes_unlock(pages->inodes, entry);
+	if (follows_raise)
+		outwait_readers(pages, ino);
+	else if (drops)
+		await_drop(pages, ino, ALL_PAGES);
+}
+
+/* The kernel keeps a last page locked that the write fills in part. */
+static struct page_cache_range
+unlocked_pages(const struct page_cache_write *write)
+{
+	const uint64_t page_bytes = (uint64_t)getpagesize();
+	const uint64_t first = (write->offset + page_bytes - 1) / page_bytes;
+	const uint64_t end = (write->offset + write->bytes) / page_bytes;
+
+	return (struct page_cache_range){
+		first * page_bytes,
+		end > first ? (end - first) * page_bytes : 0};
+}
+
+static void note_write(struct inodes_pages *known,
+		       const struct page_cache_write *write)
+{
+	if (write->offset + write->bytes > known->size)
+		known->size = write->offset + write->bytes;
+	known->is_appended = write->is_append;
+	if (write->may_go_on)
+		return;
+	known->appends++;
+	known->append_until_raw_ns = 0;
+}
+
+void page_cache_wrote(struct page_cache *pages,
+		      const struct page_cache_write *write)
+{
+	struct inodes_entry *entry =
+		inodes_lock_file(pages->inodes, write->ino);
+
+	if (entry == NULL)
+		return;
+	struct inodes_pages *known = &entry->pages;
+	const bool drops_all = write->is_append && has_tail(known);
+	const struct page_cache_range range = unlocked_pages(write);
+	const bool drops_range =
+		write->is_append && write->has_reader && range.bytes > 0;
+	const bool ends_now = !drops_all && !drops_range;
+
+	if (ends_now)
+		note_write(known, write);
+	inodes_unlock(pages->inodes, entry);
+	if (ends_now)
+		return;
+	await_drop(pages, write->ino, drops_all ? ALL_PAGES : range);
+	entry = inodes_lock_file(pages->inodes, write->ino);
+	if (entry == NULL)
+		return;
+	note_write(&entry->pages, write);
+	inodes_unlock(pages->inodes, entry);
 }
 
 void page_cache_init(struct page_cache *pages, struct inodes *inodes,
-		     void (*drop)(void *ctx, uint64_t ino), void *ctx)
+		     const struct page_cache_kernel *kernel)
 {
-	*pages =
-		(struct page_cache){.inodes = inodes, .drop = drop, .ctx = ctx};
+	*pages = (struct page_cache){
+		.inodes = inodes,
+		.kernel = *kernel,
+		.wait_ns = PAGE_CACHE_WAIT_NS,
+		.announce_ns = PAGE_CACHE_ANNOUNCE_NS,
+	};
 	pthread_mutex_init(&pages->lock, NULL);
+	pthread_cond_init(&pages->job_ended, NULL);
 	worker_thread_init(&pages->dropper, perform_all, pages);
 }
 
 void page_cache_stop(struct page_cache *pages)
 {
 	worker_thread_stop(&pages->dropper);
-	(void)perform_all(pages);
+	perform_without_thread(pages);
 }

@@ -7,6 +7,11 @@
  * back. So the mount follows what each reply tells the kernel, and drops the
  * pages itself when the kernel cannot notice a new version.
  *
+ * The kernel's last page of a file has zeros behind the end, and an append
+ * puts its data at the end that the kernel knows. Neither is the file's content
+ * once another node has appended. So these pages must be gone before the
+ * kernel's size covers them (M6; MOUNT.md, "Files that grow").
+ *
  * A drop waits for the READs and WRITEs of those pages, which need free
  * workers. So one thread does all drops, and sends the replies that wait for
  * them.
@@ -19,23 +24,46 @@
 
 #include "client/mount/cache/inodes.h"
 #include "client/mount/base/worker_thread.h"
+#include "common/units.h"
 
 #define PAGE_CACHE_VERSION_UNKNOWN UINT64_MAX
 
 typedef void page_cache_done(void *ctx);
 
+/* A FUSE worker waits this long at most for the dropper, and the dropper for an
+ * announced append. */
+#define PAGE_CACHE_WAIT_NS (100 * NS_PER_MS)
+/* From the start of a write(2) until its announcement reaches the mount. */
+#define PAGE_CACHE_ANNOUNCE_NS (2 * NS_PER_MS)
+
+struct page_cache_range {
+	uint64_t offset;
+	uint64_t bytes; /* 0: up to the end */
+};
+
+/* Both calls wait for locked pages. They make the kernel ignore the attributes
+ * in replies to earlier requests. */
+struct page_cache_kernel {
+	void (*drop)(void *ctx, uint64_t ino, struct page_cache_range range);
+	void (*raise_size)(void *ctx, uint64_t ino, uint64_t size);
+	void *ctx;
+};
+
 struct page_cache {
 	struct inodes *inodes;
-	/* Make the kernel drop all pages of an inode, and wait for that. */
-	void (*drop)(void *ctx, uint64_t ino);
-	void *ctx;
+	struct page_cache_kernel kernel;
+	int64_t wait_ns; /* these two: the constants, except in tests */
+	int64_t announce_ns;
 	pthread_mutex_t lock;
-	struct refresh *waiting; /* under lock; at most one for each request */
+	pthread_cond_t job_ended;
+	/* Under lock; at most one for each request and each change of an open
+	 * file. */
+	struct page_cache_job *waiting;
 	struct worker_thread dropper;
 };
 
 void page_cache_init(struct page_cache *pages, struct inodes *inodes,
-		     void (*drop)(void *ctx, uint64_t ino), void *ctx);
+		     const struct page_cache_kernel *kernel);
 /* Finishes what waits. Later drops are done by their callers. */
 void page_cache_stop(struct page_cache *pages);
 
@@ -47,6 +75,10 @@ enum page_cache_state {
 	/* Old, but the kernel must get this reply for its size, and ignores a
 	 * reply that a drop overtakes. It drops the pages for a new size. */
 	PAGE_CACHE_RESIZED,
+	/* The reply would raise the kernel's size. If a program can read the
+	 * file, refresh before the reply. Otherwise call page_cache_resize().
+	 */
+	PAGE_CACHE_GROWN,
 };
 
 /* Call before each reply with attributes. compared: the kernel compares them
@@ -55,13 +87,22 @@ enum page_cache_state page_cache_tell(struct page_cache *pages,
 				      const struct raftfs_attr *attr,
 				      bool compared);
 
+/* The kernel gets this size without the dropper: by a reply, or by O_TRUNC. */
+void page_cache_resize(struct page_cache *pages,
+		       const struct raftfs_attr *attr);
+
+/* For an OPEN with O_APPEND. */
+void page_cache_expect_append(struct page_cache *pages, uint64_t ino);
+
 /* For an OPEN of a file that has this version now. True: the kernel may keep
  * its pages. Otherwise it drops them, which is certain once the new description
  * is used: descriptions are numbered from 1, and a number is not used again. */
 bool page_cache_open(struct page_cache *pages, uint64_t ino, uint64_t version,
 		     uint64_t description);
-void page_cache_use(struct page_cache *pages, uint64_t ino,
-		    uint64_t description);
+
+/* For each READ up to the offset `end`, before it gets its data. */
+void page_cache_read(struct page_cache *pages, uint64_t ino,
+		     uint64_t description, uint64_t end);
 
 /* For a drop that no request waits for (invalidate.h): the file has this
  * version, and the last such drop was for seen_index. False: ask again in a
@@ -74,9 +115,48 @@ void page_cache_use(struct page_cache *pages, uint64_t ino,
 bool page_cache_may_drop(struct page_cache *pages, uint64_t ino,
 			 uint64_t version, uint64_t seen_index);
 
-/* Calls done(ctx) when the kernel has no page older than this version: at once,
- * or from another thread after a drop. Does not wait. */
-void page_cache_refresh(struct page_cache *pages, uint64_t ino,
-			uint64_t version, page_cache_done *done, void *ctx);
+/* The kernel has no page older than the version, and at least the size. */
+struct page_cache_goal {
+	uint64_t ino;
+	uint64_t version;
+	uint64_t size;
+};
+
+static inline struct page_cache_goal
+page_cache_goal_of(const struct raftfs_attr *attr)
+{
+	return (struct page_cache_goal){attr->ino, attr->version, attr->size};
+}
+
+/* Calls done(ctx), unless it is NULL, when the goal is reached: at once, or
+ * from another thread. Does not wait. */
+void page_cache_refresh(struct page_cache *pages, struct page_cache_goal goal,
+			page_cache_done *done, void *ctx);
+
+/* The same without done(), and only if the kernel's size is smaller: for
+ * sendfile(2), mappings and others that do not ask for the size. */
+void page_cache_follow_size(struct page_cache *pages,
+			    const struct raftfs_attr *attr);
+
+/* The next three functions wait for the dropper, up to PAGE_CACHE_WAIT_NS. */
+
+void page_cache_await(struct page_cache *pages, struct page_cache_goal goal);
+
+/* The kernel announces a buffered write(2), and has touched no page yet
+ * (record.h). */
+void page_cache_announce(struct page_cache *pages, uint64_t ino);
+
+struct page_cache_write {
+	uint64_t ino;
+	uint64_t offset; /* where the kernel has put the data */
+	uint64_t bytes;
+	bool is_append;
+	bool may_go_on;	 /* as record_may_go_on() */
+	bool has_reader; /* another description can read the file */
+};
+
+/* For a WRITE: after a READ would find its data, and before its reply. */
+void page_cache_wrote(struct page_cache *pages,
+		      const struct page_cache_write *write);
 
 #endif

@@ -165,6 +165,7 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 	pthread_mutex_lock(&files->lock);
 	CHECK(file->opens > 0);
 	file->opens--;
+	file->readers -= handle->readable;
 	bool unused = take_out_if_unused(files, file);
 
 	pthread_mutex_unlock(&files->lock);
@@ -177,6 +178,16 @@ bool files_is_open(struct files *files, uint64_t ino)
 {
 	pthread_mutex_lock(&files->lock);
 	const bool found = table_find(&files->by_ino, ino) != NULL;
+
+	pthread_mutex_unlock(&files->lock);
+	return found;
+}
+
+bool files_has_reader(struct files *files, uint64_t ino)
+{
+	pthread_mutex_lock(&files->lock);
+	const struct file *file = table_find(&files->by_ino, ino);
+	const bool found = file != NULL && file->readers > 0;
 
 	pthread_mutex_unlock(&files->lock);
 	return found;

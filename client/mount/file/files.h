@@ -23,6 +23,7 @@ struct file {
 	uint64_t ino;
 	unsigned int opens; /* under files.lock, as are the next two */
 	unsigned int users; /* looking at it without an open description */
+	_Atomic unsigned int readers; /* descriptions that can read */
 	struct table_link in_table;
 	struct flush_item flush;
 	struct write_buffer buffer;
@@ -43,6 +44,7 @@ struct handle {
 		is_read; /* by read(2); else its READs may be for a mapping */
 	bool direct;	 /* opened with direct_io */
 	bool writable;	 /* only then close(2) tells of failed writes */
+	bool readable;	 /* counted in file.readers */
 	struct write_buffer_told told;
 	struct loss_cursor losses; /* of held changes */
 };
@@ -99,6 +101,9 @@ enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
 
 /* False: all that was written to ino through this mount is in the cluster. */
 bool files_is_open(struct files *files, uint64_t ino);
+
+/* Is ino open for reading? */
+bool files_has_reader(struct files *files, uint64_t ino);
 
 /* write_buffer_announce(), if ino is open. */
 void files_announce(struct files *files, uint64_t ino, pid_t thread);

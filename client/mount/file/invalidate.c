@@ -42,6 +42,8 @@ static void look_at(struct invalidate *invalidate,
 	invalidate->files->forget_pages(invalidate->files->forget_ctx,
 					seen->ino);
 	(void)files_saw(invalidate->files, seen->ino, attr.version);
+	if (files_has_reader(invalidate->files, seen->ino))
+		page_cache_follow_size(invalidate->pages, &attr);
 }
 
 void invalidate_look(struct invalidate *invalidate)

@@ -50,6 +50,8 @@ static void give_handle(const struct mount *mount, struct fuse_file_info *fi,
 			struct handle *handle)
 {
 	handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
+	handle->readable = (fi->flags & O_ACCMODE) != O_WRONLY;
+	handle->file->readers += handle->readable;
 	handle->direct = !mount->sync_dio && (fi->flags & O_APPEND) &&
 			 (fi->flags & O_DIRECT);
 	fi->direct_io = handle->direct;
@@ -173,6 +175,13 @@ static void decide_about_pages(struct mount *mount,
 	fi->keep_cache = page_cache_open(&mount->pages, attr->ino,
 					 attr->version, handle->number) &&
 			 !files_show_unwritten(handle);
+	if (fi->flags & O_APPEND)
+		page_cache_expect_append(&mount->pages, attr->ino);
+	/* The file may have grown since its lookup, and this counts as seen. */
+	if (fi->flags & O_TRUNC)
+		page_cache_resize(&mount->pages, attr);
+	else if (handle->readable)
+		page_cache_follow_size(&mount->pages, attr);
 	/* The mount does not hear of reads from pages that the kernel keeps. */
 	if (fi->keep_cache && (fi->flags & O_ACCMODE) != O_WRONLY &&
 	    !(fi->flags & O_NOATIME))
@@ -375,7 +384,28 @@ void data_forget_pages(void *ctx, uint64_t ino)
 {
 	struct mount *mount = ctx;
 
-	fuse_compat_drop_pages(mount->session, ino);
+	fuse_compat_drop_pages(mount->session, ino, 0, 0);
+}
+
+static void drop_range(void *ctx, uint64_t ino, struct page_cache_range range)
+{
+	struct mount *mount = ctx;
+
+	fuse_compat_drop_pages(mount->session, ino, range.offset, range.bytes);
+}
+
+static void raise_size(void *ctx, uint64_t ino, uint64_t size)
+{
+	struct mount *mount = ctx;
+
+	fuse_compat_raise_size(mount->session, ino, size);
+}
+
+void data_init(struct mount *mount)
+{
+	page_cache_init(
+		&mount->pages, &mount->inodes,
+		&(struct page_cache_kernel){drop_range, raise_size, mount});
 }
 
 void data_forget_open(void *ctx)
@@ -516,6 +546,8 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		fuse_reply_err(req, EIO);
 		return true;
 	}
+	page_cache_read(&mount->pages, ino, handle->number,
+			part.offset + bytes);
 	if (deleg_read(&mount->deleg, ino, part.offset, part.room, bytes,
 		       &part.bytes)) {
 		fuse_reply_buf(req, (const char *)part.room, part.bytes);
@@ -533,7 +565,6 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		mount_reply(req, "read", ino, of_handle(err));
 		return true;
 	}
-	page_cache_use(&mount->pages, ino, handle->number);
 	note_access(mount, handle, &part);
 	fuse_reply_buf(req, part.data, part.bytes);
 	return true;
@@ -653,8 +684,27 @@ static enum rfs_err write_at_node(struct change *change)
 	return err;
 }
 
+static void note_written(const struct change *change)
+{
+	const struct handle *handle = handle_of(change->fi);
+	const struct write_buffer_write *write = change->ctx;
+
+	page_cache_wrote(&change->mount->pages,
+			 &(struct page_cache_write){
+				 .ino = change->command.ino,
+				 .offset = write->offset,
+				 .bytes = write->bytes,
+				 .is_append = write->append,
+				 .may_go_on = write_buffer_may_go_on(write),
+				 .has_reader = handle->file->readers >
+					       (unsigned int)handle->readable,
+			 });
+}
+
 static enum rfs_err finish_write(struct change *change, enum rfs_err err)
 {
+	if (err == RFS_ERR_OK)
+		note_written(change);
 	if (err == RFS_ERR_OK && must_be_durable(change->mount, change->fi))
 		err = commit_delegated(change->mount, handle_of(change->fi));
 	if (change->command.flags & COMMAND_KILLPRIV)

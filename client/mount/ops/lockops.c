@@ -53,7 +53,8 @@ static void reply_granted(fuse_req_t req, uint64_t ino)
 	struct raftfs_attr attr;
 
 	if (mount_getattr(mount, ino, &attr) != RFS_ERR_OK)
-		attr.version = PAGE_CACHE_VERSION_UNKNOWN;
+		attr = (struct raftfs_attr){
+			.ino = ino, .version = PAGE_CACHE_VERSION_UNKNOWN};
 	if (files_has_seen(&mount->files, ino, attr.version)) {
 		fuse_reply_err(req, 0);
 		return;
@@ -62,8 +63,8 @@ static void reply_granted(fuse_req_t req, uint64_t ino)
 
 	CHECK(grant != NULL);
 	*grant = (struct grant){req, ino, attr.version};
-	page_cache_refresh(&mount->pages, ino, attr.version, reply_refreshed,
-			   grant);
+	page_cache_refresh(&mount->pages, page_cache_goal_of(&attr),
+			   reply_refreshed, grant);
 }
 
 void lockops_init(struct mount *mount)

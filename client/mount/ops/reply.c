@@ -23,10 +23,15 @@ static enum page_cache_state tell(struct mount *mount,
 				  const struct raftfs_attr *attr, bool compared,
 				  struct stat *st, double *timeout_s)
 {
-	const enum page_cache_state state =
+	enum page_cache_state state =
 		page_cache_tell(&mount->pages, attr, compared);
 	struct raftfs_attr shown = *attr;
 
+	if (state == PAGE_CACHE_GROWN &&
+	    !files_has_reader(&mount->files, attr->ino)) {
+		page_cache_resize(&mount->pages, attr);
+		state = PAGE_CACHE_RESIZED;
+	}
 	atime_show(&mount->atime, &shown);
 	raftfs_attr_stat(&shown, st);
 	if (mount->leases.is_enabled && S_ISDIR(attr->mode))
@@ -60,7 +65,9 @@ static void fill(struct mount *mount, const struct raftfs_attr *attr,
 		.attr_timeout = attr_timeout_s,
 		.entry_timeout = entry_timeout_s,
 	};
-	(void)tell(mount, attr, true, &entry->attr, &entry->attr_timeout);
+	if (tell(mount, attr, true, &entry->attr, &entry->attr_timeout) ==
+	    PAGE_CACHE_GROWN)
+		page_cache_await(&mount->pages, page_cache_goal_of(attr));
 }
 
 bool reply_prepare_entry(struct mount *mount, uint64_t parent,
@@ -154,7 +161,7 @@ static void send_after_drop(struct mount *mount, const struct raftfs_attr *attr,
 	/* Another thread may write it, and it lends nothing. */
 	copy->timeout_s = 0;
 	fuse_compat_reply_through(NULL, NULL);
-	page_cache_refresh(&mount->pages, attr->ino, attr->version, send_told,
+	page_cache_refresh(&mount->pages, page_cache_goal_of(attr), send_told,
 			   copy);
 }
 
@@ -163,10 +170,11 @@ void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
 {
 	struct mount *mount = fuse_req_userdata(req);
 	struct told told = {.req = req, .timeout_s = timeout_s};
+	const enum page_cache_state state =
+		tell(mount, attr, true, &told.st, &told.timeout_s);
 
-	if (tell(mount, attr, true, &told.st, &told.timeout_s) ==
-		    PAGE_CACHE_OLD &&
-	    fi != NULL)
+	if (state == PAGE_CACHE_GROWN ||
+	    (state == PAGE_CACHE_OLD && fi != NULL))
 		send_after_drop(mount, attr, &told);
 	else
 		fuse_reply_attr(req, &told.st, told.timeout_s);

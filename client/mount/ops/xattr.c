@@ -176,8 +176,10 @@ void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
-	if (strcmp(name, CAPABILITY) == 0 && bytes == 0)
+	if (strcmp(name, CAPABILITY) == 0 && bytes == 0) {
 		files_announce(&mount->files, ino, fuse_req_ctx(req)->pid);
+		page_cache_announce(&mount->pages, ino);
+	}
 	if (strcmp(name, CAPABILITY) == 0 &&
 	    files_has_dirty(&mount->files, ino)) {
 		fuse_reply_err(req, ENODATA);

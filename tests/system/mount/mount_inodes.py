@@ -82,6 +82,68 @@ def growing():
     assert short <= 6, short
 
 
+def append_lines(folder: str, flags: int, letter: bytes) -> None:
+    fd = os.open(f'{folder}/{own}', flags | os.O_APPEND)
+    for number in range(200):
+        os.write(fd, b'%d %s\n' % (number, letter * (number % 50)))
+        time.sleep(0.002)
+        os.fsync(fd)
+    os.close(fd)
+
+
+def follow(reader_count: int, writers: list[tuple[str, int, bytes]]) -> None:
+    """Each reader follows the log through HERE, and must get its content."""
+    os.close(os.open(f'{there}/{own}', os.O_WRONLY | os.O_CREAT))
+    is_written = threading.Event()
+
+    def read() -> bytes:
+        fd, seen = os.open(f'{here}/{own}', os.O_RDONLY), b''
+        while not is_written.wait(0.0002):
+            seen += os.read(fd, 65536)
+        os.close(fd)
+        return seen
+
+    with ThreadPoolExecutor(reader_count + len(writers)) as pool:
+        readers = [pool.submit(read) for _ in range(reader_count)]
+        try:
+            list(pool.map(lambda writer: append_lines(*writer), writers))
+        finally:
+            is_written.set()
+    with open(f'{there}/{own}', 'rb') as file:
+        content = file.read()
+    for reader in readers:
+        seen = reader.result()
+        assert seen and content.startswith(seen), (len(seen), seen.count(0))
+
+
+def followers() -> None:
+    follow(4, [(there, os.O_WRONLY, b'a')])
+
+
+def two_appenders() -> None:
+    follow(1, [(there, os.O_WRONLY, b'a'), (here, os.O_RDWR, b'b')])
+
+
+def grown_unasked() -> None:
+    """These calls send no GETATTR, so each has a file of its own."""
+    source, sink = os.pipe()
+    copy = os.open(f'{here}/{own}', os.O_RDWR | os.O_CREAT)
+    calls = [lambda fd: os.sendfile(sink, fd, 4, 99) and os.read(source, 99),
+             lambda fd: os.splice(fd, sink, 99, 4) and os.read(source, 99),
+             lambda fd: os.copy_file_range(fd, copy, 99, 4, 0) and os.pread(copy, 99, 0)]
+    readers = []
+    for number in range(len(calls)):
+        with open(f'{there}/{own}.{number}', 'wb', 0) as file:
+            file.write(b'old ')
+            os.fsync(file.fileno())
+            readers.append(os.open(f'{here}/{own}.{number}', os.O_RDONLY))
+            assert os.read(readers[-1], 99) == b'old '
+            file.write(b'new')
+    for call, fd in zip(calls, readers):
+        wait_for(lambda: call(fd))
+        assert call(fd) == b'new'
+
+
 def numbers(path):
     return {entry.name: entry.inode() for entry in os.scandir(path)}
 

@@ -29,6 +29,9 @@ check "also with attr_timeout" set_then_read keeping-alone
 check "a read sees a write whose time was set back" time_set_back here
 check "more readers than workers get through a drop" many_readers here
 check "a read sees what another mount has just appended" growing caching
+check "programs that follow a log read no zeros" followers caching
+check "a follower gets each line once while two mounts append" two_appenders caching
+check "sendfile, splice and copy_file_range follow the size" grown_unasked caching
 
 mkdir "$W/names"
 (cd "$W/names" && seq -f 'file%05g' 1600 | xargs touch)

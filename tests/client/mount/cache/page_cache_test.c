@@ -7,22 +7,43 @@
 
 #include <cmocka.h>
 #include <semaphore.h>
+#include <unistd.h>
 
 #include "client/mount/cache/page_cache.h"
 
-#define INO 7u
+#define INO  7u
+#define PAGE ((uint64_t)getpagesize())
 
 static struct inodes inodes;
 static struct page_cache pages;
 static sem_t may_drop;
 static sem_t finished;
 static _Atomic unsigned int drops;
+static _Atomic uint64_t raised_size;
+static _Atomic unsigned int drops_before_raise;
+static struct page_cache_range last_range;
+static sem_t dropped;
 
-static void drop(void *ctx, uint64_t ino)
+static void drop(void *ctx, uint64_t ino, struct page_cache_range range)
 {
 	(void)ctx;
 	sem_wait(&may_drop);
+	last_range = range;
 	drops += ino == INO;
+	sem_post(&dropped);
+}
+
+static void raise_size(void *ctx, uint64_t ino, uint64_t size)
+{
+	(void)ctx;
+	(void)ino;
+	drops_before_raise = drops;
+	raised_size = size;
+}
+
+static struct page_cache_goal goal(uint64_t version, uint64_t size)
+{
+	return (struct page_cache_goal){INO, version, size};
 }
 
 static void done(void *ctx)
@@ -58,7 +79,7 @@ static unsigned int refresh(uint64_t version)
 	const unsigned int before = drops;
 
 	sem_post(&may_drop);
-	page_cache_refresh(&pages, INO, version, done, &finished);
+	page_cache_refresh(&pages, goal(version, 8), done, &finished);
 	sem_wait(&finished);
 	(void)sem_trywait(&may_drop);
 	return drops - before;
@@ -72,7 +93,11 @@ static int set_up(void **state)
 	sem_init(&may_drop, 0, 0);
 	sem_init(&finished, 0, 0);
 	inodes_init(&inodes);
-	page_cache_init(&pages, &inodes, drop, NULL);
+	raised_size = 0;
+	sem_init(&dropped, 0, 0);
+	page_cache_init(&pages, &inodes,
+			&(struct page_cache_kernel){drop, raise_size, NULL});
+	pages.wait_ns = 60 * NS_PER_SEC;
 	assert_true(inodes_count(&inodes, INO, false, 0));
 	assert_int_equal(getattr(10, 1000), PAGE_CACHE_RIGHT);
 	return 0;
@@ -110,11 +135,11 @@ static void a_time_that_was_set_back_leaves_old_pages(void **state)
 	assert_int_equal(getattr(13, 1001), PAGE_CACHE_RIGHT);
 }
 
-static void a_reply_with_a_new_size_waits_for_no_drop(void **state)
+static void a_reply_with_a_smaller_size_waits_for_no_drop(void **state)
 {
 	(void)state;
-	assert_int_equal(tell(12, 1000, 9, true), PAGE_CACHE_RESIZED);
-	assert_int_equal(tell(12, 1000, 9, true), PAGE_CACHE_OLD);
+	assert_int_equal(tell(12, 1000, 7, true), PAGE_CACHE_RESIZED);
+	assert_int_equal(tell(12, 1000, 7, true), PAGE_CACHE_OLD);
 }
 
 static void an_overtaken_reply_proves_nothing(void **state)
@@ -138,7 +163,7 @@ static void pages_are_kept_while_the_version_stays(void **state)
 {
 	(void)state;
 	assert_false(page_cache_open(&pages, INO, 10, 1));
-	page_cache_use(&pages, INO, 1);
+	page_cache_read(&pages, INO, 1, PAGE);
 	assert_true(page_cache_open(&pages, INO, 10, 2));
 	assert_int_equal(refresh(10), 0);
 	assert_false(page_cache_open(&pages, INO, 11, 3));
@@ -149,7 +174,7 @@ static void only_the_opener_proves_that_older_pages_are_gone(void **state)
 {
 	(void)state;
 	assert_false(page_cache_open(&pages, INO, 10, 2));
-	page_cache_use(&pages, INO, 1);
+	page_cache_read(&pages, INO, 1, PAGE);
 	assert_false(page_cache_open(&pages, INO, 10, 3));
 }
 
@@ -164,8 +189,8 @@ static void an_unknown_version_always_drops(void **state)
 static void callers_go_on_and_share_one_drop(void **state)
 {
 	(void)state;
-	page_cache_refresh(&pages, INO, 11, done, &finished);
-	page_cache_refresh(&pages, INO, 11, done, &finished);
+	page_cache_refresh(&pages, goal(11, 8), done, &finished);
+	page_cache_refresh(&pages, goal(11, 8), done, &finished);
 	assert_int_equal(sem_trywait(&finished), -1);
 	sem_post(&may_drop);
 	sem_post(&may_drop);
@@ -203,6 +228,187 @@ static void an_unasked_drop_waits_while_the_kernel_follows(void **state)
 	assert_true(page_cache_may_drop(&pages, INO, 16, 14));
 }
 
+/* --- files that grow --- */
+
+static void allow_drops(void)
+{
+	for (int i = 0; i < 16; i++)
+		sem_post(&may_drop);
+}
+
+static void append(uint64_t offset, uint64_t bytes, bool has_reader)
+{
+	page_cache_wrote(&pages,
+			 &(struct page_cache_write){.ino = INO,
+						    .offset = offset,
+						    .bytes = bytes,
+						    .is_append = true,
+						    .has_reader = has_reader});
+}
+
+/* Returns when the dropper has looked at every earlier job. */
+static void pass_dropper(void)
+{
+	page_cache_await(&pages, (struct page_cache_goal){.ino = INO + 1});
+}
+
+static void pages_go_before_the_size_rises(void **state)
+{
+	(void)state;
+	allow_drops();
+	assert_int_equal(tell(11, 1001, 20, true), PAGE_CACHE_GROWN);
+	assert_int_equal(tell(11, 1001, 20, true), PAGE_CACHE_GROWN);
+	page_cache_await(&pages, goal(11, 20));
+	assert_int_equal(raised_size, 20);
+	assert_int_equal(drops_before_raise, 1);
+	assert_int_equal(drops, 2);
+	assert_int_equal(tell(11, 1001, 20, true), PAGE_CACHE_RIGHT);
+}
+
+static void an_ignored_reply_gives_the_kernel_no_time(void **state)
+{
+	(void)state;
+	allow_drops();
+	assert_int_equal(tell(11, 1001, 20, true), PAGE_CACHE_GROWN);
+	page_cache_await(&pages, goal(11, 20));
+	assert_int_equal(tell(12, 1000, 20, true), PAGE_CACHE_OLD);
+}
+
+static void own_writes_raise_the_size_without_a_drop(void **state)
+{
+	(void)state;
+	allow_drops();
+	page_cache_read(&pages, INO, 1, PAGE);
+	page_cache_announce(&pages, INO);
+	page_cache_wrote(&pages,
+			 &(struct page_cache_write){.ino = INO,
+						    .offset = 8,
+						    .bytes = 3 * PAGE,
+						    .has_reader = true});
+	assert_int_equal(tell(11, 1001, 8 + 3 * PAGE, true), PAGE_CACHE_RIGHT);
+	assert_int_equal(drops, 0);
+}
+
+static void new_permissions_are_not_overtaken(void **state)
+{
+	struct raftfs_attr attr = {.ino = INO,
+				   .mode = S_IFREG | 0600,
+				   .version = 11,
+				   .mtime_ns = 1001,
+				   .size = 20};
+
+	(void)state;
+	assert_int_equal(page_cache_tell(&pages, &attr, true),
+			 PAGE_CACHE_RIGHT);
+	attr.size = 30;
+	assert_int_equal(page_cache_tell(&pages, &attr, true),
+			 PAGE_CACHE_RIGHT);
+	assert_int_equal(page_cache_tell(&pages, &attr, true),
+			 PAGE_CACHE_RIGHT);
+	attr.size = 40;
+	assert_int_equal(page_cache_tell(&pages, &attr, true),
+			 PAGE_CACHE_GROWN);
+}
+
+static void a_truncation_cancels_an_earlier_growth(void **state)
+{
+	(void)state;
+	page_cache_refresh(&pages, goal(11, 20), done, &finished);
+	(void)tell(12, 1002, 0, false);
+	allow_drops();
+	sem_wait(&finished);
+	assert_int_equal(raised_size, 0);
+}
+
+static void the_size_follows_unasked_only_if_it_is_larger(void **state)
+{
+	struct raftfs_attr attr = {.ino = INO, .version = 11, .size = 8};
+
+	(void)state;
+	allow_drops();
+	page_cache_follow_size(&pages, &attr);
+	pass_dropper();
+	assert_int_equal(drops, 0);
+	attr.size = 9;
+	page_cache_follow_size(&pages, &attr);
+	pass_dropper();
+	assert_int_equal(raised_size, 9);
+}
+
+static void an_append_finds_no_last_page(void **state)
+{
+	(void)state;
+	allow_drops();
+	page_cache_expect_append(&pages, INO);
+	page_cache_read(&pages, INO, 1, PAGE);
+	page_cache_announce(&pages, INO);
+	assert_int_equal(drops, 1);
+	append(8, 8, true);
+	page_cache_announce(&pages, INO);
+	assert_int_equal(drops, 1);
+	/* A reader comes between the announcement and the WRITE. */
+	page_cache_read(&pages, INO, 1, PAGE);
+	append(16, 8, true);
+	assert_int_equal(drops, 2);
+}
+
+static void whole_pages_of_an_append_go_only_for_a_reader(void **state)
+{
+	(void)state;
+	allow_drops();
+	append(0, 2 * PAGE, false);
+	page_cache_read(&pages, INO, 1, PAGE);
+	page_cache_announce(&pages, INO);
+	assert_int_equal(drops, 0);
+	append(2 * PAGE, 3 * PAGE + 1, true);
+	assert_int_equal(drops, 1);
+	assert_int_equal(last_range.offset, 2 * PAGE);
+	assert_int_equal(last_range.bytes, 3 * PAGE);
+}
+
+static void the_size_does_not_rise_during_an_append(void **state)
+{
+	(void)state;
+	allow_drops();
+	pages.announce_ns = 0;
+	page_cache_expect_append(&pages, INO);
+	page_cache_announce(&pages, INO);
+	page_cache_refresh(&pages, goal(11, 100), done, &finished);
+	pass_dropper();
+	assert_int_equal(raised_size, 0);
+	append(8, 8, true);
+	sem_wait(&finished);
+	assert_int_equal(raised_size, 100);
+}
+
+static void readers_wait_for_an_append_that_began_before(void **state)
+{
+	(void)state;
+	allow_drops();
+	pages.announce_ns = pages.wait_ns;
+	page_cache_expect_append(&pages, INO);
+	page_cache_refresh(&pages, goal(11, 100), done, &finished);
+	pass_dropper();
+	assert_int_equal(raised_size, 100);
+	assert_int_equal(sem_trywait(&finished), -1);
+	page_cache_announce(&pages, INO);
+	append(8, 8, true);
+	sem_wait(&finished);
+	assert_int_equal(drops, 2);
+}
+
+/* The drop may wait for a page that the write has locked. */
+static void a_write_outlasts_a_drop_that_hangs(void **state)
+{
+	(void)state;
+	pages.wait_ns = NS_PER_MS;
+	page_cache_read(&pages, INO, 1, PAGE);
+	append(8, 8, true);
+	assert_int_equal(drops, 0);
+	allow_drops();
+	sem_wait(&dropped);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -211,7 +417,7 @@ int main(void)
 		TEST(a_new_time_is_left_to_the_kernel),
 		TEST(a_time_from_setattr_leaves_old_pages),
 		TEST(a_time_that_was_set_back_leaves_old_pages),
-		TEST(a_reply_with_a_new_size_waits_for_no_drop),
+		TEST(a_reply_with_a_smaller_size_waits_for_no_drop),
 		TEST(an_overtaken_reply_proves_nothing),
 		TEST(a_held_file_keeps_its_pages_until_the_hold_ends),
 		TEST(pages_are_kept_while_the_version_stays),
@@ -221,6 +427,17 @@ int main(void)
 		TEST(an_unasked_drop_waits_for_the_second_look),
 		TEST(an_unasked_drop_waits_while_the_kernel_follows),
 		TEST(without_the_thread_the_caller_drops),
+		TEST(pages_go_before_the_size_rises),
+		TEST(an_ignored_reply_gives_the_kernel_no_time),
+		TEST(own_writes_raise_the_size_without_a_drop),
+		TEST(new_permissions_are_not_overtaken),
+		TEST(a_truncation_cancels_an_earlier_growth),
+		TEST(the_size_follows_unasked_only_if_it_is_larger),
+		TEST(an_append_finds_no_last_page),
+		TEST(whole_pages_of_an_append_go_only_for_a_reader),
+		TEST(the_size_does_not_rise_during_an_append),
+		TEST(readers_wait_for_an_append_that_began_before),
+		TEST(a_write_outlasts_a_drop_that_hangs),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
