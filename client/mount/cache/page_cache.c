@@ -431,9 +431,9 @@ void page_cache_follow_size(struct page_cache *pages,
 /* The job may need a page or a worker that is free only after the caller's
  * reply. So the wait has a limit, and the caller never performs the job. */
 static void await_job(struct page_cache *pages,
-		      const struct page_cache_job *asked)
+		      const struct page_cache_job *asked, int64_t wait_ns)
 {
-	const int64_t until_raw_ns = clock_raw_ns() + pages->wait_ns;
+	const int64_t until_raw_ns = clock_raw_ns() + wait_ns;
 	struct page_cache_job *job = malloc(sizeof(*job));
 
 	if (job == NULL || pages->dropper.stopping) {
@@ -459,16 +459,18 @@ static void await_job(struct page_cache *pages,
 void page_cache_await(struct page_cache *pages, struct page_cache_goal goal)
 {
 	await_job(pages,
-		  &(struct page_cache_job){.goal = goal, .has_goal = true});
+		  &(struct page_cache_job){.goal = goal, .has_goal = true},
+		  pages->wait_ns);
 }
 
 /* --- writing --- */
 
 static void await_drop(struct page_cache *pages, uint64_t ino,
-		       struct page_cache_range range)
+		       struct page_cache_range range, int64_t wait_ns)
 {
 	await_job(pages,
-		  &(struct page_cache_job){.goal.ino = ino, .range = range});
+		  &(struct page_cache_job){.goal.ino = ino, .range = range},
+		  wait_ns);
 }
 
 static bool has_tail(const struct inodes_pages *known)
@@ -498,7 +500,7 @@ static void outwait_readers(struct page_cache *pages, uint64_t ino)
 		if (!get_known(pages, ino, &known) || !has_tail(&known) ||
 		    clock_raw_ns() >= known.append_until_raw_ns)
 			return;
-		await_drop(pages, ino, ALL_PAGES);
+		await_drop(pages, ino, ALL_PAGES, pages->wait_ns);
 	}
 }
 
@@ -518,7 +520,7 @@ void page_cache_announce(struct page_cache *pages, uint64_t ino)
 	if (follows_raise)
 		outwait_readers(pages, ino);
 	else if (drops)
-		await_drop(pages, ino, ALL_PAGES);
+		await_drop(pages, ino, ALL_PAGES, pages->wait_ns);
 }
 
 /* The kernel keeps a last page locked that the write fills in part. */
@@ -566,7 +568,10 @@ void page_cache_wrote(struct page_cache *pages,
 	inodes_unlock(pages->inodes, entry);
 	if (ends_now)
 		return;
-	await_drop(pages, write->ino, drops_all ? ALL_PAGES : range);
+	/* A shorter wait: if the kernel has dropped the last page by itself,
+	 * this write has it locked, and the whole time passes. */
+	await_drop(pages, write->ino, drops_all ? ALL_PAGES : range,
+		   pages->wait_ns / 4);
 	entry = inodes_lock_file(pages->inodes, write->ino);
 	if (entry == NULL)
 		return;

@@ -31,8 +31,8 @@
 typedef void page_cache_done(void *ctx);
 
 /* A FUSE worker waits this long at most for the dropper, and the dropper for an
- * announced append. */
-#define PAGE_CACHE_WAIT_NS (100 * NS_PER_MS)
+ * announced append. Both can be behind a READ that waits for a commit. */
+#define PAGE_CACHE_WAIT_NS NS_PER_SEC
 /* From the start of a write(2) until its announcement reaches the mount. */
 #define PAGE_CACHE_ANNOUNCE_NS (2 * NS_PER_MS)
 
