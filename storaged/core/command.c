@@ -61,6 +61,8 @@ uint8_t command_version(const struct command *command)
 	if (command->op == COMMAND_SET_QUOTA &&
 	    (command->flags & COMMAND_QUOTA_KEEP))
 		return COMMAND_VERSION_QUOTA_KEEP;
+	if (command->yields)
+		return COMMAND_VERSION_YIELDS;
 	if (command->linux_locks)
 		return COMMAND_VERSION_LINUX_LOCKS;
 	if (command->depth_limited)
@@ -780,6 +782,8 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 	}
 	command->depth_limited = command->op == COMMAND_RENAME &&
 				 version >= RENAME_VERSION_LIMITED;
+	command->yields = command->op == COMMAND_LEASE &&
+			  version >= COMMAND_VERSION_YIELDS;
 	command->linux_locks = command->op == COMMAND_LOCK &&
 			       version >= COMMAND_VERSION_LINUX_LOCKS;
 	command->session = reader_u64le(&r);

@@ -69,6 +69,7 @@
 #define COMMAND_VERSION_COPIES 19u /* REHASH, and the OBJECT with these flags: */
 #define COMMAND_OBJECT_SCRUBBED 6u
 #define COMMAND_VERSION_EVICTING 20u /* INVITE_EVICTING */
+#define COMMAND_VERSION_YIELDS 20u /* command.yields */
 #define COMMAND_VERSION_QUOTA_KEEP 20u /* SET_QUOTA with a flag of QUOTA_KEEP */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
@@ -387,6 +388,7 @@ struct command {
 	 * WHITEOUT always. */
 	bool depth_limited;
 	bool linux_locks; /* LOCK: not by the old rules of common/locktable.h */
+	bool yields; /* LEASE: writers that wait for it come first (leases.h) */
 	uint32_t mode;
 	/* CREATE, MKDIR, MKNOD, MAKE_UNNAMED: permissions that the program's umask took from
 	 * the mode. In a directory with a default ACL they count all the same. */

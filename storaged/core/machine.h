@@ -53,11 +53,12 @@ struct machine_entry {
 	size_t part_at;
 };
 
-/* Why a command was HELD, if no hold is the reason: bounds.h. */
+/* Why a command was HELD, if no delegation is the reason: bounds.h. */
 enum machine_wait {
 	MACHINE_WAIT_NONE = 0,
 	MACHINE_WAIT_REMAP, /* each try does a step of that work */
 	MACHINE_WAIT_ROOM,  /* in a quota */
+	MACHINE_WAIT_LEASE, /* until it is returned or broken: leases.h */
 };
 
 /* The answer. Of a retry: the first answer, with duplicate set. */

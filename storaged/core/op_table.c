@@ -319,6 +319,7 @@ static const struct op_row rows[] = {
 		.name = "lease",
 		.op_class = OP_CLASS_LEASE,
 		.since = COMMAND_VERSION_LEASES,
+		.later = {COMMAND_VERSION_YIELDS},
 		.fields = F_ONCE | F_DATA,
 	},
 	[COMMAND_LEASE_RETURN] = {

@@ -361,6 +361,8 @@ static void draw_lease(struct mixed *m, struct command *c)
 	c->data = (struct bytes){m->data, writer_bytes(&w)};
 	if (c->op == COMMAND_LEASE_RETURN)
 		c->flags = ONE_OF(m, 0, COMMAND_HOLD_END);
+	else
+		c->yields = c->data.bytes > COMMAND_RUN_BYTES;
 }
 
 static void draw_quota(struct mixed *m, struct command *c)
