@@ -118,6 +118,7 @@ struct node;
 	X(OUTAGES, "outages of all machines", true)                            \
 	X(COLD_STARTS, "timelines opened after a reboot of their quorum", true) \
 	X(TIME_LOST, "timelines that began behind after a reboot", false)      \
+	X(TIME_OVERTAKEN, "leads checked after an older epoch ran ahead", false) \
 	X(TIME_LEADS, "timelines whose lead was checked", true)                \
 	X(TIME_EXTERNAL, "timelines opened under an external reference", true) \
 	X(TIME_RESTARTS, "restarts of daemons on all nodes at once", true)     \

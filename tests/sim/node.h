@@ -123,6 +123,10 @@ struct time_host {
 	} asked, timed; /* that question; the last one that a leader answered */
 	uint64_t timed_epoch;
 	int64_t timed_ns; /* until the answer came */
+	/* Of the votes for this node since then: the most that a voter's bound
+	 * was above all timelines, and the longest time that an answer took. */
+	int64_t voter_lead_ns;
+	int64_t vote_ns;
 };
 
 enum request_state {

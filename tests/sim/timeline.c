@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 
@@ -112,13 +113,54 @@ void timeline_step(struct world *world, struct node *node)
 		show(world, node);
 }
 
+/* The time of an epoch at the step that the node has made. */
+static int64_t truth_ns(const struct epoch *epoch, const struct node *node)
+{
+	return node->host.decided_oscillator_ns[epoch->leader->index] +
+	       epoch->ahead_ns;
+}
+
+/* How far this time is above all timelines before `term`, at the node's step.
+ * INT64_MAX: there is none. */
+static int64_t lead_of(const struct timeline_checks *t, const struct node *node,
+		       uint64_t term, int64_t ts_ns)
+{
+	int64_t lead_ns = INT64_MAX;
+
+	for (uint64_t i = 0; i < term && i < t->count; i++)
+		if (t->epochs[i].leader)
+			lead_ns = MIN(lead_ns,
+				      ts_ns - truth_ns(&t->epochs[i], node));
+	return lead_ns;
+}
+
+static void note_vote(struct world *world, const struct node *voter,
+		      const struct raft_message *vote)
+{
+	struct time_host *candidate = &world->nodes[vote->to - 1].time;
+	const int64_t lead_ns =
+		lead_of(world->timeline, voter, UINT64_MAX, vote->time.high_ns);
+
+	if (vote->time.trust != RAFT_TRUST_NONE && lead_ns != INT64_MAX)
+		candidate->voter_lead_ns =
+			MAX(candidate->voter_lead_ns, lead_ns);
+}
+
+static bool is_vote(const struct raft_message *message)
+{
+	return message->type == RAFT_MSG_VOTE_REPLY &&
+	       message->vote_reply.granted;
+}
+
 void timeline_send(struct world *world, struct node *node,
 		   const struct raft_message *message)
 {
 	struct time_host *time = &node->time;
 
-	if (message->type == RAFT_MSG_VOTE_REPLY && !message->vote_reply.pre &&
-	    message->vote_reply.granted && time->lost_epoch != 0)
+	if (is_vote(message))
+		note_vote(world, node, message);
+	if (is_vote(message) && !message->vote_reply.pre &&
+	    time->lost_epoch != 0)
 		epoch_of(world, message->term)->forgetful = true;
 	if (message->time.question == 0 ||
 	    message->time.question == time->question)
@@ -135,21 +177,19 @@ void timeline_receive(struct node *node, const struct raft_message *message)
 {
 	struct time_host *time = &node->time;
 
-	if (message->type != RAFT_MSG_APPEND || time->question == 0 ||
-	    message->time.answers != time->question ||
+	if (time->question == 0 || message->time.answers != time->question)
+		return;
+	if (is_vote(message))
+		time->vote_ns = MAX(time->vote_ns, node->host.decided_at_ns -
+							   time->asked.at_ns);
+	if (message->type != RAFT_MSG_APPEND ||
 	    message->term != node->host.view.term)
 		return;
 	time->timed_epoch = message->term;
 	time->timed = time->asked;
+	time->voter_lead_ns = time->vote_ns = 0;
 	time->timed_ns = node->host.decided_at_ns - time->asked.at_ns;
 	time->question = 0;
-}
-
-/* The time of an epoch at the step that the node has made. */
-static int64_t truth_ns(const struct epoch *epoch, const struct node *node)
-{
-	return node->host.decided_oscillator_ns[epoch->leader->index] +
-	       epoch->ahead_ns;
 }
 
 static void check_made_up(struct world *world, const struct node *node,
@@ -203,17 +243,13 @@ static void check_lead(struct world *world, const struct node *node,
 	const struct timeline_checks *t = world->timeline;
 	const struct time_host *time = &node->time;
 	const struct raft_view *view = &node->host.view;
-	int64_t lead_ns = INT64_MAX, most_ns;
+	const int64_t lead_ns = lead_of(t, node, term, view->epoch_ts_ns);
+	int64_t most_ns = time->timed_ns;
 	uint64_t before = 0;
 
-	for (uint64_t i = 0; i < term; i++) {
-		if (!t->epochs[i].leader)
-			continue;
-		before = i;
-		if (view->epoch_ts_ns - truth_ns(&t->epochs[i], node) < lead_ns)
-			lead_ns = view->epoch_ts_ns -
-				  truth_ns(&t->epochs[i], node);
-	}
+	for (uint64_t i = 0; i < term; i++)
+		if (t->epochs[i].leader)
+			before = i;
 	if (before == 0 || view->last_index == 1)
 		return;
 	if (lead_ns > 2 * world->now_ns + t->leaps_ns + NS_PER_SEC && !cold)
@@ -223,20 +259,22 @@ static void check_lead(struct world *world, const struct node *node,
 			" ns",
 			lead_ns);
 	if (time->timed_epoch != before || t->leaps_ns != 0 ||
-	    is_overtaken(t, node, before) ||
 	    time->timed.disruptions != view->lease_disruptions ||
 	    time->timed.slept_ns != view->lease_slept_ns)
 		return;
 	world_cover(world, COVER_TIME_LEADS);
-	most_ns =
-		time->timed_ns +
+	if (is_overtaken(t, node, before)) {
+		world_cover(world, COVER_TIME_OVERTAKEN);
+		most_ns = MAX(most_ns, time->voter_lead_ns + time->vote_ns);
+	}
+	most_ns +=
 		2 * skew_ns(world, node->host.decided_at_ns -
 					   time->timed.at_ns + time->timed_ns);
 	if (lead_ns > most_ns)
 		world_violate(
 			world, node->id, "time-not-ahead",
 			"epoch %" PRIu64 " begins %" PRId64
-			" ns ahead; its leader's exchange allows %" PRId64,
+			" ns ahead; its leader's exchanges allow %" PRId64,
 			term, lead_ns, most_ns);
 }
 

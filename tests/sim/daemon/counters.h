@@ -14,6 +14,7 @@
 	X(STORAGED_STOPS, "orderly stops of storaged", true)                   \
 	X(JOBS_STRUCK, "storageds that died right after a job", true)          \
 	X(LEADERS_UNFIT, "leaders that became unfit to lead", true)            \
+	X(PACKS_MENDED, "torn packs whose records are all back", false)        \
 	X(STORAGED_EXITS, "storageds that gave up", false)                     \
 	X(STORAGED_WIPED, "directories of storaged lost", false)               \
 	X(IMAGES, "disks put back to an image", false)                         \

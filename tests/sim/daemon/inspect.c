@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "storaged/data/backfill.h"
 #include "storaged/storaged.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
@@ -65,12 +66,28 @@ void port_node_on_apply(struct world *world,
 REPLACE(state_apply, apply_and_tell);
 ORIGINAL(state_apply, apply_only);
 
+/* A walk since the start has found every record, or has fetched it. */
+static void note_mended(struct node *node)
+{
+	struct daemon *daemon = daemon_of(node);
+	const struct storaged *s = daemon->storaged;
+
+	if (!daemon->volume.is_torn || s->backfill == NULL ||
+	    !backfill_is_whole(s->backfill) ||
+	    backfill_missing(s->backfill) > 0 ||
+	    state_unkept_count(s->state) > 0)
+		return;
+	daemon->volume.is_torn = false;
+	world_cover(node->world, COVER_PACKS_MENDED);
+}
+
 enum rfs_err apply_and_tell(struct state *state,
 			    const struct machine_entry *entry)
 {
 	const struct daemons *daemons = task_current()->world->daemons;
 	const enum rfs_err err = apply_only(state, entry);
 
+	note_mended(task_current()->node);
 	if (daemons->applied)
 		daemons->applied(daemons->applied_ctx, entry);
 	return err;

@@ -151,7 +151,7 @@ static void lose_tail(void *ctx, const FTSENT *entry)
 
 	CHECK(truncate(entry->fts_path, kept) == 0);
 	world_cover(cut->world, COVER_TAILS_LOST);
-	cut->volume->had_errors |= has_suffix(entry->fts_name, PACK_SUFFIX);
+	cut->volume->is_torn |= has_suffix(entry->fts_name, PACK_SUFFIX);
 }
 
 void volume_cut_power(struct volume *volume, struct world *world)

@@ -21,8 +21,9 @@ struct volume {
 	int64_t low_until_ns;  /* less than storage.reserve is free */
 	int64_t full_until_ns; /* no file can grow */
 	bool fails_sync;       /* the next one, with EIO */
-	bool had_errors;       /* a call failed, or a pack was torn */
-	int64_t damaged_ns;    /* see port_node_damaged_ns() */
+	bool had_errors;       /* a call failed, or a record decayed */
+	bool is_torn; /* a pack, until storaged has all its records again */
+	int64_t damaged_ns; /* see port_node_damaged_ns() */
 };
 
 /* Make the directory of a node, below one that is made for the seed. */
