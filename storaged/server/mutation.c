@@ -38,8 +38,9 @@
 
 /* A command that has to wait keeps its stored data and its user's turn for so
  * long. Then the client is told to send it again. */
-#define WAIT_MAX_NS   (2 * NS_PER_SEC)
-#define WAIT_PAUSE_NS (100 * NS_PER_MS)
+#define WAIT_MAX_NS    (2 * NS_PER_SEC)
+#define WAIT_PAUSE_NS  (100 * NS_PER_MS)
+#define LEASE_PAUSE_NS (2 * NS_PER_MS) /* the first one */
 
 #define SLOWED_NOTICE_NS (250 * NS_PER_MS)
 
@@ -145,25 +146,44 @@ static bool has_flag(const struct request *request, uint32_t flag)
 	       request->message->flags & flag;
 }
 
-/* The command has to wait (core/bounds.h). Its tries do the work of a remap, so
- * they follow each other without a pause. */
+/* The tries of a remap do its work, so they follow each other without a pause.
+ * A lease is mostly returned within two commits. */
+static int64_t pause_ns(enum machine_wait wait, int64_t waited_ns)
+{
+	if (wait == MACHINE_WAIT_LEASE)
+		return MIN(waited_ns + LEASE_PAUSE_NS, WAIT_PAUSE_NS);
+	return wait == MACHINE_WAIT_ROOM ? WAIT_PAUSE_NS : 0;
+}
+
+static const char *wait_reason(enum machine_wait wait)
+{
+	switch (wait) {
+	case MACHINE_WAIT_ROOM:
+		return "the quota is full until removed files are gone and "
+		       "mounts have returned their reservations";
+	case MACHINE_WAIT_LEASE:
+		return rfs_err_text(RFS_ERR_HELD);
+	default:
+		return "an earlier change of this range of the file is still "
+		       "being completed";
+	}
+}
+
+/* The command has to wait (core/bounds.h, core/session/leases.h). This node
+ * repeats it, so that the data does not cross the client's link again. */
 static void submit_again(struct request *request, enum machine_wait wait)
 {
 	const int64_t now_ns = clock_raw_ns();
-	const bool for_room = wait == MACHINE_WAIT_ROOM;
 
 	if (request->waits_since_raw_ns == 0)
 		request->waits_since_raw_ns = now_ns;
-	if (now_ns - request->waits_since_raw_ns > WAIT_MAX_NS)
-		fail(request, RFS_ERR_BUSY,
-		     for_room
-			     ? "the quota is full until removed files are gone "
-			       "and mounts have returned their reservations"
-			     : "an earlier change of this range of the file is "
-			       "still being completed");
+	const int64_t waited_ns = now_ns - request->waits_since_raw_ns;
+
+	if (waited_ns > WAIT_MAX_NS)
+		fail(request, RFS_ERR_BUSY, wait_reason(wait));
 	else
 		submit_command_after(deps_of(request)->submit, request->command,
-				     for_room ? WAIT_PAUSE_NS : 0, on_submitted,
+				     pause_ns(wait, waited_ns), on_submitted,
 				     request);
 }
 
@@ -253,6 +273,9 @@ static void submit(struct request *request)
 	command->prunes =
 		command->seq > 0 &&
 		cluster_all_apply(deps->cluster, COMMAND_VERSION_PRUNES);
+	command->yields =
+		command->op == COMMAND_LEASE &&
+		cluster_all_apply(deps->cluster, COMMAND_VERSION_YIELDS);
 	if (!dating_before(deps->dating, command, on_dated, request))
 		submit_command(deps->submit, command, on_submitted, request);
 }

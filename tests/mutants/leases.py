@@ -1,4 +1,4 @@
-"""Rules K1 to K15 of docs/internals/LEASES.md, in the simulator's scenario leases and in unit tests."""
+"""Rules K1 to K16 of docs/internals/LEASES.md, in the simulator's scenario leases and in unit tests."""
 
 LEASES = 'storaged/core/session/leases.c'
 HOLDS = 'storaged/core/session/delegations.c'
@@ -13,7 +13,10 @@ DEADLINE = 'client/mount/lease/deadline.c'
 Table = dict[str, tuple[str, str, str]]
 
 SIMULATED: Table = {
-    'lease-no-recall': (HOLDS, 'held |= claim_leases(a, changed, count);', ''),
+    'lease-no-recall': (HOLDS, 'leased = leases_hold_up(a, changed, count);', 'leased = false;'),
+    'lease-passes-writer': (LEASES, 'add_run(a, &lease, run, has_writers);', 'add_run(a, &lease, run, false);'),
+    'lease-writer-resends': ('storaged/server/mutation.c', 'if (result->wait) {',
+                             'if (result->wait && result->wait != MACHINE_WAIT_LEASE) {'),
     'lease-break-early': (TIMER, '>= LEASES_BREAK_NS)', '>= LEASES_BREAK_NS / 2)'),
     'lease-break-never': (TIMER, 'if (timer->breaking ||', 'if (true ||'),
     'lease-read-no-recall': (READS, 'reply.lease_recalled = lease.recalled;', ''),
@@ -33,9 +36,12 @@ MACHINE: Table = {
     'lease-any-return': (LEASES, 'if (lease.wanted != 0 &&', 'if (true ||'),
     'lease-break-late': (LEASES, 'lease->recall_index <= index', 'true'),
     'lease-break-answered': (LEASES, 'lease->recalled && lease->recall_index <=', 'lease->recall_index <='),
-    'lease-own-recall': (HOLDS, '|| lease.session == a->command->session', ''),
-    'lease-hold-passes': (HOLDS, 'claim_leases(a, takings.runs, takings.count)', 'false'),
-    'lease-quota-passes': (HOLDS, 'claim_leases(a, &dir, 1)', 'false'),
+    'lease-own-recall': (LEASES, '|| lease.session == a->command->session', ''),
+    'lease-hold-passes': (HOLDS, 'leases_claim(a, takings.runs, takings.count, NULL)', 'false'),
+    'lease-quota-passes': (HOLDS, 'leases_hold_up(a, &dir, 1)', 'false'),
+    'lease-writer-stays': (HOLDS, 'leases_let_pass(a, changed, count);', ''),
+    'lease-writer-silent': ('storaged/core/session/hold_records.c', '(hold->waits && a->ts_ns', '(false && a->ts_ns'),
+    'lease-writer-old-format': (LEASES, 'if (!yields) return found;', 'if (!found) return found;'),
     'lease-ends-with-session': (HOLDS, 'leases_recall(a, &hold, 0);', 'hold_records_end(a, hold.number);'),
     'lease-row-split': ('storaged/core/session/hold_records.c', 'if (row.last > run.last) put_row',
                         'if (false) put_row'),

@@ -24,14 +24,15 @@
 static bool next_hold(struct kv *kv, struct hold *hold)
 {
 	while (hold_records_next(kv, hold))
-		if (!hold->shared && hold->session != HOLD_ENDED)
+		if (hold_is_exclusive(hold))
 			return true;
 	return false;
 }
 
 static bool find_hold(struct kv *kv, uint64_t number, struct hold *hold)
 {
-	return hold_records_find(kv, number, hold) && !hold->shared;
+	return hold_records_find(kv, number, hold) && !hold->shared &&
+	       !hold->waits;
 }
 
 bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino)
@@ -92,30 +93,6 @@ static bool claim(struct apply *a, const struct hold_run *run)
 
 	while (next_in_way(a->kv, a->command->session, run, &hold))
 		found |= recall(a, &hold, run->first);
-	return found;
-}
-
-/* The same for leases, before the inodes of these runs change. */
-static bool claim_leases(struct apply *a, const struct hold_run *runs,
-			 size_t count)
-{
-	struct hold lease = {.number = 0};
-	struct hold_run row;
-	bool found = false;
-
-	while (hold_records_next(a->kv, &lease)) {
-		if (!lease.shared || lease.session == a->command->session)
-			continue;
-		for (size_t i = 0; i < count; i++) {
-			if (!hold_records_run(a->kv, lease.number,
-					      runs[i].first, &row) ||
-			    row.first > runs[i].last)
-				continue;
-			leases_recall(a, &lease, MAX(row.first, runs[i].first));
-			found = true;
-			break;
-		}
-	}
 	return found;
 }
 
@@ -199,19 +176,26 @@ enum rfs_err delegations_admit(struct apply *a)
 	for (size_t i = 0; i < CONCERNED; i++)
 		if (inos[i] != 0)
 			changed[count++] = (struct hold_run){inos[i], inos[i]};
-	held |= claim_leases(a, changed, count);
-	return held ? RFS_ERR_HELD : RFS_ERR_OK;
+	const bool leased = leases_hold_up(a, changed, count);
+
+	if (held)
+		return RFS_ERR_HELD;
+	if (leased)
+		return apply_wait(a, MACHINE_WAIT_LEASE);
+	leases_let_pass(a, changed, count);
+	return RFS_ERR_OK;
 }
 
 enum rfs_err delegations_admit_quota(struct apply *a)
 {
 	const struct hold_run dir = {a->command->target, a->command->target};
 
-	return a->meta.hold_count &&
-			       !(a->command->flags & COMMAND_QUOTA_USER) &&
-			       claim_leases(a, &dir, 1)
-		       ? RFS_ERR_BUSY
-		       : RFS_ERR_OK;
+	if (a->meta.hold_count == 0 || (a->command->flags & COMMAND_QUOTA_USER))
+		return RFS_ERR_OK;
+	if (leases_hold_up(a, &dir, 1))
+		return RFS_ERR_BUSY;
+	leases_let_pass(a, &dir, 1);
+	return RFS_ERR_OK;
 }
 
 enum rfs_err delegations_need_none(struct apply *a)
@@ -347,7 +331,7 @@ enum rfs_err delegations_take(struct apply *a)
 	if (a->meta.hold_count && is_taken(a, &takings))
 		return RFS_ERR_LOCKED;
 	if (a->meta.hold_count &&
-	    claim_leases(a, takings.runs, takings.count)) {
+	    leases_claim(a, takings.runs, takings.count, NULL)) {
 		a->result->value = DELEGATIONS_LEASED;
 		return RFS_ERR_LOCKED;
 	}

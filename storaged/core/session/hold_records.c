@@ -11,6 +11,8 @@
 #define LEASED	 2u
 #define FAILED	 4u
 #define SHARED	 8u
+#define YIELDS	 16u
+#define WAITS	 32u
 
 static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 			   struct hold *hold)
@@ -28,6 +30,8 @@ static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 	hold->leased = bits & LEASED;
 	hold->failed = bits & FAILED;
 	hold->shared = bits & SHARED;
+	hold->yields = bits & YIELDS;
+	hold->waits = bits & WAITS;
 	hold->wanted = reader_u64le(&r);
 	hold->heard_ts_ns = (int64_t)reader_u64le(&r);
 	hold->done = reader_u64le(&r);
@@ -45,7 +49,9 @@ void hold_records_save(struct apply *a, const struct hold *hold)
 	writer_u8(&w, (uint8_t)((hold->recalled ? RECALLED : 0) |
 				(hold->leased ? LEASED : 0) |
 				(hold->failed ? FAILED : 0) |
-				(hold->shared ? SHARED : 0)));
+				(hold->shared ? SHARED : 0) |
+				(hold->yields ? YIELDS : 0) |
+				(hold->waits ? WAITS : 0)));
 	writer_u64le(&w, hold->wanted);
 	writer_u64le(&w, (uint64_t)hold->heard_ts_ns);
 	writer_u64le(&w, hold->done);
@@ -163,6 +169,13 @@ void hold_records_end(struct apply *a, uint64_t hold)
 	hold_records_save(a, &ended);
 }
 
+static bool is_over(const struct apply *a, const struct hold *hold)
+{
+	return hold->session == HOLD_ENDED ||
+	       (hold->waits &&
+		a->ts_ns - hold->heard_ts_ns > HOLD_WRITER_SILENCE_NS);
+}
+
 void hold_records_reap(struct apply *a)
 {
 	struct hold hold = {.number = 0};
@@ -172,9 +185,9 @@ void hold_records_reap(struct apply *a)
 	if (a->meta.hold_count == 0)
 		return;
 	while (hold_records_next(a->kv, &hold))
-		if (hold.session == HOLD_ENDED)
+		if (is_over(a, &hold))
 			break;
-	if (hold.number == 0 || hold.session != HOLD_ENDED)
+	if (hold.number == 0 || !is_over(a, &hold))
 		return;
 	for (uint32_t i = 0; i < REAP_BUSY; i++) {
 		if (!hold_records_run(a->kv, hold.number, 0, &run)) {

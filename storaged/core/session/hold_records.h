@@ -1,6 +1,6 @@
 /* The records of holds, which are exclusive (delegations.h) or shared
  * (leases.h): one record for each hold, and one row for each range of inode
- * numbers in it. */
+ * numbers in it. A waiting writer (leases.h) has the same records. */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_HOLD_RECORDS_H
 #define RAFTFS_STORAGED_CORE_SESSION_HOLD_RECORDS_H
 
@@ -12,12 +12,15 @@ struct hold {
 	uint64_t number; /* the log index that made it */
 	uint64_t session;
 	bool shared; /* a lease: others may read */
+	bool yields; /* shared, and its recall records the writer */
+	bool waits;  /* no hold, but a waiting writer */
 	bool recalled;
 	bool leased; /* exclusive, and it lasts delegations_lease_ns() */
 	bool failed;
 	uint64_t wanted; /* the inode that it was recalled for; 0: all */
 	union {
-		int64_t heard_ts_ns;   /* of the holder, since the recall */
+		int64_t heard_ts_ns;   /* of the holder, since the recall;
+					* of a writer, its last try */
 		uint64_t recall_index; /* if shared */
 	};
 	union {
@@ -25,6 +28,14 @@ struct hold {
 		uint64_t row_count; /* if shared */
 	};
 };
+
+/* A writer that does not try again for so long, by log time, has given up. */
+#define HOLD_WRITER_SILENCE_NS INT64_C(12000000000)
+
+static inline bool hold_is_exclusive(const struct hold *hold)
+{
+	return !hold->shared && !hold->waits && hold->session != HOLD_ENDED;
+}
 
 /* Inode numbers that follow one another. */
 struct hold_run {
@@ -50,7 +61,7 @@ int64_t hold_records_remove(struct apply *a, uint64_t hold,
 			    struct hold_run run);
 
 /* The rows of an ended hold stay until hold_records_reap() has removed them, a
- * few with each entry. */
+ * few with each entry. It also ends writers that have given up. */
 void hold_records_end(struct apply *a, uint64_t hold);
 void hold_records_reap(struct apply *a);
 

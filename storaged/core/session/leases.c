@@ -5,6 +5,9 @@
 
 #include "storaged/core/command_fields.h"
 
+/* The writer of all commands that have no session. */
+#define NO_SESSION UINT64_MAX
+
 struct hold_run leases_read_run(struct reader *r)
 {
 	struct hold_run run;
@@ -47,6 +50,125 @@ void leases_recall(struct apply *a, struct hold *lease, uint64_t wanted)
 	a->effects->holds_recalled = true;
 }
 
+bool leases_claim(struct apply *a, const struct hold_run *runs, size_t count,
+		  bool *yields)
+{
+	struct hold lease = {.number = 0};
+	struct hold_run row;
+	bool found = false;
+
+	while (hold_records_next(a->kv, &lease)) {
+		if (!lease.shared || lease.session == a->command->session)
+			continue;
+		for (size_t i = 0; i < count; i++) {
+			if (!hold_records_run(a->kv, lease.number,
+					      runs[i].first, &row) ||
+			    row.first > runs[i].last)
+				continue;
+			leases_recall(a, &lease, MAX(row.first, runs[i].first));
+			found = true;
+			if (yields != NULL)
+				*yields |= lease.yields;
+			break;
+		}
+	}
+	return found;
+}
+
+/* --- waiting writers (K16) --- */
+
+static uint64_t writer_session(const struct command *command)
+{
+	return command_has_seq(command->op) ? command->session : NO_SESSION;
+}
+
+/* The next writer after *writer; start with number 0. */
+static bool next_writer(struct kv *kv, struct hold *writer)
+{
+	while (hold_records_next(kv, writer))
+		if (writer->waits)
+			return true;
+	return false;
+}
+
+static bool find_writer(struct apply *a, struct hold *writer)
+{
+	writer->number = 0;
+	while (next_writer(a->kv, writer))
+		if (writer->session == writer_session(a->command))
+			return true;
+	return false;
+}
+
+bool leases_hold_up(struct apply *a, const struct hold_run *runs, size_t count)
+{
+	struct hold writer;
+	bool yields = false;
+	const bool found = leases_claim(a, runs, count, &yields);
+
+	if (!yields)
+		return found;
+	if (!find_writer(a, &writer)) {
+		writer = (struct hold){.number = a->index,
+				       .session = writer_session(a->command),
+				       .waits = true};
+		a->meta.hold_count++;
+	}
+	writer.heard_ts_ns = a->ts_ns;
+	hold_records_save(a, &writer);
+	for (size_t i = 0; i < count; i++)
+		(void)hold_records_add(a, writer.number, runs[i]);
+	return true;
+}
+
+void leases_let_pass(struct apply *a, const struct hold_run *runs, size_t count)
+{
+	struct hold writer;
+	struct hold_run left;
+
+	if (!find_writer(a, &writer))
+		return;
+	for (size_t i = 0; i < count; i++)
+		(void)hold_records_remove(a, writer.number, runs[i]);
+	if (!hold_records_run(a->kv, writer.number, 0, &left))
+		hold_records_end(a, writer.number);
+}
+
+/* The first inode from this one on that another session waits for; UINT64_MAX:
+ * none. */
+static uint64_t first_awaited(struct apply *a, uint64_t ino)
+{
+	struct hold writer = {.number = 0};
+	struct hold_run row;
+	uint64_t first = UINT64_MAX;
+
+	while (next_writer(a->kv, &writer))
+		if (writer.session != a->command->session &&
+		    hold_records_run(a->kv, writer.number, ino, &row))
+			first = MIN(first, MAX(row.first, ino));
+	return first;
+}
+
+/* --- taking and ending --- */
+
+/* An awaited inode is skipped, not removed afterwards: the lease may have it
+ * already, and must then keep it until it is returned. */
+static void add_run(struct apply *a, struct hold *lease, struct hold_run run,
+		    bool has_writers)
+{
+	while (run.first <= run.last) {
+		const uint64_t awaited =
+			has_writers ? first_awaited(a, run.first) : UINT64_MAX;
+		const uint64_t end = MIN(awaited, run.last + 1);
+
+		if (run.first < end)
+			lease->row_count += (uint64_t)hold_records_add(
+				a, lease->number,
+				(struct hold_run){run.first, end - 1});
+		run.first = end + 1;
+	}
+}
+
 /* Take the numbers of an exclusive hold out of the runs that were just added.
  */
 static void leave_held(struct apply *a, struct hold *lease, uint64_t hold)
@@ -71,6 +193,7 @@ static void leave_held(struct apply *a, struct hold *lease, uint64_t hold)
 enum rfs_err leases_take(struct apply *a)
 {
 	const uint64_t session = a->command->session;
+	const bool has_writers = first_awaited(a, 0) != UINT64_MAX;
 	struct hold lease, other = {.number = 0};
 	struct reader r;
 
@@ -81,19 +204,17 @@ enum rfs_err leases_take(struct apply *a)
 	}
 	if (lease.row_count >= LEASES_ROWS_MAX)
 		return RFS_ERR_LIMIT;
+	lease.yields |= a->command->yields;
 	reader_init(&r, a->command->data.data, a->command->data.bytes);
 	while (reader_left(&r) > 0) {
 		struct hold_run run = leases_read_run(&r);
 
 		/* A command that makes an inode does not name its number. */
 		run.last = MIN(run.last, a->meta.next_ino - 1);
-		if (run.first <= run.last)
-			lease.row_count += (uint64_t)hold_records_add(
-				a, lease.number, run);
+		add_run(a, &lease, run, has_writers);
 	}
 	while (hold_records_next(a->kv, &other))
-		if (!other.shared && other.session != HOLD_ENDED &&
-		    other.session != session)
+		if (hold_is_exclusive(&other) && other.session != session)
 			leave_held(a, &lease, other.number);
 	hold_records_save(a, &lease);
 	return RFS_ERR_OK;

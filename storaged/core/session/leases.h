@@ -13,6 +13,12 @@
  * A lease has no end time. A holder that has read it without a recall may count
  * on it for LEASES_TIMEOUT_NS + LEASES_MARGIN_NS from the start of that read.
  * delegations_admit() recalls both kinds of hold.
+ *
+ * Waiting writers come before new leases (K16). A command that a lease holds up
+ * records its session as a writer that waits for the inodes. No other session
+ * gets them until a command of the writer has passed, its session ends, or it
+ * is silent for HOLD_WRITER_SILENCE_NS. Only a lease that has had a LEASE with
+ * command.yields causes such records, so older entries apply as before.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_LEASES_H
 #define RAFTFS_STORAGED_CORE_SESSION_LEASES_H
@@ -35,6 +41,19 @@ enum rfs_err leases_break(struct apply *a);
 
 /* Ask for one inode of a lease, or with 0 for all. */
 void leases_recall(struct apply *a, struct hold *lease, uint64_t wanted);
+
+/* Recall the leases that other sessions have of these inodes. True: there is
+ * one. *yields, unless it is NULL, is set if one of them yields to writers. */
+bool leases_claim(struct apply *a, const struct hold_run *runs, size_t count,
+		  bool *yields);
+
+/* The same before the command changes these inodes. True: it must wait, and is
+ * recorded as waiting. */
+bool leases_hold_up(struct apply *a, const struct hold_run *runs, size_t count);
+
+/* The command is admitted: its session waits for these inodes no more. */
+void leases_let_pass(struct apply *a, const struct hold_run *runs,
+		     size_t count);
 
 /* The next run of command.data. */
 struct hold_run leases_read_run(struct reader *r);

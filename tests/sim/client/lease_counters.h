@@ -14,6 +14,7 @@
 	X(GATE_DROPS, "changed names dropped at a gate", true)                 \
 	X(GATE_TIMEOUTS, "changed names waited out at a gate", false)          \
 	X(LESSEES_KILLED, "mounts with -o lease killed", false)                \
+	X(WRITERS_FIRST, "lease requests while a writer waits", true)          \
 	X(TIMED_WRITES, "changes timed against leases", true)
 
 #endif

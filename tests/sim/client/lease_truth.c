@@ -9,7 +9,17 @@
 #include "storaged/core/query.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_records.h"
+#include "storaged/core/session/sessions_store.h"
 #include "tests/storaged/memkv.h"
+
+/* A command that a lease has held up. */
+struct lease_wait {
+	struct lease_wait *prev, *next;
+	uint64_t session;
+	uint64_t ino;
+	int64_t ts_ns;
+	uint32_t lessee_count; /* after the last entry */
+};
 
 struct lease_inode {
 	struct table_link link;
@@ -86,7 +96,7 @@ static uint64_t other_holder(struct lease_truth *truth, uint64_t ino,
 
 	while (hold_records_next(&truth->kv, &hold))
 		if (hold.session != HOLD_ENDED && hold.session != session &&
-		    hold.shared == shared &&
+		    !hold.waits && hold.shared == shared &&
 		    delegations_have(&truth->kv, hold.number, ino))
 			return hold.session;
 	return 0;
@@ -119,6 +129,94 @@ static void check_apart(struct lease_truth *truth, const struct hold *hold)
 					(uintmax_t)run.first,
 					(uintmax_t)run.last);
 	}
+}
+
+/* --- waiting writers --- */
+
+/* Leases of other sessions that have the inode. */
+static uint32_t count_lessees(struct lease_truth *truth, uint64_t ino,
+			      uint64_t session, bool *yields)
+{
+	struct hold hold = {.number = 0};
+	uint32_t count = 0;
+
+	*yields = false;
+	while (hold_records_next(&truth->kv, &hold)) {
+		if (!hold.shared || hold.session == session ||
+		    !delegations_have(&truth->kv, hold.number, ino))
+			continue;
+		count++;
+		*yields |= hold.yields;
+	}
+	return count;
+}
+
+/* Any change of the session that passes may be the one that has waited. */
+static bool still_waits(struct lease_truth *truth,
+			const struct lease_wait *wait,
+			const struct machine_result *result)
+{
+	struct session session;
+
+	return (result->session != wait->session ||
+		result->err == RFS_ERR_HELD) &&
+	       result->ts_ns - wait->ts_ns <= HOLD_WRITER_SILENCE_NS &&
+	       sessions_load(&truth->kv, wait->session, &session) == RFS_ERR_OK;
+}
+
+static void check_waits(struct lease_truth *truth,
+			const struct machine_result *result)
+{
+	struct lease_wait *wait, *next;
+	bool yields;
+
+	DL_FOREACH_SAFE (truth->waits, wait, next) {
+		if (!still_waits(truth, wait, result)) {
+			DL_DELETE(truth->waits, wait);
+			free(wait);
+			continue;
+		}
+		const uint32_t count =
+			count_lessees(truth, wait->ino, wait->session, &yields);
+
+		if (result->op == COMMAND_LEASE)
+			world_cover(truth->world, COVER_WRITERS_FIRST);
+		if (count > wait->lessee_count)
+			world_violate(truth->world, 0, "writer-passed",
+				      "entry %ju leases inode %ju, for which "
+				      "session %ju waits",
+				      (uintmax_t)truth->index,
+				      (uintmax_t)wait->ino,
+				      (uintmax_t)wait->session);
+		wait->lessee_count = count;
+	}
+}
+
+/* A node that has not met all others asks for leases in the older format. */
+static void note_wait(struct lease_truth *truth,
+		      const struct machine_entry *entry,
+		      const struct machine_result *result)
+{
+	const struct command *command = &truth->command;
+	bool yields;
+
+	if (result->wait != MACHINE_WAIT_LEASE)
+		return;
+	CHECK(command_decode(entry->command.data, entry->command.bytes,
+			     &truth->command) == RFS_ERR_OK);
+	const uint32_t count =
+		count_lessees(truth, command->ino, command->session, &yields);
+
+	if (!yields)
+		return;
+	struct lease_wait *wait = malloc(sizeof(*wait));
+
+	CHECK(wait != NULL);
+	*wait = (struct lease_wait){.session = command->session,
+				    .ino = command->ino,
+				    .ts_ns = result->ts_ns,
+				    .lessee_count = count};
+	DL_APPEND(truth->waits, wait);
 }
 
 /* --- entries --- */
@@ -221,6 +319,8 @@ static void on_applied(void *ctx, const struct machine_entry *entry)
 		    (uintmax_t)result.session, rfs_err_name(result.err));
 	if (result.op == COMMAND_LEASE_BREAK)
 		world_cover(truth->world, COVER_LEASE_BREAKS);
+	check_waits(truth, &result);
+	note_wait(truth, entry, &result);
 	while (delegations_next(&truth->kv, &hold))
 		check_apart(truth, &hold);
 	if (follow_tree(truth, &result) || effects.changed_all)

@@ -2,6 +2,7 @@
  * when the first node does. It checks each entry:
  *	leased-change	no inode changes while another session leases it
  *	leased-held	no inode is leased by one session and held by another
+ *	writer-passed	no lease gains an inode that another session waits for
  *
  * The tree is PORT_EXPORT and two directories in it, which never move. A
  * *place* is the number of one of their names.
@@ -40,6 +41,8 @@ struct lease_truth {
 	struct table inodes;
 	struct lease_inode *living;
 	struct lease_history names[LEASE_PLACES];
+	struct command command; /* of the entry that is being applied */
+	struct lease_wait *waits;
 };
 
 /* Before any entry is applied. *truth is zero but for changed and ctx. */

@@ -28,6 +28,8 @@
 #define TIMED_WRITES 8u
 /* One mount may stop just when the lease of another is broken. */
 #define WRITE_LIMIT_NS (MOUNTS * LEASES_BREAK_NS + NS_PER_SEC)
+/* So long a node repeats a change by itself, less a margin for its clock. */
+#define REPEATS_NS (1900 * NS_PER_MS)
 
 struct mount_process {
 	struct lease_run *run;
@@ -179,6 +181,11 @@ static void on_written(void *ctx, struct call *call)
 				      "op %d takes %.3f s: %s",
 				      call->request.op, (double)waited_ns / 1e9,
 				      rfs_err_name(call->err));
+		if (call->backoff_ns != 0 && waited_ns < REPEATS_NS)
+			world_violate(world, 0, "writer-resends",
+				      "op %d was sent again within %.3f s",
+				      call->request.op,
+				      (double)waited_ns / 1e9);
 		world_cover(world, COVER_TIMED_WRITES);
 		run->timed_count++;
 	}

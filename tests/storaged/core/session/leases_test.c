@@ -20,6 +20,7 @@
 static struct testfs *fs;
 static uint64_t ann, bob, writer; /* sessions */
 static uint64_t dir, file, twin, other;
+static bool yields; /* the format of LEASE */
 
 static enum rfs_err run_as(uint64_t session, struct command command)
 {
@@ -49,6 +50,7 @@ static int set_up(void **state)
 {
 	(void)state;
 	fs = testfs_new();
+	yields = true;
 	ann = join();
 	bob = join();
 	writer = join();
@@ -75,7 +77,8 @@ static enum rfs_err send_run(uint64_t session, enum command_op op,
 	writer_init(&w, image, sizeof(image));
 	writer_u64le(&w, run.first);
 	writer_u64le(&w, run.last);
-	return AS(session, .op = op, .data = {image, sizeof(image)});
+	return AS(session, .op = op, .data = {image, sizeof(image)},
+		  .yields = yields && op == COMMAND_LEASE);
 }
 
 static void take(uint64_t session, uint64_t first, uint64_t last)
@@ -177,6 +180,7 @@ static void each_inode_of_a_rename_is_recalled(void **state)
 	const uint64_t replaced = make(COMMAND_CREATE, other, "new");
 	const uint64_t inos[] = {dir, other, file, replaced};
 
+	yields = false; /* or the rename would keep all four from ann */
 	for (size_t i = 0; i < 4; i++) {
 		take(ann, inos[i], inos[i]);
 		assert_int_equal(AS(writer, .op = COMMAND_RENAME, .ino = dir,
@@ -436,6 +440,96 @@ static void no_command_changes_a_leased_inode(void **state)
 	assert_true(watched_count > 50);
 }
 
+/* --- waiting writers --- */
+
+static void hold_up_writer(void)
+{
+	take(ann, file, file);
+	assert_int_equal(touch(writer, file), RFS_ERR_HELD);
+	assert_int_equal(fs->result.wait, MACHINE_WAIT_LEASE);
+	give(ann, file, file);
+}
+
+static bool can_lease(uint64_t session, uint64_t ino)
+{
+	take(session, ino, ino);
+	return has(session, ino);
+}
+
+static void a_waiting_writer_comes_before_new_leases(void **state)
+{
+	(void)state;
+	hold_up_writer();
+	take(bob, dir, other);
+	assert_true(has(bob, dir) && has(bob, twin) && has(bob, other));
+	assert_false(has(bob, file));
+	assert_false(can_lease(ann, file));
+	assert_true(can_lease(writer, file));
+	assert_int_equal(touch(writer, file), RFS_ERR_OK);
+	assert_true(can_lease(ann, file));
+}
+
+static void a_waiting_writer_takes_nothing_from_a_lease(void **state)
+{
+	(void)state;
+	take(ann, file, file);
+	assert_int_equal(touch(writer, file), RFS_ERR_HELD);
+	assert_true(can_lease(ann, file));
+}
+
+static void each_writer_has_its_turn(void **state)
+{
+	(void)state;
+	take(ann, file, file);
+	assert_int_equal(touch(bob, file), RFS_ERR_HELD);
+	hold_up_writer();
+	assert_int_equal(touch(writer, twin), RFS_ERR_OK);
+	assert_int_equal(touch(bob, file), RFS_ERR_OK);
+	assert_false(can_lease(ann, file));
+}
+
+static void a_silent_writer_loses_its_turn(void **state)
+{
+	(void)state;
+	hold_up_writer();
+	fs->ts_ns += HOLD_WRITER_SILENCE_NS / 4 * 3;
+	assert_false(can_lease(ann, file));
+	assert_false(can_lease(ann, file));
+	fs->ts_ns += HOLD_WRITER_SILENCE_NS / 2;
+	assert_int_equal(AS(0, .op = COMMAND_NOOP), RFS_ERR_OK);
+	assert_true(can_lease(ann, file));
+}
+
+static void a_turn_ends_with_the_session(void **state)
+{
+	(void)state;
+	hold_up_writer();
+	assert_int_equal(AS(writer, .op = COMMAND_END_SESSION), RFS_ERR_OK);
+	assert_true(can_lease(ann, file));
+}
+
+static void a_waiting_quota_comes_before_new_leases(void **state)
+{
+	const struct command quota = {
+		.op = COMMAND_SET_QUOTA, .target = other, .length = 10};
+
+	(void)state;
+	take(ann, other, other);
+	assert_int_equal(run_as(0, quota), RFS_ERR_BUSY);
+	give(ann, other, other);
+	assert_false(can_lease(ann, other));
+	assert_int_equal(run_as(0, quota), RFS_ERR_OK);
+	assert_true(can_lease(ann, other));
+}
+
+static void a_lease_of_the_older_format_records_no_writer(void **state)
+{
+	(void)state;
+	yields = false;
+	hold_up_writer();
+	assert_true(can_lease(ann, file));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -455,6 +549,13 @@ int main(void)
 		TEST(a_lease_with_too_many_rows_does_not_grow),
 		TEST(rows_are_the_runs_of_a_set),
 		TEST(no_command_changes_a_leased_inode),
+		TEST(a_waiting_writer_comes_before_new_leases),
+		TEST(a_waiting_writer_takes_nothing_from_a_lease),
+		TEST(each_writer_has_its_turn),
+		TEST(a_silent_writer_loses_its_turn),
+		TEST(a_turn_ends_with_the_session),
+		TEST(a_waiting_quota_comes_before_new_leases),
+		TEST(a_lease_of_the_older_format_records_no_writer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
