@@ -68,18 +68,25 @@ is_same_work() { # name [end of the mount points]
 	diff "$W/$1."{sync,held} && grep -q 'device.*not permitted' "$W/$1.held" &&
 		diff <(results "$here.sync") <(results "$here.held") && sync "$m${2:-}"
 }
-install -d -m 1777 "$W/node/ci/"{root,acl,all}.{held,sync}
+install -d -m 1777 "$W/node/ci/"{acl,all}.{held,sync}
 setfacl -m u:1002:rwx,d:u:1002:r,d:g:50:rwx "$W/node/ci/acl."{held,sync}
-before=$(entries ' create ')
-is_same_work root
+# On a busy host a hold can lapse. Only then is correct work repeated.
+lapses() { grep -c 'not confirmed' "$W/mount.log"; }
+work_as_root() {
+	local lapsed before name=root$((++taken))
+	lapsed=$(lapses)
+	install -d -m 1777 "$W/node/ci/$name".{held,sync}
+	before=$(entries ' create ')
+	is_same_work "$name"
+	status=$?
+	made=$(($(entries ' create ') - before))
+	[ $status != 0 ] || [ "$made" -lt 90 ] || [ "$(lapses)" = "$lapsed" ]
+}
+wait_until 30 work_as_root
+[ "$status" = 0 ]
 ok "users get the same answers and make the same tree with and without a hold" $?
-made=$(($(entries ' create ') - before))
-if grep -q 'not confirmed' "$W/mount.log"; then
-	skip "ordinary users make files under the hold" "the host is too busy"
-else
-	[ "$made" -lt 90 ]
-	ok "ordinary users make files under the hold: $made entries for twice 57 files" $?
-fi
+[ "$made" -lt 90 ]
+ok "ordinary users make files under the hold: $made entries for twice 57 files" $?
 is_same_work acl
 ok "also below a default ACL" $?
 is_same_work all .all

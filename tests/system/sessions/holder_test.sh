@@ -62,32 +62,47 @@ touch "$W/m1/near/"w{1..3} && stat "$W/m1/far/old" >/dev/null && rm "$W/m1/near/
 [ "$(stat --cached=always -c %h "$W/m1/far/old")" = 1 ]
 ok "a lookup outside the hold shows that another name is gone" $?
 
-sync "$W/m1"
-before=$(batches)
-mkdir "$W/m1/$D/quiet" && echo data >"$W/m1/$D/quiet/f" &&
-	ls -lR "$W/m1/$D" >/dev/null && cat "$W/m1/$D/quiet/f" >/dev/null &&
-	chmod 600 "$W/m1/$D/quiet/f" && truncate -s 2 "$W/m1/$D/quiet/f"
-status=$?
-if grep -q 'not confirmed' "$W/mount.log"; then
-	skip "ordinary work under a hold commits nothing" "the host is too busy"
-else
-	[ $status = 0 ] && [ "$(batches)" = "$before" ]
-	ok "ordinary work under a hold commits nothing" $?
-fi
+# On a busy host a hold can lapse. Only such an attempt is repeated.
+lapses() { grep -c 'not confirmed' "$W/mount.log"; }
+work_under_hold() {
+	local lapsed before
+	lapsed=$(lapses)
+	take && sync "$W/m1" || return
+	before=$(batches)
+	mkdir "$W/m1/$D/quiet" && echo data >"$W/m1/$D/quiet/f" &&
+		ls -lR "$W/m1/$D" >/dev/null && cat "$W/m1/$D/quiet/f" >/dev/null &&
+		chmod 600 "$W/m1/$D/quiet/f" && truncate -s 2 "$W/m1/$D/quiet/f" &&
+		[ "$(batches)" = "$before" ]
+	status=$?
+	[ "$(lapses)" = "$lapsed" ]
+}
+wait_until 30 work_under_hold && [ "$status" = 0 ]
+ok "ordinary work under a hold commits nothing" $?
 
 # --- cut off
-make_leader 2
-wait_until 30 take
-here=$W/m1/$D there=$W/m2/$D
-echo old >"$here/file"
-exec {log}>>"$here/log" {dir}<"$here"
-touch "$here/new"
-sync "$here"
-echo lost >>"$here/log"
-echo lost >>"$here/new"
-touch "$here/"part{1..20}
-cut 1 2
-cut 1 3
+# Data of an open file is sent after a second, so on a busy host the cut can be late.
+cut_before_commit() {
+	local before
+	make_leader 2
+	take || return
+	here=$W/m1/$D there=$W/m2/$D
+	echo old >"$here/file"
+	exec {log}>>"$here/log" {dir}<"$here"
+	touch "$here/new"
+	sync "$here"
+	before=$(batches)
+	echo lost >>"$here/log"
+	echo lost >>"$here/new"
+	touch "$here/"part{1..20}
+	cut 1 2
+	cut 1 3
+	mkdir "$W/m2/after-$D" && [ "$(batches)" = "$before" ] && return
+	heal
+	exec {log}>&- {dir}<&-
+	return 1
+}
+wait_until 30 cut_before_commit
+ok "a holder is cut off with changes that it has not sent" $?
 wait_until 30 write_line "$there/file" && mkdir "$there/mutex" && chmod 700 "$there"
 ok "another node takes the directory of a holder that is cut off" $?
 # The path to it is not held, and needs the cluster in any case.
@@ -107,10 +122,8 @@ ok "when it is back, it shows the other node's changes, and its mkdir fails" $?
 
 # --- the loss
 here=$W/m1/$D
-if [ -e "$there/part20" ]; then
-	skip "a loss is reported" "the host is so busy that the changes were sent"
-	exit
-fi
+[ -e "$there/new" ] && [ ! -e "$there/part20" ]
+ok "the changes that it had not sent are lost" $?
 mkdir "$W/m1/elsewhere" && sync "$W/m1/elsewhere" "$here/file"
 ok "after the loss, other files can be changed and synced" $?
 [ "$(xargs <"$here/file")" = "old line" ] && flock "$here/file" ls "$here" >/dev/null
