@@ -5,8 +5,8 @@ CORE = 'client/mount/core/'
 MUTANTS = {
     # H1: another client's access recalls the hold, and no second one is granted.
     'deleg-change-passes': ('storaged/core/session/delegations.c',
-                            'return held ? RFS_ERR_HELD : RFS_ERR_OK;',
-                            'return RFS_ERR_OK;'),
+                            'if (held) return RFS_ERR_HELD;',
+                            ''),
     'deleg-read-passes': ('storaged/request/recalls.c',
                           'return ino != 0;', 'return false;'),
     'deleg-granted-twice': ('storaged/core/session/delegations.c',

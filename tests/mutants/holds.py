@@ -3,8 +3,8 @@
 MUTANTS = {
     # H1: nobody else gets at it.
     'hold-recall': ('storaged/core/session/delegations.c',
-                    'return held ? RFS_ERR_HELD : RFS_ERR_OK;',
-                    'return held ? RFS_ERR_OK : RFS_ERR_OK;'),
+                    'if (held) return RFS_ERR_HELD;',
+                    'if (held) return RFS_ERR_OK;'),
     'hold-taken': ('storaged/core/session/delegations.c',
                    'if (a->meta.hold_count && is_taken(a, &takings))',
                    'if (!is_taken(a, &takings) && false)'),
