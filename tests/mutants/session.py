@@ -41,12 +41,14 @@ MUTANTS = {
                        'if (false) return ask(applock, LOCKCALL_CANCEL,'),
     'applock-late-grant': (APPLOCK, 'granted ? RFS_ERR_OK : applock->err', 'applock->err'),
     'applock-doubt': (APPLOCK, 'step->applock->in_doubt = true;', ''),
-    # F16, F20 and F21 in the mount.
+    # F16, F20, F21 and F31 in the mount.
     'lockfile-confirm': (LOCKFILE, 'return ask(file, LOCKCALL_CONFIRM, NULL, end_doubt);',
                          'return end_doubt(file, RFS_ERR_OK);'),
     'lockfile-recall': (LOCKFILE, '(file->was_recalled || is_idle))', 'false)'),
-    'lockfile-returned': (LOCKFILE, 'file->mode = LOCKFILE_CLUSTER; file->borrow_raw_ns =',
-                          'file->borrow_raw_ns ='),
+    'lockfile-returned': (LOCKFILE, 'file->mode = LOCKFILE_CLUSTER; if (file->was_recalled',
+                          'if (file->was_recalled'),
+    'lockfile-idle': (LOCKFILE, 'file->use_count > 1 ? KEEP_NS : 0;', '5 * NS_PER_SEC;'),
+    'lockfile-idle-held': (LOCKFILE, 'file->has_released |= file->freed;', ''),
     'lockfile-return-unknown': (LOCKFILE, 'if (err != RFS_ERR_UNKNOWN) return;', 'return;'),
     'lockfile-lost': (LOCKFILE, 'file->lost = file->table.count > 0;', ''),
     'lockfile-fence': (LOCKFILE, 'has_locks || file->unwritten ? session', 'has_locks ? session'),
@@ -65,6 +67,7 @@ MUTANTS = {
 ASKED: dict[str, object] = dict.fromkeys(MUTANTS, ['--scenario', 'locks'])
 # The simulator kills these too, but needs too many seeds for a sample in CI.
 ASKED |= {
+    'lockfile-idle-held': 'client/mount/core/lockfile_test',
     'lockcall-stale': 'client/lib/core/exchange_test',
     'session-overtaken': 'client/lib/core/exchange_test',
     'applock-late-grant': 'client/lib/core/applock_test',

@@ -14,7 +14,9 @@
 #include "client/mount/core/walindex.h"
 #include "common/check.h"
 
-#define KEEP_NS	     (5 * NS_PER_SEC) /* a delegation without locks */
+#define KEEP_NS	     (100 * NS_PER_MS) /* a delegation without locks */
+#define KEEP_HELD_NS NS_PER_SEC /* one with locks, after a release */
+#define REMEMBER_NS  NS_PER_SEC /* then a use counts as the first again */
 #define CONTENDED_NS NS_PER_SEC	      /* none after others wanted the file */
 #define LOOK_NS	     NS_PER_SEC	      /* in case an event was missed */
 #define RETRY_MIN_NS (2 * NS_PER_MS)
@@ -285,6 +287,8 @@ static enum rfs_err borrowed(struct lockfile *file, enum rfs_err err)
 	const bool is_first = file->call.op == LOCKCALL_BORROW;
 
 	doubt_delegation(file, err);
+	file->has_released = false;
+	file->return_raw_ns = 0;
 	if (lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION)
 		return err;
 	if (err == RFS_ERR_OK && (is_first || file->call.value != 0))
@@ -314,7 +318,8 @@ static enum rfs_err returned(struct lockfile *file, enum rfs_err err)
 	if (err == RFS_ERR_OK ||
 	    (err == RFS_ERR_INVALID && file->table.count == 0)) {
 		file->mode = LOCKFILE_CLUSTER;
-		file->borrow_raw_ns = file->now_ns + CONTENDED_NS;
+		if (file->was_recalled || file->request != NULL)
+			file->borrow_raw_ns = file->now_ns + CONTENDED_NS;
 		return RFS_ERR_OK;
 	}
 	file->notes |= LOCKFILE_NOTE_NOT_RETURNED;
@@ -336,11 +341,26 @@ static enum rfs_err give_back(struct lockfile *file)
 	return RFS_ERR_OK;
 }
 
+/* When to return the delegation if no request comes; INT64_MAX: never. */
+static int64_t idle_raw_ns(const struct lockfile *file)
+{
+	int64_t keep_ns = file->use_count > 1 ? KEEP_NS : 0;
+
+	if (file->mode != LOCKFILE_BORROWED || file->requests != NULL ||
+	    (file->table.count > 0 && !file->has_released))
+		return INT64_MAX;
+	if (file->table.count > 0)
+		keep_ns = KEEP_HELD_NS;
+	return MAX(file->used_raw_ns + keep_ns, file->return_raw_ns);
+}
+
 static enum rfs_err return_if_wanted(struct lockfile *file, enum rfs_err err)
 {
-	const bool is_idle = file->table.count == 0 && file->requests == NULL &&
-			     file->now_ns - file->used_raw_ns >= KEEP_NS;
+	const bool is_idle = file->now_ns >= idle_raw_ns(file);
 
+	/* This attempt may fail. */
+	if (is_idle)
+		file->return_raw_ns = file->now_ns + LOOK_NS;
 	if (err == RFS_ERR_OK && file->mode == LOCKFILE_BORROWED &&
 	    (file->was_recalled || is_idle))
 		return give_back(file);
@@ -666,6 +686,8 @@ static enum rfs_err end_attempt(struct lockfile *file, enum rfs_err err)
 {
 	if (file->request->op != LOCKFILE_TEST)
 		file->used_raw_ns = file->now_ns;
+	file->has_released |= file->freed;
+	file->use_count += file->freed && file->table.count == 0;
 	publish(file);
 	return err;
 }
@@ -803,6 +825,15 @@ static int64_t pause_ns(const struct lockfile *file,
 		   RETRY_MAX_NS);
 }
 
+/* A file whose idle delegation was returned is remembered, to notice its next use. */
+static int64_t forget_raw_ns(const struct lockfile *file)
+{
+	return MAX(file->borrow_raw_ns,
+		   file->return_raw_ns != 0
+			   ? file->used_raw_ns + REMEMBER_NS
+			   : 0);
+}
+
 int64_t lockfile_due_raw_ns(const struct lockfile *file, int64_t now_ns)
 {
 	const struct lockfile_request *request;
@@ -810,10 +841,10 @@ int64_t lockfile_due_raw_ns(const struct lockfile *file, int64_t now_ns)
 
 	if (file->in_doubt)
 		due_ns = now_ns + RETRY_MAX_NS;
+	else if (file->mode == LOCKFILE_BORROWED)
+		due_ns = idle_raw_ns(file);
 	else if (file->requests == NULL && file->table.count == 0)
-		due_ns = file->mode == LOCKFILE_BORROWED
-				 ? file->used_raw_ns + KEEP_NS
-				 : file->borrow_raw_ns;
+		due_ns = forget_raw_ns(file);
 	DL_FOREACH (file->requests, request)
 		due_ns = MIN(due_ns, now_ns + pause_ns(file, request, now_ns));
 	return MAX(due_ns, now_ns + RETRY_MIN_NS);
@@ -823,5 +854,5 @@ bool lockfile_is_unused(const struct lockfile *file, int64_t now_ns)
 {
 	return file->requests == NULL && file->table.count == 0 &&
 	       !decides_here(file) && !file->in_doubt &&
-	       now_ns >= file->borrow_raw_ns;
+	       now_ns >= forget_raw_ns(file);
 }

@@ -9,6 +9,11 @@
  * lock delegation, and decides without a message. ALONE: the cluster has a node
  * that knows no locks, so they hold within the mount.
  *
+ * The cluster cannot know what a dead or stopped mount has released under its
+ * delegation, and waits for the end of its session. So the delegation is
+ * returned soon after a release: at once after the file's first use, and after
+ * a short pause if programs use it again (rule F31).
+ *
  * The table here never has more than the cluster has granted. A command without
  * an answer may leave more in the cluster. The file is then in doubt, and takes
  * no lock until the cluster has got the table (rule F20).
@@ -97,6 +102,9 @@ struct lockfile {
 	enum rfs_err outage; /* no call is tried until the next round */
 	int64_t used_raw_ns;
 	int64_t borrow_raw_ns; /* not before */
+	int64_t return_raw_ns; /* not before, unless it is recalled */
+	bool has_released;     /* under this delegation */
+	uint64_t use_count;    /* how often the last lock was released */
 
 	/* The round in progress. */
 	enum rfs_err (*plan[LOCKFILE_PLAN_MAX])(struct lockfile *file,

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "client/lib/asker.h"
 #include "client/lib/locks.h"
@@ -141,6 +142,17 @@ static void kick(struct locks_entry *entry)
 	}
 }
 
+static void leave_to_sweeper(struct locks_entry *entry, int64_t due_raw_ns)
+{
+	struct locks *locks = entry->locks;
+
+	entry->due_raw_ns = due_raw_ns;
+	if (due_raw_ns >= locks->sweep_raw_ns)
+		return;
+	locks->sweep_raw_ns = due_raw_ns;
+	pthread_cond_broadcast(&locks->changed);
+}
+
 /* The thread that has taken the entry is done with it; it may be freed. */
 static void put_down(struct locks_entry *entry)
 {
@@ -152,7 +164,7 @@ static void put_down(struct locks_entry *entry)
 	else if (lockfile_is_unused(&entry->file, now_ns))
 		remove_entry(entry);
 	else
-		entry->due_raw_ns = lockfile_due_raw_ns(&entry->file, now_ns);
+		leave_to_sweeper(entry, lockfile_due_raw_ns(&entry->file, now_ns));
 }
 
 /* --- owners, under locks->lock --- */
@@ -585,14 +597,20 @@ static void sweep(struct locks *locks)
 {
 	const int64_t now_ns = clock_raw_ns();
 
+	locks->sweep_raw_ns = now_ns + SWEEP_NS;
 	for (size_t left = locks->count; left > 0 && !locks->stopping; left--) {
 		struct locks_entry *entry = table_first(&locks->entries);
 
 		if (entry == NULL)
 			return;
 		table_move_last(&locks->entries, entry);
-		if (entry->taken || entry->due_raw_ns > now_ns)
+		if (entry->taken)
 			continue;
+		if (entry->due_raw_ns > now_ns) {
+			locks->sweep_raw_ns =
+				MIN(locks->sweep_raw_ns, entry->due_raw_ns);
+			continue;
+		}
 		entry->taken = true;
 		make_round(entry);
 		put_down(entry);
@@ -609,8 +627,7 @@ static void *run_sweeper(void *arg)
 		if (locks->count == 0)
 			pthread_cond_wait(&locks->changed, &locks->lock);
 		else
-			wait_until(locks, &locks->changed,
-				   clock_raw_ns() + SWEEP_NS);
+			wait_until(locks, &locks->changed, locks->sweep_raw_ns);
 		sweep(locks);
 	}
 	pthread_mutex_unlock(&locks->lock);

@@ -46,6 +46,7 @@ struct locks {
 	bool started;
 	bool stopping;
 	pthread_t sweeper;
+	int64_t sweep_raw_ns; /* when it looks at the entries next */
 	struct recall_listener listener; /* while there are entries */
 };
 

@@ -11,6 +11,8 @@
  *  exactly once  no change takes effect twice
  *  outcome       OK means that it took effect. Any error but UNKNOWN means
  *                that it never does. No lock is refused without a cause.
+ *  kept idle     a mount plans to return a delegation soon after a release,
+ *                unless it has tried that already (F31)
  *  left behind   a session has nothing on a file that its process has
  *                forgotten (F20). In the end there is no lock and no session.
  *

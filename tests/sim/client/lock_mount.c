@@ -8,15 +8,20 @@
 #include "client/mount/core/recall.h"
 #include "common/check.h"
 
-#define SWEEP_NS  NS_PER_SEC
+#define SWEEP_NS  (20 * NS_PER_MS) /* the sweeper is up to so late */
 #define RECALL_NS (100 * NS_PER_MS) /* the listener waits for the return */
 #define DIRTY_MAX 1024u
+
+/* The pauses of rule F31, without and with other locks. */
+#define IDLE_NS	     (100 * NS_PER_MS)
+#define IDLE_HELD_NS NS_PER_SEC
 
 struct entry {
 	struct lock_mount *mount;
 	bool exists;
 	bool taken;
 	bool kicked;
+	bool owes_return; /* of the delegation, for a release */
 	uint64_t timer;
 	struct lockfile_request *incoming;
 	struct lockfile_request *quick;
@@ -85,6 +90,20 @@ static void forget(struct entry *entry)
 	entry->exists = false;
 }
 
+static void check_idle(const struct entry *entry, int64_t after_ns)
+{
+	const struct lockfile *file = &entry->file;
+	const struct library *library = entry->mount->library;
+
+	if (entry->owes_return && file->mode == LOCKFILE_BORROWED &&
+	    file->requests == NULL &&
+	    after_ns > (file->table.count > 0 ? IDLE_HELD_NS : IDLE_NS))
+		world_violate(library->world, 0, "kept idle",
+			      "%s keeps the delegation of inode %" PRIu64
+			      " for %" PRId64 " ns after a release",
+			      library->options.name, file->ino, after_ns);
+}
+
 /* A file without requests has no thread, and waits for the sweeper. */
 static void put_down(struct entry *entry)
 {
@@ -92,6 +111,7 @@ static void put_down(struct entry *entry)
 	const int64_t due_ns = lockfile_due_raw_ns(&entry->file, now_ns);
 
 	entry->taken = false;
+	check_idle(entry, due_ns - now_ns);
 	if (entry->kicked)
 		kick(entry);
 	else if (lockfile_is_unused(&entry->file, now_ns))
@@ -190,10 +210,22 @@ static bool meet_need(struct entry *entry, enum lockfile_need need)
 static void drive(void *ctx)
 {
 	struct entry *entry = ctx;
+	struct lockfile *file = &entry->file;
+	enum lockfile_need need;
 
-	while (!meet_need(entry,
-			  lockfile_step(&entry->file, raw_ns(entry->mount))))
-		continue;
+	do {
+		const size_t lock_count = file->table.count;
+
+		/* After a failed call the next attempt may wait. */
+		if (file->need == LOCKFILE_NEEDS_CALL && file->call.err)
+			entry->owes_return = false;
+		need = lockfile_step(file, raw_ns(entry->mount));
+		if (file->mode != LOCKFILE_BORROWED)
+			entry->owes_return = false;
+		else if (file->table.count < lock_count && file->freed &&
+			 file->return_raw_ns == 0)
+			entry->owes_return = true;
+	} while (!meet_need(entry, need));
 }
 
 /* --- recalls --- */

@@ -90,8 +90,7 @@ def holder(path):
 
 
 def take_over(program):
-    """The program has begun to wait. Returns the state in which it leaves the file."""
-    assert program.result() == 0
+    """The program has the lock. Returns the state in which it leaves the file."""
     assert program(write_and_sync, NEW) == 0
     return program(state_of)
 
@@ -126,6 +125,9 @@ def silent(here, there, pids):
     verdict("or F_GETLK", new["mapped"].result() == (F_WRLCK, 0))
     for program in new.values():
         program.begin(flock, EX)
+    assert all(program.result() == 0 for program in new.values())
+    # After the unlock the mount writes the page, unless it is stopped first.
+    is_lost = {"mapped": True, "unlocked": not any(new["unlocked"](state_of)[0])}
     left = {name: take_over(program) for name, program in new.items()}
     verdict(f"all {FILES} locks of an ended session go in a quiet cluster", last.result() == 0)
     resume(pids)
@@ -134,7 +136,8 @@ def silent(here, there, pids):
     check_fence(old["changed"], there)
     for name in ("mapped", "unlocked"):
         assert old[name](flock, UN) == 0
-        verdict(f"msync reports lost changes: {name}", old[name](msync) == errno.EIO)
+        verdict(f"msync reports lost changes: {name}",
+                old[name](msync) == (errno.EIO if is_lost[name] else 0))
     for name in names:
         verdict(f"the file is as its new owner left it: {name}", new[name](state_of) == left[name])
     verdict("without its lost lock a program can use the file again",

@@ -101,6 +101,75 @@ static void a_delegation_is_written_out_before_it_is_returned(void **state)
 	assert_false(file->recalled);
 }
 
+static void quickly(struct lockfile *file, enum lockfile_op op, uint64_t byte)
+{
+	struct lockfile_request request = {
+		.op = op, .lock = {.owner = 1, .first = byte, .last = byte}};
+
+	assert_true(lockfile_is_quick(file, &request, SESSION));
+	lockfile_begin_quick(file, &request);
+	if (op == LOCKFILE_TAKE)
+		CALLS(file, CONFIRM, OK, 0);
+	NEEDS(file, NOTHING);
+	assert_true(request.ended);
+	assert_int_equal(request.err, RFS_ERR_OK);
+}
+
+static int64_t pause_ms(const struct lockfile *file)
+{
+	return (lockfile_due_raw_ns(file, NS_PER_SEC) - NS_PER_SEC) / NS_PER_MS;
+}
+
+static void only_a_file_that_is_used_again_keeps_its_delegation(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request;
+
+	take_under_delegation(file);
+	assert_int_equal(lockfile_due_raw_ns(file, NS_PER_SEC), INT64_MAX);
+	quickly(file, LOCKFILE_RELEASE, 0);
+	assert_int_equal(pause_ms(file), 2);
+	lockfile_begin_round(file);
+	CALLS(file, CONFIRM, OK, 0);
+	NEEDS(file, WRITE);
+	CALLS(file, RETURN, OK, 0);
+	NEEDS(file, FENCE);
+	NEEDS(file, NOTHING);
+	assert_false(lockfile_is_unused(file, NS_PER_SEC));
+	assert_true(lockfile_is_unused(file, 2 * NS_PER_SEC));
+
+	ask(file, &request, LOCKFILE_TAKE, 0);
+	CALLS(file, CONFIRM, OK, 0);
+	CALLS(file, CONFIRM, OK, 0);
+	CALLS(file, BORROW, OK, 0);
+	NEEDS(file, FENCE);
+	ends_with(file, RFS_ERR_OK);
+	quickly(file, LOCKFILE_RELEASE, 0);
+	assert_int_equal(pause_ms(file), 100);
+}
+
+static void a_release_beside_other_locks_reaches_the_cluster(void **state)
+{
+	struct lockfile *file = *state;
+
+	take_under_delegation(file);
+	quickly(file, LOCKFILE_TAKE, 5);
+	quickly(file, LOCKFILE_RELEASE, 5);
+	assert_int_equal(pause_ms(file), 1000);
+}
+
+static void a_return_that_fails_is_repeated_after_a_pause(void **state)
+{
+	struct lockfile *file = *state;
+
+	take_under_delegation(file);
+	quickly(file, LOCKFILE_RELEASE, 0);
+	lockfile_begin_round(file);
+	CALLS(file, CONFIRM, CLOSED, 0);
+	NEEDS(file, NOTHING);
+	assert_int_equal(pause_ms(file), 1000);
+}
+
 static void lost_locks_keep_their_fence_until_they_are_released(void **state)
 {
 	struct lockfile *file = *state;
@@ -214,6 +283,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_delegation_is_written_out_before_it_is_returned),
+		TEST(only_a_file_that_is_used_again_keeps_its_delegation),
+		TEST(a_release_beside_other_locks_reaches_the_cluster),
+		TEST(a_return_that_fails_is_repeated_after_a_pause),
 		TEST(lost_locks_keep_their_fence_until_they_are_released),
 		TEST(without_locks_in_the_cluster_the_mount_decides),
 		TEST(an_old_cluster_ends_a_doubt_ticket_by_ticket),
