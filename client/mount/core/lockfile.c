@@ -15,10 +15,10 @@
 #include "common/check.h"
 
 #define KEEP_NS	     (100 * NS_PER_MS) /* a delegation without locks */
-#define KEEP_HELD_NS NS_PER_SEC /* one with locks, after a release */
+#define KEEP_HELD_NS NS_PER_SEC	       /* one with locks, after a release */
 #define REMEMBER_NS  NS_PER_SEC /* then a use counts as the first again */
-#define CONTENDED_NS NS_PER_SEC	      /* none after others wanted the file */
-#define LOOK_NS	     NS_PER_SEC	      /* in case an event was missed */
+#define CONTENDED_NS NS_PER_SEC /* none after others wanted the file */
+#define LOOK_NS	     NS_PER_SEC /* in case an event was missed */
 #define RETRY_MIN_NS (2 * NS_PER_MS)
 #define RETRY_MAX_NS (250 * NS_PER_MS)
 
@@ -825,13 +825,13 @@ static int64_t pause_ns(const struct lockfile *file,
 		   RETRY_MAX_NS);
 }
 
-/* A file whose idle delegation was returned is remembered, to notice its next use. */
+/* A file whose idle delegation was returned is remembered, to notice its next
+ * use. */
 static int64_t forget_raw_ns(const struct lockfile *file)
 {
 	return MAX(file->borrow_raw_ns,
-		   file->return_raw_ns != 0
-			   ? file->used_raw_ns + REMEMBER_NS
-			   : 0);
+		   file->return_raw_ns != 0 ? file->used_raw_ns + REMEMBER_NS
+					    : 0);
 }
 
 int64_t lockfile_due_raw_ns(const struct lockfile *file, int64_t now_ns)

@@ -164,7 +164,8 @@ static void put_down(struct locks_entry *entry)
 	else if (lockfile_is_unused(&entry->file, now_ns))
 		remove_entry(entry);
 	else
-		leave_to_sweeper(entry, lockfile_due_raw_ns(&entry->file, now_ns));
+		leave_to_sweeper(entry,
+				 lockfile_due_raw_ns(&entry->file, now_ns));
 }
 
 /* --- owners, under locks->lock --- */

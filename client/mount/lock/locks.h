@@ -46,7 +46,7 @@ struct locks {
 	bool started;
 	bool stopping;
 	pthread_t sweeper;
-	int64_t sweep_raw_ns; /* when it looks at the entries next */
+	int64_t sweep_raw_ns;		 /* when it looks at the entries next */
 	struct recall_listener listener; /* while there are entries */
 };
 

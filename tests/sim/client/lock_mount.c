@@ -8,7 +8,7 @@
 #include "client/mount/core/recall.h"
 #include "common/check.h"
 
-#define SWEEP_NS  (20 * NS_PER_MS) /* the sweeper is up to so late */
+#define SWEEP_NS  (20 * NS_PER_MS)  /* the sweeper is up to so late */
 #define RECALL_NS (100 * NS_PER_MS) /* the listener waits for the return */
 #define DIRTY_MAX 1024u
 

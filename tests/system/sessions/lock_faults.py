@@ -22,8 +22,10 @@ FILES = 200
 
 def has_stopped(pid):
     try:
-        return all(path.read_text().rpartition(")")[2].split()[0] == "T"
-                   for path in Path(f"/proc/{pid}/task").glob("*/stat"))
+        states = {path.read_text().rpartition(")")[2].split()[0]
+                  for path in Path(f"/proc/{pid}/task").glob("*/stat")}
+        # A thread that writes out a mapping waits in the kernel for the stopped ones.
+        return states - {"D"} == {"T"}
     except (FileNotFoundError, ProcessLookupError):  # a thread has ended
         return False
 
