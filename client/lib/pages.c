@@ -66,7 +66,7 @@ static enum rfs_err take(int link, int *fd)
 {
 	uint8_t image[FRAME_HEAD_BYTES];
 	uint8_t body[REPLY_BYTES];
-	struct frame_head head;
+	struct frame_head head = {0};
 	enum rfs_err err = receive(link, image, sizeof(image), fd);
 
 	if (err == RFS_ERR_OK)

@@ -95,8 +95,9 @@ static void on_restored(void *ctx, enum rfs_err err)
 static void on_witness(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct store_probe *store_probe = ctx;
-	const bool is_proven = witness_judge(
-		&store_probe->witness, err ? (struct bytes){0} : got.data);
+	const struct bytes none = {0};
+	const bool is_proven =
+		witness_judge(&store_probe->witness, err ? none : got.data);
 
 	store_probe->is_probing = false;
 	if (store_probe->asked == 0)

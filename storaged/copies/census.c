@@ -89,7 +89,9 @@ static struct view *peer_view(struct census *census, uint32_t node)
 {
 	struct view *view = (struct view *)find_view(census, node);
 
-	for (uint32_t i = 0; view == NULL; i++) {
+	if (view != NULL)
+		return view;
+	for (uint32_t i = 0;; i++) {
 		CHECK(i < 2 * CONFIG_NODES_MAX);
 		struct view *slot = &census->views[i];
 
@@ -98,9 +100,8 @@ static struct view *peer_view(struct census *census, uint32_t node)
 			continue;
 		forget_answer(slot);
 		*slot = (struct view){.census = census, .node = node};
-		view = slot;
+		return slot;
 	}
-	return view;
 }
 
 static const struct view *own_view(struct census *census)

@@ -253,8 +253,9 @@ static void on_image(void *ctx, enum rfs_err err, const void *image,
 		uint8_t *kept = malloc(bytes);
 
 		CHECK(kept != NULL);
-		s->images[request.place] =
-			(struct bytes){memcpy(kept, image, bytes), bytes};
+		memcpy(kept, image, bytes);
+		s->images[request.place].data = kept;
+		s->images[request.place].bytes = bytes;
 	}
 	s->lacks_answer |= err != RFS_ERR_OK && err != RFS_ERR_NOENT;
 	if (--s->waiting_count == 0)

@@ -429,7 +429,10 @@ static bool reply_loan(struct request *request, DistributedFs__FileReply *reply,
 	lent.holes = (uint32_t *)loan->holes;
 	lent.n_holes = 2 * (size_t)loan->hole_count;
 	reply->lent = &lent;
-	return request_try_reply_fd(request, reply, loan->fd);
+	const bool is_sent = request_try_reply_fd(request, reply, loan->fd);
+
+	reply->lent = NULL;
+	return is_sent;
 }
 
 static void on_fresh_for_data(void *ctx, enum rfs_err err)

@@ -304,7 +304,7 @@ static void write_config(const struct world *w, const char *more)
 /* What raftd writes: nodes first + 1 to last + 1. */
 static void write_members(const struct world *w, int first, int last)
 {
-	char text[4096];
+	char text[4096] = "";
 	int used = 0;
 
 	for (int i = first; i <= last; i++)
@@ -407,7 +407,7 @@ static pid_t child_pid(const struct world *w, const char *name, int nth)
 	snprintf(text, sizeof(text), "%s starts pid ", name);
 	wait_line_count(w, "log", text, nth > 0 ? nth : 1);
 	at = read_file(w, "log");
-	for (int i = 0; (nth == 0 || i < nth) && at != NULL; i++) {
+	for (int i = 0; nth == 0 || i < nth; i++) {
 		at = strstr(at, text);
 		if (at == NULL)
 			break;
