@@ -199,14 +199,14 @@ unit: $(TEST_BIN)
 sim: $B/raftfs-sim
 	$B/raftfs-sim --seeds $(SEEDS)
 
-# Every rule deleted once: the simulator must notice each time.
+# Every rule deleted once: a test must notice each time. A second run resumes the first.
 .PHONY: mutants check-mutants
 mutants: $B/raftfs-sim unit
 	@B=$B CC='$(CC)' python3 tests/sim/mutants.py
 
-# A part of them; the same for the same SEED.
+# A part of them, from every folder; the same for the same SEED.
 SAMPLE ?= 48
-SEED   ?= 1
+SEED   ?= $(VERSION)
 check-mutants:
 	@B=$B CC='$(CC)' nice -n 10 python3 tests/sim/mutants.py --sample $(SAMPLE) $(SEED)
 

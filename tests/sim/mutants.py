@@ -15,16 +15,23 @@ space in the patterns stands for any white space.
 
 Rules of other parts stand in tests/mutants/*.py, one table for each part.
 There a test is named with its folder: 'storaged/store/packs_test'.
+
+Each kill is recorded in $B/mutants/killed, with a hash of the mutated source and
+of its test. A run without arguments leaves out the mutants whose record is
+current, so it can be interrupted and resumed. Remove that folder to start anew.
 """
 
 import concurrent.futures
 import glob
+import hashlib
 import importlib.util
 import os
+import pathlib
 import random
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -34,6 +41,7 @@ CC = os.environ.get('CC', 'gcc').split()
 MAKE = ['make', '--no-print-directory', f'B={B}']
 BATCHES = ((1, 10), (11, 30), (41, 60), (101, 100))
 LIMIT_S = 300
+KILLED = pathlib.Path(B, 'mutants', 'killed')
 
 MUTANTS = {
     # Leases (LeaseGuard): the rules of docs/internals/SAFETY.md by their numbers.
@@ -441,6 +449,8 @@ def failed_test(mutant):
     found = re.search(r'FAILED  \] ([a-z]\S+)', out.stdout + out.stderr)
     if found:
         return f'test {found[1]} failed'
+    if -out.returncode in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        return None  # the run was interrupted
     return 'a CHECK failed' if out.returncode < 0 else None
 
 
@@ -483,26 +493,51 @@ def sound(names):
     return True
 
 
+def source_hash(name: str) -> str:
+    """A hash of the mutated source, and of the test or the simulator's arguments."""
+    asked = ASKED.get(name, [])
+    test = pathlib.Path(f'tests/{test_path(asked)}.c').read_bytes() \
+        if isinstance(asked, str) else asked
+    return hashlib.sha256(repr((without(name), test)).encode()).hexdigest()
+
+
+def was_killed(name: str) -> bool:
+    """Has an earlier run killed this mutant, with the same sources?"""
+    record = KILLED / name
+    return record.exists() and record.read_text('utf-8').startswith(source_hash(name))
+
+
 def judge(name):
     """What caught it, or None."""
     asked = ASKED.get(name, [])
     began = time.monotonic()
+    sources = source_hash(name)
+    (KILLED / name).unlink(missing_ok=True)
     mutant = build(name)
     verdict = None
     if mutant and isinstance(asked, str):
         verdict = failed_test(mutant)
     elif mutant:
         verdict = violated(mutant, asked)
+    said = verdict or ('SURVIVED' if mutant else 'DOES NOT BUILD')
+    said += f' ({time.monotonic() - began:.0f} s)'
     if verdict:
         shutil.rmtree(os.path.dirname(mutant))
-    said = verdict or ('SURVIVED' if mutant else 'DOES NOT BUILD')
-    print(f'{name}: {said} ({time.monotonic() - began:.0f} s)', flush=True)
+        KILLED.mkdir(exist_ok=True)
+        (KILLED / name).write_text(f'{sources} {said}\n', 'utf-8')
+    print(f'{name}: {said}', flush=True)
     return verdict
 
 
 def sample(count: int, seed: str) -> list[str]:
-    """Each mutant draws its own lot, so a new one displaces one other at most."""
-    return sorted(MUTANTS, key=lambda name: random.Random(f'{seed} {name}').random())[:count]
+    """One mutant of each folder, then any. Each mutant draws its own lot, so a new one
+    displaces few others. The simulator's come first, because they take longest."""
+    drawn = sorted(MUTANTS, key=lambda name: random.Random(f'{seed} {name}').random())
+    firsts = {os.path.dirname(MUTANTS[name][0]): name for name in reversed(drawn)}
+    if count < len(firsts):
+        print(f'{count} mutants cannot cover {len(firsts)} folders')
+    drawn.sort(key=lambda name: name not in firsts.values())
+    return sorted(drawn[:count], key=lambda name: isinstance(ASKED.get(name), str))
 
 
 def main():
@@ -521,12 +556,15 @@ def main():
     names = sys.argv[1:] or list(MUTANTS)
     if names[0] == '--sample':
         names = sample(int(names[1]), names[2])
-    if not sound(names):
+    pending = names if sys.argv[1:] else [name for name in names if not was_killed(name)]
+    if len(pending) < len(names):
+        print(f'{len(names) - len(pending)} mutants were killed earlier: see {KILLED}', flush=True)
+    if not sound(pending):
         print('0 passed, 1 failed')
         return 1
     with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
-        verdicts = dict(zip(names, pool.map(judge, names)))
-    survivors = [name for name in names if not verdicts[name]]
+        verdicts = dict(zip(pending, pool.map(judge, pending)))
+    survivors = [name for name in pending if not verdicts[name]]
     for name in survivors:
         print(f'survivor: {name}')
     killed = len(names) - len(survivors)
