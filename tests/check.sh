@@ -23,7 +23,10 @@ done
 MAKE=(make --no-print-directory WERROR=-Werror B="$B")
 IDLE=(nice -n 10)
 IDLE_LIMIT_S=3600 # a busy host has little idle time
-SANITIZED=(commit lock_owners mount_data) # the mount's tests that "long" runs so
+# The mount's tests that "long" runs under sanitizers: as they are, and with lease,commit=5.
+SANITIZED=(commit lock_owners mount_data)
+GENERAL=(mount_cache mount mount_data mount_inodes whole model)
+SANITIZED_JOBS=3 # they mostly wait, so together they take one place of a job that computes
 
 # A plain `make` lets warnings pass. Remove what was compiled since the last build
 # that did not, so that the compiler sees it again.
@@ -103,6 +106,12 @@ long_waits() {
 	system long
 	start_in_modes "commit attr_writeback attr_timeout remote" mount mount_data
 	start_in_modes subdir quota
+	start_in_modes remote model
+}
+
+asan_mounts() {
+	start_in_modes asan "${SANITIZED[@]}"
+	start_in_modes asan-lease-commit "${GENERAL[@]}"
 }
 
 # From 50 seeds on, the simulator also demands that each rule was exercised.
@@ -110,12 +119,12 @@ long_computes() {
 	compute tally sim-seeds "$B/raftfs-sim" --seeds "$SEEDS"
 	if build build-asan "$B/asan" SAN=address,undefined CFLAGS='-O1 -g1' \
 		unit "$B/asan/raftfs-sim" "$B/asan/raftfs-mount"; then
-		start_in_modes asan "${SANITIZED[@]}"
+		lane "$SANITIZED_JOBS" asan_mounts
 		unit unit-asan "$B/asan"
 		compute tally sim-asan "$B/asan/raftfs-sim" --seeds 12
 	fi
 	build build-tsan-mount "$B/tsan" SAN=thread CFLAGS='-O1 -g1' "$B/tsan/raftfs-mount" &&
-		start_in_modes tsan "${SANITIZED[@]}"
+		lane "$SANITIZED_JOBS" start_in_modes tsan "${SANITIZED[@]}"
 	build build-clang "$B/clang" CC=clang CFLAGS=-O0 all
 }
 

@@ -9,6 +9,7 @@ help:
 	@echo 'make check-full both, and check-mount, ThreadSanitizer, more seeds, fuzzing'
 	@echo 'make check-mount  tests of the mount in each mode and sanitizer (MODES, TESTS)'
 	@echo 'make check-hosts  packages on Debian 12 and 13 under systemd; Linux 6.1'
+	@echo 'make check-kernels  tests of the mount on Linux 6.1 and 6.12 in qemu (KERNELS)'
 	@echo 'make check-objects  file data in a real S3 server (TESTS; FULL=1: 10 GiB)'
 	@echo 'make check-arm64  a cross build, tested under emulation'
 	@echo 'make unit sim system pure tidy lint    parts of check'
@@ -16,7 +17,7 @@ help:
 	@echo 'make sim SEEDS=N                       more of the simulator'
 	@echo 'make sim-soak MINUTES=N                 new seeds, that long or to a failure'
 	@echo 'make sim-speed                          simulated time per time of one core'
-	@echo 'make mutants                            each rule deleted must be noticed'
+	@echo 'make mutants                            each rule deleted must be noticed; resumes'
 	@echo 'make check-mutants SAMPLE=N SEED=N     so many of them'
 	@echo 'make replay                            its traces, judged by a second model'
 	@echo 'make conform SUITES=NAMES               public suites on two mounts'
@@ -69,6 +70,13 @@ check-hosts: objects-server
 	@$(MAKE) --no-print-directory -j2 $B/raftfs
 	@B=$B bash tests/hosts/run.sh
 
+# Debian's kernels in qemu, with this build. tests/kernels/run.sh lists the variables.
+.PHONY: check-kernels
+check-kernels: deps
+	@sh tests/deps.sh $(KERNEL_DEPS)
+	@$(MAKE) --no-print-directory -j2 all
+	@B=$B bash tests/kernels/run.sh
+
 # A real S3 server: docs/OBJECTS.md.
 .PHONY: check-objects objects-server
 check-objects: objects-server
@@ -113,10 +121,7 @@ LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),\
 LINT_DEPTH ?= shallow
 lint-c: $(PROTO_HDR)
 	@printf '%s\n' $(LINT_C) | xargs -P 2 -n 12 sh tests/lint-c.sh $B $(LINT_DEPTH)
-	@cppcheck --quiet --error-exitcode=1 --enable=warning,portability \
-		--inline-suppr --std=c11 -j 2 -I. -I$B -I$B/proto \
-		--suppress=missingIncludeSystem --suppress=normalCheckLevelMaxBranches \
-		--library=tests/cppcheck.cfg --suppressions-list=tests/cppcheck.txt $(LINT_C)
+	@sh tests/cppcheck.sh $B $(LINT_C)
 
 lint-format:
 	@sh tests/lint-format.sh $B
@@ -157,7 +162,7 @@ system: all
 # The mount's tests in the modes of tests/system/lib/modes.sh.
 MOUNT_MODES := default commit attr_writeback attr_timeout remote remote-commit \
 	lease lease-commit remote-lease subdir remote-lease-commit-subdir \
-	asan tsan asan-commit tsan-commit asan-lease tsan-lease
+	asan tsan asan-commit tsan-commit asan-lease tsan-lease asan-lease-commit
 modes = $(or $(MODES),$(MOUNT_MODES))
 .PHONY: check-mount mount-asan mount-tsan
 check-mount: all $(addprefix mount-,$(filter asan tsan,$(subst -, ,$(modes))))

@@ -116,7 +116,8 @@ class Calls:
         return os.read(self.pipe_out, os.sendfile(self.pipe_in, self.fds[slot], offset, size))
 
     def splice(self, slot: int, size: int, offset: int) -> bytes:
-        return os.read(self.pipe_out, os.splice(self.fds[slot], self.pipe_in, size, offset))
+        splice = getattr(os, 'splice')  # the mypy of Debian 12 does not know it
+        return os.read(self.pipe_out, splice(self.fds[slot], self.pipe_in, size, offset))
 
     def copy_file_range(self, slot: int, target: int, size: int, offset: int) -> int:
         done = 0
@@ -294,8 +295,9 @@ class Model:
             self.use_path(step, path, 'write')
         if call in ('link', 'rename', 'move'):
             step.call = call.replace('move', 'rename')
-            step.arguments += (self.draw_path(names, 0),)
-            self.use_path(step, step.arguments[1], 'write')
+            target = self.draw_path(names, 0)
+            step.arguments += (target,)
+            self.use_path(step, target, 'write')
 
     def draw_on_descriptor(self, step: Step, slot: int) -> None:
         program = step.program
