@@ -11,7 +11,7 @@ cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/jobs.sh
 . tests/jobs.sh
 KERNELS=${KERNELS:-bookworm trixie}
-TESTS=${TESTS:-model_test.sh}
+TESTS=${TESTS:-model_test.sh mount_inodes_test.sh names_elsewhere_test.sh subdir_test.sh}
 MODES=${MODES:-default lease-commit remote}
 CASES=${CASES:+$(realpath "$CASES")}
 LIMIT_S=14400
