@@ -52,12 +52,13 @@ known_by_heart() {
 	leader=$(any_leader) || return 1
 	before=$(counts "$leader" hits)
 	outwait_kernel
+	! in_mode lease || sleep 1.1 # the kernel keeps a leased name for a second
 	# In one process: on a busy host a lease ends before the next one has started.
 	yes "$W/m$leader/known" | head -n 11 | xargs -d '\n' stat
 	[ "$(counts "$leader" hits)" -ge $((before + hits_min)) ]
 }
 hits_min=20
-! in_mode attr_timeout || hits_min=1 # the kernel answers the others
+! in_mode attr_timeout lease || hits_min=1 # the kernel answers the others
 ! in_mode remote && wait_until 20 known_by_heart
 ok "the leader's mount answers from its cache" $?
 
