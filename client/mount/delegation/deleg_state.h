@@ -37,7 +37,7 @@ struct deleg_state {
 	struct dir_attr_leases lent;
 	int64_t slept_ns; /* clock_slept_ns() after the last suspend */
 	uint64_t suspend_count;
-	unsigned int told_obstacles; /* a bit each: deleg_obstacle.h */
+	unsigned int told_obstacles; /* a bit each: deleg_acquire.h */
 };
 
 void deleg_state_init(struct deleg_state *deleg, struct cache *cache,

@@ -27,9 +27,9 @@ RFS_MUST_USE bool reply_prepare_named(struct mount *mount, uint64_t parent,
 				      const struct raftfs_attr *attr,
 				      struct fuse_entry_param *entry);
 
-/* For READDIRPLUS and CREATE; the kernel may keep *entry for timeout_s. True: it is
- * counted; call inodes_forget() if the kernel does not get it. False: out of
- * memory. */
+/* For READDIRPLUS and CREATE; the kernel may keep *entry for timeout_s. True:
+ * it is counted; call inodes_forget() if the kernel does not get it. False: out
+ * of memory. */
 RFS_MUST_USE bool reply_prepare_entry(struct mount *mount, uint64_t parent,
 				      const struct raftfs_attr *attr,
 				      double timeout_s,

@@ -195,7 +195,7 @@ void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv)
 		      name_of(mount), number);
 }
 
-/* --- effects, as deleg_state.c --- */
+/* --- effects, as deleg.c --- */
 
 static void flush(void *ctx);
 static void poll_for_recalls(void *ctx);
@@ -301,7 +301,7 @@ static struct call *deleg_core_call(struct deleg_mount *mount)
 	return call;
 }
 
-/* --- flushes and recalls, as deleg_flush.c --- */
+/* --- flushes and recalls, as deleg.c --- */
 
 static void on_flushed(void *ctx, struct call *call)
 {

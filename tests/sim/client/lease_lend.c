@@ -1,4 +1,4 @@
-/* The counterpart of lend.c, gate.c and round.c in client/mount/lease. */
+/* The counterpart of lend.c and gate.c in client/mount/lease. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
