@@ -465,7 +465,6 @@ static void offer_snapshot(struct player *player)
 {
 	DistributedFs__LocalSnapshotTaken taken =
 		DISTRIBUTED_FS__LOCAL_SNAPSHOT_TAKEN__INIT;
-	DistributedFs__LocalVouch vouch = DISTRIBUTED_FS__LOCAL_VOUCH__INIT;
 	DistributedFs__SnapshotMeta meta = DISTRIBUTED_FS__SNAPSHOT_META__INIT;
 	uint8_t sha256[SNAPFILE_HASH_BYTES];
 	int fd = snapfile_create(player->snapshot_path);
@@ -483,8 +482,6 @@ static void offer_snapshot(struct player *player)
 	meta.sha256.len = sizeof(sha256);
 	taken.meta = &meta;
 	tell(player->link, FRAME_LOCAL_SNAPSHOT_TAKEN, &taken, fd);
-	vouch.index = meta.index;
-	tell(player->link, FRAME_LOCAL_VOUCH, &vouch, -1);
 	close(fd);
 	/* The next one is another file: raftd may still be sending this. */
 	unlink(player->snapshot_path);
@@ -582,6 +579,10 @@ static void take_link(struct player *player, int fd)
 	attach.snapshot = &none;
 	attach.early = true;
 	tell(player->link, FRAME_LOCAL_ATTACH, &attach, -1);
+	DistributedFs__LocalVouch vouch = DISTRIBUTED_FS__LOCAL_VOUCH__INIT;
+
+	vouch.index = UINT64_MAX; /* it compares no states */
+	tell(player->link, FRAME_LOCAL_VOUCH, &vouch, -1);
 }
 
 static void on_channel(struct ev_loop *ev, ev_io *io, int revents)
