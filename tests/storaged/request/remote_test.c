@@ -1019,6 +1019,11 @@ static void a_lease_needs_a_ticket_for_each_inode(void **state)
 	assert_false(is_leased(dir.ino));
 }
 
+static bool has_local_answer(struct trio *asked)
+{
+	return asked->reply != NULL;
+}
+
 static void the_export_is_leased_as_inode_1(void **state)
 {
 	(void)state;
@@ -1026,13 +1031,17 @@ static void the_export_is_leased_as_inode_1(void **state)
 	assert_true(is_leased(ci.ino));
 	assert_false(is_leased(1));
 	prepare(OP(CREATE), ci, "new");
-	assert_int_equal(trio_ask(trio, 1, &request), RFS_ERR_BUSY);
-	assert_int_equal(send_run(OP(LEASES), 1, 0), RFS_ERR_OK);
-	assert_true(reply->lease_recalled);
+	trio_send(trio, 1, &request);
+	do {
+		assert_int_equal(send_run(OP(LEASES), 1, 0), RFS_ERR_OK);
+		assert_null(trio->reply);
+	} while (!reply->lease_recalled);
 	assert_int_equal(reply->locks_ino, 1);
 	assert_int_equal(reply->stretches[0], 1);
 	assert_int_equal(reply->stretches[1], 2);
 	assert_int_equal(send_run(OP(LEASE_RETURN), 1, 1), RFS_ERR_OK);
+	trio_until(trio, has_local_answer);
+	assert_int_equal(trio->reply->err, RFS_ERR_OK);
 	assert_false(is_leased(ci.ino));
 }
 

@@ -8,7 +8,7 @@
 world 1
 chmod 755 "$W" "$W/n1" "$W/n1/run"
 # Other users can read neither the build directory nor the sources.
-cp -L "$B/libraftfs.so" "$B/tests/system/programs/greedy" tests/system/auth/limits.py "$W" || exit 1
+cp -L "$B/libraftfs.so" "$B/tests/system/programs/greedy" tests/system/auth/node_limits.py "$W" || exit 1
 socket=$W/n1/run/files.sock
 far_key=$("$B/raftfs" keygen "$W/far.key" | grep -o '"[^"]*"')
 node_key=$(grep -o '"[^"]*"' "$W/n1/key.line")
@@ -25,8 +25,8 @@ restart_with() { # text of the configuration
 	wait_until 30 serving
 }
 as_user() { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }
-user_gets() { [ "$(as_user /usr/bin/python3 "$W/limits.py" "$W/libraftfs.so" "$socket" "$1")" = "$2" ]; }
-far_gets() { [ "$(in_node 1 python3 "$W/limits.py" "$W/libraftfs.so" "$W/far.conf" "$1")" = "$2" ]; }
+user_gets() { [ "$(as_user /usr/bin/python3 "$W/node_limits.py" "$W/libraftfs.so" "$socket" "$1")" = "$2" ]; }
+far_gets() { [ "$(in_node 1 python3 "$W/node_limits.py" "$W/libraftfs.so" "$W/far.conf" "$1")" = "$2" ]; }
 flight_ends_at() { # size
 	local before
 	before=$(refusals)
@@ -84,7 +84,7 @@ is_in_log() { # bytes to write
 }
 is_in_log 16384 && ! is_in_log 16385 && rfs 1 cat /data | grep -q mark16385
 ok "inline_max" $?
-rfs 1 watch --no-wait / 2>/dev/null && python3 "$W/limits.py" "$W/libraftfs.so" "$socket" names &&
+rfs 1 watch --no-wait / 2>/dev/null && python3 "$W/node_limits.py" "$W/libraftfs.so" "$socket" names &&
 	wait_until 5 refuses watch_memory rfs 1 watch --no-wait /
 ok "watch_memory" $?
 

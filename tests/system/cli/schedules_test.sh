@@ -79,7 +79,7 @@ ok "an incomplete backup is kept aside, and displaces no good one" $?
 
 on_root=$(mktemp -d /raftfs-test.XXXXXX) && refuses 'root disk' on 5 backup schedule "$on_root" &&
 	quiet 5 rm /fragile && quiet 5 backup schedule --root-disk "$on_root" &&
-	{ quiet 5 backup schedule run && quiet 5 backup verify "$on_root"/000001-* || grep -q 'a tenth' "$W/out"; }
+	if quiet 5 backup schedule run; then quiet 5 backup verify "$on_root"/000001-*; else grep -q 'a tenth' "$W/out"; fi
 ok "--root-disk allows a directory there, while it has room" $?
 rm -rf "$on_root"
 

@@ -128,8 +128,9 @@ def grown_unasked() -> None:
     """These calls send no GETATTR, so each has a file of its own."""
     source, sink = os.pipe()
     copy = os.open(f'{here}/{own}', os.O_RDWR | os.O_CREAT)
+    splice = getattr(os, "splice")  # the type stubs of Debian 12 lack it
     calls = [lambda fd: os.sendfile(sink, fd, 4, 99) and os.read(source, 99),
-             lambda fd: os.splice(fd, sink, 99, 4) and os.read(source, 99),
+             lambda fd: splice(fd, sink, 99, 4) and os.read(source, 99),
              lambda fd: os.copy_file_range(fd, copy, 99, 4, 0) and os.pread(copy, 99, 0)]
     readers = []
     for number in range(len(calls)):
