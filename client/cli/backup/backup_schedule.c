@@ -33,7 +33,7 @@ struct label {
 
 static int open_label(const char *dir, int flags)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX + sizeof("/" LABEL_NAME)];
 
 	snprintf(path, sizeof(path), "%s/" LABEL_NAME, dir);
 	return open(path, flags | O_RDWR | O_NOFOLLOW | O_CLOEXEC, 0600);
