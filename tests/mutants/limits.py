@@ -83,6 +83,7 @@ MUTANTS = {
 }
 
 ASKED = {name: 'storaged/server/admission_test' for name in MUTANTS}
+ASKED['share-begun-request'] = 'proto/conn_test'
 ASKED['share-of-root'] = 'storaged/auth/user_limits_test'
 ASKED['share-half-at-most'] = 'storaged/auth/user_limits_test'
 ASKED.update({name: 'storaged/core/tree/quota_test' for name in MUTANTS
