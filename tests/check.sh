@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The tests of a commit, each counted; the last line is the verdict.
 #
-#   B=build SEEDS=200 bash tests/check.sh [short] [long] [full]
+#   B=build SEEDS=200 bash tests/check.sh [short] [long] [builds] [full]
 #
 # The build comes first. Then two lanes run side by side: tests that mostly wait, and
 # jobs that only compute. The latter have a low priority, so they use idle time and
@@ -16,14 +16,15 @@ run_where_reachable tests/check.sh "$@"
 SEEDS=${SEEDS:-200}
 PARTS=("${@:-short}")
 for part in "${PARTS[@]}"; do
-	[[ $part =~ ^(short|long|full)$ ]] && continue
-	echo "check.sh: unknown part $part; use short, long or full" >&2
+	[[ $part =~ ^(short|long|builds|full)$ ]] && continue
+	echo "check.sh: unknown part $part; use short, long, builds or full" >&2
 	exit 2
 done
 MAKE=(make --no-print-directory WERROR=-Werror B="$B")
+ASAN=("$B/asan" 'SAN=address,undefined' CFLAGS='-O1 -g1')
 IDLE=(nice -n 10)
 IDLE_LIMIT_S=3600 # a busy host has little idle time
-# The mount's tests that "long" runs under sanitizers: as they are, and with lease,commit=5.
+# The mount's tests that run under sanitizers: as they are, and with lease,commit=5.
 SANITIZED=(commit lock_owners mount_data)
 GENERAL=(mount_cache mount mount_data mount_inodes whole model)
 SANITIZED_JOBS=3 # they mostly wait, so together they take one place of a job that computes
@@ -117,9 +118,14 @@ asan_mounts() {
 # From 50 seeds on, the simulator also demands that each rule was exercised.
 long_computes() {
 	compute tally sim-seeds "$B/raftfs-sim" --seeds "$SEEDS"
-	if build build-asan "$B/asan" SAN=address,undefined CFLAGS='-O1 -g1' \
-		unit "$B/asan/raftfs-sim" "$B/asan/raftfs-mount"; then
+	build build-asan-mount "${ASAN[@]}" "$B/asan/raftfs-mount" &&
 		lane "$SANITIZED_JOBS" asan_mounts
+}
+
+builds_waits() { :; }
+
+builds_computes() {
+	if build build-asan "${ASAN[@]}" unit "$B/asan/raftfs-sim"; then
 		unit unit-asan "$B/asan"
 		compute tally sim-asan "$B/asan/raftfs-sim" --seeds 12
 	fi

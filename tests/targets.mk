@@ -5,8 +5,9 @@ help:
 	@echo 'make run        a three-node cluster on loopback that holds real'
 	@echo '                files, with a tour; stays up (ONCE=1: tour, exit)'
 	@echo 'make check      linters and most tests; last line counts them'
-	@echo 'make check-long the other tests: AddressSanitizer, clang, long runs'
-	@echo 'make check-full both, and check-mount, ThreadSanitizer, more seeds, fuzzing'
+	@echo 'make check-long long runs, and the mount under AddressSanitizer'
+	@echo 'make check-builds  unit tests under AddressSanitizer, ThreadSanitizer, clang'
+	@echo 'make check-full all three, check-mount, ThreadSanitizer, more seeds, fuzzing'
 	@echo 'make check-mount  tests of the mount in each mode and sanitizer (MODES, TESTS)'
 	@echo 'make check-hosts  packages on Debian 12 and 13 under systemd; Linux 6.1'
 	@echo 'make check-kernels  tests of the mount on Linux 6.1 and 6.12 in qemu (KERNELS)'
@@ -59,8 +60,12 @@ check: deps
 check-long: deps
 	@B=$B SEEDS='$(SEEDS)' bash tests/check.sh long
 
+.PHONY: check-builds
+check-builds: deps
+	@B=$B bash tests/check.sh builds
+
 check-full: deps
-	@B=$B SEEDS='$(SEEDS)' bash tests/check.sh short long full
+	@B=$B SEEDS='$(SEEDS)' bash tests/check.sh short long builds full
 
 # Bare Debian roots under real systemd. The tests make keys with this build's raftfs.
 .PHONY: check-hosts
