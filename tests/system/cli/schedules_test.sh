@@ -77,9 +77,13 @@ quiet 5 backup schedule --keep 1 "$disk/other" && quiet 5 backup schedule run &&
 	quiet 5 backup verify "$disk"/other/000001-*
 ok "an incomplete backup is kept aside, and displaces no good one" $?
 
+saves_or_spares_room() {
+	quiet 5 backup schedule run || { grep -q 'a tenth' "$W/out"; return; }
+	quiet 5 backup verify "$on_root"/000001-*
+}
 on_root=$(mktemp -d /raftfs-test.XXXXXX) && refuses 'root disk' on 5 backup schedule "$on_root" &&
 	quiet 5 rm /fragile && quiet 5 backup schedule --root-disk "$on_root" &&
-	if quiet 5 backup schedule run; then quiet 5 backup verify "$on_root"/000001-*; else grep -q 'a tenth' "$W/out"; fi
+	saves_or_spares_room
 ok "--root-disk allows a directory there, while it has room" $?
 rm -rf "$on_root"
 
