@@ -39,8 +39,8 @@ bool value_number(const char *text, uint64_t min, uint64_t max,
 		  uint64_t *number);
 bool value_mode(const char *text, uint32_t *mode);
 
-/* What this thread's last refused value should have been, such as "a whole
- * number from 1 to 9". It is empty before the first refusal. */
+/* Returns the form that this thread's last refused value lacked, such as "a
+ * whole number from 1 to 9". It is empty before the first refusal. */
 const char *value_expected(void);
 
 /* Sets value_expected(), for a parser of another kind. Returns false. */

@@ -1,4 +1,4 @@
-/* What each FileOp of files.proto is: one row with its class and its traits.
+/* The table of FileOps (files.proto): one row each, with its class and traits.
  *
  * The number of an op means nothing else. Ask this table, and never compare ops
  * with < or >. Every function accepts any number, also one that is no op.

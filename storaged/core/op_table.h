@@ -1,4 +1,4 @@
-/* What each log command is: one row for each op, with its class, its traits,
+/* The table of log commands: one row for each op, with its class, its traits,
  * its fields and its format versions.
  *
  * The number of an op means nothing else. Ask this table, and never compare ops
@@ -13,7 +13,7 @@
  * node that does not know it must stop, not pass it by as malformed. */
 #define COMMAND_VERSION_FIRST 1u
 
-/* What an op acts on. */
+/* The class of an op names the part of the state that it acts on. */
 enum op_class {
 	OP_CLASS_NONE = 0, /* no such op */
 	OP_CLASS_SESSION,

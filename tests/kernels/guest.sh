@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What run.sh runs in the guest: each of $TESTS and the scripts in $CASES, in each of $MODES.
+# The guest of run.sh runs this: each of $TESTS and the scripts in $CASES, in each of $MODES.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/reachable.sh

@@ -27,7 +27,7 @@ bool backup_set_is_chain(const struct backup_set *set);
 const char *backup_when(const struct manifest_head *head,
 			char text[BACKUP_WHEN_BYTES]);
 
-/* What happens if the backup before cannot be continued in this cluster. */
+/* The choice if the previous backup cannot be continued in this cluster. */
 enum backup_fallback { BACKUP_OR_FAIL, BACKUP_OR_FULL };
 
 /* Write a backup; a full one if `before` is empty. Returns the exit code. A

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/cli/admin/ask.h"
+#include "client/cli/setup/invite.h"
 #include "client/cli/backup/backup_file.h"
 #include "client/lib/control.h"
 #include "common/check.h"
@@ -73,19 +74,6 @@ bool backup_clients_read(const struct cli *cli, struct raftfs *view,
 
 /* --- restore --- */
 
-static bool ask(struct cli *cli, const char *what,
-		DistributedFs__ControlKind kind,
-		DistributedFs__EnrollRequest *asked,
-		DistributedFs__ControlReply **reply)
-{
-	DistributedFs__ControlRequest request =
-		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
-
-	request.kind = kind;
-	request.enroll = asked;
-	return ask_storaged(cli, what, &request, reply) == CLI_OK;
-}
-
 /* Nobody has the secret of this invitation, so it makes no token. */
 static void add_client(struct cli *cli, struct manifest_client client)
 {
@@ -113,7 +101,8 @@ static void add_client(struct cli *cli, struct manifest_client client)
 		asked.restored_key = (ProtobufCBinaryData){sizeof(key), key};
 		asked.lifetime_ns = LIFETIME_NS;
 	}
-	if (ask(cli, "restore", CONTROL(INVITE), &asked, &reply))
+	if (invite_ask(cli, "restore", CONTROL(INVITE), &asked, &reply) ==
+	    CLI_OK)
 		collect_free(reply);
 	keys_wipe(&invitation);
 }
@@ -146,13 +135,13 @@ bool backup_clients_restore(struct cli *cli,
 	const char *what = "restore of the clients";
 	bool is_whole = true;
 
-	if (!ask(cli, what, CONTROL(CLIENTS), &all, &reply))
+	if (invite_ask(cli, what, CONTROL(CLIENTS), &all, &reply) != CLI_OK)
 		return false;
 	for (size_t i = 0; i < settings->client_count; i++)
 		if (!is_listed(reply->enroll, &settings->clients[i]))
 			add_client(cli, settings->clients[i]);
 	collect_free(reply);
-	if (!ask(cli, what, CONTROL(CLIENTS), &all, &reply))
+	if (invite_ask(cli, what, CONTROL(CLIENTS), &all, &reply) != CLI_OK)
 		return false;
 	for (size_t i = 0; i < settings->client_count; i++) {
 		if (is_listed(reply->enroll, &settings->clients[i]))

@@ -6,7 +6,7 @@
 #include "client/cli/health/usage_summary.h"
 #include "proto/schedules.h"
 
-/* What the nodes report. This needs no quorum, and may be out of date. */
+/* The reports of the nodes. They need no quorum, and may be out of date. */
 struct schedule_survey {
 	struct collect_nodes nodes;
 	struct usage_summary sum; /* its schedules are never NULL */

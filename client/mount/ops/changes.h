@@ -12,7 +12,7 @@
 #include "client/lib/change.h"
 #include "client/mount/mount.h"
 
-/* What a directory delegation does with the change. */
+/* A directory delegation treats a change in one of these ways. */
 enum change_route {
 	CHANGE_NAMES,	   /* makes it if it can */
 	CHANGE_ATTRIBUTES, /* likewise; else forgets adopted attributes */

@@ -18,7 +18,7 @@
 /* Returns the inode that a node id means, which may be a proxy. */
 uint64_t dentries_ino(fuse_ino_t node_id);
 
-/* What a lookup finds, without a reply. */
+/* Looks a name up, and sends no reply. */
 RFS_MUST_USE enum rfs_err dentries_find(struct mount *mount, uint64_t parent,
 					const char *name,
 					struct raftfs_attr *attr);

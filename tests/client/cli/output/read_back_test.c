@@ -1,4 +1,4 @@
-/* What is printed reads back: seeded random values through each printer and
+/* Printed values read back: seeded random values go through each printer and
  * its parser. SEED in the environment chooses other values. */
 #include <setjmp.h>
 #include <stdarg.h>
