@@ -10,9 +10,7 @@
 #include "common/list.h"
 #include "common/treehash.h"
 
-#define POLL_US                                                                \
-	500u /* between two checks of a job that waits for an append           \
-	      */
+#define POLL_US	  500u	/* between two checks of a waiting job */
 #define QUIET_US  1000u /* without a READ: the readers under way are done */
 #define ALL_PAGES ((struct page_cache_range){0, 0})
 
@@ -81,38 +79,50 @@ static void note_reply(struct inodes_pages *known,
 	known->told_mtime_ns = attr->mtime_ns;
 }
 
-/* The kernel checks permissions with the last reply that it has taken. So from
- * a change of them until the file stops growing, no reply waits for a drop. */
 static void note_access(struct inodes_pages *known,
-			const struct raftfs_attr *attr)
+			const struct raftfs_attr *attr, bool compared)
 {
 	const uint64_t owner = (uint64_t)attr->uid << 32 | attr->gid;
 	const uint32_t access =
 		(uint32_t)treehash_inode(treehash_inode(owner) + attr->mode) |
 		1;
 
-	if (known->told_access != 0 && access != known->told_access)
+	if (compared && known->told_access != 0 && access != known->told_access)
 		known->has_new_access = true;
-	else if (attr->size <= known->size)
+	else if (!compared || attr->size <= known->size)
 		known->has_new_access = false;
 	known->told_access = access;
 }
 
+/* The kernel checks permissions with the last reply that it has taken, and a
+ * write removes the set-id bits of that reply. So from a change of them until
+ * the file stops growing, such replies wait for no drop. Another drop may still
+ * overtake them, so their size does not count as the kernel's. */
+static bool must_be_taken(const struct inodes_pages *known,
+			  const struct raftfs_attr *attr,
+			  enum page_cache_request request)
+{
+	return known->has_new_access && (request == PAGE_CACHE_BY_NAME ||
+					 (attr->mode & (S_ISUID | S_ISGID)));
+}
+
 static enum page_cache_state tell_known(struct inodes_pages *known,
 					const struct raftfs_attr *attr,
-					bool compared)
+					enum page_cache_request request)
 {
+	const bool compared = request != PAGE_CACHE_SETATTR;
 	const bool resized = attr->size != known->told_size;
 	const bool is_first = known->told_access == 0;
 
 	if (!is_overtaken(known, attr, compared)) {
-		note_access(known, attr);
+		if (attr->size < known->told_size)
+			known->cut_version = attr->version;
+		note_access(known, attr, compared);
 		note_reply(known, attr, compared);
-		if (!compared || attr->size <= known->size || is_first ||
-		    known->has_new_access)
+		if (!compared || attr->size <= known->size || is_first)
 			note_size(known, attr->size, attr->version);
 	}
-	if (attr->size > known->size) {
+	if (attr->size > known->size && !must_be_taken(known, attr, request)) {
 		known->was_ignored = true;
 		return PAGE_CACHE_GROWN;
 	}
@@ -123,7 +133,7 @@ static enum page_cache_state tell_known(struct inodes_pages *known,
 
 enum page_cache_state page_cache_tell(struct page_cache *pages,
 				      const struct raftfs_attr *attr,
-				      bool compared)
+				      enum page_cache_request request)
 {
 	struct inodes_entry *entry =
 		S_ISREG(attr->mode) ? inodes_lock_file(pages->inodes, attr->ino)
@@ -132,7 +142,7 @@ enum page_cache_state page_cache_tell(struct page_cache *pages,
 	if (entry == NULL)
 		return PAGE_CACHE_RIGHT;
 	const enum page_cache_state state =
-		tell_known(&entry->pages, attr, compared);
+		tell_known(&entry->pages, attr, request);
 
 	inodes_unlock(pages->inodes, entry);
 	return state;

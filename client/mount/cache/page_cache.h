@@ -81,11 +81,22 @@ enum page_cache_state {
 	PAGE_CACHE_GROWN,
 };
 
-/* Call before each reply with attributes. compared: the kernel compares them
- * with those it has, as it does for all requests but SETATTR. */
+/* The request that a reply with attributes answers. */
+enum page_cache_request {
+	/* The kernel always takes the reply, and compares nothing. */
+	PAGE_CACHE_SETATTR,
+	/* It may check permissions with the reply. stat(2) gets the size even
+	 * if the kernel ignores the reply. */
+	PAGE_CACHE_BY_NAME,
+	/* GETATTR for read(2), write(2) or lseek(2), which then use the
+	 * kernel's size. */
+	PAGE_CACHE_BY_DESCRIPTOR,
+};
+
+/* Call before each reply with attributes. */
 enum page_cache_state page_cache_tell(struct page_cache *pages,
 				      const struct raftfs_attr *attr,
-				      bool compared);
+				      enum page_cache_request request);
 
 /* The kernel gets this size without the dropper: by a reply, or by O_TRUNC. */
 void page_cache_resize(struct page_cache *pages,

@@ -20,11 +20,12 @@ struct told {
 };
 
 static enum page_cache_state tell(struct mount *mount,
-				  const struct raftfs_attr *attr, bool compared,
+				  const struct raftfs_attr *attr,
+				  enum page_cache_request request,
 				  struct stat *st, double *timeout_s)
 {
 	enum page_cache_state state =
-		page_cache_tell(&mount->pages, attr, compared);
+		page_cache_tell(&mount->pages, attr, request);
 	struct raftfs_attr shown = *attr;
 
 	if (state == PAGE_CACHE_GROWN &&
@@ -65,8 +66,8 @@ static void fill(struct mount *mount, const struct raftfs_attr *attr,
 		.attr_timeout = attr_timeout_s,
 		.entry_timeout = entry_timeout_s,
 	};
-	if (tell(mount, attr, true, &entry->attr, &entry->attr_timeout) ==
-	    PAGE_CACHE_GROWN)
+	if (tell(mount, attr, PAGE_CACHE_BY_NAME, &entry->attr,
+		 &entry->attr_timeout) == PAGE_CACHE_GROWN)
 		page_cache_await(&mount->pages, page_cache_goal_of(attr));
 }
 
@@ -171,7 +172,9 @@ void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
 	struct mount *mount = fuse_req_userdata(req);
 	struct told told = {.req = req, .timeout_s = timeout_s};
 	const enum page_cache_state state =
-		tell(mount, attr, true, &told.st, &told.timeout_s);
+		tell(mount, attr,
+		     fi != NULL ? PAGE_CACHE_BY_DESCRIPTOR : PAGE_CACHE_BY_NAME,
+		     &told.st, &told.timeout_s);
 
 	if (state == PAGE_CACHE_GROWN ||
 	    (state == PAGE_CACHE_OLD && fi != NULL))
@@ -187,6 +190,7 @@ void reply_setattr(fuse_req_t req, const struct raftfs_attr *attr,
 {
 	struct stat st;
 
-	(void)tell(fuse_req_userdata(req), attr, false, &st, &timeout_s);
+	(void)tell(fuse_req_userdata(req), attr, PAGE_CACHE_SETATTR, &st,
+		   &timeout_s);
 	fuse_reply_attr(req, &st, timeout_s);
 }

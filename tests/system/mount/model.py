@@ -11,9 +11,10 @@ a round commute, so they must give the same results when they run on the mounts 
 Two races follow, whose steps do not commute: appends beside readers, and creation beside
 removal. Any order of these is accepted.
 
-Two rules of raftfs-mount(8) weaken the model. Other mounts need not see written data before
+Three rules of raftfs-mount(8) weaken the model. Other mounts need not see written data before
 fsync or close, so they leave such a file alone. sendfile, splice and copy_file_range may be
-late, so they are repeated until they agree.
+late, so they are repeated until they agree. One lseek may give the size from before a
+truncation, so a size that is too large gets a second try.
 
 LOG gets every step before it runs on a mount.
 """
@@ -199,6 +200,8 @@ class Step:
         end = time.monotonic() + LATE_LIMIT_S
         while True:
             result = self.program.real.run(self.call, self.arguments)
+            if self.call == 'seek_end' and isinstance(result, int) and result > self.expected:
+                return self.program.real.run(self.call, self.arguments)
             if result == self.expected or not may_be_late or time.monotonic() > end:
                 return result
             time.sleep(0.02)

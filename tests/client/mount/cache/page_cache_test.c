@@ -60,7 +60,9 @@ static enum page_cache_state tell(uint64_t version, int64_t mtime_ns,
 					 .mtime_ns = mtime_ns,
 					 .size = size};
 
-	return page_cache_tell(&pages, &attr, compared);
+	return page_cache_tell(&pages, &attr,
+			       compared ? PAGE_CACHE_BY_NAME
+					: PAGE_CACHE_SETATTR);
 }
 
 static enum page_cache_state getattr(uint64_t version, int64_t mtime_ns)
@@ -289,25 +291,60 @@ static void own_writes_raise_the_size_without_a_drop(void **state)
 	assert_int_equal(drops, 0);
 }
 
+static enum page_cache_state tell_mode(mode_t mode, uint64_t size,
+				       enum page_cache_request request)
+{
+	const struct raftfs_attr attr = {.ino = INO,
+					 .mode = S_IFREG | mode,
+					 .version = size,
+					 .mtime_ns = (int64_t)size,
+					 .size = size};
+
+	return page_cache_tell(&pages, &attr, request);
+}
+
 static void new_permissions_are_not_overtaken(void **state)
 {
-	struct raftfs_attr attr = {.ino = INO,
-				   .mode = S_IFREG | 0600,
-				   .version = 11,
-				   .mtime_ns = 1001,
-				   .size = 20};
-
 	(void)state;
-	assert_int_equal(page_cache_tell(&pages, &attr, true),
+	allow_drops();
+	assert_int_equal(tell_mode(0600, 20, PAGE_CACHE_BY_NAME),
 			 PAGE_CACHE_RIGHT);
-	attr.size = 30;
-	assert_int_equal(page_cache_tell(&pages, &attr, true),
+	assert_int_equal(tell_mode(0600, 30, PAGE_CACHE_BY_NAME),
 			 PAGE_CACHE_RIGHT);
-	assert_int_equal(page_cache_tell(&pages, &attr, true),
+	page_cache_await(&pages, goal(30, 30));
+	assert_int_equal(raised_size, 30);
+	assert_int_equal(tell_mode(0600, 30, PAGE_CACHE_BY_NAME),
 			 PAGE_CACHE_RIGHT);
-	attr.size = 40;
-	assert_int_equal(page_cache_tell(&pages, &attr, true),
+	assert_int_equal(tell_mode(0600, 40, PAGE_CACHE_BY_NAME),
 			 PAGE_CACHE_GROWN);
+}
+
+static void lseek_gets_the_size_despite_new_permissions(void **state)
+{
+	(void)state;
+	assert_int_equal(tell_mode(0600, 20, PAGE_CACHE_BY_DESCRIPTOR),
+			 PAGE_CACHE_GROWN);
+	assert_int_not_equal(tell_mode(04700, 30, PAGE_CACHE_BY_DESCRIPTOR),
+			     PAGE_CACHE_GROWN);
+}
+
+static void the_kernel_has_the_permissions_of_its_own_chmod(void **state)
+{
+	(void)state;
+	(void)tell_mode(0600, 11, PAGE_CACHE_SETATTR);
+	assert_int_equal(tell_mode(0600, 20, PAGE_CACHE_BY_NAME),
+			 PAGE_CACHE_GROWN);
+}
+
+static void a_truncation_above_the_kernels_size_cancels_a_growth(void **state)
+{
+	(void)state;
+	assert_int_equal(tell(11, 1001, 30, true), PAGE_CACHE_GROWN);
+	page_cache_refresh(&pages, goal(11, 30), done, &finished);
+	assert_int_equal(tell(12, 1002, 20, true), PAGE_CACHE_GROWN);
+	allow_drops();
+	sem_wait(&finished);
+	assert_int_equal(raised_size, 0);
 }
 
 static void a_truncation_cancels_an_earlier_growth(void **state)
@@ -431,6 +468,9 @@ int main(void)
 		TEST(an_ignored_reply_gives_the_kernel_no_time),
 		TEST(own_writes_raise_the_size_without_a_drop),
 		TEST(new_permissions_are_not_overtaken),
+		TEST(lseek_gets_the_size_despite_new_permissions),
+		TEST(the_kernel_has_the_permissions_of_its_own_chmod),
+		TEST(a_truncation_above_the_kernels_size_cancels_a_growth),
 		TEST(a_truncation_cancels_an_earlier_growth),
 		TEST(the_size_follows_unasked_only_if_it_is_larger),
 		TEST(an_append_finds_no_last_page),
