@@ -74,3 +74,5 @@ ASKED |= {
     'session-busy-copy': 'storaged/loop_test',
     'session-lagging-node': 'storaged/server/mutation_test',
 }
+# The simulator does not end without this rule.
+ASKED['session-lease'] = 'client/lib/core/exchange_test'

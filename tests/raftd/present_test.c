@@ -22,6 +22,7 @@
 struct node {
 	struct raft *raft; /* NULL: stopped */
 	bool frozen;	   /* it makes no step, and messages to it are lost */
+	bool mute;	   /* its requests for votes are lost */
 	bool old;	   /* of a release that does not tell the time */
 	struct raft_now ahead; /* its clocks less true time */
 	struct raft_restart disk;
@@ -83,6 +84,8 @@ static void store(struct node *node, const struct raft_effects *effects)
 static void post(struct world *w, struct raft_message message)
 {
 	if (w->deaf && message.type == RAFT_MSG_APPEND_REPLY)
+		return;
+	if (w->nodes[message.from].mute && message.type == RAFT_MSG_VOTE)
 		return;
 	if (w->nodes[message.from].old || w->nodes[message.to].old)
 		message.time = (struct raft_time){0};
@@ -479,15 +482,10 @@ static void follow_an_earlier_release(struct world *w, bool candidate_is_cold)
 	w->nodes[candidate].old = w->nodes[voter].old = false;
 	w->nodes[candidate].ahead.wall_ns = DAY_NS;
 	w->nodes[voter].ahead.wall_ns = DAY_NS;
-	w->nodes[voter].frozen = true;
+	w->nodes[voter].mute = true;
 	start(w, cold);
-	run(w, NS_PER_SEC);
-	/* The voter's own timer must not come first. */
-	w->nodes[voter].frozen = false;
-	step(w, voter, (struct raft_event){.type = RAFT_EV_TICK});
-	w->flight_count = 0;
-	step(w, candidate, (struct raft_event){.type = RAFT_EV_TICK});
 	assert_ahead(w, -NS_PER_MS, 0);
+	assert_int_equal(leader_of(w), candidate);
 }
 
 static void a_warm_voter_counts_from_an_earlier_releases_entry(void **state)

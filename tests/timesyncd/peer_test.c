@@ -58,6 +58,25 @@ static void take(struct peer *peer, const struct timesync_exchange *exchange)
 			 PEER_TAKEN);
 }
 
+/* The raw clock may have stood still between the request and its answer. */
+static void an_exchange_that_began_before_a_break_is_refused(void **state)
+{
+	(void)state;
+	struct peer peer = new_peer();
+	struct timesync_exchange exchange =
+		exchange_at(1, 100 * NS_PER_US, 100 * NS_PER_US);
+	struct interval held, met;
+
+	assert_int_equal(peer_take(&peer, &exchange, &limits,
+				   exchange.t1_ns + 1, exchange.t4_ns, &held,
+				   &met),
+			 PEER_REFUSED);
+	assert_null(filter_newest(&peer.filter));
+	assert_int_equal(peer_take(&peer, &exchange, &limits, exchange.t1_ns,
+				   exchange.t4_ns, &held, &met),
+			 PEER_TAKEN);
+}
+
 static void whatever_tcp_shows_claims_stay_as_they_are(void **state)
 {
 	(void)state;
@@ -236,6 +255,8 @@ static void what_was_measured_before_a_doubt_is_kept(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			an_exchange_that_began_before_a_break_is_refused),
 		cmocka_unit_test(whatever_tcp_shows_claims_stay_as_they_are),
 		cmocka_unit_test(
 			whatever_tcp_shows_no_estimate_is_thought_better_of),

@@ -1030,6 +1030,10 @@ static void the_export_is_leased_as_inode_1(void **state)
 	assert_int_equal(send_run(OP(LEASE), 1, 0), RFS_ERR_OK);
 	assert_true(is_leased(ci.ino));
 	assert_false(is_leased(1));
+	/* Without a recall, only the return can end the lease. */
+	assert_int_equal(send_run(OP(LEASE_RETURN), 1, 1), RFS_ERR_OK);
+	assert_false(is_leased(ci.ino));
+	assert_int_equal(send_run(OP(LEASE), 1, 0), RFS_ERR_OK);
 	prepare(OP(CREATE), ci, "new");
 	trio_send(trio, 1, &request);
 	do {

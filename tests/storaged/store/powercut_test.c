@@ -594,6 +594,32 @@ static void any_sync_may_fail_before_a_power_cut(void **state)
 	}
 }
 
+/* The scan at the start finds most lost pages, and the log makes up for them.
+ * So this test looks at the state before the log is replayed. */
+static void a_clean_stop_after_a_failed_one_leaves_a_whole_state(void **state)
+{
+	bool failed = true;
+
+	(void)state;
+	for (unsigned int i = 0; failed; i++) {
+		begin_world(i);
+		for (int j = 0; j < 6; j++)
+			write_some();
+		shadowdisk_fail_sync(i, EIO);
+		stop(true);
+		failed = shadowdisk_has_failed();
+		if (failed) {
+			start();
+			stop(true);
+			cut_power();
+			assert_int_equal(open_disk(), RFS_ERR_OK);
+			assert_int_equal(state_applied(w.s.state), w.last);
+			check_all();
+		}
+		end_world();
+	}
+}
+
 static jmp_buf killed;
 
 static void die(void)
@@ -790,6 +816,8 @@ int main(void)
 			packs_found_at_start_are_synced_before_a_snapshot_needs_them),
 		cmocka_unit_test(a_power_cut_before_any_sync_loses_nothing),
 		cmocka_unit_test(any_sync_may_fail_before_a_power_cut),
+		cmocka_unit_test(
+			a_clean_stop_after_a_failed_one_leaves_a_whole_state),
 		cmocka_unit_test(
 			a_kill_before_any_sync_is_made_up_for_by_the_next_start),
 		cmocka_unit_test(
