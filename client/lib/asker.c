@@ -79,6 +79,8 @@ static bool needs_groups(const DistributedFs__FileRequest *request)
 		return request->wanted != 0;
 	case DISTRIBUTED_FS__FILE_OP__OP_READ:
 	case DISTRIBUTED_FS__FILE_OP__OP_WRITE:
+	case DISTRIBUTED_FS__FILE_OP__OP_WRITE_RANGES:
+	case DISTRIBUTED_FS__FILE_OP__OP_HOLD_FILE:
 		return !request->mounted;
 	default:
 		return true;

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "client/lib/raftfs.h"
+#include "common/bytes.h"
 #include "proto/files.pb-c.h"
 
 /* Attributes that are set after a write. */
@@ -51,5 +52,28 @@ RFS_MUST_USE enum rfs_err change_make(struct raftfs *fs,
 RFS_MUST_USE enum rfs_err
 change_mkdir_as_root(struct raftfs *fs, uint64_t parent, const char *name,
 		     const struct raftfs_new *as, struct raftfs_attr *attr);
+
+/* A write of at most RAFTFS_WINDOW_BYTES, as COMMAND_WRITE_RANGES describes it.
+ */
+struct change_write {
+	struct raftfs_who who;
+	uint64_t ino;
+	uint64_t offset;
+	bool append;
+	struct bytes data;
+	struct bytes ranges; /* empty: all data goes to one place */
+	int64_t stamp_ns;    /* 0: none */
+};
+
+/* Nodes of earlier releases refuse all others: NOTSUP, INVALID or PERM. */
+static inline bool change_write_is_plain(const struct change_write *write)
+{
+	return write->ranges.bytes == 0 && write->stamp_ns == 0;
+}
+
+/* As raftfs_write_begin(). Data and ranges must stay until raftfs_write_end().
+ */
+struct raftfs_pending *change_write_begin(struct raftfs *fs,
+					  const struct change_write *write);
 
 #endif

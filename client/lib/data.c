@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/lib/append.h"
+#include "client/lib/change.h"
 #include "client/lib/raftfs.h"
 #include "client/lib/session.h"
 
@@ -12,6 +13,7 @@
 struct raftfs_pending {
 	struct raftfs *fs;
 	struct call call;
+	DistributedFs__FileAttr times;
 };
 
 /* How much of [offset, offset + bytes) lies in offset's window. */
@@ -108,32 +110,56 @@ enum rfs_err raftfs_read(struct raftfs *fs, uint64_t ino, uint64_t offset,
 
 /* --- writing --- */
 
-struct raftfs_pending *raftfs_write_begin(struct raftfs *fs,
-					  struct raftfs_who who, uint64_t ino,
-					  uint64_t offset, bool append,
-					  const void *data, size_t bytes)
+struct raftfs_pending *change_write_begin(struct raftfs *fs,
+					  const struct change_write *write)
 {
 	struct raftfs_pending *pending = malloc(sizeof(*pending));
 
 	if (pending == NULL)
 		return NULL;
+	DistributedFs__FileRequest *request = &pending->call.request;
+
 	pending->fs = fs;
-	call_init(&pending->call, DISTRIBUTED_FS__FILE_OP__OP_WRITE);
+	call_init(&pending->call,
+		  change_write_is_plain(write)
+			  ? DISTRIBUTED_FS__FILE_OP__OP_WRITE
+			  : DISTRIBUTED_FS__FILE_OP__OP_WRITE_RANGES);
 	pending->call.mutation = true;
-	pending->call.request.uid = who.uid;
-	pending->call.request.gid = who.gid;
-	pending->call.request.ino = ino;
-	pending->call.request.offset = offset;
-	pending->call.request.data.data = (uint8_t *)data;
-	pending->call.request.data.len = bytes;
-	if (append)
-		pending->call.request.flags =
-			DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
+	request->uid = write->who.uid;
+	request->gid = write->who.gid;
+	request->ino = write->ino;
+	request->offset = write->offset;
+	request->data.data = (uint8_t *)write->data.data;
+	request->data.len = write->data.bytes;
+	request->ranges.data = (uint8_t *)write->ranges.data;
+	request->ranges.len = write->ranges.bytes;
+	if (write->append)
+		request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
+	if (write->stamp_ns != 0) {
+		distributed_fs__file_attr__init(&pending->times);
+		pending->times.mtime_ns = write->stamp_ns;
+		request->attr = &pending->times;
+		request->attr_mask = RAFTFS_SET_MTIME;
+	}
 	if (session_begin(fs, &pending->call) == RFS_ERR_OK)
 		channel_flush(&fs->channel, &pending->call);
 	else
 		pending->fs = NULL; /* not in flight: the error is in call */
 	return pending;
+}
+
+struct raftfs_pending *raftfs_write_begin(struct raftfs *fs,
+					  struct raftfs_who who, uint64_t ino,
+					  uint64_t offset, bool append,
+					  const void *data, size_t bytes)
+{
+	return change_write_begin(fs, &(struct change_write){
+					      .who = who,
+					      .ino = ino,
+					      .offset = offset,
+					      .append = append,
+					      .data = {data, bytes},
+				      });
 }
 
 enum rfs_err raftfs_write_end(struct raftfs_pending *pending)

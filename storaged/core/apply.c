@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "storaged/core/op_table.h"
 #include "storaged/core/record/quota_usage.h"
 
 enum rfs_err apply_load(struct apply *a, uint64_t ino, struct inode *inode)
@@ -22,8 +23,7 @@ void apply_store(struct apply *a, const struct inode *inode)
 
 void apply_save(struct apply *a, struct inode *inode)
 {
-	if (a->command->op == COMMAND_WRITE ||
-	    a->command->op == COMMAND_WRITE_SET)
+	if (op_has(a->command->op, OP_WRITES))
 		a->result->previous_version = inode->version;
 	inode->ctime_ns = a->file_ns;
 	inode->version = a->index;

@@ -61,6 +61,9 @@ uint8_t command_version(const struct command *command)
 	if (command->op == COMMAND_SET_QUOTA &&
 	    (command->flags & COMMAND_QUOTA_KEEP))
 		return COMMAND_VERSION_QUOTA_KEEP;
+	if (command->op == COMMAND_LEASE_RETURN &&
+	    (command->flags & COMMAND_HOLD_FILES))
+		return COMMAND_VERSION_RANGES;
 	if (command->yields)
 		return COMMAND_VERSION_YIELDS;
 	if (command->linux_locks)
@@ -133,6 +136,42 @@ struct command_source command_source_read(struct reader *r)
 	source.chunk_offset = reader_u32le(r);
 	source.chunk = reader_u64le(r);
 	return source;
+}
+
+void command_range_write(struct writer *w, struct command_range range)
+{
+	writer_u64le(w, range.offset);
+	writer_u32le(w, range.bytes);
+}
+
+struct command_range command_range_read(struct reader *r)
+{
+	struct command_range range;
+
+	range.offset = reader_u64le(r);
+	range.bytes = reader_u32le(r);
+	return range;
+}
+
+struct command_span command_span(const struct command *command)
+{
+	const uint64_t bytes = command_content_bytes(command);
+	struct command_span span = {.bytes = 0};
+	struct reader r;
+
+	if (command->ranges.bytes == 0)
+		return (struct command_span){command->offset,
+					     command->offset + bytes, bytes};
+	reader_init(&r, command->ranges.data, command->ranges.bytes);
+	while (reader_left(&r) >= COMMAND_RANGE_BYTES) {
+		const struct command_range range = command_range_read(&r);
+
+		if (span.bytes == 0)
+			span.from = range.offset;
+		span.to = range.offset + range.bytes;
+		span.bytes += range.bytes;
+	}
+	return span;
 }
 
 /* ---- checking -------------------------------------------------------- */
@@ -269,7 +308,7 @@ static enum rfs_err check_range(const struct command *command)
 {
 	uint64_t bytes = command->length;
 
-	if (command->op == COMMAND_WRITE || command->op == COMMAND_WRITE_SET)
+	if (op_has(command->op, OP_WRITES))
 		bytes = command_content_bytes(command);
 	if (command->offset > INODE_SIZE_MAX || bytes > INODE_SIZE_MAX ||
 	    command->offset + bytes > INODE_SIZE_MAX)
@@ -313,6 +352,43 @@ static enum rfs_err check_compact(const struct command *command)
 	    bytes != command_content_bytes(command))
 		return RFS_ERR_INVALID;
 	return check_content(command);
+}
+
+/* A proposer checks the command before it has placed the content. */
+static enum rfs_err check_ranges(const struct command *command)
+{
+	const struct bytes image = command->ranges;
+	const uint64_t content_bytes = command_content_bytes(command);
+	uint64_t end = 0, bytes = 0;
+	struct reader r;
+
+	if (image.bytes == 0)
+		return RFS_ERR_OK;
+	if (image.bytes % COMMAND_RANGE_BYTES != 0 ||
+	    image.bytes / COMMAND_RANGE_BYTES > COMMAND_RANGES_MAX ||
+	    command->piece_count > 1 || command->offset != 0 ||
+	    (command->flags & COMMAND_APPEND))
+		return RFS_ERR_INVALID;
+	reader_init(&r, image.data, image.bytes);
+	while (reader_left(&r) > 0) {
+		const struct command_range range = command_range_read(&r);
+
+		if (range.bytes == 0 || range.offset < end)
+			return RFS_ERR_INVALID;
+		if (range.offset > INODE_SIZE_MAX - range.bytes)
+			return RFS_ERR_FBIG;
+		end = range.offset + range.bytes;
+		bytes += range.bytes;
+	}
+	return content_bytes == 0 || content_bytes == bytes ? RFS_ERR_OK
+							    : RFS_ERR_INVALID;
+}
+
+static enum rfs_err check_write(const struct command *command)
+{
+	const enum rfs_err err = check_content(command);
+
+	return err ? err : check_range(command);
 }
 
 static enum rfs_err check_accessed(struct bytes inodes)
@@ -465,13 +541,13 @@ static enum rfs_err check_op(const struct command *command)
 		return check_invitation(command);
 	case COMMAND_WRITE_SET:
 		err = check_setattr(command);
-		if (err)
-			return err;
-		/* fall through */
+		return err ? err : check_write(command);
+	case COMMAND_WRITE_RANGES:
+		err = check_ranges(command);
+		return err ? err : check_write(command);
 	case COMMAND_WRITE:
 	case COMMAND_PUT:
-		err = check_content(command);
-		return err ? err : check_range(command);
+		return check_write(command);
 	default:
 		return RFS_ERR_OK;
 	}
@@ -591,6 +667,8 @@ static void write_fields(struct writer *w, const struct command *command,
 		writer_u32le(w, command->node);
 	if (fields & F_SOURCES)
 		write_short(w, command->sources);
+	if (fields & F_RANGES)
+		write_short(w, command->ranges);
 }
 
 static void write_user(struct writer *w, const struct command_user *user)
@@ -728,6 +806,8 @@ static void read_fields(struct reader *r, struct command *command,
 		command->node = reader_u32le(r);
 	if (fields & F_SOURCES)
 		command->sources = read_view(r, reader_u16le(r));
+	if (fields & F_RANGES)
+		command->ranges = read_view(r, reader_u16le(r));
 }
 
 /* Everything but the pieces, which are only read up to piece_count. */

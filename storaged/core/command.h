@@ -30,6 +30,8 @@
 #define COMMAND_NUMBERS_MAX	 65536u
 #define COMMAND_SOURCES_MAX	 512u /* of a COMPACT */
 #define COMMAND_SOURCE_BYTES	 20u
+#define COMMAND_RANGES_MAX	 256u /* of a WRITE_RANGES */
+#define COMMAND_RANGE_BYTES	 12u
 #define COMMAND_RUNS_MAX	 4096u /* of a LEASE or LEASE_RETURN */
 #define COMMAND_RUN_BYTES	 16u
 #define COMMAND_KEY_BYTES	 32u /* Ed25519, public */
@@ -37,7 +39,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 20u
+#define COMMAND_VERSION 21u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -71,6 +73,7 @@
 #define COMMAND_VERSION_EVICTING 20u /* INVITE_EVICTING */
 #define COMMAND_VERSION_YIELDS 20u /* command.yields */
 #define COMMAND_VERSION_QUOTA_KEEP 20u /* SET_QUOTA with a flag of QUOTA_KEEP */
+#define COMMAND_VERSION_RANGES 21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -183,6 +186,12 @@ enum command_op {
 	 * KILLPRIV] WRITE, then SETATTR of anything but the size, in one step:
 	 * what a program wrote and the attributes that it then set. */
 	COMMAND_WRITE_SET = 56,
+	/* [ino offset content ranges mtime_ns flags: APPEND KILLPRIV] WRITE to
+	 * several places. The content is one chunk: the ranges end to end. Without
+	 * ranges it goes to offset. mtime_ns is the time of the program's write, and
+	 * counts if the session has the file's delegation. LIMIT: the ranges replace
+	 * too many extents; write them one by one. */
+	COMMAND_WRITE_RANGES = 86,
 
 	/* Locks between nodes: locks.h. data is an image of common/locktable.h,
 	 * where the session of a lock does not count.
@@ -233,7 +242,10 @@ enum command_op {
 	/* Leases: leases.h. data is runs of inode numbers: command_check_runs(). */
 	/* [data] Add those that exist, and that no other session holds. LIMIT */
 	COMMAND_LEASE = 75,
-	COMMAND_LEASE_RETURN = 76, /* [data, flags: HOLD_END] */
+	COMMAND_LEASE_RETURN = 76, /* [data, flags: HOLD_END HOLD_FILES] */
+	/* [ino] Add a regular file to the session's file delegation. LOCKED: that is
+	 * recalled. LIMIT */
+	COMMAND_HOLD_FILE = 85,
 	/* [offset: a log index] End the leases that are recalled since then or
 	 * earlier. No session, no seq. Value: how many have ended. */
 	COMMAND_LEASE_BREAK = 77,
@@ -320,6 +332,7 @@ enum command_op {
 #define COMMAND_LOCK_WAIT    (1u << 2)
 #define COMMAND_LOCK_BORROWS (1u << 0) /* LOCK_RESET */
 #define COMMAND_HOLD_END    (1u << 0) /* BATCH: then the hold ends */
+#define COMMAND_HOLD_FILES  (1u << 1) /* LEASE_RETURN: of the file delegation */
 #define COMMAND_STEP_BACK   (1u << 0)
 #define COMMAND_HOLD_REMOTE (1u << 4) /* BATCH: of a remote client */
 #define COMMAND_QUOTA_USER  (1u << 0)
@@ -352,6 +365,12 @@ struct command_source {
 	uint32_t bytes;
 	uint32_t chunk_offset;
 	uint64_t chunk;
+};
+
+/* A place in a file that gets the next bytes of the content. */
+struct command_range {
+	uint64_t offset;
+	uint32_t bytes;
 };
 
 /* The user whose rights decide whether a command may be done: permissions.h. All
@@ -412,6 +431,7 @@ struct command {
 	/* Ascending, within COMMAND_CHUNK_MAX_BYTES. Together with inline data at
 	 * most COMMAND_INLINE_MAX_BYTES. */
 	struct bytes sources;
+	struct bytes ranges; /* ascending, and they do not overlap */
 
 	int64_t lease_ns;
 	uint32_t node;
@@ -473,6 +493,19 @@ uint64_t command_content_bytes(const struct command *command);
 /* The image of one source, COMMAND_SOURCE_BYTES of it. */
 void command_source_write(struct writer *w, const struct command_source *source);
 struct command_source command_source_read(struct reader *r);
+
+/* The image of one range, COMMAND_RANGE_BYTES of it. */
+void command_range_write(struct writer *w, struct command_range range);
+struct command_range command_range_read(struct reader *r);
+
+/* Of a write that passed command_check(): the sum of its ranges, and the end of
+ * the last one. Without ranges, those of its content at its offset. */
+struct command_span {
+	uint64_t from;
+	uint64_t to;
+	uint64_t bytes;
+};
+struct command_span command_span(const struct command *command);
 
 /* "rename", for logs; "unknown" for no op of ours. Never NULL. */
 const char *command_name(enum command_op op);

@@ -141,7 +141,8 @@ static const struct op_row rows[] = {
 		.name = "write",
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_FIRST,
-		.traits = OP_NAMES_CHUNKS | OP_BATCHED | OP_REMOTE_BATCHED,
+		.traits = OP_WRITES | OP_NAMES_CHUNKS | OP_BATCHED |
+			OP_REMOTE_BATCHED,
 		.fields = F_ONCE | F_INO | F_FLAGS | F_OFFSET | F_BASE |
 			F_CONTENT,
 		.flags = COMMAND_APPEND | COMMAND_KILLPRIV,
@@ -245,11 +246,22 @@ static const struct op_row rows[] = {
 		.name = "write-set",
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_WRITE_SET,
-		.traits = OP_NAMES_CHUNKS | OP_BATCHED | OP_REMOTE_BATCHED,
+		.traits = OP_WRITES | OP_NAMES_CHUNKS | OP_BATCHED |
+			OP_REMOTE_BATCHED,
 		.fields = F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
 			F_TIMES | F_OFFSET | F_CONTENT,
 		.flags = COMMAND_KILLPRIV,
 		.set_mask = COMMAND_SET_ALL & ~COMMAND_SET_SIZE,
+	},
+	[COMMAND_WRITE_RANGES] = {
+		.name = "write-ranges",
+		.op_class = OP_CLASS_INODE,
+		.since = COMMAND_VERSION_RANGES,
+		.traits = OP_WRITES | OP_NAMES_CHUNKS,
+		.fields = F_ONCE | F_INO | F_FLAGS | F_TIMES | F_OFFSET |
+			F_CONTENT | F_RANGES,
+		.flags = COMMAND_APPEND | COMMAND_KILLPRIV,
+		.set_mask = COMMAND_SET_MTIME,
 	},
 	[COMMAND_LOCK] = {
 		.name = "lock",
@@ -326,8 +338,15 @@ static const struct op_row rows[] = {
 		.name = "return-lease",
 		.op_class = OP_CLASS_LEASE,
 		.since = COMMAND_VERSION_LEASES,
+		.later = {COMMAND_VERSION_RANGES},
 		.fields = F_ONCE | F_FLAGS | F_DATA,
-		.flags = COMMAND_HOLD_END,
+		.flags = COMMAND_HOLD_END | COMMAND_HOLD_FILES,
+	},
+	[COMMAND_HOLD_FILE] = {
+		.name = "hold-file",
+		.op_class = OP_CLASS_LEASE,
+		.since = COMMAND_VERSION_RANGES,
+		.fields = F_ONCE | F_INO,
 	},
 	[COMMAND_LEASE_BREAK] = {
 		.name = "break-lease",

@@ -42,6 +42,7 @@ enum op_trait {
 	 */
 	OP_REMOTE_BATCHED = 1 << 7,
 	OP_REPLIES_VALUE = 1 << 8, /* its result goes into FileReply.value */
+	OP_WRITES = 1 << 9,	   /* it puts content into the file `ino` */
 };
 
 /* Fields, in the order they are written. */
@@ -63,6 +64,7 @@ enum op_trait {
 #define F_LEASE	      (1u << 15)
 #define F_NODE	      (1u << 16)
 #define F_SOURCES     (1u << 17)
+#define F_RANGES      (1u << 18)
 /* And what identifies it. */
 #define F_SESSION (1u << 30)
 #define F_SEQ	  (1u << 31)

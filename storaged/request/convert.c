@@ -44,6 +44,8 @@ SAME(BATCH);
 SAME(HOLD_LEASED);
 SAME(LEASE);
 SAME(LEASE_RETURN);
+SAME(HOLD_FILE);
+SAME(WRITE_RANGES);
 SAME(RESERVE);
 SAME(MAKE_UNNAMED);
 SAME(COPY);
@@ -79,6 +81,7 @@ bool convert_has_content(const DistributedFs__FileRequest *request)
 {
 	return convert_is_write_set(request) ||
 	       request->op == DISTRIBUTED_FS__FILE_OP__OP_WRITE ||
+	       request->op == DISTRIBUTED_FS__FILE_OP__OP_WRITE_RANGES ||
 	       request->op == DISTRIBUTED_FS__FILE_OP__OP_PUT;
 }
 
@@ -163,6 +166,19 @@ static enum rfs_err check_end(const DistributedFs__FileRequest *request)
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err take_ranges(const DistributedFs__FileRequest *request,
+				struct command *command)
+{
+	command->offset = request->offset;
+	command->flags = request->flags;
+	command->ranges = view(request->ranges);
+	take_attr(request, command);
+	if (request->ranges.len > 0 &&
+	    command_span(command).bytes != request->data.len)
+		return RFS_ERR_INVALID;
+	return check_end(request);
+}
+
 static void take_acl(const DistributedFs__FileRequest *request,
 		     struct command *command)
 {
@@ -205,6 +221,7 @@ take_session_fields(const DistributedFs__FileRequest *request,
 	case COMMAND_OPEN:
 	case COMMAND_RELEASE:
 	case COMMAND_LOCK_BORROW:
+	case COMMAND_HOLD_FILE:
 		return RFS_ERR_OK;
 	case COMMAND_LOCK:
 	case COMMAND_LOCK_RETURN:
@@ -308,6 +325,8 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		command->offset = request->offset;
 		command->flags = request->flags;
 		return check_end(request);
+	case COMMAND_WRITE_RANGES:
+		return take_ranges(request, command);
 	case COMMAND_SETXATTR:
 		command->name = view(request->name);
 		command->data = view(request->data);

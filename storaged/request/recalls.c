@@ -84,6 +84,14 @@ bool recalls_pending(struct kv *kv, const DistributedFs__FileRequest *poll,
 			reply->value = lease.number;
 		return reply->value != 0;
 	}
+	if (poll->flags & DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_FILES) {
+		if (!leases_find_file(kv, poll->session, 0, &lease) ||
+		    !lease.recalled)
+			return false;
+		reply->value = lease.number;
+		reply->locks_ino = lease.wanted;
+		return true;
+	}
 	if (recalls_is_for_holds(poll)) {
 		reply->value = delegations_recalled(kv, poll->session,
 						    &reply->locks_ino);

@@ -41,11 +41,12 @@ RFS_MUST_USE bool recalls_pending(struct kv *kv,
 				  const DistributedFs__FileRequest *poll,
 				  DistributedFs__FileReply *reply);
 
-/* Of either kind. */
+/* Of any kind. */
 static inline bool recalls_is_for_holds(const DistributedFs__FileRequest *poll)
 {
 	return poll->flags & (DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_HOLDS |
-			      DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_LEASE);
+			      DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_LEASE |
+			      DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_FILES);
 }
 
 #endif

@@ -68,6 +68,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.attr = asked->attr;
 	allowed.attr_mask = asked->attr_mask;
 	allowed.data = asked->data;
+	allowed.ranges = asked->ranges;
 	allowed.stale_ms = asked->stale_ms;
 	allowed.lend = asked->lend;
 	allowed.ticket = asked->ticket;

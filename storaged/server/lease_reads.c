@@ -57,7 +57,9 @@ enum rfs_err lease_reads_answer(struct request *request, struct kv *kv,
 	if (parts == NULL)
 		return RFS_ERR_NOMEM;
 	parts->count = 0;
-	if (leases_find(kv, asked->session, &lease)) {
+	if (asked->ino != 0
+		    ? leases_find_file(kv, asked->session, asked->ino, &lease)
+		    : leases_find(kv, asked->session, &lease)) {
 		reply.value = lease.number;
 		reply.lease_recalled = lease.recalled;
 		reply.locks_ino = lease.wanted;

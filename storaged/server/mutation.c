@@ -358,7 +358,9 @@ static void place_content(struct request *request)
 		submit(request);
 		return;
 	}
-	upload_data(request, command->offset, on_uploaded);
+	upload_data(request,
+		    command->ranges.bytes > 0 ? UPLOAD_WHOLE : command->offset,
+		    on_uploaded);
 }
 
 /* --- data stored before the command that names it --- */
@@ -495,6 +497,7 @@ static bool drops_privileges(const struct request *request)
 {
 	const struct command *command = request->command;
 	const bool changes_content = command->op == COMMAND_WRITE ||
+				     command->op == COMMAND_WRITE_RANGES ||
 				     command->op == COMMAND_COPY ||
 				     (command->op == COMMAND_SETATTR &&
 				      command->set_mask & COMMAND_SET_SIZE);
@@ -529,8 +532,9 @@ static enum rfs_err may_hold(const struct request *request)
 static enum rfs_err may_lease(const struct request *request)
 {
 	return (request->who.uid == 0 || request->client->remote) &&
-			       cluster_all_apply(deps_of(request)->cluster,
-						 COMMAND_VERSION_LEASES)
+			       cluster_all_apply(
+				       deps_of(request)->cluster,
+				       command_version(request->command))
 		       ? RFS_ERR_OK
 		       : RFS_ERR_NOTSUP;
 }
@@ -591,6 +595,9 @@ static enum rfs_err make_command(struct request *request)
 		    command_has_read_times(command->data) &&
 		    !cluster_all_apply(deps->cluster,
 				       COMMAND_VERSION_READ_TIMES))
+			return RFS_ERR_NOTSUP;
+		if (command->op == COMMAND_WRITE_RANGES &&
+		    !cluster_all_apply(deps->cluster, COMMAND_VERSION_RANGES))
 			return RFS_ERR_NOTSUP;
 		if (command->op == COMMAND_CLOSE_SESSION &&
 		    cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))

@@ -104,6 +104,9 @@ static void say_write(struct words *words, const struct command *command)
 	    command_content_bytes(command));
 	if (command->flags & COMMAND_APPEND)
 		say(words, " at the end");
+	else if (command->ranges.bytes > 0)
+		say(words, " in %zu ranges",
+		    command->ranges.bytes / COMMAND_RANGE_BYTES);
 	else
 		say(words, " at %" PRIu64, command->offset);
 }
@@ -259,9 +262,15 @@ static void say_recall(struct words *words, const struct command *command)
 
 static void say_lease(struct words *words, const struct command *command)
 {
-	say(words, "%s, %zu ranges of inodes%s", command_name(command->op),
+	say(words, "%s, %zu ranges of %s%s", command_name(command->op),
 	    command->data.bytes / COMMAND_RUN_BYTES,
+	    command->flags & COMMAND_HOLD_FILES ? "delegated files" : "inodes",
 	    command->flags & COMMAND_HOLD_END ? "; it ends" : "");
+}
+
+static void say_hold_file(struct words *words, const struct command *command)
+{
+	say(words, "hold-file %" PRIu64, command->ino);
 }
 
 static void say_break(struct words *words, const struct command *command)
@@ -424,6 +433,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_SETATTR] = say_attributes,
 	[COMMAND_WRITE] = say_write,
 	[COMMAND_WRITE_SET] = say_write_set,
+	[COMMAND_WRITE_RANGES] = say_write,
 	[COMMAND_SETXATTR] = say_xattr,
 	[COMMAND_REMOVEXATTR] = say_xattr,
 	[COMMAND_SET_ACL] = say_xattr,
@@ -442,6 +452,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_HOLD_RECALL] = say_recall,
 	[COMMAND_LEASE] = say_lease,
 	[COMMAND_LEASE_RETURN] = say_lease,
+	[COMMAND_HOLD_FILE] = say_hold_file,
 	[COMMAND_LEASE_BREAK] = say_break,
 	[COMMAND_MAKE_UNNAMED] = say_unnamed,
 	[COMMAND_COPY] = say_copy,

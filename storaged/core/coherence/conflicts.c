@@ -180,13 +180,12 @@ static void touch_content(struct conflicts *limbo, struct kv *kv, uint64_t from,
 static void touch_write(struct conflicts *limbo, struct kv *kv)
 {
 	const struct command *command = &limbo->command;
-	uint64_t bytes = command_content_bytes(command);
+	const struct command_span span = command_span(command);
 
 	if (command->flags & COMMAND_APPEND)
 		touch_content(limbo, kv, UINT64_MAX, UINT64_MAX);
 	else
-		touch_content(limbo, kv, command->offset,
-			      command->offset + bytes);
+		touch_content(limbo, kv, span.from, span.to);
 }
 
 static void touch_attributes(struct conflicts *limbo, struct kv *kv)
@@ -293,6 +292,7 @@ static void touch_inode(struct conflicts *limbo, struct kv *kv)
 		touch_attributes(limbo, kv);
 		return;
 	case COMMAND_WRITE:
+	case COMMAND_WRITE_RANGES:
 		touch_write(limbo, kv);
 		return;
 	case COMMAND_WRITE_SET:
@@ -384,6 +384,9 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 		/* Once it is committed, changes there need no entry. */
 		limbo->everything = true;
 		return;
+	case COMMAND_HOLD_FILE:
+		touch(limbo, limbo->command.ino, TOUCH_ALL);
+		return;
 	case COMMAND_BATCH:
 		touch_parts(limbo, kv);
 		return;
@@ -409,6 +412,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_SETATTR:
 	case COMMAND_WRITE:
 	case COMMAND_WRITE_SET:
+	case COMMAND_WRITE_RANGES:
 	case COMMAND_FALLOCATE:
 	case COMMAND_COPY:
 	case COMMAND_ACCESSED:

@@ -168,13 +168,16 @@ void compact_note(struct apply *a)
 	const struct inode *inode = &a->result->attr;
 	struct machine_range range = {.map = inode->map,
 				      .from = command->offset};
+	struct command_span span;
 
 	switch (command->op) {
 	case COMMAND_WRITE:
 	case COMMAND_WRITE_SET:
+	case COMMAND_WRITE_RANGES:
+		span = command_span(command);
 		range.from = a->result->value;
-		range.to = range.from + command_content_bytes(command);
-		if (range.from == 0 && range.to == inode->size_bytes)
+		range.to = range.from + (span.to - span.from);
+		if (range.from == 0 && span.bytes == inode->size_bytes)
 			return; /* a fresh file */
 		break;
 	case COMMAND_SETATTR:

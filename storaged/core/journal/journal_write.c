@@ -52,6 +52,7 @@ static enum journal_kind kind_of(const struct apply *a)
 		return JOURNAL_REMOVE;
 	case COMMAND_WRITE:
 	case COMMAND_WRITE_SET:
+	case COMMAND_WRITE_RANGES:
 	case COMMAND_FALLOCATE:
 	case COMMAND_COPY:
 		return JOURNAL_MODIFY;

@@ -719,6 +719,62 @@ void chunkmap_uncount(struct apply *a, uint64_t chunk)
 	chunk_unref(a, chunk);
 }
 
+/* ---- ranges ---------------------------------------------------------- */
+
+enum rfs_err chunkmap_may_scatter(struct apply *a, const struct inode *inode,
+				  uint64_t *covered_bytes)
+{
+	struct chunkmap_extent extent = {.start = 0};
+	uint32_t count = 0;
+	struct reader r;
+
+	*covered_bytes = 0;
+	reader_init(&r, a->command->ranges.data, a->command->ranges.bytes);
+	while (reader_left(&r) > 0) {
+		const struct command_range range = command_range_read(&r);
+		const uint64_t to = range.offset + range.bytes;
+
+		if (range.offset < inode->remap.to && inode->remap.from < to)
+			return wait_for_remap(a, inode);
+		enum rfs_err err =
+			chunkmap_seek(a->kv, inode->map, range.offset, &extent);
+
+		while (err == RFS_ERR_OK && extent.start < to) {
+			if (++count > CHUNKMAP_SCATTER_MAX)
+				return RFS_ERR_LIMIT;
+			*covered_bytes += MIN(extent.end, to) -
+					  MAX(extent.start, range.offset);
+			if (extent.end >= to)
+				break;
+			err = chunkmap_next(a->kv, inode->map, &extent);
+		}
+	}
+	return a->kv->failed;
+}
+
+void chunkmap_scatter(struct apply *a, struct inode *inode)
+{
+	struct chunkmap_extent extent = {.chunk = chunkmap_take(a)};
+	struct reader r;
+	bool done;
+
+	reader_init(&r, a->command->ranges.data, a->command->ranges.bytes);
+	while (reader_left(&r) > 0) {
+		const struct command_range range = command_range_read(&r);
+
+		extent.start = range.offset;
+		extent.end = range.offset + range.bytes;
+		inode->allocated_bytes -=
+			map_cut(a, inode->map, extent.start, extent.end,
+				UINT32_MAX, &done);
+		if (extent.chunk_offset > 0) /* the first is counted */
+			chunk_ref(a, extent.chunk);
+		extent_put(a->kv, inode->map, &extent);
+		inode->allocated_bytes += range.bytes;
+		extent.chunk_offset += range.bytes;
+	}
+}
+
 /* ---- copying and moving ---------------------------------------------- */
 
 void chunkmap_copy(struct apply *a, const struct chunkmap_range *range,

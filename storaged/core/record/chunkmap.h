@@ -30,6 +30,9 @@
 #define CHUNKMAP_CHANGE_MAX 512u
 #define CHUNKMAP_COPY_MAX   512u
 
+/* Extents that all ranges of one write may touch together. */
+#define CHUNKMAP_SCATTER_MAX (3u * COMMAND_RANGES_MAX)
+
 /* Before the bounded rules, a move is not divided and has this limit. */
 #define CHUNKMAP_MOVE_MAX 32768u
 
@@ -63,6 +66,16 @@ RFS_MUST_USE enum rfs_err chunkmap_check(struct apply *a);
  * inode's map, over whatever was there.  Updates allocated_bytes, not the
  * size, and does not save the inode. */
 void chunkmap_write(struct apply *a, struct inode *inode, uint64_t offset);
+
+/* May the ranges of the command be written now? *covered_bytes: the data that
+ * they replace. HELD: as chunkmap_may_change(). LIMIT: they touch more than
+ * CHUNKMAP_SCATTER_MAX extents. Changes nothing. */
+RFS_MUST_USE enum rfs_err chunkmap_may_scatter(struct apply *a,
+					       const struct inode *inode,
+					       uint64_t *covered_bytes);
+
+/* As chunkmap_write(), to the ranges of the command. It needs no remap. */
+void chunkmap_scatter(struct apply *a, struct inode *inode);
 
 /* Make the content of the command (which passed the check) the whole content.
  * Same update, same restraint. */

@@ -32,7 +32,7 @@ static bool next_hold(struct kv *kv, struct hold *hold)
 static bool find_hold(struct kv *kv, uint64_t number, struct hold *hold)
 {
 	return hold_records_find(kv, number, hold) && !hold->shared &&
-	       !hold->waits;
+	       !hold->waits && !hold->of_files;
 }
 
 bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino)
@@ -45,6 +45,10 @@ bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino)
 /* False: the holder has not answered for too long, and has lost it. */
 static bool recall(struct apply *a, struct hold *hold, uint64_t wanted)
 {
+	if (hold->of_files) {
+		leases_recall(a, hold, wanted);
+		return true;
+	}
 	if (hold->recalled) {
 		if (a->ts_ns - hold->heard_ts_ns <= DELEGATIONS_SILENCE_NS)
 			return true;
@@ -228,7 +232,7 @@ bool delegations_recall_own(struct apply *a, uint64_t ino)
 	struct hold hold = {.number = 0};
 	bool found = false;
 
-	while (next_hold(a->kv, &hold))
+	while (delegations_next(a->kv, &hold))
 		if (hold.session == a->command->session &&
 		    delegations_have(a->kv, hold.number, ino))
 			found |= recall(a, &hold, ino);
@@ -464,7 +468,10 @@ bool delegations_any(struct kv *kv)
 
 bool delegations_next(struct kv *kv, struct hold *hold)
 {
-	return next_hold(kv, hold);
+	while (next_hold(kv, hold))
+		if (!hold->of_files)
+			return true;
+	return false;
 }
 
 bool delegations_older(struct kv *kv, uint64_t index)
@@ -496,7 +503,7 @@ uint64_t delegations_recalled(struct kv *kv, uint64_t session, uint64_t *wanted)
 {
 	struct hold hold = {.number = 0};
 
-	while (next_hold(kv, &hold)) {
+	while (delegations_next(kv, &hold)) {
 		if (hold.session != session || !hold.recalled)
 			continue;
 		*wanted = hold.wanted;

@@ -80,8 +80,7 @@ RFS_MUST_USE uint64_t delegations_find(struct kv *kv,
 				       const struct delegations_ask *ask,
 				       bool *recalled);
 
-/* The next exclusive hold after *hold that has not ended; start with number 0.
- */
+/* The next directory delegation after *hold; start with number 0. */
 struct hold;
 RFS_MUST_USE bool delegations_next(struct kv *kv, struct hold *hold);
 

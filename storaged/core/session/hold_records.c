@@ -13,6 +13,7 @@
 #define SHARED	 8u
 #define YIELDS	 16u
 #define WAITS	 32u
+#define OF_FILES 64u
 
 static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 			   struct hold *hold)
@@ -32,6 +33,7 @@ static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 	hold->shared = bits & SHARED;
 	hold->yields = bits & YIELDS;
 	hold->waits = bits & WAITS;
+	hold->of_files = bits & OF_FILES;
 	hold->wanted = reader_u64le(&r);
 	hold->heard_ts_ns = (int64_t)reader_u64le(&r);
 	hold->done = reader_u64le(&r);
@@ -51,7 +53,8 @@ void hold_records_save(struct apply *a, const struct hold *hold)
 				(hold->failed ? FAILED : 0) |
 				(hold->shared ? SHARED : 0) |
 				(hold->yields ? YIELDS : 0) |
-				(hold->waits ? WAITS : 0)));
+				(hold->waits ? WAITS : 0) |
+				(hold->of_files ? OF_FILES : 0)));
 	writer_u64le(&w, hold->wanted);
 	writer_u64le(&w, (uint64_t)hold->heard_ts_ns);
 	writer_u64le(&w, hold->done);

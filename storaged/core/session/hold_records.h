@@ -11,9 +11,10 @@
 struct hold {
 	uint64_t number; /* the log index that made it */
 	uint64_t session;
-	bool shared; /* a lease: others may read */
-	bool yields; /* shared, and its recall records the writer */
-	bool waits;  /* no hold, but a waiting writer */
+	bool shared;   /* a lease: others may read */
+	bool yields;   /* shared, and its recall records the writer */
+	bool of_files; /* exclusive, but recalled and broken like a lease */
+	bool waits;    /* no hold, but a waiting writer */
 	bool recalled;
 	bool leased; /* exclusive, and it lasts delegations_lease_ns() */
 	bool failed;
@@ -21,11 +22,11 @@ struct hold {
 	union {
 		int64_t heard_ts_ns;   /* of the holder, since the recall;
 					* of a writer, its last try */
-		uint64_t recall_index; /* if shared */
+		uint64_t recall_index; /* if shared or of files */
 	};
 	union {
 		uint64_t done;	    /* commands carried out under it */
-		uint64_t row_count; /* if shared */
+		uint64_t row_count; /* if shared or of files */
 	};
 };
 

@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "storaged/core/auth/permissions.h"
 #include "storaged/core/command_fields.h"
 
 /* The writer of all commands that have no session. */
@@ -26,13 +27,31 @@ bool leases_find(struct kv *kv, uint64_t session, struct hold *lease)
 	return false;
 }
 
+bool leases_find_file(struct kv *kv, uint64_t session, uint64_t ino,
+		      struct hold *files)
+{
+	files->number = 0;
+	while (hold_records_next(kv, files))
+		if (files->of_files && files->session == session)
+			return ino == 0 ||
+			       hold_records_overlap(
+				       kv, files->number,
+				       &(struct hold_run){ino, ino});
+	return false;
+}
+
+static bool awaits_break(const struct hold *hold)
+{
+	return (hold->shared || hold->of_files) && hold->recalled;
+}
+
 uint64_t leases_oldest_recall(struct kv *kv)
 {
 	struct hold lease = {.number = 0};
 	uint64_t oldest = 0;
 
 	while (hold_records_next(kv, &lease))
-		if (lease.shared && lease.recalled &&
+		if (awaits_break(&lease) &&
 		    (oldest == 0 || lease.recall_index < oldest))
 			oldest = lease.recall_index;
 	return oldest;
@@ -220,18 +239,55 @@ enum rfs_err leases_take(struct apply *a)
 	return RFS_ERR_OK;
 }
 
+/* delegations_admit() has made way. A file that is added after a recall could
+ * be broken sooner than its holder expects. */
+enum rfs_err leases_take_file(struct apply *a)
+{
+	const struct command *command = a->command;
+	struct inode inode;
+	struct hold files;
+	enum rfs_err err = inode_load(a->kv, command->ino, &inode);
+
+	if (!err && !inode_is(&inode, INODE_TYPE_REGULAR))
+		err = RFS_ERR_INVALID;
+	if (!err)
+		err = permissions_write(a->kv, &command->user, &inode);
+	if (err)
+		return err;
+	if (!leases_find_file(a->kv, command->session, 0, &files)) {
+		files = (struct hold){.number = a->index,
+				      .session = command->session,
+				      .of_files = true};
+		a->meta.hold_count++;
+	}
+	if (files.recalled)
+		return RFS_ERR_LOCKED;
+	if (files.row_count >= LEASES_FILE_ROWS_MAX)
+		return RFS_ERR_LIMIT;
+	files.row_count += (uint64_t)hold_records_add(
+		a, files.number, (struct hold_run){inode.ino, inode.ino});
+	hold_records_save(a, &files);
+	apply_changed(a, inode.ino); /* other mounts must ask again */
+	apply_answer(a, &inode);
+	return RFS_ERR_OK;
+}
+
 enum rfs_err leases_return(struct apply *a)
 {
+	const uint64_t session = a->command->session;
 	struct hold lease;
 	struct reader r;
 
-	if (!leases_find(a->kv, a->command->session, &lease))
+	if (a->command->flags & COMMAND_HOLD_FILES
+		    ? !leases_find_file(a->kv, session, 0, &lease)
+		    : !leases_find(a->kv, session, &lease))
 		return RFS_ERR_OK;
 	reader_init(&r, a->command->data.data, a->command->data.bytes);
 	while (reader_left(&r) > 0)
 		lease.row_count += (uint64_t)hold_records_remove(
 			a, lease.number, leases_read_run(&r));
-	if (a->command->flags & COMMAND_HOLD_END) {
+	if ((a->command->flags & COMMAND_HOLD_END) ||
+	    (lease.of_files && lease.row_count == 0)) {
 		hold_records_end(a, lease.number);
 		return RFS_ERR_OK;
 	}
@@ -247,8 +303,7 @@ enum rfs_err leases_return(struct apply *a)
 bool leases_next_overdue(struct kv *kv, uint64_t index, struct hold *lease)
 {
 	while (hold_records_next(kv, lease))
-		if (lease->shared && lease->recalled &&
-		    lease->recall_index <= index)
+		if (awaits_break(lease) && lease->recall_index <= index)
 			return true;
 	return false;
 }

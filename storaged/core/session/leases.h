@@ -19,6 +19,11 @@
  * gets them until a command of the writer has passed, its session ends, or it
  * is silent for HOLD_WRITER_SILENCE_NS. Only a lease that has had a LEASE with
  * command.yields causes such records, so older entries apply as before.
+ *
+ * A session can also have one file delegation (Q5, Q6): a set of regular files
+ * that no other session changes or reads. Its mount may show their uncommitted
+ * data to programs. HOLD_FILE adds a file. It is recalled, returned and broken
+ * like a lease, but ends with its last file and with its session.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_LEASES_H
 #define RAFTFS_STORAGED_CORE_SESSION_LEASES_H
@@ -32,12 +37,16 @@
 #define LEASES_BREAK_NS ((LEASES_TIMEOUT_NS + LEASES_MARGIN_NS) / 100 * 102)
 
 /* A lease with so many rows does not grow. */
-#define LEASES_ROWS_MAX 262144u
+#define LEASES_ROWS_MAX	     262144u
+#define LEASES_FILE_ROWS_MAX 1024u /* a file delegation */
 
 /* COMMAND_LEASE, _LEASE_RETURN, _LEASE_BREAK: see command.h. */
 enum rfs_err leases_take(struct apply *a);
 enum rfs_err leases_return(struct apply *a);
 enum rfs_err leases_break(struct apply *a);
+
+/* COMMAND_HOLD_FILE. */
+enum rfs_err leases_take_file(struct apply *a);
 
 /* Ask for one inode of a lease, or with 0 for all. */
 void leases_recall(struct apply *a, struct hold *lease, uint64_t wanted);
@@ -61,6 +70,12 @@ struct hold_run leases_read_run(struct reader *r);
 /* False: the session has no lease. */
 RFS_MUST_USE bool leases_find(struct kv *kv, uint64_t session,
 			      struct hold *lease);
+
+/* False: the session has no file delegation, or none with this file. ino 0:
+ * any.
+ */
+RFS_MUST_USE bool leases_find_file(struct kv *kv, uint64_t session,
+				   uint64_t ino, struct hold *files);
 
 /* The next lease after *lease with an unanswered recall up to this index. */
 RFS_MUST_USE bool leases_next_overdue(struct kv *kv, uint64_t index,

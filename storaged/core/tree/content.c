@@ -3,6 +3,7 @@
 #include "storaged/core/tree/content.h"
 
 #include "common/pastino.h"
+#include "common/units.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/record/chunkmap.h"
 #include "storaged/core/snapshot/past.h"
@@ -11,6 +12,8 @@
 #include "storaged/core/tree/quota.h"
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/record/shown.h"
+#include "storaged/core/record/stamp.h"
+#include "storaged/core/session/leases.h"
 
 /* Extents of other times that a copy from the past passes. */
 #define PASSES_MAX 16384u
@@ -144,44 +147,102 @@ enum rfs_err content_setattr(struct apply *a)
 
 /* ---- write ----------------------------------------------------------- */
 
-/* The content into the inode's map; the inode is loaded, and not saved. */
+/* Both put the content into the inode's map, and give where it ends. */
+static enum rfs_err put_together(struct apply *a, struct inode *inode,
+				 uint64_t *end)
+{
+	const uint64_t bytes = command_content_bytes(a->command);
+	const uint64_t offset = a->command->flags & COMMAND_APPEND
+					? inode->size_bytes
+					: a->command->offset;
+
+	if (offset + bytes > INODE_SIZE_MAX)
+		return RFS_ERR_FBIG;
+	enum rfs_err err =
+		chunkmap_may_change(a, inode, offset, offset + bytes);
+
+	if (!err)
+		err = quota_may_write(a, inode, offset);
+	if (err)
+		return err;
+	if (bytes)
+		chunkmap_write(a, inode, offset);
+	a->result->value = offset;
+	*end = offset + bytes;
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err put_scattered(struct apply *a, struct inode *inode,
+				  uint64_t *end)
+{
+	const struct command_span span = command_span(a->command);
+	uint64_t covered_bytes;
+
+	if (command_content_bytes(a->command) != span.bytes)
+		return RFS_ERR_INVALID;
+	enum rfs_err err = chunkmap_may_scatter(a, inode, &covered_bytes);
+
+	if (!err)
+		err = quota_may_add(a, inode, 0, 0, span.bytes - covered_bytes);
+	if (err)
+		return err;
+	chunkmap_scatter(a, inode);
+	a->result->value = span.from;
+	*end = span.to;
+	return RFS_ERR_OK;
+}
+
+/* The inode is loaded, and not saved. It keeps its times. */
 static enum rfs_err put_content(struct apply *a, struct inode *inode)
 {
 	const struct command *command = a->command;
-	uint64_t bytes = command_content_bytes(command);
-	uint64_t offset = command->offset;
-	enum rfs_err err;
+	uint64_t end;
+	enum rfs_err err = load_regular(a, inode);
 
-	err = load_regular(a, inode);
 	if (err)
 		return err;
 	if (command->base_version && command->base_version != inode->version)
 		return RFS_ERR_BUSY;
 	err = chunkmap_check(a);
-	if (err)
-		return err;
-	if (command->flags & COMMAND_APPEND)
-		offset = inode->size_bytes;
-	if (offset + bytes > INODE_SIZE_MAX)
-		return RFS_ERR_FBIG;
-	err = chunkmap_may_change(a, inode, offset, offset + bytes);
 	if (!err)
-		err = quota_may_write(a, inode, offset);
-	if (err)
+		err = command->ranges.bytes ? put_scattered(a, inode, &end)
+					    : put_together(a, inode, &end);
+	if (err || command_content_bytes(command) == 0)
 		return err;
-
-	if (bytes) {
-		chunkmap_write(a, inode, offset);
-		if (offset + bytes > inode->size_bytes)
-			inode->size_bytes = offset + bytes;
-		inode->mtime_ns = a->file_ns;
-		privileges_drop_caps(a, inode);
-		if (command->flags & COMMAND_KILLPRIV)
-			inode_drop_privileges(inode);
-		permissions_drop_privileges(&command->user, inode);
-	}
-	a->result->value = offset;
+	if (end > inode->size_bytes)
+		inode->size_bytes = end;
+	privileges_drop_caps(a, inode);
+	if (command->flags & COMMAND_KILLPRIV)
+		inode_drop_privileges(inode);
+	permissions_drop_privileges(&command->user, inode);
 	return RFS_ERR_OK;
+}
+
+/* Only a holder's programs can have seen the time of their write (Q4). */
+static bool has_stamp(struct apply *a)
+{
+	const struct command *command = a->command;
+	struct hold files;
+
+	return (command->set_mask & COMMAND_SET_MTIME) &&
+	       command->mtime_ns <= units_add_sat(a->file_ns, STAMP_AHEAD_NS) &&
+	       a->meta.hold_count > 0 &&
+	       leases_find_file(a->kv, command->session, command->ino, &files);
+}
+
+static void save_written(struct apply *a, struct inode *inode)
+{
+	const int64_t entry_ns = a->file_ns;
+	struct stamp_times times = {entry_ns, entry_ns};
+
+	if (has_stamp(a))
+		times = stamp_apply(
+			(struct stamp_times){inode->mtime_ns, inode->ctime_ns},
+			a->command->mtime_ns);
+	inode->mtime_ns = times.mtime_ns;
+	a->file_ns = times.ctime_ns;
+	apply_save(a, inode);
+	a->file_ns = entry_ns;
 }
 
 enum rfs_err content_write(struct apply *a)
@@ -192,7 +253,7 @@ enum rfs_err content_write(struct apply *a)
 	if (err)
 		return err;
 	if (command_content_bytes(a->command))
-		apply_save(a, &inode);
+		save_written(a, &inode);
 	apply_answer(a, &inode);
 	return RFS_ERR_OK;
 }
@@ -210,6 +271,8 @@ enum rfs_err content_write_set(struct apply *a)
 		err = put_content(a, &inode);
 	if (err)
 		return err;
+	if (command_content_bytes(a->command))
+		inode.mtime_ns = a->file_ns;
 	set_owner_and_mode(a, &inode);
 	set_times(a, &inode);
 	apply_save(a, &inode);

@@ -10,8 +10,8 @@
 /* COMMAND_SETATTR. An empty mask changes nothing. */
 enum rfs_err content_setattr(struct apply *a);
 
-/* COMMAND_WRITE. FBIG: an append past INODE_SIZE_MAX; BUSY: base_version is
- * past; and as chunkmap_check(). Zero bytes change nothing. */
+/* COMMAND_WRITE and _WRITE_RANGES. FBIG: an append past INODE_SIZE_MAX; BUSY:
+ * base_version is past; and as chunkmap_check(). Zero bytes change nothing. */
 enum rfs_err content_write(struct apply *a);
 enum rfs_err content_write_set(struct apply *a);
 

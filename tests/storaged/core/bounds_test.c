@@ -10,7 +10,9 @@
 #include <stdio.h>
 
 #include "common/pastino.h"
+#include "storaged/core/record/chunkmap.h"
 #include "storaged/core/record/meta.h"
+#include "tests/storaged/ranges.h"
 #include "tests/storaged/testfs.h"
 
 #define OPERATIONS_MAX 16000u
@@ -199,6 +201,18 @@ static void overwrite_and_set(struct world *w)
 	     EXTENTS);
 }
 
+static void overwrite_ranges(struct world *w)
+{
+	const uint32_t bytes = CHUNKMAP_SCATTER_MAX / COMMAND_RANGES_MAX;
+
+	fill(w,
+	     (struct command){.op = COMMAND_WRITE_RANGES,
+			      .ino = w->file,
+			      .ranges =
+				      RANGES(0, bytes, 16, COMMAND_RANGES_MAX)},
+	     (size_t)CHUNKMAP_SCATTER_MAX);
+}
+
 static void put(struct world *w)
 {
 	fill(w,
@@ -259,6 +273,7 @@ static const struct {
 	CASE(insert),
 	CASE(overwrite),
 	CASE(overwrite_and_set),
+	CASE(overwrite_ranges),
 	CASE(put),
 	CASE(copy_hole_over),
 	CASE(copy_from_past),
@@ -414,6 +429,26 @@ static void a_large_directory_costs_no_entry_much(void **state)
 	end(&w, "quotas, hold and open files", OPERATIONS_MAX);
 }
 
+static void ranges_that_split_extents_do_not_do_much(void **state)
+{
+	struct world w = begin(true);
+
+	(void)state;
+	set_quotas(&w, 1u << 20);
+	assert_int_equal(testfs_write(w.fs, w.file, 0, data, 4), RFS_ERR_OK);
+	for (uint64_t size = 4; size < EXTENTS; size *= 2)
+		copy(&w, w.file, 0, w.file, size, size);
+	settle(&w);
+	snapshot(&w, "s");
+	w.most = 0;
+	fill(&w,
+	     (struct command){.op = COMMAND_WRITE_RANGES,
+			      .ino = w.file,
+			      .ranges = RANGES(2, 8, 16, COMMAND_RANGES_MAX)},
+	     (size_t)8 * COMMAND_RANGES_MAX);
+	end(&w, "ranges that split", OPERATIONS_MAX);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -426,6 +461,7 @@ int main(void)
 		cmocka_unit_test(the_attributes_of_an_inode_go_in_steps),
 		cmocka_unit_test(files_that_end_together_share_a_limit),
 		cmocka_unit_test(a_large_directory_costs_no_entry_much),
+		cmocka_unit_test(ranges_that_split_extents_do_not_do_much),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

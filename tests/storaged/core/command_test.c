@@ -63,6 +63,8 @@ static const enum command_op all_ops[] = {
 	COMMAND_CATALOG,
 	COMMAND_OBJECT,
 	COMMAND_REHASH,
+	COMMAND_WRITE_RANGES,
+	COMMAND_HOLD_FILE,
 };
 #define OPS (sizeof(all_ops) / sizeof(all_ops[0]))
 
@@ -151,6 +153,17 @@ static void make_sound(enum command_op op, struct command *command)
 	case COMMAND_EXPIRE_GRANT:
 	case COMMAND_SETTLE:
 		command->target = 65;
+		break;
+	case COMMAND_HOLD_FILE:
+		command->ino = 5;
+		break;
+	case COMMAND_WRITE_RANGES:
+		command->set_mask = COMMAND_SET_MTIME;
+		command->mtime_ns = 6;
+		command->data = testfs_text("some content");
+		command->ranges = (struct bytes){
+			(const uint8_t *)"\7\0\0\0\0\0\0\0\14\0\0",
+			COMMAND_RANGE_BYTES};
 		break;
 	case COMMAND_REHASH:
 		command->target = 65;
@@ -285,6 +298,7 @@ static void assert_same(const struct command *a, const struct command *b)
 	assert_int_equal(a->offset, b->offset);
 	assert_int_equal(a->length, b->length);
 	assert_same_view(a->data, b->data);
+	assert_same_view(a->ranges, b->ranges);
 	assert_memory_equal(a->sha256, b->sha256, sizeof(a->sha256));
 	assert_int_equal(a->lease_ns, b->lease_ns);
 	assert_int_equal(a->node, b->node);
@@ -461,6 +475,9 @@ static uint8_t released_version(enum command_op op)
 		return 18;
 	case COMMAND_REHASH:
 		return 19;
+	case COMMAND_WRITE_RANGES:
+	case COMMAND_HOLD_FILE:
+		return 21;
 	default:
 		return 1;
 	}
@@ -891,6 +908,21 @@ static void the_runs_of_a_lease_are_checked(void **state)
 	}
 }
 
+static void the_return_of_files_needs_a_newer_format(void **state)
+{
+	struct command in, out;
+
+	(void)state;
+	make_sound(COMMAND_LEASE_RETURN, &in);
+	in.flags = COMMAND_HOLD_FILES;
+	const size_t bytes = encode(&in);
+
+	assert_int_equal(image[0], 21);
+	assert_int_equal(command_decode(image, bytes, &out), RFS_ERR_OK);
+	image[0] = COMMAND_VERSION_LEASES;
+	assert_int_equal(command_decode(image, bytes, &out), RFS_ERR_INVALID);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -915,6 +947,7 @@ int main(void)
 		cmocka_unit_test(
 			mutated_images_never_harm_and_have_one_meaning),
 		cmocka_unit_test(every_op_has_a_name),
+		cmocka_unit_test(the_return_of_files_needs_a_newer_format),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

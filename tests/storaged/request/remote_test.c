@@ -22,6 +22,7 @@
 #include "storaged/notify/watches.h"
 #include "storaged/server/serve.h"
 #include "storaged/store/hash.h"
+#include "tests/storaged/ranges.h"
 #include "tests/storaged/trio.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
@@ -1415,6 +1416,92 @@ static void a_file_that_left_shows_no_foreign_quota(void **state)
 	assert_int_equal(reply->files_max, 0);
 }
 
+/* --- the write cache --- */
+
+static enum rfs_err send_ranges(struct handle file, const void *data,
+				size_t bytes, struct bytes ranges)
+{
+	prepare(OP(WRITE_RANGES), file, "");
+	request.data = (ProtobufCBinaryData){bytes, (uint8_t *)data};
+	request.ranges =
+		(ProtobufCBinaryData){ranges.bytes, (uint8_t *)ranges.data};
+	return send_remote();
+}
+
+static void ranges_and_file_delegations_need_a_ticket(void **state)
+{
+	const struct handle file = get(OP(CREATE), top, "f");
+	const struct handle bare = {.ino = file.ino};
+	const enum rfs_err refusal = ask(OP(GETATTR), bare, "");
+
+	(void)state;
+	assert_int_not_equal(refusal, RFS_ERR_OK);
+	assert_int_equal(ask(OP(HOLD_FILE), bare, ""), refusal);
+	assert_int_equal(send_ranges(bare, "ab", 2, RANGES(0, 1, 2, 2)),
+			 refusal);
+	assert_int_equal(ask(OP(HOLD_FILE), file, ""), RFS_ERR_OK);
+	assert_int_equal(send_ranges(file, "ab", 2, RANGES(0, 1, 2, 2)),
+			 RFS_ERR_OK);
+	assert_int_equal(reply->attr->size, 3);
+}
+
+static void a_read_only_client_gets_no_file_delegation(void **state)
+{
+	const struct handle file = get(OP(CREATE), top, "f");
+
+	(void)state;
+	section->allow.writes = false;
+	assert_int_equal(reload(), RFS_ERR_OK);
+	assert_int_equal(ask(OP(HOLD_FILE), file, ""), RFS_ERR_ROFS);
+	assert_int_equal(send_ranges(file, "ab", 2, RANGES(0, 1, 2, 2)),
+			 RFS_ERR_ROFS);
+}
+
+static void ranges_must_fit_their_data(void **state)
+{
+	static uint8_t large[COMMAND_CHUNK_MAX_BYTES];
+	const struct handle file = get(OP(CREATE), top, "f");
+	const uint32_t half = sizeof(large) / 2;
+
+	(void)state;
+	assert_int_equal(send_ranges(file, "", 0, RANGES(0, 1, 2, 2)),
+			 RFS_ERR_INVALID);
+	assert_int_equal(send_ranges(file, "abc", 3, RANGES(0, 1, 2, 2)),
+			 RFS_ERR_INVALID);
+	assert_int_equal(send_ranges(file, "abcd", 4, RANGES(0, 2, 1, 2)),
+			 RFS_ERR_INVALID);
+	assert_int_equal(send_ranges(file, large, sizeof(large),
+				     RANGES(7, half, half + 1, 2)),
+			 RFS_ERR_OK);
+	assert_int_equal(reply->attr->size, sizeof(large) + 8);
+}
+
+static void a_reader_recalls_the_file_of_a_remote_client(void **state)
+{
+	const struct handle file = get(OP(CREATE), top, "f");
+
+	(void)state;
+	assert_int_equal(ask(OP(HOLD_FILE), file, ""), RFS_ERR_OK);
+	prepare(OP(GETATTR), (struct handle){.ino = file.ino}, "");
+	assert_int_equal(trio_ask(trio, 1, &request), RFS_ERR_BUSY);
+	do {
+		assert_int_equal(ask(OP(LEASES), file, ""), RFS_ERR_OK);
+		assert_int_not_equal(reply->value, 0);
+	} while (!reply->lease_recalled);
+	prepare(OP(LOCK_EVENTS), (struct handle){0}, "");
+	request.flags = DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_FILES;
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	assert_int_equal(reply->locks_ino, file.ino);
+	assert_int_equal(send_ranges(file, "ab", 2, RANGES(0, 1, 2, 2)),
+			 RFS_ERR_OK);
+	prepare_run(OP(LEASE_RETURN), file.ino, file.ino);
+	request.flags = COMMAND_HOLD_FILES;
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	prepare(OP(GETATTR), (struct handle){.ino = file.ino}, "");
+	send_local();
+	assert_int_equal(trio->reply->attr->size, 3);
+}
+
 int main(void)
 {
 #define REMOTE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -1472,6 +1559,10 @@ int main(void)
 		REMOTE(a_client_has_a_limited_number_of_watches),
 		REMOTE(a_client_sees_only_its_own_quotas),
 		REMOTE(a_file_that_left_shows_no_foreign_quota),
+		REMOTE(ranges_and_file_delegations_need_a_ticket),
+		REMOTE(a_read_only_client_gets_no_file_delegation),
+		REMOTE(ranges_must_fit_their_data),
+		REMOTE(a_reader_recalls_the_file_of_a_remote_client),
 	};
 
 	signal(SIGPIPE, SIG_IGN);

@@ -14,6 +14,7 @@
 #include "storaged/core/coherence/conflicts.h"
 #include "storaged/core/session/orphans.h"
 #include "tests/storaged/drawn.h"
+#include "tests/storaged/ranges.h"
 
 #define SEEDS	    600
 #define BASE_STEPS  120
@@ -570,6 +571,33 @@ static void a_batch_changes_what_its_parts_change(void **state)
 	assert_false(may_find(hand, 1, "bb"));
 }
 
+static void a_write_of_ranges_changes_each_of_them(void **state)
+{
+	struct hand *hand = *state;
+
+	in_limbo(hand, (struct command){.op = COMMAND_WRITE_RANGES,
+					.ino = 3,
+					.ranges = RANGES(20, 2, 50, 2),
+					.data = testfs_text("four")});
+	assert_true(may_read(hand, 3, 20, 1));
+	assert_true(may_read(hand, 3, 71, 1));
+	assert_false(may_read(hand, 3, 0, 20));
+	assert_false(may_read(hand, 3, 72, 10));
+	assert_true(may_stat(hand, 3));
+	assert_false(may_stat(hand, 4));
+}
+
+static void a_delegated_file_may_change_without_an_entry(void **state)
+{
+	struct hand *hand = *state;
+
+	in_limbo(hand, (struct command){.op = COMMAND_HOLD_FILE, .ino = 3});
+	assert_true(may_read(hand, 3, 0, 1));
+	assert_true(may_stat(hand, 3));
+	assert_true(may_find(hand, 1, "bb"));
+	assert_false(may_stat(hand, 4));
+}
+
 int main(void)
 {
 #define BY_HAND(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -588,6 +616,8 @@ int main(void)
 		BY_HAND(once_something_is_held_anything_may_change),
 		BY_HAND(a_batch_changes_what_its_parts_change),
 		BY_HAND(what_cannot_be_read_may_change_anything),
+		BY_HAND(a_write_of_ranges_changes_each_of_them),
+		BY_HAND(a_delegated_file_may_change_without_an_entry),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,31 @@
+/* The times that a file gets from the stamp of a write (rule Q4, SAFETY.md).
+ *
+ * A mount shows them before the write is committed, and the state machine sets
+ * them at the commit. Both use this function, so they agree.
+ */
+#ifndef RAFTFS_STORAGED_CORE_RECORD_STAMP_H
+#define RAFTFS_STORAGED_CORE_RECORD_STAMP_H
+
+#include <stdint.h>
+
+/* A stamp that is further ahead of its entry comes from a wrong clock. */
+#define STAMP_AHEAD_NS INT64_C(1000000000)
+
+struct stamp_times {
+	int64_t mtime_ns;
+	int64_t ctime_ns;
+};
+
+/* Writes that are in flight together commit in any order, so the later time
+ * stays. A modification time after the ctime was set by utimes(2), and goes. */
+static inline struct stamp_times stamp_apply(struct stamp_times times,
+					     int64_t stamp_ns)
+{
+	if (times.mtime_ns < stamp_ns || times.mtime_ns > times.ctime_ns)
+		times.mtime_ns = stamp_ns;
+	if (times.ctime_ns < stamp_ns)
+		times.ctime_ns = stamp_ns;
+	return times;
+}
+
+#endif
